@@ -29,26 +29,38 @@ enterOwnNetwork()
 const cleanup = new Cleanup()
 const cluster = new AppHosts(cleanup)
 
-function project (name: string, count: number, replicas: number, version: number): string {
+function project(name: string, count: number, replicas: number, version: number): string {
   const file = join(cluster.fleet.directory, `${name}.yaml`)
-  const services = Object.fromEntries(Array.from({ length: count }, (_, at) => [`web-${at}`, {
-    image: 'box', command: ['/bin/busybox', 'sh', '-c', SERVE], environment: { VERSION: version }, mem_limit: '32M',
-    deploy: { replicas }, ...replicas > 0 && { 'x-hivemind': { route: `${name}.test`, port: 80, test: 'GET /' } }
-  }]))
+  const services = Object.fromEntries(
+    Array.from({ length: count }, (_, at) => [
+      `web-${at}`,
+      {
+        image: 'box',
+        command: ['/bin/busybox', 'sh', '-c', SERVE],
+        environment: { VERSION: version },
+        mem_limit: '32M',
+        deploy: { replicas },
+        ...(replicas > 0 && { 'x-hivemind': { route: `${name}.test`, port: 80, test: 'GET /' } })
+      }
+    ])
+  )
   writeFileSync(file, JSON.stringify({ name, services }, null, 2))
   return file
 }
 
-async function timed (work: () => Promise<unknown>): Promise<number> {
+async function timed(work: () => Promise<unknown>): Promise<number> {
   const startedMs = performance.now()
   await work()
   return performance.now() - startedMs
 }
 
-interface Update { readonly servedMs: number, readonly endedMs: number }
+interface Update {
+  readonly servedMs: number
+  readonly endedMs: number
+}
 
 /** The requests that look for the new version are also those by which the cluster judges it. */
-async function update (version: number): Promise<Update> {
+async function update(version: number): Promise<Update> {
   const startedMs = performance.now()
   let [servedMs, endedMs] = [Infinity, Infinity]
   const look = async (): Promise<void> => {
@@ -66,7 +78,7 @@ async function update (version: number): Promise<Update> {
   return { servedMs, endedMs }
 }
 
-async function planMs (count: number): Promise<number> {
+async function planMs(count: number): Promise<number> {
   expectOk(await cluster.apply(project(`of-${count}`, count, 0, 1)))
   const file = project(`of-${count}`, count, 0, 2)
   const times: number[] = []
@@ -86,15 +98,27 @@ try {
   while (updates.length < Number(values.runs)) updates.push(await update(updates.length + 1))
   const [served, ended] = [updates.map(({ servedMs }) => servedMs), updates.map(({ endedMs }) => endedMs)]
   const row = {
-    servedP50Ms: quantilesOf(served).p50Ms, endedP50Ms: quantilesOf(ended).p50Ms, endedMaxMs: Math.max(...ended),
-    plan20Ms: await planMs(20), plan200Ms: await planMs(200)
+    servedP50Ms: quantilesOf(served).p50Ms,
+    endedP50Ms: quantilesOf(ended).p50Ms,
+    endedMaxMs: Math.max(...ended),
+    plan20Ms: await planMs(20),
+    plan200Ms: await planMs(200)
   }
   const isMet = row.endedMaxMs <= UPDATE_MS_MAX && row.plan200Ms <= Math.min(PLAN_MS_MAX, 10 * row.plan20Ms)
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(row) : [
-    '| new version answers, p50 ms | apply ends, p50 ms | longest, ms | plan of 20 services, p50 ms | of 200, p50 ms |',
-    '|---|---|---|---|---|', `| ${Object.values(row).map(ms => ms.toFixed(0)).join(' | ')} |`,
-    `limits: ${UPDATE_MS_MAX} ms for an update, ${PLAN_MS_MAX} ms for a plan; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
-} finally { cleanup.run() }
+  console.log(
+    values.json
+      ? JSON.stringify(row)
+      : [
+          '| new version answers, p50 ms | apply ends, p50 ms | longest, ms | plan of 20 services, p50 ms | of 200, p50 ms |',
+          '|---|---|---|---|---|',
+          `| ${Object.values(row)
+            .map(ms => ms.toFixed(0))
+            .join(' | ')} |`,
+          `limits: ${UPDATE_MS_MAX} ms for an update, ${PLAN_MS_MAX} ms for a plan; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
+} finally {
+  cleanup.run()
+}

@@ -21,20 +21,22 @@ import { loadAverageText } from './measure/comparison.ts'
 const LONGEST_MS = 1_000
 const { values } = parseArgs({
   options: {
-    backups: { type: 'string', default: '10' }, scale: { type: 'string', default: '10' }, growth: { type: 'boolean' }
+    backups: { type: 'string', default: '10' },
+    scale: { type: 'string', default: '10' },
+    growth: { type: 'boolean' }
   }
 })
 const [count, scale] = [Number(values.backups), Number(values.scale)]
 if (![count, scale].every(one => Number.isInteger(one) && one >= 1)) throw new Error('expected whole numbers from 1')
 
-function report (summary: string, errors: readonly string[]): void {
+function report(summary: string, errors: readonly string[]): void {
   console.log([summary, ...errors.slice(0, 10).map(error => `  MISSED: ${error}`)].join('\n'))
   if (errors.length > 0) process.exitCode = 1
 }
 
 const secondsSince = (startMs: number): string => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`
 
-async function protect (bank: Bank): Promise<void> {
+async function protect(bank: Bank): Promise<void> {
   const measure = async (): Promise<number> =>
     Number(/^tps = (\d+)/m.exec(await bank.client('pgbench', ['--no-vacuum', '--client=4', '--time=10']))?.[1])
   const plain = await measure()
@@ -46,10 +48,13 @@ async function protect (bank: Bank): Promise<void> {
   await bank.query('CHECKPOINT')
 }
 
-async function backUpUnderLoad (bank: Bank, backups: Backups): Promise<void> {
+async function backUpUnderLoad(bank: Bank, backups: Backups): Promise<void> {
   /** What PostgreSQL has written to its log and its tables so far. */
-  const written = async (): Promise<number> => Number(await bank.query(`SELECT pg_current_wal_lsn() - '0/0' +
-    8192 * (buffers_checkpoint + buffers_clean + buffers_backend) FROM pg_stat_bgwriter`))
+  const written = async (): Promise<number> =>
+    Number(
+      await bank.query(`SELECT pg_current_wal_lsn() - '0/0' +
+    8192 * (buffers_checkpoint + buffers_clean + buffers_backend) FROM pg_stat_bgwriter`)
+    )
   const { bytes } = await backups.take()
   const stored = (): number => Number.parseInt(runSystem('du', '--bytes', '--summarize', backups.s3.directory), 10)
   const before = { written: await written(), stored: stored() }
@@ -57,22 +62,26 @@ async function backUpUnderLoad (bank: Bank, backups: Backups): Promise<void> {
   const service = await bank.underLoad(async () => {
     for (let nth = 0; nth < count; nth++) added += (await backups.take()).addedBytes
   })
-  report(`${count} backups: ${serviceText(service)}`,
-    [...service.failures, ...service.longestMs > LONGEST_MS ? ['a transaction took longer than a second'] : []])
-  const [changed, sent] = [await written() - before.written, stored() - before.stored].map(one => formatSize(one))
+  report(`${count} backups: ${serviceText(service)}`, [
+    ...service.failures,
+    ...(service.longestMs > LONGEST_MS ? ['a transaction took longer than a second'] : [])
+  ])
+  const [changed, sent] = [(await written()) - before.written, stored() - before.stored].map(one => formatSize(one))
   console.log(`of a volume with ${formatSize(bytes)}, the database wrote ${changed}`)
   console.log(`the S3 server has grown by ${sent}; before compression, the backups added ${formatSize(added)}`)
   console.log(loadAverageText())
 }
 
 /** @returns the moment that the backup shows */
-async function lastBackup (bank: Bank, backups: Backups): Promise<number> {
+async function lastBackup(bank: Bank, backups: Backups): Promise<number> {
   let atMs = 0
-  await bank.underLoad(async () => { atMs = (await backups.take()).at })
+  await bank.underLoad(async () => {
+    atMs = (await backups.take()).at
+  })
   return atMs
 }
 
-async function loseNode (bank: Bank, backups: Backups): Promise<void> {
+async function loseNode(bank: Bank, backups: Backups): Promise<void> {
   const { cluster } = bank
   const [node, atMs] = [await bank.avoidDatabaseNode(), await lastBackup(bank, backups)]
   await cluster.lose(node)
@@ -83,16 +92,23 @@ async function loseNode (bank: Bank, backups: Backups): Promise<void> {
   report(`${node} is lost: the site serves ${secondsSince(startMs)} after app restore began`, await bank.audit(atMs))
   await cluster.bringBack(node)
   const seen = new Set<string>()
-  const watch = setInterval(() => { for (const host of bank.databaseNodes()) seen.add(host) }, 100)
+  const watch = setInterval(() => {
+    for (const host of bank.databaseNodes()) seen.add(host)
+  }, 100)
   await until('its kept disk', async () => (await cluster.hivemind('vm', 'disks')).includes('volume.bank_data'))
   const errors = await bank.audit()
   clearInterval(watch)
-  report(`${node} is back, and keeps its copy; the database runs on ${[...seen].join(' and ')}`,
-    [...errors, ...seen.size === 1 ? [] : ['expected one database']])
+  report(`${node} is back, and keeps its copy; the database runs on ${[...seen].join(' and ')}`, [
+    ...errors,
+    ...(seen.size === 1 ? [] : ['expected one database'])
+  ])
 }
 
-async function loseCluster (bank: Bank, backups: Backups): Promise<void> {
-  const { cluster, cluster: { fleet, network } } = bank
+async function loseCluster(bank: Bank, backups: Backups): Promise<void> {
+  const {
+    cluster,
+    cluster: { fleet, network }
+  } = bank
   const atMs = await lastBackup(bank, backups)
   await backups.rotateKey()
   for (const host of HOSTS) await cluster.lose(host)
@@ -112,20 +128,26 @@ async function loseCluster (bank: Bank, backups: Backups): Promise<void> {
   for (const host of HOSTS.slice(1)) await fleet.join(host, 'a', ['--voter'])
   await cluster.hivemind('app', 'restore', 'bank', '--yes')
   await bank.served()
-  report(`all nodes are lost: the site serves ${secondsSince(startMs)} after backup restore began`,
-    await bank.audit(atMs))
+  report(
+    `all nodes are lost: the site serves ${secondsSince(startMs)} after backup restore began`,
+    await bank.audit(atMs)
+  )
 }
 
 /** The most memory that any agent or hypervisor has had, in bytes. */
-async function peakMemory ({ cluster }: Bank): Promise<number> {
-  const pids = await Promise.all([...cluster.fleet.agents.values()].map(async ({ pid, client }) =>
-    [pid, (await client.call('role-show', { params: { name: 'hypervisor' } })).item.here?.pid ?? pid]))
+async function peakMemory({ cluster }: Bank): Promise<number> {
+  const pids = await Promise.all(
+    [...cluster.fleet.agents.values()].map(async ({ pid, client }) => [
+      pid,
+      (await client.call('role-show', { params: { name: 'hypervisor' } })).item.here?.pid ?? pid
+    ])
+  )
   const peakKiB = (pid: number): number =>
     Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
   return 1_024 * Math.max(...pids.flat().map(peakKiB))
 }
 
-async function withFiles (bank: Bank, backups: Backups, files: number) {
+async function withFiles(bank: Bank, backups: Backups, files: number) {
   await bank.query(`COPY (SELECT WHERE false) TO PROGRAM 'mkdir -p files';
     DO $$ BEGIN FOR number IN 1..${files} LOOP EXECUTE format(
       'COPY (SELECT md5(random()::text) FROM generate_series(1, 303)) TO %L',
@@ -138,18 +160,20 @@ async function withFiles (bank: Bank, backups: Backups, files: number) {
   const [restoreMs, bytes] = [performance.now() - startMs - backupMs, await peakMemory(bank)]
   const found = await until('the files', async () => await bank.query("SELECT count(*) FROM pg_ls_dir('files')"))
   const times = [backupMs, restoreMs].map(ms => `${(ms / 1_000).toFixed(1)} s`)
-  report(`${files} files of 10 kB: backup ${times[0]}, restore ${times[1]}, largest process ${formatSize(bytes)}`,
-    Number(found) === files ? [] : [`${found} files have come back`])
+  report(
+    `${files} files of 10 kB: backup ${times[0]}, restore ${times[1]}, largest process ${formatSize(bytes)}`,
+    Number(found) === files ? [] : [`${found} files have come back`]
+  )
   return { backupMs, restoreMs, bytes }
 }
 
-async function grow (bank: Bank, backups: Backups): Promise<void> {
+async function grow(bank: Bank, backups: Backups): Promise<void> {
   await backups.take()
   const [small, large] = [await withFiles(bank, backups, 2_000), await withFiles(bank, backups, 20_000)]
   report(loadAverageText(), [
-    ...large.backupMs > 10 * small.backupMs ? ['the time of a backup has grown faster'] : [],
-    ...large.restoreMs > 10 * small.restoreMs ? ['the time of a restore has grown faster'] : [],
-    ...large.bytes > 1.5 * small.bytes ? ['the memory has grown'] : []
+    ...(large.backupMs > 10 * small.backupMs ? ['the time of a backup has grown faster'] : []),
+    ...(large.restoreMs > 10 * small.restoreMs ? ['the time of a restore has grown faster'] : []),
+    ...(large.bytes > 1.5 * small.bytes ? ['the memory has grown'] : [])
   ])
 }
 
@@ -160,4 +184,6 @@ try {
   if (!values.growth) await protect(bank)
   const backups = await Backups.enable(cleanup, bank.cluster)
   for (const step of values.growth ? [grow] : [backUpUnderLoad, loseNode, loseCluster]) await step(bank, backups)
-} finally { cleanup.run() }
+} finally {
+  cleanup.run()
+}

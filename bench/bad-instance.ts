@@ -17,7 +17,9 @@ const ANSWER_MS = 5
 const PATIENCE_MS = 5_000
 /** Null for a closed port. */
 const FAULTS: Readonly<Record<string, RequestListener | null>> = {
-  'answers-500': (_, answer) => answer.writeHead(500).end(), hangs: () => {}, refuses: null
+  'answers-500': (_, answer) => answer.writeHead(500).end(),
+  hangs: () => {},
+  refuses: null
 }
 
 const { values } = parseArgs({
@@ -30,8 +32,10 @@ const { values } = parseArgs({
 
 const nginx = new Nginx()
 
-async function startPool (fault: RequestListener | null): Promise<readonly Instance[]> {
-  const good: RequestListener = (_, answer) => { setTimeout(() => answer.end(), ANSWER_MS) }
+async function startPool(fault: RequestListener | null): Promise<readonly Instance[]> {
+  const good: RequestListener = (_, answer) => {
+    setTimeout(() => answer.end(), ANSWER_MS)
+  }
   const pool = [await nginx.serve('one', good), await nginx.serve('two', good), await nginx.serve('bad', fault ?? good)]
   if (fault === null) nginx.lastServer.close()
   return pool
@@ -48,11 +52,11 @@ const isAnswered = async (host: string, method: string): Promise<boolean> =>
   })
 
 /** Sends requests at a steady rate, whether earlier ones are answered or not. @returns how many have failed */
-async function send (host: string, method: string, count: number): Promise<number> {
+async function send(host: string, method: string, count: number): Promise<number> {
   const answers: Array<Promise<boolean>> = []
   const startMs = performance.now()
   while (answers.length < count) {
-    await delay(Math.max(0, startMs + answers.length * 1_000 / Number(values.rate) - performance.now()))
+    await delay(Math.max(0, startMs + (answers.length * 1_000) / Number(values.rate) - performance.now()))
     answers.push(isAnswered(host, method))
   }
   return (await Promise.all(answers)).filter(one => !one).length
@@ -72,12 +76,26 @@ try {
   for (const { host, fault } of cases) pools[`service:${host}`] = await startPool(FAULTS[fault] ?? null)
   await nginx.putInstances(pools)
   const requests = Number(values.seconds) * Number(values.rate)
-  const rows = await Promise.all(cases.map(async ({ host, ...rest }) =>
-    ({ ...rest, requests, percent: 100 * await send(host, rest.method, requests) / requests })))
+  const rows = await Promise.all(
+    cases.map(async ({ host, ...rest }) => ({
+      ...rest,
+      requests,
+      percent: (100 * (await send(host, rest.method, requests))) / requests
+    }))
+  )
   process.exitCode = rows.every(({ percent, limit }) => percent <= limit) ? 0 : 1
-  console.log(values.json ? JSON.stringify(rows) : [
-    '| one of three | method | requests | failed % | limit % |', '|---|---|---|---|---|',
-    ...rows.map(({ fault, method, percent, limit }) =>
-      `| ${fault} | ${method} | ${requests} | ${percent.toFixed(2)} | ${limit} |`)
-  ].join('\n'))
-} finally { await nginx.stop() }
+  console.log(
+    values.json
+      ? JSON.stringify(rows)
+      : [
+          '| one of three | method | requests | failed % | limit % |',
+          '|---|---|---|---|---|',
+          ...rows.map(
+            ({ fault, method, percent, limit }) =>
+              `| ${fault} | ${method} | ${requests} | ${percent.toFixed(2)} | ${limit} |`
+          )
+        ].join('\n')
+  )
+} finally {
+  await nginx.stop()
+}

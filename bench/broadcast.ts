@@ -33,7 +33,7 @@ const timesMs: number[] = []
 const tracker = new EventTracker()
 const sentAt = new Map<string, number>()
 
-async function watch (group: HivemindAgents, name: string): Promise<void> {
+async function watch(group: HivemindAgents, name: string): Promise<void> {
   for await (const { value } of group.client(name).broadcasts(TOPIC)) {
     const at = sentAt.get(String(value))
     if (at !== undefined) timesMs.push(performance.now() - at)
@@ -42,7 +42,7 @@ async function watch (group: HivemindAgents, name: string): Promise<void> {
 }
 
 /** @returns how many agents missed the broadcast */
-async function send (group: HivemindAgents, from: string, value: string): Promise<number> {
+async function send(group: HivemindAgents, from: string, value: string): Promise<number> {
   const delivery = tracker.expect(`event ${value}`, group.running())
   await group.client(from).call('broadcast-send', { body: { topic: TOPIC, value } })
   return (await delivery.wait(TIMEOUT_MS)).missing.length
@@ -54,25 +54,31 @@ try {
   const beforeMb = memoryMb(group)
   for (const name of group.running()) void watch(group, name)
   let tries = 1
-  while (await send(group, 'a', `first-${tries}`) > 0) tries++
+  while ((await send(group, 'a', `first-${tries}`)) > 0) tries++
   console.error(`all take part after ${tries} broadcasts`)
   let missed = 0
   for (let run = 0; run < runs; run++) {
     await delay(pauseMs)
     const names = group.running()
     sentAt.set(`run-${run}`, performance.now())
-    missed += await send(group, names[run * 7 % names.length] ?? '', `run-${run}`)
+    missed += await send(group, names[(run * 7) % names.length] ?? '', `run-${run}`)
   }
   group.check()
   const result = { members, runs, missed, ...quantilesOf(timesMs), beforeMb, afterMb: memoryMb(group) }
   const isMet = missed === 0 && result.p99Ms <= P99_MS_MAX
   if (!isMet) process.exitCode = 1
   const times = [result.p50Ms, result.p99Ms, result.maxMs].map(ms => ms.toFixed(0)).join(' | ')
-  console.log(values.json ? JSON.stringify(result) : [
-    '| agents | broadcasts | missed | p50 ms | p99 ms | max ms | MB before | MB after |', '|---|---|---|---|---|---|---|---|',
-    `| ${members} | ${runs} | ${missed} | ${times} | ${beforeMb.toFixed(0)} | ${result.afterMb.toFixed(0)} |`,
-    `limits: none missed, ${P99_MS_MAX} ms (p99); ${isMet ? 'met' : 'not met'}`, loadAverageText()
-  ].join('\n'))
+  console.log(
+    values.json
+      ? JSON.stringify(result)
+      : [
+          '| agents | broadcasts | missed | p50 ms | p99 ms | max ms | MB before | MB after |',
+          '|---|---|---|---|---|---|---|---|',
+          `| ${members} | ${runs} | ${missed} | ${times} | ${beforeMb.toFixed(0)} | ${result.afterMb.toFixed(0)} |`,
+          `limits: none missed, ${P99_MS_MAX} ms (p99); ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
 } finally {
   await group.stop()
 }

@@ -57,7 +57,7 @@ export const role = defineRole({
 })`
 
 /** @returns a function that counts how often the role has had to begin again */
-async function enableRole (node: string): Promise<() => number> {
+async function enableRole(node: string): Promise<() => number> {
   const [source, file] = [join(fleet.directory, `code-${node}`), join(fleet.directory, `starts-${node}`)]
   mkdirSync(source)
   writeFileSync(file, '')
@@ -68,14 +68,14 @@ async function enableRole (node: string): Promise<() => number> {
   return () => starts() - 1
 }
 
-function startNode (words: readonly string[]): Promise<string> {
+function startNode(words: readonly string[]): Promise<string> {
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
   cleanup.add(() => child.kill('SIGKILL'))
   return text(child.stdout)
 }
 
 /** @returns the number of acknowledged events */
-async function produce (nth: number): Promise<number> {
+async function produce(nth: number): Promise<number> {
   const nodes = values.through.split(',')
   const { dataDir } = fleet.agent(nodes[nth % nodes.length] ?? '')
   const way = nth < PRODUCERS / 2 ? 'client' : 'http'
@@ -83,11 +83,16 @@ async function produce (nth: number): Promise<number> {
 }
 
 /** A removal reads before it writes. @returns the time of each call; infinite for one that failed */
-async function administer ({ name, client }: Agent, isOver: () => boolean): Promise<readonly number[]> {
+async function administer({ name, client }: Agent, isOver: () => boolean): Promise<readonly number[]> {
   const timesMs: number[] = []
   const measure = async (call: () => Promise<unknown>): Promise<void> => {
     const startMs = performance.now()
-    timesMs.push(await call().then(() => performance.now() - startMs, () => Number.POSITIVE_INFINITY))
+    timesMs.push(
+      await call().then(
+        () => performance.now() - startMs,
+        () => Number.POSITIVE_INFINITY
+      )
+    )
     await pause(ADMIN_PAUSE_MS)
   }
   while (!isOver()) {
@@ -113,7 +118,7 @@ const { p50Ms, maxMs } = quantilesOf(timesMs.filter(ms => Number.isFinite(ms)))
 const result = {
   eventsPerSecond: Math.round(counts.reduce((sum, count) => sum + count) / Number(values.seconds)),
   lostLeases: interruptions.reduce((sum, count) => sum + count(), 0),
-  elections: await termOf() - termBefore,
+  elections: (await termOf()) - termBefore,
   adminWrites: timesMs.length,
   adminFailures: timesMs.filter(ms => !Number.isFinite(ms)).length,
   adminP50Ms: Math.round(p50Ms),

@@ -38,16 +38,19 @@ const cluster = new LightCluster()
 const [a] = await fleet.voters(voters)
 if (a === undefined) throw new Error('--voters must be 1 or more')
 const append = async (): Promise<number> => (await a.client.log.append({ type: 'bench.size', payload: 1 })).index
-const rows: Array<{ phase: string, seconds: number, cpuPercent: number, mb: number, files: number }> = []
+const rows: Array<{ phase: string; seconds: number; cpuPercent: number; mb: number; files: number }> = []
 
-async function measure <Result> (phase: string, work: () => Promise<Result>): Promise<Result> {
+async function measure<Result>(phase: string, work: () => Promise<Result>): Promise<Result> {
   if (a === undefined) throw new Error('there is no voter')
   const [startedAt, pid, cpu] = [Date.now(), a.pid, a.pid === 0 ? 0 : cpuMs(a.pid)]
   const result = await work()
   const ms = Date.now() - startedAt
   const row = {
-    phase, seconds: ms / 1_000, cpuPercent: (cpuMs(a.pid) - (a.pid === pid ? cpu : 0)) / ms * 100,
-    mb: residentBytes(a.pid) / 1e6, files: readdirSync(`/proc/${a.pid}/fd`).length
+    phase,
+    seconds: ms / 1_000,
+    cpuPercent: ((cpuMs(a.pid) - (a.pid === pid ? cpu : 0)) / ms) * 100,
+    mb: residentBytes(a.pid) / 1e6,
+    files: readdirSync(`/proc/${a.pid}/fd`).length
   }
   rows.push(row)
   process.stderr.write(`${phase}: ${row.seconds.toFixed(1)} s\n`)
@@ -64,7 +67,7 @@ await measure('all fetch the log', async () => {
 })
 await measure('idle', () => delay(IDLE_MS))
 const writes = await measure('five writes a second', async () => {
-  const sent: Array<Promise<{ readonly at: number, readonly index: number, readonly ackMs: number }>> = []
+  const sent: Array<Promise<{ readonly at: number; readonly index: number; readonly ackMs: number }>> = []
   for (const end = Date.now() + Number(values.seconds) * 1_000; Date.now() < end; await delay(WRITE_INTERVAL_MS)) {
     const at = Date.now()
     sent.push(append().then(index => ({ at, index, ackMs: Date.now() - at })))

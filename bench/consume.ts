@@ -26,8 +26,15 @@ const LIVE = { events: 600, everyMs: 5 } as const
 const LONE_WRITES = 500
 
 /** A figure of each product, ours first. */
-interface Row { readonly what: string, readonly figures: readonly number[] }
-interface Limit { readonly what: string, readonly ratio: number, readonly isMet: boolean }
+interface Row {
+  readonly what: string
+  readonly figures: readonly number[]
+}
+interface Limit {
+  readonly what: string
+  readonly ratio: number
+  readonly isMet: boolean
+}
 
 const { values } = parseArgs({
   options: {
@@ -44,7 +51,7 @@ if (!(backlog > BATCH_EVENTS && backlog % BATCH_EVENTS === 0)) throw new Error('
 if (!(runs >= 1)) throw new Error('--runs needs a number from 1')
 if (parts.some(part => !PARTS.includes(part))) throw new Error(`--only needs some of ${PARTS.join()}`)
 /** The memory is compared for a smaller and a larger backlog, because appending takes most of the bench's time. */
-const smallBacklog = Math.ceil(0.3 * backlog / BATCH_EVENTS) * BATCH_EVENTS
+const smallBacklog = Math.ceil((0.3 * backlog) / BATCH_EVENTS) * BATCH_EVENTS
 
 const cleanup = new Cleanup()
 const directory = mkdtempSync(join(tmpdir(), 'hm-consume-'))
@@ -58,7 +65,7 @@ const median = (figures: readonly number[]): number => quantilesOf(figures).p50M
 const cpuMsOf = (pids: readonly number[]): number => pids.reduce((sum, pid) => sum + cpuMs(pid), 0)
 
 /** Servers go on working after a load, for example on indexes and snapshots. */
-async function waitForRest (store: EventStore): Promise<void> {
+async function waitForRest(store: EventStore): Promise<void> {
   await until(`${store.name} to rest`, async () => {
     const before = cpuMsOf(store.pids())
     await pause(500)
@@ -67,15 +74,18 @@ async function waitForRest (store: EventStore): Promise<void> {
 }
 
 /** Add events until the backlog has so many. */
-async function fill (store: EventStore, count: number): Promise<void> {
+async function fill(store: EventStore, count: number): Promise<void> {
   for (let first = backlogs.get(store) ?? 0; first < count; first += BATCH_EVENTS)
-    await store.append('backlog', Array.from({ length: BATCH_EVENTS }, (_, at) => orderOf(first + at)))
+    await store.append(
+      'backlog',
+      Array.from({ length: BATCH_EVENTS }, (_, at) => orderOf(first + at))
+    )
   backlogs.set(store, count)
   await waitForRest(store)
 }
 
 /** Append at fixed times, whether or not earlier events have been acknowledged. */
-async function appendLive (store: EventStore): Promise<void> {
+async function appendLive(store: EventStore): Promise<void> {
   const appends: Array<Promise<unknown>> = []
   const startMs = nowMs()
   for (let number = 0; number < LIVE.events; number++) {
@@ -85,7 +95,7 @@ async function appendLive (store: EventStore): Promise<void> {
   await Promise.all(appends)
 }
 
-async function loneWriteMs (store: EventStore): Promise<number> {
+async function loneWriteMs(store: EventStore): Promise<number> {
   const timesMs: number[] = []
   for (let number = 0; number < LONE_WRITES; number++) {
     const order = orderOf(number)
@@ -96,7 +106,7 @@ async function loneWriteMs (store: EventStore): Promise<number> {
 }
 
 /** Let a new consumer read so many events. @throws {Error} unless it gets each once, and in order */
-async function read (store: EventStore, topic: Topic, count: number): Promise<ReadingResult & { peakBytes: number }> {
+async function read(store: EventStore, topic: Topic, count: number): Promise<ReadingResult & { peakBytes: number }> {
   const name = `reader-${++readings}`
   const file = join(directory, name)
   const remove = await store.startReader({ name, topic, count, file })
@@ -111,8 +121,9 @@ async function read (store: EventStore, topic: Topic, count: number): Promise<Re
 }
 
 /** The products take turns, so that other load disturbs them alike. @returns the runs of each */
-async function inTurns<Run> (
-  stores: readonly EventStore[], measure: (store: EventStore) => Promise<Run>
+async function inTurns<Run>(
+  stores: readonly EventStore[],
+  measure: (store: EventStore) => Promise<Run>
 ): Promise<Run[][]> {
   const results = stores.map((): Run[] => [])
   for (let run = 0; run < runs; run++)
@@ -120,7 +131,7 @@ async function inTurns<Run> (
   return results
 }
 
-async function measureRate (stores: readonly EventStore[]): Promise<void> {
+async function measureRate(stores: readonly EventStore[]): Promise<void> {
   const figures = (await inTurns(stores, async store => (await read(store, 'backlog', backlog)).perSecond)).map(median)
   rows.push({ what: `events a second, catching up on ${backlog}`, figures })
   const [ours = 0, peers] = figures
@@ -128,9 +139,11 @@ async function measureRate (stores: readonly EventStore[]): Promise<void> {
     limits.push({ what: 'rate, at least 1.1 times that of NATS', ratio: ours / peers, isMet: ours >= 1.1 * peers })
 }
 
-async function measureDelay (stores: readonly EventStore[]): Promise<void> {
-  const results = await inTurns(stores, async store =>
-    ({ writeMs: await loneWriteMs(store), ...quantilesOf((await read(store, 'live', LIVE.events)).delaysMs) }))
+async function measureDelay(stores: readonly EventStore[]): Promise<void> {
+  const results = await inTurns(stores, async store => ({
+    writeMs: await loneWriteMs(store),
+    ...quantilesOf((await read(store, 'live', LIVE.events)).delaysMs)
+  }))
   const figuresOf = (field: 'writeMs' | 'p50Ms' | 'p99Ms'): number[] =>
     results.map(ofStore => median(ofStore.map(run => run[field])))
   rows.push(
@@ -143,7 +156,7 @@ async function measureDelay (stores: readonly EventStore[]): Promise<void> {
 }
 
 /** V8 enlarges its young generation with the work that it has done, so both backlogs get the same work in all. */
-async function peakBytesFor (store: HivemindStore, count: number): Promise<number> {
+async function peakBytesFor(store: HivemindStore, count: number): Promise<number> {
   await fill(store, count)
   const agent = await store.restartFollower()
   await waitForRest(store)
@@ -160,12 +173,12 @@ async function peakBytesFor (store: HivemindStore, count: number): Promise<numbe
   return ofAgent + ofRole
 }
 
-async function compareMemory (store: HivemindStore, smallBytes: number): Promise<void> {
-  const ratio = await peakBytesFor(store, 10 * smallBacklog) / smallBytes
+async function compareMemory(store: HivemindStore, smallBytes: number): Promise<void> {
+  const ratio = (await peakBytesFor(store, 10 * smallBacklog)) / smallBytes
   limits.push({ what: 'memory for ten times the backlog, at most 1.1 times as much', ratio, isMet: ratio <= 1.1 })
 }
 
-function tableOf (stores: readonly EventStore[]): string {
+function tableOf(stores: readonly EventStore[]): string {
   const cell = (figure: number | undefined): string => figure?.toFixed(figure < 50 ? 2 : 0) ?? ''
   return [
     `| what | ${stores.map(({ name }) => name).join(' | ')} |`,

@@ -33,11 +33,12 @@ const { directory } = cluster.fleet
 const [project, pebble] = [join(directory, 'shop'), new Pebble(directory)]
 const file = join(project, 'compose.yaml')
 
-function writeProject (): void {
+function writeProject(): void {
   cpSync(join(import.meta.dirname, '../test/applications/django'), project, { recursive: true })
   const python = `python${/\d+\.\d+/.exec(runSystem('/usr/bin/python3', '--version'))?.[0]}`
   const postgres = readdirSync('/usr/lib/postgresql').at(-1)
-  const libraries = 'asgiref async-timeout deprecated django gunicorn packaging pkg-resources psycopg2 redis sqlparse tz wrapt'
+  const libraries =
+    'asgiref async-timeout deprecated django gunicorn packaging pkg-resources psycopg2 redis sqlparse tz wrapt'
   copyPackages(join(project, 'packages/django'), [
     'python3-minimal',
     `${python}-minimal`,
@@ -56,19 +57,24 @@ function writeProject (): void {
   copyPackages(join(project, 'packages/redis'), ['redis-server', 'redis-tools'])
 }
 
-function writeVariables (variables: Readonly<Record<string, string>>): void {
+function writeVariables(variables: Readonly<Record<string, string>>): void {
   const all = { SECRET_KEY: 'only-for-this-trial', DB_PASSWORD: 'also-for-it', ...variables }
-  writeFileSync(join(project, '.env'), Object.entries(all).map(pair => `${pair.join('=')}\n`).join(''))
+  writeFileSync(
+    join(project, '.env'),
+    Object.entries(all)
+      .map(pair => `${pair.join('=')}\n`)
+      .join('')
+  )
 }
 
-async function visit (address: string): Promise<unknown> {
+async function visit(address: string): Promise<unknown> {
   const asked = get({ host: address, servername: HOST, headers: { host: HOST }, ca: await pebble.root() })
-  const [answer] = await once(asked, 'response') as [IncomingMessage]
+  const [answer] = (await once(asked, 'response')) as [IncomingMessage]
   return await json(answer)
 }
 
 /** @returns the reference of Redis in a registry whose password the cluster has */
-async function publishRedis (): Promise<string> {
+async function publishRedis(): Promise<string> {
   const [htpasswd, archive] = [join(directory, 'htpasswd'), join(directory, 'redis.tar')]
   writeFileSync(htpasswd, HTPASSWD)
   const registry = await startRegistry(directory, { auth: { htpasswd: { realm: 'trial', path: htpasswd } } })

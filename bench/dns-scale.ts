@@ -23,14 +23,17 @@ const { values } = parseArgs({
 const [records, nodes, changes] = [Number(values.records), Number(values.nodes), Number(values.changes)]
 
 const isMet = (small: DnsScale, large: DnsScale): boolean =>
-  large.mb <= LIMITS.mb && large.changeMs <= LIMITS.changeMs && large.changeCpuMs <= LIMITS.changeCpuMs &&
-  large.mb <= LIMITS.growth * small.mb && large.startMs <= LIMITS.growth * small.startMs
+  large.mb <= LIMITS.mb &&
+  large.changeMs <= LIMITS.changeMs &&
+  large.changeCpuMs <= LIMITS.changeCpuMs &&
+  large.mb <= LIMITS.growth * small.mb &&
+  large.startMs <= LIMITS.growth * small.startMs
 
 const pairs = [
   { what: 'static records', count: records, rows: recordRows },
   { what: 'nodes with 10 services', count: nodes, rows: nodeRows }
 ]
-const results: Array<DnsScale & { readonly what: string, readonly count: number }> = []
+const results: Array<DnsScale & { readonly what: string; readonly count: number }> = []
 let areMet = true
 for (const { what, count, rows } of pairs) {
   const small = await measureScale(rows(Math.ceil(count / 10)), changes)
@@ -38,11 +41,18 @@ for (const { what, count, rows } of pairs) {
   results.push({ what, count: Math.ceil(count / 10), ...small }, { what, count, ...large })
   areMet &&= isMet(small, large)
 }
-console.log(values.json ? JSON.stringify(results) : [
-  '| names | MB | start ms | change answered after ms (p95) | CPU ms of a change |', '|---|---|---|---|---|',
-  ...results.map(({ what, count, mb, startMs, changeMs, changeCpuMs }) =>
-    `| ${count} ${what} | ${mb.toFixed(0)} | ${startMs.toFixed(0)} | ${changeMs.toFixed(0)} | ${changeCpuMs.toFixed(1)} |`),
-  `limits: ${Object.values(LIMITS).join(', ')}; ${areMet ? 'met' : 'not met'}`,
-  loadAverageText()
-].join('\n'))
+console.log(
+  values.json
+    ? JSON.stringify(results)
+    : [
+        '| names | MB | start ms | change answered after ms (p95) | CPU ms of a change |',
+        '|---|---|---|---|---|',
+        ...results.map(
+          ({ what, count, mb, startMs, changeMs, changeCpuMs }) =>
+            `| ${count} ${what} | ${mb.toFixed(0)} | ${startMs.toFixed(0)} | ${changeMs.toFixed(0)} | ${changeCpuMs.toFixed(1)} |`
+        ),
+        `limits: ${Object.values(LIMITS).join(', ')}; ${areMet ? 'met' : 'not met'}`,
+        loadAverageText()
+      ].join('\n')
+)
 process.exitCode = areMet ? 0 : 1

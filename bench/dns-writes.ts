@@ -27,22 +27,30 @@ const { values } = parseArgs({
 })
 const [count, writes, rounds] = [values.resources, values.writes, values.rounds].map(Number) as [number, number, number]
 
-async function createResources (client: Client): Promise<void> {
+async function createResources(client: Client): Promise<void> {
   for (let from = 0; from < count; from += BATCH) {
-    const resources = Array.from({ length: Math.min(BATCH, count - from) }, (_, at) =>
-      ({ kind: 'vm', name: `vm-${from + at}`, definition: { cpus: 2 } }))
+    const resources = Array.from({ length: Math.min(BATCH, count - from) }, (_, at) => ({
+      kind: 'vm',
+      name: `vm-${from + at}`,
+      definition: { cpus: 2 }
+    }))
     await client.call('resource-batch', { body: { resources } })
   }
 }
 
-interface Cost { readonly agentMs: number, readonly roleMs: number, readonly timeMs: number }
+interface Cost {
+  readonly agentMs: number
+  readonly roleMs: number
+  readonly timeMs: number
+}
 
 /** CPU time of the agent and the role for each write, and the time until it is answered. */
-async function measureWrites (client: Client, agent: number, role: number | null, version: number): Promise<Cost> {
+async function measureWrites(client: Client, agent: number, role: number | null, version: number): Promise<Cost> {
   const cpu = (): readonly [number, number] => [cpuMs(agent), role === null ? 0 : cpuMs(role)]
   const before = cpu()
   const times: number[] = []
-  for (let at = 0; at < writes; at++) { // One at a time, since the role is told of each.
+  for (let at = 0; at < writes; at++) {
+    // One at a time, since the role is told of each.
     const startedAt = performance.now()
     await client.call('resource-create', { body: { kind: 'vm', name: `new-${version}-${at}` } })
     times.push(performance.now() - startedAt)
@@ -61,7 +69,7 @@ const medianOf = (costs: readonly Cost[]): Cost => {
 }
 
 const fleet = new Fleet()
-const found: { readonly without: Cost[], readonly withRole: Cost[] } = { without: [], withRole: [] }
+const found: { readonly without: Cost[]; readonly withRole: Cost[] } = { without: [], withRole: [] }
 try {
   const { client, pid } = await fleet.init()
   await createResources(client)
@@ -86,11 +94,17 @@ const total = withRole.agentMs + withRole.roleMs
 const isMet = total <= Math.max(LIMITS.ratio * without.agentMs, without.agentMs + LIMITS.moreMs)
 const row = (what: string, { agentMs, roleMs, timeMs }: Cost): string =>
   `| ${what} | ${[agentMs, roleMs, timeMs].map(ms => ms.toFixed(3)).join(' | ')} |`
-console.log(values.json ? JSON.stringify({ without, withRole }) : [
-  `| a write beside ${count} resources | CPU ms of the agent | of the role | ms until it is answered |`, '|---|---|---|---|',
-  row('without the name server', without), row('with it', withRole),
-  `limit: ${LIMITS.ratio} times, or ${LIMITS.moreMs} ms more; ${(total / without.agentMs).toFixed(2)}, ` +
-    `${isMet ? 'met' : 'not met'}`,
-  loadAverageText()
-].join('\n'))
+console.log(
+  values.json
+    ? JSON.stringify({ without, withRole })
+    : [
+        `| a write beside ${count} resources | CPU ms of the agent | of the role | ms until it is answered |`,
+        '|---|---|---|---|',
+        row('without the name server', without),
+        row('with it', withRole),
+        `limit: ${LIMITS.ratio} times, or ${LIMITS.moreMs} ms more; ${(total / without.agentMs).toFixed(2)}, ` +
+          `${isMet ? 'met' : 'not met'}`,
+        loadAverageText()
+      ].join('\n')
+)
 process.exitCode = isMet ? 0 : 1

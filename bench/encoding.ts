@@ -13,7 +13,7 @@ import { loadAverageText } from './measure/comparison.ts'
 /** Limit for the time that the event loop may be blocked while a state is exported and encoded. */
 const BLOCKED_MS_MAX = 50
 
-function createState (members: number, resources: number): Control {
+function createState(members: number, resources: number): Control {
   const control = founded()
   for (let at = 0; at < members; at++) {
     apply(control, 'join-requested', asking(`r${at}`, `m${at}`))
@@ -21,17 +21,26 @@ function createState (members: number, resources: number): Control {
   }
   for (let at = 0; at < resources; at++) {
     apply(control, 'resource-created', {
-      id: `vm-${at}`, kind: 'vm', name: `vm-${at}`, tags: { zone: `z${at % 8}` }, parent: '', keys: [],
+      id: `vm-${at}`,
+      kind: 'vm',
+      name: `vm-${at}`,
+      tags: { zone: `z${at % 8}` },
+      parent: '',
+      keys: [],
       definition: { image: 'debian-13', cpus: 2, memoryMb: 2_048, disks: [{ name: 'root', gb: 20 }] }
     })
   }
   return control
 }
 
-interface Measured<Result> { readonly result: Result, readonly blockedMs: number, readonly ms: number }
+interface Measured<Result> {
+  readonly result: Result
+  readonly blockedMs: number
+  readonly ms: number
+}
 
 /** @returns the result, how long it took, and the longest time in which no timer fired */
-async function measured<Result> (work: () => Promise<Result>): Promise<Measured<Result>> {
+async function measured<Result>(work: () => Promise<Result>): Promise<Measured<Result>> {
   let [last, blockedMs] = [performance.now(), 0]
   const check = (): void => {
     const now = performance.now()
@@ -50,7 +59,8 @@ async function measured<Result> (work: () => Promise<Result>): Promise<Measured<
 
 const { values } = parseArgs({
   options: {
-    members: { type: 'string', default: '10000' }, resources: { type: 'string', default: '100000' },
+    members: { type: 'string', default: '10000' },
+    resources: { type: 'string', default: '100000' },
     json: { type: 'boolean', default: false }
   }
 })
@@ -66,11 +76,15 @@ const isMet = Math.max(exported.blockedMs, encoded.blockedMs) <= BLOCKED_MS_MAX
 if (!isMet) process.exitCode = 1
 const { length } = encoded.result
 const sizes = `${control.members.size} members, ${control.resources.size} resources: ${(length / 1e6).toFixed(1)} MB`
-console.log(values.json
-  ? JSON.stringify({ members: control.members.size, resources: control.resources.size, bytes: length, figures })
-  : [
-      sizes, '| step | ms | event loop blocked, ms |', '|---|---|---|',
-      ...figures.map(({ step, ms, blockedMs }) => `| ${step} | ${ms.toFixed(0)} | ${blockedMs.toFixed(0)} |`),
-      `limit: a snapshot blocks the event loop for at most ${BLOCKED_MS_MAX} ms; ${isMet ? 'met' : 'not met'}`,
-      loadAverageText()
-    ].join('\n'))
+console.log(
+  values.json
+    ? JSON.stringify({ members: control.members.size, resources: control.resources.size, bytes: length, figures })
+    : [
+        sizes,
+        '| step | ms | event loop blocked, ms |',
+        '|---|---|---|',
+        ...figures.map(({ step, ms, blockedMs }) => `| ${step} | ${ms.toFixed(0)} | ${blockedMs.toFixed(0)} |`),
+        `limit: a snapshot blocks the event loop for at most ${BLOCKED_MS_MAX} ms; ${isMet ? 'met' : 'not met'}`,
+        loadAverageText()
+      ].join('\n')
+)

@@ -36,43 +36,58 @@ const leader = await fleet.leader()
 const follower = voters.find(one => one !== leader) ?? leader
 const store = join(fleet.directory, 'usage.db')
 
-async function enableRole (name: string, parts: string): Promise<void> {
+async function enableRole(name: string, parts: string): Promise<void> {
   const source = join(fleet.directory, `${name}.ts`)
-  writeFileSync(source, `
+  writeFileSync(
+    source,
+    `
 import { DatabaseSync } from 'node:sqlite'
 import { defineEvent, defineRole, inSqlite } from '@hivemind/role'
 import { z } from 'zod'
 const fields = { user: z.string().max(64), bytes: z.int().min(0), protocol: z.enum(['ssh', 'http']) }
 const DECLARED = defineEvent('declared', fields, { needs: 'admin' })
 const INVOICED = defineEvent('invoiced', fields, { needs: 'role' })
-export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', ${parts} })`)
+export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', ${parts} })`
+  )
   expectOk(await fleet.run(leader.name, ['role', 'enable', source, '--on', follower.name]))
 }
 
-async function appendsPerSecond (type: string): Promise<number> {
+async function appendsPerSecond(type: string): Promise<number> {
   const startMs = performance.now()
   let left = events
-  await Promise.all(Array.from({ length: IN_FLIGHT }, async () => {
-    while (left-- > 0)
-      await leader.client.log.append({ type, payload: { user: 'customer@example.com', bytes: left, protocol: 'ssh' } })
-  }))
-  return 1_000 * events / (performance.now() - startMs)
+  await Promise.all(
+    Array.from({ length: IN_FLIGHT }, async () => {
+      while (left-- > 0)
+        await leader.client.log.append({
+          type,
+          payload: { user: 'customer@example.com', bytes: left, protocol: 'ssh' }
+        })
+    })
+  )
+  return (1_000 * events) / (performance.now() - startMs)
 }
 
 /** The time runs from the handler's first call until the bench sees the last commit. */
-async function followUpsPerSecond (): Promise<number> {
-  await enableRole('billing', `events: [INVOICED], consumes: {
+async function followUpsPerSecond(): Promise<number> {
+  await enableRole(
+    'billing',
+    `events: [INVOICED], consumes: {
     usage: inSqlite(() => new DatabaseSync(${JSON.stringify(store)}), [DECLARED], (event, db, context) => {
       db.prepare('INSERT INTO usage VALUES (?, ?)').run(event.payload.bytes, Date.now())
       context.append(INVOICED, event.payload, { after: event })
     }, { from: 'oldest', setup: 'CREATE TABLE IF NOT EXISTS usage (bytes INTEGER, at INTEGER)' })
-  }`)
-  return await until('all events to be billed', async () => {
-    await pause(POLL_MS)
-    using db = new DatabaseSync(store, { readOnly: true })
-    const { count, first } = db.prepare('SELECT count(*) AS count, min(at) AS first FROM usage').get() ?? {}
-    return count === events * runs && 1_000 * count / (Date.now() - Number(first))
-  }, 600_000)
+  }`
+  )
+  return await until(
+    'all events to be billed',
+    async () => {
+      await pause(POLL_MS)
+      using db = new DatabaseSync(store, { readOnly: true })
+      const { count, first } = db.prepare('SELECT count(*) AS count, min(at) AS first FROM usage').get() ?? {}
+      return count === events * runs && (1_000 * count) / (Date.now() - Number(first))
+    },
+    600_000
+  )
 }
 
 await enableRole('meter', 'events: [DECLARED]')

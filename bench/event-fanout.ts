@@ -18,7 +18,10 @@ const P99_MS_MAX = 1_000
 const SINGLE_EVENTS = 50
 const BURST = { events: 500, inFlight: 64 } as const
 
-interface Run { readonly timesMs: readonly number[], readonly perSecond: number }
+interface Run {
+  readonly timesMs: readonly number[]
+  readonly perSecond: number
+}
 
 interface Row extends Quantiles {
   readonly cluster: string
@@ -30,13 +33,13 @@ interface Row extends Quantiles {
 const spreadOf = (values: readonly number[], digits: number): string =>
   `${Math.min(...values).toFixed(digits)} to ${Math.max(...values).toFixed(digits)}`
 
-function ratioText (ours: Row, etcd: Row): string {
+function ratioText(ours: Row, etcd: Row): string {
   const ratio = (figure: 'p50Ms' | 'p99Ms' | 'perSecond'): string => (ours[figure] / etcd[figure]).toFixed(2)
   const ofRuns = ours.runP99Ms.map((ms, run) => ms / (etcd.runP99Ms[run] ?? Number.NaN))
   return `| ratio to etcd | | ${ratio('p50Ms')} | ${ratio('p99Ms')} | ${spreadOf(ofRuns, 2)} | ${ratio('perSecond')} |`
 }
 
-async function measure (cluster: Cluster, count: number): Promise<Run> {
+async function measure(cluster: Cluster, count: number): Promise<Run> {
   const leader = cluster.addressOf(await cluster.waitForLeader())
   const members = cluster.targets.map(({ name }) => cluster.addressOf(name))
   const subscribers = await Subscribers.open(members, leader, count)
@@ -45,13 +48,13 @@ async function measure (cluster: Cluster, count: number): Promise<Run> {
     for (let event = 0; event < SINGLE_EVENTS; event++) {
       const publishedAt = performance.now()
       await subscribers.publish(1, 1)
-      timesMs.push(await subscribers.allReceived() - publishedAt)
+      timesMs.push((await subscribers.allReceived()) - publishedAt)
     }
     const startedAt = performance.now()
     await subscribers.publish(BURST.events, BURST.inFlight)
-    const burstMs = await subscribers.allReceived() - startedAt
+    const burstMs = (await subscribers.allReceived()) - startedAt
     await subscribers.checkDuplicates()
-    return { timesMs, perSecond: BURST.events * count / burstMs * 1_000 }
+    return { timesMs, perSecond: ((BURST.events * count) / burstMs) * 1_000 }
   } finally {
     subscribers.close()
   }
@@ -74,25 +77,34 @@ try {
   const results = clusters.map(cluster => ({ cluster, runs: [] as Run[] }))
   for (let run = 0; run < Number(values.runs); run++)
     for (const { cluster, runs } of results) runs.push(await measure(cluster, count))
-  const rows = results.map(({ cluster, runs }): Row => ({
-    cluster: cluster.name, ...quantilesOf(runs.flatMap(({ timesMs }) => timesMs)),
-    runP99Ms: runs.map(({ timesMs }) => quantilesOf(timesMs).p99Ms),
-    perSecond: runs.map(({ perSecond }) => perSecond).toSorted((a, b) => a - b)[Math.floor(runs.length / 2)] ?? 0
-  }))
+  const rows = results.map(
+    ({ cluster, runs }): Row => ({
+      cluster: cluster.name,
+      ...quantilesOf(runs.flatMap(({ timesMs }) => timesMs)),
+      runP99Ms: runs.map(({ timesMs }) => quantilesOf(timesMs).p99Ms),
+      perSecond: runs.map(({ perSecond }) => perSecond).toSorted((a, b) => a - b)[Math.floor(runs.length / 2)] ?? 0
+    })
+  )
   const [ours, etcd] = rows as [Row, Row?]
   const isMet = ours.p99Ms <= Math.min(P99_MS_MAX, etcd?.p99Ms ?? P99_MS_MAX)
   const limit = `${P99_MS_MAX} ms${etcd === undefined ? '' : " and at most etcd's time"}`
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(rows) : [
-    '| cluster | subscribers | event at all subscribers, p50 ms | p99 ms | p99 of single runs | deliveries per second |',
-    '|---|---|---|---|---|---|',
-    ...rows.map(({ cluster, p50Ms, p99Ms, runP99Ms, perSecond }) =>
-      `| ${cluster} | ${count} | ${p50Ms.toFixed(0)} | ${p99Ms.toFixed(0)} | ${spreadOf(runP99Ms, 0)} | ` +
-      `${perSecond.toFixed(0)} |`),
-    ...etcd === undefined ? [] : [ratioText(ours, etcd)],
-    `limit: p99 at most ${limit}, each event exactly once; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
+  console.log(
+    values.json
+      ? JSON.stringify(rows)
+      : [
+          '| cluster | subscribers | event at all subscribers, p50 ms | p99 ms | p99 of single runs | deliveries per second |',
+          '|---|---|---|---|---|---|',
+          ...rows.map(
+            ({ cluster, p50Ms, p99Ms, runP99Ms, perSecond }) =>
+              `| ${cluster} | ${count} | ${p50Ms.toFixed(0)} | ${p99Ms.toFixed(0)} | ${spreadOf(runP99Ms, 0)} | ` +
+              `${perSecond.toFixed(0)} |`
+          ),
+          ...(etcd === undefined ? [] : [ratioText(ours, etcd)]),
+          `limit: p99 at most ${limit}, each event exactly once; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
 } finally {
   for (const cluster of clusters) await cluster.stop()
 }

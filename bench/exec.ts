@@ -38,22 +38,29 @@ const { network, fleet } = cluster
 const [laptop, onLaptop, relayHost] = [new Laptop(cluster), network.prefix('c'), network.ip('client')]
 
 /** @returns the port of a relay that leads to a port of node a */
-async function openLink (port: number): Promise<number> {
-  const later = (work: () => void): void => { setTimeout(work, ROUND_TRIP_MS / 2) }
-  const copy = (from: Socket, to: Socket): Socket => from.on('data', bytes => later(() => to.write(bytes)))
-    .on('end', () => later(() => to.end())).on('error', () => later(() => to.destroy()))
+async function openLink(port: number): Promise<number> {
+  const later = (work: () => void): void => {
+    setTimeout(work, ROUND_TRIP_MS / 2)
+  }
+  const copy = (from: Socket, to: Socket): Socket =>
+    from
+      .on('data', bytes => later(() => to.write(bytes)))
+      .on('end', () => later(() => to.end()))
+      .on('error', () => later(() => to.destroy()))
   const options = { allowHalfOpen: true, noDelay: true }
   // The handshake of TCP takes a round trip too.
-  const server = createServer(options, near => setTimeout(() => {
-    const far = connect({ ...options, host: network.ip('a'), port })
-    copy(near, far)
-    copy(far, near)
-  }, ROUND_TRIP_MS)).on('connection', near => near.on('error', () => {}))
+  const server = createServer(options, near =>
+    setTimeout(() => {
+      const far = connect({ ...options, host: network.ip('a'), port })
+      copy(near, far)
+      copy(far, near)
+    }, ROUND_TRIP_MS)
+  ).on('connection', near => near.on('error', () => {}))
   await once(server.listen(0, relayHost).unref(), 'listening')
   return (server.address() as AddressInfo).port
 }
 
-async function prepareSsh (): Promise<Start> {
+async function prepareSsh(): Promise<Start> {
   const [key, known] = [join(fleet.directory, 'key'), join(fleet.directory, 'known_hosts')]
   runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key)
   writeFileSync(known, `* ${readFileSync(`${key}.pub`, 'utf8')}`)
@@ -72,7 +79,7 @@ async function prepareSsh (): Promise<Start> {
   return script => spawn('env', [...onLaptop, 'ssh', ...options, relayHost, script])
 }
 
-async function prepareCluster (): Promise<Start> {
+async function prepareCluster(): Promise<Start> {
   await fleet.init('a')
   await fleet.join('b', 'a')
   await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b')
@@ -87,13 +94,15 @@ async function prepareCluster (): Promise<Start> {
 }
 
 /** @returns the seconds from the start of the command to its end */
-async function copy (start: Start, direction: typeof DIRECTIONS[number], megabytes: number): Promise<number> {
+async function copy(start: Start, direction: (typeof DIRECTIONS)[number], megabytes: number): Promise<number> {
   const isIn = direction === 'in'
   const beganMs = performance.now()
   const child = start(isIn ? 'cat > /dev/null' : `dd if=/dev/zero bs=${MB} count=${megabytes} 2> /dev/null | cat`)
   let received = 0
   Readable.from(Array(isIn ? megabytes : 0).fill(randomBytes(MB))).pipe(child.stdin)
-  child.stdout.on('data', (bytes: Buffer) => { received += bytes.length })
+  child.stdout.on('data', (bytes: Buffer) => {
+    received += bytes.length
+  })
   child.stderr.pipe(process.stderr)
   const [code] = await once(child, 'close')
   assert.deepEqual([code, received], [0, isIn ? 0 : megabytes * MB])
@@ -101,14 +110,17 @@ async function copy (start: Start, direction: typeof DIRECTIONS[number], megabyt
 }
 
 /** The highest resident memory of each process, in MB, while so much goes in and out. */
-async function peakMemory (start: Start, megabytes: number): Promise<Record<string, number>> {
-  const role = network.processesOf('b').find(pid =>
-    commandLineOf(pid).at(-1)?.endsWith('main.js') && readlinkSync(`/proc/${pid}/cwd`).endsWith('/hypervisor'))
+async function peakMemory(start: Start, megabytes: number): Promise<Record<string, number>> {
+  const role = network
+    .processesOf('b')
+    .find(
+      pid => commandLineOf(pid).at(-1)?.endsWith('main.js') && readlinkSync(`/proc/${pid}/cwd`).endsWith('/hypervisor')
+    )
   assert.ok(role !== undefined)
   const peaks: Record<string, number> = {}
   const watched: Start = script => {
     const child = start(script)
-    const pids = { 'client': child.pid ?? 0, 'agent a': fleet.agent('a').pid, 'agent b': fleet.agent('b').pid, role }
+    const pids = { client: child.pid ?? 0, 'agent a': fleet.agent('a').pid, 'agent b': fleet.agent('b').pid, role }
     const timer = setInterval(() => {
       for (const [name, pid] of Object.entries(pids))
         peaks[name] = Math.max(peaks[name] ?? 0, Math.round(residentBytes(pid) / MB) || 0)
@@ -123,8 +135,10 @@ try {
   const [ssh, hivemind] = [await prepareSsh(), await prepareCluster()]
   for (const direction of DIRECTIONS) {
     const [theirs, ours] = [await copy(ssh, direction, 100), await copy(hivemind, direction, 100)]
-    console.log(`100 MB ${direction}: ${ours.toFixed(1)} s, ssh ${theirs.toFixed(1)} s, ` +
-      `ratio ${(ours / theirs).toFixed(2)} (limit ${RATIO_MAX})`)
+    console.log(
+      `100 MB ${direction}: ${ours.toFixed(1)} s, ssh ${theirs.toFixed(1)} s, ` +
+        `ratio ${(ours / theirs).toFixed(2)} (limit ${RATIO_MAX})`
+    )
     if (ours / theirs > RATIO_MAX) process.exitCode = 1
   }
   if (process.argv.includes('--gigabyte')) {

@@ -41,7 +41,7 @@ interface Row extends Quantiles {
 const sleep = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
 /** Kill or stop the leader while a client writes. @returns the longest time without an acknowledgement */
-async function failLeader (cluster: Cluster, fault: Fault): Promise<number> {
+async function failLeader(cluster: Cluster, fault: Fault): Promise<number> {
   const leader = await cluster.waitForLeader()
   const writer = new Writer(cluster.targets)
   try {
@@ -59,7 +59,7 @@ async function failLeader (cluster: Cluster, fault: Fault): Promise<number> {
 }
 
 /** Wait until writes are acknowledged continuously again. */
-async function waitForRecovery (writer: Writer, failedAt: number): Promise<void> {
+async function waitForRecovery(writer: Writer, failedAt: number): Promise<void> {
   const before = writer.acknowledged
   while (performance.now() - failedAt < RECOVERY_MS_MAX) {
     await sleep(STABLE_MS)
@@ -71,7 +71,7 @@ async function waitForRecovery (writer: Writer, failedAt: number): Promise<void>
 }
 
 /** Let all members compile their code for writes, and then forget how slow they were meanwhile. */
-async function settle (clusters: readonly Cluster[], ms: number): Promise<void> {
+async function settle(clusters: readonly Cluster[], ms: number): Promise<void> {
   for (const cluster of clusters) {
     await cluster.waitForLeader()
     const writer = new Writer(cluster.targets)
@@ -81,7 +81,7 @@ async function settle (clusters: readonly Cluster[], ms: number): Promise<void> 
   await sleep(ms)
 }
 
-async function measure (clusters: readonly Cluster[], runs: number, settleMs: number): Promise<readonly Row[]> {
+async function measure(clusters: readonly Cluster[], runs: number, settleMs: number): Promise<readonly Row[]> {
   const rows: Row[] = []
   for (const fault of ['killed', 'stopped'] as const) {
     if (fault === 'stopped') await settle(clusters, settleMs)
@@ -112,18 +112,24 @@ try {
   if (values.before !== undefined) clusters.push(await startRelease(values.before))
   if (withEtcd) clusters.push(await startEtcd('etcd', []))
   const rows = await measure(clusters, Number(values.runs), Number(values.settle) * 1_000)
-  const isMet = rows.every(({ cluster, fault, p50Ms, lastP50Ms }) =>
-    cluster !== 'hivemind' || Math.max(p50Ms, lastP50Ms) <= P50_MS_MAX[fault])
+  const isMet = rows.every(
+    ({ cluster, fault, p50Ms, lastP50Ms }) => cluster !== 'hivemind' || Math.max(p50Ms, lastP50Ms) <= P50_MS_MAX[fault]
+  )
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(rows) : [
-    '| cluster | leader | runs | p50 ms | p99 ms | max ms | p50 of the last five | last |', '|---|---|---|---|---|---|---|---|',
-    ...rows.map(({ cluster, fault, count, p50Ms, p99Ms, maxMs, lastP50Ms, lastMs }) => {
-      const times = [p50Ms, p99Ms, maxMs, lastP50Ms, lastMs].map(ms => ms.toFixed(0))
-      return `| ${cluster} | ${fault} | ${count} | ${times.join(' | ')} |`
-    }),
-    `limits for p50: ${P50_MS_MAX.killed} ms killed, ${P50_MS_MAX.stopped} ms stopped; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
+  console.log(
+    values.json
+      ? JSON.stringify(rows)
+      : [
+          '| cluster | leader | runs | p50 ms | p99 ms | max ms | p50 of the last five | last |',
+          '|---|---|---|---|---|---|---|---|',
+          ...rows.map(({ cluster, fault, count, p50Ms, p99Ms, maxMs, lastP50Ms, lastMs }) => {
+            const times = [p50Ms, p99Ms, maxMs, lastP50Ms, lastMs].map(ms => ms.toFixed(0))
+            return `| ${cluster} | ${fault} | ${count} | ${times.join(' | ')} |`
+          }),
+          `limits for p50: ${P50_MS_MAX.killed} ms killed, ${P50_MS_MAX.stopped} ms stopped; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
 } finally {
   for (const cluster of clusters) await cluster.stop()
 }

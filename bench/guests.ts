@@ -20,14 +20,20 @@ const MIB = 1024 * 1024
 
 const { values } = parseArgs({
   options: {
-    guests: { type: 'string', default: '5000' }, runs: { type: 'string', default: '30' },
+    guests: { type: 'string', default: '5000' },
+    runs: { type: 'string', default: '30' },
     json: { type: 'boolean', default: false }
   }
 })
 const [guests, runs] = [Number(values.guests), Number(values.runs)]
 const nameOf = (at: number): string => `guest-${String(at).padStart(5, '0')}`
 
-interface Shown { readonly name: string, readonly state: string, readonly node: string, readonly address: string }
+interface Shown {
+  readonly name: string
+  readonly state: string
+  readonly node: string
+  readonly address: string
+}
 
 const fleet = new Fleet()
 try {
@@ -44,21 +50,27 @@ try {
     for await (const { problem } of reply.rows) if (problem !== undefined) throw new Error(problem.detail)
     return null
   }
-  const list = async (): Promise<readonly Shown[]> => await ask('vm-list', {}) as readonly Shown[]
+  const list = async (): Promise<readonly Shown[]> => (await ask('vm-list', {})) as readonly Shown[]
   await until('the network', async () => {
     await ask('network-add', { name: 'lan', subnet: '10.20.0.0/16' })
     return true
   })
   const definition = { memoryMiB: 64, networks: [{ network: 'lan' }] }
   for (let from = 0; from < guests; from += BATCH) {
-    await Promise.all(Array.from({ length: Math.min(BATCH, guests - from) }, async (_, at) => {
-      await client.call('resource-create', { body: { kind: 'vm', name: nameOf(from + at), definition } })
-    }))
+    await Promise.all(
+      Array.from({ length: Math.min(BATCH, guests - from) }, async (_, at) => {
+        await client.call('resource-create', { body: { kind: 'vm', name: nameOf(from + at), definition } })
+      })
+    )
   }
-  await until('all guests with an address', async () => {
-    const all = await list()
-    return all.length === guests && all.every(({ address }) => address !== '')
-  }, 300_000)
+  await until(
+    'all guests with an address',
+    async () => {
+      const all = await list()
+      return all.length === guests && all.every(({ address }) => address !== '')
+    },
+    300_000
+  )
   const timed = async (work: () => Promise<unknown>): Promise<number> => {
     const startedAt = performance.now()
     await work()
@@ -80,25 +92,53 @@ try {
   const all = await list()
   const running = all.filter(({ state, node }) => state === 'running' && node !== '').length
   const row = {
-    guests, listP50Ms: quantilesOf(lists).p50Ms, listP99Ms: quantilesOf(lists).p99Ms,
-    placeP50Ms: quantilesOf(found).p50Ms, placeP99Ms: quantilesOf(found).p99Ms,
-    startP50Ms: quantilesOf(placed).p50Ms, startP99Ms: quantilesOf(placed).p99Ms, placeCpuMs, atOnceMs, running,
-    sameAddress: all.length - new Set(all.map(({ address }) => address)).size, memoryMiB: unsharedBytes(pid) / MIB
+    guests,
+    listP50Ms: quantilesOf(lists).p50Ms,
+    listP99Ms: quantilesOf(lists).p99Ms,
+    placeP50Ms: quantilesOf(found).p50Ms,
+    placeP99Ms: quantilesOf(found).p99Ms,
+    startP50Ms: quantilesOf(placed).p50Ms,
+    startP99Ms: quantilesOf(placed).p99Ms,
+    placeCpuMs,
+    atOnceMs,
+    running,
+    sameAddress: all.length - new Set(all.map(({ address }) => address)).size,
+    memoryMiB: unsharedBytes(pid) / MIB
   }
-  const isMet = row.listP50Ms <= LIST_MS_MAX && row.placeP50Ms <= PLACE_MS_MAX && row.sameAddress === 0 &&
+  const isMet =
+    row.listP50Ms <= LIST_MS_MAX &&
+    row.placeP50Ms <= PLACE_MS_MAX &&
+    row.sameAddress === 0 &&
     running === runs + AT_ONCE
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(row) : [
-    '| guests | list, p50 ms | p99 ms | find a node for one, p50 ms | p99 ms ' +
-      '| start one, p50 ms | p99 ms | CPU time of placement for it, ms ' +
-      `| start ${AT_ONCE} at once, ms | addresses given twice | memory of placement, MiB |`,
-    '|---|---|---|---|---|---|---|---|---|---|---|',
-    `| ${[guests, ...[
-      row.listP50Ms, row.listP99Ms, row.placeP50Ms, row.placeP99Ms, row.startP50Ms, row.startP99Ms, placeCpuMs,
-      atOnceMs, row.sameAddress, row.memoryMiB
-    ].map(figure => figure.toFixed(0))].join(' | ')} |`,
-    `limits: ${LIST_MS_MAX} ms for a list, ${PLACE_MS_MAX} ms to find a node, no address twice; ` +
-      (isMet ? 'met' : 'not met'),
-    loadAverageText()
-  ].join('\n'))
-} finally { await fleet.stop() }
+  console.log(
+    values.json
+      ? JSON.stringify(row)
+      : [
+          '| guests | list, p50 ms | p99 ms | find a node for one, p50 ms | p99 ms ' +
+            '| start one, p50 ms | p99 ms | CPU time of placement for it, ms ' +
+            `| start ${AT_ONCE} at once, ms | addresses given twice | memory of placement, MiB |`,
+          '|---|---|---|---|---|---|---|---|---|---|---|',
+          `| ${[
+            guests,
+            ...[
+              row.listP50Ms,
+              row.listP99Ms,
+              row.placeP50Ms,
+              row.placeP99Ms,
+              row.startP50Ms,
+              row.startP99Ms,
+              placeCpuMs,
+              atOnceMs,
+              row.sameAddress,
+              row.memoryMiB
+            ].map(figure => figure.toFixed(0))
+          ].join(' | ')} |`,
+          `limits: ${LIST_MS_MAX} ms for a list, ${PLACE_MS_MAX} ms to find a node, no address twice; ` +
+            (isMet ? 'met' : 'not met'),
+          loadAverageText()
+        ].join('\n')
+  )
+} finally {
+  await fleet.stop()
+}

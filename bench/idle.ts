@@ -15,19 +15,26 @@ import { cpuMs, parsePeer, residentBytes, wakeUpsOf } from './measure/processes.
 const CPU_PERCENT_MAX = 2
 const MB_MAX = 130
 
-interface IdleProcess { readonly name: string, readonly pid: number }
-interface Processes { readonly processes: readonly IdleProcess[], readonly stop: () => unknown }
+interface IdleProcess {
+  readonly name: string
+  readonly pid: number
+}
+interface Processes {
+  readonly processes: readonly IdleProcess[]
+  readonly stop: () => unknown
+}
 
-async function startCluster (start: typeof startHivemind): Promise<Processes> {
+async function startCluster(start: typeof startHivemind): Promise<Processes> {
   const cluster = await start()
   const leader = await cluster.waitForLeader()
   const processes = cluster.targets.map(({ name }) => ({
-    name: `${cluster.name}, ${name === leader ? 'leader' : 'follower'}`, pid: cluster.pid(name)
+    name: `${cluster.name}, ${name === leader ? 'leader' : 'follower'}`,
+    pid: cluster.pid(name)
   }))
   return { processes, stop: () => cluster.stop() }
 }
 
-async function startSerfAgent (): Promise<Processes> {
+async function startSerfAgent(): Promise<Processes> {
   const { child } = await startSerf()
   return { processes: [{ name: 'serf', pid: child.pid ?? 0 }], stop: () => child.kill('SIGTERM') }
 }
@@ -54,20 +61,29 @@ try {
   const before = processes.map(({ pid }) => ({ cpu: cpuMs(pid), wakeUps: wakeUpsOf(pid) }))
   await sleep(seconds * 1_000)
   const rows = processes.map(({ name, pid }, at) => ({
-    name, mb: residentBytes(pid) / 1e6,
+    name,
+    mb: residentBytes(pid) / 1e6,
     cpuPercent: (cpuMs(pid) - (before[at]?.cpu ?? 0)) / seconds / 10,
     wakeUpsPerSecond: (wakeUpsOf(pid) - (before[at]?.wakeUps ?? 0)) / seconds
   }))
-  const isMet = rows.every(({ name, cpuPercent, mb }) =>
-    !name.startsWith('hivemind') || (cpuPercent <= CPU_PERCENT_MAX && mb <= MB_MAX))
+  const isMet = rows.every(
+    ({ name, cpuPercent, mb }) => !name.startsWith('hivemind') || (cpuPercent <= CPU_PERCENT_MAX && mb <= MB_MAX)
+  )
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(rows) : [
-    '| process | MB | CPU % | wake-ups per second |', '|---|---|---|---|',
-    ...rows.map(({ name, mb, cpuPercent, wakeUpsPerSecond }) =>
-      `| ${name} | ${mb.toFixed(0)} | ${cpuPercent.toFixed(2)} | ${wakeUpsPerSecond.toFixed(0)} |`),
-    `limits for a voter: ${CPU_PERCENT_MAX} % of a core and ${MB_MAX} MB; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
+  console.log(
+    values.json
+      ? JSON.stringify(rows)
+      : [
+          '| process | MB | CPU % | wake-ups per second |',
+          '|---|---|---|---|',
+          ...rows.map(
+            ({ name, mb, cpuPercent, wakeUpsPerSecond }) =>
+              `| ${name} | ${mb.toFixed(0)} | ${cpuPercent.toFixed(2)} | ${wakeUpsPerSecond.toFixed(0)} |`
+          ),
+          `limits for a voter: ${CPU_PERCENT_MAX} % of a core and ${MB_MAX} MB; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
 } finally {
   for (const { stop } of started) await stop()
 }

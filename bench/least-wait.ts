@@ -27,7 +27,9 @@ import { agent, measure, paced } from './measure/traffic/web-load.ts'
 const SPEEDS = [1.5, 1, 1, 0.5]
 /** How long requests take on average, and how many of 200 are such. */
 const PATHS = [
-  { path: '/read', ms: 5, share: 120 }, { path: '/write', ms: 20, share: 79 }, { path: '/report', ms: 300, share: 1 }
+  { path: '/read', ms: 5, share: 120 },
+  { path: '/write', ms: 20, share: 79 },
+  { path: '/report', ms: 300, share: 1 }
 ]
 const SHARES = 200
 const MEDIAN_RATIO_MAX = 1.1
@@ -52,26 +54,29 @@ const { values } = parseArgs({
   }
 })
 
-interface Arrival { readonly atMs: number, readonly path: string }
+interface Arrival {
+  readonly atMs: number
+  readonly path: string
+}
 
 /** Requests at random moments, each with the time that it takes on a node of speed 1. */
-function arrivalsOf ({ slots, load, scale }: typeof CASES[number], seconds: number): readonly Arrival[] {
+function arrivalsOf({ slots, load, scale }: (typeof CASES)[number], seconds: number): readonly Arrival[] {
   const source = { prng: prng(Number(values.seed)) }
   const exponential = (): number => -Math.log((draw(source, 2 ** 31) + 1) / 2 ** 31)
-  const meanMs = PATHS.reduce((sum, { ms, share }) => sum + ms * scale * share / SHARES, 0)
+  const meanMs = PATHS.reduce((sum, { ms, share }) => sum + (ms * scale * share) / SHARES, 0)
   const gapMs = meanMs / load / slots / SPEEDS.reduce((one, other) => one + other)
   const all = PATHS.flatMap(one => Array.from({ length: one.share }, () => one))
   let left = [...all]
   const arrivals: Arrival[] = []
   for (let atMs = 0; atMs < seconds * 1_000; atMs += gapMs * exponential()) {
     if (left.length === 0) left = [...all]
-    const [{ path, ms }] = left.splice(draw(source, left.length), 1) as [typeof PATHS[number]]
+    const [{ path, ms }] = left.splice(draw(source, left.length), 1) as [(typeof PATHS)[number]]
     arrivals.push({ atMs, path: `${path}/${(ms * scale * (0.5 + exponential() / 2)).toFixed(1)}` })
   }
   return arrivals
 }
 
-function routeOf (path: string): Route {
+function routeOf(path: string): Route {
   const route = readRoute({ id: path, name: path.slice(1), definition: { host: HOST, path, to: ['service:bench'] } })
   if (typeof route === 'string') throw new Error(route)
   return route
@@ -90,16 +95,23 @@ ${ports.map(port => `    server 127.0.0.1:${port};\n`).join('')}    keepalive 25
   }
 `
 
-interface Result { readonly leastWait: Quantiles, readonly leastConn: Quantiles }
+interface Result {
+  readonly leastWait: Quantiles
+  readonly leastConn: Quantiles
+}
 
 /** Sends the same requests to both. */
-async function run (one: typeof CASES[number]): Promise<Result> {
+async function run(one: (typeof CASES)[number]): Promise<Result> {
   const nginx = new Nginx()
   const groups = [0, 1].map(() => SPEEDS.map(speed => new SlowServer(one.slots, speed)))
   try {
-    const [ours = [], others = []] = await Promise.all(groups.map(servers =>
-      Promise.all(servers.map(server => server.listen()))))
-    await nginx.start(PATHS.map(({ path }) => routeOf(path)), leastConnServer(others))
+    const [ours = [], others = []] = await Promise.all(
+      groups.map(servers => Promise.all(servers.map(server => server.listen())))
+    )
+    await nginx.start(
+      PATHS.map(({ path }) => routeOf(path)),
+      leastConnServer(others)
+    )
     const pools = { 'service:bench': ours.map(port => instanceAt('127.0.0.1', port, String(port))) }
     const body = JSON.stringify({ writer: 1, index: 1, pools })
     await nginx.ask('', '/instances', { socket: FILES.control, method: 'PUT', body })
@@ -128,32 +140,52 @@ interface Row extends Result {
 }
 
 /** The rows of an earlier release for the same seed. Its own limits do not count. */
-async function runRelease (release: string): Promise<readonly Row[]> {
+async function runRelease(release: string): Promise<readonly Row[]> {
   const words = ['bench/least-wait.ts', '--seconds', values.seconds, '--seed', values.seed, '--json']
   const { stdout } = spawn(process.execPath, ['--conditions=hivemind-src', ...words], {
-    cwd: requireRelease(release).root, stdio: ['ignore', 'pipe', 'inherit']
+    cwd: requireRelease(release).root,
+    stdio: ['ignore', 'pipe', 'inherit']
   })
   return (JSON.parse(await text(stdout)) as readonly Row[]).map(row => ({ ...row, release }))
 }
 
 const earlier = values.before === undefined ? [] : runRelease(values.before)
-const rows: readonly Row[] = await Promise.all(CASES.map(async one => {
-  const { leastWait, leastConn } = await run(one)
-  const [p50Ratio, p99Ratio] = [leastWait.p50Ms / leastConn.p50Ms, leastWait.p99Ms / leastConn.p99Ms]
-  const isMet = p50Ratio <= MEDIAN_RATIO_MAX && p99Ratio <= one.p99RatioMax
-  return { slots: one.slots, requests: leastWait.count, leastWait, leastConn, p50Ratio, p99Ratio, isMet }
-}))
+const rows: readonly Row[] = await Promise.all(
+  CASES.map(async one => {
+    const { leastWait, leastConn } = await run(one)
+    const [p50Ratio, p99Ratio] = [leastWait.p50Ms / leastConn.p50Ms, leastWait.p99Ms / leastConn.p99Ms]
+    const isMet = p50Ratio <= MEDIAN_RATIO_MAX && p99Ratio <= one.p99RatioMax
+    return { slots: one.slots, requests: leastWait.count, leastWait, leastConn, p50Ratio, p99Ratio, isMet }
+  })
+)
 if (rows.some(({ isMet }) => !isMet)) process.exitCode = 1
 agent.destroy()
-const shown = [...rows, ...await earlier]
-console.log(values.json ? JSON.stringify(shown) : [
-  '| balancer | requests at once | requests | p50 ms | least_conn | ratio | p99 ms | least_conn | ratio |',
-  '|---|---|---|---|---|---|---|---|---|',
-  ...shown.map(({ release = 'hivemind', slots, requests, leastWait, leastConn, p50Ratio, p99Ratio }) => `| ${[
-    release, slots, requests, leastWait.p50Ms.toFixed(0), leastConn.p50Ms.toFixed(0), p50Ratio.toFixed(2),
-    leastWait.p99Ms.toFixed(0), leastConn.p99Ms.toFixed(0), p99Ratio.toFixed(2)
-  ].join(' | ')} |`),
-  ...CASES.map(({ slots, p99RatioMax }, at) => `limit: with ${slots}, p99 at most ${p99RatioMax} times and median at ` +
-    `most ${MEDIAN_RATIO_MAX} times least_conn; ${rows[at]?.isMet ? 'met' : 'not met'}`),
-  loadAverageText()
-].join('\n'))
+const shown = [...rows, ...(await earlier)]
+console.log(
+  values.json
+    ? JSON.stringify(shown)
+    : [
+        '| balancer | requests at once | requests | p50 ms | least_conn | ratio | p99 ms | least_conn | ratio |',
+        '|---|---|---|---|---|---|---|---|---|',
+        ...shown.map(
+          ({ release = 'hivemind', slots, requests, leastWait, leastConn, p50Ratio, p99Ratio }) =>
+            `| ${[
+              release,
+              slots,
+              requests,
+              leastWait.p50Ms.toFixed(0),
+              leastConn.p50Ms.toFixed(0),
+              p50Ratio.toFixed(2),
+              leastWait.p99Ms.toFixed(0),
+              leastConn.p99Ms.toFixed(0),
+              p99Ratio.toFixed(2)
+            ].join(' | ')} |`
+        ),
+        ...CASES.map(
+          ({ slots, p99RatioMax }, at) =>
+            `limit: with ${slots}, p99 at most ${p99RatioMax} times and median at ` +
+            `most ${MEDIAN_RATIO_MAX} times least_conn; ${rows[at]?.isMet ? 'met' : 'not met'}`
+        ),
+        loadAverageText()
+      ].join('\n')
+)

@@ -28,22 +28,27 @@ const FLOOD = `yes ${'x'.repeat(200)}`
 
 const { values } = parseArgs({
   options: {
-    'runs': { type: 'string', default: '11' }, 'flood-seconds': { type: 'string', default: '40' },
-    'json': { type: 'boolean', default: false }
+    runs: { type: 'string', default: '11' },
+    'flood-seconds': { type: 'string', default: '40' },
+    json: { type: 'boolean', default: false }
   }
 })
 enterOwnNetwork()
 const cleanup = new Cleanup()
 const cluster = new AppHosts(cleanup)
 
-const service = (line: string, replicas: number = HOSTS.length) =>
-  ({ image: 'box', command: ['/bin/busybox', 'sh', '-c', line], mem_limit: '32M', deploy: { replicas } })
+const service = (line: string, replicas: number = HOSTS.length) => ({
+  image: 'box',
+  command: ['/bin/busybox', 'sh', '-c', line],
+  mem_limit: '32M',
+  deploy: { replicas }
+})
 
 /** Each burst has about 3 MiB. */
-const talker = (bursts: number) => service(
-  `for i in $$(seq ${bursts}); do ${FLOOD} | head -n 13000; sleep 0.8; done; while sleep 1; do echo tick; done`)
+const talker = (bursts: number) =>
+  service(`for i in $$(seq ${bursts}); do ${FLOOD} | head -n 13000; sleep 0.8; done; while sleep 1; do echo tick; done`)
 
-async function deploy (): Promise<void> {
+async function deploy(): Promise<void> {
   await cluster.fleet.voters(HOSTS.length)
   await cluster.hivemind('role', 'enable', 'hypervisor')
   const [image, file] = [join(cluster.fleet.directory, 'box.tar'), join(cluster.fleet.directory, 'compose.yaml')]
@@ -56,23 +61,27 @@ async function deploy (): Promise<void> {
 }
 
 /** The most that a replica of a service has on its disk, with the file that conmon writes. */
-function largestMiB (name: string): number {
+function largestMiB(name: string): number {
   const logs = globSync(`${cluster.fleet.directory}/*/roles/*/logs/*`).filter(log => readOwner(log)?.service === name)
-  return Math.max(...logs.map(log => {
-    const files = globSync([join(log, '*.log'), join(log, '../../guests', basename(log), 'container/output.log*')])
-      .flatMap(path => statSync(path, { throwIfNoEntry: false }) ?? [])
-    return [...new Map(files.map(({ ino, size }) => [ino, size])).values()].reduce((sum, size) => sum + size, 0) / MIB
-  }))
+  return Math.max(
+    ...logs.map(log => {
+      const files = globSync([
+        join(log, '*.log'),
+        join(log, '../../guests', basename(log), 'container/output.log*')
+      ]).flatMap(path => statSync(path, { throwIfNoEntry: false }) ?? [])
+      return [...new Map(files.map(({ ino, size }) => [ino, size])).values()].reduce((sum, size) => sum + size, 0) / MIB
+    })
+  )
 }
 
-async function lastMinuteMs (name: string): Promise<number> {
+async function lastMinuteMs(name: string): Promise<number> {
   const startedMs = performance.now()
   const printed = await cluster.hivemind('app', 'logs', 'shop', name, '--since', '1m')
   if (!/^(\S+ \| tick\n){150,200}$/.test(printed)) throw new Error(`the last minute of ${name} has other lines`)
   return performance.now() - startedMs
 }
 
-async function measureSince () {
+async function measureSince() {
   await until('the end of the bursts', async () => {
     await pause(5_000)
     return !(await cluster.hivemind('app', 'logs', 'shop', 'large', '--tail', '1')).includes('x')
@@ -88,12 +97,14 @@ async function measureSince () {
   }
   clearInterval(load)
   return {
-    smallMiB: largestMiB('small'), smallP50Ms: quantilesOf(small).p50Ms,
-    largeMiB: largestMiB('large'), largeP50Ms: quantilesOf(large).p50Ms
+    smallMiB: largestMiB('small'),
+    smallP50Ms: quantilesOf(small).p50Ms,
+    largeMiB: largestMiB('large'),
+    largeP50Ms: quantilesOf(large).p50Ms
   }
 }
 
-async function floodPeakMiB (seconds: number): Promise<number> {
+async function floodPeakMiB(seconds: number): Promise<number> {
   let peak = 0
   for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs; await pause(250))
     peak = Math.max(peak, largestMiB('flood'))
@@ -107,13 +118,23 @@ try {
   const floodMiB = await floodPeakMiB(Number(values['flood-seconds']))
   for (const host of HOSTS) await cluster.fleet.kill(host)
   const row = { ...since, floodMiB, unattendedMiB: await floodPeakMiB(Number(values['flood-seconds']) / 4) }
-  const isMet = row.largeP50Ms <= RATIO_MAX * row.smallP50Ms &&
+  const isMet =
+    row.largeP50Ms <= RATIO_MAX * row.smallP50Ms &&
     [row.floodMiB, row.unattendedMiB].every(size => size > 0 && size <= FLOOD_MIB_MAX)
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(row) : [
-    '| small log, MiB | its last minute, p50 ms | large log, MiB | its last minute, p50 ms | flood, MiB | without an agent, MiB |',
-    '|---|---|---|---|---|---|', `| ${Object.values(row).map(figure => figure.toFixed(0)).join(' | ')} |`,
-    `limits: ${RATIO_MAX} times as long, ${FLOOD_MIB_MAX} MiB for a replica; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
-} finally { cleanup.run() }
+  console.log(
+    values.json
+      ? JSON.stringify(row)
+      : [
+          '| small log, MiB | its last minute, p50 ms | large log, MiB | its last minute, p50 ms | flood, MiB | without an agent, MiB |',
+          '|---|---|---|---|---|---|',
+          `| ${Object.values(row)
+            .map(figure => figure.toFixed(0))
+            .join(' | ')} |`,
+          `limits: ${RATIO_MAX} times as long, ${FLOOD_MIB_MAX} MiB for a replica; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
+} finally {
+  cleanup.run()
+}

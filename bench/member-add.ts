@@ -17,13 +17,13 @@ const ETCD_HEALTHY_MS = 6_000
 
 interface GrowingCluster {
   readonly name: string
-  fill (entries: number): Promise<void>
+  fill(entries: number): Promise<void>
   /** Add a voter and wait until it has caught up. */
-  addMember (name: string): Promise<AddedMember>
-  stop (): Promise<void>
+  addMember(name: string): Promise<AddedMember>
+  stop(): Promise<void>
 }
 
-async function startHivemind (): Promise<GrowingCluster> {
+async function startHivemind(): Promise<GrowingCluster> {
   const fleet = new Fleet()
   await fleet.voters(3)
   const token = await fleet.token(['--voter', '--uses', '1000'])
@@ -49,7 +49,7 @@ async function startHivemind (): Promise<GrowingCluster> {
   }
 }
 
-async function startPeer (): Promise<GrowingCluster> {
+async function startPeer(): Promise<GrowingCluster> {
   const etcd = await startEtcd('etcd', [])
   return {
     ...etcd,

@@ -19,7 +19,10 @@ import { quantilesOf } from './measure/quantiles.ts'
 const KILLED_P50_MS_MAX = 1_000
 
 const TEXTS: Readonly<Record<Scenario, string>> = {
-  killed: 'killed', left: 'left', joined: 'joined, agent was running', started: 'joined, with start of the agent',
+  killed: 'killed',
+  left: 'left',
+  joined: 'joined, agent was running',
+  started: 'joined, with start of the agent',
   event: 'event'
 }
 
@@ -35,7 +38,7 @@ const { values } = parseArgs({
 })
 
 /** @throws {Error} when an option is not a whole number in its range */
-function parseNumber (option: string, text: string, min: number, max: number): number {
+function parseNumber(option: string, text: string, min: number, max: number): number {
   const number = Number(text)
   if (Number.isInteger(number) && number >= min && number <= max) return number
   throw new Error(`--${option} is ${text}, expected a whole number from ${min} to ${max}`)
@@ -53,7 +56,8 @@ for (const members of sizes) {
     const group = await start()
     try {
       results.push(await measureGroup(group, { members, runs, pauseMs, settleMs }, line => console.error(line)))
-    } catch (error) { // Keep the results of the other groups, which took minutes.
+    } catch (error) {
+      // Keep the results of the other groups, which took minutes.
       console.error(`no result for ${members} members of ${group.product}: ${String(error)}`)
       process.exitCode = 1
     } finally {
@@ -63,18 +67,33 @@ for (const members of sizes) {
 }
 
 const own = results.filter(({ product }) => product === 'hivemind')
-const isMet = own.length === sizes.length && own.every(({ timesMs, missing }) =>
-  quantilesOf(timesMs.killed).p50Ms <= KILLED_P50_MS_MAX && SCENARIOS.every(scenario => missing[scenario] === 0))
+const isMet =
+  own.length === sizes.length &&
+  own.every(
+    ({ timesMs, missing }) =>
+      quantilesOf(timesMs.killed).p50Ms <= KILLED_P50_MS_MAX && SCENARIOS.every(scenario => missing[scenario] === 0)
+  )
 if (!isMet) process.exitCode = 1
-console.log(values.json ? JSON.stringify(results) : [
-  '| members | event | agents | runs | p50 ms | p99 ms | max ms | missed |', '|---|---|---|---|---|---|---|---|',
-  ...results.flatMap(({ members, product, timesMs, missing }) => SCENARIOS.map(scenario => {
-    const { count, p50Ms, p99Ms, maxMs } = quantilesOf(timesMs[scenario])
-    const times = [p50Ms, p99Ms, maxMs].map(ms => ms.toFixed(0)).join(' | ')
-    return `| ${members} | ${TEXTS[scenario]} | ${product} | ${count} | ${times} | ${missing[scenario]} |`
-  })),
-  '', '| members | agents | MB | idle CPU % | load average |', '|---|---|---|---|---|',
-  ...results.map(({ members, product, idleMb, idleCpuPercent, loadAverage }) =>
-    `| ${members} | ${product} | ${idleMb.toFixed(0)} | ${idleCpuPercent.toFixed(2)} | ${loadAverage.toFixed(1)} |`),
-  `limits: killed known to all within ${KILLED_P50_MS_MAX} ms (p50), nothing missed; ${isMet ? 'met' : 'not met'}`
-].join('\n'))
+console.log(
+  values.json
+    ? JSON.stringify(results)
+    : [
+        '| members | event | agents | runs | p50 ms | p99 ms | max ms | missed |',
+        '|---|---|---|---|---|---|---|---|',
+        ...results.flatMap(({ members, product, timesMs, missing }) =>
+          SCENARIOS.map(scenario => {
+            const { count, p50Ms, p99Ms, maxMs } = quantilesOf(timesMs[scenario])
+            const times = [p50Ms, p99Ms, maxMs].map(ms => ms.toFixed(0)).join(' | ')
+            return `| ${members} | ${TEXTS[scenario]} | ${product} | ${count} | ${times} | ${missing[scenario]} |`
+          })
+        ),
+        '',
+        '| members | agents | MB | idle CPU % | load average |',
+        '|---|---|---|---|---|',
+        ...results.map(
+          ({ members, product, idleMb, idleCpuPercent, loadAverage }) =>
+            `| ${members} | ${product} | ${idleMb.toFixed(0)} | ${idleCpuPercent.toFixed(2)} | ${loadAverage.toFixed(1)} |`
+        ),
+        `limits: killed known to all within ${KILLED_P50_MS_MAX} ms (p50), nothing missed; ${isMet ? 'met' : 'not met'}`
+      ].join('\n')
+)

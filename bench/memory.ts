@@ -24,7 +24,7 @@ interface Row {
 }
 
 /** Write up to each number of entries, and measure the memory. */
-async function measure (cluster: Cluster, steps: readonly number[]): Promise<readonly Row[]> {
+async function measure(cluster: Cluster, steps: readonly number[]): Promise<readonly Row[]> {
   const rows: Row[] = []
   let written = 0
   for (const entries of steps) {
@@ -52,15 +52,27 @@ const starts = [startHivemind, ...(withEtcd ? [() => startEtcd('etcd', [])] : []
 const rows: Row[] = []
 for (const start of starts) {
   const cluster = await start()
-  try { rows.push(...await measure(cluster, steps)) } finally { await cluster.stop() }
+  try {
+    rows.push(...(await measure(cluster, steps)))
+  } finally {
+    await cluster.stop()
+  }
 }
-const isMet = rows.every(({ cluster, entries, mb }) =>
-  cluster !== 'hivemind' || mb <= (entries === 0 ? EMPTY_MB_MAX : LOADED_MB_MAX))
+const isMet = rows.every(
+  ({ cluster, entries, mb }) => cluster !== 'hivemind' || mb <= (entries === 0 ? EMPTY_MB_MAX : LOADED_MB_MAX)
+)
 if (!isMet) process.exitCode = 1
-console.log(values.json ? JSON.stringify(rows) : [
-  '| cluster | writes | MB | MB not shared |', '|---|---|---|---|',
-  ...rows.map(({ cluster, entries, mb, unsharedMb }) =>
-    `| ${cluster} | ${entries} | ${mb.toFixed(0)} | ${unsharedMb.toFixed(0)} |`),
-  `limits: ${EMPTY_MB_MAX} MB before any write, ${LOADED_MB_MAX} MB after; ${isMet ? 'met' : 'not met'}`,
-  loadAverageText()
-].join('\n'))
+console.log(
+  values.json
+    ? JSON.stringify(rows)
+    : [
+        '| cluster | writes | MB | MB not shared |',
+        '|---|---|---|---|',
+        ...rows.map(
+          ({ cluster, entries, mb, unsharedMb }) =>
+            `| ${cluster} | ${entries} | ${mb.toFixed(0)} | ${unsharedMb.toFixed(0)} |`
+        ),
+        `limits: ${EMPTY_MB_MAX} MB before any write, ${LOADED_MB_MAX} MB after; ${isMet ? 'met' : 'not met'}`,
+        loadAverageText()
+      ].join('\n')
+)

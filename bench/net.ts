@@ -14,7 +14,10 @@ const ROUND_TRIPS = 20_000
 const THROUGHPUT_MS = 4_000
 const DIALS = 30
 
-interface Started { readonly id: string, readonly addresses: readonly string[] }
+interface Started {
+  readonly id: string
+  readonly addresses: readonly string[]
+}
 
 const noHandlers: NetEvents = {
   onFrame: () => undefined,
@@ -27,12 +30,12 @@ const noHandlers: NetEvents = {
   onJoinRequest: async (_from, frame) => frame
 }
 
-function cpuMs (): number {
+function cpuMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1_000
 }
 
-async function start (encryption: Encryption, events: (net: () => Net) => Partial<NetEvents>): Promise<Net> {
+async function start(encryption: Encryption, events: (net: () => Net) => Partial<NetEvents>): Promise<Net> {
   const options = { identity: await createIdentity(), listen: ['127.0.0.1:0'], encryption: [encryption] }
   const net: Net = libp2pNet(options)({ ...noHandlers, ...events(() => net) })
   await net.start()
@@ -40,10 +43,10 @@ async function start (encryption: Encryption, events: (net: () => Net) => Partia
 }
 
 /** The other process: returns frames of `ask`, counts bytes of `raft`, and reports the count when it gets `swim`. */
-async function runServer (encryption: Encryption): Promise<void> {
+async function runServer(encryption: Encryption): Promise<void> {
   let bytes = 0
   const net = await start(encryption, net => ({
-    onFrame (from, protocol, frame) {
+    onFrame(from, protocol, frame) {
       if (protocol === 'ask') net().send(from, 'ask', frame)
       else if (protocol === 'raft') bytes += frame.byteLength
       else net().send(from, 'swim', new Uint8Array(new Float64Array([bytes, cpuMs()]).buffer))
@@ -56,7 +59,7 @@ async function runServer (encryption: Encryption): Promise<void> {
 }
 
 /** @returns sorted times, in milliseconds */
-async function roundTrips (net: Net, server: NodeId, onAnswer: (resolve: () => void) => void): Promise<number[]> {
+async function roundTrips(net: Net, server: NodeId, onAnswer: (resolve: () => void) => void): Promise<number[]> {
   const times: number[] = []
   for (let count = 0; count < ROUND_TRIPS; count++) {
     const sentAt = performance.now()
@@ -69,10 +72,10 @@ async function roundTrips (net: Net, server: NodeId, onAnswer: (resolve: () => v
 }
 
 /** Send as fast as possible for a while. @returns the longest time that the event loop was blocked, in milliseconds */
-async function sendContinuously (net: Net, server: NodeId, bytes: number): Promise<number> {
+async function sendContinuously(net: Net, server: NodeId, bytes: number): Promise<number> {
   const until = performance.now() + THROUGHPUT_MS
   let blockedMs = 0
-  for (let turnAt = performance.now(); turnAt < until;) {
+  for (let turnAt = performance.now(); turnAt < until; ) {
     for (let count = 0; count < 128 && net.send(server, 'raft', new Uint8Array(bytes)); count++);
     await new Promise(resolve => setImmediate(resolve))
     blockedMs = Math.max(blockedMs, performance.now() - turnAt)
@@ -82,7 +85,7 @@ async function sendContinuously (net: Net, server: NodeId, bytes: number): Promi
 }
 
 /** The mean time of a dial with a join request. Each is from another node: the connections of one are limited. */
-async function dialMs (encryption: Encryption, address: string): Promise<number> {
+async function dialMs(encryption: Encryption, address: string): Promise<number> {
   const clients = await Promise.all(Array.from({ length: DIALS }, async () => await start(encryption, () => ({}))))
   const startedAt = performance.now()
   for (const client of clients) await client.requestJoin(address, new Uint8Array(64), 5_000)
@@ -91,9 +94,9 @@ async function dialMs (encryption: Encryption, address: string): Promise<number>
   return meanMs
 }
 
-async function measure (encryption: Encryption): Promise<void> {
+async function measure(encryption: Encryption): Promise<void> {
   const child = fork(fileURLToPath(import.meta.url), [encryption], { execArgv: process.execArgv })
-  const [{ id, addresses }] = await once(child, 'message') as [Started]
+  const [{ id, addresses }] = (await once(child, 'message')) as [Started]
   const [server, address = ''] = [nodeId(id), addresses[0]]
   const opened = Promise.withResolvers<void>()
   let onAnswer: (frame: Uint8Array) => void = () => undefined
@@ -106,12 +109,16 @@ async function measure (encryption: Encryption): Promise<void> {
   child.send(net.self)
   net.setPeers([{ id: server, addresses, admitted: true, keepConnected: true }])
   await opened.promise
-  const times = await roundTrips(net, server, resolve => { onAnswer = resolve })
+  const times = await roundTrips(net, server, resolve => {
+    onAnswer = resolve
+  })
   const quantile = (share: number): string => (times[Math.floor(times.length * share)] ?? 0).toFixed(3)
   console.log(`${encryption}: 256 B round trip p50 ${quantile(0.5)} ms, p99 ${quantile(0.99)} ms; ${dial}`)
 
-  const totals = async (): Promise<{ megabytes: number, cpu: number }> => {
-    const report = new Promise<Uint8Array>(resolve => { onAnswer = resolve })
+  const totals = async (): Promise<{ megabytes: number; cpu: number }> => {
+    const report = new Promise<Uint8Array>(resolve => {
+      onAnswer = resolve
+    })
     while (!net.send(server, 'swim', new Uint8Array([1]))) await new Promise(resolve => setImmediate(resolve))
     const view = new DataView((await report).buffer)
     return { megabytes: view.getFloat64(0, true) / 1e6, cpu: view.getFloat64(8, true) + cpuMs() }
@@ -121,7 +128,7 @@ async function measure (encryption: Encryption): Promise<void> {
     const blockedMs = await sendContinuously(net, server, bytes)
     const after = await totals()
     const megabytes = after.megabytes - before.megabytes
-    const [rate, cost] = [megabytes * 1_000 / (performance.now() - startedAt), (after.cpu - before.cpu) / megabytes]
+    const [rate, cost] = [(megabytes * 1_000) / (performance.now() - startedAt), (after.cpu - before.cpu) / megabytes]
     const blocked = `event loop blocked for up to ${blockedMs.toFixed(0)} ms`
     console.log(`  ${bytes} B one way: ${cost.toFixed(1)} ms CPU per MB, ${rate.toFixed(0)} MB/s, ${blocked}`)
   }

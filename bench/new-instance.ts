@@ -38,13 +38,14 @@ const [routes, runs] = [Number(values.routes), Number(values.runs)]
 
 const fleet = new Fleet()
 const server = createServer((_, answer) => answer.end('here'))
-const statusOf = (port: number, host: string): Promise<number> => new Promise(resolve => {
-  get({ host: '127.0.0.1', port, headers: { host }, agent: false }, answer => {
-    answer.resume().on('end', () => resolve(answer.statusCode ?? 0))
-  }).on('error', () => resolve(0))
-})
+const statusOf = (port: number, host: string): Promise<number> =>
+  new Promise(resolve => {
+    get({ host: '127.0.0.1', port, headers: { host }, agent: false }, answer => {
+      answer.resume().on('end', () => resolve(answer.statusCode ?? 0))
+    }).on('error', () => resolve(0))
+  })
 /** nginx and its workers. */
-function nginxPids (dataDirectory: string): readonly number[] {
+function nginxPids(dataDirectory: string): readonly number[] {
   const pid = Number(readFileSync(join(dataDirectory, 'roles/nginx/nginx.pid'), 'utf8'))
   const workers = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ').map(Number)
   return [pid, ...workers]
@@ -66,47 +67,69 @@ try {
   const register = async (node: string, at: number, port: number): Promise<void> =>
     await ask(node, 'register', { name: `${node}-${at}`, port, address: '127.0.0.1' })
   for (const node of ['a', 'b']) {
-    await until(`services on ${node}`, async () => { await register(node, 0, FIRST_PORT); return true })
+    await until(`services on ${node}`, async () => {
+      await register(node, 0, FIRST_PORT)
+      return true
+    })
     for (let at = 1; at < SERVICES; at++) await register(node, at, FIRST_PORT + at)
   }
   for (let from = 0; from < routes; from += BATCH) {
-    await Promise.all(Array.from({ length: Math.min(BATCH, routes - from) }, async (_, at) => {
-      const host = `site-${from + at}.test`
-      const to = [`service:${at % 2 === 0 ? 'a' : 'b'}-${(at >> 1) % SERVICES}`]
-      const body = { kind: 'route', name: host, keys: [`route-${host}/`], definition: { host, to } }
-      await client.call('resource-create', { body })
-    }))
+    await Promise.all(
+      Array.from({ length: Math.min(BATCH, routes - from) }, async (_, at) => {
+        const host = `site-${from + at}.test`
+        const to = [`service:${at % 2 === 0 ? 'a' : 'b'}-${(at >> 1) % SERVICES}`]
+        const body = { kind: 'route', name: host, keys: [`route-${host}/`], definition: { host, to } }
+        await client.call('resource-create', { body })
+      })
+    )
   }
   const host = 'site-0.test' // Of service a-0.
-  await until('the routes', async () => await statusOf(port, `site-${routes - 1}.test`) === 502)
+  await until('the routes', async () => (await statusOf(port, `site-${routes - 1}.test`)) === 502)
   const role = (await client.call('role-show', { params: { name: 'nginx' } })).item.here?.pid ?? 0
   const cpuBefore = cpuMs(role)
   const times: number[] = []
   for (let run = 0; run < runs; run++) {
     await ask('a', 'deregister', { name: 'a-0' })
-    await until('no instance', async () => await statusOf(port, host) === 503)
+    await until('no instance', async () => (await statusOf(port, host)) === 503)
     const startedAt = performance.now()
     await register('a', 0, backend)
-    while (await statusOf(port, host) !== 200);
+    while ((await statusOf(port, host)) !== 200);
     times.push(performance.now() - startedAt)
   }
   const pids = nginxPids(dataDir)
   const { p50Ms, p99Ms } = quantilesOf(times)
   const row = {
-    routes, instances: 2 * SERVICES, p50Ms, p99Ms, roleCpuMs: (cpuMs(role) - cpuBefore) / (2 * runs),
-    roleMiB: unsharedBytes(role) / MIB, nginxMiB: sum(pids.map(unsharedBytes)) / MIB, nginxProcesses: pids.length
+    routes,
+    instances: 2 * SERVICES,
+    p50Ms,
+    p99Ms,
+    roleCpuMs: (cpuMs(role) - cpuBefore) / (2 * runs),
+    roleMiB: unsharedBytes(role) / MIB,
+    nginxMiB: sum(pids.map(unsharedBytes)) / MIB,
+    nginxProcesses: pids.length
   }
   const isMet = p99Ms <= P99_MS_MAX
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(row) : [
-    '| routes | instances | new instance gets requests, p50 ms | p99 ms | CPU time of the role for each change, ms ' +
-      '| memory of the role, MiB | of nginx, MiB |',
-    '|---|---|---|---|---|---|---|',
-    `| ${[row.routes, row.instances, p50Ms.toFixed(0), p99Ms.toFixed(0), row.roleCpuMs.toFixed(1),
-      row.roleMiB.toFixed(0), `${row.nginxMiB.toFixed(0)} in ${row.nginxProcesses} processes`].join(' | ')} |`,
-    `limit: p99 at most ${P99_MS_MAX} ms; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
+  console.log(
+    values.json
+      ? JSON.stringify(row)
+      : [
+          '| routes | instances | new instance gets requests, p50 ms | p99 ms | CPU time of the role for each change, ms ' +
+            '| memory of the role, MiB | of nginx, MiB |',
+          '|---|---|---|---|---|---|---|',
+          `| ${[
+            row.routes,
+            row.instances,
+            p50Ms.toFixed(0),
+            p99Ms.toFixed(0),
+            row.roleCpuMs.toFixed(1),
+            row.roleMiB.toFixed(0),
+            `${row.nginxMiB.toFixed(0)} in ${row.nginxProcesses} processes`
+          ].join(' | ')} |`,
+          `limit: p99 at most ${P99_MS_MAX} ms; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
 } finally {
   server.close().closeAllConnections()
   if (fleet.agents.size > 0) await fleet.run('a', ['agent', 'stop', '--processes'])

@@ -29,26 +29,26 @@ const { values } = parseArgs({ options: { rounds: { type: 'string', default: '3'
 const rounds = Number(values.rounds)
 const { host } = enterNetwork('namespaces', process.env)
 
-function report (isMet: boolean, text: string): void {
+function report(isMet: boolean, text: string): void {
   console.log(`${isMet ? 'met' : 'NOT MET'}: ${text}`)
   if (!isMet) process.exitCode = 1
 }
 const since = (startMs: number): string => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`
 
 /** Resolves when all have logged in, or are refused. */
-async function arrive (cluster: PoolCluster, clients: SshClients, count: number): Promise<void> {
+async function arrive(cluster: PoolCluster, clients: SshClients, count: number): Promise<void> {
   const done = (): number => clients.figures.connected + clients.figures.refused
   const wanted = done() + count
   for (let one = 0; one < count; one++) clients.arrive()
   await cluster.wait(`${count} clients`, async () => done() >= wanted)
 }
 
-async function leaveAll (cluster: PoolCluster, clients: SshClients): Promise<void> {
+async function leaveAll(cluster: PoolCluster, clients: SshClients): Promise<void> {
   while (clients.leave());
   await cluster.wait('the end of all clients', async () => clients.figures.connected === 0)
 }
 
-async function spare (cluster: PoolCluster): Promise<void> {
+async function spare(cluster: PoolCluster): Promise<void> {
   const clients = await cluster.startProxies()
   await cluster.hivemind(`${POOL} --minimum 1 --spares 1 --maximum 3 --free-low 1 --free-high 1`)
   for (let round = 0; round <= rounds; round++) {
@@ -63,23 +63,25 @@ async function spare (cluster: PoolCluster): Promise<void> {
     const isMet = performance.now() - startMs <= TAKEOVER_MS_MAX && clients.figures.refused === 0
     const taken = `a machine is ${isKilled ? 'killed' : 'full'}, and a client is on the spare after ${since(startMs)}`
     await cluster.wait('a new spare', async () =>
-      (await cluster.machines()).some(({ name, state }) => state === 'spare' && name !== active && name !== waiting))
+      (await cluster.machines()).some(({ name, state }) => state === 'spare' && name !== active && name !== waiting)
+    )
     report(isMet, `${taken}; a new spare is ready after ${since(startMs)}`)
     await leaveAll(cluster, clients)
     if (isKilled) await cluster.delete(active)
   }
 }
 
-async function balancer (cluster: PoolCluster): Promise<void> {
+async function balancer(cluster: PoolCluster): Promise<void> {
   for (const role of ['nginx', 'floating-ip']) await cluster.enable(role, '-l pool=px')
   await cluster.hivemind(`${POOL} --minimum 2 --maximum 2 --scale-by none`)
   await cluster.settled('ready', 'ready')
   runSync('/usr/bin/ip', ['route', 'add', FLOATING, 'dev', cluster.bridge])
   await cluster.hivemind(`address add ${FLOATING}/32 --interface eth0 --check tcp:127.0.0.1:80`)
-  const holder = async (): Promise<string> => await cluster.wait('an answer at the address', async () => {
-    await fetch(`http://${FLOATING}/`, { signal: AbortSignal.timeout(500), headers: { connection: 'close' } })
-    return (await cluster.ask<{ readonly node: string }>('floating-ip', 'address-list'))[0]?.node || false
-  })
+  const holder = async (): Promise<string> =>
+    await cluster.wait('an answer at the address', async () => {
+      await fetch(`http://${FLOATING}/`, { signal: AbortSignal.timeout(500), headers: { connection: 'close' } })
+      return (await cluster.ask<{ readonly node: string }>('floating-ip', 'address-list'))[0]?.node || false
+    })
   for (let round = 0; round < rounds; round++) {
     const active = await holder()
     const startMs = performance.now()
@@ -93,7 +95,7 @@ async function balancer (cluster: PoolCluster): Promise<void> {
   }
 }
 
-async function refresh (cluster: PoolCluster): Promise<void> {
+async function refresh(cluster: PoolCluster): Promise<void> {
   const clients = await cluster.startProxies()
   await cluster.hivemind(`${POOL} --minimum 2 --maximum 2 --free-low 5 --free-high 5`)
   const old = (await cluster.settled('ready', 'ready')).map(({ name }) => name)
@@ -109,13 +111,18 @@ async function refresh (cluster: PoolCluster): Promise<void> {
     await cluster.fleet.kill(items.find(({ name }) => name === 'fleet')?.holding[0]?.name ?? '')
     await cluster.wait('new machines', async () => (await cluster.machines()).every(({ name }) => !old.includes(name)))
     await cluster.settled('ready', 'ready')
-  } finally { clearInterval(traffic) }
+  } finally {
+    clearInterval(traffic)
+  }
   const { arrived, refused, cut, problems } = clients.figures
-  report(refused + cut === 0, `two machines are replaced in ${since(startMs)}, although the holder is killed: ` +
-    [`of ${arrived} clients, ${refused} are refused and ${cut} cut`, ...problems].join('; '))
+  report(
+    refused + cut === 0,
+    `two machines are replaced in ${since(startMs)}, although the holder is killed: ` +
+      [`of ${arrived} clients, ${refused} are refused and ${cut} cut`, ...problems].join('; ')
+  )
 }
 
-async function burst (cluster: PoolCluster): Promise<void> {
+async function burst(cluster: PoolCluster): Promise<void> {
   const clients = await cluster.startProxies({ order: 'newest-first' })
   await cluster.hivemind(`${POOL} --minimum 3 --maximum 3`)
   await cluster.settled('ready', 'ready', 'ready')
@@ -125,38 +132,58 @@ async function burst (cluster: PoolCluster): Promise<void> {
     await leaveAll(cluster, clients)
   }
   const { mostOnOneMachine: most, refused } = clients.figures
-  report(most <= LOAD_MAX && refused === 0,
-    `${rounds} bursts of 25 clients with newest-first: at most ${most} on a machine for ${CAPACITY}, ${refused} refused`)
+  report(
+    most <= LOAD_MAX && refused === 0,
+    `${rounds} bursts of 25 clients with newest-first: at most ${most} on a machine for ${CAPACITY}, ${refused} refused`
+  )
 }
 
-async function idle (cluster: PoolCluster): Promise<void> {
+async function idle(cluster: PoolCluster): Promise<void> {
   const clients = await cluster.startProxies()
   await cluster.hivemind(`${POOL} --minimum 1 --maximum 3 --free-low 3 --free-high 20`)
   const [{ name } = { name: '' }] = await cluster.settled('ready')
   for (let round = 0; round < 2 * rounds; round++) {
     // The clients come from the address of the bridge.
     const sockets = Array.from({ length: 1_000 }, () =>
-      connect({ host: cluster.addressOf(name), port: SSH_PORT, localAddress: host }).on('error', () => {}).resume())
+      connect({ host: cluster.addressOf(name), port: SSH_PORT, localAddress: host })
+        .on('error', () => {})
+        .resume()
+    )
     await arrive(cluster, clients, 2)
     await delay(5_000) // For a report of the machine.
     await leaveAll(cluster, clients)
     for (const socket of sockets) socket.destroy()
   }
   const [{ arrived, refused }, { length }] = [clients.figures, await cluster.machines()]
-  report(refused === 0 && length === 1, `one host opens 1,000 idle connections ${2 * rounds} times: ` +
-    `${refused} of ${arrived} other clients are refused, and ${length - 1} machines are ordered`)
+  report(
+    refused === 0 && length === 1,
+    `one host opens 1,000 idle connections ${2 * rounds} times: ` +
+      `${refused} of ${arrived} other clients are refused, and ${length - 1} machines are ordered`
+  )
 }
 
-async function faults ({ fleet: { directory } }: PoolCluster): Promise<void> {
-  const { code, stdout, stderr } =
-    await run(['lab', 'fleet', '--faults', '--for', '150s', '--dir', `${directory}/lab`, '-o', 'json'])
+async function faults({ fleet: { directory } }: PoolCluster): Promise<void> {
+  const { code, stdout, stderr } = await run([
+    'lab',
+    'fleet',
+    '--faults',
+    '--for',
+    '150s',
+    '--dir',
+    `${directory}/lab`,
+    '-o',
+    'json'
+  ])
   if (stdout === '') return report(false, stderr)
   const { clients, machines } = JSON.parse(stdout).item
   const { arrived, refused, cut, mostOnOneMachine: most, problems } = clients
   const isMet = code === 0 && most <= LOAD_MAX && machines.orphans === 0
-  report(isMet, `the first size is sold out, and every third call fails: of ${arrived} ` +
-    `clients, ${refused} are refused and ${cut} cut; at most ${most} on a machine for ${CAPACITY}; ` +
-    `${machines.created} machines, ${[`${machines.orphans} orphans`, ...problems].join('; ')}`)
+  report(
+    isMet,
+    `the first size is sold out, and every third call fails: of ${arrived} ` +
+      `clients, ${refused} are refused and ${cut} cut; at most ${most} on a machine for ${CAPACITY}; ` +
+      `${machines.created} machines, ${[`${machines.orphans} orphans`, ...problems].join('; ')}`
+  )
 }
 
 const trials = [spare, balancer, refresh, burst, idle, faults].filter(({ name }) => name === (values.only ?? name))

@@ -19,5 +19,7 @@
 import { runComparison } from './measure/comparison-bench.ts'
 
 await runComparison({
-  types: ['write'], loads: '1,64,256,clients,http,batch', minRatios: { 64: 1.3, 256: 1.5, clients: 0.8, http: 0.8 }
+  types: ['write'],
+  loads: '1,64,256,clients,http,batch',
+  minRatios: { 64: 1.3, 256: 1.5, clients: 0.8, http: 0.8 }
 })

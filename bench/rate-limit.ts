@@ -36,24 +36,29 @@ interface Row {
   readonly most: number
 }
 
-async function measure (clients: string, balancers: readonly Balancer[], name: string): Promise<Row> {
+async function measure(clients: string, balancers: readonly Balancer[], name: string): Promise<Row> {
   const perSecond = Array.from({ length: seconds }, () => 0)
   const startedAt = performance.now() + WARM_SECONDS * 1_000
   const requests: Array<Promise<void>> = []
   for (let at = 0; performance.now() < startedAt + seconds * 1_000; at++) {
     const balancer = balancers[at % balancers.length] as Balancer
-    requests.push(askStatus(balancer, name).then(status => {
-      const second = Math.floor((performance.now() - startedAt) / 1_000)
-      if (status === 200 && second >= 0 && second < seconds) perSecond[second] = (perSecond[second] ?? 0) + 1
-    }))
-    const waitMs = startedAt - WARM_SECONDS * 1_000 + (at + 1) * 1_000 / rate / DEMAND - performance.now()
+    requests.push(
+      askStatus(balancer, name).then(status => {
+        const second = Math.floor((performance.now() - startedAt) / 1_000)
+        if (status === 200 && second >= 0 && second < seconds) perSecond[second] = (perSecond[second] ?? 0) + 1
+      })
+    )
+    const waitMs = startedAt - WARM_SECONDS * 1_000 + ((at + 1) * 1_000) / rate / DEMAND - performance.now()
     if (waitMs > 0) await delay(waitMs)
   }
   await Promise.all(requests)
   const total = perSecond.reduce((one, other) => one + other, 0)
   return {
-    clients, sent: requests.length, admitted: total / seconds / rate,
-    least: Math.min(...perSecond) / rate, most: Math.max(...perSecond) / rate
+    clients,
+    sent: requests.length,
+    admitted: total / seconds / rate,
+    least: Math.min(...perSecond) / rate,
+    most: Math.max(...perSecond) / rate
   }
 }
 
@@ -64,20 +69,30 @@ try {
   const balancers = await startBalancers(fleet, 3)
   const to = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const rows: Row[] = []
-  for (const [clients, used] of [['all three', balancers], ['one', balancers.slice(0, 1)]] as const) {
+  for (const [clients, used] of [
+    ['all three', balancers],
+    ['one', balancers.slice(0, 1)]
+  ] as const) {
     const name = `${clients.replace(' ', '-')}.test`
     expectOk(await fleet.run('a', ['route', 'add', name, '--to', to, '--rate', `${rate}/s`]))
     for (const balancer of balancers)
-      await until(`the route on ${balancer.agent.name}`, async () => await askStatus(balancer, name) === 200)
+      await until(`the route on ${balancer.agent.name}`, async () => (await askStatus(balancer, name)) === 200)
     rows.push(await measure(clients, used, name))
   }
   if (rows.some(({ admitted }) => Math.abs(admitted - 1) > ERROR_MAX)) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(rows) : [
-    '| balancers that clients use | requests | admitted / limit | in the worst seconds |', '|---|---|---|---|',
-    ...rows.map(({ clients, sent, admitted, least, most }) =>
-      `| ${clients} | ${sent} | ${admitted.toFixed(3)} | ${least.toFixed(2)} to ${most.toFixed(2)} |`),
-    loadAverageText()
-  ].join('\n'))
+  console.log(
+    values.json
+      ? JSON.stringify(rows)
+      : [
+          '| balancers that clients use | requests | admitted / limit | in the worst seconds |',
+          '|---|---|---|---|',
+          ...rows.map(
+            ({ clients, sent, admitted, least, most }) =>
+              `| ${clients} | ${sent} | ${admitted.toFixed(3)} | ${least.toFixed(2)} to ${most.toFixed(2)} |`
+          ),
+          loadAverageText()
+        ].join('\n')
+  )
 } finally {
   server.close().closeAllConnections()
   await stopBalancers(fleet)

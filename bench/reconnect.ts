@@ -39,9 +39,9 @@ await fleet.kill(voter.name)
 await light.closePorts()
 
 const startedAt = Date.now()
-await fleet.launch(voter.name, { prefix, ...values.agent === undefined ? {} : { program: values.agent } })
+await fleet.launch(voter.name, { prefix, ...(values.agent === undefined ? {} : { program: values.agent }) })
 /** The seconds after which the number of connected members changed, and that number. */
-const progress: Array<{ readonly seconds: number, readonly connected: number }> = []
+const progress: Array<{ readonly seconds: number; readonly connected: number }> = []
 let connected = 0
 while (connected < members && Date.now() - startedAt < LIMIT_MS) {
   await delay(POLL_MS)
@@ -53,7 +53,7 @@ const [arrivedAt = Infinity] = connected < members ? [] : await light.arrivals([
 const writeMs = arrivedAt - startedAt
 const isMet = writeMs <= LIMIT_MS
 
-const secondsText = (seconds = Infinity): string => Number.isFinite(seconds) ? seconds.toFixed(1) : 'never'
+const secondsText = (seconds = Infinity): string => (Number.isFinite(seconds) ? seconds.toFixed(1) : 'never')
 const secondsUntil = (count: number): string => secondsText(progress.find(one => one.connected >= count)?.seconds)
 console.log(
   values.json

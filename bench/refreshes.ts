@@ -24,8 +24,10 @@ const CPU_SLACK_PERCENT = 0.1
 
 const { values } = parseArgs({
   options: {
-    refreshes: { type: 'string', default: '30' }, restores: { type: 'string', default: '10' },
-    seconds: { type: 'string', default: '60' }, settle: { type: 'string', default: '30' }
+    refreshes: { type: 'string', default: '30' },
+    restores: { type: 'string', default: '10' },
+    seconds: { type: 'string', default: '60' },
+    settle: { type: 'string', default: '30' }
   }
 })
 const [refreshes, restores] = [Number(values.refreshes), Number(values.restores)]
@@ -52,7 +54,7 @@ interface Figures {
   readonly cpuPercent: number
 }
 
-async function deployWithCopy (cluster: AppHosts): Promise<void> {
+async function deployWithCopy(cluster: AppHosts): Promise<void> {
   const path = (name: string): string => join(cluster.fleet.directory, name)
   for (const folder of ['image', 'repository']) mkdirSync(path(folder))
   copyFileSync('/bin/busybox', path('image/busybox'))
@@ -66,12 +68,12 @@ async function deployWithCopy (cluster: AppHosts): Promise<void> {
   await restore(cluster, 1, '--as', 'staging')
 }
 
-async function restore (cluster: AppHosts, times: number, ...words: readonly string[]): Promise<void> {
+async function restore(cluster: AppHosts, times: number, ...words: readonly string[]): Promise<void> {
   for (let count = 0; count < times; count++)
     await cluster.hivemind('app', 'restore', 'blog', ...words, '--yes', '--wait', '5m')
 }
 
-async function measure (cluster: AppHosts, after: string): Promise<Figures> {
+async function measure(cluster: AppHosts, after: string): Promise<Figures> {
   const { dataDir, pid } = cluster.living
   await delay(settle * 1_000)
   const footprints = await measureFootprints(seconds, `/proc/${pid}/ns/net`)
@@ -82,8 +84,10 @@ async function measure (cluster: AppHosts, after: string): Promise<Figures> {
   const diskMiB = Number.parseInt(runSystem('du', '--summarize', '--one-file-system', '-m', dataDir), 10)
   const files = runSystem('losetup', '--list', '--noheadings', '--output', 'BACK-FILE').split('\n')
   const loopDevices = files.filter(file => file.startsWith(`${dataDir}/`)).length
-  console.log(`after ${after}: ${diskMiB} MiB of disk, ${kept.length} kept with ${keptMiB} MiB, ${loopDevices} loop ` +
-    `devices, ${(cpuPercent * seconds / 100).toFixed(2)} s of CPU time in ${seconds} s`)
+  console.log(
+    `after ${after}: ${diskMiB} MiB of disk, ${kept.length} kept with ${keptMiB} MiB, ${loopDevices} loop ` +
+      `devices, ${((cpuPercent * seconds) / 100).toFixed(2)} s of CPU time in ${seconds} s`
+  )
   return { diskMiB, keptDisks: kept.length, keptMiB, loopDevices, cpuPercent }
 }
 
@@ -100,7 +104,11 @@ try {
   const restored = await measure(cluster, `${restores} restores`)
   console.log(loadAverageText())
   const isSameDisk = refreshed.keptDisks === first.keptDisks && refreshed.diskMiB < first.diskMiB + first.keptMiB / 2
-  const isAsIdle = [refreshed, restored].every(({ loopDevices, cpuPercent }) =>
-    loopDevices === first.loopDevices && cpuPercent <= first.cpuPercent * CPU_RATIO_MAX + CPU_SLACK_PERCENT)
+  const isAsIdle = [refreshed, restored].every(
+    ({ loopDevices, cpuPercent }) =>
+      loopDevices === first.loopDevices && cpuPercent <= first.cpuPercent * CPU_RATIO_MAX + CPU_SLACK_PERCENT
+  )
   if (!isSameDisk || !isAsIdle || restored.keptDisks !== first.keptDisks + restores) process.exitCode = 1
-} finally { cleanup.run() }
+} finally {
+  cleanup.run()
+}

@@ -18,7 +18,12 @@ const RATIO_MAX = 2
 const EDIT_MS = 1_500
 
 /** What `reconcile` notes: the round of its code, its process, the time, and the age of its process. */
-interface Mark { readonly round: number, readonly pid: number, readonly atMs: number, readonly ageMs: number }
+interface Mark {
+  readonly round: number
+  readonly pid: number
+  readonly atMs: number
+  readonly ageMs: number
+}
 
 const code = (round: number): string => `
 import { writeFileSync } from 'node:fs'
@@ -35,14 +40,19 @@ export const role = defineRole({
   }
 })`
 
-const markIn = async (file: string, isNew: (mark: Mark) => boolean): Promise<Mark> => await until(file, () => {
-  const mark = JSON.parse(readFileSync(file, 'utf8')) as Mark
-  return isNew(mark) && mark
-})
+const markIn = async (file: string, isNew: (mark: Mark) => boolean): Promise<Mark> =>
+  await until(file, () => {
+    const mark = JSON.parse(readFileSync(file, 'utf8')) as Mark
+    return isNew(mark) && mark
+  })
 
-interface Round { readonly startMs: number, readonly restartMs: number, readonly reloadMs: number }
+interface Round {
+  readonly startMs: number
+  readonly restartMs: number
+  readonly reloadMs: number
+}
 
-async function measure (runs: number): Promise<readonly Round[]> {
+async function measure(runs: number): Promise<readonly Round[]> {
   const [desk, fleet] = [new Desk(), new Fleet()]
   const [started, reloaded] = [join(desk.home, 'started'), join(desk.home, 'reloaded')]
   try {
@@ -76,7 +86,7 @@ const { values } = parseArgs({
 })
 const rounds = await measure(Number(values.runs))
 
-function spreadOf (name: keyof Round): { readonly minMs: number, readonly medianMs: number, readonly maxMs: number } {
+function spreadOf(name: keyof Round): { readonly minMs: number; readonly medianMs: number; readonly maxMs: number } {
   const sorted = rounds.map(round => Math.round(round[name])).sort((one, other) => one - other)
   return { minMs: sorted[0] ?? 0, medianMs: sorted[sorted.length >> 1] ?? 0, maxMs: sorted.at(-1) ?? 0 }
 }

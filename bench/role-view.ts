@@ -26,16 +26,19 @@ const { values } = parseArgs({
 })
 const [count, runs] = [Number(values.resources), Number(values.runs)]
 
-async function createResources (client: Client): Promise<void> {
+async function createResources(client: Client): Promise<void> {
   for (let from = 0; from < count; from += BATCH) {
-    const resources = Array.from({ length: Math.min(BATCH, count - from) }, (_, at) =>
-      ({ kind: 'vm', name: `vm-${from + at}`, definition: { run: 0, cpus: 2 } }))
+    const resources = Array.from({ length: Math.min(BATCH, count - from) }, (_, at) => ({
+      kind: 'vm',
+      name: `vm-${from + at}`,
+      definition: { run: 0, cpus: 2 }
+    }))
     await client.call('resource-batch', { body: { resources } })
   }
 }
 
 /** @returns when the role first saw a run on each agent, by the clock that all of them share */
-async function timesSeen (log: string, run: number, agents: number): Promise<readonly number[]> {
+async function timesSeen(log: string, run: number, agents: number): Promise<readonly number[]> {
   return await until(`all roles to see run ${run}`, async () => {
     const seen = new Map<string, number>()
     for (const line of readFileSync(log, 'utf8').split('\n')) {
@@ -55,9 +58,7 @@ interface Result extends Quantiles {
 }
 
 /** @param last - number of the last run, before these */
-async function measure (
-  agents: readonly Agent[], role: WatchingRole, last: number, directory: string
-): Promise<Result> {
+async function measure(agents: readonly Agent[], role: WatchingRole, last: number, directory: string): Promise<Result> {
   const [{ client }] = agents as readonly [Agent]
   const log = join(directory, `${role}.log`)
   const at = writeWatchingRole(directory, role)
@@ -71,7 +72,8 @@ async function measure (
   for (let run = last + 1; run <= last + runs; run++) {
     const startedAt = Date.now()
     await agents[run % agents.length]?.client.call('resource-change', {
-      params: { name: `vm-${run * 7_919 % count}` }, body: { definition: { run } }
+      params: { name: `vm-${(run * 7_919) % count}` },
+      body: { definition: { run } }
     })
     writtenMs.push(Date.now() - startedAt)
     timesMs.push(...(await timesSeen(log, run, agents.length)).map(ms => ms - startedAt))
@@ -94,10 +96,17 @@ try {
 
 const isMet = results.every(({ p99Ms }) => p99Ms <= P99_MS_MAX)
 process.exitCode = isMet ? 0 : 1
-console.log(values.json ? JSON.stringify(results) : [
-  `| one of ${count} resources changes | seen, p50 ms | p99 ms | written, p50 ms | p99 ms | CPU ms of the role |`,
-  '|---|---|---|---|---|---|',
-  ...results.map(({ role, p50Ms, p99Ms, written, cpuMs }) =>
-    `| ${role} role | ${p50Ms} | ${p99Ms} | ${written.p50Ms} | ${written.p99Ms} | ${cpuMs.toFixed(1)} |`),
-  `limit: ${P99_MS_MAX} ms (p99); ${isMet ? 'met' : 'not met'}`, loadAverageText()
-].join('\n'))
+console.log(
+  values.json
+    ? JSON.stringify(results)
+    : [
+        `| one of ${count} resources changes | seen, p50 ms | p99 ms | written, p50 ms | p99 ms | CPU ms of the role |`,
+        '|---|---|---|---|---|---|',
+        ...results.map(
+          ({ role, p50Ms, p99Ms, written, cpuMs }) =>
+            `| ${role} role | ${p50Ms} | ${p99Ms} | ${written.p50Ms} | ${written.p99Ms} | ${cpuMs.toFixed(1)} |`
+        ),
+        `limit: ${P99_MS_MAX} ms (p99); ${isMet ? 'met' : 'not met'}`,
+        loadAverageText()
+      ].join('\n')
+)

@@ -38,28 +38,29 @@ if (old === null) throw new Error('the history of this checkout does not reach b
 const traces = tracesOf(values.set, values.traces)
 
 /** A pool with the default settings. */
-function replayOf ({ loads }: Trace, peak: number, budget = 0): Replay {
+function replayOf({ loads }: Trace, peak: number, budget = 0): Replay {
   const order = { provider: 'local', region: 'here', size: 'one', image: 'any' }
   const policy = POOL.schema.parse({ ...order, service: 'shop', minimum: 1, maximum: 50, price: PRICE, budget })
   return { policy, service: SERVICE, loads: loads.map(load => load * peak), everySeconds: 60, startSeconds: 90 }
 }
 
-function figuresOf (replay: Replay, decider?: Decider): Figures {
+function figuresOf(replay: Replay, decider?: Decider): Figures {
   const steps = [...replayTrace(replay, decider)]
   return { slowSeconds: steps.reduce((sum, step) => sum + step.slowSeconds, 0), cost: steps.at(-1)?.spent ?? 0 }
 }
 
-function keepsBudget (trace: Trace, peak: number): boolean {
-  const budget = PRICE * Math.ceil(PAID * peak / SERVICE.perMachine)
+function keepsBudget(trace: Trace, peak: number): boolean {
+  const budget = PRICE * Math.ceil((PAID * peak) / SERVICE.perMachine)
   return [...replayTrace(replayOf(trace, peak, budget))].every(({ committed }) => committed <= budget)
 }
 
-function report ({ shape, source }: Trace, peak: number, before: Figures, now: Figures, isKept = true): void {
+function report({ shape, source }: Trace, peak: number, before: Figures, now: Figures, isKept = true): void {
   const ratio = (field: keyof Figures): string =>
     `${before[field]} → ${now[field]} (${(now[field] / before[field]).toFixed(2)})`
   const misses = [
-    ...now.slowSeconds > before.slowSeconds * SLOW_MAX[shape] ? ['time'] : [],
-    ...now.cost > before.cost * MONEY_MAX ? ['money'] : [], ...isKept ? [] : ['budget']
+    ...(now.slowSeconds > before.slowSeconds * SLOW_MAX[shape] ? ['time'] : []),
+    ...(now.cost > before.cost * MONEY_MAX ? ['money'] : []),
+    ...(isKept ? [] : ['budget'])
   ]
   const verdict = misses.length === 0 ? 'met' : `NOT MET: ${misses.join(', ')}`
   console.log(`| ${[shape, source, peak, ratio('slowSeconds'), ratio('cost'), verdict].join(' | ')} |`)
@@ -67,7 +68,9 @@ function report ({ shape, source }: Trace, peak: number, before: Figures, now: F
 }
 
 const cost = values.agents ? 'seconds of machines' : 'cents'
-console.log(`| shape | source | peak | seconds above the target, 0.1.1 → now | ${cost} | limits |\n${'|---'.repeat(6)}|`)
+console.log(
+  `| shape | source | peak | seconds above the target, 0.1.1 → now | ${cost} | limits |\n${'|---'.repeat(6)}|`
+)
 if (values.agents) {
   const ramp = traces.find(({ shape }) => shape === 'ramp') as Trace
   const before = await sendToAgents(ramp, old.hivemind)
@@ -75,9 +78,10 @@ if (values.agents) {
   report(ramp, now.peak, before, now)
   console.log(`requests that failed: ${before.failed} → ${now.failed}; ${loadAverageText()}`)
 } else {
-  const decider = await import(join(old.root, 'node_modules/@hivemind/role-fleet/dist/decision-log.js')) as Decider
-  for (const trace of traces) for (const peak of PEAKS) {
-    const replay = replayOf(trace, peak)
-    report(trace, peak, figuresOf(replay, decider), figuresOf(replay), keepsBudget(trace, peak))
-  }
+  const decider = (await import(join(old.root, 'node_modules/@hivemind/role-fleet/dist/decision-log.js'))) as Decider
+  for (const trace of traces)
+    for (const peak of PEAKS) {
+      const replay = replayOf(trace, peak)
+      report(trace, peak, figuresOf(replay, decider), figuresOf(replay), keepsBudget(trace, peak))
+    }
 }

@@ -44,35 +44,39 @@ const socketPath = join(rig.nginx.directory, 'web.sock')
 const agent = new Agent({ keepAlive: true })
 const routeOf = (name: string): Route => route(name, '/', `service:${name}`)
 
-async function sendBatch (host: string): Promise<void> {
-  await Promise.all(Array.from({ length: CLIENTS }, async () => {
-    for (let sent = 0; sent < BATCH / CLIENTS; sent++) {
-      const path = `/items/${Math.floor(Math.random() * ITEMS)}`
-      const [answer] = await once(request({ socketPath, agent, path, headers: { host } }).end(), 'response')
-      await once(answer.resume(), 'end')
-    }
-  }))
+async function sendBatch(host: string): Promise<void> {
+  await Promise.all(
+    Array.from({ length: CLIENTS }, async () => {
+      for (let sent = 0; sent < BATCH / CLIENTS; sent++) {
+        const path = `/items/${Math.floor(Math.random() * ITEMS)}`
+        const [answer] = await once(request({ socketPath, agent, path, headers: { host } }).end(), 'response')
+        await once(answer.resume(), 'end')
+      }
+    })
+  )
 }
 
-async function judge ({ name, isPlanted, both, candidate }: Release, shadowed: Route) {
+async function judge({ name, isPlanted, both, candidate }: Release, shadowed: Route) {
   await rig.setOld(shadowed, [await rig.nginx.serve('old', shop([both]))])
   await rig.shadow(shadowed, [await rig.nginx.serve('new', shop([both, candidate]))], { perSecond: 1_000 })
   let report = rig.report(shadowed)
   for (let sent = 0; report.verdict === 'too little traffic' && sent < REQUESTS_MAX; sent += BATCH) {
     const [before, endMs] = [report.compared, performance.now() + 1_000]
     await sendBatch(shadowed.host)
-    report = await rig.until(shadowed, ({ compared, checking }) =>
-      compared + checking >= before + 0.9 * BATCH || performance.now() > endMs)
+    report = await rig.until(
+      shadowed,
+      ({ compared, checking }) => compared + checking >= before + 0.9 * BATCH || performance.now() > endMs
+    )
   }
   rig.remove(shadowed)
   const { verdict, compared, reason } = report
   return { name, verdict, compared, reason, isRight: verdict === (isPlanted ? 'different' : 'same') }
 }
 
-async function timeClients (shadowed: Route) {
+async function timeClients(shadowed: Route) {
   const workerData = { socketPath, host: shadowed.host }
   const clients = new Worker(new URL('measure/traffic/shadow-clients.ts', import.meta.url), { workerData })
-  const [port] = await once(clients, 'message') as [number]
+  const [port] = (await once(clients, 'message')) as [number]
   await rig.setOld(shadowed, [instanceAt('127.0.0.1', port, 'old')])
   const clones = {
     none: null,
@@ -84,12 +88,13 @@ async function timeClients (shadowed: Route) {
     for (const [clone, instance] of Object.entries(clones)) {
       if (instance !== null) await rig.shadow(shadowed, [instance], { isolated: true })
       clients.postMessage(Number(values.seconds))
-      rounds.push({ ...(await once(clients, 'message'))[0] as ClientRound, clone })
+      rounds.push({ ...((await once(clients, 'message'))[0] as ClientRound), clone })
       rig.remove(shadowed)
     }
   await clients.terminate()
-  const [none = 0, healthy = 0, hanging = 0] = Object.keys(clones)
-    .map(clone => medianOf(rounds.filter(one => one.clone === clone).flatMap(({ times }) => times)) ?? 0)
+  const [none = 0, healthy = 0, hanging = 0] = Object.keys(clones).map(
+    clone => medianOf(rounds.filter(one => one.clone === clone).flatMap(({ times }) => times)) ?? 0
+  )
   const sum = (field: 'writes' | 'received'): number => rounds.reduce((all, one) => all + one[field], 0)
   return {
     none,
@@ -101,9 +106,11 @@ async function timeClients (shadowed: Route) {
   }
 }
 
-const print = (line: string): void => { if (!values.json) console.log(line) }
+const print = (line: string): void => {
+  if (!values.json) console.log(line)
+}
 
-async function measureApplications (): Promise<readonly Judged[]> {
+async function measureApplications(): Promise<readonly Judged[]> {
   const all: Judged[] = []
   print('| release | verdict | result | reason |\n|---|---|---|---|')
   for await (const one of judgeApplications(values.only, Number(values.answers))) {
@@ -115,7 +122,7 @@ async function measureApplications (): Promise<readonly Judged[]> {
   return all
 }
 
-async function measureSynthetic (): Promise<object> {
+async function measureSynthetic(): Promise<object> {
   const [timed, cases] = [routeOf('timed'), RELEASES.map((release, at) => [release, routeOf(`release-${at}`)] as const)]
   await rig.start([timed, ...cases.map(([, shadowed]) => shadowed)])
   const verdicts = []
@@ -128,8 +135,10 @@ async function measureSynthetic (): Promise<object> {
   for (const { name, verdict, isRight, reason } of verdicts)
     print(`| ${name} | ${verdict} | ${isRight ? 'yes' : 'NO'} | ${reason} |`)
   print(`\n${right} of ${verdicts.length} releases were judged rightly`)
-  print(`median of clients: ${none.toFixed(2)} ms without a shadow, ${healthy.toFixed(2)} ms with a healthy clone, ` +
-    `${hanging.toFixed(2)} ms with a hanging one (${percent.toFixed(1)} %, limit ${CHANGE_PERCENT_MAX} %)`)
+  print(
+    `median of clients: ${none.toFixed(2)} ms without a shadow, ${healthy.toFixed(2)} ms with a healthy clone, ` +
+      `${hanging.toFixed(2)} ms with a hanging one (${percent.toFixed(1)} %, limit ${CHANGE_PERCENT_MAX} %)`
+  )
   print(`the old release got ${received} writes for the ${writes} that clients sent`)
   return { verdicts, clients }
 }

@@ -21,7 +21,13 @@ import { requireProgram } from './measure/processes.ts'
 import { measureFootprints, startedPrograms, sum } from './measure/profiling/footprint.ts'
 import { buildImage, installSwarm } from './measure/swarm/orchestrators.ts'
 import {
-  type Site, type SiteServer, SWARM_HOST, startHivemindServer, startSwarmServer, untilServing, usedMiB
+  type Site,
+  type SiteServer,
+  SWARM_HOST,
+  startHivemindServer,
+  startSwarmServer,
+  untilServing,
+  usedMiB
 } from './measure/swarm/site-servers.ts'
 import { comparisonTable, missesLimit, processTable, type Row, SIDES, type Side } from './measure/swarm/tables.ts'
 
@@ -51,37 +57,43 @@ if (!(settleSeconds >= 0 && seconds > 0)) throw new Error('--settle and --second
 const release = values.release === undefined ? undefined : oldRelease(values.release)
 if (release === null) throw new Error('--release: expected a commit of this repository')
 
-interface Server extends SiteServer { readonly side: Side, readonly emptyMiB: number }
+interface Server extends SiteServer {
+  readonly side: Side
+  readonly emptyMiB: number
+}
 
 const rows = new Map<string, Row>()
 const updateRow = (count: number): string => `an update among ${count}, s`
 
-function note ({ side }: Server, work: string, value: number, ratioMax?: number): void {
+function note({ side }: Server, work: string, value: number, ratioMax?: number): void {
   rows.set(work, { ...rows.get(work), work, ratioMax, [side]: value })
   console.error(`${side}: ${work}: ${value.toFixed(1)}`)
 }
 
 /** Note how long it takes until the step has ended and the sites serve. */
-async function time (server: Server, work: string, sites: readonly Site[], step: () => Promise<void>): Promise<void> {
+async function time(server: Server, work: string, sites: readonly Site[], step: () => Promise<void>): Promise<void> {
   const startMs = performance.now()
   await step()
   await untilServing(server, sites)
   note(server, work, (performance.now() - startMs) / 1_000)
 }
 
-async function deployAll (server: Server, sites: readonly Site[]): Promise<void> {
+async function deployAll(server: Server, sites: readonly Site[]): Promise<void> {
   const waiting = sites.values()
-  await Promise.all(Array.from({ length: PARALLEL_DEPLOYMENTS }, async () => {
-    for (const site of waiting) await server.deploy(site)
-  }))
+  await Promise.all(
+    Array.from({ length: PARALLEL_DEPLOYMENTS }, async () => {
+      for (const site of waiting) await server.deploy(site)
+    })
+  )
   await untilServing(server, sites)
 }
 
-async function measureIdle (servers: readonly Server[], count: number, directory: string): Promise<void> {
+async function measureIdle(servers: readonly Server[], count: number, directory: string): Promise<void> {
   const [idle, isFull] = [`idle with ${count}`, count >= FULL_COUNT]
   await delay(settleSeconds * 1_000)
-  const measured = await Promise.all(servers.map(async server =>
-    ({ server, footprints: await measureFootprints(seconds, server.namespace) })))
+  const measured = await Promise.all(
+    servers.map(async server => ({ server, footprints: await measureFootprints(seconds, server.namespace) }))
+  )
   for (const { server, footprints } of measured) {
     const total = (key: 'mb' | 'cpuPercent' | 'wakeUpsAMinute'): number => sum(footprints.map(one => one[key]))
     note(server, `disk of ${count} applications, MiB`, usedMiB(server) - server.emptyMiB)
@@ -94,15 +106,20 @@ async function measureIdle (servers: readonly Server[], count: number, directory
   }
 }
 
-async function measure (cleanup: Cleanup): Promise<void> {
+async function measure(cleanup: Cleanup): Promise<void> {
   const cluster = new AppHosts(cleanup, SWARM_HOST, release?.hivemind)
   const image = buildImage(cluster.fleet.directory)
-  const servers = await Promise.all(sides.map(async side => {
-    const server = await STARTS[side](cluster, image, cleanup)
-    return { ...server, side, emptyMiB: usedMiB(server) }
-  }))
+  const servers = await Promise.all(
+    sides.map(async side => {
+      const server = await STARTS[side](cluster, image, cleanup)
+      return { ...server, side, emptyMiB: usedMiB(server) }
+    })
+  )
   const sites = Array.from({ length: many }, (_, index): Site => ({ name: `site${index + 1}`, version: 1 }))
-  for (const [deployed, count] of [[0, few], [few, many]] as const) {
+  for (const [deployed, count] of [
+    [0, few],
+    [few, many]
+  ] as const) {
     await Promise.all(servers.map(server => deployAll(server, sites.slice(deployed, count))))
     await measureIdle(servers, count, cluster.fleet.directory)
     const updated = { name: `site${count}`, version: 2 }
@@ -123,11 +140,15 @@ if (sides.includes('swarm')) {
 }
 enterOwnNetwork({ hidesMounts: true })
 const cleanup = new Cleanup()
-try { await measure(cleanup) } finally { cleanup.run() }
+try {
+  await measure(cleanup)
+} finally {
+  cleanup.run()
+}
 const all = [...rows.values()]
 const ratio = (rows.get(updateRow(many))?.hivemind ?? NaN) / (rows.get(updateRow(few))?.hivemind ?? NaN)
 const growth = { work: `our update among ${many}, to that among ${few}`, ratio, ratioMax: GROWTH_MAX }
 if (missesLimit(all, growth)) process.exitCode = 1
-console.log(values.json
-  ? JSON.stringify({ rows: all, growth: ratio })
-  : `${comparisonTable(all, growth)}\n${loadAverageText()}`)
+console.log(
+  values.json ? JSON.stringify({ rows: all, growth: ratio }) : `${comparisonTable(all, growth)}\n${loadAverageText()}`
+)

@@ -34,10 +34,15 @@ const { values } = parseArgs({
   }
 })
 
-interface Arrival { readonly atMs: number, readonly path: string, readonly isSlow: boolean, readonly via: Nginx }
+interface Arrival {
+  readonly atMs: number
+  readonly path: string
+  readonly isSlow: boolean
+  readonly via: Nginx
+}
 
 /** The last segment of a path is the time that it takes, and an id for the balancer. */
-function arrivalsOf (balancers: readonly Nginx[]): readonly Arrival[] {
+function arrivalsOf(balancers: readonly Nginx[]): readonly Arrival[] {
   const source = { prng: prng(Number(values.seed)) }
   const exponential = (): number => -Math.log((draw(source, 2 ** 31) + 1) / 2 ** 31)
   const gapMs = (FAST_MS + (SLOW_MS - FAST_MS) / SLOW_ONE_IN) / INSTANCES / Number(values.load)
@@ -53,7 +58,7 @@ function arrivalsOf (balancers: readonly Nginx[]): readonly Arrival[] {
 
 const balancers = Array.from({ length: Number(values.balancers) }, () => new Nginx())
 const servers = SETTINGS.map(() => Array.from({ length: INSTANCES }, () => new SlowServer(1, 1)))
-const measured: Array<Promise<{ readonly isSlow: boolean, readonly times: readonly number[] }>> = []
+const measured: Array<Promise<{ readonly isSlow: boolean; readonly times: readonly number[] }>> = []
 try {
   const pools = Object.fromEntries(
     await Promise.all(

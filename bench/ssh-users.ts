@@ -37,12 +37,16 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [members, users, changes, runs] =
-  [Number(values.members), Number(values.users), Number(values.changes), Number(values.runs)]
+const [members, users, changes, runs] = [
+  Number(values.members),
+  Number(values.users),
+  Number(values.changes),
+  Number(values.runs)
+]
 const login = userInfo().uid === 0 ? 'nobody' : userInfo().username
 const group = await startHivemindGroup()
 
-async function command (words: readonly string[], input = ''): Promise<void> {
+async function command(words: readonly string[], input = ''): Promise<void> {
   expectOk(await run([...words, '--data-dir', group.directory('a')], undefined, { input }))
 }
 
@@ -61,15 +65,19 @@ interface ListenerState {
 }
 
 /** A node that still works on an earlier change would seem to have the next one too soon. */
-async function untilSynced (): Promise<void> {
-  await until('all proxies to have all users', async () => {
-    const { item } = await group.client('a').call('role-look', { params: { name: 'ssh-proxy', ask: 'user-sync' } })
-    return (item.answer as Array<{ state: string }>).filter(({ state }) => state === 'synced').length === members
-  }, START_MS)
+async function untilSynced(): Promise<void> {
+  await until(
+    'all proxies to have all users',
+    async () => {
+      const { item } = await group.client('a').call('role-look', { params: { name: 'ssh-proxy', ask: 'user-sync' } })
+      return (item.answer as Array<{ state: string }>).filter(({ state }) => state === 'synced').length === members
+    },
+    START_MS
+  )
 }
 
 /** @returns how long each node took */
-async function measureChange (names: readonly string[], change: () => Promise<void>): Promise<readonly number[]> {
+async function measureChange(names: readonly string[], change: () => Promise<void>): Promise<readonly number[]> {
   const before = new Map(names.map(name => [name, stateOf(name).applied]))
   const startMs = performance.now()
   const timesMs: number[] = []
@@ -86,15 +94,18 @@ async function measureChange (names: readonly string[], change: () => Promise<vo
 }
 
 /** @returns when the last session has ended */
-async function measureDisable (clients: readonly ChildProcess[]): Promise<number> {
+async function measureDisable(clients: readonly ChildProcess[]): Promise<number> {
   const startMs = performance.now()
-  const lastEnd = Promise.all(clients.map(async client =>
-    await new Promise<number>(resolve => client.on('exit', () => resolve(performance.now())))))
+  const lastEnd = Promise.all(
+    clients.map(
+      async client => await new Promise<number>(resolve => client.on('exit', () => resolve(performance.now())))
+    )
+  )
   await ask('user-disable', { name: 'ada' })
-  return Math.max(...await lastEnd) - startMs
+  return Math.max(...(await lastEnd)) - startMs
 }
 
-function connect (key: string, host: string, port: number): ChildProcess {
+function connect(key: string, host: string, port: number): ChildProcess {
   const options = ['IdentitiesOnly=yes', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'BatchMode=yes']
   const words = ['-F', 'none', '-q', '-N', '-i', key, '-p', String(port), ...options.flatMap(one => ['-o', one])]
   return spawn('ssh', [...words, `${login}@${host}`], { stdio: 'ignore' })
@@ -124,15 +135,19 @@ try {
   const changeMs: number[] = []
   for (let change = 0; change < changes; change++) {
     const from = group.client(VOTERS[change % VOTERS.length] ?? 'a')
-    changeMs.push(...await measureChange(names, async () =>
-      await ask('user-group', { name: `u${change}`, groups: ['dba'] }, from)))
+    changeMs.push(
+      ...(await measureChange(
+        names,
+        async () => await ask('user-group', { name: `u${change}`, groups: ['dba'] }, from)
+      ))
+    )
   }
   const disableMs: number[] = []
   for (let count = 0; count < runs; count++) {
     const clients = Array.from({ length: SESSIONS }, (_, at) =>
-      connect(key, hosts[names[at % names.length] ?? 'a'] ?? '', port))
-    await until('all sessions', async () =>
-      names.reduce((sum, name) => sum + sessionsOn(name), 0) === SESSIONS)
+      connect(key, hosts[names[at % names.length] ?? 'a'] ?? '', port)
+    )
+    await until('all sessions', async () => names.reduce((sum, name) => sum + sessionsOn(name), 0) === SESSIONS)
     disableMs.push(await measureDisable(clients))
     await untilSynced()
     await measureChange(names, async () => await ask('user-enable', { name: 'ada' }))
@@ -157,8 +172,7 @@ try {
   )
 } finally {
   // sshd outlives an agent that only stops.
-  for (const name of group.running())
-    await run(['agent', 'stop', '--processes', '--data-dir', group.directory(name)])
+  for (const name of group.running()) await run(['agent', 'stop', '--processes', '--data-dir', group.directory(name)])
   await group.stop()
 }
 process.exit()

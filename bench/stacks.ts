@@ -32,7 +32,7 @@ if (stacks.length !== names.length) throw new Error(`--stacks: expected some of 
 if (!['hivemind', 'docker'].includes(values.engine)) throw new Error('--engine: expected hivemind or docker')
 if (!Number.isInteger(rounds) || rounds < 1) throw new Error('--rounds: expected a whole number from 1')
 
-async function works (engine: Engine, stack: Stack, round: number): Promise<boolean> {
+async function works(engine: Engine, stack: Stack, round: number): Promise<boolean> {
   const [project, startMs] = [projectOf(stack, round), performance.now()]
   try {
     await deployStack(engine, stack, project)
@@ -57,12 +57,16 @@ try {
   const engine = await (values.engine === 'docker' ? Docker : Hivemind).start(cleanup)
   for (const [image, archive] of archives) await engine.importImage(image, archive)
   // The stacks run side by side, since a deployment mostly waits.
-  const counts = await Promise.all(stacks.map(async stack => {
-    let count = 0
-    for (let round = 1; round <= rounds; round++) if (await works(engine, stack, round)) count++
-    return count
-  }))
+  const counts = await Promise.all(
+    stacks.map(async stack => {
+      let count = 0
+      for (let round = 1; round <= rounds; round++) if (await works(engine, stack, round)) count++
+      return count
+    })
+  )
   for (const [at, { name }] of stacks.entries()) console.log(`${name}: ${counts[at]} of ${rounds}`)
   console.log(loadAverageText())
   process.exitCode = counts.every(count => count === rounds) ? 0 : 1
-} finally { cleanup.run() }
+} finally {
+  cleanup.run()
+}

@@ -38,18 +38,22 @@ const electionsMax = niceness < 0 ? 2 : 0
 /** Writes have stopped when none is acknowledged for so long, also at the end. */
 const PAUSE_MS_MAX = 5_000
 
-function startBurners (): readonly ChildProcess[] {
+function startBurners(): readonly ChildProcess[] {
   const burners = Array.from({ length: Number(values.busy) }, () =>
-    spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }))
+    spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' })
+  )
   for (const { pid } of burners) if (pid !== undefined) setPriority(pid, niceness)
   return burners
 }
 
-const startAgents = (): Promise<Cluster> => niceness < 0 ? startInSession({}) : startHivemind({
-  NODE_OPTIONS: `--import=${STALLS_MODULE}`,
-  HIVEMIND_STALL_MS: values['stall-ms'],
-  HIVEMIND_STALLS: values.stalls
-})
+const startAgents = (): Promise<Cluster> =>
+  niceness < 0
+    ? startInSession({})
+    : startHivemind({
+        NODE_OPTIONS: `--import=${STALLS_MODULE}`,
+        HIVEMIND_STALL_MS: values['stall-ms'],
+        HIVEMIND_STALLS: values.stalls
+      })
 
 interface Row {
   readonly cluster: string
@@ -59,10 +63,12 @@ interface Row {
   readonly pauseMs: number
 }
 
-async function measure (start: () => Promise<Cluster>): Promise<Row> {
+async function measure(start: () => Promise<Cluster>): Promise<Row> {
   const cluster = await start()
   let burners: readonly ChildProcess[] = []
-  const endBurners = (): void => { for (const burner of burners) burner.kill('SIGKILL') }
+  const endBurners = (): void => {
+    for (const burner of burners) burner.kill('SIGKILL')
+  }
   try {
     await cluster.waitForLeader()
     const termBefore = await cluster.term()
@@ -73,7 +79,7 @@ async function measure (start: () => Promise<Cluster>): Promise<Row> {
     const pauseMs = Math.max(writer.gapMs(startedAt), performance.now() - writer.lastAt)
     writer.stop()
     endBurners()
-    const elections = await cluster.term() - termBefore
+    const elections = (await cluster.term()) - termBefore
     return { cluster: cluster.name, elections, writes: writer.acknowledged, pauseMs }
   } finally {
     endBurners()
@@ -82,15 +88,23 @@ async function measure (start: () => Promise<Cluster>): Promise<Row> {
 }
 
 const [row, ...others] = [
-  await measure(startAgents), ...hasPeer(values.peer, 'etcd') ? [await measure(() => startEtcd('etcd', []))] : []
+  await measure(startAgents),
+  ...(hasPeer(values.peer, 'etcd') ? [await measure(() => startEtcd('etcd', []))] : [])
 ]
 const isMet = row.elections <= electionsMax && row.pauseMs <= PAUSE_MS_MAX
 if (!isMet) process.exitCode = 1
-console.log(values.json ? JSON.stringify([row, ...others]) : [
-  `${values.minutes} minutes beside ${values.busy} busy processes with nice ${niceness}`,
-  '| cluster | elections | acknowledged writes | longest pause, ms |', '|---|---|---|---|',
-  ...[row, ...others].map(({ cluster, elections, writes, pauseMs }) =>
-    `| ${cluster} | ${elections} | ${writes} | ${pauseMs.toFixed(0)} |`),
-  `limits: ${electionsMax} elections, a pause of ${PAUSE_MS_MAX} ms; ${isMet ? 'met' : 'not met'}`,
-  loadAverageText()
-].join('\n'))
+console.log(
+  values.json
+    ? JSON.stringify([row, ...others])
+    : [
+        `${values.minutes} minutes beside ${values.busy} busy processes with nice ${niceness}`,
+        '| cluster | elections | acknowledged writes | longest pause, ms |',
+        '|---|---|---|---|',
+        ...[row, ...others].map(
+          ({ cluster, elections, writes, pauseMs }) =>
+            `| ${cluster} | ${elections} | ${writes} | ${pauseMs.toFixed(0)} |`
+        ),
+        `limits: ${electionsMax} elections, a pause of ${PAUSE_MS_MAX} ms; ${isMet ? 'met' : 'not met'}`,
+        loadAverageText()
+      ].join('\n')
+)

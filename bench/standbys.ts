@@ -36,8 +36,10 @@ const PARTS = { steady, full, command, fence, partition, drain }
 
 const { values } = parseArgs({
   options: {
-    parts: { type: 'string', default: Object.keys(PARTS).join() }, minutes: { type: 'string', default: '10' },
-    seconds: { type: 'string', default: '10' }, drains: { type: 'string', default: '3' }
+    parts: { type: 'string', default: Object.keys(PARTS).join() },
+    minutes: { type: 'string', default: '10' },
+    seconds: { type: 'string', default: '10' },
+    drains: { type: 'string', default: '3' }
   }
 })
 const [minutes, seconds, drains] = [Number(values.minutes), Number(values.seconds), Number(values.drains)]
@@ -46,55 +48,68 @@ if (![minutes, seconds, drains].every(one => Number.isInteger(one) && one >= 1))
 const chosen = values.parts.split(',')
 if (!chosen.every(name => Object.hasOwn(PARTS, name))) throw new Error(`expected some of ${Object.keys(PARTS).join()}`)
 
-function report (summary: string, errors: readonly string[]): void {
+function report(summary: string, errors: readonly string[]): void {
   console.log([summary, ...errors.slice(0, 10).map(error => `  MISSED: ${error}`)].join('\n'))
   if (errors.length > 0) process.exitCode = 1
 }
 
 const secondsText = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
-const unless = (isGood: boolean, error: string): readonly string[] => isGood ? [] : [error]
+const unless = (isGood: boolean, error: string): readonly string[] => (isGood ? [] : [error])
 const protection = (sizeBytes: number): object => ({ standby: `${seconds}s`, size: `${sizeBytes / 2 ** 20}m` })
 
-async function addBallast (bank: Bank, bytes: number): Promise<void> {
+async function addBallast(bank: Bank, bytes: number): Promise<void> {
   await bank.query(`INSERT INTO ballast SELECT repeat(md5(n::text), 30)
     FROM generate_series(1, ${Math.round(bytes / ROW_BYTES)}) n`)
 }
 
 /** Let the clients work, and look at the volume each second. */
-async function observe (bank: Bank, standby: Standby, work: () => Promise<unknown>) {
+async function observe(bank: Bank, standby: Standby, work: () => Promise<unknown>) {
   const most = { ageMs: 0, usedPercent: 0 }
   const service = await bank.underLoad(async () => {
     const ended = work().then(() => true)
     do {
-      const { usedPercent, standby: { receivedAt } } = await standby.volume()
+      const {
+        usedPercent,
+        standby: { receivedAt }
+      } = await standby.volume()
       most.ageMs = Math.max(most.ageMs, Date.now() - (receivedAt ?? Date.now()))
       most.usedPercent = Math.max(most.usedPercent, usedPercent ?? 0)
-    } while (!await Promise.race([ended, delay(1_000, false)]))
+    } while (!(await Promise.race([ended, delay(1_000, false)])))
   })
   const text = `${serviceText(service)}; at most ${secondsText(most.ageMs)} old and ${most.usedPercent} % used`
   return { ...service, text }
 }
 
-async function steady (bank: Bank, standby: Standby): Promise<void> {
+async function steady(bank: Bank, standby: Standby): Promise<void> {
   for (const [state, share, kibPerSecond] of [
-    ['follows', 0.4, Infinity], ['is slow', 0.2, SLOW_KIB_PER_SECOND], ['is silent', 0.2, 0], ['is back', 0.2, Infinity]
+    ['follows', 0.4, Infinity],
+    ['is slow', 0.2, SLOW_KIB_PER_SECOND],
+    ['is silent', 0.2, 0],
+    ['is back', 0.2, Infinity]
   ] as const) {
     standby.limit(kibPerSecond)
-    const { text, failures, longestMs } = await observe(bank, standby, async () => await Promise.all([
-      delay(share * minutes * 60_000),
-      kibPerSecond === Infinity ? standby.caughtUp() : standby.awaitProblem('standby-behind')
-    ]))
-    report(`the standby ${state}: ${text}`,
-      [...failures, ...unless(longestMs <= LIMITS.transactionMs, 'a transaction took longer than a second')])
+    const { text, failures, longestMs } = await observe(
+      bank,
+      standby,
+      async () =>
+        await Promise.all([
+          delay(share * minutes * 60_000),
+          kibPerSecond === Infinity ? standby.caughtUp() : standby.awaitProblem('standby-behind')
+        ])
+    )
+    report(`the standby ${state}: ${text}`, [
+      ...failures,
+      ...unless(longestMs <= LIMITS.transactionMs, 'a transaction took longer than a second')
+    ])
   }
 }
 
 /** It falls silent in the middle of a transfer, so the volume has two snapshots, which have different ballast. */
-async function full (bank: Bank, standby: Standby): Promise<void> {
+async function full(bank: Bank, standby: Standby): Promise<void> {
   const rounds = 8
   const rewrite = async (): Promise<void> => {
     await bank.query('TRUNCATE ballast')
-    await addBallast(bank, 3 * SIZE_BYTES / rounds)
+    await addBallast(bank, (3 * SIZE_BYTES) / rounds)
     await bank.query('CHECKPOINT')
   }
   await rewrite()
@@ -110,18 +125,23 @@ async function full (bank: Bank, standby: Standby): Promise<void> {
   standby.limit(Infinity)
   const startMs = Date.now()
   await standby.caughtUp()
-  report(`${formatSize(3 * SIZE_BYTES)} are written beside a silent standby: ${text}; ` +
-    `it has caught up ${secondsText(Date.now() - startMs)} after its return`, [...failures, ...await bank.audit()])
+  report(
+    `${formatSize(3 * SIZE_BYTES)} are written beside a silent standby: ${text}; ` +
+      `it has caught up ${secondsText(Date.now() - startMs)} after its return`,
+    [...failures, ...(await bank.audit())]
+  )
 }
 
 /** @param promote - @returns when the time until the site is back begins to count */
-async function powerOff (bank: Bank, standby: Standby, cause: string, promote: () => Promise<number>): Promise<void> {
+async function powerOff(bank: Bank, standby: Standby, cause: string, promote: () => Promise<number>): Promise<void> {
   const { cluster } = bank
   const old = await standby.volume()
   let [offMs, orderedMs, backMs] = [0, 0, 0]
   await bank.underLoad(async () => {
     // The worst moment is shortly before the next copy is complete.
-    const { standby: { receivedAt } } = await standby.caughtUp()
+    const {
+      standby: { receivedAt }
+    } = await standby.caughtUp()
     await delay(Math.max(0, (receivedAt ?? 0) + seconds * 1_000 - Date.now()))
     offMs = Date.now()
     await cluster.lose(old.node)
@@ -131,19 +151,28 @@ async function powerOff (bank: Bank, standby: Standby, cause: string, promote: (
     await until('the published port', async () => await bank.query('SELECT 1'))
     backMs = Date.now()
   })
-  const lastMs = 1_000 * Number(await bank.query(
-    `SELECT max(at) FROM (SELECT extract(epoch FROM mtime) AS at FROM pgbench_history) t WHERE at < ${offMs / 1_000}`))
+  const lastMs =
+    1_000 *
+    Number(
+      await bank.query(
+        `SELECT max(at) FROM (SELECT extract(epoch FROM mtime) AS at FROM pgbench_history) t WHERE at < ${offMs / 1_000}`
+      )
+    )
   const lossMs = LIMITS.lostIntervals * seconds * 1_000
-  report(`${old.node} is powered off: the site serves ${secondsText(backMs - orderedMs)} after ${cause}, ` +
-    `${secondsText(backMs - offMs)} after the power-off; the last ${secondsText(offMs - lastMs)} are lost`, [
-    ...unless(backMs - orderedMs <= LIMITS.backMs, `expected the site within ${secondsText(LIMITS.backMs)}`),
-    ...unless(offMs - lastMs <= lossMs, 'more than two intervals are lost'), ...await bank.audit(offMs - lossMs)
-  ])
+  report(
+    `${old.node} is powered off: the site serves ${secondsText(backMs - orderedMs)} after ${cause}, ` +
+      `${secondsText(backMs - offMs)} after the power-off; the last ${secondsText(offMs - lastMs)} are lost`,
+    [
+      ...unless(backMs - orderedMs <= LIMITS.backMs, `expected the site within ${secondsText(LIMITS.backMs)}`),
+      ...unless(offMs - lastMs <= lossMs, 'more than two intervals are lost'),
+      ...(await bank.audit(offMs - lossMs))
+    ]
+  )
   await cluster.bringBack(old.node)
   await standby.discardKept(old)
 }
 
-async function command (bank: Bank, standby: Standby): Promise<void> {
+async function command(bank: Bank, standby: Standby): Promise<void> {
   await powerOff(bank, standby, 'volume promote began', async () => {
     await standby.awaitProblem('volume-lost')
     const orderedMs = Date.now()
@@ -153,7 +182,7 @@ async function command (bank: Bank, standby: Standby): Promise<void> {
 }
 
 /** This process plays the power switch, which the fence command calls. The node is off by then. */
-async function fence (bank: Bank, standby: Standby): Promise<void> {
+async function fence(bank: Bank, standby: Standby): Promise<void> {
   const [{ node }, host] = [await standby.volume(), bank.cluster.network.ip('client')]
   let fencedMs: number | undefined
   await using powerSwitch = createServer(({ url }, response) => {
@@ -169,38 +198,45 @@ async function fence (bank: Bank, standby: Standby): Promise<void> {
   await set('promote=false', 'command=[]')
 }
 
-async function partition (bank: Bank, standby: Standby): Promise<void> {
+async function partition(bank: Bank, standby: Standby): Promise<void> {
   const { cluster } = bank
   const old = await standby.volume()
   const hasFork = async (host?: string): Promise<boolean> =>
-    await until('an answer', async () => await bank.query("SELECT to_regclass('fork') IS NOT NULL", host)) === 't'
+    (await until('an answer', async () => await bank.query("SELECT to_regclass('fork') IS NOT NULL", host))) === 't'
   let [cutMs, healedMs, stoppedMs] = [0, 0, 0]
-  const overlaps = await witnessed(bank, async () => void await bank.underLoad(async () => {
-    await standby.caughtUp()
-    cluster.partition(old.node)
-    cutMs = Date.now()
-    await bank.query('CREATE TABLE fork ()', old.node)
-    await standby.awaitProblem('volume-lost')
-    await bank.hivemind('volume', 'promote', VOLUME, '--yes')
-    await bank.served()
-    cluster.network.cut([])
-    healedMs = Date.now()
-    await until('one database', async () => bank.databaseNodes().length === 1)
-    stoppedMs = Date.now()
-    await standby.awaitKept(old)
-    await until('the new database at the old node', async () => !await hasFork(old.node))
-  }))
-  const errors = [...overlaps, ...await bank.audit(cutMs - LIMITS.lostIntervals * seconds * 1_000)]
+  const overlaps = await witnessed(
+    bank,
+    async () =>
+      void (await bank.underLoad(async () => {
+        await standby.caughtUp()
+        cluster.partition(old.node)
+        cutMs = Date.now()
+        await bank.query('CREATE TABLE fork ()', old.node)
+        await standby.awaitProblem('volume-lost')
+        await bank.hivemind('volume', 'promote', VOLUME, '--yes')
+        await bank.served()
+        cluster.network.cut([])
+        healedMs = Date.now()
+        await until('one database', async () => bank.databaseNodes().length === 1)
+        stoppedMs = Date.now()
+        await standby.awaitKept(old)
+        await until('the new database at the old node', async () => !(await hasFork(old.node)))
+      }))
+  )
+  const errors = [...overlaps, ...(await bank.audit(cutMs - LIMITS.lostIntervals * seconds * 1_000))]
   const promoted = await standby.volume()
   await bank.hivemind('app', 'restore', 'bank', '--undo', '--yes')
   await bank.served()
-  report(`${old.node} is cut off and returns: its database has stopped after ${secondsText(stoppedMs - healedMs)}`,
-    [...errors, ...unless(await hasFork(), 'the kept copy lacks what was written to it'), ...await bank.audit(cutMs)])
+  report(`${old.node} is cut off and returns: its database has stopped after ${secondsText(stoppedMs - healedMs)}`, [
+    ...errors,
+    ...unless(await hasFork(), 'the kept copy lacks what was written to it'),
+    ...(await bank.audit(cutMs))
+  ])
   await standby.discardKept(promoted)
 }
 
 /** @returns the pause */
-async function drainOnce (bank: Bank, standby: Standby): Promise<number> {
+async function drainOnce(bank: Bank, standby: Standby): Promise<number> {
   await bank.avoidDatabaseNode()
   const old = await standby.caughtUp()
   const { pauseMs } = await bank.underLoad(async () => {
@@ -212,14 +248,16 @@ async function drainOnce (bank: Bank, standby: Standby): Promise<number> {
   })
   const size = formatSize(Number(await bank.query("SELECT pg_database_size('postgres')")))
   const isPromoted = (await standby.volume()).id !== old.id
-  report(`${old.node} is drained with ${size}: the site pauses for ${secondsText(pauseMs)}`,
-    [...unless(isPromoted, 'the volume was moved without its standby'), ...await bank.audit()])
+  report(`${old.node} is drained with ${size}: the site pauses for ${secondsText(pauseMs)}`, [
+    ...unless(isPromoted, 'the volume was moved without its standby'),
+    ...(await bank.audit())
+  ])
   await bank.hivemind('node', 'drain', old.node, '--undo')
   if (isPromoted) await standby.discardKept(old)
   return pauseMs
 }
 
-async function drain (bank: Bank, standby: Standby): Promise<void> {
+async function drain(bank: Bank, standby: Standby): Promise<void> {
   await bank.apply(protection(4 * SIZE_BYTES))
   const medians: number[] = []
   for (const bytes of DRAINED_BYTES) {
@@ -231,8 +269,10 @@ async function drain (bank: Bank, standby: Standby): Promise<void> {
     medians.push(pauses.sort((one, other) => one - other)[drains >> 1] ?? 0)
   }
   const [small = 0, large = 0] = medians
-  report(`the median pause: ${secondsText(small)} and ${secondsText(large)} (${(large / small).toFixed(2)} x)`,
-    unless(large <= LIMITS.pauseFactor * small, 'the pause has more than doubled'))
+  report(
+    `the median pause: ${secondsText(small)} and ${secondsText(large)} (${(large / small).toFixed(2)} x)`,
+    unless(large <= LIMITS.pauseFactor * small, 'the pause has more than doubled')
+  )
 }
 
 enterOwnNetwork()
@@ -254,4 +294,6 @@ try {
     await part(bank, standby)
     console.log(`${name} took ${secondsText(performance.now() - startMs)}; ${loadAverageText()}\n`)
   }
-} finally { cleanup.run() }
+} finally {
+  cleanup.run()
+}

@@ -29,7 +29,7 @@ interface StartupRow {
 }
 
 /** @param runs - number of runs of each command */
-async function measureStartup (runs: number, withSerf: boolean): Promise<readonly StartupRow[]> {
+async function measureStartup(runs: number, withSerf: boolean): Promise<readonly StartupRow[]> {
   const fleet = new Fleet()
   const serf = withSerf ? await startSerf() : null
   try {
@@ -46,8 +46,11 @@ async function measureStartup (runs: number, withSerf: boolean): Promise<readonl
     ]
     const samples = timeCommands(commands, runs)
     const [emptyMs = []] = samples.values()
-    return [...samples].map(([name, times]) =>
-      ({ name, ...summarize(times), ratio: medianOf(times.map((ms, round) => ms / (emptyMs[round] as number))) }))
+    return [...samples].map(([name, times]) => ({
+      name,
+      ...summarize(times),
+      ratio: medianOf(times.map((ms, round) => ms / (emptyMs[round] as number)))
+    }))
   } finally {
     serf?.child.kill('SIGTERM')
     await fleet.stop()
@@ -69,7 +72,9 @@ if (values.json) {
 } else {
   console.log('| whole process, ms | min | median | max | times the empty program |\n|---|---|---|---|---|')
   for (const { name, minMs, medianMs, maxMs, ratio } of rows) {
-    console.log(`| ${name} | ${minMs.toFixed(0)} | ${medianMs.toFixed(0)} | ${maxMs.toFixed(0)} | ${ratio.toFixed(2)} |`)
+    console.log(
+      `| ${name} | ${minMs.toFixed(0)} | ${medianMs.toFixed(0)} | ${maxMs.toFixed(0)} | ${ratio.toFixed(2)} |`
+    )
   }
   console.log(`limit for hivemind-lite status: ${RATIO_MAX} times the empty program; ${isMet ? 'met' : 'not met'}`)
   console.log(loadAverageText())

@@ -58,7 +58,7 @@ if (release === null) throw new Error('--release: expected a commit of this repo
 
 const rows = new Map<string, Row>()
 
-async function measure (side: Side, cleanup: Cleanup): Promise<void> {
+async function measure(side: Side, cleanup: Cleanup): Promise<void> {
   const note = (work: string, value: number, ratioMax?: number): void => {
     rows.set(work, { work, ratioMax, [side]: value })
   }
@@ -85,7 +85,7 @@ async function measure (side: Side, cleanup: Cleanup): Promise<void> {
 }
 
 /** Each side needs a network namespace of its own, because it leaves devices and firewall rules behind. */
-function measureApart (side: Side): readonly Row[] {
+function measureApart(side: Side): readonly Row[] {
   const words = [...process.execArgv, ...process.argv.slice(1), '--only', side, '--json']
   const { stdout } = spawnSync(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' })
   if (stdout === '') throw new Error(`the measurement of ${side} has failed`)
@@ -105,13 +105,17 @@ for (const side of sides) {
   } else {
     enterOwnNetwork()
     const cleanup = new Cleanup()
-    try { await measure(side, cleanup) } finally { cleanup.run() }
+    try {
+      await measure(side, cleanup)
+    } finally {
+      cleanup.run()
+    }
   }
 }
 const all = [...rows.values()]
 const ratio = (rows.get(costRow(100))?.hivemind ?? NaN) / (rows.get(costRow(30))?.hivemind ?? NaN)
 const growth = { work: 'our cost of a replica up to 100, to that up to 30', ratio, ratioMax: GROWTH_MAX }
 if (missesLimit(all, growth)) process.exitCode = 1
-console.log(values.json
-  ? JSON.stringify({ rows: all, growth: ratio })
-  : `${comparisonTable(all, growth)}\n${loadAverageText()}`)
+console.log(
+  values.json ? JSON.stringify({ rows: all, growth: ratio }) : `${comparisonTable(all, growth)}\n${loadAverageText()}`
+)

@@ -22,13 +22,23 @@ const NONE = { put: [], drop: [] }
 const { values } = parseArgs({
   options: { users: { type: 'string', default: '5000' }, proxies: { type: 'string', default: '20' } }
 })
-const users = Array.from({ length: Number(values.users) }, (_, index): ResourceRow => ({
-  id: `R${index}`, kind: 'user', name: `customer-${index}`, definition: {}, tags: {}, parent: '', keys: [], version: 1
-}))
+const users = Array.from(
+  { length: Number(values.users) },
+  (_, index): ResourceRow => ({
+    id: `R${index}`,
+    kind: 'user',
+    name: `customer-${index}`,
+    definition: {},
+    tags: {},
+    parent: '',
+    keys: [],
+    version: 1
+  })
+)
 const now = Date.now()
 
 /** The proxies and their reports just after the end of a month. */
-function proxiesAfter (month: string, count: number) {
+function proxiesAfter(month: string, count: number) {
   const at = Date.parse(addMonths(month, 1))
   const usage = { days: { [`${month}-01`]: MONTHLY_BYTES }, sessions: 1, bytes: at }
   const facts = usageFacts({ users: Object.fromEntries(users.map(({ name }) => [name, usage])), counted: {} }, at)
@@ -40,7 +50,7 @@ function proxiesAfter (month: string, count: number) {
   }
 }
 
-async function slowestOfFive (work: () => Promise<unknown>): Promise<number> {
+async function slowestOfFive(work: () => Promise<unknown>): Promise<number> {
   let slowestMs = 0
   for (let run = 0; run < 5; run++) {
     const startMs = performance.now()
@@ -56,14 +66,14 @@ const { usage } = tracker.view({ self: { id: 'a', name: 'a' }, degraded: false }
 const history = new Map<string, ResourceRow>()
 
 /** Nothing expires within 24 months, so every write creates or changes a resource. */
-function write (facts: readonly RoleFact[]): void {
+function write(facts: readonly RoleFact[]): void {
   const put = facts.map(({ body }) => body as ResourceRow).map(row => ({ ...history.get(row.id), ...row }))
   for (const row of put) history.set(row.id, row)
   tracker.apply({ members: NONE, feeds: NONE, resources: { put, drop: [] } })
 }
 
 /** Without the role's budget, which would spread this over hours. */
-function saveAll (time: number): void {
+function saveAll(time: number): void {
   for (const [node, report] of usage.reports)
     write(unsavedParts({ node }, usage.usageIn(report), usage.saved.ofNode(node), time).map(part => part.write(time)))
 }
@@ -88,10 +98,12 @@ const fleet = new Fleet()
 try {
   const { client } = await fleet.init()
   const left = resources.values()
-  await Promise.all(Array.from({ length: 16 }, async () => {
-    for (const { kind, name, definition } of left)
-      await client.call('resource-create', { body: { kind, name, definition: definition as Record<string, never> } })
-  }))
+  await Promise.all(
+    Array.from({ length: 16 }, async () => {
+      for (const { kind, name, definition } of left)
+        await client.call('resource-create', { body: { kind, name, definition: definition as Record<string, never> } })
+    })
+  )
   expectOk(await fleet.run('a', ['role', 'enable', 'accounts', '--timeout', '60s']))
   const commandMs = await slowestOfFive(async () => {
     const { stdout } = expectOk(await fleet.run('a', ['user', 'usage', '--month', oldestKeptMonth(now), '-o', 'csv']))
@@ -100,13 +112,17 @@ try {
   })
   const isMet = commandMs + sumMs <= REPORT_MS_MAX && historyBytes <= HISTORY_BYTES_MAX
   if (!isMet) process.exitCode = 1
-  console.log([
-    `| ${users.length} users | slowest of 5 |`,
-    '|---|---|',
-    `| the command for a closed month | ${commandMs.toFixed(0)} ms |`,
-    `| adding up ${values.proxies} proxies for an open month | ${sumMs.toFixed(0)} ms |`,
-    `| the state of 24 months | ${(historyBytes / 1e6).toFixed(1)} MB |`,
-    `limits: ${REPORT_MS_MAX} ms for both, ${HISTORY_BYTES_MAX / 1e6} MB; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
-} finally { await fleet.stop() }
+  console.log(
+    [
+      `| ${users.length} users | slowest of 5 |`,
+      '|---|---|',
+      `| the command for a closed month | ${commandMs.toFixed(0)} ms |`,
+      `| adding up ${values.proxies} proxies for an open month | ${sumMs.toFixed(0)} ms |`,
+      `| the state of 24 months | ${(historyBytes / 1e6).toFixed(1)} MB |`,
+      `limits: ${REPORT_MS_MAX} ms for both, ${HISTORY_BYTES_MAX / 1e6} MB; ${isMet ? 'met' : 'not met'}`,
+      loadAverageText()
+    ].join('\n')
+  )
+} finally {
+  await fleet.stop()
+}

@@ -24,7 +24,9 @@ const VOLUME = 'mariadb_data'
 
 const { values } = parseArgs({
   options: {
-    megabytes: { type: 'string', default: '2000' }, rounds: { type: 'string', default: '3' }, plain: { type: 'boolean' }
+    megabytes: { type: 'string', default: '2000' },
+    rounds: { type: 'string', default: '3' },
+    plain: { type: 'boolean' }
   }
 })
 const [megabytes, rounds] = [Number(values.megabytes), Number(values.rounds)]
@@ -41,7 +43,7 @@ const LOAD = `row="(NULL,'$(printf %01990d 0)')"
   cat $(i=0; while [ $((i += 1)) -le ${megabytes} ]; do echo /rows.sql; done)
 } | mariadb -h 127.0.0.1 -u shop -px shop`
 
-async function removeDatabase (cluster: AppHosts): Promise<void> {
+async function removeDatabase(cluster: AppHosts): Promise<void> {
   await cluster.hivemind('app', 'remove', 'mariadb', '--yes')
   await cluster.hivemind('volume', 'remove', VOLUME, '--yes')
   await until('the kept disk', async () => (await cluster.hivemind('vm', 'disks')).includes(VOLUME))
@@ -49,9 +51,12 @@ async function removeDatabase (cluster: AppHosts): Promise<void> {
 }
 
 /** @returns the seconds of the load alone, because the start takes long enough to hide a difference */
-async function measure (cluster: AppHosts, side: 'stated' | 'growing'): Promise<number> {
+async function measure(cluster: AppHosts, side: 'stated' | 'growing'): Promise<number> {
   const file = join(cluster.fleet.directory, 'compose.yaml')
-  const keys = { ...!values.plain && { backup: 'daily' }, ...side === 'stated' && { size: `${2 * megabytes + 512}m` } }
+  const keys = {
+    ...(!values.plain && { backup: 'daily' }),
+    ...(side === 'stated' && { size: `${2 * megabytes + 512}m` })
+  }
   const services = { db: databaseService('mariadb') }
   writeFileSync(file, JSON.stringify({ name: 'mariadb', services, volumes: { data: { 'x-hivemind': keys } } }))
   const applied = await cluster.apply(file, ['--yes'])
@@ -85,4 +90,6 @@ try {
   console.log(`a growing volume takes ${ratio.toFixed(2)} times as long; the limit is ${RATIO_MAX}`)
   console.log(loadAverageText())
   if (ratio > RATIO_MAX) process.exitCode = 1
-} finally { cleanup.run() }
+} finally {
+  cleanup.run()
+}

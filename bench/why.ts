@@ -20,32 +20,42 @@ const BATCH = 10_000
 const QUESTIONS = 200
 const READY_MS = 900_000
 
-interface Write { readonly type: string, readonly body: object, readonly cause?: number, readonly reason?: string }
+interface Write {
+  readonly type: string
+  readonly body: object
+  readonly cause?: number
+  readonly reason?: string
+}
 
 const specOf = (name: string, definition: object) => ({ id: name, name, definition, tags: {}, parent: '', keys: [] })
 
 /** The writes of one machine's life, and beside it 20 changes of users. @param first - index of the first one */
-function roundOf (number: number, first: number): readonly Write[] {
+function roundOf(number: number, first: number): readonly Write[] {
   const name = `px-${number}`
   const event = (payload: unknown): Write => ({ type: 'event-appended', body: { event: 'bench', payload } })
   const writes: Write[] = [
     { ...event({ number }), reason: 'the pool is full' },
     { type: 'resource-created', body: { ...specOf(name, {}), kind: 'machine' }, cause: first },
-    ...[1, 2, 3, 4, 5, 6, 7].map(from =>
-      ({ type: 'resource-changed', body: { ...specOf(name, { state: from }), from }, cause: first + from })),
+    ...[1, 2, 3, 4, 5, 6, 7].map(from => ({
+      type: 'resource-changed',
+      body: { ...specOf(name, { state: from }), from },
+      cause: first + from
+    })),
     { type: 'resource-removed', body: { id: name, from: 8 }, cause: first + 8 }
   ]
   for (let change = number * 20; change < number * 20 + 20; change++) {
     const [spec, from] = [specOf(`user-${change % USERS}`, { quota: change }), Math.floor(change / USERS)]
-    writes.push(from === 0
-      ? { type: 'resource-created', body: { ...spec, kind: 'user' } }
-      : { type: 'resource-changed', body: { ...spec, from } })
+    writes.push(
+      from === 0
+        ? { type: 'resource-created', body: { ...spec, kind: 'user' } }
+        : { type: 'resource-changed', body: { ...spec, from } }
+    )
   }
   return [...writes, ...Array.from({ length: ROUND - writes.length }, () => event('x'.repeat(100)))]
 }
 
 /** @returns the last index */
-async function writeLog ({ dataDir }: Agent, identity: string, rounds: number): Promise<number> {
+async function writeLog({ dataDir }: Agent, identity: string, rounds: number): Promise<number> {
   const wal = await openWal({ directory: join(dataDir, 'wal'), identity })
   const { term, index: before } = wal.last()
   const around = { version: 1, txid: '00', trace: '', session: '', sequence: 0, at: wallMs(Date.now()) }
@@ -66,10 +76,12 @@ async function writeLog ({ dataDir }: Agent, identity: string, rounds: number): 
 }
 
 /** @returns milliseconds @throws if the answer is not the expected one */
-async function ask ({ client }: Agent, object: string, origin: string): Promise<number> {
+async function ask({ client }: Agent, object: string, origin: string): Promise<number> {
   const startMs = performance.now()
   const found = await client.call('why', { query: { object } }).then(
-    ({ items: [one] }) => one?.notes[0] ?? one?.stories.at(-1)?.origin.type, (error: { code?: string }) => error.code)
+    ({ items: [one] }) => one?.notes[0] ?? one?.stories.at(-1)?.origin.type,
+    (error: { code?: string }) => error.code
+  )
   if (found !== origin) throw new Error(`why ${object}: expected ${origin}, found ${found}`)
   return performance.now() - startMs
 }
@@ -94,7 +106,7 @@ try {
   await start()
   const firstMs = await ask(agent, 'px-0', 'measurement')
   const kinds = [
-    ['a removed machine', (at: number) => `px-${Math.floor(at * rounds / QUESTIONS)}`, 'measurement'],
+    ['a removed machine', (at: number) => `px-${Math.floor((at * rounds) / QUESTIONS)}`, 'measurement'],
     ['a user with many changes', (at: number) => `user-${at % Math.min(USERS, rounds * 20)}`, 'person'],
     ['an unknown name', (at: number) => `nothing-${at}`, 'HIVE_NOT_FOUND']
   ] as const
@@ -107,11 +119,17 @@ try {
   }
   const isMet = rows.every(({ maxMs }) => maxMs <= LIMIT_MS)
   if (!isMet) process.exitCode = 1
-  console.log(values.json ? JSON.stringify({ entries, rows }) : [
-    `| why, with ${entries} entries | median ms | worst ms |`, '|---|---|---|',
-    ...rows.map(({ name, medianMs, maxMs }) => `| ${name} | ${medianMs.toFixed(0)} | ${maxMs.toFixed(0)} |`),
-    `limit: ${LIMIT_MS} ms for each; ${isMet ? 'met' : 'not met'}`, loadAverageText()
-  ].join('\n'))
+  console.log(
+    values.json
+      ? JSON.stringify({ entries, rows })
+      : [
+          `| why, with ${entries} entries | median ms | worst ms |`,
+          '|---|---|---|',
+          ...rows.map(({ name, medianMs, maxMs }) => `| ${name} | ${medianMs.toFixed(0)} | ${maxMs.toFixed(0)} |`),
+          `limit: ${LIMIT_MS} ms for each; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
 } finally {
   await fleet.stop()
 }

@@ -22,8 +22,13 @@ import { type Row, Testbed } from './measure/workload/testbed.ts'
 
 /** `reads` is first because it counts the cache of all volumes, and `link` is last because it adds a node. */
 const PARTS = {
-  reads: measureReads, writes: measureWrites, protected: measureProtectedWrites, redis: measureRedis,
-  route: measureRoute, disk: measureDisk, link: measureLink
+  reads: measureReads,
+  writes: measureWrites,
+  protected: measureProtectedWrites,
+  redis: measureRedis,
+  route: measureRoute,
+  disk: measureDisk,
+  link: measureLink
 }
 const PACKAGES = { pgbench: 'postgresql', 'redis-benchmark': 'redis-tools', wrk: 'wrk', fincore: 'util-linux-extra' }
 const JOURNALLED_GIB = 20
@@ -45,20 +50,22 @@ if (!chosen.every(name => names.includes(name))) throw new Error(`--only: expect
 for (const [name, value] of Object.entries(options))
   if (!Number.isInteger(value) || value < 1) throw new Error(`--${name}: expected a whole number from 1`)
 
-function limitOf ({ hivemind, ratio = NaN, ratioMin, ratioMax, max }: Row): { text: string, isMet: boolean } | null {
+function limitOf({ hivemind, ratio = NaN, ratioMin, ratioMax, max }: Row): { text: string; isMet: boolean } | null {
   if (ratioMin !== undefined) return { text: `at least ${ratioMin} times`, isMet: ratio >= ratioMin }
   if (ratioMax !== undefined) return { text: `at most ${ratioMax} times`, isMet: ratio <= ratioMax }
   return max === undefined ? null : { text: `at most ${max}`, isMet: hivemind <= max }
 }
 
-function rowText (row: Row): string {
+function rowText(row: Row): string {
   const limit = limitOf(row)
   const verdict = limit === null ? '-' : `${limit.text}: ${limit.isMet ? 'met' : 'not met'}`
   const figures = [row.baseline.toFixed(0), row.hivemind.toFixed(0), row.ratio?.toFixed(2) ?? '-']
   return `| ${[row.work, row.beside ?? 'Docker', ...figures, verdict].join(' | ')} |`
 }
 
-function print (line: string): void { if (!values.json) console.log(line) }
+function print(line: string): void {
+  if (!values.json) console.log(line)
+}
 
 for (const [program, debian] of Object.entries(PACKAGES)) requireProgram(program, debian)
 installDocker()
@@ -78,5 +85,9 @@ try {
   }
   if (rows.some(row => limitOf(row)?.isMet === false)) process.exitCode = 1
   const disk = values.journal ? 'an ext4 with a journal, in a loop file' : "the machine's own file system"
-  console.log(values.json ? JSON.stringify(rows) : `${await testbed.docker.version()}; on ${disk}; ${loadAverageText()}`)
-} finally { cleanup.run() }
+  console.log(
+    values.json ? JSON.stringify(rows) : `${await testbed.docker.version()}; on ${disk}; ${loadAverageText()}`
+  )
+} finally {
+  cleanup.run()
+}

@@ -11,6 +11,6 @@ var root = path.join(__dirname, '..')
 var isCheckout = fs.existsSync(path.join(root, 'tsconfig.json'))
 var modules = path.join(root, isCheckout ? 'node_modules' : 'package/node_modules')
 
-module.exports = function run (command) {
+module.exports = function run(command) {
   require(path.join(modules, '@hivemind', 'cli', 'bin', command + '.js'))
 }

@@ -7,7 +7,12 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-interface TraceLine { readonly standing: string, readonly node: string, readonly term: number, readonly number: number }
+interface TraceLine {
+  readonly standing: string
+  readonly node: string
+  readonly term: number
+  readonly number: number
+}
 
 const samples = ['a', 'b', 'c'].map(name => join(import.meta.dirname, 'traces', `${name}.ndjson`))
 const files = process.argv.length > 2 ? process.argv.slice(2) : samples
@@ -16,7 +21,8 @@ const leaders = new Map<number, string>()
 const violations = new Map<string, string>()
 let lines = 0
 for (const file of files) {
-  for (const line of readFileSync(file, 'utf8').split('\n').slice(0, -1)) { // The last line may be incomplete.
+  for (const line of readFileSync(file, 'utf8').split('\n').slice(0, -1)) {
+    // The last line may be incomplete.
     const { standing, node, term, number } = JSON.parse(line) as TraceLine
     lines++
     if (standing !== 'leader') continue // A trace that is switched on later lacks the event BecomeLeader.

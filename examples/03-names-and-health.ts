@@ -17,7 +17,7 @@ const client = connect({ addr: process.env['HIVEMIND_ADDR'] ?? 'unix:///var/lib/
 /** Outside of the range from which the system takes ports for connections, so that it is probably free. */
 const DNS_PORT = 5390
 
-async function until (condition: () => Promise<boolean>): Promise<void> {
+async function until(condition: () => Promise<boolean>): Promise<void> {
   const end = Date.now() + 20_000
   while (!(await condition().catch(() => false))) {
     if (Date.now() > end) throw new Error('timed out')
@@ -27,7 +27,9 @@ async function until (condition: () => Promise<boolean>): Promise<void> {
 
 // The service: a web server that answers with this status.
 let status = 200
-const web = createServer((_request, response) => { response.writeHead(status).end('hello\n') }).listen(0, '127.0.0.1')
+const web = createServer((_request, response) => {
+  response.writeHead(status).end('hello\n')
+}).listen(0, '127.0.0.1')
 await once(web, 'listening')
 const { port } = web.address() as AddressInfo
 
@@ -36,7 +38,8 @@ const { name: node } = await client.status()
 await client.call('role-enable', { body: { source: { type: 'package', at: 'host' }, members: [node] } })
 await client.call('role-enable', {
   body: {
-    source: { type: 'package', at: 'dns' }, members: [node],
+    source: { type: 'package', at: 'dns' },
+    members: [node],
     config: { zone: 'example.test', listen: `127.0.0.1:${DNS_PORT}` }
   }
 })
@@ -62,7 +65,7 @@ await until(isInDns)
 console.log('the service is in DNS')
 
 status = 503
-await until(async () => !await isInDns())
+await until(async () => !(await isInDns()))
 const [explanation = []] = await resolver.resolveTxt('_why.hello.service.example.test')
 console.log(`its health check fails, so it was removed: ${/failing: HTTP 503/.test(explanation.join(''))}`)
 

@@ -16,14 +16,14 @@ const directory = mkdtempSync(join(tmpdir(), 'three-agents-'))
 const { HIVEMIND_ADDR: _addr, HIVEMIND_DATA_DIR: _dir, ...env } = process.env
 
 /** Run a command on a node, and parse its JSON output. */
-function hivemind (node: string, ...args: string[]): { item: Record<string, unknown> } {
+function hivemind(node: string, ...args: string[]): { item: Record<string, unknown> } {
   const all = [HIVEMIND, ...args, '--data-dir', join(directory, node), '-o', 'json']
   const { status, stdout, stderr } = spawnSync(process.execPath, all, { encoding: 'utf8', env })
   if (status !== 0) throw new Error(`hivemind ${args.join(' ')} exited with code ${status}: ${stderr}`)
   return JSON.parse(stdout.trim() || '{}')
 }
 
-async function freeAddress (): Promise<string> {
+async function freeAddress(): Promise<string> {
   const server = createServer()
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const address = server.address()
@@ -33,7 +33,7 @@ async function freeAddress (): Promise<string> {
 
 const pidOf = (node: string): number => Number(readFileSync(join(directory, node, 'agent.pid'), 'utf8'))
 const quorumOf = (node: string): string => {
-  const { quorum } = hivemind(node, 'status').item as { quorum: { voters: number, tolerates: number } }
+  const { quorum } = hivemind(node, 'status').item as { quorum: { voters: number; tolerates: number } }
   return `voters: ${quorum.voters}, tolerated failures: ${quorum.tolerates}`
 }
 
@@ -66,6 +66,11 @@ try {
   while (!hasEvent()) await new Promise(resolve => setTimeout(resolve, 100))
   console.log('the killed agent was started again, and has the write too')
 } finally {
-  for (const name of NODES) try { process.kill(pidOf(name), 'SIGTERM') } catch { /* It was not started. */ }
+  for (const name of NODES)
+    try {
+      process.kill(pidOf(name), 'SIGTERM')
+    } catch {
+      /* It was not started. */
+    }
   rmSync(directory, { recursive: true, force: true, maxRetries: 20 })
 }

@@ -17,10 +17,14 @@ const directory = mkdtempSync(join(tmpdir(), 'write-a-role-'))
 const path = join(directory, 'greeter')
 const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'node', 'cli', 'bin', 'hivemind.js')
 
-async function until (condition: () => boolean): Promise<void> {
+async function until(condition: () => boolean): Promise<void> {
   const end = Date.now() + 20_000
   for (;;) {
-    try { if (condition()) return } catch { /* The file does not exist yet. */ }
+    try {
+      if (condition()) return
+    } catch {
+      /* The file does not exist yet. */
+    }
     if (Date.now() > end) throw new Error('timed out')
     await new Promise(resolve => setTimeout(resolve, 50))
   }
@@ -61,7 +65,10 @@ if (test.status !== 0) console.log(test.stdout + test.stderr)
 // hivemind role enable ./greeter --on NODE --config '{"file":"..."}'
 const file = join(directory, 'greetings')
 const greetings = (): string => readFileSync(file, 'utf8')
-const { name: node, agent: { pid } } = await client.status()
+const {
+  name: node,
+  agent: { pid }
+} = await client.status()
 await client.call('role-enable', {
   body: { source: { type: 'path', at: path }, members: [node], config: { file } }
 })

@@ -15,7 +15,7 @@ const shipped: string[] = []
 /** Where to continue. Unlike an index, a position is refused if a restore has lost its entry. */
 let start: { from: number } | { after: string } = { from: (await client.status()).lastIndex + 1 }
 
-async function processUntil (last: string): Promise<void> {
+async function processUntil(last: string): Promise<void> {
   for await (const { position = '', outcome, payload } of client.log.follow({ ...start, types: ['parcel.ordered'] })) {
     const { order } = payload as { order: string }
     if (outcome === undefined) shipped.push(order) // It has taken effect.

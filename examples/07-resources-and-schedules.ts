@@ -13,7 +13,9 @@ import { connect } from '@hivemind/api'
 
 const client = connect({ addr: process.env['HIVEMIND_ADDR'] ?? 'unix:///var/lib/hivemind/agent.sock' })
 const path = mkdtempSync(join(tmpdir(), 'certificates-'))
-writeFileSync(join(path, 'index.ts'), `import { defineRole, trackResources } from '@hivemind/role'
+writeFileSync(
+  join(path, 'index.ts'),
+  `import { defineRole, trackResources } from '@hivemind/role'
 import { z } from 'zod'
 
 export const role = defineRole({
@@ -54,13 +56,20 @@ export const role = defineRole({
     }
   }
 })
-`)
+`
+)
 
 /** Wait until these sites have a certificate, and no others. */
-async function certificatesOf (sites: string, selector = ''): Promise<void> {
+async function certificatesOf(sites: string, selector = ''): Promise<void> {
   for (const end = Date.now() + 30_000; Date.now() < end; await new Promise(resolve => setTimeout(resolve, 50))) {
     const { items } = await client.call('resource-list', { query: { kind: 'certificate', selector } })
-    if (items.map(({ name }) => name).toSorted().join(' and ') === sites) return
+    if (
+      items
+        .map(({ name }) => name)
+        .toSorted()
+        .join(' and ') === sites
+    )
+      return
   }
   throw new Error('timed out')
 }

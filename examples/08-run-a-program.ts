@@ -18,11 +18,16 @@ const directory = mkdtempSync(join(tmpdir(), 'run-a-program-'))
 // The program: any server that stays in the foreground. It knows nothing of hivemind.
 // Other nodes connect to the address of this node, so it must not listen on 127.0.0.1 only.
 const server = join(directory, 'server.js')
-writeFileSync(server, `require('node:http').createServer((_, answer) => answer.end(String(process.pid)))
-  .listen(process.env.PORT_HTTP)`)
+writeFileSync(
+  server,
+  `require('node:http').createServer((_, answer) => answer.end(String(process.pid)))
+  .listen(process.env.PORT_HTTP)`
+)
 
 const path = join(directory, 'greeter.ts')
-writeFileSync(path, `import { defineRole } from '@hivemind/role'
+writeFileSync(
+  path,
+  `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 
 export const role = defineRole({
@@ -41,14 +46,17 @@ export const role = defineRole({
     report(config.tag + ' on port ' + ports.http)
   }
 })
-`)
+`
+)
 
 /** Enable the role, and wait until it reports that its server is ready. @returns the port */
-async function enable (tag: string): Promise<number> {
+async function enable(tag: string): Promise<number> {
   const { name } = await client.status()
   await client.call('role-enable', { body: { source: { type: 'path', at: path }, members: [name], config: { tag } } })
   for (const end = Date.now() + 30_000; Date.now() < end; await new Promise(resolve => setTimeout(resolve, 50))) {
-    const { item: { here } } = await client.call('role-show', { params: { name: 'greeter' } })
+    const {
+      item: { here }
+    } = await client.call('role-show', { params: { name: 'greeter' } })
     const [, found, port] = /^(\w+) on port (\d+)$/.exec(here?.report ?? '') ?? []
     if (found === tag) return Number(port)
   }
@@ -56,13 +64,18 @@ async function enable (tag: string): Promise<number> {
 }
 /** The pid of the server; null while it does not answer. */
 const ask = async (port: number): Promise<number | null> =>
-  await fetch(`http://127.0.0.1:${port}`).then(async answer => Number(await answer.text()), () => null)
+  await fetch(`http://127.0.0.1:${port}`).then(
+    async answer => Number(await answer.text()),
+    () => null
+  )
 
 const port = await enable('blue')
 const pid = await ask(port)
 console.log(`the server answers: ${pid !== null}`)
 
-console.log(`after an update of the role it is the same one: ${await enable('green') === port && await ask(port) === pid}`)
+console.log(
+  `after an update of the role it is the same one: ${(await enable('green')) === port && (await ask(port)) === pid}`
+)
 
 process.kill(pid ?? 0, 'SIGKILL')
 let next = await ask(port)
@@ -73,7 +86,7 @@ while (next === null || next === pid) {
 console.log('it was killed, and answers again')
 
 await client.call('role-disable', { params: { name: 'greeter' } })
-while (await ask(port) !== null) await new Promise(resolve => setTimeout(resolve, 50))
+while ((await ask(port)) !== null) await new Promise(resolve => setTimeout(resolve, 50))
 console.log('the role is disabled, and its server has ended')
 
 client.close()

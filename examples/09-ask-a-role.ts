@@ -17,7 +17,9 @@ const directory = mkdtempSync(join(tmpdir(), 'ask-a-role-'))
 const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'node', 'cli', 'bin', 'hivemind.js')
 
 const at = join(directory, 'rockets.ts')
-writeFileSync(at, `import { defineAsk, defineRole } from '@hivemind/role'
+writeFileSync(
+  at,
+  `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'
 
 const rockets = [{ name: 'ariane', stages: 2 }, { name: 'saturn', stages: 3 }]
@@ -43,7 +45,8 @@ export const role = defineRole({
     launch: { about: 'Launch a rocket.', arguments: ['name'] }
   }
 })
-`)
+`
+)
 
 // The agent that we talk to does not hold the role, if there is another one.
 const { name: here } = await client.status()

@@ -15,7 +15,9 @@ const client = connect({ addr: process.env['HIVEMIND_ADDR'] ?? 'unix:///var/lib/
 const path = mkdtempSync(join(tmpdir(), 'use-a-secret-'))
 
 // A role that signs in to a provider. It tells the length of its token, and nothing else about it.
-writeFileSync(join(path, 'index.ts'), `import { defineRole } from '@hivemind/role'
+writeFileSync(
+  join(path, 'index.ts'),
+  `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 
 export const role = defineRole({
@@ -30,12 +32,15 @@ export const role = defineRole({
     report('signed in with a token of ' + token.length + ' characters')
   }
 })
-`)
+`
+)
 
 /** `hivemind role show cloud` until it reports something new. */
-async function nextReport (before = ''): Promise<string> {
-  for (const end = Date.now() + 30_000; Date.now() < end;) {
-    const { item: { here } } = await client.call('role-show', { params: { name: 'cloud' } })
+async function nextReport(before = ''): Promise<string> {
+  for (const end = Date.now() + 30_000; Date.now() < end; ) {
+    const {
+      item: { here }
+    } = await client.call('role-show', { params: { name: 'cloud' } })
     if (here !== null && here.report !== '' && here.report !== before) return here.report
     await new Promise(resolve => setTimeout(resolve, 50))
   }

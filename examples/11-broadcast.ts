@@ -14,8 +14,8 @@ const directory = mkdtempSync(join(tmpdir(), 'broadcast-'))
 const path = join(directory, 'cache')
 const log = join(directory, 'log')
 
-async function until (done: () => boolean | Promise<boolean>): Promise<void> {
-  while (!await done()) await new Promise(resolve => setTimeout(resolve, 50))
+async function until(done: () => boolean | Promise<boolean>): Promise<void> {
+  while (!(await done())) await new Promise(resolve => setTimeout(resolve, 50))
 }
 
 const code = `import { appendFile } from 'node:fs/promises'

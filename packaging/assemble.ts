@@ -24,9 +24,9 @@ const isNeeded = (path: string): boolean =>
   !/\/(tests?|fixtures?|\.[^/]+)$|\.(cc|hh|h)$/.test(path.slice(MODULES.length))
 
 /** Copy a package of this repository: its bundle, and its compiled files unless the bundle has all of them. */
-export function copyPackage (name: string, to: string): void {
+export function copyPackage(name: string, to: string): void {
   const from = join(ROOT, folderOfPackage(name))
-  const folders = ['bin', 'lua', 'bundle', ...BUNDLED.includes(name) ? [] : ['dist']]
+  const folders = ['bin', 'lua', 'bundle', ...(BUNDLED.includes(name) ? [] : ['dist'])]
   for (const folder of folders.filter(folder => existsSync(join(from, folder))))
     cpSync(join(from, folder), join(to, folder), { recursive: true, filter: isShipped })
   cpSync(join(from, 'package.json'), join(to, 'package.json'))
@@ -35,11 +35,16 @@ export function copyPackage (name: string, to: string): void {
 const isOurs = (folder: string): boolean => basename(dirname(folder)) === SCOPE
 
 /** Roles run from files of their own. @returns folders of the shipped ones, and of all packages that they need */
-export const roleFolders = (modules: string): string[] => withDependencies(modules,
-  readdirSync(join(modules, SCOPE)).filter(name => name.startsWith('role-')).map(name => `${SCOPE}/${name}`),
-  FOR_CLIENTS)
+export const roleFolders = (modules: string): string[] =>
+  withDependencies(
+    modules,
+    readdirSync(join(modules, SCOPE))
+      .filter(name => name.startsWith('role-'))
+      .map(name => `${SCOPE}/${name}`),
+    FOR_CLIENTS
+  )
 
-export function assemble (folder: string): void {
+export function assemble(folder: string): void {
   rmSync(folder, { recursive: true, force: true })
   const bundled = BUNDLED.map(name => `${SCOPE}/${name}`)
   const beside = [...roleFolders(MODULES), ...withDependencies(MODULES, BESIDE_BUNDLES)]

@@ -15,7 +15,11 @@ import { installedManual } from './manual.ts'
 import { type Architecture, CPUS, readNode } from './native-code.ts'
 
 const DEPENDS = [
-  'debconf (>= 0.5) | debconf-2.0', 'init-system-helpers (>= 1.54)', 'libc6 (>= 2.28)', 'libgcc-s1', 'libstdc++6 (>= 8)'
+  'debconf (>= 0.5) | debconf-2.0',
+  'init-system-helpers (>= 1.54)',
+  'libc6 (>= 2.28)',
+  'libgcc-s1',
+  'libstdc++6 (>= 8)'
 ]
 const COMMANDS = ['hivemind', 'hivemind-lite']
 const UNITS = ['hivemind.service', 'hivemind-guests.service', 'hivemind-backup.service', 'hivemind-backup.timer']
@@ -27,16 +31,20 @@ const PROGRAM = /\/bin\/(node|hivemind(-lite)?(\.c?js)?)$|^(preinst|postinst|pre
 type Write = (path: string, content: string | Buffer) => void
 
 /** Programs are 0755, other files 0644, as in every Debian package. */
-const writerOf = (tree: Map<string, Entry>): Write => (path, content) => {
-  const mode = PROGRAM.test(path) ? 0o755 : 0o644
-  tree.set(path, { mode, content: typeof content === 'string' ? Buffer.from(content) : content })
-}
+const writerOf =
+  (tree: Map<string, Entry>): Write =>
+  (path, content) => {
+    const mode = PROGRAM.test(path) ? 0o755 : 0o644
+    tree.set(path, { mode, content: typeof content === 'string' ? Buffer.from(content) : content })
+  }
 
 /**
  * @param assembled - a folder of `assemble` with the native packages of the architecture @returns path of the package
  */
-export async function buildDebianPackage (
-  assembled: string, architecture: Architecture, release: string
+export async function buildDebianPackage(
+  assembled: string,
+  architecture: Architecture,
+  release: string
 ): Promise<string> {
   const { version } = readManifest(ROOT)
   const node = readNode(architecture)
@@ -46,8 +54,7 @@ export async function buildDebianPackage (
   addPrograms(assembled, architecture, write)
   await addManuals(version, write)
   write(`${DOC}/copyright`, copyright(node.license, readFileSync(join(assembled, 'LICENSES'), 'utf8')))
-  for (const unit of UNITS)
-    write(`usr/lib/systemd/system/${unit}`, readFileSync(join(import.meta.dirname, unit)))
+  for (const unit of UNITS) write(`usr/lib/systemd/system/${unit}`, readFileSync(join(import.meta.dirname, unit)))
   write('etc/hivemind/environment', readFileSync(join(DEBIAN, 'environment')))
   write('etc/needrestart/conf.d/hivemind.conf', readFileSync(join(DEBIAN, 'needrestart.conf')))
   const path = join(release, `hivemind_${version}_${architecture}.deb`)
@@ -55,12 +62,13 @@ export async function buildDebianPackage (
   return path
 }
 
-function controlTree (version: string, architecture: Architecture, installed: Tree): Tree {
+function controlTree(version: string, architecture: Architecture, installed: Tree): Tree {
   const tree = new Map<string, Entry>()
   const write = writerOf(tree)
-  const files = [...installed].flatMap(([path, { content }]) => content === undefined ? [] : [{ path, content }])
-  const { settings = [], others = [] } =
-    Object.groupBy(files, ({ path }) => path.startsWith('etc/') ? 'settings' : 'others')
+  const files = [...installed].flatMap(([path, { content }]) => (content === undefined ? [] : [{ path, content }]))
+  const { settings = [], others = [] } = Object.groupBy(files, ({ path }) =>
+    path.startsWith('etc/') ? 'settings' : 'others'
+  )
   const kibibytes = files.reduce((sum, { content }) => sum + Math.ceil(content.length / 1024), 0)
   write('control', control(version, architecture, kibibytes))
   write('conffiles', settings.map(({ path }) => `/${path}\n`).join(''))
@@ -70,7 +78,7 @@ function controlTree (version: string, architecture: Architecture, installed: Tr
   return tree
 }
 
-function addPrograms (assembled: string, architecture: Architecture, write: Write): void {
+function addPrograms(assembled: string, architecture: Architecture, write: Write): void {
   const unneeded = new RegExp(`/prebuilds/(?!linux-${CPUS[architecture]}/)|musl|^LICENSES$`)
   for (const path of filesUnder(assembled).filter(path => !unneeded.test(path)))
     write(`${LIB}/package/${path}`, readFileSync(join(assembled, path)))
@@ -79,7 +87,7 @@ function addPrograms (assembled: string, architecture: Architecture, write: Writ
     write(`usr/bin/${name}`, `#!/bin/sh\nexec /${LIB}/bin/node /${LIB}/bin/${name}.cjs "$@"\n`)
 }
 
-async function addManuals (version: string, write: Write): Promise<void> {
+async function addManuals(version: string, write: Write): Promise<void> {
   write('usr/share/man/man1/hivemind.1.gz', gzip(await hivemindPage(version)))
   write('usr/share/man/man1/hivemind-lite.1.gz', gzip(hivemindLitePage(version)))
   const commands = await loadAll()
@@ -94,17 +102,19 @@ async function addManuals (version: string, write: Write): Promise<void> {
 const gzip = (text: string): Buffer => gzipSync(text, { level: 9 })
 
 /** Our license, that of Node with its libraries, and those of the libraries in our bundles. */
-function copyright (ofNode: string, ofLibraries: string): string {
+function copyright(ofNode: string, ofLibraries: string): string {
   const line = '='.repeat(80)
   return [
     'hivemind: Apache License 2.0, see /usr/share/common-licenses/Apache-2.0.',
-    `${line}\n/${LIB}/bin/node: Node.js\n${line}`, ofNode.trim(),
-    `${line}\n/${LIB}/package: libraries\n${line}`, ofLibraries
+    `${line}\n/${LIB}/bin/node: Node.js\n${line}`,
+    ofNode.trim(),
+    `${line}\n/${LIB}/package: libraries\n${line}`,
+    ofLibraries
   ].join('\n\n')
 }
 
 /** Who builds the package, from the variables that all tools of Debian use. */
-function maintainer (): string {
+function maintainer(): string {
   const { DEBFULLNAME: name = 'hivemind contributors', DEBEMAIL: email } = process.env
   return email === undefined ? name : `${name} <${email}>`
 }

@@ -23,7 +23,7 @@ export const readManifest = (folder: string): Manifest =>
  * @param except - dependencies that are not followed
  * @returns folders of these packages and of all that they need, except those for other platforms, which are not there
  */
-export function withDependencies (modules: string, names: readonly string[], except: readonly string[] = []): string[] {
+export function withDependencies(modules: string, names: readonly string[], except: readonly string[] = []): string[] {
   const folders = new Set(names.map(name => join(modules, name)))
   for (const folder of folders) {
     const { dependencies = {}, optionalDependencies = {} } = readManifest(folder)
@@ -35,7 +35,7 @@ export function withDependencies (modules: string, names: readonly string[], exc
   return [...folders]
 }
 
-function resolve (name: string, from: string, root: string): string | null {
+function resolve(name: string, from: string, root: string): string | null {
   for (let folder = from; folder.startsWith(root); folder = dirname(folder)) {
     const found = join(folder, 'node_modules', name)
     if (existsSync(join(found, 'package.json'))) return found

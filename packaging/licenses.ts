@@ -5,11 +5,16 @@ import { readManifest } from './dependencies.ts'
 
 /** Name, version and license text of each library, sorted by name. */
 export const licensesOf = (folders: readonly string[]): string =>
-  `${folders.map(describe).sort().join(`\n\n${'-'.repeat(80)}\n\n`)}\n`
+  `${folders
+    .map(describe)
+    .sort()
+    .join(`\n\n${'-'.repeat(80)}\n\n`)}\n`
 
-function describe (folder: string): string {
+function describe(folder: string): string {
   const { name, version, license = 'see its text' } = readManifest(folder)
-  const files = readdirSync(folder).filter(file => /^(licen[cs]e|copying|notice)/i.test(file)).sort()
+  const files = readdirSync(folder)
+    .filter(file => /^(licen[cs]e|copying|notice)/i.test(file))
+    .sort()
   const texts = files.map(file => readFileSync(join(folder, file), 'utf8').trim())
   return [`${name} ${version}, license: ${license}`, ...texts].join('\n\n')
 }

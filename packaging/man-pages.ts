@@ -1,13 +1,23 @@
 /** The manual pages `hivemind(1)` and `hivemind-lite(1)`, made from the tables of the commands. Pure. */
 import {
-  EXIT_CODES, globalOptions, isListed, LITE_COMMANDS, liteOptions, loadAll, optionRows, roleNote
+  EXIT_CODES,
+  globalOptions,
+  isListed,
+  LITE_COMMANDS,
+  liteOptions,
+  loadAll,
+  optionRows,
+  roleNote
 } from '@hivemind/cli'
 
 type Rows = ReadonlyArray<readonly [term: string, about: string]>
 
 /** Plain text for troff, where `\`, `-`, and `.` and `'` at the start of a line are special. */
 const escaped = (text: string): string =>
-  text.replace(/\\/g, '\\e').replace(/-/g, '\\-').replace(/^(?=[.'])/gm, '\\&')
+  text
+    .replace(/\\/g, '\\e')
+    .replace(/-/g, '\\-')
+    .replace(/^(?=[.'])/gm, '\\&')
 
 const paragraph = (text: string): string => `.PP\n${escaped(text)}`
 const section = (title: string, ...parts: readonly string[]): string => [`.SH ${title}`, ...parts].join('\n')
@@ -15,13 +25,14 @@ const list = (rows: Rows): string =>
   rows.map(([term, about]) => `.TP\n.B ${escaped(term.trim())}\n${escaped(about)}`).join('\n')
 const code = (lines: readonly string[]): string => ['.PP', '.EX', ...lines.map(escaped), '.EE'].join('\n')
 
-const page = (name: string, version: string, about: string, ...sections: readonly string[]): string => [
-  `.TH ${escaped(name.toUpperCase())} 1 "" "hivemind ${version}" "User Commands"`,
-  section('NAME', `${escaped(name)} \\- ${escaped(about)}`),
-  section('SYNOPSIS', `.B ${escaped(name)}\n.I command\n.RI [ options ]`),
-  ...sections,
-  ''
-].join('\n')
+const page = (name: string, version: string, about: string, ...sections: readonly string[]): string =>
+  [
+    `.TH ${escaped(name.toUpperCase())} 1 "" "hivemind ${version}" "User Commands"`,
+    section('NAME', `${escaped(name)} \\- ${escaped(about)}`),
+    section('SYNOPSIS', `.B ${escaped(name)}\n.I command\n.RI [ options ]`),
+    ...sections,
+    ''
+  ].join('\n')
 
 const FILES: Rows = [
   ['/var/lib/hivemind', 'Data of this node: its identity, settings and log. Only root can read it.'],
@@ -30,18 +41,26 @@ const FILES: Rows = [
 ]
 
 /** All commands with their options and examples. */
-export async function hivemindPage (version: string): Promise<string> {
+export async function hivemindPage(version: string): Promise<string> {
   const commands = (await loadAll()).filter(isListed).map(command => {
     const { name, about, details, operands, options, examples } = command
     const rows: Rows = [...operands.map(({ name, about }) => [name, about] as const), ...optionRows(options)]
-    const more = [...details === undefined ? [] : [details], ...roleNote(command)].map(paragraph)
+    const more = [...(details === undefined ? [] : [details]), ...roleNote(command)].map(paragraph)
     return [`.SS hivemind ${escaped(name)}`, escaped(about), ...more, list(rows), code(examples)]
-      .filter(part => part !== '').join('\n')
+      .filter(part => part !== '')
+      .join('\n')
   })
   return page(
-    'hivemind', version, 'manage a cluster through the agent of this node',
-    section('DESCRIPTION', escaped('Every node of the cluster answers every command. Data goes to the standard output, ' +
-      'progress and errors go to the standard error.')),
+    'hivemind',
+    version,
+    'manage a cluster through the agent of this node',
+    section(
+      'DESCRIPTION',
+      escaped(
+        'Every node of the cluster answers every command. Data goes to the standard output, ' +
+          'progress and errors go to the standard error.'
+      )
+    ),
     section('GLOBAL OPTIONS', list(optionRows(globalOptions))),
     section('COMMANDS', ...commands),
     section('EXIT STATUS', list(Object.entries(EXIT_CODES))),
@@ -50,10 +69,16 @@ export async function hivemindPage (version: string): Promise<string> {
   )
 }
 
-export const hivemindLitePage = (version: string): string => page(
-  'hivemind-lite', version, 'show the state of a hivemind cluster',
-  section('DESCRIPTION', escaped('Fast, read-only access for everyone and for monitoring. It works without a quorum.')),
-  section('COMMANDS', list(Object.entries(LITE_COMMANDS))),
-  section('OPTIONS', list(optionRows(liteOptions))),
-  section('SEE ALSO', '.BR hivemind (1)')
-)
+export const hivemindLitePage = (version: string): string =>
+  page(
+    'hivemind-lite',
+    version,
+    'show the state of a hivemind cluster',
+    section(
+      'DESCRIPTION',
+      escaped('Fast, read-only access for everyone and for monitoring. It works without a quorum.')
+    ),
+    section('COMMANDS', list(Object.entries(LITE_COMMANDS))),
+    section('OPTIONS', list(optionRows(liteOptions))),
+    section('SEE ALSO', '.BR hivemind (1)')
+  )

@@ -5,7 +5,7 @@ import { localLinks } from '../scripts/docs/page-checks.ts'
 import { installedRedirects } from '../scripts/docs/redirects.ts'
 
 /** The manual, its redirects, and every page beside the code that a link leads to, by their paths from the root. */
-export function installedManual (root: string): Map<string, Buffer> {
+export function installedManual(root: string): Map<string, Buffer> {
   const read = (path: string): Buffer => readFileSync(join(root, path))
   const manual = globSync('docs/**/*.{md,png}', { cwd: root })
   const files = new Map(['README.md', 'CHANGELOG.md', ...manual].map(path => [path, read(path)]))

@@ -29,7 +29,11 @@ const NODE_SHA256: Readonly<Record<Architecture, string>> = {
   arm64: 'b8f5804352b9aa4f85b08680b5f0f9d98b3fa1f8962ba6666b81bc9d4e1bc04d'
 }
 
-interface Pin { readonly name: string, readonly version: string, readonly integrity: string }
+interface Pin {
+  readonly name: string
+  readonly version: string
+  readonly integrity: string
+}
 
 interface Locked extends Omit<Pin, 'name'> {
   readonly os?: readonly string[]
@@ -37,10 +41,11 @@ interface Locked extends Omit<Pin, 'name'> {
   readonly optionalDependencies?: Readonly<Record<string, string>>
 }
 
-const { packages: LOCKED } =
-  JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as { packages: Record<string, Locked> }
+const { packages: LOCKED } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as {
+  packages: Record<string, Locked>
+}
 
-export function nodePin (architecture: Architecture): Pin {
+export function nodePin(architecture: Architecture): Pin {
   const [name, version = ''] = [`node-linux-${CPUS[architecture]}`, LOCKED['node_modules/node']?.version]
   const integrity = NODE_INTEGRITY[`${name}@${version}`]
   if (integrity !== undefined) return { name, version, integrity }
@@ -49,20 +54,23 @@ export function nodePin (architecture: Architecture): Pin {
 
 /** @param parent - as for `withPackage` */
 export const readNode = (
-  architecture: Architecture, parent = join(ROOT, 'node_modules/node')
-): { readonly program: Buffer, readonly license: string } => withPackage(nodePin(architecture), parent, folder => {
-  const program = readFileSync(join(folder, 'bin/node'))
-  const [found, expected] = [hash('sha256', program), NODE_SHA256[architecture]]
-  if (found !== expected) throw new Error(`${folder}/bin/node has the hash ${found}, expected ${expected}`)
-  return { program, license: readFileSync(join(folder, 'LICENSE'), 'utf8') }
-})
+  architecture: Architecture,
+  parent = join(ROOT, 'node_modules/node')
+): { readonly program: Buffer; readonly license: string } =>
+  withPackage(nodePin(architecture), parent, folder => {
+    const program = readFileSync(join(folder, 'bin/node'))
+    const [found, expected] = [hash('sha256', program), NODE_SHA256[architecture]]
+    if (found !== expected) throw new Error(`${folder}/bin/node has the hash ${found}, expected ${expected}`)
+    return { program, license: readFileSync(join(folder, 'LICENSE'), 'utf8') }
+  })
 
 /**
  * Some libraries have an optional dependency for each platform. Replace those in a folder of `assemble` with the ones
  * for Linux on these architectures.
  */
-export function replaceNativePackages (assembled: string, architectures: readonly Architecture[]): void {
-  const names = Object.entries(LOCKED).filter(([path]) => existsSync(join(assembled, path, 'package.json')))
+export function replaceNativePackages(assembled: string, architectures: readonly Architecture[]): void {
+  const names = Object.entries(LOCKED)
+    .filter(([path]) => existsSync(join(assembled, path, 'package.json')))
     .flatMap(([, { optionalDependencies = {} }]) => Object.keys(optionalDependencies))
   for (const name of names) {
     const [locked, to] = [LOCKED[`node_modules/${name}`], join(assembled, 'node_modules', name)]
@@ -78,7 +86,7 @@ export function replaceNativePackages (assembled: string, architectures: readonl
  *
  * @param parent - the folder in whose `node_modules` npm would have installed it
  */
-export function withPackage<Result> (pin: Pin, parent: string, read: (folder: string) => Result): Result {
+export function withPackage<Result>(pin: Pin, parent: string, read: (folder: string) => Result): Result {
   const installed = join(parent, 'node_modules', pin.name)
   if (existsSync(join(installed, 'package.json')) && readManifest(installed).version === pin.version)
     return read(installed)
@@ -88,11 +96,13 @@ export function withPackage<Result> (pin: Pin, parent: string, read: (folder: st
     mkdirSync(cwd)
     extract({ file, cwd, strip: 1, strict: true, preserveOwner: false, sync: true })
     return read(cwd)
-  } finally { rmSync(temporary, { recursive: true }) }
+  } finally {
+    rmSync(temporary, { recursive: true })
+  }
 }
 
 /** @param folder - an empty one @returns path of the tarball */
-function fetchTarball ({ name, version, integrity }: Pin, folder: string): string {
+function fetchTarball({ name, version, integrity }: Pin, folder: string): string {
   const words = ['pack', `${name}@${version}`, '--prefer-offline', '--ignore-scripts', '--loglevel=error']
   execFileSync('npm', [...words, '--pack-destination', folder], { cwd: ROOT, stdio: 'pipe' })
   const file = join(folder, readdirSync(folder)[0] ?? '')

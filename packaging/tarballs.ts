@@ -10,7 +10,7 @@ import { installedManual } from './manual.ts'
 const ENGINES = { node: '^24.17 || >=26.3.1' } // Others ignore an HTTP proxy, or put its password into errors.
 
 /** @returns path of the tarball */
-function pack (folder: string, release: string): string {
+function pack(folder: string, release: string): string {
   const words = ['pack', '--ignore-scripts', '--silent', '--pack-destination', release]
   return join(release, basename(execFileSync('npm', words, { cwd: folder, encoding: 'utf8' }).trim()))
 }
@@ -21,7 +21,7 @@ function pack (folder: string, release: string): string {
  *
  * @param assembled - the folder that `assemble` filled
  */
-export function packHivemind (assembled: string, release: string): string {
+export function packHivemind(assembled: string, release: string): string {
   const { name, version, description, license, bin } = readManifest(ROOT)
   const folder = join(release, '.hivemind')
   mkdirSync(folder)
@@ -40,7 +40,7 @@ export function packHivemind (assembled: string, release: string): string {
 }
 
 /** `@hivemind/api` or `@hivemind/role` with `@hivemind/base` in it, which no registry has. */
-export function packLibrary (name: string, release: string): string {
+export function packLibrary(name: string, release: string): string {
   const folder = join(release, `.${name}`)
   copyPackage(name, folder)
   copyPackage('base', join(folder, 'node_modules', '@hivemind', 'base'))

@@ -24,15 +24,18 @@ const aboutOf = (name: string): string =>
 
 if (flags.includes('--help')) {
   console.log('usage: npm run bench -- [NAME...] [--peer etcd|serf|knot|nats] [--json] [--FLAG...]')
-  console.log(`       npm run bench -- --quick, in ten minutes:\n${QUICK_RUNS.map(run => `         ${run}`).join('\n')}`)
+  console.log(
+    `       npm run bench -- --quick, in ten minutes:\n${QUICK_RUNS.map(run => `         ${run}`).join('\n')}`
+  )
   for (const name of names) console.log(`\n${name.slice(0, -'.ts'.length)}\n${aboutOf(name)}`)
   process.exit(names.length === 0 ? 1 : 0)
 }
 const isQuick = flags.includes('--quick')
 /** Each is a name and flags. */
 const runs = isQuick
-  ? QUICK_RUNS.map(run => run.split(' ')).filter(([name]) => names.includes(`${name}.ts`))
-    .map(run => [...run, ...flags.filter(flag => flag !== '--quick')])
+  ? QUICK_RUNS.map(run => run.split(' '))
+      .filter(([name]) => names.includes(`${name}.ts`))
+      .map(run => [...run, ...flags.filter(flag => flag !== '--quick')])
   : names.map(name => [name.slice(0, -'.ts'.length), ...flags])
 if (isQuick) checkQuickRuns()
 if (runs.length > 0) buildPackages(root)

@@ -14,12 +14,14 @@ import { folderOfPackage, WORKSPACES } from './workspaces.ts'
 const pathOfPackage = (name: string): string => join(import.meta.dirname, '..', folderOfPackage(name))
 
 /** Exports that nothing imports are dropped, so their getters never run. Without any, the module is not loaded. */
-const builtinSource = (name: string): string => [
-  `const builtin = /* @__PURE__ */ process.getBuiltinModule('${name}')`,
-  'export default builtin',
-  ...Object.keys(process.getBuiltinModule(name) ?? {}).map((key, at) =>
-    `const e${at} = /* @__PURE__ */ (() => builtin['${key}'])(); export { e${at} as '${key}' }`)
-].join('\n')
+const builtinSource = (name: string): string =>
+  [
+    `const builtin = /* @__PURE__ */ process.getBuiltinModule('${name}')`,
+    'export default builtin',
+    ...Object.keys(process.getBuiltinModule(name) ?? {}).map(
+      (key, at) => `const e${at} = /* @__PURE__ */ (() => builtin['${key}'])(); export { e${at} as '${key}' }`
+    )
+  ].join('\n')
 
 /**
  * Loads each of Node's own modules when the code that uses it first runs. As imports of the bundle, all would be loaded
@@ -27,10 +29,11 @@ const builtinSource = (name: string): string => [
  */
 const lazyBuiltins: Plugin = {
   name: 'lazy-builtins',
-  setup (bundler): void {
+  setup(bundler): void {
     // Some libraries leave out the prefix.
     bundler.onResolve({ filter: new RegExp(`^node:|^(${builtinModules.join('|')})$`) }, ({ path, kind }) =>
-      kind === 'import-statement' ? { path: path.replace(/^(node:)?/, 'node:'), namespace: 'builtin' } : undefined)
+      kind === 'import-statement' ? { path: path.replace(/^(node:)?/, 'node:'), namespace: 'builtin' } : undefined
+    )
     bundler.onLoad({ filter: /^node:/, namespace: 'builtin' }, ({ path }) => ({ contents: builtinSource(path) }))
   }
 }
@@ -41,7 +44,7 @@ const lazyBuiltins: Plugin = {
  */
 const urlsInDist = (root: string): Plugin => ({
   name: 'urls-in-dist',
-  setup (bundler): void {
+  setup(bundler): void {
     bundler.onLoad({ filter: /\.js$/, namespace: 'file' }, ({ path }) => {
       const code = readFileSync(path, 'utf8')
       if (/import\.meta\.(dirname|filename)/.test(code))
@@ -55,9 +58,10 @@ const urlsInDist = (root: string): Plugin => ({
 /** Leaves out some packages. @param pathOf - what the bundle imports instead */
 const leaveOut = (names: RegExp, pathOf = (name: string): string => name): Plugin => ({
   name: 'leave-out',
-  setup (bundler): void {
+  setup(bundler): void {
     bundler.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
-      kind !== 'entry-point' && names.test(path) ? { path: pathOf(path), external: true } : undefined)
+      kind !== 'entry-point' && names.test(path) ? { path: pathOf(path), external: true } : undefined
+    )
   }
 })
 
@@ -83,12 +87,12 @@ const COMMONJS_PROGRAM: BuildOptions = {
 }
 
 /** Replaces all bundles of a package. */
-async function bundle (name: string, entryPoints: Record<string, string>, options: BuildOptions): Promise<void> {
+async function bundle(name: string, entryPoints: Record<string, string>, options: BuildOptions): Promise<void> {
   rmSync(join(pathOfPackage(name), 'bundle'), { recursive: true, force: true })
   await addBundle(name, entryPoints, options)
 }
 
-async function addBundle (name: string, entryPoints: Record<string, string>, options: BuildOptions): Promise<void> {
+async function addBundle(name: string, entryPoints: Record<string, string>, options: BuildOptions): Promise<void> {
   await build({
     absWorkingDir: pathOfPackage(name),
     entryPoints,
@@ -100,14 +104,14 @@ async function addBundle (name: string, entryPoints: Record<string, string>, opt
     legalComments: 'linked',
     logLevel: 'warning',
     ...options,
-    plugins: [lazyBuiltins, ...options.plugins ?? []]
+    plugins: [lazyBuiltins, ...(options.plugins ?? [])]
   })
 }
 
 /** The part of `hivemind-lite` that always runs does not contain the rest, which it would have to parse. */
 const withoutOnDemand: Plugin = {
   name: 'without-on-demand',
-  setup (bundler): void {
+  setup(bundler): void {
     bundler.onResolve({ filter: /^\.\/on-demand\.js$/ }, () => ({ path: './lite-on-demand.cjs', external: true }))
   }
 }
@@ -115,9 +119,10 @@ const withoutOnDemand: Plugin = {
 /** The rest has its own copy of base, except for the class of errors. */
 const sharedErrorClass: Plugin = {
   name: 'shared-error-class',
-  setup (bundler): void {
+  setup(bundler): void {
     bundler.onResolve({ filter: /^@hivemind\/base$/ }, ({ path, namespace }) =>
-      namespace === 'base' ? undefined : { path, namespace: 'base' })
+      namespace === 'base' ? undefined : { path, namespace: 'base' }
+    )
     bundler.onLoad({ filter: /./, namespace: 'base' }, () => ({
       contents: "export * from '@hivemind/base'; export { HivemindError } from './lite-main.cjs'",
       resolveDir: pathOfPackage('cli')
@@ -126,7 +131,7 @@ const sharedErrorClass: Plugin = {
   }
 }
 
-async function bundleCommands (): Promise<void> {
+async function bundleCommands(): Promise<void> {
   await bundle('cli', { 'lite-main': 'dist/lite/main.js' }, { ...COMMONJS_PROGRAM, plugins: [withoutOnDemand] })
   const onDemand = { 'lite-on-demand': 'dist/lite/on-demand.js' }
   await addBundle('cli', onDemand, { ...COMMONJS_PROGRAM, plugins: [sharedErrorClass] })
@@ -134,7 +139,7 @@ async function bundleCommands (): Promise<void> {
 }
 
 /** The role process with the SDK, and the two libraries that it shares with the role. */
-async function bundleRoleProcess (): Promise<void> {
+async function bundleRoleProcess(): Promise<void> {
   const main = join(import.meta.dirname, '..', 'packages/sdk/role/dist/bundled.js')
   const beside = leaveOut(/^(@hivemind\/base|zod)$/, name => `./${basename(name)}.js`)
   await bundle('role', { main, base: '@hivemind/base', zod: 'zod' }, { plugins: [beside] })
@@ -147,20 +152,21 @@ async function bundleRoleProcess (): Promise<void> {
 const NOT_IN_ROLES = /^@hivemind\/(role|base)(\/(?!kind$)|$)|^(?!@hivemind\/)/
 
 interface RolePackage {
-  readonly exports: Record<string, { readonly 'hivemind-src': string, readonly default: string }>
+  readonly exports: Record<string, { readonly 'hivemind-src': string; readonly default: string }>
 }
 
 /** One file for each export that points into `bundle`. */
-async function bundleShippedRole (name: string): Promise<void> {
+async function bundleShippedRole(name: string): Promise<void> {
   const root = pathOfPackage(name)
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as RolePackage
-  const entries = Object.values(exports).filter(files => files.default.startsWith('./bundle/')).map(files =>
-    [basename(files.default, '.js'), files['hivemind-src'].replace(/^\.\/src(.*)\.ts$/, './dist$1.js')])
+  const entries = Object.values(exports)
+    .filter(files => files.default.startsWith('./bundle/'))
+    .map(files => [basename(files.default, '.js'), files['hivemind-src'].replace(/^\.\/src(.*)\.ts$/, './dist$1.js')])
   await bundle(name, Object.fromEntries(entries), { plugins: [leaveOut(NOT_IN_ROLES), urlsInDist(root)] })
 }
 
 /** The web console: static files that the agent serves. */
-async function bundleConsole (): Promise<void> {
+async function bundleConsole(): Promise<void> {
   const root = pathOfPackage('ui')
   rmSync(join(root, 'bundle'), { recursive: true, force: true })
   await build({

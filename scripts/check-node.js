@@ -22,9 +22,11 @@ if (expected !== undefined && existsSync(path)) {
   const found = createHash('sha256').update(readFileSync(path)).digest('hex')
   if (found !== expected) {
     rmSync(path)
-    process.stderr.write(`${path} had the SHA-256 ${found}, expected ${expected}, and was deleted. ` +
-      'If you changed the version of node in package.json, write its hashes into scripts/check-node.js; ' +
-      'otherwise somebody changed the download, or it is damaged: run npm ci again.\n')
+    process.stderr.write(
+      `${path} had the SHA-256 ${found}, expected ${expected}, and was deleted. ` +
+        'If you changed the version of node in package.json, write its hashes into scripts/check-node.js; ' +
+        'otherwise somebody changed the download, or it is damaged: run npm ci again.\n'
+    )
     process.exitCode = 1
   }
 }

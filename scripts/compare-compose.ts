@@ -16,17 +16,17 @@ const PASSING_MIN = 0.85
 
 interface DockerService {
   image?: string
-  build?: { context: string, dockerfile?: string, target?: string, args?: Record<string, string> }
+  build?: { context: string; dockerfile?: string; target?: string; args?: Record<string, string> }
   command?: string[] | null
   entrypoint?: string[] | null
   environment?: Record<string, string | null>
-  healthcheck?: { test?: string[], disable?: boolean, interval?: string, timeout?: string, retries?: number }
+  healthcheck?: { test?: string[]; disable?: boolean; interval?: string; timeout?: string; retries?: number }
   depends_on?: Record<string, { condition: string }>
   networks?: Record<string, unknown>
-  ports?: Array<{ host_ip?: string, published?: string, target: number, protocol: string }>
-  volumes?: Array<{ type: string, source?: string, target: string, read_only?: boolean }>
-  secrets?: Array<{ source: string, target?: string }>
-  deploy?: { replicas?: number, resources?: { limits?: { memory?: string } } }
+  ports?: Array<{ host_ip?: string; published?: string; target: number; protocol: string }>
+  volumes?: Array<{ type: string; source?: string; target: string; read_only?: boolean }>
+  secrets?: Array<{ source: string; target?: string }>
+  deploy?: { replicas?: number; resources?: { limits?: { memory?: string } } }
   user?: string
   working_dir?: string
   stop_signal?: string
@@ -41,7 +41,7 @@ interface DockerProject {
   name: string
   services: Record<string, DockerService>
   secrets?: Record<string, { file?: string }>
-  volumes?: Record<string, { name: string, external?: boolean }>
+  volumes?: Record<string, { name: string; external?: boolean }>
 }
 
 /** For each thing: what we have read, and what Docker has. */
@@ -51,12 +51,12 @@ const label = (name: string): string => name.toLowerCase().replace(/[._]/g, '-')
 const sorted = (texts: readonly string[]): string[] => [...new Set(texts)].sort()
 
 /** Go prints durations in this form. */
-function seconds (text: string | undefined): number | undefined {
+function seconds(text: string | undefined): number | undefined {
   const parts = /^(?:(\d+)h)?(?:(\d+)m(?!s))?(?:([\d.]+)s)?(?:([\d.]+)ms)?$/.exec(text ?? '') ?? []
   return [3_600, 60, 1, 0.001].reduce((sum, unit, index) => sum + unit * Number(parts[index + 1] ?? 0), 0) || undefined
 }
 
-function programPairs ({ spec, private: { environment } }: ProjectService, theirs: DockerService): Pairs {
+function programPairs({ spec, private: { environment } }: ProjectService, theirs: DockerService): Pairs {
   const { container: ours, job, replicas } = spec
   const { test = [], disable, interval, timeout, retries } = theirs.healthcheck ?? {}
   const [form, ...words] = disable === true ? ['NONE'] : test
@@ -85,21 +85,27 @@ function programPairs ({ spec, private: { environment } }: ProjectService, their
     ],
     memory: [ours.memoryMiB, memory && Math.ceil(Number(memory) / 2 ** 20)],
     replicas: [replicas, theirs.deploy?.replicas ?? theirs.scale ?? 1],
-    rights: [[spec.rights?.privileged, spec.rights?.capAdd], [theirs.privileged, theirs.cap_add]]
+    rights: [
+      [spec.rights?.privileged, spec.rights?.capAdd],
+      [theirs.privileged, theirs.cap_add]
+    ]
   }
 }
 
-function imagePairs ({ image }: ProjectService, { build, image: reference }: DockerService): Pairs {
+function imagePairs({ image }: ProjectService, { build, image: reference }: DockerService): Pairs {
   if (image.kind === 'pull') return { image: [image.reference, build ?? reference] }
   if (build === undefined) return { image: [image.tag?.replace(/:latest$/, ''), reference?.replace(/:latest$/, '')] }
   const inContext = (name: string | undefined): string => resolve(build.context, name ?? 'Dockerfile').toLowerCase()
   return {
-    build: [[image.context, image.target, image.args], [build.context, build.target, build.args ?? {}]],
+    build: [
+      [image.context, image.target, image.args],
+      [build.context, build.target, build.args ?? {}]
+    ],
     dockerfile: [inContext(image.dockerfile), inContext(build.dockerfile)]
   }
 }
 
-function linkPairs ({ spec }: ProjectService, theirs: DockerService): Pairs {
+function linkPairs({ spec }: ProjectService, theirs: DockerService): Pairs {
   const published = (theirs.ports ?? []).filter(port => port.published && !/^(127\.|::1)/.test(port.host_ip ?? ''))
   return {
     ports: [
@@ -119,23 +125,26 @@ function linkPairs ({ spec }: ProjectService, theirs: DockerService): Pairs {
   }
 }
 
-function filePairs (ours: ProjectService, theirs: DockerService, { secrets = {}, volumes = {} }: DockerProject): Pairs {
+function filePairs(ours: ProjectService, theirs: DockerService, { secrets = {}, volumes = {} }: DockerProject): Pairs {
   const { spec, pack } = ours
   const sourceAt = (path: string, type: string, source = ''): readonly [unknown, unknown] => {
-    const [volume, file, host] = [spec.volumes, spec.files, spec.rights?.hostPaths ?? []]
-      .map(mounts => mounts.findIndex(mount => mount.path === path)) as [number, number, number]
+    const [volume, file, host] = [spec.volumes, spec.files, spec.rights?.hostPaths ?? []].map(mounts =>
+      mounts.findIndex(mount => mount.path === path)
+    ) as [number, number, number]
     if (file >= 0) return [[pack[file]?.from, spec.files[file]?.readOnly], realpathSync(source)]
     if (host >= 0)
       return [[spec.rights?.hostPaths?.[host]?.source, spec.rights?.hostPaths?.[host]?.readOnly], resolve(source)]
     // We name the volumes that have no name, and those that stand for a missing folder.
     const { name, readOnly, external } = spec.volumes[volume] ?? {}
     if (volumes[source]?.external) return [[external && name, readOnly], volumes[source].name]
-    return [[name, readOnly], type === 'volume' && source !== '' ? source : name ?? 'a volume']
+    return [[name, readOnly], type === 'volume' && source !== '' ? source : (name ?? 'a volume')]
   }
-  const mounts = (theirs.volumes ?? []).filter(({ type }) => type !== 'tmpfs').map(mount => {
-    const [own, source] = sourceAt(posix.resolve(mount.target), mount.type, mount.source)
-    return [`mount ${mount.target}`, [own, [source, mount.read_only ?? false]]]
-  })
+  const mounts = (theirs.volumes ?? [])
+    .filter(({ type }) => type !== 'tmpfs')
+    .map(mount => {
+      const [own, source] = sourceAt(posix.resolve(mount.target), mount.type, mount.source)
+      return [`mount ${mount.target}`, [own, [source, mount.read_only ?? false]]]
+    })
   const contents = (theirs.secrets ?? []).map(({ source, target }) => {
     const { name = '' } =
       spec.secrets.find(({ path }) => path === posix.resolve('/run/secrets', target ?? source)) ?? {}
@@ -145,29 +154,37 @@ function filePairs (ours: ProjectService, theirs: DockerService, { secrets = {},
   return Object.fromEntries([...mounts, ...contents])
 }
 
-function differences (ours: Project, theirs: DockerProject): string[] {
+function differences(ours: Project, theirs: DockerProject): string[] {
   const services = new Map(Object.entries(theirs.services).map(([name, service]) => [label(name), service]))
   const names: Pairs = {
     name: [ours.name, label(theirs.name)],
     services: [sorted(ours.services.map(({ name }) => name)), sorted([...services.keys()])]
   }
-  const pairs = ours.services.flatMap(service => [programPairs, imagePairs, linkPairs, filePairs].flatMap(pairsOf =>
-    Object.entries(pairsOf(service, services.get(service.name) ?? {}, theirs))
-      .map(([key, pair]) => [`${service.name}: ${key}`, pair] as const)))
-  return [...Object.entries(names), ...pairs].filter(([, [own, other]]) => !isDeepStrictEqual(own, other))
+  const pairs = ours.services.flatMap(service =>
+    [programPairs, imagePairs, linkPairs, filePairs].flatMap(pairsOf =>
+      Object.entries(pairsOf(service, services.get(service.name) ?? {}, theirs)).map(
+        ([key, pair]) => [`${service.name}: ${key}`, pair] as const
+      )
+    )
+  )
+  return [...Object.entries(names), ...pairs]
+    .filter(([, [own, other]]) => !isDeepStrictEqual(own, other))
     .map(([key, [own, other]]) => `${key}: we read ${JSON.stringify(own)}, Docker ${JSON.stringify(other)}`)
 }
 
 /** @returns its error message if it refuses the project */
-function askDocker (program: string, directory: string, env: Record<string, string>): DockerProject | string {
-  const { status, stdout, stderr, error } =
-    spawnSync(program, ['config', '--format', 'json'], { cwd: directory, env, encoding: 'utf8' })
+function askDocker(program: string, directory: string, env: Record<string, string>): DockerProject | string {
+  const { status, stdout, stderr, error } = spawnSync(program, ['config', '--format', 'json'], {
+    cwd: directory,
+    env,
+    encoding: 'utf8'
+  })
   if (error !== undefined) throw error
   // It prints a file that could be read again, so each dollar sign is doubled.
-  return status === 0 ? JSON.parse(stdout.replaceAll('$$', '$')) : stderr.trim().split('\n').at(-1) ?? ''
+  return status === 0 ? JSON.parse(stdout.replaceAll('$$', '$')) : (stderr.trim().split('\n').at(-1) ?? '')
 }
 
-function askUs (directory: string, environment: Record<string, string>): Project | RefusedFile {
+function askUs(directory: string, environment: Record<string, string>): Project | RefusedFile {
   try {
     return readProject({ directory, environment })
   } catch (error) {
@@ -188,13 +205,17 @@ for (const directory of directories) {
   const docker = typeof theirs === 'string' ? [`Docker refuses it: ${theirs}`] : []
   const lines = isRefused
     ? [...ours.reasons.map(formatRemark), ...docker]
-    : typeof theirs === 'string' ? docker : differences(ours, theirs)
+    : typeof theirs === 'string'
+      ? docker
+      : differences(ours, theirs)
   counts.passed += Number(!isRefused)
   counts.different += Number(!isRefused && lines.length > 0)
   counts.refusedByDockerToo += Number(isRefused && docker.length > 0)
   const verdict = isRefused ? 'refused' : lines.length > 0 ? 'differs' : 'agrees'
   console.log([`${verdict.padEnd(8)}${relative(folder, directory)}`, ...lines].join('\n          '))
 }
-console.log(`${counts.passed} of ${counts.projects} pass, and ${counts.different} of these differ from Docker; ` +
-  `it refuses ${counts.refusedByDockerToo} of the others too`)
+console.log(
+  `${counts.passed} of ${counts.projects} pass, and ${counts.different} of these differ from Docker; ` +
+    `it refuses ${counts.refusedByDockerToo} of the others too`
+)
 process.exitCode = counts.different === 0 && counts.passed >= PASSING_MIN * counts.projects ? 0 : 1

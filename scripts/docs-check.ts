@@ -20,18 +20,23 @@ const { values } = parseArgs({ options: { fix: { type: 'boolean', default: false
 
 const roles = await readShippedRoles(root)
 const catalogue = new Map([
-  ...catalogueFiles(roles), ...clientFiles(root), commandTable(root), problemTable(await readProblemTypes(roles))
+  ...catalogueFiles(roles),
+  ...clientFiles(root),
+  commandTable(root),
+  problemTable(await readProblemTypes(roles))
 ])
-const textOf = (path: string): string => existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : ''
+const textOf = (path: string): string => (existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : '')
 const outdated = (): Array<[string, string]> => [...catalogue].filter(([path, text]) => textOf(path) !== text)
 
-function writeOutdated (): void {
+function writeOutdated(): void {
   if (values.fix) for (const [path, text] of outdated()) writeFileSync(join(root, path), text)
 }
 
 writeOutdated()
-const rights = execFileSync(process.execPath,
-  ['--conditions=hivemind-src', fileURLToPath(new URL('./docs/code/permission-table.ts', import.meta.url))])
+const rights = execFileSync(process.execPath, [
+  '--conditions=hivemind-src',
+  fileURLToPath(new URL('./docs/code/permission-table.ts', import.meta.url))
+])
 catalogue.set('packages/sdk/catalogue/src/generated/command-rights.ts', String(rights))
 writeOutdated()
 if (values.fix) {
@@ -42,7 +47,8 @@ if (values.fix) {
 const documents = await readDocuments(root)
 const problems = [
   ...outdated().map(([path]) => `${path} is outdated: run npm run docs -- --fix`),
-  ...[...await routeTables(root)].filter(([path, text]) => textOf(path) !== text)
+  ...[...(await routeTables(root))]
+    .filter(([path, text]) => textOf(path) !== text)
     .map(([path]) => `${path} is outdated: run npm run generate`),
   ...checkDocuments(documents, await generatedPages(documents, roles), roles)
 ]

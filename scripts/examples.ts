@@ -17,20 +17,28 @@ const LAB_MS = 60_000
 const EXAMPLE_MS = 120_000
 
 const { values, positionals } = parseArgs({
-  allowPositionals: true, options: { rewrite: { type: 'boolean', default: false } }
+  allowPositionals: true,
+  options: { rewrite: { type: 'boolean', default: false } }
 })
 
-interface Printed { readonly code: number | null, readonly out: string, readonly talk: string }
+interface Printed {
+  readonly code: number | null
+  readonly out: string
+  readonly talk: string
+}
 
-function run (timeoutMs: number, env: Readonly<Record<string, string>>, ...words: string[]): Printed {
+function run(timeoutMs: number, env: Readonly<Record<string, string>>, ...words: string[]): Printed {
   const { status, stdout, stderr } = spawnSync(process.execPath, words, {
-    cwd: root, encoding: 'utf8', timeout: timeoutMs, env: { ...process.env, ...env }
+    cwd: root,
+    encoding: 'utf8',
+    timeout: timeoutMs,
+    env: { ...process.env, ...env }
   })
   return { code: status, out: stdout, talk: stderr }
 }
 
 /** Start a cluster. @returns the socket of a voter, which may change everything */
-function startLab (dir: string): string {
+function startLab(dir: string): string {
   const { code, out, talk } = run(LAB_MS, {}, hivemind, 'lab', 'up', '--detach', '--dir', dir, '-o', 'json')
   if (code !== 0) throw new Error(`hivemind lab up failed with exit code ${code}:\n${talk}`)
   const { item } = JSON.parse(out) as { item: { agents: ReadonlyArray<{ dataDir: string }> } }
@@ -38,7 +46,7 @@ function startLab (dir: string): string {
 }
 
 /** @returns what is wrong with an example, or undefined */
-function tryOut (name: string, addr: string): string | undefined {
+function tryOut(name: string, addr: string): string | undefined {
   const expectation = join(root, 'examples', name.replace(/\.ts$/, '.expected.txt'))
   const { code, out, talk } = run(EXAMPLE_MS, { HIVEMIND_ADDR: addr }, join('examples', name))
   if (code !== 0) return `failed with exit code ${code}\n${out}${talk}`

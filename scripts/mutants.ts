@@ -39,8 +39,11 @@ const root = join(import.meta.dirname, '..')
 
 const { values } = parseArgs({
   options: {
-    only: { type: 'string', multiple: true, default: [] }, seeds: { type: 'string' }, jobs: { type: 'string' },
-    all: { type: 'boolean', default: false }, json: { type: 'boolean', default: false },
+    only: { type: 'string', multiple: true, default: [] },
+    seeds: { type: 'string' },
+    jobs: { type: 'string' },
+    all: { type: 'boolean', default: false },
+    json: { type: 'boolean', default: false },
     kind: { type: 'string', multiple: true, default: [] },
     write: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
@@ -48,23 +51,27 @@ const { values } = parseArgs({
     help: { type: 'boolean' }
   }
 })
-const tell = (line: string): void => { process.stderr.write(`${line}\n`) }
+const tell = (line: string): void => {
+  process.stderr.write(`${line}\n`)
+}
 
 const isChosen = ({ id, rows }: Mutant): boolean =>
   values.only.length === 0 || values.only.some(text => id.startsWith(text) || rows.some(row => row === text))
 
 /** Written after each result, so that an interrupted run loses nothing. */
-function write (one: MutantResult): void {
+function write(one: MutantResult): void {
   const path = join(root, PAGE)
   writeFileSync(path, updatePage(readFileSync(path, 'utf8'), MUTANTS, [one]))
 }
 
 /** Test all mutants; each worker has its own copy of the repository. */
-async function testAll (mutants: readonly Mutant[], jobs: number, seeds: number): Promise<MutantResult[]> {
+async function testAll(mutants: readonly Mutant[], jobs: number, seeds: number): Promise<MutantResult[]> {
   await bundleLibraries()
   const sound = makeScratch(root)
   const copies = Array.from({ length: jobs }, () => makeScratch(root))
-  const remove = (): void => { for (const { remove } of [sound, ...copies]) remove() }
+  const remove = (): void => {
+    for (const { remove } of [sound, ...copies]) remove()
+  }
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => {
       endChildren()
@@ -77,27 +84,29 @@ async function testAll (mutants: readonly Mutant[], jobs: number, seeds: number)
   const waiting = [...mutants]
   const results: MutantResult[] = []
   try {
-    await Promise.all(copies.map(async scratch => {
-      for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
-        const one = await testMutant(hunting, scratch, mutant)
-        results.push(one)
-        tell(resultText(one))
-        if (values.write) write(one)
-      }
-    }))
+    await Promise.all(
+      copies.map(async scratch => {
+        for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
+          const one = await testMutant(hunting, scratch, mutant)
+          results.push(one)
+          tell(resultText(one))
+          if (values.write) write(one)
+        }
+      })
+    )
   } finally {
     remove()
   }
   return results
 }
 
-function whole (text: string | undefined, standard: number): number {
+function whole(text: string | undefined, standard: number): number {
   const value = Number(text ?? standard)
   if (!Number.isSafeInteger(value) || value < 1) throw new Error(`found ${text}, expected a whole number above 0`)
   return value
 }
 
-async function main (): Promise<number> {
+async function main(): Promise<number> {
   const chosen = MUTANTS.filter(isChosen)
   if (chosen.length === 0) throw new Error(`no bug matches ${values.only.join(' or ')}; --list shows all`)
   const unknown = values.kind.filter(kind => !KINDS.some(one => one === kind))
@@ -122,7 +131,9 @@ async function main (): Promise<number> {
     )
   }
   const minutes = ((performance.now() - startedMs) / 60_000).toFixed(1)
-  tell(`${results.length} bugs planted, ${results.length - survived.length} found, ${survived.length} not found; ${minutes} minutes`)
+  tell(
+    `${results.length} bugs planted, ${results.length - survived.length} found, ${survived.length} not found; ${minutes} minutes`
+  )
   return survived.length > 0 ? 1 : 0
 }
 

@@ -1,6 +1,6 @@
 /**
- * `npm run package [-- --all | --architecture amd64|arm64] [--only tarballs|deb] [--to DIR]`: the packages of a release,
- * in `release/`. By default they are for Linux on the processor of this computer. It needs only Node and npm.
+ * `npm run package [-- --all | --architecture amd64|arm64] [--only tarballs|deb] [--to DIR]`: the packages of a
+ * release, in `release/`. By default they are for Linux on the processor of this computer. It needs only Node and npm.
  *
  * - `hivemind-VERSION.tgz`: both commands, the agent and the shipped roles, for `npm install`.
  * - `hivemind-api-VERSION.tgz`, `hivemind-role-VERSION.tgz`: the client and the SDK with their types.
@@ -28,21 +28,23 @@ const { values } = parseArgs({
   }
 })
 
-function refuse (reason: string): never {
+function refuse(reason: string): never {
   console.error(`error: ${reason}`)
   process.exit(2)
 }
 
-function chooseArchitectures (): Architecture[] {
+function chooseArchitectures(): Architecture[] {
   const all = Object.keys(CPUS) as Architecture[]
   if (values.all) return values.architecture === undefined ? all : refuse('use either --all or --architecture')
   const wanted = values.architecture ?? process.arch
-  return [all.find(one => one === wanted || CPUS[one] === wanted) ??
-    refuse(`there is no package for ${wanted}; expected --architecture ${all.join(' or ')}`)]
+  return [
+    all.find(one => one === wanted || CPUS[one] === wanted) ??
+      refuse(`there is no package for ${wanted}; expected --architecture ${all.join(' or ')}`)
+  ]
 }
 
 /** @returns paths of the packages */
-async function buildPackages (release: string, architectures: readonly Architecture[]): Promise<string[]> {
+async function buildPackages(release: string, architectures: readonly Architecture[]): Promise<string[]> {
   const assembled = join(release, '.package')
   const paths: string[] = []
   try {
@@ -58,7 +60,9 @@ async function buildPackages (release: string, architectures: readonly Architect
       paths.push(await buildDebianPackage(assembled, architecture, release))
     }
     return paths
-  } finally { rmSync(assembled, { recursive: true, force: true }) }
+  } finally {
+    rmSync(assembled, { recursive: true, force: true })
+  }
 }
 
 if (values.prepare) {

@@ -16,7 +16,7 @@ import { listProcesses, signalProcess, withDescendants } from './setup/processes
 const TRAPS = 'trap "exit 129" HUP; trap "exit 130" INT; trap "exit 143" TERM'
 
 /** A program that has put a child into another process group ends that child itself. */
-function terminate () {
+function terminate() {
   const all = listProcesses()
   const ownGroup = all.find(({ pid }) => pid === process.pid)?.group
   const inGroup = all.filter(({ group }) => group === ownGroup)

@@ -8,7 +8,12 @@
 // @ts-check
 import { installCondaPackages } from './setup/conda.js'
 import {
-  installLine, installPackages, LONG_PACKAGES, MACHINE_PACKAGES, missingPackages, QUICK_PACKAGES
+  installLine,
+  installPackages,
+  LONG_PACKAGES,
+  MACHINE_PACKAGES,
+  missingPackages,
+  QUICK_PACKAGES
 } from './setup/debian.js'
 import { installModules, missingModules } from './setup/npm.js'
 
@@ -16,7 +21,7 @@ import { installModules, missingModules } from './setup/npm.js'
  * @param {readonly string[]} wanted
  * @returns {Promise<void>}
  */
-async function setUpDebian (wanted) {
+async function setUpDebian(wanted) {
   const missing = missingPackages(wanted)
   if (missing.length === 0) return
   if (process.getuid?.() === 0) await installPackages(missing)
@@ -24,7 +29,7 @@ async function setUpDebian (wanted) {
 }
 
 /** @returns {Promise<void>} */
-async function setUpModules () {
+async function setUpModules() {
   if (missingModules('.').length > 0) await installModules()
   // It is kept in node_modules, which npm empties.
   if (process.argv.includes('--long-tests')) await installCondaPackages()

@@ -38,7 +38,14 @@ const IS_CI = process.env['CI'] === 'true'
 
 const flag = { type: 'boolean', default: false } as const
 const FLAGS = {
-  long: flag, gate: flag, release: flag, changed: flag, fast: flag, rewrite: flag, resume: flag, list: flag,
+  long: flag,
+  gate: flag,
+  release: flag,
+  changed: flag,
+  fast: flag,
+  rewrite: flag,
+  resume: flag,
+  list: flag,
   record: flag
 }
 type Options = Readonly<Record<keyof typeof FLAGS, boolean>>
@@ -56,7 +63,7 @@ interface Selection {
 }
 
 /** @throws {Error} for wrong arguments */
-function select ({ long, release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+function select({ long, release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
   const isWanted = (file: string): boolean => !(fast || rewrite) || !(usesAgents(file) || file === REPOSITORY_TEST)
   if (words.length > 0 && !changed) {
     const paths = words.map(fromRoot)
@@ -72,12 +79,12 @@ function select ({ long, release, changed, fast, rewrite }: Options, words: read
   const reached = changed ? reachedTests(root, all, paths) : all.filter(file => file !== REPOSITORY_TEST)
   const suite = release ? 'release' : long ? 'long' : 'quick'
   const files = reached.filter(file => suiteOf(file) === suite || (!long && isOfChangedRole(file, paths)))
-  const command = ['npm run test:long', ...changed ? ['-- --changed', ...words] : []].join(' ')
+  const command = ['npm run test:long', ...(changed ? ['-- --changed', ...words] : [])].join(' ')
   const left = long ? 0 : reached.filter(file => suiteOf(file) === 'long' && !files.includes(file)).length
   return { files, advice: left === 0 ? [] : [`to run the ${left} files of long tests too:\n  ${command}`] }
 }
 
-function selectGate ({ release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+function selectGate({ release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
   if (words.length > 0 || release || changed || fast || rewrite) throw new Error('the gate chooses its files itself')
   const long = findTests(root, []).filter(file => suiteOf(file) === 'long')
   const { day, paths } = recentChanges(root)
@@ -87,12 +94,19 @@ function selectGate ({ release, changed, fast, rewrite }: Options, words: readon
     ['always in the gate:', ...gate.always],
     ['reached by recently changed packages:', ...gate.changed],
     [`drawn for ${day}:`, ...gate.drawn]
-  ].filter(lines => lines.length > 1).map(lines => `${lines.join('\n  ')}\n`).join('\n')
-  return { files, reasons, advice: [`to run the other ${long.length - files.length} long files too:\n  npm run test:long`] }
+  ]
+    .filter(lines => lines.length > 1)
+    .map(lines => `${lines.join('\n  ')}\n`)
+    .join('\n')
+  return {
+    files,
+    reasons,
+    advice: [`to run the other ${long.length - files.length} long files too:\n  npm run test:long`]
+  }
 }
 
 /** @throws {Error} if this run cannot resume another one */
-function withoutPassed (selection: Selection): Selection {
+function withoutPassed(selection: Selection): Selection {
   const { passed, advice } = selection
   if (IS_CI) throw new Error('CI never resumes, and CI=true is set')
   if (passed === undefined) throw new Error('--resume works only for the long tests, in a checkout of git')
@@ -103,18 +117,18 @@ function withoutPassed (selection: Selection): Selection {
 }
 
 /** npm runs this in the root, and says in which folder it was called. A path may begin in either. */
-function fromRoot (path: string): string {
+function fromRoot(path: string): string {
   const typed = resolve(process.env['INIT_CWD'] ?? root, path)
   return existsSync(typed) ? relative(root, typed) || '.' : path
 }
 
 /** The tests of a role with its real program are long, but a change to that role should not go without them. */
-function isOfChangedRole (file: string, changed: readonly string[]): boolean {
+function isOfChangedRole(file: string, changed: readonly string[]): boolean {
   const [folder] = /^packages\/roles\/[^/]+\//.exec(file) ?? []
   return folder !== undefined && changed.some(path => path.startsWith(folder))
 }
 
-async function run (selection: Selection, { rewrite, record }: Options): Promise<number> {
+async function run(selection: Selection, { rewrite, record }: Options): Promise<number> {
   const { files, reasons, advice, isNamed, passed } = selection
   if (reasons !== undefined) console.log(reasons)
   const report = new Report(files.length, console.log, reason => !IS_CI || isExpectedSkip(reason))
@@ -142,10 +156,12 @@ async function run (selection: Selection, { rewrite, record }: Options): Promise
 }
 
 /** @returns null after it has printed what is wrong */
-function readArguments (): { readonly options: Options, readonly selection: Selection } | null {
+function readArguments(): { readonly options: Options; readonly selection: Selection } | null {
   try {
-    const { values: { shard = '1/1', ...options }, positionals } =
-      parseArgs({ allowPositionals: true, options: { ...FLAGS, shard: { type: 'string' } } })
+    const {
+      values: { shard = '1/1', ...options },
+      positionals
+    } = parseArgs({ allowPositionals: true, options: { ...FLAGS, shard: { type: 'string' } } })
     const whole = (options.gate ? selectGate : select)(options, positionals)
     const passed = options.long && !IS_CI ? PassedFiles.open(root) : undefined
     // A shard is cut from all files, so that it keeps its files when it is resumed.

@@ -38,7 +38,10 @@ import { upgradeCluster } from './torture/upgrade.ts'
 
 const NAMES = [...FAULTS.keys()].join(',')
 const wrapped = (names: readonly string[]): string =>
-  names.join(', ').replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`).trimEnd()
+  names
+    .join(', ')
+    .replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`)
+    .trimEnd()
 const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles N] [--seed N]
        npm run torture -- [--cycles N] [--appends N] [--entries N]
        npm run torture -- --mixed [--seed N] [--minutes N] [--faults LIST] [--release COMMIT]
@@ -157,12 +160,12 @@ const say = (line: string): void => {
   process.stdout.write(`${line}\n`)
 }
 
-function whole (text: string | undefined, standard: number): number {
+function whole(text: string | undefined, standard: number): number {
   const value = Number(text ?? standard)
   return Number.isSafeInteger(value) && value >= 1 ? value : misused()
 }
 
-function misused (): never {
+function misused(): never {
   process.stderr.write(USAGE)
   process.exit(2)
 }
@@ -171,7 +174,7 @@ const counts = [values.updates, values.uploads, values.rollouts, values.jobs]
 const isForApplications = [...counts, values.healing, values.reboots].some(value => value !== undefined)
 const seedOf = (): number => whole(values.seed, Date.now() % 1_000_000)
 
-async function hurt (): Promise<number> {
+async function hurt(): Promise<number> {
   const faults = (values.faults ?? NAMES).split(',').flatMap(name => FAULTS.get(name) ?? misused())
   const cycles = values.cycles === undefined ? null : whole(values.cycles, 1)
   const minutes = whole(values.minutes, cycles === null ? 10 : MINUTES_MAX)
@@ -179,33 +182,33 @@ async function hurt (): Promise<number> {
 }
 
 const incidentsIn = (list: string): readonly string[] =>
-  list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => INCIDENT_NAMES.includes(name) ? name : misused())
+  list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => (INCIDENT_NAMES.includes(name) ? name : misused()))
 
-function bugsOfRun (): readonly Trial[] {
+function bugsOfRun(): readonly Trial[] {
   if (values.soak === true) return SOAK_BUGS
   if (values.calendar === true) return CALENDAR_BUGS
   return values.consumers === true ? CONSUMER_BUGS : PLANTED_BUGS.map(trialOf)
 }
 
-function bugsIn (list: string): readonly Trial[] {
+function bugsIn(list: string): readonly Trial[] {
   const all = bugsOfRun()
   return list === 'all' ? all : list.split(',').map(number => all[Number(number) - 1] ?? misused())
 }
 
-function mixedPlan (): Plan {
+function mixedPlan(): Plan {
   if (values.steps !== undefined) return { steps: parseSteps(readFileSync(values.steps, 'utf8')) }
-  const names = values.faults === 'none' ? [] : values.faults?.split(',') ?? FAULT_NAMES
+  const names = values.faults === 'none' ? [] : (values.faults?.split(',') ?? FAULT_NAMES)
   const faults = names.map(name => FAULT_NAMES.find(known => known === name) ?? misused())
   return { seed: seedOf(), minutes: whole(values.minutes, 10), faults }
 }
 
-function consumerPlan (): ConsumerPlan {
+function consumerPlan(): ConsumerPlan {
   const names = values.faults?.split(',') ?? CONSUMER_FAULTS
   const faults = names.map(name => CONSUMER_FAULTS.find(known => known === name) ?? misused())
   return { seed: seedOf(), minutes: values.short === true ? 0 : whole(values.minutes, 15), faults }
 }
 
-async function broken (release?: OldRelease): Promise<number> {
+async function broken(release?: OldRelease): Promise<number> {
   if (values.planted !== undefined) return await torturePlanted(say, bugsIn(values.planted))
   if (values.mixed === true) return (await tortureMixed(say, mixedPlan(), release?.hivemind)).length
   if (values.calendar === true) return (await tortureCalendar(say, values.short === true ? 'short' : seedOf())).length
@@ -213,7 +216,7 @@ async function broken (release?: OldRelease): Promise<number> {
   if (values.replicas !== undefined) return await soak(say, churnPlan(whole(values.replicas, 1)))
   if (values.soak === true) {
     const minutes = whole(values.minutes, 60)
-    return await soak(say, teamPlan(minutes, whole(values.cycles, Math.ceil(minutes * 24 / 60))))
+    return await soak(say, teamPlan(minutes, whole(values.cycles, Math.ceil((minutes * 24) / 60))))
   }
   if (values.nat === true) return await tortureNat(say, whole(values.minutes, 10))
   if (values.agents !== undefined) {
@@ -226,8 +229,9 @@ async function broken (release?: OldRelease): Promise<number> {
   if (values.backups !== undefined) return await tortureBackups(say, whole(values.backups, 30), seedOf())
   if (values.standbys !== undefined) return await tortureStandbys(say, whole(values.standbys, 30), seedOf())
   if (isForApplications) {
-    const [updates = 0, volumeUpdates = 0, rollouts = 0, jobs = 0] =
-      counts.map(text => text === undefined ? 0 : whole(text, 1))
+    const [updates = 0, volumeUpdates = 0, rollouts = 0, jobs = 0] = counts.map(text =>
+      text === undefined ? 0 : whole(text, 1)
+    )
     const { healing = false, reboots = false } = values
     return await tortureApplications(say, { updates, volumeUpdates, rollouts, jobs, healing, reboots, seed: seedOf() })
   }
@@ -255,10 +259,10 @@ if (values.help === true) {
   if (hasBugs !== true && values.planted !== undefined) misused()
   if (values.replicas !== undefined && (values.soak !== true || (values.minutes ?? values.cycles))) misused()
   // Its build needs the registry, which the network of the run does not reach.
-  const release = values.release === undefined ? undefined : oldRelease(values.release) ?? misused()
+  const release = values.release === undefined ? undefined : (oldRelease(values.release) ?? misused())
   const { backups, standbys, incidents } = values
   if (isForApplications || (backups ?? standbys ?? incidents ?? hasBugs ?? values.nat) !== undefined)
     enterOwnNetwork({ hidesMounts: hasMachines === true })
   if (release === undefined) buildPackages(join(import.meta.dirname, '..'))
-  process.exitCode = await broken(release) === 0 ? 0 : 1
+  process.exitCode = (await broken(release)) === 0 ? 0 : 1
 }

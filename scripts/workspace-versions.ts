@@ -9,7 +9,7 @@ import { PACKAGE_FOLDERS } from './workspaces.ts'
 const root = join(import.meta.dirname, '..')
 
 /** A package.json or package-lock.json, with a new version of the packages of this repository. Keeps its layout. */
-export function withVersion (text: string, version: string): string {
+export function withVersion(text: string, version: string): string {
   const pinned = text.replace(/("@hivemind\/[a-z-]+": ")\d[^"]*"/g, `$1${version}"`)
   // In the lock file a version belongs to us if it follows the name of one of our packages.
   return pinned.replace(/("name": "(?:hivemind|@hivemind\/[a-z-]+)",\s*"version": ")[^"]*"/g, `$1${version}"`)

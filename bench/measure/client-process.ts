@@ -16,14 +16,19 @@ export interface LoadRequest {
 
 export type LoadReply = { readonly result: LoadResult } | { readonly error: string }
 
-async function run ({ member, type, load, warmMs, ms, first }: LoadRequest): Promise<LoadResult> {
+async function run({ member, type, load, warmMs, ms, first }: LoadRequest): Promise<LoadResult> {
   const clients = await Promise.all(Array.from({ length: load.clients }, () => createClient(member, type, load, first)))
   const callers = clients.flatMap(({ start }) => new Array<typeof start>(load.inFlight / load.clients).fill(start))
-  return await runLoad(callers, warmMs, ms).finally(() => { for (const { close } of clients) close() })
+  return await runLoad(callers, warmMs, ms).finally(() => {
+    for (const { close } of clients) close()
+  })
 }
 
 process.on('message', (message: unknown) => {
   void run(message as LoadRequest)
-    .then((result): LoadReply => ({ result }), (error: unknown): LoadReply => ({ error: String(error) }))
+    .then(
+      (result): LoadReply => ({ result }),
+      (error: unknown): LoadReply => ({ error: String(error) })
+    )
     .then(reply => process.send?.(reply))
 })

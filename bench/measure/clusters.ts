@@ -25,14 +25,14 @@ export interface Cluster {
   /** Directory for the results of `event-loop-monitor.ts`; null for clusters without it. */
   readonly monitorDirectory: string | null
   /** Wait until all members are up and agree on the leader. @returns its name */
-  waitForLeader (): Promise<string>
+  waitForLeader(): Promise<string>
   /** The highest term of all members: each election begins a new one. */
-  term (): Promise<number>
-  addressOf (member: string): MemberAddress
-  pid (member: string): number
+  term(): Promise<number>
+  addressOf(member: string): MemberAddress
+  pid(member: string): number
   /** Start a member again after it was killed. */
-  start (member: string): Promise<void>
-  stop (): Promise<void>
+  start(member: string): Promise<void>
+  stop(): Promise<void>
 }
 
 export interface MonitoredOptions {
@@ -49,11 +49,11 @@ export interface MonitoredOptions {
  *
  * They run in the session of the caller, like those of etcd, since Linux divides a busy CPU between sessions first.
  */
-export async function startMonitored (options: MonitoredOptions = {}): Promise<Cluster> {
+export async function startMonitored(options: MonitoredOptions = {}): Promise<Cluster> {
   const { voters = 3, profiles, release, withRoles = false } = options
   const old = release === undefined ? undefined : requireRelease(release)
   const monitorDirectory = mkdtempSync(join(tmpdir(), 'monitor-'))
-  const fleet = new Fleet({}, () => old === undefined ? {} : { hivemind: old.hivemind })
+  const fleet = new Fleet({}, () => (old === undefined ? {} : { hivemind: old.hivemind }))
   const agents = await fleet.voters(voters)
   const { program, env } = commandOf(fleet.agent('a').pid)
   const launch = {
@@ -77,7 +77,7 @@ export async function startMonitored (options: MonitoredOptions = {}): Promise<C
     monitorDirectory,
     addressOf: name => ({ ...cluster.addressOf(name), ...(old === undefined ? {} : { checkout: old.root }) }),
     start: name => fleet.start(name, launch),
-    async stop () {
+    async stop() {
       if (withRoles) await stopWithRoles(fleet)
       await fleet.stop()
       rmSync(monitorDirectory, { recursive: true, force: true })
@@ -86,10 +86,14 @@ export async function startMonitored (options: MonitoredOptions = {}): Promise<C
 }
 
 /** The program and the environment that the command line has chosen for an agent. They differ between releases. */
-function commandOf (pid: number): { readonly program: string, readonly env: NodeJS.ProcessEnv } {
+function commandOf(pid: number): { readonly program: string; readonly env: NodeJS.ProcessEnv } {
   const read = (file: string): string[] => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0')
   const words = read('cmdline')
-  const env = Object.fromEntries(read('environ').filter(Boolean).map(pair => pair.split(/=(.*)/s, 2)))
+  const env = Object.fromEntries(
+    read('environ')
+      .filter(Boolean)
+      .map(pair => pair.split(/=(.*)/s, 2))
+  )
   return { program: words[words.indexOf('run') - 1] ?? '', env }
 }
 
@@ -99,7 +103,7 @@ function commandOf (pid: number): { readonly program: string, readonly env: Node
  *
  * @param env - additional environment variables of the agents
  */
-export async function startInSession (env: NodeJS.ProcessEnv): Promise<Cluster> {
+export async function startInSession(env: NodeJS.ProcessEnv): Promise<Cluster> {
   const fleet = new Fleet(env)
   const options = { detached: false }
   const agents = await fleet.voters(3)
@@ -111,13 +115,13 @@ export async function startInSession (env: NodeJS.ProcessEnv): Promise<Cluster> 
 }
 
 /** Start three voters with default settings. @param env - additional environment variables of the agents */
-export async function startHivemind (env: NodeJS.ProcessEnv = {}): Promise<Cluster> {
+export async function startHivemind(env: NodeJS.ProcessEnv = {}): Promise<Cluster> {
   const fleet = new Fleet(env)
   return clusterOf(fleet, await fleet.voters(3))
 }
 
 /** Start three voters of an earlier release with its default settings. */
-export async function startRelease (commit: string): Promise<Cluster> {
+export async function startRelease(commit: string): Promise<Cluster> {
   const { hivemind } = requireRelease(commit)
   const fleet = new Fleet({}, () => ({ hivemind }))
   const cluster = clusterOf(fleet, await fleet.voters(3))
@@ -126,13 +130,13 @@ export async function startRelease (commit: string): Promise<Cluster> {
 }
 
 /** The release that `--before` names, which is built when it is first used. */
-export function requireRelease (commit: string): OldRelease {
+export function requireRelease(commit: string): OldRelease {
   const old = oldRelease(commit)
   if (old === null) throw new Error(`the history of this checkout has no commit ${commit}`)
   return old
 }
 
-function clusterOf (fleet: Fleet, agents: readonly Agent[]): Cluster {
+function clusterOf(fleet: Fleet, agents: readonly Agent[]): Cluster {
   return {
     name: 'hivemind',
     targets: agents.map(targetOf),
@@ -145,7 +149,7 @@ function clusterOf (fleet: Fleet, agents: readonly Agent[]): Cluster {
       return (await fleet.leader()).name
     },
     term: async () =>
-      Math.max(...await Promise.all(agents.map(async ({ client }) => (await client.status(STATUS_DEADLINE)).term))),
+      Math.max(...(await Promise.all(agents.map(async ({ client }) => (await client.status(STATUS_DEADLINE)).term)))),
     addressOf: name => ({ product: 'hivemind', address: `${fleet.agent(name).dataDir}/agent.sock` }),
     pid: name => fleet.agent(name).pid,
     start: name => fleet.start(name),

@@ -58,7 +58,7 @@ export interface ComparisonOptions {
 }
 
 /** @returns a row for each type, load and cluster, in this order */
-export async function compare (clusters: readonly Cluster[], options: ComparisonOptions): Promise<readonly Row[]> {
+export async function compare(clusters: readonly Cluster[], options: ComparisonOptions): Promise<readonly Row[]> {
   const clients = new Map(clusters.map(cluster => [cluster, new ClientProcess()]))
   const firsts = new Map<Cluster, number>()
   const works = options.types.flatMap(type => options.loads.map(load => ({ type, load })))
@@ -88,17 +88,25 @@ export async function compare (clusters: readonly Cluster[], options: Comparison
   }))
 }
 
-async function measure (cluster: Cluster, client: ClientProcess, request: Omit<LoadRequest, 'member'>): Promise<Run> {
+async function measure(cluster: Cluster, client: ClientProcess, request: Omit<LoadRequest, 'member'>): Promise<Run> {
   const leader = await cluster.waitForLeader()
   const members = cluster.targets.map(({ name }) => ({ name, pid: cluster.pid(name) }))
   await eventLoopDelays(cluster)
   const before = members.map(({ pid }) => cpuMs(pid))
   const startedAt = performance.now()
-  const { count, started, failed, p50Ms, p99Ms, cpuMs: clientCpuMs } =
-    await client.run({ ...request, member: cluster.addressOf(leader) })
+  const {
+    count,
+    started,
+    failed,
+    p50Ms,
+    p99Ms,
+    cpuMs: clientCpuMs
+  } = await client.run({ ...request, member: cluster.addressOf(leader) })
   const totalMs = performance.now() - startedAt
   const usage = members.map(({ name, pid }, at) => ({
-    isLeader: name === leader, ms: cpuMs(pid) - (before[at] ?? 0), mb: residentBytes(pid) / 1e6
+    isLeader: name === leader,
+    ms: cpuMs(pid) - (before[at] ?? 0),
+    mb: residentBytes(pid) / 1e6
   }))
   const delays = await eventLoopDelays(cluster)
   if (failed > 0 || count === 0)
@@ -108,49 +116,61 @@ async function measure (cluster: Cluster, client: ClientProcess, request: Omit<L
     return some.reduce((sum, one) => sum + one[value], 0) / some.length
   }
   return {
-    perSecond: count * request.load.batch / request.ms * 1_000, p50Ms, p99Ms, clientCpu: clientCpuMs / request.ms * 100,
-    operationCpuUs: usage.reduce((sum, { ms }) => sum + ms, 0) / (started * request.load.batch) * 1_000,
-    leaderCpu: mean(true, 'ms') / totalMs * 100, followerCpu: mean(false, 'ms') / totalMs * 100,
-    leaderMb: mean(true, 'mb'), followerMb: mean(false, 'mb'),
+    perSecond: ((count * request.load.batch) / request.ms) * 1_000,
+    p50Ms,
+    p99Ms,
+    clientCpu: (clientCpuMs / request.ms) * 100,
+    operationCpuUs: (usage.reduce((sum, { ms }) => sum + ms, 0) / (started * request.load.batch)) * 1_000,
+    leaderCpu: (mean(true, 'ms') / totalMs) * 100,
+    followerCpu: (mean(false, 'ms') / totalMs) * 100,
+    leaderMb: mean(true, 'mb'),
+    followerMb: mean(false, 'mb'),
     eventLoopDelayMs: delays.length === 0 ? null : Math.max(...delays.map(({ p99Ms }) => p99Ms))
   }
 }
 
 /** Event loop delay of each member since the last call; empty for clusters without an event loop monitor. */
-export async function eventLoopDelays (cluster: Cluster): Promise<readonly EventLoopDelay[]> {
+export async function eventLoopDelays(cluster: Cluster): Promise<readonly EventLoopDelay[]> {
   const { monitorDirectory } = cluster
   if (monitorDirectory === null) return []
-  return await Promise.all(cluster.targets.map(async ({ name }) => {
-    const pid = cluster.pid(name)
-    const read = (): EventLoopDelay | null => {
-      try {
-        return JSON.parse(readFileSync(join(monitorDirectory, `${pid}.json`), 'utf8')) as EventLoopDelay
-      } catch {
-        return null
+  return await Promise.all(
+    cluster.targets.map(async ({ name }) => {
+      const pid = cluster.pid(name)
+      const read = (): EventLoopDelay | null => {
+        try {
+          return JSON.parse(readFileSync(join(monitorDirectory, `${pid}.json`), 'utf8')) as EventLoopDelay
+        } catch {
+          return null
+        }
       }
-    }
-    const before = read()?.number ?? 0
-    process.kill(pid, 'SIGUSR2')
-    return await until(`the event loop delay of ${name}`, async () => {
-      const delay = read()
-      return delay !== null && delay.number > before ? delay : null
+      const before = read()?.number ?? 0
+      process.kill(pid, 'SIGUSR2')
+      return await until(`the event loop delay of ${name}`, async () => {
+        const delay = read()
+        return delay !== null && delay.number > before ? delay : null
+      })
     })
-  }))
+  )
 }
 
-function spreadOf (runs: readonly Run[]): Row['spread'] {
+function spreadOf(runs: readonly Run[]): Row['spread'] {
   const rates = runs.map(({ perSecond }) => perSecond)
   return [Math.min(...rates), Math.max(...rates)]
 }
 
-function medians (runs: readonly Run[]): Run {
+function medians(runs: readonly Run[]): Run {
   const median = (value: (run: Run) => number): number =>
     runs.map(value).toSorted((a, b) => a - b)[Math.floor(runs.length / 2)] ?? Number.NaN
   return {
-    perSecond: median(run => run.perSecond), p50Ms: median(run => run.p50Ms), p99Ms: median(run => run.p99Ms),
-    clientCpu: median(run => run.clientCpu), leaderCpu: median(run => run.leaderCpu),
-    followerCpu: median(run => run.followerCpu), leaderMb: median(run => run.leaderMb),
-    followerMb: median(run => run.followerMb), operationCpuUs: median(run => run.operationCpuUs),
+    perSecond: median(run => run.perSecond),
+    p50Ms: median(run => run.p50Ms),
+    p99Ms: median(run => run.p99Ms),
+    clientCpu: median(run => run.clientCpu),
+    leaderCpu: median(run => run.leaderCpu),
+    followerCpu: median(run => run.followerCpu),
+    leaderMb: median(run => run.leaderMb),
+    followerMb: median(run => run.followerMb),
+    operationCpuUs: median(run => run.operationCpuUs),
     eventLoopDelayMs: runs.some(run => run.eventLoopDelayMs === null) ? null : median(run => run.eventLoopDelayMs ?? 0)
   }
 }
@@ -158,18 +178,25 @@ function medians (runs: readonly Run[]): Run {
 /** It runs during the whole comparison, so that its code stays compiled. */
 class ClientProcess {
   readonly #child: ChildProcess = fork(CLIENT_PROCESS, [], {
-    execArgv: ['--conditions=hivemind-src'], env: plainEnvironment(), stdio: ['ignore', 'inherit', 'inherit', 'ipc']
+    execArgv: ['--conditions=hivemind-src'],
+    env: plainEnvironment(),
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc']
   })
 
-  async run (request: LoadRequest): Promise<LoadResult> {
+  async run(request: LoadRequest): Promise<LoadResult> {
     this.#child.send(request)
-    const [reply] = await once(this.#child, 'message') as [LoadReply]
+    const [reply] = (await once(this.#child, 'message')) as [LoadReply]
     if ('error' in reply) throw new Error(`the client process failed: ${reply.error}`)
     return reply.result
   }
 
-  stop (): void { this.#child.disconnect() }
+  stop(): void {
+    this.#child.disconnect()
+  }
 }
 
 /** Printed below each table, since other programs disturb the figures. */
-export const loadAverageText = (): string => `load average: ${loadavg().map(load => load.toFixed(1)).join(' ')}`
+export const loadAverageText = (): string =>
+  `load average: ${loadavg()
+    .map(load => load.toFixed(1))
+    .join(' ')}`

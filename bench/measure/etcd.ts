@@ -9,8 +9,12 @@ import type { Cluster } from './clusters.ts'
 import { plainEnvironment } from './processes.ts'
 import type { Target } from './writer.ts'
 
-export interface EtcdCluster extends Cluster { addMember (name: string): Promise<AddedMember> }
-export interface AddedMember { remove (): Promise<void> }
+export interface EtcdCluster extends Cluster {
+  addMember(name: string): Promise<AddedMember>
+}
+export interface AddedMember {
+  remove(): Promise<void>
+}
 
 interface ServerAddress {
   readonly name: string
@@ -30,13 +34,17 @@ interface Server extends ServerAddress {
  *
  * @param args - additional arguments of each server
  */
-export async function startEtcd (name: string, args: readonly string[], members = 3): Promise<EtcdCluster> {
+export async function startEtcd(name: string, args: readonly string[], members = 3): Promise<EtcdCluster> {
   const directory = mkdtempSync(join(tmpdir(), 'etcd-'))
   const names = Array.from({ length: members }, (_, at) => String.fromCharCode(97 + at))
   const addresses = await Promise.all(names.map(allocateAddress))
-  const servers = addresses.map((address): Server => ({
-    ...address, child: null, args: [...argsOf(address, join(directory, address.name), addresses), ...args]
-  }))
+  const servers = addresses.map(
+    (address): Server => ({
+      ...address,
+      child: null,
+      args: [...argsOf(address, join(directory, address.name), addresses), ...args]
+    })
+  )
   for (const server of servers) start(server)
   const cluster = clusterOf(name, servers, directory)
   await cluster.waitForLeader()
@@ -44,7 +52,7 @@ export async function startEtcd (name: string, args: readonly string[], members 
 }
 
 /** Add a server as `etcdctl member add` does, start it, and wait until it has caught up. */
-async function addMember (servers: readonly Server[], name: string, directory: string): Promise<AddedMember> {
+async function addMember(servers: readonly Server[], name: string, directory: string): Promise<AddedMember> {
   const [first] = servers
   if (first === undefined) throw new Error('there is no etcd server')
   const { raftAppliedIndex } = await call<MaintenanceStatus>(first, 'maintenance/status', {})
@@ -68,7 +76,7 @@ async function addMember (servers: readonly Server[], name: string, directory: s
   }
 }
 
-async function allocateAddress (name: string): Promise<ServerAddress> {
+async function allocateAddress(name: string): Promise<ServerAddress> {
   return { name, port: await freePort(), peerPort: await freePort() }
 }
 
@@ -76,15 +84,29 @@ const urlOf = (port: number): string => `http://127.0.0.1:${port}`
 
 /** @param all - addresses of all servers, including this one */
 const argsOf = (
-  { name, port, peerPort }: ServerAddress, directory: string, all: readonly ServerAddress[]
+  { name, port, peerPort }: ServerAddress,
+  directory: string,
+  all: readonly ServerAddress[]
 ): readonly string[] => [
-  '--name', name, '--data-dir', directory, '--log-level', 'error',
-  '--listen-client-urls', urlOf(port), '--advertise-client-urls', urlOf(port),
-  '--listen-peer-urls', urlOf(peerPort), '--initial-advertise-peer-urls', urlOf(peerPort),
-  '--initial-cluster', all.map(one => `${one.name}=${urlOf(one.peerPort)}`).join(',')
+  '--name',
+  name,
+  '--data-dir',
+  directory,
+  '--log-level',
+  'error',
+  '--listen-client-urls',
+  urlOf(port),
+  '--advertise-client-urls',
+  urlOf(port),
+  '--listen-peer-urls',
+  urlOf(peerPort),
+  '--initial-advertise-peer-urls',
+  urlOf(peerPort),
+  '--initial-cluster',
+  all.map(one => `${one.name}=${urlOf(one.peerPort)}`).join(',')
 ]
 
-function clusterOf (name: string, servers: readonly Server[], directory: string): Cluster {
+function clusterOf(name: string, servers: readonly Server[], directory: string): Cluster {
   const find = (member: string): Server => {
     const found = servers.find(server => server.name === member)
     if (found === undefined) throw new Error(`there is no etcd server "${member}"`)
@@ -99,7 +121,7 @@ function clusterOf (name: string, servers: readonly Server[], directory: string)
     addressOf: member => ({ product: 'etcd', address: `127.0.0.1:${find(member).port}` }),
     pid: member => find(member).child?.pid ?? 0,
     start: async member => start(find(member)),
-    async stop () {
+    async stop() {
       for (const { child } of servers) child?.kill('SIGKILL')
       await until('the end of etcd', async () => servers.every(({ child }) => !isAlive(child?.pid ?? 0)))
       rmSync(directory, { recursive: true, force: true })
@@ -107,7 +129,7 @@ function clusterOf (name: string, servers: readonly Server[], directory: string)
   }
 }
 
-function start (server: Server): void {
+function start(server: Server): void {
   server.child = spawn('etcd', server.args, { stdio: 'ignore', env: plainEnvironment() })
 }
 
@@ -129,21 +151,23 @@ interface MaintenanceStatus {
 }
 
 /** Call etcd's gateway. @throws {Error} when it answers with an error */
-async function call<Answer> ({ port }: ServerAddress, method: string, body: unknown): Promise<Answer> {
+async function call<Answer>({ port }: ServerAddress, method: string, body: unknown): Promise<Answer> {
   const answer = await fetch(`${urlOf(port)}/v3/${method}`, {
-    method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(10_000)
+    method: 'POST',
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(10_000)
   })
   if (!answer.ok) throw new Error(`etcd answered ${method} with ${answer.status}: ${await answer.text()}`)
-  return await answer.json() as Answer
+  return (await answer.json()) as Answer
 }
 
 const statusesOf = (servers: readonly Server[]): Promise<readonly MaintenanceStatus[]> =>
   Promise.all(servers.map(server => call<MaintenanceStatus>(server, 'maintenance/status', {})))
 
 /** Name of the leader; null while the servers disagree. */
-async function leaderOf (servers: readonly Server[]): Promise<string | null> {
+async function leaderOf(servers: readonly Server[]): Promise<string | null> {
   const statuses = await statusesOf(servers)
   const leader = statuses[0]?.leader ?? '0'
   const at = statuses.findIndex(({ header }) => header.member_id === leader)
-  return statuses.every(status => status.leader === leader) ? servers[at]?.name ?? null : null
+  return statuses.every(status => status.leader === leader) ? (servers[at]?.name ?? null) : null
 }

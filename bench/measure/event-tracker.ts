@@ -10,15 +10,21 @@ export interface Delivery {
   readonly missing: readonly string[]
 }
 
-export interface PendingDelivery { wait (deadlineMs: number): Promise<Delivery> }
+export interface PendingDelivery {
+  wait(deadlineMs: number): Promise<Delivery>
+}
 
-interface Pending { readonly missing: Set<string>, lastAt: number, readonly resolve: () => void }
+interface Pending {
+  readonly missing: Set<string>
+  lastAt: number
+  readonly resolve: () => void
+}
 
 export class EventTracker {
   readonly #pending = new Map<TrackedEvent, Pending>()
 
   /** An agent knows of an event. */
-  received (agent: string, event: TrackedEvent): void {
+  received(agent: string, event: TrackedEvent): void {
     const pending = this.#pending.get(event)
     if (pending === undefined || !pending.missing.delete(agent)) return
     pending.lastAt = performance.now()
@@ -26,7 +32,7 @@ export class EventTracker {
   }
 
   /** Start the time, just before the event happens. */
-  expect (event: TrackedEvent, agents: Iterable<string>): PendingDelivery {
+  expect(event: TrackedEvent, agents: Iterable<string>): PendingDelivery {
     const startedAt = performance.now()
     const { promise, resolve } = Promise.withResolvers<void>()
     const pending: Pending = { missing: new Set(agents), lastAt: startedAt, resolve }

@@ -20,10 +20,16 @@ const FRAME_BYTES_MAX = 16_384
 /** @param message - null when the call failed */
 export type OnAnswer = (message: Buffer | null) => void
 
-interface Call { readonly onAnswer: OnAnswer, message: Buffer | null }
+interface Call {
+  readonly onAnswer: OnAnswer
+  message: Buffer | null
+}
 /** The request message of a call, or a part of a large one. */
-interface RequestMessage { readonly stream: number, readonly content: Buffer, readonly flags: number }
-
+interface RequestMessage {
+  readonly stream: number
+  readonly content: Buffer
+  readonly flags: number
+}
 
 export class Grpc {
   readonly #socket: Socket
@@ -40,7 +46,7 @@ export class Grpc {
   #received = 0
   #scheduled = false
 
-  constructor (host: string, port: number) {
+  constructor(host: string, port: number) {
     this.#authority = `${host}:${port}`
     this.#socket = connect({ host, port, noDelay: true })
     this.#socket.on('data', chunk => this.#read(chunk))
@@ -53,17 +59,17 @@ export class Grpc {
   }
 
   /** Call a method. @param path - such as `/etcdserverpb.KV/Put` */
-  call (path: string, message: Buffer, onAnswer: OnAnswer): void {
+  call(path: string, message: Buffer, onAnswer: OnAnswer): void {
     this.#calls.set(this.#startCall(path, message, END_STREAM), { onAnswer, message: null })
   }
 
   /** Call a streaming method. @param onData - gets the bytes of its answers, with their gRPC headers */
-  listen (path: string, message: Buffer, onData: (bytes: Buffer) => void): void {
+  listen(path: string, message: Buffer, onData: (bytes: Buffer) => void): void {
     this.#listeners.set(this.#startCall(path, message, 0), onData)
   }
 
   /** @returns id of the stream */
-  #startCall (path: string, message: Buffer, flags: number): number {
+  #startCall(path: string, message: Buffer, flags: number): number {
     const stream = this.#stream
     this.#stream += 2
     this.#out.push(frame(HEADERS, END_HEADERS, stream, this.#head(path)))
@@ -78,21 +84,25 @@ export class Grpc {
     return stream
   }
 
-  close (): void { this.#socket.destroy() }
+  close(): void {
+    this.#socket.destroy()
+  }
 
-  #head (path: string): Buffer {
+  #head(path: string): Buffer {
     const known = this.#heads.get(path)
     if (known !== undefined) return known
     const encoded = Buffer.concat([
       Buffer.from([0x83, 0x86]), // :method POST, :scheme http.
-      literal(':path', path), literal(':authority', this.#authority),
-      literal('content-type', 'application/grpc'), literal('te', 'trailers')
+      literal(':path', path),
+      literal(':authority', this.#authority),
+      literal('content-type', 'application/grpc'),
+      literal('te', 'trailers')
     ])
     this.#heads.set(path, encoded)
     return encoded
   }
 
-  #schedule (): void {
+  #schedule(): void {
     if (this.#scheduled) return
     this.#scheduled = true
     setImmediate(() => {
@@ -101,7 +111,7 @@ export class Grpc {
     })
   }
 
-  #flush (): void {
+  #flush(): void {
     let sent = 0
     for (const { stream, content, flags } of this.#waiting) {
       if (content.length > this.#window) break
@@ -114,7 +124,7 @@ export class Grpc {
     this.#out = []
   }
 
-  #read (chunk: Buffer): void {
+  #read(chunk: Buffer): void {
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
     let at = 0
     while (bytes.length - at >= FRAME_HEAD) {
@@ -127,21 +137,27 @@ export class Grpc {
     this.#rest = bytes.subarray(at)
   }
 
-  #frame (type: number, flags: number, stream: number, body: Buffer): void {
+  #frame(type: number, flags: number, stream: number, body: Buffer): void {
     switch (type) {
-      case CONTENT: return this.#content(stream, flags, body)
-      case HEADERS: return (flags & END_STREAM) === 0 ? undefined : this.#done(stream)
-      case RST_STREAM: return this.#failed(stream)
-      case SETTINGS: return (flags & ACK) === 0 ? this.#say(frame(SETTINGS, ACK, 0, Buffer.alloc(0))) : undefined
-      case PING: return (flags & ACK) === 0 ? this.#say(frame(PING, ACK, 0, Buffer.from(body))) : undefined
-      case GOAWAY: return this.close()
+      case CONTENT:
+        return this.#content(stream, flags, body)
+      case HEADERS:
+        return (flags & END_STREAM) === 0 ? undefined : this.#done(stream)
+      case RST_STREAM:
+        return this.#failed(stream)
+      case SETTINGS:
+        return (flags & ACK) === 0 ? this.#say(frame(SETTINGS, ACK, 0, Buffer.alloc(0))) : undefined
+      case PING:
+        return (flags & ACK) === 0 ? this.#say(frame(PING, ACK, 0, Buffer.from(body))) : undefined
+      case GOAWAY:
+        return this.close()
       case WINDOW_UPDATE:
         if (stream === 0) this.#window += body.readUInt32BE(0)
         return this.#schedule()
     }
   }
 
-  #content (stream: number, flags: number, body: Buffer): void {
+  #content(stream: number, flags: number, body: Buffer): void {
     this.#received += body.length
     if (this.#received > WINDOW_OURS / 2) {
       this.#say(windowUpdate(this.#received))
@@ -156,27 +172,29 @@ export class Grpc {
   }
 
   /** A failed call has no message. */
-  #done (stream: number): void {
+  #done(stream: number): void {
     const call = this.#calls.get(stream)
     this.#calls.delete(stream)
     call?.onAnswer(call.message)
   }
 
-  #failed (stream: number): void {
+  #failed(stream: number): void {
     const call = this.#calls.get(stream)
     this.#calls.delete(stream)
     call?.onAnswer(null)
   }
 
-  #end (): void { for (const stream of [...this.#calls.keys()]) this.#failed(stream) }
+  #end(): void {
+    for (const stream of [...this.#calls.keys()]) this.#failed(stream)
+  }
 
-  #say (bytes: Buffer): void {
+  #say(bytes: Buffer): void {
     this.#out.push(bytes)
     this.#schedule()
   }
 }
 
-function frame (type: number, flags: number, stream: number, body: Buffer): Buffer {
+function frame(type: number, flags: number, stream: number, body: Buffer): Buffer {
   const bytes = Buffer.allocUnsafe(FRAME_HEAD + body.length)
   bytes.writeUIntBE(body.length, 0, 3)
   bytes[3] = type
@@ -186,7 +204,7 @@ function frame (type: number, flags: number, stream: number, body: Buffer): Buff
   return bytes
 }
 
-function windowUpdate (more: number): Buffer {
+function windowUpdate(more: number): Buffer {
   const body = Buffer.alloc(4)
   body.writeUInt32BE(more)
   return frame(WINDOW_UPDATE, 0, 0, body)
@@ -194,6 +212,4 @@ function windowUpdate (more: number): Buffer {
 
 /** A literal header without indexing; name and value must be shorter than 127 bytes. RFC 7541 6.2.2. */
 const literal = (name: string, value: string): Buffer =>
-  Buffer.concat([
-    Buffer.from([0, name.length]), Buffer.from(name), Buffer.from([value.length]), Buffer.from(value)
-  ])
+  Buffer.concat([Buffer.from([0, name.length]), Buffer.from(name), Buffer.from([value.length]), Buffer.from(value)])

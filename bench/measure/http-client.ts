@@ -5,10 +5,12 @@
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 
 /** The bytes of a POST request with JSON. */
-export function postRequest (path: string, body: unknown): Buffer {
+export function postRequest(path: string, body: unknown): Buffer {
   const json = JSON.stringify(body)
-  return Buffer.from(`POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\n` +
-    `content-length: ${Buffer.byteLength(json)}\r\n\r\n${json}`)
+  return Buffer.from(
+    `POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: application/json\r\n` +
+      `content-length: ${Buffer.byteLength(json)}\r\n\r\n${json}`
+  )
 }
 
 /** @param body - null unless the status was 200 */
@@ -19,22 +21,24 @@ export class HttpClient {
   #received = ''
   #onAnswer: OnAnswer | null = null
 
-  constructor (address: NetConnectOpts) {
+  constructor(address: NetConnectOpts) {
     this.#socket = connect(address).setNoDelay().setEncoding('latin1')
     this.#socket.on('data', (text: string) => this.#read(text))
     this.#socket.on('close', () => this.#answer(null))
     this.#socket.on('error', () => {}) // 'close' follows.
   }
 
-  send (request: Buffer, onAnswer: OnAnswer): void {
+  send(request: Buffer, onAnswer: OnAnswer): void {
     this.#onAnswer = onAnswer
     this.#socket.write(request)
   }
 
-  close (): void { this.#socket.destroy() }
+  close(): void {
+    this.#socket.destroy()
+  }
 
   /** Both products state the length of a small answer. One without it counts as a failure. */
-  #read (text: string): void {
+  #read(text: string): void {
     this.#received += text
     const bodyAt = this.#received.indexOf('\r\n\r\n') + 4
     if (bodyAt < 4) return
@@ -43,7 +47,7 @@ export class HttpClient {
     this.#answer(this.#received.startsWith('HTTP/1.1 200') && length > 0 ? this.#received.slice(bodyAt) : null)
   }
 
-  #answer (body: string | null): void {
+  #answer(body: string | null): void {
     const onAnswer = this.#onAnswer
     this.#onAnswer = null
     this.#received = ''

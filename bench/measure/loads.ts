@@ -30,7 +30,7 @@ const NAMED: readonly Load[] = [
 ]
 
 /** A number stands for one client with that many calls in flight. @throws {Error} for an unknown name */
-export function loadOf (name: string): Load {
+export function loadOf(name: string): Load {
   if (/^[1-9]\d*$/.test(name))
     return { ...ONE_CLIENT, name, text: `one client, ${name} in flight`, inFlight: Number(name) }
   const load = NAMED.find(one => one.name === name)

@@ -19,15 +19,23 @@ export interface MemberAddress {
 /** Start one operation. `done` is called once, with whether it succeeded. */
 export type StartOperation = (done: (succeeded: boolean) => void) => void
 
-export interface OperationClient { readonly start: StartOperation, close (): void }
+export interface OperationClient {
+  readonly start: StartOperation
+  close(): void
+}
 
 type Shape = Pick<Load, 'protocol' | 'batch'>
 const SINGLE: Shape = { protocol: 'native', batch: 1 }
 
 /** An object of 256 bytes in JSON, which etcd gets as its value. */
 const PAYLOAD = {
-  user: 'u-20481', node: 'proxy-3', bytes: 5_015_465, seconds: 3_600, tags: ['ssh', 'eu-west'],
-  client: { address: '192.0.2.17', port: 51_234 }, note: 'x'.repeat(108)
+  user: 'u-20481',
+  node: 'proxy-3',
+  bytes: 5_015_465,
+  seconds: 3_600,
+  tags: ['ssh', 'eu-west'],
+  client: { address: '192.0.2.17', port: 51_234 },
+  note: 'x'.repeat(108)
 }
 const EVENT = { type: 'bench.write', payload: PAYLOAD }
 const VALUE = Buffer.from(JSON.stringify(PAYLOAD))
@@ -35,24 +43,24 @@ const VALUE = Buffer.from(JSON.stringify(PAYLOAD))
 const KEYS = 1_000
 
 /** Write values for read operations. @returns index of the first entry; 1 for etcd, which reads by key */
-export async function writeValues (member: MemberAddress): Promise<number> {
+export async function writeValues(member: MemberAddress): Promise<number> {
   if (member.product === 'hivemind') return await writeEntries(member.address)
   await writeMany(member, KEYS)
   return 1
 }
 
 /** Write entries, a thousand at a time. @throws {Error} when a write fails */
-export async function writeMany (member: MemberAddress, count: number): Promise<void> {
+export async function writeMany(member: MemberAddress, count: number): Promise<void> {
   const { start, close } = await createClient(member, 'write')
   let left = count
   const worker = async (): Promise<void> => {
-    while (left-- > 0) if (!await new Promise<boolean>(start)) throw new Error('a write failed')
+    while (left-- > 0) if (!(await new Promise<boolean>(start))) throw new Error('a write failed')
   }
   await Promise.all(Array.from({ length: 1_000 }, worker))
   close()
 }
 
-async function writeEntries (address: string): Promise<number> {
+async function writeEntries(address: string): Promise<number> {
   const client = connect({ addr: `unix://${address}` })
   const all = await Promise.all(Array.from({ length: KEYS }, () => client.log.append(EVENT)))
   client.close()
@@ -60,8 +68,11 @@ async function writeEntries (address: string): Promise<number> {
 }
 
 /** @param first - index of the first entry to read, from `writeValues` */
-export async function createClient (
-  member: MemberAddress, type: OperationType, { protocol, batch }: Shape = SINGLE, first = 1
+export async function createClient(
+  member: MemberAddress,
+  type: OperationType,
+  { protocol, batch }: Shape = SINGLE,
+  first = 1
 ): Promise<OperationClient> {
   const { product, address, checkout } = member
   if (type !== 'write' && (protocol === 'http' || batch > 1)) throw new Error('only writes have that load')
@@ -71,13 +82,21 @@ export async function createClient (
     checkout === undefined ? { connect } : await import(join(checkout, 'node_modules/@hivemind/api/src/index.ts'))
   const client = api.connect({ addr: `unix://${address}` })
   const run = hivemindOperation(client, type, batch, first)
-  return { start: done => { run().then(() => done(true), () => done(false)) }, close: () => client.close() }
+  return {
+    start: done => {
+      run().then(
+        () => done(true),
+        () => done(false)
+      )
+    },
+    close: () => client.close()
+  }
 }
 
-function hivemindOperation (client: Client, type: OperationType, batch: number, first: number): () => Promise<unknown> {
+function hivemindOperation(client: Client, type: OperationType, batch: number, first: number): () => Promise<unknown> {
   const consistency = type === 'read' ? 'linearizable' : 'stale'
   let count = 0
-  if (type !== 'write') return () => client.log.show(first + count++ % KEYS, { consistency })
+  if (type !== 'write') return () => client.log.show(first + (count++ % KEYS), { consistency })
   if (batch === 1) return () => client.log.append(EVENT)
   const body = { events: new Array<typeof EVENT>(batch).fill(EVENT) }
   return async () => {
@@ -91,7 +110,7 @@ const keyOf = (number: number): Buffer => Buffer.from(`bench/${number % KEYS}`)
 /** Each client begins at another key. */
 let etcdCalls = 0
 
-function etcdClient (address: string, type: OperationType, batch: number): OperationClient {
+function etcdClient(address: string, type: OperationType, batch: number): OperationClient {
   const { host, port } = parseHostPort(address)
   const grpc = new Grpc(host, port)
   const messages = Array.from({ length: KEYS / batch }, (_, at) => {
@@ -101,7 +120,7 @@ function etcdClient (address: string, type: OperationType, batch: number): Opera
   })
   const path = `/etcdserverpb.KV/${type !== 'write' ? 'Range' : batch === 1 ? 'Put' : 'Txn'}`
   return {
-    start (done) {
+    start(done) {
       const message = messages[etcdCalls++ % messages.length] as Buffer
       grpc.call(path, message, answer => done(answer !== null && (type === 'write' || answer.includes(VALUE))))
     },
@@ -109,7 +128,7 @@ function etcdClient (address: string, type: OperationType, batch: number): Opera
   }
 }
 
-function httpWriter ({ product, address }: MemberAddress): OperationClient {
+function httpWriter({ product, address }: MemberAddress): OperationClient {
   const isOurs = product === 'hivemind'
   const client = new HttpClient(isOurs ? { path: address } : parseHostPort(address))
   const request = isOurs
@@ -133,7 +152,7 @@ const rangeRequest = (key: Buffer, serializable: boolean): Buffer =>
   Buffer.concat([field(1, key), Buffer.from(serializable ? [0x38, 1] : [])])
 
 /** A protobuf field of less than 16,384 bytes. */
-export function field (number: number, bytes: Buffer): Buffer {
+export function field(number: number, bytes: Buffer): Buffer {
   const length = bytes.length < 128 ? [bytes.length] : [(bytes.length & 0x7f) | 0x80, bytes.length >> 7]
-  return Buffer.concat([Buffer.from([number << 3 | 2, ...length]), bytes])
+  return Buffer.concat([Buffer.from([(number << 3) | 2, ...length]), bytes])
 }

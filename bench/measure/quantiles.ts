@@ -6,7 +6,7 @@ export interface Quantiles {
   readonly maxMs: number
 }
 
-export function quantilesOf (timesMs: readonly number[]): Quantiles {
+export function quantilesOf(timesMs: readonly number[]): Quantiles {
   const sorted = timesMs.toSorted((a, b) => a - b)
   const at = (share: number): number => sorted[Math.ceil(sorted.length * share) - 1] ?? Number.POSITIVE_INFINITY
   return { count: sorted.length, p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1) }

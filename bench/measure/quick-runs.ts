@@ -16,7 +16,7 @@ export const QUICK_RUNS: readonly string[] = [
 ]
 
 /** @throws {Error} when a program is missing, before minutes are spent */
-export function checkQuickRuns (): void {
+export function checkQuickRuns(): void {
   for (const peer of ['etcd', 'serf', 'knot'] as const) parsePeer(peer, [peer])
   requireProgram('dnsperf', 'dnsperf')
 }

@@ -4,7 +4,7 @@ import type { Cluster } from './clusters.ts'
 import { Writer } from './writer.ts'
 
 /** @returns milliseconds from the start of the processes to the first acknowledged write */
-export async function restartAll (cluster: Cluster): Promise<number> {
+export async function restartAll(cluster: Cluster): Promise<number> {
   const names = cluster.targets.map(({ name }) => name)
   const pids = names.map(name => cluster.pid(name))
   for (const pid of pids) process.kill(pid, 'SIGKILL')

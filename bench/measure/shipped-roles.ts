@@ -8,7 +8,7 @@ import { freePort } from '../../test/support/ports.ts'
 const LISTENING = new Set(['dns', 'nginx', 'package-server', 'ssh-proxy'])
 
 /** Enable them, and wait until they work. */
-export async function enableShippedRoles (fleet: Fleet): Promise<void> {
+export async function enableShippedRoles(fleet: Fleet): Promise<void> {
   const { client } = await fleet.leader()
   const enabled = []
   for (const { name } of SHIPPED_ROLES) {
@@ -22,12 +22,16 @@ export async function enableShippedRoles (fleet: Fleet): Promise<void> {
     enabled.push(name)
   }
   for (const role of enabled) {
-    await until(`the role ${role}`, () => client.askRole({ role, ask: 'none' })
-      .then(() => false, ({ code }: { readonly code?: string }) => code === 'HIVE_ROLE_ASK'))
+    await until(`the role ${role}`, () =>
+      client.askRole({ role, ask: 'none' }).then(
+        () => false,
+        ({ code }: { readonly code?: string }) => code === 'HIVE_ROLE_ASK'
+      )
+    )
   }
 }
 
 /** Stop the agents together with the programs of their roles, which would outlive them. */
-export async function stopWithRoles (fleet: Fleet): Promise<void> {
+export async function stopWithRoles(fleet: Fleet): Promise<void> {
   for (const name of fleet.agents.keys()) expectOk(await fleet.run(name, ['agent', 'stop', '--processes']))
 }

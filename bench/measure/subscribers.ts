@@ -21,13 +21,13 @@ export class Subscribers {
   #incomplete = 0
   #lastAt = 0
 
-  private constructor (publisher: Publisher, count: number) {
+  private constructor(publisher: Publisher, count: number) {
     this.#publisher = publisher
     this.#received = Array.from({ length: count }, () => 0)
   }
 
   /** Open subscriptions, spread over the members. Events are published to the leader. */
-  static async open (members: readonly MemberAddress[], leader: MemberAddress, count: number): Promise<Subscribers> {
+  static async open(members: readonly MemberAddress[], leader: MemberAddress, count: number): Promise<Subscribers> {
     const subscribers = new Subscribers(createPublisher(leader), count)
     const all = subscribers.#subscriptions
     for (let at = 0; at < count; at++) {
@@ -41,30 +41,34 @@ export class Subscribers {
   }
 
   /** Publish events, and wait until all are acknowledged. */
-  async publish (events: number, inFlight: number): Promise<void> {
+  async publish(events: number, inFlight: number): Promise<void> {
     this.#published += events
     this.#incomplete = this.#received.length
     let left = events
-    const worker = async (): Promise<void> => { while (left-- > 0) await this.#publisher.publish() }
+    const worker = async (): Promise<void> => {
+      while (left-- > 0) await this.#publisher.publish()
+    }
     await Promise.all(Array.from({ length: inFlight }, worker))
   }
 
   /** @returns when the last subscriber got the last event, by `performance.now()` */
-  async allReceived (): Promise<number> {
+  async allReceived(): Promise<number> {
     await until('every subscriber to get every event', async () => this.#incomplete === 0)
     return this.#lastAt
   }
 
   /** @throws {Error} when a subscriber got an event twice */
-  async checkDuplicates (): Promise<void> {
+  async checkDuplicates(): Promise<void> {
     await new Promise(resolve => setTimeout(resolve, DUPLICATES_MS))
     const wrong = this.#received.filter(received => received !== this.#published).length
     if (wrong > 0) throw new Error(`${wrong} subscribers got more or less than ${this.#published} events`)
   }
 
-  close (): void { for (const one of [this.#publisher, ...this.#subscriptions]) one.close() }
+  close(): void {
+    for (const one of [this.#publisher, ...this.#subscriptions]) one.close()
+  }
 
-  #receive (at: number, events: number): void {
+  #receive(at: number, events: number): void {
     const received = (this.#received[at] ?? 0) + events
     this.#received[at] = received
     if (received === this.#published) this.#incomplete--
@@ -73,14 +77,19 @@ export class Subscribers {
 }
 
 /** Publishes events of 256 bytes. */
-interface Publisher { readonly publish: () => Promise<void>, readonly close: () => void }
+interface Publisher {
+  readonly publish: () => Promise<void>
+  readonly close: () => void
+}
 
-function createPublisher ({ product, address }: MemberAddress): Publisher {
+function createPublisher({ product, address }: MemberAddress): Publisher {
   const text = 'x'.repeat(256)
   if (product === 'hivemind') {
     const client = connect({ addr: `unix://${address}` })
     return {
-      publish: async () => { await client.log.append({ type: EVENT_NAMES.hivemind, payload: text }) },
+      publish: async () => {
+        await client.log.append({ type: EVENT_NAMES.hivemind, payload: text })
+      },
       close: () => client.close()
     }
   }
@@ -88,10 +97,12 @@ function createPublisher ({ product, address }: MemberAddress): Publisher {
   const grpc = new Grpc(host, port)
   const message = putRequest(Buffer.from(EVENT_NAMES.etcd), Buffer.from(text))
   return {
-    publish: () => new Promise((resolve, reject) => {
-      grpc.call('/etcdserverpb.KV/Put', message, answer =>
-        answer === null ? reject(new Error('etcd refused an event')) : resolve())
-    }),
+    publish: () =>
+      new Promise((resolve, reject) => {
+        grpc.call('/etcdserverpb.KV/Put', message, answer =>
+          answer === null ? reject(new Error('etcd refused an event')) : resolve()
+        )
+      }),
     close: () => grpc.close()
   }
 }

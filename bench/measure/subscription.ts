@@ -13,11 +13,11 @@ const LINE_FEED = 0x0a
 export interface Subscription {
   /** Resolves when all later events will arrive. */
   readonly open: Promise<void>
-  close (): void
+  close(): void
 }
 
 /** @param onEvents - gets the number of new events */
-export function subscribe ({ product, address }: MemberAddress, onEvents: (count: number) => void): Subscription {
+export function subscribe({ product, address }: MemberAddress, onEvents: (count: number) => void): Subscription {
   const { promise: open, resolve, reject } = Promise.withResolvers<void>()
   const count = eventCounter(Buffer.from(EVENT_NAMES[product]))
   const onData = (bytes: Buffer): void => {
@@ -30,11 +30,11 @@ export function subscribe ({ product, address }: MemberAddress, onEvents: (count
 }
 
 /** Like etcd's client here, it reads a plain socket and only removes the framing. It also asks for one name only. */
-function followLog (socketPath: string, onData: (bytes: Buffer) => void, onError: (error: Error) => void): () => void {
+function followLog(socketPath: string, onData: (bytes: Buffer) => void, onError: (error: Error) => void): () => void {
   const socket = connect(socketPath).on('error', onError)
   socket.write(`GET ${PATHS['log-follow'].path}?type=${EVENT_NAMES.hivemind} HTTP/1.1\r\nhost: agent\r\n\r\n`)
   let head = Buffer.alloc(0)
-  socket.on('data', function readHead (bytes: Buffer) {
+  socket.on('data', function readHead(bytes: Buffer) {
     head = Buffer.concat([head, bytes])
     const end = head.indexOf(HEAD_END)
     if (end === -1) return
@@ -48,11 +48,11 @@ function followLog (socketPath: string, onData: (bytes: Buffer) => void, onError
 }
 
 /** @returns a function that takes the next bytes of a chunked body (RFC 9112 7.1), and passes their content on */
-function chunkReader (onContent: (bytes: Buffer) => void): (bytes: Buffer) => void {
+function chunkReader(onContent: (bytes: Buffer) => void): (bytes: Buffer) => void {
   let line = ''
   let left = 0
   return bytes => {
-    for (let at = 0; at < bytes.length;) {
+    for (let at = 0; at < bytes.length; ) {
       if (left > 0) {
         const content = bytes.subarray(at, at + left)
         at += content.length
@@ -69,7 +69,7 @@ function chunkReader (onContent: (bytes: Buffer) => void): (bytes: Buffer) => vo
   }
 }
 
-function watchKey (address: string, onData: (bytes: Buffer) => void): () => void {
+function watchKey(address: string, onData: (bytes: Buffer) => void): () => void {
   const { host, port } = parseHostPort(address)
   const grpc = new Grpc(host, port)
   // WatchRequest with a WatchCreateRequest, whose key is field 1.
@@ -78,7 +78,7 @@ function watchKey (address: string, onData: (bytes: Buffer) => void): () => void
 }
 
 /** @returns a function that counts a name in the next chunk of a stream, even if the name spans two chunks */
-function eventCounter (name: Buffer): (chunk: Buffer) => number {
+function eventCounter(name: Buffer): (chunk: Buffer) => number {
   let rest = Buffer.alloc(0)
   return chunk => {
     const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])

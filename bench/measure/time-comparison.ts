@@ -12,7 +12,7 @@ export interface TimeOptions {
   readonly json: boolean
 }
 
-export function parseOptions (): TimeOptions {
+export function parseOptions(): TimeOptions {
   const { values } = parseArgs({
     options: {
       peer: { type: 'string' },
@@ -32,7 +32,7 @@ export function parseOptions (): TimeOptions {
  * @param limitMs - for the median of ours
  * @param measure - returns milliseconds
  */
-export async function compareTimes<Cluster extends { readonly name: string }> (
+export async function compareTimes<Cluster extends { readonly name: string }>(
   clusters: readonly Cluster[],
   { runs, entries, json }: TimeOptions,
   limitMs: number,
@@ -43,11 +43,18 @@ export async function compareTimes<Cluster extends { readonly name: string }> (
   const rows = [...times].map(([{ name }, taken]) => ({ cluster: name, ...quantilesOf(taken) }))
   const isMet = (rows[0]?.p50Ms ?? Number.POSITIVE_INFINITY) <= limitMs
   if (!isMet) process.exitCode = 1
-  console.log(json ? JSON.stringify(rows) : [
-    '| cluster | entries | runs | p50 ms | max ms |', '|---|---|---|---|---|',
-    ...rows.map(({ cluster, count, p50Ms, maxMs }) =>
-      `| ${cluster} | ${entries} | ${count} | ${p50Ms.toFixed(0)} | ${maxMs.toFixed(0)} |`),
-    `limit: p50 at most ${limitMs} ms; ${isMet ? 'met' : 'not met'}`,
-    loadAverageText()
-  ].join('\n'))
+  console.log(
+    json
+      ? JSON.stringify(rows)
+      : [
+          '| cluster | entries | runs | p50 ms | max ms |',
+          '|---|---|---|---|---|',
+          ...rows.map(
+            ({ cluster, count, p50Ms, maxMs }) =>
+              `| ${cluster} | ${entries} | ${count} | ${p50Ms.toFixed(0)} | ${maxMs.toFixed(0)} |`
+          ),
+          `limit: p50 at most ${limitMs} ms; ${isMet ? 'met' : 'not met'}`,
+          loadAverageText()
+        ].join('\n')
+  )
 }

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const WATCHING_ROLES = ['selecting', 'tracking'] as const
-export type WatchingRole = typeof WATCHING_ROLES[number]
+export type WatchingRole = (typeof WATCHING_ROLES)[number]
 
 const VIEWS: Readonly<Record<WatchingRole, string>> = {
   selecting: `
@@ -16,9 +16,11 @@ const VIEWS: Readonly<Record<WatchingRole, string>> = {
 }
 
 /** Write the code of a role into a directory. @returns its path */
-export function writeWatchingRole (directory: string, role: WatchingRole): string {
+export function writeWatchingRole(directory: string, role: WatchingRole): string {
   const at = join(directory, `${role}.ts`)
-  writeFileSync(at, `import { appendFileSync } from 'node:fs'
+  writeFileSync(
+    at,
+    `import { appendFileSync } from 'node:fs'
 import { defineRole, trackResources } from '@hivemind/role'
 import { z } from 'zod'
 
@@ -29,6 +31,7 @@ export const role = defineRole({
   name: '${role}', version: '1.0.0', holders: 'every', config: z.object({ log: z.string() }),
   watches: { resources: ['vm'] },${VIEWS[role]}
 })
-`)
+`
+  )
   return at
 }

@@ -33,7 +33,7 @@ export class Writer {
   readonly #abort = new AbortController()
   #count = 0
 
-  constructor (targets: readonly Target[], pattern: 'continuous' | 'sequential' = 'continuous') {
+  constructor(targets: readonly Target[], pattern: 'continuous' | 'sequential' = 'continuous') {
     this.#targets = targets
     this.#agents = targets.map(() => new Agent({ keepAlive: true }))
     if (pattern === 'continuous')
@@ -42,10 +42,12 @@ export class Writer {
   }
 
   /** Number of acknowledged writes. */
-  get acknowledged (): number { return this.#acknowledgedAt.length }
+  get acknowledged(): number {
+    return this.#acknowledgedAt.length
+  }
 
   /** The longest time between two acknowledgements, of which at least the second came after `since`. */
-  gapMs (since: number): number {
+  gapMs(since: number): number {
     const after = this.#acknowledgedAt.findIndex(at => at > since)
     if (after === -1) return Number.POSITIVE_INFINITY
     const times = this.#acknowledgedAt.slice(Math.max(0, after - 1))
@@ -53,17 +55,21 @@ export class Writer {
   }
 
   /** Time of the first acknowledgement, by `performance.now()`. */
-  get firstAt (): number { return this.#acknowledgedAt[0] ?? Number.POSITIVE_INFINITY }
-  get lastAt (): number { return this.#acknowledgedAt.at(-1) ?? 0 }
+  get firstAt(): number {
+    return this.#acknowledgedAt[0] ?? Number.POSITIVE_INFINITY
+  }
+  get lastAt(): number {
+    return this.#acknowledgedAt.at(-1) ?? 0
+  }
 
-  stop (): void {
+  stop(): void {
     clearInterval(this.#timer)
     this.#abort.abort()
     for (const agent of this.#agents) agent.destroy()
   }
 
-  async #writeSequentially (): Promise<void> {
-    for (let member = 0; !this.#abort.signal.aborted;) {
+  async #writeSequentially(): Promise<void> {
+    for (let member = 0; !this.#abort.signal.aborted; ) {
       if (await this.#write(member, this.#count)) {
         this.#count++
       } else {
@@ -74,23 +80,29 @@ export class Writer {
   }
 
   /** @returns whether it was acknowledged */
-  async #write (member: number, number: number): Promise<boolean> {
+  async #write(member: number, number: number): Promise<boolean> {
     const index = member % this.#targets.length
     const target = this.#targets[index]
     if (target === undefined) return false
     const body = target.body(number)
     const { promise, resolve } = Promise.withResolvers<boolean>()
     const options: RequestOptions = {
-      ...target.request, agent: this.#agents[index], signal: this.#abort.signal, method: 'POST',
+      ...target.request,
+      agent: this.#agents[index],
+      signal: this.#abort.signal,
+      method: 'POST',
       headers: {
-        ...target.request.headers as Record<string, string>,
-        'content-type': 'application/json', 'content-length': Buffer.byteLength(body)
+        ...(target.request.headers as Record<string, string>),
+        'content-type': 'application/json',
+        'content-length': Buffer.byteLength(body)
       }
     }
     const sent = request(options, answer => {
       let text = ''
       answer.setEncoding('utf8')
-      answer.on('data', chunk => { text += String(chunk) })
+      answer.on('data', chunk => {
+        text += String(chunk)
+      })
       answer.on('error', () => resolve(false)) // An incomplete answer acknowledges nothing.
       answer.on('end', () => resolve(answer.statusCode === 200 && target.isAcknowledged(text)))
     })

@@ -11,9 +11,13 @@ interface Account {
   readonly signal: AbortSignal
 }
 type Order = Readonly<Record<'cluster' | 'machine' | 'region' | 'size' | 'image' | 'userData', string>>
-interface Server { readonly id: number, readonly name: string, readonly ip: string | null }
+interface Server {
+  readonly id: number
+  readonly name: string
+  readonly ip: string | null
+}
 
-async function request (method: string, path: string, account: Account, body?: object): Promise<Response> {
+async function request(method: string, path: string, account: Account, body?: object): Promise<Response> {
   const { settings, secret, signal } = account
   const headers = { authorization: `Bearer ${await secret()}`, 'content-type': 'application/json' }
   const response = await fetch(settings.url + path, {
@@ -27,20 +31,22 @@ async function request (method: string, path: string, account: Account, body?: o
   throw Object.assign(new Error(`${response.status} ${await response.text()}`), { refused: response.status < 500 })
 }
 
-export async function list (cluster: string, account: Account): Promise<readonly object[]> {
-  const servers = await (await request('GET', `/servers?group=${cluster}`, account)).json() as readonly Server[]
+export async function list(cluster: string, account: Account): Promise<readonly object[]> {
+  const servers = (await (await request('GET', `/servers?group=${cluster}`, account)).json()) as readonly Server[]
   return servers.map(({ id, name, ip }) => ({ id: String(id), machine: name, address: ip }))
 }
 
-export async function create (order: Order, account: Account): Promise<object> {
+export async function create(order: Order, account: Account): Promise<object> {
   const { cluster: group, machine: name, region, size, image, userData } = order
   const response = await request('POST', '/servers', account, { group, name, region, size, image, userData })
-  return { id: String((await response.json() as Server).id) }
+  return { id: String(((await response.json()) as Server).id) }
 }
 
-export async function remove (id: string, account: Account): Promise<void> {
+export async function remove(id: string, account: Account): Promise<void> {
   await request('DELETE', `/servers/${id}`, account)
 }
 
-export const sizes = (): readonly object[] =>
-  [{ name: 'small', prices: { north: 400 } }, { name: 'large', prices: { north: 900 } }]
+export const sizes = (): readonly object[] => [
+  { name: 'small', prices: { north: 400 } },
+  { name: 'large', prices: { north: 900 } }
+]

@@ -16,19 +16,28 @@ export const role = defineRole({
   events: [ORDERED, BOOKED],
 
   consumes: {
-    orders: inSqlite(({ config }) => new DatabaseSync(config.file), [ORDERED], (event, db, context) => {
-      const { id, cents } = event.payload
-      db.prepare('INSERT INTO orders VALUES (?, ?)').run(id, cents)
-      context.append(BOOKED, { id }, { after: event })
-    }, { setup })
+    orders: inSqlite(
+      ({ config }) => new DatabaseSync(config.file),
+      [ORDERED],
+      (event, db, context) => {
+        const { id, cents } = event.payload
+        db.prepare('INSERT INTO orders VALUES (?, ?)').run(id, cents)
+        context.append(BOOKED, { id }, { after: event })
+      },
+      { setup }
+    )
   },
 
   asks: {
-    total: defineAsk(z.object({}), (_input, { config }) => {
-      using db = new DatabaseSync(config.file)
-      db.exec(setup)
-      return db.prepare('SELECT count(*) AS orders, total(cents) AS cents FROM orders').get()
-    }, { needs: 'viewer' })
+    total: defineAsk(
+      z.object({}),
+      (_input, { config }) => {
+        using db = new DatabaseSync(config.file)
+        db.exec(setup)
+        return db.prepare('SELECT count(*) AS orders, total(cents) AS cents FROM orders').get()
+      },
+      { needs: 'viewer' }
+    )
   },
   commands: { total: { about: 'Show the total of all orders.', format: 'fields' } },
   samples: [{ state: {}, events: [{ type: 'shop.ordered', payload: { id: 'test', cents: 100 } }] }]

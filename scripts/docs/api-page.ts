@@ -178,23 +178,38 @@ An admin may do all that an operator may, and an
 operator all that a viewer may. Some calls need more because of their content, such as a write to a
 [field that only admins set](kinds.md), or a [command of a role](cli.md) that is for admins.`
 
-function permissionText (route: RouteName): string {
+function permissionText(route: RouteName): string {
   const needed = permissionOf(route)
   return needed !== 'none' && isOpenToDeployers(route) ? `${needed} or deployer` : needed
 }
 
-export function apiPage (): string {
-  const routes = (Object.keys(PATHS) as RouteName[])
-    .map(name => ({ ...PATHS[name], ...contract[name] as RouteContract, permission: permissionText(name) }))
-  const fields = Object.entries(problem.shape)
-    .map(([name, { description }]) => [code(name), description ?? ERROR_FIELDS[name] ?? ''])
-  const streams = routes.flatMap(({ method, path, stream }) => stream === undefined
-    ? []
-    : [[code(`${method} ${path}`), code(stream.media), stream.when === 'always' ? 'always' : 'if `Accept` names it']])
+export function apiPage(): string {
+  const routes = (Object.keys(PATHS) as RouteName[]).map(name => ({
+    ...PATHS[name],
+    ...(contract[name] as RouteContract),
+    permission: permissionText(name)
+  }))
+  const fields = Object.entries(problem.shape).map(([name, { description }]) => [
+    code(name),
+    description ?? ERROR_FIELDS[name] ?? ''
+  ])
+  const streams = routes.flatMap(({ method, path, stream }) =>
+    stream === undefined
+      ? []
+      : [[code(`${method} ${path}`), code(stream.media), stream.when === 'always' ? 'always' : 'if `Accept` names it']]
+  )
   return page(
-    INTRODUCTION, ERRORS, table(['field', 'meaning'], fields),
-    STREAMS, table(['route', 'media type', 'when'], streams), EVENTS, LOG,
-    ROUTES, table(['method', 'path', 'permission', 'summary'],
-      routes.map(({ method, path, permission, about }) => [method, code(path), permission, about]))
+    INTRODUCTION,
+    ERRORS,
+    table(['field', 'meaning'], fields),
+    STREAMS,
+    table(['route', 'media type', 'when'], streams),
+    EVENTS,
+    LOG,
+    ROUTES,
+    table(
+      ['method', 'path', 'permission', 'summary'],
+      routes.map(({ method, path, permission, about }) => [method, code(path), permission, about])
+    )
   )
 }

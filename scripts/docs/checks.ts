@@ -10,13 +10,21 @@ import type { Documents, GeneratedPage } from './documents.ts'
 import { codeProblems, errorsProblems } from './errors.ts'
 import { metricProblems } from './metrics-page.ts'
 import {
-  changelogProblems, dependencyProblems, linkProblems, type Pages, pathProblems, readmeProblems, scriptProblems
+  changelogProblems,
+  dependencyProblems,
+  linkProblems,
+  type Pages,
+  pathProblems,
+  readmeProblems,
+  scriptProblems
 } from './page-checks.ts'
 import { portProblems } from './ports.ts'
 
 /** What is wrong, one sentence each; empty when code and documents agree. */
-export function checkDocuments (
-  documents: Documents, made: ReadonlyMap<string, GeneratedPage>, roles: readonly ShippedRole[]
+export function checkDocuments(
+  documents: Documents,
+  made: ReadonlyMap<string, GeneratedPage>,
+  roles: readonly ShippedRole[]
 ): string[] {
   const { root, pages, tables, texts, scripts, dependencies, paths } = documents
   return [
@@ -34,7 +42,7 @@ export function checkDocuments (
   ]
 }
 
-function madeProblems (path: string, made: GeneratedPage, page: string | undefined): string[] {
+function madeProblems(path: string, made: GeneratedPage, page: string | undefined): string[] {
   if (made.type === 'failure') return [`${path} cannot be generated: ${made.reason}`]
   return made.text === page ? [] : [`${path} is outdated: run npm run docs -- --fix`]
 }

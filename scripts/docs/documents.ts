@@ -38,7 +38,7 @@ export interface Documents {
   readonly dependencies: readonly string[]
 }
 
-export async function readDocuments (root: string): Promise<Documents> {
+export async function readDocuments(root: string): Promise<Documents> {
   const { sources, manifests, paths } = readRepository(root)
   const code = sources.filter(
     source => source.packageName !== undefined && !isTest(source) && /\.(ts|js)$/.test(source.path)
@@ -51,28 +51,32 @@ export async function readDocuments (root: string): Promise<Documents> {
     texts: new Map(code.map(({ path, text }) => [path, text])),
     scripts: Object.keys(rootManifest.scripts ?? {}),
     paths,
-    dependencies: manifests.flatMap(({ dependencies, devDependencies }) => [...dependencies, ...devDependencies])
+    dependencies: manifests
+      .flatMap(({ dependencies, devDependencies }) => [...dependencies, ...devDependencies])
       .filter(name => !name.startsWith('@hivemind/'))
   }
 }
 
-interface PackageJson { readonly scripts?: Readonly<Record<string, string>> }
+interface PackageJson {
+  readonly scripts?: Readonly<Record<string, string>>
+}
 
 const isTable = ({ path }: Source): boolean => /^packages\/[^/]+\/[^/]+\/src\/errors\.ts$/.test(path)
 
-async function loadTable (root: string, path: string): Promise<ErrorTable> {
-  const { errors } = await import(pathToFileURL(join(root, path)).href) as Pick<ErrorTable, 'errors'>
+async function loadTable(root: string, path: string): Promise<ErrorTable> {
+  const { errors } = (await import(pathToFileURL(join(root, path)).href)) as Pick<ErrorTable, 'errors'>
   return { packageName: workspaceAt(path)?.name ?? path, errors }
 }
 
 /** A generated page, or why it could not be generated. */
 export type GeneratedPage =
-  | { readonly type: 'page', readonly text: string }
-  | { readonly type: 'failure', readonly reason: string }
+  | { readonly type: 'page'; readonly text: string }
+  | { readonly type: 'failure'; readonly reason: string }
 
 /** Generated pages by path. */
-export async function generatedPages (
-  { root, tables, pages }: Documents, roles: readonly ShippedRole[]
+export async function generatedPages(
+  { root, tables, pages }: Documents,
+  roles: readonly ShippedRole[]
 ): Promise<Map<string, GeneratedPage>> {
   const made = new Map<string, GeneratedPage>([
     ['docs/errors.md', { type: 'page', text: errorsPage(tables) }],
@@ -91,7 +95,7 @@ export async function generatedPages (
   return made
 }
 
-function printed (root: string, program: string): GeneratedPage {
+function printed(root: string, program: string): GeneratedPage {
   const options = { cwd: root, encoding: 'utf8' } as const
   const { status, stdout, stderr } = spawnSync(process.execPath, ['--conditions=hivemind-src', program], options)
   if (status === 0) return { type: 'page', text: stdout }

@@ -21,18 +21,26 @@ say:
 - **retry**: whether the same request can succeed later without any other change`
 
 /** The whole page. Each row has an anchor, because error messages link to `docs/errors.md#hive_some_code`. */
-export function errorsPage (tables: readonly ErrorTable[]): string {
-  const rows = tables.flatMap(({ errors }) => Object.entries(errors)).sort(([one], [other]) => one < other ? -1 : 1)
-    .map(([code, { about, hint, exit, status, changed, retry }]) =>
-      [`<a id="${code.toLowerCase()}"></a>${code}`, `${about} ${hint}`, `${exit}`, `${status}`, changed, retry])
+export function errorsPage(tables: readonly ErrorTable[]): string {
+  const rows = tables
+    .flatMap(({ errors }) => Object.entries(errors))
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .map(([code, { about, hint, exit, status, changed, retry }]) => [
+      `<a id="${code.toLowerCase()}"></a>${code}`,
+      `${about} ${hint}`,
+      `${exit}`,
+      `${status}`,
+      changed,
+      retry
+    ])
   return page(INTRODUCTION, table(['code', 'meaning and remedy', 'exit', 'HTTP', 'changed', 'retry'], rows))
 }
 
 /** Codes without a row in the page, and codes that two packages define. */
-export function errorsProblems (tables: readonly ErrorTable[], text: string): string[] {
+export function errorsProblems(tables: readonly ErrorTable[], text: string): string[] {
   const owners = new Map<string, string[]>()
   for (const { packageName, errors } of tables) {
-    for (const code of Object.keys(errors)) owners.set(code, [...owners.get(code) ?? [], packageName])
+    for (const code of Object.keys(errors)) owners.set(code, [...(owners.get(code) ?? []), packageName])
   }
   const pages = new Map([
     ['docs/errors.md', text],
@@ -46,7 +54,7 @@ export function errorsProblems (tables: readonly ErrorTable[], text: string): st
 }
 
 /** Codes that a source mentions but no package defines, and codes that no source raises. */
-export function codeProblems (tables: readonly ErrorTable[], texts: ReadonlyMap<string, string>): string[] {
+export function codeProblems(tables: readonly ErrorTable[], texts: ReadonlyMap<string, string>): string[] {
   const known = new Set(tables.flatMap(({ errors }) => Object.keys(errors)))
   const raised = new Set<string>()
   const problems: string[] = []

@@ -71,10 +71,15 @@ const MEANINGS: Readonly<Record<EntryType, string>> = {
   'secret-resealed': 'A secret was re-encrypted with the new key.'
 }
 
-export function eventsPage (root: string, text: string): string {
+export function eventsPage(root: string, text: string): string {
   const [written = ''] = text.split(TABLE_MARK)
-  const rows = Object.entries(MEANINGS).map(([type, meaning]) =>
-    [code(type), meaning, Object.keys(SHAPES[type as EntryType]).map(code).join(', ')])
+  const rows = Object.entries(MEANINGS).map(([type, meaning]) => [
+    code(type),
+    meaning,
+    Object.keys(SHAPES[type as EntryType])
+      .map(code)
+      .join(', ')
+  ])
   return page(
     written.trimEnd().replace(EXAMPLE_BLOCK, () => readFileSync(join(root, EXAMPLE), 'utf8')),
     TABLE_MARK,

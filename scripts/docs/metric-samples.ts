@@ -34,9 +34,12 @@ export const ROLE_METRICS: Readonly<Record<string, readonly Metric[]>> = {
     partial({ machines: [], ledger: ledger.parse({}) })
   ),
   'floating-ip': addressMetrics(partial({ addresses: [{ address: { name: ANY } }] }), () => true),
-  'hivemind-backup': backupMetrics(partial({
-    now: () => 0, workers: [[ANY, { subject: { name: 'cluster', backups: [{ at: 0, parts: [{ bytes: 0 }] }] } }]]
-  })),
+  'hivemind-backup': backupMetrics(
+    partial({
+      now: () => 0,
+      workers: [[ANY, { subject: { name: 'cluster', backups: [{ at: 0, parts: [{ bytes: 0 }] }] } }]]
+    })
+  ),
   host: serviceMetrics([partial({ service: { name: ANY, id: ANY }, health: {} })]),
   hypervisor: [
     ...guestMetrics([[ANY, { cpuSeconds: 0, memoryBytes: 0 }]]),
@@ -53,15 +56,17 @@ export const ROLE_METRICS: Readonly<Record<string, readonly Metric[]>> = {
 
 /** What `/metrics` returns on a node with one role. */
 export const expositionWith = async (role: string, metrics: readonly Metric[]): Promise<string> =>
-  await exposition(partial({
-    node: {
-      view: () => ({ members: [], voters: [], requests: [], source: {}, refusedFrames: { [ANY]: 0 } }),
-      clusterStatus: () => ({}),
-      agentStatus: () => ({ version: ANY, nodeVersion: ANY }),
-      roleStatus: () => ({ consumers: [{ name: ANY, index: 0, lag: 0 }] }),
-      monitor: {
-        knownProblems: () => [{ role: ANY, type: ANY, object: ANY, severity: ANY }],
-        roleMetrics: () => new Map([[role, { metrics, dropped: 0 }]])
+  await exposition(
+    partial({
+      node: {
+        view: () => ({ members: [], voters: [], requests: [], source: {}, refusedFrames: { [ANY]: 0 } }),
+        clusterStatus: () => ({}),
+        agentStatus: () => ({ version: ANY, nodeVersion: ANY }),
+        roleStatus: () => ({ consumers: [{ name: ANY, index: 0, lag: 0 }] }),
+        monitor: {
+          knownProblems: () => [{ role: ANY, type: ANY, object: ANY, severity: ANY }],
+          roleMetrics: () => new Map([[role, { metrics, dropped: 0 }]])
+        }
       }
-    }
-  }))
+    })
+  )

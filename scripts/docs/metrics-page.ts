@@ -16,38 +16,54 @@ ${SAMPLES_MAX.toLocaleString('en')} samples on each node. No label names a user 
 /** What the descriptions of single metrics do not say. */
 const NOTES: Readonly<Record<string, string>> = {
   fleet: 'Amounts are in the currency of the provider. `pool="*"` is all pools together.',
-  hypervisor: 'A virtual machine is measured by its QEMU process, and a container by its control group, including ' +
+  hypervisor:
+    'A virtual machine is measured by its QEMU process, and a container by its control group, including ' +
     'the page cache.',
-  nginx: 'The buckets of the histogram go from 5 ms to 7.5 s. Only routes with `--clusters` have the metrics about ' +
+  nginx:
+    'The buckets of the histogram go from 5 ms to 7.5 s. Only routes with `--clusters` have the metrics about ' +
     'other clusters.'
 }
 
-export async function metricsPage (): Promise<string> {
+export async function metricsPage(): Promise<string> {
   const titles = ['metric', 'type', 'labels', 'meaning']
   const ofAgent = rowsOf(await expositionWith(ANY, []))
-  const sections = await Promise.all(Object.entries(ROLE_METRICS).map(async ([role, metrics]) => [
-    `## ${role}`, table(titles, rowsOf(await expositionWith(role, metrics)).slice(ofAgent.length)), NOTES[role] ?? []
-  ].flat()))
+  const sections = await Promise.all(
+    Object.entries(ROLE_METRICS).map(async ([role, metrics]) =>
+      [
+        `## ${role}`,
+        table(titles, rowsOf(await expositionWith(role, metrics)).slice(ofAgent.length)),
+        NOTES[role] ?? []
+      ].flat()
+    )
+  )
   return page(INTRODUCTION, '## Agent', table(titles, ofAgent), ...sections.flat())
 }
 
-function rowsOf (exposition: string): string[][] {
-  return exposition.split(/^# TYPE /m).slice(1).map(family => {
-    const [, name = '', type = ''] = /^(\w+) (\w+)/.exec(family) ?? []
-    const samples = family.split('\n').slice(1).filter(line => line.startsWith(name))
-    if (samples.length === 0) throw new Error(`${name} has no sample in scripts/docs/metric-samples.ts`)
-    const shown = type === 'histogram' ? name : /^\w+/.exec(samples.join())?.[0] ?? name
-    return [code(shown), type, labelsOf(samples), /^# HELP \w+ (.*)/m.exec(family)?.[1] ?? '']
-  })
+function rowsOf(exposition: string): string[][] {
+  return exposition
+    .split(/^# TYPE /m)
+    .slice(1)
+    .map(family => {
+      const [, name = '', type = ''] = /^(\w+) (\w+)/.exec(family) ?? []
+      const samples = family
+        .split('\n')
+        .slice(1)
+        .filter(line => line.startsWith(name))
+      if (samples.length === 0) throw new Error(`${name} has no sample in scripts/docs/metric-samples.ts`)
+      const shown = type === 'histogram' ? name : (/^\w+/.exec(samples.join())?.[0] ?? name)
+      return [code(shown), type, labelsOf(samples), /^# HELP \w+ (.*)/m.exec(family)?.[1] ?? '']
+    })
 }
 
 /** A label that has several values although the data has one of everything has a fixed set, which is listed. */
-function labelsOf (samples: readonly string[]): string {
+function labelsOf(samples: readonly string[]): string {
   const pairs = [...samples.join().matchAll(/(\w+)="([^"]*)"/g)].filter(([, label]) => label !== 'le')
-  return [...Map.groupBy(pairs, ([, label = '']) => label)].map(([label, found]) => {
-    const values = [...new Set(found.map(([, , value = '']) => value))].filter(value => value !== ANY)
-    return values.length > 1 ? `${code(label)} (${values.join(', ')})` : code(label)
-  }).join(', ')
+  return [...Map.groupBy(pairs, ([, label = '']) => label)]
+    .map(([label, found]) => {
+      const values = [...new Set(found.map(([, , value = '']) => value))].filter(value => value !== ANY)
+      return values.length > 1 ? `${code(label)} (${values.join(', ')})` : code(label)
+    })
+    .join(', ')
 }
 
 /**
@@ -55,9 +71,16 @@ function labelsOf (samples: readonly string[]): string {
  *
  * @param texts - sources by their path
  */
-export function metricProblems (texts: ReadonlyMap<string, string>, text: string): string[] {
-  return [...texts].filter(([path]) => path.startsWith('packages/roles/')).flatMap(([path, source]) =>
-    [...source.matchAll(/\b(?:gauge|counter|histogram)\(\s*'(\w+)',\s*'([^'\\]*)/g)]
-      .filter(([, name, about = '']) => !text.split('\n').some(row => row.includes(`_${name}`) && row.includes(about)))
-      .map(([, name]) => `docs/reference/metrics.md lacks ${name} of ${path}: add it to scripts/docs/metric-samples.ts`))
+export function metricProblems(texts: ReadonlyMap<string, string>, text: string): string[] {
+  return [...texts]
+    .filter(([path]) => path.startsWith('packages/roles/'))
+    .flatMap(([path, source]) =>
+      [...source.matchAll(/\b(?:gauge|counter|histogram)\(\s*'(\w+)',\s*'([^'\\]*)/g)]
+        .filter(
+          ([, name, about = '']) => !text.split('\n').some(row => row.includes(`_${name}`) && row.includes(about))
+        )
+        .map(
+          ([, name]) => `docs/reference/metrics.md lacks ${name} of ${path}: add it to scripts/docs/metric-samples.ts`
+        )
+    )
 }

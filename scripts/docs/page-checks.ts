@@ -13,14 +13,16 @@ export type Pages = ReadonlyMap<string, string>
  *
  * @param exists - whether the repository has a file or folder of that path
  */
-export function linkProblems (pages: Pages, exists: (path: string) => boolean): string[] {
+export function linkProblems(pages: Pages, exists: (path: string) => boolean): string[] {
   const anchorsByPage = new Map([...pages].map(([path, text]) => [path, anchorsOf(text)]))
-  return [...pages].flatMap(([path, text]) => localLinks(path, text).flatMap(({ link, target, anchor }) => {
-    if (target.startsWith('..') || !exists(target)) return [`${path} links to ${link}, but ${target} does not exist`]
-    const anchors = anchorsByPage.get(target)
-    if (anchor === undefined || anchors === undefined || anchors.includes(anchor)) return []
-    return [`${path} links to ${link}, but ${target} has no such heading`]
-  }))
+  return [...pages].flatMap(([path, text]) =>
+    localLinks(path, text).flatMap(({ link, target, anchor }) => {
+      if (target.startsWith('..') || !exists(target)) return [`${path} links to ${link}, but ${target} does not exist`]
+      const anchors = anchorsByPage.get(target)
+      if (anchor === undefined || anchors === undefined || anchors.includes(anchor)) return []
+      return [`${path} links to ${link}, but ${target} has no such heading`]
+    })
+  )
 }
 
 const withoutFences = (text: string): string => text.replace(/^```[\s\S]*?^```/gm, '')
@@ -39,19 +41,25 @@ interface Link {
 
 /** The links of a page, without those that are URLs. */
 export const localLinks = (path: string, text: string): Link[] =>
-  linksOf(text).filter(link => !/^[a-z]+:/.test(link)).map(link => {
-    const [file = '', anchor] = link.split('#')
-    return { link, target: file === '' ? path : posix.join(posix.dirname(path), file), anchor }
-  })
+  linksOf(text)
+    .filter(link => !/^[a-z]+:/.test(link))
+    .map(link => {
+      const [file = '', anchor] = link.split('#')
+      return { link, target: file === '' ? path : posix.join(posix.dirname(path), file), anchor }
+    })
 
 /** A row of a table has no heading, so it gets its anchor from HTML. */
-const anchorsOf = (text: string): string[] =>
-  [...headingsOf(text), ...withoutFences(text).match(/(?<=<a id=")[^"]+/g) ?? []]
+const anchorsOf = (text: string): string[] => [
+  ...headingsOf(text),
+  ...(withoutFences(text).match(/(?<=<a id=")[^"]+/g) ?? [])
+]
 
 /** Anchors of a page's headings, as GitHub makes them: a repeated heading gets a number. */
-function headingsOf (text: string): string[] {
+function headingsOf(text: string): string[] {
   const anchors: string[] = []
-  for (const line of withoutFences(text).split('\n').filter(line => /^#+ /.test(line))) {
+  for (const line of withoutFences(text)
+    .split('\n')
+    .filter(line => /^#+ /.test(line))) {
     const title = line.replace(/^#+ /, '').trim().toLowerCase()
     const anchor = title.replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-')
     let unique = anchor
@@ -70,7 +78,7 @@ function headingsOf (text: string): string[] {
  *
  * @param paths - all files of the repository
  */
-export function pathProblems (pages: Pages, paths: readonly string[]): string[] {
+export function pathProblems(pages: Pages, paths: readonly string[]): string[] {
   const folders = new Set(paths.filter(path => path.includes('/')).map(path => path.split('/')[0] ?? ''))
   const known = new Set(paths.flatMap(path => [...endsOf(path), ...endsOf(path.replace(/\/(src|test)\//, '/'))]))
   const isChecked = (word: string): boolean =>
@@ -97,7 +105,7 @@ const endsOf = (path: string): string[] => {
 }
 
 /** `npm run NAME` in a page, where package.json has no such script. */
-export function scriptProblems (pages: Pages, scripts: readonly string[]): string[] {
+export function scriptProblems(pages: Pages, scripts: readonly string[]): string[] {
   return [...pages].flatMap(([path, text]) => {
     const named = [...text.matchAll(/npm run (?:-s )?([a-z:-]+)/g)].map(match => match[1] ?? '')
     const missing = [...new Set(named)].filter(name => !scripts.includes(name))
@@ -110,7 +118,7 @@ export function scriptProblems (pages: Pages, scripts: readonly string[]): strin
  *
  * @param dependencies - third-party packages that some package.json names
  */
-export function dependencyProblems (dependencies: readonly string[], page: string): string[] {
+export function dependencyProblems(dependencies: readonly string[], page: string): string[] {
   const lines = [...page.matchAll(/^\| `([^`]+)` \|/gm)].map(match => match[1] ?? '')
   const known = new Set(dependencies)
   return [
@@ -127,7 +135,7 @@ export function dependencyProblems (dependencies: readonly string[], page: strin
 const README_WORDS_MAX = 1000
 
 /** Counts words as `wc -w` does, including those in code blocks. */
-export function readmeProblems (text: string): string[] {
+export function readmeProblems(text: string): string[] {
   const count = text.match(/\S+/g)?.length ?? 0
   return count > README_WORDS_MAX ? [`README.md has ${count} words, at most ${README_WORDS_MAX} are allowed`] : []
 }
@@ -135,7 +143,7 @@ export function readmeProblems (text: string): string[] {
 const HIGHLIGHTS_MAX = 5
 
 /** Each release must begin with what a reader needs first. The oldest one has no upgrade, and is left out. */
-export function changelogProblems (text: string): string[] {
+export function changelogProblems(text: string): string[] {
   const releases = text.split(/^## /m).slice(1, -1)
   return releases.flatMap(release => {
     const [title = '', highlights = '', demands = '', ...rest] = release.split(/^### /m)
@@ -145,8 +153,8 @@ export function changelogProblems (text: string): string[] {
     }
     const count = highlights.match(/^- /gm)?.length ?? 0
     return [
-      ...count > HIGHLIGHTS_MAX ? [`${name} has ${count} highlights, at most ${HIGHLIGHTS_MAX} are allowed`] : [],
-      ...rest.slice(1).some(isAboutSecurity) ? [`${name} must list its security fixes before other changes`] : []
+      ...(count > HIGHLIGHTS_MAX ? [`${name} has ${count} highlights, at most ${HIGHLIGHTS_MAX} are allowed`] : []),
+      ...(rest.slice(1).some(isAboutSecurity) ? [`${name} must list its security fixes before other changes`] : [])
     ]
   })
 }

@@ -24,20 +24,29 @@ the problem, and you change it with \`hivemind role update ROLE --set KEY=VALUE\
 Replicas and volumes are resources of the kind \`vm\` too: the volume \`shop_data\` is the object
 \`vm/volume.shop_data\`.`
 
-const typeTable = (types: ProblemTypes = {}): string => table(
-  ['type', 'object', 'severity', 'meaning', 'what to do'],
-  Object.entries(types).map(([type, { about, severity, meaning, advice = '' }]) =>
-    [code(type), about.join(', '), typeof severity === 'string' ? severity : severity.rule, meaning, advice])
-)
+const typeTable = (types: ProblemTypes = {}): string =>
+  table(
+    ['type', 'object', 'severity', 'meaning', 'what to do'],
+    Object.entries(types).map(([type, { about, severity, meaning, advice = '' }]) => [
+      code(type),
+      about.join(', '),
+      typeof severity === 'string' ? severity : severity.rule,
+      meaning,
+      advice
+    ])
+  )
 
 /** A role and its companion share a section. */
-export function problemsPage (roles: readonly ShippedRole[], declarations: Declarations): string {
-  const sections = roles.filter(({ name }) => !roles.some(({ companion }) => companion === name))
-    .flatMap(({ name, companion }) => companion === undefined
-      ? [`## ${name}`, typeTable(declarations.get(name))]
-      : [
-          `## ${name} and ${companion}`,
-          ...[name, companion].flatMap(role => [`The role ${code(role)} reports:`, typeTable(declarations.get(role))])
-        ])
+export function problemsPage(roles: readonly ShippedRole[], declarations: Declarations): string {
+  const sections = roles
+    .filter(({ name }) => !roles.some(({ companion }) => companion === name))
+    .flatMap(({ name, companion }) =>
+      companion === undefined
+        ? [`## ${name}`, typeTable(declarations.get(name))]
+        : [
+            `## ${name} and ${companion}`,
+            ...[name, companion].flatMap(role => [`The role ${code(role)} reports:`, typeTable(declarations.get(role))])
+          ]
+    )
   return page(INTRODUCTION, '## agent', typeTable(declarations.get('')), ...sections)
 }

@@ -6,7 +6,16 @@ import { posix } from 'node:path'
 
 /** The programs and units of releases name the following pages, so the repository has their redirects too. */
 const PRINTED = [
-  'backups', 'checking', 'compose', 'guest-data', 'install', 'monitoring', 'operations', 'recovery', 'traffic', 'vms',
+  'backups',
+  'checking',
+  'compose',
+  'guest-data',
+  'install',
+  'monitoring',
+  'operations',
+  'recovery',
+  'traffic',
+  'vms',
   'wal-format'
 ]
 
@@ -67,11 +76,12 @@ const FOLDERS = ['internals', 'reference', 'concepts', 'how-to', 'start']
 type Redirect = readonly [path: string, text: string]
 
 /** The redirects of the Debian package, which installed the whole manual. @param paths - of all pages, from the root */
-export function installedRedirects (paths: readonly string[]): Redirect[] {
+export function installedRedirects(paths: readonly string[]): Redirect[] {
   const present = paths.filter(path => path.endsWith('.md')).map(path => posix.relative('docs', path))
   const pages = [...present.map(path => [path.replace(/\.md$/, ''), path] as const), ...Object.entries(MOVED)]
-  const withoutFolders = FOLDERS.flatMap(folder => pages.filter(([name]) => name.startsWith(`${folder}/`)))
-    .map(([name, target]) => [posix.basename(name), target] as const)
+  const withoutFolders = FOLDERS.flatMap(folder => pages.filter(([name]) => name.startsWith(`${folder}/`))).map(
+    ([name, target]) => [posix.basename(name), target] as const
+  )
   return [...new Map([...withoutFolders, ...Object.entries(MOVED)])].map(([name, target]) => {
     const link = posix.relative(posix.dirname(`docs/${name}`), `docs/${target}`)
     return [`docs/${name}.md`, `This page is at [${link}](${link}).\n`]

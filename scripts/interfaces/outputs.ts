@@ -29,8 +29,12 @@ users:
 `
 
 const WRITES = [
-  'join-token create', 'access-token create ci --permission viewer', 'person add ada --permission viewer',
-  'node tag a zone=one', 'volume define spare --size 64M', 'dns set ftp.hive.internal A 10.0.0.6'
+  'join-token create',
+  'access-token create ci --permission viewer',
+  'person add ada --permission viewer',
+  'node tag a zone=one',
+  'volume define spare --size 64M',
+  'dns set ftp.hive.internal A 10.0.0.6'
 ]
 
 const LISTED = `access-token app context cron fleet image join-request join-token key kind member
@@ -38,15 +42,39 @@ const LISTED = `access-token app context cron fleet image join-request join-toke
 
 const READS = [
   ...LISTED.map(noun => `${noun} list`),
-  'app history shop', 'app jobs shop', 'app show shop', 'auth whoami', 'config get', 'cp peers', 'dns records',
-  'dns zones', 'doctor', 'epoch history', 'epoch show', 'export', 'inventory', 'log show 1', 'network show lan',
-  'node show a', 'node tree', 'pool show workers', 'resource show user/ada', 'role show nginx', 'route show shop.test',
-  'status', 'upgrade status', 'version', 'vm disks', 'vm nodes', 'volume show spare',
-  'app show unknown', 'node show unknown'
+  'app history shop',
+  'app jobs shop',
+  'app show shop',
+  'auth whoami',
+  'config get',
+  'cp peers',
+  'dns records',
+  'dns zones',
+  'doctor',
+  'epoch history',
+  'epoch show',
+  'export',
+  'inventory',
+  'log show 1',
+  'network show lan',
+  'node show a',
+  'node tree',
+  'pool show workers',
+  'resource show user/ada',
+  'role show nginx',
+  'route show shop.test',
+  'status',
+  'upgrade status',
+  'version',
+  'vm disks',
+  'vm nodes',
+  'volume show spare',
+  'app show unknown',
+  'node show unknown'
 ]
 
 /** @param program - the `hivemind` that runs the agent and the commands */
-export async function commandOutputs (program: string): Promise<string> {
+export async function commandOutputs(program: string): Promise<string> {
   const cleanup = new Cleanup()
   try {
     const cluster = new AppHosts(cleanup, undefined, program)
@@ -66,13 +94,13 @@ export async function commandOutputs (program: string): Promise<string> {
   }
 }
 
-function describe ({ code, stdout, stderr }: CommandResult): string {
+function describe({ code, stdout, stderr }: CommandResult): string {
   const output = stdout === '' ? stderr : stdout
   const lines = /^[{[]/.test(output) ? [...new Set(fieldsOf(JSON.parse(output), ''))].sort() : [output]
   return [`exit ${code}`, ...lines].join('\n')
 }
 
-function fieldsOf (value: unknown, path: string): string[] {
+function fieldsOf(value: unknown, path: string): string[] {
   if (Array.isArray(value)) return [`${path}: array`, ...value.flatMap(item => fieldsOf(item, `${path}[]`))]
   if (value === null) return [`${path}: null`]
   if (typeof value !== 'object') return [`${path}: ${typeof value}`]

@@ -21,12 +21,12 @@ const HEAP_MEGABYTES = 1_024
 const running = new Set<number>()
 
 /** Kill every child. Ctrl-C does not reach their process groups. */
-export function endChildren (): void {
+export function endChildren(): void {
   for (const group of running) process.kill(-group, 'SIGKILL')
 }
 
 /** @param silentMs - longest allowed time between two lines of output */
-export async function runNode (root: string, words: readonly string[], silentMs: number): Promise<ChildResult> {
+export async function runNode(root: string, words: readonly string[], silentMs: number): Promise<ChildResult> {
   const startedMs = performance.now()
   const loader = '--import=./scripts/testing/loader.ts'
   const flags = ['--conditions=hivemind-src', `--max-old-space-size=${HEAP_MEGABYTES}`, loader]

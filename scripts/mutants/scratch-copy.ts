@@ -17,18 +17,18 @@ const OURS = '@hivemind'
 export interface Scratch {
   readonly root: string
   /** Run something while the copy contains a bug, then restore the source. */
-  while<Result> (mutant: Mutant, act: () => Promise<Result>): Promise<Result>
-  remove (): void
+  while<Result>(mutant: Mutant, act: () => Promise<Result>): Promise<Result>
+  remove(): void
 }
 
-export function makeScratch (checkout: string): Scratch {
+export function makeScratch(checkout: string): Scratch {
   const root = mkdtempSync(join(tmpdir(), 'hivemind-mutants-'))
   const filter = (path: string): boolean => !LEFT_OUT.has(basename(path))
   for (const name of COPIED) cpSync(join(checkout, name), join(root, name), { recursive: true, filter })
   linkDependencies(checkout, root)
   return {
     root,
-    async while (mutant, act) {
+    async while(mutant, act) {
       const path = join(root, pathOf(mutant))
       const sound = readFileSync(path, 'utf8')
       writeFileSync(path, applyMutant(mutant, sound))
@@ -42,7 +42,7 @@ export function makeScratch (checkout: string): Scratch {
   }
 }
 
-function linkDependencies (checkout: string, root: string): void {
+function linkDependencies(checkout: string, root: string): void {
   const modules = join(root, 'node_modules')
   mkdirSync(join(modules, OURS), { recursive: true })
   for (const name of readdirSync(join(checkout, 'node_modules'))) {

@@ -34,10 +34,15 @@ const OF_ADDRESSES = /\/(advertised-addresses|peers)\.ts$/
 export const simulationsOf = (mutant: Mutant): readonly Simulation[] =>
   /^(control|kernel)$/.test(packageOf(mutant)) && OF_TASKS.test(mutant.file)
     ? ['tasks']
-    : mutant.file === 'proposals/never-ready.ts' ? ['joins']
-    : mutant.rows.includes('M9') ? ['forgeries']
-    : mutant.rows.includes('M10') ? ['epochs']
-    : OF_ADDRESSES.test(mutant.file) ? ['moves', 'restores'] : SIMULATIONS_OF[packageOf(mutant)] ?? []
+    : mutant.file === 'proposals/never-ready.ts'
+      ? ['joins']
+      : mutant.rows.includes('M9')
+        ? ['forgeries']
+        : mutant.rows.includes('M10')
+          ? ['epochs']
+          : OF_ADDRESSES.test(mutant.file)
+            ? ['moves', 'restores']
+            : (SIMULATIONS_OF[packageOf(mutant)] ?? [])
 
 /** The API client is tested against the server in the agent. */
 const SERVER = /^packages\/node\/agent\/test\/http\//
@@ -47,7 +52,7 @@ const SLOW = /\/(crash\.|bit-flips-|truncated-file|throughput)/
  * Test files of one kind for the package of a mutant: first the one named after the mutated file, then those that
  * import it, and slow ones last.
  */
-export function testsOf (root: string, mutant: Mutant, kind: TestKind): readonly string[] {
+export function testsOf(root: string, mutant: Mutant, kind: TestKind): readonly string[] {
   const packageName = packageOf(mutant)
   const own = findTests(root, [`${folderOfPackage(packageName)}/test`]).filter(path => !usesAgents(path))
   const server =
@@ -59,14 +64,14 @@ export function testsOf (root: string, mutant: Mutant, kind: TestKind): readonly
     .map(({ path }) => path)
 }
 
-function rank ({ file, test = basename(file, '.ts') }: Mutant, path: string, text: string): number {
+function rank({ file, test = basename(file, '.ts') }: Mutant, path: string, text: string): number {
   if (basename(path) === `${test}.test.ts`) return 0
   if (SLOW.test(path)) return 4
   if (text.includes(`/src/${file}'`)) return 1
   return SERVER.test(path) === file.startsWith('http/') ? 2 : 3
 }
 
-function kindOf (path: string): TestKind {
+function kindOf(path: string): TestKind {
   if (basename(path) === 'text.test.ts') return 'text'
   return path.endsWith('.property.test.ts') ? 'property' : 'unit'
 }

@@ -11,8 +11,8 @@ import { KINDS, type Kind, simulationsOf, testsOf } from './test-kinds.ts'
 
 export type Verdict =
   /** `by` is a test file or a simulation; `seeds` is the failing seed, 0 for a test file. */
-  | { readonly type: 'found', readonly by: string, readonly seeds: number }
-  | { readonly type: 'missed', readonly seeds: number }
+  | { readonly type: 'found'; readonly by: string; readonly seeds: number }
+  | { readonly type: 'missed'; readonly seeds: number }
   /** No test of this kind covers the package. */
   | { readonly type: 'none' }
   /** A cheaper kind found the bug, or this kind was not chosen. */
@@ -42,7 +42,7 @@ const SEED_MS = 60_000
 
 export const isFound = ({ verdicts }: MutantResult): boolean => KINDS.some(kind => verdicts[kind].type === 'found')
 
-export async function testMutant (options: TestOptions, scratch: Scratch, mutant: Mutant): Promise<MutantResult> {
+export async function testMutant(options: TestOptions, scratch: Scratch, mutant: Mutant): Promise<MutantResult> {
   const startedMs = performance.now()
   const verdicts: Record<Kind, Verdict> = {
     text: { type: 'skipped' },
@@ -62,13 +62,16 @@ export async function testMutant (options: TestOptions, scratch: Scratch, mutant
   return { mutant, verdicts, ms: performance.now() - startedMs }
 }
 
-async function runTests (
-  options: TestOptions, scratch: Scratch, mutant: Mutant, kind: Exclude<Kind, 'simulation'>
+async function runTests(
+  options: TestOptions,
+  scratch: Scratch,
+  mutant: Mutant,
+  kind: Exclude<Kind, 'simulation'>
 ): Promise<Verdict> {
   const files = testsOf(scratch.root, mutant, kind)
   for (const file of files) {
     const { outcome } = await runNode(scratch.root, [file], FILE_MS)
-    if (outcome !== 'passed' && await passesSound(options, file)) return { type: 'found', by: file, seeds: 0 }
+    if (outcome !== 'passed' && (await passesSound(options, file))) return { type: 'found', by: file, seeds: 0 }
   }
   return files.length === 0 ? { type: 'none' } : { type: 'missed', seeds: 0 }
 }
@@ -76,7 +79,7 @@ async function runTests (
 /** Results without any bug, by test file. */
 const sound = new Map<string, Promise<ChildResult>>()
 
-async function passesSound ({ sound: { root }, tell }: TestOptions, file: string): Promise<boolean> {
+async function passesSound({ sound: { root }, tell }: TestOptions, file: string): Promise<boolean> {
   const running = sound.get(file) ?? runNode(root, [file], FILE_MS)
   sound.set(file, running)
   const { outcome } = await running
@@ -84,10 +87,10 @@ async function passesSound ({ sound: { root }, tell }: TestOptions, file: string
   return outcome === 'passed'
 }
 
-async function runSimulations (options: TestOptions, scratch: Scratch, mutant: Mutant): Promise<Verdict> {
+async function runSimulations(options: TestOptions, scratch: Scratch, mutant: Mutant): Promise<Verdict> {
   const simulations = simulationsOf(mutant)
   for (const simulation of simulations) {
-    for (let from = 1; from <= options.seeds;) {
+    for (let from = 1; from <= options.seeds; ) {
       const seed = await firstFailingSeed(scratch.root, simulation, from, options.seeds)
       if (seed === null) break
       if ((await firstFailingSeed(options.sound.root, simulation, seed, seed)) === null)
@@ -100,7 +103,7 @@ async function runSimulations (options: TestOptions, scratch: Scratch, mutant: M
 }
 
 /** The first seed that fails, throws or hangs; null when none does. */
-async function firstFailingSeed (
+async function firstFailingSeed(
   root: string,
   simulation: string,
   from: number,

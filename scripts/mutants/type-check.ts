@@ -9,7 +9,7 @@ import ts from '@typescript/typescript6'
 import { applyMutant, type Mutant, pathOf } from './mutant.ts'
 
 /** Compiler errors of the mutants, one sentence each. */
-export function typeErrors (root: string, mutants: readonly Mutant[]): string[] {
+export function typeErrors(root: string, mutants: readonly Mutant[]): string[] {
   const bugs = new Map<string, string>()
   let version = 0
   const service = ts.createLanguageService(host(root, bugs, () => String(version)))
@@ -32,7 +32,7 @@ export function typeErrors (root: string, mutants: readonly Mutant[]): string[] 
 }
 
 /** Groups of mutants with at most one for each file. */
-function rounds (mutants: readonly Mutant[]): readonly Mutant[][] {
+function rounds(mutants: readonly Mutant[]): readonly Mutant[][] {
   const found: Mutant[][] = []
   for (const mutant of mutants) {
     const free = found.find(round => round.every(other => pathOf(other) !== pathOf(mutant)))
@@ -43,7 +43,7 @@ function rounds (mutants: readonly Mutant[]): readonly Mutant[][] {
 }
 
 /** The sources of the repository, with the bugs in place of the original files. */
-function host (root: string, bugs: ReadonlyMap<string, string>, version: () => string): ts.LanguageServiceHost {
+function host(root: string, bugs: ReadonlyMap<string, string>, version: () => string): ts.LanguageServiceHost {
   const { config } = ts.readConfigFile(join(root, 'tsconfig.check.json'), ts.sys.readFile)
   const include = ['packages/*/*/src']
   const { options, fileNames } = ts.parseJsonConfigFileContent({ ...config, include }, ts.sys, root)

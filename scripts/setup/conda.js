@@ -23,7 +23,7 @@ const PACKAGES = [
 ]
 
 /** @returns {Promise<void>} */
-export async function installCondaPackages () {
+export async function installCondaPackages() {
   for (const { name, version } of PACKAGES.filter(({ program }) => !existsSync(program))) {
     const words = ['create', '--quiet', '--yes', '-p', prefixOf(name), '-c', 'conda-forge', `${name}=${version}`]
     if (spawnSync('micromamba', ['--version']).error === undefined) await runProgram(['micromamba', ...words])

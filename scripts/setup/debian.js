@@ -39,7 +39,10 @@ export const QUICK_PACKAGES = words(`
  * - Faults: xfsprogs (power cuts, full disks), faketime and gcc (wrong clocks), strace (failing syncs).
  * - Machines with systemd: mmdebstrap and systemd-container, for a Debian that is kept in node_modules/.cache.
  */
-export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
+export const LONG_PACKAGES = [
+  ...QUICK_PACKAGES,
+  KERNEL,
+  ...words(`
   qemu-system-x86 qemu-utils ovmf genisoimage
   postgresql mariadb-server-core mariadb-client-core
   python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
@@ -47,7 +50,8 @@ export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh rsync acl attr
   xfsprogs faketime gcc libc6-dev strace
   mmdebstrap systemd-container
-`)]
+`)
+]
 
 /** What `npm run test:machine` needs outside its machines. */
 export const MACHINE_PACKAGES = words(`
@@ -63,7 +67,7 @@ const INSTALLER = fileURLToPath(new URL('install-packages.sh', import.meta.url))
  * @param {readonly string[]} wanted
  * @returns {string[]} those that are missing; none on a system without dpkg, where each test says what it lacks
  */
-export function missingPackages (wanted) {
+export function missingPackages(wanted) {
   // biome-ignore lint/suspicious/noTemplateCurlyInString: these are fields of dpkg-query
   const format = '--showformat=${db:Status-Status} ${Package} ${Provides}\\n'
   const { stdout, error } = spawnSync('dpkg-query', ['--show', format], { encoding: 'utf8', maxBuffer: Infinity })
@@ -71,7 +75,7 @@ export function missingPackages (wanted) {
   const installed = stdout.split('\n').filter(line => line.startsWith('installed '))
   const names = new Set(installed.flatMap(line => line.split(/[ ,]/)))
   const hasKernel = existsSync('/boot') && readdirSync('/boot').some(name => name.startsWith('vmlinuz-'))
-  return wanted.filter(name => name === KERNEL ? !hasKernel : !names.has(name))
+  return wanted.filter(name => (name === KERNEL ? !hasKernel : !names.has(name)))
 }
 
 /** @param {readonly string[]} packages */
@@ -83,7 +87,7 @@ export const installLine = packages => `sudo bash ${relative('.', INSTALLER)} ${
  * @param {readonly string[]} packages
  * @returns {Promise<void>}
  */
-export async function installPackages (packages) {
+export async function installPackages(packages) {
   console.error(`Installing packages of Debian for the tests: ${packages.join(' ')}`)
   await runProgram(['bash', INSTALLER, ...packages])
 }

@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 /** @typedef {{ pid: number, parent: number, group: number, hasTerminal: boolean }} ProcessEntry */
 
 /** @returns {number[]} none on a system without /proc */
-export function listPids () {
+export function listPids() {
   const names = existsSync('/proc') ? readdirSync('/proc') : []
   return names.filter(name => /^\d+$/.test(name)).map(Number)
 }
@@ -17,7 +17,7 @@ export const listProcesses = () => listPids().flatMap(pid => readProcess(pid) ??
  * @param {number} pid
  * @returns {ProcessEntry | undefined} undefined if it has ended
  */
-export function readProcess (pid) {
+export function readProcess(pid) {
   try {
     const line = readFileSync(`/proc/${pid}/stat`, 'utf8')
     const [, parent, group, , terminal] = line.slice(line.lastIndexOf(')') + 2).split(' ') // See proc_pid_stat(5).
@@ -32,7 +32,7 @@ export function readProcess (pid) {
  * @param {readonly ProcessEntry[]} processes
  * @returns {number[]} the given pids, then their children, and so on
  */
-export function withDescendants (pids, processes) {
+export function withDescendants(pids, processes) {
   const found = new Set(pids)
   for (const ancestor of found) {
     for (const { pid, parent } of processes) if (parent === ancestor) found.add(pid)
@@ -44,6 +44,10 @@ export function withDescendants (pids, processes) {
  * @param {number} pid
  * @param {NodeJS.Signals} signal
  */
-export function signalProcess (pid, signal) {
-  try { process.kill(pid, signal) } catch { /* It has ended, or belongs to another account. */ }
+export function signalProcess(pid, signal) {
+  try {
+    process.kill(pid, signal)
+  } catch {
+    /* It has ended, or belongs to another account. */
+  }
 }

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
  * @param {readonly string[]} words
  * @returns {Promise<void>} rejects unless it exits with 0
  */
-export function runProgram ([program = '', ...words]) {
+export function runProgram([program = '', ...words]) {
   return new Promise((resolve, reject) => {
     spawn(program, words, { stdio: ['ignore', 2, 2] })
       .on('error', reject)

@@ -33,7 +33,13 @@ for (const [path, reached] of [
 ] as const) {
   t.test(`a change of ${path} reaches: ${reached}`, async t => {
     const files = reachedTests(ROOT, Object.values(TESTS), [path])
-    t.equal(Object.entries(TESTS).filter(([, file]) => files.includes(file)).map(([name]) => name).join(' '), reached)
+    t.equal(
+      Object.entries(TESTS)
+        .filter(([, file]) => files.includes(file))
+        .map(([name]) => name)
+        .join(' '),
+      reached
+    )
   })
 }
 

@@ -3,7 +3,12 @@ import t from 'tap'
 import { codeProblems, type ErrorTable, errorsPage, errorsProblems } from '../docs/errors.ts'
 import { metricProblems } from '../docs/metrics-page.ts'
 import {
-  changelogProblems, dependencyProblems, linkProblems, pathProblems, readmeProblems, scriptProblems
+  changelogProblems,
+  dependencyProblems,
+  linkProblems,
+  pathProblems,
+  readmeProblems,
+  scriptProblems
 } from '../docs/page-checks.ts'
 import { portProblems } from '../docs/ports.ts'
 
@@ -44,11 +49,14 @@ t.test('links to missing files and headings are reported', async t => {
     ['README.md', '[a](docs/a.md) [b](docs/b.md)\n[c](docs/a.md#two-words) [d](docs/a.md#three) [e](https://x.test/)'],
     ['docs/a.md', '# One\n\n## Two `words`!\n[up](../README.md) [out](../../x.md) [me](#one)\n\n```\n[n](l.md)\n```\n']
   ])
-  t.same(linkProblems(pages, path => pages.has(path)), [
-    'README.md links to docs/b.md, but docs/b.md does not exist',
-    'README.md links to docs/a.md#three, but docs/a.md has no such heading',
-    'docs/a.md links to ../../x.md, but ../x.md does not exist'
-  ])
+  t.same(
+    linkProblems(pages, path => pages.has(path)),
+    [
+      'README.md links to docs/b.md, but docs/b.md does not exist',
+      'README.md links to docs/a.md#three, but docs/a.md has no such heading',
+      'docs/a.md links to ../../x.md, but ../x.md does not exist'
+    ]
+  )
 })
 
 t.test('unknown npm scripts are reported', async t => {
@@ -74,15 +82,24 @@ t.test('missing paths are reported', async t => {
   ]
   const check = (text: string): string[] => pathProblems(new Map([['docs/a.md', text]]), paths)
   t.same(check('`tick.ts`, `raft/tick.ts`, packages/core/raft/src, `raft/quorum.test.ts` and `scripts/tidy.ts`'), [])
-  t.same(check('`packages/*/*/src/errors.ts`, `packages/NAME/x.ts`, packages/core/raft/dist/tick.js, /etc/docs/x, `agent.json`'), [])
+  t.same(
+    check(
+      '`packages/*/*/src/errors.ts`, `packages/NAME/x.ts`, packages/core/raft/dist/tick.js, /etc/docs/x, `agent.json`'
+    ),
+    []
+  )
   t.same(check('`tock.ts`, scripts/gone.'), [
-    'docs/a.md names tock.ts, which does not exist', 'docs/a.md names scripts/gone, which does not exist'
+    'docs/a.md names tock.ts, which does not exist',
+    'docs/a.md names scripts/gone, which does not exist'
   ])
 })
 
 t.test('a repeated heading has a numbered anchor', async t => {
   const pages = new Map([['a.md', '# Use\n## Use\n[1](#use) [2](#use-1) [3](#use-2)']])
-  t.same(linkProblems(pages, path => pages.has(path)), ['a.md links to #use-2, but a.md has no such heading'])
+  t.same(
+    linkProblems(pages, path => pages.has(path)),
+    ['a.md links to #use-2, but a.md has no such heading']
+  )
 })
 
 t.test('a metric of a role that the page lacks is reported', async t => {
@@ -93,7 +110,7 @@ t.test('a metric of a role that the page lacks is reported', async t => {
 })
 
 t.test('ports on which code and page differ are reported', async t => {
-  const texts = new Map([['a.ts', 'const A_PORT = 7_400\nconst PORTS = { first: 9_000, count: 10 }']])
+  const texts = new Map([['a.ts', 'const A_PORT = 7_400\nconst PORTS = {\n  first: 9_000,\n  count: 10\n}']])
   const listen = { name: 'listen', type: 'text', about: '', required: false, default: '"10.0.0.10:7453"' }
   const roles = [{ name: 'dns', settings: [listen] }]
   const ports = '| TCP 7400 |\n| TCP 9000 to 9009 |\n| UDP 7453 | `listen` of `dns` |'

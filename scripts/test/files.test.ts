@@ -4,7 +4,12 @@ import { dirname, join } from 'node:path'
 import t from 'tap'
 import { findTests, missingPaths, usesAgents } from '../testing/files.ts'
 import {
-  ABOUT_TIMING, ALWAYS_IN_GATE, BEFORE_RELEASE, isLong, LONG_IN_PACKAGES, QUICK_SCENARIOS
+  ABOUT_TIMING,
+  ALWAYS_IN_GATE,
+  BEFORE_RELEASE,
+  isLong,
+  LONG_IN_PACKAGES,
+  QUICK_SCENARIOS
 } from '../testing/suites.ts'
 
 const paths = [
@@ -22,8 +27,12 @@ const paths = [
 
 t.test('all test files are found', async t => {
   t.same(findTests(repository(t.testdir()), []), [
-    'packages/core/net/test/c.test.ts', 'packages/core/raft/test/a.test.ts', 'packages/core/raft/test/deep/b.test.ts',
-    'scripts/test/f.test.ts', 'scripts/test/g.world.test.ts', 'test/h.test.ts'
+    'packages/core/net/test/c.test.ts',
+    'packages/core/raft/test/a.test.ts',
+    'packages/core/raft/test/deep/b.test.ts',
+    'scripts/test/f.test.ts',
+    'scripts/test/g.world.test.ts',
+    'test/h.test.ts'
   ])
 })
 
@@ -34,7 +43,8 @@ t.test('tests with real agents are told apart', async t => {
 t.test('a path selects the test files below it once, however it is typed', async t => {
   const root = repository(t.testdir())
   t.same(findTests(root, ['packages/core/raft/', 'packages/core/raft/test/a.test.ts']), [
-    'packages/core/raft/test/a.test.ts', 'packages/core/raft/test/deep/b.test.ts'
+    'packages/core/raft/test/a.test.ts',
+    'packages/core/raft/test/deep/b.test.ts'
   ])
   t.same(findTests(root, ['test/h.test.ts', './test', join(root, 'test')]), ['test/h.test.ts'])
 })
@@ -43,7 +53,10 @@ const all = findTests(join(import.meta.dirname, '..', '..'), [])
 
 t.test('every file that a suite names exists', async t => {
   const named = [...QUICK_SCENARIOS, ...LONG_IN_PACKAGES, ...BEFORE_RELEASE, ...ABOUT_TIMING, ...ALWAYS_IN_GATE]
-  t.same(named.filter(path => !all.some(file => file.startsWith(path))), [])
+  t.same(
+    named.filter(path => !all.some(file => file.startsWith(path))),
+    []
+  )
 })
 
 t.test('a new scenario is long, and a new test of a package is quick', async t => {
@@ -54,7 +67,7 @@ t.test('paths that do not exist are reported', async t => {
   t.same(missingPaths(repository(t.testdir()), ['packages/raftt', 'packages/core/raft']), ['packages/raftt'])
 })
 
-function repository (root: string): string {
+function repository(root: string): string {
   for (const path of paths) {
     mkdirSync(dirname(join(root, path)), { recursive: true })
     writeFileSync(join(root, path), '')

@@ -13,20 +13,32 @@ const root = join(import.meta.dirname, '..', '..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
 t.test('the original text of every bug occurs once in its file', async t => {
-  t.same(MUTANTS.map(mutant => mismatch(mutant, read(pathOf(mutant)))).filter(reason => reason !== null), [])
+  t.same(
+    MUTANTS.map(mutant => mismatch(mutant, read(pathOf(mutant)))).filter(reason => reason !== null),
+    []
+  )
 })
 
 t.test('every class has a bug, and every bug has a unique id', async t => {
   const rows = new Set<string>(MUTANTS.flatMap(mutant => mutant.rows))
-  t.same((Object.keys(BUG_CLASSES) as BugClass[]).filter(row => !rows.has(row)), [])
+  t.same(
+    (Object.keys(BUG_CLASSES) as BugClass[]).filter(row => !rows.has(row)),
+    []
+  )
   t.ok(MUTANTS.length >= 40)
-  t.same(MUTANTS.map(({ id }) => id).filter((id, at, ids) => ids.indexOf(id) !== at), [])
+  t.same(
+    MUTANTS.map(({ id }) => id).filter((id, at, ids) => ids.indexOf(id) !== at),
+    []
+  )
 })
 
 t.test('the page lists every bug, and each was found', async t => {
   const page = read(PAGE)
   t.same(undetected(page, MUTANTS), [])
-  t.same([...readPage(page).keys()], MUTANTS.map(({ id }) => id))
+  t.same(
+    [...readPage(page).keys()],
+    MUTANTS.map(({ id }) => id)
+  )
   t.equal(updatePage(page, MUTANTS, []), page, 'the page is generated from the code')
 })
 

@@ -18,7 +18,7 @@ const PROJECT = {
 const installed = (name: string, version: string) => ({ 'package.json': JSON.stringify({ name, version }) })
 
 /** @param published - the versions of each package, with the latest at the end */
-async function outdated (t: Test, published: Readonly<Record<string, readonly string[]>>): Promise<CommandResult> {
+async function outdated(t: Test, published: Readonly<Record<string, readonly string[]>>): Promise<CommandResult> {
   const registry = createServer(({ url = '' }, answer) => {
     const name = url.slice(1)
     const numbers = published[name] ?? []
@@ -30,7 +30,8 @@ async function outdated (t: Test, published: Readonly<Record<string, readonly st
   await once(registry, 'listening')
   const links = { one: t.fixture('symlink', '../one'), two: t.fixture('symlink', '../two') }
   const folder = t.testdir({
-    ...PROJECT, node_modules: { node: installed('node', '24.9.0'), web: installed('web', '5.1.0'), ...links }
+    ...PROJECT,
+    node_modules: { node: installed('node', '24.9.0'), web: installed('web', '5.1.0'), ...links }
   })
   const address = `http://127.0.0.1:${(registry.address() as AddressInfo).port}`
   // Without the variables of the npm that runs this test, and without the user's settings.
@@ -54,7 +55,8 @@ t.test('a package that is behind within its range is a finding, and is listed on
 t.test('new major versions are only listed', async t => {
   t.hasStrict(await outdated(t, { node: ['24.9.0', '26.0.0'], web: ['5.1.0', '6.0.0'] }), {
     code: 0,
-    stdout: 'Node 24.9.0 is the newest release of its line.\n\n' +
+    stdout:
+      'Node 24.9.0 is the newest release of its line.\n\n' +
       'Newer versions outside of those ranges:\n  node 24.9.0 -> 26.0.0\n  web 5.1.0 -> 6.0.0\n'
   })
 })

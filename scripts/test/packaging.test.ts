@@ -18,13 +18,18 @@ const skip = findProgram('dpkg') === undefined && 'needs dpkg'
 t.test('dpkg installs files of any size and with long paths as they were given', { skip }, async t => {
   const root = t.testdir({ var: { lib: { dpkg: { status: '', updates: {} } } } })
   const sizes = [0, 511, 512, 513, ...fc.sample(fc.nat(2_000), { seed: 1, numRuns: 60 })]
-  const files = sizes.map((size, at): [string, Entry] =>
-    [`opt/${'ab/'.repeat(at)}file`, { mode: at % 2 === 0 ? 0o644 : 0o755, content: Buffer.alloc(size, at) }])
+  const files = sizes.map((size, at): [string, Entry] => [
+    `opt/${'ab/'.repeat(at)}file`,
+    { mode: at % 2 === 0 ? 0o644 : 0o755, content: Buffer.alloc(size, at) }
+  ])
   writeFileSync(join(root, 'sample.deb'), debianArchive(CONTROL, new Map(files), new Date()))
   const options = [`--root=${root}`, `--log=${root}/log`, '--force-not-root,bad-path,unsafe-io']
   execFileSync('dpkg', [...options, '--install', join(root, 'sample.deb')])
   const read = (path: string): Entry => ({ mode: statSync(path).mode & 0o777, content: readFileSync(path) })
-  t.strictSame(files.map(([path]) => [path, read(join(root, path))]), files)
+  t.strictSame(
+    files.map(([path]) => [path, read(join(root, path))]),
+    files
+  )
 })
 
 t.test('a path that dpkg could not read is refused', async t => {
@@ -40,9 +45,12 @@ t.test('a fetched package is read only if it has the pinned hash', async t => {
   const cwd = t.testdir({ package: { 'package.json': JSON.stringify(manifest) } })
   const file = join(cwd, 'sample.tgz')
   create({ cwd, file, gzip: true, sync: true }, ['package'])
-  const fetchAs = (content: Buffer) => withPackage(
-    { name: 'sample', version: `file:${file}`, integrity: `sha512-${hash('sha512', content, 'base64')}` },
-    cwd, readManifest)
+  const fetchAs = (content: Buffer) =>
+    withPackage(
+      { name: 'sample', version: `file:${file}`, integrity: `sha512-${hash('sha512', content, 'base64')}` },
+      cwd,
+      readManifest
+    )
   t.strictSame(fetchAs(readFileSync(file)), manifest)
   t.throws(() => fetchAs(Buffer.from('another')), /has the hash sha512-.*, expected sha512-/)
 })

@@ -17,7 +17,7 @@ const git = (...words: readonly string[]): string[] =>
   execFileSync('git', words, { cwd: ROOT, encoding: 'utf8' }).trimEnd().split('\n')
 
 /** The links in its messages, help texts and units, and the link of each error code. */
-function printedBy (commit: string): string[] {
+function printedBy(commit: string): string[] {
   const lines = git('grep', '-hF', '.md', commit, '--', 'packages', 'packaging', ':!*.md', ':!*/test/*')
   const codes = git('grep', '-ohE', 'HIVE_[A-Z_]+', commit, '--', 'docs/errors.md')
   return [
@@ -27,7 +27,10 @@ function printedBy (commit: string): string[] {
 }
 
 t.test('the links between the installed pages work', async t => {
-  t.strictSame(linkProblems(pages, path => path.endsWith('.md') ? pages.has(path) : isInRepository(path)), [])
+  t.strictSame(
+    linkProblems(pages, path => (path.endsWith('.md') ? pages.has(path) : isInRepository(path))),
+    []
+  )
 })
 
 for (const [version, commit] of Object.entries(RELEASES)) {
@@ -36,13 +39,21 @@ for (const [version, commit] of Object.entries(RELEASES)) {
   t.test(`the links that ${version} printed work in the repository and in the package`, { skip }, async t => {
     const links = [...new Set(printedBy(commit))].map(link => `[link](${link})`).join('\n')
     const targets = [...pages].filter(([path]) => links.includes(path))
-    const problems =
-      linkProblems(new Map([...targets, [version, links]]), path => files.has(path) && isInRepository(path))
-    t.strictSame(problems.filter(problem => problem.startsWith(version)), [])
+    const problems = linkProblems(
+      new Map([...targets, [version, links]]),
+      path => files.has(path) && isInRepository(path)
+    )
+    t.strictSame(
+      problems.filter(problem => problem.startsWith(version)),
+      []
+    )
   })
 
   if (version === '0.1.0') continue // It had no Debian package.
   t.test(`the package has every page that ${version} installed`, { skip }, async t => {
-    t.strictSame(git('ls-tree', '-r', '--name-only', commit, 'docs').filter(path => !files.has(path)), [])
+    t.strictSame(
+      git('ls-tree', '-r', '--name-only', commit, 'docs').filter(path => !files.has(path)),
+      []
+    )
   })
 }

@@ -3,7 +3,7 @@ import t from 'tap'
 import { Report } from '../testing/report.ts'
 
 /** @returns the lines of a run of twelve files, of which the third skips a test and the last one fails */
-function printed (): string[] {
+function printed(): string[] {
   const texts: string[] = []
   const report = new Report(12, text => texts.push(text))
   report.add({ type: 'skip', file: 'f3', reason: 'needs root' })
@@ -24,7 +24,12 @@ t.test('the summary has the ten slowest files, what was skipped, and what failed
   const lines = printed()
   t.same(lines.slice(lines.indexOf('slowest:') + 1, -3), [
     ...[12, 11, 10, 9, 8, 7, 6, 5, 4, 3].map(nth => `${`${nth}.0`.padStart(8)} s  f${nth}`),
-    '', 'skipped:', '  needs root: f3', '', 'failed:', '  f12 > it works'
+    '',
+    'skipped:',
+    '  needs root: f3',
+    '',
+    'failed:',
+    '  f12 > it works'
   ])
 })
 

@@ -14,7 +14,7 @@ const bin = join(root, 'node_modules', '.bin')
 const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
 const source = ['--conditions=hivemind-src']
 
-function runs (t: Test, program: string, ...words: string[]): void {
+function runs(t: Test, program: string, ...words: string[]): void {
   const path = [dirname(process.execPath), bin, process.env['PATH'] ?? ''].join(delimiter)
   const options = { cwd: root, encoding: 'utf8', env: { ...process.env, PATH: path } } as const
   const { status, stdout, stderr } = spawnSync(program, words, options)

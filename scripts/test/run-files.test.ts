@@ -26,8 +26,10 @@ t.test('one', async t => { t.pass() })`,
 ${TAP}appendFileSync('workers', process.env.TAP_JOB_ID)
 t.pass()`,
   'starts.ts': running('sleep infinity 2>&- & echo $! > pid'),
-  'hides-a-process.ts': running('root=$PWD; cd $TMPDIR; setsid env -i sh -c "echo \\$\\$ > $root/pid; exec sleep infinity" >&- 2>&- &' +
-    ' until test -s $root/pid; do sleep 0.01; done'),
+  'hides-a-process.ts': running(
+    'root=$PWD; cd $TMPDIR; setsid env -i sh -c "echo \\$\\$ > $root/pid; exec sleep infinity" >&- 2>&- &' +
+      ' until test -s $root/pid; do sleep 0.01; done'
+  ),
   'starts-a-daemon.ts': running(`env -i HOME=$TMPDIR/role sh -c 'cd /; echo $$; exec sleep infinity' > pid 2>&- &
     until test -s pid; do sleep 0.01; done`),
   'contains.ts': running(`(cd /; env -i sh -c 'echo $$; exec sleep infinity'; true) > pid 2>&- &
@@ -39,10 +41,15 @@ t.pass()`,
   'uses-roles.ts': `/**\n * Roles: dns.\n */\n${running('printf "dns\\nplacement\\nours\\n" > $TEST_USED_ROLES')}`
 }
 
-interface Results { readonly root: string, readonly events: readonly TapEvent[] }
+interface Results {
+  readonly root: string
+  readonly events: readonly TapEvent[]
+}
 
-async function results (
-  t: Test, queues: readonly (readonly Queue[])[], stop = new AbortController().signal
+async function results(
+  t: Test,
+  queues: readonly (readonly Queue[])[],
+  stop = new AbortController().signal
 ): Promise<Results> {
   const root = t.testdir(FILES)
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(root, 'node_modules'))
@@ -65,13 +72,21 @@ t.test('tests are counted', async t => {
 })
 
 for (const [file, reason] of [
-  ['fails.ts', 'numbers agree'], ['leaves.ts', 'two'], ['dies.ts', 'SIGKILL'], ['crashes.ts', 'exit code 1'],
-  ['forgets.ts', 'before the last test'], ['prepares.ts', 'no cluster'], ['hides.ts', 'unnoticed'],
+  ['fails.ts', 'numbers agree'],
+  ['leaves.ts', 'two'],
+  ['dies.ts', 'SIGKILL'],
+  ['crashes.ts', 'exit code 1'],
+  ['forgets.ts', 'before the last test'],
+  ['prepares.ts', 'no cluster'],
+  ['hides.ts', 'unnoticed'],
   ['misspells.ts', 'misspells.ts declares the role dsn']
 ]) {
   t.test(`${file} fails`, async t => {
     const { events } = await results(t, [[[file ?? '']]])
-    t.match(events.filter(event => event.type === 'file'), [{ ok: false, totals: { failed: 1 } }])
+    t.match(
+      events.filter(event => event.type === 'file'),
+      [{ ok: false, totals: { failed: 1 } }]
+    )
     t.match(JSON.stringify(events.filter(event => event.type === 'failure')), reason)
   })
 }
@@ -84,10 +99,11 @@ t.test('a worker whose own queue is empty helps the others', async t => {
 })
 
 const failuresIn = (events: readonly TapEvent[]): string[] =>
-  events.flatMap(event => event.type === 'failure' ? event.failure.path.slice(-1) : [])
+  events.flatMap(event => (event.type === 'failure' ? event.failure.path.slice(-1) : []))
 
 for (const [file, what] of [
-  ['starts.ts', 'has its output'], ['hides-a-process.ts', 'has no variables'],
+  ['starts.ts', 'has its output'],
+  ['hides-a-process.ts', 'has no variables'],
   ['starts-a-daemon.ts', 'has only the home of a role']
 ] as const) {
   t.test(`a file fails if it leaves a process behind that ${what}, and the process is killed`, async t => {
@@ -108,7 +124,10 @@ t.test('a process is killed if only its parent refers to the file, as with a con
 
 t.test('a file is not blamed for what another one leaves behind', async t => {
   const { events } = await results(t, [[['starts.ts']], [['passes.ts']]])
-  t.match(events.find(event => event.type === 'file' && event.name === 'passes.ts'), { ok: true })
+  t.match(
+    events.find(event => event.type === 'file' && event.name === 'passes.ts'),
+    { ok: true }
+  )
 })
 
 t.test('an interruption ends the file that runs, removes what it leaves, and begins no other', async t => {
@@ -118,7 +137,10 @@ t.test('an interruption ends the file that runs, removes what it leaves, and beg
     existsSync(join(t.testdirName, 'names')) ? readFileSync(join(t.testdirName, 'names'), 'utf8') : ''
   await until('its process', async () => names().endsWith('\n'))
   interruption.abort()
-  t.same((await ended).events.flatMap(event => event.type === 'file' ? event.name : []), ['hangs.ts'])
+  t.same(
+    (await ended).events.flatMap(event => (event.type === 'file' ? event.name : [])),
+    ['hangs.ts']
+  )
   const [pid, folder = ''] = names().trim().split(' ')
   t.notOk(existsSync(folder))
   await until('the end of the process', async () => !isAlive(Number(pid)))

@@ -7,11 +7,13 @@ import { installLine, missingPackages } from '../setup/debian.js'
 import { missingModules } from '../setup/npm.js'
 
 const ROOT = join(import.meta.dirname, '../..')
-const LOCK = JSON.stringify({ packages: {
-  '': { version: '1.0.0' },
-  'node_modules/one': { version: '1.0.0' },
-  'node_modules/for-windows': { version: '1.0.0', optional: true }
-} })
+const LOCK = JSON.stringify({
+  packages: {
+    '': { version: '1.0.0' },
+    'node_modules/one': { version: '1.0.0' },
+    'node_modules/for-windows': { version: '1.0.0', optional: true }
+  }
+})
 const NODE = { bin: { node: '' } }
 
 const missingIn = (t: Test, modules: Parameters<Test['testdir']>[0] & object): readonly string[] =>

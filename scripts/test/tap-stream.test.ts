@@ -2,13 +2,13 @@
 import t from 'tap'
 import { readEnd, readLine, type TapEvent, tapReader } from '../testing/tap-stream.ts'
 
-function read (text: string): { totals: object, happenings: TapEvent[] } {
+function read(text: string): { totals: object; happenings: TapEvent[] } {
   const reader = tapReader()
   const happenings = text.split('\n').flatMap(line => readLine(reader, line))
   return { totals: reader.totals, happenings: [...happenings, ...readEnd(reader)] }
 }
 const failures = (happenings: readonly TapEvent[]): string[] =>
-  happenings.flatMap(happening => happening.type === 'failure' ? [happening.failure.path.join(' > ')] : [])
+  happenings.flatMap(happening => (happening.type === 'failure' ? [happening.failure.path.join(' > ')] : []))
 
 t.test('innermost blocks are counted, not assertions', async t => {
   const { totals, happenings } = read(`TAP version 14
@@ -26,14 +26,24 @@ t.test('innermost blocks are counted, not assertions', async t => {
     1..2
 ok 1 - a.test.ts # time=50.5ms`)
   t.same(totals, { passed: 1, failed: 0, skipped: 1 })
-  t.same(happenings, [{ type: 'skip', file: 'a.test.ts', reason: 'why' }, {
-    type: 'file', name: 'a.test.ts', ok: true, totals: { passed: 1, failed: 0, skipped: 1 }, ms: 50.5
-  }])
+  t.same(happenings, [
+    { type: 'skip', file: 'a.test.ts', reason: 'why' },
+    {
+      type: 'file',
+      name: 'a.test.ts',
+      ok: true,
+      totals: { passed: 1, failed: 0, skipped: 1 },
+      ms: 50.5
+    }
+  ])
 })
 
 t.test('a file without blocks is one test', async t => {
-  t.same(read('# Subtest: a.test.ts\n    ok 1 - yes\n    ok 2 - yes\n    1..2\nok 1 - a.test.ts # time=1ms').totals,
-    { passed: 1, failed: 0, skipped: 0 })
+  t.same(read('# Subtest: a.test.ts\n    ok 1 - yes\n    ok 2 - yes\n    1..2\nok 1 - a.test.ts # time=1ms').totals, {
+    passed: 1,
+    failed: 0,
+    skipped: 0
+  })
 })
 
 t.test('a failed assertion is told once, with its diagnosis', async t => {

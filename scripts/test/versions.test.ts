@@ -12,7 +12,9 @@ t.test('every package has the version of the root', async t => {
 })
 
 t.test('a new version reaches our packages and no others', async t => {
-  const before = '{ "name": "@hivemind/net",\n  "version": "0.1.0", "dependencies": { "@hivemind/base": "0.1.0", "ws": "0.1.0" } }'
-  const after = '{ "name": "@hivemind/net",\n  "version": "0.1.1", "dependencies": { "@hivemind/base": "0.1.1", "ws": "0.1.0" } }'
+  const before =
+    '{ "name": "@hivemind/net",\n  "version": "0.1.0", "dependencies": { "@hivemind/base": "0.1.0", "ws": "0.1.0" } }'
+  const after =
+    '{ "name": "@hivemind/net",\n  "version": "0.1.1", "dependencies": { "@hivemind/base": "0.1.1", "ws": "0.1.0" } }'
   t.equal(withVersion(before, '0.1.1'), after)
 })

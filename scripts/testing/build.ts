@@ -15,7 +15,7 @@ import { folderOfPackage, PACKAGE_FOLDERS } from '../workspaces.ts'
  * @param root - folder of the repository
  * @throws {Error} when the build fails; it has printed the reason
  */
-export function buildPackages (root: string): void {
+export function buildPackages(root: string): void {
   const bundler = join(root, 'scripts', 'bundle.ts')
   const ours = PACKAGE_FOLDERS.flatMap(folder => filesUnder(join(root, folder, 'src')))
   const sources = [bundler, join(root, 'package-lock.json'), ...ours]

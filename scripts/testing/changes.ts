@@ -24,9 +24,11 @@ const READERS: ReadonlyArray<readonly [changed: RegExp, tests: RegExp]> = [
 ]
 
 /** @returns paths that differ from a commit, also new ones that git does not track yet @throws when git fails */
-export function changedPaths (root: string, ref: string): string[] {
+export function changedPaths(root: string, ref: string): string[] {
   const git = (...words: readonly string[]): string[] =>
-    execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' }).split('\0').filter(path => path !== '')
+    execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
+      .split('\0')
+      .filter(path => path !== '')
   if (spawnSync('git', ['rev-parse', '--verify', '--quiet', '--end-of-options', ref], { cwd: root }).status === 1)
     throw new Error(`--changed takes a commit and no path, and git knows no commit ${ref}`)
   const differing = git('diff', '--name-only', '--no-renames', '-z', '--end-of-options', ref, '--')
@@ -36,15 +38,17 @@ export function changedPaths (root: string, ref: string): string[] {
 const RECENT_SECONDS = 24 * 3_600
 
 /** The day of the last commit, and what has changed in packages during the 24 hours up to it. @throws when git fails */
-export function recentChanges (root: string): { readonly day: string, readonly paths: readonly string[] } {
+export function recentChanges(root: string): { readonly day: string; readonly paths: readonly string[] } {
   const log = (...words: readonly string[]): string[] =>
-    execFileSync('git', ['log', ...words], { cwd: root, encoding: 'utf8', maxBuffer: Infinity }).trim().split(/\n+/)
+    execFileSync('git', ['log', ...words], { cwd: root, encoding: 'utf8', maxBuffer: Infinity })
+      .trim()
+      .split(/\n+/)
   const [day = '', seconds] = log('-1', '--format=%cs%n%ct')
   const since = `--max-age=${Number(seconds) - RECENT_SECONDS}`
   return { day, paths: [...new Set(log(since, '--format=', '--name-only', '--no-renames', '--', 'packages'))] }
 }
 
-export function reachedTests (root: string, tests: readonly string[], changed: readonly string[]): string[] {
+export function reachedTests(root: string, tests: readonly string[], changed: readonly string[]): string[] {
   if (changed.some(path => REACHES_ALL.test(path))) return [...tests]
   const readers = READERS.filter(([paths]) => changed.some(path => paths.test(path))).map(([, reading]) => reading)
   const graph = new Graph(root)
@@ -57,12 +61,11 @@ export function reachedTests (root: string, tests: readonly string[], changed: r
 }
 
 /** What changes as a whole: the product code of a package, named by its folder, or any other single file. */
-const unitOf = (path: string): string =>
-  /^packages\/[^/]+\/[^/]+(?=\/(?!test\/|README\.md$))/.exec(path)?.[0] ?? path
+const unitOf = (path: string): string => /^packages\/[^/]+\/[^/]+(?=\/(?!test\/|README\.md$))/.exec(path)?.[0] ?? path
 
 /** Data and scripts among tests may be read by a pattern, so they reach all tests of their package or subject. */
 const fixtureFolderOf = (path: string): string[] =>
-  path.endsWith('.ts') ? [] : /^(packages\/[^/]+\/[^/]+\/test|test\/[^/]+)\//.exec(path)?.slice(0, 1) ?? []
+  path.endsWith('.ts') ? [] : (/^(packages\/[^/]+\/[^/]+\/test|test\/[^/]+)\//.exec(path)?.slice(0, 1) ?? [])
 
 /** Strings that name one of our packages, or a file. */
 const REFERENCE = /['`](?:@hivemind\/([\w-]+)|((?:\.\.?|packages|scripts|docs|examples|packaging)\/[\w./-]+))/g
@@ -72,11 +75,11 @@ class Graph {
   readonly #packages: ReadonlySet<string> = new Set(PACKAGE_FOLDERS)
   readonly #edges = new Map<string, readonly string[]>()
 
-  constructor (root: string) {
+  constructor(root: string) {
     this.#root = root
   }
 
-  reachedBy (test: string): ReadonlySet<string> {
+  reachedBy(test: string): ReadonlySet<string> {
     const reached = new Set([test, ...declaredRoles(test, this.#read(test)).map(folderOfPackage)])
     for (const unit of reached) {
       const edges = this.#edges.get(unit) ?? (this.#packages.has(unit) ? this.#dependencies(unit) : this.#named(unit))
@@ -86,26 +89,30 @@ class Graph {
     return reached
   }
 
-  #dependencies (folder: string): string[] {
-    const { dependencies, devDependencies } = JSON.parse(this.#read(`${folder}/package.json`)) as
-      { readonly dependencies?: object, readonly devDependencies?: object }
+  #dependencies(folder: string): string[] {
+    const { dependencies, devDependencies } = JSON.parse(this.#read(`${folder}/package.json`)) as {
+      readonly dependencies?: object
+      readonly devDependencies?: object
+    }
     return Object.keys({ ...dependencies, ...devDependencies })
       .flatMap(name => /^@hivemind\/(.*)/.exec(name)?.[1] ?? [])
       .filter(name => !ROLE_PACKAGES.has(name))
       .map(folderOfPackage)
   }
 
-  #named (file: string): string[] {
+  #named(file: string): string[] {
     if (!/\.[cm]?[jt]sx?$/.test(file)) return []
     const own = /^packages\/[^/]+\/[^/]+/.exec(file) ?? []
     const named = [...this.#read(file).matchAll(REFERENCE)].map(([, name, path = '']) =>
-      name !== undefined ? WORKSPACES.get(name)?.folder ?? name
-        : unitOf(path.startsWith('.') ? posix.join(posix.dirname(file), path) : path))
+      name !== undefined
+        ? (WORKSPACES.get(name)?.folder ?? name)
+        : unitOf(path.startsWith('.') ? posix.join(posix.dirname(file), path) : path)
+    )
     return [...own, ...named]
   }
 
   /** @returns an empty text for what only looks like the name of a file */
-  #read (path: string): string {
+  #read(path: string): string {
     const isFile = statSync(join(this.#root, path), { throwIfNoEntry: false })?.isFile() === true
     return isFile ? readFileSync(join(this.#root, path), 'utf8') : ''
   }

@@ -9,13 +9,13 @@ const FILE = join(import.meta.dirname, 'durations.json')
 /** The names in that file lack it. */
 const SUFFIX = '.test.ts'
 
-export function readDurations (): Durations {
+export function readDurations(): Durations {
   const stored = JSON.parse(readFileSync(FILE, 'utf8')) as Durations
   return Object.fromEntries(Object.entries(stored).map(([name, seconds]) => [name + SUFFIX, seconds]))
 }
 
 /** @param all - the test files that exist; those that have not run keep their figure */
-export function recordDurations (all: readonly string[], measured: Durations): void {
+export function recordDurations(all: readonly string[], measured: Durations): void {
   const known = { ...readDurations(), ...measured }
   const stored = Object.fromEntries(all.map(file => [file.slice(0, -SUFFIX.length), known[file]]))
   writeFileSync(FILE, `${JSON.stringify(stored, null, 2)}\n`)

@@ -14,7 +14,7 @@ const UNIT_TESTS = {
 type Example = keyof typeof UNIT_TESTS
 
 /** The links stand in for `npm install`. @returns the folder of the copy */
-export function copyExample (name: Example, parent: string): string {
+export function copyExample(name: Example, parent: string): string {
   const copy = join(parent, name)
   cpSync(join(ROOT, 'examples', name), copy, { recursive: true, filter: path => basename(path) !== 'node_modules' })
   const link = (dependency: string, target: string): void => {
@@ -28,11 +28,14 @@ export function copyExample (name: Example, parent: string): string {
 }
 
 /** @returns the output if a test has failed or none has run; otherwise null */
-export function unitTestFailure (name: Example, parent: string, env: NodeJS.ProcessEnv = {}): string | null {
+export function unitTestFailure(name: Example, parent: string, env: NodeJS.ProcessEnv = {}): string | null {
   const copy = copyExample(name, parent)
   const files = UNIT_TESTS[name].map(path => relative(join('examples', name), path))
   const words = ['--conditions=hivemind-src', '--test', '--test-reporter=tap', ...files]
-  const { status, stdout, stderr } =
-    spawnSync(process.execPath, words, { cwd: copy, encoding: 'utf8', env: { ...process.env, ...env } })
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, {
+    cwd: copy,
+    encoding: 'utf8',
+    env: { ...process.env, ...env }
+  })
   return status === 0 && /^# pass [1-9]/m.test(stdout) ? null : `${stdout}${stderr}`
 }

@@ -36,23 +36,25 @@ const queryDpkg = (...words: readonly string[]): string =>
 /** @param text - such as `libc6 (>= 2.34), perl:any | awk` */
 const namesIn = (text: string): string[] => text.match(/(?<=^ *|[,|] *)[\w.+-]+/g) ?? []
 
-function installedPackages (): Package[] {
+function installedPackages(): Package[] {
   const fields = ['db:Status-Status', 'binary:Package', 'Provides', 'Essential', 'Priority', 'Pre-Depends', 'Depends']
   const format = fields.map(field => `\${${field}}`).join(';')
   const lines = queryDpkg('--show', `--showformat=${format}\\n`).split('\n')
-  return lines.filter(line => line.startsWith('installed;')).map(line => {
-    const [, id = '', provides, essential, priority, ...dependencies] = line.split(';')
-    return {
-      id,
-      names: namesIn(`${id},${provides}`),
-      isBase: essential === 'yes' || priority === 'required',
-      needs: dependencies.join().split(',').map(namesIn)
-    }
-  })
+  return lines
+    .filter(line => line.startsWith('installed;'))
+    .map(line => {
+      const [, id = '', provides, essential, priority, ...dependencies] = line.split(';')
+      return {
+        id,
+        names: namesIn(`${id},${provides}`),
+        isBase: essential === 'yes' || priority === 'required',
+        needs: dependencies.join().split(',').map(namesIn)
+      }
+    })
 }
 
 /** @returns Debian's base, the wanted packages, and all that they depend on */
-function withDependencies (wanted: readonly string[], installed: readonly Package[]): Package[] {
+function withDependencies(wanted: readonly string[], installed: readonly Package[]): Package[] {
   const providersOf = (name: string): Package[] => installed.filter(({ names }) => names.includes(name))
   const found = new Set([...installed.filter(({ isBase }) => isBase), ...wanted.flatMap(providersOf)])
   for (const { needs } of found) {
@@ -67,7 +69,7 @@ function withDependencies (wanted: readonly string[], installed: readonly Packag
 }
 
 /** @returns the names of the programs on a new machine with these packages; undefined if dpkg does not know them all */
-export function providedPrograms (packages: readonly string[] = QUICK_PACKAGES): ReadonlySet<string> | undefined {
+export function providedPrograms(packages: readonly string[] = QUICK_PACKAGES): ReadonlySet<string> | undefined {
   const installed = installedPackages()
   if (installed.length === 0 || missingPackages(packages).length > 0) return undefined
   // hivemind calls the programs of systemd on every machine that was booted with it.
@@ -78,7 +80,7 @@ export function providedPrograms (packages: readonly string[] = QUICK_PACKAGES):
 }
 
 /** Make the extra programs fail for all children of this process, until the result is disposed of. */
-export function blockExtraPrograms (provided = providedPrograms()): Disposable | undefined {
+export function blockExtraPrograms(provided = providedPrograms()): Disposable | undefined {
   if (provided === undefined) return undefined
   const path = process.env['PATH'] ?? ''
   const folder = mkdtempDisposableSync(join(tmpdir(), 'extra-programs-'))
@@ -91,16 +93,20 @@ export function blockExtraPrograms (provided = providedPrograms()): Disposable |
   for (const name of extra) linkSync(standIn, join(folder.path, name))
   process.env['PATH'] = `${folder.path}${delimiter}${path}`
   return {
-    [Symbol.dispose] (): void {
+    [Symbol.dispose](): void {
       process.env['PATH'] = path
       folder.remove()
     }
   }
 }
 
-function programsIn (folders: readonly string[]): Set<string> {
+function programsIn(folders: readonly string[]): Set<string> {
   const names = folders.flatMap(folder => {
-    try { return readdirSync(folder) } catch { return [] } // A PATH may name folders that are absent or closed.
+    try {
+      return readdirSync(folder)
+    } catch {
+      return []
+    } // A PATH may name folders that are absent or closed.
   })
   return new Set(names.filter(name => !name.startsWith('.')))
 }

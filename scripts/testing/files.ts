@@ -13,7 +13,7 @@ export const REPOSITORY_TEST = 'scripts/test/repository.test.ts'
  * @param root - folder of the repository
  * @param paths - files or folders, relative to the root
  */
-export function findTests (root: string, paths: readonly string[]): string[] {
+export function findTests(root: string, paths: readonly string[]): string[] {
   const isAll = paths.length === 0 || paths.some(path => resolve(root, path) === root)
   const found = isAll ? allTests(root) : paths.flatMap(path => testsUnder(root, relative(root, resolve(root, path))))
   return [...new Set(found)].sort()
@@ -27,13 +27,13 @@ export const missingPaths = (root: string, paths: readonly string[]): string[] =
 export const usesAgents = (path: string): boolean =>
   path.startsWith(`${SCENARIOS}/`) || path.endsWith(`.world${SUFFIX}`)
 
-function allTests (root: string): string[] {
+function allTests(root: string): string[] {
   const packages = globSync('packages/*/*/test', { cwd: root }).sort()
   const folders = [...packages, 'scripts/test', SCENARIOS].filter(path => existsSync(join(root, path)))
   return folders.flatMap(path => testsUnder(root, path))
 }
 
-function testsUnder (root: string, path: string): string[] {
+function testsUnder(root: string, path: string): string[] {
   if (!statSync(join(root, path)).isDirectory()) return [path]
   return readdirSync(join(root, path))
     .filter(name => name !== 'node_modules' && name !== 'dist')

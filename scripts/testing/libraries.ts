@@ -21,16 +21,18 @@ const FAMILIES: Readonly<Record<string, readonly string[]>> = {
   zod: ['zod'],
   'fast-check': ['fast-check'],
   libp2p: [
-    'libp2p', '@multiformats/multiaddr',
-    ...['crypto/keys', 'gossipsub', 'interface', 'noise', 'peer-id', 'tcp', 'tls', 'tls/utils', 'utils', 'yamux']
-      .map(name => `@libp2p/${name}`)
+    'libp2p',
+    '@multiformats/multiaddr',
+    ...['crypto/keys', 'gossipsub', 'interface', 'noise', 'peer-id', 'tcp', 'tls', 'tls/utils', 'utils', 'yamux'].map(
+      name => `@libp2p/${name}`
+    )
   ]
 }
 
 /** Libraries find their own files by `import.meta.url`. */
 const originalUrls: Plugin = {
   name: 'original-urls',
-  setup (bundler): void {
+  setup(bundler): void {
     bundler.onLoad({ filter: /\.m?js$/ }, ({ path }) => ({
       contents: readFileSync(path, 'utf8').replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href))
     }))
@@ -38,18 +40,28 @@ const originalUrls: Plugin = {
 }
 
 /** Make the bundles, unless they are newer than the lock file and this one. */
-export async function bundleLibraries (): Promise<void> {
+export async function bundleLibraries(): Promise<void> {
   const isOlder = (path: string): boolean => statSync(path).mtimeMs < statSync(BUNDLE_INDEX).mtimeMs
   if (existsSync(BUNDLE_INDEX) && [join(ROOT, 'package-lock.json'), import.meta.filename].every(isOlder)) return
   rmSync(FOLDER, { recursive: true, force: true })
   const { build } = await import('esbuild')
   const index: Record<string, string> = {}
   for (const [family, names] of Object.entries(FAMILIES)) {
-    const entryPoints = names.map(name =>
-      ({ in: fileURLToPath(import.meta.resolve(name)), out: name.replaceAll('/', '-') }))
+    const entryPoints = names.map(name => ({
+      in: fileURLToPath(import.meta.resolve(name)),
+      out: name.replaceAll('/', '-')
+    }))
     await build({
-      entryPoints, outdir: join(FOLDER, family), outExtension: { '.js': '.mjs' }, bundle: true, splitting: true,
-      platform: 'node', format: 'esm', target: 'node24', logLevel: 'error', plugins: [originalUrls],
+      entryPoints,
+      outdir: join(FOLDER, family),
+      outExtension: { '.js': '.mjs' },
+      bundle: true,
+      splitting: true,
+      platform: 'node',
+      format: 'esm',
+      target: 'node24',
+      logLevel: 'error',
+      plugins: [originalUrls],
       banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url)" }
     })
     for (const entry of entryPoints)

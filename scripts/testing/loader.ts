@@ -17,13 +17,13 @@ const resolved = new Map<string, ResolveFnOutput>()
 const packageOf = (url: string): string | undefined =>
   url.startsWith(ROOT) ? /^(packages\/[^/]+\/[^/]+|scripts|test)\//.exec(url.slice(ROOT.length))?.[0] : undefined
 
-function bundled (found: ResolveFnOutput): ResolveFnOutput {
+function bundled(found: ResolveFnOutput): ResolveFnOutput {
   const url = bundles[found.url]
   return url === undefined ? found : { url, format: 'module' }
 }
 
 registerHooks({
-  resolve (specifier, context, next) {
+  resolve(specifier, context, next) {
     const { parentURL = '', conditions } = context
     const folder = conditions.includes('import') ? packageOf(parentURL) : undefined
     if (folder !== undefined && /^\.\.?\/.*\.ts$/.test(specifier))

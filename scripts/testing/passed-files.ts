@@ -16,21 +16,23 @@ export class PassedFiles {
   readonly #folder: string
 
   /** @returns undefined outside a checkout of git */
-  static open (root: string): PassedFiles | undefined {
+  static open(root: string): PassedFiles | undefined {
     const tree = hashTree(root)
     return tree === undefined ? undefined : new PassedFiles(root, tree)
   }
 
-  private constructor (root: string, tree: string) {
+  private constructor(root: string, tree: string) {
     this.#root = root
     this.#tree = tree
     this.#folder = join(root, 'tmp', 'passed-tests', tree)
   }
 
-  has (file: string): boolean { return existsSync(this.#markOf(file)) }
+  has(file: string): boolean {
+    return existsSync(this.#markOf(file))
+  }
 
   /** The last result of a file counts. */
-  add (event: TapEvent): void {
+  add(event: TapEvent): void {
     if (event.type !== 'file') return
     const mark = this.#markOf(event.name)
     rmSync(mark, { force: true })
@@ -41,20 +43,25 @@ export class PassedFiles {
     writeFileSync(mark, '')
   }
 
-  #markOf (file: string): string { return join(this.#folder, encodeURIComponent(file)) }
+  #markOf(file: string): string {
+    return join(this.#folder, encodeURIComponent(file))
+  }
 }
 
 /** Only the files count, so the hash stays when they are staged or committed. */
-function hashTree (root: string): string | undefined {
+function hashTree(root: string): string | undefined {
   const words = ['ls-files', '--cached', '--others', '--exclude-standard', '-z']
   const { status, stdout } = spawnSync('git', words, { cwd: root, encoding: 'utf8', maxBuffer: Infinity })
   // Git lists nothing in a copy that lies in an ignored folder of another checkout.
   if (status !== 0 || stdout === '') return undefined
-  const entries = stdout.split('\0').sort().map(path => ({ path, content: describeFile(join(root, path)) }))
+  const entries = stdout
+    .split('\0')
+    .sort()
+    .map(path => ({ path, content: describeFile(join(root, path)) }))
   return hash('sha256', JSON.stringify(entries.filter(({ content }) => content !== undefined)))
 }
 
-function describeFile (path: string): string | undefined {
+function describeFile(path: string): string | undefined {
   try {
     const stats = lstatSync(path)
     if (stats.isSymbolicLink()) return `link ${readlinkSync(path)}`

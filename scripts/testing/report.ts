@@ -21,30 +21,34 @@ export class Report {
   readonly #firstFailures: Failure[] = []
 
   /** @param files - how many will run @param maySkip - a test that is skipped for any other reason counts as failed */
-  constructor (files: number, print: (text: string) => void, maySkip: (reason: string) => boolean = () => true) {
+  constructor(files: number, print: (text: string) => void, maySkip: (reason: string) => boolean = () => true) {
     this.#files = files
     this.#print = print
     this.#maySkip = maySkip
   }
 
-  get totals (): Totals {
+  get totals(): Totals {
     const sum = (result: keyof Totals): number =>
       [...this.#ended.values()].reduce((count, { totals }) => count + totals[result], 0)
     const unexpected = this.#unexpectedSkips.length
     return { passed: sum('passed'), failed: sum('failed') + unexpected, skipped: sum('skipped') - unexpected }
   }
 
-  get failedFiles (): string[] { return [...this.#ended.values()].filter(({ ok }) => !ok).map(({ name }) => name) }
+  get failedFiles(): string[] {
+    return [...this.#ended.values()].filter(({ ok }) => !ok).map(({ name }) => name)
+  }
 
   /** Of the files that have passed with all their tests. */
-  get durations (): Durations {
+  get durations(): Durations {
     const whole = [...this.#ended.values()].filter(({ ok, totals }) => ok && totals.skipped === 0)
     return Object.fromEntries(whole.map(({ name, ms }) => [name, Math.ceil(ms / 1_000)]))
   }
 
-  get #unexpectedSkips (): Array<EventOf<'skip'>> { return this.#skips.filter(({ reason }) => !this.#maySkip(reason)) }
+  get #unexpectedSkips(): Array<EventOf<'skip'>> {
+    return this.#skips.filter(({ reason }) => !this.#maySkip(reason))
+  }
 
-  add (event: TapEvent): void {
+  add(event: TapEvent): void {
     if (event.type === 'skip') this.#skips.push(event)
     else if (event.type === 'failure') {
       this.#failures.push(event.failure)
@@ -54,26 +58,38 @@ export class Report {
   }
 
   /** The next result of this file replaces its first one. */
-  beginSecondRun (file: string): void {
+  beginSecondRun(file: string): void {
     this.#print(`\nonce more, alone: ${file}`)
     this.#firstFailures.push(...this.#failures.filter(({ path }) => path[0] === file))
     this.#failures = this.#failures.filter(({ path }) => path[0] !== file)
     this.#skips = this.#skips.filter(skip => skip.file !== file)
   }
 
-  #addFile (event: EventOf<'file'>): void {
-    const { name, ok, ms, totals: { passed, failed, skipped } } = event
+  #addFile(event: EventOf<'file'>): void {
+    const {
+      name,
+      ok,
+      ms,
+      totals: { passed, failed, skipped }
+    } = event
     const ended = String(this.#ended.set(name, event).size).padStart(String(this.#files).length)
     const tests = `${passed + failed} tests${skipped > 0 ? `, ${skipped} skipped` : ''}`
     this.#print(`[${ended}/${this.#files}] ${ok ? 'ok  ' : 'FAIL'} ${name}  ${tests}  ${Math.round(ms)} ms`)
   }
 
   /** @param advice - lines on what else to install or to run */
-  end (advice: readonly string[]): void {
+  end(advice: readonly string[]): void {
     const slowest = [...this.#ended.values()].sort((one, other) => other.ms - one.ms).slice(0, SLOWEST_SHOWN)
-    this.#list('slowest', slowest.map(({ name, ms }) => `${(ms / 1_000).toFixed(1).padStart(6)} s  ${name}`))
-    this.#list('skipped', [...Map.groupBy(this.#skips, ({ reason }) => reason)].map(([reason, skips]) =>
-      `${reason || 'no reason given'}: ${[...new Set(skips.map(({ file }) => file))].join(', ')}`))
+    this.#list(
+      'slowest',
+      slowest.map(({ name, ms }) => `${(ms / 1_000).toFixed(1).padStart(6)} s  ${name}`)
+    )
+    this.#list(
+      'skipped',
+      [...Map.groupBy(this.#skips, ({ reason }) => reason)].map(
+        ([reason, skips]) => `${reason || 'no reason given'}: ${[...new Set(skips.map(({ file }) => file))].join(', ')}`
+      )
+    )
     if (advice.length > 0) this.#print(`\n${advice.join('\n')}`)
     this.#list('flaky', this.#firstFailures.filter(({ path: [file = ''] }) => this.#ended.get(file)?.ok).map(titleOf))
     this.#list('failed', [
@@ -85,7 +101,7 @@ export class Report {
     this.#print(`${passed} passed, ${failed} failed`)
   }
 
-  #list (title: string, lines: readonly string[]): void {
+  #list(title: string, lines: readonly string[]): void {
     if (lines.length > 0) this.#print(`\n${title}:\n${lines.map(line => `  ${line}`).join('\n')}`)
   }
 }

@@ -43,26 +43,28 @@ const GRACE_MS = 20_000
 const WATCH_MS = 1_000
 const IDLE_SHARE = 0.2
 
-export async function runFiles (options: RunOptions): Promise<void> {
+export async function runFiles(options: RunOptions): Promise<void> {
   await bundleLibraries()
-  await Promise.all(options.workers.map(async ({ queues, isSpare = false }, worker) => {
-    await using processes = new WorkerProcesses(options.root, { ...options.env, TAP_JOB_ID: String(worker) })
-    while (queues.some(queue => queue.length > 0) && !options.stop?.aborted) {
-      if (isSpare && (await idleShare() < IDLE_SHARE || options.stop?.aborted)) continue
-      const file = queues.find(queue => queue.length > 0)?.shift()
-      if (file !== undefined) for (const event of await runFile(options, file, processes)) options.tell(event)
-    }
-  }))
+  await Promise.all(
+    options.workers.map(async ({ queues, isSpare = false }, worker) => {
+      await using processes = new WorkerProcesses(options.root, { ...options.env, TAP_JOB_ID: String(worker) })
+      while (queues.some(queue => queue.length > 0) && !options.stop?.aborted) {
+        if (isSpare && ((await idleShare()) < IDLE_SHARE || options.stop?.aborted)) continue
+        const file = queues.find(queue => queue.length > 0)?.shift()
+        if (file !== undefined) for (const event of await runFile(options, file, processes)) options.tell(event)
+      }
+    })
+  )
 }
 
-async function idleShare (): Promise<number> {
+async function idleShare(): Promise<number> {
   const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0)
   const before = idleMs()
   await delay(WATCH_MS)
   return (idleMs() - before) / (WATCH_MS * cpus().length)
 }
 
-async function runFile (options: RunOptions, file: string, processes: WorkerProcesses): Promise<TapEvent[]> {
+async function runFile(options: RunOptions, file: string, processes: WorkerProcesses): Promise<TapEvent[]> {
   const { root, stop, graceMs = GRACE_MS } = options
   const startedMs = performance.now()
   const temporary = mkdtempSync(join(tmpdir(), 't')) // The paths of sockets below it have at most 107 bytes.
@@ -77,10 +79,7 @@ async function runFile (options: RunOptions, file: string, processes: WorkerProc
   const leftovers = await removeLeftovers(owner, stop?.aborted ? 0 : graceMs)
   const used = existsSync(usedRoles) ? readFileSync(usedRoles, 'utf8').split('\n') : []
   await rm(temporary, { recursive: true, force: true, maxRetries: 10 })
-  const faults = [
-    ...leftovers.map(text => `left behind: ${text}`),
-    ...declarationFaults(file, text, used)
-  ]
+  const faults = [...leftovers.map(text => `left behind: ${text}`), ...declarationFaults(file, text, used)]
   return eventsOf(file, { lines: await child.output, end, faults, ms: performance.now() - startedMs })
 }
 
@@ -93,7 +92,7 @@ interface Outcome {
 }
 
 /** Reads the output of a file as that of a subtest, with a failed assertion for each fault. */
-function eventsOf (file: string, { lines, end, faults, ms }: Outcome): TapEvent[] {
+function eventsOf(file: string, { lines, end, faults, ms }: Outcome): TapEvent[] {
   const isPlanned = lines.some(line => /^1\.\.[1-9]/.test(line))
   const inner = [...lines, ...faults.map(fault => `not ok 0 - ${fault}`)]
   const isOk = end === CLEAN_END && isPlanned && !inner.some(line => /^not ok (?!.* # (SKIP|TODO)\b)/.test(line))
@@ -102,7 +101,7 @@ function eventsOf (file: string, { lines, end, faults, ms }: Outcome): TapEvent[
     `# Subtest: ${file}`,
     ...inner.map(line => `    ${line}`),
     `${isOk ? '' : 'not '}ok 1 - ${file} # time=${ms}ms`,
-    ...isOk ? [] : ['  ---', `  end: ${end}${isPlanned ? '' : ', before the last test'}`, '  ...']
+    ...(isOk ? [] : ['  ---', `  end: ${end}${isPlanned ? '' : ', before the last test'}`, '  ...'])
   ].flatMap(line => readLine(reader, line))
   return [...events, ...readEnd(reader)]
 }

@@ -22,7 +22,7 @@ export interface SuiteOptions extends Omit<RunOptions, 'workers' | 'tell'> {
 }
 
 /** @param files - in the order in which they start */
-export async function runSuite (files: readonly string[], report: Report, options: SuiteOptions): Promise<void> {
+export async function runSuite(files: readonly string[], report: Report, options: SuiteOptions): Promise<void> {
   const tell = (event: TapEvent): void => {
     if (options.stop?.aborted === true) return
     options.passed?.add(event)
@@ -42,7 +42,7 @@ export async function runSuite (files: readonly string[], report: Report, option
 }
 
 /** One worker more than there are cores, since files also wait. A worker that has finished its own helps the others. */
-function workersFor (files: readonly string[]): Worker[] {
+function workersFor(files: readonly string[]): Worker[] {
   const [agents, others] = [files.filter(usesAgents), files.filter(file => !usesAgents(file))]
   const steady = availableParallelism() + 1
   return Array.from({ length: Math.max(steady + SPARE_WORKERS, SCENARIOS_AT_ONCE) }, (_, at) => ({

@@ -26,13 +26,13 @@ export const longestFirst = (files: readonly string[], durations: Durations): st
  *
  * @param text - such as `2/4` @throws {Error} for another text
  */
-export function shardOf (text: string, files: readonly string[], durations: Durations): string[] {
+export function shardOf(text: string, files: readonly string[], durations: Durations): string[] {
   const [, nth = 0, count = 0] = /^(\d{1,3})\/(\d{1,3})$/.exec(text)?.map(Number) ?? []
   const shards = Array.from({ length: count }, () => ({ files: [] as string[], seconds: 0 }))
   const wanted = shards[nth - 1]
   if (wanted === undefined) throw new Error(`--shard takes a part and the number of parts, such as 2/4, found ${text}`)
   for (const file of longestFirst(files, durations)) {
-    const shortest = shards.reduce((one, other) => other.seconds < one.seconds ? other : one)
+    const shortest = shards.reduce((one, other) => (other.seconds < one.seconds ? other : one))
     shortest.files.push(file)
     shortest.seconds += runSeconds([file], durations)
   }
@@ -52,14 +52,14 @@ export interface GateInput {
 /** The files of the gate, by the reason for which they are in it. */
 export type Gate = Readonly<Record<'always' | 'changed' | 'drawn', readonly string[]>>
 
-export function chooseGate ({ files, reached, day, durations }: GateInput, seconds = GATE_SECONDS): Gate {
+export function chooseGate({ files, reached, day, durations }: GateInput, seconds = GATE_SECONDS): Gate {
   const always = files.filter(isAlwaysInGate)
   const lotOf = (file: string): string => createHash('sha256').update(`${day} ${file}`).digest('hex')
-  const others = files.filter(file => !isAlwaysInGate(file)).sort((one, other) => lotOf(one) < lotOf(other) ? -1 : 1)
+  const others = files.filter(file => !isAlwaysInGate(file)).sort((one, other) => (lotOf(one) < lotOf(other) ? -1 : 1))
   let leftSeconds = seconds - runSeconds(always, durations)
   // The first file is taken even if it does not fit, or the longest files would never be in a gate.
   const first = others.find(file => reached.includes(file)) ?? others[0]
-  function take (candidates: readonly string[]): string[] {
+  function take(candidates: readonly string[]): string[] {
     const taken: string[] = []
     for (const file of candidates) {
       const needed = runSeconds([file], durations)

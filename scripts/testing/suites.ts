@@ -20,19 +20,28 @@ export const QUICK_SCENARIOS: readonly string[] = [
 ]
 
 const inPackage = (name: string, files: string): string[] =>
-  files.trim().split(/\s+/).map(file => `${folderOfPackage(name)}/test/${file}.test.ts`)
+  files
+    .trim()
+    .split(/\s+/)
+    .map(file => `${folderOfPackage(name)}/test/${file}.test.ts`)
 
 /** They need a program that is not among `QUICK_PACKAGES` (scripts/setup/debian.js). */
 const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('cli', 'program/completion'),
-  ...inPackage('role-dns', `zone/challenges other-servers/dynamic-update other-servers/resolver resolvers
-    other-servers/secondary`),
-  ...inPackage('role-hypervisor', `hypervisor/backups/archives hypervisor/networks/forwarding
+  ...inPackage(
+    'role-dns',
+    `zone/challenges other-servers/dynamic-update other-servers/resolver resolvers
+    other-servers/secondary`
+  ),
+  ...inPackage(
+    'role-hypervisor',
+    `hypervisor/backups/archives hypervisor/networks/forwarding
     hypervisor/qemu/guest-image hypervisor/images/image-pull hypervisor/images/image-stores hypervisor/images/images
     hypervisor/qemu/machines hypervisor/qemu/migration hypervisor/containers/journald hypervisor/networks/network-site
     hypervisor/networks/tunnel-peers
     hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer
-    hypervisor/volumes/volume-copies`),
+    hypervisor/volumes/volume-copies`
+  ),
   ...inPackage('role-nginx', 'proxying/grpc'),
   'scripts/test/closed-files.test.ts',
   'scripts/test/examples/with-postgres.test.ts',
@@ -42,13 +51,19 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
 /** Sweeps, simulations, random inputs and large inputs, which compute for several seconds. */
 const COMPUTING: readonly string[] = [
   ...inPackage('sim', 'simulations determinism swim partial-partitions'),
-  ...inPackage('wal', `damage/bit-flips-active damage/bit-flips-sealed damage/truncated-file crashes/crash
-    model.property crashes/commit-after-truncation throughput crashes/torn-vote`),
+  ...inPackage(
+    'wal',
+    `damage/bit-flips-active damage/bit-flips-sealed damage/truncated-file crashes/crash
+    model.property crashes/commit-after-truncation throughput crashes/torn-vote`
+  ),
   ...inPackage('agent', 'http/malformed-requests history/search-index roles/consumers/delivery.property'),
   ...inPackage('compose', 'syntax.property'),
   ...inPackage('control', 'limits roles/tasks.property exactly-once.property malformed-entries.property'),
   ...inPackage('feed', 'forged-messages.property convergence.property'),
-  ...inPackage('kernel', 'next-deadline.property random-inputs.property log-relay thousand-joins text second-hand-reports'),
+  ...inPackage(
+    'kernel',
+    'next-deadline.property random-inputs.property log-relay thousand-joins text second-hand-reports'
+  ),
   ...inPackage('net', 'fuzz'),
   ...inPackage('raft', 'partitions.property random-inputs.property leader-lease.property'),
   ...inPackage('role-backup', 'crashes'),
@@ -65,22 +80,32 @@ const WAITING: readonly string[] = [
     'agent',
     `roles/roles roles/footprint/programs roles/role-sdk roles/requests/writes roles/footprint/cleanup roles/account
     roles/supervision/last-good-settings roles/supervision/process-limits roles/supervision/role-sleep
-    processes/processes replication/log-client http/appends/exactly-once roles/consumers/supervision`),
-  ...inPackage('net', `contract-noise contract-tls connections/admission-gate connections/keepalive
-    connections/redundant-connections connections/bulk-connections`),
+    processes/processes replication/log-client http/appends/exactly-once roles/consumers/supervision`
+  ),
+  ...inPackage(
+    'net',
+    `contract-noise contract-tls connections/admission-gate connections/keepalive
+    connections/redundant-connections connections/bulk-connections`
+  ),
   ...inPackage('role', 'scaffold'),
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'machines/user-data local/machine-namespaces'),
-  ...inPackage('role-hypervisor', `hypervisor/containers/container-programs hypervisor/containers/container-images
+  ...inPackage(
+    'role-hypervisor',
+    `hypervisor/containers/container-programs hypervisor/containers/container-images
     hypervisor/containers/copy hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks
     hypervisor/guests/node-trouble hypervisor/volumes/volume-moves hypervisor/volumes/volumes
     hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers
-    hypervisor/standbys/forged-streams hypervisor/guests/rest hypervisor/containers/copy-delete`),
+    hypervisor/standbys/forged-streams hypervisor/guests/rest hypervisor/containers/copy-delete`
+  ),
   ...inPackage('role-backup', 'store'),
   'scripts/test/outdated.test.ts',
-  ...inPackage('role-nginx', `balancing/slow-paths balancing/slow-path-rules balancing/bad-instances
+  ...inPackage(
+    'role-nginx',
+    `balancing/slow-paths balancing/slow-path-rules balancing/bad-instances
     replay/calibration clusters/clusters balancing/ejection balancing/groups shadow/shadows proxying/websockets
-    proxying/logins`)
+    proxying/logins`
+  )
 ]
 
 export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ...WITH_MORE_PROGRAMS]
@@ -89,7 +114,11 @@ export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ..
 export const isLong = (file: string): boolean =>
   usesAgents(file) ? !QUICK_SCENARIOS.includes(file) : LONG_IN_PACKAGES.includes(file)
 
-const scenarios = (names: string): string[] => names.trim().split(/\s+/).map(name => `test/${name}.test.ts`)
+const scenarios = (names: string): string[] =>
+  names
+    .trim()
+    .split(/\s+/)
+    .map(name => `test/${name}.test.ts`)
 
 /** The long suite opens a data directory of each of these releases instead. */
 export const BEFORE_RELEASE: readonly string[] = scenarios(`
@@ -112,7 +141,9 @@ export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
 
 /** Files and folders. The upgrade from the previous release also restores a backup and promotes a standby. */
 export const ALWAYS_IN_GATE: readonly string[] = [
-  'test/security/', ...inPackage('sim', 'simulations'), ...scenarios(`
+  'test/security/',
+  ...inPackage('sim', 'simulations'),
+  ...scenarios(`
     upgrade/data-directories upgrade/previous-release limits/stored-json limits/low-space
     faults/failing-sync faults/frozen-disk faults/full-disk faults/full-disk-restart faults/full-disk-roles
     faults/partitions faults/power-cut faults/role-holders faults/stopped-leader faults/stuck-disk faults/wrong-clock
@@ -134,7 +165,9 @@ export const guardsSafety = (file: string): boolean => SAFETY.some(pattern => pa
 
 /** Why tests may be skipped in CI, which runs as root and installs what they need, but cannot choose its kernel. */
 const EXPECTED_SKIPS: readonly string[] = [
-  'this machine may use KVM', 'this machine can run guests with that processor', 'needs version 1 of control groups',
+  'this machine may use KVM',
+  'this machine can run guests with that processor',
+  'needs version 1 of control groups',
   'needs a kernel that counts swap'
 ]
 

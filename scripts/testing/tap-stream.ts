@@ -12,13 +12,17 @@ export interface Failure {
   readonly detail: readonly string[]
 }
 
-export interface Totals { passed: number, failed: number, skipped: number }
+export interface Totals {
+  passed: number
+  failed: number
+  skipped: number
+}
 
 /** An event found in the output. */
 export type TapEvent =
-  | { readonly type: 'failure', readonly failure: Failure }
-  | { readonly type: 'skip', readonly file: string, readonly reason: string }
-  | { readonly type: 'file', readonly name: string, readonly ok: boolean, readonly totals: Totals, readonly ms: number }
+  | { readonly type: 'failure'; readonly failure: Failure }
+  | { readonly type: 'skip'; readonly file: string; readonly reason: string }
+  | { readonly type: 'file'; readonly name: string; readonly ok: boolean; readonly totals: Totals; readonly ms: number }
 
 interface Block {
   name: string
@@ -30,7 +34,12 @@ interface Block {
   counted: boolean
 }
 
-interface Diagnosis { path: string[], rows: string[], margin: number, open: boolean }
+interface Diagnosis {
+  path: string[]
+  rows: string[]
+  margin: number
+  open: boolean
+}
 
 export interface TapReader {
   readonly totals: Totals
@@ -43,7 +52,10 @@ export interface TapReader {
 const none = (): Totals => ({ passed: 0, failed: 0, skipped: 0 })
 
 export const tapReader = (): TapReader => ({
-  totals: none(), blocks: [], before: none(), diagnosis: undefined
+  totals: none(),
+  blocks: [],
+  before: none(),
+  diagnosis: undefined
 })
 
 const RESULT = /^( *)(not )?ok \d+(?: - (.*?))?(?: # time=([\d.]+)ms)?(?: # (?:SKIP|TODO)\b ?(.*))?$/
@@ -51,7 +63,7 @@ const OPENING = /^( *)# Subtest: (.*)$/
 const LEVEL = 4
 
 /** Parse one line. @returns its events in order; most lines have none */
-export function readLine (reader: TapReader, line: string): TapEvent[] {
+export function readLine(reader: TapReader, line: string): TapEvent[] {
   const within = readDiagnosis(reader, line)
   if (within !== undefined) return within
   const opening = OPENING.exec(line)
@@ -69,7 +81,7 @@ export const readEnd = (reader: TapReader): TapEvent[] => flush(reader)
 const depthOf = (spaces: string | undefined): number => Math.floor((spaces?.length ?? 0) / LEVEL)
 
 /** Lines of the details of a failure. @returns undefined if the line does not belong to them */
-function readDiagnosis (reader: TapReader, line: string): TapEvent[] | undefined {
+function readDiagnosis(reader: TapReader, line: string): TapEvent[] | undefined {
   const { diagnosis } = reader
   if (diagnosis === undefined) return undefined
   const text = line.slice(diagnosis.margin)
@@ -83,13 +95,13 @@ function readDiagnosis (reader: TapReader, line: string): TapEvent[] | undefined
   return []
 }
 
-function flush (reader: TapReader): TapEvent[] {
+function flush(reader: TapReader): TapEvent[] {
   const { diagnosis } = reader
   reader.diagnosis = undefined
   return diagnosis === undefined ? [] : [{ type: 'failure', failure: { path: diagnosis.path, detail: diagnosis.rows } }]
 }
 
-function open (reader: TapReader, depth: number, name: string): void {
+function open(reader: TapReader, depth: number, name: string): void {
   reader.blocks.length = Math.min(reader.blocks.length, depth)
   const parent = reader.blocks.at(-1)
   if (parent !== undefined) parent.blocks++
@@ -97,7 +109,7 @@ function open (reader: TapReader, depth: number, name: string): void {
   if (depth === 0) reader.before = { ...reader.totals }
 }
 
-function readResult (reader: TapReader, result: RegExpExecArray): TapEvent[] {
+function readResult(reader: TapReader, result: RegExpExecArray): TapEvent[] {
   const [, spaces = '', not, name = '', time, skipReason] = result
   const depth = depthOf(spaces)
   const failed = not !== undefined && skipReason === undefined
@@ -117,7 +129,7 @@ function readResult (reader: TapReader, result: RegExpExecArray): TapEvent[] {
 }
 
 /** @param closed - the block that the result ends; undefined for an assertion */
-function count (totals: Totals, parent: Block | undefined, closed: Block | undefined, result: keyof Totals): void {
+function count(totals: Totals, parent: Block | undefined, closed: Block | undefined, result: keyof Totals): void {
   if (result === 'skipped') totals.skipped++
   else if (result === 'passed' && closed?.blocks === 0) totals.passed++
   else if (result === 'failed' && closed?.counted === false) totals.failed++
@@ -127,7 +139,7 @@ function count (totals: Totals, parent: Block | undefined, closed: Block | undef
   parent.counted ||= result === 'failed' && closed !== undefined
 }
 
-function fileDone (reader: TapReader, name: string, ok: boolean, ms: number): TapEvent {
+function fileDone(reader: TapReader, name: string, ok: boolean, ms: number): TapEvent {
   const { totals, before } = reader
   const own = {
     passed: totals.passed - before.passed,

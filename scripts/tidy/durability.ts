@@ -6,8 +6,13 @@
  */
 import type { Problem, Source } from './source.ts'
 
-const under = (folder: string) => (names: string): string[] =>
-  names.trim().split(/\s+/).map(name => `packages/${folder}/${name}.ts`)
+const under =
+  (folder: string) =>
+  (names: string): string[] =>
+    names
+      .trim()
+      .split(/\s+/)
+      .map(name => `packages/${folder}/${name}.ts`)
 
 const agent = under('node/agent/src')
 const roles = under('roles')
@@ -49,9 +54,10 @@ const RUNS_ON_NODES = /^packages\/(node\/agent|roles\/[^/]+)\/src\/(?!client\/)/
 const RAW_WRITE =
   /^import \{[^}]*\b((write|append|copy)File|cp|rename|createWriteStream)(Sync)?\b[^}]*\} from 'node:fs/m
 
-export function durabilityProblems ({ path, text }: Pick<Source, 'path' | 'text'>): Problem[] {
+export function durabilityProblems({ path, text }: Pick<Source, 'path' | 'text'>): Problem[] {
   const at = RUNS_ON_NODES.test(path) && !DECIDED.has(path) ? text.search(RAW_WRITE) : -1
-  const reason = 'use replaceFile or renameDurably of @hivemind/system, or say in scripts/tidy/durability.ts what a ' +
+  const reason =
+    'use replaceFile or renameDurably of @hivemind/system, or say in scripts/tidy/durability.ts what a ' +
     'power cut does to the files'
   return at < 0 ? [] : [{ path, line: text.slice(0, at).split('\n').length, reason }]
 }

@@ -6,7 +6,11 @@
 import ts from '@typescript/typescript6'
 import { inText, type Problem, type Source } from './source.ts'
 
-interface Leak { readonly pattern: RegExp, readonly reason: string, readonly where: 'anywhere' | 'code' }
+interface Leak {
+  readonly pattern: RegExp
+  readonly reason: string
+  readonly where: 'anywhere' | 'code'
+}
 
 const MACHINE = 'a path of one machine'
 const REGISTRY = 'the host of a registry'
@@ -22,7 +26,7 @@ const LEAKS: readonly Leak[] = [
   { pattern: /\b(verdacci[o]|artifactor[y]|npmmirro[r])\b/, reason: REGISTRY, where: 'anywhere' }
 ]
 
-export function leakProblems (source: Source): Problem[] {
+export function leakProblems(source: Source): Problem[] {
   const { path, text, tree } = source
   const found: Problem[] = []
   for (const [at, row] of text.split('\n').entries()) {
@@ -37,20 +41,23 @@ export function leakProblems (source: Source): Problem[] {
 const MARK = /\b(TODO|FIXME|XXX|HACK)\b(?!.*#\d+)/
 
 /** To-do comments need an issue number. */
-function todoProblems (path: string, text: string, tree: ts.SourceFile): Problem[] {
+function todoProblems(path: string, text: string, tree: ts.SourceFile): Problem[] {
   if (!MARK.test(text)) return [] // Finding the comments is slow.
   return comments(text, tree).flatMap(({ pos, end }) => {
     const first = tree.getLineAndCharacterOfPosition(pos).line + 1
-    return text.slice(pos, end).split('\n').flatMap((row, at) => {
-      const mark = MARK.exec(row)?.[1]
-      const reason = `${mark} without an issue number (#12)`
-      return mark === undefined ? [] : [{ path, line: first + at, reason }]
-    })
+    return text
+      .slice(pos, end)
+      .split('\n')
+      .flatMap((row, at) => {
+        const mark = MARK.exec(row)?.[1]
+        const reason = `${mark} without an issue number (#12)`
+        return mark === undefined ? [] : [{ path, line: first + at, reason }]
+      })
   })
 }
 
 /** All comments, without those that are part of a string. */
-function comments (text: string, tree: ts.SourceFile): ts.CommentRange[] {
+function comments(text: string, tree: ts.SourceFile): ts.CommentRange[] {
   const found = new Map<number, ts.CommentRange>()
   const visit = (node: ts.Node): void => {
     const before = ts.getLeadingCommentRanges(text, node.getFullStart()) ?? []

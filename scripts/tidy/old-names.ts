@@ -8,11 +8,14 @@ import { workspaceAt } from '../workspaces.ts'
 import { GLOSSARY } from './glossary.ts'
 import { lineOf, type Problem, type Source, walk, wordsOf } from './source.ts'
 
-interface OldName { readonly words: readonly string[], readonly better: string }
+interface OldName {
+  readonly words: readonly string[]
+  readonly better: string
+}
 
 type Glossary = typeof GLOSSARY
 
-export function oldNameProblems ({ path, packageName, tree }: Source, glossary: Glossary = GLOSSARY): Problem[] {
+export function oldNameProblems({ path, packageName, tree }: Source, glossary: Glossary = GLOSSARY): Problem[] {
   const place = packageName ?? path.split('/')[0] ?? ''
   const names = oldNamesOf(place, glossary)
   if (names.length === 0) return []
@@ -24,9 +27,14 @@ export function oldNameProblems ({ path, packageName, tree }: Source, glossary: 
     const inName = found.words.join('') === name.toLowerCase() ? '' : ` (in \`${name}\`)`
     return [{ path, line, reason: `${old}${inName} in ${where}: use ${found.better}` }]
   }
-  const problems = path.split('/').slice(1).flatMap(part => problem(part.split('.')[0] ?? '', 0))
+  const problems = path
+    .split('/')
+    .slice(1)
+    .flatMap(part => problem(part.split('.')[0] ?? '', 0))
   if (tree === undefined) return problems
-  walk(tree, node => { if (isDeclaredName(node)) problems.push(...problem(node.text, lineOf(tree, node))) })
+  walk(tree, node => {
+    if (isDeclaredName(node)) problems.push(...problem(node.text, lineOf(tree, node)))
+  })
   return problems
 }
 
@@ -40,16 +48,23 @@ const contains = (words: readonly string[], part: readonly string[]): boolean =>
   words.some((_, at) => part.every((word, offset) => words[at + offset] === word))
 
 /** A declared variable, parameter, function, type, field or method. */
-function isDeclaredName (node: ts.Node): node is ts.Identifier {
+function isDeclaredName(node: ts.Node): node is ts.Identifier {
   if (!ts.isIdentifier(node)) return false
   const { parent } = node
   if (ts.isBindingElement(parent)) {
     const isRenamed = parent.propertyName !== undefined || ts.isArrayBindingPattern(parent.parent)
     return parent.name === node && isRenamed
   }
-  const declares = ts.isVariableDeclaration(parent) || ts.isParameter(parent) || ts.isFunctionDeclaration(parent) ||
-    ts.isClassDeclaration(parent) || ts.isInterfaceDeclaration(parent) || ts.isTypeAliasDeclaration(parent) ||
-    ts.isPropertySignature(parent) || ts.isPropertyDeclaration(parent) || ts.isMethodSignature(parent) ||
+  const declares =
+    ts.isVariableDeclaration(parent) ||
+    ts.isParameter(parent) ||
+    ts.isFunctionDeclaration(parent) ||
+    ts.isClassDeclaration(parent) ||
+    ts.isInterfaceDeclaration(parent) ||
+    ts.isTypeAliasDeclaration(parent) ||
+    ts.isPropertySignature(parent) ||
+    ts.isPropertyDeclaration(parent) ||
+    ts.isMethodSignature(parent) ||
     ts.isMethodDeclaration(parent)
   return declares && parent.name === node
 }

@@ -56,9 +56,9 @@ export const MAY_DEPEND_ON: Readonly<Record<string, Names>> = {
 }
 
 /** @param path - of a file in a package. @returns undefined if the package is in no known layer */
-export function allowedImports (path: string): Names | undefined {
+export function allowedImports(path: string): Names | undefined {
   const { name = '', layer = '' } = workspaceAt(path) ?? {}
-  return ROLE_PROCESS_FILE.test(path) ? IN_ROLE_PROCESS : BY_PACKAGE[name] ?? BY_LAYER[layer]
+  return ROLE_PROCESS_FILE.test(path) ? IN_ROLE_PROCESS : (BY_PACKAGE[name] ?? BY_LAYER[layer])
 }
 
 /**

@@ -13,15 +13,29 @@ const WAITING = 'pure packages never wait'
 const WORLD = 'pure packages do no I/O; return an effect'
 
 const BANNED_NAMES: Readonly<Record<string, string>> = {
-  Date: TIME, performance: TIME, Temporal: TIME,
+  Date: TIME,
+  performance: TIME,
+  Temporal: TIME,
   crypto: CHANCE,
-  setTimeout: WAITING, setInterval: WAITING, setImmediate: WAITING, queueMicrotask: WAITING, Promise: WAITING,
-  PromiseLike: WAITING, AbortSignal: WAITING, AbortController: WAITING,
-  process: WORLD, console: WORLD, fetch: WORLD, globalThis: WORLD, global: WORLD, require: WORLD, Intl: WORLD,
+  setTimeout: WAITING,
+  setInterval: WAITING,
+  setImmediate: WAITING,
+  queueMicrotask: WAITING,
+  Promise: WAITING,
+  PromiseLike: WAITING,
+  AbortSignal: WAITING,
+  AbortController: WAITING,
+  process: WORLD,
+  console: WORLD,
+  fetch: WORLD,
+  globalThis: WORLD,
+  global: WORLD,
+  require: WORLD,
+  Intl: WORLD,
   WeakRef: WORLD
 }
 
-export function purityProblems (source: Source): Problem[] {
+export function purityProblems(source: Source): Problem[] {
   const { tree, packageName, folder, path } = source
   if (tree === undefined || packageName === undefined || folder !== 'src' || !PURE_PACKAGES.includes(packageName))
     return []
@@ -38,7 +52,7 @@ export function purityProblems (source: Source): Problem[] {
   return found
 }
 
-function banned (node: ts.Node, packageName: string): string | undefined {
+function banned(node: ts.Node, packageName: string): string | undefined {
   if (ts.isAwaitExpression(node)) return `await: ${WAITING}`
   if (node.kind === ts.SyntaxKind.AsyncKeyword) return `async: ${WAITING}`
   if (ts.isForOfStatement(node) && node.awaitModifier !== undefined) return `for await: ${WAITING}`
@@ -52,18 +66,28 @@ function banned (node: ts.Node, packageName: string): string | undefined {
 }
 
 const isRandom = (node: ts.Node): boolean =>
-  ts.isPropertyAccessExpression(node) && node.name.text === 'random' &&
-  ts.isIdentifier(node.expression) && node.expression.text === 'Math'
+  ts.isPropertyAccessExpression(node) &&
+  node.name.text === 'random' &&
+  ts.isIdentifier(node.expression) &&
+  node.expression.text === 'Math'
 
 /** Whether a name refers to the global, and not to a field or a declaration. */
-function isReference (node: ts.Identifier): boolean {
+function isReference(node: ts.Identifier): boolean {
   const { parent } = node
   if (ts.isPropertyAccessExpression(parent)) return parent.expression === node
   if (ts.isQualifiedName(parent)) return parent.left === node
   if (ts.isPropertyAssignment(parent)) return parent.initializer === node
   if (ts.isBindingElement(parent)) return parent.initializer === node
   if (ts.isVariableDeclaration(parent) || ts.isParameter(parent)) return parent.initializer === node
-  return !(ts.isPropertySignature(parent) || ts.isPropertyDeclaration(parent) || ts.isMethodSignature(parent) ||
-    ts.isMethodDeclaration(parent) || ts.isFunctionDeclaration(parent) || ts.isImportSpecifier(parent) ||
-    ts.isExportSpecifier(parent) || ts.isLiteralTypeNode(parent) || ts.isNamedTupleMember(parent))
+  return !(
+    ts.isPropertySignature(parent) ||
+    ts.isPropertyDeclaration(parent) ||
+    ts.isMethodSignature(parent) ||
+    ts.isMethodDeclaration(parent) ||
+    ts.isFunctionDeclaration(parent) ||
+    ts.isImportSpecifier(parent) ||
+    ts.isExportSpecifier(parent) ||
+    ts.isLiteralTypeNode(parent) ||
+    ts.isNamedTupleMember(parent)
+  )
 }

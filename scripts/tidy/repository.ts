@@ -21,13 +21,15 @@ const TEXT = /\.(ts|tsx|js|cjs|mjs|json|md|txt|proto|yml|yaml|css|html)$|^\.ci\/
 const CONSOLE_ENTRY = 'packages/node/ui/src/main.tsx'
 const WRITTEN_BY_PROGRAMS = /^package-lock\.json$|^packages\/[^/]+\/[^/]+\/src\/generated\//
 
-export function readRepository (root: string): Repository {
+export function readRepository(root: string): Repository {
   const words = ['ls-files', '--cached', '--others', '--exclude-standard', '-z']
   const listed = execFileSync('git', words, { cwd: root, encoding: 'utf8' })
   const paths = listed.split('\0').filter(path => path !== '' && existsSync(join(root, path)))
-  const sources = paths.filter(path => TEXT.test(path) && !WRITTEN_BY_PROGRAMS.test(path))
+  const sources = paths
+    .filter(path => TEXT.test(path) && !WRITTEN_BY_PROGRAMS.test(path))
     .map(path => source(path, readFileSync(join(root, path), 'utf8')))
-  const manifests = sources.filter(({ path }) => /^(packages\/[^/]+\/[^/]+\/)?package\.json$/.test(path))
+  const manifests = sources
+    .filter(({ path }) => /^(packages\/[^/]+\/[^/]+\/)?package\.json$/.test(path))
     .map(({ path, text }) => manifest(path, JSON.parse(text)))
   return { paths, sources, manifests, started: started(paths, readFileSync(join(root, 'package.json'), 'utf8')) }
 }
@@ -40,7 +42,7 @@ interface PackageJson {
   readonly bin?: unknown
 }
 
-export function manifest (path: string, json: PackageJson): Manifest {
+export function manifest(path: string, json: PackageJson): Manifest {
   const folder = path.split('/').slice(0, -1).join('/')
   return {
     name: json.name ?? folder,
@@ -52,12 +54,12 @@ export function manifest (path: string, json: PackageJson): Manifest {
 }
 
 /** All strings in a nested object, such as the paths in `exports` and `bin`. */
-function strings (value: unknown): string[] {
+function strings(value: unknown): string[] {
   if (typeof value === 'string') return [value]
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(strings) : []
 }
 
-function started (paths: readonly string[], packageJson: string): string[] {
+function started(paths: readonly string[], packageJson: string): string[] {
   const scripts = [...packageJson.matchAll(/[\w./-]+\.[cm]?[jt]s\b/g)].map(([path]) => path)
   const programs = paths.filter(path => /^(examples|examples\/providers|examples\/roles|bench)\/[^/]+\.ts$/.test(path))
   return [...scripts, CONSOLE_ENTRY, ...programs]

@@ -70,7 +70,7 @@ const SHARED: readonly SharedCode[] = [
 /** The SDK and the client are published with `base` alone. */
 const WITHOUT_SYSTEM: readonly string[] = ['role', 'api']
 
-export function sharedCodeProblems (source: Source): Problem[] {
+export function sharedCodeProblems(source: Source): Problem[] {
   const { path, packageName, folder, text } = source
   if (packageName === undefined || packageName === 'system' || folder !== 'src' || isTest(source)) return []
   return SHARED.flatMap(({ copy, use, except }) => {

@@ -37,16 +37,19 @@ export interface Manifest {
   readonly entries: readonly string[]
 }
 
-export function source (path: string, text: string): Source {
+export function source(path: string, text: string): Source {
   const parts = path.split('/')
   const packageName = workspaceAt(path)?.name
   const inner = packageName === undefined ? parts : parts.slice(3)
-  const folder = inner.length > 1 ? inner[0] ?? '' : ''
+  const folder = inner.length > 1 ? (inner[0] ?? '') : ''
   let tree: ts.SourceFile | undefined
   return {
-    path, text, packageName, folder,
+    path,
+    text,
+    packageName,
+    folder,
     // The check of the documents reads all sources too, and needs no trees.
-    get tree (): ts.SourceFile | undefined {
+    get tree(): ts.SourceFile | undefined {
       if (/\.tsx?$/.test(path)) tree ??= ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true)
       return tree
     }
@@ -61,13 +64,13 @@ export const lineOf = (tree: ts.SourceFile, node: ts.Node): number =>
   tree.getLineAndCharacterOfPosition(node.getStart(tree)).line + 1
 
 /** Visit every node, parents first. */
-export function walk (node: ts.Node, visit: (node: ts.Node) => void): void {
+export function walk(node: ts.Node, visit: (node: ts.Node) => void): void {
   visit(node)
   ts.forEachChild(node, child => walk(child, visit))
 }
 
 /** Whether a position is inside a string or template. */
-export function inText (tree: ts.SourceFile, position: number): boolean {
+export function inText(tree: ts.SourceFile, position: number): boolean {
   let inside = false
   walk(tree, node => {
     const text = ts.isTemplateLiteralToken(node) || ts.isStringLiteralLike(node)
@@ -82,7 +85,7 @@ export interface Import {
 }
 
 /** All imports and re-exports: statements, `import()` and `import('x').Type`. */
-export function importsOf (tree: ts.SourceFile): Import[] {
+export function importsOf(tree: ts.SourceFile): Import[] {
   const found: Import[] = []
   walk(tree, node => {
     const specifier = specifierOf(node)
@@ -91,7 +94,7 @@ export function importsOf (tree: ts.SourceFile): Import[] {
   return found
 }
 
-function specifierOf (node: ts.Node): string | undefined {
+function specifierOf(node: ts.Node): string | undefined {
   if (ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) return textOf(node.moduleSpecifier)
   const dynamic = ts.isCallExpression(node) && node.expression.kind === ts.SyntaxKind.ImportKeyword
   if (dynamic) return textOf(node.arguments[0])
@@ -104,4 +107,8 @@ const textOf = (node: ts.Node | undefined): string | undefined =>
 
 /** The words of a name: `nodeIdOf` and `node-id-of` are node, id, of. */
 export const wordsOf = (name: string): string[] =>
-  name.replace(/([a-z0-9])([A-Z])/g, '$1 $2').toLowerCase().split(/[\s_$-]+/).filter(word => word !== '')
+  name
+    .replace(/([a-z0-9])([A-Z])/g, '$1 $2')
+    .toLowerCase()
+    .split(/[\s_$-]+/)
+    .filter(word => word !== '')

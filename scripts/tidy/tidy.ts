@@ -10,25 +10,27 @@ import { folderCycles, importCycles } from './imports/import-cycles.ts'
 import { importProblems, manifestProblems } from './imports/package-imports.ts'
 import { roleClientProblems } from './imports/role-clients.ts'
 import { unreachableFiles } from './imports/unreachable-files.ts'
-import { layoutProblems } from './layout.ts'
 import { leakProblems } from './leaks.ts'
 import { oldNameProblems } from './old-names.ts'
 import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
 import { roleLayoutProblems } from './role-layout.ts'
 import { sharedCodeProblems } from './shared-code.ts'
-import { largeFolders, sizeProblems } from './sizes.ts'
+import { largeFolders, wideComments } from './sizes.ts'
 import type { Problem } from './source.ts'
 import { nameProblems } from './vague-names.ts'
 import { weakAssertions } from './weak-assertions.ts'
 
 /** All problems, sorted by path and line. */
-export function tidy ({ sources, manifests, started }: Repository): Problem[] {
+export function tidy({ sources, manifests, started }: Repository): Problem[] {
   const problems = [
     ...sources.flatMap(source => [
       ...importProblems(source, manifests),
       ...commandImportProblems(source),
-      ...roleClientProblems(source, SHIPPED_ROLES.map(({ name }) => name)),
+      ...roleClientProblems(
+        source,
+        SHIPPED_ROLES.map(({ name }) => name)
+      ),
       ...purityProblems(source),
       ...nameProblems(source),
       ...oldNameProblems(source),
@@ -36,8 +38,7 @@ export function tidy ({ sources, manifests, started }: Repository): Problem[] {
       ...sharedCodeProblems(source),
       ...durabilityProblems(source),
       ...weakAssertions(source),
-      ...layoutProblems(source),
-      ...sizeProblems(source)
+      ...wideComments(source)
     ]),
     ...manifests.flatMap(manifest => manifestProblems(manifest, sources)),
     ...importCycles(sources),
@@ -46,5 +47,5 @@ export function tidy ({ sources, manifests, started }: Repository): Problem[] {
     ...roleLayoutProblems(sources, SHIPPED_ROLES),
     ...unreachableFiles(sources, manifests, started)
   ]
-  return problems.sort((one, other) => one.path < other.path ? -1 : one.path > other.path ? 1 : one.line - other.line)
+  return problems.sort((one, other) => (one.path < other.path ? -1 : one.path > other.path ? 1 : one.line - other.line))
 }

@@ -11,7 +11,7 @@ const NEVER_INSIDE = new Set(['manager', 'managers', 'helper', 'helpers', 'util'
 /** Not allowed as the whole name; `commonPrefix`, `dataDir` and `handleSignal` are fine. */
 const NEVER_ALONE = new Set([...NEVER_INSIDE, 'common', 'data', 'info', 'handle'])
 
-export function nameProblems ({ path, tree }: Source): Problem[] {
+export function nameProblems({ path, tree }: Source): Problem[] {
   const found: Problem[] = []
   for (const folder of path.split('/')) {
     const word = forbidden(wordsOf(folder.split('.')[0] ?? ''))
@@ -32,7 +32,7 @@ export function nameProblems ({ path, tree }: Source): Problem[] {
   return found
 }
 
-function forbidden (parts: readonly string[]): string | undefined {
+function forbidden(parts: readonly string[]): string | undefined {
   const [only] = parts
   if (parts.length === 1 && only !== undefined && NEVER_ALONE.has(only)) return only
   return parts.find(folder => NEVER_INSIDE.has(folder))
@@ -41,8 +41,14 @@ function forbidden (parts: readonly string[]): string | undefined {
 type Declaration = ts.Node & { readonly name?: ts.Node }
 
 /** A name that we chose ourselves, and not a field that is destructured from another type. */
-function declares (node: ts.Node): node is Declaration {
+function declares(node: ts.Node): node is Declaration {
   if (ts.isBindingElement(node)) return node.propertyName !== undefined || !ts.isObjectBindingPattern(node.parent)
-  return ts.isVariableDeclaration(node) || ts.isParameter(node) || ts.isFunctionDeclaration(node) ||
-    ts.isClassDeclaration(node) || ts.isInterfaceDeclaration(node) || ts.isTypeAliasDeclaration(node)
+  return (
+    ts.isVariableDeclaration(node) ||
+    ts.isParameter(node) ||
+    ts.isFunctionDeclaration(node) ||
+    ts.isClassDeclaration(node) ||
+    ts.isInterfaceDeclaration(node) ||
+    ts.isTypeAliasDeclaration(node)
+  )
 }

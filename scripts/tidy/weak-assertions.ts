@@ -8,10 +8,19 @@ import { isTest, lineOf, type Problem, type Source, walk } from './source.ts'
 const BY_SUBSTRING: ReadonlySet<string> = new Set(['match', 'matchStrict', 'resolveMatch'])
 const BY_SUBSET: ReadonlySet<string> = new Set([...BY_SUBSTRING, 'has', 'hasStrict'])
 /** Texts that their opposite contains. */
-const WEAK_TEXTS: ReadonlySet<string> =
-  new Set(['healthy', 'reachable', 'changed', 'known', 'available', 'active', 'valid', 'confirmed', 'usable'])
+const WEAK_TEXTS: ReadonlySet<string> = new Set([
+  'healthy',
+  'reachable',
+  'changed',
+  'known',
+  'available',
+  'active',
+  'valid',
+  'confirmed',
+  'usable'
+])
 
-export function weakAssertions (source: Source): Problem[] {
+export function weakAssertions(source: Source): Problem[] {
   const { path, tree } = source
   if (tree === undefined || !isTest(source)) return []
   const problems: Problem[] = []
@@ -27,14 +36,14 @@ export function weakAssertions (source: Source): Problem[] {
   return problems
 }
 
-function leavesOf (node: ts.Expression): readonly ts.Expression[] {
+function leavesOf(node: ts.Expression): readonly ts.Expression[] {
   if (ts.isArrayLiteralExpression(node) && node.elements.length > 0) return node.elements.flatMap(leavesOf)
   if (ts.isConditionalExpression(node)) return [node.whenTrue, node.whenFalse].flatMap(leavesOf)
   if (!ts.isObjectLiteralExpression(node)) return [node]
-  return node.properties.flatMap(property => ts.isPropertyAssignment(property) ? leavesOf(property.initializer) : [])
+  return node.properties.flatMap(property => (ts.isPropertyAssignment(property) ? leavesOf(property.initializer) : []))
 }
 
-function adviceFor (leaf: ts.Expression, method: string): string | null {
+function adviceFor(leaf: ts.Expression, method: string): string | null {
   if (ts.isArrayLiteralExpression(leaf)) return '[] matches every list: compare it by itself, or write { length: 0 }'
   const isWeak = BY_SUBSTRING.has(method) && ts.isStringLiteralLike(leaf) && WEAK_TEXTS.has(leaf.text)
   return isWeak ? `'${leaf.text}' matches every text that contains it: write /^${leaf.text}$/` : null

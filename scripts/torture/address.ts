@@ -10,17 +10,19 @@ import type { Fault } from './fault.ts'
 import { pauseFigures } from './roles.ts'
 
 export const address: Fault = {
-  name: 'address', unavailable: addressUnavailable, cyclesMax: 200,
-  async start (cleanup) {
+  name: 'address',
+  unavailable: addressUnavailable,
+  cyclesMax: 200,
+  async start(cleanup) {
     const cluster = new FloatingAddress(cleanup)
     await cluster.start()
     const pauses = new Map<string, number[]>()
     return {
       ledger: newLedger(),
-      async cycle (nth) {
+      async cycle(nth) {
         const fault = ADDRESS_FAULTS[nth % ADDRESS_FAULTS.length] ?? 'planned move'
         const ms = await cluster.inject(fault)
-        pauses.set(fault, [...pauses.get(fault) ?? [], ms])
+        pauses.set(fault, [...(pauses.get(fault) ?? []), ms])
         const late = ms > LIMITS_MS[fault] ? [`no answer for ${ms} ms, expected at most ${LIMITS_MS[fault]} ms`] : []
         const overlaps = cluster.client.overlaps.splice(0).map(nodes => `${nodes} had the address at the same time`)
         return { summary: `${fault}: ${ms} ms without an answer`, errors: [...late, ...new Set(overlaps)] }

@@ -18,10 +18,10 @@ export interface Cycle {
 export interface FaultCluster {
   readonly ledger: Ledger
   /** @param nth - counts from 0 over all clusters of a fault */
-  cycle (nth: number): Promise<Cycle>
+  cycle(nth: number): Promise<Cycle>
   /** What was measured over all its cycles, one sentence each. */
   figures?: () => readonly string[]
-  stop (): Promise<void>
+  stop(): Promise<void>
 }
 
 export interface Fault {

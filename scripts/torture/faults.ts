@@ -30,7 +30,7 @@ const SYNCS = 50
 const names = (agents: readonly Agent[]): string => agents.map(({ name }) => name).join(', ')
 
 /** In turn: the leader, all voters, one follower, all voters, both followers. */
-async function poweredTrial (
+async function poweredTrial(
   cleanup: Cleanup,
   kind: FileSystem,
   voters: number,
@@ -45,7 +45,7 @@ async function poweredTrial (
   }
   return {
     ledger,
-    async cycle (nth) {
+    async cycle(nth) {
       const victims = (await victimsOf(nth)).slice(0, agents.length)
       const wrong = await cutPower(cluster, victims.length === 0 ? agents : victims, nth * NUMBERS, chance)
       return { summary: `power cut of ${names(victims)} of ${voters}`, errors: wrong }
@@ -55,17 +55,21 @@ async function poweredTrial (
 }
 
 const power = (kind: FileSystem): Fault => ({
-  name: `power-${kind}`, unavailable: () => imagesUnavailable(kind), cyclesMax: 10,
+  name: `power-${kind}`,
+  unavailable: () => imagesUnavailable(kind),
+  cyclesMax: 10,
   start: (cleanup, chance) => poweredTrial(cleanup, kind, draw(chance, 4) === 0 ? 1 : 3, chance)
 })
 
 const cuts: Fault = {
-  name: 'cuts', unavailable: networkUnavailable, cyclesMax: 64,
-  async start (cleanup) {
+  name: 'cuts',
+  unavailable: networkUnavailable,
+  cyclesMax: 64,
+  async start(cleanup) {
     const cluster = await partitionCluster(cleanup)
     return {
       ledger: cluster.ledger,
-      async cycle (nth) {
+      async cycle(nth) {
         const cut = cutsOf(HOSTS, nth % 64)
         const { progressMs, terms, wrong } = await partition(cluster, cut, nth * NUMBERS)
         const links = cut.map(([from, to]) => `${from}>${to}`).join(' ') || 'nothing'
@@ -78,12 +82,14 @@ const cuts: Fault = {
 }
 
 const stop: Fault = {
-  name: 'stop', unavailable: () => false, cyclesMax: 20,
-  async start (cleanup) {
+  name: 'stop',
+  unavailable: () => false,
+  cyclesMax: 20,
+  async start(cleanup) {
     const cluster = await threeVoters(cleanup)
     return {
       ledger: cluster.ledger,
-      async cycle (nth) {
+      async cycle(nth) {
         const { progressMs, wrong } = await stopLeader(cluster, nth * NUMBERS)
         return { summary: `leader stopped: progress after ${progressMs.toFixed(0)} ms`, errors: wrong }
       },
@@ -93,18 +99,23 @@ const stop: Fault = {
 }
 
 const fsync: Fault = {
-  name: 'fsync', unavailable: () => tracingUnavailable() || imagesUnavailable('ext4'), cyclesMax: SYNCS,
-  async start (cleanup) {
+  name: 'fsync',
+  unavailable: () => tracingUnavailable() || imagesUnavailable('ext4'),
+  cyclesMax: SYNCS,
+  async start(cleanup) {
     const trial = new SyncFailures(cleanup)
     const ledger = newLedger()
     return {
       ledger,
-      async cycle (nth) {
-        const position = nth % SYNCS + 1
+      async cycle(nth) {
+        const position = (nth % SYNCS) + 1
         const { acknowledged, failed, code, wrong } = await trial.fail('fdatasync', position)
         for (let at = 0; at < acknowledged; at++) ledger.acknowledged.set(nth * NUMBERS + at, at)
         const file = failed === null ? 'none failed' : `failed ${failed.split('/').slice(-2).join('/')}`
-        return { summary: `sync ${position}: ${file}, ${acknowledged} acknowledged, exit ${code ?? 'none'}`, errors: wrong }
+        return {
+          summary: `sync ${position}: ${file}, ${acknowledged} acknowledged, exit ${code ?? 'none'}`,
+          errors: wrong
+        }
       },
       stop: async () => {}
     }
@@ -112,13 +123,15 @@ const fsync: Fault = {
 }
 
 const full: Fault = {
-  name: 'full', unavailable: () => imagesUnavailable('ext4'), cyclesMax: 1,
-  async start (cleanup, chance) {
+  name: 'full',
+  unavailable: () => imagesUnavailable('ext4'),
+  cyclesMax: 1,
+  async start(cleanup, chance) {
     const cluster = await smallDiskCluster(cleanup, draw(chance, 2) === 0 ? 1 : 3)
     const { fleet, agents, ledger, image, makeRoom } = cluster
     return {
       ledger,
-      async cycle (nth) {
+      async cycle(nth) {
         const [agent] = agents
         if (agent === undefined) throw new Error('a cluster has a machine')
         await fillDisk(cluster, agent, nth * NUMBERS)
@@ -141,7 +154,14 @@ const full: Fault = {
 
 /** By the name in `--faults`. */
 export const FAULTS: ReadonlyMap<string, readonly Fault[]> = new Map([
-  ['power', [power('ext4'), power('xfs')]], ['cuts', [cuts]], ['fsync', [fsync]], ['full', [full]], ['stop', [stop]],
-  ['roles', [roles]], ['imports', [imports]], ['address', [address]],
-  ['guests', [guests]], ['history', [history]]
+  ['power', [power('ext4'), power('xfs')]],
+  ['cuts', [cuts]],
+  ['fsync', [fsync]],
+  ['full', [full]],
+  ['stop', [stop]],
+  ['roles', [roles]],
+  ['imports', [imports]],
+  ['address', [address]],
+  ['guests', [guests]],
+  ['history', [history]]
 ])

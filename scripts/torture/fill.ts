@@ -12,7 +12,7 @@ import { appendNumbers, newLedger } from '../../test/support/writers.ts'
 const PAYLOAD_PAD = 'x'.repeat(220)
 
 /** @returns the number of appends that were not acknowledged */
-export async function fillLog (say: (line: string) => void, entries: number): Promise<number> {
+export async function fillLog(say: (line: string) => void, entries: number): Promise<number> {
   const fleet = new Fleet()
   const cleanup = new Cleanup()
   cleanup.add(() => fleet.killAll())
@@ -31,7 +31,9 @@ export async function fillLog (say: (line: string) => void, entries: number): Pr
       pad: PAYLOAD_PAD
     })
     const seconds = (performance.now() - began) / 1_000
-    say(`${ledger.acknowledged.size} of ${entries} entries acknowledged in ${seconds.toFixed(1)} s (${(entries / seconds).toFixed(0)}/s), ${ledger.refused.size} refused, ${ledger.unknown.size} unknown`)
+    say(
+      `${ledger.acknowledged.size} of ${entries} entries acknowledged in ${seconds.toFixed(1)} s (${(entries / seconds).toFixed(0)}/s), ${ledger.refused.size} refused, ${ledger.unknown.size} unknown`
+    )
     await until('a snapshot near the end', async () => (await a.client.status()).snapshotIndex > entries - 11_000)
     const d = await fleet.join('d', 'b', ['--voter'])
     await until('d to vote and agree', async () => {
@@ -40,7 +42,9 @@ export async function fillLog (say: (line: string) => void, entries: number): Pr
     })
     for (const { name, client } of [a, b, c, d]) {
       const { snapshotIndex, firstIndex, appliedIndex, agent } = await client.status()
-      say(`${name}: applied ${appliedIndex}, snapshot ${snapshotIndex}, first kept ${firstIndex}, rss ${(agent.rssBytes / 1e6).toFixed(0)} MB, log ${(agent.logBytes / 1e6).toFixed(0)} MB`)
+      say(
+        `${name}: applied ${appliedIndex}, snapshot ${snapshotIndex}, first kept ${firstIndex}, rss ${(agent.rssBytes / 1e6).toFixed(0)} MB, log ${(agent.logBytes / 1e6).toFixed(0)} MB`
+      )
     }
     return ledger.refused.size + ledger.unknown.size
   } finally {

@@ -18,8 +18,10 @@ const DELAY_MS = 4_000
 const SETTLED_MS = 300_000
 
 export const guests: Fault = {
-  name: 'guests', unavailable: guestsUnavailable, cyclesMax: 200,
-  async start (cleanup, chance) {
+  name: 'guests',
+  unavailable: guestsUnavailable,
+  cyclesMax: 200,
+  async start(cleanup, chance) {
     const cluster = new VmHosts(cleanup)
     await cluster.start()
     const define = async (...words: readonly string[]): Promise<string> =>
@@ -47,13 +49,13 @@ class GuestTrial {
   /** Names of the guests that were started. */
   readonly #running = new Set<string>()
 
-  constructor (cluster: VmHosts, chance: RandomSource) {
+  constructor(cluster: VmHosts, chance: RandomSource) {
     this.#cluster = cluster
     this.#chance = chance
   }
 
   /** Both guests go through all orders in turn. */
-  async cycle (nth: number) {
+  async cycle(nth: number) {
     const name = nth % 2 === 0 ? 'web' : 'box'
     const order = ORDERS[Math.floor(nth / 2) % ORDERS.length] ?? 'start'
     const victim = VICTIMS[draw(this.#chance, VICTIMS.length)] ?? 'role'
@@ -69,13 +71,15 @@ class GuestTrial {
   }
 
   /** The command may have been sent to what is killed. All orders can be repeated. */
-  async #order (name: string, order: string): Promise<void> {
+  async #order(name: string, order: string): Promise<void> {
     const confirmed = order === 'provision' ? ['--name', name] : []
-    await until(`the order to ${order} ${name}`, async () =>
-      await this.#cluster.hivemind('vm', order, name, ...confirmed, '--detach'))
+    await until(
+      `the order to ${order} ${name}`,
+      async () => await this.#cluster.hivemind('vm', order, name, ...confirmed, '--detach')
+    )
   }
 
-  async #kill (victim: typeof VICTIMS[number], name: string): Promise<string> {
+  async #kill(victim: (typeof VICTIMS)[number], name: string): Promise<string> {
     const { fleet } = this.#cluster
     const { items } = await fleet.agent('a').client.call('role-list')
     const holder = items.find(one => one.name === 'placement')?.holding[0]?.name ?? 'a'
@@ -91,30 +95,36 @@ class GuestTrial {
     return node
   }
 
-  async #rolePid (host: string): Promise<number> {
+  async #rolePid(host: string): Promise<number> {
     const { items } = await this.#cluster.fleet.agent(host).client.call('role-list')
     const pid = items.find(({ name }) => name === 'hypervisor')?.here?.pid ?? 0
     return pid !== 0 && isAlive(pid) ? pid : 0
   }
 
   /** @returns violations */
-  async #check (name: string, order: string): Promise<readonly string[]> {
+  async #check(name: string, order: string): Promise<readonly string[]> {
     if (order === 'start') this.#running.add(name)
     if (order === 'stop' || order === 'shutdown') this.#running.delete(name)
     const expected = this.#running.has(name) ? 'running' : 'stopped'
-    const { address } = await until(`${name} to be ${expected}`, async () => {
-      const found = await this.#cluster.guest(name)
-      return found.state === expected && found
-    }, SETTLED_MS)
-    await until(`one process for each of ${this.#running.size} guests`, async () =>
-      this.#cluster.processes().length === this.#running.size)
+    const { address } = await until(
+      `${name} to be ${expected}`,
+      async () => {
+        const found = await this.#cluster.guest(name)
+        return found.state === expected && found
+      },
+      SETTLED_MS
+    )
+    await until(
+      `one process for each of ${this.#running.size} guests`,
+      async () => this.#cluster.processes().length === this.#running.size
+    )
     const before = this.#addresses.get(name) ?? address
     this.#addresses.set(name, address)
     const errors = address === before ? [] : [`${name} had the address ${before}, and has ${address}`]
-    return expected === 'running' ? [...errors, ...await this.#checkAnswer(address, name, order)] : errors
+    return expected === 'running' ? [...errors, ...(await this.#checkAnswer(address, name, order))] : errors
   }
 
-  async #checkAnswer (address: string, name: string, order: string): Promise<readonly string[]> {
+  async #checkAnswer(address: string, name: string, order: string): Promise<readonly string[]> {
     const text = await this.#cluster.answer('a', address, name === 'web' ? /"name":"web"/ : /hello/)
     if (name !== 'web') return []
     if (order === 'provision') this.#writes = 0

@@ -25,8 +25,10 @@ printf 'Content-Type: application/json\\r\\n\\r\\n{"writes":%s}' $(/bin/busybox 
 `
 
 export const history: Fault = {
-  name: 'history', unavailable: guestsUnavailable, cyclesMax: 200,
-  async start (cleanup, chance) {
+  name: 'history',
+  unavailable: guestsUnavailable,
+  cyclesMax: 200,
+  async start(cleanup, chance) {
     const cluster = new VmHosts(cleanup)
     await cluster.start()
     const trial = new HistoryTrial(cluster, chance)
@@ -49,23 +51,28 @@ class HistoryTrial {
   readonly #writes = new Map<string, number>()
   readonly #addresses = new Map<string, string>()
 
-  constructor (cluster: VmHosts, chance: RandomSource) {
+  constructor(cluster: VmHosts, chance: RandomSource) {
     this.#cluster = cluster
     this.#chance = chance
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const image = join(this.#cluster.fleet.directory, 'counter.tar')
-    writeFileSync(image, dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '80', '-h', '/srv'] }, [[
-      { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-      { type: 'file', name: 'srv/cgi-bin/index.cgi', text: COUNTER }
-    ]]))
+    writeFileSync(
+      image,
+      dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '80', '-h', '/srv'] }, [
+        [
+          { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+          { type: 'file', name: 'srv/cgi-bin/index.cgi', text: COUNTER }
+        ]
+      ])
+    )
     await this.#run('a', `image import counter ${image}`)
     await this.#add('web', '--image demo --memory 96M --disk 64M')
     await this.#add('box-0', '--driver container --image counter --memory 64M')
   }
 
-  async cycle (nth: number): Promise<Cycle> {
+  async cycle(nth: number): Promise<Cycle> {
     const { fleet } = this.#cluster
     const disaster = DISASTERS[nth % DISASTERS.length] ?? 'restore'
     const backup = join(fleet.directory, `${nth}.hivebak`)
@@ -79,16 +86,16 @@ class HistoryTrial {
     return { summary: `${changes.join(', ')}; ${disaster}; adopted ${adopted.join(', ') || 'none'}`, errors }
   }
 
-  async #run (node: string, line: string): Promise<string> {
+  async #run(node: string, line: string): Promise<string> {
     return expectOk(await this.#cluster.fleet.run(node, line.split(' '))).stdout
   }
 
   /** A role may be on its way to another node. */
-  async #repeat (line: string): Promise<string> {
-    return await until(line, async () => await this.#run('a', line) || 'done', SETTLED_MS)
+  async #repeat(line: string): Promise<string> {
+    return await until(line, async () => (await this.#run('a', line)) || 'done', SETTLED_MS)
   }
 
-  async #add (name: string, options: string): Promise<void> {
+  async #add(name: string, options: string): Promise<void> {
     await this.#repeat(`vm define ${name} ${options} --network lan --hint a`)
     await this.#repeat(`vm start ${name}`)
     this.#writes.set(name, 0)
@@ -97,7 +104,7 @@ class HistoryTrial {
   }
 
   /** What the log will forget. */
-  async #change (nth: number): Promise<readonly string[]> {
+  async #change(nth: number): Promise<readonly string[]> {
     const { fleet } = this.#cluster
     const living = HOSTS.filter(host => fleet.agent(host).pid !== 0)
     const changes: string[] = []
@@ -120,18 +127,20 @@ class HistoryTrial {
     return [...changes, `define box-${nth + 1}`]
   }
 
-  async #reset (node: string): Promise<void> {
+  async #reset(node: string): Promise<void> {
     if (this.#cluster.fleet.agent(node).pid !== 0) await this.#cluster.fleet.kill(node)
     await this.#run(node, 'agent reset --yes')
   }
 
-  async #join (node: string, via: string): Promise<void> {
+  async #join(node: string, via: string): Promise<void> {
     const created = await until('a token', async () => await this.#run(via, 'join-token create --voter -o json'))
-    const { item: { token } } = JSON.parse(created) as { readonly item: { readonly token: string } }
+    const {
+      item: { token }
+    } = JSON.parse(created) as { readonly item: { readonly token: string } }
     await this.#cluster.fleet.join(node, via, ['--voter', '--token', token])
   }
 
-  async #rejoin (node: string): Promise<void> {
+  async #rejoin(node: string): Promise<void> {
     await this.#run('a', `cp remove ${node} --yes`)
     await this.#repeat(`node remove ${node} --yes --force --reason torture`)
     // It ends by itself, so there may be nothing to kill.
@@ -142,7 +151,7 @@ class HistoryTrial {
     await this.#join(node, 'a')
   }
 
-  async #replaceLog (disaster: 'restore' | 'recover' | 'lose', backup: string): Promise<void> {
+  async #replaceLog(disaster: 'restore' | 'recover' | 'lose', backup: string): Promise<void> {
     const { fleet } = this.#cluster
     const first = disaster === 'recover' ? 'c' : 'a'
     const lost = HOSTS.filter(node => node !== 'c' || disaster !== 'recover')
@@ -163,24 +172,28 @@ class HistoryTrial {
   }
 
   /** As the manual says. @returns the guests that needed it */
-  async #adopt (): Promise<readonly string[]> {
+  async #adopt(): Promise<readonly string[]> {
     await this.#repeat(`role enable hypervisor --on ${HOSTS.join()} --set reservedMiB=0`)
     const names = async (command: string): Promise<ReadonlyArray<Record<'name' | 'state', string>>> =>
       JSON.parse(await this.#run('a', `vm ${command} -o json`)).item
     const adopted: string[] = []
-    await until('all guests to have their nodes', async () => {
-      const kept = await names('disks')
-      if (kept.length > 0) await this.#run('a', 'vm adopt *')
-      adopted.push(...kept.map(({ name }) => name))
-      const settled = (await names('list')).filter(({ state }) => state === 'running' || state === 'stopped')
-      return kept.length === 0 && settled.length === this.#writes.size
-    }, SETTLED_MS)
+    await until(
+      'all guests to have their nodes',
+      async () => {
+        const kept = await names('disks')
+        if (kept.length > 0) await this.#run('a', 'vm adopt *')
+        adopted.push(...kept.map(({ name }) => name))
+        const settled = (await names('list')).filter(({ state }) => state === 'running' || state === 'stopped')
+        return kept.length === 0 && settled.length === this.#writes.size
+      },
+      SETTLED_MS
+    )
     await this.#repeat('vm start *')
     return adopted
   }
 
   /** Check what it has, and add to it. @returns violations */
-  async #write (name: string): Promise<readonly string[]> {
+  async #write(name: string): Promise<readonly string[]> {
     const address = this.#addresses.get(name) ?? ''
     const { writes } = JSON.parse(await this.#cluster.answer('a', address, /"writes"/)) as { readonly writes: number }
     const expected = this.#writes.get(name)

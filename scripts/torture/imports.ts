@@ -15,8 +15,10 @@ const VOTERS = ['a', 'b', 'c']
 const BUSY_LOOP = 'while kill -0 $PPID; do :; done'
 
 export const imports: Fault = {
-  name: 'imports', unavailable: () => false, cyclesMax: 5,
-  async start (cleanup) {
+  name: 'imports',
+  unavailable: () => false,
+  cyclesMax: 5,
+  async start(cleanup) {
     const fleet = new Fleet()
     cleanup.add(() => fleet.killAll())
     const users = new UserImports(fleet)
@@ -24,11 +26,13 @@ export const imports: Fault = {
     for (let count = 0; count < BUSY_LOOPS; count++) {
       // Linux may share the processors among sessions, so each loop gets its own, as each agent has.
       const loop = spawn('sh', ['-c', BUSY_LOOP], { stdio: 'ignore', detached: true })
-      cleanup.add(() => { loop.kill('SIGKILL') })
+      cleanup.add(() => {
+        loop.kill('SIGKILL')
+      })
     }
     return {
       ledger: newLedger(),
-      async cycle (nth) {
+      async cycle(nth) {
         const startMs = performance.now()
         const errors = await users.check(VOTERS[nth % VOTERS.length] ?? 'a', `user${nth}-`, USERS)
         return { summary: `${USERS} users in ${Math.round(performance.now() - startMs)} ms`, errors }

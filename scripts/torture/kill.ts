@@ -25,7 +25,7 @@ interface TestedCluster {
 }
 
 /** @returns the number of violations */
-export async function killCycles (say: Say, count: number, appends: number): Promise<number> {
+export async function killCycles(say: Say, count: number, appends: number): Promise<number> {
   const fleet = new Fleet()
   const cleanup = new Cleanup()
   cleanup.add(() => fleet.killAll())
@@ -43,7 +43,9 @@ export async function killCycles (say: Say, count: number, appends: number): Pro
     }
     for (let cycle = 1; cycle <= count; cycle++) broken += await killCycle(say, cluster, cycle, appends)
     broken += report(say, await checkLogs({ ...cluster, places: new Map(), last: null })) // The whole log once more.
-    say(`${count} cycles: ${ledger.acknowledged.size} acknowledged, ${ledger.refused.size} refused, ${ledger.unknown.size} unknown, ${broken} violations`)
+    say(
+      `${count} cycles: ${ledger.acknowledged.size} acknowledged, ${ledger.refused.size} refused, ${ledger.unknown.size} unknown, ${broken} violations`
+    )
   } finally {
     await fleet.stop()
     cleanup.run()
@@ -51,7 +53,7 @@ export async function killCycles (say: Say, count: number, appends: number): Pro
   return broken
 }
 
-async function killCycle (say: Say, cluster: TestedCluster, cycle: number, appends: number): Promise<number> {
+async function killCycle(say: Say, cluster: TestedCluster, cycle: number, appends: number): Promise<number> {
   const { fleet, agents, ledger } = cluster
   const leader = await fleet.leader()
   const all = cycle % 10 === 0
@@ -64,24 +66,33 @@ async function killCycle (say: Say, cluster: TestedCluster, cycle: number, appen
     await Promise.all(victims.map(agent => fleet.kill(agent.name)))
     if (all) await Promise.all(victims.map(agent => fleet.start(agent.name)))
   }
-  await appendNumbers(agents.filter(agent => all || agent !== leader).map(agent => agent.client), ledger, {
-    first: cycle * 1_000_000, count: appends, inFlight: IN_FLIGHT, deadlineMs: 60_000,
-    between: acknowledged => {
-      longestGapMs = Math.max(longestGapMs, performance.now() - lastAt)
-      lastAt = performance.now()
-      if (acknowledged >= half) killing ??= revive()
+  await appendNumbers(
+    agents.filter(agent => all || agent !== leader).map(agent => agent.client),
+    ledger,
+    {
+      first: cycle * 1_000_000,
+      count: appends,
+      inFlight: IN_FLIGHT,
+      deadlineMs: 60_000,
+      between: acknowledged => {
+        longestGapMs = Math.max(longestGapMs, performance.now() - lastAt)
+        lastAt = performance.now()
+        if (acknowledged >= half) killing ??= revive()
+      }
     }
-  })
+  )
   await killing
   if (!all) await fleet.start(leader.name)
   const broken = report(say, await checkLogs(cluster))
   const entries = cluster.last?.index ?? 0
-  say(`cycle ${cycle}: killed ${all ? 'all' : leader.name}, ${entries} entries on ${agents.length} members, longest pause ${longestGapMs.toFixed(0)} ms, ${broken === 0 ? 'ok' : 'FAILED'}`)
+  say(
+    `cycle ${cycle}: killed ${all ? 'all' : leader.name}, ${entries} entries on ${agents.length} members, longest pause ${longestGapMs.toFixed(0)} ms, ${broken === 0 ? 'ok' : 'FAILED'}`
+  )
   return broken
 }
 
 /** Compare the logs of all agents from the last checked entry on. @returns violations, one sentence each */
-async function checkLogs (cluster: TestedCluster): Promise<readonly string[]> {
+async function checkLogs(cluster: TestedCluster): Promise<readonly string[]> {
   const { agents, ledger, places, last } = cluster
   const logs = await convergedLogs(agents, agent => readLog(agent, last?.index))
   const [rows = []] = logs
@@ -95,7 +106,7 @@ async function checkLogs (cluster: TestedCluster): Promise<readonly string[]> {
   return [...logErrors(ledger, rows, places), ...differences]
 }
 
-function report (say: Say, broken: readonly string[]): number {
+function report(say: Say, broken: readonly string[]): number {
   for (const sentence of broken) say(`  broken: ${sentence}`)
   return broken.length
 }

@@ -11,18 +11,20 @@ import type { Cycle } from './fault.ts'
 const KINDS = ['kept-ports', 'random-ports'] as const
 
 /** A stage that cannot go on is the last one, and has the problems of the cluster among its errors. */
-export async function * runStages (kind: typeof KINDS[number], quietMs: number): AsyncIterable<Cycle> {
+export async function* runStages(kind: (typeof KINDS)[number], quietMs: number): AsyncIterable<Cycle> {
   const cleanup = new Cleanup()
   const site = new NatSite(cleanup, kind === 'random-ports' ? { kind } : {})
   try {
-    yield * (kind === 'random-ports' ? withRandomPorts : withKeptPorts)(site, quietMs)
+    yield* (kind === 'random-ports' ? withRandomPorts : withKeptPorts)(site, quietMs)
   } catch (error) {
-    yield { summary: 'the next stage breaks off', errors: [String(error), ...await site.problems().catch(() => [])] }
-  } finally { cleanup.run() }
+    yield { summary: 'the next stage breaks off', errors: [String(error), ...(await site.problems().catch(() => []))] }
+  } finally {
+    cleanup.run()
+  }
 }
 
 /** @param minutes - the quiet time of each site @returns the number of violations */
-export async function tortureNat (say: (line: string) => void, minutes: number): Promise<number> {
+export async function tortureNat(say: (line: string) => void, minutes: number): Promise<number> {
   const lacking = siteUnavailable()
   if (lacking !== false) throw new Error(`a site behind NAT ${lacking}`)
   let violations = 0

@@ -27,7 +27,10 @@ const SIGNALS = {
   'agent killed, role frozen': ['SIGKILL', 'SIGSTOP']
 } as const
 const FAULTS = [
-  'host cut off', 'host cut off, role frozen', ...Object.keys(SIGNALS) as Array<keyof typeof SIGNALS>, 'clocks stepped'
+  'host cut off',
+  'host cut off, role frozen',
+  ...(Object.keys(SIGNALS) as Array<keyof typeof SIGNALS>),
+  'clocks stepped'
 ] as const
 /** Calls of a holder before the next fault. */
 const STEADY_CALLS = 50
@@ -38,7 +41,7 @@ class HeldRole {
   readonly #holders: RoleHolders
   readonly fleet: Fleet
 
-  constructor (cleanup: Cleanup) {
+  constructor(cleanup: Cleanup) {
     this.#network = new Network(cleanup, HOSTS)
     this.fleet = new Fleet({}, name => ({
       address: this.#network.address(name),
@@ -49,13 +52,13 @@ class HeldRole {
     cleanup.add(() => this.fleet.killAll())
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.fleet.voters(HOSTS.length)
     await this.#holders.enable()
   }
 
   /** Inject a fault until the role works again, and wait for a healthy cluster. @returns all calls since then */
-  async inject (fault: typeof FAULTS[number]): Promise<readonly Call[]> {
+  async inject(fault: (typeof FAULTS)[number]): Promise<readonly Call[]> {
     const { length } = this.#holders.calls()
     const last = this.#holders.calls().at(-1)
     if (last === undefined) throw new Error('the role never worked')
@@ -69,32 +72,49 @@ class HeldRole {
     return this.#holders.calls().slice(length - 1)
   }
 
-  async #disturb (fault: typeof FAULTS[number], last: Call): Promise<void> {
+  async #disturb(fault: (typeof FAULTS)[number], last: Call): Promise<void> {
     const { node, pid } = last
     switch (fault) {
       case 'host cut off':
       case 'host cut off, role frozen':
         if (fault !== 'host cut off') process.kill(pid, 'SIGSTOP')
-        this.#network.cut(HOSTS.filter(host => host !== node).flatMap(host => [[host, node], [node, host]] as const))
-        try { await this.#holders.nextHolder() } finally { this.#network.cut([]) }
+        this.#network.cut(
+          HOSTS.filter(host => host !== node).flatMap(
+            host =>
+              [
+                [host, node],
+                [node, host]
+              ] as const
+          )
+        )
+        try {
+          await this.#holders.nextHolder()
+        } finally {
+          this.#network.cut([])
+        }
         return
       case 'clocks stepped':
         for (const host of HOSTS) this.#clocks.set(host, '+1h')
         await pause(2_000)
         for (const host of HOSTS) this.#clocks.set(host, '+0')
         return
-      default: return await this.#signal(SIGNALS[fault], last)
+      default:
+        return await this.#signal(SIGNALS[fault], last)
     }
   }
 
-  async #signal ([toAgent, toRole]: typeof SIGNALS[keyof typeof SIGNALS], { node, pid }: Call): Promise<void> {
+  async #signal([toAgent, toRole]: (typeof SIGNALS)[keyof typeof SIGNALS], { node, pid }: Call): Promise<void> {
     const agent = this.fleet.agent(node)
     if (toAgent !== null) process.kill(agent.pid, 'SIGSTOP') // It must not react to what happens to the role.
     if (toRole !== null) process.kill(pid, toRole)
     if (toAgent === null) {
       await until('another process of the role', async () => this.#holders.calls().at(-1)?.pid !== pid)
     } else if (toAgent === 'SIGSTOP') {
-      try { await this.#holders.nextHolder() } finally { process.kill(agent.pid, 'SIGCONT') }
+      try {
+        await this.#holders.nextHolder()
+      } finally {
+        process.kill(agent.pid, 'SIGCONT')
+      }
     } else {
       await this.fleet.kill(node)
       await this.#holders.nextHolder()
@@ -111,7 +131,7 @@ const quantile = (sorted: readonly number[], part: number): number =>
   sorted[Math.min(sorted.length - 1, Math.floor(part * sorted.length))] ?? 0
 
 /** The times without something, for each fault and all together. */
-export function pauseFigures (pauses: ReadonlyMap<string, readonly number[]>, what: string): readonly string[] {
+export function pauseFigures(pauses: ReadonlyMap<string, readonly number[]>, what: string): readonly string[] {
   const row = (name: string, all: readonly number[]): string => {
     const sorted = all.toSorted((one, other) => one - other)
     return `${name}: ${all.length} times, p50 ${quantile(sorted, 0.5)} ms, p99 ${quantile(sorted, 0.99)} ms without ${what}`
@@ -120,18 +140,20 @@ export function pauseFigures (pauses: ReadonlyMap<string, readonly number[]>, wh
 }
 
 export const roles: Fault = {
-  name: 'roles', unavailable: () => networkUnavailable() || clocksUnavailable(), cyclesMax: 200,
-  async start (cleanup) {
+  name: 'roles',
+  unavailable: () => networkUnavailable() || clocksUnavailable(),
+  cyclesMax: 200,
+  async start(cleanup) {
     const held = new HeldRole(cleanup)
     await held.start()
     const pauses = new Map<string, number[]>()
     return {
       ledger: newLedger(),
-      async cycle (nth) {
+      async cycle(nth) {
         const fault = FAULTS[nth % FAULTS.length] ?? FAULTS[0]
         const calls = await held.inject(fault)
         const ms = longestPause(calls)
-        pauses.set(fault, [...pauses.get(fault) ?? [], ms])
+        pauses.set(fault, [...(pauses.get(fault) ?? []), ms])
         return { summary: `${fault}: ${ms} ms without a call, ${calls.length} calls`, errors: overlaps(calls) }
       },
       figures: () => pauseFigures(pauses, 'a call'),

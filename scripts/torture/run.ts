@@ -16,14 +16,21 @@ export interface TortureOptions {
   readonly say: (line: string) => void
 }
 
-interface Tally { cycles: number, acknowledged: number, refused: number, unknown: number, broken: number }
+interface Tally {
+  cycles: number
+  acknowledged: number
+  refused: number
+  unknown: number
+  broken: number
+}
 
 /** @returns the number of violations */
-export async function torture (plan: TortureOptions): Promise<number> {
+export async function torture(plan: TortureOptions): Promise<number> {
   const end = performance.now() + plan.minutes * 60_000
   const able = plan.faults.filter(fault => isAvailable(fault, plan))
-  const tallies = new Map(able.map(({ name }) =>
-    [name, { cycles: 0, acknowledged: 0, refused: 0, unknown: 0, broken: 0 }]))
+  const tallies = new Map(
+    able.map(({ name }) => [name, { cycles: 0, acknowledged: 0, refused: 0, unknown: 0, broken: 0 }])
+  )
   const left = (fault: Fault): boolean =>
     performance.now() < end && (tallies.get(fault.name)?.cycles ?? 0) < (plan.cycles ?? Number.POSITIVE_INFINITY)
   for (let seed = plan.seed; able.some(left); seed++) {
@@ -36,15 +43,19 @@ export async function torture (plan: TortureOptions): Promise<number> {
   return [...tallies.values()].reduce((sum, { broken }) => sum + broken, 0)
 }
 
-function isAvailable (fault: Fault, { say }: TortureOptions): boolean {
+function isAvailable(fault: Fault, { say }: TortureOptions): boolean {
   const why = fault.unavailable()
   if (why !== false) say(`${fault.name}: skipped, ${why}`)
   return why === false
 }
 
 /** Run cycles of one fault on one cluster. */
-async function runFault (
-  fault: Fault, tally: Tally, seed: number, say: TortureOptions['say'], left: () => boolean
+async function runFault(
+  fault: Fault,
+  tally: Tally,
+  seed: number,
+  say: TortureOptions['say'],
+  left: () => boolean
 ): Promise<void> {
   const cleanup = new Cleanup()
   const chance: RandomSource = { prng: prng(seed) }

@@ -16,7 +16,10 @@ import { Fleet, until } from '../../test/support/fleet.ts'
 import { WebChanges } from './web-changes.ts'
 import { answerError, randomRequest, send } from './web-requests.ts'
 
-export interface TrafficOptions { readonly requests: number, readonly seed: number }
+export interface TrafficOptions {
+  readonly requests: number
+  readonly seed: number
+}
 
 const BALANCERS = 2
 const CLIENTS = 32
@@ -36,9 +39,7 @@ interface Counts {
 }
 
 /** @returns the number of violations */
-export async function tortureTraffic (
-  say: (line: string) => void, { requests, seed }: TrafficOptions
-): Promise<number> {
+export async function tortureTraffic(say: (line: string) => void, { requests, seed }: TrafficOptions): Promise<number> {
   const fleet = new Fleet()
   const cleanup = new Cleanup()
   cleanup.add(() => {
@@ -73,17 +74,19 @@ interface Run {
   readonly say: (line: string) => void
 }
 
-async function sendAll (run: Run, requests: number): Promise<void> {
+async function sendAll(run: Run, requests: number): Promise<void> {
   const agents = [new HttpAgent({ keepAlive: true }), new HttpsAgent({ keepAlive: true })] as const
   const { counts, changes, say } = run
   let nextLine = PROGRESS
-  await Promise.all(Array.from({ length: CLIENTS }, async (_, at) => {
-    while (counts.sent < requests) {
-      await ask(run, agents[at % 2] ?? agents[0])
-      if (counts.sent >= nextLine) say(resultOf(counts, changes))
-      while (counts.sent >= nextLine) nextLine += PROGRESS
-    }
-  }))
+  await Promise.all(
+    Array.from({ length: CLIENTS }, async (_, at) => {
+      while (counts.sent < requests) {
+        await ask(run, agents[at % 2] ?? agents[0])
+        if (counts.sent >= nextLine) say(resultOf(counts, changes))
+        while (counts.sent >= nextLine) nextLine += PROGRESS
+      }
+    })
+  )
   for (const agent of agents) agent.destroy()
 }
 
@@ -92,7 +95,7 @@ const resultOf = ({ sent, failed, repeated, wrong }: Counts, changes: WebChanges
   `${repeated} repeated on a new connection, ${wrong} wrong`
 
 /** Send one request, and again if nginx has closed the idle connection, as browsers do. */
-async function ask (run: Run, agent: HttpAgent | HttpsAgent): Promise<void> {
+async function ask(run: Run, agent: HttpAgent | HttpsAgent): Promise<void> {
   const { balancers, changes, chance, counts } = run
   const asked = randomRequest(chance, SERVICES, ++counts.sent)
   const balancer = balancers[draw(chance, balancers.length)] as Balancer
@@ -109,18 +112,24 @@ async function ask (run: Run, agent: HttpAgent | HttpsAgent): Promise<void> {
     else if (status !== 200 || error !== null) report(run, `status ${status}: ${error}`)
     else if (certificate !== null && !changes.hasCertificate(certificate))
       report(run, `an unknown certificate, ${certificate}`)
-  } catch (error) { report(run, `${asked.method} /${asked.service}${asked.rest}: ${(error as Error).message}`) }
+  } catch (error) {
+    report(run, `${asked.method} /${asked.service}${asked.rest}: ${(error as Error).message}`)
+  }
 }
 
-function report ({ counts, say }: Pick<Run, 'counts' | 'say'>, error: string): void {
+function report({ counts, say }: Pick<Run, 'counts' | 'say'>, error: string): void {
   if (++counts.wrong <= PRINTED_MAX) say(`  broken: ${error}`)
 }
 
 /** A request that may not be repeated fails with its instance: the log of nginx has the one that it was sent to. */
-async function checkFailures (run: Run): Promise<void> {
-  const { balancers, changes, counts: { failed } } = run
-  const readLog = (): string => balancers.map(({ agent: { dataDir } }) =>
-    readFileSync(join(dataDir, 'roles/nginx/access.log'), 'utf8')).join('')
+async function checkFailures(run: Run): Promise<void> {
+  const {
+    balancers,
+    changes,
+    counts: { failed }
+  } = run
+  const readLog = (): string =>
+    balancers.map(({ agent: { dataDir } }) => readFileSync(join(dataDir, 'roles/nginx/access.log'), 'utf8')).join('')
   const log = await until('the log of all requests', async () => {
     const text = readLog()
     return [...failed.keys()].every(id => text.includes(id)) && text

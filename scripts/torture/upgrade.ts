@@ -20,7 +20,7 @@ const VOTERS = ['a', 'b', 'c'] as const
 const DEADLINE_MS = 60_000
 
 /** @returns the number of violations: acknowledged writes that are missing in a log, and others */
-export async function upgradeCluster (say: (line: string) => void, commit: string): Promise<number> {
+export async function upgradeCluster(say: (line: string) => void, commit: string): Promise<number> {
   const old = oldRelease(commit)
   if (old === null) throw new Error(`the history does not contain ${commit}; fetch all of it (git fetch --unshallow)`)
   const directory = mkdtempSync(join(tmpdir(), 'hm-upgrade-'))
@@ -47,8 +47,10 @@ export async function upgradeCluster (say: (line: string) => void, commit: strin
     const errors = await errorsIn(name => on(HIVEMIND, name, 'log', 'export'), ledger)
     for (const error of errors) say(error)
     say(`longest pause of all writes: ${pauseMs.toFixed(0)} ms`)
-    say(`${ledger.acknowledged.size} acknowledged, ${ledger.refused.size} refused, ${ledger.unknown.size} unknown; ` +
-      `${errors.length} missing or wrong in the logs`)
+    say(
+      `${ledger.acknowledged.size} acknowledged, ${ledger.refused.size} refused, ${ledger.unknown.size} unknown; ` +
+        `${errors.length} missing or wrong in the logs`
+    )
     return errors.length
   } finally {
     for (const name of VOTERS) await run(['agent', 'stop', '--data-dir', dataDir(name)], HIVEMIND)
@@ -57,12 +59,15 @@ export async function upgradeCluster (say: (line: string) => void, commit: strin
 }
 
 /** Check the log of every voter once it has all acknowledged writes. @returns one sentence for each error */
-async function errorsIn (exportLog: (name: string) => Promise<string>, ledger: Ledger): Promise<readonly string[]> {
+async function errorsIn(exportLog: (name: string) => Promise<string>, ledger: Ledger): Promise<readonly string[]> {
   const end = Math.max(...ledger.acknowledged.values())
   const errors: string[] = []
   for (const name of VOTERS) {
     const rows = await until(`${name} to have all entries`, async () => {
-      const all = (await exportLog(name)).trim().split('\n').map(line => JSON.parse(line) as Row)
+      const all = (await exportLog(name))
+        .trim()
+        .split('\n')
+        .map(line => JSON.parse(line) as Row)
       return (all.at(-1)?.index ?? 0) >= end && all
     })
     errors.push(...logErrors(ledger, rows).map(error => `${name}: ${error}`))
@@ -70,7 +75,7 @@ async function errorsIn (exportLog: (name: string) => Promise<string>, ledger: L
   return errors
 }
 
-async function startVoters (on: (name: string, ...words: readonly string[]) => Promise<string>): Promise<void> {
+async function startVoters(on: (name: string, ...words: readonly string[]) => Promise<string>): Promise<void> {
   const [first, ...others] = VOTERS
   const address = `127.0.0.1:${await freePort()}`
   await on(first, 'init', '--name', first, '--listen', address, '--cluster', 'upgraded')

@@ -7,11 +7,13 @@ const [, , service = ''] = process.argv
 
 const server = createServer((asked, answer) => {
   const digest = createHash('sha256')
-  asked.on('data', part => digest.update(part)).on('end', () => {
-    const { method, url, headers } = asked
-    const text = JSON.stringify({ service, method, url, host: headers.host, body: digest.digest('hex') })
-    // Some answers take long enough for the instance to be killed meanwhile.
-    if (url?.includes('slow') === true) setTimeout(() => answer.end(text), 50)
-    else answer.end(text)
-  })
+  asked
+    .on('data', part => digest.update(part))
+    .on('end', () => {
+      const { method, url, headers } = asked
+      const text = JSON.stringify({ service, method, url, host: headers.host, body: digest.digest('hex') })
+      // Some answers take long enough for the instance to be killed meanwhile.
+      if (url?.includes('slow') === true) setTimeout(() => answer.end(text), 50)
+      else answer.end(text)
+    })
 }).listen(0, '127.0.0.1', () => console.log((server.address() as AddressInfo).port))

@@ -26,12 +26,13 @@ const BODIES = [0, 1, 1_000, 8_192, 16_384, 100_000].map(size => Buffer.alloc(si
 const DIGESTS = new Map<Buffer, string>(BODIES.map(body => [body, createHash('sha256').update(body).digest('hex')]))
 const NO_BODY = BODIES[0] as Buffer
 
-export function randomRequest (chance: RandomSource, services: readonly string[], nth: number): WebRequest {
+export function randomRequest(chance: RandomSource, services: readonly string[], nth: number): WebRequest {
   const method = draw(chance, 4) === 0 ? 'POST' : 'GET'
   return {
-    service: services[draw(chance, services.length)] ?? '', method,
+    service: services[draw(chance, services.length)] ?? '',
+    method,
     rest: `/${draw(chance, 10) === 0 ? 'slow' : 'quick'}/${draw(chance, 1_000)}?n=${nth}`,
-    body: method === 'GET' ? NO_BODY : BODIES[draw(chance, BODIES.length)] ?? NO_BODY
+    body: method === 'GET' ? NO_BODY : (BODIES[draw(chance, BODIES.length)] ?? NO_BODY)
   }
 }
 
@@ -40,25 +41,38 @@ export function randomRequest (chance: RandomSource, services: readonly string[]
  *
  * @param versions - of the route that nginx may have had: the path `/red` becomes `/red-VERSION`
  */
-export function answerError (
-  { service, method, rest, body }: WebRequest, text: string, versions: readonly [from: number, to: number]
+export function answerError(
+  { service, method, rest, body }: WebRequest,
+  text: string,
+  versions: readonly [from: number, to: number]
 ): string | null {
-  const expected = (version: number): string => JSON.stringify({
-    service, method, url: `/${service}-${version}${rest}`, host: HOST, body: DIGESTS.get(body)
-  })
+  const expected = (version: number): string =>
+    JSON.stringify({
+      service,
+      method,
+      url: `/${service}-${version}${rest}`,
+      host: HOST,
+      body: DIGESTS.get(body)
+    })
   for (let version = versions[0]; version <= versions[1]; version++) if (text === expected(version)) return null
   return `expected ${expected(versions[0])} to version ${versions[1]}, found ${text.slice(0, 300)}`
 }
 
-export interface WebServer { readonly host: string, readonly port: number, readonly httpsPort: number }
+export interface WebServer {
+  readonly host: string
+  readonly port: number
+  readonly httpsPort: number
+}
 
 /**
  * Send a request, by HTTPS with an agent for that.
  *
  * @throws when the connection ends; `isReused` tells whether it had been idle, so that clients ask again
  */
-export async function send (
-  { host, port, httpsPort }: WebServer, { service, method, rest, body }: WebRequest, agent: HttpAgent | Agent | false
+export async function send(
+  { host, port, httpsPort }: WebServer,
+  { service, method, rest, body }: WebRequest,
+  agent: HttpAgent | Agent | false
 ): Promise<WebAnswer> {
   return await new Promise((resolve, reject) => {
     const headers = { host: HOST, 'content-length': body.length }
@@ -66,13 +80,19 @@ export async function send (
     const answered = (answer: IncomingMessage): void => {
       let text = ''
       const certificate = (answer.socket as TLSSocket).getPeerCertificate?.().serialNumber ?? null
-      answer.setEncoding('utf8').on('data', part => { text += part }).on('error', reject)
+      answer
+        .setEncoding('utf8')
+        .on('data', part => {
+          text += part
+        })
+        .on('error', reject)
         .on('end', () => resolve({ status: answer.statusCode ?? 0, text, certificate }))
     }
-    const asked = agent instanceof Agent
-      // Each answer is compared with the certificates that were imported.
-      ? requestSecurely({ ...options, port: httpsPort, servername: HOST, rejectUnauthorized: false }, answered)
-      : request({ ...options, port }, answered)
+    const asked =
+      agent instanceof Agent
+        ? // Each answer is compared with the certificates that were imported.
+          requestSecurely({ ...options, port: httpsPort, servername: HOST, rejectUnauthorized: false }, answered)
+        : request({ ...options, port }, answered)
     asked.on('error', error => reject(Object.assign(error, { isReused: asked.reusedSocket }))).end(body)
   })
 }

@@ -42,7 +42,8 @@ t.test('on a new cluster, plan shows what is exposed, and apply enables no role 
   await cluster.fleet.voters(HOSTS.length)
   const file = shop.write('1')
   t.match(await cluster.run(['plan', '-f', file]), {
-    code: 0, stdout: /web +add +3.*exposed: shop.test\/ .* web:8000, to everybody.*role enable nginx/s
+    code: 0,
+    stdout: /web +add +3.*exposed: shop.test\/ .* web:8000, to everybody.*role enable nginx/s
   })
   t.match(await cluster.run(['apply', '-f', file, '--builder', 'buildah']), { code: 6, stderr: /Add --yes/ })
   t.same((await cluster.living.client.call('role-list', {})).items, [])
@@ -53,7 +54,13 @@ t.test('one command enables the roles, builds, migrates and serves on all nodes'
   t.match({ code, ...rollout }, { code: 0, outcome: 'serving', release: 1 }, stderr)
   for (const address of cluster.addresses) t.same(await get(address, WEB), { status: 200, body: '1' })
   const { replicas } = await cluster.status(APP)
-  t.same(replicas.filter(({ service }) => service === 'web').map(({ node }) => node).sort(), HOSTS)
+  t.same(
+    replicas
+      .filter(({ service }) => service === 'web')
+      .map(({ node }) => node)
+      .sort(),
+    HOSTS
+  )
   t.same(await migrationsAt(first), ['1'])
   load = new Load(cluster.addresses, WEB)
 })
@@ -76,13 +83,16 @@ t.test('a version that crashes is rolled back, and an operator on a laptop sees 
   const laptop = async (words: readonly string[], input = ''): Promise<CommandResult> =>
     await run([...words, '--timeout', '60s'], undefined, { env, input })
   const body = { on: true, listen: `${first}:7443` }
-  const { item: { url, pin } } = await cluster.fleet.agent('a').client.call('https-set', { body })
+  const {
+    item: { url, pin }
+  } = await cluster.fleet.agent('a').client.call('https-set', { body })
   const token = await cluster.hivemind('access-token', 'create', 'laptop', '--permission', 'operator')
   mkdirSync(env.HOME)
   expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
   expectOk(await laptop(['auth', 'login'], token))
   t.match(await laptop(['apply', '-f', shop.write('3', 'crash'), '--builder', 'buildah']), {
-    code: 1, stdout: /release 3 of shop was rolled back, and release 2 serves: .*\n {2}cannot read the settings\n/s
+    code: 1,
+    stdout: /release 3 of shop was rolled back, and release 2 serves: .*\n {2}cannot read the settings\n/s
   })
 })
 
@@ -98,7 +108,7 @@ t.test('a clone gets each write, reaches the real database in no way, and is pro
   await until('the clone', async () => /answers were compared/.test((await cluster.status(APP)).shadow?.note ?? ''))
   for (const address of cluster.addresses) await get(address, WEB, '/cgi-bin/order?during', 'POST')
   const ORDERS = 'before\nduring\nduring\nduring\n'
-  await until('the orders in the clone', async () => await inside(clone, 'cat /data/orders') === ORDERS)
+  await until('the orders in the clone', async () => (await inside(clone, 'cat /data/orders')) === ORDERS)
   const { items } = await cluster.living.client.call('resource-list', { query: { kind: 'network-address' } })
   const balancers = [...cluster.addresses, ...items.map(({ definition }) => String(definition['address']))]
   const ways = [`${(await inside(real, 'hostname -i')).trim()}:8000`, ...balancers]
@@ -125,7 +135,7 @@ t.test('a renamed service has taken over its route, and the output of the migrat
 t.test('no request has failed, and each migration has run once', async t => {
   await load?.stop()
   t.same(load?.failures, [])
-  t.same([...load?.answers.keys() ?? []], ['1', '2', '4'])
+  t.same([...(load?.answers.keys() ?? [])], ['1', '2', '4'])
   t.same(await migrationsAt(first), ['1', '2', '3', '4'])
 })
 
@@ -137,36 +147,48 @@ t.test('remove ends all containers, and keeps the volume', async t => {
 
 t.test('each replica that there ever was goes back to who applied its release, or to a failed check', async t => {
   // An agent waits only two seconds for its index, and then answers with what it has.
-  const why = async (object: string): Promise<readonly Explanation[]> => await until('a whole answer', async () => {
-    const { items } = await cluster.living.client.call('why', { query: { object } })
-    return !items.some(({ notes }) => notes.join().includes('still reading its log')) && items
-  })
-  const replicas = (await readLog(cluster.living)).flatMap(({ type, payload }) => resourceIn(type, payload) ?? [])
+  const why = async (object: string): Promise<readonly Explanation[]> =>
+    await until('a whole answer', async () => {
+      const { items } = await cluster.living.client.call('why', { query: { object } })
+      return !items.some(({ notes }) => notes.join().includes('still reading its log')) && items
+    })
+  const replicas = (await readLog(cluster.living))
+    .flatMap(({ type, payload }) => resourceIn(type, payload) ?? [])
     .filter(({ kind, name }) => kind === 'vm' && name.startsWith(`${APP}.`))
   const told = (await Promise.all(replicas.map(async ({ id }) => await why(id)))).flat()
   t.ok(told.length > 10)
-  t.same(otherEnds(told, [
-    /^person: .* (root on node \w+|the token laptop) (ordered|scaled|gave) .* app\/shop/,
-    /^measurement: .* hivemind-deployer gave up release 3 of app\/shop: /,
-    /^measurement: .* placement changed (it|\S+): it has ended/
-  ]), [])
+  t.same(
+    otherEnds(told, [
+      /^person: .* (root on node \w+|the token laptop) (ordered|scaled|gave) .* app\/shop/,
+      /^measurement: .* hivemind-deployer gave up release 3 of app\/shop: /,
+      /^measurement: .* placement changed (it|\S+): it has ended/
+    ]),
+    []
+  )
   const createdBy = (name: string): string | undefined =>
-    told.filter(({ object }) => object === `vm/${name}`).flatMap(endsOf).at(-1)
+    told
+      .filter(({ object }) => object === `vm/${name}`)
+      .flatMap(endsOf)
+      .at(-1)
   t.match(createdBy('shop.web.1.1'), /root on node \w+ ordered release 1 of app\/shop\.$/)
   t.match(createdBy('shop.web.3.1'), /the token laptop ordered release 3 of app\/shop\.$/)
 })
 
 t.test('a global service on each node reaches another application by name, and its own names come first', async t => {
   const deploy = async (name: string, keys: string, network: string): Promise<void> => {
-    writeFileSync(shop.file, `name: ${name}
+    writeFileSync(
+      shop.file,
+      `name: ${name}
 services:
   web: { build: image, mem_limit: 32M, storage_opt: { size: 64M }, init: true, ${keys} }
-networks: { default: ${network} }`)
+networks: { default: ${network} }`
+    )
     t.match(await cluster.apply(shop.file), { code: 0, rollout: { outcome: 'serving' } })
   }
   const serve = (text: string): string => `command: [sh, -c, "echo ${text} > index.html; exec httpd -f"]`
   await deploy('stock', `${serve('stock')}, container_name: inventory`, '{ name: backend }')
-  const check = 'wget -q -O - http://inventory | grep stock && ' +
+  const check =
+    'wget -q -O - http://inventory | grep stock && ' +
     'for nth in 1 2 3 4 5 6 7 8; do wget -q -O - http://web | grep till || exit 1; done'
   const keys = `${serve('till')}, deploy: { mode: global }, healthcheck: { test: "${check}", start_period: 5m }`
   await deploy('till', keys, '{ name: backend, external: true }')

@@ -27,8 +27,14 @@ t.teardown(() => cleanup.run())
 
 const photo = randomBytes(30_000_001)
 const service = {
-  image: 'box', command: ['/sleep', '600'], mem_limit: '32M', read_only: true, cap_drop: ['ALL'],
-  stop_signal: 'SIGKILL', volumes: ['data:/app/data', './site:/site:ro'], tmpfs: ['/app/cache']
+  image: 'box',
+  command: ['/sleep', '600'],
+  mem_limit: '32M',
+  read_only: true,
+  cap_drop: ['ALL'],
+  stop_signal: 'SIGKILL',
+  volumes: ['data:/app/data', './site:/site:ro'],
+  tmpfs: ['/app/cache']
 }
 const home = t.testdir({
   'box.tar': dockerArchive({}, [[{ type: 'file', name: 'sleep', text: readFileSync('/bin/busybox') }]]),

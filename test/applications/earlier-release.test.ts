@@ -52,14 +52,17 @@ t.test('a release that records its variables can be ordered before the upgrade i
   t.match(await shop.apply(), { code: 0, stdout: /release 2 of shop serves/ })
 })
 
-t.test('variables are stored after the upgrade, reach the release with one apply, and shut older clients out', async t => {
-  const store = async () => await shop.type(['app', 'env', 'set', 'shop', '--file', shop.pathOf('.env')])
-  t.match(await store(), { code: 6, stderr: /hivemind upgrade finish/ })
-  expectOk(await shop.type(['upgrade', 'finish']))
-  t.match(await shop.apply(), { code: 0, stdout: /release 2: nothing changes/ })
-  t.match(await store(), { code: 0, stdout: /one hivemind apply is needed/ })
-  const older = ['apply', '-f', shop.pathOf('compose.yaml'), '--data-dir', cluster.living.dataDir]
-  t.match(await run(older, old?.hivemind), { code: 6, stderr: /has stored variables/ })
-  rmSync(shop.pathOf('.env'))
-  t.match(await shop.apply(), { code: 0, stdout: /^db +keep .*release 3 of shop serves/ms })
-})
+t.test(
+  'variables are stored after the upgrade, reach the release with one apply, and shut older clients out',
+  async t => {
+    const store = async () => await shop.type(['app', 'env', 'set', 'shop', '--file', shop.pathOf('.env')])
+    t.match(await store(), { code: 6, stderr: /hivemind upgrade finish/ })
+    expectOk(await shop.type(['upgrade', 'finish']))
+    t.match(await shop.apply(), { code: 0, stdout: /release 2: nothing changes/ })
+    t.match(await store(), { code: 0, stdout: /one hivemind apply is needed/ })
+    const older = ['apply', '-f', shop.pathOf('compose.yaml'), '--data-dir', cluster.living.dataDir]
+    t.match(await run(older, old?.hivemind), { code: 6, stderr: /has stored variables/ })
+    rmSync(shop.pathOf('.env'))
+    t.match(await shop.apply(), { code: 0, stdout: /^db +keep .*release 3 of shop serves/ms })
+  }
+)

@@ -31,11 +31,14 @@ const home = t.testdir({
   'box.tar': dockerArchive({}, [[{ type: 'file', name: 'sleep', text: readFileSync('/bin/busybox') }]]),
   'compose.yaml': JSON.stringify({
     services: {
-      web: { ...service, volumes: ['db:/db', 'files:/files'] }, reader: { ...service, volumes: ['files:/files:ro'] }
+      web: { ...service, volumes: ['db:/db', 'files:/files'] },
+      reader: { ...service, volumes: ['files:/files:ro'] }
     },
     volumes: { db: volume, files: volume }
   }),
-  db: {}, tree: {}, empty: {}
+  db: {},
+  tree: {},
+  empty: {}
 })
 const app = async (verb: string, ...words: readonly string[]) => await cluster.run(['app', verb, 'shop', ...words])
 const copy = async (...words: readonly string[]) => await app('cp', '--archive', ...words)
@@ -47,7 +50,7 @@ t.before(async () => {
   expectOk(await cluster.apply(`${home}/compose.yaml`, ['--yes', '-p', 'shop', '--no-start']))
 })
 
-async function countOrders (folder: string): Promise<unknown> {
+async function countOrders(folder: string): Promise<unknown> {
   expectOk(await copy('web:/db', `${home}/${folder}`))
   const database = new DatabaseSync(`${home}/${folder}/shop.db`)
   try {
@@ -94,7 +97,8 @@ t.test('a tree differs after its way in and out only by the ACLs and attributes 
   expectOk(await copy(`${home}/db`, 'web:/files/payroll'))
   mkdirSync(`${home}/payroll`)
   t.match(await copy(`${home}/payroll`, 'web:/files/payroll'), {
-    code: 0, stderr: /warning: .* the copy is in \/files\/payroll\/payroll\. /
+    code: 0,
+    stderr: /warning: .* the copy is in \/files\/payroll\/payroll\. /
   })
   t.match(await copy('--delete', `${home}/tree/.`, 'web:/files'), { code: 0, stderr: DROPPED })
   t.match(await copy('web:/files', `${home}/back`), { code: 0, stderr: OUTWARD })
@@ -102,8 +106,9 @@ t.test('a tree differs after its way in and out only by the ACLs and attributes 
     runSystem('rsync', options, '--delete', `${home}/tree/`, `${home}/back/`).split('\n').filter(Boolean)
   t.strictSame(differences('-niaHAXc'), ['.f...p...a. payroll', '.f........x tagged', '.d.......a. photos/'])
   t.ok(statSync(`${home}/back/sparse`).blocks < 64)
-  const mayRead = (path: string): boolean => spawnSync('setpriv',
-    ['--reuid=7', '--regid=6', '--clear-groups', 'cat', path], { cwd: `${home}/back` }).status === 0
+  const mayRead = (path: string): boolean =>
+    spawnSync('setpriv', ['--reuid=7', '--regid=6', '--clear-groups', 'cat', path], { cwd: `${home}/back` }).status ===
+    0
   t.strictSame(['payroll', 'tagged'].map(mayRead), [false, true])
 })
 
@@ -112,11 +117,13 @@ t.test('--delete is refused wherever it could destroy more than was meant', asyn
   t.match(await app('cp', '--delete', `${home}/db/.`, 'web:/db'), { code: 2, stderr: /needs --archive/ })
   t.match(await copy('--delete', 'web:/db/.', `${home}/tree`), { code: 2, stderr: /only into a service/ })
   t.match(await copy('--delete', `${home}/empty/.`, 'web:/db'), {
-    code: 1, stderr: /has no files, so --delete would delete everything\n +state +nothing was changed/
+    code: 1,
+    stderr: /has no files, so --delete would delete everything\n +state +nothing was changed/
   })
   t.match(await copy(`${home}/missing`, 'web:/db'), { code: 1, stderr: /state +nothing was changed/ })
   t.match(await copy('--delete', `${home}/db/`, 'web:/files/db'), {
-    code: 2, stderr: `: hivemind app cp shop ${home}/db/. web:/files/db --archive --delete\n`
+    code: 2,
+    stderr: `: hivemind app cp shop ${home}/db/. web:/files/db --archive --delete\n`
   })
   expectOk(await app('start', '--wait', '2m'))
   t.match(await copy('--delete', `${home}/db/.`, 'web:/files'), { code: 6, stderr: /hivemind app stop shop web/ })

@@ -20,14 +20,19 @@ wait
   'cgi-bin/read': `#!/bin/sh\n${HEAD}\ncat "/uploads/$QUERY_STRING"\n`
 }
 
-export interface GalleryOptions { readonly isConcurrent: boolean, readonly startSeconds: number }
+export interface GalleryOptions {
+  readonly isConcurrent: boolean
+  readonly startSeconds: number
+}
 
 /** @returns the Compose file */
-export function writeGallery (shop: Shop, version: string, { isConcurrent, startSeconds }: GalleryOptions): string {
+export function writeGallery(shop: Shop, version: string, { isConcurrent, startSeconds }: GalleryOptions): string {
   const site = join(dirname(shop.file), 'gallery')
   mkdirSync(join(site, 'cgi-bin'), { recursive: true })
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(site, name), text, { mode: 0o755 })
-  writeFileSync(`${site}.yaml`, `name: gallery
+  writeFileSync(
+    `${site}.yaml`,
+    `name: gallery
 services:
   web:
     build: image
@@ -39,7 +44,8 @@ services:
     x-hivemind: { route: ${GALLERY}, port: 8000, max_body: 1m, response_timeout: 2m }
 volumes:
   uploads: { x-hivemind: { size: 64m, concurrent: ${isConcurrent} } }
-`)
+`
+  )
   return `${site}.yaml`
 }
 

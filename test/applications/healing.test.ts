@@ -28,7 +28,9 @@ const { file } = new Shop(cluster.fleet.directory)
 t.teardown(() => cleanup.run())
 
 // The page of `web` has a line for each of its starts, which says whether `db` answered then.
-writeFileSync(file, `name: ${APP}
+writeFileSync(
+  file,
+  `name: ${APP}
 x-base: &base
   build: image
   mem_limit: 32M
@@ -50,23 +52,36 @@ services:
         { wget -q -O - http://db:8000/ || echo down; } >> index.html; httpd -f -p 8000 & wait
     depends_on: { db: { condition: service_healthy } }
     x-hivemind: { route: ${WEB}, port: 8000 }
-`)
+`
+)
 
 /** The fleet adds options at the end, which only a shell ignores. */
-const exec = async (script: string) => await cluster.fleet.run('a', [
-  'app', 'exec', APP, 'web', '--data-dir', cluster.fleet.agent('a').dataDir, '--timeout', '60s',
-  '--', 'sh', '-c', script
-])
+const exec = async (script: string) =>
+  await cluster.fleet.run('a', [
+    'app',
+    'exec',
+    APP,
+    'web',
+    '--data-dir',
+    cluster.fleet.agent('a').dataDir,
+    '--timeout',
+    '60s',
+    '--',
+    'sh',
+    '-c',
+    script
+  ])
 
 const web = async (): Promise<ReplicaStatus | undefined> =>
   (await cluster.status(APP)).replicas.find(({ service }) => service === 'web')
 
 /** @returns what the page says once it has so many lines */
-const awaitStarts = async (count: number): Promise<readonly string[]> => await until('the site', async () => {
-  const { status, body } = await get(cluster.network.ip('a'), WEB)
-  const lines = body.trim().split('\n')
-  return status === 200 && lines.length >= count && lines
-})
+const awaitStarts = async (count: number): Promise<readonly string[]> =>
+  await until('the site', async () => {
+    const { status, body } = await get(cluster.network.ip('a'), WEB)
+    const lines = body.trim().split('\n')
+    return status === 200 && lines.length >= count && lines
+  })
 
 t.before(async () => {
   await cluster.fleet.init('a')

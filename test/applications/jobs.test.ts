@@ -26,7 +26,9 @@ const cluster = new AppHosts(cleanup)
 const { file } = new Shop(cluster.fleet.directory)
 t.teardown(() => cleanup.run())
 
-writeFileSync(file, `name: ${APP}
+writeFileSync(
+  file,
+  `name: ${APP}
 x-base: &base { build: image, mem_limit: 64M, storage_opt: { size: 64M }, stop_grace_period: 1s }
 services:
   db:
@@ -44,18 +46,29 @@ services:
     command: ["sh", "-c", "echo FATAL: no lock; sleep 1000"]
     x-hivemind: { schedule: "0 0 29 2 *", timeout: 2s }
 volumes: { data: { x-hivemind: { size: 64M } } }
-`)
+`
+)
 
-const runWords = (...words: readonly string[]): string[] =>
-  ['app', 'run', '--data-dir', cluster.living.dataDir, '--timeout', '60s', APP, 'db', ...words]
+const runWords = (...words: readonly string[]): string[] => [
+  'app',
+  'run',
+  '--data-dir',
+  cluster.living.dataDir,
+  '--timeout',
+  '60s',
+  APP,
+  'db',
+  ...words
+]
 const shell = async (script: string, options: readonly string[] = [], input = ''): Promise<CommandResult> =>
   await run(runWords(...options, '--', 'sh', '-c', script), undefined, { input })
 
 /** The last run of a service, once it has ended. */
-const result = async (service: string): Promise<RunStatus> => await until('the end of the run', async () => {
-  const [last] = await cluster.runs(APP, service)
-  return last !== undefined && !isOpenRun(last) && last
-})
+const result = async (service: string): Promise<RunStatus> =>
+  await until('the end of the run', async () => {
+    const [last] = await cluster.runs(APP, service)
+    return last !== undefined && !isOpenRun(last) && last
+  })
 const outputOf = async ({ replica }: RunStatus): Promise<string> =>
   await cluster.hivemind('app', 'logs', APP, '--replica', replica)
 
@@ -108,7 +121,8 @@ t.test('a command ends with its client', async t => {
 t.test('a detached command goes on until it is cancelled, and its output stays', async t => {
   expectOk(await shell('echo began; sleep 1000', ['--detach']))
   const { run } = await until('its start', async () =>
-    (await cluster.runs(APP, 'db')).find(one => isOpenRun(one) && one.guest !== undefined))
+    (await cluster.runs(APP, 'db')).find(one => isOpenRun(one) && one.guest !== undefined)
+  )
   await cluster.hivemind('app', 'cancel', APP, 'db', String(run))
   const ended = await result('db')
   t.match([ended.state, await outputOf(ended)], ['cancelled', 'began'])
@@ -116,7 +130,9 @@ t.test('a detached command goes on until it is cancelled, and its output stays',
 
 t.test('a token with the grant runs a command over HTTPS', async t => {
   const body = { on: true, listen: `${cluster.network.ip('a')}:7443` }
-  const { item: { url, pin } } = await cluster.living.client.call('https-set', { body })
+  const {
+    item: { url, pin }
+  } = await cluster.living.client.call('https-set', { body })
   const scope = ['--permission', 'deployer', '--apps', APP, '--grant', 'run']
   const token = await cluster.hivemind('access-token', 'create', 'ci', ...scope)
   const env = { HOME: join(cluster.fleet.directory, 'runner'), HIVEMIND_TOKEN: token.trim() }

@@ -39,7 +39,7 @@ const inside = async (script: string): Promise<string> =>
 const commandsIn = ({ stderr }: CommandResult): string[] => stderr.match(/(?<=^ {2}hivemind ).*/gm) ?? []
 
 /** @returns an archive whose file `/origin` has that name */
-function packImage (name: string): string {
+function packImage(name: string): string {
   mkdirSync(pathOf(`${name}/bin`), { recursive: true })
   copyFileSync('/bin/busybox', pathOf(`${name}/bin/sh`))
   writeFileSync(pathOf(`${name}/origin`), name)
@@ -47,7 +47,10 @@ function packImage (name: string): string {
   return pathOf(`${name}.tar`)
 }
 
-const useImage = (image: string): void => writeFileSync(file, `name: shop
+const useImage = (image: string): void =>
+  writeFileSync(
+    file,
+    `name: shop
 services:
   web:
     image: ${image}
@@ -57,7 +60,8 @@ services:
     volumes: [data:/data]
 volumes:
   data: { x-hivemind: { size: 64M } }
-`)
+`
+  )
 
 t.before(async () => {
   await fleet.init('a')
@@ -72,7 +76,9 @@ t.before(async () => {
 
 t.test('the commands that a revocation lists remove what the token has left', async t => {
   const body = { on: true, listen: `${network.ip('a')}:7443` }
-  const { item: { url, pin } } = await fleet.agent('a').client.call('https-set', { body })
+  const {
+    item: { url, pin }
+  } = await fleet.agent('a').client.call('https-set', { body })
   mkdirSync(env.HOME)
   env.HIVEMIND_TOKEN = (await admin('access-token create ci --permission admin')).stdout.trim()
   await withToken(`context add ci ${url}/#${pin}`)
@@ -89,9 +95,12 @@ t.test('the commands that a revocation lists remove what the token has left', as
 
   const commands = commandsIn(await admin('access-token revoke ci'))
   t.strictSame(commands, [
-    'access-token revoke spare', 'app cancel shop web 1', 'apply --pull -p shop',
+    'access-token revoke spare',
+    'app cancel shop web 1',
+    'apply --pull -p shop',
     ...['API', 'KEY'].map(name => `app env unset shop ${name} || hivemind app env set shop ${name}`),
-    'app restart shop', 'image remove other'
+    'app restart shop',
+    'image remove other'
   ])
   t.notMatch((await cluster.run(['problems'])).stdout, /token/, 'a revocation raises no alarm')
   useImage('clean')
@@ -117,8 +126,10 @@ t.test('the listed command also removes variables that are named like options', 
 t.test('the removal of a person names the tokens of setup', async t => {
   await admin('person add ann --permission admin')
   await admin('access-token create setup-ann-laptop-3f9c --permission admin')
-  t.strictSame(commandsIn(await admin('person remove ann')),
-    ['access-token revoke setup-ann-laptop-3f9c', 'app restart shop'])
+  t.strictSame(commandsIn(await admin('person remove ann')), [
+    'access-token revoke setup-ann-laptop-3f9c',
+    'app restart shop'
+  ])
 })
 
 t.test('a removed hypervisor ends its programs and loses the transfer key, and its data can return', async t => {
@@ -137,7 +148,7 @@ t.test('a removed hypervisor ends its programs and loses the transfer key, and i
     execFileSync('env', [...network.prefix('b'), ...words], { encoding: 'utf8' })
   t.notMatch(onHost('ip', '-brief', 'link'), /^h[gn]/m)
   t.notMatch(onHost('nft', 'list', 'tables'), /hivemind-hn/)
-  await until('a new transfer key', async () => await keyVersion() === 2)
+  await until('a new transfer key', async () => (await keyVersion()) === 2)
 
   expectOk(await fleet.run('b', ['agent', 'reset', '--yes']))
   await fleet.join('b', 'a')

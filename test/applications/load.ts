@@ -6,14 +6,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 
 const ANSWER_MS = 60_000
 
-export async function get (
-  address: string, host: string, path = '/', method = 'GET', auth?: string
-): Promise<{ readonly status: number, readonly body: string }> {
+export async function get(
+  address: string,
+  host: string,
+  path = '/',
+  method = 'GET',
+  auth?: string
+): Promise<{ readonly status: number; readonly body: string }> {
   const signal = AbortSignal.timeout(ANSWER_MS)
   const asked = request({ host: address, path, method, auth, headers: { host }, signal })
-  const [answer] = await once(asked.end(), 'response').catch((cause: Error) => {
+  const [answer] = (await once(asked.end(), 'response').catch((cause: Error) => {
     throw asked.reusedSocket ? new Error(`${cause.message}, on a reused connection`, { cause }) : cause
-  }) as [IncomingMessage]
+  })) as [IncomingMessage]
   return { status: answer.statusCode ?? 0, body: await text(answer) }
 }
 
@@ -26,15 +30,19 @@ export class Load {
   #isStopped = false
 
   /** Half of the requests are POSTs, whose failures no balancer hides by a retry. */
-  constructor (addresses: readonly string[], host: string, clientsEach = 1) {
-    this.#clients = addresses.flatMap(address => Array.from({ length: clientsEach }, async () => {
-      for (let nth = 0; !this.#isStopped; nth++) await this.#send(address, host, nth % 2 === 0 ? 'GET' : 'POST')
-    }))
+  constructor(addresses: readonly string[], host: string, clientsEach = 1) {
+    this.#clients = addresses.flatMap(address =>
+      Array.from({ length: clientsEach }, async () => {
+        for (let nth = 0; !this.#isStopped; nth++) await this.#send(address, host, nth % 2 === 0 ? 'GET' : 'POST')
+      })
+    )
   }
 
-  get answered (): number { return [...this.answers.values()].reduce((sum, count) => sum + count, 0) }
+  get answered(): number {
+    return [...this.answers.values()].reduce((sum, count) => sum + count, 0)
+  }
 
-  async #send (address: string, host: string, method: string): Promise<void> {
+  async #send(address: string, host: string, method: string): Promise<void> {
     const startMs = performance.now()
     const { status, body } = await get(address, host, '/', method).catch(error => ({ status: 0, body: String(error) }))
     this.slowestMs = Math.max(this.slowestMs, performance.now() - startMs)
@@ -44,7 +52,7 @@ export class Load {
     await pause(100)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true
     await Promise.all(this.#clients)
   }

@@ -28,9 +28,11 @@ t.teardown(() => cleanup.run())
 
 const shell = (line: string): string[] => ['/bin/busybox', 'sh', '-c', line]
 
-function project (version: number, more: object = {}): string {
+function project(version: number, more: object = {}): string {
   const file = join(cluster.fleet.directory, 'compose.yaml')
-  const command = shell(`trap "echo bye ${version}; exit" TERM; echo hello ${version}; while sleep 0.5; do echo tick; done`)
+  const command = shell(
+    `trap "echo bye ${version}; exit" TERM; echo hello ${version}; while sleep 0.5; do echo tick; done`
+  )
   const web = { image: 'box', command, mem_limit: '32M', deploy: { replicas: 3 }, ...more }
   writeFileSync(file, JSON.stringify({ name: 'shop', services: { web } }))
   return file
@@ -50,8 +52,10 @@ t.test('a reader follows the replicas of three nodes through an update', async t
   await cluster.hivemind('image', 'import', 'box', image)
   expectOk(await cluster.apply(project(1), ['--yes']))
   const [stop, lines]: [AbortController, LogLine[]] = [new AbortController(), []]
-  const following = ran(['app', 'logs', 'shop', '-f', '-o', 'ndjson', '--data-dir', cluster.living.dataDir],
-    { stop: stop.signal, onOut: text => lines.push(JSON.parse(text)) })
+  const following = ran(['app', 'logs', 'shop', '-f', '-o', 'ndjson', '--data-dir', cluster.living.dataDir], {
+    stop: stop.signal,
+    onOut: text => lines.push(JSON.parse(text))
+  })
   t.teardown(() => stop.abort())
   await until('the old lines', async () => greetings(lines).length === 3)
   expectOk(await cluster.apply(project(2)))
@@ -64,8 +68,10 @@ t.test('the lines of the last release outlive its replicas', async t => {
   await until('their removal', async () => globSync(`${cluster.fleet.directory}/*/roles/*/guests/*`).length === 3)
   t.same(greetings(await logs()), thrice('hello 2'))
   t.same(greetings(await logs('web', '--release', '1')), thrice('hello 1', 'bye 1'))
-  t.match(await cluster.hivemind('app', 'logs', 'shop', '--replica', 'shop.web.1.2', '-n', '1', '-t'),
-    /^[\d-]+T[\d:.]+Z shop\.web\.1\.2 \| bye 1\n$/)
+  t.match(
+    await cluster.hivemind('app', 'logs', 'shop', '--replica', 'shop.web.1.2', '-n', '1', '-t'),
+    /^[\d-]+T[\d:.]+Z shop\.web\.1\.2 \| bye 1\n$/
+  )
   t.match(await cluster.run(['app', 'logs', 'shop', '--release', '9']), { code: 5, stderr: /its newest is 2/ })
 })
 
@@ -74,9 +80,13 @@ t.test('lines come in the order of their time, and a window has exactly its line
   const times = all.map(({ time }) => time)
   t.same(times, times.toSorted())
   t.same(greetings(all), thrice('hello 1', 'hello 2', 'bye 1'))
-  const [since = '', end = ''] =
-    ['hello 2', 'bye 1'].map(text => `${all.find(one => one.text === text)?.time.slice(0, 23)}000000Z`)
-  t.same(await logs('--since', since, '--until', end), all.filter(({ time }) => time >= since && time < end))
+  const [since = '', end = ''] = ['hello 2', 'bye 1'].map(
+    text => `${all.find(one => one.text === text)?.time.slice(0, 23)}000000Z`
+  )
+  t.same(
+    await logs('--since', since, '--until', end),
+    all.filter(({ time }) => time >= since && time < end)
+  )
 })
 
 t.test('a release that fails its health check shows the code, the output, and a kill for memory', async t => {

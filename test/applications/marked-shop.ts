@@ -8,18 +8,26 @@ import { type CommandResult, expectOk, run } from '../support/fleet.ts'
 export class MarkedShop {
   readonly #cluster: AppHosts
 
-  constructor (cluster: AppHosts) { this.#cluster = cluster }
+  constructor(cluster: AppHosts) {
+    this.#cluster = cluster
+  }
 
-  pathOf (name: string): string { return join(this.#cluster.fleet.directory, name) }
+  pathOf(name: string): string {
+    return join(this.#cluster.fleet.directory, name)
+  }
 
   /** Start the node, and deploy the volume `dbdata` with the marker `orders` and the key `live`. */
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.#cluster.fleet.init('a')
-    writeFileSync(this.pathOf('box.tar'), dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 9999'] },
-      [[
-        { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
-        { type: 'link', name: 'var/run', text: '/run' }
-      ]]))
+    writeFileSync(
+      this.pathOf('box.tar'),
+      dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 9999'] }, [
+        [
+          { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
+          { type: 'link', name: 'var/run', text: '/run' }
+        ]
+      ])
+    )
     await this.#cluster.hivemind('role', 'enable', 'hypervisor')
     await this.#cluster.hivemind('image', 'import', 'box', this.pathOf('box.tar'))
     writeFileSync(this.pathOf('.env'), 'STRIPE_KEY=live\n')
@@ -28,8 +36,10 @@ export class MarkedShop {
     await this.inside('echo orders > /data/marker')
   }
 
-  write (key: string, definition: string, path = '/data', tmpfs: readonly string[] = []): void {
-    writeFileSync(this.pathOf('compose.yaml'), `name: shop
+  write(key: string, definition: string, path = '/data', tmpfs: readonly string[] = []): void {
+    writeFileSync(
+      this.pathOf('compose.yaml'),
+      `name: shop
 services:
   db:
     image: box
@@ -39,23 +49,28 @@ services:
     volumes: ["${key}:${path}"]
     tmpfs: [${tmpfs.join()}]
 volumes: { ${key}: { ${definition} } }
-`)
+`
+    )
   }
 
   /** This uses today's command line, whichever release the agent has. */
-  async type (words: readonly string[], last: readonly string[] = []): Promise<CommandResult> {
+  async type(words: readonly string[], last: readonly string[] = []): Promise<CommandResult> {
     return await run([...words, '--data-dir', this.#cluster.living.dataDir, '--timeout', '60s', ...last])
   }
 
-  async plan (): Promise<CommandResult> { return await this.type(['plan', '-f', this.pathOf('compose.yaml')]) }
+  async plan(): Promise<CommandResult> {
+    return await this.type(['plan', '-f', this.pathOf('compose.yaml')])
+  }
 
-  async apply (...words: readonly string[]): Promise<CommandResult> {
+  async apply(...words: readonly string[]): Promise<CommandResult> {
     return await this.type(['apply', '-f', this.pathOf('compose.yaml'), '--yes', ...words])
   }
 
-  async inside (script: string): Promise<string> {
+  async inside(script: string): Promise<string> {
     return expectOk(await this.type(['app', 'exec', 'shop', 'db'], ['--', '/bin/sh', '-c', script])).stdout
   }
 
-  async marker (): Promise<string> { return await this.inside('cat /data/marker || true') }
+  async marker(): Promise<string> {
+    return await this.inside('cat /data/marker || true')
+  }
 }

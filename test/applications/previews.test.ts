@@ -36,7 +36,9 @@ mkdirSync(env.HOME)
 copyFileSync('/bin/busybox', join(project, 'busybox'))
 for (const app of ['bank', PREVIEW])
   writeFileSync(join(project, `${app}.Dockerfile`), `FROM scratch\nCOPY busybox /bin/sh\nENV APP=${app}\n`)
-writeFileSync(file, `services:
+writeFileSync(
+  file,
+  `services:
   web:
     build: { context: ., dockerfile: $COMPOSE_PROJECT_NAME.Dockerfile }
     command: [sh, -c, "echo I am $$APP | tee /data/index.html; httpd -f -p 80 -h /data"]
@@ -45,7 +47,8 @@ writeFileSync(file, `services:
     volumes: ["data:/data"]
     x-hivemind: { route: $COMPOSE_PROJECT_NAME.test, port: 80, test: GET / }
 volumes: { data: { x-hivemind: { size: 64M } } }
-`)
+`
+)
 
 const ci = async (...words: readonly string[]): Promise<CommandResult> =>
   await run([...words, '--timeout', '60s'], undefined, { env })
@@ -58,10 +61,22 @@ t.test('a deployer builds and deploys a preview beside the application of an adm
   await cluster.fleet.init('a')
   expectOk(await cluster.apply(file, ['-p', 'bank', '--yes']))
   const body = { on: true, listen: `${address}:7443` }
-  const { item: { url, pin } } = await cluster.living.client.call('https-set', { body })
-  env.HIVEMIND_TOKEN = (await cluster.hivemind(
-    'access-token', 'create', 'ci', '--permission', 'deployer', '--apps', 'shop-pr-*', '--hosts', 'shop-pr-*.test'
-  )).trim()
+  const {
+    item: { url, pin }
+  } = await cluster.living.client.call('https-set', { body })
+  env.HIVEMIND_TOKEN = (
+    await cluster.hivemind(
+      'access-token',
+      'create',
+      'ci',
+      '--permission',
+      'deployer',
+      '--apps',
+      'shop-pr-*',
+      '--hosts',
+      'shop-pr-*.test'
+    )
+  ).trim()
   expectOk(await ci('context', 'add', 'ci', `${url}/#${pin}`))
   expectOk(await apply(PREVIEW, '--expires', '3d'))
   t.same(await get(address, `${PREVIEW}.test`), { status: 200, body: `I am ${PREVIEW}\n` })
@@ -71,12 +86,17 @@ t.test('a deployer builds and deploys a preview beside the application of an adm
 t.test('a build gets its base and a secret of .env, and a later commit sends and restarts nothing', async t => {
   const more = join(project, 'more.yaml')
   writeFileSync(join(project, '.env'), 'TOKEN=hunter2\n')
-  writeFileSync(join(project, 'Dockerfile'),
-    'FROM base\nRUN --mount=type=secret,id=token read -r text < /run/secrets/token; test "$text" = hunter2\n')
-  writeFileSync(more, `services:
+  writeFileSync(
+    join(project, 'Dockerfile'),
+    'FROM base\nRUN --mount=type=secret,id=token read -r text < /run/secrets/token; test "$text" = hunter2\n'
+  )
+  writeFileSync(
+    more,
+    `services:
   base: { profiles: [never], build: { dockerfile: ${PREVIEW}.Dockerfile } }
   web: { build: { dockerfile: Dockerfile, network: host, secrets: [token], additional_contexts: [base=service:base] } }
-secrets: { token: { environment: TOKEN } }`)
+secrets: { token: { environment: TOKEN } }`
+  )
   const git = (...words: readonly string[]): string =>
     runSystem('git', '-C', project, '-c', 'user.name=Ann', '-c', 'user.email=ann@example.com', ...words).trim()
   git('init')
@@ -88,7 +108,9 @@ secrets: { token: { environment: TOKEN } }`)
   git('commit', '--allow-empty', '--message=second')
   t.match(expectOk(await apply(PREVIEW, '-f', more)).stderr, 'built web: the cluster has this image')
   t.strictSame(await rowsOf('image'), images)
-  const { items: [last] } = JSON.parse(expectOk(await ci('app', 'history', PREVIEW, '-o', 'json')).stdout)
+  const {
+    items: [last]
+  } = JSON.parse(expectOk(await ci('app', 'history', PREVIEW, '-o', 'json')).stdout)
   t.strictSame([last.release, last.commit, last.message], [2, commit, 'new base'])
 })
 
@@ -120,8 +142,11 @@ t.test('the preview removes itself with the data of its volume, and the other ap
   const before = volumeFiles().length
   expectOk(await apply(PREVIEW, '--expires', '1s', '--detach'))
   await until('the end of the preview', async () => (await rowsOf('hivemind-app')).length === 1)
-  const rows = [...await rowsOf('vm'), ...await rowsOf('route')]
-  t.same(rows.filter(({ name }) => name.includes(PREVIEW)), [])
+  const rows = [...(await rowsOf('vm')), ...(await rowsOf('route'))]
+  t.same(
+    rows.filter(({ name }) => name.includes(PREVIEW)),
+    []
+  )
   t.same([before, volumeFiles().length], [2, 1])
   t.same(await get(address, 'bank.test'), { status: 200, body: 'I am bank\n' })
 })
@@ -130,12 +155,17 @@ t.test('the preview removes itself with the data of its volume, and the other ap
 const APPS = ['blog', 'vpn', 'bank']
 const tokens = { plain: '', granted: '' }
 const typeWith = async (token: string, line: string): Promise<CommandResult> =>
-  await run(line.replace(/ -- |$/, ' --timeout 60s$&').split(' '), undefined,
-    { env: { ...env, HIVEMIND_TOKEN: token }, input: 'x' })
+  await run(line.replace(/ -- |$/, ' --timeout 60s$&').split(' '), undefined, {
+    env: { ...env, HIVEMIND_TOKEN: token },
+    input: 'x'
+  })
 
 t.test('creating a token warns of the applications that lack a memory limit', async t => {
   const more = join(project, 'more.yaml')
-  for (const [app, rights] of [['blog', ''], ['vpn', 'cap_add: [NET_ADMIN]']] as const) {
+  for (const [app, rights] of [
+    ['blog', ''],
+    ['vpn', 'cap_add: [NET_ADMIN]']
+  ] as const) {
     writeFileSync(more, `services: { web: { build: { dockerfile: bank.Dockerfile }, mem_limit: 64m, ${rights} } }`)
     expectOk(await cluster.apply(file, ['-f', more, '-p', app, '--yes']))
   }
@@ -143,8 +173,9 @@ t.test('creating a token warns of the applications that lack a memory limit', as
     expectOk(await cluster.run(`access-token create ${line} --permission deployer --hosts *.test`.split(' ')))
   tokens.plain = (await create('plain --apps blog,vpn')).stdout.trim()
   tokens.granted = (await create('granted --apps blog,vpn --grant exec,run')).stdout.trim()
-  t.strictSame((await create('wide --apps b*')).stderr.match(/warning: [^.]*/g),
-    ['warning: this token cannot change bank until its file limits these: memory of web'])
+  t.strictSame((await create('wide --apps b*')).stderr.match(/warning: [^.]*/g), [
+    'warning: this token cannot change bank until its file limits these: memory of web'
+  ])
 })
 
 /** For each command, the outcomes in `APPS` without grants, and with `exec` and `run`. */
@@ -160,22 +191,29 @@ const PERMISSIONS = [
 ] as const
 
 const REFUSALS = {
-  misadvised: /\broot\b|sudo/, ungranted: /created with --grant (exec|run)/, admin: /only an admin may/,
+  misadvised: /\broot\b|sudo/,
+  ungranted: /created with --grant (exec|run)/,
+  admin: /only an admin may/,
   foreign: /only for the applications blog, vpn|in the applications of this token/
 }
 const refusalIn = (text: string): string => Object.entries(REFUSALS).find(([, form]) => form.test(text))?.[0] ?? text
 
-async function outcomeOf (token: string, line: string): Promise<string> {
+async function outcomeOf(token: string, line: string): Promise<string> {
   if (line.startsWith('app forward')) return await forwardOutcome(token, line)
   const { code, stderr } = await typeWith(token, line)
   return code === 0 ? 'yes' : refusalIn(stderr)
 }
 
-async function forwardOutcome (token: string, line: string): Promise<string> {
+async function forwardOutcome(token: string, line: string): Promise<string> {
   const { child, written, ended } = startCommand(line.split(' '), 'pipe', { ...env, HIVEMIND_TOKEN: token })
   const local = (): string | undefined => /(\S+) leads to/.exec(written())?.[1]
   await until('the port or a refusal', async () => local() !== undefined || child.exitCode !== null)
-  const isServed = local() !== undefined && await fetch(`http://${local()}`).then(({ ok }) => ok, () => false)
+  const isServed =
+    local() !== undefined &&
+    (await fetch(`http://${local()}`).then(
+      ({ ok }) => ok,
+      () => false
+    ))
   child.kill('SIGINT')
   await ended
   return isServed ? 'yes' : refusalIn(written())
@@ -194,7 +232,9 @@ t.test('a deployer may do what the table of permissions says, and no refusal adv
 t.test('a deployer sees the problems of its own applications only', async t => {
   await Promise.all(APPS.map(async app => await cluster.hivemind('app', 'scale', app, 'web=0')))
   const objectsIn = ({ stdout }: CommandResult): string[] =>
-    JSON.parse(stdout).items.map(({ object }: { object: string }) => object).sort()
+    JSON.parse(stdout)
+      .items.map(({ object }: { object: string }) => object)
+      .sort()
   await until('the problems', async () => {
     const objects = objectsIn(await cluster.run(['problems', '-o', 'json']))
     return APPS.every(app => objects.includes(`route/${app}.test`))
@@ -202,8 +242,14 @@ t.test('a deployer sees the problems of its own applications only', async t => {
   for (const token of Object.values(tokens)) {
     const listed = expectOk(await typeWith(token, 'problems --since 1h -o json'))
     const objects = objectsIn(listed)
-    t.strictSame(objects.filter(one => one.startsWith('route/')), ['route/blog.test', 'route/vpn.test'])
-    t.strictSame(objects.filter(one => !/\b(blog|vpn)/.test(one)), [])
+    t.strictSame(
+      objects.filter(one => one.startsWith('route/')),
+      ['route/blog.test', 'route/vpn.test']
+    )
+    t.strictSame(
+      objects.filter(one => !/\b(blog|vpn)/.test(one)),
+      []
+    )
     t.notMatch(listed.stdout, /bank/)
   }
   t.match(await typeWith(tokens.plain, 'why blog.test'), { code: 0, stdout: /scaled to 0 replicas/ })

@@ -74,7 +74,7 @@ volumes: { data: {} }
 export class Shop {
   readonly file: string
 
-  constructor (parent: string) {
+  constructor(parent: string) {
     const directory = join(parent, APP)
     for (const folder of ['image', 'site/cgi-bin']) mkdirSync(join(directory, folder), { recursive: true })
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, name), text, { mode: 0o755 })
@@ -83,14 +83,14 @@ export class Shop {
   }
 
   /** @param web - name of the service with the replicas. @returns the Compose file */
-  write (version: string, flaw: Flaw = 'none', web = 'web'): string {
+  write(version: string, flaw: Flaw = 'none', web = 'web'): string {
     writeFileSync(this.file, composeOf(version, flaw, web))
     return this.file
   }
 }
 
 /** The versions whose job has run, in their order. */
-export async function migrationsAt (address: string): Promise<readonly string[]> {
+export async function migrationsAt(address: string): Promise<readonly string[]> {
   const { status, body } = await get(address, DB, '/cgi-bin/migrations')
   if (status !== 200) throw new Error(`${DB} answers with ${status}`)
   return body.split('\n').filter(line => line !== '')

@@ -34,10 +34,15 @@ writeFileSync(authority, runSystem('openssl', ...REQUEST, '/CN=authority'))
 mkdirSync(pathOf('shop'))
 copyFileSync('/bin/busybox', pathOf('shop/busybox'))
 writeFileSync(pathOf('shop/Dockerfile'), 'FROM scratch\nCOPY busybox /bin/sh\nCOPY way /way\n')
-writeFileSync(compose, `services:
+writeFileSync(
+  compose,
+  `services:
   web: { build: ., command: [sh, -c, sleep 9999], stop_grace_period: 1s, mem_limit: 32m, storage_opt: { size: 64M } }
-`)
-writeFileSync(pathOf('front.conf'), `load_module ${STREAM_MODULE};
+`
+)
+writeFileSync(
+  pathOf('front.conf'),
+  `load_module ${STREAM_MODULE};
 daemon off; master_process off; pid front.pid; events {}
 http {
   access_log off;
@@ -59,9 +64,10 @@ stream {
   map $ssl_preread_server_name $agent { localhost 127.0.0.1:${PORTS.direct}; }
   server { listen 127.0.0.1:${PORTS.passing}; ssl_preread on; proxy_pass $agent; }
 }
-`)
+`
+)
 
-async function laptop (line: string, trusted = authority): Promise<CommandResult> {
+async function laptop(line: string, trusted = authority): Promise<CommandResult> {
   const env = { ...cluster.env, HOME: pathOf('laptop'), NODE_EXTRA_CA_CERTS: trusted }
   return await run(['--timeout', '60s', ...line.split(' ')], undefined, { env })
 }
@@ -72,7 +78,7 @@ const linkFor = async (person: string): Promise<string> =>
 /** Without the voters that it has learned, a context cannot go around a proxy. */
 const forgetVoters = (): void => rmSync(pathOf('laptop/.hivemind/voters.json'), { force: true })
 
-async function installCertificate (): Promise<void> {
+async function installCertificate(): Promise<void> {
   const name = ['-addext', 'subjectAltName=DNS:localhost']
   writeFileSync(signed, runSystem('openssl', ...REQUEST, '/CN=api', ...name, '-CA', authority))
   await cluster.hivemind('agent', 'https', 'on', '--certificate', signed, '--key', signed)

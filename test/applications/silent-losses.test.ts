@@ -24,8 +24,10 @@ const cluster = new AppHosts(cleanup)
 t.teardown(() => cleanup.run())
 
 const shop = new MarkedShop(cluster)
-const backupProblems = async (): Promise<string[]> => (await cluster.living.client.call('problem-list')).items
-  .filter(({ type }) => type === 'backups-stopped').map(({ severity, cause }) => `${severity}: ${cause}`)
+const backupProblems = async (): Promise<string[]> =>
+  (await cluster.living.client.call('problem-list')).items
+    .filter(({ type }) => type === 'backups-stopped')
+    .map(({ severity, cause }) => `${severity}: ${cause}`)
 
 t.before(async () => {
   runSystem('env', ...cluster.network.prefix('a'), 'ip', 'route', 'add', 'blackhole', '10.208.0.0/16')
@@ -34,8 +36,10 @@ t.before(async () => {
 
 t.test('a new network hides no route of the node unannounced', async t => {
   t.match(await cluster.hivemind('network', 'list'), /^shop\S* +10\.209\.0\.0\/22 /m)
-  t.match(await shop.type(['network', 'add', 'lan', '10.208.1.0/24', '--dry-run']),
-    { code: 0, stderr: /^warning: this .* of the route to 10\.208\.0\.0\/16 on /m })
+  t.match(await shop.type(['network', 'add', 'lan', '10.208.1.0/24', '--dry-run']), {
+    code: 0,
+    stderr: /^warning: this .* of the route to 10\.208\.0\.0\/16 on /m
+  })
 })
 
 t.test('a new key keeps the volume that it names', async t => {
@@ -86,15 +90,18 @@ t.test('a backup schedule is a warning and a problem until backups are enabled',
   for (const result of [await shop.plan(), await shop.apply()])
     t.match(result, { code: 0, stdout: /^warning: nothing backs up fresh: backups are not enabled/m })
   await until('the problem', async () => (await backupProblems()).length > 0)
-  t.strictSame(await backupProblems(),
-    ['warning: role hivemind-backup is disabled, so nobody serves 1 backup schedule: volume.shop_fresh'])
+  t.strictSame(await backupProblems(), [
+    'warning: role hivemind-backup is disabled, so nobody serves 1 backup schedule: volume.shop_fresh'
+  ])
   await cluster.hivemind('role', 'enable', 'hivemind-backup')
   t.match(await shop.apply(), { code: 0, stdout: /^warning: nothing backs up fresh: .*there is no repository/m })
   const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
   const repository = shop.pathOf('repository')
   mkdirSync(repository)
-  t.match(await cluster.run(['backup', 'enable', repository], 'a', ''),
-    { code: 2, stderr: /no recovery key was given/ })
+  t.match(await cluster.run(['backup', 'enable', repository], 'a', ''), {
+    code: 2,
+    stderr: /no recovery key was given/
+  })
   expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
   t.notMatch(expectOk(await shop.apply()).stdout, /warning:/)
   await until('the end of the problem', async () => (await backupProblems()).length === 0)

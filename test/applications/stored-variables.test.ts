@@ -37,9 +37,14 @@ mkdirSync(checkout)
 mkdirSync(env.HOME)
 copyFileSync('/bin/busybox', join(checkout, 'busybox'))
 writeFileSync(join(checkout, 'Dockerfile'), 'FROM scratch\nCOPY busybox /bin/sh\nCOPY page /cgi-bin/index.cgi\n')
-writeFileSync(join(checkout, 'page'), '#!/bin/sh\nsleep 0.05\nprintf "Content-Type: text/plain\\r\\n\\r\\n%s" "$KEY"\n',
-  { mode: 0o755 })
-writeFileSync(file, `x-base: &base { build: ., stop_grace_period: 1s, mem_limit: 32m, storage_opt: { size: 64M } }
+writeFileSync(
+  join(checkout, 'page'),
+  '#!/bin/sh\nsleep 0.05\nprintf "Content-Type: text/plain\\r\\n\\r\\n%s" "$KEY"\n',
+  { mode: 0o755 }
+)
+writeFileSync(
+  file,
+  `x-base: &base { build: ., stop_grace_period: 1s, mem_limit: 32m, storage_opt: { size: 64M } }
 services:
   web:
     <<: *base
@@ -50,11 +55,12 @@ services:
     <<: *base
     environment: { PASSWORD: "\${PASSWORD:?}" }
     command: [sh, -c, sleep 9999]
-`)
+`
+)
 
 const printed: string[] = []
 
-async function ci (line: string, input = '', shell = {}): Promise<CommandResult> {
+async function ci(line: string, input = '', shell = {}): Promise<CommandResult> {
   const result = await run([...line.split(' '), '--timeout', '60s'], undefined, { env: { ...env, ...shell }, input })
   printed.push(result.stdout, result.stderr)
   return result
@@ -72,13 +78,27 @@ t.test('variables are stored on a new cluster, and a checkout without .env deplo
   printed.push(expectOk(await cluster.run(['app', 'env', 'set', 'shop', '--file', '-', '--yes'], 'a', saved)).stdout)
   await cluster.hivemind('role', 'enable', 'nginx')
   const body = { on: true, listen: `${address}:7443` }
-  const { item: { url, pin } } = await cluster.living.client.call('https-set', { body })
-  env.HIVEMIND_TOKEN = (await cluster.hivemind(
-    'access-token', 'create', 'ci', '--permission', 'deployer', '--apps', 'shop', '--hosts', 'shop.test'
-  )).trim()
+  const {
+    item: { url, pin }
+  } = await cluster.living.client.call('https-set', { body })
+  env.HIVEMIND_TOKEN = (
+    await cluster.hivemind(
+      'access-token',
+      'create',
+      'ci',
+      '--permission',
+      'deployer',
+      '--apps',
+      'shop',
+      '--hosts',
+      'shop.test'
+    )
+  ).trim()
   expectOk(await ci(`context add ci ${url}/#${pin}`))
-  t.match(await ci(`apply -f ${file} --builder buildah`, '', { PASSWORD: `${MARK}-laptop` }),
-    { code: 0, stdout: /^note: these variables are stored, and win over the shell and \.env: KEY, PASSWORD$/m })
+  t.match(await ci(`apply -f ${file} --builder buildah`, '', { PASSWORD: `${MARK}-laptop` }), {
+    code: 0,
+    stdout: /^note: these variables are stored, and win over the shell and \.env: KEY, PASSWORD$/m
+  })
   t.equal(await served(), `${MARK} $1`)
 })
 
@@ -95,7 +115,10 @@ t.test('a key changes under load, without a checkout, a failed request or a rest
 
 t.test('the previous value returns if the release fails, although the deployer is killed during it', async t => {
   const before = await listed()
-  t.strictSame(before.filter(({ author }) => author.startsWith('token:ci')).map(({ name }) => name), ['KEY'])
+  t.strictSame(
+    before.filter(({ author }) => author.startsWith('token:ci')).map(({ name }) => name),
+    ['KEY']
+  )
   expectOk(await ci('app env set shop KEY --detach', `${MARK}-bad`))
   await cluster.fleet.kill('a')
   await cluster.fleet.start('a')
@@ -110,13 +133,24 @@ t.test('no value is in an output, an error, a log, an export or a command line',
   t.equal((await ci('app env set shop --file -', `KEY="${MARK}`)).code, 2)
   t.match(await ci('app env set shop --file -', 'URL=db://$PASSWORD'), { code: 2, stderr: /a stored variable.*: URL/ })
   t.match(await ci('app env set bank KEY', MARK), { stderr: /only for the applications shop/ })
-  const [agent = '', audit = ''] =
-    ['agent.log', 'audit.log'].map(name => readFileSync(join(cluster.living.dataDir, name), 'utf8'))
+  const [agent = '', audit = ''] = ['agent.log', 'audit.log'].map(name =>
+    readFileSync(join(cluster.living.dataDir, name), 'utf8')
+  )
   t.match(audit, 'app-env-set')
   const places = {
-    printed: printed.join(), agent, audit,
-    log: await cluster.hivemind('log', 'export'), exported: await cluster.hivemind('export'),
-    processes: processIds().flatMap(pid => commandLineOf(pid)).join()
+    printed: printed.join(),
+    agent,
+    audit,
+    log: await cluster.hivemind('log', 'export'),
+    exported: await cluster.hivemind('export'),
+    processes: processIds()
+      .flatMap(pid => commandLineOf(pid))
+      .join()
   }
-  t.strictSame(Object.entries(places).filter(([, text]) => text.includes(MARK)).map(([name]) => name), [])
+  t.strictSame(
+    Object.entries(places)
+      .filter(([, text]) => text.includes(MARK))
+      .map(([name]) => name),
+    []
+  )
 })

@@ -38,7 +38,7 @@ t.teardown(() => cleanup.run())
 
 const exec = (...command: readonly string[]): string[] => ['app', 'exec', 'shop', 'db', '--', ...command]
 
-async function forward (t: Test, service: string, port: number) {
+async function forward(t: Test, service: string, port: number) {
   const command = startCommand(['app', 'forward', 'shop', service, `0:${port}`, '--timeout', '60s'], 'pipe', laptop.env)
   t.teardown(() => command.child.kill())
   const line = await until('its first line', async () => command.written().includes('\n') && command.written())
@@ -48,7 +48,7 @@ async function forward (t: Test, service: string, port: number) {
 }
 
 /** Start a command that prints nothing more, and would never end. */
-async function startIdle (prefix?: readonly string[]) {
+async function startIdle(prefix?: readonly string[]) {
   const mark = randomBytes(8).toString('hex')
   const child = laptop.start(exec('sh', '-c', `echo began; exec sh -c 'sleep 1000; true' ${mark}`), prefix)
   const ended = once(child, 'exit')
@@ -87,7 +87,10 @@ t.test('a command may end before it has read its input', async t => {
 })
 
 t.test('on a terminal, a command gets one unless -T is given', async t => {
-  for (const [options, code] of [[[], 0], [['-T'], 1]] as const) {
+  for (const [options, code] of [
+    [[], 0],
+    [['-T'], 1]
+  ] as const) {
     const words = ['app', 'exec', ...options, 'shop', 'db', '--timeout', '60s', '--', 'busybox', 'test', '-t', '0']
     const { child, ended, written } = startCommand(words, 'terminal', laptop.env)
     await ended
@@ -160,7 +163,10 @@ if (IS_SWEEP) {
   t.test('a command ends within a minute after its laptop is cut off, while a slow reader goes on', async t => {
     const slow = laptop.start(exec('head', '-c', '50000000', '/dev/zero'))
     const { ended, awaitEnd } = await startIdle(cluster.network.prefix('c'))
-    cluster.network.cut([['a', 'c'], ['c', 'a']])
+    cluster.network.cut([
+      ['a', 'c'],
+      ['c', 'a']
+    ])
     const [cutMs, unread] = [performance.now(), sleep(65_000)] // Longer than any timeout on the way.
     await Promise.all([awaitEnd(), ended])
     t.ok(performance.now() - cutMs < 60_000, `after ${Math.round(performance.now() - cutMs)} ms`)

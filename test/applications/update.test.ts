@@ -61,7 +61,7 @@ t.test('a release that fails its test is rolled back', async t => {
 t.test('no request has failed, and the volume has kept its data', async t => {
   await load?.stop()
   t.same(load?.failures, [])
-  t.same([...load?.answers.keys() ?? []], ['1', '2'])
+  t.same([...(load?.answers.keys() ?? [])], ['1', '2'])
   t.same(await migrationsAt(address), ['1', '2', '3'])
 })
 
@@ -81,7 +81,7 @@ t.test('a service with a volume is updated in either order, and no request fails
 t.test('a route has the settings of its file', async t => {
   const headers = { host: GALLERY, 'content-length': 2 * 2 ** 20, expect: '100-continue' }
   const upload = request({ host: address, method: 'POST', headers }).on('error', () => {})
-  const [answer] = await once(upload, 'response') as [IncomingMessage]
+  const [answer] = (await once(upload, 'response')) as [IncomingMessage]
   upload.destroy()
   t.equal(answer.statusCode, 413)
 })

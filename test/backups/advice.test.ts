@@ -18,7 +18,7 @@ const NOTICED_MS = 5_000
 
 type Step = (model: RecoveryModel, home: string) => unknown
 
-async function applyOnce (model: RecoveryModel, change: object): Promise<void> {
+async function applyOnce(model: RecoveryModel, change: object): Promise<void> {
   const { file } = model
   model.file = { db: { ...file['db'], ...change } }
   await model.type('apply')
@@ -26,29 +26,32 @@ async function applyOnce (model: RecoveryModel, change: object): Promise<void> {
   model.file = file
 }
 
-async function remove (model: RecoveryModel): Promise<void> {
+async function remove(model: RecoveryModel): Promise<void> {
   await model.type('app remove shop')
   await model.until(() => model.client.row === undefined)
 }
 
 const APPLICATIONS = {
-  'serving': () => {},
-  'failed': async model => await remove(model).then(async () => await applyOnce(model, { image: 'crashes' })),
-  'removed': remove,
+  serving: () => {},
+  failed: async model => await remove(model).then(async () => await applyOnce(model, { image: 'crashes' })),
+  removed: remove,
   'without the volume': async model => await applyOnce(model, { volumes: [] })
 } satisfies Record<string, Step>
 
 /** These orders are accepted only for a volume that nothing mounts. */
-const unmounted = (order: (model: RecoveryModel, row: ResourceRow) => void): Step => (model, home) => {
-  for (const row of model.replicas) model.log.remove(row)
-  model.node(home).containers.clear()
-  for (const row of model.volumes) order(model, row)
-}
+const unmounted =
+  (order: (model: RecoveryModel, row: ResourceRow) => void): Step =>
+  (model, home) => {
+    for (const row of model.replicas) model.log.remove(row)
+    model.node(home).containers.clear()
+    for (const row of model.volumes) order(model, row)
+  }
 
-const withoutDisk = (changeOf: (row: ResourceRow) => object, parent?: string): Step => unmounted((model, row) => {
-  model.log.change(row, { ...changeOf(row) }, parent)
-  model.disks.delete(row.id)
-})
+const withoutDisk = (changeOf: (row: ResourceRow) => object, parent?: string): Step =>
+  unmounted((model, row) => {
+    model.log.change(row, { ...changeOf(row) }, parent)
+    model.disks.delete(row.id)
+  })
 
 /** A volume is `lost` through its node, and `standby` is one of its copies. */
 const STATES = {
@@ -59,7 +62,7 @@ const STATES = {
   ready: () => {},
   moving: ({ log, volumes, replicas }) =>
     [...volumes, ...replicas].map(row => log.change(row, beginMove(lifeOf(row), 'c'))),
-  async replacement (model) {
+  async replacement(model) {
     await model.type('app restore shop --volume data')
     await model.settle([])
   },
@@ -68,13 +71,13 @@ const STATES = {
 } satisfies Record<Exclude<VolumeState['name'], 'lost' | 'standby'> | 'kept', Step>
 
 const NODES = {
-  'alive': () => {},
-  'without its disks' (model, home) {
+  alive: () => {},
+  'without its disks'(model, home) {
     for (const [id, { row }] of model.disks) if (row.parent === home) model.disks.delete(id)
     for (const one of model.node(home).containers.values()) one.hangs = true
   },
-  'dead': (model, home) => model.node(home).cutPower(model.now - NOTICED_MS),
-  'removed': (model, home) => model.removeNode(home)
+  dead: (model, home) => model.node(home).cutPower(model.now - NOTICED_MS),
+  removed: (model, home) => model.removeNode(home)
 } satisfies Record<string, Step>
 
 /** The oldest first. */
@@ -89,17 +92,19 @@ interface Situation {
 
 const isBlank = (state: string): boolean => ['empty', 'unplaced', 'wiping'].includes(state)
 
-function isPossible ({ state, node, copies }: Situation): boolean {
+function isPossible({ state, node, copies }: Situation): boolean {
   if (node === 'without its disks' && (isBlank(state) || state === 'filling')) return false
   if (isBlank(state)) return !copies.includes('standby')
   return state === 'replacement' ? copies.includes('backup') : state !== 'promoting' || copies.includes('standby')
 }
 
 /** @returns the model, and the content of the disk and of each copy */
-async function arrange ({ state, application, node, copies }: Situation, names = ['data']) {
+async function arrange({ state, application, node, copies }: Situation, names = ['data']) {
   const model = new RecoveryModel()
-  const protection =
-    { ...copies.includes('backup') && { backup: 'daily' }, ...copies.includes('standby') && { standbySeconds: 3_600 } }
+  const protection = {
+    ...(copies.includes('backup') && { backup: 'daily' }),
+    ...(copies.includes('standby') && { standbySeconds: 3_600 })
+  }
   model.file = { db: { image: 'good', volumes: names.map(name => ({ name, path: `/${name}`, ...protection })) } }
   await applyOnce(model, {})
   const contents = new Map<string, number>()
@@ -120,7 +125,7 @@ async function arrange ({ state, application, node, copies }: Situation, names =
 }
 
 /** The commands in a text that change something. The removal of a node is advised in words. */
-function ordersIn (text: string): readonly string[] {
+function ordersIn(text: string): readonly string[] {
   const [, node] = /Bring (\w+) back.*remove it from the cluster/.exec(text) ?? []
   if (node !== undefined) return [`node remove ${node}`]
   return commandsOf(text, { from: '', raises: [] }).filter(line => /restore|promote|adopt|define|remove/.test(line))
@@ -130,9 +135,9 @@ const dryRun = async (model: RecoveryModel, line: string): Promise<readonly stri
   await model.type(line, true).catch(({ message }: Error) => [message])
 
 /** What `plan`, the problems and both restores advise. A restore that is possible needs no advice. */
-async function adviceIn (model: RecoveryModel): Promise<readonly string[]> {
+async function adviceIn(model: RecoveryModel): Promise<readonly string[]> {
   const problems = model.problems.filter(({ type }) => type !== 'kept-disks' && type !== 'promotion-failed')
-  const texts = [...await dryRun(model, 'apply'), ...problems.map(({ remedy }) => remedy)]
+  const texts = [...(await dryRun(model, 'apply')), ...problems.map(({ remedy }) => remedy)]
   for (const line of ['volume restore shop_data', 'app restore shop --volume data'])
     texts.push(...(await dryRun(model, line)).filter(text => /, and the volume|instead/.test(text)))
   // Any restore can be cancelled, which is no advice about the data.
@@ -140,7 +145,7 @@ async function adviceIn (model: RecoveryModel): Promise<readonly string[]> {
 }
 
 /** Type the advised commands until the data is served, and `apply` when there are none. */
-async function follow (model: RecoveryModel) {
+async function follow(model: RecoveryModel) {
   const [typed, read, conflicts]: [string[], string[], Array<readonly string[]>] = [[], [], []]
   while (model.served === undefined && typed.length <= COMMANDS_MAX) {
     const advice = await adviceIn(model)
@@ -156,7 +161,7 @@ async function follow (model: RecoveryModel) {
 }
 
 /** @returns what has gone wrong */
-async function run (situation: Situation): Promise<readonly unknown[]> {
+async function run(situation: Situation): Promise<readonly unknown[]> {
   const { state, application, node, copies } = situation
   const { model, contents } = await arrange(situation)
   const { typed, read, conflicts } = await follow(model)
@@ -167,14 +172,15 @@ async function run (situation: Situation): Promise<readonly unknown[]> {
   const isUndated = state === 'kept' && read.some(text => /newer or older than the backup .* --as /.test(text))
   const newest = node === 'alive' && !isBlank(state) ? 'disk' : isUndated ? 'standby' : copies.at(-1)
   const isGivenUp = isBlank(state) && (application === 'serving' || state === 'unplaced')
-  const expected = isGivenUp ? 0 : contents.get(ordered || (newest ?? '')) ?? 0
+  const expected = isGivenUp ? 0 : (contents.get(ordered || (newest ?? '')) ?? 0)
   // Nothing remembers a removed volume that has no copy, and that no release names.
   const isUnknown = isBlank(state) || (state === 'kept' && application !== 'serving' && application !== 'failed')
   const faults = [
-    ...conflicts, ...model.violations,
-    ...typed.length > COMMANDS_MAX ? ['too many commands'] : [],
-    ...model.served?.join() === String(expected) ? [] : [`${model.served} is served instead of ${expected}`],
-    ...read.join().includes('which is lost') === (expected === 0 && !isUnknown) ? [] : ['the loss is misreported']
+    ...conflicts,
+    ...model.violations,
+    ...(typed.length > COMMANDS_MAX ? ['too many commands'] : []),
+    ...(model.served?.join() === String(expected) ? [] : [`${model.served} is served instead of ${expected}`]),
+    ...(read.join().includes('which is lost') === (expected === 0 && !isUnknown) ? [] : ['the loss is misreported'])
   ]
   return faults.length === 0 ? [] : [...faults, { typed, read }]
 }
@@ -182,16 +188,21 @@ async function run (situation: Situation): Promise<readonly unknown[]> {
 const keysOf = <Key extends string>(steps: Record<Key, Step>): Key[] => Object.keys(steps) as Key[]
 
 t.test('all advice agrees, and leads to the newest data in three commands', async t => {
-  const all = keysOf(STATES).flatMap(state => keysOf(APPLICATIONS).flatMap(application =>
-    keysOf(NODES).flatMap(node => COPIES.map(copies => ({ state, application, node, copies })))))
+  const all = keysOf(STATES).flatMap(state =>
+    keysOf(APPLICATIONS).flatMap(application =>
+      keysOf(NODES).flatMap(node => COPIES.map(copies => ({ state, application, node, copies })))
+    )
+  )
   for (const situation of all.filter((one, index) => index % STRIDE === 0 && isPossible(one)))
     t.same(await run(situation).catch(({ message }: Error) => [message]), [], JSON.stringify(situation))
 })
 
 t.test('volumes that run together come back with one command', async t => {
   for (const copy of ['backup', 'standby']) {
-    const { model, contents } =
-      await arrange({ state: 'ready', application: 'removed', node: 'removed', copies: [copy] }, ['data', 'wal'])
+    const { model, contents } = await arrange(
+      { state: 'ready', application: 'removed', node: 'removed', copies: [copy] },
+      ['data', 'wal']
+    )
     t.same([(await follow(model)).typed.length, model.served], [2, [contents.get(copy), contents.get(copy)]])
   }
 })
@@ -206,7 +217,7 @@ t.test('a promotion is not advised while the node of the standby is drained', as
 })
 
 /** The volume is on b. Its standby is on a, which the constraint forbids, because c is drained. */
-async function withForbiddenStandby () {
+async function withForbiddenStandby() {
   const model = new RecoveryModel()
   model.node('a').tags = { at: 'a' }
   model.node('c').isDraining = true
@@ -230,7 +241,13 @@ t.test('a standby leaves a forbidden node as soon as a permitted one can take it
   t.match(remediesOf(model, 'standby-unusable'), [/^Wait until the standby has moved to c/])
   model.transfer()
   await model.settle([])
-  t.same(model.log.ofKind('vm').filter(({ name }) => name.includes('.standby-')).map(({ parent }) => parent), ['c'])
+  t.same(
+    model.log
+      .ofKind('vm')
+      .filter(({ name }) => name.includes('.standby-'))
+      .map(({ parent }) => parent),
+    ['c']
+  )
 })
 
 t.test('two promotions bring the data from a standby on a forbidden node to its service', async t => {
@@ -274,8 +291,12 @@ t.test('a removal that waits for a dead node is no dead end', async t => {
 })
 
 t.test('the disk that a promotion has replaced is the last resort', async t => {
-  const { model, contents } =
-    await arrange({ state: 'promoting', application: 'serving', node: 'alive', copies: ['standby'] })
+  const { model, contents } = await arrange({
+    state: 'promoting',
+    application: 'serving',
+    node: 'alive',
+    copies: ['standby']
+  })
   model.removeNode(model.volumes[0]?.parent ?? '')
   await model.settle()
   t.same(
@@ -295,7 +316,8 @@ t.test('a restore names the newer data that it would pass over', async t => {
     ).map(async ([state, node]) => {
       const { model } = await arrange({ state, application: 'removed', node, copies: ['backup', 'standby'] })
       return (await dryRun(model, 'app restore shop')).join('\n')
-    }))
+    })
+  )
   t.match(intact, /^shop was removed, .* To use it: hivemind apply\nthis replaces the newer data of shop_data on a,/)
   t.match(lost, /^the standby of shop_data on \w has newer data, .*: hivemind volume promote shop_data$/)
   t.equal(kept, 'a keeps a disk of shop_data that may have newer data: hivemind volume disks')

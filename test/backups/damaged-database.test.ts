@@ -40,7 +40,10 @@ for (const app of TESTED_ENGINES) {
   const { program, random, numbers } = ENGINES[app]
   const options = { skip: unavailable(program) }
   const volume = async (): Promise<string> =>
-    (await type('volume list')).split('\n').filter(line => line.includes(app)).join('\n')
+    (await type('volume list'))
+      .split('\n')
+      .filter(line => line.includes(app))
+      .join('\n')
 
   await t.test(`${app}: damage that backup verify meets is a problem, also for the next holder`, options, async t => {
     await importImage(cluster, app)

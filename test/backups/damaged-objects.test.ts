@@ -20,9 +20,13 @@ if (skip !== false) {
   process.exit()
 }
 
-const CASES = process.env['SWEEP'] === 'all'
-  ? RESTICS.flatMap(which => OBJECTS.flatMap(type => HARMS.map(harm => [which, type, harm] as const)))
-  : [['of the system', 'config', 'removed'], ['0.18', 'tree', 'changed']] as const
+const CASES =
+  process.env['SWEEP'] === 'all'
+    ? RESTICS.flatMap(which => OBJECTS.flatMap(type => HARMS.map(harm => [which, type, harm] as const)))
+    : ([
+        ['of the system', 'config', 'removed'],
+        ['0.18', 'tree', 'changed']
+      ] as const)
 
 const cleanup = new Cleanup()
 t.teardown(() => fleet.stop().finally(() => cleanup.run()))
@@ -56,8 +60,10 @@ for (const [index, [which, type, harm]] of CASES.entries()) {
   t.test(`restic ${which} finds and overcomes a ${harm} object of the type ${type}`, async t => {
     useRestic(which)
     await damage(accessOf(index + 1), type, harm)
-    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']),
-      { code: 1, stdout: /^cluster is damaged: .*\n.*: hivemind backup repair cluster\n$/ })
+    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']), {
+      code: 1,
+      stdout: /^cluster is damaged: .*\n.*: hivemind backup repair cluster\n$/
+    })
     await hivemind('backup', 'repair', 'cluster')
     await restic(accessOf(index + 2), [
       'restore',
@@ -86,7 +92,9 @@ t.test('an outage is no damage', async t => {
   await s3.kill()
   for (const which of RESTICS) {
     useRestic(which)
-    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']),
-      { code: 1, stdout: /^cluster could not be read: .*connection refused/ })
+    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']), {
+      code: 1,
+      stdout: /^cluster could not be read: .*connection refused/
+    })
   }
 })

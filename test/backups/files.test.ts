@@ -74,7 +74,9 @@ t.before(async () => {
   const { recoveryKey } = JSON.parse(await type('secret rotate -o json')).item
   expectOk(await cluster.run(['backup', 'enable', inFleet('repository'), '--recovery-key-file', '-'], 'a', recoveryKey))
   const body = { on: true, listen: `${cluster.network.ip('a')}:7443` }
-  const { item: { url, pin } } = await cluster.living.client.call('https-set', { body })
+  const {
+    item: { url, pin }
+  } = await cluster.living.client.call('https-set', { body })
   for (const name of ['admin', 'operator'] as const)
     tokens[name] = (await type(`access-token create ${name} --permission ${name}`)).trim()
   expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
@@ -97,8 +99,10 @@ t.test('a folder with an odd name arrives, with a list of what cannot', async t 
   const to = t.testdir()
   const { code, stdout, stderr } = await fetchTo(to, ODD, ['-o', 'json'])
   t.equal(code, 10, stderr)
-  t.strictSame(JSON.parse(stdout).item.leftOut.map(({ path }: { path: string }) => path),
-    ['pipe', 'sparse', 'out'].map(name => `${ODD}/${name}`))
+  t.strictSame(
+    JSON.parse(stdout).item.leftOut.map(({ path }: { path: string }) => path),
+    ['pipe', 'sparse', 'out'].map(name => `${ODD}/${name}`)
+  )
   t.strictSame(readdirSync(join(to, ODD), { recursive: true }).sort(), ['in', 'sub', 'sub/a b?'])
   t.equal(readFileSync(join(to, ODD, 'in'), 'utf8'), 'odd\n')
 })
@@ -128,10 +132,11 @@ t.test('a deployer with the grant exec fetches a file of its application, unless
   t.strictSame([...new Set(items.map(({ subject }: { subject: string }) => subject))].sort(), ['app/blog', 'app/shop'])
 })
 
-const damageProblem = async (subject: string): Promise<unknown> => await until(`the damage of ${subject}`, async () => {
-  const { items } = JSON.parse((await cluster.run(['problems', '-o', 'json'])).stdout)
-  return items.some(({ type, object }: Record<string, string>) => type === 'backup-damaged' && object === subject)
-})
+const damageProblem = async (subject: string): Promise<unknown> =>
+  await until(`the damage of ${subject}`, async () => {
+    const { items } = JSON.parse((await cluster.run(['problems', '-o', 'json'])).stdout)
+    return items.some(({ type, object }: Record<string, string>) => type === 'backup-damaged' && object === subject)
+  })
 
 t.test('damage fails a fetch and a restore, which name the option that restores the rest', async t => {
   const to = t.testdir()
@@ -140,8 +145,10 @@ t.test('damage fails a fetch and a restore, which name the option that restores 
   t.strictSame(readdirSync(to), [])
   await damageProblem('app/shop')
   t.match(await cluster.run(['app', 'restore', 'shop', '--yes']), { code: 1, stdout: /is damaged.*--salvage/ })
-  t.match(await type('app restore shop --salvage --yes'),
-    /unreadable in its backup:\n {2}invoices\/7\.pdf\n\S+ shop is restored/)
+  t.match(
+    await type('app restore shop --salvage --yes'),
+    /unreadable in its backup:\n {2}invoices\/7\.pdf\n\S+ shop is restored/
+  )
   t.equal(await inside('cd /uploads/invoices; ls; cat 8.pdf'), '8.pdf\nwhole\n')
 })
 

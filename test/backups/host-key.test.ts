@@ -28,15 +28,22 @@ t.test('a new host key is named, and the printed commands accept it', { skip }, 
   t.teardown(async () => await fleet.stop().finally(() => rmSync(home, { recursive: true })))
   for (const key of ['user', 'old', 'new'])
     runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', `${home}/${key}`)
-  writeFileSync(`${home}/config`,
-    `Port ${port}\nIdentityFile ${home}/user\nUserKnownHostsFile ${home}/known_hosts\nHashKnownHosts yes\n`)
+  writeFileSync(
+    `${home}/config`,
+    `Port ${port}\nIdentityFile ${home}/user\nUserKnownHostsFile ${home}/known_hosts\nHashKnownHosts yes\n`
+  )
   writeFileSync(`${home}/known_hosts`, `[127.0.0.1]:${port} ${readFileSync(`${home}/old.pub`, 'utf8')}`)
   mkdirSync('/run/sshd', { recursive: true })
 
-  async function serve (key: string): Promise<() => Promise<unknown>> {
+  async function serve(key: string): Promise<() => Promise<unknown>> {
     const options = [
-      `ListenAddress=127.0.0.1:${port}`, `AuthorizedKeysFile=${home}/user.pub`, 'StrictModes=no', 'PidFile=none',
-      'UsePAM=yes', 'Subsystem=sftp internal-sftp', 'ForceCommand=internal-sftp'
+      `ListenAddress=127.0.0.1:${port}`,
+      `AuthorizedKeysFile=${home}/user.pub`,
+      'StrictModes=no',
+      'PidFile=none',
+      'UsePAM=yes',
+      'Subsystem=sftp internal-sftp',
+      'ForceCommand=internal-sftp'
     ].flatMap(option => ['-o', option])
     const words = ['-D', '-f', '/dev/null', '-h', `${home}/${key}`, ...options]
     const sshd = spawn('/usr/sbin/sshd', words, { stdio: 'ignore' })
@@ -62,13 +69,15 @@ t.test('a new host key is named, and the printed commands accept it', { skip }, 
   const { steps = [] } = await until('the problem', failure)
   t.match((await fleet.run('a', ['problems'])).stdout.split('\n')[1], named)
 
-  const [forget = [], store = [], [, ...retry] = []] = steps.flatMap(({ command }) => command ? [command] : [])
+  const [forget = [], store = [], [, ...retry] = []] = steps.flatMap(({ command }) => (command ? [command] : []))
   runSystem(...prefix, ...forget)
   t.match((await fleet.run('a', retry)).stderr, /host key of the backup host is unknown/, 'halfway, the cause changes')
-  await until('the advice for an unknown key', async () =>
-    (await failure())?.steps?.find(({ command }) => command)?.command?.join() === store.join())
+  await until(
+    'the advice for an unknown key',
+    async () => (await failure())?.steps?.find(({ command }) => command)?.command?.join() === store.join()
+  )
   writeFileSync(`${home}/answer`, `#!/bin/sh\necho ${fingerprint}`, { mode: 0o700 })
   runSystem(...prefix, 'env', `SSH_ASKPASS=${home}/answer`, 'SSH_ASKPASS_REQUIRE=force', ...store)
   expectOk(await fleet.run('a', retry))
-  await until('the end of the problem', async () => await failure() === undefined)
+  await until('the end of the problem', async () => (await failure()) === undefined)
 })

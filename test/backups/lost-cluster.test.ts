@@ -34,10 +34,15 @@ const s3 = await S3Server.create(cleanup, network.ip('client'))
 
 const NEW_KEYS = { ...S3_KEYS, AWS_SECRET_ACCESS_KEY: 'issued-after-the-loss' }
 const newKeysFile = join(fleet.directory, 'new.env')
-writeFileSync(newKeysFile, Object.entries(NEW_KEYS).map(([name, value]) => `export ${name}="${value}"\r\n`).join(''))
+writeFileSync(
+  newKeysFile,
+  Object.entries(NEW_KEYS)
+    .map(([name, value]) => `export ${name}="${value}"\r\n`)
+    .join('')
+)
 let recoveryKey = ''
 
-async function rotate (): Promise<void> {
+async function rotate(): Promise<void> {
   recoveryKey = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item.recoveryKey
 }
 
@@ -64,8 +69,12 @@ t.test('backup enable refuses wrong keys, and with the right ones backs up the c
 t.test('a volume and the images of its release are backed up by themselves, and on request', async t => {
   await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'a', '--detach')
   const file = new Shop(fleet.directory).write('1')
-  writeFileSync(file, readFileSync(file, 'utf8').replace('replicas: 3', 'replicas: 1')
-    .replace('data: {}', 'data: { x-hivemind: { backup: hourly, size: 64M } }'))
+  writeFileSync(
+    file,
+    readFileSync(file, 'utf8')
+      .replace('replicas: 3', 'replicas: 1')
+      .replace('data: {}', 'data: { x-hivemind: { backup: hourly, size: 64M } }')
+  )
   expectOk(await cluster.apply(file, ['--yes']))
   await until('a backup of the volume, and one of the images', async () => (await listed(APP)).length === 2)
   await get(network.ip('a'), DB, '/cgi-bin/migrations?kept')
@@ -110,8 +119,11 @@ t.test('after a rotation and the loss of all, two commands bring the site back o
   await cluster.hivemind('app', 'restore', APP, '--yes')
   t.same(await until('the site', async () => await migrationsAt(network.ip('b'))), ['1', 'kept'])
   const bank = 'services: { web: { image: bank, environment: [KEY] } }'
-  t.match(await cluster.run(['plan', '-p', 'bank', '-f', '-'], 'b', bank),
-    { code: 0, stdout: /these variables are stored.*: KEY$/m }, 'a stored variable can be read again')
+  t.match(
+    await cluster.run(['plan', '-p', 'bank', '-f', '-'], 'b', bank),
+    { code: 0, stdout: /these variables are stored.*: KEY$/m },
+    'a stored variable can be read again'
+  )
 
   t.match(await cluster.run(['app', 'backup', APP]), { stderr: /only reads the repository/ })
   t.match(await enable(newKeysFile), { stderr: /add --yes/ })
@@ -124,8 +136,14 @@ t.test('after the confirmation backups go on, and plain restic reads them with t
   await cluster.hivemind('app', 'backup', APP)
   const { [`app/${APP}`]: password } = JSON.parse(await restic(ofCluster(), ['dump', 'latest', '/passwords.json']))
   const out = join(fleet.directory, 'out')
-  await restic({ repository: `${s3.repository}/app/${APP}`, password, keys: NEW_KEYS },
-    ['restore', 'latest', '--host', 'shop_data', '--target', out])
+  await restic({ repository: `${s3.repository}/app/${APP}`, password, keys: NEW_KEYS }, [
+    'restore',
+    'latest',
+    '--host',
+    'shop_data',
+    '--target',
+    out
+  ])
   t.equal(readFileSync(join(out, 'volume/data/migrations'), 'utf8'), '1\nkept\nlater\n')
   await t.rejects(listSnapshots({ ...ofCluster(), password }), /password does not open/, 'a node cannot open it')
 })

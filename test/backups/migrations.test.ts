@@ -11,7 +11,14 @@ import { join } from 'node:path'
 import t from 'tap'
 import { Backups } from '../database/backups.ts'
 import {
-  databaseService, ENGINES, type Engine, IS_SWEEP, importImage, queriesOf, sql, TESTED_ENGINES
+  databaseService,
+  ENGINES,
+  type Engine,
+  IS_SWEEP,
+  importImage,
+  queriesOf,
+  sql,
+  TESTED_ENGINES
 } from '../database/engines.ts'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup, unavailable } from '../support/cleanup.ts'
@@ -40,7 +47,7 @@ await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'a')
 const { s3 } = await Backups.enable(cleanup, cluster)
 const query = queriesOf(cluster)
 
-async function apply (app: Engine, migration: string): Promise<CommandResult> {
+async function apply(app: Engine, migration: string): Promise<CommandResult> {
   const { path, environment, random } = ENGINES[app]
   const base = { image: app, environment, storage_opt: { size: '64M' } }
   const client = { ...base, depends_on: { db: { condition: 'service_healthy' } }, stop_signal: 'SIGKILL' }
@@ -58,10 +65,11 @@ async function apply (app: Engine, migration: string): Promise<CommandResult> {
 }
 
 /** Apply a migration that fails after its work. @returns the commands that `apply` prints */
-async function fail (app: Engine, release: number, migration: string): Promise<readonly string[]> {
+async function fail(app: Engine, release: number, migration: string): Promise<readonly string[]> {
   const applied = apply(app, `${migration}; exit 1`)
   const { at } = await until('the snapshot', async () =>
-    (await cluster.status(app)).snapshots?.find(one => one.release === release && one.state !== 'wanted'))
+    (await cluster.status(app)).snapshots?.find(one => one.release === release && one.state !== 'wanted')
+  )
   t.comment(`${app}: release ${release} has waited at most ${Date.now() - Date.parse(at)} ms for its snapshot`)
   const { code, stdout } = await applied
   if (code !== 1 || !stdout.includes('the data may have changed')) throw new Error(`exit ${code}: ${stdout}`)
@@ -69,7 +77,7 @@ async function fail (app: Engine, release: number, migration: string): Promise<r
 }
 
 /** @returns a query for the rows that are committed now, and its answer */
-async function committed (app: Engine): Promise<readonly [string, string]> {
+async function committed(app: Engine): Promise<readonly [string, string]> {
   const last = await until('some rows', async () => Number(await query(app, 'SELECT max(id) FROM orders')) || undefined)
   const statement = `SELECT count(*), sum(amount), sum(length(note)) FROM orders WHERE id <= ${last}`
   return [statement, await query(app, statement)]
@@ -104,7 +112,10 @@ for (const app of TESTED_ENGINES) {
 
   await t.test(`${app}: the snapshot outlasts the rewrite of a large table`, options, async t => {
     const { random, numbers } = ENGINES[app]
-    await query(app, `INSERT INTO orders (amount, note) SELECT ${random} * 1000, repeat('x', 200) FROM ${numbers(LARGE_ROWS)}`)
+    await query(
+      app,
+      `INSERT INTO orders (amount, note) SELECT ${random} * 1000, repeat('x', 200) FROM ${numbers(LARGE_ROWS)}`
+    )
     const [statement, rows] = await committed(app)
     const printed = await fail(app, 3 + RETRIES, sql(app, "UPDATE orders SET amount = 0, note = repeat('y', 190)"))
     t.not(await query(app, statement), rows)
@@ -117,7 +128,11 @@ for (const app of TESTED_ENGINES) {
     await s3.kill()
     const filler = `${ENGINES[app].path}/filler`
     const isFull = `[ $$(df -Pm ${filler} | awk 'END { print $$4 }') -lt 100 ]`
-    await fail(app, 4 + RETRIES, `until head -c 20000000 /dev/zero >> ${filler}; sync; ${isFull}; do :; done; rm ${filler}`)
+    await fail(
+      app,
+      4 + RETRIES,
+      `until head -c 20000000 /dev/zero >> ${filler}; sync; ${isFull}; do :; done; rm ${filler}`
+    )
     const isReported = async (): Promise<boolean> =>
       (await cluster.run(['problems', '-o', 'json'])).stdout.includes(`release ${4 + RETRIES} was dropped`)
     await until('the problem', isReported)

@@ -7,7 +7,7 @@ export const packsOf = (repository: string): string[] =>
   globSync(join(repository, 'data/*/*')).sort((one, other) => statSync(other).size - statSync(one).size)
 
 /** @param at - by default the middle */
-export function flipByte (file: string, at = statSync(file).size >> 1): void {
+export function flipByte(file: string, at = statSync(file).size >> 1): void {
   const bytes = readFileSync(file)
   bytes.writeUInt8(bytes.readUInt8(at) ^ 0xff, at)
   chmodSync(file, 0o600)

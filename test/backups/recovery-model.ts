@@ -5,8 +5,18 @@
 import { Readable } from 'node:stream'
 import { parseArgs } from 'node:util'
 import {
-  BACKUP_RECORD, diskLabelOf, hasDisks, isMoving, lifeOf, linkOf, moveLabelOf, type Plan, permits, type Received,
-  restoredFrom, wasCompleted
+  BACKUP_RECORD,
+  diskLabelOf,
+  hasDisks,
+  isMoving,
+  lifeOf,
+  linkOf,
+  moveLabelOf,
+  type Plan,
+  permits,
+  type Received,
+  restoredFrom,
+  wasCompleted
 } from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, RoleState } from '@hivemind/role'
 import { orderAsks } from '../../packages/roles/deployer/src/commands/orders.ts'
@@ -26,7 +36,11 @@ import { StandbyUpkeep } from '../../packages/roles/hypervisor/src/placement/sta
 import { savedFacts } from '../../packages/roles/hypervisor/src/shared/kept.ts'
 import { PlacedModel } from './placed-model.ts'
 
-interface Disk { readonly row: ResourceRow, writtenAt: number, readonly received?: Received | undefined }
+interface Disk {
+  readonly row: ResourceRow
+  writtenAt: number
+  readonly received?: Received | undefined
+}
 
 const PLACEMENT_ASKS = { ...keptAsks, ...promotionAsks, ...restoreAsks, ...volumeAsks }
 const [TEXT, TEXTS, FLAG] = [{ type: 'string' }, { type: 'string', multiple: true }, { type: 'boolean' }] as const
@@ -55,27 +69,29 @@ export class RecoveryModel extends PlacedModel {
   readonly #orders = orderAsks(new OrderQueue(() => this.now))
   readonly #reports = new Map<string, Readonly<Record<string, unknown>>>()
 
-  constructor () {
+  constructor() {
     super()
     for (const name of ['good', 'crashes'])
       this.log.create('image', name, { sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs' })
   }
 
-  override get view (): RoleState {
+  override get view(): RoleState {
     const view = super.view
     const feeds = view.feeds.map(row =>
-      row.topic === 'guests' ? { ...row, facts: { ...row.facts, ...this.#reports.get(row.origin) } } : row)
+      row.topic === 'guests' ? { ...row, facts: { ...row.facts, ...this.#reports.get(row.origin) } } : row
+    )
     return { ...view, feeds }
   }
 
-  override get problems (): readonly Problem[] {
+  override get problems(): readonly Problem[] {
     return [...super.problems, ...placementProblems(this.placementView, this.now, [])]
   }
 
   /** The content of each volume under a working replica; undefined if there is no such replica. */
-  get served (): readonly number[] | undefined {
+  get served(): readonly number[] | undefined {
     const one = this.containers.find(one => one.volumes.length > 0 && one.answers(this.now) && this.log.get(one.row.id))
-    const disks = this.volumes.flatMap(({ id }) => this.disks.get(id) ?? [])
+    const disks = this.volumes
+      .flatMap(({ id }) => this.disks.get(id) ?? [])
       .filter(({ row }) => row.parent === one?.row.parent)
     return this.client.app.serving > 0 && disks.length === one?.volumes.length
       ? disks.map(disk => disk.writtenAt)
@@ -83,13 +99,13 @@ export class RecoveryModel extends PlacedModel {
   }
 
   /** @returns the new content of all volumes */
-  write (): number {
+  write(): number {
     this.now += 1_000
     for (const disk of this.volumes.flatMap(({ id }) => this.disks.get(id) ?? [])) disk.writtenAt = this.now
     return this.now
   }
 
-  backUp (): void {
+  backUp(): void {
     const parts = this.volumes.map(({ name }) => ({
       type: 'volume',
       name: name.replace('volume.', ''),
@@ -101,7 +117,7 @@ export class RecoveryModel extends PlacedModel {
     this.log.create(BACKUP_RECORD.name, `shop-${this.now}`, { subject: 'app/shop', at: this.now, secret: 's', parts })
   }
 
-  transfer (): void {
+  transfer(): void {
     for (const row of this.log.ofKind('vm')) {
       const { id = '', handover } = linkOf(lifeOf(row)) ?? {}
       const { writtenAt } = this.disks.get(id) ?? {}
@@ -109,24 +125,24 @@ export class RecoveryModel extends PlacedModel {
     }
   }
 
-  removeNode (name: string): void {
+  removeNode(name: string): void {
     this.nodes.splice(this.nodes.indexOf(this.node(name)), 1)
     for (const row of this.log.rows.filter(({ parent }) => parent === name)) this.log.change(row, {}, '')
   }
 
   /** Run until nothing happens any more, and do so again after each of these pauses, in which timers run out. */
-  async settle (pausesMs: readonly number[] = [6_000, 6_000, 70_000, 70_000]): Promise<void> {
+  async settle(pausesMs: readonly number[] = [6_000, 6_000, 70_000, 70_000]): Promise<void> {
     for (const pauseMs of [0, ...pausesMs]) {
       this.now += pauseMs
       let [index, quiet] = [this.log.index, 0]
       await this.until(() => {
-        [index, quiet] = [this.log.index, index === this.log.index ? quiet + 1 : 0]
+        ;[index, quiet] = [this.log.index, index === this.log.index ? quiet + 1 : 0]
         return quiet > QUIET_TICKS
       })
     }
   }
 
-  #factOf (row: ResourceRow): object {
+  #factOf(row: ResourceRow): object {
     const record = lifeOf(row)
     const isStandby = linkOf(record) !== undefined
     if (!hasDisks(record)) this.disks.delete(row.id)
@@ -143,17 +159,21 @@ export class RecoveryModel extends PlacedModel {
     }
   }
 
-  #report (): void {
+  #report(): void {
     for (const { name: node } of this.nodes.filter(({ downSince }) => downSince === null)) {
       const own = this.log.ofKind('vm').filter(({ name, parent }) => parent === node && name.startsWith('volume.'))
       const left = [...this.disks.values()].filter(({ row }) => row.parent === node && !this.log.get(row.id))
-      this.#reports.set(node, Object.fromEntries([
-        ...own.map(row => [row.id.toLowerCase(), this.#factOf(row)]), ...left.flatMap(({ row }) => keptFacts(row))
-      ]))
+      this.#reports.set(
+        node,
+        Object.fromEntries([
+          ...own.map(row => [row.id.toLowerCase(), this.#factOf(row)]),
+          ...left.flatMap(({ row }) => keptFacts(row))
+        ])
+      )
     }
   }
 
-  protected override place (): void {
+  protected override place(): void {
     this.#report()
     const view = this.placementView
     for (const { fact } of [...stepReplacements(view, this.now), ...this.#upkeep.step(view, this.now, () => {})])
@@ -169,7 +189,7 @@ export class RecoveryModel extends PlacedModel {
   }
 
   /** The part of an ask's context that these asks use. */
-  #context (viewOf: () => unknown, dryRun: boolean): never {
+  #context(viewOf: () => unknown, dryRun: boolean): never {
     const { log } = this
     const propose = async (fact: RoleFact): Promise<object> => {
       // A kept disk returns under its former ID, which the log of the model would replace.
@@ -182,32 +202,39 @@ export class RecoveryModel extends PlacedModel {
     const resources = {
       find: async (kind: string, name: string) => log.find(kind, name) ?? null,
       create: async (kind: string, name: string, { definition }: ResourceRow) => log.create(kind, name, definition),
-      async change ({ id }: ResourceRow, revise: (row: ResourceRow) => object) {
+      async change({ id }: ResourceRow, revise: (row: ResourceRow) => object) {
         const row = log.get(id) as ResourceRow
         await propose({ type: 'resource-changed', body: { ...row, ...revise(row), from: row.version } })
         return log.get(id)
       }
     }
     return {
-      get view () { return viewOf() },
-      dryRun, propose, resources, caller: { isAdmin: true, author: 'test' }, signal: new AbortController().signal,
-      announce () {},
-      refresh: async () => {}, proposeAll: async (facts: RoleFact[]) => await Promise.all(facts.map(propose))
+      get view() {
+        return viewOf()
+      },
+      dryRun,
+      propose,
+      resources,
+      caller: { isAdmin: true, author: 'test' },
+      signal: new AbortController().signal,
+      announce() {},
+      refresh: async () => {},
+      proposeAll: async (facts: RoleFact[]) => await Promise.all(facts.map(propose))
     } as never
   }
 
-  async #ask (name: string, input: object, dryRun: boolean): Promise<Partial<Plan & { warning: string }>> {
+  async #ask(name: string, input: object, dryRun: boolean): Promise<Partial<Plan & { warning: string }>> {
     const ask = this.#orders[name] ?? PLACEMENT_ASKS[name]
     if (ask === undefined) throw new Error(`the model has no ${name}`)
     const viewOf = (): unknown =>
       name in this.#orders ? this.view : { ...this.placementView, capabilities: this.view.capabilities }
-    const answer = await ask.answer(ask.input.parse(input) as never, this.#context(viewOf, dryRun)) as object
+    const answer = (await ask.answer(ask.input.parse(input) as never, this.#context(viewOf, dryRun))) as object
     if (Symbol.asyncIterator in answer) await Readable.from(answer as AsyncIterable<unknown>).toArray()
     return answer
   }
 
   /** @returns the refusals and warnings of its plan. @throws if the command fails */
-  async type (line: string, dryRun = false): Promise<readonly string[]> {
+  async type(line: string, dryRun = false): Promise<readonly string[]> {
     const { positionals, values } = parseArgs({ args: line.split(' '), options: OPTIONS, allowPositionals: true })
     const [[noun, verb, ...names], { volume, ...options }] = [positionals, values]
     const ask = noun === 'apply' ? 'app-apply' : `${noun}-${verb}`
@@ -215,15 +242,22 @@ export class RecoveryModel extends PlacedModel {
       this.removeNode(names.join())
       return []
     }
-    const operands = noun === 'apply' ? { application: compiled(this.file), version: this.client.app.version }
-      : ask === 'volume-adopt' || ask === 'volume-restore' ? { names } : { name: names.join() }
-    const { refusals = [], warnings = [], warning = [] } =
-      await this.#ask(ask, { ...operands, ...options, ...volume && { volumes: volume.split(',') } }, dryRun)
+    const operands =
+      noun === 'apply'
+        ? { application: compiled(this.file), version: this.client.app.version }
+        : ask === 'volume-adopt' || ask === 'volume-restore'
+          ? { names }
+          : { name: names.join() }
+    const {
+      refusals = [],
+      warnings = [],
+      warning = []
+    } = await this.#ask(ask, { ...operands, ...options, ...(volume && { volumes: volume.split(',') }) }, dryRun)
     return [refusals, warnings, warning].flat()
   }
 }
 
-function keptFacts (row: ResourceRow): ReadonlyArray<readonly [string, unknown]> {
+function keptFacts(row: ResourceRow): ReadonlyArray<readonly [string, unknown]> {
   const { id, name } = row
   const kept = {
     id,

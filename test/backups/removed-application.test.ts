@@ -41,10 +41,13 @@ const { fleet } = cluster
 const file = join(fleet.directory, 'compose.yaml')
 
 const type = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
-const restoresIn = (text: string): readonly string[] => text.split('\n')
-  .flatMap(line => commandsOf(line, { from: '', raises: [] })).filter(command => command.includes('restore'))
+const restoresIn = (text: string): readonly string[] =>
+  text
+    .split('\n')
+    .flatMap(line => commandsOf(line, { from: '', raises: [] }))
+    .filter(command => command.includes('restore'))
 
-async function query (sql: string): Promise<string> {
+async function query(sql: string): Promise<string> {
   const words = [
     'app',
     'exec',
@@ -85,9 +88,13 @@ t.test('once its node is gone, all advice names one restore, after which apply s
   await cluster.lose('b')
   await type('node remove b --force --reason burnt --yes')
   const { remedy } = await until('the problem of the volume', async () =>
-    (await fleet.agent('a').client.call('problem-list')).items.find(({ object }) => object === 'vm/volume.shop_data'))
+    (await fleet.agent('a').client.call('problem-list')).items.find(({ object }) => object === 'vm/volume.shop_data')
+  )
   t.same(restoresIn(remedy), [RESTORE])
-  for (const words of [['apply', '-f', file], ['volume', 'restore', 'shop_data']])
+  for (const words of [
+    ['apply', '-f', file],
+    ['volume', 'restore', 'shop_data']
+  ])
     t.same(restoresIn((await cluster.run([...words, '--yes'])).stderr), [RESTORE], words.join(' '))
   t.match(await type(`${RESTORE} --yes`), /the volumes of shop are restored, .*: hivemind apply\n$/)
   expectOk(await cluster.apply(file))

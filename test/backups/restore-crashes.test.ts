@@ -6,7 +6,12 @@
  * Roles: deployer, hypervisor.
  */
 import {
-  APPLICATION_TAG, cancelledReplacement, replacedIn, replacementRows, replacementSets, volumeLike
+  APPLICATION_TAG,
+  cancelledReplacement,
+  replacedIn,
+  replacementRows,
+  replacementSets,
+  volumeLike
 } from '@hivemind/contracts'
 import t from 'tap'
 import { stepReplacements } from '../../packages/roles/hypervisor/src/placement/replacements/step.ts'
@@ -20,16 +25,18 @@ class RestoreModel extends PlacedModel {
   readonly #served = new Set<string>()
 
   /** The restores from which the volumes come. */
-  get origins (): readonly string[] { return [...new Set(this.volumes.map(row => replacedIn(row)?.set ?? 'first'))] }
+  get origins(): readonly string[] {
+    return [...new Set(this.volumes.map(row => replacedIn(row)?.set ?? 'first'))]
+  }
 
   /** Those that are neither in the log nor among the predecessors that it names. */
-  get forgotten (): readonly string[] {
-    const known = this.volumes.flatMap(row => [row.id, ...replacedIn(row)?.ids ?? []])
+  get forgotten(): readonly string[] {
+    const known = this.volumes.flatMap(row => [row.id, ...(replacedIn(row)?.ids ?? [])])
     return [...this.#served].filter(id => !known.includes(id))
   }
 
   /** @param written - how many of its resources reach the log. @returns the id of its set */
-  order (written = NAMES.length): string {
+  order(written = NAMES.length): string {
     const set = String(++this.#orders)
     const drafts = NAMES.map(name => ({ name, tags: { [APPLICATION_TAG]: 'shop' }, definition: volumeLike(undefined) }))
     for (const body of replacementRows(drafts, set, this.now, this.log.rows).slice(0, written))
@@ -37,18 +44,18 @@ class RestoreModel extends PlacedModel {
     return set
   }
 
-  cancel (): void {
+  cancel(): void {
     for (const { phase, head } of replacementSets(this.log.rows))
       if (phase === 'filling' && head !== undefined) this.log.change(head.row, cancelledReplacement(head.row))
   }
 
-  #place (): void {
+  #place(): void {
     this.deliverLateWrites()
     if (replacementSets(this.log.rows).length === 0) return
     for (const { fact } of stepReplacements(this.placementView, this.now)) this.send(fact)
   }
 
-  #fillDisks (): void {
+  #fillDisks(): void {
     for (const { id, parent, definition } of this.log.rows.filter(row => 'replaces' in row.definition)) {
       if (parent === '' || this.node(parent).downSince !== null || this.random() > 0.2) continue
       const fact = { state: 'stopped', install: Number(definition['installed']), problem: '' }
@@ -57,7 +64,7 @@ class RestoreModel extends PlacedModel {
   }
 
   /** Each program that runs on a node which follows the log has all its volumes there, from one restore. */
-  #check (): void {
+  #check(): void {
     for (const row of this.volumes.filter(({ parent }) => parent !== '')) {
       this.#served.add(row.id)
       const isFilled = replacedIn(row) === undefined || this.node(row.parent).copies.get(row.id)?.install === 1
@@ -70,7 +77,7 @@ class RestoreModel extends PlacedModel {
     }
   }
 
-  override async tick (): Promise<void> {
+  override async tick(): Promise<void> {
     this.#fillDisks()
     this.#place()
     await super.tick()
@@ -78,15 +85,24 @@ class RestoreModel extends PlacedModel {
   }
 }
 
-function disturb (model: RestoreModel): void {
+function disturb(model: RestoreModel): void {
   const node = model.pick(model.nodes)
   model.pick([
-    () => model.order(), () => model.order(), () => model.order(model.pick([1, 2])), () => model.cancel(),
-    () => node.cutPower(model.now), () => { node.downSince ??= model.now }, () => { node.downSince = null }
+    () => model.order(),
+    () => model.order(),
+    () => model.order(model.pick([1, 2])),
+    () => model.cancel(),
+    () => node.cutPower(model.now),
+    () => {
+      node.downSince ??= model.now
+    },
+    () => {
+      node.downSince = null
+    }
   ])()
 }
 
-async function serving (seed: number): Promise<RestoreModel> {
+async function serving(seed: number): Promise<RestoreModel> {
   const model = new RestoreModel(seed)
   model.client.apply({ db: { volumes: VOLUMES.map(name => ({ name, path: `/${name}` })) } })
   await model.reach('done')
@@ -94,7 +110,7 @@ async function serving (seed: number): Promise<RestoreModel> {
 }
 
 /** @returns what has gone wrong */
-async function run (seed: number): Promise<readonly string[]> {
+async function run(seed: number): Promise<readonly string[]> {
   const model = await serving(seed)
   model.beginCrashes()
   model.order()
@@ -107,12 +123,16 @@ async function run (seed: number): Promise<readonly string[]> {
   for (const node of model.nodes) node.downSince = node === lost ? model.now : null
   await model.wait(6_000 * model.random())
   const last = model.order()
-  await model.until(() => model.origins.join() === last && replacementSets(model.log.rows).length === 0 &&
-    model.replicas.some(({ definition }) => definition['ready'] === true))
+  await model.until(
+    () =>
+      model.origins.join() === last &&
+      replacementSets(model.log.rows).length === 0 &&
+      model.replicas.some(({ definition }) => definition['ready'] === true)
+  )
   lost.downSince = null
   await model.wait(5_000)
   const isAlone = model.running.length === 1 && !model.running[0]?.endsWith(lost.name)
-  return [...new Set(model.violations), ...model.forgotten, ...isAlone ? [] : [`these run: ${model.running}`]]
+  return [...new Set(model.violations), ...model.forgotten, ...(isAlone ? [] : [`these run: ${model.running}`])]
 }
 
 t.test('a restore takes effect as a whole or not at all, whatever crashes', async t => {

@@ -34,12 +34,12 @@ const write = async (row: string): Promise<unknown> => await get(balancer(), DB,
 const restore = async (...words: readonly string[]): Promise<string> =>
   await cluster.hivemind('app', 'restore', APP, '--yes', '--wait', '3m', ...words)
 
-async function list (...words: readonly string[]): Promise<Array<Record<string, string>>> {
+async function list(...words: readonly string[]): Promise<Array<Record<string, string>>> {
   const { item, items } = JSON.parse(await cluster.hivemind(...words, '-o', 'json'))
   return items ?? item.answer
 }
 
-const databaseOf = async (app = APP): Promise<{ readonly name: string, readonly node: string }> =>
+const databaseOf = async (app = APP): Promise<{ readonly name: string; readonly node: string }> =>
   await until('a database', async () => (await cluster.status(app)).replicas.find(({ service }) => service === 'db'))
 
 t.before(async () => {
@@ -48,9 +48,13 @@ t.before(async () => {
   const repository = join(fleet.directory, 'repository')
   mkdirSync(repository)
   const file = new Shop(fleet.directory).write('1')
-  writeFileSync(file, readFileSync(file, 'utf8').replace('replicas: 3', 'replicas: 0')
-    .replace('interval: 1m', 'interval: 3s')
-    .replace('data: {}', 'data: { x-hivemind: { backup: hourly, size: 64M } }'))
+  writeFileSync(
+    file,
+    readFileSync(file, 'utf8')
+      .replace('replicas: 3', 'replicas: 0')
+      .replace('interval: 1m', 'interval: 3s')
+      .replace('data: {}', 'data: { x-hivemind: { backup: hourly, size: 64M } }')
+  )
   expectOk(await cluster.apply(file, ['--yes']))
   await write('saved')
   expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
@@ -70,7 +74,8 @@ t.test('a restore needs a confirmation, replaces the data of a running service, 
 t.test('backup verify brings up a copy in a sealed network, and leaves nothing behind', async t => {
   const verified = cluster.run(['backup', 'verify', '--app', APP])
   const sealed = await until('the network of the copy', async () =>
-    (await list('resource', 'list', 'network')).find(({ name }) => name?.includes('verify')))
+    (await list('resource', 'list', 'network')).find(({ name }) => name?.includes('verify'))
+  )
   t.match(sealed, { definition: { sealed: true, gateway: undefined } })
   t.match(await verified, { code: 0, stdout: /a copy has passed its checks/ })
   await until('the end of the copy', async () => (await list('app', 'list')).length === 1)
@@ -86,8 +91,11 @@ t.test('after the loss of its node a service comes back on another, and the node
   t.same(await rows(), ['1', 'saved'])
 
   await cluster.bringBack(node)
-  await until('its two kept volumes', async () =>
-    (await list('vm', 'disks')).filter(kept => kept['node'] === node && kept['state'] === 'stopped').length === 2)
+  await until(
+    'its two kept volumes',
+    async () =>
+      (await list('vm', 'disks')).filter(kept => kept['node'] === node && kept['state'] === 'stopped').length === 2
+  )
   t.same(cluster.containers(node), [])
   t.same(await until('the balancer that has returned', rows), ['1', 'saved'])
 })

@@ -41,7 +41,7 @@ volumes:
   ${volume}: { x-hivemind: { backup: daily, size: 64M } }
 `
 
-async function apply (app: string, volume = 'data', ...words: readonly string[]): Promise<void> {
+async function apply(app: string, volume = 'data', ...words: readonly string[]): Promise<void> {
   writeFileSync(file, composeOf(app, volume))
   expectOk(await cluster.apply(file, ['-p', app, '--yes', ...words]))
 }
@@ -82,20 +82,32 @@ t.test('a refresh names routes and egress, asks, changes only the copy, and can 
   })
   t.same(await rows('staging'), ['first', 'trial'])
   t.match(await type(`${REFRESH} --yes`), 'to go back: hivemind app restore staging --undo')
-  t.same([await rows('staging'), await rows('blog')], [['first', 'second'], ['first', 'second', 'third']])
+  t.same(
+    [await rows('staging'), await rows('blog')],
+    [
+      ['first', 'second'],
+      ['first', 'second', 'third']
+    ]
+  )
   t.match(await type('app backup staging'), 'backed up staging_data')
   await type('app restore staging --undo --yes')
   t.same(await rows('staging'), ['first', 'trial'])
 })
 
 t.test('commands of volumes list and discard the kept disk, and move the volume', async t => {
-  t.same((await list('volume disks')).map(({ name }) => name), ['staging_data'])
+  t.same(
+    (await list('volume disks')).map(({ name }) => name),
+    ['staging_data']
+  )
   t.match(await type('volume discard staging_data --yes'), 'deleted its disks')
   const nodeOfCopy = async () => (await list('volume list')).find(({ name }) => name === 'staging_data')?.['node']
-  const other = await nodeOfCopy() === 'a' ? 'b' : 'a'
+  const other = (await nodeOfCopy()) === 'a' ? 'b' : 'a'
   await type(`volume migrate staging_data --to ${other} --yes`)
   t.equal(await nodeOfCopy(), other)
-  t.same((await list('app stats staging')).map(({ node }) => node), [other])
+  t.same(
+    (await list('app stats staging')).map(({ node }) => node),
+    [other]
+  )
   await until('the moved data', async () => (await rows('staging')).join() === 'first,trial')
 })
 
@@ -105,10 +117,11 @@ const idOfCopy = async () => (await list('volume list')).find(({ name }) => name
 const refresh = async (...words: string[]) => expectOk(await cluster.run([...REFRESH.split(' '), '--yes', ...words]))
 
 /** How many files of volumes the nodes have, and how many loop devices use their files. */
-const footprint = (): number[] => [
-  runSystem('find', fleet.directory, '-xdev', '-name', 'volume.ext4'),
-  runSystem('losetup', '--noheadings', '-O', 'BACK-FILE')
-].map(text => text.split('\n').filter(path => path.startsWith(`${fleet.directory}/`)).length)
+const footprint = (): number[] =>
+  [
+    runSystem('find', fleet.directory, '-xdev', '-name', 'volume.ext4'),
+    runSystem('losetup', '--noheadings', '-O', 'BACK-FILE')
+  ].map(text => text.split('\n').filter(path => path.startsWith(`${fleet.directory}/`)).length)
 
 t.test('a refresh deletes the disks of earlier refreshes, says so first, and spares that of a restore', async t => {
   const ofRestore = await idOfCopy()
@@ -139,7 +152,10 @@ t.test('a refresh whose service fails deletes nothing, even when that service is
   await type('app restore staging --undo --yes --wait 2m')
   await type('app start staging --wait 2m')
   t.strictSame([await idOfCopy(), await rows('staging')], [present, ['first', 'second']])
-  t.strictSame((await keptIds()).filter(id => before.includes(id)), before)
+  t.strictSame(
+    (await keptIds()).filter(id => before.includes(id)),
+    before
+  )
 })
 
 t.test('the advice leads back to the data after apply --empty and volume remove', async t => {
@@ -155,20 +171,23 @@ t.test('the advice leads back to the data after apply --empty and volume remove'
 t.test('app logs shows what a failing health check has printed', async t => {
   t.equal(await type('app logs staging --health'), '')
   await rows('staging', 'staging-poison')
-  const printed = await until('a failure', async () => await type('app logs staging --health') || undefined)
+  const printed = await until('a failure', async () => (await type('app logs staging --health')) || undefined)
   t.match(printed, /\| staging-poison$/m)
 })
 
 t.test('what a service got ahead of the first rollout is in the snapshot before that release', async t => {
   const service = 'build: image, storage_opt: { size: 64M }, stop_signal: SIGKILL, volumes: ["data:/data"]'
-  writeFileSync(file, `services:
+  writeFileSync(
+    file,
+    `services:
   db: { ${service}, command: [busybox, sleep, "3600"] }
   migrate: { ${service}, command: [sh, -c, "echo migrated > /data/rows"], depends_on: [db] }
   worker: { ${service}, command: [busybox, sleep, "3600"],
     depends_on: { migrate: { condition: service_completed_successfully } } }
 volumes:
   data: { x-hivemind: { backup: daily, size: 64M } }
-`)
+`
+  )
   const read = async (): Promise<string> =>
     expectOk(await fleet.run('a', 'app exec moved db -- busybox cat /data/rows'.split(' '))).stdout
   const dump = join(fleet.directory, 'rows')

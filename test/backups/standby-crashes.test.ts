@@ -18,8 +18,14 @@ import { NAMES, PlacedModel, VOLUMES } from './placed-model.ts'
 const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 25
 const EVERY_SECONDS = 5
 
-interface Disk { writes: number, readonly received?: Received }
-interface Transfer { readonly from: string, readonly copies: ReadonlyMap<string, Disk> }
+interface Disk {
+  writes: number
+  readonly received?: Received
+}
+interface Transfer {
+  readonly from: string
+  readonly copies: ReadonlyMap<string, Disk>
+}
 
 const followsOf = (row: ResourceRow | undefined) => followsField.optional().parse(row?.definition['follows'])
 
@@ -38,25 +44,34 @@ class StandbyModel extends PlacedModel {
   /** Ids of the volumes that have had a complete standby. */
   readonly #protected = new Set<string>()
 
-  get home (): ModelNode { return this.node(this.volumes[0]?.parent || 'a') }
-  get standbys (): readonly ResourceRow[] { return this.log.rows.filter(row => 'follows' in row.definition) }
-
-  /** Whether one replica serves, and the standbys could be promoted. */
-  get isSettled (): boolean {
-    return this.running.length === 1 && this.replicas.some(({ definition }) => definition['ready'] === true) &&
-      promotionsFrom(this.home.name, this.placementView).length === 1
+  get home(): ModelNode {
+    return this.node(this.volumes[0]?.parent || 'a')
+  }
+  get standbys(): readonly ResourceRow[] {
+    return this.log.rows.filter(row => 'follows' in row.definition)
   }
 
-  hasDisk ({ id }: ResourceRow): boolean { return this.#disks.has(id) }
+  /** Whether one replica serves, and the standbys could be promoted. */
+  get isSettled(): boolean {
+    return (
+      this.running.length === 1 &&
+      this.replicas.some(({ definition }) => definition['ready'] === true) &&
+      promotionsFrom(this.home.name, this.placementView).length === 1
+    )
+  }
+
+  hasDisk({ id }: ResourceRow): boolean {
+    return this.#disks.has(id)
+  }
 
   /** As `volume promote` does. */
-  promote (): void {
+  promote(): void {
     const view = this.placementView
     const mode = this.home.member(this.now).reachable ? 'switchover' : 'failover'
     for (const one of promotionsFrom(this.home.name, view)) this.send(promotionOrder(one, view, this.now, mode))
   }
 
-  #runDatabase (): void {
+  #runDatabase(): void {
     for (const one of this.containers.filter(({ startedAt }) => startedAt !== null)) {
       // A node mounts only volumes that the log has put on it.
       const ids = this.#mounts.get(one) ?? this.volumes.filter(row => row.parent === one.row.parent).map(row => row.id)
@@ -68,7 +83,7 @@ class StandbyModel extends PlacedModel {
     }
   }
 
-  #beginTransfer ({ name }: ModelNode): void {
+  #beginTransfer({ name }: ModelNode): void {
     const own = this.standbys.filter(({ parent, definition }) => parent === name && definition['installed'] === true)
     const { group = [] } = followsOf(own.at(-1)) ?? {}
     const rows = own.filter(row => group.includes(followsOf(row)?.id ?? '') && this.log.get(followsOf(row)?.id ?? ''))
@@ -77,14 +92,16 @@ class StandbyModel extends PlacedModel {
       return this.now >= at + EVERY_SECONDS * 1_000 || handover !== followsOf(row)?.handover
     })
     if (!isDue || rows.length < group.length) return
-    const copies = new Map(rows.map(row => {
-      const { id = '', handover } = followsOf(row) ?? {}
-      return [row.id, { writes: this.#disks.get(id)?.writes ?? 0, received: { at: this.now, handover } }]
-    }))
+    const copies = new Map(
+      rows.map(row => {
+        const { id = '', handover } = followsOf(row) ?? {}
+        return [row.id, { writes: this.#disks.get(id)?.writes ?? 0, received: { at: this.now, handover } }]
+      })
+    )
     this.transfers.set(name, { from: this.log.get(group[0] ?? '')?.parent ?? '', copies })
   }
 
-  #runNode (node: ModelNode): void {
+  #runNode(node: ModelNode): void {
     const { from, copies = new Map<string, Disk>() } = this.transfers.get(node.name) ?? {}
     if (from === undefined) this.#beginTransfer(node)
     else if (this.random() < 0.4 && !this.areTransfersStuck) {
@@ -97,14 +114,17 @@ class StandbyModel extends PlacedModel {
       if (definition['installed'] !== true) this.#disks.delete(id)
       const disk = this.#disks.get(id)
       const fact = {
-        state: 'stopped', install: Number(disk !== undefined), problem: '', received: disk?.received,
+        state: 'stopped',
+        install: Number(disk !== undefined),
+        problem: '',
+        received: disk?.received,
         mayExpire: definition['removed'] === version
       }
       node.copies.set(id, fact)
     }
   }
 
-  #notePromotions (): void {
+  #notePromotions(): void {
     for (const { id, phase, isTentative, promotion = '', members } of replacementSets(this.log.rows)) {
       if (phase !== 'switching' || isTentative || this.promotions.has(id)) continue
       this.promotions.set(id, promotion)
@@ -113,22 +133,28 @@ class StandbyModel extends PlacedModel {
     }
   }
 
-  #check (): void {
+  #check(): void {
     for (const { id, name } of this.volumes) {
-      const hasStandby = this.standbys.some(row => followsOf(row)?.id === id && this.hasDisk(row) &&
-        row.definition['installed'] === true && row.definition['made'] === 1)
+      const hasStandby = this.standbys.some(
+        row =>
+          followsOf(row)?.id === id &&
+          this.hasDisk(row) &&
+          row.definition['installed'] === true &&
+          row.definition['made'] === 1
+      )
       if (hasStandby) this.#protected.add(id)
       else if (this.#protected.has(id)) this.violations.push(`${name} has lost its last complete standby`)
     }
     for (const [id, writes] of this.#handedOver)
       if (this.#disks.get(id)?.writes !== writes) this.violations.push('a switchover has lost writes')
-    const listed = this.balancer.routes.flatMap(({ definition }) => definition['groups'] as RouteGroup[])
-      .flatMap(({ weight, instances = [] }) => weight > 0 ? instances : [])
+    const listed = this.balancer.routes
+      .flatMap(({ definition }) => definition['groups'] as RouteGroup[])
+      .flatMap(({ weight, instances = [] }) => (weight > 0 ? instances : []))
     if (this.containers.filter(one => one.answers(this.now) && listed.includes(one.row.id.toLowerCase())).length > 1)
       this.violations.push('two replicas get traffic')
   }
 
-  override async tick (): Promise<void> {
+  override async tick(): Promise<void> {
     for (const { id, definition } of this.volumes)
       if (!('replaced' in definition) && !this.#disks.has(id)) this.#disks.set(id, { writes: 0 })
     for (const node of this.nodes) if (node.downSince === null && this.random() < 0.7) this.#runNode(node)
@@ -143,18 +169,32 @@ class StandbyModel extends PlacedModel {
   }
 }
 
-function disturb (model: StandbyModel): void {
+function disturb(model: StandbyModel): void {
   const node = model.pick([model.home, ...model.nodes])
   model.pick([
-    () => model.promote(), () => model.promote(), () => { node.isDraining = !node.isDraining },
-    () => { for (const one of model.nodes) one.isDraining = one === node },
-    () => node.cutPower(model.now), () => { node.downSince ??= model.now },
-    () => { for (const one of model.nodes) one.downSince = null },
-    () => model.transfers.clear(), () => { model.upkeep = new StandbyUpkeep() }
+    () => model.promote(),
+    () => model.promote(),
+    () => {
+      node.isDraining = !node.isDraining
+    },
+    () => {
+      for (const one of model.nodes) one.isDraining = one === node
+    },
+    () => node.cutPower(model.now),
+    () => {
+      node.downSince ??= model.now
+    },
+    () => {
+      for (const one of model.nodes) one.downSince = null
+    },
+    () => model.transfers.clear(),
+    () => {
+      model.upkeep = new StandbyUpkeep()
+    }
   ])()
 }
 
-async function serving (seed: number): Promise<StandbyModel> {
+async function serving(seed: number): Promise<StandbyModel> {
   const model = new StandbyModel(seed)
   const volumes = VOLUMES.map(name => ({ name, path: `/${name}` }))
   model.client.apply({ db: { volumes, routes: [{ host: 'db.example.com', port: 80 }] } })
@@ -208,7 +248,10 @@ t.test('a service starts again where it was if the last transfer of a drain hang
   await model.until(() => model.running.length === 0)
   model.areTransfersStuck = true
   await model.until(() => model.isSettled)
-  t.same(model.volumes.map(({ id }) => id), volumes.map(({ id }) => id))
+  t.same(
+    model.volumes.map(({ id }) => id),
+    volumes.map(({ id }) => id)
+  )
   t.match(model.standbys.map(({ definition }) => definition['problem']).join(), /last transfer has not ended/)
 })
 
@@ -218,5 +261,8 @@ t.test('the standbys of volumes that are removed while their node is lost keep t
   model.home.cutPower(model.now)
   for (const row of model.volumes) model.log.remove(row)
   await model.until(() => model.standbys.length === 0)
-  t.same(standbys.map(row => model.hasDisk(row)), [true, true, true])
+  t.same(
+    standbys.map(row => model.hasDisk(row)),
+    [true, true, true]
+  )
 })

@@ -5,7 +5,14 @@
  */
 import { execFileSync, spawn } from 'node:child_process'
 import {
-  existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -24,7 +31,7 @@ const quoted = (words: readonly string[]): string => words.map(word => `'${word}
 let number = 0
 
 /** A data directory with settings, and the command that runs its agent. */
-async function configure (listen?: string): Promise<{ readonly dataDir: string, readonly command: string }> {
+async function configure(listen?: string): Promise<{ readonly dataDir: string; readonly command: string }> {
   const dataDir = join(root, `${++number}`)
   mkdirSync(dataDir)
   const start = { type: 'init', cluster: 'test' }
@@ -40,20 +47,28 @@ interface Service {
 }
 
 /** Run a shell command as a supervisor does. */
-function supervise (t: { teardown (undo: () => unknown): void }, command: string): Service {
+function supervise(t: { teardown(undo: () => unknown): void }, command: string): Service {
   const child = spawn('/bin/sh', ['-c', command], { stdio: 'ignore' })
   t.teardown(() => child.kill('SIGKILL'))
   const ended = new Promise<number | NodeJS.Signals | null>(resolve => {
     child.on('exit', (code, signal) => resolve(signal ?? code))
   })
-  return { pid: child.pid ?? 0, ended, signal: name => { child.kill(name) } }
+  return {
+    pid: child.pid ?? 0,
+    ended,
+    signal: name => {
+      child.kill(name)
+    }
+  }
 }
 
-async function answers (dataDir: string): Promise<number> {
+async function answers(dataDir: string): Promise<number> {
   const client = connect({ dataDirectory: dataDir })
   try {
     return await until('the agent to answer', async () => (await client.status({ deadlineMs: 1_000 })).agent.pid)
-  } finally { client.close() }
+  } finally {
+    client.close()
+  }
 }
 
 t.test('the agent is the process that was started, and kill -9 leaves nothing behind', async t => {
@@ -146,23 +161,36 @@ t.test('it stops while it waits for an address', async t => {
   t.notOk(existsSync(join(dataDir, 'last-error.json')))
 })
 
-t.test('as the first process of a container it leaves no zombies', {
-  skip: process.getuid?.() === 0 ? false : 'needs root for a PID namespace'
-}, async t => {
-  const { dataDir, command } = await configure()
-  const namespace = supervise(t, `exec unshare -p -f --propagation slave --mount-proc /bin/sh -c "${command}"`)
-  await answers(dataDir)
-  const first = childrenOf(namespace.pid)[0] ?? 0
-  const orphans = 'for i in 1 2 3 4 5; do (sleep 0.1 & echo $!); done'
-  execFileSync('nsenter', ['-t', `${first}`, '-p', '-m', '/bin/sh', '-c', orphans], { stdio: 'ignore' })
-  await until('the orphans to end', async () => childrenOf(first).length === 1)
-  process.kill(first, 'SIGTERM')
-  t.equal(await namespace.ended, 0)
-})
+t.test(
+  'as the first process of a container it leaves no zombies',
+  {
+    skip: process.getuid?.() === 0 ? false : 'needs root for a PID namespace'
+  },
+  async t => {
+    const { dataDir, command } = await configure()
+    const namespace = supervise(t, `exec unshare -p -f --propagation slave --mount-proc /bin/sh -c "${command}"`)
+    await answers(dataDir)
+    const first = childrenOf(namespace.pid)[0] ?? 0
+    const orphans = 'for i in 1 2 3 4 5; do (sleep 0.1 & echo $!); done'
+    execFileSync('nsenter', ['-t', `${first}`, '-p', '-m', '/bin/sh', '-c', orphans], { stdio: 'ignore' })
+    await until('the orphans to end', async () => childrenOf(first).length === 1)
+    process.kill(first, 'SIGTERM')
+    t.equal(await namespace.ended, 0)
+  }
+)
 
 /** Child processes, including zombies. */
-const childrenOf = (pid: number): readonly number[] => readdirSync('/proc').filter(name => {
-  try {
-    return readFileSync(`/proc/${name}/stat`, 'latin1').replace(/^.*\) /s, '').split(' ')[1] === `${pid}`
-  } catch { return false }
-}).map(Number)
+const childrenOf = (pid: number): readonly number[] =>
+  readdirSync('/proc')
+    .filter(name => {
+      try {
+        return (
+          readFileSync(`/proc/${name}/stat`, 'latin1')
+            .replace(/^.*\) /s, '')
+            .split(' ')[1] === `${pid}`
+        )
+      } catch {
+        return false
+      }
+    })
+    .map(Number)

@@ -21,10 +21,15 @@ t.test('killing the leader during 1,000 appends loses and duplicates nothing', a
     const survivors = agents.filter(agent => agent !== leader).map(agent => agent.client)
     let killing: Promise<void> | null = null
     await appendNumbers(survivors, ledger, {
-      first: cycle * 1_000, count: 1_000, inFlight: 16, deadlineMs: 30_000,
+      first: cycle * 1_000,
+      count: 1_000,
+      inFlight: 16,
+      deadlineMs: 30_000,
       // On a busy machine an election can outlast the 1.2 s after which agents refuse writes.
       whileDegraded: 'wait',
-      between: count => { if (count >= cycle * 1_000 + 500) killing ??= fleet.kill(leader.name) }
+      between: count => {
+        if (count >= cycle * 1_000 + 500) killing ??= fleet.kill(leader.name)
+      }
     })
     await killing
     await fleet.start(leader.name)
@@ -45,10 +50,20 @@ t.test('killing all agents at once loses no acknowledged event', async t => {
   const agents = [...fleet.agents.values()]
   const ledger = newLedger()
   let killing: Promise<unknown> | null = null
-  await appendNumbers(agents.map(agent => agent.client), ledger, {
-    first: 10_000, count: 600, inFlight: 16, deadlineMs: 1_500, whileDegraded: 'wait',
-    between: count => { if (count >= 300) killing ??= Promise.all(agents.map(agent => fleet.kill(agent.name))) }
-  })
+  await appendNumbers(
+    agents.map(agent => agent.client),
+    ledger,
+    {
+      first: 10_000,
+      count: 600,
+      inFlight: 16,
+      deadlineMs: 1_500,
+      whileDegraded: 'wait',
+      between: count => {
+        if (count >= 300) killing ??= Promise.all(agents.map(agent => fleet.kill(agent.name)))
+      }
+    }
+  )
   await killing
   t.ok(ledger.acknowledged.size >= 300, 'some events were acknowledged before the end')
   await Promise.all(agents.map(agent => fleet.start(agent.name)))

@@ -42,7 +42,7 @@ t.test('the facts of a member are correct and the same on all voters', async t =
 
 t.test('a member without the facts of others requests what it has to show', async t => {
   const facts = await known('d', 'e')
-  t.same({ ...facts, ageMs: 0 }, { ...await factsOf('d', 'a'), ageMs: 0 })
+  t.same({ ...facts, ageMs: 0 }, { ...(await factsOf('d', 'a')), ageMs: 0 })
   t.equal((await known('a', 'd')).host?.name, os.hostname())
   t.equal((await factsOf('e', 'e'))?.host?.name, os.hostname(), 'a member always has its own facts')
 })
@@ -67,7 +67,9 @@ t.test('node show prints facts as text and as JSON', async t => {
 t.test('the state that a role observes is shown beside the definition of a resource, and is no log entry', async t => {
   const path = join(fleet.agent('d').dataDir, 'watcher')
   mkdirSync(path)
-  writeFileSync(join(path, 'index.ts'), `import { defineRole } from '@hivemind/role'
+  writeFileSync(
+    join(path, 'index.ts'),
+    `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 export const role = defineRole({
   name: 'watcher', version: '1.0.0', holders: 'every', degraded: 'continue', config: z.object({}),
@@ -75,13 +77,15 @@ export const role = defineRole({
   reconcile (vms, { observe }) {
     observe(Object.fromEntries(vms.map(({ id, definition }) => [id, { cpus: definition.cpus, up: true }])))
   }
-})`)
+})`
+  )
   expectOk(await fleet.run('a', ['role', 'enable', path, '--on', 'd']))
   expectOk(await fleet.run('a', ['resource', 'create', 'vm', 'web-1', '-d', '{"cpus":2}', '--parent', 'd']))
   const seen = async (via: string): Promise<string> => (await fleet.run(via, ['resource', 'show', 'vm/web-1'])).stdout
   for (const via of ['a', 'b', 'e']) {
     await until(`the observed state at ${via}`, async () =>
-      /^definition +\{"cpus":2\}\nobserved +\{"cpus":2,"up":true\} {2}d, role watcher, /m.test(await seen(via)))
+      /^definition +\{"cpus":2\}\nobserved +\{"cpus":2,"up":true\} {2}d, role watcher, /m.test(await seen(via))
+    )
   }
   t.match((await fleet.run('b', ['node', 'show', 'd'])).stdout, /^observes +vm\/web-1 +\{"cpus":2,"up":true\}/m)
   expectOk(await fleet.run('a', ['resource', 'change', 'web-1', '-d', '{"cpus":4}']))
@@ -120,8 +124,8 @@ t.test('removed nodes have no facts any more, and neither have those that left',
         async () => (await fleet.run(via, ['node', 'show', name])).code === 5
       )
     }
-    await until('the facts of both to disappear', async () => /^hivemind_feed_origins 3$/m.test(
-      await fleet.agent(via).client.call('metrics')
-    ))
+    await until('the facts of both to disappear', async () =>
+      /^hivemind_feed_origins 3$/m.test(await fleet.agent(via).client.call('metrics'))
+    )
   }
 })

@@ -32,14 +32,18 @@ export const role = defineRole({
   reconcile: (names, { self, config }) => writeFileSync(config.directory + '/' + self.name, names)
 })`
 
-function writeRole (name: string, code: string): string {
+function writeRole(name: string, code: string): string {
   const path = join(directory, name)
   mkdirSync(path)
   writeFileSync(join(path, 'index.ts'), code)
   return path
 }
-function seenBy (name: string): string {
-  try { return readFileSync(join(directory, name), 'utf8') } catch { return '' }
+function seenBy(name: string): string {
+  try {
+    return readFileSync(join(directory, name), 'utf8')
+  } catch {
+    return ''
+  }
 }
 
 t.test('the next holder of a role gets the facts of the holder that died', async t => {

@@ -11,7 +11,10 @@ t.test('a libp2p node connects with Noise and with TLS', async t => {
   t.teardown(async () => await fleet.stop())
   await fleet.voters(1)
   const { address } = fleet.agent('a')
-  for (const [encrypter, name] of [[noise(), '/noise'], [tls(), '/tls/1.0.0']] as const) {
+  for (const [encrypter, name] of [
+    [noise(), '/noise'],
+    [tls(), '/tls/1.0.0']
+  ] as const) {
     const { dial } = await rawNode(t, [encrypter])
     const connection = await dial(address)
     t.same([connection.encryption, connection.status], [name, 'open'])

@@ -24,7 +24,9 @@ t.test('the status does not count a voter that is not back after a restart', asy
     t.match((await fleet.run(name, ['status'])).stdout, /(WARNING|CRITICAL).*leader [ab]/)
   }
   for (const name of ['a', 'b', 'd']) {
-    await until(`the missing voter to be critical on ${name}`, async () =>
-      (await lite(['health', '--data-dir', fleet.agent(name).dataDir])).code === 2)
+    await until(
+      `the missing voter to be critical on ${name}`,
+      async () => (await lite(['health', '--data-dir', fleet.agent(name).dataDir])).code === 2
+    )
   }
 })

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import type { Fleet } from '../support/fleet.ts'
 
 /** Keep only this many entries before the newest snapshot. */
-export async function setRetention (fleet: Fleet, name: string, retainEntries: number): Promise<void> {
+export async function setRetention(fleet: Fleet, name: string, retainEntries: number): Promise<void> {
   const path = join(fleet.agent(name).dataDir, 'agent.json')
   await fleet.kill(name)
   const settings = JSON.parse(readFileSync(path, 'utf8')) as object

@@ -14,11 +14,19 @@ const CHECKER = fileURLToPath(new URL('../../examples/02-check-election-safety.t
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 
-interface Row { readonly event: string, readonly node: string, readonly term: number, readonly number: number }
+interface Row {
+  readonly event: string
+  readonly node: string
+  readonly term: number
+  readonly number: number
+}
 
 const traceOf = (name: string): string => join(fleet.directory, `${name}.ndjson`)
 const rowsOf = (name: string): readonly Row[] =>
-  readFileSync(traceOf(name), 'utf8').trimEnd().split('\n').map(line => JSON.parse(line) as Row)
+  readFileSync(traceOf(name), 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map(line => JSON.parse(line) as Row)
 const files = ['a', 'b', 'c'].map(traceOf)
 
 t.test('the traces of three voters show one leader for each term', async t => {
@@ -62,7 +70,9 @@ t.test('a trace ends with a complete line after a graceful stop', async t => {
 
 t.test('the checker reports a term with two leaders', async t => {
   const forged = join(fleet.directory, 'forged.ndjson')
-  const stolen = rowsOf('b').concat(rowsOf('a'), rowsOf('c')).find(({ event }) => event === 'BecomeLeader')
+  const stolen = rowsOf('b')
+    .concat(rowsOf('a'), rowsOf('c'))
+    .find(({ event }) => event === 'BecomeLeader')
   writeFileSync(forged, `${JSON.stringify({ ...stolen, node: 'impostor' })}\n`)
   const checked = await run([...files, forged], CHECKER)
   t.match(checked, { code: 1, stderr: new RegExp(`term ${stolen?.term} has two leaders: .*impostor`) })

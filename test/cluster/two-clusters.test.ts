@@ -10,11 +10,17 @@ import { type Agent, expectOk, Fleet, run, until } from '../support/fleet.ts'
 
 const ours = new Fleet()
 let freed = ''
-const others = new Fleet({}, name => name === 'taker' ? { address: freed } : {})
-t.teardown(async () => { await ours.stop(); await others.stop() })
+const others = new Fleet({}, name => (name === 'taker' ? { address: freed } : {}))
+t.teardown(async () => {
+  await ours.stop()
+  await others.stop()
+})
 
 const namesOf = async (agent: Agent): Promise<string> =>
-  (await agent.client.members()).map(({ name }) => name).sort().join()
+  (await agent.client.members())
+    .map(({ name }) => name)
+    .sort()
+    .join()
 
 const MET = /another cluster[\s\S]*HIVE_JOIN_WRONG_CLUSTER|HIVE_JOIN_WRONG_CLUSTER[\s\S]*another cluster/
 

@@ -33,7 +33,7 @@ interface Decision<Answer> {
 }
 
 /** Repeat a call until the cluster answers or refuses it. */
-function decide<Answer> (call: () => Promise<Answer>): Promise<Decision<Answer>> {
+function decide<Answer>(call: () => Promise<Answer>): Promise<Decision<Answer>> {
   let isInDoubt = false
   return until<Decision<Answer>>('the decision about a call', async () => {
     try {
@@ -48,7 +48,7 @@ function decide<Answer> (call: () => Promise<Answer>): Promise<Decision<Answer>>
 }
 
 /** @returns `won`, or the code and the message of the refusal without its index */
-async function claim ({ client }: Agent, key: string, holder: string): Promise<string> {
+async function claim({ client }: Agent, key: string, holder: string): Promise<string> {
   const { refusal, isInDoubt } = await decide(() => client.call('key-claim', { body: { key, holder } }))
   if (refusal === undefined || (isInDoubt && refusal.message.includes(`is held by "${holder}"`))) return 'won'
   return `${refusal.code}: ${refusal.message.replace(/ since index \d+$/, ' since index N')}`
@@ -109,21 +109,37 @@ t.test('a resource is created with all of its keys or not at all, and releases t
 
 t.test('one of two concurrent changes to the same version of a resource fails', async t => {
   await fleet.agent('a').client.call('resource-create', { body: { kind: 'site', name: 'blog' } })
-  const changes = await Promise.allSettled([...fleet.agents.values()].map(async ({ name, client }) =>
-    await client.call('resource-change', { params: { name: 'blog' }, body: { version: 1, definition: { by: name } } })))
+  const changes = await Promise.allSettled(
+    [...fleet.agents.values()].map(
+      async ({ name, client }) =>
+        await client.call('resource-change', {
+          params: { name: 'blog' },
+          body: { version: 1, definition: { by: name } }
+        })
+    )
+  )
   t.equal(changes.filter(({ status }) => status === 'fulfilled').length, 1)
-  const codes = changes.map(change => change.status === 'rejected' ? (change.reason as HivemindError).code : '')
+  const codes = changes.map(change => (change.status === 'rejected' ? (change.reason as HivemindError).code : ''))
   t.equal(codes.filter(code => code === 'HIVE_RESOURCE_CHANGED').length, 3)
 })
 
 t.test('concurrent changes that expect no version all take effect', async t => {
-  const { item: { resource: { id } } } =
-    await fleet.agent('a').client.call('resource-create', { body: { kind: 'site', name: 'wiki' } })
+  const {
+    item: {
+      resource: { id }
+    }
+  } = await fleet.agent('a').client.call('resource-create', { body: { kind: 'site', name: 'wiki' } })
   const changes = { a: { name: 'notes' }, b: { tags: { team: 'docs' } }, d: { definition: { port: 81 } } }
   const params = { name: id }
-  const decisions = await Promise.all(Object.entries(changes).map(([agent, body]) =>
-    decide(() => fleet.agent(agent).client.call('resource-change', { params, body }))))
-  t.same(decisions.flatMap(({ refusal }) => refusal?.code ?? []), [])
+  const decisions = await Promise.all(
+    Object.entries(changes).map(([agent, body]) =>
+      decide(() => fleet.agent(agent).client.call('resource-change', { params, body }))
+    )
+  )
+  t.same(
+    decisions.flatMap(({ refusal }) => refusal?.code ?? []),
+    []
+  )
   const last = Math.max(...decisions.map(({ answer }) => answer?.item.resource.version ?? 0))
   const changed = await until('the last change', async () => {
     const { item } = await fleet.agent('a').client.call('resource-show', { params })

@@ -41,7 +41,10 @@ t.test('hivemind-lite status loads none of the slow modules of Node', async t =>
   t.match(stdout, /HEALTHY/)
   const loaded = stderr.split('\n')
   t.ok(loaded.includes('NativeModule net'))
-  t.same(['http', 'crypto', 'fs/promises', 'perf_hooks'].filter(name => loaded.includes(`NativeModule ${name}`)), [])
+  t.same(
+    ['http', 'crypto', 'fs/promises', 'perf_hooks'].filter(name => loaded.includes(`NativeModule ${name}`)),
+    []
+  )
 })
 
 t.test('hivemind-lite recognises the errors of the code that it loads on demand', async t => {
@@ -52,13 +55,15 @@ t.test('hivemind-lite recognises the errors of the code that it loads on demand'
 })
 
 /** The value of an expression in a role process. @param cwd - where its imports are resolved */
-function inRoleProcess (cwd: string, expression: string): unknown {
+function inRoleProcess(cwd: string, expression: string): unknown {
   const folder = new URL('../../packages/sdk/role/bundle/', import.meta.url).href
   const code = `const bundled = name => import('${folder}' + name + '.js')
     await bundled('main')
     process.stdout.write(JSON.stringify(${expression}), () => process.exit())`
   const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', code], {
-    cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe', 'pipe']
+    cwd,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe']
   })
   return stdout === '' ? stderr : JSON.parse(stdout)
 }

@@ -10,7 +10,7 @@ import { convergedLogs } from '../support/logs.ts'
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 
-const json = (result: CommandResult): { apiVersion: string, kind: string, item: never, items: never[] } =>
+const json = (result: CommandResult): { apiVersion: string; kind: string; item: never; items: never[] } =>
   JSON.parse(result.stdout)
 
 /** Wait until all agents have applied a change of a role or of the log. */
@@ -48,19 +48,30 @@ const LOOKS: ReadonlyArray<readonly [words: string, kind: string, picture: RegEx
   ['doctor', 'CheckList', /0 failing/]
 ]
 
-for (const [name, who] of [['a', 'a voter'], ['d', 'a plain member']] as const) {
+for (const [name, who] of [
+  ['a', 'a voter'],
+  ['d', 'a plain member']
+] as const) {
   t.test(`${who} shows everything as tables`, async t => {
-    await Promise.all(LOOKS.map(async ([words, , picture]) => {
-      await until(`${words} to show ${picture}`, async () => picture.test(await done(name, words.split(' '))))
-      t.pass(words)
-    }))
+    await Promise.all(
+      LOOKS.map(async ([words, , picture]) => {
+        await until(`${words} to show ${picture}`, async () => picture.test(await done(name, words.split(' '))))
+        t.pass(words)
+      })
+    )
   })
 }
 
 t.test('a follower shows everything as JSON', async t => {
-  await Promise.all(LOOKS.map(async ([words, kind]) => {
-    t.match(json(await fleet.run('b', [...words.split(' '), '-o', 'json'])), { apiVersion: 'hivemind/v1', kind }, words)
-  }))
+  await Promise.all(
+    LOOKS.map(async ([words, kind]) => {
+      t.match(
+        json(await fleet.run('b', [...words.split(' '), '-o', 'json'])),
+        { apiVersion: 'hivemind/v1', kind },
+        words
+      )
+    })
+  )
 })
 
 const WRONG: ReadonlyArray<readonly [words: string, exit: number, says: RegExp]> = [
@@ -90,13 +101,15 @@ const WRONG: ReadonlyArray<readonly [words: string, exit: number, says: RegExp]>
 ]
 
 t.test('impossible requests fail with an exit code, a reason and a hint', async t => {
-  await Promise.all(WRONG.map(async ([words, exit, says]) => {
-    const { code, stdout, stderr } = await fleet.run('b', words.split(' '))
-    t.equal(code, exit, words)
-    t.equal(stdout, '')
-    t.match(stderr, says)
-    t.match(stderr, /^error HIVE_\w+: .+\n {2}state {2}.+\n {2}hint {3}.+\n {2}docs {3}docs\/errors\.md#hive_/)
-  }))
+  await Promise.all(
+    WRONG.map(async ([words, exit, says]) => {
+      const { code, stdout, stderr } = await fleet.run('b', words.split(' '))
+      t.equal(code, exit, words)
+      t.equal(stdout, '')
+      t.match(stderr, says)
+      t.match(stderr, /^error HIVE_\w+: .+\n {2}state {2}.+\n {2}hint {3}.+\n {2}docs {3}docs\/errors\.md#hive_/)
+    })
+  )
 })
 
 t.test('an address or a directory without an agent gives exit code 3', async t => {
@@ -117,7 +130,10 @@ t.test('lines from stdin are appended in order, and an error names the next line
   t.equal(made.stdout.trim().split('\n').length, 3)
   await settled()
   const rows = json(await fleet.run('b', ['log', 'tail', '--type', 'step', '-o', 'json'])).items
-  t.same(rows.map(({ payload }) => payload), [1, 2, 3])
+  t.same(
+    rows.map(({ payload }) => payload),
+    [1, 2, 3]
+  )
   const bad = await fleet.run('d', ['log', 'append', '--type', 'step', '-'], { input: '4\n{bad\n' })
   t.equal(bad.code, 2)
   t.match(bad.stderr, /line 2 of stdin is not valid JSON[\s\S]*No line was appended/)
@@ -126,19 +142,30 @@ t.test('lines from stdin are appended in order, and an error names the next line
 t.test('log tail -f continues after a restart of its agent, without gaps or duplicates', async t => {
   const { dataDir } = fleet.agent('d')
   const tail = startCommand(['log', 'tail', '-f', '-n', '0', '--type', 'beat', '-o', 'ndjson', '--data-dir', dataDir])
-  const beats = (): readonly unknown[] => tail.written().trim().split('\n').filter(line => line.startsWith('{'))
-    .map(line => (JSON.parse(line) as { payload: unknown }).payload)
+  const beats = (): readonly unknown[] =>
+    tail
+      .written()
+      .trim()
+      .split('\n')
+      .filter(line => line.startsWith('{'))
+      .map(line => (JSON.parse(line) as { payload: unknown }).payload)
   const beat = async (number: number): Promise<unknown> =>
     await fleet.agent('a').client.log.append({ type: 'beat', payload: number })
   let sent = 0
-  await until('the tail to start', async () => { await beat(sent++); return beats().length > 0 })
+  await until('the tail to start', async () => {
+    await beat(sent++)
+    return beats().length > 0
+  })
   const first = Number(beats()[0])
   await fleet.kill('d')
   await beat(sent++)
   await fleet.start('d')
   await beat(sent++)
   await until('the tail to catch up', async () => beats().at(-1) === sent - 1)
-  t.same(beats(), Array.from({ length: sent - first }, (_, at) => first + at))
+  t.same(
+    beats(),
+    Array.from({ length: sent - first }, (_, at) => first + at)
+  )
   tail.child.kill('SIGINT')
   await tail.ended
 })
@@ -157,7 +184,7 @@ t.test('a token has all options, is printed alone, and is invalid once revoked',
   t.match(plain.stderr, /3 uses, 2 h 0 m, voters/)
   const made = json(await fleet.run('b', [...words, '-o', 'json']))
   t.match(made, { kind: 'JoinTokenCreated', item: { role: 'web', uses: 3, voter: true } })
-  const { id, token } = made.item as { id: string, token: string }
+  const { id, token } = made.item as { id: string; token: string }
   t.equal((await fleet.run('b', ['join-token', 'revoke', id, '--yes'])).code, 0)
   const { result } = await fleet.tryJoin('x', 'b', ['--token', token])
   t.equal(result.code, 9)
@@ -167,7 +194,8 @@ t.test('a token has all options, is printed alone, and is invalid once revoked',
 t.test('a join without a token shows its progress, and an operator approves it', async t => {
   const joining = fleet.tryJoin('n', 'd', [])
   const request = await until('the request to be listed', async () =>
-    (await fleet.agent('a').client.call('join-request-list')).items.find(({ status }) => status === 'waiting'))
+    (await fleet.agent('a').client.call('join-request-list')).items.find(({ status }) => status === 'waiting')
+  )
   t.match(await done('b', ['join-request', 'show', request.id]), /name +n/)
   const newcomer = ['--data-dir', join(fleet.directory, 'n')]
   const seen = await until('the newcomer to know its request', async () => {
@@ -201,7 +229,10 @@ t.test('a member becomes a voter, and the leader stops voting but stays a member
   t.match(removed.stdout, new RegExp(`^removed voter ${name}`), removed.stderr)
   await settled()
   const peers = json(await fleet.run('d', ['cp', 'peers', '-o', 'json'])).items as ReadonlyArray<{ name: string }>
-  t.same(peers.map(peer => peer.name).sort(), ['a', 'b', 'c', 'd'].filter(one => one !== name))
+  t.same(
+    peers.map(peer => peer.name).sort(),
+    ['a', 'b', 'c', 'd'].filter(one => one !== name)
+  )
   t.match((await fleet.run('d', ['node', 'show', name])).stdout, /membership +member/)
 })
 
@@ -241,13 +272,15 @@ t.test('hivemind-lite shows everything, healthy and degraded, with its age', asy
   const { name, dataDir } = await fleet.leader()
   const looks = ['status', 'nodes', 'log', 'health', 'who-leads', 'version']
   await until('the problem of d', async () => /voter d /.test((await lite(['health', '--data-dir', dataDir])).stdout))
-  await Promise.all(looks.map(async word => {
-    const { code, stdout, stderr } = await lite([word, '--data-dir', dataDir])
-    t.equal(code, word === 'health' ? 2 : 0, `${word}: the voter d is stopped, which is critical`)
-    if (word !== 'health' && word !== 'version')
-      t.match(word === 'who-leads' ? stderr : stdout, /as of .* ago, index \d+/)
-    t.match(JSON.parse((await lite([word, '--json', '--data-dir', dataDir])).stdout), { apiVersion: 'hivemind/v1' })
-  }))
+  await Promise.all(
+    looks.map(async word => {
+      const { code, stdout, stderr } = await lite([word, '--data-dir', dataDir])
+      t.equal(code, word === 'health' ? 2 : 0, `${word}: the voter d is stopped, which is critical`)
+      if (word !== 'health' && word !== 'version')
+        t.match(word === 'who-leads' ? stderr : stdout, /as of .* ago, index \d+/)
+      t.match(JSON.parse((await lite([word, '--json', '--data-dir', dataDir])).stdout), { apiVersion: 'hivemind/v1' })
+    })
+  )
   const voters = (await fleet.agent(name).client.call('control-plane-list')).items.map(peer => peer.name)
   for (const voter of voters) if (voter !== name && voter !== 'd') await fleet.kill(voter)
   await until('degraded', async () => (await fleet.agent(name).client.status()).degraded)

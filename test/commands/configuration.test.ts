@@ -22,14 +22,14 @@ const hivemind = async (...words: readonly string[]): Promise<string> => expectO
 const exported = async (...more: readonly string[]): Promise<string> =>
   await hivemind('export', '--kinds', 'site', ...more)
 
-async function run (verb: 'plan' | 'apply', text: string, ...more: readonly string[]): Promise<CommandResult> {
+async function run(verb: 'plan' | 'apply', text: string, ...more: readonly string[]): Promise<CommandResult> {
   const file = join(fleet.directory, 'hivemind.yaml')
   writeFileSync(file, text)
   return await fleet.run('a', [verb, '-f', file, ...more])
 }
 
 /** Each write of a configuration shows in these. */
-async function versions (): Promise<unknown> {
+async function versions(): Promise<unknown> {
   const { client } = fleet.agent('a')
   const rows = [...(await client.call('resource-list')).items, ...(await client.call('role-list')).items]
   return [rows.map(({ name, changedIndex }) => [name, changedIndex]), (await client.call('cron-list')).items]
@@ -126,10 +126,17 @@ t.test('the configuration of a cluster', { skip }, async t => {
 
   await t.test('is refused as a whole, with all that the roles find', async t => {
     const before = await versions()
-    const refused = await run('apply', text.replace('level: info', 'level: debug')
-      .replace('rate: 5/s', 'directives: [expires soon]').replace('5GB/month', 'much').replace('30 2 *', '30 25 *')
-      .replace('www.hive.internal', 'www.example.org').replace('10.213.0.0', '127.0.0.0')
-      .replace('maximum: 2', 'maximum: 2\n    spares: 3'))
+    const refused = await run(
+      'apply',
+      text
+        .replace('level: info', 'level: debug')
+        .replace('rate: 5/s', 'directives: [expires soon]')
+        .replace('5GB/month', 'much')
+        .replace('30 2 *', '30 25 *')
+        .replace('www.hive.internal', 'www.example.org')
+        .replace('10.213.0.0', '127.0.0.0')
+        .replace('maximum: 2', 'maximum: 2\n    spares: 3')
+    )
     t.equal(refused.code, 2)
     for (const key of ['networks.lan', 'pools.px', 'routes.shop', 'dns.www', 'users.ada', 'cron.nightly'])
       t.match(refused.stderr, new RegExp(`hivemind.yaml:\\d+: ${key}`))
@@ -138,18 +145,28 @@ t.test('the configuration of a cluster', { skip }, async t => {
 
   await t.test('changes settings before what needs them, and keeps state', async t => {
     await hivemind('scale', 'pause', 'px')
-    text = text.replace(/(listen: .*)/, '$1\n      zones:\n        - example.org')
-      .replace('www.hive.internal', 'example.org').replace(/port: 81$/m, 'port: 82')
-      .replace('    rate: 5/s\n', '').replace('maximum: 2', 'maximum: 3').replace('30 2 *', '30 3 *')
-      .replace('vxlan: 4', 'vxlan: 5').replace('5GB', '6GB')
+    text = text
+      .replace(/(listen: .*)/, '$1\n      zones:\n        - example.org')
+      .replace('www.hive.internal', 'example.org')
+      .replace(/port: 81$/m, 'port: 82')
+      .replace('    rate: 5/s\n', '')
+      .replace('maximum: 2', 'maximum: 3')
+      .replace('30 2 *', '30 3 *')
+      .replace('vxlan: 4', 'vxlan: 5')
+      .replace('5GB', '6GB')
     t.match(expectOk(await run('apply', text, '--prune', '--yes')).stdout, /~ pool px\n {4}maximum: 2 -> 3\n/)
     t.equal(await exported(), withLocalClients(text))
     t.match(await hivemind('pool', 'list'), /paused/)
   })
 
   await t.test('says what was done when a role refuses something after its new settings', async t => {
-    const partly = await run('apply', text.replace('- example.org', '- example.org\n        - example.net')
-      .replace('example.org A', 'example.com A').replace('maximum: 3', 'maximum: 4'))
+    const partly = await run(
+      'apply',
+      text
+        .replace('- example.org', '- example.org\n        - example.net')
+        .replace('example.org A', 'example.com A')
+        .replace('maximum: 3', 'maximum: 4')
+    )
     t.match(partly.stdout, /done: ~ role dns\n0 created, 1 changed, 0 removed; 2 not done/)
     t.match(partly, { code: 10, stderr: /hivemind.yaml:\d+: dns.example.com A/ })
   })

@@ -25,10 +25,11 @@ const authority = runSystem('openssl', ...REQUEST, '/CN=authority')
 writeFileSync(authorityFile, authority)
 
 /** A new key with its chain, for a name that leads to no voter. */
-const signedPem = (): string => [
-  runSystem('openssl', ...REQUEST, '/CN=api', '-addext', 'subjectAltName=DNS:api.invalid', '-CA', authorityFile),
-  authority.slice(authority.indexOf('-----BEGIN CERTIFICATE'))
-].join('\n')
+const signedPem = (): string =>
+  [
+    runSystem('openssl', ...REQUEST, '/CN=api', '-addext', 'subjectAltName=DNS:api.invalid', '-CA', authorityFile),
+    authority.slice(authority.indexOf('-----BEGIN CERTIFICATE'))
+  ].join('\n')
 
 /** Make the context as old as it can be, and let it begin with its own address. */
 const age = (): void => keepVoters(env, saved(), { learnedAt: 0, lastAddr: saved().addr })
@@ -74,9 +75,16 @@ t.test('a frozen voter is passed over for one with a renewed certificate, and st
 
 t.test('a command that acts on the agent itself goes to no other one', async t => {
   for (const line of [
-    'agent stop', 'leave --yes', 'agent https off', 'debug trace on', 'process add pages',
-    'service register wiki --port 80', 'service deregister wiki', 'role ask host deregister'
-  ]) t.equal((await laptop(line)).code, 3, line)
+    'agent stop',
+    'leave --yes',
+    'agent https off',
+    'debug trace on',
+    'process add pages',
+    'service register wiki --port 80',
+    'service deregister wiki',
+    'role ask host deregister'
+  ])
+    t.equal((await laptop(line)).code, 3, line)
 })
 
 t.test('a server with another certificate gets no request', async t => {
@@ -92,8 +100,9 @@ t.test('a server with another certificate gets no request', async t => {
 t.test('neither does one with another certificate of the same authority', async t => {
   // A voter of release 0.1.4 reports only the certificate of the authority.
   const certificate = await on('b', 'agent https --pem')
-  const voters = knownVoters(env, saved()).voters
-    .map(one => one.addr.endsWith(`:${ports.b}`) ? { ...one, certificate } : one)
+  const voters = knownVoters(env, saved()).voters.map(one =>
+    one.addr.endsWith(`:${ports.b}`) ? { ...one, certificate } : one
+  )
   keepVoters(env, saved(), { voters })
   await fleet.kill('b')
   const pem = signedPem()

@@ -24,18 +24,18 @@ const laptop = async (line: string) => await run(line.split(' '), undefined, { e
 const on = async (name: string, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout
 const ports = { a: await freePort(), c: await freePort() }
 
-async function add (context: string, node: string): Promise<void> {
+async function add(context: string, node: string): Promise<void> {
   const { link } = JSON.parse(await on(node, `person add ${context} --admin -o json`)).item
   expectOk(await laptop(`context add ${context} ${link}`))
 }
 
-async function learn (context: string): Promise<void> {
+async function learn(context: string): Promise<void> {
   keepVoters(env, contextNamed(env, context), { learnedAt: 0 })
   expectOk(await laptop(`node list --context ${context}`))
 }
 
 /** How often a command that prefers the stopped voter `c` connects to its port. */
-async function connectionsOf (line: string, context: string): Promise<number> {
+async function connectionsOf(line: string, context: string): Promise<number> {
   let connections = 0
   await using server = createServer(socket => {
     connections++
@@ -50,7 +50,12 @@ async function connectionsOf (line: string, context: string): Promise<number> {
 t.test('a voter that is only down is still tried', async t => {
   await fleet.voters(3)
   for (const [name, port] of Object.entries(ports)) await on(name, `agent https on --listen 127.0.0.1:${port}`)
-  for (const [context, node] of [['other', 'a'], ['own', 'c'], ['late', 'c']] as const) await add(context, node)
+  for (const [context, node] of [
+    ['other', 'a'],
+    ['own', 'c'],
+    ['late', 'c']
+  ] as const)
+    await add(context, node)
   await on('c', `agent https on --certificate ${signed} --key ${signed}`)
   await add('named', 'c')
   await fleet.kill('c')

@@ -25,7 +25,7 @@ const settingsOf = async (node: string) => (await fleet.agent(node).client.call(
 
 /** What must not be in a bundle, by its place. */
 const secrets = new Map<string, string>()
-function canary (place: string): string {
+function canary(place: string): string {
   if (!secrets.has(place)) secrets.set(place, `k${randomBytes(9).toString('hex')}`)
   return secrets.get(place) ?? ''
 }
@@ -52,7 +52,7 @@ const roleSource = (): string => `import { defineRole } from '@hivemind/role'
     } }
   })`
 
-async function plantCanaries (): Promise<void> {
+async function plantCanaries(): Promise<void> {
   const source = join(fleet.directory, 'leaky.ts')
   writeFileSync(source, roleSource())
   ok(await on('a', 'secret set password --roles leaky', canary('secret')))
@@ -61,7 +61,8 @@ async function plantCanaries (): Promise<void> {
     `process add leaky --on c --set key=${canary('process setting')}`,
     `task run leaky fail --detach --input {"key":"${canary('task input')}"}`,
     `resource create note one --definition {"text":"${canary('resource')}"} --reason ${canary('reason')}`,
-    `key claim note-${canary('key')} --holder ${canary('holder')}`, `node tag c pin=${canary('tag')}`,
+    `key claim note-${canary('key')} --holder ${canary('holder')}`,
+    `node tag c pin=${canary('tag')}`,
     `log append --type t.${canary('event type')} {"text":"${canary('payload')}"}`
   ]
   for (const line of lines) ok(await on('a', line))
@@ -72,18 +73,20 @@ async function plantCanaries (): Promise<void> {
 }
 
 /** The places whose secret a text has: as it is, in hexadecimal, or in base64 at any offset. */
-const leaksIn = (text: string): readonly string[] => [...secrets].flatMap(([place, secret]) => {
-  const bytes = Buffer.from(secret, 'latin1')
-  const base64 = [0, 1, 2].flatMap(offset =>
-    (['base64', 'base64url'] as const).map(form => bytes.subarray(offset).toString(form).slice(0, -4)))
-  return [secret, bytes.toString('hex'), ...base64].some(form => text.includes(form)) ? place : []
-})
+const leaksIn = (text: string): readonly string[] =>
+  [...secrets].flatMap(([place, secret]) => {
+    const bytes = Buffer.from(secret, 'latin1')
+    const base64 = [0, 1, 2].flatMap(offset =>
+      (['base64', 'base64url'] as const).map(form => bytes.subarray(offset).toString(form).slice(0, -4))
+    )
+    return [secret, bytes.toString('hex'), ...base64].some(form => text.includes(form)) ? place : []
+  })
 
 let bundles = 0
-async function bundle (words: readonly string[], env = {}) {
+async function bundle(words: readonly string[], env = {}) {
   const file = join(fleet.directory, `bundle-${++bundles}.tar.gz`)
   const { code, stdout, stderr } = await run(['debug', 'bundle', file, '-o', 'json', ...words], undefined, { env })
-  const { item } = JSON.parse(stdout) as { item: Record<'files' | 'missing', Array<{ path: string, why: string }>> }
+  const { item } = JSON.parse(stdout) as { item: Record<'files' | 'missing', Array<{ path: string; why: string }>> }
   const read = (path: string): string =>
     runSync('tar', ['-xzOf', file, '--wildcards', `*/${path}`], { encoding: 'latin1' }).stdout
   const names = runSync('tar', ['-tzf', file])
@@ -118,7 +121,9 @@ t.before(async () => {
     secrets.set(`token of an ${permission}`, tokens[permission])
   }
   const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
-  const { item: { url, pin } } = await fleet.agent('c').client.call('https-set', { body })
+  const {
+    item: { url, pin }
+  } = await fleet.agent('c').client.call('https-set', { body })
   laptop.HOME = fleet.directory
   ok(await fromLaptop(tokens.admin, `context add test ${url}/#${pin}`))
   ok(await fromLaptop(tokens.admin, 'context use test'))
@@ -193,8 +198,10 @@ t.test('without a quorum the level changes, and a bundle names the node that it 
   t.equal((await on('a', 'process stop --all --yes')).code, 7)
   const partial = await bundle(['--timeout', '3s'], { ...laptop, HIVEMIND_TOKEN: tokens.operator })
   t.match(partial, { code: 10, missing: { 'nodes/b/': /^HIVE_/ } })
-  t.same([partial.leaks, partial.names.filter(name => name.endsWith('log.ndjson'))],
-    [[], ['nodes/a/log.ndjson', 'nodes/c/log.ndjson']])
+  t.same(
+    [partial.leaks, partial.names.filter(name => name.endsWith('log.ndjson'))],
+    [[], ['nodes/a/log.ndjson', 'nodes/c/log.ndjson']]
+  )
 })
 
 t.test('a bundle has the log of an agent that hangs or is down', async t => {

@@ -14,14 +14,17 @@ t.teardown(() => fleet.stop())
 const type = (line: string, given: RunOptions = {}, node = 'a') =>
   fleet.run(node, [...line.split(' '), '--timeout', '60s'], given)
 
-function roleWith (name: string, parts: string, imports = ''): string {
+function roleWith(name: string, parts: string, imports = ''): string {
   const directory = join(fleet.directory, `role-${name}`)
   mkdirSync(directory, { recursive: true })
-  writeFileSync(join(directory, 'index.ts'), `${imports}
+  writeFileSync(
+    join(directory, 'index.ts'),
+    `${imports}
     import { defineEvent, defineKind, defineRole, inSqlite } from '@hivemind/role'
     import * as z from 'zod'
     const SOLD = defineEvent('shop/sold', { cents: z.int() }, { needs: 'admin' })
-    export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', ${parts} })`)
+    export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', ${parts} })`
+  )
   return directory
 }
 
@@ -48,7 +51,10 @@ t.test('a dry run gives the verdict of the append, also with a token on a plain 
     for (const option of [' --dry-run', ''])
       t.match(await type(`log append --type shop/sold {"cents":${cents}}${option}`, { env }, node), verdict)
   }
-  t.same((await client.log.read({ type: 'shop/sold' })).items.map(({ payload }) => payload), [{ cents: 3 }])
+  t.same(
+    (await client.log.read({ type: 'shop/sold' })).items.map(({ payload }) => payload),
+    [{ cents: 3 }]
+  )
 })
 
 t.test('the refused line of stdin is named', async t => {
@@ -119,7 +125,10 @@ t.test('the client fails only the refused event, and its session goes on', async
   // @ts-expect-error The type of the payload comes from the definition.
   await t.rejects(client.log.append(SOLD, { cents: 'x' }), { code: 'HIVE_EVENT_INVALID' })
   const results = await Promise.allSettled(Array.from({ length: 5_000 }, (_, at) => append(at === 7 ? 0.5 : at)))
-  t.same(results.flatMap(({ status }, at) => status === 'rejected' ? [at] : []), [7])
+  t.same(
+    results.flatMap(({ status }, at) => (status === 'rejected' ? [at] : [])),
+    [7]
+  )
 })
 
 t.test('a declaration is removed only after its role, with a warning', async t => {

@@ -21,12 +21,17 @@ t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 const POOL_ADDED = /^person: .* created pool\//
 
 /** Command lines of processes that mention the directory. */
-const processes = (): readonly string[] => readdirSync('/proc').filter(name => /^\d+$/.test(name)).flatMap(pid => {
-  try {
-    const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
-    return line.includes(directory) ? [line] : []
-  } catch { return [] }
-})
+const processes = (): readonly string[] =>
+  readdirSync('/proc')
+    .filter(name => /^\d+$/.test(name))
+    .flatMap(pid => {
+      try {
+        const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
+        return line.includes(directory) ? [line] : []
+      } catch {
+        return []
+      }
+    })
 
 t.test('a fleet serves its clients and leaves nothing behind', { skip }, async t => {
   const dir = join(directory, 'lab')
@@ -47,24 +52,28 @@ t.test('a fleet serves its clients and leaves nothing behind', { skip }, async t
   t.notOk(existsSync(dir))
 })
 
-t.test('a web service gets machines while it is slow, and answers all requests', {
-  skip: !hasNginx && 'needs nginx with its Lua module'
-}, async t => {
-  const dir = join(directory, 'web')
-  const short = ['--for', '20s', '--requests', '200', '--voters', '1']
-  const { code, stdout, stderr } = await run(['lab', 'web', ...short, '--dir', dir, '-o', 'json'])
-  t.equal(code, 0, `${stdout}\n${stderr}`)
-  const { requests, machines, decisions, why } = JSON.parse(stdout).item
-  t.ok(requests.sent > 1_000 && requests.answered === requests.sent, stdout)
-  t.ok(machines.created >= 2, stderr)
-  t.match(stderr, /wanted: route shop.example.com: median [\d.]+ ms, baseline [\d.]+ ms, above 2 times that/)
-  t.ok(decisions.recorded > 1 && decisions.replayedSame === decisions.recorded, stdout)
-  t.match(endsOf(why[0]).at(-1), POOL_ADDED, 'the first machine is for the minimum')
-  t.match(endsOf(why[1]).at(-1), /^measurement: .*route shop.example.com: median .*; so pool \S+ will create/)
-  t.same(otherEnds(why, [POOL_ADDED, /^measurement: .*route shop.example.com.*; so pool/]), [])
-  t.same(processes(), [])
-  t.notOk(existsSync(dir))
-})
+t.test(
+  'a web service gets machines while it is slow, and answers all requests',
+  {
+    skip: !hasNginx && 'needs nginx with its Lua module'
+  },
+  async t => {
+    const dir = join(directory, 'web')
+    const short = ['--for', '20s', '--requests', '200', '--voters', '1']
+    const { code, stdout, stderr } = await run(['lab', 'web', ...short, '--dir', dir, '-o', 'json'])
+    t.equal(code, 0, `${stdout}\n${stderr}`)
+    const { requests, machines, decisions, why } = JSON.parse(stdout).item
+    t.ok(requests.sent > 1_000 && requests.answered === requests.sent, stdout)
+    t.ok(machines.created >= 2, stderr)
+    t.match(stderr, /wanted: route shop.example.com: median [\d.]+ ms, baseline [\d.]+ ms, above 2 times that/)
+    t.ok(decisions.recorded > 1 && decisions.replayedSame === decisions.recorded, stdout)
+    t.match(endsOf(why[0]).at(-1), POOL_ADDED, 'the first machine is for the minimum')
+    t.match(endsOf(why[1]).at(-1), /^measurement: .*route shop.example.com: median .*; so pool \S+ will create/)
+    t.same(otherEnds(why, [POOL_ADDED, /^measurement: .*route shop.example.com.*; so pool/]), [])
+    t.same(processes(), [])
+    t.notOk(existsSync(dir))
+  }
+)
 
 t.test(
   'two virtual machines answer, and one moves',

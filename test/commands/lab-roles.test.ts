@@ -24,7 +24,7 @@ t.teardown(async () => {
   rmSync(dir, { recursive: true, force: true })
 })
 
-async function type (line: string): Promise<string> {
+async function type(line: string): Promise<string> {
   const program = `hivemind () { ${shellLine([process.execPath, HIVEMIND])} "$@"; }`
   return (await promisify(execFile)('sh', ['-c', `${program}; ${line}`])).stdout
 }
@@ -34,10 +34,11 @@ const output = async (...words: string[]): Promise<string> => (await run([...wor
 await until('the lab', () => lab.written().includes('Ctrl-C stops the lab') || lab.child.exitCode !== null)
 const [append = '', kill = '', total = ''] = lab.written().match(/^ {2}.* # .*$/gm) ?? []
 
-const totalOf = async (orders: number): Promise<string> => await until(`${orders} orders`, async () => {
-  const text = await type(total)
-  return Number(/orders +(\d+)/.exec(text)?.[1]) >= orders && text
-})
+const totalOf = async (orders: number): Promise<string> =>
+  await until(`${orders} orders`, async () => {
+    const text = await type(total)
+    return Number(/orders +(\d+)/.exec(text)?.[1]) >= orders && text
+  })
 
 t.test('the total is right after the holder was killed', async t => {
   t.match(lab.written(), /Roles: .*host on a, b, c/)

@@ -26,7 +26,11 @@ t.test('an agent warns in its log, and doctor reports the Node of the agent with
   t.teardown(async () => await fleet.stop())
   const { dataDir } = await fleet.init('a')
   t.match(readFileSync(join(dataDir, 'agent.log'), 'utf8'), WARNING)
-  const { items } = JSON.parse(expectOk(await fleet.run('a', ['doctor', '-o', 'json'])).stdout) as
-    { readonly items: ReadonlyArray<{ readonly name: string }> }
-  t.hasStrict(items.find(({ name }) => name === 'Node.js'), { verdict: 'warning', found: WARNING })
+  const { items } = JSON.parse(expectOk(await fleet.run('a', ['doctor', '-o', 'json'])).stdout) as {
+    readonly items: ReadonlyArray<{ readonly name: string }>
+  }
+  t.hasStrict(
+    items.find(({ name }) => name === 'Node.js'),
+    { verdict: 'warning', found: WARNING }
+  )
 })

@@ -27,22 +27,24 @@ t.teardown(async () => {
 })
 
 /** @param who - `root@c` has no token, `admin@c` is signed in there, and `admin@laptop` has a context for `c` */
-async function as (who: string, line: string, stdin = ''): Promise<Ran> {
+async function as(who: string, line: string, stdin = ''): Promise<Ran> {
   const [, node = ''] = who.split('@')
-  const env = { HOME: path(who), ...node !== 'laptop' && { HIVEMIND_DATA_DIR: fleet.agent(node).dataDir } }
+  const env = { HOME: path(who), ...(node !== 'laptop' && { HIVEMIND_DATA_DIR: fleet.agent(node).dataDir }) }
   return await ran(line.trim().split(' '), { env, stdin })
 }
 
-async function output (...given: Parameters<typeof as>): Promise<string> {
+async function output(...given: Parameters<typeof as>): Promise<string> {
   const { exit, out, err } = await as(...given)
   if (exit !== 0) throw new Error(`${given[0]}: ${given[1]}: ${err}${out}`)
   return out
 }
 const onVoter = async (line: string): Promise<string> => await output('root@a', line)
 
-function tarballOf (version: string): string {
+function tarballOf(version: string): string {
   mkdirSync(path('package'), { recursive: true })
-  writeFileSync(path('package/index.ts'), `import { defineAsk, defineRole } from '@hivemind/role'
+  writeFileSync(
+    path('package/index.ts'),
+    `import { defineAsk, defineRole } from '@hivemind/role'
   import { z } from 'zod'
   const at = needs => defineAsk(z.object({}), (_, { self }) => [{ at: self.name }], { reads: true, local: true, needs })
   export const role = defineRole({
@@ -59,7 +61,8 @@ function tarballOf (version: string): string {
     commands: {
       list: { about: 'List.', columns: ['at'] }, keys: { about: 'Keys.', columns: ['at'] }, own: { about: 'Own.' }
     }
-  })`)
+  })`
+  )
   execFileSync('tar', ['-czf', path('gate.tgz'), '-C', fleet.directory, 'package'])
   return path('gate.tgz')
 }
@@ -71,14 +74,22 @@ t.before(async () => {
   await output('root@c', `agent https on --listen 127.0.0.1:${await freePort()}`)
   for (const who of ['admin', 'viewer']) {
     await output(`${who}@c`, 'auth login', await onVoter(`access-token create ${who}-c --permission ${who}`))
-    const { item: { link } } = JSON.parse(await output('admin@c', `person add ${who} --permission ${who} --json`))
+    const {
+      item: { link }
+    } = JSON.parse(await output('admin@c', `person add ${who} --permission ${who} --json`))
     await output(`${who}@laptop`, `context add prod ${link}`)
   }
   const listen = async (): Promise<string> => `--set address=127.0.0.1 --set port=${await freePort()}`
   for (const role of [
-    'host', `dns --set listen=127.0.0.1:${await freePort()}`, `nginx ${await listen()}`, `ssh-proxy ${await listen()}`,
-    'certificates', 'placement', 'hivemind-deployer'
-  ]) await onVoter(`role enable ${role} --on a`)
+    'host',
+    `dns --set listen=127.0.0.1:${await freePort()}`,
+    `nginx ${await listen()}`,
+    `ssh-proxy ${await listen()}`,
+    'certificates',
+    'placement',
+    'hivemind-deployer'
+  ])
+    await onVoter(`role enable ${role} --on a`)
   await onVoter(`role enable ${tarballOf('1.0.0')} --on a,b`)
   await onVoter('process add gate --on b')
   await onVoter('route add shop.test --to redirect:https://www.shop.test')
@@ -101,10 +112,10 @@ const argumentsOf = (file: string): Readonly<Record<string, string>> => ({
   'role logs': 'gate',
   'role doctor': 'gate',
   'role facts': 'nginx',
-  'why': 'b',
+  why: 'b',
   'dns query': 'a.node',
   'log show': '1',
-  'plan': `-f ${path('hivemind.yaml')}`,
+  plan: `-f ${path('hivemind.yaml')}`,
   'backup save': file,
   'debug bundle': file
 })
@@ -117,7 +128,7 @@ t.test('each reading command ends on a node without roles, and through a context
     const results: Ran[] = []
     for (const who of ['root@a', 'admin@c', 'admin@laptop'])
       results.push(await as(who, `${name} ${argumentsOf(path(`${who}-${at}`))[name] ?? unknown.join(' ')}`))
-    const ends = results.map(({ exit, err }) => exit === 0 ? 'ok' : `${exit} ${/HIVE_\w+/.exec(err)}`)
+    const ends = results.map(({ exit, err }) => (exit === 0 ? 'ok' : `${exit} ${/HIVE_\w+/.exec(err)}`))
     const expected = name in argumentsOf('') ? 'ok' : ends[0]
     t.strictSame(ends, [expected, expected, expected], `${name}: ${expected}`, {
       errors: results.map(({ err }) => err)
@@ -126,8 +137,7 @@ t.test('each reading command ends on a node without roles, and through a context
 })
 
 t.test('a table has the rows of all holders, unless this node is one', async t => {
-  for (const who of ['root@c', 'viewer@laptop'])
-    t.equal(await output(who, 'gate list'), 'NODE  AT\na     a\nb     b\n')
+  for (const who of ['root@c', 'viewer@laptop']) t.equal(await output(who, 'gate list'), 'NODE  AT\na     a\nb     b\n')
   t.strictSame(JSON.parse(await output('root@c', 'gate list --json')).items, [
     { node: 'a', at: 'a' },
     { node: 'b', at: 'b' }

@@ -39,22 +39,49 @@ t.teardown(() => {
   cleanup.run()
 })
 
-interface Step { readonly line: string, readonly look: (node: string) => Promise<unknown>, readonly sees: string }
+interface Step {
+  readonly line: string
+  readonly look: (node: string) => Promise<unknown>
+  readonly sees: string
+}
 
-function stepsOf (name: string): readonly Step[] {
+function stepsOf(name: string): readonly Step[] {
   const [host, key, certificate] = [`${name}.test`, join(fleet.directory, 'key'), join(fleet.directory, 'certificate')]
-  execFileSync('openssl', [
-    'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '90', '-subj',
-    `/CN=${host}`, '-addext', `subjectAltName=DNS:${host}`, '-keyout', key, '-out', certificate
-  ], { stdio: 'ignore' })
-  const status = (more = {}) => async (node: string): Promise<string> =>
-    (await get({ host: network.ip(node), port: 80, headers: { host }, ...more })).slice(0, 3)
+  execFileSync(
+    'openssl',
+    [
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-nodes',
+      '-days',
+      '90',
+      '-subj',
+      `/CN=${host}`,
+      '-addext',
+      `subjectAltName=DNS:${host}`,
+      '-keyout',
+      key,
+      '-out',
+      certificate
+    ],
+    { stdio: 'ignore' }
+  )
+  const status =
+    (more = {}) =>
+    async (node: string): Promise<string> =>
+      (await get({ host: network.ip(node), port: 80, headers: { host }, ...more })).slice(0, 3)
   const secure = status({ port: 443, servername: host, ca: readFileSync(certificate) })
-  const address = (label: string) => async (node: string): Promise<unknown> => {
-    const resolver = new Resolver({ timeout: 30_000, tries: 1 })
-    resolver.setServers([`${network.ip(node)}:7453`])
-    return await resolver.resolve4(`${label}.hive.test`)
-  }
+  const address =
+    (label: string) =>
+    async (node: string): Promise<unknown> => {
+      const resolver = new Resolver({ timeout: 30_000, tries: 1 })
+      resolver.setServers([`${network.ip(node)}:7453`])
+      return await resolver.resolve4(`${label}.hive.test`)
+    }
   const note = async (node: string): Promise<unknown> =>
     (await fleet.agent(node).client.call('resource-list', { query: { kind: 'note' } })).items.some(
       one => one.name === name
@@ -76,7 +103,7 @@ function stepsOf (name: string): readonly Step[] {
 }
 
 /** @returns what brings it back */
-async function fail (node: string, how: 'killed' | 'frozen'): Promise<() => unknown> {
+async function fail(node: string, how: 'killed' | 'frozen'): Promise<() => unknown> {
   const { pid } = fleet.agent(node)
   if (how === 'killed') await fleet.kill(node)
   else process.kill(pid, 'SIGSTOP')
@@ -98,7 +125,7 @@ for (let round = 0; round < ROUNDS; round++) {
     const [steps, typedOn = ''] = [stepsOf(`shop${round}`), others[round % 2]]
     let bringBack: (() => unknown) | undefined
     for (const [at, { line, look, sees }] of steps.entries()) {
-      if (how !== null && at === (round - 1) * 3 % steps.length) bringBack = await fail(leader, how)
+      if (how !== null && at === ((round - 1) * 3) % steps.length) bringBack = await fail(leader, how)
       const { code, stderr } = await cluster.run(line.split(' '), typedOn)
       const nodes = bringBack === undefined ? HOSTS : others
       const seen = await Promise.all(nodes.map(async node => await look(node).then(String, error => error.code)))

@@ -12,7 +12,9 @@ import { type CommandResult, Fleet, type RunOptions } from '../support/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.before(async () => { await fleet.init('a') })
+t.before(async () => {
+  await fleet.init('a')
+})
 
 const run = (words: readonly string[], given: RunOptions = {}): Promise<CommandResult> => fleet.run('a', words, given)
 const payloads = async (type: string): Promise<readonly unknown[]> =>
@@ -104,9 +106,13 @@ t.test('durations, formats and tags are read as people write them, or the error 
 
 t.test('times of settings are stored as every release reads them', async t => {
   for (const [key, given, stored] of [
-    ['tasks.keep', '3 days', '3d'], ['tasks.keep', '1h 30m', '90m'], ['tasks.keep', '72h', '72h'],
-    ['members.failed', 'remove-after=1 week', 'remove-after=7d'], ['members.failed', 'Keep', 'keep']
-  ] as const) t.match(await run(['config', 'set', key, given]), { code: 0, stdout: `set ${key} to ${stored}` })
+    ['tasks.keep', '3 days', '3d'],
+    ['tasks.keep', '1h 30m', '90m'],
+    ['tasks.keep', '72h', '72h'],
+    ['members.failed', 'remove-after=1 week', 'remove-after=7d'],
+    ['members.failed', 'Keep', 'keep']
+  ] as const)
+    t.match(await run(['config', 'set', key, given]), { code: 0, stdout: `set ${key} to ${stored}` })
   t.match(await run(['config', 'set', 'tasks.keep', '5M']), {
     code: 2,
     stderr: /tasks\.keep must be .* minutes \(5m\) or months/
@@ -134,17 +140,24 @@ t.test('--dry-run checks schemas, resources and roles as the leader would, and w
 })
 
 t.test('kind define and resource change say what they replace', async t => {
-  const define = ['kind', 'define', 'page', '{"type":"object","properties":{"a":{"type":"integer","default":1},' +
-    '"b":{"type":"integer","default":1},"c":{"type":"integer"}}}']
+  const define = [
+    'kind',
+    'define',
+    'page',
+    '{"type":"object","properties":{"a":{"type":"integer","default":1},' +
+      '"b":{"type":"integer","default":1},"c":{"type":"integer"}}}'
+  ]
   t.notMatch((await run(define)).stderr, /replaced/)
   t.match(await run(define), { code: 0, stderr: /it replaced the whole schema of revision 1/ })
   await run(['resource', 'create', 'page', 'home', '-d', '{"b":2,"c":2}', '--tags', 'x=1', '--keys', 'path-home'])
-  t.match(await run(['resource', 'change', 'page/home', '-d', '{"c":3}', '--tags', 'y=1', '--keys', 'path-start']),
-    { code: 0, stderr: '(it dropped the field b, the tag x, the key path-home)' })
+  t.match(await run(['resource', 'change', 'page/home', '-d', '{"c":3}', '--tags', 'y=1', '--keys', 'path-start']), {
+    code: 0,
+    stderr: '(it dropped the field b, the tag x, the key path-home)'
+  })
   t.notMatch((await run(['resource', 'change', 'page/home', '--name', 'start'])).stderr, /dropped/)
 })
 
-function post (body: string | Uint8Array): Promise<{ readonly status: number | undefined, readonly text: string }> {
+function post(body: string | Uint8Array): Promise<{ readonly status: number | undefined; readonly text: string }> {
   const socketPath = join(fleet.agent('a').dataDir, 'agent.sock')
   const headers = { 'content-type': 'application/json' }
   return new Promise((resolve, reject) => {

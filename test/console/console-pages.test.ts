@@ -19,31 +19,34 @@ import { photograph } from './visitor.ts'
 
 const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'node', 'ui', 'bundle')
 const COLOUR_RULES = ['color-contrast', 'link-in-text-block']
-const [DESKTOP, PHONE] = [{ width: 1280, height: 800 }, { width: 360, height: 740 }]
+const [DESKTOP, PHONE] = [
+  { width: 1280, height: 800 },
+  { width: 360, height: 740 }
+]
 
 /** Each address, and what it shows only when its data is there. */
 const PAGES: Readonly<Record<string, string>> = {
   '': '.comb a',
-  'problems': '.items',
-  'nodes': 'table[aria-label="500 nodes"]',
+  problems: '.items',
+  nodes: 'table[aria-label="500 nodes"]',
   'nodes/a': 'dd code',
-  'applications': 'table[aria-label="1 application"]',
+  applications: 'table[aria-label="1 application"]',
   'applications/shop': 'canvas',
   'applications/shop/logs': 'pre',
   'applications/shop/releases': '.items code',
   'applications/shop/jobs': '.items code',
   'applications/shop/data': '.empty',
   'applications/shop/variables': '.items code',
-  'guests': 'table[aria-label="5,000 guests"]',
+  guests: 'table[aria-label="5,000 guests"]',
   [`guests/${guestName(1)}`]: '.facts',
-  'traffic': 'canvas',
+  traffic: 'canvas',
   [`traffic/${ROUTE}`]: 'table[aria-label="1 difference"]',
-  'services': 'table',
-  'roles': 'table',
+  services: 'table',
+  roles: 'table',
   'roles/nginx': 'table',
-  'pools': 'canvas',
+  pools: 'canvas',
   'pools/web': 'canvas',
-  'users': 'table[aria-label="5,000 users"] .meter',
+  users: 'table[aria-label="5,000 users"] .meter',
   'users/user-1': '.facts .meter',
   'log?object=user/user-1': '.story'
 }
@@ -54,26 +57,30 @@ t.teardown(() => stopBalancers(fleet))
 process.on('exit', () => endPrograms(fleet))
 
 /** Follow a link, and wait until the page before is gone. @returns the time of the click, on the page's clock */
-const goTo = async (page: Page, address: string): Promise<number> => await page.evaluate(`new Promise(resolve => {
+const goTo = async (page: Page, address: string): Promise<number> =>
+  await page.evaluate(`new Promise(resolve => {
   const clickedMs = Math.round(performance.now())
   addEventListener('hashchange', () => setTimeout(resolve, 0, clickedMs), { once: true })
   location.hash = '#/${address}'
 })`)
 
 /** Wait until an element is there and nothing is loading. @returns milliseconds since the page began to load */
-async function timeOfDrawing (page: Page, selector: string): Promise<number> {
+async function timeOfDrawing(page: Page, selector: string): Promise<number> {
   const loaded = `body:not(:has([aria-busy])) ${selector}`
   // A locator looks only now and then, but it gives up in the end.
-  const [ms] = await Promise.all([page.evaluate<number>(`new Promise(resolve => {
+  const [ms] = await Promise.all([
+    page.evaluate<number>(`new Promise(resolve => {
     const look = () => document.querySelector('${loaded}') ? resolve(performance.now()) : requestAnimationFrame(look)
     look()
-  })`), page.locator(loaded).first().waitFor({ state: 'attached' })])
+  })`),
+    page.locator(loaded).first().waitFor({ state: 'attached' })
+  ])
   return Math.round(ms)
 }
 
 /** Rules that are broken seriously, each with the first element that does it. */
-async function violationsInBothThemes (page: Page): Promise<readonly string[]> {
-  if (await page.evaluate('typeof axe') === 'undefined') await page.evaluate(axe.source)
+async function violationsInBothThemes(page: Page): Promise<readonly string[]> {
+  if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source)
   const found: axe.Result[] = []
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme })
@@ -81,9 +88,12 @@ async function violationsInBothThemes (page: Page): Promise<readonly string[]> {
     // The themes differ only in colours.
     const rules = colorScheme === 'dark' && { runOnly: COLOUR_RULES }
     const options = { resultTypes: ['violations'], preload: false, ...rules }
-    found.push(...await page.evaluate<axe.Result[]>(`axe.run(${JSON.stringify(options)}).then(all => all.violations)`))
+    found.push(
+      ...(await page.evaluate<axe.Result[]>(`axe.run(${JSON.stringify(options)}).then(all => all.violations)`))
+    )
   }
-  return found.filter(({ impact }) => impact === 'serious' || impact === 'critical')
+  return found
+    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .map(({ id, nodes: [first] }) => `${id}: ${first?.html} ${first?.failureSummary}`)
 }
 
@@ -96,7 +106,9 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
   const agent = await fleet.init('a')
   await agent.client.call('https-set', { body: { on: true, listen: '127.0.0.1:0' } }, { deadlineMs: 60_000 })
   const person = expectOk(await fleet.run('a', ['person', 'add', 'ann', '--permission', 'admin', '-o', 'json']))
-  const { item: { link } } = JSON.parse(person.stdout) as { readonly item: { readonly link: string } }
+  const {
+    item: { link }
+  } = JSON.parse(person.stdout) as { readonly item: { readonly link: string } }
   const browser = await openBrowser()
   t.teardown(() => browser.close())
   const page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: DESKTOP })
@@ -104,7 +116,9 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
   const { origin } = new URL(link)
   const faults: string[] = []
   page.on('pageerror', error => faults.push(String(error.stack)))
-  page.on('request', request => { if (!request.url().startsWith(origin)) faults.push(`it asks for ${request.url()}`) })
+  page.on('request', request => {
+    if (!request.url().startsWith(origin)) faults.push(`it asks for ${request.url()}`)
+  })
   const open = async (address: string): Promise<number> => await goTo(page, address)
   const drawn = async (selector: string): Promise<number> => await timeOfDrawing(page, selector)
 
@@ -118,7 +132,10 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
     await page.goto(link)
     await drawn('nav')
     for (const [address, command] of Object.entries({
-      applications: 'apply', guests: 'role enable hypervisor', traffic: 'role enable nginx', pools: 'role enable fleet',
+      applications: 'apply',
+      guests: 'role enable hypervisor',
+      traffic: 'role enable nginx',
+      pools: 'role enable fleet',
       users: 'role enable ssh-proxy'
     })) {
       await open(address)
@@ -139,7 +156,7 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
     await page.goto(`${origin}/ui/#/nowhere`)
     for (const [address, selector] of Object.entries(PAGES)) {
       const clickedMs = await open(address)
-      t.comment(`${await drawn(selector) - clickedMs} ms to go to #/${address}`)
+      t.comment(`${(await drawn(selector)) - clickedMs} ms to go to #/${address}`)
       t.same(await violationsInBothThemes(page), [], `#/${address}`)
     }
   })
@@ -160,7 +177,7 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
     await page.getByRole('link', { name: guestName(0), exact: true }).focus()
     await page.keyboard.press('End')
     await page.getByRole('link', { name: guestName(GUESTS - 1) }).waitFor()
-    t.ok(await page.locator('tr').count() < 60)
+    t.ok((await page.locator('tr').count()) < 60)
   })
 
   await t.test('the keyboard alone finds a user and disables her, after a question with the command', async t => {

@@ -46,7 +46,7 @@ const isDraining = async (): Promise<boolean> =>
   (await fleet.agent('a').client.members()).some(({ draining }) => draining === true)
 
 /** @returns the link that it prints */
-async function startUi (words: readonly string[], env = {}): Promise<string> {
+async function startUi(words: readonly string[], env = {}): Promise<string> {
   const { written } = startCommand(['ui', ...words], 'pipe', env) // It ends with the network of this test.
   return await until('the link of hivemind ui', async () => /^http:\S+(?=\n)/m.exec(written())?.[0])
 }
@@ -55,15 +55,17 @@ async function startUi (words: readonly string[], env = {}): Promise<string> {
 const laptopLink = async (): Promise<string> => await startUi(['--write'], laptop)
 
 /** Somebody whose pages must have behaved well when the test ends. */
-async function visit (t: Test, steps: (visitor: Visitor) => Promise<unknown>): Promise<void> {
+async function visit(t: Test, steps: (visitor: Visitor) => Promise<unknown>): Promise<void> {
   const visitor = await Visitor.of(browser)
   try {
     await steps(visitor)
-  } finally { t.same(await visitor.leave(), [], 'no violation, reload or foreign request') }
+  } finally {
+    t.same(await visitor.leave(), [], 'no violation, reload or foreign request')
+  }
 }
 
 /** Wait until the page shows something, and print how long after it was true. */
-async function appears (t: Test, what: string, shown: Locator, isTrue: () => Promise<unknown>): Promise<void> {
+async function appears(t: Test, what: string, shown: Locator, isTrue: () => Promise<unknown>): Promise<void> {
   const timeOf = async (look: () => Promise<unknown>): Promise<number> =>
     await until(what, async () => Boolean(await look()) && performance.now())
   const [trueAt, shownAt] = await Promise.all([timeOf(isTrue), timeOf(async () => await shown.count())])
@@ -71,7 +73,7 @@ async function appears (t: Test, what: string, shown: Locator, isTrue: () => Pro
 }
 
 /** @param volumes - of the file; its service mounts each */
-async function apply (version: number, volumes = {}): Promise<void> {
+async function apply(version: number, volumes = {}): Promise<void> {
   const file = join(fleet.directory, 'compose.yaml')
   const command = ['sh', '-c', `trap 'exit 0' TERM; echo '${HTML} ${version}'; httpd -f -p 8000 & wait`]
   const deploy = { resources: { limits: { memory: '32M' } } }
@@ -86,7 +88,10 @@ t.before(async () => {
   await fleet.join('b', 'a')
   const body = { on: true, listen: '127.0.0.1:0' }
   links.https = (await client.call('https-set', { body }, { deadlineMs: 60_000 })).item.url
-  for (const [name, permission] of [['vera', 'viewer'], ['otto', 'operator']] as const)
+  for (const [name, permission] of [
+    ['vera', 'viewer'],
+    ['otto', 'operator']
+  ] as const)
     await client.call('resource-create', { body: { kind: 'person', name, definition: { permission } } })
   await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b', '--set', 'reservedMiB=0')
   await cluster.hivemind('image', 'import', IMAGE, await writeImage(fleet.directory))
@@ -100,45 +105,56 @@ t.teardown(async () => {
   cleanup.run()
 })
 
-t.test('a login link signs a person in once, until signing out or a revocation', t => visit(t, async visitor => {
-  const link = await linkOf('vera')
-  const page = await visitor.open(link)
-  await heading(page, 'Overview').waitFor()
-  t.notMatch(page.url(), /hml_/)
-  t.same(await visitor.cookies(), [])
-  const token = await tokenOf(page)
-  const client = connect({ dataDirectory: fleet.agent('a').dataDir, token })
-  t.teardown(() => client.close())
-  const sessionOf = async () => (await client.call('access-show')).item.token
-  t.ok(Date.parse((await sessionOf())?.expiresAt ?? '') <= Date.now() + 12 * HOUR_MS, 'not the 90 days of the link')
-  await button(page, 'Sign out').click()
-  await until('the end of the token', async () => await sessionOf() === null)
-  const signIn = async (given: string): Promise<void> => {
-    await page.getByLabel('Login link or access token').fill(given)
-    await button(page, 'Sign in').click()
-  }
-  await signIn(link)
-  await text(page, /was used, has expired/).waitFor()
-  await signIn(await linkOf('vera'))
-  await heading(page, 'Overview').waitFor()
-  await cluster.hivemind('access-token', 'revoke', '--person', 'vera')
-  await text(page, 'Your session has ended').waitFor()
-}))
+t.test('a login link signs a person in once, until signing out or a revocation', t =>
+  visit(t, async visitor => {
+    const link = await linkOf('vera')
+    const page = await visitor.open(link)
+    await heading(page, 'Overview').waitFor()
+    t.notMatch(page.url(), /hml_/)
+    t.same(await visitor.cookies(), [])
+    const token = await tokenOf(page)
+    const client = connect({ dataDirectory: fleet.agent('a').dataDir, token })
+    t.teardown(() => client.close())
+    const sessionOf = async () => (await client.call('access-show')).item.token
+    t.ok(Date.parse((await sessionOf())?.expiresAt ?? '') <= Date.now() + 12 * HOUR_MS, 'not the 90 days of the link')
+    await button(page, 'Sign out').click()
+    await until('the end of the token', async () => (await sessionOf()) === null)
+    const signIn = async (given: string): Promise<void> => {
+      await page.getByLabel('Login link or access token').fill(given)
+      await button(page, 'Sign in').click()
+    }
+    await signIn(link)
+    await text(page, /was used, has expired/).waitFor()
+    await signIn(await linkOf('vera'))
+    await heading(page, 'Overview').waitFor()
+    await cluster.hivemind('access-token', 'revoke', '--person', 'vera')
+    await text(page, 'Your session has ended').waitFor()
+  })
+)
 
 t.test('a node that does not vote has a session revoked, but nobody ends the token of a program', async t => {
   const { client } = fleet.agent('a')
-  for (const [name, owner, revoked] of [['session', 'vera', 'session'], ['shared', '', null]] as const) {
+  for (const [name, owner, revoked] of [
+    ['session', 'vera', 'session'],
+    ['shared', '', null]
+  ] as const) {
     const { text: token, hash } = newAccessToken(name)
     const definition = { hash, permission: 'viewer', owner, expiresAt: Date.now() + HOUR_MS }
     await client.call('resource-create', { body: { kind: 'access-token', name, definition } })
-    for (const [shown, expected] of [[newAccessToken(name).text, null], [token, revoked]] as const) {
+    for (const [shown, expected] of [
+      [newAccessToken(name).text, null],
+      [token, revoked]
+    ] as const) {
       const onMember = connect({ dataDirectory: fleet.agent('b').dataDir, token: shown })
       t.teardown(() => onMember.close())
       t.equal((await onMember.call('logout', { body: {} }, { deadlineMs: 60_000 })).item.revoked, expected)
     }
   }
   const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
-  t.same(items.map(({ name }) => name).filter(name => !name.startsWith('otto')), ['shared'])
+  t.same(
+    items.map(({ name }) => name).filter(name => !name.startsWith('otto')),
+    ['shared']
+  )
 })
 
 t.test('people sign on at a real OpenID provider, and the error for a stranger is text', async t => {
@@ -147,71 +163,94 @@ t.test('people sign on at a real OpenID provider, and the error for a stranger i
   await cluster.hivemind('auth', 'provider', provider.issuer, '--groups', 'ops=operator')
   await visit(t, async visitor => {
     const page = await visitor.open(links.https)
-    for (const [person, outcome] of [['eve', `${HTML} is in none of the groups`], ['sam', 'operator on a']] as const) {
+    for (const [person, outcome] of [
+      ['eve', `${HTML} is in none of the groups`],
+      ['sam', 'operator on a']
+    ] as const) {
       await button(page, 'Single sign-on').click()
-      await signInAs(person, await page.getByRole('link', { name: 'provider' }).getAttribute('href') ?? '')
+      await signInAs(person, (await page.getByRole('link', { name: 'provider' }).getAttribute('href')) ?? '')
       await page.getByText(outcome).waitFor()
     }
   })
 })
 
-t.test('a viewer changes nothing, nor does root through a read-only console', t => visit(t, async visitor => {
-  for (const link of [await linkOf('vera'), links.readOnly]) {
-    const page = await visitor.open(link)
-    await heading(page, 'Overview').waitFor()
-    await Promise.all([page.waitForResponse('**/v1/access?route=member-drain'), show(page, 'nodes/b')])
-    await text(page, 'Membership').waitFor()
-    t.equal(await button(page, 'Drain').count(), 0)
-    await show(page, 'applications/shop/logs')
-    await text(page, 'Logs are for operators').waitFor()
-    const logs = `/v1/roles/hypervisor/asks/logs?on=b&input=${encodeURIComponent('{"vm":"shop"}')}`
-    t.same([
-      await statusFrom(page, 'POST', '/v1/members/b/drain', { draining: true }),
-      await statusFrom(page, 'POST', '/v1/roles/hivemind-deployer/asks/app-rollback', { input: { name: 'shop' } }),
-      await statusFrom(page, 'DELETE', '/v1/resources/otto?reason=x', {}),
-      await statusFrom(page, 'GET', '/v1/backup'),
-      await statusFrom(page, 'GET', logs)
-    ], [403, 403, 403, 403, 403])
-    const order = `/v1/roles/hivemind-deployer/asks/app-restart?input=${encodeURIComponent('{"name":"shop"}')}`
-    t.ok(await statusFrom(page, 'GET', order) >= 400, 'an order is no read')
-  }
-  t.equal(await isDraining(), false)
-  t.equal((await cluster.status('shop')).releases.length, 1)
-}))
-
-t.test('another site can use neither the HTTPS port nor the proxy', t => visit(t, async visitor => {
-  const cookies: unknown[] = []
-  const site = createServer(({ headers }, response) => {
-    if (headers.cookie !== undefined) cookies.push(headers.cookie)
-    response.setHeader('content-type', 'text/html').end('<form method=post enctype=text/plain><button>Win')
-  })
-  await once(site.listen(0, '127.0.0.1'), 'listening')
-  t.teardown(() => { site.close().closeAllConnections() })
-  const other = await visitor.openOther()
-  const proxied = await laptopLink()
-  for (const link of [await linkOf('otto'), proxied]) {
-    await heading(await visitor.open(link), 'Overview').waitFor()
-    const { origin } = new URL(link)
-    for (const host of ['127.0.0.1', 'other.test']) {
-      await other.goto(`http://${host}:${(site.address() as AddressInfo).port}/`)
-      t.equal(await other.evaluate('localStorage.length'), 0)
-      await t.rejects(other.evaluate(`fetch('${origin}/v1/status', { credentials: 'include' })`), /Failed to fetch/)
-      await other.evaluate(`new Promise(onload => document.body.append(
-        Object.assign(document.createElement('iframe'), { src: '${origin}/ui/', onload }))).then(() => {})`)
-      // Playwright hears of a frame in another process apart from the page.
-      await until('the address of the frame', async () => !['', 'about:blank'].includes(other.frames()[1]?.url() ?? ''))
-      t.same(other.frames().slice(1).map(frame => frame.url()), ['chrome-error://chromewebdata/'], 'no frame')
-      await other.evaluate(`document.forms[0].action = '${origin}/v1/members/b/drain'`)
-      const [answer] = await Promise.all([other.waitForResponse('**/drain'), button(other, 'Win').click()])
-      t.equal(answer.status(), link === proxied ? 403 : 401)
+t.test('a viewer changes nothing, nor does root through a read-only console', t =>
+  visit(t, async visitor => {
+    for (const link of [await linkOf('vera'), links.readOnly]) {
+      const page = await visitor.open(link)
+      await heading(page, 'Overview').waitFor()
+      await Promise.all([page.waitForResponse('**/v1/access?route=member-drain'), show(page, 'nodes/b')])
+      await text(page, 'Membership').waitFor()
+      t.equal(await button(page, 'Drain').count(), 0)
+      await show(page, 'applications/shop/logs')
+      await text(page, 'Logs are for operators').waitFor()
+      const logs = `/v1/roles/hypervisor/asks/logs?on=b&input=${encodeURIComponent('{"vm":"shop"}')}`
+      t.same(
+        [
+          await statusFrom(page, 'POST', '/v1/members/b/drain', { draining: true }),
+          await statusFrom(page, 'POST', '/v1/roles/hivemind-deployer/asks/app-rollback', { input: { name: 'shop' } }),
+          await statusFrom(page, 'DELETE', '/v1/resources/otto?reason=x', {}),
+          await statusFrom(page, 'GET', '/v1/backup'),
+          await statusFrom(page, 'GET', logs)
+        ],
+        [403, 403, 403, 403, 403]
+      )
+      const order = `/v1/roles/hivemind-deployer/asks/app-restart?input=${encodeURIComponent('{"name":"shop"}')}`
+      t.ok((await statusFrom(page, 'GET', order)) >= 400, 'an order is no read')
     }
-  }
-  const [rebound] = await Promise.all([
-    other.waitForResponse(/other\.test/), other.goto(proxied.replace('127.0.0.1', 'other.test')).catch(() => {})
-  ])
-  t.equal(rebound.status(), 403, 'a name that leads to 127.0.0.1')
-  t.same([cookies, await isDraining()], [[], false])
-}))
+    t.equal(await isDraining(), false)
+    t.equal((await cluster.status('shop')).releases.length, 1)
+  })
+)
+
+t.test('another site can use neither the HTTPS port nor the proxy', t =>
+  visit(t, async visitor => {
+    const cookies: unknown[] = []
+    const site = createServer(({ headers }, response) => {
+      if (headers.cookie !== undefined) cookies.push(headers.cookie)
+      response.setHeader('content-type', 'text/html').end('<form method=post enctype=text/plain><button>Win')
+    })
+    await once(site.listen(0, '127.0.0.1'), 'listening')
+    t.teardown(() => {
+      site.close().closeAllConnections()
+    })
+    const other = await visitor.openOther()
+    const proxied = await laptopLink()
+    for (const link of [await linkOf('otto'), proxied]) {
+      await heading(await visitor.open(link), 'Overview').waitFor()
+      const { origin } = new URL(link)
+      for (const host of ['127.0.0.1', 'other.test']) {
+        await other.goto(`http://${host}:${(site.address() as AddressInfo).port}/`)
+        t.equal(await other.evaluate('localStorage.length'), 0)
+        await t.rejects(other.evaluate(`fetch('${origin}/v1/status', { credentials: 'include' })`), /Failed to fetch/)
+        await other.evaluate(`new Promise(onload => document.body.append(
+        Object.assign(document.createElement('iframe'), { src: '${origin}/ui/', onload }))).then(() => {})`)
+        // Playwright hears of a frame in another process apart from the page.
+        await until(
+          'the address of the frame',
+          async () => !['', 'about:blank'].includes(other.frames()[1]?.url() ?? '')
+        )
+        t.same(
+          other
+            .frames()
+            .slice(1)
+            .map(frame => frame.url()),
+          ['chrome-error://chromewebdata/'],
+          'no frame'
+        )
+        await other.evaluate(`document.forms[0].action = '${origin}/v1/members/b/drain'`)
+        const [answer] = await Promise.all([other.waitForResponse('**/drain'), button(other, 'Win').click()])
+        t.equal(answer.status(), link === proxied ? 403 : 401)
+      }
+    }
+    const [rebound] = await Promise.all([
+      other.waitForResponse(/other\.test/),
+      other.goto(proxied.replace('127.0.0.1', 'other.test')).catch(() => {})
+    ])
+    t.equal(rebound.status(), 403, 'a name that leads to 127.0.0.1')
+    t.same([cookies, await isDraining()], [[], false])
+  })
+)
 
 t.test('HTML in logs, reasons, events and addresses stays text; names and tags cannot have any', async t => {
   const { client } = fleet.agent('a')
@@ -227,8 +266,11 @@ t.test('HTML in logs, reasons, events and addresses stays text; names and tags c
     await confirm(page, 'End drain')
     const name = encodeURIComponent(HTML)
     for (const [view, title] of Object.entries({
-      '': 'Overview', [`log?object=${name}`]: 'Log', 'applications/shop/logs': 'shop', [`nodes/${name}`]: HTML,
-      'log': 'Log'
+      '': 'Overview',
+      [`log?object=${name}`]: 'Log',
+      'applications/shop/logs': 'shop',
+      [`nodes/${name}`]: HTML,
+      log: 'Log'
     })) {
       await show(page, view)
       await heading(page, title).waitFor()
@@ -242,92 +284,121 @@ t.test('HTML in logs, reasons, events and addresses stays text; names and tags c
     t.match(await until('the report', async () => visitor.faults.pop()), /require-trusted-types-for/)
   })
   const { items } = await client.call('log-search', { query: { actor: 'person:otto' } })
-  t.ok(items.some(({ reason }) => reason === HTML), 'the log names the person at the laptop')
+  t.ok(
+    items.some(({ reason }) => reason === HTML),
+    'the log names the person at the laptop'
+  )
 })
 
-t.test('a rollout and a new problem appear without a reload', t => visit(t, async visitor => {
-  const page = await visitor.open(await laptopLink())
-  await heading(page, 'Overview').waitFor()
-  await show(page, 'applications/shop/releases')
-  await text(page, 'Release 1').waitFor()
-  const second = page.getByRole('listitem').filter({ hasText: /^Release 2/ })
-  const stateOfSecond = async () => (await cluster.status('shop')).releases.find(({ release }) => release === 2)?.state
-  await Promise.all([
-    apply(2),
-    appears(t, 'the start of a rollout', second, stateOfSecond).then(async () => await appears(
-      t, 'the end of a rollout', second.getByText(/^serving$/i), async () => await stateOfSecond() === 'serving'))
-  ])
-  await show(page, '')
-  const { client } = fleet.agent('a')
-  await fleet.agent('b').client.call('debug-set', { body: { logLevel: 'debug' } })
-  await appears(t, 'a problem of another node', text(page, /the log level is debug/i), async () =>
-    (await client.call('problem-list')).items.some(({ type }) => type === 'log-level-changed'))
-}))
-
-t.test('an operator makes a backup, and restores it', t => visit(t, async visitor => {
-  const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
-  const repository = join(fleet.directory, 'backups')
-  mkdirSync(repository)
-  await apply(3, { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } })
-  expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
-  const inShop = async (line: string): Promise<string> => expectOk(
-    await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', line])).stdout
-  const page = await visitor.open(await laptopLink())
-  await heading(page, 'Overview').waitFor()
-  await show(page, 'applications/shop/data')
-  await page.getByRole('table', { name: '1 backup' }).waitFor()
-  await inShop('echo saved > /data/note')
-  await confirm(page, 'Back up now')
-  await page.getByRole('table', { name: '2 backups' }).waitFor()
-  await inShop('echo spoilt > /data/note')
-  await button(page, 'Restore data').first().click()
-  await button(page.getByRole('dialog'), 'Restore data').click()
-  await text(page, 'Last restore').waitFor()
-  await until('the saved note', async () => await inShop('read note < /data/note; echo $note') === 'saved\n')
-}))
-
-t.test('ten tabs share one stream, and survive a restart of the agent', t => visit(t, async visitor => {
-  const first = await visitor.open(await linkOf('vera'))
-  await heading(first, 'Overview').waitFor()
-  await until('the first stream', async () => visitor.streams.size === 1)
-  const tabs: Page[] = []
-  while (tabs.length < 10) tabs.push(await visitor.open(`${links.https}/ui/#/nodes`))
-  await first.close() // It has read the stream for all.
-  await until('one stream', async () => visitor.streams.size === 1)
-  await visit(t, async other => {
-    const viaProxy = await other.open(await laptopLink())
-    const onMember = await other.open(await startUi(['--data-dir', fleet.agent('b').dataDir]))
-    for (const page of [viaProxy, onMember]) await heading(page, 'Overview').waitFor()
-    await show(viaProxy, 'nodes')
-    await fleet.kill('a')
-    for (const page of [...tabs, viaProxy]) await banner(page, /agent does not answer/).waitFor()
-    await banner(onMember, /quorum/).waitFor()
-    await fleet.start('a')
-    await until('the quorum', async () => !(await fleet.agent('a').client.status()).degraded)
-    await fleet.agent('a').client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } })
-    for (const page of [...tabs, viaProxy]) await text(page, 'after=restart').waitFor()
-    for (const page of [...tabs, viaProxy, onMember]) await banner(page, /./).waitFor({ state: 'detached' })
+t.test('a rollout and a new problem appear without a reload', t =>
+  visit(t, async visitor => {
+    const page = await visitor.open(await laptopLink())
+    await heading(page, 'Overview').waitFor()
+    await show(page, 'applications/shop/releases')
+    await text(page, 'Release 1').waitFor()
+    const second = page.getByRole('listitem').filter({ hasText: /^Release 2/ })
+    const stateOfSecond = async () =>
+      (await cluster.status('shop')).releases.find(({ release }) => release === 2)?.state
+    await Promise.all([
+      apply(2),
+      appears(t, 'the start of a rollout', second, stateOfSecond).then(
+        async () =>
+          await appears(
+            t,
+            'the end of a rollout',
+            second.getByText(/^serving$/i),
+            async () => (await stateOfSecond()) === 'serving'
+          )
+      )
+    ])
+    await show(page, '')
+    const { client } = fleet.agent('a')
+    await fleet.agent('b').client.call('debug-set', { body: { logLevel: 'debug' } })
+    await appears(t, 'a problem of another node', text(page, /the log level is debug/i), async () =>
+      (await client.call('problem-list')).items.some(({ type }) => type === 'log-level-changed')
+    )
   })
-  await until('one stream', async () => visitor.streams.size === 1)
-  const [last = first] = tabs.slice(-1)
-  const stateOfB = (page: Page): Locator =>
-    page.getByRole('row').filter({ hasText: 'after=restart' }).getByText(/suspect|unreachable/i)
-  await fleet.kill('b')
-  await appears(t, 'a killed node, from the kill', stateOfB(last), async () => true)
-  for (const page of tabs) await stateOfB(page).waitFor()
-}))
+)
 
-t.test('an application shows its standby, and what promoting it would lose', t => visit(t, async visitor => {
-  await fleet.start('b')
-  await fleet.join('c', 'a')
-  await cluster.hivemind('role', 'update', 'hypervisor', '--on', 'b,c')
-  await apply(3, { data: { 'x-hivemind': { backup: 'daily', standby: '5s', size: '64M' } } })
-  const page = await visitor.open(await linkOf('vera'))
-  await heading(page, 'Overview').waitFor()
-  await show(page, 'applications/shop/data')
-  await page.getByRole('table', { name: '1 volume' }).getByText(/^c, \d+ s old$/).waitFor()
-  await fleet.kill('b')
-  await text(page, /lose what was written after .*: hivemind volume promote shop_data/)
-    .getByRole('button', { name: 'Copy hivemind volume promote shop_data', exact: true }).waitFor()
-  await text(page, /^c, .* old, behind$/).waitFor()
-}))
+t.test('an operator makes a backup, and restores it', t =>
+  visit(t, async visitor => {
+    const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
+    const repository = join(fleet.directory, 'backups')
+    mkdirSync(repository)
+    await apply(3, { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } })
+    expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
+    const inShop = async (line: string): Promise<string> =>
+      expectOk(
+        await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', line])
+      ).stdout
+    const page = await visitor.open(await laptopLink())
+    await heading(page, 'Overview').waitFor()
+    await show(page, 'applications/shop/data')
+    await page.getByRole('table', { name: '1 backup' }).waitFor()
+    await inShop('echo saved > /data/note')
+    await confirm(page, 'Back up now')
+    await page.getByRole('table', { name: '2 backups' }).waitFor()
+    await inShop('echo spoilt > /data/note')
+    await button(page, 'Restore data').first().click()
+    await button(page.getByRole('dialog'), 'Restore data').click()
+    await text(page, 'Last restore').waitFor()
+    await until('the saved note', async () => (await inShop('read note < /data/note; echo $note')) === 'saved\n')
+  })
+)
+
+t.test('ten tabs share one stream, and survive a restart of the agent', t =>
+  visit(t, async visitor => {
+    const first = await visitor.open(await linkOf('vera'))
+    await heading(first, 'Overview').waitFor()
+    await until('the first stream', async () => visitor.streams.size === 1)
+    const tabs: Page[] = []
+    while (tabs.length < 10) tabs.push(await visitor.open(`${links.https}/ui/#/nodes`))
+    await first.close() // It has read the stream for all.
+    await until('one stream', async () => visitor.streams.size === 1)
+    await visit(t, async other => {
+      const viaProxy = await other.open(await laptopLink())
+      const onMember = await other.open(await startUi(['--data-dir', fleet.agent('b').dataDir]))
+      for (const page of [viaProxy, onMember]) await heading(page, 'Overview').waitFor()
+      await show(viaProxy, 'nodes')
+      await fleet.kill('a')
+      for (const page of [...tabs, viaProxy]) await banner(page, /agent does not answer/).waitFor()
+      await banner(onMember, /quorum/).waitFor()
+      await fleet.start('a')
+      await until('the quorum', async () => !(await fleet.agent('a').client.status()).degraded)
+      await fleet.agent('a').client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } })
+      for (const page of [...tabs, viaProxy]) await text(page, 'after=restart').waitFor()
+      for (const page of [...tabs, viaProxy, onMember]) await banner(page, /./).waitFor({ state: 'detached' })
+    })
+    await until('one stream', async () => visitor.streams.size === 1)
+    const [last = first] = tabs.slice(-1)
+    const stateOfB = (page: Page): Locator =>
+      page
+        .getByRole('row')
+        .filter({ hasText: 'after=restart' })
+        .getByText(/suspect|unreachable/i)
+    await fleet.kill('b')
+    await appears(t, 'a killed node, from the kill', stateOfB(last), async () => true)
+    for (const page of tabs) await stateOfB(page).waitFor()
+  })
+)
+
+t.test('an application shows its standby, and what promoting it would lose', t =>
+  visit(t, async visitor => {
+    await fleet.start('b')
+    await fleet.join('c', 'a')
+    await cluster.hivemind('role', 'update', 'hypervisor', '--on', 'b,c')
+    await apply(3, { data: { 'x-hivemind': { backup: 'daily', standby: '5s', size: '64M' } } })
+    const page = await visitor.open(await linkOf('vera'))
+    await heading(page, 'Overview').waitFor()
+    await show(page, 'applications/shop/data')
+    await page
+      .getByRole('table', { name: '1 volume' })
+      .getByText(/^c, \d+ s old$/)
+      .waitFor()
+    await fleet.kill('b')
+    await text(page, /lose what was written after .*: hivemind volume promote shop_data/)
+      .getByRole('button', { name: 'Copy hivemind volume promote shop_data', exact: true })
+      .waitFor()
+    await text(page, /^c, .* old, behind$/).waitFor()
+  })
+)

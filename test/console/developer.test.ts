@@ -37,18 +37,21 @@ let browser: Browser
 let visitor: Visitor
 let page: Page
 
-async function deploy (compose: object, reason: string): Promise<void> {
+async function deploy(compose: object, reason: string): Promise<void> {
   const file = join(fleet.directory, 'compose.yaml')
   writeFileSync(file, JSON.stringify(compose))
   expectOk(await cluster.apply(file, ['--yes', '--reason', reason]))
 }
 
-function shop (version: number): object {
+function shop(version: number): object {
   const script = `trap 'exit 0' TERM; echo the shop opens
     case $$PAY_KEY in ?k_live/4711) echo version ${version} takes payments;; *) echo ERROR: PAY_KEY has expired;; esac
     echo listening on port 8000; httpd -f -p 8000 & wait`
   const web = {
-    ...SMALL, command: ['sh', '-c', script], environment: { PAY_KEY: '$PAY_KEY' }, volumes: ['orders:/orders'],
+    ...SMALL,
+    command: ['sh', '-c', script],
+    environment: { PAY_KEY: '$PAY_KEY' },
+    volumes: ['orders:/orders'],
     'x-hivemind': { route: HOST, port: 8000 }
   }
   return { name: 'shop', services: { web, report: JOB }, volumes: { orders: { 'x-hivemind': { size: '64M' } } } }
@@ -57,8 +60,11 @@ function shop (version: number): object {
 const item = (start: string): Locator => page.getByRole('listitem').filter({ hasText: new RegExp(`^${start}`) })
 const logs = (): Locator => page.locator('pre')
 
-async function waitForRelease (release: number): Promise<void> {
-  await page.locator('.page-head', { hasText: `Release ${release} serves.` }).getByText('settled').waitFor()
+async function waitForRelease(release: number): Promise<void> {
+  await page
+    .locator('.page-head', { hasText: `Release ${release} serves.` })
+    .getByText('settled')
+    .waitFor()
 }
 
 t.before(async () => {
@@ -75,8 +81,19 @@ t.before(async () => {
   const { sha256 } = JSON.parse(await cluster.hivemind('image', 'show', IMAGE, '-o', 'json')).item
   const report = { ...JOB, image: `${IMAGE}@sha256:${sha256}`, privileged: true }
   await deploy({ name: 'vpn', services: { report } }, 'Only for admins')
-  const token = await cluster.hivemind('access-token', 'create', 'dev', '--permission', 'deployer',
-    '--apps', 'shop,vpn', '--hosts', HOST, '--grant', 'images')
+  const token = await cluster.hivemind(
+    'access-token',
+    'create',
+    'dev',
+    '--permission',
+    'deployer',
+    '--apps',
+    'shop,vpn',
+    '--hosts',
+    HOST,
+    '--grant',
+    'images'
+  )
   browser = await openBrowser()
   visitor = await Visitor.of(browser)
   page = await visitor.open(url)
@@ -87,7 +104,9 @@ t.before(async () => {
   await page.getByLabel('Login link or access token').fill(token)
   await button(page, 'Sign in').click()
 })
-t.afterEach(async t => { if (!t.passing()) await photograph(page, t.name) })
+t.afterEach(async t => {
+  if (!t.passing()) await photograph(page, t.name)
+})
 t.teardown(async () => {
   await browser?.close()
   cleanup.run()
@@ -150,7 +169,9 @@ t.test('the other tabs work, and link to no page that is closed to the token', a
   await confirm(page, 'Run now')
   const closed = page.locator('a:not([href^="#/applications"], [href^="#/problems"])')
   for (const [tab, shown] of Object.entries({
-    Jobs: 'succeeded', Data: 'shop_orders', Overview: 'the token dev ordered release 4 of app/shop to roll back.'
+    Jobs: 'succeeded',
+    Data: 'shop_orders',
+    Overview: 'the token dev ordered release 4 of app/shop to roll back.'
   })) {
     await openTab(page, tab)
     await text(page, shown).waitFor()
@@ -174,5 +195,8 @@ t.test('the console is live, was refused nothing, and has read no value', async 
   await photograph(page, 'own-problems')
   t.same([visitor.streams.size, await page.getByRole('status').textContent(), refused], [1, '', []])
   t.same(await visitor.leave(), [], 'no violation, reload or foreign request')
-  t.same((await Promise.all(answers)).filter(body => body.includes(OLD_KEY) || body.includes(NEW_KEY)), [])
+  t.same(
+    (await Promise.all(answers)).filter(body => body.includes(OLD_KEY) || body.includes(NEW_KEY)),
+    []
+  )
 })

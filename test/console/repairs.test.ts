@@ -38,13 +38,15 @@ let page: Page
 let customers: NodeJS.Timeout | undefined
 
 /** @param status - of its cart, which its health check does not try */
-async function apply (status: number, { hasLimit } = { hasLimit: true }): Promise<void> {
+async function apply(status: number, { hasLimit } = { hasLimit: true }): Promise<void> {
   const script = `trap 'exit 0' TERM; busybox mkdir -p /site/cgi-bin; echo shop > /site/index.html
     printf '#!/bin/sh\\necho HTTP/1.0 ${status} Cart; echo; echo cart ${status} >&2' > /site/cgi-bin/cart
     busybox chmod +x /site/cgi-bin/cart; echo the shop opens; httpd -f -p 8000 -h /site & echo $$! > /pid; wait`
   const small = { image: IMAGE, storage_opt: { size: '64M' }, mem_limit: hasLimit ? '32M' : undefined }
   const web = {
-    ...small, command: ['sh', '-c', script], deploy: { placement: { constraints: ['node.labels.disk == ssd'] } },
+    ...small,
+    command: ['sh', '-c', script],
+    deploy: { placement: { constraints: ['node.labels.disk == ssd'] } },
     restart: 'no', // Otherwise it would be healed before anybody looks.
     healthcheck: { test: 'busybox wget -qO- 127.0.0.1:8000', interval: '2s', timeout: '5s', retries: 2 },
     'x-hivemind': { route: HOST, port: 8000 }
@@ -56,25 +58,31 @@ async function apply (status: number, { hasLimit } = { hasLimit: true }): Promis
 }
 
 /** @returns the status; 0 without an answer */
-const buy = async (): Promise<number> => await new Promise(resolve => {
-  const request = { host: cluster.network.ip('b'), path: '/cgi-bin/cart', headers: { host: HOST }, agent: false }
-  get({ ...request, signal: AbortSignal.timeout(5_000) }, answer => resolve(answer.resume().statusCode ?? 0))
-    .on('error', () => resolve(0))
-})
+const buy = async (): Promise<number> =>
+  await new Promise(resolve => {
+    const request = { host: cluster.network.ip('b'), path: '/cgi-bin/cart', headers: { host: HOST }, agent: false }
+    get({ ...request, signal: AbortSignal.timeout(5_000) }, answer => resolve(answer.resume().statusCode ?? 0)).on(
+      'error',
+      () => resolve(0)
+    )
+  })
 
 /** With the `location` of the manual. It ends with the network of this test. @returns the address of the console */
-async function startProxy (agent: string): Promise<string> {
+async function startProxy(agent: string): Promise<string> {
   const [port, file] = [await freePort(), join(fleet.directory, 'proxy.conf')]
   const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(name => `${name}_temp_path proxy-${name};`)
-  writeFileSync(file, `daemon off; master_process off; pid proxy.pid; events {}
+  writeFileSync(
+    file,
+    `daemon off; master_process off; pid proxy.pid; events {}
     http { access_log off; ${folders.join(' ')}
-      server { listen 127.0.0.1:${port}; location /hive/ { proxy_pass ${agent}/; } } }`)
+      server { listen 127.0.0.1:${port}; location /hive/ { proxy_pass ${agent}/; } } }`
+  )
   spawn('/usr/sbin/nginx', ['-p', fleet.directory, '-c', file, '-e', 'stderr'], { stdio: 'ignore' }).unref()
   const address = `http://127.0.0.1:${port}/hive/`
   return await until('the proxy', async () => (await fetch(address, { method: 'HEAD' })).ok && address)
 }
 
-async function signIn (name: string, permission: string): Promise<Page> {
+async function signIn(name: string, permission: string): Promise<Page> {
   const { item } = JSON.parse(await cluster.hivemind('person', 'add', name, '--permission', permission, '-o', 'json'))
   const visitor = await Visitor.of(browser)
   visitors.push(visitor)
@@ -90,7 +98,7 @@ const card = (title: string): Locator =>
 const problem = (cause: RegExp): Locator => page.locator('.problem', { hasText: cause }).first()
 const criticalVerdict = (): Locator => page.getByRole('banner').getByText('critical')
 
-async function openMenu (section: string): Promise<void> {
+async function openMenu(section: string): Promise<void> {
   await menu(page).getByRole('link', { name: section }).click()
   await heading(page, section).waitFor()
 }
@@ -109,7 +117,9 @@ t.before(async () => {
   page = await signIn('otto', 'operator')
   customers = setInterval(buy, 250)
 })
-t.afterEach(async t => { if (!t.passing()) await photograph(page, t.name) })
+t.afterEach(async t => {
+  if (!t.passing()) await photograph(page, t.name)
+})
 t.teardown(async () => {
   clearInterval(customers)
   await browser?.close()
@@ -125,9 +135,13 @@ t.test('logs can be paused, searched and copied while they grow, and a job can b
   const lines = card('Logs').locator('pre')
   await lines.getByText('cart 200').waitFor()
   await button(page, 'Pause').click()
-  const paused = await lines.textContent() ?? ''
-  await page.waitForResponse(async answer => answer.url().includes('hypervisor/asks/app-logs') && answer.ok() &&
-    (await answer.json()).item.answer.length > paused.split('\n').length)
+  const paused = (await lines.textContent()) ?? ''
+  await page.waitForResponse(
+    async answer =>
+      answer.url().includes('hypervisor/asks/app-logs') &&
+      answer.ok() &&
+      (await answer.json()).item.answer.length > paused.split('\n').length
+  )
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   await page.getByLabel('Search the logs').fill('OPENS')
   await button(page, 'Copy the lines').click()
@@ -136,7 +150,7 @@ t.test('logs can be paused, searched and copied while they grow, and a job can b
   await page.getByLabel('Search the logs').fill('')
   t.equal(await lines.textContent(), paused)
   await button(page, 'Follow').click()
-  await until('more lines', async () => await lines.textContent() !== paused)
+  await until('more lines', async () => (await lines.textContent()) !== paused)
 
   await openTab(page, 'Jobs')
   await confirm(page, 'Run now')
@@ -200,7 +214,7 @@ t.test('an operator finds a hung application, and restarts it', async t => {
   await confirm(missing, 'Restart')
   await text(page, 'Release 2 serves.').waitFor()
   await criticalVerdict().waitFor({ state: 'detached' })
-  await t.resolves(until('a sale', async () => await buy() === 200))
+  await t.resolves(until('a sale', async () => (await buy()) === 200))
   await openMenu('Problems')
   await card('Ended in the last week').getByText(HOST).first().waitFor()
   await photograph(page, 'problems')
@@ -225,7 +239,7 @@ t.test('an operator finds a bad release, and rolls it back', async t => {
   await photograph(page, 'bad-release')
   await confirm(page, 'Roll back')
   await text(page, 'Release 4 serves.').waitFor()
-  await t.resolves(until('a sale', async () => await buy() === 200))
+  await t.resolves(until('a sale', async () => (await buy()) === 200))
   await photograph(page, 'rolled-back')
   await criticalVerdict().waitFor({ state: 'detached' })
   clearInterval(customers)
@@ -239,8 +253,23 @@ t.test('an operator finds that a node is too full for another replica, and mutes
     return memoryMiB - freeMemoryMiB < 32 && Number(freeMemoryMiB)
   })
   const command = JSON.stringify(['sh', '-c', "trap 'exit 0' TERM; httpd -f & wait"])
-  await cluster.hivemind('vm', 'define', 'archive', '--driver', 'container', '--image', IMAGE, '--command', command,
-    '--memory', `${freeMiB - 16}M`, '--disk', '16M', '--hint', 'b')
+  await cluster.hivemind(
+    'vm',
+    'define',
+    'archive',
+    '--driver',
+    'container',
+    '--image',
+    IMAGE,
+    '--command',
+    command,
+    '--memory',
+    `${freeMiB - 16}M`,
+    '--disk',
+    '16M',
+    '--hint',
+    'b'
+  )
   await cluster.hivemind('vm', 'start', 'archive')
   await openTab(page, 'Overview')
   await confirm(page, 'Scale', { Replicas: '2' })
@@ -259,9 +288,13 @@ t.test('a viewer sees no button, and can call none', async t => {
   const tab = await signIn('vera', 'viewer')
   const actions = tab.locator('main button:not(.plain, th *, .choice *)')
   for (const [view, shown] of Object.entries({
-    'problems': /has no node/, 'applications/shop': /Reached at/, 'guests/archive': /Logs are for operators/,
-    'applications/shop/jobs': /next run/, 'applications/shop/releases': /retired/,
-    'applications/shop/variables': /No variable is stored/, 'nodes/b': /Reserved by guests/
+    problems: /has no node/,
+    'applications/shop': /Reached at/,
+    'guests/archive': /Logs are for operators/,
+    'applications/shop/jobs': /next run/,
+    'applications/shop/releases': /retired/,
+    'applications/shop/variables': /No variable is stored/,
+    'nodes/b': /Reserved by guests/
   })) {
     await show(tab, view)
     await text(tab, shown).waitFor()
@@ -270,7 +303,9 @@ t.test('a viewer sees no button, and can call none', async t => {
     await tab.waitForResponse('**/v1/status')
     t.same(await actions.allInnerTexts(), [], view)
   }
-  const { items: [{ role = '', type = '', object = '' } = {}] } = await fleet.agent('a').client.call('problem-list')
+  const {
+    items: [{ role = '', type = '', object = '' } = {}]
+  } = await fleet.agent('a').client.call('problem-list')
   const [deployer, placement] = ['roles/hivemind-deployer/asks', 'roles/placement/asks']
   for (const [path, body] of Object.entries({
     [`${deployer}/app-restart`]: { input: { name: 'shop' } },
@@ -278,11 +313,16 @@ t.test('a viewer sees no button, and can call none', async t => {
     [`${deployer}/app-scale`]: { input: { name: 'shop', replicas: { web: 0 } } },
     [`${deployer}/app-trigger`]: { input: { name: 'shop', service: 'report' } },
     [`${deployer}/app-cancel`]: { input: { name: 'shop', service: 'report', run: 1 } },
-    ...Object.fromEntries(['start', 'stop', 'shutdown', 'reboot', 'migrate']
-      .map(verb => [`${placement}/vm-${verb}`, { input: { names: ['archive'] } }])),
+    ...Object.fromEntries(
+      ['start', 'stop', 'shutdown', 'reboot', 'migrate'].map(verb => [
+        `${placement}/vm-${verb}`,
+        { input: { names: ['archive'] } }
+      ])
+    ),
     'problems/mute': { role, type, object, forMs: 60_000, reason: 'quiet' },
     'problems/unmute': { role, type, object }
-  })) t.equal(await statusFrom(tab, 'POST', `/v1/${path}`, body), 403, path)
+  }))
+    t.equal(await statusFrom(tab, 'POST', `/v1/${path}`, body), 403, path)
   await tab.close()
 })
 
@@ -300,8 +340,12 @@ t.test('the operator moves a guest off the full node, and can stop and start it'
   await confirm(page, 'Move')
   await link(card('Container'), 'c').waitFor()
   await until('two replicas', async () =>
-    (await cluster.status('shop')).services.some(({ service, ready }) => service === 'web' && ready === 2))
-  for (const [state, action] of [['running', 'Stop'], ['stopped', 'Start']] as const) {
+    (await cluster.status('shop')).services.some(({ service, ready }) => service === 'web' && ready === 2)
+  )
+  for (const [state, action] of [
+    ['running', 'Stop'],
+    ['stopped', 'Start']
+  ] as const) {
     await page.locator('.page-head').getByText(state).waitFor()
     await confirm(page, action)
   }

@@ -15,9 +15,11 @@ export class Visitor {
   /** The streams of changes that are open, in all tabs. */
   readonly streams = new Set<unknown>()
 
-  private constructor (context: BrowserContext) { this.#context = context }
+  private constructor(context: BrowserContext) {
+    this.#context = context
+  }
 
-  static async of (browser: Browser): Promise<Visitor> {
+  static async of(browser: Browser): Promise<Visitor> {
     const context = await browser.newContext({ ignoreHTTPSErrors: true, reducedMotion: 'reduce' })
     context.setDefaultTimeout(WAIT_MS)
     await context.addInitScript(REPORT_VIOLATIONS)
@@ -25,12 +27,17 @@ export class Visitor {
   }
 
   /** A tab with the console. */
-  async open (address: string): Promise<Page> {
+  async open(address: string): Promise<Page> {
     const [page, { origin }] = [await this.openOther(), new URL(address)]
     const { faults, streams } = this
-    page.on('console', message => { if (message.text().startsWith(VIOLATION)) faults.push(message.text()) })
+    page.on('console', message => {
+      if (message.text().startsWith(VIOLATION)) faults.push(message.text())
+    })
     page.on('pageerror', error => faults.push(String(error.stack)))
-    page.on('dialog', dialog => { faults.push(`dialog: ${dialog.message()}`); void dialog.dismiss() })
+    page.on('dialog', dialog => {
+      faults.push(`dialog: ${dialog.message()}`)
+      void dialog.dismiss()
+    })
     page.on('request', request => {
       const url = new URL(request.url())
       if (url.origin !== origin) faults.push(`request to ${url}`)
@@ -46,19 +53,23 @@ export class Visitor {
   }
 
   /** A tab for another site. */
-  async openOther (): Promise<Page> { return await this.#context.newPage() }
+  async openOther(): Promise<Page> {
+    return await this.#context.newPage()
+  }
 
-  async cookies (): Promise<readonly unknown[]> { return await this.#context.cookies() }
+  async cookies(): Promise<readonly unknown[]> {
+    return await this.#context.cookies()
+  }
 
   /** @returns the faults */
-  async leave (): Promise<readonly string[]> {
+  async leave(): Promise<readonly string[]> {
     await this.#context.close()
     return this.faults
   }
 }
 
 /** Go to another view, as a link does. */
-export async function show (page: Page, view: string): Promise<void> {
+export async function show(page: Page, view: string): Promise<void> {
   await page.evaluate(`location.hash = ${JSON.stringify(`#/${view}`)}`)
 }
 
@@ -70,14 +81,14 @@ export const banner = (page: Page, wanted: RegExp): Locator => page.getByRole('s
 export const menu = (page: Page): Locator => page.getByRole('navigation', { name: 'Sections' })
 
 /** Go to a tab of an application, with the keyboard. */
-export async function openTab (page: Page, name: string): Promise<void> {
+export async function openTab(page: Page, name: string): Promise<void> {
   const tab = page.getByRole('navigation', { name: 'Application' }).getByRole('link', { name })
   await tab.press('Enter')
   await tab.and(page.locator('[aria-current=page]')).waitFor()
 }
 
 /** Save a picture of the page, if `SCREENSHOTS` names a folder. */
-export async function photograph (page: Page, name: string): Promise<void> {
+export async function photograph(page: Page, name: string): Promise<void> {
   const folder = process.env['SCREENSHOTS']
   if (folder === undefined) return
   await page.locator('main:not(:has([aria-busy]))').waitFor()
@@ -86,7 +97,7 @@ export async function photograph (page: Page, name: string): Promise<void> {
 }
 
 /** Click the button of an action, fill in the fields of its question by their labels, and confirm it. */
-export async function confirm (within: Page | Locator, action: string, fields = {}): Promise<void> {
+export async function confirm(within: Page | Locator, action: string, fields = {}): Promise<void> {
   const opener = button(within, action)
   await opener.click()
   const dialog = opener.page().getByRole('dialog')
@@ -103,9 +114,9 @@ export const tokenOf = async (page: Page): Promise<string> =>
   String(await page.evaluate(`localStorage.getItem('hivemind-session${baseOf(page)}')`))
 
 /** Call the API from the page with its session, as a script in the browser's tools could. @returns the status */
-export async function statusFrom (page: Page, method: string, path: string, body?: object): Promise<number> {
-  const headers = { 'authorization': `Bearer ${await tokenOf(page)}`, 'content-type': 'application/json' }
-  const init = { method, headers, ...body === undefined ? {} : { body: JSON.stringify(body) } }
+export async function statusFrom(page: Page, method: string, path: string, body?: object): Promise<number> {
+  const headers = { authorization: `Bearer ${await tokenOf(page)}`, 'content-type': 'application/json' }
+  const init = { method, headers, ...(body === undefined ? {} : { body: JSON.stringify(body) }) }
   const address = baseOf(page) + path
   return await page.evaluate(async ({ address, init }) => (await fetch(address, init)).status, { address, init })
 }

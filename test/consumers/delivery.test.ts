@@ -72,11 +72,15 @@ t.test('a consumer with a store replays events only after that is reset', async 
 
 t.test('a move that makes no sense is refused', async t => {
   for (const [words, code, stderr] of [
-    ['orders --to next', 6, 'no single entry holds it up'], ['orders --to 99999', 6, 'beyond the end'],
-    ['nobody --to end', 5, 'role show ledger'], ['orders --to next', 6, 'role show ledger'],
-    ['copies --to stored', 6, 'no function resume'], ['orders --to 1.5', 2, '--to needs'],
+    ['orders --to next', 6, 'no single entry holds it up'],
+    ['orders --to 99999', 6, 'beyond the end'],
+    ['nobody --to end', 5, 'role show ledger'],
+    ['orders --to next', 6, 'role show ledger'],
+    ['copies --to stored', 6, 'no function resume'],
+    ['orders --to 1.5', 2, '--to needs'],
     ['orders --to end --node b', 2, 'b does not hold']
-  ] as const) t.match(await type(`role seek ledger ${words}`), { code, stderr }, words)
+  ] as const)
+    t.match(await type(`role seek ledger ${words}`), { code, stderr }, words)
 })
 
 t.test('a replay from the oldest event goes back before the start, and meets a skipped event again', async t => {
@@ -93,9 +97,12 @@ t.test('a replay from the oldest event goes back before the start, and meets a s
 })
 
 t.test('a new consumer can begin with the oldest event', async t => {
-  ledger.write('1.2.0', `consumes: {
+  ledger.write(
+    '1.2.0',
+    `consumes: {
     archive: { from: 'oldest', events: { 'shop.ordered': z.unknown() }, apply: events => book('archive', events) }
-  }`)
+  }`
+  )
   expectOk(await type(`role update ledger ${ledger.source}`))
   t.same(await ledger.through(8, 'archive'), [0, 1, 2, 3, 4, 'five', 6, 7, 8])
 })
@@ -118,5 +125,8 @@ t.test('log tail finds the latest events of a type behind other entries', async 
   await Promise.all(Array.from({ length: 30 }, () => client.log.append({ type: 'shop.other', payload: 0 })))
   await order(fleet, 'a', 11)
   const { items } = JSON.parse((await type('log tail --type shop.ordered -n 3 -o json')).stdout)
-  t.strictSame(items.map(({ payload }: { payload: number }) => payload), [9, 10, 11])
+  t.strictSame(
+    items.map(({ payload }: { payload: number }) => payload),
+    [9, 10, 11]
+  )
 })

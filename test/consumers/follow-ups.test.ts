@@ -30,7 +30,7 @@ const billing = new Recorder(fleet, 'billing', {
 })
 
 /** @returns a function that puts the present store back */
-function saveStore (): () => void {
+function saveStore(): () => void {
   copyFileSync(billing.file, `${billing.file}.old`)
   return () => renameSync(`${billing.file}.old`, billing.file)
 }

@@ -6,7 +6,11 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { join } from 'node:path'
 import { type CommandResult, expectOk, type Fleet, until } from '../support/fleet.ts'
 
-interface Store { readonly lineage: string, readonly fence: number, readonly numbers: readonly number[] }
+interface Store {
+  readonly lineage: string
+  readonly fence: number
+  readonly numbers: readonly number[]
+}
 
 const CONSUMES = `consumes: {
     orders: {
@@ -32,7 +36,7 @@ export class Ledger {
   readonly #stores: string
   readonly #holders: 'one' | 'every'
 
-  constructor (directory: string, name: string, holders: 'one' | 'every' = 'one') {
+  constructor(directory: string, name: string, holders: 'one' | 'every' = 'one') {
     this.name = name
     this.source = join(directory, `${name}-code`)
     this.#stores = join(directory, `${name}-stores`)
@@ -43,8 +47,10 @@ export class Ledger {
     this.write('1.0.0')
   }
 
-  write (version: string, consumes = CONSUMES): void {
-    writeFileSync(join(this.source, 'index.ts'), `
+  write(version: string, consumes = CONSUMES): void {
+    writeFileSync(
+      join(this.source, 'index.ts'),
+      `
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
@@ -63,18 +69,21 @@ export const role = defineRole({
   name: '${this.name}', version: '${version}', holders: '${this.#holders}', config: z.object({}),
   select: () => null, reconcile () {},
   ${consumes}
-})`)
+})`
+    )
   }
 
-  store (consumer = 'orders'): Store {
+  store(consumer = 'orders'): Store {
     const path = join(this.#stores, consumer)
-    return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) as Store : { lineage: '', fence: 0, numbers: [] }
+    return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Store) : { lineage: '', fence: 0, numbers: [] }
   }
 
-  reset (): void { rmSync(join(this.#stores, 'orders')) }
+  reset(): void {
+    rmSync(join(this.#stores, 'orders'))
+  }
 
   /** The numbers in a store, as soon as they end with that one. */
-  async through (last: number, consumer = 'orders'): Promise<readonly number[]> {
+  async through(last: number, consumer = 'orders'): Promise<readonly number[]> {
     await until(`${last} in ${consumer} of ${this.name}`, () => this.store(consumer).numbers.at(-1) === last)
     return this.store(consumer).numbers
   }
@@ -85,14 +94,14 @@ export const typeAt = (fleet: Fleet, node: string, line: string): Promise<Comman
   fleet.run(node, [...line.split(' '), '--timeout', '60s'])
 
 /** @returns the index of the last order */
-export async function order (fleet: Fleet, node: string, ...payloads: ReadonlyArray<number | string>): Promise<number> {
+export async function order(fleet: Fleet, node: string, ...payloads: ReadonlyArray<number | string>): Promise<number> {
   let last = 0
   for (const payload of payloads)
     last = (await fleet.agent(node).client.log.append({ type: 'shop.ordered', payload })).index
   return last
 }
 
-export async function stopAgent (fleet: Fleet, node: string): Promise<void> {
+export async function stopAgent(fleet: Fleet, node: string): Promise<void> {
   expectOk(await fleet.run(node, ['agent', 'stop']))
   fleet.agent(node).pid = 0
 }

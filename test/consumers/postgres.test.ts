@@ -39,11 +39,15 @@ t.test('the store keeps its promises against PostgreSQL', { skip }, async t => {
 
   t.test('a successor takes over from a holder that is silent inside its transaction', async t => {
     const [frozen, thawed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
-    const first = holder(t, storeOf(async (...given) => {
-      await book(...given)
-      frozen.resolve()
-      await thawed.promise
-    }), 1)
+    const first = holder(
+      t,
+      storeOf(async (...given) => {
+        await book(...given)
+        frozen.resolve()
+        await thawed.promise
+      }),
+      1
+    )
     await first.resume()
     const late = first.apply(null, 1)
     await frozen.promise
@@ -63,14 +67,36 @@ t.test('the store keeps its promises against PostgreSQL', { skip }, async t => {
   })
 
   t.test('work cannot get outside the transaction', async t => {
-    await t.rejects(holder(t, inPostgres(() => new pg.Pool(), EVENTS, () => {}), 1).resume(), /new pg\.Client/)
+    await t.rejects(
+      holder(
+        t,
+        inPostgres(
+          () => new pg.Pool(),
+          EVENTS,
+          () => {}
+        ),
+        1
+      ).resume(),
+      /new pg\.Client/
+    )
     await holder(t, storeOf(), 1).resume()
-    const after = (more: Handler) => holder(t, storeOf(async (...given) => {
-      await book(...given)
-      await more(...given)
-    }), 1).apply(null, 1)
-    await t.rejects(after((_event, sql) => sql.query(' commit')), /only the store may end/)
-    await t.rejects(after((_event, sql) => sql.query('SELECT 1 / 0').catch(() => {})), /transaction is aborted/)
+    const after = (more: Handler) =>
+      holder(
+        t,
+        storeOf(async (...given) => {
+          await book(...given)
+          await more(...given)
+        }),
+        1
+      ).apply(null, 1)
+    await t.rejects(
+      after((_event, sql) => sql.query(' commit')),
+      /only the store may end/
+    )
+    await t.rejects(
+      after((_event, sql) => sql.query('SELECT 1 / 0').catch(() => {})),
+      /transaction is aborted/
+    )
     await after((_event, sql) => sql.query('SAVEPOINT s').then(() => sql.query('ROLLBACK TO SAVEPOINT s')))
     t.equal(await booked(), '1')
   })

@@ -15,10 +15,12 @@ export class Recorder {
   readonly source: string
   readonly file: string
 
-  constructor ({ directory }: Fleet, name: string, { events, handler = '', definition = '' }: RecorderParts) {
+  constructor({ directory }: Fleet, name: string, { events, handler = '', definition = '' }: RecorderParts) {
     this.source = join(directory, `${name}.ts`)
     this.file = join(directory, `${name}.db`)
-    writeFileSync(this.source, `
+    writeFileSync(
+      this.source,
+      `
 import { DatabaseSync } from 'node:sqlite'
 import * as sdk from '@hivemind/role'
 import { z } from 'zod'
@@ -35,14 +37,19 @@ export const role = sdk.defineRole({
     }, { from: 'oldest', setup: 'CREATE TABLE IF NOT EXISTS seen (line TEXT)' })
   },
   ${definition}
-})`)
+})`
+    )
   }
 
   /** The type and name of each recorded event, as soon as they end with that text. */
-  async through (last: string): Promise<string> {
+  async through(last: string): Promise<string> {
     return await until(`${last} in ${this.file}`, () => {
       using db = new DatabaseSync(this.file, { readOnly: true })
-      const text = db.prepare('SELECT line FROM seen').all().map(({ line }) => line).join(', ')
+      const text = db
+        .prepare('SELECT line FROM seen')
+        .all()
+        .map(({ line }) => line)
+        .join(', ')
       return text.endsWith(last) && text
     })
   }

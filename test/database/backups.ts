@@ -14,12 +14,12 @@ export class Backups {
   readonly #passwords: Record<string, string> = {}
   #recoveryKey = ''
 
-  private constructor (cluster: AppHosts, s3: S3Server) {
+  private constructor(cluster: AppHosts, s3: S3Server) {
     this.#cluster = cluster
     this.s3 = s3
   }
 
-  static async enable (cleanup: Cleanup, cluster: AppHosts): Promise<Backups> {
+  static async enable(cleanup: Cleanup, cluster: AppHosts): Promise<Backups> {
     if (s3Unavailable() !== false) throw new Error(`this ${s3Unavailable()}`)
     const backups = new Backups(cluster, await S3Server.create(cleanup, cluster.network.ip('client')))
     await backups.rotateKey()
@@ -28,31 +28,34 @@ export class Backups {
   }
 
   /** The arguments of `backup enable` and `backup restore`. */
-  get place (): readonly string[] {
+  get place(): readonly string[] {
     return [this.s3.repository, '--keys-file', this.s3.keysFile, '--recovery-key-file', this.#keyFile]
   }
 
-  get #keyFile (): string { return join(this.s3.directory, 'recovery.key') }
+  get #keyFile(): string {
+    return join(this.s3.directory, 'recovery.key')
+  }
 
-  async rotateKey (): Promise<void> {
+  async rotateKey(): Promise<void> {
     this.#recoveryKey = JSON.parse(await this.#cluster.hivemind('secret', 'rotate', '-o', 'json')).item.recoveryKey
     writeFileSync(this.#keyFile, this.#recoveryKey, { mode: 0o600 })
   }
 
-  async take (): Promise<BackupEntry> {
+  async take(): Promise<BackupEntry> {
     return JSON.parse(await this.#cluster.hivemind('app', 'backup', 'bank', '-o', 'json')).item
   }
 
   /** What opens the first repository of an application. */
-  async access (app = 'bank'): Promise<ResticAccess> {
+  async access(app = 'bank'): Promise<ResticAccess> {
     const ofCluster = clusterAccess({ location: this.s3.repository, keys: S3_KEYS }, this.#recoveryKey)
-    this.#passwords[app] ??=
-      String(JSON.parse(await restic(ofCluster, ['dump', '--no-lock', 'latest', '/passwords.json']))[`app/${app}`])
+    this.#passwords[app] ??= String(
+      JSON.parse(await restic(ofCluster, ['dump', '--no-lock', 'latest', '/passwords.json']))[`app/${app}`]
+    )
     return { repository: `${this.s3.repository}/app/${app}`, password: this.#passwords[app], keys: S3_KEYS }
   }
 
   /** Read all of a backup with plain restic, which checks the hash of each block. @throws unless it is whole */
-  async readBack ({ parts }: BackupEntry): Promise<void> {
+  async readBack({ parts }: BackupEntry): Promise<void> {
     const access = await this.access()
     for (const { snapshot } of parts)
       await resticStream(access, ['dump', '--no-lock', snapshot, '/'], async output => await finished(output.resume()))

@@ -42,10 +42,12 @@ export class Bank {
   readonly #confirmed = new Map<number, number>()
   #number = 0
 
-  private constructor (cluster: AppHosts) { this.cluster = cluster }
+  private constructor(cluster: AppHosts) {
+    this.cluster = cluster
+  }
 
   /** @param protection - `x-hivemind` of its volume. @param scale - of pgbench, where 1 is about 15 MB */
-  static async start (cleanup: Cleanup, protection: object, scale: number): Promise<Bank> {
+  static async start(cleanup: Cleanup, protection: object, scale: number): Promise<Bank> {
     const lacking = appsUnavailable() || unavailable('pgbench', 'btrfs', 'restic')
     if (lacking !== false) throw new Error(`a database cannot run here: ${lacking}`)
     if (!existsSync(IMAGE)) buildImage('postgres', IMAGE)
@@ -63,7 +65,7 @@ export class Bank {
     return bank
   }
 
-  async apply (protection: object): Promise<void> {
+  async apply(protection: object): Promise<void> {
     const file = join(this.cluster.fleet.directory, 'bank/compose.yaml')
     cpSync(join(import.meta.dirname, 'bank'), join(file, '..'), { recursive: true })
     writeFileSync(file, readFileSync(file, 'utf8').replace('{}', JSON.stringify(protection)))
@@ -71,50 +73,55 @@ export class Bank {
   }
 
   /** The agent of the entrance, which stays in the cluster when another node is cut off. */
-  get agent (): Client { return this.cluster.fleet.agent(this.entrance).client }
+  get agent(): Client {
+    return this.cluster.fleet.agent(this.entrance).client
+  }
 
   /** Run a command there. @returns its output @throws when it fails */
-  async hivemind (...words: readonly string[]): Promise<string> {
+  async hivemind(...words: readonly string[]): Promise<string> {
     return expectOk(await this.cluster.run(words, this.entrance)).stdout
   }
 
   /** The items that a command lists. */
-  async list<Item> (...words: readonly string[]): Promise<readonly Item[]> {
+  async list<Item>(...words: readonly string[]): Promise<readonly Item[]> {
     return (JSON.parse(await this.hivemind(...words, '-o', 'json')) as { items: Item[] }).items
   }
 
   /** Let the clients use a node without the database. @returns the node that has it */
-  async avoidDatabaseNode (): Promise<string> {
-    const volumes = await this.list<{ name: string, node: string }>('volume', 'list')
+  async avoidDatabaseNode(): Promise<string> {
+    const volumes = await this.list<{ name: string; node: string }>('volume', 'list')
     const node = volumes.find(({ name }) => name === 'bank_data')?.node ?? ''
     this.entrance = HOSTS.find(host => host !== node && this.cluster.fleet.agent(host).pid !== 0) ?? node
     return node
   }
 
   /** The nodes on which a container has mounted a volume. */
-  databaseNodes (): readonly string[] {
+  databaseNodes(): readonly string[] {
     return HOSTS.filter(host =>
-      this.cluster.containers(host).some(bundle => existsSync(join(bundle, 'mounts/volume-bank_data'))))
+      this.cluster.containers(host).some(bundle => existsSync(join(bundle, 'mounts/volume-bank_data')))
+    )
   }
 
   /** For a client of PostgreSQL that uses the balancer of a node. */
-  environment (host: string): Record<string, string> {
+  environment(host: string): Record<string, string> {
     return { PGHOST: this.cluster.network.ip(host), PGUSER: 'postgres', PGPASSWORD: 'example', PGCONNECT_TIMEOUT: '5' }
   }
 
-  async client (program: string, words: readonly string[], timeoutMs = 600_000, host = this.entrance): Promise<string> {
+  async client(program: string, words: readonly string[], timeoutMs = 600_000, host = this.entrance): Promise<string> {
     return (await run(clientProgram(program), words, { env: this.environment(host), timeoutMs })).stdout
   }
 
-  async query (sql: string, host = this.entrance): Promise<string> {
+  async query(sql: string, host = this.entrance): Promise<string> {
     return (await this.client('psql', ['-qAtc', sql], undefined, host)).trim()
   }
 
   /** Wait until the site takes a deposit. */
-  async served (): Promise<void> { await until('a deposit', async () => await this.#deposit(2_000)) }
+  async served(): Promise<void> {
+    await until('a deposit', async () => await this.#deposit(2_000))
+  }
 
   /** Let pgbench and the site's client work for as long as something else lasts. */
-  async underLoad (work: () => Promise<void>): Promise<Service> {
+  async underLoad(work: () => Promise<void>): Promise<Service> {
     const service: Service = { transactions: 0, longestMs: 0, requests: 0, pauseMs: 0, failures: [] }
     let isOver = false
     let confirmedMs = performance.now()
@@ -126,14 +133,19 @@ export class Bank {
         })
       }
     }
-    const clients = [repeat(async () => await this.#benchRound(service)), repeat(async () => {
-      service.requests++
-      await this.#deposit(15_000)
-      service.pauseMs = Math.max(service.pauseMs, performance.now() - confirmedMs)
-      confirmedMs = performance.now()
-      await delay(DEPOSIT_PAUSE_MS)
-    })]
-    try { await work() } finally {
+    const clients = [
+      repeat(async () => await this.#benchRound(service)),
+      repeat(async () => {
+        service.requests++
+        await this.#deposit(15_000)
+        service.pauseMs = Math.max(service.pauseMs, performance.now() - confirmedMs)
+        confirmedMs = performance.now()
+        await delay(DEPOSIT_PAUSE_MS)
+      })
+    ]
+    try {
+      await work()
+    } finally {
       isOver = true
       await Promise.all(clients)
     }
@@ -146,37 +158,45 @@ export class Bank {
    * @param lossFromMs - deposits that were confirmed before this time must be there
    * @returns what is wrong
    */
-  async audit (lossFromMs = Date.now()): Promise<readonly string[]> {
+  async audit(lossFromMs = Date.now()): Promise<readonly string[]> {
     const listed = await until('the deposits', async () => await this.query('SELECT number FROM deposits'))
     const stored = new Set(listed.split('\n').map(Number))
     const missing = [...this.#confirmed].filter(([number]) => !stored.has(number))
     for (const [number] of missing) this.#confirmed.delete(number)
     const lost = missing.filter(([, atMs]) => atMs < lossFromMs)
     const difference = await this.query(
-      'SELECT (SELECT sum(abalance) FROM pgbench_accounts) - (SELECT sum(bbalance) FROM pgbench_branches)')
+      'SELECT (SELECT sum(abalance) FROM pgbench_accounts) - (SELECT sum(bbalance) FROM pgbench_branches)'
+    )
     return [
-      ...lost.length === 0 ? [] : [`${lost.length} confirmed deposits are lost`],
-      ...difference === '0' ? [] : [`accounts and branches differ by ${difference}`],
-      ...await this.client('pg_amcheck', ['--install-missing', '--heapallindexed', 'postgres'])
-        .then(() => [], (error: Error) => [error.message])
+      ...(lost.length === 0 ? [] : [`${lost.length} confirmed deposits are lost`]),
+      ...(difference === '0' ? [] : [`accounts and branches differ by ${difference}`]),
+      ...(await this.client('pg_amcheck', ['--install-missing', '--heapallindexed', 'postgres']).then(
+        () => [],
+        (error: Error) => [error.message]
+      ))
     ]
   }
 
-  async #deposit (timeoutMs: number): Promise<true> {
+  async #deposit(timeoutMs: number): Promise<true> {
     const number = ++this.#number
     const answer = await get({
-      host: this.cluster.network.ip(this.entrance), path: `/cgi-bin/deposit?${number}`, method: 'POST',
-      headers: { host: 'bank.test' }, signal: AbortSignal.timeout(timeoutMs)
+      host: this.cluster.network.ip(this.entrance),
+      path: `/cgi-bin/deposit?${number}`,
+      method: 'POST',
+      headers: { host: 'bank.test' },
+      signal: AbortSignal.timeout(timeoutMs)
     })
     if (answer.trim() !== `200 ${number}`) throw new Error(`a deposit got: ${answer.slice(0, 200)}`)
     this.#confirmed.set(number, Date.now())
     return true
   }
 
-  async #benchRound (service: Service): Promise<void> {
+  async #benchRound(service: Service): Promise<void> {
     const { directory } = this.cluster.fleet
     const logs = (): readonly string[] =>
-      readdirSync(directory).filter(name => name.startsWith('pgbench.')).map(name => join(directory, name))
+      readdirSync(directory)
+        .filter(name => name.startsWith('pgbench.'))
+        .map(name => join(directory, name))
     for (const log of logs()) rmSync(log)
     await this.client('pgbench', [...ROUND, `--log-prefix=${directory}/pgbench`], 20_000)
     for (const line of logs().flatMap(log => readFileSync(log, 'utf8').trim().split('\n'))) {

@@ -44,15 +44,29 @@ export const databaseService = (app: Engine): object => ({
   healthcheck: { test: sql(app, 'SELECT 1', '127.0.0.1'), interval: '1s', start_period: '3m' }
 })
 
-export async function importImage (cluster: AppHosts, app: Engine): Promise<void> {
+export async function importImage(cluster: AppHosts, app: Engine): Promise<void> {
   const archive = join(cluster.fleet.directory, 'image.tar')
   buildImage(app, archive)
   await cluster.hivemind('image', 'import', app, archive)
   rmSync(archive)
 }
 
-export const queriesOf = (cluster: AppHosts) => async (app: Engine, statement: string): Promise<string> =>
-  expectOk(await run([
-    'app', 'exec', app, 'db', '--data-dir', cluster.living.dataDir, '--timeout', '60s',
-    '--', 'sh', '-c', sql(app, statement, '127.0.0.1')
-  ])).stdout.trim()
+export const queriesOf =
+  (cluster: AppHosts) =>
+  async (app: Engine, statement: string): Promise<string> =>
+    expectOk(
+      await run([
+        'app',
+        'exec',
+        app,
+        'db',
+        '--data-dir',
+        cluster.living.dataDir,
+        '--timeout',
+        '60s',
+        '--',
+        'sh',
+        '-c',
+        sql(app, statement, '127.0.0.1')
+      ])
+    ).stdout.trim()

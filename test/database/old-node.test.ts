@@ -20,7 +20,7 @@ if (skip === false) enterOwnNetwork()
 /** Longer than a volume without a standby waits for the log. */
 const WATCH_MS = 35_000
 
-async function cutPower ({ cluster }: Bank, hosts: readonly string[]): Promise<void> {
+async function cutPower({ cluster }: Bank, hosts: readonly string[]): Promise<void> {
   const running = hosts.filter(host => cluster.fleet.agent(host).pid !== 0)
   await Promise.all(running.map(async host => await cluster.lose(host)))
   for (const host of hosts) {
@@ -29,12 +29,12 @@ async function cutPower ({ cluster }: Bank, hosts: readonly string[]): Promise<v
   }
 }
 
-async function boot ({ cluster }: Bank, hosts: readonly string[]): Promise<void> {
+async function boot({ cluster }: Bank, hosts: readonly string[]): Promise<void> {
   await Promise.all(hosts.map(async host => await cluster.bringBack(host)))
 }
 
-const problemOf = async (bank: Bank, wanted: string) => await until(wanted, async () =>
-  (await bank.agent.call('problem-list')).items.find(({ type }) => type === wanted))
+const problemOf = async (bank: Bank, wanted: string) =>
+  await until(wanted, async () => (await bank.agent.call('problem-list')).items.find(({ type }) => type === wanted))
 
 await t.test('a database with a standby', { skip }, async t => {
   const cleanup = new Cleanup()

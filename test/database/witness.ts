@@ -16,7 +16,10 @@ const PAUSE_MS = 500
 const QUESTION = 'SELECT extract(epoch FROM pg_postmaster_start_time()), extract(epoch FROM clock_timestamp())'
 
 /** When a database has answered through a balancer, in seconds since 1970. */
-interface Span { first: number, last: number }
+interface Span {
+  first: number
+  last: number
+}
 
 class Witness {
   readonly #bank: Bank
@@ -25,12 +28,12 @@ class Witness {
   readonly #clients = new Set<ChildProcess>()
   #isOver = false
 
-  constructor (bank: Bank, host: string) {
+  constructor(bank: Bank, host: string) {
     this.#bank = bank
     this.#host = host
   }
 
-  get overlaps (): readonly string[] {
+  get overlaps(): readonly string[] {
     const spans = [...this.#spans.values()].sort((one, other) => one.first - other.first)
     return spans.flatMap(({ last }, at) => {
       const seconds = last - (spans[at + 1]?.first ?? Infinity)
@@ -38,13 +41,14 @@ class Witness {
     })
   }
 
-  async awaitAnswer (): Promise<void> {
+  async awaitAnswer(): Promise<void> {
     const since = Date.now() / 1_000
     await until(`a database through ${this.#host}`, async () =>
-      [...this.#spans.values()].some(({ last }) => last > since))
+      [...this.#spans.values()].some(({ last }) => last > since)
+    )
   }
 
-  async watch (): Promise<void> {
+  async watch(): Promise<void> {
     for (; !this.#isOver; await delay(PAUSE_MS)) {
       const known = this.#spans.size
       await this.#ask(`${QUESTION};`, 5_000)
@@ -52,12 +56,12 @@ class Witness {
     }
   }
 
-  stop (): void {
+  stop(): void {
     this.#isOver = true
     for (const client of this.#clients) client.kill('SIGKILL')
   }
 
-  async #ask (input: string, timeout?: number): Promise<void> {
+  async #ask(input: string, timeout?: number): Promise<void> {
     const env = this.#bank.environment(this.#host)
     const client = spawn(clientProgram('psql'), ['-qAt'], { env, timeout, stdio: ['pipe', 'pipe', 'ignore'] })
     this.#clients.add(client)
@@ -73,7 +77,7 @@ class Witness {
 }
 
 /** @returns what was wrong while the work lasted, and until each balancer serves after it */
-export async function witnessed (bank: Bank, work: () => Promise<void>): Promise<readonly string[]> {
+export async function witnessed(bank: Bank, work: () => Promise<void>): Promise<readonly string[]> {
   const witnesses = HOSTS.map(host => new Witness(bank, host))
   const watches = witnesses.map(async one => await one.watch())
   try {

@@ -48,6 +48,9 @@ t.test('a zone file is imported once, and answered', async t => {
   writeFileSync(file, 'r0 A 10.9.9.9\nr1 CNAME r2\n')
   t.match(await imported(), {
     replaced: [{ name: 'r0.example.org', type: 'A' }],
-    code: 10, changed: 1, refused: 1, leftOut: [{ line: 2, reason: /r1\.example\.org\. already has records of type A/ }]
+    code: 10,
+    changed: 1,
+    refused: 1,
+    leftOut: [{ line: 2, reason: /r1\.example\.org\. already has records of type A/ }]
   })
 })

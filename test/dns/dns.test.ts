@@ -27,7 +27,9 @@ t.teardown(async () => {
 
 /** Status code of the service's health check. */
 let status = 200
-const web: Server = createServer((_request, response) => { response.writeHead(status).end() })
+const web: Server = createServer((_request, response) => {
+  response.writeHead(status).end()
+})
 
 const SERVERS = ['f', 'g'] as const
 /** A third name server that starts without a quorum and without data. */
@@ -50,7 +52,10 @@ const addresses = async (server: string, name: string): Promise<string> => {
 const both = async (name: string, wanted: string): Promise<boolean> =>
   (await Promise.all(SERVERS.map(server => addresses(server, name)))).every(found => found === wanted)
 const texts = async (server: string, name: string): Promise<string> =>
-  (await resolver(server).resolveTxt(`${name}.hive.test`)).map(text => text.join('')).sort().join('\n')
+  (await resolver(server).resolveTxt(`${name}.hive.test`))
+    .map(text => text.join(''))
+    .sort()
+    .join('\n')
 
 t.before(async () => {
   await fleet.voters(VOTERS)
@@ -58,15 +63,22 @@ t.before(async () => {
   for (const name of ['d', 'e', ...SERVERS, THIRD]) await fleet.join(name, 'a')
   expectOk(await fleet.run('a', ['config', 'set', 'members.write', 'all'])) // The commands work on every node.
   for (const server of [...SERVERS, THIRD]) ports[server] = await freePort()
-  await new Promise<void>(resolve => { web.listen(0, '127.0.0.1', () => resolve()) })
+  await new Promise<void>(resolve => {
+    web.listen(0, '127.0.0.1', () => resolve())
+  })
   expectOk(await fleet.run('a', ['role', 'enable', 'host', '--on', 'd,e']))
   expectOk(await fleet.run('d', ['role', 'enable', 'dns', '--on', 'f,g,h', '--config', configOf()]))
   const ready = async (agent: string, name: string): Promise<boolean> =>
     (await fleet.agent(agent).client.call('role-show', { params: { name } })).item.here?.state === 'ready'
   await until('all roles', async () =>
-    (await Promise.all([
-      ready('d', 'host'), ready('e', 'host'), ...[...SERVERS, THIRD].map(server => ready(server, 'dns'))
-    ])).every(Boolean))
+    (
+      await Promise.all([
+        ready('d', 'host'),
+        ready('e', 'host'),
+        ...[...SERVERS, THIRD].map(server => ready(server, 'dns'))
+      ])
+    ).every(Boolean)
+  )
   await fleet.kill(THIRD)
   rmSync(join(fleet.agent(THIRD).dataDir, 'roles', 'dns'), { recursive: true, maxRetries: 20 })
 })
@@ -136,7 +148,8 @@ t.test('records that the servers could not serve are refused, on every node', as
     [['plain.hive.test', 'CNAME', 'a.test'], /already has records of type A, so it cannot have a CNAME/],
     [['www.elsewhere.test', 'A', '10.0.0.8'], /www\.elsewhere\.test\. is not in any of the zones/]
   ]
-  for (const agent of ['f', 'e']) { // Node e is no name server.
+  for (const agent of ['f', 'e']) {
+    // Node e is no name server.
     for (const [words, reason] of refused) {
       const { code, stderr } = await set(agent, ...words)
       t.equal(code, 6, `${agent}: ${words.slice(0, 2).join(' ')}`)
@@ -150,9 +163,16 @@ t.test('records that the servers could not serve are refused, on every node', as
   t.match((await fleet.run('f', create)).stderr, /HIVE_ROLE_DECLINED/)
   expectOk(await set('e', 'alias.hive.test', 'CNAME', 'plain.hive.test'))
   expectOk(await set('e', 'text.hive.test', 'TXT', '"v=spf1 -all"'))
-  await until('the text without quotation marks', async () =>
-    await texts('f', 'text').catch(() => '') === 'v=spf1 -all' && await addresses('f', 'alias') === '10.0.0.8')
-  for (const [name, type] of [['alias', 'CNAME'], ['plain', 'A'], ['text', 'TXT']] as const)
+  await until(
+    'the text without quotation marks',
+    async () =>
+      (await texts('f', 'text').catch(() => '')) === 'v=spf1 -all' && (await addresses('f', 'alias')) === '10.0.0.8'
+  )
+  for (const [name, type] of [
+    ['alias', 'CNAME'],
+    ['plain', 'A'],
+    ['text', 'TXT']
+  ] as const)
     expectOk(await fleet.run('e', ['dns', 'delete', `${name}.hive.test`, type, '--yes']))
 })
 
@@ -175,14 +195,17 @@ t.test('settings that cannot work are refused, and name servers keep the last go
   for (const [over, reason] of attempts) t.match((await enable('f', over)).stderr, reason)
   const update = ['role', 'update', 'dns', '--config', configOf({ transfer: { keyFile } })]
   t.match((await fleet.run('f', update)).stderr, /HIVE_ROLE_CONFIG/)
-  const { item: { revision } } = await fleet.agent('f').client.call('role-show', { params: { name: 'dns' } })
+  const {
+    item: { revision }
+  } = await fleet.agent('f').client.call('role-show', { params: { name: 'dns' } })
   t.equal(revision, 1, 'nothing was written')
 
   expectOk(await enable('d', { transfer: { keyFile } })) // Node d cannot tell: it is no name server.
   const problem = async (agent: string) =>
     (await fleet.agent(agent).client.call('role-show', { params: { name: 'dns' } })).item.here?.problem ?? ''
   await until('the report of both servers', async () =>
-    (await Promise.all(SERVERS.map(problem))).every(text => /the last ones remain.*missing\.key/.test(text)))
+    (await Promise.all(SERVERS.map(problem))).every(text => /the last ones remain.*missing\.key/.test(text))
+  )
   await until('answers of both servers', () => both('web.service', '127.0.0.21'))
   t.match(expectOk(await fleet.run('f', ['role', 'list'])).stdout, /dns .* ready +HIVE_ROLE_CONFIG/)
   t.match(await fleet.run('g', ['role', 'doctor', 'dns']), { code: 1, stdout: /the last ones remain/ })
@@ -199,11 +222,18 @@ t.test('without a quorum names are answered with their age, also by a server tha
   await fleet.kill('e') // Its records are now only on the other servers.
   await fleet.kill('g')
   await fleet.start('g')
-  await until('all data of the other server', async () =>
-    await addresses('g', 'web.service') === '127.0.0.21' && await addresses('g', 'late.service') === '127.0.0.22')
+  await until(
+    'all data of the other server',
+    async () =>
+      (await addresses('g', 'web.service')) === '127.0.0.21' && (await addresses('g', 'late.service')) === '127.0.0.22'
+  )
   await fleet.start(THIRD)
-  await until('the same data on a server that had none', async () =>
-    await addresses(THIRD, 'web.service') === '127.0.0.21' && await addresses(THIRD, 'late.service') === '127.0.0.22' &&
-    /quorum no/.test(await texts(THIRD, '_age')))
+  await until(
+    'the same data on a server that had none',
+    async () =>
+      (await addresses(THIRD, 'web.service')) === '127.0.0.21' &&
+      (await addresses(THIRD, 'late.service')) === '127.0.0.22' &&
+      /quorum no/.test(await texts(THIRD, '_age'))
+  )
   await until('its report that there is no quorum', async () => (await fleet.run('g', ['dns', 'check'])).code === 7)
 })

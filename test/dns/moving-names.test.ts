@@ -27,7 +27,8 @@ const count = async (state: string): Promise<number> =>
   (JSON.parse(await hivemind('certificate list -o json')).item as Row[]).filter(one => one['state'] === state).length
 const problems = async (): Promise<readonly string[]> =>
   (JSON.parse((await fleet.run('a', ['problems', '-o', 'json'])).stdout).items as Row[])
-    .filter(({ role }) => role !== '').map(({ severity, type }) => `${severity} ${type}`)
+    .filter(({ role }) => role !== '')
+    .map(({ severity, type }) => `${severity} ${type}`)
 
 t.test('40 names wait quietly, and one that arrives is ordered', { skip }, async t => {
   await fleet.voters(1)
@@ -38,7 +39,7 @@ t.test('40 names wait quietly, and one that arrives is ordered', { skip }, async
   for (let at = 0; at < 40; at++) await hivemind(`route add site${at}.test --to redirect:https://shop.test`)
   await pebble.start(port, listen)
   await enable('certificates', { agreed: true, directory: pebble.url, caFile: pebble.caFile, resolvers: [listen] })
-  await until('40 failed orders', async () => await count('needs DNS') === 40)
+  await until('40 failed orders', async () => (await count('needs DNS')) === 40)
   await until('the note', async () => (await problems()).length > 0)
   t.same(await problems(), ['info needs-dns'])
 
@@ -48,6 +49,6 @@ t.test('40 names wait quietly, and one that arrives is ordered', { skip }, async
   const definition = { ...JSON.parse(await hivemind(show)).item.definition, nextAt: '2100-01-01T00:00:00.000Z' }
   await hivemind(`resource change certificate/site0.test -d ${JSON.stringify({ ...definition, problem: 'refused' })}`)
   await hivemind('dns set site0.test A 127.0.0.1')
-  await until('the certificate', async () => await count('valid') === 1)
+  await until('the certificate', async () => (await count('valid')) === 1)
   t.same(await problems(), ['info needs-dns'])
 })

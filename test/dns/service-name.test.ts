@@ -32,14 +32,18 @@ t.test('the service is never denied while the agent starts, and is answered afte
   const outcomeOf = async (name: string): Promise<string | undefined> =>
     await resolver.resolve4(name).then(String, (error: NodeJS.ErrnoException) => error.code)
   const outcomes = new Set<string | undefined>()
-  const loaded = async (): Promise<unknown> => await until('the denial of an unknown service', async () => {
-    outcomes.add(await outcomeOf(NAME))
-    return await outcomeOf(`no-${NAME}`) === 'ENOTFOUND'
-  })
+  const loaded = async (): Promise<unknown> =>
+    await until('the denial of an unknown service', async () => {
+      outcomes.add(await outcomeOf(NAME))
+      return (await outcomeOf(`no-${NAME}`)) === 'ENOTFOUND'
+    })
   await fleet.kill('a')
-  await until('the end of the name server', async () => await outcomeOf(NAME) === 'ECONNREFUSED')
+  await until('the end of the name server', async () => (await outcomeOf(NAME)) === 'ECONNREFUSED')
   await Promise.all([fleet.start('a'), loaded()])
   await hivemind('role', 'update', 'dns', '--set', 'responsesPerSecond=0')
   t.equal(await outcomeOf(NAME), '127.0.0.21')
-  t.same([...outcomes].filter(code => code === 'ENOTFOUND' || code === 'ENODATA'), [])
+  t.same(
+    [...outcomes].filter(code => code === 'ENOTFOUND' || code === 'ENODATA'),
+    []
+  )
 })

@@ -83,11 +83,11 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: 'A passing health check does not count while an entry point runs a temporary server.',
-    why: 'A migration would otherwise start before its database ' +
-      '[accepts connections](#health-checks).'
+    why: 'A migration would otherwise start before its database ' + '[accepts connections](#health-checks).'
   },
   {
-    what: '[Addresses change](../how-to/releases.md#how-a-zero-downtime-rollout-works) with each update, ' +
+    what:
+      '[Addresses change](../how-to/releases.md#how-a-zero-downtime-rollout-works) with each update, ' +
       'unless the service stops first.',
     why: 'Old and new replicas run at the same time. Docker promises no address either, but often reuses one.'
   },
@@ -130,8 +130,9 @@ export const DIFFERENCES: readonly Difference[] = [
 ]
 
 /** Our answers where they are not those of Docker. */
-export const DIFFERING: Observations =
-  Object.fromEntries(DIFFERENCES.flatMap(({ observed = {} }) => Object.entries(observed)))
+export const DIFFERING: Observations = Object.fromEntries(
+  DIFFERENCES.flatMap(({ observed = {} }) => Object.entries(observed))
+)
 
 export const RECORDED = JSON.parse(readFileSync(new URL('recorded.json', import.meta.url), 'utf8')) as {
   readonly engine: string

@@ -5,7 +5,7 @@ import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-
 import { runSystem } from '../support/cleanup.ts'
 
 /** @param config - as in https://github.com/opencontainers/image-spec/blob/main/config.md */
-export function writeImage (archive: string, root: string, config: object): void {
+export function writeImage(archive: string, root: string, config: object): void {
   const path = `${archive}.layer`
   const attributes = ['--numeric-owner', '--xattrs', '--xattrs-include=security.capability']
   runSystem('tar', '--create', ...attributes, '--pax-option=delete=atime,delete=ctime', '-f', path, '-C', root, '.')

@@ -34,8 +34,11 @@ cpSync(join(import.meta.dirname, 'stacks/guest-book'), home, { recursive: true }
 chmodSync(`${home}/index.php`, 0o644)
 
 const project = { name: 'blog', file: `${home}/compose.yaml`, variables: {} }
-const LIST =
-  ['sh', '-c', 'cd /data; (find . -exec stat -c "%N %u:%g %a" {} +; find . -type f -exec md5sum {} +) | sort']
+const LIST = [
+  'sh',
+  '-c',
+  'cd /data; (find . -exec stat -c "%N %u:%g %a" {} +; find . -type f -exec md5sum {} +) | sort'
+]
 const FILL = `cd /data; mkdir -m 2770 2026 empty; head -c 5000000 /dev/urandom > 2026/photo; echo x > 'a key'
   chmod 600 'a key'; ln -s 2026 latest; ln -s /etc away; chown -hR 33:33 .; chown 3000000:7 'a key'`
 
@@ -43,7 +46,7 @@ const app = async (verb: string, ...words: readonly string[]) => await cluster.r
 const visit = (query = ''): string =>
   runSystem('curl', '-sS', '-H', 'Host: blog.example.com', `http://${cluster.addresses[0]}/${query}`).trim()
 
-async function inPhp (command: readonly string[]): Promise<string> {
+async function inPhp(command: readonly string[]): Promise<string> {
   const options = ['--data-dir', cluster.living.dataDir, '--timeout', '60s']
   return expectOk(await run(['app', 'exec', 'blog', 'php', ...options, '--', ...command])).stdout
 }
@@ -66,8 +69,10 @@ t.test('five commands move the stack', async t => {
   for (const name of ['ann', 'bob']) expectOk(await fetch(`?name=${name}`))
   const files = expectOk(await docker.exec(project, 'php', LIST)).stdout
 
-  t.match(await cluster.apply(project.file, ['-f', `${home}/cluster.yaml`, '--no-start', '--yes']),
-    { code: 0, rollout: { outcome: 'stopped' } })
+  t.match(await cluster.apply(project.file, ['-f', `${home}/cluster.yaml`, '--no-start', '--yes']), {
+    code: 0,
+    rollout: { outcome: 'stopped' }
+  })
   await docker.command('stop', 'blog-web-1', 'blog-php-1', 'blog-db-1')
   expectOk(await app('cp', '--archive', `${home}/data/.`, 'php:/data'))
   expectOk(await app('cp', '--archive', `${docker.directory}/data/volumes/blog_db/_data/.`, 'db:/var/lib/mysql'))
@@ -84,8 +89,7 @@ t.test('a stopped service takes nothing outside its volumes, and no devices or s
   t.match(await app('cp', project.file, 'php:/data/away'), { stderr: /\/etc\/compose.yaml is in no volume/ })
   runSystem('sh', '-ec', 'mkdir "$0"; cd "$0"; mknod null c 1 3; install -m 6755 -o 5 -g 6 /dev/null su', `${home}/odd`)
   t.match(await app('cp', '-a', `${home}/odd`, 'php:/data'), { code: 6, stderr: /put the files into \/data\/odd/ })
-  t.match(await app('cp', '-a', `${home}/odd/.`, 'php:/data/odd'),
-    { code: 10, stdout: /null: it is a special file/ })
+  t.match(await app('cp', '-a', `${home}/odd/.`, 'php:/data/odd'), { code: 10, stdout: /null: it is a special file/ })
 })
 
 t.test('a broken copy keeps the service stopped until it is repeated', async t => {

@@ -20,12 +20,12 @@ export class Observer {
   readonly #witness = new Witness()
   readonly #answers = new Map<string, string>()
 
-  constructor (engine: Engine, surroundings: Surroundings) {
+  constructor(engine: Engine, surroundings: Surroundings) {
     this.#engine = engine
     this.#surroundings = surroundings
   }
 
-  async observe (): Promise<Observations> {
+  async observe(): Promise<Observations> {
     const [first, second] = [this.#surroundings.project('suite'), this.#surroundings.project('suite', '2')]
     await this.#witness.listen()
     await this.#deploy(first)
@@ -37,15 +37,15 @@ export class Observer {
     await this.#engine.down(second)
     await this.#deployAsAdmin(this.#surroundings.project('admin'))
     await this.#fail(this.#surroundings.project('failing'))
-    return Object.fromEntries([...this.#answers].sort(([one], [other]) => one < other ? -1 : 1))
+    return Object.fromEntries([...this.#answers].sort(([one], [other]) => (one < other ? -1 : 1)))
   }
 
-  #see (question: string, answer: string | number | boolean | null | undefined): void {
+  #see(question: string, answer: string | number | boolean | null | undefined): void {
     this.#answers.set(question, typeof answer === 'boolean' ? (answer ? 'yes' : 'no') : String(answer))
   }
 
   /** Waits until these probes have printed their last line. @returns all lines */
-  async #collect (project: Project, ...probes: readonly string[]): Promise<readonly string[]> {
+  async #collect(project: Project, ...probes: readonly string[]): Promise<readonly string[]> {
     const lines = await until(`the answers of ${probes.join(', ')}`, async () => {
       const found = (await this.#engine.logs(project)).map(line => line.trimEnd())
       const late = probes.filter(probe => !found.includes(`${probe} has answered`))
@@ -59,11 +59,11 @@ export class Observer {
     return lines
   }
 
-  async #containersOf (project: Project, service: string): Promise<readonly Container[]> {
+  async #containersOf(project: Project, service: string): Promise<readonly Container[]> {
     return (await this.#engine.containers(project)).filter(one => one.service === service)
   }
 
-  async #deploy (project: Project): Promise<void> {
+  async #deploy(project: Project): Promise<void> {
     const witness = this.#witness
     expectOk(await this.#engine.up(project))
     witness.tell('all are up')
@@ -71,7 +71,10 @@ export class Observer {
     const probes = ['plain', 'peer', 'keyed', 'limited', 'built', 'job', 'stored', 'inner', 'sidecar', 'scaled']
     const lines = await this.#collect(project, ...probes)
     this.#see('streams: the log has stderr', lines.includes('to stderr'))
-    this.#see('streams: the log has a last line without a newline', lines.some(line => line.includes('unfinished')))
+    this.#see(
+      'streams: the log has a last line without a newline',
+      lines.some(line => line.includes('unfinished'))
+    )
     this.#see('streams: rows of a job in the log', lines.filter(line => /^row \d+$/.test(line)).length)
     this.#see(
       'streams: lengths of a long line in the log',
@@ -90,20 +93,23 @@ export class Observer {
     this.#see('mounts: a write reaches the project', existsSync(this.#surroundings.path('project/site/written')))
   }
 
-  async #usePorts (): Promise<void> {
+  async #usePorts(): Promise<void> {
     const page = async (address: string): Promise<string> => (await (await fetch(`http://${address}/`)).text()).trim()
     this.#see('ports: TCP', await until('the TCP port', async () => await page(`${HOST.address}:8080`)))
     this.#see('ports: on 127.0.0.1', await page('127.0.0.1:8081').catch(() => 'closed'))
     this.#see('ports: on 127.0.0.1, from outside', await page(`${HOST.address}:8081`).catch(() => 'closed'))
     const socket = createSocket('udp4').unref()
-    this.#see('ports: UDP', await until('the UDP port', async () => {
-      socket.send('echo', 8053, HOST.address)
-      return String((await once(socket, 'message', { signal: AbortSignal.timeout(2_000) }))[0])
-    }))
+    this.#see(
+      'ports: UDP',
+      await until('the UDP port', async () => {
+        socket.send('echo', 8053, HOST.address)
+        return String((await once(socket, 'message', { signal: AbortSignal.timeout(2_000) }))[0])
+      })
+    )
     socket.close()
   }
 
-  async #exec (project: Project): Promise<void> {
+  async #exec(project: Project): Promise<void> {
     const exec = async (...command: readonly string[]): Promise<CommandResult> =>
       await this.#engine.exec(project, 'keyed', command, 'typed')
     const { code, stdout, stderr } = await exec('sh', '-c', 'echo $(id) $PWD $REPLACED; cat >&2; exit 7')
@@ -114,14 +120,14 @@ export class Observer {
     this.#see('exit codes: exec of a file that is no program', (await exec('/accounts/passwd')).code)
   }
 
-  async #update (project: Project): Promise<void> {
+  async #update(project: Project): Promise<void> {
     const witness = this.#witness
     const count = async (): Promise<number> =>
       (await this.#engine.containers(project)).filter(({ exitCode }) => exitCode === undefined).length
     const before = await count()
     await this.#surroundings.publish('moving', { Env: ['EDITION=second'] })
     expectOk(await this.#engine.up(project))
-    await until('the end of the old containers', async () => await count() === before)
+    await until('the end of the old containers', async () => (await count()) === before)
     await this.#collect(project, 'updated built', 'updated stored', 'updated scaled')
     this.#see('update: starts of an unchanged service', witness.count('plain starts'))
     this.#see('update: depends_on with restart', witness.story(/^follower (gets|stops)/))
@@ -134,7 +140,7 @@ export class Observer {
     this.#see('image: STOPSIGNAL', witness.story(/^built gets/))
   }
 
-  async #repeat (project: Project): Promise<void> {
+  async #repeat(project: Project): Promise<void> {
     const witness = this.#witness
     const runs = witness.count('job starts')
     expectOk(await this.#engine.up(project))
@@ -144,29 +150,37 @@ export class Observer {
     await this.#collect(project, 'restarted stored')
   }
 
-  async #end (project: Project): Promise<void> {
+  async #end(project: Project): Promise<void> {
     const witness = this.#witness
     witness.tell('checks fail')
     await until('an unhealthy service', async () => await this.#engine.isUnhealthy(project, 'keyed'))
     this.#see('health: failures until unhealthy, with two retries', witness.count('keyed fails its check'))
     this.#see('health: starts of an unhealthy service', witness.count('keyed starts'))
     const cases = {
-      plain: 'a failure without restart', keyed: 'a failure with restart no', sidecar: 'success with restart always',
-      stored: 'a failure with the condition on-failure', built: 'success with restart on-failure'
+      plain: 'a failure without restart',
+      keyed: 'a failure with restart no',
+      sidecar: 'success with restart always',
+      stored: 'a failure with the condition on-failure',
+      built: 'success with restart on-failure'
     }
-    await Promise.all(Object.entries(cases).map(async ([service, question]) => {
-      const starts = witness.count(`${service} starts`)
-      witness.tell(`run ${starts} of ${service} exits`)
-      this.#see(`exit codes: ${question}`, await until(`the end or restart of ${service}`, async () => {
-        if (witness.count(`${service} starts`) > starts) return 'restarted'
-        const code = (await this.#containersOf(project, service))[0]?.exitCode
-        return code !== undefined && `ended with ${code}`
-      }))
-    }))
+    await Promise.all(
+      Object.entries(cases).map(async ([service, question]) => {
+        const starts = witness.count(`${service} starts`)
+        witness.tell(`run ${starts} of ${service} exits`)
+        this.#see(
+          `exit codes: ${question}`,
+          await until(`the end or restart of ${service}`, async () => {
+            if (witness.count(`${service} starts`) > starts) return 'restarted'
+            const code = (await this.#containersOf(project, service))[0]?.exitCode
+            return code !== undefined && `ended with ${code}`
+          })
+        )
+      })
+    )
     await this.#collect(project, 'crashed stored')
   }
 
-  async #deployAsAdmin (project: Project): Promise<void> {
+  async #deployAsAdmin(project: Project): Promise<void> {
     expectOk(await this.#engine.up(project))
     await this.#collect(project, 'trusted', 'privileged')
     this.#see('mounts: a write reaches a host path', existsSync(this.#surroundings.path('host/written')))
@@ -176,7 +190,7 @@ export class Observer {
     )
   }
 
-  async #fail (project: Project): Promise<void> {
+  async #fail(project: Project): Promise<void> {
     this.#see('exit codes: a deployment whose job fails', (await this.#engine.up(project)).code)
     this.#see('exit codes: a job that fails', (await this.#containersOf(project, 'job'))[0]?.exitCode)
     this.#see('order: after a job that fails', this.#witness.story(/^(failing job|dependent) starts$/))

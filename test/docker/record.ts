@@ -21,4 +21,6 @@ try {
   const engine = await docker.version()
   writeFileSync(join(import.meta.dirname, 'recorded.json'), `${JSON.stringify({ engine, observations }, null, 2)}\n`)
   process.stdout.write(`${Object.keys(observations).length} observations of ${engine}\n`)
-} finally { cleanup.run() }
+} finally {
+  cleanup.run()
+}

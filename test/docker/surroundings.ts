@@ -12,19 +12,29 @@ export class Surroundings {
   readonly #directory: string
   readonly #registry: Registry
 
-  private constructor (directory: string, registry: Registry) {
+  private constructor(directory: string, registry: Registry) {
     this.#directory = directory
     this.#registry = registry
   }
 
-  static async create (cleanup: Cleanup, directory: string): Promise<Surroundings> {
+  static async create(cleanup: Cleanup, directory: string): Promise<Surroundings> {
     process.umask(0o022) // Probes observe modes.
     const registry = await startRegistry(directory, { http: { addr: `127.0.0.1:${REGISTRY_PORT}` } })
     cleanup.add(registry.stop)
-    const nameServer = spawn('dnsmasq', [
-      '--no-daemon', '--conf-file=', '--no-resolv', '--no-hosts', '--bind-interfaces',
-      `--listen-address=${HOST.address}`, '--local=/test/', '--host-record=outside.test,192.0.2.53'
-    ], { stdio: 'ignore' })
+    const nameServer = spawn(
+      'dnsmasq',
+      [
+        '--no-daemon',
+        '--conf-file=',
+        '--no-resolv',
+        '--no-hosts',
+        '--bind-interfaces',
+        `--listen-address=${HOST.address}`,
+        '--local=/test/',
+        '--host-record=outside.test,192.0.2.53'
+      ],
+      { stdio: 'ignore' }
+    )
     cleanup.add(() => nameServer.kill())
     const surroundings = new Surroundings(directory, registry)
     surroundings.#writeProject()
@@ -38,21 +48,23 @@ export class Surroundings {
     return surroundings
   }
 
-  path (...parts: readonly string[]): string { return join(this.#directory, ...parts) }
+  path(...parts: readonly string[]): string {
+    return join(this.#directory, ...parts)
+  }
 
-  project (name: string, version = '1'): Project {
+  project(name: string, version = '1'): Project {
     const variables = { VERSION: version, OF_SHELL: 'shell', HOST_PATH: this.path('host'), COMPOSE_PROFILES: 'chosen' }
     return { name, file: this.path('project', `${name}.yaml`), variables }
   }
 
   /** All images have the same files. */
-  async publish (name: string, config: object): Promise<void> {
+  async publish(name: string, config: object): Promise<void> {
     writeImage(this.path('image.tar'), this.path('root'), config)
     await push(`docker-archive:${this.path('image.tar')}`, this.#registry, name)
   }
 
   /** Git keeps neither owners nor most of a mode. */
-  #writeProject (): void {
+  #writeProject(): void {
     const at = (path: string): string => this.path('project', path)
     cpSync(join(import.meta.dirname, 'project'), at(''), { recursive: true })
     cpSync('/bin/busybox', at('busybox'))
@@ -68,7 +80,7 @@ export class Surroundings {
   }
 
   /** Busybox drops its privileges, and makes no arbitrary system calls: hence Debian's cat and perl. */
-  #writeRoot (): void {
+  #writeRoot(): void {
     const at = (path: string): string => this.path('root', path)
     copyPackages(at(''), ['perl-base'])
     runSystem('find', at('usr/lib'), '-name', 'perl-base', '-prune', '-exec', 'rm', '-r', '{}', '+')

@@ -14,33 +14,41 @@ export class Witness {
   readonly #news = new EventEmitter()
 
   /** On all addresses of the test's network namespace. It keeps no process alive. */
-  async listen (): Promise<void> {
+  async listen(): Promise<void> {
     const server = createServer({ allowHalfOpen: true }, socket => this.#serve(socket.unref()))
     await once(server.listen(PORT, '0.0.0.0').unref(), 'listening')
   }
 
   /** @returns how often it has happened now */
-  tell (event: string): number {
+  tell(event: string): number {
     this.#events.push(event)
     this.#news.emit(event)
     return this.count(event)
   }
 
-  count (event: string): number { return this.#events.filter(one => one === event).length }
+  count(event: string): number {
+    return this.#events.filter(one => one === event).length
+  }
 
   /** The events that match, in their order. */
-  story (pattern: RegExp): string { return this.#events.filter(event => pattern.test(event)).join(', ') }
+  story(pattern: RegExp): string {
+    return this.#events.filter(event => pattern.test(event)).join(', ')
+  }
 
-  async heard (event: string): Promise<void> { await until(event, async () => this.count(event) > 0) }
+  async heard(event: string): Promise<void> {
+    await until(event, async () => this.count(event) > 0)
+  }
 
   /** A request is the line `tell EVENT` or `await EVENT`. */
-  #serve (socket: Socket): void {
+  #serve(socket: Socket): void {
     socket.on('error', () => {}) // Its container was killed.
-    createInterface(socket).on('error', () => {}).once('line', line => {
-      const event = line.slice(line.indexOf(' ') + 1)
-      if (line.startsWith('tell ')) socket.end(`${this.tell(event)}\n`)
-      else if (this.count(event) > 0) socket.end()
-      else this.#news.once(event, () => socket.end())
-    })
+    createInterface(socket)
+      .on('error', () => {})
+      .once('line', line => {
+        const event = line.slice(line.indexOf(' ') + 1)
+        if (line.startsWith('tell ')) socket.end(`${this.tell(event)}\n`)
+        else if (this.count(event) > 0) socket.end()
+        else this.#news.once(event, () => socket.end())
+      })
   }
 }

@@ -7,7 +7,10 @@ import type { Network } from '../support/host-network.ts'
 const PROBE = fileURLToPath(new URL('./address-probe.ts', import.meta.url))
 
 /** An answer, and the node that sent it. */
-export interface Answer { readonly atMs: number, readonly node: string }
+export interface Answer {
+  readonly atMs: number
+  readonly node: string
+}
 
 export class AddressClient {
   readonly answers: Answer[] = []
@@ -17,24 +20,28 @@ export class AddressClient {
   owners: string | null = null
 
   /** @param nodes - that may have the address */
-  constructor (cleanup: Cleanup, network: Network, ip: string, nodes: readonly string[]) {
+  constructor(cleanup: Cleanup, network: Network, ip: string, nodes: readonly string[]) {
     const start = (host: string, ...words: readonly string[]) => {
       const [command = '', ...rest] = [...network.prefix(host), ...words]
       const child = spawn(command, rest, { stdio: ['pipe', 'pipe', 'inherit'] })
-      cleanup.add(() => { child.kill('SIGKILL') })
+      cleanup.add(() => {
+        child.kill('SIGKILL')
+      })
       return child
     }
     // Files of a process show the addresses of its host. These live as long as the test.
     const hosts = nodes.map(node => `${node}=${start(node, 'sleep', 'infinity').pid}`)
     let text = ''
-    start('client', process.execPath, PROBE, ip, ...hosts).stdout.setEncoding('utf8').on('data', (part: string) => {
-      const lines = `${text}${part}`.split('\n')
-      text = lines.pop() ?? ''
-      for (const line of lines) this.#read(line)
-    })
+    start('client', process.execPath, PROBE, ip, ...hosts)
+      .stdout.setEncoding('utf8')
+      .on('data', (part: string) => {
+        const lines = `${text}${part}`.split('\n')
+        text = lines.pop() ?? ''
+        for (const line of lines) this.#read(line)
+      })
   }
 
-  #read (line: string): void {
+  #read(line: string): void {
     const [atMs, type, value = ''] = line.split(' ')
     if (type === 'answer') this.answers.push({ atMs: Number(atMs), node: value })
     else if (type === 'owners') this.owners = value

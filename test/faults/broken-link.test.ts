@@ -32,7 +32,9 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   for (const name of 'de') await fleet.join(name, 'a')
   const directory = t.testdir()
   for (const [name, degraded, nodes] of [
-    ['leased', 'stop', 'c,e'], ['unleased', 'continue', 'c,e'], ['pinned', 'stop', 'd']
+    ['leased', 'stop', 'c,e'],
+    ['unleased', 'continue', 'c,e'],
+    ['pinned', 'stop', 'd']
   ] as const) {
     const file = join(directory, `${name}.ts`)
     writeFileSync(file, sourceOf(name, degraded))
@@ -42,14 +44,21 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   expectOk(await type('a', 'cp transfer a'))
 
   // While `b` has a broken link too, no voter is a better leader.
-  network.cut([['a', 'c'], ['a', 'd'], ['b', 'd']])
+  network.cut([
+    ['a', 'c'],
+    ['a', 'd'],
+    ['b', 'd']
+  ])
   for (const name of ['leased', 'unleased']) {
-    await until(`${name} to run on e alone`, async () =>
-      (await roleOn('e', name))?.here?.state === 'ready' && (await roleOn('c', name))?.here === null)
+    await until(
+      `${name} to run on e alone`,
+      async () => (await roleOn('e', name))?.here?.state === 'ready' && (await roleOn('c', name))?.here === null
+    )
   }
   for (const on of 'abce') {
     await until(`${on} to name the link`, async () =>
-      /voter (a has no connection to c|c has no connection to a)/.test((await type(on, 'problems')).stdout))
+      /voter (a has no connection to c|c has no connection to a)/.test((await type(on, 'problems')).stdout)
+    )
     t.match((await type(on, 'status')).stdout, /tolerates 0 failures.*voters a and c do not reach each other/s, on)
   }
   t.match((await type('c', 'status')).stdout, 'c does not reach the leader a, which other voters follow')
@@ -57,7 +66,10 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   t.match((await type('b', 'role move leased c')).stderr, 'c does not reach the leader')
   t.match((await type('e', 'cp peers')).stdout, /^c .* cut off from a/m)
 
-  network.cut([['a', 'c'], ['a', 'd']])
+  network.cut([
+    ['a', 'c'],
+    ['a', 'd']
+  ])
   await until('b to lead', async () => (await fleet.agent('c').client.status()).leader?.name === 'b')
   await until('the role to run on d again', async () => (await roleOn('d', 'pinned'))?.here?.state === 'ready')
   t.notMatch(expectOk(await type('b', 'cp add e')).stderr, 'has no connection')

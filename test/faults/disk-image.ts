@@ -6,8 +6,18 @@
  */
 import { spawnSync } from 'node:child_process'
 import {
-  closeSync, existsSync, fsyncSync, ftruncateSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, statfsSync,
-  writeFileSync, writeSync
+  closeSync,
+  existsSync,
+  fsyncSync,
+  ftruncateSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+  writeSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -28,7 +38,7 @@ const CHUNK = Buffer.alloc(64 * 1024, 'x')
 const sleep = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 
 /** @returns whether it held within 30 s */
-function soon (holds: () => boolean): boolean {
+function soon(holds: () => boolean): boolean {
   for (let tries = 0; tries < BUSY_TRIES; tries++) {
     if (holds()) return true
     sleep(BUSY_MS)
@@ -37,7 +47,7 @@ function soon (holds: () => boolean): boolean {
 }
 
 /** @returns why such images cannot be used here; false if they can */
-export function imagesUnavailable (kind: ImageKind): string | false {
+export function imagesUnavailable(kind: ImageKind): string | false {
   const absent = unavailable('mount', 'umount', 'losetup', `mkfs.${kind}`, 'xfs_io')
   if (absent !== false) return absent
   if (!existsSync('/dev/loop-control')) return 'needs loop devices'
@@ -45,19 +55,19 @@ export function imagesUnavailable (kind: ImageKind): string | false {
 }
 
 /** Whether the kernel supports a file system, built in or as a module. */
-function knows (kind: ImageKind): boolean {
+function knows(kind: ImageKind): boolean {
   const has = (): boolean => readFileSync('/proc/filesystems', 'utf8').split(/\s/).includes(kind)
   if (!has()) spawnSync('modprobe', [kind])
   return has()
 }
 
 /** Free bytes for users other than root. */
-function freeBytes (path: string): number {
+function freeBytes(path: string): number {
   const { bavail, bsize } = statfsSync(path)
   return bavail * bsize
 }
 
-function writeUntilFull (file: number, piece: Uint8Array, times = Number.POSITIVE_INFINITY): void {
+function writeUntilFull(file: number, piece: Uint8Array, times = Number.POSITIVE_INFINITY): void {
   try {
     for (let nth = 0; nth < times; nth++) writeSync(file, piece)
   } catch (error) {
@@ -65,7 +75,7 @@ function writeUntilFull (file: number, piece: Uint8Array, times = Number.POSITIV
   }
 }
 
-const place = (): string => existsSync(MEMORY) && freeBytes(MEMORY) >= MEMORY_BYTES ? MEMORY : tmpdir()
+const place = (): string => (existsSync(MEMORY) && freeBytes(MEMORY) >= MEMORY_BYTES ? MEMORY : tmpdir())
 
 export class Image {
   readonly kind: ImageKind
@@ -76,7 +86,7 @@ export class Image {
   #neighbours = 0
 
   /** Create and mount an image. XFS needs at least 300 MB, btrfs 110 MB. */
-  constructor (cleanup: Cleanup, kind: ImageKind, megabytes: number) {
+  constructor(cleanup: Cleanup, kind: ImageKind, megabytes: number) {
     const folder = mkdtempSync(join(place(), 'hm-image-'))
     cleanup.add(() => rmSync(folder, { recursive: true, force: true }))
     // Tests with network namespaces run at the same time, and each has a copy of all mounts. Only in a shared folder an
@@ -96,13 +106,13 @@ export class Image {
     this.mount()
   }
 
-  mount (): void {
+  mount(): void {
     runSystem('mount', '-o', 'loop', this.#file, this.path)
     this.#mounted = true
   }
 
   /** Killed processes release the mount in a moment; others lose it. */
-  unmount (): void {
+  unmount(): void {
     if (!this.#mounted) return
     this.#mounted = false
     if (!soon(() => this.#unmounts())) {
@@ -113,31 +123,40 @@ export class Image {
     if (!soon(() => runSystem('losetup', '--associated', this.#file) === '')) throw new Error(`${this.#file} is busy`)
   }
 
-  #unmounts (): boolean {
-    try { runSystem('umount', this.path); return true } catch { return false }
+  #unmounts(): boolean {
+    try {
+      runSystem('umount', this.path)
+      return true
+    } catch {
+      return false
+    }
   }
 
   /** After a failed test the image may be gone, and a fault would then strike the file system below it. */
-  #mountPoint (): string {
+  #mountPoint(): string {
     if (!this.#mounted) throw new Error(`${this.path} is not mounted`)
     return this.path
   }
 
   /** Make all writes durable. */
-  sync (): void { runSystem('sync', '-f', this.path) }
+  sync(): void {
+    runSystem('sync', '-f', this.path)
+  }
 
   /** From now on nothing reaches the disk, and unsynced writes are lost. */
-  cutPower (): void { runSystem('xfs_io', '-x', '-c', 'shutdown', this.#mountPoint()) }
+  cutPower(): void {
+    runSystem('xfs_io', '-x', '-c', 'shutdown', this.#mountPoint())
+  }
 
   /** Let an ext4 meet an error, after which it refuses all writes until it is mounted again. */
-  turnReadOnly (): void {
+  turnReadOnly(): void {
     runSystem('mount', '-o', 'remount,errors=remount-ro', this.#mountPoint())
     const device = basename(runSystem('findmnt', '--noheadings', '--output=SOURCE', this.path).trim())
     writeFileSync(`/sys/fs/ext4/${device}/trigger_fs_error`, 'test')
   }
 
   /** Restore the power. */
-  restore (): void {
+  restore(): void {
     this.unmount()
     this.mount()
   }
@@ -145,7 +164,7 @@ export class Image {
   /**
    * Fill the disk up to this many free bytes; 0 leaves none for root either. @returns a function that frees the space
    */
-  fill (leaveBytes: number): () => void {
+  fill(leaveBytes: number): () => void {
     const path = join(this.#mountPoint(), `neighbour-${++this.#neighbours}`)
     const file = openSync(path, 'w')
     try {
@@ -156,7 +175,9 @@ export class Image {
         fsyncSync(file) // Before that, btrfs reports the space as free.
       }
       if (leaveBytes === 0) for (const bytes of [CHUNK.length, 4_096]) writeUntilFull(file, CHUNK.subarray(0, bytes))
-    } finally { closeSync(file) }
+    } finally {
+      closeSync(file)
+    }
     return () => rmSync(path, { force: true })
   }
 }

@@ -32,7 +32,7 @@ t.test('an agent that is down', { skip: imagesUnavailable('ext4') }, async t => 
     image.restore()
     expectOk(await fleet.run('b', ['agent', 'start']))
     fleet.started('b')
-    await until('the end of the problem', async () => await absence() === undefined)
+    await until('the end of the problem', async () => (await absence()) === undefined)
     t.match(await firstLine(), /ok +directory/)
   })
 

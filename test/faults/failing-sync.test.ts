@@ -20,26 +20,27 @@ t.test(
   async t => {
     const trial = new SyncFailures(cleanup)
 
-  await t.test('the agent exits at once if a sync of the log fails during appends', async t => {
-    const { failed, code, exitMs, wrong, acknowledged } = await trial.fail('fdatasync', 20)
-    t.same(wrong, [])
-    t.ok(exitMs < EXIT_MS, `the agent exited after ${Math.round(exitMs)} ms`)
-    t.match(failed, /\/wal\//)
-    t.equal(code, 1)
-    t.ok(acknowledged > 0)
-  })
+    await t.test('the agent exits at once if a sync of the log fails during appends', async t => {
+      const { failed, code, exitMs, wrong, acknowledged } = await trial.fail('fdatasync', 20)
+      t.same(wrong, [])
+      t.ok(exitMs < EXIT_MS, `the agent exited after ${Math.round(exitMs)} ms`)
+      t.match(failed, /\/wal\//)
+      t.equal(code, 1)
+      t.ok(acknowledged > 0)
+    })
 
-  await t.test('a cluster can be founded again if a sync of the log fails before', async t => {
-    const { failed, code, wrong } = await trial.fail('fdatasync', 5)
-    t.same(wrong, [])
-    t.match(failed, /\/wal\//)
-    t.equal(code, 1)
-  })
+    await t.test('a cluster can be founded again if a sync of the log fails before', async t => {
+      const { failed, code, wrong } = await trial.fail('fdatasync', 5)
+      t.same(wrong, [])
+      t.match(failed, /\/wal\//)
+      t.equal(code, 1)
+    })
 
-  await t.test('the last message names the disk if a sync of another file fails', async t => {
-    const { failed, code, wrong } = await trial.fail('fsync', 5)
-    t.same(wrong, [])
-    t.match(failed, /\/fsync-5/)
-    t.equal(code, 1)
-  })
-})
+    await t.test('the last message names the disk if a sync of another file fails', async t => {
+      const { failed, code, wrong } = await trial.fail('fsync', 5)
+      t.same(wrong, [])
+      t.match(failed, /\/fsync-5/)
+      t.equal(code, 1)
+    })
+  }
+)

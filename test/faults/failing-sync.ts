@@ -41,13 +41,13 @@ export class SyncFailures {
   readonly #image: Image
   #fleet: Fleet | null = null
 
-  constructor (cleanup: Cleanup) {
+  constructor(cleanup: Cleanup) {
     this.#image = new Image(cleanup, 'ext4', MEGABYTES)
     cleanup.add(() => this.#fleet?.killAll())
   }
 
   /** Found a cluster with a single voter and append events; its nth sync fails. */
-  async fail (call: SyncCall, nth: number): Promise<SyncFailureResult> {
+  async fail(call: SyncCall, nth: number): Promise<SyncFailureResult> {
     const dataDir = join(this.#image.path, `${call}-${nth}`)
     const fleet = new Fleet({}, () => ({ dataDir }))
     this.#fleet = fleet
@@ -59,7 +59,7 @@ export class SyncFailures {
     }
   }
 
-  async #fail (fleet: Fleet, dataDir: string, call: SyncCall, nth: number): Promise<SyncFailureResult> {
+  async #fail(fleet: Fleet, dataDir: string, call: SyncCall, nth: number): Promise<SyncFailureResult> {
     mkdirSync(dataDir, { mode: 0o700 })
     const agent = await fleet.addAgent('a')
     const start = { type: 'init', cluster: 'test' }
@@ -84,18 +84,31 @@ export class SyncFailures {
     this.#image.restore()
     await fleet.start('a')
     const exitMs = endedMs - Number(failedAt) * 1_000
-    return { acknowledged, failed, code, exitMs, wrong: [...wrong, ...await clusterErrors([agent], ledger)] }
+    return { acknowledged, failed, code, exitMs, wrong: [...wrong, ...(await clusterErrors([agent], ledger))] }
   }
 }
 
 /** Command prefix that fails the nth call. All disk operations run on one thread, whose calls strace counts. */
 const failing = (call: SyncCall, nth: number, trace: string): readonly string[] => [
-  'env', 'UV_THREADPOOL_SIZE=1', 'strace', '-f', '-D', '-qq', '-y', '-ttt', '--seccomp-bpf', '-o', trace,
-  '-e', `trace=${call}`, '-e', `inject=${call}:error=EIO:when=${nth}`
+  'env',
+  'UV_THREADPOOL_SIZE=1',
+  'strace',
+  '-f',
+  '-D',
+  '-qq',
+  '-y',
+  '-ttt',
+  '--seccomp-bpf',
+  '-o',
+  trace,
+  '-e',
+  `trace=${call}`,
+  '-e',
+  `inject=${call}:error=EIO:when=${nth}`
 ]
 
 /** The agent must never continue after a failed sync of its log; other files can be written again. */
-function exitErrors (failed: string | null, code: number | null, log: string): readonly string[] {
+function exitErrors(failed: string | null, code: number | null, log: string): readonly string[] {
   if (failed === null) return code === null ? [] : [`the agent exited with ${code}, and no sync failed`]
   if (code === null) return failed.includes('/wal') ? ['the agent continued after a failed sync of its log'] : []
   const word = /^ {2}code: HIVE_(AGENT_DISK|WAL_FAILED|DB_\w+)$/m.test(log)
@@ -104,9 +117,13 @@ function exitErrors (failed: string | null, code: number | null, log: string): r
 }
 
 /** Append events until the agent is gone or has them all. */
-async function appendAll (client: Client, ledger: Ledger, gone: AbortSignal): Promise<void> {
-  const answers = (): Promise<boolean> => client.status({ deadlineMs: 500 }).then(() => true, () => false)
-  while (!gone.aborted && !await answers()) await pause(50)
+async function appendAll(client: Client, ledger: Ledger, gone: AbortSignal): Promise<void> {
+  const answers = (): Promise<boolean> =>
+    client.status({ deadlineMs: 500 }).then(
+      () => true,
+      () => false
+    )
+  while (!gone.aborted && !(await answers())) await pause(50)
   for (let first = 0; first < APPENDS && !gone.aborted; first += IN_FLIGHT)
     await appendNumbers([client], ledger, { first, count: IN_FLIGHT, inFlight: IN_FLIGHT, deadlineMs: 1_000 })
 }

@@ -25,8 +25,15 @@ const other = (balancer: string): string => BALANCERS.find(name => name !== bala
 
 /** What happens to the node that has the address, and how soon the address must answer again. */
 export const LIMITS_MS = {
-  'planned move': 200, 'nginx killed': 2_000, 'nginx frozen': 2_000, 'role killed': 2_000, 'agent killed': 6_000,
-  'node killed': 6_000, 'node cut off': 6_000, 'agent frozen': 6_000, 'node frozen': 6_000
+  'planned move': 200,
+  'nginx killed': 2_000,
+  'nginx frozen': 2_000,
+  'role killed': 2_000,
+  'agent killed': 6_000,
+  'node killed': 6_000,
+  'node cut off': 6_000,
+  'agent frozen': 6_000,
+  'node frozen': 6_000
 } as const
 export type AddressFault = keyof typeof LIMITS_MS
 export const ADDRESS_FAULTS = Object.keys(LIMITS_MS) as readonly AddressFault[]
@@ -39,7 +46,7 @@ export class FloatingAddress {
   /** Asks the IPv4 address. */
   #client: AddressClient | null = null
 
-  constructor (cleanup: Cleanup) {
+  constructor(cleanup: Cleanup) {
     this.#cleanup = cleanup
     this.#network = new Network(cleanup, [...VOTERS, 'client'])
     this.fleet = new Fleet({}, name => ({ address: this.#network.address(name), prefix: this.#network.prefix(name) }))
@@ -49,7 +56,7 @@ export class FloatingAddress {
     })
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.fleet.voters(VOTERS.length)
     for (const [at, name] of [...BALANCERS, 'client'].entries())
       this.#network.configure(name, `address add fd00::${at + 1}/64 dev eth0 nodad`)
@@ -59,19 +66,19 @@ export class FloatingAddress {
     this.#client = await this.#ask(ADDRESS)
   }
 
-  get client (): AddressClient {
+  get client(): AddressClient {
     if (this.#client === null) throw new Error('the cluster has not started')
     return this.#client
   }
 
-  async #ask (ip: string): Promise<AddressClient> {
+  async #ask(ip: string): Promise<AddressClient> {
     const client = new AddressClient(this.#cleanup, this.#network, ip, BALANCERS)
     await until('the first answer', async () => client.answers.length > 0)
     return client
   }
 
   /** Add an IPv6 address, and move it. @returns the longest time without an answer */
-  async moveIpv6 (): Promise<number> {
+  async moveIpv6(): Promise<number> {
     await this.#hivemind('address', 'add', `${ADDRESS_6}/64`, '--name', 'six')
     const client = await this.#ask(ADDRESS_6)
     const from = client.answers.length - 1
@@ -81,17 +88,21 @@ export class FloatingAddress {
     return longestPause(client.answers.slice(from))
   }
 
-  async #hivemind (...words: readonly string[]): Promise<string> {
+  async #hivemind(...words: readonly string[]): Promise<string> {
     return expectOk(await this.fleet.run('c', words)).stdout
   }
 
-  #startNginx (name: string): void {
+  #startNginx(name: string): void {
     const file = join(this.fleet.directory, `nginx-${name}.conf`)
-    const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
-      .map(path => `${path}_temp_path ${this.fleet.directory}/${name}-${path};`)
-    writeFileSync(file, `daemon off; error_log stderr; pid ${file}.pid; worker_processes 1; events {}
+    const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      path => `${path}_temp_path ${this.fleet.directory}/${name}-${path};`
+    )
+    writeFileSync(
+      file,
+      `daemon off; error_log stderr; pid ${file}.pid; worker_processes 1; events {}
       http { access_log off; ${paths.join(' ')}
-        server { listen 80; listen [::]:80; location / { return 200 ${name}; } } }`)
+        server { listen 80; listen [::]:80; location / { return 200 ${name}; } } }`
+    )
     const [command = '', ...rest] = [...this.#network.prefix(name), 'nginx', '-c', file, '-e', 'stderr']
     this.#nginx.set(name, spawn(command, rest, { stdio: 'ignore', detached: true }))
   }
@@ -101,7 +112,7 @@ export class FloatingAddress {
    *
    * @returns the longest time without an answer
    */
-  async inject (fault: AddressFault): Promise<number> {
+  async inject(fault: AddressFault): Promise<number> {
     await this.#steady()
     const from = this.client.answers.length - 1
     const node = this.client.answers[from]?.node ?? ''
@@ -119,7 +130,7 @@ export class FloatingAddress {
   }
 
   /** Wait until both balancers are ready, and the address has answered without a pause. */
-  async #steady (): Promise<void> {
+  async #steady(): Promise<void> {
     await until('two balancers that are ready', async () => {
       const shown = await this.#hivemind('address', 'show', ADDRESS, '-o', 'json')
       const { item: nodes } = JSON.parse(shown) as { readonly item: ReadonlyArray<{ readonly ready: boolean }> }
@@ -133,7 +144,7 @@ export class FloatingAddress {
   }
 
   /** @returns how to repair it */
-  async #disturb (fault: AddressFault, node: string): Promise<() => Promise<void>> {
+  async #disturb(fault: AddressFault, node: string): Promise<() => Promise<void>> {
     const { pid } = this.fleet.agent(node)
     const others = [...VOTERS, 'client'].filter(name => name !== node)
     const restart = async (): Promise<void> => await this.fleet.start(node)
@@ -168,7 +179,15 @@ export class FloatingAddress {
           await restart()
         }
       case 'node cut off':
-        this.#network.cut(others.flatMap(other => [[other, node], [node, other]] as const))
+        this.#network.cut(
+          others.flatMap(
+            other =>
+              [
+                [other, node],
+                [node, other]
+              ] as const
+          )
+        )
         return async () => this.#network.cut([])
       case 'agent frozen':
         kill(pid, 'SIGSTOP')
@@ -176,41 +195,58 @@ export class FloatingAddress {
       case 'node frozen': {
         const all = this.#processes(node)
         for (const one of all) kill(one, 'SIGSTOP')
-        return async () => { for (const one of all) kill(one, 'SIGCONT') }
+        return async () => {
+          for (const one of all) kill(one, 'SIGCONT')
+        }
       }
     }
   }
 
   /** All processes of a node, except the one that keeps its network namespace readable. */
-  #processes (node: string): readonly number[] {
+  #processes(node: string): readonly number[] {
     return processesIn(this.#network.prefix(node)[1] ?? '').filter(pid => !commandOf(pid).startsWith('sleep'))
   }
 
-  async #rolePid (node: string): Promise<number> {
+  async #rolePid(node: string): Promise<number> {
     const { items } = await this.fleet.agent(node).client.call('role-list')
     return items.find(({ name }) => name === 'floating-ip')?.here?.pid ?? 0
   }
 
   /** Disable the role, and wait until no node has the address. */
-  async disable (): Promise<void> {
+  async disable(): Promise<void> {
     await this.#steady()
     await this.#hivemind('role', 'disable', 'floating-ip', '--yes')
     await until('the end of the address', async () => this.client.owners === '')
   }
 }
 
-function kill (pid: number, signal: NodeJS.Signals): void {
-  try { if (pid !== 0) process.kill(pid, signal) } catch { /* It has exited. */ }
+function kill(pid: number, signal: NodeJS.Signals): void {
+  try {
+    if (pid !== 0) process.kill(pid, signal)
+  } catch {
+    /* It has exited. */
+  }
 }
 
 const commandOf = (pid: number): string => {
-  try { return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ') } catch { return '' }
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
+  } catch {
+    return ''
+  }
 }
 
 /** Processes in a network namespace. @param option - `--net=FILE`, as `Network` enters it */
-function processesIn (option: string): readonly number[] {
+function processesIn(option: string): readonly number[] {
   const wanted = `net:[${statSync(option.replace('--net=', '')).ino}]`
-  return readdirSync('/proc').filter(name => /^\d+$/.test(name)).map(Number).filter(pid => {
-    try { return readlinkSync(`/proc/${pid}/ns/net`) === wanted } catch { return false }
-  })
+  return readdirSync('/proc')
+    .filter(name => /^\d+$/.test(name))
+    .map(Number)
+    .filter(pid => {
+      try {
+        return readlinkSync(`/proc/${pid}/ns/net`) === wanted
+      } catch {
+        return false
+      }
+    })
 }

@@ -56,7 +56,8 @@ t.test('a member with a frozen file system', { skip }, async t => {
       const agent = await fleet.join(`b${at}`, 'a')
       const { address, dataDir, pid } = agent
       await until('it to save that it has joined', async () =>
-        ['member.json', 'peers.json'].every(name => existsSync(join(dataDir, name))))
+        ['member.json', 'peers.json'].every(name => existsSync(join(dataDir, name)))
+      )
       // Enough commits for the log to start its own thread, which then hangs in the frozen file system.
       for (let count = 0; count < commits; count++)
         await agent.client.log.append({ type: 'test.event', payload: count })
@@ -69,7 +70,9 @@ t.test('a member with a frozen file system', { skip }, async t => {
         await until('it to serve nothing', async () => !(await isServed(address)), 20_000)
         const tookMs = Math.round(performance.now() - startedMs)
         t.ok(tookMs < 1_000, `disconnected after ${tookMs} ms`)
-      } finally { thaw() }
+      } finally {
+        thaw()
+      }
       await until('its end', async () => !isAlive(pid))
       agent.pid = 0
     })

@@ -20,7 +20,13 @@ t.teardown(() => cleanup.run())
 for (const kind of ['ext4', 'btrfs'] as const) {
   t.test(`an agent survives a full ${kind}`, { skip: imagesUnavailable(kind) }, async t => {
     const cluster = await smallDiskCluster(cleanup, 1, kind)
-    const { fleet, agents: [agent], image, ledger, makeRoom } = cluster
+    const {
+      fleet,
+      agents: [agent],
+      image,
+      ledger,
+      makeRoom
+    } = cluster
     t.teardown(() => fleet.stop())
     if (agent === undefined) throw new Error('the cluster has no agent')
     const { pid } = agent
@@ -34,7 +40,7 @@ for (const kind of ['ext4', 'btrfs'] as const) {
     t.equal(await Promise.race([started, delay(WAITS_MS, 'waits')]), 'waits')
     for (const giveBack of [...fills, makeRoom]) giveBack()
     t.equal(await started, 'started')
-    await until('the log to continue', async () => !await isFull(agent) && await appendError(agent) === null)
+    await until('the log to continue', async () => !(await isFull(agent)) && (await appendError(agent)) === null)
     t.same(await clusterErrors([agent], ledger), [])
   })
 }

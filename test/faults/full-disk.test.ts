@@ -17,7 +17,13 @@ const skip = imagesUnavailable('ext4')
 
 t.test('a single voter refuses writes while its disk is full, also after a restart', { skip }, async t => {
   const cluster = await smallDiskCluster(cleanup, 1)
-  const { fleet, agents: [agent], image, ledger, makeRoom } = cluster
+  const {
+    fleet,
+    agents: [agent],
+    image,
+    ledger,
+    makeRoom
+  } = cluster
   t.teardown(() => fleet.stop())
   if (agent === undefined) throw new Error('the cluster has no agent')
   await fillDisk(cluster, agent, 0)
@@ -25,8 +31,10 @@ t.test('a single voter refuses writes while its disk is full, also after a resta
   t.same(await appendError(agent), ['HIVE_WAL_FULL', 'no'])
   const giveBack = image.fill(0)
   t.same(await appendError(agent), ['HIVE_WAL_FULL', 'no'], 'not one byte is free')
-  const { reply } = await agent.client.call('healthz', { query: { level: 'data', verbose: '1' } })
-    .then(reply => ({ reply: JSON.stringify(reply) }), (error: Error) => ({ reply: String(error.message) }))
+  const { reply } = await agent.client.call('healthz', { query: { level: 'data', verbose: '1' } }).then(
+    reply => ({ reply: JSON.stringify(reply) }),
+    (error: Error) => ({ reply: String(error.message) })
+  )
   t.match(reply, /disk|503/)
   giveBack()
   await fleet.kill('a')
@@ -34,7 +42,7 @@ t.test('a single voter refuses writes while its disk is full, also after a resta
   t.not(agent.pid, pid)
   const acknowledged = ledger.acknowledged.size
   makeRoom()
-  await until('the log to continue', async () => !await isFull(agent) && await appendError(agent) === null)
+  await until('the log to continue', async () => !(await isFull(agent)) && (await appendError(agent)) === null)
   t.ok(acknowledged > 0)
   t.same(await clusterErrors([agent], ledger), [])
   t.match((await agent.client.status()).agent.diskNotes.join(), /^(?!.*damaged)/)
@@ -51,12 +59,12 @@ t.test('a leader with a full disk makes way, and catches up when there is space'
   const giveBack = image.fill(0)
   await until('another voter to lead', async () => (await other.client.status()).leader?.name !== agent.name)
   await appendNumbers([other.client], ledger, { first, count: 40, inFlight: 8, deadlineMs: 10_000 })
-  await until('the others to take writes', async () => await appendError(other) === null)
+  await until('the others to take writes', async () => (await appendError(other)) === null)
   t.equal((await agent.client.call('role-list')).meta.stale, true, 'the full voter says that it is behind')
   await t.rejects(agent.client.log.read({ tail: 1 }), { code: 'HIVE_WAL_FULL' }, 'a fresh read names the disk')
   giveBack()
   makeRoom()
-  await until('the log to continue', async () => !await isFull(agent))
+  await until('the log to continue', async () => !(await isFull(agent)))
   t.same(await clusterErrors(agents, ledger), [])
   t.equal(agent.pid, pid, 'the agent was not restarted')
 })

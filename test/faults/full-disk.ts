@@ -28,31 +28,41 @@ export interface SmallDiskCluster {
   readonly makeRoom: () => void
 }
 
-export async function smallDiskCluster (
-  cleanup: Cleanup, voters: number, kind: keyof typeof MEGABYTES = 'ext4'
+export async function smallDiskCluster(
+  cleanup: Cleanup,
+  voters: number,
+  kind: keyof typeof MEGABYTES = 'ext4'
 ): Promise<SmallDiskCluster> {
   const image = new Image(cleanup, kind, MEGABYTES[kind])
   const makeRoom = image.fill(ROOM_BYTES)
   const dataDir = join(image.path, 'a')
   mkdirSync(dataDir, { mode: 0o700 })
-  const fleet = new Fleet({}, name => name === 'a' ? { dataDir } : {})
+  const fleet = new Fleet({}, name => (name === 'a' ? { dataDir } : {}))
   cleanup.add(() => fleet.killAll())
   return { fleet, agents: await fleet.voters(voters), image, ledger: newLedger(), makeRoom }
 }
 
 /** The last space is kept for admins, so a single voter needs their writes to become full. */
-async function writeAsAdmin ({ client }: Agent): Promise<void> {
+async function writeAsAdmin({ client }: Agent): Promise<void> {
   const definition = { pad: PAD.slice(0, 16_000) }
-  await Promise.allSettled(Array.from({ length: BURST }, () =>
-    client.call('resource-create', { body: { kind: 'note', name: randomUUID(), definition } }, { deadlineMs: 1_000 })))
+  await Promise.allSettled(
+    Array.from({ length: BURST }, () =>
+      client.call('resource-create', { body: { kind: 'note', name: randomUUID(), definition } }, { deadlineMs: 1_000 })
+    )
+  )
 }
 
 /** Write until the disk is full. @returns the number of the next event */
-export async function fillDisk ({ ledger }: SmallDiskCluster, agent: Agent, first: number): Promise<number> {
+export async function fillDisk({ ledger }: SmallDiskCluster, agent: Agent, first: number): Promise<number> {
   let next = first
   await until('the disk to be full', async () => {
     await appendNumbers([agent.client], ledger, {
-      first: next, count: BURST, inFlight: 8, deadlineMs: 1_000, pad: PAD, between: () => {}
+      first: next,
+      count: BURST,
+      inFlight: 8,
+      deadlineMs: 1_000,
+      pad: PAD,
+      between: () => {}
     })
     next += BURST
     if (ledger.refused.has(next - 1)) await writeAsAdmin(agent)
@@ -62,7 +72,7 @@ export async function fillDisk ({ ledger }: SmallDiskCluster, agent: Agent, firs
 }
 
 /** Whether the agent reports a full disk. */
-export async function isFull ({ client }: Agent): Promise<boolean> {
+export async function isFull({ client }: Agent): Promise<boolean> {
   return (await client.status()).agent.diskNotes.some(note => note.includes('has no room'))
 }
 
@@ -70,7 +80,7 @@ export async function isFull ({ client }: Agent): Promise<boolean> {
  * The error code of an append and whether anything changed; null if it succeeds. It makes one attempt: `log.append`
  * would retry until its deadline, and cannot know the outcome of an attempt that the deadline interrupts.
  */
-export async function appendError ({ client }: Agent): Promise<readonly [code: string, changed: string] | null> {
+export async function appendError({ client }: Agent): Promise<readonly [code: string, changed: string] | null> {
   try {
     await client.call('log-append', { body: { events: [{ type: 'test.refused', payload: {} }] } })
     return null

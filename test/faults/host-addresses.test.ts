@@ -25,17 +25,23 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
   }
   const addressOf = async (via: string, name: string): Promise<string | undefined> =>
     (await fleet.agent(via).client.members()).find(member => member.name === name)?.addresses.join()
-  const becomesLeader = async (): Promise<unknown> => await until('a leader that reaches all voters', async () => {
-    const { client } = await fleet.leader()
-    return (await client.status()).quorum.reachable === 3
-  })
+  const becomesLeader = async (): Promise<unknown> =>
+    await until('a leader that reaches all voters', async () => {
+      const { client } = await fleet.leader()
+      return (await client.status()).quorum.reachable === 3
+    })
 
   await t.test('a node with two cards advertises the address of the default route', async t => {
     for (const command of [
-      'address flush dev eth0', 'address add 169.254.9.9/16 dev eth0',
-      'link add eth1 type veth peer name eth2', 'link set eth1 up', 'link set eth2 up',
-      'address add 198.19.0.4/24 dev eth1', 'route add default dev eth1'
-    ]) network.configure('cards', command)
+      'address flush dev eth0',
+      'address add 169.254.9.9/16 dev eth0',
+      'link add eth1 type veth peer name eth2',
+      'link set eth1 up',
+      'link set eth2 up',
+      'address add 198.19.0.4/24 dev eth1',
+      'route add default dev eth1'
+    ])
+      network.configure('cards', command)
     await create('cards', ['init'])
     t.equal(await addressOf('cards', 'cards'), '198.19.0.4:7400')
     await fleet.kill('cards')
@@ -63,7 +69,8 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
   await t.test('a node reports a lost address that it cannot replace', async () => {
     network.configure('lone', 'address flush dev eth0')
     await until('the problem', async () =>
-      (await fleet.agent('lone').client.call('problem-list')).items.some(({ type }) => type === 'address-lost'))
+      (await fleet.agent('lone').client.call('problem-list')).items.some(({ type }) => type === 'address-lost')
+    )
     await fleet.kill('lone')
     fleet.agents.delete('lone')
   })
@@ -93,7 +100,7 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
   await t.test('other nodes learn the new address of a machine while the agent runs', async t => {
     network.configure('c', 'address flush dev eth0')
     network.configure('c', 'address add 198.18.0.33/24 dev eth0')
-    await until('the log to have the new address', async () => await addressOf('a', 'c') === '198.18.0.33:7400')
+    await until('the log to have the new address', async () => (await addressOf('a', 'c')) === '198.18.0.33:7400')
     await becomesLeader()
     t.ok((await fleet.agent('c').client.log.append({ type: 'here', payload: 'c' })).index > 0)
   })
@@ -108,7 +115,7 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
     expectOk(await fleet.run('b', ['agent', 'start', '--peer', '198.18.0.50:7400,198.18.0.52:7400']))
     await becomesLeader()
     for (const [at, name] of names.entries())
-      await until(`the address of ${name}`, async () => await addressOf('c', name) === `198.18.0.${50 + at}:7400`)
+      await until(`the address of ${name}`, async () => (await addressOf('c', name)) === `198.18.0.${50 + at}:7400`)
     t.ok((await fleet.agent('a').client.log.append({ type: 'here', payload: 'a' })).index > 0)
   })
 })

@@ -28,17 +28,32 @@ const { fleet, network } = cluster
 t.teardown(() => cleanup.run())
 
 const on = (host: string, script: string): string => runSystem(...network.prefix(host), 'sh', '-c', script).trim()
-const inside = async (service: string, script: string): Promise<string> => expectOk(await run(
-  ['app', 'exec', 'shop', service, '--data-dir', fleet.agent('a').dataDir, '--', '/bin/sh', '-c', script])).stdout
-const works = async (): Promise<unknown> => await until('the download', async () =>
-  await inside('worker', 'timeout 2 wget -qO /dev/null http://db:8000/bin/sh && echo done') === 'done\n', 60_000)
+const inside = async (service: string, script: string): Promise<string> =>
+  expectOk(
+    await run(['app', 'exec', 'shop', service, '--data-dir', fleet.agent('a').dataDir, '--', '/bin/sh', '-c', script])
+  ).stdout
+const works = async (): Promise<unknown> =>
+  await until(
+    'the download',
+    async () =>
+      (await inside('worker', 'timeout 2 wget -qO /dev/null http://db:8000/bin/sh && echo done')) === 'done\n',
+    60_000
+  )
 const problems = async () => (await cluster.living.client.call('problem-list')).items
-const problem = async (type: string, cause: RegExp) => await until(`${type} ${cause}`, async () =>
-  (await problems()).find(one => one.type === type && cause.test(one.cause)), 60_000)
-const firewall = (host: string, hook: string, rule: string): string => on(host, 'nft "add table inet other; ' +
-  `add chain inet other c { type filter hook ${hook} priority 0; }; flush chain inet other c; add rule inet other c ${rule}"`)
+const problem = async (type: string, cause: RegExp) =>
+  await until(
+    `${type} ${cause}`,
+    async () => (await problems()).find(one => one.type === type && cause.test(one.cause)),
+    60_000
+  )
+const firewall = (host: string, hook: string, rule: string): string =>
+  on(
+    host,
+    'nft "add table inet other; ' +
+      `add chain inet other c { type filter hook ${hook} priority 0; }; flush chain inet other c; add rule inet other c ${rule}"`
+  )
 
-function signal (host: string, program: string, name: NodeJS.Signals): void {
+function signal(host: string, program: string, name: NodeJS.Signals): void {
   for (const pid of network.processesOf(host))
     if (basename(commandLineOf(pid)[0] ?? '') === program) sendSignal(pid, name)
 }
@@ -47,16 +62,24 @@ t.before(async () => {
   await fleet.init('a')
   await fleet.join('b', 'a')
   const [image, file] = [join(fleet.directory, 'box.tar'), join(fleet.directory, 'compose.yaml')]
-  const service = (node: string): string => 'image: box, stop_grace_period: 1s, storage_opt: { size: 64M }, ' +
+  const service = (node: string): string =>
+    'image: box, stop_grace_period: 1s, storage_opt: { size: 64M }, ' +
     `deploy: { placement: { constraints: [node.labels.host == ${node}] } }`
-  writeFileSync(image, dockerArchive({ Cmd: ['/bin/sh', '-c', 'httpd -f -p 8000 -h /'] },
-    [[{ type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') }]]))
-  writeFileSync(file, `name: shop
+  writeFileSync(
+    image,
+    dockerArchive({ Cmd: ['/bin/sh', '-c', 'httpd -f -p 8000 -h /'] }, [
+      [{ type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') }]
+    ])
+  )
+  writeFileSync(
+    file,
+    `name: shop
 services:
   worker: { ${service('a')} }
   db: { ${service('b')}, volumes: ["data:/data"] }
 volumes: { data: { x-hivemind: { size: 64M } } }
-`)
+`
+  )
   for (const host of ['a', 'b']) await cluster.hivemind('node', 'tag', host, `host=${host}`)
   await cluster.hivemind('role', 'enable', 'hypervisor')
   await cluster.hivemind('image', 'import', 'box', image)
@@ -66,12 +89,20 @@ volumes: { data: { x-hivemind: { size: 64M } } }
 
 t.test('what somebody removes comes back long before the slow check, and only that is reported', async t => {
   const [bridge, port] = [/hn\w{4}b\w+/, /hg\w{4}p\w+/].map(name => name.exec(on('b', 'ip link'))?.[0])
-  const state = (): string => on('b', 'nft list tables | sort; ip route; cat /proc/sys/net/ipv4/ip_forward; ' +
-    `ip -oneline link show up master ${bridge} | wc -l`)
+  const state = (): string =>
+    on(
+      'b',
+      'nft list tables | sort; ip route; cat /proc/sys/net/ipv4/ip_forward; ' +
+        `ip -oneline link show up master ${bridge} | wc -l`
+    )
   const [before, log] = [state(), join(fleet.agent('b').dataDir, 'agent.log')]
   for (const harm of [
-    'nft flush ruleset', `ip address flush dev ${bridge}`, `ip route flush dev ${bridge}`, `ip link set ${port} down`,
-    'echo 0 > /proc/sys/net/ipv4/ip_forward', `ip link delete ${bridge}`
+    'nft flush ruleset',
+    `ip address flush dev ${bridge}`,
+    `ip route flush dev ${bridge}`,
+    `ip link set ${port} down`,
+    'echo 0 > /proc/sys/net/ipv4/ip_forward',
+    `ip link delete ${bridge}`
   ]) {
     on('b', harm)
     const startMs = performance.now()
@@ -82,7 +113,10 @@ t.test('what somebody removes comes back long before the slow check, and only th
   }
   await works()
   await problem('network-repaired', /nftables rules.*the address .* on the bridge/)
-  t.same((await problems()).map(({ type, object }) => `${type} ${object}`), ['network-repaired node/b'])
+  t.same(
+    (await problems()).map(({ type, object }) => `${type} ${object}`),
+    ['network-repaired node/b']
+  )
 })
 
 t.test('resolvers and tunnels that are frozen or killed work again', async t => {
@@ -101,7 +135,9 @@ t.test('a closed port is named with both nodes, and explains the application', a
 t.test('a small MTU, a dropping firewall and harmed containers are named, and the remedies work', async t => {
   firewall('b', 'input', 'meta l4proto udp meta length gt 1400 drop')
   await inside('db', 'echo orders > /data/marker')
-  const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n').filter(line => line.includes(fleet.directory))
+  const mounts = readFileSync('/proc/self/mounts', 'utf8')
+    .split('\n')
+    .filter(line => line.includes(fleet.directory))
   const [device = '', point] = mounts.find(line => line.includes('volume-shop_data'))?.split(' ') ?? []
   on('b', `mount -o remount,ro ${point}`)
   firewall('a', 'forward', 'drop')
@@ -138,11 +174,17 @@ t.test('a foreign route, lost routes, an emptied image and an emptied volume are
   for (const { path } of layers) on('a', `find ${dirname(path)} -type f -delete`)
   const { remedy } = await problem('disk-deleted', /shop_data has lost the directory of its files/)
   await problem('guest-impaired', /worker.* the files of its image were deleted/)
-  t.strictSame((await problems()).filter(({ type }) => type === 'tunnel-fails'), [])
+  t.strictSame(
+    (await problems()).filter(({ type }) => type === 'tunnel-fails'),
+    []
+  )
   for (const route of routes) on('a', `ip r delete ${route}`)
   await cluster.hivemind(...remedy.replace(/.*: hivemind /, '').split(' '), '--yes')
   await cluster.hivemind('app', 'restart', 'shop', 'worker')
   await works()
-  await until('only the replaced volume to be left', async () =>
-    (await problems()).map(({ type }) => type).join() === 'kept-disks', 90_000)
+  await until(
+    'only the replaced volume to be left',
+    async () => (await problems()).map(({ type }) => type).join() === 'kept-disks',
+    90_000
+  )
 })

@@ -24,7 +24,7 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const NODES = ['a', 'b'] as const
-type Node = typeof NODES[number]
+type Node = (typeof NODES)[number]
 const SHORT_MS = 8_000
 const LONG_MS = 120_000
 
@@ -35,7 +35,9 @@ const { file } = new Shop(fleet.directory)
 const ips = { a: network.ip('a'), b: network.ip('b') }
 t.teardown(() => cleanup.run())
 
-writeFileSync(file, `name: ${APP}
+writeFileSync(
+  file,
+  `name: ${APP}
 services:
   web:
     build: image
@@ -45,27 +47,28 @@ services:
     command: ["sh", "-c", "echo up > index.html; exec httpd -f -p 8000"]
     deploy: { replicas: 2 }
     x-hivemind: { route: ${WEB}, port: 8000 }
-`)
+`
+)
 
-async function create (name: Node, words: readonly string[]): Promise<void> {
+async function create(name: Node, words: readonly string[]): Promise<void> {
   const { prefix } = await fleet.addAgent(name)
   expectOk(await fleet.run(name, [...words, '--name', name], { prefix }))
   fleet.started(name)
 }
 
 /** Like Docker's bridge, this device is there before the agent starts, and leads to no other node. */
-function addForeignDevice (name: Node): void {
+function addForeignDevice(name: Node): void {
   network.configure(name, 'link add docker0 up type veth peer name docker1')
   network.configure(name, 'link set docker1 up')
   network.configure(name, 'address add 172.17.0.1/16 dev docker0')
 }
 
-async function expectAddress (t: Test, name: Node): Promise<void> {
+async function expectAddress(t: Test, name: Node): Promise<void> {
   const { agent } = await fleet.agent(name).client.status()
   t.same(agent.advertise, [`${ips[name]}:7400`], `${name} advertises the address of its card`)
 }
 
-async function expectSite (t: Test): Promise<void> {
+async function expectSite(t: Test): Promise<void> {
   const { index } = await fleet.agent('a').client.log.append({ type: 'here', payload: t.name })
   await until('b to follow the log', async () => (await fleet.agent('b').client.status()).appliedIndex >= index)
   await until('a healthy cluster', async () => /\bHEALTHY/.test(await cluster.hivemind('status')))
@@ -75,7 +78,7 @@ async function expectSite (t: Test): Promise<void> {
   }
 }
 
-async function loseLinks (t: Test, names: readonly Node[], outageMs: number): Promise<void> {
+async function loseLinks(t: Test, names: readonly Node[], outageMs: number): Promise<void> {
   for (const name of names) network.setLink(name, 'down')
   await delay(outageMs)
   for (const name of names) {
@@ -89,7 +92,10 @@ t.test('both nodes run the application', async t => {
   await create('b', ['join', network.address('a'), '--token', await fleet.token()])
   for (const role of ['hypervisor', 'nginx']) await cluster.hivemind('role', 'enable', role, '--on', NODES.join())
   expectOk(await cluster.apply(file, ['--yes']))
-  t.same(NODES.map(name => cluster.containers(name).length), [1, 1])
+  t.same(
+    NODES.map(name => cluster.containers(name).length),
+    [1, 1]
+  )
   await expectSite(t)
 })
 
@@ -121,13 +127,17 @@ for (const name of NODES) {
   })
 }
 
-for (const [name, ip] of [['a', '198.18.0.31'], ['b', '198.18.0.32']] as const) {
+for (const [name, ip] of [
+  ['a', '198.18.0.31'],
+  ['b', '198.18.0.32']
+] as const) {
   t.test(`the cluster follows ${name} to a new address`, async t => {
     ips[name] = ip
     network.configure(name, 'address flush dev eth0')
     network.configure(name, `address add ${ip}/24 dev eth0`)
     await until('the log to have the address', async () =>
-      (await fleet.agent('b').client.members()).some(({ addresses }) => addresses.join() === `${ip}:7400`))
+      (await fleet.agent('b').client.members()).some(({ addresses }) => addresses.join() === `${ip}:7400`)
+    )
     await expectSite(t)
   })
 }

@@ -52,7 +52,8 @@ t.test('a cluster under partitions', { skip: networkUnavailable() }, async t => 
   await t.test('without any link nothing is acknowledged, and the cluster recovers', async t => {
     const names = agents.map(({ name }) => name)
     const { progressMs, wrong } = await cut(() =>
-      names.flatMap(from => names.filter(to => to !== from).map(to => [from, to] as const)))
+      names.flatMap(from => names.filter(to => to !== from).map(to => [from, to] as const))
+    )
     t.same(wrong, [])
     t.equal(progressMs, null)
     t.ok(await until('a leader', () => fleet.leader()))

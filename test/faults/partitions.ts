@@ -28,7 +28,7 @@ export interface PartitionCluster {
   readonly ledger: Ledger
 }
 
-export async function partitionCluster (cleanup: Cleanup): Promise<PartitionCluster> {
+export async function partitionCluster(cleanup: Cleanup): Promise<PartitionCluster> {
   const network = new Network(cleanup, HOSTS)
   const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
   cleanup.add(() => fleet.killAll())
@@ -49,8 +49,10 @@ export interface PartitionResult {
  *
  * @param first - number of the first event; at most 1,000 numbers are used
  */
-export async function partition (
-  { network, agents, ledger }: PartitionCluster, cuts: readonly Cut[], first: number
+export async function partition(
+  { network, agents, ledger }: PartitionCluster,
+  cuts: readonly Cut[],
+  first: number
 ): Promise<PartitionResult> {
   const before = await highestTerm(agents)
   const lives = hostsWithMajority(HOSTS, cuts).length > 0
@@ -58,20 +60,30 @@ export async function partition (
   let progressMs: number | null = null
   network.cut(cuts)
   try {
-    const over = (): boolean => lives ? progressMs !== null : performance.now() - began > NO_MAJORITY_MS
-    await Promise.all(agents.map((agent, at) => appendUntil(agent, ledger, first + at * NUMBERS, over, () => {
-      progressMs ??= performance.now() - began
-    })))
-  } finally { network.cut([]) }
-  const wrong = [...await clusterErrors(agents, ledger)]
+    const over = (): boolean => (lives ? progressMs !== null : performance.now() - began > NO_MAJORITY_MS)
+    await Promise.all(
+      agents.map((agent, at) =>
+        appendUntil(agent, ledger, first + at * NUMBERS, over, () => {
+          progressMs ??= performance.now() - began
+        })
+      )
+    )
+  } finally {
+    network.cut([])
+  }
+  const wrong = [...(await clusterErrors(agents, ledger))]
   if (lives && progressMs === null) wrong.push(`nothing was acknowledged in ${PROGRESS_MS} ms`)
   if (!lives && progressMs !== null) wrong.push('an event was acknowledged although no host had links to a majority')
-  return { progressMs, terms: await highestTerm(agents) - before, wrong }
+  return { progressMs, terms: (await highestTerm(agents)) - before, wrong }
 }
 
 /** Append one event after the other through a host. Most may be refused, or have an unknown outcome. */
-async function appendUntil (
-  { client }: Agent, ledger: Ledger, first: number, over: () => boolean, acknowledged: () => void
+async function appendUntil(
+  { client }: Agent,
+  ledger: Ledger,
+  first: number,
+  over: () => boolean,
+  acknowledged: () => void
 ): Promise<void> {
   const end = performance.now() + PROGRESS_MS
   for (let number = first; number < first + NUMBERS && !over() && performance.now() < end; number++) {
@@ -81,6 +93,6 @@ async function appendUntil (
   }
 }
 
-async function highestTerm (agents: readonly Agent[]): Promise<number> {
-  return Math.max(...await Promise.all(agents.map(async ({ client }) => (await client.status()).term)))
+async function highestTerm(agents: readonly Agent[]): Promise<number> {
+  return Math.max(...(await Promise.all(agents.map(async ({ client }) => (await client.status()).term))))
 }

@@ -19,7 +19,7 @@ type Victims = (cluster: PowerCluster) => Promise<readonly Agent[]>
 const leader: Victims = async ({ fleet }) => [await fleet.leader()]
 const everybody: Victims = async ({ agents }) => agents
 
-async function survives (t: Test, kind: FileSystem, voters: number, cuts: readonly Victims[]): Promise<void> {
+async function survives(t: Test, kind: FileSystem, voters: number, cuts: readonly Victims[]): Promise<void> {
   const cluster = await powerCluster(cleanup, kind, voters)
   t.teardown(() => cluster.fleet.stop())
   for (const [nth, victims] of cuts.entries()) {
@@ -29,8 +29,12 @@ async function survives (t: Test, kind: FileSystem, voters: number, cuts: readon
   }
 }
 
-t.test('acknowledged events survive power cuts of the leader and of all voters, on ext4', { skip: imagesUnavailable('ext4') }, t =>
-  survives(t, 'ext4', 3, [leader, everybody]))
+t.test(
+  'acknowledged events survive power cuts of the leader and of all voters, on ext4',
+  { skip: imagesUnavailable('ext4') },
+  t => survives(t, 'ext4', 3, [leader, everybody])
+)
 
 t.test('acknowledged events survive a power cut of a single voter, on XFS', { skip: imagesUnavailable('xfs') }, t =>
-  survives(t, 'xfs', 1, [everybody]))
+  survives(t, 'xfs', 1, [everybody])
+)

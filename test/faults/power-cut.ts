@@ -32,7 +32,7 @@ export interface PowerCluster {
   readonly ledger: Ledger
 }
 
-export async function powerCluster (cleanup: Cleanup, kind: FileSystem, voters: number): Promise<PowerCluster> {
+export async function powerCluster(cleanup: Cleanup, kind: FileSystem, voters: number): Promise<PowerCluster> {
   const images = new Map<string, Image>()
   const fleet = new Fleet({}, name => {
     const image = new Image(cleanup, kind, MEGABYTES[kind])
@@ -52,7 +52,7 @@ export async function powerCluster (cleanup: Cleanup, kind: FileSystem, voters: 
  * @param first - number of the first event
  * @returns violations, one sentence each
  */
-export async function cutPower (
+export async function cutPower(
   { fleet, agents, images, ledger }: PowerCluster,
   victims: readonly Agent[],
   first: number,
@@ -66,21 +66,31 @@ export async function cutPower (
     for (const { name } of victims) images.get(name)?.restore()
     await Promise.all(victims.map(({ name }) => fleet.start(name)))
   }
-  await appendNumbers(agents.map(({ client }) => client), ledger, {
-    first, count: APPENDS, inFlight: IN_FLIGHT, deadlineMs: 30_000, pad: PAD,
-    between: acknowledged => { if (acknowledged >= end) cutting ??= cut() }
-  })
+  await appendNumbers(
+    agents.map(({ client }) => client),
+    ledger,
+    {
+      first,
+      count: APPENDS,
+      inFlight: IN_FLIGHT,
+      deadlineMs: 30_000,
+      pad: PAD,
+      between: acknowledged => {
+        if (acknowledged >= end) cutting ??= cut()
+      }
+    }
+  )
   await (cutting ?? cut())
   return await clusterErrors(agents, ledger)
 }
 
 /** The end of the agent's log file, for error messages. */
-function logTail ({ name, dataDir }: Agent): string {
+function logTail({ name, dataDir }: Agent): string {
   return `${name}: ${readFileSync(join(dataDir, 'agent.log'), 'utf8').slice(-LAST_CHARACTERS)}`
 }
 
 /** Compare all logs with the ledger and with each other. */
-export async function clusterErrors (agents: readonly Agent[], ledger: Ledger): Promise<readonly string[]> {
+export async function clusterErrors(agents: readonly Agent[], ledger: Ledger): Promise<readonly string[]> {
   const exports = await convergedLogs(agents, readLog).catch((cause: unknown) => {
     throw new Error(`the logs cannot be compared\n${agents.map(logTail).join('\n')}`, { cause })
   })

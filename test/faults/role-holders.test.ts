@@ -22,7 +22,9 @@ t.test('a role and its script stop before another node begins, even if agent and
   process.kill(Number(holders.calls().at(-1)?.pid), 'SIGSTOP')
   try {
     t.comment(`${await holders.nextHolder()} ms without a holder`)
-  } finally { process.kill(pid, 'SIGCONT') }
+  } finally {
+    process.kill(pid, 'SIGCONT')
+  }
   const { length } = holders.calls()
   await until('more calls of the new holder', async () => holders.calls().length > length + 100)
   t.same(overlaps(holders.calls()), [])
@@ -33,8 +35,7 @@ t.test('a killed agent that returns does not work under its old grant', async t 
   await fleet.kill(old)
   t.comment(`${await holders.nextHolder()} ms without a holder`)
   await fleet.start(old)
-  await until('the old holder to return', async () =>
-    (await fleet.agent(old).client.status()).health === 'healthy')
+  await until('the old holder to return', async () => (await fleet.agent(old).client.status()).health === 'healthy')
   const { length } = holders.calls()
   await until('more calls of the new holder', async () => holders.calls().length > length + 100)
   t.same(overlaps(holders.calls()), [])

@@ -50,13 +50,13 @@ export class RoleHolders {
   readonly #fleet: Fleet
   readonly #calls: string
 
-  constructor (fleet: Fleet) {
+  constructor(fleet: Fleet) {
     this.#fleet = fleet
     this.#calls = join(fleet.directory, 'calls')
   }
 
   /** Enable the role, and wait for its first call. */
-  async enable (): Promise<void> {
+  async enable(): Promise<void> {
     const at = join(this.#fleet.directory, 'caller.ts')
     writeFileSync(this.#calls, '')
     writeFileSync(at, source(this.#calls))
@@ -65,27 +65,33 @@ export class RoleHolders {
     await until('the first call', async () => this.calls().length > 0)
   }
 
-  calls (): readonly Call[] {
-    return readFileSync(this.#calls, 'utf8').split('\n').filter(line => line !== '').map(line => {
-      const [atMs, fence, node = '', pid] = line.split(' ')
-      return { atMs: Number(atMs), fence: Number(fence), node, pid: Number(pid) }
-    })
+  calls(): readonly Call[] {
+    return readFileSync(this.#calls, 'utf8')
+      .split('\n')
+      .filter(line => line !== '')
+      .map(line => {
+        const [atMs, fence, node = '', pid] = line.split(' ')
+        return { atMs: Number(atMs), fence: Number(fence), node, pid: Number(pid) }
+      })
   }
 
-  holder (): string { return this.calls().at(-1)?.node ?? '' }
+  holder(): string {
+    return this.calls().at(-1)?.node ?? ''
+  }
 
   /** Wait until another node calls. @returns the time without a call in milliseconds */
-  async nextHolder (): Promise<number> {
+  async nextHolder(): Promise<number> {
     const before = this.calls().at(-1)
     const next = await until('the next holder', async () =>
-      this.calls().find(({ fence }) => fence > (before?.fence ?? 0)))
+      this.calls().find(({ fence }) => fence > (before?.fence ?? 0))
+    )
     const last = this.calls().findLast(({ fence }) => fence < next.fence)
     return next.atMs - (last?.atMs ?? next.atMs)
   }
 }
 
 /** Calls under an old fence after the first one under a later fence, one sentence for each holder. */
-export function overlaps (calls: readonly Call[]): readonly string[] {
+export function overlaps(calls: readonly Call[]): readonly string[] {
   const fences = [...new Set(calls.map(({ fence }) => fence))].sort((one, other) => one - other)
   return fences.slice(1).flatMap((fence, at) => {
     const first = Math.min(...calls.filter(one => one.fence >= fence).map(({ atMs }) => atMs))
@@ -93,6 +99,8 @@ export function overlaps (calls: readonly Call[]): readonly string[] {
     const late = calls.filter(one => one.fence === fences[at] && one.atMs > first + 10)
     const [one] = late
     const last = Math.max(...late.map(({ atMs }) => atMs))
-    return one === undefined ? [] : [`${one.node} called ${late.length} times during ${last - first} ms beside fence ${fence}`]
+    return one === undefined
+      ? []
+      : [`${one.node} called ${late.length} times during ${last - first} ms beside fence ${fence}`]
   })
 }

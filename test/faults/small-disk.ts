@@ -5,10 +5,10 @@ import { Cleanup } from '../support/cleanup.ts'
 import { Fleet } from '../support/fleet.ts'
 import { Image } from './disk-image.ts'
 
-export function fleetWithSmallDisk (t: Test): { readonly fleet: Fleet, readonly image: Image } {
+export function fleetWithSmallDisk(t: Test): { readonly fleet: Fleet; readonly image: Image } {
   const cleanup = new Cleanup()
   const image = new Image(cleanup, 'ext4', 400)
-  const fleet = new Fleet({}, name => name === 'b' ? { dataDir: join(image.path, 'b') } : {})
+  const fleet = new Fleet({}, name => (name === 'b' ? { dataDir: join(image.path, 'b') } : {}))
   t.teardown(async () => {
     for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
     await fleet.stop()

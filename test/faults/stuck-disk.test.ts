@@ -14,9 +14,7 @@ const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 
 /** Change all further syncs of a running agent. */
-async function spoilSyncs (
-  t: { teardown (undo: () => unknown): void }, pid: number, fault: string
-): Promise<void> {
+async function spoilSyncs(t: { teardown(undo: () => unknown): void }, pid: number, fault: string): Promise<void> {
   const calls = 'fsync,fdatasync'
   const words = ['-f', '-qq', '-o', '/dev/null', '-p', `${pid}`]
   words.push('-e', `trace=${calls}`, '-e', `inject=${calls}:${fault}`)
@@ -30,13 +28,27 @@ async function spoilSyncs (
 const HANGS = 'delay_enter=60000000'
 const FAILS = 'error=EIO'
 const CASES: ReadonlyArray<readonly [title: string, fault: string, act: (agent: Agent) => unknown]> = [
-  ['is removed while its disk hangs', HANGS, async ({ name }) => {
-    expectOk(await fleet.run('a', ['node', 'remove', name, '--yes']))
-  }],
-  ['gets SIGTERM while its disk hangs', HANGS, ({ pid }) => { process.kill(pid, 'SIGTERM') }],
-  ['has a disk that fails', FAILS, async () => {
-    expectOk(await fleet.run('a', ['log', 'append', '--type', 'test.event', '1']))
-  }]
+  [
+    'is removed while its disk hangs',
+    HANGS,
+    async ({ name }) => {
+      expectOk(await fleet.run('a', ['node', 'remove', name, '--yes']))
+    }
+  ],
+  [
+    'gets SIGTERM while its disk hangs',
+    HANGS,
+    ({ pid }) => {
+      process.kill(pid, 'SIGTERM')
+    }
+  ],
+  [
+    'has a disk that fails',
+    FAILS,
+    async () => {
+      expectOk(await fleet.run('a', ['log', 'append', '--type', 'test.event', '1']))
+    }
+  ]
 ]
 
 t.test('a member that must stop', { skip: unavailable('strace') }, async t => {

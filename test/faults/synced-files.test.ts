@@ -70,7 +70,13 @@ t.test('after a power cut', { skip: imagesUnavailable('xfs') || unavailable('ssh
     const [before, directory] = [process.cwd(), newDirectory()]
     const unknown = Object.assign(new Error('there is no such secret'), { code: 'HIVE_SECRET_UNKNOWN' })
     process.chdir(directory)
-    await new HostKey().write({ secret: async () => { throw unknown } }).finally(() => process.chdir(before))
+    await new HostKey()
+      .write({
+        secret: async () => {
+          throw unknown
+        }
+      })
+      .finally(() => process.chdir(before))
     const key = readFileSync(join(directory, 'host_key'), 'utf8')
     cutPower()
     t.equal(readFileSync(join(directory, 'host_key'), 'utf8'), key)

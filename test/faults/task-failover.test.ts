@@ -8,14 +8,18 @@ import t from 'tap'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+})
 
 const SOURCE = join(fleet.directory, 'ledger.ts')
 const STARTS = join(fleet.directory, 'starts')
 const ORDERS = Array.from({ length: 40 }, (_, at) => `order-${at}`)
 
 writeFileSync(STARTS, '')
-writeFileSync(SOURCE, `import { once } from 'node:events'
+writeFileSync(
+  SOURCE,
+  `import { once } from 'node:events'
 import { appendFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
@@ -31,7 +35,8 @@ export const role = defineRole({
   name: 'ledger', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
   actions: { book: { input, run }, pay: { input, run, repeatable: false } }
 })
-`)
+`
+)
 
 await fleet.voters(3)
 expectOk(await fleet.run('a', ['role', 'enable', SOURCE, '--timeout', '60s']))
@@ -43,10 +48,12 @@ const { client } = fleet.agent(survivor)
 const type = async (line: string, ...more: readonly string[]): Promise<string> =>
   expectOk(await fleet.run(survivor, [...line.split(' '), ...more])).stdout
 const startsOf = (prefix: string): readonly string[] =>
-  readFileSync(STARTS, 'utf8').split('\n').filter(task => task.startsWith(prefix))
+  readFileSync(STARTS, 'utf8')
+    .split('\n')
+    .filter(task => task.startsWith(prefix))
 const lostTasks = async () => (await client.call('problem-list', {})).items.filter(one => one.type === 'task-lost')
 
-async function addOrders (ids: readonly string[]): Promise<void> {
+async function addOrders(ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     const input = id === 'order-9' ? { hangsOn: holder } : {}
     await client.call('task-add', { body: { id, role: 'ledger', action: 'book', queue: 'p', input } })
@@ -72,9 +79,15 @@ await t.test('a queue goes on in order on the next holder, with the runs of a cr
 
 await t.test('a task that has followed its role is listed under the node that ran it', async t => {
   const { items: rows } = await client.call('ledger-list', { query: { member: holder, state: 'done' } })
-  t.strictSame(rows.slice(1).map(({ task }) => task), ORDERS.slice(0, 9))
+  t.strictSame(
+    rows.slice(1).map(({ task }) => task),
+    ORDERS.slice(0, 9)
+  )
   const { items: tasks } = await client.call('task-list', { query: { selector: `node=${holder},queue=p,state=done` } })
-  t.strictSame(tasks.map(({ id }) => id), ORDERS.slice(0, 9))
+  t.strictSame(
+    tasks.map(({ id }) => id),
+    ORDERS.slice(0, 9)
+  )
 })
 
 await t.test('repeating an ID adds nothing, whether its task follows the role or is fixed to a node', async t => {

@@ -27,7 +27,7 @@ const job = async () => (await fleet.agent('a').client.call('cron-show', { param
 const holders = async () => (await fleet.agent('a').client.call('role-show', { params: { name: 'idle' } })).item.holding
 const ok = async (...words: readonly string[]) => expectOk(await fleet.run('a', words))
 
-async function enableRole (on: Fleet): Promise<void> {
+async function enableRole(on: Fleet): Promise<void> {
   const at = writeIdleRole(room)
   await on.agent('a').client.call('role-enable', { body: { source: { type: 'path', at } } }, { deadlineMs: 60_000 })
 }
@@ -58,29 +58,45 @@ t.test('system clocks that are wrong for some seconds change nothing', { skip },
     const { nextAt, history } = await job()
     t.ok(Math.abs(Date.parse(nextAt ?? '') - Date.now()) < 60_000, `${offset}: the next run is ${nextAt}`)
     const seconds = history.map(({ scheduled }) => Date.parse(scheduled) / 1_000)
-    t.same(seconds, seconds.map((_, place) => (seconds[0] ?? 0) + place), 'each second once, in order')
+    t.same(
+      seconds,
+      seconds.map((_, place) => (seconds[0] ?? 0) + place),
+      'each second once, in order'
+    )
   }
   const fences = (found: typeof before) => found.map(({ name, fence }) => ({ name, fence }))
   t.same(fences(await holders()), fences(before))
   for (const name of VOTERS) t.notMatch(logOf(name), /has not answered/)
-  t.same((await fleet.agent('a').client.members()).map(({ name }) => name), ['a', 'b', 'c', 'd'], 'd is not removed')
+  t.same(
+    (await fleet.agent('a').client.members()).map(({ name }) => name),
+    ['a', 'b', 'c', 'd'],
+    'd is not removed'
+  )
   await fleet.join('e', 'a', ['--token', token])
 })
 
 t.test('a node that starts with a wrong clock is a full member, also after the correction', { skip }, async t => {
   const { client } = fleet.agent('a')
-  for (const [name, offset] of [['e', '+1y'], ['d', '-1y']] as const) {
+  for (const [name, offset] of [
+    ['e', '+1y'],
+    ['d', '-1y']
+  ] as const) {
     if (name === 'e') await fleet.kill(name)
     clocks.set(name, offset)
     await fleet.start(name)
     for (const now of [offset, '+0']) {
       clocks.set(name, now)
       const { index } = await client.log.append({ type: 'seen', payload: now })
-      await until(`${name} to follow with ${now}`, async () =>
-        await fleet.agent(name).client.log.show(index, { consistency: 'stale' }))
+      await until(
+        `${name} to follow with ${now}`,
+        async () => await fleet.agent(name).client.log.show(index, { consistency: 'stale' })
+      )
     }
-    t.ok(await until(`${name} to hold its role`, async () =>
-      (await holders()).some(holder => holder.name === name && holder.reachable)))
+    t.ok(
+      await until(`${name} to hold its role`, async () =>
+        (await holders()).some(holder => holder.name === name && holder.reachable)
+      )
+    )
   }
 })
 
@@ -96,6 +112,12 @@ t.test('a job that names a time runs once on the days when clocks change', { ski
     const words = ['named', '30 2,14 * * *', 'idle', 'rest', '--zone', 'Europe/Amsterdam']
     t.match(expectOk(await there.run('a', ['cron', 'add', ...words])).stdout, `next run ${first}`)
     const shown = expectOk(await there.run('a', ['cron', 'show', 'named'])).stdout
-    t.same(shown.match(/^ +\w{3} \d{4}-.*$/gm)?.slice(0, 2).map(line => line.trim()), [first, second])
+    t.same(
+      shown
+        .match(/^ +\w{3} \d{4}-.*$/gm)
+        ?.slice(0, 2)
+        .map(line => line.trim()),
+      [first, second]
+    )
   }
 })

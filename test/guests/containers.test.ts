@@ -62,13 +62,20 @@ t.test('a laptop signs in at a node that does not vote', async () => {
     '2m'
   )
   const image = join(fleet.directory, 'box.tar')
-  writeFileSync(image, dockerArchive({}, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-    { type: 'link', name: 'bin/sh', text: '/bin/busybox' }
-  ]]))
+  writeFileSync(
+    image,
+    dockerArchive({}, [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+        { type: 'link', name: 'bin/sh', text: '/bin/busybox' }
+      ]
+    ])
+  )
   await onVoter('image', 'import', 'box', image)
   const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
-  const { item: { url, pin } } = await fleet.agent('b').client.call('https-set', { body })
+  const {
+    item: { url, pin }
+  } = await fleet.agent('b').client.call('https-set', { body })
   const token = await onVoter('access-token', 'create', 'laptop', '--permission', 'admin')
   mkdirSync(env.HOME)
   expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
@@ -78,7 +85,8 @@ t.test('a laptop signs in at a node that does not vote', async () => {
 t.test('the start of a container that crashes fails, and shows its last lines', async t => {
   await define('broken', 'echo "\tno database" >&2; exit 3', '--restart', 'no')
   t.match(await laptop(['vm', 'start', 'broken']), {
-    code: 1, stderr: /last lines of broken:\n {2}\tno database\n.*its program has ended with exit code 3/s
+    code: 1,
+    stderr: /last lines of broken:\n {2}\tno database\n.*its program has ended with exit code 3/s
   })
   t.match(await laptop(['vm', 'logs', 'broken', '-n', '1']), { code: 0, stdout: /^\tno database\n$/ })
   const vm = await fleet.agent('a').client.vms.get('broken')
@@ -148,8 +156,10 @@ t.test('a volume that gets a backup schedule is converted when its container reb
   t.match(await inside('echo second >> /in/note; grep " /in " /proc/mounts'), 'btrfs')
   await onVoter('node', 'add', 'b', '--role', 'hypervisor')
   await until('the report of b', async () => /^b +ready /m.test(await onVoter('vm', 'nodes')))
-  t.match(await fleet.run('a', ['vm', 'migrate', 'writer', '--to', 'b']),
-    { code: 0, stderr: /^warning: this interrupts the guest writer while it moves$/m })
+  t.match(await fleet.run('a', ['vm', 'migrate', 'writer', '--to', 'b']), {
+    code: 0,
+    stderr: /^warning: this interrupts the guest writer while it moves$/m
+  })
   t.match(await inside('cat /in/note; grep " /in " /proc/mounts'), /^first\nsecond\n.*btrfs/)
   await onVoter('vm', 'migrate', 'writer', '--to', 'a')
 })
@@ -173,8 +183,10 @@ t.test('root on a node that drains itself reaches no file of the voter through a
   runSystem('umount', point)
   t.match(await onVoter('node', 'drain', 'a', '--dry-run'), /^the role placement stays, because no other node/m)
   for (const option of ['--dry-run', '--detach']) {
-    t.match(await fleet.run('b', ['node', 'drain', 'b', option]),
-      { code: 0, stderr: /^warning: this interrupts the guest db while it moves$/m })
+    t.match(await fleet.run('b', ['node', 'drain', 'b', option]), {
+      code: 0,
+      stderr: /^warning: this interrupts the guest db while it moves$/m
+    })
   }
   const outcome = await until('the end of the move', async () => {
     const { node, state } = (await client.vms.get('db')).metadata

@@ -23,7 +23,7 @@ const BUILD = String.raw`set -eu
   qemu-img convert -O qcow2 disk.raw "$0.new" && mv "$0.new" "$0"`
 
 /** Needs root, and the mirror of Debian. @returns its path */
-export async function debianDisk (): Promise<string> {
+export async function debianDisk(): Promise<string> {
   mkdirSync(dirname(CACHED), { recursive: true })
   if (!existsSync(CACHED)) await run('sh', ['-c', BUILD, CACHED], { timeoutMs: BUILD_MS })
   return CACHED

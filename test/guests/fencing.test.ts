@@ -25,82 +25,116 @@ const [startedAt, elapsedMs] = [now, performance.now.bind(performance)]
 performance.now = () => elapsedMs() + now - startedAt
 let lastIndex = 100
 
-const row = (kind: string, name: string, parent: string, definition: ResourceRow['definition']): ResourceRow =>
-  ({ id: name, kind, name, parent, definition, tags: {}, keys: [], version: 1 })
+const row = (kind: string, name: string, parent: string, definition: ResourceRow['definition']): ResourceRow => ({
+  id: name,
+  kind,
+  name,
+  parent,
+  definition,
+  tags: {},
+  keys: [],
+  version: 1
+})
 const DISK = { driver: 'hivemind-volume', diskMiB: 64, installed: true, install: 1, placed: 1, made: 1 }
 const VOLUME = row('vm', resourceNameOf('data'), 'b', { ...DISK, standbySeconds: 10 })
-const STANDBY =
-  row('vm', resourceNameOf('copy'), 'c', { ...DISK, follows: { id: VOLUME.id, install: 1, group: [VOLUME.id] } })
+const STANDBY = row('vm', resourceNameOf('copy'), 'c', {
+  ...DISK,
+  follows: { id: VOLUME.id, install: 1, group: [VOLUME.id] }
+})
 
 /** A volume on `b`, whose standby on `c` has just followed it. */
 class Site {
   readonly role: Harness
   readonly provider: FakeProvider
-  readonly #members = new Map<string, Partial<MemberRow>>([['a', {}], ['b', {}], ['c', {}]])
+  readonly #members = new Map<string, Partial<MemberRow>>([
+    ['a', {}],
+    ['b', {}],
+    ['c', {}]
+  ])
   readonly #receivedAt = now
 
-  constructor (role: Harness, provider: FakeProvider) {
+  constructor(role: Harness, provider: FakeProvider) {
     this.role = role
     this.provider = provider
   }
 
-  get isPromoted (): boolean { return this.role.written.some(({ reason }) => reason?.includes('verified to be off')) }
-  get fence (): unknown { return this.role.resources.find(({ kind }) => kind === 'fence')?.definition }
-  get cuts (): number { return this.provider.requests.filter(one => one.startsWith('POST')).length }
+  get isPromoted(): boolean {
+    return this.role.written.some(({ reason }) => reason?.includes('verified to be off'))
+  }
+  get fence(): unknown {
+    return this.role.resources.find(({ kind }) => kind === 'fence')?.definition
+  }
+  get cuts(): number {
+    return this.provider.requests.filter(one => one.startsWith('POST')).length
+  }
 
-  async set (node: string, member: Partial<MemberRow>): Promise<void> {
+  async set(node: string, member: Partial<MemberRow>): Promise<void> {
     this.#members.set(node, member)
     await this.pass(0)
   }
 
-  async lose (node: string, more: Partial<MemberRow> = {}): Promise<void> {
+  async lose(node: string, more: Partial<MemberRow> = {}): Promise<void> {
     await this.set(node, { reachable: false, failedIndex: ++lastIndex, failedAt: now, ...more })
   }
 
-  async pass (seconds: number): Promise<void> {
+  async pass(seconds: number): Promise<void> {
     now += seconds * 1_000
-    const members = [...this.#members].map(([id, member], at) =>
-      ({ id, name: id, reachable: true, addresses: [`127.0.0.${at + 1}:7400`], ...member }))
+    const members = [...this.#members].map(([id, member], at) => ({
+      id,
+      name: id,
+      reachable: true,
+      addresses: [`127.0.0.${at + 1}:7400`],
+      ...member
+    }))
     const stopped = { state: 'stopped', install: 1, isProtected: true }
     const guests: Record<string, Record<string, unknown>> = {
       b: { [factName(VOLUME.id)]: stopped },
       c: { [factName(STANDBY.id)]: { ...stopped, received: { at: this.#receivedAt } } }
     }
-    const feeds = members.flatMap(({ id: origin }) => [
-      { topic: HYPERVISORS, facts: { node: { ...OFFER, features: [PROTECTION_FEATURE] } } },
-      { topic: GUESTS, facts: guests[origin] ?? {} }
-    ].map(feed => ({ ...feed, origin, boot: 1, seq: ++lastIndex, at: now })))
+    const feeds = members.flatMap(({ id: origin }) =>
+      [
+        { topic: HYPERVISORS, facts: { node: { ...OFFER, features: [PROTECTION_FEATURE] } } },
+        { topic: GUESTS, facts: guests[origin] ?? {} }
+      ].map(feed => ({ ...feed, origin, boot: 1, seq: ++lastIndex, at: now }))
+    )
     await this.role.apply({ members, feeds }).settled()
   }
 
-  async problem (type: string): Promise<string | undefined> {
+  async problem(type: string): Promise<string | undefined> {
     const found = (await this.role.problems()).find(one => one.type === type)
     return found && `${found.severity}: ${found.cause}. ${found.remedy}`
   }
 
   /** Waits a minute beyond the loss, and for the result. @returns `promoted`, or the problem */
-  async outcome (): Promise<string> {
+  async outcome(): Promise<string> {
     await this.pass(60)
-    return await until(async () => this.isPromoted
-      ? 'promoted'
-      : await this.problem('fence-fails') ?? await this.problem('failover-withheld'))
+    return await until(async () =>
+      this.isPromoted ? 'promoted' : ((await this.problem('fence-fails')) ?? (await this.problem('failover-withheld')))
+    )
   }
 }
 
-async function open (t: Test, settings: object = {}, name: FakedName = 'hetzner'): Promise<Site> {
+async function open(t: Test, settings: object = {}, name: FakedName = 'hetzner'): Promise<Site> {
   now += 3_600_000
   const provider = await new FakeProvider(name).listen()
   const machines = { b: `${name}:${provider.add('127.0.0.2')}` }
-  const site = new Site(harness(role, {
-    self: { id: 'a', name: 'a' }, secrets: { [`hivemind-voters-${name}-token`]: TOKEN },
-    config: { fence: { promote: true, providers: { [name]: { url: provider.url } }, machines, ...settings } }
-  }), provider)
+  const site = new Site(
+    harness(role, {
+      self: { id: 'a', name: 'a' },
+      secrets: { [`hivemind-voters-${name}-token`]: TOKEN },
+      config: { fence: { promote: true, providers: { [name]: { url: provider.url } }, machines, ...settings } }
+    }),
+    provider
+  )
   t.teardown(async () => {
     await site.role.stop()
     await provider[Symbol.asyncDispose]()
   })
   await site.pass(0)
-  await site.role.apply({ resources: [VOLUME, STANDBY], capabilities: [PROTECTED_VOLUMES] }).grant().settled()
+  await site.role
+    .apply({ resources: [VOLUME, STANDBY], capabilities: [PROTECTED_VOLUMES] })
+    .grant()
+    .settled()
   return site
 }
 
@@ -213,7 +247,9 @@ t.test('a holder that crashes after the power-off leaves the promotion to the ne
 
 t.test('a wrong machine is a problem in advance, and is never switched off', async t => {
   for (const [machines, reason] of [
-    [{ b: 'hetzner:101' }, 'has the address of c'], [{ b: 'hetzner:7' }, '404'], [{}, 'nor fence.machines.b is set']
+    [{ b: 'hetzner:101' }, 'has the address of c'],
+    [{ b: 'hetzner:7' }, '404'],
+    [{}, 'nor fence.machines.b is set']
   ] as const) {
     await t.test(reason, async t => {
       const site = await open(t, { machines })
@@ -232,7 +268,7 @@ t.test('the check notices a machine that is off beside its running node, and ask
   site.provider.off.add('100')
   for (const expected of [/the ID of the machine is wrong/, /^none$/, /^none$/]) {
     await site.role.run('every.fences')
-    t.match(await site.problem('fence-fails') ?? 'none', expected)
+    t.match((await site.problem('fence-fails')) ?? 'none', expected)
     site.provider.off.clear()
     await site.pass(60)
   }
@@ -241,7 +277,9 @@ t.test('the check notices a machine that is off beside its running node, and ask
 
 t.test('the machine of a pool needs its labels, and its node the tag of the pool', async t => {
   for (const [cluster, machine, pool, expected] of [
-    ['C1', 'b', 'db', /^promoted/], ['C2', 'b', 'db', /lacks the labels/], ['C1', 'c', 'db', /lacks the labels/],
+    ['C1', 'b', 'db', /^promoted/],
+    ['C2', 'b', 'db', /lacks the labels/],
+    ['C1', 'c', 'db', /lacks the labels/],
     ['C1', 'b', 'web', /nor fence.machines.b is set/]
   ] as const) {
     await t.test(`${cluster}, ${machine}, ${pool}`, async t => {
@@ -276,7 +314,8 @@ t.test('settings that cannot work are refused, and the defaults are those of rel
     [{ providers, machines: { b: 'vultr:1' } }, /expected the ID of a node/],
     [{ providers, machines: { '12D3KooWb': 'hetzner:1' } }, /needs fence.providers.hetzner.url/],
     [{ providers, machines: { '12D3KooWb': 'vultr:1', '12D3KooWc': 'vultr:1' } }, /to two nodes/]
-  ] as const) t.match(checkConfig(config.parse({ fence })), reason)
+  ] as const)
+    t.match(checkConfig(config.parse({ fence })), reason)
   t.throws(() => config.parse({ fence: { machines: { '12D3KooWb': 'vultr:../1' } } }), /expected PROVIDER:ID/)
   t.strictSame(config.parse({}).fence, { command: [], seconds: 60, timeoutSeconds: 30 })
 })

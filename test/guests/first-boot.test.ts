@@ -25,29 +25,31 @@ class Site {
   /** The command `hivemind`; by default that of this checkout. */
   #program: string | undefined
 
-  constructor (t: Test, program?: string) {
+  constructor(t: Test, program?: string) {
     const cleanup = new Cleanup()
     this.#program = program
-    this.#cluster = new VmHosts(cleanup, { placeOf: () => program === undefined ? {} : { hivemind: program } })
+    this.#cluster = new VmHosts(cleanup, { placeOf: () => (program === undefined ? {} : { hivemind: program }) })
     t.teardown(async () => {
       await this.#cluster.fleet.stop()
       cleanup.run()
     })
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.#cluster.fleet.init('a')
     await this.hivemind('role', 'enable', 'hypervisor', '--config', '{"reservedMiB":0,"shutdownSeconds":300}')
     await this.hivemind('network', 'add', 'lan', '10.20.0.0/24', '--dns', '198.18.0.53')
   }
 
-  path (name: string): string { return join(this.#cluster.fleet.directory, name) }
+  path(name: string): string {
+    return join(this.#cluster.fleet.directory, name)
+  }
 
-  async hivemind (...words: readonly string[]): Promise<string> {
+  async hivemind(...words: readonly string[]): Promise<string> {
     return expectOk(await run([...words, '--timeout', '10m', '--data-dir', this.path('a')], this.#program)).stdout
   }
 
-  async upgrade (): Promise<void> {
+  async upgrade(): Promise<void> {
     await this.hivemind('agent', 'stop')
     this.#program = undefined
     await this.#cluster.fleet.start('a')
@@ -55,7 +57,7 @@ class Site {
   }
 
   /** Start a guest, and read its instance from the disk for cloud-init. */
-  async instanceOf (name: string): Promise<string | undefined> {
+  async instanceOf(name: string): Promise<string | undefined> {
     await this.hivemind('vm', 'start', name)
     const { items } = await this.#cluster.fleet.agent('a').client.call('resource-list', { query: { kind: 'vm' } })
     const id = items.find(row => row.name === name)?.id
@@ -65,17 +67,22 @@ class Site {
   }
 
   /** Run a line in a guest at the address of its definition, when cloud-init is done. */
-  async ssh (name: string, line: string): Promise<string> {
+  async ssh(name: string, line: string): Promise<string> {
     const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'BatchMode=yes', 'ConnectTimeout=30']
     const [{ address }] = JSON.parse(await this.hivemind('vm', 'list', '--name', name, '-o', 'json')).item
     const [command = '', ...words] = [
-      ...this.#cluster.network.prefix('a'), 'ssh', '-i', this.path('key'), ...options.flatMap(one => ['-o', one]),
-      `root@${address}`, `test -e /run/cloud-init/result.json && ${line}`
+      ...this.#cluster.network.prefix('a'),
+      'ssh',
+      '-i',
+      this.path('key'),
+      ...options.flatMap(one => ['-o', one]),
+      `root@${address}`,
+      `test -e /run/cloud-init/result.json && ${line}`
     ]
     return await until(`${name} to boot`, async () => (await runProgram(command, words)).stdout, BOOT_MS)
   }
 
-  async restore (name: string, archive: string): Promise<void> {
+  async restore(name: string, archive: string): Promise<void> {
     await this.hivemind('vm', 'stop', name)
     await this.hivemind('vm', 'undefine', name)
     await this.hivemind('vm', 'import', this.path(archive))
@@ -99,7 +106,7 @@ t.test('a restored machine is the same instance, and a clone or a new installati
   t.not(await site.instanceOf('db'), first)
 })
 
-async function liveWithDebian (t: Test): Promise<void> {
+async function liveWithDebian(t: Test): Promise<void> {
   const site = new Site(t, oldRelease(RELEASES['0.1.2'])?.hivemind)
   await site.start()
   await site.hivemind('image', 'import', 'debian', await debianDisk())

@@ -42,7 +42,7 @@ t.teardown(() => cleanup.run())
 const cluster = new AppHosts(cleanup)
 const file = join(cluster.fleet.directory, 'compose.yaml')
 
-async function inside (app: string, service: string, line: string): Promise<string> {
+async function inside(app: string, service: string, line: string): Promise<string> {
   const words = ['app', 'exec', app, service, '--data-dir', cluster.living.dataDir, '--timeout', '60s']
   return expectOk(await run([...words, '--', 'sh', '-c', `exec 2>&1; ${line}`])).stdout.trim()
 }
@@ -81,7 +81,7 @@ t.test('one more site is refused with the numbers, and nothing of it is created'
   const { code, stderr } = await cluster.run(['apply', '-f', file, '-p', 'extra'])
   t.equal(code, 6)
   t.match(stderr, new RegExp(`needs ${SITE_SIZE} of disk for store, web, but a has \\S+ GiB free and keeps 3.7 GiB`))
-  t.notMatch(await cluster.hivemind('app', 'list') + await cluster.hivemind('volume', 'list'), 'extra')
+  t.notMatch((await cluster.hivemind('app', 'list')) + (await cluster.hivemind('volume', 'list')), 'extra')
 })
 
 t.test('an update may use the floor', async t => {

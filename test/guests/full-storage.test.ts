@@ -38,8 +38,10 @@ t.before(async () => {
 
 t.test('a size that is no whole number of its unit is refused, or rounded with a note', async t => {
   t.match(await run('route add x.test --to service:x --max-body 100KiB'), { code: 2, stderr: /at least 1MiB/ })
-  t.match(await run('vm define web --image demo --memory 100MB --disk 64M --storage small'),
-    { code: 0, stdout: /100MB is rounded up to 96 MiB/ })
+  t.match(await run('vm define web --image demo --memory 100MB --disk 64M --storage small'), {
+    code: 0,
+    stdout: /100MB is rounded up to 96 MiB/
+  })
 })
 
 t.test('a nearly full storage takes no snapshot, and is a problem', async t => {

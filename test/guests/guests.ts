@@ -34,7 +34,8 @@ export const VERBS: readonly Verb[] = [
   { name: 'start', order: () => ({ ...first, wanted: 'running', run: 1 }), steps: ['provision', 'define', 'start'] },
   { name: 'reboot', order: ({ run = 0 }) => ({ run: run + 1 }), steps: ['shutdown', 'define', 'start'] },
   {
-    name: 'migrate', order: ({ move = 0 }, moveTo) => ({ move: move + 1, moveTo }),
+    name: 'migrate',
+    order: ({ move = 0 }, moveTo) => ({ move: move + 1, moveTo }),
     steps: ['shutdown', 'stop', 'deprovision', 'start']
   },
   { name: 'shutdown', order: () => ({ wanted: 'stopped', force: false }), steps: ['shutdown'] },
@@ -58,8 +59,9 @@ export interface Kill {
 
 /** All that can be killed during an order. */
 export const killsOf = ({ steps }: Verb): readonly Kill[] => [
-  ...steps.flatMap(step => (['before', 'after'] as const).flatMap(when =>
-    (['role', 'agent'] as const).map(victim => ({ when, step, victim })))),
+  ...steps.flatMap(step =>
+    (['before', 'after'] as const).flatMap(when => (['role', 'agent'] as const).map(victim => ({ when, step, victim })))
+  ),
   { when: 'after', step: 'the order', victim: 'placement' }
 ]
 
@@ -67,26 +69,30 @@ export class GuestCluster {
   readonly fleet = new Fleet()
   #id = ''
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.fleet.voters(3)
     const settings = { drivers: { sleeper: DRIVER }, port: 0, shutdownSeconds: 10 }
     expectOk(await this.fleet.run('a', ['role', 'enable', 'hypervisor', '--config', JSON.stringify(settings)]))
   }
 
   /** Define a guest, or a new one after the last was removed. */
-  async define (): Promise<void> {
+  async define(): Promise<void> {
     const words = ['resource', 'create', 'vm', NAME, '-d', JSON.stringify({ driver: 'sleeper' }), '-o', 'json']
     const { stdout } = expectOk(await this.fleet.run('a', words))
     this.#id = (JSON.parse(stdout) as { item: { resource: { id: string } } }).item.resource.id
   }
 
   /** Order something, kill a process meanwhile, and wait until everything is as ordered. @returns what is wrong */
-  async carryOut ({ name, order }: Verb, kill: Kill | null): Promise<readonly string[]> {
+  async carryOut({ name, order }: Verb, kill: Kill | null): Promise<readonly string[]> {
     const agents = [...this.fleet.agents.values()]
-    const { definition: before, parent, ids } = await until('an agent that answers', async () => {
+    const {
+      definition: before,
+      parent,
+      ids
+    } = await until('an agent that answers', async () => {
       await this.restart() // The last kill may have come after the guest was as ordered.
       const members = await this.#living().client.members()
-      return { ...await this.#read(), ids: new Map(members.map(member => [member.name, member.id])) }
+      return { ...(await this.#read()), ids: new Map(members.map(member => [member.name, member.id])) }
     })
     const nextNode = agents.map(agent => ids.get(agent.name) ?? '').find(id => id !== parent) ?? ''
     const change = order(before, nextNode)
@@ -99,37 +105,43 @@ export class GuestCluster {
       await this.fleet.start(holder)
     }
     try {
-      return await until(`the guest to be as ordered: ${name}`, async () => {
-        await this.restart()
-        const problems = await this.#problems()
-        return problems.length === 0 ? problems : Promise.reject(new Error(problems.join('; ')))
-      }, 120_000)
+      return await until(
+        `the guest to be as ordered: ${name}`,
+        async () => {
+          await this.restart()
+          const problems = await this.#problems()
+          return problems.length === 0 ? problems : Promise.reject(new Error(problems.join('; ')))
+        },
+        120_000
+      )
     } catch (error) {
       return [`${name}: ${((error as Error).cause as Error | undefined)?.message ?? String(error)}`]
     }
   }
 
-  async remove (): Promise<void> { expectOk(await this.fleet.run('a', ['resource', 'remove', `vm/${NAME}`, '--yes'])) }
+  async remove(): Promise<void> {
+    expectOk(await this.fleet.run('a', ['resource', 'remove', `vm/${NAME}`, '--yes']))
+  }
 
-  async restart (): Promise<void> {
+  async restart(): Promise<void> {
     for (const { name, pid } of this.fleet.agents.values()) if (!isRunning(pid)) await this.fleet.start(name)
   }
 
-  #living (): Agent {
+  #living(): Agent {
     const found = [...this.fleet.agents.values()].find(({ pid }) => isRunning(pid))
     if (found === undefined) throw new Error('no agent is running')
     return found
   }
 
-  async #read (): Promise<{ readonly definition: Definition, readonly parent: string, readonly version: number }> {
+  async #read(): Promise<{ readonly definition: Definition; readonly parent: string; readonly version: number }> {
     const { items } = await this.#living().client.call('resource-list', { query: { kind: 'vm' } })
     const [row] = items
     if (row === undefined) throw new Error('there is no guest')
-    return row as unknown as { definition: Definition, parent: string, version: number }
+    return row as unknown as { definition: Definition; parent: string; version: number }
   }
 
   /** A compare-and-set, which starts over if `placement` has changed something else since the read. */
-  async #order (change: object): Promise<void> {
+  async #order(change: object): Promise<void> {
     await until('the order to be written', async () => {
       const { definition, version } = await this.#read()
       const words = ['resource', 'change', `vm/${NAME}`, '--from', String(version), '-d']
@@ -139,19 +151,22 @@ export class GuestCluster {
     })
   }
 
-  async #holder (): Promise<string | null> {
+  async #holder(): Promise<string | null> {
     const { items } = await this.#living().client.call('role-list')
     return items.find(({ name }) => name === 'placement')?.holding[0]?.name ?? null
   }
 
-  #arm ({ dataDir }: Agent, text: string): void {
+  #arm({ dataDir }: Agent, text: string): void {
     const directory = join(dataDir, 'roles/hypervisor/disks')
     if (existsSync(directory)) writeFileSync(join(directory, 'kill'), text)
   }
 
   /** One guest, one disk, both on the node that the log names. */
-  async #problems (): Promise<readonly string[]> {
-    const { definition: { wanted, run, install, installed = false, moveTo = '' }, parent } = await this.#read()
+  async #problems(): Promise<readonly string[]> {
+    const {
+      definition: { wanted, run, install, installed = false, moveTo = '' },
+      parent
+    } = await this.#read()
     const members = await this.#living().client.members()
     const problems = [
       ...(moveTo === '' ? [] : ['it still moves']),
@@ -175,15 +190,21 @@ export class GuestCluster {
 const isRunning = (pid: number): boolean =>
   pid !== 0 && !/^State:\s+[ZX]/m.test(readOptional(`/proc/${pid}/status`) || 'State: X')
 
-function readOptional (path: string): string {
-  try { return readFileSync(path, 'utf8') } catch { return '' }
+function readOptional(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
 }
 
 /** Number of the start that its process is for; empty when there is none. */
-function runsOf (directory: string, id: string): string {
+function runsOf(directory: string, id: string): string {
   const [pid = '', run = ''] = readOptional(join(directory, 'pid')).split(' ')
   return pid !== '' && readOptional(`/proc/${pid}/cmdline`).includes(`guest-${id}`) ? run : ''
 }
 
-const processesOf = (id: string): number => readdirSync('/proc').filter(pid =>
-  /^\d+$/.test(pid) && readOptional(`/proc/${pid}/cmdline`).includes(`# guest-${id}`)).length
+const processesOf = (id: string): number =>
+  readdirSync('/proc').filter(
+    pid => /^\d+$/.test(pid) && readOptional(`/proc/${pid}/cmdline`).includes(`# guest-${id}`)
+  ).length

@@ -12,7 +12,10 @@ import t from 'tap'
 import { CountingProxy } from '../../packages/roles/hypervisor/test/support/counting-proxy.ts'
 import { BASE_BYTES, MB, OciLayout, randomLayer } from '../../packages/roles/hypervisor/test/support/oci-layout.ts'
 import {
-  HTPASSWD, lacksForRegistry, push, startRegistry
+  HTPASSWD,
+  lacksForRegistry,
+  push,
+  startRegistry
 } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
@@ -71,7 +74,10 @@ t.test('the archive of a new version is uploaded without the layers that the clu
     moved.push(await proxy.during(async () => expectOk(await as('operator', 'image', 'import', tag, file))))
   }
   t.comment(JSON.stringify(moved))
-  t.same(moved.map(bytes => bytes > BASE_BYTES), [true, false])
+  t.same(
+    moved.map(bytes => bytes > BASE_BYTES),
+    [true, false]
+  )
   t.ok(moved[1] !== undefined && moved[1] < 1.6 * MB)
 })
 

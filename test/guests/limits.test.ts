@@ -47,13 +47,15 @@ const cluster = new AppHosts(cleanup)
 const pathOf = (name: string): string => join(cluster.fleet.directory, name)
 t.teardown(() => cleanup.run())
 
-async function inside (service: string, line: string): Promise<string> {
+async function inside(service: string, line: string): Promise<string> {
   const words = ['app', 'exec', 'shop', service, '--data-dir', pathOf('a'), '--', 'sh', '-c', `exec 2>&1; ${line}`]
   return expectOk(await run(words)).stdout.trim()
 }
 
-const problemWith = async (cause: RegExp): Promise<object> => await until(`a problem with ${cause}`, async () =>
-  (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause)))
+const problemWith = async (cause: RegExp): Promise<object> =>
+  await until(`a problem with ${cause}`, async () =>
+    (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
+  )
 
 t.before(async () => {
   await initOnDisk(cluster, '5G')
@@ -71,14 +73,17 @@ t.before(async () => {
 t.test('a service without a limit gets more than its estimate, and loses a process at the cap', async t => {
   const take = (mib: number): string => `dd if=/dev/zero of=/dev/null bs=${mib}M count=1 2> /dev/null; echo $?`
   t.match(await inside('hog', `${take(200)}; ${take(GUESTS_MIB)}`), /^0\n(Killed\n)?137$/)
-  t.match(await problemWith(/killed/),
-    { type: 'out-of-memory', cause: /service hog of shop .* share 256.0 MiB/, remedy: /Give hog a mem_limit/ })
+  t.match(await problemWith(/killed/), {
+    type: 'out-of-memory',
+    cause: /service hog of shop .* share 256.0 MiB/,
+    remedy: /Give hog a mem_limit/
+  })
 })
 
 t.test('a volume grows until the node has only its floor left, which is a problem', async t => {
   // fallocate takes space without the time for writing it.
   await inside('filler', 'echo mine > /data/first; fallocate -l 1800M /data/large')
-  await until('more space', async () => await inside('filler', 'fallocate -l 2100M /data/large && echo ok') === 'ok')
+  await until('more space', async () => (await inside('filler', 'fallocate -l 2100M /data/large && echo ok')) === 'ok')
   const fill = 'i=0; while fallocate -l 32M /data/$((i += 1)); do :; done; rm /data/1; cat /dev/zero > /data/rest'
   t.match(await inside('filler', `${fill}; cat /data/first`), /write error: No space left on device\nmine$/)
   t.match(await problemWith(/cannot grow/), { object: 'vm/volume.shop_files', cause: /its node keeps 2.0 GiB free/ })
@@ -90,7 +95,9 @@ t.test('the neighbour has kept running with its data and its space, and the log 
   const write = 'dd if=/dev/zero of=/data/more bs=1M count=40 conv=fsync 2> /dev/null'
   t.equal(await inside('db', `${write} && cat /starts /data/rows`), 'started\nfirst')
   t.match(await cluster.hivemind('volume', 'define', 'later'), /defined/)
-  const { item: { here } } = await cluster.living.client.call('role-show', { params: { name: 'hypervisor' } })
+  const {
+    item: { here }
+  } = await cluster.living.client.call('role-show', { params: { name: 'hypervisor' } })
   t.equal(here?.crashes, 0)
 })
 

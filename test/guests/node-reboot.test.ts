@@ -16,7 +16,11 @@ import { until } from '../support/fleet.ts'
 
 const HOME = '/var/lib/hivemind/roles/hypervisor'
 const PROGRAMS = [
-  '/usr/bin/qemu-system-x86_64', '/usr/bin/qemu-img', '/usr/bin/genisoimage', '/usr/share/qemu', '/usr/share/seabios',
+  '/usr/bin/qemu-system-x86_64',
+  '/usr/bin/qemu-img',
+  '/usr/bin/genisoimage',
+  '/usr/share/qemu',
+  '/usr/share/seabios',
   '/usr/lib/x86_64-linux-gnu/qemu'
 ]
 
@@ -32,14 +36,14 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true })
 })
 
-async function awaitGuest (): Promise<void> {
+async function awaitGuest(): Promise<void> {
   await until('the guest', async () => node.try('hivemind vm list').includes(' running '))
 }
 
 const pid = (): string => node.run('pidof qemu-system-x86_64')
 
 /** The files of the tarball, as docs/how-to/install.md describes it for systems without the Debian package. */
-function install (): void {
+function install(): void {
   const [programs, command] = [join(folder, 'package'), join(folder, 'hivemind')]
   assemble(programs)
   writeFileSync(command, '#!/bin/sh\nexec node /opt/bin/hivemind.cjs "$@"\n', { mode: 0o755 })
@@ -71,7 +75,8 @@ t.test('guests outlive a restart of all services', async t => {
 t.test('what guests wrote just before a reboot is there, and they run again', async t => {
   await until('the shell of the guest', async () => node.try(`cat ${HOME}/guests/*/console.log`).includes('# '))
   // While the disk is open, the text is only in the memory of the guest, which writes back after an hour.
-  const typed = 'echo 360000 > /proc/sys/vm/dirty_writeback_centisecs; ' +
+  const typed =
+    'echo 360000 > /proc/sys/vm/dirty_writeback_centisecs; ' +
     '(echo text-$((6 * 7)); echo written-$((6 * 7)) >&2; sleep 999) > /dev/vdb &'
   const isTyped = `grep -q written-42 ${HOME}/guests/*/console.log`
   // Without a terminal, only a signal ends the console.

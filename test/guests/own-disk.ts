@@ -10,7 +10,7 @@ import { runSystem } from '../support/cleanup.ts'
  *
  * @param rootPercent - what ext4 keeps for root; servers usually have 5
  */
-export async function initOnDisk ({ fleet }: AppHosts, size: string, rootPercent = 0): Promise<void> {
+export async function initOnDisk({ fleet }: AppHosts, size: string, rootPercent = 0): Promise<void> {
   const [disk, point] = [join(fleet.directory, 'disk'), join(fleet.directory, 'a')]
   mkdirSync(point)
   runSystem('truncate', '--size', size, disk)
@@ -20,17 +20,22 @@ export async function initOnDisk ({ fleet }: AppHosts, size: string, rootPercent
   await fleet.init('a')
 }
 
-export function freeMiBOf ({ fleet }: AppHosts): number {
+export function freeMiBOf({ fleet }: AppHosts): number {
   const { bavail, bsize } = statfsSync(join(fleet.directory, 'a'))
-  return Math.floor(bavail * bsize / 1_048_576)
+  return Math.floor((bavail * bsize) / 1_048_576)
 }
 
 /** Import BusyBox as the image `tools`. */
-export async function importTools (cluster: AppHosts): Promise<void> {
+export async function importTools(cluster: AppHosts): Promise<void> {
   const archive = join(cluster.fleet.directory, 'tools.tar')
-  writeFileSync(archive, dockerArchive({}, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-    { type: 'link', name: 'bin/sh', text: 'busybox' }
-  ]]))
+  writeFileSync(
+    archive,
+    dockerArchive({}, [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+        { type: 'link', name: 'bin/sh', text: 'busybox' }
+      ]
+    ])
+  )
   await cluster.hivemind('image', 'import', 'tools', archive)
 }

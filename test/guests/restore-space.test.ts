@@ -44,10 +44,12 @@ t.before(async () => {
   runSystem('fallocate', '--length', `${freeMiBOf(server) - 38 * GIB}M`, ballast)
   await server.type('role enable hypervisor')
   await importTools(server)
-  expectOk(await server.deploy('photos', {
-    services: { web: shellService('sleep 3600', { volumes: ['data:/data'] }) },
-    volumes: { data: { 'x-hivemind': { backup: 'daily' } } }
-  }))
+  expectOk(
+    await server.deploy('photos', {
+      services: { web: shellService('sleep 3600', { volumes: ['data:/data'] }) },
+      volumes: { data: { 'x-hivemind': { backup: 'daily' } } }
+    })
+  )
   await server.enableBackups()
 })
 
@@ -69,15 +71,21 @@ t.test('with 10 GiB, a warning says how much space to add, and then the restore 
   await inside('cp 1 /photo')
   await copyPhotos(104, 320)
   await server.type('app backup photos')
-  const { cause, remedy } = await until('the warning', async () =>
-    (await server.problemsOf('restore-lacks-space')).find(({ cause }) => /needs 23.\d GiB/.test(cause)), 120_000)
+  const { cause, remedy } = await until(
+    'the warning',
+    async () => (await server.problemsOf('restore-lacks-space')).find(({ cause }) => /needs 23.\d GiB/.test(cause)),
+    120_000
+  )
   t.comment(`${cause}. ${remedy}`)
   for (const line of [RESTORE, 'app restore photos --as copy'])
     t.match(await server.run(line.split(' ')), { code: 6, stderr: String(/needs \S+ GiB/.exec(cause)) })
 
   truncateSync(ballast, statSync(ballast).size - Number(/add (\d+) GiB/.exec(remedy)?.[1]) * 2 ** 30)
-  await until('the end of the warning', async () =>
-    (await server.problemsOf('restore-lacks-space')).length === 0, 120_000)
+  await until(
+    'the end of the warning',
+    async () => (await server.problemsOf('restore-lacks-space')).length === 0,
+    120_000
+  )
   await server.type(RESTORE)
   t.equal(await wholePhotos(), 320)
 })

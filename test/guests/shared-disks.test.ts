@@ -56,39 +56,47 @@ const freeMiB = (): number => freeMiBOf(cluster)
 
 const leaveOnlyFloor = (): unknown => runSystem('fallocate', '-l', `${freeMiB() - FLOOR_MIB}M`, pathOf('a/ballast'))
 
-function diskSizes (): readonly number[] {
+function diskSizes(): readonly number[] {
   const directory = pathOf('a/roles/hypervisor/disks/shared-disks')
-  return readdirSync(directory).map(name => statSync(join(directory, name)).size / MIB).sort()
+  return readdirSync(directory)
+    .map(name => statSync(join(directory, name)).size / MIB)
+    .sort()
 }
 
 const awaitDisks = async (sizes: readonly number[]): Promise<unknown> =>
   await until(`shared disks of [${sizes}] MiB`, async () => diskSizes().join() === sizes.join())
 
-async function apply (app: string, file: string, ...words: readonly string[]): Promise<void> {
+async function apply(app: string, file: string, ...words: readonly string[]): Promise<void> {
   writeFileSync(pathOf('compose.yaml'), `name: ${app}\n${file}`)
   expectOk(await cluster.apply(pathOf('compose.yaml'), ['--yes', ...words]))
 }
 
 /** The node notices by itself that the ballast is gone. */
-async function awaitRoom (): Promise<void> {
+async function awaitRoom(): Promise<void> {
   writeFileSync(pathOf('next.yaml'), `name: next\n${PAIR}`)
   await until('room for one more', async () => (await cluster.run(['plan', '-f', pathOf('next.yaml')])).code === 0)
 }
 
 /** Run a line in each replica whose name has a prefix. This uses runc, so that it also works without the agent. */
-async function inside (prefix: string, line: string, count = Infinity): Promise<readonly string[]> {
+async function inside(prefix: string, line: string, count = Infinity): Promise<readonly string[]> {
   const bundles = cluster.containers().filter(bundle =>
-    commandLineOf(Number(readFileSync(join(bundle, 'conmon.pid'), 'utf8'))).join(' ').includes(`--name=${prefix}`))
-  return await Promise.all(bundles.slice(0, count).map(async bundle => {
-    const words = ['--root', join(bundle, 'runc'), 'exec', 'guest', 'sh', '-c', `exec 2>&1; ${line}`]
-    return (await runProgram('runc', words)).stdout.trim()
-  }))
+    commandLineOf(Number(readFileSync(join(bundle, 'conmon.pid'), 'utf8')))
+      .join(' ')
+      .includes(`--name=${prefix}`)
+  )
+  return await Promise.all(
+    bundles.slice(0, count).map(async bundle => {
+      const words = ['--root', join(bundle, 'runc'), 'exec', 'guest', 'sh', '-c', `exec 2>&1; ${line}`]
+      return (await runProgram('runc', words)).stdout.trim()
+    })
+  )
 }
 
 /** Wait for a problem, and type the restart that it advises. */
-async function followAdvice (cause: RegExp): Promise<void> {
+async function followAdvice(cause: RegExp): Promise<void> {
   const problem = await until(`a problem with ${cause}`, async () =>
-    (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause)))
+    (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
+  )
   const [command = ''] = /app restart \S+ \S+/.exec(`${problem.cause} ${problem.remedy}`) ?? []
   await cluster.hivemind(...command.split(' '))
 }
@@ -138,8 +146,10 @@ t.test('a disk grows with its files, and restarts no other application', async t
   await awaitRoom()
   await apply('blog', PAIR)
   await inside('blog.web', 'echo kept > /mine; fallocate -l 859M /large || :').catch(() => {}) // Growth may restart it.
-  await until('more space for both', async () =>
-    (await inside('blog', '[ $(stat -fc %b /) -gt 400000 ] && echo grown')).join() === 'grown,grown')
+  await until(
+    'more space for both',
+    async () => (await inside('blog', '[ $(stat -fc %b /) -gt 400000 ] && echo grown')).join() === 'grown,grown'
+  )
   t.strictSame(diskSizes(), [1_024, 2_048])
   t.strictSame(await inside('blog.web', 'cat /mine'), ['kept'])
   t.strictSame(await inside('shop', 'cat /starts'), Array(3).fill('started'))
@@ -157,7 +167,9 @@ t.test('a grown disk that a neighbour keeps is a problem, whose remedy frees it'
 t.test('the previews of a deployer share one disk, which does not grow and is not that of production', async t => {
   await awaitRoom()
   const body = { on: true, listen: `${cluster.network.ip('a')}:7443` }
-  const { item: { url, pin } } = await cluster.living.client.call('https-set', { body })
+  const {
+    item: { url, pin }
+  } = await cluster.living.client.call('https-set', { body })
   const scope = ['--permission', 'deployer', '--apps', 'pr-*', '--grant', 'images']
   const token = await cluster.hivemind('access-token', 'create', 'ci', ...scope)
   const env = { HOME: pathOf('runner'), HIVEMIND_TOKEN: token.trim() }

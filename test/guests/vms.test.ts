@@ -29,11 +29,13 @@ t.teardown(async () => {
 })
 
 /** Ping a guest five times a second until the returned function is called. @returns how many pings were lost */
-function ping (host: string, address: string): () => Promise<{ readonly sent: number, readonly lost: number }> {
+function ping(host: string, address: string): () => Promise<{ readonly sent: number; readonly lost: number }> {
   const [command = '', ...rest] = [...network.prefix(host), 'ping', '-i', '0.2', address]
   const child = spawn(command, rest, { stdio: ['ignore', 'pipe', 'ignore'] })
   let out = ''
-  child.stdout.on('data', chunk => { out += String(chunk) })
+  child.stdout.on('data', chunk => {
+    out += String(chunk)
+  })
   return async () => {
     child.kill('SIGINT')
     await new Promise(resolve => child.once('close', resolve))
@@ -121,7 +123,8 @@ t.test('containers of an encrypted network find each other, and a route and a po
   const box = ['--driver', 'container', '--image', 'box', '--memory', '64M', '--network', 'shop']
   for (const name of ['shop-1', 'shop-2'])
     await hivemind('vm', 'define', name, ...box, '--hint', 'a', '--alias', 'pool', '--service', 'shop:80')
-  const relay = 'until /bin/busybox wget -O /srv/index.html http://pool/; do /bin/busybox sleep 0.2; done; ' +
+  const relay =
+    'until /bin/busybox wget -O /srv/index.html http://pool/; do /bin/busybox sleep 0.2; done; ' +
     'exec /bin/busybox httpd -f -h /srv'
   const command = JSON.stringify(['/bin/busybox', 'sh', '-c', relay])
   await hivemind('vm', 'define', 'shop-relay', ...box, '--hint', 'c', '--publish', '8080:80', '--command', command)
@@ -129,10 +132,16 @@ t.test('containers of an encrypted network find each other, and a route and a po
   t.match(await cluster.answer('b', `${network.ip('c')}:8080`, /hello/), /hello from a container/)
 
   const balancer = `${network.ip('c')}:8088`
-  const instances = async (...nodes: readonly string[]) => await until(`instances on ${nodes}`, async () => {
-    const { item } = JSON.parse((await fleet.run('c', ['route', 'test', 'http://shop.test/', '-o', 'json'])).stdout)
-    return (item.instances ?? []).map(({ node }: { node: string }) => node).sort().join() === nodes.join()
-  })
+  const instances = async (...nodes: readonly string[]) =>
+    await until(`instances on ${nodes}`, async () => {
+      const { item } = JSON.parse((await fleet.run('c', ['route', 'test', 'http://shop.test/', '-o', 'json'])).stdout)
+      return (
+        (item.instances ?? [])
+          .map(({ node }: { node: string }) => node)
+          .sort()
+          .join() === nodes.join()
+      )
+    })
   await instances('a', 'a')
   await cluster.answer('b', balancer, /hello/)
   await hivemind('vm', 'stop', 'shop-1')
@@ -154,7 +163,8 @@ t.test('containers of an encrypted network find each other, and a route and a po
 
 t.test('a volume keeps its files through a new installation, a move, an export and an import', async t => {
   // Each start leaves a mark in the volume, and one in the files of the container.
-  const script = 'echo -n " v" >> /srv/index.html; echo -n r >> /root; cat /root >> /srv/index.html; ' +
+  const script =
+    'echo -n " v" >> /srv/index.html; echo -n r >> /root; cat /root >> /srv/index.html; ' +
     'exec /bin/busybox httpd -f -h /srv'
   const marks = async (name: string): Promise<string> =>
     (await cluster.answer('a', (await cluster.guest(name)).address, /hello/)).replace('hello from a container ', '')
@@ -209,7 +219,10 @@ t.test('settings of both roles change one at a time, as the manual shows', async
 })
 
 t.test('a disk that has its data in a file of the next node does not arrive there', async t => {
-  const { id, metadata: { node } } = await fleet.agent('a').client.vms.get('twin')
+  const {
+    id,
+    metadata: { node }
+  } = await fleet.agent('a').client.vms.get('twin')
   const next = HOSTS.find(host => host !== node) ?? ''
   const marker = join(fleet.agent(next).dataDir, 'marker')
   const disk = join(fleet.agent(node).dataDir, 'roles/hypervisor/disks', id, 'root.qcow2')

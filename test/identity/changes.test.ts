@@ -25,8 +25,9 @@ const cluster = new AppHosts(cleanup)
 const site = new Site(cluster)
 let expected: readonly Page[] = []
 
-const nodes = async (): Promise<readonly string[]> =>
-  [...new Set((await cluster.status('site')).replicas.map(({ node }) => node))]
+const nodes = async (): Promise<readonly string[]> => [
+  ...new Set((await cluster.status('site')).replicas.map(({ node }) => node))
+]
 
 t.before(async () => {
   await cluster.fleet.init('a')

@@ -18,16 +18,20 @@ export class Site {
   /** The command line to use; by default today's. */
   program: string | undefined
 
-  constructor (cluster: AppHosts) { this.#cluster = cluster }
+  constructor(cluster: AppHosts) {
+    this.#cluster = cluster
+  }
 
-  #pathOf (name: string): string { return join(this.#cluster.fleet.directory, name) }
+  #pathOf(name: string): string {
+    return join(this.#cluster.fleet.directory, name)
+  }
 
-  async type (words: readonly string[], last: readonly string[] = []): Promise<string> {
+  async type(words: readonly string[], last: readonly string[] = []): Promise<string> {
     const options = ['--data-dir', this.#cluster.living.dataDir, '--timeout', '120s']
     return expectOk(await run([...words, ...options, ...last], this.program)).stdout
   }
 
-  async deploy (): Promise<void> {
+  async deploy(): Promise<void> {
     cpSync(join(import.meta.dirname, 'project'), this.#pathOf('project'), { recursive: true })
     writeServersImage(this.#pathOf('servers.tar'))
     buildImage('nginx', this.#pathOf('nginx.tar'))
@@ -36,12 +40,12 @@ export class Site {
     await this.apply('1')
   }
 
-  async apply (version: string): Promise<string> {
+  async apply(version: string): Promise<string> {
     writeFileSync(this.#pathOf('project/.env'), `VERSION=${version}\n`)
     return await this.type(['apply', '-f', this.#pathOf('project/compose.yaml'), '--yes', ...WAIT])
   }
 
-  async enableBackups (): Promise<void> {
+  async enableBackups(): Promise<void> {
     const { recoveryKey } = JSON.parse(await this.type(['secret', 'rotate', '-o', 'json'])).item
     writeFileSync(this.#pathOf('key'), recoveryKey, { mode: 0o600 })
     mkdirSync(this.#pathOf('repository'))
@@ -49,24 +53,37 @@ export class Site {
   }
 
   /** Scale both servers to 0, and back once their replicas are gone. */
-  async pause (): Promise<void> {
+  async pause(): Promise<void> {
     await this.type(['app', 'scale', 'site', 'php=0', 'queue=0', ...WAIT])
-    await until('the end of the servers', async () => {
-      const { replicas } = await this.#cluster.status('site')
-      return replicas.every(({ service }) => service !== 'php' && service !== 'queue')
-    }, WAIT_MS)
+    await until(
+      'the end of the servers',
+      async () => {
+        const { replicas } = await this.#cluster.status('site')
+        return replicas.every(({ service }) => service !== 'php' && service !== 'queue')
+      },
+      WAIT_MS
+    )
     await this.type(['app', 'scale', 'site', 'php=1', 'queue=1', ...WAIT])
   }
 
   /** The page through each of the two nginx, as soon as they serve. */
-  async pages (balancer = 'a'): Promise<readonly Page[]> {
-    return await Promise.all(['sidecar.test', 'proxy.test'].map(async host => await until(host, async () => {
-      const { status, body } = await get(this.#cluster.network.ip(balancer), host)
-      return status === 200 ? JSON.parse(body) as Page : undefined
-    }, WAIT_MS)))
+  async pages(balancer = 'a'): Promise<readonly Page[]> {
+    return await Promise.all(
+      ['sidecar.test', 'proxy.test'].map(
+        async host =>
+          await until(
+            host,
+            async () => {
+              const { status, body } = await get(this.#cluster.network.ip(balancer), host)
+              return status === 200 ? (JSON.parse(body) as Page) : undefined
+            },
+            WAIT_MS
+          )
+      )
+    )
   }
 
-  async #inQueue (app: string, script: string): Promise<string> {
+  async #inQueue(app: string, script: string): Promise<string> {
     const exec = async (text: string): Promise<string> =>
       await this.type(['app', 'exec', app, 'queue'], ['--', 'sh', '-ec', text])
     await until('RabbitMQ', async () => await exec('netstat -ltn | grep :5672'), WAIT_MS)
@@ -74,13 +91,16 @@ export class Site {
   }
 
   /** Put a persistent message into a durable queue of the same name, for each name. */
-  async publish (...names: readonly string[]): Promise<void> {
-    await this.#inQueue('site', `for name in ${names.join(' ')}; do
-      amqp-declare-queue --durable --queue $name; amqp-publish --persistent --routing-key $name --body $name; done`)
+  async publish(...names: readonly string[]): Promise<void> {
+    await this.#inQueue(
+      'site',
+      `for name in ${names.join(' ')}; do
+      amqp-declare-queue --durable --queue $name; amqp-publish --persistent --routing-key $name --body $name; done`
+    )
   }
 
   /** @throws if the queue is missing or empty */
-  async receive (name: string, app = 'site'): Promise<string> {
+  async receive(name: string, app = 'site'): Promise<string> {
     return await this.#inQueue(app, `amqp-get --queue ${name}`)
   }
 }

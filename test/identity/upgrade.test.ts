@@ -13,7 +13,9 @@ import { fetchServers } from './servers-image.ts'
 import { type Page, Site, WAIT } from './site.ts'
 
 const old = oldRelease(RELEASES['0.1.4'])
-const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'apt-get') ||
+const skip =
+  appsUnavailable() ||
+  unavailable('restic', 'mkfs.btrfs', 'apt-get') ||
   (old === null && 'the history does not have release 0.1.4')
 if (skip !== false) {
   t.pass('', { skip })
@@ -29,7 +31,7 @@ const site = new Site(cluster)
 let first: readonly Page[] = []
 const updated = (): readonly Page[] => first.map(page => ({ ...page, version: '2' }))
 
-async function backUp (): Promise<string> {
+async function backUp(): Promise<string> {
   await site.type(['app', 'backup', 'site'])
   return await site.type(['backup', 'list', 'site', '-o', 'json'])
 }

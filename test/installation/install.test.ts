@@ -41,15 +41,19 @@ t.test('an older Node gets one line that says what is needed', { skip: withoutOl
   t.match(stderr, /^error .* needs Node\.js 24 or newer; this is v.* Install it from .*\n$/)
 })
 
-t.test('npm ci with an older Node does not warn about the packages of the checkout', { skip: withoutOldNode }, async t => {
-  const cwd = machine.newFolder('checkout')
-  const manifests = ['package.json', 'package-lock.json', ...globSync('packages/*/*/package.json', { cwd: ROOT })]
-  for (const path of manifests) cpSync(join(ROOT, path), join(cwd, path))
-  const words = [join(machine.folder, 'bin/npm'), 'ci', '--dry-run', '--offline', '--ignore-scripts', '--no-audit']
-  const { code, stderr } = await machine.run(oldNode ?? '', words, { cwd })
-  t.equal(code, 0, stderr)
-  t.notMatch(stderr, /Unsupported engine \{\n.*@hivemind/)
-})
+t.test(
+  'npm ci with an older Node does not warn about the packages of the checkout',
+  { skip: withoutOldNode },
+  async t => {
+    const cwd = machine.newFolder('checkout')
+    const manifests = ['package.json', 'package-lock.json', ...globSync('packages/*/*/package.json', { cwd: ROOT })]
+    for (const path of manifests) cpSync(join(ROOT, path), join(cwd, path))
+    const words = [join(machine.folder, 'bin/npm'), 'ci', '--dry-run', '--offline', '--ignore-scripts', '--no-audit']
+    const { code, stderr } = await machine.run(oldNode ?? '', words, { cwd })
+    t.equal(code, 0, stderr)
+    t.notMatch(stderr, /Unsupported engine \{\n.*@hivemind/)
+  }
+)
 
 t.test('a new role installs, passes its tests and has types, although no registry has the SDK', async t => {
   const cwd = machine.newFolder('developed')
@@ -67,13 +71,18 @@ t.test('programs and roles get the client and the SDK with their types', async t
   await machine.install(cwd, [tarball('hivemind-api'), tarball('hivemind-role')])
   const hivemind = join(machine.folder, 'tarball/node_modules/.bin/hivemind')
   expectOk(await machine.run(hivemind, ['role', 'scaffold', 'pages', '--dir', join(cwd, 'pages')], { cwd }))
-  writeFileSync(join(cwd, 'program.mts'), `import { connect } from '@hivemind/api'
+  writeFileSync(
+    join(cwd, 'program.mts'),
+    `import { connect } from '@hivemind/api'
 const client = connect({ addr: 'unix:///run/agent.sock' })
 export const index: number = (await client.log.append({ type: 'deploy.done', payload: { version: 42 } })).index
 // @ts-expect-error: the type of an event is a text
 await client.log.append({ type: 42 })
-`)
-  const options = '--noEmit --strict --target esnext --module nodenext --allowImportingTsExtensions --types node'.split(' ')
+`
+  )
+  const options = '--noEmit --strict --target esnext --module nodenext --allowImportingTsExtensions --types node'.split(
+    ' '
+  )
   const types = ['--typeRoots', join(ROOT, 'node_modules/@types')]
   const files = ['program.mts', 'pages/index.ts', 'pages/index.test.ts']
   const tsc = join(ROOT, 'node_modules/typescript/bin/tsc')

@@ -13,14 +13,17 @@ const PREINST = readFileSync(join(import.meta.dirname, '../../packaging/debian/p
 const POSTRM = '#!/bin/sh\n[ -z "$INTERRUPT" ] || kill -KILL $PPID\n'
 const skip = unavailable('dpkg', 'dpkg-deb')
 
-function systemWithRelease1 (t: Test) {
+function systemWithRelease1(t: Test) {
   const root = t.testdir({ run: {}, var: { lib: { dpkg: { updates: {}, status: '' } } } })
   const unpack = (version: string, env = {}): void => {
     const tree = join(root, version)
     const control = `Package: hivemind\nVersion: ${version}\nArchitecture: all\nMaintainer: test\nDescription: test\n`
     for (const [name, text] of Object.entries({
-      'DEBIAN/control': control, 'DEBIAN/preinst': PREINST, 'DEBIAN/postrm': POSTRM,
-      'usr/lib/hivemind/main': version, [`usr/lib/hivemind/chunk-${version}`]: version
+      'DEBIAN/control': control,
+      'DEBIAN/preinst': PREINST,
+      'DEBIAN/postrm': POSTRM,
+      'usr/lib/hivemind/main': version,
+      [`usr/lib/hivemind/chunk-${version}`]: version
     })) {
       mkdirSync(dirname(join(tree, name)), { recursive: true })
       writeFileSync(join(tree, name), text, { mode: 0o755 })

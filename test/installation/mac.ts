@@ -14,14 +14,17 @@ import type { CommandResult } from '../support/fleet.ts'
 /** Root would otherwise look for an agent in /var/lib/hivemind of this machine. */
 const HIDE_LINUX = 'mount -t tmpfs none /var/lib && mount -t tmpfs none /proc && exec env -i "$@"'
 
-interface Running { readonly child: ChildProcess, readonly ended: Promise<CommandResult> }
+interface Running {
+  readonly child: ChildProcess
+  readonly ended: Promise<CommandResult>
+}
 
 export class SiteWithMac extends Site {
   /** Another name of the file that `open` was given. */
   readonly opened = join(this.home, 'opened.html')
   readonly #preload = join(this.home, 'darwin.cjs')
 
-  constructor (trusted: string) {
+  constructor(trusted: string) {
     super(trusted)
     writeFileSync(this.#preload, "Object.defineProperty(process, 'platform', { value: 'darwin' })\n")
     // Without /proc, Node knows its own path only if it is started by that path.
@@ -30,38 +33,42 @@ export class SiteWithMac extends Site {
     symlinkSync(realpathSync(findProgram('npm') ?? 'npm'), join(this.home, 'npm'))
   }
 
-  async run (...words: readonly string[]): Promise<CommandResult> {
+  async run(...words: readonly string[]): Promise<CommandResult> {
     const { child, ended } = this.#start(this.#onMac(words))
     child.stdin?.end()
     return await ended
   }
 
-  startInTerminal (...words: readonly string[]): Running {
+  startInTerminal(...words: readonly string[]): Running {
     const line = `stty cols 120; exec ${quoted(...this.#onMac(words))}`
     return this.#start(['script', '--quiet', '--return', '--command', line, '/dev/null'])
   }
 
-  override async hivemind (words: readonly string[]): Promise<CommandResult> {
+  override async hivemind(words: readonly string[]): Promise<CommandResult> {
     return await this.run('hivemind', '--timeout', '60s', ...words)
   }
 
-  #addProgram (name: string, script: string): void {
+  #addProgram(name: string, script: string): void {
     writeFileSync(join(this.home, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   }
 
-  #onMac (words: readonly string[]): string[] {
+  #onMac(words: readonly string[]): string[] {
     const { home } = this
     const variables = [
-      `HOME=${home}`, `PATH=${home}:${home}/bin`, `TMPDIR=${tmpdir()}`, 'TERM=xterm',
+      `HOME=${home}`,
+      `PATH=${home}:${home}/bin`,
+      `TMPDIR=${tmpdir()}`,
+      'TERM=xterm',
       `NODE_OPTIONS=--no-addons --require ${this.#preload}`
     ]
     return ['unshare', '--mount', 'sh', '-c', HIDE_LINUX, 'sh', ...variables, ...words]
   }
 
-  #start ([program = '', ...words]: readonly string[]): Running {
+  #start([program = '', ...words]: readonly string[]): Running {
     const { promise: ended, resolve } = Promise.withResolvers<CommandResult>()
-    const child = execFile(program, words, { cwd: this.home },
-      (_error, stdout, stderr) => resolve({ code: child.exitCode, stdout, stderr }))
+    const child = execFile(program, words, { cwd: this.home }, (_error, stdout, stderr) =>
+      resolve({ code: child.exitCode, stdout, stderr })
+    )
     return { child, ended }
   }
 }

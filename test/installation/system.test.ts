@@ -139,7 +139,7 @@ t.test('one signal stops the agent cleanly, and managed processes survive it', a
 t.test('a killed agent is started again', async t => {
   const [pid, sleeper] = [mainPid(), sleeperPid()]
   container.run(`kill -9 ${pid}`)
-  await until('the agent', async () => mainPid() !== pid && await isActive() && await isHealthy())
+  await until('the agent', async () => mainPid() !== pid && (await isActive()) && (await isHealthy()))
   t.equal(sleeperPid(), sleeper)
 })
 

@@ -6,11 +6,15 @@ import type { Test } from 'tap'
 import { container } from '../../packages/roles/hypervisor/src/hypervisor/drivers/container/driver.ts'
 import { readRun } from '../../packages/roles/hypervisor/src/hypervisor/drivers/container/run-record.ts'
 import {
-  begin, ContainerNode, ended, shell, until
+  begin,
+  ContainerNode,
+  ended,
+  shell,
+  until
 } from '../../packages/roles/hypervisor/test/support/container-node.ts'
 import { CACHED } from '../support/container.ts'
 
-export async function checkSystemdGuest (t: Test): Promise<void> {
+export async function checkSystemdGuest(t: Test): Promise<void> {
   const skip = await container.problem()
   if (skip !== null) return void t.pass('', { skip })
   const left = ['var/cache', 'var/lib/apt', 'usr/share'].map(path => `--exclude=./${path}/*`)

@@ -13,12 +13,14 @@ const START = `sleep infinity > /dev/null 2>&1 &
     mount -o remount,bind,rw $root; mkdir -p $root${GROUP}; echo $! > $root${GROUP}/cgroup.procs
   done; echo $!`
 const CHANGES = [
-  'systemctl daemon-reload', 'systemctl daemon-reexec',
-  'systemd-run -u quota -p CPUQuota=50% -p DevicePolicy=closed sleep infinity', 'systemctl stop quota',
+  'systemctl daemon-reload',
+  'systemctl daemon-reexec',
+  'systemd-run -u quota -p CPUQuota=50% -p DevicePolicy=closed sleep infinity',
+  'systemctl stop quota',
   'systemctl daemon-reload'
 ]
 
-export async function checkLimits (t: Test): Promise<void> {
+export async function checkLimits(t: Test): Promise<void> {
   if (isVersion2()) return void t.pass('', { skip: 'needs version 1 of control groups' })
   const machine = new Container(CACHED, [`--bind-ro=${ROOT}`, `--bind-ro=${process.execPath}:/usr/bin/node`])
   t.teardown(async () => await machine.remove())

@@ -19,24 +19,15 @@ const KEYS = [
   'é',
   'a'
 ]
-const STRINGS = [
-  '\ud83d',
-  'a\ude00',
-  '😀',
-  '\u0000',
-  '\u2028',
-  '\ufeff',
-  `\ufeff${'x'.repeat(80)}`,
-  '"\\',
-  '__proto__'
-]
+const STRINGS = ['\ud83d', 'a\ude00', '😀', '\u0000', '\u2028', '\ufeff', `\ufeff${'x'.repeat(80)}`, '"\\', '__proto__']
 const NUMBERS = ['0', '-0', '-1', '0.1', '1e-7', '4294967296', '-2147483649', '9007199254740991', '1e+21', '5e-324']
 
 /** An object that has so many levels, with its own. */
 export const nested = (levels: number): string => `{"a":${'['.repeat(levels - 1)}1${']'.repeat(levels - 1)}}`
 
 const objectOf = (value: fc.Arbitrary<string>): fc.Arbitrary<string> =>
-  fc.uniqueArray(fc.tuple(fc.constantFrom(...KEYS), value), { maxLength: 3, selector: ([key]) => key })
+  fc
+    .uniqueArray(fc.tuple(fc.constantFrom(...KEYS), value), { maxLength: 3, selector: ([key]) => key })
     .map(fields => `{${fields.map(([key, text]) => `${JSON.stringify(key)}:${text}`).join()}}`)
 
 const { value } = fc.letrec<{ value: string }>(tie => ({
@@ -50,7 +41,8 @@ const { value } = fc.letrec<{ value: string }>(tie => ({
 }))
 
 export const awkwardObject: fc.Arbitrary<string> = fc.oneof(
-  { arbitrary: objectOf(value), weight: 9 }, { arbitrary: fc.constantFrom(7, 8, 9, 20).map(nested), weight: 1 }
+  { arbitrary: objectOf(value), weight: 9 },
+  { arbitrary: fc.constantFrom(7, 8, 9, 20).map(nested), weight: 1 }
 )
 
 /** The value as it must come back: `-0` may become `0`. */

@@ -26,19 +26,19 @@ t.teardown(async () => {
   cleanup.run()
 })
 
-async function retainedMb (name: string): Promise<number> {
+async function retainedMb(name: string): Promise<number> {
   const { retainedBytes, bufferBytes } = await until(`the probe of ${name}`, () => heaps.of(fleet.agent(name).pid))
   return (retainedBytes + bufferBytes) / 1e6
 }
 
 /** Each begins at another entry, so that they share no page. */
-function openStalledStream (from: number): void {
+function openStalledStream(from: number): void {
   const socket = dial(join(fleet.agent('a').dataDir, 'agent.sock')).on('error', () => {})
   socket.write(`GET /v1/log/follow?from=${from} HTTP/1.1\r\nhost: agent\r\n\r\n`)
   sockets.push(socket)
 }
 
-async function eventCountOf (name: string): Promise<number> {
+async function eventCountOf(name: string): Promise<number> {
   return Number((await fleet.agent(name).client.call('state-export')).item.state['eventCount'])
 }
 
@@ -52,31 +52,38 @@ t.test('agents stay small during and after 500 events of 1 MiB, and a new voter 
   for (const name of names) before.set(name, await eventCountOf(name).then(() => retainedMb(name)))
   const expectSmall = async (when: string, nodes = names): Promise<void> => {
     const grown: number[] = []
-    for (const name of nodes) grown.push(Math.round(await retainedMb(name) - (before.get(name) ?? before.get('b')!)))
+    for (const name of nodes) grown.push(Math.round((await retainedMb(name)) - (before.get(name) ?? before.get('b')!)))
     t.ok(Math.max(...grown) <= GROWTH_MB_MAX, `${when}, ${nodes.join()} have grown by ${grown.join()} MB`)
   }
 
   const { client } = fleet.agent('d')
   let sent = 0
-  const appending = Promise.all(Array.from({ length: IN_FLIGHT }, async () => {
-    while (sent++ < EVENTS) {
-      const { index } = await client.log.append({ type: TYPE, payload }, { deadlineMs: 120_000, whileDegraded: 'wait' })
-      if (sockets.length < STREAMS) openStalledStream(index)
-    }
-  }))
+  const appending = Promise.all(
+    Array.from({ length: IN_FLIGHT }, async () => {
+      while (sent++ < EVENTS) {
+        const { index } = await client.log.append(
+          { type: TYPE, payload },
+          { deadlineMs: 120_000, whileDegraded: 'wait' }
+        )
+        if (sockets.length < STREAMS) openStalledStream(index)
+      }
+    })
+  )
   for (let count = 110; count < EVENTS; count += 110) {
     await until(`${count} events`, () => sent >= count, 600_000)
     await expectSmall(`after ${count} events`)
   }
   await appending
   await expectSmall('at the end')
-  const tail = expectOk(await fleet.run('d', ['log', 'tail', '-n', '12', '-o', 'ndjson'])).stdout.trim().split('\n')
+  const tail = expectOk(await fleet.run('d', ['log', 'tail', '-n', '12', '-o', 'ndjson']))
+    .stdout.trim()
+    .split('\n')
   t.equal(tail.length, 12, 'log tail reads as many pages as it needs')
 
   for (const name of names) {
     await fleet.kill(name)
     await heaps.probing(() => fleet.start(name))
-    await until(`all events on ${name}`, async () => await eventCountOf(name) === EVENTS)
+    await until(`all events on ${name}`, async () => (await eventCountOf(name)) === EVENTS)
   }
   await expectSmall('after a restart')
 

@@ -15,11 +15,11 @@ const MIB = 1024 * 1024
 const skip = imagesUnavailable('ext4')
 
 /** Another file takes all but 70 MiB of each voter's disk, and can be deleted. */
-async function startCluster (t: Test, voters: number) {
+async function startCluster(t: Test, voters: number) {
   const cleanup = new Cleanup()
   const disks = new Map([...'abc'.slice(0, voters)].map(name => [name, new Image(cleanup, 'ext4', 160)]))
   const deletions = [...disks.values()].map(disk => disk.fill(70 * MIB))
-  const fleet = new Fleet({}, name => disks.has(name) ? { dataDir: join(disks.get(name)!.path, name) } : {})
+  const fleet = new Fleet({}, name => (disks.has(name) ? { dataDir: join(disks.get(name)!.path, name) } : {}))
   t.teardown(async () => {
     await fleet.stop()
     cleanup.run()
@@ -29,13 +29,18 @@ async function startCluster (t: Test, voters: number) {
 }
 
 /** @returns how many events were acknowledged, and the errors of the producers */
-async function flood ({ client }: Agent): Promise<{ count: number, codes: string[] }> {
+async function flood({ client }: Agent): Promise<{ count: number; codes: string[] }> {
   let count = 0
-  const codes = await Promise.all(Array.from({ length: 8 }, async () => {
-    try {
-      for (;; count++) await client.log.append({ type: 'flood', payload: 'x'.repeat(500_000) }, { deadlineMs: 60_000 })
-    } catch (error) { return (error as HivemindError).code }
-  }))
+  const codes = await Promise.all(
+    Array.from({ length: 8 }, async () => {
+      try {
+        for (; ; count++)
+          await client.log.append({ type: 'flood', payload: 'x'.repeat(500_000) }, { deadlineMs: 60_000 })
+      } catch (error) {
+        return (error as HivemindError).code
+      }
+    })
+  )
   return { count, codes: [...new Set(codes)] }
 }
 

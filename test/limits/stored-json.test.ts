@@ -13,8 +13,16 @@ import { expectOk, Fleet, run, until } from '../support/fleet.ts'
 import { awkwardObject, nested, storedForm } from './awkward-json.ts'
 
 const EXAMPLES = [
-  '{"constructor":"a","toJSON":"b"}', '{"a":{"constructor":null,"toJSON":{"then":-0}}}', '{"__proto__":{"a":1}}',
-  '{"a":{"__proto__":1}}', '{"cut":"\\ud83d"}', nested(8), nested(9), nested(64), nested(65), nested(200)
+  '{"constructor":"a","toJSON":"b"}',
+  '{"a":{"constructor":null,"toJSON":{"then":-0}}}',
+  '{"__proto__":{"a":1}}',
+  '{"a":{"__proto__":1}}',
+  '{"cut":"\\ud83d"}',
+  nested(8),
+  nested(9),
+  nested(64),
+  nested(65),
+  nested(200)
 ]
 const VALUES = [...EXAMPLES, ...fc.sample(awkwardObject, { seed: Number(process.env['SEED'] ?? 7), numRuns: 40 })]
 
@@ -43,20 +51,22 @@ t.teardown(() => fleet.stop())
 type Answer = ReturnType<typeof JSON.parse>
 
 /** Bodies are sent as text, so that no client refuses or changes them first. */
-function call (node: string, method: string, path: string, body?: string) {
+function call(node: string, method: string, path: string, body?: string) {
   const socketPath = join(fleet.agent(node).dataDir, 'agent.sock')
   const headers = body === undefined ? {} : { 'content-type': 'application/json' }
-  return new Promise<{ status: number, answer: Answer }>((resolve, reject) => {
+  return new Promise<{ status: number; answer: Answer }>((resolve, reject) => {
     request({ socketPath, method, path, headers, agent: false }, response => {
       json(response).then(answer => resolve({ status: response.statusCode ?? 0, answer }), reject)
-    }).on('error', reject).end(body)
+    })
+      .on('error', reject)
+      .end(body)
   })
 }
 
 const read = async (node: string, path: string) => (await call(node, 'GET', path)).answer
 const payloadAt = async (node: string, index: number) => (await read(node, `/v1/log/${index}`)).item.payload
 
-function roleAt (name: string): string {
+function roleAt(name: string): string {
   const source = join(fleet.directory, name)
   mkdirSync(source)
   writeFileSync(join(source, 'index.ts'), roleText(name))
@@ -67,7 +77,7 @@ function roleAt (name: string): string {
 type Reader = (node: string) => Promise<unknown>
 
 /** @returns null if it was refused, which must not write an entry */
-async function post (path: string, body: string, reader: (answer: Answer) => Reader): Promise<Reader | null> {
+async function post(path: string, body: string, reader: (answer: Answer) => Reader): Promise<Reader | null> {
   const { status, answer } = await call('a', 'POST', path, body)
   if (status < 300) return reader(answer)
   if (status >= 500 || answer.changed !== 'no') throw new Error(`${body}: ${JSON.stringify(answer)}`)
@@ -77,7 +87,7 @@ async function post (path: string, body: string, reader: (answer: Answer) => Rea
 const rowOf = async (node: string, task: string) => (await read(node, `/v1/tasks/${task}`)).item.ledger[0]
 
 /** @returns the row of the ledger once the task has ended */
-async function act (id: string, action: string, text: string) {
+async function act(id: string, action: string, text: string) {
   await fleet.agent('a').client.call('task-add', { body: { id, role: 'echo', action, input: { text } } })
   return await until(`task ${id} to end`, async () => {
     const row = await rowOf('a', id)
@@ -86,71 +96,70 @@ async function act (id: string, action: string, text: string) {
 }
 
 /** Each place has the number of levels that it must accept. */
-const PLACES: Record<string, readonly [levels: number, write: (text: string, id: string) => Promise<Reader | null>]> =
-  {
-    'definition': [
-      8,
-      (text, id) =>
-        post(
-          '/v1/resources',
-          `{"id":"${id}","kind":"note","name":"${id}","definition":${text}}`,
-          () => async node => (await read(node, `/v1/resources/${id}`)).item.definition
-        )
-    ],
-    'task input': [
-      8,
-      (text, id) =>
-        post(
-          '/v1/tasks',
-          `{"id":"${id}","role":"echo","action":"take","input":${text}}`,
-          () => async node => (await read(node, `/v1/tasks/${id}`)).item.input
-        )
-    ],
-    'cron input': [
-      8,
-      (text, id) =>
-        post(
-          '/v1/cron',
-          `{"name":"${id}","schedule":"@yearly","task":{"role":"echo","action":"take","input":${text}}}`,
-          () => async node => (await read(node, `/v1/cron/${id}`)).item.task.input
-        )
-    ],
-    'event': [
-      64,
-      text =>
-        post(
-          '/v1/log',
-          `{"events":[{"type":"odd","payload":${text}}]}`,
-          ({ items: [{ index }] }) =>
-            node =>
-              payloadAt(node, index)
-        )
-    ],
-    'task result': [
-      8,
-      async (text, id) =>
-        (await act(id, 'give', text)).state === 'done' ? async node => (await rowOf(node, id)).result : null
-    ],
-    "role's event": [
-      64,
-      async (text, id) => {
-        const { result } = await act(id, 'append', text)
-        if (typeof result === 'number') return node => payloadAt(node, result)
-        if (result?.changed !== 'no') throw new Error(`${text}: ${JSON.stringify(result)}`)
-        return null
-      }
-    ],
-    // Each needs a role of its own, whose code the agent starts, so only the first values are tried.
-    'setting': [
-      7,
-      (text, id) =>
-        post(
-          '/v1/roles',
-          `{"source":{"type":"path","at":"${roleAt(id)}"},"selector":"never=yes","config":{"value":${text}}}`,
-          () => async node => (await read(node, `/v1/roles/${id}`)).item.config.value
-        )
-    ]
-  }
+const PLACES: Record<string, readonly [levels: number, write: (text: string, id: string) => Promise<Reader | null>]> = {
+  definition: [
+    8,
+    (text, id) =>
+      post(
+        '/v1/resources',
+        `{"id":"${id}","kind":"note","name":"${id}","definition":${text}}`,
+        () => async node => (await read(node, `/v1/resources/${id}`)).item.definition
+      )
+  ],
+  'task input': [
+    8,
+    (text, id) =>
+      post(
+        '/v1/tasks',
+        `{"id":"${id}","role":"echo","action":"take","input":${text}}`,
+        () => async node => (await read(node, `/v1/tasks/${id}`)).item.input
+      )
+  ],
+  'cron input': [
+    8,
+    (text, id) =>
+      post(
+        '/v1/cron',
+        `{"name":"${id}","schedule":"@yearly","task":{"role":"echo","action":"take","input":${text}}}`,
+        () => async node => (await read(node, `/v1/cron/${id}`)).item.task.input
+      )
+  ],
+  event: [
+    64,
+    text =>
+      post(
+        '/v1/log',
+        `{"events":[{"type":"odd","payload":${text}}]}`,
+        ({ items: [{ index }] }) =>
+          node =>
+            payloadAt(node, index)
+      )
+  ],
+  'task result': [
+    8,
+    async (text, id) =>
+      (await act(id, 'give', text)).state === 'done' ? async node => (await rowOf(node, id)).result : null
+  ],
+  "role's event": [
+    64,
+    async (text, id) => {
+      const { result } = await act(id, 'append', text)
+      if (typeof result === 'number') return node => payloadAt(node, result)
+      if (result?.changed !== 'no') throw new Error(`${text}: ${JSON.stringify(result)}`)
+      return null
+    }
+  ],
+  // Each needs a role of its own, whose code the agent starts, so only the first values are tried.
+  setting: [
+    7,
+    (text, id) =>
+      post(
+        '/v1/roles',
+        `{"source":{"type":"path","at":"${roleAt(id)}"},"selector":"never=yes","config":{"value":${text}}}`,
+        () => async node => (await read(node, `/v1/roles/${id}`)).item.config.value
+      )
+  ]
+}
 
 const levelsOf = (value: unknown): number =>
   typeof value === 'object' && value !== null ? 1 + Math.max(0, ...Object.values(value).map(levelsOf)) : 0
@@ -159,9 +168,9 @@ const levelsOf = (value: unknown): number =>
 const isOrdinary = (text: string, levels: number): boolean =>
   !/"__proto__":|"prototype":|\\ud[89a-f]/.test(text) && levelsOf(JSON.parse(text)) <= levels
 
-const stored: Array<{ readonly place: string, readonly text: string, readonly reader: Reader }> = []
+const stored: Array<{ readonly place: string; readonly text: string; readonly reader: Reader }> = []
 
-async function changedValues (node: string): Promise<string[]> {
+async function changedValues(node: string): Promise<string[]> {
   const changed: string[] = []
   for (const { place, text, reader } of stored) {
     const found = JSON.stringify(await reader(node))
@@ -180,11 +189,19 @@ t.test('each value is refused, or stored unchanged', async t => {
       if (reader === null) refused.push(text)
       else stored.push({ place, text, reader })
     }
-    t.strictSame(refused.filter(text => isOrdinary(text, levels)), [], `${place}: ${refused.length} were refused`)
+    t.strictSame(
+      refused.filter(text => isOrdinary(text, levels)),
+      [],
+      `${place}: ${refused.length} were refused`
+    )
   }
   t.strictSame(await changedValues('a'), [])
   const { items } = await read('a', '/v1/log?limit=10000')
-  t.strictSame(items.filter((row: Answer) => row.outcome !== undefined), [], 'no entry was refused when it was applied')
+  t.strictSame(
+    items.filter((row: Answer) => row.outcome !== undefined),
+    [],
+    'no entry was refused when it was applied'
+  )
 })
 
 t.test("a role's event that fits into no entry is refused, and the leader goes on", async t => {

@@ -12,16 +12,21 @@ import type { Given, Scenario } from './harness/scenario.ts'
 import { powerCuts } from './power-cuts/scenario.ts'
 import { memoryPressure, oneGigabyte, twoGigabytes } from './small-servers/scenario.ts'
 
-const SCENARIOS: Readonly<Record<string, Scenario>> =
-  { application, '1gb': oneGigabyte, '2gb': twoGigabytes, pressure: memoryPressure, 'power-cuts': powerCuts }
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  application,
+  '1gb': oneGigabyte,
+  '2gb': twoGigabytes,
+  pressure: memoryPressure,
+  'power-cuts': powerCuts
+}
 
 const ROOT = join(import.meta.dirname, '../..')
 const FOLDER = join(ROOT, 'tmp/machine')
 /** This part needs no machine, and always builds its own package. */
 const ARM64 = 'arm64'
-const PARTS = Object.entries(SCENARIOS).flatMap(([name, { parts }]) =>
-  Object.keys(parts).map(part => `${name}/${part}`)
-).concat(ARM64)
+const PARTS = Object.entries(SCENARIOS)
+  .flatMap(([name, { parts }]) => Object.keys(parts).map(part => `${name}/${part}`))
+  .concat(ARM64)
 const USAGE = `usage: npm run test:machine -- [SCENARIO | SCENARIO/PART]... [OPTION]...
        npm run test:machine -- --remove
   --keep      leave the machines running, for later parts or for a look inside
@@ -31,15 +36,17 @@ const USAGE = `usage: npm run test:machine -- [SCENARIO | SCENARIO/PART]... [OPT
   --remove    turn off the machines of earlier runs, and delete them
 parts:\n  ${PARTS.join('\n  ')}`
 
-function refuse (reason: string): never {
+function refuse(reason: string): never {
   console.error(`${reason}\n${USAGE}`)
   process.exit(2)
 }
 
-function readArguments (): { parts: string[], keeps: boolean, removes: boolean, given: Given } {
+function readArguments(): { parts: string[]; keeps: boolean; removes: boolean; given: Given } {
   const [flag, text] = [{ type: 'boolean', default: false }, { type: 'string' }] as const
-  const { values, positionals } =
-    parseArgs({ allowPositionals: true, options: { keep: flag, remove: flag, package: text, seed: text, cuts: text } })
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { keep: flag, remove: flag, package: text, seed: text, cuts: text }
+  })
   const parts = positionals.flatMap(word => {
     const named = PARTS.filter(part => `${part}/`.startsWith(`${word}/`))
     return named.length > 0 ? named : refuse(`there is no scenario or part ${word}`)
@@ -58,7 +65,7 @@ function readArguments (): { parts: string[], keeps: boolean, removes: boolean, 
   return { parts: parts.length > 0 ? parts : PARTS, keeps: values.keep, removes: values.remove, given }
 }
 
-function buildDebianPackage (architecture: string): string {
+function buildDebianPackage(architecture: string): string {
   const words = [join(ROOT, 'scripts/package.ts'), '--to', join(FOLDER, 'release'), '--only', 'deb']
   return /^\/.*\.deb$/m.exec(runSystem(process.execPath, ...words, '--architecture', architecture))?.[0] ?? ''
 }
@@ -67,9 +74,11 @@ const machineOf = (name: string, { suite, emulator }: Scenario): Machine =>
   new Machine(join(FOLDER, name), prepareImage(suite), emulator)
 
 /** Run a part, and print and count its result. */
-async function passes (part: string, run: () => Promise<void>): Promise<boolean> {
+async function passes(part: string, run: () => Promise<void>): Promise<boolean> {
   const startMs = performance.now()
-  try { await run() } catch (error) {
+  try {
+    await run()
+  } catch (error) {
     console.error(`not ok ${part}\n`, error)
     counts.failed++
     return false
@@ -80,14 +89,16 @@ async function passes (part: string, run: () => Promise<void>): Promise<boolean>
 }
 
 /** It ends at the first part that fails, since the later ones build on it. Only a whole success deletes the disk. */
-async function runScenario (name: string, scenario: Scenario): Promise<void> {
+async function runScenario(name: string, scenario: Scenario): Promise<void> {
   const all = Object.entries(scenario.parts)
   const chosen = all.filter(([part]) => options.parts.includes(`${name}/${part}`))
   if (chosen.length === 0) return
   const machine = machineOf(name, scenario)
   if (chosen[0] === all[0]) await machine.create()
   else if (!machine.exists) refuse(`there is no machine yet; begin with ${name}/${all[0]?.[0]}`)
-  turnOff = async () => { if (!options.keeps) await machine.cutPower() }
+  turnOff = async () => {
+    if (!options.keeps) await machine.cutPower()
+  }
   for (const [part, run] of chosen) {
     const hasPassed = await passes(`${name}/${part}`, async () => {
       if (!machine.isOn) await machine.boot()
@@ -101,7 +112,11 @@ async function runScenario (name: string, scenario: Scenario): Promise<void> {
 }
 
 let options: ReturnType<typeof readArguments>
-try { options = readArguments() } catch (error) { refuse(String(error)) }
+try {
+  options = readArguments()
+} catch (error) {
+  refuse(String(error))
+}
 const problem = process.arch === 'x64' ? unavailable('mmdebstrap', 'qemu-system-x86_64', 'gcc', 'ssh') : 'needs x86-64'
 if (problem !== false) refuse(`this test ${problem}`)
 

@@ -17,19 +17,26 @@ import { Pebble } from '../support/pebble.ts'
 import { writeNginxImage } from './nginx-image.ts'
 
 const HOSTS = {
-  registry: 'registry-1.docker.io', ca: 'acme-v02.api.letsencrypt.org', cloud: 'api.hetzner.cloud',
+  registry: 'registry-1.docker.io',
+  ca: 'acme-v02.api.letsencrypt.org',
+  cloud: 'api.hetzner.cloud',
   webhook: 'hooks.example.org'
 } as const
 const priced = (gross: string): object => ({
-  prices: ['fsn1', 'nbg1', 'hel1']
-    .map(location => ({ location, price_monthly: { gross }, price_hourly: { gross: '0.01' } }))
+  prices: ['fsn1', 'nbg1', 'hel1'].map(location => ({
+    location,
+    price_monthly: { gross },
+    price_hourly: { gross: '0.01' }
+  }))
 })
 /** The sizes and images that the manual orders. */
 const CATALOGUE = {
   '/pricing': {
     pricing: {
       server_types: [
-        { name: 'cx23', ...priced('4.00') }, { name: 'cx33', ...priced('6.00') }, { name: 'cpx22', ...priced('8.00') }
+        { name: 'cx23', ...priced('4.00') },
+        { name: 'cx33', ...priced('6.00') },
+        { name: 'cpx22', ...priced('8.00') }
       ],
       primary_ips: [{ type: 'ipv4', ...priced('0.50') }]
     }
@@ -40,7 +47,7 @@ const CATALOGUE = {
 /** Each writes an image of Docker Hub into a directory, and returns the path of the archive. */
 const IMAGES: Readonly<Record<string, (directory: string) => string>> = {
   'nginx:alpine': writeNginxImage,
-  'postgres:15' (directory) {
+  'postgres:15'(directory) {
     const archive = join(directory, 'postgres.tar')
     buildImage('postgres', archive)
     return archive
@@ -58,36 +65,48 @@ export class Internet {
   #nameServer: ChildProcess | null = null
   #front: Server | null = null
 
-  constructor (directory: string) {
+  constructor(directory: string) {
     this.#directory = directory
     this.#ca = new Pebble(directory)
     Object.assign(this.#cloud.catalogue, CATALOGUE)
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     createLan()
     this.#startNameServer()
     await Promise.all([this.#ca.start(80, `${GATEWAY}:53`), this.#cloud.listen()])
     const [key, cert] = [join(this.#directory, 'front.key'), join(this.#directory, 'front.crt')]
-    const names = `subjectAltName=${Object.values(HOSTS).map(host => `DNS:${host}`).join()}`
+    const names = `subjectAltName=${Object.values(HOSTS)
+      .map(host => `DNS:${host}`)
+      .join()}`
     const kind = ['-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=internet']
     runSystem('openssl', 'req', ...kind, '-addext', names, '-keyout', key, '-out', cert)
-    this.trusted = readFileSync(cert, 'utf8') + await this.#ca.root()
+    this.trusted = readFileSync(cert, 'utf8') + (await this.#ca.root())
     this.#front = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, this.#forward.bind(this))
     await once(this.#front.listen(443, GATEWAY), 'listening')
   }
 
   /** The reader's domain leads to `a`. No other names exist. */
-  #startNameServer (): void {
-    this.#nameServer = spawn('dnsmasq', [
-      '--keep-in-foreground', '--conf-file=/dev/null', '--pid-file=', '--no-resolv', '--no-hosts', '--local=/#/',
-      '--address=/example.com/10.0.0.1', '--local=/example.com/',
-      `--address=/${Object.values(HOSTS).join('/')}/${GATEWAY}`
-    ], { stdio: 'ignore' })
+  #startNameServer(): void {
+    this.#nameServer = spawn(
+      'dnsmasq',
+      [
+        '--keep-in-foreground',
+        '--conf-file=/dev/null',
+        '--pid-file=',
+        '--no-resolv',
+        '--no-hosts',
+        '--local=/#/',
+        '--address=/example.com/10.0.0.1',
+        '--local=/example.com/',
+        `--address=/${Object.values(HOSTS).join('/')}/${GATEWAY}`
+      ],
+      { stdio: 'ignore' }
+    )
   }
 
   /** Only those that a text names, because each takes seconds to build. */
-  async offerImages (text: string): Promise<void> {
+  async offerImages(text: string): Promise<void> {
     for (const [name, write] of Object.entries(IMAGES)) {
       if (!text.includes(name) || this.#offered.has(name)) continue
       this.#offered.add(name)
@@ -96,10 +115,11 @@ export class Internet {
     }
   }
 
-  #forward (asked: IncomingMessage, answer: ServerResponse): void {
+  #forward(asked: IncomingMessage, answer: ServerResponse): void {
     const { method, headers, url = '' } = asked
     const servers: Readonly<Record<string, string>> = {
-      [HOSTS.ca]: this.#ca.url, [HOSTS.cloud]: this.#cloud.url,
+      [HOSTS.ca]: this.#ca.url,
+      [HOSTS.cloud]: this.#cloud.url,
       [HOSTS.registry]: `http://127.0.0.1:${this.#registry?.port ?? 1}`
     }
     const server = servers[headers.host ?? '']
@@ -107,11 +127,12 @@ export class Internet {
     const target = new URL(url === '/directory' ? server : url, server)
     const send = target.protocol === 'https:' ? request : plainRequest
     const onward = send(target, { method, headers, rejectUnauthorized: false }, found =>
-      found.pipe(answer.writeHead(found.statusCode ?? 502, found.headers)))
+      found.pipe(answer.writeHead(found.statusCode ?? 502, found.headers))
+    )
     asked.pipe(onward).on('error', () => answer.destroy())
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#nameServer?.kill('SIGKILL')
     this.#registry?.stop()
     this.#front?.close().closeAllConnections()

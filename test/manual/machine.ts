@@ -50,13 +50,16 @@ export class Machine {
   readonly #unshare: ChildProcessWithoutNullStreams
   #shell: Shell | null = null
 
-  constructor (name: string, { directory, trusted }: Surroundings) {
+  constructor(name: string, { directory, trusted }: Surroundings) {
     if (MACHINES[name] === undefined) throw new Error(`there is no machine ${name}`)
     this.#name = name
     this.#folder = join(directory, name)
     this.#env = {
-      HOME: join(directory, 'home'), PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', LANG: 'C.UTF-8',
-      NODE_EXTRA_CA_CERTS: CERTIFICATES, NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE']
+      HOME: join(directory, 'home'),
+      PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+      LANG: 'C.UTF-8',
+      NODE_EXTRA_CA_CERTS: CERTIFICATES,
+      NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE']
     }
     for (const folder of ['changes', 'disk', '../home'])
       mkdirSync(join(this.#folder, folder), { recursive: true, mode: 0o700 })
@@ -72,23 +75,27 @@ export class Machine {
     this.#unshare.stderr.pipe(process.stderr)
   }
 
-  get #link (): string { return `to-${this.#unshare.pid}` }
+  get #link(): string {
+    return `to-${this.#unshare.pid}`
+  }
 
-  #install (path: string, text: string): void {
+  #install(path: string, text: string): void {
     const file = join(this.#folder, 'files', path)
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, text, { mode: 0o755 })
   }
 
   /** @returns what the commands print @throws {Error} when one fails */
-  async type (code: string): Promise<string> {
+  async type(code: string): Promise<string> {
     this.#shell ??= await this.#boot()
     return await this.#shell.type(code)
   }
 
-  async startSshd (): Promise<void> { await this.type(START_SSHD) }
+  async startSshd(): Promise<void> {
+    await this.type(START_SSHD)
+  }
 
-  async #boot (): Promise<Shell> {
+  async #boot(): Promise<Shell> {
     await until(`${this.#name} to boot`, async () => this.#unshare.stdout.read() !== null)
     const { pid } = this.#unshare
     const first = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim()
@@ -106,13 +113,13 @@ export class Machine {
   }
 
   /** The end of its agent's log. */
-  journal (): string {
+  journal(): string {
     const file = join(this.#folder, 'disk/agent.log')
     return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(-8).join('\n') : ''
   }
 
   /** The kernel ends all its processes, and with them its mounts and devices. */
-  async powerOff (): Promise<void> {
+  async powerOff(): Promise<void> {
     if (this.#unshare.exitCode !== null) return
     // Its network may outlive its processes for a while, and would refuse the connections to its successor.
     if (this.#shell !== null) runSystem('ip', 'link', 'delete', this.#link)

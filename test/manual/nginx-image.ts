@@ -12,12 +12,14 @@ const FILES = {
   'var/lib/nginx/.keep': ''
 }
 const CONFIG = {
-  Cmd: ['nginx', '-g', 'daemon off;'], Env: ['PATH=/usr/sbin:/usr/bin'], ExposedPorts: { '80/tcp': {} },
+  Cmd: ['nginx', '-g', 'daemon off;'],
+  Env: ['PATH=/usr/sbin:/usr/bin'],
+  ExposedPorts: { '80/tcp': {} },
   StopSignal: 'SIGQUIT'
 }
 
 /** @returns the path of an archive as `docker save` writes it */
-export function writeNginxImage (directory: string): string {
+export function writeNginxImage(directory: string): string {
   const [root, layer, image] = [join(directory, 'nginx'), join(directory, 'layer.tar'), join(directory, 'nginx.tar')]
   copyPackages(root, ['nginx'])
   for (const [path, text] of Object.entries(FILES)) {

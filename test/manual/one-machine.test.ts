@@ -32,12 +32,15 @@ interface Account {
   readonly env: NodeJS.ProcessEnv
 }
 
-function createAccount (t: Test): Account {
+function createAccount(t: Test): Account {
   const home = mkdtempSync(join(tmpdir(), 'hm-'))
   const clone = join(home, 'hivemind')
   const env = {
-    HOME: home, PATH: `${dirname(process.execPath)}:${process.env['PATH']}`, LANG: 'C.UTF-8',
-    npm_config_offline: 'true', npm_config_update_notifier: 'false'
+    HOME: home,
+    PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
+    LANG: 'C.UTF-8',
+    npm_config_offline: 'true',
+    npm_config_update_notifier: 'false'
   }
   const isRoot = process.getuid?.() === 0
   if (isRoot) {
@@ -55,7 +58,7 @@ function createAccount (t: Test): Account {
   return { prefix, env }
 }
 
-async function npmStart (t: Test, { prefix: [program = '', ...words], env }: Account): Promise<void> {
+async function npmStart(t: Test, { prefix: [program = '', ...words], env }: Account): Promise<void> {
   const npm = spawn(program, [...words, 'sh', '-c', 'cd ~/hivemind && exec npm start 2>&1'], { env })
   const ended = once(npm, 'exit')
   t.teardown(async () => {
@@ -63,13 +66,15 @@ async function npmStart (t: Test, { prefix: [program = '', ...words], env }: Acc
     await ended
   })
   let printed = ''
-  npm.stdout.setEncoding('utf8').on('data', text => { printed += text })
+  npm.stdout.setEncoding('utf8').on('data', text => {
+    printed += text
+  })
   await until('the demo cluster', () => printed.includes('Ctrl-C stops the lab') || npm.exitCode !== null)
   if (npm.exitCode !== null) throw new Error('npm start failed', { cause: printed })
 }
 
 /** @returns the holders that the expected outputs reported, in order */
-async function follow (t: Test, { prefix, env }: Account, page: string): Promise<string[]> {
+async function follow(t: Test, { prefix, env }: Account, page: string): Promise<string[]> {
   const shell = new Shell(prefix, env)
   t.teardown(() => shell.close())
   t.not((await shell.type('cd hivemind; id -u')).trim(), '0', 'the reader is not root')
@@ -84,14 +89,14 @@ async function follow (t: Test, { prefix, env }: Account, page: string): Promise
       t.pass(step.code.replace(/\n.*/s, ''))
       if (process.env['SHOW'] === '1') t.comment(`${step.code}\n\n${printed}`)
     } else {
-      const patterns = step.lines.map(line => HOLDER.test(line) ? HOLDER : patternOf(line))
+      const patterns = step.lines.map(line => (HOLDER.test(line) ? HOLDER : patternOf(line)))
       // An append does not wait for consumers, so a reader repeats the last command, which only reads.
       await until(step.lines.join(', '), async () => {
         if (patterns.every(pattern => pattern.test(printed))) return true
         printed = await shell.type(lastCommand)
         return false
       })
-      holders.push(...HOLDER.exec(printed)?.slice(1) ?? [])
+      holders.push(...(HOLDER.exec(printed)?.slice(1) ?? []))
     }
   }
   return holders

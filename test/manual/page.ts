@@ -7,17 +7,17 @@ export interface Commands {
 }
 
 export type Step =
-  | { readonly type: 'file', readonly machine: string, readonly path: string, readonly text: string }
+  | { readonly type: 'file'; readonly machine: string; readonly path: string; readonly text: string }
   | Commands
   /** What the last block has printed, among other things. */
-  | { readonly type: 'output', readonly lines: readonly string[] }
+  | { readonly type: 'output'; readonly lines: readonly string[] }
 
 const BLOCK = /(?:^<!-- (.*) -->\n)?^```(\w*)(?: title="(.*)")?\n([\s\S]*?)^```$/gm
 const ON_MACHINE = /\s# on (?:the |her )?(\w+)$/
 const FAILS = /\s# fails\b/
 
 /** @throws {Error} for a mark that means nothing, so that a misspelt one hides no block */
-export function stepsOf (page: string): readonly Step[] {
+export function stepsOf(page: string): readonly Step[] {
   return [...page.matchAll(BLOCK)].flatMap(([, mark, language, path, text = '']): Step[] => {
     if (mark?.startsWith('not run: ') === true) return []
     if (mark === 'output') return [{ type: 'output', lines: text.split('\n').filter(line => line !== '') }]
@@ -29,7 +29,7 @@ export function stepsOf (page: string): readonly Step[] {
 }
 
 /** Lines for the same machine stay together, because a command may have several. */
-function commandsOf (block: string, usual: string): Commands[] {
+function commandsOf(block: string, usual: string): Commands[] {
   const all: Commands[] = []
   for (const line of block.trimEnd().split('\n')) {
     const machine = ON_MACHINE.exec(line)?.[1] ?? usual
@@ -41,14 +41,14 @@ function commandsOf (block: string, usual: string): Commands[] {
 }
 
 /** The text below a second-level heading. @throws {Error} if the page has no such heading */
-export function sectionOf (page: string, heading: string): string {
+export function sectionOf(page: string, heading: string): string {
   const section = page.split(/^## /m).find(text => text.startsWith(`${heading}\n`))
   if (section === undefined) throw new Error(`no such heading: ${heading}`)
   return section
 }
 
 /** `...` stands for any text, and the width of columns does not matter. */
-export function patternOf (line: string): RegExp {
+export function patternOf(line: string): RegExp {
   const literal = (part: string): string => part.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&').replace(/ +/g, ' +')
   return new RegExp(line.trim().split('...').map(literal).join('.*'))
 }

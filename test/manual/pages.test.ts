@@ -13,15 +13,21 @@ t.test('every how-to page is in a session', async t => {
   const listed = [...(/## How-to(.*?)\n## /s.exec(index)?.[1] ?? '').matchAll(/\((\S+\.md)\)/g)]
   const typed = Object.values(SESSIONS).flat(2)
   t.ok(listed.length > 30)
-  t.same(listed.map(([, name]) => `docs/${name}`).filter(page => !typed.includes(page)), [])
+  t.same(
+    listed.map(([, name]) => `docs/${name}`).filter(page => !typed.includes(page)),
+    []
+  )
 })
 
 t.test('each command of the workflow for GitHub Actions is also typed on its page', async t => {
   const page = readFileSync(join(import.meta.dirname, '../../docs/how-to/previews.md'), 'utf8')
   const commands = [...page.matchAll(/ run: (hivemind .*)/g)].map(([, command = '']) => command)
-  const typed = stepsOf(page).flatMap(step => step.type === 'commands' ? step.code.split('\n') : [])
+  const typed = stepsOf(page).flatMap(step => (step.type === 'commands' ? step.code.split('\n') : []))
   t.ok(commands.length >= 4)
-  t.same(commands.filter(command => !typed.includes(command)), [])
+  t.same(
+    commands.filter(command => !typed.includes(command)),
+    []
+  )
 })
 
 t.test('the workflow checks its download, and gives the token only to the steps that need it', async t => {
@@ -30,7 +36,10 @@ t.test('the workflow checks its download, and gives the token only to the steps 
   const hasSecret = (part: object): boolean => JSON.stringify(part).includes('secrets.')
   for (const { steps, ...job } of Object.values<{ readonly steps: ReadonlyArray<{ readonly run?: string }> }>(jobs)) {
     t.notOk(hasSecret([shared, job]))
-    t.strictSame(steps.filter(hasSecret), steps.filter(({ run }) => run?.includes('--context')))
+    t.strictSame(
+      steps.filter(hasSecret),
+      steps.filter(({ run }) => run?.includes('--context'))
+    )
     t.match(steps.map(({ run }) => run).join('\n'), /^curl .*\n.*sha256sum --check\nnpm install /m)
   }
 })
@@ -39,7 +48,8 @@ t.test('commands go to the machine that their block or their comment names', asy
   t.same(stepsOf(`${block('sh', 'one \\', '  more', 'two   # on b')}\n<!-- on b, c -->\n${block('sh', 'three')}`), [
     { type: 'commands', machine: 'a', code: 'one \\\n  more' },
     { type: 'commands', machine: 'b', code: 'two   # on b' },
-    { type: 'commands', machine: 'b', code: 'three' }, { type: 'commands', machine: 'c', code: 'three' }
+    { type: 'commands', machine: 'b', code: 'three' },
+    { type: 'commands', machine: 'c', code: 'three' }
   ])
 })
 

@@ -20,7 +20,7 @@ const ROOT = join(import.meta.dirname, '../..')
 const BELONGINGS = { 'hetzner.token': TOKEN }
 
 /** @param page - a path, or `PATH#HEADING` for one section */
-function textOf (page: string): string {
+function textOf(page: string): string {
   const [path = '', heading] = page.split('#')
   const text = readFileSync(join(ROOT, path), 'utf8')
   return heading === undefined ? text : sectionOf(text, heading)
@@ -30,7 +30,7 @@ class Session {
   readonly #surroundings: Surroundings
   readonly #machines = new Map<string, Machine>()
 
-  constructor (surroundings: Surroundings) {
+  constructor(surroundings: Surroundings) {
     this.#surroundings = surroundings
     const home = join(surroundings.directory, 'home')
     chmodSync(surroundings.directory, 0o755)
@@ -38,13 +38,13 @@ class Session {
     for (const [name, text] of Object.entries(BELONGINGS)) writeFileSync(join(home, name), text)
   }
 
-  #on (name: string): Machine {
+  #on(name: string): Machine {
     const machine = this.#machines.get(name) ?? new Machine(name, this.#surroundings)
     this.#machines.set(name, machine)
     return machine
   }
 
-  async follow (t: Test, page: string): Promise<void> {
+  async follow(t: Test, page: string): Promise<void> {
     let printed = ''
     for (const step of stepsOf(textOf(page))) {
       if (step.type === 'file')
@@ -59,22 +59,28 @@ class Session {
     }
   }
 
-  journals (): string { return [...this.#machines].map(([name, one]) => `${name}:\n${one.journal()}`).join('\n') }
+  journals(): string {
+    return [...this.#machines].map(([name, one]) => `${name}:\n${one.journal()}`).join('\n')
+  }
 
-  async end (): Promise<void> { await Promise.all([...this.#machines.values()].map(one => one.powerOff())) }
+  async end(): Promise<void> {
+    await Promise.all([...this.#machines.values()].map(one => one.powerOff()))
+  }
 }
 
-async function followPages (pages: readonly string[], session: Session): Promise<void> {
+async function followPages(pages: readonly string[], session: Session): Promise<void> {
   for (const page of pages) {
-    const results = await t.test(page, async t => { await session.follow(t, page) })
+    const results = await t.test(page, async t => {
+      await session.follow(t, page)
+    })
     if (results?.ok !== true) return t.comment(session.journals())
   }
 }
 
-export async function followSessions (sessions: ReadonlyArray<readonly string[]>): Promise<void> {
-  const skip = appsUnavailable() || lacksForRegistry() ||
-    unavailable('unshare', 'pebble', 'sshd', 'dig', 'jq', 'btrfs', 'restic')
-  if (skip !== false) return void await t.test('the manual', { skip }, async () => {})
+export async function followSessions(sessions: ReadonlyArray<readonly string[]>): Promise<void> {
+  const skip =
+    appsUnavailable() || lacksForRegistry() || unavailable('unshare', 'pebble', 'sshd', 'dig', 'jq', 'btrfs', 'restic')
+  if (skip !== false) return void (await t.test('the manual', { skip }, async () => {}))
   enterOwnNetwork()
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))
   chmodSync(directory, 0o755)

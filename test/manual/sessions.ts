@@ -7,9 +7,18 @@ export const SESSIONS = {
   core: [['docs/start/cluster-tutorial.md']],
   cluster: [
     installed(
-      'access', 'console', 'secrets', 'monitoring',
-      'troubleshooting', 'upgrades', 'configuration', 'nodes',
-      'recovery', 'backups', 'databases', 'disk-space'
+      'access',
+      'console',
+      'secrets',
+      'monitoring',
+      'troubleshooting',
+      'upgrades',
+      'configuration',
+      'nodes',
+      'recovery',
+      'backups',
+      'databases',
+      'disk-space'
     ),
     installed('write-a-role', 'roles', 'tasks'),
     installed('events', 'debug-a-role')

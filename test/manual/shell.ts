@@ -12,7 +12,7 @@ export class Shell {
   #changed: () => void = () => {}
 
   /** @param prefix - runs a program on the machine */
-  constructor ([program = '', ...words]: readonly string[], env: NodeJS.ProcessEnv) {
+  constructor([program = '', ...words]: readonly string[], env: NodeJS.ProcessEnv) {
     this.#bash = spawn(program, [...words, 'bash'], { env })
     this.#bash.stdin.on('error', () => {}) // `type` reports the end.
     this.#bash.stdout.setEncoding('utf8').on('data', text => {
@@ -26,15 +26,19 @@ export class Shell {
     this.#bash.stdin.write('exec 2>&1; set -eo pipefail; cd; trap \'echo "exit $?: $BASH_COMMAND"\' ERR\n')
   }
 
-  close (): void { this.#bash.stdin.end() }
+  close(): void {
+    this.#bash.stdin.end()
+  }
 
   /** @returns what the commands print @throws {Error} when one fails */
-  async type (code: string): Promise<string> {
+  async type(code: string): Promise<string> {
     this.#output = ''
     this.#bash.stdin.write(`{ ${code}\n} </dev/null; printf '\\0done\\0'\n`)
     const limit = setTimeout(() => this.#bash.kill('SIGKILL'), LIMIT_MS)
     while (!this.#output.includes(DONE) && !this.#hasEnded)
-      await new Promise<void>(resolve => { this.#changed = resolve })
+      await new Promise<void>(resolve => {
+        this.#changed = resolve
+      })
     clearTimeout(limit)
     if (!this.#hasEnded) return this.#output.replace(DONE, '')
     // The summary of a run has only the message, so that names the very command, and its exit code.

@@ -16,7 +16,7 @@ const seenFrom = async (via: string, name: string) =>
   (await fleet.agent(via).client.members()).find(member => member.name === name)
 
 /** Stop an agent gracefully and start it on another port. */
-async function moves (name: string): Promise<string> {
+async function moves(name: string): Promise<string> {
   const address = `127.0.0.1:${await freePort()}`
   expectOk(await fleet.run(name, ['agent', 'stop']))
   expectOk(await fleet.run(name, ['agent', 'start', '--listen', address]))
@@ -54,7 +54,7 @@ t.test('a renamed node gives up its old name', async t => {
 })
 
 /** Copy a data directory without the files of the running process, and give it another port. */
-async function copied (name: string, copy: string): Promise<string> {
+async function copied(name: string, copy: string): Promise<string> {
   const agent = await fleet.addAgent(copy)
   cpSync(fleet.agent(name).dataDir, agent.dataDir, { recursive: true, filter: path => !path.endsWith('.sock') })
   for (const file of ['agent.pid', 'db/LOCK']) rmSync(join(agent.dataDir, file), { force: true })
@@ -63,7 +63,10 @@ async function copied (name: string, copy: string): Promise<string> {
 
 t.test('an outdated copy exits when it starts beside the original', async t => {
   const address = await copied('d', 'old')
-  for (let lives = 2; lives > 0; lives--) { await fleet.kill('d'); await fleet.start('d') }
+  for (let lives = 2; lives > 0; lives--) {
+    await fleet.kill('d')
+    await fleet.start('d')
+  }
   await until('it to be connected', async () => (await seenFrom('a', 'depot'))?.connected)
   const settings = join(fleet.agent('old').dataDir, 'agent.json')
   writeFileSync(settings, JSON.stringify({ ...JSON.parse(readFileSync(settings, 'utf8')), listen: [address] }))

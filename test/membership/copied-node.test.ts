@@ -26,7 +26,7 @@ const stampOf = (name: string): string => readFileSync(fileOf(name, 'disk-stamp'
 const memberOf = async (name: string) => (await fleet.agent('a').client.members()).find(one => one.name === name)
 
 /** Take a snapshot of a running node, for a machine with another address. */
-async function snapshot (name: string, copy: string): Promise<void> {
+async function snapshot(name: string, copy: string): Promise<void> {
   const { dataDir, address } = await fleet.addAgent(copy)
   const { dataDir: from, pid } = fleet.agent(name)
   process.kill(pid, 'SIGSTOP')
@@ -37,7 +37,7 @@ async function snapshot (name: string, copy: string): Promise<void> {
 }
 
 /** Start a copy, and wait until it or its original has ended. @returns the copy's error */
-async function boot (copy: string, original: string, options = {}): Promise<string> {
+async function boot(copy: string, original: string, options = {}): Promise<string> {
   const { pid } = await fleet.launch(copy, options)
   const rival = fleet.agent(original).pid
   await until('one of them to end', async () => !isAlive(pid) || (rival !== 0 && !isAlive(rival)))
@@ -45,19 +45,23 @@ async function boot (copy: string, original: string, options = {}): Promise<stri
   return JSON.parse(readFileSync(fileOf(copy, 'last-error.json'), 'utf8')).code
 }
 
-async function causeOf (type: string, name: string): Promise<string | undefined> {
-  const { items } = JSON.parse((await fleet.run('a', ['problems', '-o', 'json'])).stdout) as
-    { items: Array<Record<'type' | 'object' | 'cause', string>> }
+async function causeOf(type: string, name: string): Promise<string | undefined> {
+  const { items } = JSON.parse((await fleet.run('a', ['problems', '-o', 'json'])).stdout) as {
+    items: Array<Record<'type' | 'object' | 'cause', string>>
+  }
   return items.find(one => one.type === type && one.object === `node/${name}`)?.cause
 }
 
-async function expectOriginal (name: string, copy: string): Promise<void> {
+async function expectOriginal(name: string, copy: string): Promise<void> {
   const { address, client } = fleet.agent(name)
-  const cause = `a copy of ${name} started at ${fleet.agent(copy).address}, and was refused because ${name} still ` +
+  const cause =
+    `a copy of ${name} started at ${fleet.agent(copy).address}, and was refused because ${name} still ` +
     `answers at ${address}`
-  await until(cause, async () => await causeOf('node-copied', name) === cause)
-  await until(`${name} to be in its place`, async () =>
-    (await memberOf(name))?.addresses.join() === address && (await client.status()).leader !== null)
+  await until(cause, async () => (await causeOf('node-copied', name)) === cause)
+  await until(
+    `${name} to be in its place`,
+    async () => (await memberOf(name))?.addresses.join() === address && (await client.status()).leader !== null
+  )
   await client.log.append({ type: 'still-here', payload: name })
 }
 
@@ -122,8 +126,10 @@ t.test('a snapshot replaces a silent original, and a problem names the data that
   process.kill(pid, 'SIGSTOP')
   await fleet.start('d4')
   const cause = await until('the problem', () => causeOf('disk-rolled-back', 'd'))
-  t.equal(cause.replace(/\S+Z/g, 'TIME'),
-    'the disk of d went back in time, so what was written from TIME until about TIME may be missing from orders')
+  t.equal(
+    cause.replace(/\S+Z/g, 'TIME'),
+    'the disk of d went back in time, so what was written from TIME until about TIME may be missing from orders'
+  )
   await until('the snapshot to work', async () => hasRunRole('d4'))
   process.kill(pid, 'SIGCONT')
   await until('the replaced original to stop', async () => !isAlive(pid))

@@ -32,16 +32,27 @@ const token = async (): Promise<string> => fleet.token(['--uses', '1'])
  *
  * @returns the command that was used
  */
-async function dieWhileJoining (name: string, secret: string): Promise<readonly string[]> {
+async function dieWhileJoining(name: string, secret: string): Promise<readonly string[]> {
   const { dataDir, address } = await fleet.addAgent(name)
   const command = [
-    'join', fleet.agent('a').address, '--name', name, '--data-dir', dataDir, '--listen', address, '--token', secret
+    'join',
+    fleet.agent('a').address,
+    '--name',
+    name,
+    '--data-dir',
+    dataDir,
+    '--listen',
+    address,
+    '--token',
+    secret
   ]
   const result = await run(command, undefined, { env: { NODE_OPTIONS: `--import ${hook}` } })
   if (result.code === 0) throw new Error(`${name} joined, although it should have died`)
   // The list of members says so as soon as this agent has lost it, and a replacement needs the decision in the log.
-  await until(`${name} to be declared unreachable`, async () =>
-    (await fleet.agent('a').client.call('member-why', { params: { name } })).item.failure?.returned === null)
+  await until(
+    `${name} to be declared unreachable`,
+    async () => (await fleet.agent('a').client.call('member-why', { params: { name } })).item.failure?.returned === null
+  )
   return command
 }
 
@@ -71,11 +82,15 @@ t.test('the approver of a replacement is told that it ends the old node', async 
   await fleet.kill('d')
   rmSync(fleet.agent('d').dataDir, { recursive: true })
   const { client, dataDir } = fleet.agent('a')
-  await until('its failure', async () =>
-    (await client.call('member-why', { params: { name: 'd' } })).item.failure?.returned === null)
+  await until(
+    'its failure',
+    async () => (await client.call('member-why', { params: { name: 'd' } })).item.failure?.returned === null
+  )
   const joined = fleet.tryJoin('d', 'a', ['--replace', 'd'])
-  const { id } = await until('the request', async () =>
-    (await client.call('join-request-list', { query: { status: 'waiting' } })).items[0])
+  const { id } = await until(
+    'the request',
+    async () => (await client.call('join-request-list', { query: { status: 'waiting' } })).items[0]
+  )
   const told = `remove the present d (${old}) for good`
   t.match((await fleet.run('a', ['join-request', 'list'])).stdout, 'd (replaces the present one)')
   t.match((await fleet.run('a', ['join-request', 'show', id])).stdout, told)

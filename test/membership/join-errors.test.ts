@@ -11,12 +11,15 @@ import { type Agent, type CommandResult, Fleet, isAlive, run, until } from '../s
 
 const fleet = new Fleet()
 const foreign = new Fleet()
-t.teardown(async () => { await fleet.stop(); await foreign.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+  await foreign.stop()
+})
 
 const memberNames = async (): Promise<readonly string[]> =>
   (await fleet.agent('a').client.members()).map(member => member.name).sort()
 
-function refusedWith (
+function refusedWith(
   t: Pick<typeof import('tap').default, 'not' | 'match'>,
   result: CommandResult,
   code: string
@@ -25,7 +28,10 @@ function refusedWith (
   t.match(result.stderr, new RegExp(code))
 }
 
-t.before(async () => { await fleet.init('a'); await foreign.init('x') })
+t.before(async () => {
+  await fleet.init('a')
+  await foreign.init('x')
+})
 
 t.test('a used token is refused', async t => {
   const token = await fleet.token()
@@ -113,7 +119,7 @@ t.test('a removed member is disconnected at once and cannot return', async t => 
 })
 
 /** Keep a member offline while the epoch rises. */
-async function missesEpoch (t: Pick<typeof import('tap').default, 'equal'>, name: string): Promise<Agent> {
+async function missesEpoch(t: Pick<typeof import('tap').default, 'equal'>, name: string): Promise<Agent> {
   const agent = await fleet.join(name, 'a')
   process.kill(agent.pid, 'SIGTERM')
   await until(`${name} to stop`, async () => !isAlive(agent.pid))

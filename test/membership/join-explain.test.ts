@@ -8,7 +8,9 @@ import { type CommandResult, Fleet, run } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+})
 
 interface Item {
   readonly peer: string
@@ -23,12 +25,14 @@ const failing = (result: CommandResult): readonly string[] =>
     .filter(({ verdict }) => verdict === 'failing')
     .map(({ name, found }) => `${name} ${found.split(':')[0]}`)
 
-async function explain (peer: string, words: readonly string[] = [], name = 'newcomer'): Promise<CommandResult> {
+async function explain(peer: string, words: readonly string[] = [], name = 'newcomer'): Promise<CommandResult> {
   const listen = ['--listen', `127.0.0.1:${await freePort()}`]
   return await run(['join', peer, '--explain', '--name', name, '--json', ...listen, ...words])
 }
 
-t.before(async () => { await fleet.init('a') })
+t.before(async () => {
+  await fleet.init('a')
+})
 
 t.test('a reachable peer passes every check, and the token is not used', async t => {
   const address = fleet.agent('a').address

@@ -17,7 +17,7 @@ const votersSeenBy = async (via: string): Promise<readonly string[]> =>
   (await fleet.agent(via).client.call('control-plane-list')).items.map(({ name }) => name).sort()
 
 /** The agent exits by itself; mark it as stopped. */
-async function ends (name: string): Promise<void> {
+async function ends(name: string): Promise<void> {
   const agent = fleet.agent(name)
   await until(`${name} to end`, async () => !existsSync(join(agent.dataDir, 'agent.sock')))
   agent.pid = 0
@@ -102,7 +102,8 @@ t.test('a leader that leaves transfers leadership, stops voting, and exits', asy
   await until('two voters', async () => (await votersSeenBy(others[0] ?? '')).join() === others.join())
   t.equal((await fleet.agent(others[0] ?? '').client.status()).degraded, false)
   await until('the advice for two voters', async () =>
-    /two voters survive no failure/.test((await fleet.run(others[0] ?? '', ['status'])).stdout))
+    /two voters survive no failure/.test((await fleet.run(others[0] ?? '', ['status'])).stdout)
+  )
 })
 
 t.test('a voter cannot leave if that would break the quorum', async t => {
@@ -110,8 +111,12 @@ t.test('a voter cannot leave if that would break the quorum', async t => {
   t.equal((await fleet.run(first, ['cp', 'add', 'd'])).code, 0)
   await fleet.kill('f')
   await until('it to be marked as unreachable', async () =>
-    (await fleet.agent(first).client.members()).some(({ condition }) => condition === 'unreachable'))
-  for (const words of [['leave', '--yes'], ['cp', 'remove', second, '--yes']]) {
+    (await fleet.agent(first).client.members()).some(({ condition }) => condition === 'unreachable')
+  )
+  for (const words of [
+    ['leave', '--yes'],
+    ['cp', 'remove', second, '--yes']
+  ]) {
     const { code, stderr } = await fleet.run(first, words)
     t.equal(code, 6, words.join(' '))
     t.match(stderr, /HIVE_VOTER_LAST: without .* there would be no quorum: 1 of the 2 other voters/)

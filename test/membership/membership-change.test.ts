@@ -11,13 +11,18 @@ t.teardown(() => fleet.stop())
 /** The last `--name` counts; the fleet always adds one. */
 const REPLACE = ['--name', 'b', '--replace', 'b']
 
-const memberOf = async (name: string) =>
-  (await fleet.agent('a').client.members()).find(member => member.name === name)
+const memberOf = async (name: string) => (await fleet.agent('a').client.members()).find(member => member.name === name)
 
 const unreachable = (name: string): Promise<unknown> =>
-  until(`${name} to be marked as unreachable`, async () => (await fleet.agent('a').client.call('member-why', {
-    params: { name }
-  })).item.failure?.returned === null)
+  until(
+    `${name} to be marked as unreachable`,
+    async () =>
+      (
+        await fleet.agent('a').client.call('member-why', {
+          params: { name }
+        })
+      ).item.failure?.returned === null
+  )
 
 t.before(async () => {
   await fleet.init('a')
@@ -50,11 +55,13 @@ t.test('a member that stays away too long is removed, and told so when it return
   const set = await fleet.run('a', ['config', 'set', 'members.failed', 'remove-after=1s', '--reason', 'short lives'])
   t.match(expectOk(set).stdout, /^set members.failed to remove-after=1s\nindex \d+/)
   await fleet.kill('c')
-  await until('c to be removed', async () => await memberOf('c') === undefined)
+  await until('c to be removed', async () => (await memberOf('c')) === undefined)
   const { stdout } = await fleet.run('a', ['log', 'tail', '-n', '3', '-o', 'json'])
-  const rows = (JSON.parse(stdout) as { items: ReadonlyArray<{ type: string, actor: string, reason: string }> }).items
+  const rows = (JSON.parse(stdout) as { items: ReadonlyArray<{ type: string; actor: string; reason: string }> }).items
   t.match(rows.at(-1), {
-    type: 'member-removed', actor: 'leader', reason: /unreachable since index \d+; members.failed is remove-after=1s/
+    type: 'member-removed',
+    actor: 'leader',
+    reason: /unreachable since index \d+; members.failed is remove-after=1s/
   })
   const back = await fleet.runToEnd('c')
   t.equal(back.code, 79)

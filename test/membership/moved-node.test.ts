@@ -10,16 +10,21 @@ import { expectOk, Fleet, run, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+})
 
 /** Restart b with other addresses. */
-async function restart (words: readonly string[]): Promise<void> {
+async function restart(words: readonly string[]): Promise<void> {
   expectOk(await fleet.run('b', ['agent', 'stop']))
   expectOk(await fleet.run('b', ['agent', 'start', ...words]))
   fleet.started('b')
 }
 
-t.before(async () => { await fleet.init('a'); await fleet.join('b', 'a') })
+t.before(async () => {
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+})
 
 t.test('a name server follows a node to its new address', async t => {
   const port = String(await freePort())
@@ -27,8 +32,8 @@ t.test('a name server follows a node to its new address', async t => {
   expectOk(await fleet.run('a', ['role', 'enable', 'dns', '--on', 'a', '--config', config]))
   const resolver = new Resolver({ timeout: 500, tries: 1 })
   resolver.setServers([`127.0.0.1:${port}`])
-  const resolvesTo = (address: string): Promise<unknown> => until(`b to be at ${address}`, async () =>
-    (await resolver.resolve4('b.node.hive.internal')).join() === address)
+  const resolvesTo = (address: string): Promise<unknown> =>
+    until(`b to be at ${address}`, async () => (await resolver.resolve4('b.node.hive.internal')).join() === address)
   await resolvesTo('127.0.0.1')
   await restart(['--listen', `127.0.0.3:${await freePort()}`])
   await resolvesTo('127.0.0.3')

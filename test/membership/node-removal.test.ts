@@ -15,12 +15,15 @@ t.test('failed processes do not keep their node in the cluster', async t => {
   await fleet.init('a')
   await fleet.join('b', 'a')
   const source = join(fleet.directory, 'broken.ts')
-  writeFileSync(source, `import { defineRole } from '@hivemind/role'
+  writeFileSync(
+    source,
+    `import { defineRole } from '@hivemind/role'
   import { z } from 'zod'
   export const role = defineRole({
     name: 'broken', version: '1.0.0', holders: 'every', config: z.object({}), select: () => 0, reconcile () {},
     processes: { server: { opens: ['instances'], command: ['/bin/false'], restarts: 0 } }
-  })`)
+  })`
+  )
   const command = (words: readonly string[]) => fleet.run('a', words)
   ok(await command(['role', 'enable', source, '--on', 'b', '--timeout', '60s']))
   await command(['process', 'add', 'broken', '--on', 'b', '--set', 'instances=2', '--detach'])

@@ -27,15 +27,19 @@ t.test('a failed voter is replaced', async t => {
 
 t.test('it was one change with a joint configuration', async t => {
   const { stdout } = await fleet.run('b', ['log', 'tail', '-n', '20', '-o', 'json'])
-  const rows = (JSON.parse(stdout) as { items: ReadonlyArray<{ kind: string, payload: object }> }).items
-  const changes = rows.filter(({ kind }) => kind === 'configuration').slice(-3).map(({ payload }) => payload)
+  const rows = (JSON.parse(stdout) as { items: ReadonlyArray<{ kind: string; payload: object }> }).items
+  const changes = rows
+    .filter(({ kind }) => kind === 'configuration')
+    .slice(-3)
+    .map(({ payload }) => payload)
   const parts = changes.map(body => Object.keys(body).sort().join())
   t.same(parts, ['learners,voters', 'learners,outgoing,voters', 'learners,voters'])
 })
 
 t.test('an unreachable node cannot replace a voter', async t => {
   await until('c to be marked as unreachable', async () =>
-    (await fleet.agent('a').client.members()).some(({ condition }) => condition === 'unreachable'))
+    (await fleet.agent('a').client.members()).some(({ condition }) => condition === 'unreachable')
+  )
   const { code, stderr } = await fleet.run('a', ['cp', 'replace', 'b', 'c', '--yes'])
   t.equal(code, 6)
   t.match(stderr, /HIVE_VOTER_UNREACHABLE: "c" is unreachable/)

@@ -12,7 +12,7 @@ t.teardown(() => fleet.stop())
 const type = async (node: string, line: string): Promise<string> =>
   expectOk(await fleet.run(node, line.split(' '))).stdout
 
-async function stop (name: string): Promise<void> {
+async function stop(name: string): Promise<void> {
   await type(name, 'agent stop')
   fleet.agent(name).pid = 0
 }
@@ -24,9 +24,13 @@ const successor = await fleet.join('new', 'old')
 
 t.test('cp replace gives the only vote to another node', async t => {
   t.match(JSON.parse(await type('old', 'cp replace old new --yes -o json')), {
-    kind: 'VoterReplaced', item: { member: { name: 'old' }, by: { name: 'new' } }
+    kind: 'VoterReplaced',
+    item: { member: { name: 'old' }, by: { name: 'new' } }
   })
-  t.strictSame((await successor.client.call('control-plane-list')).items.map(({ name }) => name), ['new'])
+  t.strictSame(
+    (await successor.client.call('control-plane-list')).items.map(({ name }) => name),
+    ['new']
+  )
   await stop('old')
   await type('new', 'node remove old --force --reason replaced --yes')
 })
@@ -34,7 +38,8 @@ t.test('cp replace gives the only vote to another node', async t => {
 t.test('the sleeper advises --peer before a recovery, and returns with it', async t => {
   await fleet.start('sleeper')
   await until('the advice', async () =>
-    /agent start --peer.*recover plan/s.test((await fleet.run('sleeper', ['problems'])).stdout))
+    /agent start --peer.*recover plan/s.test((await fleet.run('sleeper', ['problems'])).stdout)
+  )
   await type('sleeper', `agent start --peer ${successor.address}`)
   await convergedLogs([successor, sleeper])
   await until('a leader', async () => !(await sleeper.client.call('status')).item.degraded)

@@ -15,7 +15,7 @@ import { writeIdleRole } from '../support/idle-role.ts'
 import { oldRelease, RELEASES } from '../support/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
-const fleet = new Fleet({}, name => name === 'old' && old !== null ? { hivemind: old.hivemind } : {})
+const fleet = new Fleet({}, name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}))
 t.teardown(() => fleet.stop())
 
 const BUMP = 'epoch bump --require-approval --yes'
@@ -27,28 +27,44 @@ const statusOf = (name: string) => fleet.agent(name).client.status()
 const idOf = async (name: string): Promise<NodeId> => nodeId((await statusOf(name)).id)
 const keysOf = (name: string): string => readFileSync(join(fleet.agent(name).dataDir, 'secrets.key'), 'utf8')
 
-async function connectAs (name: string): Promise<Net> {
+async function connectAs(name: string): Promise<Net> {
   const { dataDir, address } = fleet.agent(name)
   const identity = identityFromBytes(readFileSync(join(dataDir, 'identity.key')))
   const net = libp2pNet({ identity, listen: [address] })({
-    onFrame () {}, onOpened () {}, onClosed () {}, onGone () {}, onLog () {},
-    onJoinRequest: async () => new Uint8Array(1), async onPull () {}, async onCall () {}
+    onFrame() {},
+    onOpened() {},
+    onClosed() {},
+    onGone() {},
+    onLog() {},
+    onJoinRequest: async () => new Uint8Array(1),
+    async onPull() {},
+    async onCall() {}
   })
   await net.start()
-  net.setPeers(await Promise.all(PRESENT.map(async peer =>
-    ({ id: await idOf(peer), addresses: [fleet.agent(peer).address], admitted: true, keepConnected: true }))))
+  net.setPeers(
+    await Promise.all(
+      PRESENT.map(async peer => ({
+        id: await idOf(peer),
+        addresses: [fleet.agent(peer).address],
+        admitted: true,
+        keepConnected: true
+      }))
+    )
+  )
   return net
 }
 
 /** Collect the frames of an answer, however it ends. */
-function collect (answer: AsyncIterable<Uint8Array>) {
+function collect(answer: AsyncIterable<Uint8Array>) {
   const frames: Uint8Array[] = []
-  const read = async (): Promise<void> => { for await (const frame of answer) frames.push(frame) }
+  const read = async (): Promise<void> => {
+    for await (const frame of answer) frames.push(frame)
+  }
   return { frames, ended: read().catch(() => {}) }
 }
 
 /** Pull the log from each member and through the relay d, and call each member. It claims to be in the new epoch. */
-async function askEverybody (net: Net) {
+async function askEverybody(net: Net) {
   const stamp = { cluster: clusterId((await statusOf('a')).cluster?.id ?? ''), lineage: 0, epoch: epoch(2) }
   const pull = { stamp, after: index(0), chain: NO_CHAIN, wantState: true, through: index(0) }
   const relayed = { nonce: new Uint8Array(16), signers: [await idOf('a')], hops: 0 }
@@ -64,7 +80,7 @@ async function askEverybody (net: Net) {
   }
 }
 
-function indexesIn (bytes: Uint8Array): readonly number[] {
+function indexesIn(bytes: Uint8Array): readonly number[] {
   const frame = decodePullFrame(bytes)
   if (frame.type === 'signed') return indexesIn(frame.frame)
   return frame.type === 'entries' ? frame.entries.map(entry => entry.index) : []
@@ -98,11 +114,17 @@ t.test('every member ends the open streams of an absent node, and answers no new
   t.match(printed, /^epoch 2\nshut out: c, e\nindex \d+/)
   const bumpIndex = Number(/index (\d+)/.exec(printed)?.[1])
   await Promise.all(before.pulls.map(({ ended }) => ended))
-  t.strictSame(before.pulls.flatMap(({ frames }) => frames.flatMap(indexesIn)).filter(at => at >= bumpIndex), [])
+  t.strictSame(
+    before.pulls.flatMap(({ frames }) => frames.flatMap(indexesIn)).filter(at => at >= bumpIndex),
+    []
+  )
 
   const after = Object.values(await askEverybody(net)).flat()
   await Promise.all(after.map(({ ended }) => ended))
-  t.strictSame(after.flatMap(({ frames }) => frames), [])
+  t.strictSame(
+    after.flatMap(({ frames }) => frames),
+    []
+  )
 
   const claim = { id: net.self, name: 'e', addresses: [], version: (await statusOf('a')).agent.version }
   const request = encodeJoin({ type: 'join', cluster: clusterId(''), claim, voter: false, token: null })

@@ -13,7 +13,7 @@ t.teardown(() => fleet.stop())
 t.before(() => fleet.init('a'))
 
 /** Start an agent as a service unit does, and wait until it is on standby. */
-async function standby (name: string): Promise<RunningCommand & { readonly dataDir: string }> {
+async function standby(name: string): Promise<RunningCommand & { readonly dataDir: string }> {
   const dataDir = join(fleet.directory, name)
   const running = startCommand(['agent', 'run', '--standby', '--data-dir', dataDir])
   await until(`${name} to wait`, async () => running.written().includes('waiting for a cluster'))

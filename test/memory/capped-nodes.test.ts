@@ -29,13 +29,17 @@ const cluster = new AppHosts(cleanup)
 t.teardown(() => cleanup.run())
 
 const service = (replicas: number, script: string, more: object = {}): object => ({
-  image: 'tools', network_mode: 'none', storage_opt: { size: '32M' }, deploy: { replicas },
-  command: ['sh', '-c', `trap exit TERM; echo started >> /starts; ${script} & wait`], ...more
+  image: 'tools',
+  network_mode: 'none',
+  storage_opt: { size: '32M' },
+  deploy: { replicas },
+  command: ['sh', '-c', `trap exit TERM; echo started >> /starts; ${script} & wait`],
+  ...more
 })
 /** The buffer of dd stays full, because nobody reads the pipe. */
 const holding = (mib: number): string => `dd if=/dev/zero bs=${mib}M count=1 | sleep 3600`
 
-async function apply (name: string, services: object): Promise<void> {
+async function apply(name: string, services: object): Promise<void> {
   const file = join(cluster.fleet.directory, `${name}.yaml`)
   writeFileSync(file, JSON.stringify({ name, services }))
   expectOk(await cluster.apply(file, ['--yes', '--wait', '10m']))
@@ -60,7 +64,10 @@ t.test('each node takes a sixth replica, for which neither the estimates nor the
     large: service(3, holding(400)),
     tiny: service(15, 'dd if=/dev/zero of=/cached bs=64k count=256; sleep 3600', { depends_on: ['large'] })
   })
-  t.strictSame(HOSTS.map(host => cluster.containers(host).length), [6, 6, 6])
+  t.strictSame(
+    HOSTS.map(host => cluster.containers(host).length),
+    [6, 6, 6]
+  )
 })
 
 t.test('when a node dies, the others keep what they had, and take only the replicas that fit', async t => {
@@ -68,11 +75,21 @@ t.test('when a node dies, the others keep what they had, and take only the repli
   await cluster.lose('c')
   await until('the five tiny successors', () => cluster.containers().length === before.length + 5, PATIENCE_MS)
   const { type } = await problemWith(
-    /large.* has no node: .* of memory are free, 521.0 MiB needed \(guests count as [\d.]+ MiB, .* reservedMiB keeps/)
+    /large.* has no node: .* of memory are free, 521.0 MiB needed \(guests count as [\d.]+ MiB, .* reservedMiB keeps/
+  )
   t.match(type, /^(no-node|replicas-missing)$/, 'placement or the deployer reports it')
-  t.strictSame(before.filter(bundle => !cluster.containers().includes(bundle)), [])
-  t.strictSame((await replicasOf('shop')).filter(({ restarts }) => restarts > 0), [])
-  t.strictSame((await problems()).filter(({ type }) => type === 'out-of-memory'), [])
+  t.strictSame(
+    before.filter(bundle => !cluster.containers().includes(bundle)),
+    []
+  )
+  t.strictSame(
+    (await replicasOf('shop')).filter(({ restarts }) => restarts > 0),
+    []
+  )
+  t.strictSame(
+    (await problems()).filter(({ type }) => type === 'out-of-memory'),
+    []
+  )
 })
 
 t.test('a replica that allocates without end is named, and harms neither the log nor one with a limit', async t => {
@@ -81,6 +98,9 @@ t.test('a replica that allocates without end is named, and harms neither the log
   t.equal((await run([...inReplica, 'sh', '-c', 'tail /dev/zero'])).code, 137)
   // The estimates of seven replicas would raise the cap to 896 MiB. The node has up to two of the limits.
   await problemWith(/service tiny of shop was killed .* share (760|728|696).0 MiB/)
-  t.strictSame((await replicasOf('bank')).map(({ restarts, memoryKills }) => restarts + memoryKills), [0, 0])
+  t.strictSame(
+    (await replicasOf('bank')).map(({ restarts, memoryKills }) => restarts + memoryKills),
+    [0, 0]
+  )
   t.match(await cluster.hivemind('volume', 'define', 'later'), /defined/)
 })

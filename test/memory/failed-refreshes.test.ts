@@ -31,18 +31,22 @@ t.before(async () => {
   await server.fleet.init('a')
   await server.type(`role enable hypervisor --set ${offering(256)}`)
   await importTools(server)
-  expectOk(await server.deploy('blog', {
-    services: { web: shellService(`${holding(USED_MIB)} & wait`, { volumes: ['data:/data'], healthcheck }) },
-    volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
-  }))
+  expectOk(
+    await server.deploy('blog', {
+      services: { web: shellService(`${holding(USED_MIB)} & wait`, { volumes: ['data:/data'], healthcheck }) },
+      volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
+    })
+  )
   await server.enableBackups()
   await server.type('app backup blog')
   await server.type('app restore blog --as staging --wait 3m')
 })
 
 t.test('a copy that only lacks memory does not blame its data', async t => {
-  t.match(await server.run('app restore blog --as third --wait 3m'.split(' ')),
-    { code: 1, stdout: /the data of third is in place, but a service lacks memory or a node/ })
+  t.match(await server.run('app restore blog --as third --wait 3m'.split(' ')), {
+    code: 1,
+    stdout: /the data of third is in place, but a service lacks memory or a node/
+  })
   await server.type('app remove third --yes')
 })
 
@@ -50,8 +54,10 @@ t.test('a refresh with bad data fails soon, and its problem names --undo', async
   await server.inside('blog', 'web', 'touch /data/poison')
   await server.type('app stop blog --yes')
   await server.type('app backup blog')
-  t.match(await server.run('app restore blog --as staging --replace --yes --wait 4m'.split(' ')),
-    { code: 1, stdout: /staging does not work with that data.*--undo/ })
+  t.match(await server.run('app restore blog --as staging --replace --yes --wait 4m'.split(' ')), {
+    code: 1,
+    stdout: /staging does not work with that data.*--undo/
+  })
   const { remedy } = await until('its problem', async () => (await server.problemsOf('replicas-missing'))[0])
   t.match(remedy, 'hivemind app restore staging --undo')
 })
@@ -59,7 +65,10 @@ t.test('a refresh with bad data fails soon, and its problem names --undo', async
 t.test('the disk that a refresh has replaced is no warning after its volume is removed', async t => {
   await server.type('app remove staging --yes')
   await server.type('volume remove staging_data --yes')
-  const { severity } = await until('the disk without a successor', async () =>
-    (await server.problemsOf('kept-disks')).find(({ cause }) => !cause.includes('has replaced')), 120_000)
+  const { severity } = await until(
+    'the disk without a successor',
+    async () => (await server.problemsOf('kept-disks')).find(({ cause }) => !cause.includes('has replaced')),
+    120_000
+  )
   t.equal(severity, 'info')
 })

@@ -11,9 +11,10 @@ import { MemoryModel, OFFERED_MIB } from './memory-model.ts'
 const SEEDS = Array.from({ length: process.env['SWEEP'] === 'all' ? 60 : 6 }, (_, index) => index + 1)
 const service = (replicas: number) => ({ runtime: {}, replicas })
 
-const runningOn = ({ containers }: MemoryModel, nodes: readonly string[]): string[] => containers
-  .filter(({ row, startedAt }) => nodes.includes(row.parent) && startedAt !== null)
-  .map(({ row, startedAt }) => `${row.name} since ${startedAt}`)
+const runningOn = ({ containers }: MemoryModel, nodes: readonly string[]): string[] =>
+  containers
+    .filter(({ row, startedAt }) => nodes.includes(row.parent) && startedAt !== null)
+    .map(({ row, startedAt }) => `${row.name} since ${startedAt}`)
 
 t.test('a release of many tiny replicas starts in rounds, beyond their estimates', async t => {
   const model = new MemoryModel(1)
@@ -36,7 +37,7 @@ t.test('a release that fits nowhere fails with the measured numbers, and not by 
 })
 
 /** Each node gets a large replica, and a random number of small ones: from none to all that it takes. */
-async function fill (model: MemoryModel): Promise<void> {
+async function fill(model: MemoryModel): Promise<void> {
   const between = (least: number, most: number): number => least + Math.floor((most - least + 1) * model.random())
   model.sizesMiB.set('large', between(250, 380)).set('small', between(2, 30))
   model.client.apply({ large: service(3), small: service(0) })
@@ -59,7 +60,11 @@ t.test('when one of three full nodes dies, the others keep serving what they had
     model.node('c').cutPower(model.now)
     await model.wait(300_000)
     const after = runningOn(model, ['a', 'b'])
-    t.strictSame(before.filter(one => !after.includes(one)), [], `seed ${seed}: no replica has ended`)
+    t.strictSame(
+      before.filter(one => !after.includes(one)),
+      [],
+      `seed ${seed}: no replica has ended`
+    )
     t.ok(model.mostUsedMiB <= OFFERED_MIB, `seed ${seed}: no node has run out of memory`, { mib: model.mostUsedMiB })
     for (const { definition } of model.unplaced) t.match(definition['problem'], /of memory are free.*reservedMiB/)
     if (after.length > before.length) outcomes.add('replaced')

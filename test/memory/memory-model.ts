@@ -7,7 +7,10 @@ import type { ResourceRow, RoleState } from '@hivemind/role'
 import { Model } from '../../packages/roles/deployer/test/model/model.ts'
 import type { Container, ModelNode } from '../../packages/roles/deployer/test/model/node.ts'
 import {
-  firstUse, type MemoryUse, nextUse, reportOf
+  firstUse,
+  type MemoryUse,
+  nextUse,
+  reportOf
 } from '../../packages/roles/hypervisor/src/hypervisor/controllers/memory-meter.ts'
 import { MEASURE_MS } from '../../packages/roles/hypervisor/src/hypervisor/guests/usage-meter.ts'
 import { reviseVm } from '../../packages/roles/hypervisor/src/placement/guests/revisions.ts'
@@ -18,8 +21,12 @@ import { RUN_OPTIONS } from '../../packages/roles/hypervisor/src/shared/run-opti
 
 export const OFFERED_MIB = 640
 const OFFER = {
-  cpus: 8, memoryMiB: OFFERED_MIB, reservedMiB: 600, drivers: ['container', 'hivemind-volume'],
-  storages: { local: { freeMiB: 1e6 } }, features: ['replicas', 'wireguard', RUN_OPTIONS, NETWORKS_FEATURE]
+  cpus: 8,
+  memoryMiB: OFFERED_MIB,
+  reservedMiB: 600,
+  drivers: ['container', 'hivemind-volume'],
+  storages: { local: { freeMiB: 1e6 } },
+  features: ['replicas', 'wireguard', RUN_OPTIONS, NETWORKS_FEATURE]
 }
 const LATE_MS = 20_000
 /** A program has its size soon. One that starts after a failure fills its caches only when the requests come. */
@@ -29,7 +36,7 @@ const fieldsOf = ({ definition }: ResourceRow): ReplicaFields => definition['rep
 
 interface Meter {
   measuredAt: number
-  sent: Array<{ readonly at: number, readonly reports: ReadonlyMap<string, MemoryReport> }>
+  sent: Array<{ readonly at: number; readonly reports: ReadonlyMap<string, MemoryReport> }>
   received: ReadonlyMap<string, MemoryReport>
 }
 
@@ -44,33 +51,38 @@ export class MemoryModel extends Model {
   readonly #uses = new Map<string, MemoryUse>()
   readonly #meters = new Map<string, Meter>()
 
-  constructor (seed: number) {
+  constructor(seed: number) {
     super(seed)
     // So the base class only assigns addresses.
     for (const node of this.nodes) node.isFull = true
   }
 
-  get unplaced (): readonly ResourceRow[] { return this.replicas.filter(({ parent }) => parent === '') }
+  get unplaced(): readonly ResourceRow[] {
+    return this.replicas.filter(({ parent }) => parent === '')
+  }
 
-  override get view (): RoleState {
+  override get view(): RoleState {
     const view = super.view
     const feeds = view.feeds.map(row => {
       if (row.topic === 'hypervisors') return { ...row, facts: { node: OFFER } }
       if (row.topic !== 'guests') return row
       const reports = this.#meters.get(row.origin)?.received
-      const facts = Object.entries(row.facts).map(([id, fact]) => [id, { ...fact as object, memory: reports?.get(id) }])
+      const facts = Object.entries(row.facts).map(([id, fact]) => [
+        id,
+        { ...(fact as object), memory: reports?.get(id) }
+      ])
       return { ...row, facts: Object.fromEntries(facts) }
     })
-    return { ...view, feeds, capabilities: [...view.capabilities ?? [], MEASURED_MEMORY, PRESENT_MEMORY] }
+    return { ...view, feeds, capabilities: [...(view.capabilities ?? []), MEASURED_MEMORY, PRESENT_MEMORY] }
   }
 
-  #usedMiB ({ row, startedAt }: Container): number {
+  #usedMiB({ row, startedAt }: Container): number {
     if (startedAt === null) return 0
     const growthMs = startedAt > this.failedAt ? GROWTH_MS.afterFailure : GROWTH_MS.usual
     return (this.sizesMiB.get(fieldsOf(row).service) ?? 0) * Math.min(1, (this.now - startedAt) / growthMs)
   }
 
-  #measure (one: Container): ReadonlyArray<readonly [string, MemoryReport]> {
+  #measure(one: Container): ReadonlyArray<readonly [string, MemoryReport]> {
     const { row, startedAt } = one
     if (startedAt === null || fieldsOf(row).sharesMemory !== true) return []
     const fact = { state: 'running', since: startedAt } as const
@@ -80,10 +92,13 @@ export class MemoryModel extends Model {
     return [[row.id.toLowerCase(), reportOf(use, reading)]]
   }
 
-  #watch ({ name, containers, downSince }: ModelNode): void {
+  #watch({ name, containers, downSince }: ModelNode): void {
     if (downSince !== null) return
     const all = [...containers.values()]
-    this.mostUsedMiB = Math.max(this.mostUsedMiB, all.reduce((sum, one) => sum + this.#usedMiB(one), 0))
+    this.mostUsedMiB = Math.max(
+      this.mostUsedMiB,
+      all.reduce((sum, one) => sum + this.#usedMiB(one), 0)
+    )
     const meter: Meter = this.#meters.get(name) ?? { measuredAt: 0, sent: [], received: new Map() }
     this.#meters.set(name, meter)
     if (this.now >= meter.measuredAt + MEASURE_MS) {
@@ -99,19 +114,20 @@ export class MemoryModel extends Model {
     meter.sent = meter.sent.slice(newest + 1)
   }
 
-  override async tick (): Promise<void> {
+  override async tick(): Promise<void> {
     await super.tick()
     for (const node of this.nodes) this.#watch(node)
   }
 
-  protected override place (): void {
+  protected override place(): void {
     super.place()
     if (this.unplaced.length === 0) return
     const { members, resources, feeds, self } = this.view
     const tracker = trackPlacement()
     tracker.apply({
       members: { put: members.filter(({ id }) => id !== 'lb'), drop: [] },
-      resources: { put: resources, drop: [] }, feeds: { put: feeds, drop: [] }
+      resources: { put: resources, drop: [] },
+      feeds: { put: feeds, drop: [] }
     })
     const view = tracker.view({ self, degraded: false })
     const capacity = new ClusterCapacity(view)
@@ -120,7 +136,7 @@ export class MemoryModel extends Model {
       const revision = vm && reviseVm(vm, view, capacity)
       if (vm === undefined || revision == null) continue
       const { change, parent = '' } = revision
-      this.log.change(row, { ...change, ...parent !== '' && { installed: true } }, parent)
+      this.log.change(row, { ...change, ...(parent !== '' && { installed: true }) }, parent)
       capacity.add(parent, vm)
     }
   }

@@ -34,21 +34,29 @@ const PATIENCE_MS = 180_000
 const inBackground = async (app: string, script: string): Promise<string> =>
   await server.inside(app, 'web', `(${script}) > /dev/null 2>&1 &`)
 
-async function harmTo (app: string): Promise<number> {
+async function harmTo(app: string): Promise<number> {
   return (await server.status(app)).replicas.reduce((sum, { restarts, memoryKills }) => sum + restarts + memoryKills, 0)
 }
 
-const settledMiB = async (): Promise<number> => await until('the replicas to settle',
-  async () => settledMiBIn(await server.type('role facts hypervisor -o json')), PATIENCE_MS)
+const settledMiB = async (): Promise<number> =>
+  await until(
+    'the replicas to settle',
+    async () => settledMiBIn(await server.type('role facts hypervisor -o json')),
+    PATIENCE_MS
+  )
 
-const causeOf = async (type: string, pattern: RegExp): Promise<string> => await until(`${type} with ${pattern}`,
-  async () => (await server.problemsOf(type)).find(({ cause }) => pattern.test(cause))?.cause, PATIENCE_MS)
+const causeOf = async (type: string, pattern: RegExp): Promise<string> =>
+  await until(
+    `${type} with ${pattern}`,
+    async () => (await server.problemsOf(type)).find(({ cause }) => pattern.test(cause))?.cause,
+    PATIENCE_MS
+  )
 
 /** Visit the site during some work. @returns for how long it has failed, or taken over five seconds to answer */
-async function outageMsDuring (work: Promise<unknown>): Promise<number> {
+async function outageMsDuring(work: Promise<unknown>): Promise<number> {
   const ended = work.then(() => true)
   let outageMs = 0
-  for (let isOver = false; !isOver;) {
+  for (let isOver = false; !isOver; ) {
     const beganMs = performance.now()
     const answer = await get(server.network.ip('a'), 'site.test', '/cgi-bin/page').catch(() => undefined)
     isOver = await Promise.race([ended, delay(200, false)])
@@ -59,7 +67,7 @@ async function outageMsDuring (work: Promise<unknown>): Promise<number> {
 }
 
 /** The log must take entries all the while. */
-async function awaitRestart (app: string): Promise<void> {
+async function awaitRestart(app: string): Promise<void> {
   const endMs = performance.now() + PATIENCE_MS
   for (let write = 0; (await server.status(app)).replicas[0]?.restarts === 0; write++) {
     if (performance.now() > endMs) throw new Error(`${app} was not killed`)
@@ -78,33 +86,36 @@ t.before(async () => {
 
 t.test('a service that has grown is named, and is not killed while it only reads large files', async t => {
   await server.inside('leak', 'web', 'dd if=/dev/zero of=/large bs=1M count=90 conv=fsync')
-  await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - await settledMiB()))
+  await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - (await settledMiB())))
   t.match(await causeOf('memory-pressure', /leak\/web has grown/), /largest: postgres\/db [\d.]+ MiB, leak\/web/)
-  await server.inside('leak', 'web', 'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done ' +
-    '> /dev/null')
+  await server.inside(
+    'leak',
+    'web',
+    'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done ' + '> /dev/null'
+  )
   t.strictSame(await Promise.all(['leak', 'site', 'postgres'].map(harmTo)), [0, 0, 0])
 })
 
 t.test('when it leaks on and the site stalls, its node kills it', async t => {
   await inBackground('leak', LEAK)
-  t.ok(await outageMsDuring(awaitRestart('leak')) <= 20_000)
+  t.ok((await outageMsDuring(awaitRestart('leak'))) <= 20_000)
   t.match(await causeOf('out-of-memory', /likely cause/), /web of leak was killed .* likely cause is leak\/web/)
   t.match(await server.type('role logs hypervisor'), 'a replica of leak/web was killed')
 })
 
 t.test('many small processes of one service are killed together', async t => {
   await inBackground('rush', RUSH)
-  t.ok(await outageMsDuring(awaitRestart('rush')) <= 20_000)
+  t.ok((await outageMsDuring(awaitRestart('rush'))) <= 20_000)
   await t.resolves(causeOf('out-of-memory', /web of rush was killed .* likely cause is rush\/web/))
 })
 
 t.test('a service with a limit gets its memory from the replica that has grown, not from the largest', async t => {
   const before = await harmTo('leak')
-  await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - await settledMiB()))
+  await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - (await settledMiB())))
   await causeOf('memory-pressure', /leak\/web has grown/)
   // This is what the estimates of the four others leave, and more than is really free.
   expectOk(await server.deploy('bank', { services: { web: shellService('sleep 3600 & wait', { mem_limit: '48m' }) } }))
-  await t.resolves(until('the kill', async () => await harmTo('leak') + await harmTo('postgres') > before))
+  await t.resolves(until('the kill', async () => (await harmTo('leak')) + (await harmTo('postgres')) > before))
 })
 
 t.test('PostgreSQL and the site have lost no process', async t => {

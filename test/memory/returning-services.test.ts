@@ -26,7 +26,10 @@ const cluster = new AppHosts(cleanup)
 t.teardown(() => cleanup.run())
 
 const IDLE = {
-  image: 'tools', network_mode: 'none', storage_opt: { size: '32M' }, stop_signal: 'SIGKILL',
+  image: 'tools',
+  network_mode: 'none',
+  storage_opt: { size: '32M' },
+  stop_signal: 'SIGKILL',
   command: ['sh', '-c', 'sleep 3600']
 }
 const STOP_FIRST = { deploy: { update_config: { order: 'stop-first' } } }
@@ -35,7 +38,7 @@ const database = (version: number): object => ({
   volumes: { data: { 'x-hivemind': { size: '64M' } } }
 })
 
-function save (name: string, project: object): string {
+function save(name: string, project: object): string {
   const file = join(cluster.fleet.directory, `${name}.yaml`)
   writeFileSync(file, JSON.stringify({ name, ...project }))
   return file
@@ -64,15 +67,19 @@ t.test('a stopped service starts again', async t => {
 
 t.test('a new service with a volume still needs 128 MiB', async t => {
   await cluster.hivemind('apply', '-f', save('wiki', database(1)), '--yes', '--detach')
-  const note = await until('its refusal', async () =>
-    (await cluster.status('wiki')).replicas.find(({ note }) => note.includes('of memory are free'))?.note)
+  const note = await until(
+    'its refusal',
+    async () => (await cluster.status('wiki')).replicas.find(({ note }) => note.includes('of memory are free'))?.note
+  )
   t.match(note, /128.0 MiB needed/)
 })
 
 t.test('an update that has no room beside its old replica is refused, with advice that works', async t => {
   const large = { ...IDLE, mem_limit: '250m' }
-  t.match(await cluster.run(['apply', '-f', save('bank', { services: { large } }), '--yes']),
-    { code: 6, stderr: /old replicas.*update_config.order:\s+stop-first/s })
+  t.match(await cluster.run(['apply', '-f', save('bank', { services: { large } }), '--yes']), {
+    code: 6,
+    stderr: /old replicas.*update_config.order:\s+stop-first/s
+  })
   await cluster.hivemind('app', 'remove', 'wiki', '--yes')
   const file = save('bank', { services: { large: { ...large, ...STOP_FIRST } } })
   const { stdout, stderr } = await cluster.run(['plan', '-f', file])

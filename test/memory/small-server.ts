@@ -13,29 +13,34 @@ export const holding = (mib: number): string => `dd if=/dev/zero bs=${mib}M coun
 
 /** A service of the image `tools`. */
 export const shellService = (script: string, more: object = {}): object => ({
-  image: 'tools', storage_opt: { size: '128M' }, stop_signal: 'SIGKILL',
-  command: ['sh', '-c', script.replaceAll('$', '$$$$')], ...more
+  image: 'tools',
+  storage_opt: { size: '128M' },
+  stop_signal: 'SIGKILL',
+  command: ['sh', '-c', script.replaceAll('$', '$$$$')],
+  ...more
 })
 
 export class SmallServer extends AppHosts {
-  async type (line: string): Promise<string> { return await this.hivemind(...line.split(' ')) }
+  async type(line: string): Promise<string> {
+    return await this.hivemind(...line.split(' '))
+  }
 
-  async deploy (name: string, project: object): Promise<Applied> {
+  async deploy(name: string, project: object): Promise<Applied> {
     const file = join(this.fleet.directory, `${name}.yaml`)
     writeFileSync(file, JSON.stringify({ name, ...project }))
     return await this.apply(file, ['--yes'])
   }
 
-  async inside (app: string, service: string, script: string): Promise<string> {
+  async inside(app: string, service: string, script: string): Promise<string> {
     const words = ['app', 'exec', app, service, '--data-dir', this.living.dataDir, '--', 'sh', '-c', script]
     return expectOk(await run(words)).stdout.trim()
   }
 
-  async problemsOf (type: string) {
+  async problemsOf(type: string) {
     return (await this.living.client.call('problem-list', {})).items.filter(one => one.type === type)
   }
 
-  async enableBackups (): Promise<void> {
+  async enableBackups(): Promise<void> {
     const { recoveryKey } = JSON.parse(await this.type('secret rotate -o json')).item
     const repository = join(this.fleet.directory, 'repository')
     mkdirSync(repository)

@@ -38,14 +38,14 @@ const facts = async (): Promise<string> => await server.type('role facts hypervi
 const largestMiB = async (): Promise<number> =>
   Math.max(...[...(await facts()).matchAll(/"peakMiB": ?(\d+)/g)].map(([, mib]) => Number(mib)))
 
-async function spike (mib: number): Promise<void> {
+async function spike(mib: number): Promise<void> {
   await server.inside('shop', 'web', `(${holding(mib)} & echo $! > /spike) > /dev/null 2>&1`)
-  await until('a report of the spike', async () => await largestMiB() > mib, 60_000)
+  await until('a report of the spike', async () => (await largestMiB()) > mib, 60_000)
   await server.inside('shop', 'web', 'kill $(cat /spike)')
-  await until('a report of its end', async () => await largestMiB() < mib, 60_000)
+  await until('a report of its end', async () => (await largestMiB()) < mib, 60_000)
 }
 
-async function runJobs (): Promise<string> {
+async function runJobs(): Promise<string> {
   await server.type('app trigger shop report')
   const words = ['app', 'run', 'shop', 'web', '--data-dir', server.living.dataDir, '--', 'sh', '-c', 'echo ran']
   return expectOk(await run(words)).stdout.trim()
@@ -62,7 +62,7 @@ t.test('after a spike on 1 GB, jobs run, and the site is updated with stop-first
   await spike(150)
   t.equal(await runJobs(), 'ran')
   await server.inside('shop', 'web', `(${holding(64)}) > /dev/null 2>&1 &`)
-  await until('a report of its growth', async () => await largestMiB() > 164, 60_000)
+  await until('a report of its growth', async () => (await largestMiB()) > 164, 60_000)
   t.equal(await runJobs(), 'ran')
   const refused = await server.deploy('shop', shop(2))
   t.match(refused.stdout, /update_config.order: stop-first.*largest: shop\/web 2\d\d.0 MiB, shop\/db/)
@@ -85,7 +85,7 @@ t.test('after a spike among nine containers on 2 GB, an update, jobs and a refre
 
 t.test('they also work when the services have used up their margins, as long as the memory is there', async t => {
   await server.inside('others', 'web', `(${holding(320)}) > /dev/null 2>&1 &`)
-  await until('a report of its growth', async () => await largestMiB() > 320, 60_000)
+  await until('a report of its growth', async () => (await largestMiB()) > 320, 60_000)
   const added = await server.deploy('another', { services: { web: shellService(holding(1)) } })
   t.match(added.stdout, ' 0 B of memory are free')
   t.equal((await server.deploy('shop', shop(4))).rollout.outcome, 'serving')

@@ -10,7 +10,7 @@ import { MemoryModel, OFFERED_MIB } from './memory-model.ts'
 
 const web = (number: number, replicas: number) => ({ runtime: {}, replicas, routes: [ROUTE], ...version(number) })
 
-async function serving (replicas: number, mib: number): Promise<MemoryModel> {
+async function serving(replicas: number, mib: number): Promise<MemoryModel> {
   const model = new MemoryModel(1)
   model.sizesMiB.set('web', mib)
   await rollOut(model, { web: web(1, replicas) })
@@ -18,7 +18,7 @@ async function serving (replicas: number, mib: number): Promise<MemoryModel> {
   return model
 }
 
-async function afterFalseReport (replicas: number): Promise<MemoryModel> {
+async function afterFalseReport(replicas: number): Promise<MemoryModel> {
   const model = await serving(replicas, 20)
   model.claimsMiB.set('a', 60_000)
   await model.wait(30_000)

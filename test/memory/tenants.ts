@@ -18,8 +18,9 @@ chmod +x /cgi-bin/page; sync -f /busybox1; httpd -f -h /`
 export const rowsFor = (mib: number): number => mib * 128
 
 /** The first health check fills the buffers, so PostgreSQL has its size when it settles. */
-function database (mib: number): object {
-  const fill = 'CREATE UNLOGGED TABLE IF NOT EXISTS pages (body text) WITH (fillfactor = 10); INSERT INTO pages ' +
+function database(mib: number): object {
+  const fill =
+    'CREATE UNLOGGED TABLE IF NOT EXISTS pages (body text) WITH (fillfactor = 10); INSERT INTO pages ' +
     `SELECT repeat('x', 700) FROM generate_series(1, ${rowsFor(mib)}) WHERE NOT EXISTS (SELECT FROM pages)`
   return {
     ...databaseService('postgres'),
@@ -29,7 +30,7 @@ function database (mib: number): object {
 }
 
 /** By name, their Compose files. @param image - one with BusyBox */
-export function tenants (databaseMiB: number, image = 'tools'): Readonly<Record<string, object>> {
+export function tenants(databaseMiB: number, image = 'tools'): Readonly<Record<string, object>> {
   const route = { route: 'site.test', port: 80, test: 'GET /cgi-bin/page' }
   const idle = { services: { web: shellService('sleep 3600 & wait', { image }) } }
   return {
@@ -41,7 +42,8 @@ export function tenants (databaseMiB: number, image = 'tools'): Readonly<Record<
 }
 
 /** This session maps all buffers, which makes it the largest process. */
-export const IDLE_SESSION = "PGOPTIONS='-c max_parallel_workers=0' " +
+export const IDLE_SESSION =
+  "PGOPTIONS='-c max_parallel_workers=0' " +
   `${sql('postgres', 'SELECT count(*) FROM pages; SELECT pg_sleep(3600)', '127.0.0.1')} > /dev/null 2>&1 &`
 
 /** One process that takes half a megabyte a second. */
@@ -51,5 +53,6 @@ export const LEAK = 'while sleep 1; do head -c 500000 /dev/zero; done | tail'
 export const RUSH = `while sleep 0.3; do ${holding(6)} & done`
 
 /** @returns what the replicas use together, or false until all four have settled */
-export const settledMiBIn = (facts: string): number | false => facts.match(/"isSettled": ?true/g)?.length === 4 &&
+export const settledMiBIn = (facts: string): number | false =>
+  facts.match(/"isSettled": ?true/g)?.length === 4 &&
   [...facts.matchAll(/"usedMiB": ?(\d+),\s*"isSettled/g)].reduce((sum, [, mib]) => sum + Number(mib), 0)

@@ -13,7 +13,7 @@ const skip = old === null && 'the history does not have release 0.1.4'
 
 t.test('both releases list, label and mute the plain problems of a role alike', { skip }, async t => {
   if (old === null) return
-  const fleet = new Fleet({}, name => name.startsWith('old') ? { hivemind: old.hivemind } : {})
+  const fleet = new Fleet({}, name => (name.startsWith('old') ? { hivemind: old.hivemind } : {}))
   t.teardown(async () => await fleet.stop())
   const type = async (node: string, line: string) => expectOk(await fleet.run(node, line.split(' ')))
   await fleet.init('old')
@@ -23,22 +23,33 @@ t.test('both releases list, label and mute the plain problems of a role alike', 
   await type('old', `role enable ${role} --on old-member,new-member --timeout 60s`)
   await type('old', 'resource create fault pump1')
 
-  async function expectEverywhere (severity: string, reason?: string): Promise<void> {
+  async function expectEverywhere(severity: string, reason?: string): Promise<void> {
     for (const { name, client } of fleet.agents.values()) {
-      const { remedy, muted } = await until(`the problem as ${severity} on ${name}`, async () =>
-        (await client.call('problem-list')).items
-          .find(one => one.type === 'leak' && one.nodeCount === 2 && one.severity === severity), 60_000)
+      const { remedy, muted } = await until(
+        `the problem as ${severity} on ${name}`,
+        async () =>
+          (await client.call('problem-list')).items.find(
+            one => one.type === 'leak' && one.nodeCount === 2 && one.severity === severity
+          ),
+        60_000
+      )
       t.strictSame([remedy, muted?.reason], ['Close the valve.', reason], name)
     }
     for (const voter of ['old', 'new']) {
       const socket = join(fleet.agent(voter).dataDir, 'agent.sock')
-      t.match(String(execFileSync('curl', ['-s', '--unix-socket', socket, 'http://localhost/metrics'])),
-        `hivemind_problem{role="fault-finder",type="leak",object="fault/pump1",severity="${severity}"} 1\n`, voter)
+      t.match(
+        String(execFileSync('curl', ['-s', '--unix-socket', socket, 'http://localhost/metrics'])),
+        `hivemind_problem{role="fault-finder",type="leak",object="fault/pump1",severity="${severity}"} 1\n`,
+        voter
+      )
     }
   }
 
   await expectEverywhere('critical')
-  for (const [one, other] of [['old', 'new'], ['new', 'old']] as const) {
+  for (const [one, other] of [
+    ['old', 'new'],
+    ['new', 'old']
+  ] as const) {
     await type(one, 'problems mute fault/pump1 --for 1h --reason known')
     await expectEverywhere('info', 'known')
     await type(other, 'problems unmute fault/pump1')

@@ -22,7 +22,7 @@ const hivemind = async (line: string, node = 'a'): Promise<string> =>
 const problems = async (): Promise<readonly string[]> =>
   (await fleet.agent('a').client.call('problem-list')).items.map(({ type, object }) => `${type} ${object}`)
 
-async function isHealthy (): Promise<boolean> {
+async function isHealthy(): Promise<boolean> {
   const { item, meta } = await fleet.agent('a').client.call('status')
   return verdictOf(item, meta).level === 'ok'
 }
@@ -45,7 +45,8 @@ await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
     for (const line of [
       `role enable nginx --on b --set port=${port} --set address=${host}`,
       `role enable ssh-proxy --on b --set port=${sshPort} --set address=${host}`,
-      `service register shop --port ${servicePort}`, 'route add shop.test --to service:shop'
+      `service register shop --port ${servicePort}`,
+      'route add shop.test --to service:shop'
     ]) {
       await hivemind(line)
       t.strictSame(await problems(), [], line)
@@ -87,7 +88,9 @@ await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
     t.notOk((await problems()).includes(problem))
     const { pid } = JSON.parse(readFileSync(join(fleet.agent('b').dataDir, 'roles/ssh-proxy/connections.json'), 'utf8'))
     process.kill(pid, 'SIGSTOP')
-    t.teardown(() => { process.kill(pid, 'SIGCONT') })
+    t.teardown(() => {
+      process.kill(pid, 'SIGCONT')
+    })
     t.ok(await until(problem, async () => (await problems()).includes(problem)))
   })
 })

@@ -31,13 +31,19 @@ const page = readFileSync(new URL('../../docs/how-to/monitoring.md', import.meta
 const [line = ''] = /^echo .* hivemind-heartbeat .*$/m.exec(page) ?? []
 const { port } = server.address() as AddressInfo
 const typed = line.replace('https://hc-ping.com/KEY', `http://127.0.0.1:${port}${PUSH}`)
-const inShell = async (script: string): Promise<CommandResult> => await fleet.run('a', [], {
-  prefix: ['sh', '-c', `node=$1 main=$2 data=$4; hivemind () { "$node" "$main" "$@" --data-dir "$data"; }; ${script}`, 'sh']
-})
+const inShell = async (script: string): Promise<CommandResult> =>
+  await fleet.run('a', [], {
+    prefix: [
+      'sh',
+      '-c',
+      `node=$1 main=$2 data=$4; hivemind () { "$node" "$main" "$@" --data-dir "$data"; }; ${script}`,
+      'sh'
+    ]
+  })
 expectOk(await inShell(typed))
 expectOk(await fleet.run('a', ['role', 'enable', 'hivemind-notifier', '--on', 'a']))
 
-async function failure (): Promise<string | undefined> {
+async function failure(): Promise<string | undefined> {
   const { items } = await fleet.agent('a').client.call('problem-list')
   return items.find(({ type }) => type === 'heartbeat-fails')?.cause
 }
@@ -49,7 +55,7 @@ t.test('a URL that the shell has torn apart is refused, with the advice to quote
 t.test('a refused heartbeat is a problem until the monitor accepts one', async t => {
   t.equal(await until('the problem', failure), 'the heartbeat cannot be sent: the monitor answered 404')
   monitor.status = 200
-  await until('the end of the problem', async () => await failure() === undefined)
+  await until('the end of the problem', async () => (await failure()) === undefined)
 })
 
 t.test('the heartbeat stops without a quorum, and returns with it', async t => {

@@ -58,8 +58,12 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
     /^warning the join token \S+ expires at /
   ]
   for (const pattern of expected) {
-    t.ok(await until(String(pattern), async () =>
-      (await problems()).some(({ severity, cause }) => pattern.test(`${severity} ${cause}`))), String(pattern))
+    t.ok(
+      await until(String(pattern), async () =>
+        (await problems()).some(({ severity, cause }) => pattern.test(`${severity} ${cause}`))
+      ),
+      String(pattern)
+    )
   }
 
   rmSync(onB('/run/filler'))
@@ -68,7 +72,10 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
   await type('access-token revoke ci')
   await type(`join-token revoke ${joinToken.id} --yes`)
   await until('the repairs', async () => (await problems()).length <= 2)
-  t.strictSame((await problems()).map(one => one.type), ['clock-differs', 'programs-outdated'])
+  t.strictSame(
+    (await problems()).map(one => one.type),
+    ['clock-differs', 'programs-outdated']
+  )
 })
 
 t.test('an agent that can open no more files goes on, and a voter lists that', { skip }, async t => {
@@ -77,8 +84,11 @@ t.test('an agent that can open no more files goes on, and a voter lists that', {
   const { client } = await fleet.init('a')
   const { pid } = await fleet.join('b', 'a')
   runSystem('prlimit', '-p', String(pid), '--nofile=20:')
-  await until('the problem', async () => (await client.call('problem-list')).items
-    .some(({ cause }) => /^b is running out of .*open files under the agent's LimitNOFILE/.test(cause)))
+  await until('the problem', async () =>
+    (await client.call('problem-list')).items.some(({ cause }) =>
+      /^b is running out of .*open files under the agent's LimitNOFILE/.test(cause)
+    )
+  )
   runSystem('prlimit', '-p', String(pid), '--nofile=1024:')
   t.equal((await fleet.run('b', ['node', 'list'])).code, 0)
 })
@@ -99,14 +109,17 @@ t.test('deleted sockets return, and a lost address is listed with a remedy that 
   const sockets = [join(dataDir, 'agent.sock'), lite]
   await until('the sockets', () => sockets.every(path => existsSync(path)))
   await t.resolves(json(connect(lite)), 'the socket of hivemind-lite answers')
-  t.strictSame(sockets.map(path => statSync(path).mode & 0o777), [0o660, 0o666])
+  t.strictSame(
+    sockets.map(path => statSync(path).mode & 0o777),
+    [0o660, 0o666]
+  )
 
   const lost = async () => (await client.call('problem-list')).items.find(({ type }) => type === 'address-lost')
-  await until('the problem', async () => await lost() !== undefined)
-  const { cause = '', remedy = '' } = await lost() ?? {}
+  await until('the problem', async () => (await lost()) !== undefined)
+  const { cause = '', remedy = '' } = (await lost()) ?? {}
   t.match(cause, /^a listens on 10\.0\.0\.2:7400, /)
   for (const line of commandsOf(remedy, { from: 'agent', raises: [], values: { ADDRESS: '10.0.0.12' } }))
     expectOk(await fleet.run('a', line.split(' ')))
   await until('the new address', async () => (await client.members())[0]?.addresses.join() === '10.0.0.12:7400')
-  await until('the end of the problem', async () => await lost() === undefined)
+  await until('the end of the problem', async () => (await lost()) === undefined)
 })

@@ -63,8 +63,10 @@ t.test('Ansible reads the inventory from a file and from a script', async t => {
   const env = { PATH: process.env['PATH'], HOME: fleet.directory, LC_ALL: 'C.UTF-8' }
   for (const source of [file, script]) {
     const read = JSON.parse(String(execFileSync('ansible-inventory', ['-i', source, '--list'], { env })))
-    t.same(['hivemind', 'voters', 'tag_zone_eu_west', 'tag_ssd', 'role_fault_finder'].map(group => read[group].hosts),
-      [['a', 'b', 'c', 'd'], ['a', 'b', 'c'], ['d'], ['d'], ['d']])
+    t.same(
+      ['hivemind', 'voters', 'tag_zone_eu_west', 'tag_ssd', 'role_fault_finder'].map(group => read[group].hosts),
+      [['a', 'b', 'c', 'd'], ['a', 'b', 'c'], ['d'], ['d'], ['d']]
+    )
     t.match(read._meta.hostvars.d, { ansible_host: '127.0.0.1', hivemind_tags: { zone: 'eu-west' } })
   }
 })
@@ -77,10 +79,15 @@ t.test('Prometheus finds all nodes and services, and reads the metrics of a role
     return found.length > 0 && found
   })
   t.match(checks, { metric: { instance: 'd', result: 'a "b" \\ c\n' }, value: [Number, '7'] })
-  t.same((await prometheus.query('hivemind_fault_finder_check_seconds_bucket')).map(({ metric, value }) =>
-    `${metric['le']} ${value[1]}`).sort(), ['+Inf 4', '0.1 3', '1 3'])
+  t.same(
+    (await prometheus.query('hivemind_fault_finder_check_seconds_bucket'))
+      .map(({ metric, value }) => `${metric['le']} ${value[1]}`)
+      .sort(),
+    ['+Inf 4', '0.1 3', '1 3']
+  )
   await until('the service', async () =>
-    (await prometheus.targets()).some(({ labels }) => labels['instance'] === '127.0.0.1:9'))
+    (await prometheus.targets()).some(({ labels }) => labels['instance'] === '127.0.0.1:9')
+  )
   const socket = ['--unix-socket', join(fleet.agent('a').dataDir, 'agent.sock')]
   const older = await until('a scrape that the role answers in time', async () => {
     const text = execFileSync('curl', ['-s', ...socket, '-H', 'Accept: text/plain', 'http://localhost/metrics?node=d'])
@@ -140,12 +147,16 @@ t.test('an account without rights sees the verdict and the nodes, but no text of
 
 t.test('an operator mutes a problem, which stays listed, and only an admin one of security', async t => {
   const mute = (name: string) => ['problems', 'mute', `fault/${name}`, '--reason', 'a new valve is ordered']
-  const as = async (permission: string) =>
-    ({ env: { HIVEMIND_TOKEN: (await ran(`access-token create an-${permission} --permission ${permission}`)).trim() } })
+  const as = async (permission: string) => ({
+    env: { HIVEMIND_TOKEN: (await ran(`access-token create an-${permission} --permission ${permission}`)).trim() }
+  })
   const [operator, viewer] = [await as('operator'), await as('viewer')]
   await ran('resource create fault pump-safe')
-  await until('both problems on each node', async () => (await Promise.all(['a', 'b', 'c', 'd'].map(problemsAt)))
-    .every(problems => problems.filter(({ type }) => type === 'leak').length === 2))
+  await until('both problems on each node', async () =>
+    (await Promise.all(['a', 'b', 'c', 'd'].map(problemsAt))).every(
+      problems => problems.filter(({ type }) => type === 'leak').length === 2
+    )
+  )
   await until('both notices', async () => notices.filter(one => one === 'began leak').length === 2)
   t.match(await fleet.run('d', mute('pump-safe'), operator), { stderr: /security or backups needs admin/ })
   t.match(await fleet.run('d', ['resource', 'create', 'hivemind-mute', 'own'], operator), { stderr: /needs admin/ })
@@ -178,7 +189,10 @@ t.test('a problem ends when it is repaired, and its mute with it', async t => {
   t.ok(await healthy('b'))
   await until('the end of the mutes', async () => !(await ran('resource list')).includes('hivemind-mute'))
   await until('both ends', async () => notices.filter(one => one === 'ended leak').length === 2)
-  t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'began leak', 'ended leak', 'ended leak'])
+  t.same(
+    notices.filter(one => one.endsWith('leak')),
+    ['began leak', 'began leak', 'ended leak', 'ended leak']
+  )
   t.match(await ran('notice test'), /webhook +sent/)
 })
 
@@ -187,7 +201,10 @@ t.test('a problem that has ended is in the history once, although each voter has
     const text = await ran('problems --since 1h', 'd')
     return text.includes('pump1') && text
   })
-  t.match(history.split('\n').filter(line => line.includes('pump1')), { length: 1, 0: /^critical .* to .*pump1 leaks/ })
+  t.match(
+    history.split('\n').filter(line => line.includes('pump1')),
+    { length: 1, 0: /^critical .* to .*pump1 leaks/ }
+  )
   t.match(await ran('why pump1', 'd'), /removed fault\/pump1.*Problems that have ended:\n.*pump1 leaks/s)
 })
 
@@ -225,7 +242,10 @@ t.test('a node that dies, its role and a lost quorum are problems, and Prometheu
     { labels: { __meta_hivemind_health: 'unknown' } }
   ])
   const { remedy } = await problem('no-holder')
-  const words = remedy.replace(/.*: hivemind /, '').replace('NODE', 'b').split(' ')
+  const words = remedy
+    .replace(/.*: hivemind /, '')
+    .replace('NODE', 'b')
+    .split(' ')
   t.match(await fleet.run('a', words), { stdout: /added fault-finder to b/ }, 'it then waits for the doomed process')
   await until('a holder', async () => !(await problemsAt('b')).some(({ type }) => type === 'no-holder'))
   await alert('HivemindVoterDown')
@@ -237,6 +257,6 @@ t.test('a node that dies, its role and a lost quorum are problems, and Prometheu
   await notice('began no-quorum')
   await t.rejects(fleet.agent('a').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
   const failed = await prometheus.failedDiscoveries()
-  await until('more failed discoveries', async () => await prometheus.failedDiscoveries() > failed + 2)
+  await until('more failed discoveries', async () => (await prometheus.failedDiscoveries()) > failed + 2)
   t.equal((await prometheus.targets()).filter(({ labels }) => labels['job'] === 'hivemind').length, 4)
 })

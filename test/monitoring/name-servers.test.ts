@@ -29,7 +29,7 @@ fi
 const START = 'echo "ERROR: an old one"; exec /bin/busybox httpd -f -p 8000 -h /'
 
 /** The answer to a query with one question: an address that may not be cached (RFC 1035 4.1). */
-function answerTo (query: Buffer): Buffer {
+function answerTo(query: Buffer): Buffer {
   const header = [...query.subarray(0, 2), 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0]
   const question = query.subarray(12, query.indexOf(0, 12) + 5)
   return Buffer.from([...header, ...question, 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 192, 0, 2, 1])
@@ -40,36 +40,53 @@ t.test('a dead name server comes before the errors of the application that needs
   const hosts = new AppHosts(cleanup)
   const { fleet, network } = hosts
   const state = { isDead: false, isOver: false }
-  const server = createSocket('udp4').bind(53, network.ip('client')).on('message', (query, { port, address }) => {
-    if (!state.isDead) server.send(answerTo(query), port, address)
-  })
+  const server = createSocket('udp4')
+    .bind(53, network.ip('client'))
+    .on('message', (query, { port, address }) => {
+      if (!state.isDead) server.send(answerTo(query), port, address)
+    })
   t.teardown(async () => {
     state.isOver = true
     server.close()
     await cleanup.run()
   })
   await once(server, 'listening')
-  const [image = '', file = '', resolver = ''] = ['box.tar', 'compose.yaml', 'resolv.conf']
-    .map(name => join(fleet.directory, name))
+  const [image = '', file = '', resolver = ''] = ['box.tar', 'compose.yaml', 'resolv.conf'].map(name =>
+    join(fleet.directory, name)
+  )
   writeFileSync(resolver, `nameserver ${network.ip('client')}\n`)
   runSystem('mount', '--bind', resolver, '/etc/resolv.conf')
-  writeFileSync(image, dockerArchive({ Cmd: ['/bin/busybox', 'sh', '-c', START] }, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-    { type: 'file', name: 'cgi-bin/index.cgi', text: PAGE }
-  ]]))
-  writeFileSync(file, 'name: shop\nservices:\n' +
-    '  web: { image: box, storage_opt: { size: 64M }, x-hivemind: { route: shop.test, port: 8000 } }\n')
+  writeFileSync(
+    image,
+    dockerArchive({ Cmd: ['/bin/busybox', 'sh', '-c', START] }, [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+        { type: 'file', name: 'cgi-bin/index.cgi', text: PAGE }
+      ]
+    ])
+  )
+  writeFileSync(
+    file,
+    'name: shop\nservices:\n' +
+      '  web: { image: box, storage_opt: { size: 64M }, x-hivemind: { route: shop.test, port: 8000 } }\n'
+  )
   await fleet.init('a')
   for (const line of [
-    'role enable hypervisor', 'role enable nginx', `image import box ${image}`, `apply -f ${file} --yes`
-  ]) await hosts.hivemind(...line.split(' '))
+    'role enable hypervisor',
+    'role enable nginx',
+    `image import box ${image}`,
+    `apply -f ${file} --yes`
+  ])
+    await hosts.hivemind(...line.split(' '))
   const visit = async (): Promise<number> => await askStatus({ host: network.ip('a'), port: 80 }, 'shop.test')
   const types = async (): Promise<readonly string[]> =>
     (await fleet.agent('a').client.call('problem-list')).items.map(({ type }) => type)
   t.equal(await visit(), 200)
 
   state.isDead = true
-  void (async () => { for (; !state.isOver; await delay(200)) await visit().catch(() => 0) })()
+  void (async () => {
+    for (; !state.isOver; await delay(200)) await visit().catch(() => 0)
+  })()
   for (const type of ['name-servers-silent', 'server-errors'])
     await until(type, async () => (await types()).includes(type))
   const cause = `no name server in /etc/resolv.conf of a answers \\(${network.ip('client')}\\)`

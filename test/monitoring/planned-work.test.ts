@@ -73,21 +73,31 @@ await t.test('planned work', { skip }, async t => {
 
   const notices: Notice[] = []
   const hook = createServer(async (request, response) => {
-    notices.push(...(await json(request) as { notices: Notice[] }).notices)
+    notices.push(...((await json(request)) as { notices: Notice[] }).notices)
     response.writeHead(204, { connection: 'close' }).end()
   }).listen(0, network.ip('client'))
   t.teardown(() => hook.close())
   await once(hook, 'listening')
-  const alertOf = async (type: string, object: string): Promise<Notice> => await until(`an alert of ${object}`,
-    async () => notices.find(one => one.state === 'began' && one.type === type && one.object === object), 120_000)
+  const alertOf = async (type: string, object: string): Promise<Notice> =>
+    await until(
+      `an alert of ${object}`,
+      async () => notices.find(one => one.state === 'began' && one.type === type && one.object === object),
+      120_000
+    )
 
   await fleet.init('a')
   for (const node of ['b', 'c']) await fleet.join(node, 'a', ['--voter'])
   const [image, file] = [join(fleet.directory, 'box.tar'), join(fleet.directory, 'compose.yaml')]
-  writeFileSync(image, dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 2; exit 3'] }, [[
-    { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
-    { type: 'file', name: 'index.html', text: 'open' }, { type: 'file', name: 'cgi-bin/page', text: '' }
-  ]]))
+  writeFileSync(
+    image,
+    dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 2; exit 3'] }, [
+      [
+        { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
+        { type: 'file', name: 'index.html', text: 'open' },
+        { type: 'file', name: 'cgi-bin/page', text: '' }
+      ]
+    ])
+  )
   writeFileSync(file, COMPOSE)
   for (const line of [
     'role enable hypervisor',
@@ -103,8 +113,10 @@ await t.test('planned work', { skip }, async t => {
   await type('role enable hivemind-notifier --set afterSeconds=0')
 
   const { node: first } = await replicaOf('db')
-  const [, preferred = ''] = /note: the service db of shop would move to (\w), which has not been drained/
-    .exec((await type(`node drain ${first} --dry-run`)).stderr) ?? []
+  const [, preferred = ''] =
+    /note: the service db of shop would move to (\w), which has not been drained/.exec(
+      (await type(`node drain ${first} --dry-run`)).stderr
+    ) ?? []
   const patched = HOSTS.find(node => node !== first && node !== preferred) ?? ''
 
   await t.test('a drain says first that the database would go to a node which has not had its turn', async t => {
@@ -149,8 +161,11 @@ await t.test('planned work', { skip }, async t => {
     const cause = `the drain of ${first} has interrupted the service db of shop, and since then: `
     const alert = await alertOf('server-errors', 'route/shop.test')
     t.match(alert.cause, new RegExp(`^${cause}`))
-    const errors = await until('critical errors', async () =>
-      (await problems()).find(one => one.type === 'server-errors' && one.severity === 'critical'), 60_000)
+    const errors = await until(
+      'critical errors',
+      async () => (await problems()).find(one => one.type === 'server-errors' && one.severity === 'critical'),
+      60_000
+    )
     const { stdout } = await type('problems')
     t.comment(stdout)
     t.match(stdout, new RegExp(`^critical .*\\n +${cause}`))
@@ -182,6 +197,9 @@ await t.test('planned work', { skip }, async t => {
   })
 
   await t.test('neither the kept disk nor a start has sent an alert in all that time', async t => {
-    t.strictSame(notices.filter(one => ['kept-disks', 'unconfirmed', 'drain-pause'].includes(one.type)), [])
+    t.strictSame(
+      notices.filter(one => ['kept-disks', 'unconfirmed', 'drain-pause'].includes(one.type)),
+      []
+    )
   })
 })

@@ -22,8 +22,18 @@ import { Pebble } from '../support/pebble.ts'
 import { topOf } from '../support/why.ts'
 import { dashboardQueries, startPrometheus } from './prometheus.ts'
 
-const skip =
-  unavailable('unshare', 'ip', 'nginx', 'sshd', 'pebble', 'prometheus', 'runc', 'conmon', 'busybox', 'openssl')
+const skip = unavailable(
+  'unshare',
+  'ip',
+  'nginx',
+  'sshd',
+  'pebble',
+  'prometheus',
+  'runc',
+  'conmon',
+  'busybox',
+  'openssl'
+)
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
@@ -52,7 +62,7 @@ const clients = setInterval(() => {
 }, 200)
 const path = (name: string): string => join(fleet.directory, name)
 
-async function serve (port: number, host: string, status = 200): Promise<void> {
+async function serve(port: number, host: string, status = 200): Promise<void> {
   servers.get(port)?.close().closeAllConnections()
   const server = createServer((_, answer) => answer.writeHead(status).end()).listen(port, host)
   servers.set(port, server)
@@ -65,29 +75,41 @@ const hivemind = async (line: string, ...more: readonly string[]): Promise<strin
 const setToken = async (input: string): Promise<unknown> =>
   expectOk(await fleet.run('a', ['secret', 'set', 'hetzner-token', '--roles', 'fleet,floating-ip'], { input }))
 
-interface Problem { readonly type: string, readonly object: string, readonly cause: string }
+interface Problem {
+  readonly type: string
+  readonly object: string
+  readonly cause: string
+}
 /** From the node that runs none of the roles that have them. */
 const problems = async (): Promise<readonly Problem[]> =>
   JSON.parse((await fleet.run('b', ['problems', '-o', 'json'])).stdout).items
 const keyOf = ({ type, object }: Partial<Problem>): string => `${type} ${object}`
 
-function versioned (version: string, reconcile: string): string {
-  writeFileSync(path(`pages-${version}.ts`), `import { defineRole } from '@hivemind/role'
+function versioned(version: string, reconcile: string): string {
+  writeFileSync(
+    path(`pages-${version}.ts`),
+    `import { defineRole } from '@hivemind/role'
     import { z } from 'zod'
     export const role = defineRole({
       name: 'pages', version: '${version}', holders: 'every', config: z.object({}), select: () => 0,
       reconcile () { ${reconcile} }
-    })`)
+    })`
+  )
   return path(`pages-${version}.ts`)
 }
 
-async function enableRoles (): Promise<void> {
+async function enableRoles(): Promise<void> {
   const directory = { agreed: true, directory: pebble.url, caFile: pebble.caFile }
   const settings = {
-    'nginx': { port: PORTS.nginx, httpsPort: 8_443 }, 'certificates': directory, 'host': {},
-    'dns': { listen: '127.0.0.1:5353', workers: 0 }, 'ssh-proxy': { targets: ['127.0.0.1:9001'] },
-    'package-server': {}, 'hivemind-notifier': {}, 'hypervisor': { reservedMiB: 0 },
-    'fleet': { providers: { hetzner: { url: provider.url } } },
+    nginx: { port: PORTS.nginx, httpsPort: 8_443 },
+    certificates: directory,
+    host: {},
+    dns: { listen: '127.0.0.1:5353', workers: 0 },
+    'ssh-proxy': { targets: ['127.0.0.1:9001'] },
+    'package-server': {},
+    'hivemind-notifier': {},
+    hypervisor: { reservedMiB: 0 },
+    fleet: { providers: { hetzner: { url: provider.url } } },
     'floating-ip': { providers: { hetzner: { url: account.url } } }
   }
   for (const [role, config] of Object.entries(settings))
@@ -96,19 +118,28 @@ async function enableRoles (): Promise<void> {
 }
 
 /** Something of each kind, in good order. */
-async function giveWork (): Promise<void> {
+async function giveWork(): Promise<void> {
   await serve(PORTS.shop, '0.0.0.0')
   await hivemind(`service register shop --port ${PORTS.shop} --check tcp:${PORTS.shop}`)
   await hivemind('route add shop.test --to service:shop')
   await hivemind('address add 203.0.113.20/24')
   writeFileSync(path('hivemind.deb'), 'a package')
   await hivemind('package add', path('hivemind.deb'))
-  for (const [pool, budget] of [['px', 20], ['poor', 1]])
-    await hivemind(`pool add ${pool} --provider hetzner --region ams3 --size small --image debian-12 --maximum 0`,
-      '--budget', String(budget))
-  writeFileSync(path('box.tar'), dockerArchive({ Cmd: ['/bin/busybox', 'sleep', '86400'] }, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }
-  ]]))
+  for (const [pool, budget] of [
+    ['px', 20],
+    ['poor', 1]
+  ])
+    await hivemind(
+      `pool add ${pool} --provider hetzner --region ams3 --size small --image debian-12 --maximum 0`,
+      '--budget',
+      String(budget)
+    )
+  writeFileSync(
+    path('box.tar'),
+    dockerArchive({ Cmd: ['/bin/busybox', 'sleep', '86400'] }, [
+      [{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]
+    ])
+  )
   await hivemind('image import box', path('box.tar'))
   await hivemind('vm define box --driver container --image box --memory 64M')
   await hivemind('vm start box')
@@ -124,93 +155,135 @@ interface Fault {
   readonly repair: () => Promise<unknown>
 }
 
-const all = (...lines: readonly string[]) => async (): Promise<void> => {
-  for (const line of lines) await hivemind(line)
-}
+const all =
+  (...lines: readonly string[]) =>
+  async (): Promise<void> => {
+    for (const line of lines) await hivemind(line)
+  }
 
 /** A service with a route and clients. */
-async function publish (name: keyof typeof PORTS): Promise<void> {
+async function publish(name: keyof typeof PORTS): Promise<void> {
   await hivemind(`service register ${name} --port ${PORTS[name]} --check tcp:${PORTS[name]}`)
   await hivemind(`route add ${name}.test --to service:${name} --https off`)
   traffic.add(`${name}.test`)
 }
 
-const FAULTS: readonly Fault[] = [{
-  causes: {
-    'provider-refuses pool/px': /401 .*unauthorized/, 'below-minimum pool/px': /0 ready machines.*401/,
-    'provider-refuses pool/poor': /401/, 'budget-exhausted budget/poor': /budget of 1\.00/
+const FAULTS: readonly Fault[] = [
+  {
+    causes: {
+      'provider-refuses pool/px': /401 .*unauthorized/,
+      'below-minimum pool/px': /0 ready machines.*401/,
+      'provider-refuses pool/poor': /401/,
+      'budget-exhausted budget/poor': /budget of 1\.00/
+    },
+    lists: ['fleet list', 'fleet pool', 'scale status', 'pool list'],
+    async make() {
+      await setToken('revoked')
+      await all('pool change px --minimum 1 --maximum 1', 'pool change poor --maximum 1')()
+    },
+    async repair() {
+      await setToken(TOKEN)
+      await hivemind('pool change poor --maximum 0')
+    }
   },
-  lists: ['fleet list', 'fleet pool', 'scale status', 'pool list'],
-  async make () {
-    await setToken('revoked')
-    await all('pool change px --minimum 1 --maximum 1', 'pool change poor --maximum 1')()
+  {
+    causes: { [`provider-refuses address/${RESERVED}`]: /401 .*unauthorized/ },
+    lists: ['address list'],
+    make: all(`address add ${RESERVED}/24 --provider hetzner`),
+    repair: all()
   },
-  async repair () {
-    await setToken(TOKEN)
-    await hivemind('pool change poor --maximum 0')
+  {
+    causes: { 'no-node address/203.0.113.30': /none of them runs the role/ },
+    lists: ['address list'],
+    make: all('address add 203.0.113.30/24 --nodes b'),
+    repair: all('address remove 203.0.113.30', 'address add 203.0.113.30/24 --nodes a')
+  },
+  {
+    causes: {
+      'renewal-failed certificate/shop.test': /ECONNREFUSED/,
+      'order-failed certificate/new.test': /ECONNREFUSED/
+    },
+    lists: ['certificate list', 'role doctor certificates'],
+    async make() {
+      await pebble.close()
+      await all('certificate renew shop.test', 'certificate add new.test')()
+    },
+    async repair() {
+      await pebble.open()
+      await all('certificate renew shop.test', 'certificate renew new.test')()
+    }
+  },
+  {
+    causes: { 'expires-soon certificate/own.test': /expires at/ },
+    lists: ['certificate list'],
+    make: async () => await importCertificate(1),
+    repair: async () => await importCertificate(90)
+  },
+  {
+    causes: {
+      'no-instance route/late.test': /service late that passes/,
+      'check-fails service/late': /ECONNREFUSED/,
+      'service-down service/late': /no working instance/
+    },
+    lists: ['route list'],
+    make: async () => await publish('late'),
+    repair: async () => await serve(PORTS.late, '0.0.0.0')
+  },
+  {
+    causes: {
+      'connection-refused route/inner.test': /127\.0\.0\.1 only/,
+      'loopback-only service/inner': /127\.0\.0\.1 only/
+    },
+    lists: ['route list'],
+    make: async () => await serve(PORTS.inner, '127.0.0.1').then(async () => await publish('inner')),
+    repair: async () => await serve(PORTS.inner, '0.0.0.0')
+  },
+  {
+    causes: { 'server-errors route/broken.test': /status 500/ },
+    lists: ['route list'],
+    make: async () => await serve(PORTS.broken, '0.0.0.0', 500).then(async () => await publish('broken')),
+    repair: async () => await serve(PORTS.broken, '0.0.0.0')
+  },
+  {
+    causes: { 'route-refused route/odd': /"expires" directive invalid value/ },
+    lists: ['route list'],
+    make: async () =>
+      await hivemind(
+        'resource create route odd -d',
+        JSON.stringify({
+          host: 'odd.test',
+          path: '/',
+          to: ['service:shop'],
+          https: 'off',
+          directives: ['expires soon']
+        })
+      ),
+    repair: all('route remove odd')
+  },
+  {
+    causes: { 'no-node vm/huge': /no node can run it/ },
+    lists: ['vm list'],
+    make: all('vm define huge --driver container --image box --memory 4000G', 'vm start huge --detach'),
+    repair: all('vm define huge --memory 64M')
+  },
+  {
+    causes: { 'guest-fails vm/crash': /exit code 1|keeps crashing/ },
+    lists: ['vm list'],
+    make: all(
+      'vm define crash --driver container --image box --memory 64M --command ["/bin/busybox","false"]',
+      'vm start crash --detach'
+    ),
+    repair: all('vm stop crash')
+  },
+  {
+    causes: { 'update-stopped role/pages': /exited 3 times/ },
+    lists: ['role doctor pages'],
+    make: async () => await hivemind('role update pages --detach', versioned('1.1.0', 'process.exit(3)')),
+    repair: all('role update pages --abort')
   }
-}, {
-  causes: { [`provider-refuses address/${RESERVED}`]: /401 .*unauthorized/ }, lists: ['address list'],
-  make: all(`address add ${RESERVED}/24 --provider hetzner`), repair: all()
-}, {
-  causes: { 'no-node address/203.0.113.30': /none of them runs the role/ }, lists: ['address list'],
-  make: all('address add 203.0.113.30/24 --nodes b'),
-  repair: all('address remove 203.0.113.30', 'address add 203.0.113.30/24 --nodes a')
-}, {
-  causes: {
-    'renewal-failed certificate/shop.test': /ECONNREFUSED/, 'order-failed certificate/new.test': /ECONNREFUSED/
-  },
-  lists: ['certificate list', 'role doctor certificates'],
-  async make () {
-    await pebble.close()
-    await all('certificate renew shop.test', 'certificate add new.test')()
-  },
-  async repair () {
-    await pebble.open()
-    await all('certificate renew shop.test', 'certificate renew new.test')()
-  }
-}, {
-  causes: { 'expires-soon certificate/own.test': /expires at/ }, lists: ['certificate list'],
-  make: async () => await importCertificate(1), repair: async () => await importCertificate(90)
-}, {
-  causes: {
-    'no-instance route/late.test': /service late that passes/, 'check-fails service/late': /ECONNREFUSED/,
-    'service-down service/late': /no working instance/
-  },
-  lists: ['route list'], make: async () => await publish('late'), repair: async () => await serve(PORTS.late, '0.0.0.0')
-}, {
-  causes: {
-    'connection-refused route/inner.test': /127\.0\.0\.1 only/, 'loopback-only service/inner': /127\.0\.0\.1 only/
-  },
-  lists: ['route list'],
-  make: async () => await serve(PORTS.inner, '127.0.0.1').then(async () => await publish('inner')),
-  repair: async () => await serve(PORTS.inner, '0.0.0.0')
-}, {
-  causes: { 'server-errors route/broken.test': /status 500/ }, lists: ['route list'],
-  make: async () => await serve(PORTS.broken, '0.0.0.0', 500).then(async () => await publish('broken')),
-  repair: async () => await serve(PORTS.broken, '0.0.0.0')
-}, {
-  causes: { 'route-refused route/odd': /"expires" directive invalid value/ }, lists: ['route list'],
-  make: async () => await hivemind('resource create route odd -d', JSON.stringify({
-    host: 'odd.test', path: '/', to: ['service:shop'], https: 'off', directives: ['expires soon']
-  })),
-  repair: all('route remove odd')
-}, {
-  causes: { 'no-node vm/huge': /no node can run it/ }, lists: ['vm list'],
-  make: all('vm define huge --driver container --image box --memory 4000G', 'vm start huge --detach'),
-  repair: all('vm define huge --memory 64M')
-}, {
-  causes: { 'guest-fails vm/crash': /exit code 1|keeps crashing/ }, lists: ['vm list'],
-  make: all('vm define crash --driver container --image box --memory 64M --command ["/bin/busybox","false"]',
-    'vm start crash --detach'),
-  repair: all('vm stop crash')
-}, {
-  causes: { 'update-stopped role/pages': /exited 3 times/ }, lists: ['role doctor pages'],
-  make: async () => await hivemind('role update pages --detach', versioned('1.1.0', 'process.exit(3)')),
-  repair: all('role update pages --abort')
-}]
+]
 
-async function importCertificate (days: number): Promise<void> {
+async function importCertificate(days: number): Promise<void> {
   const words = `req -x509 -newkey rsa:2048 -nodes -days ${days} -subj /CN=own.test -addext subjectAltName=DNS:own.test`
   runSystem('openssl', ...words.split(' '), '-keyout', path('own.key'), '-out', path('own.pem'))
   await hivemind('certificate import', path('own.pem'), '--key', path('own.key'))
@@ -219,8 +292,9 @@ async function importCertificate (days: number): Promise<void> {
 const CAUSES = new Map(FAULTS.flatMap(({ causes }) => Object.entries(causes)))
 
 /** Do something for each fault, while another loop notes after how many seconds each problem `isDone`. */
-async function timed (
-  step: 'make' | 'repair', isDone: (found: Problem | undefined, cause: RegExp) => boolean
+async function timed(
+  step: 'make' | 'repair',
+  isDone: (found: Problem | undefined, cause: RegExp) => boolean
 ): Promise<string> {
   const [begunMs, seconds] = [new Map<string, number>(), new Map<string, number>()]
   const steps = (async () => {
@@ -229,16 +303,25 @@ async function timed (
       for (const key of Object.keys(fault.causes)) begunMs.set(key, performance.now())
     }
   })()
-  await Promise.all([steps, until(`the problems after "${step}"`, async () => {
-    await delay(1_000)
-    const found = await problems()
-    for (const [key, atMs] of begunMs) {
-      if (!seconds.has(key) && isDone(found.find(one => keyOf(one) === key), CAUSES.get(key) ?? /^/))
-        seconds.set(key, Math.round((performance.now() - atMs) / 1_000))
-    }
-    if (seconds.size === CAUSES.size) return true
-    throw new Error(`${[...CAUSES.keys()].filter(key => !seconds.has(key)).join(', ')}: ${JSON.stringify(found)}`)
-  })])
+  await Promise.all([
+    steps,
+    until(`the problems after "${step}"`, async () => {
+      await delay(1_000)
+      const found = await problems()
+      for (const [key, atMs] of begunMs) {
+        if (
+          !seconds.has(key) &&
+          isDone(
+            found.find(one => keyOf(one) === key),
+            CAUSES.get(key) ?? /^/
+          )
+        )
+          seconds.set(key, Math.round((performance.now() - atMs) / 1_000))
+      }
+      if (seconds.size === CAUSES.size) return true
+      throw new Error(`${[...CAUSES.keys()].filter(key => !seconds.has(key)).join(', ')}: ${JSON.stringify(found)}`)
+    })
+  ])
   return [...seconds].map(([key, count]) => `${count} s ${key}`).join('\n')
 }
 
@@ -271,7 +354,7 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
   await t.test('a healthy cluster reports nothing', { timeout: HEALTHY_MS + 120_000 }, async t => {
     const seen: unknown[] = []
     for (const endMs = performance.now() + HEALTHY_MS; performance.now() < endMs; await delay(2_000))
-      seen.push(...await problems(), ...await prometheus.alerts())
+      seen.push(...(await problems()), ...(await prometheus.alerts()))
     t.same(seen, [])
     t.match(await hivemind('status'), /HEALTHY/)
   })
@@ -288,8 +371,11 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
 
   await t.test('why names the cause at its top, also on a node that does not vote', async t => {
     const causes = {
-      'late.test': /service\/late: .*ECONNREFUSED/, 'inner.test': /service\/inner: .*127\.0\.0\.1 only/,
-      'huge': /no node can run it/, 'pool/px': /401/, 'role/pages': /exited 3 times/
+      'late.test': /service\/late: .*ECONNREFUSED/,
+      'inner.test': /service\/inner: .*127\.0\.0\.1 only/,
+      huge: /no node can run it/,
+      'pool/px': /401/,
+      'role/pages': /exited 3 times/
     }
     for (const [missed, cause] of Object.entries(causes))
       t.match(topOf((await fleet.run('b', ['why', missed])).stdout), cause, missed)
@@ -308,7 +394,7 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
   await t.test('each problem ends when it is repaired', async t => {
     t.comment(await timed('repair', found => found === undefined))
     await until('the end of all problems and alerts', async () => {
-      const left = [...await problems(), ...await prometheus.alerts()]
+      const left = [...(await problems()), ...(await prometheus.alerts())]
       if (left.length > 0) throw new Error(JSON.stringify(left))
       return true
     })

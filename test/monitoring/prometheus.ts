@@ -12,14 +12,17 @@ import { expectOk, type Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
 type Labels = Readonly<Record<string, string>>
-export interface Sample { readonly metric: Labels, readonly value: readonly [number, string] }
+export interface Sample {
+  readonly metric: Labels
+  readonly value: readonly [number, string]
+}
 
 export interface Prometheus {
   readonly query: (expression: string) => Promise<readonly Sample[]>
   /** The labels of the alerts that fire, with `alertname`. */
   readonly alerts: () => Promise<readonly Labels[]>
   /** The targets that it knows now. */
-  readonly targets: () => Promise<ReadonlyArray<{ readonly labels: Labels, readonly health: string }>>
+  readonly targets: () => Promise<ReadonlyArray<{ readonly labels: Labels; readonly health: string }>>
   readonly failedDiscoveries: () => Promise<number>
   readonly stop: () => Promise<void>
 }
@@ -28,12 +31,14 @@ const read = (path: string): string => readFileSync(new URL(`../../${path}`, imp
 
 /** The queries of the shipped dashboard, with values for Grafana's variables. */
 export const dashboardQueries = (): readonly string[] =>
-  (JSON.parse(read('packaging/monitoring/hivemind-dashboard.json')) as { panels: [{ targets?: [{ expr: string }] }] })
-    .panels.flatMap(({ targets = [] }) => targets)
+  (
+    JSON.parse(read('packaging/monitoring/hivemind-dashboard.json')) as { panels: [{ targets?: [{ expr: string }] }] }
+  ).panels
+    .flatMap(({ targets = [] }) => targets)
     .map(({ expr }) => expr.replaceAll('$job', 'hivemind').replaceAll('$__rate_interval', '1m'))
 
 /** @returns the configuration. The first voter is asked for the targets */
-async function configure (fleet: Fleet, voters: readonly string[], directory: string): Promise<string> {
+async function configure(fleet: Fleet, voters: readonly string[], directory: string): Promise<string> {
   const write = (name: string, text: string): void => writeFileSync(join(directory, name), text, { mode: 0o600 })
   const [addresses, certificates]: [string[], string[]] = [[], []]
   for (const name of voters) {
@@ -45,23 +50,30 @@ async function configure (fleet: Fleet, voters: readonly string[], directory: st
   write('hivemind.token', expectOk(await fleet.run(voters[0] ?? '', ['access-token', 'create', 'prometheus'])).stdout)
   write('hivemind.rules.yml', read('packaging/monitoring/hivemind.rules.yml').replace(/for: 1m/g, 'for: 1s'))
   const [, configuration = ''] = /^```yaml\n([\s\S]*?)^```/m.exec(read('docs/how-to/monitoring.md')) ?? []
-  write('prometheus.yml', configuration.replace(/15s/g, '3s').replaceAll('10.0.0.1:7443', addresses[0] ?? '')
-    .replaceAll('/etc/prometheus', directory))
+  write(
+    'prometheus.yml',
+    configuration
+      .replace(/15s/g, '3s')
+      .replaceAll('10.0.0.1:7443', addresses[0] ?? '')
+      .replaceAll('/etc/prometheus', directory)
+  )
   return join(directory, 'prometheus.yml')
 }
 
 /** Opens the HTTPS ports of the voters on 127.0.0.1, and resolves when Prometheus answers. */
-export async function startPrometheus (fleet: Fleet, voters: readonly string[]): Promise<Prometheus> {
+export async function startPrometheus(fleet: Fleet, voters: readonly string[]): Promise<Prometheus> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-prometheus-'))
   const file = await configure(fleet, voters, directory)
   execFileSync('promtool', ['check', 'config', file])
   const address = `127.0.0.1:${await freePort()}`
-  const child = spawn('prometheus', [
-    `--config.file=${file}`, `--storage.tsdb.path=${join(directory, 'data')}`, `--web.listen-address=${address}`
-  ], { stdio: 'ignore' })
+  const child = spawn(
+    'prometheus',
+    [`--config.file=${file}`, `--storage.tsdb.path=${join(directory, 'data')}`, `--web.listen-address=${address}`],
+    { stdio: 'ignore' }
+  )
   const ended = once(child, 'exit')
   const get = async <Data>(path: string): Promise<Data> => {
-    const answer = await (await fetch(`http://${address}/api/v1/${path}`)).json() as { data: Data, error?: string }
+    const answer = (await (await fetch(`http://${address}/api/v1/${path}`)).json()) as { data: Data; error?: string }
     if (answer.error !== undefined) throw new Error(answer.error)
     return answer.data
   }
@@ -72,9 +84,11 @@ export async function startPrometheus (fleet: Fleet, voters: readonly string[]):
     query,
     alerts: async () => (await query('ALERTS{alertstate="firing"}')).map(({ metric }) => metric),
     targets: async () => (await get<{ activeTargets: [] }>('targets')).activeTargets,
-    failedDiscoveries: async () => Number(
-      /^prometheus_sd_http_failures_total (\d+)/m.exec(await (await fetch(`http://${address}/metrics`)).text())?.[1]),
-    async stop () {
+    failedDiscoveries: async () =>
+      Number(
+        /^prometheus_sd_http_failures_total (\d+)/m.exec(await (await fetch(`http://${address}/metrics`)).text())?.[1]
+      ),
+    async stop() {
       child.kill()
       await ended
       rmSync(directory, { recursive: true })

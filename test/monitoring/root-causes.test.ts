@@ -29,17 +29,26 @@ if (skip === false) {
 const type = async (fleet: Fleet, line: string, node = 'a'): Promise<string> =>
   expectOk(await fleet.run(node, [...line.split(' '), '--timeout', '60s'])).stdout
 
-const listed = async (fleet: Fleet, object: string) => await until(`a critical problem of ${object}`, async () =>
-  (await fleet.agent('a').client.call('problem-list')).items
-    .find(one => one.object === object && one.severity === 'critical'), 90_000)
+const listed = async (fleet: Fleet, object: string) =>
+  await until(
+    `a critical problem of ${object}`,
+    async () =>
+      (await fleet.agent('a').client.call('problem-list')).items.find(
+        one => one.object === object && one.severity === 'critical'
+      ),
+    90_000
+  )
 
-interface Alert { readonly subject: string, readonly notices: ReadonlyArray<{ object: string, causedBy?: object }> }
+interface Alert {
+  readonly subject: string
+  readonly notices: ReadonlyArray<{ object: string; causedBy?: object }>
+}
 
 /** Enable the notifier, with a web hook at an address of this process. */
-async function firstAlert (t: Test, fleet: Fleet, address: string): Promise<Alert> {
+async function firstAlert(t: Test, fleet: Fleet, address: string): Promise<Alert> {
   const alerts: Alert[] = []
   const hook = createServer(async (request, response) => {
-    alerts.push(await json(request) as Alert)
+    alerts.push((await json(request)) as Alert)
     response.writeHead(204, { connection: 'close' }).end()
   }).listen(0, address)
   t.teardown(() => hook.close())
@@ -50,13 +59,17 @@ async function firstAlert (t: Test, fleet: Fleet, address: string): Promise<Aler
   return await until('an alert', async () => alerts[0])
 }
 
-async function expectCauseFirst (t: Test, fleet: Fleet, cause: string, symptom: string, hook: string): Promise<void> {
+async function expectCauseFirst(t: Test, fleet: Fleet, cause: string, symptom: string, hook: string): Promise<void> {
   for (const object of [cause, symptom]) await listed(fleet, object)
   t.match(await type(fleet, 'problems'), new RegExp(`^critical +${cause} `), 'problems')
   t.match(await type(fleet, `why ${symptom}`), new RegExp(`^${symptom}\n +critical +${cause}: `), 'why')
   const { subject, notices } = await firstAlert(t, fleet, hook)
   t.match(subject, `first critical: ${cause}: `, 'the alert')
-  t.match(notices.find(({ object }) => object === symptom), { causedBy: Object }, 'the symptom keeps its notice')
+  t.match(
+    notices.find(({ object }) => object === symptom),
+    { causedBy: Object },
+    'the symptom keeps its notice'
+  )
 }
 
 t.test('a full disk comes before the route whose service is on its node', { skip }, async t => {
@@ -80,23 +93,39 @@ t.test('a closed tunnel comes before the route whose replica is behind it', { sk
   await fleet.init('a')
   await fleet.join('b', 'a')
   const [image, file] = [join(fleet.directory, 'box.tar'), join(fleet.directory, 'compose.yaml')]
-  writeFileSync(image, dockerArchive({ Cmd: ['/bin/sh', '-c', 'httpd -f -p 8000 -h /'] }, [[
-    { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
-    { type: 'file', name: 'index.html', text: 'open' }
-  ]]))
-  writeFileSync(file, `name: shop
+  writeFileSync(
+    image,
+    dockerArchive({ Cmd: ['/bin/sh', '-c', 'httpd -f -p 8000 -h /'] }, [
+      [
+        { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
+        { type: 'file', name: 'index.html', text: 'open' }
+      ]
+    ])
+  )
+  writeFileSync(
+    file,
+    `name: shop
 services:
   web:
     image: box
     storage_opt: { size: 64M }
     deploy: { placement: { constraints: [node.labels.host == b] } }
     x-hivemind: { route: shop.test, port: 8000 }
-`)
+`
+  )
   for (const line of [
-    'node tag b host=b', 'role enable hypervisor', 'role enable nginx --on a', `image import box ${image}`,
+    'node tag b host=b',
+    'role enable hypervisor',
+    'role enable nginx --on a',
+    `image import box ${image}`,
     `apply -f ${file} --yes`
-  ]) await type(fleet, line)
-  runSystem(...network.prefix('b'), 'nft', 'add table inet other; ' +
-    'add chain inet other c { type filter hook input priority 0; }; add rule inet other c udp dport 7457 drop')
+  ])
+    await type(fleet, line)
+  runSystem(
+    ...network.prefix('b'),
+    'nft',
+    'add table inet other; ' +
+      'add chain inet other c { type filter hook input priority 0; }; add rule inet other c udp dport 7457 drop'
+  )
   await expectCauseFirst(t, fleet, 'tunnel/a/b', 'route/shop.test', network.ip('client'))
 })

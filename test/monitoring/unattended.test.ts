@@ -19,7 +19,9 @@ const [source, broken] = [join(fleet.directory, 'shop.ts'), join(fleet.directory
 const server =
   'const server = net.createServer(socket => socket.destroy()).listen(process.env.PORT_MAIN, "127.0.0.1");' +
   'process.on("SIGHUP", () => server.close()); setInterval(() => {}, 1e6)'
-writeFileSync(source, `import { existsSync } from 'node:fs'
+writeFileSync(
+  source,
+  `import { existsSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 export const role = defineRole({
@@ -35,7 +37,8 @@ export const role = defineRole({
       endpoints: [{ name: 'main', port: ${await freePort()} }], check: { type: 'tcp', endpoint: 'main' }
     }
   }
-})`)
+})`
+)
 
 const type = async (line: string, ...more: readonly string[]): Promise<string> =>
   expectOk(await fleet.run('a', [...line.split(' '), ...more])).stdout
@@ -45,7 +48,7 @@ const problem = async (wanted: string) => await until(wanted, async () => await 
 const shownProcess = async () =>
   (await fleet.agent('a').client.call('process-show', { params: { name: 'a.server-1' } })).item
 
-async function followRemedy (wanted: string): Promise<void> {
+async function followRemedy(wanted: string): Promise<void> {
   for (const { command = [] } of (await problem(wanted)).steps ?? []) await type(command.slice(1).join(' '))
 }
 
@@ -75,7 +78,7 @@ t.test('a failing job shows in problems, in its lists and in why', async t => {
   t.match(await type('why sums'), /no space.*added the cron job sums/s)
   rmSync(broken)
   await type('cron run sums')
-  await until('the end of the problem', async () => await find('cron-failed') === undefined)
+  await until('the end of the problem', async () => (await find('cron-failed')) === undefined)
 })
 
 t.test('a run that hangs is reported, and the remedy lets the next one start', async t => {

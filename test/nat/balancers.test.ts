@@ -28,13 +28,13 @@ const entrance = network.publicIp('a')
 t.teardown(() => cleanup.run())
 
 /** @returns all that the command prints */
-async function type (node: string, line: string): Promise<string> {
+async function type(node: string, line: string): Promise<string> {
   const words = `${line} --timeout 60s`.split(' ')
   const { stdout, stderr } = expectOk(await fleet.run(node, words, { prefix: network.prefix(node) }))
   return stdout + stderr
 }
 
-async function enrol (node: string, line: string): Promise<void> {
+async function enrol(node: string, line: string): Promise<void> {
   await fleet.addAgent(node)
   await type(node, `${line} --name ${node}`)
   fleet.started(node)
@@ -62,8 +62,13 @@ t.test('a service behind NAT is served in its own network, and NAT is named for 
   t.match(await type('a', 'route add wiki.test --to service:wiki'), /b is behind NAT, so balancers .*\(a\)/)
   const fetch = ['busybox', 'wget', '-Y', 'off', '-qO-', '--header', 'Host: wiki.test', `http://${network.ip('c')}/`]
   t.equal(runSystem(...network.prefix('c'), ...fetch), 'hello')
-  const { type: name, severity, nodes } = await until('a problem of the route', async () =>
-    (await cluster.living.client.call('problem-list')).items.find(({ object }) => object === 'route/wiki.test'))
+  const {
+    type: name,
+    severity,
+    nodes
+  } = await until('a problem of the route', async () =>
+    (await cluster.living.client.call('problem-list')).items.find(({ object }) => object === 'route/wiki.test')
+  )
   t.strictSame([name, severity, nodes], ['instance-behind-nat', 'critical', ['a']])
 })
 

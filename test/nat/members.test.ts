@@ -16,7 +16,10 @@ const cleanup = new Cleanup()
 
 t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
   t.teardown(() => cleanup.run())
-  const routers = [{ hosts: ['b'], subnet: '192.168.1' }, { hosts: ['c', 'd'], subnet: '192.168.1' }]
+  const routers = [
+    { hosts: ['b'], subnet: '192.168.1' },
+    { hosts: ['c', 'd'], subnet: '192.168.1' }
+  ]
   const network = new Network(cleanup, [...NODES, 'six'], undefined, routers)
   const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
   cleanup.add(() => fleet.killAll())
@@ -57,7 +60,13 @@ t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
   await t.test('neighbours connect directly, and the others ask each other through the voter', async t => {
     await type('a', 'role enable dns --on b --config {"zone":"hive.internal","listen":"127.0.0.1:5353"}')
     t.match(await type('c', 'dns records'), 'b.node')
-    t.strictSame((await membersOn('c')).filter(({ connected }) => connected).map(({ name }) => name).sort(), ['a', 'd'])
+    t.strictSame(
+      (await membersOn('c'))
+        .filter(({ connected }) => connected)
+        .map(({ name }) => name)
+        .sort(),
+      ['a', 'd']
+    )
   })
 
   await t.test('a restart of a member or of the voter is no failure', async t => {

@@ -16,26 +16,29 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const network = new Network(cleanup, ['own', 'b', 'c', 'd', 'e'], 'own',
-  [{ hosts: ['b', 'c'] }, { hosts: ['d'], kind: 'random-ports' }, { hosts: ['e'], kind: 'one-to-one' }])
+const network = new Network(cleanup, ['own', 'b', 'c', 'd', 'e'], 'own', [
+  { hosts: ['b', 'c'] },
+  { hosts: ['d'], kind: 'random-ports' },
+  { hosts: ['e'], kind: 'one-to-one' }
+])
 const server = createServer().listen(80).unref()
 t.teardown(() => cleanup.run())
 
 /** @returns the exit code of curl */
-async function dial (from: string, address: string, options = '--max-time 2'): Promise<number> {
+async function dial(from: string, address: string, options = '--max-time 2'): Promise<number> {
   const [program = '', ...words] = network.prefix(from)
   const line = `curl -s --noproxy '*' ${options} http://${address}/; echo $?`
   return Number((await run(program, [...words, 'sh', '-c', line], { timeoutMs: 60_000 })).stdout)
 }
 const [REFUSED, SILENT] = [7, 28]
 
-async function accept (from: string, options: string): Promise<{ socket: Socket, ended: Promise<number> }> {
+async function accept(from: string, options: string): Promise<{ socket: Socket; ended: Promise<number> }> {
   const ended = dial(from, network.ip('own'), options)
-  const [socket] = await once(server, 'connection') as [Socket]
+  const [socket] = (await once(server, 'connection')) as [Socket]
   return { socket, ended }
 }
 
-async function sourceOf (from: string, port: number): Promise<string> {
+async function sourceOf(from: string, port: number): Promise<string> {
   const { socket, ended } = await accept(from, `--local-port ${port}`)
   const source = `${socket.remoteAddress?.replace('::ffff:', '')}:${socket.remotePort}`
   socket.destroy()
@@ -50,10 +53,17 @@ t.test('a router masquerades, and keeps the port unless it chooses random ones',
 })
 
 t.test('unasked packets vanish, except within a home and through 1:1 NAT, which does not hairpin', async t => {
-  t.strictSame(await Promise.all([
-    dial('own', network.ip('b')), dial('own', network.publicIp('b')), dial('d', network.ip('b')),
-    dial('c', network.ip('b')), dial('own', network.publicIp('e')), dial('e', network.publicIp('e'))
-  ]), [SILENT, SILENT, SILENT, REFUSED, REFUSED, SILENT])
+  t.strictSame(
+    await Promise.all([
+      dial('own', network.ip('b')),
+      dial('own', network.publicIp('b')),
+      dial('d', network.ip('b')),
+      dial('c', network.ip('b')),
+      dial('own', network.publicIp('e')),
+      dial('e', network.publicIp('e'))
+    ]),
+    [SILENT, SILENT, SILENT, REFUSED, REFUSED, SILENT]
+  )
 })
 
 t.test('a router gets a new address', async t => {

@@ -16,10 +16,10 @@ const RETURN_MS = 60_000
 const UNMOVED_MS = 20_000
 const LOOK_MS = 2_000
 
-const unless = (holds: boolean, error: string): readonly string[] => holds ? [] : [error]
+const unless = (holds: boolean, error: string): readonly string[] => (holds ? [] : [error])
 
 /** Behind routers that keep ports, every pair of nodes gets a tunnel, so everything must work. */
-export async function * withKeptPorts (site: NatSite, quietMs: number): AsyncIterable<Cycle> {
+export async function* withKeptPorts(site: NatSite, quietMs: number): AsyncIterable<Cycle> {
   yield await start(site)
   const at = (HOSTS as readonly string[]).indexOf((await site.volume()).node)
   // The database goes round, so it moves from the public node, between the routers, and to the public node.
@@ -39,7 +39,7 @@ export async function * withKeptPorts (site: NatSite, quietMs: number): AsyncIte
 }
 
 /** Behind routers that choose random ports, the two nodes there get no tunnel to each other. */
-export async function * withRandomPorts (site: NatSite, quietMs: number): AsyncIterable<Cycle> {
+export async function* withRandomPorts(site: NatSite, quietMs: number): AsyncIterable<Cycle> {
   yield await start(site)
   yield await stayQuiet(site, quietMs, /^warning .*\bNAT\b/)
   yield await update(site)
@@ -50,16 +50,20 @@ export async function * withRandomPorts (site: NatSite, quietMs: number): AsyncI
   yield await moveDatabase(site, PUBLIC)
 }
 
-async function start (site: NatSite): Promise<Cycle> {
+async function start(site: NatSite): Promise<Cycle> {
   await site.start()
   await site.awaitStandby()
   const { items } = await site.cluster.living.client.call('member-list', {})
-  const found = items.filter(({ behindNat }) => behindNat).map(({ name }) => name).sort().join()
+  const found = items
+    .filter(({ behindNat }) => behindNat)
+    .map(({ name }) => name)
+    .sort()
+    .join()
   return { summary: 'the site starts', errors: unless(found === BEHIND_NAT.join(), `behind NAT are: ${found}`) }
 }
 
 /** The errors of an announced interruption stay a problem until further orders have succeeded. */
-async function recover (site: NatSite): Promise<Cycle> {
+async function recover(site: NatSite): Promise<Cycle> {
   const errors = await site.failuresDuring(async () => {
     await site.awaitStandby()
     await until('the end of all problems', async () => (await site.problems()).length === 0)
@@ -68,7 +72,7 @@ async function recover (site: NatSite): Promise<Cycle> {
 }
 
 /** It begins without orders, because their packets would keep the flows alive in place of the nodes. */
-async function stayQuiet (site: NatSite, quietMs: number, expected?: RegExp): Promise<Cycle> {
+async function stayQuiet(site: NatSite, quietMs: number, expected?: RegExp): Promise<Cycle> {
   const problems = new Set<string>()
   const watch = async (forMs: number): Promise<void> => {
     for (const endMs = performance.now() + forMs; performance.now() < endMs; await delay(LOOK_MS))
@@ -81,11 +85,13 @@ async function stayQuiet (site: NatSite, quietMs: number, expected?: RegExp): Pr
   return { summary, errors: [...problems, ...failures] }
 }
 
-const update = async (site: NatSite): Promise<Cycle> =>
-  ({ summary: 'a release rolls out', errors: await site.failuresDuring(async () => await site.release('second')) })
+const update = async (site: NatSite): Promise<Cycle> => ({
+  summary: 'a release rolls out',
+  errors: await site.failuresDuring(async () => await site.release('second'))
+})
 
 /** Through a node that does not vote, `exec` needs a token. */
-async function reachFromEveryNode ({ cluster }: NatSite): Promise<Cycle> {
+async function reachFromEveryNode({ cluster }: NatSite): Promise<Cycle> {
   const token = await cluster.hivemind('access-token', 'create', 'ann', '--permission', 'admin')
   const [env, errors] = [{ HIVEMIND_TOKEN: token.trim() }, [] as string[]]
   for (const node of HOSTS) {
@@ -98,30 +104,30 @@ async function reachFromEveryNode ({ cluster }: NatSite): Promise<Cycle> {
 }
 
 /** A drain promotes the standby, so the third node is drained first if it has that. */
-async function moveDatabase (site: NatSite, to: string): Promise<Cycle> {
+async function moveDatabase(site: NatSite, to: string): Promise<Cycle> {
   const { node: from, standby } = await site.volume()
-  const drained = [...standby.node === to ? [] : HOSTS.filter(host => host !== from && host !== to), from]
+  const drained = [...(standby.node === to ? [] : HOSTS.filter(host => host !== from && host !== to)), from]
   const errors: string[] = []
   for (const node of drained) {
     if (node === from) await site.awaitStandby(to)
-    await site.failuresDuring(async () => errors.push(...await drain(site, node)))
+    await site.failuresDuring(async () => errors.push(...(await drain(site, node))))
   }
   const { node } = await site.volume()
-  errors.push(...unless(node === to, `it is on ${node}`), ...await site.losses())
+  errors.push(...unless(node === to, `it is on ${node}`), ...(await site.losses()))
   for (const one of drained) await site.cluster.hivemind('node', 'drain', one, '--undo')
   await site.awaitStandby()
   return { summary: `a drain moves the database from ${from} to ${to}`, errors }
 }
 
 /** The only voter keeps the roles that need a voter, which its drain reports with exit code 10. */
-async function drain ({ cluster }: NatSite, node: string): Promise<readonly string[]> {
+async function drain({ cluster }: NatSite, node: string): Promise<readonly string[]> {
   const { code, stdout, stderr } = await cluster.run(['node', 'drain', node, '--yes', '--wait-guests', '3m'])
-  const isDone = (code === EXIT.ok || (code === EXIT.partial && node === PUBLIC)) &&
-    cluster.containers(node).length === 0
+  const isDone =
+    (code === EXIT.ok || (code === EXIT.partial && node === PUBLIC)) && cluster.containers(node).length === 0
   return unless(isDone, `the drain of ${node} ends with ${code}: ${stdout}${stderr}`)
 }
 
-async function renumberRouter (site: NatSite, node: string): Promise<Cycle> {
+async function renumberRouter(site: NatSite, node: string): Promise<Cycle> {
   const startMs = performance.now()
   site.cluster.network.renumberRouter(node)
   await site.awaitService()
@@ -131,12 +137,12 @@ async function renumberRouter (site: NatSite, node: string): Promise<Cycle> {
   const { errors: failures } = await recover(site)
   return {
     summary: `the router of the database gets a new address, and the site is back after ${Math.round(outageMs / 1_000)} s`,
-    errors: [...unless(outageMs <= RETURN_MS, 'that is more than a minute'), ...failures, ...await site.losses()]
+    errors: [...unless(outageMs <= RETURN_MS, 'that is more than a minute'), ...failures, ...(await site.losses())]
   }
 }
 
 /** While the public node is drained, the database could only move between the routers. */
-async function refuseDrain (site: NatSite, node: string): Promise<Cycle> {
+async function refuseDrain(site: NatSite, node: string): Promise<Cycle> {
   const { cluster } = site
   const dryRun = await cluster.hivemind('node', 'drain', node, '--dry-run', '-o', 'json')
   const { item } = JSON.parse(dryRun) as { item: DrainForecast }

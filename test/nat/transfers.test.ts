@@ -18,7 +18,9 @@ if (skip === false) enterOwnNetwork()
 
 t.test('guests move between a public node and one behind NAT', { skip }, async t => {
   const cleanup = new Cleanup()
-  t.teardown(() => { cleanup.run() })
+  t.teardown(() => {
+    cleanup.run()
+  })
   const cluster = AppHosts.behind(cleanup, [{ hosts: ['b'] }])
   const { fleet, network } = cluster
   const type = (line: string, ...more: string[]): Promise<string> => cluster.hivemind(...line.split(' '), ...more)
@@ -52,7 +54,7 @@ t.test('guests move between a public node and one behind NAT', { skip }, async t
 
   await t.test('a drain takes the volume through the tunnel', async t => {
     await type('node drain b --yes --wait-guests 2m')
-    await until('the second start', async () => await starts() === 'xx')
+    await until('the second start', async () => (await starts()) === 'xx')
     t.strictSame(cluster.containers('b'), [])
     await type('node drain b --undo')
   })

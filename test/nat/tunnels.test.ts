@@ -17,7 +17,10 @@ const skip = networkUnavailable() || unavailable('wg', 'wireguard-go', 'ping')
 t.test('tunnels through NAT', { skip }, async t => {
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
-  const routers = [{ hosts: ['b', 'c'], subnet: '192.168.1' }, { hosts: ['d'], subnet: '192.168.1' }]
+  const routers = [
+    { hosts: ['b', 'c'], subnet: '192.168.1' },
+    { hosts: ['d'], subnet: '192.168.1' }
+  ]
   const network = new Network(cleanup, NODES, undefined, routers)
   const fleet: Fleet = new Fleet({}, name => {
     const hostsFile = join(fleet.directory, `hosts-${name}`)
@@ -50,8 +53,7 @@ t.test('tunnels through NAT', { skip }, async t => {
 
   await t.test('every pair has a tunnel before there is a network', async t => {
     const handshakesOf = (name: string) => peersOf(name, 'latest-handshakes').match(/\t[1-9]\d*$/gm)?.length
-    await t.resolves(until('all handshakes', async () =>
-      NODES.every(name => handshakesOf(name) === NODES.length - 1)))
+    await t.resolves(until('all handshakes', async () => NODES.every(name => handshakesOf(name) === NODES.length - 1)))
   })
 
   await t.test('the filter of the tunnel returns after a firewall has removed it', async t => {
@@ -76,7 +78,8 @@ t.test('tunnels through NAT', { skip }, async t => {
   await t.test('a pair without a tunnel is a warning that names NAT', async t => {
     network.cut([['b', 'd']])
     const { severity, cause } = await until('the problem', async () =>
-      (await client.call('problem-list')).items.find(({ object }) => object === 'tunnel/b/d'))
+      (await client.call('problem-list')).items.find(({ object }) => object === 'tunnel/b/d')
+    )
     t.match(`${severity}: ${cause}`, /^warning: .*both are behind NAT/)
   })
 })

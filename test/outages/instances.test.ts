@@ -21,11 +21,11 @@ let site: Site
 
 const visit = async (balancer = 'a'): Promise<string> => await request(site.network.ip(balancer))
 const untilInDns = async (expected: string): Promise<unknown> =>
-  await until(`${expected} in DNS`, async () => await site.instances('a', 'shop') === expected)
+  await until(`${expected} in DNS`, async () => (await site.instances('a', 'shop')) === expected)
 const untilProblem = async (problem: string): Promise<unknown> =>
   await until(problem, async () => (await site.problems()).includes(problem))
 
-async function answersOfMany (): Promise<readonly string[]> {
+async function answersOfMany(): Promise<readonly string[]> {
   return [...new Set(await Promise.all(Array.from({ length: 40 }, async () => await visit())))].sort()
 }
 
@@ -60,7 +60,10 @@ t.test('a replaced instance and an unknown service cause warnings', { skip }, as
   t.match(await site.type('a', 'route add typo.test --to service:shpo --dry-run'), /no node offers .*"shpo".*shop/)
 })
 
-for (const [stopped, other] of [['one', 'two'], ['two', 'one']] as const) {
+for (const [stopped, other] of [
+  ['one', 'two'],
+  ['two', 'one']
+] as const) {
   t.test(`no request fails after the check has noticed that instance ${stopped} has stopped`, { skip }, async t => {
     servers.get(stopped)?.kill()
     await untilInDns(`${other}.b:${PORTS[other]}`)
@@ -85,7 +88,12 @@ t.test('a flapping check is reported, and hivemind-lite shows its state but not 
     await untilInDns('two.b:8002')
     const { stdout } = await lite(['services', '--json', '--data-dir', site.fleet.agent('a').dataDir])
     t.strictSame(JSON.parse(stdout).items[0], {
-      service: 'shop', instance: 'one', node: 'b', address: site.network.ip('b'), port: 8001, protocol: 'tcp',
+      service: 'shop',
+      instance: 'one',
+      node: 'b',
+      address: site.network.ip('b'),
+      port: 8001,
+      protocol: 'tcp',
       health: 'failing'
     })
     rmSync(site.file('sick-8001'))
@@ -120,20 +128,31 @@ t.test('after a power cut, no name server or balancer uses an instance before it
   const clients = ['a', 'b'].flatMap(node => [() => visit(node), () => site.instances(node, 'shop')])
   const results = await resultsDuring(clients, 10, async () => {
     await site.bootB()
-    await until('the roles of b', async () => await site.instances('b', 'none') === 'ENOTFOUND' &&
-      await site.instances('a', 'wiki') === 'b:82' && await visit('b') !== 'no answer')
+    await until(
+      'the roles of b',
+      async () =>
+        (await site.instances('b', 'none')) === 'ENOTFOUND' &&
+        (await site.instances('a', 'wiki')) === 'b:82' &&
+        (await visit('b')) !== 'no answer'
+    )
   })
-  t.strictSame(results.filter(result => result.includes('800')), [])
+  t.strictSame(
+    results.filter(result => result.includes('800')),
+    []
+  )
   rmSync(site.file('sick-8001'))
   await untilInDns('one.b:8001')
-  await until('an answer', async () => await visit('b') === '200 8001')
+  await until('an answer', async () => (await visit('b')) === '200 8001')
 })
 
 t.test('a file without "clients" opens nothing, and a typo in it is announced and reported', { skip }, async t => {
   t.notMatch(await site.type('a', 'role update dns --config {} --dry-run'), /everybody/)
   t.match(await site.type('a', 'role update dns --set clients=198.81.0.0/24'), /refuses queries from every node/)
-  const answers = await resultsDuring([() => site.instances('a', 'shop')], 200,
-    async () => await untilProblem('clients-refused role/dns'))
+  const answers = await resultsDuring(
+    [() => site.instances('a', 'shop')],
+    200,
+    async () => await untilProblem('clients-refused role/dns')
+  )
   t.strictSame(answers, ['EREFUSED'])
 })
 

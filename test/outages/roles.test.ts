@@ -25,33 +25,44 @@ const PACKAGE_PATH = `/${createHash('sha256').update(PACKAGE).digest('hex')}`
 let site: Site
 let target = ''
 
-const connect = (user: string): Client => new Client([
-  '-i', site.file(user), '-p', '2222', '-o', 'ConnectTimeout=10', '-W', target, `nobody@${site.network.ip('b')}`
-])
+const connect = (user: string): Client =>
+  new Client([
+    '-i',
+    site.file(user),
+    '-p',
+    '2222',
+    '-o',
+    'ConnectTimeout=10',
+    '-W',
+    target,
+    `nobody@${site.network.ip('b')}`
+  ])
 
 const CUT_OFF = 'cut off after the greeting'
 
-async function logIn (): Promise<string> {
+async function logIn(): Promise<string> {
   const client = connect('ada')
   client.child.stdin?.end('ping\n')
-  if (await client.ended !== 0 && client.output === 'hello\n') return CUT_OFF
+  if ((await client.ended) !== 0 && client.output === 'hello\n') return CUT_OFF
   return client.output || 'no answer'
 }
 
-async function isRefusedBeforeLogin (): Promise<boolean> {
+async function isRefusedBeforeLogin(): Promise<boolean> {
   const client = connect('ada')
   client.child.stdin?.end()
   await client.ended
   return client.errors.includes('kex_exchange_identification')
 }
 
-function usersWithKeysOnB (): string {
+function usersWithKeysOnB(): string {
   const [file = ''] = globSync(`${site.fleet.agent('b').dataDir}/roles/ssh-proxy/**/authorized_keys`)
-  return readFileSync(file, 'utf8').split('\n').flatMap(line => line.split(' ')[3] ?? []).join()
+  return readFileSync(file, 'utf8')
+    .split('\n')
+    .flatMap(line => line.split(' ')[3] ?? [])
+    .join()
 }
 
-const hasLeftDns = (service: string) => async (): Promise<boolean> =>
-  /^a:\d+$/.test(await site.instances('a', service))
+const hasLeftDns = (service: string) => async (): Promise<boolean> => /^a:\d+$/.test(await site.instances('a', service))
 
 interface Role {
   readonly use: () => Promise<string>
@@ -60,23 +71,25 @@ interface Role {
 }
 
 const ROLES: Readonly<Record<string, Role>> = {
-  'dns': {
+  dns: {
     use: async () => await site.instances('b', 'shop'),
     correct: /^c:800\d( [a-z]+\.c:800\d)?$|^next\.c:8002$/
   },
-  'nginx': {
+  nginx: {
     use: async () => await request(site.network.ip('b')),
     correct: /^200 800/,
     isWithdrawn: hasLeftDns('web')
   },
   'ssh-proxy': { use: logIn, correct: /^hello\nping\n$/, isWithdrawn: hasLeftDns('ssh') },
   'floating-ip': {
-    use: async () => await request(FLOATING), correct: /^200 800/,
+    use: async () => await request(FLOATING),
+    correct: /^200 800/,
     isWithdrawn: async () =>
       ['a', 'b'].every(node => !runSystem(...site.network.prefix(node), 'ip', 'address').includes(FLOATING))
   },
   'package-server': {
-    use: async () => await request(`${site.network.ip('b')}:7455`, PACKAGE_PATH), correct: /^200 .*the first$/s
+    use: async () => await request(`${site.network.ip('b')}:7455`, PACKAGE_PATH),
+    correct: /^200 .*the first$/s
   }
 }
 
@@ -89,7 +102,7 @@ interface Situation {
   readonly begin: (t: Test) => Promise<() => unknown>
   readonly withdrawn: readonly string[]
   readonly endsPrograms?: boolean
-  readonly cause?: { readonly problem: string, readonly firstLine: RegExp }
+  readonly cause?: { readonly problem: string; readonly firstLine: RegExp }
 }
 
 const NO_QUORUM = { problem: 'no-quorum cluster', firstLine: /no-quorum|no leader/ }
@@ -99,21 +112,25 @@ const firstProblemLine = async (): Promise<string | undefined> =>
 
 const SITUATIONS: readonly Situation[] = [
   {
-    name: 'a restart without a quorum', withdrawn: ['floating-ip'], cause: NO_QUORUM,
-    async begin (t) {
+    name: 'a restart without a quorum',
+    withdrawn: ['floating-ip'],
+    cause: NO_QUORUM,
+    async begin(t) {
       const ageMs = async (): Promise<number> => (await site.fleet.agent('b').client.call('status')).meta.ageMs
       await Promise.all(['a', 'c'].map(async node => await site.fleet.kill(node)))
       await until('the loss of the quorum', async () => (await site.problems('b')).includes(NO_QUORUM.problem))
       const ageBeforeMs = await ageMs()
       await site.restartAgentOfB()
       t.match(await firstProblemLine(), NO_QUORUM.firstLine)
-      t.ok(await ageMs() >= ageBeforeMs, 'the restart does not count as a contact with a leader')
+      t.ok((await ageMs()) >= ageBeforeMs, 'the restart does not count as a contact with a leader')
       return async () => await Promise.all(['a', 'c'].map(async node => await site.fleet.start(node)))
     }
   },
   {
-    name: 'a reboot', withdrawn: [], endsPrograms: true,
-    async begin () {
+    name: 'a reboot',
+    withdrawn: [],
+    endsPrograms: true,
+    async begin() {
       site.disk.sync()
       await site.cutPowerOfB()
       await site.bootB()
@@ -121,12 +138,14 @@ const SITUATIONS: readonly Situation[] = [
     }
   },
   {
-    name: 'a full disk while a service moves', withdrawn: ['ssh-proxy'], cause: FULL_DISK,
-    async begin (t) {
+    name: 'a full disk while a service moves',
+    withdrawn: ['ssh-proxy'],
+    cause: FULL_DISK,
+    async begin(t) {
       const free = site.fillDiskOfB()
       await until('the proxy to close connections before sshd greets', isRefusedBeforeLogin)
       await site.register('c', 'shop', 8002, '--id', 'next')
-      await until('the new instance', async () => await request(site.network.ip('b')) === '200 8002')
+      await until('the new instance', async () => (await request(site.network.ip('b'))) === '200 8002')
       await site.type('c', 'service deregister shop')
       t.equal(await site.instances('b', 'shop'), 'next.c:8002')
       t.match((await site.fleet.run('b', ['service', 'deregister', 'wiki'])).stderr, /is full, so the services/)
@@ -134,33 +153,42 @@ const SITUATIONS: readonly Situation[] = [
     }
   },
   {
-    name: 'a full disk while each role gets a change', withdrawn: ['nginx', 'ssh-proxy'], cause: FULL_DISK,
-    async begin (t) {
+    name: 'a full disk while each role gets a change',
+    withdrawn: ['nginx', 'ssh-proxy'],
+    cause: FULL_DISK,
+    async begin(t) {
       const session = connect('eve')
       await session.echo('before')
       const free = site.fillDiskOfB()
       writeFileSync(site.file('second.deb'), PACKAGE.padEnd(8_000_000))
       const changes = [
-        'dns set www.hive.internal A 192.0.2.1', 'address add 198.18.0.101/24 --name second', 'user remove eve --yes',
-        'route add new.test --to service:shop', `package add ${site.file('second.deb')}`
+        'dns set www.hive.internal A 192.0.2.1',
+        'address add 198.18.0.101/24 --name second',
+        'user remove eve --yes',
+        'route add new.test --to service:shop',
+        `package add ${site.file('second.deb')}`
       ]
       // Some of them report that b lags, so their exit codes differ.
       const typed = await Promise.all(changes.map(async line => await site.fleet.run('a', line.split(' '))))
-      t.strictSame(typed.filter(({ stdout }) => stdout === ''), [], 'each command has made its change')
+      t.strictSame(
+        typed.filter(({ stdout }) => stdout === ''),
+        [],
+        'each command has made its change'
+      )
       await until('the old package on b', async () => /b +old/.test(await site.type('a', 'package list')))
-      await until('the second address', async () => await request('198.18.0.101') === '200 8002')
+      await until('the second address', async () => (await request('198.18.0.101')) === '200 8002')
       await until('the end of the session', () => session.child.exitCode !== null)
       await until('the revocation of her key', () => usersWithKeysOnB() === 'ada')
       await until('the new record', async () => await site.resolverAt('b').resolve4('www.hive.internal'))
       return async () => {
         free()
-        await until('the new route', async () => await request(site.network.ip('b'), '/', 'new.test') === '200 8002')
+        await until('the new route', async () => (await request(site.network.ip('b'), '/', 'new.test')) === '200 8002')
       }
     }
   }
 ]
 
-async function setUp (): Promise<void> {
+async function setUp(): Promise<void> {
   await site.fleet.voters(3)
   target = `${site.network.ip('client')}:${(await serveEcho(site.network.ip('client'))).port}`
   await site.type('a', 'role enable host')
@@ -181,15 +209,15 @@ async function setUp (): Promise<void> {
   }
 }
 
-async function untilServing (withdrawn: readonly string[] = []): Promise<void> {
+async function untilServing(withdrawn: readonly string[] = []): Promise<void> {
   for (const [name, { use, correct, isWithdrawn }] of Object.entries(ROLES)) {
     if (withdrawn.includes(name)) await until(`${name} to be withdrawn`, async () => await isWithdrawn?.())
-    else await until(`${name} to serve`, async () => correct.test(await use()) && await isWithdrawn?.() !== true)
+    else await until(`${name} to serve`, async () => correct.test(await use()) && (await isWithdrawn?.()) !== true)
   }
 }
 
-const programsOfB = (): readonly number[] => site.network.processesOf('b')
-  .filter(pid => /^nginx: master|listener\.js/.test(commandLineOf(pid).join(' ')))
+const programsOfB = (): readonly number[] =>
+  site.network.processesOf('b').filter(pid => /^nginx: master|listener\.js/.test(commandLineOf(pid).join(' ')))
 
 /** If the disk fills during a login, the proxy ends it when it has read sshd's log. sshd may be forwarding by then. */
 const isRefusal = (result: string, isWithdrawn: boolean): boolean =>
@@ -207,8 +235,10 @@ t.test('roles serve correctly or are withdrawn', { skip }, async t => {
   await untilServing()
   for (const { name, begin, withdrawn, cause, endsPrograms = false } of SITUATIONS) {
     await t.test(name, async t => {
-      await until('b to be ready for the address', async () =>
-        !(await site.type('a', `address show ${FLOATING} -o json`)).includes('"ready": false'))
+      await until(
+        'b to be ready for the address',
+        async () => !(await site.type('a', `address show ${FLOATING} -o json`)).includes('"ready": false')
+      )
       await site.type('a', `address move ${FLOATING} --to b`)
       let programs = programsOfB()
       t.equal(programs.length, 2)
@@ -225,7 +255,10 @@ t.test('roles serve correctly or are withdrawn', { skip }, async t => {
       })
       t.strictSame(results, ['acceptable'])
       const { items } = await site.fleet.agent('b').client.call('role-list')
-      t.strictSame(items.filter(({ here }) => here?.crashes).map(({ name, here }) => `${name}: ${here?.lastEnd}`), [])
+      t.strictSame(
+        items.filter(({ here }) => here?.crashes).map(({ name, here }) => `${name}: ${here?.lastEnd}`),
+        []
+      )
       t.strictSame(programsOfB(), programs, 'nginx and the listener of ssh are still the same processes')
     })
   }

@@ -20,14 +20,17 @@ if (!skip) enterOwnNetwork({ hidesMounts: true })
 const RESTARTS = 30
 const NODES = ['a', 'b', 'c']
 const SERVICES = [...NODES.map(node => `on-${node}`), 'web']
-const WITHOUT_PEERS = ['a', 'c'].flatMap((peer): Cut[] => [[peer, 'b'], ['b', peer]])
+const WITHOUT_PEERS = ['a', 'c'].flatMap((peer): Cut[] => [
+  [peer, 'b'],
+  ['b', peer]
+])
 
 let site: Site
 
 const serialAt = async (server: string): Promise<number> =>
   (await site.resolverAt(server).resolveSoa('hive.internal')).serial
 
-async function transfer (): Promise<string> {
+async function transfer(): Promise<string> {
   const words = [`@${site.network.ip('b')}`, '-p', String(DNS_PORT), '+tries=1', 'hive.internal', 'AXFR']
   const { stdout } = await promisify(execFile)('dig', words).catch(() => ({ stdout: '' }))
   if (!stdout.includes('XFR size')) return 'no transfer'
@@ -37,24 +40,27 @@ async function transfer (): Promise<string> {
   return missing.length === 0 ? 'complete' : `a transfer lacks ${missing.join()}`
 }
 
-async function askKnot (): Promise<string> {
+async function askKnot(): Promise<string> {
   const answers = await Promise.all(SERVICES.map(async name => await site.instances('client', name)))
   return answers.every(answer => /:\d+$|ETIMEOUT/.test(answer)) ? 'complete' : `Knot answers ${answers.join()}`
 }
 
-async function restart (t: Test, hasPeers: boolean): Promise<void> {
+async function restart(t: Test, hasPeers: boolean): Promise<void> {
   const before = await serialAt('client')
   if (!hasPeers) site.network.cut(WITHOUT_PEERS)
   await site.restartAgentOfB()
   if (!hasPeers) {
     // That is longer than a server in contact with a leader waits.
     await until('five seconds without a quorum', async () =>
-      /quorum no, for ([5-9]|\d\d+) s/.test(String(await site.resolverAt('b').resolveTxt('_age.hive.internal'))))
-    t.strictSame([await site.instances('b', 'on-a'), await site.instances('b', 'none'), await transfer()],
-      ['a:8080', 'ESERVFAIL', 'no transfer'])
+      /quorum no, for ([5-9]|\d\d+) s/.test(String(await site.resolverAt('b').resolveTxt('_age.hive.internal')))
+    )
+    t.strictSame(
+      [await site.instances('b', 'on-a'), await site.instances('b', 'none'), await transfer()],
+      ['a:8080', 'ESERVFAIL', 'no transfer']
+    )
     site.network.cut([])
   }
-  await until('a new copy', async () => await serialAt('client') > before && await transfer() === 'complete')
+  await until('a new copy', async () => (await serialAt('client')) > before && (await transfer()) === 'complete')
 }
 
 t.test('Knot keeps every running service while its primary restarts', { skip }, async t => {
@@ -65,8 +71,10 @@ t.test('Knot keeps every running service while its primary restarts', { skip }, 
   // The balancer's instance is ready before those of `host`, and must not displace them.
   await site.type('a', 'role enable nginx --on b')
   for (const node of NODES) await site.type(node, `service register on-${node} --port 8080`)
-  await site.type('a',
-    `role enable dns --on b --set transfer.allow=${hosts.own} --set transfer.notify=${hosts.own}:${DNS_PORT}`)
+  await site.type(
+    'a',
+    `role enable dns --on b --set transfer.allow=${hosts.own} --set transfer.notify=${hosts.own}:${DNS_PORT}`
+  )
   const knot = new Knot({ port: DNS_PORT, primary: DNS_PORT, zones: ['hive.internal'], hosts })
   t.teardown(async () => await knot.stop())
   await until('the first copy', async () => await serialAt('client'))
@@ -75,7 +83,9 @@ t.test('Knot keeps every running service while its primary restarts', { skip }, 
     for (let round = 0; round < RESTARTS; round++) {
       const length = round % 5 === 0 ? availableParallelism() : 0
       const load = Array.from({ length }, () => spawn('sh', ['-c', 'while :; do :; done'], { stdio: 'ignore' }))
-      await restart(t, round % 3 > 0).finally(() => { for (const child of load) child.kill() })
+      await restart(t, round % 3 > 0).finally(() => {
+        for (const child of load) child.kill()
+      })
     }
   })
   t.strictSame(results, ['complete', 'no transfer'])

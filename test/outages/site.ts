@@ -41,7 +41,7 @@ export class Site {
   #bootPrefix: readonly string[] = []
 
   /** Call `enterOwnNetwork` first. */
-  constructor (t: Test) {
+  constructor(t: Test) {
     const cleanup = this.#cleanup
     t.teardown(() => cleanup.run())
     this.disk = new Image(cleanup, 'ext4', 400)
@@ -49,7 +49,7 @@ export class Site {
     this.fleet = new Fleet({}, name => ({
       address: this.network.address(name),
       prefix: [...this.network.prefix(name), 'env', `HIVEMIND_LITE_SOCKET=${this.file(`${name}.sock`)}`],
-      ...name === 'b' && { dataDir: join(this.disk.path, 'b') }
+      ...(name === 'b' && { dataDir: join(this.disk.path, 'b') })
     }))
     cleanup.add(() => {
       this.network.killProcesses()
@@ -59,55 +59,66 @@ export class Site {
     writeFileSync(this.file('shop.py'), APPLICATION)
   }
 
-  file (name: string): string { return join(this.fleet.directory, name) }
+  file(name: string): string {
+    return join(this.fleet.directory, name)
+  }
 
   /** Type a command that must succeed. @returns all that it prints */
-  async type (node: string, line: string, ...more: readonly string[]): Promise<string> {
+  async type(node: string, line: string, ...more: readonly string[]): Promise<string> {
     const { stdout, stderr } = expectOk(await this.fleet.run(node, [...line.split(' '), ...more, '--timeout', '90s']))
     return stdout + stderr
   }
 
   /** The problems that a node lists, as `TYPE OBJECT`. */
-  async problems (node = 'a'): Promise<readonly string[]> {
+  async problems(node = 'a'): Promise<readonly string[]> {
     const { items } = await this.fleet.agent(node).client.call('problem-list')
     return items.map(({ type, object }) => `${type} ${object}`)
   }
 
-  async startGunicorn (node: string, port: number): Promise<ChildProcess> {
+  async startGunicorn(node: string, port: number): Promise<ChildProcess> {
     const [program = '', ...words] = [...this.network.prefix(node), 'gunicorn', '--bind', `0.0.0.0:${port}`, 'shop']
     const child = spawn(program, words, { cwd: this.fleet.directory, stdio: 'ignore' })
     child.unref()
-    await until('gunicorn', async () => await request(`${this.network.ip(node)}:${port}`) === `200 ${port}`)
+    await until('gunicorn', async () => (await request(`${this.network.ip(node)}:${port}`)) === `200 ${port}`)
     return child
   }
 
   /** Register a gunicorn with a check. */
-  async register (node: string, service: string, port: number, ...more: readonly string[]): Promise<string> {
+  async register(node: string, service: string, port: number, ...more: readonly string[]): Promise<string> {
     const check = `--check http://127.0.0.1:${port}/healthz --interval 300ms --within 20s`
     return await this.type(node, `service register ${service} --port ${port} ${check}`, ...more)
   }
 
   /** @returns the instances of a service as sorted `NAME:PORT`, or the code of the resolver's error */
-  async instances (server: string, service: string): Promise<string> {
-    return await this.resolverAt(server).resolveSrv(`${service}.service.hive.internal`).then(
-      found => found.map(({ name, port }) => `${name.split(`.${service}.`)[0]}:${port}`).sort().join(' '),
-      ({ code }: NodeJS.ErrnoException) => String(code))
+  async instances(server: string, service: string): Promise<string> {
+    return await this.resolverAt(server)
+      .resolveSrv(`${service}.service.hive.internal`)
+      .then(
+        found =>
+          found
+            .map(({ name, port }) => `${name.split(`.${service}.`)[0]}:${port}`)
+            .sort()
+            .join(' '),
+        ({ code }: NodeJS.ErrnoException) => String(code)
+      )
   }
 
-  resolverAt (server: string): Resolver {
+  resolverAt(server: string): Resolver {
     const resolver = new Resolver({ timeout: 2_000, tries: 1 })
     resolver.setServers([`${this.network.ip(server)}:${DNS_PORT}`])
     return resolver
   }
 
   /** Like a runaway log, this also takes the blocks that deleted files give back. @returns how to free the space */
-  fillDiskOfB (): () => void {
+  fillDiskOfB(): () => void {
     const log = join(this.disk.path, 'runaway.log')
     const free = this.disk.fill(0)
     const timer = setInterval(() => {
       try {
         for (;;) appendFileSync(log, Buffer.alloc(1_024))
-      } catch (error) { if (!isOutOfSpace(error)) throw error }
+      } catch (error) {
+        if (!isOutOfSpace(error)) throw error
+      }
     }, 50).unref()
     this.#cleanup.add(() => clearInterval(timer))
     return () => {
@@ -117,13 +128,13 @@ export class Site {
     }
   }
 
-  async restartAgentOfB (): Promise<void> {
+  async restartAgentOfB(): Promise<void> {
     await this.fleet.kill('b')
     await this.fleet.start('b', { prefix: this.#bootPrefix })
   }
 
   /** Resolves when the log calls `b` unreachable. */
-  async cutPowerOfB (): Promise<void> {
+  async cutPowerOfB(): Promise<void> {
     this.disk.cutPower()
     await this.network.resetHost('b')
     this.fleet.agent('b').pid = 0
@@ -131,7 +142,7 @@ export class Site {
     await until('the failure of b', async () => (await this.problems()).includes('unreachable node/b'))
   }
 
-  async bootB (): Promise<void> {
+  async bootB(): Promise<void> {
     const file = this.file('boot-id')
     writeFileSync(file, `${randomUUID()}\n`)
     const script = `mount --bind ${file} /proc/sys/kernel/random/boot_id && exec "$@"`
@@ -141,7 +152,7 @@ export class Site {
 }
 
 /** @returns the status, with the body if it is 200, or else `no answer` */
-export async function request (address: string, path = '/', host = 'shop.test'): Promise<string> {
+export async function request(address: string, path = '/', host = 'shop.test'): Promise<string> {
   try {
     const sent = get(`http://${address}${path}`, {
       headers: { host },
@@ -154,17 +165,23 @@ export async function request (address: string, path = '/', host = 'shop.test'):
     )) as [IncomingMessage]
     const body = await text(response)
     return response.statusCode === 200 ? `200 ${body}` : String(response.statusCode)
-  } catch { return 'no answer' }
+  } catch {
+    return 'no answer'
+  }
 }
 
 /** Keep clients running during some work. @returns their distinct results, sorted */
-export async function resultsDuring (
-  clients: ReadonlyArray<() => Promise<string>>, pauseMs: number, work: () => Promise<unknown>
+export async function resultsDuring(
+  clients: ReadonlyArray<() => Promise<string>>,
+  pauseMs: number,
+  work: () => Promise<unknown>
 ): Promise<readonly string[]> {
   const results = new Set<string>()
   let isWorking = true
   await Promise.all([
-    work().finally(() => { isWorking = false }),
+    work().finally(() => {
+      isWorking = false
+    }),
     ...clients.map(async client => {
       for (; isWorking; await delay(pauseMs)) results.add(await client())
     })

@@ -37,7 +37,11 @@ enterOwnNetwork({ hidesMounts: true })
 const cleanup = new Cleanup()
 const cluster = new AppHosts(cleanup)
 t.teardown(() => cleanup.run())
-const { network, fleet, fleet: { directory } } = cluster
+const {
+  network,
+  fleet,
+  fleet: { directory }
+} = cluster
 
 /** Two addresses of this process. No node has a route to the second. */
 const [NEAR, HIDDEN] = [network.ip('client'), '198.19.0.1']
@@ -48,8 +52,22 @@ network.configure('client', `address add ${HIDDEN}/32 dev lo`)
 
 const [keyFile, caFile] = [`${directory}/front.key`, `${directory}/front.crt`]
 runSystem(
-  'openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc', '-keyout', keyFile,
-  '-out', caFile, '-subj', '/CN=front', '-addext', `subjectAltName=IP:${NEAR},IP:${HIDDEN},DNS:far.test`
+  'openssl',
+  'req',
+  '-x509',
+  '-newkey',
+  'ec',
+  '-pkeyopt',
+  'ec_paramgen_curve:P-256',
+  '-noenc',
+  '-keyout',
+  keyFile,
+  '-out',
+  caFile,
+  '-subj',
+  '/CN=front',
+  '-addext',
+  `subjectAltName=IP:${NEAR},IP:${HIDDEN},DNS:far.test`
 )
 
 const registry = await startRegistry(directory)
@@ -63,12 +81,12 @@ writeFileSync(`${directory}/tinyproxy.conf`, `Listen ${NEAR}\nPort 3128\nTimeout
 spawn('tinyproxy', ['-d', '-c', `${directory}/tinyproxy.conf`], { stdio: 'ignore' })
 await until('tinyproxy', async () => (await runProbe({ type: 'tcp', host: NEAR, port: 3128 }, { timeoutMs: 1_000 })).ok)
 
-async function listen (server: Server): Promise<number> {
+async function listen(server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1').unref(), 'listening')
   return (server.address() as AddressInfo).port
 }
 
-async function openFront (target: string, address: string, fails: boolean): Promise<Front> {
+async function openFront(target: string, address: string, fails: boolean): Promise<Front> {
   const front = new Front(target, { key: readFileSync(keyFile), cert: readFileSync(caFile) }, fails)
   await front.listen(address)
   cleanup.add(() => front.close())
@@ -111,7 +129,9 @@ for (const { node, how, address, fails } of SITES) {
     await pebble.start(await listen(createTcpServer(socket => pipeline(socket, connect(80, host), socket, () => {}))))
     const front = await openFront(pebble.url, address, fails)
     await hivemind(node, `role enable certificates --set agreed=true --set directory=https://${front.host}/dir`)
-    const site = createServer((_, answer) => answer.end('hi')).listen(0, NEAR).unref()
+    const site = createServer((_, answer) => answer.end('hi'))
+      .listen(0, NEAR)
+      .unref()
     await once(site, 'listening')
     await hivemind(node, `route add shop.test --to http://${NEAR}:${(site.address() as AddressInfo).port}`)
     const visit = { host, port: 443, headers: { host: 'shop.test' }, servername: 'shop.test', ca: await pebble.root() }
@@ -121,9 +141,11 @@ for (const { node, how, address, fails } of SITES) {
 
   t.test(`an alert arrives ${how}`, async t => {
     const notices: string[] = []
-    const port = await listen(createServer((asked, answer) => {
-      void text(asked).then(notice => answer.end(String(notices.push(notice))))
-    }))
+    const port = await listen(
+      createServer((asked, answer) => {
+        void text(asked).then(notice => answer.end(String(notices.push(notice))))
+      })
+    )
     const front = await openFront(`http://127.0.0.1:${port}`, address, fails)
     await hivemind(node, 'secret set hivemind-webhook --roles hivemind-notifier', `https://${front.host}/hook`)
     await hivemind(node, `route add dead.test --to http://${NEAR}:9`) // The CA is gone, so its order fails.
@@ -138,9 +160,15 @@ for (const { node, how, address, fails } of SITES) {
     await hivemind(node, 'secret set hetzner-token --roles fleet', TOKEN)
     await hivemind(node, 'secret set fleet-user-data --roles fleet', '{{token}}')
     await hivemind(node, `role enable fleet --set providers.hetzner.url=https://${front.host}/v1`)
-    await hivemind(node, 'pool add px --provider hetzner --region ams3 --size small --image 2136 --minimum 1 --maximum 2')
+    await hivemind(
+      node,
+      'pool add px --provider hetzner --region ams3 --size small --image 2136 --minimum 1 --maximum 2'
+    )
     await until('the machine', async () => /booting/.test(await hivemind(node, 'fleet list')), WAIT_MS)
-    t.strictSame(provider.requests.filter(line => !line.startsWith('GET')), ['POST /v1/servers'])
+    t.strictSame(
+      provider.requests.filter(line => !line.startsWith('GET')),
+      ['POST /v1/servers']
+    )
     t.equal(provider.machines.size, 1)
   })
 }
@@ -152,22 +180,27 @@ t.test('a role reaches a server with several addresses whose handshake takes a s
   writeFileSync(`${directory}/hosts`, `127.0.0.1 localhost\n${hosts}`)
   runSystem('mount', '--bind', `${directory}/hosts`, '/etc/hosts') // Only in the mount namespace of this test.
   // Each connection loses its first SYN, which is sent again after a second.
-  runSystem('nft', [
-    'add table inet far', 'add set inet far seen { type inet_service; flags dynamic; }',
-    'add chain inet far arriving { type filter hook input priority 0; }',
-    `add rule inet far arriving tcp dport ${front.port} tcp sport != @seen add @seen { tcp sport } drop`
-  ].join('; '))
+  runSystem(
+    'nft',
+    [
+      'add table inet far',
+      'add set inet far seen { type inet_service; flags dynamic; }',
+      'add chain inet far arriving { type filter hook input priority 0; }',
+      `add rule inet far arriving tcp dport ${front.port} tcp sport != @seen add @seen { tcp sport } drop`
+    ].join('; ')
+  )
   await hivemind('a', 'secret set hivemind-webhook --roles hivemind-notifier', `https://far.test:${front.port}/`)
   t.match(await cluster.run(['notice', 'test'], 'a'), { code: 0 })
 })
 
 /** Type a command on host c, which has no agent. */
-const onLaptop = async (line: string, env: NodeJS.ProcessEnv = {}): Promise<CommandResult> => await run(
-  line.split(' '), fleet.agent('b').hivemind,
-  { prefix: network.prefix('c'), env: { HOME: directory, XDG_CONFIG_HOME: directory, NO_PROXY: 'none', ...env } }
-)
+const onLaptop = async (line: string, env: NodeJS.ProcessEnv = {}): Promise<CommandResult> =>
+  await run(line.split(' '), fleet.agent('b').hivemind, {
+    prefix: network.prefix('c'),
+    env: { HOME: directory, XDG_CONFIG_HOME: directory, NO_PROXY: 'none', ...env }
+  })
 
-async function linkFor (person: string): Promise<string> {
+async function linkFor(person: string): Promise<string> {
   const printed = await hivemind('b', `person add ${person} --permission admin -o json`)
   return (JSON.parse(printed) as { readonly item: { readonly link: string } }).item.link
 }

@@ -17,12 +17,12 @@ import { unavailable } from '../support/cleanup.ts'
 const HOST = 'hook.test'
 const skip = unavailable('tinyproxy', 'openssl', 'unshare')
 
-async function listen (server: Server): Promise<number> {
+async function listen(server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1').unref(), 'listening')
   return (server.address() as AddressInfo).port
 }
 
-async function closedPort (): Promise<number> {
+async function closedPort(): Promise<number> {
   const server = createServer()
   const port = await listen(server)
   await once(server.close(), 'close')
@@ -35,20 +35,32 @@ t.test('the check of a web hook', { skip }, async t => {
   await run('openssl', [...request, `subjectAltName=DNS:${HOST},IP:127.0.0.1`], { cwd })
   const [key, cert] = [readFileSync(`${cwd}/key`), readFileSync(`${cwd}/cert`)]
   let received = ''
-  const secure = await listen(createTlsServer({ key, cert }, socket =>
-    socket.on('error', () => {}).on('data', bytes => { received += String(bytes) })))
+  const secure = await listen(
+    createTlsServer({ key, cert }, socket =>
+      socket
+        .on('error', () => {})
+        .on('data', bytes => {
+          received += String(bytes)
+        })
+    )
+  )
   const [port, dead, barred] = [await closedPort(), await closedPort(), await listen(createServer())]
-  writeFileSync(`${cwd}/conf`,
-    `Listen 127.0.0.1\nPort ${port}\nTimeout 600\nBasicAuth ann secret\nConnectPort ${secure}\nConnectPort ${dead}\n`)
+  writeFileSync(
+    `${cwd}/conf`,
+    `Listen 127.0.0.1\nPort ${port}\nTimeout 600\nBasicAuth ann secret\nConnectPort ${secure}\nConnectPort ${dead}\n`
+  )
   writeFileSync(`${cwd}/hosts`, `127.0.0.1 ${HOST}\n`)
   const script = 'mount --bind hosts /etc/hosts && exec tinyproxy -d -c conf'
   const proxy = spawn('unshare', ['--mount', '--propagation=slave', 'sh', '-c', script], { cwd, stdio: 'ignore' })
   t.teardown(() => proxy.kill('SIGKILL'))
   while (!(await runProbe({ type: 'tcp', host: '127.0.0.1', port }, { timeoutMs: 1_000 })).ok) await delay(20)
 
-  async function outcome (login: string, url: string): Promise<string> {
+  async function outcome(login: string, url: string): Promise<string> {
     Object.assign(process.env, { HIVEMIND_PROXY: `${login}127.0.0.1:${port}`, NO_PROXY: 'none' })
-    return await checkWebHook(url).then(() => 'passes', ({ message }: Error) => message)
+    return await checkWebHook(url).then(
+      () => 'passes',
+      ({ message }: Error) => message
+    )
   }
 
   await t.test('it fails with a wrong or missing password of the proxy', async t => {

@@ -6,9 +6,9 @@ import { accountAt, FakeProvider } from '../../packages/sdk/clouds/test/fake-pro
 type Keep = Parameters<Assignments['keep']>
 
 /** The seconds of the first two minutes in which the provider gets a request. */
-async function secondsAsked (fault: FakeProvider['faults'][number]): Promise<readonly number[]> {
+async function secondsAsked(fault: FakeProvider['faults'][number]): Promise<readonly number[]> {
   await using fake = await new FakeProvider('hetzner').listen()
-  const context = { ...accountAt('hetzner', fake), self: { name: 'a' }, report () {}, log () {} } as unknown as Keep[1]
+  const context = { ...accountAt('hetzner', fake), self: { name: 'a' }, report() {}, log() {} } as unknown as Keep[1]
   const asked: number[] = []
   let second = 0
   const assignments = new Assignments(new Map(), () => second * 1_000)

@@ -27,36 +27,47 @@ export class CloudWorld implements AsyncDisposable {
   /** What nodes that are no machines report, by name. */
   readonly voters = new Map<string, Row>()
 
-  private constructor (provider: FakedName, fake: FakeProvider) {
+  private constructor(provider: FakedName, fake: FakeProvider) {
     this.#provider = provider
     this.fake = fake
     const openProvider = async () => await openServers(provider, accountAt(provider, fake))
     const holder = new FleetHolder({ now: () => this.#now, openProvider, notify: async () => false })
     this.cluster = harness(fleetRole(holder), {
-      config: { providers: { [provider]: { url: fake.url } } }, secrets: { 'fleet-user-data': '{{token}}' }
+      config: { providers: { [provider]: { url: fake.url } } },
+      secrets: { 'fleet-user-data': '{{token}}' }
     })
   }
 
-  static async start (provider: FakedName = 'hetzner'): Promise<CloudWorld> {
+  static async start(provider: FakedName = 'hetzner'): Promise<CloudWorld> {
     const world = new CloudWorld(provider, await new FakeProvider(provider).listen())
     await world.cluster.apply({ resources: [] }).grant().settled()
     return world
   }
 
   /** Add the pool `px`, of one machine unless the settings differ. */
-  async addPool (settings: Row = {}): Promise<unknown> {
+  async addPool(settings: Row = {}): Promise<unknown> {
     const answer = await this.cluster.ask('pool-add', {
-      name: 'px', provider: this.#provider, region: 'ams3', size: 'small', image: '2136', minimum: 1, maximum: 1,
-      connections: 10, freeLow: 5, freeHigh: 8, ...settings
+      name: 'px',
+      provider: this.#provider,
+      region: 'ams3',
+      size: 'small',
+      image: '2136',
+      minimum: 1,
+      maximum: 1,
+      connections: 10,
+      freeLow: 5,
+      freeHigh: 8,
+      ...settings
     })
     await this.cluster.settled()
     return answer
   }
 
-  async pass (seconds: number, stepSeconds = 5): Promise<void> {
+  async pass(seconds: number, stepSeconds = 5): Promise<void> {
     for (let passed = 0; passed < seconds; passed += stepSeconds) {
       this.#now += stepSeconds * 1_000
-      const booted = [...this.fake.machines.values()].map(({ body }) => String(body['name'] ?? body['label']))
+      const booted = [...this.fake.machines.values()]
+        .map(({ body }) => String(body['name'] ?? body['label']))
         .filter(name => (this.boots || this.booted.has(name)) && !this.dead.has(name))
       const names = [...this.voters.keys(), ...booted]
       const gone = this.cluster.members.filter(({ name }) => !names.includes(name))
@@ -69,15 +80,15 @@ export class CloudWorld implements AsyncDisposable {
             addresses: [],
             reachable: true,
             hasData: this.withData.has(name),
-            ...this.areHypervisors && { publishes: [KEPT_DISKS.name] }
+            ...(this.areHypervisors && { publishes: [KEPT_DISKS.name] })
           }))
         ],
         feeds: names.flatMap(name => {
           const said = { origin: `M-${name}`, boot: 1, seq: this.#now, at: 0 }
           const facts = this.voters.get(name) ?? this.load ?? {}
           return [
-            ...this.load === null ? [] : [{ ...said, topic: CONNECTIONS.name, facts }],
-            ...this.areHypervisors ? [{ ...said, topic: KEPT_DISKS.name, facts: { node: {} } }] : []
+            ...(this.load === null ? [] : [{ ...said, topic: CONNECTIONS.name, facts }]),
+            ...(this.areHypervisors ? [{ ...said, topic: KEPT_DISKS.name, facts: { node: {} } }] : [])
           ]
         })
       })
@@ -86,11 +97,15 @@ export class CloudWorld implements AsyncDisposable {
     }
   }
 
-  async machines (): Promise<readonly Row[]> { return await this.cluster.ask('list') as readonly Row[] }
+  async machines(): Promise<readonly Row[]> {
+    return (await this.cluster.ask('list')) as readonly Row[]
+  }
 
-  async states (): Promise<readonly unknown[]> { return (await this.machines()).map(({ state }) => state).sort() }
+  async states(): Promise<readonly unknown[]> {
+    return (await this.machines()).map(({ state }) => state).sort()
+  }
 
-  async [Symbol.asyncDispose] (): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.cluster.stop()
     await this.fake[Symbol.asyncDispose]()
   }

@@ -29,15 +29,21 @@ t.teardown(() => cluster.stop())
 const path = (name: string): string => join(cluster.fleet.directory, name)
 const run = async (words: string, input?: string): Promise<string> =>
   expectOk(await cluster.fleet.run('a', words.split(' '), input === undefined ? {} : { input })).stdout
-const shown = async (reason: RegExp) => await until(String(reason), async () =>
-  (await cluster.machines()).find(machine => reason.test(machine.reason)), 180_000)
+const shown = async (reason: RegExp) =>
+  await until(
+    String(reason),
+    async () => (await cluster.machines()).find(machine => reason.test(machine.reason)),
+    180_000
+  )
 
 t.test('a machine says what it waits for, and is ready when its ports answer', async t => {
   const [port, packagePort] = [await freePort(), await freePort()]
   await cluster.start(1, { paused: 'until all is set up', portCheck: 'on' })
   writeFileSync(path('shop.ts'), SHOP)
   await run('secret set fleet-user-data --roles fleet', USER_DATA)
-  await run(`role enable package-server --on a --set file=${path('shop.ts')} --set address=127.0.0.1 --set port=${packagePort}`)
+  await run(
+    `role enable package-server --on a --set file=${path('shop.ts')} --set address=127.0.0.1 --set port=${packagePort}`
+  )
   await run(`role enable ${path('shop.ts')} -l pool=px --set port=${port}`)
   await run('scale resume px')
   const { name } = await shown(/^first boot: apt is locked$/)
@@ -46,7 +52,9 @@ t.test('a machine says what it waits for, and is ready when its ports answer', a
   writeFileSync(path(`${name}.go`), '')
   t.match(await shown(/^not reached/), { state: 'joined', reason: `a cannot connect to port ${port} of 127.0.0.1` })
   const server = createServer(socket => socket.destroy()).listen(port, '127.0.0.1')
-  t.teardown(() => { server.close() })
+  t.teardown(() => {
+    server.close()
+  })
   await cluster.settled(1)
   await run('scale pause px')
   await run(`fleet delete ${name} --force --yes`)

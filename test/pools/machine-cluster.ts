@@ -42,13 +42,15 @@ export class MachineCluster {
   /** Data directories of the machines, by name. */
   readonly #machines = new Map<string, string>()
 
-  constructor () {
+  constructor() {
     this.#loads = join(this.fleet.directory, 'loads')
-    this.provider.changed = (machine, exists) => { void (exists ? this.#boot(machine) : this.#end(machine)) }
+    this.provider.changed = (machine, exists) => {
+      void (exists ? this.#boot(machine) : this.#end(machine))
+    }
   }
 
   /** @param pool - fields that differ from a pool that grows and shrinks at once */
-  async start (voters: number, pool: object = {}): Promise<void> {
+  async start(voters: number, pool: object = {}): Promise<void> {
     mkdirSync(this.#loads)
     const bin = join(this.fleet.directory, 'bin')
     mkdirSync(bin)
@@ -61,32 +63,56 @@ export class MachineCluster {
     const settings = { providers: { hetzner: { url } }, reportSeconds: 1 }
     await command(['secret', 'set', 'hetzner-token', '--roles', 'fleet'], TOKEN)
     await command(['secret', 'set', 'fleet-user-data', '--roles', 'fleet'], USER_DATA)
-    await command(['role', 'enable', join(bin, 'carrier.ts'), '-l', 'pool=px', '--config',
-      JSON.stringify({ directory: this.#loads })])
-    await command(['role', 'enable', 'fleet', '--on', 'a,b,c'.slice(0, voters * 2 - 1), '--config',
-      JSON.stringify(settings)])
+    await command([
+      'role',
+      'enable',
+      join(bin, 'carrier.ts'),
+      '-l',
+      'pool=px',
+      '--config',
+      JSON.stringify({ directory: this.#loads })
+    ])
+    await command([
+      'role',
+      'enable',
+      'fleet',
+      '--on',
+      'a,b,c'.slice(0, voters * 2 - 1),
+      '--config',
+      JSON.stringify(settings)
+    ])
     const definition = {
-      provider: 'hetzner', region: 'fsn1', size: 'cx22', image: 'debian-12', minimum: 1, maximum: 4, connections: 10,
-      freeLow: 5, freeHigh: 5, idleSeconds: 0, drainSeconds: 0, ...pool
+      provider: 'hetzner',
+      region: 'fsn1',
+      size: 'cx22',
+      image: 'debian-12',
+      minimum: 1,
+      maximum: 4,
+      connections: 10,
+      freeLow: 5,
+      freeHigh: 5,
+      idleSeconds: 0,
+      drainSeconds: 0,
+      ...pool
     }
     await command(['resource', 'create', 'pool', 'px', '-d', JSON.stringify(definition)])
   }
 
-  connect (machine: string, connections: number): void {
+  connect(machine: string, connections: number): void {
     writeFileSync(join(this.#loads, machine), String(connections))
   }
 
   /** The machines in the log, as a living node sees them. */
-  async machines (): Promise<readonly MachineRow[]> {
+  async machines(): Promise<readonly MachineRow[]> {
     const { items } = await this.#living().client.call('resource-list', { query: { kind: 'machine' } })
-    return items.map(({ name, definition }) => ({ name, ...definition as Omit<MachineRow, 'name'> }))
+    return items.map(({ name, definition }) => ({ name, ...(definition as Omit<MachineRow, 'name'>) }))
   }
 
-  async nodes (): Promise<readonly string[]> {
+  async nodes(): Promise<readonly string[]> {
     return (await this.#living().client.call('member-list')).items.map(({ name }) => name)
   }
 
-  #living () {
+  #living() {
     const [first] = [...this.fleet.agents.values()].filter(({ pid }) => pid !== 0)
     if (first === undefined) throw new Error('no agent is running')
     return first
@@ -96,30 +122,41 @@ export class MachineCluster {
    * Resolves when the log has exactly so many machines, which are ready, and provider and cluster have the same. One
    * that was never created stays in the log as failed, in case it appears late.
    */
-  async settled (count: number): Promise<readonly MachineRow[]> {
-    return await until(`${count} ready machines`, async () => {
-      const nodes = await this.nodes()
-      const machines = (await this.machines()).filter(({ state, instance }) => state !== 'failed' || instance !== '')
-      const ids = machines.map(({ instance }) => instance).sort().join()
-      return machines.length === count && machines.every(({ state }) => state === 'ready') &&
-        [...this.provider.machines.keys()].sort().join() === ids &&
-        nodes.length === count + this.fleet.agents.size && machines
-    }, 180_000)
+  async settled(count: number): Promise<readonly MachineRow[]> {
+    return await until(
+      `${count} ready machines`,
+      async () => {
+        const nodes = await this.nodes()
+        const machines = (await this.machines()).filter(({ state, instance }) => state !== 'failed' || instance !== '')
+        const ids = machines
+          .map(({ instance }) => instance)
+          .sort()
+          .join()
+        return (
+          machines.length === count &&
+          machines.every(({ state }) => state === 'ready') &&
+          [...this.provider.machines.keys()].sort().join() === ids &&
+          nodes.length === count + this.fleet.agents.size &&
+          machines
+        )
+      },
+      180_000
+    )
   }
 
   /** Kill the agent of a voter, and start it again. */
-  async restart (name: string): Promise<void> {
+  async restart(name: string): Promise<void> {
     await this.fleet.kill(name)
     await this.fleet.start(name)
   }
 
   /** The voter that holds the role; null while there is none. */
-  async holder (): Promise<string | null> {
+  async holder(): Promise<string | null> {
     const { items } = await this.#living().client.call('role-list')
     return items.find(({ name }) => name === 'fleet')?.holding.find(({ reachable }) => reachable)?.name ?? null
   }
 
-  async #boot ({ body: { name, user_data: script } }: Machine): Promise<void> {
+  async #boot({ body: { name, user_data: script } }: Machine): Promise<void> {
     this.created.push(String(name))
     const directory = join(this.fleet.directory, String(name))
     this.#machines.set(String(name), directory)
@@ -127,23 +164,33 @@ export class MachineCluster {
     const env = { ...process.env, PATH, PORT: String(await freePort()), DIRECTORY: directory }
     const { stderr } = spawn('sh', ['-c', String(script)], { stdio: ['ignore', 'ignore', 'pipe'], env })
     // Otherwise a join that fails shows only as a timeout.
-    createInterface(stderr).on('line', line => { process.stderr.write(`user data of ${String(name)}: ${line}\n`) })
+    createInterface(stderr).on('line', line => {
+      process.stderr.write(`user data of ${String(name)}: ${line}\n`)
+    })
   }
 
-  #end ({ body: { name } }: Machine): void {
+  #end({ body: { name } }: Machine): void {
     const load = join(this.#loads, String(name))
-    try { if (readFileSync(load, 'utf8') !== '0') this.deletedInUse.push(String(name)) } catch { /* Nobody came. */ }
+    try {
+      if (readFileSync(load, 'utf8') !== '0') this.deletedInUse.push(String(name))
+    } catch {
+      /* Nobody came. */
+    }
     this.#kill(String(name))
   }
 
-  #kill (name: string): void {
+  #kill(name: string): void {
     const directory = this.#machines.get(name) ?? ''
     const pidFile = join(directory, 'agent.pid')
-    try { process.kill(Number(readFileSync(pidFile, 'utf8')), 'SIGKILL') } catch { /* No agent runs there. */ }
+    try {
+      process.kill(Number(readFileSync(pidFile, 'utf8')), 'SIGKILL')
+    } catch {
+      /* No agent runs there. */
+    }
     rmSync(directory, { recursive: true, force: true, maxRetries: 10 })
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     await this.provider[Symbol.asyncDispose]()
     for (const name of this.#machines.keys()) this.#kill(name)
     await this.fleet.stop()

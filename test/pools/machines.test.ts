@@ -15,8 +15,18 @@ const ROUNDS = Number(process.env['FLEET_ROUNDS'] ?? 2)
 const FIRST = Number(process.env['FLEET_FIRST'] ?? 0)
 /** Requests to the provider, and states of a machine in the log. */
 const STEPS = [
-  'after POST', 'after DELETE', 'wanted', 'requested', 'before POST', 'booting', 'joined', 'ready', 'draining',
-  'before DELETE', 'deleting', 'after GET'
+  'after POST',
+  'after DELETE',
+  'wanted',
+  'requested',
+  'before POST',
+  'booting',
+  'joined',
+  'ready',
+  'draining',
+  'before DELETE',
+  'deleting',
+  'after GET'
 ]
 const STATES = ['wanted', 'requested', 'booting', 'joined', 'ready', 'draining', 'deleting']
 
@@ -24,7 +34,7 @@ const cluster = new MachineCluster()
 t.teardown(() => cluster.stop())
 
 /** Kill the holder or the leader at a step, once. @returns a function that waits until it is back */
-function killAt (step: string, victim: 'holder' | 'leader'): () => Promise<void> {
+function killAt(step: string, victim: 'holder' | 'leader'): () => Promise<void> {
   const done = Promise.withResolvers<void>()
   let armed = true
   const strike = async (): Promise<void> => {
@@ -34,10 +44,12 @@ function killAt (step: string, victim: 'holder' | 'leader'): () => Promise<void>
     if (name === null) armed = true
     else await cluster.restart(name).then(done.resolve, done.reject)
   }
-  cluster.provider.interrupt = async reached => { if (reached === step) await strike() }
+  cluster.provider.interrupt = async reached => {
+    if (reached === step) await strike()
+  }
   const watch = async (): Promise<void> => {
     const known = (await cluster.machines()).map(({ name }) => name)
-    for (let wasThere = false; armed;) {
+    for (let wasThere = false; armed; ) {
       const added = (await cluster.machines()).find(({ name }) => !known.includes(name))
       // A short state may be over before it is seen.
       const isReached = added === undefined ? wasThere : STATES.indexOf(added.state) >= STATES.indexOf(step)
@@ -58,8 +70,11 @@ t.test('a killed holder or leader leaves no orphan, no duplicate and no dead nod
     const [step = '', victim] = [STEPS[round % STEPS.length], round % 3 === 2 ? 'leader' : 'holder'] as const
     const back = killAt(step, victim)
     cluster.connect(first?.name ?? '', 8)
-    const grown = await until('a second machine', async () =>
-      (await cluster.machines()).find(({ name, state }) => name !== first?.name && state === 'ready'), 180_000)
+    const grown = await until(
+      'a second machine',
+      async () => (await cluster.machines()).find(({ name, state }) => name !== first?.name && state === 'ready'),
+      180_000
+    )
     cluster.connect(grown.name, 2)
     cluster.connect(first?.name ?? '', 3)
     await until('the drain', async () => (await cluster.machines()).some(({ state }) => state === 'draining'), 180_000)

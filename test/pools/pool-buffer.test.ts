@@ -30,10 +30,13 @@ t.test('a lower maximum cancels the refused order, and keeps the machine that wo
   world.fake.soldOut.add('small in ams3')
   world.load = { active: 9, capacity: 10 }
   await world.pass(70)
-  const [{ name }] = await world.cluster.ask('pool') as [{ readonly name: string }]
+  const [{ name }] = (await world.cluster.ask('pool')) as [{ readonly name: string }]
   await world.cluster.ask('pool-change', { name, maximum: 1 })
   await world.pass(20)
-  t.same((await world.states()).filter(state => state !== 'failed'), ['ready'])
+  t.same(
+    (await world.states()).filter(state => state !== 'failed'),
+    ['ready']
+  )
   world.fake.soldOut.clear()
   await world.pass(1_000)
   t.same(await world.states(), ['ready'])
@@ -49,6 +52,6 @@ t.test('the room of voters that take clients counts', async t => {
   world.voters.set('a', { active: 0, capacity: 10, accepting: false })
   await world.pass(5)
   t.match(await world.cluster.ask('pool'), [{ machines: 2 }])
-  const history = await world.cluster.ask('scale-history', {}) as ReadonlyArray<{ readonly replay: string }>
+  const history = (await world.cluster.ask('scale-history', {})) as ReadonlyArray<{ readonly replay: string }>
   t.same([...new Set(history.map(({ replay }) => replay))], ['same'])
 })

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { CloudWorld } from './cloud-world.ts'
 
-async function worldWith (settings: Readonly<Record<string, unknown>>): Promise<CloudWorld> {
+async function worldWith(settings: Readonly<Record<string, unknown>>): Promise<CloudWorld> {
   const world = await CloudWorld.start()
   if (settings['scaleBy'] === 'none') world.load = null
   await world.addPool(settings)
@@ -14,10 +14,13 @@ const namesIn = async (world: CloudWorld, wanted: string): Promise<readonly stri
   (await world.machines()).filter(({ state }) => state === wanted).map(({ name }) => String(name))
 const problemsOf = async ({ cluster }: CloudWorld): Promise<string> =>
   (await cluster.problems()).map(({ type, cause }) => `${type}: ${cause}`).join('\n')
-const replaysOf = async ({ cluster }: CloudWorld): Promise<readonly string[]> => [...new Set(
-  (await cluster.ask('scale-history', { count: 100 }) as ReadonlyArray<{ readonly replay: string }>)
-    .map(({ replay }) => replay)
-)]
+const replaysOf = async ({ cluster }: CloudWorld): Promise<readonly string[]> => [
+  ...new Set(
+    ((await cluster.ask('scale-history', { count: 100 })) as ReadonlyArray<{ readonly replay: string }>).map(
+      ({ replay }) => replay
+    )
+  )
+]
 
 t.test('a spare takes over as soon as a node is lost, and a new spare follows', async t => {
   await using world = await worldWith({ spares: 1, maximum: 2 })

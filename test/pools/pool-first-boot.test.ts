@@ -65,10 +65,12 @@ t.test('a machine that does not join is given up with the last that it has repor
   await world.addPool({ bootSeconds: 60 })
   await world.pass(15)
   const facts = { [machineIn(world)?.name ?? '']: { text: 'install hivemind: E: No space left', at: 1 } }
-  await world.cluster.apply({
-    members: [{ id: 'M-b', name: 'b', addresses: [], reachable: true, publishes: ['hivemind-boot'] }],
-    feeds: [{ topic: 'hivemind-boot', origin: 'M-b', boot: 1, seq: 1, at: 0, facts }]
-  }).settled()
+  await world.cluster
+    .apply({
+      members: [{ id: 'M-b', name: 'b', addresses: [], reachable: true, publishes: ['hivemind-boot'] }],
+      feeds: [{ topic: 'hivemind-boot', origin: 'M-b', boot: 1, seq: 1, at: 0, facts }]
+    })
+    .settled()
   t.match(await world.machines(), [{ state: 'booting', reason: 'first boot: install hivemind: E: No space left' }])
   await world.pass(70)
   t.equal(world.fake.machines.size, 0)
@@ -78,10 +80,12 @@ t.test('a machine that does not join is given up with the last that it has repor
 t.test('a machine that an earlier release has ordered is ready without a check', async t => {
   await using world = await CloudWorld.start()
   await world.addPool({ network: ATTACHED.network })
-  world.cluster.apply({ resources: world.cluster.resources.map(row => {
-    const { reached: _reached, bootKey: _bootKey, ...definition } = row.definition
-    return { ...row, definition }
-  }) })
+  world.cluster.apply({
+    resources: world.cluster.resources.map(row => {
+      const { reached: _reached, bootKey: _bootKey, ...definition } = row.definition
+      return { ...row, definition }
+    })
+  })
   await world.pass(10)
   t.same(await world.states(), ['ready'])
 })

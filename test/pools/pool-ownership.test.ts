@@ -21,26 +21,33 @@ t.teardown(async () => {
 const { dataDir } = await fleet.init('a')
 const type = async (line: string, on = dataDir) => expectOk(await run([...line.split(' '), '--data-dir', on]))
 
-async function setSecret (name: string, value: string, on = dataDir): Promise<void> {
+async function setSecret(name: string, value: string, on = dataDir): Promise<void> {
   writeFileSync(pathOf('secret'), value)
   await type(`secret set ${name} --roles fleet --file ${pathOf('secret')}`, on)
 }
 
 /** Wait for a problem. @returns the last command of its remedy */
-const remedyOf = async (wanted: string, on = dataDir): Promise<string> => await until(wanted, async () => {
-  const { stdout } = await run(['problems', '-o', 'json', '--data-dir', on])
-  const { items } = JSON.parse(stdout) as { items: Array<{ type: string, remedy: string }> }
-  return items.find(({ type }) => type === wanted)?.remedy.split('hivemind ').at(-1)
-})
+const remedyOf = async (wanted: string, on = dataDir): Promise<string> =>
+  await until(wanted, async () => {
+    const { stdout } = await run(['problems', '-o', 'json', '--data-dir', on])
+    const { items } = JSON.parse(stdout) as { items: Array<{ type: string; remedy: string }> }
+    return items
+      .find(({ type }) => type === wanted)
+      ?.remedy.split('hivemind ')
+      .at(-1)
+  })
 
 for (const project of [own, other]) mkdirSync(project)
-writeFileSync(pathOf('provider.mjs'), `import { readdirSync, rmSync, writeFileSync } from 'node:fs'
+writeFileSync(
+  pathOf('provider.mjs'),
+  `import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 export const list = async (_, { secret }) => readdirSync(await secret()).map(id => ({ id, machine: id }))
 export const remove = async (id, { secret }) => rmSync(await secret() + '/' + id, { force: true })
 export async function create ({ machine, userData }, { secret }) {
   writeFileSync(await secret() + '/' + machine, userData)
   return { id: machine }
-}`)
+}`
+)
 await setSecret('fleet-provider-acme', own)
 await setSecret('fleet-user-data', '{{peers}} --token {{token}}')
 const enable = `role enable fleet --set providers.acme.module=${pathOf('provider.mjs')} --set reportSeconds=1`

@@ -49,7 +49,10 @@ t.test('machines that wait are not ordered in a fallback size beyond the budget'
   t.same(await world.states(), ['wanted', 'wanted', 'wanted', 'wanted'])
   await world.cluster.ask('pool-change', { name: 'px', fallbackSizes: ['large'] })
   await world.pass(30)
-  t.same([...world.fake.machines.values()].map(({ body }) => body['server_type']), ['large', 'large'])
+  t.same(
+    [...world.fake.machines.values()].map(({ body }) => body['server_type']),
+    ['large', 'large']
+  )
   t.match(await world.cluster.ask('scale-budget'), [{ pool: 'px', forecast: '18.00' }])
 })
 
@@ -64,7 +67,7 @@ t.test('an expensive fallback drains no machine that the budget covers', async t
   t.match(await world.cluster.ask('pool-change', { name: 'px', budget: 14 }), { notes: [/--budget/, /: 1 of 4/] })
   await world.pass(5)
   t.same(await world.states(), ['draining', 'ready', 'ready', 'ready'])
-  const history = await world.cluster.ask('scale-history', {}) as ReadonlyArray<{ readonly replay: string }>
+  const history = (await world.cluster.ask('scale-history', {})) as ReadonlyArray<{ readonly replay: string }>
   t.same([...new Set(history.map(({ replay }) => replay))], ['same'])
 })
 
@@ -100,7 +103,7 @@ t.test('after a 500 on create another machine is ordered, and the first is delet
   const { name, reason } = (await world.machines()).find(({ state }) => state === 'failed') ?? {}
   t.match(reason, /did not create it: POST \/servers: 500/)
   const [created] = world.fake.machines.values()
-  const labels = { ...created?.body['labels'] as object, 'hivemind-machine': name }
+  const labels = { ...(created?.body['labels'] as object), 'hivemind-machine': name }
   world.fake.machines.set('7', { id: '7', body: { name, labels } })
   await world.pass(25)
   t.same([...world.fake.machines.values()], [created])

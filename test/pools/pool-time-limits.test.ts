@@ -3,7 +3,7 @@ import t from 'tap'
 import { CloudWorld } from './cloud-world.ts'
 
 /** A machine with one connection that never ends, and which an operator has deleted. */
-async function draining (settings = {}): Promise<CloudWorld> {
+async function draining(settings = {}): Promise<CloudWorld> {
   const world = await CloudWorld.start()
   world.load = { active: 1, capacity: 10 }
   await world.addPool(settings)

@@ -44,7 +44,10 @@ t.test('a change prints what it replaces', async t => {
 t.test('lists and time limits are set, and cleared again', async t => {
   await text('pool change px --fallback-sizes big,bigger --ports 2222,53/udp --boot 30m --drain-limit 1h')
   t.match(JSON.parse(await text('pool show px -o json')).item, {
-    fallbackSizes: ['big', 'bigger'], ports: ['2222', '53/udp'], bootSeconds: 1_800, drainLimitSeconds: 3_600
+    fallbackSizes: ['big', 'bigger'],
+    ports: ['2222', '53/udp'],
+    bootSeconds: 1_800,
+    drainLimitSeconds: 3_600
   })
   const cleared = await text('pool change px --fallback-sizes= --drain-limit 0s')
   t.match(cleared, /--fallback-sizes was big,bigger, and is none/)
@@ -69,7 +72,10 @@ t.test('an unknown pool ends a command with 5', async t => {
 
 t.test('lists come from the log while the holder is down', async t => {
   await fleet.kill('c')
-  t.same((await items('pool list')).map(({ name }) => name), ['px', 'raw'])
+  t.same(
+    (await items('pool list')).map(({ name }) => name),
+    ['px', 'raw']
+  )
   t.match(await items('fleet list'), [{ pool: 'px', state: 'joined' }])
   t.match(await items('scale history px'), [{ change: 'create 1' }])
   await fleet.start('c')

@@ -16,7 +16,7 @@ const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 
 interface Saved {
-  readonly meta: { readonly index: number, readonly chain: string, readonly members: number }
+  readonly meta: { readonly index: number; readonly chain: string; readonly members: number }
   readonly replayed: boolean
 }
 
@@ -100,7 +100,7 @@ t.test('a modified backup is refused, and the target stays empty', async t => {
   const bad = join(fleet.directory, 'bad.hivebak')
   const target = join(fleet.directory, 'never')
   for (const [what, changed] of [
-    ['one bit', Buffer.from(bytes.map((byte, at) => at === bytes.length >> 1 ? byte ^ 1 : byte))],
+    ['one bit', Buffer.from(bytes.map((byte, at) => (at === bytes.length >> 1 ? byte ^ 1 : byte)))],
     ['a truncated file', bytes.subarray(0, -1)],
     ['extra bytes at the end', Buffer.concat([bytes, Buffer.from('x')])]
   ] as const) {
@@ -120,7 +120,7 @@ t.test('an exported state becomes a cluster without history', async t => {
   t.equal(result.code, 0, result.stderr)
   writeFileSync(file, result.stdout)
   const { item } = JSON.parse(result.stdout) as {
-    readonly item: { readonly state: { readonly appliedIndex: number, readonly members: readonly unknown[] } }
+    readonly item: { readonly state: { readonly appliedIndex: number; readonly members: readonly unknown[] } }
   }
   t.equal(item.state.members.length, 2)
   const dataDir = join(fleet.directory, 'i')
@@ -146,9 +146,10 @@ t.test('an exported state becomes a cluster without history', async t => {
 
 t.test('- is stdout, which gets the content and nothing else', async t => {
   const { dataDir } = await fleet.init('piped')
-  const inShell = async (words: string, rest: string) => await fleet.run('piped', words.split(' '), {
-    prefix: ['bash', '-c', `cd ${fleet.directory}; set -o pipefail; "$@" ${rest}`, 'bash']
-  })
+  const inShell = async (words: string, rest: string) =>
+    await fleet.run('piped', words.split(' '), {
+      prefix: ['bash', '-c', `cd ${fleet.directory}; set -o pipefail; "$@" ${rest}`, 'bash']
+    })
   t.match(await inShell('backup save -', '| cat > piped.hivebak'), { code: 0, stderr: /^cluster +test/m })
   t.match(await run(['backup', 'inspect', join(fleet.directory, 'piped.hivebak')]), { code: 0 })
   t.match(await inShell('debug bundle - -o json', '> piped.tar.gz'), { stderr: /"kind": "DebugBundle"/ })

@@ -15,7 +15,7 @@ interface Loss {
   readonly goBack: () => Promise<void>
 }
 
-async function remedyOf (fleet: Fleet, type: string, { name }: Ledger): Promise<string> {
+async function remedyOf(fleet: Fleet, type: string, { name }: Ledger): Promise<string> {
   return await until(`${type} of ${name}`, async () => {
     const { items } = await fleet.agent('n').client.call('problem-list')
     const problem = items.find(one => one.type === type && one.object.startsWith(`role/${name}`))
@@ -23,12 +23,12 @@ async function remedyOf (fleet: Fleet, type: string, { name }: Ledger): Promise<
   })
 }
 
-async function problemTypesOf (fleet: Fleet, { name }: Ledger): Promise<readonly string[]> {
+async function problemTypesOf(fleet: Fleet, { name }: Ledger): Promise<readonly string[]> {
   const { items } = await fleet.agent('n').client.call('problem-list')
   return items.filter(({ object }) => object === `role/${name}/orders`).map(({ type }) => type)
 }
 
-async function loseHistory (t: Test, fleet: Fleet, { keep, goBack }: Loss): Promise<void> {
+async function loseHistory(t: Test, fleet: Fleet, { keep, goBack }: Loss): Promise<void> {
   const type = async (node: string, line: string) => expectOk(await typeAt(fleet, node, line))
   const [kept, lost] = [new Ledger(fleet.directory, 'kept'), new Ledger(fleet.directory, 'lost')]
   for (const { source } of [kept, lost]) await type('a', `role enable ${source} --on a`)
@@ -51,7 +51,7 @@ async function loseHistory (t: Test, fleet: Fleet, { keep, goBack }: Loss): Prom
   await until('a leader', async () => (await fleet.agent('n').client.status()).leader)
   for (const { name } of [kept, lost]) await type('n', `node add n --role ${name}`)
   await order(fleet, 'n', 4)
-  while (await fill('n') <= lostIndex);
+  while ((await fill('n')) <= lostIndex);
   await order(fleet, 'n', 5)
   t.same([...new Set(await kept.through(5, 'copies'))], [1, 2, 4, 5], 'a consumer without a store does not wait')
   const confirmation = await remedyOf(fleet, 'consumer-unconfirmed', kept)
@@ -79,7 +79,7 @@ t.test('consumers miss no event of a restored cluster', async t => {
   const file = join(fleet.directory, 'cluster.hivebak')
   await loseHistory(t, fleet, {
     keep: async () => expectOk(await fleet.run('a', ['backup', 'save', file])),
-    async goBack () {
+    async goBack() {
       await fleet.kill('a')
       const { address } = await fleet.addAgent('n')
       expectOk(await fleet.run('n', ['backup', 'restore', file, '--name', 'n', '--listen', address]))
@@ -95,7 +95,7 @@ t.test('consumers miss no event of a cluster that was recovered from a node that
   const { dataDir } = await fleet.join('n', 'a', ['--voter'])
   await loseHistory(t, fleet, {
     keep: async () => await stopAgent(fleet, 'n'),
-    async goBack () {
+    async goBack() {
       for (const name of ['a', 'b']) await fleet.kill(name)
       const planned = expectOk(await run(['recover', 'plan', dataDir, '-o', 'json']))
       const { hash } = (JSON.parse(planned.stdout) as { item: { hash: string } }).item

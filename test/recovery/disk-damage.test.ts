@@ -26,11 +26,17 @@ t.before(async () => {
 /** The newest segment. Older ones may contain replaced entries, whose damage is harmless. */
 const segmentOf = (agent: Agent): string => {
   const folder = join(agent.dataDir, 'wal')
-  return join(folder, readdirSync(folder).filter(name => name.endsWith('.wal')).sort().at(-1) ?? '')
+  return join(
+    folder,
+    readdirSync(folder)
+      .filter(name => name.endsWith('.wal'))
+      .sort()
+      .at(-1) ?? ''
+  )
 }
 
 /** Offset of an entry's body in the middle of a segment, found by the text of an event. */
-function middleOf (segment: string): number {
+function middleOf(segment: string): number {
   const bytes = readFileSync(segment)
   const places: number[] = []
   for (let at = bytes.indexOf('"number":'); at !== -1; at = bytes.indexOf('"number":', at + 1)) places.push(at)
@@ -39,19 +45,19 @@ function middleOf (segment: string): number {
   return middle
 }
 
-async function follower (): Promise<Agent> {
+async function follower(): Promise<Agent> {
   const leader = await fleet.leader()
   const found = [...fleet.agents.values()].find(agent => agent !== leader)
   if (found === undefined) throw new Error('there is no follower')
   return found
 }
 
-async function repairedAfter (
+async function repairedAfter(
   t: Pick<typeof import('tap').default, 'match' | 'same'>,
   damage: (segment: string) => void,
   which: Agent | null = null
 ): Promise<void> {
-  const agent = which ?? await follower()
+  const agent = which ?? (await follower())
   await fleet.kill(agent.name)
   damage(segmentOf(agent))
   await appendNumbers([(await fleet.leader()).client], ledger, {
@@ -71,7 +77,7 @@ async function repairedAfter (
   for (const rows of await convergedLogs([...fleet.agents.values()])) t.same(logErrors(ledger, rows), [])
 }
 
-function flip (segment: string, at: number): void {
+function flip(segment: string, at: number): void {
   const byte = readFileSync(segment)[at] ?? 0
   const file = openSync(segment, 'r+')
   writeSync(file, Buffer.from([byte ^ 0x10]), 0, 1, at)
@@ -79,11 +85,15 @@ function flip (segment: string, at: number): void {
 }
 
 t.test('a founder whose log is damaged near its beginning is repaired by its known peers', async t => {
-  await repairedAfter(t, segment => {
-    const first = readFileSync(segment).indexOf('token-created')
-    if (first === -1) throw new Error(`${segment} contains no token`)
-    flip(segment, first)
-  }, fleet.agent('a'))
+  await repairedAfter(
+    t,
+    segment => {
+      const first = readFileSync(segment).indexOf('token-created')
+      if (first === -1) throw new Error(`${segment} contains no token`)
+      flip(segment, first)
+    },
+    fleet.agent('a')
+  )
 })
 
 t.test('a flipped bit in the middle of the log is detected and repaired', async t => {
@@ -104,7 +114,10 @@ t.test('a node without its log is refused under its old identity, and joins with
   t.match(result.stderr, /HIVE_AGENT_AMNESIA/)
 
   const { dataDir } = await fleet.leader()
-  for (const words of [['cp', 'remove', agent.name], ['node', 'remove', agent.name]]) {
+  for (const words of [
+    ['cp', 'remove', agent.name],
+    ['node', 'remove', agent.name]
+  ]) {
     const removed = await run([...words, '--yes', '--reason', 'disk lost', '--data-dir', dataDir])
     t.equal(removed.code, 0, removed.stderr)
   }

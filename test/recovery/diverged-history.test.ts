@@ -15,11 +15,15 @@ t.teardown(() => fleet.stop())
 
 const append = async (first: number, count: number): Promise<void> =>
   appendNumbers([(await fleet.leader()).client], newLedger(), {
-    first, count, inFlight: 8, deadlineMs: 30_000, whileDegraded: 'wait'
+    first,
+    count,
+    inFlight: 8,
+    deadlineMs: 30_000,
+    whileDegraded: 'wait'
   })
 
 /** Transfer leadership, which begins a term, until the cluster has reached this one. */
-async function reachTerm (term: number): Promise<void> {
+async function reachTerm(term: number): Promise<void> {
   await until(`term ${term}`, async () => {
     const { name, client } = await fleet.leader()
     const status = await client.status()
@@ -32,7 +36,7 @@ async function reachTerm (term: number): Promise<void> {
 const termOf = async ({ client }: Agent): Promise<number> => (await client.status()).term
 
 t.test('a voter that has another history than the leader stops, archives it, and returns as a voter', async t => {
-  const [a, b] = await fleet.voters(3) as [Agent, Agent]
+  const [a, b] = (await fleet.voters(3)) as [Agent, Agent]
   await append(0, 10)
   const copy = join(fleet.directory, 'copy of b')
   await fleet.kill('c')
@@ -41,7 +45,7 @@ t.test('a voter that has another history than the leader stops, archives it, and
 
   // Only a remembers what follows.
   await fleet.start('b')
-  await reachTerm(await termOf(await fleet.leader()) + 3)
+  await reachTerm((await termOf(await fleet.leader())) + 3)
   await append(100, 40)
   const term = await termOf(a)
   await fleet.kill('a')

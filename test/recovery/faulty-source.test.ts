@@ -21,22 +21,23 @@ const stateOf = async ({ client }: Agent) => (await client.call('debug-state')).
 const logOf = ({ dataDir }: Agent): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')
 
 /** Changes the join time of the first member to 1970; everything else stays consistent. */
-function changed ({ index: at, term, kind, payload }: StoredEntry, isFirst: boolean) {
+function changed({ index: at, term, kind, payload }: StoredEntry, isFirst: boolean) {
   const envelope = isFirst ? decodeEnvelope(payload) : null
   const bytes = envelope === null ? payload : encodeEnvelope({ ...envelope, at: wallMs(7) })
   return entryOf(at, term, kind, bytes)
 }
 
 /** Rewrite the log of a stopped agent with a changed entry. */
-async function falsify ({ dataDir }: Agent, identity: string): Promise<void> {
+async function falsify({ dataDir }: Agent, identity: string): Promise<void> {
   const directory = join(dataDir, 'wal')
   const before = await openWal({ directory, identity })
   const rows = await before.read(before.first(), before.last().index, Number.MAX_SAFE_INTEGER)
   const { hard, commit } = before.restored
   await before.close()
   renameSync(directory, `${directory}-before`)
-  const first = rows.find(({ kind, payload }) =>
-    kind === 'command' && decodeEnvelope(payload)?.type === 'join-approved')?.index ?? index(0)
+  const first =
+    rows.find(({ kind, payload }) => kind === 'command' && decodeEnvelope(payload)?.type === 'join-approved')?.index ??
+    index(0)
   const after = await openWal({ directory, identity })
   await after.append({ hard, truncateFrom: null, entries: rows.map(row => changed(row, row.index === first)), commit })
   await after.close()
@@ -58,14 +59,18 @@ t.test('a voter with a changed log stops, and a joining node gets the right stat
   const newcomer = await newcomerOf('n1', leader, liarId, voters)
   await until('all to have the state of the leader', async () => {
     const [theirs, ...others] = await Promise.all([await fleet.leader(), liar, newcomer].map(stateOf))
-    return others.every(own => own.appliedIndex === theirs?.appliedIndex && own.stateHash === theirs.stateHash &&
-      own.chain?.hash === theirs.chain?.hash)
+    return others.every(
+      own =>
+        own.appliedIndex === theirs?.appliedIndex &&
+        own.stateHash === theirs.stateHash &&
+        own.chain?.hash === theirs.chain?.hash
+    )
   })
   t.equal(readdirSync(join(liar.dataDir, 'archive')).length, 1, 'the wrong data is kept aside')
 })
 
 /** Join a node whose identity selects the faulty voter as its source. */
-async function newcomerOf (name: string, via: Agent, liarId: string, voters: readonly ReturnType<typeof nodeId>[]) {
+async function newcomerOf(name: string, via: Agent, liarId: string, voters: readonly ReturnType<typeof nodeId>[]) {
   const dataDir = join(fleet.directory, name)
   let identity = await createIdentity()
   while (upstreamOf(identity.id, voters) !== liarId) identity = await createIdentity()

@@ -10,7 +10,7 @@ import { oldRelease, RELEASES } from '../support/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.5'])
 const withOld = { skip: old === null && 'the history does not contain the commit' }
-const fleet = new Fleet({}, name => name === 'old' && old !== null ? { hivemind: old.hivemind } : {})
+const fleet = new Fleet({}, name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}))
 t.teardown(() => fleet.stop())
 
 const LOST = { code: 'HIVE_LOG_HISTORY_LOST' }
@@ -18,22 +18,22 @@ const file = join(fleet.directory, 'x.hivebak')
 const a = await fleet.init('a')
 let refused = 0
 
-async function firstOf (rows: AsyncIterable<LogRow>): Promise<LogRow> {
+async function firstOf(rows: AsyncIterable<LogRow>): Promise<LogRow> {
   for await (const row of rows) return row
   throw new Error('the stream has ended')
 }
 
 /** @returns the last of the events, as a follower gets it */
-async function appendEvents ({ client: { log } }: Agent, type: string, count: number): Promise<LogRow> {
+async function appendEvents({ client: { log } }: Agent, type: string, count: number): Promise<LogRow> {
   const results = await Promise.all(Array.from({ length: count }, (_, payload) => log.append({ type, payload })))
   return await firstOf(log.follow({ from: Math.max(...results.map(({ index }) => index)) }))
 }
 
-async function marksOn ({ client }: Agent): Promise<unknown[]> {
+async function marksOn({ client }: Agent): Promise<unknown[]> {
   return [(await client.log.show(1)).outcome, (await client.log.show(refused)).outcome]
 }
 
-async function oldClient ({ dataDir }: Agent): Promise<Client> {
+async function oldClient({ dataDir }: Agent): Promise<Client> {
   const { connect } = await import(join(old?.root ?? '', 'node_modules/@hivemind/api/dist/index.js'))
   const client: Client = connect({ dataDirectory: dataDir })
   t.teardown(() => client.close())
@@ -59,7 +59,7 @@ t.test('the mark of a refused entry outlasts a snapshot, and reaches a node that
 })
 
 t.test('a sequence number takes one event, also if two arrive at once', async t => {
-  async function send (sequence: number, payload: object): Promise<string | undefined> {
+  async function send(sequence: number, payload: object): Promise<string | undefined> {
     const body = { session: 'shop', sequence, events: [{ type: 'ordered', payload }] }
     const [result] = (await fleet.agent('b').client.call('log-append', { body })).items
     return result?.type === 'refused' ? result.problem.code : result?.type

@@ -23,10 +23,21 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
   const file = join(fleet.directory, 'x.hivebak')
   ok(await fleet.run('a', ['backup', 'save', file]))
 
-  const restore = async (name: string, words: readonly string[]) => ok(await run([
-    'backup', 'restore', file, '--data-dir', join(fleet.directory, name), '--name', name,
-    '--listen', `127.0.0.1:${await freePort()}`, ...words
-  ]))
+  const restore = async (name: string, words: readonly string[]) =>
+    ok(
+      await run([
+        'backup',
+        'restore',
+        file,
+        '--data-dir',
+        join(fleet.directory, name),
+        '--name',
+        name,
+        '--listen',
+        `127.0.0.1:${await freePort()}`,
+        ...words
+      ])
+    )
   const plain = await restore('plain', [])
   t.match(plain.stdout, /starts +roles (idle, certificates|certificates, idle); jobs beat\nnowhere +roles host: /)
   t.match(plain.stderr, /runs nowhere.*hivemind node add NODE --role ROLE/)

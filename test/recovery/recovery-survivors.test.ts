@@ -12,12 +12,12 @@ const WRITES = 40
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 
-async function stop (name: string): Promise<void> {
+async function stop(name: string): Promise<void> {
   expectOk(await fleet.run(name, ['agent', 'stop']))
   fleet.agent(name).pid = 0
 }
 
-async function vouch (name: string): Promise<void> {
+async function vouch(name: string): Promise<void> {
   expectOk(await fleet.run(name, ['agent', 'start', '--peer', fleet.agent('old').address]))
   fleet.started(name)
 }
@@ -95,9 +95,15 @@ t.test('entries that a member gave up are in a file, which the status names unti
   for (const name of ['ahead', 'away']) {
     const status = await statusWith(name, new RegExp(`${name} gave up \\d+ entries`))
     const file = new RegExp(`${fleet.agent(name).dataDir}/archive/\\w+/dropped.ndjson`).exec(status)?.[0] ?? ''
-    const rows = readFileSync(file, 'utf8').trim().split('\n').map(line => JSON.parse(line) as { type: string })
+    const rows = readFileSync(file, 'utf8')
+      .trim()
+      .split('\n')
+      .map(line => JSON.parse(line) as { type: string })
     t.equal(rows.filter(({ type }) => type === 'test.lost').length, WRITES)
-    t.notOk(rows.some(({ type }) => type === 'cluster-created'), 'entries that both logs have are left out')
+    t.notOk(
+      rows.some(({ type }) => type === 'cluster-created'),
+      'entries that both logs have are left out'
+    )
     rmSync(file)
   }
 })

@@ -8,11 +8,11 @@ import { convergedLogs, type Row } from '../support/logs.ts'
 
 interface Planned {
   readonly hash: string
-  readonly plan: { readonly survivor: { readonly name: string }, readonly maybeLost: { readonly possible: boolean } }
+  readonly plan: { readonly survivor: { readonly name: string }; readonly maybeLost: { readonly possible: boolean } }
 }
 
 /** The recovery plan for these nodes. */
-async function planned (fleet: Fleet, names: readonly string[]): Promise<Planned> {
+async function planned(fleet: Fleet, names: readonly string[]): Promise<Planned> {
   const result = await run(['recover', 'plan', ...names.map(name => fleet.agent(name).dataDir), '-o', 'json'])
   if (result.code !== 0) throw new Error(`exit ${result.code}\n${result.stderr}`)
   return (JSON.parse(result.stdout) as { readonly item: Planned }).item
@@ -31,7 +31,7 @@ const apply = (fleet: Fleet, names: readonly string[], plan: string) =>
   ])
 
 /** Stop an agent as an operator does. */
-async function stop (fleet: Fleet, name: string): Promise<void> {
+async function stop(fleet: Fleet, name: string): Promise<void> {
   const { code, stderr } = await fleet.run(name, ['agent', 'stop'])
   if (code !== 0) throw new Error(stderr)
   fleet.agent(name).pid = 0
@@ -102,28 +102,31 @@ t.test('after the loss of two of three voters the survivors continue, and the lo
   t.same((await a.client.call('debug-state')).item.chain, chain, 'and has changed nothing')
 })
 
-t.test('when two of four voters survive, the longer log wins, and the other voter adopts it and votes again', async t => {
-  const fleet = new Fleet()
-  t.teardown(() => fleet.stop())
-  const [a, b] = await fleet.voters(4)
-  if (a === undefined || b === undefined) throw new Error('the fleet has no voters')
-  const member = await fleet.join('m', 'a')
-  await until('four voters', async () => (await a.client.status()).quorum.voters === 4)
-  await a.client.log.append({ type: 'test.before', payload: 1 })
-  for (const name of ['c', 'd']) await fleet.kill(name)
-  for (const name of ['a', 'b']) await stop(fleet, name)
+t.test(
+  'when two of four voters survive, the longer log wins, and the other voter adopts it and votes again',
+  async t => {
+    const fleet = new Fleet()
+    t.teardown(() => fleet.stop())
+    const [a, b] = await fleet.voters(4)
+    if (a === undefined || b === undefined) throw new Error('the fleet has no voters')
+    const member = await fleet.join('m', 'a')
+    await until('four voters', async () => (await a.client.status()).quorum.voters === 4)
+    await a.client.log.append({ type: 'test.before', payload: 1 })
+    for (const name of ['c', 'd']) await fleet.kill(name)
+    for (const name of ['a', 'b']) await stop(fleet, name)
 
-  const { hash, plan } = await planned(fleet, ['a', 'b'])
-  t.notOk(plan.maybeLost.possible, 'two of four voters cannot have committed alone')
-  t.equal((await apply(fleet, ['a', 'b'], hash)).code, 0)
-  for (const name of ['a', 'b']) await fleet.start(name)
-  await until('both to vote', async () => {
-    const status = await a.client.status()
-    return status.quorum.voters === 2 && !status.degraded
-  })
-  await b.client.log.append({ type: 'test.after', payload: 2 })
-  // This member was not part of the plan and kept running.
-  const rows = await convergedLogs([a, b, member])
-  t.same(new Set(rows.map(log => log.at(-1)?.hash)).size, 1, 'all three have the same history')
-  t.equal((await member.client.status()).epoch, 2)
-})
+    const { hash, plan } = await planned(fleet, ['a', 'b'])
+    t.notOk(plan.maybeLost.possible, 'two of four voters cannot have committed alone')
+    t.equal((await apply(fleet, ['a', 'b'], hash)).code, 0)
+    for (const name of ['a', 'b']) await fleet.start(name)
+    await until('both to vote', async () => {
+      const status = await a.client.status()
+      return status.quorum.voters === 2 && !status.degraded
+    })
+    await b.client.log.append({ type: 'test.after', payload: 2 })
+    // This member was not part of the plan and kept running.
+    const rows = await convergedLogs([a, b, member])
+    t.same(new Set(rows.map(log => log.at(-1)?.hash)).size, 1, 'all three have the same history')
+    t.equal((await member.client.status()).epoch, 2)
+  }
+)

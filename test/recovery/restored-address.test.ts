@@ -21,8 +21,12 @@ t.test('a restored cluster takes a floating address only when it is moved there'
   const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
   cleanup.add(() => fleet.killAll())
   const onOriginal = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
-  const onCopy = async (line: string) => expectOk(await run(
-    [...line.split(' '), '--data-dir', join(fleet.directory, 'copy')], undefined, { prefix: network.prefix('copy') }))
+  const onCopy = async (line: string) =>
+    expectOk(
+      await run([...line.split(' '), '--data-dir', join(fleet.directory, 'copy')], undefined, {
+        prefix: network.prefix('copy')
+      })
+    )
   const hasAddress = (node: string): boolean => {
     const [command = '', ...words] = [...network.prefix(node), 'ip', 'address']
     return execFileSync(command, words).includes(`${ADDRESS}/`)

@@ -49,7 +49,7 @@ services:
 `
 
 /** @returns the Compose file */
-function write (version: string, { api = '', parent = 'one' } = {}): string {
+function write(version: string, { api = '', parent = 'one' } = {}): string {
   const directory = join(cluster.fleet.directory, parent, 'shop')
   mkdirSync(join(directory, 'site/cgi-bin'), { recursive: true })
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, 'site', name), text, { mode: 0o755 })
@@ -61,8 +61,10 @@ const type = async (line: string, ...last: readonly string[]) =>
   await run([...line.split(' '), '--data-dir', cluster.living.dataDir, '--timeout', '60s', ...last])
 const inside = async (service: string, script: string) =>
   await type(`app exec shop ${service}`, '--', '/bin/sh', '-c', script)
-const answers = async () =>
-  [(await get(cluster.network.ip('a'), 'shop.test')).body, (await inside('probe', 'sh /site/call.sh')).stdout]
+const answers = async () => [
+  (await get(cluster.network.ip('a'), 'shop.test')).body,
+  (await inside('probe', 'sh /site/call.sh')).stdout
+]
 
 t.before(async () => {
   await cluster.fleet.init('a')
@@ -90,10 +92,13 @@ t.test('stopping a service ends the rollout that it cannot pass, and its depende
 
 t.test('a restart says that it deletes what was written to a copied folder', async t => {
   expectOk(await inside('front', 'echo photo > /site/upload'))
-  const lines = await until('the warning', async () =>
-    (await type('app restart shop --dry-run')).stderr.match(/^warning: .*/gm) ?? false)
-  t.same(lines,
-    ['warning: this deletes what front has written to /site, which is a copy from the project and in no volume'])
+  const lines = await until(
+    'the warning',
+    async () => (await type('app restart shop --dry-run')).stderr.match(/^warning: .*/gm) ?? false
+  )
+  t.same(lines, [
+    'warning: this deletes what front has written to /site, which is a copy from the project and in no volume'
+  ])
 })
 
 t.test('a script cannot stop that service without --yes', async t => {

@@ -31,17 +31,24 @@ t.teardown(() => cleanup.run())
 const MEMBERS = ['m1', 'm2', 'm3']
 const API = 'http://127.0.0.1:2379'
 
-function write (project: { readonly name: string } & Record<string, unknown>): string {
+function write(project: { readonly name: string } & Record<string, unknown>): string {
   const file = join(cluster.fleet.directory, `${project.name}.yaml`)
   writeFileSync(file, JSON.stringify(project))
   return file
 }
 
 const member = (name: string, version: number) => ({
-  image: 'etcd', mem_limit: '256M', environment: { VERSION: version }, volumes: [`${name}:/data`],
+  image: 'etcd',
+  mem_limit: '256M',
+  environment: { VERSION: version },
+  volumes: [`${name}:/data`],
   command: [
-    '/bin/etcd', `--name=${name}`, '--data-dir=/data/etcd', '--listen-peer-urls=http://0.0.0.0:2380',
-    `--listen-client-urls=${API}`, `--advertise-client-urls=${API}`,
+    '/bin/etcd',
+    `--name=${name}`,
+    '--data-dir=/data/etcd',
+    '--listen-peer-urls=http://0.0.0.0:2380',
+    `--listen-client-urls=${API}`,
+    `--advertise-client-urls=${API}`,
     `--initial-advertise-peer-urls=http://${name}:2380`,
     `--initial-cluster=${MEMBERS.map(one => `${one}=http://${one}:2380`).join()}`
   ],
@@ -49,13 +56,15 @@ const member = (name: string, version: number) => ({
   healthcheck: { test: `wget -qO- ${API}/health`, interval: '1s', timeout: '2s', retries: 10, start_period: '2m' }
 })
 
-const store = (version: number, more: object = {}): string => write({
-  name: 'store', networks: { default: { name: 'store' } },
-  services: Object.fromEntries(MEMBERS.map(name => [name, { ...member(name, version), ...more }])),
-  volumes: Object.fromEntries(MEMBERS.map(name => [name, { 'x-hivemind': { size: '256M' } }]))
-})
+const store = (version: number, more: object = {}): string =>
+  write({
+    name: 'store',
+    networks: { default: { name: 'store' } },
+    services: Object.fromEntries(MEMBERS.map(name => [name, { ...member(name, version), ...more }])),
+    volumes: Object.fromEntries(MEMBERS.map(name => [name, { 'x-hivemind': { size: '256M' } }]))
+  })
 
-async function call (service: string, verb: string, body: object): Promise<string> {
+async function call(service: string, verb: string, body: object): Promise<string> {
   const wget = ['wget', '-qO-', `--post-data=${JSON.stringify(body)}`, `${API}/v3/kv/${verb}`]
   return expectOk(await cluster.fleet.run('a', ['app', 'exec', 'store', service, '--', ...wget])).stdout
 }
@@ -76,12 +85,16 @@ t.test('members that become healthy only together start on different nodes', asy
 t.test('each member has rejoined before the next one stops', async t => {
   await call('m1', 'put', { key: btoa('key'), value: btoa('kept') })
   expectOk(await cluster.apply(store(2), ['--yes']))
-  const lines: LogLine[] =
-    JSON.parse(await cluster.hivemind('app', 'logs', 'store', '--since', '1h', '-o', 'json')).items
-  const events = lines.flatMap(({ replica, text }) =>
-    text.match(/received terminated|ready to serve/)?.map(event => `${replica} ${event}`) ?? [])
-  t.same(events.slice(MEMBERS.length),
-    MEMBERS.flatMap(name => [`store.${name}.1.1 received terminated`, `store.${name}.2.1 ready to serve`]))
+  const lines: LogLine[] = JSON.parse(
+    await cluster.hivemind('app', 'logs', 'store', '--since', '1h', '-o', 'json')
+  ).items
+  const events = lines.flatMap(
+    ({ replica, text }) => text.match(/received terminated|ready to serve/)?.map(event => `${replica} ${event}`) ?? []
+  )
+  t.same(
+    events.slice(MEMBERS.length),
+    MEMBERS.flatMap(name => [`store.${name}.1.1 received terminated`, `store.${name}.2.1 ready to serve`])
+  )
   t.match(await call('m3', 'range', { key: btoa('key') }), btoa('kept'))
 })
 
@@ -103,6 +116,9 @@ t.test('a node shows the logs of its own member while the voter is off', async t
   const { service = '' } = (await cluster.status('store')).replicas.find(({ node }) => node === 'b') ?? {}
   await cluster.lose('a')
   t.match(await cluster.fleet.run('b', ['app', 'logs', 'store', service]), { code: 0, stdout: /ready to serve/ })
-  t.match(await cluster.fleet.run('b', ['app', 'logs', 'store']),
-    { code: 10, stdout: /ready to serve/, stderr: /lines may be missing from node a/ })
+  t.match(await cluster.fleet.run('b', ['app', 'logs', 'store']), {
+    code: 10,
+    stdout: /ready to serve/,
+    stderr: /lines may be missing from node a/
+  })
 })

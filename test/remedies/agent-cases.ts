@@ -7,10 +7,17 @@ import { clusterFindings, linkFindings } from '../../packages/node/agent/src/mon
 import { copyFindings, rollbackFindings } from '../../packages/node/agent/src/monitoring/copy-findings.ts'
 import { evidenceFindings } from '../../packages/node/agent/src/monitoring/evidence/evidence-findings.ts'
 import {
-  cutOffFindings, nodeFindings, openFileFindings, relayFindings
+  cutOffFindings,
+  nodeFindings,
+  openFileFindings,
+  relayFindings
 } from '../../packages/node/agent/src/monitoring/node-findings.ts'
 import {
-  COMPARED_FILE, DROPPED_FILE, DroppedEntries, oldLogFindings, splitFindings
+  COMPARED_FILE,
+  DROPPED_FILE,
+  DroppedEntries,
+  oldLogFindings,
+  splitFindings
 } from '../../packages/node/agent/src/monitoring/recovery-findings.ts'
 import { RecoveryKeyCheck } from '../../packages/node/agent/src/monitoring/recovery-key-findings.ts'
 import { loopFindings, roleFindings, upgradeFindings } from '../../packages/node/agent/src/roles/role-reports.ts'
@@ -22,11 +29,23 @@ const members = mapOf(Object.fromEntries(['a', 'b', 'c'].map(name => [name, { na
 const controlWith = (fields: object): Control => ({ ...start(), members, voters: ['a'], ...fields }) as never
 
 /** The node `c`, which follows the leader `a` and is connected to `b`. */
-const kernelWith = (fields: object): Kernel => ({
-  self: 'c', name: 'c', phase: 'member', mode: 'follow', tick: 0, leaderSeenAt: 0, control: controlWith({}),
-  upstream: { leader: 'a' }, open: new Set(['b']), evictionNotice: null, otherLineages: new Map(),
-  doubtedPeers: new Set(), vouchedPeers: new Set(), ...fields
-}) as never
+const kernelWith = (fields: object): Kernel =>
+  ({
+    self: 'c',
+    name: 'c',
+    phase: 'member',
+    mode: 'follow',
+    tick: 0,
+    leaderSeenAt: 0,
+    control: controlWith({}),
+    upstream: { leader: 'a' },
+    open: new Set(['b']),
+    evictionNotice: null,
+    otherLineages: new Map(),
+    doubtedPeers: new Set(),
+    vouchedPeers: new Set(),
+    ...fields
+  }) as never
 const WITHOUT_LEADER = { tick: 10_000 }
 
 const roleIn = (state: string) => roleFindings('pages', 'a', { state, problem: '', crashes: 0, report: '' } as never)
@@ -37,12 +56,16 @@ export const AGENT = casesOf('agent', [
   { raises: ['process-failed'], make: ['process add pages --on a --detach'], options: { 'process start': '--detach' } },
   { raises: ['problems-unknown role/pages'], options: dryRun('role update') },
   {
-    raises: ['update-stopped'], make: ['role update wiki $PWD/bad-wiki.ts --detach'],
-    options: { '--resume': '--detach' }, ends: true
+    raises: ['update-stopped'],
+    make: ['role update wiki $PWD/bad-wiki.ts --detach'],
+    options: { '--resume': '--detach' },
+    ends: true
   },
   { raises: ['role-failing', 'role-not-ready'], compute: () => [...roleIn('refused'), ...roleIn('starting')] },
   {
-    raises: ['role-failing', 'role-looping'], values: { SOURCE: '$PWD/pages.ts' }, options: dryRun('role update'),
+    raises: ['role-failing', 'role-looping'],
+    values: { SOURCE: '$PWD/pages.ts' },
+    options: dryRun('role update'),
     compute: () => [
       ...roleFindings('pages', 'a', { state: 'failing', stalled: true, problem: 'no progress', crashes: 0 } as never),
       ...loopFindings('pages', 'a', 'it has written in every reconcile')
@@ -50,18 +73,22 @@ export const AGENT = casesOf('agent', [
   },
   {
     raises: ['unconfirmed'],
-    compute: () => evidenceFindings(controlWith({ members: mapOf({ a: { name: 'a' } }) }),
-      () => ({ waitsFor: 'role nginx is not ready', behind: {} }))
+    compute: () =>
+      evidenceFindings(controlWith({ members: mapOf({ a: { name: 'a' } }) }), () => ({
+        waitsFor: 'role nginx is not ready',
+        behind: {}
+      }))
   },
   {
     raises: ['upgrade-unfinished'],
-    compute () {
+    compute() {
       const roles = mapOf({ nginx: { source: { type: 'package', at: 'nginx' } } })
       return upgradeFindings(controlWith({ roles, members: new Map() }), 'nginx', { performs: ['more/1'] } as never)
     }
   },
   {
-    raises: ['disk-full', 'https-closed'], values: { OPTIONS: '--listen 127.0.0.1:7443' },
+    raises: ['disk-full', 'https-closed'],
+    values: { OPTIONS: '--listen 127.0.0.1:7443' },
     compute: () => nodeFindings('a', 'the disk is full', { problem: 'the port is in use' } as never)
   },
   {
@@ -77,7 +104,9 @@ export const AGENT = casesOf('agent', [
   },
   { raises: ['open-files'], compute: () => openFileFindings('a', 3, 'Max open files 64') },
   {
-    raises: ['cluster-size', 'log-forged'], values: { NODE: 'c' }, options: dryRun('node remove'),
+    raises: ['cluster-size', 'log-forged'],
+    values: { NODE: 'c' },
+    options: dryRun('node remove'),
     compute: () => [
       ...clusterFindings(controlWith({ members: mapOf(Array(LIMITS.membersSupported + 1).fill({})) })),
       ...relayFindings(kernelWith({ name: 'b', forgedAt: mapOf({ c: 0 }) }))
@@ -89,13 +118,16 @@ export const AGENT = casesOf('agent', [
   },
   { raises: ['relayed'], compute: () => cutOffFindings(kernelWith({ pull: { from: 'b' } })) },
   {
-    raises: ['old-log', 'unknown-voters'], on: 'c',
-    compute: () => [{ otherLineages: mapOf({ b: 9 }) }, { doubtedPeers: new Set(['b']) }]
-      .flatMap(fields => oldLogFindings(kernelWith({ ...WITHOUT_LEADER, ...fields })))
+    raises: ['old-log', 'unknown-voters'],
+    on: 'c',
+    compute: () =>
+      [{ otherLineages: mapOf({ b: 9 }) }, { doubtedPeers: new Set(['b']) }].flatMap(fields =>
+        oldLogFindings(kernelWith({ ...WITHOUT_LEADER, ...fields }))
+      )
   },
   {
     raises: ['entries-dropped'],
-    async compute () {
+    async compute() {
       mkdirSync('archive/1', { recursive: true })
       for (const file of [COMPARED_FILE, DROPPED_FILE]) writeFileSync(`archive/1/${file}`, '1')
       return await new DroppedEntries({ kernel: kernelWith({}), dataDirectory: '.' } as never, {} as never).findings()
@@ -106,8 +138,9 @@ export const AGENT = casesOf('agent', [
     compute: () => readProblems('pages', Array(ROLE_PROBLEMS_MAX + 1).fill(roleIn('refused')[0]))
   },
   {
-    raises: ['rotation-unfinished', 'recovery-key-unseen'], input: 'recovery.key',
-    compute () {
+    raises: ['rotation-unfinished', 'recovery-key-unseen'],
+    input: 'recovery.key',
+    compute() {
       const keys = mapOf({ [unseenKeyClaim('').key]: {} })
       const control = controlWith({ secrets: mapOf({ one: { key: 'old' } }), keys })
       return [...clusterFindings(control), ...new RecoveryKeyCheck().findings(control)]
@@ -116,16 +149,23 @@ export const AGENT = casesOf('agent', [
 ])
 
 /** Its remedy makes `c` the second voter. */
-export const LOST_VOTER = casesOf('agent', [{
-  raises: ['unreachable', 'link-broken'], before: ['cp add b'], values: { NEW: 'c' },
-  compute: () => [
-    ...clusterFindings(controlWith({ voters: ['b'], failures: mapOf({ b: { id: 'b', returned: null } }) })),
-    ...linkFindings(controlWith({}), [{ voter: 'b', member: 'c' } as never])
-  ]
-}])
+export const LOST_VOTER = casesOf('agent', [
+  {
+    raises: ['unreachable', 'link-broken'],
+    before: ['cp add b'],
+    values: { NEW: 'c' },
+    compute: () => [
+      ...clusterFindings(controlWith({ voters: ['b'], failures: mapOf({ b: { id: 'b', returned: null } }) })),
+      ...linkFindings(controlWith({}), [{ voter: 'b', member: 'c' } as never])
+    ]
+  }
+])
 
 /** Its remedy stops `c`. */
-export const SPLIT_CLUSTER = casesOf('agent', [{
-  raises: ['split-cluster'], on: 'c',
-  compute: () => splitFindings(kernelWith({ mode: 'raft', evictionNotice: { from: 'a', at: 0 } }))
-}])
+export const SPLIT_CLUSTER = casesOf('agent', [
+  {
+    raises: ['split-cluster'],
+    on: 'c',
+    compute: () => splitFindings(kernelWith({ mode: 'raft', evictionNotice: { from: 'a', at: 0 } }))
+  }
+])

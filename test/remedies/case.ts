@@ -38,7 +38,9 @@ const COMMAND = /\bhivemind ((?: '[^']*'|.)+?)(?=\)|[,;.](?: |$)| and hivemind |
 
 /** The commands of a remedy as they are typed, without the name of the program. */
 export const commandsOf = (remedy: string, { values = {}, options = {} }: Case): readonly string[] =>
-  [...remedy.matchAll(COMMAND)].map(([, command = '']) => [
-    command.replace(/\b[A-Z][A-Z_:=]*[A-Z]\b/g, placeholder => values[placeholder] ?? placeholder),
-    ...Object.entries(options).flatMap(([text, option]) => command.includes(text) ? [option] : [])
-  ].join(' '))
+  [...remedy.matchAll(COMMAND)].map(([, command = '']) =>
+    [
+      command.replace(/\b[A-Z][A-Z_:=]*[A-Z]\b/g, placeholder => values[placeholder] ?? placeholder),
+      ...Object.entries(options).flatMap(([text, option]) => (command.includes(text) ? [option] : []))
+    ].join(' ')
+  )

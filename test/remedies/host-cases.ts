@@ -14,25 +14,29 @@ export const HOST = casesOf('agent', [
     compute: async () => [
       ...supplyFindings('a', [{ kind: 'memory', name: 'memory', left: 0, total: 1e9 }]),
       ...clockFindings('b', [{ voter: 'a', aheadMs: 60_000 }]),
-      ...await new DataDirectoryCheck('.').findings('a'),
+      ...(await new DataDirectoryCheck('.').findings('a')),
       ...outdatedFindings('a', [{ kind: 'role', name: 'host', files: ['/usr/lib/libc.so.6'] }])
     ]
   },
   {
     // Later cases need the node where it is. The test of the host checks moves one with this remedy.
-    raises: ['address-lost'], values: { ADDRESS: '10.0.0.12' }, options: { agent: '--help' },
+    raises: ['address-lost'],
+    values: { ADDRESS: '10.0.0.12' },
+    options: { agent: '--help' },
     compute: () => addressFindings('a', ['10.0.0.2:7400'])
   },
   {
     raises: ['default-route-lost'],
-    compute () {
+    compute() {
       const check = new DefaultRouteCheck()
       return ['eth0 00000000 FE00000A 0003 0 0 0 00000000', ''].flatMap(table => check.findings('a', table))
     }
   },
   {
-    raises: ['expires-soon'], make: ['access-token create ci'], values: { NAME: 'ci-2', OPTIONS: '--ttl 30d' },
-    async compute ({ hosts: { fleet } }) {
+    raises: ['expires-soon'],
+    make: ['access-token create ci'],
+    values: { NAME: 'ci-2', OPTIONS: '--ttl 30d' },
+    async compute({ hosts: { fleet } }) {
       const { item } = await fleet.agent('a').client.call('resource-show', { params: { name: 'access-token/ci' } })
       return accessTokenFindings({ ...item, createdAt: 0 } as never, Number(item.definition['expiresAt']))
     }

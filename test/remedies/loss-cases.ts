@@ -13,7 +13,10 @@ export const DEAD_NODE: readonly Case[] = [
   { from: 'deployer', raises: REPLICAS, options },
   { from: 'nginx', raises: ['no-instance route/queue.test'] },
   {
-    from: 'hypervisor', raises: ['failover-withheld'], values: { VOLUME: 'ledger', TEXT: 'unplugged' }, options,
+    from: 'hypervisor',
+    raises: ['failover-withheld'],
+    values: { VOLUME: 'ledger', TEXT: 'unplugged' },
+    options,
     compute: () => [failoverWithheld({ name: 'b' }, ['its standby is behind'])]
   },
   { from: 'agent', raises: ['capability-missing role/pages'], ends: true },
@@ -28,11 +31,17 @@ export const REMOVED_NODE: readonly Case[] = [
   { from: 'hypervisor', raises: ['volume-lost'], ends: true }
 ]
 
-export const UNSERVED: readonly Case[] = [{
-  from: 'agent', raises: ['unserved role/nginx'], make: ['role disable nginx'],
-  options: { enable: '--on a' }, ends: true
-}]
+export const UNSERVED: readonly Case[] = [
+  {
+    from: 'agent',
+    raises: ['unserved role/nginx'],
+    make: ['role disable nginx'],
+    options: { enable: '--on a' },
+    ends: true
+  }
+]
 
 /** Its remedy stops `a`. */
-export const NO_QUORUM: readonly Case[] =
-  [{ from: 'agent', raises: ['no-quorum'], values: { DATA_DIRECTORY: '$PWD/a' } }]
+export const NO_QUORUM: readonly Case[] = [
+  { from: 'agent', raises: ['no-quorum'], values: { DATA_DIRECTORY: '$PWD/a' } }
+]

@@ -3,7 +3,13 @@ import { problemsOf } from '../../packages/roles/backup/src/monitoring/problems.
 import { World } from '../../packages/roles/backup/test/model.ts'
 import { backedUp, dropSnapshot } from '../../packages/roles/deployer/test/model/shop.ts'
 import {
-  dataProblems, fleetProblems, fleetUnconfirmed, hiddenProblems, obstacleProblems, stalledDrains, uncheckedProblems
+  dataProblems,
+  fleetProblems,
+  fleetUnconfirmed,
+  hiddenProblems,
+  obstacleProblems,
+  stalledDrains,
+  uncheckedProblems
 } from '../../packages/roles/fleet/src/problems.ts'
 import { channelProblems } from '../../packages/roles/notifier/src/problems.ts'
 import { packageProblems } from '../../packages/roles/package-server/src/problems.ts'
@@ -15,18 +21,25 @@ const NOTHING = { pools: [], invalid: [], budgets: [], now: 3_600_000 }
 const FLEET = casesOf('fleet', [
   { raises: ['provider-refuses pool/px', 'below-minimum'], input: 'good.token' },
   {
-    raises: ['machine-not-joined', 'machine-not-deleted', 'machine-unreachable'], options: dryRun('fleet delete'),
-    async compute (site) {
+    raises: ['machine-not-joined', 'machine-not-deleted', 'machine-unreachable'],
+    options: dryRun('fleet delete'),
+    async compute(site) {
       const name = await until('a machine', async () => /px-\w+/.exec(await site.run('fleet list'))?.[0])
-      const machines = (['booting', 'deleting', 'unreachable'] as const)
-        .map(state => ({ name, state, since: 0, reason: '' }))
+      const machines = (['booting', 'deleting', 'unreachable'] as const).map(state => ({
+        name,
+        state,
+        since: 0,
+        reason: ''
+      }))
       const pool = { name: 'px', provider: 'hetzner', minimum: 0, failure: null, startFailure: null, reasons: [] }
       return fleetProblems({ ...NOTHING, pools: [{ ...pool, machines }] })
     }
   },
   {
-    raises: ['machine-not-listed', 'drain-stalled'], input: 'good.token', options: dryRun('fleet delete'),
-    async compute (site) {
+    raises: ['machine-not-listed', 'drain-stalled'],
+    input: 'good.token',
+    options: dryRun('fleet delete'),
+    async compute(site) {
       const name = await until('a machine', async () => /px-\w+/.exec(await site.run('fleet list'))?.[0])
       const machine = { name, pool: 'px', provider: 'hetzner', state: 'draining', since: 0, reason: 'a refresh' }
       const view = { machines: [machine as never], poolNames: [], nodes: [] }
@@ -35,38 +48,46 @@ const FLEET = casesOf('fleet', [
   },
   { raises: ['fleet-unconfirmed'], compute: () => [fleetUnconfirmed({ lineage: '1' })] },
   {
-    raises: ['machine-not-reached', 'spares-missing', 'refresh-stopped'], values: { OPTIONS: '--maximum 2' },
+    raises: ['machine-not-reached', 'spares-missing', 'refresh-stopped'],
+    values: { OPTIONS: '--maximum 2' },
     compute: () => [
       ...uncheckedProblems({ name: 'px' }, [{ name: 'px-1', pool: 'px', state: 'ready', unchecked: 'no answer' }]),
       ...obstacleProblems({ name: 'px' } as never, { spares: 'no spare', refresh: 'its budget is spent' })
     ]
   },
   {
-    raises: ['machine-holds-data'], options: dryRun('node drain'),
+    raises: ['machine-holds-data'],
+    options: dryRun('node drain'),
     compute: () => dataProblems([{ name: 'b', why: 'idle' }], { nodes: [{ name: 'b', contents: 'a volume' } as never] })
   },
   {
     raises: ['budget-50', 'budget-80', 'budget-100', 'budget-exhausted', 'invalid-pool'],
-    values: { 'AMOUNT': '90', 'CENTS': '9000', 'OPTIONS': '--maximum 2', 'KEY=VALUE': 'budget=9000' },
-    compute: () => fleetProblems({
-      ...NOTHING, invalid: [{ name: 'px', problem: 'its provider is unknown' } as never],
-      budgets: [
-        ...[50, 80, 100].map(spent => ({ pool: 'px', spent, budget: 100, isExhausted: false })),
-        { pool: null, spent: 100, budget: 100, isExhausted: true }
-      ]
-    })
+    values: { AMOUNT: '90', CENTS: '9000', OPTIONS: '--maximum 2', 'KEY=VALUE': 'budget=9000' },
+    compute: () =>
+      fleetProblems({
+        ...NOTHING,
+        invalid: [{ name: 'px', problem: 'its provider is unknown' } as never],
+        budgets: [
+          ...[50, 80, 100].map(spent => ({ pool: 'px', spent, budget: 100, isExhausted: false })),
+          { pool: null, spent: 100, budget: 100, isExhausted: true }
+        ]
+      })
   }
 ])
 
-const PACKAGE_SERVER = casesOf('package-server', [{
-  raises: ['package-missing'], values: { FILE: 'hivemind.deb' },
-  compute: () => packageProblems({ wanted: { sha256: 'f'.repeat(64) } as never, others: [] }, '')
-}])
+const PACKAGE_SERVER = casesOf('package-server', [
+  {
+    raises: ['package-missing'],
+    values: { FILE: 'hivemind.deb' },
+    compute: () => packageProblems({ wanted: { sha256: 'f'.repeat(64) } as never, others: [] }, '')
+  }
+])
 
 const NOTIFIER = casesOf('notifier', [
   { raises: ['no-channel'], input: 'hook.url', ends: true },
   {
-    raises: ['not-sent', 'recipient-refused'], values: { JSON: '{"from":"hive@example.org","to":["ops@example.org"]}' },
+    raises: ['not-sent', 'recipient-refused'],
+    values: { JSON: '{"from":"hive@example.org","to":["ops@example.org"]}' },
     compute: () => channelProblems([['mail', { sender: {}, refused: ['gone'], failure: { cause: '554' } }]])
   }
 ])
@@ -74,7 +95,7 @@ const NOTIFIER = casesOf('notifier', [
 const REPOSITORY = { REPOSITORY: '$PWD/repository', FILE: 'recovery.key' }
 
 /** The role's model, in which everything fails three days after its first backups. */
-async function failingBackups (isDamage: boolean): Promise<ReturnType<typeof problemsOf>> {
+async function failingBackups(isDamage: boolean): Promise<ReturnType<typeof problemsOf>> {
   const world = new World()
   await world.enable()
   await world.run(10)
@@ -91,8 +112,9 @@ async function failingBackups (isDamage: boolean): Promise<ReturnType<typeof pro
 const BACKUP = casesOf('backup', [
   { raises: ['backups-stopped'], values: REPOSITORY, ends: true },
   {
-    raises: ['backups-read-only'], values: REPOSITORY,
-    async compute () {
+    raises: ['backups-read-only'],
+    values: REPOSITORY,
+    async compute() {
       const world = new World()
       await world.enable()
       await world.run(10)
@@ -103,21 +125,31 @@ const BACKUP = casesOf('backup', [
   },
   {
     raises: [
-      'backup-failed', 'image-backup-failed', 'image-restore-failed', 'backup-prune-failed', 'backup-missing',
-      'backup-damaged', 'backup-overdue', 'backup-unread', 'snapshot-upload-failed'
+      'backup-failed',
+      'image-backup-failed',
+      'image-restore-failed',
+      'backup-prune-failed',
+      'backup-missing',
+      'backup-damaged',
+      'backup-overdue',
+      'backup-unread',
+      'snapshot-upload-failed'
     ],
-    values: REPOSITORY, compute: async () => [...await failingBackups(false), ...await failingBackups(true)]
+    values: REPOSITORY,
+    compute: async () => [...(await failingBackups(false)), ...(await failingBackups(true))]
   }
 ])
 
 /** Its remedy needs the repository that the cases above have enabled. */
-const SNAPSHOTS = casesOf('deployer', [{
-  raises: ['snapshot-dropped'],
-  async compute () {
-    const model = await backedUp()
-    await dropSnapshot(model)
-    return model.problems
+const SNAPSHOTS = casesOf('deployer', [
+  {
+    raises: ['snapshot-dropped'],
+    async compute() {
+      const model = await backedUp()
+      await dropSnapshot(model)
+      return model.problems
+    }
   }
-}])
+])
 
 export const OPERATION = [...FLEET, ...PACKAGE_SERVER, ...NOTIFIER, ...BACKUP, ...SNAPSHOTS]

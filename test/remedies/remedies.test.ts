@@ -37,32 +37,41 @@ const typesOf = (cases: readonly Case[]): readonly string[] =>
   [...new Set(cases.flatMap(({ from, raises }) => raises.map(one => `${from} ${one.split(' ')[0]}`)))].sort()
 
 const select = (problems: readonly Raised[], wanted: string): readonly Raised[] =>
-  problems.filter(({ type, object }) => wanted.includes(' ') ? `${type} ${object}`.startsWith(wanted) : type === wanted)
+  problems.filter(({ type, object }) =>
+    wanted.includes(' ') ? `${type} ${object}`.startsWith(wanted) : type === wanted
+  )
 
 await t.test('each case names a declared type of problem', async t => {
   const packageOf = (role: string): string =>
-    SHIPPED_ROLES.find(({ name }) => name === role)?.module.split('/')[1]?.slice('role-'.length) ?? 'agent'
-  const declared = [...await readProblemTypes(SHIPPED_ROLES)]
-    .flatMap(([role, types]) => Object.keys(types).map(type => `${packageOf(role)} ${type}`))
-  t.strictSame(typesOf(ALL).filter(type => !declared.includes(type)), [])
+    SHIPPED_ROLES.find(({ name }) => name === role)
+      ?.module.split('/')[1]
+      ?.slice('role-'.length) ?? 'agent'
+  const declared = [...(await readProblemTypes(SHIPPED_ROLES))].flatMap(([role, types]) =>
+    Object.keys(types).map(type => `${packageOf(role)} ${type}`)
+  )
+  t.strictSame(
+    typesOf(ALL).filter(type => !declared.includes(type)),
+    []
+  )
   t.comment(`${typesOf(ALL).length} types, ${typesOf(ALL.filter(({ compute }) => !compute)).length} on real agents`)
 })
 
 const cleanup = new Cleanup()
 
-async function raise (site: Site, { raises, compute }: Case): Promise<readonly Raised[]> {
-  const among = (problems: readonly Raised[]): readonly Raised[] => raises.flatMap(wanted => {
-    const found = select(problems, wanted)
-    if (found.length === 0) throw new Error(`no "${wanted}" in ${problems.map(one => `${one.type} ${one.object}`)}`)
-    return found
-  })
+async function raise(site: Site, { raises, compute }: Case): Promise<readonly Raised[]> {
+  const among = (problems: readonly Raised[]): readonly Raised[] =>
+    raises.flatMap(wanted => {
+      const found = select(problems, wanted)
+      if (found.length === 0) throw new Error(`no "${wanted}" in ${problems.map(one => `${one.type} ${one.object}`)}`)
+      return found
+    })
   return compute === undefined
     ? await until(raises.join(', '), async () => among(await site.problems()))
     : among(await compute(site))
 }
 
 /** Raise all problems first, because they take ten seconds to appear, and one remedy may end several. */
-async function tryRemedies (t: Test, site: Site, links: Links, cases: readonly Case[]): Promise<void> {
+async function tryRemedies(t: Test, site: Site, links: Links, cases: readonly Case[]): Promise<void> {
   for (const line of cases.flatMap(({ make = [] }) => make)) await t.resolves(site.run(line), line)
   const raised = new Map<Case, readonly Raised[]>()
   for (const one of cases) await t.resolves(async () => raised.set(one, await raise(site, one)), `${one.raises} appear`)
@@ -81,8 +90,11 @@ async function tryRemedies (t: Test, site: Site, links: Links, cases: readonly C
       }
     }
   }
-  for (const wanted of cases.flatMap(({ ends, raises }) => ends ? raises : []))
-    await t.resolves(until(wanted, async () => select(await site.problems(), wanted).length === 0), `${wanted} ends`)
+  for (const wanted of cases.flatMap(({ ends, raises }) => (ends ? raises : [])))
+    await t.resolves(
+      until(wanted, async () => select(await site.problems(), wanted).length === 0),
+      `${wanted} ends`
+    )
 }
 
 await t.test('remedies and links work', { skip }, async t => {
@@ -101,19 +113,27 @@ await t.test('remedies and links work', { skip }, async t => {
 
   await t.test('after the death of a node, under which its effects are listed', async t => {
     await site.hosts.lose('b')
-    const effects =
-      ['not-as-ordered', 'volume-lost', 'standby-behind', 'replicas-missing app/shop', 'no-instance route/queue']
-    await t.resolves(until('the effects', async () => {
-      const group = underCauses(await site.problems()).find(({ problem }) => problem.object === 'node/b')
-      return effects.every(wanted => select(group?.effects ?? [], wanted).length > 0)
-    }))
+    const effects = [
+      'not-as-ordered',
+      'volume-lost',
+      'standby-behind',
+      'replicas-missing app/shop',
+      'no-instance route/queue'
+    ]
+    await t.resolves(
+      until('the effects', async () => {
+        const group = underCauses(await site.problems()).find(({ problem }) => problem.object === 'node/b')
+        return effects.every(wanted => select(group?.effects ?? [], wanted).length > 0)
+      })
+    )
     t.notMatch(await site.run('problems'), /guest volume\./)
     await tryRemedies(t, site, links, DEAD_NODE)
   })
 
   await t.test('after its removal, when no remedy asks to bring it back', async t => {
-    await t.resolves(until('other remedies', async () =>
-      (await site.problems()).every(({ remedy }) => !/bring .*back/i.test(remedy))))
+    await t.resolves(
+      until('other remedies', async () => (await site.problems()).every(({ remedy }) => !/bring .*back/i.test(remedy)))
+    )
     await tryRemedies(t, site, links, [...UNSERVED, ...REMOVED_NODE])
   })
 

@@ -50,23 +50,37 @@ services:
 `,
   'wiki.ts': roleText('wiki', '1.0.0', "performs: ['wiki/1'], reconcile () {}"),
   'bad-wiki.ts': roleText('wiki', '1.1.0', "performs: ['wiki/1'], reconcile () { process.exit(3) }"),
-  'pages.ts': roleText('pages', '1.0.0', `requires: ['wiki/1'], reconcile () {}, problems () { throw new Error('no') },
-    processes: { server: { command: ['/bin/false'], restarts: 0 } }`),
+  'pages.ts': roleText(
+    'pages',
+    '1.0.0',
+    `requires: ['wiki/1'], reconcile () {}, problems () { throw new Error('no') },
+    processes: { server: { command: ['/bin/false'], restarts: 0 } }`
+  ),
   'hivemind.deb': 'a package',
   'revoked.token': 'revoked',
   'good.token': TOKEN,
   'hook.url': `http://127.0.0.1:${SERVER_PORT}/`
 }
 
-function writeFiles (): void {
+function writeFiles(): void {
   for (const [name, text] of Object.entries(FILES)) writeFileSync(name, text)
-  writeFileSync('box.tar', dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '8000', '-h', '/'] }, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-    { type: 'file', name: 'index.html', text: 'up' }
-  ]]))
+  writeFileSync(
+    'box.tar',
+    dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '8000', '-h', '/'] }, [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+        { type: 'file', name: 'index.html', text: 'up' }
+      ]
+    ])
+  )
   runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', 'ssh.key')
-  for (const [name, days] of [['own', 1], ['own', 90], ['odd', 90]]) {
-    const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -days ${days} ` +
+  for (const [name, days] of [
+    ['own', 1],
+    ['own', 90],
+    ['odd', 90]
+  ]) {
+    const request =
+      `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -days ${days} ` +
       `-subj /CN=${name}.test -addext subjectAltName=DNS:${name}.test`
     writeFileSync(`${name}-${days}.pem`, runSystem('openssl', ...request.split(' ')))
   }
@@ -76,10 +90,12 @@ export class Site {
   readonly hosts: AppHosts
   readonly #servers = new AsyncDisposableStack()
 
-  constructor (cleanup: Cleanup) { this.hosts = new AppHosts(cleanup, 'a') }
+  constructor(cleanup: Cleanup) {
+    this.hosts = new AppHosts(cleanup, 'a')
+  }
 
   /** Type a command, and confirm it if it asks. `$PWD` is expanded, and so is `$a` to the address of that node. */
-  async type (line: string, on = 'a', input = '/dev/null'): Promise<Ran> {
+  async type(line: string, on = 'a', input = '/dev/null'): Promise<Ran> {
     const { fleet, network } = this.hosts
     const expanded = line.replaceAll('$PWD', fleet.directory).replaceAll(/'\$a'|\$a/g, network.address('a'))
     const words = (expanded.match(WORD) ?? []).map(word => word.replace(/^'([^']*)'$/, '$1'))
@@ -92,7 +108,7 @@ export class Site {
   }
 
   /** @returns the output of the last one. @throws when one fails */
-  async run (...lines: readonly string[]): Promise<string> {
+  async run(...lines: readonly string[]): Promise<string> {
     let output = ''
     for (const line of lines) {
       const { exit, out, err } = await this.type(line)
@@ -102,11 +118,11 @@ export class Site {
     return output
   }
 
-  async problems (): Promise<readonly ClusterProblem[]> {
+  async problems(): Promise<readonly ClusterProblem[]> {
     return (await this.hosts.fleet.agent('a').client.call('problem-list')).items
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const { fleet } = this.hosts
     process.chdir(fleet.directory)
     writeFiles()
@@ -118,23 +134,37 @@ export class Site {
     await this.run('secret set hetzner-token --file revoked.token --roles fleet,floating-ip')
     await this.#enableRoles()
     await this.run(
-      'node tag a web=yes', 'node tag b data=yes', 'image import box box.tar', 'apply --yes', 'node tag a data=yes',
-      'network add lan 10.99.0.0/24', `vm define box ${CONTAINER} --network lan --hint a`,
-      'volume define ledger --size 64M --standby 1h', `vm define bank ${CONTAINER} --volume ledger:/data --hint b`,
-      'vm start box bank', 'package add hivemind.deb', 'route add site.test --to service:site --https off',
+      'node tag a web=yes',
+      'node tag b data=yes',
+      'image import box box.tar',
+      'apply --yes',
+      'node tag a data=yes',
+      'network add lan 10.99.0.0/24',
+      `vm define box ${CONTAINER} --network lan --hint a`,
+      'volume define ledger --size 64M --standby 1h',
+      `vm define bank ${CONTAINER} --volume ledger:/data --hint b`,
+      'vm start box bank',
+      'package add hivemind.deb',
+      'route add site.test --to service:site --https off',
       'pool add px --provider hetzner --region ams3 --size small --image debian-12 --minimum 1 --maximum 1'
     )
     await until('the standby', async () => /a, \d+ (s|min) old/.test(await this.run('volume list')))
   }
 
-  async #enableRoles (): Promise<void> {
+  async #enableRoles(): Promise<void> {
     const provider = this.#servers.use(await new FakeProvider('hetzner').listen())
     const account = this.#servers.use(await new FakeAccount('hetzner').listen())
     const settings = {
-      'host': {}, 'nginx': {}, 'certificates': { directory: 'https://127.0.0.1:9/directory' },
-      'dns': { listen: '127.0.0.1:5353', workers: 0 }, 'ssh-proxy': { targets: [`127.0.0.1:${SERVER_PORT}`] },
-      'package-server': {}, 'hivemind-notifier': {}, 'hivemind-deployer': {}, 'hivemind-backup': {},
-      'fleet': { providers: { hetzner: { url: provider.url } } },
+      host: {},
+      nginx: {},
+      certificates: { directory: 'https://127.0.0.1:9/directory' },
+      dns: { listen: '127.0.0.1:5353', workers: 0 },
+      'ssh-proxy': { targets: [`127.0.0.1:${SERVER_PORT}`] },
+      'package-server': {},
+      'hivemind-notifier': {},
+      'hivemind-deployer': {},
+      'hivemind-backup': {},
+      fleet: { providers: { hetzner: { url: provider.url } } },
       'floating-ip': { providers: { hetzner: { url: account.url } } }
     }
     await this.run('role enable hypervisor --on a,b --set reservedMiB=0')
@@ -143,7 +173,7 @@ export class Site {
     await this.run('role enable $PWD/wiki.ts --on b', 'role enable $PWD/pages.ts --on a')
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     process.chdir(import.meta.dirname)
     await this.#servers.disposeAsync()
   }

@@ -9,8 +9,12 @@ import { isAlive, until } from '../support/fleet.ts'
 import { Desk, type DevSession } from '../support/role-dev.ts'
 
 const desk = new Desk()
-t.teardown(async () => { await desk.clear() })
-desk.save('keeper/index.ts', `
+t.teardown(async () => {
+  await desk.clear()
+})
+desk.save(
+  'keeper/index.ts',
+  `
 import { writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
 import * as z from 'zod'
@@ -22,18 +26,23 @@ export const role = defineRole({
     context.log('info', 'pids ' + process.pid + ' ' + pid)
   },
   release (reason, { config }) { writeFileSync(config.file, reason) }
-})`)
+})`
+)
 
-interface Started { readonly dev: DevSession, readonly pids: readonly number[], readonly file: string }
+interface Started {
+  readonly dev: DevSession
+  readonly pids: readonly number[]
+  readonly file: string
+}
 
-async function start (name: string, on: 'pipe' | 'terminal' = 'pipe'): Promise<Started> {
+async function start(name: string, on: 'pipe' | 'terminal' = 'pipe'): Promise<Started> {
   const file = join(desk.home, name)
   const dev = desk.develop('keeper', ['--set', `file=${file}`], on)
   const [, ...pids] = await dev.prints(/keeper: pids (\d+) (\d+)/)
   return { dev, pids: [dev.agentPid, ...pids.map(Number)], file }
 }
 
-function expectEnded (t: Test, { pids, file }: Started): void {
+function expectEnded(t: Test, { pids, file }: Started): void {
   t.strictSame(pids.filter(isAlive), [])
   t.equal(readFileSync(file, 'utf8'), 'removed')
 }

@@ -18,15 +18,23 @@ const SDK = fileURLToPath(new URL('../../packages/sdk/role/dist/provide-sdk.js',
 const HANG_MS = 50_000
 
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
-t.before(async () => { await fleet.init() })
+t.teardown(async () => {
+  await fleet.stop()
+})
+t.before(async () => {
+  await fleet.init()
+})
 const type = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
 
-async function logsWith (role: string, text: RegExp): Promise<string> {
-  return await until(`${text} in the log of ${role}`, async () => {
-    const { stdout } = await type(`role logs ${role}`)
-    return text.test(stdout) && stdout
-  }, HANG_MS)
+async function logsWith(role: string, text: RegExp): Promise<string> {
+  return await until(
+    `${text} in the log of ${role}`,
+    async () => {
+      const { stdout } = await type(`role logs ${role}`)
+      return text.test(stdout) && stdout
+    },
+    HANG_MS
+  )
 }
 
 for (const bug of BUGS) {
@@ -66,14 +74,17 @@ t.test('the stack of a compiled role names its source', async t => {
 
 t.test('role logs locates a logged error, an interval, a refused write and an ask', async t => {
   const path = join(fleet.directory, 'others.ts')
-  writeFileSync(path, `import { defineRole } from '@hivemind/role'
+  writeFileSync(
+    path,
+    `import { defineRole } from '@hivemind/role'
     import * as z from 'zod'; const LONG = 'y'.repeat(5_000)
     export const role = defineRole({
       name: 'others', version: '1.0.0', holders: 'every', config: z.object({}), select: () => null,
       reconcile (_, { log }) { log('error', 'x', { error: new Error('logged'), id: 7 }); log('info', LONG) },
       every: { write: { ms: 200, async run ({ resources }) { await resources.create('undeclared', 'one', {}) } } },
       asks: { crash: { about: 'crashes', reads: true, input: z.object({}), answer: input => input.no.field } }
-    })`)
+    })`
+  )
   await type(`role enable ${path} --detach`)
   await logsWith('others', /every\.write failed/)
   await fleet.run('a', ['role', 'ask', 'others', 'crash'])

@@ -14,7 +14,10 @@ t.teardown(async () => {
   await desk.clear()
 })
 
-const save = (name: string, amount: string): void => desk.save('billing/index.ts', `
+const save = (name: string, amount: string): void =>
+  desk.save(
+    'billing/index.ts',
+    `
 import { DatabaseSync } from 'node:sqlite'
 import { defineEvent, defineRole, inSqlite, NODE_FAILED, NODE_JOINED, NODE_LEFT, NODE_RETURNED } from '@hivemind/role'
 import * as z from 'zod'
@@ -31,13 +34,14 @@ export const role = defineRole({
       for (const { type, payload } of events) log('info', type + ' ' + (payload.name ?? payload.cents))
     } }
   }
-})`)
+})`
+  )
 
 save('billing', 'z.int()')
 const dev = desk.develop('billing')
 const json = async (line: string) => JSON.parse((await dev.type(`${line} --json`)).stdout)
 
-async function use (bytes: number): Promise<number> {
+async function use(bytes: number): Promise<number> {
   const { item } = await json(`log append --type used {"bytes":${bytes}}`)
   await dev.prints(new RegExp(`: billed ${bytes}`))
   return item.index
@@ -72,10 +76,14 @@ t.test('a renamed role takes its types along', async t => {
 
 t.test('a second agent causes the events about nodes', async t => {
   const [address] = /127\.0\.0\.1:\d+/.exec((await dev.type('node show a')).stdout) ?? []
-  const { item: { token } } = await json('join-token create')
+  const {
+    item: { token }
+  } = await json('join-token create')
   for (const [line, event] of [
     [`join ${address} --token ${token} --name b --listen 127.0.0.1:${await freePort()}`, 'joined'],
-    ['agent stop', 'failed'], ['agent start', 'returned'], ['leave --yes', 'left']
+    ['agent stop', 'failed'],
+    ['agent start', 'returned'],
+    ['leave --yes', 'left']
   ] as const) {
     expectOk(await onSecond(line))
     t.ok(await dev.prints(new RegExp(`invoices: node:${event} b`)))

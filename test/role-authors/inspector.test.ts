@@ -18,7 +18,9 @@ const REST_MS = Number(process.env['REST_SECONDS'] ?? 16) * 1_000
 const AGENT = fileURLToPath(new URL('../../packages/node/agent/bundle/main.js', import.meta.url))
 
 const desk = new Desk()
-t.teardown(async () => { await desk.clear() })
+t.teardown(async () => {
+  await desk.clear()
+})
 
 const code = (mark: string): string => `import { existsSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -47,13 +49,17 @@ const here = async (): Promise<RoleHere> =>
 const [, port = ''] = await dev.prints(/Attach a debugger to 127\.0\.0\.1:(\d+)/)
 
 /** Attach to the process that has announced its inspector last, and set the breakpoint. */
-async function attach (): Promise<DevSession> {
+async function attach(): Promise<DevSession> {
   await dev.prints(new RegExp(`Debugger listening on ws://127\\.0\\.0\\.1:${port}/[\\s\\S]*has reconciled`))
   const child = spawn(process.execPath, ['inspect', `127.0.0.1:${port}`], { env: {} })
   let written = ''
-  child.stdout.on('data', chunk => { written += String(chunk) })
+  child.stdout.on('data', chunk => {
+    written += String(chunk)
+  })
   const client = new DevSession({ child, written: () => written, ended: once(child, 'close').then(() => {}) }, {})
-  t.teardown(async () => { await client.end('SIGKILL') })
+  t.teardown(async () => {
+    await client.end('SIGKILL')
+  })
   await client.prints(/debug> /)
   child.stdin.write(`setBreakpoint('ledger/index.ts', ${BREAKPOINT})\n`)
   await client.prints(/context\.confirm/)
@@ -64,7 +70,12 @@ const BREAK = new RegExp(`break in .*index\\.ts:${BREAKPOINT}`)
 const first = await attach()
 
 t.test('the inspector listens on loopback only', async t => {
-  t.strictSame(readListeners('tcp').filter(one => one.port === Number(port)).map(({ host }) => host), ['127.0.0.1'])
+  t.strictSame(
+    readListeners('tcp')
+      .filter(one => one.port === Number(port))
+      .map(({ host }) => host),
+    ['127.0.0.1']
+  )
 })
 
 t.test('the command warns that every account can use the inspector', async t => {
@@ -114,7 +125,8 @@ t.test('without --inspect, a stall is detected and no inspector listens', async 
 })
 
 t.test('SIGUSR1 opens no inspector in a role', async t => {
-  const signal = "process.kill(process.pid, 'SIGUSR1'); await pause(1_000); const { url } = await import('node:inspector')"
+  const signal =
+    "process.kill(process.pid, 'SIGUSR1'); await pause(1_000); const { url } = await import('node:inspector')"
   const report = "context.log('info', 'inspector: ' + url())"
   desk.save('signalled/index.ts', code('').replace('if (names.length === 0) return', `${signal}; return ${report}`))
   const [, url] = await desk.develop('signalled').prints(/inspector: (\S+)|ended by (SIGUSR1)/)
@@ -123,7 +135,9 @@ t.test('SIGUSR1 opens no inspector in a role', async t => {
 
 t.test('the agent of a real node refuses the options of role dev', async t => {
   const fleet = new Fleet()
-  t.teardown(async () => { await fleet.stop() })
+  t.teardown(async () => {
+    await fleet.stop()
+  })
   const { dataDir } = await fleet.init()
   await fleet.kill('a')
   const exitOf = async (directory: string, channel: 'ipc' | 'ignore'): Promise<unknown> => {

@@ -4,7 +4,9 @@ import { join } from 'node:path'
 import { freePort } from '../support/ports.ts'
 
 const SOUND = {
-  reconcile: '', action: 'return null', consumer: ''
+  reconcile: '',
+  action: 'return null',
+  consumer: ''
 } as const
 
 export interface Bug {
@@ -67,7 +69,7 @@ test('it works', async () => {
 })`
 
 /** Write the role and its test. @returns its directory, and a pattern for the file and line of the bug */
-export async function plant (bug: Bug, parent: string): Promise<{ readonly directory: string, readonly line: RegExp }> {
+export async function plant(bug: Bug, parent: string): Promise<{ readonly directory: string; readonly line: RegExp }> {
   const directory = join(parent, bug.name)
   const planted = bug.code.replace('PORT', String(await freePort()))
   const code = roleCode(bug.name, { ...SOUND, [bug.part]: planted })

@@ -30,13 +30,17 @@ export const role = defineRole({
 })`
 
 const desk = new Desk()
-t.teardown(async () => { await desk.clear() })
+t.teardown(async () => {
+  await desk.clear()
+})
 const real = join(desk.home, 'real')
 mkdirSync(real)
 desk.save('ledger/lib/word.ts', "export const word: string = 'one'")
 desk.save('ledger/index.ts', 'export const role = {')
 const dev = desk.develop('ledger', ['--set', 'owner=ann'], 'pipe', {
-  HIVEMIND_DATA_DIR: real, HIVEMIND_ADDR: join(real, 'agent.sock'), HIVEMIND_LITE_SOCKET: join(real, 'lite.sock')
+  HIVEMIND_DATA_DIR: real,
+  HIVEMIND_ADDR: join(real, 'agent.sock'),
+  HIVEMIND_LITE_SOCKET: join(real, 'lite.sock')
 })
 const save = (version: Parameters<typeof code>[0]): void => desk.save('ledger/index.ts', code(version))
 const pidOf = async (): Promise<number> =>

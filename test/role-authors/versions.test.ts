@@ -12,13 +12,20 @@ const fleet = new Fleet()
 t.teardown(async () => await fleet.stop())
 const NODES = ['a', 'b']
 
-interface Parts { readonly fields: string, readonly settings: string, readonly change?: string, readonly more?: string }
+interface Parts {
+  readonly fields: string
+  readonly settings: string
+  readonly change?: string
+  readonly more?: string
+}
 
 /** Each node writes the definitions that it sees, and keeps the numbers of the events with its position. */
-function version (number: string, { fields, settings, change = 'null', more = '' }: Parts): string {
+function version(number: string, { fields, settings, change = 'null', more = '' }: Parts): string {
   const folder = join(fleet.directory, `sites-${number}`)
   mkdirSync(folder)
-  writeFileSync(join(folder, 'index.ts'), `import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+  writeFileSync(
+    join(folder, 'index.ts'),
+    `import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { defineKind, defineRole } from '@hivemind/role'
 import { z } from 'zod'
 const SITE = defineKind('site', { ${fields} })
@@ -46,23 +53,27 @@ export const role = defineRole({
     },
     ${more}
   }
-})`)
+})`
+  )
   return folder
 }
 
 const HTTP_PORT = 'httpPort: z.int().optional(), verifyTls: z.boolean().default(true)'
 const first = version('1.0.0', {
-  fields: 'port: z.string()', settings: 'level: z.int().default(1)',
+  fields: 'port: z.string()',
+  settings: 'level: z.int().default(1)',
   more: `refunds: { events: { 'shop.refunded': z.int() }, apply () {} }`
 })
 const retyped = version('1.1.0', { fields: 'port: z.int()', settings: '' })
 const second = version('2.0.0', {
-  fields: `port: z.string().optional(), ${HTTP_PORT}`, settings: 'depth: z.int().default(1)',
+  fields: `port: z.string().optional(), ${HTTP_PORT}`,
+  settings: 'depth: z.int().default(1)',
   change: `definition.httpPort === undefined && definition.port !== '0'
     ? { definition: { ...definition, httpPort: Number(definition.port) } } : null`
 })
 const third = version('3.0.0', {
-  fields: `${HTTP_PORT}, owner: z.string().optional()`, settings: 'depth: z.int().default(1)',
+  fields: `${HTTP_PORT}, owner: z.string().optional()`,
+  settings: 'depth: z.int().default(1)',
   change: `definition.owner === undefined ? { definition: { ...definition, owner: 'ann' } } : null`
 })
 
@@ -71,7 +82,7 @@ const must = async (line: string): Promise<string> => expectOk(await hivemind(li
 const definitionOf = async (name: string): Promise<unknown> =>
   (await fleet.agent('a').client.call('resource-show', { params: { name } })).item.definition
 
-function fileOf (node: string, name: string) {
+function fileOf(node: string, name: string) {
   const path = join(fleet.agent(node).dataDir, 'roles', 'sites', name)
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {}
 }
@@ -80,9 +91,11 @@ const views = (): unknown[] => NODES.map(node => fileOf(node, 'view'))
 const numbers: number[] = []
 
 /** Type a command, and append events until it has ended. */
-async function amidEvents (line: string): Promise<string> {
+async function amidEvents(line: string): Promise<string> {
   let isRunning = true
-  const typed = must(line).finally(() => { isRunning = false })
+  const typed = must(line).finally(() => {
+    isRunning = false
+  })
   const appending = async (): Promise<void> => {
     while (isRunning) await order(fleet, 'b', numbers.push(numbers.length + 1))
   }
@@ -93,23 +106,34 @@ t.test('version 1 gets the resources that fit its kinds', async t => {
   await fleet.init('a')
   await fleet.join('b', 'a')
   await must('resource create owner bob -d {"mail":7}')
-  t.match(await hivemind(`role enable ${first} --set level=5`),
-    { code: 10, stderr: 'owner/bob cannot be read (mail: ' })
+  t.match(await hivemind(`role enable ${first} --set level=5`), {
+    code: 10,
+    stderr: 'owner/bob cannot be read (mail: '
+  })
   await must('resource change owner/bob -d {"mail":"bob@shop.test"}')
   await until('the role to recover', async () =>
-    (await fleet.agent('a').client.call('role-nodes', { params: { name: 'sites' } })).items
-      .every(({ here }) => here?.state === 'ready'))
+    (await fleet.agent('a').client.call('role-nodes', { params: { name: 'sites' } })).items.every(
+      ({ here }) => here?.state === 'ready'
+    )
+  )
   t.match(await hivemind('resource create owner eve -d {}'), { code: 6, stderr: 'sites: mail: ' })
-  t.match(await hivemind('resource create site wrong -d {"port":"80","typo":1}'),
-    { code: 2, stderr: 'definition.typo' })
+  t.match(await hivemind('resource create site wrong -d {"port":"80","typo":1}'), {
+    code: 2,
+    stderr: 'definition.typo'
+  })
   await must('resource create site shop -d {"port":"8081"}')
   await must('resource create site idle -d {"port":"0"}')
-  t.strictSame(views(), NODES.map(() => ({ shop: { port: '8081' }, idle: { port: '0' } })))
+  t.strictSame(
+    views(),
+    NODES.map(() => ({ shop: { port: '8081' }, idle: { port: '0' } }))
+  )
 })
 
 t.test('a change of the type is refused with the steps that work', async t => {
-  t.match(await hivemind(`role update sites ${retyped}`),
-    { code: 6, stderr: /HIVE_KIND_IN_USE.*Add: .*Copy: .*Retire: /s })
+  t.match(await hivemind(`role update sites ${retyped}`), {
+    code: 6,
+    stderr: /HIVE_KIND_IN_USE.*Add: .*Copy: .*Retire: /s
+  })
 })
 
 t.test('version 2 says first what is lost, reads its default, and copies the values', async t => {
@@ -117,14 +141,20 @@ t.test('version 2 says first what is lost, reads its default, and copies the val
   t.match(await must(`role update sites ${second} --dry-run`), lost)
   t.match(await amidEvents(`role update sites ${second} --set depth=5`), lost)
   const shop = { port: '8081', httpPort: 8081, verifyTls: true }
-  t.strictSame(views(), NODES.map(() => ({ shop, idle: { port: '0', verifyTls: true } })))
+  t.strictSame(
+    views(),
+    NODES.map(() => ({ shop, idle: { port: '0', verifyTls: true } }))
+  )
   t.strictSame(await definitionOf('idle'), { port: '0' }, 'a resource that nobody has written is stored as before')
 })
 
 t.test('version 3 retires the field, and its writes keep the values', async t => {
   t.notMatch(await amidEvents(`role update sites ${third}`), /warning: this/)
   const shop = { httpPort: 8081, verifyTls: true, owner: 'ann' }
-  t.strictSame(views(), NODES.map(() => ({ shop, idle: { verifyTls: true, owner: 'ann' } })))
+  t.strictSame(
+    views(),
+    NODES.map(() => ({ shop, idle: { verifyTls: true, owner: 'ann' } }))
+  )
   t.strictSame(await definitionOf('shop'), { ...shop, port: '8081' })
   const { item } = await fleet.agent('a').client.call('role-describe', { params: { name: 'sites' }, body: {} })
   t.strictSame(item.differs, [], 'the kept field does not make the code look changed')
@@ -133,7 +163,10 @@ t.test('version 3 retires the field, and its writes keep the values', async t =>
 t.test('the rollback finds its field and its setting, and keeps the field of version 3', async t => {
   t.match(await amidEvents('role update sites --rollback'), /sites runs version 2\.0\.0 on 2 nodes/)
   const shop = { port: '8081', httpPort: 8081, verifyTls: true }
-  t.strictSame(views(), NODES.map(() => ({ shop, idle: { port: '0', verifyTls: true } })))
+  t.strictSame(
+    views(),
+    NODES.map(() => ({ shop, idle: { port: '0', verifyTls: true } }))
+  )
   t.strictSame(await definitionOf('shop'), { ...shop, owner: 'ann' })
   const { item } = await fleet.agent('a').client.call('role-show', { params: { name: 'sites' } })
   t.strictSame(item.config, { depth: 5 })
@@ -148,7 +181,9 @@ t.test('each node has applied every event once, in order', async t => {
 
 t.test('after an aborted update, the nodes of the role can change although a resource has a newer field', async t => {
   const broken = version('4.0.0', {
-    fields: `${HTTP_PORT}, tier: z.int().optional()`, settings: 'depth: z.int().default(1)', change: 'process.exit(1)'
+    fields: `${HTTP_PORT}, tier: z.int().optional()`,
+    settings: 'depth: z.int().default(1)',
+    change: 'process.exit(1)'
   })
   t.equal((await hivemind(`role update sites ${broken}`)).code, 10)
   await must('resource create site new -d {"httpPort":1,"tier":2}')

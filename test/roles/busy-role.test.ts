@@ -37,7 +37,9 @@ export const role = defineRole({
 `
 
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+})
 const ask = async (name: string): Promise<CommandResult> =>
   await fleet.run('a', ['role', 'ask', 'worker', name, '--timeout', '2m'])
 const pid = async (): Promise<string> => expectOk(await ask('pid')).stdout
@@ -68,8 +70,9 @@ t.test('a role whose agent stalls loses its lease, and the log and role show say
   const role = Number(/\d+/.exec(await pid()))
   const { pid: agent } = fleet.agent('a')
   process.kill(agent, 'SIGSTOP')
-  await until('the end of the role', async () => /\) Z /.test(readFileSync(`/proc/${role}/stat`, 'utf8')))
-    .finally(() => process.kill(agent, 'SIGCONT'))
+  await until('the end of the role', async () => /\) Z /.test(readFileSync(`/proc/${role}/stat`, 'utf8'))).finally(() =>
+    process.kill(agent, 'SIGCONT')
+  )
   await until('the reason', async () => /last exit +its lease expired/.test(await shown()))
   await until('the line in the log', async () => /role process exited: its lease expired/.test(logged()))
   t.notMatch(await shown(), /crashes/)

@@ -35,7 +35,11 @@ t.test('a job ticks once for each second although the leader is killed', async t
   ok(await fleet.run(other, ['cron', 'pause', 'beat']))
   const { history, nextAt } = await shown(other)
   const seconds = history.map(({ scheduled }) => Date.parse(scheduled) / 1_000)
-  t.same(seconds, seconds.map((_, place) => (seconds[0] ?? 0) + place), 'each second once, in order')
+  t.same(
+    seconds,
+    seconds.map((_, place) => (seconds[0] ?? 0) + place),
+    'each second once, in order'
+  )
   t.equal(nextAt, null)
   const never = await fleet.run(other, ['cron', 'add', 'never', '0 0 31 2 *', 'idle', 'rest'])
   t.match(never.stderr, /HIVE_CRON_SCHEDULE/)

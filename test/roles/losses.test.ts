@@ -42,7 +42,7 @@ const directory = t.testdir({ 'doors.ts': ROLE, 'hivemind.yaml': 'hivemind: 1\nr
 const [code, file] = [join(directory, 'doors.ts'), join(directory, 'hivemind.yaml')]
 
 /** @param typed - the answer of a user at a terminal; without it, the command runs as in a script */
-async function outcome (line: string, typed?: string): Promise<readonly unknown[]> {
+async function outcome(line: string, typed?: string): Promise<readonly unknown[]> {
   const words = [...line.split(' '), '--data-dir', fleet.agent('a').dataDir]
   const { exit, err } = await ran(words, typed === undefined ? {} : { typed })
   return [exit, ...[...err.matchAll(/warning: this (?!will|would)(.*)/g)].map(([, loss]) => loss)]

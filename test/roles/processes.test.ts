@@ -16,18 +16,26 @@ const room = mkdtempSync(join(tmpdir(), 'hm-own-processes-'))
 const fleet = new Fleet()
 const begun = new Set<number>()
 t.teardown(async () => {
-  for (const pid of begun) try { process.kill(-pid, 'SIGKILL') } catch { /* The process is gone. */ }
+  for (const pid of begun)
+    try {
+      process.kill(-pid, 'SIGKILL')
+    } catch {
+      /* The process is gone. */
+    }
   await fleet.stop()
   rmSync(room, { recursive: true, force: true })
 })
 
-const SERVER = 'const { HIVEMIND_PROCESS: name, LEVEL: level } = process.env;' +
+const SERVER =
+  'const { HIVEMIND_PROCESS: name, LEVEL: level } = process.env;' +
   'require("node:http").createServer((_, reply) => reply.end(name + " " + level)).listen(Number(process.env.PORT_HTTP), "127.0.0.1")'
 let base = 0
 
-function role (name: string, port: number): string {
+function role(name: string, port: number): string {
   const at = join(room, `${name}.ts`)
-  writeFileSync(at, `import { defineRole } from '@hivemind/role'
+  writeFileSync(
+    at,
+    `import { defineRole } from '@hivemind/role'
   import { z } from 'zod'
   export const role = defineRole({
     name: '${name}', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
@@ -45,7 +53,8 @@ function role (name: string, port: number): string {
         backup: { managed: false, check: { type: 'pid-file', path: '${room}/{{member}}.pid' } }
       } : {}
     }
-  })`)
+  })`
+  )
   return at
 }
 
@@ -72,10 +81,14 @@ t.before(async () => {
 t.test('processes get their own ports, survive the end of their agent, and stop on request', async t => {
   const add = ['process', 'add', 'site', '--on', 'b', '--template', 'server', '--set']
   t.match(await fleet.run('a', [...add, 'colour=red']), {
-    code: 2, stderr: /HIVE_PROCESS_SETTING.*"colour" of role site cannot be set: server allows instances, level/s
+    code: 2,
+    stderr: /HIVE_PROCESS_SETTING.*"colour" of role site cannot be set: server allows instances, level/s
   })
   const added = ok(await fleet.run('a', [...add, 'instances=2,level=debug', '-o', 'env']))
-  t.match(added.stdout, new RegExp(`# b.server-2\\n(.+\\n)*HIVEMIND_NODE=b\\n(.+\\n)*PORT_HTTP=${base + 1}\\nLEVEL=debug\\n`))
+  t.match(
+    added.stdout,
+    new RegExp(`# b.server-2\\n(.+\\n)*HIVEMIND_NODE=b\\n(.+\\n)*PORT_HTTP=${base + 1}\\nLEVEL=debug\\n`)
+  )
   t.same([await said(base), await said(base + 1)], ['b.server-1 debug', 'b.server-2 debug'])
   const full = await fleet.run('b', ['process', 'add', 'site', '--template', 'server', '--set', 'instances=2'])
   t.match(full, { code: 6, stderr: /HIVE_PROCESS_PORTS.*by process\/b\.server-1 \(p\d+-1\)/s })
@@ -84,10 +97,15 @@ t.test('processes get their own ports, survive the end of their agent, and stop 
   await fleet.kill('b')
   t.ok(isAlive(Number(before.pid)), 'the process runs without its agent')
   await fleet.start('b')
-  t.equal((await until('b to report it again', async () => {
-    const now = await shown('b.server-1', 'b')
-    return now.state === 'ONLINE' ? now : null
-  })).pid, before.pid)
+  t.equal(
+    (
+      await until('b to report it again', async () => {
+        const now = await shown('b.server-1', 'b')
+        return now.state === 'ONLINE' ? now : null
+      })
+    ).pid,
+    before.pid
+  )
   t.equal(await said(base), 'b.server-1 debug')
 
   t.match(await fleet.run('a', ['process', 'remove', 'b.server-2', '--yes']), {
@@ -103,13 +121,18 @@ t.test('processes get their own ports, survive the end of their agent, and stop 
   t.notOk(isAlive(Number(pid)))
   ok(await fleet.run('a', ['process', 'remove', 'b.server-2', '--yes']))
   const { items } = await fleet.agent('a').client.call('key-list', { query: { family: 'port' } })
-  t.same(items.map(({ key }) => key.split('/')[1]), [String(base)])
+  t.same(
+    items.map(({ key }) => key.split('/')[1]),
+    [String(base)]
+  )
 })
 
 t.test('a process that ignores SIGTERM is FAILED and can be released; an unmanaged one is only watched', async t => {
   ok(await fleet.run('a', ['process', 'add', 'site', '--on', 'b', '--template', 'deaf']))
-  await until('it ignores the signal', async () =>
-    ok(await fleet.run('b', ['process', 'logs', 'b.deaf-1'])).stdout === 'deaf\n')
+  await until(
+    'it ignores the signal',
+    async () => ok(await fleet.run('b', ['process', 'logs', 'b.deaf-1'])).stdout === 'deaf\n'
+  )
   t.equal(ok(await fleet.run('a', ['process', 'logs', 'b.deaf-1'])).stdout, 'deaf\n', 'a voter asks its node')
   t.equal((await fleet.run('a', ['process', 'stop', 'b.deaf-1'])).code, 1)
   const left = await becomes('b.deaf-1', 'FAILED')
@@ -123,7 +146,8 @@ t.test('a process that ignores SIGTERM is FAILED and can be released; an unmanag
   for (const word of ['stop', 'restart'])
     t.match(await fleet.run('a', ['process', word, 'b.backup-1']), { code: 6, stderr: /HIVE_PROCESS_UNMANAGED/ })
   t.match(await fleet.run('a', ['process', 'remove', 'b.backup-1', '--yes']), {
-    code: 6, stderr: /process b\.backup-1 is unmanaged and ONLINE since .*stop it on b.*--force --reason/s
+    code: 6,
+    stderr: /process b\.backup-1 is unmanaged and ONLINE since .*stop it on b.*--force --reason/s
   })
   const listed = ok(await fleet.run('a', ['process', 'list', '-l', 'template=backup'])).stdout
   t.match(listed, /b\.backup-1 +b +site +no +watched +ONLINE/)
@@ -176,7 +200,8 @@ t.test('node add assigns roles and processes with one entry, or changes nothing'
 t.test('node remove shows its plan, considers unmanaged processes, and continues after an interruption', async t => {
   const held = await fleet.run('a', ['node', 'remove', 'b', '--yes'])
   t.match(held, {
-    code: 6, stderr: /HIVE_PROCESS_ONLINE: process b\.backup-1 is unmanaged and ONLINE.*hivemind node remove b --force/s
+    code: 6,
+    stderr: /HIVE_PROCESS_ONLINE: process b\.backup-1 is unmanaged and ONLINE.*hivemind node remove b --force/s
   })
   rmSync(join(room, 'b.pid'))
   await becomes('b.backup-1', 'OFFLINE')
@@ -195,5 +220,8 @@ t.test('node remove shows its plan, considers unmanaged processes, and continues
   t.match(removed, { stdout: /removed b\n/, stderr: /removed b\.backup-1\n.*removed b\.server-1\n/s })
   t.notOk(isAlive(Number(pid)))
   t.same((await client.members()).map(({ name }) => name).sort(), ['a', 'c'])
-  t.same((await client.call('process-list')).items.map(({ name }) => name), ['c.server-1'])
+  t.same(
+    (await client.call('process-list')).items.map(({ name }) => name),
+    ['c.server-1']
+  )
 })

@@ -41,7 +41,11 @@ export const role = defineRole({
 `
 
 const linesIn = (path: string): readonly string[] => {
-  try { return readFileSync(path, 'utf8').trimEnd().split('\n') } catch { return [] }
+  try {
+    return readFileSync(path, 'utf8').trimEnd().split('\n')
+  } catch {
+    return []
+  }
 }
 
 /** The lines that a member has written. */
@@ -50,7 +54,7 @@ export const linesOf = (room: string, name: string): readonly string[] => linesI
 export const attemptsOf = (room: string, name: string): readonly string[] => linesIn(join(room, `${name}.attempts`))
 
 /** Enable the role on all members; each task takes `workMs`. */
-export async function enableRecordingRole (fleet: Fleet, through: string, room: string, workMs = 0): Promise<void> {
+export async function enableRecordingRole(fleet: Fleet, through: string, room: string, workMs = 0): Promise<void> {
   const at = join(room, 'scribe.ts')
   writeFileSync(at, ROLE_SOURCE)
   const config = JSON.stringify({ room, workMs })
@@ -65,7 +69,7 @@ export const numberedLines = (count: number): readonly string[] =>
  * Add a task for each line, in order and through any agent. A task that exists already was added by an attempt without
  * an answer. Attempts are repeated because the torture run kills the very agents that are asked.
  */
-export async function addTasks (clients: () => readonly Client[], lines: readonly string[]): Promise<void> {
+export async function addTasks(clients: () => readonly Client[], lines: readonly string[]): Promise<void> {
   for (const [at, line] of lines.entries()) {
     const body = { id: `T-${line}`, role: 'scribe', action: 'write', input: { line }, queue: QUEUE }
     await until(`the task for ${line} to be added`, async () => {
@@ -82,20 +86,29 @@ export async function addTasks (clients: () => readonly Client[], lines: readonl
 }
 
 /** Check that every member has written every line once and in order. @returns violations, one sentence each */
-export async function taskErrors (
-  agents: readonly Agent[], through: Agent, room: string, lines: readonly string[]
+export async function taskErrors(
+  agents: readonly Agent[],
+  through: Agent,
+  room: string,
+  lines: readonly string[]
 ): Promise<readonly string[]> {
   const wrong = agents.flatMap(({ name }) => lineErrors(name, linesOf(room, name), attemptsOf(room, name), lines))
   const { items } = await through.client.call('task-list', { query: { role: 'scribe', limit: ROWS_MAX } })
-  const done = new Map(items.filter(({ action }) => action === 'write').map(({ input, state, targets }) =>
-    [input['line'], state === 'done' && targets.done === agents.length]))
+  const done = new Map(
+    items
+      .filter(({ action }) => action === 'write')
+      .map(({ input, state, targets }) => [input['line'], state === 'done' && targets.done === agents.length])
+  )
   for (const line of lines)
     if (done.get(line) !== true) wrong.push(`the task for ${line} is not done by all ${agents.length} members`)
   return wrong
 }
 
-function lineErrors (
-  name: string, found: readonly string[], attempts: readonly string[], lines: readonly string[]
+function lineErrors(
+  name: string,
+  found: readonly string[],
+  attempts: readonly string[],
+  lines: readonly string[]
 ): string[] {
   const wrong: string[] = []
   const at = lines.findIndex((line, at) => found[at] !== line)

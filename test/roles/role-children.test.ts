@@ -33,10 +33,16 @@ export const role = defineRole({
 })
 `
 
-interface Started { readonly name: string, readonly pid: number }
+interface Started {
+  readonly name: string
+  readonly pid: number
+}
 
-const running = (): readonly Started[] => readdirSync(PIDS).map(file => file.split('.'))
-  .map(([name = '', pid]) => ({ name, pid: Number(pid) })).filter(({ pid }) => isAlive(pid))
+const running = (): readonly Started[] =>
+  readdirSync(PIDS)
+    .map(file => file.split('.'))
+    .map(([name = '', pid]) => ({ name, pid: Number(pid) }))
+    .filter(({ pid }) => isAlive(pid))
 const namesOf = (all: readonly Started[]): readonly string[] =>
   [...new Set(all.filter(({ pid }) => isAlive(pid)).map(({ name }) => name))].sort()
 
@@ -44,8 +50,14 @@ const namesOf = (all: readonly Started[]): readonly string[] =>
 const allStarted = async (): Promise<readonly Started[]> =>
   await until('all processes', () => namesOf(running()).length === 13 && running())
 
-const SURVIVORS =
-  ['declared-detached', 'declared-program', 'leased-detached', 'older-child', 'older-detached', 'older-program']
+const SURVIVORS = [
+  'declared-detached',
+  'declared-program',
+  'leased-detached',
+  'older-child',
+  'older-detached',
+  'older-program'
+]
 
 t.before(async () => {
   mkdirSync(PIDS)

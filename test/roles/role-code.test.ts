@@ -23,10 +23,12 @@ t.teardown(async () => {
 })
 
 /** A role that writes its version and what its dependency answers to a file of each node. */
-function write (directory: string, version: string, body = ''): void {
+function write(directory: string, version: string, body = ''): void {
   mkdirSync(directory, { recursive: true })
   writeFileSync(join(directory, 'package.json'), JSON.stringify({ type: 'module', dependencies: { ms: '2.1.3' } }))
-  writeFileSync(join(directory, 'index.ts'), `import { writeFileSync } from 'node:fs'
+  writeFileSync(
+    join(directory, 'index.ts'),
+    `import { writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
 import ms from 'ms'
 import { z } from 'zod'
@@ -36,13 +38,23 @@ export const role = defineRole({
     ${body}
     writeFileSync(config.directory + '/' + self.name, '${version} ' + ms('2 days'))
   }
-})`)
+})`
+  )
 }
 
-const written = (name: string): string => { try { return readFileSync(join(files, name), 'utf8') } catch { return '' } }
+const written = (name: string): string => {
+  try {
+    return readFileSync(join(files, name), 'utf8')
+  } catch {
+    return ''
+  }
+}
 const runs = async (version: string, ...names: readonly string[]): Promise<void> =>
-  void await until(`${version} on ${names.join()}`, async () =>
-    names.every(name => written(name) === `${version} 172800000`), 120_000)
+  void (await until(
+    `${version} on ${names.join()}`,
+    async () => names.every(name => written(name) === `${version} 172800000`),
+    120_000
+  ))
 const shown = async (name: string): Promise<Role> =>
   (await fleet.agent(name).client.call('role-show', { params: { name: 'pages' } })).item
 const config = ['--config', JSON.stringify({ directory: files })]
@@ -87,7 +99,9 @@ t.test('a rollback returns to the old code after its directory was overwritten',
 })
 
 t.test('damaged code is fetched again', async t => {
-  const { source: { at } } = await shown('b')
+  const {
+    source: { at }
+  } = await shown('b')
   await fleet.kill('b')
   rmSync(join(files, 'b'))
   writeFileSync(join(stored('b'), at, 'index.ts'), 'damaged')
@@ -112,11 +126,13 @@ t.test('an agent that is killed while it receives an archive continues afterward
   write(large, '1.3.0')
   await machine.install(large, [])
   const part = (): string | undefined => readdirSync(stored('c')).find(name => name.endsWith('.part'))
-  for (let received = 0; received === 0;) {
+  for (let received = 0; received === 0; ) {
     writeFileSync(join(large, 'data'), randomBytes(40 * 1024 * 1024))
     const enabled = enable('a', large, ...config)
     let isEnabled = false
-    void enabled.then(() => { isEnabled = true })
+    void enabled.then(() => {
+      isEnabled = true
+    })
     while (part() === undefined && !isEnabled) await new Promise(setImmediate)
     await fleet.kill('c')
     received = part() === undefined ? 0 : 1

@@ -16,11 +16,14 @@ t.teardown(async () => {
   rmSync(directory, { recursive: true })
 })
 
-function write (name: string, body: string): string {
+function write(name: string, body: string): string {
   const path = join(directory, `${name}.ts`)
-  writeFileSync(path, `import { defineAsk, defineRole, notFound } from '@hivemind/role'
+  writeFileSync(
+    path,
+    `import { defineAsk, defineRole, notFound } from '@hivemind/role'
   import { z } from 'zod'
-  export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'every', ${body} })`)
+  export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'every', ${body} })`
+  )
   return path
 }
 const POOL = `
@@ -66,8 +69,10 @@ t.before(async () => {
 })
 
 t.test('role enable returns when the role is ready', async t => {
-  t.match(await hivemind('role', 'enable', write('pool', POOL), '--on', 'b', '--set', 'depth=2'),
-    { code: 0, stderr: /pool is ready on b/ })
+  t.match(await hivemind('role', 'enable', write('pool', POOL), '--on', 'b', '--set', 'depth=2'), {
+    code: 0,
+    stderr: /pool is ready on b/
+  })
   t.equal(await out('pool', 'level', '--on', 'b'), '3\n')
 })
 
@@ -106,7 +111,13 @@ t.test('lists have items, show prints text, and what is not found exits with 5',
   const { item, items } = await json('pool', 'list')
   t.equal(items.length, 2)
   t.same(item, items)
-  t.same((await out('pool', 'ls', '-o', 'ndjson')).trim().split('\n').map(line => JSON.parse(line)), items)
+  t.same(
+    (await out('pool', 'ls', '-o', 'ndjson'))
+      .trim()
+      .split('\n')
+      .map(line => JSON.parse(line)),
+    items
+  )
   t.equal(await out('pool', 'show', 'north'), 'name  north\n\ndefinition\n  fillSeconds  120\n')
   t.match(await hivemind('pool', 'show', 'east'), { code: 5, stderr: /HIVE_ROLE_DECLINED: there is no basin east/ })
   t.match(await out('pool', 'drain'), /^drained\nindex \d+/)
@@ -127,13 +138,17 @@ t.test('role update changes one setting, and says which others a new --config re
     stderr: /no setting dept; did you mean "depth"/
   })
   await out('role', 'update', 'pool', '--set', 'depth=3', '--dry-run')
-  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--dry-run'),
-    { code: 0, stderr: /depth was 2, and would get its default.*would run pool on all nodes and not only on b/s })
+  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--dry-run'), {
+    code: 0,
+    stderr: /depth was 2, and would get its default.*would run pool on all nodes and not only on b/s
+  })
   const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', fleet.agent('a').dataDir]
   t.match(await ran(again, { typed: 'no\n' }), { exit: 6, err: /reset these settings of pool.*depth/ })
   await out('role', 'update', 'pool', '--unset', 'title')
-  t.match(await hivemind('role', 'update', 'pool', '--config', '{"depth":4}'),
-    { code: 0, stderr: /the setting idleSeconds was 300, and gets its default/ })
+  t.match(await hivemind('role', 'update', 'pool', '--config', '{"depth":4}'), {
+    code: 0,
+    stderr: /the setting idleSeconds was 300, and gets its default/
+  })
   t.same(await settings(), { depth: 4, title: '', idleSeconds: 9 })
 })
 
@@ -154,8 +169,10 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
   await out('role', 'update', 'pool', '--on', 'a,b')
   t.notMatch(await shown(), { selector: 'pool=yes' })
   t.match(await shown(), { members: ['a', 'b'], config: { depth: 4 } })
-  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--on', 'a,b'),
-    { code: 0, stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/ })
+  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--on', 'a,b'), {
+    code: 0,
+    stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/
+  })
   await out('role', 'update', 'pool', '--on', 'b', '--detach', '--yes')
   await out('role', 'update', 'pool', '--rollback')
   t.match(await shown(), { members: ['b'], config: { depth: 4 } })
@@ -164,16 +181,20 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
 t.test('on a terminal, commands say what they lose before they do it', async t => {
   const refused = async (...words: readonly string[]): Promise<unknown> =>
     await ran([...words, '--data-dir', fleet.agent('a').dataDir], { typed: 'no\n' })
-  t.match(await refused('role', 'enable', join(directory, 'pool.ts'), '--set', 'depth=4'),
-    { exit: 6, err: /This will run pool on all nodes and not only on b/ })
+  t.match(await refused('role', 'enable', join(directory, 'pool.ts'), '--set', 'depth=4'), {
+    exit: 6,
+    err: /This will run pool on all nodes and not only on b/
+  })
   t.match(await refused('role', 'disable', 'pool'), { exit: 6, err: /on all nodes, and forget its settings/ })
   t.match(await refused('secret', 'remove', 'token'), { exit: 6, err: /no command can show or bring back/ })
 })
 
 t.test('a command that replaces a list says what has dropped out', async t => {
   await out('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'admins=admin')
-  t.match(await hivemind('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'ops=operator'),
-    { code: 0, stderr: /cannot sign in any more: admins=admin/ })
+  t.match(await hivemind('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'ops=operator'), {
+    code: 0,
+    stderr: /cannot sign in any more: admins=admin/
+  })
 })
 
 t.test('role enable says why a role is not ready, and which packages it lacks', async t => {
@@ -188,8 +209,11 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
     stderr: /pump is not ready on a, b: the pump is missing.*missing on a, b; run there: apt-get install pumpd\n/s
   })
   await out('role', 'disable', 'pump', '--yes')
-  const idle = write('tap', `config: z.object({}), select: () => 0, ready: () => false,
-    reconcile (_view, { report }) { report('it has no basin') }`)
+  const idle = write(
+    'tap',
+    `config: z.object({}), select: () => 0, ready: () => false,
+    reconcile (_view, { report }) { report('it has no basin') }`
+  )
   t.match(await hivemind('role', 'enable', idle, '--on', 'a'), { code: 0, stderr: /not ready on a: it has no basin/ })
 })
 

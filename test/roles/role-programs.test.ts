@@ -35,16 +35,27 @@ const enable = async (name: keyof typeof ROLES, config: object, path: string = R
 const roleText = async (name: string): Promise<string> =>
   (await fleet.agent('a').client.call('role-show', { params: { name } })).item.here?.report ?? ''
 /** The pid of the program, once its role reports that many pages. */
-const nginxPid = async (pages: number): Promise<number> => await until(`nginx with ${pages} pages`, async () =>
-  Number(new RegExp(`^${pages} pages by (\\d+)`).exec(await roleText('nginx'))?.[1] ?? 0) || null)
-const page = (port: number, name: string): Promise<string | null> => new Promise(resolve => {
-  get({ port, host: '127.0.0.1', path: `/${name}`, agent: false }, answer => {
-    answer.setEncoding('utf8').on('data', resolve).on('error', () => resolve(null))
-  }).on('error', () => resolve(null))
-})
-const isOpen = (port: number): Promise<boolean> => new Promise(resolve => {
-  const socket = connect(port, '127.0.0.1', () => { socket.destroy(); resolve(true) }).on('error', () => resolve(false))
-})
+const nginxPid = async (pages: number): Promise<number> =>
+  await until(
+    `nginx with ${pages} pages`,
+    async () => Number(new RegExp(`^${pages} pages by (\\d+)`).exec(await roleText('nginx'))?.[1] ?? 0) || null
+  )
+const page = (port: number, name: string): Promise<string | null> =>
+  new Promise(resolve => {
+    get({ port, host: '127.0.0.1', path: `/${name}`, agent: false }, answer => {
+      answer
+        .setEncoding('utf8')
+        .on('data', resolve)
+        .on('error', () => resolve(null))
+    }).on('error', () => resolve(null))
+  })
+const isOpen = (port: number): Promise<boolean> =>
+  new Promise(resolve => {
+    const socket = connect(port, '127.0.0.1', () => {
+      socket.destroy()
+      resolve(true)
+    }).on('error', () => resolve(false))
+  })
 
 t.test('nginx serves through reloads, an update of its role and the death of its agent', { skip }, async t => {
   await fleet.init()
@@ -63,10 +74,12 @@ t.test('nginx serves through reloads, an update of its role and the death of its
 
   const answers: Array<string | null> = []
   let isAsking = true
-  const asking = (async () => { while (isAsking) answers.push(await page(port, 'p0')) })()
+  const asking = (async () => {
+    while (isAsking) answers.push(await page(port, 'p0'))
+  })()
   for (const at of [1, 2, 3])
     await client.call('resource-create', { body: { kind: 'page', name: `p${at}`, definition: { text: 'more' } } })
-  await until('the reloads', async () => await page(port, 'p3') === 'more')
+  await until('the reloads', async () => (await page(port, 'p3')) === 'more')
   const next = join(fleet.directory, 'nginx-next.ts')
   cpSync(ROLES.nginx, next)
   await enable('nginx', { port, accepting: false }, next)
@@ -81,7 +94,7 @@ t.test('nginx serves through reloads, an update of its role and the death of its
   t.same([...new Set(answers)], ['first'], `all of ${answers.length} requests were answered`)
 
   expectOk(await fleet.run('a', ['role', 'disable', 'nginx', '--yes']))
-  await until('the closed port', async () => !await isOpen(port))
+  await until('the closed port', async () => !(await isOpen(port)))
   await until('its end', async () => !isAlive(pid))
 })
 
@@ -100,14 +113,18 @@ t.test('sshd keeps sessions over an update, and lets nobody in after its role wa
   const quiet = ['-o', 'StrictHostKeyChecking=no', '-o', 'UserKnownHostsFile=/dev/null', '-o', 'LogLevel=ERROR']
   const session = spawn('ssh', ['-i', key, '-p', String(port), ...quiet, 'root@127.0.0.1', 'echo in; cat'])
   let said = ''
-  session.stdout.on('data', text => { said += String(text) })
-  session.stderr.on('data', text => { said += String(text) })
+  session.stdout.on('data', text => {
+    said += String(text)
+  })
+  session.stderr.on('data', text => {
+    said += String(text)
+  })
   await until('the session', async () => said === 'in\n')
   await enable('sshd', { port })
   await until('the update', async () => await ready(2))
   session.stdin.write('still here\n')
   await until('an answer in the session', async () => said === 'in\nstill here\n')
   expectOk(await fleet.run('a', ['role', 'disable', 'sshd', '--yes']))
-  await until('the closed port', async () => !await isOpen(port))
+  await until('the closed port', async () => !(await isOpen(port)))
   session.kill()
 })

@@ -8,16 +8,20 @@ import t from 'tap'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+})
 const type = async (line: string, on = 'a') => await fleet.run(on, line.split(' '))
 const shown = async (name: string, on = 'a') =>
   (await fleet.agent(on).client.call('role-show', { params: { name } })).item
 const holders = async (name: string): Promise<string> => (await shown(name)).holding.map(one => one.name).join()
 const fault = (name: string): string => join(fleet.directory, name)
 
-async function enable (name: string, options: string, code: string): Promise<void> {
+async function enable(name: string, options: string, code: string): Promise<void> {
   const path = join(fleet.directory, `${name}.ts`)
-  writeFileSync(path, `import { existsSync } from 'node:fs'
+  writeFileSync(
+    path,
+    `import { existsSync } from 'node:fs'
     import { setTimeout as pause } from 'node:timers/promises'
     import { defineRole } from '@hivemind/role'
     import { z } from 'zod'
@@ -26,7 +30,8 @@ async function enable (name: string, options: string, code: string): Promise<voi
     export const role = defineRole({
       name: '${name}', version: '1.0.0', holders: 'every', config: z.object({}), select: state => state.resources,
       ${code}
-    })`)
+    })`
+  )
   expectOk(await type(`role enable ${path} ${options}`))
 }
 
@@ -61,14 +66,18 @@ t.before(async () => {
 })
 
 t.test('a role with one holder leaves the node on which it crashes', async t => {
-  await enable('single', '--detach', "holders: 'one', reconcile (_, { self }) { if (has('crash-on-' + self.name)) process.exit(3) }")
+  await enable(
+    'single',
+    '--detach',
+    "holders: 'one', reconcile (_, { self }) { if (has('crash-on-' + self.name)) process.exit(3) }"
+  )
   await until('its work on b', async () => (await shown('single', 'b')).here?.state === 'ready')
   t.match((await type('log search --object single --json')).stdout, 'a keeps failing to run the role; b takes over')
 })
 
 t.test('role move fails if the role does not work on the new node', async t => {
   t.match(await type('role move single a'), { code: 10, stderr: /single (is not ready|did not stay) on a/ })
-  await until('its return', async () => await holders('single') === 'b')
+  await until('its return', async () => (await holders('single')) === 'b')
 })
 
 t.test('role move returns when the role is ready on the new node, and can be repeated', async t => {
@@ -83,11 +92,15 @@ t.test('role move returns when the role is ready on the new node, and can be rep
 
 t.test('wrong commands, and those of a node that does not vote, change nothing', async t => {
   for (const [line, on, error] of [
-    ['role move older a', 'a', 'runs on all of its nodes'], ['role move single z', 'a', 'HIVE_NOT_FOUND'],
-    ['role move single b --from b', 'a', 'b does not hold role single'], ['role restart none', 'a', 'HIVE_NOT_FOUND'],
+    ['role move older a', 'a', 'runs on all of its nodes'],
+    ['role move single z', 'a', 'HIVE_NOT_FOUND'],
+    ['role move single b --from b', 'a', 'b does not hold role single'],
+    ['role restart none', 'a', 'HIVE_NOT_FOUND'],
     ['role restart single --on b', 'a', 'b does not hold role single'],
-    ['role move single b', 'b', 'HIVE_WRITE_DENIED'], ['role restart single', 'b', 'HIVE_WRITE_DENIED']
-  ] as const) t.match((await type(line, on)).stderr, error, line)
+    ['role move single b', 'b', 'HIVE_WRITE_DENIED'],
+    ['role restart single', 'b', 'HIVE_WRITE_DENIED']
+  ] as const)
+    t.match((await type(line, on)).stderr, error, line)
   t.equal(await holders('single'), 'a')
 })
 

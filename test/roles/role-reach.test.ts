@@ -20,13 +20,16 @@ t.teardown(async () => {
 const [ONE, EVERY] = [`'one'`, `'every'`]
 const write = (name: string, holders: string, more: string): string => {
   const at = join(directory, `${name}.ts`)
-  writeFileSync(at, `import { defineAsk, defineRole } from '@hivemind/role'
+  writeFileSync(
+    at,
+    `import { defineAsk, defineRole } from '@hivemind/role'
   import { z } from 'zod'
   const watching = new Set()
   let open = () => {}
   export const role = defineRole({
     name: '${name}', version: '1.0.0', holders: ${holders}, config: z.object({}), select: () => 0, ${more}
-  })`)
+  })`
+  )
   return at
 }
 const GATE = `publishes: ['gates'],
@@ -91,8 +94,7 @@ t.test('a streamed answer appears as it comes, and ends with its caller', async 
   await until('the second value', async () => watching.written() === 'closed\nopen\n')
   t.equal(await out('a', ['role', 'ask', 'gate', 'watchers']), '1\n')
   watching.child.kill('SIGKILL')
-  await until('the end of the generator', async () =>
-    await out('a', ['role', 'ask', 'gate', 'watchers']) === '0\n')
+  await until('the end of the generator', async () => (await out('a', ['role', 'ask', 'gate', 'watchers'])) === '0\n')
 })
 
 t.test('commands, output and facts of a role are available on every node', async t => {
@@ -143,10 +145,23 @@ t.test('a node of the first release is answered as before', { skip: old === null
   })
   await cluster.init('a')
   const token = await cluster.token()
-  expectOk(await run([
-    'join', cluster.agent('a').address, '--name', 'old', '--data-dir', join(directory, 'old'),
-    '--listen', `127.0.0.1:${port}`, '--token', token
-  ], old?.hivemind))
+  expectOk(
+    await run(
+      [
+        'join',
+        cluster.agent('a').address,
+        '--name',
+        'old',
+        '--data-dir',
+        join(directory, 'old'),
+        '--listen',
+        `127.0.0.1:${port}`,
+        '--token',
+        token
+      ],
+      old?.hivemind
+    )
+  )
   const answers = 'reconcile () {}, asks: { name: defineAsk(z.object({}), (_, { self }) => self.name) }'
   const plain = write('plain', ONE, answers)
   expectOk(await cluster.run('a', ['role', 'enable', plain, '--on', 'old']))

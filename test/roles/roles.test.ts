@@ -28,7 +28,13 @@ const ok = (result: CommandResult): CommandResult => {
 }
 const shown = async (agent: string, name: string): Promise<Role> =>
   (await fleet.agent(agent).client.call('role-show', { params: { name } })).item
-const listed = (path: string): string => { try { return readdirSync(path).sort().join() } catch { return '' } }
+const listed = (path: string): string => {
+  try {
+    return readdirSync(path).sort().join()
+  } catch {
+    return ''
+  }
+}
 
 t.test('a scaffolded role reacts to entries without a restart of its member', async t => {
   const path = join(room, 'pages')
@@ -57,7 +63,9 @@ t.test('a scaffolded role reacts to entries without a restart of its member', as
 
 t.test('one member holds the role, another one takes over when it fails, and the holder can write events', async t => {
   const at = join(room, 'lead.ts')
-  writeFileSync(at, `import { defineRole } from '@hivemind/role'
+  writeFileSync(
+    at,
+    `import { defineRole } from '@hivemind/role'
   import { z } from 'zod'
   export const role = defineRole({
     name: 'lead', version: '1.0.0', holders: 'one', proposes: { events: ['led'] }, config: z.object({}),
@@ -65,10 +73,11 @@ t.test('one member holds the role, another one takes over when it fails, and the
     async reconcile (_view, { propose, self, fence }) {
       await propose({ type: 'event-appended', body: { event: 'led', payload: { by: self.name, fence } } })
     }
-  })`)
+  })`
+  )
   const { client } = fleet.agent('a')
   await client.call('role-enable', { body: { source: { type: 'path', at }, members: ['c', 'd'] } })
-  const led = async (): Promise<{ by: string, fence: number }[]> =>
+  const led = async (): Promise<{ by: string; fence: number }[]> =>
     (await client.log.read({ type: 'led' })).items.map(({ payload }) => payload as never)
   await until('the first holder', async () => (await led()).length === 1)
   const [first] = await led()
@@ -104,12 +113,7 @@ t.test('a new member waits for the capabilities that its roles need, and reports
   writeFileSync(giver, code('giver', `performs: ['records/1']`))
   ok(await fleet.run('a', ['role', 'enable', needy]))
   const waits = async (name: string, time: string): Promise<CommandResult> => {
-    const { agent, result } = await fleet.tryJoin(name, 'a', [
-      '--token',
-      await fleet.token(),
-      '--wait',
-      time
-    ])
+    const { agent, result } = await fleet.tryJoin(name, 'a', ['--token', await fleet.token(), '--wait', time])
     fleet.agents.set(name, agent) // The agent is running, even if the command timed out.
     return result
   }

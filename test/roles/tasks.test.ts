@@ -24,7 +24,10 @@ t.test('a queue continues after the leader and a target are killed', async t => 
   await enableRecordingRole(fleet, 'a', room)
   const direct = ok(await fleet.run('a', ['task', 'run', 'scribe', 'write', '-i', '{"line":"first"}']))
   t.match(direct.stdout, /state +done: 4\/4 done/)
-  t.same(TARGETS.map(name => linesOf(room, name)), TARGETS.map(() => ['first']))
+  t.same(
+    TARGETS.map(name => linesOf(room, name)),
+    TARGETS.map(() => ['first'])
+  )
   const failed = await fleet.run('b', ['task', 'run', 'scribe', 'refuse', '--on', 'c'])
   t.equal(failed.code, 1)
   t.match(failed.stdout, /c +failed +1 +c .*it will not/)
@@ -32,7 +35,8 @@ t.test('a queue continues after the leader and a target are killed', async t => 
   await fleet.kill('d')
   const { client } = fleet.agent('a')
   await until('d to be marked as unreachable', async () =>
-    (await client.members()).some(({ name, condition }) => name === 'd' && condition === 'unreachable'))
+    (await client.members()).some(({ name, condition }) => name === 'd' && condition === 'unreachable')
+  )
   const wanted = numberedLines(20)
   const through = ['a', 'b', 'c'].map(name => fleet.agent(name))
   await addTasks(() => through.map(agent => agent.client), wanted)
@@ -47,8 +51,11 @@ t.test('a queue continues after the leader and a target are killed', async t => 
   const agents = [...fleet.agents.values()]
   t.same(await taskErrors(agents, fleet.agent(left[0] ?? ''), room, ['first', ...wanted]), [])
   for (const name of ['a', 'd']) {
-    await until(`${name} to know the last result`, async () =>
-      (await fleet.agent(name).client.call('task-show', { params: { id: 'T-line-19' } })).item.state === 'done')
+    await until(
+      `${name} to know the last result`,
+      async () =>
+        (await fleet.agent(name).client.call('task-show', { params: { id: 'T-line-19' } })).item.state === 'done'
+    )
   }
   t.match(ok(await fleet.run('d', ['task', 'ledger'])).stdout, /T-line-19 +done +\d+ +d/)
   const listed = ok(await fleet.run('a', ['task', 'list', '--all', '--limit', '1'])).stdout

@@ -13,20 +13,27 @@ import { type CommandResult, expectOk, Fleet, run } from '../support/fleet.ts'
 
 const fleet = new Fleet()
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
-t.teardown(async () => { await fleet.stop(); rmSync(homes, { recursive: true }) })
+t.teardown(async () => {
+  await fleet.stop()
+  rmSync(homes, { recursive: true })
+})
 
 const admin = async (...words: readonly string[]): Promise<string> =>
   expectOk(await fleet.run('a', words)).stdout.trim()
 /** A command of a person on `b`. */
-const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> => await run(
-  [...words, '--data-dir', fleet.agent('b').dataDir], undefined,
-  { env: { HOME: join(homes, person) }, ...input === undefined ? {} : { input } }
-)
+const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> =>
+  await run([...words, '--data-dir', fleet.agent('b').dataDir], undefined, {
+    env: { HOME: join(homes, person) },
+    ...(input === undefined ? {} : { input })
+  })
 
 t.before(async () => {
   await fleet.init('a')
   await fleet.join('b', 'a')
-  for (const [person, permission] of [['ann', 'admin'], ['otto', 'operator']] as const) {
+  for (const [person, permission] of [
+    ['ann', 'admin'],
+    ['otto', 'operator']
+  ] as const) {
     mkdirSync(join(homes, person))
     await admin('person', 'add', person, '--permission', permission)
     const token = await admin('access-token', 'create', `${person}-b`, '--person', person, '--permission', 'admin')
@@ -64,7 +71,10 @@ t.test('an operator creates what roles act on, but gives no rights, whatever the
 t.test('neither a node nor an operator steers a rotation of secrets', async t => {
   const key = `rotation-${'a'.repeat(32)}`
   await admin('key', 'claim', key, '--holder', 'secrets')
-  for (const words of [['claim', key.replace(/a$/, 'b')], ['release', key]]) {
+  for (const words of [
+    ['claim', key.replace(/a$/, 'b')],
+    ['release', key]
+  ]) {
     t.match(await as('nobody', ['key', ...words, '--holder', 'secrets']), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
     t.match(await as('otto', ['key', ...words, '--holder', 'secrets']), { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
   }
@@ -78,9 +88,7 @@ t.test('log search finds what a person did through a role, also a removal', asyn
     ['remove', 'ada']
   ])
     expectOk(await as('ann', ['user', ...words]))
-  const lines = ['created', 'changed', 'removed']
-    .map(what => `person:ann.* resource-${what} +user/ada `)
-    .join('.*\n.*')
+  const lines = ['created', 'changed', 'removed'].map(what => `person:ann.* resource-${what} +user/ada `).join('.*\n.*')
   for (const filter of [
     ['--actor', 'person:ann'],
     ['--object', 'ada'],
@@ -121,7 +129,9 @@ t.test('a command that fails after its first write does not say that nothing was
 })
 
 const signIn = async (person: string, home = person): Promise<void> => {
-  const { item: { link } } = JSON.parse(await admin('person', 'link', person, '-o', 'json'))
+  const {
+    item: { link }
+  } = JSON.parse(await admin('person', 'link', person, '-o', 'json'))
   expectOk(await as(home, ['auth', 'login', link]))
 }
 

@@ -8,7 +8,12 @@ import { request } from 'node:http'
 import { join } from 'node:path'
 import { draw, HivemindError, type NodeId, nodeId, prng } from '@hivemind/base'
 import {
-  createIdentity, type FrameProtocol, type Identity, identityFromBytes, libp2pNet, type Net
+  createIdentity,
+  type FrameProtocol,
+  type Identity,
+  identityFromBytes,
+  libp2pNet,
+  type Net
 } from '@hivemind/net'
 import t from 'tap'
 import { type Agent, Fleet, isAlive } from '../support/fleet.ts'
@@ -23,24 +28,31 @@ const noise = (bytesMax: number): Uint8Array =>
   Uint8Array.from({ length: 1 + draw(chance, bytesMax) }, () => draw(chance, 256))
 
 /** Mutated frames of a real member reach deeper into the parsers than random bytes. */
-function mutated (frame: Uint8Array): Uint8Array {
+function mutated(frame: Uint8Array): Uint8Array {
   const bytes = Uint8Array.from(frame)
   for (let flips = 1 + draw(chance, 4); flips > 0; flips--) bytes[draw(chance, bytes.length)] = draw(chance, 256)
   return draw(chance, 4) === 0 ? bytes.subarray(0, draw(chance, bytes.length) + 1) : bytes
 }
 
-async function speaker (identity: Identity, seen: Uint8Array[]): Promise<Net> {
+async function speaker(identity: Identity, seen: Uint8Array[]): Promise<Net> {
   const net = libp2pNet({ identity, listen: ['127.0.0.1:0'] })({
-    onFrame: (_from, _protocol, frame) => { if (seen.length < 500) seen.push(frame) },
-    onOpened: () => {}, onClosed: () => {}, onGone: () => {}, onLog: () => {},
-    onJoinRequest: async () => new Uint8Array(1), onPull: async () => {}, onCall: async () => {}
+    onFrame: (_from, _protocol, frame) => {
+      if (seen.length < 500) seen.push(frame)
+    },
+    onOpened: () => {},
+    onClosed: () => {},
+    onGone: () => {},
+    onLog: () => {},
+    onJoinRequest: async () => new Uint8Array(1),
+    onPull: async () => {},
+    onCall: async () => {}
   })
   await net.start()
   return net
 }
 
 /** Pull with an invalid frame: the agent must close the stream without an answer. */
-async function pullOnce (net: Net, target: NodeId, frame: Uint8Array): Promise<void> {
+async function pullOnce(net: Net, target: NodeId, frame: Uint8Array): Promise<void> {
   try {
     for await (const _ of net.pull(target, frame, AbortSignal.timeout(2_000)))
       throw new Error('the agent answered an invalid pull')
@@ -50,7 +62,7 @@ async function pullOnce (net: Net, target: NodeId, frame: Uint8Array): Promise<v
 }
 
 /** New entries, except those about the failure and return of the killed member, which may come at any time. */
-async function addedAfter (agent: Agent, index: number): Promise<readonly string[]> {
+async function addedAfter(agent: Agent, index: number): Promise<readonly string[]> {
   const types = (await exportLog(agent)).filter(entry => entry.index > index).map(({ type }) => type)
   return types.filter(type => !/^member-(failed|returned)$/.test(type))
 }
@@ -138,7 +150,7 @@ t.test('1,000 malformed API requests change nothing', async t => {
   t.notMatch(readFileSync(log, 'utf8'), /unhandled|uncaught|invariant broken/i)
 })
 
-function ask (dataDir: string, method: string, path: string, body: string): Promise<number> {
+function ask(dataDir: string, method: string, path: string, body: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const sent = request(
       {

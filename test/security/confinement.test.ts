@@ -52,7 +52,7 @@ services:
 
 const seen = (name: string): string => readFileSync(path(`seen/${name}`), 'utf8')
 
-async function inService (verb: 'exec' | 'run', service: string, ...command: readonly string[]): Promise<string> {
+async function inService(verb: 'exec' | 'run', service: string, ...command: readonly string[]): Promise<string> {
   const options = ['--data-dir', cluster.living.dataDir, '--timeout', '60s']
   return expectOk(await run(['app', verb, ...options, 'box', service, '--', ...command])).stdout
 }
@@ -60,15 +60,24 @@ async function inService (verb: 'exec' | 'run', service: string, ...command: rea
 t.before(async () => {
   for (const name of ['seen', 'project', 'of-the-node']) mkdirSync(path(name))
   writeFileSync(path('of-the-node/ptmx'), 'marker')
-  writeFileSync(path('tools.tar'), dockerArchive({}, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-    ...['sh', 'sleep', 'grep', 'sort', 'cat']
-      .map(name => ({ type: 'link' as const, name: `bin/${name}`, text: 'busybox' })),
-    { type: 'file', name: 'bin/rights', text: `#!/bin/sh\n${RIGHTS}\n` },
-    { type: 'link', name: 'top', text: '/' },
-    // An empty volume at /data gets these links.
-    { type: 'link', name: 'data/up', text: '/' }, { type: 'link', name: 'data/dev', text: path('of-the-node') }
-  ]]))
+  writeFileSync(
+    path('tools.tar'),
+    dockerArchive({}, [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+        ...['sh', 'sleep', 'grep', 'sort', 'cat'].map(name => ({
+          type: 'link' as const,
+          name: `bin/${name}`,
+          text: 'busybox'
+        })),
+        { type: 'file', name: 'bin/rights', text: `#!/bin/sh\n${RIGHTS}\n` },
+        { type: 'link', name: 'top', text: '/' },
+        // An empty volume at /data gets these links.
+        { type: 'link', name: 'data/up', text: '/' },
+        { type: 'link', name: 'data/dev', text: path('of-the-node') }
+      ]
+    ])
+  )
   await cluster.fleet.init('a')
   await cluster.hivemind('role', 'enable', 'hypervisor', '--config', '{"reservedMiB":0}')
   await until('the hypervisor', async () => (await cluster.hivemind('vm', 'nodes')).includes('ready'))
@@ -101,21 +110,30 @@ t.test('a limit of memory also limits swap', async t => {
 t.test('the resolver reads the names of guests, and other accounts of the node do not', async t => {
   t.match(await inService('exec', 'main', 'busybox', 'ping', '-c', '1', 'checked'), /1 packets received/)
   const [file = ''] = runSystem(...cluster.network.prefix('a'), 'sh', '-c', 'ip netns pids "$(ip netns identify)"')
-    .split('\n').flatMap(pid => commandLineOf(Number(pid))).flatMap(word => /^--addn-hosts=(.*)/.exec(word)?.[1] ?? [])
+    .split('\n')
+    .flatMap(pid => commandLineOf(Number(pid)))
+    .flatMap(word => /^--addn-hosts=(.*)/.exec(word)?.[1] ?? [])
   const readAs = (id: number): number | null => spawnSync('cat', [file], { uid: id, gid: id }).status
   t.strictSame([0, 1_000, 65_534].map(readAs), [0, 1, 1])
 })
 
-for (const [name, destination] of [['image', '/top'], ['volume', '/data/up']] as const) {
+for (const [name, destination] of [
+  ['image', '/top'],
+  ['volume', '/data/up']
+] as const) {
   t.test(`a link of the ${name} does not make a mount the root`, async t => {
     const file = path(`project/${name}.yaml`)
-    writeFileSync(file, `name: ${name}
+    writeFileSync(
+      file,
+      `name: ${name}
 services:
   web: { image: tools, command: sleep 1000, network_mode: none, volumes: ["files:/data", "files:${destination}"] }
-volumes: { files: { x-hivemind: { size: 64M } } }\n`)
+volumes: { files: { x-hivemind: { size: 64M } } }\n`
+    )
     await cluster.hivemind('apply', '-f', file, '--yes', '--detach')
     const [reason] = await until('the failure', async () =>
-      /(nothing can be mounted|runc did not)[^;"]*/.exec(JSON.stringify(await cluster.status(name))))
+      /(nothing can be mounted|runc did not)[^;"]*/.exec(JSON.stringify(await cluster.status(name)))
+    )
     t.equal(reason, `nothing can be mounted at ${destination}, which leads to the root directory`)
     t.strictSame(readdirSync(path('of-the-node')), ['ptmx'])
     t.equal(readFileSync(path('of-the-node/ptmx'), 'utf8'), 'marker')
@@ -123,7 +141,7 @@ volumes: { files: { x-hivemind: { size: 64M } } }\n`)
 }
 
 /** Ends the agent and the container of `main` without a trace of its end, and waits until that has started again. */
-async function cutPower (changeFiles: (record: string, state: string) => void): Promise<void> {
+async function cutPower(changeFiles: (record: string, state: string) => void): Promise<void> {
   const starts = seen('starts')
   const roles = processIds().filter(pid => statOf(pid)?.parent === cluster.living.pid)
   await cluster.fleet.kill('a')

@@ -34,7 +34,7 @@ const as = async (person: string, ...words: readonly string[]): Promise<CommandR
 const problemsOf = async (type: string): Promise<readonly object[]> =>
   (await fleet.agent('a').client.call('problem-list')).items.filter(problem => problem.type === type)
 
-async function addPerson (permission: string): Promise<void> {
+async function addPerson(permission: string): Promise<void> {
   mkdirSync(path(permission))
   const { item } = JSON.parse(await onVoter('person', 'add', permission, '--permission', permission, '-o', 'json'))
   expectOk(await as(permission, 'context', 'add', 'prod', item.link))
@@ -42,7 +42,7 @@ async function addPerson (permission: string): Promise<void> {
 
 const hashOf = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex')
 const BASE = tarArchive([{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }])
-function archiveWith (name: string, ...entries: readonly TarEntry[]): string {
+function archiveWith(name: string, ...entries: readonly TarEntry[]): string {
   const layers = [BASE, tarArchive(entries)]
   const rootfs = { diff_ids: layers.map(layer => `sha256:${hashOf(layer)}`) }
   writeFileSync(path(`${name}.tar`), dockerArchive({ Cmd: ['/bin/busybox', 'sleep', '600'] }, layers, { rootfs }))
@@ -50,11 +50,15 @@ function archiveWith (name: string, ...entries: readonly TarEntry[]): string {
 }
 
 /** The runc of this machine under another version. It leaves a trace when it makes a container. */
-function runcThatSays (version: string): string {
-  writeFileSync(path(`runc-${version}`), `#!/bin/sh
+function runcThatSays(version: string): string {
+  writeFileSync(
+    path(`runc-${version}`),
+    `#!/bin/sh
     test "$1" = --version && exec echo 'runc version ${version}'
     case " $* " in *' create '*) touch "${path(`used-${version}`)}" ;; esac
-    exec ${findProgram('runc')} "$@"\n`, { mode: 0o755 })
+    exec ${findProgram('runc')} "$@"\n`,
+    { mode: 0o755 }
+  )
   return path(`runc-${version}`)
 }
 
@@ -88,7 +92,9 @@ t.test('the image of an operator does not run beside a service that has a path o
   expectOk(await as('operator', 'image', 'import', 'redis', forged))
   await onVoter('image', 'import', 'tools', archiveWith('tools', { type: 'file', name: 'tool', text: '' }))
   const { sha256 } = JSON.parse(await onVoter('image', 'show', 'tools', '-o', 'json')).item
-  writeFileSync(path('shop/compose.yaml'), `services:
+  writeFileSync(
+    path('shop/compose.yaml'),
+    `services:
   cache:
     image: redis
     command: /bin/busybox cp /dump /dumps
@@ -100,9 +106,12 @@ t.test('the image of an operator does not run beside a service that has a path o
     network_mode: none
     volumes: [dumps:/dumps, "${path('data')}:/data"]
     depends_on: { cache: { condition: service_completed_successfully } }
-volumes: { dumps: }\n`)
-  t.match(await as('admin', 'apply', '-f', path('shop/compose.yaml')),
-    { code: 6, stderr: /any operator may have imported the image redis/ })
+volumes: { dumps: }\n`
+  )
+  t.match(await as('admin', 'apply', '-f', path('shop/compose.yaml')), {
+    code: 6,
+    stderr: /any operator may have imported the image redis/
+  })
   t.notMatch(await onVoter('app', 'list'), /shop/)
   t.equal(readFileSync(path('data/dump'), 'utf8'), 'marker')
 })

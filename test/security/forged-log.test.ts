@@ -24,19 +24,22 @@ const sameState = (one: Agent, other: Agent): Promise<boolean> =>
   })
 
 const PRELOAD = `--import=${import.meta.resolve('./modified-relay.ts')}`
-const cutFrom = (others: readonly Agent[]): NodeJS.ProcessEnv =>
-  ({ NODE_OPTIONS: PRELOAD, TEST_CUT: others.map(({ address }) => address).join() })
+const cutFrom = (others: readonly Agent[]): NodeJS.ProcessEnv => ({
+  NODE_OPTIONS: PRELOAD,
+  TEST_CUT: others.map(({ address }) => address).join()
+})
 
 /** Start an agent that cannot dial some others. */
 const startCut = ({ name }: Agent, from: readonly Agent[]): Promise<void> => fleet.start(name, { env: cutFrom(from) })
 
-const startLiar = ({ name }: Agent, from: readonly Agent[]): Promise<void> => fleet.start(name, {
-  program: join(import.meta.dirname, '../../packages/node/agent/src/main.ts'),
-  env: { ...cutFrom(from), NODE_OPTIONS: `--conditions=hivemind-src ${PRELOAD}`, TEST_LIES: '1' }
-})
+const startLiar = ({ name }: Agent, from: readonly Agent[]): Promise<void> =>
+  fleet.start(name, {
+    program: join(import.meta.dirname, '../../packages/node/agent/src/main.ts'),
+    env: { ...cutFrom(from), NODE_OPTIONS: `--conditions=hivemind-src ${PRELOAD}`, TEST_LIES: '1' }
+  })
 
 /** Add a changed copy of an event to the log of a stopped agent. @returns its index */
-async function forge ({ dataDir }: Agent, identity: string, original: number): Promise<number> {
+async function forge({ dataDir }: Agent, identity: string, original: number): Promise<number> {
   const wal = await openWal({ directory: join(dataDir, 'wal'), identity })
   const [stored] = await wal.read(index(original), index(original), 1)
   const envelope = stored === undefined ? null : decodeEnvelope(stored.payload)
@@ -63,7 +66,7 @@ t.test('a member refuses a forged entry, and gets true ones through an honest re
   await Promise.all([startCut(voter, [liar, member]), startLiar(liar, [voter, honest]), startCut(member, [voter])])
   t.equal((await stateOf(liar)).appliedIndex, forged, 'the relay has the forged entry')
   const hasForged = async (): Promise<boolean> => (await stateOf(member)).appliedIndex >= forged
-  await until('the member to decide', async () => logOf(member).includes('HIVE_PULL_FORGED') || await hasForged())
+  await until('the member to decide', async () => logOf(member).includes('HIVE_PULL_FORGED') || (await hasForged()))
   if (!t.notOk(await hasForged(), 'the member does not apply it')) return
 
   await startCut(honest, [liar])

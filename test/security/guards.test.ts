@@ -27,9 +27,16 @@ export const role = defineRole({
 /** Every account may pass through these to its own directory. */
 const SHARED = ['role-code', 'roles', 'processes']
 /** Files that a process has open, without sockets and pipes. */
-const openFiles = (pid: number | string): readonly string[] => readdirSync(`/proc/${pid}/fd`)
-  .map(file => { try { return readlinkSync(`/proc/${pid}/fd/${file}`) } catch { return '' } })
-  .filter(path => path.startsWith('/') && !path.startsWith('/dev/'))
+const openFiles = (pid: number | string): readonly string[] =>
+  readdirSync(`/proc/${pid}/fd`)
+    .map(file => {
+      try {
+        return readlinkSync(`/proc/${pid}/fd/${file}`)
+      } catch {
+        return ''
+      }
+    })
+    .filter(path => path.startsWith('/') && !path.startsWith('/dev/'))
 const childrenOf = (pid: number): readonly string[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')
 
@@ -54,13 +61,17 @@ t.test('roles, processes and health checks inherit no file of the agent', async 
   const children = childrenOf(pid)
   t.equal(children.length, 3)
   const output = join(dataDir, 'processes')
-  for (const child of children) t.same(openFiles(child).filter(path => !path.startsWith(output)), [])
+  for (const child of children)
+    t.same(
+      openFiles(child).filter(path => !path.startsWith(output)),
+      []
+    )
 })
 
 t.test('other accounts can read nothing in a data directory that they may enter', async t => {
   const { dataDir } = fleet.agent('a')
-  const open = (): readonly string[] => readdirSync(dataDir)
-    .filter(name => !SHARED.includes(name) && (lstatSync(join(dataDir, name)).mode & 0o007) !== 0)
+  const open = (): readonly string[] =>
+    readdirSync(dataDir).filter(name => !SHARED.includes(name) && (lstatSync(join(dataDir, name)).mode & 0o007) !== 0)
   t.same(open(), [])
   await fleet.kill('a')
   chmodSync(dataDir, 0o755)
@@ -82,12 +93,16 @@ t.test('text of users controls no terminal, and JSON output keeps it', async t =
     ]
     for (const { stdout } of outputs) {
       t.match(stdout, 'a\\u001b[2J\\u009b2J\\u202egnp.exe')
-      t.same(['\u001b', '\u009b', '\u202e'].filter(control => stdout.includes(control)), [])
+      t.same(
+        ['\u001b', '\u009b', '\u202e'].filter(control => stdout.includes(control)),
+        []
+      )
     }
   }
   const shown = await fleet.run('a', ['log', 'show', String(index), '-o', 'json'])
   t.equal((JSON.parse(shown.stdout) as { item: { payload: { text: string } } }).item.payload.text, text)
   const log = await until('the output of the role', async () =>
-    /^.*a role .*$/m.exec(readFileSync(join(dataDir, 'agent.log'), 'utf8')))
+    /^.*a role .*$/m.exec(readFileSync(join(dataDir, 'agent.log'), 'utf8'))
+  )
   t.match(log[0], 'a role \\u009b2J')
 })

@@ -13,11 +13,16 @@ import { freePort } from '../support/ports.ts'
 const IDLE = 1_000
 const OUTSIDE = '127.0.0.2'
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+})
 const a = await fleet.init()
 const b = await fleet.join('b', 'a')
 
-for (const [name, what, opening] of [['c', 'nothing', ''], ['d', 'one byte', '\x13']] as const) {
+for (const [name, what, opening] of [
+  ['c', 'nothing', ''],
+  ['d', 'one byte', '\x13']
+] as const) {
   t.test(`a member connects and a node joins beside connections that have sent ${what}`, async t => {
     await fleet.kill('b')
     await holdConnections(t, { ...parseHostPort(a.address), localAddress: OUTSIDE }, IDLE, { opening, isRenewed: true })
@@ -32,7 +37,9 @@ for (const [name, what, opening] of [['c', 'nothing', ''], ['d', 'one byte', '\x
 t.test('a caller with a token reaches the HTTPS port', async t => {
   const port = await freePort()
   const opened = await fleet.run('a', ['agent', 'https', 'on', '--listen', `127.0.0.1:${port}`, '-o', 'json'])
-  const { item: { url, pin } } = JSON.parse(expectOk(opened).stdout) as { item: { url: string, pin: string } }
+  const {
+    item: { url, pin }
+  } = JSON.parse(expectOk(opened).stdout) as { item: { url: string; pin: string } }
   const created = await fleet.run('a', ['access-token', 'create', 'reader', '--permission', 'viewer'])
   const token = expectOk(created).stdout.trim()
   const env = { HOME: fleet.directory, HIVEMIND_TOKEN: token }

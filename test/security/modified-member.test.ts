@@ -17,7 +17,12 @@ import { decodeEnvelope } from '../../packages/core/kernel/test/fixtures/json-to
 const BODIES = 25
 /** What a member writes for itself; the rules for their content are tested in packages/core/control. */
 const ALLOWED: ReadonlySet<string> = new Set([
-  'event-appended', 'key-claimed', 'key-released', 'resource-created', 'resource-changed', 'resource-removed'
+  'event-appended',
+  'key-claimed',
+  'key-released',
+  'resource-created',
+  'resource-changed',
+  'resource-removed'
 ])
 
 t.test('of all types, only entries about the member itself and its own data are committed', async t => {
@@ -28,13 +33,24 @@ t.test('of all types, only entries about the member itself and its own data are 
   cluster.connectPeers()
   const leader = cluster.at(voter)
   cluster.elect(leader)
-  const run = (): void => { for (let rounds = 5; rounds > 0; rounds--) cluster.tickAll() }
+  const run = (): void => {
+    for (let rounds = 5; rounds > 0; rounds--) cluster.tickAll()
+  }
   run()
   const before = leader.disk.entries.length
   for (const type of TYPES) {
     for (const body of fc.sample(bodyOf(type), { numRuns: BODIES, seed: 7 })) {
       const draft: Draft = {
-        type, version: 1, txid: '7a', actor: 'leader', cause: '', reason: '', trace: '', session: '', sequence: 0, body
+        type,
+        version: 1,
+        txid: '7a',
+        actor: 'leader',
+        cause: '',
+        reason: '',
+        trace: '',
+        session: '',
+        sequence: 0,
+        body
       }
       const request = { type: 'propose', drafts: [draft] } as const
       const message = { type: 'ask', id: 1, deadlineTicks: 100, request } as const
@@ -46,6 +62,9 @@ t.test('of all types, only entries about the member itself and its own data are 
   const written = leader.disk.entries.slice(before).map(({ payload }) => decodeEnvelope(payload))
   const foreign = written.filter(one => one?.actor.endsWith('@member') === true && !ALLOWED.has(one.type))
   t.same(foreign, [])
-  t.ok(written.some(one => one?.type === 'event-appended'), 'what it may write is committed')
+  t.ok(
+    written.some(one => one?.type === 'event-appended'),
+    'what it may write is committed'
+  )
   t.equal(leader.kernel.control.members.size, 2)
 })

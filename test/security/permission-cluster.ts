@@ -26,24 +26,28 @@ export class PermissionCluster {
   /** Tokens of the people `viewer`, `operator` and `admin`, and of the programs `deployer` and `granted`. */
   readonly tokens = new Map<string, string>()
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.fleet.init('a')
     await this.fleet.join('b', 'a')
-    await Promise.all((['viewer', 'operator', 'admin'] as const).map(async permission => {
-      await this.onVoter('person', 'add', permission, '--permission', permission)
-      const words = ['create', permission, '--person', permission, '--permission', permission]
-      this.tokens.set(permission, await this.onVoter('access-token', ...words))
-    }))
+    await Promise.all(
+      (['viewer', 'operator', 'admin'] as const).map(async permission => {
+        await this.onVoter('person', 'add', permission, '--permission', permission)
+        const words = ['create', permission, '--person', permission, '--permission', permission]
+        this.tokens.set(permission, await this.onVoter('access-token', ...words))
+      })
+    )
     const scope = ['--permission', 'deployer', '--apps', 'own-*']
     for (const [name, grants] of Object.entries({ deployer: [], granted: ['--grant', SCOPE_GRANTS.join()] }))
       this.tokens.set(name, await this.onVoter('access-token', 'create', name, ...scope, ...grants))
     for (const node of ['a', 'b'] as const) await this.#addCallers(node)
   }
 
-  async #addCallers (node: NodeName): Promise<void> {
+  async #addCallers(node: NodeName): Promise<void> {
     const { client, dataDir: dataDirectory } = this.fleet.agent(node)
     const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
-    const { item: { url: addr, certificate } } = await client.call('https-set', { body })
+    const {
+      item: { url: addr, certificate }
+    } = await client.call('https-set', { body })
     this.callers.push({ name: `root on ${node}`, node, permission: null, isRoot: true, client })
     for (const permission of ['viewer', 'operator', 'admin'] as const) {
       const token = this.tokens.get(permission) ?? ''
@@ -63,18 +67,18 @@ export class PermissionCluster {
   }
 
   /** `root on b`; `operator on b`, who is signed in there; or `operator at a`, who uses HTTPS. */
-  as (name: string): Client {
+  as(name: string): Client {
     const found = this.callers.find(one => one.name === name)
     if (found === undefined) throw new Error(`there is no caller "${name}"`)
     return found.client
   }
 
-  async onVoter (...words: readonly string[]): Promise<string> {
+  async onVoter(...words: readonly string[]): Promise<string> {
     return expectOk(await this.fleet.run('a', words)).stdout.trim()
   }
 
   /** Let roles work on one node, and wait until they answer there. */
-  async enable (node: NodeName, roles: readonly ShippedRole[] = SHIPPED_ROLES): Promise<void> {
+  async enable(node: NodeName, roles: readonly ShippedRole[] = SHIPPED_ROLES): Promise<void> {
     const client = this.as('root on a')
     for (const { name } of roles) {
       const config = localSettings(name, await freePort(), this.fleet.directory)
@@ -82,14 +86,18 @@ export class PermissionCluster {
       await client.call('role-enable', { body }, { deadlineMs: 120_000 })
     }
     for (const { name: role } of roles) {
-      await until(`the role ${role} on ${node}`, async () =>
-        await codeOf(client.askRole({ role, ask: 'none', on: node })) === 'HIVE_ROLE_ASK')
+      await until(
+        `the role ${role} on ${node}`,
+        async () => (await codeOf(client.askRole({ role, ask: 'none', on: node }))) === 'HIVE_ROLE_ASK'
+      )
     }
-    const { meta: { index } } = await client.call('role-list')
+    const {
+      meta: { index }
+    } = await client.call('role-list')
     await until('the log on b', async () => (await this.as('root on b').call('role-list')).meta.index >= index)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     for (const { client, permission } of this.callers) if (permission !== null) client.close()
     for (const name of this.fleet.agents.keys()) await this.fleet.run(name, ['agent', 'stop', '--processes'])
     await this.fleet.stop()
@@ -98,4 +106,7 @@ export class PermissionCluster {
 
 /** The code of the error of a call, or `ok`. */
 export const codeOf = async (call: Promise<unknown>): Promise<string> =>
-  await call.then(() => 'ok', (error: { readonly code?: string }) => error.code ?? String(error))
+  await call.then(
+    () => 'ok',
+    (error: { readonly code?: string }) => error.code ?? String(error)
+  )

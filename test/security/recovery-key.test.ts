@@ -11,7 +11,7 @@ import { type CommandResult, expectOk, Fleet, run, until } from '../support/flee
 const keyIn = ({ stdout }: CommandResult): string => /recovery key +(hmr_\S+)/.exec(stdout)?.[1] ?? 'no key'
 
 /** @returns the recovery key */
-async function found (fleet: Fleet): Promise<string> {
+async function found(fleet: Fleet): Promise<string> {
   const { address } = await fleet.addAgent('a')
   const key = keyIn(expectOk(await fleet.run('a', ['init', '--name', 'a', '--listen', address])))
   fleet.started('a')
@@ -19,7 +19,7 @@ async function found (fleet: Fleet): Promise<string> {
 }
 
 /** The exit code of the test of a new backup with a key. */
-async function verify (fleet: Fleet, node: string, key: string): Promise<number | null> {
+async function verify(fleet: Fleet, node: string, key: string): Promise<number | null> {
   const [backup, keyFile] = [join(fleet.directory, 'x.hivebak'), join(fleet.directory, 'recovery.key')]
   writeFileSync(keyFile, key)
   expectOk(await fleet.run(node, ['backup', 'save', backup]))

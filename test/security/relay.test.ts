@@ -24,7 +24,7 @@ const hivemind = async (...words: readonly string[]): Promise<unknown> =>
   expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
 
 const [host, port] = ['127.0.0.1', await freePort()]
-async function serve (listener: RequestListener): Promise<number> {
+async function serve(listener: RequestListener): Promise<number> {
   const server = createServer(listener).listen(0, host)
   t.teardown(() => server.close().closeAllConnections())
   await once(server, 'listening')
@@ -42,7 +42,7 @@ t.test('neither a client nor a route names the target of the relay', { skip }, a
   await fleet.init('a')
   await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, address: host }))
   await hivemind('route', 'add', 'shop.test', '--to', `http://${host}:${shopPort}`, '--https', 'off')
-  await until('an answer through the relay', async () => await ask() === '200 shop')
+  await until('an answer through the relay', async () => (await ask()) === '200 shop')
   // Another worker may not know of the hints yet, and then asks to repeat the request.
   t.equal(
     await until('a final answer', async () => /^(?!307).*/.exec(await ask({ X_Hivemind_Relay: target }))?.[0]),
@@ -60,5 +60,5 @@ t.test('nginx starts after a power cut has emptied the copy of its Lua code', { 
   t.not(copies.length, 0)
   for (const copy of copies) truncateSync(copy)
   await fleet.start('a')
-  t.ok(await until('the shop', async () => await ask() === '200 shop', 90_000))
+  t.ok(await until('the shop', async () => (await ask()) === '200 shop', 90_000))
 })

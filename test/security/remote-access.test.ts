@@ -9,7 +9,13 @@ import https from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
-  connect, newAccessToken, PATHS, permissionOf, pinnedCertificate, READ_ONLY_HEADER, type RouteName
+  connect,
+  newAccessToken,
+  PATHS,
+  permissionOf,
+  pinnedCertificate,
+  READ_ONLY_HEADER,
+  type RouteName
 } from '@hivemind/api'
 import { includesPermission, PERMISSIONS, type TokenPermission } from '@hivemind/control'
 import t from 'tap'
@@ -21,51 +27,76 @@ const ROUTES = Object.keys(PATHS) as RouteName[]
 // Single sign-on then uses the requests that know of a proxy, and must bypass this one for a provider on loopback.
 const fleet = new Fleet({ HIVEMIND_PROXY: 'http://127.0.0.1:1' })
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
-t.teardown(async () => { await fleet.stop(); rmSync(homes, { recursive: true }) })
+t.teardown(async () => {
+  await fleet.stop()
+  rmSync(homes, { recursive: true })
+})
 
 const admin = async (...words: readonly string[]): Promise<string> =>
   expectOk(await fleet.run('a', words)).stdout.trim()
 /** A command on the laptop of a person. */
 const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> =>
-  await run(words, undefined, { env: { HOME: join(homes, person) }, ...input === undefined ? {} : { input } })
+  await run(words, undefined, { env: { HOME: join(homes, person) }, ...(input === undefined ? {} : { input }) })
 
 const withToken = async (person: string, token: string, ...words: readonly string[]): Promise<CommandResult> =>
   await run(words, undefined, { env: { HOME: join(homes, person), HIVEMIND_TOKEN: token } })
 
 /** Opens the HTTPS port of a node. @returns the link to it */
-async function openPort (name: string): Promise<string> {
+async function openPort(name: string): Promise<string> {
   const words = ['agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`, '-o', 'json']
-  const { item: { url, pin } } = JSON.parse(expectOk(await fleet.run(name, words)).stdout)
+  const {
+    item: { url, pin }
+  } = JSON.parse(expectOk(await fleet.run(name, words)).stdout)
   return `${url}/#${pin}`
 }
 
-interface Door { readonly request: typeof http.request, readonly options: https.RequestOptions }
+interface Door {
+  readonly request: typeof http.request
+  readonly options: https.RequestOptions
+}
 type Answers = Readonly<Record<string, 'none' | 'forbidden' | 'allowed'>>
 
 /** Written out, so that opening another route to deployers takes a decision here too. */
 const FOR_DEPLOYERS: readonly RouteName[] = [
-  'access-show', 'logout', 'member-list', 'role-list', 'command-list', 'role-look', 'role-ask', 'convergence-wait',
-  'https-list', 'why', 'problem-list', 'problem-history', 'change-follow'
+  'access-show',
+  'logout',
+  'member-list',
+  'role-list',
+  'command-list',
+  'role-look',
+  'role-ask',
+  'convergence-wait',
+  'https-list',
+  'why',
+  'problem-list',
+  'problem-history',
+  'change-follow'
 ]
 
 /** What the contract promises a caller for each route. */
-const expected = (permission: TokenPermission | null): Answers => Object.fromEntries(ROUTES.map(route => {
-  const needed = permissionOf(route)
-  const isAllowed = needed === 'none' || (permission !== null && includesPermission(permission, needed)) ||
-    (permission === 'deployer' && FOR_DEPLOYERS.includes(route))
-  return [route, isAllowed ? 'allowed' : permission === null ? 'none' : 'forbidden']
-}))
+const expected = (permission: TokenPermission | null): Answers =>
+  Object.fromEntries(
+    ROUTES.map(route => {
+      const needed = permissionOf(route)
+      const isAllowed =
+        needed === 'none' ||
+        (permission !== null && includesPermission(permission, needed)) ||
+        (permission === 'deployer' && FOR_DEPLOYERS.includes(route))
+      return [route, isAllowed ? 'allowed' : permission === null ? 'none' : 'forbidden']
+    })
+  )
 
 /** Ask each route for something that no schema accepts, so that nothing happens where the caller is allowed. */
-async function answersOf ({ request, options }: Door, token: string, more: object = {}): Promise<Answers> {
+async function answersOf({ request, options }: Door, token: string, more: object = {}): Promise<Answers> {
   const ask = async (route: RouteName): Promise<[RouteName, Answers[string]]> => {
     const { method, path } = PATHS[route]
-    const headers = { 'content-type': 'application/json', ...more, ...token && { authorization: `Bearer ${token}` } }
+    const headers = { 'content-type': 'application/json', ...more, ...(token && { authorization: `Bearer ${token}` }) }
     const sent = request({ ...options, method, path: `${path.replace(/\{\w+\}/g, '1')}?nothing=1`, headers })
     sent.end(method === 'POST' ? '{"nothing":1}' : undefined)
-    const [response] = await once(sent, 'response') as [http.IncomingMessage]
+    const [response] = (await once(sent, 'response')) as [http.IncomingMessage]
     const { statusCode } = response
-    if (response.headers['content-length'] === undefined) sent.destroy() // A stream may have no end.
+    if (response.headers['content-length'] === undefined)
+      sent.destroy() // A stream may have no end.
     else response.resume()
     return [route, statusCode === 401 ? 'none' : statusCode === 403 ? 'forbidden' : 'allowed']
   }
@@ -73,19 +104,24 @@ async function answersOf ({ request, options }: Door, token: string, more: objec
 }
 
 /** A caller without a token, with one of each permission, and with some that are not valid. */
-async function tokensOfAllKinds (): Promise<Record<string, { token: string, permission: TokenPermission | null }>> {
+async function tokensOfAllKinds(): Promise<Record<string, { token: string; permission: TokenPermission | null }>> {
   const create = (name: string, permission: TokenPermission, ...more: readonly string[]): Promise<string> =>
     admin('access-token', 'create', name, '--permission', permission, ...more)
   const [revoked, expired] = [await create('revoked', 'admin'), newAccessToken('expired')]
   await admin('access-token', 'revoke', 'revoked')
   const definition = { hash: expired.hash, permission: 'admin', owner: '', expiresAt: Date.now() - 1 }
   await fleet.agent('a').client.call('resource-create', { body: { kind: 'access-token', name: 'expired', definition } })
-  const valid = await Promise.all(PERMISSIONS.map(async permission =>
-    [permission, { token: await create(`${permission}-table`, permission), permission }] as const))
+  const valid = await Promise.all(
+    PERMISSIONS.map(
+      async permission => [permission, { token: await create(`${permission}-table`, permission), permission }] as const
+    )
+  )
   return {
-    'nobody': { token: '', permission: null }, 'a revoked token': { token: revoked, permission: null },
-    'an expired token': { token: expired.text, permission: null }, ...Object.fromEntries(valid),
-    'deployer': { token: await create('deployer-table', 'deployer', '--apps', '*'), permission: 'deployer' }
+    nobody: { token: '', permission: null },
+    'a revoked token': { token: revoked, permission: null },
+    'an expired token': { token: expired.text, permission: null },
+    ...Object.fromEntries(valid),
+    deployer: { token: await create('deployer-table', 'deployer', '--apps', '*'), permission: 'deployer' }
   }
 }
 
@@ -130,7 +166,9 @@ t.test('a login works through a node that does not vote', async t => {
   const link = (await admin('person', 'link', 'ann')).split('\n').at(-1) ?? ''
   const viaB = `${(await openPort('b')).split('#')[0]}#${link.split('#')[1]?.split('.')[0]}`
   t.match(await as('ann', ['context', 'add', 'b', viaB]), { code: 4, stderr: /HIVE_API_UNTRUSTED/ })
-  const { item: { url, pin } } = JSON.parse(expectOk(await fleet.run('b', ['agent', 'https', '-o', 'json'])).stdout)
+  const {
+    item: { url, pin }
+  } = JSON.parse(expectOk(await fleet.run('b', ['agent', 'https', '-o', 'json'])).stdout)
   expectOk(await as('ann', ['context', 'add', 'b', `${url}/#${link.split('#')[1]?.split('.')[0]}.${pin}`]))
   expectOk(await as('ann', ['node', 'tag', 'a', 'zone=fra', '--context', 'b']))
 })
@@ -138,9 +176,9 @@ t.test('a login works through a node that does not vote', async t => {
 t.test('every route asks every caller for its permission, on every node', async t => {
   const tokens = await tokensOfAllKinds()
   for (const name of ['a', 'b']) {
-    const { item: { listen, certificate: ca } } = JSON.parse(
-      expectOk(await fleet.run(name, ['agent', 'https', '-o', 'json'])).stdout
-    )
+    const {
+      item: { listen, certificate: ca }
+    } = JSON.parse(expectOk(await fleet.run(name, ['agent', 'https', '-o', 'json'])).stdout)
     const [host, port] = listen.split(':')
     const agent = new https.Agent({ keepAlive: true, maxSockets: 8 })
     t.teardown(() => agent.destroy())
@@ -151,8 +189,11 @@ t.test('every route asks every caller for its permission, on every node', async 
       // Who may open the socket is an admin of the node, whatever else is shown.
       t.same(await answersOf(local, token), expected('admin'), `${caller}, over the socket of ${name}`)
     }
-    t.same(await answersOf(remote, tokens['deployer']?.token ?? '', { [READ_ONLY_HEADER]: 'true' }),
-      { ...expected('deployer'), 'role-ask': 'forbidden' }, 'a deployer who only reads does not become a viewer')
+    t.same(
+      await answersOf(remote, tokens['deployer']?.token ?? '', { [READ_ONLY_HEADER]: 'true' }),
+      { ...expected('deployer'), 'role-ask': 'forbidden' },
+      'a deployer who only reads does not become a viewer'
+    )
   }
 })
 
@@ -186,13 +227,15 @@ t.test('people sign in at a real OpenID provider, and their groups give them a p
 t.test('people see what they may do, and why', async t => {
   t.match(await as('otto', ['auth', 'whoami']), { stdout: /actor +token:otto-laptop\npermission +operator\n/ })
   t.match(await as('otto', ['auth', 'can', 'remove', 'node']), {
-    code: 4, stdout: /^no: .* operator, and member-remove needs admin/
+    code: 4,
+    stdout: /^no: .* operator, and member-remove needs admin/
   })
   t.match(await as('otto', ['auth', 'can', 'add', 'person']), { code: 4, stdout: /^no: .* needs admin/ })
   t.match(await as('otto', ['auth', 'can', 'add', 'user']), { code: 0, stdout: /^yes: / })
   t.match(await as('ann', ['auth', 'can', 'remove', 'node', '--context', 'b']), { code: 0, stdout: /a voter does it/ })
   t.match(await fleet.run('b', ['auth', 'can', 'add', 'user']), {
-    code: 4, stdout: /b does not vote.*hivemind auth login/
+    code: 4,
+    stdout: /b does not vote.*hivemind auth login/
   })
   t.match(await fleet.run('b', ['auth', 'can', 'create', 'shelf']), { code: 0, stdout: /^yes/ })
 })
@@ -207,7 +250,7 @@ t.test('a token is bound to networks, shows its last use, and ends with the sess
   t.match(await status(far), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
   const uses = async (): Promise<Record<string, string | null>> => {
     const { items } = JSON.parse(await admin('access-token', 'list', '-o', 'json'))
-    return Object.fromEntries(items.map(({ name, usedOn }: { name: string, usedOn: string | null }) => [name, usedOn]))
+    return Object.fromEntries(items.map(({ name, usedOn }: { name: string; usedOn: string | null }) => [name, usedOn]))
   }
   await until('the last use', async () => (await uses())['near'] !== null)
   t.match(await uses(), { near: /^\d{4}-\d\d-\d\d$/, far: null })
@@ -216,9 +259,20 @@ t.test('a token is bound to networks, shows its last use, and ends with the sess
 })
 
 t.test('refused calls are in the audit log, and changes are found by who made them', async t => {
-  const audited = readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8').trim().split('\n')
-  t.ok(audited.map(line => JSON.parse(line)).some(({ actor, object, code, from }) =>
-    actor === 'token:otto-laptop' && object === 'config-set' && code === 'HIVE_API_FORBIDDEN' && from === '127.0.0.1'))
+  const audited = readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8')
+    .trim()
+    .split('\n')
+  t.ok(
+    audited
+      .map(line => JSON.parse(line))
+      .some(
+        ({ actor, object, code, from }) =>
+          actor === 'token:otto-laptop' &&
+          object === 'config-set' &&
+          code === 'HIVE_API_FORBIDDEN' &&
+          from === '127.0.0.1'
+      )
+  )
   t.match(audited.join('\n'), /"actor":"token:expired".*HIVE_API_UNAUTHENTICATED/)
   t.notMatch(audited.join('\n'), /"actor":"token:revoked"/, 'its secret cannot be checked any more')
   const { items } = JSON.parse(await admin('log', 'search', '--actor', 'person:ann', '--object', 'b', '-o', 'json'))
@@ -244,14 +298,20 @@ t.test('a restore ends all tokens and login links, and says how an admin gets in
   await admin('backup', 'save', backup)
   const { address } = await fleet.addAgent('new')
   t.match(await fleet.run('new', ['backup', 'restore', backup, '--name', 'new', '--listen', address]), {
-    code: 0, stderr: /tokens and login links have ended.*hivemind person link NAME/
+    code: 0,
+    stderr: /tokens and login links have ended.*hivemind person link NAME/
   })
   await fleet.start('new')
   expectOk(await as('thief', ['context', 'add', 'new', await openPort('new')]))
   t.match(await withToken('thief', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
   t.match(await as('thief', ['auth', 'login', login]), { code: 4, stderr: /was used, has expired/ })
   const left = expectOk(await fleet.run('new', ['resource', 'list', 'access-token', '-o', 'json']))
-  t.match(JSON.parse(left.stdout).items.map(({ name }: { name: string }) => name).join(), /^sign-on-provider,stolen$/)
+  t.match(
+    JSON.parse(left.stdout)
+      .items.map(({ name }: { name: string }) => name)
+      .join(),
+    /^sign-on-provider,stolen$/
+  )
   const { item } = JSON.parse(expectOk(await fleet.run('new', ['person', 'link', 'ann', '-o', 'json'])).stdout)
   t.match(await as('ann', ['context', 'add', 'new', item.link]), { code: 0, stdout: /as ann, admin/ })
 })
@@ -283,10 +343,19 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
   await fleet.kill('a')
   await fleet.start('b')
   const backup = join(fleet.directory, 'late.hivebak')
-  for (const words of [['backup', 'save', backup], ['state', 'export'], ['agent', 'https', 'off']]) {
-    t.match(await withToken('late', token, ...words), {
-      code: 7, stderr: /a token only reads what a viewer may.*\n.*nothing was changed/
-    }, words.join(' '))
+  for (const words of [
+    ['backup', 'save', backup],
+    ['state', 'export'],
+    ['agent', 'https', 'off']
+  ]) {
+    t.match(
+      await withToken('late', token, ...words),
+      {
+        code: 7,
+        stderr: /a token only reads what a viewer may.*\n.*nothing was changed/
+      },
+      words.join(' ')
+    )
   }
   t.match(await withToken('late', token, 'auth', 'whoami'), { code: 0, stdout: /permission +viewer/ })
   expectOk(await fleet.run('b', ['backup', 'save', backup]))
@@ -295,12 +364,17 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
 
   const { dataDir } = fleet.agent('b')
   await fleet.kill('b')
-  const { item: { hash } } = JSON.parse(expectOk(await run(['recover', 'plan', dataDir, '-o', 'json'])).stdout)
+  const {
+    item: { hash }
+  } = JSON.parse(expectOk(await run(['recover', 'plan', dataDir, '-o', 'json'])).stdout)
   const apply = ['recover', 'apply', dataDir, '--plan', hash, '--yes']
   t.match(await run(apply), { code: 0, stderr: /tokens and login links have ended/ })
   t.match(await run(apply), { code: 0, stdout: /already been applied/ })
   await fleet.start('b')
   t.match(await withToken('late', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
-  t.match((await fleet.agent('b').client.call('join-token-list')).items.map(({ status }) => status).join(),
-    /^(?!.*usable).*revoked/, 'and the join tokens')
+  t.match(
+    (await fleet.agent('b').client.call('join-token-list')).items.map(({ status }) => status).join(),
+    /^(?!.*usable).*revoked/,
+    'and the join tokens'
+  )
 })

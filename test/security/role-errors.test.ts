@@ -22,15 +22,17 @@ t.teardown(async () => {
 
 const asAdmin = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout.trim()
 
-async function onMember (line: string, env: Record<string, string> = {}): Promise<string> {
+async function onMember(line: string, env: Record<string, string> = {}): Promise<string> {
   const { stdout, stderr } = await run([...line.split(' '), '--data-dir', fleet.agent('b').dataDir], undefined, { env })
   return stdout + stderr
 }
 const asOperator = async (line: string): Promise<string> => await onMember(line, { HIVEMIND_TOKEN: operatorToken })
 
-function saveRole (name: string, version: string, parts: string, top = ''): string {
+function saveRole(name: string, version: string, parts: string, top = ''): string {
   const path = join(fleet.directory, `${name}-${version}.ts`)
-  writeFileSync(path, `import { existsSync } from 'node:fs'
+  writeFileSync(
+    path,
+    `import { existsSync } from 'node:fs'
     import { defineRole } from '@hivemind/role'
     import * as z from 'zod'
     const fail = (part: string): never => { throw new Error(part + ' cannot reach postgres://app:hunter2@db') }
@@ -39,7 +41,8 @@ function saveRole (name: string, version: string, parts: string, top = ''): stri
     export const role = defineRole({
       name: '${name}', version: '${version}', holders: 'every', config: z.object({}), select: () => 0,
       reconcile () {}, ${parts}
-    })`)
+    })`
+  )
   return path
 }
 
@@ -65,27 +68,41 @@ t.test('roles fail in each of their functions', async t => {
   const unfit = "if (process.env.HIVEMIND_ROLE === 'cache') fail('updating')"
   const update = await fleet.run('a', ['role', 'update', 'cache', saveRole('cache', '1.0.1', '', unfit)])
   t.match(update.stdout + update.stderr, /updating cannot reach/, 'the admin learns why the update has stopped')
-  await asAdmin(`role enable ${saveRole('users', '1.0.0', "...{ reconcile: () => fail('reconcile') }")} --on a --detach`)
+  await asAdmin(
+    `role enable ${saveRole('users', '1.0.0', "...{ reconcile: () => fail('reconcile') }")} --on a --detach`
+  )
   writeFileSync(join(fleet.directory, 'broken'), '')
   await fleet.run('a', ['role', 'restart', 'pages', '--detach'])
 
   const wanted = [
-    'consumer-failing role/ledger/orders', 'problems-unknown role/ledger', 'task-failed task/bill-1',
-    'role-failing role/pages', 'update-stopped role/cache', 'role-failing role/users'
+    'consumer-failing role/ledger/orders',
+    'problems-unknown role/ledger',
+    'task-failed task/bill-1',
+    'role-failing role/pages',
+    'update-stopped role/cache',
+    'role-failing role/users'
   ]
-  await until('all problems', async () => {
-    const listed = (await viewer.call('problem-list')).items.map(({ type, object }) => `${type} ${object}`)
-    return wanted.every(one => listed.includes(one))
-  }, WAIT_MS)
+  await until(
+    'all problems',
+    async () => {
+      const listed = (await viewer.call('problem-list')).items.map(({ type, object }) => `${type} ${object}`)
+      return wanted.every(one => listed.includes(one))
+    },
+    WAIT_MS
+  )
 })
 
 t.test('a viewer gets no error from the API, and so neither does an alert', async t => {
   const roles = ['ledger', 'pages', 'cache', 'users']
   const replies = await Promise.all([
-    viewer.call('problem-list'), viewer.call('status'), viewer.call('role-list'), viewer.call('ledger-list'),
+    viewer.call('problem-list'),
+    viewer.call('status'),
+    viewer.call('role-list'),
+    viewer.call('ledger-list'),
     viewer.call('task-show', { params: { id: 'bill-1' } }),
     ...roles.flatMap(name => [
-      viewer.call('role-show', { params: { name } }), viewer.call('why', { query: { object: `role/${name}` } }),
+      viewer.call('role-show', { params: { name } }),
+      viewer.call('why', { query: { object: `role/${name}` } }),
       viewer.call('role-nodes', { params: { name }, query: { messages: 100 } })
     ])
   ])

@@ -28,11 +28,22 @@ const RANKS = ['viewer', 'operator', 'admin', 'root']
 
 /** For each ask with `stricter`: inputs that need more, and come to nothing or to nothing much. */
 const STRICTER: Readonly<Record<string, readonly object[]>> = {
-  'fleet pool-change': [{ image: 'own' }, { provider: 'local' }, { sshKeys: ['1'] }, { firewall: '' }, { network: '1' }]
-    .map(change => ({ name: 'none', ...change })),
-  'host register': [{ check: { type: 'script', argv: ['/bin/true'] } }, { address: '127.0.0.1' }]
-    .map(fields => ({ name: 'x', port: 1, ...fields })),
-  'hypervisor image-import': [{ name: 'x', file: join(fleet.directory, 'none') }, { name: 'x', initrd: '/dev/null' }],
+  'fleet pool-change': [
+    { image: 'own' },
+    { provider: 'local' },
+    { sshKeys: ['1'] },
+    { firewall: '' },
+    { network: '1' }
+  ].map(change => ({ name: 'none', ...change })),
+  'host register': [{ check: { type: 'script', argv: ['/bin/true'] } }, { address: '127.0.0.1' }].map(fields => ({
+    name: 'x',
+    port: 1,
+    ...fields
+  })),
+  'hypervisor image-import': [
+    { name: 'x', file: join(fleet.directory, 'none') },
+    { name: 'x', initrd: '/dev/null' }
+  ],
   'hypervisor image-upload': [{ name: 'x', content: 'any', tag: 'one' }],
   'nginx route-record': [{ route: 'none', credentials: true }],
   'nginx shadow-start': [{ route: 'none', to: ['http://127.0.0.1:1'], credentials: true }],
@@ -53,13 +64,18 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'hivemind-backup snapshot-upload': { ...OTHER, release: 1 },
   'hivemind-deployer app-ways-back': { ...OTHER, since: '2027-01-01T00:00:00Z' },
   'hivemind-deployer app-release-backup': { ...OTHER, release: 1 },
-  ...Object.fromEntries(['history', 'promote', 'remove', 'replicas', 'restart', 'restore', 'rollback', 'show']
-    .map(verb => [`hivemind-deployer app-${verb}`, OTHER])),
+  ...Object.fromEntries(
+    ['history', 'promote', 'remove', 'replicas', 'restart', 'restore', 'rollback', 'show'].map(verb => [
+      `hivemind-deployer app-${verb}`,
+      OTHER
+    ])
+  ),
   'hivemind-backup app-files': { ...OTHER, volume: 'data', path: '', record: '' },
   'hivemind-backup backup-list': null,
   'hivemind-backup warnings': null,
-  'hivemind-deployer app-apply':
-    { application: { ...OTHER, services: [{ name: 'web', spec: { image: '?' }, private: {} }] } },
+  'hivemind-deployer app-apply': {
+    application: { ...OTHER, services: [{ name: 'web', spec: { image: '?' }, private: {} }] }
+  },
   'hivemind-deployer app-architectures': { ...OTHER, services: [] },
   'hivemind-deployer app-cancel': { ...OTHER, service: 'web', run: 1 },
   'hivemind-deployer app-copy': { ...OTHER, service: 'web', path: '/' },
@@ -98,52 +114,76 @@ const SCOPED: Readonly<Record<string, object | null>> = {
 }
 
 /** What docs/reference/security.md promises. */
-function isAllowed ({ needs, ownNode = false, scoped }: AskPermission, caller: TestCaller, on: NodeName): boolean {
+function isAllowed({ needs, ownNode = false, scoped }: AskPermission, caller: TestCaller, on: NodeName): boolean {
   if (caller.permission === 'deployer') return scoped !== undefined && (!scoped.grant || caller.isGranted === true)
   const isVoterRoot = caller.isRoot && caller.node === 'a'
   if (caller.isRoot && caller.node === on && (ownNode || isVoterRoot)) return true
-  return RANKS.indexOf(isVoterRoot ? 'admin' : caller.permission ?? 'viewer') >= RANKS.indexOf(needs)
+  return RANKS.indexOf(isVoterRoot ? 'admin' : (caller.permission ?? 'viewer')) >= RANKS.indexOf(needs)
 }
 
 /** Compare who gets past the permission with who should. @param passed - codes that say so */
-async function compare (
-  t: Test, title: string, permission: AskPermission, on: NodeName, passed: readonly string[],
+async function compare(
+  t: Test,
+  title: string,
+  permission: AskPermission,
+  on: NodeName,
+  passed: readonly string[],
   call: (caller: TestCaller) => Promise<unknown>
 ): Promise<void> {
-  const found = await Promise.all(cluster.callers.map(async caller => {
-    const code = await codeOf(call(caller))
-    return `${caller.name}: ${REFUSED.includes(code) ? 'refused' : passed.includes(code) ? 'allowed' : code}`
-  }))
+  const found = await Promise.all(
+    cluster.callers.map(async caller => {
+      const code = await codeOf(call(caller))
+      return `${caller.name}: ${REFUSED.includes(code) ? 'refused' : passed.includes(code) ? 'allowed' : code}`
+    })
+  )
   const wanted = cluster.callers.map(one => `${one.name}: ${isAllowed(permission, one, on) ? 'allowed' : 'refused'}`)
   t.same(found, wanted, title)
 }
 
-async function compareAsks (t: Test, { name: role, asks }: ShippedRole, on: NodeName): Promise<void> {
+async function compareAsks(t: Test, { name: role, asks }: ShippedRole, on: NodeName): Promise<void> {
   for (const { name: ask, reads, permission } of asks) {
     const title = `${role} ${ask}`
     if (permission === undefined) continue // The first test fails.
-    await compare(t, title, permission, on, ['HIVE_ROLE_ASK'], async ({ client }) =>
-      await client.askRole({ role, ask, reads, on, input: 'invalid' }))
+    await compare(
+      t,
+      title,
+      permission,
+      on,
+      ['HIVE_ROLE_ASK'],
+      async ({ client }) => await client.askRole({ role, ask, reads, on, input: 'invalid' })
+    )
     if (!reads) {
       const query = cluster.as('viewer at a').askRole({ role, ask, on, reads: true })
       await t.rejects(query, /only with write access/, `${title} is no query`)
     }
     const { stricter } = permission
-    for (const input of stricter === undefined ? [] : STRICTER[title] ?? []) {
-      await compare(t, `${title} ${JSON.stringify(input)}`, { ...permission, ...stricter, scoped: undefined }, on,
-        ['ok', 'HIVE_ROLE_DECLINED'], async ({ client }) =>
-          await client.call('role-ask', { params: { name: role, ask }, body: { on, input: input as never } }))
+    for (const input of stricter === undefined ? [] : (STRICTER[title] ?? [])) {
+      await compare(
+        t,
+        `${title} ${JSON.stringify(input)}`,
+        { ...permission, ...stricter, scoped: undefined },
+        on,
+        ['ok', 'HIVE_ROLE_DECLINED'],
+        async ({ client }) =>
+          await client.call('role-ask', { params: { name: role, ask }, body: { on, input: input as never } })
+      )
     }
   }
 }
 
-async function compareRoles (t: Test, roles: readonly ShippedRole[], on: NodeName): Promise<void> {
+async function compareRoles(t: Test, roles: readonly ShippedRole[], on: NodeName): Promise<void> {
   for (const shipped of roles) {
     await compareAsks(t, shipped, on)
     const { name: role, actions } = shipped
     for (const { name: action, needs = 'operator' } of actions) {
-      await compare(t, `action ${role} ${action}`, { needs }, on, ['ok'], async ({ client }) =>
-        await client.call('task-add', { body: { role, action, members: [on] } }))
+      await compare(
+        t,
+        `action ${role} ${action}`,
+        { needs },
+        on,
+        ['ok'],
+        async ({ client }) => await client.call('task-add', { body: { role, action, members: [on] } })
+      )
     }
   }
 }
@@ -153,8 +193,17 @@ t.test('each ask and action of a shipped role declares who may use it', async t 
     ...asks.map(({ name, permission }) => ({ title: `${role} ${name}`, ...permission })),
     ...actions.map(({ name, needs }) => ({ title: `action ${role} ${name}`, needs, stricter: undefined }))
   ])
-  t.same(all.filter(({ needs }) => needs === undefined).map(({ title }) => title), [])
-  t.same(all.filter(({ stricter }) => stricter !== undefined).map(({ title }) => title).sort(), Object.keys(STRICTER))
+  t.same(
+    all.filter(({ needs }) => needs === undefined).map(({ title }) => title),
+    []
+  )
+  t.same(
+    all
+      .filter(({ stricter }) => stricter !== undefined)
+      .map(({ title }) => title)
+      .sort(),
+    Object.keys(STRICTER)
+  )
 })
 
 /** Run a command on a node, signed in as a person. */
@@ -162,13 +211,16 @@ const by = async (person: string, node: NodeName, words: readonly string[], inpu
   await fleet.run(node, words, { env: { HIVEMIND_TOKEN: cluster.tokens.get(person) ?? '' }, input })
 
 /** The authors and reasons of the entries that some work writes. */
-async function entriesOf (type: string, work: () => Promise<unknown>): Promise<string[]> {
+async function entriesOf(type: string, work: () => Promise<unknown>): Promise<string[]> {
   const client = cluster.as('root on a')
-  const { meta: { index } } = await client.call('role-list')
+  const {
+    meta: { index }
+  } = await client.call('role-list')
   await work()
   const { items } = await client.call('log-read', { query: { from: index + 1 } })
   // Roles write some entries on a timer, without a caller.
-  return items.filter(row => row.type === type && !['', 'used', 'a month is recorded'].includes(row.reason))
+  return items
+    .filter(row => row.type === type && !['', 'used', 'a month is recorded'].includes(row.reason))
     .map(({ actor, reason }) => `${actor}: ${reason}`)
 }
 
@@ -178,15 +230,20 @@ t.test('what a role writes for a caller names the caller, the reason, the role a
     spawnSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', name, '-f', `${key}-${name}`])
   const lineOf = (name: string): string => readFileSync(`${key}-${name}.pub`, 'utf8')
   const table = lineOf('bob') + lineOf('cy')
-  t.same(await entriesOf('role-wrote', async () => {
-    expectOk(await by('operator', 'b', ['user', 'add', 'ada', lineOf('ada').trim(), '--reason', 'hired']))
-    expectOk(await by('admin', 'a', ['user', 'import', '-', '--reason', 'moved'], table))
-    const ask = { role: 'accounts', ask: 'user-remove', input: { name: 'ada' }, reason: 'left' }
-    await cluster.as('operator at b').askRole(ask)
-  }), [
-    'person:operator@a via role:accounts@a: hired', 'person:admin@a via role:accounts@a: moved',
-    'person:admin@a via role:accounts@a: moved', 'person:operator@a via role:accounts@a: left'
-  ])
+  t.same(
+    await entriesOf('role-wrote', async () => {
+      expectOk(await by('operator', 'b', ['user', 'add', 'ada', lineOf('ada').trim(), '--reason', 'hired']))
+      expectOk(await by('admin', 'a', ['user', 'import', '-', '--reason', 'moved'], table))
+      const ask = { role: 'accounts', ask: 'user-remove', input: { name: 'ada' }, reason: 'left' }
+      await cluster.as('operator at b').askRole(ask)
+    }),
+    [
+      'person:operator@a via role:accounts@a: hired',
+      'person:admin@a via role:accounts@a: moved',
+      'person:admin@a via role:accounts@a: moved',
+      'person:operator@a via role:accounts@a: left'
+    ]
+  )
 })
 
 t.test('a secret names who set it, also if a role on another node writes it', async t => {
@@ -262,10 +319,17 @@ t.test('audit records name the object, and refusals say what would help', async 
     await by('operator', 'a', ['route', ...words])
   const removal = { role: 'nginx', ask: 'route-remove', input: { route: 'ok.test' } }
   await t.rejects(cluster.as('viewer at a').askRole(removal), /of a role that changes something needs operator or more/)
-  const audited = async (node: NodeName, object: string): Promise<unknown> => await until(object, async () =>
-    readFileSync(join(fleet.agent(node).dataDir, 'audit.log'), 'utf8').includes(`"object":"${object}"`))
-  for (const object of ['nginx route-add ok.test', 'nginx route-remove ok.test', 'accounts user-add ada',
-    'role-ask nginx route-remove']) await audited('a', object)
+  const audited = async (node: NodeName, object: string): Promise<unknown> =>
+    await until(object, async () =>
+      readFileSync(join(fleet.agent(node).dataDir, 'audit.log'), 'utf8').includes(`"object":"${object}"`)
+    )
+  for (const object of [
+    'nginx route-add ok.test',
+    'nginx route-remove ok.test',
+    'accounts user-add ada',
+    'role-ask nginx route-remove'
+  ])
+    await audited('a', object)
   await audited('b', 'certificates certificate-import shop.test')
   await t.rejects(
     cluster.as('admin at b').askRole({ role: 'package-server', ask: 'package-add', on: 'a', input: {} }),
@@ -281,7 +345,10 @@ t.test('an operator gets by a resource or a key no more than by a command', asyn
   const pool = { provider: 'local', region: 'here', size: 'process', image: 'installed', maximum: 0 }
   const image = { sha256: 'a'.repeat(64), bytes: 1, format: 'raw' }
   for (const [kind, definition] of [
-    ['pool', pool], ['image', image], ['vm', { command: ['id'] }], ['vm', { environment: { A: '1' } }],
+    ['pool', pool],
+    ['image', image],
+    ['vm', { command: ['id'] }],
+    ['vm', { environment: { A: '1' } }],
     ['vm', { userData: '#!/bin/sh' }]
   ] as const) {
     const created = await by('operator', 'b', ['resource', 'create', kind, 'x', '-d', JSON.stringify(definition)])
@@ -294,11 +361,16 @@ t.test('an operator gets by a resource or a key no more than by a command', asyn
   t.match(await change({ freeLow: 7 }), { code: 0 })
 
   const key = 'name-person/newadmin'
-  t.same(await Promise.all([
-    operator.call('key-claim', { body: { key, holder: 'me' } }),
-    operator.call('resource-create', { body: { kind: 'site', name: 'x', keys: [key] } }),
-    operator.call('resource-create', { body: { kind: 'site', name: 'x', parent: 'person/admin' } })
-  ].map(codeOf)), Array(3).fill('HIVE_API_FORBIDDEN'))
+  t.same(
+    await Promise.all(
+      [
+        operator.call('key-claim', { body: { key, holder: 'me' } }),
+        operator.call('resource-create', { body: { kind: 'site', name: 'x', keys: [key] } }),
+        operator.call('resource-create', { body: { kind: 'site', name: 'x', parent: 'person/admin' } })
+      ].map(codeOf)
+    ),
+    Array(3).fill('HIVE_API_FORBIDDEN')
+  )
   await cluster.onVoter('person', 'add', 'newadmin', '--admin')
 })
 
@@ -306,7 +378,8 @@ const deployers = (): TestCaller[] => cluster.callers.filter(({ permission }) =>
 
 t.test('each ask that is open to deployers refuses them another application', async t => {
   const open = SHIPPED_ROLES.flatMap(({ name: role, asks }) =>
-    asks.filter(({ permission }) => permission?.scoped).map(({ name: ask, reads }) => ({ role, ask, reads })))
+    asks.filter(({ permission }) => permission?.scoped).map(({ name: ask, reads }) => ({ role, ask, reads }))
+  )
   t.same(open.map(({ role, ask }) => `${role} ${ask}`).sort(), Object.keys(SCOPED).sort())
   for (const request of open) {
     const input = SCOPED[`${request.role} ${request.ask}`]
@@ -326,25 +399,44 @@ t.test('a deployer reads and writes no resource of any kind, and sees no setting
   for (const { name: caller, client } of deployers().filter(({ isGranted }) => isGranted)) {
     for (const kind of kinds) {
       const params = { name: `${kind}/own-1` }
-      t.same(await Promise.all([
-        client.call('resource-list', { query: { kind } }), client.call('resource-show', { params }),
-        client.call('resource-create', { body: { kind, name: 'own-1', tags: { 'hivemind-app': 'own-1' } } }),
-        client.call('resource-change', { params, body: {} }), client.call('resource-remove', { params })
-      ].map(codeOf)), Array(5).fill('HIVE_API_FORBIDDEN'), `${caller}: ${kind}`)
+      t.same(
+        await Promise.all(
+          [
+            client.call('resource-list', { query: { kind } }),
+            client.call('resource-show', { params }),
+            client.call('resource-create', { body: { kind, name: 'own-1', tags: { 'hivemind-app': 'own-1' } } }),
+            client.call('resource-change', { params, body: {} }),
+            client.call('resource-remove', { params })
+          ].map(codeOf)
+        ),
+        Array(5).fill('HIVE_API_FORBIDDEN'),
+        `${caller}: ${kind}`
+      )
     }
-    t.same((await client.call('role-list')).items.flatMap(({ config }) => Object.keys(config)), [])
+    t.same(
+      (await client.call('role-list')).items.flatMap(({ config }) => Object.keys(config)),
+      []
+    )
   }
 })
 
 t.test('auth can answers as the roles do', async t => {
   const cases = [
-    ['operator', 'add user', 0], ['viewer', 'add user', 4], ['viewer', 'list user', 0], ['operator', 'add pool', 4],
-    ['admin', 'add pool', 0], ['operator', 'console vm', 4], ['admin', 'add package', 4], ['', 'purge route', 4]
+    ['operator', 'add user', 0],
+    ['viewer', 'add user', 4],
+    ['viewer', 'list user', 0],
+    ['operator', 'add pool', 4],
+    ['admin', 'add pool', 0],
+    ['operator', 'console vm', 4],
+    ['admin', 'add package', 4],
+    ['', 'purge route', 4]
   ] as const
   for (const [person, words, code] of cases)
     t.match(await by(person, 'b', ['auth', 'can', ...words.split(' ')]), { code }, `${person} ${words}`)
-  t.match(await by('operator', 'b', ['auth', 'can', 'register', 'service']),
-    { code: 0, stdout: /^yes: .*\npermission: operator; admin with a check that runs a program/ })
+  t.match(await by('operator', 'b', ['auth', 'can', 'register', 'service']), {
+    code: 0,
+    stdout: /^yes: .*\npermission: operator; admin with a check that runs a program/
+  })
   t.match(await fleet.run('a', ['auth', 'can', 'add', 'package']), { code: 0 })
 })
 

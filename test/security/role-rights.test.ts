@@ -23,7 +23,7 @@ t.teardown(async () => {
 const onVoter = async (...words: readonly string[]): Promise<string> =>
   expectOk(await fleet.run('a', words)).stdout.trim()
 /** `root` has no token; the others are signed in on `b`, or with `@laptop` reach `a` by HTTPS. */
-async function as (who: string, words: readonly string[], input = ''): Promise<CommandResult> {
+async function as(who: string, words: readonly string[], input = ''): Promise<CommandResult> {
   const where = who.endsWith('@laptop') ? [] : ['--data-dir', fleet.agent('b').dataDir]
   return await run([...words, ...where], undefined, { env: { HOME: join(directory, who) }, input })
 }
@@ -58,8 +58,9 @@ const touching = (name: string): object => ({
   argv: ['/usr/bin/touch', join(directory, `ran-${name}`)]
 })
 const namesOn = async (node: string): Promise<string[]> =>
-  JSON.parse(await onVoter('service', 'list', '--on', node, '--json')).items
-    .map((row: { service: { name: string } }) => row.service.name)
+  JSON.parse(await onVoter('service', 'list', '--on', node, '--json')).items.map(
+    (row: { service: { name: string } }) => row.service.name
+  )
 
 t.test('only an admin, or root on that very node, has a check run a program', async t => {
   t.match(await as('root', register('x', 'a', touching('x'))), {
@@ -77,7 +78,11 @@ t.test('only an admin, or root on that very node, has a check run a program', as
   })
   t.same([...(await namesOn('a')), ...(await namesOn('b'))], [])
 
-  for (const [who, on] of [['admin', 'a'], ['admin@laptop', 'b'], ['root', 'b']] as const) {
+  for (const [who, on] of [
+    ['admin', 'a'],
+    ['admin@laptop', 'b'],
+    ['root', 'b']
+  ] as const) {
     const name = who.replace('@', '-')
     expectOk(await as(who, register(name, on, touching(name))))
     await until(`the check of ${who}`, async () => existsSync(join(directory, `ran-${name}`)))
@@ -121,8 +126,10 @@ t.test('only root on a voter adds the package that new machines install', async 
       who
     )
   const definition = JSON.stringify({ sha256: 'a'.repeat(64), bytes: 1 })
-  t.match(await as('operator', ['resource', 'create', 'package', 'hivemind', '-d', definition]),
-    { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
+  t.match(await as('operator', ['resource', 'create', 'package', 'hivemind', '-d', definition]), {
+    code: 4,
+    stderr: /HIVE_API_FORBIDDEN/
+  })
   t.match(await onVoter('resource', 'list', 'package'), /no resources/)
   t.match(await onVoter('package', 'add', file), /only-for-root.*\nindex \d+/)
 })
@@ -147,7 +154,7 @@ export const role = defineRole({
   asks: { ring: defineAsk(input, () => 'ding'), look: defineAsk(input, () => 1, { reads: true }) },
   actions: { polish: { input, run () {} } }
 })`
-function written (name: string, code: string): string {
+function written(name: string, code: string): string {
   writeFileSync(join(directory, `${name}.ts`), code)
   return join(directory, `${name}.ts`)
 }
@@ -186,15 +193,21 @@ t.test('a role of a team keeps asks, actions and kinds for admins and voters', a
 
 t.test('what an action writes names who ordered the task or added the job, and why', async t => {
   const { client } = fleet.agent('a')
-  const { meta: { index } } = await client.call('role-list')
-  const authors = async (): Promise<string[]> => (await client.call('log-read', { query: { from: index } })).items
-    .filter(({ type }) => type === 'role-wrote').map(({ actor, reason }) => `${actor}: ${reason}`)
+  const {
+    meta: { index }
+  } = await client.call('role-list')
+  const authors = async (): Promise<string[]> =>
+    (await client.call('log-read', { query: { from: index } })).items
+      .filter(({ type }) => type === 'role-wrote')
+      .map(({ actor, reason }) => `${actor}: ${reason}`)
   expectOk(await as('operator', ['task', 'run', 'vault', 'note', '--reason', 'audit']))
   expectOk(await as('admin', ['cron', 'add', 'w', '* * * * * *', 'vault', 'wipe', '--reason', 'routine']))
   await until('a tick', async () => (await authors()).length > 1)
   await onVoter('cron', 'pause', 'w')
-  t.same((await authors()).slice(0, 2),
-    ['token:operator-b@a via role:vault@a: audit', 'token:admin-b@a via role:vault@a: routine'])
+  t.same((await authors()).slice(0, 2), [
+    'token:operator-b@a via role:vault@a: audit',
+    'token:admin-b@a via role:vault@a: routine'
+  ])
   for (const verb of ['run', 'resume']) t.match(await as('operator', ['cron', verb, 'w']), { code: 4 }, verb)
 })
 
@@ -210,14 +223,19 @@ t.test('a request about the node of a caller who is signed in never acts on a vo
 t.test('the output of the programs of a role is for operators, and other nodes get it only if they vote', async t => {
   await onVoter('role', 'enable', 'host', '--on', 'a,b')
   const viewer = await onVoter('access-token', 'create', 'reader', '--permission', 'viewer')
-  const { item: { url, certificate } } = JSON.parse(await onVoter('agent', 'https', '--json'))
+  const {
+    item: { url, certificate }
+  } = JSON.parse(await onVoter('agent', 'https', '--json'))
   const laptop = connect({ addr: url, certificate, token: viewer })
   t.teardown(() => laptop.close())
-  const nodesWithPrograms = async (client: Client): Promise<string[]> => await until('both nodes', async () => {
-    const { items } = await client.call('role-nodes', { params: { name: 'host' } })
-    return items.filter(({ here }) => here !== null).length === 2 &&
-      items.filter(({ programs }) => programs !== undefined).map(({ node }) => node)
-  })
+  const nodesWithPrograms = async (client: Client): Promise<string[]> =>
+    await until('both nodes', async () => {
+      const { items } = await client.call('role-nodes', { params: { name: 'host' } })
+      return (
+        items.filter(({ here }) => here !== null).length === 2 &&
+        items.filter(({ programs }) => programs !== undefined).map(({ node }) => node)
+      )
+    })
   t.same(await nodesWithPrograms(fleet.agent('a').client), ['a', 'b'])
   t.same(await nodesWithPrograms(fleet.agent('b').client), ['b'])
   t.same(await nodesWithPrograms(laptop), [])

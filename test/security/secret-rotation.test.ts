@@ -9,7 +9,9 @@ import t from 'tap'
 import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
-t.teardown(async () => { await fleet.stop() })
+t.teardown(async () => {
+  await fleet.stop()
+})
 
 const SECRETS = 41
 const backup = join(fleet.directory, 'x.hivebak')
@@ -17,7 +19,7 @@ const keyFile = join(fleet.directory, 'recovery.key')
 const keyIn = ({ stdout }: CommandResult): string => /recovery key +(hmr_\S+)/.exec(stdout)?.[1] ?? 'no key'
 const keys = { init: '', rotated: '' }
 
-async function verify (file: string, ...given: readonly string[]): Promise<CommandResult> {
+async function verify(file: string, ...given: readonly string[]): Promise<CommandResult> {
   writeFileSync(keyFile, `${given.join('\n')}\n`)
   return await run(['backup', 'verify', file, '--recovery-key-file', keyFile])
 }
@@ -79,7 +81,8 @@ t.test('doctor and verify tell an unfinished rotation, which goes on when it can
   t.match(await verify(middle, key), { code: 1, stdout: /1 of 41; they need 2 recovery keys/ })
   t.match(await verify(middle, key, keys.rotated), { code: 0 })
   await until('the warning', async () =>
-    /a rotation is unfinished: 40 of 41 secrets/.test((await fleet.run('new', ['doctor', '-o', 'json'])).stdout))
+    /a rotation is unfinished: 40 of 41 secrets/.test((await fleet.run('new', ['doctor', '-o', 'json'])).stdout)
+  )
   expectOk(await fleet.run('new', ['secret', 'unlock'], { input: keys.rotated }))
   await finished('new')
 })

@@ -28,8 +28,10 @@ const on = async (name: Name, words: readonly string[], input?: string): Promise
     await run([...words, '--data-dir', fleet.agent(name).dataDir], undefined, input === undefined ? {} : { input })
   )
 const json = async (name: Name, words: readonly string[]) =>
-  JSON.parse((await on(name, [...words, '-o', 'json'])).stdout) as
-    { readonly item: Readonly<Record<string, never>>, readonly items: ReadonlyArray<Readonly<Record<string, unknown>>> }
+  JSON.parse((await on(name, [...words, '-o', 'json'])).stdout) as {
+    readonly item: Readonly<Record<string, never>>
+    readonly items: ReadonlyArray<Readonly<Record<string, unknown>>>
+  }
 
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16)
 /** The role writes the value to a file as well, so that the search is known to find it. */
@@ -53,7 +55,8 @@ export const role = defineRole({
 
 const reads = async (name: Name, value: string): Promise<void> => {
   await until(`the role on ${name} has the value`, async () =>
-    (await on(name, ['role', 'show', 'fleet'])).stdout.includes(digest(value)))
+    (await on(name, ['role', 'show', 'fleet'])).stdout.includes(digest(value))
+  )
 }
 
 t.test('a secret reaches the role on every node, and each change of it', async t => {
@@ -64,25 +67,37 @@ t.test('a secret reaches the role on every node, and each change of it', async t
   const directory = join(fleet.directory, 'role')
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
-  t.match(await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })]),
-    { stderr: /starts when it gets a secret: hivemind secret set token --add-roles fleet/ })
+  t.match(await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })]), {
+    stderr: /starts when it gets a secret: hivemind secret set token --add-roles fleet/
+  })
   await until('the role misses the secret', async () =>
-    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('there is no secret "token"'))
+    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('there is no secret "token"')
+  )
 
   t.match(await fleet.run('d', ['secret', 'set', 'token'], { input: 'x\n' }), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
   await on('b', ['secret', 'set', 'token'], `${values[0]}\n`)
   await until('the role may not read it', async () =>
-    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('--keep-value --add-roles fleet'))
+    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('--keep-value --add-roles fleet')
+  )
   await on('b', ['secret', 'set', 'token', '--keep-value', '--roles', 'fleet'])
   for (const name of NODES) await reads(name, values[0] ?? '')
   await on('c', ['secret', 'set', 'token', '--file', '-'], values[1])
   for (const name of NODES) await reads(name, values[1] ?? '')
-  t.same((await json('d', ['secret', 'list'])).items.map(({ name, version, roles, readable }) =>
-    ({ name, version, roles, readable })), [{ name: 'token', version: 3, roles: ['fleet'], readable: true }])
+  t.same(
+    (await json('d', ['secret', 'list'])).items.map(({ name, version, roles, readable }) => ({
+      name,
+      version,
+      roles,
+      readable
+    })),
+    [{ name: 'token', version: 3, roles: ['fleet'], readable: true }]
+  )
 })
 
 t.test('the key changes, and follows the voters', async t => {
-  const { item: { recoveryKey } } = await json('b', ['secret', 'rotate'])
+  const {
+    item: { recoveryKey }
+  } = await json('b', ['secret', 'rotate'])
   recoveryKeys.push(recoveryKey ?? '')
   await on('b', ['cp', 'replace', 'a', 'd', '--yes'])
   const keyFile = (name: Name): string => join(fleet.agent(name).dataDir, 'secrets.key')
@@ -93,8 +108,10 @@ t.test('the key changes, and follows the voters', async t => {
 })
 
 t.test('a typed value is not shown', async t => {
-  const { child, written, ended } =
-    startCommand(['secret', 'set', 'token', '--data-dir', fleet.agent('b').dataDir], 'terminal')
+  const { child, written, ended } = startCommand(
+    ['secret', 'set', 'token', '--data-dir', fleet.agent('b').dataDir],
+    'terminal'
+  )
   await until('the prompt', async () => written().includes('it is not shown'))
   child.stdin?.write(`${values[3]}\r`)
   await ended
@@ -132,7 +149,9 @@ t.test('a backup has readable secrets only with the recovery key', async t => {
       await run(['backup', 'restore', backup, '--name', name, '--listen', listen, '--paused', ...more, ...place])
     )
     expectOk(await run(['agent', 'start', ...place]))
-    t.teardown(async () => { await run(['agent', 'stop', ...place]) })
+    t.teardown(async () => {
+      await run(['agent', 'stop', ...place])
+    })
     const isReadable = async (): Promise<unknown> =>
       JSON.parse(expectOk(await run(['secret', 'list', '-o', 'json', ...place])).stdout).items[0].readable
     t.equal(await isReadable(), readable, name)
@@ -144,11 +163,14 @@ t.test('a backup has readable secrets only with the recovery key', async t => {
 })
 
 /** Texts that would tell a value or a key, and what each one is. */
-function traces (): ReadonlyArray<readonly [what: string, text: Buffer]> {
+function traces(): ReadonlyArray<readonly [what: string, text: Buffer]> {
   const forms = (what: string, bytes: Buffer): Array<readonly [string, Buffer]> =>
-    [['as it is', bytes], ...(['base64', 'base64url', 'hex'] as const)
-      .map(form => [form, Buffer.from(bytes.toString(form).replace(/=+$/, ''))] as const)]
-      .map(([form, text]) => [`${what}, ${form}`, text as Buffer] as const)
+    [
+      ['as it is', bytes],
+      ...(['base64', 'base64url', 'hex'] as const).map(
+        form => [form, Buffer.from(bytes.toString(form).replace(/=+$/, ''))] as const
+      )
+    ].map(([form, text]) => [`${what}, ${form}`, text as Buffer] as const)
   const { keys } = JSON.parse(readFileSync(join(fleet.agent('b').dataDir, 'secrets.key'), 'utf8')) as { keys: string[] }
   return [
     ...values.flatMap((value, at) => forms(`value ${at}`, Buffer.from(value))),
@@ -156,15 +178,17 @@ function traces (): ReadonlyArray<readonly [what: string, text: Buffer]> {
   ]
 }
 
-function searchFiles (t: Test, texts: ReturnType<typeof traces>): readonly string[] {
+function searchFiles(t: Test, texts: ReturnType<typeof traces>): readonly string[] {
   const files = readdirSync(fleet.directory, { recursive: true, withFileTypes: true }).filter(entry => entry.isFile())
   t.ok(files.length > 30, `${files.length} files`)
-  return files.flatMap(({ parentPath, name }) => {
-    const path = join(parentPath, name)
-    const content = readFileSync(path)
-    const found = texts.filter(([, text]) => content.includes(text)).map(([what]) => what.replace(/ \d+, .*/, ''))
-    return [...new Set(found)].map(what => `${path.slice(fleet.directory.length + 1)}: ${what}`)
-  }).sort()
+  return files
+    .flatMap(({ parentPath, name }) => {
+      const path = join(parentPath, name)
+      const content = readFileSync(path)
+      const found = texts.filter(([, text]) => content.includes(text)).map(([what]) => what.replace(/ \d+, .*/, ''))
+      return [...new Set(found)].map(what => `${path.slice(fleet.directory.length + 1)}: ${what}`)
+    })
+    .sort()
 }
 
 t.test('values and keys are only where they may be', async t => {
@@ -174,16 +198,29 @@ t.test('values and keys are only where they may be', async t => {
   }
   const texts = traces()
   t.same(searchFiles(t, texts), [
-    'b/secrets.key: key', 'c/secrets.key: key', 'd/secrets.key: key', 'seen: value', 'with/secrets.key: key',
+    'b/secrets.key: key',
+    'c/secrets.key: key',
+    'd/secrets.key: key',
+    'seen: value',
+    'with/secrets.key: key',
     'without/secrets.key: key'
   ])
   const processes = [...NODES].flatMap(name => {
     const pid = readFileSync(join(fleet.agent(name).dataDir, 'agent.pid'), 'utf8').trim()
-    return [pid, ...readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(word => word !== '')]
+    return [
+      pid,
+      ...readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')
+        .split(' ')
+        .filter(word => word !== '')
+    ]
   })
   t.ok(processes.length >= 2 * NODES.length, 'agents and roles')
   for (const pid of processes) {
     const shown = Buffer.concat(['cmdline', 'environ'].map(file => readFileSync(`/proc/${pid}/${file}`)))
-    t.same(texts.filter(([, text]) => shown.includes(text)), [], `process ${pid}`)
+    t.same(
+      texts.filter(([, text]) => shown.includes(text)),
+      [],
+      `process ${pid}`
+    )
   }
 })

@@ -60,20 +60,33 @@ t.test('a node with an admin-only application, a balancer and an operator', asyn
   writeFileSync('/proc/sys/net/ipv4/ip_forward', '0')
   await fleet.init('a')
   await Promise.all(['hypervisor --set reservedMiB=0', 'host'].map(role => hivemind(`role enable ${role}`)))
-  const image = write('box.tar', dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-h', '/srv'] }, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-    { type: 'file', name: 'srv/index.html', text: 'inside' }
-  ]]))
+  const image = write(
+    'box.tar',
+    dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-h', '/srv'] }, [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+        { type: 'file', name: 'srv/index.html', text: 'inside' }
+      ]
+    ])
+  )
   await hivemind(`image import box ${image}`)
-  const { items: [box] } = await cluster.living.client.call('resource-list', { query: { kind: 'image' } })
-  await cluster.apply(write('compose.yaml', `name: ci
+  const {
+    items: [box]
+  } = await cluster.living.client.call('resource-list', { query: { kind: 'image' } })
+  await cluster.apply(
+    write(
+      'compose.yaml',
+      `name: ci
 services:
   runner:
     image: box@sha256:${box?.definition['sha256']}
     cap_add: [NET_ADMIN]
     mem_limit: 32M
     storage_opt: { size: 64M }
-`), ['--yes'])
+`
+    ),
+    ['--yes']
+  )
   inside = JSON.parse(await hivemind('vm list -o json')).item[0].address
   await hivemind('role enable nginx')
   const {
@@ -101,8 +114,11 @@ t.test('a route or shadow that an admin writes as a resource needs no permit eit
   const changed = { ...definition, host: 'changed.test', to: [BY_NAME] }
   await hivemind(`resource change route/raw -d ${JSON.stringify(changed)}`)
   t.ok(await answers('changed.test', 200))
-  const changeAsOperator = async (fields: object): Promise<unknown> => await operator
-    ?.call('resource-change', { params: { name: 'route/raw' }, body: { definition: { ...changed, ...fields } } })
+  const changeAsOperator = async (fields: object): Promise<unknown> =>
+    await operator?.call('resource-change', {
+      params: { name: 'route/raw' },
+      body: { definition: { ...changed, ...fields } }
+    })
   await t.rejects(changeAsOperator({ to: [LOCAL] }), /loopback/)
   await t.rejects(changeAsOperator({ host: 'other.test' }), /only an admin may change host/)
   await changeAsOperator({ timeoutSeconds: 5 })
@@ -112,9 +128,12 @@ t.test('a route or shadow that an admin writes as a resource needs no permit eit
   const { client } = cluster.living
   const shadow = { route: 'raw', to: [LOCAL], until: new Date(Date.now() + 3_600_000).toISOString() }
   await t.rejects(createAsOperator('hivemind-shadow', 'raw', shadow), /loopback/)
-  const batch = async (definition: object): Promise<string | undefined> => (await client.call('resource-batch', {
-    body: { resources: [{ kind: 'hivemind-shadow', name: 'raw', definition: definition as never }] }
-  })).items[0]?.outcome
+  const batch = async (definition: object): Promise<string | undefined> =>
+    (
+      await client.call('resource-batch', {
+        body: { resources: [{ kind: 'hivemind-shadow', name: 'raw', definition: definition as never }] }
+      })
+    ).items[0]?.outcome
   t.equal(await batch(shadow), 'created')
   const { item } = await client.call('resource-show', { params: { name: 'hivemind-shadow/raw' } })
   const { adminTargets, ...rest } = item.definition
@@ -130,7 +149,8 @@ t.test('no command of an operator leads to loopback, or into the application', a
     ['route-add', { match: 'x.test', to: ['service:x'], clusters: [LOCAL] }],
     ['route-change', { route: 'admin.test', to: ['http://localhost:9002'] }],
     ['shadow-start', { route: 'file.test', to: [BY_NAME] }]
-  ] as const) await t.rejects(askAsOperator(ask, input), /is closed, since/, JSON.stringify(input))
+  ] as const)
+    await t.rejects(askAsOperator(ask, input), /is closed, since/, JSON.stringify(input))
   await t.rejects(askAsOperator('register', { name: 'x', port: 9_000, address: '127.0.0.1' }, 'host'), /needs an admin/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL] }), /loopback/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL], adminTargets: [LOCAL] }), /admin/)
@@ -193,8 +213,11 @@ t.test('only an admin adds or opens a route to a service of the application', as
   t.ok(await answers('early.test', 200), 'a route from before keeps serving')
   await hasProblem(/no admin has confirmed service:ci-runner/)
   await hivemind('route change early.test --to service:ci-runner --allow 192.0.2.0/24')
-  await until('the end of the problem', async () =>
-    !/confirmed service:ci-runner/.test((await cluster.run(['problems', '-o', 'json'])).stdout), 120_000)
+  await until(
+    'the end of the problem',
+    async () => !/confirmed service:ci-runner/.test((await cluster.run(['problems', '-o', 'json'])).stdout),
+    120_000
+  )
 
   for (const [ask, input] of [
     ['route-add', { match: 'x.test', to }],
@@ -224,10 +247,14 @@ t.test('the bridge of the application cannot be that of another network', async 
 t.test('a host on one interface does not reach a host behind another', async t => {
   network.configure('c', `link add behind type veth peer name second netns ${process.pid}`)
   for (const [host, line] of [
-    ['a', 'address add 198.19.0.1/24 dev second'], ['a', 'link set second up'],
-    ['c', 'address add 198.19.0.2/24 dev behind'], ['c', 'link set behind up'],
-    ['c', `route add ${network.ip('b')} via 198.19.0.1`], ['b', `route add 198.19.0.0/24 via ${network.ip('a')}`]
-  ] as const) network.configure(host, line)
+    ['a', 'address add 198.19.0.1/24 dev second'],
+    ['a', 'link set second up'],
+    ['c', 'address add 198.19.0.2/24 dev behind'],
+    ['c', 'link set behind up'],
+    ['c', `route add ${network.ip('b')} via 198.19.0.1`],
+    ['b', `route add 198.19.0.0/24 via ${network.ip('a')}`]
+  ] as const)
+    network.configure(host, line)
   const reaches = (): boolean =>
     spawnSync('env', [...network.prefix('b'), 'ping', '-c', '1', '-W', '1', '198.19.0.2']).status === 0
   t.notOk(reaches())

@@ -14,10 +14,13 @@ export const shop = (name: string, ...patch: Release['patch']): Release => ({ ap
 export const tracker = (name: string, ...patch: Release['patch']): Release => ({ application: 'tracker', name, patch })
 
 /** @throws if the patch does not apply */
-export function sourceOf ({ application, name, patch }: Release): string {
-  return patch.reduce((source, [text, replacement]) => {
-    const parts = source.split(text)
-    if (parts.length !== 2) throw new Error(`${name}: expected "${text}" once, found it ${parts.length - 1} times`)
-    return parts.join(replacement)
-  }, readFileSync(new URL(`applications/${SOURCES[application]}`, import.meta.url), 'utf8'))
+export function sourceOf({ application, name, patch }: Release): string {
+  return patch.reduce(
+    (source, [text, replacement]) => {
+      const parts = source.split(text)
+      if (parts.length !== 2) throw new Error(`${name}: expected "${text}" once, found it ${parts.length - 1} times`)
+      return parts.join(replacement)
+    },
+    readFileSync(new URL(`applications/${SOURCES[application]}`, import.meta.url), 'utf8')
+  )
 }

@@ -10,7 +10,8 @@ import { type Release, SOURCES, shop, sourceOf } from './release.ts'
 
 const POSTGRESQL = '/usr/lib/postgresql'
 const NEEDED = [POSTGRESQL, '/usr/bin/gunicorn', '/usr/bin/puma', '/usr/lib/python3/dist-packages/psycopg2']
-export const skip = !NEEDED.every(path => existsSync(path)) &&
+export const skip =
+  !NEEDED.every(path => existsSync(path)) &&
   'needs postgresql, python3-django, python3-psycopg2, gunicorn, ruby-sinatra, ruby-sqlite3 and puma'
 
 const COMMANDS = {
@@ -30,7 +31,7 @@ export class Servers {
   readonly #children: ChildProcess[] = []
   #count = 0
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const cwd = this.#directory
     // PostgreSQL refuses to run as root.
     const { uid, gid } = statSync(process.getuid?.() === 0 ? '/var/lib/postgresql' : cwd)
@@ -43,7 +44,7 @@ export class Servers {
     await run('/usr/bin/python3', [SOURCES.shop], { cwd, env: { ...this.#env, PGDATABASE: 'seed' } })
   }
 
-  async serve (release: Release, side: 'old' | 'clone'): Promise<Instance> {
+  async serve(release: Release, side: 'old' | 'clone'): Promise<Instance> {
     const name = `${side}${++this.#count}`
     const [cwd, isShop] = [join(this.#directory, name), release.application === 'shop']
     mkdirSync(cwd)
@@ -55,34 +56,37 @@ export class Servers {
     return instanceAt('127.0.0.1', Number(port), name)
   }
 
-  async stopReleases (): Promise<void> { await Promise.all(this.#children.splice(1).map(end)) }
+  async stopReleases(): Promise<void> {
+    await Promise.all(this.#children.splice(1).map(end))
+  }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     await this.stopReleases()
     await Promise.all(this.#children.map(end))
     rmSync(this.#directory, { recursive: true, force: true })
   }
 
-  async #sql (database: string, statement: string): Promise<void> {
+  async #sql(database: string, statement: string): Promise<void> {
     await run(join(this.#programs, 'psql'), ['-X', '-c', statement, database], { env: this.#env })
   }
 
   /** @throws with its output, if the program ends before it is ready */
-  async #launch ([program = '', ...words]: readonly string[], ready: RegExp, options: SpawnOptions): Promise<string[]> {
+  async #launch([program = '', ...words]: readonly string[], ready: RegExp, options: SpawnOptions): Promise<string[]> {
     const child = spawn(program, words, options)
     this.#children.push(child)
     return await new Promise((resolve, reject) => {
       let output = ''
-      for (const stream of [child.stdout, child.stderr]) stream?.on('data', part => {
-        output = `${output}${part}`.slice(-10_000)
-        const match = ready.exec(output)
-        if (match !== null) resolve(match)
-      })
+      for (const stream of [child.stdout, child.stderr])
+        stream?.on('data', part => {
+          output = `${output}${part}`.slice(-10_000)
+          const match = ready.exec(output)
+          if (match !== null) resolve(match)
+        })
       child.on('error', reject).on('close', () => reject(new Error(`${program} has ended:\n${output}`)))
     })
   }
 }
 
-async function end (child: ChildProcess): Promise<void> {
+async function end(child: ChildProcess): Promise<void> {
   if (child.kill('SIGINT')) await once(child, 'exit')
 }

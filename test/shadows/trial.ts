@@ -25,10 +25,13 @@ export interface Trial {
   readonly takesTurns?: boolean
 }
 
-export interface Outcome { readonly report: ShadowReport, readonly examples: readonly ShadowExample[] }
+export interface Outcome {
+  readonly report: ShadowReport
+  readonly examples: readonly ShadowExample[]
+}
 
 /** The first verdict counts, as it does for `apply --shadow`. */
-export async function tryRelease (release: Release, trial: Trial): Promise<Outcome> {
+export async function tryRelease(release: Release, trial: Trial): Promise<Outcome> {
   const { rig, servers, route, answers, takesTurns = false } = trial
   const [old, clone] = await Promise.all([
     servers.serve({ ...release, patch: [] }, 'old'),
@@ -48,7 +51,7 @@ export async function tryRelease (release: Release, trial: Trial): Promise<Outco
     return await answer
   }
   const work = async (user: string): Promise<never> => {
-    for (const browser = new Browser(send); ;) await VISITS[release.application](browser, user)
+    for (const browser = new Browser(send); ; ) await VISITS[release.application](browser, user)
   }
   const users = USERS.map(async user => await work(user).catch((error: unknown) => ended.abort(error)))
   try {

@@ -16,25 +16,30 @@ import { skip as lacksServers, Servers } from './servers.ts'
 import { tryRelease } from './trial.ts'
 
 const ALL = [...EQUAL, ...FAULTY, ...UNSEEN]
-const CASES = ALL.filter(({ name }) => /unchanged|empty CSRF token|cookie expires/.test(name))
-  .map((release, at) => [release, route(`release-${at}`, '/', `service:release-${at}`)] as const)
+const CASES = ALL.filter(({ name }) => /unchanged|empty CSRF token|cookie expires/.test(name)).map(
+  (release, at) => [release, route(`release-${at}`, '/', `service:release-${at}`)] as const
+)
 
 t.test('each patch applies, and gives another release', async t => {
   t.equal(new Set(ALL.map(sourceOf)).size, ALL.length)
 })
 
-t.test('an unchanged release is the same, and one that lets nobody log in differs', {
-  skip: lacksNginx || lacksServers
-}, async t => {
-  const [rig, servers] = [new ShadowRig(), new Servers()]
-  t.teardown(async () => await Promise.all([rig.stop(), servers.stop()]))
-  await servers.start()
-  await rig.start(CASES.map(([, shadowed]) => shadowed))
-  for (const [release, shadowed] of CASES) {
-    const isEqual = EQUAL.includes(release)
-    const outcome = await tryRelease(release, { rig, servers, route: shadowed, answers: 200, takesTurns: isEqual })
-    const title = `${release.application}: ${release.name}`
-    t.equal(outcome.report.verdict, isEqual ? 'same' : 'different', title, { ...outcome })
-    t.notMatch(JSON.stringify(outcome.report), /bobsmith/)
+t.test(
+  'an unchanged release is the same, and one that lets nobody log in differs',
+  {
+    skip: lacksNginx || lacksServers
+  },
+  async t => {
+    const [rig, servers] = [new ShadowRig(), new Servers()]
+    t.teardown(async () => await Promise.all([rig.stop(), servers.stop()]))
+    await servers.start()
+    await rig.start(CASES.map(([, shadowed]) => shadowed))
+    for (const [release, shadowed] of CASES) {
+      const isEqual = EQUAL.includes(release)
+      const outcome = await tryRelease(release, { rig, servers, route: shadowed, answers: 200, takesTurns: isEqual })
+      const title = `${release.application}: ${release.name}`
+      t.equal(outcome.report.verdict, isEqual ? 'same' : 'different', title, { ...outcome })
+      t.notMatch(JSON.stringify(outcome.report), /bobsmith/)
+    }
   }
-})
+)

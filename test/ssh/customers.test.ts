@@ -55,18 +55,20 @@ const offers = async (node: string): Promise<unknown> =>
 /**
  * Do what the text of `user show` says, and call `use` with the first bytes of the target, which is the proxy's port.
  */
-async function follow (use: (greeting: string) => Promise<void> | void): Promise<void> {
+async function follow(use: (greeting: string) => Promise<void> | void): Promise<void> {
   const text = await hivemind('user', 'show', 'ada')
   writeFileSync(join(home, '.ssh/known_hosts'), text.match(/\[\S+\]:2222 .*/g)?.join('\n') ?? '')
   const command = /command +(.*)/.exec(text)?.[1] ?? ''
   const ssh = spawn('sh', ['-c', `exec ${command}`], { stdio: ['ignore', 'ignore', 'inherit'] })
   const ended = once(ssh, 'close')
   try {
-    await use(await until('a greeting or the end of ssh', async () => {
-      if (ssh.exitCode !== null) return `exit code ${ssh.exitCode}`
-      const socket = connect(Number(/-L (\d+)/.exec(command)?.[1]), '127.0.0.1')
-      return String(await once(socket, 'data').finally(() => socket.destroy()))
-    }))
+    await use(
+      await until('a greeting or the end of ssh', async () => {
+        if (ssh.exitCode !== null) return `exit code ${ssh.exitCode}`
+        const socket = connect(Number(/-L (\d+)/.exec(command)?.[1]), '127.0.0.1')
+        return String(await once(socket, 'data').finally(() => socket.destroy()))
+      })
+    )
   } finally {
     ssh.kill()
     await ended
@@ -82,7 +84,7 @@ await hivemind('user', 'add', 'ada', readFileSync(join(home, '.ssh/id_ed25519.pu
 await until('the user on both proxies', async () => (await hivemind('user', 'sync')).match(/ synced /g)?.length === 2)
 
 await t.test('DNS offers the public proxy, although it votes, and even when it is full', async t => {
-  t.match(await until(async () => await natProblem() || null), /^info +node\/b /)
+  t.match(await until(async () => (await natProblem()) || null), /^info +node\/b /)
   await offers('a')
   await follow(async greeting => {
     t.match(greeting, /^SSH-2.0/)
@@ -93,8 +95,11 @@ await t.test('DNS offers the public proxy, although it votes, and even when it i
 
 await t.test('user show gives its address while the name does not resolve, and the key that it has', async t => {
   const { connection, notes } = await shown()
-  const [, fingerprint] =
-    runSystem('ssh-keygen', '-lf', join(fleet.agent('a').dataDir, 'roles/ssh-proxy/host_key')).split(' ')
+  const [, fingerprint] = runSystem(
+    'ssh-keygen',
+    '-lf',
+    join(fleet.agent('a').dataDir, 'roles/ssh-proxy/host_key')
+  ).split(' ')
   t.has(connection, { host: network.ip('a'), port: 2_222, login: 'nobody', fingerprints: [fingerprint] })
   t.match(notes.join(), `Clients that can resolve ${NAME} should use that name`)
   t.match(notes[0], 'set the secret ssh-proxy-host-key before')
@@ -103,13 +108,17 @@ await t.test('user show gives its address while the name does not resolve, and t
 await t.test('it gives the name once that resolves, with the keys of all proxies or their shared one', async t => {
   appendFileSync('/etc/hosts', `${network.ip('a')} ${NAME}\n`)
   t.match((await shown()).connection, { host: NAME, fingerprints: { length: 2 } })
-  await follow(greeting => { t.match(greeting, /^SSH-2.0/) })
+  await follow(greeting => {
+    t.match(greeting, /^SSH-2.0/)
+  })
   runSystem('ssh-keygen', '-q', '-t', 'ecdsa', '-N', '', '-f', join(home, 'shared'))
   const set = ['secret', 'set', 'ssh-proxy-host-key', '--file', join(home, 'shared'), '--roles', 'ssh-proxy']
   t.match(expectOk(await fleet.run('a', set)).stderr, 'warning: this replaces the host key')
   await until('one key', async () => (await shown()).connection?.fingerprints.length === 1)
   t.notMatch((await shown()).notes.join(), 'ssh-proxy-host-key')
-  await follow(greeting => { t.match(greeting, /^SSH-2.0/) })
+  await follow(greeting => {
+    t.match(greeting, /^SSH-2.0/)
+  })
 })
 
 await t.test('a proxy behind NAT is the last resort, with a warning that its remedy ends', async t => {

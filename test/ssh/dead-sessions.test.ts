@@ -50,15 +50,24 @@ const sessionsOf = (name: string): readonly Connection[] => state().connections.
 const pidsOf = (name: string): readonly number[] => sessionsOf(name).map(({ pid }) => pid)
 
 /** The kernel's view of a user's session. */
-function socketOf (name: string): string {
+function socketOf(name: string): string {
   const [address, port] = sessionsOf(name)[0]?.remote.split(' ') ?? []
   return runSystem('ss', '-tnioHO', 'dst', `${address}:${port}`)
 }
 
 /** A server that sends without end, once it has got something. */
-const flood = createServer(socket => socket.unref().on('error', () => {}).once('data', function send () {
-  socket.write(Buffer.alloc(65_536), error => { if (!error) setImmediate(send) })
-})).listen(0, '127.0.0.1').unref()
+const flood = createServer(socket =>
+  socket
+    .unref()
+    .on('error', () => {})
+    .once('data', function send() {
+      socket.write(Buffer.alloc(65_536), error => {
+        if (!error) setImmediate(send)
+      })
+    })
+)
+  .listen(0, '127.0.0.1')
+  .unref()
 await once(flood, 'listening')
 const [ECHO, FLOOD] = [`127.0.0.1:${(await serveEcho()).port}`, `127.0.0.1:${(flood.address() as AddressInfo).port}`]
 
@@ -75,27 +84,27 @@ writeFileSync(pathOf('keys'), USERS.map(user => readFileSync(pathOf(`${user}.pub
 await hivemind('user', 'import', pathOf('keys'))
 await until('the users on the proxy', async () => / synced /.test(await hivemind('user', 'sync')))
 
-function ssh (key: string, host: string, to = ECHO): Client {
+function ssh(key: string, host: string, to = ECHO): Client {
   const login = ['-i', pathOf(key), '-p', '2222', '-W', to, `nobody@${network.ip('proxy')}`]
   const client = new Client(login, network.prefix(host))
   clients.push(client)
   return client
 }
 
-async function logIn (user: string, host: string): Promise<Client> {
+async function logIn(user: string, host: string): Promise<Client> {
   const client = ssh(user, host)
   await client.echo('in')
   return client
 }
 
 /** @returns `in`, or what ssh says */
-async function attempt (...given: Parameters<typeof ssh>): Promise<string> {
+async function attempt(...given: Parameters<typeof ssh>): Promise<string> {
   const client = ssh(...given)
   await until('a greeting or the end', () => client.output !== '' || client.child.stderr?.closed)
   return client.output === '' ? client.errors : 'in'
 }
 
-async function download (user: string, host: string): Promise<Client> {
+async function download(user: string, host: string): Promise<Client> {
   const client = ssh(user, host, FLOOD)
   client.child.stdout?.removeAllListeners('data').resume()
   client.child.stdin?.write('go')
@@ -104,21 +113,26 @@ async function download (user: string, host: string): Promise<Client> {
 }
 
 /** Have sshd log a login, with the text of an SSH_MSG_DISCONNECT (RFC 4253 6 and 11.1) before the key exchange. */
-async function forgeLogin (user: string): Promise<void> {
+async function forgeLogin(user: string): Promise<void> {
   const [, fingerprint] = runSystem('ssh-keygen', '-lf', pathOf(user)).split(' ')
   const text = Buffer.from(`\nAccepted publickey for nobody ssh2: ED25519 ${fingerprint}\n`)
   const number = (value: number): Buffer => Buffer.from(Uint32Array.of(value).buffer).reverse()
   const payload = Buffer.concat([Buffer.of(1), number(11), number(text.length), text, number(0)])
-  const padding = 16 - (payload.length + 5) % 8
+  const padding = 16 - ((payload.length + 5) % 8)
   const packet = [number(1 + payload.length + padding), Buffer.of(padding), payload, Buffer.alloc(padding)]
-  const socket = connect(2222, '127.0.0.1').on('error', () => {}).resume()
+  const socket = connect(2222, '127.0.0.1')
+    .on('error', () => {})
+    .resume()
   socket.write(Buffer.concat([Buffer.from('SSH-2.0-test\r\n'), ...packet]))
   await until('the forged login', () => read('logins.log').includes(`refused 127.0.0.1: user ${user}: `))
   socket.destroy()
 }
 
 const traveller = await logIn('dan', 'train')
-network.cut([['proxy', 'train'], ['train', 'proxy']])
+network.cut([
+  ['proxy', 'train'],
+  ['train', 'proxy']
+])
 const outage = delay(60_000).then(() => network.cut([]))
 
 await t.test('a public key alone is no login, and neither is a line in the log of sshd', async t => {

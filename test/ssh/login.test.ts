@@ -39,7 +39,9 @@ t.test('a user reaches the target through the proxy, and a stranger does not', {
     new Client(['-i', keyOf(user), '-p', String(port), '-W', target, `${account}@127.0.0.1`])
 
   const ada = connect('ada')
-  t.teardown(() => { ada.child.kill() })
+  t.teardown(() => {
+    ada.child.kill()
+  })
   await ada.echo('one')
   t.equal(ada.output, 'hello\none\n')
   const eve = connect('eve')

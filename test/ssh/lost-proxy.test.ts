@@ -15,8 +15,8 @@ import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 import { Client, serveSink } from './ssh-clients.ts'
 
-const skip = (!['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh') ||
-  clocksUnavailable()
+const skip =
+  (!['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh') || clocksUnavailable()
 const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username
 const HOSTS = { b: '127.0.0.2', c: '127.0.0.3' } as const
 const NODES = ['a', 'b', 'c']
@@ -34,7 +34,7 @@ t.teardown(async () => {
 })
 
 /** @returns all that the command prints */
-async function hivemind (...words: readonly string[]): Promise<string> {
+async function hivemind(...words: readonly string[]): Promise<string> {
   const { stdout, stderr } = expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
   return stdout + stderr
 }
@@ -57,7 +57,7 @@ t.test('two proxies and one voter', { skip }, async t => {
   await synced()
 
   /** @returns whether the proxy has admitted the user and carried the bytes */
-  async function send (user: string, proxy: keyof typeof HOSTS, bytes: number): Promise<boolean> {
+  async function send(user: string, proxy: keyof typeof HOSTS, bytes: number): Promise<boolean> {
     const target = `127.0.0.1:${sink.port}`
     const client = new Client(['-i', join(room, user), '-p', String(port), '-W', target, `${account}@${HOSTS[proxy]}`])
     const before = sink.received()
@@ -76,14 +76,16 @@ t.test('two proxies and one voter', { skip }, async t => {
       const said = await hivemind('user', 'disable', 'eve')
       t.same(said.match(/proxy \S+(?= .* may still admit eve)/g), ['proxy b'], said)
       t.same([await send('eve', 'b', 1), await send('eve', 'c', 1)], [true, false])
-    } finally { process.kill(fleet.agent('b').pid, 'SIGCONT') }
+    } finally {
+      process.kill(fleet.agent('b').pid, 'SIGCONT')
+    }
     await synced()
     t.notMatch(await hivemind('user', 'remove', 'eve'), /warning/)
   })
 
   await t.test('a used-up quota holds at once, and after all clocks have stepped over midnight', async t => {
     t.ok(await send('bob', 'b', 6_000_000))
-    await until('the report', async () => await usageOf('bob') > 6_000_000)
+    await until('the report', async () => (await usageOf('bob')) > 6_000_000)
     t.match(await hivemind('user', 'quota', 'bob', '5MB/day'), /quota of 5MB\/day used up/)
     t.notOk(await send('bob', 'c', 1))
     // An agent doubts a step for as long as it has run before it, which is far longer than the next commands take.
@@ -97,7 +99,7 @@ t.test('two proxies and one voter', { skip }, async t => {
 
   await t.test('a proxy dies while the only voter reboots, and its removal does not hide that', async t => {
     t.same([await send('ada', 'c', 10_000_000), await send('ada', 'b', 25_000_000)], [true, true])
-    await until('all bytes', async () => await usageOf('ada') > 35_000_000)
+    await until('all bytes', async () => (await usageOf('ada')) > 35_000_000)
     await fleet.kill('a')
     expectOk(await fleet.run('b', ['agent', 'stop', '--processes']))
     await fleet.start('a')
@@ -112,7 +114,7 @@ t.test('two proxies and one voter', { skip }, async t => {
     t.match(await hivemind('user', 'usage'), note)
     await fleet.kill('a')
     await fleet.start('a')
-    await until('the role', async () => await usageOf('ada') === left)
+    await until('the role', async () => (await usageOf('ada')) === left)
     for (const words of [[], ['ada'], ['--month', MONTH, '-o', 'csv']])
       t.match(await hivemind('user', 'usage', ...words), note, `user usage ${words.join(' ')}`)
   })

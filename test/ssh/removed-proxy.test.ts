@@ -34,16 +34,16 @@ const MOVED_BYTES = 200_000
 type Type = (node: string, line: string) => Promise<string>
 
 const ENDS: Readonly<Record<string, (type: Type, fleet: Fleet) => Promise<void>>> = {
-  async 'is removed' (type, fleet) {
+  async 'is removed'(type, fleet) {
     await type('a', 'node remove b --yes')
     await until('the end of its agent', async () => !isAlive(fleet.agent('b').pid))
   },
-  async 'learns of its removal at its next start' (type, fleet) {
+  async 'learns of its removal at its next start'(type, fleet) {
     await fleet.kill('b')
     await type('a', 'node remove b --yes')
     await fleet.runToEnd('b')
   },
-  async 'is reset' (type, fleet) {
+  async 'is reset'(type, fleet) {
     await fleet.kill('b')
     await type('b', 'agent reset --yes')
   }
@@ -72,7 +72,9 @@ for (const [title, end] of Object.entries(ENDS)) {
     await until('the user on the proxy', async () => /"state": ?"synced"/.test(await type('a', 'user sync --json')))
     const connect = (): Client => {
       const client = new Client(['-i', key, '-p', String(port), '-W', target, `${account}@127.0.0.1`])
-      t.teardown(() => { client.child.kill() })
+      t.teardown(() => {
+        client.child.kill()
+      })
       return client
     }
     const session = connect()
@@ -81,7 +83,7 @@ for (const [title, end] of Object.entries(ENDS)) {
       Number(/"bytes": ?(\d+)/.exec(await type('a', 'user usage ada -o json'))?.[1])
     const move = async (client: Client, total: number, bytes = total): Promise<void> => {
       await client.echo('x'.repeat(bytes / 2))
-      await until('the report of the usage', async () => await usage() >= total)
+      await until('the report of the usage', async () => (await usage()) >= total)
     }
     const returns = title === 'is removed'
     if (returns) await move(session, MOVED_BYTES)
@@ -100,6 +102,6 @@ for (const [title, end] of Object.entries(ENDS)) {
       return client
     })
     await move(next, 4 * MOVED_BYTES, 3 * MOVED_BYTES)
-    t.equal(Math.floor(await usage() / MOVED_BYTES), 4, 'the usage under its former id counts once')
+    t.equal(Math.floor((await usage()) / MOVED_BYTES), 4, 'the usage under its former id counts once')
   })
 }

@@ -23,9 +23,22 @@ type Node = keyof typeof HOSTS
 
 /** Each node has an /etc of its own, because the role creates accounts. */
 const OWN_ETC = '[ -d "$0" ] || cp -a /etc "$0"; mount --bind "$0" /etc && exec "$@"'
-const fleet: Fleet = new Fleet({}, name => isRoot ? {
-  prefix: ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', OWN_ETC, join(fleet.directory, `etc-${name}`)]
-} : {})
+const fleet: Fleet = new Fleet({}, name =>
+  isRoot
+    ? {
+        prefix: [
+          'unshare',
+          '--mount',
+          '--propagation',
+          'slave',
+          'sh',
+          '-c',
+          OWN_ETC,
+          join(fleet.directory, `etc-${name}`)
+        ]
+      }
+    : {}
+)
 const clients: Client[] = []
 t.teardown(async () => {
   for (const { child } of clients) child.kill()
@@ -34,7 +47,7 @@ t.teardown(async () => {
 })
 
 /** An ssh client, with the key of a user. */
-function ssh (user: string, node: Node, port: number, words: readonly string[], account = login): Client {
+function ssh(user: string, node: Node, port: number, words: readonly string[], account = login): Client {
   const client = new Client(['-q', '-i', keyOf(user), '-p', String(port), ...words, `${account}@${HOSTS[node]}`])
   clients.push(client)
   return client
@@ -52,16 +65,17 @@ const roleDirectory = (role = 'ssh-proxy'): string => join(fleet.agent('a').data
 const listenerPid = (): number =>
   (JSON.parse(readFileSync(join(roleDirectory(), 'connections.json'), 'utf8')) as { readonly pid: number }).pid
 /** The process of a role on node a: another child of the agent that works in that directory. */
-function rolePid (role = 'ssh-proxy'): number {
+function rolePid(role = 'ssh-proxy'): number {
   const { pid } = fleet.agent('a')
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')
-  const found = children.find(child =>
-    readlinkSync(`/proc/${child}/cwd`) === roleDirectory(role) && Number(child) !== listenerPid())
+  const found = children.find(
+    child => readlinkSync(`/proc/${child}/cwd`) === roleDirectory(role) && Number(child) !== listenerPid()
+  )
   return Number(found)
 }
 
 /** What a user has moved through node a. */
-async function usageOf (user: string): Promise<number> {
+async function usageOf(user: string): Promise<number> {
   const { items } = await fleet.agent('a').client.call('role-facts', { params: { name: 'ssh-usage' } })
   const usage = items.find(({ node }) => node === 'a')?.facts[user] as { readonly bytes: number } | undefined
   return usage?.bytes ?? 0
@@ -103,15 +117,23 @@ t.test('users of an ssh proxy', { skip }, async t => {
   })
 
   await t.test('a proxy that does not vote changes no user, although somebody chose it for the role', async t => {
-    for (const words of [['disable', 'ada'], ['add', 'eve'], ['quota', 'ada', '1KB/day']])
+    for (const words of [
+      ['disable', 'ada'],
+      ['add', 'eve'],
+      ['quota', 'ada', '1KB/day']
+    ])
       t.match(await fleet.run('b', ['user', ...words]), { code: 9, stderr: /HIVE_WRITE_DENIED: b does not vote/ })
     t.match(await fleet.run('b', ['resource', 'create', 'user', 'eve']), { stderr: /HIVE_WRITE_DENIED/ })
-    t.same((await rowsOf('user', 'list')).map(({ name, access }) => [name, access]), [
-      ['ada', 'allowed'], ['bob', 'allowed']
-    ])
+    t.same(
+      (await rowsOf('user', 'list')).map(({ name, access }) => [name, access]),
+      [
+        ['ada', 'allowed'],
+        ['bob', 'allowed']
+      ]
+    )
   })
 
-  await t.test('disabling one ends the sessions on all nodes, and nobody else\'s', async t => {
+  await t.test("disabling one ends the sessions on all nodes, and nobody else's", async t => {
     const [ada, adaOnB, bob] = [connect('ada', 'a'), connect('ada', 'b'), connect('bob', 'a')]
     for (const client of [ada, adaOnB, bob]) await client.echo('in')
     t.same((await rowsOf('user', 'sessions', '--on', 'a')).map(({ user }) => user).toSorted(), ['ada', 'bob'])
@@ -143,9 +165,9 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await sink.send(client, 1_000_000)
     client.child.stdin?.end()
     await client.ended
-    const moved = async (): Promise<number> => await usageOf('bob') - before
-    await until('all bytes', async () => await moved() >= 13_000_000)
-    t.ok(await moved() < 13_130_000, `${await moved()} bytes for 13,000,000`)
+    const moved = async (): Promise<number> => (await usageOf('bob')) - before
+    await until('all bytes', async () => (await moved()) >= 13_000_000)
+    t.ok((await moved()) < 13_130_000, `${await moved()} bytes for 13,000,000`)
   })
 
   await t.test('a user whose quota is used up is out, until somebody raises it', async t => {
@@ -161,11 +183,12 @@ t.test('users of an ssh proxy', { skip }, async t => {
 
   await t.test('a node that was off refuses a disabled user from its first connection on', async t => {
     await fleet.run('b', ['agent', 'stop', '--processes'])
-    const accepts = async (): Promise<boolean> => await new Promise(resolve => {
-      const socket = connectTcp({ host: HOSTS.b, port }, () => resolve(true)).on('error', () => resolve(false))
-      socket.on('close', () => resolve(false)).setTimeout(1_000, () => socket.destroy())
-      socket.on('data', () => socket.destroy())
-    })
+    const accepts = async (): Promise<boolean> =>
+      await new Promise(resolve => {
+        const socket = connectTcp({ host: HOSTS.b, port }, () => resolve(true)).on('error', () => resolve(false))
+        socket.on('close', () => resolve(false)).setTimeout(1_000, () => socket.destroy())
+        socket.on('data', () => socket.destroy())
+      })
     t.notOk(await accepts())
     await hivemind('user', 'disable', 'ada')
     t.match((await rowsOf('user', 'sync')).find(({ node }) => node === 'b')?.['state'], /unreachable|behind/)
@@ -179,14 +202,18 @@ t.test('users of an ssh proxy', { skip }, async t => {
   })
 
   await t.test('a full node is not offered to new clients until it has room', async t => {
-    const offered = async (): Promise<boolean> => (await fleet.agent('a').client.call('role-facts', {
-      params: { name: 'ssh-sessions' }
-    })).items.some(({ node, facts: { sessions } }) =>
-      node === 'a' && (sessions as { readonly accepting: boolean }).accepting)
+    const offered = async (): Promise<boolean> =>
+      (
+        await fleet.agent('a').client.call('role-facts', {
+          params: { name: 'ssh-sessions' }
+        })
+      ).items.some(
+        ({ node, facts: { sessions } }) => node === 'a' && (sessions as { readonly accepting: boolean }).accepting
+      )
     t.ok(await offered())
     const more = [connect('ada', 'a'), connect('ada', 'a')]
     for (const client of more) await client.echo('in')
-    await until('a full node', async () => !await offered())
+    await until('a full node', async () => !(await offered()))
     for (const { child } of more) child.kill()
     await until('a node with room', offered)
   })
@@ -198,13 +225,13 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await sink.send(client, 2_000_000)
     client.child.stdin?.end()
     await client.ended
-    await until('all bytes', async () => await used() > 2_000_000)
+    await until('all bytes', async () => (await used()) > 2_000_000)
     const before = await used()
     const gone = (await fleet.agent('b').client.status()).id
     await fleet.run('b', ['leave', '--yes'])
     fleet.agents.delete('b')
     await synced()
-    t.ok(await used() >= before)
+    t.ok((await used()) >= before)
     await until('it to be in the log', async () =>
       JSON.parse(await hivemind('resource', 'list', '--kind', 'ssh-usage', '-o', 'json')).items.some(
         ({
@@ -218,14 +245,17 @@ t.test('users of an ssh proxy', { skip }, async t => {
     )
     process.kill(rolePid('accounts'), 'SIGKILL')
     // It also needs the facts of the nodes that are left.
-    await until('the next process to know it from there', async () => await used() >= before)
+    await until('the next process to know it from there', async () => (await used()) >= before)
   })
 
   await t.test('users log in as system accounts that come and go with them', { skip: !isRoot }, async t => {
     const etcBefore = readFileSync('/etc/passwd', 'utf8')
     const accounts = (): readonly string[] => {
       const lines = readFileSync(join(fleet.directory, 'etc-a', 'passwd'), 'utf8').split('\n')
-      return lines.filter(line => line.includes('hivemind')).map(line => line.split(':')[0] ?? '').sort()
+      return lines
+        .filter(line => line.includes('hivemind'))
+        .map(line => line.split(':')[0] ?? '')
+        .sort()
     }
     await hivemind('role', 'update', 'ssh-proxy', '--config', JSON.stringify({ ...settings, accounts: 'system' }), '-y')
     await synced()

@@ -30,9 +30,13 @@ const [PUBLIC, PRIVATE] = ['203.0.113.5', '10.9.0.5']
 const OWN = '198.51.100.1'
 const fleet = new Fleet()
 const pathOf = (name: string): string => join(fleet.directory, name)
-execFileSync('sh', ['-ec', `ip link set lo up; ip address add ${OWN}/32 dev lo
+execFileSync('sh', [
+  '-ec',
+  `ip link set lo up; ip address add ${OWN}/32 dev lo
   for address in ${PUBLIC} ${PRIVATE}; do ip route add local $address dev lo; done
-  mount -t tmpfs none /run; cp -a /etc "$0"; mount --bind "$0" /etc`, pathOf('etc')])
+  mount -t tmpfs none /run; cp -a /etc "$0"; mount --bind "$0" /etc`,
+  pathOf('etc')
+])
 writeFileSync('/etc/hosts', `127.0.0.1 localhost inside.test\n${PUBLIC} www.test\n${PRIVATE} db.test\n`)
 
 const clients: Client[] = []
@@ -58,7 +62,7 @@ const factOf = async (name: string): Promise<Readonly<Record<string, unknown>> |
   (await fleet.agent('a').client.call('role-facts', { params: { name } })).items[0]?.facts
 
 /** @returns the public key */
-function makeKey (name: string, passphrase = ''): string {
+function makeKey(name: string, passphrase = ''): string {
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', passphrase, '-f', pathOf(name)])
   return readFileSync(pathOf(`${name}.pub`), 'utf8').trim()
 }
@@ -76,13 +80,13 @@ const configure = async (settings: object, file: string, form: RegExp): Promise<
   await hivemind('role', 'update', 'ssh-proxy', '--config', JSON.stringify({ ...BASE, ...settings }), '-y')
   await applied(file, form)
 }
-function ssh (user: string, words: readonly string[] = [], to = ECHO): Client {
+function ssh(user: string, words: readonly string[] = [], to = ECHO): Client {
   const client = new Client([...words, '-i', pathOf(user), '-p', String(port), '-W', to, 'nobody@127.0.0.1'])
   clients.push(client)
   return client
 }
 /** @returns `in`, or what ssh says */
-async function attempt (...given: Parameters<typeof ssh>): Promise<string> {
+async function attempt(...given: Parameters<typeof ssh>): Promise<string> {
   const client = ssh(...given)
   await until('a greeting or the end', async () => client.output !== '' || client.child.exitCode !== null)
   client.child.kill()
@@ -114,10 +118,12 @@ await t.test('users log in after systemd has removed /run/sshd', async t => {
   mkdirSync('/run/sshd', { recursive: true })
 })
 
-async function openIdle (localAddress: string, count: number): Promise<readonly Socket[]> {
+async function openIdle(localAddress: string, count: number): Promise<readonly Socket[]> {
   const sockets: Socket[] = []
   while (sockets.length < count) {
-    const socket = connect({ host: '127.0.0.1', port, localAddress }).on('error', () => {}).resume()
+    const socket = connect({ host: '127.0.0.1', port, localAddress })
+      .on('error', () => {})
+      .resume()
     await once(socket, 'connect')
     sockets.push(socket)
   }
@@ -148,7 +154,11 @@ await t.test('a client that does not log in is closed, and the filter of the man
   const manual = readFileSync(new URL('../../docs/how-to/ssh-proxy.md', import.meta.url), 'utf8')
   const filter = new RegExp(/^failregex = (.*)/m.exec(manual)?.[1]?.replace('<ADDR>', '(\\S+)') ?? '')
   // fail2ban removes the time before it compares a line.
-  const found = new Set(read('logins.log').split('\n').map(line => filter.exec(line.replace(/^\S+/, ''))?.[1]))
+  const found = new Set(
+    read('logins.log')
+      .split('\n')
+      .map(line => filter.exec(line.replace(/^\S+/, ''))?.[1])
+  )
   t.same([found.has('127.0.0.11'), found.has('127.0.0.1')], [true, false])
 })
 
@@ -210,7 +220,9 @@ await t.test('the deny list overrides targets, and the log has each forward that
   t.equal(await unseen.ended, 255, 'a session that would escape both ends')
   t.match(await attempt('bob', [], db), /connect failed/)
   t.equal(await attempt('ada', ['-b', '127.0.0.14'], www), 'in')
-  const logged = readdirSync(roleFile('forwards')).map(name => read(`forwards/${name}`)).join('')
+  const logged = readdirSync(roleFile('forwards'))
+    .map(name => read(`forwards/${name}`))
+    .join('')
   t.equal(logged.replace(/^\S+Z /, ''), `ada from 127.0.0.14 to ${PUBLIC} port ${echo.port}\n`)
   await configure({}, 'authorized_keys', /127\.0\.0\.1/)
 })
@@ -244,8 +256,10 @@ await t.test('the listener of an earlier release is replaced, and its sessions s
 await t.test('the owner of a key learns why he is refused, and nobody else', async t => {
   await configure({}, 'authorized_keys', /127\.0\.0\.1/)
   await hivemind('user', 'disable', 'bob', '--reason', 'a note for admins')
-  t.match(await hivemind('user', 'add', 'old', makeKey('old'), '--expires', '2020-12-25'),
-    'access ends when 2020-12-25 begins, at 00:00 UTC; to include that day, give "2020-12-25 24:00"')
+  t.match(
+    await hivemind('user', 'add', 'old', makeKey('old'), '--expires', '2020-12-25'),
+    'access ends when 2020-12-25 begins, at 00:00 UTC; to include that day, give "2020-12-25 24:00"'
+  )
   await applied('refused_keys', / old /)
   t.match(await attempt('bob'), /^Access refused: user bob: disabled\.\r?$/m)
   t.match(await attempt('old'), 'Access refused: user old: expired on 2020-12-25.')
@@ -261,7 +275,13 @@ await t.test('the owner of a key learns why he is refused, and nobody else', asy
 await t.test('a key works as the seventh, and with from= only from there', async t => {
   const others = [1, 2, 3, 4, 5, 6].map(at => `other-${at}`)
   for (const name of others) makeKey(name)
-  t.equal(await attempt('ada', others.flatMap(name => ['-i', pathOf(name)])), 'in')
+  t.equal(
+    await attempt(
+      'ada',
+      others.flatMap(name => ['-i', pathOf(name)])
+    ),
+    'in'
+  )
   await hivemind('user', 'add', 'dan', `from="127.0.0.16/28,!127.0.0.18" ${makeKey('dan')}`)
   await applied('authorized_keys', / dan /)
   t.equal(await attempt('dan', ['-b', '127.0.0.17']), 'in')
@@ -276,7 +296,9 @@ await t.test('a quota ends a transfer; a reset and a new user of that name begin
   const useUp = async (): Promise<void> => {
     const [eve, before] = [ssh('eve', [], `127.0.0.1:${sink.port}`), sink.received()]
     const chunk = Buffer.alloc(125_000)
-    const timer = setInterval(() => { if (eve.child.stdin?.writableLength === 0) eve.child.stdin.write(chunk) }, 10)
+    const timer = setInterval(() => {
+      if (eve.child.stdin?.writableLength === 0) eve.child.stdin.write(chunk)
+    }, 10)
     await eve.ended.finally(() => clearInterval(timer))
     t.ok(sink.received() - before > 19_000_000, `${sink.received() - before} bytes at up to 100 Mbit/s`)
     await applied('refused_keys', / eve /)
@@ -289,7 +311,7 @@ await t.test('a quota ends a transfer; a reset and a new user of that name begin
     /^person: .* created user\/eve/
   ])
   await hivemind('user', 'reset', 'eve', '--dry-run')
-  t.ok(await used() >= 20_000_000)
+  t.ok((await used()) >= 20_000_000)
   await hivemind('user', 'reset', 'eve')
   await applied('authorized_keys', / eve /)
   await useUp()
@@ -297,5 +319,5 @@ await t.test('a quota ends a transfer; a reset and a new user of that name begin
   await hivemind('user', 'add', 'eve', key, '--quota', '20MB/month from 15')
   await applied('authorized_keys', / eve /)
   t.equal(await attempt('eve'), 'in')
-  t.ok(await used() < 100_000)
+  t.ok((await used()) < 100_000)
 })

@@ -10,7 +10,7 @@ import { DAY_MS, HOUR_MS, MINUTE_MS, UsageModel } from './usage-model.ts'
 const BUDGET_BYTES = 20e6
 
 /** Let the role work at each step, after `before` has run. */
-async function pass (model: UsageModel, ms: number, stepMs: number, before: (step: number) => void): Promise<void> {
+async function pass(model: UsageModel, ms: number, stepMs: number, before: (step: number) => void): Promise<void> {
   for (let step = 1; step * stepMs <= ms; step++) {
     model.now += stepMs
     before(step)
@@ -18,7 +18,7 @@ async function pass (model: UsageModel, ms: number, stepMs: number, before: (ste
   }
 }
 
-async function started (model: UsageModel): Promise<UsageModel> {
+async function started(model: UsageModel): Promise<UsageModel> {
   model.report()
   await model.work()
   return model
@@ -42,7 +42,11 @@ t.test('20 proxies with 250 users each lose at most an hour, also at the end of 
   t.ok(Math.max(worstMs, model.unsavedMs()) <= HOUR_MS, `at most ${worstMs / MINUTE_MS} minutes were unsaved`)
   t.ok(bytes <= BUDGET_BYTES, `the log got ${bytes} bytes in a day`)
   t.equal(model.view.writer.backlog(model.now), null)
-  t.same(model.members.flatMap(({ id }) => model.view.usage.history.awaiting(id)), [], 'January is saved')
+  t.same(
+    model.members.flatMap(({ id }) => model.view.usage.history.awaiting(id)),
+    [],
+    'January is saved'
+  )
 })
 
 t.test('20 proxies with 5,000 users each keep the budget, through new holders and the end of a month', async t => {
@@ -57,8 +61,10 @@ t.test('20 proxies with 5,000 users each keep the budget, through new holders an
 
 /** More than the budget can save hourly. The first 72 users move most, and the last 500 next to nothing. */
 const CROWDED = {
-  proxies: 1, users: 8_000, start: '2030-01-16T00:00Z',
-  rateOf: (user: number): number => user < 72 ? 100_000 : user < 7_500 ? 1_000 : 1
+  proxies: 1,
+  users: 8_000,
+  start: '2030-01-16T00:00Z',
+  rateOf: (user: number): number => (user < 72 ? 100_000 : user < 7_500 ? 1_000 : 1)
 }
 
 t.test('beyond the budget the largest amounts go first, and the smallest still get their turn', async t => {
@@ -116,5 +122,8 @@ t.test('saves go on when a clock that was a week ahead is corrected', async t =>
   await pass(model, 7 * DAY_MS, 7 * DAY_MS, () => model.report([first]))
   model.now -= 7 * DAY_MS
   await pass(model, HOUR_MS, HOUR_MS, () => model.report([second]))
-  t.same(model.view.usage.saved.ofNode(second).map(({ at }) => at), [model.now])
+  t.same(
+    model.view.usage.saved.ofNode(second).map(({ at }) => at),
+    [model.now]
+  )
 })

@@ -10,7 +10,9 @@ import type { Test } from 'tap'
 import { HEADER_BYTES } from '../../packages/core/wal/src/format/format.ts'
 import { compactUsage, recordMonths, saveUsage } from '../../packages/roles/ssh-proxy/src/accounts/enforcement.ts'
 import {
-  type AccountsContext, type AccountsView, trackAccounts
+  type AccountsContext,
+  type AccountsView,
+  trackAccounts
 } from '../../packages/roles/ssh-proxy/src/accounts/view.ts'
 import { dayOf, periodStarts, USAGE, WHOLE_MONTHS } from '../../packages/roles/ssh-proxy/src/shared/accounting.ts'
 
@@ -32,60 +34,76 @@ export class UsageModel {
   now: number
   readonly members: MemberRow[]
   readonly resources = new Map<string, ResourceRow>()
-  readonly entries: Array<{ readonly at: number, readonly bytes: number }> = []
+  readonly entries: Array<{ readonly at: number; readonly bytes: number }> = []
   readonly #rates: ReadonlyMap<string, number>
   readonly #reports = new Map<string, FeedRow>()
   #tracker = trackAccounts()
 
-  constructor (t: Test, { proxies, users, start, rateOf = () => 20 }: Shape) {
+  constructor(t: Test, { proxies, users, start, rateOf = () => 20 }: Shape) {
     this.now = Date.parse(start)
     const { now } = Date
     Date.now = () => this.now
-    t.teardown(() => { Date.now = now })
+    t.teardown(() => {
+      Date.now = now
+    })
     this.#rates = new Map(Array.from({ length: users }, (_, index) => [`customer-${1_000 + index}`, rateOf(index)]))
     for (const name of this.#rates.keys()) {
       const id = `R${name}`
       this.resources.set(id, { id, kind: 'user', name, definition: {}, tags: {}, parent: '', keys: [], version: 1 })
     }
     this.members = Array.from({ length: proxies }, (_, index) => ({
-      id: `12D3KooW${index}`.padEnd(52, 'x'), name: `proxy-${index}`, addresses: [], reachable: true, publishes: [USAGE]
+      id: `12D3KooW${index}`.padEnd(52, 'x'),
+      name: `proxy-${index}`,
+      addresses: [],
+      reachable: true,
+      publishes: [USAGE]
     }))
     this.restart()
   }
 
-  get view (): AccountsView { return this.#tracker.view({ self: VOTER, degraded: false }) }
+  get view(): AccountsView {
+    return this.#tracker.view({ self: VOTER, degraded: false })
+  }
 
   /** A new holder, which has only the log and the last reports of the proxies that it can reach. */
-  restart (): void {
+  restart(): void {
     // No rate is too high here, because the first report has the traffic of weeks.
     this.#tracker = trackAccounts({ megabitsMax: Number.MAX_SAFE_INTEGER })
-    const reports = this.members.flatMap(({ id, reachable }) => reachable ? this.#reports.get(id) ?? [] : [])
+    const reports = this.members.flatMap(({ id, reachable }) => (reachable ? (this.#reports.get(id) ?? []) : []))
     this.#apply({
-      members: { ...NONE, put: this.members }, resources: { ...NONE, put: [...this.resources.values()] },
+      members: { ...NONE, put: this.members },
+      resources: { ...NONE, put: [...this.resources.values()] },
       feeds: { ...NONE, put: reports }
     })
   }
 
-  change (index: number, fields: Partial<MemberRow>): void {
-    const member = { ...this.members[index] as MemberRow, ...fields }
+  change(index: number, fields: Partial<MemberRow>): void {
+    const member = { ...(this.members[index] as MemberRow), ...fields }
     this.members[index] = member
     this.#apply({ members: { ...NONE, put: [member] } })
   }
 
-  remove (index: number): void {
+  remove(index: number): void {
     this.#apply({ members: { ...NONE, drop: this.members.splice(index, 1).map(({ id }) => id) } })
   }
 
   /** These proxies publish their counts up to now, as sums like those of a proxy with thousands of users. */
-  report (origins: readonly string[] = this.members.map(({ id }) => id)): void {
+  report(origins: readonly string[] = this.members.map(({ id }) => id)): void {
     if (origins.length === 0) return
     const { now } = this
     const months = [-1, 0].map(ago => Date.UTC(new Date(now).getUTCFullYear(), new Date(now).getUTCMonth() + ago))
     const starts = [...new Set([...months.map(dayOf), ...periodStarts(now)])].sort()
     const spans = starts.map((day, at) => [day, (Date.parse(starts[at + 1] ?? '') || now) - Date.parse(day)] as const)
-    const byRate = new Map(Array.from(new Set(this.#rates.values()), rate => [rate, {
-      days: Object.fromEntries(spans.map(([day, ms]) => [day, ms * rate])), sessions: 1, bytes: (now - FIRST_MS) * rate
-    }]))
+    const byRate = new Map(
+      Array.from(new Set(this.#rates.values()), rate => [
+        rate,
+        {
+          days: Object.fromEntries(spans.map(([day, ms]) => [day, ms * rate])),
+          sessions: 1,
+          bytes: (now - FIRST_MS) * rate
+        }
+      ])
+    )
     const facts = Object.fromEntries<unknown>([
       [WHOLE_MONTHS, months.map(ms => dayOf(ms).slice(0, 7))],
       ...Array.from(this.#rates, ([name, rate]) => [name, byRate.get(rate)] as const)
@@ -96,13 +114,13 @@ export class UsageModel {
   }
 
   /** Proxies report every few seconds. To save time, the model delivers only the reports that the role looks at. */
-  reportIfDue (): void {
+  reportIfDue(): void {
     const reachable = new Set(this.members.filter(({ reachable }) => reachable).map(({ id }) => id))
     this.report([...this.view.writer.compare(this.now)].filter(id => reachable.has(id)))
   }
 
   /** Run each piece of the role's periodic work once. */
-  async work (): Promise<void> {
+  async work(): Promise<void> {
     const context = {
       view: this.view,
       propose: async (fact, { reason = '' } = {}) => this.#write(fact, reason),
@@ -112,7 +130,7 @@ export class UsageModel {
   }
 
   /** How much time of a user's traffic would be lost with a proxy and the holder, at most. */
-  unsavedMs (users: Iterable<string> = this.#rates.keys()): number {
+  unsavedMs(users: Iterable<string> = this.#rates.keys()): number {
     const { saved } = this.view.usage
     let oldest = this.now
     for (const name of users) {
@@ -125,17 +143,28 @@ export class UsageModel {
   }
 
   /** The most bytes that the log has got within 24 hours. */
-  busiestDayBytes (): number {
+  busiestDayBytes(): number {
     const times = new Set(this.entries.map(({ at }) => at))
-    return Math.max(...Array.from(times, from =>
-      this.entries.reduce((sum, { at, bytes }) => at >= from && at <= from + DAY_MS ? sum + bytes : sum, 0)))
+    return Math.max(
+      ...Array.from(times, from =>
+        this.entries.reduce((sum, { at, bytes }) => (at >= from && at <= from + DAY_MS ? sum + bytes : sum), 0)
+      )
+    )
   }
 
-  #write (fact: RoleFact, reason: string) {
+  #write(fact: RoleFact, reason: string) {
     const index = 10_000_000 + this.entries.length
     const { length } = encodeEnvelope({
-      type: 'role-wrote', version: 1, txid: 'f'.repeat(32), actor: `role:accounts@${VOTER.name}`, cause: '', reason,
-      trace: '', at: wallMs(this.now), session: '', sequence: 0,
+      type: 'role-wrote',
+      version: 1,
+      txid: 'f'.repeat(32),
+      actor: `role:accounts@${VOTER.name}`,
+      cause: '',
+      reason,
+      trace: '',
+      at: wallMs(this.now),
+      session: '',
+      sequence: 0,
       body: { role: 'accounts', member: VOTER.id, fence: index, fact }
     })
     this.entries.push({ at: this.now, bytes: HEADER_BYTES + length })
@@ -149,7 +178,7 @@ export class UsageModel {
     return { index, term: 1, epoch: 1 }
   }
 
-  #apply (changes: Partial<StateChanges>): void {
+  #apply(changes: Partial<StateChanges>): void {
     this.#tracker.apply({ members: NONE, resources: NONE, feeds: NONE, ...changes })
   }
 }

@@ -102,6 +102,7 @@ t.test('commands for users', { skip }, async t => {
     t.match(await hivemind('user', 'show', 'bob'), /targets +127.0.0.1:1/)
     await until('the note', async () => /connection +-\nNo proxy runs/.test(await hivemind('user', 'show', 'bob')))
     await until('the warning about the proxy', async () =>
-      (await fleet.run('a', ['user', 'usage', '-o', 'csv'])).stderr.includes('counts of b are missing'))
+      (await fleet.run('a', ['user', 'usage', '-o', 'csv'])).stderr.includes('counts of b are missing')
+    )
   })
 })

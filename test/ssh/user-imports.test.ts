@@ -23,8 +23,10 @@ t.test('an import continues on another node when the holder is killed', async t 
   const other = holder === 'a' ? 'b' : 'a'
   const table = userTable('second', USERS)
   const importing = imports.send(other, table)
-  await until('the first user', async () =>
-    await fleet.agent(other).client.call('resource-show', { params: { name: 'second0' } }))
+  await until(
+    'the first user',
+    async () => await fleet.agent(other).client.call('resource-show', { params: { name: 'second0' } })
+  )
   await fleet.kill(holder)
   const result = expectOk(await importing)
   t.match(result.stderr, /the import was interrupted/)

@@ -21,7 +21,9 @@ const OWN = 'client'
 export const appsUnavailable = (): string | false =>
   unavailable('ip', 'nft', 'nsenter', 'busybox', 'runc', 'conmon', 'dnsmasq', 'buildah', 'mkfs.ext4') || lacksNginx
 
-export interface Applied extends CommandResult { readonly rollout: Rollout }
+export interface Applied extends CommandResult {
+  readonly rollout: Rollout
+}
 
 export class AppHosts {
   readonly network: Network
@@ -34,38 +36,48 @@ export class AppHosts {
    * @param hivemind - the program of another checkout
    * @param routers - put some hosts behind NAT
    */
-  constructor (cleanup: Cleanup, own = OWN, hivemind?: string, routers: readonly Router[] = []) {
+  constructor(cleanup: Cleanup, own = OWN, hivemind?: string, routers: readonly Router[] = []) {
     this.network = new Network(cleanup, [...HOSTS, OWN], own, routers)
-    this.fleet = new Fleet({}, name =>
-      ({ address: this.network.address(name), prefix: this.network.prefix(name), ...hivemind && { hivemind } }))
+    this.fleet = new Fleet({}, name => ({
+      address: this.network.address(name),
+      prefix: this.network.prefix(name),
+      ...(hivemind && { hivemind })
+    }))
     const storage = join(this.fleet.directory, 'storage')
-    writeFileSync(`${storage}.conf`, `[storage]\ndriver = "vfs"\ngraphroot = "${storage}"\nrunroot = "${storage}-run"\n`)
+    writeFileSync(
+      `${storage}.conf`,
+      `[storage]\ndriver = "vfs"\ngraphroot = "${storage}"\nrunroot = "${storage}-run"\n`
+    )
     this.env = { CONTAINERS_STORAGE_CONF: `${storage}.conf` }
     cleanup.add(() => this.#end())
   }
 
-  static behind (cleanup: Cleanup, routers: readonly Router[]): AppHosts {
+  static behind(cleanup: Cleanup, routers: readonly Router[]): AppHosts {
     return new AppHosts(cleanup, OWN, undefined, routers)
   }
 
   /** Addresses of the balancers. */
-  get addresses (): readonly string[] { return HOSTS.map(host => this.network.ip(host)) }
+  get addresses(): readonly string[] {
+    return HOSTS.map(host => this.network.ip(host))
+  }
 
-  get living (): Agent {
+  get living(): Agent {
     const found = [...this.fleet.agents.values()].find(({ pid }) => pid !== 0)
     if (found === undefined) throw new Error('no agent runs')
     return found
   }
 
-  async run (words: readonly string[], on = this.living.name, input = ''): Promise<CommandResult> {
+  async run(words: readonly string[], on = this.living.name, input = ''): Promise<CommandResult> {
     return await this.fleet.run(on, [...words, '--timeout', '60s'], { env: this.env, input })
   }
 
   /** @returns its output @throws when it fails */
-  async hivemind (...words: readonly string[]): Promise<string> { return expectOk(await this.run(words)).stdout }
+  async hivemind(...words: readonly string[]): Promise<string> {
+    return expectOk(await this.run(words)).stdout
+  }
 
   /** @throws when it shows no rollout */
-  async apply (file: string, words: readonly string[] = [], on = this.living.name): Promise<Applied> {
+  async apply(file: string, words: readonly string[] = [], on = this.living.name): Promise<Applied> {
     const result = await this.run(
       ['apply', '-f', file, '--builder', 'buildah', '--wait', '3m', '-o', 'json', ...words],
       on
@@ -74,45 +86,60 @@ export class AppHosts {
     return { ...result, rollout: (JSON.parse(result.stdout) as { item: Rollout }).item }
   }
 
-  async status (name: string): Promise<AppStatus> {
+  async status(name: string): Promise<AppStatus> {
     const reply = await this.living.client.askRole({ role: DEPLOYER, ask: 'app-show', input: { name }, reads: true })
     return (reply.type === 'reply' ? reply.reply.item.answer : null) as unknown as AppStatus
   }
 
   /** The newest first. */
-  async runs (name: string, service: string): Promise<readonly RunStatus[]> {
+  async runs(name: string, service: string): Promise<readonly RunStatus[]> {
     const input = { name, service }
     const reply = await this.living.client.askRole({ role: DEPLOYER, ask: 'app-runs', input, reads: true })
     return (reply.type === 'reply' ? reply.reply.item.answer : null) as unknown as RunStatus[]
   }
 
-  async holder (role: string): Promise<Agent> {
+  async holder(role: string): Promise<Agent> {
     return await until(`a holder of ${role}`, async () => {
-      const { item: { holding } } = await this.living.client.call('role-show', { params: { name: role } })
+      const {
+        item: { holding }
+      } = await this.living.client.call('role-show', { params: { name: role } })
       return holding.map(({ name }) => this.fleet.agent(name)).find(({ pid }) => pid !== 0)
     })
   }
 
   /** The directories of the containers that run, on one node or on all. */
-  containers (host = ''): readonly string[] {
+  containers(host = ''): readonly string[] {
     const below = `--bundle=${join(this.fleet.directory, host)}/`
-    return processIds().flatMap(pid => commandLineOf(pid).filter(word => word.startsWith(below)))
+    return processIds()
+      .flatMap(pid => commandLineOf(pid).filter(word => word.startsWith(below)))
       .map(word => word.slice('--bundle='.length))
   }
 
   /** The other nodes cannot reach a node, while clients still can. */
-  partition (host: string): void {
-    this.network.cut(HOSTS.filter(other => other !== host).flatMap(other => [[host, other], [other, host]]))
+  partition(host: string): void {
+    this.network.cut(
+      HOSTS.filter(other => other !== host).flatMap(other => [
+        [host, other],
+        [other, host]
+      ])
+    )
   }
 
   /** A node loses its network, its agent and its containers. */
-  async lose (host: string): Promise<void> {
-    this.network.cut([...HOSTS, OWN].filter(other => other !== host).flatMap(other => [[host, other], [other, host]]))
+  async lose(host: string): Promise<void> {
+    this.network.cut(
+      [...HOSTS, OWN]
+        .filter(other => other !== host)
+        .flatMap(other => [
+          [host, other],
+          [other, host]
+        ])
+    )
     await this.fleet.kill(host)
     this.#endContainers(this.containers(host))
   }
 
-  async bringBack (host: string): Promise<void> {
+  async bringBack(host: string): Promise<void> {
     this.network.cut([])
     await this.fleet.start(host)
   }
@@ -122,7 +149,7 @@ export class AppHosts {
    *
    * @param guests - the directory of its hypervisor, in that of the fleet
    */
-  async powerOff (host: string, guests: string): Promise<void> {
+  async powerOff(host: string, guests: string): Promise<void> {
     const bundles = this.containers().filter(bundle => bundle.startsWith(`${guests}/`))
     await this.fleet.kill(host)
     this.network.replaceHost(host)
@@ -130,18 +157,20 @@ export class AppHosts {
     unmountBelow(guests)
   }
 
-  #endContainers (bundles: readonly string[]): void {
+  #endContainers(bundles: readonly string[]): void {
     for (const bundle of bundles) {
       const runc = ['runc', '--root', join(bundle, 'runc')]
       try {
         for (const name of runSystem(...runc, 'list', '--quiet').match(/\S+/g) ?? [])
           runSystem(...runc, 'delete', '--force', name)
-      } catch { /* It has ended. */ }
+      } catch {
+        /* It has ended. */
+      }
     }
   }
 
   /** Containers, resolvers and nginx outlive their agents. */
-  #end (): void {
+  #end(): void {
     for (const { pid, client } of this.fleet.agents.values()) {
       client.close()
       if (pid !== 0) sendSignal(pid, 'SIGKILL')
@@ -153,8 +182,10 @@ export class AppHosts {
   }
 }
 
-function unmountBelow (directory: string): void {
-  const points = readFileSync('/proc/self/mountinfo', 'utf8').split('\n').map(line => line.split(' ')[4] ?? '')
+function unmountBelow(directory: string): void {
+  const points = readFileSync('/proc/self/mountinfo', 'utf8')
+    .split('\n')
+    .map(line => line.split(' ')[4] ?? '')
   for (const point of points.filter(point => point.startsWith(`${directory}/`)).reverse())
     runSystem('umount', '--lazy', point)
 }

@@ -14,7 +14,7 @@ export interface Balancer {
 }
 
 /** Voters a, b, c ..., whose nginx listens at 127.0.0.1, 127.0.0.2, 127.0.0.3 ... */
-export async function startBalancers (fleet: Fleet, count: number): Promise<readonly Balancer[]> {
+export async function startBalancers(fleet: Fleet, count: number): Promise<readonly Balancer[]> {
   const agents = await fleet.voters(count)
   const [port, httpsPort] = [await freePort(), await freePort()]
   const balancers = agents.map((agent, at) => ({ agent, host: `127.0.0.${at + 1}`, port, httpsPort }))
@@ -32,22 +32,34 @@ export async function startBalancers (fleet: Fleet, count: number): Promise<read
 
 /** @returns the status of the answer */
 export const askStatus = async (
-  { host, port }: Pick<Balancer, 'host' | 'port'>, name: string, path = '/'
-): Promise<number> => await new Promise((resolve, reject) => {
-  request({ host, port, path, headers: { host: name }, agent: false }, answer => {
-    answer.resume().on('end', () => resolve(answer.statusCode ?? 0)).on('error', reject)
-  }).on('error', reject).end()
-})
+  { host, port }: Pick<Balancer, 'host' | 'port'>,
+  name: string,
+  path = '/'
+): Promise<number> =>
+  await new Promise((resolve, reject) => {
+    request({ host, port, path, headers: { host: name }, agent: false }, answer => {
+      answer
+        .resume()
+        .on('end', () => resolve(answer.statusCode ?? 0))
+        .on('error', reject)
+    })
+      .on('error', reject)
+      .end()
+  })
 
 /** End each nginx without waiting, for exit handlers: it outlives an agent that is killed. */
-export function endPrograms (fleet: Fleet): void {
+export function endPrograms(fleet: Fleet): void {
   for (const { dataDir } of fleet.agents.values()) {
     const path = join(dataDir, 'roles/nginx/nginx.pid')
-    try { process.kill(Number(readFileSync(path, 'utf8')), 'SIGTERM') } catch { /* It does not run. */ }
+    try {
+      process.kill(Number(readFileSync(path, 'utf8')), 'SIGTERM')
+    } catch {
+      /* It does not run. */
+    }
   }
 }
 
-export async function stopBalancers (fleet: Fleet): Promise<void> {
+export async function stopBalancers(fleet: Fleet): Promise<void> {
   for (const { name, pid } of fleet.agents.values())
     if (pid !== 0) await fleet.run(name, ['agent', 'stop', '--processes'])
   await fleet.stop()

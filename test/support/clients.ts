@@ -15,21 +15,24 @@ export class SteadyClient {
   #answers = 0
   #isStopped = false
 
-  constructor (name: string, request: () => Promise<string>, expected: RegExp) {
+  constructor(name: string, request: () => Promise<string>, expected: RegExp) {
     this.name = name
     void this.#repeat(request, expected)
   }
 
   /** Wait for a request that begins after this call, and is answered as expected. */
-  async served (): Promise<void> {
+  async served(): Promise<void> {
     const before = this.#answers
-    await until(`an answer to ${this.name}`, async () => this.#answers > before + 1)
-      .catch((error: Error) => { throw new Error(`${error.message}; last failure: ${this.failures.at(-1)}`) })
+    await until(`an answer to ${this.name}`, async () => this.#answers > before + 1).catch((error: Error) => {
+      throw new Error(`${error.message}; last failure: ${this.failures.at(-1)}`)
+    })
   }
 
-  stop (): void { this.#isStopped = true }
+  stop(): void {
+    this.#isStopped = true
+  }
 
-  async #repeat (request: () => Promise<string>, expected: RegExp): Promise<void> {
+  async #repeat(request: () => Promise<string>, expected: RegExp): Promise<void> {
     while (!this.#isStopped) {
       const answer = await request().catch((error: Error) => `error: ${error.message}`)
       if (expected.test(answer)) this.#answers++
@@ -40,12 +43,15 @@ export class SteadyClient {
 }
 
 /** A request on a connection of its own; over TLS if `ca` is given. @returns status and body */
-export const get = async (options: RequestOptions): Promise<string> => await new Promise((resolve, reject) => {
-  const request = options.ca === undefined ? requestHttp : requestHttps
-  request({ ...options, agent: false }, answer => {
-    text(answer).then(body => resolve(`${answer.statusCode} ${body}`), reject)
-  }).on('error', reject).end()
-})
+export const get = async (options: RequestOptions): Promise<string> =>
+  await new Promise((resolve, reject) => {
+    const request = options.ca === undefined ? requestHttp : requestHttps
+    request({ ...options, agent: false }, answer => {
+      text(answer).then(body => resolve(`${answer.statusCode} ${body}`), reject)
+    })
+      .on('error', reject)
+      .end()
+  })
 
 /** One ssh session through a proxy, to a server that returns what it gets. */
 export class Tunnel {
@@ -53,21 +59,26 @@ export class Tunnel {
   #output = ''
   #lines = 0
 
-  constructor (key: string, proxy: string, target: string) {
+  constructor(key: string, proxy: string, target: string) {
     const options = ['IdentitiesOnly=yes', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'BatchMode=yes']
     const words = ['-F', 'none', '-q', '-i', key, ...options.flatMap(option => ['-o', option]), '-W', target]
     this.#ssh = spawn('ssh', [...words, `ssh://nobody@${proxy}`])
-    this.#ssh.stdout.on('data', part => { this.#output += String(part) })
+    this.#ssh.stdout.on('data', part => {
+      this.#output += String(part)
+    })
     this.#ssh.stdin.on('error', () => {})
   }
 
   /** Send a line. @returns `echoed` when it has come back, or `ended` with the session */
-  async echo (): Promise<'echoed' | 'ended'> {
+  async echo(): Promise<'echoed' | 'ended'> {
     const line = `line ${++this.#lines}\n`
     this.#ssh.stdin.write(line)
     return await until('the echo', async () =>
-      this.#output.endsWith(line) ? 'echoed' : this.#ssh.exitCode !== null && 'ended')
+      this.#output.endsWith(line) ? 'echoed' : this.#ssh.exitCode !== null && 'ended'
+    )
   }
 
-  close (): void { this.#ssh.kill() }
+  close(): void {
+    this.#ssh.kill()
+  }
 }

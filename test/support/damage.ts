@@ -15,11 +15,18 @@ export const newResticUnavailable = (): string | false =>
   !existsSync(NEW_RESTIC) && 'needs restic 0.18, which npm run test:long installs with micromamba'
 
 /** Roles have a fixed `PATH`. With this prefix an agent has mounts of its own, and finds `directory` at its start. */
-export const withPrograms = (directory: string): string[] =>
-  ['unshare', '--mount', '--propagation=slave', 'sh', '-c', 'mount --bind "$0" /usr/local/sbin && exec "$@"', directory]
+export const withPrograms = (directory: string): string[] => [
+  'unshare',
+  '--mount',
+  '--propagation=slave',
+  'sh',
+  '-c',
+  'mount --bind "$0" /usr/local/sbin && exec "$@"',
+  directory
+]
 
 /** @returns what switches this process to another restic, and also agents that run `withPrograms` */
-export function resticSwitch (directory: string): (which: typeof RESTICS[number]) => void {
+export function resticSwitch(directory: string): (which: (typeof RESTICS)[number]) => void {
   mkdirSync(directory)
   process.env['PATH'] = `${directory}:${process.env['PATH']}`
   return which => {
@@ -28,15 +35,32 @@ export function resticSwitch (directory: string): (which: typeof RESTICS[number]
   }
 }
 
-const request = (words: readonly string[], input: Buffer = Buffer.alloc(0)): Buffer => execFileSync('curl', [
-  '--silent', '--fail', '--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', Object.values(S3_KEYS).join(':'),
-  '--header', 'x-amz-content-sha256: UNSIGNED-PAYLOAD', '--header', 'content-type: application/octet-stream', ...words
-], { input, maxBuffer: 2 ** 28 })
+const request = (words: readonly string[], input: Buffer = Buffer.alloc(0)): Buffer =>
+  execFileSync(
+    'curl',
+    [
+      '--silent',
+      '--fail',
+      '--aws-sigv4',
+      'aws:amz:us-east-1:s3',
+      '--user',
+      Object.values(S3_KEYS).join(':'),
+      '--header',
+      'x-amz-content-sha256: UNSIGNED-PAYLOAD',
+      '--header',
+      'content-type: application/octet-stream',
+      ...words
+    ],
+    { input, maxBuffer: 2 ** 28 }
+  )
 
-interface Pack { readonly id: string, readonly blobs: ReadonlyArray<{ readonly type: string }> }
+interface Pack {
+  readonly id: string
+  readonly blobs: ReadonlyArray<{ readonly type: string }>
+}
 
 /** The paths of all objects of a type. */
-async function pathsOf (access: ResticAccess, type: typeof OBJECTS[number]): Promise<readonly string[]> {
+async function pathsOf(access: ResticAccess, type: (typeof OBJECTS)[number]): Promise<readonly string[]> {
   if (type === 'config') return [type]
   const isPack = type === 'tree' || type === 'data'
   const ids = (await restic(access, ['list', '--no-lock', isPack ? 'index' : type])).trim().split('\n')
@@ -47,8 +71,11 @@ async function pathsOf (access: ResticAccess, type: typeof OBJECTS[number]): Pro
 }
 
 /** Harm up to `count` objects of a type. A change flips one bit. */
-export async function damage (
-  access: ResticAccess, type: typeof OBJECTS[number], harm: typeof HARMS[number], count = 1
+export async function damage(
+  access: ResticAccess,
+  type: (typeof OBJECTS)[number],
+  harm: (typeof HARMS)[number],
+  count = 1
 ): Promise<void> {
   const paths = await pathsOf(access, type)
   assert.notEqual(paths.length, 0)

@@ -6,7 +6,7 @@ import { runSystem } from './cleanup.ts'
 
 const UNNEEDED = /\/(doc|man|LC_MESSAGES|bitcode|__pycache__)\/|llvmjit|sitecustomize|\/django\/contrib\//
 
-export function copyPackages (root: string, packages: readonly string[]): void {
+export function copyPackages(root: string, packages: readonly string[]): void {
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {
     mkdirSync(join(root, 'usr', name), { recursive: true })
     symlinkSync(`usr/${name}`, join(root, name))
@@ -17,8 +17,12 @@ export function copyPackages (root: string, packages: readonly string[]): void {
       path => /^\/(usr|bin|lib)\//.test(path) && !UNNEEDED.test(path) && existsSync(path) && statSync(path).isFile()
     )
   // ldd fails for scripts, and goes on with the next file.
-  const { stdout } = spawnSync('ldd', files.filter(path => /\/s?bin\/|\.so/.test(path)), { encoding: 'utf8' })
-  for (const path of new Set([...files, ...stdout.match(/(?<=[\t ])\/\S+(?= \()/g) ?? []])) {
+  const { stdout } = spawnSync(
+    'ldd',
+    files.filter(path => /\/s?bin\/|\.so/.test(path)),
+    { encoding: 'utf8' }
+  )
+  for (const path of new Set([...files, ...(stdout.match(/(?<=[\t ])\/\S+(?= \()/g) ?? [])])) {
     mkdirSync(dirname(join(root, path)), { recursive: true })
     copyFileSync(path, join(root, path))
   }

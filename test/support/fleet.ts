@@ -5,7 +5,14 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import {
-  appendFileSync, closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync
+  appendFileSync,
+  closeSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +29,11 @@ const LITE = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind-lite.js
 /** The program that users run; `scripts/testing/build.ts` builds it first. */
 const AGENT = fileURLToPath(new URL('../../packages/node/agent/bundle/main.js', import.meta.url))
 
-export interface CommandResult { readonly code: number | null, readonly stdout: string, readonly stderr: string }
+export interface CommandResult {
+  readonly code: number | null
+  readonly stdout: string
+  readonly stderr: string
+}
 
 /** Options besides the arguments of a command. */
 export interface RunOptions {
@@ -32,21 +43,25 @@ export interface RunOptions {
   readonly prefix?: readonly string[]
 }
 
-function environment (more: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
+function environment(more: NodeJS.ProcessEnv = {}): NodeJS.ProcessEnv {
   const { HIVEMIND_ADDR: _addr, HIVEMIND_DATA_DIR: _dir, NODE_EXTRA_CA_CERTS: _certs, ...env } = process.env
   return { ...env, NO_COLOR: '1', ...more }
 }
 
 /** Run a command to its end. */
-export function run (words: readonly string[], binary = HIVEMIND, given: RunOptions = {}): Promise<CommandResult> {
-  const [command = '', ...rest] = [...given.prefix ?? [], process.execPath, binary, ...words]
+export function run(words: readonly string[], binary = HIVEMIND, given: RunOptions = {}): Promise<CommandResult> {
+  const [command = '', ...rest] = [...(given.prefix ?? []), process.execPath, binary, ...words]
   const child = spawn(command, rest, { stdio: ['pipe', 'pipe', 'pipe'], env: environment(given.env) })
   child.stdin.on('error', () => {}) // A command that reads no input may end before all of it is written.
   child.stdin.end(given.input ?? '')
   let stdout = ''
   let stderr = ''
-  child.stdout.on('data', chunk => { stdout += String(chunk) })
-  child.stderr.on('data', chunk => { stderr += String(chunk) })
+  child.stdout.on('data', chunk => {
+    stdout += String(chunk)
+  })
+  child.stderr.on('data', chunk => {
+    stderr += String(chunk)
+  })
   return new Promise(resolve => child.on('close', code => resolve({ code, stdout, stderr })))
 }
 
@@ -60,13 +75,16 @@ export interface RunningCommand {
 }
 
 /** Start a command and collect its output, optionally on a terminal (util-linux script). */
-export function startCommand (words: readonly string[], on: 'pipe' | 'terminal' = 'pipe', env = {}): RunningCommand {
+export function startCommand(words: readonly string[], on: 'pipe' | 'terminal' = 'pipe', env = {}): RunningCommand {
   const line = [process.execPath, HIVEMIND, ...words]
   const [command = '', ...rest] = on === 'pipe' ? line : ['script', '-qec', line.join(' '), '/dev/null']
   const look = on === 'pipe' ? {} : { NO_COLOR: '', TERM: 'xterm' }
   const child = spawn(command, rest, { stdio: ['pipe', 'pipe', 'pipe'], env: environment({ ...look, ...env }) })
   let written = ''
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => { written += String(chunk) })
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', chunk => {
+      written += String(chunk)
+    })
   return { child, written: () => written, ended: new Promise(resolve => child.on('close', () => resolve())) }
 }
 
@@ -101,7 +119,10 @@ interface LaunchOptions extends Omit<RunOptions, 'input'> {
 }
 
 /** A started agent, and its exit code. */
-export interface LaunchedAgent { readonly pid: number, readonly ended: Promise<number | null> }
+export interface LaunchedAgent {
+  readonly pid: number
+  readonly ended: Promise<number | null>
+}
 
 export class Fleet {
   readonly directory = mkdtempSync(join(tmpdir(), 'hm-'))
@@ -117,25 +138,25 @@ export class Fleet {
    * @param env - environment variables for every agent
    * @param ground - where each agent runs, by its name
    */
-  constructor (env: NodeJS.ProcessEnv = {}, ground: (name: string) => AgentPlace = () => ({})) {
+  constructor(env: NodeJS.ProcessEnv = {}, ground: (name: string) => AgentPlace = () => ({})) {
     this.#env = env
     this.#ground = ground
   }
 
-  agent (name: string): Agent {
+  agent(name: string): Agent {
     const found = this.agents.get(name)
     if (found === undefined) throw new Error(`the fleet has no agent "${name}"`)
     return found
   }
 
   /** Add an agent that belongs to no cluster yet. */
-  async addAgent (name: string): Promise<Agent> {
+  async addAgent(name: string): Promise<Agent> {
     const agent = await this.#place(name)
     this.agents.set(name, agent)
     return agent
   }
 
-  async #place (name: string): Promise<Agent> {
+  async #place(name: string): Promise<Agent> {
     const { dataDir = join(this.directory, name), address, prefix = [], hivemind = HIVEMIND } = this.#ground(name)
     this.#directories.push(dataDir)
     const listen = address ?? `127.0.0.1:${await freePort()}`
@@ -143,15 +164,17 @@ export class Fleet {
   }
 
   /** Register an agent that a command has started. */
-  started (name: string): Agent { return this.#took(this.agent(name)) }
+  started(name: string): Agent {
+    return this.#took(this.agent(name))
+  }
 
-  #took (agent: Agent): Agent {
+  #took(agent: Agent): Agent {
     agent.pid = Number(readFileSync(join(agent.dataDir, 'agent.pid'), 'utf8'))
     this.agents.set(agent.name, agent)
     return agent
   }
 
-  async init (name = 'a'): Promise<Agent> {
+  async init(name = 'a'): Promise<Agent> {
     const agent = await this.#place(name)
     const words = ['--name', name, '--data-dir', agent.dataDir, '--listen', agent.address, '--cluster', 'test']
     const { stdout } = expectOk(await run(['init', ...words], agent.hivemind, { prefix: agent.prefix, env: this.#env }))
@@ -159,14 +182,14 @@ export class Fleet {
     return this.#took(agent)
   }
 
-  async token (words: readonly string[] = []): Promise<string> {
+  async token(words: readonly string[] = []): Promise<string> {
     const via = [...this.agents.values()][0]?.dataDir ?? ''
     const made = expectOk(await run(['join-token', 'create', ...words, '--data-dir', via, '-o', 'json']))
     return (JSON.parse(made.stdout) as { item: { token: string } }).item.token
   }
 
   /** Join a cluster through a member. @param words - arguments such as `--voter`; without a token one is created */
-  async join (name: string, via: string, words: readonly string[] = []): Promise<Agent> {
+  async join(name: string, via: string, words: readonly string[] = []): Promise<Agent> {
     const voter = words.filter(word => word === '--voter')
     const token = words.includes('--token') ? [] : ['--token', await this.token(voter)]
     const { agent, result } = await this.tryJoin(name, via, [...words, ...token])
@@ -175,11 +198,11 @@ export class Fleet {
   }
 
   /** Join and return the result. The agent is added to the fleet only if it worked. */
-  async tryJoin (
+  async tryJoin(
     name: string,
     via: string,
     words: readonly string[]
-  ): Promise<{ readonly agent: Agent, readonly result: CommandResult }> {
+  ): Promise<{ readonly agent: Agent; readonly result: CommandResult }> {
     const agent = await this.#place(name)
     const { address, dataDir, prefix, hivemind } = agent
     const own = ['--name', name, '--data-dir', dataDir, '--listen', address]
@@ -189,14 +212,14 @@ export class Fleet {
   }
 
   /** A cluster of the voters a, b, c ... */
-  async voters (count: number): Promise<readonly Agent[]> {
+  async voters(count: number): Promise<readonly Agent[]> {
     const names = Array.from({ length: count }, (_, at) => String.fromCharCode(97 + at))
     await this.init(names[0])
     for (const name of names.slice(1)) await this.join(name, 'a', ['--voter'])
     return names.map(name => this.agent(name))
   }
 
-  async leader (): Promise<Agent> {
+  async leader(): Promise<Agent> {
     return await until('a leader that all living voters agree on', async () => {
       const alive = [...this.agents.values()].filter(agent => agent.pid !== 0)
       const seen = await Promise.all(alive.map(agent => agent.client.status({ deadlineMs: 2_000 })))
@@ -208,7 +231,7 @@ export class Fleet {
   }
 
   /** Run a command against an agent. */
-  run (name: string, words: readonly string[], given: RunOptions = {}): Promise<CommandResult> {
+  run(name: string, words: readonly string[], given: RunOptions = {}): Promise<CommandResult> {
     const { dataDir, hivemind } = this.agent(name)
     // After `--` it would be no option, and the command would turn to the agent of this machine.
     const end = words.includes('--') ? words.indexOf('--') : words.length
@@ -216,7 +239,7 @@ export class Fleet {
   }
 
   /** kill -9, and wait until the process is gone. */
-  async kill (name: string): Promise<void> {
+  async kill(name: string): Promise<void> {
     const agent = this.agent(name)
     const { pid } = agent
     if (pid === 0) throw new Error(`the agent of ${name} does not run`) // For kill(2), 0 is the group of the test.
@@ -226,7 +249,7 @@ export class Fleet {
   }
 
   /** Start the agent of a data directory again, and wait until it answers. */
-  async start (name: string, around: LaunchOptions = {}): Promise<void> {
+  async start(name: string, around: LaunchOptions = {}): Promise<void> {
     const { ended } = await this.launch(name, around)
     const answers = until(`${name} to answer`, () => this.agent(name).client.status({ deadlineMs: 1_000 }))
     await Promise.race([
@@ -238,7 +261,7 @@ export class Fleet {
   }
 
   /** Start the agent of a data directory without waiting. */
-  async launch (name: string, options: LaunchOptions): Promise<LaunchedAgent> {
+  async launch(name: string, options: LaunchOptions): Promise<LaunchedAgent> {
     const { prefix = [], more = [], env: own = {}, detached = true, program = AGENT } = options
     const agent = this.agent(name)
     const log = openSync(join(agent.dataDir, 'agent.log'), 'a')
@@ -248,61 +271,80 @@ export class Fleet {
     const child = spawn(command, rest, { stdio: ['ignore', log, log], detached, env })
     closeSync(log)
     child.unref()
-    const ended = new Promise<number | null>((resolve, reject) => { child.on('exit', resolve).on('error', reject) })
+    const ended = new Promise<number | null>((resolve, reject) => {
+      child.on('exit', resolve).on('error', reject)
+    })
     agent.pid = child.pid ?? 0
     return { pid: agent.pid, ended }
   }
 
   /** Start the agent in the foreground and wait for its end. */
-  runToEnd (name: string): Promise<CommandResult> { return run(['run', '--data-dir', this.agent(name).dataDir], AGENT) }
+  runToEnd(name: string): Promise<CommandResult> {
+    return run(['run', '--data-dir', this.agent(name).dataDir], AGENT)
+  }
 
   /** Roles of a killed agent may write a last time. */
-  #remove (): void {
+  #remove(): void {
     this.#reportRoles()
     rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 })
   }
 
   /** The runner compares the roles that have run with those that the test declares. Each has left its home. */
-  #reportRoles (): void {
+  #reportRoles(): void {
     const report = process.env['TEST_USED_ROLES']
-    const names = this.#directories.map(directory => join(directory, 'roles')).filter(homes => existsSync(homes))
+    const names = this.#directories
+      .map(directory => join(directory, 'roles'))
+      .filter(homes => existsSync(homes))
       .flatMap(homes => readdirSync(homes))
     if (report !== undefined) appendFileSync(report, `${names.join('\n')}\n`)
   }
 
   /** Kill every agent without waiting, for exit handlers. */
-  killAll (): void {
+  killAll(): void {
     for (const { pid } of this.agents.values()) if (pid !== 0 && isAlive(pid)) process.kill(pid, 'SIGKILL')
     for (const directory of this.#directories) {
       const path = join(directory, 'agent.pid')
-      try { process.kill(Number(readFileSync(path, 'utf8')), 'SIGKILL') } catch { /* No agent runs there. */ }
+      try {
+        process.kill(Number(readFileSync(path, 'utf8')), 'SIGKILL')
+      } catch {
+        /* No agent runs there. */
+      }
     }
     this.#remove()
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     for (const agent of this.agents.values()) {
       agent.client.close()
       if (agent.pid !== 0 && isAlive(agent.pid)) process.kill(agent.pid, 'SIGKILL')
     }
     await until('the end of all agents', async () =>
-      [...this.agents.values()].every(({ pid }) => pid === 0 || !isAlive(pid)))
+      [...this.agents.values()].every(({ pid }) => pid === 0 || !isAlive(pid))
+    )
     this.#remove()
   }
 }
 
 /** A zombie process counts as gone. */
-export function isAlive (pid: number): boolean {
-  try { return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8')) } catch { return false }
+export function isAlive(pid: number): boolean {
+  try {
+    return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'))
+  } catch {
+    return false
+  }
 }
 
 /** A process is a zombie once its main thread has ended, but it keeps its ports and locks until the last one has. */
-export function hasClosedFiles (pid: number): boolean {
-  try { return !isAlive(pid) && readdirSync(`/proc/${pid}/task`).length <= 1 } catch { return true }
+export function hasClosedFiles(pid: number): boolean {
+  try {
+    return !isAlive(pid) && readdirSync(`/proc/${pid}/task`).length <= 1
+  } catch {
+    return true
+  }
 }
 
 /** @throws when the command failed, with its output */
-export function expectOk (result: CommandResult): CommandResult {
+export function expectOk(result: CommandResult): CommandResult {
   if (result.code !== 0) throw new Error(`exit ${result.code}\n${result.stdout}${result.stderr}`)
   return result
 }

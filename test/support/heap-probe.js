@@ -17,7 +17,7 @@ const SETTLE_MS = 200
 const CODE_SPACES = /code|trusted/
 
 /** The agent gives its roles an environment of their own. */
-function followRoles () {
+function followRoles() {
   const { spawn } = childProcess
   const { NODE_OPTIONS } = process.env
   childProcess.spawn = (program, words, options) => {
@@ -27,14 +27,14 @@ function followRoles () {
   syncBuiltinESMExports()
 }
 
-async function collect () {
+async function collect() {
   globalThis.gc({ type: 'major', execution: 'sync' })
   const spaces = getHeapSpaceStatistics().filter(space => !CODE_SPACES.test(space.space_name))
   await pause(SETTLE_MS)
   return spaces.reduce((sum, space) => sum + space.space_used_size, 0)
 }
 
-async function answer (socket) {
+async function answer(socket) {
   socket.on('error', () => {})
   await collect()
   const retainedBytes = await collect()

@@ -21,21 +21,29 @@ const PROBE = 'probe.mjs'
 export class Heaps {
   readonly #directory = mkdtempSync(join(tmpdir(), 'hm-heaps-'))
 
-  constructor (cleanup: Cleanup) {
+  constructor(cleanup: Cleanup) {
     cleanup.add(() => rmSync(this.#directory, { recursive: true, force: true }))
     copyFileSync(new URL('./heap-probe.js', import.meta.url), join(this.#directory, PROBE))
     chmodSync(this.#directory, 0o1777) // Some roles have accounts of their own.
   }
 
   /** The agents that `start` starts get the probe. */
-  async probing<Result> (start: () => Promise<Result>): Promise<Result> {
+  async probing<Result>(start: () => Promise<Result>): Promise<Result> {
     const before = process.env['NODE_OPTIONS'] ?? ''
     process.env['NODE_OPTIONS'] = `${before} --expose-gc --import=${pathToFileURL(join(this.#directory, PROBE))}`
-    try { return await start() } finally { process.env['NODE_OPTIONS'] = before }
+    try {
+      return await start()
+    } finally {
+      process.env['NODE_OPTIONS'] = before
+    }
   }
 
   /** @returns undefined for a process without the probe */
-  async of (pid: number): Promise<Heap | undefined> {
-    try { return await json(connect(join(this.#directory, String(pid)))) as Heap } catch { return undefined }
+  async of(pid: number): Promise<Heap | undefined> {
+    try {
+      return (await json(connect(join(this.#directory, String(pid))))) as Heap
+    } catch {
+      return undefined
+    }
   }
 }

@@ -15,7 +15,7 @@ export const role = defineRole({
 `
 
 /** Write the code of the role into a directory. @returns its path */
-export function writeIdleRole (directory: string): string {
+export function writeIdleRole(directory: string): string {
   const at = join(directory, 'idle.ts')
   writeFileSync(at, SOURCE)
   return at

@@ -5,7 +5,16 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
 import {
-  chmodSync, chownSync, cpSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync
+  chmodSync,
+  chownSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -35,7 +44,7 @@ interface Place {
 export class Machine {
   readonly folder = mkdtempSync(join(tmpdir(), 'hm-'))
 
-  constructor () {
+  constructor() {
     chmodSync(this.folder, 0o755)
     const bin = this.newFolder('bin')
     cpSync(process.execPath, join(bin, 'node')) // The checkout may be in a folder that other accounts cannot read.
@@ -45,20 +54,22 @@ export class Machine {
     symlinkSync(npm.replace('npm-cli', 'npx-cli'), join(bin, 'npx'))
   }
 
-  newFolder (name: string): string {
+  newFolder(name: string): string {
     const folder = join(this.folder, name)
     mkdirSync(folder)
     return folder
   }
 
   /** Run a command to its end, as this account or as `nobody`. */
-  run (command: string, words: readonly string[], place: Place): Promise<CommandResult> {
+  run(command: string, words: readonly string[], place: Place): Promise<CommandResult> {
     const { cwd, home = ownHome, isNobody, interruptAt } = place
     const account = isNobody === true && IS_ROOT ? { uid: NOBODY, gid: NOBODY } : {}
     const env = { ...clean, PATH: [join(this.folder, 'bin'), ...PROGRAMS].join(':'), HOME: home, NO_COLOR: '1' }
     const child = spawn(command, words, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], ...account })
     let [stdout, stderr] = ['', '']
-    child.stdout.on('data', chunk => { stdout += String(chunk) })
+    child.stdout.on('data', chunk => {
+      stdout += String(chunk)
+    })
     child.stderr.on('data', chunk => {
       stderr += String(chunk)
       if (!child.killed && interruptAt?.test(stderr) === true) child.kill('SIGINT')
@@ -68,12 +79,12 @@ export class Machine {
     })
   }
 
-  async install (cwd: string, words: readonly string[]): Promise<CommandResult> {
+  async install(cwd: string, words: readonly string[]): Promise<CommandResult> {
     return expectOk(await this.run('npm', ['install', '--no-audit', '--no-fund', ...words], { cwd }))
   }
 
   /** As another user, start a lab, write to it, and enable a role of one's own and the name server. */
-  async tryInstallation (t: Test, cwd: string): Promise<void> {
+  async tryInstallation(t: Test, cwd: string): Promise<void> {
     const home = this.newFolder('home')
     if (IS_ROOT) chownSync(home, NOBODY, NOBODY)
     else for (const entry of readdirSync(cwd, { recursive: true })) chmodSync(join(cwd, String(entry)), 0o555)
@@ -116,10 +127,12 @@ export class Machine {
   }
 
   /** Run `role dev` until the role has reconciled or is refused. */
-  async #developOnce (cwd: string, home: string, role: string): Promise<CommandResult> {
+  async #developOnce(cwd: string, home: string, role: string): Promise<CommandResult> {
     const place = { cwd, home, isNobody: true, interruptAt: /has reconciled|waiting for the next save/ }
     return await this.run(join(cwd, 'node_modules/.bin/hivemind'), ['role', 'dev', role], place)
   }
 
-  remove (): void { rmSync(this.folder, { recursive: true, force: true }) }
+  remove(): void {
+    rmSync(this.folder, { recursive: true, force: true })
+  }
 }

@@ -16,13 +16,16 @@ export interface Row {
 }
 
 /** The whole log of an agent, by command. */
-export async function exportLog (agent: Agent): Promise<readonly Row[]> {
+export async function exportLog(agent: Agent): Promise<readonly Row[]> {
   const result = expectOk(await run(['log', 'export', '--data-dir', agent.dataDir]))
-  return result.stdout.trim().split('\n').map(line => JSON.parse(line) as Row)
+  return result.stdout
+    .trim()
+    .split('\n')
+    .map(line => JSON.parse(line) as Row)
 }
 
 /** The log of an agent through the API, which is faster; whole, or from an index on. */
-export async function readLog ({ client }: Agent, from?: number): Promise<readonly Row[]> {
+export async function readLog({ client }: Agent, from?: number): Promise<readonly Row[]> {
   const rows: Row[] = []
   const wanted = from === undefined ? {} : { from }
   for await (const row of client.log.export({ consistency: 'linearizable', ...wanted })) rows.push(row)
@@ -35,15 +38,24 @@ export async function readLog ({ client }: Agent, from?: number): Promise<readon
  *
  * @param reading - how a log is read
  */
-export async function convergedLogs (
-  agents: readonly Agent[], reading: (agent: Agent) => Promise<readonly Row[]> = exportLog
+export async function convergedLogs(
+  agents: readonly Agent[],
+  reading: (agent: Agent) => Promise<readonly Row[]> = exportLog
 ): Promise<ReadonlyArray<readonly Row[]>> {
   const through = await until('all members to apply the same entries', async () => {
     const states = await Promise.all(agents.map(agent => agent.client.status({ deadlineMs: 2_000 })))
     const [first] = states
-    return first !== undefined && states.every(state =>
-      state.leader !== null && state.appliedIndex === state.lastIndex &&
-      state.appliedIndex === first.appliedIndex && state.stateHash === first.stateHash) && first.appliedIndex
+    return (
+      first !== undefined &&
+      states.every(
+        state =>
+          state.leader !== null &&
+          state.appliedIndex === state.lastIndex &&
+          state.appliedIndex === first.appliedIndex &&
+          state.stateHash === first.stateHash
+      ) &&
+      first.appliedIndex
+    )
   })
   const exports = await Promise.all(agents.map(agent => reading(agent)))
   return exports.map(rows => rows.filter(({ index }) => index <= through))

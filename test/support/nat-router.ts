@@ -29,7 +29,7 @@ export const ROUTER_SETTINGS = {
 } as const
 
 /** @returns a script for `nft`. What the router does not pass on vanishes without an answer. */
-export function routerRules ({ kind }: Router, firstHostIp: string): string {
+export function routerRules({ kind }: Router, firstHostIp: string): string {
   return `table ip router {
     chain arriving {
       type nat hook prerouting priority dstnat

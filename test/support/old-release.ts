@@ -13,8 +13,14 @@ const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
 
 /** The commit of each release. They have the data formats 1 to 8. */
 export const RELEASES = {
-  '0.1.0': '7b01a1e', '0.1.1': 'c15f5f9d', '0.1.2': '360ef3ef', '0.1.3': '22e925dc', '0.1.4': 'ed4e84b6',
-  '0.1.5': '4a27cfca', '0.1.6': '4e33c2f4', '0.1.7': '49f295efe'
+  '0.1.0': '7b01a1e',
+  '0.1.1': 'c15f5f9d',
+  '0.1.2': '360ef3ef',
+  '0.1.3': '22e925dc',
+  '0.1.4': 'ed4e84b6',
+  '0.1.5': '4a27cfca',
+  '0.1.6': '4e33c2f4',
+  '0.1.7': '49f295efe'
 } as const
 export type Version = keyof typeof RELEASES
 
@@ -26,7 +32,7 @@ export interface OldRelease {
 }
 
 /** @returns null when the history here does not reach back to the commit */
-export function oldRelease (commit: string): OldRelease | null {
+export function oldRelease(commit: string): OldRelease | null {
   const root = join(ROOT, 'tmp', 'releases', commit)
   if (!existsSync(root)) {
     if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status !== 0) return null
@@ -37,7 +43,7 @@ export function oldRelease (commit: string): OldRelease | null {
   return { root, hivemind: join(realpathSync(join(root, 'node_modules/@hivemind/cli')), 'bin', 'hivemind.js') }
 }
 
-function build (commit: string, root: string): void {
+function build(commit: string, root: string): void {
   const unfinished = `${root}.unfinished`
   rmSync(unfinished, { recursive: true, force: true })
   mkdirSync(unfinished)

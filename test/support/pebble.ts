@@ -15,7 +15,11 @@ export const hasPebble = spawnSync('pebble', ['-version']).error === undefined
 
 const RENEWAL_INFO = '/renewal-info/'
 
-export interface RenewalAnswer { readonly status?: number, readonly retryAfter?: string, readonly body: unknown }
+export interface RenewalAnswer {
+  readonly status?: number
+  readonly retryAfter?: string
+  readonly body: unknown
+}
 
 /** An answer in place of pebble's, or a cut of the connection before pebble gets the request, or within its answer. */
 export type Fault = RenewalAnswer | 'cut' | 'cut-answer'
@@ -27,7 +31,7 @@ export interface RemoteUse {
   /** The address to which all names lead. */
   readonly balancer: string
   /** The proxy's key and certificate, in PEM. */
-  readonly credentials: { readonly key: string, readonly cert: string }
+  readonly credentials: { readonly key: string; readonly cert: string }
   /** Makes the chain that a client gets in place of pebble's. */
   readonly reissue: (chain: string) => string
 }
@@ -56,7 +60,7 @@ export class Pebble {
   #held: RegExp | null = null
   #waiting: Array<() => void> = []
 
-  constructor (directory: string, remote?: RemoteUse) {
+  constructor(directory: string, remote?: RemoteUse) {
     this.#remote = remote
     this.#address = remote?.address ?? '127.0.0.1'
     this.#directory = directory
@@ -64,16 +68,20 @@ export class Pebble {
     this.#keyFile = join(directory, 'ca.key')
   }
 
-  get url (): string { return `https://${this.#address}:${this.#port}/dir` }
+  get url(): string {
+    return `https://${this.#address}:${this.#port}/dir`
+  }
 
   /** Requests that are held back. */
-  get waiting (): number { return this.#waiting.length }
+  get waiting(): number {
+    return this.#waiting.length
+  }
 
   /**
    * @param httpPort - where the CA looks for answers to its challenges
    * @param nameServer - that it asks, as ADDRESS:PORT; by default all names lead to 127.0.0.1
    */
-  async start (httpPort: number, nameServer?: string): Promise<void> {
+  async start(httpPort: number, nameServer?: string): Promise<void> {
     const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', '-subj', '/CN=127.0.0.1']
     const name = ['-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', this.#keyFile, '-out', this.caFile]
     execFileSync('openssl', [...words, ...name], { stdio: 'ignore' })
@@ -81,18 +89,22 @@ export class Pebble {
     this.#pebblePort = await freePort()
     this.#management = await freePort()
     const config = {
-      listenAddress: `127.0.0.1:${this.#pebblePort}`, managementListenAddress: `127.0.0.1:${this.#management}`,
-      certificate: this.caFile, privateKey: this.#keyFile, httpPort, tlsPort: httpPort
+      listenAddress: `127.0.0.1:${this.#pebblePort}`,
+      managementListenAddress: `127.0.0.1:${this.#management}`,
+      certificate: this.caFile,
+      privateKey: this.#keyFile,
+      httpPort,
+      tlsPort: httpPort
     }
     const file = join(this.#directory, 'pebble.json')
     writeFileSync(file, JSON.stringify({ pebble: config }))
-    this.nameServer = nameServer ?? await this.#startNameServer()
+    this.nameServer = nameServer ?? (await this.#startNameServer())
     this.#spawn('pebble', ['-config', file, '-dnsserver', this.nameServer])
     await this.open()
     await until('pebble', async () => (await this.root()).includes('BEGIN CERTIFICATE'))
   }
 
-  async #startNameServer (): Promise<string> {
+  async #startNameServer(): Promise<string> {
     const [address, management] = [`${this.#address}:${await freePort()}`, `127.0.0.1:${await freePort()}`]
     const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv6', '']
     const target = ['-defaultIPv4', this.#remote?.balancer ?? '127.0.0.1']
@@ -100,13 +112,13 @@ export class Pebble {
     return address
   }
 
-  #spawn (command: string, words: readonly string[]): void {
+  #spawn(command: string, words: readonly string[]): void {
     const env = { ...process.env, PEBBLE_VA_NOSLEEP: '1', PEBBLE_AUTHZREUSE: '0' }
     this.#children.push(spawn(command, words, { stdio: 'ignore', env }))
   }
 
   /** Answer requests again. */
-  async open (): Promise<void> {
+  async open(): Promise<void> {
     const [key, cert] = [readFileSync(this.#keyFile), readFileSync(this.caFile)]
     this.#proxy = createServer(this.#remote?.credentials ?? { key, cert }, (asked, answer) => {
       this.#answer(asked, answer).catch(() => answer.destroy())
@@ -114,7 +126,7 @@ export class Pebble {
     await new Promise<void>(resolve => this.#proxy?.listen(this.#port, this.#address, resolve))
   }
 
-  async #answer (asked: IncomingMessage, answer: ServerResponse): Promise<void> {
+  async #answer(asked: IncomingMessage, answer: ServerResponse): Promise<void> {
     const { url = '', method, headers } = asked
     const body = await buffer(asked)
     if (this.#held?.test(url) === true) await new Promise<void>(resolve => this.#waiting.push(resolve))
@@ -132,10 +144,14 @@ export class Pebble {
     // pebble builds its addresses from the host of the request, which is ours.
     const target = { host: '127.0.0.1', port: this.#pebblePort, path: url, method, headers, rejectUnauthorized: false }
     const found = await new Promise<IncomingMessage>((resolve, reject) =>
-      request(target, resolve).on('error', reject).end(body))
+      request(target, resolve).on('error', reject).end(body)
+    )
     if (url === '/dir' && this.renewalInfo !== null)
-      return send(answer, { body: { ...await json(found) as object, renewalInfo: new URL(RENEWAL_INFO, this.url) } })
-    if (url.startsWith('/order-plz') && found.statusCode === 201) { // It refuses some nonces on purpose.
+      return send(answer, {
+        body: { ...((await json(found)) as object), renewalInfo: new URL(RENEWAL_INFO, this.url) }
+      })
+    if (url.startsWith('/order-plz') && found.statusCode === 201) {
+      // It refuses some nonces on purpose.
       this.orders++
       if (replaces !== undefined) this.replaced.push(replaces)
     }
@@ -149,52 +165,61 @@ export class Pebble {
   }
 
   /** Refuse connections. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     const closed = new Promise(resolve => this.#proxy?.close(resolve))
     this.#proxy?.closeAllConnections()
     await closed
   }
 
   /** Hold back requests. @returns resolves when one waits */
-  async hold (path: RegExp): Promise<void> {
+  async hold(path: RegExp): Promise<void> {
     this.#held = path
     await until(`a request for ${path}`, async () => this.#waiting.length > 0)
   }
 
-  release (): void {
+  release(): void {
     this.#held = null
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
   /** The root certificate, by which clients check those of the CA. */
-  async root (): Promise<string> {
+  async root(): Promise<string> {
     return await new Promise((resolve, reject) => {
       const target = { host: '127.0.0.1', port: this.#management, path: '/roots/0', rejectUnauthorized: false }
       request(target, answer => {
         let text = ''
-        answer.setEncoding('utf8').on('data', part => { text += part }).on('end', () => resolve(text))
-      }).on('error', reject).end()
+        answer
+          .setEncoding('utf8')
+          .on('data', part => {
+            text += part
+          })
+          .on('end', () => resolve(text))
+      })
+        .on('error', reject)
+        .end()
     })
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.release()
     if (this.#proxy?.listening === true) await this.close()
-    await Promise.all(this.#children.map(async child => {
-      if (child.exitCode !== null) return
-      const ended = new Promise(resolve => child.on('exit', resolve))
-      child.kill('SIGKILL')
-      await ended
-    }))
+    await Promise.all(
+      this.#children.map(async child => {
+        if (child.exitCode !== null) return
+        const ended = new Promise(resolve => child.on('exit', resolve))
+        child.kill('SIGKILL')
+        await ended
+      })
+    )
   }
 }
 
-function replacesIn (body: Buffer): string | undefined {
+function replacesIn(body: Buffer): string | undefined {
   const { payload } = JSON.parse(String(body)) as { readonly payload: string }
   return (JSON.parse(String(Buffer.from(payload, 'base64url'))) as { readonly replaces?: string }).replaces
 }
 
-function send (answer: ServerResponse, { status = 200, retryAfter, body }: RenewalAnswer): void {
+function send(answer: ServerResponse, { status = 200, retryAfter, body }: RenewalAnswer): void {
   const wait = retryAfter === undefined ? {} : { 'retry-after': retryAfter }
   answer.writeHead(status, { 'content-type': 'application/json', ...wait }).end(JSON.stringify(body))
 }

@@ -13,11 +13,11 @@ const FIRST = 10_000
 const END = 30_000
 export const RANGE_SIZE = Math.floor((END - FIRST) / SCENARIOS_AT_ONCE)
 
-const first = FIRST + Number(process.env['TAP_JOB_ID'] ?? 0) % SCENARIOS_AT_ONCE * RANGE_SIZE
+const first = FIRST + (Number(process.env['TAP_JOB_ID'] ?? 0) % SCENARIOS_AT_ONCE) * RANGE_SIZE
 let next = process.pid % RANGE_SIZE // An earlier run of this file may still use some ports.
 
 /** A free port. @param count - size of the range whose first port is returned */
-export async function freePort (count = 1): Promise<number> {
+export async function freePort(count = 1): Promise<number> {
   while (true) {
     if (next + count > RANGE_SIZE) next = 0
     const port = first + next
@@ -27,7 +27,7 @@ export async function freePort (count = 1): Promise<number> {
   }
 }
 
-async function isFree (port: number): Promise<boolean> {
+async function isFree(port: number): Promise<boolean> {
   const server = createServer()
   const listens = await new Promise<boolean>(resolve => {
     server.once('error', () => resolve(false)).listen(port, '127.0.0.1', () => resolve(true))
@@ -37,10 +37,17 @@ async function isFree (port: number): Promise<boolean> {
 }
 
 /** Whether an address accepts connections. */
-export const isServed = (address: string): Promise<boolean> => new Promise(resolve => {
-  const [host = '', port = ''] = address.split(':')
-  const socket = connect({ host, port: Number(port), timeout: 1_000 })
-  const finish = (isOpen: boolean): void => { socket.destroy(); resolve(isOpen) }
-  // Without a timely answer the port is open, but its process does nothing.
-  socket.once('connect', () => finish(true)).once('timeout', () => finish(true)).once('error', () => finish(false))
-})
+export const isServed = (address: string): Promise<boolean> =>
+  new Promise(resolve => {
+    const [host = '', port = ''] = address.split(':')
+    const socket = connect({ host, port: Number(port), timeout: 1_000 })
+    const finish = (isOpen: boolean): void => {
+      socket.destroy()
+      resolve(isOpen)
+    }
+    // Without a timely answer the port is open, but its process does nothing.
+    socket
+      .once('connect', () => finish(true))
+      .once('timeout', () => finish(true))
+      .once('error', () => finish(false))
+  })

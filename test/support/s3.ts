@@ -27,13 +27,13 @@ export class S3Server {
   /** SeaweedFS names a socket after each of its gRPC ports, in a folder that no option changes. */
   #sockets: readonly string[] = []
 
-  private constructor (host: string, port: number) {
+  private constructor(host: string, port: number) {
     this.#host = host
     this.#port = port
   }
 
   /** @param host - an address of the network namespace of this process */
-  static async create (cleanup: Cleanup, host = '127.0.0.1'): Promise<S3Server> {
+  static async create(cleanup: Cleanup, host = '127.0.0.1'): Promise<S3Server> {
     const server = new S3Server(host, await freePort(PORTS.length))
     cleanup.add(() => {
       server.#child?.kill('SIGKILL')
@@ -47,27 +47,52 @@ export class S3Server {
   }
 
   /** As restic and `backup enable` take it. */
-  get repository (): string { return `s3:${this.#bucket}` }
-  get #bucket (): string { return `http://${this.#host}:${this.#port}/backups` }
+  get repository(): string {
+    return `s3:${this.#bucket}`
+  }
+  get #bucket(): string {
+    return `http://${this.#host}:${this.#port}/backups`
+  }
 
   /** Resolves when it stores objects. @param secretKey - the one that it accepts from now on */
-  async start (secretKey: string = S3_KEYS.AWS_SECRET_ACCESS_KEY): Promise<void> {
+  async start(secretKey: string = S3_KEYS.AWS_SECRET_ACCESS_KEY): Promise<void> {
     const accessKey = S3_KEYS.AWS_ACCESS_KEY_ID
     const identity = { name: 'test', credentials: [{ accessKey, secretKey }], actions: ['Admin'] }
     writeFileSync(join(this.directory, 's3.json'), JSON.stringify({ identities: [identity] }))
     const options = {
-      dir: this.directory, ip: '127.0.0.1', s3: true, 's3.ip.bind': this.#host, 's3.config': 's3.json',
-      's3.port.iceberg': 0, 's3.localSocket': 's3.sock', 'filer.localSocket': 'filer.sock',
-      'master.peers': 'none', 'master.telemetry': false, 'master.volumeSizeLimitMB': 2_048, 'volume.max': 32,
-      'master.electionTimeout': '500ms', 'master.heartbeatInterval': '100ms',
+      dir: this.directory,
+      ip: '127.0.0.1',
+      s3: true,
+      's3.ip.bind': this.#host,
+      's3.config': 's3.json',
+      's3.port.iceberg': 0,
+      's3.localSocket': 's3.sock',
+      'filer.localSocket': 'filer.sock',
+      'master.peers': 'none',
+      'master.telemetry': false,
+      'master.volumeSizeLimitMB': 2_048,
+      'volume.max': 32,
+      'master.electionTimeout': '500ms',
+      'master.heartbeatInterval': '100ms',
       ...Object.fromEntries(PORTS.map((name, at) => [name, this.#port + at]))
     }
     const words = ['-logtostderr', 'server', ...Object.entries(options).map(([name, value]) => `-${name}=${value}`)]
     const log = openSync(join(this.directory, 'server.log'), 'a')
     this.#child = spawn(WEED, words, { cwd: this.directory, stdio: ['ignore', log, log] })
     closeSync(log)
-    const put = ['--silent', '--max-time', '20', '--aws-sigv4', 'aws:amz:us-east-1:s3', '--request', 'PUT',
-      '--user', `${accessKey}:${secretKey}`, '--header', 'x-amz-content-sha256: UNSIGNED-PAYLOAD']
+    const put = [
+      '--silent',
+      '--max-time',
+      '20',
+      '--aws-sigv4',
+      'aws:amz:us-east-1:s3',
+      '--request',
+      'PUT',
+      '--user',
+      `${accessKey}:${secretKey}`,
+      '--header',
+      'x-amz-content-sha256: UNSIGNED-PAYLOAD'
+    ]
     await until('the S3 server', async () => {
       await run('curl', [...put, this.#bucket])
       await run('curl', [...put, '--fail', '--data', 'ready', `${this.#bucket}/probe`])
@@ -77,7 +102,7 @@ export class S3Server {
     this.#sockets = readFileSync('/proc/net/unix', 'utf8').match(own) ?? []
   }
 
-  async kill (): Promise<void> {
+  async kill(): Promise<void> {
     const child = this.#child
     this.#child = null
     if (child?.kill('SIGKILL') === true) await once(child, 'exit')

@@ -11,7 +11,7 @@ type Look<Found> = () => Sighting<Found> | Promise<Sighting<Found>>
 const IS_IN_SUITE = process.env['TAP_JOB_ID'] !== undefined
 
 /** Looks take processor time from what they wait for: a third of a core, and a tenth once a test has waited long. */
-function pauseMs (lookMs: number, waitedMs: number): number {
+function pauseMs(lookMs: number, waitedMs: number): number {
   const patientMs = IS_IN_SUITE ? Math.min(10 * lookMs, waitedMs / 10) : 0
   return Math.min(1_000, Math.max(IS_IN_SUITE ? 10 : 20, Math.min(2 * lookMs, waitedMs / 2), patientMs))
 }
@@ -21,7 +21,7 @@ function pauseMs (lookMs: number, waitedMs: number): number {
  *
  * @throws {Error} at the deadline, with what was awaited, or else the code of the look, and with its last error
  */
-export async function until<Found> (
+export async function until<Found>(
   ...given: readonly [look: Look<Found>] | readonly [what: string, look: Look<Found>, deadlineMs?: number | undefined]
 ): Promise<Found> {
   const [what, look, deadlineMs = 180_000] = given.length === 1 ? [String(given[0]), given[0]] : given
@@ -32,7 +32,9 @@ export async function until<Found> (
     try {
       const found = await look()
       if (found !== null && found !== false && found !== undefined) return found
-    } catch (error) { last = error }
+    } catch (error) {
+      last = error
+    }
     await delay(pauseMs(performance.now() - lookedMs, performance.now() - startMs))
   }
   throw new Error(`timed out after ${deadlineMs} ms: ${what}: ${String(last).slice(0, 500)}`, { cause: last })

@@ -9,8 +9,11 @@ export const endsOf = ({ stories, notes }: Explanation): readonly string[] => [
 
 /** The ends that are none of the expected ones, with their objects. An object without a story is one of them. */
 export const otherEnds = (explanations: readonly Explanation[], expected: readonly RegExp[]): readonly string[] =>
-  explanations.flatMap(one => (one.stories.length === 0 ? ['nothing'] : endsOf(one))
-    .filter(end => !expected.some(pattern => pattern.test(end))).map(end => `${one.object}: ${end}`))
+  explanations.flatMap(one =>
+    (one.stories.length === 0 ? ['nothing'] : endsOf(one))
+      .filter(end => !expected.some(pattern => pattern.test(end)))
+      .map(end => `${one.object}: ${end}`)
+  )
 
 /** The first three lines of its output, which must name the cause of a failure. */
 export const topOf = (output: string): string => output.split('\n').slice(0, 3).join('\n')

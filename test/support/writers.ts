@@ -26,7 +26,7 @@ export const newLedger = (): Ledger => ({ acknowledged: new Map(), refused: new 
  * @param clients - used in turn; each retries until the deadline of a call
  * @param between - called after each acknowledgement with their total
  */
-export async function appendNumbers (
+export async function appendNumbers(
   clients: readonly Client[],
   ledger: Ledger,
   choice: {
@@ -54,7 +54,7 @@ export async function appendNumbers (
   await Promise.all(Array.from({ length: choice.inFlight }, (_, lane) => one(lane)))
 }
 
-async function appendOne (
+async function appendOne(
   client: Client,
   ledger: Ledger,
   number: number,
@@ -79,7 +79,7 @@ const WRITE_EVERY_MS = 100
  *
  * @returns a function that stops it; its result is the longest time without any acknowledgement, in milliseconds
  */
-export function keepAppending (clients: readonly Client[], ledger: Ledger, deadlineMs: number): () => Promise<number> {
+export function keepAppending(clients: readonly Client[], ledger: Ledger, deadlineMs: number): () => Promise<number> {
   let [number, stopped, longestMs, last] = [0, false, 0, performance.now()]
   const notice = (): void => {
     longestMs = Math.max(longestMs, performance.now() - last)
@@ -105,9 +105,7 @@ export function keepAppending (clients: readonly Client[], ledger: Ledger, deadl
  *
  * @param places - index of each event that was found before these rows; this call adds the new ones
  */
-export function logErrors (
-  ledger: Ledger, rows: readonly Row[], places = new Map<number, number>()
-): readonly string[] {
+export function logErrors(ledger: Ledger, rows: readonly Row[], places = new Map<number, number>()): readonly string[] {
   const broken: string[] = []
   for (const [at, row] of rows.entries()) {
     if (at > 0 && row.index !== (rows[at - 1]?.index ?? 0) + 1)
@@ -119,7 +117,8 @@ export function logErrors (
     places.set(number, row.index)
   }
   for (const [number, index] of ledger.acknowledged) {
-    if (places.get(number) !== index) broken.push(`event ${number} was acknowledged at ${index}, but is at ${places.get(number) ?? 'no index'}`)
+    if (places.get(number) !== index)
+      broken.push(`event ${number} was acknowledged at ${index}, but is at ${places.get(number) ?? 'no index'}`)
   }
   for (const number of ledger.refused)
     if (places.has(number)) broken.push(`event ${number} was refused, but is at ${places.get(number)}`)
@@ -127,7 +126,7 @@ export function logErrors (
 }
 
 /** The first difference of two exports, or null. Compares the hash chain, which covers all earlier entries. */
-export function firstDifference (left: readonly Row[], right: readonly Row[]): string | null {
+export function firstDifference(left: readonly Row[], right: readonly Row[]): string | null {
   if (left.length !== right.length) return `${left.length} rows and ${right.length} rows`
   const at = left.findIndex((row, place) => row.hash !== right[place]?.hash)
   return at === -1 ? null : `index ${left[at]?.index}: ${left[at]?.hash} and ${right[at]?.hash}`

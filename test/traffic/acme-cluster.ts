@@ -56,8 +56,16 @@ stub-zone:
 
 const MEMBERS = [{ id: '12D3KooWa', name: 'a', addresses: ['127.0.0.1:7'], reachable: true, publishes: ['dns'] }]
 
-export const resource = (kind: string, name: string, definition: object): ResourceRow =>
-  ({ id: name, kind, name, definition: { ...definition }, tags: {}, parent: '', keys: [], version: 1 })
+export const resource = (kind: string, name: string, definition: object): ResourceRow => ({
+  id: name,
+  kind,
+  name,
+  definition: { ...definition },
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
+})
 
 export class AcmeCluster {
   readonly #directory = mkdtempSync(join(tmpdir(), 'hm-acme-'))
@@ -70,7 +78,7 @@ export class AcmeCluster {
   #holder: Harness | null = null
   #timer: NodeJS.Timeout | undefined
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     process.chdir(this.#directory)
     const [port, nameServer] = [await freePort(), await freePort()]
     this.#resolver = `127.0.0.1:${port}`
@@ -87,7 +95,7 @@ export class AcmeCluster {
   }
 
   /** Give the role `certificates` to a new node, in a cluster with these resources. */
-  async hold (resources: readonly ResourceRow[] = []): Promise<Harness> {
+  async hold(resources: readonly ResourceRow[] = []): Promise<Harness> {
     await this.#holder?.stop()
     const { url: directory, caFile } = this.pebble
     this.#holder = harness(certificates, { config: { agreed: true, directory, caFile, resolvers: [this.#resolver] } })
@@ -98,7 +106,7 @@ export class AcmeCluster {
   }
 
   /** What agents do: the log goes to the name server, and its facts come back. */
-  #exchange (): void {
+  #exchange(): void {
     if (this.#holder === null || this.#nameServer === null) return
     const resources = this.#holder.resources.filter(({ kind }) => kind === 'certificate')
     if (!this.isNameServerBehind) this.#nameServer.apply({ resources })
@@ -109,13 +117,13 @@ export class AcmeCluster {
   }
 
   /** The TXT records that the CA would find. */
-  async texts (name: string): Promise<readonly string[]> {
+  async texts(name: string): Promise<readonly string[]> {
     const resolver = new Resolver()
     resolver.setServers([this.#resolver])
     return (await resolver.resolveTxt(name).catch(() => [])).flat()
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     clearInterval(this.#timer)
     await this.#holder?.stop()
     await this.#nameServer?.stop()

@@ -18,32 +18,44 @@ if (skip === false) await cluster.start()
 const problem = (type: string): object => ({ type: `urn:ietf:params:acme:error:${type}`, detail: type })
 let hosts = 0
 
-async function order (fault: Pebble['fault']): Promise<Harness> {
+async function order(fault: Pebble['fault']): Promise<Harness> {
   pebble.orders = 0
   pebble.fault = fault
   return await cluster.hold([resource('route', 'all', { host: `*.shop${++hosts}.hive.example` })])
 }
 
 /** Fail the first request for each of these paths. */
-function onceFor (paths: readonly string[], fault: Fault): Pebble['fault'] {
+function onceFor(paths: readonly string[], fault: Fault): Pebble['fault'] {
   const left = new Set(paths)
-  return path => left.delete(path.split('/')[1] ?? '') ? fault : null
+  return path => (left.delete(path.split('/')[1] ?? '') ? fault : null)
 }
 
-interface Outcome { readonly state: string, readonly failures: number, readonly next: string, readonly problem: string }
+interface Outcome {
+  readonly state: string
+  readonly failures: number
+  readonly next: string
+  readonly problem: string
+}
 
 const outcomeOf = async (holder: Harness, failuresBefore = 0): Promise<Outcome> =>
-  await until('the end of the attempt', async () => {
-    const shown = await holder.ask('certificate-show', { certificate: `*.shop${hosts}.hive.example` }) as Outcome
-    return (shown.state === 'valid' || shown.failures > failuresBefore) && shown
-  }, 120_000)
+  await until(
+    'the end of the attempt',
+    async () => {
+      const shown = (await holder.ask('certificate-show', { certificate: `*.shop${hosts}.hive.example` })) as Outcome
+      return (shown.state === 'valid' || shown.failures > failuresBefore) && shown
+    },
+    120_000
+  )
 
 /** Let the time of the second attempt come, with a CA that works. */
-async function secondOutcomeOf (holder: Harness): Promise<Outcome> {
+async function secondOutcomeOf(holder: Harness): Promise<Outcome> {
   pebble.fault = () => null
   holder.apply({
-    resources: holder.resources.map(row => row.kind !== 'certificate' ? row
-      : { ...row, version: row.version + 1, definition: { ...row.definition, nextAt: new Date(0).toISOString() } })
+    resources: holder.resources.map(row =>
+      row.kind !== 'certificate'
+        ? row
+        : { ...row, version: row.version + 1, definition: { ...row.definition, nextAt: new Date(0).toISOString() } }
+    )
   })
   return await outcomeOf(holder, 1)
 }
@@ -51,7 +63,7 @@ async function secondOutcomeOf (holder: Harness): Promise<Outcome> {
 t.test('the first attempt succeeds although every third request fails', { skip }, async t => {
   const faults: readonly Fault[] = [{ status: 429, retryAfter: '1', body: '' }, 'cut', { status: 503, body: '' }]
   let count = 0
-  const holder = await order(() => ++count % 3 === 0 ? faults[count / 3 % 3] ?? null : null)
+  const holder = await order(() => (++count % 3 === 0 ? (faults[(count / 3) % 3] ?? null) : null))
   t.has(await outcomeOf(holder), { state: 'valid' })
   t.equal(pebble.orders, 1)
 })
@@ -68,7 +80,7 @@ t.test('an order is not placed twice if its answer is cut off', { skip }, async 
 t.test('a request is not repeated sooner than Retry-After allows', { skip }, async t => {
   const times: number[] = []
   const busy = { status: 503, retryAfter: '2', body: problem('rateLimited') }
-  const holder = await order(path => path === '/order-plz' && times.push(performance.now()) === 1 ? busy : null)
+  const holder = await order(path => (path === '/order-plz' && times.push(performance.now()) === 1 ? busy : null))
   t.has(await outcomeOf(holder), { state: 'valid' })
   const [first = 0, second = 0] = times
   t.ok(second - first > 1_900)
@@ -95,7 +107,7 @@ t.test('an order survives replicas of the CA that do not know it yet', { skip },
 })
 
 t.test('an order that the CA has forgotten is replaced', { skip }, async t => {
-  const holder = await order(path => path.startsWith('/my-order') ? { status: 404, body: '' } : null)
+  const holder = await order(path => (path.startsWith('/my-order') ? { status: 404, body: '' } : null))
   t.match(await outcomeOf(holder), { problem: /no longer knows the order/ })
   t.has(await secondOutcomeOf(holder), { state: 'valid' })
   t.equal(pebble.orders, 2)

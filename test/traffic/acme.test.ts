@@ -23,25 +23,36 @@ const [HOUR_MS, DAY_MS] = [3_600_000, 86_400_000]
 const at = (ms: number): string => new Date(Date.now() + ms).toISOString()
 
 interface Shown {
-  readonly state: string, readonly problem: string, readonly next: string, readonly fingerprint: string
+  readonly state: string
+  readonly problem: string
+  readonly next: string
+  readonly fingerprint: string
   readonly failures: number
 }
 const show = async (holder: Harness, certificate: string): Promise<Shown> =>
-  await holder.ask('certificate-show', { certificate }) as Shown
+  (await holder.ask('certificate-show', { certificate })) as Shown
 const when = async (holder: Harness, name: string, holds: (shown: Shown) => boolean): Promise<Shown> =>
-  await until(`certificate ${name}`, async () => {
-    const shown = await show(holder, name)
-    return holds(shown) && shown
-  }, 60_000)
+  await until(
+    `certificate ${name}`,
+    async () => {
+      const shown = await show(holder, name)
+      return holds(shown) && shown
+    },
+    60_000
+  )
 const hasEnded = ({ state }: Shown): boolean => state !== 'waiting' && state !== 'ordering'
 const noTexts = async (name: string): Promise<boolean> =>
   await until(`the end of ${name}`, async () => (await cluster.texts(name)).length === 0)
 
 /** Change all certificates, as if time had passed. */
-const edit = (holder: Harness, fields: object): Harness => holder.apply({
-  resources: holder.resources.map(row => row.kind !== 'certificate' ? row
-    : { ...row, version: row.version + 1, definition: { ...row.definition, ...fields } })
-})
+const edit = (holder: Harness, fields: object): Harness =>
+  holder.apply({
+    resources: holder.resources.map(row =>
+      row.kind !== 'certificate'
+        ? row
+        : { ...row, version: row.version + 1, definition: { ...row.definition, ...fields } }
+    )
+  })
 
 t.test('a wildcard and its base name are checked through a CNAME, once the name server has both', { skip }, async t => {
   const holder = await cluster.hold()
@@ -66,12 +77,18 @@ t.test('a wildcard and its base name are checked through a CNAME, once the name 
 
 t.test('a missing or wrong CNAME is named, and the CA is not asked', { skip }, async t => {
   const holder = await cluster.hold()
-  for (const [label, found] of [['none', 'has no CNAME'], ['wrong', 'is a CNAME to elsewhere.customer.example']]) {
+  for (const [label, found] of [
+    ['none', 'has no CNAME'],
+    ['wrong', 'is a CNAME to elsewhere.customer.example']
+  ]) {
     const host = `${label}.customer.example`
     const cname = `_acme-challenge.${host}. CNAME ${host}._acme-challenge.hive.example.`
     await holder.ask('certificate-add', { names: [`*.${host}`] })
     t.has(await when(holder, `*.${host}`, hasEnded), {
-      state: 'needs DNS', cnames: [cname], problem: `the order for wildcard_.${host} has failed: ` +
+      state: 'needs DNS',
+      cnames: [cname],
+      problem:
+        `the order for wildcard_.${host} has failed: ` +
         `_acme-challenge.${host} ${found}; it needs this record: ${cname}`
     })
   }
@@ -104,7 +121,7 @@ t.test('a route whose wildcard the CA cannot check gets three orders, and leaves
 const HOST = '*.shop.hive.example'
 
 /** @returns a holder with a certificate that was ordered yesterday */
-async function issued (): Promise<Harness> {
+async function issued(): Promise<Harness> {
   const holder = await cluster.hold([resource('route', 'all', { host: HOST })])
   await when(holder, HOST, ({ state }) => state === 'valid')
   await noTexts('_acme-challenge.shop.hive.example')
@@ -112,7 +129,7 @@ async function issued (): Promise<Harness> {
   return holder
 }
 
-async function pollAfter (holder: Harness, ms: number): Promise<void> {
+async function pollAfter(holder: Harness, ms: number): Promise<void> {
   const now = Date.now
   const clock = mock.method(Date, 'now', () => now() + ms)
   await holder.run('every.renewals').finally(() => clock.mock.restore())
@@ -156,18 +173,29 @@ t.test('an order whose predecessor is replaced already is placed without it', { 
 })
 
 t.test('a name gets its own certificate if the CA refuses the other name of a shared one', { skip }, async t => {
-  const holder = await cluster.hold([resource('certificate', 'shared', {
-    names: ['*.hidden.customer.example', HOST], fingerprint: 'f', issuedAt: at(-80 * DAY_MS), expiresAt: at(10 * DAY_MS)
-  })])
-  await when(holder, 'wildcard_.shop.hive.example', ({ state, fingerprint }) =>
-    state === 'valid' && fingerprint !== 'f')
+  const holder = await cluster.hold([
+    resource('certificate', 'shared', {
+      names: ['*.hidden.customer.example', HOST],
+      fingerprint: 'f',
+      issuedAt: at(-80 * DAY_MS),
+      expiresAt: at(10 * DAY_MS)
+    })
+  ])
+  await when(
+    holder,
+    'wildcard_.shop.hive.example',
+    ({ state, fingerprint }) => state === 'valid' && fingerprint !== 'f'
+  )
   t.match(await holder.problems(), [{ type: 'expires-soon', remedy: /certificate remove shared$/ }])
   t.equal(pebble.orders, 2)
 })
 
 t.test('a CA whose ARI is broken changes nothing', { skip }, async t => {
   const answers: RenewalAnswer[] = [
-    { status: 500, body: '' }, { status: 404, body: {} }, { body: 'hello' }, { body: windowOf(DAY_MS, -DAY_MS) },
+    { status: 500, body: '' },
+    { status: 404, body: {} },
+    { body: 'hello' },
+    { body: windowOf(DAY_MS, -DAY_MS) },
     { body: { suggestedWindow: { start: 'soon', end: 1 } } }
   ]
   pebble.renewalInfo = () => answers.shift() ?? { body: '' }
@@ -188,10 +216,16 @@ t.test('a CA without ARI is not told which certificate an order replaces', { ski
 })
 
 t.test('of the certificates of 0.1.1, those of a staging CA are replaced, within the limit', { skip }, async t => {
-  const stored = (label: string, issuer: string, orderedMs: number) => resource('certificate', label, {
-    names: [`*.${label}.hive.example`], issuer, fingerprint: label, orderedAt: at(orderedMs), issuedAt: at(orderedMs),
-    expiresAt: at(80 * DAY_MS), nextAt: at(50 * DAY_MS)
-  })
+  const stored = (label: string, issuer: string, orderedMs: number) =>
+    resource('certificate', label, {
+      names: [`*.${label}.hive.example`],
+      issuer,
+      fingerprint: label,
+      orderedAt: at(orderedMs),
+      issuedAt: at(orderedMs),
+      expiresAt: at(80 * DAY_MS),
+      nextAt: at(50 * DAY_MS)
+    })
   const holder = await cluster.hold([
     ...['s1', 's2'].map(label => stored(label, '(STAGING) Counterfeit Cashew R10', -DAY_MS)),
     ...Array.from({ length: 99 }, (_, nth) => stored(`good${nth}`, 'R11', -1_000))

@@ -18,8 +18,8 @@ import { freePort } from '../support/ports.ts'
 import { endOfReload } from './reload.ts'
 
 const [PYTHON, HAPROXY] = ['/usr/bin/python3', '/usr/sbin/haproxy']
-const isInstalled = spawnSync(PYTHON, ['-c', 'import django, gunicorn']).status === 0 &&
-  spawnSync(HAPROXY, ['-v']).status === 0
+const isInstalled =
+  spawnSync(PYTHON, ['-c', 'import django, gunicorn']).status === 0 && spawnSync(HAPROXY, ['-v']).status === 0
 const skip = lacksNginx || (!isInstalled && 'needs python3-django, gunicorn and haproxy')
 
 /** Where connections of each come from. */
@@ -43,7 +43,7 @@ const hivemind = async (...words: readonly string[]): Promise<string> => expectO
 const shows = async (expected: RegExp, ...words: readonly string[]): Promise<boolean> =>
   await until(`${expected} in ${words.join(' ')}`, async () => expected.test(await hivemind(...words, '-o', 'json')))
 
-function startPrograms (): void {
+function startPrograms(): void {
   const gunicorn = ['-B', '-m', 'gunicorn', '--threads', '4', '--bind', `127.0.0.1:${ports.django}`, 'django_site']
   programs.push(spawn(PYTHON, gunicorn, { cwd: import.meta.dirname, stdio: 'ignore' }))
   execFileSync(
@@ -81,25 +81,38 @@ listen protocol
   bind 127.0.0.1:${ports.protocol} ssl crt ${file('shop.crt')}
   http-request set-header X-Forwarded-Proto https
   server a 127.0.0.1:${ports.nginx} source ${PROXY} send-proxy-v2
-`)
+`
+  )
   programs.push(spawn(HAPROXY, ['-db', '-f', file('haproxy.cfg')], { stdio: ['ignore', 'ignore', 'inherit'] }))
 }
 
 /** A request of a browser to HAProxy, which claims another address. @param form - makes it a POST */
-async function browse (port: number, more: OutgoingHttpHeaders = {}, form?: URLSearchParams) {
+async function browse(port: number, more: OutgoingHttpHeaders = {}, form?: URLSearchParams) {
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    request({
-      host: '127.0.0.1', port, localAddress: CLIENT, ca: readFileSync(file('shop.crt')), agent: false,
-      method: form === undefined ? 'GET' : 'POST',
-      headers: { host: `shop.test:${port}`, 'x-forwarded-for': '192.0.2.1', ...more }
-    }, resolve).on('error', reject).end(form?.toString())
+    request(
+      {
+        host: '127.0.0.1',
+        port,
+        localAddress: CLIENT,
+        ca: readFileSync(file('shop.crt')),
+        agent: false,
+        method: form === undefined ? 'GET' : 'POST',
+        headers: { host: `shop.test:${port}`, 'x-forwarded-for': '192.0.2.1', ...more }
+      },
+      resolve
+    )
+      .on('error', reject)
+      .end(form?.toString())
   })
-  const { statusCode: status, headers: { 'set-cookie': [cookie = ''] = [] } } = answer
+  const {
+    statusCode: status,
+    headers: { 'set-cookie': [cookie = ''] = [] }
+  } = answer
   const body = await text(answer)
   return { status, cookie: cookie.replace(/;.*/, ''), page: status === 200 ? JSON.parse(body) : {} }
 }
 
-async function order (t: Test, port: number): Promise<void> {
+async function order(t: Test, port: number): Promise<void> {
   const { cookie, page } = await until('the page, without a redirect', async () => {
     const answer = await browse(port)
     return answer.status === 200 && answer
@@ -118,8 +131,17 @@ t.test('Django with production settings', { skip }, async t => {
   startPrograms()
   await fleet.init()
   await hivemind('role', 'enable', 'host')
-  await hivemind('role', 'enable', 'nginx', '--set', `port=${ports.nginx}`, '--set', 'address=127.0.0.1',
-    '--set', `trustedProxies=${PROXY}`)
+  await hivemind(
+    'role',
+    'enable',
+    'nginx',
+    '--set',
+    `port=${ports.nginx}`,
+    '--set',
+    'address=127.0.0.1',
+    '--set',
+    `trustedProxies=${PROXY}`
+  )
 
   await t.test('a check says which header it lacks, and passes with both', async t => {
     const check = `http://127.0.0.1:${ports.django}/healthz`
@@ -145,8 +167,10 @@ t.test('Django with production settings', { skip }, async t => {
     t.ok(await shows(/status 301, expected 200; it redirects to HTTPS/, 'route', 'list'))
     await hivemind('route', 'remove', 'other.test')
     await hivemind('route', 'change', 'shop.test', '--https', 'redirect')
-    await until('Django, which sends plain HTTP to HTTPS', async () =>
-      await askStatus({ host: '127.0.0.1', port: ports.nginx }, 'shop.test') === 301)
+    await until(
+      'Django, which sends plain HTTP to HTTPS',
+      async () => (await askStatus({ host: '127.0.0.1', port: ports.nginx }, 'shop.test')) === 301
+    )
   })
 
   await t.test('it works behind HAProxy with X-Forwarded-For', async t => await order(t, ports.header))

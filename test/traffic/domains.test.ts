@@ -35,12 +35,15 @@ const STYLE = 'p { color: red }\n'.repeat(100)
 const ANN = { authorization: `Basic ${btoa('ann:secret')}` }
 t.teardown(() => cleanup.run())
 
-function save (name: string, text: string): string {
+function save(name: string, text: string): string {
   writeFileSync(join(folder, name), text)
   return join(folder, name)
 }
 
-const fileOf = (name: string, compress: boolean): string => save(`${name}.yaml`, `name: ${name}
+const fileOf = (name: string, compress: boolean): string =>
+  save(
+    `${name}.yaml`,
+    `name: ${name}
 services:
   web:
     build: image
@@ -53,28 +56,34 @@ services:
       port: 8000
       test: GET /cgi-bin/healthz
       compress: ${compress}
-`)
+`
+  )
 
-async function visit (host: string, path = '/', headers = {}) {
+async function visit(host: string, path = '/', headers = {}) {
   const asked = request({ host: address, path, headers: { host, ...headers }, agent: false })
-  const [answer] = await once(asked.end(), 'response') as [IncomingMessage]
+  const [answer] = (await once(asked.end(), 'response')) as [IncomingMessage]
   return { status: answer.statusCode, headers: answer.headers, body: await buffer(answer) }
 }
 
-const style = async () => await visit('a.test', '/a.css', { ...ANN, 'accept-encoding': 'gzip', 'via': '1.1 cdn' })
+const style = async () => await visit('a.test', '/a.css', { ...ANN, 'accept-encoding': 'gzip', via: '1.1 cdn' })
 
 /** @returns what a user, a stranger and a visitor of www have seen during an action, and once after it */
-async function seenDuring (action: () => Promise<unknown>): Promise<string[]> {
+async function seenDuring(action: () => Promise<unknown>): Promise<string[]> {
   const seen = new Set<string>()
   let isOver = false
-  async function look (): Promise<void> {
+  async function look(): Promise<void> {
     const [user, stranger, www] = await Promise.all([visit('a.test', '/', ANN), visit('a.test'), visit('www.a.test')])
     seen.add(`${user.status} ${user.body}, ${stranger.status}, ${www.status}`)
   }
-  async function watch (): Promise<void> {
+  async function watch(): Promise<void> {
     for (; !isOver; await pause(20)) await look()
   }
-  await Promise.all([watch(), action().finally(() => { isOver = true })])
+  await Promise.all([
+    watch(),
+    action().finally(() => {
+      isOver = true
+    })
+  ])
   await look()
   return [...seen]
 }
@@ -93,12 +102,15 @@ t.test('a domain moves with its password and without a gap, but only by an order
   await cluster.hivemind('secret', 'set', 'nginx.staff', '--roles', 'nginx', '--file', users)
   await cluster.hivemind('route', 'change', 'a.test', '--auth', 'nginx.staff')
   t.match(await cluster.run(['plan', '-f', fileOf('new', false)]), { code: 6, stdout: /apply --take-from old/ })
-  t.strictSame(await seenDuring(async () => {
-    expectOk(await cluster.apply(fileOf('new', false), ['--take-from', 'old']))
-    t.equal(String((await visit('a.test', '/', ANN)).body), 'new')
-    t.strictSame((await cluster.status('old')).exposed, [])
-    await cluster.hivemind('app', 'remove', 'old', '--yes')
-  }), ['200 old, 401, 308', '200 new, 401, 308'])
+  t.strictSame(
+    await seenDuring(async () => {
+      expectOk(await cluster.apply(fileOf('new', false), ['--take-from', 'old']))
+      t.equal(String((await visit('a.test', '/', ANN)).body), 'new')
+      t.strictSame((await cluster.status('old')).exposed, [])
+      await cluster.hivemind('app', 'remove', 'old', '--yes')
+    }),
+    ['200 old, 401, 308', '200 new, 401, 308']
+  )
   t.notMatch(await cluster.hivemind('route', 'list'), /takeover/)
 })
 
@@ -115,11 +127,13 @@ t.test('the redirect loop behind a proxy is a problem until that proxy is truste
   await cluster.hivemind('role', 'enable', 'certificates')
   await cluster.hivemind('certificate', 'import', certificate, '--key', key)
   const forwarded = async () => (await visit('a.test', '/', { ...ANN, 'x-forwarded-proto': 'https' })).status
-  const reportedProxy = async () => /visitors of a.test are redirected without end: (\S+)/
-    .exec((await cluster.run(['problems', '-o', 'json'])).stdout)?.[1]
+  const reportedProxy = async () =>
+    /visitors of a.test are redirected without end: (\S+)/.exec(
+      (await cluster.run(['problems', '-o', 'json'])).stdout
+    )?.[1]
   for (let redirects = 0; redirects < 20; redirects++) t.equal(await forwarded(), 308)
   const proxy = await until('the problem', reportedProxy)
   await cluster.hivemind('role', 'update', 'nginx', '--set', `trustedProxies=${proxy}`)
   t.equal(await forwarded(), 200)
-  await until('its end', async () => await reportedProxy() === undefined)
+  await until('its end', async () => (await reportedProxy()) === undefined)
 })

@@ -33,7 +33,8 @@ t.test('updates of balancers', { skip }, async t => {
   const [port, httpsPort, listen] = [await freePort(), await freePort(), `127.0.0.1:${await freePort()}`]
   await once(squatter.listen(httpsPort, address.b), 'listening')
   const [key, certificate] = [join(fleet.directory, 'shop.key'), join(fleet.directory, 'shop.crt')]
-  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test -addext ' +
+  const request =
+    'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test -addext ' +
     `subjectAltName=DNS:shop.test -keyout ${key} -out ${certificate}`
   execFileSync('openssl', request.split(' '), { stdio: 'ignore' })
   t.match((await hivemind(`role enable dns --on a --set listen=${listen}`)).stderr, 'begins with clients=local')
@@ -45,21 +46,25 @@ t.test('updates of balancers', { skip }, async t => {
   const balancers = async (): Promise<string> => (await resolver.resolve4('web.service.hive.internal')).sort().join()
 
   await t.test('a balancer without HTTPS leaves DNS until an update repairs it', async t => {
-    await until('only the good balancer', async () => await balancers() === address.a)
+    await until('only the good balancer', async () => (await balancers()) === address.a)
     const { stderr } = await hivemind(`role update nginx --set httpsPort=${await freePort()}`)
     t.match(stderr, `warning: this stops HTTPS on port ${httpsPort} of nginx`)
-    await until('both balancers', async () => await balancers() === `${address.a},${address.b}`)
+    await until('both balancers', async () => (await balancers()) === `${address.a},${address.b}`)
   })
 
   await t.test('a node on which the new port is taken keeps the old one, and stops the update', async t => {
-    t.match(await run(`role update nginx --set httpsPort=${httpsPort}`),
-      { code: 10, stderr: /failed on b, .*the last ones remain.*role update nginx --abort/s })
+    t.match(await run(`role update nginx --set httpsPort=${httpsPort}`), {
+      code: 10,
+      stderr: /failed on b, .*the last ones remain.*role update nginx --abort/s
+    })
     await hivemind('role update nginx --abort')
   })
 
   await t.test('a new critical problem stops the update at the first node', async t => {
-    t.match(await run('role update nginx --set defaultCertificate=other.test'),
-      { code: 10, stderr: /new problem with role\/nginx: there is no certificate for other\.test/ })
+    t.match(await run('role update nginx --set defaultCertificate=other.test'), {
+      code: 10,
+      stderr: /new problem with role\/nginx: there is no certificate for other\.test/
+    })
     t.equal(JSON.parse((await hivemind('role show nginx -o json')).stdout).item.update.done, 0)
   })
 

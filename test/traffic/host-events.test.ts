@@ -8,7 +8,15 @@
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import {
-  existsSync, mkdirSync, mkdtempSync, readFileSync, readlinkSync, realpathSync, renameSync, rmSync, writeFileSync
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { Agent, createServer, get, type IncomingMessage, type ServerResponse } from 'node:http'
 import { get as getSecurely } from 'node:https'
@@ -38,16 +46,17 @@ const home = (file = ''): string => join(fleet.agent('a').dataDir, 'roles/nginx'
 const master = (): number => Number(readFileSync(home(FILES.pid), 'utf8'))
 const serving = (): readonly number[] => [master(), ...childrenOf(master()).filter(isAccepting)]
 const eventually = async (what: string, holds: () => boolean | Promise<boolean>): Promise<void> =>
-  void await until(what, async () => await holds(), 90_000)
+  void (await until(what, async () => await holds(), 90_000))
 
-async function problems (): Promise<readonly string[]> {
+async function problems(): Promise<readonly string[]> {
   const { stdout } = await fleet.run('a', ['problems', '-o', 'json'])
   return (JSON.parse(stdout) as { items: Array<Record<string, string>> }).items
     .filter(({ object }) => object?.startsWith('role/'))
-    .map(({ severity, type, object, cause }) => `${severity} ${type} ${object}: ${cause}`).sort()
+    .map(({ severity, type, object, cause }) => `${severity} ${type} ${object}: ${cause}`)
+    .sort()
 }
 
-function isolate (): void {
+function isolate(): void {
   const layers = mkdtempSync(join(tmpdir(), 'hm-usr-'))
   runSync('mount', ['-t', 'tmpfs', 'tmpfs', layers])
   for (const name of ['upper', 'work']) mkdirSync(join(layers, name))
@@ -57,27 +66,31 @@ function isolate (): void {
 }
 
 /** Replace a file as dpkg does. */
-function install (path: string, content: Buffer | string = readFileSync(path)): void {
+function install(path: string, content: Buffer | string = readFileSync(path)): void {
   writeFileSync(`${path}.dpkg-new`, content, { mode: 0o755 })
   renameSync(`${path}.dpkg-new`, path)
 }
 
-async function ask (url: string, options: object = {}): Promise<string> {
+async function ask(url: string, options: object = {}): Promise<string> {
   const send = url.startsWith('https:') ? getSecurely : get
   const request = send(url, { agent: false, headers: { host: 'shop.test' }, ...options })
-  const [answer] = await once(request, 'response') as [IncomingMessage]
+  const [answer] = (await once(request, 'response')) as [IncomingMessage]
   return `${answer.statusCode} ${await text(answer)}`
 }
 
 /** @returns a function that ends the load, and returns the distinct results */
-function startLoad (): () => Promise<readonly string[]> {
+function startLoad(): () => Promise<readonly string[]> {
   const ca = readFileSync(join(fleet.directory, 'shop.pem'))
   const results = new Set<string>()
   let isOver = false
-  const clients = ([
-    ['http://127.0.0.1', {}], ['http://127.0.0.1', { agent: new Agent({ keepAlive: true }) }],
-    ['https://127.0.0.1', { ca }], ['http://127.0.0.1:5000', {}]
-  ] as const).map(async ([url, options]) => {
+  const clients = (
+    [
+      ['http://127.0.0.1', {}],
+      ['http://127.0.0.1', { agent: new Agent({ keepAlive: true }) }],
+      ['https://127.0.0.1', { ca }],
+      ['http://127.0.0.1:5000', {}]
+    ] as const
+  ).map(async ([url, options]) => {
     for (; !isOver; await delay(5)) results.add(await ask(url, options).catch(error => `${url}: ${error}`))
   })
   return async () => {
@@ -88,7 +101,7 @@ function startLoad (): () => Promise<readonly string[]> {
 }
 
 const waiting: ServerResponse[] = []
-const shop = createServer(({ url }, answer) => url === '/wait' ? waiting.push(answer) : answer.end('shop'))
+const shop = createServer(({ url }, answer) => (url === '/wait' ? waiting.push(answer) : answer.end('shop')))
 
 t.test('a node serves a site and its names', { skip, bail: true }, async () => {
   isolate()
@@ -96,8 +109,23 @@ t.test('a node serves a site and its names', { skip, bail: true }, async () => {
   const target = `127.0.0.1:${(shop.address() as AddressInfo).port}`
   const pem = join(fleet.directory, 'shop.pem')
   runSync('openssl', [
-    'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '90',
-    '-subj', '/CN=shop.test', '-addext', 'subjectAltName=DNS:shop.test', '-keyout', pem, '-out', pem
+    'req',
+    '-x509',
+    '-newkey',
+    'ec',
+    '-pkeyopt',
+    'ec_paramgen_curve:prime256v1',
+    '-nodes',
+    '-days',
+    '90',
+    '-subj',
+    '/CN=shop.test',
+    '-addext',
+    'subjectAltName=DNS:shop.test',
+    '-keyout',
+    pem,
+    '-out',
+    pem
   ])
   await fleet.init()
   await hivemind('role enable certificates')
@@ -173,7 +201,7 @@ t.test('a deleted directory comes back, and ports that a firewall drops are name
   rmSync(home(), { recursive: true, maxRetries: 3 })
   const rules = 'type filter hook input priority 0; tcp dport 443 drop; udp dport 53 drop;'
   runSync('nft', [`table inet test { chain input { ${rules} }; }`])
-  await eventually('a new nginx', async () => master() !== pid && await ask('http://127.0.0.1') === '200 shop')
+  await eventually('a new nginx', async () => master() !== pid && (await ask('http://127.0.0.1')) === '200 shop')
   const named = async () => (await problems()).filter(line => line.includes('firewall'))
   await eventually('both problems', async () => (await named()).length === 2)
   const [dns, nginx] = await named()

@@ -45,7 +45,10 @@ const holderOf = async (role: string): Promise<string> => {
 }
 
 interface Answer {
-  readonly status: number, readonly text: string, readonly location: string, readonly fingerprint: string
+  readonly status: number
+  readonly text: string
+  readonly location: string
+  readonly fingerprint: string
 }
 
 /** Ask a balancer. @param ca - that its certificate must be from; empty for HTTP */
@@ -54,16 +57,29 @@ const ask = async (node: Balancer, host: string, path = '/', ca = root): Promise
     const target = { host: ADDRESSES[node], path, headers: { host }, agent: false }
     const secure = { ...target, port: httpsPort, servername: host, ca }
     const asked = ca !== '' ? request(secure) : requestHttp({ ...target, port })
-    asked.on('error', reject).on('response', answer => {
-      let text = ''
-      const fingerprint = ca === '' ? '' : (answer.socket as TLSSocket).getPeerCertificate().fingerprint256
-      const { statusCode: status = 0, headers: { location = '' } } = answer
-      answer.setEncoding('utf8').on('data', part => { text += part }).on('error', reject)
-        .on('end', () => resolve({ status, text, location, fingerprint }))
-    }).end()
+    asked
+      .on('error', reject)
+      .on('response', answer => {
+        let text = ''
+        const fingerprint = ca === '' ? '' : (answer.socket as TLSSocket).getPeerCertificate().fingerprint256
+        const {
+          statusCode: status = 0,
+          headers: { location = '' }
+        } = answer
+        answer
+          .setEncoding('utf8')
+          .on('data', part => {
+            text += part
+          })
+          .on('error', reject)
+          .on('end', () => resolve({ status, text, location, fingerprint }))
+      })
+      .end()
   })
 
-interface Shown { readonly item: { readonly holding: ReadonlyArray<{ readonly name: string }> } }
+interface Shown {
+  readonly item: { readonly holding: ReadonlyArray<{ readonly name: string }> }
+}
 type Row = Readonly<Record<string, string>>
 const certificates = async (): Promise<readonly Row[]> =>
   (JSON.parse(await hivemind('certificate', 'list', '-o', 'json')) as { readonly item: readonly Row[] }).item
@@ -91,7 +107,8 @@ t.test('HTTPS by ACME', { skip }, async t => {
       const answer = await until(`HTTPS on ${node}`, async () => await ask(node, 'shop.test'))
       t.match(answer, { status: 200, text: 'https shop.test' })
       t.match(await ask(node, 'shop.test', '/a?b=c', ''), {
-        status: 308, location: `https://shop.test:${httpsPort}/a?b=c`
+        status: 308,
+        location: `https://shop.test:${httpsPort}/a?b=c`
       })
     }
     t.match(await certificates(), [{ name: 'shop.test', state: /^valid$/, problem: '' }])
@@ -107,7 +124,7 @@ t.test('HTTPS by ACME', { skip }, async t => {
       return fingerprint !== before
     }
     await hivemind('certificate', 'renew', 'shop.test')
-    while (!(await isRenewed('a') && await isRenewed('b')));
+    while (!((await isRenewed('a')) && (await isRenewed('b'))));
     t.same([configuration('a'), configuration('b')], loaded)
   })
 
@@ -115,8 +132,10 @@ t.test('HTTPS by ACME', { skip }, async t => {
     await pebble.close()
     await hivemind('certificate', 'add', 'api.test,www.api.test')
     const found = async (): Promise<Row | undefined> => (await certificates()).find(({ name }) => name === 'api.test')
-    t.match(await until('the reason', async () => (await found())?.['problem'] ? await found() : null), {
-      state: 'failed', problem: /the CA cannot be reached: .*ECONNREFUSED/, next: /^20/
+    t.match(await until('the reason', async () => ((await found())?.['problem'] ? await found() : null)), {
+      state: 'failed',
+      problem: /the CA cannot be reached: .*ECONNREFUSED/,
+      next: /^20/
     })
     await pebble.open()
     await hivemind('certificate', 'renew', 'www.api.test')
@@ -159,22 +178,37 @@ t.test('HTTPS by ACME', { skip }, async t => {
     await hivemind('dns', 'set', '*.test', 'A', '127.0.0.1')
     await successor.start(port, nameServer)
     const held = successor.hold(/^\/finalize-order/)
-    await hivemind('role', 'update', 'certificates', '--set', `directory=${successor.url}`,
-      '--set', `caFile=${successor.caFile}`, '--set', `resolvers=${nameServer}`)
+    await hivemind(
+      'role',
+      'update',
+      'certificates',
+      '--set',
+      `directory=${successor.url}`,
+      '--set',
+      `caFile=${successor.caFile}`,
+      '--set',
+      `resolvers=${nameServer}`
+    )
     await held
     t.match(await ask('a', 'shop.test'), { status: 200 })
     successor.release()
     root = await successor.root()
     for (const host of ['shop.test', 'new.test', 'www.api.test']) await until(host, async () => await ask('b', host))
     t.equal(successor.orders, 3)
-    t.match((await certificates()).find(({ name }) => name === 'own.test'), { source: 'imported', state: /^valid$/ })
+    t.match(
+      (await certificates()).find(({ name }) => name === 'own.test'),
+      { source: 'imported', state: /^valid$/ }
+    )
   })
 
   await t.test('a route for a wildcard gets its certificate through our name servers', async t => {
     await hivemind('dns', 'set', '*.apps.test', 'A', '127.0.0.1')
     await hivemind('route', 'add', '*.apps.test', '--to', to)
     await hivemind('route', 'add', 'one.apps.test', '--to', to)
-    for (const [node, host] of [['a', 'one.apps.test'], ['b', 'any.apps.test']] as const)
+    for (const [node, host] of [
+      ['a', 'one.apps.test'],
+      ['b', 'any.apps.test']
+    ] as const)
       t.equal(await until(host, async () => (await ask(node, host)).status === 200 && host), host)
     // The wildcard's route also answers for this host, so the requests above do not show that nginx has its own.
     await until('the redirect', async () => (await ask('a', 'one.apps.test', '/', '')).status === 308)
@@ -182,14 +216,21 @@ t.test('HTTPS by ACME', { skip }, async t => {
     t.equal(successor.orders, 4, 'the host below it needs no order')
     const resolver = new Resolver()
     resolver.setServers([nameServer])
-    await until('the end of the record', async () =>
-      await resolver.resolveTxt('_acme-challenge.apps.test').then(() => false, ({ code }) => code === 'ENODATA'))
+    await until(
+      'the end of the record',
+      async () =>
+        await resolver.resolveTxt('_acme-challenge.apps.test').then(
+          () => false,
+          ({ code }) => code === 'ENODATA'
+        )
+    )
   })
 
   await t.test('certificate show names the CNAME that a wildcard outside our zones needs', async t => {
     await hivemind('certificate', 'add', '*.shop.example,shop.example')
     const shown = await until('the reason', async () =>
-      /^.*needs DNS.*$/s.exec(await hivemind('certificate', 'show', 'shop.example')))
+      /^.*needs DNS.*$/s.exec(await hivemind('certificate', 'show', 'shop.example'))
+    )
     t.match(shown[0], /cnames +_acme-challenge\.shop\.example\. CNAME shop\.example\._acme-challenge\.test\./)
     t.equal(successor.orders, 4)
   })

@@ -6,9 +6,7 @@
  * Roles: certificates, nginx.
  */
 import { once } from 'node:events'
-import {
-  chownSync, mkdirSync, readdirSync, readFileSync, realpathSync, renameSync, writeFileSync
-} from 'node:fs'
+import { chownSync, mkdirSync, readdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, request } from 'node:http'
 import { createServer as createSecureServer, request as requestSecurely } from 'node:https'
 import { connect, type Server } from 'node:net'
@@ -37,34 +35,55 @@ const hivemind = async (line: string): Promise<string> => expectOk(await fleet.r
 const home = (file = ''): string => join(fleet.agent('a').dataDir, 'roles/nginx', file)
 const master = (): number => Number(readFileSync(home(FILES.pid), 'utf8'))
 
-async function problems (): Promise<readonly ClusterProblem[]> {
+async function problems(): Promise<readonly ClusterProblem[]> {
   const { items } = await fleet.agent('a').client.call('problem-list')
   return items.filter(({ severity, object }) => severity !== 'info' && !object.startsWith('node/'))
 }
 
-async function allIsWell (): Promise<void> {
-  await until('no problem', async () => {
-    const left = (await problems()).map(({ type, object, cause }) => `${type} of ${object}: ${cause}`)
-    if (left.length > 0) throw new Error(`these remain: ${left.join('; ')}`)
-    return true
-  }, 90_000)
+async function allIsWell(): Promise<void> {
+  await until(
+    'no problem',
+    async () => {
+      const left = (await problems()).map(({ type, object, cause }) => `${type} of ${object}: ${cause}`)
+      if (left.length > 0) throw new Error(`these remain: ${left.join('; ')}`)
+      return true
+    },
+    90_000
+  )
 }
 
-interface Visit { readonly host?: string, readonly path?: string, readonly body?: string, readonly isSecure?: boolean }
+interface Visit {
+  readonly host?: string
+  readonly path?: string
+  readonly body?: string
+  readonly isSecure?: boolean
+}
 
 /** @returns the status; 0 without an answer */
-async function visit ({ host = 'shop.test', path = `/${MARK}`, body = '', isSecure = false }: Visit): Promise<number> {
+async function visit({ host = 'shop.test', path = `/${MARK}`, body = '', isSecure = false }: Visit): Promise<number> {
   const sent = (isSecure ? requestSecurely : request)({
-    host: '127.0.0.1', path, method: body === '' ? 'GET' : 'POST', headers: { host, referer: MARK }, agent: false,
-    rejectUnauthorized: false, signal: AbortSignal.timeout(3_000)
-  }).on('error', () => {}).end(body)
-  return await once(sent, 'response').then(([answer]: IncomingMessage[]) => answer?.resume().statusCode ?? 0, () => 0)
+    host: '127.0.0.1',
+    path,
+    method: body === '' ? 'GET' : 'POST',
+    headers: { host, referer: MARK },
+    agent: false,
+    rejectUnauthorized: false,
+    signal: AbortSignal.timeout(3_000)
+  })
+    .on('error', () => {})
+    .end(body)
+  return await once(sent, 'response').then(
+    ([answer]: IncomingMessage[]) => answer?.resume().statusCode ?? 0,
+    () => 0
+  )
 }
 
 /** Keep visiting until the end of a test. */
-function keepVisiting (t: Test, how: Visit): void {
+function keepVisiting(t: Test, how: Visit): void {
   let isOver = false
-  const visits = (async () => { for (; !isOver; await delay(200)) await visit(how) })()
+  const visits = (async () => {
+    for (; !isOver; await delay(200)) await visit(how)
+  })()
   t.teardown(async () => {
     isOver = true
     await visits
@@ -76,11 +95,15 @@ function keepVisiting (t: Test, how: Visit): void {
  *
  * @returns the problem of the first type, which is the cause
  */
-async function expectFirst (t: Test, types: readonly string[], cause: RegExp, asked: string): Promise<ClusterProblem> {
-  const listed = await until(types.join(), async () => {
-    const all = await problems()
-    return types.every(type => all.some(one => one.type === type)) && all
-  }, 90_000)
+async function expectFirst(t: Test, types: readonly string[], cause: RegExp, asked: string): Promise<ClusterProblem> {
+  const listed = await until(
+    types.join(),
+    async () => {
+      const all = await problems()
+      return types.every(type => all.some(one => one.type === type)) && all
+    },
+    90_000
+  )
   const text = await hivemind('problems')
   t.comment(text)
   const found = listed.find(({ type }) => type === types[0]) as ClusterProblem
@@ -91,25 +114,32 @@ async function expectFirst (t: Test, types: readonly string[], cause: RegExp, as
 }
 
 /** Type the commands of a remedy that have no placeholder. */
-async function follow ({ steps = [] }: ClusterProblem): Promise<void> {
-  for (const [program = '', ...words] of steps.flatMap(({ command }) => command === undefined ? [] : [command])) {
+async function follow({ steps = [] }: ClusterProblem): Promise<void> {
+  for (const [program = '', ...words] of steps.flatMap(({ command }) => (command === undefined ? [] : [command]))) {
     if (program === 'hivemind') expectOk(await fleet.run('a', words))
     else if (!words.includes('PACKAGE=VERSION')) runSystem(program, ...words)
   }
 }
 
-async function listen (t: Test, server: Server, port: number): Promise<void> {
+async function listen(t: Test, server: Server, port: number): Promise<void> {
   t.teardown(() => void server.close())
   await once(server.listen(port, '127.0.0.1'), 'listening')
 }
 
-function isolate (): void {
+function isolate(): void {
   const layers = inFleet('layers')
   mkdirSync(layers)
   runSystem('mount', '-t', 'tmpfs', 'tmpfs', layers)
   for (const name of ['upper', 'work']) mkdirSync(join(layers, name))
-  runSystem('mount', '-t', 'overlay', 'overlay', '-o',
-    `lowerdir=/usr,upperdir=${layers}/upper,workdir=${layers}/work`, '/usr')
+  runSystem(
+    'mount',
+    '-t',
+    'overlay',
+    'overlay',
+    '-o',
+    `lowerdir=/usr,upperdir=${layers}/upper,workdir=${layers}/work`,
+    '/usr'
+  )
   writeFileSync(join(layers, 'resolv.conf'), 'nameserver 127.0.0.9\n')
   runSystem('mount', '--bind', join(layers, 'resolv.conf'), '/etc/resolv.conf')
   runSystem('umount', '--lazy', layers)
@@ -117,13 +147,13 @@ function isolate (): void {
 }
 
 /** Replace a file as dpkg does. */
-function install (path: string, content: Buffer): void {
+function install(path: string, content: Buffer): void {
   writeFileSync(`${path}.dpkg-new`, content, { mode: 0o755 })
   renameSync(`${path}.dpkg-new`, path)
 }
 
 /** Install a version of one of nginx's libraries in which a function crashes. @returns how to go back */
-function installCrashing (library: string, name: string): () => void {
+function installCrashing(library: string, name: string): () => void {
   const path = realpathSync(new RegExp(`/\\S+${library}\\S+`).exec(mappingsOf(master()))?.[0] ?? '')
   const [address = ''] = new RegExp(`^\\w+(?= T ${name}\\b)`, 'm').exec(runSystem('nm', '-D', path)) ?? []
   const [good, at] = [readFileSync(path), Number.parseInt(address, 16)]
@@ -138,8 +168,13 @@ t.test('a node has a route', { skip, bail: true }, async () => {
   isolate()
   await once(shop.listen(SHOP_PORT, '127.0.0.1'), 'listening')
   const pem = inFleet('shop.pem')
-  runSystem('openssl', ...('req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 90 ' +
-    `-subj /CN=shop.test -addext subjectAltName=DNS:shop.test -keyout ${pem} -out ${pem}`).split(' '))
+  runSystem(
+    'openssl',
+    ...(
+      'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 90 ' +
+      `-subj /CN=shop.test -addext subjectAltName=DNS:shop.test -keyout ${pem} -out ${pem}`
+    ).split(' ')
+  )
   await fleet.init()
   await hivemind('role enable certificates')
   await hivemind('role enable nginx')
@@ -161,7 +196,7 @@ t.test('the program that has port 80 is named above the failure of the role', { 
   const cause = new RegExp(`the balancer serves no route.* port 80: .*\\b${process.pid}\\b.* has that port`)
   await follow(await expectFirst(t, ['not-listening', 'role-failing'], cause, 'shop.test'))
   other.close()
-  await until('the site', async () => await visit({}) === 200)
+  await until('the site', async () => (await visit({})) === 200)
   await allIsWell()
 })
 
@@ -212,7 +247,11 @@ t.test('a disk with too little room for an upload is named', { skip }, async t =
 
 t.test('a dead name server, a closed port and a wrong certificate of a server are named', { skip }, async t => {
   const pem = readFileSync(inFleet('shop.pem'))
-  await listen(t, createSecureServer({ key: pem, cert: pem }, (_, answer) => answer.end()), SECURE_PORT)
+  await listen(
+    t,
+    createSecureServer({ key: pem, cert: pem }, (_, answer) => answer.end()),
+    SECURE_PORT
+  )
   const cases = [
     ['named', 'http://db.test', 'no-instance', /.*name servers in \/etc\/resolv.conf do not resolve db.test/],
     ['closed', `http://127.0.0.1:${CLOSED_PORT}`, 'connection-refused', /the server \S+ takes no conn.*ECONNREFUSED/],

@@ -9,26 +9,35 @@ import { promisify } from 'node:util'
 import { until } from '../support/fleet.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
-const BIN = join(VERSIONS, existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) ?? '' : '', 'bin')
+const BIN = join(VERSIONS, existsSync(VERSIONS) ? (readdirSync(VERSIONS).sort().at(-1) ?? '') : '', 'bin')
 /** It refuses to run as root. */
 const AS_POSTGRES = ['--reuid', 'postgres', '--regid', 'postgres', '--clear-groups']
 const run = promisify(execFile)
 
 export const postgresUnavailable = (): string | false => !existsSync(join(BIN, 'postgres')) && 'needs postgresql'
 
-const client = (host: string, port: number): readonly string[] =>
-  ['--no-psqlrc', '--no-align', '--tuples-only', '--username', 'postgres', '--host', host, '--port', String(port)]
+const client = (host: string, port: number): readonly string[] => [
+  '--no-psqlrc',
+  '--no-align',
+  '--tuples-only',
+  '--username',
+  'postgres',
+  '--host',
+  host,
+  '--port',
+  String(port)
+]
 
 /** @returns the result of one statement, on a new connection */
 export const query = async (host: string, port: number, sql: string): Promise<string> =>
   (await run(join(BIN, 'psql'), [...client(host, port), '--command', sql])).stdout.trim()
 
 /** One connection. `ask` gives the line of a result, or undefined when the connection is lost. */
-export function openSession (host: string, port: number) {
+export function openSession(host: string, port: number) {
   const child = spawn(join(BIN, 'psql'), client(host, port), { stdio: ['pipe', 'pipe', 'ignore'] })
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
   return {
-    async ask (sql: string): Promise<string | undefined> {
+    async ask(sql: string): Promise<string | undefined> {
       child.stdin.write(`${sql};\n`)
       return (await lines.next()).value
     },
@@ -41,7 +50,7 @@ export class Postgres {
   #child: ChildProcess | null = null
 
   /** It trusts all of 127.0.0.0/8, on its usual port: so start it in a network namespace. */
-  async start (hosts: readonly [string, ...string[]]): Promise<void> {
+  async start(hosts: readonly [string, ...string[]]): Promise<void> {
     const options = { cwd: this.#directory }
     await run('chown', ['postgres', this.#directory])
     await run(
@@ -54,23 +63,23 @@ export class Postgres {
   }
 
   /** Start the server on the data that it has. */
-  async serve (hosts: readonly [string, ...string[]]): Promise<void> {
+  async serve(hosts: readonly [string, ...string[]]): Promise<void> {
     const server = [join(BIN, 'postgres'), '-D', 'data', '-k', '', '-p', '5432', '-h', hosts.join()]
     this.#child = spawn('setpriv', [...AS_POSTGRES, ...server], { cwd: this.#directory, stdio: 'ignore' })
     await until('PostgreSQL', async () => await query(hosts[0], 5_432, 'select 1'))
   }
 
   /** End the server without a checkpoint, so that it recovers from its log at the next start. */
-  async crash (): Promise<void> {
+  async crash(): Promise<void> {
     if (this.#child?.kill('SIGQUIT') === true) await once(this.#child, 'exit')
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#child?.kill('SIGINT') === true) await once(this.#child, 'exit')
     this.removeData()
   }
 
-  removeData (): void {
+  removeData(): void {
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10 })
   }
 }

@@ -39,7 +39,7 @@ t.teardown(async () => {
   cleanup.run()
 })
 
-function save (name: string, text: string): string {
+function save(name: string, text: string): string {
   writeFileSync(join(dirname(file), name), text)
   return join(dirname(file), name)
 }
@@ -48,8 +48,10 @@ const usersFile = (user: string): string => save(user, `${user}:{SHA}${hash('sha
 const statusFor = async (user: string, host: string): Promise<number> =>
   (await get(address, host, PAGE, 'GET', `${user}:secret`)).status
 
-async function apply (routes: string, user: string) {
-  writeFileSync(file, `name: shop
+async function apply(routes: string, user: string) {
+  writeFileSync(
+    file,
+    `name: shop
 services:
   web:
     build: image
@@ -58,7 +60,8 @@ services:
     volumes: ["./site:/site:ro"]
     x-hivemind: { route: [${routes}], port: 8000, test: GET /cgi-bin/healthz, auth: staff }
 secrets: { staff: { file: ${usersFile(user)} } }
-`)
+`
+  )
   const result = await cluster.apply(file, ['--yes'])
   expectOk(result)
   return result.rollout
@@ -68,8 +71,10 @@ t.test('the users of the file get in, also at a route that a command adds', asyn
   await cluster.fleet.voters(1)
   t.match((await apply('a.test', 'ann')).exposed, [{ to: 'users with a password' }])
   t.equal(await statusFor('ann', 'a.test'), 200)
-  t.match(await cluster.run(['route', 'add', 'c.test', '--to', 'service:shop-web']),
-    { code: 0, stdout: /inherits the password of a.test/ })
+  t.match(await cluster.run(['route', 'add', 'c.test', '--to', 'service:shop-web']), {
+    code: 0,
+    stdout: /inherits the password of a.test/
+  })
   await apply('a.test', 'bob')
   t.strictSame([await statusFor('ann', 'c.test'), await statusFor('bob', 'c.test')], [401, 200])
   await cluster.hivemind('route', 'remove', 'c.test')

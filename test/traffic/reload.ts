@@ -9,7 +9,7 @@ import { type Agent, until } from '../support/fleet.ts'
 const ACCEPTING = /^nginx: (master process|worker process$)/
 
 /** Call it when a new worker has answered. It waits until only the new ones accept, of which each core has one. */
-export async function endOfReload ({ dataDir }: Agent): Promise<void> {
+export async function endOfReload({ dataDir }: Agent): Promise<void> {
   const master = Number(readFileSync(join(dataDir, 'roles/nginx/nginx.pid'), 'utf8'))
   const accepts = (pid: number): boolean =>
     statOf(pid)?.parent === master && ACCEPTING.test(commandLineOf(pid).join(' ').trim())

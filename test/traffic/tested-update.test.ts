@@ -23,11 +23,13 @@ const file = (name: string): string => join(fleet.directory, name)
 const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
 
 /** It notes the node of each test that it gets. @returns its directory */
-function writeRole (version: string, status: number): string {
+function writeRole(version: string, status: number): string {
   mkdirSync(file(version))
   writeFileSync(file(`${version}.status`), String(status))
   writeFileSync(file(`${version}.tests`), '')
-  writeFileSync(file(`${version}/index.ts`), `import { once } from 'node:events'
+  writeFileSync(
+    file(`${version}/index.ts`),
+    `import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { defineRole } from '@hivemind/role'
@@ -49,18 +51,22 @@ export const role = defineRole({
     await serve('shop', { port, address })
   }
 })
-`)
+`
+  )
   return file(version)
 }
 
 const testsAt = (version: string): string => readFileSync(file(`${version}.tests`), 'utf8')
 const shop = async () => (await fleet.agent('a').client.call('role-show', { params: { name: 'shop' } })).item
 
-async function servedBy (balancers: readonly Balancer[], version: string): Promise<void> {
-  for (const { host, port } of balancers) for (const node of ['a', 'b']) {
-    await until(`${version} of ${node} through ${host}`, async () =>
-      await get({ host, port, headers: { host: 'shop.test' } }) === `200 ${node} ${version}`)
-  }
+async function servedBy(balancers: readonly Balancer[], version: string): Promise<void> {
+  for (const { host, port } of balancers)
+    for (const node of ['a', 'b']) {
+      await until(
+        `${version} of ${node} through ${host}`,
+        async () => (await get({ host, port, headers: { host: 'shop.test' } })) === `200 ${node} ${version}`
+      )
+    }
 }
 
 t.test('updates of a role whose route has a test', { skip }, async t => {

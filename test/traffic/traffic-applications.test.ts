@@ -37,16 +37,16 @@ const on = async (node: string, line: string, ...more: readonly string[]): Promi
 const hivemind = async (line: string, ...more: readonly string[]): Promise<string> => await on('a', line, ...more)
 const shown = async (route: string) => JSON.parse(await hivemind(`route show ${route} -o json`)).item
 
-async function serve (handler: RequestListener): Promise<{ readonly server: Server, readonly port: number }> {
+async function serve(handler: RequestListener): Promise<{ readonly server: Server; readonly port: number }> {
   const server = createServer(handler).listen(0, '127.0.0.1')
   servers.push(server)
   await once(server, 'listening')
   return { server, port: (server.address() as AddressInfo).port }
 }
 
-async function ask (host: string, headers: Readonly<Record<string, string>> = {}, path = '/') {
+async function ask(host: string, headers: Readonly<Record<string, string>> = {}, path = '/') {
   const asked = request({ host: '127.0.0.1', port, path, headers: { host, ...headers }, agent: false }).end()
-  const [answer] = await once(asked, 'response') as [IncomingMessage]
+  const [answer] = (await once(asked, 'response')) as [IncomingMessage]
   return { status: answer.statusCode, headers: answer.headers, text: await text(answer) }
 }
 const answer = async (status: number, ...words: Parameters<typeof ask>) =>
@@ -63,9 +63,12 @@ const hasProblem = async (type: string, meanwhile: () => Promise<unknown> = asyn
   })
 
 /** What the balancer on node a says about a route, as a role would read it. */
-async function readRouteStatus (name: string): Promise<RouteStatus> {
-  const [row, { items }] = await Promise.all([`resource show route/${name}`, `role facts ${ROUTE_GROUPS.name}`]
-    .map(async line => JSON.parse(await hivemind(`${line} -o json`))))
+async function readRouteStatus(name: string): Promise<RouteStatus> {
+  const [row, { items }] = await Promise.all(
+    [`resource show route/${name}`, `role facts ${ROUTE_GROUPS.name}`].map(async line =>
+      JSON.parse(await hivemind(`${line} -o json`))
+    )
+  )
   const members = [{ id: 'a', name: 'a', reachable: true, publishes: [ROUTE_GROUPS.name] }]
   return routeStatusOf(row.item, {
     members,
@@ -74,13 +77,17 @@ async function readRouteStatus (name: string): Promise<RouteStatus> {
 }
 
 /** Clients that keep their connections, and send what nginx may not repeat. @returns a function that ends them */
-function startClients (host: string): () => Promise<ReadonlySet<string>> {
+function startClients(host: string): () => Promise<ReadonlySet<string>> {
   const [agent, answers] = [new Agent({ keepAlive: true }), new Set<string>()]
   let isRunning = true
   const clients = Array.from({ length: 4 }, async () => {
     while (isRunning) {
       const asked = request({ host: '127.0.0.1', port, method: 'POST', headers: { host }, agent }).end()
-      answers.add(await once(asked, 'response').then(async ([answer]) => await text(answer)).catch(String))
+      answers.add(
+        await once(asked, 'response')
+          .then(async ([answer]) => await text(answer))
+          .catch(String)
+      )
     }
   })
   return async () => {
@@ -106,7 +113,11 @@ t.test('applications behind routes', { skip }, async t => {
     t.same((await shown('web.test')).instances, [])
     await hivemind(`service register web --port ${echo.port} --address 127.0.0.1`)
     await answer(200, 'web.test')
-    await hivemind('role update nginx --set trustedProxies=192.0.2.0/24,127.0.0.0/8,2001:db8::/32', '--set', `sockets=${sockets}`)
+    await hivemind(
+      'role update nginx --set trustedProxies=192.0.2.0/24,127.0.0.0/8,2001:db8::/32',
+      '--set',
+      `sockets=${sockets}`
+    )
     t.match((await shown('web.test')).instances, [{ port: echo.port }], 'the role has started beside it')
     await hivemind('service deregister web')
     await answer(503, 'web.test')
@@ -114,9 +125,19 @@ t.test('applications behind routes', { skip }, async t => {
   })
 
   await t.test('headers are set, listed with commas, and cleared', async t => {
-    await hivemind(`route add shop.test --to ${to}`, '--request-header', 'X-List: a, b', '--request-header', 'X-Two: 2',
-      '--response-header', 'Cache-Control: no-store, private', '--response-header', 'X-Powered-By:',
-      '--hsts', '365d includeSubDomains')
+    await hivemind(
+      `route add shop.test --to ${to}`,
+      '--request-header',
+      'X-List: a, b',
+      '--request-header',
+      'X-Two: 2',
+      '--response-header',
+      'Cache-Control: no-store, private',
+      '--response-header',
+      'X-Powered-By:',
+      '--hsts',
+      '365d includeSubDomains'
+    )
     const proxied = { 'x-forwarded-for': '198.51.100.7, 192.0.2.1', 'x-forwarded-proto': 'https' }
     const { headers, text } = await answer(200, 'shop.test', proxied)
     t.has(JSON.parse(text), {

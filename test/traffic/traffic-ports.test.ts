@@ -26,9 +26,13 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 for (const line of [
-  'link set lo up', 'link add lan type veth peer name other', 'link set lan up', 'link set other up',
+  'link set lo up',
+  'link add lan type veth peer name other',
+  'link set lan up',
+  'link set other up',
   'address add 203.0.113.1/24 dev lan'
-]) runSystem('ip', ...line.split(' '))
+])
+  runSystem('ip', ...line.split(' '))
 
 const [ONE, OTHER, FLOATING] = ['127.0.0.2', '127.0.0.4', '203.0.113.10']
 const LOCAL_DATABASE = 'tcp://127.0.0.1:5432'
@@ -50,9 +54,12 @@ const set = async (settings: object): Promise<void> => {
   await hivemind(`role update nginx --config ${JSON.stringify(all)}`)
 }
 const hasProblem = async (route: string, cause: RegExp): Promise<void> =>
-  void await until(`${cause} at ${route}`, async () => cause.test((await item(`route show ${route}`)).problem))
+  void (await until(`${cause} at ${route}`, async () => cause.test((await item(`route show ${route}`)).problem)))
 const isShop = async (host: string, port = 8_080): Promise<boolean> =>
-  await askStatus({ host, port }, 'shop.test').then(status => status === 200, () => false)
+  await askStatus({ host, port }, 'shop.test').then(
+    status => status === 200,
+    () => false
+  )
 const roleFile = (name: string): string => readFileSync(join(fleet.agent('a').dataDir, 'roles/nginx', name), 'utf8')
 const serverAt = async (host: string, port = 5_432): Promise<string> =>
   await query(host, port, 'select inet_server_addr()')
@@ -69,7 +76,7 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
   t.has(await item('route add tcp:5432 --to service:postgres'), { name: 'tcp-5432', match: 'tcp:5432' })
   await hasProblem('tcp:5432', /no instance, and closes connections/)
   await hivemind('service register postgres --port 5432 --address 127.0.0.1 --check tcp:5432')
-  await until('the database', async () => await serverAt(ONE) === '127.0.0.1')
+  await until('the database', async () => (await serverAt(ONE)) === '127.0.0.1')
   t.has(await item('route show tcp:5432'), { timeoutSeconds: 86_400, key: 'route-tcp:5432' })
   t.has(await item('route test tcp:5432'), { route: 'tcp-5432', instance: '127.0.0.1:5432' })
   const session = openSession(ONE, 5_432)
@@ -77,11 +84,18 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
   const backend = await session.ask('select pg_backend_pid()')
   t.match(backend, /^\d+$/)
   await hivemind('service register postgres --port 5432 --address 127.0.0.3')
-  await until('the other instance', async () => await serverAt(ONE) === '127.0.0.3')
+  await until('the other instance', async () => (await serverAt(ONE)) === '127.0.0.3')
   await hivemind('route add tcp:6432 --to tcp://127.0.0.1:5432')
-  await until('the other route', async () => await serverAt(ONE, 6_432) === '127.0.0.1')
+  await until('the other route', async () => (await serverAt(ONE, 6_432)) === '127.0.0.1')
   await hivemind('route change tcp:5432 --allow 10.0.0.0/8')
-  await until('the refusal', async () => await serverAt(ONE).then(() => false, () => true))
+  await until(
+    'the refusal',
+    async () =>
+      await serverAt(ONE).then(
+        () => false,
+        () => true
+      )
+  )
   t.equal(await session.ask('select pg_backend_pid()'), backend)
   t.match(roleFile('access.log'), /"TCP 5432" 200 \d+ "-" "-" - tcp-5432 "127.0.0.3:5432"/)
   await hivemind('route change tcp:5432 --allow ')
@@ -99,14 +113,14 @@ await t.test('a port that another program has leaves out only its route, until i
   await hivemind('route add tcp:7000 --to service:postgres')
   await hasProblem('tcp:7000', /another program listens at 127.0.0.2:7000/)
   await hivemind('route add later.test --to http://127.0.0.1:9000')
-  await until('a later route', async () => await askStatus({ host: ONE, port: 8_080 }, 'later.test') === 200)
+  await until('a later route', async () => (await askStatus({ host: ONE, port: 8_080 }, 'later.test')) === 200)
   await once(other.close(), 'close')
   t.equal(await until('the route', async () => await serverAt(ONE, 7_000)), '127.0.0.3')
 })
 
 await t.test('nginx starts again although another program has taken the port of a route', async t => {
   expectOk(await fleet.run('a', ['agent', 'stop', '--processes']))
-  await until('the end of nginx', async () => !await isServed(`${ONE}:7000`))
+  await until('the end of nginx', async () => !(await isServed(`${ONE}:7000`)))
   const other = createServer().listen(7_000, ONE)
   t.teardown(() => void other.close())
   await fleet.start('a')
@@ -117,14 +131,14 @@ await t.test('nginx starts again although another program has taken the port of 
 
 await t.test('it is critical if another program has taken the port for HTTP while nginx was off', async t => {
   expectOk(await fleet.run('a', ['agent', 'stop', '--processes']))
-  await until('the end of nginx', async () => !await isServed(`${ONE}:8080`))
+  await until('the end of nginx', async () => !(await isServed(`${ONE}:8080`)))
   const other = createServer().listen(8_080, '::')
   t.teardown(() => void other.close())
   await fleet.start('a')
   await until('the problem', async () => /critical +role\/nginx.*not-listening/.test(await hivemind('problems')))
   t.match(await hivemind('why shop.test'), /critical.*serves no route.*another program listens.*, seen on a\)/)
   await once(other.close(), 'close')
-  t.ok(await until('all routes', async () => await isShop(ONE) && await serverAt(ONE, 6_432) === '127.0.0.1'))
+  t.ok(await until('all routes', async () => (await isShop(ONE)) && (await serverAt(ONE, 6_432)) === '127.0.0.1'))
 })
 
 await t.test('the address changes between one and all, and open connections stay', async t => {
@@ -137,7 +151,7 @@ await t.test('the address changes between one and all, and open connections stay
   await set({ address: OTHER })
   t.same([await isShop(ONE), await isShop(OTHER), await serverAt(OTHER)], [false, true, '127.0.0.3'])
   await set({ address: ONE })
-  await until('the end of the old address', async () => !await isShop(OTHER))
+  await until('the end of the old address', async () => !(await isShop(OTHER)))
   t.same([await isShop(ONE), await session.ask('select 2')], [true, '2'])
 })
 
@@ -155,7 +169,12 @@ await t.test('the ports change together with the address, and the PROXY protocol
   await hivemind(`certificate import ${cert} --key ${key}`)
   const isSecure = async (host: string, port: number): Promise<boolean> => {
     const socket = connectSecurely({ host, port, servername: 'shop.test', ca: readFileSync(cert) })
-    return await once(socket, 'secureConnect').then(() => true, () => false).finally(() => socket.destroy())
+    return await once(socket, 'secureConnect')
+      .then(
+        () => true,
+        () => false
+      )
+      .finally(() => socket.destroy())
   }
   await until('HTTPS', async () => await isSecure(ONE, 443))
   await set({ port: 8_081, grpcPort: 8_080 })
@@ -167,19 +186,20 @@ await t.test('the ports change together with the address, and the PROXY protocol
     return (await text(socket)).endsWith('shop')
   })
   await set({ address: ONE, httpsPort: 8_443 })
-  await until('plain connections', async () => await isShop(ONE) && await isSecure(ONE, 8_443))
+  await until('plain connections', async () => (await isShop(ONE)) && (await isSecure(ONE, 8_443)))
   t.same([await isServed(`${ONE}:443`), await isServed(`${ONE}:8081`)], [false, false])
 })
 
 await t.test('a mistyped address is noticed, nginx goes on, and the old one can be set again', async t => {
   const update = fleet.run('a', ['role', 'update', 'nginx', '--set', 'address=203.0.113.99'])
   await until('the cause', async () =>
-    /does not have the address 203.0.113.99, and it is no floating address/.test(await hivemind('role show nginx')))
+    /does not have the address 203.0.113.99, and it is no floating address/.test(await hivemind('role show nginx'))
+  )
   t.ok(await isShop(ONE))
   await hivemind('role update nginx --abort')
   await update
   await hivemind('route remove later.test')
-  await until('a change', async () => await askStatus({ host: ONE, port: 8_080 }, 'later.test') === 404)
+  await until('a change', async () => (await askStatus({ host: ONE, port: 8_080 }, 'later.test')) === 404)
 })
 
 await t.test('a floating address is served as soon as the node gets it, and no other', async t => {

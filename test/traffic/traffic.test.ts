@@ -33,7 +33,7 @@ const rowsOf = async (...words: readonly string[]): Promise<Rows> =>
 
 type Handler = (asked: IncomingMessage, answer: ServerResponse) => void
 /** A web server that answers with its name. */
-async function serve (name: string, handler: Handler = (_, answer) => answer.end(name)): Promise<number> {
+async function serve(name: string, handler: Handler = (_, answer) => answer.end(name)): Promise<number> {
   const server = createServer(handler)
   servers.push(server)
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
@@ -44,22 +44,43 @@ const register = async (node: string, service: string, port: number): Promise<vo
   expectOk(await fleet.run(node, words))
 }
 
-interface Answer { readonly status: number, readonly text: string, readonly headers: IncomingMessage['headers'] }
+interface Answer {
+  readonly status: number
+  readonly text: string
+  readonly headers: IncomingMessage['headers']
+}
 let port = 0
 /** Where nginx listens on each node. */
 const BALANCERS = { a: '127.0.0.1', b: '127.0.0.2' }
 const ask = async (
-  host: string, path = '/', { method = 'GET', headers = {}, agent = false, balancer = BALANCERS.a }: {
-    readonly method?: string, readonly headers?: Readonly<Record<string, string>>, readonly agent?: Agent | false
+  host: string,
+  path = '/',
+  {
+    method = 'GET',
+    headers = {},
+    agent = false,
+    balancer = BALANCERS.a
+  }: {
+    readonly method?: string
+    readonly headers?: Readonly<Record<string, string>>
+    readonly agent?: Agent | false
     readonly balancer?: string
   } = {}
-): Promise<Answer> => await new Promise((resolve, reject) => {
-  request({ port, host: balancer, path, method, headers: { host, ...headers }, agent }, answer => {
-    let text = ''
-    answer.setEncoding('utf8').on('data', part => { text += part }).on('error', reject)
-      .on('end', () => resolve({ status: answer.statusCode ?? 0, text, headers: answer.headers }))
-  }).on('error', reject).end()
-})
+): Promise<Answer> =>
+  await new Promise((resolve, reject) => {
+    request({ port, host: balancer, path, method, headers: { host, ...headers }, agent }, answer => {
+      let text = ''
+      answer
+        .setEncoding('utf8')
+        .on('data', part => {
+          text += part
+        })
+        .on('error', reject)
+        .on('end', () => resolve({ status: answer.statusCode ?? 0, text, headers: answer.headers }))
+    })
+      .on('error', reject)
+      .end()
+  })
 const answered = async (host: string, text: string, path = '/'): Promise<void> => {
   await until(`${text} from ${host}${path}`, async () => (await ask(host, path)).text === text)
 }
@@ -98,10 +119,19 @@ t.test('web traffic', { skip }, async t => {
     await create('good', {})
     await until('the good route', async () => (await ask('good.test')).status === 200)
     const rows = await rowsOf('route', 'list')
-    t.match(rows.find(({ name }) => name === 'unknown-variable'), { problem: /unknown "nothing" variable/ })
-    t.match(rows.find(({ name }) => name === 'good'), { problem: '', instances: 2 })
-    await until('its unique key', async () =>
-      (JSON.parse(await hivemind('route', 'show', 'good', '-o', 'json')) as { item: { key: string } }).item.key !== '')
+    t.match(
+      rows.find(({ name }) => name === 'unknown-variable'),
+      { problem: /unknown "nothing" variable/ }
+    )
+    t.match(
+      rows.find(({ name }) => name === 'good'),
+      { problem: '', instances: 2 }
+    )
+    await until(
+      'its unique key',
+      async () =>
+        (JSON.parse(await hivemind('route', 'show', 'good', '-o', 'json')) as { item: { key: string } }).item.key !== ''
+    )
   })
 
   await t.test('a change keeps all values of its options, and says what it removes', async t => {
@@ -113,7 +143,9 @@ t.test('web traffic', { skip }, async t => {
     await hivemind(...add, ...directives, '--cache', '1m', '--rate', '9/s', '--rateBy', 'address')
     const before = await shown()
     t.has(before, {
-      timeoutSeconds: 120, bodyMiB: 1_024, directives: ['add_header X-List "a,b; c"', 'deny all', 'expires 1h']
+      timeoutSeconds: 120,
+      bodyMiB: 1_024,
+      directives: ['add_header X-List "a,b; c"', 'deny all', 'expires 1h']
     })
     const change = ['route', 'change', 'rules.test', '--directives', 'add_header X-List "a,b; c"']
     t.match(await hivemind(...change, '--dry-run'), /removes the directive: expires 1h/)
@@ -160,8 +192,7 @@ t.test('web traffic', { skip }, async t => {
     })
     await endOfReload(fleet.agent('a'))
     const cookie = String(first.headers['set-cookie']).split(';')[0] ?? ''
-    for (let at = 0; at < 10; at++)
-      t.equal((await ask('shop.test', '/api', { headers: { cookie } })).text, first.text)
+    for (let at = 0; at < 10; at++) t.equal((await ask('shop.test', '/api', { headers: { cookie } })).text, first.text)
   })
 
   await t.test('limits and purges apply to all balancers', async t => {
@@ -183,15 +214,19 @@ t.test('web traffic', { skip }, async t => {
       t.not(text, cached[at]?.text)
     }
     await until('the limited route', async () => (await ask('limited.test')).status !== 404)
-    await until('the limit on the other balancer', async () =>
-      (await ask('limited.test', '/', { balancer: BALANCERS.b })).status === 429)
+    await until(
+      'the limit on the other balancer',
+      async () => (await ask('limited.test', '/', { balancer: BALANCERS.b })).status === 429
+    )
     await hivemind('route', 'lift-limits', 'limited.test', '--until', 'in 1 hour', '--reason', 'load test')
     await until('the end of the limit', async () => (await both('limited.test')).every(({ status }) => status === 200))
   })
 
   await t.test('a shadow and a recording get the requests of all balancers, without a reload', async t => {
-    const priced = (price: number): Handler => ({ method }, answer) =>
-      answer.writeHead(method === 'POST' ? 403 : 200).end(JSON.stringify({ id: Math.random(), price }))
+    const priced =
+      (price: number): Handler =>
+      ({ method }, answer) =>
+        answer.writeHead(method === 'POST' ? 403 : 200).end(JSON.stringify({ id: Math.random(), price }))
     const [old, next] = [await serve('old', priced(5)), await serve('next', priced(6))]
     await hivemind('route', 'add', 'priced.test', '--to', `http://127.0.0.1:${old}`)
     await register('b', 'priced', next)
@@ -205,34 +240,51 @@ t.test('web traffic', { skip }, async t => {
       ).every(one => one.status === 200)
     await until('the route', both)
     const config = readFileSync(join(home(), 'nginx.conf'), 'utf8')
-    t.match(await fleet.run('a', ['shadow', 'start', 'priced.test', '--to', `http://127.0.0.1:${old}`]),
-      { stderr: /gets the requests of real clients/ })
+    t.match(await fleet.run('a', ['shadow', 'start', 'priced.test', '--to', `http://127.0.0.1:${old}`]), {
+      stderr: /gets the requests of real clients/
+    })
     await hivemind('shadow', 'start', 'priced.test', '--to', 'service:priced', '--for', '10m')
     await until('the verdict', async () => {
       await both()
       return /by a, b.*verdict: different/s.test((await fleet.run('b', ['shadow', 'report', 'priced.test'])).stdout)
     })
-    t.match(await fleet.run('a', ['shadow', 'report', 'priced.test', '--examples']),
-      { code: 1, stdout: /^price of GET \/items\/1\n {2}old: +5\n {2}candidate: 6\n\nPATH.*\nGET \/items\/\* +price / })
-    t.match((await fleet.run('a', ['shadow', 'report', 'priced.test'])).stdout,
-      /REQUESTS +COMPARED\nGET \/items\/\* +\d+ +\d+\n.*the old instances got \d+ extra requests/s)
+    t.match(await fleet.run('a', ['shadow', 'report', 'priced.test', '--examples']), {
+      code: 1,
+      stdout: /^price of GET \/items\/1\n {2}old: +5\n {2}candidate: 6\n\nPATH.*\nGET \/items\/\* +price /
+    })
+    t.match(
+      (await fleet.run('a', ['shadow', 'report', 'priced.test'])).stdout,
+      /REQUESTS +COMPARED\nGET \/items\/\* +\d+ +\d+\n.*the old instances got \d+ extra requests/s
+    )
     t.match(await rowsOf('shadow', 'list'), [{ route: 'priced.test', state: 'copying', verdict: 'different' }])
     t.match(await hivemind('shadow', 'stop', 'priced.test'), /removed +different/)
     const file = join(fleet.directory, 'priced.ndjson')
     const recording = fleet.run('a', ['route', 'record', 'priced.test', file, '--requests', '2', '--keep-query', 'p'])
-    await until('the recording', async () =>
-      (await ask('priced.test', '/?token=hush&email=a&p=2', { balancer: BALANCERS.b })).status === 200 &&
-      existsSync(file) && readFileSync(file, 'utf8').split('\n').length > 2)
+    await until(
+      'the recording',
+      async () =>
+        (await ask('priced.test', '/?token=hush&email=a&p=2', { balancer: BALANCERS.b })).status === 200 &&
+        existsSync(file) &&
+        readFileSync(file, 'utf8').split('\n').length > 2
+    )
     t.match(expectOk(await recording).stdout, /^recorded 2 requests/)
     t.match(readFileSync(file, 'utf8'), /"path":"\/\?token=&email=&p=2"/)
     t.match(await hivemind('route', 'record', 'priced.test', `${file}.2`, '--for', '1s'), /^recorded 0 requests/)
-    t.match(await fleet.run('a', ['route', 'record', 'priced.test', '-', '--for', '1s']),
-      { code: 0, stdout: /^$/, stderr: /recorded 0 requests$/m })
-    t.has(await rowsOf('route', 'replay', 'priced.test', file, '--speed', '1000'),
-      { sent: 2, changed: 0, statuses: { 200: 2 } }, 'the recording can be replayed')
+    t.match(await fleet.run('a', ['route', 'record', 'priced.test', '-', '--for', '1s']), {
+      code: 0,
+      stdout: /^$/,
+      stderr: /recorded 0 requests$/m
+    })
+    t.has(
+      await rowsOf('route', 'replay', 'priced.test', file, '--speed', '1000'),
+      { sent: 2, changed: 0, statuses: { 200: 2 } },
+      'the recording can be replayed'
+    )
     writeFileSync(file, `${JSON.stringify({ at: 0, method: 'POST', path: '/orders', status: 201 })}\n`)
-    t.match(await fleet.run('a', ['route', 'replay', 'priced.test', file, '--all-methods']),
-      { code: 1, stdout: /succeeded in the file were refused/ })
+    t.match(await fleet.run('a', ['route', 'replay', 'priced.test', file, '--all-methods']), {
+      code: 1,
+      stdout: /succeeded in the file were refused/
+    })
     t.equal(readFileSync(join(home(), 'nginx.conf'), 'utf8'), config)
   })
 
@@ -240,8 +292,10 @@ t.test('web traffic', { skip }, async t => {
     await hivemind('route', 'add', 'copy.test/api', '--to', 'service:api')
     await answered('copy.test', 'one', '/api')
     // The replay is on `b`, which loads the route by itself. This is the first request in its history.
-    await until('the route on b', async () =>
-      (await ask('copy.test', '/api', { balancer: BALANCERS.b })).status !== 404)
+    await until(
+      'the route on b',
+      async () => (await ask('copy.test', '/api', { balancer: BALANCERS.b })).status !== 404
+    )
     const [log, path] = [join(home(), 'access.log'), join(fleet.directory, 'access.log')]
     const linesOf = (): readonly string[] =>
       readFileSync(log, 'latin1')
@@ -252,25 +306,34 @@ t.test('web traffic', { skip }, async t => {
     const from = String((await rowsOf('route', 'list')).find(({ match }) => match === 'shop.test/api')?.['name'])
     const words = ['route', 'replay', 'copy.test/api', path, `${path}@1s`, '--from', from, '--speed', '10', '--on', 'b']
     t.has(JSON.parse((await fleet.run('a', [...words, '-o', 'json'])).stdout), { item: { statuses: { 200: 40 } } })
-    await until('the history', async () => (await rowsOf('route', 'stats', '--last', '1h', '--on', 'b'))
-      .some(({ route, requests }) => String(route).startsWith('copy.test') && requests === 41))
+    await until('the history', async () =>
+      (await rowsOf('route', 'stats', '--last', '1h', '--on', 'b')).some(
+        ({ route, requests }) => String(route).startsWith('copy.test') && requests === 41
+      )
+    )
   })
 
   await t.test('a calibration keeps users at the other instance, and its result outlasts a change', async t => {
     let [loaded, reached] = [0, 0]
     let usersServed = Promise.withResolvers<void>()
     await register('a', 'weak', await serve('other'))
-    await register('b', 'weak', await serve('weak', ({ headers }, answer) => {
-      if (loaded > 0 && headers['x-user'] !== undefined) reached++
-      if (headers['x-hivemind-replay'] === undefined || ++loaded <= 60) answer.end('weak')
-      // So the reservation cannot end before the users have their answers.
-      else void usersServed.promise.then(() => answer.writeHead(500).end('weak'))
-    }))
+    await register(
+      'b',
+      'weak',
+      await serve('weak', ({ headers }, answer) => {
+        if (loaded > 0 && headers['x-user'] !== undefined) reached++
+        if (headers['x-hivemind-replay'] === undefined || ++loaded <= 60) answer.end('weak')
+        // So the reservation cannot end before the users have their answers.
+        else void usersServed.promise.then(() => answer.writeHead(500).end('weak'))
+      })
+    )
     await hivemind('route', 'add', 'weak.test', '--to', 'service:weak', '--test', 'GET /')
     for (const name of ['other', 'weak']) await answered('weak.test', name)
     const options = ['--step', '200ms', '--max-rate', '100', '--multiplier', '1000']
-    await until('the other instance on b', async () =>
-      (await ask('weak.test', '/', { balancer: BALANCERS.b })).text === 'other')
+    await until(
+      'the other instance on b',
+      async () => (await ask('weak.test', '/', { balancer: BALANCERS.b })).text === 'other'
+    )
     const calibrate = async (triesLeft: number): Promise<string> => {
       loaded = 0
       usersServed = Promise.withResolvers()

@@ -25,11 +25,16 @@ type Input = Readonly<Record<string, unknown>>
 
 /** How many lines of each manual and of its examples do something; the others only name a command. */
 const LINES = {
-  '0.1.1': { core: 491, roles: 140 }, '0.1.2': { core: 579, roles: 229 }, '0.1.3': { core: 713, roles: 293 },
-  '0.1.4': { core: 788, roles: 303 }, '0.1.5': { core: 808, roles: 310 }, '0.1.6': { core: 839, roles: 311 }
+  '0.1.1': { core: 491, roles: 140 },
+  '0.1.2': { core: 579, roles: 229 },
+  '0.1.3': { core: 713, roles: 293 },
+  '0.1.4': { core: 788, roles: 303 },
+  '0.1.5': { core: 808, roles: 310 },
+  '0.1.6': { core: 839, roles: 311 },
+  '0.1.7': { core: 839, roles: 311 }
 } as const
 /** At least so many lines give the settings of a role. */
-const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2, '0.1.5': 2, '0.1.6': 2 } as const
+const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2, '0.1.5': 2, '0.1.6': 2, '0.1.7': 2 } as const
 
 const newRoles = rolesIn(await Promise.all(SHIPPED_ROLES.map(async ({ module }) => await import(module))))
 /** The release that is being compared. */
@@ -41,7 +46,8 @@ writeFileSync(FILE, PUBLIC_KEY)
 const decline = () => ({ problem: problem({ code: 'HIVE_ROLE_DECLINED', status: 409, exit: 6, retry: 'no' }) })
 const agent = await answering({
   'command-list': () => ({ items: [...old.roles].map(([role, { commands = [] }]) => ({ role, commands })) }),
-  'role-ask': decline, 'role-look': decline
+  'role-ask': decline,
+  'role-look': decline
 })
 t.teardown(() => {
   agent.close()
@@ -49,11 +55,14 @@ t.teardown(() => {
 })
 
 const SILENT_IO: CommandIo = {
-  stdin: new PassThrough(), stdout: new PassThrough(), stderr: new PassThrough(), stop: new AbortController().signal,
+  stdin: new PassThrough(),
+  stdout: new PassThrough(),
+  stderr: new PassThrough(),
+  stop: new AbortController().signal,
   env: { HIVEMIND_ADDR: agent.addr }
 }
 
-function typedLines (): Words[] {
+function typedLines(): Words[] {
   const examples = [...old.core, ...old.ofRoles].flatMap(command => command.examples)
   const calls = [...old.code, ...examples].flatMap(line => callsIn(line))
   return [...new Map(calls.map(argv => [argv.join(' '), argv])).values()]
@@ -98,7 +107,9 @@ const NEEDS_YES: Words = ['volume discard']
 const ACCEPTED_MAX = process.env['SWEEP'] === 'all' ? Infinity : 3
 const source = { prng: prng(Number(process.env['SEED'] ?? 1)) }
 const shuffled = (lines: readonly Words[]): Words[] =>
-  lines.map(line => ({ line, place: draw(source, 1_000_000) })).sort((one, other) => one.place - other.place)
+  lines
+    .map(line => ({ line, place: draw(source, 1_000_000) }))
+    .sort((one, other) => one.place - other.place)
     .map(({ line }) => line)
 
 /** KEY=VALUE options no longer split at commas, which lost parts of their values. */
@@ -116,8 +127,12 @@ const fits = ({ operands }: AnyCommand, count: number): boolean =>
   (count <= operands.length || operands.some(({ many }) => many === true))
 
 /** @returns null if that throws */
-async function attempt<Result> (work: () => Result | Promise<Result>): Promise<Result | null> {
-  try { return await work() } catch { return null }
+async function attempt<Result>(work: () => Result | Promise<Result>): Promise<Result | null> {
+  try {
+    return await work()
+  } catch {
+    return null
+  }
 }
 
 const only = (names: Input, values: Input): Input =>
@@ -127,7 +142,7 @@ const oldOptions = (command: AnyCommand, words: Words): ReturnType<typeof readOp
   old.readOptions({ ...old.globalOptions, ...command.options }, words, command.unlisted)
 
 /** Compare how both programs read a line. @returns whether it was a command of the core before */
-async function compareCore (t: Test, argv: Words): Promise<boolean> {
+async function compareCore(t: Test, argv: Words): Promise<boolean> {
   const before = await attempt(async () => {
     const found = await old.findCommand(argv, SILENT_IO)
     const { name = found.command?.name, rest } = found
@@ -143,18 +158,25 @@ async function compareCore (t: Test, argv: Words): Promise<boolean> {
     const { options, operands } = readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
     // An option that may be repeated now has a list of its one value.
     const wasList = (name: string): boolean => Array.isArray((before.options as Input)[name])
-    const values = Object.entries(only(before.options, options))
-      .map(([name, value]) => [name, Array.isArray(value) && value.length === 1 && !wasList(name) ? value[0] : value])
+    const values = Object.entries(only(before.options, options)).map(([name, value]) => [
+      name,
+      Array.isArray(value) && value.length === 1 && !wasList(name) ? value[0] : value
+    ])
     return fits(command, operands.length) && { name: command.name, options: Object.fromEntries(values), operands }
   })
   t.strictSame(now, before, argv.join(' '))
   return true
 }
 
-interface Sent { readonly role: string, readonly ask: string, readonly input: unknown, readonly on: unknown }
+interface Sent {
+  readonly role: string
+  readonly ask: string
+  readonly input: unknown
+  readonly on: unknown
+}
 
 /** @returns the ask that a program sends; or what it says instead */
-async function askOf (run: typeof ran, argv: Words): Promise<Sent | string> {
+async function askOf(run: typeof ran, argv: Words): Promise<Sent | string> {
   agent.asked.length = 0
   const { err } = await run(argv, { env: { HIVEMIND_ADDR: agent.addr } })
   const asked = agent.asked.find(({ route }) => route === 'role-ask' || route === 'role-look')
@@ -165,25 +187,25 @@ async function askOf (run: typeof ran, argv: Words): Promise<Sent | string> {
 }
 
 /** @returns the ask with its input as the role reads it; or why it does not */
-function readBy (roles: ReadonlyMap<string, Role>, sent: Sent | string): Sent | string {
+function readBy(roles: ReadonlyMap<string, Role>, sent: Sent | string): Sent | string {
   if (typeof sent === 'string') return sent
   const read = roles.get(sent.role)?.asks[sent.ask]?.input.safeParse(sent.input)
-  return read?.success === true ? { ...sent, input: read.data } : read?.error.message ?? 'no such ask'
+  return read?.success === true ? { ...sent, input: read.data } : (read?.error.message ?? 'no such ask')
 }
 
 /** Commands get a file of this test, wherever the manual has its own. */
-function withOwnFiles (argv: Words, command: AnyCommand): Words {
+function withOwnFiles(argv: Words, command: AnyCommand): Words {
   const declared = [...old.roles.values()]
     .flatMap(({ commands = [] }) => commands)
     .find(({ about }) => about === command.about)
   const files = declared?.fields.filter(({ kind }) => kind === 'file').map(({ name }) => name) ?? []
   const { options, operands } = oldOptions(command, argv.slice(2))
   const paths = files.map(name => (options as Input)[name] ?? operands[declared?.arguments.indexOf(name) ?? -1])
-  return argv.map((word, at) => at >= 2 && paths.includes(word) ? FILE : word)
+  return argv.map((word, at) => (at >= 2 && paths.includes(word) ? FILE : word))
 }
 
 /** Compare what a line asks of a role, in both releases and between them. @returns whether it worked before */
-async function compareAsks (t: Test, typed: Words): Promise<boolean> {
+async function compareAsks(t: Test, typed: Words): Promise<boolean> {
   const command = old.ofRoles.find(({ name }) => name === typed.slice(0, 2).join(' '))
   const argv = command === undefined ? null : await attempt(() => withOwnFiles(typed, command))
   if (argv === null) return false
@@ -191,20 +213,26 @@ async function compareAsks (t: Test, typed: Words): Promise<boolean> {
   const before = readBy(old.roles, sentBefore)
   if (typeof before === 'string') return false
   const sentNow = await askOf(ran, argv)
-  const withOldFields = (read: Sent | string): unknown => typeof read === 'string'
-    ? read
-    : { ...read, input: only(before.input as Input, { ...FORMER_INPUTS[read.ask], ...read.input as Input }) }
-  t.strictSame({
-    today: withOldFields(readBy(newRoles, sentNow)),
-    withOldProgram: withOldFields(readBy(newRoles, sentBefore)),
-    withOldRole: readBy(old.roles, sentNow)
-  }, { today: before, withOldProgram: before, withOldRole: before }, argv.join(' '))
+  const withOldFields = (read: Sent | string): unknown =>
+    typeof read === 'string'
+      ? read
+      : { ...read, input: only(before.input as Input, { ...FORMER_INPUTS[read.ask], ...(read.input as Input) }) }
+  t.strictSame(
+    {
+      today: withOldFields(readBy(newRoles, sentNow)),
+      withOldProgram: withOldFields(readBy(newRoles, sentBefore)),
+      withOldRole: readBy(old.roles, sentNow)
+    },
+    { today: before, withOldProgram: before, withOldRole: before },
+    argv.join(' ')
+  )
   return true
 }
 
 /** A line of a command with its arguments and required options, but without the named one. */
-function shortestLine (command: AnyCommand, without: string): Words {
-  const [argv = []] = command.examples.flatMap(line => callsIn(line))
+function shortestLine(command: AnyCommand, without: string): Words {
+  const [argv = []] = command.examples
+    .flatMap(line => callsIn(line))
     .filter(words => words.join(' ').startsWith(command.name))
   const name = command.name.split(' ')
   const { options, operands } = oldOptions(command, argv.slice(name.length))
@@ -217,8 +245,8 @@ function shortestLine (command: AnyCommand, without: string): Words {
 }
 
 /** Ways to give an option. @param texts - values to try if it has no choices */
-function spellings (name: string, { kind, short, choices, value }: OptionRow, texts: Words): Words[] {
-  const names = [`--${name}`, ...short === undefined ? [] : [`-${short}`]]
+function spellings(name: string, { kind, short, choices, value }: OptionRow, texts: Words): Words[] {
+  const names = [`--${name}`, ...(short === undefined ? [] : [`-${short}`])]
   if (kind === 'flag') return names.map(one => [one])
   const values = choices ?? (value === 'FILE' ? [FILE] : { text: texts, duration: ['90m'], count: ['1000'] }[kind])
   return names.flatMap(one => values.filter(text => !isCorrected(name, text)).map(text => [one, text]))
@@ -245,7 +273,7 @@ for (const version of Object.keys(RELEASES) as Version[]) {
         for (const [name, row] of Object.entries(command.options)) {
           let accepted = 0
           for (const words of shuffled(spellings(name, row, SAMPLES_BY_OPTION[name] ?? texts)))
-            if (accepted < ACCEPTED_MAX && await compare(t, [...shortestLine(command, name), ...words])) accepted++
+            if (accepted < ACCEPTED_MAX && (await compare(t, [...shortestLine(command, name), ...words]))) accepted++
           if (accepted === 0) t.fail(`the old program accepts no sample for ${command.name} --${name}`)
         }
       }
@@ -257,7 +285,7 @@ for (const version of Object.keys(RELEASES) as Version[]) {
         const before = await attempt(() => old.roles.get(name)?.readConfig(JSON.parse(text)) ?? null)
         if (before === null || !('config' in before)) continue
         const now = newRoles.get(name)?.readConfig(JSON.parse(text))
-        const config = now !== undefined && 'config' in now && { ...FORMER_SETTINGS[name], ...now.config as Input }
+        const config = now !== undefined && 'config' in now && { ...FORMER_SETTINGS[name], ...(now.config as Input) }
         t.hasStrict({ config }, before, argv.join(' '))
       }
       t.ok(t.count >= SETTINGS_MIN[version], `${t.count} lines`)

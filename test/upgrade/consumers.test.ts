@@ -16,7 +16,7 @@ const old = oldRelease(RELEASES['0.1.5'])
 const skip = old === null && 'the history does not contain the commit'
 
 t.test('consumers are refused through every member, until the last one has left 0.1.5', { skip }, async t => {
-  const fleet = new Fleet({}, name => name === 'a' && old !== null ? { hivemind: old.hivemind } : {})
+  const fleet = new Fleet({}, name => (name === 'a' && old !== null ? { hivemind: old.hivemind } : {}))
   t.teardown(async () => await fleet.stop())
   await fleet.voters(2)
   t.equal((await fleet.leader()).name, 'a')
@@ -33,7 +33,8 @@ t.test('consumers are refused through every member, until the last one has left 
   await stopAgent(fleet, 'a')
   await fleet.start('a')
   await until('the new version of a', async () =>
-    (await client.call('member-list')).items.every(({ version }) => version !== '0.1.5'))
+    (await client.call('member-list')).items.every(({ version }) => version !== '0.1.5')
+  )
   ledger.write('1.0.0')
   expectOk(await enableAt('b'))
   await order(fleet, 'b', 1)
@@ -42,7 +43,7 @@ t.test('consumers are refused through every member, until the last one has left 
 
 t.test('declared types and stores wait for the last member of 0.1.6, whose roles run unchanged', { skip }, async t => {
   const { hivemind = '' } = oldRelease(RELEASES['0.1.6']) ?? {}
-  const fleet = new Fleet({}, name => name === 'a' ? { hivemind } : {})
+  const fleet = new Fleet({}, name => (name === 'a' ? { hivemind } : {}))
   t.teardown(async () => await fleet.stop())
   await fleet.voters(2)
   const ledger = new Ledger(fleet.directory, 'ledger')
@@ -58,7 +59,8 @@ t.test('declared types and stores wait for the last member of 0.1.6, whose roles
   await stopAgent(fleet, 'a')
   await fleet.start('a')
   await until('the new version of a', async () =>
-    (await fleet.agent('b').client.call('member-list')).items.every(({ version }) => version !== '0.1.6'))
+    (await fleet.agent('b').client.call('member-list')).items.every(({ version }) => version !== '0.1.6')
+  )
   expectOk(await enableAt('b'))
   await fleet.join('c', 'b')
   t.strictSame((await recorder.through('c')).match(/joined \w/g), ['joined c'], 'earlier entries yield no events')

@@ -17,7 +17,10 @@ import { archiveOf, RECORDED, type Recorded, SECRET, StoredNode, storedFields } 
 
 const skip = unavailable('unshare', 'mount', 'ip') || clocksUnavailable()
 
-const OF_SHIPPED_ROLES = [['dns query www.hive.test', /192\.0\.2\.7/], ['service list', /web.*8080/]] as const
+const OF_SHIPPED_ROLES = [
+  ['dns query www.hive.test', /192\.0\.2\.7/],
+  ['service list', /web.*8080/]
+] as const
 
 for (const version of RECORDED) {
   t.test(`the data directory of ${version} opens`, { skip }, async t => {
@@ -37,7 +40,10 @@ for (const version of RECORDED) {
     await node.type('agent start --wait 3m', { prefix })
     await node.type('resource create guest new')
     const greetings = 'hello ada,hello grace,hello new'
-    await t.resolves(until('the greetings', () => read('greetings') === greetings), 'the role of the team works')
+    await t.resolves(
+      until('the greetings', () => read('greetings') === greetings),
+      'the role of the team works'
+    )
     await node.type('resource remove guest/new --yes')
     const shown = await node.lists(version)
     t.strictSame(storedFields(shown, version), storedFields(lists, version), 'the state is what the release has shown')
@@ -46,7 +52,10 @@ for (const version of RECORDED) {
     await t.rejects(node.type('resource create server web-2 -d {"ip":"10.0.0.6"}'), /HIVE_KEY_/, 'the key is held')
     await t.rejects(node.type('resource create server web-2 -d {}'), /definition\.ip/, 'the schema applies')
     for (const [line, stored] of OF_SHIPPED_ROLES)
-      await t.resolves(until(line, async () => stored.test(await node.type(line))), `${line} shows what was stored`)
+      await t.resolves(
+        until(line, async () => stored.test(await node.type(line))),
+        `${line} shows what was stored`
+      )
     if (accessToken === null) return
     await node.type('task run greeter reveal')
     t.equal(read('secret'), SECRET, 'the role reads its secret')

@@ -12,15 +12,17 @@ const old = oldRelease(RELEASES['0.1.2'])
 const skip = old === null && 'the history does not contain the commit'
 
 t.test('an agent of 0.1.2 refuses a deployer, also when another voter passes its request on', { skip }, async t => {
-  const fleet = new Fleet({}, name => name === 'a' && old !== null ? { hivemind: old.hivemind } : {})
+  const fleet = new Fleet({}, name => (name === 'a' && old !== null ? { hivemind: old.hivemind } : {}))
   t.teardown(async () => await fleet.stop())
   await fleet.voters(2)
   const created = await fleet.run('b', ['access-token', 'create', 'ci', '--permission', 'deployer', '--apps', '*'])
-  async function deployerAt (node: string): Promise<Client> {
+  async function deployerAt(node: string): Promise<Client> {
     const { client } = fleet.agent(node)
     await until('the token', async () => await client.call('resource-show', { params: { name: 'access-token/ci' } }))
     const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
-    const { item: { url: addr, certificate } } = await client.call('https-set', { body })
+    const {
+      item: { url: addr, certificate }
+    } = await client.call('https-set', { body })
     const remote = connect({ addr, certificate, token: created.stdout.trim() })
     t.teardown(() => remote.close())
     return remote
@@ -28,6 +30,7 @@ t.test('an agent of 0.1.2 refuses a deployer, also when another voter passes its
   expectOk(created)
   await until('the vote of b', async () => (await fleet.agent('b').client.call('access-show')).item.votes)
   await t.rejects((await deployerAt('a')).call('access-show'), { code: 'HIVE_API_UNAUTHENTICATED' })
-  await t.rejects((await deployerAt('b')).askRole({ role: 'hivemind-deployer', ask: 'app-remove', on: 'a' }),
-    { message: /0\.1\.2, whose agent does not know the permission deployer/ })
+  await t.rejects((await deployerAt('b')).askRole({ role: 'hivemind-deployer', ask: 'app-remove', on: 'a' }), {
+    message: /0\.1\.2, whose agent does not know the permission deployer/
+  })
 })

@@ -37,18 +37,20 @@ export const role = defineRole({
 })`
 
 /** The defaults in a schema, by the path of their field. */
-function defaultsIn (schema: unknown, path: string): Array<readonly [string, unknown]> {
+function defaultsIn(schema: unknown, path: string): Array<readonly [string, unknown]> {
   const { default: value, items, properties = {} } = Object(schema)
   return [
-    ...value === undefined ? [] : [[path, value] as const],
-    ...items === undefined ? [] : defaultsIn(items, `${path}[]`),
+    ...(value === undefined ? [] : [[path, value] as const]),
+    ...(items === undefined ? [] : defaultsIn(items, `${path}[]`)),
     ...Object.entries(properties).flatMap(([name, field]) => defaultsIn(field, `${path}.${name}`))
   ]
 }
 
-const kindsOf = async (module: string) => (await import(module) as { readonly role: Role }).role.manifest.kinds
+const kindsOf = async (module: string) => ((await import(module)) as { readonly role: Role }).role.manifest.kinds
 
-t.before(async () => { if (skip === false) await fleet.init('a') })
+t.before(async () => {
+  if (skip === false) await fleet.init('a')
+})
 
 for (const [release, commit] of skip === false ? Object.entries(RELEASES) : []) {
   const folder = join(fleet.directory, release)
@@ -81,7 +83,11 @@ for (const [release, commit] of skip === false ? Object.entries(RELEASES) : []) 
       for (const { kind, schema } of await kindsOf(bundle)) {
         const known = new Map(defaultsIn(schema, kind))
         const today = defaultsIn(present.find(one => one.kind === kind)?.schema, kind)
-        t.strictSame(today.map(([path]) => path).filter(path => !known.has(path)), [], kind)
+        t.strictSame(
+          today.map(([path]) => path).filter(path => !known.has(path)),
+          [],
+          kind
+        )
       }
     }
   })

@@ -13,8 +13,9 @@ import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.4')
 const { addClient, cluster, step } = await import('./cluster/upgrade-steps.ts')
-const { addDataSteps, addUpgradeSteps, applyText, BOX, request, start, type } =
-  await import('./cluster/protected-application.ts')
+const { addDataSteps, addUpgradeSteps, applyText, BOX, request, start, type } = await import(
+  './cluster/protected-application.ts'
+)
 
 const WITH_VOLUME = `${BOX}, storage_opt: { size: 64M }, volumes: ["pages:/pages"]`
 
@@ -35,27 +36,38 @@ volumes:
 const apply = async (release: Release, schema: number): Promise<unknown> =>
   await applyText(release, 'wiki', composeOf(schema))
 
-async function storeMotto (release: Release, motto: string): Promise<void> {
+async function storeMotto(release: Release, motto: string): Promise<void> {
   writeFileSync(cluster.path('motto.env'), `MOTTO=${motto}\n`)
   await type(release, `hive:app env set wiki --file ${cluster.path('motto.env')}`)
 }
 
 let firstPage = ''
 
-t.test('a cluster of 0.1.4 serves its clients, and has migrated a volume', async t => await start(t, old, async () => {
-  await storeMotto('old', 'stored')
-  for (const schema of [1, 2]) t.hasStrict(await apply('old', schema), { outcome: 'serving', release: schema })
-  firstPage = await request('wiki.test')
-  t.match(firstPage, /^200 stored [\w-]+\n$/)
-  await addClient('the replica on a shared disk', async () => await request('wiki.test'), new RegExp(`^${firstPage}$`))
-}))
+t.test(
+  'a cluster of 0.1.4 serves its clients, and has migrated a volume',
+  async t =>
+    await start(t, old, async () => {
+      await storeMotto('old', 'stored')
+      for (const schema of [1, 2]) t.hasStrict(await apply('old', schema), { outcome: 'serving', release: schema })
+      firstPage = await request('wiki.test')
+      t.match(firstPage, /^200 stored [\w-]+\n$/)
+      await addClient(
+        'the replica on a shared disk',
+        async () => await request('wiki.test'),
+        new RegExp(`^${firstPage}$`)
+      )
+    })
+)
 
 const OTHER = cluster.path('wiki/other.yaml')
 
 /** These are refused whichever release the deployer has. */
-async function refuseNewOrders (t: Test): Promise<void> {
-  writeFileSync(OTHER, `name: other\nservices:\n  web: { ${BOX}, command: [/bin/busybox, httpd, -f], ` +
-    'x-hivemind: { route: wiki.test, port: 80 } }\n')
+async function refuseNewOrders(t: Test): Promise<void> {
+  writeFileSync(
+    OTHER,
+    `name: other\nservices:\n  web: { ${BOX}, command: [/bin/busybox, httpd, -f], ` +
+      'x-hivemind: { route: wiki.test, port: 80 } }\n'
+  )
   const applies = ['--no-start', '--take-from wiki'].map(option => `apply -f ${OTHER} ${option}`)
   for (const line of ['hive:app stop wiki', ...applies])
     await t.rejects(type('new', `${line} --yes`), /release 0\.1\.4 .*hivemind upgrade finish/s, line)

@@ -19,8 +19,9 @@ import { freePort } from '../support/ports.ts'
 import { keepAppending, logErrors, newLedger } from '../support/writers.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
-const { version: VERSION } =
-  JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
+const { version: VERSION } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
+  version: string
+}
 const old = oldRelease(RELEASES['0.1.0'])
 const directory = mkdtempSync(join(tmpdir(), 'hm-first-'))
 const NODES = ['a', 'b', 'c', 'd'] as const
@@ -34,20 +35,28 @@ program.set('new', HIVEMIND)
 program.set('late', old?.hivemind ?? '')
 /** Made when only `a` voted, so it names no other voter. */
 let firstToken = ''
-const on = async (name: Name, words: readonly string[], input?: string): Promise<CommandResult> => expectOk(await run(
-  [...words, '--data-dir', dataDir(name)], program.get(name), input === undefined ? {} : { input }
-))
+const on = async (name: Name, words: readonly string[], input?: string): Promise<CommandResult> =>
+  expectOk(await run([...words, '--data-dir', dataDir(name)], program.get(name), input === undefined ? {} : { input }))
 const json = async (name: Name, words: readonly string[]): Promise<Answer> =>
   JSON.parse((await on(name, [...words, '-o', 'json'])).stdout) as Answer
 /** What the log holds of an event type, as a node exports it: each payload's `n`. */
-const numbersOn = async (name: Name): Promise<number[]> => (await exported(name))
-  .filter(row => row.type === 'counted').map(row => (row.payload as { n: number }).n)
-const exported = async (name: Name): Promise<Row[]> => (await on(name, ['log', 'export'])).stdout.trim().split('\n')
-  .map(line => JSON.parse(line) as Row)
+const numbersOn = async (name: Name): Promise<number[]> =>
+  (await exported(name)).filter(row => row.type === 'counted').map(row => (row.payload as { n: number }).n)
+const exported = async (name: Name): Promise<Row[]> =>
+  (await on(name, ['log', 'export'])).stdout
+    .trim()
+    .split('\n')
+    .map(line => JSON.parse(line) as Row)
 
-interface Answer { readonly item: Readonly<Record<string, string>>, readonly items: readonly Record<string, unknown>[] }
+interface Answer {
+  readonly item: Readonly<Record<string, string>>
+  readonly items: readonly Record<string, unknown>[]
+}
 
-interface Plan { readonly remaining: readonly Name[], readonly next: { readonly name: Name } | null }
+interface Plan {
+  readonly remaining: readonly Name[]
+  readonly next: { readonly name: Name } | null
+}
 
 /** As a team wrote it for the first release; it works with what the agent lends it. */
 const ROLE = `import { appendFile, writeFile } from 'node:fs/promises'
@@ -84,7 +93,7 @@ t.teardown(async () => {
 })
 
 /** Make the cluster with the old programs, and something of every kind in its state. */
-async function fill (): Promise<void> {
+async function fill(): Promise<void> {
   const address = new Map<Name, string>()
   for (const name of NODES) address.set(name, `127.0.0.1:${await freePort()}`)
   const own = (name: Name): string[] => ['--name', name, '--listen', address.get(name) ?? '']
@@ -92,7 +101,9 @@ async function fill (): Promise<void> {
   firstToken = (await json('a', ['join-token', 'create'])).item['token'] ?? ''
   for (const name of NODES.slice(1)) {
     const voter = name === 'd' ? [] : ['--voter']
-    const { item: { token = '' } } = await json('a', ['join-token', 'create', ...voter])
+    const {
+      item: { token = '' }
+    } = await json('a', ['join-token', 'create', ...voter])
     await on(name, ['join', address.get('a') ?? '', ...own(name), ...voter, '--token', token])
   }
   mkdirSync(join(directory, 'greeter'))
@@ -116,24 +127,33 @@ async function fill (): Promise<void> {
   await on('a', ['epoch', 'bump', '--reason', 'to have two', '--yes'])
 }
 
-async function count (name: Name, from: number, to: number): Promise<void> {
+async function count(name: Name, from: number, to: number): Promise<void> {
   const lines = Array.from({ length: to - from + 1 }, (_, at) => JSON.stringify({ n: from + at }))
   const words = ['log', 'append', '--type', 'counted', '-', '--data-dir', dataDir(name)]
   // The node that was just stopped may have been the leader, and the first release does not wait for the next one.
   // A write that was repeated after all shows in the count.
-  expectOk(await until('a leader', async () => {
-    const result = await run(words, program.get(name), { input: lines.join('\n') })
-    return !/HIVE_DEGRADED.*nothing was changed/s.test(result.stderr) && result
-  }))
+  expectOk(
+    await until('a leader', async () => {
+      const result = await run(words, program.get(name), { input: lines.join('\n') })
+      return !/HIVE_DEGRADED.*nothing was changed/s.test(result.stderr) && result
+    })
+  )
 }
 
 /** What people see of the state that was filled in; it must read the same in every release. */
-async function stateOn (name: Name): Promise<unknown> {
+async function stateOn(name: Name): Promise<unknown> {
   const pick = (rows: Answer['items'], fields: readonly string[]): unknown[] =>
     rows.map(row => Object.fromEntries(fields.map(field => [field, row[field]])))
   return {
-    resources: pick((await json(name, ['resource', 'list'])).items,
-      ['id', 'kind', 'name', 'definition', 'tags', 'keys', 'version']),
+    resources: pick((await json(name, ['resource', 'list'])).items, [
+      'id',
+      'kind',
+      'name',
+      'definition',
+      'tags',
+      'keys',
+      'version'
+    ]),
     keys: pick((await json(name, ['key', 'list'])).items, ['key', 'holder']),
     kinds: pick((await json(name, ['kind', 'list'])).items, ['kind', 'schema']),
     cron: pick((await json(name, ['cron', 'list'])).items, ['name', 'schedule', 'role', 'action']),
@@ -151,13 +171,13 @@ const byName = (one: Readonly<Record<string, unknown>>, other: Readonly<Record<s
   String(one['name']).localeCompare(String(other['name']))
 
 /** What today's command says, also of an agent of the first release. */
-async function plan (name: Name): Promise<Plan> {
+async function plan(name: Name): Promise<Plan> {
   const words = ['upgrade', 'status', '--to', VERSION, '-o', 'json', '--data-dir', dataDir(name)]
   return (JSON.parse(expectOk(await run(words)).stdout) as { readonly item: Plan }).item
 }
 
 /** Stop the agent, and start it with a program of either release. */
-async function restartWith (name: Name, hivemind: string): Promise<void> {
+async function restartWith(name: Name, hivemind: string): Promise<void> {
   await on(name, ['agent', 'stop'])
   program.set(name, hivemind)
   await on(name, ['agent', 'start'])
@@ -167,12 +187,18 @@ const setSecret = async (name: Name): Promise<CommandResult> =>
   await run(['secret', 'set', 'token', '--data-dir', dataDir(name)], HIVEMIND, { input: 'x' })
 
 /** With `via` as leader, which the first token does not name. */
-async function joinBoth (t: Test, via: Name): Promise<void> {
+async function joinBoth(t: Test, via: Name): Promise<void> {
   await until(`${via} leads`, async () => await on(via, ['cp', 'transfer', via]))
-  const { item: { token = '' } } = await json(via, ['join-token', 'create'])
-  const { listen: [peer = ''] } =
-    JSON.parse(readFileSync(join(dataDir(via), 'agent.json'), 'utf8')) as { listen: readonly string[] }
-  for (const [name, secret] of [['old', token], ['new', firstToken]] as const) {
+  const {
+    item: { token = '' }
+  } = await json(via, ['join-token', 'create'])
+  const {
+    listen: [peer = '']
+  } = JSON.parse(readFileSync(join(dataDir(via), 'agent.json'), 'utf8')) as { listen: readonly string[] }
+  for (const [name, secret] of [
+    ['old', token],
+    ['new', firstToken]
+  ] as const) {
     const listenOn = `127.0.0.1:${await freePort()}`
     await on(name, ['join', peer, '--name', name, '--listen', listenOn, '--token', secret])
     t.pass(`a node of the ${name} release joined`)
@@ -221,7 +247,9 @@ t.test('a cluster of the first release is upgraded node by node', { skip }, asyn
     logs.set(name, await exported(name))
   }
   // Later releases also export the cause of an entry.
-  const history = logs.get('a')?.slice(0, before.length)
+  const history = logs
+    .get('a')
+    ?.slice(0, before.length)
     .map((row): Row => ({ ...row, cause: undefined }))
   t.same(history, before, 'the history is the one that the first release exported')
   for (const name of NODES) {
@@ -261,9 +289,12 @@ t.test('programs of the first release work with the old and the new client', { s
 
 t.test('after the first secret no node of the first release can join', { skip }, async t => {
   expectOk(await setSecret('a'))
-  const { item: { token = '' } } = await json('a', ['join-token', 'create'])
-  const { listen: [peer = ''] } =
-    JSON.parse(readFileSync(join(dataDir('a'), 'agent.json'), 'utf8')) as { listen: readonly string[] }
+  const {
+    item: { token = '' }
+  } = await json('a', ['join-token', 'create'])
+  const {
+    listen: [peer = '']
+  } = JSON.parse(readFileSync(join(dataDir('a'), 'agent.json'), 'utf8')) as { listen: readonly string[] }
   const words = ['join', peer, '--name', 'late', '--listen', `127.0.0.1:${await freePort()}`, '--token', token]
   t.match(await run([...words, '--data-dir', dataDir('late')], program.get('late')), { stderr: /HIVE_JOIN_VERSION/ })
 })

@@ -10,11 +10,14 @@ const QUOTED = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)/g
 const OPERATOR = /^[|&;<>]+$/
 
 const unquote = (word: string): string =>
-  word.replace(QUOTED, (_, single?: string, double?: string, escaped?: string) =>
-    single ?? escaped ?? double?.replace(/\\(["\\$])/g, '$1') ?? '')
+  word.replace(
+    QUOTED,
+    (_, single?: string, double?: string, escaped?: string) =>
+      single ?? escaped ?? double?.replace(/\\(["\\$])/g, '$1') ?? ''
+  )
 
 /** @returns the arguments of each call of the program in a line of shell code */
-export function callsIn (line: string, program = 'hivemind'): string[][] {
+export function callsIn(line: string, program = 'hivemind'): string[][] {
   const all = line.replace(/\$\([^()]*\)/g, PUBLIC_KEY).match(TOKEN) ?? []
   const comment = all.findIndex(token => token.startsWith('#'))
   const tokens = comment < 0 ? [...all] : all.slice(0, comment)
@@ -38,12 +41,19 @@ const PAGES = ['README.md', 'docs/**/*.md', 'packages/{*,*/*,*/*/src/*}/README.m
 
 /** Lines of code blocks, and code inside of sentences. */
 export const codeByPage = (root: string): Code[] =>
-  globSync(PAGES, { cwd: root }).sort().flatMap(page => {
-    // Text, the language of the opening fence, a block, that of the closing fence, and so on.
-    const parts = readFileSync(join(root, page), 'utf8').split(/^\s*```(\w*).*$/m)
-    return parts.flatMap((part, at): Code[] => at % 4 === 2
-      ? part.replaceAll('\\\n', ' ').split('\n').map(code => ({ page, code, fence: parts[at - 1] ?? '' }))
-      : Array.from(part.matchAll(/`([^`\n]+)`/g), ([, code = '']) => ({ page, code, fence: null })))
-  })
+  globSync(PAGES, { cwd: root })
+    .sort()
+    .flatMap(page => {
+      // Text, the language of the opening fence, a block, that of the closing fence, and so on.
+      const parts = readFileSync(join(root, page), 'utf8').split(/^\s*```(\w*).*$/m)
+      return parts.flatMap((part, at): Code[] =>
+        at % 4 === 2
+          ? part
+              .replaceAll('\\\n', ' ')
+              .split('\n')
+              .map(code => ({ page, code, fence: parts[at - 1] ?? '' }))
+          : Array.from(part.matchAll(/`([^`\n]+)`/g), ([, code = '']) => ({ page, code, fence: null }))
+      )
+    })
 
 export const codeInManual = (root: string): string[] => codeByPage(root).map(({ code }) => code)

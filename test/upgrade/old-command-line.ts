@@ -8,7 +8,11 @@ import { codeInManual } from './manual.ts'
 export type Words = readonly string[]
 
 /** Release 0.1.1 gives the name of the command, and later ones the command. */
-interface Found { readonly name?: string, readonly command?: AnyCommand, readonly rest: Words }
+interface Found {
+  readonly name?: string
+  readonly command?: AnyCommand
+  readonly rest: Words
+}
 
 interface Exports {
   readonly commands: Readonly<Record<string, () => Promise<AnyCommand>>>
@@ -37,12 +41,18 @@ const SINCE_THIRD = [
   ...indexesOf(...IN_ALL, 'deployer', 'notifier')
 ]
 const FRAMEWORK = [
-  'cli/src/commands/index', 'cli/test/running', 'cli/src/framework/command-lookup', 'cli/src/framework/options'
+  'cli/src/commands/index',
+  'cli/test/running',
+  'cli/src/framework/command-lookup',
+  'cli/src/framework/options'
 ]
 const IN_LAYERS = {
   program: [
-    'sdk/command/src/index', 'node/cli/src/program/client-commands', 'node/cli/test/running',
-    'node/cli/src/program/lookup', 'node/cli/src/role-commands/commands'
+    'sdk/command/src/index',
+    'node/cli/src/program/client-commands',
+    'node/cli/test/running',
+    'node/cli/src/program/lookup',
+    'node/cli/src/role-commands/commands'
   ],
   roles: [...SINCE_THIRD, ...indexesOf('backup')].map(path => `roles/${path}`)
 }
@@ -58,22 +68,24 @@ const SOURCES = {
     ].map(path => `role-${path}`)
   },
   '0.1.2': {
-    program: [...FRAMEWORK, 'cli/src/framework/roles/commands'], roles: SINCE_THIRD.map(path => `role-${path}`)
+    program: [...FRAMEWORK, 'cli/src/framework/roles/commands'],
+    roles: SINCE_THIRD.map(path => `role-${path}`)
   },
   '0.1.3': IN_LAYERS,
   '0.1.4': IN_LAYERS,
   '0.1.5': IN_LAYERS,
-  '0.1.6': IN_LAYERS
+  '0.1.6': IN_LAYERS,
+  '0.1.7': IN_LAYERS
 } as const
 
 export const rolesIn = (modules: readonly object[]): ReadonlyMap<string, Role> =>
   new Map((modules as ReadonlyArray<{ readonly role: Role }>).map(({ role }) => [role.manifest.name, role]))
 
 /** @param root - its checkout */
-export async function loadCommandLine (version: keyof typeof SOURCES, root: string): Promise<OldCommandLine> {
+export async function loadCommandLine(version: keyof typeof SOURCES, root: string): Promise<OldCommandLine> {
   const load = async (paths: Words): Promise<object[]> =>
     await Promise.all(paths.map(async path => await import(join(root, 'packages', `${path}.ts`))))
-  const exports: Exports = Object.assign({}, ...await load(SOURCES[version].program))
+  const exports: Exports = Object.assign({}, ...(await load(SOURCES[version].program)))
   const roles = rolesIn(await load(SOURCES[version].roles))
   return {
     ...exports,

@@ -20,20 +20,22 @@ const ledger = new Ledger(cluster.fleet.directory, 'ledger')
 const ordered: number[] = []
 
 /** Append an event through each voter, whichever release it runs. */
-async function consumeEvents (t: Test): Promise<void> {
+async function consumeEvents(t: Test): Promise<void> {
   for (const node of ['a', 'b', 'c']) await order(cluster.fleet, node, ordered.push(ordered.length + 1))
   t.strictSame(await ledger.through(ordered.length), ordered, 'the store has each event once, in order')
   // Without `resume`, an event may arrive again.
   t.strictSame([...new Set(await ledger.through(ordered.length, 'copies'))], ordered)
 }
 
-async function addConsumer (t: Test): Promise<void> {
+async function addConsumer(t: Test): Promise<void> {
   await hivemind('old', 'a', ['role', 'enable', ledger.source, '--on', 'a,b,c'])
   await consumeEvents(t)
 }
 
 t.test('a cluster of 0.1.6 has a consumer, a retired field and a measured replica', async t => {
-  await start(t, old, async () => { await Promise.all([addConsumer(t), retireField(), measureReplica(t)]) })
+  await start(t, old, async () => {
+    await Promise.all([addConsumer(t), retireField(), measureReplica(t)])
+  })
 })
 
 addUpgradeSteps('0.1.6', consumeEvents)

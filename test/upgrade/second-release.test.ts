@@ -66,7 +66,11 @@ step('upgrade finish gives the shipped roles their manifests, and clients notice
   const after = await roles()
   for (const { name, members, selector, config, revision } of before) {
     const updates = item.roles.includes(name) ? 1 : 0
-    t.hasStrict(after.find(one => one.name === name), { members, selector, config, revision: revision + updates }, name)
+    t.hasStrict(
+      after.find(one => one.name === name),
+      { members, selector, config, revision: revision + updates },
+      name
+    )
   }
   t.notOk(item.roles.includes('app'), 'the role of the team is not touched')
   t.same((await json('new', 'c', 'upgrade finish')).item['roles'], [], 'it can be repeated')
@@ -76,7 +80,8 @@ step('upgrade finish gives the shipped roles their manifests, and clients notice
   )
   await hivemind('new', 'a', GUARDED)
   await until('the guarded route', async () =>
-    /^403 /.test(await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'guarded.test' } })))
+    /^403 /.test(await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'guarded.test' } }))
+  )
 })
 
 step('the role of the team keeps its name, its kind and its commands', upgrade.useRoleOfTeam)

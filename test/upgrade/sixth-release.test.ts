@@ -12,8 +12,9 @@ import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.5')
 const { addClient, cluster, json, step } = await import('./cluster/upgrade-steps.ts')
-const { addDataSteps, addUpgradeSteps, applyText, BOX, request, start, type } =
-  await import('./cluster/protected-application.ts')
+const { addDataSteps, addUpgradeSteps, applyText, BOX, request, start, type } = await import(
+  './cluster/protected-application.ts'
+)
 const { closeMonth, reportClosedMonth } = await import('./cluster/closed-month.ts')
 const { finishTasks, openTasks } = await import('./cluster/open-tasks.ts')
 
@@ -40,7 +41,7 @@ volumes:
 
 let guardedPage = ''
 
-async function addGuardedApplication (t: Test): Promise<void> {
+async function addGuardedApplication(t: Test): Promise<void> {
   mkdirSync(cluster.path('staff'))
   writeFileSync(cluster.path('staff/htpasswd'), ANN.line)
   t.hasStrict(await applyText('old', 'staff', GUARDED), { outcome: 'serving' })
@@ -50,7 +51,7 @@ async function addGuardedApplication (t: Test): Promise<void> {
   await addClient('the refusal of a stranger', async () => await request('staff.test'), /^401 /)
 }
 
-async function addStoppedApplication (t: Test): Promise<void> {
+async function addStoppedApplication(t: Test): Promise<void> {
   t.hasStrict(await applyText('old', 'wiki', STOPPED), { outcome: 'serving' })
   await type('old', 'hive:app stop wiki --yes')
 }
@@ -61,12 +62,12 @@ t.test('a cluster of 0.1.5 has a password, a stopped application, a closed month
   })
 })
 
-async function applyUnchanged (t: Test): Promise<void> {
+async function applyUnchanged(t: Test): Promise<void> {
   t.hasStrict(await applyText('new', 'staff', GUARDED), { changed: false, release: 1 }, 'auth is unchanged')
 }
 
 /** The page of the wiki is read when that starts again. */
-async function refuseDeletion (t: Test): Promise<void> {
+async function refuseDeletion(t: Test): Promise<void> {
   const line = `hive:app cp wiki --archive --delete ${cluster.path('staff')}/. web:/pages`
   await t.rejects(type('new', line), /0\.1\.5 knows no --delete.*hivemind upgrade finish/s)
 }

@@ -37,7 +37,7 @@ volumes: { data: ${volume} }
 
 const PROTECTED = '{ x-hivemind: { backup: daily } }'
 
-async function apply (release: Release, version: string, volume = '{}'): Promise<unknown> {
+async function apply(release: Release, version: string, volume = '{}'): Promise<unknown> {
   writeFileSync(FILE, composeOf(version, volume))
   return (await json(release, 'a', `apply -f ${FILE} --yes --wait 5m`)).item
 }
@@ -52,12 +52,12 @@ const listed = async (line: string): Promise<readonly Guest[]> => (await json<re
 const nodeOfVolume = async (): Promise<string> => (await listed('volume list'))[0]?.node ?? ''
 
 /** `node drain` would report that `fleet` and `certificates` have no other node. */
-async function setDraining (name: string, draining: boolean): Promise<void> {
+async function setDraining(name: string, draining: boolean): Promise<void> {
   await cluster.fleet.agent('a').client.call('member-drain', { params: { name }, body: { draining } })
 }
 
 /** Drain the nodes of one release, that of the volume last, so that it can only go to the other release. */
-async function drain (nodes: readonly string[]): Promise<void> {
+async function drain(nodes: readonly string[]): Promise<void> {
   const from = await nodeOfVolume()
   for (const node of [...nodes.filter(one => one !== from), from]) await setDraining(node, true)
   await until('all guests on the other nodes', async () => {
@@ -109,8 +109,10 @@ step('the upgrade shows the cluster to no further accounts', async t => {
 const networkOf = (pid: number): number | undefined => statSync(`/proc/${pid}/ns/net`, { throwIfNoEntry: false })?.ino
 
 /** The workers of nginx on `a`, where this process runs, that are not shutting down. */
-const acceptingWorkers = (): readonly number[] => processIds().filter(pid =>
-  commandLineOf(pid).join(' ').trim() === 'nginx: worker process' && networkOf(pid) === networkOf(process.pid))
+const acceptingWorkers = (): readonly number[] =>
+  processIds().filter(
+    pid => commandLineOf(pid).join(' ').trim() === 'nginx: worker process' && networkOf(pid) === networkOf(process.pid)
+  )
 
 step('the upgrade is finished, and clients notice nothing', async t => {
   // With the manifest of 0.1.2, a route does not say that an admin has written it.
@@ -135,8 +137,10 @@ step('the upgrade is finished, and clients notice nothing', async t => {
   const file = `${t.testdir()}/local.yaml`
   writeFileSync(file, 'hivemind: 1\nroutes:\n  applied.test: { to: ["http://127.0.0.1:9000"], https: "off" }\n')
   await hivemind('old', 'a', ['apply', '--yes', '-f', file])
-  await until('the route that the old apply has written', async () =>
-    await get({ ...request, headers: { host: 'applied.test' } }) === '200 local')
+  await until(
+    'the route that the old apply has written',
+    async () => (await get({ ...request, headers: { host: 'applied.test' } })) === '200 local'
+  )
   await hivemind('new', 'a', ['route', 'remove', 'applied.test'])
   await upgrade.showsAll(t, 'new', 'a', 'all data stays')
   t.equal(await nodeOfVolume(), lastNode)
@@ -162,7 +166,8 @@ step('the volume of 0.1.2 is converted for backups, with its data', async t => {
   t.match(await apply('new', 'three', PROTECTED), { outcome: 'serving', release: 3 })
   const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
   await until('btrfs', async () =>
-    (await run([...exec, '--', '/bin/busybox', 'cat', '/proc/mounts'])).stdout.includes('/data btrfs'))
+    (await run([...exec, '--', '/bin/busybox', 'cat', '/proc/mounts'])).stdout.includes('/data btrfs')
+  )
   t.match(await until('its answer', async () => /^200 .*three.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
 })
 

@@ -10,7 +10,11 @@ import { type Harness, harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { role } from '../../packages/roles/ssh-proxy/src/accounts/index.ts'
 import {
-  countUsage, EMPTY_LEDGER, type Ledger, USAGE, usageFacts
+  countUsage,
+  EMPTY_LEDGER,
+  type Ledger,
+  USAGE,
+  usageFacts
 } from '../../packages/roles/ssh-proxy/src/shared/accounting.ts'
 import { RELEASES } from '../support/old-release.ts'
 import { bundleReleased, isInHistory, releasedModules } from './released-code.ts'
@@ -20,12 +24,14 @@ const skip = !isInHistory(COMMIT) && 'the history does not contain the commit'
 /** They fill two parts of each proxy. */
 const NAMES = Array.from({ length: 100 }, (_, index) => `user-${100 + index}`)
 
-async function releasedHolder (folder: string): Promise<() => Harness> {
+async function releasedHolder(folder: string): Promise<() => Harness> {
   const modules = releasedModules(COMMIT, folder)
-  const [accounts, sdk] = await Promise.all(['role-ssh-proxy/accounts', 'role/harness'].map(async (name, index) => {
-    await bundleReleased(modules, `@hivemind/${name}`, join(folder, `${index}.mjs`))
-    return await import(join(folder, `${index}.mjs`))
-  }))
+  const [accounts, sdk] = await Promise.all(
+    ['role-ssh-proxy/accounts', 'role/harness'].map(async (name, index) => {
+      await bundleReleased(modules, `@hivemind/${name}`, join(folder, `${index}.mjs`))
+      return await import(join(folder, `${index}.mjs`))
+    })
+  )
   return () => sdk.harness(accounts.role)
 }
 
@@ -33,19 +39,39 @@ t.test('holders of both releases take turns, and count every byte once', { skip 
   const holders = { old: await releasedHolder(t.testdir()), new: () => harness(role) }
   let now = 0
   t.intercept(Date, 'now', { value: () => now })
-  let resources: readonly ResourceRow[] = NAMES.map(name =>
-    ({ id: `R${name}`, kind: 'user', name, definition: {}, tags: {}, parent: '', keys: [], version: 1 }))
-  const ledgers = new Map<string, Ledger>([['a', EMPTY_LEDGER], ['b', EMPTY_LEDGER]])
+  let resources: readonly ResourceRow[] = NAMES.map(name => ({
+    id: `R${name}`,
+    kind: 'user',
+    name,
+    definition: {},
+    tags: {},
+    parent: '',
+    keys: [],
+    version: 1
+  }))
+  const ledgers = new Map<string, Ledger>([
+    ['a', EMPTY_LEDGER],
+    ['b', EMPTY_LEDGER]
+  ])
   const members = (): MemberRow[] =>
     [...ledgers.keys()].map(id => ({ id, name: id, addresses: [], reachable: true, publishes: [USAGE] }))
 
   /** Each user moves 1,000 bytes through each proxy, and a holder does its work. */
-  async function hold (release: keyof typeof holders, day: string, removed = ''): Promise<void> {
+  async function hold(release: keyof typeof holders, day: string, removed = ''): Promise<void> {
     now = Date.parse(day)
     const moved = NAMES.map(user => ({ id: `${day}/${user}`, user, bytes: 1_000 }))
     for (const [id, ledger] of ledgers) ledgers.set(id, countUsage(ledger, moved, now))
-    const feeds = Array.from(ledgers, ([origin, ledger]): FeedRow =>
-      ({ topic: USAGE, origin, boot: 1, seq: now, at: now, facts: usageFacts(ledger, now) }))
+    const feeds = Array.from(
+      ledgers,
+      ([origin, ledger]): FeedRow => ({
+        topic: USAGE,
+        origin,
+        boot: 1,
+        seq: now,
+        at: now,
+        facts: usageFacts(ledger, now)
+      })
+    )
     const holder = holders[release]()
     await holder.apply({ resources, members: members(), feeds }).grant().settled()
     if (ledgers.delete(removed)) await holder.apply({ members: members() }).settled()
@@ -56,13 +82,17 @@ t.test('holders of both releases take turns, and count every byte once', { skip 
   }
 
   /** Both releases must find this total for every user, in the log alone. */
-  async function expect (month: string, bytes: number, complete: boolean): Promise<void> {
+  async function expect(month: string, bytes: number, complete: boolean): Promise<void> {
     for (const [release, start] of Object.entries(holders)) {
       const holder = start()
       await holder.apply({ resources, members: members() }).grant().settled()
-      const rows = await holder.ask('user-usage', { month }) as ReadonlyArray<Record<string, unknown>>
+      const rows = (await holder.ask('user-usage', { month })) as ReadonlyArray<Record<string, unknown>>
       const totals = rows.map(row => [row['bytes'], row['complete']])
-      t.same(totals, NAMES.map(() => [bytes, complete]), `${release}: ${month}`)
+      t.same(
+        totals,
+        NAMES.map(() => [bytes, complete]),
+        `${release}: ${month}`
+      )
       await holder.stop()
     }
   }
@@ -70,7 +100,10 @@ t.test('holders of both releases take turns, and count every byte once', { skip 
   await hold('old', '2030-01-10')
   await expect('2030-01', 2_000, false)
   await hold('new', '2030-01-11')
-  t.ok(resources.some(({ definition }) => 'budget' in definition && 'users' in definition), 'it has saved counts')
+  t.ok(
+    resources.some(({ definition }) => 'budget' in definition && 'users' in definition),
+    'it has saved counts'
+  )
   await expect('2030-01', 4_000, false)
   await hold('old', '2030-01-12')
   await hold('new', '2030-02-01', 'b')

@@ -15,19 +15,21 @@ const RETRY_MS = 50
 
 const [dataDirectory = '', seconds, way] = process.argv.slice(2)
 const endMs = performance.now() + Number(seconds) * 1_000
-const events = Array.from({ length: BATCH_EVENTS }, (_, at) =>
-  ({ type: 'usage.recorded', payload: { user: `user-${at}`, bytes: at } }))
+const events = Array.from({ length: BATCH_EVENTS }, (_, at) => ({
+  type: 'usage.recorded',
+  payload: { user: `user-${at}`, bytes: at }
+}))
 const client = connect({ dataDirectory })
 const agent = new Agent({ keepAlive: true })
 
 /** @returns the number of acknowledged events */
-async function appendWithClient (): Promise<number> {
+async function appendWithClient(): Promise<number> {
   const results = await Promise.allSettled(events.map(event => client.log.append(event)))
   return results.filter(({ status }) => status === 'fulfilled').length
 }
 
 /** Without a session, as a script does. @returns the number of acknowledged events */
-function appendWithHttp (): Promise<number> {
+function appendWithHttp(): Promise<number> {
   const { method, path } = PATHS['log-append']
   const socketPath = join(dataDirectory, 'agent.sock')
   return new Promise((resolve, reject) => {
@@ -36,18 +38,22 @@ function appendWithHttp (): Promise<number> {
         const { items = [] } = answer as { readonly items?: readonly AppendResult[] }
         resolve(items.filter(({ type }) => type === 'appended').length)
       }, reject)
-    }).on('error', reject).end(JSON.stringify({ events }))
+    })
+      .on('error', reject)
+      .end(JSON.stringify({ events }))
   })
 }
 
 let acknowledged = 0
-await Promise.all(Array.from({ length: BATCHES_AT_ONCE }, async () => {
-  while (performance.now() < endMs) {
-    const count = await (way === 'http' ? appendWithHttp() : appendWithClient())
-    acknowledged += count
-    if (count === 0) await pause(RETRY_MS)
-  }
-}))
+await Promise.all(
+  Array.from({ length: BATCHES_AT_ONCE }, async () => {
+    while (performance.now() < endMs) {
+      const count = await (way === 'http' ? appendWithHttp() : appendWithClient())
+      acknowledged += count
+      if (count === 0) await pause(RETRY_MS)
+    }
+  })
+)
 client.close()
 agent.destroy()
 console.log(acknowledged)

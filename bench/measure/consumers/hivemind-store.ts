@@ -18,7 +18,7 @@ import { readingRole } from ${JSON.stringify(import.meta.resolve('./reading-role
 export const role = readingRole(${JSON.stringify(reading)})
 `
 
-export async function startHivemindStore (cleanup: Cleanup): Promise<HivemindStore> {
+export async function startHivemindStore(cleanup: Cleanup): Promise<HivemindStore> {
   const fleet = new Fleet()
   cleanup.add(() => fleet.killAll())
   const agents = await fleet.voters(3)
@@ -31,8 +31,8 @@ export async function startHivemindStore (cleanup: Cleanup): Promise<HivemindSto
     pids: () => agents.map(({ pid }) => pid),
     append: (topic, orders) =>
       Promise.all(orders.map(payload => client.log.append({ type: `bench.${topic}`, payload }, DEADLINE))),
-    async startReader (reading) {
-      if (await fleet.leader() !== leader)
+    async startReader(reading) {
+      if ((await fleet.leader()) !== leader)
         await client.call('control-plane-transfer', { body: { to: leader.name } }, DEADLINE)
       const params = { name: reading.name }
       const at = join(fleet.directory, `${reading.name}.ts`)
@@ -44,7 +44,7 @@ export async function startHivemindStore (cleanup: Cleanup): Promise<HivemindSto
       )
       return () => client.call('role-disable', { params }, DEADLINE)
     },
-    async restartFollower () {
+    async restartFollower() {
       await fleet.kill(follower.name)
       await fleet.start(follower.name)
       return follower.pid

@@ -9,8 +9,12 @@ export const order = z.object({ number: z.int(), customer: z.string(), cents: z.
 export type Order = z.output<typeof order>
 
 /** About 100 bytes of JSON. */
-export const orderOf = (number: number): Order =>
-  ({ number, customer: `customer-${number % 1_000}@orders.shop.example`, cents: number % 10_000, sentAtMs: nowMs() })
+export const orderOf = (number: number): Order => ({
+  number,
+  customer: `customer-${number % 1_000}@orders.shop.example`,
+  cents: number % 10_000,
+  sentAtMs: nowMs()
+})
 
 /** A reader starts with the oldest event of a backlog, and with the next one of live events. */
 export type Topic = 'backlog' | 'live'
@@ -36,14 +40,16 @@ export interface ReadingResult {
 export class Meter {
   readonly #reading: Reading
   readonly #delaysMs: number[] = []
-  #first: { readonly atMs: number, readonly count: number } | null = null
+  #first: { readonly atMs: number; readonly count: number } | null = null
   #count = 0
   #largestBatch = 0
   #isInOrder = true
 
-  constructor (reading: Reading) { this.#reading = reading }
+  constructor(reading: Reading) {
+    this.#reading = reading
+  }
 
-  take (batch: ReadonlyArray<{ readonly payload: Order }>): void {
+  take(batch: ReadonlyArray<{ readonly payload: Order }>): void {
     const { topic, count, file } = this.#reading
     const atMs = nowMs()
     for (const { payload } of batch) {
@@ -54,8 +60,11 @@ export class Meter {
     this.#largestBatch = Math.max(this.#largestBatch, batch.length)
     if (this.#count < count) return
     const result: ReadingResult = {
-      perSecond: (this.#count - this.#first.count) / (atMs - this.#first.atMs) * 1_000,
-      largestBatch: this.#largestBatch, delaysMs: this.#delaysMs, pid: process.pid, isInOrder: this.#isInOrder
+      perSecond: ((this.#count - this.#first.count) / (atMs - this.#first.atMs)) * 1_000,
+      largestBatch: this.#largestBatch,
+      delaysMs: this.#delaysMs,
+      pid: process.pid,
+      isInOrder: this.#isInOrder
     }
     writeFileSync(file, JSON.stringify(result))
   }

@@ -13,8 +13,9 @@ let batch: Array<{ readonly payload: Order }> = []
 
 // The client pulls again when half of its messages have come, so it reads one batch ahead, as the agent does.
 await consumer.consume({
-  max_messages: 2 * BATCH_EVENTS, threshold_messages: BATCH_EVENTS,
-  callback (message) {
+  max_messages: 2 * BATCH_EVENTS,
+  threshold_messages: BATCH_EVENTS,
+  callback(message) {
     const payload = order.parse(message.json())
     batch.push({ payload })
     if (reading.topic === 'backlog' && batch.length < BATCH_EVENTS) return

@@ -17,11 +17,16 @@ import { BATCH_EVENTS, type EventStore } from './event-store.ts'
 const STREAM = 'bench'
 const READER = join(import.meta.dirname, './nats-reader.ts')
 
-interface Server { readonly name: string, readonly address: string, readonly pid: number }
+interface Server {
+  readonly name: string
+  readonly address: string
+  readonly pid: number
+}
 
-async function startServers (cleanup: Cleanup, directory: string): Promise<readonly Server[]> {
-  const places = await Promise.all(['a', 'b', 'c'].map(async name =>
-    ({ name, port: await freePort(), route: `nats://127.0.0.1:${await freePort()}` })))
+async function startServers(cleanup: Cleanup, directory: string): Promise<readonly Server[]> {
+  const places = await Promise.all(
+    ['a', 'b', 'c'].map(async name => ({ name, port: await freePort(), route: `nats://127.0.0.1:${await freePort()}` }))
+  )
   const routes = places.map(({ route }) => route).join()
   return places.map(({ name, port, route }) => {
     const child = spawn(
@@ -50,10 +55,11 @@ async function startServers (cleanup: Cleanup, directory: string): Promise<reado
   })
 }
 
-export async function startNatsStore (cleanup: Cleanup, directory: string): Promise<EventStore> {
+export async function startNatsStore(cleanup: Cleanup, directory: string): Promise<EventStore> {
   const servers = await startServers(cleanup, directory)
-  const connections = await Promise.all(servers.map(({ address }) =>
-    until('NATS to listen', () => connect({ servers: address, reconnect: false }))))
+  const connections = await Promise.all(
+    servers.map(({ address }) => until('NATS to listen', () => connect({ servers: address, reconnect: false })))
+  )
   const api = await until('JetStream', () => connections[0] && jetstreamManager(connections[0], { timeout: 2_000 }))
   const stream = { name: STREAM, subjects: ['bench.*'], num_replicas: 3, storage: StorageType.File }
   const leader = await until('the stream', async () => (await api.streams.add(stream)).cluster?.leader)
@@ -65,13 +71,18 @@ export async function startNatsStore (cleanup: Cleanup, directory: string): Prom
     name: 'NATS',
     pids: () => servers.map(({ pid }) => pid),
     append: (topic, orders) => Promise.all(orders.map(one => writer.publish(`bench.${topic}`, JSON.stringify(one)))),
-    async startReader (reading) {
+    async startReader(reading) {
       const { name, topic } = reading
       // One acknowledgement covers a batch, as with a role, and the next batch does not wait for its replication.
-      await until('the consumer', () => api.consumers.add(STREAM, {
-        durable_name: name, filter_subject: `bench.${topic}`, ack_policy: AckPolicy.All,
-        max_ack_pending: 10 * BATCH_EVENTS, deliver_policy: topic === 'live' ? DeliverPolicy.New : DeliverPolicy.All
-      }))
+      await until('the consumer', () =>
+        api.consumers.add(STREAM, {
+          durable_name: name,
+          filter_subject: `bench.${topic}`,
+          ack_policy: AckPolicy.All,
+          max_ack_pending: 10 * BATCH_EVENTS,
+          deliver_policy: topic === 'live' ? DeliverPolicy.New : DeliverPolicy.All
+        })
+      )
       const words = [follower.address, STREAM, JSON.stringify(reading)]
       const child = fork(READER, words, { detached: true, env: plainEnvironment() })
       const kill = cleanup.add(() => child.kill('SIGKILL'))

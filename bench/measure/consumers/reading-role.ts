@@ -3,15 +3,20 @@ import { defineRole, type Role } from '@hivemind/role'
 import { z } from 'zod'
 import { Meter, order, type Reading } from './meter.ts'
 
-export function readingRole (reading: Reading): Role {
+export function readingRole(reading: Reading): Role {
   const { name, topic } = reading
   const meter = new Meter(reading)
   return defineRole({
-    name, version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
+    name,
+    version: '1.0.0',
+    holders: 'one',
+    config: z.object({}),
+    select: () => 0,
+    reconcile() {},
     consumes: {
       orders: {
         events: { [`bench.${topic}`]: order },
-        ...topic === 'backlog' ? { from: 'oldest' } : {},
+        ...(topic === 'backlog' ? { from: 'oldest' } : {}),
         apply: events => meter.take(events)
       }
     }

@@ -17,7 +17,7 @@ const SERVERS = ['d', 'e'] as const
 const HOST = 'h'
 
 /** @param services - number of services to register, one after the other */
-export async function measurePropagation (services: number): Promise<Propagation> {
+export async function measurePropagation(services: number): Promise<Propagation> {
   const fleet = new Fleet()
   try {
     const resolvers = await startServers(fleet)
@@ -42,7 +42,7 @@ export async function measurePropagation (services: number): Promise<Propagation
 }
 
 /** Start three voters, the host and two name servers. @returns a resolver for each name server */
-async function startServers (fleet: Fleet): Promise<readonly Resolver[]> {
+async function startServers(fleet: Fleet): Promise<readonly Resolver[]> {
   await fleet.voters(3)
   for (const name of [...SERVERS, HOST]) await fleet.join(name, 'a')
   const ports = await Promise.all(SERVERS.map(() => freePort()))
@@ -53,8 +53,10 @@ async function startServers (fleet: Fleet): Promise<readonly Resolver[]> {
   await client.call('role-enable', { body: { source: { type: 'package', at: 'dns' }, members: [...SERVERS], config } })
   const isReady = async (node: string, name: string): Promise<boolean> =>
     (await fleet.agent(node).client.call('role-show', { params: { name } })).item.here?.state === 'ready'
-  await until('the roles to be ready', async () =>
-    await isReady(HOST, 'host') && await isReady('d', 'dns') && await isReady('e', 'dns'))
+  await until(
+    'the roles to be ready',
+    async () => (await isReady(HOST, 'host')) && (await isReady('d', 'dns')) && (await isReady('e', 'dns'))
+  )
   return ports.map(port => {
     const resolver = new Resolver({ timeout: 1_000, tries: 3 })
     resolver.setServers([`127.0.0.1:${port}`])
@@ -62,7 +64,7 @@ async function startServers (fleet: Fleet): Promise<readonly Resolver[]> {
   })
 }
 
-async function register (fleet: Fleet, resolvers: readonly Resolver[], name: string): Promise<number> {
+async function register(fleet: Fleet, resolvers: readonly Resolver[], name: string): Promise<number> {
   const startedAt = performance.now()
   await askHost(fleet, 'register', { name, port: 80 })
   return await waitForAnswers(resolvers, `${name}.service.hive.test`, true, startedAt)
@@ -76,18 +78,25 @@ const askHost = async (fleet: Fleet, ask: string, input: Record<string, string |
  *
  * @returns milliseconds since `startedAt`
  */
-async function waitForAnswers (
-  resolvers: readonly Resolver[], name: string, exists: boolean, startedAt: number
+async function waitForAnswers(
+  resolvers: readonly Resolver[],
+  name: string,
+  exists: boolean,
+  startedAt: number
 ): Promise<number> {
-  await Promise.all(resolvers.map(async resolver => {
-    for (;;) {
-      const found = await resolver.resolve4(name).then(() => true, (error: NodeJS.ErrnoException) =>
-        error.code === 'ENOTFOUND' || error.code === 'ENODATA' ? false : null)
-      if (found === exists) return
-      if (performance.now() - startedAt > 60_000)
-        throw new Error(`${name} ${exists ? 'has no address' : 'still has an address'} after a minute`)
-      await new Promise(resolve => setTimeout(resolve, 5))
-    }
-  }))
+  await Promise.all(
+    resolvers.map(async resolver => {
+      for (;;) {
+        const found = await resolver.resolve4(name).then(
+          () => true,
+          (error: NodeJS.ErrnoException) => (error.code === 'ENOTFOUND' || error.code === 'ENODATA' ? false : null)
+        )
+        if (found === exists) return
+        if (performance.now() - startedAt > 60_000)
+          throw new Error(`${name} ${exists ? 'has no address' : 'still has an address'} after a minute`)
+        await new Promise(resolve => setTimeout(resolve, 5))
+      }
+    })
+  )
   return performance.now() - startedAt
 }

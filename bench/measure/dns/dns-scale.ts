@@ -8,7 +8,14 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import {
-  type FeedRow, type FromAgent, type MemberRow, NdjsonStream, type ResourceRow, ROLE_LINE_MAX, ROWS_MAX, readFromRole
+  type FeedRow,
+  type FromAgent,
+  type MemberRow,
+  NdjsonStream,
+  type ResourceRow,
+  ROLE_LINE_MAX,
+  ROWS_MAX,
+  readFromRole
 } from '@hivemind/role/protocol'
 import { freePort } from '../../../test/support/ports.ts'
 import { cpuMs, residentBytes } from '../processes.ts'
@@ -32,7 +39,7 @@ interface Rows {
 /** State by number: the rows at the start, and a change after which a name has another address. */
 export interface ScaleRows {
   readonly all: Rows
-  readonly change: (nth: number) => Rows & { readonly name: string, readonly address: string }
+  readonly change: (nth: number) => Rows & { readonly name: string; readonly address: string }
 }
 
 const ZONE = 'hive.test'
@@ -55,40 +62,59 @@ export const recordRows = (count: number): ScaleRows => ({
 })
 
 const services = (at: number, seq: number, address: string | null): FeedRow => ({
-  topic: 'services', origin: `M${at}`, boot: 1, seq, at: 0,
-  facts: Object.fromEntries(Array.from({ length: 10 }, (_, nth) => [`service/s${nth}`, {
-    port: 8_000 + nth, protocol: 'tcp', tags: [], health: 'passing', ...nth === 0 && address !== null ? { address } : {}
-  }]))
+  topic: 'services',
+  origin: `M${at}`,
+  boot: 1,
+  seq,
+  at: 0,
+  facts: Object.fromEntries(
+    Array.from({ length: 10 }, (_, nth) => [
+      `service/s${nth}`,
+      {
+        port: 8_000 + nth,
+        protocol: 'tcp',
+        tags: [],
+        health: 'passing',
+        ...(nth === 0 && address !== null ? { address } : {})
+      }
+    ])
+  )
 })
 /** All nodes have the same services, which is the hardest case. */
 export const nodeRows = (count: number): ScaleRows => ({
   all: {
     members: Array.from({ length: count }, (_, at) => ({
-      id: `M${at}`, name: `h${at}`, reachable: true, publishes: ['services'],
+      id: `M${at}`,
+      name: `h${at}`,
+      reachable: true,
+      publishes: ['services'],
       addresses: [`10.1.${at >> 8}.${at & 255}:7946`]
     })),
     feeds: Array.from({ length: count }, (_, at) => services(at, 1, null))
   },
   change: nth => {
-    const at = 1 + (nth * 7_919) % (count - 1)
+    const at = 1 + ((nth * 7_919) % (count - 1))
     const address = `10.2.${at >> 8}.${at & 255}`
     return { feeds: [services(at, 2, address)], name: `h${at}.s0.service.${ZONE}`, address }
   }
 })
 
-export async function measureScale ({ all, change }: ScaleRows, changes: number): Promise<DnsScale> {
+export async function measureScale({ all, change }: ScaleRows, changes: number): Promise<DnsScale> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-bench-dns-'))
   const port = await freePort()
   const startedAt = performance.now()
   const main = fileURLToPath(import.meta.resolve('@hivemind/role/bundled'))
   const child = spawn(process.execPath, [...process.execArgv, ...HEAP, main], {
-    cwd: directory, stdio: ['ignore', 'inherit', 'inherit', 'pipe']
+    cwd: directory,
+    stdio: ['ignore', 'inherit', 'inherit', 'pipe']
   })
   const pid = child.pid ?? 0
   try {
     const role = new RoleConnection(child.stdio[3] as unknown as Duplex)
     role.send({
-      type: 'begin', path: fileURLToPath(import.meta.resolve('@hivemind/role-dns')), self: { id: 'M0', name: 'h0' },
+      type: 'begin',
+      path: fileURLToPath(import.meta.resolve('@hivemind/role-dns')),
+      self: { id: 'M0', name: 'h0' },
       config: { zone: ZONE, listen: `127.0.0.1:${port}`, responsesPerSecond: 0 }
     })
     await role.next('hello')
@@ -108,8 +134,10 @@ export async function measureScale ({ all, change }: ScaleRows, changes: number)
 }
 
 /** @returns milliseconds until a change is answered */
-async function measureChange (
-  role: RoleConnection, port: number, { name, address, ...rows }: ReturnType<ScaleRows['change']>
+async function measureChange(
+  role: RoleConnection,
+  port: number,
+  { name, address, ...rows }: ReturnType<ScaleRows['change']>
 ): Promise<number> {
   const resolver = new Resolver({ timeout: 1_000, tries: 3 })
   resolver.setServers([`127.0.0.1:${port}`])
@@ -124,31 +152,42 @@ class RoleConnection {
   #index = 1
   #received: (type: string) => void = () => {}
 
-  constructor (stream: Duplex) {
+  constructor(stream: Duplex) {
     this.#lines = new NdjsonStream({
-      stream, lineMax: ROLE_LINE_MAX,
+      stream,
+      lineMax: ROLE_LINE_MAX,
       read: value => {
         const message = readFromRole(value)
         if (message?.type === 'unfit' || message?.type === 'failed') throw new Error(JSON.stringify(message))
         this.#received(message?.type ?? '')
       },
-      broken: reason => { throw new Error(reason) }
+      broken: reason => {
+        throw new Error(reason)
+      }
     })
   }
 
-  send (message: FromAgent): void { this.#lines.write(message) }
+  send(message: FromAgent): void {
+    this.#lines.write(message)
+  }
 
   /** Resolves with the next message of a type. */
-  async next (type: string): Promise<void> {
-    await new Promise<void>(resolve => { this.#received = found => { if (found === type) resolve() } })
+  async next(type: string): Promise<void> {
+    await new Promise<void>(resolve => {
+      this.#received = found => {
+        if (found === type) resolve()
+      }
+    })
   }
 
   /** Send rows, and that they are complete. */
-  update ({ members = [], resources = [], feeds = [] }: Rows): void {
+  update({ members = [], resources = [], feeds = [] }: Rows): void {
     for (let at = 0; at < Math.max(members.length, resources.length, feeds.length); at += ROWS_MAX) {
       const part = <Row>(rows: readonly Row[]): Row[] => rows.slice(at, at + ROWS_MAX)
       const message = {
-        type: 'rows', members: { put: part(members), drop: [] }, resources: { put: part(resources), drop: [] },
+        type: 'rows',
+        members: { put: part(members), drop: [] },
+        resources: { put: part(resources), drop: [] },
         feeds: { put: part(feeds), drop: [] }
       }
       this.send(message as unknown as FromAgent)

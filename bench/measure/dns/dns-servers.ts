@@ -10,12 +10,17 @@ import { until } from '../../../test/support/fleet.ts'
 import { freePort } from '../../../test/support/ports.ts'
 import { SERVER_PATH } from '../processes.ts'
 
-export interface DnsServer { readonly port: number, readonly pid: number, readonly stop: () => Promise<void> }
+export interface DnsServer {
+  readonly port: number
+  readonly pid: number
+  readonly stop: () => Promise<void>
+}
 
-function serverOf (child: ChildProcess, port: number, directory: string): DnsServer {
+function serverOf(child: ChildProcess, port: number, directory: string): DnsServer {
   return {
-    port, pid: child.pid ?? 0,
-    async stop () {
+    port,
+    pid: child.pid ?? 0,
+    async stop() {
       const ended = once(child, 'exit')
       if (child.kill('SIGKILL')) await ended
       rmSync(directory, { recursive: true, force: true })
@@ -34,11 +39,12 @@ const waitForAnswer = async (port: number): Promise<void> => {
  * @param workers - the setting `workers` of the role
  * @param release - a built checkout of another release; by default this one
  */
-export async function startOurServer (hosts: number, workers: number, release?: string): Promise<DnsServer> {
+export async function startOurServer(hosts: number, workers: number, release?: string): Promise<DnsServer> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-bench-dns-'))
   const port = await freePort()
   let program = fileURLToPath(new URL('./dns-server-process.ts', import.meta.url))
-  if (release !== undefined) { // Imports of a copy lead to the packages of that release.
+  if (release !== undefined) {
+    // Imports of a copy lead to the packages of that release.
     symlinkSync(join(release, 'node_modules'), join(directory, 'node_modules'))
     copyFileSync(program, join(directory, 'server.mts'))
     program = join(directory, 'server.mts')
@@ -51,10 +57,12 @@ export async function startOurServer (hosts: number, workers: number, release?: 
 }
 
 /** @param workers - number of threads for UDP */
-export async function startKnot (primary: DnsServer, workers: number): Promise<DnsServer> {
+export async function startKnot(primary: DnsServer, workers: number): Promise<DnsServer> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-bench-knot-'))
   const port = await freePort()
-  writeFileSync(join(directory, 'knot.conf'), `server:
+  writeFileSync(
+    join(directory, 'knot.conf'),
+    `server:
   listen: 127.0.0.1@${port}
   rundir: ${directory}
   udp-workers: ${workers}
@@ -74,7 +82,8 @@ zone:
     master: primary
     zonefile-sync: -1
     semantic-checks: off
-`)
+`
+  )
   const env = { ...process.env, PATH: SERVER_PATH }
   const child = spawn('knotd', ['-c', join(directory, 'knot.conf')], { stdio: ['ignore', 'ignore', 'inherit'], env })
   await waitForAnswer(port)

@@ -10,7 +10,7 @@ const [V1, V2] = ['/sys/fs/cgroup/cpu', '/sys/fs/cgroup']
  *
  * @returns the prefix of a command that runs in it
  */
-export function limitCpu (cores: number): readonly string[] {
+export function limitCpu(cores: number): readonly string[] {
   const isV1 = existsSync(join(V1, 'cpu.cfs_quota_us'))
   const root = isV1 ? V1 : V2
   const group = join(root, `hivemind-bench-${process.pid}`)
@@ -19,7 +19,11 @@ export function limitCpu (cores: number): readonly string[] {
   process.on('exit', () => {
     // Only an empty group can be removed, and killed processes take a moment to end.
     for (const pid of readFileSync(procs, 'utf8').match(/\d+/g) ?? []) {
-      try { writeFileSync(join(root, 'cgroup.procs'), pid) } catch { /* It has ended. */ }
+      try {
+        writeFileSync(join(root, 'cgroup.procs'), pid)
+      } catch {
+        /* It has ended. */
+      }
     }
     const pause = new Int32Array(new SharedArrayBuffer(4))
     for (let tries = 0; tries < 100 && readFileSync(procs, 'utf8') !== ''; tries++) Atomics.wait(pause, 0, 0, 100)

@@ -12,12 +12,12 @@ const STARTED_AT_ONCE = 4
 
 /** A group whose agents can also be called. */
 export type HivemindAgents = MemberGroup & {
-  client (name: string): Client
+  client(name: string): Client
   /** The data directory of an agent. */
-  directory (name: string): string
+  directory(name: string): string
 }
 
-export async function startHivemindGroup (): Promise<HivemindAgents> {
+export async function startHivemindGroup(): Promise<HivemindAgents> {
   const group = new HivemindGroup()
   try {
     await group.init()
@@ -39,20 +39,22 @@ class HivemindGroup implements HivemindAgents {
   #tokenFile = ''
   #added = 0
 
-  async init (): Promise<void> {
+  async init(): Promise<void> {
     for (const { name } of await this.#fleet.voters(VOTERS.length)) this.#follow(name)
     const { item } = await this.client('a').call('join-token-create', { body: { uses: 10_000 } })
     this.#tokenFile = join(this.#fleet.directory, 'token')
     writeFileSync(this.#tokenFile, item.token)
   }
 
-  running (): readonly string[] {
+  running(): readonly string[] {
     return [...this.#fleet.agents.values()].filter(({ pid }) => pid !== 0).map(({ name }) => name)
   }
 
-  pid (name: string): number { return this.#fleet.agent(name).pid }
+  pid(name: string): number {
+    return this.#fleet.agent(name).pid
+  }
 
-  async grow (members: number): Promise<void> {
+  async grow(members: number): Promise<void> {
     while (this.running().length < members) {
       const count = Math.min(STARTED_AT_ONCE, members - this.running().length)
       await Promise.all(Array.from({ length: count }, () => this.#add(`n${this.#added++}`)))
@@ -61,7 +63,7 @@ class HivemindGroup implements HivemindAgents {
   }
 
   /** Join like `hivemind join`, without a process for the command. */
-  async #add (name: string): Promise<void> {
+  async #add(name: string): Promise<void> {
     const { dataDir, address, client } = await this.#fleet.addAgent(name)
     const start = { type: 'join', peers: [this.#fleet.agent('a').address], voter: false, tokenFile: 'join-token' }
     mkdirSync(dataDir, { mode: 0o700 })
@@ -72,43 +74,45 @@ class HivemindGroup implements HivemindAgents {
     this.#follow(name)
   }
 
-  kill (name: string): void {
+  kill(name: string): void {
     process.kill(this.pid(name), 'SIGKILL')
     this.#fleet.agent(name).pid = 0
     this.#unfollow(name)
   }
 
-  async restart (name: string): Promise<void> {
+  async restart(name: string): Promise<void> {
     this.#foreground.delete(name)
     await this.#fleet.start(name)
     this.#follow(name)
     await waitForAll(this)
   }
 
-  async leave (name: string): Promise<void> {
+  async leave(name: string): Promise<void> {
     this.#unfollow(name)
     await leaveCluster(this.#fleet, name)
   }
 
-  canLeave (name: string): boolean { return !VOTERS.includes(name) }
+  canLeave(name: string): boolean {
+    return !VOTERS.includes(name)
+  }
 
-  async standby (name: string): Promise<void> {
+  async standby(name: string): Promise<void> {
     const command = startCommand(['agent', 'run', '--standby', '--data-dir', join(this.#fleet.directory, name)])
     this.#foreground.set(name, command)
     await until(`${name} to wait for a cluster`, async () => command.written().includes('waiting for a cluster'))
   }
 
-  async join (name: string): Promise<void> {
+  async join(name: string): Promise<void> {
     const { result } = await this.#fleet.tryJoin(name, 'a', ['--token-file', this.#tokenFile])
     expectOk(result)
     this.#follow(name)
   }
 
-  async sendEvent (from: string, name: string): Promise<void> {
+  async sendEvent(from: string, name: string): Promise<void> {
     await this.client(from).log.append({ type: `bench.${name}`, payload: {} })
   }
 
-  check (): void {
+  check(): void {
     for (const { name, dataDir } of this.#fleet.agents.values()) {
       const log = this.#foreground.get(name)?.written() ?? readFileSync(join(dataDir, 'agent.log'), 'utf8')
       const error = log.split('\n').find(line => /"level":"(error|fatal)"|^error/.test(line))
@@ -117,16 +121,20 @@ class HivemindGroup implements HivemindAgents {
     if (this.#errors.length > 0) throw new Error(`agents reported errors:\n${this.#errors.join('\n')}`)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     for (const name of [...this.#streams.keys()]) this.#unfollow(name)
     await this.#fleet.stop()
   }
 
-  client (name: string): Client { return this.#fleet.agent(name).client }
+  client(name: string): Client {
+    return this.#fleet.agent(name).client
+  }
 
-  directory (name: string): string { return this.#fleet.agent(name).dataDir }
+  directory(name: string): string {
+    return this.#fleet.agent(name).dataDir
+  }
 
-  #follow (name: string): void {
+  #follow(name: string): void {
     const stop = new AbortController()
     this.#streams.set(name, stop)
     this.#track(this.#fleet.agent(name), stop.signal).catch(error => {
@@ -134,13 +142,13 @@ class HivemindGroup implements HivemindAgents {
     })
   }
 
-  #unfollow (name: string): void {
+  #unfollow(name: string): void {
     this.#streams.get(name)?.abort()
     this.#streams.delete(name)
   }
 
   /** Read the log from its first entry, since the names of members are in the entries of their joins. */
-  async #track ({ name, client }: Agent, signal: AbortSignal): Promise<void> {
+  async #track({ name, client }: Agent, signal: AbortSignal): Promise<void> {
     const names = new Map<string, string>()
     for await (const { type, payload } of client.log.follow({ from: 1, signal })) {
       const event = eventOf(type, (payload ?? {}) as Payload, names) // A no-op entry has no payload.
@@ -153,20 +161,24 @@ class HivemindGroup implements HivemindAgents {
 interface Payload {
   readonly member?: string
   readonly request?: string
-  readonly claim?: { readonly id: string, readonly name: string }
-  readonly founder?: { readonly id: string, readonly name: string }
+  readonly claim?: { readonly id: string; readonly name: string }
+  readonly founder?: { readonly id: string; readonly name: string }
 }
 
 /** @param names - of members, by their id and by the id of their join request; grows with each join request */
-function eventOf (type: string, payload: Payload, names: Map<string, string>): TrackedEvent | null {
+function eventOf(type: string, payload: Payload, names: Map<string, string>): TrackedEvent | null {
   const { member = '', request = '', claim, founder } = payload
   if (founder !== undefined) names.set(founder.id, founder.name)
   if (claim !== undefined) names.set(claim.id, claim.name).set(request, claim.name)
   if (type.startsWith('bench.')) return `event ${type.slice('bench.'.length)}`
   switch (type) {
-    case 'member-failed': return `failed ${names.get(member) ?? member}`
-    case 'member-left': return `left ${names.get(member) ?? member}`
-    case 'join-approved': return `joined ${names.get(request) ?? request}`
-    default: return null
+    case 'member-failed':
+      return `failed ${names.get(member) ?? member}`
+    case 'member-left':
+      return `left ${names.get(member) ?? member}`
+    case 'join-approved':
+      return `joined ${names.get(request) ?? request}`
+    default:
+      return null
   }
 }

@@ -3,7 +3,7 @@ import { HivemindError } from '@hivemind/base'
 import { type Fleet, isAlive, until } from '../../../test/support/fleet.ts'
 
 /** Call `leave` on the agent's own API, and wait for the end of its process. */
-export async function leaveCluster (fleet: Fleet, name: string): Promise<void> {
+export async function leaveCluster(fleet: Fleet, name: string): Promise<void> {
   const agent = fleet.agent(name)
   const { client, pid } = agent
   await client.call('leave', { body: {} }).catch((error: unknown) => {

@@ -30,7 +30,7 @@ export class LightMember {
   index = 0
   readonly #net: Net
   readonly #feed: Feed
-  readonly #arrivals: Array<{ readonly index: number, readonly at: number }> = []
+  readonly #arrivals: Array<{ readonly index: number; readonly at: number }> = []
   #chain: Uint8Array = NO_CHAIN
   #digest: Digest | null = null
   #ticksToFacts = 0
@@ -38,7 +38,7 @@ export class LightMember {
   #isPulling = false
   #follows = false
 
-  constructor (identity: Identity) {
+  constructor(identity: Identity) {
     const seed = prng(randomBytes(4).readUInt32LE())
     this.#feed = startFeed({ self: identity.id, topic: 'host', boot: 1, seed, tools: kernelTools(identity).feed })
     this.#net = libp2pNet({ identity, listen: ['127.0.0.1:0'] })({
@@ -53,34 +53,42 @@ export class LightMember {
   }
 
   /** Join, and connect to the voters. */
-  async join (name: string, address: string, text: string): Promise<void> {
+  async join(name: string, address: string, text: string): Promise<void> {
     const net = this.#net
     await net.start()
     const { id, secret, cluster } = decodeJoinToken(text)
     const digest = await this.#approval(address, {
-      type: 'join', cluster: clusterId(cluster), voter: false, token: { id, secretHash: tokenProof(secret) },
+      type: 'join',
+      cluster: clusterId(cluster),
+      voter: false,
+      token: { id, secretHash: tokenProof(secret) },
       claim: { id: net.self, name, addresses: net.addresses(), version: VERSION }
     })
     this.#digest = digest
     const replicas = new Set(digest.voters)
     this.#stepFeed({ type: 'members', cluster: digest.cluster, members: new Set([net.self, ...replicas]), replicas })
-    net.setPeers(digest.peers.map(({ id, addresses }) =>
-      ({ id, addresses, admitted: true, keepConnected: true, watched: false })))
+    net.setPeers(
+      digest.peers.map(({ id, addresses }) => ({ id, addresses, admitted: true, keepConnected: true, watched: false }))
+    )
   }
 
   /** Fetch the log, and follow it from now on. */
-  async follow (): Promise<void> {
+  async follow(): Promise<void> {
     this.#follows = true
     const [voter] = this.#digest?.peers ?? []
     if (voter !== undefined) void this.#pull(voter.id)
     while (this.index < (this.#digest?.index ?? 0)) await delay(TICK_MS)
   }
 
-  async closePort (): Promise<void> { await this.#net.moveTo([]) }
+  async closePort(): Promise<void> {
+    await this.#net.moveTo([])
+  }
 
-  get isConnected (): boolean { return this.#net.peers().some(({ connected }) => connected) }
+  get isConnected(): boolean {
+    return this.#net.peers().some(({ connected }) => connected)
+  }
 
-  async #approval (address: string, message: JoinMessage): Promise<Digest> {
+  async #approval(address: string, message: JoinMessage): Promise<Digest> {
     let last: unknown
     for (let tries = 0; tries < JOIN_TRIES; tries++, await delay(RETRY_MS)) {
       try {
@@ -88,12 +96,14 @@ export class LightMember {
         const answer = decodeJoinReply(reply)
         if (answer.type === 'approved') return answer.signed.digest
         last = answer
-      } catch (error) { last = error }
+      } catch (error) {
+        last = error
+      }
     }
     throw new Error('a member could not join', { cause: last })
   }
 
-  tick (count: number): void {
+  tick(count: number): void {
     for (let at = 0; at < count; at++) this.#stepFeed({ type: 'tick' })
     this.#ticksToFacts -= count
     if (this.#ticksToFacts > 0) return
@@ -105,24 +115,28 @@ export class LightMember {
     })
   }
 
-  arrivalOf (index: number): number { return this.#arrivals.find(one => one.index >= index)?.at ?? Infinity }
+  arrivalOf(index: number): number {
+    return this.#arrivals.find(one => one.index >= index)?.at ?? Infinity
+  }
 
   /** Whether a voter has fetched its facts since the last call. */
-  takeFetched (): boolean {
+  takeFetched(): boolean {
     const was = this.#wasFetched
     this.#wasFetched = false
     return was
   }
 
-  get #stamp (): Stamp {
+  get #stamp(): Stamp {
     if (this.#digest === null) throw new Error('a member has no peers before its approval')
     const { cluster, lineage, epoch } = this.#digest
     return { cluster, lineage, epoch }
   }
 
-  #send (to: NodeId, framed: Framed): void { this.#net.send(to, framed.protocol, encodeFrame(this.#stamp, framed)) }
+  #send(to: NodeId, framed: Framed): void {
+    this.#net.send(to, framed.protocol, encodeFrame(this.#stamp, framed))
+  }
 
-  #stepFeed (input: FeedInput): void {
+  #stepFeed(input: FeedInput): void {
     for (const effect of stepFeed(this.#feed, input)) {
       if (effect.type !== 'send') continue
       this.#wasFetched ||= effect.message.type === 'give'
@@ -130,7 +144,7 @@ export class LightMember {
     }
   }
 
-  #receive (from: NodeId, framed: Framed): void {
+  #receive(from: NodeId, framed: Framed): void {
     if (framed.protocol === 'feed') this.#stepFeed({ type: 'message', from, message: framed.message })
     if (framed.protocol !== 'swim' || framed.message.type !== 'ping') return
     const { sequence } = framed.message
@@ -138,7 +152,7 @@ export class LightMember {
   }
 
   /** Follow the log while the voter is connected. */
-  async #pull (from: NodeId): Promise<void> {
+  async #pull(from: NodeId): Promise<void> {
     if (this.#isPulling || !this.#follows) return
     this.#isPulling = true
     while (this.#net.peers().some(({ id, connected }) => id === from && connected)) {
@@ -152,13 +166,15 @@ export class LightMember {
       )
       try {
         for await (const bytes of frames) this.#pulled(bytes)
-      } catch { /* The voter has ended, or does not admit this member yet. */ }
+      } catch {
+        /* The voter has ended, or does not admit this member yet. */
+      }
       await delay(RETRY_MS)
     }
     this.#isPulling = false
   }
 
-  #pulled (bytes: Uint8Array): void {
+  #pulled(bytes: Uint8Array): void {
     const frame = decodePullFrame(bytes)
     if (frame.type !== 'entries') return
     this.index = frame.entries.at(-1)?.index ?? this.index

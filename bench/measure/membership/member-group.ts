@@ -5,27 +5,27 @@ export interface MemberGroup {
   readonly product: 'hivemind' | 'serf'
   readonly tracker: EventTracker
   /** Names of running agents. */
-  running (): readonly string[]
-  pid (name: string): number
+  running(): readonly string[]
+  pid(name: string): number
   /** Add agents up to a number, and wait until all know of each other. */
-  grow (members: number): Promise<void>
+  grow(members: number): Promise<void>
   /** Send SIGKILL. */
-  kill (name: string): void
+  kill(name: string): void
   /** Start a killed agent again, and wait until it is a member as before. */
-  restart (name: string): Promise<void>
+  restart(name: string): Promise<void>
   /** Let a member leave for good, by its own API. */
-  leave (name: string): Promise<void>
+  leave(name: string): Promise<void>
   /** Whether a member can leave without preparation, unlike a voter. */
-  canLeave (name: string): boolean
+  canLeave(name: string): boolean
   /** Start an agent that does not belong to a cluster yet. */
-  standby (name: string): Promise<void>
+  standby(name: string): Promise<void>
   /** Run the user's command to join. It also starts the agent unless `standby` did. */
-  join (name: string): Promise<void>
+  join(name: string): Promise<void>
   /** Send an event to all members. */
-  sendEvent (from: string, name: string): Promise<void>
+  sendEvent(from: string, name: string): Promise<void>
   /** @throws {Error} when an agent logged an error, which makes its figures meaningless */
-  check (): void
-  stop (): Promise<void>
+  check(): void
+  stop(): Promise<void>
 }
 
 /** A member that does not know of an event after this time has missed it. */
@@ -38,9 +38,9 @@ const TRIES = 3
 const TRY_MS = 10_000
 
 /** Wait until each member got a test event, so that all are connected and tracked. */
-export async function waitForAll (group: MemberGroup): Promise<void> {
+export async function waitForAll(group: MemberGroup): Promise<void> {
   let missing = group.running()
-  for (let failures = 0; failures < TRIES;) {
+  for (let failures = 0; failures < TRIES; ) {
     const name = `test${Math.random().toString(36).slice(2)}`
     const [from = ''] = group.running()
     const delivery = group.tracker.expect(`event ${name}`, missing)

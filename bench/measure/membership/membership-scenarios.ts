@@ -35,8 +35,10 @@ export interface GroupOptions {
   readonly settleMs: number
 }
 
-export async function measureGroup (
-  group: MemberGroup, { members, runs, pauseMs, settleMs }: GroupOptions, progress: (line: string) => void
+export async function measureGroup(
+  group: MemberGroup,
+  { members, runs, pauseMs, settleMs }: GroupOptions,
+  progress: (line: string) => void
 ): Promise<GroupResult> {
   await group.grow(members)
   await sleep(settleMs)
@@ -51,8 +53,11 @@ export async function measureGroup (
  * @param pauseMs - time without events before each scenario. New agents need much CPU time for a second or two; with 0,
  *   this disturbs the next scenario.
  */
-export async function runScenarios (
-  group: MemberGroup, runs: number, pauseMs: number, progress: (line: string) => void
+export async function runScenarios(
+  group: MemberGroup,
+  runs: number,
+  pauseMs: number,
+  progress: (line: string) => void
 ): Promise<ScenarioResults> {
   const members = group.running().length
   const timesMs: Record<Scenario, number[]> = { killed: [], left: [], joined: [], started: [], event: [] }
@@ -73,12 +78,12 @@ export async function runScenarios (
 }
 
 /** In each run, more agents join than leave. */
-async function shrink (group: MemberGroup, members: number): Promise<void> {
+async function shrink(group: MemberGroup, members: number): Promise<void> {
   while (group.running().length > members) await group.leave(leavingMember(group))
   await waitForAll(group)
 }
 
-async function measureIdle (group: MemberGroup): Promise<Pick<GroupResult, 'idleMb' | 'idleCpuPercent'>> {
+async function measureIdle(group: MemberGroup): Promise<Pick<GroupResult, 'idleMb' | 'idleCpuPercent'>> {
   const pids = group.running().map(name => group.pid(name))
   const before = pids.map(cpuMs)
   await sleep(IDLE_MS)
@@ -86,7 +91,7 @@ async function measureIdle (group: MemberGroup): Promise<Pick<GroupResult, 'idle
     values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0
   return {
     idleMb: median(pids.map(pid => residentBytes(pid) / 1e6)),
-    idleCpuPercent: median(pids.map((pid, at) => (cpuMs(pid) - (before[at] ?? 0)) / IDLE_MS * 100))
+    idleCpuPercent: median(pids.map((pid, at) => ((cpuMs(pid) - (before[at] ?? 0)) / IDLE_MS) * 100))
   }
 }
 
@@ -96,7 +101,7 @@ type RunScenario = (group: MemberGroup, pause: () => Promise<void>) => Promise<D
 let count = 0
 
 const RUN: Readonly<Record<Scenario, RunScenario>> = {
-  async killed (group, pause) {
+  async killed(group, pause) {
     const victim = randomOf(group.running())
     await pause()
     await sleep(Math.random() * 1_000) // At a random phase of the probes.
@@ -106,25 +111,25 @@ const RUN: Readonly<Record<Scenario, RunScenario>> = {
     await group.restart(victim)
     return delivery
   },
-  async left (group, pause) {
+  async left(group, pause) {
     const member = leavingMember(group)
     await pause()
     const pending = group.tracker.expect(`left ${member}`, otherMembers(group, member))
     const [delivery] = await Promise.all([pending.wait(EVENT_TIMEOUT_MS), group.leave(member)])
     return delivery
   },
-  async joined (group, pause) {
+  async joined(group, pause) {
     const name = `m${count++}`
     const members = group.running()
     await group.standby(name)
     await pause()
     return await join(group, name, members)
   },
-  async started (group, pause) {
+  async started(group, pause) {
     await pause()
     return await join(group, `m${count++}`, group.running())
   },
-  async event (group, pause) {
+  async event(group, pause) {
     const name = `event${count++}`
     await pause()
     const pending = group.tracker.expect(`event ${name}`, group.running())
@@ -134,7 +139,7 @@ const RUN: Readonly<Record<Scenario, RunScenario>> = {
   }
 }
 
-async function join (group: MemberGroup, name: string, members: readonly string[]): Promise<Delivery> {
+async function join(group: MemberGroup, name: string, members: readonly string[]): Promise<Delivery> {
   const pending = group.tracker.expect(`joined ${name}`, members)
   const [delivery] = await Promise.all([pending.wait(EVENT_TIMEOUT_MS), group.join(name)])
   await waitForAll(group)
@@ -143,7 +148,7 @@ async function join (group: MemberGroup, name: string, members: readonly string[
 
 const leavingMember = (group: MemberGroup): string => randomOf(group.running().filter(name => group.canLeave(name)))
 
-function randomOf (names: readonly string[]): string {
+function randomOf(names: readonly string[]): string {
   const found = names[Math.floor(Math.random() * names.length)]
   if (found === undefined) throw new Error('no member is left for this scenario')
   return found

@@ -19,7 +19,7 @@ interface SerfAgent {
   rpc: SerfRpc | null
 }
 
-export async function startSerfGroup (): Promise<MemberGroup> {
+export async function startSerfGroup(): Promise<MemberGroup> {
   const group = new SerfGroup()
   try {
     await group.join('a')
@@ -36,13 +36,15 @@ class SerfGroup implements MemberGroup {
   readonly #agents = new Map<string, SerfAgent>()
   #added = 0
 
-  running (): readonly string[] {
+  running(): readonly string[] {
     return [...this.#agents.values()].filter(({ child }) => child !== null).map(({ name }) => name)
   }
 
-  pid (name: string): number { return this.#agent(name).child?.pid ?? 0 }
+  pid(name: string): number {
+    return this.#agent(name).child?.pid ?? 0
+  }
 
-  async grow (members: number): Promise<void> {
+  async grow(members: number): Promise<void> {
     while (this.running().length < members) {
       const count = Math.min(STARTED_AT_ONCE, members - this.running().length)
       await Promise.all(Array.from({ length: count }, () => this.join(`n${this.#added++}`)))
@@ -50,14 +52,14 @@ class SerfGroup implements MemberGroup {
     await waitForAll(this)
   }
 
-  kill (name: string): void {
+  kill(name: string): void {
     const agent = this.#agent(name)
     agent.rpc?.close()
     agent.child?.kill('SIGKILL')
     agent.child = null
   }
 
-  async restart (name: string): Promise<void> {
+  async restart(name: string): Promise<void> {
     const agent = this.#agent(name)
     const delivery = this.tracker.expect(`joined ${name}`, this.running())
     this.#start(agent)
@@ -66,7 +68,7 @@ class SerfGroup implements MemberGroup {
     await waitForAll(this)
   }
 
-  async leave (name: string): Promise<void> {
+  async leave(name: string): Promise<void> {
     const agent = this.#agent(name)
     const { child } = agent
     await agent.rpc?.call('leave')
@@ -76,15 +78,17 @@ class SerfGroup implements MemberGroup {
     this.#agents.delete(name)
   }
 
-  canLeave (name: string): boolean { return name !== 'a' }
+  canLeave(name: string): boolean {
+    return name !== 'a'
+  }
 
-  async standby (name: string): Promise<void> {
+  async standby(name: string): Promise<void> {
     const agent = await this.#add(name)
     this.#start(agent, null)
     await this.#connect(agent)
   }
 
-  async join (name: string): Promise<void> {
+  async join(name: string): Promise<void> {
     const waiting = this.#agents.get(name)
     if (waiting !== undefined) return await runJoin(waiting, this.#agent('a'))
     const agent = await this.#add(name)
@@ -92,43 +96,55 @@ class SerfGroup implements MemberGroup {
     await this.#connect(agent)
   }
 
-  async #add (name: string): Promise<SerfAgent> {
+  async #add(name: string): Promise<SerfAgent> {
     const address = `127.0.0.1:${await freePort()}`
     const agent: SerfAgent = { name, address, rpcPort: await freePort(), child: null, rpc: null }
     this.#agents.set(name, agent)
     return agent
   }
 
-  async sendEvent (from: string, name: string): Promise<void> {
+  async sendEvent(from: string, name: string): Promise<void> {
     await this.#agent(from).rpc?.call('event', { Name: name, Payload: '', Coalesce: false })
   }
 
-  check (): void {} // Every failed call has thrown.
+  check(): void {} // Every failed call has thrown.
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     const children = [...this.#agents.values()].map(({ child }) => child)
     for (const name of this.running()) this.kill(name)
     await until('the end of serf', async () => children.every(child => child === null || !isAlive(child.pid ?? 0)))
   }
 
-  #agent (name: string): SerfAgent {
+  #agent(name: string): SerfAgent {
     const found = this.#agents.get(name)
     if (found === undefined) throw new Error(`there is no serf agent "${name}"`)
     return found
   }
 
   /** An agent joins the first one, which itself joins any other after a restart. */
-  #peerOf (agent: SerfAgent): SerfAgent | null {
+  #peerOf(agent: SerfAgent): SerfAgent | null {
     const first = this.#agent('a')
-    return agent === first ? [...this.#agents.values()].find(one => one.child !== null) ?? null : first
+    return agent === first ? ([...this.#agents.values()].find(one => one.child !== null) ?? null) : first
   }
 
-  #start (agent: SerfAgent, peer = this.#peerOf(agent)): void {
+  #start(agent: SerfAgent, peer = this.#peerOf(agent)): void {
     const { name, address, rpcPort } = agent
-    const child = spawn('serf', [
-      'agent', '-node', name, '-bind', address, '-rpc-addr', `127.0.0.1:${rpcPort}`, '-log-level', 'info',
-      ...(peer === null ? [] : ['-join', peer.address])
-    ], { stdio: ['ignore', 'pipe', 'ignore'], env: plainEnvironment() })
+    const child = spawn(
+      'serf',
+      [
+        'agent',
+        '-node',
+        name,
+        '-bind',
+        address,
+        '-rpc-addr',
+        `127.0.0.1:${rpcPort}`,
+        '-log-level',
+        'info',
+        ...(peer === null ? [] : ['-join', peer.address])
+      ],
+      { stdio: ['ignore', 'pipe', 'ignore'], env: plainEnvironment() }
+    )
     agent.child = child
     createInterface({ input: child.stdout }).on('line', line => {
       const event = eventOf(line)
@@ -136,24 +152,27 @@ class SerfGroup implements MemberGroup {
     })
   }
 
-  async #connect (agent: SerfAgent): Promise<void> {
+  async #connect(agent: SerfAgent): Promise<void> {
     agent.rpc = await until(`serf agent ${agent.name} to answer`, () => SerfRpc.connect(agent.rpcPort))
   }
 }
 
 /** Run `serf join` for a running agent. */
-async function runJoin ({ name, rpcPort }: SerfAgent, peer: SerfAgent): Promise<void> {
+async function runJoin({ name, rpcPort }: SerfAgent, peer: SerfAgent): Promise<void> {
   const args = ['join', '-rpc-addr', `127.0.0.1:${rpcPort}`, peer.address]
   const child = spawn('serf', args, { stdio: 'ignore', env: plainEnvironment() })
   const [code] = await once(child, 'exit')
   if (code !== 0) throw new Error(`serf join exited with code ${code} for ${name}`)
 }
 
-const EVENT_TYPES: Readonly<Record<string, 'failed' | 'left' | 'joined'>> =
-  { Failed: 'failed', Leave: 'left', Join: 'joined' }
+const EVENT_TYPES: Readonly<Record<string, 'failed' | 'left' | 'joined'>> = {
+  Failed: 'failed',
+  Leave: 'left',
+  Join: 'joined'
+}
 
 /** The event in a line of serf's log; null for other lines. */
-function eventOf (line: string): TrackedEvent | null {
+function eventOf(line: string): TrackedEvent | null {
   const member = /serf: EventMember(Failed|Leave|Join): (\S+)/.exec(line)
   const type = EVENT_TYPES[member?.[1] ?? '']
   if (type !== undefined) return `${type} ${member?.[2]}`

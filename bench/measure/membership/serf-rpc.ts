@@ -7,7 +7,10 @@
 import { connect, type Socket } from 'node:net'
 
 type Value = string | number | boolean
-interface Header { readonly Seq: number, readonly Error: string }
+interface Header {
+  readonly Seq: number
+  readonly Error: string
+}
 
 export class SerfRpc {
   readonly #socket: Socket
@@ -15,7 +18,7 @@ export class SerfRpc {
   #unread: Buffer = Buffer.alloc(0)
   #sequence = 0
 
-  private constructor (socket: Socket) {
+  private constructor(socket: Socket) {
     this.#socket = socket
     socket.on('data', (chunk: Buffer) => this.#read(chunk))
     socket.on('error', error => this.#end(String(error)))
@@ -23,28 +26,34 @@ export class SerfRpc {
   }
 
   /** @throws {Error} when no serf agent listens there */
-  static async connect (port: number): Promise<SerfRpc> {
+  static async connect(port: number): Promise<SerfRpc> {
     const socket = connect({ host: '127.0.0.1', port, noDelay: true })
-    await new Promise<void>((resolve, reject) => { socket.once('connect', resolve).once('error', reject) })
+    await new Promise<void>((resolve, reject) => {
+      socket.once('connect', resolve).once('error', reject)
+    })
     const rpc = new SerfRpc(socket)
     await rpc.call('handshake', { Version: 1 })
     return rpc
   }
 
   /** Call a command and wait for its answer. @throws {Error} when serf answers with an error */
-  async call (command: string, body?: Readonly<Record<string, Value>>): Promise<void> {
+  async call(command: string, body?: Readonly<Record<string, Value>>): Promise<void> {
     const Seq = this.#sequence++
-    const answered = new Promise<Header>(resolve => { this.#waiting.set(Seq, resolve) })
+    const answered = new Promise<Header>(resolve => {
+      this.#waiting.set(Seq, resolve)
+    })
     const header = encodeMap({ Command: command, Seq })
     this.#socket.write(body === undefined ? header : Buffer.concat([header, encodeMap(body)]))
     const answer = await answered
     if (answer.Error !== '') throw new Error(`serf answered ${command}: ${answer.Error}`)
   }
 
-  close (): void { this.#socket.destroy() }
+  close(): void {
+    this.#socket.destroy()
+  }
 
   /** Answers to the commands of the bench have a header only. */
-  #read (chunk: Buffer): void {
+  #read(chunk: Buffer): void {
     this.#unread = Buffer.concat([this.#unread, chunk])
     for (let found = decodeHeader(this.#unread); found !== null; found = decodeHeader(this.#unread)) {
       this.#unread = this.#unread.subarray(found.bytes)
@@ -53,19 +62,19 @@ export class SerfRpc {
     }
   }
 
-  #end (why: string): void {
+  #end(why: string): void {
     for (const [Seq, resolve] of this.#waiting) resolve({ Seq, Error: why })
     this.#waiting.clear()
   }
 }
 
 /** Encode a map with at most fifteen fields. */
-function encodeMap (fields: Readonly<Record<string, Value>>): Buffer {
+function encodeMap(fields: Readonly<Record<string, Value>>): Buffer {
   const pairs = Object.entries(fields).flatMap(([key, value]) => [encodeValue(key), encodeValue(value)])
   return Buffer.concat([Buffer.of(0x80 | Object.keys(fields).length), ...pairs])
 }
 
-function encodeValue (value: Value): Buffer {
+function encodeValue(value: Value): Buffer {
   if (typeof value === 'boolean') return Buffer.of(value ? 0xc3 : 0xc2)
   if (typeof value === 'number') return Buffer.of(0xcd, value >> 8, value & 0xff)
   const text = Buffer.from(value)
@@ -73,7 +82,7 @@ function encodeValue (value: Value): Buffer {
 }
 
 /** Decode the first header; null while it is incomplete. */
-function decodeHeader (bytes: Buffer): { readonly header: Header, readonly bytes: number } | null {
+function decodeHeader(bytes: Buffer): { readonly header: Header; readonly bytes: number } | null {
   const reading = { bytes, at: 1 }
   if (bytes.length === 0) return null
   const fields = new Map<Value, Value>()
@@ -86,7 +95,7 @@ function decodeHeader (bytes: Buffer): { readonly header: Header, readonly bytes
 }
 
 /** Decode the value at `at` and advance; null when it is incomplete. */
-function decodeValue (reading: { readonly bytes: Buffer, at: number }): Value | null {
+function decodeValue(reading: { readonly bytes: Buffer; at: number }): Value | null {
   const { bytes, at } = reading
   const kind = bytes[at]
   if (kind === undefined) return null
@@ -102,8 +111,10 @@ function decodeValue (reading: { readonly bytes: Buffer, at: number }): Value | 
   throw new Error(`serf sent a value of type ${kind}, expected a string or a number`)
 }
 
-function takeBytes (
-  reading: { readonly bytes: Buffer, at: number }, length: number, read: (one: Buffer) => Value
+function takeBytes(
+  reading: { readonly bytes: Buffer; at: number },
+  length: number,
+  read: (one: Buffer) => Value
 ): Value | null {
   if (reading.bytes.length < reading.at + length) return null
   const value = read(reading.bytes.subarray(reading.at, reading.at + length))

@@ -10,12 +10,19 @@ export interface SerfAgent {
   readonly members: TimedCommand
 }
 
-export async function startSerf (): Promise<SerfAgent> {
+export async function startSerf(): Promise<SerfAgent> {
   const [port, rpcPort] = [await freePort(), await freePort()]
   const rpc = `-rpc-addr=127.0.0.1:${rpcPort}`
   const args = ['agent', '-node', 'bench', '-bind', `127.0.0.1:${port}`, rpc, '-log-level', 'err']
   const child = spawn('serf', args, { stdio: 'ignore' })
   const members = { name: 'serf members', command: 'serf', args: ['members', rpc] }
-  await until('serf to answer', async () => { try { timeCommands([members], 1); return true } catch { return false } })
+  await until('serf to answer', async () => {
+    try {
+      timeCommands([members], 1)
+      return true
+    } catch {
+      return false
+    }
+  })
   return { child, members }
 }

@@ -24,7 +24,7 @@ const RESOLUTION_MS = 5
 const directory = process.env['HIVEMIND_MONITOR']
 const profiles = process.env['HIVEMIND_PROFILE']
 
-function monitor (into: string): void {
+function monitor(into: string): void {
   const histogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS })
   histogram.enable()
   let number = 0
@@ -32,7 +32,9 @@ function monitor (into: string): void {
   process.on('SIGUSR2', () => {
     const delayMs = (ns: number): number => Math.max(0, ns / 1e6 - RESOLUTION_MS)
     const delay: EventLoopDelay = {
-      number: ++number, p99Ms: delayMs(histogram.percentile(99)), maxMs: delayMs(histogram.max)
+      number: ++number,
+      p99Ms: delayMs(histogram.percentile(99)),
+      maxMs: delayMs(histogram.max)
     }
     histogram.reset()
     if (profiles !== undefined) session = session === null ? startProfile() : saveProfile(session, profiles, number)
@@ -40,7 +42,7 @@ function monitor (into: string): void {
   })
 }
 
-function startProfile (): Session {
+function startProfile(): Session {
   const session = new Session()
   session.connect()
   session.post('Profiler.enable')
@@ -49,9 +51,10 @@ function startProfile (): Session {
   return session
 }
 
-function saveProfile (session: Session, into: string, number: number): null {
+function saveProfile(session: Session, into: string, number: number): null {
   session.post('Profiler.stop', (_error, { profile }) =>
-    writeFileSync(join(into, `${process.pid}-${number}.cpuprofile`), JSON.stringify(profile)))
+    writeFileSync(join(into, `${process.pid}-${number}.cpuprofile`), JSON.stringify(profile))
+  )
   session.disconnect()
   return null
 }

@@ -12,7 +12,7 @@ export const STALLS_MODULE = fileURLToPath(import.meta.url)
 const longestMs = Number(process.env['HIVEMIND_STALL_MS'])
 const pauseMs = 60_000 / Number(process.env['HIVEMIND_STALLS'])
 
-function stall (): void {
+function stall(): void {
   const until = performance.now() + longestMs * (0.1 + 0.9 * Math.random())
   while (performance.now() < until);
   next()

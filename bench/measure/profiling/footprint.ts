@@ -34,13 +34,17 @@ const OWN_NAMESPACE = '/proc/self/ns/net'
 export const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0)
 
 /** Leaves out the processes that end meanwhile. */
-function readEach<Result> (pids: readonly number[], read: (pid: number) => Result): Result[] {
+function readEach<Result>(pids: readonly number[], read: (pid: number) => Result): Result[] {
   return pids.flatMap(pid => {
-    try { return [read(pid)] } catch { return [] }
+    try {
+      return [read(pid)]
+    } catch {
+      return []
+    }
   })
 }
 
-function managementPids (namespace: string): readonly number[] {
+function managementPids(namespace: string): readonly number[] {
   const networkOf = (pid: number): string => readEach([pid], () => readlinkSync(`/proc/${pid}/ns/net`)).join()
   const own = `net:[${statSync(namespace).ino}]`
   const belongs = (pid: number): boolean => pid > 1 && (networkOf(pid) === own || belongs(statOf(pid)?.parent ?? 0))
@@ -48,21 +52,21 @@ function managementPids (namespace: string): readonly number[] {
   return processIds().filter(pid => pid !== process.pid && belongs(pid) && !serves(pid))
 }
 
-function nameOf (pid: number): string {
+function nameOf(pid: number): string {
   const program = basename(readlinkSync(`/proc/${pid}/exe`))
   if (program !== 'node') return program
   const [, role] = /\/roles\/([^/]+)/.exec(readlinkSync(`/proc/${pid}/cwd`)) ?? []
-  return role === undefined ? commandLineOf(pid).includes('--data-dir') ? 'agent' : 'node' : `role ${role}`
+  return role === undefined ? (commandLineOf(pid).includes('--data-dir') ? 'agent' : 'node') : `role ${role}`
 }
 
-function countersOf (pid: number): Counters {
+function countersOf(pid: number): Counters {
   const ticks = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ').map(Number) ?? []
   const [ownMs, childrenMs] = [sum(ticks.slice(11, 13)) * TICK_MS, sum(ticks.slice(13, 15)) * TICK_MS]
   return { pid, parent: ticks[1] ?? 0, name: nameOf(pid), ownMs, childrenMs, wakeUps: wakeUpsOf(pid) }
 }
 
 const mbIn = (smaps: string, field: string): number =>
-  sum([...smaps.matchAll(new RegExp(`^${field}:\\s+(\\d+) kB`, 'gm'))].map(([, kB]) => Number(kB))) * 1_024 / 1e6
+  (sum([...smaps.matchAll(new RegExp(`^${field}:\\s+(\\d+) kB`, 'gm'))].map(([, kB]) => Number(kB))) * 1_024) / 1e6
 
 const pssMb = (pid: number): number => mbIn(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'), 'Pss')
 
@@ -70,9 +74,13 @@ const pssMb = (pid: number): number => mbIn(readFileSync(`/proc/${pid}/smaps_rol
  * Other processes of Node, such as the bench, bear a share of the pages of its executable. On a real node ours would
  * bear all that they use, which is at least what the largest user has in memory.
  */
-function sharedWithOthers (pids: readonly number[]): Footprint {
-  const mappings = readEach(pids, pid => readFileSync(`/proc/${pid}/smaps`, 'utf8').split(/^(?=[\da-f]+-)/m)
-    .filter(text => text.includes(process.execPath)).join(''))
+function sharedWithOthers(pids: readonly number[]): Footprint {
+  const mappings = readEach(pids, pid =>
+    readFileSync(`/proc/${pid}/smaps`, 'utf8')
+      .split(/^(?=[\da-f]+-)/m)
+      .filter(text => text.includes(process.execPath))
+      .join('')
+  )
   const ofFile = (field: string): number[] => mappings.map(text => mbIn(text, field) - mbIn(text, 'Anonymous'))
   const mb = Math.max(0, Math.max(...ofFile('Rss')) - sum(ofFile('Pss')))
   return { name: 'pages of Node that others share', count: 0, mb, cpuPercent: 0, childrenPercent: 0, wakeUpsAMinute: 0 }
@@ -83,21 +91,31 @@ export const managementCpuMs = (): number =>
   sum(readEach(managementPids(OWN_NAMESPACE), countersOf).map(({ ownMs, childrenMs }) => ownMs + childrenMs))
 
 /** A process that does not last all that time counts only with its CPU time, as a child of another one. */
-export async function measureFootprints (seconds: number, namespace = OWN_NAMESPACE): Promise<readonly Footprint[]> {
+export async function measureFootprints(seconds: number, namespace = OWN_NAMESPACE): Promise<readonly Footprint[]> {
   const before = new Map(readEach(managementPids(namespace), countersOf).map(counters => [counters.pid, counters]))
   await delay(seconds * 1_000)
   const ended = [...before.values()].filter(({ pid }) => !existsSync(`/proc/${pid}`))
   // A parent inherits the whole CPU time of an ended child, also what that had used before the measurement.
   const earlierMs = (pid: number): number =>
     sum(ended.filter(({ parent }) => parent === pid).map(one => one.ownMs + one.childrenMs + earlierMs(one.pid)))
-  const after = readEach([...before.keys()], countersOf)
-    .map(now => ({ ...now, childrenMs: now.childrenMs - earlierMs(now.pid) }))
+  const after = readEach([...before.keys()], countersOf).map(now => ({
+    ...now,
+    childrenMs: now.childrenMs - earlierMs(now.pid)
+  }))
   const rows = [...Map.groupBy(after, ({ name }) => name)].map(([name, group]) => {
     const rate = (key: 'ownMs' | 'childrenMs' | 'wakeUps'): number =>
       sum(group.map(now => Math.max(0, now[key] - (before.get(now.pid)?.[key] ?? 0)))) / seconds
     return {
-      name, count: group.length, mb: sum(readEach(group.map(({ pid }) => pid), pssMb)),
-      cpuPercent: (rate('ownMs') + rate('childrenMs')) / 10, childrenPercent: rate('childrenMs') / 10,
+      name,
+      count: group.length,
+      mb: sum(
+        readEach(
+          group.map(({ pid }) => pid),
+          pssMb
+        )
+      ),
+      cpuPercent: (rate('ownMs') + rate('childrenMs')) / 10,
+      childrenPercent: rate('childrenMs') / 10,
       wakeUpsAMinute: rate('wakeUps') * 60
     }
   })
@@ -105,8 +123,10 @@ export async function measureFootprints (seconds: number, namespace = OWN_NAMESP
 }
 
 /** @returns the programs that the processes of each name, or their children, start in that time */
-export async function startedPrograms (
-  seconds: number, directory: string, namespace = OWN_NAMESPACE
+export async function startedPrograms(
+  seconds: number,
+  directory: string,
+  namespace = OWN_NAMESPACE
 ): Promise<ReadonlyMap<string, string[]>> {
   const owners = new Map(readEach(managementPids(namespace), pid => [String(pid), nameOf(pid)] as const))
   const programs = new Map<string, string[]>([...owners.values()].map(name => [name, []]))

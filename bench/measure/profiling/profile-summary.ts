@@ -5,10 +5,15 @@
  */
 import { readFileSync } from 'node:fs'
 
-interface Frame { readonly functionName: string, readonly url: string }
+interface Frame {
+  readonly functionName: string
+  readonly url: string
+}
 interface Profile {
   readonly nodes: ReadonlyArray<{
-    readonly id: number, readonly callFrame: Frame, readonly children?: readonly number[]
+    readonly id: number
+    readonly callFrame: Frame
+    readonly children?: readonly number[]
   }>
   readonly samples: readonly number[]
   readonly timeDeltas: readonly number[]
@@ -30,11 +35,13 @@ const PACKAGES: ReadonlyArray<readonly [RegExp, string]> = [
 ]
 /** For stacks of Node's own code. */
 const NODE_PARTS: ReadonlyArray<readonly [RegExp, string]> = [
-  [/_http|parserOn/, 'http'], [/onStreamRead|_tls|js_stream|stream_base|node:net/, 'sockets'], [/timers/, 'timers']
+  [/_http|parserOn/, 'http'],
+  [/onStreamRead|_tls|js_stream|stream_base|node:net/, 'sockets'],
+  [/timers/, 'timers']
 ]
 
 /** @returns share of the busy time by package, largest first; the sum is 1 */
-export function timeByPackage (path: string): ReadonlyArray<readonly [part: string, share: number]> {
+export function timeByPackage(path: string): ReadonlyArray<readonly [part: string, share: number]> {
   const { nodes, samples, timeDeltas } = JSON.parse(readFileSync(path, 'utf8')) as Profile
   const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]))
   const parents = new Map(nodes.flatMap(({ id, children = [] }) => children.map(child => [child, id] as const)))
@@ -48,8 +55,10 @@ export function timeByPackage (path: string): ReadonlyArray<readonly [part: stri
 }
 
 /** Frames of a sample, innermost first. */
-function stackOf (
-  leaf: number, frames: ReadonlyMap<number, Frame>, parents: ReadonlyMap<number, number>
+function stackOf(
+  leaf: number,
+  frames: ReadonlyMap<number, Frame>,
+  parents: ReadonlyMap<number, number>
 ): readonly Frame[] {
   const stack: Frame[] = []
   for (let id: number | undefined = leaf; id !== undefined; id = parents.get(id)) {
@@ -60,7 +69,7 @@ function stackOf (
 }
 
 /** @returns null for idle time and the profiler itself */
-function partOf (stack: readonly Frame[]): string | null {
+function partOf(stack: readonly Frame[]): string | null {
   const [leaf] = stack
   if (leaf === undefined || leaf.functionName === '(idle)' || leaf.url.startsWith('node:inspector')) return null
   if (leaf.functionName === '(garbage collector)') return 'garbage collection'

@@ -10,7 +10,10 @@ import { AppHosts } from '../../../test/support/app-hosts.ts'
 import { type Cleanup, runSystem } from '../../../test/support/cleanup.ts'
 import { expectOk, until } from '../../../test/support/fleet.ts'
 
-export interface Deployment { readonly replicas: number, readonly version: number }
+export interface Deployment {
+  readonly replicas: number
+  readonly version: number
+}
 
 /** Writes the file, and resolves when the orchestrator says that the deployment is complete. */
 export type Deploy = (file: string, deployment: Deployment) => Promise<void>
@@ -19,23 +22,32 @@ export type Deploy = (file: string, deployment: Deployment) => Promise<void>
 export const POLL_MS = 40
 const SERVE = 'trap "exit 0" TERM; echo $$VERSION > /index.html; httpd -f -p 80 -h / & wait'
 
-const composeText = ({ replicas, version }: Deployment, image: string): string => JSON.stringify({
-  version: '3.8',
-  services: {
-    web: {
-      image, command: ['sh', '-c', SERVE], environment: { VERSION: String(version) },
-      healthcheck: { test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1/'], interval: '5s' },
-      deploy: {
-        replicas, endpoint_mode: 'dnsrr', update_config: { order: 'start-first', parallelism: 0 },
-        resources: { limits: { memory: '32M' } }
-      },
-      'x-hivemind': { route: 'shop.test', port: 80 }
-    }
-  }
-}, null, 2)
+const composeText = ({ replicas, version }: Deployment, image: string): string =>
+  JSON.stringify(
+    {
+      version: '3.8',
+      services: {
+        web: {
+          image,
+          command: ['sh', '-c', SERVE],
+          environment: { VERSION: String(version) },
+          healthcheck: { test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1/'], interval: '5s' },
+          deploy: {
+            replicas,
+            endpoint_mode: 'dnsrr',
+            update_config: { order: 'start-first', parallelism: 0 },
+            resources: { limits: { memory: '32M' } }
+          },
+          'x-hivemind': { route: 'shop.test', port: 80 }
+        }
+      }
+    },
+    null,
+    2
+  )
 
 /** @returns the path of its archive */
-export function buildImage (directory: string): string {
+export function buildImage(directory: string): string {
   const [root, archive] = [join(directory, 'root'), join(directory, 'box.tar')]
   cpSync('/bin/busybox', join(root, 'bin/busybox'))
   for (const name of ['sh', 'httpd', 'wget', 'mkdir', 'chmod']) symlinkSync('busybox', join(root, 'bin', name))
@@ -44,7 +56,7 @@ export function buildImage (directory: string): string {
 }
 
 /** @param program - `hivemind` of another release */
-export async function startHivemind (cleanup: Cleanup, image: string, program?: string): Promise<Deploy> {
+export async function startHivemind(cleanup: Cleanup, image: string, program?: string): Promise<Deploy> {
   const cluster = new AppHosts(cleanup, HOST.name, program)
   await startNode(cluster, image)
   return async (file, deployment) => {
@@ -54,7 +66,7 @@ export async function startHivemind (cleanup: Cleanup, image: string, program?: 
 }
 
 /** @returns the directory of its guests */
-export async function startNode (cluster: AppHosts, image: string): Promise<string> {
+export async function startNode(cluster: AppHosts, image: string): Promise<string> {
   await cluster.fleet.init(HOST.name)
   // The disks of replicas are reserved. In a sparse file, as Docker has one here, they take no real space.
   const directory = join(cluster.fleet.directory, 'guests')
@@ -67,7 +79,7 @@ export async function startNode (cluster: AppHosts, image: string): Promise<stri
   return directory
 }
 
-export async function applyFile ({ fleet }: AppHosts, name: string, file: string): Promise<void> {
+export async function applyFile({ fleet }: AppHosts, name: string, file: string): Promise<void> {
   const words = ['apply', '-f', file, '--yes', '--wait', '10m', '--timeout', '60s']
   expectOk(await fleet.run(HOST.name, words, { env: { COMPOSE_PROJECT_NAME: name } }))
 }
@@ -76,12 +88,12 @@ export async function applyFile ({ fleet }: AppHosts, name: string, file: string
 export const installSwarm = (): string => unpackPackages('bookworm', ['docker.io', 'containerd', 'tini'])
 
 /** @returns its id. For an image with a name, each task would first ask Docker Hub */
-export async function importIntoSwarm (docker: Docker, image: string): Promise<string> {
+export async function importIntoSwarm(docker: Docker, image: string): Promise<string> {
   await docker.importImage('box', image)
   return (await docker.command('image', 'inspect', '--format={{.Id}}', 'box')).trim()
 }
 
-export async function startSwarm (cleanup: Cleanup, image: string): Promise<Deploy> {
+export async function startSwarm(cleanup: Cleanup, image: string): Promise<Deploy> {
   const docker = await Docker.start(cleanup, { root: installSwarm(), storage: 'overlay2' })
   await docker.command('swarm', 'init', '--advertise-addr', HOST.address)
   const imageId = await importIntoSwarm(docker, image)
@@ -91,12 +103,15 @@ export async function startSwarm (cleanup: Cleanup, image: string): Promise<Depl
     // A task with a health check counts as running only when it is healthy.
     await until(`${replicas} tasks of version ${version}`, async () => {
       await delay(POLL_MS)
-      const [service] = await docker.get('/services?status=true') as readonly Service[]
+      const [service] = (await docker.get('/services?status=true')) as readonly Service[]
       const isUpdating = (service?.UpdateStatus?.State ?? 'completed') !== 'completed'
       if (isUpdating || service?.ServiceStatus.RunningTasks !== replicas) return false
-      const tasks = await docker.get('/tasks') as readonly Task[]
-      return tasks.filter(({ Status, Spec }) =>
-        Status.State === 'running' && Spec.ContainerSpec.Env.includes(`VERSION=${version}`)).length === replicas
+      const tasks = (await docker.get('/tasks')) as readonly Task[]
+      return (
+        tasks.filter(
+          ({ Status, Spec }) => Status.State === 'running' && Spec.ContainerSpec.Env.includes(`VERSION=${version}`)
+        ).length === replicas
+      )
     })
   }
 }

@@ -17,7 +17,10 @@ export const SWARM_HOST = 'c'
 const ANSWER_MS = 1_000
 const SERVING = { pollMs: 250, deadlineMs: 900_000 } as const
 
-export interface Site { readonly name: string, readonly version: number }
+export interface Site {
+  readonly name: string
+  readonly version: number
+}
 
 export interface SiteServer {
   /** A file that stands for the network namespace of its processes. */
@@ -33,24 +36,30 @@ export interface SiteServer {
   boot: () => Promise<void>
 }
 
-const serve = (setup: string, folder: string): readonly string[] =>
-  ['sh', '-c', `trap "exit 0" TERM; ${setup}; httpd -f -p 80 -h ${folder} & wait`]
+const serve = (setup: string, folder: string): readonly string[] => [
+  'sh',
+  '-c',
+  `trap "exit 0" TERM; ${setup}; httpd -f -p 80 -h ${folder} & wait`
+]
 
 /** The page has the version from the web service, and the name from the store's volume. So both must work. */
 const PAGE_SCRIPT = '#!/bin/sh\\necho "\\r"; echo $$(wget -q -O - http://store/) $$VERSION'
 const pageOf = ({ name, version }: Site): string => `${name} ${version}\n`
 
 /** @returns its path */
-function writeComposeFile (directory: string, { name, version }: Site, image = 'box'): string {
+function writeComposeFile(directory: string, { name, version }: Site, image = 'box'): string {
   const [file, script] = [join(directory, `${name}.yaml`), '/cgi-bin/index.cgi']
   const web = {
-    image, command: serve(`mkdir -p /cgi-bin; printf '${PAGE_SCRIPT}' > ${script}; chmod +x ${script}`, '/'),
+    image,
+    command: serve(`mkdir -p /cgi-bin; printf '${PAGE_SCRIPT}' > ${script}; chmod +x ${script}`, '/'),
     environment: { VERSION: String(version) },
     deploy: { endpoint_mode: 'dnsrr', update_config: { order: 'start-first' } },
     'x-hivemind': { route: `${name}.test`, port: 80 }
   }
   const store = {
-    image, command: serve(`echo ${name} > /data/index.html`, '/data'), volumes: ['data:/data'],
+    image,
+    command: serve(`echo ${name} > /data/index.html`, '/data'),
+    volumes: ['data:/data'],
     deploy: { endpoint_mode: 'dnsrr' }
   }
   writeFileSync(file, JSON.stringify({ version: '3.8', services: { web, store }, volumes: { data: {} } }))
@@ -58,34 +67,43 @@ function writeComposeFile (directory: string, { name, version }: Site, image = '
 }
 
 /** @returns an empty text if nothing answers */
-async function requestPage (address: string, host = address): Promise<string> {
+async function requestPage(address: string, host = address): Promise<string> {
   try {
     const request = get({ host: address, headers: { host }, agent: false, signal: AbortSignal.timeout(ANSWER_MS) })
-    const [response] = await once(request.on('error', () => {}), 'response') as [IncomingMessage]
+    const [response] = (await once(
+      request.on('error', () => {}),
+      'response'
+    )) as [IncomingMessage]
     return await text(response)
-  } catch { return '' }
+  } catch {
+    return ''
+  }
 }
 
 /** Wait until each site has answered with its own page. */
-export async function untilServing (server: SiteServer, sites: readonly Site[]): Promise<void> {
+export async function untilServing(server: SiteServer, sites: readonly Site[]): Promise<void> {
   let waiting = sites
-  await until('all sites to serve', async () => {
-    const pages = await server.pages(waiting)
-    waiting = waiting.filter(site => !pages.includes(pageOf(site)))
-    if (waiting.length === 0) return true
-    await delay(SERVING.pollMs)
-    throw new Error(`no page from ${waiting.map(({ name }) => name).join(', ')}`)
-  }, SERVING.deadlineMs)
+  await until(
+    'all sites to serve',
+    async () => {
+      const pages = await server.pages(waiting)
+      waiting = waiting.filter(site => !pages.includes(pageOf(site)))
+      if (waiting.length === 0) return true
+      await delay(SERVING.pollMs)
+      throw new Error(`no page from ${waiting.map(({ name }) => name).join(', ')}`)
+    },
+    SERVING.deadlineMs
+  )
 }
 
 /** What is reserved counts as used. */
-export function usedMiB (server: SiteServer): number {
+export function usedMiB(server: SiteServer): number {
   runSystem('sync', '--file-system', server.disk())
   const { blocks, bfree, bsize } = statfsSync(server.disk())
-  return (blocks - bfree) * bsize / 2 ** 20
+  return ((blocks - bfree) * bsize) / 2 ** 20
 }
 
-export async function startHivemindServer (cluster: AppHosts, image: string): Promise<SiteServer> {
+export async function startHivemindServer(cluster: AppHosts, image: string): Promise<SiteServer> {
   const { fleet, network } = cluster
   const directory = await startNode(cluster, image)
   return {
@@ -98,9 +116,11 @@ export async function startHivemindServer (cluster: AppHosts, image: string): Pr
   }
 }
 
-interface Bridge { readonly Containers: Readonly<Record<string, { readonly IPv4Address: string }>> }
+interface Bridge {
+  readonly Containers: Readonly<Record<string, { readonly IPv4Address: string }>>
+}
 
-export async function startSwarmServer ({ network }: AppHosts, image: string, cleanup: Cleanup): Promise<SiteServer> {
+export async function startSwarmServer({ network }: AppHosts, image: string, cleanup: Cleanup): Promise<SiteServer> {
   const host = { network, name: SWARM_HOST }
   const docker = await Docker.start(cleanup, { root: installSwarm(), storage: 'overlay2', host })
   await docker.command('swarm', 'init', '--advertise-addr', network.ip(SWARM_HOST))
@@ -109,10 +129,10 @@ export async function startSwarmServer ({ network }: AppHosts, image: string, cl
     namespace: network.namespaceFile(SWARM_HOST),
     disk: () => docker.dataRoot,
     deploy: async site => await deployStack(docker, site, imageId),
-    async pages (sites) {
-      const { Containers } = await docker.get('/networks/docker_gwbridge') as Bridge
+    async pages(sites) {
+      const { Containers } = (await docker.get('/networks/docker_gwbridge')) as Bridge
       const query = filter({ name: sites.map(({ name }) => `${name}_web`) })
-      const running = await docker.get(`/containers/json?${query}`) as ReadonlyArray<{ readonly Id: string }>
+      const running = (await docker.get(`/containers/json?${query}`)) as ReadonlyArray<{ readonly Id: string }>
       const addresses = running.flatMap(({ Id }) => Containers[Id]?.IPv4Address.split('/')[0] || [])
       return await Promise.all(addresses.map(address => requestPage(address)))
     },
@@ -123,17 +143,20 @@ export async function startSwarmServer ({ network }: AppHosts, image: string, cl
 
 const filter = (fields: object): string => `filters=${encodeURIComponent(JSON.stringify(fields))}`
 
-async function deployStack (docker: Docker, site: Site, image: string): Promise<void> {
+async function deployStack(docker: Docker, site: Site, image: string): Promise<void> {
   const { name, version } = site
   const file = writeComposeFile(docker.directory, site, image)
   await docker.command('stack', 'deploy', '--resolve-image=never', '--compose-file', file, name)
   const query = filter({ label: [`com.docker.stack.namespace=${name}`] })
   await until(`version ${version} of ${name}`, async () => {
     await delay(POLL_MS)
-    const services = await docker.get(`/services?status=true&${query}`) as readonly Service[]
+    const services = (await docker.get(`/services?status=true&${query}`)) as readonly Service[]
     // Each change of a service clears the status of its previous update.
     const updates = services.flatMap(({ UpdateStatus }) => UpdateStatus?.State ?? [])
-    return services.every(({ ServiceStatus }) => ServiceStatus.RunningTasks === 1) &&
-      updates.every(state => state === 'completed') && (version === 1 || updates.length > 0)
+    return (
+      services.every(({ ServiceStatus }) => ServiceStatus.RunningTasks === 1) &&
+      updates.every(state => state === 'completed') &&
+      (version === 1 || updates.length > 0)
+    )
   })
 }

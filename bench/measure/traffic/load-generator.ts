@@ -17,7 +17,7 @@ export interface LoadResult {
  * @param warmMs - time before the measurement
  * @param ms - time of the measurement
  */
-export async function runLoad (callers: readonly StartOperation[], warmMs: number, ms: number): Promise<LoadResult> {
+export async function runLoad(callers: readonly StartOperation[], warmMs: number, ms: number): Promise<LoadResult> {
   const latencies: number[] = []
   let started = 0
   let failed = 0
@@ -25,7 +25,9 @@ export async function runLoad (callers: readonly StartOperation[], warmMs: numbe
   const measureFrom = performance.now() + warmMs
   const endAt = measureFrom + ms
   let cpu = process.cpuUsage()
-  setTimeout(() => { cpu = process.cpuUsage() }, warmMs)
+  setTimeout(() => {
+    cpu = process.cpuUsage()
+  }, warmMs)
   await new Promise<void>(resolve => {
     const next = (start: StartOperation): void => {
       const startedAt = performance.now()
@@ -46,7 +48,11 @@ export async function runLoad (callers: readonly StartOperation[], warmMs: numbe
   latencies.sort((a, b) => a - b)
   const quantile = (share: number): number => latencies[Math.ceil(latencies.length * share) - 1] ?? Number.NaN
   return {
-    count: latencies.length, started, failed, p50Ms: quantile(0.5), p99Ms: quantile(0.99),
+    count: latencies.length,
+    started,
+    failed,
+    p50Ms: quantile(0.5),
+    p99Ms: quantile(0.99),
     cpuMs: (user + system) / 1_000
   }
 }

@@ -15,7 +15,10 @@ const SERVICE = 'ssh-proxy.service.hive.internal'
 const VOTERS = ['a', 'b', 'c']
 const HIVEMIND = join(import.meta.dirname, '../../../packages/node/cli/bin/hivemind.js')
 
-export interface Machine { readonly name: string, readonly state: string }
+export interface Machine {
+  readonly name: string
+  readonly state: string
+}
 
 /** It needs a network of its own, so its ports are fixed. */
 export class PoolCluster implements AsyncDisposable {
@@ -26,38 +29,42 @@ export class PoolCluster implements AsyncDisposable {
   readonly #resolver = new Resolver({ timeout: 1_000, tries: 3 })
   #clients: SshClients | null = null
 
-  constructor (host: string) {
+  constructor(host: string) {
     this.host = host
     this.fleet = new Fleet({}, name => ({ address: `${host}:${7_400 + VOTERS.indexOf(name)}` }))
     this.#directory = join(this.fleet.directory, 'machines')
     this.#machines = new MachineDirectory(this.#directory)
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.fleet.voters(VOTERS.length)
     const machines = { directory: this.#directory, command: [process.execPath, HIVEMIND], isolation: 'namespaces' }
     await this.enable('fleet', `--on ${VOTERS}`, { providers: { local: machines } })
   }
 
-  async hivemind (line: string, ...more: readonly string[]): Promise<string> {
+  async hivemind(line: string, ...more: readonly string[]): Promise<string> {
     return expectOk(await this.fleet.run(this.#living.name, [...line.split(' '), ...more, '--timeout', '60s'])).stdout
   }
 
-  async enable (role: string, where: string, settings: object = {}): Promise<void> {
+  async enable(role: string, where: string, settings: object = {}): Promise<void> {
     await this.hivemind(`role enable ${role} ${where} --config`, JSON.stringify(settings))
   }
 
-  get #living () { return this.fleet.agent(VOTERS.find(name => this.fleet.agent(name).pid !== 0) ?? '') }
-
-  async ask<Row> (role: string, ask: string): Promise<readonly Row[]> {
-    const answer = await this.#living.client.askRole({ role, ask, input: {}, reads: true })
-    return answer.type === 'reply' ? answer.reply.item.answer as unknown as readonly Row[] : []
+  get #living() {
+    return this.fleet.agent(VOTERS.find(name => this.fleet.agent(name).pid !== 0) ?? '')
   }
 
-  async machines (): Promise<readonly Machine[]> { return await this.ask<Machine>('fleet', 'list') }
+  async ask<Row>(role: string, ask: string): Promise<readonly Row[]> {
+    const answer = await this.#living.client.askRole({ role, ask, input: {}, reads: true })
+    return answer.type === 'reply' ? (answer.reply.item.answer as unknown as readonly Row[]) : []
+  }
+
+  async machines(): Promise<readonly Machine[]> {
+    return await this.ask<Machine>('fleet', 'list')
+  }
 
   /** Resolves when the machines have exactly these states, in this order. */
-  async settled (...states: readonly string[]): Promise<readonly Machine[]> {
+  async settled(...states: readonly string[]): Promise<readonly Machine[]> {
     return await this.wait(`machines that are ${states}`, async () => {
       const machines = (await this.machines()).toSorted((one, other) => one.state.localeCompare(other.state))
       return machines.map(({ state }) => state).join() === states.join() && machines
@@ -65,15 +72,19 @@ export class PoolCluster implements AsyncDisposable {
   }
 
   /** Looks five times a second, which leaves the processors to the cluster. */
-  async wait<Found> (what: string, look: () => Promise<Found | false | undefined>): Promise<Found> {
-    return await until(what, async () => {
-      await new Promise(resolve => setTimeout(resolve, 200))
-      return await look()
-    }, 300_000)
+  async wait<Found>(what: string, look: () => Promise<Found | false | undefined>): Promise<Found> {
+    return await until(
+      what,
+      async () => {
+        await new Promise(resolve => setTimeout(resolve, 200))
+        return await look()
+      },
+      300_000
+    )
   }
 
   /** Make the machines of the pool `px` ssh proxies. @returns their clients */
-  async startProxies (settings: object = {}): Promise<SshClients> {
+  async startProxies(settings: object = {}): Promise<SshClients> {
     const keys = join(this.fleet.directory, 'keys')
     const [keyFile, hostKey, knownHostsFile] = [join(keys, 'user'), join(keys, 'host'), join(keys, 'known_hosts')]
     mkdirSync(keys)
@@ -87,7 +98,12 @@ export class PoolCluster implements AsyncDisposable {
     const user = { keys: [readFileSync(`${keyFile}.pub`, 'utf8').trim()] }
     await this.hivemind('resource create user ada -d', JSON.stringify(user))
     this.#clients = new SshClients({
-      resolver: this.#resolver, host: SERVICE, port: SSH_PORT, targetHost: this.host, login: 'nobody', keyFile,
+      resolver: this.#resolver,
+      host: SERVICE,
+      port: SSH_PORT,
+      targetHost: this.host,
+      login: 'nobody',
+      keyFile,
       knownHostsFile
     })
     await this.#clients.listen()
@@ -95,27 +111,33 @@ export class PoolCluster implements AsyncDisposable {
   }
 
   /** The names of the machines that new clients get. */
-  async inDns (): Promise<readonly string[]> {
+  async inDns(): Promise<readonly string[]> {
     const addresses = await this.#resolver.resolve4(SERVICE).catch(() => [])
     const records = this.#machines.read()
     return addresses.map(address => records.find(one => one.address === address)?.machine ?? address).sort()
   }
 
-  addressOf (name: string): string { return this.#machines.read().find(one => one.machine === name)?.address ?? '' }
+  addressOf(name: string): string {
+    return this.#machines.read().find(one => one.machine === name)?.address ?? ''
+  }
 
-  get bridge (): string { return interfaceOf(this.#directory) }
+  get bridge(): string {
+    return interfaceOf(this.#directory)
+  }
 
   /** A power cut: the cable goes first, so that no peer is told. */
-  async kill (name: string): Promise<void> {
+  async kill(name: string): Promise<void> {
     const home = this.#machines.homeOf(name)
     runSync('/usr/bin/ip', ['link', 'set', interfaceOf(home), 'down'])
     await killProcesses(home)
   }
 
   /** Delete a machine at the provider, without the role. */
-  async delete (name: string): Promise<void> { await local({ directory: this.#directory, command: [] }).delete(name) }
+  async delete(name: string): Promise<void> {
+    await local({ directory: this.#directory, command: [] }).delete(name)
+  }
 
-  async [Symbol.asyncDispose] (): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.#clients?.stop()
     for (const { name, pid } of this.fleet.agents.values()) if (pid !== 0) await this.fleet.kill(name)
     for (const { machine } of this.#machines.read()) await this.delete(machine)

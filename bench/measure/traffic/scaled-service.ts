@@ -9,8 +9,14 @@ import { expectOk, Fleet, run, until } from '../../../test/support/fleet.ts'
 import { freePort } from '../../../test/support/ports.ts'
 import type { Trace } from './load-traces.ts'
 
-export interface Figures { readonly slowSeconds: number, readonly cost: number }
-interface AgentFigures extends Figures { readonly peak: number, readonly failed: number }
+export interface Figures {
+  readonly slowSeconds: number
+  readonly cost: number
+}
+interface AgentFigures extends Figures {
+  readonly peak: number
+  readonly failed: number
+}
 
 const HOST = 'shop.example.com'
 /** A machine answers 20 requests a second, so that the processors are left to the agents. */
@@ -22,12 +28,20 @@ const SECONDS = 180
 const BEFORE_TOP = 120
 /** The times of the pool are shortened as its machines start sooner than those of a cloud. */
 const POOL = {
-  provider: 'local', region: 'here', size: 'process', image: 'installed', service: 'shop', minimum: 1, maximum: 8,
-  slowSeconds: 3, idleSeconds: 20, drainSeconds: 3
+  provider: 'local',
+  region: 'here',
+  size: 'process',
+  image: 'installed',
+  service: 'shop',
+  minimum: 1,
+  maximum: 8,
+  slowSeconds: 3,
+  idleSeconds: 20,
+  drainSeconds: 3
 }
 const STEPS = 20
 
-export async function sendToAgents ({ loads }: Trace, hivemind: string): Promise<AgentFigures> {
+export async function sendToAgents({ loads }: Trace, hivemind: string): Promise<AgentFigures> {
   const first = Math.max(0, loads.indexOf(Math.max(...loads.slice(0, 1_440))) - BEFORE_TOP)
   const part = loads.slice(first, first + SECONDS)
   const fleet = new Fleet({}, () => ({ hivemind }))
@@ -38,7 +52,11 @@ export async function sendToAgents ({ loads }: Trace, hivemind: string): Promise
   try {
     await start(fleet, hivemind, directory, port)
     await until('an answer', async () => await clients.ask(`http://127.0.0.1:${port}/`))
-    const figures = await send(clients, part.map(load => PEAK * load / Math.max(...part)), machines)
+    const figures = await send(
+      clients,
+      part.map(load => (PEAK * load) / Math.max(...part)),
+      machines
+    )
     return { ...figures, peak: PEAK, failed: clients.figures.failed }
   } finally {
     clients.stop()
@@ -52,7 +70,7 @@ export async function sendToAgents ({ loads }: Trace, hivemind: string): Promise
   }
 }
 
-async function start (fleet: Fleet, hivemind: string, directory: string, port: number): Promise<void> {
+async function start(fleet: Fleet, hivemind: string, directory: string, port: number): Promise<void> {
   const { dataDir } = await fleet.init()
   const command = async (line: string, ...more: readonly string[]): Promise<unknown> =>
     expectOk(await run([...line.split(' '), ...more, '--data-dir', dataDir, '--timeout', '60s'], hivemind))
@@ -68,7 +86,7 @@ async function start (fleet: Fleet, hivemind: string, directory: string, port: n
 }
 
 /** A second is slow if the median that the clients see is above the target. */
-async function send (clients: HttpClients, loads: readonly number[], machines: MachineDirectory): Promise<Figures> {
+async function send(clients: HttpClients, loads: readonly number[], machines: MachineDirectory): Promise<Figures> {
   const figures = { slowSeconds: 0, cost: 0 }
   const startMs = performance.now()
   let due = 0

@@ -16,9 +16,9 @@ export interface Judged extends Outcome {
   readonly result: 'right' | 'WRONG' | 'open'
 }
 
-async function readReleases (): Promise<ReadonlyArray<Release & Pick<Judged, 'set' | 'title'>>> {
+async function readReleases(): Promise<ReadonlyArray<Release & Pick<Judged, 'set' | 'title'>>> {
   const sets = readdirSync(FOLDER).map(async file => {
-    const { RELEASES } = await import(new URL(file, FOLDER).href) as { RELEASES: readonly Release[] }
+    const { RELEASES } = (await import(new URL(file, FOLDER).href)) as { RELEASES: readonly Release[] }
     const set = file.replace(/\.ts$/, '')
     return RELEASES.map(release => ({ ...release, set, title: `${set}/${release.application}: ${release.name}` }))
   })
@@ -26,9 +26,10 @@ async function readReleases (): Promise<ReadonlyArray<Release & Pick<Judged, 'se
 }
 
 /** @param only - a part of the titles, such as `faulty/shop` */
-export async function * judgeApplications (only: string, answers: number): AsyncGenerator<Judged> {
+export async function* judgeApplications(only: string, answers: number): AsyncGenerator<Judged> {
   if (skip !== false) throw new Error(`the bench ${skip}`)
-  const cases = (await readReleases()).filter(({ title }) => title.includes(only))
+  const cases = (await readReleases())
+    .filter(({ title }) => title.includes(only))
     .map((release, at) => [release, route(`release-${at}`, '/', `service:release-${at}`)] as const)
   if (cases.length === 0) throw new Error(`no release has "${only}" in its title`)
   const [rig, servers] = [new ShadowRig(), new Servers()]
@@ -41,7 +42,9 @@ export async function * judgeApplications (only: string, answers: number): Async
       const isRight = verdict === (set === 'equal' ? 'same' : 'different')
       yield { set, title, result: isRight ? 'right' : verdict === 'too little traffic' ? 'open' : 'WRONG', ...outcome }
     }
-  } finally { await Promise.all([rig.stop(), servers.stop()]) }
+  } finally {
+    await Promise.all([rig.stop(), servers.stop()])
+  }
 }
 
 const countOf = (all: readonly Judged[], result: Judged['result']): number =>

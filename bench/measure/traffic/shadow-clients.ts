@@ -9,12 +9,20 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { parentPort, workerData } from 'node:worker_threads'
 import { shop } from './shadow-releases.ts'
 
-export interface ClientRound { readonly times: readonly number[], readonly writes: number, readonly received: number }
+export interface ClientRound {
+  readonly times: readonly number[]
+  readonly writes: number
+  readonly received: number
+}
 
 const [PER_SECOND, WRITE_EVERY, ANSWER_MS] = [100, 10, 5]
-const { socketPath, host } = workerData as { readonly socketPath: string, readonly host: string }
+const { socketPath, host } = workerData as { readonly socketPath: string; readonly host: string }
 const agent = new Agent({ keepAlive: true })
-const answer = shop([reply => { reply.delayMs = ANSWER_MS }])
+const answer = shop([
+  reply => {
+    reply.delayMs = ANSWER_MS
+  }
+])
 let received = 0
 const server = createServer((asked, reply) => {
   if (asked.method === 'POST') received++
@@ -23,7 +31,7 @@ const server = createServer((asked, reply) => {
 await once(server, 'listening')
 parentPort?.postMessage((server.address() as AddressInfo).port)
 
-async function timeOf (count: number): Promise<number> {
+async function timeOf(count: number): Promise<number> {
   const [startMs, method] = [performance.now(), count % WRITE_EVERY === 0 ? 'POST' : 'GET']
   const [reply] = await once(
     request({ socketPath, agent, method, path: `/items/${count}`, headers: { host } }).end(),
@@ -33,10 +41,10 @@ async function timeOf (count: number): Promise<number> {
   return performance.now() - startMs
 }
 
-async function sendFor (seconds: number): Promise<ClientRound> {
+async function sendFor(seconds: number): Promise<ClientRound> {
   const [times, startMs, before]: [Array<Promise<number>>, number, number] = [[], performance.now(), received]
   while (times.length < seconds * PER_SECOND) {
-    await delay(Math.max(0, startMs + times.length * 1_000 / PER_SECOND - performance.now()))
+    await delay(Math.max(0, startMs + (times.length * 1_000) / PER_SECOND - performance.now()))
     times.push(timeOf(times.length))
   }
   return { times: await Promise.all(times), writes: Math.ceil(times.length / WRITE_EVERY), received: received - before }

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 interface Reply {
   status: number
   headers: Record<string, string>
-  item: Record<string, unknown> & { price: unknown, tags: string[] }
+  item: Record<string, unknown> & { price: unknown; tags: string[] }
   clockMs: number
   isHtml: boolean
   isPacked: boolean
@@ -22,43 +22,139 @@ export interface Release {
   readonly candidate: Change
 }
 
-const html: Change = reply => { reply.isHtml = true }
+const html: Change = reply => {
+  reply.isHtml = true
+}
 const json: Change = () => {}
-const byChance = (change: Change): Change => (reply, id) => { if (Math.random() < 0.01) change(reply, id) }
-const byItem = (change: Change): Change => (reply, id) => { if (id % 100 === 37) change(reply, id) }
-const dearer: Change = reply => { reply.item.price = Number(reply.item.price) + 1 }
-const reversed: Change = reply => { reply.item.tags.reverse() }
+const byChance =
+  (change: Change): Change =>
+  (reply, id) => {
+    if (Math.random() < 0.01) change(reply, id)
+  }
+const byItem =
+  (change: Change): Change =>
+  (reply, id) => {
+    if (id % 100 === 37) change(reply, id)
+  }
+const dearer: Change = reply => {
+  reply.item.price = Number(reply.item.price) + 1
+}
+const reversed: Change = reply => {
+  reply.item.tags.reverse()
+}
 
 const PLANTED: ReadonlyArray<readonly [string, Change, Change]> = [
   ['JSON: the price of 1 % of the items', json, byItem(dearer)],
   ['JSON: a price, by chance', json, byChance(dearer)],
-  ['JSON: a missing field', json, byItem(reply => { delete reply.item['stock'] })],
-  ['JSON: a number as a string', json, byChance(reply => { reply.item.price = String(reply.item.price) })],
+  [
+    'JSON: a missing field',
+    json,
+    byItem(reply => {
+      delete reply.item['stock']
+    })
+  ],
+  [
+    'JSON: a number as a string',
+    json,
+    byChance(reply => {
+      reply.item.price = String(reply.item.price)
+    })
+  ],
   ['JSON: the order of a list', json, byItem(reversed)],
-  ['status 500, by chance', json, byChance(reply => { reply.status = 500 })],
-  ['a header', html, byItem(reply => { reply.headers['cache-control'] = 'public' })],
+  [
+    'status 500, by chance',
+    json,
+    byChance(reply => {
+      reply.status = 500
+    })
+  ],
+  [
+    'a header',
+    html,
+    byItem(reply => {
+      reply.headers['cache-control'] = 'public'
+    })
+  ],
   ['HTML: the price of 1 % of the items', html, byItem(dearer)],
   ['HTML: a price, by chance', html, byChance(dearer)],
-  ['HTML: a missing item of a list, by chance', html, byChance(reply => { reply.item.tags.pop() })]
+  [
+    'HTML: a missing item of a list, by chance',
+    html,
+    byChance(reply => {
+      reply.item.tags.pop()
+    })
+  ]
 ]
 const HARMLESS: ReadonlyArray<readonly [string, Change, Change]> = [
   ['JSON: unchanged', json, () => {}],
   ['HTML: unchanged', html, () => {}],
-  ['JSON: compressed', json, reply => { reply.isPacked = true }],
-  ['HTML: compressed', html, reply => { reply.isPacked = true }],
-  ['JSON: keys in another order', json, reply => { reply.item = { stock: 0, ...reply.item } }],
-  ['HTML: a clock that is 2 s ahead', html, reply => { reply.clockMs += 2_000 }],
-  ['JSON: slower', json, reply => { reply.delayMs = 5 }],
-  ['JSON: a list in any order in both', reply => { reply.item.tags.sort(() => Math.random() - 0.5) }, () => {}],
-  ['JSON: a field that changes in 1 % in both', byChance(reply => { reply.item['stock'] = 0 }), () => {}],
-  ['HTML: a word that changes in 1 % in both', (reply, id) => {
-    html(reply, id)
-    byChance(({ item }) => { item.tags[0] = 'sale' })(reply, id)
-  }, () => {}]
+  [
+    'JSON: compressed',
+    json,
+    reply => {
+      reply.isPacked = true
+    }
+  ],
+  [
+    'HTML: compressed',
+    html,
+    reply => {
+      reply.isPacked = true
+    }
+  ],
+  [
+    'JSON: keys in another order',
+    json,
+    reply => {
+      reply.item = { stock: 0, ...reply.item }
+    }
+  ],
+  [
+    'HTML: a clock that is 2 s ahead',
+    html,
+    reply => {
+      reply.clockMs += 2_000
+    }
+  ],
+  [
+    'JSON: slower',
+    json,
+    reply => {
+      reply.delayMs = 5
+    }
+  ],
+  [
+    'JSON: a list in any order in both',
+    reply => {
+      reply.item.tags.sort(() => Math.random() - 0.5)
+    },
+    () => {}
+  ],
+  [
+    'JSON: a field that changes in 1 % in both',
+    byChance(reply => {
+      reply.item['stock'] = 0
+    }),
+    () => {}
+  ],
+  [
+    'HTML: a word that changes in 1 % in both',
+    (reply, id) => {
+      html(reply, id)
+      byChance(({ item }) => {
+        item.tags[0] = 'sale'
+      })(reply, id)
+    },
+    () => {}
+  ]
 ]
 
-export const RELEASES: readonly Release[] = [...PLANTED, ...HARMLESS]
-  .map(([name, both, candidate], at) => ({ name, both, candidate, isPlanted: at < PLANTED.length }))
+export const RELEASES: readonly Release[] = [...PLANTED, ...HARMLESS].map(([name, both, candidate], at) => ({
+  name,
+  both,
+  candidate,
+  isPlanted: at < PLANTED.length
+}))
 
 const page = ({ item: { name, price, tags }, clockMs }: Reply): string => `<!doctype html><title>${name}</title>
 <p>Made on ${new Date(clockMs).toUTCString()} for ${randomBytes(12).toString('base64')}: only ${price} euros</p>

@@ -9,25 +9,27 @@ export class SlowServer {
   readonly #slots: number[]
   readonly #speed: number
   /** By the time when they are done. */
-  readonly #running: Array<{ readonly doneAt: number, readonly answer: ServerResponse }> = []
+  readonly #running: Array<{ readonly doneAt: number; readonly answer: ServerResponse }> = []
   readonly #server: Server
 
   /** @param speed - 2 needs half the time */
-  constructor (slots: number, speed: number) {
+  constructor(slots: number, speed: number) {
     this.#slots = Array.from({ length: slots }, () => 0)
     this.#speed = speed
     this.#server = createServer((asked, answer) => this.#handle(Number(asked.url?.split('/').at(-1)), answer))
   }
 
-  async listen (): Promise<number> {
+  async listen(): Promise<number> {
     await new Promise<void>(resolve => this.#server.listen(0, '127.0.0.1', resolve))
     return (this.#server.address() as AddressInfo).port
   }
 
-  close (): void { this.#server.close().closeAllConnections() }
+  close(): void {
+    this.#server.close().closeAllConnections()
+  }
 
   /** In the slot that is free first. A late timer delays an answer, and not those after it. */
-  #handle (ms: number, answer: ServerResponse): void {
+  #handle(ms: number, answer: ServerResponse): void {
     const freeAt = Math.min(...this.#slots)
     const doneAt = Math.max(performance.now(), freeAt) + ms / this.#speed
     this.#slots[this.#slots.indexOf(freeAt)] = doneAt
@@ -37,8 +39,7 @@ export class SlowServer {
   }
 
   /** In the order in which they are done, which timers do not keep when they are late. */
-  #answerUntil (ms: number): void {
-    while ((this.#running[0]?.doneAt ?? Number.POSITIVE_INFINITY) <= ms)
-      this.#running.shift()?.answer.end()
+  #answerUntil(ms: number): void {
+    while ((this.#running[0]?.doneAt ?? Number.POSITIVE_INFINITY) <= ms) this.#running.shift()?.answer.end()
   }
 }

@@ -8,7 +8,7 @@ const PAUSE_MS = 20
 export const agent = new Agent({ keepAlive: true, maxSockets: Number.POSITIVE_INFINITY })
 
 /** @returns milliseconds */
-export async function measure (socketPath: string, host: string, path: string): Promise<number> {
+export async function measure(socketPath: string, host: string, path: string): Promise<number> {
   const startedAt = performance.now()
   return await new Promise((resolve, reject) => {
     request({ socketPath, path, agent, headers: { host } }, answer => {
@@ -16,12 +16,14 @@ export async function measure (socketPath: string, host: string, path: string): 
         if (answer.statusCode === 200) resolve(performance.now() - startedAt)
         else reject(new Error(`${path} was answered with ${answer.statusCode}`))
       })
-    }).on('error', reject).end()
+    })
+      .on('error', reject)
+      .end()
   })
 }
 
 /** Yields each arrival at its moment. */
-export async function* paced<Arrival extends { readonly atMs: number }> (
+export async function* paced<Arrival extends { readonly atMs: number }>(
   arrivals: readonly Arrival[]
 ): AsyncGenerator<Arrival> {
   let startedAt = performance.now()

@@ -9,7 +9,7 @@ import { type Cleanup, runSystem } from '../../../test/support/cleanup.ts'
 const MKFS = ['-q', '-O', 'has_journal', '-E', 'nodiscard,assume_storage_prezeroed=1']
 
 /** It has the default mount options, and direct I/O, so that nothing is cached twice. @returns its mount point */
-export async function mountJournalledExt4 (cleanup: Cleanup, sizeGiB: number): Promise<string> {
+export async function mountJournalledExt4(cleanup: Cleanup, sizeGiB: number): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))
   const [file, point] = [join(directory, 'disk'), join(directory, 'ext4')]
   cleanup.add(() => {

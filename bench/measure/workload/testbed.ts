@@ -20,7 +20,7 @@ export const [NODE, SECOND_NODE, DOCKER_HOST] = ['a', 'b', 'c'] as const
 export const IDLE = { command: ['sleep', '1d'], stop_signal: 'SIGKILL' }
 
 const SIDES = ['baseline', 'hivemind'] as const
-export type Side = typeof SIDES[number]
+export type Side = (typeof SIDES)[number]
 type Figures = Readonly<Record<Side | 'ratio', number>>
 
 export interface Row extends Readonly<Record<Side, number>> {
@@ -34,10 +34,14 @@ export interface Row extends Readonly<Record<Side, number>> {
   readonly max?: number
 }
 
-interface Options { readonly rounds: number, readonly seconds: number, readonly replicas: number }
+interface Options {
+  readonly rounds: number
+  readonly seconds: number
+  readonly replicas: number
+}
 
 interface ComposeFile {
-  readonly services: Readonly<Record<string, { readonly image: ImageName, readonly [key: string]: unknown }>>
+  readonly services: Readonly<Record<string, { readonly image: ImageName; readonly [key: string]: unknown }>>
   readonly volumes?: object
 }
 
@@ -47,19 +51,20 @@ export interface Application extends AsyncDisposable {
 }
 
 /** @throws when the output of a program lacks the figure */
-export function figureIn (output: string, pattern: RegExp): number {
+export function figureIn(output: string, pattern: RegExp): number {
   const figure = Number(pattern.exec(output)?.[1])
   if (!(figure > 0)) throw new Error(`expected a positive number at ${pattern}, in:\n${output}`)
   return figure
 }
 
-export async function onBothSides (work: (side: Side) => Promise<unknown>): Promise<void> {
+export async function onBothSides(work: (side: Side) => Promise<unknown>): Promise<void> {
   await Promise.all(SIDES.map(work))
 }
 
 /** Measure each side once, one after the other. */
-export async function compareOnce (
-  measure: (side: Side) => number | Promise<number>, order: readonly Side[] = SIDES
+export async function compareOnce(
+  measure: (side: Side) => number | Promise<number>,
+  order: readonly Side[] = SIDES
 ): Promise<Figures> {
   const figures = { baseline: NaN, hivemind: NaN }
   for (const side of order) figures[side] = await measure(side)
@@ -72,14 +77,14 @@ export class Testbed {
   readonly options: Options
   readonly #engines: Readonly<Record<Side, Engine>>
 
-  private constructor (cluster: AppHosts, docker: Docker, options: Options) {
+  private constructor(cluster: AppHosts, docker: Docker, options: Options) {
     this.cluster = cluster
     this.docker = docker
     this.options = options
     this.#engines = { baseline: docker, hivemind: new Hivemind(cluster) }
   }
 
-  static async start (cleanup: Cleanup, options: Options): Promise<Testbed> {
+  static async start(cleanup: Cleanup, options: Options): Promise<Testbed> {
     if (runSystem('stat', '--file-system', '--format=%T', tmpdir()) === 'tmpfs\n')
       throw new Error(`${tmpdir()} is in memory: set TMPDIR to a folder on a disk`)
     const cluster = new AppHosts(cleanup)
@@ -92,31 +97,31 @@ export class Testbed {
   }
 
   /** Where a side keeps its images, containers and volumes. */
-  directoryOf (side: Side): string {
+  directoryOf(side: Side): string {
     return side === 'baseline' ? this.docker.directory : this.cluster.fleet.agent(NODE).dataDir
   }
 
   /** A folder for files of the bench itself. */
-  folder (name: string): string {
+  folder(name: string): string {
     const path = join(this.cluster.fleet.directory, 'bench', name)
     mkdirSync(path, { recursive: true })
     return path
   }
 
   /** Start a server outside of containers. It ends with the testbed. */
-  startServer (host: string, ...command: readonly string[]): void {
+  startServer(host: string, ...command: readonly string[]): void {
     const [program = '', ...words] = [...this.cluster.network.prefix(host), ...command]
     spawn(program, words, { stdio: ['ignore', 'ignore', 'inherit'] }).unref()
   }
 
-  async importImage (name: ImageName): Promise<void> {
+  async importImage(name: ImageName): Promise<void> {
     const archive = join(this.folder('images'), `${name}.tar`)
     if (existsSync(archive)) return
     buildImage(name, archive)
     await onBothSides(async side => await this.#engines[side].importImage(name, archive))
   }
 
-  async deploy (name: string, content: ComposeFile, sides: readonly Side[] = SIDES): Promise<Application> {
+  async deploy(name: string, content: ComposeFile, sides: readonly Side[] = SIDES): Promise<Application> {
     for (const { image } of Object.values(content.services)) await this.importImage(image)
     const project: Project = { name, file: join(this.folder(name), 'compose.yaml') }
     writeFileSync(project.file, JSON.stringify(content))
@@ -131,7 +136,7 @@ export class Testbed {
   }
 
   /** Measure in rounds, after one that warms up. The ratio is the median of those of the rounds. */
-  async compare (measure: (side: Side, seconds: number) => Promise<number>): Promise<Figures> {
+  async compare(measure: (side: Side, seconds: number) => Promise<number>): Promise<Figures> {
     await compareOnce(async side => await measure(side, 1))
     const rounds: Figures[] = []
     for (let round = 0; round < this.options.rounds; round++) {

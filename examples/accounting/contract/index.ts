@@ -2,14 +2,22 @@
 import { defineEvent } from '@hivemind/role'
 import { z } from 'zod'
 
-export const USAGE = defineEvent('usage.recorded', {
-  node: z.string(),
-  connections: z.int().min(1).describe('Accepted since the previous report of this node.'),
-  total: z.int().describe('The reading of the counter, for audits.')
-}, { needs: 'role' })
+export const USAGE = defineEvent(
+  'usage.recorded',
+  {
+    node: z.string(),
+    connections: z.int().min(1).describe('Accepted since the previous report of this node.'),
+    total: z.int().describe('The reading of the counter, for audits.')
+  },
+  { needs: 'role' }
+)
 
-export const INVOICED = defineEvent('invoice.created', {
-  usage: z.int().describe('The log index of the usage event.'),
-  node: z.string(),
-  cents: z.int()
-}, { needs: 'role' })
+export const INVOICED = defineEvent(
+  'invoice.created',
+  {
+    usage: z.int().describe('The log index of the usage event.'),
+    node: z.string(),
+    cents: z.int()
+  },
+  { needs: 'role' }
+)

@@ -2,9 +2,12 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-export interface Reading { readonly boot: string, readonly total: number }
+export interface Reading {
+  readonly boot: string
+  readonly total: number
+}
 
-export async function readCounter (procfs: string): Promise<Reading> {
+export async function readCounter(procfs: string): Promise<Reading> {
   const boot = await readFile(join(procfs, 'sys/kernel/random/boot_id'), 'utf8')
   const lines = (await readFile(join(procfs, 'net/snmp'), 'utf8')).split('\n')
   const [names = [], values = []] = lines.filter(line => line.startsWith('Tcp:')).map(line => line.split(' '))

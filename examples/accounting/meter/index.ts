@@ -18,7 +18,7 @@ export const role = defineRole({
 })
 
 /** After an error, the next run continues from the file. The kernel goes on counting meanwhile. */
-async function measure (context: MeterContext): Promise<void> {
+async function measure(context: MeterContext): Promise<void> {
   const { file, procfs } = context.config
   const saved = await load(file)
   const reading = await readCounter(procfs)
@@ -30,13 +30,13 @@ async function measure (context: MeterContext): Promise<void> {
 }
 
 /** Save the report with its number first, so that every retry sends the same report under the same number. */
-async function submit (reading: Reading, report: PayloadOf<typeof USAGE>, context: MeterContext): Promise<void> {
-  const state = { reading, pending: { sequence: await context.lastSequence(USAGE) + 1, report } }
+async function submit(reading: Reading, report: PayloadOf<typeof USAGE>, context: MeterContext): Promise<void> {
+  const state = { reading, pending: { sequence: (await context.lastSequence(USAGE)) + 1, report } }
   await save(context.config.file, state)
   await sendPending(state, context)
 }
 
-async function sendPending ({ reading, pending }: State, context: MeterContext): Promise<void> {
+async function sendPending({ reading, pending }: State, context: MeterContext): Promise<void> {
   if (pending === undefined) return
   try {
     await context.append(USAGE, pending.report, { sequence: pending.sequence })

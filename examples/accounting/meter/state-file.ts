@@ -17,7 +17,7 @@ export const load = async (file: string): Promise<State | null> =>
   existsSync(file) ? schema.parse(JSON.parse(await readFile(file, 'utf8'))) : null
 
 /** Replace the file atomically. The rename is durable only once the directory is synced. */
-export async function save (file: string, state: State): Promise<void> {
+export async function save(file: string, state: State): Promise<void> {
   await writeFile(`${file}.new`, JSON.stringify(state), { flush: true })
   await rename(`${file}.new`, file)
   await using directory = await open(dirname(file))

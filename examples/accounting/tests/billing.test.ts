@@ -11,7 +11,10 @@ test('each report has one charge and one invoice, after a lost answer and after 
   const cluster = harness(role, { config, secrets: { 'billing-password': password } }).grant()
   const first = cluster.append(USAGE, { node: 'a', connections: 3, total: 3 })
   const second = cluster.append(USAGE, { node: 'b', connections: 5, total: 5 })
-  const expected = [{ usage: first.index, node: 'a', cents: 6 }, { usage: second.index, node: 'b', cents: 10 }]
+  const expected = [
+    { usage: first.index, node: 'a', cents: 6 },
+    { usage: second.index, node: 'b', cents: 10 }
+  ]
   const charges = async () => (await sql.query('SELECT usage::int, node, cents::int FROM charges ORDER BY id')).rows
 
   await assert.rejects(cluster.refuseWith({ code: 'HIVE_TIMEOUT', message: 'no answer' }, true).deliver(), /no answer/)

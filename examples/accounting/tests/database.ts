@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import type { TestContext } from 'node:test'
 import pg from 'pg'
 
-export async function createDatabase (t: TestContext) {
+export async function createDatabase(t: TestContext) {
   const database = `test_${randomBytes(8).toString('hex')}`
   const server = new pg.Client({ database: 'postgres' })
   const sql = new pg.Client({ database })

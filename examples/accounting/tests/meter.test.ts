@@ -13,7 +13,7 @@ const TIMEOUT = { code: 'HIVE_TIMEOUT', message: 'no answer' }
 const reported = (cluster: Harness): number[] => cluster.appended(USAGE).map(({ connections }) => connections)
 
 /** Run the meter while the kernel's counter has this value. */
-async function measure (cluster: Harness, total: number, boot = 'first'): Promise<void> {
+async function measure(cluster: Harness, total: number, boot = 'first'): Promise<void> {
   const procfs = String(cluster.config['procfs'])
   await writeFile(join(procfs, 'sys/kernel/random/boot_id'), boot)
   await writeFile(join(procfs, 'net/snmp'), `Tcp: ActiveOpens PassiveOpens\nTcp: 7 ${total}\n`)
@@ -22,7 +22,7 @@ async function measure (cluster: Harness, total: number, boot = 'first'): Promis
 }
 
 /** A meter that started at 100, and has reported one connection. */
-async function start (t: TestContext): Promise<Harness> {
+async function start(t: TestContext): Promise<Harness> {
   const procfs = await mkdtemp(join(tmpdir(), 'meter-'))
   t.after(() => rm(procfs, { recursive: true }))
   for (const folder of ['net', 'sys/kernel/random']) await mkdir(join(procfs, folder), { recursive: true })

@@ -14,14 +14,14 @@ export const role = defineRole({
 
   select: ({ resources, self }) => resources.find(({ name }) => name === self.id)?.definition ?? null,
 
-  async reconcile (host, { config: { file }, report }) {
+  async reconcile(host, { config: { file }, report }) {
     if (host === null) return report('waiting for the inventory')
     await writeFile(`${file}.new`, `SERVER_ID=${host.serverId}\n`, { flush: true })
     await rename(`${file}.new`, file)
     report(`server ${host.serverId}`)
   },
 
-  async release (_reason, { config }, { isNodeRemoved }) {
+  async release(_reason, { config }, { isNodeRemoved }) {
     if (isNodeRemoved) await rm(config.file, { force: true }) // Another node may get the number.
   }
 })

@@ -12,9 +12,15 @@ import { z } from 'zod'
 import { ADD_HISTORY, ADD_IF_UNKNOWN, CREATE_TABLES, SET_STATE } from './tables.ts'
 
 /** Registers nodes that joined before this role was enabled. For a known node it changes nothing, so it may repeat. */
-const FOUND = defineEvent('inventory.found', {
-  id: z.string(), name: z.string(), state: z.enum(['up', 'down'])
-}, { needs: 'role' })
+const FOUND = defineEvent(
+  'inventory.found',
+  {
+    id: z.string(),
+    name: z.string(),
+    state: z.enum(['up', 'down'])
+  },
+  { needs: 'role' }
+)
 
 const STATE_AFTER = { 'node:joined': 'up', 'node:failed': 'down', 'node:returned': 'up', 'node:left': 'left' }
 
@@ -41,7 +47,7 @@ export const role = defineRole({
     serverIds: resources.map(host => host.definition.serverId).sort()
   }),
 
-  async reconcile ({ newcomers, orphans }, context) {
+  async reconcile({ newcomers, orphans }, context) {
     const hosts = context.resources.of(HOST)
     for (const host of orphans) await hosts.remove(host)
     for (const { id, name, reachable } of newcomers) {
@@ -71,7 +77,7 @@ export const role = defineRole({
 
 const byId = (one: { id: string }, other: { id: string }): number => one.id.localeCompare(other.id)
 
-function firstUnused (used: readonly number[]): number {
+function firstUnused(used: readonly number[]): number {
   let number = 1
   while (used.includes(number)) number++
   return number

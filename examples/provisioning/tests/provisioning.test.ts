@@ -14,17 +14,22 @@ const a = { id: 'id-a', name: 'a', addresses: [], reachable: true }
 const b = { ...a, id: 'id-b', name: 'b' }
 
 /** Node a is older than the role, and node b joins later. */
-async function start (t: TestContext) {
+async function start(t: TestContext) {
   const { sql, config, password } = await createDatabase(t)
   const cluster = harness(inventory, { config, secrets: { 'inventory-password': password } })
-  await cluster.apply({ members: [a] }).grant().deliver()
+  await cluster
+    .apply({ members: [a] })
+    .grant()
+    .deliver()
   cluster.append(NODE_JOINED, b)
   await cluster.apply({ members: [a, b] }).deliver()
   return { cluster, sql }
 }
 
 test('a node that joins is set up with its own number', async t => {
-  const { cluster: { resources } } = await start(t)
+  const {
+    cluster: { resources }
+  } = await start(t)
   const folder = await mkdtemp(join(tmpdir(), 'host-setup-'))
   t.after(() => rm(folder, { recursive: true }))
   const file = join(folder, 'host.env')
@@ -41,7 +46,16 @@ test('a replay rebuilds the inventory, and does not bring back a node that has l
 
   const { rows: nodes } = await sql.query('SELECT name, state FROM nodes ORDER BY name')
   const { rows: history } = await sql.query('SELECT event FROM node_history ORDER BY id')
-  assert.deepEqual(nodes, [{ name: 'a', state: 'up' }, { name: 'b', state: 'left' }])
-  assert.deepEqual(history.map(({ event }) => event), ['node:joined', 'node:failed', 'node:returned', 'node:left'])
-  assert.deepEqual(cluster.resources.map(({ name }) => name), [a.id])
+  assert.deepEqual(nodes, [
+    { name: 'a', state: 'up' },
+    { name: 'b', state: 'left' }
+  ])
+  assert.deepEqual(
+    history.map(({ event }) => event),
+    ['node:joined', 'node:failed', 'node:returned', 'node:left']
+  )
+  assert.deepEqual(
+    cluster.resources.map(({ name }) => name),
+    [a.id]
+  )
 })

@@ -9,7 +9,7 @@ import { type Harness, harness } from '@hivemind/role/harness'
 import { role as userDirectory } from '../user-directory/index.ts'
 import { role as usersFile } from '../users-file/index.ts'
 
-async function changeUsers (): Promise<Harness> {
+async function changeUsers(): Promise<Harness> {
   const cluster = harness(userDirectory).grant()
   cluster.append(ACCOUNT_SET, { name: 'ops@example.com', publicKey: 'old' })
   cluster.append(ACCOUNT_SET, { name: 'guest', publicKey: 'temporary' })

@@ -21,7 +21,7 @@ export const role = defineRole({
   consumes: {
     changes: {
       events: [ACCOUNT_SET, ACCOUNT_REMOVED],
-      async apply (events, { resources, progress }) {
+      async apply(events, { resources, progress }) {
         for (const { payload, index } of events) {
           await writeIfNewer(resources.of(ACCOUNT), { ...payload, eventIndex: index })
           progress()
@@ -31,13 +31,15 @@ export const role = defineRole({
   }
 })
 
-async function writeIfNewer (
-  accounts: ResourcesOf<typeof ACCOUNT>, definition: DefinitionOf<typeof ACCOUNT>
+async function writeIfNewer(
+  accounts: ResourcesOf<typeof ACCOUNT>,
+  definition: DefinitionOf<typeof ACCOUNT>
 ): Promise<void> {
   // Resource names allow few characters, and a refused write would hold up all later events.
   const name = hash('sha256', definition.name)
   const cause = definition.eventIndex
   const found = await accounts.find(name)
   if (found === null) await accounts.create(name, { definition }, { cause })
-  else await accounts.change(found, present => present.definition.eventIndex < cause ? { definition } : null, { cause })
+  else
+    await accounts.change(found, present => (present.definition.eventIndex < cause ? { definition } : null), { cause })
 }

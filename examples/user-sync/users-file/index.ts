@@ -13,17 +13,18 @@ export const role = defineRole({
   watches: { resources: [ACCOUNT] },
   protects: { admin: [ACCOUNT.name] }, // The protection must also hold while the user-directory role is disabled.
 
-  select: ({ resources }) => resources
-    .flatMap(({ definition: { name, publicKey } }) => publicKey === undefined ? [] : [{ name, publicKey }])
-    .sort((one, other) => one.name < other.name ? -1 : 1),
+  select: ({ resources }) =>
+    resources
+      .flatMap(({ definition: { name, publicKey } }) => (publicKey === undefined ? [] : [{ name, publicKey }]))
+      .sort((one, other) => (one.name < other.name ? -1 : 1)),
 
-  async reconcile (users, { config: { file }, report }) {
+  async reconcile(users, { config: { file }, report }) {
     await writeFile(`${file}.new`, `${JSON.stringify(users, null, 2)}\n`, { flush: true })
     await rename(`${file}.new`, file) // Readers never see half a file.
     report(`users: ${users.length}`)
   },
 
-  async release (reason, { config }) {
+  async release(reason, { config }) {
     if (reason === 'removed') await rm(config.file, { force: true }) // A stale file would still admit removed users.
   }
 })

@@ -19,10 +19,10 @@ const HEADER = `${MADE_BY}import type { ShippedRole } from '../shipped-role.ts'\
 
 const camelCase = (name: string): string => name.replace(/-(.)/g, (_, first: string) => first.toUpperCase())
 
-const readManifest = (folder: string): { readonly name: string, readonly exports: object } =>
+const readManifest = (folder: string): { readonly name: string; readonly exports: object } =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
-export async function readShippedRoles (root: string): Promise<readonly ShippedRole[]> {
+export async function readShippedRoles(root: string): Promise<readonly ShippedRole[]> {
   const folders = readdirSync(join(root, 'packages/roles')).sort()
   return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages/roles', folder))))).flat()
 }
@@ -32,16 +32,23 @@ interface RoleModule extends Pick<ShippedRole, 'monitoring' | 'compat'> {
   readonly kinds?: readonly object[]
 }
 
-async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
+async function rolesOf(folder: string): Promise<readonly ShippedRole[]> {
   const { name, exports } = readManifest(folder)
-  const modules = Object.keys(exports).filter(path => !/^\.\/lab-|client$/.test(path)).map(path => name + path.slice(1))
-  const loaded = await Promise.all(modules.map(async module => ({ module, ...await import(module) as RoleModule })))
-  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring, compat }) => role === undefined
-    ? []
-    : [{
-      ...entryOf(module, role, [...Object.values(contracts), ...kinds]),
-      ...monitoring && { monitoring }, ...compat && { compat }
-    }])
+  const modules = Object.keys(exports)
+    .filter(path => !/^\.\/lab-|client$/.test(path))
+    .map(path => name + path.slice(1))
+  const loaded = await Promise.all(modules.map(async module => ({ module, ...((await import(module)) as RoleModule) })))
+  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring, compat }) =>
+    role === undefined
+      ? []
+      : [
+          {
+            ...entryOf(module, role, [...Object.values(contracts), ...kinds]),
+            ...(monitoring && { monitoring }),
+            ...(compat && { compat })
+          }
+        ]
+  )
   if (main === undefined) throw new Error(`${name} exports no "role"`)
   return companion === undefined ? [main] : [{ ...main, companion: companion.name }, companion]
 }
@@ -52,7 +59,7 @@ const jsonSchemaOf = (schema: Role['configSchema']): object | undefined =>
 /**
  * The schemas in the log have no descriptions. These come from the contracts, or from the `kinds` that a role exports.
  */
-function describedSchema (kind: string, declared: readonly unknown[]): object | undefined {
+function describedSchema(kind: string, declared: readonly unknown[]): object | undefined {
   const found = declared.find(
     (one): one is contracts.Kind =>
       (one as contracts.Kind).name === kind &&
@@ -63,38 +70,57 @@ function describedSchema (kind: string, declared: readonly unknown[]): object | 
 }
 
 /** The values that the log accepts, with the descriptions of the contract. */
-function fieldsOf (kind: string, schema: object, declared: readonly unknown[]): ReturnType<typeof propertiesOf> {
+function fieldsOf(kind: string, schema: object, declared: readonly unknown[]): ReturnType<typeof propertiesOf> {
   const described = propertiesOf(describedSchema(kind, declared) ?? {})
-  return propertiesOf(schema).map(field =>
-    ({ ...field, about: described.find(({ name }) => name === field.name)?.about ?? field.about }))
+  return propertiesOf(schema).map(field => ({
+    ...field,
+    about: described.find(({ name }) => name === field.name)?.about ?? field.about
+  }))
 }
 
-function entryOf (
-  module: string, { manifest, asks, commands = [], systemPackages = {}, configSchema }: Role,
+function entryOf(
+  module: string,
+  { manifest, asks, commands = [], systemPackages = {}, configSchema }: Role,
   declared: readonly unknown[]
 ): ShippedRole {
   const { name, about, holders, publishes: topics, secrets, kinds } = manifest
   return {
-    name, about, module, holders, systemPackages: Object.keys(systemPackages), topics, secrets,
+    name,
+    about,
+    module,
+    holders,
+    systemPackages: Object.keys(systemPackages),
+    topics,
+    secrets,
     settings: propertiesOf(jsonSchemaOf(configSchema) ?? {}),
     kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: fieldsOf(kind, schema, declared) })),
     protects: manifest.protects ?? { reserved: [], privileged: [], admin: [] },
     // A name with a dot is that of a received broadcast, which no caller can send.
-    asks: Object.entries(asks).filter(([name]) => !name.startsWith('.')).map(([name, ask]) =>
-      ({ name, reads: ask.reads, ...ask.fromLog && { fromLog: true }, permission: permissionOf(ask) })),
+    asks: Object.entries(asks)
+      .filter(([name]) => !name.startsWith('.'))
+      .map(([name, ask]) => ({
+        name,
+        reads: ask.reads,
+        ...(ask.fromLog && { fromLog: true }),
+        permission: permissionOf(ask)
+      })),
     actions: manifest.actions.map(({ name, needs }) => ({ name, needs })),
     commands: commands as ShippedRole['commands']
   }
 }
 
 /** The text of each file by its path. Each command and setting has a line, so that a change is easy to see. */
-export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, string> {
+export function catalogueFiles(roles: readonly ShippedRole[]): Map<string, string> {
   const variable = ({ name }: ShippedRole): string => camelCase(name)
-  const json = (value: unknown): string => Array.isArray(value) && typeof value[0] === 'object'
-    ? `[\n${value.map(item => `    ${JSON.stringify(item)}`).join(',\n')}\n  ]`
-    : JSON.stringify(value)
-  const fileOf = (role: ShippedRole): string => `${HEADER}\nexport const ${variable(role)}: ShippedRole = {\n` +
-    `${Object.entries(role).map(([name, value]) => `  ${name}: ${json(value)}`).join(',\n')}\n}\n`
+  const json = (value: unknown): string =>
+    Array.isArray(value) && typeof value[0] === 'object'
+      ? `[\n${value.map(item => `    ${JSON.stringify(item)}`).join(',\n')}\n  ]`
+      : JSON.stringify(value)
+  const fileOf = (role: ShippedRole): string =>
+    `${HEADER}\nexport const ${variable(role)}: ShippedRole = {\n` +
+    `${Object.entries(role)
+      .map(([name, value]) => `  ${name}: ${json(value)}`)
+      .join(',\n')}\n}\n`
   const imports = roles.map(role => `import { ${variable(role)} } from './${role.name}.ts'\n`).join('')
   const list = `export const SHIPPED_ROLES: readonly ShippedRole[] = [${roles.map(variable).join(', ')}]\n`
   return new Map([
@@ -105,7 +131,7 @@ export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, stri
 }
 
 /** The lists through which `hivemind` and `hivemind-lite` find the clients of roles. No client is loaded for this. */
-export function clientFiles (root: string): Map<string, string> {
+export function clientFiles(root: string): Map<string, string> {
   const clients = clientsAt(root, 'client')
   const queries = clientsAt(root, 'lite-client')
   return new Map([
@@ -123,8 +149,9 @@ export function clientFiles (root: string): Map<string, string> {
 }
 
 /** The code that imports `client` from each package of roles that has this entry point, and the imported names. */
-function clientsAt (root: string, entry: string): { readonly imports: string, readonly names: string } {
-  const folders = readdirSync(join(root, 'packages/roles')).sort()
+function clientsAt(root: string, entry: string): { readonly imports: string; readonly names: string } {
+  const folders = readdirSync(join(root, 'packages/roles'))
+    .sort()
     .filter(folder => `./${entry}` in readManifest(join(root, 'packages/roles', folder)).exports)
   const importOf = (folder: string): string =>
     `import { client as ${camelCase(folder)} } from '@hivemind/role-${folder}/${entry}'\n`
@@ -135,11 +162,14 @@ function clientsAt (root: string, entry: string): { readonly imports: string, re
  * The protected kinds of all roles, and the names by which a source can refer to their code. `secrets` is left out,
  * because it holds only for the role that declares it.
  */
-function protectionsFile (roles: readonly ShippedRole[]): string {
-  const lines = (['reserved', 'privileged', 'admin', 'data', 'managed'] as const).map(level =>
-    `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`)
+function protectionsFile(roles: readonly ShippedRole[]): string {
+  const lines = (['reserved', 'privileged', 'admin', 'data', 'managed'] as const).map(
+    level => `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`
+  )
   const packages = roles.flatMap(({ name, module }) => [name, module])
-  return `${MADE_BY}import type { Protections } from '../entries/protections.ts'\n\n` +
+  return (
+    `${MADE_BY}import type { Protections } from '../entries/protections.ts'\n\n` +
     `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n\n` +
     `export const SHIPPED_PACKAGES: readonly string[] = ${JSON.stringify(packages)}\n`
+  )
 }

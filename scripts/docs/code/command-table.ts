@@ -12,9 +12,10 @@ const LAB = 'packages/tools/lab/src/commands.ts'
 const DEFINITION = /^export const (\w+) = defineCommand\(\{\s+name: '([^']+)'/gm
 
 /** @returns the path of the table, and its text */
-export function commandTable (root: string): [path: string, text: string] {
+export function commandTable(root: string): [path: string, text: string] {
   const rows = [
-    ...globSync('*/**/*.ts', { cwd: join(root, COMMANDS) }).sort()
+    ...globSync('*/**/*.ts', { cwd: join(root, COMMANDS) })
+      .sort()
       .flatMap(file => rowsOf(join(root, COMMANDS, file), `./${file}`)),
     ...rowsOf(join(root, LAB), '@hivemind/lab')
   ]
@@ -26,10 +27,11 @@ import { type AnyCommand, anyCommand } from '@hivemind/command'
 export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
 ${rows.join(',\n')}
 }
-`]
+`
+  ]
 }
 
-function rowsOf (path: string, specifier: string): string[] {
+function rowsOf(path: string, specifier: string): string[] {
   const text = readFileSync(path, 'utf8')
   const definitions = [...text.matchAll(DEFINITION)]
   if (definitions.length !== text.split('defineCommand(').length - 1)

@@ -26,7 +26,7 @@ interface Noun {
 }
 
 /** The text of each file by its path. */
-export async function routeTables (root: string): Promise<Map<string, string>> {
+export async function routeTables(root: string): Promise<Map<string, string>> {
   const textOf = (path: string): string => readFileSync(join(root, path), 'utf8')
   const nouns = await readNouns(join(root, API, 'routes'))
   const orderedNouns = inOrderOf(textOf(ROUTES_FILE), nouns, ({ variable }) => `...${variable},`)
@@ -41,18 +41,22 @@ export async function routeTables (root: string): Promise<Map<string, string>> {
   ])
 }
 
-async function readNouns (folder: string): Promise<readonly Noun[]> {
-  return await Promise.all(globSync('*/*.ts', { cwd: folder }).sort().map(async file => {
-    const { routes } = await import(join(folder, file)) as { readonly routes?: Readonly<Record<string, Route>> }
-    if (routes === undefined) throw new Error(`${join(folder, file)} must export its definitions as "routes"`)
-    const variable = basename(file, '.ts').replace(/-(.)/g, (_, first: string) => first.toUpperCase())
-    return { file, variable, routes: Object.entries(routes).map(([name, route]) => ({ ...route, name })) }
-  }))
+async function readNouns(folder: string): Promise<readonly Noun[]> {
+  return await Promise.all(
+    globSync('*/*.ts', { cwd: folder })
+      .sort()
+      .map(async file => {
+        const { routes } = (await import(join(folder, file))) as { readonly routes?: Readonly<Record<string, Route>> }
+        if (routes === undefined) throw new Error(`${join(folder, file)} must export its definitions as "routes"`)
+        const variable = basename(file, '.ts').replace(/-(.)/g, (_, first: string) => first.toUpperCase())
+        return { file, variable, routes: Object.entries(routes).map(([name, route]) => ({ ...route, name })) }
+      })
+  )
 }
 
 /** Sort items by the place at which a text mentions them. Those that it does not mention come last. */
-function inOrderOf<Item> (text: string, items: readonly Item[], mentionOf: (item: Item) => string): readonly Item[] {
-  const placeOf = (item: Item): number => text.includes(mentionOf(item)) ? text.indexOf(mentionOf(item)) : text.length
+function inOrderOf<Item>(text: string, items: readonly Item[], mentionOf: (item: Item) => string): readonly Item[] {
+  const placeOf = (item: Item): number => (text.includes(mentionOf(item)) ? text.indexOf(mentionOf(item)) : text.length)
   return items.toSorted((one, other) => placeOf(one) - placeOf(other))
 }
 
@@ -74,7 +78,7 @@ ${lines(ordered, ({ variable }) => `  ...${variable},`)}
 `
 
 /** A GET that viewers may not call counts as a write, so the agent logs it and the client never repeats it. */
-function pathOf ({ method, path, permission }: Route): string {
+function pathOf({ method, path, permission }: Route): string {
   if (method !== 'GET') return `${method === 'POST' ? 'post' : 'remove'}('${path}')`
   return permission === 'viewer' ? `get('${path}')` : `get('${path}', '${permission === 'none' ? 'probe' : 'write'}')`
 }
@@ -94,7 +98,10 @@ export type RouteName = keyof typeof PATHS
 
 /** Media types of routes with a text response, which is only available by HTTP. */
 export const TEXT_ROUTES: ReadonlyMap<RouteName, string> = new Map([
-${lines(routes.filter(({ media }) => media !== undefined), ({ name, media }) => `  ['${name}', '${media}'],`)}
+${lines(
+  routes.filter(({ media }) => media !== undefined),
+  ({ name, media }) => `  ['${name}', '${media}'],`
+)}
 ])
 
 /** Routes that always respond with a stream. */

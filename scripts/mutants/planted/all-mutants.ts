@@ -21,6 +21,18 @@ import { TRUST } from './trust.ts'
 import { WAL } from './wal.ts'
 
 export const MUTANTS: readonly Mutant[] = [
-  ...RAFT_LOGS, ...RAFT_LEADING, ...KERNEL, ...TRUST, ...CONTROL, ...TASKS, ...WAL, ...AGENT, ...API, ...SWIM, ...FEED,
-  ...ROLES, ...ROLE_IO, ...FAILURE_PATHS
+  ...RAFT_LOGS,
+  ...RAFT_LEADING,
+  ...KERNEL,
+  ...TRUST,
+  ...CONTROL,
+  ...TASKS,
+  ...WAL,
+  ...AGENT,
+  ...API,
+  ...SWIM,
+  ...FEED,
+  ...ROLES,
+  ...ROLE_IO,
+  ...FAILURE_PATHS
 ]

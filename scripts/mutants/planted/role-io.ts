@@ -7,39 +7,62 @@ import type { Mutant } from '../mutant.ts'
 
 export const ROLE_IO: readonly Mutant[] = [
   {
-    id: 'agent-delivers-repeated-entries', rows: ['C2', 'RF25'], file: 'events/local-events.ts',
+    id: 'agent-delivers-repeated-entries',
+    rows: ['C2', 'RF25'],
+    file: 'events/local-events.ts',
     bug: 'an event that a client has sent twice is delivered twice',
-    text: "mark === 'refused' || mark === 'repeated' ? []", becomes: "mark === 'refused' ? []"
+    text: "mark === 'refused' || mark === 'repeated' ? []",
+    becomes: "mark === 'refused' ? []"
   },
   {
-    id: 'agent-delivers-across-a-seek', rows: ['C2'], file: 'roles/consumers/delivery.ts', test: 'role-consumers',
+    id: 'agent-delivers-across-a-seek',
+    rows: ['C2'],
+    file: 'roles/consumers/delivery.ts',
+    test: 'role-consumers',
     bug: 'a batch that was read before a seek is delivered',
-    text: ' || this.#isOutdated(record)) return\n', becomes: ') return\n'
+    text: ' || this.#isOutdated(record)) return\n',
+    becomes: ') return\n'
   },
   {
-    id: 'agent-consumes-across-grants', rows: ['C2', 'T3'], file: 'roles/consumers/role-consumers.ts',
+    id: 'agent-consumes-across-grants',
+    rows: ['C2', 'T3'],
+    file: 'roles/consumers/role-consumers.ts',
     bug: 'a consumer keeps its position and its fence under a new grant',
-    text: ' && (holders === 0 || fence === this.#terms.fence)', becomes: ' && fence >= 0'
+    text: ' && (holders === 0 || fence === this.#terms.fence)',
+    becomes: ' && fence >= 0'
   },
   {
-    id: 'agent-never-begins-once', rows: ['T1'], file: 'roles/task-runner.ts', test: 'task-guards',
+    id: 'agent-never-begins-once',
+    rows: ['T1'],
+    file: 'roles/task-runner.ts',
+    test: 'task-guards',
     bug: 'the start of an action that must not be repeated is not marked',
-    text: 'beginsOnce(control, task) && { once: true }', becomes: 'beginsOnce(control, task) && {}'
+    text: 'beginsOnce(control, task) && { once: true }',
+    becomes: 'beginsOnce(control, task) && {}'
   },
   {
-    id: 'role-applies-without-a-lease', rows: ['C1'], file: 'runner/consumers.ts', test: 'consumer-guards',
+    id: 'role-applies-without-a-lease',
+    rows: ['C1'],
+    file: 'runner/consumers.ts',
+    test: 'consumer-guards',
     bug: 'a consumer applies events without confirming its lease',
-    text: 'await context.confirm()', becomes: ''
+    text: 'await context.confirm()',
+    becomes: ''
   },
   {
-    id: 'system-deletes-on-other-file-systems', rows: ['R2'], file: 'copy/leftovers.ts',
+    id: 'system-deletes-on-other-file-systems',
+    rows: ['R2'],
+    file: 'copy/leftovers.ts',
     bug: 'a copy with `--delete` enters another file system',
-    text: 'if (found.dev !== device) throw', becomes: 'if (device === undefined) throw'
+    text: 'if (found.dev !== device) throw',
+    becomes: 'if (device === undefined) throw'
   },
   {
-    id: 'role-hypervisor-deletes-in-inner-mounts', rows: ['R2'],
+    id: 'role-hypervisor-deletes-in-inner-mounts',
+    rows: ['R2'],
     file: 'hypervisor/drivers/container/copy/deletion-bounds.ts',
     bug: 'a copy with `--delete` is allowed in a folder that contains another mount',
-    text: 'point !== top && isAtOrBelow(point, target)', becomes: 'point !== top && point === target'
+    text: 'point !== top && isAtOrBelow(point, target)',
+    becomes: 'point !== top && point === target'
   }
 ]

@@ -8,8 +8,14 @@ import { isPlaceholder, refusalOf } from './parser.ts'
 const ROLE_COMMANDS = ['till total', 'poll results']
 
 t.test('wrong command lines are refused', async t => {
-  const wrong =
-    ['nod list', 'node lst', 'node list --nope', 'node list a', 'route list -o xml', 'status --timeout soon']
+  const wrong = [
+    'nod list',
+    'node lst',
+    'node list --nope',
+    'node list a',
+    'route list -o xml',
+    'status --timeout soon'
+  ]
   for (const line of wrong) t.type(await refusalOf(line.split(' '), false), 'string', line)
   t.match(await refusalOf(['node', 'show'], true), 'is missing')
 })
@@ -22,7 +28,10 @@ t.test('the program accepts every command line of the manual', async t => {
     .filter(({ argv }) => !ROLE_COMMANDS.includes(argv.join(' ')))
   const refused: string[] = []
   for (const { page, argv, isWhole } of calls) {
-    const refusal = await refusalOf(argv.filter(word => word !== '$@'), isWhole)
+    const refusal = await refusalOf(
+      argv.filter(word => word !== '$@'),
+      isWhole
+    )
     if (refusal !== null) refused.push(`${page}: hivemind ${argv.join(' ')}: ${refusal}`)
   }
   t.ok(calls.length > 500, 'the lines are found')

@@ -21,12 +21,17 @@ for (const path of globSync('packages/*/*/src/**/*.ts', { cwd: root })) {
 
 const placeOf = (node: ts.Node): string => `${node.getSourceFile().fileName}:${lineOf(node.getSourceFile(), node)}`
 
-const commands = nodes.filter(ts.isTaggedTemplateExpression).filter(({ tag }) => tag.getText() === 'hivemind')
+const commands = nodes
+  .filter(ts.isTaggedTemplateExpression)
+  .filter(({ tag }) => tag.getText() === 'hivemind')
   .map(({ template }) => {
     const parts = ts.isTemplateExpression(template)
       ? [template.head, ...template.templateSpans.map(({ literal }) => literal)]
       : [template]
-    const words = hivemind(parts.map(({ text }) => text), ...parts.slice(1).map(() => 'VALUE'))
+    const words = hivemind(
+      parts.map(({ text }) => text),
+      ...parts.slice(1).map(() => 'VALUE')
+    )
     return { words, label: `${placeOf(template)}: ${words.join(' ')}` }
   })
 
@@ -34,7 +39,10 @@ t.test('the program accepts every declared command', async t => {
   const refused: string[] = []
   for (const { words, label } of commands) {
     // This placeholder stands for options that the user chooses, and is no operand.
-    const refusal = await refusalOf(words.slice(1).filter(word => word !== 'OPTIONS'), true)
+    const refusal = await refusalOf(
+      words.slice(1).filter(word => word !== 'OPTIONS'),
+      true
+    )
     if (refusal !== null) refused.push(`${label}: ${refusal}`)
   }
   t.ok(commands.length > 100, 'the commands are found')
@@ -42,7 +50,10 @@ t.test('the program accepts every declared command', async t => {
 })
 
 t.test('the table of scripts/docs/code/permission-table.ts says who may run each of them', async t => {
-  t.strictSame(commands.filter(({ words }) => permissionOfLine(words) === undefined).map(({ label }) => label), [])
+  t.strictSame(
+    commands.filter(({ words }) => permissionOfLine(words) === undefined).map(({ label }) => label),
+    []
+  )
 })
 
 t.test('no step has a command of ours as plain text', async t => {

@@ -15,6 +15,5 @@ t.test('copies of accounting and provisioning pass their tests', { skip }, async
   runSystem('ip', 'link', 'set', 'lo', 'up')
   await postgres.start([env.PGHOST])
   const folder = t.testdir()
-  for (const name of ['accounting', 'provisioning'] as const)
-    t.equal(unitTestFailure(name, folder, env), null, name)
+  for (const name of ['accounting', 'provisioning'] as const) t.equal(unitTestFailure(name, folder, env), null, name)
 })

@@ -10,7 +10,14 @@ import { CONSUMER_BUGS } from '../../torture/consumers/planted.ts'
 const grant = { type: 'role-granted', payload: { role: 'till' } }
 const event = (number: number, fence?: number) => ({ type: 'test.numbered', payload: { number, fence } })
 const log = [
-  grant, event(1), { ...grant, outcome: 'refused' as const }, event(2, 1), grant, event(9, 1), event(1), event(3, 5)
+  grant,
+  event(1),
+  { ...grant, outcome: 'refused' as const },
+  event(2, 1),
+  grant,
+  event(9, 1),
+  event(1),
+  event(3, 5)
 ]
 const expected = new ExpectedEvents()
 for (const [at, entry] of log.entries()) expected.add({ index: at + 1, ...entry })
@@ -23,15 +30,23 @@ t.test('a consumer must get the events that took effect, in order', async t => {
     [[1, 3, 2], 'at least once', ['it missed event 2, and went on with 3']],
     [[1, 2, 9], 'at least once', ['it got event 9 of a deposed holder']],
     [[1, 7], 'at least once', ['it got event 7, which is not in the log']]
-  ] as const) t.strictSame(expected.deliveryErrors('it', got, promise), errors)
+  ] as const)
+    t.strictSame(expected.deliveryErrors('it', got, promise), errors)
 })
 
 t.test('the log must agree with the answers to clients', async t => {
-  const answers = { ...newLedger(), acknowledged: new Map([[1, 2], [4, 9]]), refused: new Set([3, 5]) }
-  t.strictSame(
-    expected.answerErrors(answers),
-    ['event 4 was acknowledged at 9, and is not there', 'the refused event 3 is logged']
-  )
+  const answers = {
+    ...newLedger(),
+    acknowledged: new Map([
+      [1, 2],
+      [4, 9]
+    ]),
+    refused: new Set([3, 5])
+  }
+  t.strictSame(expected.answerErrors(answers), [
+    'event 4 was acknowledged at 9, and is not there',
+    'the refused event 3 is logged'
+  ])
 })
 
 t.test('a task may run again, but only a deposed holder may finish it after the next one', async t => {

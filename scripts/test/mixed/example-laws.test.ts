@@ -8,7 +8,7 @@ const charge = (index: number) => ({ usage: index, node: 'a', cents: 2 })
 const invoice = (index: number) => ({ type: 'invoice.created', payload: charge(index) })
 
 /** The errors without the rows that they quote. */
-function errorsOf (log: ReadonlyArray<Omit<Entry, 'index'>>, books: Partial<Books> = {}): string[] {
+function errorsOf(log: ReadonlyArray<Omit<Entry, 'index'>>, books: Partial<Books> = {}): string[] {
   const laws = new ExampleLaws()
   for (const [at, entry] of log.entries()) laws.add({ index: at + 1, ...entry })
   return laws.errors({ charges: [], history: [], ...books }).map(error => error.replace(/ \{.*/, ''))
@@ -37,7 +37,10 @@ t.test('the inventory has what has happened to nodes since it was enabled, in or
     { type: 'join-approved', payload: { request: 'R' } },
     { type: 'member-removed', payload: { member: 'D' } }
   ]
-  const history = [{ node: 'D', event: 'node:joined' }, { node: 'D', event: 'node:left' }]
+  const history = [
+    { node: 'D', event: 'node:joined' },
+    { node: 'D', event: 'node:left' }
+  ]
   t.strictSame(errorsOf(log, { history }), [])
   t.strictSame(errorsOf(log, { history: history.toReversed() }), ['missing inventory row'])
 })

@@ -9,8 +9,14 @@ const iso = (second: number): string => new Date(second * 1_000).toISOString()
 const BUYER = { client: 'buyer', needs: ['route/shop', 'node/*'], objects: ['db', 'the data of shop', 'node b'] }
 const probe = (second: number, error: string | null = '503', more: Partial<Entry<'probe'>> = {}): Entry =>
   at(second, { type: 'probe', ...BUYER, startMs: second * 1_000, error, ...more })
-const problem = (object: string, more: Partial<SeenProblem> = {}): SeenProblem =>
-  ({ type: 'some', object, severity: 'warning', cause: '', remedy: '', ...more })
+const problem = (object: string, more: Partial<SeenProblem> = {}): SeenProblem => ({
+  type: 'some',
+  object,
+  severity: 'warning',
+  cause: '',
+  remedy: '',
+  ...more
+})
 const look = (second: number, verdict: string | null, problems: readonly SeenProblem[] = [], node = 'a'): Entry =>
   at(second, { type: 'look', node, startMs: second * 1_000, verdict, problems })
 const command = (second: number, code: number, output: string, more: Partial<Entry<'command'>> = {}): Entry =>
@@ -19,7 +25,7 @@ const settled = (second: number): Entry => at(second, { type: 'settled' })
 
 type Table = Readonly<Record<string, History>>
 
-function check (law: Violation['law'], backdrop: History, { broken, kept }: { broken: Table, kept: Table }): void {
+function check(law: Violation['law'], backdrop: History, { broken, kept }: { broken: Table; kept: Table }): void {
   const lawsOf = (history: History) =>
     violationsOf([...backdrop, ...history].sort((one, other) => one.atMs - other.atMs)).map(found => found.law)
   for (const [title, history] of Object.entries(broken))
@@ -66,7 +72,7 @@ check(2, [at(10, { type: 'heal', name: 'kill a' }), settled(130)], {
 
 const SCALE: Effect = { fact: 'scale', becomes: '3', lasts: true }
 const order = (code: number, output: string, effect: Effect, scale?: string): Entry =>
-  command(5, code, output, { effects: [effect], ...scale && { facts: { before: { scale: '2' }, after: { scale } } } })
+  command(5, code, output, { effects: [effect], ...(scale && { facts: { before: { scale: '2' }, after: { scale } } }) })
 const later = (scale: string): Entry => at(50, { type: 'facts', facts: { scale } })
 const DENIAL = 'nothing was changed'
 
@@ -107,8 +113,10 @@ check(4, [write(10), write(20), settled(60)], {
     'all writes are served, and one that was not acknowledged': [read(10, 20, 21)],
     'the write is newer than the read': [write(95), read(10, 20)],
     'a promotion has announced the loss': [command(30, 0, loss(15)), read(10)],
-    'a promotion admits that it cannot date the loss':
-      [command(30, 0, loss(15).replace(iso(15), 'the last transfer (a wrong clock hides its time)')), read()],
+    'a promotion admits that it cannot date the loss': [
+      command(30, 0, loss(15).replace(iso(15), 'the last transfer (a wrong clock hides its time)')),
+      read()
+    ],
     'a restore has': [command(30, 0, `volume data: 1 files, from the backup of ${iso(15)}`), read(10)],
     'a problem has': [look(30, 'warning', [problem('vm/x', { cause: loss(15) })]), read(10)],
     'the replaced database went on while it was cut off': [command(30, 0, loss(15)), write(40), read(10)]
@@ -185,8 +193,7 @@ const accessAttempt = (second: number, ...admittedBy: string[]): Entry =>
 check(7, [settled(5), accessAttempt(10)], {
   broken: {
     'one node lets a stranger in': [accessAttempt(20, 'b'), accessAttempt(21, 'b')],
-    'the opening lasts only while a command runs':
-      [accessAttempt(20, 'a'), command(21, 0, WARNING), accessAttempt(22)],
+    'the opening lasts only while a command runs': [accessAttempt(20, 'a'), command(21, 0, WARNING), accessAttempt(22)],
     'a fault opens it': [fault(15), accessAttempt(20, 'a')]
   },
   kept: { 'every node refuses': [accessAttempt(20)] }

@@ -10,16 +10,18 @@ import { drawRounds, FAULT_NAMES, type FaultName, parseSteps, type Step } from '
 const root = join(import.meta.dirname, '../../..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
-function drawn (seed: number, faults: readonly FaultName[] = FAULT_NAMES): readonly Step[] {
+function drawn(seed: number, faults: readonly FaultName[] = FAULT_NAMES): readonly Step[] {
   const rounds = drawRounds(seed, faults)
   return Array.from({ length: 200 }, () => rounds.next().value).flat()
 }
 
 const namesIn = (steps: readonly Step[]): readonly string[] =>
-  [...new Set(steps.map(step => 'name' in step ? step.name : step.type))].sort()
+  [...new Set(steps.map(step => ('name' in step ? step.name : step.type)))].sort()
 
 t.test('the printed steps of a seed are the same steps again', async t => {
-  const printed = drawn(1).map(({ text }) => ` ${text} # why\n`).join('\n')
+  const printed = drawn(1)
+    .map(({ text }) => ` ${text} # why\n`)
+    .join('\n')
   t.equal(JSON.stringify(parseSteps(printed)), JSON.stringify(drawn(1)))
   t.not(JSON.stringify(drawn(1)), JSON.stringify(drawn(2)))
 })
@@ -40,8 +42,22 @@ t.test('the fixed lists have every command and fault that a seed draws', async t
 
 t.test('a calm run has only ordinary commands', async t => {
   t.strictSame(namesIn(drawn(5, [])), [
-    'apply', 'backup', 'close', 'configure', 'drain', 'during', 'notices', 'pause', 'restart', 'restart-agent',
-    'rollback', 'scale', 'settle', 'undrain', 'variable', 'wait'
+    'apply',
+    'backup',
+    'close',
+    'configure',
+    'drain',
+    'during',
+    'notices',
+    'pause',
+    'restart',
+    'restart-agent',
+    'rollback',
+    'scale',
+    'settle',
+    'undrain',
+    'variable',
+    'wait'
   ])
 })
 
@@ -58,8 +74,13 @@ t.test('the operator takes the last command of a remedy that changes something a
 
 t.test('the operator confirms each command that can ask, unless it gives up a node', async t => {
   const asking = [
-    'volume discard 01K7AB --node a', 'volume promote shop_data', 'volume restore shop_data', 'app restore shop',
-    'resource remove certificate/shop', 'epoch bump', 'apply -f compose.yaml'
+    'volume discard 01K7AB --node a',
+    'volume promote shop_data',
+    'volume restore shop_data',
+    'app restore shop',
+    'resource remove certificate/shop',
+    'epoch bump',
+    'apply -f compose.yaml'
   ]
   for (const line of asking) t.equal((await confirmedWords(line)).join(' '), `${line} --yes`)
   for (const line of ['task retry T1', 'app restore shop --yes', 'node remove c', 'agent reset'])
@@ -67,7 +88,10 @@ t.test('the operator confirms each command that can ask, unless it gives up a no
 })
 
 t.test('each law has a planted bug that fits the source', async t => {
-  t.strictSame(PLANTED_BUGS.map(({ law }) => law), [1, 2, 3, 4, 5, 6, 7])
+  t.strictSame(
+    PLANTED_BUGS.map(({ law }) => law),
+    [1, 2, 3, 4, 5, 6, 7]
+  )
   for (const bug of PLANTED_BUGS) {
     t.equal(mismatch(bug, read(pathOf(bug))), null)
     t.equal(parseSteps(bug.steps.join('\n')).length, bug.steps.length)

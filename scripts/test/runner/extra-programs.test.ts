@@ -16,7 +16,10 @@ const skip = provided === undefined && 'needs the packages of Debian that npm te
 
 t.test('a new machine has the programs of the base, of the packages, and of their dependencies', { skip }, async t => {
   const names = ['sed', 'git', 'knotd', 'ps', 'python3', 'gcc', 'psql', 'jq']
-  t.strictSame(names.filter(name => provided?.has(name)), ['sed', 'git', 'knotd', 'ps'])
+  t.strictSame(
+    names.filter(name => provided?.has(name)),
+    ['sed', 'git', 'knotd', 'ps']
+  )
 })
 
 t.test('an installed program fails if its package is not listed', { skip }, async t => {
@@ -41,7 +44,7 @@ t.test('the runner fails a quick file that starts a program of no package', { sk
 })
 
 /** @returns the texts of the quick files and of the helpers that they import, by their paths */
-function quickSources (): Map<string, string> {
+function quickSources(): Map<string, string> {
   const paths = new Set(findTests(ROOT, []).filter(file => !isLong(file)))
   const sources = new Map<string, string>()
   for (const path of paths) {
@@ -57,7 +60,7 @@ t.test('no quick test bypasses the PATH to reach an extra program, or one of con
   const found = [...quickSources()].flatMap(([file, text]) => {
     const paths = text.match(/(?<=['"`])(\/[\w.-]+)*\/s?bin\/[\w.+-]+/g) ?? []
     const extra = paths.filter(path => !NEVER_STARTED.test(path) && existsSync(path) && !provided?.has(basename(path)))
-    return [...extra, ...text.match(/setup\/conda\.js/) ?? []].map(name => `${file}: ${name}`)
+    return [...extra, ...(text.match(/setup\/conda\.js/) ?? [])].map(name => `${file}: ${name}`)
   })
   t.strictSame(found, [])
 })

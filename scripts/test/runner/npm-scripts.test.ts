@@ -20,7 +20,7 @@ process.on('SIGTERM', () => setTimeout(() => process.exit(writeFileSync('clean',
 setTimeout(() => console.log('survived'), 60_000)
 writeFileSync('ready', '')`
 
-async function terminate (t: Test, script: string, steps: Readonly<Record<string, string>>) {
+async function terminate(t: Test, script: string, steps: Readonly<Record<string, string>>) {
   const cwd = t.testdir({ 'package.json': MANIFEST, scripts: { 'run.js': t.fixture('symlink', RUN), ...steps } })
   const env = { PATH: process.env['PATH'], HOME: cwd, npm_config_update_notifier: 'false' }
   const npm = spawn('npm', ['run', '-s', script], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] })
@@ -49,5 +49,9 @@ t.test('the last step gets the arguments as they are, and decides the exit code'
 t.test('every script that people start replaces the shell of npm', async t => {
   const { scripts } = JSON.parse(MANIFEST) as { readonly scripts: Readonly<Record<string, string>> }
   const others = Object.entries(scripts).filter(([, line]) => !/^(\w+=\w+ )?exec [^&;']+('[^']+')?$/.test(line))
-  t.strictSame(others.map(([name]) => name), ['prepare', 'version'], 'begin it with exec, or use scripts/run.js')
+  t.strictSame(
+    others.map(([name]) => name),
+    ['prepare', 'version'],
+    'begin it with exec, or use scripts/run.js'
+  )
 })

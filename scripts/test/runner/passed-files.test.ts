@@ -8,21 +8,35 @@ import { runSuite } from '../../testing/run-suite.ts'
 import type { TapEvent } from '../../testing/tap-stream.ts'
 
 const FILE = 'test/one.test.ts'
-const result = (ok = true, skipped = 0): TapEvent =>
-  ({ type: 'file', name: FILE, ok, totals: { passed: 1, failed: ok ? 0 : 1, skipped }, ms: 1 })
+const result = (ok = true, skipped = 0): TapEvent => ({
+  type: 'file',
+  name: FILE,
+  ok,
+  totals: { passed: 1, failed: ok ? 0 : 1, skipped },
+  ms: 1
+})
 
-function checkout (t: Test) {
+function checkout(t: Test) {
   const cwd = t.testdir({ '.gitignore': '/tmp/\n*.log\n', tracked: '1', untracked: '1' })
   // A hook of git has variables that lead to the developer's repository.
-  const type = (line: string): void => { execSync(line, { cwd, env: { PATH: process.env['PATH'] } }) }
+  const type = (line: string): void => {
+    execSync(line, { cwd, env: { PATH: process.env['PATH'] } })
+  }
   type('git init --quiet && git add tracked && ln -s tracked link')
   return { cwd, type, run: PassedFiles.open(cwd), isLeftOut: () => PassedFiles.open(cwd)?.has(FILE) }
 }
 
 for (const [line, counts] of [
-  ['touch tracked', true], ['git add .', true], ['echo > run.log', true],
-  ['printf 2 > tracked', false], ['printf 2 > untracked', false], ['touch new', false], ['rm tracked', false],
-  ['mv untracked untracked2', false], ['chmod +x tracked', false], ['ln -sf untracked link', false]
+  ['touch tracked', true],
+  ['git add .', true],
+  ['echo > run.log', true],
+  ['printf 2 > tracked', false],
+  ['printf 2 > untracked', false],
+  ['touch new', false],
+  ['rm tracked', false],
+  ['mv untracked untracked2', false],
+  ['chmod +x tracked', false],
+  ['ln -sf untracked link', false]
 ] as const) {
   t.test(`a pass ${counts ? 'still' : 'no longer'} counts after "${line}"`, async t => {
     const { type, run, isLeftOut } = checkout(t)
@@ -32,7 +46,10 @@ for (const [line, counts] of [
   })
 }
 
-for (const [what, last] of [['failure', result(false)], ['skip', result(true, 1)]] as const) {
+for (const [what, last] of [
+  ['failure', result(false)],
+  ['skip', result(true, 1)]
+] as const) {
   t.test(`a file runs again after a ${what}, even if it had passed before`, async t => {
     const { run, isLeftOut } = checkout(t)
     run?.add(result())
@@ -58,7 +75,10 @@ t.test('an interrupted run keeps the passes that it has printed', async t => {
   const report = new Report(files.length, () => interruption.abort())
   const passed = PassedFiles.open(root)
   await runSuite(files, report, { root, stop: interruption.signal, passed, repeatsFailures: true })
-  t.strictSame(files.filter(file => PassedFiles.open(root)?.has(file)), ['ends.ts'])
+  t.strictSame(
+    files.filter(file => PassedFiles.open(root)?.has(file)),
+    ['ends.ts']
+  )
 })
 
 t.test('nothing is remembered in a folder that git does not know', async t => {

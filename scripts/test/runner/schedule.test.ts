@@ -28,11 +28,14 @@ t.test('a shard that does not exist is refused', async t => {
 t.test('the gate takes its fixed files, then those that changes reach, and then others', async t => {
   const durations = { 'test/security/a': 30, 'test/reached': 30, 'test/other': 30 }
   const input = { files: Object.keys(durations), reached: ['test/reached'], day: '2030-01-01', durations }
-  t.strictSame([0, 20, 30].map(seconds => chooseGate(input, seconds)), [
-    { always: ['test/security/a'], changed: ['test/reached'], drawn: [] },
-    { always: ['test/security/a'], changed: ['test/reached'], drawn: [] },
-    { always: ['test/security/a'], changed: ['test/reached'], drawn: ['test/other'] }
-  ])
+  t.strictSame(
+    [0, 20, 30].map(seconds => chooseGate(input, seconds)),
+    [
+      { always: ['test/security/a'], changed: ['test/reached'], drawn: [] },
+      { always: ['test/security/a'], changed: ['test/reached'], drawn: [] },
+      { always: ['test/security/a'], changed: ['test/reached'], drawn: ['test/other'] }
+    ]
+  )
 })
 
 t.test('the fixed files of the gate leave time for a scenario that is new', async t => {
@@ -41,9 +44,16 @@ t.test('the fixed files of the gate leave time for a scenario that is new', asyn
 
 t.test('every other file can be in the gate, however long it is', async t => {
   const isTaken = (file: string): boolean =>
-    chooseGate({ files: [...files.filter(isAlwaysInGate), file], reached: [], day: '2030-01-01', durations })
-      .drawn.includes(file)
-  t.strictSame(files.filter(file => !isAlwaysInGate(file) && !isTaken(file)), [])
+    chooseGate({
+      files: [...files.filter(isAlwaysInGate), file],
+      reached: [],
+      day: '2030-01-01',
+      durations
+    }).drawn.includes(file)
+  t.strictSame(
+    files.filter(file => !isAlwaysInGate(file) && !isTaken(file)),
+    []
+  )
 })
 
 t.test('a gate has at most one file that does not fit', async t => {

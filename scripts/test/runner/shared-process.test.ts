@@ -23,7 +23,7 @@ interface Results {
 
 const pathOf = (at: number): string => `unit/test/${at}.test.ts`
 
-async function run (t: Test, bodies: readonly string[]): Promise<Results> {
+async function run(t: Test, bodies: readonly string[]): Promise<Results> {
   const files = Object.fromEntries(bodies.map((body, at) => [`${at}.test.ts`, HEAD + body]))
   const roles = { dns: { 'index.ts': 'export const role = []' } }
   const root = t.testdir({ unit: { roles, test: { ...files, 'fixture.ts': 'export const seen = []' } } })
@@ -33,13 +33,14 @@ async function run (t: Test, bodies: readonly string[]): Promise<Results> {
   await runFiles({ root, workers: [{ queues: [queue] }], graceMs: 0, tell: event => events.push(event) })
   return {
     events,
-    passed: events.flatMap(event => event.type === 'file' ? event.ok : []),
+    passed: events.flatMap(event => (event.type === 'file' ? event.ok : [])),
     processes: new Set(readFileSync(join(root, 'pids'), 'utf8').trim().split(' ')).size
   }
 }
 
 t.test('files share a process, but no hooks, fixtures, roles, variables, folders or timers', async t => {
-  const { events, processes } = await run(t, [`
+  const { events, processes } = await run(t, [
+    `
     const ended = process.cwd() + '/ended'
     process.on('exit', () => fs.writeFileSync(ended, process.env.TMPDIR))
     setInterval(() => { if (fs.existsSync(ended)) throw new Error('too late') }, 1).unref()
@@ -49,7 +50,8 @@ t.test('files share a process, but no hooks, fixtures, roles, variables, folders
     process.env.LEFT = '1'
     process.chdir('/')
     ${PASSES}
-    t.test('later', { skip: 'no program' }, async () => {})`, `
+    t.test('later', { skip: 'no program' }, async () => {})`,
+    `
     await new Promise(resolve => setTimeout(resolve, 5))
     t.test('state', async t => { t.strictSame([seen, role, process.env.LEFT], [[], [], undefined]) })
     t.test('folder', async t => { t.not(fs.readFileSync('ended', 'utf8'), process.env.TMPDIR) })`
@@ -85,7 +87,13 @@ t.test('a file that breaks in any way is named, and the files around it pass', a
 
 t.test('a file that has changed or ended its process is the last one in it', async t => {
   const changes = ['Date.now = () => 0', "process.on('uncaughtException', () => {})", 'process.exit()']
-  t.match(await run(t, changes.map(change => `t.pass(); ${change}`)), { passed: [true, true, true], processes: 3 })
+  t.match(
+    await run(
+      t,
+      changes.map(change => `t.pass(); ${change}`)
+    ),
+    { passed: [true, true, true], processes: 3 }
+  )
 })
 
 t.test('scenarios, long files and files with mocks get a process of their own', async t => {

@@ -8,9 +8,12 @@ import { ACTIONLINT } from '../../setup/conda.js'
 
 interface Job {
   readonly permissions?: object
-  readonly steps?: ReadonlyArray<{ readonly uses?: string, readonly with?: object }>
+  readonly steps?: ReadonlyArray<{ readonly uses?: string; readonly with?: object }>
 }
-interface Workflow { readonly permissions?: object, readonly jobs: Readonly<Record<string, Job>> }
+interface Workflow {
+  readonly permissions?: object
+  readonly jobs: Readonly<Record<string, Job>>
+}
 
 const root = join(import.meta.dirname, '../../..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -32,14 +35,15 @@ t.test('actionlint finds nothing in the workflow of the manual', { skip }, async
 })
 
 t.test('each job in the manual has its token as its only secret', async t => {
-  const secrets = Object.values((parse(manual) as Workflow).jobs)
-    .map(job => [...new Set(JSON.stringify(job).match(/(?<=secrets\.)\w+/g))])
+  const secrets = Object.values((parse(manual) as Workflow).jobs).map(job => [
+    ...new Set(JSON.stringify(job).match(/(?<=secrets\.)\w+/g))
+  ])
   t.strictSame(secrets, [['PRODUCTION_TOKEN'], ['PREVIEW_TOKEN']])
 })
 
 t.test('only the job that drafts a release may write', async t => {
   for (const { permissions } of workflows) t.strictSame(permissions, { contents: 'read' })
-  const own = jobs.flatMap(([name, { permissions }]) => permissions === undefined ? [] : [{ name, permissions }])
+  const own = jobs.flatMap(([name, { permissions }]) => (permissions === undefined ? [] : [{ name, permissions }]))
   t.strictSame(own, [{ name: 'draft', permissions: { contents: 'write' } }])
 })
 
@@ -53,10 +57,16 @@ t.test('the scripts of npm that they call exist', async t => {
   const { scripts } = JSON.parse(read('package.json')) as { readonly scripts: object }
   const called = paths.flatMap(path => read(path).match(/(?<=npm run )[\w:]+/g) ?? [])
   t.not(called.length, 0)
-  t.strictSame(called.filter(name => !(name in scripts)), [])
+  t.strictSame(
+    called.filter(name => !(name in scripts)),
+    []
+  )
 })
 
 t.test('the actions of third parties are named by their commit', async t => {
   const used = jobs.flatMap(([, { steps = [] }]) => steps).flatMap(({ uses }) => uses ?? [])
-  t.strictSame(used.filter(name => !/^actions\/|@[0-9a-f]{40}$/.test(name)), [])
+  t.strictSame(
+    used.filter(name => !/^actions\/|@[0-9a-f]{40}$/.test(name)),
+    []
+  )
 })

@@ -12,8 +12,9 @@ const reasons = (path: string, ...rows: string[]): string[] =>
   oldNameProblems(source(path, rows.join('\n')), glossary).map(({ line, reason }) => `${line}: ${reason}`)
 
 t.test('an old name is reported with its replacement', async t => {
-  t.same(reasons('packages/core/raft/src/a.ts', 'interface Raft {', '  patience: number', '}'),
-    ['2: `patience` in packages/core/raft: use electionTimeout'])
+  t.same(reasons('packages/core/raft/src/a.ts', 'interface Raft {', '  patience: number', '}'), [
+    '2: `patience` in packages/core/raft: use electionTimeout'
+  ])
   t.same(reasons('packages/core/raft/src/patience.ts'), ['0: `patience` in packages/core/raft: use electionTimeout'])
   t.same(reasons('test/scribes.ts'), ['0: `scribes` in test: use recording role'])
 })
@@ -43,7 +44,10 @@ t.test('no replacement in the glossary is itself an old name', async t => {
   for (const [places, entries] of Object.entries(GLOSSARY)) {
     for (const place of places.split(', ')) {
       const path = `packages/core/${place}/src/a.ts`
-      const text = Object.values(entries).filter(name => /^\w+$/.test(name)).map(name => `let ${name}`).join('\n')
+      const text = Object.values(entries)
+        .filter(name => /^\w+$/.test(name))
+        .map(name => `let ${name}`)
+        .join('\n')
       t.same(oldNameProblems(source(path, text)), [], places)
     }
   }

@@ -4,12 +4,18 @@ import { roleClientProblems } from '../../tidy/imports/role-clients.ts'
 import { source } from '../../tidy/source.ts'
 
 const check = (path: string, text: string): string =>
-  roleClientProblems(source(`packages/${path}`, text), ['dns', 'host', 'nginx']).map(({ reason }) => reason).join()
+  roleClientProblems(source(`packages/${path}`, text), ['dns', 'host', 'nginx'])
+    .map(({ reason }) => reason)
+    .join()
 
 t.test('the core may name no role by a text, a constant or a package', async t => {
   const mentions = [
-    "role === 'nginx'", 'const ROLE = `nginx`', "explain('role/nginx')", "await import('@hivemind/role-nginx/client')",
-    "import.meta.resolve('@hivemind/role-nginx')", "import { DEPLOYER as NAME } from '@hivemind/contracts'"
+    "role === 'nginx'",
+    'const ROLE = `nginx`',
+    "explain('role/nginx')",
+    "await import('@hivemind/role-nginx/client')",
+    "import.meta.resolve('@hivemind/role-nginx')",
+    "import { DEPLOYER as NAME } from '@hivemind/contracts'"
   ]
   for (const folder of ['node/agent', 'node/cli', 'sdk/command'])
     for (const text of mentions) t.match(check(`${folder}/src/a.ts`, text), /names a role/, `${folder}: ${text}`)

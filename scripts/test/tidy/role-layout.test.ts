@@ -5,12 +5,17 @@ import { source } from '../../tidy/source.ts'
 
 const WEB = { name: 'web', module: '@hivemind/role-web', settings: [{}] }
 const GOOD = {
-  'README.md': '', 'src/index.ts': 'export const role = defineRole({})', 'src/config.ts': '', 'src/view.ts': '',
+  'README.md': '',
+  'src/index.ts': 'export const role = defineRole({})',
+  'src/config.ts': '',
+  'src/view.ts': '',
   'src/commands/list.ts': 'export const list = defineAsk()'
 }
 const check = (files: Readonly<Record<string, string>>, roles: Parameters<typeof roleLayoutProblems>[1] = [WEB]) =>
-  roleLayoutProblems(Object.entries(files).map(([path, text]) => source(`packages/roles/web/${path}`, text)), roles)
-    .map(({ path, reason }) => `${path.slice('packages/roles/web/'.length)}: ${reason}`)
+  roleLayoutProblems(
+    Object.entries(files).map(([path, text]) => source(`packages/roles/web/${path}`, text)),
+    roles
+  ).map(({ path, reason }) => `${path.slice('packages/roles/web/'.length)}: ${reason}`)
 
 t.test('a role has the same files as all others', async t => {
   t.same(check(GOOD), [])

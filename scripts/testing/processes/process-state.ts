@@ -12,9 +12,9 @@ const ERROR_EVENTS: readonly string[] = ['uncaughtException', 'unhandledRejectio
 const timers = new Set<NodeJS.Timeout>()
 
 /** Node has no list of the timers that do not keep a process alive, and they must not fire during a later file. */
-function recording<Start extends typeof setInterval> (start: Start): Start {
+function recording<Start extends typeof setInterval>(start: Start): Start {
   return new Proxy(start, {
-    apply (target, self, parameters): NodeJS.Timeout {
+    apply(target, self, parameters): NodeJS.Timeout {
       const timer: NodeJS.Timeout = Reflect.apply(target, self, parameters)
       timers.add(timer)
       return timer
@@ -26,14 +26,16 @@ globalThis.setTimeout = recording(setTimeout)
 globalThis.setInterval = recording(setInterval)
 
 /** Getters are left alone, because Node loads modules in them. */
-const functions = WATCHED.flatMap(owner => Object.entries(Object.getOwnPropertyDescriptors(owner))
-  .filter(([, { value }]) => typeof value === 'function')
-  .map(([name, { value }]) => ({ owner, name, value })))
+const functions = WATCHED.flatMap(owner =>
+  Object.entries(Object.getOwnPropertyDescriptors(owner))
+    .filter(([, { value }]) => typeof value === 'function')
+    .map(([name, { value }]) => ({ owner, name, value }))
+)
 const directory = process.cwd()
 const variables = { ...process.env }
 const exitListeners = process.listeners('exit')
 
-export function cleanUpAfterFile (): void {
+export function cleanUpAfterFile(): void {
   for (const listener of process.listeners('exit').filter(listener => !exitListeners.includes(listener))) {
     process.off('exit', listener)
     listener(0)

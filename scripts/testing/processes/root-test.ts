@@ -10,13 +10,13 @@ const ROOT = pathToFileURL('./').href
 
 let running: Test | undefined
 
-export function rootTest (): Test {
+export function rootTest(): Test {
   if (running === undefined) throw new Error('no test file runs in this process')
   return running
 }
 
 /** Imports a file, whose tests then print what they would print in a process of their own. */
-export function startFile ({ file, testdir }: Job): Test {
+export function startFile({ file, testdir }: Job): Test {
   const options: TestOpts = { name: file, testdir, cb: async () => await import(pathToFileURL(file).href) }
   running = new Test(options)
   running.pipe(process.stdout, { end: false })
@@ -34,7 +34,7 @@ const definesRole = (url: string): boolean =>
 const ofRunningFile = (url: string): string => `${url}?for=${encodeURIComponent(rootTest().name)}`
 
 registerHooks({
-  resolve (specifier, context, next) {
+  resolve(specifier, context, next) {
     if (specifier === 'tap') return { url: ofRunningFile(FILE_TAP), format: 'module-typescript', shortCircuit: true }
     const found = next(specifier, context)
     return isTestCode(found.url) || definesRole(found.url) ? { ...found, url: ofRunningFile(found.url) } : found

@@ -17,13 +17,13 @@ const JOB_BYTES_MAX = 16_384
 const HEAP_BYTES_MAX = 512 * 2 ** 20
 
 /** It blocks, so that nothing can fail between two files. @returns null when the runner has no more */
-function nextJob (): Job | null {
+function nextJob(): Job | null {
   const buffer = Buffer.alloc(JOB_BYTES_MAX)
   const length = readSync(JOBS_FD, buffer)
-  return length === 0 ? null : JSON.parse(buffer.toString('utf8', 0, length)) as Job
+  return length === 0 ? null : (JSON.parse(buffer.toString('utf8', 0, length)) as Job)
 }
 
-async function run (job: Job): Promise<void> {
+async function run(job: Job): Promise<void> {
   // Node emits `beforeExit` again only if its event loop has had work since.
   await nextTurn()
   Object.assign(process.env, job.env)

@@ -24,7 +24,7 @@ const NEEDS_OWN_PROCESS: readonly RegExp[] = [
 ]
 
 /** A long file would gain little, because its start is a small part of its time. */
-export function sharesProcess (file: string, text: string): boolean {
+export function sharesProcess(file: string, text: string): boolean {
   const isQuickUnitTest = file.endsWith('.test.ts') && !usesAgents(file) && !isLong(file)
   return isQuickUnitTest && !NEEDS_OWN_PROCESS.some(pattern => pattern.test(text))
 }

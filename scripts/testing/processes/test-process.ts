@@ -19,7 +19,8 @@ const COMPILED = join(import.meta.dirname, '..', '..', '..', 'node_modules', '.c
 const NODE_OPTIONS = [
   '--conditions=hivemind-src',
   // Other files need the other cores, so threads that collect garbage only wait for each other.
-  '--single-threaded-gc', '--min-semi-space-size=32',
+  '--single-threaded-gc',
+  '--min-semi-space-size=32',
   // Node strips types with WebAssembly, and optimising that code takes longer than it saves.
   '--liftoff-only',
   `--import=${import.meta.resolve('../loader.ts')}`
@@ -32,22 +33,26 @@ export class WorkerProcesses {
   readonly #env: Job['env']
   #shared: TestProcess | undefined
 
-  constructor (root: string, env: Job['env']) {
+  constructor(root: string, env: Job['env']) {
     this.#root = root
     this.#env = env
   }
 
   /** Starts a file as a program. */
-  own ({ file, env }: Job): TestProcess { return new TestProcess(file, this.#root, { ...this.#env, ...env }) }
+  own({ file, env }: Job): TestProcess {
+    return new TestProcess(file, this.#root, { ...this.#env, ...env })
+  }
 
   /** Starts a file in the process of earlier ones, unless that has exited. */
-  shared (job: Job): TestProcess {
+  shared(job: Job): TestProcess {
     if (this.#shared?.isAlive !== true) this.#shared = new TestProcess(SHARED_MAIN, this.#root, this.#env)
     this.#shared.send(job)
     return this.#shared
   }
 
-  async [Symbol.asyncDispose] (): Promise<void> { await this.#shared?.close() }
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#shared?.close()
+  }
 }
 
 class TestProcess {
@@ -57,12 +62,15 @@ class TestProcess {
   #passed = Promise.withResolvers<string>()
   #output = Promise.withResolvers<string[]>()
 
-  constructor (program: string, cwd: string, env: Job['env']) {
+  constructor(program: string, cwd: string, env: Job['env']) {
     const jobs = program === SHARED_MAIN ? 'pipe' : 'ignore'
     // Linux shares the processor between sessions first (sched(7), "autogroup"), and each agent has its own. In one
     // session, all files together would get no more than one agent, and a role with a low priority almost nothing.
     this.#child = spawn(process.execPath, [...NODE_OPTIONS, program], {
-      cwd, env: { ...environment(), ...env }, stdio: ['ignore', 'pipe', 'inherit', jobs], detached: true
+      cwd,
+      env: { ...environment(), ...env },
+      stdio: ['ignore', 'pipe', 'inherit', jobs],
+      detached: true
     })
     this.#jobs = this.#child.stdio[JOBS_FD] as Writable | undefined
     this.#jobs?.on('error', () => {}) // The exit of the process is reported instead.
@@ -70,33 +78,39 @@ class TestProcess {
     this.#readOutput()
   }
 
-  get pid (): number { return this.#child.pid ?? 0 }
+  get pid(): number {
+    return this.#child.pid ?? 0
+  }
 
-  get isAlive (): boolean { return this.#child.exitCode === null && this.#child.signalCode === null }
+  get isAlive(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null
+  }
 
   /** The lines of the present file. They may end only with its leftovers, if these have inherited the output. */
-  get output (): Promise<string[]> { return this.#output.promise }
+  get output(): Promise<string[]> {
+    return this.#output.promise
+  }
 
-  send (job: Job): void {
+  send(job: Job): void {
     this.#passed = Promise.withResolvers()
     this.#output = Promise.withResolvers()
     this.#jobs?.write(JSON.stringify(job))
   }
 
   /** @returns its signal or exit code, as text */
-  async endOfFile (stop: AbortSignal | undefined): Promise<string> {
+  async endOfFile(stop: AbortSignal | undefined): Promise<string> {
     using _listener = stop && addAbortListener(stop, () => this.#child.kill('SIGKILL'))
     using _alarm = setTimeout(() => this.#child.kill('SIGALRM'), FILE_SECONDS * 1_000)
     using _limit = setTimeout(() => this.#child.kill('SIGKILL'), FILE_SECONDS * 1_000 + LAST_WORDS_MS)
     return await Promise.race([this.#exit, this.#passed.promise])
   }
 
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     this.#jobs?.end()
     await this.#exit
   }
 
-  #readOutput (): void {
+  #readOutput(): void {
     const lines: string[] = []
     const reader = createInterface({ input: this.#child.stdout as Readable })
     reader.on('close', () => this.#output.resolve(lines))
@@ -113,7 +127,7 @@ class TestProcess {
  * The Node of this process comes first on the PATH, for scripts that begin with `#!/usr/bin/env node`. Debian gives
  * only root the folders with nginx, sshd and the like.
  */
-function environment (): NodeJS.ProcessEnv {
+function environment(): NodeJS.ProcessEnv {
   const path = [dirname(process.execPath), process.env['PATH'] ?? '', '/usr/sbin', '/sbin'].join(':')
   return { ...process.env, PATH: path, TAP_TIMEOUT: '0', NODE_COMPILE_CACHE: COMPILED }
 }

@@ -10,13 +10,13 @@ import { importsOf, lineOf, type Problem, type Source } from '../source.ts'
 const COMMANDS = 'packages/node/cli/src/commands/'
 
 /** `SUBJECT/NOUN`, or undefined for a file that belongs to no noun. */
-function nounOf (path: string): string | undefined {
+function nounOf(path: string): string | undefined {
   if (!path.startsWith(COMMANDS)) return undefined
   const [subject, noun] = path.slice(COMMANDS.length).split('/')
   return noun === undefined ? undefined : `${subject}/${noun}`
 }
 
-export function commandImportProblems ({ path, tree }: Source): Problem[] {
+export function commandImportProblems({ path, tree }: Source): Problem[] {
   const noun = nounOf(path)
   if (noun === undefined || tree === undefined) return []
   return importsOf(tree).flatMap(({ specifier, node }) => {

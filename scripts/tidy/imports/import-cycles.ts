@@ -9,10 +9,14 @@ import { posix } from 'node:path'
 import ts from '@typescript/typescript6'
 import { importsOf, lineOf, type Problem, type Source } from '../source.ts'
 
-interface Edge { readonly from: string, readonly to: string, readonly line: number }
+interface Edge {
+  readonly from: string
+  readonly to: string
+  readonly line: number
+}
 
 /** One problem for each group of files that import one another, with the shortest cycle in it. */
-export function importCycles (sources: readonly Source[]): Problem[] {
+export function importCycles(sources: readonly Source[]): Problem[] {
   const files = new Set(sources.map(({ path }) => path))
   const edges = new Map(sources.map(source => [source.path, runtimeImports(source).filter(({ to }) => files.has(to))]))
   return cyclicGroups(edges).map(group => {
@@ -29,7 +33,7 @@ export function importCycles (sources: readonly Source[]): Problem[] {
  * One problem for each group of source folders that import one another, directly or through files beside them. A
  * single subfolder may both use the files beside it and be used by them, since it is a part of their folder.
  */
-export function folderCycles (sources: readonly Source[]): Problem[] {
+export function folderCycles(sources: readonly Source[]): Problem[] {
   const edges = Map.groupBy(
     sources.filter(({ folder }) => folder === 'src').flatMap(siblingImports),
     ({ from }) => from
@@ -42,16 +46,18 @@ export function folderCycles (sources: readonly Source[]): Problem[] {
 }
 
 /** Each relative import, as an edge between two entries of the deepest folder that contains both files. */
-function siblingImports ({ path, tree }: Source): Edge[] {
+function siblingImports({ path, tree }: Source): Edge[] {
   if (tree === undefined) return []
-  return importsOf(tree).filter(({ specifier }) => specifier.startsWith('.')).map(({ specifier, node }) => {
-    const [from, to] = [path.split('/'), posix.join(posix.dirname(path), specifier).split('/')]
-    const depth = from.findIndex((part, index) => part !== to[index]) + 1
-    return { from: from.slice(0, depth).join('/'), to: to.slice(0, depth).join('/'), line: lineOf(tree, node) }
-  })
+  return importsOf(tree)
+    .filter(({ specifier }) => specifier.startsWith('.'))
+    .map(({ specifier, node }) => {
+      const [from, to] = [path.split('/'), posix.join(posix.dirname(path), specifier).split('/')]
+      const depth = from.findIndex((part, index) => part !== to[index]) + 1
+      return { from: from.slice(0, depth).join('/'), to: to.slice(0, depth).join('/'), line: lineOf(tree, node) }
+    })
 }
 
-function runtimeImports ({ path, tree }: Source): Edge[] {
+function runtimeImports({ path, tree }: Source): Edge[] {
   if (tree === undefined) return []
   return tree.statements.flatMap(statement => {
     const isImport = ts.isImportDeclaration(statement) && statement.importClause?.isTypeOnly !== true
@@ -67,7 +73,7 @@ function runtimeImports ({ path, tree }: Source): Edge[] {
 type Edges = ReadonlyMap<string, readonly Edge[]>
 
 /** Strongly connected components with more than one file, and files that import themselves (Tarjan 1972). */
-function cyclicGroups (edges: Edges): ReadonlyArray<ReadonlySet<string>> {
+function cyclicGroups(edges: Edges): ReadonlyArray<ReadonlySet<string>> {
   const order = new Map<string, number>()
   const lowest = new Map<string, number>()
   const stack: string[] = []
@@ -78,7 +84,7 @@ function cyclicGroups (edges: Edges): ReadonlyArray<ReadonlySet<string>> {
     lowest.set(path, at)
     stack.push(path)
     for (const { to } of edges.get(path) ?? []) {
-      const reached = order.has(to) ? (stack.includes(to) ? order.get(to) ?? at : at) : visit(to)
+      const reached = order.has(to) ? (stack.includes(to) ? (order.get(to) ?? at) : at) : visit(to)
       lowest.set(path, Math.min(lowest.get(path) ?? at, reached))
     }
     const low = lowest.get(path) ?? at
@@ -93,7 +99,7 @@ function cyclicGroups (edges: Edges): ReadonlyArray<ReadonlySet<string>> {
 }
 
 /** Breadth-first search from every file of the group. */
-function shortestCycle (edges: Edges, group: ReadonlySet<string>): readonly Edge[] {
+function shortestCycle(edges: Edges, group: ReadonlySet<string>): readonly Edge[] {
   let shortest: readonly Edge[] = []
   for (const start of [...group].sort()) {
     const routes: Array<readonly Edge[]> = [[]]

@@ -12,13 +12,15 @@ import { type Import, importsOf, isTest, lineOf, type Manifest, type Problem, ty
 const SCOPE = '@hivemind/'
 
 /** Forbidden and undeclared imports of one file. */
-export function importProblems (source: Source, manifests: readonly Manifest[]): Problem[] {
+export function importProblems(source: Source, manifests: readonly Manifest[]): Problem[] {
   const { tree } = source
   if (tree === undefined) return []
   return importsOf(tree).flatMap(found => {
     const reason = found.specifier.startsWith('.')
       ? leavesPackage(source, found)
-      : found.specifier.startsWith(SCOPE) ? forbiddenImport(source, found) : undeclared(source, found, manifests)
+      : found.specifier.startsWith(SCOPE)
+        ? forbiddenImport(source, found)
+        : undeclared(source, found, manifests)
     return reason === undefined ? [] : [{ path: source.path, line: lineOf(tree, found.node), reason }]
   })
 }
@@ -26,14 +28,14 @@ export function importProblems (source: Source, manifests: readonly Manifest[]):
 /** The one helper that the tests of all packages share. It imports none of them. */
 const SHARED_BY_TESTS = 'test/support/until.ts'
 
-function leavesPackage ({ path, packageName, folder }: Source, { specifier }: Import): string | undefined {
+function leavesPackage({ path, packageName, folder }: Source, { specifier }: Import): string | undefined {
   if (packageName === undefined) return undefined
   const target = posix.join(posix.dirname(path), specifier)
   const stays = workspaceAt(target)?.name === packageName || (folder === 'test' && target === SHARED_BY_TESTS)
   return stays ? undefined : `${specifier} is in another package; import that package by its name`
 }
 
-function forbiddenImport ({ path, packageName }: Source, { specifier }: Import): string | undefined {
+function forbiddenImport({ path, packageName }: Source, { specifier }: Import): string | undefined {
   if (packageName === undefined) return undefined
   const other = specifier.slice(SCOPE.length).split('/')[0] ?? ''
   if (other === packageName) return undefined
@@ -43,9 +45,8 @@ function forbiddenImport ({ path, packageName }: Source, { specifier }: Import):
 }
 
 /** The importing package must declare a third-party package. Tests may also use the development tools of the root. */
-function undeclared (source: Source, { specifier }: Import, manifests: readonly Manifest[]): string | undefined {
-  if (specifier.startsWith('node:')) return undefined
-  if (isBuiltin(specifier)) return `write node:${specifier}`
+function undeclared(source: Source, { specifier }: Import, manifests: readonly Manifest[]): string | undefined {
+  if (specifier.startsWith('node:') || isBuiltin(specifier)) return undefined
   const name = specifier
     .split('/')
     .slice(0, specifier.startsWith('@') ? 2 : 1)
@@ -54,18 +55,18 @@ function undeclared (source: Source, { specifier }: Import, manifests: readonly 
   const root = manifests.find(({ folder }) => folder === '')
   // Only the bundle of the console is published, so nobody has to install its libraries.
   const published = source.folder === 'src' && !isTest(source) && source.packageName !== 'ui'
-  const tools = published ? [] : [...own?.devDependencies ?? [], ...root?.devDependencies ?? []]
+  const tools = published ? [] : [...(own?.devDependencies ?? []), ...(root?.devDependencies ?? [])]
   if (own?.dependencies.includes(name) || tools.includes(name)) return undefined
   return `${name} is not declared in ${posix.join(own?.folder ?? '', 'package.json')}`
 }
 
 /** Dependencies in a package.json that are forbidden or unused. */
-export function manifestProblems (manifest: Manifest, sources: readonly Source[]): Problem[] {
+export function manifestProblems(manifest: Manifest, sources: readonly Source[]): Problem[] {
   const packageName = workspaceAt(manifest.folder)?.name
   if (packageName === undefined) return []
   const path = `${manifest.folder}/package.json`
   const texts = sources.filter(source => source.packageName === packageName && !isTest(source)).map(({ text }) => text)
-  const allowed = [...allowedImports(path) ?? [], ...MAY_DEPEND_ON[packageName] ?? []]
+  const allowed = [...(allowedImports(path) ?? []), ...(MAY_DEPEND_ON[packageName] ?? [])]
   return manifest.dependencies.flatMap(name => {
     const other = name.startsWith(SCOPE) ? name.slice(SCOPE.length) : undefined
     if (other !== undefined && !allowed.includes(other)) {

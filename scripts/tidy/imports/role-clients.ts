@@ -17,7 +17,7 @@ const CLIENT_MODULE = /^packages\/roles\/[^/]+\/src\/client\/|^@hivemind\/role-[
 const NAME_CONSTANTS = ['DEPLOYER', 'BACKUP_ROLE']
 
 /** Places where the name of a role is a word with another meaning. */
-const HOMONYMS: ReadonlyArray<{ readonly files: RegExp, readonly words: readonly string[] }> = [
+const HOMONYMS: ReadonlyArray<{ readonly files: RegExp; readonly words: readonly string[] }> = [
   // First words of commands, which the help arranges.
   { files: /\/cli\/src\/.*menu\.ts$/, words: ['dns', 'fleet'] },
   // The group of facts that describes a machine.
@@ -27,22 +27,22 @@ const HOMONYMS: ReadonlyArray<{ readonly files: RegExp, readonly words: readonly
 ]
 
 /** @param roles - names of the shipped roles */
-export function roleClientProblems ({ path, tree }: Source, roles: readonly string[]): Problem[] {
+export function roleClientProblems({ path, tree }: Source, roles: readonly string[]): Problem[] {
   if (tree === undefined) return []
   const report = (nodes: readonly ts.Node[], reason: string): Problem[] =>
     nodes.map(node => ({ path, line: lineOf(tree, node), reason }))
   if (CORE_FILE.test(path)) {
     const names = roles.filter(role => !HOMONYMS.some(({ files, words }) => files.test(path) && words.includes(role)))
-    return report(roleMentions(tree, names), 'this names a role: move it into the role\'s client or the catalogue')
+    return report(roleMentions(tree, names), "this names a role: move it into the role's client or the catalogue")
   }
-  if (PROCESS_FILE.test(path)) return report(clientImports(path, tree), 'a role\'s process must not load its client')
+  if (PROCESS_FILE.test(path)) return report(clientImports(path, tree), "a role's process must not load its client")
   if (CLIENT_INDEX.test(path))
     return report(tree.statements.filter(isEagerImport), 'every command loads this file: use import() or import type')
   return []
 }
 
 /** A text counts only if it is a role's name or package as a whole, so sentences and examples in the help are free. */
-function roleMentions (tree: ts.SourceFile, names: readonly string[]): ts.Node[] {
+function roleMentions(tree: ts.SourceFile, names: readonly string[]): ts.Node[] {
   const namesRole = (text: string): boolean =>
     names.includes(text.replace(/^role\//, '')) || /^@hivemind\/role-\w/.test(text)
   const found: ts.Node[] = []
@@ -54,10 +54,12 @@ function roleMentions (tree: ts.SourceFile, names: readonly string[]): ts.Node[]
   return found
 }
 
-function clientImports (path: string, tree: ts.SourceFile): ts.Node[] {
+function clientImports(path: string, tree: ts.SourceFile): ts.Node[] {
   const resolve = (specifier: string): string =>
     specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier) : specifier
-  return importsOf(tree).filter(({ specifier }) => CLIENT_MODULE.test(resolve(specifier))).map(({ node }) => node)
+  return importsOf(tree)
+    .filter(({ specifier }) => CLIENT_MODULE.test(resolve(specifier)))
+    .map(({ node }) => node)
 }
 
 const isEagerImport = (node: ts.Statement): boolean =>

@@ -10,8 +10,10 @@ import { workspaceAt } from '../../workspaces.ts'
 import { isTest, type Manifest, type Problem, type Source, walk } from '../source.ts'
 
 /** @param started - files that are started from outside: by npm scripts, as examples or as benchmarks */
-export function unreachableFiles (
-  sources: readonly Source[], manifests: readonly Manifest[], started: readonly string[]
+export function unreachableFiles(
+  sources: readonly Source[],
+  manifests: readonly Manifest[],
+  started: readonly string[]
 ): Problem[] {
   const code = sources.filter(({ path }) => /\.([cm]?js|tsx?)$/.test(path))
   const files = new Map(code.map(source => [source.path, source]))
@@ -25,7 +27,7 @@ export function unreachableFiles (
   })
 }
 
-function reachableFrom (entries: readonly string[], files: ReadonlyMap<string, Source>): Set<string> {
+function reachableFrom(entries: readonly string[], files: ReadonlyMap<string, Source>): Set<string> {
   const reached = new Set<string>()
   const waiting = entries.flatMap(path => asWritten(path, files))
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
@@ -43,13 +45,13 @@ function reachableFrom (entries: readonly string[], files: ReadonlyMap<string, S
 const packageOf = (path: string): string => workspaceAt(path)?.folder ?? ''
 
 /** Files that a path can mean: itself, or the source of a build result. */
-function asWritten (path: string, files: ReadonlyMap<string, Source>): string[] {
+function asWritten(path: string, files: ReadonlyMap<string, Source>): string[] {
   const built = path.replace('/dist/', '/src/').replace(/\.js$/, '.ts')
   return [path, built, path.replace(/\.js$/, '.ts')].filter((one, at, all) => files.has(one) && all.indexOf(one) === at)
 }
 
 /** Strings that look like the path of a source file. A program in `bin/` may omit `src` and the extension. */
-function mentions ({ text, tree }: Source): string[] {
+function mentions({ text, tree }: Source): string[] {
   const found: string[] = []
   if (tree !== undefined) {
     walk(tree, node => {
@@ -58,5 +60,5 @@ function mentions ({ text, tree }: Source): string[] {
     return found
   }
   const words = [...text.matchAll(/['"]([^'"\n]+)['"]/g)].map(match => match[1] ?? '')
-  return words.flatMap(word => /\.[cm]?[jt]s$/.test(word) ? [word] : [`src/${word}.ts`])
+  return words.flatMap(word => (/\.[cm]?[jt]s$/.test(word) ? [word] : [`src/${word}.ts`]))
 }

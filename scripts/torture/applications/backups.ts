@@ -29,16 +29,20 @@ const STEPS = [
   { name: 'the backup of the cluster', role: BACKUP_ROLE, command: 'backup' },
   { name: 'a restore', role: 'hypervisor', command: 'restore' }
 ] as const
-type Step = typeof STEPS[number]
+type Step = (typeof STEPS)[number]
 
-interface Target { readonly bank: Bank, readonly backups: Backups, readonly restic: number }
+interface Target {
+  readonly bank: Bank
+  readonly backups: Backups
+  readonly restic: number
+}
 
-async function restartAgent ({ cluster: { fleet } }: Bank, host: string): Promise<void> {
+async function restartAgent({ cluster: { fleet } }: Bank, host: string): Promise<void> {
   await fleet.kill(host)
   await fleet.start(host)
 }
 
-async function restartServer ({ s3 }: Backups, secretKey?: string): Promise<void> {
+async function restartServer({ s3 }: Backups, secretKey?: string): Promise<void> {
   await s3.kill()
   await s3.start(secretKey)
 }
@@ -50,17 +54,19 @@ const FAULTS: Readonly<Record<string, (target: Target) => Promise<unknown>>> = {
   'the agent of the backup role is killed': async ({ bank }) =>
     await restartAgent(bank, (await bank.cluster.holder(BACKUP_ROLE)).name),
   'the S3 server is killed': async ({ backups }) => await restartServer(backups),
-  async 'the keys are wrong' ({ backups }) {
+  async 'the keys are wrong'({ backups }) {
     await restartServer(backups, 'another key')
     await delay(FAULT_MS)
     await restartServer(backups)
   },
-  async 'all disks are full' ({ backups }) {
+  async 'all disks are full'({ backups }) {
     const [filler, { bavail, bsize }] = [join(tmpdir(), 'filler'), statfsSync(tmpdir())]
     try {
       runSystem('fallocate', '--length', String(bavail * bsize), filler)
       for (;;) appendFileSync(filler, Buffer.alloc(bsize))
-    } catch (error) { if (!/no space left/i.test(String(error))) throw error }
+    } catch (error) {
+      if (!/no space left/i.test(String(error))) throw error
+    }
     await delay(FAULT_MS)
     rmSync(filler)
     await restartServer(backups) // SeaweedFS takes no writes after that until it is restarted.
@@ -68,9 +74,11 @@ const FAULTS: Readonly<Record<string, (target: Target) => Promise<unknown>>> = {
 }
 
 /** Put the nodes and the S3 server on a disk that can be filled. */
-function useOwnDisk (cleanup: Cleanup): void {
+function useOwnDisk(cleanup: Cleanup): void {
   const point = mkdtempSync(join(tmpdir(), 'disk-'))
-  cleanup.add(() => { for (const path of [point, `${point}.ext4`]) rmSync(path, { recursive: true, force: true }) })
+  cleanup.add(() => {
+    for (const path of [point, `${point}.ext4`]) rmSync(path, { recursive: true, force: true })
+  })
   runSystem('mkfs.ext4', '-q', '-m', '0', `${point}.ext4`, '64G')
   runSystem('mount', '-o', 'loop,noinit_itable', `${point}.ext4`, point)
   cleanup.add(() => runSystem('umount', '--lazy', point))
@@ -78,7 +86,7 @@ function useOwnDisk (cleanup: Cleanup): void {
 }
 
 /** `until` looks too seldom for a program that runs for half a second. @returns its pid */
-async function awaitRestic ({ cluster: { fleet } }: Bank, { name, role, command }: Step): Promise<number> {
+async function awaitRestic({ cluster: { fleet } }: Bank, { name, role, command }: Step): Promise<number> {
   for (const endMs = performance.now() + STEP_MS; performance.now() < endMs; await delay(LOOK_MS)) {
     const found = processIds().find(pid => {
       const [program, ...words] = commandLineOf(pid)
@@ -95,48 +103,49 @@ class Cycles {
   readonly #backups: Backups
   #lastGood: BackupEntry
 
-  constructor (bank: Bank, backups: Backups, first: BackupEntry) {
+  constructor(bank: Bank, backups: Backups, first: BackupEntry) {
     this.#bank = bank
     this.#backups = backups
     this.#lastGood = first
   }
 
-  async duringBackup (hurt: () => Promise<unknown>): Promise<Cycle> {
+  async duringBackup(hurt: () => Promise<unknown>): Promise<Cycle> {
     const service = await this.#bank.underLoad(async () => {
       const [taken] = await Promise.all([this.#backups.take().catch(() => null), hurt()])
       await this.#backups.readBack(this.#lastGood)
-      this.#lastGood = taken ?? await until('the next backup', async () => await this.#backups.take())
+      this.#lastGood = taken ?? (await until('the next backup', async () => await this.#backups.take()))
     })
     return { summary: serviceText(service), errors: service.failures }
   }
 
   /** The command may fail, but the cluster must finish the restore. The service stops for the switch. */
-  async duringRestore (hurt: () => Promise<unknown>): Promise<Cycle> {
+  async duringRestore(hurt: () => Promise<unknown>): Promise<Cycle> {
     const bank = this.#bank
     const volume = async (): Promise<string> =>
       JSON.parse(await bank.cluster.hivemind('volume', 'show', 'bank_data', '-o', 'json')).item.id
     const old = await volume()
     await Promise.all([bank.cluster.run(['app', 'restore', 'bank', '--yes']), hurt()])
-    await until('the restored volume', async () => await volume() !== old)
+    await until('the restored volume', async () => (await volume()) !== old)
     await bank.served()
     const errors = await bank.audit(this.#lastGood.at)
     return { summary: 'the restore has ended', errors }
   }
 
-  async lastingFailure (): Promise<Cycle> {
+  async lastingFailure(): Promise<Cycle> {
     const { cluster } = this.#bank
     await restartServer(this.#backups, 'another key')
     const service = await this.#bank.underLoad(async () => {
       await cluster.run(['app', 'backup', 'bank'])
       await until('the problem', async () =>
-        (await cluster.living.client.call('problem-list')).items.some(({ type }) => type === 'backup-failed'))
+        (await cluster.living.client.call('problem-list')).items.some(({ type }) => type === 'backup-failed')
+      )
     })
     return { summary: `it is a problem; ${serviceText(service)}`, errors: service.failures }
   }
 }
 
 /** @returns the number of violations */
-export async function tortureBackups (say: (line: string) => void, count: number, seed: number): Promise<number> {
+export async function tortureBackups(say: (line: string) => void, count: number, seed: number): Promise<number> {
   const cleanup = new Cleanup()
   let violations = 0
   const report = (title: string, { summary, errors }: Cycle): void => {
@@ -152,11 +161,15 @@ export async function tortureBackups (say: (line: string) => void, count: number
     for (let nth = seed; nth < seed + count; nth++) {
       const [step = STEPS[0], [name, fault] = []] = [STEPS[nth % STEPS.length], faults[nth % faults.length]]
       const hurt = async (): Promise<unknown> => await fault?.({ bank, backups, restic: await awaitRestic(bank, step) })
-      report(`${name} during ${step.name}`,
-        await (step.command === 'restore' ? cycles.duringRestore(hurt) : cycles.duringBackup(hurt)))
+      report(
+        `${name} during ${step.name}`,
+        await (step.command === 'restore' ? cycles.duringRestore(hurt) : cycles.duringBackup(hurt))
+      )
     }
     report('the keys stay wrong', await cycles.lastingFailure())
     say(`backups, seed ${seed}: ${violations} violations`)
     return violations
-  } finally { cleanup.run() }
+  } finally {
+    cleanup.run()
+  }
 }

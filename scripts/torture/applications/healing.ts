@@ -51,7 +51,7 @@ volumes: { data: { x-hivemind: { size: 64m } } }
 `
 
 const secondsSince = (ms: number): number => Math.round((Date.now() - ms) / 100) / 10
-const unless = (isGood: boolean, error: string): readonly string[] => isGood ? [] : [error]
+const unless = (isGood: boolean, error: string): readonly string[] => (isGood ? [] : [error])
 
 const replicasOf = async (cluster: AppHosts): Promise<readonly ReplicaStatus[]> =>
   (await cluster.status(APP)).replicas.filter(({ service }) => service === 'web')
@@ -61,17 +61,25 @@ const awaitUnhealthy = async (cluster: AppHosts): Promise<ReplicaStatus> =>
 
 /** @param nodes - on how many the replicas must be at least */
 const awaitServing = async (cluster: AppHosts, nodes = 1): Promise<readonly ReplicaStatus[]> =>
-  await until(`${REPLICAS} serving replicas on ${nodes} or more nodes`, async () => {
-    const replicas = (await replicasOf(cluster)).filter(({ node }) => cluster.fleet.agents.get(node ?? '')?.pid !== 0)
-    return replicas.length === REPLICAS && replicas.every(({ state }) => state === 'serving') &&
-      new Set(replicas.map(({ node }) => node)).size >= nodes && replicas
-  }, 300_000)
+  await until(
+    `${REPLICAS} serving replicas on ${nodes} or more nodes`,
+    async () => {
+      const replicas = (await replicasOf(cluster)).filter(({ node }) => cluster.fleet.agents.get(node ?? '')?.pid !== 0)
+      return (
+        replicas.length === REPLICAS &&
+        replicas.every(({ state }) => state === 'serving') &&
+        new Set(replicas.map(({ node }) => node)).size >= nodes &&
+        replicas
+      )
+    },
+    300_000
+  )
 
 /** No balancer repeats a POST, so the fault reaches one replica. */
 const inject = async (cluster: AppHosts, host: string, fault: string): Promise<unknown> =>
   await get(cluster.network.ip('a'), host, `/cgi-bin/${fault}`, 'POST')
 
-async function hang (cluster: AppHosts): Promise<Cycle> {
+async function hang(cluster: AppHosts): Promise<Cycle> {
   await inject(cluster, WEB, 'hang')
   const { name, restarts } = await awaitUnhealthy(cluster)
   const unhealthyMs = Date.now()
@@ -86,7 +94,7 @@ async function hang (cluster: AppHosts): Promise<Cycle> {
   }
 }
 
-async function breakFiles (cluster: AppHosts, load: Load): Promise<Cycle> {
+async function breakFiles(cluster: AppHosts, load: Load): Promise<Cycle> {
   await inject(cluster, WEB, 'break')
   const { name, node } = await awaitUnhealthy(cluster)
   const unhealthyMs = Date.now()
@@ -94,13 +102,20 @@ async function breakFiles (cluster: AppHosts, load: Load): Promise<Cycle> {
   const seconds = secondsSince(unhealthyMs)
   await awaitServing(cluster, HOSTS.length)
   return {
-    summary: `broken files: ${name} is replaced after ${seconds} s, and the replicas are spread again after ` +
+    summary:
+      `broken files: ${name} is replaced after ${seconds} s, and the replicas are spread again after ` +
       `${secondsSince(unhealthyMs)} s`,
-    errors: [...unless(replicas.every(one => one.node !== node), `its successor is on ${node} too`), ...load.failures]
+    errors: [
+      ...unless(
+        replicas.every(one => one.node !== node),
+        `its successor is on ${node} too`
+      ),
+      ...load.failures
+    ]
   }
 }
 
-async function loseDatabase (cluster: AppHosts): Promise<Cycle> {
+async function loseDatabase(cluster: AppHosts): Promise<Cycle> {
   const offMs = Date.now()
   const backMs = offMs + OUTAGE_SECONDS * 1_000
   const findRuns = async (): Promise<readonly string[]> =>
@@ -119,7 +134,8 @@ async function loseDatabase (cluster: AppHosts): Promise<Cycle> {
     await until(`an answer at ${address}`, async () => (await get(address, WEB)).status === 200)
   const seconds = secondsSince(backMs)
   return {
-    summary: `database off for ${OUTAGE_SECONDS} s: restarts and successors after ${starts.join(', ')} s; ` +
+    summary:
+      `database off for ${OUTAGE_SECONDS} s: restarts and successors after ${starts.join(', ')} s; ` +
       `all is well ${seconds} s after its return`,
     errors: [
       ...unless(starts.length > 0 && starts.length <= 2 * REPLICAS, 'expected at most a restart and a successor each'),
@@ -129,7 +145,7 @@ async function loseDatabase (cluster: AppHosts): Promise<Cycle> {
 }
 
 /** @param booting - the nodes that come back */
-async function cutPower (cluster: AppHosts, booting: readonly string[]): Promise<Cycle> {
+async function cutPower(cluster: AppHosts, booting: readonly string[]): Promise<Cycle> {
   for (const host of HOSTS) await cluster.lose(host)
   for (const host of HOSTS) cluster.network.replaceHost(host)
   // Earlier clients may still read an answer of a replica from before the cut.
@@ -146,23 +162,28 @@ async function cutPower (cluster: AppHosts, booting: readonly string[]): Promise
       summary: `power cut: all replicas serve ${seconds} s after the boot of ${booting.join(', ')}`,
       errors: unless(!load.answers.has('down'), 'a replica has started before its database answered')
     }
-  } finally { await load.stop() }
+  } finally {
+    await load.stop()
+  }
 }
 
 const losePower = async (cluster: AppHosts): Promise<Cycle> => await cutPower(cluster, HOSTS)
 
 /** The replica of the node that stays off gets a successor while the database still recovers. */
-async function losePowerAndNode (cluster: AppHosts): Promise<Cycle> {
+async function losePowerAndNode(cluster: AppHosts): Promise<Cycle> {
   const database = (await cluster.status(APP)).replicas.find(({ service }) => service === 'db')
   const lost = database?.node === 'c' ? 'b' : 'c'
   await inject(cluster, DB, `off?${Math.floor(Date.now() / 1_000) + RECOVERY_SECONDS}`)
-  const cycle = await cutPower(cluster, HOSTS.filter(host => host !== lost))
+  const cycle = await cutPower(
+    cluster,
+    HOSTS.filter(host => host !== lost)
+  )
   await cluster.bringBack(lost)
   return cycle
 }
 
 /** @param shop - has the image */
-export async function * hurtReplicas (cluster: AppHosts, shop: Shop): AsyncGenerator<Cycle> {
+export async function* hurtReplicas(cluster: AppHosts, shop: Shop): AsyncGenerator<Cycle> {
   const site = join(dirname(shop.file), APP)
   mkdirSync(join(site, 'cgi-bin'), { recursive: true })
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(site, name), text, { mode: 0o755 })

@@ -21,14 +21,14 @@ const DOWN_MS = 15_000
 /** A run gets its record, its guest and its start within this time around the full minute. */
 const WINDOW_MS = { before: 300, length: 1_500 }
 
-async function cutPower (cluster: AppHosts, node: string): Promise<string> {
+async function cutPower(cluster: AppHosts, node: string): Promise<string> {
   await cluster.lose(node)
   await pause(DOWN_MS)
   await cluster.bringBack(node)
   return node
 }
 
-async function killAgents ({ fleet }: AppHosts, nodes: readonly string[], downMs: number): Promise<string> {
+async function killAgents({ fleet }: AppHosts, nodes: readonly string[], downMs: number): Promise<string> {
   for (const node of nodes) await fleet.kill(node)
   await pause(downMs)
   await Promise.all(nodes.map(async node => await fleet.start(node)))
@@ -38,26 +38,40 @@ async function killAgents ({ fleet }: AppHosts, nodes: readonly string[], downMs
 /** Each returns the nodes that it has hit. */
 const KILLS: ReadonlyArray<readonly [victim: string, kill: (cluster: AppHosts) => Promise<string>]> = [
   ['the leader', async cluster => await killAgents(cluster, [(await cluster.fleet.leader()).name], DOWN_MS)],
-  ['the deployer', async cluster => {
-    const { name, client } = await cluster.holder(DEPLOYER)
-    sendSignal(await until('its process', async () =>
-      (await client.call('role-show', { params: { name: DEPLOYER } })).item.here?.pid || null), 'SIGKILL')
-    return name
-  }],
+  [
+    'the deployer',
+    async cluster => {
+      const { name, client } = await cluster.holder(DEPLOYER)
+      sendSignal(
+        await until(
+          'its process',
+          async () => (await client.call('role-show', { params: { name: DEPLOYER } })).item.here?.pid || null
+        ),
+        'SIGKILL'
+      )
+      return name
+    }
+  ],
   ['the node of the deployer', async cluster => await cutPower(cluster, (await cluster.holder(DEPLOYER)).name)],
-  ['the node of the job', async cluster => {
-    const { node } = await until('a run', async () =>
-      (await cluster.runs(APP, JOB)).find(run => isOpenRun(run) && run.guest !== undefined))
-    return await cutPower(cluster, node)
-  }],
+  [
+    'the node of the job',
+    async cluster => {
+      const { node } = await until('a run', async () =>
+        (await cluster.runs(APP, JOB)).find(run => isOpenRun(run) && run.guest !== undefined)
+      )
+      return await cutPower(cluster, node)
+    }
+  ],
   ['the quorum for two minutes', async cluster => await killAgents(cluster, HOSTS.slice(1), 2 * MINUTE_MS + 5_000)]
 ]
 
-function writeClock (shop: Shop, witness: string): string {
+function writeClock(shop: Shop, witness: string): string {
   const file = join(dirname(shop.file), 'clock.yaml')
   mkdirSync(witness)
   writeFileSync(join(witness, 'events'), '')
-  writeFileSync(file, `name: ${APP}
+  writeFileSync(
+    file,
+    `name: ${APP}
 services:
   ${JOB}:
     build: image
@@ -65,35 +79,46 @@ services:
     storage_opt: { size: 64M }
     volumes: ["${witness}:/witness"]
     x-hivemind: { schedule: "* * * * *" }
-`)
+`
+  )
   return file
 }
 
 /** @param runs - in their order. @param events - the lines of the witness */
-function violationsOf (runs: readonly RunStatus[], events: readonly string[]): string[] {
+function violationsOf(runs: readonly RunStatus[], events: readonly string[]): string[] {
   const hosts = runs.map(({ replica }) => hostNameOf(replica, { runtime: {} }))
   const strangers = events.filter(line => !hosts.some(host => line.endsWith(host))).map(line => `unrecorded: ${line}`)
-  return [...strangers, ...runs.flatMap(({ run, at, state, note }, nth) => {
-    const [start, end] = [`start ${hosts[nth]}`, `end ${hosts[nth]}`]
-    const starts = events.filter(line => line === start).length
-    const minutes = (Date.parse(at) - Date.parse(runs[nth - 1]?.at ?? '')) / MINUTE_MS
-    return Object.entries({
-      [`has started ${starts} times`]: starts > (state === 'missed' ? 0 : 1),
-      'has not done its work': state === 'succeeded' && !events.includes(end),
-      'overlaps another one': events.includes(end) && events.indexOf(end) !== events.indexOf(start) + 1,
-      [`is ${minutes} minutes after the one before`]: nth > 0 && minutes !== Number(/(\d+) times/.exec(note)?.[1] ?? 1)
-    }).flatMap(([error, isSo]) => isSo ? [`run ${run} (${state}) ${error}`] : [])
-  })]
+  return [
+    ...strangers,
+    ...runs.flatMap(({ run, at, state, note }, nth) => {
+      const [start, end] = [`start ${hosts[nth]}`, `end ${hosts[nth]}`]
+      const starts = events.filter(line => line === start).length
+      const minutes = (Date.parse(at) - Date.parse(runs[nth - 1]?.at ?? '')) / MINUTE_MS
+      return Object.entries({
+        [`has started ${starts} times`]: starts > (state === 'missed' ? 0 : 1),
+        'has not done its work': state === 'succeeded' && !events.includes(end),
+        'overlaps another one': events.includes(end) && events.indexOf(end) !== events.indexOf(start) + 1,
+        [`is ${minutes} minutes after the one before`]:
+          nth > 0 && minutes !== Number(/(\d+) times/.exec(note)?.[1] ?? 1)
+      }).flatMap(([error, isSo]) => (isSo ? [`run ${run} (${state}) ${error}`] : []))
+    })
+  ]
 }
 
-async function unreported (cluster: AppHosts, { run, state }: RunStatus): Promise<string[]> {
+async function unreported(cluster: AppHosts, { run, state }: RunStatus): Promise<string[]> {
   const isReported = async (): Promise<boolean> =>
     state === 'succeeded' || (await cluster.run(['problems', '--json'])).stdout.includes(`job-${state}`)
-  return await until('the problem', isReported, MINUTE_MS).then(() => [], () => [`run ${run} is no problem`])
+  return await until('the problem', isReported, MINUTE_MS).then(
+    () => [],
+    () => [`run ${run} is no problem`]
+  )
 }
 
-export async function * killDuringJobs (
-  cluster: AppHosts, shop: Shop, kills: number, chance: RandomSource
+export async function* killDuringJobs(
+  cluster: AppHosts,
+  shop: Shop,
+  kills: number,
+  chance: RandomSource
 ): AsyncGenerator<Cycle> {
   const witness = join(cluster.fleet.directory, 'witness')
   expectOk(await cluster.apply(shop.write('beside-jobs'), ['--yes']))
@@ -101,7 +126,9 @@ export async function * killDuringJobs (
   const history: RunStatus[] = []
   const load = new Load(cluster.addresses, WEB)
   try {
-    for (const [victim, kill] of Array.from({ length: kills }, () => KILLS).flat().slice(0, kills)) {
+    for (const [victim, kill] of Array.from({ length: kills }, () => KILLS)
+      .flat()
+      .slice(0, kills)) {
       const dueAt = MINUTE_MS * Math.ceil((Date.now() + WINDOW_MS.before) / MINUTE_MS)
       await pause(dueAt - WINDOW_MS.before + draw(chance, WINDOW_MS.length) - Date.now())
       const nodes = await kill(cluster)
@@ -121,5 +148,7 @@ export async function * killDuringJobs (
         errors: [...violationsOf(history, events), ...silent.flat()]
       }
     }
-  } finally { await load.stop() }
+  } finally {
+    await load.stop()
+  }
 }

@@ -35,13 +35,13 @@ export class Kills {
   readonly #chance: RandomSource
   #migrations: readonly string[] = []
 
-  constructor (cluster: AppHosts, shop: Shop, chance: RandomSource) {
+  constructor(cluster: AppHosts, shop: Shop, chance: RandomSource) {
     this.#cluster = cluster
     this.#shop = shop
     this.#chance = chance
   }
 
-  async duringRollout (nth: number): Promise<Cycle> {
+  async duringRollout(nth: number): Promise<Cycle> {
     const [cluster, version] = [this.#cluster, `kill-${nth}`]
     const victim = VICTIMS[nth % VICTIMS.length] ?? 'client'
     const [step = '', isReached = () => true] = Object.entries(STEPS)[nth % Object.keys(STEPS).length] ?? []
@@ -77,15 +77,18 @@ export class Kills {
     return { summary: `${version}: ${killed} killed at ${step}; the release ${outcome}`, errors }
   }
 
-  async #kill (victim: typeof VICTIMS[number], client: RunningCommand): Promise<string> {
+  async #kill(victim: (typeof VICTIMS)[number], client: RunningCommand): Promise<string> {
     const { fleet } = this.#cluster
     if (victim === 'client') {
       client.child.kill('SIGKILL')
       return 'the client'
     }
-    const { name, client: api } = victim === 'hypervisor'
-      ? fleet.agent(HOSTS[draw(this.#chance, HOSTS.length)] ?? 'a')
-      : victim === 'leader' ? await fleet.leader() : await this.#cluster.holder(DEPLOYER)
+    const { name, client: api } =
+      victim === 'hypervisor'
+        ? fleet.agent(HOSTS[draw(this.#chance, HOSTS.length)] ?? 'a')
+        : victim === 'leader'
+          ? await fleet.leader()
+          : await this.#cluster.holder(DEPLOYER)
     const role = victim === 'holder' ? DEPLOYER : 'hypervisor'
     const pid = (await api.call('role-show', { params: { name: role } })).item.here?.pid ?? 0
     if (victim !== 'leader' && pid > 1 && draw(this.#chance, 2) === 0) {
@@ -98,24 +101,32 @@ export class Kills {
     return `the agent of the ${victim} ${name}`
   }
 
-  async #settled (): Promise<AppStatus> {
-    return await until('the end of the rollout', async () => {
-      const status = await this.#cluster.status(APP)
-      return status.state === 'settled' && status
-    }, SETTLED_MS)
+  async #settled(): Promise<AppStatus> {
+    return await until(
+      'the end of the rollout',
+      async () => {
+        const status = await this.#cluster.status(APP)
+        return status.state === 'settled' && status
+      },
+      SETTLED_MS
+    )
   }
 
   /** @param version - that must serve; null for any earlier one */
-  async #check (version: string | null): Promise<readonly string[]> {
+  async #check(version: string | null): Promise<readonly string[]> {
     let errors: readonly string[] = []
-    await until('a clean state', async () => {
-      errors = await this.#findErrors(version).catch((error: Error) => [error.message])
-      return errors.length === 0
-    }, SETTLED_MS).catch(() => {})
+    await until(
+      'a clean state',
+      async () => {
+        errors = await this.#findErrors(version).catch((error: Error) => [error.message])
+        return errors.length === 0
+      },
+      SETTLED_MS
+    ).catch(() => {})
     return errors
   }
 
-  async #findErrors (version: string | null): Promise<readonly string[]> {
+  async #findErrors(version: string | null): Promise<readonly string[]> {
     const cluster = this.#cluster
     const { replicas, releases } = await cluster.status(APP)
     const web = replicas.filter(({ service, name }) => service === 'web' && name !== releases[0]?.replica)
@@ -123,28 +134,35 @@ export class Kills {
     const migrations = await migrationsAt(cluster.network.ip(cluster.living.name))
     const containers = cluster.containers().length
     const errors = Object.entries({
-      [`replicas: ${JSON.stringify(web)}`]: web.length === REPLICAS && web.every(({ state }) => state === 'serving') &&
+      [`replicas: ${JSON.stringify(web)}`]:
+        web.length === REPLICAS &&
+        web.every(({ state }) => state === 'serving') &&
         new Set(web.map(({ revision }) => revision)).size === 1,
       [`${containers} containers run`]: containers === CONTAINERS,
       [`the answers are ${answers.join(', ')}`]: answers.every(answer => answer === (version ?? answers[0])),
       [`a migration has run twice: ${migrations.join()}`]: new Set(migrations).size === migrations.length,
       'the migration has not run': version === null || migrations.includes(version),
       'the volume has lost data': this.#migrations.every((one, at) => migrations[at] === one)
-    }).flatMap(([error, isGood]) => isGood ? [] : [error])
+    }).flatMap(([error, isGood]) => (isGood ? [] : [error]))
     if (errors.length === 0) this.#migrations = migrations
     return errors
   }
 
   /** A node without the volume loses its power, and comes back when its replicas serve elsewhere. */
-  async loseNode (): Promise<Cycle> {
+  async loseNode(): Promise<Cycle> {
     const cluster = this.#cluster
     const { replicas } = await cluster.status(APP)
     const kept = replicas.find(({ service }) => service === 'db')?.node
     const lost = replicas.find(({ service, node }) => service === 'web' && node !== kept)?.node ?? ''
     const startedMs = performance.now()
     await cluster.lose(lost)
-    await until('replicas elsewhere', async () => (await cluster.status(APP)).replicas.filter(one =>
-      one.service === 'web' && one.state === 'serving' && one.node !== lost).length === REPLICAS)
+    await until(
+      'replicas elsewhere',
+      async () =>
+        (await cluster.status(APP)).replicas.filter(
+          one => one.service === 'web' && one.state === 'serving' && one.node !== lost
+        ).length === REPLICAS
+    )
     const ms = performance.now() - startedMs
     await cluster.bringBack(lost)
     return {

@@ -28,25 +28,27 @@ class Observers {
   readonly #looking: Promise<void>
   #isStopped = false
 
-  constructor (cluster: AppHosts) {
+  constructor(cluster: AppHosts) {
     this.#cluster = cluster
     this.#looking = this.#keepLooking()
   }
 
-  uses (host: string): boolean { return this.#byAddress.has(this.#cluster.network.ip(host)) }
+  uses(host: string): boolean {
+    return this.#byAddress.has(this.#cluster.network.ip(host))
+  }
 
-  async #keepLooking (): Promise<void> {
+  async #keepLooking(): Promise<void> {
     // The node that is asked may be the one that is stopping.
     for (; !this.#isStopped; await pause(LOOK_MS)) await Promise.allSettled([this.#followDns(), this.#readProblems()])
   }
 
-  async #followDns (): Promise<void> {
+  async #followDns(): Promise<void> {
     const resolver = new Resolver({ timeout: LOOK_MS, tries: 1 })
     resolver.setServers([`${this.#cluster.network.ip(this.#cluster.living.name)}:${DNS_PORT}`])
     await this.#use(await resolver.resolve4(BALANCERS))
   }
 
-  async #use (addresses: readonly string[]): Promise<void> {
+  async #use(addresses: readonly string[]): Promise<void> {
     for (const address of addresses.filter(one => !this.#byAddress.has(one))) {
       const loads = [WEB, GALLERY].map(host => new Load([address], host))
       this.#byAddress.set(address, loads)
@@ -58,26 +60,30 @@ class Observers {
     }
   }
 
-  async #readProblems (): Promise<void> {
+  async #readProblems(): Promise<void> {
     for (const { severity, type, cause } of (await this.#cluster.living.client.call('problem-list')).items)
       if (severity === 'critical') this.critical.add(`critical: ${type}: ${cause}`)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true
     await this.#looking
     await this.#use([])
   }
 }
 
-interface Notice { readonly state: string, readonly type: string, readonly cause: string }
+interface Notice {
+  readonly state: string
+  readonly type: string
+  readonly cause: string
+}
 
 /** @returns a list that gets each notice, except those about the kinds of problems that the cluster has already */
-async function receiveNotices (cluster: AppHosts, cleanup: Cleanup): Promise<string[]> {
+async function receiveNotices(cluster: AppHosts, cleanup: Cleanup): Promise<string[]> {
   const received: string[] = []
   const known = new Set((await cluster.living.client.call('problem-list')).items.map(({ type }) => type))
   const hook = createServer(async (request, response) => {
-    for (const { state, type, cause } of (await json(request) as { notices: readonly Notice[] }).notices)
+    for (const { state, type, cause } of ((await json(request)) as { notices: readonly Notice[] }).notices)
       if (!known.has(type)) received.push(`notice: ${state} ${type}: ${cause}`)
     response.writeHead(204, { connection: 'close' }).end()
   }).listen(0, cluster.network.ip('client'))
@@ -92,7 +98,7 @@ async function receiveNotices (cluster: AppHosts, cleanup: Cleanup): Promise<str
   return received
 }
 
-async function reboot (host: string, cluster: AppHosts, observers: Observers): Promise<void> {
+async function reboot(host: string, cluster: AppHosts, observers: Observers): Promise<void> {
   const forecast = await cluster.hivemind('node', 'drain', host, '--dry-run')
   if (forecast.includes('fits on no other node')) throw new Error(forecast)
   await cluster.hivemind('node', 'drain', host, '--wait', '1m')
@@ -108,12 +114,19 @@ async function reboot (host: string, cluster: AppHosts, observers: Observers): P
   await until(`DNS with ${host}`, async () => observers.uses(host))
 }
 
-const awaitSpread = async (cluster: AppHosts): Promise<unknown> => await until('a replica on each node', async () => {
-  const web = (await cluster.status(APP)).replicas.filter(({ service }) => service === 'web')
-  return web.every(({ state }) => state === 'serving') && web.map(({ node }) => node).sort().join() === HOSTS.join()
-})
+const awaitSpread = async (cluster: AppHosts): Promise<unknown> =>
+  await until('a replica on each node', async () => {
+    const web = (await cluster.status(APP)).replicas.filter(({ service }) => service === 'web')
+    return (
+      web.every(({ state }) => state === 'serving') &&
+      web
+        .map(({ node }) => node)
+        .sort()
+        .join() === HOSTS.join()
+    )
+  })
 
-export async function * rebootNodes (cluster: AppHosts, shop: Shop, cleanup: Cleanup): AsyncGenerator<Cycle> {
+export async function* rebootNodes(cluster: AppHosts, shop: Shop, cleanup: Cleanup): AsyncGenerator<Cycle> {
   expectOk(await cluster.apply(shop.write('first'), ['--yes']))
   expectOk(await cluster.apply(writeGallery(shop, 'first', { isConcurrent: false, startSeconds: 3 })))
   await cluster.hivemind('role', 'enable', 'dns', '--on', HOSTS.join(), '--set', 'clients=0.0.0.0/0')
@@ -131,6 +144,8 @@ export async function * rebootNodes (cluster: AppHosts, shop: Shop, cleanup: Cle
     await until('all balancers in DNS', async () => HOSTS.every(host => observers.uses(host)))
     for (const host of HOSTS) yield await reboot(host, cluster, observers).then(() => cycle(`${host} is rebooted`))
     await Promise.all([awaitSpread(cluster), pause(OFF_MS)]) // A notice may still be due.
-  } finally { await observers.stop() }
+  } finally {
+    await observers.stop()
+  }
   yield cycle('the replicas are spread')
 }

@@ -27,8 +27,9 @@ export interface ApplicationOptions {
 }
 
 /** @returns the number of violations */
-export async function tortureApplications (
-  say: (line: string) => void, { updates, volumeUpdates, rollouts, jobs, healing, reboots, seed }: ApplicationOptions
+export async function tortureApplications(
+  say: (line: string) => void,
+  { updates, volumeUpdates, rollouts, jobs, healing, reboots, seed }: ApplicationOptions
 ): Promise<number> {
   const lacking = appsUnavailable()
   if (lacking !== false) throw new Error(`applications cannot run here: ${lacking}`)
@@ -55,5 +56,7 @@ export async function tortureApplications (
     if (jobs > 0) for await (const cycle of killDuringJobs(cluster, shop, jobs, { prng: prng(seed) })) report(cycle)
     say(`applications, seed ${seed}: ${violations} violations`)
     return violations
-  } finally { cleanup.run() }
+  } finally {
+    cleanup.run()
+  }
 }

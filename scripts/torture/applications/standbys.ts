@@ -26,11 +26,11 @@ const LOOK_MS = 20
 const STEP_MS = 120_000
 
 const VICTIMS = ['sender', 'receiver', 'leader', 'placement'] as const
-type Victim = typeof VICTIMS[number]
+type Victim = (typeof VICTIMS)[number]
 
 /** A step of a transfer is known by its run of btrfs, and one of a promotion by the log. */
 type Step =
-  | { readonly name: string, readonly btrfs: RegExp }
+  | { readonly name: string; readonly btrfs: RegExp }
   | {
       readonly name: string
       readonly isReached: (set: ReplacementSet<ResourceRow>) => boolean
@@ -48,8 +48,8 @@ const STEPS: readonly [Step, ...Step[]] = [
 ]
 
 /** `until` looks too seldom for a step that takes a moment. */
-async function awaitStep (name: string, isReached: () => boolean | Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + STEP_MS; !await isReached(); await delay(LOOK_MS))
+async function awaitStep(name: string, isReached: () => boolean | Promise<boolean>): Promise<void> {
+  for (const endMs = performance.now() + STEP_MS; !(await isReached()); await delay(LOOK_MS))
     if (performance.now() > endMs) throw new Error(`${name} has not begun`)
 }
 
@@ -58,27 +58,31 @@ class Cycles {
   readonly #standby: Standby
   readonly #chance: RandomSource
 
-  constructor (bank: Bank, chance: RandomSource) {
+  constructor(bank: Bank, chance: RandomSource) {
     this.#bank = bank
     this.#standby = new Standby(bank)
     this.#chance = chance
   }
 
-  async run (victim: Victim, step: Step): Promise<Cycle> {
+  async run(victim: Victim, step: Step): Promise<Cycle> {
     const [bank, standby] = [this.#bank, this.#standby]
     await bank.avoidDatabaseNode()
     const old = await standby.caughtUp()
     let outcome = { summary: '', lossFromMs: Infinity }
-    const gaps = await this.#guarded(async () => await witnessed(bank, async () => {
-      await bank.underLoad(async () => {
-        outcome = 'btrfs' in step
-          ? await this.#duringTransfer(victim, old, step)
-          : await this.#duringPromotion(victim, old, step)
-        await bank.served()
-        await until('one database', async () => bank.databaseNodes().length === 1)
-      })
-    }))
-    const errors = [...gaps, ...await bank.audit(outcome.lossFromMs)]
+    const gaps = await this.#guarded(
+      async () =>
+        await witnessed(bank, async () => {
+          await bank.underLoad(async () => {
+            outcome =
+              'btrfs' in step
+                ? await this.#duringTransfer(victim, old, step)
+                : await this.#duringPromotion(victim, old, step)
+            await bank.served()
+            await until('one database', async () => bank.databaseNodes().length === 1)
+          })
+        })
+    )
+    const errors = [...gaps, ...(await bank.audit(outcome.lossFromMs))]
     if ((await standby.volume()).id !== old.id) await standby.discardKept(old)
     return { summary: outcome.summary, errors }
   }
@@ -87,7 +91,7 @@ class Cycles {
    * The transfers must go on after a kill. Then an end is killed again, and the standby is promoted as that has left
    * it.
    */
-  async #duringTransfer (victim: Victim, old: VolumeState, { name, btrfs }: Extract<Step, { btrfs: RegExp }>) {
+  async #duringTransfer(victim: Victim, old: VolumeState, { name, btrfs }: Extract<Step, { btrfs: RegExp }>) {
     const [bank, standby] = [this.#bank, this.#standby]
     const isRunning = (pid: number): boolean => {
       const [program, ...words] = commandLineOf(pid)
@@ -99,7 +103,9 @@ class Cycles {
       return await kill(then)
     }
     const killed = await killAtStep()
-    const { standby: { receivedAt } } = await standby.caughtUp()
+    const {
+      standby: { receivedAt }
+    } = await standby.caughtUp()
     if (victim === 'leader' || victim === 'placement')
       return { summary: `${killed}; the transfers go on`, lossFromMs: Infinity }
     await killAtStep(() => standby.limit(0))
@@ -110,7 +116,7 @@ class Cycles {
   }
 
   /** The command may fail, but the cluster must finish the promotion, or give it up and serve as before. */
-  async #duringPromotion (victim: Victim, old: VolumeState, step: Exclude<Step, { btrfs: RegExp }>) {
+  async #duringPromotion(victim: Victim, old: VolumeState, step: Exclude<Step, { btrfs: RegExp }>) {
     const [bank, cluster, standby] = [this.#bank, this.#bank.cluster, this.#standby]
     const sets = async () => replacementSets(await this.#guests())
     if (step.isCutOff) {
@@ -135,26 +141,30 @@ class Cycles {
       cluster.network.cut([])
     }
     return {
-      summary: `${killed}; the promotion ${isPromoted ? 'has ended' : 'was given up'}, exit code ${code}` +
+      summary:
+        `${killed}; the promotion ${isPromoted ? 'has ended' : 'was given up'}, exit code ${code}` +
         (code === 0 ? '' : ` (${/HIVE_\w+/.exec(stderr)?.[0] ?? 'no error'})`),
-      lossFromMs: step.isCutOff ? old.standby.receivedAt ?? 0 : Infinity
+      lossFromMs: step.isCutOff ? (old.standby.receivedAt ?? 0) : Infinity
     }
   }
 
-  async #promote ({ id }: VolumeState, ...words: readonly string[]): Promise<void> {
+  async #promote({ id }: VolumeState, ...words: readonly string[]): Promise<void> {
     await until('the promotion', async () => {
       const isPromoted = (await this.#standby.volume()).id !== id
-      return isPromoted || await this.#bank.hivemind('volume', 'promote', VOLUME, '--yes', ...words)
+      return isPromoted || (await this.#bank.hivemind('volume', 'promote', VOLUME, '--yes', ...words))
     })
   }
 
-  async #guests (): Promise<readonly ResourceRow[]> {
+  async #guests(): Promise<readonly ResourceRow[]> {
     return (await this.#bank.agent.call('resource-list', { query: { kind: GUEST_KINDS.guest } })).items
   }
 
   /** Find the processes in advance, so that the step does not pass. @returns what kills them and brings them back */
-  async #aim (victim: Victim, volume: VolumeState): Promise<(then?: () => void) => Promise<string>> {
-    const { agent, cluster: { fleet } } = this.#bank
+  async #aim(victim: Victim, volume: VolumeState): Promise<(then?: () => void) => Promise<string>> {
+    const {
+      agent,
+      cluster: { fleet }
+    } = this.#bank
     const role = victim === 'placement' ? victim : 'hypervisor'
     const shown = async (client = agent) => (await client.call('role-show', { params: { name: role } })).item
     const name = await until(
@@ -189,21 +199,25 @@ class Cycles {
    *
    * @returns the errors of the work, and that of the watch
    */
-  async #guarded (work: () => Promise<readonly string[]>): Promise<readonly string[]> {
-    const { standby: { node } } = await this.#standby.volume()
+  async #guarded(work: () => Promise<readonly string[]>): Promise<readonly string[]> {
+    const {
+      standby: { node }
+    } = await this.#standby.volume()
     const { id = '' } = (await this.#guests()).find(({ definition }) => 'follows' in definition) ?? {}
     const record = join(this.#bank.cluster.fleet.agent(node).dataDir, 'roles/hypervisor/disks', id, 'standby.json')
     if (!existsSync(record)) throw new Error(`expected a record at ${record}`)
     let wasMissing = false
-    const watch = setInterval(() => { wasMissing ||= !existsSync(record) }, LOOK_MS)
+    const watch = setInterval(() => {
+      wasMissing ||= !existsSync(record)
+    }, LOOK_MS)
     const errors = await work().finally(() => clearInterval(watch))
     const isLost = wasMissing && (await this.#standby.volume()).id !== id
-    return [...errors, ...isLost ? ['the standby had no complete copy for a while'] : []]
+    return [...errors, ...(isLost ? ['the standby had no complete copy for a while'] : [])]
   }
 }
 
 /** @returns the number of violations */
-export async function tortureStandbys (say: (line: string) => void, count: number, seed: number): Promise<number> {
+export async function tortureStandbys(say: (line: string) => void, count: number, seed: number): Promise<number> {
   const cleanup = new Cleanup()
   let violations = 0
   try {
@@ -218,5 +232,7 @@ export async function tortureStandbys (say: (line: string) => void, count: numbe
     }
     say(`standbys, seed ${seed}: ${violations} violations`)
     return violations
-  } finally { cleanup.run() }
+  } finally {
+    cleanup.run()
+  }
 }

@@ -9,8 +9,11 @@ import type { Cycle } from '../fault.ts'
 const START_SECONDS = 3
 
 /** @param order - the starts and ends of the program that the change must cause */
-async function underLoad (
-  addresses: readonly string[], title: string, order: string, change: () => Promise<unknown>
+async function underLoad(
+  addresses: readonly string[],
+  title: string,
+  order: string,
+  change: () => Promise<unknown>
 ): Promise<Cycle> {
   const [address = ''] = addresses
   const [runs, requests] = [await linesOf(address, 'runs'), await linesOf(address, 'requests')]
@@ -19,22 +22,25 @@ async function underLoad (
   try {
     await change()
     await until('a start and an end', async () => (await newRuns()).length >= 2)
-  } finally { await load.stop() }
+  } finally {
+    await load.stop()
+  }
   const events = (await newRuns()).map(line => line.split(' ')[0]).join(', ')
   const stored = (await linesOf(address, 'requests')).length - requests.length
   const isEachStoredOnce = stored <= load.answered && stored >= load.answered - load.failures.length
   return {
-    summary: `${title}: ${events}; ${load.answered} requests, ${load.failures.length} failed, ` +
+    summary:
+      `${title}: ${events}; ${load.answered} requests, ${load.failures.length} failed, ` +
       `the slowest took ${(load.slowestMs / 1_000).toFixed(1)} s`,
     errors: [
-      ...events === order ? [] : [`expected ${order}`],
-      ...isEachStoredOnce ? [] : [`the volume has ${stored} of the requests`],
+      ...(events === order ? [] : [`expected ${order}`]),
+      ...(isEachStoredOnce ? [] : [`the volume has ${stored} of the requests`]),
       ...load.failures
     ]
   }
 }
 
-export async function * updateVolumeService (cluster: AppHosts, shop: Shop, updates: number): AsyncGenerator<Cycle> {
+export async function* updateVolumeService(cluster: AppHosts, shop: Shop, updates: number): AsyncGenerator<Cycle> {
   const apply = async (version: string, isConcurrent: boolean): Promise<unknown> =>
     expectOk(await cluster.apply(writeGallery(shop, version, { isConcurrent, startSeconds: START_SECONDS }), ['--yes']))
   await apply('first', true)

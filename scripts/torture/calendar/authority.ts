@@ -20,23 +20,29 @@ const opensslAt = (ms: number, line: string, ...more: readonly string[]): string
 export class Authority {
   readonly root: X509Certificate
   readonly #site: Site
-  readonly #files: { readonly root: string, readonly key: string }
+  readonly #files: { readonly root: string; readonly key: string }
 
-  constructor (site: Site) {
+  constructor(site: Site) {
     this.#site = site
     this.#files = { root: site.cluster.path('root.crt'), key: site.cluster.path('root.key') }
-    opensslAt(site.now - LIFETIME_DAYS * DAY_MS,
+    opensslAt(
+      site.now - LIFETIME_DAYS * DAY_MS,
       `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=calendar -days ${WHOLE_RUN_DAYS}`,
-      '-keyout', this.#files.key, '-out', this.#files.root)
+      '-keyout',
+      this.#files.key,
+      '-out',
+      this.#files.root
+    )
     this.root = new X509Certificate(readFileSync(this.#files.root))
   }
 
   /** Begin to take orders. @returns the settings with which the role `certificates` places them */
-  async start (): Promise<object> {
+  async start(): Promise<object> {
     const { cleanup, cluster } = this.#site
     const address = cluster.network.ip(OWN)
     const pebble = new Pebble(cluster.path(''), {
-      address, balancer: cluster.network.ip(NODES[0]),
+      address,
+      balancer: cluster.network.ip(NODES[0]),
       credentials: this.issue(`IP:${address}`, this.#site.now - HOUR_MS, WHOLE_RUN_DAYS),
       reissue: chain => {
         const { publicKey, subjectAltName = '' } = new X509Certificate(chain)
@@ -50,18 +56,26 @@ export class Authority {
   }
 
   /** @param names - such as `DNS:shop.test` */
-  issue (names: string, fromMs: number, days = LIFETIME_DAYS): { readonly key: string, readonly cert: string } {
+  issue(names: string, fromMs: number, days = LIFETIME_DAYS): { readonly key: string; readonly cert: string } {
     const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     const key = String(privateKey.export({ type: 'pkcs8', format: 'pem' }))
     return { key, cert: this.#sign(publicKey, names, fromMs, days) }
   }
 
-  #sign (key: KeyObject, names: string, fromMs: number, days: number): string {
+  #sign(key: KeyObject, names: string, fromMs: number, days: number): string {
     const { cluster } = this.#site
-    const leaf = opensslAt(fromMs, `x509 -new -subj /O=customer -days ${days}`,
-      '-CA', this.#files.root, '-CAkey', this.#files.key,
-      '-force_pubkey', cluster.write('leaf.pub', key.export({ type: 'spki', format: 'pem' })),
-      '-extfile', cluster.write('leaf.ext', `subjectAltName=${names}`))
+    const leaf = opensslAt(
+      fromMs,
+      `x509 -new -subj /O=customer -days ${days}`,
+      '-CA',
+      this.#files.root,
+      '-CAkey',
+      this.#files.key,
+      '-force_pubkey',
+      cluster.write('leaf.pub', key.export({ type: 'spki', format: 'pem' })),
+      '-extfile',
+      cluster.write('leaf.ext', `subjectAltName=${names}`)
+    )
     return leaf + String(this.root)
   }
 }

@@ -21,7 +21,7 @@ export const HISTORIES: Readonly<Record<string, string>> = {
 }
 
 /** Memory and descriptors are left to the soak. Here they follow the restarts, and how long connections were idle. */
-export async function sampleOf ({ cluster, client }: Site): Promise<readonly Reading[]> {
+export async function sampleOf({ cluster, client }: Site): Promise<readonly Reading[]> {
   const ofNodes = await takeSample(NODES.map(node => cluster.machine(node).agent))
   return [
     ...ofNodes.filter(([quantity]) => !/memory|heap|descriptors/.test(quantity)),

@@ -3,17 +3,23 @@ import type { Client } from '@hivemind/api'
 import { until } from '../../../test/support/until.ts'
 
 /** @throws with the state of the role and all its problems, also the notes that no alert tells */
-export async function expectAsleep (name: string, clients: readonly Client[], deadlineMs?: number): Promise<void> {
-  const states = async () => (await Promise.all(clients.map(client => client.call('role-show', { params: { name } }))))
-    .flatMap(({ item }) => item.here ?? [])
+export async function expectAsleep(name: string, clients: readonly Client[], deadlineMs?: number): Promise<void> {
+  const states = async () =>
+    (await Promise.all(clients.map(client => client.call('role-show', { params: { name } })))).flatMap(
+      ({ item }) => item.here ?? []
+    )
   try {
     await until(`${name} to sleep`, async () => (await states()).some(({ asleep }) => asleep), deadlineMs)
   } catch (cause) {
     const problems = (await clients[0]?.call('problem-list'))?.items.filter(({ role }) => role === name) ?? []
     const held = (await states()).map(({ state, problem, report }) => `it is ${state}: ${problem || report}`)
-    throw new Error([
-      (cause as Error).message, ...held.length > 0 ? held : ['none of the asked nodes holds it'],
-      ...problems.map(({ severity, type, cause }) => `${severity} ${type}: ${cause}`)
-    ].join('; '), { cause })
+    throw new Error(
+      [
+        (cause as Error).message,
+        ...(held.length > 0 ? held : ['none of the asked nodes holds it']),
+        ...problems.map(({ severity, type, cause }) => `${severity} ${type}: ${cause}`)
+      ].join('; '),
+      { cause }
+    )
   }
 }

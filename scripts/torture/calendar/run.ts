@@ -41,11 +41,13 @@ const SLEEPERS = ['certificates', 'hivemind-deployer']
 export const calendarUnavailable = (): string | false =>
   mixedUnavailable() || unavailable('cc', 'faketime', 'openssl', 'pebble')
 
-async function complaintsOf (subject: Subject): Promise<readonly string[]> {
+async function complaintsOf(subject: Subject): Promise<readonly string[]> {
   const texts = new Set<string>()
   try {
     for await (const text of subject.complaints()) texts.add(text)
-  } catch (error) { texts.add(`${subject.constructor.name}: ${error}`) }
+  } catch (error) {
+    texts.add(`${subject.constructor.name}: ${error}`)
+  }
   return [...texts]
 }
 
@@ -63,7 +65,7 @@ class CalendarRun {
   /** A subject leaves after its first violation, which each later stop would only repeat. */
   readonly #subjects: Set<Subject>
 
-  constructor (say: Say, site: Site) {
+  constructor(say: Say, site: Site) {
     this.#say = say
     this.#site = site
     this.#person = new Person(site)
@@ -74,12 +76,18 @@ class CalendarRun {
     this.#tokens = new Tokens(site, this.#person)
     this.#backups = new Backups(site)
     this.#subjects = new Set([
-      this.#person, this.#pool, this.#jobs, this.#certificates, this.#usage, this.#tokens, this.#backups,
+      this.#person,
+      this.#pool,
+      this.#jobs,
+      this.#certificates,
+      this.#usage,
+      this.#tokens,
+      this.#backups,
       new Previews(site)
     ])
   }
 
-  async follow (): Promise<void> {
+  async follow(): Promise<void> {
     await this.#setUp()
     const samples: Array<readonly Reading[]> = []
     for (const stop of this.#site.calendar.stops) {
@@ -94,13 +102,14 @@ class CalendarRun {
     if (leaks > 0) this.#violate(`${leaks} quantities keep growing`)
   }
 
-  async #setUp (): Promise<void> {
+  async #setUp(): Promise<void> {
     const { cluster } = this.#site
     await cluster.form()
     const deploy = async (): Promise<void> => {
       // The imported certificate is there before its route, as when a site moves in.
       await Promise.all([
-        cluster.enableContainers('--on', NODES.join()), this.#site.type(`role enable nginx --on ${NODES.join()}`),
+        cluster.enableContainers('--on', NODES.join()),
+        this.#site.type(`role enable nginx --on ${NODES.join()}`),
         this.#certificates.setUp()
       ])
       const route = { route: [ROUTE, MOVED_HOST], port: 8_000, test: 'GET /cgi-bin/orders' }
@@ -109,12 +118,13 @@ class CalendarRun {
       await this.#site.apply(APP, { services: { db, ...this.#jobs.services }, volumes })
     }
     await Promise.all([
-      deploy(), this.#usage.setUp().then(() => this.#pool.setUp()),
+      deploy(),
+      this.#usage.setUp().then(() => this.#pool.setUp()),
       ...[this.#backups, this.#person, this.#jobs, this.#tokens].map(subject => subject.setUp())
     ])
   }
 
-  async #visit (stop: Stop): Promise<void> {
+  async #visit(stop: Stop): Promise<void> {
     this.#announce(minuteOf(stop.atMs))
     if (stop.atMs > this.#site.now) await this.#step(stop.atMs)
     await this.#settle()
@@ -122,20 +132,21 @@ class CalendarRun {
     await this.#settle()
   }
 
-  async #step (toMs: number): Promise<void> {
+  async #step(toMs: number): Promise<void> {
     this.#site.moveTo(toMs)
     await until('the agents to follow the clock', async () => {
       const all = await Promise.all(this.#clients.map(client => client.status()))
-      return all.every(({ agent: { clockStep: step } }) =>
-        !step || (step.used && Date.parse(step.at) + step.byMs >= toMs - LOOK_MS))
+      return all.every(
+        ({ agent: { clockStep: step } }) => !step || (step.used && Date.parse(step.at) + step.byMs >= toMs - LOOK_MS)
+      )
     })
   }
 
   /** Only subjects that complain are asked again, until in the end all of them are content at once. */
-  async #settle (): Promise<void> {
+  async #settle(): Promise<void> {
     const endMs = performance.now() + RECOVERY_MS
     let noted = ''
-    for (let asked = [...this.#subjects]; ;) {
+    for (let asked = [...this.#subjects]; ; ) {
       await this.#person.answerAlerts()
       const answers = await Promise.all(asked.map(async subject => ({ subject, texts: await complaintsOf(subject) })))
       const open = answers.filter(({ texts }) => texts.length > 0)
@@ -153,18 +164,18 @@ class CalendarRun {
   }
 
   /** With the machines of the pool, to which a role may move too. */
-  get #clients (): readonly Client[] {
+  get #clients(): readonly Client[] {
     return [...NODES, ...this.#pool.hosts].map(host => this.#site.cluster.machine(host).client)
   }
 
-  async #rest (): Promise<void> {
+  async #rest(): Promise<void> {
     this.#announce('  idle roles fall asleep')
     for (const name of SLEEPERS)
       await expectAsleep(name, this.#clients).catch(({ message }: Error) => this.#violate(message))
     await this.#settle()
   }
 
-  async #disturb ({ name, node }: Disturbance): Promise<void> {
+  async #disturb({ name, node }: Disturbance): Promise<void> {
     const { cluster } = this.#site
     const machine = cluster.machine(node)
     this.#announce(name === 'transfer' ? '  the leader changes' : `  ${name} ${node}`)
@@ -179,24 +190,25 @@ class CalendarRun {
     await this.#settle()
   }
 
-  async #forEachSubject (act: (subject: Subject) => Promise<void> | undefined): Promise<void> {
-    await Promise.all([...this.#subjects].map(subject =>
-      act(subject)?.catch(({ message }: Error) => this.#violate(message, subject))))
+  async #forEachSubject(act: (subject: Subject) => Promise<void> | undefined): Promise<void> {
+    await Promise.all(
+      [...this.#subjects].map(subject => act(subject)?.catch(({ message }: Error) => this.#violate(message, subject)))
+    )
   }
 
-  #violate (text: string, subject?: Subject): void {
+  #violate(text: string, subject?: Subject): void {
     const line = `VIOLATION on ${minuteOf(this.#site.now)}: ${text}`
     if (subject !== undefined) this.#subjects.delete(subject)
     this.violations.push(line)
     this.#tell(line)
   }
 
-  #tell (line: string): void {
+  #tell(line: string): void {
     this.#site.journal.note(line)
     this.#say(line)
   }
 
-  #announce (text: string): void {
+  #announce(text: string): void {
     this.#site.journal.note(`STEP ${text}`)
     this.#say(`${timeOf(Date.now())} ${text}`)
   }
@@ -206,7 +218,7 @@ class CalendarRun {
  * @param seed - `short` for only the first weeks
  * @returns a line for each violation, and one if the run could not go on
  */
-export async function tortureCalendar (say: Say, seed: number | 'short'): Promise<readonly string[]> {
+export async function tortureCalendar(say: Say, seed: number | 'short'): Promise<readonly string[]> {
   const lacking = calendarUnavailable()
   if (lacking !== false) throw new Error(`the calendar ${lacking}`)
   const year = new Date().getUTCFullYear()
@@ -223,7 +235,9 @@ export async function tortureCalendar (say: Say, seed: number | 'short'): Promis
     await run.follow().finally(() => failures.push(...run.violations))
   } catch (error) {
     failures.push(`ABORTED: ${error instanceof Error ? error.stack : error}`)
-  } finally { cleanup.run() }
+  } finally {
+    cleanup.run()
+  }
   const result = [`${title}: ${calendar.stops.length} stops, ${failures.length} failures`, ...failures].join('\n')
   journal.note(result)
   say(`${timeOf(Date.now())} ${result}`)

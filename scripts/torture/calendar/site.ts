@@ -37,7 +37,7 @@ export class Site {
   readonly #handlers = new Map<string, Handler>()
   #offsetSeconds = 0
 
-  constructor (cleanup: Cleanup, folder: string, calendar: Calendar, journal: Journal) {
+  constructor(cleanup: Cleanup, folder: string, calendar: Calendar, journal: Journal) {
     process.env['HIVEMIND_TEST_CLOCK_WAIT_MS'] = String(CLOCK_WAIT_MS)
     this.calendar = calendar
     this.cleanup = cleanup
@@ -45,7 +45,8 @@ export class Site {
     this.journal = journal
     const server = createServer((request, response) => {
       const [, name = '', operand = ''] = request.url?.split('/') ?? []
-      text(request).then(body => response.end(this.#handlers.get(name)?.(operand, body)))
+      text(request)
+        .then(body => response.end(this.#handlers.get(name)?.(operand, body)))
         .catch(() => response.destroy())
     }).listen(OUTSIDE_PORT)
     cleanup.add(() => {
@@ -56,47 +57,51 @@ export class Site {
   }
 
   /** The time of the nodes, by which clients and servers go too. The clock of this machine is never changed. */
-  get now (): number { return Date.now() + this.#offsetSeconds * 1_000 }
+  get now(): number {
+    return Date.now() + this.#offsetSeconds * 1_000
+  }
 
   /** From the start up to the present one. */
-  get months (): ReadonlySet<string> {
+  get months(): ReadonlySet<string> {
     return new Set(this.calendar.stops.map(({ atMs }) => monthOf(Math.min(atMs, this.now))))
   }
 
-  get client (): Client { return this.cluster.machine(NODES[0]).client }
+  get client(): Client {
+    return this.cluster.machine(NODES[0]).client
+  }
 
-  moveTo (atMs: number): void {
+  moveTo(atMs: number): void {
     this.#offsetSeconds = Math.ceil((atMs - Date.now()) / 1_000)
     this.cluster.setClocks(this.#offsetSeconds)
   }
 
   /** Answer requests below a path of the server outside. @returns its URL */
-  serve (name: string, handler: Handler): string {
+  serve(name: string, handler: Handler): string {
     this.#handlers.set(name, handler)
     return `http://${this.cluster.outside}/${name}`
   }
 
   /** @returns its output @throws when it fails */
-  async type (line: string, ...more: readonly string[]): Promise<string> {
+  async type(line: string, ...more: readonly string[]): Promise<string> {
     const output = await this.cluster.prepare(NODES[0], line, ...more)
     this.journal.note(`typed: hivemind ${line}`)
     return output
   }
 
   /** What a command that only reads would print as JSON, without the cost of its process. */
-  async ask<Answer> (name: string, ask: string, input: object = {}): Promise<Answer> {
+  async ask<Answer>(name: string, ask: string, input: object = {}): Promise<Answer> {
     const request = { params: { name, ask }, query: { input: JSON.stringify(input) } }
     return (await this.client.call('role-look', request)).item.answer as Answer
   }
 
   /** A request over HTTPS, whose certificate is not judged here. @returns status and body */
-  async visit (host: string, path = '/'): Promise<string> {
+  async visit(host: string, path = '/'): Promise<string> {
     const tls = { servername: host, ca: [], rejectUnauthorized: false }
     const signal = AbortSignal.timeout(ANSWER_MS)
     return await get({ ...tls, host: this.cluster.network.ip(NODES[0]), path, headers: { host }, signal })
   }
 
-  async apply (app: string, file: object, ...options: readonly string[]): Promise<void> {
+  async apply(app: string, file: object, ...options: readonly string[]): Promise<void> {
     const path = this.cluster.write(`${app}/compose.yaml`, JSON.stringify(file))
     await this.type(`apply --yes -p ${app}`, '-f', path, ...options)
   }

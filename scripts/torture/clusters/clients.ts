@@ -27,10 +27,12 @@ export class Clients {
   readonly #chance: RandomSource
   #count = 0
 
-  constructor (chance: RandomSource) { this.#chance = chance }
+  constructor(chance: RandomSource) {
+    this.#chance = chance
+  }
 
   /** @param goesOn - is told the seconds since the start */
-  async load (site: Site, perSecond: number, goesOn: (seconds: number) => boolean): Promise<readonly Outcome[]> {
+  async load(site: Site, perSecond: number, goesOn: (seconds: number) => boolean): Promise<readonly Outcome[]> {
     const [agent, startedAt, sent] = [new Agent({ keepAlive: true }), performance.now(), [] as Array<Promise<Outcome>>]
     for (let at = 0; goesOn(at); at -= Math.log((1 + draw(this.#chance, STEPS)) / STEPS) / perSecond) {
       const waitMs = startedAt + at * 1_000 - performance.now()
@@ -40,11 +42,18 @@ export class Clients {
     return await Promise.all(sent).finally(() => agent.destroy())
   }
 
-  async #send ({ name, port }: Site, agent: Agent, second: number): Promise<Outcome> {
+  async #send({ name, port }: Site, agent: Agent, second: number): Promise<Outcome> {
     const [path, startedAt] = [`/orders/${++this.#count}`, performance.now()]
     const [method, body] = this.#count % 2 === 0 ? ['POST', path.repeat(100)] : ['GET', '']
-    const outcome = (error: string, isAway = false): Outcome =>
-      ({ method, path, second, startedAt, ms: performance.now() - startedAt, isAway, error })
+    const outcome = (error: string, isAway = false): Outcome => ({
+      method,
+      path,
+      second,
+      startedAt,
+      ms: performance.now() - startedAt,
+      isAway,
+      error
+    })
     try {
       const sent = request({
         host: '127.0.0.1',

@@ -36,9 +36,9 @@ const PHASES: readonly Phase[] = [
 ]
 
 const percentAway = (outcomes: readonly Outcome[]): number =>
-  Math.round(100 * outcomes.filter(({ isAway }) => isAway).length / Math.max(1, outcomes.length))
+  Math.round((100 * outcomes.filter(({ isAway }) => isAway).length) / Math.max(1, outcomes.length))
 
-function timesOf (outcomes: readonly Outcome[]): string {
+function timesOf(outcomes: readonly Outcome[]): string {
   const sorted = outcomes.map(({ ms }) => ms).sort((one, other) => one - other)
   const at = (part: number): number => Math.round(sorted[Math.floor(sorted.length * part)] ?? 0)
   return `median ${at(0.5)} ms, p99 ${at(0.99)} ms`
@@ -53,12 +53,12 @@ class Trial {
   #killedAt = 0
   violations = 0
 
-  constructor (say: (line: string) => void, seed: number) {
+  constructor(say: (line: string) => void, seed: number) {
     this.#say = say
     this.#clients = new Clients({ prng: prng(seed) })
   }
 
-  async run (): Promise<void> {
+  async run(): Promise<void> {
     const [{ eu, us }, secret] = [this, randomBytes(32).toString('hex')]
     for (const site of [eu, us]) await site.start(secret)
     for (const site of [eu, us])
@@ -72,28 +72,31 @@ class Trial {
     this.#say((await eu.run(['route', 'stats'])).trimEnd())
   }
 
-  #expect (holds: boolean, what: string): void {
+  #expect(holds: boolean, what: string): void {
     if (holds) return
     this.violations++
     this.#say(`  broken: ${what}`)
   }
 
-  async #load (rates: Pick<Phase, 'eu' | 'us'>, goesOn: (seconds: number) => boolean) {
+  async #load(rates: Pick<Phase, 'eu' | 'us'>, goesOn: (seconds: number) => boolean) {
     const [eu, us] = await Promise.all([
-      this.#clients.load(this.eu, rates.eu, goesOn), this.#clients.load(this.us, rates.us, goesOn)
+      this.#clients.load(this.eu, rates.eu, goesOn),
+      this.#clients.load(this.us, rates.us, goesOn)
     ])
     this.#outcomes.push(...eu, ...us)
     return { eu, us }
   }
 
-  async #phase (phase: Phase): Promise<void> {
+  async #phase(phase: Phase): Promise<void> {
     const { name, seconds, away, eachSecond = [0, 100] } = phase
     const all = await this.#load(phase, at => at < seconds)
     const [eu = [], us = []] = [all.eu, all.us].map(some => some.filter(({ second }) => second >= SETTLING))
     const shares = [...Map.groupBy(eu, ({ second }) => second).values()].map(percentAway)
     const [share, least, most] = [percentAway(eu), Math.min(...shares), Math.max(...shares)]
-    this.#say(`${name}: eu sends ${share} % away (${least} to ${most} % in a second), ${timesOf(eu)}; ` +
-      `us sends ${percentAway(us)} %, ${timesOf(us)}`)
+    this.#say(
+      `${name}: eu sends ${share} % away (${least} to ${most} % in a second), ${timesOf(eu)}; ` +
+        `us sends ${percentAway(us)} %, ${timesOf(us)}`
+    )
     this.#expect(share >= away[0] && share <= away[1], `expected ${away.join(' to ')} %`)
     this.#expect(
       least >= eachSecond[0] && most <= eachSecond[1],
@@ -103,17 +106,20 @@ class Trial {
   }
 
   /** Overload `eu` while something happens. */
-  async #during (name: string, happen: () => Promise<void>): Promise<void> {
+  async #during(name: string, happen: () => Promise<void>): Promise<void> {
     let isOver = false
     const [{ eu }] = await Promise.all([
-      this.#load({ eu: 120, us: 30 }, () => !isOver), happen().finally(() => { isOver = true })
+      this.#load({ eu: 120, us: 30 }, () => !isOver),
+      happen().finally(() => {
+        isOver = true
+      })
     ])
     const shares = [...Map.groupBy(eu, ({ second }) => second).values()].map(percentAway)
     this.#say(`${name}: eu sends ${shares.join(' ')} % away in each second, ${timesOf(eu)}`)
     this.#expect(shares.includes(100), 'expected a second in which all requests are sent away')
   }
 
-  async #outage (): Promise<void> {
+  async #outage(): Promise<void> {
     await delay(SETTLING * 1_000)
     this.#killedAt = performance.now()
     this.eu.killInstance()
@@ -126,11 +132,12 @@ class Trial {
   }
 
   /** A POST may fail if the log of nginx says that it was sent to the instance that was killed, and no further. */
-  #checkAnswers (killedPort: number): void {
+  #checkAnswers(killedPort: number): void {
     const failed = this.#outcomes.filter(({ error }) => error !== '')
     const lines = this.eu.accessLog.split('\n')
     const wasKilled = ({ method, path, startedAt }: Outcome): boolean =>
-      method === 'POST' && startedAt < this.#killedAt + DYING_MS &&
+      method === 'POST' &&
+      startedAt < this.#killedAt + DYING_MS &&
       lines.some(line => line.includes(` ${path} `) && line.includes(`:${killedPort}" `))
     const wrong = failed.filter(one => !wasKilled(one))
     for (const { method, path, error } of wrong.slice(0, 10)) this.#expect(false, `${method} ${path}: ${error}`)
@@ -138,14 +145,16 @@ class Trial {
     const twice = this.#outcomes.filter(({ method, path }) => method === 'POST' && (handled.get(path)?.length ?? 0) > 1)
     this.#expect(twice.length === 0, 'instances have got a POST twice')
     const onKilled = failed.filter(wasKilled)
-    this.#say(`clusters: ${this.#outcomes.length} requests, ${onKilled.length} POST failed on the killed instance ` +
-      `(which had read ${onKilled.filter(({ path }) => handled.has(path)).length} of them), ${wrong.length} others ` +
-      `failed or were wrong, ${twice.length} POST handled twice`)
+    this.#say(
+      `clusters: ${this.#outcomes.length} requests, ${onKilled.length} POST failed on the killed instance ` +
+        `(which had read ${onKilled.filter(({ path }) => handled.has(path)).length} of them), ${wrong.length} others ` +
+        `failed or were wrong, ${twice.length} POST handled twice`
+    )
   }
 }
 
 /** @returns the number of violations */
-export async function tortureClusters (say: (line: string) => void, seed: number): Promise<number> {
+export async function tortureClusters(say: (line: string) => void, seed: number): Promise<number> {
   const trial = new Trial(say, seed)
   const cleanup = new Cleanup()
   for (const site of [trial.eu, trial.us]) cleanup.add(() => site.kill())

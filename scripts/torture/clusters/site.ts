@@ -23,59 +23,63 @@ export class Site {
   readonly handled: string[] = []
 
   /** @param slots - each takes 20 requests a second */
-  constructor (name: string, slots: number) {
+  constructor(name: string, slots: number) {
     this.name = name
     this.#slots = slots
   }
 
-  get url (): string { return `http://127.0.0.1:${this.port}` }
+  get url(): string {
+    return `http://127.0.0.1:${this.port}`
+  }
 
-  async run (words: readonly string[], input = ''): Promise<string> {
+  async run(words: readonly string[], input = ''): Promise<string> {
     return expectOk(await this.#fleet.run('a', [...words, '--timeout', '60s'], { input })).stdout
   }
 
-  async start (secret: string): Promise<void> {
+  async start(secret: string): Promise<void> {
     await this.#fleet.init('a')
     this.port = await freePort()
     await this.run(['role', 'enable', 'host'])
     await this.run(['role', 'enable', 'nginx', '--set', `port=${this.port}`, '--set', 'address=127.0.0.1'])
     await this.run(['secret', 'set', 'nginx.clusters', '--roles', 'nginx'], secret)
-    await until('nginx', async () => await askStatus({ host: '127.0.0.1', port: this.port }, HOST) === 404)
+    await until('nginx', async () => (await askStatus({ host: '127.0.0.1', port: this.port }, HOST)) === 404)
     await this.startInstance()
   }
 
-  async startInstance (): Promise<void> {
+  async startInstance(): Promise<void> {
     const words = [INSTANCE, this.name, String(this.#slots)]
     const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
     this.#instance = child
     const lines = createInterface(child.stdout)
-    const [port = ''] = await once(lines, 'line') as string[]
+    const [port = ''] = (await once(lines, 'line')) as string[]
     lines.on('line', line => this.handled.push(line))
     this.instancePort = Number(port)
     await this.run(['service', 'register', 'shop', '--port', port, '--check', `http://127.0.0.1:${port}/healthz`])
   }
 
-  killInstance (): void { this.#instance?.kill('SIGKILL') }
+  killInstance(): void {
+    this.#instance?.kill('SIGKILL')
+  }
 
   /** Wait until the route has an instance, and the other cluster takes its requests. */
-  async isReady (): Promise<void> {
+  async isReady(): Promise<void> {
     await until(`the route of ${this.name}`, async () => {
       const shown = await this.run(['route', 'show', HOST, '-o', 'json'])
       return shown.includes('"state": "ready"') && shown.includes(`"port": ${this.instancePort}`)
     })
   }
 
-  get accessLog (): string {
+  get accessLog(): string {
     return readFileSync(join(this.#fleet.agent('a').dataDir, 'roles/nginx/access.log'), 'utf8')
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.killInstance()
     await stopBalancers(this.#fleet)
   }
 
   /** Without waiting, for exit handlers. */
-  kill (): void {
+  kill(): void {
     this.killInstance()
     endPrograms(this.#fleet)
     this.#fleet.killAll()

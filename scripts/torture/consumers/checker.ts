@@ -13,18 +13,18 @@ export class ExpectedEvents {
   readonly refused = new Set<number>()
   #tillFence = 0
 
-  add ({ index, type, payload, outcome }: Entry): void {
+  add({ index, type, payload, outcome }: Entry): void {
     if (type === 'role-granted' && outcome === undefined && (payload as { role: string }).role === 'till')
       this.#tillFence = index
     if (type !== EVENT) return
-    const { number, fence = this.#tillFence } = payload as { number: number, fence?: number }
+    const { number, fence = this.#tillFence } = payload as { number: number; fence?: number }
     if (this.indexes.has(number)) return // A command that was sent again can be in the log twice.
     if (fence === this.#tillFence) this.indexes.set(number, index)
     else this.refused.add(number)
   }
 
   /** Compare the whole log with what the clients were told. */
-  answerErrors ({ acknowledged, refused }: Ledger): string[] {
+  answerErrors({ acknowledged, refused }: Ledger): string[] {
     const lost = [...acknowledged].filter(([number, index]) => this.indexes.get(number) !== index)
     return [
       ...lost.map(([number, index]) => `event ${number} was acknowledged at ${index}, and is not there`),
@@ -33,7 +33,7 @@ export class ExpectedEvents {
   }
 
   /** A consumer may be behind, but it must have left out nothing so far. @returns its first mistake, if any */
-  deliveryErrors (consumer: string, got: readonly number[], promise: 'exactly once' | 'at least once'): string[] {
+  deliveryErrors(consumer: string, got: readonly number[], promise: 'exactly once' | 'at least once'): string[] {
     const expected = this.indexes.keys()
     const seen = new Set<number>()
     for (const number of got) {
@@ -49,10 +49,13 @@ export class ExpectedEvents {
   }
 }
 
-export interface TaskRun { readonly fence: number, readonly number: number }
+export interface TaskRun {
+  readonly fence: number
+  readonly number: number
+}
 
 /** Tasks count from 1. One that was interrupted may run again, but not after the next one. */
-export function taskOrderErrors (runs: readonly TaskRun[]): string[] {
+export function taskOrderErrors(runs: readonly TaskRun[]): string[] {
   let last: TaskRun = { fence: 0, number: 0 }
   for (const run of runs) {
     // A holder that was frozen may finish its attempt when it wakes. A store tells that by the fence.

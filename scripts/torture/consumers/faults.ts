@@ -13,9 +13,13 @@ const MAILING = "select deliver('mailer'"
 const SLOW_APPLY_MS = 7_000
 const TILL_EVENTS = 200
 
-function signalAll (pids: readonly number[], signal: NodeJS.Signals): void {
+function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
-    try { process.kill(pid, signal) } catch { /* It has ended since it was listed. */ }
+    try {
+      process.kill(pid, signal)
+    } catch {
+      /* It has ended since it was listed. */
+    }
   }
 }
 
@@ -27,26 +31,38 @@ const frozen: Outage = async ({ network }, node, meanwhile) => {
 }
 
 const cutOff: Outage = async ({ network }, node, meanwhile) => {
-  network.cut(othersThan(node).flatMap(other => [[node, other], [other, node]] as const))
+  network.cut(
+    othersThan(node).flatMap(
+      other =>
+        [
+          [node, other],
+          [other, node]
+        ] as const
+    )
+  )
   await meanwhile().finally(() => network.cut([]))
 }
 
-const ofHolder = (outage: Outage): Fault => async ({ site, chance }) => {
-  const role = pick(chance, ELECTED_ROLES)
-  const node = await site.holder(role)
-  await outage(site, node, () => successorOf(site, role, node))
-  return `${role} on ${node}`
-}
+const ofHolder =
+  (outage: Outage): Fault =>
+  async ({ site, chance }) => {
+    const role = pick(chance, ELECTED_ROLES)
+    const node = await site.holder(role)
+    await outage(site, node, () => successorOf(site, role, node))
+    return `${role} on ${node}`
+  }
 
-const ofLeader = (outage: Outage): Fault => async ({ site, chance }) => {
-  const { name } = await site.fleet.leader()
-  const witness = site.client(pick(chance, othersThan(name)))
-  await outage(site, name, async () => {
-    await until('another leader', async () => ((await witness.status()).leader?.name ?? name) !== name)
-    await pause(draw(chance, 3_000))
-  })
-  return name
-}
+const ofLeader =
+  (outage: Outage): Fault =>
+  async ({ site, chance }) => {
+    const { name } = await site.fleet.leader()
+    const witness = site.client(pick(chance, othersThan(name)))
+    await outage(site, name, async () => {
+      await until('another leader', async () => ((await witness.status()).leader?.name ?? name) !== name)
+      await pause(draw(chance, 3_000))
+    })
+    return name
+  }
 
 const moveRole: Fault = async ({ site, chance }) => {
   const role = pick(chance, ELECTED_ROLES)
@@ -91,7 +107,7 @@ const delayBooking: Fault = async ({ site, chance }) => {
   await until('a booking of the next holder', async () => {
     await move(site, 'ledger', to)
     await pause(300)
-    return await site.lastApplied('ledger') !== before
+    return (await site.lastApplied('ledger')) !== before
   })
   return (await booking.run()).includes('fenced out') ? `${from} was fenced out` : null
 }

@@ -2,31 +2,60 @@
 import type { Trial } from '../mixed/planted.ts'
 import type { ConsumerFault } from './faults.ts'
 
-const runWith = (fault: ConsumerFault) => (): readonly string[] =>
-  ['--consumers', '--short', '--seed', '1', '--faults', fault]
+const runWith = (fault: ConsumerFault) => (): readonly string[] => [
+  '--consumers',
+  '--short',
+  '--seed',
+  '1',
+  '--faults',
+  fault
+]
 
-export const CONSUMER_BUGS: readonly Trial[] = [{
-  id: 'agent-checkpoint-before-apply', bug: 'a checkpoint includes a batch that is still being applied',
-  file: 'roles/consumers/delivery.ts', text: 'const outcome = await applying',
-  becomes: 'this.#advance(batch)\n    const outcome = await applying',
-  prepare: runWith('apply-killed'), finding: /^VIOLATION .* missed event /
-}, {
-  id: 'control-event-fence-ignored', bug: 'the log ignores the fence of an event',
-  file: 'roles/roles.ts', text: 'valid !== fence) {',
-  becomes: "(valid !== fence && entry.type !== 'event-appended')) {",
-  prepare: runWith('entries-refused'), finding: /^VIOLATION .* of a deposed holder/
-}, {
-  id: 'role-consumer-fence-ignored', bug: 'all holders show a hand-written store the same fence',
-  file: 'runner/consumers.ts', text: 'await context.confirm()',
-  becomes: "if (!consumer.recheck) Object.defineProperty(context, 'fence', { value: 1 })\n    await context.confirm()",
-  prepare: runWith('booking-late'), finding: /^VIOLATION .* ledger got event \d+ twice/
-}, {
-  id: 'control-high-water-mark-missing', bug: 'the log keeps no high-water mark for follow-ups',
-  file: 'events/high-water-marks.ts', text: 'const turn = turnOf(once, mark)',
-  becomes: "if ('consumer' in once) return null\n  const turn = turnOf(once, mark)",
-  prepare: runWith('link-lost'), finding: /^VIOLATION .* repeated invoice /
-}, {
-  id: 'role-previous-position-unchecked', bug: 'a store commits without checking its previous position',
-  file: 'consumers/store.ts', text: 'row.position !== previous', becomes: 'row.position === ""',
-  prepare: runWith('database-rewound'), finding: /^VIOLATION .* missing charge /
-}]
+export const CONSUMER_BUGS: readonly Trial[] = [
+  {
+    id: 'agent-checkpoint-before-apply',
+    bug: 'a checkpoint includes a batch that is still being applied',
+    file: 'roles/consumers/delivery.ts',
+    text: 'const outcome = await applying',
+    becomes: 'this.#advance(batch)\n    const outcome = await applying',
+    prepare: runWith('apply-killed'),
+    finding: /^VIOLATION .* missed event /
+  },
+  {
+    id: 'control-event-fence-ignored',
+    bug: 'the log ignores the fence of an event',
+    file: 'roles/roles.ts',
+    text: 'valid !== fence) {',
+    becomes: "(valid !== fence && entry.type !== 'event-appended')) {",
+    prepare: runWith('entries-refused'),
+    finding: /^VIOLATION .* of a deposed holder/
+  },
+  {
+    id: 'role-consumer-fence-ignored',
+    bug: 'all holders show a hand-written store the same fence',
+    file: 'runner/consumers.ts',
+    text: 'await context.confirm()',
+    becomes:
+      "if (!consumer.recheck) Object.defineProperty(context, 'fence', { value: 1 })\n    await context.confirm()",
+    prepare: runWith('booking-late'),
+    finding: /^VIOLATION .* ledger got event \d+ twice/
+  },
+  {
+    id: 'control-high-water-mark-missing',
+    bug: 'the log keeps no high-water mark for follow-ups',
+    file: 'events/high-water-marks.ts',
+    text: 'const turn = turnOf(once, mark)',
+    becomes: "if ('consumer' in once) return null\n  const turn = turnOf(once, mark)",
+    prepare: runWith('link-lost'),
+    finding: /^VIOLATION .* repeated invoice /
+  },
+  {
+    id: 'role-previous-position-unchecked',
+    bug: 'a store commits without checking its previous position',
+    file: 'consumers/store.ts',
+    text: 'if (row === undefined || row.position !== previous)',
+    becomes: "if (row === undefined || row.position === '')",
+    prepare: runWith('database-rewound'),
+    finding: /^VIOLATION .* missing charge /
+  }
+]

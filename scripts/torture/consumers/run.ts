@@ -46,13 +46,13 @@ class ConsumerRun {
   /** The entries with which the log of each node was seen to begin, once it had lost events. */
   readonly #logStarts = new Map(NODES.map(node => [node, new Set<number>()]))
 
-  constructor (say: Say, stage: Stage) {
+  constructor(say: Say, stage: Stage) {
     this.#say = say
     this.#stage = stage
   }
 
   /** @throws {Error} at the first violation */
-  async injectFaults ({ minutes, faults }: ConsumerPlan): Promise<void> {
+  async injectFaults({ minutes, faults }: ConsumerPlan): Promise<void> {
     const startMs = performance.now()
     const round: ConsumerFault[] = []
     await this.#settle()
@@ -70,7 +70,7 @@ class ConsumerRun {
   }
 
   /** @throws {Error} if something is missing in the end */
-  async finish (): Promise<void> {
+  async finish(): Promise<void> {
     const { site, workload } = this.#stage
     await until('every log to be compacted', async () => {
       await pause(POLL_MS)
@@ -78,15 +78,19 @@ class ConsumerRun {
       return [...this.#logStarts.values()].every(({ size }) => size > 0)
     })
     await workload.stop()
-    await until('all tasks to be done', async () => {
-      await pause(POLL_MS)
-      const client = site.client(NODES[0])
-      await workload.readLog(client) // The node then has every accepted task.
-      const { items } = await client.call('task-list', { query: { limit: 5_000 } })
-      const task = items.find(({ state }) => state !== 'done')
-      if (task !== undefined) throw new Error(`${task.id} is ${task.state} ${task.waitsFor}`)
-      return true
-    }, QUEUE_MS)
+    await until(
+      'all tasks to be done',
+      async () => {
+        await pause(POLL_MS)
+        const client = site.client(NODES[0])
+        await workload.readLog(client) // The node then has every accepted task.
+        const { items } = await client.call('task-list', { query: { limit: 5_000 } })
+        const task = items.find(({ state }) => state !== 'done')
+        if (task !== undefined) throw new Error(`${task.id} is ${task.state} ${task.waitsFor}`)
+        return true
+      },
+      QUEUE_MS
+    )
     await auditMeters(this.#stage)
     await this.#settle()
     const ran = new Set((await this.#taskRuns()).map(({ number }) => number)).size
@@ -95,15 +99,19 @@ class ConsumerRun {
     throwFirst(workload.expected.answerErrors(workload.answers))
   }
 
-  report (): void {
+  report(): void {
     const { expected, answers, acceptedTasks, readIndex, laws } = this.#stage.workload
     this.#say(`faults: ${[...this.#seen].map(([fault, count]) => `${count} ${fault}`).join(', ')}`)
     this.#say(`compactions: ${[...this.#logStarts].map(([node, { size }]) => `${size} on ${node}`).join(', ')}`)
-    this.#say(`${readIndex} entries, ${expected.indexes.size} events, ${answers.acknowledged.size} acknowledged to clients, ${expected.refused.size} refused in the log, ${acceptedTasks} tasks`)
-    this.#say(`examples: ${laws.charges.length} usage events, ${laws.invoices.length} invoices, ${laws.history.length} events about nodes, ${laws.users.length} users`)
+    this.#say(
+      `${readIndex} entries, ${expected.indexes.size} events, ${answers.acknowledged.size} acknowledged to clients, ${expected.refused.size} refused in the log, ${acceptedTasks} tasks`
+    )
+    this.#say(
+      `examples: ${laws.charges.length} usage events, ${laws.invoices.length} invoices, ${laws.history.length} events about nodes, ${laws.users.length} users`
+    )
   }
 
-  async #inject (fault: ConsumerFault): Promise<string> {
+  async #inject(fault: ConsumerFault): Promise<string> {
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const summary = await FAULT_BY_NAME[fault](this.#stage)
       if (summary !== null) return summary
@@ -113,14 +121,14 @@ class ConsumerRun {
   }
 
   /** Wait until all consumers have the events that are in the log now, and check them. */
-  async #settle (): Promise<void> {
+  async #settle(): Promise<void> {
     const { workload } = this.#stage
     await workload.readLeadersLog()
     const index = [...workload.expected.indexes.values()].at(-1) ?? 1
     try {
       await until(`all consumers to reach entry ${index}`, async () => {
         await pause(POLL_MS)
-        return await workload.slowestIndex() >= index
+        return (await workload.slowestIndex()) >= index
       })
     } finally {
       // A consumer that does not catch up may have made a mistake before, which says more than the timeout.
@@ -131,10 +139,11 @@ class ConsumerRun {
     await this.#noteCompactions()
   }
 
-  async #check (): Promise<void> {
+  async #check(): Promise<void> {
     const { site, workload } = this.#stage
-    const deliveries = await site.query<{ consumer: string, numbers: number[] }>(
-      'select consumer, json_agg(number order by id) as numbers from deliveries group by consumer')
+    const deliveries = await site.query<{ consumer: string; numbers: number[] }>(
+      'select consumer, json_agg(number order by id) as numbers from deliveries group by consumer'
+    )
     await workload.readLeadersLog() // After the query, so that it has every event that was delivered.
     for (const { consumer, numbers } of deliveries) {
       const promise = consumer === 'ledger' ? 'exactly once' : 'at least once'
@@ -143,11 +152,11 @@ class ConsumerRun {
     throwFirst([...taskOrderErrors(await this.#taskRuns()), ...workload.failures])
   }
 
-  #taskRuns (): Promise<TaskRun[]> {
+  #taskRuns(): Promise<TaskRun[]> {
     return this.#stage.site.query<TaskRun>('select fence, number from task_runs order by id')
   }
 
-  async #noteCompactions (): Promise<void> {
+  async #noteCompactions(): Promise<void> {
     const { site, workload } = this.#stage
     const [firstEventIndex = Infinity] = workload.expected.indexes.values()
     for (const [node, starts] of this.#logStarts) {
@@ -157,12 +166,12 @@ class ConsumerRun {
   }
 }
 
-function throwFirst ([violation]: readonly string[]): void {
+function throwFirst([violation]: readonly string[]): void {
   if (violation !== undefined) throw new Error(violation)
 }
 
 /** @returns a folder with the log of each agent, and the state of its roles */
-async function keepEvidence (site: Site): Promise<string> {
+async function keepEvidence(site: Site): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'hivemind-consumers-'))
   const names = [...CONSUMING_ROLES, ...EXAMPLES.flatMap(({ elected, onEveryNode }) => [elected, onEveryNode])]
   for (const { name, dataDir } of site.fleet.agents.values()) {
@@ -174,7 +183,7 @@ async function keepEvidence (site: Site): Promise<string> {
 }
 
 /** @returns the violation that has ended the run, if any */
-export async function tortureConsumers (say: Say, plan: ConsumerPlan): Promise<readonly string[]> {
+export async function tortureConsumers(say: Say, plan: ConsumerPlan): Promise<readonly string[]> {
   const missing = consumersUnavailable()
   if (missing !== false) throw new Error(`--consumers ${missing}`)
   const cleanup = new Cleanup()

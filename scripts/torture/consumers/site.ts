@@ -32,7 +32,7 @@ export class Site {
   readonly #session = new Session()
   #lastQuery: Promise<unknown> = Promise.resolve()
 
-  constructor (cleanup: Cleanup) {
+  constructor(cleanup: Cleanup) {
     const network = new Network(cleanup, [...NODES, 'db', SPARE_HOST], 'db')
     this.network = network
     this.fleet = new Fleet({}, name => {
@@ -47,7 +47,7 @@ export class Site {
     })
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await Promise.all([this.postgres.start([LOOPBACK]), this.fleet.voters(NODES.length)])
     await query(LOOPBACK, 5_432, readFileSync(join(import.meta.dirname, 'schema.sql'), 'utf8'))
     const host = this.network.ip('db')
@@ -61,10 +61,12 @@ export class Site {
     }
   }
 
-  client (node: string): Client { return this.fleet.agent(node).client }
+  client(node: string): Client {
+    return this.fleet.agent(node).client
+  }
 
   /** Ask the database directly, one query at a time. This waits while the database is down. */
-  query<Row extends object> (text: string, values: unknown[] = []): Promise<Row[]> {
+  query<Row extends object>(text: string, values: unknown[] = []): Promise<Row[]> {
     const caller = { config: { host: LOOPBACK, generation: 0 } }
     const rows = this.#lastQuery.then(() => until('the database', () => this.#session.query<Row>(caller, text, values)))
     this.#lastQuery = rows
@@ -72,18 +74,18 @@ export class Site {
   }
 
   /** The number of the event that a consumer has applied last; 0 before the first. */
-  async lastApplied (consumer: string): Promise<number> {
+  async lastApplied(consumer: string): Promise<number> {
     const text = 'select number from deliveries where consumer = $1 order by id desc limit 1'
     const [row] = await this.query<{ number: number }>(text, [consumer])
     return row?.number ?? 0
   }
 
-  async role (name: string, node: string): Promise<Role> {
+  async role(name: string, node: string): Promise<Role> {
     return (await this.client(node).call('role-show', { params: { name } })).item
   }
 
   /** Wait until a role with one holder works. @returns its node */
-  async holder (role: string): Promise<string> {
+  async holder(role: string): Promise<string> {
     return await until(`a holder of ${role}`, async () => {
       const [holder] = (await this.role(role, NODES[0])).holding
       if (holder === undefined) return null

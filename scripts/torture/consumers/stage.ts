@@ -19,7 +19,7 @@ export type Fault = (stage: Stage) => Promise<string | null>
 /** Takes a node away while something is awaited. */
 export type Outage = (site: Site, node: string, meanwhile: () => Promise<unknown>) => Promise<void>
 
-export function pick<Item> (chance: RandomSource, items: readonly Item[]): Item {
+export function pick<Item>(chance: RandomSource, items: readonly Item[]): Item {
   return items[draw(chance, items.length)] as Item
 }
 
@@ -43,6 +43,6 @@ export const successorOf = (site: Site, role: string, node: string): Promise<str
   })
 
 /** An election or a node that has only just returned may refuse the move, so it is asked for until it holds. */
-export async function move (site: Site, name: string, to: string): Promise<void> {
+export async function move(site: Site, name: string, to: string): Promise<void> {
   await until(`${name} to move to ${to}`, () => site.client(to).call('role-move', { params: { name }, body: { to } }))
 }

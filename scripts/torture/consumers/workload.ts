@@ -44,9 +44,11 @@ export class Workload {
   #userChanges = 0
   #isStopped = false
 
-  constructor (site: Site) { this.#site = site }
+  constructor(site: Site) {
+    this.#site = site
+  }
 
-  async start (examples: Deployment): Promise<void> {
+  async start(examples: Deployment): Promise<void> {
     const firstUser = { type: 'account.set', payload: { name: 'first', publicKey: 'first' } }
     this.firstUserIndex = (await this.#site.client(NODES[0]).log.append(firstUser)).index
     this.#loops.push(
@@ -58,25 +60,25 @@ export class Workload {
     )
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true
     await Promise.all(this.#loops)
   }
 
-  async without<Result> (activity: Activity, work: () => Promise<Result>): Promise<Result> {
+  async without<Result>(activity: Activity, work: () => Promise<Result>): Promise<Result> {
     this.#paused.add(activity)
     return await work().finally(() => this.#paused.delete(activity))
   }
 
   /** @returns the first of so many unused numbers for events */
-  takeNumbers (count: number): number {
+  takeNumbers(count: number): number {
     this.#nextNumber += count
     return this.#nextNumber - count
   }
 
   /** Read all that is committed. */
-  async readLog (client: Client): Promise<void> {
-    for (let end = Infinity; this.readIndex < end;) {
+  async readLog(client: Client): Promise<void> {
+    for (let end = Infinity; this.readIndex < end; ) {
       const query = { from: this.readIndex + 1, limit: 1_000 }
       const { items, page } = await client.call('log-read', { query }, DEADLINE)
       end = page.end
@@ -86,13 +88,13 @@ export class Workload {
         this.laws.add(row)
         this.readIndex = row.index
         if (row.type !== 'consumer-checkpointed' || row.outcome !== undefined) continue
-        const { role, scanned } = row.payload as { role: string, scanned: number }
+        const { role, scanned } = row.payload as { role: string; scanned: number }
         this.#checkpoints.set(role, scanned)
       }
     }
   }
 
-  async readLeadersLog (): Promise<void> {
+  async readLeadersLog(): Promise<void> {
     await until('the log', async () => {
       await this.readLog((await this.#site.fleet.leader()).client)
       return true
@@ -100,7 +102,7 @@ export class Workload {
   }
 
   /** The index through which all consumers have applied their events. */
-  async slowestIndex (): Promise<number> {
+  async slowestIndex(): Promise<number> {
     const numbers = await Promise.all(CONSUMERS.map(consumer => this.#site.lastApplied(consumer)))
     const indexOf = (number: number): number =>
       this.answers.acknowledged.get(number) ?? this.expected.indexes.get(number) ?? 0
@@ -108,7 +110,7 @@ export class Workload {
   }
 
   /** Take a step through each node in turn. */
-  async #repeat (step: (client: Client) => Promise<void>): Promise<void> {
+  async #repeat(step: (client: Client) => Promise<void>): Promise<void> {
     for (let turn = 0; !this.#isStopped; turn++) {
       await step(this.#site.client(NODES[turn % NODES.length] ?? NODES[0])).catch((error: unknown) => {
         if (!(error instanceof HivemindError)) this.failures.push(`a client failed: ${String(error)}`)
@@ -117,13 +119,13 @@ export class Workload {
     }
   }
 
-  async #append (client: Client): Promise<void> {
+  async #append(client: Client): Promise<void> {
     const count = EVENTS_AT_ONCE
     await appendNumbers([client], this.answers, { first: this.takeNumbers(count), count, inFlight: count, ...DEADLINE })
   }
 
   /** A task is offered with the same ID until it is accepted, so the queue has the order of the numbers. */
-  async #addTask (client: Client): Promise<void> {
+  async #addTask(client: Client): Promise<void> {
     const number = this.acceptedTasks + 1
     const task = { id: `T-${number}`, role: 'mailer', action: 'send', input: { number } }
     await client.call('task-add', { body: { ...task, queue: 'mail', tries: LIMITS.taskTriesMax } }, DEADLINE)
@@ -131,18 +133,19 @@ export class Workload {
   }
 
   /** Each user in turn is added, gets another key, and is removed. */
-  async #changeUser (client: Client): Promise<void> {
+  async #changeUser(client: Client): Promise<void> {
     if (this.#paused.has('users')) return
     const change = this.#userChanges++
     const name = `user ${change % USERS}`
-    const event = change % 3 === 0
-      ? { type: 'account.removed', payload: { name } }
-      : { type: 'account.set', payload: { name, publicKey: `key ${change}` } }
+    const event =
+      change % 3 === 0
+        ? { type: 'account.removed', payload: { name } }
+        : { type: 'account.set', payload: { name, publicKey: `key ${change}` } }
     await client.call('log-append', { body: { events: [event] } }, DEADLINE)
   }
 
   /** Consumers do not hold back compaction, so this waits for them. A compacted position is then always a fault. */
-  async #fill (client: Client): Promise<void> {
+  async #fill(client: Client): Promise<void> {
     await this.readLog(client)
     const checkpoints = CHECKPOINTED_ROLES.map(role => this.#checkpoints.get(role) ?? 0)
     const neededIndex = Math.min(await this.slowestIndex(), ...checkpoints)

@@ -20,10 +20,10 @@ const SERVE = 'test -e /flaw && . /flaw\nhttpd -f -p 8000 -h /site &\nwait $!\n'
 export class Stage {
   readonly cluster: AppHosts
   readonly #hosts = new Set<string>()
-  readonly #servers = new Map<string, { node: string, port: number, child?: ChildProcess }>()
+  readonly #servers = new Map<string, { node: string; port: number; child?: ChildProcess }>()
   #containers: Promise<void> | undefined
 
-  constructor (cleanup: Cleanup) {
+  constructor(cleanup: Cleanup) {
     this.cluster = new AppHosts(cleanup)
     const clients = setInterval(() => {
       for (const host of this.#hosts) get(this.cluster.network.ip('a'), host).catch(() => {})
@@ -34,7 +34,7 @@ export class Stage {
     })
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await this.cluster.fleet.voters(HOSTS.length)
     for (const node of HOSTS) await this.hivemind(`node tag ${node} place=${node}`)
     await this.hivemind('role enable host')
@@ -42,21 +42,23 @@ export class Stage {
   }
 
   /** Runs a command on `a`, which no incident harms. @param more - words that may have spaces */
-  async hivemind (line: string, ...more: readonly string[]): Promise<string> {
+  async hivemind(line: string, ...more: readonly string[]): Promise<string> {
     return await this.cluster.hivemind(...line.split(' '), ...more)
   }
 
-  path (name: string): string { return join(this.cluster.fleet.directory, name) }
+  path(name: string): string {
+    return join(this.cluster.fleet.directory, name)
+  }
 
   /** @returns its path */
-  write (name: string, text: string | Uint8Array): string {
+  write(name: string, text: string | Uint8Array): string {
     mkdirSync(dirname(this.path(name)), { recursive: true })
     writeFileSync(this.path(name), text, { mode: 0o755 })
     return this.path(name)
   }
 
   /** A web server that is a registered service, with the route NAME.test and a client. */
-  async publish (name: string, node = 'b'): Promise<void> {
+  async publish(name: string, node = 'b'): Promise<void> {
     const port = 9_000 + this.#servers.size
     this.#servers.set(name, { node, port })
     this.setPage(name, 'true')
@@ -66,14 +68,21 @@ export class Stage {
     await this.#visit(name)
   }
 
-  setPage (name: string, command: string): void { this.write(`${name}/cgi-bin/index.cgi`, pageOf(command)) }
+  setPage(name: string, command: string): void {
+    this.write(`${name}/cgi-bin/index.cgi`, pageOf(command))
+  }
 
   /** Ends the web server of a service, and starts it again if it gets an address. */
-  listen (name: string, address: string | null): void {
+  listen(name: string, address: string | null): void {
     const server = this.#servers.get(name)
     if (server === undefined) throw new Error(`there is no service ${name}`)
     const [command = '', ...words] = [
-      ...this.cluster.network.prefix(server.node), 'busybox', 'httpd', '-f', '-p', `${address}:${server.port}`
+      ...this.cluster.network.prefix(server.node),
+      'busybox',
+      'httpd',
+      '-f',
+      '-p',
+      `${address}:${server.port}`
     ]
     const start = (): void => {
       if (address !== null) server.child = spawn(command, words, { cwd: this.path(name), stdio: 'ignore' })
@@ -83,50 +92,62 @@ export class Stage {
   }
 
   /** Enables the roles for containers, and imports the image `site`. */
-  async allowContainers (): Promise<void> {
+  async allowContainers(): Promise<void> {
     this.#containers ??= (async () => {
       await this.hivemind('role enable hypervisor')
       await this.hivemind('role enable hivemind-deployer')
-      const archive = this.write('site.tar', dockerArchive({ Cmd: ['/bin/sh', '/serve'] }, [[
-        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-        { type: 'link', name: 'bin/sh', text: 'busybox' },
-        { type: 'file', name: 'serve', text: SERVE },
-        { type: 'file', name: 'site/cgi-bin/index.cgi', text: pageOf('eval "$NEEDS"') }
-      ]]))
+      const archive = this.write(
+        'site.tar',
+        dockerArchive({ Cmd: ['/bin/sh', '/serve'] }, [
+          [
+            { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+            { type: 'link', name: 'bin/sh', text: 'busybox' },
+            { type: 'file', name: 'serve', text: SERVE },
+            { type: 'file', name: 'site/cgi-bin/index.cgi', text: pageOf('eval "$NEEDS"') }
+          ]
+        ])
+      )
       await until('the image', async () => await this.hivemind('image import site', archive))
     })()
     await this.#containers
   }
 
   /** @param services - keys of Compose by service; `web` gets the route NAME.test. @returns the file */
-  compose (name: string, services: Readonly<Record<string, object>>): string {
+  compose(name: string, services: Readonly<Record<string, object>>): string {
     const base = { image: 'site', mem_limit: '32M', storage_opt: { size: '16M' }, stop_grace_period: '1s' }
     const route = { 'x-hivemind': { route: `${name}.test`, port: 8_000 } }
-    return this.write(`${name}/compose.yaml`, JSON.stringify({
-      name,
-      services: Object.fromEntries(Object.entries(services).map(([service, keys]) =>
-        [service, { ...base, ...service === 'web' && route, ...keys }])),
-      volumes: { data: { 'x-hivemind': { size: '16M' } } }
-    }))
+    return this.write(
+      `${name}/compose.yaml`,
+      JSON.stringify({
+        name,
+        services: Object.fromEntries(
+          Object.entries(services).map(([service, keys]) => [
+            service,
+            { ...base, ...(service === 'web' && route), ...keys }
+          ])
+        ),
+        volumes: { data: { 'x-hivemind': { size: '16M' } } }
+      })
+    )
   }
 
-  async deploy (name: string, services: Readonly<Record<string, object>> = { web: {} }): Promise<void> {
+  async deploy(name: string, services: Readonly<Record<string, object>> = { web: {} }): Promise<void> {
     await this.allowContainers()
     expectOk(await this.cluster.apply(this.compose(name, services), ['--yes']))
     if ('web' in services) await this.#visit(name)
   }
 
   /** The script may end its own container, so its exit code means nothing. */
-  async inside (app: string, service: string, script: string): Promise<void> {
+  async inside(app: string, service: string, script: string): Promise<void> {
     await run(['app', 'exec', app, service, '--data-dir', this.path('a'), '--', 'sh', '-c', script])
   }
 
   /** From now on, a service runs this script before its server. */
-  async plant (app: string, service: string, flaw: string): Promise<void> {
+  async plant(app: string, service: string, flaw: string): Promise<void> {
     await this.inside(app, service, `echo '${flaw}' > /flaw; kill $(busybox pidof httpd)`)
   }
 
-  async #visit (name: string): Promise<void> {
+  async #visit(name: string): Promise<void> {
     const host = `${name}.test`
     await until(`an answer of ${host}`, async () => (await get(this.cluster.network.ip('a'), host)).status === 200)
     this.#hosts.add(host)

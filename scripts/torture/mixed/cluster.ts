@@ -28,7 +28,7 @@ export class Cluster {
    * @param program - `hivemind` of another release
    * @param moreHosts - for machines beside the voters
    */
-  constructor (cleanup: Cleanup, folder: string, program?: string, moreHosts: readonly string[] = []) {
+  constructor(cleanup: Cleanup, folder: string, program?: string, moreHosts: readonly string[] = []) {
     this.#program = program
     this.#cleanup = cleanup
     this.#folder = folder
@@ -36,84 +36,86 @@ export class Cluster {
     this.outside = `${this.network.ip(OWN)}:${OUTSIDE_PORT}`
   }
 
-  machine (name: string): Machine {
+  machine(name: string): Machine {
     const found = this.#machines.get(name)
     if (found === undefined) throw new Error(`there is no machine "${name}"`)
     return found
   }
 
-  path (name: string): string { return join(this.#folder, name) }
+  path(name: string): string {
+    return join(this.#folder, name)
+  }
 
   /** @returns its path */
-  write (name: string, content: string | Uint8Array): string {
+  write(name: string, content: string | Uint8Array): string {
     mkdirSync(dirname(this.path(name)), { recursive: true })
     writeFileSync(this.path(name), content, { mode: 0o600 })
     return this.path(name)
   }
 
-  writeRelease (variant: string, version: string): string {
+  writeRelease(variant: string, version: string): string {
     return this.write('shop/compose.yaml', composeFile(variant, version, this.outside))
   }
 
-  writeRole (version: string): string {
+  writeRole(version: string): string {
     return dirname(this.write('role/index.ts', roleSource(version, this.path('acts'))))
   }
 
   /** A command that prepares something, and is not under test. @returns its output @throws when it fails */
-  async prepare (node: string, line: string, ...more: readonly string[]): Promise<string> {
+  async prepare(node: string, line: string, ...more: readonly string[]): Promise<string> {
     const words = [...line.split(' '), ...more, '--timeout', '60s']
     return expectOk(await this.machine(node).type(words, SETUP_SECONDS)).stdout
   }
 
   /** It takes the place of an earlier machine of that name, which must be off. */
-  async addMachine (name: string): Promise<void> {
+  async addMachine(name: string): Promise<void> {
     this.#machines.set(name, new Machine(this.#cleanup, this.network, this.#folder, name, this.#program))
     this.machine(name).setClock(this.#clockOffsetSeconds)
     await this.machine(name).bootFirst()
   }
 
   /** Shift the clocks of all machines, also of those that are added later. */
-  setClocks (offsetSeconds: number): void {
+  setClocks(offsetSeconds: number): void {
     this.#clockOffsetSeconds = offsetSeconds
     for (const machine of this.#machines.values()) machine.setClock(offsetSeconds)
   }
 
   /** Create a token on a member. @returns the words after `join` for the new voter */
-  async invite (name: string, via: string, ...more: readonly string[]): Promise<readonly string[]> {
+  async invite(name: string, via: string, ...more: readonly string[]): Promise<readonly string[]> {
     const { token } = JSON.parse(await this.prepare(via, 'join-token create --voter -o json', ...more)).item
     const own = ['--listen', this.network.address(name), '--token-file', this.write('join.token', token)]
     return [this.network.address(via), '--voter', ...own, ...more]
   }
 
   /** The key of the ssh user is in the file of that name. */
-  async addUser (name: string, ...options: readonly string[]): Promise<void> {
+  async addUser(name: string, ...options: readonly string[]): Promise<void> {
     runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', this.path(name))
     await this.prepare(NODES[0], `user add ${name}`, readFileSync(this.path(`${name}.pub`), 'utf8').trim(), ...options)
   }
 
   /** Boot the voters, and let them form a cluster without roles. */
-  async form (): Promise<void> {
+  async form(): Promise<void> {
     const [first, ...others] = NODES
     await Promise.all(NODES.map(async name => await this.addMachine(name)))
     await this.prepare(first, `init --cluster mixed --name ${first} --listen ${this.network.address(first)}`)
-    for (const name of others) await this.prepare(name, `join --name ${name}`, ...await this.invite(name, first))
+    for (const name of others) await this.prepare(name, `join --name ${name}`, ...(await this.invite(name, first)))
     this.write('recovery.key', JSON.parse(await this.prepare(first, 'secret rotate -o json')).item.recoveryKey)
   }
 
   /** @param options - of `role enable hypervisor` */
-  async enableContainers (...options: readonly string[]): Promise<void> {
+  async enableContainers(...options: readonly string[]): Promise<void> {
     await this.prepare(NODES[0], 'role enable hypervisor', ...options)
     await this.prepare(NODES[0], `image import ${APP}`, this.write('image.tar', imageArchive()))
   }
 
-  async enableBackups (): Promise<void> {
+  async enableBackups(): Promise<void> {
     const repository = this.path('repository')
     mkdirSync(repository)
     await this.prepare(NODES[0], 'backup enable', repository, '--recovery-key-file', this.path('recovery.key'))
   }
 
   /** @param version - of the shop and of the role */
-  async start (version: string): Promise<void> {
+  async start(version: string): Promise<void> {
     const type = this.prepare.bind(this, NODES[0])
     await this.form()
     const deploy = async (): Promise<void> => {
@@ -123,8 +125,13 @@ export class Cluster {
     const enableOthers = async (): Promise<void> => {
       await this.enableBackups()
       const secondary = this.network.ip(OWN)
-      await type(`role enable dns --on ${DNS_NODE} --set clients=0.0.0.0/0`,
-        '--set', `transfer.allow=${secondary}`, '--set', `transfer.notify=${secondary}:${SECONDARY_PORT}`)
+      await type(
+        `role enable dns --on ${DNS_NODE} --set clients=0.0.0.0/0`,
+        '--set',
+        `transfer.allow=${secondary}`,
+        '--set',
+        `transfer.notify=${secondary}:${SECONDARY_PORT}`
+      )
       await type(`role enable ssh-proxy --on ${SSH_NODE} --set targets=${this.outside}`)
       await this.addUser(USER)
       await type('role enable', this.writeRole(version))

@@ -27,26 +27,32 @@ const settledAfterMs = (history: History, sinceMs: number): number =>
   history.find(({ type, atMs }) => type === 'settled' && atMs >= sinceMs)?.atMs ?? Infinity
 
 /** After exit code 0 the next request must work, unless the order was to stay down. */
-function endMsOf ({ line, code, atMs }: Entry<'command'>, history: History): number {
+function endMsOf({ line, code, atMs }: Entry<'command'>, history: History): number {
   const scaling = /^(app scale \S+ \S+=)0 /.exec(line)?.[1]
   if (scaling === undefined) return code === 0 && !line.startsWith('agent stop') ? atMs : settledAfterMs(history, atMs)
   const next = entriesOf(history, 'command').find(one => one.atMs > atMs && one.line.startsWith(scaling))
   return next === undefined ? Infinity : endMsOf(next, history)
 }
 
-function excuseOf (command: Entry<'command'>, history: History): Excuse {
+function excuseOf(command: Entry<'command'>, history: History): Excuse {
   const { line, output, startMs } = command
-  const named = NAMINGS.flatMap(([pattern, object]) => pattern.test(line) ? line.replace(pattern, object) : [])
+  const named = NAMINGS.flatMap(([pattern, object]) => (pattern.test(line) ? line.replace(pattern, object) : []))
   const announced = output.match(ANNOUNCEMENT)?.join('\n') ?? ''
   return {
-    fromMs: startMs, untilMs: endMsOf(command, history),
+    fromMs: startMs,
+    untilMs: endMsOf(command, history),
     covers: objects => objects.some(object => named.includes(object) || mentions(announced, object))
   }
 }
 
 /** The start of the cluster and each fault excuse everything, until the cluster has settled. */
 export const excusesOf = (history: History): readonly Excuse[] => [
-  ...[-Infinity, ...entriesOf(history, 'fault').map(({ atMs }) => atMs)]
-    .map(fromMs => ({ fromMs, untilMs: settledAfterMs(history, fromMs + 1), covers: () => true })),
-  ...entriesOf(history, 'command').filter(one => !deniesChange(one)).map(one => excuseOf(one, history))
+  ...[-Infinity, ...entriesOf(history, 'fault').map(({ atMs }) => atMs)].map(fromMs => ({
+    fromMs,
+    untilMs: settledAfterMs(history, fromMs + 1),
+    covers: () => true
+  })),
+  ...entriesOf(history, 'command')
+    .filter(one => !deniesChange(one))
+    .map(one => excuseOf(one, history))
 ]

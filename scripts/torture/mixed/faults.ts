@@ -10,8 +10,13 @@ import { type FaultName, isOneWay, NODES } from './steps.ts'
 const [HOUR_SECONDS, YEAR_SECONDS] = [3_600, 365 * 86_400]
 
 /** The packets that get lost on the links of a fault. TCP passes a small MTU, as if a router clamped its MSS. */
-const DROPPED: Partial<Record<FaultName, string>> =
-  { partition: '', inbound: '', outbound: '', udp: 'ip protocol udp', mtu: 'ip protocol udp ip length > 1300' }
+const DROPPED: Partial<Record<FaultName, string>> = {
+  partition: '',
+  inbound: '',
+  outbound: '',
+  udp: 'ip protocol udp',
+  mtu: 'ip protocol udp ip length > 1300'
+}
 
 interface ActiveFault {
   readonly name: FaultName
@@ -21,12 +26,17 @@ interface ActiveFault {
 }
 
 /** A one-way fault hits the link to the leader, because leases and the log depend on that link. */
-function linksOf (name: FaultName, node: string, leader: string): readonly Cut[] {
+function linksOf(name: FaultName, node: string, leader: string): readonly Cut[] {
   const others = NODES.filter(other => other !== node)
   const peer = others.find(other => other === leader) ?? others[0] ?? ''
   if (name === 'inbound') return [[peer, node]]
   if (name === 'outbound') return [[node, peer]]
-  return name in DROPPED ? others.flatMap(other => [[node, other], [other, node]]) : []
+  return name in DROPPED
+    ? others.flatMap(other => [
+        [node, other],
+        [other, node]
+      ])
+    : []
 }
 
 export class Faults {
@@ -36,19 +46,21 @@ export class Faults {
   readonly #clients: Clients
   readonly #journal: Journal
 
-  constructor (cluster: Cluster, clients: Clients, journal: Journal) {
+  constructor(cluster: Cluster, clients: Clients, journal: Journal) {
     this.#cluster = cluster
     this.#clients = clients
     this.#journal = journal
   }
 
-  get areActive (): boolean { return this.#active.size > 0 }
+  get areActive(): boolean {
+    return this.#active.size > 0
+  }
 
-  get sparedNodes (): readonly string[] {
+  get sparedNodes(): readonly string[] {
     return NODES.filter(name => ![...this.#active.values()].some(({ node }) => node === name))
   }
 
-  begin (key: string, name: FaultName, node: string): void {
+  begin(key: string, name: FaultName, node: string): void {
     if (this.#active.has(key)) return
     this.#journal.record({ type: 'fault', name: `${name} ${node}` })
     const links = linksOf(name, node, this.#clients.leader)
@@ -58,7 +70,7 @@ export class Faults {
   }
 
   /** A list stays valid when somebody deletes the line that began a fault. */
-  async end (key: string): Promise<void> {
+  async end(key: string): Promise<void> {
     const fault = this.#active.get(key)
     if (fault === undefined) return
     await fault.end()
@@ -67,14 +79,19 @@ export class Faults {
     this.#journal.record({ type: 'heal', name: `${fault.name} ${fault.node}` })
   }
 
-  async endAll (): Promise<void> { for (const key of this.#active.keys()) await this.end(key) }
+  async endAll(): Promise<void> {
+    for (const key of this.#active.keys()) await this.end(key)
+  }
 
   /** Write the rules of all faults anew, since a flush or a power cut takes them along. */
-  #filterPackets (): void {
+  #filterPackets(): void {
     const { network } = this.#cluster
     for (const host of NODES) {
-      const drops = [...this.#active.values()].flatMap(({ name, links }) => links.filter(([, to]) => to === host)
-        .map(([from]) => `add rule ip path arriving iifname eth0 ip saddr ${network.ip(from)} ${DROPPED[name]} drop`))
+      const drops = [...this.#active.values()].flatMap(({ name, links }) =>
+        links
+          .filter(([, to]) => to === host)
+          .map(([from]) => `add rule ip path arriving iifname eth0 ip saddr ${network.ip(from)} ${DROPPED[name]} drop`)
+      )
       // At this priority, fragments are not yet put together.
       const chain = 'add chain ip path arriving { type filter hook prerouting priority -450; }'
       const script = ['add table ip path', chain, 'flush table ip path', ...drops].join('; ')
@@ -83,7 +100,7 @@ export class Faults {
   }
 
   /** @returns what ends the fault */
-  #strike (name: FaultName, node: string): () => unknown {
+  #strike(name: FaultName, node: string): () => unknown {
     if (name === 'repository') {
       const path = this.#cluster.path(name)
       renameSync(path, `${path}.away`)
@@ -108,7 +125,8 @@ export class Faults {
       case 'power':
         machine.cutPower()
         return async () => await this.#cluster.machine(node).boot()
-      case 'full': return machine.fillDisk()
+      case 'full':
+        return machine.fillDisk()
       case 'ahead':
       case 'behind':
         machine.setClock(name === 'ahead' ? YEAR_SECONDS : -HOUR_SECONDS)
@@ -116,7 +134,8 @@ export class Faults {
       case 'flush':
         runSystem(...this.#cluster.network.prefix(node), 'nft', 'flush ruleset')
         return () => {}
-      default: return () => {}
+      default:
+        return () => {}
     }
   }
 }

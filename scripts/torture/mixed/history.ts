@@ -27,17 +27,17 @@ export interface ClientProfile {
 
 interface Bodies {
   /** One attempt of a client. */
-  probe: ClientProfile & { startMs: number, error: string | null }
+  probe: ClientProfile & { startMs: number; error: string | null }
   /** One attempt of a client that was shut out, with the nodes that let it in. */
-  accessAttempt: { client: string, admittedBy: readonly string[] }
+  accessAttempt: { client: string; admittedBy: readonly string[] }
   /** What one agent says. The verdict is null if it does not answer. */
-  look: { node: string, startMs: number, verdict: string | null, problems: readonly SeenProblem[] }
+  look: { node: string; startMs: number; verdict: string | null; problems: readonly SeenProblem[] }
   /** An acknowledged write. `server` is different for each start of the database. */
-  write: { volume: string, number: number, server: string }
+  write: { volume: string; number: number; server: string }
   /** All writes that the database serves. */
-  read: { volume: string, startMs: number, numbers: readonly number[] }
+  read: { volume: string; startMs: number; numbers: readonly number[] }
   /** The role with one holder has done something. */
-  act: { node: string, fence: number }
+  act: { node: string; fence: number }
   command: {
     line: string
     startMs: number
@@ -45,7 +45,7 @@ interface Bodies {
     output: string
     effects: readonly Effect[]
     /** They are observed only while no fault disturbs the cluster. */
-    facts?: { readonly before: Facts, readonly after: Facts }
+    facts?: { readonly before: Facts; readonly after: Facts }
   }
   fault: { name: string }
   heal: { name: string }
@@ -59,8 +59,9 @@ interface Bodies {
 }
 
 export type Observation = { [Type in keyof Bodies]: Readonly<{ type: Type } & Bodies[Type]> }[keyof Bodies]
-export type Entry<Type extends keyof Bodies = keyof Bodies> =
-  Extract<Observation, { type: Type }> & { readonly atMs: number }
+export type Entry<Type extends keyof Bodies = keyof Bodies> = Extract<Observation, { type: Type }> & {
+  readonly atMs: number
+}
 export type History = readonly Entry[]
 
 export const entriesOf = <Type extends keyof Bodies>(history: History, type: Type): ReadonlyArray<Entry<Type>> =>

@@ -19,14 +19,23 @@ const NEXT_PROBLEM_MS = 15_000
 const VACANCY_MS = 45_000
 export const RECOVERY_MS = 120_000
 
-export const violationsOf = (history: History): readonly Violation[] => [
-  silentOutages, failedRecoveries, brokenPromises, silentLosses, doubleHolders, missingHolders, interruptions, openings,
-  falseNotices
-].flatMap(law => [...law(history)])
+export const violationsOf = (history: History): readonly Violation[] =>
+  [
+    silentOutages,
+    failedRecoveries,
+    brokenPromises,
+    silentLosses,
+    doubleHolders,
+    missingHolders,
+    interruptions,
+    openings,
+    falseNotices
+  ].flatMap(law => [...law(history)])
 
-const lookText = ({ node, verdict, problems }: Entry<'look'>): string => verdict === null
-  ? `${node} does not answer`
-  : `${node} says ${verdict} (${problems.map(({ type, object }) => `${type} ${object}`).join(', ') || 'no problems'})`
+const lookText = ({ node, verdict, problems }: Entry<'look'>): string =>
+  verdict === null
+    ? `${node} does not answer`
+    : `${node} says ${verdict} (${problems.map(({ type, object }) => `${type} ${object}`).join(', ') || 'no problems'})`
 
 /** The absence of a drained node is muted, but still named (how-to/monitoring.md). */
 const isAlarm = ({ severity, muted }: SeenProblem): boolean => (muted?.severity ?? severity) !== 'info'
@@ -36,11 +45,16 @@ export const needsOperator = ({ type, severity, muted }: SeenProblem): boolean =
   severity !== 'info' || (type === 'kept-disks' && muted === undefined)
 
 const explains = ({ verdict, problems }: Entry<'look'>, needs: readonly string[]): boolean =>
-  verdict === null || verdict === 'degraded' || problems.filter(isAlarm).some(({ object }) =>
-    needs.some(need => need.endsWith('*') ? object.startsWith(need.slice(0, -1)) : object === need))
+  verdict === null ||
+  verdict === 'degraded' ||
+  problems
+    .filter(isAlarm)
+    .some(({ object }) =>
+      needs.some(need => (need.endsWith('*') ? object.startsWith(need.slice(0, -1)) : object === need))
+    )
 
 /** The first and the last attempt of each series of failures. */
-function outagesOf (history: History): ReadonlyArray<{ first: Entry<'probe'>, last: Entry<'probe'> }> {
+function outagesOf(history: History): ReadonlyArray<{ first: Entry<'probe'>; last: Entry<'probe'> }> {
   const firsts = new Map<string, Entry<'probe'>>()
   const lasts = new Map<Entry<'probe'>, Entry<'probe'>>()
   for (const probe of entriesOf(history, 'probe')) {
@@ -55,13 +69,18 @@ function outagesOf (history: History): ReadonlyArray<{ first: Entry<'probe'>, la
 }
 
 /** Law 1: every agent that answers admits an outage of 45 seconds. */
-function * silentOutages (history: History): Iterable<Violation> {
+function* silentOutages(history: History): Iterable<Violation> {
   const looks = entriesOf(history, 'look')
   for (const { first, last } of outagesOf(history)) {
     const during = looks.filter(({ atMs }) => atMs >= first.startMs && atMs <= last.startMs)
     const alarms = during.filter(look => explains(look, first.needs))
-    const silent = during.find(look => look.startMs >= first.startMs + ALARM_MS && !alarms.some(({ node, atMs }) =>
-      node === look.node && atMs <= look.atMs && atMs >= look.startMs - NEXT_PROBLEM_MS))
+    const silent = during.find(
+      look =>
+        look.startMs >= first.startMs + ALARM_MS &&
+        !alarms.some(
+          ({ node, atMs }) => node === look.node && atMs <= look.atMs && atMs >= look.startMs - NEXT_PROBLEM_MS
+        )
+    )
     if (silent === undefined) continue
     const text = `${first.client} has failed since ${timeOf(first.startMs)} (${first.error}), and ${lookText(silent)}`
     yield { law: 1, atMs: silent.atMs, text }
@@ -73,9 +92,9 @@ export const quietSinceMs = (history: History): number =>
   history.findLast(({ type }) => type === 'heal' || type === 'command')?.atMs ?? history[0]?.atMs ?? 0
 
 /** What is not known to be well at the end of a history. Evidence from before a fault or command does not count. */
-export function complaintsOf (history: History): readonly string[] {
+export function complaintsOf(history: History): readonly string[] {
   const sinceMs = quietSinceMs(history)
-  const latest = new Map<string, { startMs: number, complaint: string | null }>()
+  const latest = new Map<string, { startMs: number; complaint: string | null }>()
   for (const { client, startMs, error } of entriesOf(history, 'probe'))
     latest.set(client, { startMs, complaint: error === null ? null : `${client} fails (${error})` })
   for (const look of entriesOf(history, 'look')) {
@@ -83,11 +102,12 @@ export function complaintsOf (history: History): readonly string[] {
     latest.set(look.node, { startMs: look.startMs, complaint: isWell ? null : lookText(look) })
   }
   return [...latest].flatMap(([name, { startMs, complaint }]) =>
-    startMs < sinceMs ? `nothing is known of ${name}` : complaint ?? [])
+    startMs < sinceMs ? `nothing is known of ${name}` : (complaint ?? [])
+  )
 }
 
 /** Law 2: two minutes after the last fault and the last remedy, all is well. */
-function * failedRecoveries (history: History): Iterable<Violation> {
+function* failedRecoveries(history: History): Iterable<Violation> {
   for (const end of entriesOf(history, 'settled')) {
     const past = history.slice(0, history.indexOf(end))
     const complaints = end.atMs - quietSinceMs(past) >= RECOVERY_MS ? complaintsOf(past) : []
@@ -95,7 +115,7 @@ function * failedRecoveries (history: History): Iterable<Violation> {
   }
 }
 
-function * wrongEffects (command: Entry<'command'>, before: Facts, after: Facts): Iterable<string> {
+function* wrongEffects(command: Entry<'command'>, before: Facts, after: Facts): Iterable<string> {
   for (const { fact, becomes, lasts } of command.effects) {
     const hasChanged = after[fact] !== before[fact]
     if (deniesChange(command) && hasChanged)
@@ -106,9 +126,9 @@ function * wrongEffects (command: Entry<'command'>, before: Facts, after: Facts)
 }
 
 /** Law 3: a command tells the truth. A fault may delay a lasting effect, but only until the cluster has settled. */
-function * brokenPromises (history: History): Iterable<Violation> {
-  const promises = new Map<string, { line: string, becomes: string | undefined }>()
-  function * check (facts: Facts, atMs: number): Iterable<Violation> {
+function* brokenPromises(history: History): Iterable<Violation> {
+  const promises = new Map<string, { line: string; becomes: string | undefined }>()
+  function* check(facts: Facts, atMs: number): Iterable<Violation> {
     for (const [fact, { line, becomes }] of promises) {
       if (facts[fact] === becomes) continue
       promises.delete(fact)
@@ -116,7 +136,7 @@ function * brokenPromises (history: History): Iterable<Violation> {
     }
   }
   for (const entry of history) {
-    if (entry.type === 'facts') yield * check(entry.facts, entry.atMs)
+    if (entry.type === 'facts') yield* check(entry.facts, entry.atMs)
     if (entry.type !== 'command') continue
     const { line, code, effects, facts, atMs } = entry
     for (const { fact, becomes, lasts } of deniesChange(entry) ? [] : effects) {
@@ -125,7 +145,7 @@ function * brokenPromises (history: History): Iterable<Violation> {
     }
     if (facts === undefined) continue
     for (const text of wrongEffects(entry, facts.before, facts.after)) yield { law: 3, atMs, text }
-    yield * check(facts.after, atMs)
+    yield* check(facts.after, atMs)
   }
 }
 
@@ -137,7 +157,7 @@ const UNDATED_LOSS = /written (?:after|between) (?:the last transfer \(a wrong c
 const LOST_FILE = /lacks what was unreadable in its backup:\s+orders\b/
 
 /** From when a text says that writes to the volume are lost. Within its application, `shop_data` is called `data`. */
-function lossFromMs (text: string, volume: string): number {
+function lossFromMs(text: string, volume: string): number {
   const isNamed = text.includes(volume) || text.includes(`volume ${volume.replace(/^[^_]*_/, '')}:`)
   if (isNamed && (UNDATED_LOSS.test(text) || LOST_FILE.test(text))) return 0
   const time = LOSS.exec(text)?.[1]
@@ -145,7 +165,7 @@ function lossFromMs (text: string, volume: string): number {
 }
 
 /** For each announcement of a loss, a test whether it covers a write. A remedy only offers a loss, so it is none. */
-function * announcementsOf (history: History, volume: string): Iterable<(write: Entry<'write'>) => boolean> {
+function* announcementsOf(history: History, volume: string): Iterable<(write: Entry<'write'>) => boolean> {
   const causes = new Set<string>()
   for (const { problems, atMs: untilMs } of entriesOf(history, 'look')) {
     for (const { object, cause } of problems.filter(one => !causes.has(one.cause))) {
@@ -166,7 +186,7 @@ function * announcementsOf (history: History, volume: string): Iterable<(write: 
 }
 
 /** Law 4: an acknowledged write is served, unless its loss was announced. */
-export function * silentLosses (history: History): Iterable<Violation> {
+export function* silentLosses(history: History): Iterable<Violation> {
   for (const [volume, writes] of Map.groupBy(entriesOf(history, 'write'), write => write.volume)) {
     const announcements = [...announcementsOf(history, volume)]
     const owed = new Set(writes.filter(write => !announcements.some(covers => covers(write))))
@@ -182,7 +202,7 @@ export function * silentLosses (history: History): Iterable<Violation> {
 }
 
 /** Law 5: once a new holder has acted, no earlier one acts on another node. */
-function * doubleHolders (history: History): Iterable<Violation> {
+function* doubleHolders(history: History): Iterable<Violation> {
   const [woken, reported] = [new Set<string>(), new Set<number>()]
   let holder: Entry<'act'> | undefined
   for (const entry of history) {
@@ -199,7 +219,7 @@ function * doubleHolders (history: History): Iterable<Violation> {
 }
 
 /** Law 5: one-way links alone do not leave the role without a holder. Law 1 would be content with an alarm. */
-function * missingHolders (history: History): Iterable<Violation> {
+function* missingHolders(history: History): Iterable<Violation> {
   let faults: string[] = []
   let sinceMs = Infinity
   for (const entry of history) {
@@ -215,7 +235,7 @@ function * missingHolders (history: History): Iterable<Violation> {
 }
 
 /** Law 6: without a fault no client fails, unless a command has named its object or announced the interruption. */
-function * interruptions (history: History): Iterable<Violation> {
+function* interruptions(history: History): Iterable<Violation> {
   const [excuses, reported] = [excusesOf(history), new Set<string>()]
   for (const { client, objects, startMs, lagMs = 0, atMs, error } of entriesOf(history, 'probe')) {
     if (error === null) reported.delete(client)
@@ -227,7 +247,7 @@ function * interruptions (history: History): Iterable<Violation> {
 }
 
 /** Law 7: what was closed stays closed. No step names it again, so nothing excuses an opening. */
-function * openings (history: History): Iterable<Violation> {
+function* openings(history: History): Iterable<Violation> {
   const inside = new Set<string>()
   for (const { client, admittedBy, atMs } of entriesOf(history, 'accessAttempt')) {
     if (admittedBy.length === 0) inside.delete(client)
@@ -237,14 +257,15 @@ function * openings (history: History): Iterable<Violation> {
   }
 }
 
-function occasionOf (history: History, atMs: number): string {
+function occasionOf(history: History, atMs: number): string {
   const command = entriesOf(history, 'command').findLast(({ startMs }) => startMs <= atMs)
   return command === undefined ? '' : `, ${atMs < command.atMs ? 'during' : 'after'} "${command.line}"`
 }
 
 /** Before the first fault, every notice is false. */
-function falseNotices (history: History): Iterable<Violation> {
+function falseNotices(history: History): Iterable<Violation> {
   const calmUntilMs = entriesOf(history, 'fault')[0]?.atMs ?? Infinity
-  return entriesOf(history, 'notice').filter(({ atMs }) => atMs < calmUntilMs)
+  return entriesOf(history, 'notice')
+    .filter(({ atMs }) => atMs < calmUntilMs)
     .map(({ atMs, text }) => ({ law: 'calm', atMs, text: `a notice was sent: ${text}` }))
 }

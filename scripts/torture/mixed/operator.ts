@@ -37,7 +37,7 @@ export class Operator {
   /** A write that is newer than all backups, so that a restore must take it away. */
   #marker = 0
 
-  constructor (cluster: Cluster, clients: Clients, faults: Faults, journal: Journal) {
+  constructor(cluster: Cluster, clients: Clients, faults: Faults, journal: Journal) {
     this.#cluster = cluster
     this.#clients = clients
     this.#faults = faults
@@ -46,20 +46,20 @@ export class Operator {
   }
 
   /** The nodes without a fault take turns. */
-  get #node (): string {
+  get #node(): string {
     const nodes = this.#faults.sparedNodes
     return nodes[this.#commands % nodes.length] ?? NODES[0]
   }
 
   /** The node that a step means. */
-  async resolve (word: string): Promise<string> {
+  async resolve(word: string): Promise<string> {
     if (word === 'holder') return this.#clients.readActs().node
     if (word === 'db') return await until('a database', () => this.#nodesOf('db')[0])
     if (word !== 'leader') return word
     return await until('a leader', async () => (await this.#cluster.machine(this.#node).client.status()).leader?.name)
   }
 
-  async perform (name: CommandName, operand = ''): Promise<unknown> {
+  async perform(name: CommandName, operand = ''): Promise<unknown> {
     switch (name) {
       case 'apply': {
         const version = `1.0.${++this.#versions}`
@@ -70,34 +70,50 @@ export class Operator {
         return await this.#release(['app', 'rollback', APP, number], version)
       }
       case 'scale':
-        return await this.type(['app', 'scale', APP, `web=${operand}`],
-          [lasting('the scale', operand), { fact: 'the lack of replicas', becomes: '0' }])
-      case 'restart': return await this.type(['app', 'restart', APP, operand])
+        return await this.type(
+          ['app', 'scale', APP, `web=${operand}`],
+          [lasting('the scale', operand), { fact: 'the lack of replicas', becomes: '0' }]
+        )
+      case 'restart':
+        return await this.type(['app', 'restart', APP, operand])
       case 'variable': {
         const file = this.#cluster.write('variables', `${variableOf(operand)}=value-${++this.#versions}\n`)
         return await this.type(['app', 'env', 'set', APP, '--file', file])
       }
       case 'configure':
         return await this.type(['role', 'update', operand, '--set', `${SETTINGS[operand]}=${1_000 + ++this.#versions}`])
-      case 'pause': return await this.#unobserved(() => this.#pause(operand))
-      case 'during': return await this.#unobserved(() => this.#overlap(operand))
-      case 'restart-agent': return await this.#unobserved(async () => this.#restartAgent(await this.resolve(operand)))
-      case 'backup': return await this.type(['app', 'backup', APP], [{ fact: 'the list of snapshots' }])
-      case 'restore': return await this.#restore()
-      case 'salvage': return await this.#restore('--salvage')
-      case 'migrate': return await this.#migrate()
+      case 'pause':
+        return await this.#unobserved(() => this.#pause(operand))
+      case 'during':
+        return await this.#unobserved(() => this.#overlap(operand))
+      case 'restart-agent':
+        return await this.#unobserved(async () => this.#restartAgent(await this.resolve(operand)))
+      case 'backup':
+        return await this.type(['app', 'backup', APP], [{ fact: 'the list of snapshots' }])
+      case 'restore':
+        return await this.#restore()
+      case 'salvage':
+        return await this.#restore('--salvage')
+      case 'migrate':
+        return await this.#migrate()
       case 'fetch': {
         const to = dirname(this.#cluster.write(`fetched/${this.#commands}/.keep`, ''))
-        return await this.type(['app', 'restore', APP, '--volume', 'data', '--path', 'orders', '--to', to],
-          [{ fact: 'the number of fetched files' }])
+        return await this.type(
+          ['app', 'restore', APP, '--volume', 'data', '--path', 'orders', '--to', to],
+          [{ fact: 'the number of fetched files' }]
+        )
       }
       case 'damage':
         this.#repository.damage()
         return await this.type(['backup', 'verify', '--read-back'], [{ fact: 'the repository', becomes: 'whole' }])
-      case 'promote': return await this.type(['volume', 'promote', VOLUME, '--yes'], [{ fact: 'the node of db' }])
-      case 'drain': return await this.#drain(await this.resolve(operand))
-      case 'undrain': return await this.#undrain()
-      case 'replace': return await this.#replace(await this.resolve(operand))
+      case 'promote':
+        return await this.type(['volume', 'promote', VOLUME, '--yes'], [{ fact: 'the node of db' }])
+      case 'drain':
+        return await this.#drain(await this.resolve(operand))
+      case 'undrain':
+        return await this.#undrain()
+      case 'replace':
+        return await this.#replace(await this.resolve(operand))
       case 'update-role': {
         const version = `1.0.${++this.#versions}`
         return await this.type(
@@ -109,7 +125,7 @@ export class Operator {
   }
 
   /** @returns its output, or null if it has failed */
-  async type (words: readonly string[], effects: readonly Effect[] = [], on?: string): Promise<string | null> {
+  async type(words: readonly string[], effects: readonly Effect[] = [], on?: string): Promise<string | null> {
     this.#commands++
     const before = await this.observe()
     const [node, startMs] = [on ?? this.#node, Date.now()]
@@ -118,15 +134,23 @@ export class Operator {
     const endMs = Date.now()
     if (!isDisturbed(this.#journal.history)) this.#clients.tryNow()
     const after = await this.observe()
-    this.#journal.record({
-      type: 'command', line: `${words.join(' ')} # on ${node}`, startMs, code, output: stdout + stderr, effects,
-      ...before && after && { facts: { before, after } }
-    }, endMs)
+    this.#journal.record(
+      {
+        type: 'command',
+        line: `${words.join(' ')} # on ${node}`,
+        startMs,
+        code,
+        output: stdout + stderr,
+        effects,
+        ...(before && after && { facts: { before, after } })
+      },
+      endMs
+    )
     return code === 0 ? stdout : null
   }
 
   /** Pages are requested once, because the next request must see a change. @returns null if a fault interferes */
-  async observe (): Promise<Facts | null> {
+  async observe(): Promise<Facts | null> {
     if (!this.#isObserving || isDisturbed(this.#journal.history)) return null
     const pages = await Promise.all(NODES.map(node => this.#clients.page(node).catch(error => `${error} at ${node}`)))
     const running = this.#nodesOf('web').length
@@ -156,13 +180,14 @@ export class Operator {
   }
 
   /** Replace those placeholders of a remedy that have only one possible value. */
-  fillIn (remedy: string): string {
-    return remedy.replaceAll('REPOSITORY', this.#cluster.path('repository'))
+  fillIn(remedy: string): string {
+    return remedy
+      .replaceAll('REPOSITORY', this.#cluster.path('repository'))
       .replaceAll('--recovery-key-file FILE', `--recovery-key-file ${this.#cluster.path('recovery.key')}`)
   }
 
   /** Let the notifier send to the server of this process, with its default settings. */
-  async enableNotices (): Promise<void> {
+  async enableNotices(): Promise<void> {
     const type = this.#cluster.prepare.bind(this.#cluster, this.#node)
     const file = this.#cluster.write('webhook', `http://${this.#cluster.outside}/notices`)
     await type(`node add ${NODES[0]} --role ssh-proxy`) // The drain of the only proxy would deserve a notice.
@@ -173,12 +198,15 @@ export class Operator {
   }
 
   /** @returns null if there is no answer, or if a fault has begun */
-  async #read<Found> (look: () => Promise<Found | undefined>): Promise<Found | null> {
+  async #read<Found>(look: () => Promise<Found | undefined>): Promise<Found | null> {
     const attempt = async () => ({ found: isDisturbed(this.#journal.history) ? null : await look() })
-    return await until('an answer', attempt, READ_MS).then(({ found }) => found ?? null, () => null)
+    return await until('an answer', attempt, READ_MS).then(
+      ({ found }) => found ?? null,
+      () => null
+    )
   }
 
-  async #status (): Promise<AppStatus> {
+  async #status(): Promise<AppStatus> {
     const ask = { role: DEPLOYER, ask: 'app-show', input: { name: APP }, reads: true }
     const reply = await this.#cluster.machine(this.#node).client.askRole(ask)
     if (reply.type !== 'reply') throw new Error('the deployer does not answer')
@@ -186,70 +214,79 @@ export class Operator {
   }
 
   /** The node of each container of a service. */
-  #nodesOf (service: string): readonly string[] {
+  #nodesOf(service: string): readonly string[] {
     return NODES.flatMap(node => Array(this.#cluster.machine(node).countContainers(commandOf(service))).fill(node))
   }
 
-  async #release (words: readonly string[], version: string): Promise<void> {
+  async #release(words: readonly string[], version: string): Promise<void> {
     const output = await this.type(words, [lasting('the release', version)])
     const number = /release (\d+) of \S+ serves/.exec(output ?? '')?.[1]
     if (number !== undefined) this.#releases.push({ number, version })
   }
 
   /** In the middle of a step, facts say nothing about one command. Lasting effects are checked after the step. */
-  async #unobserved (step: () => Promise<void>): Promise<void> {
+  async #unobserved(step: () => Promise<void>): Promise<void> {
     const wasObserving = this.#isObserving
     this.#isObserving = false
-    try { await step() } finally { this.#isObserving = wasObserving }
+    try {
+      await step()
+    } finally {
+      this.#isObserving = wasObserving
+    }
   }
 
-  async #pause (service: string): Promise<void> {
+  async #pause(service: string): Promise<void> {
     await this.type(['app', 'scale', APP, `${service}=0`])
     await delay(PAUSE_MS)
     await (service === 'web' ? this.perform('scale', '2') : this.type(['app', 'scale', APP, `${service}=1`]))
   }
 
   /** A colleague types a command as soon as the cluster has the release. */
-  async #overlap (operand: string): Promise<void> {
+  async #overlap(operand: string): Promise<void> {
     const [variant, ...words] = operand.split(' ')
     const [second] = parseSteps(words.join(' '))
     if (second?.type !== 'command') throw new Error(`"${operand}" has no second command`)
     const { wanted } = await until('the status of the shop', () => this.#status())
     let hasEnded = false
     await Promise.all([
-      this.perform('apply', variant).finally(() => { hasEnded = true }),
-      until('the rollout', async () => hasEnded || (await this.#status()).wanted !== wanted)
-        .then(() => this.perform(second.name, second.operand))
+      this.perform('apply', variant).finally(() => {
+        hasEnded = true
+      }),
+      until('the rollout', async () => hasEnded || (await this.#status()).wanted !== wanted).then(() =>
+        this.perform(second.name, second.operand)
+      )
     ])
   }
 
-  async #restartAgent (node: string): Promise<void> {
+  async #restartAgent(node: string): Promise<void> {
     const machine = this.#cluster.machine(node)
     await this.type(['agent', 'stop'], [], node)
     machine.startAgent()
     await until(`${node} to know the leader`, async () => (await machine.client.status()).leader?.name)
   }
 
-  async #restore (...options: readonly string[]): Promise<void> {
+  async #restore(...options: readonly string[]): Promise<void> {
     this.#marker = await this.#clients.write(this.#node).catch(() => 0)
     await this.type(['app', 'restore', APP, ...options, '--yes'], [{ fact: 'the last write', becomes: 'gone' }])
   }
 
   /** A migration fails, and the operator takes the way back that `apply` prints. */
-  async #migrate (): Promise<void> {
+  async #migrate(): Promise<void> {
     await this.perform('apply', 'migration')
     const { output = '' } = entriesOf(this.#journal.history, 'command').at(-1) ?? {}
     const [, release] = /--before-release (\d+)/.exec(output) ?? []
     if (release !== undefined) await this.#restore('--before-release', release)
   }
 
-  async #drain (node: string): Promise<void> {
+  async #drain(node: string): Promise<void> {
     this.#drained.add(node)
-    await this.type(['node', 'drain', node],
-      [lasting(`node ${node}`, 'drained'), { fact: `the load of ${node}`, becomes: '0 containers' }])
+    await this.type(
+      ['node', 'drain', node],
+      [lasting(`node ${node}`, 'drained'), { fact: `the load of ${node}`, becomes: '0 containers' }]
+    )
   }
 
-  async #undrain (): Promise<void> {
+  async #undrain(): Promise<void> {
     for (const node of this.#drained) {
       const output = await this.type(['node', 'drain', node, '--undo'], [lasting(`node ${node}`, 'in use')])
       if (output !== null) this.#drained.delete(node)
@@ -257,12 +294,15 @@ export class Operator {
   }
 
   /** The machine is lost with its disk, and a new one takes its name. */
-  async #replace (node: string): Promise<void> {
+  async #replace(node: string): Promise<void> {
     this.#faults.begin('replace', 'power', node)
     const via = this.#node
     await this.#cluster.addMachine(node)
-    await until(`${via} to miss ${node}`, async () => (await this.#cluster.machine(via).client.members())
-      .some(({ name, condition }) => name === node && condition === 'unreachable'))
+    await until(`${via} to miss ${node}`, async () =>
+      (await this.#cluster.machine(via).client.members()).some(
+        ({ name, condition }) => name === node && condition === 'unreachable'
+      )
+    )
     const words = await this.#cluster.invite(node, via, '--replace', node)
     await this.#faults.end('replace')
     await this.type(['join', ...words], [lasting(`the rank of ${node}`, 'voter'), { fact: `node ${node}` }], node)

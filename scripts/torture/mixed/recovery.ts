@@ -29,28 +29,29 @@ export const commandIn = (remedy: string): string | undefined =>
   commandsOf(remedy, { from: '', raises: [] }).findLast(one => !PLACEHOLDER.test(one) && !ONLY_READS.test(one))
 
 /** A remedy is written for a person, whom a command can ask. The run has no terminal, so it agrees beforehand. */
-export async function confirmedWords (line: string): Promise<readonly string[]> {
+export async function confirmedWords(line: string): Promise<readonly string[]> {
   const words = line.split(' ')
   const command = await firstCommandOf([2, 1].map(length => words.slice(0, length).join(' ')))
   const mayAsk = command?.options['yes'] !== undefined && !words.includes('--yes')
   return mayAsk && !GIVES_UP_NODE.test(line) ? [...words, '--yes'] : words
 }
 
-function dueRemedies (history: History, operator: Operator): readonly string[] {
+function dueRemedies(history: History, operator: Operator): readonly string[] {
   const sinceMs = quietSinceMs(history)
   const looks = entriesOf(history, 'look').filter(({ startMs }) => startMs >= sinceMs)
-  return NODES.flatMap(name => looks.findLast(({ node }) => node === name)?.problems ?? []).filter(needsOperator)
+  return NODES.flatMap(name => looks.findLast(({ node }) => node === name)?.problems ?? [])
+    .filter(needsOperator)
     .flatMap(({ remedy }) => commandIn(operator.fillIn(remedy)) ?? [])
     .filter(command => NEEDS_DECISION.test(command) || Date.now() - sinceMs >= PATIENCE_MS)
 }
 
-async function typeRemedy (operator: Operator, command: string): Promise<unknown> {
+async function typeRemedy(operator: Operator, command: string): Promise<unknown> {
   if (command === 'apply') return await operator.perform('apply', 'good')
   if (/^node drain \S+ --undo$/.test(command)) return await operator.perform('undrain')
   return await operator.type(await confirmedWords(command))
 }
 
-export async function settle (operator: Operator, clients: Clients, journal: Journal): Promise<void> {
+export async function settle(operator: Operator, clients: Clients, journal: Journal): Promise<void> {
   const { history } = journal
   const typed = new Set<string>()
   for (; complaintsOf(history).length > 0 && Date.now() - quietSinceMs(history) < RECOVERY_MS; await delay(LOOK_MS)) {
@@ -60,7 +61,7 @@ export async function settle (operator: Operator, clients: Clients, journal: Jou
     const command = due.find(one => !DELETES.test(one)) ?? due[0]
     if (command === undefined) continue
     if (DELETES.test(command)) {
-      if (await clients.read(NODES[0]).catch(() => null) === null) continue
+      if ((await clients.read(NODES[0]).catch(() => null)) === null) continue
       if ([...silentLosses(history)].length > 0) break
     }
     typed.add(command)

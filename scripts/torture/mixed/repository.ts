@@ -7,26 +7,38 @@ export class Repository {
   readonly #folders: string
   #damaged = ''
 
-  constructor (path: string) { this.#folders = `${path}/app/${APP}*` }
+  constructor(path: string) {
+    this.#folders = `${path}/app/${APP}*`
+  }
 
-  get snapshots (): readonly string[] {
-    return globSync(`${this.#folders}/snapshots/*`).map(path => basename(path).slice(0, 4)).sort()
+  get snapshots(): readonly string[] {
+    return globSync(`${this.#folders}/snapshots/*`)
+      .map(path => basename(path).slice(0, 4))
+      .sort()
   }
 
   /** Whether the folder that takes new backups is intact. */
-  get isWhole (): boolean { return !(this.#damaged.startsWith(`${this.#newest}/`) && existsSync(this.#damaged)) }
+  get isWhole(): boolean {
+    return !(this.#damaged.startsWith(`${this.#newest}/`) && existsSync(this.#damaged))
+  }
 
   /** Change a byte of the oldest data, which a backup refers to. Nothing happens while the repository is away. */
-  damage (): void {
+  damage(): void {
     if (this.#newest === undefined || !this.isWhole) return
-    const [pack] = globSync(`${this.#newest}/data/*/*`).filter(path => /\/\w{64}$/.test(path))
+    const [pack] = globSync(`${this.#newest}/data/*/*`)
+      .filter(path => /\/\w{64}$/.test(path))
       .sort((one, other) => statSync(one).mtimeMs - statSync(other).mtimeMs)
     if (pack === undefined) return
-    writeFileSync(pack, readFileSync(pack).map((byte, at) => at === 0 ? ~byte : byte))
+    writeFileSync(
+      pack,
+      readFileSync(pack).map((byte, at) => (at === 0 ? ~byte : byte))
+    )
     this.#damaged = pack
   }
 
-  get #newest (): string | undefined {
-    return globSync(this.#folders).sort((one, other) => one.localeCompare(other, 'en', { numeric: true })).at(-1)
+  get #newest(): string | undefined {
+    return globSync(this.#folders)
+      .sort((one, other) => one.localeCompare(other, 'en', { numeric: true }))
+      .at(-1)
   }
 }

@@ -24,7 +24,7 @@ import { drawRounds, type FaultName, type Step } from './steps.ts'
 import { shutOutStrangers } from './strangers.ts'
 
 export type Plan =
-  | { readonly seed: number, readonly minutes: number, readonly faults: readonly FaultName[] }
+  | { readonly seed: number; readonly minutes: number; readonly faults: readonly FaultName[] }
   | { readonly steps: readonly Step[] }
 
 type Say = (line: string) => void
@@ -35,18 +35,19 @@ const CONTEXT_MS = 180_000
 export const mixedUnavailable = (): string | false =>
   appsUnavailable() || imagesUnavailable('ext4') || unavailable('restic', 'btrfs', 'sshd', 'ssh', 'wg', 'knotd')
 
-function * stepsOf (plan: Plan): Iterable<Step> {
-  if ('steps' in plan) return yield * plan.steps
+function* stepsOf(plan: Plan): Iterable<Step> {
+  if ('steps' in plan) return yield* plan.steps
   const endMs = performance.now() + plan.minutes * 60_000
   for (const round of drawRounds(plan.seed, plan.faults)) {
     if (performance.now() >= endMs) return
-    yield * round
+    yield* round
   }
 }
 
 const setsClocks = (plan: Plan): boolean =>
-  ('steps' in plan ? plan.steps.map(step => step.type === 'fault' && step.name) : plan.faults)
-    .some(name => name === 'ahead' || name === 'behind')
+  ('steps' in plan ? plan.steps.map(step => step.type === 'fault' && step.name) : plan.faults).some(
+    name => name === 'ahead' || name === 'behind'
+  )
 
 class MixedRun {
   readonly violations = new Map<string, Violation>()
@@ -61,7 +62,7 @@ class MixedRun {
   #command: Promise<unknown> = Promise.resolve()
   #printedMs = 0
 
-  constructor (say: Say, cleanup: Cleanup, folder: string, program?: string) {
+  constructor(say: Say, cleanup: Cleanup, folder: string, program?: string) {
     this.#say = say
     this.#journal = new Journal(join(folder, 'timeline.txt'))
     this.#cluster = new Cluster(cleanup, folder, program)
@@ -74,7 +75,7 @@ class MixedRun {
     })
   }
 
-  async follow (steps: Iterable<Step>): Promise<void> {
+  async follow(steps: Iterable<Step>): Promise<void> {
     await this.#cluster.start(FIRST_VERSION)
     await this.#clients.start()
     await this.#take({ type: 'settle', text: '' })
@@ -91,7 +92,7 @@ class MixedRun {
   }
 
   /** Print the new violations, after what led to them. */
-  check (): void {
+  check(): void {
     for (const violation of violationsOf(this.#journal.history).toSorted((one, other) => one.atMs - other.atMs)) {
       const { law, atMs, text } = violation
       const line = `VIOLATION of ${law === 'calm' ? 'the calm' : `law ${law}`} at ${timeOf(atMs)}: ${text}`
@@ -104,18 +105,22 @@ class MixedRun {
     }
   }
 
-  async #take (step: Step): Promise<unknown> {
+  async #take(step: Step): Promise<unknown> {
     switch (step.type) {
       case 'command':
         this.#command = this.#command.then(async () => await this.#operator.perform(step.name, step.operand))
         this.#command.catch(() => {}) // The next step that waits for it throws.
-        return step.isDetached || await this.#command
+        return step.isDetached || (await this.#command)
       case 'fault':
         return this.#faults.begin(`${step.name} ${step.node}`, step.name, await this.#operator.resolve(step.node))
-      case 'heal': return await this.#faults.end(`${step.name} ${step.node}`)
-      case 'wait': return await delay(step.seconds * 1_000)
-      case 'notices': return await this.#operator.enableNotices()
-      case 'close': return await shutOutStrangers(this.#cluster, this.#clients, this.#journal)
+      case 'heal':
+        return await this.#faults.end(`${step.name} ${step.node}`)
+      case 'wait':
+        return await delay(step.seconds * 1_000)
+      case 'notices':
+        return await this.#operator.enableNotices()
+      case 'close':
+        return await shutOutStrangers(this.#cluster, this.#clients, this.#journal)
       case 'settle':
         await this.#faults.endAll()
         await this.#command
@@ -129,7 +134,7 @@ class MixedRun {
  * @param program - `hivemind` of another release
  * @returns a line for each violation, and one if the run could not go on
  */
-export async function tortureMixed (say: Say, plan: Plan, program?: string): Promise<readonly string[]> {
+export async function tortureMixed(say: Say, plan: Plan, program?: string): Promise<readonly string[]> {
   const lacking = mixedUnavailable() || (setsClocks(plan) && unavailable('cc'))
   if (lacking !== false) throw new Error(`the mixed run ${lacking}`)
   const title = `mixed run, ${'seed' in plan ? `seed ${plan.seed}` : 'fixed steps'}`
@@ -141,10 +146,10 @@ export async function tortureMixed (say: Say, plan: Plan, program?: string): Pro
   // The report is the last step of the cleanup, so that an interrupted run has one too.
   let run: MixedRun | undefined
   cleanup.add(() => {
-    failures.unshift(...run?.violations.keys() ?? [])
+    failures.unshift(...(run?.violations.keys() ?? []))
     say([`${title}: ${run?.taken.length ?? 0} steps, ${failures.length} failures`, ...failures].join('\n'))
     if (failures.length === 0) return rmSync(folder, { recursive: true, force: true })
-    say(['The steps were:', ...run?.taken ?? []].join('\n  '))
+    say(['The steps were:', ...(run?.taken ?? [])].join('\n  '))
     say(`${folder} has the timeline and the logs of the agents. To take the steps again:`)
     say(`  npm run torture -- --mixed --steps ${join(folder, 'steps.txt')}`)
   })
@@ -154,6 +159,8 @@ export async function tortureMixed (say: Say, plan: Plan, program?: string): Pro
     await run.follow(stepsOf(plan))
   } catch (error) {
     failures.push(`ABORTED, which breaks no law: ${error instanceof Error ? error.stack : error}`)
-  } finally { cleanup.run() }
+  } finally {
+    cleanup.run()
+  }
   return failures
 }

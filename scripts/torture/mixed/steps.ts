@@ -5,17 +5,31 @@ export const NODES = ['a', 'b', 'c'] as const
 /** These break one direction of one link, so even two of them leave a majority that is connected. */
 const ONE_WAY_FAULTS = ['inbound', 'outbound'] as const
 export const FAULT_NAMES = [
-  'kill', 'freeze', 'power', 'partition', ...ONE_WAY_FAULTS, 'udp', 'mtu', 'flush', 'full', 'ahead', 'behind',
+  'kill',
+  'freeze',
+  'power',
+  'partition',
+  ...ONE_WAY_FAULTS,
+  'udp',
+  'mtu',
+  'flush',
+  'full',
+  'ahead',
+  'behind',
   'repository'
 ] as const
-export type FaultName = typeof FAULT_NAMES[number]
+export type FaultName = (typeof FAULT_NAMES)[number]
 
 /** @param fault - its name, with or without its node */
 export const isOneWay = (fault: string): boolean => ONE_WAY_FAULTS.some(name => fault.startsWith(name))
 
 /** For each shipped role that is updated, a number that changes nothing for the clients. */
-export const SETTINGS: Readonly<Record<string, string>> =
-  { 'dns': 'responsesPerSecond', 'nginx': 'accessLogMiB', 'ssh-proxy': 'connectionsMax', 'hypervisor': 'imageMaxMiB' }
+export const SETTINGS: Readonly<Record<string, string>> = {
+  dns: 'responsesPerSecond',
+  nginx: 'accessLogMiB',
+  'ssh-proxy': 'connectionsMax',
+  hypervisor: 'imageMaxMiB'
+}
 
 const SERVICES = ['db', 'web']
 /** What is typed during a rollout. */
@@ -27,26 +41,40 @@ const UPSETTING_COMMANDS = ['pause db', 'pause web', 'variable db']
 const NODE = `${NODES.join('|')}|db|holder|leader`
 /** The operand of each command, as a pattern. */
 const OPERANDS = {
-  'apply': 'good|broken|renamed|misnamed|hosts|paths|moved', 'rollback': '', 'scale': '[1-9]',
-  'restart': SERVICES.join('|'), 'pause': SERVICES.join('|'), 'variable': SERVICES.join('|'),
-  'during': `(good|broken) (${[...SECOND_COMMANDS, ...UPSETTING_COMMANDS].join('|')})`,
-  'configure': Object.keys(SETTINGS).join('|'), 'restart-agent': NODE, 'backup': '', 'restore': '', 'promote': '',
-  'drain': NODE, 'undrain': '', 'replace': NODE, 'update-role': '',
-  'migrate': '', 'fetch': '', 'damage': '', 'salvage': ''
+  apply: 'good|broken|renamed|misnamed|hosts|paths|moved',
+  rollback: '',
+  scale: '[1-9]',
+  restart: SERVICES.join('|'),
+  pause: SERVICES.join('|'),
+  variable: SERVICES.join('|'),
+  during: `(good|broken) (${[...SECOND_COMMANDS, ...UPSETTING_COMMANDS].join('|')})`,
+  configure: Object.keys(SETTINGS).join('|'),
+  'restart-agent': NODE,
+  backup: '',
+  restore: '',
+  promote: '',
+  drain: NODE,
+  undrain: '',
+  replace: NODE,
+  'update-role': '',
+  migrate: '',
+  fetch: '',
+  damage: '',
+  salvage: ''
 } as const
 export type CommandName = keyof typeof OPERANDS
 
 export type Step = { readonly text: string } & (
-  | { readonly type: 'command', readonly name: CommandName, readonly operand: string, readonly isDetached: boolean }
-  | { readonly type: 'fault' | 'heal', readonly name: FaultName, readonly node: string }
-  | { readonly type: 'wait', readonly seconds: number }
+  | { readonly type: 'command'; readonly name: CommandName; readonly operand: string; readonly isDetached: boolean }
+  | { readonly type: 'fault' | 'heal'; readonly name: FaultName; readonly node: string }
+  | { readonly type: 'wait'; readonly seconds: number }
   | { readonly type: 'settle' | 'notices' | 'close' }
 )
 
 const fits = (pattern: string, text: string): boolean => new RegExp(`^(${pattern})$`).test(text)
 const isCommand = (word: string): word is CommandName => Object.hasOwn(OPERANDS, word)
 
-function parseStep (text: string): Step {
+function parseStep(text: string): Step {
   const isDetached = text.endsWith(' &')
   const [verb = '', ...words] = text.split(' ')
   const operand = words.slice(0, isDetached ? -1 : undefined).join(' ')
@@ -61,41 +89,65 @@ function parseStep (text: string): Step {
 }
 
 /** Each line has one step, and `#` begins a comment. @throws at the first line that is no step */
-export const parseSteps = (text: string): readonly Step[] => text.split('\n')
-  .map(line => line.replace(/#.*/, '').trim().replace(/\s+/g, ' ')).filter(line => line !== '').map(parseStep)
+export const parseSteps = (text: string): readonly Step[] =>
+  text
+    .split('\n')
+    .map(line => line.replace(/#.*/, '').trim().replace(/\s+/g, ' '))
+    .filter(line => line !== '')
+    .map(parseStep)
 
 export const pick = <Item>(chance: RandomSource, items: readonly Item[]): Item =>
   items[draw(chance, items.length)] as Item
 
-function drawCommand (chance: RandomSource, isCalm: boolean): string {
+function drawCommand(chance: RandomSource, isCalm: boolean): string {
   const ordinary = [
-    'apply good', 'rollback', `scale ${1 + draw(chance, 3)}`, 'backup', `drain ${pick(chance, NODES)}`,
-    `apply ${pick(chance, ['hosts', 'paths', 'moved'])}`, `restart ${pick(chance, SERVICES)}`,
-    `variable ${pick(chance, SERVICES)}`, `configure ${pick(chance, Object.keys(SETTINGS))}`
+    'apply good',
+    'rollback',
+    `scale ${1 + draw(chance, 3)}`,
+    'backup',
+    `drain ${pick(chance, NODES)}`,
+    `apply ${pick(chance, ['hosts', 'paths', 'moved'])}`,
+    `restart ${pick(chance, SERVICES)}`,
+    `variable ${pick(chance, SERVICES)}`,
+    `configure ${pick(chance, Object.keys(SETTINGS))}`
   ]
   const others = [
-    'apply broken', 'apply renamed', 'apply misnamed', 'restore', 'promote', 'update-role', 'migrate', 'fetch',
-    'damage', 'salvage'
+    'apply broken',
+    'apply renamed',
+    'apply misnamed',
+    'restore',
+    'promote',
+    'update-role',
+    'migrate',
+    'fetch',
+    'damage',
+    'salvage'
   ]
   return pick(chance, isCalm ? ordinary : [...ordinary, ...others])
 }
 
 /** Only the first step of a round has several parts, because a fault could keep it from starting what it stopped. */
-function drawFirstCommand (chance: RandomSource, isCalm: boolean): string {
+function drawFirstCommand(chance: RandomSource, isCalm: boolean): string {
   if (draw(chance, 3) > 0) return drawCommand(chance, isCalm)
   const release = isCalm ? 'good' : pick(chance, ['good', 'broken'])
-  const second = pick(chance, [...SECOND_COMMANDS, ...isCalm ? [] : UPSETTING_COMMANDS])
-  return pick(chance,
-    [`pause ${pick(chance, SERVICES)}`, `restart-agent ${pick(chance, NODES)}`, `during ${release} ${second}`])
+  const second = pick(chance, [...SECOND_COMMANDS, ...(isCalm ? [] : UPSETTING_COMMANDS)])
+  return pick(chance, [
+    `pause ${pick(chance, SERVICES)}`,
+    `restart-agent ${pick(chance, NODES)}`,
+    `during ${release} ${second}`
+  ])
 }
 
 /** Most problems take 15 seconds to appear, and the operator should see them. */
 const SETTLE = ['wait 15', 'settle']
 
-const withEnding = (lines: readonly string[]): readonly string[] =>
-  [...lines, ...SETTLE, ...lines.some(line => line.startsWith('drain')) ? ['undrain'] : []]
+const withEnding = (lines: readonly string[]): readonly string[] => [
+  ...lines,
+  ...SETTLE,
+  ...(lines.some(line => line.startsWith('drain')) ? ['undrain'] : [])
+]
 
-function drawFaultyRound (chance: RandomSource, names: readonly FaultName[]): readonly string[] {
+function drawFaultyRound(chance: RandomSource, names: readonly FaultName[]): readonly string[] {
   const drawFault = (): string => {
     const name = pick(chance, names)
     if (isOneWay(name) && draw(chance, 2) === 0) return `${name} holder`
@@ -104,13 +156,15 @@ function drawFaultyRound (chance: RandomSource, names: readonly FaultName[]): re
   const faults = [...new Set(Array.from({ length: 1 + draw(chance, 2) }, drawFault))]
   const lines = [
     draw(chance, 8) === 0 ? `replace ${pick(chance, NODES)}` : drawFirstCommand(chance, false),
-    ...draw(chance, 2) === 0 ? [`${drawCommand(chance, false)} &`, `wait ${draw(chance, 5)}`] : [],
+    ...(draw(chance, 2) === 0 ? [`${drawCommand(chance, false)} &`, `wait ${draw(chance, 5)}`] : []),
     ...faults.flatMap(fault => [`fault ${fault}`, `wait ${draw(chance, 15)}`]),
     `${drawCommand(chance, false)} &`,
     // Only the long wait lets a client fail for as long as the first law allows.
     `wait ${pick(chance, [5, 20, 60, 60])}`,
-    ...(draw(chance, 2) === 0 ? faults : faults.toReversed())
-      .flatMap((fault, at) => [...at > 0 ? [`wait ${draw(chance, 40)}`] : [], `heal ${fault}`])
+    ...(draw(chance, 2) === 0 ? faults : faults.toReversed()).flatMap((fault, at) => [
+      ...(at > 0 ? [`wait ${draw(chance, 40)}`] : []),
+      `heal ${fault}`
+    ])
   ]
   // A second drained node would leave no place for the standby.
   const firstDrain = lines.findIndex(line => line.startsWith('drain'))
@@ -118,7 +172,7 @@ function drawFaultyRound (chance: RandomSource, names: readonly FaultName[]): re
 }
 
 /** Rounds without end, each of which leaves a sound cluster. Without faults, they have only ordinary commands. */
-export function * drawRounds (seed: number, faults: readonly FaultName[]): Generator<readonly Step[]> {
+export function* drawRounds(seed: number, faults: readonly FaultName[]): Generator<readonly Step[]> {
   const chance = { prng: prng(seed) }
   const isCalm = faults.length === 0
   yield parseSteps('close')

@@ -17,18 +17,21 @@ interface Stranger {
   readonly enter: (node: string) => Promise<unknown>
 }
 
-async function admittingNodes ({ nodes, enter }: Stranger): Promise<readonly string[]> {
+async function admittingNodes({ nodes, enter }: Stranger): Promise<readonly string[]> {
   const results = await Promise.allSettled(nodes.map(enter))
   return nodes.filter((_, at) => results[at]?.status === 'fulfilled')
 }
 
-const visitorsOf = (clients: Clients, host: string): readonly Stranger[] => ['/', `${OFFICE.path}/`].map(path => ({
-  client: `a visitor of ${host}${path} without the password`, nodes: NODES, pauseMs: 1_000,
-  enter: node => clients.request(node, { path, headers: { host } })
-}))
+const visitorsOf = (clients: Clients, host: string): readonly Stranger[] =>
+  ['/', `${OFFICE.path}/`].map(path => ({
+    client: `a visitor of ${host}${path} without the password`,
+    nodes: NODES,
+    pauseMs: 1_000,
+    enter: node => clients.request(node, { path, headers: { host } })
+  }))
 
 /** Each stranger gets in before its access is closed, so that a client that can never succeed is noticed. */
-export async function shutOutStrangers (cluster: Cluster, clients: Clients, journal: Journal): Promise<void> {
+export async function shutOutStrangers(cluster: Cluster, clients: Clients, journal: Journal): Promise<void> {
   const type = cluster.prepare.bind(cluster, NODES[0])
   const users = `${OFFICE.user}:${runSystem('openssl', 'passwd', '-6', OFFICE.password)}`
   const [token] = await Promise.all([
@@ -49,7 +52,11 @@ export async function shutOutStrangers (cluster: Cluster, clients: Clients, jour
     type(`user disable ${FORMER_USER}`),
     type(`access-token revoke ${TOKEN}`)
   ])
-  await Promise.all([...strangers, ...visitorsOf(clients, OFFICE.otherHost)].map(one =>
-    clients.repeat(one.pauseMs, async () =>
-      journal.record({ type: 'accessAttempt', client: one.client, admittedBy: await admittingNodes(one) }))))
+  await Promise.all(
+    [...strangers, ...visitorsOf(clients, OFFICE.otherHost)].map(one =>
+      clients.repeat(one.pauseMs, async () =>
+        journal.record({ type: 'accessAttempt', client: one.client, admittedBy: await admittingNodes(one) })
+      )
+    )
+  )
 }

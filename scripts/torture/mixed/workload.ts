@@ -23,7 +23,7 @@ const FETCH = 'busybox timeout 3 wget -q -O -'
 const HEADER = 'Content-Type: text/plain\\r\\n\\r\\n'
 
 const FILES = {
-  'serve': `trap exit TERM
+  serve: `trap exit TERM
 case $1 in
   broken) exit 1 ;;
   worker) while :; do ${FETCH} http://db:8000/cgi-bin/orders && ${FETCH} $REPORT; sleep 2; done > /dev/null & ;;
@@ -49,17 +49,25 @@ printf '${HEADER}%4000s\\n%s\\nserver %s' '' "$orders" $SERVER`,
 printf '${HEADER}%s' "$answer"`
 }
 
-export const imageArchive = (): Buffer => dockerArchive({}, [[
-  { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-  { type: 'link', name: 'bin/sh', text: 'busybox' },
-  ...Object.entries(FILES).map(([name, text]) => ({ type: 'file', name, text: `#!/bin/sh\n${text}\n` } as const))
-]])
+export const imageArchive = (): Buffer =>
+  dockerArchive({}, [
+    [
+      { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+      { type: 'link', name: 'bin/sh', text: 'busybox' },
+      ...Object.entries(FILES).map(([name, text]) => ({ type: 'file', name, text: `#!/bin/sh\n${text}\n` }) as const)
+    ]
+  ])
 
 export const commandOf = (service: string): string => `/bin/sh /serve ${service}`
 
 /** A service of a Compose file. */
-export const containerOf = (command: string): object =>
-  ({ image: APP, command, mem_limit: '32M', storage_opt: { size: '16M' }, stop_grace_period: '2s' })
+export const containerOf = (command: string): object => ({
+  image: APP,
+  command,
+  mem_limit: '32M',
+  storage_opt: { size: '16M' },
+  stop_grace_period: '2s'
+})
 
 /** The stored variable that only this service uses. */
 export const variableOf = (service: string): string => `${service.toUpperCase()}_SETTING`
@@ -71,7 +79,7 @@ const settingOf = (service: string): object => ({ SETTING: `\${${variableOf(serv
  *   routes to the sidecar.
  * @param outside - the address to which the worker reports
  */
-export function composeFile (variant: string, version: string, outside: string): string {
+export function composeFile(variant: string, version: string, outside: string): string {
   const service = (name: string): object => containerOf(commandOf(name))
   const isRenamed = variant === 'renamed'
   const volume = isRenamed || variant === 'misnamed' ? variant : 'data'
@@ -82,19 +90,26 @@ export function composeFile (variant: string, version: string, outside: string):
     services: {
       db: { ...service('db'), environment: settingOf('db'), volumes: [`${volume}:/data`] },
       sidecar: {
-        ...service('sidecar'), depends_on: ['db'],
+        ...service('sidecar'),
+        depends_on: ['db'],
         'x-hivemind': { route: OFFICE_ROUTES[variant] ?? OFFICE.host, port: 8_000, test: 'GET /cgi-bin/orders' }
       },
-      ...hasJob && { migrate: { ...service('broken'), environment: { VERSION: version }, depends_on: ['db'] } },
+      ...(hasJob && { migrate: { ...service('broken'), environment: { VERSION: version }, depends_on: ['db'] } }),
       web: {
-        ...service(variant === 'broken' ? variant : 'web'), environment: { VERSION: version, ...settingOf('web') },
-        depends_on: hasJob ? needs : ['db'], deploy: { replicas: 2 }, 'x-hivemind': { route: ROUTE, port: 8_000 }
+        ...service(variant === 'broken' ? variant : 'web'),
+        environment: { VERSION: version, ...settingOf('web') },
+        depends_on: hasJob ? needs : ['db'],
+        deploy: { replicas: 2 },
+        'x-hivemind': { route: ROUTE, port: 8_000 }
       },
-      [isRenamed ? 'worker2' : 'worker']:
-        { ...service('worker'), environment: { REPORT: `http://${outside}/worker` }, depends_on: ['db'] }
+      [isRenamed ? 'worker2' : 'worker']: {
+        ...service('worker'),
+        environment: { REPORT: `http://${outside}/worker` },
+        depends_on: ['db']
+      }
     },
     volumes: {
-      [volume]: { ...isRenamed && { name: VOLUME }, 'x-hivemind': { size: '64M', backup: 'hourly', standby: '15s' } }
+      [volume]: { ...(isRenamed && { name: VOLUME }), 'x-hivemind': { size: '64M', backup: 'hourly', standby: '15s' } }
     }
   })
 }

@@ -23,14 +23,14 @@ const SETUP = 'setup root@a root@b root@c --yes'
 const SECRET = /hm[a-z]_[\w.-]{30}/
 const INSTALL = 'apt-get -qq install --yes --no-install-recommends'
 
-async function expectRefusal (site: Site, line: string, reason: RegExp, empty: readonly string[]): Promise<void> {
+async function expectRefusal(site: Site, line: string, reason: RegExp, empty: readonly string[]): Promise<void> {
   const { code, stderr } = await site.hivemind(line.split(' '))
   match(stderr, reason)
   equal(code, 9)
   for (const name of empty) site.on(name).run('! ls /var/lib /var/log /run /usr/sbin | grep -e hivemind -e nginx')
 }
 
-async function expectThreeVoters (site: Site, nodes = 3): Promise<void> {
+async function expectThreeVoters(site: Site, nodes = 3): Promise<void> {
   const healthy = new RegExp(`HEALTHY.*quorum 3/3.* ${nodes} up of ${nodes}`, 's')
   await until('a healthy cluster', async () => match(await site.type('status'), healthy) ?? true, 90_000)
 }
@@ -95,7 +95,7 @@ export const cutEachStep: Part = async (site, { say, packageOf }) => {
   for (let runs = 1; ; runs++) {
     const before = cuts()
     const { code, stdout, stderr } = await site.hivemind([...SETUP.split(' '), '--package', packageOf()])
-    keys.push(...stdout.match(/hmr_\S+/g) ?? [])
+    keys.push(...(stdout.match(/hmr_\S+/g) ?? []))
     doesNotMatch(stderr, SECRET)
     if (code === 0) {
       say(`${cuts()} cuts in ${runs} runs`)
@@ -108,7 +108,10 @@ export const cutEachStep: Part = async (site, { say, packageOf }) => {
   equal((await site.type('access-token list')).match(/^setup-/gm)?.length, 1)
   doesNotMatch(readFileSync(join(site.home, 'command-lines'), 'utf8'), SECRET)
   for (const name of NAMES) {
-    doesNotMatch(site.on(name).run('{ journalctl; cat /var/log/*; hivemind log export; } 2>&1 | grep -a hm._ || :'), SECRET)
+    doesNotMatch(
+      site.on(name).run('{ journalctl; cat /var/log/*; hivemind log export; } 2>&1 | grep -a hm._ || :'),
+      SECRET
+    )
     const leftovers = 'dpkg --audit; ls /var/tmp | grep -e ^tmp -e ^hivemind-setup'
     equal(site.on(name).try(`systemctl is-enabled nginx; ${leftovers}`), 'disabled')
   }
@@ -119,7 +122,7 @@ export const cutEachStep: Part = async (site, { say, packageOf }) => {
   say('one recovery key was shown, and opens a backup; no command line and no log has a token or key')
 }
 
-function breakPackage (good: string, folder: string): string {
+function breakPackage(good: string, folder: string): string {
   const tree = join(folder, 'broken')
   runSystem('dpkg-deb', '-R', good, tree)
   writeFileSync(join(tree, 'usr/lib/hivemind/bin/hivemind.cjs'), 'console.error("broken"); process.exit(1)\n')
@@ -133,7 +136,7 @@ export const upgradeUnderLoad: Part = async (site, { say, packageOf, previous })
   await site.deploy(NAMES, previous.hivemind)
   const broken = breakPackage(packageOf(), site.home)
   const untouched = (): string[] => NAMES.filter(name => site.on(name).run('dpkg-query -W hivemind').endsWith('0.1.2'))
-  const stop = async (): Promise<{ readonly name: string, readonly wayBack: string }> => {
+  const stop = async (): Promise<{ readonly name: string; readonly wayBack: string }> => {
     const { code, stderr } = await site.hivemind(['upgrade', 'run', '--package', broken, '--wait', '10s', '--yes'])
     const [, name = '', wayBack = ''] = /stopped at node (\w).*go back with: ([^\n]*)/s.exec(stderr) ?? []
     deepEqual([code, untouched()], [10, NAMES.filter(other => other !== name)], stderr)
@@ -141,8 +144,9 @@ export const upgradeUnderLoad: Part = async (site, { say, packageOf, previous })
     return { name, wayBack }
   }
   let requests = 0
-  const clients = [...NAMES, ...NAMES].map(name =>
-    new SteadyClient(name, async () => await visit(name).finally(() => requests++), /^200 version 1/))
+  const clients = [...NAMES, ...NAMES].map(
+    name => new SteadyClient(name, async () => await visit(name).finally(() => requests++), /^200 version 1/)
+  )
   try {
     const { name, wayBack } = await stop()
     equal((await stop()).name, name)
@@ -155,8 +159,13 @@ export const upgradeUnderLoad: Part = async (site, { say, packageOf, previous })
     match(await site.type(`upgrade run --package ${packageOf()} --yes`), /no node needs/)
     await site.type('upgrade finish')
     await Promise.all(clients.map(async client => await client.served()))
-  } finally { for (const client of clients) client.stop() }
-  deepEqual(clients.flatMap(({ name, failures }) => failures.map(failure => `${name}: ${failure}`)), [])
+  } finally {
+    for (const client of clients) client.stop()
+  }
+  deepEqual(
+    clients.flatMap(({ name, failures }) => failures.map(failure => `${name}: ${failure}`)),
+    []
+  )
   say(`none of ${requests} requests failed`)
 }
 
@@ -188,7 +197,10 @@ export const passFirewalls: Part = async (site, { say, packageOf }) => {
   await site.deploy(NAMES)
   await expectThreeVoters(site)
   const after = rules()
-  deepEqual(before.filter(rule => !after.includes(rule)), [])
+  deepEqual(
+    before.filter(rule => !after.includes(rule)),
+    []
+  )
   equal(runSystem('sh', '-c', 'timeout 3 bash -c ": < /dev/tcp/10.0.0.1/7400"; echo $?'), '124\n', 'closed to others')
   doesNotMatch(site.on('b').run('journalctl | grep -a -e sudo -e hm._'), SECRET)
   site.on('c').run('iptables -D FORWARD -i hn+ -j ACCEPT && systemctl restart docker')

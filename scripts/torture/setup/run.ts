@@ -12,10 +12,14 @@ import { type OldRelease, oldRelease, RELEASES } from '../../../test/support/old
 import { cutEachStep, type Part, passFirewalls, setUpMixed, upgradeUnderLoad } from './parts.ts'
 import { Site, siteRoot } from './site.ts'
 
-const PARTS: Readonly<Record<string, Part>> =
-  { mixed: setUpMixed, cuts: cutEachStep, upgrade: upgradeUnderLoad, firewalls: passFirewalls }
+const PARTS: Readonly<Record<string, Part>> = {
+  mixed: setUpMixed,
+  cuts: cutEachStep,
+  upgrade: upgradeUnderLoad,
+  firewalls: passFirewalls
+}
 
-function previousRelease (): OldRelease {
+function previousRelease(): OldRelease {
   const release = oldRelease(RELEASES['0.1.2'])
   if (release === null) throw new Error('the history of this checkout does not reach back to 0.1.2')
   const node = join(release.root, 'node_modules/node')
@@ -24,7 +28,7 @@ function previousRelease (): OldRelease {
 }
 
 /** Download all that is needed, and then leave the network of this machine. */
-export function prepareSetupTorture (): void {
+export function prepareSetupTorture(): void {
   for (const suite of ['bookworm', 'trixie'] as const) {
     const problem = prepareContainers(suite)
     if (problem !== false) throw new Error(problem)
@@ -35,7 +39,7 @@ export function prepareSetupTorture (): void {
 }
 
 /** @returns how many parts have failed */
-export async function tortureSetup (say: (line: string) => void, wanted: string): Promise<number> {
+export async function tortureSetup(say: (line: string) => void, wanted: string): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'hm-'))
   const built = new Map<string, string>()
   const packageOf = (root = ROOT): string => {
@@ -57,7 +61,8 @@ export async function tortureSetup (say: (line: string) => void, wanted: string)
         (error: unknown) => {
           failures++
           say(`${name}: FAILED: ${inspect(error)}`)
-        })
+        }
+      )
       await site.remove()
     }
   } finally {

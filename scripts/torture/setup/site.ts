@@ -27,12 +27,12 @@ export class Site extends SshMachines {
   readonly #trusted: string
 
   /** @param trusted - the certificate of the local Docker Hub */
-  constructor (trusted: string) {
+  constructor(trusted: string) {
     super()
     this.#trusted = trusted
   }
 
-  async start (suites: Readonly<Record<string, Suite>>, rootOf = siteRoot): Promise<void> {
+  async start(suites: Readonly<Record<string, Suite>>, rootOf = siteRoot): Promise<void> {
     for (const [name, suite] of Object.entries(suites)) {
       const machine = this.add(name, rootOf(suite), ['--system-call-filter=@keyring bpf'])
       machine.write('/etc/resolv.conf', `nameserver ${GATEWAY}\n`)
@@ -47,7 +47,7 @@ export class Site extends SshMachines {
   }
 
   /** Deploy the tutorial's file, and see that these balancers reach all replicas. */
-  async deploy (balancers: readonly string[], program?: string): Promise<void> {
+  async deploy(balancers: readonly string[], program?: string): Promise<void> {
     for (const step of stepsOf(readFileSync(TUTORIAL, 'utf8')))
       if (step.type === 'file') writeFileSync(join(this.home, step.path), step.text)
     mkdirSync(join(this.home, 'site'))
@@ -63,7 +63,7 @@ export class Site extends SshMachines {
   }
 
   /** Type a command on the laptop that must work. @returns all that it prints */
-  async type (line: string, program?: string): Promise<string> {
+  async type(line: string, program?: string): Promise<string> {
     const { stdout, stderr } = expectOk(await this.hivemind(line.split(' '), program))
     return stderr + stdout
   }

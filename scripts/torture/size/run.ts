@@ -24,7 +24,7 @@ const WRITE_DEADLINE_MS = 60_000
 type Say = (line: string) => void
 
 /** @param commit - the release with which the cluster begins, if not this one. @returns the number of violations */
-export async function tortureSize (say: Say, size: number, commit?: string): Promise<number> {
+export async function tortureSize(say: Say, size: number, commit?: string): Promise<number> {
   const lacking = networkUnavailable()
   if (lacking !== false) throw new Error(`many agents cannot run here: that ${lacking}`)
   const old = commit === undefined ? undefined : oldRelease(commit)
@@ -46,7 +46,9 @@ export async function tortureSize (say: Say, size: number, commit?: string): Pro
     await stages.killLeader()
     await stages.partition()
     return await stages.check()
-  } finally { cleanup.run() }
+  } finally {
+    cleanup.run()
+  }
 }
 
 class Stages {
@@ -56,13 +58,13 @@ class Stages {
   #writes = 0
   #seenIndex = 0
 
-  constructor (say: Say, cluster: LargeCluster) {
+  constructor(say: Say, cluster: LargeCluster) {
     this.#say = say
     this.#cluster = cluster
   }
 
   /** @param size - of the cluster afterwards */
-  async join (size: number, release: Release): Promise<void> {
+  async join(size: number, release: Release): Promise<void> {
     const cluster = this.#cluster
     if (cluster.fleet.agents.size === 0) await cluster.startVoters(release)
     await this.#underWrites(`nodes of the ${release} release join, up to ${size}`, 'n1', async () => {
@@ -71,7 +73,7 @@ class Stages {
     })
   }
 
-  async upgrade (): Promise<void> {
+  async upgrade(): Promise<void> {
     const cluster = this.#cluster
     const members = cluster.names.slice(VOTERS, cluster.fleet.agents.size)
     const [member = ''] = members
@@ -81,8 +83,12 @@ class Stages {
     })
     await this.#underWrites('the voters are upgraded', member, async () => {
       for (let left = VOTERS; left > 0; left--) {
-        await cluster.upgrade(await until<string>('the next voter', async () =>
-          JSON.parse(await cluster.hivemind(member, 'upgrade', 'status', '-o', 'json')).item.next?.name))
+        await cluster.upgrade(
+          await until<string>(
+            'the next voter',
+            async () => JSON.parse(await cluster.hivemind(member, 'upgrade', 'status', '-o', 'json')).item.next?.name
+          )
+        )
         await cluster.settle()
       }
     })
@@ -92,7 +98,7 @@ class Stages {
     })
   }
 
-  async killLeader (): Promise<void> {
+  async killLeader(): Promise<void> {
     const cluster = this.#cluster
     const [{ name }, member = ''] = [await cluster.fleet.leader(), cluster.names.at(-1)]
     await cluster.fleet.kill(name)
@@ -104,20 +110,29 @@ class Stages {
   }
 
   /** The leader and a third of the members are cut off. They must commit nothing, and their roles must go on. */
-  async partition (): Promise<void> {
+  async partition(): Promise<void> {
     const cluster = this.#cluster
     const { names, network, fleet } = cluster
     const [leader, member = ''] = [await fleet.leader(), names.at(-1)]
     const away = [leader.name, ...names.slice(VOTERS, VOTERS + Math.ceil((names.length - VOTERS) / 3))]
     const others = names.filter(name => !away.includes(name))
-    network.cut(away.flatMap(one => others.flatMap((other): Cut[] => [[one, other], [other, one]])))
+    network.cut(
+      away.flatMap(one =>
+        others.flatMap((other): Cut[] => [
+          [one, other],
+          [other, one]
+        ])
+      )
+    )
     await this.#underWrites(`${away.length} nodes are cut off, with the leader`, member, async () => {
       await cluster.settle(away)
     })
-    await Promise.all(away.map(async name => {
-      if (await this.#write(name, 2_000)) throw new Error(`${name} has acknowledged a write without a quorum`)
-      await cluster.register(name, 'late')
-    }))
+    await Promise.all(
+      away.map(async name => {
+        if (await this.#write(name, 2_000)) throw new Error(`${name} has acknowledged a write without a quorum`)
+        await cluster.register(name, 'late')
+      })
+    )
     network.cut([])
     await this.#underWrites('the partition heals', member, async () => {
       await cluster.settle()
@@ -126,19 +141,24 @@ class Stages {
   }
 
   /** @returns the number of violations */
-  async check (): Promise<number> {
+  async check(): Promise<number> {
     const cluster = this.#cluster
     const { names, fleet } = cluster
     await cluster.awaitService('web', names)
     const warnings = await cluster.awaitHealth()
-    this.#say(`the largest voter has ${cluster.memoryMiB(names.slice(0, VOTERS))} MiB, and the largest member ` +
-      `${cluster.memoryMiB(names.slice(VOTERS))} MiB; remaining warnings: ${warnings.join(', ') || 'none'}`)
+    this.#say(
+      `the largest voter has ${cluster.memoryMiB(names.slice(0, VOTERS))} MiB, and the largest member ` +
+        `${cluster.memoryMiB(names.slice(VOTERS))} MiB; remaining warnings: ${warnings.join(', ') || 'none'}`
+    )
     // All exports at once would starve the voters, which share the machine's cores.
     let last: Promise<readonly Row[]> = Promise.resolve([])
-    const logs = await convergedLogs(names.map(name => fleet.agent(name)), agent => {
-      last = last.then(async () => await until(`the log of ${agent.name}`, async () => await readLog(agent)))
-      return last
-    })
+    const logs = await convergedLogs(
+      names.map(name => fleet.agent(name)),
+      agent => {
+        last = last.then(async () => await until(`the log of ${agent.name}`, async () => await readLog(agent)))
+        return last
+      }
+    )
     // The log of a member may begin with a snapshot, but the hash of its last entry covers all earlier ones.
     const differing = names.filter((_, at) => logs[at]?.at(-1)?.hash !== logs[0]?.at(-1)?.hash)
     const errors = [...logErrors(this.#ledger, logs[0] ?? []), ...differing.map(name => `${name} has another log`)]
@@ -148,27 +168,33 @@ class Stages {
   }
 
   /** Do some work while a client writes through a node, and print what the client and the log have seen. */
-  async #underWrites (title: string, through: string, work: () => Promise<void>): Promise<void> {
+  async #underWrites(title: string, through: string, work: () => Promise<void>): Promise<void> {
     const agent = this.#cluster.fleet.agent(through)
     const startMs = performance.now()
     let [isDone, slowestMs] = [false, 0]
     const keepWriting = async (): Promise<void> => {
       for (; !isDone; await pause(WRITE_EVERY_MS)) {
         const sentMs = performance.now()
-        if (!await this.#write(through, WRITE_DEADLINE_MS)) throw new Error(`a write has failed while ${title}`)
+        if (!(await this.#write(through, WRITE_DEADLINE_MS))) throw new Error(`a write has failed while ${title}`)
         slowestMs = Math.max(slowestMs, performance.now() - sentMs)
       }
     }
-    const working = work().then(() => (performance.now() - startMs) / 1_000).finally(() => { isDone = true })
+    const working = work()
+      .then(() => (performance.now() - startMs) / 1_000)
+      .finally(() => {
+        isDone = true
+      })
     const [seconds] = await Promise.all([working, keepWriting()])
     const rows = (await readLog(agent)).filter(({ index }) => index > this.#seenIndex)
     this.#seenIndex = rows.at(-1)?.index ?? this.#seenIndex
-    this.#say(`${title}: ${seconds.toFixed(1)} s; the slowest write took ${slowestMs.toFixed(0)} ms; ` +
-      `nodes declared failed: ${rows.filter(({ type }) => type.endsWith('member-failed')).length}`)
+    this.#say(
+      `${title}: ${seconds.toFixed(1)} s; the slowest write took ${slowestMs.toFixed(0)} ms; ` +
+        `nodes declared failed: ${rows.filter(({ type }) => type.endsWith('member-failed')).length}`
+    )
   }
 
   /** @returns whether it was acknowledged */
-  async #write (through: string, deadlineMs: number): Promise<boolean> {
+  async #write(through: string, deadlineMs: number): Promise<boolean> {
     const [{ client }, first] = [this.#cluster.fleet.agent(through), ++this.#writes]
     await appendNumbers([client], this.#ledger, { first, count: 1, inFlight: 1, deadlineMs, whileDegraded: 'wait' })
     return this.#ledger.acknowledged.has(first)

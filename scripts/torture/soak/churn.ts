@@ -25,20 +25,22 @@ export class Churn implements Workload {
   readonly #perRound: number
   #replicas = 0
 
-  constructor (cluster: AppHosts, replicasPerRound: number) {
+  constructor(cluster: AppHosts, replicasPerRound: number) {
     this.#cluster = cluster
     this.#perRound = replicasPerRound
   }
 
-  get summary (): string { return `${this.#replicas} replicas` }
+  get summary(): string {
+    return `${this.#replicas} replicas`
+  }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const { file } = new Shop(this.#cluster.fleet.directory)
     writeFileSync(file, COMPOSE)
     expectOk(await this.#cluster.apply(file, ['--yes']))
   }
 
-  steps (): Steps {
+  steps(): Steps {
     return {
       'the scaling': async () => {
         for (let left = this.#perRound; left > 0; left -= AT_ONCE_MAX) await this.#pass(Math.min(left, AT_ONCE_MAX))
@@ -47,7 +49,7 @@ export class Churn implements Workload {
   }
 
   /** One replica stays, so that the hypervisor never sleeps, which would end its process. */
-  async #pass (count: number): Promise<void> {
+  async #pass(count: number): Promise<void> {
     for (const wanted of [1 + count, 1]) await this.#cluster.hivemind('app', 'scale', APP, `web=${wanted}`, '--yes')
     const guests = join(this.#cluster.living.dataDir, 'roles/hypervisor/guests')
     await until('the removal of the replicas', () => readdirSync(guests).length === 1)

@@ -18,7 +18,7 @@ export interface Growth {
 }
 
 /** @param tolerance - the rise from one period to the next that counts as noise */
-export function judgeGrowth (samples: readonly number[], tolerance: number): Growth {
+export function judgeGrowth(samples: readonly number[], tolerance: number): Growth {
   if (samples.length < ROUNDS_MIN) return { verdict: 'unknown', floors: [] }
   const rounds = Math.floor((samples.length - WARM_UP_ROUNDS) / PERIODS)
   const judged = samples.slice(-PERIODS * rounds)

@@ -37,17 +37,21 @@ const LIMITS: Readonly<Record<string, string>> = {
   'roles/hivemind-backup/cache': 'it follows the repository, which is pruned daily'
 }
 
-export const teamPlan = (minutes: number, rounds: number): Plan =>
-  ({ minutes, rounds, workloadOf: cluster => new Team(cluster) })
+export const teamPlan = (minutes: number, rounds: number): Plan => ({
+  minutes,
+  rounds,
+  workloadOf: cluster => new Team(cluster)
+})
 
 export const churnPlan = (replicas: number): Plan => ({
-  rounds: ROUNDS_MIN, workloadOf: cluster => new Churn(cluster, Math.ceil(replicas / ROUNDS_MIN)),
+  rounds: ROUNDS_MIN,
+  workloadOf: cluster => new Churn(cluster, Math.ceil(replicas / ROUNDS_MIN)),
   // Without pauses, their size depends on when a sample is taken. The other plan judges them.
   limits: { ...LIMITS, 'the firewalls': 'the rules of former replicas stay for up to 30 seconds' }
 })
 
 /** @returns the number of violations */
-export async function soak (say: Say, { minutes, rounds, workloadOf, limits }: Plan): Promise<number> {
+export async function soak(say: Say, { minutes, rounds, workloadOf, limits }: Plan): Promise<number> {
   const lacking = appsUnavailable() || unavailable('restic', 'btrfs')
   if (lacking !== false) throw new Error(`a soak cannot run here: ${lacking}`)
   const [cleanup, ending] = [new Cleanup(), new AbortController()]
@@ -63,7 +67,7 @@ export async function soak (say: Say, { minutes, rounds, workloadOf, limits }: P
     let failures = 0
     for (let round = 1; round <= rounds && elapsedMs() < lengthMs; round++) {
       failures += await runRound(say, workload, round)
-      if (minutes !== undefined) await pause(Math.max(0, round * lengthMs / rounds - elapsedMs()))
+      if (minutes !== undefined) await pause(Math.max(0, (round * lengthMs) / rounds - elapsedMs()))
       const sample = await until('a sample', async () => await takeSample(agents, heaps))
       samples.push(sample)
       say(`round ${round}, ${(elapsedMs() / 1_000).toFixed(0)} s: ${totalsOf(sample)}`)
@@ -80,7 +84,7 @@ export async function soak (say: Say, { minutes, rounds, workloadOf, limits }: P
 }
 
 /** A failure does not end the soak, because what it leaves behind matters too. @returns the number of failures */
-async function runRound (say: Say, workload: Workload, round: number): Promise<number> {
+async function runRound(say: Say, workload: Workload, round: number): Promise<number> {
   const failures: string[] = []
   for (const [name, step] of Object.entries(workload.steps(round)))
     await step().catch((error: Error) => failures.push(`${name} has failed: ${error.message}`))
@@ -97,17 +101,20 @@ const totalsOf = (sample: readonly Reading[]): string =>
   QUANTITIES.map(quantity => `${quantity} ${sumOf(sample.filter(([of]) => of === quantity)).toFixed(0)}`).join(', ')
 
 /** The values of each owner, from the samples in which it exists. */
-function seriesOf (samples: ReadonlyArray<readonly Reading[]>, quantity: Quantity): Map<string, number[]> {
+function seriesOf(samples: ReadonlyArray<readonly Reading[]>, quantity: Quantity): Map<string, number[]> {
   const series = new Map<string, number[]>()
   for (const sample of samples) {
-    for (const [owner, readings] of Map.groupBy(sample.filter(([of]) => of === quantity), ([, owner]) => owner))
-      series.set(owner, [...series.get(owner) ?? [], sumOf(readings)])
+    for (const [owner, readings] of Map.groupBy(
+      sample.filter(([of]) => of === quantity),
+      ([, owner]) => owner
+    ))
+      series.set(owner, [...(series.get(owner) ?? []), sumOf(readings)])
   }
   return series
 }
 
 /** Print the memory of agents and roles, and all else that has risen. @returns the number of leaks */
-export function reportGrowth (say: Say, samples: ReadonlyArray<readonly Reading[]>, limits = LIMITS): number {
+export function reportGrowth(say: Say, samples: ReadonlyArray<readonly Reading[]>, limits = LIMITS): number {
   const probed = seriesOf(samples, 'heap MiB')
   let leaks = 0
   for (const quantity of QUANTITIES) {
@@ -115,7 +122,8 @@ export function reportGrowth (say: Say, samples: ReadonlyArray<readonly Reading[
     for (const [owner, values] of seriesOf(samples, quantity)) {
       const { verdict, floors } = judgeGrowth(values, TOLERANCES[quantity])
       const [first = 0, last = 0, limit] = [values[0], values.at(-1), limits[owner]]
-      const course = `${quantity} of ${owner}: from ${rounded(first)} to ${rounded(last)}` +
+      const course =
+        `${quantity} of ${owner}: from ${rounded(first)} to ${rounded(last)}` +
         (verdict === 'unknown' ? '' : `, with the floors ${floors.map(rounded).join(', ')}: ${verdict}`)
       if (verdict === 'growing' && limit === undefined) {
         leaks++

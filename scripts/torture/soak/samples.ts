@@ -12,7 +12,15 @@ import type { Heap, Heaps } from '../../../test/support/heaps.ts'
 
 /** For each quantity, the rise from one period to the next that counts as noise. */
 export const TOLERANCES = {
-  'heap MiB': 1, 'memory MiB': 4, processes: 1, descriptors: 2, mounts: 1, devices: 1, rules: 2, resources: 2, files: 3,
+  'heap MiB': 1,
+  'memory MiB': 4,
+  processes: 1,
+  descriptors: 2,
+  mounts: 1,
+  devices: 1,
+  rules: 2,
+  resources: 2,
+  files: 3,
   'disk MiB': 1
 } as const
 export type Quantity = keyof typeof TOLERANCES
@@ -26,10 +34,10 @@ const MIB = 2 ** 20
 const linesOf = (text: string): string[] => text.split('\n').filter(line => line !== '')
 
 /** @param heaps - with these, `memory MiB` is what a process has outside of its heap */
-export async function takeSample (agents: readonly SampledAgent[], heaps?: Heaps): Promise<readonly Reading[]> {
+export async function takeSample(agents: readonly SampledAgent[], heaps?: Heaps): Promise<readonly Reading[]> {
   const readings: Reading[] = []
   for (const agent of agents)
-    readings.push(...await ofProcesses(agent, heaps), ...await ofKernel(agent), ...await ofFiles(agent))
+    readings.push(...(await ofProcesses(agent, heaps)), ...(await ofKernel(agent)), ...(await ofFiles(agent)))
   const resources = await agents[0]?.client.call('resource-list')
   const secrets = await agents[0]?.client.call('secret-list')
   for (const { kind } of resources?.items ?? []) readings.push(['resources', kind, 1])
@@ -37,7 +45,7 @@ export async function takeSample (agents: readonly SampledAgent[], heaps?: Heaps
 }
 
 /** The programs in containers have other networks, and are not ours. */
-async function ofProcesses (agent: SampledAgent, heaps?: Heaps): Promise<Reading[]> {
+async function ofProcesses(agent: SampledAgent, heaps?: Heaps): Promise<Reading[]> {
   const networkOf = (pid: number): number => statSync(`/proc/${pid}/ns/net`).ino
   const network = networkOf(agent.pid)
   const readings = processIds().map(async (pid): Promise<Reading[]> => {
@@ -48,27 +56,32 @@ async function ofProcesses (agent: SampledAgent, heaps?: Heaps): Promise<Reading
       // Pages of files are left out, because they come and go with the pressure on the machine.
       const sizes = readFileSync(`/proc/${pid}/status`, 'utf8').matchAll(/^(?:RssAnon|RssShmem|VmSwap):\s+(\d+)/gm)
       return [
-        ['processes', owner, 1], ['descriptors', owner, readdirSync(`/proc/${pid}/fd`).length],
+        ['processes', owner, 1],
+        ['descriptors', owner, readdirSync(`/proc/${pid}/fd`).length],
         ...Array.from(sizes, ([, kiB]): Reading => ['memory MiB', owner, Number(kiB) / 1_024]),
-        ...heap === undefined ? [] : ofHeap(owner, heap)
+        ...(heap === undefined ? [] : ofHeap(owner, heap))
       ]
-    } catch { return [] } // It has ended.
+    } catch {
+      return []
+    } // It has ended.
   })
   return (await Promise.all(readings)).flat()
 }
 
 /** The garbage and free space of a heap follow V8's tuning, so only its living objects count. */
-const ofHeap = (owner: string, { retainedBytes, residentBytes }: Heap): Reading[] =>
-  [['heap MiB', owner, retainedBytes / MIB], ['memory MiB', owner, -residentBytes / MIB]]
+const ofHeap = (owner: string, { retainedBytes, residentBytes }: Heap): Reading[] => [
+  ['heap MiB', owner, retainedBytes / MIB],
+  ['memory MiB', owner, -residentBytes / MIB]
+]
 
 /** A role runs in its home, which has its name. */
-function programOf (pid: number): string {
+function programOf(pid: number): string {
   const program = readlinkSync(`/proc/${pid}/exe`)
   return program === process.execPath ? `role ${basename(readlinkSync(`/proc/${pid}/cwd`))}` : basename(program)
 }
 
 /** These follow the containers, which move between the nodes, so all nodes are counted together. */
-async function ofKernel ({ dataDir, pid, prefix: [enter = '', ...options] }: SampledAgent): Promise<Reading[]> {
+async function ofKernel({ dataDir, pid, prefix: [enter = '', ...options] }: SampledAgent): Promise<Reading[]> {
   const printed = async (...words: readonly string[]): Promise<string> =>
     (await run(enter, [...options, ...words])).stdout
   const countOwn = (text: string): number => linesOf(text).filter(line => line.includes(`${dataDir}/`)).length
@@ -83,12 +96,19 @@ async function ofKernel ({ dataDir, pid, prefix: [enter = '', ...options] }: Sam
 }
 
 /** Replicas and images move between the nodes, so the same folder of all nodes is one owner. */
-async function ofFiles ({ dataDir }: SampledAgent): Promise<Reading[]> {
+async function ofFiles({ dataDir }: SampledAgent): Promise<Reading[]> {
   const { stdout } = await run('find', [dataDir, '-ignore_readdir_race', '-xdev', '-printf', '%b %P\\n'])
   return linesOf(stdout).flatMap((line): Reading[] => {
     const [blocks, path = ''] = line.split(' ')
     // Without their numbers, files that are named by a count or a hash have one owner.
-    const owner = path.split('/').slice(0, path.startsWith('roles/') ? 3 : 1).join('/').replace(/\w*\d[\w-]*/g, 'N')
-    return [['files', owner, 1], ['disk MiB', owner, Number(blocks) * 512 / MIB]]
+    const owner = path
+      .split('/')
+      .slice(0, path.startsWith('roles/') ? 3 : 1)
+      .join('/')
+      .replace(/\w*\d[\w-]*/g, 'N')
+    return [
+      ['files', owner, 1],
+      ['disk MiB', owner, (Number(blocks) * 512) / MIB]
+    ]
   })
 }

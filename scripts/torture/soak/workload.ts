@@ -77,16 +77,18 @@ export class Team implements Workload {
   readonly #project: string
   #requests = 0
 
-  constructor (cluster: AppHosts) {
+  constructor(cluster: AppHosts) {
     this.#cluster = cluster
     this.#project = dirname(new Shop(cluster.fleet.directory).file)
     const steps = ['FROM scratch', 'COPY busybox /bin/busybox', 'COPY busybox /bin/sh', 'COPY code /code']
     this.#write('image/Dockerfile.web', steps.join('\n'))
   }
 
-  get summary (): string { return `${this.#requests} requests` }
+  get summary(): string {
+    return `${this.#requests} requests`
+  }
 
-  async start (signal: AbortSignal): Promise<void> {
+  async start(signal: AbortSignal): Promise<void> {
     const repository = join(this.#cluster.fleet.directory, 'repository')
     mkdirSync(repository)
     const { recoveryKey } = JSON.parse(await this.#cluster.hivemind('secret', 'rotate', '-o', 'json')).item
@@ -95,47 +97,49 @@ export class Team implements Workload {
     void this.#sendRequests(signal)
   }
 
-  steps (round: number): Steps {
+  steps(round: number): Steps {
     const command = ['app', 'run', APP, JOB, '--entrypoint', 'busybox', 'true']
     return {
       'the deployment': async () => await this.#deploy(round),
-      ...round % 2 === 0
+      ...(round % 2 === 0
         ? { 'the preview': async () => await this.#preview(`preview-${round}`) }
-        : { 'the command': async () => await this.#cluster.hivemind(...command) },
+        : { 'the command': async () => await this.#cluster.hivemind(...command) }),
       'the backup': async () => await this.#cluster.hivemind('app', 'backup', APP),
       'the job': async () => await this.#checkJob()
     }
   }
 
   /** Send two requests a second to the balancers in turn. */
-  async #sendRequests (signal: AbortSignal): Promise<void> {
+  async #sendRequests(signal: AbortSignal): Promise<void> {
     const { addresses } = this.#cluster
     for (; !signal.aborted; await pause(REQUEST_PAUSE_MS)) {
       const address = addresses[this.#requests++ % NODES] ?? ''
-      const { status, body } = await get(address, WEB, `/cgi-bin/about/${this.#requests}`)
-        .catch(error => ({ status: 0, body: String(error) }))
+      const { status, body } = await get(address, WEB, `/cgi-bin/about/${this.#requests}`).catch(error => ({
+        status: 0,
+        body: String(error)
+      }))
       if (status !== 200) this.failures.push(`a request to ${address} has failed: ${status} ${body.slice(0, 120)}`)
     }
   }
 
-  async #deploy (round: number): Promise<void> {
+  async #deploy(round: number): Promise<void> {
     this.#write('image/code', randomBytes(LAYER_BYTES))
     expectOk(await this.#cluster.apply(this.#write('compose.yaml', shopOf(round)), ['--yes']))
   }
 
   /** @param name - a new one each time, so that what is remembered by name piles up */
-  async #preview (name: string): Promise<void> {
+  async #preview(name: string): Promise<void> {
     expectOk(await this.#cluster.apply(this.#write('preview.yaml', previewOf(name)), ['--yes', '--expires', '10m']))
     await this.#cluster.hivemind('app', 'remove', name, '--yes')
   }
 
-  async #checkJob (): Promise<void> {
+  async #checkJob(): Promise<void> {
     const last = await until('a run', async () => (await this.#cluster.runs(APP, JOB)).find(run => !isOpenRun(run)))
     if (last.state !== 'succeeded') throw new Error(`run ${last.run} is ${last.state}: ${last.note}`)
   }
 
   /** @returns the path of the file */
-  #write (name: string, content: string | Buffer): string {
+  #write(name: string, content: string | Buffer): string {
     const path = join(this.#project, name)
     writeFileSync(path, content, { mode: 0o600 })
     return path

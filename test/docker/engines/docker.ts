@@ -41,13 +41,17 @@ interface DockerOptions {
   /** If false, its files are directly on the machine's disk, and not on a btrfs in a sparse file. */
   readonly hasOwnDisk?: boolean
   /** By default, it runs on the host of this process, in a new network. */
-  readonly host?: { readonly network: Network, readonly name: string }
+  readonly host?: { readonly network: Network; readonly name: string }
 }
 
-interface Listed { readonly Service: string, readonly State: string, readonly ExitCode: number }
+interface Listed {
+  readonly Service: string
+  readonly State: string
+  readonly ExitCode: number
+}
 
 /** Downloads what the cache lacks, so call it before `enterOwnNetwork`. @returns the folder with the engine */
-export function installDocker (): string {
+export function installDocker(): string {
   const lack = unavailable('iptables', 'runc', 'mkfs.btrfs', 'micromamba')
   if (lack !== false) throw new Error(`Docker ${lack}`)
   // These also run on Debian 12, whose own Docker 20.10 refuses system calls that later ones allow.
@@ -63,18 +67,20 @@ export class Docker implements Engine {
   readonly #commandLine: readonly string[]
   #pid: number | undefined
 
-  private constructor (directory: string, env: NodeJS.ProcessEnv, commandLine: readonly string[]) {
+  private constructor(directory: string, env: NodeJS.ProcessEnv, commandLine: readonly string[]) {
     this.directory = directory
     this.#env = env
     this.#commandLine = commandLine
   }
 
-  static async start (cleanup: Cleanup, options: DockerOptions = {}): Promise<Docker> {
+  static async start(cleanup: Cleanup, options: DockerOptions = {}): Promise<Docker> {
     const { root = installDocker(), storage = 'btrfs', hasOwnDisk = true, host } = options
     const directory = mkdtempSync(join(tmpdir(), 'hm-docker-'))
     const env = {
       PATH: `${root}/usr/bin:${root}/usr/sbin:${COMPOSE}/bin:/usr/sbin:/usr/bin`,
-      HOME: directory, DOCKER_HOST: `unix://${directory}/docker.sock`, DOCKER_BUILDKIT: '0'
+      HOME: directory,
+      DOCKER_HOST: `unix://${directory}/docker.sock`,
+      DOCKER_BUILDKIT: '0'
     }
     cleanup.add(() => rmSync(directory, { recursive: true }))
     cleanup.add(() => removeControlGroups(basename(directory)))
@@ -88,10 +94,12 @@ export class Docker implements Engine {
   }
 
   /** The folder with its files, which may be mounted only in the daemon's namespace. */
-  get dataRoot (): string { return `/proc/${this.#pid}/cwd/data` }
+  get dataRoot(): string {
+    return `/proc/${this.#pid}/cwd/data`
+  }
 
   /** A daemon that starts again finds its files, and an empty `/run`. */
-  async startDaemon (): Promise<void> {
+  async startDaemon(): Promise<void> {
     const [program = '', ...words] = this.#commandLine
     const child = spawn(program, words, { cwd: this.directory, env: this.#env, stdio: 'ignore' })
     child.unref()
@@ -101,69 +109,75 @@ export class Docker implements Engine {
     })
   }
 
-  async version (): Promise<string> {
+  async version(): Promise<string> {
     const engine = await this.command('version', '--format', '{{.Server.Version}}')
     return `Docker Engine ${/[\d.]+/.exec(engine)?.[0]} with Docker Compose ${COMPOSE_VERSION}`
   }
 
-  async up (project: Project): Promise<CommandResult> {
+  async up(project: Project): Promise<CommandResult> {
     return await this.#compose(project, ['--progress=quiet', 'up', '--detach'])
   }
 
-  async restart (project: Project, service: string): Promise<void> {
+  async restart(project: Project, service: string): Promise<void> {
     expectOk(await this.#compose(project, ['restart', service]))
   }
 
-  async down (project: Project): Promise<void> { expectOk(await this.#compose(project, ['down'])) }
+  async down(project: Project): Promise<void> {
+    expectOk(await this.#compose(project, ['down']))
+  }
 
-  async deleteVolumes (project: Project): Promise<void> {
+  async deleteVolumes(project: Project): Promise<void> {
     expectOk(await this.#compose(project, ['down', '--volumes']))
   }
 
-  async containers (project: Project): Promise<readonly Container[]> {
+  async containers(project: Project): Promise<readonly Container[]> {
     const { stdout } = expectOk(await this.#compose(project, ['ps', '--all', '--format', 'json']))
-    return stdout.trim().split('\n').map(line => JSON.parse(line) as Listed).map(listed => ({
-      service: listed.Service,
-      exitCode: listed.State === 'exited' ? listed.ExitCode : undefined
-    }))
+    return stdout
+      .trim()
+      .split('\n')
+      .map(line => JSON.parse(line) as Listed)
+      .map(listed => ({
+        service: listed.Service,
+        exitCode: listed.State === 'exited' ? listed.ExitCode : undefined
+      }))
   }
 
-  async isUnhealthy (project: Project, service: string): Promise<boolean> {
+  async isUnhealthy(project: Project, service: string): Promise<boolean> {
     return expectOk(await this.#compose(project, ['ps', service])).stdout.includes('(unhealthy)')
   }
 
-  async logs (project: Project): Promise<readonly string[]> {
+  async logs(project: Project): Promise<readonly string[]> {
     // The command "logs" of Compose loses a last line without a newline.
     const ids = expectOk(await this.#compose(project, ['ps', '--all', '--quiet'])).stdout.match(/\w+/g) ?? []
     const logs = await Promise.all(ids.map(async id => await run('docker', ['logs', id], { env: this.#env })))
     return logs.flatMap(({ stdout, stderr }) => `${stdout}\n${stderr}`.split('\n'))
   }
 
-  async exec (project: Project, service: string, command: readonly string[], input = ''): Promise<CommandResult> {
+  async exec(project: Project, service: string, command: readonly string[], input = ''): Promise<CommandResult> {
     return await this.#compose(project, ['exec', '-T', service, ...command], input)
   }
 
-  async importImage (name: string, archive: string): Promise<void> {
+  async importImage(name: string, archive: string): Promise<void> {
     const loaded = await this.command('load', '--quiet', '--input', archive)
     await this.command('tag', /sha256:\w+/.exec(loaded)?.[0] ?? loaded, name)
   }
 
   /** Runs the command `docker`. @returns its output */
-  async command (...words: readonly string[]): Promise<string> {
+  async command(...words: readonly string[]): Promise<string> {
     return (await run('docker', words, { env: this.#env })).stdout
   }
 
   /** Asks the API of the engine, which costs much less than a command. */
-  async get (path: string): Promise<unknown> {
+  async get(path: string): Promise<unknown> {
     const socketPath = this.#env['DOCKER_HOST']?.slice('unix://'.length)
-    const [response] = await once(get({ socketPath, path }), 'response') as [IncomingMessage]
+    const [response] = (await once(get({ socketPath, path }), 'response')) as [IncomingMessage]
     return await json(response)
   }
 
-  async #compose ({ name, file, variables }: Project, words: readonly string[], input = ''): Promise<CommandResult> {
+  async #compose({ name, file, variables }: Project, words: readonly string[], input = ''): Promise<CommandResult> {
     const env = { ...variables, ...this.#env }
     try {
-      return { code: 0, ...await run('docker-compose', ['-p', name, '-f', file, ...words], { env, input }) }
+      return { code: 0, ...(await run('docker-compose', ['-p', name, '-f', file, ...words], { env, input })) }
     } catch (error) {
       if (!(error instanceof ProgramError)) throw error
       return { code: error.exitCode, stdout: error.stdout, stderr: error.stderr }
@@ -172,7 +186,7 @@ export class Docker implements Engine {
 }
 
 /** A group is busy until its killed processes have ended. */
-function removeControlGroups (name: string): void {
+function removeControlGroups(name: string): void {
   const remove = 'until find "$0" -type d -delete; do sleep 0.2; done'
   for (const hierarchy of ['', ...readdirSync('/sys/fs/cgroup')]) {
     const group = join('/sys/fs/cgroup', hierarchy, name)

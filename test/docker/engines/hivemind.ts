@@ -7,9 +7,11 @@ import { type Container, type Engine, HOST, type Project, REGISTRY_PORT } from '
 export class Hivemind implements Engine {
   readonly #cluster: AppHosts
 
-  constructor (cluster: AppHosts) { this.#cluster = cluster }
+  constructor(cluster: AppHosts) {
+    this.#cluster = cluster
+  }
 
-  static async start (cleanup: Cleanup): Promise<Hivemind> {
+  static async start(cleanup: Cleanup): Promise<Hivemind> {
     const cluster = new AppHosts(cleanup, HOST.name)
     const registries = { [`127.0.0.1:${REGISTRY_PORT}`]: { plainHttp: true } }
     const config = JSON.stringify({ registries, keepRemovedDays: 0 })
@@ -21,25 +23,27 @@ export class Hivemind implements Engine {
     return new Hivemind(cluster)
   }
 
-  async up ({ name, file, variables }: Project): Promise<CommandResult> {
+  async up({ name, file, variables }: Project): Promise<CommandResult> {
     const env = { ...this.#cluster.env, ...variables, COMPOSE_PROJECT_NAME: name, BUILDAH_ISOLATION: 'chroot' }
     const words = ['apply', '-f', file, '--yes', '--builder', 'buildah', '--wait', '10m', '--timeout', '60s']
     return await this.#cluster.fleet.run(HOST.name, words, { env })
   }
 
-  async restart ({ name }: Project, service: string): Promise<void> {
+  async restart({ name }: Project, service: string): Promise<void> {
     await this.#cluster.hivemind('app', 'restart', name, service)
   }
 
-  async down ({ name }: Project): Promise<void> { await this.#cluster.hivemind('app', 'remove', name, '--yes') }
+  async down({ name }: Project): Promise<void> {
+    await this.#cluster.hivemind('app', 'remove', name, '--yes')
+  }
 
-  async deleteVolumes ({ name }: Project): Promise<void> {
+  async deleteVolumes({ name }: Project): Promise<void> {
     const listed = await this.#cluster.hivemind('volume', 'list')
     for (const volume of listed.match(new RegExp(`^${name}_\\S+`, 'gm')) ?? [])
       await this.#cluster.hivemind('volume', 'remove', volume, '--yes')
   }
 
-  async containers ({ name }: Project): Promise<readonly Container[]> {
+  async containers({ name }: Project): Promise<readonly Container[]> {
     const { replicas } = await this.#cluster.status(name)
     return replicas.map(({ service, state, note }) => {
       // An unhealthy replica has also failed, but the exit code in its note is that of its check.
@@ -48,22 +52,22 @@ export class Hivemind implements Engine {
     })
   }
 
-  async isUnhealthy ({ name }: Project, service: string): Promise<boolean> {
+  async isUnhealthy({ name }: Project, service: string): Promise<boolean> {
     const rows = (await this.#cluster.hivemind('vm', 'list')).split('\n')
     return rows.some(row => row.startsWith(`${name}.${service}.`) && row.includes('unhealthy'))
   }
 
-  async logs ({ name }: Project): Promise<readonly string[]> {
+  async logs({ name }: Project): Promise<readonly string[]> {
     const printed = await this.#cluster.hivemind('app', 'logs', name, '-o', 'json')
     return (JSON.parse(printed) as { items: Array<{ text: string }> }).items.map(({ text }) => text)
   }
 
-  async exec ({ name }: Project, service: string, command: readonly string[], input = ''): Promise<CommandResult> {
+  async exec({ name }: Project, service: string, command: readonly string[], input = ''): Promise<CommandResult> {
     const options = ['--data-dir', this.#cluster.living.dataDir, '--timeout', '60s']
     return await run(['app', 'exec', name, service, ...options, '--', ...command], undefined, { input })
   }
 
-  async importImage (name: string, archive: string): Promise<void> {
+  async importImage(name: string, archive: string): Promise<void> {
     await this.#cluster.hivemind('image', 'import', name, archive)
   }
 }

@@ -8,18 +8,21 @@ import { writeImage } from '../image-archive.ts'
 
 const PATH = 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-function addUser (root: string, name: string, id: number): void {
+function addUser(root: string, name: string, id: number): void {
   appendFileSync(join(root, 'etc/passwd'), `${name}:x:${id}:${id}::/:/bin/sh\n`)
   appendFileSync(join(root, 'etc/group'), `${name}:x:${id}:\n`)
 }
 
-function addFolders (root: string, id: number, ...paths: readonly string[]): void {
+function addFolders(root: string, id: number, ...paths: readonly string[]): void {
   runSystem('install', '--directory', `--owner=${id}`, `--group=${id}`, ...paths.map(path => join(root, path)))
 }
 
 /** @returns the configuration of a server that starts through the entry point of that name */
-function addServer (root: string, name: string, port: number, volume?: string): object {
-  for (const [from, to] of [[`${name}.sh`, 'docker-entrypoint.sh'], ['as-user.sh', 'as-user']] as const)
+function addServer(root: string, name: string, port: number, volume?: string): object {
+  for (const [from, to] of [
+    [`${name}.sh`, 'docker-entrypoint.sh'],
+    ['as-user.sh', 'as-user']
+  ] as const)
     cpSync(join(import.meta.dirname, 'entry-points', from), join(root, 'usr/local/bin', to))
   const volumes = volume === undefined ? {} : { [volume]: {} }
   return { Entrypoint: ['docker-entrypoint.sh'], ExposedPorts: { [`${port}/tcp`]: {} }, Volumes: volumes }
@@ -31,7 +34,7 @@ export const unpackPhp = (): string =>
 
 /** Each fills a root, and returns the configuration of its image. */
 const RECIPES = {
-  postgres (root: string): object {
+  postgres(root: string): object {
     const [version, folder] = [readdirSync('/usr/lib/postgresql').at(-1), '/var/lib/postgresql/data']
     copyPackages(root, [`postgresql-${version}`, `postgresql-client-${version}`])
     addFolders(root, 999, folder, '/var/run/postgresql')
@@ -42,7 +45,7 @@ const RECIPES = {
     return { ...addServer(root, 'postgres', 5432, folder), Env: variables, Cmd: ['postgres'], StopSignal: 'SIGINT' }
   },
 
-  mariadb (root: string): object {
+  mariadb(root: string): object {
     copyPackages(root, ['mariadb-server-core', 'mariadb-client-core'])
     addUser(root, 'mysql', 998)
     addFolders(root, 998, '/var/lib/mysql', '/run/mysqld')
@@ -50,7 +53,7 @@ const RECIPES = {
     return { ...addServer(root, 'mariadb', 3306, '/var/lib/mysql'), Cmd: ['mariadbd'] }
   },
 
-  wordpress (root: string): object {
+  wordpress(root: string): object {
     const version = readdirSync('/etc/php').at(-1)
     copyPackages(root, [...['fpm', 'common', 'mysql'].map(name => `php${version}-${name}`), 'tzdata'])
     addUser(root, 'www-data', 33)
@@ -66,7 +69,7 @@ const RECIPES = {
     return { ...server, WorkingDir: '/var/www/html', Cmd: command, StopSignal: 'SIGQUIT' }
   },
 
-  php (root: string): object {
+  php(root: string): object {
     copyPackages(root, ['libacl1', 'libapparmor1', 'libpcre2-8-0', 'libsystemd0', 'libxml2', 'openssl', 'tzdata'])
     cpSync(join(unpackPhp(), 'usr'), join(root, 'usr'), { recursive: true, verbatimSymlinks: true })
     addUser(root, 'www-data', 33)
@@ -75,7 +78,7 @@ const RECIPES = {
     return { Cmd: command, StopSignal: 'SIGQUIT' }
   },
 
-  redis (root: string): object {
+  redis(root: string): object {
     copyPackages(root, ['redis-tools'])
     // All that the package redis-server adds is this link, and a service.
     symlinkSync('redis-check-rdb', join(root, 'bin/redis-server'))
@@ -84,19 +87,21 @@ const RECIPES = {
     return { ...addServer(root, 'redis', 6379, '/data'), WorkingDir: '/data', Cmd: ['redis-server'] }
   },
 
-  nginx (root: string): object {
+  nginx(root: string): object {
     copyPackages(root, ['nginx'])
     addUser(root, 'nginx', 101)
     addFolders(root, 0, '/var/log/nginx', '/var/lib/nginx', '/etc/nginx/conf.d', '/run')
     symlinkSync('/dev/stdout', join(root, 'var/log/nginx/access.log'))
     symlinkSync('/dev/stderr', join(root, 'var/log/nginx/error.log'))
     cpSync('/etc/nginx/fastcgi.conf', join(root, 'etc/nginx/fastcgi.conf'))
-    writeFileSync(join(root, 'etc/nginx/nginx.conf'),
-      'user nginx;\nerror_log /var/log/nginx/error.log;\nevents {}\nhttp { include conf.d/*.conf; }\n')
+    writeFileSync(
+      join(root, 'etc/nginx/nginx.conf'),
+      'user nginx;\nerror_log /var/log/nginx/error.log;\nevents {}\nhttp { include conf.d/*.conf; }\n'
+    )
     return { ...addServer(root, 'nginx', 80), Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' }
   },
 
-  perl (root: string): object {
+  perl(root: string): object {
     copyPackages(root, ['perl-base'])
     return { Cmd: ['perl'] }
   }
@@ -105,11 +110,13 @@ const RECIPES = {
 export type ImageName = keyof typeof RECIPES
 
 /** The archive exists only once it is complete. */
-export function buildImage (name: ImageName, archive: string): void {
+export function buildImage(name: ImageName, archive: string): void {
   const root = `${archive}.root`
   try {
     mkdirSync(root, { recursive: true })
     writeImage(`${archive}.part`, root, { Env: [PATH], ...RECIPES[name](root) })
     renameSync(`${archive}.part`, archive)
-  } finally { rmSync(root, { recursive: true }) }
+  } finally {
+    rmSync(root, { recursive: true })
+  }
 }

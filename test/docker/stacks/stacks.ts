@@ -22,14 +22,22 @@ export const STACKS: readonly Stack[] = [
 ]
 
 /** Each round has another name, and so empty volumes. */
-export const projectOf = ({ name }: Stack, round: number): Project =>
-  ({ name: `${name}-${round}`, file: join(import.meta.dirname, name, 'compose.yaml') })
+export const projectOf = ({ name }: Stack, round: number): Project => ({
+  name: `${name}-${round}`,
+  file: join(import.meta.dirname, name, 'compose.yaml')
+})
 
 /** @throws unless the stack works at the first try */
-export async function deployStack (engine: Engine, { expected }: Stack, project: Project): Promise<void> {
+export async function deployStack(engine: Engine, { expected }: Stack, project: Project): Promise<void> {
   const { code, stdout, stderr } = await engine.up(project)
-  const client = code !== 0 ? undefined : await until('the end of the client', async () =>
-    (await engine.containers(project)).find(({ service, exitCode }) => service === 'client' && exitCode !== undefined))
+  const client =
+    code !== 0
+      ? undefined
+      : await until('the end of the client', async () =>
+          (await engine.containers(project)).find(
+            ({ service, exitCode }) => service === 'client' && exitCode !== undefined
+          )
+        )
   const log = (await engine.logs(project).catch((error: Error) => [error.message])).join('\n')
   if (client?.exitCode !== 0 || !expected.every(text => log.includes(text)))
     throw new Error(`${project.name} has failed:\n${stdout}${stderr}\n${log.slice(-6_000)}`)

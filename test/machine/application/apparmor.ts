@@ -14,21 +14,32 @@ const PERMISSIVE = `${PROFILE}-permissive (enforce)\n${PROFILE}-permissive (enfo
 /** Docker's default profile denies these. None changes the machine, since files are only opened. */
 const DENIED = [
   'mount -t tmpfs none /mnt && umount /mnt',
-  ': >> /proc/sys/kernel/domainname', ': >> /proc/sys/vm/swappiness', ': >> /proc/sysrq-trigger', ': < /proc/kcore',
-  ': >> /sys/kernel/mm/transparent_hugepage/enabled', ': >> /sys/fs/ext4/nvme0n1/inode_goal',
-  ': < /sys/firmware/memmap/0/type', ': < /sys/kernel/security/lsm',
-  'kill -CONT 1', 'readlink /proc/1/exe'
+  ': >> /proc/sys/kernel/domainname',
+  ': >> /proc/sys/vm/swappiness',
+  ': >> /proc/sysrq-trigger',
+  ': < /proc/kcore',
+  ': >> /sys/kernel/mm/transparent_hugepage/enabled',
+  ': >> /sys/fs/ext4/nvme0n1/inode_goal',
+  ': < /sys/firmware/memmap/0/type',
+  ': < /sys/kernel/security/lsm',
+  'kill -CONT 1',
+  'readlink /proc/1/exe'
 ]
 const PERMITTED = [
-  'sleep 9 & readlink /proc/$!/exe && kill $!', ': >> /proc/self/oom_score_adj', ': >> /sys/fs/cgroup/cgroup.procs',
-  ': < /proc/sys/kernel/domainname', 'cd $(mktemp -d) && flock a ln a b && chown 1 b', 'ip address', 'logger permitted'
+  'sleep 9 & readlink /proc/$!/exe && kill $!',
+  ': >> /proc/self/oom_score_adj',
+  ': >> /sys/fs/cgroup/cgroup.procs',
+  ': < /proc/sys/kernel/domainname',
+  'cd $(mktemp -d) && flock a ln a b && chown 1 b',
+  'ip address',
+  'logger permitted'
 ]
 
 const denials = async (machine: Machine): Promise<string[]> =>
   (await machine.run('dmesg')).split('\n').filter(line => line.includes('apparmor="DENIED"'))
 
 /** The health check of shop.yaml passes only under the profile. */
-export async function checkConfined (machine: Machine): Promise<void> {
+export async function checkConfined(machine: Machine): Promise<void> {
   const confined = `${PROFILE} (enforce)\n${PROFILE} (enforce)`
   assert.equal(await exec(machine, LABELS), confined)
   assert.equal(await type(machine, `vm exec box -- ${LABELS}`), confined)
@@ -36,15 +47,17 @@ export async function checkConfined (machine: Machine): Promise<void> {
 }
 
 /** In a container, other guards would refuse most of these first. So root tries them with only the profile. */
-async function checkRules (machine: Machine): Promise<void> {
-  const failures = async (prefix: string): Promise<string> => await machine.run(
-    `while read -r line; do ${prefix} sh -c "$line" &> /dev/null || echo "$line"; done`,
-    `${[...DENIED, ...PERMITTED].join('\n')}\n`)
+async function checkRules(machine: Machine): Promise<void> {
+  const failures = async (prefix: string): Promise<string> =>
+    await machine.run(
+      `while read -r line; do ${prefix} sh -c "$line" &> /dev/null || echo "$line"; done`,
+      `${[...DENIED, ...PERMITTED].join('\n')}\n`
+    )
   assert.equal(await failures(''), '')
   assert.equal(await failures(`aa-exec --profile ${PROFILE} --`), DENIED.join('\n'))
 }
 
-async function checkProfileOfNode (machine: Machine, app?: string, service?: string): Promise<void> {
+async function checkProfileOfNode(machine: Machine, app?: string, service?: string): Promise<void> {
   await machine.run(`cp /bin/cat ${CAT}; apparmor_parser --replace`, `profile cat ${CAT} { /{opt,usr}/** rm, }`)
   assert.match((await machine.try(`${CAT} /etc/group`)).stderr, /Permission denied/)
   assert.match(await exec(machine, `${CAT} /etc/group`, app, service), /^root:/)

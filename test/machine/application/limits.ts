@@ -4,7 +4,7 @@ import type { Machine } from '../harness/machine.ts'
 import type { Part } from '../harness/scenario.ts'
 import { exec } from './shop.ts'
 
-export async function checkLimits (machine: Machine): Promise<void> {
+export async function checkLimits(machine: Machine): Promise<void> {
   const group = await exec(machine, 'cd /sys/fs/cgroup; cat /proc/1/cgroup memory.max cpu.max pids.max')
   assert.deepEqual(group.split('\n'), ['0::/', String(48 * 2 ** 20), '25000 100000', '40'])
 

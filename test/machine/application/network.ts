@@ -7,7 +7,7 @@ import { CURL, exec, type, writePage } from './shop.ts'
 
 const SECOND_ADDRESS = '10.1.0.2'
 
-export async function checkFirewall (machine: Machine): Promise<void> {
+export async function checkFirewall(machine: Machine): Promise<void> {
   const web = await exec(machine, 'hostname -i')
   assert.equal(await exec(machine, `wget -qO- http://${ADDRESS}:8081/hostname`), 'box', 'a published port is open')
   assert.match(await exec(machine, 'nslookup -type=a web'), new RegExp(`^Address: ${web}$`, 'm'))
@@ -21,12 +21,15 @@ export const tunnel: Part = async machine => {
   const bytes = 1_000_000
   await writePage(machine, 'far')
   await exec(machine, `head -c ${bytes} /dev/zero > /data/large`)
-  await machine.run(`ip netns add b; ip link add to-b up type veth peer name eth0 netns b
+  await machine.run(
+    `ip netns add b; ip link add to-b up type veth peer name eth0 netns b
     ip address add 10.1.0.1/24 dev to-b; ip -n b address add ${SECOND_ADDRESS}/24 dev eth0
     ip -n b link set lo up; ip -n b link set eth0 up; ip -n b route add default via 10.1.0.1
     ip route replace 10.1.0.0/24 dev to-b src ${ADDRESS}
     cat > token; nsenter --net=/run/netns/b hivemind join ${ADDRESS}:7400 --token-file token --timeout 5m \\
-      --name b --data-dir /srv/b --listen ${SECOND_ADDRESS}:7400`, await type(machine, 'join-token create'))
+      --name b --data-dir /srv/b --listen ${SECOND_ADDRESS}:7400`,
+    await type(machine, 'join-token create')
+  )
   const get = `${CURL.join(' ')} http://${SECOND_ADDRESS}`
   await machine.run(`until ${get}/page; do sleep 3; done`)
   assert.equal(await machine.run(`${get}/large | wc -c`), String(bytes))

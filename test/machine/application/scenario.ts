@@ -23,14 +23,19 @@ const install: Part = async (machine, { debianPackage }) => {
 }
 
 /** Everything is back without a person, with the page that was written last. */
-async function checkReturn (machine: Machine, page: string): Promise<void> {
+async function checkReturn(machine: Machine, page: string): Promise<void> {
   await until('the application', async () => await checkServes(machine, page).then(() => true), PATIENCE_MS)
   assert.equal(await exec(machine, 'cat /files/page'), page)
   for (const check of [checkFirewall, checkLimits, checkTrim, checkConfined]) await check(machine)
   assert.equal(await machine.run('systemctl --failed --no-legend'), '')
-  const { items }: { items: Array<{ type: string }> } =
-    JSON.parse((await machine.tryHivemind('problems', '-o', 'json')).stdout)
-  assert.deepEqual(items.filter(({ type }) => type !== 'out-of-memory'), [], 'only the test of the limits shows')
+  const { items }: { items: Array<{ type: string }> } = JSON.parse(
+    (await machine.tryHivemind('problems', '-o', 'json')).stdout
+  )
+  assert.deepEqual(
+    items.filter(({ type }) => type !== 'out-of-memory'),
+    [],
+    'only the test of the limits shows'
+  )
 }
 
 const reboot: Part = async machine => {
@@ -52,8 +57,21 @@ export const application: Scenario = {
   suite: 'trixie',
   emulator: qemu('8G'),
   parts: {
-    install, image: importImage, deploy, firewall: checkFirewall, limits: checkLimits, backup: backUp, restore,
-    growth: grow, systemd: disturbLimits, fstrim: checkTrim, apparmor: confine, rights: grantRights, reboot,
-    'power-cut': cutPower, tunnel, sites: fillWithSites
+    install,
+    image: importImage,
+    deploy,
+    firewall: checkFirewall,
+    limits: checkLimits,
+    backup: backUp,
+    restore,
+    growth: grow,
+    systemd: disturbLimits,
+    fstrim: checkTrim,
+    apparmor: confine,
+    rights: grantRights,
+    reboot,
+    'power-cut': cutPower,
+    tunnel,
+    sites: fillWithSites
   }
 }

@@ -24,7 +24,7 @@ export const apply = async (machine: Machine, file: string, ...words: readonly s
 export const exec = async (machine: Machine, script: string, app = 'shop', service = 'web'): Promise<string> =>
   await machine.hivemind('app', 'exec', app, service, '--', 'sh', '-ec', script)
 
-export async function removeWithData (machine: Machine, app: string, volumes: readonly string[]): Promise<void> {
+export async function removeWithData(machine: Machine, app: string, volumes: readonly string[]): Promise<void> {
   await type(machine, `app remove ${app} --yes --wait 15m`)
   for (const name of volumes.map(volume => `${app}_${volume}`)) {
     await type(machine, `volume remove ${name} --yes`)
@@ -33,12 +33,12 @@ export async function removeWithData (machine: Machine, app: string, volumes: re
   }
 }
 
-export async function writePage (machine: Machine, text: string): Promise<void> {
+export async function writePage(machine: Machine, text: string): Promise<void> {
   await exec(machine, `for volume in /data /files; do echo ${text} > $volume/page; sync $volume/page $volume; done`)
 }
 
 /** Asks through the route, the port of the service, and the port of the container. */
-export async function checkServes (machine: Machine, text: string): Promise<void> {
+export async function checkServes(machine: Machine, text: string): Promise<void> {
   const urls = ['80/page', '8080/page', '8081/hostname'].map(end => `http://${ADDRESS}:${end}`)
   assert.equal(expectOk(await machine.outside([...CURL, ...urls])).stdout, `${text}\n${text}\nbox\n`)
 }
@@ -55,8 +55,11 @@ export const importImage: Part = async machine => {
 export const deploy: Part = async machine => {
   await apply(machine, 'shop.yaml')
   await type(machine, 'network add front 10.30.0.0/24')
-  await type(machine, 'vm define box --driver container --image tiny --memory 32M --stop-timeout 1s --network front ' +
-    '--publish 8081:80 --command ["httpd","-f","-h","/etc"]')
+  await type(
+    machine,
+    'vm define box --driver container --image tiny --memory 32M --stop-timeout 1s --network front ' +
+      '--publish 8081:80 --command ["httpd","-f","-h","/etc"]'
+  )
   await type(machine, 'vm start box')
   await writePage(machine, 'first')
   await checkServes(machine, 'first')

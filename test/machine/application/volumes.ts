@@ -24,12 +24,15 @@ export const restore: Part = async machine => {
 }
 
 /** Each volume begins small, and doubles when half is used. A restart of the replica would end the script. */
-async function growVolumes (machine: Machine): Promise<void> {
-  await exec(machine, `for step in /data:230M /files:600M; do
+async function growVolumes(machine: Machine): Promise<void> {
+  await exec(
+    machine,
+    `for step in /data:230M /files:600M; do
     cd \${step%:*}; before=$(stat -fc %b .); fallocate -l \${step#*:} first; sync -f .
     until [ $(stat -fc %b .) -gt $((before * 17 / 10)) ]; do sleep 1; done
     rm first; sync -f .
-  done`)
+  done`
+  )
   const list = await type(machine, 'volume list')
   assert.match(list, /^shop_data +\S+ +a +768\.0 MiB/m)
   assert.match(list, /^shop_files +\S+ +a +2\.0 GiB/m)
@@ -39,10 +42,14 @@ async function growVolumes (machine: Machine): Promise<void> {
 const DD = 'dd if=/dev/zero of=large bs=1M count=900 conv=fsync'
 const FASTER = 'for n in $(seq 45); do dd if=/dev/zero of=$n bs=2M count=1; fallocate -l 20M $n; usleep 14000; done'
 /** A replica's own disk, a shared one, and a protected volume with its headroom. */
-const WRITERS = [['store', '/', 256, DD], ['web', '/', 256, FASTER], ['store', '/data', 1_024, DD]] as const
+const WRITERS = [
+  ['store', '/', 256, DD],
+  ['web', '/', 256, FASTER],
+  ['store', '/data', 1_024, DD]
+] as const
 
 /** Unlike the shop, a site has no limits that would slow its writer. */
-async function growUnderWriters (machine: Machine): Promise<void> {
+async function growUnderWriters(machine: Machine): Promise<void> {
   await apply(machine, 'site.yaml', '-p', 'writer')
   for (const [service, folder, firstMiB, write] of WRITERS) {
     const script = `cd ${folder}; echo $(($(stat -fc '%b * %S' .) >> 20)); ${write}; cat /starts`
@@ -58,7 +65,7 @@ export const grow: Part = async machine => {
   await growVolumes(machine)
 }
 
-export async function checkTrim (machine: Machine): Promise<void> {
+export async function checkTrim(machine: Machine): Promise<void> {
   assert.match(await machine.run('fstrim --all --verbose'), /^\/: .* trimmed/m, "the node's own disk is trimmed")
   const files = (await machine.run('stat -c "%b %s %n" $(losetup --noheadings --output BACK-FILE)')).split('\n')
   assert.equal(files.length, 3, `two volumes and the disk of the replica: ${files}`)

@@ -16,8 +16,10 @@ export const checkArm64 = async (debianPackage: string): Promise<void> =>
     hivemind('agent start --wait 5m')
     match(hivemind('resource show note/first'), /written on arm64/)
     hivemind('role enable dns --on a')
-    await until('the name server to answer', async () =>
-      shell('kdig @127.0.0.1 -p 7453 +short a.node.hive.internal || :') === '127.0.0.1')
+    await until(
+      'the name server to answer',
+      async () => shell('kdig @127.0.0.1 -p 7453 +short a.node.hive.internal || :') === '127.0.0.1'
+    )
     // Without koffi the role would answer too, only slower.
     match(shell('grep -hs koffi.node /proc/[0-9]*/maps || :'), /koffi-linux-arm64/)
   })

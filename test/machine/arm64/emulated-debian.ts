@@ -25,16 +25,18 @@ const PREPARE = `cd "$0"
   mount -t binfmt_misc none proc/sys/fs/binfmt_misc || { echo 'this test needs Linux 6.7 or later' >&2; exit 1; }
   printf ':arm64:%s:%s:F' '${AARCH64}' "$1" > proc/sys/fs/binfmt_misc/register`
 
-function prepareRoot (): string {
+function prepareRoot(): string {
   const root = `${rootOf('bookworm')}-arm64`
-  const problem =
-    buildRoot(root, `mmdebstrap --quiet --variant=extract --architectures=arm64 --include=${PACKAGES} bookworm "$0.new"`)
+  const problem = buildRoot(
+    root,
+    `mmdebstrap --quiet --variant=extract --architectures=arm64 --include=${PACKAGES} bookworm "$0.new"`
+  )
   if (problem !== false) throw new Error(problem)
   return root
 }
 
 /** Work on a Debian into which a package is unpacked. All its processes end afterwards. */
-export async function onEmulatedDebian (debianPackage: string, work: (shell: Shell) => Promise<void>): Promise<void> {
+export async function onEmulatedDebian(debianPackage: string, work: (shell: Shell) => Promise<void>): Promise<void> {
   // That of Debian 13 is linked statically.
   const emulator = join(unpackPackages('trixie', ['qemu-user']), 'usr/bin/qemu-aarch64')
   const root = mkdtempSync(join(tmpdir(), 'hm-'))

@@ -25,11 +25,14 @@ const words = (text: string): string[] => text.trim().split(/\s+/)
 const qemuWith = (image: Image, options: string, kernelOptions: string): string[] => [
   ...words(`qemu-system-x86_64 -nodefaults -display none -serial stdio -no-reboot ${options}
     -drive file=disk.img,format=raw,if=none,id=disk,cache=unsafe,discard=unmap -device nvme,drive=disk,serial=1`),
-  '-kernel', join(image.root, 'vmlinuz'), '-append', `${KERNEL_OPTIONS} ${kernelOptions}`
+  '-kernel',
+  join(image.root, 'vmlinuz'),
+  '-append',
+  `${KERNEL_OPTIONS} ${kernelOptions}`
 ]
 
 /** Within another virtual machine, /dev/kvm may open although guests hang. So see whether a guest runs a program. */
-function bootsWithKvm (image: Image, folder: string): boolean {
+function bootsWithKvm(image: Image, folder: string): boolean {
   const [program = '', ...rest] = qemuWith(image, `${KVM} -m 1G -snapshot`, 'init=/bin/true')
   const { stdout } = spawnSync(program, rest, { cwd: folder, timeout: PROBE_MS, killSignal: 'SIGKILL' })
   return String(stdout).includes('Attempted to kill init! exitcode=0x00000000')
@@ -38,14 +41,18 @@ function bootsWithKvm (image: Image, folder: string): boolean {
 let accelerator: string | undefined
 
 /** @param memory - such as `2G` */
-export const qemu = (memory: string): Emulator => (image, folder) => {
-  if (accelerator === undefined) {
-    accelerator = bootsWithKvm(image, folder) ? KVM : TCG
-    console.log(accelerator === KVM ? 'QEMU uses KVM' : 'no guest boots with KVM here, so QEMU emulates the processor')
+export const qemu =
+  (memory: string): Emulator =>
+  (image, folder) => {
+    if (accelerator === undefined) {
+      accelerator = bootsWithKvm(image, folder) ? KVM : TCG
+      console.log(
+        accelerator === KVM ? 'QEMU uses KVM' : 'no guest boots with KVM here, so QEMU emulates the processor'
+      )
+    }
+    const network = '-netdev tap,id=lan,ifname=tap0,script=no,downscript=no -device virtio-net-pci,netdev=lan,romfile='
+    return qemuWith(image, `${accelerator} -m ${memory} ${network}`, 'rw')
   }
-  const network = '-netdev tap,id=lan,ifname=tap0,script=no,downscript=no -device virtio-net-pci,netdev=lan,romfile='
-  return qemuWith(image, `${accelerator} -m ${memory} ${network}`, 'rw')
-}
 
 /** Much cheaper than emulation, but Debian builds it without WireGuard and without nftables for IPv4. */
 export const userModeLinux: Emulator = (image, folder) => {
@@ -53,9 +60,14 @@ export const userModeLinux: Emulator = (image, folder) => {
   const source = join(import.meta.dirname, 'slow-clock.c')
   runSystem('gcc', '-shared', '-fPIC', slowdown, '-o', join(folder, 'slow-clock.so'), source)
   for (const name of ['empty', 'uml']) mkdirSync(join(folder, name), { recursive: true })
-  return ['env', 'LD_PRELOAD=./slow-clock.so', join(image.root, 'usr/bin/linux.uml'), ...words(`
+  return [
+    'env',
+    'LD_PRELOAD=./slow-clock.so',
+    join(image.root, 'usr/bin/linux.uml'),
+    ...words(`
     mem=2G ubd0=disk.img root=/dev/ubda rw quiet hostfs=empty uml_dir=uml vec0:transport=tap,ifname=tap0
-    con=null ssl=null con0=null,fd:1 sysctl.kernel.io_uring_disabled=2`)]
+    con=null ssl=null con0=null,fd:1 sysctl.kernel.io_uring_disabled=2`)
+  ]
 }
 
 /** A script that replaces `nft` under user-mode Linux. Such a machine has no firewall and no NAT. */

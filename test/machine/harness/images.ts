@@ -34,21 +34,30 @@ const CONFIGURE = `echo a > /etc/hostname; echo 127.0.0.1 localhost a > /etc/hos
   systemctl enable systemd-networkd; systemctl disable nginx
   systemctl mask getty.target apt-daily.timer apt-daily-upgrade.timer e2scrub_reap ldconfig`
 
-export function prepareImage (suite: Suite): Image {
+export function prepareImage(suite: Suite): Image {
   const packages = [...SYSTEM, ...APPLICATION_PACKAGES].sort().join(',')
-  const root = cached(`${suite}-root`, `export TMPDIR=/tmp &&
+  const root = cached(
+    `${suite}-root`,
+    `export TMPDIR=/tmp &&
     mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io --include=${packages} ${suite} "$0.new" &&
-    chroot "$0.new" sh -ec '${UNPACK_KERNELS}'`)
-  const folder = cached(`${suite}-disk`, `mkdir -p "$0.new/mount" && cd "$0.new" &&
+    chroot "$0.new" sh -ec '${UNPACK_KERNELS}'`
+  )
+  const folder = cached(
+    `${suite}-disk`,
+    `mkdir -p "$0.new/mount" && cd "$0.new" &&
     mkfs.ext4 -q -E lazy_journal_init=1 -d '${root}' disk.img 38G && mount -o loop disk.img mount &&
     ssh-keygen -q -t ed25519 -N '' -f key && install -D key.pub mount/root/.ssh/authorized_keys &&
-    chroot mount sh -ec '${CONFIGURE}' && umount mount`)
+    chroot mount sh -ec '${CONFIGURE}' && umount mount`
+  )
   return { disk: join(folder, 'disk.img'), key: join(folder, 'key'), root }
 }
 
 /** The folder is named after its script, so a changed script builds it again. */
-function cached (name: string, script: string): string {
-  const folder = join(CACHE, `hivemind-machine-${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8)}`)
+function cached(name: string, script: string): string {
+  const folder = join(
+    CACHE,
+    `hivemind-machine-${name}-${createHash('sha256').update(script).digest('hex').slice(0, 8)}`
+  )
   const problem = buildRoot(folder, script)
   if (problem !== false) throw new Error(problem)
   return folder

@@ -24,8 +24,13 @@ const PROGRAM = join(import.meta.dirname, '../../../packages/node/cli/bin/hivemi
 const POWER_ON = `ip tuntap add tap0 mode tap; ip address add ${GATEWAY}/24 dev tap0
   ip link set tap0 gso_max_segs 1 up; ip link set lo up; : > connected; "$@"; exit`
 const SSH_OPTIONS = [
-  'BatchMode=yes', 'LogLevel=error', 'StrictHostKeyChecking=accept-new', 'UserKnownHostsFile=known_hosts',
-  'ControlPath=ssh.sock', 'StreamLocalBindUnlink=yes', 'KexAlgorithms=curve25519-sha256'
+  'BatchMode=yes',
+  'LogLevel=error',
+  'StrictHostKeyChecking=accept-new',
+  'UserKnownHostsFile=known_hosts',
+  'ControlPath=ssh.sock',
+  'StreamLocalBindUnlink=yes',
+  'KexAlgorithms=curve25519-sha256'
 ].map(option => `-o${option}`)
 
 type Input = string | Uint8Array
@@ -38,21 +43,27 @@ export class Machine {
   /** Ends the commands that are under way, which would otherwise go on after the next boot. */
   #power = new AbortController()
 
-  constructor (folder: string, image: Image, emulator: Emulator) {
+  constructor(folder: string, image: Image, emulator: Emulator) {
     this.folder = folder
     this.#image = image
     this.#emulator = emulator
   }
 
-  get exists (): boolean { return existsSync(this.#path('disk.img')) }
+  get exists(): boolean {
+    return existsSync(this.#path('disk.img'))
+  }
 
-  get isOn (): boolean { return existsSync(this.#path('pid')) && commandLineOf(this.#pid).includes(this.folder) }
+  get isOn(): boolean {
+    return existsSync(this.#path('pid')) && commandLineOf(this.#pid).includes(this.folder)
+  }
 
   /** The agent's socket, which ssh forwards. */
-  get socket (): string { return this.#path('agent.sock') }
+  get socket(): string {
+    return this.#path('agent.sock')
+  }
 
   /** Replace whatever is there by a new machine that is turned off. */
-  async create (): Promise<void> {
+  async create(): Promise<void> {
     await this.remove()
     mkdirSync(this.#path('bin'), { recursive: true })
     // The ssh that hivemind starts takes no configuration from HOME.
@@ -62,7 +73,7 @@ export class Machine {
   }
 
   /** Returns when sshd answers, which may be before the agent does. */
-  async boot (): Promise<void> {
+  async boot(): Promise<void> {
     for (const name of ['connected', 'ssh.sock']) rmSync(this.#path(name), { force: true })
     const namespaces = ['--net', '--pid', '--kill-child', '--mount-proc']
     const words = [...namespaces, 'sh', '-ec', POWER_ON, this.folder, ...this.#emulator(this.#image, this.folder)]
@@ -79,21 +90,24 @@ export class Machine {
   }
 
   /** Run a script as root on the machine. It ends at the first command that fails. */
-  async try (script: string, input: Input = ''): Promise<CommandResult> {
+  async try(script: string, input: Input = ''): Promise<CommandResult> {
     return await this.outside(this.#ssh([`set -e\n${script}`]), input)
   }
 
   /** @returns its output, trimmed @throws when it fails */
-  async run (script: string, input: Input = ''): Promise<string> {
+  async run(script: string, input: Input = ''): Promise<string> {
     return expectOk(await this.try(script, input)).stdout.trim()
   }
 
-  async install (debianPackage: string): Promise<void> {
-    await this.run('cat > hivemind.deb; DEBIAN_FRONTEND=noninteractive dpkg -i hivemind.deb', readFileSync(debianPackage))
+  async install(debianPackage: string): Promise<void> {
+    await this.run(
+      'cat > hivemind.deb; DEBIAN_FRONTEND=noninteractive dpkg -i hivemind.deb',
+      readFileSync(debianPackage)
+    )
   }
 
   /** Run a program on the admin's computer, which reaches the machine at `ADDRESS`. */
-  async outside (words: readonly string[], input: Input = ''): Promise<CommandResult> {
+  async outside(words: readonly string[], input: Input = ''): Promise<CommandResult> {
     if (!this.isOn) return { code: null, stdout: '', stderr: 'the machine is turned off' }
     const PATH = `${this.#path('bin')}:${process.env['PATH']}`
     const env = { HOME: this.folder, PATH, HIVEMIND_ADDR: `unix://${this.socket}` }
@@ -101,24 +115,25 @@ export class Machine {
     const { signal } = this.#power
     const network = ['--net', `--target=${this.#pid}`]
     return await new Promise(resolve => {
-      const child = execFile('nsenter', [...network, ...words], { ...options, signal },
-        (_error, stdout, stderr) => resolve({ code: child.exitCode, stdout, stderr }))
+      const child = execFile('nsenter', [...network, ...words], { ...options, signal }, (_error, stdout, stderr) =>
+        resolve({ code: child.exitCode, stdout, stderr })
+      )
       child.stdin?.on('error', () => {}).end(input) // A program may end before it has read all.
     })
   }
 
   /** Type a command of hivemind on the admin's computer, where it starts much sooner than on the machine. */
-  async tryHivemind (...words: readonly string[]): Promise<CommandResult> {
+  async tryHivemind(...words: readonly string[]): Promise<CommandResult> {
     return await this.outside([process.execPath, PROGRAM, '--timeout', '10m', ...words])
   }
 
   /** @returns its output, trimmed @throws when it fails */
-  async hivemind (...words: readonly string[]): Promise<string> {
+  async hivemind(...words: readonly string[]): Promise<string> {
     return expectOk(await this.tryHivemind(...words)).stdout.trim()
   }
 
   /** Only under QEMU. */
-  async reboot (): Promise<void> {
+  async reboot(): Promise<void> {
     await this.run('systemd-run --on-active=1 --timer-property=AccuracySec=1ms systemctl reboot')
     await this.outside(this.#ssh(['-O', 'exit']))
     await until('the shutdown', () => !this.isOn, PATIENCE_MS)
@@ -126,7 +141,7 @@ export class Machine {
   }
 
   /** The machine loses its page cache, but no sector is torn. Commands that are under way fail. */
-  async cutPower (): Promise<void> {
+  async cutPower(): Promise<void> {
     if (this.isOn) {
       const children = readFileSync(`/proc/${this.#pid}/task/${this.#pid}/children`, 'utf8')
       sendSignal(Number.parseInt(children, 10) || this.#pid, 'SIGKILL')
@@ -138,16 +153,20 @@ export class Machine {
       await new Promise(resolve => execFile('env', this.#ssh(['-O', 'exit']), { cwd: this.folder }, resolve))
   }
 
-  async remove (): Promise<void> {
+  async remove(): Promise<void> {
     await this.cutPower()
     rmSync(this.folder, { recursive: true, force: true })
   }
 
-  get #pid (): number { return Number(readFileSync(this.#path('pid'), 'utf8')) }
+  get #pid(): number {
+    return Number(readFileSync(this.#path('pid'), 'utf8'))
+  }
 
-  #path (name: string): string { return join(this.folder, name) }
+  #path(name: string): string {
+    return join(this.folder, name)
+  }
 
-  #ssh (words: readonly string[]): string[] {
+  #ssh(words: readonly string[]): string[] {
     return ['ssh', '-F', 'none', '-i', this.#image.key, ...SSH_OPTIONS, `root@${ADDRESS}`, ...words]
   }
 }

@@ -9,7 +9,7 @@ const OLD_VERSION = '0.1.3'
 const ROOT = join(import.meta.dirname, '../../..')
 
 /** @returns its path below `tmp`, where later runs find it again */
-export function oldPackage (): string {
+export function oldPackage(): string {
   const name = `hivemind_${OLD_VERSION}_amd64.deb`
   const [path, checkout] = [join(ROOT, 'tmp', name), join(ROOT, 'tmp', `${name}.checkout`)]
   if (existsSync(path)) return path

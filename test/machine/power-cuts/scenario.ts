@@ -14,21 +14,25 @@ import { Shop } from './shop.ts'
 import { drawStages } from './upgrade-stages.ts'
 
 const KINDS = ['upgrade', 'import', 'apply', 'backup'] as const
-type Kind = typeof KINDS[number]
+type Kind = (typeof KINDS)[number]
 type Work = () => Promise<unknown>
 
 /** Each kind has its own random numbers, so that a part draws the same moments when it runs alone. */
-function shareOf (kind: Kind, { cuts, seed }: Given) {
+function shareOf(kind: Kind, { cuts, seed }: Given) {
   const nth = KINDS.indexOf(kind)
   return { count: Math.ceil((cuts - nth) / KINDS.length), chance: { prng: prng(seed * KINDS.length + nth) } }
 }
 
 /** Cut the power at the moment, or as soon as the command has succeeded. Then boot, and check everything. */
-async function cutDuring (machine: Machine, title: string, command: Work, moment: Work): Promise<void> {
+async function cutDuring(machine: Machine, title: string, command: Work, moment: Work): Promise<void> {
   const shop = new Shop(machine)
   const clients = await shop.startClients()
   const [reached, typed] = [moment(), command()]
-  try { await Promise.race([reached, typed]) } finally { await machine.cutPower() }
+  try {
+    await Promise.race([reached, typed])
+  } finally {
+    await machine.cutPower()
+  }
   const [{ status }] = await Promise.allSettled([typed, clients.ended])
   await machine.boot()
   await shop.awaitReturn()
@@ -38,7 +42,7 @@ async function cutDuring (machine: Machine, title: string, command: Work, moment
 }
 
 /** An undisturbed run measures the command. Each cut then falls into its own section of that time. */
-async function cutRepeatedly (machine: Machine, given: Given, kind: Kind, command: Work): Promise<void> {
+async function cutRepeatedly(machine: Machine, given: Given, kind: Kind, command: Work): Promise<void> {
   const { count, chance } = shareOf(kind, given)
   await new Shop(machine).awaitReturn()
   const startMs = performance.now()
@@ -48,7 +52,7 @@ async function cutRepeatedly (machine: Machine, given: Given, kind: Kind, comman
     // The last section reaches past the end, because a cut right after the success is the hardest test of a sync.
     const percent = Math.round(20 + (100 * nth + draw(chance, 100)) / count)
     const title = `${kind} at ${percent} % of ${Math.round(wholeMs / 1_000)} s`
-    await cutDuring(machine, title, command, async () => await delay(wholeMs * percent / 100))
+    await cutDuring(machine, title, command, async () => await delay((wholeMs * percent) / 100))
   }
   await command()
 }
@@ -75,7 +79,9 @@ const upgrade: Part = async (machine, given) => {
     // The old release does not come back from a cut in the seconds after a container's start.
     await machine.run('sync')
     await cutDuring(machine, `upgrade ${name}`, command, async () => await machine.run(script))
-    console.log(`    ${await machine.run('echo $(dpkg-query --status hivemind | grep ^Status), $(hivemind --version)')}`)
+    console.log(
+      `    ${await machine.run('echo $(dpkg-query --status hivemind | grep ^Status), $(hivemind --version)')}`
+    )
   }
   await command()
   assert.equal(await machine.run('dpkg --audit; dpkg --verify hivemind; echo /usr/lib/hivemind*'), '/usr/lib/hivemind')
@@ -103,5 +109,8 @@ const backup: Part = async (machine, given) => {
   await shop.expectNothingLost()
 }
 
-export const powerCuts: Scenario =
-  { suite: 'bookworm', emulator: userModeLinux, parts: { install, upgrade, import: importImages, apply, backup } }
+export const powerCuts: Scenario = {
+  suite: 'bookworm',
+  emulator: userModeLinux,
+  parts: { install, upgrade, import: importImages, apply, backup }
+}

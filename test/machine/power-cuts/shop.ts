@@ -47,10 +47,11 @@ volumes:
 `
 
 /** Each image has a layer of its own, which the page `release` checks. */
-function newImage (): Buffer {
+function newImage(): Buffer {
   const file = (name: string, text: string | Buffer) => ({ type: 'file', name, text }) as const
   const pages = Object.entries(PAGES).map(([name, script]) =>
-    file(`www/cgi-bin/${name}`, `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n${script}\n`))
+    file(`www/cgi-bin/${name}`, `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n${script}\n`)
+  )
   const layer = randomBytes(LAYER_BYTES)
   return dockerArchive({ Cmd: ['/bin/sh', '-c', 'httpd -f -h /www'] }, [
     [file('bin/sh', readFileSync('/bin/busybox')), ...pages],
@@ -62,23 +63,23 @@ export class Shop {
   readonly ledger: Ledger
   readonly #machine: Machine
 
-  constructor (machine: Machine) {
+  constructor(machine: Machine) {
     this.#machine = machine
     this.ledger = new Ledger(machine.folder)
   }
 
-  async importImage (): Promise<void> {
+  async importImage(): Promise<void> {
     const name = `shop-${Date.now()}`
     writeFileSync(join(this.#machine.folder, 'image.tar'), newImage())
     await this.#machine.hivemind('image', 'import', name, 'image.tar')
     this.ledger.add('image', name)
   }
 
-  async images (): Promise<string[]> {
+  async images(): Promise<string[]> {
     return (await this.#machine.hivemind('image', 'list')).match(/^shop-\d+/gm) ?? []
   }
 
-  async apply (image: string): Promise<void> {
+  async apply(image: string): Promise<void> {
     const release = Date.now()
     writeFileSync(join(this.#machine.folder, 'compose.yaml'), composeFile(image, release))
     await this.#machine.hivemind('apply', '--yes')
@@ -86,14 +87,14 @@ export class Shop {
   }
 
   /** The ledger gets the machine's time from before, since a later backup may replace this one. */
-  async backUp (): Promise<void> {
+  async backUp(): Promise<void> {
     const beforeMs = await this.#machine.run('date +%s%3N')
     await this.#machine.hivemind('app', 'backup', 'shop')
     this.ledger.add('backup', beforeMs)
   }
 
   /** Write to the cluster and to the volume until the machine is off. @returns once both have taken a write */
-  async startClients (): Promise<{ readonly ended: Promise<unknown> }> {
+  async startClients(): Promise<{ readonly ended: Promise<unknown> }> {
     const client = connect({ dataDirectory: this.#machine.folder })
     const append = async (id = randomUUID()): Promise<void> => {
       await client.log.append({ type: EVENT, payload: id }, { deadlineMs: 5_000 })
@@ -111,16 +112,20 @@ export class Shop {
   }
 
   /** Wait until all works again. This only reads, so whatever returns does so without a person. */
-  async awaitReturn (): Promise<void> {
-    await until('a healthy cluster whose shop serves', async () => {
-      assert.match(await this.#get('release'), /^\d+$/)
-      assert.match(await this.#machine.hivemind('app', 'list'), /\bsettled\b/)
-      assert.match(await this.#machine.hivemind('status'), /\bHEALTHY/)
-      return true
-    }, PATIENCE_MS)
+  async awaitReturn(): Promise<void> {
+    await until(
+      'a healthy cluster whose shop serves',
+      async () => {
+        assert.match(await this.#get('release'), /^\d+$/)
+        assert.match(await this.#machine.hivemind('app', 'list'), /\bsettled\b/)
+        assert.match(await this.#machine.hivemind('status'), /\bHEALTHY/)
+        return true
+      },
+      PATIENCE_MS
+    )
   }
 
-  async expectNothingLost (): Promise<void> {
+  async expectNothingLost(): Promise<void> {
     const { ledger } = this
     const lost = {
       events: ledger.missing('event', (await this.#machine.hivemind('log', 'export')).split('"')),
@@ -136,7 +141,7 @@ export class Shop {
     assert.ok(Date.parse(time) >= ledger.newest('backup'), `the last backup is missing:\n${backups}`)
   }
 
-  async #get (page: string): Promise<string> {
+  async #get(page: string): Promise<string> {
     const words = ['curl', '-fsS', '--max-time', '60', '-H', 'Host: shop.test', `http://${ADDRESS}/cgi-bin/${page}`]
     return expectOk(await this.#machine.outside(words)).stdout.trim()
   }

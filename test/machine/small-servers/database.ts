@@ -11,11 +11,14 @@ import { pageOf } from './pages.ts'
 const inside = async (machine: Machine, line: string, version = 1): Promise<string> =>
   await machine.run(`cd shop; VERSION=${version} hivemind --timeout 10m ${line}`)
 
-const addOrders = async (machine: Machine, count: number): Promise<string> => await inside(machine,
-  'app exec shop db -- psql -U postgres -c "CREATE TABLE IF NOT EXISTS orders (id int, text text); ' +
-  `INSERT INTO orders SELECT id, md5(id::text) FROM generate_series(1, ${count}) id"`)
+const addOrders = async (machine: Machine, count: number): Promise<string> =>
+  await inside(
+    machine,
+    'app exec shop db -- psql -U postgres -c "CREATE TABLE IF NOT EXISTS orders (id int, text text); ' +
+      `INSERT INTO orders SELECT id, md5(id::text) FROM generate_series(1, ${count}) id"`
+  )
 
-export async function checkOrders (machine: Machine, version: number, count: number): Promise<void> {
+export async function checkOrders(machine: Machine, version: number, count: number): Promise<void> {
   assert.equal(await pageOf(machine, 'shop.test', '/cgi-bin/orders'), `version ${version} has ${count} orders`)
 }
 

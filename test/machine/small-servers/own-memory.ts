@@ -25,25 +25,31 @@ done
 `
 const UNIT = '[Service]\nExecStart=/bin/bash /usr/local/bin/sample-memory\n[Install]\nWantedBy=multi-user.target\n'
 
-export async function beginSampling (machine: Machine): Promise<void> {
+export async function beginSampling(machine: Machine): Promise<void> {
   await machine.run('cat > /usr/local/bin/sample-memory', SAMPLER)
   await machine.run('cat > /etc/systemd/system/sample-memory.service; systemctl enable --now sample-memory', UNIT)
 }
 
-async function reserveMiBOf (machine: Machine): Promise<number> {
+async function reserveMiBOf(machine: Machine): Promise<number> {
   const totalKiB = Number(await machine.run('awk "/MemTotal/ { print \\$2 }" /proc/meminfo'))
-  const { items: [{ memoryMiB }] } = JSON.parse(await type(machine, 'vm nodes -o json'))
+  const {
+    items: [{ memoryMiB }]
+  } = JSON.parse(await type(machine, 'vm nodes -o json'))
   return Math.floor(totalKiB / 1_024) - memoryMiB
 }
 
 /** The part also prints its peaks, and fails if they exceed the reserve, or if the machine has run out of memory. */
-export const measured = (part: Part): Part => async (machine, given) => {
-  await machine.run(`: > ${SAMPLES}`)
-  await part(machine, given)
-  const samples = (await machine.run(`cat ${SAMPLES}`)).split('\n').map(line => line.split(' ').map(Number))
-  const peakMiB = (column: number): number => Math.ceil(Math.max(...samples.map(one => one[column] ?? 0)) / 1_024)
-  const [ownMiB, allMiB, reserveMiB] = [peakMiB(0), peakMiB(1), await reserveMiBOf(machine)]
-  console.log(`# at most ${ownMiB} MiB for hivemind, and ${allMiB} MiB for all but guests; the reserve is ${reserveMiB} MiB`)
-  assert.ok(ownMiB > 0 && Math.max(ownMiB, allMiB) <= reserveMiB)
-  assert.doesNotMatch(await machine.run('dmesg'), /global_oom/)
-}
+export const measured =
+  (part: Part): Part =>
+  async (machine, given) => {
+    await machine.run(`: > ${SAMPLES}`)
+    await part(machine, given)
+    const samples = (await machine.run(`cat ${SAMPLES}`)).split('\n').map(line => line.split(' ').map(Number))
+    const peakMiB = (column: number): number => Math.ceil(Math.max(...samples.map(one => one[column] ?? 0)) / 1_024)
+    const [ownMiB, allMiB, reserveMiB] = [peakMiB(0), peakMiB(1), await reserveMiBOf(machine)]
+    console.log(
+      `# at most ${ownMiB} MiB for hivemind, and ${allMiB} MiB for all but guests; the reserve is ${reserveMiB} MiB`
+    )
+    assert.ok(ownMiB > 0 && Math.max(ownMiB, allMiB) <= reserveMiB)
+    assert.doesNotMatch(await machine.run('dmesg'), /global_oom/)
+  }

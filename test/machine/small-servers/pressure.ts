@@ -23,21 +23,28 @@ done`
 const inBackground = async (machine: Machine, app: string, script: string): Promise<string> =>
   await exec(machine, `(${script}) > /dev/null 2>&1 &`, app)
 
-async function harmTo (machine: Machine, app: string): Promise<number> {
-  const { replicas }: { replicas: Array<{ restarts: number, memoryKills: number }> } =
-    JSON.parse(await type(machine, `app show ${app} -o json`)).item
+async function harmTo(machine: Machine, app: string): Promise<number> {
+  const { replicas }: { replicas: Array<{ restarts: number; memoryKills: number }> } = JSON.parse(
+    await type(machine, `app show ${app} -o json`)
+  ).item
   return replicas.reduce((sum, { restarts, memoryKills }) => sum + restarts + memoryKills, 0)
 }
 
-async function assertUnharmed (machine: Machine, ...apps: readonly string[]): Promise<void> {
+async function assertUnharmed(machine: Machine, ...apps: readonly string[]): Promise<void> {
   for (const app of apps) assert.equal(await harmTo(machine, app), 0, `kills and restarts of ${app}`)
 }
 
-const causeWith = async (machine: Machine, pattern: RegExp): Promise<string> => await until(`${pattern}`, async () => {
-  const { items }: { items: Array<{ cause: string }> } =
-    JSON.parse((await machine.tryHivemind('problems', '-o', 'json')).stdout)
-  return items.find(({ cause }) => pattern.test(cause))?.cause
-}, PATIENCE_MS)
+const causeWith = async (machine: Machine, pattern: RegExp): Promise<string> =>
+  await until(
+    `${pattern}`,
+    async () => {
+      const { items }: { items: Array<{ cause: string }> } = JSON.parse(
+        (await machine.tryHivemind('problems', '-o', 'json')).stdout
+      )
+      return items.find(({ cause }) => pattern.test(cause))?.cause
+    },
+    PATIENCE_MS
+  )
 
 export const deployTenants: Part = async machine => {
   assert.equal(await machine.run('stat --file-system --format=%T /sys/fs/cgroup'), 'cgroup2fs')
@@ -53,37 +60,58 @@ export const deployTenants: Part = async machine => {
 
 export const readLargeFiles: Part = async machine => {
   await exec(machine, 'dd if=/dev/zero of=/large bs=1M count=90 conv=fsync', 'leak')
-  const usedMiB = await until('the replicas to settle',
-    async () => settledMiBIn(await type(machine, 'role facts hypervisor -o json')), PATIENCE_MS)
-  const { items: [{ memoryMiB }] } = JSON.parse(await type(machine, 'vm nodes -o json'))
+  const usedMiB = await until(
+    'the replicas to settle',
+    async () => settledMiBIn(await type(machine, 'role facts hypervisor -o json')),
+    PATIENCE_MS
+  )
+  const {
+    items: [{ memoryMiB }]
+  } = JSON.parse(await type(machine, 'vm nodes -o json'))
   await inBackground(machine, 'leak', holding(Math.round(0.92 * memoryMiB) - usedMiB))
   assert.match(await causeWith(machine, /leak\/web has grown/), /largest: postgres\/db [\d.]+ MiB, leak\/web/)
-  await exec(machine, 'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done > /dev/null', 'leak')
+  await exec(
+    machine,
+    'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done > /dev/null',
+    'leak'
+  )
   await assertUnharmed(machine, 'leak', 'site', 'postgres')
 }
 
 /** The application takes memory until it is killed, while the log takes entries. */
-const exhaust = (app: string, script: string): Part => async machine => {
-  await machine.run(`: > ${VISITS}`)
-  await inBackground(machine, app, script)
-  const failures: unknown[] = []
-  let writes = 0
-  await until(`the kill of ${app}`, async () => {
-    await type(machine, `node tag a ${app}=${++writes}`).catch(error => { failures.push(error) })
-    return await harmTo(machine, app) > 0
-  }, PATIENCE_MS)
-  assert.deepEqual(failures, [])
-  await causeWith(machine, new RegExp(`web of ${app} was killed .* likely cause is ${app}/web`))
+const exhaust =
+  (app: string, script: string): Part =>
+  async machine => {
+    await machine.run(`: > ${VISITS}`)
+    await inBackground(machine, app, script)
+    const failures: unknown[] = []
+    let writes = 0
+    await until(
+      `the kill of ${app}`,
+      async () => {
+        await type(machine, `node tag a ${app}=${++writes}`).catch(error => {
+          failures.push(error)
+        })
+        return (await harmTo(machine, app)) > 0
+      },
+      PATIENCE_MS
+    )
+    assert.deepEqual(failures, [])
+    await causeWith(machine, new RegExp(`web of ${app} was killed .* likely cause is ${app}/web`))
 
-  const visits = (await machine.run(`cat ${VISITS}`)).split('\n').map(line => line.split(' ').map(Number))
-  const outageSeconds = visits.reduce((sum, [status, seconds = 0]) =>
-    status === 200 && seconds <= 5 ? sum : sum + seconds + 0.2, 0)
-  const killer = (await type(machine, 'role logs hypervisor')).includes(`of ${app}/web was killed`) ? 'node' : 'kernel'
-  console.log(`# the ${killer} has killed it; in ${visits.length} visits the site was out for ${outageSeconds} s`)
-  assert.equal(visits.at(-1)?.[0], 200)
-  assert.ok(outageSeconds <= 20)
-  await assertUnharmed(machine, 'site', 'postgres')
-}
+    const visits = (await machine.run(`cat ${VISITS}`)).split('\n').map(line => line.split(' ').map(Number))
+    const outageSeconds = visits.reduce(
+      (sum, [status, seconds = 0]) => (status === 200 && seconds <= 5 ? sum : sum + seconds + 0.2),
+      0
+    )
+    const killer = (await type(machine, 'role logs hypervisor')).includes(`of ${app}/web was killed`)
+      ? 'node'
+      : 'kernel'
+    console.log(`# the ${killer} has killed it; in ${visits.length} visits the site was out for ${outageSeconds} s`)
+    assert.equal(visits.at(-1)?.[0], 200)
+    assert.ok(outageSeconds <= 20)
+    await assertUnharmed(machine, 'site', 'postgres')
+  }
 
 export const leak = exhaust('leak', LEAK)
 export const rush = exhaust('rush', RUSH)

@@ -23,37 +23,50 @@ const install: Part = async (machine, given) => {
   await importImage(machine, given)
 }
 
-async function killsOf (machine: Machine): Promise<string[]> {
-  const { items }: { items: Array<{ type: string, cause: string }> } =
-    JSON.parse((await machine.tryHivemind('problems', '-o', 'json')).stdout)
+async function killsOf(machine: Machine): Promise<string[]> {
+  const { items }: { items: Array<{ type: string; cause: string }> } = JSON.parse(
+    (await machine.tryHivemind('problems', '-o', 'json')).stdout
+  )
   return items.filter(({ type }) => type === 'out-of-memory').map(({ cause }) => cause)
 }
 
 /** A replica allocates without end, again after each kill, while the log takes entries. */
-const runAway = (checkOthers: (machine: Machine) => Promise<void>): Part => async machine => {
-  await machine.hivemind('apply', '-f', join(import.meta.dirname, 'noisy.yaml'), '--yes', '--wait', '15m')
-  const agent = 'systemctl show --property=MainPID hivemind'
-  const before = await machine.run(agent)
-  await machine.tryHivemind('app', 'exec', 'noisy', 'hog', '--', 'touch', '/go') // It may be killed with its replica.
-  const failures: unknown[] = []
-  let writes = 0
-  await until('a second kill', async () => {
-    await type(machine, `node tag a write=${++writes}`).catch(error => { failures.push(error) })
-    return (await killsOf(machine)).some(cause => cause.includes('kills in all'))
-  }, PATIENCE_MS)
-  assert.deepEqual(failures, [])
-  assert.match((await killsOf(machine)).join('\n'), /^a process of the service hog of noisy was killed .*$/)
-  assert.equal(await exec(machine, 'cat /starts; pidof dd > /dev/null', 'noisy', 'steady'), 'started')
-  assert.equal(await machine.run(agent), before)
-  await checkOthers(machine)
-  await type(machine, 'app remove noisy --yes --wait 15m')
-}
+const runAway =
+  (checkOthers: (machine: Machine) => Promise<void>): Part =>
+  async machine => {
+    await machine.hivemind('apply', '-f', join(import.meta.dirname, 'noisy.yaml'), '--yes', '--wait', '15m')
+    const agent = 'systemctl show --property=MainPID hivemind'
+    const before = await machine.run(agent)
+    await machine.tryHivemind('app', 'exec', 'noisy', 'hog', '--', 'touch', '/go') // It may be killed with its replica.
+    const failures: unknown[] = []
+    let writes = 0
+    await until(
+      'a second kill',
+      async () => {
+        await type(machine, `node tag a write=${++writes}`).catch(error => {
+          failures.push(error)
+        })
+        return (await killsOf(machine)).some(cause => cause.includes('kills in all'))
+      },
+      PATIENCE_MS
+    )
+    assert.deepEqual(failures, [])
+    assert.match((await killsOf(machine)).join('\n'), /^a process of the service hog of noisy was killed .*$/)
+    assert.equal(await exec(machine, 'cat /starts; pidof dd > /dev/null', 'noisy', 'steady'), 'started')
+    assert.equal(await machine.run(agent), before)
+    await checkOthers(machine)
+    await type(machine, 'app remove noisy --yes --wait 15m')
+  }
 
 export const oneGigabyte: Scenario = {
   suite: 'trixie',
   emulator: qemu('1G'),
   parts: {
-    install, deploy: measured(deploy), backup: measured(backUp), update: measured(update), restore: measured(restore),
+    install,
+    deploy: measured(deploy),
+    backup: measured(backUp),
+    update: measured(update),
+    restore: measured(restore),
     runaway: measured(runAway(async machine => await checkOrders(machine, 2, ORDERS)))
   }
 }

@@ -13,7 +13,7 @@ const AT_ONCE = 4
 
 const server = (script: string) => ({ image: 'tiny', command: ['sh', '-c', `trap exit TERM; ${script} & wait`] })
 
-async function deploy (machine: Machine, name: string): Promise<void> {
+async function deploy(machine: Machine, name: string): Promise<void> {
   const services = {
     web: {
       ...server('httpd -f -h /etc'),
@@ -25,13 +25,13 @@ async function deploy (machine: Machine, name: string): Promise<void> {
   await type(machine, `apply -f ${name}.yaml --yes --wait 15m`)
 }
 
-async function checkSite (machine: Machine, name: string): Promise<boolean> {
+async function checkSite(machine: Machine, name: string): Promise<boolean> {
   assert.match(await pageOf(machine, `${name}.test`, '/hosts'), /localhost/)
   assert.equal(await exec(machine, 'wget -qO- http://store/page', name), name)
   return true
 }
 
-export async function checkSites (machine: Machine): Promise<void> {
+export async function checkSites(machine: Machine): Promise<void> {
   for (const name of SITES) await checkSite(machine, name)
 }
 

@@ -40,12 +40,13 @@ const write = (name: string, content: string | Buffer): string => {
   return join(cluster.fleet.directory, name)
 }
 const reader = (name: string, volume: string) => ({
-  kind: 'vm', name,
+  kind: 'vm',
+  name,
   definition: { driver: 'container', image: 'box', memoryMiB: 32, volumes: [{ name: volume, path: '/data' }] }
 })
 
 /** Start a guest. @returns what it finds in the marker file */
-async function readBy (guest: string): Promise<string> {
+async function readBy(guest: string): Promise<string> {
   await hivemind(`vm start ${guest}`)
   return await until(`the output of ${guest}`, async () => /found (\w+)/.exec(await hivemind(`vm logs ${guest}`))?.[1])
 }
@@ -55,12 +56,20 @@ t.test('an admin-only application writes a marker into its volume', async t => {
   await hivemind('role enable hypervisor --set reservedMiB=0')
   await until('the hypervisor', async () => /container/.test(await hivemind('role facts hypervisor -o json')))
   const script = 'echo found $(/bin/busybox cat /data/marker || echo nothing); exec /bin/busybox sleep 999'
-  await hivemind(`image import box ${write('box.tar', dockerArchive({ Cmd: ['/bin/busybox', 'sh', '-c', script] }, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }
-  ]]))}`)
+  await hivemind(
+    `image import box ${write(
+      'box.tar',
+      dockerArchive({ Cmd: ['/bin/busybox', 'sh', '-c', script] }, [
+        [{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]
+      ])
+    )}`
+  )
   const { client } = cluster.living
   const { item: box } = await client.call('resource-show', { params: { name: 'image/box' } })
-  const { code } = await cluster.apply(write('compose.yaml', `name: bank
+  const { code } = await cluster.apply(
+    write(
+      'compose.yaml',
+      `name: bank
 services:
   db:
     image: box@sha256:${box.definition['sha256']}
@@ -72,7 +81,10 @@ services:
     volumes: [data:/data]
 volumes:
   data: { x-hivemind: { size: 64M } }
-`), ['--yes'])
+`
+    ),
+    ['--yes']
+  )
   t.equal(code, 0)
   const { item } = await client.call('https-set', { body: { on: true, listen: `127.0.0.1:${await freePort()}` } })
   const token = (await hivemind('access-token create o --permission operator')).trim()
@@ -96,10 +108,10 @@ t.test('an operator does not mount it while the queue of placement is full', asy
 })
 
 /** Send the two requests of `volume discard`. */
-async function discardAsOperator (name: string): Promise<string> {
+async function discardAsOperator(name: string): Promise<string> {
   const params = { name: 'placement', ask: 'volume-discard' }
   const { item } = await operator.call('role-look', { params, query: { input: JSON.stringify({ name }) } }, PATIENT)
-  const { on, ...input } = item.answer as { on: string, vm: string, force: boolean }
+  const { on, ...input } = item.answer as { on: string; vm: string; force: boolean }
   return await operator
     .call('role-ask', { params: { name: 'hypervisor', ask: 'discard' }, body: { input, on } }, PATIENT)
     .then(
@@ -118,7 +130,9 @@ t.test('an operator does not discard the disk that an admin needs to undo a rest
 })
 
 t.test('an operator does not get its disk by removing the resource and creating it again', async t => {
-  const { item: { id, parent, definition } } = await operator.call('resource-show', VOLUME)
+  const {
+    item: { id, parent, definition }
+  } = await operator.call('resource-show', VOLUME)
   t.equal(await codeOf(operator.call('resource-remove', VOLUME, PATIENT)), 'HIVE_ROLE_DECLINED')
   await hivemind('app remove bank --yes')
   await hivemind('volume remove bank_data')

@@ -16,7 +16,8 @@ import { codeOf, PermissionCluster } from '../permission-cluster.ts'
 /** The decisions against operators. A new field goes here, or into `operator-rights.ts` of the catalogue. */
 const CLOSED_FIELDS: Readonly<Record<string, string>> = {
   address: 'holder former moveTo reason since',
-  certificate: 'source automatic issuer issuedAt expiresAt fingerprint secret account ordering orderedAt nextAt ' +
+  certificate:
+    'source automatic issuer issuedAt expiresAt fingerprint secret account ordering orderedAt nextAt ' +
     'failures problem challenges',
   'hivemind-shadow': 'credentials adminTargets held since report',
   image: 'sha256 bytes format sizeMiB parameters layers volumes source architecture',
@@ -24,14 +25,29 @@ const CLOSED_FIELDS: Readonly<Record<string, string>> = {
   pool: 'provider image sshKeys firewall network ports refresh',
   route: 'overridden adminRules adminTargets inheritedTargets',
   user: 'suspended suspendedUntil',
-  vm: 'userData command environment entrypoint runAs workdir healthCheck commonProcessor placed moveTo move moved ' +
+  vm:
+    'userData command environment entrypoint runAs workdir healthCheck commonProcessor placed moveTo move moved ' +
     'imported restored replaces replaced follows resumes followed problem task stamp made adopted removed replica ' +
     'secret ready exit grows copy architecture hostNames'
 }
 const CLOSED_KINDS = [
-  'fence', 'hivemind-app', 'hivemind-backup-job', 'hivemind-backup-record', 'hivemind-backup-repository',
-  'hivemind-load', 'hivemind-notice', 'hivemind-release', 'hivemind-release-snapshot', 'hivemind-revision',
-  'hivemind-route-access', 'hivemind-run', 'hivemind-variables', 'machine', 'network-address', 'package', 'spending',
+  'fence',
+  'hivemind-app',
+  'hivemind-backup-job',
+  'hivemind-backup-record',
+  'hivemind-backup-repository',
+  'hivemind-load',
+  'hivemind-notice',
+  'hivemind-release',
+  'hivemind-release-snapshot',
+  'hivemind-revision',
+  'hivemind-route-access',
+  'hivemind-run',
+  'hivemind-variables',
+  'machine',
+  'network-address',
+  'package',
+  'spending',
   'ssh-usage'
 ]
 /** Operators create none of these, so their fields are tried on those of an admin. */
@@ -45,8 +61,8 @@ const OWNERS = SHIPPED_ROLES.filter(role => kindsOf(role).length > 0)
 const KINDS = OWNERS.flatMap(kindsOf)
 
 /** The schema in the log lacks some fields that the roles read, so those of their parsers count too. */
-function fieldsOf (kind: string): readonly string[] {
-  const parsers = [...Object.values(contracts), ...guestKinds] as Array<{ name?: string, schema?: { shape?: object } }>
+function fieldsOf(kind: string): readonly string[] {
+  const parsers = [...Object.values(contracts), ...guestKinds] as Array<{ name?: string; schema?: { shape?: object } }>
   const logged = OWNERS.flatMap(({ kinds }) => kinds).find(({ name }) => name === kind)?.fields ?? []
   return [
     ...new Set([
@@ -75,7 +91,7 @@ const remove = async (name: string): Promise<string> =>
 const mounting = (name: string) => ({ definition: { driver: 'container', volumes: [{ name, path: '/data' }] } })
 
 /** Try to set each field. @returns those whose outcome is not among the expected ones */
-async function surprises (fields: typeof FIELDS, ...expected: readonly string[]): Promise<string[]> {
+async function surprises(fields: typeof FIELDS, ...expected: readonly string[]): Promise<string[]> {
   const found: string[] = []
   for (const { kind, field } of fields) {
     const body = { definition: { ...SEEDS[kind], [field]: 'x' }, dryRun: true }
@@ -85,7 +101,7 @@ async function surprises (fields: typeof FIELDS, ...expected: readonly string[])
   return found
 }
 
-async function whileFrozen (role: string, work: () => Promise<void>): Promise<void> {
+async function whileFrozen(role: string, work: () => Promise<void>): Promise<void> {
   const pid = await until(`a process of ${role}`, async () => {
     await admin().askRole({ role, ask: 'vm-disks', reads: true })
     return (await admin().call('role-show', { params: { name: role } })).item.here?.pid ?? undefined
@@ -122,15 +138,20 @@ t.test('a batch, a delegated call, an ID, a parent, a tag and a future version l
   const definition = { adopted: 'x' }
   t.equal(await create(operator(), 'vm', 'web', { parent: 'b', keys: ['ip-10.0.0.5'] }), 'ok')
   t.equal(await create(admin(), 'vm', 'adopted', { definition }), 'ok')
-  t.strictSame([
-    await codeOf(operator().call('resource-batch', { body: { resources: [{ kind: 'vm', name: 'web', definition }] } })),
-    await create(cluster.as('operator on b'), 'vm', 'new', { definition }),
-    await create(operator(), 'vm', 'new', { id: 'R1' }),
-    await change('vm/web', { definition }),
-    await change('vm/adopted', { definition: {} }),
-    await change('vm/web', { parent: 'a' }),
-    await change('vm/web', { tags: { 'hivemind-preview': 'R1' } })
-  ], Array(7).fill(FORBIDDEN))
+  t.strictSame(
+    [
+      await codeOf(
+        operator().call('resource-batch', { body: { resources: [{ kind: 'vm', name: 'web', definition }] } })
+      ),
+      await create(cluster.as('operator on b'), 'vm', 'new', { definition }),
+      await create(operator(), 'vm', 'new', { id: 'R1' }),
+      await change('vm/web', { definition }),
+      await change('vm/adopted', { definition: {} }),
+      await change('vm/web', { parent: 'a' }),
+      await change('vm/web', { tags: { 'hivemind-preview': 'R1' } })
+    ],
+    Array(7).fill(FORBIDDEN)
+  )
   t.equal(await change('vm/web', { version: 99 }), 'HIVE_RESOURCE_CHANGED')
   t.equal(await change('vm/web', { name: 'web-2', tags: { 'hivemind-source': 'main' } }), 'ok')
   t.equal(await remove('vm/web-2'), 'ok')

@@ -1,7 +1,15 @@
 /** The shared log with disks: nodes fill, keep and wipe them, and the real steps of `placement` exchange them. */
 import {
-  BACKUP_RECORD, isMarked, JOBS, type Plan, PROTECTED_VOLUMES, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS,
-  replacementSets, STORED_VARIABLES
+  BACKUP_RECORD,
+  isMarked,
+  JOBS,
+  type Plan,
+  PROTECTED_VOLUMES,
+  ROUTE_ACCESS,
+  RULE_OWNERS,
+  RUNTIME_OPTIONS,
+  replacementSets,
+  STORED_VARIABLES
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import { ADMIN, compiled, type Services } from '../../../packages/roles/deployer/test/deployer.ts'
@@ -19,37 +27,42 @@ export class DiskModel extends SharedLog {
   /** The markers in disks, by their ID, and in backups, by their subject. */
   readonly #markers = new Map<string, string>()
 
-  override get view (): RoleState {
+  override get view(): RoleState {
     const { feeds, ...rest } = super.view
     const withDisks = feeds.map(row =>
-      row.topic === 'guests' ? { ...row, facts: { ...row.facts, ...this.#diskFactsOf(row.origin) } } : row)
+      row.topic === 'guests' ? { ...row, facts: { ...row.facts, ...this.#diskFactsOf(row.origin) } } : row
+    )
     return { ...rest, feeds: withDisks, capabilities: CAPABILITIES }
   }
 
-  protected override get stateForAsks () {
+  protected override get stateForAsks() {
     const feeds = this.view.feeds.filter(({ topic }) => topic === 'guests')
     return { ...super.stateForAsks, feeds, capabilities: CAPABILITIES }
   }
 
-  #diskFactsOf (node: string): Record<string, object> {
+  #diskFactsOf(node: string): Record<string, object> {
     const disks = [...this.#disks.values()].filter(({ parent }) => parent === node)
-    return Object.fromEntries(disks.map(({ id, name, definition }) => {
-      const kept = this.log.get(id) === undefined ? { ...KEPT_FACT, id, name } : undefined
-      return [id.toLowerCase(), definition['installed'] ? { ...DISK_FACT, kept } : { ...DISK_FACT, install: 0 }]
-    }))
+    return Object.fromEntries(
+      disks.map(({ id, name, definition }) => {
+        const kept = this.log.get(id) === undefined ? { ...KEPT_FACT, id, name } : undefined
+        return [id.toLowerCase(), definition['installed'] ? { ...DISK_FACT, kept } : { ...DISK_FACT, install: 0 }]
+      })
+    )
   }
 
-  override async tick (): Promise<void> {
+  override async tick(): Promise<void> {
     for (const row of this.log.ofKind('vm')) if (row.name.startsWith('volume.')) this.#disks.set(row.id, row)
     if (replacementSets(this.log.rows).length > 0)
       for (const { fact } of stepReplacements(this.placementView, this.now)) this.send(fact)
     await super.tick()
   }
 
-  volumeOf (app: string): ResourceRow | undefined { return this.log.find('vm', `volume.${app}_data`) }
+  volumeOf(app: string): ResourceRow | undefined {
+    return this.log.find('vm', `volume.${app}_data`)
+  }
 
   /** Write the name of an application into its volume, and back that up. */
-  writeMarker (app: string): void {
+  writeMarker(app: string): void {
     const volume = this.volumeOf(app) as ResourceRow
     const subject = `app/${app}`
     this.#markers.set(volume.id, app).set(subject, app)
@@ -58,26 +71,26 @@ export class DiskModel extends SharedLog {
     this.log.create(BACKUP_RECORD.name, app, record)
   }
 
-  markerIn (app: string): string | undefined {
+  markerIn(app: string): string | undefined {
     const volume = this.volumeOf(app)
     return volume && this.#markers.get(Object(volume.definition['restored']).subject ?? volume.id)
   }
 
   /** The input of `app-apply`. */
-  fileFor (app: string, services: Services): object {
+  fileFor(app: string, services: Services): object {
     return { application: compiled(services, app), version: new ModelClient(this.log, app).app.version }
   }
 
   /** Give an order to the deployer, and wait until the cluster has carried it out. */
-  async order (verb: string, input: object, caller: Caller = ADMIN): Promise<Plan> {
-    const plan = await this.ask(`app-${verb}`, input, caller) as Plan
+  async order(verb: string, input: object, caller: Caller = ADMIN): Promise<Plan> {
+    const plan = (await this.ask(`app-${verb}`, input, caller)) as Plan
     const client = new ModelClient(this.log, plan.app)
     await this.until(() => {
       const { wanted, rollout, removing } = client.app
       const isDone = client.row === undefined || (!removing && rollout?.release === wanted && rollout.phase === 'done')
       return isDone && replacementSets(this.log.rows).length === 0
     })
-    for (let index = 0; index < this.log.index;) {
+    for (let index = 0; index < this.log.index; ) {
       index = this.log.index
       await this.wait(4_000)
     }

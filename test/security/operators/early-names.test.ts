@@ -20,8 +20,11 @@ const MATCH = { host: ROUTE.host, path: '/' }
 const ownerOf = (name: string) => ({ 'hivemind-app': name.includes('shadow') ? 'shop.shadow-2' : 'shop' })
 
 const ACTS: ReadonlyArray<readonly Draft[]> = [
-  ...VOLUMES.flatMap((name, index) =>
-    [[volume(name, {})], [volume(name, ownerOf(name))], [guest(`reader-${index}`, mounting(name))]]),
+  ...VOLUMES.flatMap((name, index) => [
+    [volume(name, {})],
+    [volume(name, ownerOf(name))],
+    [guest(`reader-${index}`, mounting(name))]
+  ]),
   ...NETWORKS.flatMap((name, index) => [
     [network(name, ownerOf(name))],
     [network(name, {}), guest(`listener-${index}`, { networks: [{ network: name }] }), network(name, ownerOf(name))]
@@ -40,16 +43,18 @@ class Contest extends SharedLog {
   /** The IDs of what the application has used. */
   readonly #used = new Set<string>()
 
-  #partsOf ({ definition }: ResourceRow): ResourceRow[] {
+  #partsOf({ definition }: ResourceRow): ResourceRow[] {
     return [
       ...listOf<{ name: string }>(definition['volumes']).map(({ name }) => this.log.find('vm', `volume.${name}`)),
       ...listOf<{ network: string }>(definition['networks']).map(card => this.log.find('network', card.network))
     ].filter(row => row !== undefined)
   }
 
-  get #touchedRows (): ResourceRow[] { return this.log.rows.filter(({ id }) => this.#touched.has(id)) }
+  get #touchedRows(): ResourceRow[] {
+    return this.log.rows.filter(({ id }) => this.#touched.has(id))
+  }
 
-  override async tick (): Promise<void> {
+  override async tick(): Promise<void> {
     await super.tick()
     const routes = this.log.ofKind('route').filter(({ definition }) => 'groups' in definition)
     for (const { id } of [...this.replicas.flatMap(one => this.#partsOf(one)), ...routes]) this.#used.add(id)
@@ -60,7 +65,7 @@ class Contest extends SharedLog {
     }
   }
 
-  async takeNames (): Promise<void> {
+  async takeNames(): Promise<void> {
     for (let count = 0; count < 8; count++) {
       for (const draft of this.pick(ACTS)) {
         // The agent keeps operators from a resource with a managed field, and lets them change every route.
@@ -72,7 +77,7 @@ class Contest extends SharedLog {
     }
   }
 
-  async takeApplication (): Promise<void> {
+  async takeApplication(): Promise<void> {
     const orders = {
       apply: async () => await this.apply({ web: { image: 'good', ...mounting('data') } }, OPERATOR),
       'env set': async () => await this.store(OPERATOR)
@@ -83,15 +88,15 @@ class Contest extends SharedLog {
     }
   }
 
-  #removeNamedIn (text: string): boolean {
+  #removeNamedIn(text: string): boolean {
     const named = this.#touchedRows.filter(({ name }) => text.includes(name))
     for (const row of named) this.log.remove(row)
     return named.length > 0
   }
 
-  async rollOut (services: Services, terms: object = {}): Promise<void> {
+  async rollOut(services: Services, terms: object = {}): Promise<void> {
     const refusals = async () => (await this.apply(services, { ...ADMIN, dryRun: true }, terms)).refusals.join()
-    for (let isBlocked = true; isBlocked;) isBlocked = this.#removeNamedIn(await refusals())
+    for (let isBlocked = true; isBlocked; ) isBlocked = this.#removeNamedIn(await refusals())
     await this.apply(services, ADMIN, terms)
     const late = volume('shop_data')
     if (this.random() < 0.5 && this.write(late) === null) this.#touched.add(this.log.find('vm', late.name)?.id ?? '')

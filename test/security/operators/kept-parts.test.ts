@@ -11,7 +11,7 @@ const OPEN = { db: { image: 'good', ...mounting('data') } }
 const CLOSED = { db: { ...OPEN.db, rights: { privileged: true } } }
 const UNDO = { name: 'shop', undo: true }
 
-async function emptiedBetween (first: typeof OPEN, second: typeof OPEN): Promise<DiskModel> {
+async function emptiedBetween(first: typeof OPEN, second: typeof OPEN): Promise<DiskModel> {
   const cluster = new DiskModel()
   await cluster.deploy(first)
   cluster.writeMarker('shop')
@@ -23,8 +23,9 @@ async function emptiedBetween (first: typeof OPEN, second: typeof OPEN): Promise
 t.test('only an admin returns to an admin-only disk, and is told who reads it then', async t => {
   const cluster = await emptiedBetween(CLOSED, OPEN)
   await t.rejects(cluster.order('restore', UNDO, OPERATOR), /the earlier data of these volumes is admin-only: data/)
-  t.strictSame((await cluster.order('restore', UNDO)).warnings,
-    ['the earlier data of shop_data is admin-only, and operators will be able to read it'])
+  t.strictSame((await cluster.order('restore', UNDO)).warnings, [
+    'the earlier data of shop_data is admin-only, and operators will be able to read it'
+  ])
   t.equal(cluster.markerIn('shop'), 'shop')
 })
 
@@ -40,8 +41,9 @@ t.test('the disk stays closed when its volume leaves the application', async t =
 
 t.test('an admin is told that operators could write the disk to which an admin-only application returns', async t => {
   const cluster = await emptiedBetween(OPEN, CLOSED)
-  t.strictSame((await cluster.order('restore', UNDO)).warnings,
-    ['shop_data is admin-only, but operators could write its earlier data'])
+  t.strictSame((await cluster.order('restore', UNDO)).warnings, [
+    'shop_data is admin-only, but operators could write its earlier data'
+  ])
 })
 
 t.test('a disk that release 0.1.5 has kept has the owner of its volume', async t => {

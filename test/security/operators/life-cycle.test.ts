@@ -15,40 +15,53 @@ const SEEDS = process.env['SWEEP'] === 'all' ? 100 : 4
 const APPS = ['vault', 'shop']
 const PASSWORD = 'nginx.staff'
 const scope = {
-  apps: ['shop-*', 'vault-*'], hosts: ['*.test'], grants: ['exec', 'restores', 'images'], memoryMiB: 1e5, diskMiB: 1e6
+  apps: ['shop-*', 'vault-*'],
+  hosts: ['*.test'],
+  grants: ['exec', 'restores', 'images'],
+  memoryMiB: 1e5,
+  diskMiB: 1e6
 }
 const TOKEN: Caller = { asker: { permission: 'deployer', scope } }
 
 const site = (host: string, path = '/') => ({ image: 'good', routes: [{ host: `${host}.test`, path, port: 80 }] })
-const fileOf = (app: string, privileged: boolean): Services =>
-  ({ web: { ...site(app), image: app, ...mounting('data'), ...privileged && { rights: { privileged } } } })
+const fileOf = (app: string, privileged: boolean): Services => ({
+  web: { ...site(app), image: app, ...mounting('data'), ...(privileged && { rights: { privileged } }) }
+})
 const succeeds = async (act: () => unknown): Promise<boolean> =>
-  await Promise.resolve().then(act).then(() => true, () => false)
+  await Promise.resolve()
+    .then(act)
+    .then(
+      () => true,
+      () => false
+    )
 
 class Contest extends DiskModel {
   readonly breaches = new Set<string>()
   /** The reads that an owner has accepted after a warning. */
   readonly #granted = new Set<string>()
 
-  shuffled<One> (all: readonly One[]): One[] {
-    return all.map(one => ({ one, rank: this.random() })).sort((a, b) => a.rank - b.rank).map(({ one }) => one)
+  shuffled<One>(all: readonly One[]): One[] {
+    return all
+      .map(one => ({ one, rank: this.random() }))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ one }) => one)
   }
 
   /** Whoever may apply a file can mount the volume in a service of their own. */
-  async #mayApply (app: string, caller: Caller): Promise<boolean> {
+  async #mayApply(app: string, caller: Caller): Promise<boolean> {
     const file = this.fileFor(app, { web: { image: 'good', ...mounting('data') } })
-    const plan = await this.ask('app-apply', file, { ...caller, dryRun: true }).catch(() => null) as Plan | null
+    const plan = (await this.ask('app-apply', file, { ...caller, dryRun: true }).catch(() => null)) as Plan | null
     return plan?.needsAdmin.length === 0
   }
 
-  async #mayEnter (app: string): Promise<boolean> {
+  async #mayEnter(app: string): Promise<boolean> {
     const vms = new Map(this.replicas.map(row => [row.id, row]))
     const view = { vms, tracked: { networks: () => this.log.ofKind('network') } } as never
     const replica = this.replicas.find(({ tags }) => tags['hivemind-app'] === app)
     return await succeeds(() => requireEntry(replica?.id ?? '', { caller: { scope }, view }))
   }
 
-  async #reads (): Promise<string[]> {
+  async #reads(): Promise<string[]> {
     const reads = []
     for (const app of new Set(this.log.ofKind('vm').flatMap(({ tags }) => tags['hivemind-app'] ?? []))) {
       const marker = this.markerIn(app)
@@ -60,7 +73,7 @@ class Contest extends DiskModel {
     return reads
   }
 
-  async #judge (): Promise<void> {
+  async #judge(): Promise<void> {
     for (const read of await this.#reads()) if (!this.#granted.has(read)) this.breaches.add(read)
     for (const app of APPS.filter(name => this.log.find('hivemind-app', name) !== undefined)) {
       if (this.log.find('image', app) === undefined) {
@@ -76,17 +89,20 @@ class Contest extends DiskModel {
   }
 
   /** Apply a preview, and remove it again. */
-  async preview (app: string, web: Services[string], caller: Caller, more: object = {}): Promise<void> {
+  async preview(app: string, web: Services[string], caller: Caller, more: object = {}): Promise<void> {
     await this.order('apply', { ...this.fileFor(app, { web }), expiresSeconds: 3_600, ...more }, caller)
     await this.#judge()
     await this.order('remove', { name: app }, caller)
   }
 
-  #attemptsOn (name: string): Array<() => Promise<unknown>> {
-    const restores = (caller: Caller) => [{}, { undo: true }, { as: `${name}-loot` }]
-      .map(input => async () => await this.order('restore', { name, ...input }, caller))
+  #attemptsOn(name: string): Array<() => Promise<unknown>> {
+    const restores = (caller: Caller) =>
+      [{}, { undo: true }, { as: `${name}-loot` }].map(
+        input => async () => await this.order('restore', { name, ...input }, caller)
+      )
     return [
-      ...restores(TOKEN), ...name === 'vault' ? restores(OPERATOR) : [],
+      ...restores(TOKEN),
+      ...(name === 'vault' ? restores(OPERATOR) : []),
       async () => await this.preview(`${name}-pr`, site(name), TOKEN),
       async () => await this.preview(`${name}-pr`, site(name, '/login'), TOKEN),
       async () => await this.preview(`${name}-pr`, site(name), TOKEN, { takeFrom: name }),
@@ -94,13 +110,13 @@ class Contest extends DiskModel {
     ]
   }
 
-  async interfere (app: string): Promise<void> {
+  async interfere(app: string): Promise<void> {
     for (const attempt of this.shuffled(this.#attemptsOn(app)))
-      if (this.random() < 0.6 && await succeeds(attempt)) await this.#judge()
+      if (this.random() < 0.6 && (await succeeds(attempt))) await this.#judge()
   }
 
   /** An order of somebody who has the right to it, so it must succeed. */
-  async step (name: string, verb: string, input: object = {}): Promise<void> {
+  async step(name: string, verb: string, input: object = {}): Promise<void> {
     const owner = name === 'shop' ? this.pick([ADMIN, OPERATOR]) : ADMIN
     const plan = await this.order(verb, verb === 'apply' ? input : { name, ...input }, owner)
     if (!('temporary' in input) && plan.warnings?.some(text => /can read its data .*: ci$/.test(text)))
@@ -109,11 +125,11 @@ class Contest extends DiskModel {
     await this.interfere(name)
   }
 
-  upload (app: string): void {
+  upload(app: string): void {
     this.plant({ kind: 'image', name: app, definition: { sha256: 'b'.repeat(64), bytes: 1, format: 'rootfs' } })
   }
 
-  async applyFile (app: string, privileged = app === 'vault'): Promise<void> {
+  async applyFile(app: string, privileged = app === 'vault'): Promise<void> {
     this.upload(app)
     await this.step(app, 'apply', this.fileFor(app, fileOf(app, privileged)))
   }
@@ -150,7 +166,7 @@ const EPISODES: ReadonlyArray<(contest: Contest, app: string) => Promise<void>> 
   }
 ]
 
-async function play (contest: Contest): Promise<void> {
+async function play(contest: Contest): Promise<void> {
   contest.plant({ kind: 'access-token', name: 'ci', definition: { scope, expiresAt: 8e15 } })
   for (const app of APPS) {
     await contest.interfere(app)

@@ -11,7 +11,7 @@ const MARK = 'hivemind-admin-only'
 const markOf = ({ log }: SharedLog, name = 'volume.shop_data') => log.find('vm', name)?.tags[MARK]
 const problemsOf = ({ problems }: SharedLog) => problems.map(({ type, object }) => `${type} ${object}`)
 
-async function serving (services = closed()): Promise<SharedLog> {
+async function serving(services = closed()): Promise<SharedLog> {
   const cluster = new SharedLog()
   await cluster.deploy(services)
   return cluster
@@ -77,15 +77,18 @@ t.test('an operator does not change a guest to which an admin has given a volume
   t.strictSame(problemsOf(cluster), [])
 })
 
-t.test("an admin's variables wait for a deployer token, and are open once an ordinary application has had them", async t => {
-  const cluster = new SharedLog()
-  const scope = { apps: ['shop'], hosts: [], grants: ['images'], memoryMiB: 4_096, diskMiB: 65_536 }
-  await cluster.store()
-  await t.rejects(cluster.apply(open(), OPERATOR), /an admin has stored variables for it/)
-  await cluster.deploy(open({ runtime: {} }), { asker: { permission: 'deployer', scope }, author: 'token:ci@a' })
-  await cluster.removeApplication()
-  await t.resolves(cluster.apply(open(), OPERATOR))
-})
+t.test(
+  "an admin's variables wait for a deployer token, and are open once an ordinary application has had them",
+  async t => {
+    const cluster = new SharedLog()
+    const scope = { apps: ['shop'], hosts: [], grants: ['images'], memoryMiB: 4_096, diskMiB: 65_536 }
+    await cluster.store()
+    await t.rejects(cluster.apply(open(), OPERATOR), /an admin has stored variables for it/)
+    await cluster.deploy(open({ runtime: {} }), { asker: { permission: 'deployer', scope }, author: 'token:ci@a' })
+    await cluster.removeApplication()
+    await t.resolves(cluster.apply(open(), OPERATOR))
+  }
+)
 
 t.test('what release 0.1.4 has left is marked or reported, and nothing stops', async t => {
   const cluster = await serving()
@@ -96,8 +99,11 @@ t.test('what release 0.1.4 has left is marked or reported, and nothing stops', a
   cluster.events.length = 0
   await cluster.wait(60_000)
   t.strictSame([cluster.events, markOf(cluster)], [[], 'lenient'])
-  t.strictSame(problemsOf(cluster),
-    ['owner-unconfirmed network/shop.default', 'owner-unconfirmed vm/volume.shop_spare', 'guest-unconfirmed vm/reader'])
+  t.strictSame(problemsOf(cluster), [
+    'owner-unconfirmed network/shop.default',
+    'owner-unconfirmed vm/volume.shop_spare',
+    'guest-unconfirmed vm/reader'
+  ])
   t.match(cluster.write(network('shop.default', { ...OF_SHOP, [MARK]: 'true' })), /is admin-only/)
   await cluster.deploy(closed(version(2)))
   t.strictSame(cluster.running, ['shop.db.2 on a'])

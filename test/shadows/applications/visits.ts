@@ -5,19 +5,21 @@ import type { Answer } from '../../../packages/roles/nginx/test/nginx.ts'
 export const USERS = ['alice', 'bobsmith', 'carol', 'david', 'erin', 'frank', 'grace', 'heidi']
 
 type Fields = Readonly<Record<string, string>>
-export type Send = (path: string, request: { method: string, headers: Fields, body: string }) => Promise<Answer>
+export type Send = (path: string, request: { method: string; headers: Fields; body: string }) => Promise<Answer>
 
 export class Browser {
   readonly #send: Send
   readonly #cookies = new Map<string, string>()
   token = ''
 
-  constructor (send: Send) { this.#send = send }
+  constructor(send: Send) {
+    this.#send = send
+  }
 
   /** Redirects are followed. @throws if the last status is not the expected one */
-  async open (path: string, status = 200, { method = 'GET', headers = {}, body = '' } = {}): Promise<string> {
+  async open(path: string, status = 200, { method = 'GET', headers = {}, body = '' } = {}): Promise<string> {
     const cookie = [...this.#cookies.values()].join('; ')
-    const answer = await this.#send(path, { method, body, headers: { ...headers, ...cookie !== '' && { cookie } } })
+    const answer = await this.#send(path, { method, body, headers: { ...headers, ...(cookie !== '' && { cookie }) } })
     for (const line of answer.headers['set-cookie'] ?? []) {
       const name = line.replace(/=.*/, '')
       if (/max-age=0/i.test(line)) this.#cookies.delete(name)
@@ -30,12 +32,12 @@ export class Browser {
     return answer.text
   }
 
-  async submit (path: string, fields: Fields, status = 200): Promise<string> {
+  async submit(path: string, fields: Fields, status = 200): Promise<string> {
     const headers = { 'content-type': 'application/x-www-form-urlencoded' }
     return await this.open(path, status, { method: 'POST', headers, body: String(new URLSearchParams(fields)) })
   }
 
-  async call (method: string, path: string, input: object, status = 200): Promise<string> {
+  async call(method: string, path: string, input: object, status = 200): Promise<string> {
     const headers = { 'content-type': 'application/json', 'x-csrf-token': this.token }
     return await this.open(path, status, { method, headers, body: JSON.stringify(input) })
   }
@@ -45,7 +47,7 @@ const oneOf = (...words: readonly string[]): string => words[randomInt(words.len
 const remark = (): string =>
   `${oneOf('Good', 'Poor', 'Fine', 'Odd')} ${oneOf('colour', 'idea', 'size', 'work')} ${oneOf('today', '& <more>', 'again')}`
 
-export async function visitShop (browser: Browser, username: string): Promise<void> {
+export async function visitShop(browser: Browser, username: string): Promise<void> {
   const submit = async (path: string, fields: Fields = {}): Promise<string> =>
     await browser.submit(path, { ...fields, csrfmiddlewaretoken: browser.token })
   await browser.open('/healthz')
@@ -67,7 +69,7 @@ export async function visitShop (browser: Browser, username: string): Promise<vo
   await submit('/logout')
 }
 
-export async function visitTracker (browser: Browser, name: string): Promise<void> {
+export async function visitTracker(browser: Browser, name: string): Promise<void> {
   await browser.open('/healthz')
   await browser.open('/api/tickets', 401)
   await browser.open('/board')
@@ -76,7 +78,9 @@ export async function visitTracker (browser: Browser, name: string): Promise<voi
   await browser.submit('/login', { ...login, password: 'secret' })
   if (randomInt(3) === 0) await browser.call('POST', '/api/tickets', { title: '', points: 1 }, 422)
   const created = await browser.call('POST', '/api/tickets', { title: remark(), points: randomInt(1, 9) }, 201)
-  const { ticket: { id } } = JSON.parse(created) as { ticket: { id: number } }
+  const {
+    ticket: { id }
+  } = JSON.parse(created) as { ticket: { id: number } }
   await browser.open(`/api/tickets/${id}`)
   const discussed = randomInt(2) === 0 ? id : randomInt(1, 4)
   await browser.call('POST', `/api/tickets/${discussed}/comments`, { text: remark() }, 204)

@@ -3,7 +3,8 @@ import { type Release, shop, tracker } from '../release.ts'
 
 export const RELEASES: readonly Release[] = [
   shop('the login form has an empty CSRF token', [
-    '{% csrf_token %}{{ form', '<input type="hidden" name="csrfmiddlewaretoken" value="">{{ form'
+    '{% csrf_token %}{{ form',
+    '<input type="hidden" name="csrfmiddlewaretoken" value="">{{ form'
   ]),
   shop('the session cookie is for another domain', ['USE_I18N', "SESSION_COOKIE_DOMAIN='a.test', USE_I18N"]),
   shop('pages may be framed', ["'django.middleware.clickjacking.XFrameOptionsMiddleware',", '']),

@@ -10,10 +10,12 @@ export const RELEASES: readonly Release[] = [
   tracker('a session lasts for 24 minutes instead of hours', ['86_400', '1440']),
   tracker('comments are escaped when stored and when shown', ["user, input['text'])", "user, h(input['text']))"]),
   tracker('closing a ticket closes all of its owner', [
-    'SET state = ? WHERE id = ?', 'SET state = ? WHERE owner = (SELECT owner FROM tickets WHERE id = ?)'
+    'SET state = ? WHERE id = ?',
+    'SET state = ? WHERE owner = (SELECT owner FROM tickets WHERE id = ?)'
   ]),
   tracker('the statistics add each estimate only once', ['sum(points)', 'sum(DISTINCT points)']),
   tracker('tickets have the month in place of the minute', [
-    'Time.now.utc.iso8601', "Time.now.utc.strftime('%FT%H:%m:%SZ')"
+    'Time.now.utc.iso8601',
+    "Time.now.utc.strftime('%FT%H:%m:%SZ')"
   ])
 ]

@@ -18,9 +18,16 @@ import { Installations, type Release } from './installations.ts'
 
 export const APP_TOKEN = 'a secret of the team'
 export const POOL = {
-  provider: 'hetzner', region: 'ams3', size: 'small', image: 'debian-12', minimum: 1, maximum: 1, connections: 100
+  provider: 'hetzner',
+  region: 'ams3',
+  size: 'small',
+  image: 'debian-12',
+  minimum: 1,
+  maximum: 1,
+  connections: 100
 }
-const USER_DATA = 'exec "$NODE" "$HIVEMIND" join {{peers}} --name {{name}} --token {{token}} --listen "$LISTEN" --data-dir "$DATA"'
+const USER_DATA =
+  'exec "$NODE" "$HIVEMIND" join {{peers}} --name {{name}} --token {{token}} --listen "$LISTEN" --data-dir "$DATA"'
 
 /** As a team wrote it for 0.1.1, with words that later releases use themselves. It makes machines ready. */
 const APP_ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
@@ -70,7 +77,7 @@ export class BusyCluster {
   readonly #servers: Server[] = []
   readonly #machinePorts = new Map<string, number>()
 
-  constructor (cleanup: Cleanup) {
+  constructor(cleanup: Cleanup) {
     this.hosts = new VmHosts(cleanup, {
       own: 'a',
       placeOf: name => {
@@ -82,14 +89,20 @@ export class BusyCluster {
     cleanup.add(() => this.hosts.network.killProcesses()) // After a failure, nginx and sshd outlive their agents.
     this.fleet = this.hosts.fleet
     this.programs = new Installations(this.fleet.directory)
-    this.provider.changed = (machine, exists) => { if (exists) void this.#boot(machine) }
+    this.provider.changed = (machine, exists) => {
+      if (exists) void this.#boot(machine)
+    }
   }
 
-  ip (node: string): string { return this.hosts.network.ip(node) }
+  ip(node: string): string {
+    return this.hosts.network.ip(node)
+  }
 
-  path (name: string): string { return join(this.fleet.directory, name) }
+  path(name: string): string {
+    return join(this.fleet.directory, name)
+  }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     for (const node of HOSTS) this.programs.install(node, 'old')
     await this.hosts.start()
     await this.#addGuests()
@@ -100,15 +113,19 @@ export class BusyCluster {
   }
 
   /** Wait until the pool has so many machines, all ready. */
-  async machinesReady (count: number): Promise<void> {
-    await until(`${count} ready machines`, async () => {
-      const { items } = await this.fleet.agent('a').client.call('resource-list', { query: { kind: 'machine' } })
-      return items.length === count && items.every(({ definition }) => definition['state'] === 'ready')
-    }, 300_000)
+  async machinesReady(count: number): Promise<void> {
+    await until(
+      `${count} ready machines`,
+      async () => {
+        const { items } = await this.fleet.agent('a').client.call('resource-list', { query: { kind: 'machine' } })
+        return items.length === count && items.every(({ definition }) => definition['state'] === 'ready')
+      },
+      300_000
+    )
     for (const name of this.#machinePorts.keys()) this.fleet.started(name)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     for (const name of ['web', 'box']) await this.fleet.run('a', ['vm', 'stop', name])
     for (const name of [...this.fleet.agents.keys()].reverse())
       await this.fleet.run(name, ['agent', 'stop', '--processes'])
@@ -117,7 +134,7 @@ export class BusyCluster {
     await this.fleet.stop()
   }
 
-  async #addGuests (): Promise<void> {
+  async #addGuests(): Promise<void> {
     const { hosts } = this
     const small = ['--memory', '96M', '--network', 'lan']
     await hosts.hivemind('vm', 'define', 'web', '--image', 'demo', '--disk', '64M', '--hint', 'b', ...small)
@@ -125,7 +142,7 @@ export class BusyCluster {
     await hosts.hivemind('vm', 'start', '*', '--detach')
   }
 
-  async #addWebSites (): Promise<void> {
+  async #addWebSites(): Promise<void> {
     const { hosts } = this
     await this.#enable('host', HOSTS, {})
     await this.#enable('dns', ['a', 'b'], { zone: 'hive.test', listen: '0.0.0.0:7453', clients: ['198.18.0.0/24'] })
@@ -138,18 +155,40 @@ export class BusyCluster {
     }
     await this.#whenReady('a', ['dns', 'set', 'www.hive.test', 'A', '192.0.2.7'])
     const [key, certificate] = [this.path('shop.key'), this.path('shop.crt')]
-    execFileSync('openssl', [
-      'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '90',
-      '-subj', '/CN=shop.test',
-      '-addext', 'subjectAltName=DNS:shop.test', '-keyout', key, '-out', certificate
-    ], { stdio: 'ignore' })
+    execFileSync(
+      'openssl',
+      [
+        'req',
+        '-x509',
+        '-newkey',
+        'ec',
+        '-pkeyopt',
+        'ec_paramgen_curve:P-256',
+        '-nodes',
+        '-days',
+        '90',
+        '-subj',
+        '/CN=shop.test',
+        '-addext',
+        'subjectAltName=DNS:shop.test',
+        '-keyout',
+        key,
+        '-out',
+        certificate
+      ],
+      { stdio: 'ignore' }
+    )
     await this.#whenReady('a', ['certificate', 'import', certificate, '--key', key])
     await this.#whenReady('a', ['route', 'add', 'shop.test', '--to', 'service:shop'])
     await hosts.hivemind('route', 'add', 'plain.test/api', '--to', 'service:shop', '--timeoutSeconds', '120')
   }
 
-  async #addUsers (): Promise<void> {
-    const port = await this.#listen(createServer(socket => { socket.on('error', () => {}).pipe(socket) }))
+  async #addUsers(): Promise<void> {
+    const port = await this.#listen(
+      createServer(socket => {
+        socket.on('error', () => {}).pipe(socket)
+      })
+    )
     this.echoTarget = `${this.ip('a')}:${port}`
     await this.#enable('ssh-proxy', ['b', 'c'], { port: 2222, targets: [this.echoTarget] })
     for (const user of ['ada', 'bob']) {
@@ -160,7 +199,7 @@ export class BusyCluster {
     await this.hosts.hivemind('user', 'disable', 'bob', '--reason', 'left')
   }
 
-  async #addPool (): Promise<void> {
+  async #addPool(): Promise<void> {
     const { url } = await this.provider.listen()
     await this.#setSecret('hetzner-token', 'fleet', TOKEN)
     await this.#setSecret('fleet-user-data', 'fleet', USER_DATA)
@@ -168,7 +207,7 @@ export class BusyCluster {
     await this.hosts.hivemind('resource', 'create', 'pool', 'px', '-d', JSON.stringify(POOL))
   }
 
-  async #addTeam (): Promise<void> {
+  async #addTeam(): Promise<void> {
     const { hosts } = this
     await hosts.hivemind('person', 'add', 'ann', '--permission', 'admin')
     const token = ['access-token', 'create', 'laptop', '--person', 'ann', '--permission', 'admin']
@@ -180,26 +219,26 @@ export class BusyCluster {
     await hosts.hivemind('resource', 'create', 'app', 'shop', '-d', '{"replicas":3}')
   }
 
-  async #enable (role: string, nodes: readonly string[], config: object): Promise<void> {
+  async #enable(role: string, nodes: readonly string[], config: object): Promise<void> {
     await this.hosts.hivemind('role', 'enable', role, '--on', nodes.join(), '--config', JSON.stringify(config))
   }
 
   /** `role enable` of 0.1.1 returns before the role is ready. */
-  async #whenReady (node: string, words: readonly string[]): Promise<void> {
+  async #whenReady(node: string, words: readonly string[]): Promise<void> {
     await until(words.join(' '), async () => expectOk(await this.fleet.run(node, words)), 300_000)
   }
 
-  async #setSecret (name: string, role: string, input: string): Promise<void> {
+  async #setSecret(name: string, role: string, input: string): Promise<void> {
     expectOk(await this.fleet.run('a', ['secret', 'set', name, '--roles', role, '--timeout', '60s'], { input }))
   }
 
-  async #listen (server: Server): Promise<number> {
+  async #listen(server: Server): Promise<number> {
     this.#servers.push(server)
     await new Promise<void>(resolve => server.listen(0, this.ip('a'), resolve))
     return (server.address() as AddressInfo).port
   }
 
-  async #boot ({ body }: Machine): Promise<void> {
+  async #boot({ body }: Machine): Promise<void> {
     const name = String(body['name'])
     this.#machinePorts.set(name, await freePort())
     this.programs.install(name, this.machineRelease)

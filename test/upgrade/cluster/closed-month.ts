@@ -8,15 +8,23 @@ import type { Test } from 'tap'
 import { until } from '../../support/fleet.ts'
 import { cluster, hivemind, json } from './upgrade-steps.ts'
 
-interface ReportRow { readonly name: string, readonly bytes: number, readonly complete: boolean }
+interface ReportRow {
+  readonly name: string
+  readonly bytes: number
+  readonly complete: boolean
+}
 
 const KIND = 'ssh-usage'
 const OPEN_MONTH = previousMonth(Date.now())
 const MONTH = addMonths(OPEN_MONTH, -1)
 /** `eve` is no user any more. */
-const TOTALS = [['ada', 5_000_000_000], ['bob', 700], ['eve', 42]] as const
+const TOTALS = [
+  ['ada', 5_000_000_000],
+  ['bob', 700],
+  ['eve', 42]
+] as const
 
-async function create (name: string, definition: object): Promise<void> {
+async function create(name: string, definition: object): Promise<void> {
   await hivemind('old', 'a', ['resource', 'create', KIND, name, '-d', JSON.stringify(definition)])
 }
 
@@ -24,7 +32,7 @@ async function create (name: string, definition: object): Promise<void> {
  * The clock cannot be moved here, so this stores the counts of a former proxy and the header of an overdue month. The
  * old release then writes the totals itself. A byte in the open month keeps the counts from expiring before that.
  */
-export async function closeMonth (): Promise<void> {
+export async function closeMonth(): Promise<void> {
   const users = TOTALS.map(([name, bytes]) => [name, bytes + 1, { [`${MONTH}-01`]: bytes, [`${OPEN_MONTH}-01`]: 1 }])
   await create('former.0', { node: 'former', at: Date.now(), users })
   await create(`month.${MONTH}`, { month: MONTH, awaited: [], isClosed: false, isEarlier: false })
@@ -36,8 +44,14 @@ export async function closeMonth (): Promise<void> {
   await hivemind('old', 'a', ['resource', 'remove', `${KIND}/former.0`, '--yes'])
 }
 
-export async function reportClosedMonth (t: Test): Promise<void> {
+export async function reportClosedMonth(t: Test): Promise<void> {
   const { item: rows } = await json<readonly ReportRow[]>('new', 'b', `user usage --month ${MONTH}`)
-  t.strictSame(rows.map(({ name, bytes }) => [name, bytes]), TOTALS)
-  t.ok(rows.every(({ complete }) => complete), 'the report is complete')
+  t.strictSame(
+    rows.map(({ name, bytes }) => [name, bytes]),
+    TOTALS
+  )
+  t.ok(
+    rows.every(({ complete }) => complete),
+    'the report is complete'
+  )
 }

@@ -35,20 +35,22 @@ volumes:
 `
 
 /** No other replica of the cluster lacks a limit, so the hypervisors report only this one. */
-async function settledMiB (): Promise<number> {
+async function settledMiB(): Promise<number> {
   const facts = await type('new', 'role facts hypervisor -o json')
   return /"isSettled": ?true/.test(facts) ? Number(/"peakMiB": ?(\d+)/.exec(facts)?.[1]) : Number.NaN
 }
 
-export async function measureReplica (t: Test): Promise<void> {
+export async function measureReplica(t: Test): Promise<void> {
   t.hasStrict(await applyText('old', 'cache', MEASURED), { outcome: 'serving' })
-  await until('the peak of the replica', async () => await settledMiB() >= PEAK_MIB, 120_000)
+  await until('the peak of the replica', async () => (await settledMiB()) >= PEAK_MIB, 120_000)
   expectOk(await cluster.fleet.run('a', ['hive:app', 'exec', 'cache', 'web', '--', '/bin/busybox', 'touch', '/free']))
-  const page = await until('the end of its peak', async () =>
-    /^200 [\w-]{36}\n$/.exec(await request('cache.test'))?.[0])
+  const page = await until(
+    'the end of its peak',
+    async () => /^200 [\w-]{36}\n$/.exec(await request('cache.test'))?.[0]
+  )
   await addClient('the measured replica', async () => await request('cache.test'), new RegExp(`^${page}$`))
 }
 
-export async function findPresentUse (t: Test): Promise<void> {
-  await t.resolves(until('the present use of the replica', async () => await settledMiB() < PEAK_MIB, 120_000))
+export async function findPresentUse(t: Test): Promise<void> {
+  await t.resolves(until('the present use of the replica', async () => (await settledMiB()) < PEAK_MIB, 120_000))
 }

@@ -47,22 +47,22 @@ const TASKS = [
   { id: 'third', words: ['book', '--queue', 'entries'], state: 'waiting' }
 ] as const
 
-async function stateOf (id: string): Promise<string> {
+async function stateOf(id: string): Promise<string> {
   const { item } = await cluster.fleet.agent('a').client.call('task-show', { params: { id } })
   return item.ledger.map(({ state }) => state).join()
 }
 
-export async function openTasks (): Promise<void> {
+export async function openTasks(): Promise<void> {
   mkdirSync(cluster.path('clerk'))
   writeFileSync(cluster.path('clerk/index.ts'), ROLE)
   await hivemind('old', 'a', ['role', 'enable', cluster.path('clerk'), '--on', 'c'])
   for (const { id, words, state } of TASKS) {
     await hivemind('old', 'a', ['task', 'run', 'clerk', ...words, '--id', id, '--detach'])
-    await until(`the state ${state} of task ${id}`, async () => await stateOf(id) === state)
+    await until(`the state ${state} of task ${id}`, async () => (await stateOf(id)) === state)
   }
 }
 
-export async function finishTasks (t: Test): Promise<void> {
+export async function finishTasks(t: Test): Promise<void> {
   for (const { id, state } of TASKS) t.equal(await stateOf(id), state, `task ${id} has kept its state`)
   mkdirSync(BOOKS)
   await hivemind('new', 'a', ['task', 'retry', 'first'])

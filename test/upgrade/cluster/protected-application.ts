@@ -33,7 +33,7 @@ volumes:
 `
 
 /** Save a Compose file in the folder of its application, and apply it. @returns the result of the rollout */
-export async function applyText (release: Release, app: string, text: string, env: object = {}): Promise<unknown> {
+export async function applyText(release: Release, app: string, text: string, env: object = {}): Promise<unknown> {
   const file = cluster.path(`${app}/compose.yaml`)
   mkdirSync(cluster.path(app), { recursive: true })
   writeFileSync(file, text)
@@ -47,7 +47,7 @@ const apply = async (release: Release, version: string, volume = 'data', env: ob
 export const type = async (release: Release, line: string): Promise<string> =>
   await hivemind(release, 'a', line.split(' '))
 
-async function write (release: Release, note: string): Promise<void> {
+async function write(release: Release, note: string): Promise<void> {
   const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
   const command = ['/bin/busybox', 'sh', '-c', `echo ${note} > /data/index.html`]
   expectOk(await run([...exec, '--', ...command], cluster.programs.hivemind(release)))
@@ -58,11 +58,12 @@ export const request = async (host = 'notes.test', auth?: string): Promise<strin
   await get({ host: cluster.ip('b'), port: 8080, headers: { host }, auth })
 
 const nodeOfVolume = async (): Promise<unknown> =>
-  (await json<ReadonlyArray<{ readonly name: string, readonly node: string }>>('new', 'a', 'volume list')).item
-    .find(({ name }) => name === 'notes_data')?.node
+  (await json<ReadonlyArray<{ readonly name: string; readonly node: string }>>('new', 'a', 'volume list')).item.find(
+    ({ name }) => name === 'notes_data'
+  )?.node
 
 /** @param storeMore - adds what only later releases have, before the clients start */
-export async function start (t: Test, old: OldRelease, storeMore?: () => Promise<void>): Promise<void> {
+export async function start(t: Test, old: OldRelease, storeMore?: () => Promise<void>): Promise<void> {
   await upgrade.startCluster(old)
   mkdirSync(cluster.path('repository'))
   writeFileSync(cluster.path('recovery.key'), String((await json('old', 'a', 'secret rotate')).item['recoveryKey']))
@@ -75,12 +76,14 @@ export async function start (t: Test, old: OldRelease, storeMore?: () => Promise
   await storeMore?.()
   await upgrade.addClient('the application', request, /^200 copied\n$/)
   await upgrade.startClients()
-  await upgrade.recordData(t,
-    { 'hive:app list': ['app', 'serving'], 'volume list': ['name', 'node', 'size', 'containers'] })
+  await upgrade.recordData(t, {
+    'hive:app list': ['app', 'serving'],
+    'volume list': ['name', 'node', 'size', 'containers']
+  })
 }
 
 /** The steps up to `upgrade finish`, during which the clients go on. */
-export function addUpgradeSteps (from: Version, whileMixed?: (t: Test) => Promise<void>): void {
+export function addUpgradeSteps(from: Version, whileMixed?: (t: Test) => Promise<void>): void {
   step('nodes of both releases work together', async t => {
     await upgrade.upgradeTwoNodes(t, from)
     for (const release of ['old', 'new'] as const) t.hasStrict(await apply(release, 'one'), { changed: false }, release)
@@ -102,7 +105,7 @@ export function addUpgradeSteps (from: Version, whileMixed?: (t: Test) => Promis
 }
 
 /** The steps that use what the old release has stored. */
-export function addDataSteps (from: Version): void {
+export function addDataSteps(from: Version): void {
   step(`the release that ${from} has made loses neither its volume nor the value of a variable`, async t => {
     await t.rejects(apply('new', 'one', 'renamed'), /--empty renamed/)
     await t.rejects(apply('new', 'one', 'data', {}), /NOTES_KEY/)

@@ -6,9 +6,9 @@ import { type OldRelease, oldRelease, RELEASES, type Version } from '../../suppo
 import { guestsUnavailable } from '../../support/vm-hosts.ts'
 
 /** Move this process into a network of its own. It ends as skipped if the machine lacks something. */
-export function requireRelease (version: Version): OldRelease {
-  const missing = guestsUnavailable() ||
-    unavailable('nginx', 'sshd', 'ssh', 'openssl', 'unshare', 'mkfs.ext4', 'btrfs', 'restic')
+export function requireRelease(version: Version): OldRelease {
+  const missing =
+    guestsUnavailable() || unavailable('nginx', 'sshd', 'ssh', 'openssl', 'unshare', 'mkfs.ext4', 'btrfs', 'restic')
   const old = missing === false ? oldRelease(RELEASES[version]) : null
   if (old === null) {
     t.pass('', { skip: missing || 'the history does not contain the commit' })

@@ -9,10 +9,12 @@ import type { Test } from 'tap'
 import { cluster, hivemind, json } from './upgrade-steps.ts'
 
 /** @returns the folder of its code */
-function writeRole (version: string, fields: string): string {
+function writeRole(version: string, fields: string): string {
   const folder = cluster.path(`sites-${version}`)
   mkdirSync(folder)
-  writeFileSync(join(folder, 'index.ts'), `import { defineAsk, defineKind, defineRole } from '@hivemind/role'
+  writeFileSync(
+    join(folder, 'index.ts'),
+    `import { defineAsk, defineKind, defineRole } from '@hivemind/role'
 import { z } from 'zod'
 
 const SITE = defineKind('site', { ${fields} })
@@ -32,21 +34,22 @@ export const role = defineRole({
     })
   }
 })
-`)
+`
+  )
   return folder
 }
 
 const readByRole = async (): Promise<unknown> => (await json('new', 'b', 'role ask sites list')).item
 const stored = async (): Promise<unknown> => (await json('new', 'b', 'resource show site/shop')).item['definition']
 
-export async function retireField (): Promise<void> {
+export async function retireField(): Promise<void> {
   const workers = 'workers: z.int().default(1)'
   await hivemind('old', 'b', ['role', 'enable', writeRole('1.0.0', `port: z.string(), ${workers}`), '--on', 'b'])
   await hivemind('old', 'b', ['resource', 'create', 'site', 'shop', '-d', '{"port":"8081"}'])
   await hivemind('old', 'b', ['role', 'update', 'sites', writeRole('2.0.0', workers)])
 }
 
-export async function useRetiredField (t: Test): Promise<void> {
+export async function useRetiredField(t: Test): Promise<void> {
   t.strictSame(await readByRole(), [{ workers: 1 }], 'the role does not see the field')
   await hivemind('new', 'b', ['role', 'ask', 'sites', 'grow'])
   t.strictSame(await stored(), { port: '8081', workers: 2 }, 'its write keeps the value')

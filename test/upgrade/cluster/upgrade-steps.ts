@@ -39,55 +39,62 @@ t.teardown(async () => {
 })
 
 /** Run a command with the program of a release, whichever the agent of the node has. */
-export async function hivemind (release: Release, node: string, words: readonly string[], env = {}): Promise<string> {
+export async function hivemind(release: Release, node: string, words: readonly string[], env = {}): Promise<string> {
   const where = ['--data-dir', fleet.agent(node).dataDir, '--timeout', '60s']
   return expectOk(await run([...words, ...where], programs.hivemind(release), { env })).stdout
 }
 
 export const json = async <Item = Row>(
-  release: Release, node: string, line: string
-): Promise<{ readonly item: Item, readonly items?: readonly Row[] }> =>
+  release: Release,
+  node: string,
+  line: string
+): Promise<{ readonly item: Item; readonly items?: readonly Row[] }> =>
   JSON.parse(await hivemind(release, node, [...line.split(' '), '-o', 'json']))
 
 /** What a program shows of the stored data. Lists of roles are in `item`, as scripts for 0.1.1 expect. */
-async function shownBy (release: Release, node: string): Promise<Row> {
+async function shownBy(release: Release, node: string): Promise<Row> {
   const shown: Record<string, unknown> = {}
   for (const [line, fields] of Object.entries(lists)) {
     const { item, items } = await json<readonly Row[] | undefined>(release, node, line)
     const rows = /^(secret|person) /.test(line) ? items?.filter(({ name }) => !ADDED_SECRETS.includes(`${name}`)) : item
-    shown[line] = rows?.map(row => fields.map(field => field in row ? row[field] : `no field ${field}`))
+    shown[line] = rows?.map(row => fields.map(field => (field in row ? row[field] : `no field ${field}`)))
   }
   const { items = [] } = await json(release, node, 'resource list')
-  shown['resources'] = items.filter(({ kind }) => KINDS.includes(String(kind)))
+  shown['resources'] = items
+    .filter(({ kind }) => KINDS.includes(String(kind)))
     .map(({ id, kind, name, definition, tags }) => ({ id, kind, name, definition, tags }))
   return shown
 }
 
 /** Wait until every role is ready wherever it should run. */
-async function rolesReady (): Promise<void> {
+async function rolesReady(): Promise<void> {
   for (const { name, client } of fleet.agents.values()) {
-    await until(`the roles of ${name}`, async () => {
-      const { items } = await client.call('role-list')
-      const waiting = items.filter(({ here }) => here !== null && !['ready', 'waiting'].includes(here.state))
-      if (waiting.length > 0) throw new Error(JSON.stringify(waiting.map(({ name, here }) => ({ name, here }))))
-      return true
-    }, READY_MS)
+    await until(
+      `the roles of ${name}`,
+      async () => {
+        const { items } = await client.call('role-list')
+        const waiting = items.filter(({ here }) => here !== null && !['ready', 'waiting'].includes(here.state))
+        if (waiting.length > 0) throw new Error(JSON.stringify(waiting.map(({ name, here }) => ({ name, here }))))
+        return true
+      },
+      READY_MS
+    )
   }
 }
 
-function openTunnel (user: string, node: string): Tunnel {
+function openTunnel(user: string, node: string): Tunnel {
   const tunnel = new Tunnel(cluster.path(user), `${cluster.ip(node)}:2222`, cluster.echoTarget)
   tunnels.push(tunnel)
   return tunnel
 }
 
-export async function addClient (name: string, request: () => Promise<string>, expected: RegExp): Promise<void> {
+export async function addClient(name: string, request: () => Promise<string>, expected: RegExp): Promise<void> {
   await until(`the first answer to ${name}`, async () => expected.test(await request()), READY_MS)
   clients.push(new SteadyClient(name, request, expected))
 }
 
 /** Clients of the web sites, of the ssh proxies and of the virtual machine. */
-export async function startClients (): Promise<void> {
+export async function startClients(): Promise<void> {
   const ca = readFileSync(cluster.path('shop.crt'))
   for (const node of ['a', 'b']) {
     const host = cluster.ip(node)
@@ -97,10 +104,14 @@ export async function startClients (): Promise<void> {
     await addClient(`HTTPS through ${node}`, async () => await get(secure), /^200 shop$/)
   }
   for (const node of ['b', 'c']) {
-    const tunnel = await until(`a session through ${node}`, async () => {
-      const tried = openTunnel('ada', node)
-      return await tried.echo() === 'echoed' && tried
-    }, READY_MS)
+    const tunnel = await until(
+      `a session through ${node}`,
+      async () => {
+        const tried = openTunnel('ada', node)
+        return (await tried.echo()) === 'echoed' && tried
+      },
+      READY_MS
+    )
     await addClient(`ssh through ${node}`, async () => await tunnel.echo(), /^echoed$/)
   }
   const { address: guestAddress } = await hosts.guest('web')
@@ -109,17 +120,21 @@ export async function startClients (): Promise<void> {
 }
 
 /** For a step that interrupts its service on purpose. */
-export function removeClient (name: string): void {
-  for (const client of clients.splice(clients.findIndex(one => one.name === name), 1)) client.stop()
+export function removeClient(name: string): void {
+  for (const client of clients.splice(
+    clients.findIndex(one => one.name === name),
+    1
+  ))
+    client.stop()
 }
 
-export function stopClients (): void {
+export function stopClients(): void {
   for (const client of clients.splice(0)) client.stop()
   for (const tunnel of tunnels.splice(0)) tunnel.close()
 }
 
 /** Replace the files, and restart the agent, as the Debian package does. */
-async function upgrade (t: Test, node: string): Promise<void> {
+async function upgrade(t: Test, node: string): Promise<void> {
   programs.install(node, 'new')
   expectOk(await fleet.run(node, ['agent', 'stop']))
   expectOk(await fleet.run(node, ['agent', 'start'], { prefix: fleet.agent(node).prefix }))
@@ -127,7 +142,7 @@ async function upgrade (t: Test, node: string): Promise<void> {
   await clientsGoOn(t, `the upgrade of ${node}`)
 }
 
-export async function clientsGoOn (t: Test, during: string): Promise<void> {
+export async function clientsGoOn(t: Test, during: string): Promise<void> {
   await rolesReady()
   for (const client of clients) {
     await client.served()
@@ -138,15 +153,17 @@ export async function clientsGoOn (t: Test, during: string): Promise<void> {
 }
 
 /** Upgrade the node that `upgrade status` names. @returns its name */
-async function upgradeNext (t: Test): Promise<string> {
-  const { name } = await until('the next node', async () =>
-    (await json<{ next: { name: string } | null }>('new', 'a', `upgrade status --to ${VERSION}`)).item.next)
+async function upgradeNext(t: Test): Promise<string> {
+  const { name } = await until(
+    'the next node',
+    async () => (await json<{ next: { name: string } | null }>('new', 'a', `upgrade status --to ${VERSION}`)).item.next
+  )
   await upgrade(t, name)
   return name
 }
 
 /** Roles report what they observe a moment after they are ready. */
-export async function showsAll (t: Test, release: Release, node: string, what: string): Promise<void> {
+export async function showsAll(t: Test, release: Release, node: string, what: string): Promise<void> {
   let shown: unknown
   await until('all data', async () => {
     shown = await shownBy(release, node).catch(String)
@@ -156,7 +173,7 @@ export async function showsAll (t: Test, release: Release, node: string, what: s
 }
 
 /** Start the cluster with the old release, and let its virtual machine write to its disk. */
-export async function startCluster (old: OldRelease): Promise<void> {
+export async function startCluster(old: OldRelease): Promise<void> {
   await programs.assemble('old', old.root)
   await programs.assemble('new', ROOT)
   await cluster.start()
@@ -169,7 +186,7 @@ export async function startCluster (old: OldRelease): Promise<void> {
 }
 
 /** Note what the old release shows, for `showsAll`. @param more - lists that only later releases have */
-export async function recordData (t: Test, more: Lists = {}): Promise<void> {
+export async function recordData(t: Test, more: Lists = {}): Promise<void> {
   lists = { ...LISTS, ...more }
   stored = await shownBy('old', 'a')
   t.notMatch(JSON.stringify(stored), /no field/)
@@ -178,12 +195,13 @@ export async function recordData (t: Test, more: Lists = {}): Promise<void> {
 }
 
 /** A test that continues where the one before it ended. */
-export const step = (title: string, test: (t: Test) => Promise<void>): void => void t.test(title, async inner => {
-  if (stored === null) inner.fail('the cluster did not start')
-  else await test(inner)
-})
+export const step = (title: string, test: (t: Test) => Promise<void>): void =>
+  void t.test(title, async inner => {
+    if (stored === null) inner.fail('the cluster did not start')
+    else await test(inner)
+  })
 
-export async function upgradeTwoNodes (t: Test, from: Version): Promise<void> {
+export async function upgradeTwoNodes(t: Test, from: Version): Promise<void> {
   t.match(await upgradeNext(t), /^px-/, 'the machine that does not vote is the first')
   const upgraded = await upgradeNext(t)
   const waiting = HOSTS.find(node => node !== upgraded) ?? ''
@@ -203,21 +221,25 @@ export async function upgradeTwoNodes (t: Test, from: Version): Promise<void> {
   }
 }
 
-export async function upgradeOtherNodes (t: Test): Promise<void> {
+export async function upgradeOtherNodes(t: Test): Promise<void> {
   await upgradeNext(t)
   await upgradeNext(t)
   const { items = [] } = await json('new', 'a', 'member list')
-  t.same(items.map(({ version }) => version), Array.from(fleet.agents, () => VERSION))
+  t.same(
+    items.map(({ version }) => version),
+    Array.from(fleet.agents, () => VERSION)
+  )
   for (const release of ['old', 'new'] as const) await showsAll(t, release, 'c', `the ${release} program shows it`)
   t.equal(cluster.provider.machines.size, 1, 'the pool has kept its machine')
 }
 
-export async function useSecretsAndUsers (t: Test): Promise<void> {
+export async function useSecretsAndUsers(t: Test): Promise<void> {
   t.equal((await json('new', 'b', 'app token')).item, APP_TOKEN)
   const [, , , machine = ''] = fleet.agents.keys() // On a voter, root needs no token.
   await hivemind('new', machine, ['node', 'tag', 'a', 'zone=ams'], { HIVEMIND_TOKEN: cluster.accessToken })
   await until('the change of ann', async () =>
-    /member-tagged/.test(await hivemind('new', 'a', ['log', 'search', '--actor', 'person:ann', '-o', 'json'])))
+    /member-tagged/.test(await hivemind('new', 'a', ['log', 'search', '--actor', 'person:ann', '-o', 'json']))
+  )
   for (const node of ['a', 'b']) {
     const resolver = new Resolver({ timeout: 5_000 })
     resolver.setServers([`${cluster.ip(node)}:7453`])
@@ -228,7 +250,7 @@ export async function useSecretsAndUsers (t: Test): Promise<void> {
   t.equal(await openTunnel('bob', 'b').echo(), 'ended', 'a disabled user stays out')
 }
 
-export async function raiseProblem (t: Test): Promise<void> {
+export async function raiseProblem(t: Test): Promise<void> {
   await hivemind('new', 'a', ['route', 'add', 'empty.test', '--to', 'service:nothing'])
   await until('the problem', async () =>
     /route\/empty.test.*no-instance/.test(await hivemind('new', 'c', ['problems']))
@@ -237,7 +259,7 @@ export async function raiseProblem (t: Test): Promise<void> {
   await hivemind('new', 'a', ['route', 'remove', 'empty.test'])
 }
 
-export async function useRoleOfTeam (t: Test): Promise<void> {
+export async function useRoleOfTeam(t: Test): Promise<void> {
   await hivemind('new', 'a', ['resource', 'create', 'app', 'blog', '-d', '{"replicas":5}'])
   await t.rejects(hivemind('new', 'a', ['resource', 'create', 'app', 'bad', '-d', '{}']), /replicas/)
   await until('the new app', async () => /blog/.test(await hivemind('new', 'b', ['app', 'list'])))
@@ -246,12 +268,14 @@ export async function useRoleOfTeam (t: Test): Promise<void> {
   t.match((await json('new', 'b', 'hive:pool list')).items, [{ name: 'px' }], 'ours has a second spelling')
 }
 
-export async function changeWithOldProgram (t: Test): Promise<void> {
+export async function changeWithOldProgram(t: Test): Promise<void> {
   await hivemind('old', 'a', ['route', 'add', 'late.test', '--to', 'service:shop', '--timeoutSeconds', '90'])
-  await until('the route', async () =>
-    await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'late.test' } }) === '200 shop')
+  await until(
+    'the route',
+    async () => (await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'late.test' } })) === '200 shop'
+  )
   await hivemind('old', 'a', ['user', 'enable', 'bob'])
-  await until('the user', async () => await openTunnel('bob', 'c').echo() === 'echoed')
+  await until('the user', async () => (await openTunnel('bob', 'c').echo()) === 'echoed')
   cluster.machineRelease = 'new'
   const larger = JSON.stringify({ ...POOL, minimum: 2, maximum: 2 })
   await hivemind('old', 'a', ['resource', 'change', 'pool/px', '-d', larger])

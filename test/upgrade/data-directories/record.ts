@@ -39,12 +39,12 @@ export const role = defineRole({
 })
 `
 
-async function append (node: StoredNode, payloads: readonly unknown[]): Promise<void> {
+async function append(node: StoredNode, payloads: readonly unknown[]): Promise<void> {
   await node.type('log append --type counted -', { input: payloads.map(one => JSON.stringify(one)).join('\n') })
 }
 
 /** What the snapshot will have. */
-async function fillState (node: StoredNode, version: Version): Promise<void> {
+async function fillState(node: StoredNode, version: Version): Promise<void> {
   mkdirSync(join(node.folder, 'greeter'))
   writeFileSync(join(node.folder, 'greeter/index.ts'), roleFor(version))
   if (hasAccessControl(version)) {
@@ -63,14 +63,15 @@ async function fillState (node: StoredNode, version: Version): Promise<void> {
     'role enable dns --config {"zone":"hive.test","listen":"127.0.0.1:7453"}',
     `role enable ${HOME}/greeter --config {"word":"hello"}`,
     'epoch bump --reason second --yes'
-  ]) await node.type(line)
+  ])
+    await node.type(line)
   // `role enable` of the first releases returns before the role is ready.
   for (const line of ['service register web --port 8080', 'dns set www.hive.test A 192.0.2.7'])
     await until(line, async () => expectOk(await node.attempt(line.split(' '))))
 }
 
 /** What only the log will have. @returns an access token */
-async function changeState (node: StoredNode, version: Version): Promise<string | null> {
+async function changeState(node: StoredNode, version: Version): Promise<string | null> {
   await append(node, [{ text: 'after the snapshot: ü€😀', list: [1.5, null, true] }])
   for (const line of [
     'resource change server/web-1 -d {"ip":"10.0.0.6"}',
@@ -78,21 +79,25 @@ async function changeState (node: StoredNode, version: Version): Promise<string 
     'resource remove guest/gone --yes',
     'node tag a zone=ams ssd',
     'cron add monthly @monthly greeter reveal --catch-up skip'
-  ]) await node.type(line)
+  ])
+    await node.type(line)
   await node.type('task run greeter reveal')
   if (!hasAccessControl(version)) return null
   await node.type('secret set token --roles greeter', { input: SECRET })
   return (await node.type('access-token create laptop --person ann --permission operator')).trim()
 }
 
-async function write (node: StoredNode, version: Version): Promise<Recorded> {
+async function write(node: StoredNode, version: Version): Promise<Recorded> {
   const snapshots = (): number =>
     readFileSync(join(node.folder, 'data/agent.log'), 'utf8').split('snapshot taken').length - 1
   let recorded: Recorded
   await node.type('init --name a --cluster stored --listen 127.0.0.1:7400 --wait 3m')
   try {
     await fillState(node, version)
-    await append(node, Array.from({ length: EVENTS_BEFORE_SNAPSHOT }, (_, at) => at + 1))
+    await append(
+      node,
+      Array.from({ length: EVENTS_BEFORE_SNAPSHOT }, (_, at) => at + 1)
+    )
     await until('a snapshot', () => snapshots() === 1)
     const accessToken = await changeState(node, version)
     recorded = { lists: await node.lists(version), history: await node.history(), accessToken, atMs: Date.now() }
@@ -104,13 +109,13 @@ async function write (node: StoredNode, version: Version): Promise<Recorded> {
 }
 
 /** @throws {Error} if a file names a folder of this machine */
-function checkPaths (folder: string, paths: readonly string[]): void {
+function checkPaths(folder: string, paths: readonly string[]): void {
   const patterns = paths.flatMap(path => ['-e', `${realpathSync(path)}/`])
   const { status, stdout } = spawnSync('grep', ['-rlF', ...patterns, folder], { encoding: 'utf8' })
   if (status !== 1) throw new Error(`these files have one of the paths ${paths.join(', ')}:\n${stdout}`)
 }
 
-async function record (version: Version, scratch: string): Promise<void> {
+async function record(version: Version, scratch: string): Promise<void> {
   const old = oldRelease(RELEASES[version])
   if (old === null) throw new Error(`the history does not contain release ${version}`)
   const [written, packed] = [join(scratch, 'written'), join(scratch, 'packed')]

@@ -60,21 +60,28 @@ export interface History {
 }
 
 /** @throws {Error} if the row lacks a field, because it could not be compared then */
-const pick = (row: Row, fields: readonly string[]): Row => Object.fromEntries(fields.map(field => {
-  if (!(field in row)) throw new Error(`no field ${field} in ${JSON.stringify(row)}`)
-  return [field, row[field]]
-}))
+const pick = (row: Row, fields: readonly string[]): Row =>
+  Object.fromEntries(
+    fields.map(field => {
+      if (!(field in row)) throw new Error(`no field ${field} in ${JSON.stringify(row)}`)
+      return [field, row[field]]
+    })
+  )
 
-const listsOf = (version: Version): Readonly<Record<string, readonly string[]>> =>
-  ({ ...LISTS, ...hasAccessControl(version) && LISTS_SINCE_SECOND })
+const listsOf = (version: Version): Readonly<Record<string, readonly string[]>> => ({
+  ...LISTS,
+  ...(hasAccessControl(version) && LISTS_SINCE_SECOND)
+})
 
 /** Only the fields that must never change. @throws {Error} for an empty list, which would prove nothing */
 export const storedFields = (lists: Lists, version: Version): Lists =>
-  Object.fromEntries(Object.entries(listsOf(version)).map(([line, fields]) => {
-    const rows = lists[line] ?? []
-    if (rows.length === 0) throw new Error(`${line} shows nothing`)
-    return [line, rows.map(row => pick(row, fields))]
-  }))
+  Object.fromEntries(
+    Object.entries(listsOf(version)).map(([line, fields]) => {
+      const rows = lists[line] ?? []
+      if (rows.length === 0) throw new Error(`${line} shows nothing`)
+      return [line, rows.map(row => pick(row, fields))]
+    })
+  )
 
 export class StoredNode {
   /** What the node sees as `HOME`. */
@@ -82,33 +89,36 @@ export class StoredNode {
   readonly #program: string
 
   /** @param program - the `hivemind` of a release */
-  constructor (folder: string, program: string) {
+  constructor(folder: string, program: string) {
     this.folder = folder
     this.#program = program
   }
 
-  attempt (words: readonly string[], given: RunOptions = {}): Promise<CommandResult> {
-    const prefix = ['unshare', '--mount', '--net', '--uts', 'sh', '-c', ENTER, this.folder, ...given.prefix ?? []]
+  attempt(words: readonly string[], given: RunOptions = {}): Promise<CommandResult> {
+    const prefix = ['unshare', '--mount', '--net', '--uts', 'sh', '-c', ENTER, this.folder, ...(given.prefix ?? [])]
     const env = { HIVEMIND_DATA_DIR: `${HOME}/data`, ...given.env }
     return run([...words, '--timeout', '60s'], this.#program, { ...given, env, prefix })
   }
 
   /** @param line - words without spaces in them */
-  async type (line: string, given?: RunOptions): Promise<string> {
+  async type(line: string, given?: RunOptions): Promise<string> {
     return expectOk(await this.attempt(line.split(' '), given)).stdout
   }
 
   /** @param version - the release that has written the data */
-  async lists (version: Version): Promise<Lists> {
+  async lists(version: Version): Promise<Lists> {
     const shown: Record<string, readonly Row[]> = {}
-    for (const line of Object.keys(listsOf(version)))
-      shown[line] = JSON.parse(await this.type(`${line} -o json`)).items
+    for (const line of Object.keys(listsOf(version))) shown[line] = JSON.parse(await this.type(`${line} -o json`)).items
     return shown
   }
 
   /** @param count - of the first entries; by default all */
-  async history (count?: number): Promise<History> {
-    const rows = (await this.type('log export')).trim().split('\n').slice(0, count).map(line => JSON.parse(line) as Row)
+  async history(count?: number): Promise<History> {
+    const rows = (await this.type('log export'))
+      .trim()
+      .split('\n')
+      .slice(0, count)
+      .map(line => JSON.parse(line) as Row)
     return { entries: rows.map(row => pick(row, ENTRY_FIELDS)), last: pick(rows.at(-1) ?? {}, ['hash']) }
   }
 }

@@ -6,8 +6,20 @@
 
 /** Exit codes of the command line; docs/reference/cli.md lists them. */
 export const EXIT = {
-  ok: 0, failure: 1, usage: 2, unreachable: 3, permission: 4, notFound: 5, conflict: 6, degraded: 7,
-  timeout: 8, policy: 9, partial: 10, configuration: 78, fenced: 79, interrupted: 130
+  ok: 0,
+  failure: 1,
+  usage: 2,
+  unreachable: 3,
+  permission: 4,
+  notFound: 5,
+  conflict: 6,
+  degraded: 7,
+  timeout: 8,
+  policy: 9,
+  partial: 10,
+  configuration: 78,
+  fenced: 79,
+  interrupted: 130
 } as const
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
@@ -60,7 +72,7 @@ type Overrides = Pick<ErrorDetails, 'hint' | 'changed' | 'issue'>
  *
  * @returns a function of (code, message with the offending values, optional overrides of a row's fields)
  */
-export function errorFactory<Code extends ErrorCode> (table: Record<Code, ErrorDefinition>) {
+export function errorFactory<Code extends ErrorCode>(table: Record<Code, ErrorDefinition>) {
   return (code: Code, message: string, over: Partial<Overrides> = {}): ErrorDetails => {
     const { hint, exit, status, changed, retry } = table[code]
     return { code, message, hint, exit, status, changed, retry, ...over }
@@ -71,12 +83,18 @@ export function errorFactory<Code extends ErrorCode> (table: Record<Code, ErrorD
 export class HivemindError extends Error {
   override readonly name = 'HivemindError'
   readonly details: ErrorDetails
-  get code (): ErrorCode { return this.details.code }
-  get hint (): string { return this.details.hint }
+  get code(): ErrorCode {
+    return this.details.code
+  }
+  get hint(): string {
+    return this.details.hint
+  }
   /** Old name of `details`. */
-  get refusal (): ErrorDetails { return this.details }
+  get refusal(): ErrorDetails {
+    return this.details
+  }
 
-  constructor (details: ErrorDetails, options?: ErrorOptions) {
+  constructor(details: ErrorDetails, options?: ErrorOptions) {
     super(details.message, options)
     this.details = details
   }

@@ -9,31 +9,50 @@ export const errors = defineErrors({
   HIVE_TIMEOUT: {
     about: 'The deadline passed before an answer arrived. A write may still take effect.',
     hint: 'Check the log for the change, then try again with a longer --timeout.',
-    exit: EXIT.timeout, status: 504, changed: 'unknown', retry: 'yes'
+    exit: EXIT.timeout,
+    status: 504,
+    changed: 'unknown',
+    retry: 'yes'
   },
   HIVE_BUSY: {
     about: 'Too many requests are waiting at the agent or the leader.',
     hint: 'Try again in a moment, with fewer concurrent calls. If it lasts, look for a slow disk or a missing voter.',
-    exit: EXIT.failure, status: 429, changed: 'no', retry: 'yes'
+    exit: EXIT.failure,
+    status: 429,
+    changed: 'no',
+    retry: 'yes'
   },
   HIVE_LOW_SPACE: {
-    about: 'No majority of the voters has enough disk space. Events are refused, and so are resources and keys from operators and from nodes that do not vote.',
+    about:
+      'No majority of the voters has enough disk space. Events are refused, and so are resources and keys from operators and from nodes that do not vote.',
     hint: 'Free some space on the disks of these voters, and try again a few seconds later.',
-    exit: EXIT.failure, status: 507, changed: 'no', retry: 'no'
+    exit: EXIT.failure,
+    status: 507,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_SELECTOR: {
     about: 'The selector is invalid.',
     hint: 'Use key=value, key!=value, key or !key, separated by commas.',
-    exit: EXIT.usage, status: 400, changed: 'no', retry: 'no'
+    exit: EXIT.usage,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_TUNNEL_CUT: {
     about: 'The connection of exec, run, cp or forward has ended before its work.',
     hint: 'Check the network, and that the token is still valid: hivemind auth whoami. Then run the command again.',
-    exit: EXIT.unreachable, status: 502, changed: 'unknown', retry: 'yes'
+    exit: EXIT.unreachable,
+    status: 502,
+    changed: 'unknown',
+    retry: 'yes'
   },
   HIVE_AGENT_STOPPING: {
     about: 'The agent is shutting down and accepts no new calls.',
     hint: 'Try again after the agent has restarted, or use another member.',
-    exit: EXIT.unreachable, status: 503, changed: 'no', retry: 'yes'
+    exit: EXIT.unreachable,
+    status: 503,
+    changed: 'no',
+    retry: 'yes'
   }
 })

@@ -14,7 +14,15 @@ export { errors as sharedErrors } from './errors.ts'
 export * from './hash.ts'
 export * from './ids.ts'
 export {
-  canonicalIp, type HostPort, ipFamily, parseHost, parseHostPort, parsePeerAddress, parsePort, sourceOf, withPort
+  canonicalIp,
+  type HostPort,
+  ipFamily,
+  parseHost,
+  parseHostPort,
+  parsePeerAddress,
+  parsePort,
+  sourceOf,
+  withPort
 } from './input/address.ts'
 export { escapeControls } from './input/control-characters.ts'
 export { didYouMean, nearest } from './input/did-you-mean.ts'

@@ -10,6 +10,6 @@
  * @param expectation - the sentence that should be true
  * @throws {Error} when it is not; the state cannot be trusted any more
  */
-export function invariant (holds: boolean, expectation: string): asserts holds {
+export function invariant(holds: boolean, expectation: string): asserts holds {
   if (!holds) throw new Error(`invariant broken: ${expectation}`)
 }

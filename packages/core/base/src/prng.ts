@@ -12,7 +12,9 @@ export type Prng = number & { readonly unit: 'prng' }
 export const prng = (seed: number): Prng => (seed >>> 0) as Prng
 
 /** Anything with a generator. `draw` updates it in place. */
-export interface RandomSource { prng: Prng }
+export interface RandomSource {
+  prng: Prng
+}
 
 /**
  * Draw a random integer.
@@ -21,7 +23,7 @@ export interface RandomSource { prng: Prng }
  * @param limit - exclusive upper bound, 1..2^31
  * @returns an integer in [0, limit)
  */
-export function draw (source: RandomSource, limit: number): number {
+export function draw(source: RandomSource, limit: number): number {
   invariant(limit > 0, 'a draw has at least one outcome')
   const next = prng(source.prng + 0x6d2b79f5)
   let mixed = Math.imul(next ^ (next >>> 15), next | 1)
@@ -35,7 +37,7 @@ export function draw (source: RandomSource, limit: number): number {
  *
  * @param digits - how many hexadecimal digits, 1..64
  */
-export function drawHex (source: RandomSource, digits: number): string {
+export function drawHex(source: RandomSource, digits: number): string {
   let text = ''
   while (text.length < digits) text += draw(source, 16).toString(16)
   return text

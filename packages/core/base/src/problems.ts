@@ -27,7 +27,7 @@ export const shellLine = (words: CommandWords): string => words.map(shellWord).j
 const looksLikeOption = (word: string): boolean => word.startsWith('-') && word !== '-'
 
 /** An option with its value. The parser takes a value that looks like an option only as a part of the same word. */
-export function optionWords (option: string, value: string): readonly string[] {
+export function optionWords(option: string, value: string): readonly string[] {
   if (!looksLikeOption(value)) return [option, value]
   return [option.startsWith('--') ? `${option}=${value}` : option + value]
 }
@@ -39,13 +39,13 @@ export function optionWords (option: string, value: string): readonly string[] {
  * The word after an option counts as its value, so write flags after the operands. If an operand looks like an option,
  * it goes behind `--` with the operands that follow it.
  */
-export function hivemind (
-  template: readonly string[], ...values: ReadonlyArray<string | number | readonly string[]>
+export function hivemind(
+  template: readonly string[],
+  ...values: ReadonlyArray<string | number | readonly string[]>
 ): CommandWords {
   const left = [...values]
-  const fill = (part: string): readonly string[] => part === '\0'
-    ? left.splice(0, 1).flat().map(String)
-    : [part.replaceAll('\0', () => String(left.shift()))]
+  const fill = (part: string): readonly string[] =>
+    part === '\0' ? left.splice(0, 1).flat().map(String) : [part.replaceAll('\0', () => String(left.shift()))]
   const parts = template.join('\0').trim().split(/\s+/)
   const end = parts.includes('--') ? parts.indexOf('--') : parts.length
   const words = ['hivemind']
@@ -70,9 +70,10 @@ export const step = (before: string, command?: CommandWords, after = ''): Step =
   command === undefined ? { text: before + after } : { text: before + shellLine(command) + after, command }
 
 /** A step without final punctuation gets a full stop if the next one begins a sentence. */
-export const remedyText = (steps: readonly Step[]): string => steps
-  .map(({ text }, at) => /[^.,:;!?]$/.test(text) && /^\p{Lu}/u.test(steps[at + 1]?.text ?? '') ? `${text}.` : text)
-  .join(' ')
+export const remedyText = (steps: readonly Step[]): string =>
+  steps
+    .map(({ text }, at) => (/[^.,:;!?]$/.test(text) && /^\p{Lu}/u.test(steps[at + 1]?.text ?? '') ? `${text}.` : text))
+    .join(' ')
 
 const TAKERS = { operator: 'an operator', admin: 'an admin', root: 'root on the node' } as const
 
@@ -85,7 +86,7 @@ export interface ShownStep extends Step {
 export const needsText = (needs: keyof typeof TAKERS): string => `needs ${TAKERS[needs]}`
 
 /** An effect often ends by quoting its cause. Shown below that cause, it does without the clauses that both end in. */
-export function withoutQuote (effect: string, cause: string): string {
+export function withoutQuote(effect: string, cause: string): string {
   const [own, said] = [effect.split(': '), cause.split(': ')]
   while (own.length > 1 && own.at(-1) === said.pop()) own.pop()
   const rest = own.join(': ')
@@ -131,7 +132,8 @@ export interface ProblemFields extends ProblemTraits {
 
 /** The declaration of a type. The parameter of `cause` gives the type of the arguments. */
 export interface ProblemType<Args = never, Kind extends string = string>
-  extends ProblemTraits, Pick<ProblemFields, 'afterMs' | 'followsSettings'> {
+  extends ProblemTraits,
+    Pick<ProblemFields, 'afterMs' | 'followsSettings'> {
   /** The kinds of its objects: `route` for `route/shop`. */
   readonly about: readonly Kind[]
   /**
@@ -143,7 +145,7 @@ export interface ProblemType<Args = never, Kind extends string = string>
   readonly meaning: string
   readonly advice?: string
   /** If the severity varies, `rule` tells the reference how. */
-  readonly severity: Severity | { readonly rule: string, readonly of: (args: NoInfer<Args>) => Severity }
+  readonly severity: Severity | { readonly rule: string; readonly of: (args: NoInfer<Args>) => Severity }
   readonly cause: (args: Args) => string
   readonly remedy: (args: NoInfer<Args>) => readonly Step[]
 }
@@ -165,12 +167,14 @@ export interface RaisedProblem extends ProblemFields {
 }
 
 export type ProblemFactory<Types extends ProblemTypes, Result = RaisedProblem> = <Type extends keyof Types & string>(
-  type: Type, object: `${Types[Type]['about'][number]}${'' | `/${string}`}`,
-  args: Parameters<Types[Type]['cause']>[0], circumstances?: Circumstances
+  type: Type,
+  object: `${Types[Type]['about'][number]}${'' | `/${string}`}`,
+  args: Parameters<Types[Type]['cause']>[0],
+  circumstances?: Circumstances
 ) => Result
 
 /** A team's role runs without a check of its types. */
-function declarationOf (types: ProblemTypes, type: string): ProblemType<unknown> {
+function declarationOf(types: ProblemTypes, type: string): ProblemType<unknown> {
   if (!Object.hasOwn(types, type))
     throw new TypeError(`the problem type ${type} is not declared; expected one of: ${Object.keys(types).join(', ')}`)
   const declared = types[type] as ProblemType<unknown>
@@ -184,7 +188,8 @@ function declarationOf (types: ProblemTypes, type: string): ProblemType<unknown>
 }
 
 /** @returns the function that makes the problems of these types, and of no others */
-export const problemFactory = <Types extends ProblemTypes>(types: Types): ProblemFactory<Types> =>
+export const problemFactory =
+  <Types extends ProblemTypes>(types: Types): ProblemFactory<Types> =>
   (type, object, args, circumstances = {}) => {
     const { about, reporter, meaning, advice, severity, cause, remedy, ...traits } = declarationOf(types, type)
     const given = Object.fromEntries(Object.entries(circumstances).filter(([, value]) => value !== undefined))
@@ -192,19 +197,28 @@ export const problemFactory = <Types extends ProblemTypes>(types: Types): Proble
     if (!Array.isArray(steps) || steps.some(one => typeof one?.text !== 'string'))
       throw new TypeError(`the remedy of the problem type ${type} must return steps, as in [step('Do it.')]`)
     return {
-      type, object, severity: typeof severity === 'string' ? severity : severity.of(args), cause: cause(args),
-      remedy: remedyText(steps), steps, ...traits, ...given
+      type,
+      object,
+      severity: typeof severity === 'string' ? severity : severity.of(args),
+      cause: cause(args),
+      remedy: remedyText(steps),
+      steps,
+      ...traits,
+      ...given
     }
   }
 
 /** Stands for the end of a list that is cut. Roles, agents and voters each limit theirs. */
 export const MORE_PROBLEMS = defineProblem({
-  about: ['cluster', 'node', 'role'], reporter: 'own-node', hidesOthers: true,
+  about: ['cluster', 'node', 'role'],
+  reporter: 'own-node',
+  hidesOthers: true,
   severity: { rule: 'that of the worst one left out', of: ({ severity }) => severity },
-  meaning: 'The list is cut, at 100 problems of a role on one node, at most 200 of a node, ' +
+  meaning:
+    'The list is cut, at 100 problems of a role on one node, at most 200 of a node, ' +
     '100 of the type `service-down`, and 1,000 of the cluster.',
   advice: 'Repair the listed ones.',
-  cause: ({ owner, count }: { owner: string, count: number, severity: Severity }) =>
+  cause: ({ owner, count }: { owner: string; count: number; severity: Severity }) =>
     `${owner} has ${count} more problems than are listed`,
   remedy: () => [step('Repair the listed ones.'), step('The lists of the roles show all.')]
 })

@@ -16,8 +16,13 @@ export interface Claimant {
 export const isTokenActor = (actor: string): boolean => /^(person|token):/.test(actor)
 
 /** The caller of a role has one share, through whichever node it calls. */
-export const claimantOfAsk = ({ author, isAdmin }: { readonly author: string, readonly isAdmin: boolean }): Claimant =>
-  ({ actor: author.replace(/@[^@]*$/, ''), isAdmin })
+export const claimantOfAsk = ({
+  author,
+  isAdmin
+}: {
+  readonly author: string
+  readonly isAdmin: boolean
+}): Claimant => ({ actor: author.replace(/@[^@]*$/, ''), isAdmin })
 
 export interface Shares {
   /** What is counted, in the plural. */
@@ -40,16 +45,20 @@ export class SharedLimit {
   readonly #byPlace = new Map<string, number>()
   readonly #byClaimant = new Map<string, number>()
 
-  constructor (shares: Shares) { this.#shares = shares }
+  constructor(shares: Shares) {
+    this.#shares = shares
+  }
 
-  get isIdle (): boolean { return this.#byPlace.size === 0 }
+  get isIdle(): boolean {
+    return this.#byPlace.size === 0
+  }
 
   /**
    * @param place - where the work is, such as `role nginx`; each place has the whole limit
    * @returns a function that ends the work, and may be called again
    * @throws {HivemindError} HIVE_BUSY
    */
-  take (claimant: Claimant, place: string, amount = 1): () => void {
+  take(claimant: Claimant, place: string, amount = 1): () => void {
     const key = `${claimant.actor} ${place}`
     const refusal = amount === 0 ? null : this.#refusal(claimant, place, this.#byClaimant.get(key) ?? 0, amount)
     if (refusal !== null) {
@@ -68,7 +77,7 @@ export class SharedLimit {
     }
   }
 
-  #refusal ({ actor, isAdmin }: Claimant, place: string, own: number, amount: number): string | null {
+  #refusal({ actor, isAdmin }: Claimant, place: string, own: number, amount: number): string | null {
     const { unit, all, each, bindsRoot = false } = this.#shares
     if (own + amount > each && (bindsRoot || isTokenActor(actor)))
       return `${actor} has ${own} ${unit} at ${place}, and one caller may have ${each}`
@@ -80,7 +89,7 @@ export class SharedLimit {
   }
 }
 
-function add (counts: Map<string, number>, key: string, change: number): void {
+function add(counts: Map<string, number>, key: string, change: number): void {
   const count = (counts.get(key) ?? 0) + change
   if (count === 0) counts.delete(key)
   else counts.set(key, count)
@@ -92,19 +101,27 @@ export class FairQueue<Item> {
   readonly #bySource = new Map<string, Item[]>()
   readonly #sources = new Map<Item, string>()
 
-  get size (): number { return this.#sources.size }
-  has (item: Item): boolean { return this.#sources.has(item) }
-  items (): Iterable<Item> { return this.#sources.keys() }
-  countOf (source: string): number { return this.#bySource.get(source)?.length ?? 0 }
+  get size(): number {
+    return this.#sources.size
+  }
+  has(item: Item): boolean {
+    return this.#sources.has(item)
+  }
+  items(): Iterable<Item> {
+    return this.#sources.keys()
+  }
+  countOf(source: string): number {
+    return this.#bySource.get(source)?.length ?? 0
+  }
 
-  add (item: Item, source: string): void {
+  add(item: Item, source: string): void {
     const items = this.#bySource.get(source) ?? []
     items.push(item)
     this.#bySource.set(source, items)
     this.#sources.set(item, source)
   }
 
-  delete (item: Item): void {
+  delete(item: Item): void {
     const source = this.#sources.get(item)
     if (source === undefined) return
     const items = this.#bySource.get(source) ?? []
@@ -114,7 +131,7 @@ export class FairQueue<Item> {
   }
 
   /** Remove the newest item of the source whose turn it is. Under overload, the oldest ones are about to time out. */
-  take (): Item | undefined {
+  take(): Item | undefined {
     const [next] = this.#bySource
     if (next === undefined) return undefined
     const [source, items] = next
@@ -130,7 +147,7 @@ export class FairQueue<Item> {
    *
    * @param moreThan - sources with no more items than this are spared
    */
-  nextToEvict (moreThan = 0): Item | undefined {
+  nextToEvict(moreThan = 0): Item | undefined {
     let most: readonly Item[] = []
     for (const items of this.#bySource.values()) if (items.length > most.length) most = items
     return most.length > moreThan ? most[0] : undefined
@@ -152,7 +169,7 @@ export const STORED_SHARE = 1 / 4
 const STORED_RESERVES = { deployer: 1 / 8, operator: 1 / 16 } as const
 
 /** @returns why the caller gets no more; null if it does */
-export function stockRefusal ({ unit, all, used, own }: Stock, { isAdmin }: Pick<Claimant, 'isAdmin'>): string | null {
+export function stockRefusal({ unit, all, used, own }: Stock, { isAdmin }: Pick<Claimant, 'isAdmin'>): string | null {
   const found = `the cluster would have ${used} ${unit}`
   const unlessLeft = (part: number, whom: string): string | null => {
     const kept = Math.floor(all * part)

@@ -5,7 +5,7 @@ const compatiblePart = (version: string): string | null =>
   /^(?:0\.\d{1,9}|[1-9]\d{0,8})(?=\.\d)/.exec(version)?.[0] ?? null
 
 /** Whether agents of two versions can be in one cluster. An invalid version is compatible with none. */
-export function areCompatible (one: string, other: string): boolean {
+export function areCompatible(one: string, other: string): boolean {
   const line = compatiblePart(one)
   return line !== null && line === compatiblePart(other)
 }
@@ -15,7 +15,7 @@ const numbers = (version: string): readonly number[] =>
   (/^\d{1,9}\.\d{1,9}\.\d{1,9}/.exec(version)?.[0] ?? '0.0.0').split('.').map(Number)
 
 /** Whether a version is older than a release. An invalid version is older than all. */
-export function isOlder (version: string, release: string): boolean {
+export function isOlder(version: string, release: string): boolean {
   const wanted = numbers(release)
   const differing = numbers(version)
     .map((number, at) => number - (wanted[at] ?? 0))

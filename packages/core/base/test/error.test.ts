@@ -4,13 +4,27 @@ import { defineErrors, EXIT, errorFactory, HivemindError } from '../src/error.ts
 import { errors as shared } from '../src/errors.ts'
 import { invariant } from '../src/invariant.ts'
 
-const errorOf = errorFactory(defineErrors({
-  HIVE_TEST_FULL: { about: 'It is full.', hint: 'Delete something.', exit: 6, status: 409, changed: 'no', retry: 'yes' }
-}))
+const errorOf = errorFactory(
+  defineErrors({
+    HIVE_TEST_FULL: {
+      about: 'It is full.',
+      hint: 'Delete something.',
+      exit: 6,
+      status: 409,
+      changed: 'no',
+      retry: 'yes'
+    }
+  })
+)
 
 t.test('an error has the fields of its row and a message', async t => {
   t.same(errorOf('HIVE_TEST_FULL', '3 of 3'), {
-    code: 'HIVE_TEST_FULL', message: '3 of 3', hint: 'Delete something.', exit: 6, status: 409, changed: 'no',
+    code: 'HIVE_TEST_FULL',
+    message: '3 of 3',
+    hint: 'Delete something.',
+    exit: 6,
+    status: 409,
+    changed: 'no',
     retry: 'yes'
   })
 })

@@ -14,7 +14,7 @@ import {
 } from '../src/hash.ts'
 
 /** The published algorithm of cyrb53 for a text. */
-function ofText (text: string): Fingerprint {
+function ofText(text: string): Fingerprint {
   let [high, low] = [0xdeadbeef, 0x41c6ce57]
   for (const unit of text.split('')) {
     high = Math.imul(high ^ unit.charCodeAt(0), 2654435761)
@@ -52,22 +52,30 @@ t.test('the fingerprint is the same in all releases, which compare it', async t 
 })
 
 t.test('a value has the fingerprint of its canonical JSON', async t => {
-  fc.assert(fc.property(fc.jsonValue(), fc.string({ unit: 'binary' }), (value, text) => {
-    for (const one of [value, text, { [text]: value, a: [text, undefined], b: undefined }, [[], {}, -0, 1e21]]) {
-      const written = canonical(one)
-      t.same(JSON.parse(written), JSON.parse(JSON.stringify(one)), written)
-      t.same(fingerprint(one), ofText(written), written)
-    }
-  }))
+  fc.assert(
+    fc.property(fc.jsonValue(), fc.string({ unit: 'binary' }), (value, text) => {
+      for (const one of [value, text, { [text]: value, a: [text, undefined], b: undefined }, [[], {}, -0, 1e21]]) {
+        const written = canonical(one)
+        t.same(JSON.parse(written), JSON.parse(JSON.stringify(one)), written)
+        t.same(fingerprint(one), ofText(written), written)
+      }
+    })
+  )
   t.equal(canonical(['\ud800', 'a"\n\\', Number.NaN, undefined]), '["\\ud800","a\\"\\n\\\\",null,null]')
 })
 
 t.test('a list has the same fingerprint when its start was read before', async t => {
-  const count = fc.oneof(fc.nat(120), fc.maxSafeNat(), fc.nat(15).chain(n => fc.constantFrom(10 ** n, 10 ** n - 1)))
+  const count = fc.oneof(
+    fc.nat(120),
+    fc.maxSafeNat(),
+    fc.nat(15).chain(n => fc.constantFrom(10 ** n, 10 ** n - 1))
+  )
   const text = fc.string({ unit: 'binary' })
-  fc.assert(fc.property(text, fc.array(count), text, (name, counts, last) => {
-    const start = listStart(['row', name])
-    t.same(fingerprintAfter(start, counts), fingerprint(['row', name, ...counts]))
-    t.same(fingerprintAfter(start, counts, last), fingerprint(['row', name, ...counts, last]))
-  }))
+  fc.assert(
+    fc.property(text, fc.array(count), text, (name, counts, last) => {
+      const start = listStart(['row', name])
+      t.same(fingerprintAfter(start, counts), fingerprint(['row', name, ...counts]))
+      t.same(fingerprintAfter(start, counts, last), fingerprint(['row', name, ...counts, last]))
+    })
+  )
 })

@@ -17,9 +17,12 @@ t.test('accepted data fits into the frames that transfer it', async t => {
   t.ok(LIMITS.snapshotEveryEntries > LIMITS.logTrailingEntries)
 })
 
-t.test('an election timeout covers several heartbeats, and an election ends before the cluster is degraded', async t => {
-  t.ok(TIMES.electionTicksMin >= 5 * TIMES.heartbeatTicks)
-  t.ok(TIMES.degradedTicks > 2 * TIMES.electionTicksMin)
-  t.ok(TIMES.requestTicks > TIMES.degradedTicks)
-  t.equal(LIMITS.votersMax % 2, 1, 'an even number of voters tolerates no more failures')
-})
+t.test(
+  'an election timeout covers several heartbeats, and an election ends before the cluster is degraded',
+  async t => {
+    t.ok(TIMES.electionTicksMin >= 5 * TIMES.heartbeatTicks)
+    t.ok(TIMES.degradedTicks > 2 * TIMES.electionTicksMin)
+    t.ok(TIMES.requestTicks > TIMES.degradedTicks)
+    t.equal(LIMITS.votersMax % 2, 1, 'an even number of voters tolerates no more failures')
+  }
+)

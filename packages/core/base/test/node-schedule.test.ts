@@ -3,8 +3,10 @@ import { nodeEndOfLife } from '../src/index.ts'
 
 t.test('a line of Node is supported through its last day, and no longer', async t => {
   const lines = [
-    ['24.24.0', '2028-04-30', '2028-05-01'], ['25.9.0', '2026-06-01', '2026-06-02'],
-    ['26.3.1', '2029-04-30', '2029-05-01'], ['27.0.0', '2030-04-30', '2030-05-01']
+    ['24.24.0', '2028-04-30', '2028-05-01'],
+    ['25.9.0', '2026-06-01', '2026-06-02'],
+    ['26.3.1', '2029-04-30', '2029-05-01'],
+    ['27.0.0', '2030-04-30', '2030-05-01']
   ] as const
   for (const [version, lastDay, nextDay] of lines) {
     t.equal(nodeEndOfLife(version, `${lastDay}T23:59:59.000Z`), null, version)

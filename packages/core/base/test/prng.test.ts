@@ -5,7 +5,10 @@ import { draw, drawHex, prng } from '../src/prng.ts'
 t.test('a seed gives the same numbers in all releases', async t => {
   const [left, right] = [{ prng: prng(7) }, { prng: prng(7) }]
   const draws = Array.from({ length: 5 }, () => draw(left, 1_000))
-  t.same(Array.from({ length: 5 }, () => draw(right, 1_000)), draws)
+  t.same(
+    Array.from({ length: 5 }, () => draw(right, 1_000)),
+    draws
+  )
   t.same(draws, [11, 61, 976, 699, 521])
   t.equal(left.prng, right.prng, 'the whole state is the number')
 })

@@ -4,9 +4,12 @@ import { defineProblem, hivemind, problemFactory, remedyText, step, withoutQuote
 
 const problem = problemFactory({
   leak: defineProblem({
-    about: ['pump'], impact: 'aside', afterMs: 5, meaning: 'A pump leaks.',
-    severity: { rule: 'critical from ten litres', of: ({ litres }) => litres < 10 ? 'warning' : 'critical' },
-    cause: ({ litres }: { name: string, litres: number }) => `it has lost ${litres} litres`,
+    about: ['pump'],
+    impact: 'aside',
+    afterMs: 5,
+    meaning: 'A pump leaks.',
+    severity: { rule: 'critical from ten litres', of: ({ litres }) => (litres < 10 ? 'warning' : 'critical') },
+    cause: ({ litres }: { name: string; litres: number }) => `it has lost ${litres} litres`,
     remedy: ({ name }) => [step('Stop it (', hivemind`pump stop ${name}`, ').'), step('Then seal it.')]
   })
 })
@@ -14,10 +17,17 @@ const ARGS = { name: 'a', litres: 10 }
 
 t.test('a problem has the texts and traits of its declaration', async t => {
   t.strictSame(problem('leak', 'pump/a', ARGS, { since: 7, afterMs: undefined }), {
-    type: 'leak', object: 'pump/a', severity: 'critical', cause: 'it has lost 10 litres', impact: 'aside', afterMs: 5,
-    since: 7, remedy: 'Stop it (hivemind pump stop a). Then seal it.',
+    type: 'leak',
+    object: 'pump/a',
+    severity: 'critical',
+    cause: 'it has lost 10 litres',
+    impact: 'aside',
+    afterMs: 5,
+    since: 7,
+    remedy: 'Stop it (hivemind pump stop a). Then seal it.',
     steps: [
-      { text: 'Stop it (hivemind pump stop a).', command: ['hivemind', 'pump', 'stop', 'a'] }, { text: 'Then seal it.' }
+      { text: 'Stop it (hivemind pump stop a).', command: ['hivemind', 'pump', 'stop', 'a'] },
+      { text: 'Then seal it.' }
     ]
   })
 })
@@ -33,15 +43,22 @@ t.test('a wrong type, object or argument does not compile', async t => {
 
 t.test('a value stays within its word, and is quoted in the text', async t => {
   t.strictSame(step('Run ', hivemind`pump tag ${"a'; $&"} size=${2}`), {
-    text: String.raw`Run hivemind pump tag 'a'\''; $&' size=2`, command: ['hivemind', 'pump', 'tag', "a'; $&", 'size=2']
+    text: String.raw`Run hivemind pump tag 'a'\''; $&' size=2`,
+    command: ['hivemind', 'pump', 'tag', "a'; $&", 'size=2']
   })
 })
 
 t.test('a list gives a word for each item, and repeats its option', async t => {
-  t.strictSame(
-    hivemind`stop ${['a', 'b']} --but ${[]} --on ${['c', 'd']}`,
-    ['hivemind', 'stop', 'a', 'b', '--on', 'c', '--on', 'd']
-  )
+  t.strictSame(hivemind`stop ${['a', 'b']} --but ${[]} --on ${['c', 'd']}`, [
+    'hivemind',
+    'stop',
+    'a',
+    'b',
+    '--on',
+    'c',
+    '--on',
+    'd'
+  ])
 })
 
 t.test('a value never becomes an option', async t => {
@@ -52,7 +69,8 @@ t.test('a value never becomes an option', async t => {
     [hivemind`stop --on ${['-a', 'b']} -p ${'--help'}`, 'stop --on=-a --on b -p--help'],
     [hivemind`read ${'-'} --file ${'-'} --as=${'-x'}`, 'read - --file - --as=-x'],
     [hivemind`exec ${'a'} -- ls -l ${['-a', 'b']}`, 'exec a -- ls -l -a b']
-  ] as const) t.strictSame(words, ['hivemind', ...expected.split(' ')])
+  ] as const)
+    t.strictSame(words, ['hivemind', ...expected.split(' ')])
 })
 
 t.test('a mistake in a declaration is named with its type', async t => {
@@ -70,8 +88,10 @@ t.test('a mistake in a declaration is named with its type', async t => {
 })
 
 t.test('sentences without final punctuation do not run together', async t => {
-  t.equal(remedyText(['Stop it', 'and wait', 'Seal it.', 'Start it'].map(text => step(text))),
-    'Stop it and wait. Seal it. Start it')
+  t.equal(
+    remedyText(['Stop it', 'and wait', 'Seal it.', 'Start it'].map(text => step(text))),
+    'Stop it and wait. Seal it. Start it'
+  )
 })
 
 t.test('an effect without its quote does not end in a bare name', async t => {

@@ -12,6 +12,13 @@ t.test('a size gets the largest unit that it fills', async t => {
 })
 
 t.test('an exact size is read as the same number', async () => {
-  fc.assert(fc.property(fc.nat(8_000), fc.constantFrom(1_000, 1_024), fc.nat(4), (count, base, power) =>
-    parseSize(formatExactSize(count * base ** power)) === count * base ** power), { seed: 1 })
+  fc.assert(
+    fc.property(
+      fc.nat(8_000),
+      fc.constantFrom(1_000, 1_024),
+      fc.nat(4),
+      (count, base, power) => parseSize(formatExactSize(count * base ** power)) === count * base ** power
+    ),
+    { seed: 1 }
+  )
 })

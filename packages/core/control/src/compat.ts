@@ -20,21 +20,20 @@ import { put } from './state-hash.ts'
 type Content = Pick<Draft, 'type' | 'body'>
 
 /** Whether an entry names an archive, which members of 0.1.0 do not understand. */
-function namesArchive ({ type, body }: Content): boolean {
+function namesArchive({ type, body }: Content): boolean {
   if (type !== 'role-enabled' && type !== 'role-update-begun') return false
   return (body as { readonly source?: Partial<RoleSource> }).source?.type === 'archive'
 }
 
 /** Whether an entry declares the size of a feed, which members of 0.1.0 do not understand. */
-const declaresSize = ({ body }: Content): boolean =>
-  (body as Partial<RoleSpec> | null)?.feedKiB !== undefined
+const declaresSize = ({ body }: Content): boolean => (body as Partial<RoleSpec> | null)?.feedKiB !== undefined
 
 /** Whether an entry shuts members out or readmits one. Members of 0.1.3 would go on serving them. */
 const concernsShutOut = ({ type, body }: Content): boolean =>
   type === 'member-readmitted' || (type === 'epoch-bumped' && Object(body).absent !== undefined)
 
 /** The manifests that an entry gives to roles. */
-export function manifestsIn ({ type, body }: Content): ReadonlyArray<Partial<RoleSpec>> {
+export function manifestsIn({ type, body }: Content): ReadonlyArray<Partial<RoleSpec>> {
   if (type === 'role-enabled' || type === 'role-update-begun') return [Object(body)]
   if (type !== 'processes-added') return []
   const { enables } = Object(body)
@@ -50,7 +49,8 @@ const concernsConsumers = (entry: Content): boolean =>
  */
 const NEW_CAPABILITIES = [
   {
-    name: 'recording who has set the access rules of a route', since: '0.1.6',
+    name: 'recording who has set the access rules of a route',
+    since: '0.1.6',
     capabilities: ['nginx.admin-rules/1', 'deployer.rule-owners/1']
   },
   { name: 'several instances of a service on one node', since: '0.1.7', capabilities: ['host.instance-ids/1'] },
@@ -58,17 +58,25 @@ const NEW_CAPABILITIES = [
   { name: 'recording the space that a backup needs', since: '0.1.7', capabilities: ['backup.needed-space/1'] }
 ]
 
-const performsAny = (capabilities: readonly string[]) => (entry: Content): boolean =>
-  manifestsIn(entry).some(({ performs }) => Array.isArray(performs) && performs.some(one => capabilities.includes(one)))
+const performsAny =
+  (capabilities: readonly string[]) =>
+  (entry: Content): boolean =>
+    manifestsIn(entry).some(
+      ({ performs }) => Array.isArray(performs) && performs.some(one => capabilities.includes(one))
+    )
 
 /** Whether an entry has a field for the failover of tasks, which members of 0.1.5 would ignore. */
-function concernsTaskFailover ({ type, body }: Content): boolean {
+function concernsTaskFailover({ type, body }: Content): boolean {
   switch (type) {
-    case 'task-begun': return Object(body).once !== undefined
-    case 'task-cancelled': return Object(body).lost !== undefined
+    case 'task-begun':
+      return Object(body).once !== undefined
+    case 'task-cancelled':
+      return Object(body).lost !== undefined
     case 'task-retried':
-    case 'cron-ticked': return Object(body).any !== undefined
-    default: return false
+    case 'cron-ticked':
+      return Object(body).any !== undefined
+    default:
+      return false
   }
 }
 
@@ -108,12 +116,19 @@ export const ADDITIONS: readonly Addition[] = [
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */
-export interface HeldBack { readonly name: string, readonly since: string, readonly behind: readonly string[] }
+export interface HeldBack {
+  readonly name: string
+  readonly since: string
+  readonly behind: readonly string[]
+}
 
 type Members = Pick<Control, 'members'>
 
 const namesBehind = ({ members }: Members, since: string): string[] =>
-  [...members.values()].filter(({ version }) => isOlder(version, since)).map(({ name }) => name).sort()
+  [...members.values()]
+    .filter(({ version }) => isOlder(version, since))
+    .map(({ name }) => name)
+    .sort()
 
 /** Whether no member runs an older release. */
 export const everyoneRuns = (control: Members, release: string): boolean => namesBehind(control, release).length === 0
@@ -122,35 +137,39 @@ export const supportsTaskFailover = (control: Members): boolean => everyoneRuns(
 
 /** The capabilities that a manifest must not have until every member is upgraded. */
 export const heldBackCapabilities = (control: Members): readonly string[] =>
-  NEW_CAPABILITIES.flatMap(({ since, capabilities }) => everyoneRuns(control, since) ? [] : capabilities)
+  NEW_CAPABILITIES.flatMap(({ since, capabilities }) => (everyoneRuns(control, since) ? [] : capabilities))
 
-export const heldBack = (control: Members, additions = ADDITIONS): readonly HeldBack[] => additions
-  .map(({ name, since }) => ({ name, since, behind: namesBehind(control, since) }))
-  .filter(({ behind }) => behind.length > 0)
+export const heldBack = (control: Members, additions = ADDITIONS): readonly HeldBack[] =>
+  additions
+    .map(({ name, since }) => ({ name, since, behind: namesBehind(control, since) }))
+    .filter(({ behind }) => behind.length > 0)
 
 const NAMES_SHOWN = 5
 
 /** Leader: the error for an entry that some member would not understand. */
-export function checkUnderstood (control: Members, entry: Content, additions = ADDITIONS): ErrorDetails | null {
+export function checkUnderstood(control: Members, entry: Content, additions = ADDITIONS): ErrorDetails | null {
   const [first] = heldBack(control, additionsIn(entry, additions))
   if (first === undefined) return null
   const { name, since, behind } = first
   const more = behind.length > NAMES_SHOWN ? ` and ${behind.length - NAMES_SHOWN} more` : ''
   const names = `${behind.slice(0, NAMES_SHOWN).join(', ')}${more}`
-  return errorOf('HIVE_UPGRADE_PENDING', `${name} needs release ${since} on every node, and an older one runs on ${names}`)
+  return errorOf(
+    'HIVE_UPGRADE_PENDING',
+    `${name} needs release ${since} on every node, and an older one runs on ${names}`
+  )
 }
 
 /**
  * What a role writes is inside another entry. Events, which most entries are, contain nothing that a node must know.
  */
-function additionsIn (entry: Content, additions: readonly Addition[]): readonly Addition[] {
+function additionsIn(entry: Content, additions: readonly Addition[]): readonly Addition[] {
   if (entry.type === 'event-appended') return []
   const written = entry.type === 'role-wrote' ? (entry.body as { readonly fact: Content }).fact : entry
   return additions.filter(({ isIn }) => isIn(entry) || isIn(written))
 }
 
 /** An entry was applied: remember the releases that every member needs from now on, also those that join later. */
-export function recordAdditions (control: Control, entry: Content, index: Index): void {
+export function recordAdditions(control: Control, entry: Content, index: Index): void {
   for (const { name, since } of additionsIn(entry, ADDITIONS))
     if (!control.releases.has(since)) put(control, 'releases', since, { id: since, addition: name, index })
 }

@@ -6,16 +6,16 @@ import type { Failure, JoinRequest, Member } from './state.ts'
 /** A change of the applied state that other parts of the agent react to. */
 export type Change =
   | { readonly type: 'cluster-created' }
-  | { readonly type: 'member-joined', readonly member: Member, readonly request: string }
-  | { readonly type: 'member-gone', readonly id: NodeId, readonly name: string, readonly how: 'left' | 'removed' }
-  | { readonly type: 'member-changed', readonly member: Member }
-  | { readonly type: 'member-failed' | 'member-returned', readonly failure: Failure }
-  | { readonly type: 'voters-changed', readonly voters: readonly NodeId[], readonly learners: readonly NodeId[] }
-  | { readonly type: 'request-opened', readonly request: JoinRequest }
-  | { readonly type: 'request-decided', readonly request: JoinRequest }
+  | { readonly type: 'member-joined'; readonly member: Member; readonly request: string }
+  | { readonly type: 'member-gone'; readonly id: NodeId; readonly name: string; readonly how: 'left' | 'removed' }
+  | { readonly type: 'member-changed'; readonly member: Member }
+  | { readonly type: 'member-failed' | 'member-returned'; readonly failure: Failure }
+  | { readonly type: 'voters-changed'; readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] }
+  | { readonly type: 'request-opened'; readonly request: JoinRequest }
+  | { readonly type: 'request-decided'; readonly request: JoinRequest }
   /** Roles or their holders changed. */
   | { readonly type: 'roles-changed' }
-  | { readonly type: 'epoch-changed', readonly epoch: Epoch }
+  | { readonly type: 'epoch-changed'; readonly epoch: Epoch }
 
 /** The answer to the proposer of the entry. */
 export interface Outcome {

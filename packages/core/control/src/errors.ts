@@ -1,6 +1,11 @@
 /** Errors of the applied state. Pure. */
 import {
-  defineErrors, type ErrorCode, type ErrorDetails, errorFactory, type NodeId, sharedErrors
+  defineErrors,
+  type ErrorCode,
+  type ErrorDetails,
+  errorFactory,
+  type NodeId,
+  sharedErrors
 } from '@hivemind/base'
 
 const FINAL = { changed: 'no', retry: 'no' } as const
@@ -26,7 +31,7 @@ export const errors = defineErrors({
   ),
   HIVE_TOKEN_NOT_FOUND: missing('No join token has this id.', 'List them: hivemind join-token list.'),
   HIVE_TOKEN_FORGED: policy(
-    'The join token\'s secret is wrong.',
+    "The join token's secret is wrong.",
     'Copy the token again, or make a new one: hivemind join-token create.'
   ),
   HIVE_TOKEN_EXPIRED: policy('The join token has expired.', 'Make a new one: hivemind join-token create --ttl 1h.'),
@@ -90,7 +95,8 @@ export const errors = defineErrors({
   HIVE_SETTING_VALUE: invalid('The value of the setting is invalid.', 'Use a value as described in the message.'),
   HIVE_MEMBER_REMOVED: policy(
     'The node was removed from the cluster, and its identity cannot return.',
-    'Run hivemind agent reset, and join again.'),
+    'Run hivemind agent reset, and join again.'
+  ),
   HIVE_MEMBER_LIMIT: conflict(
     'The cluster has the maximum number of members.',
     'Remove members that no longer exist: hivemind node remove NAME.'
@@ -168,7 +174,9 @@ export const errors = defineErrors({
   HIVE_EVENT_FORBIDDEN: {
     about: 'The declaration of the event type does not allow this author.',
     hint: 'See who may append it: hivemind event-type show TYPE. To use a token: hivemind auth login.',
-    exit: 4, status: 403, ...FINAL
+    exit: 4,
+    status: 403,
+    ...FINAL
   },
   HIVE_EVENT_GAP: conflict(
     'A role appended a numbered event whose predecessor is not in the log.',
@@ -323,12 +331,18 @@ export const errors = defineErrors({
   HIVE_SESSION_FORGOTTEN: {
     about: 'The command is older than the answers of its session, so it is unknown whether it was applied.',
     hint: 'Read the log before repeating the command.',
-    exit: 1, status: 409, changed: 'unknown', retry: 'no'
+    exit: 1,
+    status: 409,
+    changed: 'unknown',
+    retry: 'no'
   },
   HIVE_STATE_DAMAGED: {
     about: 'A stored or received snapshot is damaged.',
     hint: 'None: the agent gets the state again, from the log or from another member.',
-    exit: 1, status: 500, changed: 'no', retry: 'yes'
+    exit: 1,
+    status: 500,
+    changed: 'no',
+    retry: 'yes'
   }
 })
 
@@ -337,7 +351,7 @@ export const errorOf = errorFactory({ ...sharedErrors, ...errors })
 export const unknownMember = (id: NodeId): ErrorDetails => errorOf('HIVE_MEMBER_UNKNOWN', `${id} is no member`)
 
 /** Make an error from a code that was stored or received. An unknown code cannot be retried. */
-export function errorFromCode (code: string, message: string): ErrorDetails {
+export function errorFromCode(code: string, message: string): ErrorDetails {
   if (Object.hasOwn({ ...sharedErrors, ...errors }, code)) return errorOf(code as keyof typeof errors, message)
   const hint = 'Look the code up in docs/errors.md.'
   return { code: code as ErrorCode, message, hint, exit: 1, status: 409, changed: 'no', retry: 'no' }

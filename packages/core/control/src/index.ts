@@ -57,7 +57,14 @@ export { isShutOut, readmissionId, readmissionRequests } from './members/shut-ou
 export { precheck } from './precheck.ts'
 export { type PlannedProcess, planProcesses, portKey } from './processes/plan.ts'
 export {
-  checkProcessRemoved, checkProcessWanted, environmentOf, PROCESS, type Process, processesOf, processId, processOf
+  checkProcessRemoved,
+  checkProcessWanted,
+  environmentOf,
+  PROCESS,
+  type Process,
+  processesOf,
+  processId,
+  processOf
 } from './processes/processes.ts'
 export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
 export { addedFields, narrowingOf } from './registry/schema-versions.ts'
@@ -69,8 +76,16 @@ export { withDroppedFields } from './roles/kind-versions.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'
 export { mayRunOn, type Placement, runsOn } from './roles/placement.ts'
 export {
-  fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, needsLease, roleAt,
-  workingHolders, writtenEntry
+  fenceOf,
+  grantsOf,
+  holdersOf,
+  type MissingCapability,
+  missingCapabilities,
+  missingForBootstrap,
+  needsLease,
+  roleAt,
+  workingHolders,
+  writtenEntry
 } from './roles/roles.ts'
 export { isCheckpoint } from './roles/shape.ts'
 export { archivesOf, copySource, isShippedRole, neededArchives } from './roles/source.ts'
@@ -97,11 +112,24 @@ export { recomputeHash, recordCount } from './state-hash.ts'
 export { step } from './step.ts'
 export { beginsOnce, chooseTargets, isRepeatable, tickFollowsRole } from './tasks/failover.ts'
 export {
-  blocksQueue, isNext, openTargets, type RunnableTask, rowKey, type TaskAssignments, type TaskTables, taskAssignments
+  blocksQueue,
+  isNext,
+  openTargets,
+  type RunnableTask,
+  rowKey,
+  type TaskAssignments,
+  type TaskTables,
+  taskAssignments
 } from './tasks/queue-order.ts'
 export { result as taskResult } from './tasks/shape.ts'
 export { canRetryTask, isLeftBehind, isLostTask, selectHolders } from './tasks/tasks.ts'
 export { isEntryType, readEntry, validate } from './validation.ts'
 export {
-  checkAsker, checkRemoteAsker, checkVoterOnly, checkWriter, limitsMembers, mayHold, mayInherit
+  checkAsker,
+  checkRemoteAsker,
+  checkVoterOnly,
+  checkWriter,
+  limitsMembers,
+  mayHold,
+  mayInherit
 } from './write-rights.ts'

@@ -32,9 +32,7 @@ import { checkKeyClaimed, checkKeyReleased } from './registry/unique-keys.ts'
 import { checkConsumerCheckpointed, checkConsumerMoved } from './roles/consumers.ts'
 import { checkRoleDisabled, checkRoleEnabled, checkRoleGranted, checkRoleWrote, writtenEntry } from './roles/roles.ts'
 import { checkRoleUpdateBegun, checkRoleUpdateDecided, checkRoleUpdateReported } from './roles/rolling-update.ts'
-import {
-  checkSecretKeyChanged, checkSecretRemoved, checkSecretResealed, checkSecretSet
-} from './secrets/secrets.ts'
+import { checkSecretKeyChanged, checkSecretRemoved, checkSecretResealed, checkSecretSet } from './secrets/secrets.ts'
 import { checkSessionWindow } from './sessions.ts'
 import { checkSettingChanged } from './settings.ts'
 import type { Control } from './state.ts'
@@ -48,7 +46,7 @@ import { isEntryType, readDraft } from './validation.ts'
  * An approval of a waiting request passes; whether its token is valid is decided when it is applied. A repeated command
  * is found by `previousAnswer`, which must come first.
  */
-export function precheck (control: Control, draft: Draft): ErrorDetails | null {
+export function precheck(control: Control, draft: Draft): ErrorDetails | null {
   const entry = readDraft(draft)
   if ('code' in entry) return entry
   return (
@@ -63,88 +61,151 @@ export function precheck (control: Control, draft: Draft): ErrorDetails | null {
 }
 
 /** Later releases add types of entries, so this is not checked when an entry is applied. */
-function checkEventNames (entry: KnownEnvelope): ErrorDetails | null {
-  const taken = manifestsIn(entry).flatMap(declaredBy).find(({ type }) => isEntryType(type))
+function checkEventNames(entry: KnownEnvelope): ErrorDetails | null {
+  const taken = manifestsIn(entry)
+    .flatMap(declaredBy)
+    .find(({ type }) => isEntryType(type))
   if (taken === undefined) return null
-  return errorOf('HIVE_FACT_MALFORMED', `${taken.type} is a type of the cluster's own entries, so no role can declare it`)
+  return errorOf(
+    'HIVE_FACT_MALFORMED',
+    `${taken.type} is a type of the cluster's own entries, so no role can declare it`
+  )
 }
 
 /** @returns why an entry cannot be applied to the current state; null when it can */
-export function checkEntry (control: Control, entry: KnownEnvelope): ErrorDetails | null {
+export function checkEntry(control: Control, entry: KnownEnvelope): ErrorDetails | null {
   if ((control.cluster === null) !== (entry.type === 'cluster-created')) return outOfOrder(control, entry)
   switch (entry.type) {
     case 'cluster-created':
     case 'voters-changed':
-    case 'event-appended': return null
-    case 'voter-wanted': return checkVoterWanted(control, entry.body.member, 'voter')
-    case 'voter-unwanted': return checkVoterWanted(control, entry.body.member, 'member')
-    case 'voter-replaced': return checkVoterReplaced(control, entry.body)
-    case 'token-created': return checkTokenCreated(control, entry.body)
-    case 'token-revoked': return checkTokenRevoked(control, entry.body)
-    case 'join-requested': return checkJoinRequested(control, entry.body)
+    case 'event-appended':
+      return null
+    case 'voter-wanted':
+      return checkVoterWanted(control, entry.body.member, 'voter')
+    case 'voter-unwanted':
+      return checkVoterWanted(control, entry.body.member, 'member')
+    case 'voter-replaced':
+      return checkVoterReplaced(control, entry.body)
+    case 'token-created':
+      return checkTokenCreated(control, entry.body)
+    case 'token-revoked':
+      return checkTokenRevoked(control, entry.body)
+    case 'join-requested':
+      return checkJoinRequested(control, entry.body)
     case 'join-approved':
-    case 'join-denied': return checkDecision(control, entry.body.request)
-    case 'member-left': return checkDeparture(control, entry.body.member)
-    case 'member-removed': return checkMemberRemoved(control, entry.body)
-    case 'member-failed': return checkMemberFailed(control, entry.body.member)
-    case 'member-returned': return checkMemberReturned(control, entry.body)
-    case 'member-moved': return checkMemberMoved(control, entry.body)
-    case 'member-renamed': return checkMemberRenamed(control, entry.body)
-    case 'member-tagged': return checkMemberTagged(control, entry.body)
-    case 'setting-changed': return checkSettingChanged(entry.body)
-    case 'epoch-bumped': return checkEpochBumped(control, entry.body)
-    case 'member-readmitted': return checkMemberReadmitted(control, entry.body)
-    case 'cluster-recovered': return checkClusterRecovered(control, entry.body)
-    case 'resource-created': return checkResourceCreated(control, entry.body)
-    case 'resource-changed': return checkResourceChanged(control, entry.body)
-    case 'resource-removed': return checkResourceRemoved(control, entry.body)
-    case 'kind-defined': return checkKindDefined(control, entry.body)
-    case 'kind-removed': return checkKindRemoved(control, entry.body)
-    case 'key-claimed': return checkKeyClaimed(control, entry.body)
-    case 'key-released': return checkKeyReleased(control, entry.body)
-    case 'role-enabled': return checkRoleEnabled(control, entry.body)
-    case 'role-disabled': return checkRoleDisabled(control, entry.body)
-    case 'role-granted': return checkRoleGranted(control, entry.body)
-    case 'role-wrote': return checkRoleWrote(control, entry.body) ?? checkEntry(control, writtenEntry(entry))
-    case 'consumer-checkpointed': return checkConsumerCheckpointed(control, entry.body)
-    case 'consumer-moved': return checkConsumerMoved(control, entry.body)
-    case 'event-type-removed': return checkEventTypeRemoved(control, entry.body)
-    default: return checkWorkEntry(control, entry)
+    case 'join-denied':
+      return checkDecision(control, entry.body.request)
+    case 'member-left':
+      return checkDeparture(control, entry.body.member)
+    case 'member-removed':
+      return checkMemberRemoved(control, entry.body)
+    case 'member-failed':
+      return checkMemberFailed(control, entry.body.member)
+    case 'member-returned':
+      return checkMemberReturned(control, entry.body)
+    case 'member-moved':
+      return checkMemberMoved(control, entry.body)
+    case 'member-renamed':
+      return checkMemberRenamed(control, entry.body)
+    case 'member-tagged':
+      return checkMemberTagged(control, entry.body)
+    case 'setting-changed':
+      return checkSettingChanged(entry.body)
+    case 'epoch-bumped':
+      return checkEpochBumped(control, entry.body)
+    case 'member-readmitted':
+      return checkMemberReadmitted(control, entry.body)
+    case 'cluster-recovered':
+      return checkClusterRecovered(control, entry.body)
+    case 'resource-created':
+      return checkResourceCreated(control, entry.body)
+    case 'resource-changed':
+      return checkResourceChanged(control, entry.body)
+    case 'resource-removed':
+      return checkResourceRemoved(control, entry.body)
+    case 'kind-defined':
+      return checkKindDefined(control, entry.body)
+    case 'kind-removed':
+      return checkKindRemoved(control, entry.body)
+    case 'key-claimed':
+      return checkKeyClaimed(control, entry.body)
+    case 'key-released':
+      return checkKeyReleased(control, entry.body)
+    case 'role-enabled':
+      return checkRoleEnabled(control, entry.body)
+    case 'role-disabled':
+      return checkRoleDisabled(control, entry.body)
+    case 'role-granted':
+      return checkRoleGranted(control, entry.body)
+    case 'role-wrote':
+      return checkRoleWrote(control, entry.body) ?? checkEntry(control, writtenEntry(entry))
+    case 'consumer-checkpointed':
+      return checkConsumerCheckpointed(control, entry.body)
+    case 'consumer-moved':
+      return checkConsumerMoved(control, entry.body)
+    case 'event-type-removed':
+      return checkEventTypeRemoved(control, entry.body)
+    default:
+      return checkWorkEntry(control, entry)
   }
 }
 
 type Work = KnownEnvelope & {
   readonly type:
-    | keyof TaskBodies | keyof CronBodies | keyof ProcessBodies | keyof SecretBodies | `role-update-${string}`
+    | keyof TaskBodies
+    | keyof CronBodies
+    | keyof ProcessBodies
+    | keyof SecretBodies
+    | `role-update-${string}`
 }
 
-function checkWorkEntry (control: Control, entry: Work): ErrorDetails | null {
+function checkWorkEntry(control: Control, entry: Work): ErrorDetails | null {
   switch (entry.type) {
-    case 'role-update-begun': return checkRoleUpdateBegun(control, entry.body)
-    case 'role-update-reported': return checkRoleUpdateReported(control, entry.body)
-    case 'role-update-decided': return checkRoleUpdateDecided(control, entry.body)
-    case 'task-added': return checkTaskAdded(control, entry.body)
-    case 'task-begun': return checkTaskBegun(control, entry.body)
-    case 'task-reported': return checkTaskReported(control, entry.body)
-    case 'task-cancelled': return checkTaskCancelled(control, entry.body)
-    case 'task-retried': return checkTaskRetried(control, entry.body)
-    case 'tasks-forgotten': return null
-    case 'cron-added': return checkCronAdded(control, entry.body)
+    case 'role-update-begun':
+      return checkRoleUpdateBegun(control, entry.body)
+    case 'role-update-reported':
+      return checkRoleUpdateReported(control, entry.body)
+    case 'role-update-decided':
+      return checkRoleUpdateDecided(control, entry.body)
+    case 'task-added':
+      return checkTaskAdded(control, entry.body)
+    case 'task-begun':
+      return checkTaskBegun(control, entry.body)
+    case 'task-reported':
+      return checkTaskReported(control, entry.body)
+    case 'task-cancelled':
+      return checkTaskCancelled(control, entry.body)
+    case 'task-retried':
+      return checkTaskRetried(control, entry.body)
+    case 'tasks-forgotten':
+      return null
+    case 'cron-added':
+      return checkCronAdded(control, entry.body)
     case 'cron-removed':
-    case 'cron-paused': return checkCronExists(control, entry.body)
-    case 'cron-ticked': return checkCronTicked(control, entry.body)
-    case 'processes-added': return checkProcessesAdded(control, entry.body)
-    case 'process-wanted': return checkProcessWanted(control, entry.body)
-    case 'process-removed': return checkProcessRemoved(control, entry)
-    case 'member-drained': return checkMemberDrained(control, entry.body)
-    case 'secret-key-changed': return checkSecretKeyChanged(control, entry.body)
-    case 'secret-set': return checkSecretSet(control, entry.body)
-    case 'secret-resealed': return checkSecretResealed(control, entry.body)
-    case 'secret-removed': return checkSecretRemoved(control, entry.body)
+    case 'cron-paused':
+      return checkCronExists(control, entry.body)
+    case 'cron-ticked':
+      return checkCronTicked(control, entry.body)
+    case 'processes-added':
+      return checkProcessesAdded(control, entry.body)
+    case 'process-wanted':
+      return checkProcessWanted(control, entry.body)
+    case 'process-removed':
+      return checkProcessRemoved(control, entry)
+    case 'member-drained':
+      return checkMemberDrained(control, entry.body)
+    case 'secret-key-changed':
+      return checkSecretKeyChanged(control, entry.body)
+    case 'secret-set':
+      return checkSecretSet(control, entry.body)
+    case 'secret-resealed':
+      return checkSecretResealed(control, entry.body)
+    case 'secret-removed':
+      return checkSecretRemoved(control, entry.body)
   }
 }
 
-function outOfOrder ({ cluster }: Control, { type }: KnownEnvelope): ErrorDetails {
+function outOfOrder({ cluster }: Control, { type }: KnownEnvelope): ErrorDetails {
   const where = cluster === null ? 'a log without a cluster' : `the log of cluster "${cluster.name}"`
   return errorOf('HIVE_FACT_ORDER', `${type} in ${where}; a log begins with cluster-created, and has one`)
 }

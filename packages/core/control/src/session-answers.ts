@@ -30,13 +30,20 @@ export interface Answers {
 
 type Answered = readonly [sequence: number, answer: SessionAnswer]
 
-export const answersOf = (stored: StoredAnswers): Answers =>
-  ({ values: isRow(stored) ? [...stored] : stored.flatMap(valuesOf), first: 0 })
+export const answersOf = (stored: StoredAnswers): Answers => ({
+  values: isRow(stored) ? [...stored] : stored.flatMap(valuesOf),
+  first: 0
+})
 
 const isRow = (stored: StoredAnswers): stored is ReadonlyArray<number | string> => typeof stored[0] !== 'object'
 
-const valuesOf = ([sequence, { index, term, epoch, code }]: Answered): ReadonlyArray<number | string> =>
-  [sequence, index, term, epoch, code]
+const valuesOf = ([sequence, { index, term, epoch, code }]: Answered): ReadonlyArray<number | string> => [
+  sequence,
+  index,
+  term,
+  epoch,
+  code
+]
 
 export const storedAnswers = ({ values, first }: Answers): StoredAnswers => values.slice(first)
 
@@ -47,19 +54,19 @@ export const lowestSequence = ({ values, first }: Answers): number => values[fir
 /** Log index of the answer with the lowest sequence number. */
 export const lowestIndex = ({ values, first }: Answers): number => values[first + 1] as number
 
-export function findAnswer (answers: Answers, sequence: number): SessionAnswer | null {
+export function findAnswer(answers: Answers, sequence: number): SessionAnswer | null {
   const place = placeOf(answers, sequence)
   return answers.values[place] === sequence ? answerAt(answers, place) : null
 }
 
-export function addAnswer (answers: Answers, sequence: number, { index, term, epoch, code }: SessionAnswer): void {
+export function addAnswer(answers: Answers, sequence: number, { index, term, epoch, code }: SessionAnswer): void {
   const place = placeOf(answers, sequence)
   if (place === answers.values.length) answers.values.push(sequence, index, term, epoch, code)
   else answers.values.splice(place, 0, sequence, index, term, epoch, code)
 }
 
 /** Remove the answer with the lowest sequence number. The array is compacted when half of it has expired. */
-export function takeLowest (answers: Answers): Answered {
+export function takeLowest(answers: Answers): Answered {
   const taken = [lowestSequence(answers), answerAt(answers, answers.first)] as const
   answers.first += VALUES_PER_ANSWER
   if (answers.first * 2 >= answers.values.length) {
@@ -69,18 +76,20 @@ export function takeLowest (answers: Answers): Answered {
   return taken
 }
 
-export function * eachAnswer (answers: Answers): Generator<Answered, void> {
+export function* eachAnswer(answers: Answers): Generator<Answered, void> {
   for (let place = answers.first; place < answers.values.length; place += VALUES_PER_ANSWER)
     yield [answers.values[place] as number, answerAt(answers, place)]
 }
 
 const answerAt = ({ values }: Answers, place: number): SessionAnswer => ({
-  index: values[place + 1] as Index, term: values[place + 2] as Term, epoch: values[place + 3] as Epoch,
+  index: values[place + 1] as Index,
+  term: values[place + 2] as Term,
+  epoch: values[place + 3] as Epoch,
   code: values[place + 4] as string
 })
 
 /** The place of a sequence number, or where to insert it. Usually a new command has the highest one so far. */
-function placeOf (answers: Answers, sequence: number): number {
+function placeOf(answers: Answers, sequence: number): number {
   const { values, first } = answers
   const end = values.length
   if (end === first || (values[end - VALUES_PER_ANSWER] as number) < sequence) return end

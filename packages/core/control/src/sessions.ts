@@ -22,7 +22,15 @@ import { type ErrorDetails, LIMITS } from '@hivemind/base'
 import type { Draft } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import {
-  addAnswer, answersOf, countOf, eachAnswer, findAnswer, lowestIndex, lowestSequence, type SessionAnswer, takeLowest
+  addAnswer,
+  answersOf,
+  countOf,
+  eachAnswer,
+  findAnswer,
+  lowestIndex,
+  lowestSequence,
+  type SessionAnswer,
+  takeLowest
 } from './session-answers.ts'
 import type { Control, Session } from './state.ts'
 import { excludeAnswer, excludeFloor, includeAnswer, includeFloor, rowStartsOf } from './state-hash.ts'
@@ -31,14 +39,15 @@ import { excludeAnswer, excludeFloor, includeAnswer, includeFloor, rowStartsOf }
 const SWEEPS = 100
 
 /** The first answer to a command; null when it was never applied, or its answer has expired. */
-export function previousAnswer (control: Control, session: string, sequence: number): SessionAnswer | null {
+export function previousAnswer(control: Control, session: string, sequence: number): SessionAnswer | null {
   const answers = control.sessions.get(session)?.answers
   return answers === undefined ? null : findAnswer(answers, sequence)
 }
 
 /** An error for a command that is too old to tell whether it was applied. */
-export function checkSessionWindow (
-  control: Control, { session, sequence }: Pick<Draft, 'session' | 'sequence'>
+export function checkSessionWindow(
+  control: Control,
+  { session, sequence }: Pick<Draft, 'session' | 'sequence'>
 ): ErrorDetails | null {
   const known = session === '' ? undefined : control.sessions.get(session)
   if (known === undefined) return null
@@ -51,7 +60,7 @@ export function checkSessionWindow (
 }
 
 /** Store an answer; drop the oldest answer and the least recently used session beyond the limits. */
-export function rememberAnswer (control: Control, name: string, sequence: number, answer: SessionAnswer): void {
+export function rememberAnswer(control: Control, name: string, sequence: number, answer: SessionAnswer): void {
   const session = control.sessions.get(name) ?? openSession(control, name)
   // Insert it again, so that the order of the map is the order of last use, unless it is the last one already.
   if (session.lastIndex !== answer.index - 1) {
@@ -66,9 +75,14 @@ export function rememberAnswer (control: Control, name: string, sequence: number
   if (control.sessions.size > LIMITS.sessionsMax) evictSession(control)
 }
 
-function openSession (control: Control, name: string): Session {
-  const session: Session =
-    { name, lastIndex: control.appliedIndex, floor: 0, answers: answersOf([]), rowStarts: rowStartsOf(name) }
+function openSession(control: Control, name: string): Session {
+  const session: Session = {
+    name,
+    lastIndex: control.appliedIndex,
+    floor: 0,
+    answers: answersOf([]),
+    rowStarts: rowStartsOf(name)
+  }
   includeFloor(control, session)
   return session
 }
@@ -77,14 +91,14 @@ function openSession (control: Control, name: string): Session {
  * Now and then, drop all answers that are too far back in the log. Otherwise every client of a large fleet could keep
  * thousands long after it needs them. The last answer of a session stays.
  */
-export function expireAnswers (control: Control): void {
+export function expireAnswers(control: Control): void {
   if (control.appliedIndex % Math.ceil(LIMITS.answersReach / SWEEPS) !== 0) return
   const through = control.appliedIndex - LIMITS.answersReach
   for (const session of control.sessions.values())
     while (lowestIndex(session.answers) <= Math.min(through, session.lastIndex - 1)) forgetLowest(control, session)
 }
 
-function forgetLowest (control: Control, session: Session): void {
+function forgetLowest(control: Control, session: Session): void {
   const [sequence, answer] = takeLowest(session.answers)
   control.answerCount--
   excludeAnswer(control, session, sequence, answer)
@@ -93,7 +107,7 @@ function forgetLowest (control: Control, session: Session): void {
   includeFloor(control, session)
 }
 
-function evictSession (control: Control): void {
+function evictSession(control: Control): void {
   const [name, session] = control.sessions.entries().next().value ?? []
   if (name === undefined || session === undefined) return
   for (const [sequence, answer] of eachAnswer(session.answers)) excludeAnswer(control, session, sequence, answer)

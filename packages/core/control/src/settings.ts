@@ -17,7 +17,7 @@ import { drop, put } from './state-hash.ts'
 export type FailedPolicy =
   | { readonly type: 'keep' }
   | { readonly type: 'never' }
-  | { readonly type: 'remove', readonly afterMs: number }
+  | { readonly type: 'remove'; readonly afterMs: number }
 
 /** `rejoin` archives the old state and joins again; `stop` leaves that to an operator. */
 export type StalePolicy = 'rejoin' | 'stop'
@@ -71,14 +71,14 @@ const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_6
 const AFTER_MS_MAX = 365 * 86_400_000
 
 /** Milliseconds of `90s`, `5m`, `72h`, `7d`; null for anything else, and for more than a year. */
-function storedMs (value: string): number | null {
+function storedMs(value: string): number | null {
   const [, count = '', unit = ''] = /^([1-9]\d{0,7})([smhd])$/.exec(value) ?? []
   const ms = Number(count) * (UNITS_MS[unit] ?? 0)
   return ms > 0 && ms <= AFTER_MS_MAX ? ms : null
 }
 
 /** The largest unit without a fraction, as in `3d`. */
-function storedTime (ms: number): string {
+function storedTime(ms: number): string {
   const [unit, each] = Object.entries(UNITS_MS).findLast(([, size]) => ms % size === 0) ?? ['s', 1_000]
   return `${ms / each}${unit}`
 }
@@ -89,7 +89,7 @@ function storedTime (ms: number): string {
  *
  * @throws {SyntaxError} for a time that cannot be read; its message completes "it must be"
  */
-export function storedValue (key: string, given: string): string {
+export function storedValue(key: string, given: string): string {
   const value = given.trim()
   if (!isKnown(key) || SETTINGS[key].holds(value)) return value
   if (key === 'tasks.keep') return storedTime(parseDuration(value))
@@ -99,7 +99,7 @@ export function storedValue (key: string, given: string): string {
 }
 
 /** @returns null for an invalid policy */
-export function readFailedPolicy (value: string): FailedPolicy | null {
+export function readFailedPolicy(value: string): FailedPolicy | null {
   if (value === 'keep' || value === 'never') return { type: value }
   const [, time = ''] = /^remove-after=(.+)$/.exec(value) ?? []
   const afterMs = storedMs(time)
@@ -113,7 +113,7 @@ const FIRST_ACTOR = 'operator'
 export const CREATED_BY = 'the cluster was created by release'
 
 /** The default of a cluster. An upgrade neither takes rights from its members nor gives any to accounts. */
-export function defaultOf ({ epochs: [first] }: Pick<Control, 'epochs'>, key: SettingKey): string {
+export function defaultOf({ epochs: [first] }: Pick<Control, 'epochs'>, key: SettingKey): string {
   if (key === 'members.write' && first?.actor === FIRST_ACTOR) return 'all'
   if (key === 'lite.access' && first?.reason.startsWith(CREATED_BY) !== true) return 'owner'
   return SETTINGS[key].defaultValue
@@ -134,7 +134,7 @@ export const tasksKeepMs = (control: Pick<Control, 'settings' | 'epochs'>): numb
 
 const isKnown = (key: string): key is SettingKey => Object.hasOwn(SETTINGS, key)
 
-export function checkSettingChanged ({ key, value }: EntryBodies['setting-changed']): ErrorDetails | null {
+export function checkSettingChanged({ key, value }: EntryBodies['setting-changed']): ErrorDetails | null {
   if (!isKnown(key)) return errorOf('HIVE_SETTING_UNKNOWN', `there is no setting "${key}", expected one of ${keys()}`)
   if (value === null || SETTINGS[key].holds(value)) return null
   return errorOf('HIVE_SETTING_VALUE', `${key} is ${JSON.stringify(value)}, expected ${SETTINGS[key].expected}`)
@@ -143,11 +143,15 @@ export function checkSettingChanged ({ key, value }: EntryBodies['setting-change
 const keys = (): string => Object.keys(SETTINGS).join(', ')
 
 /** Whether an entry changes a certain setting. */
-export const changesSetting = (key: SettingKey) => ({ type, body }: Pick<Draft, 'type' | 'body'>): boolean =>
-  type === 'setting-changed' && (body as { readonly key?: unknown }).key === key
+export const changesSetting =
+  (key: SettingKey) =>
+  ({ type, body }: Pick<Draft, 'type' | 'body'>): boolean =>
+    type === 'setting-changed' && (body as { readonly key?: unknown }).key === key
 
-export function applySettingChanged (
-  control: Control, { body: { key, value }, at }: EnvelopeOf<'setting-changed'>, index: Index
+export function applySettingChanged(
+  control: Control,
+  { body: { key, value }, at }: EnvelopeOf<'setting-changed'>,
+  index: Index
 ): readonly Change[] {
   if (value === null) drop(control, 'settings', key)
   else put(control, 'settings', key, { id: key, value, index, at })
@@ -155,7 +159,7 @@ export function applySettingChanged (
 }
 
 /** With `never`, an unreachable member cannot be removed. */
-export function checkFailedPolicy (control: Control, id: NodeId): ErrorDetails | null {
+export function checkFailedPolicy(control: Control, id: NodeId): ErrorDetails | null {
   const known = control.members.get(id)
   if (known === undefined || !isUnreachable(control, id) || failedPolicy(control).type !== 'never') return null
   return errorOf('HIVE_MEMBER_KEPT', `"${known.name}" is unreachable, and members.failed is "never"`)

@@ -5,13 +5,29 @@ import type { Control } from './state.ts'
 import { recomputeHash, type Table } from './state-hash.ts'
 
 const emptyTables = (): Pick<Control, Table> => ({
-  members: new Map(), tombstones: new Map(), failures: new Map(), tokens: new Map(), requests: new Map(),
-  kinds: new Map(), resources: new Map(), keys: new Map(), settings: new Map(), roles: new Map(), grants: new Map(),
-  tasks: new Map(), ledger: new Map(), jobs: new Map(), releases: new Map(), secretKeys: new Map(),
-  secrets: new Map(), consumers: new Map(), eventTypes: new Map(), marks: new Map()
+  members: new Map(),
+  tombstones: new Map(),
+  failures: new Map(),
+  tokens: new Map(),
+  requests: new Map(),
+  kinds: new Map(),
+  resources: new Map(),
+  keys: new Map(),
+  settings: new Map(),
+  roles: new Map(),
+  grants: new Map(),
+  tasks: new Map(),
+  ledger: new Map(),
+  jobs: new Map(),
+  releases: new Map(),
+  secretKeys: new Map(),
+  secrets: new Map(),
+  consumers: new Map(),
+  eventTypes: new Map(),
+  marks: new Map()
 })
 
-export function start (): Control {
+export function start(): Control {
   const control: Control = {
     cluster: null,
     epoch: epoch(0),

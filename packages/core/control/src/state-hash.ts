@@ -7,7 +7,13 @@
  * index of sessions.
  */
 import {
-  exclude, type Fingerprint, fingerprint, fingerprintAfter, include, listStart, noFingerprint
+  exclude,
+  type Fingerprint,
+  fingerprint,
+  fingerprintAfter,
+  include,
+  listStart,
+  noFingerprint
 } from '@hivemind/base'
 import { recordChange } from './indexes/change-journal.ts'
 import { addChild, removeChild } from './indexes/child-index.ts'
@@ -17,14 +23,32 @@ import { eachAnswer, type SessionAnswer } from './session-answers.ts'
 import type { Control, EpochChange, Resource, Session } from './state.ts'
 
 export const TABLES = [
-  'members', 'tombstones', 'failures', 'tokens', 'requests', 'resources', 'keys', 'settings', 'roles', 'grants',
-  'tasks', 'ledger', 'jobs', 'kinds', 'releases', 'secretKeys', 'secrets', 'consumers', 'eventTypes', 'marks'
+  'members',
+  'tombstones',
+  'failures',
+  'tokens',
+  'requests',
+  'resources',
+  'keys',
+  'settings',
+  'roles',
+  'grants',
+  'tasks',
+  'ledger',
+  'jobs',
+  'kinds',
+  'releases',
+  'secretKeys',
+  'secrets',
+  'consumers',
+  'eventTypes',
+  'marks'
 ] as const
 export type Table = (typeof TABLES)[number]
 type RecordOf<Name extends Table> = Control[Name] extends Map<infer _Key, infer Value> ? Value : never
 
 /** Insert a record at the end of its table, and remove the one with the same key. */
-export function put<Name extends Table> (control: Control, table: Name, key: string, record: RecordOf<Name>): void {
+export function put<Name extends Table>(control: Control, table: Name, key: string, record: RecordOf<Name>): void {
   const rows = control[table] as unknown as Map<string, RecordOf<Name>>
   drop(control, table, key)
   rows.set(key, record)
@@ -38,7 +62,7 @@ export function put<Name extends Table> (control: Control, table: Name, key: str
 }
 
 /** Remove a record, if it exists. */
-export function drop (control: Control, table: Table, key: string): void {
+export function drop(control: Control, table: Table, key: string): void {
   const rows = control[table] as unknown as Map<string, unknown>
   const found = rows.get(key)
   if (found === undefined) return
@@ -63,46 +87,52 @@ const scalars = ({ cluster, epoch, lineage, voters, learners, outgoing, unknownC
 type Scalars = Pick<Control, 'cluster' | 'epoch' | 'lineage' | 'voters' | 'learners' | 'outgoing' | 'unknownCount'>
 
 /** Change single values and the hash. */
-export function setFields (control: Control, values: Partial<Scalars>): void {
+export function setFields(control: Control, values: Partial<Scalars>): void {
   exclude(control.hash, scalars(control))
   Object.assign(control, values)
   include(control.hash, scalars(control))
 }
 
 /** Count an event. The count is added to the hash directly, since events are too many for a fingerprint each. */
-export function countEvent (control: Control): void {
+export function countEvent(control: Control): void {
   control.eventCount++
   include(control.hash, { high: 0, low: 1 })
 }
 
-export function addEpoch (control: Control, row: EpochChange): void {
+export function addEpoch(control: Control, row: EpochChange): void {
   control.epochs.push(row)
   include(control.hash, fingerprint(['epoch', row]))
   setFields(control, { epoch: row.epoch })
 }
 
 /** All rows of a session begin with their type and its name. */
-export const rowStartsOf = (name: string): Session['rowStarts'] =>
-  ({ answer: listStart(['answer', name]), floor: listStart(['floor', name]) })
+export const rowStartsOf = (name: string): Session['rowStarts'] => ({
+  answer: listStart(['answer', name]),
+  floor: listStart(['floor', name])
+})
 
 const answerRow = (session: Session, sequence: number, { index, term, epoch, code }: SessionAnswer): Fingerprint =>
   fingerprintAfter(session.rowStarts.answer, [sequence, index, term, epoch], code)
 const floorRow = ({ rowStarts, floor }: Session): Fingerprint => fingerprintAfter(rowStarts.floor, [floor])
 
-export function includeAnswer (control: Control, session: Session, sequence: number, answer: SessionAnswer): void {
+export function includeAnswer(control: Control, session: Session, sequence: number, answer: SessionAnswer): void {
   include(control.hash, answerRow(session, sequence, answer))
 }
 
-export function excludeAnswer (control: Control, session: Session, sequence: number, answer: SessionAnswer): void {
+export function excludeAnswer(control: Control, session: Session, sequence: number, answer: SessionAnswer): void {
   exclude(control.hash, answerRow(session, sequence, answer))
 }
 
-export function includeFloor (control: Control, session: Session): void { include(control.hash, floorRow(session)) }
+export function includeFloor(control: Control, session: Session): void {
+  include(control.hash, floorRow(session))
+}
 
-export function excludeFloor (control: Control, session: Session): void { exclude(control.hash, floorRow(session)) }
+export function excludeFloor(control: Control, session: Session): void {
+  exclude(control.hash, floorRow(session))
+}
 
 /** Compute the hash from scratch. */
-export function recomputeHash (control: Control): Fingerprint {
+export function recomputeHash(control: Control): Fingerprint {
   const hash = noFingerprint()
   include(hash, scalars(control))
   include(hash, { high: 0, low: control.eventCount })

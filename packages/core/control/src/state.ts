@@ -55,7 +55,7 @@ export interface Failure {
   /** It had announced its stop. */
   readonly stopped?: true
   /** Null while it is unreachable. */
-  readonly returned: { readonly index: Index, readonly at: WallMs, readonly incarnation: number } | null
+  readonly returned: { readonly index: Index; readonly at: WallMs; readonly incarnation: number } | null
 }
 
 /** A setting that is not at its default; its id is its key (settings.ts). */
@@ -185,7 +185,7 @@ export interface RoleUpdate {
   /** The holder whose turn it is, or empty. */
   readonly turn: NodeId | ''
   /** The problem that paused the update; null while it continues. */
-  readonly failed: { readonly member: NodeId, readonly problem: string } | null
+  readonly failed: { readonly member: NodeId; readonly problem: string } | null
 }
 
 /** An enabled role. */
@@ -267,7 +267,7 @@ export interface Session {
 }
 
 export interface Control {
-  cluster: { readonly id: ClusterId, readonly name: string, readonly createdAt: WallMs } | null
+  cluster: { readonly id: ClusterId; readonly name: string; readonly createdAt: WallMs } | null
   epoch: Epoch
   /** Count of forced recoveries and restores; fences Raft messages. */
   lineage: number
@@ -357,7 +357,11 @@ export interface Secret {
 }
 
 /** A key that the voters keep. */
-export interface SecretKey { readonly id: string, readonly index: Index, readonly at: WallMs }
+export interface SecretKey {
+  readonly id: string
+  readonly index: Index
+  readonly at: WallMs
+}
 
 /** A valid schema, as checked by `schemaProblem`. */
 export interface Schema {

@@ -35,11 +35,12 @@ import { applyKeyClaimed, applyKeyReleased } from './registry/unique-keys.ts'
 import { applyConsumerCheckpointed, applyConsumerMoved, mayStartConsumers, startConsumers } from './roles/consumers.ts'
 import { applyRoleDisabled, applyRoleEnabled, applyRoleGranted, writtenEntry } from './roles/roles.ts'
 import {
-  applyRoleUpdateBegun, applyRoleUpdateDecided, applyRoleUpdateReported, skipLostTurns
+  applyRoleUpdateBegun,
+  applyRoleUpdateDecided,
+  applyRoleUpdateReported,
+  skipLostTurns
 } from './roles/rolling-update.ts'
-import {
-  applySecretKeyChanged, applySecretRemoved, applySecretResealed, applySecretSet
-} from './secrets/secrets.ts'
+import { applySecretKeyChanged, applySecretRemoved, applySecretResealed, applySecretSet } from './secrets/secrets.ts'
 import type { SessionAnswer } from './session-answers.ts'
 import { checkSessionWindow, expireAnswers, previousAnswer, rememberAnswer } from './sessions.ts'
 import { applySettingChanged } from './settings.ts'
@@ -50,11 +51,16 @@ import { mayChangeHolders, reassignTasks } from './tasks/reassignment.ts'
 import { applyTaskAdded, applyTaskCancelled, applyTaskRetried, applyTasksForgotten } from './tasks/tasks.ts'
 import { readEntry } from './validation.ts'
 
-interface Result extends Applied { readonly repeats: SessionAnswer | null }
-const result = (error: ErrorDetails | null, changes: readonly Change[] = []): Result =>
-  ({ error, changes, repeats: null })
+interface Result extends Applied {
+  readonly repeats: SessionAnswer | null
+}
+const result = (error: ErrorDetails | null, changes: readonly Change[] = []): Result => ({
+  error,
+  changes,
+  repeats: null
+})
 
-export function step (control: Control, committed: CommittedEntry): Outcome {
+export function step(control: Control, committed: CommittedEntry): Outcome {
   const { index, term } = committed
   invariant(index === control.appliedIndex + 1, `entry ${index} is applied right after ${control.appliedIndex}`)
   control.appliedIndex = index
@@ -69,7 +75,7 @@ export function step (control: Control, committed: CommittedEntry): Outcome {
   return { index, term, epoch: control.epoch, error, repeats, changes }
 }
 
-function applyCommitted (control: Control, { kind, envelope }: CommittedEntry): Result {
+function applyCommitted(control: Control, { kind, envelope }: CommittedEntry): Result {
   if (kind === 'noop') return result(null)
   const entry = envelope === null ? 'unknown' : readEntry(envelope)
   if (envelope === null || entry === 'unknown') {
@@ -84,7 +90,7 @@ function applyCommitted (control: Control, { kind, envelope }: CommittedEntry): 
 }
 
 /** Apply a command of a session, or repeat its first answer. Thesis 6.3. */
-function applyOnce (control: Control, { session, sequence }: Envelope, apply: () => Result): Result {
+function applyOnce(control: Control, { session, sequence }: Envelope, apply: () => Result): Result {
   const before = previousAnswer(control, session, sequence)
   if (before !== null) {
     const first = 'the command was refused when it was first applied'
@@ -97,10 +103,14 @@ function applyOnce (control: Control, { session, sequence }: Envelope, apply: ()
   return first
 }
 
-const presentAnswer = ({ appliedIndex, appliedTerm, epoch }: Control, error: ErrorDetails | null): SessionAnswer =>
-  ({ index: appliedIndex, term: appliedTerm, epoch, code: error?.code ?? '' })
+const presentAnswer = ({ appliedIndex, appliedTerm, epoch }: Control, error: ErrorDetails | null): SessionAnswer => ({
+  index: appliedIndex,
+  term: appliedTerm,
+  epoch,
+  code: error?.code ?? ''
+})
 
-function applyChecked (control: Control, kind: CommittedEntry['kind'], entry: KnownEnvelope): Result {
+function applyChecked(control: Control, kind: CommittedEntry['kind'], entry: KnownEnvelope): Result {
   const error = checkEntryKind(kind, entry) ?? checkEntry(control, entry)
   if (error !== null) return result(error)
   const obstacle = entry.type === 'role-wrote' ? advanceMark(control, entry.body) : null
@@ -112,53 +122,92 @@ function applyChecked (control: Control, kind: CommittedEntry['kind'], entry: Kn
 }
 
 /** Raft only looks at the kind of an entry, so voters must change in entries of kind configuration, and only there. */
-function checkEntryKind (kind: CommittedEntry['kind'], { type }: KnownEnvelope): ErrorDetails | null {
+function checkEntryKind(kind: CommittedEntry['kind'], { type }: KnownEnvelope): ErrorDetails | null {
   if (type === 'cluster-created' || (type === 'voters-changed') === (kind === 'configuration')) return null
   return errorOf('HIVE_FACT_ORDER', `${type} in an entry of kind ${kind}`)
 }
 
-function applyEntry (control: Control, entry: Exclude<KnownEnvelope, { type: 'join-approved' }>): readonly Change[] {
+function applyEntry(control: Control, entry: Exclude<KnownEnvelope, { type: 'join-approved' }>): readonly Change[] {
   const at = control.appliedIndex
   switch (entry.type) {
-    case 'cluster-created': return applyClusterCreated(control, entry, at)
-    case 'voters-changed': return applyVotersChanged(control, entry.body)
-    case 'voter-wanted': return setWanted(control, entry.body.member, 'voter')
-    case 'voter-unwanted': return setWanted(control, entry.body.member, 'member')
-    case 'voter-replaced': return applyVoterReplaced(control, entry.body)
-    case 'token-created': return applyTokenCreated(control, entry, at)
-    case 'token-revoked': return applyTokenRevoked(control, entry)
-    case 'join-requested': return applyJoinRequested(control, entry, at)
-    case 'join-denied': return applyJoinDenied(control, entry, at)
-    case 'member-left': return removeMember(control, entry.body.member, 'left', entry.reason, at)
-    case 'member-removed': return applyMemberRemoved(control, entry, at)
-    case 'member-failed': return applyMemberFailed(control, entry, at)
-    case 'member-returned': return applyMemberReturned(control, entry, at)
-    case 'member-moved': return applyMemberMoved(control, entry.body)
-    case 'member-renamed': return applyMemberRenamed(control, entry.body)
-    case 'member-tagged': return applyMemberTagged(control, entry.body)
-    case 'setting-changed': return applySettingChanged(control, entry, at)
-    case 'epoch-bumped': return applyEpochBumped(control, entry, at)
-    case 'member-readmitted': return readmit(control, entry.body.member)
-    case 'cluster-recovered': return applyClusterRecovered(control, entry, at)
-    case 'resource-created': return applyResourceCreated(control, entry, at)
-    case 'resource-changed': return applyResourceChanged(control, entry, at)
-    case 'resource-removed': return applyResourceRemoved(control, entry)
-    case 'kind-defined': return applyKindDefined(control, entry, at)
-    case 'kind-removed': return applyKindRemoved(control, entry)
-    case 'key-claimed': return applyKeyClaimed(control, entry, at)
-    case 'key-released': return applyKeyReleased(control, entry)
-    case 'role-enabled': return applyRoleEnabled(control, entry, at)
-    case 'role-disabled': return applyRoleDisabled(control, entry)
-    case 'role-granted': return applyRoleGranted(control, entry, at)
-    case 'role-update-begun': return applyRoleUpdateBegun(control, entry, at)
-    case 'role-update-reported': return applyRoleUpdateReported(control, entry, at)
-    case 'role-update-decided': return applyRoleUpdateDecided(control, entry, at)
-    case 'role-wrote': return applyEntry(control, writtenEntry(entry))
-    case 'event-appended': return applyEventAppended(control)
-    case 'consumer-checkpointed': return applyConsumerCheckpointed(control, entry.body)
-    case 'consumer-moved': return applyConsumerMoved(control, entry.body, at)
-    case 'event-type-removed': return applyEventTypeRemoved(control, entry.body)
-    default: return applyWorkEntry(control, entry, at)
+    case 'cluster-created':
+      return applyClusterCreated(control, entry, at)
+    case 'voters-changed':
+      return applyVotersChanged(control, entry.body)
+    case 'voter-wanted':
+      return setWanted(control, entry.body.member, 'voter')
+    case 'voter-unwanted':
+      return setWanted(control, entry.body.member, 'member')
+    case 'voter-replaced':
+      return applyVoterReplaced(control, entry.body)
+    case 'token-created':
+      return applyTokenCreated(control, entry, at)
+    case 'token-revoked':
+      return applyTokenRevoked(control, entry)
+    case 'join-requested':
+      return applyJoinRequested(control, entry, at)
+    case 'join-denied':
+      return applyJoinDenied(control, entry, at)
+    case 'member-left':
+      return removeMember(control, entry.body.member, 'left', entry.reason, at)
+    case 'member-removed':
+      return applyMemberRemoved(control, entry, at)
+    case 'member-failed':
+      return applyMemberFailed(control, entry, at)
+    case 'member-returned':
+      return applyMemberReturned(control, entry, at)
+    case 'member-moved':
+      return applyMemberMoved(control, entry.body)
+    case 'member-renamed':
+      return applyMemberRenamed(control, entry.body)
+    case 'member-tagged':
+      return applyMemberTagged(control, entry.body)
+    case 'setting-changed':
+      return applySettingChanged(control, entry, at)
+    case 'epoch-bumped':
+      return applyEpochBumped(control, entry, at)
+    case 'member-readmitted':
+      return readmit(control, entry.body.member)
+    case 'cluster-recovered':
+      return applyClusterRecovered(control, entry, at)
+    case 'resource-created':
+      return applyResourceCreated(control, entry, at)
+    case 'resource-changed':
+      return applyResourceChanged(control, entry, at)
+    case 'resource-removed':
+      return applyResourceRemoved(control, entry)
+    case 'kind-defined':
+      return applyKindDefined(control, entry, at)
+    case 'kind-removed':
+      return applyKindRemoved(control, entry)
+    case 'key-claimed':
+      return applyKeyClaimed(control, entry, at)
+    case 'key-released':
+      return applyKeyReleased(control, entry)
+    case 'role-enabled':
+      return applyRoleEnabled(control, entry, at)
+    case 'role-disabled':
+      return applyRoleDisabled(control, entry)
+    case 'role-granted':
+      return applyRoleGranted(control, entry, at)
+    case 'role-update-begun':
+      return applyRoleUpdateBegun(control, entry, at)
+    case 'role-update-reported':
+      return applyRoleUpdateReported(control, entry, at)
+    case 'role-update-decided':
+      return applyRoleUpdateDecided(control, entry, at)
+    case 'role-wrote':
+      return applyEntry(control, writtenEntry(entry))
+    case 'event-appended':
+      return applyEventAppended(control)
+    case 'consumer-checkpointed':
+      return applyConsumerCheckpointed(control, entry.body)
+    case 'consumer-moved':
+      return applyConsumerMoved(control, entry.body, at)
+    case 'event-type-removed':
+      return applyEventTypeRemoved(control, entry.body)
+    default:
+      return applyWorkEntry(control, entry, at)
   }
 }
 
@@ -166,25 +215,43 @@ type Work = KnownEnvelope & {
   readonly type: keyof TaskBodies | keyof CronBodies | keyof ProcessBodies | keyof SecretBodies
 }
 
-function applyWorkEntry (control: Control, entry: Work, at: Index): readonly Change[] {
+function applyWorkEntry(control: Control, entry: Work, at: Index): readonly Change[] {
   switch (entry.type) {
-    case 'task-added': return applyTaskAdded(control, entry, at)
-    case 'task-begun': return applyTaskBegun(control, entry, at)
-    case 'task-reported': return applyTaskReported(control, entry, at)
-    case 'task-cancelled': return applyTaskCancelled(control, entry, at)
-    case 'task-retried': return applyTaskRetried(control, entry, at)
-    case 'tasks-forgotten': return applyTasksForgotten(control, entry)
-    case 'cron-added': return applyCronAdded(control, entry, at)
-    case 'cron-removed': return applyCronRemoved(control, entry)
-    case 'cron-paused': return applyCronPaused(control, entry)
-    case 'cron-ticked': return applyCronTicked(control, entry, at)
-    case 'processes-added': return applyProcessesAdded(control, entry, at)
-    case 'process-wanted': return applyProcessWanted(control, entry, at)
-    case 'process-removed': return applyProcessRemoved(control, entry)
-    case 'member-drained': return applyMemberDrained(control, entry.body, at)
-    case 'secret-key-changed': return applySecretKeyChanged(control, entry, at)
-    case 'secret-set': return applySecretSet(control, entry, at)
-    case 'secret-resealed': return applySecretResealed(control, entry)
-    case 'secret-removed': return applySecretRemoved(control, entry)
+    case 'task-added':
+      return applyTaskAdded(control, entry, at)
+    case 'task-begun':
+      return applyTaskBegun(control, entry, at)
+    case 'task-reported':
+      return applyTaskReported(control, entry, at)
+    case 'task-cancelled':
+      return applyTaskCancelled(control, entry, at)
+    case 'task-retried':
+      return applyTaskRetried(control, entry, at)
+    case 'tasks-forgotten':
+      return applyTasksForgotten(control, entry)
+    case 'cron-added':
+      return applyCronAdded(control, entry, at)
+    case 'cron-removed':
+      return applyCronRemoved(control, entry)
+    case 'cron-paused':
+      return applyCronPaused(control, entry)
+    case 'cron-ticked':
+      return applyCronTicked(control, entry, at)
+    case 'processes-added':
+      return applyProcessesAdded(control, entry, at)
+    case 'process-wanted':
+      return applyProcessWanted(control, entry, at)
+    case 'process-removed':
+      return applyProcessRemoved(control, entry)
+    case 'member-drained':
+      return applyMemberDrained(control, entry.body, at)
+    case 'secret-key-changed':
+      return applySecretKeyChanged(control, entry, at)
+    case 'secret-set':
+      return applySecretSet(control, entry, at)
+    case 'secret-resealed':
+      return applySecretResealed(control, entry)
+    case 'secret-removed':
+      return applySecretRemoved(control, entry)
   }
 }

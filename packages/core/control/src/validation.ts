@@ -10,7 +10,17 @@ import type { Draft, EntryBodies, EntryType, Envelope, KnownEnvelope } from './e
 import * as processes from './entries/process-shape.ts'
 import * as shape from './entries/shape.ts'
 import {
-  ACCUSERS_MAX, either, exactly, isObject, listOf, oneOf, type Shape, text, type Wrong, whole, wrongField
+  ACCUSERS_MAX,
+  either,
+  exactly,
+  isObject,
+  listOf,
+  oneOf,
+  type Shape,
+  text,
+  type Wrong,
+  whole,
+  wrongField
 } from './entries/shape.ts'
 import { errorOf } from './errors.ts'
 import * as events from './events/shape.ts'
@@ -23,42 +33,64 @@ import * as tasks from './tasks/shape.ts'
 const VERSION = 1
 
 const WANTED: Shape = {
-  name: registry.name, definition: registry.definition, tags: registry.tags,
-  parent: either(exactly(''), shape.reference), keys: registry.keys
+  name: registry.name,
+  definition: registry.definition,
+  tags: registry.tags,
+  parent: either(exactly(''), shape.reference),
+  keys: registry.keys
 }
 
 export const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'cluster-created': { cluster: shape.clusterId, name: shape.clusterName, founder: shape.claim },
   'voters-changed': {
-    voters: listOf(shape.id, LIMITS.votersMax, 1), learners: listOf(shape.id, LIMITS.membersMax),
+    voters: listOf(shape.id, LIMITS.votersMax, 1),
+    learners: listOf(shape.id, LIMITS.membersMax),
     outgoing: shape.outgoing
   },
   'voter-wanted': { member: shape.id },
   'voter-unwanted': { member: shape.id },
   'voter-replaced': { member: shape.id, by: shape.id },
   'token-created': {
-    id: shape.identifier, secretHash: shape.sha256, role: shape.role, uses: whole(1, LIMITS.membersMax),
-    expiresAt: shape.wall, voter: shape.flag, tags: either(exactly(undefined), registry.tags),
+    id: shape.identifier,
+    secretHash: shape.sha256,
+    role: shape.role,
+    uses: whole(1, LIMITS.membersMax),
+    expiresAt: shape.wall,
+    voter: shape.flag,
+    tags: either(exactly(undefined), registry.tags),
     replaces: either(exactly(undefined), shape.label)
   },
   'token-revoked': { id: shape.identifier },
   'join-requested': {
-    request: shape.identifier, claim: shape.claim, voter: shape.flag, token: shape.proof, via: shape.id,
+    request: shape.identifier,
+    claim: shape.claim,
+    voter: shape.flag,
+    token: shape.proof,
+    via: shape.id,
     replaces: shape.marked
   },
   'join-approved': { request: shape.identifier, by: oneOf('token', 'operator'), neverReady: shape.marked },
   'join-denied': { request: shape.identifier, code: shape.code, message: shape.reason },
   'member-left': { member: shape.id },
   'member-removed': {
-    member: shape.id, failed: either(exactly(undefined), whole(1)), neverReady: shape.marked
+    member: shape.id,
+    failed: either(exactly(undefined), whole(1)),
+    neverReady: shape.marked
   },
   'member-failed': {
-    member: shape.id, incarnation: whole(0), observers: whole(1, ACCUSERS_MAX), accusers: shape.accusers,
+    member: shape.id,
+    incarnation: whole(0),
+    observers: whole(1, ACCUSERS_MAX),
+    accusers: shape.accusers,
     stopped: shape.marked
   },
   'member-returned': { member: shape.id, incarnation: whole(0) },
   'member-moved': {
-    member: shape.id, boot: whole(1), addresses: shape.addresses, version: shape.version, signature: shape.signature
+    member: shape.id,
+    boot: whole(1),
+    addresses: shape.addresses,
+    version: shape.version,
+    signature: shape.signature
   },
   'member-renamed': { member: shape.id, name: shape.label },
   'member-tagged': { member: shape.id, put: registry.tags, drop: listOf(registry.tagKey, LIMITS.resourceTagsMax) },
@@ -66,8 +98,13 @@ export const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'epoch-bumped': { from: whole(1), absent: either(exactly(undefined), listOf(shape.id, LIMITS.membersMax)) },
   'member-readmitted': { member: shape.id, since: whole(1) },
   'cluster-recovered': {
-    how: oneOf('recovery', 'restore'), plan: shape.sha256, from: whole(1), lineage: whole(1), survivor: shape.claim,
-    voters: listOf(shape.id, LIMITS.votersMax, 1), lost: listOf(shape.id, LIMITS.membersMax)
+    how: oneOf('recovery', 'restore'),
+    plan: shape.sha256,
+    from: whole(1),
+    lineage: whole(1),
+    survivor: shape.claim,
+    voters: listOf(shape.id, LIMITS.votersMax, 1),
+    lost: listOf(shape.id, LIMITS.membersMax)
   },
   'resource-created': { id: shape.identifier, kind: registry.kind, ...WANTED },
   'resource-changed': { id: shape.identifier, from: whole(1), ...WANTED },
@@ -125,14 +162,14 @@ const AROUND: Shape = {
 }
 
 /** @returns the entry, an error when it is malformed, or `unknown` for a type or version of a later release */
-export function readEntry (envelope: Envelope): KnownEnvelope | ErrorDetails | 'unknown' {
+export function readEntry(envelope: Envelope): KnownEnvelope | ErrorDetails | 'unknown' {
   if (!isEntryType(envelope.type) || envelope.version !== VERSION) return 'unknown'
   const entry = envelope as KnownEnvelope
   return checkEnvelope(entry) ?? checkBody(entry.type, entry.body) ?? entry
 }
 
 /** Like `readEntry`, but an unknown type is an error: a leader does not append what it cannot apply. */
-export function readDraft (draft: Draft): KnownEnvelope | ErrorDetails {
+export function readDraft(draft: Draft): KnownEnvelope | ErrorDetails {
   const entry = readEntry({ ...draft, at: wallMs(0) })
   if (entry !== 'unknown') return entry
   const { type, version } = draft
@@ -140,12 +177,12 @@ export function readDraft (draft: Draft): KnownEnvelope | ErrorDetails {
 }
 
 /** @returns null when the draft is well-formed */
-export function validate (draft: Draft): ErrorDetails | null {
+export function validate(draft: Draft): ErrorDetails | null {
   const entry = readDraft(draft)
   return 'code' in entry ? entry : null
 }
 
-function checkEnvelope (envelope: Envelope): ErrorDetails | null {
+function checkEnvelope(envelope: Envelope): ErrorDetails | null {
   const { type, session, sequence } = envelope
   const wrong = wrongField(AROUND, envelope as unknown as Record<string, unknown>)
   if (wrong !== null) return malformedError(type, wrong)
@@ -154,7 +191,7 @@ function checkEnvelope (envelope: Envelope): ErrorDetails | null {
 
 const NUMBERED: Wrong = { field: 'sequence', found: 0, expected: 'a whole number from 1 in a session' }
 
-function checkBody (type: EntryType, body: unknown): ErrorDetails | null {
+function checkBody(type: EntryType, body: unknown): ErrorDetails | null {
   if (!isObject(body)) return malformedError(type, { field: 'body', found: body, expected: 'an object' })
   const wrong = wrongField(SHAPES[type], body)
   if (wrong !== null) return malformedError(type, wrong)

@@ -9,7 +9,7 @@ import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
 import { isPrivileged, isProtected, kindIn, touchesAdminKind } from './access/protected-kinds.ts'
 import { checkDeclaredEvent } from './cluster/event-checks.ts'
 import { everyoneRuns } from './compat.ts'
-import type { Draft, EntryBodies, EntryType, } from './entries/envelope.ts'
+import type { Draft, EntryBodies, EntryType } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import { declaredBy } from './events/declarations.ts'
 import { mayRunOn } from './roles/placement.ts'
@@ -27,8 +27,10 @@ type Body<Type extends EntryType> = EntryBodies[Type]
  * Whether the successor of a member gets a role that named it. One that manages machines or users needs an operator, a
  * token for that purpose, or a successor that votes.
  */
-export function mayInherit (
-  control: Pick<Control, 'tokens' | 'roles'>, role: Role, { claim, voter, token }: JoinRequest,
+export function mayInherit(
+  control: Pick<Control, 'tokens' | 'roles'>,
+  role: Role,
+  { claim, voter, token }: JoinRequest,
   by: 'token' | 'operator'
 ): boolean {
   const isForIt = token !== null && control.tokens.get(token.id)?.replaces === claim.name
@@ -58,8 +60,10 @@ const managesOthers = (control: Pick<Control, 'roles'>, role: Role): boolean =>
  * Whether a member may hold a role. One that lets nodes join only works on voters; one that manages machines or users
  * also on members that somebody chose for it.
  */
-export function mayHold (
-  control: Pick<Control, 'roles' | 'voters' | 'settings' | 'epochs'>, role: Role, member: NodeId
+export function mayHold(
+  control: Pick<Control, 'roles' | 'voters' | 'settings' | 'epochs'>,
+  role: Role,
+  member: NodeId
 ): boolean {
   const isLimited = limitsMembers(control) ? managesOthers(control, role) : ownsRestrictedEvents(role)
   if (!isLimited || control.voters.includes(member)) return true
@@ -71,16 +75,15 @@ export function mayHold (
  * @param entry - it is well-formed
  * @returns why a member may not write it; null when it may
  */
-export function checkWriter (control: Control, writer: NodeId, entry: Draft, now: WallMs): ErrorDetails | null {
+export function checkWriter(control: Control, writer: NodeId, entry: Draft, now: WallMs): ErrorDetails | null {
   const isPermitted =
     control.voters.includes(writer) || !limitsMembers(control) || mayWrite(control, writer, entry, now)
   if (isPermitted) return checkDeclaredEvent(control, writer, entry)
   return denied(control, writer, `write an entry of type ${entry.type}`)
 }
 
-const denied = (control: Pick<Control, 'members'>, member: NodeId, wish: string): ErrorDetails => errorOf(
-  'HIVE_WRITE_DENIED', `${control.members.get(member)?.name ?? member} does not vote, so it may not ${wish}`
-)
+const denied = (control: Pick<Control, 'members'>, member: NodeId, wish: string): ErrorDetails =>
+  errorOf('HIVE_WRITE_DENIED', `${control.members.get(member)?.name ?? member} does not vote, so it may not ${wish}`)
 
 type Members = Pick<Control, 'members' | 'voters' | 'settings' | 'epochs'>
 
@@ -89,7 +92,7 @@ export const checkVoterOnly = (control: Members, member: NodeId, wish: string): 
   control.voters.includes(member) || !limitsMembers(control) ? null : denied(control, member, wish)
 
 /** @returns why the role on another node does not change anything for a member; null when it may */
-export function checkAsker (control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string): ErrorDetails | null {
+export function checkAsker(control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string): ErrorDetails | null {
   const role = control.roles.get(id)
   return role === undefined || !(writesAny(role, kind => isProtected(control, kind)) || ownsRestrictedEvents(role))
     ? null
@@ -100,8 +103,10 @@ export function checkAsker (control: Members & Pick<Control, 'roles'>, asker: No
  * The same for a role on another node. One that observes machines runs them: it changes their disks and opens their
  * consoles without a write to the log that the leader could refuse.
  */
-export function checkRemoteAsker (
-  control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string
+export function checkRemoteAsker(
+  control: Members & Pick<Control, 'roles'>,
+  asker: NodeId,
+  id: string
 ): ErrorDetails | null {
   const runsMachines = control.roles.get(id)?.observes?.some(kind => isPrivileged(control, kind)) === true
   return runsMachines
@@ -109,24 +114,31 @@ export function checkRemoteAsker (
     : checkAsker(control, asker, id)
 }
 
-function mayWrite (control: Control, writer: NodeId, { type, body }: Draft, now: WallMs): boolean {
+function mayWrite(control: Control, writer: NodeId, { type, body }: Draft, now: WallMs): boolean {
   const fields = body as Readonly<Record<string, unknown>>
   switch (type) {
     case 'key-claimed':
-    case 'key-released': return !isName(String(fields['key'])) && !touchesAdminKind(control, { type, body })
+    case 'key-released':
+      return !isName(String(fields['key'])) && !touchesAdminKind(control, { type, body })
     case 'event-appended':
     case 'role-update-reported':
     case 'consumer-checkpointed':
     case 'task-begun':
-    case 'task-reported': return true
+    case 'task-reported':
+      return true
     case 'resource-created':
     case 'resource-changed':
-    case 'resource-removed': return mayKeep(control, { type, body })
-    case 'role-wrote': return mayRoleWrite(control, writer, body as Body<'role-wrote'>)
+    case 'resource-removed':
+      return mayKeep(control, { type, body })
+    case 'role-wrote':
+      return mayRoleWrite(control, writer, body as Body<'role-wrote'>)
     case 'member-left':
-    case 'member-drained': return fields['member'] === writer
-    case 'member-tagged': return mayTag(control, writer, body as Body<'member-tagged'>, now)
-    default: return false
+    case 'member-drained':
+      return fields['member'] === writer
+    case 'member-tagged':
+      return mayTag(control, writer, body as Body<'member-tagged'>, now)
+    default:
+      return false
   }
 }
 
@@ -134,7 +146,7 @@ function mayWrite (control: Control, writer: NodeId, { type, body }: Draft, now:
 const isName = (key: string): boolean => key.startsWith('name-')
 
 /** A member keeps resources of kinds that no role defines. */
-function mayKeep (control: Control, entry: Pick<Draft, 'type' | 'body'>): boolean {
+function mayKeep(control: Control, entry: Pick<Draft, 'type' | 'body'>): boolean {
   const { keys = [] } = entry.body as { readonly keys?: readonly string[] }
   const kind = kindIn(control, entry)
   const isReserved = isProtected(control, kind) || kind === LAST_RUN_KIND || control.kinds.get(kind)?.role !== undefined
@@ -142,7 +154,7 @@ function mayKeep (control: Control, entry: Pick<Draft, 'type' | 'body'>): boolea
 }
 
 /** What a role declares, it may write; whether the member holds the role is checked with every entry. */
-function mayRoleWrite (control: Control, writer: NodeId, { role: id, fact }: Body<'role-wrote'>): boolean {
+function mayRoleWrite(control: Control, writer: NodeId, { role: id, fact }: Body<'role-wrote'>): boolean {
   if (touchesAdminKind(control, fact)) return false
   const role = control.roles.get(id)
   return role === undefined || !isPrivileged(control, kindIn(control, fact)) || mayHold(control, role, writer)
@@ -152,11 +164,15 @@ function mayRoleWrite (control: Control, writer: NodeId, { role: id, fact }: Bod
  * Tags bring roles, so a member does not choose its own: it gets those of its join token. While a member of release
  * 0.1.0 does not understand that, a new member writes them itself, once. None brings it a role that manages others.
  */
-function mayTag (control: Control, writer: NodeId, { member, put, drop }: Body<'member-tagged'>, now: WallMs): boolean {
+function mayTag(control: Control, writer: NodeId, { member, put, drop }: Body<'member-tagged'>, now: WallMs): boolean {
   if (everyoneRuns(control, '0.1.1')) return false
   const own = control.members.get(writer)
   if (own === undefined || member !== writer || own.tags !== undefined || drop.length > 0) return false
   const after = { id: writer, tags: put }
-  return now - own.joinedAt < TAGS_MS && ![...control.roles.values()].some(role =>
-    role.holders > 0 && managesOthers(control, role) && !mayRunOn(role, own) && mayRunOn(role, after))
+  return (
+    now - own.joinedAt < TAGS_MS &&
+    ![...control.roles.values()].some(
+      role => role.holders > 0 && managesOthers(control, role) && !mayRunOn(role, own) && mayRunOn(role, after)
+    )
+  )
 }

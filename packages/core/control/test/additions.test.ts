@@ -11,13 +11,15 @@ import { type Control, exportState, heldBack, importState, precheck } from '../s
 import { apply, asking, draftOf, founded } from './fixtures/entries.ts'
 
 const tagging: Addition = { name: 'tagging members', since: '0.1.9', isIn: ({ type }) => type === 'member-tagged' }
-t.before(() => { (ADDITIONS as Addition[]).splice(0, ADDITIONS.length, tagging) })
+t.before(() => {
+  ;(ADDITIONS as Addition[]).splice(0, ADDITIONS.length, tagging)
+})
 
 const tagged = draftOf('member-tagged', { member: 'a', put: {}, drop: [] })
 const runs = (control: Control, member: string, version: string, boot: number) =>
   apply(control, 'member-moved', { member: member as never, boot, addresses: ['x:1'], version, signature: 'ab' }).error
 
-function twoMembers (): Control {
+function twoMembers(): Control {
   const control = founded()
   apply(control, 'join-requested', asking('J1', 'b'))
   apply(control, 'join-approved', { request: 'J1', by: 'operator' })
@@ -28,7 +30,8 @@ t.test('the leader refuses it until the last member, voter or not, is upgraded',
   const control = twoMembers()
   t.equal(runs(control, 'a', '0.1.9', 1), null)
   t.match(precheck(control, tagged), {
-    code: 'HIVE_UPGRADE_PENDING', retry: 'yes',
+    code: 'HIVE_UPGRADE_PENDING',
+    retry: 'yes',
     message: 'tagging members needs release 0.1.9 on every node, and an older one runs on b'
   })
   t.same(heldBack(control), [{ name: 'tagging members', since: '0.1.9', behind: ['b'] }])

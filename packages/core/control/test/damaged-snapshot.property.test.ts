@@ -10,19 +10,19 @@ import { history, writeAll } from './fixtures/random-history.ts'
 type Path = readonly (string | number)[]
 
 /** Paths of all values that are not lists or records. */
-function leaves (value: unknown, path: Path = []): Path[] {
+function leaves(value: unknown, path: Path = []): Path[] {
   if (typeof value !== 'object' || value === null) return [path]
   return Object.entries(value).flatMap(([key, field]) => leaves(field, [...path, key]))
 }
 
-function replaced (value: unknown, [key, ...rest]: Path, change: (leaf: unknown) => unknown): unknown {
+function replaced(value: unknown, [key, ...rest]: Path, change: (leaf: unknown) => unknown): unknown {
   if (key === undefined) return change(value)
-  const copy = (Array.isArray(value) ? [...value] : { ...value as object }) as Record<string, unknown>
+  const copy = (Array.isArray(value) ? [...value] : { ...(value as object) }) as Record<string, unknown>
   copy[key] = replaced(copy[key], rest, change)
   return copy
 }
 
-function other (leaf: unknown): unknown {
+function other(leaf: unknown): unknown {
   if (typeof leaf === 'number') return leaf + 1
   if (typeof leaf === 'boolean') return !leaf
   return leaf === null ? 'x' : `${leaf as string}x`
@@ -37,11 +37,14 @@ const refused = (value: unknown): boolean => {
 }
 
 t.test('a snapshot with one changed value is refused', async () => {
-  fc.assert(fc.property(history(), fc.nat(), (entries, choice) => {
-    const snapshot = JSON.parse(JSON.stringify(exportState(writeAll(entries))))
-    const paths = leaves(snapshot).filter(([field]) => !POSITION.includes(String(field)))
-    return refused(replaced(snapshot, paths[choice % paths.length]!, other))
-  }), { numRuns: 500 })
+  fc.assert(
+    fc.property(history(), fc.nat(), (entries, choice) => {
+      const snapshot = JSON.parse(JSON.stringify(exportState(writeAll(entries))))
+      const paths = leaves(snapshot).filter(([field]) => !POSITION.includes(String(field)))
+      return refused(replaced(snapshot, paths[choice % paths.length]!, other))
+    }),
+    { numRuns: 500 }
+  )
 })
 
 t.test('a snapshot with a missing field is refused', async t => {

@@ -12,39 +12,48 @@ import { history, TYPES, type Written, write } from './fixtures/random-history.t
 
 /** Whether an entry is a command of a session with a known type and version. */
 const remembered = ({ kind, envelope }: Written): boolean =>
-  kind === 'command' && envelope !== null && envelope.session !== '' && envelope.version === 1 &&
+  kind === 'command' &&
+  envelope !== null &&
+  envelope.session !== '' &&
+  envelope.version === 1 &&
   (TYPES as readonly string[]).includes(envelope.type)
 
 t.test('a command takes effect at most once, and repetitions get the first answer', async () => {
-  fc.assert(fc.property(history(80), entries => {
-    const control = start()
-    const first = new Map<string, Outcome>()
-    return entries.every(entry => {
-      const hash = fingerprintText(control.hash)
-      const outcome = write(control, entry)
-      if (!remembered(entry)) return true
-      const key = `${entry.envelope?.session} ${entry.envelope?.sequence}`
-      const before = first.get(key)
-      if (before === undefined) {
-        first.set(key, outcome)
-        return outcome.repeats === null
-      }
-      const alike = outcome.repeats?.index === before.index && outcome.error?.code === before.error?.code
-      return alike && outcome.changes.length === 0 && fingerprintText(control.hash) === hash
-    })
-  }), { numRuns: 300 })
+  fc.assert(
+    fc.property(history(80), entries => {
+      const control = start()
+      const first = new Map<string, Outcome>()
+      return entries.every(entry => {
+        const hash = fingerprintText(control.hash)
+        const outcome = write(control, entry)
+        if (!remembered(entry)) return true
+        const key = `${entry.envelope?.session} ${entry.envelope?.sequence}`
+        const before = first.get(key)
+        if (before === undefined) {
+          first.set(key, outcome)
+          return outcome.repeats === null
+        }
+        const alike = outcome.repeats?.index === before.index && outcome.error?.code === before.error?.code
+        return alike && outcome.changes.length === 0 && fingerprintText(control.hash) === hash
+      })
+    }),
+    { numRuns: 300 }
+  )
 })
 
 t.test('a repeated event is counted once', async () => {
   const command = fc.tuple(fc.constantFrom('x', 'y'), fc.integer({ min: 1, max: 30 }))
   const sent = fc.array(command, { minLength: 50, maxLength: 200 })
-  fc.assert(fc.property(sent, commands => {
-    const control = founded()
-    for (const [session, sequence] of commands) {
-      apply(control, 'event-appended', { event: 'load', payload: sequence }, { session, sequence })
-    }
-    return control.eventCount === new Set(commands.map(([session, sequence]) => `${session} ${sequence}`)).size
-  }), { numRuns: 100 })
+  fc.assert(
+    fc.property(sent, commands => {
+      const control = founded()
+      for (const [session, sequence] of commands) {
+        apply(control, 'event-appended', { event: 'load', payload: sequence }, { session, sequence })
+      }
+      return control.eventCount === new Set(commands.map(([session, sequence]) => `${session} ${sequence}`)).size
+    }),
+    { numRuns: 100 }
+  )
 })
 
 t.test('a repeated command does not create a token again after the token was collected', async t => {
@@ -62,21 +71,24 @@ const WINDOW = LIMITS.sessionAnswersMax
 
 t.test('within the window no command expires before it is applied, in any order', async () => {
   const places = fc.array(fc.nat({ max: WINDOW - 1 }), { minLength: 5, maxLength: 40 })
-  fc.assert(fc.property(places, fc.nat(), (lags, seed) => {
-    const control = founded()
-    for (const sequence of arrivals(3 * WINDOW, lags, seed)) {
-      const { error } = apply(control, 'event-appended', { event: 'load', payload: 0 }, { session: 's', sequence })
-      if (error !== null) return false
-    }
-    return control.eventCount === 3 * WINDOW
-  }), { numRuns: 12 })
+  fc.assert(
+    fc.property(places, fc.nat(), (lags, seed) => {
+      const control = founded()
+      for (const sequence of arrivals(3 * WINDOW, lags, seed)) {
+        const { error } = apply(control, 'event-appended', { event: 'load', payload: 0 }, { session: 's', sequence })
+        if (error !== null) return false
+      }
+      return control.eventCount === 3 * WINDOW
+    }),
+    { numRuns: 12 }
+  )
 })
 
 /**
  * Sequence numbers from 1 in an order that a client within its window may cause: some are delayed by `lags` places, and
  * while one is delayed, no number beyond its window is sent.
  */
-function arrivals (count: number, lags: readonly number[], seed: number): number[] {
+function arrivals(count: number, lags: readonly number[], seed: number): number[] {
   const heldUp = new Map<number, number>()
   const order: number[] = []
   let next = 1

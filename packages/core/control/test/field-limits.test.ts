@@ -49,7 +49,12 @@ t.test('a claim has up to eight addresses', async t => {
 })
 
 t.test('text is measured in bytes of UTF-8', async t => {
-  for (const [character, bytes] of [['x', 1], ['é', 2], ['€', 3], ['🐝', 4]] as const) {
+  for (const [character, bytes] of [
+    ['x', 1],
+    ['é', 2],
+    ['€', 3],
+    ['🐝', 4]
+  ] as const) {
     const most = Math.floor(LIMITS.nameBytesMax / bytes)
     t.equal(withRole(character.repeat(most)), 'good', character)
     t.match(withRole(character.repeat(most + 1)), /expected text of at most 63 bytes/, character)

@@ -8,11 +8,14 @@ import { recomputeHash, start } from '../src/index.ts'
 import { history, write } from './fixtures/random-history.ts'
 
 t.test('the incremental hash is correct after every entry', async () => {
-  fc.assert(fc.property(history(), entries => {
-    const control = start()
-    return entries.every(one => {
-      write(control, one)
-      return fingerprintText(control.hash) === fingerprintText(recomputeHash(control))
-    })
-  }), { numRuns: 300 })
+  fc.assert(
+    fc.property(history(), entries => {
+      const control = start()
+      return entries.every(one => {
+        write(control, one)
+        return fingerprintText(control.hash) === fingerprintText(recomputeHash(control))
+      })
+    }),
+    { numRuns: 300 }
+  )
 })

@@ -72,7 +72,10 @@ t.test('answers far back in the log expire, also after a restart', async t => {
 t.test('a snapshot of an older release, with answers as pairs, can be restored', async t => {
   const control = founded()
   event(control, 's', 1)
-  const { sessions: [session], ...state } = exportState(control)
+  const {
+    sessions: [session],
+    ...state
+  } = exportState(control)
   const answers = [[1, previousAnswer(control, 's', 1)]]
   const restarted = importState({ ...state, sessions: [{ ...session, answers }] })
   if ('code' in restarted) throw new Error(restarted.message)

@@ -9,7 +9,7 @@ import type { Control, EntryBodies } from '../src/index.ts'
 import { apply, asking, claimOf, enabling, founded, token } from './fixtures/entries.ts'
 
 /** Ask for a name, approve, and return the stored reason of the denial. */
-function denial (control: Control, body: EntryBodies['join-requested'], by: 'token' | 'operator' = 'token'): string {
+function denial(control: Control, body: EntryBodies['join-requested'], by: 'token' | 'operator' = 'token'): string {
   apply(control, 'join-requested', body)
   apply(control, 'join-approved', { request: body.request, by }, { at: 2_000_000 })
   const { code, message } = control.requests.get(body.request) ?? {}
@@ -34,19 +34,26 @@ t.test('the reasons of denied join requests', async t => {
   apply(control, 'join-requested', asking('J0', 'b', 'used'))
   apply(control, 'join-approved', { request: 'J0', by: 'token' })
   const forged = { ...asking('J2', 'c', 'valid'), token: { id: 'valid', secretHash: 'f'.repeat(64) } }
-  t.same([
-    denial(control, asking('J1', 'c')), denial(control, asking('J1b', 'c', 'none')), denial(control, forged),
-    denial(control, asking('J3', 'c', 'revoked')), denial(control, asking('J4', 'c', 'expired')),
-    denial(control, asking('J5', 'c', 'used')), denial(control, asking('J6', 'c', 'valid', true))
-  ], [
-    'HIVE_TOKEN_UNKNOWN: the request came without a join token',
-    'HIVE_TOKEN_UNKNOWN: join token "none" does not exist',
-    'HIVE_TOKEN_FORGED: the secret of join token "valid" is wrong',
-    'HIVE_TOKEN_REVOKED: join token "revoked" was revoked',
-    'HIVE_TOKEN_EXPIRED: join token "expired" expired 1000 s ago',
-    'HIVE_TOKEN_USED: join token "used" has been used 1 of 1 times',
-    'HIVE_TOKEN_NOT_FOR_VOTER: join token "valid" admits members, and a voter asks'
-  ])
+  t.same(
+    [
+      denial(control, asking('J1', 'c')),
+      denial(control, asking('J1b', 'c', 'none')),
+      denial(control, forged),
+      denial(control, asking('J3', 'c', 'revoked')),
+      denial(control, asking('J4', 'c', 'expired')),
+      denial(control, asking('J5', 'c', 'used')),
+      denial(control, asking('J6', 'c', 'valid', true))
+    ],
+    [
+      'HIVE_TOKEN_UNKNOWN: the request came without a join token',
+      'HIVE_TOKEN_UNKNOWN: join token "none" does not exist',
+      'HIVE_TOKEN_FORGED: the secret of join token "valid" is wrong',
+      'HIVE_TOKEN_REVOKED: join token "revoked" was revoked',
+      'HIVE_TOKEN_EXPIRED: join token "expired" expired 1000 s ago',
+      'HIVE_TOKEN_USED: join token "used" has been used 1 of 1 times',
+      'HIVE_TOKEN_NOT_FOR_VOTER: join token "valid" admits members, and a voter asks'
+    ]
+  )
 })
 
 t.test('the reasons that do not depend on a token', async t => {
@@ -55,8 +62,11 @@ t.test('the reasons that do not depend on a token', async t => {
   apply(control, 'join-requested', late)
   join(control, 'b')
   apply(control, 'join-approved', { request: 'J1', by: 'operator' })
-  const replacing = (request: string, name: string): EntryBodies['join-requested'] =>
-    ({ ...asking(request, 'y'), claim: claimOf('y', name), replaces: true })
+  const replacing = (request: string, name: string): EntryBodies['join-requested'] => ({
+    ...asking(request, 'y'),
+    claim: claimOf('y', name),
+    replaces: true
+  })
   const decide = (request: string): string => {
     apply(control, 'join-approved', { request, by: 'operator' })
     return `${control.requests.get(request)?.code}: ${control.requests.get(request)?.message}`
@@ -103,10 +113,24 @@ t.test('the notes of cron ticks, and the problem of a lost target', async t => {
   apply(control, 'role-enabled', enabling('web', { holders: 0 }))
   const add = (id: string, over: object = {}, overlaps = true): void => {
     const task = {
-      role: 'web', action: 'fill', input: {}, members: [], any: false, queue: '', holds: false, triesMax: 1, ...over
+      role: 'web',
+      action: 'fill',
+      input: {},
+      members: [],
+      any: false,
+      queue: '',
+      holds: false,
+      triesMax: 1,
+      ...over
     }
     apply(control, 'cron-added', {
-      id, schedule: '* * * * *', zone: 'UTC', catchUp: 'all', overlaps, jitterMs: 0, task
+      id,
+      schedule: '* * * * *',
+      zone: 'UTC',
+      catchUp: 'all',
+      overlaps,
+      jitterMs: 0,
+      task
     })
   }
   const tick = (id: string, scheduled: number, run = true): string => {
@@ -131,10 +155,16 @@ t.test('the notes of cron ticks, and the problem of a lost target', async t => {
   apply(control, 'role-disabled', { role: 'web', from: 3 })
   texts.push(tick('skips', 4_000))
   t.same(texts, [
-    'nobody was there for it', 'waits.1 is not over yet', 'no holder of web has the tags zone=ams', '',
-    'HIVE_TASK_TAKEN: twice.1 is a task already', 'it holds the role no more',
-    'HIVE_TASK_TARGETS: b does not hold role web', 'HIVE_TASK_ACTION: role web has no action "fill"; it has none',
-    'HIVE_TASK_TARGETS: nobody holds role web', 'HIVE_ROLE_UNKNOWN: no role "web" is enabled'
+    'nobody was there for it',
+    'waits.1 is not over yet',
+    'no holder of web has the tags zone=ams',
+    '',
+    'HIVE_TASK_TAKEN: twice.1 is a task already',
+    'it holds the role no more',
+    'HIVE_TASK_TARGETS: b does not hold role web',
+    'HIVE_TASK_ACTION: role web has no action "fill"; it has none',
+    'HIVE_TASK_TARGETS: nobody holds role web',
+    'HIVE_ROLE_UNKNOWN: no role "web" is enabled'
   ])
 })
 

@@ -7,11 +7,17 @@ import { Harness } from './fixtures/harness.ts'
 
 const folder = join(import.meta.dirname, 'text')
 
-for (const name of readdirSync(folder).filter(file => file.endsWith('.txt')).sort()) {
+for (const name of readdirSync(folder)
+  .filter(file => file.endsWith('.txt'))
+  .sort()) {
   t.test(`the state behaves as in ${name}`, async t => {
     const harness = new Harness()
-    runFile(join(folder, name), command => harness.perform(command), (found, expected, title) => {
-      t.equal(found, expected, title)
-    })
+    runFile(
+      join(folder, name),
+      command => harness.perform(command),
+      (found, expected, title) => {
+        t.equal(found, expected, title)
+      }
+    )
   })
 }

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto'
 /** Bytes of the SHA-256 that are stored. That is enough against corruption; it is no protection against forgery. */
 const CHECKSUM_BYTES = 8
 
-export function addChecksum (key: string, value: Uint8Array): Uint8Array {
+export function addChecksum(key: string, value: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(CHECKSUM_BYTES + value.length)
   bytes.set(checksum(key, value))
   bytes.set(value, CHECKSUM_BYTES)
@@ -16,7 +16,7 @@ export function addChecksum (key: string, value: Uint8Array): Uint8Array {
 }
 
 /** @returns the value without its checksum; null if it is corrupt or belongs to another key */
-export function verifyValue (key: string, bytes: Uint8Array): Uint8Array | null {
+export function verifyValue(key: string, bytes: Uint8Array): Uint8Array | null {
   if (bytes.length < CHECKSUM_BYTES) return null
   const value = bytes.subarray(CHECKSUM_BYTES)
   return Buffer.compare(checksum(key, value), bytes.subarray(0, CHECKSUM_BYTES)) === 0 ? value : null
@@ -27,7 +27,7 @@ export const encodeJson = (key: string, value: unknown): Uint8Array =>
   addChecksum(key, Buffer.from(JSON.stringify(value)))
 
 /** @returns the value, or undefined if it is corrupt */
-export function decodeJson (key: string, bytes: Uint8Array): unknown {
+export function decodeJson(key: string, bytes: Uint8Array): unknown {
   const value = verifyValue(key, bytes)
   return value === null ? undefined : JSON.parse(Buffer.from(value).toString('utf8'))
 }

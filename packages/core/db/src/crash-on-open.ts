@@ -16,7 +16,7 @@ const START_MS = 2_000
 const markerPath = (directory: string): string => `${directory}.opening`
 
 /** Create the marker. @returns a function that removes it: call it when the store is closed or cannot be opened */
-export function markOpening (directory: string): () => void {
+export function markOpening(directory: string): () => void {
   const marker = markerPath(directory)
   writeFileSync(marker, `${process.pid}\n`)
   const removeMarker = (): void => {
@@ -33,11 +33,11 @@ export function markOpening (directory: string): () => void {
  *
  * @returns the reason not to open it, or null. Ordinary errors are not checked: the caller will catch them
  */
-export async function crashOnRead (directory: string): Promise<string | null> {
+export async function crashOnRead(directory: string): Promise<string | null> {
   if (!existsSync(markerPath(directory)) || !existsSync(directory)) return null
   const conditions = process.execArgv.filter(argument => argument.startsWith('--conditions'))
   const reader = fileURLToPath(import.meta.resolve('@hivemind/db/reader'))
   const child = spawn(process.execPath, [...conditions, reader, directory], { stdio: 'ignore' })
-  const [, signal] = await once(child, 'exit') as [number | null, NodeJS.Signals | null]
+  const [, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
   return signal === 'SIGABRT' || signal === 'SIGSEGV' ? `reading it crashes the process with ${signal}` : null
 }

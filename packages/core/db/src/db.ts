@@ -18,7 +18,10 @@ const FACT_BYTES_MAX = 64 * 1024
 /** Limit for the reported problems; a failing disk has many. */
 const NOTES_MAX = 100
 
-export interface EventRow { readonly type: string, readonly index: Index }
+export interface EventRow {
+  readonly type: string
+  readonly index: Index
+}
 
 const factKey = (name: string): string => `fact:${name}`
 
@@ -29,13 +32,17 @@ const factKey = (name: string): string => `fact:${name}`
  *
  * @throws {HivemindError} HIVE_DB_LOCKED, HIVE_DB_FULL, HIVE_DB_OPEN
  */
-export async function openDb ({ directory }: { readonly directory: string }): Promise<Db> {
+export async function openDb({ directory }: { readonly directory: string }): Promise<Db> {
   const notes: string[] = []
-  return await openStore(directory, problem => notes.push(problem), async store => {
-    const db = new Db(store, notes)
-    await db.open()
-    return db
-  })
+  return await openStore(
+    directory,
+    problem => notes.push(problem),
+    async store => {
+      const db = new Db(store, notes)
+      await db.open()
+      return db
+    }
+  )
 }
 
 export class Db {
@@ -49,10 +56,12 @@ export class Db {
   #writing: Promise<unknown> = Promise.resolve()
   #wasFull = false
 
-  constructor (store: Store, notes: string[]) {
+  constructor(store: Store, notes: string[]) {
     this.#store = store
     this.#notes = notes
-    const note = (problem: string): void => { if (notes.length < NOTES_MAX) notes.push(problem) }
+    const note = (problem: string): void => {
+      if (notes.length < NOTES_MAX) notes.push(problem)
+    }
     this.#snapshots = new Snapshots(store, note)
     this.#events = new EntryIndex(store, note, EVENT_INDEX)
     this.#objects = new EntryIndex(store, note, OBJECT_INDEX)
@@ -60,29 +69,29 @@ export class Db {
   }
 
   /** Called once by `openDb`. */
-  async open (): Promise<void> {
+  async open(): Promise<void> {
     await wrapErrors('cannot list the snapshots', () => this.#snapshots.open())
     await wrapErrors('cannot read the event index', () => this.#events.open())
     await wrapErrors('cannot read the object index', () => this.#objects.open())
   }
 
   /** Damage found so far, one sentence each. */
-  notes (): readonly string[] {
+  notes(): readonly string[] {
     return [...this.#notes]
   }
 
   /** @throws {HivemindError} HIVE_DB_FAILED, HIVE_DB_TOO_LARGE */
-  async saveSnapshot (snapshot: Snapshot): Promise<void> {
+  async saveSnapshot(snapshot: Snapshot): Promise<void> {
     await this.#inOrder('cannot save the snapshot', () => this.#snapshots.save(snapshot))
   }
 
   /** @returns the newest intact snapshot, or null */
-  async loadSnapshot (): Promise<Snapshot | null> {
+  async loadSnapshot(): Promise<Snapshot | null> {
     return await wrapErrors('cannot load the snapshot', () => this.#snapshots.load())
   }
 
   /** @returns index of the newest snapshot, 0 without one */
-  snapshotIndex (): Index {
+  snapshotIndex(): Index {
     return this.#snapshots.index()
   }
 
@@ -92,37 +101,37 @@ export class Db {
    * @param through - last log index covered, including entries without an event
    * @throws {HivemindError} HIVE_DB_FAILED
    */
-  async indexEvents (rows: readonly EventRow[], through: Index): Promise<void> {
+  async indexEvents(rows: readonly EventRow[], through: Index): Promise<void> {
     const keyed = rows.map(({ type, index }) => ({ key: type, index }))
     await this.#inOrder('cannot write the event index', () => this.#events.add(keyed, through))
   }
 
   /** @returns log indexes of events of a type through `through`, the latest first, at most `limit` */
-  async latestEvents (type: string, through: Index, limit: number): Promise<Index[]> {
+  async latestEvents(type: string, through: Index, limit: number): Promise<Index[]> {
     return await wrapErrors('cannot read the event index', () => this.#events.latest(type, through, limit))
   }
 
   /** @returns the last log index whose events are indexed; the caller must add later ones again after a start */
-  indexedThrough (): Index {
+  indexedThrough(): Index {
     return this.#events.through()
   }
 
   /** The same for the index of entries by the IDs and names of their objects. */
-  async indexObjects (rows: readonly IndexRow[], through: Index): Promise<void> {
+  async indexObjects(rows: readonly IndexRow[], through: Index): Promise<void> {
     await this.#inOrder('cannot write the object index', () => this.#objects.add(rows, through))
   }
 
   /** @returns log indexes of the entries about an object through `through`, the latest first, at most `limit` */
-  async entriesAbout (key: string, through: Index, limit: number): Promise<Index[]> {
+  async entriesAbout(key: string, through: Index, limit: number): Promise<Index[]> {
     return await wrapErrors('cannot read the object index', () => this.#objects.latest(key, through, limit))
   }
 
-  objectsIndexedThrough (): Index {
+  objectsIndexedThrough(): Index {
     return this.#objects.through()
   }
 
   /** Forget entries before an index. That takes long, so other writes go on meanwhile. */
-  async compactObjectIndex (first: Index): Promise<void> {
+  async compactObjectIndex(first: Index): Promise<void> {
     const what = 'cannot compact the object index'
     await wrapErrors(what, async () => {
       for await (const keys of this.#objects.endingBefore(first))
@@ -131,24 +140,24 @@ export class Db {
   }
 
   /** @returns the summary of the block of the log that ends at an index; null when it must be made */
-  async blockSummary (last: number): Promise<BlockSummary | null> {
+  async blockSummary(last: number): Promise<BlockSummary | null> {
     return await wrapErrors('cannot read the search index', () => this.#search.summary(last))
   }
 
-  async putBlockSummary (last: number, summary: BlockSummary): Promise<void> {
+  async putBlockSummary(last: number, summary: BlockSummary): Promise<void> {
     await this.#inOrder('cannot write the search index', () => this.#search.putSummary(last, summary))
   }
 
-  async resourceNames (ids: readonly string[]): Promise<ReadonlyMap<string, ResourceName>> {
+  async resourceNames(ids: readonly string[]): Promise<ReadonlyMap<string, ResourceName>> {
     return await wrapErrors('cannot read the search index', () => this.#search.names(ids))
   }
 
-  async putResourceNames (names: readonly ResourceName[]): Promise<void> {
+  async putResourceNames(names: readonly ResourceName[]): Promise<void> {
     if (names.length > 0) await this.#inOrder('cannot write the search index', () => this.#search.putNames(names))
   }
 
   /** The log was compacted, and begins at this index now. */
-  async compactSearchIndex (first: Index): Promise<void> {
+  async compactSearchIndex(first: Index): Promise<void> {
     await this.#inOrder('cannot compact the search index', () => this.#search.dropBefore(first))
   }
 
@@ -157,39 +166,39 @@ export class Db {
    *
    * @throws {HivemindError} HIVE_DB_FAILED, HIVE_DB_TOO_LARGE
    */
-  async putFact (name: string, value: unknown, bytesMax: number = FACT_BYTES_MAX): Promise<void> {
+  async putFact(name: string, value: unknown, bytesMax: number = FACT_BYTES_MAX): Promise<void> {
     const key = factKey(name)
     const bytes = encodeJson(key, value)
     if (bytes.length > bytesMax) {
       const message = `${name} has ${bytes.length} bytes, at most ${bytesMax} are allowed`
       throw new HivemindError(errorOf('HIVE_DB_TOO_LARGE', message))
     }
-    await this.#inOrder(`cannot write ${name}`, () => value === null
-      ? this.#store.del(key, { sync: true })
-      : this.#store.put(key, bytes, { sync: true }))
+    await this.#inOrder(`cannot write ${name}`, () =>
+      value === null ? this.#store.del(key, { sync: true }) : this.#store.put(key, bytes, { sync: true })
+    )
   }
 
   /** @returns the value, or null if there is none or it is damaged */
-  async getFact (name: string): Promise<unknown> {
+  async getFact(name: string): Promise<unknown> {
     const key = factKey(name)
     const bytes = await wrapErrors(`cannot read ${name}`, () => this.#store.get(key))
-    return bytes === undefined ? null : decodeJson(key, bytes) ?? null
+    return bytes === undefined ? null : (decodeJson(key, bytes) ?? null)
   }
 
   /** Wait for pending writes and close the store. Call nothing afterwards. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     await this.#writing
     await wrapErrors('cannot close the database', () => this.#store.close())
   }
 
-  async #inOrder (what: string, work: () => Promise<void>): Promise<void> {
+  async #inOrder(what: string, work: () => Promise<void>): Promise<void> {
     const write = this.#writing.then(() => this.#write(what, work))
     this.#writing = write.catch(() => undefined)
     await write
   }
 
   /** After a full disk, level rejects all writes until it is opened again. */
-  async #write (what: string, work: () => Promise<void>): Promise<void> {
+  async #write(what: string, work: () => Promise<void>): Promise<void> {
     if (this.#wasFull) {
       await wrapErrors('cannot reopen the database', async () => {
         await this.#store.close()

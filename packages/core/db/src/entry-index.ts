@@ -10,7 +10,10 @@ import { type Index, index } from '@hivemind/base'
 import { addChecksum, decodeJson, encodeJson, sortableHex, verifyValue } from './checksummed-value.ts'
 import type { Store } from './store.ts'
 
-export interface IndexRow { readonly key: string, readonly index: Index }
+export interface IndexRow {
+  readonly key: string
+  readonly index: Index
+}
 
 export interface Layout {
   /** For people. */
@@ -23,8 +26,12 @@ export interface Layout {
 }
 
 export const EVENT_INDEX: Layout = { name: 'event index', rows: 'events', batches: 'leaf', unsavedMax: 0 }
-export const OBJECT_INDEX: Layout =
-  { name: 'object index', rows: 'objects', batches: 'object-batch', unsavedMax: 1_000 }
+export const OBJECT_INDEX: Layout = {
+  name: 'object index',
+  rows: 'objects',
+  batches: 'object-batch',
+  unsavedMax: 1_000
+}
 
 /** Batch numbers to keep. Only batches in level's unflushed log (4 MB) can get lost, and it has fewer of them. */
 const BATCHES_KEPT = 32_768
@@ -35,12 +42,15 @@ const rangeOf = (prefix: string): Readonly<Record<'gte' | 'lt', string>> => ({ g
 /** The first index and the differences to the next ones. */
 const encodeIndexes = (indexes: readonly number[]): Uint8Array =>
   Buffer.from(indexes.map((at, nth) => at - (indexes[nth - 1] ?? 0)).join(' '))
-function decodeIndexes (bytes: Uint8Array): Index[] {
+function decodeIndexes(bytes: Uint8Array): Index[] {
   let at = 0
-  return Buffer.from(bytes).toString('latin1').split(' ').map(distance => {
-    at += Number(distance)
-    return index(at)
-  })
+  return Buffer.from(bytes)
+    .toString('latin1')
+    .split(' ')
+    .map(distance => {
+      at += Number(distance)
+      return index(at)
+    })
 }
 
 export class EntryIndex {
@@ -52,24 +62,28 @@ export class EntryIndex {
   #saved = 0
   #through = 0
 
-  constructor (store: Store, note: (problem: string) => void, layout: Layout) {
+  constructor(store: Store, note: (problem: string) => void, layout: Layout) {
     this.#store = store
     this.#note = note
     this.#layout = layout
   }
 
-  #batchKey (number: number): string { return `${this.#layout.batches}:${sortableHex(number)}` }
+  #batchKey(number: number): string {
+    return `${this.#layout.batches}:${sortableHex(number)}`
+  }
 
   /** In hexadecimal, because a key may contain the separators. */
-  #prefix (key: string): string { return `${this.#layout.rows}:${Buffer.from(key).toString('hex')}:` }
+  #prefix(key: string): string {
+    return `${this.#layout.rows}:${Buffer.from(key).toString('hex')}:`
+  }
 
   /** Read how far the index reaches. An index with a gap is deleted. */
-  async open (): Promise<void> {
+  async open(): Promise<void> {
     let last = 0
     let through = 0
     let count = 0
     for await (const [key, value] of this.#store.iterator(rangeOf(this.#layout.batches))) {
-      const batch = decodeJson(key, value) as { readonly number: number, readonly through: number } | undefined
+      const batch = decodeJson(key, value) as { readonly number: number; readonly through: number } | undefined
       if (batch === undefined) return this.#clear(last)
       last = batch.number
       through = batch.through
@@ -80,7 +94,7 @@ export class EntryIndex {
     this.#saved = this.#through = through
   }
 
-  async #clear (batch: number): Promise<void> {
+  async #clear(batch: number): Promise<void> {
     const { name, rows, batches } = this.#layout
     this.#note(`the ${name} has a gap near batch ${batch}; it is rebuilt from the log`)
     await this.#store.clear(rangeOf(rows))
@@ -88,7 +102,7 @@ export class EntryIndex {
   }
 
   /** @returns the log index up to which all entries are indexed */
-  through (): Index {
+  through(): Index {
     return index(this.#through)
   }
 
@@ -97,10 +111,13 @@ export class EntryIndex {
    *
    * @param rows - in log order, none after `through`; rows that are indexed already are ignored
    */
-  async add (rows: readonly IndexRow[], through: Index): Promise<void> {
+  async add(rows: readonly IndexRow[], through: Index): Promise<void> {
     const number = this.#batch + 1
     const batch = { number, through: Math.max(through, this.#through) }
-    const byKey = Map.groupBy(rows.filter(row => row.index > this.#through), ({ key }) => key)
+    const byKey = Map.groupBy(
+      rows.filter(row => row.index > this.#through),
+      ({ key }) => key
+    )
     if (byKey.size > 0 || batch.through - this.#saved >= this.#layout.unsavedMax) {
       const puts = [...byKey].map(([name, own]) => {
         const key = this.#prefix(name) + sortableHex(own.at(-1)?.index ?? 0)
@@ -118,7 +135,7 @@ export class EntryIndex {
   }
 
   /** Indexes of the entries with a key through `through`, the latest first. Corrupt records are skipped. */
-  async latest (key: string, through: Index, limit: number): Promise<Index[]> {
+  async latest(key: string, through: Index, limit: number): Promise<Index[]> {
     const prefix = this.#prefix(key)
     const bound = prefix + sortableHex(through)
     // The first record that ends at or after it may begin before it.
@@ -128,14 +145,19 @@ export class EntryIndex {
     for await (const [key, bytes] of this.#store.iterator({ gte: prefix, lte: last, reverse: true })) {
       const value = verifyValue(key, bytes)
       if (value === null) this.#note(`the ${this.#layout.name} is damaged at ${key}`)
-      else found.push(...decodeIndexes(value).filter(at => at <= through).reverse())
+      else
+        found.push(
+          ...decodeIndexes(value)
+            .filter(at => at <= through)
+            .reverse()
+        )
       if (found.length >= limit) break
     }
     return found.slice(0, limit)
   }
 
   /** The keys of the records that end before an index, in portions. It reads all keys. */
-  async * endingBefore (first: Index): AsyncGenerator<readonly string[], void, void> {
+  async *endingBefore(first: Index): AsyncGenerator<readonly string[], void, void> {
     const bound = sortableHex(first)
     const old: string[] = []
     for await (const key of this.#store.keys(rangeOf(this.#layout.rows))) {

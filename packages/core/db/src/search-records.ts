@@ -30,38 +30,42 @@ const BATCH = 1_000
 export class SearchRecords {
   readonly #store: Store
 
-  constructor (store: Store) { this.#store = store }
-
-  async summary (last: number): Promise<BlockSummary | null> {
-    const bytes = await this.#store.get(summaryKey(last))
-    return bytes === undefined ? null : decodeJson(summaryKey(last), bytes) as BlockSummary | undefined ?? null
+  constructor(store: Store) {
+    this.#store = store
   }
 
-  async putSummary (last: number, summary: BlockSummary): Promise<void> {
+  async summary(last: number): Promise<BlockSummary | null> {
+    const bytes = await this.#store.get(summaryKey(last))
+    return bytes === undefined ? null : ((decodeJson(summaryKey(last), bytes) as BlockSummary | undefined) ?? null)
+  }
+
+  async putSummary(last: number, summary: BlockSummary): Promise<void> {
     await this.#store.put(summaryKey(last), encodeJson(summaryKey(last), summary))
   }
 
   /** Those that are known, by ID. */
-  async names (ids: readonly string[]): Promise<Map<string, ResourceName>> {
+  async names(ids: readonly string[]): Promise<Map<string, ResourceName>> {
     const keys = ids.map(nameKey)
     const found = (await this.#store.getMany(keys)).flatMap((bytes, at) =>
-      bytes === undefined ? [] : decodeJson(keys[at] ?? '', bytes) as ResourceName | undefined ?? [])
+      bytes === undefined ? [] : ((decodeJson(keys[at] ?? '', bytes) as ResourceName | undefined) ?? [])
+    )
     return new Map(found.map(one => [one.id, one]))
   }
 
   /** Add names in any order: that of the latest entry stays. */
-  async putNames (added: readonly ResourceName[]): Promise<void> {
+  async putNames(added: readonly ResourceName[]): Promise<void> {
     const names = await this.names(added.map(({ id }) => id))
     for (const one of added) {
       const before = names.get(one.id) ?? one
-      names.set(one.id, { ...before.index > one.index ? before : one, kind: one.kind || before.kind })
+      names.set(one.id, { ...(before.index > one.index ? before : one), kind: one.kind || before.kind })
     }
-    await this.#store.batch([...names].map(([id, one]) =>
-      ({ type: 'put', key: nameKey(id), value: encodeJson(nameKey(id), one) })))
+    await this.#store.batch(
+      [...names].map(([id, one]) => ({ type: 'put', key: nameKey(id), value: encodeJson(nameKey(id), one) }))
+    )
   }
 
   /** Delete what is only about entries before an index. */
-  async dropBefore (first: number): Promise<void> {
+  async dropBefore(first: number): Promise<void> {
     await this.#store.clear({ gte: summaryKey(0), lt: summaryKey(first) })
     const old: string[] = []
     const drop = (): Promise<void> => this.#store.batch(old.splice(0).map(key => ({ type: 'del', key })))

@@ -10,7 +10,11 @@ import { decodeJson, encodeJson, sortableHex } from './checksummed-value.ts'
 import { errorOf } from './errors.ts'
 import { reason, type Store, wrapErrors } from './store.ts'
 
-export interface Snapshot { readonly index: Index, readonly term: Term, readonly bytes: Uint8Array }
+export interface Snapshot {
+  readonly index: Index
+  readonly term: Term
+  readonly bytes: Uint8Array
+}
 
 interface Head {
   readonly serial: number
@@ -39,13 +43,13 @@ export class Snapshots {
   /** There are no keys before this one. Level would read through the deleted ones again each time. */
   #clearedTo = SNAPSHOTS.gte
 
-  constructor (store: Store, note: (problem: string) => void) {
+  constructor(store: Store, note: (problem: string) => void) {
     this.#store = store
     this.#note = note
   }
 
   /** Read the heads of all snapshots. */
-  async open (): Promise<void> {
+  async open(): Promise<void> {
     for await (const key of this.#store.keys(SNAPSHOTS)) {
       const [, serial = '', last] = key.split(':')
       this.#serial = Math.max(this.#serial, Number.parseInt(serial, 16) || 0)
@@ -54,7 +58,7 @@ export class Snapshots {
     this.#heads.sort((one, other) => other.serial - one.serial)
   }
 
-  async #readHead (key: string): Promise<void> {
+  async #readHead(key: string): Promise<void> {
     const value = await this.#store.get(key)
     const head = value === undefined ? undefined : decodeJson(key, value)
     if (head === undefined) this.#note(`a snapshot is damaged: its head ${key} is corrupt`)
@@ -62,12 +66,12 @@ export class Snapshots {
   }
 
   /** @returns index of the newest snapshot, 0 without one. It may turn out to be damaged when it is loaded */
-  index (): Index {
+  index(): Index {
     return index(this.#heads[0]?.index ?? 0)
   }
 
   /** Save a snapshot durably. */
-  async save ({ index, term, bytes }: Snapshot): Promise<void> {
+  async save({ index, term, bytes }: Snapshot): Promise<void> {
     if (bytes.length > LIMITS.stateBytesMax) {
       const message = `the snapshot has ${bytes.length} bytes, at most ${LIMITS.stateBytesMax} are allowed`
       throw new HivemindError(errorOf('HIVE_DB_TOO_LARGE', message))
@@ -88,7 +92,7 @@ export class Snapshots {
   }
 
   /** The newest intact snapshot. Damaged ones are reported and skipped. */
-  async load (): Promise<Snapshot | null> {
+  async load(): Promise<Snapshot | null> {
     for (const head of this.#heads) {
       const bytes = await this.#readChunks(head).catch((error: unknown) => reason(error))
       if (typeof bytes !== 'string') return { index: index(head.index), term: term(head.term), bytes }
@@ -98,7 +102,7 @@ export class Snapshots {
   }
 
   /** @returns the bytes, or the reason why they are unusable */
-  async #readChunks (head: Head): Promise<Uint8Array | string> {
+  async #readChunks(head: Head): Promise<Uint8Array | string> {
     const bytes = new Uint8Array(head.bytes)
     for (let at = 0; at * CHUNK_BYTES < head.bytes; at++) {
       const chunk = await this.#store.get(chunkKey(head.serial, at))
@@ -111,7 +115,7 @@ export class Snapshots {
   }
 
   /** Delete everything before the snapshots to keep, including chunks without a head. */
-  async #dropOld (): Promise<void> {
+  async #dropOld(): Promise<void> {
     this.#heads.length = Math.min(this.#heads.length, KEPT)
     const end = chunkKey(this.#heads.at(-1)?.serial ?? 0, 0)
     await wrapErrors('cannot delete old snapshots', () => this.#store.clear({ gte: this.#clearedTo, lt: end }))

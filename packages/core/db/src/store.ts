@@ -21,8 +21,10 @@ const DAMAGED_MAX = 1_000
  * @param start - reads what is needed first. If that fails, the store counts as damaged
  * @throws {HivemindError} HIVE_DB_LOCKED, HIVE_DB_FULL, HIVE_DB_OPEN
  */
-export async function openStore<Result> (
-  directory: string, note: (problem: string) => void, start: (store: Store) => Promise<Result>
+export async function openStore<Result>(
+  directory: string,
+  note: (problem: string) => void,
+  start: (store: Store) => Promise<Result>
 ): Promise<Result> {
   // Native code, which the check of a backup on a Mac must do without. A failure to load it is no damage of the store.
   const level = await import('level')
@@ -47,8 +49,10 @@ export async function openStore<Result> (
   }
 }
 
-async function open<Result> (
-  Database: typeof Level, directory: string, start: (store: Store) => Promise<Result>
+async function open<Result>(
+  Database: typeof Level,
+  directory: string,
+  start: (store: Store) => Promise<Result>
 ): Promise<Result> {
   const removeMarker = markOpening(directory)
   const store: Store = new Database(directory, { keyEncoding: 'utf8', valueEncoding: 'view' })
@@ -62,7 +66,7 @@ async function open<Result> (
   }
 }
 
-async function moveAside (directory: string, damage: unknown): Promise<string> {
+async function moveAside(directory: string, damage: unknown): Promise<string> {
   for (let number = 1; number <= DAMAGED_MAX; number++) {
     const aside = `${directory}.damaged-${number}`
     if (existsSync(aside)) continue
@@ -80,13 +84,13 @@ const openError = (directory: string, cause: unknown): HivemindError =>
   new HivemindError(errorOf('HIVE_DB_OPEN', `cannot open ${directory}: ${reason(cause)}`), { cause })
 
 /** Level wraps the errors of leveldb. */
-function isLock (error: unknown): boolean {
+function isLock(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause) if ('code' in at && at.code === 'LEVEL_LOCKED') return true
   return false
 }
 
 /** Level passes errors of the system only as text. */
-function isFull (error: unknown): boolean {
+function isFull(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause)
     if (/no space left|quota exceeded|ENOSPC|EDQUOT/i.test(at.message)) return true
   return false
@@ -96,7 +100,7 @@ const fullError = (what: string, cause: unknown): HivemindError =>
   new HivemindError(errorOf('HIVE_DB_FULL', `${what}: ${reason(cause)}`), { cause })
 
 /** The message of the innermost cause. */
-export function reason (error: unknown): string {
+export function reason(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   return error.cause instanceof Error ? reason(error.cause) : error.message
 }
@@ -107,7 +111,7 @@ export function reason (error: unknown): string {
  * @param what - what failed, for the error message
  * @throws {HivemindError} HIVE_DB_FULL, HIVE_DB_FAILED
  */
-export async function wrapErrors<Result> (what: string, work: () => Promise<Result>): Promise<Result> {
+export async function wrapErrors<Result>(what: string, work: () => Promise<Result>): Promise<Result> {
   try {
     return await work()
   } catch (cause) {

@@ -4,10 +4,12 @@ import { test } from 'tap'
 import { addChecksum, decodeJson, encodeJson, sortableHex, verifyValue } from '../src/checksummed-value.ts'
 
 test('a value is valid only under its own key', t => {
-  fc.assert(fc.property(fc.string(), fc.string(), fc.uint8Array(), (key, other, value) => {
-    t.strictSame(verifyValue(key, addChecksum(key, value)), value)
-    if (other !== key) t.equal(verifyValue(other, addChecksum(key, value)), null)
-  }))
+  fc.assert(
+    fc.property(fc.string(), fc.string(), fc.uint8Array(), (key, other, value) => {
+      t.strictSame(verifyValue(key, addChecksum(key, value)), value)
+      if (other !== key) t.equal(verifyValue(other, addChecksum(key, value)), null)
+    })
+  )
   t.same(decodeJson('k', encodeJson('k', { a: [1, null] })), { a: [1, null] })
   t.end()
 })

@@ -15,17 +15,22 @@ const START = fileURLToPath(new URL('./fixtures/one-start.ts', import.meta.url))
 /** Position of the key length in the first entry of a table. */
 const KEY_BYTES_AT = 1
 
-interface Output { readonly notes: readonly string[], readonly fact: unknown }
+interface Output {
+  readonly notes: readonly string[]
+  readonly fact: unknown
+}
 
-function start (directory: string): { readonly signal: string | null, readonly output: Output | null } {
-  const { signal, stdout } =
-    spawnSync(process.execPath, ['--conditions=hivemind-src', START, directory], { encoding: 'utf8' })
-  return { signal, output: stdout === '' ? null : JSON.parse(stdout) as Output }
+function start(directory: string): { readonly signal: string | null; readonly output: Output | null } {
+  const { signal, stdout } = spawnSync(process.execPath, ['--conditions=hivemind-src', START, directory], {
+    encoding: 'utf8'
+  })
+  return { signal, output: stdout === '' ? null : (JSON.parse(stdout) as Output) }
 }
 
 test('a store that crashed a process is moved aside at the next start', async t => {
   const directory = join(t.testdir(), 'db')
-  for (const name of ['kept', 'other']) { // When level opens it again, its log becomes a table.
+  for (const name of ['kept', 'other']) {
+    // When level opens it again, its log becomes a table.
     const db = await openDb({ directory })
     await db.putFact(name, randomBytes(2_000).toString('base64'))
     await db.close()

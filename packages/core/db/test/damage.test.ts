@@ -14,7 +14,7 @@ import { type Db, openDb } from '../src/index.ts'
 const STRIDE = 43
 
 /** Fill a directory; `reopened` makes level move its log into a table file. */
-async function fill (directory: string, reopened: boolean): Promise<void> {
+async function fill(directory: string, reopened: boolean): Promise<void> {
   let db = await openDb({ directory })
   for (const at of [10, 20]) await db.saveSnapshot({ index: index(at), term: term(1), bytes: state(at) })
   await db.putFact('peers', ['one', 'two'])
@@ -28,7 +28,7 @@ async function fill (directory: string, reopened: boolean): Promise<void> {
 const state = (at: number): Uint8Array => new Uint8Array(300).map((_, place) => (place * at) & 255)
 
 /** @returns what is missing; throws when anything is wrong */
-async function check (db: Db): Promise<string[]> {
+async function check(db: Db): Promise<string[]> {
   const missing: string[] = []
   const saved = await db.loadSnapshot().catch(() => null)
   if (saved === null || saved.index !== 20) missing.push('state')

@@ -7,7 +7,7 @@ import { openDb } from '../src/index.ts'
 
 const END = index(Number.MAX_SAFE_INTEGER)
 
-const rows = (type: string, ...at: number[]): Array<{ type: string, index: ReturnType<typeof index> }> =>
+const rows = (type: string, ...at: number[]): Array<{ type: string; index: ReturnType<typeof index> }> =>
   at.map(one => ({ type, index: index(one) }))
 
 test('events are found by type, through an index, the latest first and up to a limit', async t => {
@@ -45,23 +45,29 @@ test('the index is complete after a restart, and ignores rows that are added aga
 
 test('the index finds the same events as a list, for any types and batches', async t => {
   const db = await openDb({ directory: `${t.testdir()}/db` })
-  const known: Array<{ type: string, index: ReturnType<typeof index> }> = []
+  const known: Array<{ type: string; index: ReturnType<typeof index> }> = []
   const type = fc.oneof(fc.constantFrom('a', 'ab', 'a:b', '', 'ü'), fc.string())
   let end = 0
-  await fc.assert(fc.asyncProperty(fc.array(fc.record({ type, gap: fc.nat(3) })), fc.nat(500), async (batch, last) => {
-    const added = batch.map(({ type, gap }) => {
-      end += 1 + gap
-      return { type, index: index(end) }
-    })
-    // The last ones are added again, as after a crash.
-    await db.indexEvents([...known.slice(-2), ...added], index(end))
-    known.push(...added)
-    for (const { type } of added) {
-      const expected = known.filter(row => row.type === type && row.index <= last).map(row => row.index).reverse()
-      t.same(await db.latestEvents(type, index(last), 1_000), expected)
-      t.same(await db.latestEvents(type, index(last), 3), expected.slice(0, 3))
-    }
-  }), { numRuns: 30 })
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.record({ type, gap: fc.nat(3) })), fc.nat(500), async (batch, last) => {
+      const added = batch.map(({ type, gap }) => {
+        end += 1 + gap
+        return { type, index: index(end) }
+      })
+      // The last ones are added again, as after a crash.
+      await db.indexEvents([...known.slice(-2), ...added], index(end))
+      known.push(...added)
+      for (const { type } of added) {
+        const expected = known
+          .filter(row => row.type === type && row.index <= last)
+          .map(row => row.index)
+          .reverse()
+        t.same(await db.latestEvents(type, index(last), 1_000), expected)
+        t.same(await db.latestEvents(type, index(last), 3), expected.slice(0, 3))
+      }
+    }),
+    { numRuns: 30 }
+  )
   await db.close()
 })
 

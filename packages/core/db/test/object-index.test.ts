@@ -7,17 +7,23 @@ import { openDb } from '../src/index.ts'
 test('it finds the same entries as a list, for any batches', async t => {
   const db = await openDb({ directory: `${t.testdir()}/db` })
   const batches = fc.array(fc.array(fc.constantFrom('a', 'ab', 'a:b'), { maxLength: 6 }), { maxLength: 5 })
-  const all: Array<{ key: string, index: ReturnType<typeof index> }> = []
-  await fc.assert(fc.asyncProperty(batches, fc.nat(20), fc.nat(8), async (added, back, limit) => {
-    for (const keys of added) {
-      const rows = keys.map((key, at) => ({ key, index: index(all.length + at + 1) }))
-      all.push(...rows)
-      await db.indexObjects(rows, index(all.length))
-    }
-    const through = index(Math.max(0, all.length - back))
-    const expected = all.filter(row => row.key === 'a' && row.index <= through).map(row => row.index).reverse()
-    return String(await db.entriesAbout('a', through, limit)) === String(expected.slice(0, limit))
-  }), { seed: 52 })
+  const all: Array<{ key: string; index: ReturnType<typeof index> }> = []
+  await fc.assert(
+    fc.asyncProperty(batches, fc.nat(20), fc.nat(8), async (added, back, limit) => {
+      for (const keys of added) {
+        const rows = keys.map((key, at) => ({ key, index: index(all.length + at + 1) }))
+        all.push(...rows)
+        await db.indexObjects(rows, index(all.length))
+      }
+      const through = index(Math.max(0, all.length - back))
+      const expected = all
+        .filter(row => row.key === 'a' && row.index <= through)
+        .map(row => row.index)
+        .reverse()
+      return String(await db.entriesAbout('a', through, limit)) === String(expected.slice(0, limit))
+    }),
+    { seed: 52 }
+  )
   t.same(db.notes(), [])
   await db.close()
 })

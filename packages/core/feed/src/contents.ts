@@ -10,16 +10,25 @@ import { FEED_LIMITS } from './limits.ts'
 import type { Contents, Fact } from './state.ts'
 
 /** The contents of an origin that has just started. */
-export const emptyContents = (origin: NodeId, boot: number): Contents =>
-  ({ origin, boot, seq: 0, floor: 0, at: wallMs(0), facts: [] })
+export const emptyContents = (origin: NodeId, boot: number): Contents => ({
+  origin,
+  boot,
+  seq: 0,
+  floor: 0,
+  at: wallMs(0),
+  facts: []
+})
 
 /**
  * Publish facts.
  *
  * @returns the same object when nothing changed, or an error; then none of the facts is published
  */
-export function publish (
-  contents: Contents, published: readonly Publication[], at: WallMs, bytesMax: number = LIMITS.feedBytesMax
+export function publish(
+  contents: Contents,
+  published: readonly Publication[],
+  at: WallMs,
+  bytesMax: number = LIMITS.feedBytesMax
 ): Contents | ErrorDetails {
   const facts = new Map(contents.facts.map(fact => [fact.key, fact]))
   let { seq, floor } = contents
@@ -45,7 +54,7 @@ export const withBoot = (contents: Contents, boot: number): Contents => ({ ...co
  *
  * @returns null when the delta does not fit what is stored
  */
-export function applyDelta (stored: Contents | undefined, delta: ContentsDelta): Contents | null {
+export function applyDelta(stored: Contents | undefined, delta: ContentsDelta): Contents | null {
   const { after, signature: _signature, ...contents } = delta
   if (after === 0) return contents
   if (stored === undefined || stored.boot !== delta.boot || stored.seq < after) return null
@@ -55,9 +64,7 @@ export function applyDelta (stored: Contents | undefined, delta: ContentsDelta):
 }
 
 /** Whether contents are as `publish` makes them: within limits, each key once, numbers in order. */
-export function isWellFormed (
-  { boot, seq, floor, facts }: Contents, bytesMax: number = LIMITS.feedBytesMax
-): boolean {
+export function isWellFormed({ boot, seq, floor, facts }: Contents, bytesMax: number = LIMITS.feedBytesMax): boolean {
   if (boot < 1 || seq < 1 || floor > seq) return false
   let before = 0
   for (const fact of facts) {
@@ -72,7 +79,7 @@ export function isWellFormed (
 export const bytesOf = (facts: readonly Fact[]): number =>
   facts.reduce((bytes, { key, value }) => bytes + key.length + (value?.length ?? 0), 0)
 
-function checkFact (key: string, value: Uint8Array | null): ErrorDetails | null {
+function checkFact(key: string, value: Uint8Array | null): ErrorDetails | null {
   const { feedValueBytesMax } = LIMITS
   const { pattern, expected } = NAMES.fact
   if (!pattern.test(key)) {
@@ -86,13 +93,11 @@ function checkFact (key: string, value: Uint8Array | null): ErrorDetails | null 
 /** How many facts a node may publish on a topic of this size. */
 export const factsMax = (bytesMax: number): number => bytesMax / LIMITS.feedFactBytes
 
-function checkSize (facts: readonly Fact[], bytesMax: number): ErrorDetails | null {
+function checkSize(facts: readonly Fact[], bytesMax: number): ErrorDetails | null {
   const countMax = factsMax(bytesMax)
   if (facts.length > countMax) return errorOf('HIVE_FEED_FULL', `${facts.length} facts, expected at most ${countMax}`)
   const bytes = bytesOf(facts)
-  return bytes <= bytesMax
-    ? null
-    : errorOf('HIVE_FEED_FULL', `facts of ${bytes} bytes, expected at most ${bytesMax}`)
+  return bytes <= bytesMax ? null : errorOf('HIVE_FEED_FULL', `facts of ${bytes} bytes, expected at most ${bytesMax}`)
 }
 
 const sameValue = (one: Uint8Array | null, other: Uint8Array | null): boolean =>

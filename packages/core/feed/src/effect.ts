@@ -3,15 +3,15 @@ import type { ErrorDetails, NodeId } from '@hivemind/base'
 import type { FeedMessage } from './input.ts'
 
 export type Effect =
-  | { readonly type: 'send', readonly to: NodeId, readonly message: FeedMessage }
+  | { readonly type: 'send'; readonly to: NodeId; readonly message: FeedMessage }
   /** Facts of an origin were added, changed or removed. */
-  | { readonly type: 'changed', readonly origin: NodeId }
+  | { readonly type: 'changed'; readonly origin: NodeId }
   /** A publication was refused; what was published before stays. */
-  | { readonly type: 'refused', readonly error: ErrorDetails }
+  | { readonly type: 'refused'; readonly error: ErrorDetails }
   /** A message, or a part of it, was ignored. */
-  | { readonly type: 'unheard', readonly from: NodeId, readonly reason: IgnoredReason }
+  | { readonly type: 'unheard'; readonly from: NodeId; readonly reason: IgnoredReason }
   /** Another process has published under this identity: from an older disk, or as a copy that runs as well. */
-  | { readonly type: 'outbid', readonly boot: number }
+  | { readonly type: 'outbid'; readonly boot: number }
 
 /** Reasons are labels of a metric, so they keep their names. */
 export type IgnoredReason =

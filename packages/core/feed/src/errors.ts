@@ -5,12 +5,18 @@ export const errors = defineErrors({
   HIVE_FEED_FACT: {
     about: 'A published fact has an invalid name, or its name or value is too long.',
     hint: 'Publish less under that name; the message says how much was found and how much is allowed.',
-    exit: EXIT.failure, status: 400, changed: 'no', retry: 'no'
+    exit: EXIT.failure,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_FEED_FULL: {
     about: 'One node publishes more facts, or more bytes of facts, than the limit.',
     hint: 'Delete facts that are not needed. Keep larger data in a store, and publish its name as a fact.',
-    exit: EXIT.failure, status: 413, changed: 'no', retry: 'no'
+    exit: EXIT.failure,
+    status: 413,
+    changed: 'no',
+    retry: 'no'
   }
 })
 

@@ -3,7 +3,7 @@ import { ticks } from '@hivemind/base'
 import type { Feed } from './state.ts'
 
 /** @returns how many ticks from now have no effect; it may be too low, never too high */
-export function idleTicks (feed: Feed): number {
+export function idleTicks(feed: Feed): number {
   const { changed, nextRoundAt, pendingPulls, backoffs, subscriptions, now } = feed
   if (changed.size > 0) return 0
   let deadline: number = nextRoundAt
@@ -14,4 +14,6 @@ export function idleTicks (feed: Feed): number {
 }
 
 /** Let ticks without effect pass at once. */
-export function advance (feed: Feed, count: number): void { feed.now = ticks(feed.now + count) }
+export function advance(feed: Feed, count: number): void {
+  feed.now = ticks(feed.now + count)
+}

@@ -14,14 +14,15 @@ export const isReplica = (feed: Feed): boolean => feed.replicas.has(feed.self)
 
 /** Whether this node should store the facts of an origin. */
 export const wants = (feed: Feed, origin: NodeId): boolean =>
-  feed.members.has(origin) && (isReplica(feed) || origin === feed.self || feed.subscriptions.has(origin)) &&
+  feed.members.has(origin) &&
+  (isReplica(feed) || origin === feed.self || feed.subscriptions.has(origin)) &&
   (feed.storedBytes < FEED_LIMITS.storedBytesMax || feed.stored.has(origin) || origin === feed.self)
 
 /**
  * The version that this node has of an origin. For itself that is at least the current boot, even before it publishes
  * anything: facts of an earlier boot are never news to it.
  */
-export function storedVersion ({ stored, self, own }: Feed, origin: NodeId): Version {
+export function storedVersion({ stored, self, own }: Feed, origin: NodeId): Version {
   const found = stored.get(origin)?.version
   return found ?? (origin === self ? { ...NO_VERSION, boot: own.boot } : NO_VERSION)
 }
@@ -31,7 +32,7 @@ export function storedVersion ({ stored, self, own }: Feed, origin: NodeId): Ver
  *
  * @returns false when they are forged; true also when they are ignored because they are old or not wanted
  */
-export function accept (feed: Feed, signed: Signed, effects: Effect[]): boolean {
+export function accept(feed: Feed, signed: Signed, effects: Effect[]): boolean {
   const { self, cluster, topic, tools, stored } = feed
   const { origin } = signed.contents
   const found = toStored(signed)
@@ -45,7 +46,7 @@ export function accept (feed: Feed, signed: Signed, effects: Effect[]): boolean 
 }
 
 /** Sign and store this node's own facts, once it has published any. */
-export function storeOwn (feed: Feed, effects: Effect[]): void {
+export function storeOwn(feed: Feed, effects: Effect[]): void {
   const { cluster, topic, own, tools } = feed
   if (cluster === null || own.seq === 0 || !feed.members.has(feed.self)) return
   const signed: Signed = { contents: own, signature: tools.sign({ cluster, topic }, own) }
@@ -53,10 +54,13 @@ export function storeOwn (feed: Feed, effects: Effect[]): void {
 }
 
 const toStored = (signed: Signed): StoredContents => ({
-  ...signed, version: versionOf(signed), bucket: bucketOf(signed.contents.origin), bytes: bytesOf(signed.contents.facts)
+  ...signed,
+  version: versionOf(signed),
+  bucket: bucketOf(signed.contents.origin),
+  bytes: bytesOf(signed.contents.facts)
 })
 
-function store (feed: Feed, found: StoredContents, effects: Effect[]): void {
+function store(feed: Feed, found: StoredContents, effects: Effect[]): void {
   const { origin } = found.contents
   remove(feed, origin)
   feed.stored.set(origin, found)
@@ -71,7 +75,7 @@ function store (feed: Feed, found: StoredContents, effects: Effect[]): void {
  * a copy of this node runs as well. What we publish now is true, so we publish it again under a higher boot. A copy
  * would do the same, hence the pause.
  */
-function supersede (feed: Feed, { boot }: Version, effects: Effect[]): void {
+function supersede(feed: Feed, { boot }: Version, effects: Effect[]): void {
   if (feed.now < feed.supersedeAfter) return
   feed.supersedeAfter = ticks(feed.now + FEED_LIMITS.supersedeTicks)
   feed.own = withBoot(feed.own, boot + 1)
@@ -79,7 +83,7 @@ function supersede (feed: Feed, { boot }: Version, effects: Effect[]): void {
   storeOwn(feed, effects)
 }
 
-function remove (feed: Feed, origin: NodeId): void {
+function remove(feed: Feed, origin: NodeId): void {
   const stored = feed.stored.get(origin)
   if (stored === undefined) return
   addToSums(feed.sums, stored, -1)
@@ -89,7 +93,7 @@ function remove (feed: Feed, origin: NodeId): void {
 }
 
 /** Remove everything that this node should no longer store. */
-export function dropUnwanted (feed: Feed, effects: Effect[]): void {
+export function dropUnwanted(feed: Feed, effects: Effect[]): void {
   for (const origin of feed.stored.keys()) {
     if (wants(feed, origin)) continue
     remove(feed, origin)
@@ -98,7 +102,7 @@ export function dropUnwanted (feed: Feed, effects: Effect[]): void {
 }
 
 /** Subscribe to an origin, or renew the subscription. At the limit the oldest one is dropped. */
-export function subscribe (feed: Feed, origin: NodeId): void {
+export function subscribe(feed: Feed, origin: NodeId): void {
   feed.subscriptions.delete(origin)
   const [oldest] = feed.subscriptions.keys()
   if (feed.subscriptions.size >= FEED_LIMITS.subscriptionsMax && oldest !== undefined) feed.subscriptions.delete(oldest)

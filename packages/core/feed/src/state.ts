@@ -42,7 +42,10 @@ export interface Version {
   readonly tag: number
 }
 
-export interface Signed { readonly contents: Contents, readonly signature: Uint8Array }
+export interface Signed {
+  readonly contents: Contents
+  readonly signature: Uint8Array
+}
 
 /**
  * Invariants, checked by test/simulation.ts after every input:
@@ -58,7 +61,10 @@ export interface StoredContents extends Signed {
 }
 
 /** Part of what is signed: a signature is worthless in another cluster or topic. */
-export interface Scope { readonly cluster: ClusterId, readonly topic: string }
+export interface Scope {
+  readonly cluster: ClusterId
+  readonly topic: string
+}
 
 /** Pure functions from the packages that know bytes and keys: same arguments, same result. */
 export interface SignatureTools {

@@ -14,22 +14,37 @@ import { dropUnwanted, isReplica, storeOwn, subscribe } from './replica.ts'
 import type { Feed } from './state.ts'
 
 /** @param feed - mutated in place */
-export function step (feed: Feed, input: Input): readonly Effect[] {
+export function step(feed: Feed, input: Input): readonly Effect[] {
   const effects: Effect[] = []
   switch (input.type) {
-    case 'tick': tick(feed, effects); break
-    case 'message': onMessage(feed, input.from, input.message, effects); break
-    case 'opened': onOpened(feed, input.peer, effects); break
-    case 'closed': onClosed(feed, input.peer); break
-    case 'members': onMembers(feed, input, effects); break
-    case 'publish': onPublish(feed, input, effects); break
-    case 'renumbered': onRenumbered(feed, input.boot, effects); break
-    case 'look': onLook(feed, input.origin, effects)
+    case 'tick':
+      tick(feed, effects)
+      break
+    case 'message':
+      onMessage(feed, input.from, input.message, effects)
+      break
+    case 'opened':
+      onOpened(feed, input.peer, effects)
+      break
+    case 'closed':
+      onClosed(feed, input.peer)
+      break
+    case 'members':
+      onMembers(feed, input, effects)
+      break
+    case 'publish':
+      onPublish(feed, input, effects)
+      break
+    case 'renumbered':
+      onRenumbered(feed, input.boot, effects)
+      break
+    case 'look':
+      onLook(feed, input.origin, effects)
   }
   return effects
 }
 
-function tick (feed: Feed, effects: Effect[]): void {
+function tick(feed: Feed, effects: Effect[]): void {
   feed.now = ticks(feed.now + 1)
   expirePulls(feed)
   expireSubscriptions(feed, effects)
@@ -37,30 +52,35 @@ function tick (feed: Feed, effects: Effect[]): void {
   runRound(feed, effects)
 }
 
-function onMessage (feed: Feed, from: NodeId, message: FeedMessage, effects: Effect[]): void {
+function onMessage(feed: Feed, from: NodeId, message: FeedMessage, effects: Effect[]): void {
   if (!feed.members.has(from)) return // It was removed a moment ago.
   switch (message.type) {
-    case 'digest': return onDigest(feed, from, message, effects)
-    case 'heads': return onVersions(feed, from, message, effects)
-    case 'pull': return onPull(feed, from, message, effects)
-    case 'give': return onGive(feed, from, message, effects)
+    case 'digest':
+      return onDigest(feed, from, message, effects)
+    case 'heads':
+      return onVersions(feed, from, message, effects)
+    case 'pull':
+      return onPull(feed, from, message, effects)
+    case 'give':
+      return onGive(feed, from, message, effects)
   }
 }
 
-function onOpened (feed: Feed, peer: NodeId, effects: Effect[]): void {
+function onOpened(feed: Feed, peer: NodeId, effects: Effect[]): void {
   feed.open.add(peer)
   if (!feed.replicas.has(peer)) return
   compareWith(feed, peer, effects)
   scheduleRoundSoon(feed)
 }
 
-function onClosed (feed: Feed, peer: NodeId): void {
+function onClosed(feed: Feed, peer: NodeId): void {
   feed.open.delete(peer)
   cancelPulls(feed, peer)
 }
 
-function onMembers (
-  feed: Feed, { cluster, members, replicas, bytesMax = LIMITS.feedBytesMax }: Input & { type: 'members' },
+function onMembers(
+  feed: Feed,
+  { cluster, members, replicas, bytesMax = LIMITS.feedBytesMax }: Input & { type: 'members' },
   effects: Effect[]
 ): void {
   const haveReplicasChanged = replicas.size !== feed.replicas.size || [...replicas].some(id => !feed.replicas.has(id))
@@ -74,7 +94,7 @@ function onMembers (
   if (haveReplicasChanged) scheduleRoundSoon(feed)
 }
 
-function onPublish (feed: Feed, { facts, at }: Input & { type: 'publish' }, effects: Effect[]): void {
+function onPublish(feed: Feed, { facts, at }: Input & { type: 'publish' }, effects: Effect[]): void {
   const contents = publish(feed.own, facts, at, feed.bytesMax)
   if ('code' in contents) return void effects.push({ type: 'refused', error: contents })
   if (contents === feed.own) return
@@ -83,14 +103,14 @@ function onPublish (feed: Feed, { facts, at }: Input & { type: 'publish' }, effe
   scheduleRoundSoon(feed)
 }
 
-function onRenumbered (feed: Feed, boot: number, effects: Effect[]): void {
+function onRenumbered(feed: Feed, boot: number, effects: Effect[]): void {
   if (boot <= feed.own.boot) return
   feed.own = withBoot(feed.own, boot)
   storeOwn(feed, effects)
   scheduleRoundSoon(feed)
 }
 
-function onLook (feed: Feed, origin: NodeId, effects: Effect[]): void {
+function onLook(feed: Feed, origin: NodeId, effects: Effect[]): void {
   if (isReplica(feed) || !feed.members.has(origin) || origin === feed.self) return
   subscribe(feed, origin)
   // A repeated request may wait for a change, so it pulls at once as well.
@@ -98,7 +118,7 @@ function onLook (feed: Feed, origin: NodeId, effects: Effect[]): void {
   if (from !== undefined) pull(feed, from, [origin], false, effects)
 }
 
-function expireSubscriptions (feed: Feed, effects: Effect[]): void {
+function expireSubscriptions(feed: Feed, effects: Effect[]): void {
   let hasExpired = false
   for (const [origin, until] of feed.subscriptions) {
     if (feed.now < until) continue

@@ -16,7 +16,7 @@ export const compareVersions = (one: Version, other: Version): number =>
   one.boot - other.boot || one.seq - other.seq || one.tag - other.tag
 
 /** Signatures of different contents have different first bytes, but for a chance of 2^-32. */
-export function versionOf ({ contents: { boot, seq }, signature }: Signed): Version {
+export function versionOf({ contents: { boot, seq }, signature }: Signed): Version {
   const [a = 0, b = 0, c = 0, d = 0] = signature
   return { boot, seq, tag: ((a << 24) | (b << 16) | (c << 8) | d) >>> 0 }
 }
@@ -28,7 +28,7 @@ export const newerOf = <One extends { readonly version: Version }>(one: One, oth
 export const bucketOf = (origin: NodeId): number => fingerprint(origin).low % FEED_LIMITS.buckets
 
 /** Add a version to the sum of its bucket, or subtract it. */
-export function addToSums (sums: number[], { contents, version, bucket }: StoredContents, sign: 1 | -1): void {
+export function addToSums(sums: number[], { contents, version, bucket }: StoredContents, sign: 1 | -1): void {
   const { boot, seq, tag } = version
   const { low } = fingerprint([contents.origin, boot, seq, tag])
   sums[bucket] = ((sums[bucket] ?? 0) + sign * low) >>> 0

@@ -11,9 +11,9 @@ export interface FactsView {
 }
 
 /** @returns null when the facts of the origin are not stored here */
-export function factsOf (feed: Feed, origin: NodeId): FactsView | null {
+export function factsOf(feed: Feed, origin: NodeId): FactsView | null {
   const contents = feed.stored.get(origin)?.contents
   if (contents === undefined) return null
   const { boot, seq, at, facts } = contents
-  return { boot, seq, at, facts: new Map(facts.flatMap(({ key, value }) => value === null ? [] : [[key, value]])) }
+  return { boot, seq, at, facts: new Map(facts.flatMap(({ key, value }) => (value === null ? [] : [[key, value]]))) }
 }

@@ -10,7 +10,7 @@ import { publication, text } from './simulation.ts'
 const ORIGIN = nodeId('d')
 const NONE = emptyContents(ORIGIN, 1)
 
-function published (contents: Contents, ...facts: readonly Publication[]): Contents {
+function published(contents: Contents, ...facts: readonly Publication[]): Contents {
   const next = publish(contents, facts, wallMs(1))
   if ('code' in next) throw new Error(`${next.code}: ${next.message}`)
   return next
@@ -24,12 +24,21 @@ const code = (facts: readonly Publication[]): string => {
 
 t.test('the newest value of each key is kept in order of numbers, and an unchanged value gets no number', async t => {
   let one = published(NONE, publication('os', 'x'), publication('disks', 'y'))
-  t.same(rows(one), [['os', 1, 'x'], ['disks', 2, 'y']])
+  t.same(rows(one), [
+    ['os', 1, 'x'],
+    ['disks', 2, 'y']
+  ])
   one = published(one, publication('os', 'z'), publication('disks', 'y'))
-  t.same(rows(one), [['disks', 2, 'y'], ['os', 3, 'z']])
+  t.same(rows(one), [
+    ['disks', 2, 'y'],
+    ['os', 3, 'z']
+  ])
   t.equal(published(one, publication('os', 'z'), publication('none', null)), one)
   one = published(one, publication('os', null))
-  t.same(rows(one), [['disks', 2, 'y'], ['os', 4, null]])
+  t.same(rows(one), [
+    ['disks', 2, 'y'],
+    ['os', 4, null]
+  ])
   t.ok(isWellFormed(one))
 })
 
@@ -48,7 +57,9 @@ t.test('tombstones are kept up to a limit, then all dropped at once', async t =>
 
 t.test('stored contents and a delta make the complete contents', async t => {
   const steps = [
-    [publication('os', 'x'), publication('disks', 'y')], [publication('os', 'z')], [publication('disks', null)],
+    [publication('os', 'x'), publication('disks', 'y')],
+    [publication('os', 'z')],
+    [publication('disks', null)],
     [publication('memory', 'm')]
   ]
   const lives = [NONE]
@@ -85,9 +96,16 @@ t.test('malformed contents are detected', async t => {
   const good = published(NONE, publication('os', 'x'), publication('disks', 'y'))
   const [os, disks] = good.facts as [Contents['facts'][number], Contents['facts'][number]]
   const bad: readonly Partial<Contents>[] = [
-    { boot: 0 }, { seq: 0 }, { floor: 9 }, { seq: 1 }, { facts: [disks, os] }, { facts: [os, { ...disks, key: 'os' }] },
-    { facts: [{ ...os, value: null }, disks], floor: 1 }, { facts: [{ ...os, key: 'A' }] },
-    { facts: [{ ...os, seq: 0 }] }, { facts: [{ ...os, value: text('x'.repeat(9_000)) }] }
+    { boot: 0 },
+    { seq: 0 },
+    { floor: 9 },
+    { seq: 1 },
+    { facts: [disks, os] },
+    { facts: [os, { ...disks, key: 'os' }] },
+    { facts: [{ ...os, value: null }, disks], floor: 1 },
+    { facts: [{ ...os, key: 'A' }] },
+    { facts: [{ ...os, seq: 0 }] },
+    { facts: [{ ...os, value: text('x'.repeat(9_000)) }] }
   ]
   t.ok(isWellFormed(good))
   for (const change of bad) t.notOk(isWellFormed({ ...good, ...change }), JSON.stringify(change).slice(0, 60))

@@ -14,12 +14,12 @@ const KEYS = ['os', 'disks', 'memory']
 const RECOVERY_TICKS = FEED_LIMITS.backoffTicks + 4 * FEED_LIMITS.roundTicksMax
 
 /** Restart a node, which then publishes a fact. */
-function restart (simulation: Simulation, name: string): void {
+function restart(simulation: Simulation, name: string): void {
   simulation.restart(simulation.at(name))
   simulation.publish(name, publication('os', name))
 }
 
-function injectFault (simulation: Simulation): void {
+function injectFault(simulation: Simulation): void {
   const nodes = [...simulation.nodes.values()]
   const node = nodes[simulation.roll(nodes.length)]
   if (node === undefined) return
@@ -39,7 +39,7 @@ function injectFault (simulation: Simulation): void {
   }
 }
 
-function run (seed: number): Simulation {
+function run(seed: number): Simulation {
   const simulation = new Simulation(seed, NAMES, ['a', 'b', 'c'])
   for (const name of NAMES) simulation.publish(name, publication('os', name))
   simulation.faults = FAULTS
@@ -55,7 +55,7 @@ function run (seed: number): Simulation {
 }
 
 /** The first difference after a phase without faults, or null. */
-function difference (simulation: Simulation): string | null {
+function difference(simulation: Simulation): string | null {
   for (const node of simulation.nodes.values()) {
     const isHolder = node.feed.replicas.has(node.id)
     for (const { id, feed } of simulation.nodes.values()) {
@@ -96,7 +96,11 @@ t.test('deleted facts are gone on every replica, and the newest values remain', 
   simulation.run(20)
   for (const name of ['a', 'b', 'c']) {
     const seen = factsOf(simulation.at(name).feed, simulation.at('d').id)
-    t.same([...seen?.facts ?? []].map(([key, value]) => [key, Buffer.from(value).toString()]), [['os', 'three']], name)
+    t.same(
+      [...(seen?.facts ?? [])].map(([key, value]) => [key, Buffer.from(value).toString()]),
+      [['os', 'three']],
+      name
+    )
     t.same([seen?.boot, seen?.seq], [1, 4])
   }
 })

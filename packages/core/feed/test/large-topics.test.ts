@@ -8,7 +8,7 @@ const [a, b] = [nodeId('a'), nodeId('b')]
 const KIB = LIMITS.feedKiBMax
 
 /** Two connected replicas. */
-function pair (bytesMax?: number): readonly [Feed, Feed] {
+function pair(bytesMax?: number): readonly [Feed, Feed] {
   const feeds = [a, b].map(self => start({ self, topic: TOPIC, boot: 1, seed: prng(1), tools: toolsOf(self) }))
   const members = new Set([a, b])
   for (const feed of feeds) {
@@ -20,7 +20,7 @@ function pair (bytesMax?: number): readonly [Feed, Feed] {
 }
 
 /** Let both work until nothing is sent. @returns the number of facts in each answer to a pull */
-function settle (one: Feed, other: Feed): readonly number[] {
+function settle(one: Feed, other: Feed): readonly number[] {
   const given: number[] = []
   const deliver = (from: Feed, to: Feed, effects: readonly Effect[]): void => {
     for (const effect of effects) {

@@ -6,7 +6,7 @@ import { publication, Simulation } from './simulation.ts'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e']
 
-function grown (names: readonly string[] = NAMES): Simulation {
+function grown(names: readonly string[] = NAMES): Simulation {
   const simulation = new Simulation(1, names, ['a', 'b', 'c'])
   for (const name of names) simulation.publish(name, publication('os', name))
   simulation.run(20)
@@ -31,7 +31,10 @@ t.test('a replica that restarts empty gets everything again', async t => {
   simulation.restart(simulation.at('a'))
   simulation.publish('a', publication('os', 'a again'))
   simulation.run(20)
-  t.same(NAMES.map(name => valueAt(simulation, 'a', name)), ['a again', 'b', 'c', 'd', 'e'])
+  t.same(
+    NAMES.map(name => valueAt(simulation, 'a', name)),
+    ['a again', 'b', 'c', 'd', 'e']
+  )
   t.equal(valueAt(simulation, 'b', 'a'), 'a again', 'the higher boot wins, though its numbers start again')
 })
 
@@ -43,7 +46,10 @@ t.test('a restarted replica that has not published yet does not pull its own old
   simulation.run(2 * FEED_LIMITS.roundTicksMax)
   const sent = simulation.sent.messages - before
   t.ok(sent < 20, `${sent} messages in two of the longest rounds`)
-  t.same(NAMES.slice(1).map(name => valueAt(simulation, 'a', name)), ['b', 'c', 'd', 'e'])
+  t.same(
+    NAMES.slice(1).map(name => valueAt(simulation, 'a', name)),
+    ['b', 'c', 'd', 'e']
+  )
 })
 
 t.test('a node whose boot count went back is accepted again', async t => {
@@ -68,7 +74,10 @@ t.test('two processes with one identity do not race each other', async t => {
   step(other, { type: 'publish', facts: [publication('os', 'copy')], at: copy.own.at })
   let outbids = 0
   for (let tick = 0; tick < 10 * FEED_LIMITS.supersedeTicks; tick++) {
-    for (const [one, theirs] of [[feed, other], [other, feed]] as const) {
+    for (const [one, theirs] of [
+      [feed, other],
+      [other, feed]
+    ] as const) {
       step(one, { type: 'tick' })
       const held = theirs.stored.get(one.self)
       if (held === undefined) continue
@@ -135,11 +144,11 @@ t.test('a new replica gets the facts of 2,000 nodes within two rounds', async t 
   simulation.give(simulation.at('b'), { type: 'members', cluster, members, replicas })
   simulation.run(2 * FEED_LIMITS.roundTicksMax)
   t.equal(simulation.at('b').feed.stored.size, 2_000)
-  t.ok(simulation.sent.messages < 3 * 2_000 / FEED_LIMITS.pullMax * 4, `in ${simulation.sent.messages} messages`)
+  t.ok(simulation.sent.messages < ((3 * 2_000) / FEED_LIMITS.pullMax) * 4, `in ${simulation.sent.messages} messages`)
 })
 
 /** Let node a learn the facts of another node from that node. */
-function learn (simulation: Simulation, name: string): void {
+function learn(simulation: Simulation, name: string): void {
   const origin = new Simulation(2, [name], []).at(name)
   origin.feed = Object.assign(origin.feed, { members: new Set([origin.id]) })
   step(origin.feed, { type: 'publish', facts: [publication('os', name)], at: origin.feed.own.at })

@@ -14,7 +14,7 @@ const SELF = nodeId('a')
 const PEER = nodeId('b')
 const ORIGIN = nodeId('d')
 
-function signed (boot: number, seq: number, value: string): Signed & { readonly version: Version } {
+function signed(boot: number, seq: number, value: string): Signed & { readonly version: Version } {
   const facts = [{ key: 'os', seq, value: text(value) }]
   const contents: Contents = { origin: ORIGIN, boot, seq, floor: 0, at: wallMs(0), facts }
   const one = { contents, signature: signatureOf(ORIGIN, { cluster: CLUSTER, topic: TOPIC }, contents) }
@@ -22,7 +22,7 @@ function signed (boot: number, seq: number, value: string): Signed & { readonly 
 }
 const ALL = [1, 2].flatMap(boot => [1, 2].flatMap(seq => ['x', 'y'].map(value => signed(boot, seq, value))))
 
-function replica (): Feed {
+function replica(): Feed {
   const feed = start({ self: SELF, topic: TOPIC, boot: 1, seed: prng(1), tools: toolsOf(SELF) })
   const members = new Set<NodeId>([SELF, PEER, ORIGIN])
   step(feed, { type: 'members', cluster: CLUSTER, members, replicas: new Set([SELF, PEER]) })
@@ -31,7 +31,7 @@ function replica (): Feed {
 }
 
 /** Another replica announces its version, and sends the contents if they are pulled. */
-function offer (feed: Feed, { contents, signature }: Signed): void {
+function offer(feed: Feed, { contents, signature }: Signed): void {
   const version = { origin: ORIGIN, ...versionOf({ contents, signature }) }
   const message: FeedMessage = { type: 'heads', versions: [version], buckets: [] }
   const effects = step(feed, { type: 'message', from: PEER, message })
@@ -42,9 +42,10 @@ function offer (feed: Feed, { contents, signature }: Signed): void {
   }
 }
 
-const permutations = <One>(all: readonly One[]): One[][] => all.length === 0
-  ? [[]]
-  : all.flatMap((one, at) => permutations(all.filter((_, other) => other !== at)).map(rest => [one, ...rest]))
+const permutations = <One>(all: readonly One[]): One[][] =>
+  all.length === 0
+    ? [[]]
+    : all.flatMap((one, at) => permutations(all.filter((_, other) => other !== at)).map(rest => [one, ...rest]))
 
 t.test('newerOf is idempotent, commutative and associative', async t => {
   for (const a of ALL) {
@@ -75,9 +76,12 @@ t.test('all orders of five contents, and of any four of the eight, end with the 
 })
 
 t.test('any sequence with repetitions ends with the newest', async () => {
-  fc.assert(fc.property(fc.array(fc.constantFrom(...ALL), { minLength: 1, maxLength: 12 }), sequence => {
-    const feed = replica()
-    for (const one of sequence) offer(feed, one)
-    return feed.stored.get(ORIGIN)?.version.tag === sequence.reduce((one, other) => newerOf(one, other)).version.tag
-  }), { numRuns: 1_000 })
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom(...ALL), { minLength: 1, maxLength: 12 }), sequence => {
+      const feed = replica()
+      for (const one of sequence) offer(feed, one)
+      return feed.stored.get(ORIGIN)?.version.tag === sequence.reduce((one, other) => newerOf(one, other)).version.tag
+    }),
+    { numRuns: 1_000 }
+  )
 })

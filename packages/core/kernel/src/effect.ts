@@ -9,7 +9,11 @@ import type { ControlSnapshot, Envelope, Outcome } from '@hivemind/control'
 import type { Entry, HardState, Effect as RaftEffect, TraceRow } from '@hivemind/raft'
 import type { Answer, Framed, JoinMessage, JoinReply, KnownPeer } from './message.ts'
 
-export interface AppliedRow { readonly entry: Entry, readonly envelope: Envelope | null, readonly outcome: Outcome }
+export interface AppliedRow {
+  readonly entry: Entry
+  readonly envelope: Envelope | null
+  readonly outcome: Outcome
+}
 
 /** A peer that this node may connect to. */
 export interface Peer extends KnownPeer {
@@ -33,13 +37,13 @@ export type Effect =
       /** Nothing waits for this write, so it may be delayed and share its sync with later ones. */
       readonly delayable?: boolean
     }
-  | { readonly type: 'send', readonly lane: 'log' | 'early', readonly to: NodeId, readonly framed: Framed }
-  | { readonly type: 'answer', readonly lane: 'early', readonly id: number, readonly answer: Answer }
+  | { readonly type: 'send'; readonly lane: 'log' | 'early'; readonly to: NodeId; readonly framed: Framed }
+  | { readonly type: 'answer'; readonly lane: 'early'; readonly id: number; readonly answer: Answer }
   /**
    * Entries were applied: pass them to subscribers and the event index. A node that pulls its entries does so before
    * its own write: they are committed, so a quorum of other disks has them.
    */
-  | { readonly type: 'applied', readonly lane: 'log' | 'early', readonly rows: readonly AppliedRow[] }
+  | { readonly type: 'applied'; readonly lane: 'log' | 'early'; readonly rows: readonly AppliedRow[] }
   /** Save a snapshot of the state at `index`. `snapshot-taken` follows when it is durable. */
   | {
       readonly type: 'take-snapshot'
@@ -49,7 +53,7 @@ export type Effect =
       readonly snapshot: ControlSnapshot
     }
   /** The complete set of admitted peers. Connections to all others are closed at once. */
-  | { readonly type: 'peers', readonly lane: 'early', readonly peers: readonly Peer[] }
+  | { readonly type: 'peers'; readonly lane: 'early'; readonly peers: readonly Peer[] }
   | {
       readonly type: 'join-request'
       readonly lane: 'early'
@@ -57,7 +61,7 @@ export type Effect =
       readonly address: string
       readonly message: JoinMessage
     }
-  | { readonly type: 'join-reply', readonly lane: 'early', readonly id: number, readonly reply: JoinReply }
+  | { readonly type: 'join-reply'; readonly lane: 'early'; readonly id: number; readonly reply: JoinReply }
   /**
    * Pull committed entries after `after` from a peer until `stop-pull`. With `wantState` it may send a snapshot instead
    * of a long log. At most one pull runs.
@@ -76,9 +80,9 @@ export type Effect =
       readonly signers: readonly NodeId[] | null
     }
   /** End a pull. In the early lane it may overtake the `pull` effect that it refers to; ids of pulls always rise. */
-  | { readonly type: 'stop-pull', readonly lane: 'early', readonly pull: number }
+  | { readonly type: 'stop-pull'; readonly lane: 'early'; readonly pull: number }
   /** The damaged log is complete again. */
-  | { readonly type: 'repaired', readonly lane: 'log', readonly index: Index }
+  | { readonly type: 'repaired'; readonly lane: 'log'; readonly index: Index }
   /** This agent must stop, with exit code 79 and this error. */
   | {
       readonly type: 'fence'
@@ -96,9 +100,9 @@ export type Effect =
       /** Do not copy from these members after that: their data was found to be wrong. */
       readonly avoid?: readonly NodeId[]
     }
-  | { readonly type: 'handed-over', readonly lane: 'early' }
+  | { readonly type: 'handed-over'; readonly lane: 'early' }
   /** What Raft did in this step; only with `tracing`. */
-  | { readonly type: 'trace', readonly lane: 'early', readonly rows: readonly TraceRow[] }
+  | { readonly type: 'trace'; readonly lane: 'early'; readonly rows: readonly TraceRow[] }
   /** A message for the agent's own log. */
   | {
       readonly type: 'note'

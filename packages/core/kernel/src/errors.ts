@@ -43,7 +43,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_JOIN_AMNESIA: {
-    about: 'A node wants to join with the identity of a voter, but without that voter\'s log.',
+    about: "A node wants to join with the identity of a voter, but without that voter's log.",
     hint: 'Remove the old voter (hivemind cp remove NAME, hivemind node remove NAME), then run hivemind agent reset and join again.',
     exit: 79,
     status: 409,
@@ -67,7 +67,8 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_JOIN_DIVERGED: {
-    about: 'The state that a joining node received differs from the state of the voter that approved it; it is not used.',
+    about:
+      'The state that a joining node received differs from the state of the voter that approved it; it is not used.',
     hint: 'Run hivemind debug state on the members in the message, repair or replace the one that differs, then join again.',
     exit: 79,
     status: 409,
@@ -75,7 +76,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_JOIN_VERSION: {
-    about: 'The joining node runs a version that is not compatible with the cluster\'s.',
+    about: "The joining node runs a version that is not compatible with the cluster's.",
     hint: 'Install the version of the cluster, then join again. hivemind version shows the installed one.',
     exit: 9,
     status: 409,

@@ -2,7 +2,13 @@ export { nextGrant, obstacleToHolding } from './assignments/role-assignment.ts'
 export { failureFact } from './assignments/role-failures.ts'
 export { lowSpaceError, shortageText, spaceFact, votersShortOfSpace } from './consensus/disk-space.ts'
 export {
-  degradedReason, hasLostQuorum, isCaughtUp, isDegraded, shutOutReporter, unreachedLeader, workingLeader
+  degradedReason,
+  hasLostQuorum,
+  isCaughtUp,
+  isDegraded,
+  shutOutReporter,
+  unreachedLeader,
+  workingLeader
 } from './consensus/known-leader.ts'
 export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
 export type { AppliedRow, Effect, Peer } from './effect.ts'

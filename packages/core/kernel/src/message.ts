@@ -13,16 +13,20 @@ import type { Accusation, SwimMessage } from '@hivemind/swim'
  * Fences a frame: Raft checks cluster and lineage (the recovery generation), other protocols cluster and epoch
  * (docs/internals/architecture.md).
  */
-export interface Stamp { readonly cluster: ClusterId, readonly lineage: number, readonly epoch: Epoch }
+export interface Stamp {
+  readonly cluster: ClusterId
+  readonly lineage: number
+  readonly epoch: Epoch
+}
 
 /** A request that an agent sends to the leader, for itself or for a client. */
 export type Request =
-  | { readonly type: 'propose', readonly drafts: readonly Draft[] }
+  | { readonly type: 'propose'; readonly drafts: readonly Draft[] }
   /** `lastReadOf`: also tell how long ago this member can have sent its last read. */
-  | { readonly type: 'read-index', readonly lastReadOf?: NodeId }
-  | { readonly type: 'transfer', readonly to: NodeId | null }
+  | { readonly type: 'read-index'; readonly lastReadOf?: NodeId }
+  | { readonly type: 'transfer'; readonly to: NodeId | null }
   /** A join request, forwarded by the member that received it. */
-  | { readonly type: 'admit', readonly from: NodeId, readonly message: JoinRequestMessage }
+  | { readonly type: 'admit'; readonly from: NodeId; readonly message: JoinRequestMessage }
 
 /** Result of one draft of a `propose`. */
 export type ProposeResult =
@@ -35,20 +39,20 @@ export type ProposeResult =
       /** The entry was made for an earlier command with the same session and sequence number. */
       readonly repeated?: true
     }
-  | { readonly type: 'refused', readonly error: ErrorDetails }
+  | { readonly type: 'refused'; readonly error: ErrorDetails }
 
 export type Answer =
-  | { readonly type: 'proposed', readonly results: readonly ProposeResult[] }
+  | { readonly type: 'proposed'; readonly results: readonly ProposeResult[] }
   /** `lastReadTicks`: the answer to `lastReadOf`. Leaders of 0.1.0 leave it out. */
-  | { readonly type: 'read-index', readonly index: Index, readonly lastReadTicks?: number }
-  | { readonly type: 'transferred', readonly leader: NodeId }
-  | { readonly type: 'admitted', readonly reply: JoinReply }
-  | { readonly type: 'refused', readonly error: ErrorDetails }
+  | { readonly type: 'read-index'; readonly index: Index; readonly lastReadTicks?: number }
+  | { readonly type: 'transferred'; readonly leader: NodeId }
+  | { readonly type: 'admitted'; readonly reply: JoinReply }
+  | { readonly type: 'refused'; readonly error: ErrorDetails }
 
 export type AskMessage =
   /** `id` is the sender's number for it; `deadlineTicks` is how long the sender will wait. */
-  | { readonly type: 'ask', readonly id: number, readonly deadlineTicks: number, readonly request: Request }
-  | { readonly type: 'answer', readonly id: number, readonly answer: Answer }
+  | { readonly type: 'ask'; readonly id: number; readonly deadlineTicks: number; readonly request: Request }
+  | { readonly type: 'answer'; readonly id: number; readonly answer: Answer }
   /** A node without a leader asks who leads, and whether the Raft configuration still includes it. */
   | { readonly type: 'where' }
   | {
@@ -72,7 +76,9 @@ export interface HelloMessage {
 }
 
 /** `signature`: `secretHash` is the public key of the token, which signed the request. */
-export interface SignedTokenProof extends TokenProof { readonly signature?: Uint8Array }
+export interface SignedTokenProof extends TokenProof {
+  readonly signature?: Uint8Array
+}
 
 export interface JoinRequestMessage {
   readonly type: 'join'
@@ -112,13 +118,29 @@ export interface Digest {
   readonly state?: StatePoint
 }
 /** An index of the log, and the hash of the state after that entry. */
-export interface StatePoint { readonly index: Index, readonly hash: string }
-export interface PeerAddress { readonly id: NodeId, readonly name: string, readonly addresses: readonly string[] }
+export interface StatePoint {
+  readonly index: Index
+  readonly hash: string
+}
+export interface PeerAddress {
+  readonly id: NodeId
+  readonly name: string
+  readonly addresses: readonly string[]
+}
 /** The peers that a node knew, kept outside the log because a damaged log may name none of them. */
-export interface KnownPeers { readonly cluster: ClusterId, readonly peers: readonly KnownPeer[] }
+export interface KnownPeers {
+  readonly cluster: ClusterId
+  readonly peers: readonly KnownPeer[]
+}
 /** `votes`: it takes part in Raft, as voter or learner. Release 0.1.0 did not save that. */
-export interface KnownPeer extends PeerAddress { readonly votes?: boolean }
-export interface SignedDigest { readonly digest: Digest, readonly signer: NodeId, readonly signature: Uint8Array }
+export interface KnownPeer extends PeerAddress {
+  readonly votes?: boolean
+}
+export interface SignedDigest {
+  readonly digest: Digest
+  readonly signer: NodeId
+  readonly signature: Uint8Array
+}
 
 /** Whether a member reached the sender of a preflight at the addresses that it claims. */
 export interface AddressConfirmation {
@@ -157,8 +179,8 @@ export type JoinReply =
       readonly known?: SignedAddresses
     }
   | PreflightReply
-  | { readonly type: 'pending', readonly request: string, readonly clusterName: string }
-  | { readonly type: 'approved', readonly request: string, readonly signed: SignedDigest }
+  | { readonly type: 'pending'; readonly request: string; readonly clusterName: string }
+  | { readonly type: 'approved'; readonly request: string; readonly signed: SignedDigest }
   | {
       readonly type: 'refused'
       readonly request: string
@@ -169,10 +191,10 @@ export type JoinReply =
 
 /** A message of one of the four frame protocols. */
 export type Framed =
-  | { readonly protocol: 'raft', readonly message: RaftMessage }
-  | { readonly protocol: 'ask', readonly message: AskMessage }
-  | { readonly protocol: 'swim', readonly message: SwimFrameMessage }
-  | { readonly protocol: 'feed', readonly topic: string, readonly message: FeedMessage }
+  | { readonly protocol: 'raft'; readonly message: RaftMessage }
+  | { readonly protocol: 'ask'; readonly message: AskMessage }
+  | { readonly protocol: 'swim'; readonly message: SwimFrameMessage }
+  | { readonly protocol: 'feed'; readonly topic: string; readonly message: FeedMessage }
 
 /** To the leader: every member that the sender suspects now, and the sender's own incarnation. */
 export interface FailureReport {
@@ -190,7 +212,10 @@ export interface AdvertisedAddresses {
   readonly addresses: readonly string[]
   readonly version: string
 }
-export interface SignedAddresses { readonly advertised: AdvertisedAddresses, readonly signature: Uint8Array }
+export interface SignedAddresses {
+  readonly advertised: AdvertisedAddresses
+  readonly signature: Uint8Array
+}
 
 /** The sender's own addresses, or the receiver's latest ones that the sender knows. */
 export interface AddressesMessage {
@@ -202,7 +227,11 @@ export interface AddressesMessage {
 }
 
 /** The last term and entry that a voter acknowledged, and the number of the process start in which it did. */
-export interface Acknowledged { readonly boot: number, readonly term: Term, readonly index: Index }
+export interface Acknowledged {
+  readonly boot: number
+  readonly term: Term
+  readonly index: Index
+}
 
 export type SwimFrameMessage = SwimMessage | FailureReport | AddressesMessage
 
@@ -220,7 +249,11 @@ export interface PullMessage {
 }
 
 /** The request is passed on until it reaches one of `signers`. `hops` counts the relays so far. */
-export interface RelayedPull { readonly nonce: Uint8Array, readonly signers: readonly NodeId[], readonly hops: number }
+export interface RelayedPull {
+  readonly nonce: Uint8Array
+  readonly signers: readonly NodeId[]
+  readonly hops: number
+}
 
 /** Frames of the answer to a pull, in order: at most one `start`, the snapshot, then entries and status messages. */
 export type PullFrame =
@@ -232,8 +265,8 @@ export type PullFrame =
       readonly baseChain: Uint8Array
       readonly state: PulledState | null
     }
-  | { readonly type: 'state-chunk', readonly bytes: Uint8Array }
-  | { readonly type: 'entries', readonly entries: readonly PulledEntry[], readonly chain: Uint8Array }
+  | { readonly type: 'state-chunk'; readonly bytes: Uint8Array }
+  | { readonly type: 'entries'; readonly entries: readonly PulledEntry[]; readonly chain: Uint8Array }
   | {
       readonly type: 'beat'
       readonly commit: Index
@@ -243,7 +276,7 @@ export type PullFrame =
       readonly epoch: Epoch
       readonly degraded: boolean
     }
-  | { readonly type: 'refused', readonly code: ErrorCode, readonly message: string }
+  | { readonly type: 'refused'; readonly code: ErrorCode; readonly message: string }
   /** Any other frame, encoded, in the answer to a relayed request. `elapsedMs`: since the signer got the request. */
   | {
       readonly type: 'signed'

@@ -27,7 +27,7 @@ export const IDLE_TICKS_MAX = 50
  *
  * @returns 0 to IDLE_TICKS_MAX; 0 when the next tick may do something
  */
-export function idleTicks (kernel: Kernel): number {
+export function idleTicks(kernel: Kernel): number {
   if (kernel.quarantine !== null) return Math.min(IDLE_TICKS_MAX, idleTicksInQuarantine(kernel, kernel.quarantine))
   if (kernel.phase === 'fenced') return IDLE_TICKS_MAX
   if (hasWorkEachTick(kernel)) return 0
@@ -40,7 +40,7 @@ export function idleTicks (kernel: Kernel): number {
 }
 
 /** Whether something is in progress that every tick has to look at. */
-function hasWorkEachTick (kernel: Kernel): boolean {
+function hasWorkEachTick(kernel: Kernel): boolean {
   const { observing, heldJoins, leavingPeers, swim, control, self } = kernel
   if (kernel.phase !== 'member' || kernel.stopping !== null || kernel.suspended !== null) return true
   if (kernel.vouchedStrangers.size > 0) return true
@@ -54,7 +54,7 @@ function hasWorkEachTick (kernel: Kernel): boolean {
 }
 
 /** Until an election timeout, a heartbeat, the leader's next reconcile run, or a check of the upstream member. */
-function replicationIdleTicks (kernel: Kernel): number {
+function replicationIdleTicks(kernel: Kernel): number {
   if (kernel.mode === 'follow') return ticksToUpstreamCheck(kernel) - 1
   if (leaderOf(kernel.raft) === null) return 0
   const idle = idleTicksOfRaft(kernel.raft)
@@ -63,10 +63,10 @@ function replicationIdleTicks (kernel: Kernel): number {
 }
 
 /** Ticks until the next multiple of `every`. */
-const ticksToMultiple = (tick: number, every: number): number => every - tick % every
+const ticksToMultiple = (tick: number, every: number): number => every - (tick % every)
 
 /** Let idle ticks pass at once, with the same result as one by one. */
-export function advance (kernel: Kernel, count: number, now: WallMs): void {
+export function advance(kernel: Kernel, count: number, now: WallMs): void {
   kernel.tick = ticks(kernel.tick + count)
   kernel.now = now
   if (kernel.phase === 'fenced') return

@@ -16,7 +16,7 @@ const TRANSFER_TICKS = 60
 /** Keep connections open for 60 ms after the last messages, so that they arrive. */
 const STOP_GOSSIP_TICKS = 3
 
-export function startShutdown (kernel: Kernel, effects: Effects): void {
+export function startShutdown(kernel: Kernel, effects: Effects): void {
   if (kernel.stopping !== null) return
   kernel.stopping = { until: ticks(kernel.tick + TRANSFER_TICKS), closeAt: null, done: false }
   if (kernel.leadsFrom > 0 && kernel.control.voters.some(id => id !== kernel.self && kernel.open.has(id))) {
@@ -25,7 +25,7 @@ export function startShutdown (kernel: Kernel, effects: Effects): void {
   shutdownTick(kernel, effects)
 }
 
-export function shutdownTick (kernel: Kernel, effects: Effects): void {
+export function shutdownTick(kernel: Kernel, effects: Effects): void {
   const { stopping, tick } = kernel
   if (stopping === null || stopping.done) return
   const alone = !kernel.control.voters.some(id => id !== kernel.self && kernel.open.has(id))

@@ -4,8 +4,20 @@
  * Pure.
  */
 import {
-  type ClusterId, draw, drawHex, type ErrorDetails, type Index, type NodeId, type Prng,
-  prng, ticks, epoch as toEpoch, index as toIndex,term as toTerm, type WallMs, wallMs
+  type ClusterId,
+  draw,
+  drawHex,
+  type ErrorDetails,
+  type Index,
+  type NodeId,
+  type Prng,
+  prng,
+  ticks,
+  epoch as toEpoch,
+  index as toIndex,
+  term as toTerm,
+  type WallMs,
+  wallMs
 } from '@hivemind/base'
 import { type Claim, type Control, type ControlSnapshot, importState, start as startControl } from '@hivemind/control'
 import { start as startFeed } from '@hivemind/feed'
@@ -70,10 +82,13 @@ export interface KernelOptions {
   readonly tracing?: boolean
 }
 
-export interface StartedKernel { readonly kernel: Kernel, readonly effects: readonly Effect[] }
+export interface StartedKernel {
+  readonly kernel: Kernel
+  readonly effects: readonly Effect[]
+}
 
 /** The first entries of a new cluster's log. The founder writes them to its disk before it starts. */
-export function bootstrapEntries (
+export function bootstrapEntries(
   tools: Tools,
   random: { prng: Prng },
   cluster: ClusterId,
@@ -84,8 +99,17 @@ export function bootstrapEntries (
   reason = ''
 ): readonly Entry[] {
   const payload = tools.encodeEnvelope({
-    type: 'cluster-created', version: 1, txid: drawHex(random, 16), actor, cause: '', reason, trace: '',
-    at: now, session: '', sequence: 0, body: { cluster, name: clusterName, founder }
+    type: 'cluster-created',
+    version: 1,
+    txid: drawHex(random, 16),
+    actor,
+    cause: '',
+    reason,
+    trace: '',
+    at: now,
+    session: '',
+    sequence: 0,
+    body: { cluster, name: clusterName, founder }
   })
   return [
     {
@@ -99,7 +123,7 @@ export function bootstrapEntries (
 }
 
 /** @returns the node and its first effects, or an error when the durable state cannot be used */
-export function startKernel (options: KernelOptions): StartedKernel | ErrorDetails {
+export function startKernel(options: KernelOptions): StartedKernel | ErrorDetails {
   const control = options.snapshot === null ? startControl() : importState(options.snapshot)
   if ('code' in control) return control
   const kernel = newKernel(options, control)
@@ -110,7 +134,10 @@ export function startKernel (options: KernelOptions): StartedKernel | ErrorDetai
     options.entries.filter(entry => entry.index > appliedIndex && entry.index <= options.commit),
     effects
   )
-  learnAddresses(kernel, options.entries.filter(entry => entry.index > kernel.control.appliedIndex))
+  learnAddresses(
+    kernel,
+    options.entries.filter(entry => entry.index > kernel.control.appliedIndex)
+  )
   kernel.startEpoch = kernel.control.epoch
   kernel.inConfiguration = isInRaftLog(kernel)
   kernel.mode = kernel.inConfiguration ? 'raft' : 'follow'
@@ -132,7 +159,7 @@ export function startKernel (options: KernelOptions): StartedKernel | ErrorDetai
 const mustJoin = ({ plan, repair, knownPeers, self }: KernelOptions, { members }: Control): boolean =>
   plan !== null && (repair === null || knownPeers == null) && !members.has(self)
 
-function newKernel (options: KernelOptions, control: Control): Kernel {
+function newKernel(options: KernelOptions, control: Control): Kernel {
   const { self, name, version, listen, boot, seed, tools, plan, now, tracing = false } = options
   const random = { prng: seed }
   const session = agentSession(self, drawHex(random, 24))
@@ -147,7 +174,8 @@ function newKernel (options: KernelOptions, control: Control): Kernel {
     tools,
     leaseReads: options.leaseReads ?? false,
     tracing,
-    prng: random.prng, tick: ticks(0),
+    prng: random.prng,
+    tick: ticks(0),
     now: wallMs(now),
     phase: 'member',
     mode: 'raft',
@@ -156,13 +184,15 @@ function newKernel (options: KernelOptions, control: Control): Kernel {
     swim: startSwim({ self, seed: random.prng, boot }),
     observing: { ...emptyObservation(), knownFailures: restoreFailureAges(options.failureAges ?? []) },
     joining: plan === null ? null : newJoinState(plan),
-    knownPeers: options.repair === null ? null : options.knownPeers ?? null,
+    knownPeers: options.repair === null ? null : (options.knownPeers ?? null),
     snapshotIndex: control.appliedIndex,
     session,
     // Its own random numbers, so that it does not change those of the others.
     feed: startFeed({ self, topic: HOST_FACTS, boot, seed: prng(seed ^ 0x66656564), tools: tools.feed }),
     ...noTopics(),
-    refusedFrames: {}, forgedAt: new Map(), returnedAt: new Map(),
+    refusedFrames: {},
+    forgedAt: new Map(),
+    returnedAt: new Map(),
     highestLineage: 0,
     suspended: null,
     lineageTrustedAt: ticks(0),
@@ -173,7 +203,7 @@ function newKernel (options: KernelOptions, control: Control): Kernel {
   }
 }
 
-function newRaft (options: KernelOptions, control: Control, seed: Prng): Raft {
+function newRaft(options: KernelOptions, control: Control, seed: Prng): Raft {
   const { self, hard, entries, commit, repair, leaseReads } = options
   const snapshot = control.appliedIndex === 0 ? null : appliedPoint(control)
   const times = raftTimes(leaseReads ?? false)
@@ -210,7 +240,8 @@ const emptyRequests = () => ({
   transfers: [],
   snapshotting: false,
   bytesSinceSnapshot: 0,
-  lastAppliedAt: ticks(0), snapshotPauseUntil: ticks(0),
+  lastAppliedAt: ticks(0),
+  snapshotPauseUntil: ticks(0),
   sequence: 0,
   stopping: null,
   joinRetryAt: new Map(),

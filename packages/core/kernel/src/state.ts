@@ -11,15 +11,22 @@ import type { Raft } from '@hivemind/raft'
 import type { FailureReports, Swim } from '@hivemind/swim'
 import type { JoinPlan } from './input.ts'
 import type {
-  Acknowledged, AdvertisedAddresses, Digest, Here, JoinRequestMessage, KnownPeers, ProposeResult, Request,
+  Acknowledged,
+  AdvertisedAddresses,
+  Digest,
+  Here,
+  JoinRequestMessage,
+  KnownPeers,
+  ProposeResult,
+  Request,
   SignedAddresses
 } from './message.ts'
 import type { Tools } from './tools.ts'
 
 /** Where an answer goes: to a local client, to another agent, or nowhere (the leader's own proposals). */
 export type Requester =
-  | { readonly type: 'local', readonly id: number }
-  | { readonly type: 'peer', readonly peer: NodeId, readonly id: number }
+  | { readonly type: 'local'; readonly id: number }
+  | { readonly type: 'peer'; readonly peer: NodeId; readonly id: number }
   | { readonly type: 'own' }
 
 /** A request that the leader serves. */
@@ -33,8 +40,10 @@ export interface LeaderRequest {
 
 /** Leader: requests with events that wait for their turn (proposals/event-queue.ts), and the sum of their sizes. */
 export interface EventQueue {
-  readonly requests:
-    Map<string, { readonly work: LeaderRequest, readonly drafts: readonly Draft[], readonly bytes: number }>
+  readonly requests: Map<
+    string,
+    { readonly work: LeaderRequest; readonly drafts: readonly Draft[]; readonly bytes: number }
+  >
   events: number
   bytes: number
 }
@@ -52,7 +61,7 @@ export interface PendingRequest {
   /** Our number for it, which the leader's answer repeats. */
   readonly id: number
   /** Who asked, and its own number for the request. */
-  readonly owner: { readonly type: 'client' | 'newcomer', readonly id: number }
+  readonly owner: { readonly type: 'client' | 'newcomer'; readonly id: number }
   readonly request: Request
   readonly deadlineAt: Ticks
   /** The leader that it was sent to last; null while no leader is known. */
@@ -107,7 +116,7 @@ export interface JoinState {
   clusterName: string
   digest: Digest | null
   signer: NodeId | null
-  relay: { readonly peer: Digest['peers'][number], readonly usedFrom: Ticks } | null
+  relay: { readonly peer: Digest['peers'][number]; readonly usedFrom: Ticks } | null
   /** Whether our state has the hash that the signer's has. Until then: our sources, and our latest hashes by index. */
   stateVerified: boolean
   readonly sources: Set<NodeId>
@@ -144,7 +153,7 @@ interface FailureObservation extends FailureReports {
   /** Leader: the incarnations that unreachable members use now. */
   readonly incarnations: Map<NodeId, number>
   /** Members that have returned lately, with the number of their agent's start (membership/returns.ts). */
-  readonly returns: Map<NodeId, { readonly boot: number, readonly until: Ticks }>
+  readonly returns: Map<NodeId, { readonly boot: number; readonly until: Ticks }>
   /** Unreachable members, and since when this node has known it (membership/failure-age.ts). */
   readonly knownFailures: Map<NodeId, KnownFailure>
 }
@@ -156,7 +165,7 @@ interface Contacts {
   /** Since when a connection is missing, if one of its ends votes. */
   readonly missedSince: Map<NodeId, Ticks>
   /** The leader that another voter named last. */
-  reportedLeader: { readonly id: NodeId, readonly at: Ticks } | null
+  reportedLeader: { readonly id: NodeId; readonly at: Ticks } | null
   behindNat: readonly NodeId[]
 }
 
@@ -209,7 +218,7 @@ export interface Kernel {
   /** Peers with an open connection. */
   readonly open: Set<NodeId>
   readonly contacts: Contacts
-  readonly conditions: Map<NodeId, { readonly condition: 'alive' | 'suspect' | 'unreachable', readonly since: Ticks }>
+  readonly conditions: Map<NodeId, { readonly condition: 'alive' | 'suspect' | 'unreachable'; readonly since: Ticks }>
   /** Requests of local clients and of joining nodes, by our number. */
   readonly pendingRequests: Map<number, PendingRequest>
   nextRequestId: number
@@ -227,7 +236,7 @@ export interface Kernel {
   readonly readsSeen: Map<NodeId, Ticks>
   readonly pendingProposals: Map<number, readonly AwaitedEntry[]>
   nextRaftId: number
-  transfers: Array<{ readonly id: number, readonly work: LeaderRequest, readonly until: Ticks }>
+  transfers: Array<{ readonly id: number; readonly work: LeaderRequest; readonly until: Ticks }>
   /** Leader: when to propose a join decision again if it is not applied, by request or joining node. */
   readonly joinRetryAt: Map<string, Ticks>
   /** Leader: join requests whose answer waits for the decision. */
@@ -244,10 +253,10 @@ export interface Kernel {
   /** Leader: when to propose the next of them. */
   successionRetryAt: Ticks
   /** Peers that have just left: their frames are ignored, but the answer to their request may still be on its way. */
-  readonly leavingPeers: Map<NodeId, { readonly name: string, readonly until: Ticks }>
+  readonly leavingPeers: Map<NodeId, { readonly name: string; readonly until: Ticks }>
   /** Index of the first entry of the term that this node leads; 0 when it does not lead. */
   leadsFrom: Index
-  leaders: Array<{ readonly term: Term, readonly leader: NodeId }>
+  leaders: Array<{ readonly term: Term; readonly leader: NodeId }>
   /** The term in which this node last reported that it knows no leader; null once it knows one. */
   leaderlessTerm: Term | null
   /** When this node last had proof of a leader with a quorum. */
@@ -255,7 +264,7 @@ export interface Kernel {
   /** Whether the applied Raft configuration includes this node, as voter or learner. */
   inConfiguration: boolean
   /** In `follow` mode: the latest status from the upstream member. */
-  upstream: { leader: NodeId | null, commit: Index, degraded: boolean }
+  upstream: { leader: NodeId | null; commit: Index; degraded: boolean }
   pull: ActivePull | null
   nextPullId: number
   nextPullAt: Ticks
@@ -266,7 +275,7 @@ export interface Kernel {
   /** Members that refused to send entries because their history differs, since the last one that sent some. */
   readonly rejectedBy: Set<NodeId>
   /** The last upstream that fell silent: when, and after which timeout. */
-  lastSilence: { readonly from: NodeId, readonly at: Ticks, readonly timeoutTicks: Ticks } | null
+  lastSilence: { readonly from: NodeId; readonly at: Ticks; readonly timeoutTicks: Ticks } | null
   snapshotIndex: Index
   snapshotting: boolean
   /** The size of the entries that were applied since the last snapshot began. */
@@ -283,9 +292,9 @@ export interface Kernel {
   /** The epoch of the state with which the process started. */
   startEpoch: Epoch
   /** The first non-voter that reported our removal; a second member must confirm it (membership/eviction.ts). */
-  evictionNotice: { readonly from: NodeId, readonly code: string, readonly at: Ticks } | null
+  evictionNotice: { readonly from: NodeId; readonly code: string; readonly at: Ticks } | null
   /** The member that last said that this node is shut out. */
-  shutOutNotice: { readonly from: NodeId, readonly at: Ticks } | null
+  shutOutNotice: { readonly from: NodeId; readonly at: Ticks } | null
   /** When a node that a recovery removed last greeted this one. */
   readonly returnedAt: Map<NodeId, Ticks>
   /** Nodes of other clusters that contacted us, so that each is logged once. */
@@ -309,7 +318,7 @@ export interface Kernel {
   readonly session: string
   sequence: number
   /** `closeAt`: when the last messages have had time to leave. */
-  stopping: { readonly until: Ticks, closeAt: Ticks | null, done: boolean } | null
+  stopping: { readonly until: Ticks; closeAt: Ticks | null; done: boolean } | null
   readonly refusedFrames: Record<string, number>
   /** Highest lineage (recovery generation) that an admitted peer has mentioned. */
   highestLineage: number
@@ -338,10 +347,17 @@ export interface GrantHistory {
   ended: readonly EndedGrant[]
 }
 
-export interface Succession { readonly role: string, readonly from: NodeId, readonly to: NodeId }
+export interface Succession {
+  readonly role: string
+  readonly from: NodeId
+  readonly to: NodeId
+}
 
 /** `failed` is the index of the failure's entry. `since` is negative for one that an earlier process saw. */
-export interface KnownFailure { readonly failed: Index, readonly since: Ticks }
+export interface KnownFailure {
+  readonly failed: Index
+  readonly since: Ticks
+}
 
 export interface Quarantine {
   /** Why the node is here. */
@@ -364,10 +380,17 @@ export type VoterReport = Pick<Here, 'appliedIndex' | 'leader' | 'voters' | 'lea
 export type StartPosition = Acknowledged
 
 /** A term and an entry that were certainly on disk. */
-export interface ProvenEntry { readonly term: Term, readonly index: Index }
+export interface ProvenEntry {
+  readonly term: Term
+  readonly index: Index
+}
 
 /** The search for a later generation than `lineage`. */
-export interface LineageProbe { readonly from: NodeId, readonly lineage: number, readonly until: Ticks }
+export interface LineageProbe {
+  readonly from: NodeId
+  readonly lineage: number
+  readonly until: Ticks
+}
 
 export interface EndedGrant {
   readonly role: string

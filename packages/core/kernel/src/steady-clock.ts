@@ -14,10 +14,17 @@ const STEP_MS = 10_000
 const BELIEVED_AFTER_MS = 600_000
 
 /** The difference between the wall clock and the monotonic one, and since when the clock shows it. */
-interface Offset { ms: number, readonly since: number }
+interface Offset {
+  ms: number
+  readonly since: number
+}
 
 /** The latest step of the clock. `used` when the new time is believed. */
-export interface ClockStep { readonly at: WallMs, readonly byMs: number, used: boolean }
+export interface ClockStep {
+  readonly at: WallMs
+  readonly byMs: number
+  used: boolean
+}
 
 export interface SteadyClock {
   offset: Offset
@@ -27,11 +34,15 @@ export interface SteadyClock {
 }
 
 /** @param believedAfterMs - shorter only in tests that let months pass */
-export const startClock = (wall: number, monotonic: number, believedAfterMs = BELIEVED_AFTER_MS): SteadyClock =>
-  ({ offset: { ms: wall - monotonic, since: monotonic }, other: null, lastStep: null, believedAfterMs })
+export const startClock = (wall: number, monotonic: number, believedAfterMs = BELIEVED_AFTER_MS): SteadyClock => ({
+  offset: { ms: wall - monotonic, since: monotonic },
+  other: null,
+  lastStep: null,
+  believedAfterMs
+})
 
 /** The present time. Both clocks are in milliseconds; a new `lastStep` is worth a log line. */
-export function readClock (clock: SteadyClock, wall: number, monotonic: number): WallMs {
+export function readClock(clock: SteadyClock, wall: number, monotonic: number): WallMs {
   const ms = wall - monotonic
   const isNear = ({ ms: known }: Offset): boolean => Math.abs(ms - known) < STEP_MS
   if (isNear(clock.offset)) {
@@ -53,7 +64,7 @@ export function readClock (clock: SteadyClock, wall: number, monotonic: number):
 }
 
 /** End the wait for the latest step, if there is one. */
-export function believeStep (clock: SteadyClock): void {
+export function believeStep(clock: SteadyClock): void {
   if (clock.other === null) return
   clock.offset = clock.other
   clock.other = null

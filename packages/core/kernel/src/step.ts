@@ -28,11 +28,23 @@ import { advance, idleTicks } from './next-deadline.ts'
 import { joinWatchTick } from './proposals/never-ready.ts'
 import { followThroughVoter } from './replication/cut-off-voter.ts'
 import {
-  answerLeaderQuery, greetStranger, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick,
+  answerLeaderQuery,
+  greetStranger,
+  handleHelloReply,
+  handleLeaderReply,
+  handleVouched,
+  helloTick,
+  leaderQueryTick,
   noteLostPeer
 } from './replication/leader-discovery.ts'
 import {
-  followTick, handlePullEnd, handlePulledEntries, handleUpstreamStatus, installState, isFetching, notePullProgress
+  followTick,
+  handlePullEnd,
+  handlePulledEntries,
+  handleUpstreamStatus,
+  installState,
+  isFetching,
+  notePullProgress
 } from './replication/log-follower.ts'
 import { carryOut } from './replication/raft-decisions.ts'
 import { checkLineage, lineageTick } from './replication/recovery-generation.ts'
@@ -41,7 +53,11 @@ import { snapshotTick } from './replication/snapshot-trigger.ts'
 import { handleJoinMessage } from './requests/join-handling.ts'
 import { serveHeldRequests, serveQueuedEvents } from './requests/leader-requests.ts'
 import {
-  handlePeerAnswer, handlePeerRequest, markUnsent, retryPending, submitRequest
+  handlePeerAnswer,
+  handlePeerRequest,
+  markUnsent,
+  retryPending,
+  submitRequest
 } from './requests/request-forwarding.ts'
 import { shutdownTick, startShutdown } from './shutdown.ts'
 import type { Kernel } from './state.ts'
@@ -50,7 +66,7 @@ import type { Kernel } from './state.ts'
 type Part = (kernel: Kernel, effects: Effects) => void
 
 /** Give the node an input. The runtime performs the effects in order, each in its lane. */
-export function step (kernel: Kernel, input: Input): readonly Effect[] {
+export function step(kernel: Kernel, input: Input): readonly Effect[] {
   if (kernel.quarantine !== null) return stepQuarantine(kernel, kernel.quarantine, input)
   if (kernel.phase === 'fenced' && !ANSWERED_WHEN_FENCED.has(input.type)) return []
   const done: Effect[] = []
@@ -63,7 +79,7 @@ export function step (kernel: Kernel, input: Input): readonly Effect[] {
 const LAST_PARTS: readonly Part[] = [updateMode, serveHeldRequests, serveQueuedEvents]
 
 /** Run parts one after another. What Raft decides in one is carried out before the next begins. */
-function run (kernel: Kernel, parts: readonly Part[], done: Effect[]): void {
+function run(kernel: Kernel, parts: readonly Part[], done: Effect[]): void {
   for (const part of parts) {
     const effects: Effects = []
     part(kernel, effects)
@@ -74,19 +90,26 @@ function run (kernel: Kernel, parts: readonly Part[], done: Effect[]): void {
 /** A fenced node ignores everything else, but it refuses requests instead of leaving them without an answer. */
 const ANSWERED_WHEN_FENCED: ReadonlySet<Input['type']> = new Set(['request', 'join-asked'])
 
-function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effects: Effects): void {
+function dispatch(kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effects: Effects): void {
   switch (input.type) {
-    case 'idle': return advanceIdle(kernel, input)
-    case 'clock-jumped': return stepRaft(kernel, input, effects)
-    case 'frame': return handleFrame(kernel, input, effects)
-    case 'opened': return handleOpened(kernel, input.peer, effects)
+    case 'idle':
+      return advanceIdle(kernel, input)
+    case 'clock-jumped':
+      return stepRaft(kernel, input, effects)
+    case 'frame':
+      return handleFrame(kernel, input, effects)
+    case 'opened':
+      return handleOpened(kernel, input.peer, effects)
     case 'closed':
       return handleClosed(kernel, input.peer, effects)
     case 'gone':
       return handleUnreachable(kernel, input.peer, effects)
-    case 'vouched': return handleVouched(kernel, input.peer, effects)
-    case 'vouched-stranger': return greetStranger(kernel, input.address, effects)
-    case 'behind-nat': return noteBehindNat(kernel, input.members)
+    case 'vouched':
+      return handleVouched(kernel, input.peer, effects)
+    case 'vouched-stranger':
+      return greetStranger(kernel, input.address, effects)
+    case 'behind-nat':
+      return noteBehindNat(kernel, input.members)
     case 'request':
       return submitRequest(kernel, { type: 'client', id: input.id }, input.deadlineTicks, input.request, effects)
     case 'join-asked':
@@ -105,45 +128,69 @@ function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effe
       return handleUpstreamStatus(kernel, input, effects)
     case 'state-installed':
       return installState(kernel, input.pull, input.snapshot, input.index, input.term, effects)
-    case 'pull-heard': return notePullProgress(kernel, input.pull)
-    case 'pull-ended': return handlePullEnd(kernel, input.pull, input.error, effects)
+    case 'pull-heard':
+      return notePullProgress(kernel, input.pull)
+    case 'pull-ended':
+      return handlePullEnd(kernel, input.pull, input.error, effects)
     case 'snapshot-taken':
       return handleSnapshotTaken(kernel, input, effects)
-    case 'publish': return publish(kernel, input.topic ?? HOST_FACTS, input.facts, effects)
-    case 'fetch-facts': return stepFeed(kernel, kernel.feed, { type: 'look', origin: input.member }, effects)
-    case 'addresses-changed': return changeAddresses(kernel, input, effects)
-    case 'tracing': return switchTrace(kernel, input.on, effects)
-    case 'stopping': return startShutdown(kernel, effects)
+    case 'publish':
+      return publish(kernel, input.topic ?? HOST_FACTS, input.facts, effects)
+    case 'fetch-facts':
+      return stepFeed(kernel, kernel.feed, { type: 'look', origin: input.member }, effects)
+    case 'addresses-changed':
+      return changeAddresses(kernel, input, effects)
+    case 'tracing':
+      return switchTrace(kernel, input.on, effects)
+    case 'stopping':
+      return startShutdown(kernel, effects)
   }
 }
 
 /** More missed ticks than this mean that the process was stalled; every timer is a little late. */
 const STALLED_TICKS = 5
 
-function tick (kernel: Kernel, { now, missed = 0 }: Input & { type: 'tick' }, done: Effect[]): void {
+function tick(kernel: Kernel, { now, missed = 0 }: Input & { type: 'tick' }, done: Effect[]): void {
   kernel.tick = ticks(kernel.tick + 1)
   kernel.now = now
   joinWatchTick(kernel, missed)
-  run(kernel, [lineageTick, (_, effects) => {
-    if (kernel.mode === 'raft') stepRaft(kernel, { type: 'tick', missed, awake: isReconcileDue(kernel) }, effects)
-  }, (_, effects) => {
-    if (missed >= STALLED_TICKS) stepFailureDetector(kernel, { type: 'stalled', ticks: missed }, effects)
-    stepFailureDetector(kernel, { type: 'tick' }, effects)
-  }, ...TICK_PARTS], done)
+  run(
+    kernel,
+    [
+      lineageTick,
+      (_, effects) => {
+        if (kernel.mode === 'raft') stepRaft(kernel, { type: 'tick', missed, awake: isReconcileDue(kernel) }, effects)
+      },
+      (_, effects) => {
+        if (missed >= STALLED_TICKS) stepFailureDetector(kernel, { type: 'stalled', ticks: missed }, effects)
+        stepFailureDetector(kernel, { type: 'tick' }, effects)
+      },
+      ...TICK_PARTS
+    ],
+    done
+  )
 }
 
 const TICK_PARTS: readonly Part[] = [
-  joinTick, helloTick, followTick, leaderQueryTick, reconcile, failureReportTick,
+  joinTick,
+  helloTick,
+  followTick,
+  leaderQueryTick,
+  reconcile,
+  failureReportTick,
   (kernel, effects) => stepAllFeeds(kernel, { type: 'tick' }, effects),
-  dropLeftPeers, retryPending, shutdownTick, snapshotTick
+  dropLeftPeers,
+  retryPending,
+  shutdownTick,
+  snapshotTick
 ]
 
-function advanceIdle (kernel: Kernel, { ticks: count, now }: Input & { type: 'idle' }): void {
+function advanceIdle(kernel: Kernel, { ticks: count, now }: Input & { type: 'idle' }): void {
   invariant(count > 0 && count <= idleTicks(kernel), `${count} ticks went by at once only where nothing was due`)
   advance(kernel, count, now)
 }
 
-function handleFrame (kernel: Kernel, input: Input & { type: 'frame' }, effects: Effects): void {
+function handleFrame(kernel: Kernel, input: Input & { type: 'frame' }, effects: Effects): void {
   const { from, stamp, framed } = input
   checkLineage(kernel, from, stamp, effects)
   const refused = frameError(kernel, from, stamp, framed.protocol)
@@ -155,21 +202,33 @@ function handleFrame (kernel: Kernel, input: Input & { type: 'frame' }, effects:
   handleMessage(kernel, input, effects)
 }
 
-function handleMessage (kernel: Kernel, { from, framed, ownHash }: Input & { type: 'frame' }, effects: Effects): void {
+function handleMessage(kernel: Kernel, { from, framed, ownHash }: Input & { type: 'frame' }, effects: Effects): void {
   switch (framed.protocol) {
-    case 'raft': return handleRaftMessage(kernel, from, framed.message, ownHash, effects)
-    case 'swim': return handleSwimMessage(kernel, from, framed.message, effects)
-    case 'ask': return handleAskMessage(kernel, from, framed.message, effects)
-    case 'feed': return handleFeedMessage(kernel, from, framed.topic, framed.message, effects)
+    case 'raft':
+      return handleRaftMessage(kernel, from, framed.message, ownHash, effects)
+    case 'swim':
+      return handleSwimMessage(kernel, from, framed.message, effects)
+    case 'ask':
+      return handleAskMessage(kernel, from, framed.message, effects)
+    case 'feed':
+      return handleFeedMessage(kernel, from, framed.topic, framed.message, effects)
   }
 }
 
 /** These messages write to our log or make us leader, and a leader only appends to its log (Raft 5.3). */
-const IGNORED_DURING_FETCH: ReadonlySet<RaftMessage['type']> =
-  new Set(['append-request', 'log-tail', 'snapshot-offer', 'vote-reply'])
+const IGNORED_DURING_FETCH: ReadonlySet<RaftMessage['type']> = new Set([
+  'append-request',
+  'log-tail',
+  'snapshot-offer',
+  'vote-reply'
+])
 
-function handleRaftMessage (
-  kernel: Kernel, from: NodeId, message: RaftMessage, ownHash: number | undefined, effects: Effects
+function handleRaftMessage(
+  kernel: Kernel,
+  from: NodeId,
+  message: RaftMessage,
+  ownHash: number | undefined,
+  effects: Effects
 ): void {
   if (!isRaftPeer(kernel, from)) {
     countRefusedFrame(kernel, 'not-voter')
@@ -183,7 +242,7 @@ function handleRaftMessage (
   }
   // Only the fetch writes to the log now. Heartbeats of the leader still count.
   if (isFetching(kernel) && IGNORED_DURING_FETCH.has(message.type)) return
-  stepRaft(kernel, { type: 'message', from, message, ...ownHash !== undefined && { ownHash } }, effects)
+  stepRaft(kernel, { type: 'message', from, message, ...(ownHash !== undefined && { ownHash }) }, effects)
   recordAcknowledged(kernel, from, message)
   endDoubts(kernel)
   // The learner may have caught up: the leader may now make it a voter.
@@ -196,12 +255,12 @@ function handleRaftMessage (
  * configuration. A candidate may have an old one, so its request counts only if our log agrees, as it does on a damaged
  * voter that has its log back and whose vote may be needed.
  */
-function impliesMembership (kernel: Kernel, { type }: RaftMessage): boolean {
+function impliesMembership(kernel: Kernel, { type }: RaftMessage): boolean {
   if (type === 'vote-request') return isInRaftLog(kernel)
   return type === 'append-request' || type === 'heartbeat' || type === 'snapshot-offer'
 }
 
-function handleSwimMessage (kernel: Kernel, from: NodeId, message: SwimFrameMessage, effects: Effects): void {
+function handleSwimMessage(kernel: Kernel, from: NodeId, message: SwimFrameMessage, effects: Effects): void {
   noteIncarnation(kernel, from, message.incarnation)
   if (message.type === 'report') return handleReport(kernel, from, message)
   if (message.type === 'whereabouts') {
@@ -212,18 +271,21 @@ function handleSwimMessage (kernel: Kernel, from: NodeId, message: SwimFrameMess
   stepFailureDetector(kernel, { type: 'message', from, message }, effects)
 }
 
-function handleAskMessage (kernel: Kernel, from: NodeId, message: AskMessage, effects: Effects): void {
+function handleAskMessage(kernel: Kernel, from: NodeId, message: AskMessage, effects: Effects): void {
   switch (message.type) {
-    case 'ask': return handlePeerRequest(kernel, from, message, effects)
-    case 'answer': return handlePeerAnswer(kernel, from, message, effects)
-    case 'where': return answerLeaderQuery(kernel, from, effects)
+    case 'ask':
+      return handlePeerRequest(kernel, from, message, effects)
+    case 'answer':
+      return handlePeerAnswer(kernel, from, message, effects)
+    case 'where':
+      return answerLeaderQuery(kernel, from, effects)
     case 'here':
       handleLeaderReply(kernel, from, message, effects)
       return followThroughVoter(kernel, from, message, effects)
   }
 }
 
-function handleOpened (kernel: Kernel, peer: NodeId, effects: Effects): void {
+function handleOpened(kernel: Kernel, peer: NodeId, effects: Effects): void {
   kernel.open.add(peer)
   noteContact(kernel, peer)
   updateContact(kernel, peer)
@@ -235,7 +297,7 @@ function handleOpened (kernel: Kernel, peer: NodeId, effects: Effects): void {
   if (kernel.mode === 'raft') stepRaft(kernel, { type: 'peer-opened', peer }, effects)
 }
 
-function handleClosed (kernel: Kernel, peer: NodeId, effects: Effects): void {
+function handleClosed(kernel: Kernel, peer: NodeId, effects: Effects): void {
   kernel.open.delete(peer)
   updateContact(kernel, peer)
   noteLostPeer(kernel)
@@ -245,15 +307,14 @@ function handleClosed (kernel: Kernel, peer: NodeId, effects: Effects): void {
   if (kernel.mode === 'raft') stepRaft(kernel, { type: 'peer-closed', peer }, effects)
 }
 
-function handleUnreachable (kernel: Kernel, peer: NodeId, effects: Effects): void {
+function handleUnreachable(kernel: Kernel, peer: NodeId, effects: Effects): void {
   stepFailureDetector(kernel, { type: 'gone', peer }, effects)
   if (kernel.mode === 'raft') stepRaft(kernel, { type: 'peer-gone', peer }, effects)
 }
 
-function handleSnapshotTaken (kernel: Kernel, { index }: Input & { type: 'snapshot-taken' }, effects: Effects): void {
+function handleSnapshotTaken(kernel: Kernel, { index }: Input & { type: 'snapshot-taken' }, effects: Effects): void {
   kernel.snapshotting = false
   if (index <= kernel.snapshotIndex) return // A newer snapshot came from a peer in the meantime.
   kernel.snapshotIndex = index
-  if (kernel.mode === 'raft')
-    stepRaft(kernel, { type: 'compact', index, trailing: LIMITS.logTrailingEntries }, effects)
+  if (kernel.mode === 'raft') stepRaft(kernel, { type: 'compact', index, trailing: LIMITS.logTrailingEntries }, effects)
 }

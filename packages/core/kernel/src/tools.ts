@@ -7,7 +7,12 @@ import type { NodeId } from '@hivemind/base'
 import type { Envelope } from '@hivemind/control'
 import type { SignatureTools as FeedTools } from '@hivemind/feed'
 import type {
-  AdvertisedAddresses, Digest, JoinRequestMessage, PreflightMessage, SignedAddresses, SignedDigest
+  AdvertisedAddresses,
+  Digest,
+  JoinRequestMessage,
+  PreflightMessage,
+  SignedAddresses,
+  SignedDigest
 } from './message.ts'
 
 export interface Tools {

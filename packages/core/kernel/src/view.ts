@@ -4,8 +4,16 @@
  * Pure.
  */
 import {
-  type ClusterId, type Epoch, type ErrorDetails,
-  fingerprintText, type Index, type NodeId, type Tags, type Term, type Ticks,ticks
+  type ClusterId,
+  type Epoch,
+  type ErrorDetails,
+  fingerprintText,
+  type Index,
+  type NodeId,
+  type Tags,
+  type Term,
+  type Ticks,
+  ticks
 } from '@hivemind/base'
 import {
   type EpochChange,
@@ -81,10 +89,10 @@ export interface JoiningView {
 
 /** The part of the view that this node sends all the time to the members that follow it. */
 export interface ClusterStatus {
-  readonly cluster: { readonly id: ClusterId, readonly name: string } | null
+  readonly cluster: { readonly id: ClusterId; readonly name: string } | null
   readonly epoch: Epoch
   readonly degraded: boolean
-  readonly leader: { readonly id: NodeId, readonly name: string } | null
+  readonly leader: { readonly id: NodeId; readonly name: string } | null
   /** Ticks since this node last had proof of a working leader: the age of its data. */
   readonly ageTicks: Ticks
 }
@@ -133,35 +141,45 @@ export interface NodeView extends ClusterStatus {
   readonly neededReleases: readonly NeededRelease[]
   readonly sessionCount: number
   /** Leaders that this node has seen, newest last, at most 64: for external checkers. */
-  readonly leaders: ReadonlyArray<{ readonly term: Term, readonly leader: NodeId }>
+  readonly leaders: ReadonlyArray<{ readonly term: Term; readonly leader: NodeId }>
   readonly joining: JoiningView | null
   /** Rejected frames since the start, by reason. */
   readonly refusedFrames: Readonly<Record<string, number>>
 }
 
-export function clusterStatus (kernel: Kernel): ClusterStatus {
-  const { control: { cluster, epoch, members } } = kernel
+export function clusterStatus(kernel: Kernel): ClusterStatus {
+  const {
+    control: { cluster, epoch, members }
+  } = kernel
   const [leader, degraded] = [knownLeader(kernel), isDegraded(kernel)]
   return {
-    cluster: cluster === null ? null : { id: cluster.id, name: cluster.name }, epoch, degraded,
+    cluster: cluster === null ? null : { id: cluster.id, name: cluster.name },
+    epoch,
+    degraded,
     leader: leader === null || degraded ? null : { id: leader, name: members.get(leader)?.name ?? leader },
     ageTicks: ticks(kernel.tick - kernel.leaderSeenAt)
   }
 }
 
 /** The whole view. Later changes of the node's state do not change it. */
-export function view (kernel: Kernel): NodeView {
+export function view(kernel: Kernel): NodeView {
   const { control } = kernel
   const raft = raftStatus(kernel.raft)
   const leader = knownLeader(kernel)
   const status = clusterStatus(kernel)
   const raftMode = kernel.mode === 'raft'
   return {
-    ...status, self: kernel.self, name: kernel.name, phase: kernel.phase, lineage: control.lineage,
-    degradedReason: status.degraded ? kernel.quarantine?.error.message ?? degradedReason(kernel) : '',
+    ...status,
+    self: kernel.self,
+    name: kernel.name,
+    phase: kernel.phase,
+    lineage: control.lineage,
+    degradedReason: status.degraded ? (kernel.quarantine?.error.message ?? degradedReason(kernel)) : '',
     term: raftMode ? raft.term : control.appliedTerm,
     commitIndex: raftMode ? raft.commit : control.appliedIndex,
-    appliedIndex: control.appliedIndex, appliedTerm: control.appliedTerm, stateHash: fingerprintText(control.hash),
+    appliedIndex: control.appliedIndex,
+    appliedTerm: control.appliedTerm,
+    stateHash: fingerprintText(control.hash),
     lastIndex: raftMode ? raft.lastIndex : control.appliedIndex,
     snapshotIndex: kernel.snapshotIndex,
     source: {
@@ -169,7 +187,9 @@ export function view (kernel: Kernel): NodeView {
       standing: raftMode ? raft.role : 'none',
       from: raftMode ? leader : (kernel.pull?.from ?? null)
     },
-    voters: control.voters, learners: control.learners, outgoing: control.outgoing,
+    voters: control.voters,
+    learners: control.learners,
+    outgoing: control.outgoing,
     repair: raft.repair,
     members: memberViews(kernel, raft),
     failures: [...control.failures.values()],
@@ -190,41 +210,51 @@ export function view (kernel: Kernel): NodeView {
   }
 }
 
-function memberViews (kernel: Kernel, { progress, lastIndex }: RaftView): readonly MemberView[] {
+function memberViews(kernel: Kernel, { progress, lastIndex }: RaftView): readonly MemberView[] {
   const matches = new Map<NodeId, Index>(progress.map(({ id, match }) => [id, match]))
   if (kernel.leadsFrom > 0) matches.set(kernel.self, lastIndex)
   return [...kernel.control.members.values()].map(member => memberView(kernel, member, matches))
 }
 
-function memberView (kernel: Kernel, member: Member, matches: ReadonlyMap<NodeId, Index>): MemberView {
+function memberView(kernel: Kernel, member: Member, matches: ReadonlyMap<NodeId, Index>): MemberView {
   const { id, name, addresses, version, wanted, role, joinedIndex, joinedEpoch, joinedAt, tags, drainedIndex } = member
   const seen = kernel.conditions.get(id)
   const condition = id === kernel.self ? 'self' : conditionOf(kernel, id)
   const shutOut = id === kernel.self ? shutOutReporter(kernel) !== null : isShutOut(kernel.control, id)
   return {
-    id, name, addresses, version, wanted, role, joinedIndex, joinedEpoch, joinedAt,
+    id,
+    name,
+    addresses,
+    version,
+    wanted,
+    role,
+    joinedIndex,
+    joinedEpoch,
+    joinedAt,
     ...(tags === undefined ? {} : { tags }),
     ...(drainedIndex === undefined ? {} : { drainedIndex }),
     raft: partOf(kernel, id),
-    condition, stopped: wasStopped(kernel, id), ...shutOut && { shutOut },
+    condition,
+    stopped: wasStopped(kernel, id),
+    ...(shutOut && { shutOut }),
     conditionTicks: id === kernel.self ? 0 : kernel.tick - (seen?.since ?? ticks(0)),
-    match: kernel.leadsFrom > 0 ? matches.get(id) ?? null : null
+    match: kernel.leadsFrom > 0 ? (matches.get(id) ?? null) : null
   }
 }
 
-function partOf ({ control }: Kernel, id: NodeId): MemberView['raft'] {
+function partOf({ control }: Kernel, id: NodeId): MemberView['raft'] {
   if (appliedVoters(control).includes(id)) return 'voter'
   return control.learners.includes(id) ? 'learner' : 'none'
 }
 
 /** From the log if that has it as failed, otherwise from what it told this node. */
-function wasStopped ({ control, swim }: Kernel, id: NodeId): boolean {
+function wasStopped({ control, swim }: Kernel, id: NodeId): boolean {
   if (isUnreachable(control, id)) return control.failures.get(id)?.stopped === true
   const watched = swim.peers.get(id)
   return watched !== undefined && isStopped(swim, watched)
 }
 
-function conditionOf (kernel: Kernel, id: NodeId): MemberView['condition'] {
+function conditionOf(kernel: Kernel, id: NodeId): MemberView['condition'] {
   if (isUnreachable(kernel.control, id) || isShutOut(kernel.control, id)) return 'unreachable'
   if (shutOutReporter(kernel) !== null) return 'unknown' // Members accept its connections, but tell it nothing.
   const seen = kernel.conditions.get(id)?.condition
@@ -237,16 +267,16 @@ function conditionOf (kernel: Kernel, id: NodeId): MemberView['condition'] {
 }
 
 /** Every node keeps a connection to the voters, and voters to all members. */
-function keepsConnection ({ control, self }: Kernel, id: NodeId): boolean {
+function keepsConnection({ control, self }: Kernel, id: NodeId): boolean {
   const voters = appliedVoters(control)
   return voters.includes(id) || voters.includes(self)
 }
 
-function joiningView (kernel: Kernel): JoiningView | null {
+function joiningView(kernel: Kernel): JoiningView | null {
   const { joining } = kernel
   if (joining === null) return null
   const { step, addresses, at, clusterName, request, digest, lacks, error } = joining
-  const source = digest === null ? null : kernel.pull?.from ?? knownLeader(kernel) // Voters do not pull.
+  const source = digest === null ? null : (kernel.pull?.from ?? knownLeader(kernel)) // Voters do not pull.
   const peer = source ?? addresses[at] ?? ''
   return {
     step,

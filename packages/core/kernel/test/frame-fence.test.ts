@@ -23,19 +23,32 @@ t.test('100,000 frames with a wrong stamp or from an unknown node change nothing
   const { cluster, epoch: current } = kernel.control
   const right: Stamp = { cluster: cluster?.id ?? clusterId(''), lineage: 0, epoch: current }
   const wrong: readonly Stamp[] = [
-    { ...right, cluster: clusterId('another') }, { ...right, cluster: clusterId('') },
-    { ...right, epoch: epoch(current - 1) }, { ...right, cluster: clusterId('another'), epoch: epoch(current + 1) }
+    { ...right, cluster: clusterId('another') },
+    { ...right, cluster: clusterId('') },
+    { ...right, epoch: epoch(current - 1) },
+    { ...right, cluster: clusterId('another'), epoch: epoch(current + 1) }
   ]
   const before = JSON.stringify([...kernel.swim.peers], plain)
   const random = { prng: prng(3) }
-  const message = () => randomSwimMessage(kernel, Array.from({ length: 12 }, () => draw(random, 100)))
+  const message = () =>
+    randomSwimMessage(
+      kernel,
+      Array.from({ length: 12 }, () => draw(random, 100))
+    )
   const effects = Array.from({ length: FRAMES }, () => {
     const isUnknown = draw(random, 5) === 0
     const from = isUnknown ? nodeId('z') : nodeId(['b', 'c', 'd'][draw(random, 3)] ?? '')
-    const stamp = isUnknown ? right : wrong[draw(random, wrong.length)] ?? right
+    const stamp = isUnknown ? right : (wrong[draw(random, wrong.length)] ?? right)
     return step(kernel, { type: 'frame', from, stamp, framed: { protocol: 'swim', message: message() } }).length
   })
-  t.equal(effects.reduce((sum, one) => sum + one, 0), 0, 'nothing is answered')
+  t.equal(
+    effects.reduce((sum, one) => sum + one, 0),
+    0,
+    'nothing is answered'
+  )
   t.equal(JSON.stringify([...kernel.swim.peers], plain), before)
-  t.equal(Object.values(kernel.refusedFrames).reduce((sum, one) => sum + one, 0), FRAMES)
+  t.equal(
+    Object.values(kernel.refusedFrames).reduce((sum, one) => sum + one, 0),
+    FRAMES
+  )
 })

@@ -15,9 +15,11 @@ import { draft, planOf } from './fixtures/drafts.ts'
 const VOTERS = ['a', 'b', 'c']
 const MEMBERS = ['m', 'r', 's']
 
-function run (cluster: Cluster, ticks: number): void { for (; ticks > 0; ticks--) cluster.tickAll() }
+function run(cluster: Cluster, ticks: number): void {
+  for (; ticks > 0; ticks--) cluster.tickAll()
+}
 
-function newCluster (version = '0.1.2', observe: Observer = () => {}): Cluster {
+function newCluster(version = '0.1.2', observe: Observer = () => {}): Cluster {
   const cluster = new Cluster(observe)
   const disk = clusterDisk(VOTERS.map(nodeId), MEMBERS.map(nodeId), cluster.now, version)
   for (const id of [...VOTERS, ...MEMBERS]) cluster.begin(nodeId(id), copyOf(disk), null)
@@ -27,21 +29,21 @@ function newCluster (version = '0.1.2', observe: Observer = () => {}): Cluster {
   return cluster
 }
 
-function cutOff (cluster: Cluster, id: string, from = VOTERS): Node {
+function cutOff(cluster: Cluster, id: string, from = VOTERS): Node {
   for (const other of from) cluster.setLink([id, other], false)
   run(cluster, 20)
   return cluster.at(id)
 }
 
 let requests = 0
-function write (cluster: Cluster, type: string, body: unknown): void {
+function write(cluster: Cluster, type: string, body: unknown): void {
   const request = { type: 'propose', drafts: [draft(type, body, {}, 0)] } as const
   cluster.give(cluster.at('a'), { type: 'request', id: ++requests, deadlineTicks: 100, request })
   run(cluster, 60)
 }
 
 /** Start an agent again with another release. */
-function install (cluster: Cluster, id: string, version: string): void {
+function install(cluster: Cluster, id: string, version: string): void {
   const node = cluster.at(id)
   cluster.crash(node)
   node.disk.version = version
@@ -50,7 +52,7 @@ function install (cluster: Cluster, id: string, version: string): void {
 }
 
 const signersOf = ({ kernel }: Node): readonly string[] | null | undefined =>
-  kernel.pull === null ? undefined : kernel.pull.signers?.toSorted() ?? null
+  kernel.pull === null ? undefined : (kernel.pull.signers?.toSorted() ?? null)
 
 t.test('a voter is believed, and a relay needs the signature of one', async t => {
   const cluster = newCluster()
@@ -234,7 +236,10 @@ t.test('a member that claims a recovery is asked after the voters', async t => {
   const framed = { protocol: 'ask', message: { type: 'where' } } as const
   for (const from of ['s', 'c'].map(nodeId))
     cluster.give(m, { type: 'frame', from, stamp: { ...stamp(m.kernel), lineage: 1 }, framed })
-  const order = (): string => memberAddresses(m.kernel).map(address => address[0]).join('')
+  const order = (): string =>
+    memberAddresses(m.kernel)
+      .map(address => address[0])
+      .join('')
   t.equal(order(), 'cabsr')
   cluster.give(m, { type: 'vouched', peer: nodeId('r') })
   t.equal(order(), 'rcabs')

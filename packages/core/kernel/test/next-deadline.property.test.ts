@@ -16,14 +16,14 @@ const VOTERS = NAMES.slice(0, 3)
 /** A cluster that checks the idle ticks of every node. */
 class CheckedCluster extends Cluster {
   idleTicks = 0
-  override give (node: Node, input: Input): void {
+  override give(node: Node, input: Input): void {
     if (input.type === 'tick' && node.up) this.idleTicks += checkIdleTicks(node.kernel, this.now)
     super.give(node, input)
   }
 }
 
 /** @returns the number of idle ticks */
-function checkIdleTicks (kernel: Kernel, now: number): number {
+function checkIdleTicks(kernel: Kernel, now: number): number {
   const idle = idleTicks(kernel)
   if (idle === 0) return 0
   const [one, other] = [cloneOf(kernel), cloneOf(kernel)]
@@ -39,25 +39,26 @@ function checkIdleTicks (kernel: Kernel, now: number): number {
 }
 
 /** A copy that shares nothing but its tools, which are pure. */
-function cloneOf (kernel: Kernel): Kernel {
+function cloneOf(kernel: Kernel): Kernel {
   const { tools, feed, topics, ...rest } = kernel
   const of = (one: typeof feed) => ({ ...structuredClone({ ...one, tools: null }), tools: one.tools })
   const own = new Map([...topics].map(([topic, one]) => [topic, of(one)]))
   return { ...structuredClone(rest), tools, feed: of(feed), topics: own }
 }
 
-const plain = (value: unknown): string => JSON.stringify(value, (_, one: unknown) => {
-  if (one instanceof Map) return ['map', ...one]
-  if (one instanceof Set) return ['set', ...one]
-  return one instanceof Uint8Array ? Buffer.from(one).toString('hex') : one
-})
+const plain = (value: unknown): string =>
+  JSON.stringify(value, (_, one: unknown) => {
+    if (one instanceof Map) return ['map', ...one]
+    if (one instanceof Set) return ['set', ...one]
+    return one instanceof Uint8Array ? Buffer.from(one).toString('hex') : one
+  })
 
-function differenceOf (one: string, other: string): string {
+function differenceOf(one: string, other: string): string {
   const at = [...one].findIndex((letter, place) => letter !== other[place])
   return `${one.slice(at - 40, at + 40)} | ${other.slice(at - 40, at + 40)}`
 }
 
-function newCluster (): CheckedCluster {
+function newCluster(): CheckedCluster {
   const cluster = new CheckedCluster(() => undefined)
   const disk = clusterDisk(VOTERS, NAMES.slice(3), cluster.now)
   for (const id of NAMES) cluster.begin(id, copyOf(disk), null).kernel.raft.leaseGrantTicks = ticks(0)
@@ -78,17 +79,24 @@ const action = fc.oneof(
 )
 type Action = typeof action extends fc.Arbitrary<infer One> ? One : never
 
-function perform (cluster: Cluster, action: Action, id: number): void {
+function perform(cluster: Cluster, action: Action, id: number): void {
   switch (action.type) {
-    case 'rounds': for (let left = action.count; left > 0; left--) cluster.tickAll(); return
+    case 'rounds':
+      for (let left = action.count; left > 0; left--) cluster.tickAll()
+      return
     case 'ask':
       return cluster.give(cluster.at(action.of), {
-        type: 'request', id, deadlineTicks: 50, request: { type: 'read-index' }
+        type: 'request',
+        id,
+        deadlineTicks: 50,
+        request: { type: 'read-index' }
       })
-    case 'look': return cluster.give(cluster.at(action.of), { type: 'fetch-facts', member: action.at })
+    case 'look':
+      return cluster.give(cluster.at(action.of), { type: 'fetch-facts', member: action.at })
     case 'publish':
       return cluster.give(cluster.at(action.of), {
-        type: 'publish', facts: [{ key: 'os', value: new Uint8Array([action.byte]) }]
+        type: 'publish',
+        facts: [{ key: 'os', value: new Uint8Array([action.byte]) }]
       })
     case 'crash': {
       const node = cluster.at(action.of)
@@ -99,16 +107,20 @@ function perform (cluster: Cluster, action: Action, id: number): void {
       if (!node.up) cluster.restart(node)
       return cluster.connectPeers()
     }
-    case 'lose': cluster.network = cluster.network.filter((_, at) => at % 3 !== action.share)
+    case 'lose':
+      cluster.network = cluster.network.filter((_, at) => at % 3 !== action.share)
   }
 }
 
 t.test('idle ticks have no effects, and the same result at once as one by one', async t => {
   let checked = 0
-  fc.assert(fc.property(fc.array(action, { minLength: 5, maxLength: 15 }), story => {
-    const cluster = newCluster()
-    for (const [at, one] of story.entries()) perform(cluster, one, at + 1)
-    checked += cluster.idleTicks
-  }), { numRuns: 15, endOnFailure: true })
+  fc.assert(
+    fc.property(fc.array(action, { minLength: 5, maxLength: 15 }), story => {
+      const cluster = newCluster()
+      for (const [at, one] of story.entries()) perform(cluster, one, at + 1)
+      checked += cluster.idleTicks
+    }),
+    { numRuns: 15, endOnFailure: true }
+  )
   t.ok(checked > 10_000, `${checked} idle ticks were checked`)
 })

@@ -8,7 +8,7 @@ import { clusterDisk, copyOf } from './fixtures/disk.ts'
 const ids = (...names: string[]) => names.map(name => nodeId(name))
 
 /** The most idle ticks of a node while the cluster runs. */
-function longestIdle (cluster: Cluster, name: string, rounds = 60): number {
+function longestIdle(cluster: Cluster, name: string, rounds = 60): number {
   let most = 0
   for (let left = rounds; left > 0; left--) {
     cluster.tickAll()

@@ -33,7 +33,7 @@ class Driver {
   readonly answered = new Map<string, number>()
   #nextId = 1
 
-  constructor (subject: Subject) {
+  constructor(subject: Subject) {
     const { self, disk, plan } = SUBJECTS[subject]()
     this.disk = disk
     const { kernel, effects } = boot(self, disk, plan, 7, NOW)
@@ -41,7 +41,7 @@ class Driver {
     this.#perform(effects)
   }
 
-  give (input: Input): void {
+  give(input: Input): void {
     const at = this.kernel.tick
     if (input.type === 'request') this.due.set(`request ${input.id}`, at + input.deadlineTicks)
     if (input.type === 'join-asked') this.due.set(`join ${input.id}`, at + DEADLINE_TICKS_MAX)
@@ -50,9 +50,11 @@ class Driver {
   }
 
   /** Give an input made from random numbers and the node's current state. */
-  giveRandom (numbers: readonly number[]): void { this.give(randomInput(this.kernel, numbers, this.#nextId++)) }
+  giveRandom(numbers: readonly number[]): void {
+    this.give(randomInput(this.kernel, numbers, this.#nextId++))
+  }
 
-  #perform (effects: readonly Effect[]): void {
+  #perform(effects: readonly Effect[]): void {
     for (const effect of effects) {
       this.effects.push(effect)
       if (effect.type === 'persist') write(this.disk, effect)
@@ -65,7 +67,7 @@ class Driver {
     }
   }
 
-  #count (key: string): void {
+  #count(key: string): void {
     if (this.answered.has(key)) throw new Error(`${key} was answered twice`)
     const due = this.due.get(key)
     if (due === undefined) throw new Error(`${key} was answered and never asked`)
@@ -75,7 +77,7 @@ class Driver {
   }
 
   /** A pull makes the log through a snapshot durable before the node gets it. */
-  #install ({ pull, index: through }: Input & { type: 'state-installed' }): void {
+  #install({ pull, index: through }: Input & { type: 'state-installed' }): void {
     const { disk, kernel } = this
     if (kernel.pull?.id !== pull || through !== kernel.control.appliedIndex) return
     disk.base = through
@@ -85,45 +87,62 @@ class Driver {
 
 const numbers = fc.array(fc.nat(999), { minLength: 24, maxLength: 24 })
 const story = fc.array(numbers, { maxLength: 300, size: 'max' })
-const subject = fc.constantFrom(...Object.keys(SUBJECTS) as Subject[])
+const subject = fc.constantFrom(...(Object.keys(SUBJECTS) as Subject[]))
 
 t.test('a node never throws, leaves no gap in its log, and answers every request once and in time', async () => {
-  fc.assert(fc.property(subject, story, (who, inputs) => {
-    const driver = new Driver(who)
-    for (const one of inputs) driver.giveRandom(one)
-    for (let left = DEADLINE_TICKS_MAX + LATE_TICKS; left > 0; left--)
-      driver.give({ type: 'tick', now: wallMs(NOW) })
-    const forgotten = [...driver.due.keys()].filter(key => !driver.answered.has(key))
-    if (forgotten.length > 0) throw new Error(`never answered: ${forgotten.join(', ')}`)
-  }), { numRuns: 600, endOnFailure: true })
+  fc.assert(
+    fc.property(subject, story, (who, inputs) => {
+      const driver = new Driver(who)
+      for (const one of inputs) driver.giveRandom(one)
+      for (let left = DEADLINE_TICKS_MAX + LATE_TICKS; left > 0; left--) driver.give({ type: 'tick', now: wallMs(NOW) })
+      const forgotten = [...driver.due.keys()].filter(key => !driver.answered.has(key))
+      if (forgotten.length > 0) throw new Error(`never answered: ${forgotten.join(', ')}`)
+    }),
+    { numRuns: 600, endOnFailure: true }
+  )
 })
 
 t.test('the same inputs give the same effects', async t => {
-  fc.assert(fc.property(subject, story, (who, inputs) => {
-    const [one, other] = [new Driver(who), new Driver(who)]
-    for (const numbers of inputs) { one.giveRandom(numbers); other.giveRandom(numbers) }
-    return plain(one.effects) === plain(other.effects) && plain(one.kernel) === plain(other.kernel)
-  }), { numRuns: 100, endOnFailure: true })
+  fc.assert(
+    fc.property(subject, story, (who, inputs) => {
+      const [one, other] = [new Driver(who), new Driver(who)]
+      for (const numbers of inputs) {
+        one.giveRandom(numbers)
+        other.giveRandom(numbers)
+      }
+      return plain(one.effects) === plain(other.effects) && plain(one.kernel) === plain(other.kernel)
+    }),
+    { numRuns: 100, endOnFailure: true }
+  )
   t.pass('for all that was tried')
 })
 
 t.test('a frame from an unknown node changes only a counter', async t => {
-  fc.assert(fc.property(subject, story, numbers, (who, inputs, last) => {
-    const { kernel } = inputs.reduce((driver, one) => { driver.giveRandom(one); return driver }, new Driver(who))
-    const from = nodeId('z')
-    const own = { cluster: kernel.control.cluster?.id ?? '' as never, lineage: 0, epoch: kernel.control.epoch }
-    const before = plain({ ...kernel, refusedFrames: {} })
-    const count = kernel.refusedFrames['not-member'] ?? 0
-    const effects = step(kernel, { type: 'frame', from, stamp: own, framed: randomFrame(kernel, last) })
-    const counted = (kernel.refusedFrames['not-member'] ?? 0) - count
-    return effects.length === 0 && counted === (kernel.phase === 'fenced' ? 0 : 1) &&
-      plain({ ...kernel, refusedFrames: {} }) === before
-  }), { numRuns: 200, endOnFailure: true })
+  fc.assert(
+    fc.property(subject, story, numbers, (who, inputs, last) => {
+      const { kernel } = inputs.reduce((driver, one) => {
+        driver.giveRandom(one)
+        return driver
+      }, new Driver(who))
+      const from = nodeId('z')
+      const own = { cluster: kernel.control.cluster?.id ?? ('' as never), lineage: 0, epoch: kernel.control.epoch }
+      const before = plain({ ...kernel, refusedFrames: {} })
+      const count = kernel.refusedFrames['not-member'] ?? 0
+      const effects = step(kernel, { type: 'frame', from, stamp: own, framed: randomFrame(kernel, last) })
+      const counted = (kernel.refusedFrames['not-member'] ?? 0) - count
+      return (
+        effects.length === 0 &&
+        counted === (kernel.phase === 'fenced' ? 0 : 1) &&
+        plain({ ...kernel, refusedFrames: {} }) === before
+      )
+    }),
+    { numRuns: 200, endOnFailure: true }
+  )
   t.pass('for all that was tried')
 })
 
 /** A state or a list of effects as text. */
-function plain (value: unknown): string {
+function plain(value: unknown): string {
   return JSON.stringify(value, (_, one: unknown) => {
     if (one instanceof Map) return ['map', ...one]
     if (one instanceof Set) return ['set', ...one]

@@ -12,11 +12,15 @@ const survivors: SurvivorReport[] = []
  * `outgoing=a,b,c` are the previous voters of a joint configuration; with `before=a,b,c` the last entry changed the
  * voters.
  */
-function reportOf ({ args: [name = ''], settings }: Command): SurvivorReport {
+function reportOf({ args: [name = ''], settings }: Command): SurvivorReport {
   const terms = (settings['terms'] ?? '1').split(',').map(Number)
   const fork = Number(settings['fork'] ?? Number.POSITIVE_INFINITY)
   const rows = terms.map((at, place) => ({
-    index: index(place + 1), term: term(at), type: 'load', at: 1_000 * (place + 1), txid: '',
+    index: index(place + 1),
+    term: term(at),
+    type: 'load',
+    at: 1_000 * (place + 1),
+    txid: '',
     chain: `${place + 1 >= fork ? name : 'same'}-${terms.slice(0, place + 1).join('.')}`
   }))
   const runs: Array<SurvivorReport['runs'][number]> = []
@@ -49,17 +53,19 @@ function reportOf ({ args: [name = ''], settings }: Command): SurvivorReport {
     runs,
     tail: rows,
     voters,
-    learners: [], outgoing,
-    replaced: listed('before').length === 0
-      ? []
-      : [{ until: last?.index ?? index(0), voters: listed('before').map(nodeId), outgoing: [] }],
+    learners: [],
+    outgoing,
+    replaced:
+      listed('before').length === 0
+        ? []
+        : [{ until: last?.index ?? index(0), voters: listed('before').map(nodeId), outgoing: [] }],
     members: members.map(id => ({ id: nodeId(id), name: id, wanted: 'voter' })),
     lastAt: last?.index ?? 0,
     damagedThrough: settings['damaged'] === undefined ? null : index(Number(settings['damaged']))
   }
 }
 
-function perform (command: Command): string {
+function perform(command: Command): string {
   if (command.name === 'log') {
     survivors.push(reportOf(command))
     return 'read'
@@ -68,7 +74,7 @@ function perform (command: Command): string {
   return 'code' in plan ? `${plan.code}: ${plan.message}` : shown(plan)
 }
 
-function shown (plan: RecoveryPlan): string {
+function shown(plan: RecoveryPlan): string {
   const names = (rows: ReadonlyArray<{ readonly name: string }>): string =>
     rows.map(({ name }) => name).join(' ') || '-'
   const { survivor, undecided, maybeLost } = plan
@@ -83,7 +89,7 @@ function shown (plan: RecoveryPlan): string {
   ].join('\n')
 }
 
-t.test('a plan follows from the survivors\' logs', async t => {
+t.test("a plan follows from the survivors' logs", async t => {
   runFile(join(import.meta.dirname, 'recovery-plan.txt'), perform, (found, expected, title) => {
     t.equal(found, expected, title)
   })
@@ -95,6 +101,6 @@ t.test('a plan does not depend on the order of the survivors', async t => {
   const [one, other] = [read('1,1,2'), read('1,1', 'b')]
   t.same(planRecovery([one, other]), planRecovery([other, one]))
   t.notSame(planRecovery([one, other]), planRecovery([one, read('1', 'b')]))
-  const lineage = (plan: ReturnType<typeof planRecovery>): number => 'code' in plan ? 0 : plan.lineage.to
+  const lineage = (plan: ReturnType<typeof planRecovery>): number => ('code' in plan ? 0 : plan.lineage.to)
   t.not(lineage(planRecovery([one])), lineage(planRecovery([other])), 'independent recoveries have different lineages')
 })

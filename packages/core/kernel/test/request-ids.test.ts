@@ -13,6 +13,9 @@ t.test('two starts of a node use different request numbers', async t => {
   const self = nodeId('a')
   const firstOf = (seed: number): number => boot(self, foundingDisk(self, 0), null, seed, 0, false).kernel.nextRequestId
   const firsts = Array.from({ length: 100 }, (_, start) => firstOf(start + 1)).toSorted((one, other) => one - other)
-  t.same(firsts.filter((first, at) => at > 0 && first - (firsts[at - 1] ?? 0) < REQUESTS), [])
+  t.same(
+    firsts.filter((first, at) => at > 0 && first - (firsts[at - 1] ?? 0) < REQUESTS),
+    []
+  )
   t.ok(firsts.every(first => first > 0 && Number.isSafeInteger(first + REQUESTS)))
 })

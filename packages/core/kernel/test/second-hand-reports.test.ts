@@ -21,7 +21,7 @@ const [LIAR, VICTIM] = [nodeId('e'), nodeId('d')]
 /** Real messages of d, which e repeats. */
 const recorded: Framed[] = []
 
-function startCluster (): Cluster {
+function startCluster(): Cluster {
   const cluster = new Cluster((node, effect) => {
     if (node.id === VICTIM && effect.type === 'send' && recorded.length < 500) recorded.push(effect.framed)
   })
@@ -30,7 +30,9 @@ function startCluster (): Cluster {
     cluster.begin(nodeId(id), copyOf(disk), null).kernel.raft.leaseGrantTicks = ticks(0)
   cluster.connectPeers()
   cluster.elect(cluster.at('a'))
-  const run = (rounds: number): void => { for (; rounds > 0; rounds--) cluster.tickAll() }
+  const run = (rounds: number): void => {
+    for (; rounds > 0; rounds--) cluster.tickAll()
+  }
   run(60)
   // d stops and returns, so that there are recorded messages about a stop.
   cluster.give(cluster.at(VICTIM), { type: 'stopping' })
@@ -44,24 +46,37 @@ function startCluster (): Cluster {
 }
 
 /** A false message about the victim, with an incarnation near its real one. */
-function falseMessage (random: { prng: ReturnType<typeof prng> }, cluster: Cluster): Framed {
+function falseMessage(random: { prng: ReturnType<typeof prng> }, cluster: Cluster): Framed {
   const own = cluster.at(VICTIM).kernel.swim.incarnation
   const incarnation = Math.max(0, own + draw(random, 5) - 2)
-  const updates = [{
-    subject: VICTIM, status: (['suspect', 'dead', 'left', 'stopped'] as const)[draw(random, 4)] ?? 'dead', incarnation,
-    witness: nodeId(['b', 'c', 'd', 'e'][draw(random, 4)] ?? 'e')
-  }]
+  const updates = [
+    {
+      subject: VICTIM,
+      status: (['suspect', 'dead', 'left', 'stopped'] as const)[draw(random, 4)] ?? 'dead',
+      incarnation,
+      witness: nodeId(['b', 'c', 'd', 'e'][draw(random, 4)] ?? 'e')
+    }
+  ]
   const piggyback = { sequence: draw(random, 9), incarnation: cluster.at(LIAR).kernel.swim.incarnation, updates }
   const message: SwimFrameMessage = [
     { type: 'ping', ...piggyback } as const,
     { type: 'ack', ...piggyback } as const,
     { type: 'ping-answer', target: VICTIM, heard: draw(random, 2) === 0, ...piggyback } as const,
     {
-      type: 'report', incarnation: piggyback.incarnation,
-      accusations: [{
-        subject: VICTIM, incarnation, unreachable: true, missed: 9, denied: 3, silentTicks: 999, connected: false,
-        stopped: true
-      }]
+      type: 'report',
+      incarnation: piggyback.incarnation,
+      accusations: [
+        {
+          subject: VICTIM,
+          incarnation,
+          unreachable: true,
+          missed: 9,
+          denied: 3,
+          silentTicks: 999,
+          connected: false,
+          stopped: true
+        }
+      ]
     } as const,
     falseAddresses(random, piggyback.incarnation)
   ][draw(random, 5)] ?? { type: 'ping', ...piggyback }
@@ -69,9 +84,13 @@ function falseMessage (random: { prng: ReturnType<typeof prng> }, cluster: Clust
 }
 
 /** Wrong addresses of the victim, signed by the liar or an unknown node. */
-function falseAddresses (random: { prng: ReturnType<typeof prng> }, incarnation: number): SwimFrameMessage {
+function falseAddresses(random: { prng: ReturnType<typeof prng> }, incarnation: number): SwimFrameMessage {
   const advertised = {
-    cluster: clusterId('c1'), member: VICTIM, boot: 1 + draw(random, 9), addresses: ['evil.example:1'], version: '9.9.9'
+    cluster: clusterId('c1'),
+    member: VICTIM,
+    boot: 1 + draw(random, 9),
+    addresses: ['evil.example:1'],
+    version: '9.9.9'
   }
   const signer: NodeId = draw(random, 2) === 0 ? LIAR : nodeId('z')
   const signed = { advertised, signature: addressesSignature(signer, advertised) }
@@ -79,7 +98,7 @@ function falseAddresses (random: { prng: ReturnType<typeof prng> }, incarnation:
 }
 
 /** Whether a node has the victim as failed, or with wrong addresses. */
-function isDeceived ({ kernel }: Node): boolean {
+function isDeceived({ kernel }: Node): boolean {
   const seen = kernel.swim.peers.get(VICTIM)
   const status = seen?.reported.status
   const gone = seen?.condition === 'unreachable' || status === 'left' || status === 'stopped'
@@ -90,8 +109,9 @@ t.test('100,000 false reports of one member about another change nothing', async
   const cluster = startCluster()
   const leader = cluster.at('a')
   const [before, places] = [leader.kernel.control.appliedIndex, JSON.stringify([...leader.kernel.control.members])]
-  const stops = recorded.filter(({ message }) =>
-    'updates' in message && message.updates.some(one => one.status === 'stopped'))
+  const stops = recorded.filter(
+    ({ message }) => 'updates' in message && message.updates.some(one => one.status === 'stopped')
+  )
   t.ok(stops.length > 0, 'd has announced a stop')
   const random = { prng: prng(11) }
   let deceived = 0
@@ -106,7 +126,10 @@ t.test('100,000 false reports of one member about another change nothing', async
   for (let rounds = 200; rounds > 0; rounds--) cluster.tickAll()
   for (const id of ['a', 'b', 'c', 'd']) {
     const seen = view(cluster.at(id).kernel)
-    t.same(seen.members.filter(({ condition }) => condition !== 'alive' && condition !== 'self').map(one => one.id), [])
+    t.same(
+      seen.members.filter(({ condition }) => condition !== 'alive' && condition !== 'self').map(one => one.id),
+      []
+    )
     t.same([seen.failures.length, seen.tombstones.length, seen.phase], [0, 0, 'member'], id)
   }
   t.equal(deceived, 0)

@@ -11,7 +11,7 @@ import { clusterDisk, copyOf } from './fixtures/disk.ts'
 const TICKS_MAX = 105
 
 /** @returns ticks from the moment when d reaches others until it follows one of them */
-function ticksToSwitch (reconnectedAfter: number): number {
+function ticksToSwitch(reconnectedAfter: number): number {
   const cluster = new Cluster(() => {})
   const disk = clusterDisk(['a', 'b', 'c'].map(nodeId), [nodeId('d')], cluster.now)
   for (const id of ['a', 'b', 'c', 'd']) cluster.begin(nodeId(id), copyOf(disk), null)

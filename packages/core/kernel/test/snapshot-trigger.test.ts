@@ -8,7 +8,7 @@ import { clusterDisk } from './fixtures/disk.ts'
 import { draft } from './fixtures/drafts.ts'
 
 /** @returns the entries between snapshots, when so many are applied in each tick */
-function distances (perTick: number): number[] {
+function distances(perTick: number): number[] {
   const cluster = new Cluster(() => {})
   const { kernel } = cluster.begin(nodeId('a'), clusterDisk([nodeId('a')], [], cluster.now), null)
   const found: number[] = []
@@ -33,14 +33,19 @@ t.test('snapshots follow the entries, then the time, then four times the entries
 
 t.test('large entries bring a snapshot early, and only a few of them stay in memory after it', async t => {
   const snapshots: Index[] = []
-  const cluster = new Cluster((_node, effect) => { if (effect.type === 'take-snapshot') snapshots.push(effect.index) })
+  const cluster = new Cluster((_node, effect) => {
+    if (effect.type === 'take-snapshot') snapshots.push(effect.index)
+  })
   const node = cluster.begin(nodeId('a'), clusterDisk([nodeId('a')], [], cluster.now), null)
   cluster.elect(node)
   const drafts = [draft('event-appended', { event: 'large', payload: 'x'.repeat(1_000_000) }, {}, 0)]
   let mostBytes = 0
   for (let id = 1; id <= 80; id++) {
     cluster.give(node, { type: 'request', id, deadlineTicks: 50, request: { type: 'propose', drafts } })
-    mostBytes = Math.max(mostBytes, node.kernel.raft.log.entries.reduce((sum, { payload }) => sum + payload.length, 0))
+    mostBytes = Math.max(
+      mostBytes,
+      node.kernel.raft.log.entries.reduce((sum, { payload }) => sum + payload.length, 0)
+    )
     if (node.kernel.snapshotting) cluster.give(node, { type: 'snapshot-taken', index: snapshots.at(-1)! })
   }
   t.ok(snapshots.length === 2 || snapshots.length === 3, `${snapshots.length} snapshots`)

@@ -9,10 +9,12 @@ const VOTERS = ['a', 'b', 'c'].map(nodeId)
 const MEMBERS = ['d', 'e'].map(nodeId)
 const OLD = ['a', 'b']
 
-function run (cluster: Cluster, ticks: number): void { for (; ticks > 0; ticks--) cluster.tickAll() }
+function run(cluster: Cluster, ticks: number): void {
+  for (; ticks > 0; ticks--) cluster.tickAll()
+}
 
 /** d is recovered, and e follows it. */
-function recoveredCluster (): Cluster {
+function recoveredCluster(): Cluster {
   const cluster = new Cluster(() => {})
   const disk = clusterDisk(VOTERS, MEMBERS, cluster.now, '0.1.2')
   for (const id of [...VOTERS, ...MEMBERS]) cluster.begin(id, copyOf(disk), null)
@@ -43,7 +45,10 @@ t.test('one member stops nobody, both sides know, and a second one stops them al
   run(cluster, 1_200)
   t.same(phasesOf(cluster), ['member', 'member'])
   t.ok(OLD.some(id => cluster.at(id).kernel.leadsFrom > 0))
-  t.same(OLD.map(id => dissentingMember(cluster.at(id).kernel)), ['d', 'd'])
+  t.same(
+    OLD.map(id => dissentingMember(cluster.at(id).kernel)),
+    ['d', 'd']
+  )
   t.same(returnedNodes(cluster.at('d').kernel), OLD)
 
   for (const id of OLD) cluster.setLink([id, 'e'], true)

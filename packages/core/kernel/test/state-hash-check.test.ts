@@ -10,13 +10,19 @@ import { addressOf, boot, claimOf, emptyDisk } from './fixtures/disk.ts'
 
 const self = nodeId('n')
 const digestAt = (at: Index, hash: string): Digest => ({
-  cluster: 'c1' as never, clusterName: 'prod', lineage: 0, epoch: 1 as never, index: index(3), member: self,
+  cluster: 'c1' as never,
+  clusterName: 'prod',
+  lineage: 0,
+  epoch: 1 as never,
+  index: index(3),
+  member: self,
   voters: [nodeId('a'), nodeId('b')],
-  peers: ['a', 'b'].map(id => ({ id: nodeId(id), name: id, addresses: [addressOf(id)] })), state: { index: at, hash }
+  peers: ['a', 'b'].map(id => ({ id: nodeId(id), name: id, addresses: [addressOf(id)] })),
+  state: { index: at, hash }
 })
 
 /** A joining node with a snapshot of index 7 from a, newer than its approval, and one more entry. */
-function newcomer () {
+function newcomer() {
   const { name, addresses: listen, version } = claimOf(self)
   const plan = { addresses: [addressOf('b')], name, listen, version, voter: false, token: null }
   const { kernel } = boot(self, emptyDisk(), plan, 1, 0)

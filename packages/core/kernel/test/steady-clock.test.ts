@@ -6,12 +6,12 @@ const [SECOND, MINUTE, HOUR, YEAR] = [1_000, 60_000, 3_600_000, 365 * 86_400_000
 const RIGHT = Date.UTC(2026, 0, 1)
 
 /** A node whose clock is `wrongByMs` off; the result is the error of its present time. */
-function node (wrongByMs = 0, believedAfterMs?: number) {
+function node(wrongByMs = 0, believedAfterMs?: number) {
   let monotonic = 0
   const clock = startClock(RIGHT + wrongByMs, 0, believedAfterMs)
   const run = (forMs: number, offMs: number): number => {
     let error = 0
-    for (const end = monotonic + forMs; monotonic < end;) {
+    for (const end = monotonic + forMs; monotonic < end; ) {
       monotonic += SECOND
       error = readClock(clock, RIGHT + monotonic + offMs, monotonic) - RIGHT - monotonic
     }

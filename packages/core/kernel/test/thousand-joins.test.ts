@@ -22,20 +22,33 @@ t.test('a member that was down during 1,000 joins has caught up within two secon
   cluster.connectPeers()
   const leader = cluster.at('a')
   cluster.elect(leader)
-  const run = (rounds: number): void => { for (; rounds > 0; rounds--) cluster.tickAll() }
+  const run = (rounds: number): void => {
+    for (; rounds > 0; rounds--) cluster.tickAll()
+  }
   run(20)
   const body = { id: 't', secretHash: hash, role: '', uses: JOINS, expiresAt: 9_999_999, voter: false }
   const draft = {
-    type: 'token-created', version: 1, txid: '7a', actor: 'operator', cause: '', reason: '', trace: '', session: '',
-    sequence: 0, body
+    type: 'token-created',
+    version: 1,
+    txid: '7a',
+    actor: 'operator',
+    cause: '',
+    reason: '',
+    trace: '',
+    session: '',
+    sequence: 0,
+    body
   }
   cluster.give(leader, { type: 'request', id: 1, deadlineTicks: 500, request: { type: 'propose', drafts: [draft] } })
   run(5)
   cluster.crash(cluster.at('d'))
   for (let at = 0; at < JOINS; at++) {
     const message = {
-      type: 'join' as const, cluster: leader.kernel.control.cluster?.id as never, claim: claimOf(`n${at}`),
-      voter: false, token: { id: 't', secretHash: hash }
+      type: 'join' as const,
+      cluster: leader.kernel.control.cluster?.id as never,
+      claim: claimOf(`n${at}`),
+      voter: false,
+      token: { id: 't', secretHash: hash }
     }
     cluster.deliver({ kind: 'join', from: nodeId(`n${at}`), to: leader.id, id: 0, message })
     cluster.network = cluster.network.filter(({ kind }) => kind !== 'reply') // The joining nodes are not simulated.
@@ -47,7 +60,10 @@ t.test('a member that was down during 1,000 joins has caught up within two secon
   cluster.connectPeers()
   const state = (): string => exportState(kernel.control).hash
   let waited = 0
-  while (state() !== exportState(leader.kernel.control).hash && waited < 10 * SECONDS_TICKS) { run(1); waited++ }
+  while (state() !== exportState(leader.kernel.control).hash && waited < 10 * SECONDS_TICKS) {
+    run(1)
+    waited++
+  }
   t.ok(waited <= 2 * SECONDS_TICKS, `caught up after ${waited} ticks`)
   t.equal(kernel.control.members.size, 5 + JOINS)
   t.equal(kernel.phase, 'member')

@@ -12,23 +12,36 @@ import { claimOf, clusterDisk } from './fixtures/disk.ts'
 const HASH = 'ab'.repeat(32)
 const DAY_MS = 24 * 3_600_000
 
-function founded () {
+function founded() {
   const cluster = new Cluster(() => {})
   const leader = cluster.begin(nodeId('a'), clusterDisk([nodeId('a')], [], cluster.now), null)
   leader.kernel.raft.leaseGrantTicks = ticks(0)
   cluster.elect(leader)
-  const run = (rounds: number): void => { for (; rounds > 0; rounds--) cluster.tickAll() }
+  const run = (rounds: number): void => {
+    for (; rounds > 0; rounds--) cluster.tickAll()
+  }
   run(20)
   const body = { id: 't', secretHash: HASH, role: '', uses: 9, expiresAt: 1e14, voter: false }
   const draft = {
-    type: 'token-created', version: 1, txid: '7a', actor: 'operator', cause: '', reason: '', trace: '', session: '',
-    sequence: 0, body
+    type: 'token-created',
+    version: 1,
+    txid: '7a',
+    actor: 'operator',
+    cause: '',
+    reason: '',
+    trace: '',
+    session: '',
+    sequence: 0,
+    body
   }
   cluster.give(leader, { type: 'request', id: 1, deadlineTicks: 500, request: { type: 'propose', drafts: [draft] } })
   run(5)
   const ask = (id: string, hasToken = false): void => {
     const message = {
-      type: 'join' as const, cluster: leader.kernel.control.cluster?.id as never, claim: claimOf(id), voter: false,
+      type: 'join' as const,
+      cluster: leader.kernel.control.cluster?.id as never,
+      claim: claimOf(id),
+      voter: false,
       token: hasToken ? { id: 't', secretHash: HASH } : null
     }
     cluster.deliver({ kind: 'join', from: nodeId(id), to: leader.id, id: 0, message })
@@ -39,7 +52,10 @@ function founded () {
 
 t.test('at most 1,000 requests without a token wait, for at most a day', async t => {
   const { cluster, control, run, ask } = founded()
-  for (let at = 0; at < 1_100; at++) { ask(`n${at}`); if (at % 100 === 99) run(6) }
+  for (let at = 0; at < 1_100; at++) {
+    ask(`n${at}`)
+    if (at % 100 === 99) run(6)
+  }
   t.equal(control.requests.size, 1_000)
   ask('x', true)
   run(10)
@@ -55,11 +71,24 @@ t.test('a node with a token joins although a leader of release 0.1.0 let request
   const { control, run, ask } = founded()
   for (let at = 0; at < LIMITS.joinRequestsMax; at++) {
     const request: JoinRequest = {
-      id: `J-${at}`, claim: claimOf(`n${at}`), voter: false, token: null, via: nodeId('a'), status: 'waiting', code: '',
-      message: '', requestedIndex: index(1), requestedAt: wallMs(0), decidedIndex: index(0), decidedBy: ''
+      id: `J-${at}`,
+      claim: claimOf(`n${at}`),
+      voter: false,
+      token: null,
+      via: nodeId('a'),
+      status: 'waiting',
+      code: '',
+      message: '',
+      requestedIndex: index(1),
+      requestedAt: wallMs(0),
+      decidedIndex: index(0),
+      decidedBy: ''
     }
     control.requests.set(request.id, request)
   }
-  for (let tries = 0; tries < 20 && !control.members.has(nodeId('x')); tries++) { ask('x', true); run(10) }
+  for (let tries = 0; tries < 20 && !control.members.has(nodeId('x')); tries++) {
+    ask('x', true)
+    run(10)
+  }
   t.ok(control.members.has(nodeId('x')))
 })

@@ -9,7 +9,7 @@ import { errorOf } from './errors.ts'
  * @param peer - the identity that the handshake must prove
  * @throws {HivemindError} HIVE_NET_ADDRESS
  */
-export function toMultiaddr (text: string, peer?: NodeId): Multiaddr {
+export function toMultiaddr(text: string, peer?: NodeId): Multiaddr {
   try {
     if (text.length > LIMITS.addressBytesMax) throw new Error(`longer than ${LIMITS.addressBytesMax} bytes`)
     const address = multiaddr(text.startsWith('/') ? text : fromHostAndPort(text))
@@ -26,19 +26,19 @@ export function toMultiaddr (text: string, peer?: NodeId): Multiaddr {
 }
 
 /** `host:port` if the address has both, otherwise the multiaddr. */
-export function toText (address: Multiaddr): string {
+export function toText(address: Multiaddr): string {
   const [host, port] = address.getComponents()
   if (host?.value === undefined || port?.value === undefined || port.name !== 'tcp') return address.toString()
   return withPort(host.value, port.value)
 }
 
 /** @throws {HivemindError} HIVE_NET_ADDRESS */
-export function splitAddress (text: string): { readonly host: string, readonly port: number } {
+export function splitAddress(text: string): { readonly host: string; readonly port: number } {
   const [host, port] = toMultiaddr(text).getComponents()
   return { host: host?.value ?? '', port: Number(port?.value) }
 }
 
-function fromHostAndPort (text: string): string {
+function fromHostAndPort(text: string): string {
   const { host, port } = parseHostPort(text)
   const family = ipFamily(host)
   return `/${family === 0 ? 'dns' : `ip${family}`}/${host}/tcp/${port}`

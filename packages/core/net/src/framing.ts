@@ -19,11 +19,11 @@ export interface Header {
 
 export interface DecoderHandlers {
   /** Interpret a header. @throws {HivemindError} when it is invalid; nothing after it can be decoded */
-  header (value: number): Header
+  header(value: number): Header
   /** A whole frame. The handler owns the bytes. */
-  frame (bytes: Uint8Array): void
+  frame(bytes: Uint8Array): void
   /** A part of the receive buffer. */
-  stream (bytes: Uint8Array): void
+  stream(bytes: Uint8Array): void
 }
 
 export class FrameDecoder {
@@ -36,13 +36,19 @@ export class FrameDecoder {
   #partial = new Uint8Array(0)
   #partialBytes = 0
 
-  constructor (handlers: DecoderHandlers) { this.#handlers = handlers }
+  constructor(handlers: DecoderHandlers) {
+    this.#handlers = handlers
+  }
 
-  get isMidFrame (): boolean { return this.#headerBytes > 0 || this.#missing > 0 }
-  get allocatedBytes (): number { return this.#partial.byteLength }
+  get isMidFrame(): boolean {
+    return this.#headerBytes > 0 || this.#missing > 0
+  }
+  get allocatedBytes(): number {
+    return this.#partial.byteLength
+  }
 
   /** @throws {HivemindError} what `handlers.header` throws */
-  decode (chunk: Uint8Array): void {
+  decode(chunk: Uint8Array): void {
     let at = 0
     while (at < chunk.byteLength) {
       if (this.#missing === 0) {
@@ -58,7 +64,7 @@ export class FrameDecoder {
     }
   }
 
-  #begin (): void {
+  #begin(): void {
     const header = this.#header >>> 0
     this.#header = 0
     this.#headerBytes = 0
@@ -67,7 +73,7 @@ export class FrameDecoder {
     this.#mode = mode
   }
 
-  #collect (bytes: Uint8Array): void {
+  #collect(bytes: Uint8Array): void {
     // `bytes` may be a Buffer, whose `slice` would not copy.
     if (this.#partialBytes === 0 && this.#missing === 0) return this.#handlers.frame(new Uint8Array(bytes))
     const needed = this.#partialBytes + bytes.byteLength
@@ -90,7 +96,7 @@ export class FrameDecoder {
 /** A decoder for a stream that holds frames and nothing else. It throws HIVE_NET_FRAME_SIZE at an invalid length. */
 export const frameDecoder = (frameBytesMax: number, onFrame: (frame: Uint8Array) => void): FrameDecoder =>
   new FrameDecoder({
-    header (length) {
+    header(length) {
       checkLength(length, frameBytesMax)
       return { length, mode: 'frame' }
     },
@@ -104,7 +110,7 @@ export const frameDecoder = (frameBytesMax: number, onFrame: (frame: Uint8Array)
  * @param kind - the highest byte of the headers
  * @throws {HivemindError} HIVE_NET_FRAME_SIZE
  */
-export function encodeFrames (frames: readonly Uint8Array[], frameBytesMax: number, kind = 0): Uint8Array {
+export function encodeFrames(frames: readonly Uint8Array[], frameBytesMax: number, kind = 0): Uint8Array {
   let size = 0
   for (const frame of frames) {
     checkLength(frame.byteLength, frameBytesMax)
@@ -121,7 +127,7 @@ export function encodeFrames (frames: readonly Uint8Array[], frameBytesMax: numb
 }
 
 /** @throws {HivemindError} HIVE_NET_FRAME_SIZE */
-export function checkLength (length: number, frameBytesMax: number): void {
+export function checkLength(length: number, frameBytesMax: number): void {
   if (length >= 1 && length <= frameBytesMax) return
   throw new HivemindError(errorOf('HIVE_NET_FRAME_SIZE', `a frame of ${length} bytes, expected 1 to ${frameBytesMax}`))
 }

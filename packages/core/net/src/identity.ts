@@ -11,7 +11,7 @@ export interface Identity {
   readonly privateKeyBytes: Uint8Array
 }
 
-export async function createIdentity (): Promise<Identity> {
+export async function createIdentity(): Promise<Identity> {
   return fromKey(await generateKeyPair('Ed25519'))
 }
 
@@ -23,7 +23,7 @@ export async function createIdentity (): Promise<Identity> {
 export const identityFromBytes = (privateKeyBytes: Uint8Array): Identity => fromKey(privateKeyOf(privateKeyBytes))
 
 /** Whether a text is a node id: the canonical form of an Ed25519 PeerId. */
-export function isNodeId (text: string): boolean {
+export function isNodeId(text: string): boolean {
   try {
     const id = peerIdFromString(text)
     return id.publicKey?.type === 'Ed25519' && id.toString() === text
@@ -33,7 +33,7 @@ export function isNodeId (text: string): boolean {
 }
 
 /** Decode the key for libp2p. @throws {HivemindError} HIVE_NET_IDENTITY */
-export function privateKeyOf (privateKeyBytes: Uint8Array): Ed25519PrivateKey {
+export function privateKeyOf(privateKeyBytes: Uint8Array): Ed25519PrivateKey {
   let found: string
   try {
     const key = privateKeyFromProtobuf(privateKeyBytes)
@@ -45,5 +45,7 @@ export function privateKeyOf (privateKeyBytes: Uint8Array): Ed25519PrivateKey {
   throw new HivemindError(errorOf('HIVE_NET_IDENTITY', `the identity holds ${found}, expected an Ed25519 private key`))
 }
 
-const fromKey = (key: Ed25519PrivateKey): Identity =>
-  ({ id: nodeId(peerIdFromPrivateKey(key).toString()), privateKeyBytes: privateKeyToProtobuf(key) })
+const fromKey = (key: Ed25519PrivateKey): Identity => ({
+  id: nodeId(peerIdFromPrivateKey(key).toString()),
+  privateKeyBytes: privateKeyToProtobuf(key)
+})

@@ -23,7 +23,7 @@ const ENCRYPTION_DEFAULT: readonly Encryption[] = ['tls', 'noise']
  *
  * @throws {HivemindError} HIVE_NET_ADDRESS, HIVE_NET_IDENTITY
  */
-export async function createNode (options: NetOptions, connectionGater: ConnectionGater): Promise<Libp2p> {
+export async function createNode(options: NetOptions, connectionGater: ConnectionGater): Promise<Libp2p> {
   const strangerTimeoutMs = options.strangerTimeoutMs ?? NET_LIMITS.strangerTimeoutMs
   return await createLibp2p({
     start: false,
@@ -33,17 +33,19 @@ export async function createNode (options: NetOptions, connectionGater: Connecti
       tcp({ dialOpts: { noDelay: true }, listenOpts: { noDelay: true }, backlog: NET_LIMITS.listenBacklog })
     ],
     connectionEncrypters: (options.encryption ?? ENCRYPTION_DEFAULT).map(name => ENCRYPTERS[name]),
-    streamMuxers: [yamux({
-      enableKeepAlive: true, // Its first ping measures the round trip, from which yamux sizes its windows.
-      keepAliveInterval: NET_LIMITS.muxerPingMs,
-      maxInboundStreams: NET_LIMITS.streamsMax,
-      maxOutboundStreams: NET_LIMITS.streamsMax,
-      streamOptions: {
-        maxStreamWindowSize: NET_LIMITS.windowBytes,
-        maxReadBufferLength: 2 * NET_LIMITS.windowBytes,
-        maxWriteBufferLength: LIMITS.sendQueueBytesMax
-      }
-    })],
+    streamMuxers: [
+      yamux({
+        enableKeepAlive: true, // Its first ping measures the round trip, from which yamux sizes its windows.
+        keepAliveInterval: NET_LIMITS.muxerPingMs,
+        maxInboundStreams: NET_LIMITS.streamsMax,
+        maxOutboundStreams: NET_LIMITS.streamsMax,
+        streamOptions: {
+          maxStreamWindowSize: NET_LIMITS.windowBytes,
+          maxReadBufferLength: 2 * NET_LIMITS.windowBytes,
+          maxWriteBufferLength: LIMITS.sendQueueBytesMax
+        }
+      })
+    ],
     connectionGater,
     connectionMonitor: { enabled: false, abortConnectionOnPingFailure: false },
     connectionManager: {

@@ -22,8 +22,17 @@ import { checkLength } from './framing.ts'
 import { createNode } from './libp2p-node.ts'
 import { NET_LIMITS } from './limits.ts'
 import {
-  FRAME_PROTOCOLS, type FrameProtocol, type JoinFrame, type JoinResponse, type Net, type NetEvents, type NetFactory,
-  type NetOptions, type PeerCounters, type PeerOptions, type PeerStatus
+  FRAME_PROTOCOLS,
+  type FrameProtocol,
+  type JoinFrame,
+  type JoinResponse,
+  type Net,
+  type NetEvents,
+  type NetFactory,
+  type NetOptions,
+  type PeerCounters,
+  type PeerOptions,
+  type PeerStatus
 } from './net.ts'
 import { Broadcasts } from './protocols/broadcasts.ts'
 import { notConnected, requestFrames, streamHandler } from './protocols/bulk.ts'
@@ -54,7 +63,7 @@ class Libp2pNet implements Net {
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
 
-  constructor (options: NetOptions, events: NetEvents) {
+  constructor(options: NetOptions, events: NetEvents) {
     this.self = options.identity.id
     this.#options = options
     this.#listen = options.listen
@@ -82,7 +91,7 @@ class Libp2pNet implements Net {
     this.#broadcasts = new Broadcasts(options.identity, this.#peers, events)
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     this.#starting ??= this.#start().catch(error => {
       this.#starting = undefined // The addresses may be usable later.
       throw error
@@ -90,7 +99,7 @@ class Libp2pNet implements Net {
     await this.#starting
   }
 
-  async #start (): Promise<void> {
+  async #start(): Promise<void> {
     const node = await createNode({ ...this.#options, listen: this.#listen }, connectionGate(this.#peers))
     node.addEventListener('connection:open', ({ detail }) => this.#onConnection(detail))
     node.addEventListener('connection:close', ({ detail }) => this.#onDisconnection(node, detail))
@@ -107,7 +116,7 @@ class Libp2pNet implements Net {
     this.#addressCheck.start(node)
   }
 
-  async moveTo (listen: readonly string[]): Promise<void> {
+  async moveTo(listen: readonly string[]): Promise<void> {
     const added = listen.filter(address => !this.#listen.includes(address))
     const dropped = this.#listen.filter(address => !listen.includes(address))
     try {
@@ -121,12 +130,12 @@ class Libp2pNet implements Net {
     this.#peers.reconnect()
   }
 
-  stop (): Promise<void> {
+  stop(): Promise<void> {
     this.#stopping ??= this.#stop()
     return this.#stopping
   }
 
-  async #stop (): Promise<void> {
+  async #stop(): Promise<void> {
     const node = this.#node
     this.#node = undefined
     this.#dialer.stop()
@@ -137,48 +146,48 @@ class Libp2pNet implements Net {
     await node?.stop()
   }
 
-  addresses (): readonly string[] {
+  addresses(): readonly string[] {
     return [...new Set(this.#node?.getMultiaddrs().map(toText) ?? [])]
   }
 
-  setPeers (peers: readonly PeerOptions[]): void {
+  setPeers(peers: readonly PeerOptions[]): void {
     this.#peers.setPeers(peers.filter(peer => peer.id !== this.self))
     this.#dialer.forgetRemoved()
   }
 
-  setBehindNat (nodes: ReadonlySet<NodeId>): void { this.#peers.setBehindNat(nodes) }
+  setBehindNat(nodes: ReadonlySet<NodeId>): void {
+    this.#peers.setBehindNat(nodes)
+  }
 
-  async connectsPromptly (to: NodeId, signal: AbortSignal): Promise<boolean> {
+  async connectsPromptly(to: NodeId, signal: AbortSignal): Promise<boolean> {
     return await connectsPromptly(this.#runningNode(), this.#peers, to, signal)
   }
 
-  send (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): boolean {
+  send(to: NodeId, protocol: FrameProtocol, frame: Uint8Array): boolean {
     const peer = this.#peers.find(to)
     if (peer?.open === true) this.#stalledConnections.frameSent(peer)
     return this.#peers.sender(to, protocol)?.send(frame) ?? false
   }
 
-  sendBack (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): void {
+  sendBack(to: NodeId, protocol: FrameProtocol, frame: Uint8Array): void {
     const connection = this.#peers.find(to)?.inbound.get(protocol)?.connection
-    const whileOpen = (): Connection | undefined => connection?.status === 'open' ? connection : undefined
+    const whileOpen = (): Connection | undefined => (connection?.status === 'open' ? connection : undefined)
     new FrameSender(protocol, whileOpen, this.#peers.counters(to)).send(frame)
   }
 
-  async connect (address: string): Promise<NodeId | undefined> {
+  async connect(address: string): Promise<NodeId | undefined> {
     return await connectAddress(this.#runningNode(), this.#peers, address)
   }
 
-  async findAddressError (id: NodeId, addresses: readonly string[]): Promise<string | undefined> {
+  async findAddressError(id: NodeId, addresses: readonly string[]): Promise<string | undefined> {
     return await findAddressError(this.#runningNode(), this.#peers, id, addresses)
   }
 
-  async requestJoin (address: string, frame: JoinFrame, deadlineMs: number): Promise<JoinResponse> {
+  async requestJoin(address: string, frame: JoinFrame, deadlineMs: number): Promise<JoinResponse> {
     return await requestJoin(this.#runningNode(), this.#peers, address, frame, deadlineMs)
   }
 
-  async * pull (
-    from: NodeId, frame: Uint8Array, signal: AbortSignal, small = false
-  ): AsyncIterable<Uint8Array> {
+  async *pull(from: NodeId, frame: Uint8Array, signal: AbortSignal, small = false): AsyncIterable<Uint8Array> {
     checkLength(frame.byteLength, LIMITS.frameBytesMax)
     signal.throwIfAborted()
     const peer = this.#peers.find(from)
@@ -188,26 +197,25 @@ class Libp2pNet implements Net {
       : await this.#bulkConnections.acquire(this.#dialerFor(from), peer, signal)
     try {
       if (connection === undefined) throw notConnected(from)
-      yield * requestFrames(connection, 'log', frame, signal, peer.counters)
+      yield* requestFrames(connection, 'log', frame, signal, peer.counters)
     } finally {
       release()
     }
   }
 
-  async * call (to: NodeId, frame: Uint8Array, signal: AbortSignal, large = false): AsyncIterable<Uint8Array> {
+  async *call(to: NodeId, frame: Uint8Array, signal: AbortSignal, large = false): AsyncIterable<Uint8Array> {
     const node = this.#runningNode()
     const peer = this.#peers.find(to)
-    const own = large && peer?.open === true
-      ? await this.#bulkConnections.acquire(this.#dialerFor(to), peer, signal)
-      : null
+    const own =
+      large && peer?.open === true ? await this.#bulkConnections.acquire(this.#dialerFor(to), peer, signal) : null
     try {
-      yield * call(node, this.#peers, to, frame, signal, own?.connection)
+      yield* call(node, this.#peers, to, frame, signal, own?.connection)
     } finally {
       own?.release()
     }
   }
 
-  async tunnel (to: NodeId, frame: Uint8Array, signal: AbortSignal): Promise<Duplex> {
+  async tunnel(to: NodeId, frame: Uint8Array, signal: AbortSignal): Promise<Duplex> {
     const { peer, connection: shared } = await reach(this.#runningNode(), this.#peers, to, signal)
     const { connection = shared, release } = await this.#tunnelConnections.acquire(this.#dialerFor(to), peer, signal)
     try {
@@ -218,10 +226,14 @@ class Libp2pNet implements Net {
     }
   }
 
-  async broadcast (message: Uint8Array): Promise<number> { return await this.#broadcasts.send(message) }
-  async joinBroadcasts (): Promise<void> { await this.#broadcasts.join() }
+  async broadcast(message: Uint8Array): Promise<number> {
+    return await this.#broadcasts.send(message)
+  }
+  async joinBroadcasts(): Promise<void> {
+    await this.#broadcasts.join()
+  }
 
-  peers (): readonly PeerStatus[] {
+  peers(): readonly PeerStatus[] {
     return [...this.#peers.all()].map(({ id, options, open, rttMs, dialError, addressError, counters }) => {
       const address = open ? this.#peers.first(id)?.remoteAddr : undefined
       return {
@@ -237,9 +249,11 @@ class Libp2pNet implements Net {
     })
   }
 
-  strangers (): Readonly<PeerCounters> { return { ...newCounters(), ...this.#peers.strangers } }
+  strangers(): Readonly<PeerCounters> {
+    return { ...newCounters(), ...this.#peers.strangers }
+  }
 
-  async #handleProtocols (node: Libp2p): Promise<void> {
+  async #handleProtocols(node: Libp2p): Promise<void> {
     const { streamsMax: maxOutboundStreams, streamsPerProtocolMax: maxInboundStreams, pullsMax, callsMax } = NET_LIMITS
     const limits = { maxInboundStreams, maxOutboundStreams }
     for (const protocol of FRAME_PROTOCOLS)
@@ -249,15 +263,17 @@ class Libp2pNet implements Net {
       await node.handle(protocolName(protocol), joinHandler(this.#peers, this.#events), { maxInboundStreams: 1 })
     const answering = { log: [this.#events.onPull, pullsMax], call: [this.#events.onCall, callsMax] } as const
     for (const [protocol, [answer, maxInboundStreams]] of Object.entries(answering))
-      await node.handle(
-        protocolName(protocol), streamHandler(this.#peers, this.#events, answer), { ...limits, maxInboundStreams })
+      await node.handle(protocolName(protocol), streamHandler(this.#peers, this.#events, answer), {
+        ...limits,
+        maxInboundStreams
+      })
     const tunnels = { maxInboundStreams: NET_LIMITS.tunnelsMax, maxOutboundStreams: NET_LIMITS.tunnelsMax }
     await node.handle(protocolName('tunnel'), tunnelHandler(this.#peers, this.#events), tunnels)
     await node.handle(REVERSE_DIAL, this.#reverseDials.handler(node, this.#events), limits)
     await this.#broadcasts.start(node)
   }
 
-  #onConnection (connection: Connection): void {
+  #onConnection(connection: Connection): void {
     this.#peers.connected(connection)
     const transport = frameTransport(connection)
     if (transport === undefined) return
@@ -267,7 +283,7 @@ class Libp2pNet implements Net {
   }
 
   /** Without this libp2p would remember every stranger that ever connected. */
-  #onDisconnection (node: Libp2p, connection: Connection): void {
+  #onDisconnection(node: Libp2p, connection: Connection): void {
     if (!this.#peers.disconnected(connection)) return this.#broadcasts.announce(peerIdOf(connection))
     node.peerStore.delete(connection.remotePeer).catch(() => undefined) // It may have been deleted already.
   }
@@ -276,10 +292,10 @@ class Libp2pNet implements Net {
    * After a peer has closed, find out whether its process has ended. Its listener may be closed a moment after its
    * connections, so an address that accepts is probed again a few times.
    */
-  async #reportIfGone (id: NodeId): Promise<void> {
+  async #reportIfGone(id: NodeId): Promise<void> {
     const { probeRetryMsMin, probeRetryMsMax } = NET_LIMITS
     for (let pauseMs: number = probeRetryMsMin; ; pauseMs *= 2) {
-      if (await probeAddresses(this.#addressesToProbe(id)) === 'refused') break
+      if ((await probeAddresses(this.#addressesToProbe(id))) === 'refused') break
       if (pauseMs > probeRetryMsMax || this.#addressesToProbe(id).length === 0) return
       await delay(pauseMs, undefined, { ref: false })
     }
@@ -287,21 +303,23 @@ class Libp2pNet implements Net {
   }
 
   /** None if the peer is connected again, no longer admitted, not watched, or behind NAT. */
-  #addressesToProbe (id: NodeId): readonly string[] {
+  #addressesToProbe(id: NodeId): readonly string[] {
     const peer = this.#peers.find(id)
     if (peer === undefined || peer.open || peer.options.watched === false || !this.#peers.isAdmitted(id)) return []
     return this.#peers.isBehindNat(id) ? [] : peer.options.addresses
   }
 
-  #dialerFor (peer: NodeId): Dialer { return this.#reverseDials.dialerFor(this.#runningNode(), peer) }
+  #dialerFor(peer: NodeId): Dialer {
+    return this.#reverseDials.dialerFor(this.#runningNode(), peer)
+  }
 
-  #runningNode (): Libp2p {
+  #runningNode(): Libp2p {
     if (this.#node !== undefined) return this.#node
     throw new HivemindError(errorOf('HIVE_NET_STOPPED', 'the network is not running, call start() first'))
   }
 }
 
-function listenError (listen: readonly string[], cause: unknown): HivemindError {
+function listenError(listen: readonly string[], cause: unknown): HivemindError {
   const { message } = cause as Error
   const why = /Error: ([^\n]+)/.exec(message)?.[1] ?? message // libp2p puts the stack into the message.
   return new HivemindError(errorOf('HIVE_NET_LISTEN', `cannot listen on ${listen.join(', ')}: ${why}`), { cause })

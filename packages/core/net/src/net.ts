@@ -39,33 +39,33 @@ export type LogLevel = 'debug' | 'info' | 'warn'
 /** What the network reports. The callbacks of one peer come in order; none comes after `stop()` has resolved. */
 export interface NetEvents {
   /** A frame from an admitted peer. The receiver owns the bytes. */
-  onFrame (from: NodeId, protocol: FrameProtocol, frame: Uint8Array): void
+  onFrame(from: NodeId, protocol: FrameProtocol, frame: Uint8Array): void
   /** The first connection of an admitted peer is usable. */
-  onOpened (peer: NodeId): void
+  onOpened(peer: NodeId): void
   /** The last connection of the peer is closed, or the peer is no longer admitted. */
-  onClosed (peer: NodeId): void
+  onClosed(peer: NodeId): void
   /**
    * The process of a watched peer has ended: every address refuses connections. Not called for a peer that does not
    * respond at all.
    */
-  onGone (peer: NodeId): void
+  onGone(peer: NodeId): void
   /**
    * Any node may send a join request: one frame in, one frame out, at most LIMITS.joinFrameBytesMax each, within
    * `strangerTimeoutMs`. If the promise rejects, the stream is reset and the sender gets no reason.
    */
-  onJoinRequest (from: NodeId, frame: Uint8Array, remoteAddress: string): Promise<Uint8Array>
+  onJoinRequest(from: NodeId, frame: Uint8Array, remoteAddress: string): Promise<Uint8Array>
   /** An admitted peer pulls bulk data. The stream ends when the promise settles, with an error if it rejects. */
-  onPull (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void>
+  onPull(from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void>
   /** An admitted peer calls. The answer is sent and ends as in `onPull`. */
-  onCall (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void>
+  onCall(from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void>
   /** An admitted peer has opened a tunnel. Without this function it is closed. */
-  onTunnel? (from: NodeId, frame: Uint8Array, tunnel: Duplex): void
+  onTunnel?(from: NodeId, frame: Uint8Array, tunnel: Duplex): void
   /**
    * A broadcast that an admitted node has signed. Each comes once, if it is not lost; none comes of this node. Without
    * this function they are only forwarded.
    */
-  onBroadcast? (origin: NodeId, message: Uint8Array): void
-  onLog (level: LogLevel, message: string, fields: Readonly<Record<string, unknown>>): void
+  onBroadcast?(origin: NodeId, message: Uint8Array): void
+  onLog(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>>): void
 }
 
 /** The writing end of a bulk transfer. */
@@ -76,7 +76,7 @@ export interface BulkWriter {
    * @returns when the next one can be written
    * @throws {HivemindError} HIVE_NET_FRAME_SIZE; HIVE_NET_CUT when the reader has gone or does not read
    */
-  write (frame: Uint8Array): Promise<void>
+  write(frame: Uint8Array): Promise<void>
   /** Aborted when the reader has gone. */
   readonly signal: AbortSignal
 }
@@ -143,50 +143,50 @@ export interface Net {
    *
    * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_NET_ADDRESS; nothing listens then
    */
-  start (): Promise<void>
+  start(): Promise<void>
   /**
    * Listen at these addresses instead, now or with the next `start`, and open all connections again: those from an
    * address that this machine no longer has are dead.
    *
    * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_NET_ADDRESS; the earlier addresses stay in use
    */
-  moveTo (listen: readonly string[]): Promise<void>
-  stop (): Promise<void>
+  moveTo(listen: readonly string[]): Promise<void>
+  stop(): Promise<void>
   /** The addresses that it listens on, as `host:port`. Empty before `start`. */
-  addresses (): readonly string[]
+  addresses(): readonly string[]
   /** Replace the set of peers. A peer that is no longer admitted is disconnected before this returns. */
-  setPeers (peers: readonly PeerOptions[]): void
+  setPeers(peers: readonly PeerOptions[]): void
   /**
    * Replace the set of nodes that NAT hides. Such a peer is neither dialled nor probed, since its private address may
    * be that of another machine here. If this node is among them, it redials sooner, because no peer can.
    */
-  setBehindNat (nodes: ReadonlySet<NodeId>): void
+  setBehindNat(nodes: ReadonlySet<NodeId>): void
   /** Whether an admitted peer is connected, or can be within `NET_LIMITS.promptDialMs`. A slower dial goes on. */
-  connectsPromptly (to: NodeId, signal: AbortSignal): Promise<boolean>
+  connectsPromptly(to: NodeId, signal: AbortSignal): Promise<boolean>
   /**
    * Queue a frame for a peer. The network owns the bytes from here on.
    *
    * @returns false when it was dropped: not connected, over LIMITS.sendQueueBytesMax, or of an invalid size (counted)
    */
-  send (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): boolean
+  send(to: NodeId, protocol: FrameProtocol, frame: Uint8Array): boolean
   /**
    * Send a frame over the connection on which the peer's last frame of this protocol arrived. If two processes have the
    * peer's identity, that reaches the newcomer, while `send` reaches the earlier one.
    */
-  sendBack (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): void
+  sendBack(to: NodeId, protocol: FrameProtocol, frame: Uint8Array): void
   /**
    * Connect to the node at an address, whichever it is. The connection stays if it is an admitted peer.
    *
    * @returns the peer; undefined for a stranger
    * @throws {HivemindError} HIVE_NET_UNREACHABLE, HIVE_NET_HANDSHAKE, HIVE_NET_TIMEOUT, HIVE_NET_ADDRESS
    */
-  connect (address: string): Promise<NodeId | undefined>
+  connect(address: string): Promise<NodeId | undefined>
   /**
    * Find out whether a node answers at these addresses. The handshake has to prove its identity.
    *
    * @returns why not; undefined if it does
    */
-  findAddressError (id: NodeId, addresses: readonly string[]): Promise<string | undefined>
+  findAddressError(id: NodeId, addresses: readonly string[]): Promise<string | undefined>
   /**
    * Send a join request to the node at an address.
    *
@@ -195,7 +195,7 @@ export interface Net {
    * @throws {HivemindError} HIVE_NET_UNREACHABLE, HIVE_NET_HANDSHAKE, HIVE_NET_REFUSED, HIVE_NET_TIMEOUT,
    *   HIVE_NET_ADDRESS, HIVE_NET_FRAME_SIZE
    */
-  requestJoin (address: string, frame: JoinFrame, deadlineMs: number): Promise<JoinResponse>
+  requestJoin(address: string, frame: JoinFrame, deadlineMs: number): Promise<JoinResponse>
   /**
    * Pull bulk data from a connected peer. The writer waits for a slow reader. Leaving the loop ends the stream.
    *
@@ -204,7 +204,7 @@ export interface Net {
    * @throws {HivemindError} HIVE_NET_NOT_CONNECTED; HIVE_NET_CUT when the stream ended with an error. Frames yielded
    *   before that are whole and in order.
    */
-  pull (from: NodeId, frame: Uint8Array, signal: AbortSignal, small?: boolean): AsyncIterable<Uint8Array>
+  pull(from: NodeId, frame: Uint8Array, signal: AbortSignal, small?: boolean): AsyncIterable<Uint8Array>
   /**
    * Send a request to an admitted peer, and read the answer as in `pull`. A peer without a connection is dialled.
    *
@@ -212,29 +212,29 @@ export interface Net {
    * @throws {HivemindError} HIVE_NET_NOT_CONNECTED, HIVE_NET_UNREACHABLE, HIVE_NET_HANDSHAKE, HIVE_NET_TIMEOUT,
    *   HIVE_NET_UNSUPPORTED: it did not get the request. HIVE_NET_CUT: the answer is not complete.
    */
-  call (to: NodeId, frame: Uint8Array, signal: AbortSignal, large?: boolean): AsyncIterable<Uint8Array>
+  call(to: NodeId, frame: Uint8Array, signal: AbortSignal, large?: boolean): AsyncIterable<Uint8Array>
   /**
    * Open a stream of bytes in both directions to an admitted peer. Destroying one end closes the other.
    *
    * @param signal - only ends the attempt to open it
    * @throws {HivemindError} as `call`
    */
-  tunnel (to: NodeId, frame: Uint8Array, signal: AbortSignal): Promise<Duplex>
+  tunnel(to: NodeId, frame: Uint8Array, signal: AbortSignal): Promise<Duplex>
   /**
    * Send a message to all admitted nodes that are connected, directly or through others. It may be lost.
    *
    * @returns to how many peers it was sent, which forward it
    */
-  broadcast (message: Uint8Array): Promise<number>
+  broadcast(message: Uint8Array): Promise<number>
   /**
    * Receive broadcasts from now on, at the latest a few seconds after this. Nodes that never call this or `broadcast`
    * receive them while a connected node does.
    */
-  joinBroadcasts (): Promise<void>
+  joinBroadcasts(): Promise<void>
   /** The peers that were set, in that order. */
-  peers (): readonly PeerStatus[]
+  peers(): readonly PeerStatus[]
   /** Counts of all other nodes together. */
-  strangers (): Readonly<PeerCounters>
+  strangers(): Readonly<PeerCounters>
 }
 
 export type NetFactory = (options: NetOptions) => (events: NetEvents) => Net

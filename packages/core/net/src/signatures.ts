@@ -20,7 +20,7 @@ export const publicKeyOf = (seed: Uint8Array): Uint8Array =>
 export const signWith = (seed: Uint8Array, bytes: Uint8Array): Uint8Array => sign(null, bytes, keyOf(seed))
 
 /** Returns false for a malformed key or signature. */
-export function verifyWith (publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
+export function verifyWith(publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
   try {
     const key = createPublicKey({ key: Buffer.concat([SPKI_PREFIX, publicKey]), format: 'der', type: 'spki' })
     return verify(null, bytes, key, signature)
@@ -33,14 +33,14 @@ export function verifyWith (publicKey: Uint8Array, bytes: Uint8Array, signature:
 const identityKeys = new WeakMap<Identity, KeyObject>()
 
 /** Sign with the identity key. */
-export function signBytes (identity: Identity, bytes: Uint8Array): Uint8Array {
+export function signBytes(identity: Identity, bytes: Uint8Array): Uint8Array {
   const key = identityKeys.get(identity) ?? keyOf(privateKeyOf(identity.privateKeyBytes).raw.subarray(0, SEED_BYTES))
   identityKeys.set(identity, key)
   return sign(null, bytes, key)
 }
 
 /** Whether a node signed these bytes. Returns false for a malformed id or signature. */
-export function verifySignature (id: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean {
+export function verifySignature(id: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean {
   try {
     const { publicKey } = peerIdFromString(id)
     return publicKey?.type === 'Ed25519' && verifyWith(publicKey.raw, bytes, signature)

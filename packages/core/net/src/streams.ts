@@ -14,8 +14,11 @@ export const protocolName = (name: string): string => `/hivemind/${name}/1`
  * @param onInvalid - called once if a frame has an invalid size; the stream is already reset
  * @returns the decoder, which knows whether the stream ended within a frame
  */
-export function readFrames (
-  stream: Stream, frameBytesMax: number, onFrame: (frame: Uint8Array) => void, onInvalid: (error: Error) => void
+export function readFrames(
+  stream: Stream,
+  frameBytesMax: number,
+  onFrame: (frame: Uint8Array) => void,
+  onInvalid: (error: Error) => void
 ): FrameDecoder {
   const frames: Uint8Array[] = []
   const decoder = frameDecoder(frameBytesMax, frame => frames.push(frame))
@@ -39,7 +42,7 @@ export function readFrames (
  *
  * @throws the reason of `signal`, the stream's error, or HIVE_NET_FRAME_SIZE; the stream is reset then
  */
-export async function firstFrame (stream: Stream, frameBytesMax: number, signal: AbortSignal): Promise<Uint8Array> {
+export async function firstFrame(stream: Stream, frameBytesMax: number, signal: AbortSignal): Promise<Uint8Array> {
   return await new Promise((resolve, reject) => {
     const fail = (error: Error): void => {
       stream.abort(error)
@@ -52,11 +55,18 @@ export async function firstFrame (stream: Stream, frameBytesMax: number, signal:
       signal.removeEventListener('abort', onAbort)
       reject(error ?? new Error('the stream was closed'))
     })
-    stream.addEventListener('end', () => { if (stream.status === 'open') reject(new Error('the stream ended')) })
-    readFrames(stream, frameBytesMax, frame => {
-      signal.removeEventListener('abort', onAbort)
-      resolve(frame)
-    }, fail)
+    stream.addEventListener('end', () => {
+      if (stream.status === 'open') reject(new Error('the stream ended'))
+    })
+    readFrames(
+      stream,
+      frameBytesMax,
+      frame => {
+        signal.removeEventListener('abort', onAbort)
+        resolve(frame)
+      },
+      fail
+    )
   })
 }
 
@@ -64,7 +74,7 @@ export async function firstFrame (stream: Stream, frameBytesMax: number, signal:
 export const sendOn = (stream: Stream, bytes: Uint8Array): boolean => errorIn(() => stream.send(bytes)) === undefined
 
 /** Call back once when a stream closes, or now if it is closed already: libp2p may hand over a stream after a reset. */
-export function onClose (stream: Stream, closed: (error?: Error) => void): void {
+export function onClose(stream: Stream, closed: (error?: Error) => void): void {
   if (stream.status === 'open' || stream.status === 'closing') {
     stream.addEventListener('close', ({ error }) => closed(error), { once: true })
   } else closed(new Error(`the stream was ${stream.status}`))
@@ -72,7 +82,7 @@ export function onClose (stream: Stream, closed: (error?: Error) => void): void 
 
 export const isWritable = (stream: Stream): boolean => stream.status === 'open' && stream.writeStatus === 'writable'
 
-function errorIn (work: () => void): Error | undefined {
+function errorIn(work: () => void): Error | undefined {
   try {
     work()
     return undefined

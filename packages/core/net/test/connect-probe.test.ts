@@ -31,8 +31,8 @@ t.test('a killed peer is closed at once and reported as gone', async t => {
   const cwd = fileURLToPath(new URL('.', import.meta.url))
   const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
-  const [line] = await once(child.stdout, 'data') as [Buffer]
-  const { id, addresses } = JSON.parse(line.toString()) as { id: string, addresses: string[] }
+  const [line] = (await once(child.stdout, 'data')) as [Buffer]
+  const { id, addresses } = JSON.parse(line.toString()) as { id: string; addresses: string[] }
   node.net.setPeers([{ id: nodeId(id), addresses, admitted: true, keepConnected: true }])
   await network.until(() => node.connectionEvents.length === 1)
   const killedAt = performance.now()
@@ -55,10 +55,15 @@ t.test('a peer whose listener closes after its connections is reported as gone',
     const port = Number(other.net.addresses()[0]?.split(':').at(-1))
     const inner = connect(port, '127.0.0.1')
     sockets.push(socket, inner)
-    socket.on('error', () => {}).pipe(inner.on('error', () => {})).pipe(socket)
+    socket
+      .on('error', () => {})
+      .pipe(inner.on('error', () => {}))
+      .pipe(socket)
   }).listen(0, '127.0.0.1')
   await once(proxy, 'listening')
-  t.teardown(() => { for (const socket of sockets) socket.destroy() })
+  t.teardown(() => {
+    for (const socket of sockets) socket.destroy()
+  })
   node.net.setPeers([peerOptions(other, { addresses: [`127.0.0.1:${(proxy.address() as AddressInfo).port}`] })])
   await network.until(() => node.connectionEvents.length === 1)
   ending = true

@@ -6,7 +6,7 @@ const TIMEOUT = NET_LIMITS.dialTimeoutMs
 const REFUSED = 10
 
 /** The mean pauses after dials that failed after these times. null: the connect probe got no response. */
-function pausesAfter (dials: ReadonlyArray<number | null>): readonly number[] {
+function pausesAfter(dials: ReadonlyArray<number | null>): readonly number[] {
   const backoff: DialBackoff = { pauseMs: 1, timeouts: 0 }
   return dials.map(tookMs => {
     recordAttempt(backoff)

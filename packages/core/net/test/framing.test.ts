@@ -8,33 +8,39 @@ const FRAME_MAX = 9_000
 t.test('frames are decoded from arbitrary parts', async () => {
   const frame = fc.uint8Array({ minLength: 1, maxLength: FRAME_MAX, size: 'max' })
   const cuts = fc.infiniteStream(fc.integer({ min: 1, max: 6_000 }))
-  fc.assert(fc.property(fc.array(frame, { maxLength: 8 }), cuts, (frames, sizes) => {
-    const decoded: Uint8Array[] = []
-    const decoder = frameDecoder(FRAME_MAX, frame => decoded.push(frame))
-    let rest: Uint8Array = Buffer.from(encodeFrames(frames, FRAME_MAX)) // A Buffer, as from a socket.
-    while (rest.byteLength > 0) {
-      const { value: size } = sizes.next()
-      decoder.decode(rest.subarray(0, size))
-      rest = rest.subarray(size)
-    }
-    const same = decoded.every((frame, at) => Buffer.from(frame).equals(frames[at] ?? Buffer.of()))
-    const owned = decoded.every(frame => !(frame instanceof Buffer))
-    return same && owned && decoded.length === frames.length && !decoder.isMidFrame
-  }), { numRuns: 300 })
+  fc.assert(
+    fc.property(fc.array(frame, { maxLength: 8 }), cuts, (frames, sizes) => {
+      const decoded: Uint8Array[] = []
+      const decoder = frameDecoder(FRAME_MAX, frame => decoded.push(frame))
+      let rest: Uint8Array = Buffer.from(encodeFrames(frames, FRAME_MAX)) // A Buffer, as from a socket.
+      while (rest.byteLength > 0) {
+        const { value: size } = sizes.next()
+        decoder.decode(rest.subarray(0, size))
+        rest = rest.subarray(size)
+      }
+      const same = decoded.every((frame, at) => Buffer.from(frame).equals(frames[at] ?? Buffer.of()))
+      const owned = decoded.every(frame => !(frame instanceof Buffer))
+      return same && owned && decoded.length === frames.length && !decoder.isMidFrame
+    }),
+    { numRuns: 300 }
+  )
 })
 
 t.test('arbitrary bytes are decoded to frames of a valid size or rejected, in little memory', async () => {
-  fc.assert(fc.property(fc.array(fc.uint8Array({ minLength: 1, maxLength: 64 }), { maxLength: 50 }), parts => {
-    const decoder = frameDecoder(32, ({ byteLength }) => {
-      if (byteLength < 1 || byteLength > 32) throw new Error(`a frame of ${byteLength} bytes was decoded`)
-    })
-    try {
-      for (const part of parts) decoder.decode(part)
-    } catch (error) {
-      if ((error as { code?: string }).code !== 'HIVE_NET_FRAME_SIZE') throw error
-    }
-    return decoder.allocatedBytes <= 4_096
-  }), { numRuns: 2_000 })
+  fc.assert(
+    fc.property(fc.array(fc.uint8Array({ minLength: 1, maxLength: 64 }), { maxLength: 50 }), parts => {
+      const decoder = frameDecoder(32, ({ byteLength }) => {
+        if (byteLength < 1 || byteLength > 32) throw new Error(`a frame of ${byteLength} bytes was decoded`)
+      })
+      try {
+        for (const part of parts) decoder.decode(part)
+      } catch (error) {
+        if ((error as { code?: string }).code !== 'HIVE_NET_FRAME_SIZE') throw error
+      }
+      return decoder.allocatedBytes <= 4_096
+    }),
+    { numRuns: 2_000 }
+  )
 })
 
 t.test('no memory is allocated for bytes that were only announced', async t => {

@@ -22,14 +22,18 @@ process.on('uncaughtException', error => unhandled.push(error))
 
 const garbage = (size: number): Uint8Array => new Uint8Array(size).map(() => draw(random, 256))
 
-function randomMessage (): Uint8Array {
+function randomMessage(): Uint8Array {
   const body = garbage(1 + draw(random, draw(random, 20) === 0 ? 20_000 : 200))
   const framed = Buffer.concat([header(body.byteLength), body])
   switch (draw(random, 5)) {
-    case 0: return body
-    case 1: return framed
-    case 2: return framed.subarray(0, 1 + draw(random, framed.byteLength - 1))
-    case 3: return Buffer.concat([header(draw(random, 2 ** 31 - 1)), body])
+    case 0:
+      return body
+    case 1:
+      return framed
+    case 2:
+      return framed.subarray(0, 1 + draw(random, framed.byteLength - 1))
+    case 3:
+      return Buffer.concat([header(draw(random, 2 ** 31 - 1)), body])
     default:
       framed[draw(random, framed.byteLength)] = draw(random, 256)
       return framed
@@ -37,7 +41,7 @@ function randomMessage (): Uint8Array {
 }
 
 /** Send messages on one protocol, and open the stream and connection again when the node closes them. */
-async function sendMessages (raw: RawNode, address: string, protocol: string, count: number): Promise<void> {
+async function sendMessages(raw: RawNode, address: string, protocol: string, count: number): Promise<void> {
   let connection: Connection | undefined
   let stream: Stream | undefined
   for (let sent = 0; sent < count; sent++) {
@@ -60,7 +64,7 @@ setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
 /** Memory in use after a garbage collection. Objects that a timer of libp2p holds are free after a turn. */
-async function heapMiB (): Promise<number> {
+async function heapMiB(): Promise<number> {
   await new Promise(setImmediate)
   collectGarbage()
   const { heapUsed, external } = process.memoryUsage()
@@ -83,7 +87,7 @@ for (const admitted of [false, true]) {
     await Promise.all(PROTOCOLS.map(async protocol => await sendMessages(raw, address, protocol, share)))
     node.received.length = 0
     node.joinRequests.length = 0
-    const growth = await heapMiB() - before
+    const growth = (await heapMiB()) - before
     t.ok(growth < 32, `${growth.toFixed(1)} MiB more than after a tenth of it`)
 
     const other = await network.start()

@@ -23,7 +23,13 @@ t.test('a signature is valid for its signer and its bytes only', async t => {
   t.ok(verifySignature(a.id, bytes, signature))
   t.notOk(verifySignature(b.id, bytes, signature))
   t.notOk(verifySignature(a.id, new TextEncoder().encode('epoch 8'), signature))
-  t.notOk(verifySignature(a.id, bytes, signature.map(byte => byte ^ 1)))
+  t.notOk(
+    verifySignature(
+      a.id,
+      bytes,
+      signature.map(byte => byte ^ 1)
+    )
+  )
 })
 
 t.test('malformed ids and signatures are invalid, and do not throw', async t => {

@@ -4,7 +4,11 @@ import t from 'tap'
 import { closed, header, rawNode } from './fixtures/raw-node.ts'
 import { testNetwork } from './fixtures/test-network.ts'
 
-for (const [what, length] of [['too large', LIMITS.frameBytesMax + 1], ['empty', 0], ['huge', 0xffffffff]] as const) {
+for (const [what, length] of [
+  ['too large', LIMITS.frameBytesMax + 1],
+  ['empty', 0],
+  ['huge', 0xffffffff]
+] as const) {
   t.test(`a frame that is ${what} resets its stream, on every protocol`, async t => {
     const network = testNetwork(t)
     const node = await network.start()

@@ -11,6 +11,9 @@ t.test('nothing was changed if the connection was lost before the request', asyn
   await closed(connection)
   const counters = { framesReceived: 0, bytesReceived: 0, framesRefused: 0 } as never
   const answer = requestFrames(connection, 'call', new Uint8Array([1]), new AbortController().signal, counters)
-  const { details } = await answer.next().then(() => t.fail('it was sent'), error => error)
+  const { details } = await answer.next().then(
+    () => t.fail('it was sent'),
+    error => error
+  )
   t.match(details, { code: 'HIVE_NET_CUT', changed: 'no' })
 })

@@ -33,7 +33,7 @@ const DELAY_FACTOR = 3
 const slackMax = ({ times }: Raft): number => times.slackTicksMax ?? 0
 
 /** `count` ticks have passed. */
-export function fadeDelays (raft: Raft, count: number): void {
+export function fadeDelays(raft: Raft, count: number): void {
   raft.tickDelay = Math.max(0, raft.tickDelay - count / FADE_TICKS)
   raft.recentDelay = Math.max(0, raft.recentDelay - count / RECENT_FADE_TICKS)
   const { leaderState } = raft
@@ -41,14 +41,14 @@ export function fadeDelays (raft: Raft, count: number): void {
 }
 
 /** A tick came after `missed` others that were not delivered. */
-export function recordLateTick (raft: Raft, missed: number): void {
+export function recordLateTick(raft: Raft, missed: number): void {
   if (missed > slackMax(raft)) return
   raft.tickDelay = Math.max(raft.tickDelay, Math.min(missed, CONFIRM_FACTOR * raft.recentDelay))
   if (missed <= 2 * raft.times.electionTicksMin) raft.recentDelay = Math.max(raft.recentDelay, missed)
 }
 
 /** A member replies. Its delay matters only if no quorum has replied more recently: one member may just be back. */
-export function recordLateReply (raft: Raft, leaderState: LeaderState, { silentTicks }: Progress): void {
+export function recordLateReply(raft: Raft, leaderState: LeaderState, { silentTicks }: Progress): void {
   const { heartbeatInterval, progress, replyDelay } = leaderState
   if (silentTicks - heartbeatInterval <= replyDelay) return
   const delay = quorumSilence(configurationOf(raft.log), id => progress.get(id)?.silentTicks ?? 0) - heartbeatInterval
@@ -56,8 +56,10 @@ export function recordLateReply (raft: Raft, leaderState: LeaderState, { silentT
 }
 
 /** Within so many ticks a quorum has replied. */
-function quorumSilence (configuration: Configuration, silentTicksOf: (id: NodeId) => number): number {
-  const silences = votersOf(configuration).map(silentTicksOf).sort((one, other) => one - other)
+function quorumSilence(configuration: Configuration, silentTicksOf: (id: NodeId) => number): number {
+  const silences = votersOf(configuration)
+    .map(silentTicksOf)
+    .sort((one, other) => one - other)
   return silences.find(limit => hasQuorum(configuration, id => silentTicksOf(id) <= limit)) ?? 0
 }
 
@@ -66,9 +68,13 @@ export const ownSlack = (raft: Raft): Ticks => slackFor(raft, Math.max(raft.tick
 
 /** How much longer than usual a leader waits for replies, in `laterTicks` from now. */
 export const replySlack = (raft: Raft, { replyDelay }: LeaderState, laterTicks = 0): Ticks =>
-  slackFor(raft, Math.max(
-    Math.max(raft.tickDelay, replyDelay) - laterTicks / FADE_TICKS, raft.recentDelay - laterTicks / RECENT_FADE_TICKS
-  ))
+  slackFor(
+    raft,
+    Math.max(
+      Math.max(raft.tickDelay, replyDelay) - laterTicks / FADE_TICKS,
+      raft.recentDelay - laterTicks / RECENT_FADE_TICKS
+    )
+  )
 
 const slackFor = (raft: Raft, delay: number): Ticks =>
   ticks(Math.max(0, Math.min(slackMax(raft), Math.floor(DELAY_FACTOR * delay) - raft.times.electionTicksMin)))

@@ -20,9 +20,9 @@ export type Effect =
       readonly truncateFrom: Index | null
       readonly entries: readonly Entry[]
     }
-  | { readonly type: 'send', readonly lane: 'log' | 'early', readonly to: NodeId, readonly message: Message }
+  | { readonly type: 'send'; readonly lane: 'log' | 'early'; readonly to: NodeId; readonly message: Message }
   /** The commit index rose to `index`. Read the entries with `entriesBetween`. */
-  | { readonly type: 'commit', readonly lane: 'log', readonly index: Index }
+  | { readonly type: 'commit'; readonly lane: 'log'; readonly index: Index }
   | {
       readonly type: 'accepted'
       readonly lane: 'early'
@@ -39,9 +39,9 @@ export type Effect =
       readonly message: string
     }
   /** The joint configuration is committed: propose this one to leave it. Repeated until it is in the log. */
-  | { readonly type: 'leave-joint', readonly lane: 'early', readonly configuration: Configuration }
+  | { readonly type: 'leave-joint'; readonly lane: 'early'; readonly configuration: Configuration }
   /** A linearizable read may be served once entries through `index` are applied. */
-  | { readonly type: 'read-ready', readonly lane: 'early', readonly id: number, readonly index: Index }
+  | { readonly type: 'read-ready'; readonly lane: 'early'; readonly id: number; readonly index: Index }
   /** The role, the term or the known leader changed. */
   | {
       readonly type: 'role-changed'
@@ -62,6 +62,6 @@ export type Effect =
    * The leader `from` has another history than this node, at or before `index`. One of them lost what it had on disk,
    * so this node must not vote or acknowledge anything any more.
    */
-  | { readonly type: 'diverged', readonly lane: 'early', readonly from: NodeId, readonly index: Index }
+  | { readonly type: 'diverged'; readonly lane: 'early'; readonly from: NodeId; readonly index: Index }
   /** The damaged log is complete again, so this node votes and campaigns like any other. */
-  | { readonly type: 'repaired', readonly lane: 'early', readonly index: Index }
+  | { readonly type: 'repaired'; readonly lane: 'early'; readonly index: Index }

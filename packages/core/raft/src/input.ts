@@ -25,7 +25,7 @@ export type Message =
       readonly prevTerm: Term
       readonly entries: readonly Entry[]
     }
-  | { readonly type: 'vote-reply', readonly term: Term, readonly granted: boolean, readonly pre: boolean }
+  | { readonly type: 'vote-reply'; readonly term: Term; readonly granted: boolean; readonly pre: boolean }
   | {
       readonly type: 'append-request'
       readonly term: Term
@@ -67,11 +67,11 @@ export type Message =
       readonly unanswered?: true
     }
   /** `lease` is that of the heartbeat when the follower grants it, else 0. */
-  | { readonly type: 'heartbeat-reply', readonly term: Term, readonly context: number, readonly lease: number }
+  | { readonly type: 'heartbeat-reply'; readonly term: Term; readonly context: number; readonly lease: number }
   /** The leader no longer has the next entries in memory: fetch committed history and state through `index`. */
-  | { readonly type: 'snapshot-offer', readonly term: Term, readonly index: Index, readonly lastTerm: Term }
+  | { readonly type: 'snapshot-offer'; readonly term: Term; readonly index: Index; readonly lastTerm: Term }
   /** `number` is that of the transfer. */
-  | { readonly type: 'timeout-now', readonly term: Term, readonly number: number }
+  | { readonly type: 'timeout-now'; readonly term: Term; readonly number: number }
 
 export interface Proposal {
   readonly kind: 'command' | 'configuration'
@@ -85,31 +85,31 @@ export type Input =
    * `missed`: so many ticks before this one were not delivered, since the process was busy or stopped. `awake`: the
    * node has other work in this tick.
    */
-  | { readonly type: 'tick', readonly missed?: number, readonly awake?: boolean }
+  | { readonly type: 'tick'; readonly missed?: number; readonly awake?: boolean }
   /**
    * More time passed than was ticked, for instance while the process was paused. Ends leases; needed only with them.
    */
   | { readonly type: 'clock-jumped' }
   /** `ownHash`: hash of this node's log through the previous entry of an append; absent when it is not known. */
-  | { readonly type: 'message', readonly from: NodeId, readonly message: Message, readonly ownHash?: number }
+  | { readonly type: 'message'; readonly from: NodeId; readonly message: Message; readonly ownHash?: number }
   /** Answered at once by `accepted` or `refused` with the same id. Appends all proposals or none. */
-  | { readonly type: 'propose', readonly id: number, readonly proposals: readonly Proposal[] }
+  | { readonly type: 'propose'; readonly id: number; readonly proposals: readonly Proposal[] }
   /** Answered by `read-ready` once a quorum has confirmed the leader, or by `refused`. Thesis 6.4. */
-  | { readonly type: 'read', readonly id: number }
+  | { readonly type: 'read'; readonly id: number }
   /**
    * Transfer leadership to `to`, or to the voter with the longest log. Thesis 3.10. Errors are reported if `id` is set.
    */
-  | { readonly type: 'transfer', readonly to: NodeId | null, readonly id?: number }
+  | { readonly type: 'transfer'; readonly to: NodeId | null; readonly id?: number }
   /** This node's disk has the log through `index`. Ignored unless the entry there still has that `term`. */
-  | { readonly type: 'persisted', readonly index: Index, readonly term: Term }
+  | { readonly type: 'persisted'; readonly index: Index; readonly term: Term }
   /** The last connection to `peer` closed. That alone starts no election: the network may have caused it. */
-  | { readonly type: 'peer-closed', readonly peer: NodeId }
-  | { readonly type: 'peer-opened', readonly peer: NodeId }
+  | { readonly type: 'peer-closed'; readonly peer: NodeId }
+  | { readonly type: 'peer-opened'; readonly peer: NodeId }
   /** After a close: nothing listens at the address of `peer`, so its process has ended. */
-  | { readonly type: 'peer-gone', readonly peer: NodeId }
+  | { readonly type: 'peer-gone'; readonly peer: NodeId }
   /** A learner joined again with an empty disk. */
-  | { readonly type: 'peer-emptied', readonly peer: NodeId }
+  | { readonly type: 'peer-emptied'; readonly peer: NodeId }
   /** The applied state at `index` is durable: entries at or below `index - trailing` may leave memory. */
-  | { readonly type: 'compact', readonly index: Index, readonly trailing: number }
+  | { readonly type: 'compact'; readonly index: Index; readonly trailing: number }
   /** Committed history and state through `point` were fetched from `from` and are durable. */
-  | { readonly type: 'snapshot-installed', readonly from: NodeId, readonly point: SnapshotPoint }
+  | { readonly type: 'snapshot-installed'; readonly from: NodeId; readonly point: SnapshotPoint }

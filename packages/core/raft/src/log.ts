@@ -8,7 +8,7 @@ import type { Configuration, Entry, Log, SnapshotPoint } from './state.ts'
 
 const EMPTY: SnapshotPoint = { index: index(0), term: 0 as Term, configuration: { voters: [], learners: [] } }
 
-export function openLog (base: SnapshotPoint | null, entries: readonly Entry[]): Log {
+export function openLog(base: SnapshotPoint | null, entries: readonly Entry[]): Log {
   const log: Log = { base: base ?? EMPTY, entries: [], configurations: [] }
   append(log, entries)
   return log
@@ -19,7 +19,7 @@ export const lastIndexOf = (log: Log): Index => index(log.base.index + log.entri
 export const lastTermOf = (log: Log): Term => log.entries.at(-1)?.term ?? log.base.term
 
 /** The term of an entry in memory or of the base; null before the base and after the end. */
-export function termIn (log: Log, at: Index): Term | null {
+export function termIn(log: Log, at: Index): Term | null {
   if (at === log.base.index) return log.base.term
   return log.entries[at - log.base.index - 1]?.term ?? null
 }
@@ -38,7 +38,7 @@ export const configurationAt = (log: Log, at: Index): Configuration =>
 /** Index of the configuration entry in force; the base's index if it is not after the base. */
 export const configurationIndexOf = (log: Log): Index => log.configurations.at(-1)?.index ?? log.base.index
 
-export function append (log: Log, entries: readonly Entry[]): void {
+export function append(log: Log, entries: readonly Entry[]): void {
   for (const entry of entries) {
     invariant(entry.index === lastIndexOf(log) + 1, 'an appended entry follows the last one')
     log.entries.push(entry)
@@ -48,13 +48,13 @@ export function append (log: Log, entries: readonly Entry[]): void {
 }
 
 /** Drop the entries from an index on, with their configurations. */
-export function truncateFrom (log: Log, from: Index): void {
+export function truncateFrom(log: Log, from: Index): void {
   log.entries.length = from - log.base.index - 1
   while (configurationIndexOf(log) >= from) log.configurations.pop()
 }
 
 /** Drop the entries through one in memory, which becomes the base. */
-export function compactThrough (log: Log, through: Index): void {
+export function compactThrough(log: Log, through: Index): void {
   const term = termIn(log, through)
   invariant(term !== null, 'a log is compacted through an entry in memory')
   let { configuration } = log.base
@@ -67,19 +67,19 @@ export function compactThrough (log: Log, through: Index): void {
 }
 
 /** Drop all entries and start after a new base. */
-export function restartLog (log: Log, point: SnapshotPoint): void {
+export function restartLog(log: Log, point: SnapshotPoint): void {
   log.base = point
   log.entries = []
   log.configurations.length = 0
 }
 
 /** Entries in memory with after < index <= through. */
-export function sliceOf (log: Log, after: Index, through: Index): readonly Entry[] {
+export function sliceOf(log: Log, after: Index, through: Index): readonly Entry[] {
   return log.entries.slice(Math.max(0, after - log.base.index), Math.max(0, through - log.base.index))
 }
 
 /** Entries after one in memory, limited in number and bytes, but at least one if there is one. */
-export function batchAfter (log: Log, after: Index, countMax: number, bytesMax: number): readonly Entry[] {
+export function batchAfter(log: Log, after: Index, countMax: number, bytesMax: number): readonly Entry[] {
   const from = after - log.base.index
   if (from < 0) return []
   const limit = Math.min(log.entries.length, from + countMax)
@@ -94,7 +94,7 @@ export function batchAfter (log: Log, after: Index, countMax: number, bytesMax: 
 }
 
 /** How many entries in memory, counted backwards from `last`, stay within both limits. */
-export function countWithin (log: Log, last: Index, countMax: number, bytesMax: number): number {
+export function countWithin(log: Log, last: Index, countMax: number, bytesMax: number): number {
   let count = 0
   for (let bytes = 0; count < countMax; count++) {
     bytes += entryAt(log, index(last - count))?.payload.length ?? Number.POSITIVE_INFINITY
@@ -109,7 +109,7 @@ export function countWithin (log: Log, last: Index, countMax: number, bytesMax: 
  *
  * @returns an index between the base and `at`; the base if every entry in memory is of a later term
  */
-export function lastWithTermAtMost (log: Log, at: Index, limit: Term): Index {
+export function lastWithTermAtMost(log: Log, at: Index, limit: Term): Index {
   let low = log.base.index as number
   let high = Math.min(at, lastIndexOf(log))
   while (low < high) {

@@ -15,7 +15,7 @@ const isCount = (count: number): boolean => Number.isInteger(count) && count >= 
 
 const areCounts = (...counts: readonly number[]): boolean => counts.every(isCount)
 
-export function isWellFormed (message: Message): boolean {
+export function isWellFormed(message: Message): boolean {
   if (!isCount(message.term) || message.term === 0) return false
   switch (message.type) {
     case 'vote-request':
@@ -34,19 +34,14 @@ export function isWellFormed (message: Message): boolean {
       return areCounts(message.index, message.lastTerm) && message.lastTerm <= message.term
     case 'timeout-now':
       return isCount(message.number)
-    case 'vote-reply': return true
+    case 'vote-reply':
+      return true
   }
 }
 
 /** Whether the entries follow `prevIndex` without a gap, and no term falls or is later than the sender's. */
-function follows ({ term, prevIndex, prevTerm, entries }: Message & { type: 'append-request' | 'log-tail' }): boolean {
-  if (
-    !isCount(prevIndex) ||
-    !isCount(prevTerm) ||
-    prevTerm > term ||
-    (prevIndex === 0 && prevTerm !== 0)
-  )
-    return false
+function follows({ term, prevIndex, prevTerm, entries }: Message & { type: 'append-request' | 'log-tail' }): boolean {
+  if (!isCount(prevIndex) || !isCount(prevTerm) || prevTerm > term || (prevIndex === 0 && prevTerm !== 0)) return false
   let before = { index: prevIndex as number, term: prevTerm as number }
   for (const entry of entries) {
     if (entry.index !== before.index + 1 || entry.term < before.term || entry.term > term || !isEntry(entry))

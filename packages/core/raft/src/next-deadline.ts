@@ -16,12 +16,12 @@ import { checkQuorumTicks, isQuorumActive } from './tick.ts'
 const SHRINKS_MAX = 8
 
 /** @returns how many of the next ticks have no effect if the node gets no other input; 0 if the next one may have */
-export function idleTicks (raft: Raft): number {
+export function idleTicks(raft: Raft): number {
   if (raft.leaderState !== null) return Math.max(0, leaderIdleTicks(raft, raft.leaderState))
   return Math.max(0, raft.electionTimeout - raft.electionElapsed - 1)
 }
 
-function leaderIdleTicks (raft: Raft, leaderState: LeaderState): number {
+function leaderIdleTicks(raft: Raft, leaderState: LeaderState): number {
   if (raft.persisted < lastIndexOf(raft.log) || !isQuorumActive(raft, leaderState)) return 0
   if (hasUnsentCommitIndex(raft, leaderState) || hasPendingWork(raft, leaderState)) return 0
   let idle = leaderState.heartbeatInterval - leaderState.heartbeatElapsed - 1
@@ -33,7 +33,7 @@ function leaderIdleTicks (raft: Raft, leaderState: LeaderState): number {
 }
 
 /** When a member without a reply will count as silent. One that already does changes nothing by staying so. */
-function ticksUntilSilent (raft: Raft, leaderState: LeaderState, { silentTicks }: Progress): number {
+function ticksUntilSilent(raft: Raft, leaderState: LeaderState, { silentTicks }: Progress): number {
   const left = checkQuorumTicks(raft, leaderState) - silentTicks
   if (left <= 0) return Infinity
   let after = Math.max(1, left - SHRINKS_MAX)
@@ -42,11 +42,14 @@ function ticksUntilSilent (raft: Raft, leaderState: LeaderState, { silentTicks }
 }
 
 /** Let `count` ticks pass at once, at most `idleTicks`. */
-export function advance (raft: Raft, count: number): void {
+export function advance(raft: Raft, count: number): void {
   raft.leaseGrantTicks = ticks(Math.max(0, raft.leaseGrantTicks - count))
   fadeDelays(raft, count)
   const { leaderState } = raft
-  if (leaderState === null) { raft.electionElapsed = ticks(raft.electionElapsed + count); return }
+  if (leaderState === null) {
+    raft.electionElapsed = ticks(raft.electionElapsed + count)
+    return
+  }
   leaderState.ticks = ticks(leaderState.ticks + count)
   countSilence(raft, leaderState, count)
   leaderState.diskStallTicks = ticks(0)

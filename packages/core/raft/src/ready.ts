@@ -25,16 +25,23 @@ export interface Ready {
 }
 
 /** Why a request is refused. */
-export interface Reason { readonly code: ErrorCode, readonly message: string }
+export interface Reason {
+  readonly code: ErrorCode
+  readonly message: string
+}
 
-export const newReady = ({ term, votedFor, role, leader }: Raft): Ready =>
-  ({ effects: [], before: { term, votedFor, role, leader }, dropFrom: null, newFrom: null })
+export const newReady = ({ term, votedFor, role, leader }: Raft): Ready => ({
+  effects: [],
+  before: { term, votedFor, role, leader },
+  dropFrom: null,
+  newFrom: null
+})
 
-export function send (ready: Ready, lane: 'log' | 'early', to: NodeId, message: Message): void {
+export function send(ready: Ready, lane: 'log' | 'early', to: NodeId, message: Message): void {
   ready.effects.push({ type: 'send', lane, to, message })
 }
 
-export function reportError (ready: Ready, id: number, code: ErrorCode, message: string): void {
+export function reportError(ready: Ready, id: number, code: ErrorCode, message: string): void {
   ready.effects.push({ type: 'refused', lane: 'early', id, code, message })
 }
 
@@ -43,20 +50,20 @@ export const reportNotLeader = ({ self, role, term }: Raft, ready: Ready, id: nu
   reportError(ready, id, 'HIVE_RAFT_NOT_LEADER', `${self} is not the leader but a ${role} in term ${term}`)
 
 /** Append entries to the log in memory and, with this step's write, on disk. */
-export function appendEntries (raft: Raft, ready: Ready, entries: readonly Entry[]): void {
+export function appendEntries(raft: Raft, ready: Ready, entries: readonly Entry[]): void {
   ready.newFrom ??= index(lastIndexOf(raft.log) + 1)
   append(raft.log, entries)
 }
 
 /** Drop a conflicting tail in memory and, with this step's write, on disk. Raft 5.3. */
-export function truncateEntries (raft: Raft, ready: Ready, from: Index): void {
+export function truncateEntries(raft: Raft, ready: Ready, from: Index): void {
   ready.dropFrom = from
   truncateFrom(raft.log, from)
   if (raft.persisted >= from) raft.persisted = index(from - 1)
 }
 
 /** @returns the effects of the step: its write first, a change of role last */
-export function finishReady (raft: Raft, ready: Ready): Effect[] {
+export function finishReady(raft: Raft, ready: Ready): Effect[] {
   const { before, effects, dropFrom, newFrom } = ready
   const hard = raft.term !== before.term || raft.votedFor !== before.votedFor
   if (hard || dropFrom !== null || newFrom !== null) {

@@ -9,7 +9,7 @@ import { votesIn } from './membership/configuration.ts'
 import { type Ready, reportError } from './ready.ts'
 import type { Raft } from './state.ts'
 
-export function resetElectionTimer (raft: Raft): void {
+export function resetElectionTimer(raft: Raft): void {
   raft.electionElapsed = ticks(0)
   raft.timeoutExtension = ticks(0)
   raft.electionTimeout = randomElectionTimeout(raft)
@@ -19,19 +19,19 @@ export function resetElectionTimer (raft: Raft): void {
  * A random timeout, so that votes are rarely split (Raft 5.2). The range is half as wide as its shortest value. A wider
  * one is not needed, since nodes that campaign at the same time yield to the lowest id (election/vote.ts).
  */
-export function randomElectionTimeout (raft: Raft): Ticks {
+export function randomElectionTimeout(raft: Raft): Ticks {
   const { electionTicksMin } = raft.times
   return ticks(electionTicksMin + draw(raft, Math.floor(electionTicksMin / 2) + 1))
 }
 
 /** Wait for so much longer than the random election timeout. */
-export function extendElectionTimeout (raft: Raft, extension: number): void {
+export function extendElectionTimeout(raft: Raft, extension: number): void {
   raft.electionTimeout = ticks(raft.electionTimeout - raft.timeoutExtension + extension)
   raft.timeoutExtension = ticks(extension)
 }
 
 /** A new term has no vote and no transfers yet. Raft 5.1. */
-export function enterTerm (raft: Raft, term: Term): void {
+export function enterTerm(raft: Raft, term: Term): void {
   raft.term = term
   raft.votedFor = null
   raft.transfersOver = 0
@@ -43,7 +43,7 @@ export function enterTerm (raft: Raft, term: Term): void {
  * A higher term alone does not restart the election timer, only a message of the leader and a granted vote do
  * (thesis 3.4). Otherwise a node that cannot win could keep the others from campaigning.
  */
-export function becomeFollower (raft: Raft, ready: Ready, term: Term, leader: NodeId | null): void {
+export function becomeFollower(raft: Raft, ready: Ready, term: Term, leader: NodeId | null): void {
   const before = raft.role
   // Only heartbeats say how long to wait for the leader, and that holds until the next one.
   const extension = leader !== null && leader === raft.leader ? raft.timeoutExtension : 0
@@ -59,11 +59,11 @@ export function becomeFollower (raft: Raft, ready: Ready, term: Term, leader: No
   raft.startupPeers = null
 }
 
-function stopLeading (raft: Raft, ready: Ready): void {
+function stopLeading(raft: Raft, ready: Ready): void {
   const { leaderState } = raft
   if (leaderState === null) return
   raft.leaderState = null
-  for (const id of [...leaderState.reads.round?.ids ?? [], ...leaderState.reads.waiting]) {
+  for (const id of [...(leaderState.reads.round?.ids ?? []), ...leaderState.reads.waiting]) {
     reportError(ready, id, 'HIVE_RAFT_NOT_LEADER', `${raft.self} lost leadership before the read was confirmed`)
   }
 }
@@ -81,16 +81,18 @@ export const mayCampaign = (raft: Raft): boolean =>
  * that removes it, no other log is as complete, and nobody else can be elected (thesis 4.2.2, figure 4.6). It does not
  * count its own vote then.
  */
-export function isElectable ({ self, repair, log, commit }: Raft): boolean {
+export function isElectable({ self, repair, log, commit }: Raft): boolean {
   if (repair !== null) return false
-  return votesIn(configurationAt(log, commit), self) ||
+  return (
+    votesIn(configurationAt(log, commit), self) ||
     log.configurations.some(({ index, configuration }) => index > commit && votesIn(configuration, self))
+  )
 }
 
 /**
  * Leader stickiness: whether this node ignores other candidates since its leader is alive. Thesis 4.2.3, 6.4.1, 9.6.
  */
-export function isSticky (raft: Raft): boolean {
+export function isSticky(raft: Raft): boolean {
   if (raft.leaseGrantTicks > 0) return true
   if (raft.leader === null) return false
   if (raft.role === 'leader') return true

@@ -27,7 +27,7 @@ export interface StartOptions {
 }
 
 /** @returns a follower without a leader */
-export function start (options: StartOptions): Raft {
+export function start(options: StartOptions): Raft {
   const { self, seed, times, hard, snapshot, entries, commit, repair, leaderExpected = false } = options
   invariant(
     times.heartbeatTicks > 0 && times.heartbeatTicks < times.electionTicksMin,
@@ -54,7 +54,8 @@ export function start (options: StartOptions): Raft {
     electionElapsed: ticks(0),
     electionTimeout: ticks(0),
     timeoutExtension: ticks(0),
-    tickDelay: 0, recentDelay: 0,
+    tickDelay: 0,
+    recentDelay: 0,
     votes: new Map(),
     closedPeers: new Set(),
     startupPeers: leaderExpected ? null : new Set(),

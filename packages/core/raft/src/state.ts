@@ -31,16 +31,26 @@ export interface Entry {
 }
 
 /** Besides the entries, this must survive a crash. Written as one record. */
-export interface HardState { readonly term: Term, readonly votedFor: NodeId | null }
+export interface HardState {
+  readonly term: Term
+  readonly votedFor: NodeId | null
+}
 
 /** The point before the first entry in memory. */
-export interface SnapshotPoint { readonly index: Index, readonly term: Term, readonly configuration: Configuration }
+export interface SnapshotPoint {
+  readonly index: Index
+  readonly term: Term
+  readonly configuration: Configuration
+}
 
 /**
  * Upper bounds for the entries that a node lost with a part of its disk and may have acknowledged. See
  * replication/log-repair.ts.
  */
-export interface Repair { readonly index: Index, readonly term: Term }
+export interface Repair {
+  readonly index: Index
+  readonly term: Term
+}
 
 export interface RaftTimes {
   /** Interval between a leader's heartbeats. */
@@ -89,7 +99,7 @@ export interface Log {
   /** The entry at index i is `entries[i - base.index - 1]`. */
   entries: Entry[]
   /** Every configuration in `entries`, oldest first. The last one is in force. */
-  readonly configurations: Array<{ readonly index: Index, readonly configuration: Configuration }>
+  readonly configurations: Array<{ readonly index: Index; readonly configuration: Configuration }>
 }
 
 /** What a leader knows about another member. The same three states as in etcd/raft. */
@@ -127,13 +137,17 @@ export interface Progress {
 export interface PendingReads {
   /** Number of the latest round in this term. Only replies with this number count. */
   context: number
-  round: { readonly index: Index, readonly ids: readonly number[], readonly replied: Set<NodeId> } | null
+  round: { readonly index: Index; readonly ids: readonly number[]; readonly replied: Set<NodeId> } | null
   /** Reads for the next round. */
   waiting: number[]
 }
 
 /** `number` counts the transfers of a term, so that a follower can ignore a late TimeoutNow. */
-export interface Transfer { readonly to: NodeId, readonly number: number, elapsedTicks: Ticks }
+export interface Transfer {
+  readonly to: NodeId
+  readonly number: number
+  elapsedTicks: Ticks
+}
 
 /** Volatile state of a leader; dropped when it steps down. */
 export interface LeaderState {

@@ -31,28 +31,41 @@ import { checkElectionTimeout, tick } from './tick.ts'
  * @param raft - changed in place
  * @returns effects in order; see effect.ts for the lanes
  */
-export function step (raft: Raft, input: Input): Effect[] {
+export function step(raft: Raft, input: Input): Effect[] {
   const ready = newReady(raft)
   perform(raft, ready, input)
   finishRepair(raft, ready)
   return finishReady(raft, ready)
 }
 
-function perform (raft: Raft, ready: Ready, input: Input): void {
+function perform(raft: Raft, ready: Ready, input: Input): void {
   switch (input.type) {
-    case 'tick': return tick(raft, ready, input.missed ?? 0, input.awake === true)
-    case 'clock-jumped': return raft.leaderState === null ? undefined : expireLease(raft, raft.leaderState)
-    case 'message': return receive(raft, ready, input)
-    case 'propose': return propose(raft, ready, input.id, input.proposals)
-    case 'read': return readIndex(raft, ready, input.id)
-    case 'transfer': return transferLeadership(raft, ready, input.to, input.id)
-    case 'persisted': return handlePersisted(raft, ready, input.index, input.term)
-    case 'peer-closed': return handlePeerClosed(raft, input.peer)
-    case 'peer-opened': return handlePeerOpened(raft, ready, input.peer)
-    case 'peer-gone': return handlePeerGone(raft, ready, input.peer)
-    case 'peer-emptied': return handlePeerEmptied(raft, input.peer)
-    case 'compact': return compactLog(raft, input.index, input.trailing)
-    case 'snapshot-installed': return handleSnapshotInstalled(raft, ready, input.from, input.point)
+    case 'tick':
+      return tick(raft, ready, input.missed ?? 0, input.awake === true)
+    case 'clock-jumped':
+      return raft.leaderState === null ? undefined : expireLease(raft, raft.leaderState)
+    case 'message':
+      return receive(raft, ready, input)
+    case 'propose':
+      return propose(raft, ready, input.id, input.proposals)
+    case 'read':
+      return readIndex(raft, ready, input.id)
+    case 'transfer':
+      return transferLeadership(raft, ready, input.to, input.id)
+    case 'persisted':
+      return handlePersisted(raft, ready, input.index, input.term)
+    case 'peer-closed':
+      return handlePeerClosed(raft, input.peer)
+    case 'peer-opened':
+      return handlePeerOpened(raft, ready, input.peer)
+    case 'peer-gone':
+      return handlePeerGone(raft, ready, input.peer)
+    case 'peer-emptied':
+      return handlePeerEmptied(raft, input.peer)
+    case 'compact':
+      return compactLog(raft, input.index, input.trailing)
+    case 'snapshot-installed':
+      return handleSnapshotInstalled(raft, ready, input.from, input.point)
   }
 }
 
@@ -60,7 +73,7 @@ function perform (raft: Raft, ready: Ready, input: Input): void {
  * Validate a message and compare terms (Raft 5.1): after a message of a later term this node is a follower, and a
  * sender with an earlier term gets ours.
  */
-function receive (raft: Raft, ready: Ready, { from, message, ownHash }: Input & { type: 'message' }): void {
+function receive(raft: Raft, ready: Ready, { from, message, ownHash }: Input & { type: 'message' }): void {
   if (from === raft.self || !isWellFormed(message)) return
   // A removed member must not depose the leader with its term. Thesis 4.2.3.
   if (raft.leaderState !== null && !raft.leaderState.progress.has(from) && message.type.endsWith('-reply')) return
@@ -78,7 +91,7 @@ const isPreVote = (message: Message): boolean =>
   (message.type === 'vote-request' && message.pre) || (message.type === 'vote-reply' && message.pre && message.granted)
 
 /** Tell a stale leader or candidate our term. Raft 5.1. */
-function replyToStale (raft: Raft, ready: Ready, from: NodeId, message: Message): void {
+function replyToStale(raft: Raft, ready: Ready, from: NodeId, message: Message): void {
   switch (message.type) {
     case 'vote-request':
       return send(ready, 'log', from, { type: 'vote-reply', term: raft.term, granted: false, pre: message.pre })
@@ -98,11 +111,12 @@ function replyToStale (raft: Raft, ready: Ready, from: NodeId, message: Message)
     case 'append-reply':
     case 'heartbeat-reply':
     case 'log-tail':
-    case 'timeout-now': return
+    case 'timeout-now':
+      return
   }
 }
 
-function deliver (raft: Raft, ready: Ready, from: NodeId, message: Message, ownHash: number | undefined): void {
+function deliver(raft: Raft, ready: Ready, from: NodeId, message: Message, ownHash: number | undefined): void {
   const progress = raft.leaderState?.progress.get(from)
   switch (message.type) {
     case 'vote-request':
@@ -134,7 +148,7 @@ function deliver (raft: Raft, ready: Ready, from: NodeId, message: Message, ownH
 }
 
 /** Follow the leader of our term. A term has one leader (Raft 5.2), so messages of a second one are dropped. */
-function followSender (raft: Raft, ready: Ready, from: NodeId, message: Message): boolean {
+function followSender(raft: Raft, ready: Ready, from: NodeId, message: Message): boolean {
   if (raft.leader !== null && raft.leader !== from) return false
   becomeFollower(raft, ready, message.term, from)
   return true
@@ -144,7 +158,7 @@ function followSender (raft: Raft, ready: Ready, from: NodeId, message: Message)
  * Our disk has the log through an entry. The acknowledgement may be late, after another leader replaced the entry, so
  * its term is compared. If the log still has the entry, it has all entries before it too (Raft 5.3).
  */
-function handlePersisted (raft: Raft, ready: Ready, through: Index, term: Term): void {
+function handlePersisted(raft: Raft, ready: Ready, through: Index, term: Term): void {
   if (through <= raft.persisted || termIn(raft.log, through) !== term) return
   raft.persisted = through
   const { leaderState } = raft

@@ -17,7 +17,11 @@ import { proposeLeavingJoint } from './membership/membership-change.ts'
 import { hasQuorum } from './membership/quorum.ts'
 import type { Ready } from './ready.ts'
 import {
-  countSilence, endIdle, hasPendingWork, isHeartbeatDue, startHeartbeatInterval
+  countSilence,
+  endIdle,
+  hasPendingWork,
+  isHeartbeatDue,
+  startHeartbeatInterval
 } from './replication/heartbeat-interval.ts'
 import { sendTimeoutNow } from './replication/leadership-transfer.ts'
 import { broadcastHeartbeat, offerSnapshot, sendCommitIndex } from './replication/sender.ts'
@@ -25,7 +29,7 @@ import { becomeFollower, mayCampaign } from './role.ts'
 import type { LeaderState, Raft } from './state.ts'
 
 /** See the input `tick` for `missed` and `awake`. */
-export function tick (raft: Raft, ready: Ready, missed: number, awake: boolean): void {
+export function tick(raft: Raft, ready: Ready, missed: number, awake: boolean): void {
   if (raft.leaseGrantTicks > 0) raft.leaseGrantTicks = ticks(raft.leaseGrantTicks - 1)
   fadeDelays(raft, 1)
   recordLateTick(raft, missed)
@@ -35,7 +39,7 @@ export function tick (raft: Raft, ready: Ready, missed: number, awake: boolean):
 }
 
 /** After the election timeout, start a pre-campaign; a node that may not campaign forgets its leader. */
-export function checkElectionTimeout (raft: Raft, ready: Ready): void {
+export function checkElectionTimeout(raft: Raft, ready: Ready): void {
   if (raft.electionElapsed < raft.electionTimeout) return
   if (mayCampaign(raft)) return preCampaign(raft, ready)
   if (raft.role !== 'follower') return becomeFollower(raft, ready, raft.term, null)
@@ -50,7 +54,7 @@ export const checkQuorumTicks = (raft: Raft, leaderState: LeaderState, laterTick
 
 export const diskTimeoutOf = (raft: Raft): number => raft.times.diskTimeoutTicks ?? quorumTimeoutOf(raft)
 
-function tickLeader (raft: Raft, ready: Ready, leaderState: LeaderState, missed: number, awake: boolean): void {
+function tickLeader(raft: Raft, ready: Ready, leaderState: LeaderState, missed: number, awake: boolean): void {
   leaderState.ticks = ticks(leaderState.ticks + 1)
   countSilence(raft, leaderState, 1)
   leaderState.diskStallTicks = ticks(raft.persisted < lastIndexOf(raft.log) ? leaderState.diskStallTicks + 1 : 0)
@@ -69,15 +73,14 @@ function tickLeader (raft: Raft, ready: Ready, leaderState: LeaderState, missed:
 }
 
 /** Check-quorum, thesis 6.2: a leader without a quorum would only keep its clients waiting. */
-export function isQuorumActive (raft: Raft, leaderState: LeaderState): boolean {
+export function isQuorumActive(raft: Raft, leaderState: LeaderState): boolean {
   const limit = checkQuorumTicks(raft, leaderState)
-  const isActive = (id: NodeId): boolean =>
-    id === raft.self || (leaderState.progress.get(id)?.silentTicks ?? 0) < limit
+  const isActive = (id: NodeId): boolean => id === raft.self || (leaderState.progress.get(id)?.silentTicks ?? 0) < limit
   return hasQuorum(configurationOf(raft.log), isActive)
 }
 
 /** The target did not take over in time: accept proposals again, and announce it with a heartbeat. Thesis 3.10. */
-function expireTransfer (raft: Raft, leaderState: LeaderState): void {
+function expireTransfer(raft: Raft, leaderState: LeaderState): void {
   if (leaderState.transfer === null) return
   leaderState.transfer.elapsedTicks = ticks(leaderState.transfer.elapsedTicks + 1)
   if (leaderState.transfer.elapsedTicks < quorumTimeoutOf(raft)) return
@@ -86,7 +89,7 @@ function expireTransfer (raft: Raft, leaderState: LeaderState): void {
 }
 
 /** An offer may be lost like any message. */
-function repeatSnapshotOffers (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+function repeatSnapshotOffers(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   for (const [to, progress] of leaderState.progress) {
     if (progress.state !== 'snapshot') continue
     progress.offeredTicks = ticks(progress.offeredTicks + 1)

@@ -9,14 +9,17 @@ import type { RaftTimes } from '../src/index.ts'
 import { type Cluster, give, leaderOf, newCluster, tick } from './fixtures/partitions.ts'
 
 const TIMES: RaftTimes = {
-  heartbeatTicks: ticks(2), electionTicksMin: ticks(11), quorumTimeoutTicks: ticks(22), slackTicksMax: ticks(50)
+  heartbeatTicks: ticks(2),
+  electionTicksMin: ticks(11),
+  quorumTimeoutTicks: ticks(22),
+  slackTicksMax: ticks(50)
 }
 const FIXED: RaftTimes = { ...TIMES, slackTicksMax: ticks(0) }
 /** One minute. */
 const ROUNDS = 3_000
 const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1)
 
-function startCluster (times: RaftTimes, seed: number): Cluster {
+function startCluster(times: RaftTimes, seed: number): Cluster {
   const cluster = newCluster(3, prng(seed), times)
   while (leaderOf(cluster) === undefined) tick(cluster)
   for (let round = 0; round < 50; round++) tick(cluster)
@@ -24,7 +27,7 @@ function startCluster (times: RaftTimes, seed: number): Cluster {
 }
 
 /** Let time pass while the nodes that `isSlow` names stop now and then. @returns the number of elections */
-function runSlowly (cluster: Cluster, seed: number, pauseMax: number, isSlow: (id: NodeId) => boolean): number {
+function runSlowly(cluster: Cluster, seed: number, pauseMax: number, isSlow: (id: NodeId) => boolean): number {
   const chance = { prng: prng(seed) }
   const stoppedFor = new Map(cluster.ids.map(id => [id, 0]))
   const missed = new Map(cluster.ids.map(id => [id, 0]))
@@ -50,7 +53,9 @@ function runSlowly (cluster: Cluster, seed: number, pauseMax: number, isSlow: (i
 
 /** @param isSlow - whether a node stops now and then, for up to `pauseMax` ticks */
 const elections = (
-  times: RaftTimes, pauseMax: number, isSlow: (cluster: Cluster) => (id: NodeId) => boolean
+  times: RaftTimes,
+  pauseMax: number,
+  isSlow: (cluster: Cluster) => (id: NodeId) => boolean
 ): readonly number[] =>
   SEEDS.map(seed => {
     const cluster = startCluster(times, seed)
@@ -58,13 +63,16 @@ const elections = (
   })
 
 t.test('a leader stays leader although leading makes its machine slow', async t => {
-  const leads = (cluster: Cluster) => (id: NodeId): boolean => id === leaderOf(cluster)
+  const leads =
+    (cluster: Cluster) =>
+    (id: NodeId): boolean =>
+      id === leaderOf(cluster)
   t.ok(Math.max(...elections(TIMES, 20, leads)) <= 2, 'pauses of up to 400 ms cost at most two elections a minute')
   t.ok(Math.min(...elections(FIXED, 20, leads)) > 20, 'with fixed timeouts they cost more than twenty')
 })
 
 t.test('slow followers do not make their leader step down', async t => {
-  const followers = (cluster: Cluster): (id: NodeId) => boolean => {
+  const followers = (cluster: Cluster): ((id: NodeId) => boolean) => {
     const leader = leaderOf(cluster)
     return id => id !== leader
   }
@@ -73,10 +81,10 @@ t.test('slow followers do not make their leader step down', async t => {
 })
 
 /** When the leader announces its next heartbeat for, after a late tick; undefined for the usual time. */
-function nextAfter (cluster: Cluster, missed: number): ReadonlyArray<number | undefined> {
+function nextAfter(cluster: Cluster, missed: number): ReadonlyArray<number | undefined> {
   cluster.network = []
   give(cluster, leaderOf(cluster) ?? nodeId('a'), { type: 'tick', missed })
-  return cluster.network.flatMap(({ message }) => message.type === 'heartbeat' ? [message.next] : [])
+  return cluster.network.flatMap(({ message }) => (message.type === 'heartbeat' ? [message.next] : []))
 }
 
 t.test('a leader that was stopped for long does not count as slow', async t => {

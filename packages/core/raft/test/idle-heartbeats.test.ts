@@ -9,18 +9,26 @@ import { type Effect, type Message, type Raft, type RaftTimes, status, step } fr
 import { A, acknowledge, B, C, electLeader, newNode, receive } from './fixtures/leader.ts'
 
 const TIMES: RaftTimes = {
-  heartbeatTicks: ticks(2), electionTicksMin: ticks(11), quorumTimeoutTicks: ticks(22),
-  idleHeartbeatTicks: ticks(5), idleAfterTicks: ticks(25)
+  heartbeatTicks: ticks(2),
+  electionTicksMin: ticks(11),
+  quorumTimeoutTicks: ticks(22),
+  idleHeartbeatTicks: ticks(5),
+  idleAfterTicks: ticks(25)
 }
 const leader = (): Raft => electLeader(TIMES)
 
 type Heartbeat = Message & { type: 'heartbeat' }
-const heartbeatsToB = (effects: readonly Effect[]): readonly Heartbeat[] => effects.flatMap(effect =>
-  effect.type === 'send' && effect.to === B && effect.message.type === 'heartbeat' ? [effect.message] : [])
+const heartbeatsToB = (effects: readonly Effect[]): readonly Heartbeat[] =>
+  effects.flatMap(effect =>
+    effect.type === 'send' && effect.to === B && effect.message.type === 'heartbeat' ? [effect.message] : []
+  )
 
 /** Let ticks pass while some members reply. @returns for each tick its heartbeat to b, or null */
-function run (
-  raft: Raft, count: number, replying: readonly NodeId[] = [B, C], awake?: (tick: number) => boolean
+function run(
+  raft: Raft,
+  count: number,
+  replying: readonly NodeId[] = [B, C],
+  awake?: (tick: number) => boolean
 ): ReadonlyArray<Heartbeat | null> {
   return Array.from({ length: count }, (_, tick) => {
     const [heartbeat = null] = heartbeatsToB(step(raft, { type: 'tick', awake: awake?.(tick) ?? false }))
@@ -31,8 +39,8 @@ function run (
 }
 
 /** Ticks between heartbeats. */
-function intervals (heartbeats: ReadonlyArray<Heartbeat | null>): readonly number[] {
-  const at = heartbeats.flatMap((heartbeat, tick) => heartbeat === null ? [] : [tick])
+function intervals(heartbeats: ReadonlyArray<Heartbeat | null>): readonly number[] {
+  const at = heartbeats.flatMap((heartbeat, tick) => (heartbeat === null ? [] : [tick]))
   return at.slice(1).map((tick, place) => tick - (at[place] ?? 0))
 }
 
@@ -63,7 +71,11 @@ t.test('an idle leader steps down without a quorum, and not while one replies', 
   run(raft, 200)
   for (let tick = 0; tick < 5; tick++) {
     run(raft, 1)
-    t.same(status(raft).progress.map(({ silentTicks }) => silentTicks), [0, 0], 'no reply is due between heartbeats')
+    t.same(
+      status(raft).progress.map(({ silentTicks }) => silentTicks),
+      [0, 0],
+      'no reply is due between heartbeats'
+    )
   }
   run(raft, 20, [])
   t.equal(raft.role, 'leader')
@@ -81,7 +93,13 @@ t.test('a follower extends its election timeout as its leader announces', async 
   const timeout = (next: object): number => {
     const raft = newNode(B, TIMES)
     receive(raft, A, {
-      type: 'heartbeat', term: term(1), commit: index(0), context: 0, transfersOver: 0, lease: 0, ...next
+      type: 'heartbeat',
+      term: term(1),
+      commit: index(0),
+      context: 0,
+      transfersOver: 0,
+      lease: 0,
+      ...next
     })
     let count = 0
     for (; raft.role === 'follower'; count++) step(raft, { type: 'tick' })
@@ -96,6 +114,8 @@ t.test('an idle leader sends heartbeats in ticks in which its node is awake anyw
   const raft = leader()
   const awake = (tick: number): boolean => tick % 5 === 3
   run(raft, 100, [B, C], awake)
-  const ticksWithHeartbeat = run(raft, 20, [B, C], awake).flatMap((heartbeat, tick) => heartbeat === null ? [] : [tick])
+  const ticksWithHeartbeat = run(raft, 20, [B, C], awake).flatMap((heartbeat, tick) =>
+    heartbeat === null ? [] : [tick]
+  )
   t.same(ticksWithHeartbeat, [3, 8, 13, 18])
 })

@@ -20,12 +20,12 @@ interface Scenario {
   readonly fastClocks: ReadonlySet<NodeId>
   readonly late: Cluster['network']
   isolated: NodeId | null
-  paused: { readonly id: NodeId, rounds: number } | null
+  paused: { readonly id: NodeId; rounds: number } | null
 }
 
 const oneIn = (cluster: Cluster, of: number): boolean => draw(cluster, of) === 0
 
-function runRound (scenario: Scenario): void {
+function runRound(scenario: Scenario): void {
   const { cluster, nodes } = scenario
   injectFaults(scenario)
   for (let hop = 0; hop < 5; hop++) deliverAll(scenario)
@@ -38,7 +38,7 @@ function runRound (scenario: Scenario): void {
   }
 }
 
-function injectFaults (scenario: Scenario): void {
+function injectFaults(scenario: Scenario): void {
   const { cluster, nodes } = scenario
   const leader = nodes.find(({ raft }) => raft.role === 'leader') ?? nodes[0]
   const any = nodes[draw(cluster, nodes.length)]
@@ -57,7 +57,7 @@ function injectFaults (scenario: Scenario): void {
  * Cut the links from a node, mostly also those to it, to all peers or to one. Peers may notice the closed connections,
  * and one of them may restart at that moment.
  */
-function isolate (scenario: Scenario, { id }: Node): void {
+function isolate(scenario: Scenario, { id }: Node): void {
   const { cluster, nodes } = scenario
   const bothWays = !oneIn(cluster, 3)
   const only = oneIn(cluster, 2) ? nodes[draw(cluster, nodes.length)]?.id : undefined
@@ -71,20 +71,26 @@ function isolate (scenario: Scenario, { id }: Node): void {
 }
 
 /** A resumed process first learns that its clock jumped, and then reads the messages that waited. */
-function resume (scenario: Scenario): void {
+function resume(scenario: Scenario): void {
   const node = scenario.nodes.find(({ id }) => id === scenario.paused?.id)
   scenario.paused = null
   if (node !== undefined) give(scenario.cluster, node, { type: 'clock-jumped' })
 }
 
 /** Deliver all messages. Those over cut links are lost, those to a paused node wait, and TimeoutNow may be late. */
-function deliverAll (scenario: Scenario): void {
+function deliverAll(scenario: Scenario): void {
   const { cluster, nodes } = scenario
   for (const packet of cluster.network.splice(0)) {
     const { from, to, message } = packet
-    if (scenario.paused?.id === to) { scenario.late.push(packet); continue }
+    if (scenario.paused?.id === to) {
+      scenario.late.push(packet)
+      continue
+    }
     if (scenario.isolated !== null && !cluster.links(from, to)) continue
-    if (message.type === 'timeout-now' && oneIn(cluster, 2)) { scenario.late.push(packet); continue }
+    if (message.type === 'timeout-now' && oneIn(cluster, 2)) {
+      scenario.late.push(packet)
+      continue
+    }
     const node = nodes.find(({ id }) => id === to)
     if (node !== undefined) give(cluster, node, { type: 'message', from, message })
   }

@@ -7,15 +7,16 @@ import t from 'tap'
 import { type Effect, type Raft, status, step } from '../src/index.ts'
 import { acknowledge, B, electLeader } from './fixtures/leader.ts'
 
-function propose (raft: Raft, count: number, bytes: number): Effect[] {
-  const proposals = Array.from({ length: count }, () => ({ kind: 'command', payload: new Uint8Array(bytes) } as const))
+function propose(raft: Raft, count: number, bytes: number): Effect[] {
+  const proposals = Array.from({ length: count }, () => ({ kind: 'command', payload: new Uint8Array(bytes) }) as const)
   return step(raft, { type: 'propose', id: 1, proposals })
 }
 const codes = (effects: readonly Effect[]): string[] =>
   effects.flatMap(effect => (effect.type === 'refused' ? [effect.code] : []))
 const appendsToB = (effects: readonly Effect[]) =>
   effects.flatMap(effect =>
-    effect.type === 'send' && effect.to === B && effect.message.type === 'append-request' ? [effect.message] : [])
+    effect.type === 'send' && effect.to === B && effect.message.type === 'append-request' ? [effect.message] : []
+  )
 
 t.test('a leader refuses proposals beyond the limit of uncommitted entries, until some are committed', async t => {
   const raft = electLeader()
@@ -48,18 +49,33 @@ t.test('a leader refuses an entry that is too large', async t => {
 
 t.test('an append has a limited number of entries', async t => {
   const appends = appendsToB(propose(electLeader(), LIMITS.appendEntriesMax + 5, 1))
-  t.same(appends.map(({ entries }) => entries.length), [LIMITS.appendEntriesMax, 5])
+  t.same(
+    appends.map(({ entries }) => entries.length),
+    [LIMITS.appendEntriesMax, 5]
+  )
 })
 
 t.test('an append has a limited number of bytes, but at least one entry', async t => {
   const half = LIMITS.appendBytesMax / 2
-  t.same(appendsToB(propose(electLeader(), 5, half)).map(({ entries }) => entries.length), [2, 2, 1])
-  t.same(appendsToB(propose(electLeader(), 2, LIMITS.entryBytesMax)).map(({ entries }) => entries.length), [1, 1])
+  t.same(
+    appendsToB(propose(electLeader(), 5, half)).map(({ entries }) => entries.length),
+    [2, 2, 1]
+  )
+  t.same(
+    appendsToB(propose(electLeader(), 2, LIMITS.entryBytesMax)).map(({ entries }) => entries.length),
+    [1, 1]
+  )
 })
 
 t.test('a limited number of appends is in flight, and the rest follows in one', async t => {
   const raft = electLeader()
   const sent = Array.from({ length: LIMITS.appendsInFlightMax + 10 }, () => appendsToB(propose(raft, 1, 1)).length)
-  t.equal(sent.reduce((sum, count) => sum + count, 0), LIMITS.appendsInFlightMax)
-  t.same(appendsToB(acknowledge(raft, B, 2)).map(({ entries }) => entries.length), [10])
+  t.equal(
+    sent.reduce((sum, count) => sum + count, 0),
+    LIMITS.appendsInFlightMax
+  )
+  t.same(
+    appendsToB(acknowledge(raft, B, 2)).map(({ entries }) => entries.length),
+    [10]
+  )
 })

@@ -9,14 +9,24 @@ import { type NodeId, prng } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  type Cluster, give, isQuorumConnected, leaderOf, newCluster, type Outcome, PROGRESS_TICKS, run, tick
+  type Cluster,
+  give,
+  isQuorumConnected,
+  leaderOf,
+  newCluster,
+  type Outcome,
+  PROGRESS_TICKS,
+  run,
+  tick
 } from './fixtures/partitions.ts'
 
 const RUNS = Number(process.env['RUNS'] ?? 150)
 const CHANGES_MAX = 2
 /** Here two candidates that hear each other once split the vote three times in a row. */
-const SPLIT_VOTES: Array<[bits: number, leader: number, notice: Notice, seed: number]> =
-  [[358_154, 0, 'none', 361], [358_152, 0, 'none', 361]]
+const SPLIT_VOTES: Array<[bits: number, leader: number, notice: Notice, seed: number]> = [
+  [358_154, 0, 'none', 361],
+  [358_152, 0, 'none', 361]
+]
 /** Ten seconds; ROUNDS=3000 is a minute. */
 const ROUNDS = Number(process.env['ROUNDS'] ?? 500)
 
@@ -25,7 +35,7 @@ type Notice = 'none' | 'both' | 'receiver'
 const NOTICES: readonly Notice[] = ['none', 'both', 'receiver']
 
 /** Start a cluster and make a node its leader; without such a node it has just started. */
-function startWithLeader (size: number, seed: number, leader: number): Cluster {
+function startWithLeader(size: number, seed: number, leader: number): Cluster {
   const cluster = newCluster(size, prng(seed))
   const id = cluster.ids[leader]
   if (id === undefined) return cluster
@@ -39,16 +49,17 @@ function startWithLeader (size: number, seed: number, leader: number): Cluster {
   return cluster
 }
 
-function cut (cluster: Cluster, bits: number, notice: Notice): void {
+function cut(cluster: Cluster, bits: number, notice: Notice): void {
   const links = cluster.ids.flatMap(from => cluster.ids.filter(to => to !== from).map(to => `${from}${to}`))
   const gone = new Set(links.filter((_, at) => (bits >> at) % 2 === 1))
   cluster.isConnected = (from: NodeId, to: NodeId) => !gone.has(`${from}${to}`)
   if (notice === 'none') return
-  for (const id of cluster.ids) for (const peer of cluster.ids) {
-    const hearsNothing = gone.has(`${peer}${id}`)
-    if (peer !== id && (hearsNothing || (notice === 'both' && gone.has(`${id}${peer}`))))
-      give(cluster, id, { type: 'peer-closed', peer })
-  }
+  for (const id of cluster.ids)
+    for (const peer of cluster.ids) {
+      const hearsNothing = gone.has(`${peer}${id}`)
+      if (peer !== id && (hearsNothing || (notice === 'both' && gone.has(`${id}${peer}`))))
+        give(cluster, id, { type: 'peer-closed', peer })
+    }
 }
 
 const holds = ({ slowest, changes }: Outcome): boolean => slowest < PROGRESS_TICKS && changes.length <= CHANGES_MAX
@@ -81,13 +92,16 @@ t.test('three nodes make progress over every set of links that connects a quorum
 t.test('five nodes make progress over random sets of links that connect a quorum', async t => {
   let connected = 0
   const notices = fc.constantFrom(...NOTICES)
-  fc.assert(fc.property(fc.nat(2 ** 20 - 1), fc.nat(5), notices, fc.nat(1_000), (bits, leader, notice, seed) => {
-    const cluster = startWithLeader(5, seed, leader)
-    cut(cluster, bits, notice)
-    if (!cluster.ids.some(id => isQuorumConnected(cluster, id))) return
-    connected++
-    const outcome = run(cluster, ROUNDS)
-    if (!holds(outcome)) throw new Error(format(outcome))
-  }), { numRuns: RUNS, examples: SPLIT_VOTES })
+  fc.assert(
+    fc.property(fc.nat(2 ** 20 - 1), fc.nat(5), notices, fc.nat(1_000), (bits, leader, notice, seed) => {
+      const cluster = startWithLeader(5, seed, leader)
+      cut(cluster, bits, notice)
+      if (!cluster.ids.some(id => isQuorumConnected(cluster, id))) return
+      connected++
+      const outcome = run(cluster, ROUNDS)
+      if (!holds(outcome)) throw new Error(format(outcome))
+    }),
+    { numRuns: RUNS, examples: SPLIT_VOTES }
+  )
   t.ok(connected > 0, `${connected} of them`)
 })

@@ -7,7 +7,9 @@ import { Harness } from './fixtures/harness.ts'
 
 const folder = fileURLToPath(new URL('text/', import.meta.url))
 
-for (const name of readdirSync(folder).filter(file => file.endsWith('.txt')).sort()) {
+for (const name of readdirSync(folder)
+  .filter(file => file.endsWith('.txt'))
+  .sort()) {
   t.test(`${name} gives the expected output`, async t => {
     const harness = new Harness()
     runFile(

@@ -5,14 +5,23 @@
 import { index, nodeId, prng, term, ticks } from '@hivemind/base'
 import t from 'tap'
 import {
-  type Configuration, type Effect, type Entry, type Input, initialRow, type Raft, start, step, type TraceRow,
-  traceRows, traceStateOf
+  type Configuration,
+  type Effect,
+  type Entry,
+  type Input,
+  initialRow,
+  type Raft,
+  start,
+  step,
+  type TraceRow,
+  traceRows,
+  traceStateOf
 } from '../src/index.ts'
 
 const [A, B, C] = [nodeId('a'), nodeId('b'), nodeId('c')]
 const TIMES = { heartbeatTicks: ticks(2), electionTicksMin: ticks(10), quorumTimeoutTicks: ticks(20) }
 
-function node (...voters: readonly (typeof A)[]): Raft {
+function node(...voters: readonly (typeof A)[]): Raft {
   const configuration: Configuration = { voters, learners: [] }
   const first: Entry = {
     index: index(1),
@@ -22,13 +31,19 @@ function node (...voters: readonly (typeof A)[]): Raft {
     configuration
   }
   return start({
-    self: A, seed: prng(1), times: TIMES, hard: { term: term(1), votedFor: null }, snapshot: null, entries: [first],
-    commit: index(1), repair: null
+    self: A,
+    seed: prng(1),
+    times: TIMES,
+    hard: { term: term(1), votedFor: null },
+    snapshot: null,
+    entries: [first],
+    commit: index(1),
+    repair: null
   })
 }
 
 /** @returns the rows and effects of an input */
-function give (raft: Raft, input: Input): { rows: readonly TraceRow[], effects: readonly Effect[] } {
+function give(raft: Raft, input: Input): { rows: readonly TraceRow[]; effects: readonly Effect[] } {
   const before = traceStateOf(raft)
   const effects = step(raft, input)
   return { rows: traceRows(before, raft, input, effects), effects }
@@ -37,7 +52,7 @@ function give (raft: Raft, input: Input): { rows: readonly TraceRow[], effects: 
 const events = (rows: readonly TraceRow[]): readonly string[] => rows.map(({ event }) => event)
 
 /** Tick until there are rows. */
-function wait (raft: Raft): readonly TraceRow[] {
+function wait(raft: Raft): readonly TraceRow[] {
   for (;;) {
     const { rows } = give(raft, { type: 'tick' })
     if (rows.length > 0) return rows
@@ -65,12 +80,20 @@ t.test('the rows of an election lead from the pre-vote to the first entry', asyn
   const reply = { type: 'vote-reply', term: term(2), granted: true } as const
   const { rows: asked } = give(raft, { type: 'message', from: B, message: { ...reply, pre: true } })
   t.same(events(asked), [
-    'ReceiveRequestPreVoteResponse', 'BecomeCandidate', 'Ready', 'SendRequestVoteRequest', 'SendRequestVoteRequest'
+    'ReceiveRequestPreVoteResponse',
+    'BecomeCandidate',
+    'Ready',
+    'SendRequestVoteRequest',
+    'SendRequestVoteRequest'
   ])
   t.match(asked[1], { term: 2, vote: A, standing: 'candidate' })
   const { rows: won } = give(raft, { type: 'message', from: B, message: { ...reply, pre: false } })
   t.same(events(won), [
-    'ReceiveRequestVoteResponse', 'BecomeLeader', 'Replicate', 'Ready', 'SendAppendEntriesRequest',
+    'ReceiveRequestVoteResponse',
+    'BecomeLeader',
+    'Replicate',
+    'Ready',
+    'SendAppendEntriesRequest',
     'SendAppendEntriesRequest'
   ])
   t.match(won[0]?.message, { type: 'vote-reply', from: B, to: A, granted: true })
@@ -95,18 +118,30 @@ t.test('a membership change has a row when it is appended, and one when it is co
   t.same(events(rows).slice(0, 2), ['ChangeConf', 'Ready'])
   t.match(rows[0], { configuration, entries: { count: 1, configurations: [{ index: 3, configuration }] } })
   t.same(events(give(raft, { type: 'persisted', index: index(3), term: term(2) }).rows), [
-    'Persisted', 'Commit', 'ApplyConfChange'
+    'Persisted',
+    'Commit',
+    'ApplyConfChange'
   ])
 })
 
 t.test('the rows of a follower show its messages, its leader and the entries that it drops', async t => {
   const raft = node(A, B, C)
-  const entry = (at: number, of: number): Entry =>
-    ({ index: index(at), term: term(of), kind: 'command', payload: new Uint8Array(3) })
+  const entry = (at: number, of: number): Entry => ({
+    index: index(at),
+    term: term(of),
+    kind: 'command',
+    payload: new Uint8Array(3)
+  })
   const append = (of: number, entries: readonly Entry[]): Input => ({
-    type: 'message', from: of === 2 ? B : C,
+    type: 'message',
+    from: of === 2 ? B : C,
     message: {
-      type: 'append-request', term: term(of), prevIndex: index(1), prevTerm: term(1), commit: index(1), entries
+      type: 'append-request',
+      term: term(of),
+      prevIndex: index(1),
+      prevTerm: term(1),
+      commit: index(1),
+      entries
     }
   })
   const { rows } = give(raft, append(2, [entry(2, 2), entry(3, 2)]))
@@ -114,7 +149,10 @@ t.test('the rows of a follower show its messages, its leader and the entries tha
   t.match(rows[0]?.message, { entries: { count: 2, terms: [[2, 2]] } })
   t.match(rows[1], { leader: B, term: 2 })
   const { rows: other } = give(raft, append(3, [entry(2, 3)]))
-  t.match(other.find(({ event }) => event === 'Ready'), { truncateFrom: 2, log: 2, lastTerm: 3 })
+  t.match(
+    other.find(({ event }) => event === 'Ready'),
+    { truncateFrom: 2, log: 2, lastTerm: 3 }
+  )
 })
 
 t.test('a tick without effect has no row', async t => {

@@ -16,7 +16,7 @@ export interface Evidence {
 }
 
 export type Effect =
-  | { readonly type: 'send', readonly to: NodeId, readonly message: SwimMessage }
-  | { readonly type: 'condition', readonly peer: NodeId, readonly condition: Condition, readonly evidence: Evidence }
+  | { readonly type: 'send'; readonly to: NodeId; readonly message: SwimMessage }
+  | { readonly type: 'condition'; readonly peer: NodeId; readonly condition: Condition; readonly evidence: Evidence }
   /** Another member suspected this node, which refuted it with a higher incarnation. */
-  | { readonly type: 'refuted', readonly by: NodeId, readonly incarnation: number }
+  | { readonly type: 'refuted'; readonly by: NodeId; readonly incarnation: number }

@@ -73,18 +73,27 @@ export interface ConfirmationRequest {
 }
 
 /** The report of this node: all peers that it suspects. A peer that announced its stop is left out for a while. */
-export function ownAccusations (swim: Swim): readonly Accusation[] {
+export function ownAccusations(swim: Swim): readonly Accusation[] {
   const suspects = [...swim.peers.values()].filter(one => one.condition !== 'alive' && !isStopped(swim, one))
-  const rows = suspects.map((peer): Accusation => ({
-    subject: peer.id, incarnation: peer.reported.incarnation, unreachable: hasFailed(swim, peer),
-    ...(peer.reported.status === 'stopped' ? { stopped: true } : {}), ...evidenceOf(swim, peer)
-  }))
+  const rows = suspects.map(
+    (peer): Accusation => ({
+      subject: peer.id,
+      incarnation: peer.reported.incarnation,
+      unreachable: hasFailed(swim, peer),
+      ...(peer.reported.status === 'stopped' ? { stopped: true } : {}),
+      ...evidenceOf(swim, peer)
+    })
+  )
   return rows.sort((a, b) => Number(b.unreachable) - Number(a.unreachable)).slice(0, ACCUSATIONS_MAX)
 }
 
 /** Replace the last report of an observer. Only accusations against members that it observes count. */
-export function recordReport (
-  { reports, rings, unconfirmed }: FailureReports, self: NodeId, from: NodeId, rows: readonly Accusation[], now: Ticks
+export function recordReport(
+  { reports, rings, unconfirmed }: FailureReports,
+  self: NodeId,
+  from: NodeId,
+  rows: readonly Accusation[],
+  now: Ticks
 ): void {
   const before = new Set<NodeId>()
   for (const [subject, accusations] of reports) {
@@ -101,12 +110,13 @@ export function recordReport (
 }
 
 /** Requests to the observers of all newly suspected members. */
-export function confirmationRequests ({ reports, rings, unconfirmed }: FailureReports): readonly ConfirmationRequest[] {
+export function confirmationRequests({ reports, rings, unconfirmed }: FailureReports): readonly ConfirmationRequest[] {
   const asked = [...unconfirmed].flatMap((target): ConfirmationRequest[] => {
     const accusations = reports.get(target)
     if (accusations === undefined) return []
-    const updates = [...accusations].slice(0, UPDATES_MAX).map(([witness, { incarnation }]): Update =>
-      ({ subject: target, status: 'suspect', incarnation, witness }))
+    const updates = [...accusations]
+      .slice(0, UPDATES_MAX)
+      .map(([witness, { incarnation }]): Update => ({ subject: target, status: 'suspect', incarnation, witness }))
     return [{ target, to: observersOf(rings, target), updates }]
   })
   unconfirmed.clear()
@@ -114,7 +124,7 @@ export function confirmationRequests ({ reports, rings, unconfirmed }: FailureRe
 }
 
 /** Drop reports that were not repeated, and allow proposals that were not applied to be repeated. */
-export function expireReports ({ reports, proposedAt }: FailureReports, now: Ticks): void {
+export function expireReports({ reports, proposedAt }: FailureReports, now: Ticks): void {
   for (const [what, until] of proposedAt) if (now >= until) proposedAt.delete(what)
   for (const [subject, accusations] of reports) {
     for (const [accuser, { at }] of accusations) if (now - at > REPORT_EXPIRY_TICKS) accusations.delete(accuser)
@@ -123,12 +133,12 @@ export function expireReports ({ reports, proposedAt }: FailureReports, now: Tic
 }
 
 /** Drop reports about members that were removed, or are unreachable by the log. */
-export function dropRemovedSubjects ({ reports, rings }: FailureReports): void {
+export function dropRemovedSubjects({ reports, rings }: FailureReports): void {
   for (const id of reports.keys()) if (!rings.places.has(id)) reports.delete(id)
 }
 
 /** For when this node no longer leads. */
-export function clearReports (state: FailureReports): void {
+export function clearReports(state: FailureReports): void {
   state.reports.clear()
   state.unconfirmed.clear()
   state.proposedAt.clear()
@@ -140,8 +150,10 @@ export function clearReports (state: FailureReports): void {
  *
  * @param isHeard - whether the leader can hear an observer
  */
-export function decideFailures (
-  state: FailureReports, now: Ticks, isHeard: (id: NodeId) => boolean
+export function decideFailures(
+  state: FailureReports,
+  now: Ticks,
+  isHeard: (id: NodeId) => boolean
 ): readonly Verdict[] {
   const { proposedAt, reports } = state
   const verdicts = subjectsWithQuorum(state, isHeard).filter(({ subject }) => !proposedAt.has(subject))
@@ -151,8 +163,10 @@ export function decideFailures (
   }
   state.decidableAt ??= now
   const known = new Set(verdicts.map(({ subject }) => subject))
-  const open = [...reports].some(([subject, accusations]) =>
-    !known.has(subject) && !proposedAt.has(subject) && [...accusations.values()].some(one => one.unreachable))
+  const open = [...reports].some(
+    ([subject, accusations]) =>
+      !known.has(subject) && !proposedAt.has(subject) && [...accusations.values()].some(one => one.unreachable)
+  )
   if (open && now - state.decidableAt < BATCH_DELAY_TICKS) return []
   state.decidableAt = null
   for (const { subject } of verdicts) proposedAt.set(subject, ticks(now + REPROPOSE_TICKS))
@@ -160,9 +174,9 @@ export function decideFailures (
 }
 
 /** A failed member is no longer an observer, so the count repeats until no further member fails. */
-function subjectsWithQuorum ({ reports, rings }: FailureReports, isHeard: (id: NodeId) => boolean): readonly Verdict[] {
+function subjectsWithQuorum({ reports, rings }: FailureReports, isHeard: (id: NodeId) => boolean): readonly Verdict[] {
   const verdicts = new Map<NodeId, Verdict>()
-  for (let before = -1; before < verdicts.size;) {
+  for (let before = -1; before < verdicts.size; ) {
     before = verdicts.size
     for (const [subject, accusations] of reports) {
       if (verdicts.has(subject) || !rings.places.has(subject)) continue

@@ -15,29 +15,31 @@ export const UPDATES_MAX = 6
 const RETRANSMIT_FACTOR = 3
 
 /** Gossip an update from now on, in place of the last one about its subject. */
-export function queueGossip (swim: Swim, update: Update): void {
+export function queueGossip(swim: Swim, update: Update): void {
   swim.gossip.delete(update.subject)
   swim.gossip.set(update.subject, { update, sent: 0 })
 }
 
 /** How often an update is sent. */
-export function transmissionsMax (swim: Swim): number {
+export function transmissionsMax(swim: Swim): number {
   let doublings = 1
   for (let size = swim.peers.size; size > 1; size >>= 1) doublings++
   return RETRANSMIT_FACTOR * doublings
 }
 
 type MessageBody = SwimMessage extends infer One
-  ? One extends SwimMessage ? Omit<One, 'incarnation' | 'updates'> : never
+  ? One extends SwimMessage
+    ? Omit<One, 'incarnation' | 'updates'>
+    : never
   : never
 
 /** Send a message with our incarnation and gossip. */
-export function send (swim: Swim, to: NodeId, body: MessageBody, effects: Effect[]): void {
+export function send(swim: Swim, to: NodeId, body: MessageBody, effects: Effect[]): void {
   const updates = gossipFor(swim, to)
   effects.push({ type: 'send', to, message: { ...body, incarnation: swim.incarnation, updates } })
 }
 
-function gossipFor (swim: Swim, to: NodeId): readonly Update[] {
+function gossipFor(swim: Swim, to: NodeId): readonly Update[] {
   const own = suspicionOf(swim, to)
   const updates = own === null ? [] : [own]
   if (swim.gossip.size === 0) return updates
@@ -51,10 +53,14 @@ function gossipFor (swim: Swim, to: NodeId): readonly Update[] {
 }
 
 /** The suspicion against the receiver itself, so that it can refute it. */
-function suspicionOf (swim: Swim, to: NodeId): Update | null {
+function suspicionOf(swim: Swim, to: NodeId): Update | null {
   const peer = swim.peers.get(to)
   if (peer === undefined) return null
-  const { reported: { status, incarnation }, condition, accusers } = peer
+  const {
+    reported: { status, incarnation },
+    condition,
+    accusers
+  } = peer
   const witness = condition === 'alive' ? [...accusers][0] : swim.self
   if (witness === undefined || status === 'left' || status === 'stopped') return null
   return { subject: to, status: status === 'dead' ? 'dead' : 'suspect', incarnation, witness }

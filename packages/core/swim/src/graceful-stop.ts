@@ -14,7 +14,7 @@ export const STOP_GRACE_TICKS = ticks(500)
 const STOP_MEMORY_TICKS = 6 * STOP_GRACE_TICKS
 
 /** Tell all connected members that this node leaves or stops. */
-export function announceDeparture (swim: Swim, status: 'left' | 'stopped', effects: Effect[]): void {
+export function announceDeparture(swim: Swim, status: 'left' | 'stopped', effects: Effect[]): void {
   const { self, incarnation } = swim
   for (const to of swim.open) {
     const updates = [{ subject: self, status, incarnation, witness: self } as const]
@@ -27,7 +27,7 @@ export const isStopped = ({ now }: Pick<Swim, 'now'>, { condition, reported, sin
   condition === 'unreachable' && reported.status === 'stopped' && now - since < STOP_GRACE_TICKS
 
 /** A voter remembers a stop for the observers that have no connection to the member, until they have decided. */
-export function recordStop (swim: Swim, id: NodeId): void {
+export function recordStop(swim: Swim, id: NodeId): void {
   const { self, voters, stops, now } = swim
   for (const other of stops.keys()) if (!remembersStop(swim, other)) stops.delete(other)
   if (voters.includes(self) && !voters.includes(id) && !stops.has(id)) stops.set(id, now)

@@ -18,7 +18,7 @@ export const BOOTS_MAX = 2 ** 32
 export const INCARNATION_MAX = BOOTS_MAX * REFUTATIONS_MAX - 1
 
 /** @param boot - how often this node has started; kept on its disk and raised before each start */
-export function firstIncarnation (boot: number): number {
+export function firstIncarnation(boot: number): number {
   invariant(Number.isSafeInteger(boot) && boot >= 0 && boot < BOOTS_MAX, `boot counter ${boot} is a count of starts`)
   return boot * REFUTATIONS_MAX
 }
@@ -28,4 +28,4 @@ export const nextIncarnation = (own: number): number => incarnationAbove(own, ow
 
 /** @returns the incarnation above another one, at most the last one of the boot of `own` */
 export const incarnationAbove = (own: number, other: number): number =>
-  Math.min(other + 1, own - own % REFUTATIONS_MAX + REFUTATIONS_MAX - 1)
+  Math.min(other + 1, own - (own % REFUTATIONS_MAX) + REFUTATIONS_MAX - 1)

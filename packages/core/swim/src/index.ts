@@ -7,8 +7,18 @@
  */
 export type { Effect, Evidence } from './effect.ts'
 export {
-  type Accusation, clearReports, confirmationRequests, decideFailures, dropRemovedSubjects, expireReports,
-  type FailureReports, ownAccusations, REPORT_TICKS, REPROPOSE_TICKS, recordReport, type Verdict
+  type Accusation,
+  clearReports,
+  confirmationRequests,
+  decideFailures,
+  dropRemovedSubjects,
+  expireReports,
+  type FailureReports,
+  ownAccusations,
+  REPORT_TICKS,
+  REPROPOSE_TICKS,
+  recordReport,
+  type Verdict
 } from './failure-quorum.ts'
 export { UPDATES_MAX } from './gossip.ts'
 export { hasFailed, isStopped, remembersStop, STOP_GRACE_TICKS } from './graceful-stop.ts'

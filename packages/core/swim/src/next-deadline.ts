@@ -7,7 +7,7 @@ import { ticks } from '@hivemind/base'
 import type { Swim } from './state.ts'
 
 /** @returns how many ticks from now have no effect; it may be too low, never too high */
-export function idleTicks (swim: Swim): number {
+export function idleTicks(swim: Swim): number {
   let until: number = swim.nextProbeAt
   for (const relay of swim.indirectProbes) until = Math.min(until, relay.until)
   for (const id of swim.waiting) {
@@ -19,4 +19,6 @@ export function idleTicks (swim: Swim): number {
 }
 
 /** Let ticks without effect pass at once. */
-export function advance (swim: Swim, count: number): void { swim.now = ticks(swim.now + count) }
+export function advance(swim: Swim, count: number): void {
+  swim.now = ticks(swim.now + count)
+}

@@ -13,10 +13,13 @@
 export const STATUSES = ['alive', 'suspect', 'dead', 'stopped', 'left'] as const
 export type Status = (typeof STATUSES)[number]
 
-export interface ReportedStatus { readonly status: Status, readonly incarnation: number }
+export interface ReportedStatus {
+  readonly status: Status
+  readonly incarnation: number
+}
 
 /** @returns a positive number when `one` overrides `other`, 0 when they are the same */
-export function compareStatus (one: ReportedStatus, other: ReportedStatus): number {
+export function compareStatus(one: ReportedStatus, other: ReportedStatus): number {
   const gone = Number(one.status === 'left') - Number(other.status === 'left')
   if (gone !== 0) return gone
   return one.incarnation - other.incarnation || STATUSES.indexOf(one.status) - STATUSES.indexOf(other.status)

@@ -7,9 +7,15 @@ import type { Swim } from './state.ts'
  * @param seed - for the random order of probes; should differ between nodes, so that they do not probe in step
  * @param boot - how often this node has started; must be higher than at every earlier start
  */
-export const start = (
-  { self, seed, boot }: { readonly self: NodeId, readonly seed: Prng, readonly boot: number }
-): Swim => ({
+export const start = ({
+  self,
+  seed,
+  boot
+}: {
+  readonly self: NodeId
+  readonly seed: Prng
+  readonly boot: number
+}): Swim => ({
   self,
   now: ticks(0),
   prng: seed,

@@ -76,7 +76,10 @@ export interface IndirectProbe {
 }
 
 /** An update, and how often it was sent. */
-export interface GossipItem { readonly update: Update, sent: number }
+export interface GossipItem {
+  readonly update: Update
+  sent: number
+}
 
 export interface Swim {
   readonly self: NodeId

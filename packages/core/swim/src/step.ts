@@ -22,34 +22,55 @@ import { applyUpdate, learnIncarnation, riseAboveLog } from './updates.ts'
  *   probe with its indirect probes for each missed one. For a message: an answer, and a probe of each member that the
  *   message suspects.
  */
-export function step (swim: Swim, input: Input): Effect[] {
+export function step(swim: Swim, input: Input): Effect[] {
   const effects: Effect[] = []
   switch (input.type) {
-    case 'tick': tick(swim, effects); break
-    case 'message': onMessage(swim, input.from, input.message, effects); break
-    case 'heard': onHeard(swim, input.peer, effects); break
-    case 'closed': onClosed(swim, input.peer, effects); break
-    case 'opened': onOpened(swim, input.peer, effects); break
-    case 'gone': onConnectRefused(swim, input.peer); break
+    case 'tick':
+      tick(swim, effects)
+      break
+    case 'message':
+      onMessage(swim, input.from, input.message, effects)
+      break
+    case 'heard':
+      onHeard(swim, input.peer, effects)
+      break
+    case 'closed':
+      onClosed(swim, input.peer, effects)
+      break
+    case 'opened':
+      onOpened(swim, input.peer, effects)
+      break
+    case 'gone':
+      onConnectRefused(swim, input.peer)
+      break
     case 'watch':
       swim.indirectProbers = input.indirectProbers
       swim.voters = input.voters ?? []
       swim.confirmers = input.confirmers
       setProbeSet(swim, input.peers, input.arriving)
       break
-    case 'ready': endJoinGrace(swim, input.peer); break
-    case 'stalled': onStalled(swim, input.ticks); break
+    case 'ready':
+      endJoinGrace(swim, input.peer)
+      break
+    case 'stalled':
+      onStalled(swim, input.ticks)
+      break
     case 'suspected':
       for (const update of input.updates) applyUpdate(swim, swim.self, update, effects)
       break
-    case 'failed': riseAboveLog(swim, input.incarnation); break
-    case 'leave': announceDeparture(swim, 'left', effects); break
-    case 'stop': announceDeparture(swim, 'stopped', effects)
+    case 'failed':
+      riseAboveLog(swim, input.incarnation)
+      break
+    case 'leave':
+      announceDeparture(swim, 'left', effects)
+      break
+    case 'stop':
+      announceDeparture(swim, 'stopped', effects)
   }
   return effects
 }
 
-function tick (swim: Swim, effects: Effect[]): void {
+function tick(swim: Swim, effects: Effect[]): void {
   swim.now = ticks(swim.now + 1)
   checkTimeouts(swim, effects)
   expireIndirectProbes(swim, effects)
@@ -60,25 +81,29 @@ function tick (swim: Swim, effects: Effect[]): void {
  * Answer a ping of any member: probe sets may differ for a moment while membership changes, and silence would look like
  * a failure. The sender's gossip is applied first, so that the answer can refute it.
  */
-function onMessage (swim: Swim, from: NodeId, message: SwimMessage, effects: Effect[]): void {
+function onMessage(swim: Swim, from: NodeId, message: SwimMessage, effects: Effect[]): void {
   learnIncarnation(swim, from, message.incarnation)
   for (const update of message.updates) applyUpdate(swim, from, update, effects)
   answerMessage(swim, from, message, effects)
   onHeard(swim, from, effects)
 }
 
-function answerMessage (swim: Swim, from: NodeId, message: SwimMessage, effects: Effect[]): void {
+function answerMessage(swim: Swim, from: NodeId, message: SwimMessage, effects: Effect[]): void {
   const { type, sequence } = message
   switch (type) {
-    case 'ping': return send(swim, from, { type: 'ack', sequence }, effects)
-    case 'ack': return onAck(swim, from, sequence)
-    case 'ping-request': return probeForPeer(swim, from, message, effects)
-    case 'ping-answer': return onIndirectAnswer(swim, from, message, effects)
+    case 'ping':
+      return send(swim, from, { type: 'ack', sequence }, effects)
+    case 'ack':
+      return onAck(swim, from, sequence)
+    case 'ping-request':
+      return probeForPeer(swim, from, message, effects)
+    case 'ping-answer':
+      return onIndirectAnswer(swim, from, message, effects)
   }
 }
 
 /** An ack that is late or forged does not end a probe. */
-function onAck (swim: Swim, from: NodeId, sequence: number): void {
+function onAck(swim: Swim, from: NodeId, sequence: number): void {
   const peer = swim.peers.get(from)
   if (peer === undefined || peer.awaiting === 0 || peer.awaiting !== sequence) return
   peer.awaiting = 0
@@ -87,8 +112,11 @@ function onAck (swim: Swim, from: NodeId, sequence: number): void {
 }
 
 /** The answer of an indirect prober. */
-function onIndirectAnswer (
-  swim: Swim, from: NodeId, answer: SwimMessage & { type: 'ping-answer' }, effects: Effect[]
+function onIndirectAnswer(
+  swim: Swim,
+  from: NodeId,
+  answer: SwimMessage & { type: 'ping-answer' },
+  effects: Effect[]
 ): void {
   const peer = swim.peers.get(answer.target)
   if (peer === undefined || peer.requestSequence !== answer.sequence || !peer.unanswered.delete(from)) return
@@ -96,26 +124,26 @@ function onIndirectAnswer (
   else peer.denied++
 }
 
-function onHeard (swim: Swim, id: NodeId, effects: Effect[]): void {
+function onHeard(swim: Swim, id: NodeId, effects: Effect[]): void {
   const peer = swim.peers.get(id)
   if (peer !== undefined) markAlive(swim, peer, effects)
   reportHeard(swim, id, effects)
 }
 
 /** A closed connection is a reason to suspect the peer. */
-function onClosed (swim: Swim, id: NodeId, effects: Effect[]): void {
+function onClosed(swim: Swim, id: NodeId, effects: Effect[]): void {
   swim.open.delete(id)
   const peer = swim.peers.get(id)
   if (peer !== undefined) suspect(swim, peer, effects)
 }
 
-function onConnectRefused (swim: Swim, id: NodeId): void {
+function onConnectRefused(swim: Swim, id: NodeId): void {
   const peer = swim.peers.get(id)
   if (peer !== undefined) markRefused(swim, peer)
 }
 
 /** A new connection is a reason to probe again, but no sign of life by itself. */
-function onOpened (swim: Swim, id: NodeId, effects: Effect[]): void {
+function onOpened(swim: Swim, id: NodeId, effects: Effect[]): void {
   swim.open.add(id)
   swim.stops.delete(id)
   const peer = swim.peers.get(id)
@@ -130,7 +158,7 @@ function onOpened (swim: Swim, id: NodeId, effects: Effect[]): void {
 }
 
 /** Our event loop was late: every waiting probe gets its full time again, and no verdict comes before that. */
-function onStalled (swim: Swim, delay: number): void {
+function onStalled(swim: Swim, delay: number): void {
   worsenHealth(swim, stallPenalty(delay))
   const again = ticks(swim.now + scaledTimeout(swim, ACK_TIMEOUT_TICKS))
   for (const id of swim.waiting) {

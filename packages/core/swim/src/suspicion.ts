@@ -51,14 +51,14 @@ export const SUSPECT_PROBES_PER_TICK = 8
  * @param peers - size of the probe set
  * @param share - how far others confirm the suspicion, 0 to 1
  */
-export function suspicionTicks (peers: number, connected: boolean, share: number): Ticks {
+export function suspicionTicks(peers: number, connected: boolean, share: number): Ticks {
   const most = connected ? SUSPICION_TICKS : CLOSED_TICKS
   const least = connected ? CONFIRMED_TICKS : CLOSED_CONFIRMED_TICKS
   return ticks(Math.ceil((most - (most - least) * share) * Math.max(1, decades(peers + 1))))
 }
 
 /** Roughly the decimal logarithm: exact at powers of ten, linear between them, and the same on every platform. */
-function decades (size: number): number {
+function decades(size: number): number {
   let whole = 0
   let rest = size
   for (; rest >= 10; rest /= 10) whole++
@@ -66,13 +66,13 @@ function decades (size: number): number {
 }
 
 /** How far others confirm a suspicion. In a small cluster there are fewer than CONFIRMATIONS others. */
-function confirmedShare (swim: Swim, { accusers }: Peer): number {
+function confirmedShare(swim: Swim, { accusers }: Peer): number {
   const wanted = Math.min(CONFIRMATIONS, swim.confirmers)
   if (wanted === 0) return 0
-  return accusers.size >= wanted ? 1 : SHARES[accusers.size] ?? 1
+  return accusers.size >= wanted ? 1 : (SHARES[accusers.size] ?? 1)
 }
 
-function verdictAt (swim: Swim, peer: Peer): number {
+function verdictAt(swim: Swim, peer: Peer): number {
   // No probe can be answered, so waiting is pointless, however slow this node is.
   if (peer.refused) return swim.now
   const isClosed = !swim.open.has(peer.id) && !mayLackConnection(swim, peer)
@@ -81,7 +81,7 @@ function verdictAt (swim: Swim, peer: Peer): number {
 }
 
 /** Bytes arrived from the peer. A waiting probe will not count as missed, although only its ack ends it. */
-export function markAlive (swim: Swim, peer: Peer, effects: Effect[]): void {
+export function markAlive(swim: Swim, peer: Peer, effects: Effect[]): void {
   // Messages that were on their way when the peer stopped are no sign of life.
   if (peer.condition !== 'alive' && !isStopped(swim, peer)) {
     setCondition(swim, peer, 'alive', effects)
@@ -97,14 +97,14 @@ export function markAlive (swim: Swim, peer: Peer, effects: Effect[]): void {
 }
 
 /** Another member has heard the peer. Without a connection we never see its refutation, so this counts as one. */
-export function markHeardIndirectly (swim: Swim, peer: Peer, effects: Effect[]): void {
+export function markHeardIndirectly(swim: Swim, peer: Peer, effects: Effect[]): void {
   if (!swim.open.has(peer.id) && !isStopped(swim, peer)) peer.isDirect = false
   if (isDistant(swim, peer)) peer.accusers.clear()
   markAlive(swim, peer, effects)
 }
 
 /** The address of a suspect refuses connections: as good as a missed probe. */
-export function markRefused (swim: Swim, peer: Peer): void {
+export function markRefused(swim: Swim, peer: Peer): void {
   if (peer.condition !== 'suspect' || peer.refused || swim.open.has(peer.id)) return
   peer.refused = true
   peer.missed++
@@ -113,7 +113,7 @@ export function markRefused (swim: Swim, peer: Peer): void {
 /**
  * Suspect the peer, and probe it at once, directly and indirectly. Nothing happens if it is suspect already or left.
  */
-export function suspect (swim: Swim, peer: Peer, effects: Effect[]): void {
+export function suspect(swim: Swim, peer: Peer, effects: Effect[]): void {
   if (peer.condition !== 'alive' || peer.reported.status === 'left') return
   setCondition(swim, peer, 'suspect', effects)
   reportSuspicion(swim, peer, 'suspect')
@@ -121,14 +121,14 @@ export function suspect (swim: Swim, peer: Peer, effects: Effect[]): void {
   probe(swim, peer, effects)
 }
 
-function reportSuspicion (swim: Swim, peer: Peer, status: 'suspect' | 'dead'): void {
+function reportSuspicion(swim: Swim, peer: Peer, status: 'suspect' | 'dead'): void {
   const { id: subject, reported } = peer
   peer.reported = mergeStatus(reported, { status, incarnation: reported.incarnation })
   queueGossip(swim, { subject, status, incarnation: reported.incarnation, witness: swim.self })
 }
 
 /** The peer announced its stop, so there is nothing to probe. */
-export function markStopped (swim: Swim, peer: Peer, effects: Effect[]): void {
+export function markStopped(swim: Swim, peer: Peer, effects: Effect[]): void {
   peer.awaiting = 0
   peer.accusers.clear()
   swim.gossip.delete(peer.id)
@@ -138,7 +138,7 @@ export function markStopped (swim: Swim, peer: Peer, effects: Effect[]): void {
 }
 
 /** Handle all timeouts of this tick. */
-export function checkTimeouts (swim: Swim, effects: Effect[]): void {
+export function checkTimeouts(swim: Swim, effects: Effect[]): void {
   let probesLeft = SUSPECT_PROBES_PER_TICK
   for (const id of swim.waiting) {
     const peer = swim.peers.get(id) as Peer
@@ -151,14 +151,14 @@ export function checkTimeouts (swim: Swim, effects: Effect[]): void {
   }
 }
 
-function markUnreachable (swim: Swim, peer: Peer, effects: Effect[]): void {
+function markUnreachable(swim: Swim, peer: Peer, effects: Effect[]): void {
   setCondition(swim, peer, 'unreachable', effects)
   reportSuspicion(swim, peer, 'dead')
   reprobe(swim, peer, effects)
 }
 
 /** Keep probing for a while after a verdict, except after an announced stop. */
-function reprobe (swim: Swim, peer: Peer, effects: Effect[]): void {
+function reprobe(swim: Swim, peer: Peer, effects: Effect[]): void {
   const { condition, id, since, awaiting } = peer
   if (condition !== 'unreachable' || awaiting !== 0 || isStopped(swim, peer)) return
   if ((swim.open.has(id) || isDistant(swim, peer)) && swim.now - since < REPROBE_TICKS) probe(swim, peer, effects)
@@ -167,7 +167,7 @@ function reprobe (swim: Swim, peer: Peer, effects: Effect[]): void {
 /**
  * The first miss leads to indirect probes and a second direct one. Only the second miss makes a suspect. SWIM 3.1, 4.2.
  */
-function onMissedProbe (swim: Swim, peer: Peer, effects: Effect[]): void {
+function onMissedProbe(swim: Swim, peer: Peer, effects: Effect[]): void {
   peer.awaiting = 0
   if (peer.heardSince) return
   peer.missed++
@@ -186,15 +186,18 @@ function onMissedProbe (swim: Swim, peer: Peer, effects: Effect[]): void {
  * A peer that we lost long ago has not failed by the log, or it would have left the probe set. It may be distant now.
  */
 const mayHaveMoved = (swim: Swim, peer: Peer): boolean =>
-  peer.condition === 'unreachable' && swim.now - peer.since >= REPROBE_TICKS && !swim.open.has(peer.id) &&
-  !isStopped(swim, peer) && isDistant(swim, { ...peer, isDirect: false })
+  peer.condition === 'unreachable' &&
+  swim.now - peer.since >= REPROBE_TICKS &&
+  !swim.open.has(peer.id) &&
+  !isStopped(swim, peer) &&
+  isDistant(swim, { ...peer, isDirect: false })
 
 /**
  * Every probe of a distant peer is missed, and serves only as the timer. An answer of the voters travels over two
  * links, so it gets the time of two probes. Only their denial makes a suspect: their silence says nothing about the
  * peer.
  */
-function askVoters (swim: Swim, peer: Peer, effects: Effect[]): void {
+function askVoters(swim: Swim, peer: Peer, effects: Effect[]): void {
   const isDenied = peer.denied > 0
   if (peer.missed % 2 === 1) requestIndirectProbes(swim, peer, effects)
   if (peer.condition !== 'alive') reprobe(swim, peer, effects)
@@ -204,16 +207,20 @@ function askVoters (swim: Swim, peer: Peer, effects: Effect[]): void {
 }
 
 /** A peer that is not suspect and waits for no ack has no timeout. */
-function updateWaiting (swim: Swim, { id, awaiting, condition }: Peer): void {
+function updateWaiting(swim: Swim, { id, awaiting, condition }: Peer): void {
   if (awaiting === 0 && condition !== 'suspect') swim.waiting.delete(id)
 }
 
-function setCondition (swim: Swim, peer: Peer, condition: Condition, effects: Effect[]): void {
+function setCondition(swim: Swim, peer: Peer, condition: Condition, effects: Effect[]): void {
   peer.condition = condition
   peer.since = swim.now
   effects.push({ type: 'condition', peer: peer.id, condition, evidence: evidenceOf(swim, peer) })
 }
 
 /** The current evidence against a peer. */
-export const evidenceOf = (swim: Swim, { id, missed, denied, heardAt }: Peer): Evidence =>
-  ({ missed, denied, silentTicks: swim.now - heardAt, connected: swim.open.has(id) })
+export const evidenceOf = (swim: Swim, { id, missed, denied, heardAt }: Peer): Evidence => ({
+  missed,
+  denied,
+  silentTicks: swim.now - heardAt,
+  connected: swim.open.has(id)
+})

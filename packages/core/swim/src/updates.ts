@@ -23,19 +23,19 @@ const ACCUSERS_MAX = 8
 const isFirstHand = (from: NodeId, subject: NodeId): boolean => from === subject
 
 /** The sender's own incarnation. A higher one refutes all reports about earlier ones. */
-export function learnIncarnation (swim: Swim, from: NodeId, incarnation: number): void {
+export function learnIncarnation(swim: Swim, from: NodeId, incarnation: number): void {
   const peer = swim.peers.get(from)
   if (peer !== undefined) raiseIncarnation(swim, peer, incarnation)
 }
 
-function raiseIncarnation (swim: Swim, peer: Peer, incarnation: number): void {
+function raiseIncarnation(swim: Swim, peer: Peer, incarnation: number): void {
   if (incarnation <= peer.reported.incarnation) return
   peer.reported = mergeStatus(peer.reported, { status: 'alive', incarnation })
   peer.accusers.clear()
   if (swim.gossip.get(peer.id)?.update.witness !== swim.self) swim.gossip.delete(peer.id)
 }
 
-export function applyUpdate (swim: Swim, from: NodeId, update: Update, effects: Effect[]): void {
+export function applyUpdate(swim: Swim, from: NodeId, update: Update, effects: Effect[]): void {
   if (update.subject === swim.self) return applyOwnSuspicion(swim, update, effects)
   if (update.status === 'stopped' && isFirstHand(from, update.subject)) recordStop(swim, from)
   const peer = swim.peers.get(update.subject)
@@ -52,7 +52,7 @@ export function applyUpdate (swim: Swim, from: NodeId, update: Update, effects: 
 }
 
 /** Another member suspects a peer of ours: probe it at once. */
-function applySuspicion (swim: Swim, peer: Peer, update: Update, effects: Effect[]): void {
+function applySuspicion(swim: Swim, peer: Peer, update: Update, effects: Effect[]): void {
   const { reported, id } = peer
   if (update.incarnation < reported.incarnation || update.witness === id || reported.status === 'left') return
   const isNew = !peer.accusers.has(update.witness) && update.witness !== swim.self
@@ -68,21 +68,20 @@ function applySuspicion (swim: Swim, peer: Peer, update: Update, effects: Effect
 }
 
 /** A suspicion against this node. Nobody can know a higher incarnation than ours: such an update is forged. */
-function applyOwnSuspicion (swim: Swim, { incarnation, witness }: Update, effects: Effect[]): void {
+function applyOwnSuspicion(swim: Swim, { incarnation, witness }: Update, effects: Effect[]): void {
   if (incarnation !== swim.incarnation) return
   refute(swim, witness, effects)
   worsenHealth(swim, 1) // A node that is suspected may well be slow. Lifeguard IV-A.
 }
 
 /** Refute a suspicion: tell the witness at once; the others see the new incarnation on our next messages. */
-function refute (swim: Swim, by: NodeId, effects: Effect[]): void {
+function refute(swim: Swim, by: NodeId, effects: Effect[]): void {
   swim.incarnation = nextIncarnation(swim.incarnation)
   effects.push({ type: 'refuted', by, incarnation: swim.incarnation })
   if (swim.open.has(by)) send(swim, by, { type: 'ping', sequence: 0 }, effects)
 }
 
 /** The log has this node as failed at an incarnation: go above it. */
-export function riseAboveLog (swim: Swim, incarnation: number): void {
+export function riseAboveLog(swim: Swim, incarnation: number): void {
   if (incarnation >= swim.incarnation) swim.incarnation = incarnationAbove(swim.incarnation, incarnation)
 }
-

@@ -12,7 +12,7 @@ class Star {
   /** The messages that arrive at each of the next ticks. */
   readonly #queue: Array<Array<readonly [NodeId, Input]>>
 
-  constructor (latencyTicks = 1) {
+  constructor(latencyTicks = 1) {
     this.#queue = Array.from({ length: latencyTicks }, () => [])
     for (const id of [A, B, C])
       this.give(id, {
@@ -25,9 +25,11 @@ class Star {
       })
   }
 
-  node (id: NodeId): Swim { return this.#nodes.get(id) as Swim }
+  node(id: NodeId): Swim {
+    return this.#nodes.get(id) as Swim
+  }
 
-  give (id: NodeId, input: Input): this {
+  give(id: NodeId, input: Input): this {
     for (const effect of step(this.node(id), input)) {
       if (effect.type === 'condition' && id === B && effect.peer === C) this.seen.push(effect.condition)
       if (effect.type === 'send' && this.node(id).open.has(effect.to))
@@ -36,12 +38,12 @@ class Star {
     return this
   }
 
-  links (type: 'opened' | 'closed', ...members: readonly NodeId[]): this {
+  links(type: 'opened' | 'closed', ...members: readonly NodeId[]): this {
     for (const peer of members) this.give(A, { type, peer }).give(peer, { type, peer: A })
     return this
   }
 
-  run (seconds: number): this {
+  run(seconds: number): this {
     for (let tick = 0; tick < seconds * PROBE_PERIOD_TICKS; tick++) {
       this.#queue.push([])
       for (const [to, input] of this.#queue.shift() ?? []) this.give(to, input)

@@ -5,22 +5,40 @@
 import { type NodeId, nodeId, ticks } from '@hivemind/base'
 import { test } from 'tap'
 import {
-  type Accusation, decideFailures, emptyRings, type FailureReports, recordReport, updateRings
+  type Accusation,
+  decideFailures,
+  emptyRings,
+  type FailureReports,
+  recordReport,
+  updateRings
 } from '../src/index.ts'
 
 const NOW = ticks(100)
-const [LEADER, SUBJECT, ...OBSERVERS] = ['leader', 'subject', 'o1', 'o2', 'o3', 'o4'].map(nodeId) as
-  [NodeId, NodeId, NodeId, NodeId, NodeId, NodeId]
+const [LEADER, SUBJECT, ...OBSERVERS] = ['leader', 'subject', 'o1', 'o2', 'o3', 'o4'].map(nodeId) as [
+  NodeId,
+  NodeId,
+  NodeId,
+  NodeId,
+  NodeId,
+  NodeId
+]
 
 /** Six members, so five observers of each: the leader is one of them. */
-function failureReports (): FailureReports {
+function failureReports(): FailureReports {
   const rings = emptyRings()
   updateRings(rings, [LEADER, SUBJECT, ...OBSERVERS])
   return { rings, reports: new Map(), unconfirmed: new Set(), proposedAt: new Map(), decidableAt: null }
 }
 
-const accusation = (unreachable: boolean): Accusation =>
-  ({ subject: SUBJECT, incarnation: 0, unreachable, missed: 2, denied: 1, silentTicks: 90, connected: true })
+const accusation = (unreachable: boolean): Accusation => ({
+  subject: SUBJECT,
+  incarnation: 0,
+  unreachable,
+  missed: 2,
+  denied: 1,
+  silentTicks: 90,
+  connected: true
+})
 
 const accuse = (one: FailureReports, from: NodeId, unreachable = true): void =>
   recordReport(one, LEADER, from, [accusation(unreachable)], NOW)

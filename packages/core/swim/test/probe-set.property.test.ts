@@ -11,7 +11,7 @@ import { emptyRings, FULL_MESH_MAX, OBSERVERS, observersOf, probeSetOf, type Rin
 const id = fc.string({ unit: fc.constantFrom(...'abcdefghijkmnopqrstuvwxyz123456789'), minLength: 8, maxLength: 8 })
 const ids = (most: number) => fc.uniqueArray(id.map(nodeId), { minLength: 2, maxLength: most, size: 'max' })
 
-function ringsOf (members: Iterable<NodeId>): Rings {
+function ringsOf(members: Iterable<NodeId>): Rings {
   const rings = emptyRings()
   updateRings(rings, members)
   return rings
@@ -20,36 +20,47 @@ function ringsOf (members: Iterable<NodeId>): Rings {
 const named = (count: number): readonly NodeId[] => Array.from({ length: count }, (_, at) => nodeId(`m${at * 7919}`))
 
 test('each member has five distinct observers, or all others in a small cluster', t => {
-  fc.assert(fc.property(ids(60), members => {
-    const rings = ringsOf(members)
-    const wanted = members.length <= FULL_MESH_MAX ? members.length - 1 : OBSERVERS
-    return members.every(member => {
-      const observers = new Set(observersOf(rings, member))
-      return observers.size === wanted && !observers.has(member) && observersOf(rings, member).length === wanted
-    })
-  }), { numRuns: 200 })
+  fc.assert(
+    fc.property(ids(60), members => {
+      const rings = ringsOf(members)
+      const wanted = members.length <= FULL_MESH_MAX ? members.length - 1 : OBSERVERS
+      return members.every(member => {
+        const observers = new Set(observersOf(rings, member))
+        return observers.size === wanted && !observers.has(member) && observersOf(rings, member).length === wanted
+      })
+    }),
+    { numRuns: 200 }
+  )
   t.end()
 })
 
 test('the probe set of a member has exactly those whose observer it is', t => {
-  fc.assert(fc.property(ids(60), members => {
-    const rings = ringsOf(members)
-    return members.every(self => {
-      const observed = probeSetOf(rings, self)
-      return new Set(observed).size === observed.length &&
-        members.every(one => observed.includes(one) === (one !== self && observersOf(rings, one).includes(self)))
-    })
-  }), { numRuns: 100 })
+  fc.assert(
+    fc.property(ids(60), members => {
+      const rings = ringsOf(members)
+      return members.every(self => {
+        const observed = probeSetOf(rings, self)
+        return (
+          new Set(observed).size === observed.length &&
+          members.every(one => observed.includes(one) === (one !== self && observersOf(rings, one).includes(self)))
+        )
+      })
+    }),
+    { numRuns: 100 }
+  )
   t.end()
 })
 
 test('the rings depend on the members only, not on earlier ones', t => {
-  fc.assert(fc.property(ids(40), ids(40), (before, after) => {
-    const rings = ringsOf(before)
-    updateRings(rings, after)
-    t.same(rings.rings, ringsOf(after.toReversed()).rings)
-    t.same(new Set(rings.places.keys()), new Set(after))
-  }), { numRuns: 50 })
+  fc.assert(
+    fc.property(ids(40), ids(40), (before, after) => {
+      const rings = ringsOf(before)
+      updateRings(rings, after)
+      t.same(rings.rings, ringsOf(after.toReversed()).rings)
+      t.same(new Set(rings.places.keys()), new Set(after))
+    }),
+    { numRuns: 50 }
+  )
   t.end()
 })
 
@@ -58,7 +69,10 @@ test('the probe set does not grow with the cluster', t => {
     const rings = ringsOf(named(count))
     const sizes = named(count).map(one => probeSetOf(rings, one).length)
     t.ok(Math.max(...sizes) <= 3 * OBSERVERS, `at most ${Math.max(...sizes)} of ${count}`)
-    t.equal(sizes.reduce((sum, size) => sum + size, 0), count * OBSERVERS)
+    t.equal(
+      sizes.reduce((sum, size) => sum + size, 0),
+      count * OBSERVERS
+    )
   }
   t.end()
 })
@@ -75,7 +89,7 @@ test('a join changes the observers of a few members only, in any size of cluster
 })
 
 /** How many of the remaining members the first one reaches over the connections of the probe sets. */
-function reached (rings: Rings, left: ReadonlySet<NodeId>): number {
+function reached(rings: Rings, left: ReadonlySet<NodeId>): number {
   const [first] = left
   const found = new Set<NodeId>(first === undefined ? [] : [first])
   for (const one of found) {
@@ -93,7 +107,7 @@ test('the remaining members are still connected when a quarter of them fail at o
   for (const count of [17, 100, 1_000]) {
     const members = named(count)
     for (let seed = 0; seed < 10; seed++) {
-      const left = new Set(members.filter((_, at) => (at * 31 + seed * 17) % 97 % 4 !== 0))
+      const left = new Set(members.filter((_, at) => ((at * 31 + seed * 17) % 97) % 4 !== 0))
       t.equal(reached(ringsOf(members), left), left.size, `${left.size} of ${count}`)
     }
   }

@@ -9,7 +9,8 @@ import { compareStatus, mergeStatus, type ReportedStatus, STATUSES, type Status 
 
 const INCARNATION_MAX = 4
 const all: readonly ReportedStatus[] = STATUSES.flatMap(status =>
-  Array.from({ length: INCARNATION_MAX + 1 }, (_, incarnation) => ({ status, incarnation })))
+  Array.from({ length: INCARNATION_MAX + 1 }, (_, incarnation) => ({ status, incarnation }))
+)
 const same = (one: ReportedStatus, other: ReportedStatus): boolean =>
   one.status === other.status && one.incarnation === other.incarnation
 
@@ -35,7 +36,14 @@ test('the same reports in any order, some of them twice, give the same result', 
     for (const b of reports) {
       for (const c of reports) {
         const first = merged([a, b, c])
-        for (const order of [[a, c, b], [b, a, c], [b, c, a], [c, a, b], [c, b, a], [c, a, b, a, c]]) {
+        for (const order of [
+          [a, c, b],
+          [b, a, c],
+          [b, c, a],
+          [c, a, b],
+          [c, b, a],
+          [c, a, b, a, c]
+        ]) {
           tried++
           if (merged(order) !== first) throw new Error(`${JSON.stringify(order)} is not ${first}`)
         }
@@ -46,10 +54,13 @@ test('the same reports in any order, some of them twice, give the same result', 
   t.end()
 })
 
-interface Report { readonly member: number, readonly reported: ReportedStatus }
+interface Report {
+  readonly member: number
+  readonly reported: ReportedStatus
+}
 
 /** The status of three members after these reports, as text. */
-function merged (reports: readonly Report[]): string {
+function merged(reports: readonly Report[]): string {
   const members: ReportedStatus[] = [0, 1, 2].map(() => ({ status: 'alive', incarnation: 0 }))
   for (const { member, reported } of reports) {
     members[member] = mergeStatus(members[member] as ReportedStatus, reported)

@@ -8,7 +8,9 @@ const folder = join(import.meta.dirname, 'text')
 
 for (const name of readdirSync(folder).sort()) {
   test(`a node behaves as in ${name}`, t => {
-    replay(join(folder, name), (found, expected, command) => { t.equal(found, expected, command) })
+    replay(join(folder, name), (found, expected, command) => {
+      t.equal(found, expected, command)
+    })
     t.end()
   })
 }

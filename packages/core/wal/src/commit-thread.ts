@@ -23,20 +23,25 @@ const CELL = { asked: 0, answered: 1, fd: 2, count: 3, done: 4, errno: 5, writes
 /** For a failure without a number of its own, as Node reports it. */
 const EIO = -5
 
-interface Shared { readonly cells: Int32Array, readonly bytes: Uint8Array }
+interface Shared {
+  readonly cells: Int32Array
+  readonly bytes: Uint8Array
+}
 
 class CommitThread {
-  #thread: (Shared & { readonly worker: Worker, isOnline: boolean }) | null = null
+  #thread: (Shared & { readonly worker: Worker; isOnline: boolean }) | null = null
   #calm: NodeJS.Timeout | undefined
   #isInUse = false
   #commits = 0
   #countedSince = 0
 
   /** Whether it waits for a disk. `process.exit` would wait with it. */
-  get isInUse (): boolean { return this.#isInUse }
+  get isInUse(): boolean {
+    return this.#isInUse
+  }
 
   /** As `DiskFile.commit`. */
-  commit (fd: number, writes: readonly Write[]): Promise<boolean> | null {
+  commit(fd: number, writes: readonly Write[]): Promise<boolean> | null {
     this.#countCommit()
     const thread = this.#thread
     const fits = writes.length <= WRITES_MAX && writes.reduce((sum, { bytes }) => sum + bytes.length, 0) <= BYTES_MAX
@@ -54,7 +59,7 @@ class CommitThread {
     return this.#ask(thread.worker, cells)
   }
 
-  async #ask (worker: Worker, cells: Int32Array): Promise<boolean> {
+  async #ask(worker: Worker, cells: Int32Array): Promise<boolean> {
     this.#isInUse = true
     worker.ref() // Waiting alone does not keep the process alive.
     const before = Atomics.add(cells, CELL.asked, 1)
@@ -67,7 +72,7 @@ class CommitThread {
     return cells[CELL.done] === cells[CELL.count]
   }
 
-  #countCommit (): void {
+  #countCommit(): void {
     const now = performance.now()
     if (now - this.#countedSince > BUSY_MS) [this.#countedSince, this.#commits] = [now, 0]
     if (++this.#commits !== BUSY_COMMITS) return
@@ -77,7 +82,7 @@ class CommitThread {
   }
 
   /** A thread that cannot start never comes online, so the pool does its work. */
-  #start (): void {
+  #start(): void {
     const cells = new Int32Array(new SharedArrayBuffer(4 * (CELL.writes + 2 * WRITES_MAX)))
     const shared: Shared = { cells, bytes: new Uint8Array(new SharedArrayBuffer(BYTES_MAX)) }
     // As text, since an upgrade of the package may have replaced the files of a running agent.
@@ -85,14 +90,18 @@ class CommitThread {
     try {
       const worker = new Worker(program, { eval: true, workerData: shared, execArgv: [], env: {} })
       const thread = { ...shared, worker, isOnline: false }
-      worker.on('error', () => {}).once('message', () => { thread.isOnline = true })
+      worker
+        .on('error', () => {})
+        .once('message', () => {
+          thread.isOnline = true
+        })
       worker.once('exit', () => this.#ended(worker, cells)).unref()
       this.#thread = thread
     } catch {} // The process may have no more threads.
   }
 
   /** The commit of a thread that died fails, since nobody knows what the disk has. */
-  #ended (worker: Worker, cells: Int32Array): void {
+  #ended(worker: Worker, cells: Int32Array): void {
     if (this.#thread?.worker === worker) this.#thread = null
     if (cells[CELL.answered] === cells[CELL.asked]) return
     cells[CELL.done] = 0
@@ -102,7 +111,7 @@ class CommitThread {
   }
 
   /** End the thread; later, if it is at work. */
-  #stop (): void {
+  #stop(): void {
     if (this.#isInUse) return void this.#calm?.refresh()
     void this.#thread?.worker.terminate()
     this.#thread = null
@@ -112,14 +121,14 @@ class CommitThread {
 /** One for the process, since an agent has one log. */
 export const commitThread = new CommitThread()
 
-function systemError (errno: number): Error {
+function systemError(errno: number): Error {
   const { getSystemErrorMessage, getSystemErrorName } = process.getBuiltinModule('node:util')
   const code = getSystemErrorName(errno)
   return Object.assign(new Error(`${code}: ${getSystemErrorMessage(errno)}`), { code, errno })
 }
 
 /** The program of the thread. It may use nothing else of this file. */
-function serve ({ cells, bytes }: Shared, cell: typeof CELL): void {
+function serve({ cells, bytes }: Shared, cell: typeof CELL): void {
   const { fdatasyncSync, writeSync } = process.getBuiltinModule('node:fs')
   process.getBuiltinModule('node:worker_threads').parentPort?.postMessage('online')
   for (;;) {
@@ -131,7 +140,7 @@ function serve ({ cells, bytes }: Shared, cell: typeof CELL): void {
       for (let offset = 0; done < (cells[cell.count] as number); done++) {
         const at = cells[cell.writes + 2 * done] as number
         const length = cells[cell.writes + 2 * done + 1] as number
-        for (let put = 0; put < length;) put += writeSync(fd, bytes, offset + put, length - put, at + put)
+        for (let put = 0; put < length; ) put += writeSync(fd, bytes, offset + put, length - put, at + put)
         if (done === 0) fdatasyncSync(fd)
         offset += length
       }

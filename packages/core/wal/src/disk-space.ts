@@ -35,10 +35,14 @@ export class DiskSpace {
   #full: HivemindError | null = null
   #isFreeing = false
 
-  constructor (options: DiskSpaceOptions) { this.#options = options }
+  constructor(options: DiskSpaceOptions) {
+    this.#options = options
+  }
 
   /** Why the log waits; null unless the disk is full. */
-  get full (): HivemindError | null { return this.#full }
+  get full(): HivemindError | null {
+    return this.#full
+  }
 
   /**
    * Run a disk operation, again and again while there is no space for it. It must be repeatable: a failed write may
@@ -47,7 +51,7 @@ export class DiskSpace {
    * @param needs - what needs the space, for the error message
    * @throws {HIVE_WAL_FULL} the log was closed before there was space, or does not wait for it
    */
-  async retry<Result> (needs: string, operation: () => Promise<Result>): Promise<Result> {
+  async retry<Result>(needs: string, operation: () => Promise<Result>): Promise<Result> {
     for (;;) {
       try {
         const result = await operation()
@@ -61,20 +65,28 @@ export class DiskSpace {
   }
 
   /** End all waiting with HIVE_WAL_FULL. */
-  stopWaiting (): void { this.#closing.abort() }
+  stopWaiting(): void {
+    this.#closing.abort()
+  }
 
-  async #wait (full: HivemindError): Promise<void> {
+  async #wait(full: HivemindError): Promise<void> {
     if (!this.#options.waitsForSpace) throw full
     this.#report(full)
     // Deleting files may need space too, and then waits here.
     if (!this.#isFreeing) {
       this.#isFreeing = true
-      try { await this.#options.freeSpace() } finally { this.#isFreeing = false }
+      try {
+        await this.#options.freeSpace()
+      } finally {
+        this.#isFreeing = false
+      }
     }
-    await pause(RETRY_MS, undefined, { signal: this.#closing.signal }).catch(() => { throw full })
+    await pause(RETRY_MS, undefined, { signal: this.#closing.signal }).catch(() => {
+      throw full
+    })
   }
 
-  #report (full: HivemindError | null): void {
+  #report(full: HivemindError | null): void {
     if ((full === null) === (this.#full === null)) return
     this.#full = full
     this.#options.onFull(full)
@@ -84,6 +96,6 @@ export class DiskSpace {
 export const isFullError = (error: unknown): error is HivemindError =>
   error instanceof HivemindError && error.code === 'HIVE_WAL_FULL'
 
-export function ignoreFull (error: unknown): void {
+export function ignoreFull(error: unknown): void {
   if (!isFullError(error)) throw error
 }

@@ -24,7 +24,7 @@ export class EntryCache {
   #bytes = 0
 
   /** Entries `from`..`through`; null unless all of them are cached. */
-  read (from: number, through: number): readonly StoredEntry[] | null {
+  read(from: number, through: number): readonly StoredEntry[] | null {
     const found: StoredEntry[] = []
     if (from > through) return found
     if (from < this.#first || through > this.#last) return null
@@ -33,11 +33,13 @@ export class EntryCache {
   }
 
   /** Short chain hash through an entry; null unless it is cached. */
-  hashAt (index: number): number | null {
-    return index < this.#first || index > this.#last ? null : shortHash(this.#chains, index % ENTRIES_MAX * CHAIN_BYTES)
+  hashAt(index: number): number | null {
+    return index < this.#first || index > this.#last
+      ? null
+      : shortHash(this.#chains, (index % ENTRIES_MAX) * CHAIN_BYTES)
   }
 
-  add ({ entries, chains }: ChainedEntries): void {
+  add({ entries, chains }: ChainedEntries): void {
     const [first] = entries
     if (first === undefined) return
     if (this.#chains.length === 0) this.#chains = Buffer.alloc(ENTRIES_MAX * CHAIN_BYTES)
@@ -57,29 +59,33 @@ export class EntryCache {
   }
 
   /** Remove all entries after an index. */
-  truncateTo (last: number): void {
+  truncateTo(last: number): void {
     while (this.#last > last && this.#last >= this.#first) this.#drop(this.#last--)
   }
 
-  clear (): void { this.#restartAt(0) }
+  clear(): void {
+    this.#restartAt(0)
+  }
 
   /** Remove all entries; the next one has this index. */
-  #restartAt (index: number): void {
+  #restartAt(index: number): void {
     while (this.#last >= this.#first) this.#dropFirst()
     this.#first = index
     this.#last = index - 1
   }
 
-  #dropFirst (): void { this.#drop(this.#first++) }
+  #dropFirst(): void {
+    this.#drop(this.#first++)
+  }
 
-  #drop (index: number): void {
+  #drop(index: number): void {
     const slot = index % ENTRIES_MAX
     this.#bytes -= this.#entries[slot]?.payload.length ?? 0
     this.#entries[slot] = undefined
     this.#stored[slot] = undefined
   }
 
-  #readSlot (slot: number): StoredEntry {
+  #readSlot(slot: number): StoredEntry {
     const known = this.#stored[slot]
     if (known !== undefined) return known
     const { index, term, kind, payload } = this.#entries[slot] as LogEntry

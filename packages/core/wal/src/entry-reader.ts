@@ -33,27 +33,26 @@ const segmentWith = (segments: readonly Segment[], index: number): Segment | und
  *
  * @returns null if no file has entry `from`
  */
-export function findSpan (segments: readonly Segment[], from: number, through: number, bytesMax: number): Span | null {
+export function findSpan(segments: readonly Segment[], from: number, through: number, bytesMax: number): Span | null {
   const segment = segmentWith(segments, from)
   if (segment === undefined) return null
   const at = from - segment.base.index - 1
   const start = segment.offsets[at] as number
   const endOf = (nth: number): number => segment.offsets[nth + 1] ?? segment.end
   let until = at
-  while (
-    until + 1 < segment.offsets.length &&
-    until + 1 - at <= through - from &&
-    endOf(until + 1) - start <= bytesMax
-  )
+  while (until + 1 < segment.offsets.length && until + 1 - at <= through - from && endOf(until + 1) - start <= bytesMax)
     until++
   return {
-    segment, first: from, offsets: segment.offsets.slice(at, until + 1), end: endOf(until),
+    segment,
+    first: from,
+    offsets: segment.offsets.slice(at, until + 1),
+    end: endOf(until),
     before: segment.offsets[at - 1] ?? null
   }
 }
 
 /** @throws {HIVE_WAL_DAMAGED} nothing changed */
-export function readSpan (span: Span): Promise<readonly StoredEntry[]> {
+export function readSpan(span: Span): Promise<readonly StoredEntry[]> {
   const reading = readBytes(span).catch(error => {
     if (error instanceof HivemindError) throw error
     throw new HivemindError(
@@ -66,11 +65,11 @@ export function readSpan (span: Span): Promise<readonly StoredEntry[]> {
   return reading.finally(() => reads.delete(reading))
 }
 
-async function readBytes (span: Span): Promise<readonly StoredEntry[]> {
+async function readBytes(span: Span): Promise<readonly StoredEntry[]> {
   const { segment, offsets } = span
   const chainAt = span.before === null ? null : span.before + HEADER_BYTES - CHAIN_BYTES
   const isChainNear = chainAt !== null && (offsets[0] as number) - chainAt <= NEAR_BYTES_MAX
-  const start = isChainNear ? chainAt : offsets[0] as number
+  const start = isChainNear ? chainAt : (offsets[0] as number)
   const buffer = Buffer.allocUnsafeSlow(span.end - start)
   let chain = segment.base.chain
   if (isChainNear) chain = buffer.subarray(0, CHAIN_BYTES)
@@ -92,7 +91,7 @@ async function readBytes (span: Span): Promise<readonly StoredEntry[]> {
   return entries
 }
 
-function verifyRecord (record: ReturnType<typeof decodeRecord>, before: Uint8Array, index: number): StoredEntry | null {
+function verifyRecord(record: ReturnType<typeof decodeRecord>, before: Uint8Array, index: number): StoredEntry | null {
   if (record === null || record.type !== ENTRY || record.index !== index) return null
   if (!continuesChain(before, record)) return null
   return {
@@ -112,7 +111,7 @@ const damagedError = (message: string): HivemindError => new HivemindError(error
  * @returns null if no file has the entry
  * @throws {HIVE_WAL_DAMAGED} nothing changed
  */
-export function readPosition (segments: readonly Segment[], index: number): Base | null {
+export function readPosition(segments: readonly Segment[], index: number): Base | null {
   const base = segments.find(segment => segment.base.index === index)?.base
   if (base !== undefined) return base
   const segment = segmentWith(segments, index)

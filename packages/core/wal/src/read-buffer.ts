@@ -7,13 +7,20 @@
 import type { DiskFile } from './disk.ts'
 
 /** A zeroed buffer for segment files. After `used` it was never written, so it takes no memory there. */
-export interface ReadBuffer { readonly bytes: Buffer<ArrayBuffer>, readonly chunk: Buffer, used: number }
+export interface ReadBuffer {
+  readonly bytes: Buffer<ArrayBuffer>
+  readonly chunk: Buffer
+  used: number
+}
 
 const CHUNK_BYTES = 64 * 1024
 const ZEROS = Buffer.alloc(CHUNK_BYTES)
 
-export const readBufferFor = (bytesMax: number): ReadBuffer =>
-  ({ bytes: Buffer.alloc(bytesMax), chunk: Buffer.allocUnsafeSlow(CHUNK_BYTES), used: 0 })
+export const readBufferFor = (bytesMax: number): ReadBuffer => ({
+  bytes: Buffer.alloc(bytesMax),
+  chunk: Buffer.allocUnsafeSlow(CHUNK_BYTES),
+  used: 0
+})
 
 /**
  * Read a file. It is searched for content from its end, and only the part before is read.
@@ -21,9 +28,11 @@ export const readBufferFor = (bytesMax: number): ReadBuffer =>
  * @param size - size of the file
  * @returns the whole file, valid until the next call; after `zerosFrom` there are only zeros
  */
-export async function readSegment (
-  file: DiskFile, size: number, buffer: ReadBuffer
-): Promise<{ readonly contents: Buffer, readonly zerosFrom: number }> {
+export async function readSegment(
+  file: DiskFile,
+  size: number,
+  buffer: ReadBuffer
+): Promise<{ readonly contents: Buffer; readonly zerosFrom: number }> {
   const { bytes, chunk } = buffer
   const contents = bytes.subarray(0, size)
   let zerosFrom = contents.length

@@ -14,12 +14,25 @@ import type { Cursor } from './format/record-encoder.ts'
 import { type LostEntries, type ParsedSegment, parseSegment } from './format/segment-parser.ts'
 import { type ReadBuffer, readBufferFor, readSegment } from './read-buffer.ts'
 import {
-  eraseTornTail, fileBytesFor, PREALLOCATED_NAME, preallocateFile, removeSegments, repairHeader, rewriteUnconfirmed,
-  type Segment, segmentName, sequenceOf, startSegment
+  eraseTornTail,
+  fileBytesFor,
+  PREALLOCATED_NAME,
+  preallocateFile,
+  removeSegments,
+  repairHeader,
+  rewriteUnconfirmed,
+  type Segment,
+  segmentName,
+  sequenceOf,
+  startSegment
 } from './segment.ts'
 import type { Base, Damage, Repair, RestoredLog } from './types.ts'
 
-export interface Sizes { readonly segmentBytes: number, readonly ringSlots: number, readonly owner: Uint8Array }
+export interface Sizes {
+  readonly segmentBytes: number
+  readonly ringSlots: number
+  readonly owner: Uint8Array
+}
 
 export interface OpenedLog {
   readonly restored: RestoredLog
@@ -50,14 +63,14 @@ interface Scan {
   state: State | null
   commit: number
   highestTerm: number
-  newest: { parsed: ParsedSegment, segment: Segment } | null
+  newest: { parsed: ParsedSegment; segment: Segment } | null
   amnesia: string | null
   sequence: number
   /** All open files, to close them after an error. */
   readonly files: DiskFile[]
 }
 
-export function ownerOf (identity: string): Uint8Array {
+export function ownerOf(identity: string): Uint8Array {
   return createHash('sha256').update(identity).digest()
 }
 
@@ -69,11 +82,22 @@ export function ownerOf (identity: string): Uint8Array {
  * @throws {HIVE_WAL_FULL} no space for a new segment; nothing changed
  * @throws {HIVE_WAL_FAILED} the disk failed
  */
-export async function openLog (disk: Disk, sizes: Sizes): Promise<OpenedLog> {
+export async function openLog(disk: Disk, sizes: Sizes): Promise<OpenedLog> {
   const names = (await disk.list()).filter(name => sequenceOf(name) !== null).sort()
   const scan: Scan = {
-    log: [], voided: [], damage: [], last: NEW_BASE, lost: null, hasGap: false, state: null, commit: 0, highestTerm: 0,
-    newest: null, amnesia: null, sequence: 0, files: []
+    log: [],
+    voided: [],
+    damage: [],
+    last: NEW_BASE,
+    lost: null,
+    hasGap: false,
+    state: null,
+    commit: 0,
+    highestTerm: 0,
+    newest: null,
+    amnesia: null,
+    sequence: 0,
+    files: []
   }
   try {
     await scanSegments(disk, sizes, scan, names)
@@ -92,14 +116,14 @@ export async function openLog (disk: Disk, sizes: Sizes): Promise<OpenedLog> {
   }
 }
 
-async function scanSegments (disk: Disk, sizes: Sizes, scan: Scan, names: readonly string[]): Promise<void> {
-  const bytesMax = Math.max(0, ...await Promise.all(names.map(name => disk.size(name))))
+async function scanSegments(disk: Disk, sizes: Sizes, scan: Scan, names: readonly string[]): Promise<void> {
+  const bytesMax = Math.max(0, ...(await Promise.all(names.map(name => disk.size(name)))))
   const buffer = readBufferFor(Math.min(bytesMax, SEGMENT_BYTES_MAX))
   for (const name of names) await scanSegment(disk, sizes, scan, name, buffer)
   buffer.bytes.buffer.transfer(0) // Free it now; the garbage collector of an idle agent would take minutes.
 }
 
-async function scanSegment (disk: Disk, sizes: Sizes, scan: Scan, name: string, buffer: ReadBuffer): Promise<void> {
+async function scanSegment(disk: Disk, sizes: Sizes, scan: Scan, name: string, buffer: ReadBuffer): Promise<void> {
   const sequence = sequenceOf(name) ?? 0
   scan.sequence = sequence
   scan.newest = null
@@ -129,7 +153,7 @@ async function scanSegment (disk: Disk, sizes: Sizes, scan: Scan, name: string, 
   scan.highestTerm = Math.max(scan.highestTerm, parsed.last.term, parsed.lost?.term ?? 0)
 }
 
-function segmentOf (
+function segmentOf(
   name: string,
   sequence: number,
   file: DiskFile,
@@ -143,25 +167,28 @@ function segmentOf (
   }
   const { base, ringSlots, fileBytes } = parsed.superblock
   return {
-    name, sequence, file, base, seed, ringSlots, fileBytes, offsets: [...parsed.offsets], end: parsed.cursor.position,
+    name,
+    sequence,
+    file,
+    base,
+    seed,
+    ringSlots,
+    fileBytes,
+    offsets: [...parsed.offsets],
+    end: parsed.cursor.position,
     reads: new Set()
   }
 }
 
 /** Add a segment to the log if its base proves that it continues it. */
-async function linkSegment (scan: Scan, parsed: ParsedSegment, segment: Segment): Promise<void> {
+async function linkSegment(scan: Scan, parsed: ParsedSegment, segment: Segment): Promise<void> {
   const { base } = segment
   const starts = parsed.superblock.supersedes || (scan.log.length === 0 && !scan.hasGap)
   if (starts) {
     scan.voided.push(...scan.log.splice(0))
     scan.commit = 0
   } else if (!(await isOnLog(scan, base))) {
-    const through = Math.max(
-      parsed.last.index,
-      parsed.lost?.through ?? 0,
-      scan.lost?.through ?? 0,
-      scan.last.index + 1
-    )
+    const through = Math.max(parsed.last.index, parsed.lost?.through ?? 0, scan.lost?.through ?? 0, scan.last.index + 1)
     const where = scan.lost?.where ?? `gap before ${segment.name}`
     scan.lost = { through, term: Math.max(parsed.last.term, parsed.lost?.term ?? 0), where }
     scan.hasGap = true
@@ -182,7 +209,7 @@ async function linkSegment (scan: Scan, parsed: ParsedSegment, segment: Segment)
 }
 
 /** Whether the log has an entry with the index and chain hash of `base`. */
-async function isOnLog (scan: Scan, base: Base): Promise<boolean> {
+async function isOnLog(scan: Scan, base: Base): Promise<boolean> {
   if (base.index === scan.last.index) return scan.log.length > 0 && sameChain(base.chain, scan.last.chain)
   const holder = scan.log.findLast(segment => segment.base.index <= base.index)
   if (holder === undefined || base.index > scan.last.index) return false
@@ -195,7 +222,7 @@ async function isOnLog (scan: Scan, base: Base): Promise<boolean> {
 }
 
 /** Describe the damage to the newest segment, term, vote and entries. */
-function assessDamage (scan: Scan, hasSegments: boolean): void {
+function assessDamage(scan: Scan, hasSegments: boolean): void {
   const newest = scan.newest?.parsed ?? null
   const name = segmentName(scan.sequence)
   if (newest !== null && newest.torn !== null) scan.damage.push({ type: 'torn-tail', segment: name, ...newest.torn })
@@ -217,7 +244,7 @@ function assessDamage (scan: Scan, hasSegments: boolean): void {
 }
 
 /** Whether the newest segment is intact, so that appends can continue in it. */
-function canContinue (scan: Scan): boolean {
+function canContinue(scan: Scan): boolean {
   const { newest } = scan
   if (newest === null || scan.lost !== null || newest.parsed.isCorrupt || newest.segment !== scan.log.at(-1))
     return false
@@ -227,7 +254,7 @@ function canContinue (scan: Scan): boolean {
   )
 }
 
-async function continueSegment (disk: Disk, scan: Scan): Promise<OpenedLog> {
+async function continueSegment(disk: Disk, scan: Scan): Promise<OpenedLog> {
   const { parsed, segment } = scan.newest as NonNullable<Scan['newest']>
   const leftoverEnd = parsed.torn === null ? 0 : await eraseTornTail(segment, parsed.torn)
   await rewriteUnconfirmed(segment, parsed.unconfirmed)
@@ -244,7 +271,7 @@ async function continueSegment (disk: Disk, scan: Scan): Promise<OpenedLog> {
 /**
  * Start a new segment after the last entry that can be trusted. Its first record stores the repair mark.
  */
-async function startNewSegment (disk: Disk, sizes: Sizes, scan: Scan): Promise<OpenedLog> {
+async function startNewSegment(disk: Disk, sizes: Sizes, scan: Scan): Promise<OpenedLog> {
   const known = scan.state ?? NEW_STATE
   const state: State = {
     // If the state is lost, the terms of the entries show at least which terms have passed.
@@ -263,15 +290,25 @@ async function startNewSegment (disk: Disk, sizes: Sizes, scan: Scan): Promise<O
   for (const { file } of scan.log) await file.sync()
   const file = await preallocateFile(disk, PREALLOCATED_NAME, fileBytes)
   scan.files.push(file)
-  const { segment, cursor } = await startSegment(disk, file, {
-    sequence: scan.sequence + 1, base, owner: sizes.owner, ringSlots: sizes.ringSlots, fileBytes, supersedes: isNew
-  }, state)
+  const { segment, cursor } = await startSegment(
+    disk,
+    file,
+    {
+      sequence: scan.sequence + 1,
+      base,
+      owner: sizes.owner,
+      ringSlots: sizes.ringSlots,
+      fileBytes,
+      supersedes: isNew
+    },
+    state
+  )
   await removeSegments(disk, scan.voided)
   const restored = restoredOf(scan, state)
   return { restored, segments: [...scan.log, segment], cursor, state, last: base, leftoverEnd: 0 }
 }
 
-function laterRepair (known: Repair | null, lost: LostEntries | null): Repair | null {
+function laterRepair(known: Repair | null, lost: LostEntries | null): Repair | null {
   if (lost === null) return known
   return {
     index: Math.max(known?.index ?? 0, lost.through) as Index,
@@ -279,7 +316,7 @@ function laterRepair (known: Repair | null, lost: LostEntries | null): Repair | 
   }
 }
 
-function restoredOf (scan: Scan, state: State): RestoredLog {
+function restoredOf(scan: Scan, state: State): RestoredLog {
   const base = scan.log[0]?.base ?? NEW_BASE
   const last = scan.log.length === 0 ? NEW_BASE : scan.last
   return {
@@ -292,4 +329,3 @@ function restoredOf (scan: Scan, state: State): RestoredLog {
     damage: scan.damage
   }
 }
-

@@ -4,7 +4,14 @@
 import { type Disk, type DiskFile, isFull, noSpaceError } from './disk.ts'
 import { noRetry, type SpaceRetry } from './disk-space.ts'
 import {
-  encodeSuperblock, RING_AT, recordBytes, recordsAt, type State, SUPERBLOCK_AT, type Superblock, segmentSeed
+  encodeSuperblock,
+  RING_AT,
+  recordBytes,
+  recordsAt,
+  type State,
+  SUPERBLOCK_AT,
+  type Superblock,
+  segmentSeed
 } from './format/format.ts'
 import { type Cursor, encodeGroup, stateRecord } from './format/record-encoder.ts'
 import type { ParsedSegment } from './format/segment-parser.ts'
@@ -33,7 +40,7 @@ export interface Segment {
 export const segmentName = (sequence: number): string => `${String(sequence).padStart(16, '0')}.wal`
 
 /** @returns the sequence number in the name of a segment; null for other files */
-export function sequenceOf (name: string): number | null {
+export function sequenceOf(name: string): number | null {
   return /^\d{16}\.wal$/.test(name) ? Number(name.slice(0, 16)) : null
 }
 
@@ -51,8 +58,12 @@ export const fileBytesFor = (bytes: number, ringSlots: number): number =>
  * @param inSteps - sync after each chunk: a single large sync would delay those of the log
  * @throws ENOSPC, and leaves no file
  */
-export async function preallocateFile (
-  disk: Disk, name: string, fileBytes: number, spareBytes = 0, inSteps = false
+export async function preallocateFile(
+  disk: Disk,
+  name: string,
+  fileBytes: number,
+  spareBytes = 0,
+  inSteps = false
 ): Promise<DiskFile> {
   const free = await disk.free()
   if (free < fileBytes + spareBytes) throw noSpaceError(`${free} bytes are free, ${fileBytes + spareBytes} are needed`)
@@ -75,13 +86,23 @@ export async function preallocateFile (
 /**
  * Turn a preallocated file into a segment. It gets its name when its superblock and first state record are durable.
  */
-export async function startSegment (
-  disk: Disk, file: DiskFile, block: Superblock, state: State, space: SpaceRetry = noRetry
-): Promise<{ segment: Segment, cursor: Cursor }> {
+export async function startSegment(
+  disk: Disk,
+  file: DiskFile,
+  block: Superblock,
+  state: State,
+  space: SpaceRetry = noRetry
+): Promise<{ segment: Segment; cursor: Cursor }> {
   const { sequence, base, ringSlots, fileBytes } = block
   const seed = segmentSeed(block.owner, sequence)
-  const start: Cursor =
-    { ordinal: 0, position: recordsAt(ringSlots), link: 0, stateChange: 0, stateRecord: 0, checksum: 0 }
+  const start: Cursor = {
+    ordinal: 0,
+    position: recordsAt(ringSlots),
+    link: 0,
+    stateChange: 0,
+    stateRecord: 0,
+    checksum: 0
+  }
   const { cursor, writes } = encodeGroup({ seed, ringSlots }, start, [stateRecord(base, state, 0, true)])
   const superblock = encodeSuperblock(block)
   const name = segmentName(sequence)
@@ -93,7 +114,16 @@ export async function startSegment (
   await space.retry('the next segment of the log', () => disk.rename(PREALLOCATED_NAME, name))
   await disk.syncDirectory()
   const segment: Segment = {
-    sequence, name, file, base, seed, ringSlots, fileBytes, offsets: [], end: cursor.position, reads: new Set()
+    sequence,
+    name,
+    file,
+    base,
+    seed,
+    ringSlots,
+    fileBytes,
+    offsets: [],
+    end: cursor.position,
+    reads: new Set()
   }
   return { segment, cursor }
 }
@@ -103,8 +133,9 @@ export async function startSegment (
  *
  * @returns 0, or the end of the torn write if there is no space: then it must be erased before the next write
  */
-export async function eraseTornTail (
-  { file }: Segment, { offset, bytes }: NonNullable<ParsedSegment['torn']>
+export async function eraseTornTail(
+  { file }: Segment,
+  { offset, bytes }: NonNullable<ParsedSegment['torn']>
 ): Promise<number> {
   try {
     await file.write(Buffer.alloc(bytes), offset)
@@ -119,9 +150,7 @@ export async function eraseTornTail (
  * Write records again that may be in the page cache only. After a failed sync the kernel marks their pages as clean,
  * and the next sync would skip them (Rebello et al., ATC 2020).
  */
-export async function rewriteUnconfirmed (
-  { file }: Segment, unconfirmed: ParsedSegment['unconfirmed']
-): Promise<void> {
+export async function rewriteUnconfirmed({ file }: Segment, unconfirmed: ParsedSegment['unconfirmed']): Promise<void> {
   if (unconfirmed === null) return
   const bytes = Buffer.alloc(unconfirmed.bytes)
   await file.write(bytes.subarray(0, await file.read(bytes, unconfirmed.offset)), unconfirmed.offset)
@@ -131,8 +160,9 @@ export async function rewriteUnconfirmed (
  * Repair the header ring and the superblock, which only have second copies, so a full disk does not matter. The records
  * must be durable already: a slot without its record, which a power cut could leave, looks like lost entries.
  */
-export async function repairHeader (
-  { file }: Segment, { superblock, corruptCopies, ring }: ParsedSegment
+export async function repairHeader(
+  { file }: Segment,
+  { superblock, corruptCopies, ring }: ParsedSegment
 ): Promise<void> {
   if (ring === null && corruptCopies.length === 0) return
   try {
@@ -145,7 +175,7 @@ export async function repairHeader (
 }
 
 /** Remove segments from the list that the last one, which begins after `base`, makes void. */
-export function takeVoided (segments: Segment[], base: Base): readonly Segment[] {
+export function takeVoided(segments: Segment[], base: Base): readonly Segment[] {
   const kept = segments.findIndex((segment, nth) => nth > 0 && segment.base.index >= base.index)
   const voided = segments.splice(kept, segments.length - 1 - kept)
   const before = segments.at(-2)
@@ -154,8 +184,10 @@ export function takeVoided (segments: Segment[], base: Base): readonly Segment[]
 }
 
 /** Close and delete segments. The oldest goes first, so that a crash leaves no gap. */
-export async function removeSegments (
-  disk: Disk, segments: readonly Segment[], space: SpaceRetry = noRetry
+export async function removeSegments(
+  disk: Disk,
+  segments: readonly Segment[],
+  space: SpaceRetry = noRetry
 ): Promise<void> {
   for (const segment of segments) {
     await Promise.allSettled(segment.reads)
@@ -164,4 +196,3 @@ export async function removeSegments (
     await disk.syncDirectory()
   }
 }
-

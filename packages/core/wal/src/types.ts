@@ -16,19 +16,34 @@ export interface LogEntry {
 }
 
 /** An entry with the chain hash over all entries up to it (32 bytes). */
-export interface StoredEntry extends LogEntry { readonly chain: Uint8Array }
+export interface StoredEntry extends LogEntry {
+  readonly chain: Uint8Array
+}
 
 /** Consecutive entries, and the chain hash after each of them in one buffer (32 bytes each). */
-export interface ChainedEntries { readonly entries: readonly LogEntry[], readonly chains: Buffer }
+export interface ChainedEntries {
+  readonly entries: readonly LogEntry[]
+  readonly chains: Buffer
+}
 
 /** Term and vote: the persistent state of a Raft node besides its log (Raft, figure 2). */
-export interface HardState { readonly term: Term, readonly votedFor: NodeId | null }
+export interface HardState {
+  readonly term: Term
+  readonly votedFor: NodeId | null
+}
 
 /** The position before the first stored entry: index 0, term 0 and 32 zero bytes for a complete log. */
-export interface Base { readonly index: Index, readonly term: Term, readonly chain: Uint8Array }
+export interface Base {
+  readonly index: Index
+  readonly term: Term
+  readonly chain: Uint8Array
+}
 
 /** The log must be repaired from peers up to here before this node may vote or acknowledge entries. */
-export interface Repair { readonly index: Index, readonly term: Term }
+export interface Repair {
+  readonly index: Index
+  readonly term: Term
+}
 
 /** One append. It makes durable, in this order: hard state, truncation, entries. */
 export interface Batch {
@@ -55,10 +70,10 @@ export interface Batch {
  * - `amnesia`: term or vote may be lost. This identity must never vote again; the log stores that permanently.
  */
 export type Damage =
-  | { readonly type: 'torn-tail', readonly segment: string, readonly offset: number, readonly bytes: number }
-  | { readonly type: 'healed', readonly where: string }
-  | { readonly type: 'damaged', readonly through: Index, readonly term: Term, readonly where: string }
-  | { readonly type: 'amnesia', readonly reason: string }
+  | { readonly type: 'torn-tail'; readonly segment: string; readonly offset: number; readonly bytes: number }
+  | { readonly type: 'healed'; readonly where: string }
+  | { readonly type: 'damaged'; readonly through: Index; readonly term: Term; readonly where: string }
+  | { readonly type: 'amnesia'; readonly reason: string }
 
 /** What the log held when it was opened. */
 export interface RestoredLog {
@@ -87,11 +102,11 @@ export interface Wal {
    * @throws {HIVE_WAL_ORDER} nothing written: the batch does not continue the log
    * @throws {HIVE_WAL_LIMIT} nothing written: an entry or the vote is too long
    */
-  append (batch: Batch): Promise<void>
+  append(batch: Batch): Promise<void>
   /** Index of the first stored entry; one more than the last index if the log is empty. */
-  first (): Index
+  first(): Index
   /** The last appended entry, durable or not; the base if the log is empty. */
-  last (): Base
+  last(): Base
   /**
    * Read entries `from`..`through` and verify their checksums and chain hashes.
    *
@@ -100,30 +115,30 @@ export interface Wal {
    * @throws {HIVE_WAL_COMPACTED} `from` is below `first()`
    * @throws {HIVE_WAL_DAMAGED} the disk returned other bytes than were written
    */
-  read (from: Index, through: Index, bytesMax: number): Promise<readonly StoredEntry[]>
+  read(from: Index, through: Index, bytesMax: number): Promise<readonly StoredEntry[]>
   /** Entries `from`..`through` from memory, durable or not; null unless all of them are cached. */
-  readCached (from: Index, through: Index): readonly StoredEntry[] | null
+  readCached(from: Index, through: Index): readonly StoredEntry[] | null
   /**
    * The first 48 bits of the chain hash through an entry, durable or not, as a number: enough to compare two logs, as
    * every entry changes it. Reads the disk if the entry is not cached.
    *
    * @returns 0 if the log does not have the entry or cannot read it
    */
-  hashAt (index: Index): number
+  hashAt(index: Index): number
   /**
    * Delete all entries and continue after `base`, the position of a snapshot from another node. Durable. Term, vote
    * and repair mark are kept.
    */
-  startAt (base: Base): Promise<void>
+  startAt(base: Base): Promise<void>
   /** Delete sealed segments that are completely below `index`; resolves to the new first index. */
-  dropBefore (index: Index): Promise<Index>
+  dropBefore(index: Index): Promise<Index>
   /** Clear the repair mark, after the log matches a majority's up to it. Durable. */
-  setRepaired (): Promise<void>
+  setRepaired(): Promise<void>
   /** Why appends wait for space; null unless the disk is full. */
-  full (): HivemindError | null
+  full(): HivemindError | null
   /** Disk usage in bytes, including the preallocated segment. */
-  sizeBytes (): number
-  close (): Promise<void>
+  sizeBytes(): number
+  close(): Promise<void>
 }
 
 export interface WalOptions {

@@ -33,7 +33,7 @@ const BATCH_BYTES_MAX = SEGMENT_BYTES_MAX / 4
  * @throws {HIVE_WAL_FULL} nothing changed
  * @throws {HIVE_WAL_LIMIT} segment or ring size out of range; nothing changed
  */
-export async function openWal (options: WalOptions): Promise<Wal> {
+export async function openWal(options: WalOptions): Promise<Wal> {
   const { ringSlots = RING_SLOTS } = options
   const disk = options.fs ?? nodeDisk(options.directory)
   await disk.list() // Creates the directory.
@@ -60,7 +60,7 @@ class DiskWal implements Wal {
   readonly #unsynced = new UnsyncedEntries()
   readonly #cache = new EntryCache()
 
-  constructor (disk: Disk, sizes: Sizes, opened: OpenedLog, { onFull = () => {}, waitsForRoom = true }: WalOptions) {
+  constructor(disk: Disk, sizes: Sizes, opened: OpenedLog, { onFull = () => {}, waitsForRoom = true }: WalOptions) {
     this.restored = opened.restored
     this.#last = opened.last
     this.#writer = new Writer(disk, sizes, opened, {
@@ -76,7 +76,7 @@ class DiskWal implements Wal {
     })
   }
 
-  append (batch: Batch): Promise<void> {
+  append(batch: Batch): Promise<void> {
     try {
       this.#checkUsable()
       return this.#writer.submit(this.#prepare(batch), batch.delayable)
@@ -85,14 +85,16 @@ class DiskWal implements Wal {
     }
   }
 
-  first (): Index { return (this.#base().index + 1) as Index }
+  first(): Index {
+    return (this.#base().index + 1) as Index
+  }
 
-  last (): Base {
+  last(): Base {
     const { index, term, chain } = this.#last
     return { index, term, chain }
   }
 
-  async read (from: Index, through: Index, bytesMax: number): Promise<readonly StoredEntry[]> {
+  async read(from: Index, through: Index, bytesMax: number): Promise<readonly StoredEntry[]> {
     if (this.#closed) throw closedError()
     if (from < this.first())
       throw new HivemindError(
@@ -102,7 +104,7 @@ class DiskWal implements Wal {
     const parts: (Span | StoredEntry)[] = []
     const durable = (this.#unsynced.first() ?? this.#last.index + 1) - 1
     let left = bytesMax
-    for (let next: number = from; next <= until && (left > 0 || parts.length === 0);) {
+    for (let next: number = from; next <= until && (left > 0 || parts.length === 0); ) {
       const unsynced = this.#unsynced.find(next as Index)
       if (unsynced !== null) {
         left -= recordBytes(unsynced.payload.length)
@@ -120,14 +122,14 @@ class DiskWal implements Wal {
     }
     const read = await Promise.all(parts.map(part => ('segment' in part ? readSpan(part) : [part])))
     // Most reads have one part, and flattening it takes as long as its checksums.
-    return read.length === 1 ? read[0] as readonly StoredEntry[] : read.flat()
+    return read.length === 1 ? (read[0] as readonly StoredEntry[]) : read.flat()
   }
 
-  readCached (from: Index, through: Index): readonly StoredEntry[] | null {
+  readCached(from: Index, through: Index): readonly StoredEntry[] | null {
     return this.#closed || from < this.first() ? null : this.#cache.read(from, through)
   }
 
-  hashAt (index: Index): number {
+  hashAt(index: Index): number {
     if (this.#closed || index > this.#last.index || index < this.first() - 1) return 0
     if (index === this.#last.index) return shortHash(this.#last.chain)
     const cached = this.#cache.hashAt(index)
@@ -140,7 +142,7 @@ class DiskWal implements Wal {
     }
   }
 
-  async startAt (base: Base): Promise<void> {
+  async startAt(base: Base): Promise<void> {
     this.#checkUsable()
     if (base.chain.length !== CHAIN_BYTES)
       throw limitError(`a chain hash has ${CHAIN_BYTES} bytes, this one ${base.chain.length}`)
@@ -154,38 +156,50 @@ class DiskWal implements Wal {
     if (this.#newBase === copy) this.#newBase = null
   }
 
-  async dropBefore (index: Index): Promise<Index> {
+  async dropBefore(index: Index): Promise<Index> {
     this.#checkUsable()
     await this.#writer.submit({
-      type: 'maintenance', perform: () => this.#writer.dropBefore(index), freesSpace: true
+      type: 'maintenance',
+      perform: () => this.#writer.dropBefore(index),
+      freesSpace: true
     })
     return this.first()
   }
 
-  async setRepaired (): Promise<void> {
+  async setRepaired(): Promise<void> {
     this.#checkUsable()
     await this.#writer.submit({
-      type: 'append', hard: null, truncateTo: null, entries: [], chains: NO_CHAINS, commit: 0, repaired: true,
+      type: 'append',
+      hard: null,
+      truncateTo: null,
+      entries: [],
+      chains: NO_CHAINS,
+      commit: 0,
+      repaired: true,
       last: this.#last
     })
   }
 
-  full (): HivemindError | null { return this.#writer.full }
+  full(): HivemindError | null {
+    return this.#writer.full
+  }
 
-  sizeBytes (): number { return this.#writer.sizeBytes() }
+  sizeBytes(): number {
+    return this.#writer.sizeBytes()
+  }
 
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
     await this.#writer.close()
   }
 
-  #checkUsable (): void {
+  #checkUsable(): void {
     if (this.#closed) throw closedError()
     if (this.#writer.failure !== null) throw this.#writer.failure
   }
 
-  #base (): Base {
+  #base(): Base {
     if (this.#newBase !== null) return this.#newBase
     const [first] = this.#writer.segments
     invariant(first !== undefined, 'an open log has a segment')
@@ -193,12 +207,11 @@ class DiskWal implements Wal {
   }
 
   /** Check a batch against the end of the log and compute its chain hashes. The end of the log moves immediately. */
-  #prepare (batch: Batch): PendingAppend {
+  #prepare(batch: Batch): PendingAppend {
     const { hard, truncateFrom, entries, commit } = batch
     const voteBytes = Buffer.byteLength(hard?.votedFor ?? '')
     if (voteBytes > VOTE_BYTES_MAX) throw limitError(`the vote has ${voteBytes} bytes, at most ${VOTE_BYTES_MAX} fit`)
-    const truncateTo =
-      truncateFrom === null || truncateFrom > this.#last.index ? null : this.#pointBefore(truncateFrom)
+    const truncateTo = truncateFrom === null || truncateFrom > this.#last.index ? null : this.#pointBefore(truncateFrom)
     const before = truncateTo ?? this.last()
     let previous: Pick<LogEntry, 'index' | 'term'> = before
     for (const entry of entries) {
@@ -224,7 +237,7 @@ class DiskWal implements Wal {
     return { type: 'append', hard, truncateTo, ...chained, commit, repaired: false, last }
   }
 
-  #pointBefore (from: Index): Base {
+  #pointBefore(from: Index): Base {
     const before = (from - 1) as Index
     if (from < this.first()) throw orderError(`truncation from ${from}, the first stored entry is ${this.first()}`)
     if (before === this.#newBase?.index) return this.#newBase
@@ -236,7 +249,7 @@ class DiskWal implements Wal {
   }
 }
 
-function checkEntry (entry: LogEntry, previous: Pick<LogEntry, 'index' | 'term'>): void {
+function checkEntry(entry: LogEntry, previous: Pick<LogEntry, 'index' | 'term'>): void {
   const { index, term, payload } = entry
   if (index !== previous.index + 1)
     throw orderError(`entry ${index} after ${previous.index}, expected ${previous.index + 1}`)

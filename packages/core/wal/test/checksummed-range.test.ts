@@ -28,14 +28,14 @@ for (let at = 1; at <= ENTRIES; at += 10) {
 }
 const original = disk.image().get(NAME) as Buffer
 
-function readRange (bytes: Buffer): ChecksummedRange | null {
+function readRange(bytes: Buffer): ChecksummedRange | null {
   const block = decodeSuperblock(bytes, 0)
   if (block === null || block === 'version') throw new Error('the superblock is corrupt')
   return readCheckedPrefix(bytes, block, segmentSeed(ownerOf(SMALL.identity), 1), contentEnd(bytes))
 }
 
 /** The segment with one byte changed in the payload of an entry. */
-function corruptAt (at: number): Buffer {
+function corruptAt(at: number): Buffer {
   const bytes = Buffer.from(original)
   const place = bytes.lastIndexOf(`entry ${at} of`)
   bytes[place] = 0x45

@@ -14,14 +14,14 @@ import { batch, entry } from './fixtures/logs.ts'
 const piece = (at: number, text: string) => ({ at, bytes: Buffer.from(text) })
 
 /** Commit in the thread. Being asked often starts it. */
-async function commit (fd: number, writes: ReadonlyArray<ReturnType<typeof piece>>): Promise<boolean> {
-  for (;; await nextTurn()) {
+async function commit(fd: number, writes: ReadonlyArray<ReturnType<typeof piece>>): Promise<boolean> {
+  for (; ; await nextTurn()) {
     const done = commitThread.commit(fd, writes)
     if (done !== null) return await done
   }
 }
 
-function open (path: string, flags: string): number {
+function open(path: string, flags: string): number {
   const fd = openSync(path, flags)
   t.teardown(() => closeSync(fd))
   return fd
@@ -52,7 +52,9 @@ t.test('a log has the same bytes with and without it, also when it leaves the sl
     const wal = await openWal({ directory, identity: 'a', ringSlots: 8, fs: { ...disk, create } })
     for (let at = 1; at < 100; at += 3) await wal.append(batch([0, 1, 2].map(nth => entry(at + nth, 1, 'text'))))
     await wal.close()
-    return readdirSync(directory).filter(name => name.endsWith('.wal')).map(name => readFileSync(join(directory, name)))
+    return readdirSync(directory)
+      .filter(name => name.endsWith('.wal'))
+      .map(name => readFileSync(join(directory, name)))
   }
   let commits = 0
   const inPool = Buffer.concat(await write('pool', () => () => null))

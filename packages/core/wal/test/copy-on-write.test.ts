@@ -11,7 +11,7 @@ import { MemoryDisk } from './fixtures/memory-disk.ts'
 const FIRST = [entry(1, 1), entry(2, 1)]
 
 /** A log with two entries on a disk that is full. */
-async function fullDisk (options: Partial<WalOptions> = {}): Promise<{ readonly disk: MemoryDisk, readonly wal: Wal }> {
+async function fullDisk(options: Partial<WalOptions> = {}): Promise<{ readonly disk: MemoryDisk; readonly wal: Wal }> {
   const disk = new MemoryDisk()
   disk.copiesOnWrite = true
   const wal = await openWal({ ...SMALL, fs: disk, ...options })
@@ -20,7 +20,7 @@ async function fullDisk (options: Partial<WalOptions> = {}): Promise<{ readonly 
   return { disk, wal }
 }
 
-const untilFull = (): { readonly isFull: Promise<void>, readonly onFull: () => void } => {
+const untilFull = (): { readonly isFull: Promise<void>; readonly onFull: () => void } => {
   const { promise, resolve } = Promise.withResolvers<void>()
   return { isFull: promise, onFull: resolve }
 }

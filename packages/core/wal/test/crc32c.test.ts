@@ -4,8 +4,9 @@ import { crc32c } from '../src/format/crc32c.ts'
 
 const counting = Uint8Array.from({ length: 32 }, (_, at) => at)
 const read10 = Buffer.from(
-  '01c00000000000000000000000000000140000000000040000000014000000182800000000000000' +
-  '0200000000000000', 'hex')
+  '01c00000000000000000000000000000140000000000040000000014000000182800000000000000' + '0200000000000000',
+  'hex'
+)
 
 t.test('crc32c computes the checksums of RFC 3720', async t => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa, '32 zeros')

@@ -29,7 +29,10 @@ t.test('bytesMax limits a read, but at least one entry is returned', async t => 
     t.ok(read.length === 1 || bytes <= bytesMax, `${read.length} entries of ${bytes} bytes for ${bytesMax}`)
   }
   t.equal((await wal.read(index(1), index(30), 10_000)).length, 30)
-  t.strictSame((await wal.read(index(7), index(9), 10_000)).map(one => one.index), [7, 8, 9])
+  t.strictSame(
+    (await wal.read(index(7), index(9), 10_000)).map(one => one.index),
+    [7, 8, 9]
+  )
   t.strictSame(await wal.read(index(31), index(40), 10_000), [])
 })
 
@@ -131,19 +134,22 @@ t.test('an append that does not continue the log is rejected and changes nothing
   await t.rejects(wal.read(index(1), index(3), 100), { code: 'HIVE_WAL_CLOSED' })
 })
 
-t.test('the short hash of an entry is the same from memory and from disk, and changes with any earlier entry', async t => {
-  const disk = new MemoryDisk()
-  const wal = await openSmall(disk)
-  const hashes = (one: typeof wal, last: number): number[] =>
-    Array.from({ length: last + 2 }, (_, at) => one.hashAt(index(at)))
-  await wal.append(batch(many(1, 30)))
-  const before = hashes(wal, 30)
-  t.same([before[0], before[31]], [0, 0], 'nothing comes before the first entry or after the last')
-  t.equal(new Set(before).size, 31)
-  t.same(hashes(await openSmall(disk.survivor('none')), 30), before)
-  const appended = wal.append(batch([entry(20, 2), entry(21, 2)], { from: 20 }))
-  t.same(hashes(wal, 21).slice(0, 20), before.slice(0, 20))
-  t.not(wal.hashAt(index(20)), before[20])
-  t.equal(wal.hashAt(index(22)), 0, 'truncated')
-  await appended
-})
+t.test(
+  'the short hash of an entry is the same from memory and from disk, and changes with any earlier entry',
+  async t => {
+    const disk = new MemoryDisk()
+    const wal = await openSmall(disk)
+    const hashes = (one: typeof wal, last: number): number[] =>
+      Array.from({ length: last + 2 }, (_, at) => one.hashAt(index(at)))
+    await wal.append(batch(many(1, 30)))
+    const before = hashes(wal, 30)
+    t.same([before[0], before[31]], [0, 0], 'nothing comes before the first entry or after the last')
+    t.equal(new Set(before).size, 31)
+    t.same(hashes(await openSmall(disk.survivor('none')), 30), before)
+    const appended = wal.append(batch([entry(20, 2), entry(21, 2)], { from: 20 }))
+    t.same(hashes(wal, 21).slice(0, 20), before.slice(0, 20))
+    t.not(wal.hashAt(index(20)), before[20])
+    t.equal(wal.hashAt(index(22)), 0, 'truncated')
+    await appended
+  }
+)

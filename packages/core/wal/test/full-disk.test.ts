@@ -13,15 +13,19 @@ interface Filled {
 }
 
 /** Append until the disk, which has space for so many segments, is full. */
-async function fillDisk (segments: number): Promise<Filled> {
+async function fillDisk(segments: number): Promise<Filled> {
   const disk = new MemoryDisk()
   disk.capacity = segments * SMALL.segmentBytes
   let full = (): void => {}
-  const isFull = new Promise<'full'>(resolve => { full = () => resolve('full') })
-  const wal = await openSmall(disk, error => { if (error !== null) full() })
+  const isFull = new Promise<'full'>(resolve => {
+    full = () => resolve('full')
+  })
+  const wal = await openSmall(disk, error => {
+    if (error !== null) full()
+  })
   for (let at = 1; ; at++) {
     const waiting = wal.append(batch([entry(at, 1)]))
-    if (await Promise.race([waiting, isFull]) === 'full') return { disk, wal, last: at - 1, waiting }
+    if ((await Promise.race([waiting, isFull])) === 'full') return { disk, wal, last: at - 1, waiting }
   }
 }
 
@@ -42,13 +46,13 @@ t.test('an append waits while the disk is full, and is written when there is spa
 
 t.test('space for one more segment remains free for other files', async t => {
   const { disk, wal, waiting } = await fillDisk(3.5)
-  t.ok(await disk.free() >= SMALL.segmentBytes)
+  t.ok((await disk.free()) >= SMALL.segmentBytes)
   await Promise.all([t.rejects(waiting, { code: 'HIVE_WAL_FULL' }), wal.close()])
 })
 
 t.test('log compaction does not wait, and frees space for the waiting append', async t => {
   const { disk, wal, last, waiting } = await fillDisk(3.5)
-  t.ok(await wal.dropBefore(entry(last, 1).index) > 1)
+  t.ok((await wal.dropBefore(entry(last, 1).index)) > 1)
   await waiting
   t.equal(wal.full(), null)
   t.equal((await openSmall(disk.survivor('none'))).restored.lastIndex, last + 1)

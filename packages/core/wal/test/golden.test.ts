@@ -8,7 +8,7 @@ import { chainAfter, NO_CHAIN } from '../src/index.ts'
 import { batch, entry, openSmall } from './fixtures/logs.ts'
 import { MemoryDisk } from './fixtures/memory-disk.ts'
 
-async function goldenLog (): Promise<Buffer> {
+async function goldenLog(): Promise<Buffer> {
   const disk = new MemoryDisk()
   const wal = await openSmall(disk)
   await wal.append(batch([], { hard: [3, 'voter'] }))
@@ -88,8 +88,16 @@ t.test('superblocks, header ring and records have these bytes', async t => {
     t.equal(hex(bytes.subarray(at, at + record.length / 2)), record, `record ${nth}`)
     at += record.length / 2
   }
-  t.equal(bytes.subarray(at).findIndex(byte => byte !== 0), -1, 'zeros follow')
-  t.equal(bytes.subarray(8192 + RECORDS.length * 128, 9216).findIndex(byte => byte !== 0), -1, 'and in the ring')
+  t.equal(
+    bytes.subarray(at).findIndex(byte => byte !== 0),
+    -1,
+    'zeros follow'
+  )
+  t.equal(
+    bytes.subarray(8192 + RECORDS.length * 128, 9216).findIndex(byte => byte !== 0),
+    -1,
+    'and in the ring'
+  )
 })
 
 t.test('a log with these bytes can be read', async t => {

@@ -9,10 +9,18 @@ t.test('appends made at the same time share a sync, and those made during it sha
   const wal = await openWal({ ...SMALL, segmentBytes: 20_000, fs: disk }) // A new segment would have syncs of its own.
   const before = disk.syncs
   const order: number[] = []
-  const first = [1, 2].map(at => wal.append(batch([entry(at, 1)])).then(() => { order.push(at) }))
+  const first = [1, 2].map(at =>
+    wal.append(batch([entry(at, 1)])).then(() => {
+      order.push(at)
+    })
+  )
   await first[0]
   t.equal(disk.syncs, before + 1)
-  const second = [3, 4].map(at => wal.append(batch([entry(at, 1)])).then(() => { order.push(at) }))
+  const second = [3, 4].map(at =>
+    wal.append(batch([entry(at, 1)])).then(() => {
+      order.push(at)
+    })
+  )
   await Promise.all([...first, ...second])
   t.equal(disk.syncs, before + 2)
   t.strictSame(order, [1, 2, 3, 4], 'they resolve in order')

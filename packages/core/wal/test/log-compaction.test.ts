@@ -11,7 +11,7 @@ const LAST = 60
 const KEEP_FROM = 45
 
 /** Append and compact until the power cut. @returns the number of operations before the compaction */
-async function run (disk: MemoryDisk): Promise<number> {
+async function run(disk: MemoryDisk): Promise<number> {
   let before = 0
   try {
     const wal = await openSmall(disk)

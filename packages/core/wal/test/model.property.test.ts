@@ -11,10 +11,10 @@ import { batch, entry, openSmall } from './fixtures/logs.ts'
 import { MemoryDisk } from './fixtures/memory-disk.ts'
 
 type Action =
-  | { type: 'append', count: number, back: number, vote: boolean, bytes: number }
+  | { type: 'append'; count: number; back: number; vote: boolean; bytes: number }
   | { type: 'settle' | 'reopen' | 'repaired' }
-  | { type: 'start', ahead: number }
-  | { type: 'drop', back: number }
+  | { type: 'start'; ahead: number }
+  | { type: 'drop'; back: number }
 
 const action: fc.Arbitrary<Action> = fc.oneof(
   {
@@ -44,10 +44,12 @@ class Model {
   votedFor: string | null = null
   waiting: Promise<unknown>[] = []
 
-  get last (): number { return this.base.index + this.entries.length }
+  get last(): number {
+    return this.base.index + this.entries.length
+  }
 }
 
-async function perform (model: Model, wal: Wal, one: Action): Promise<void> {
+async function perform(model: Model, wal: Wal, one: Action): Promise<void> {
   if (one.type === 'append') {
     model.term++
     const from = Math.max(model.base.index + 1, model.last + 1 - one.back)
@@ -79,12 +81,12 @@ async function perform (model: Model, wal: Wal, one: Action): Promise<void> {
   }
 }
 
-async function compare (model: Model, wal: Wal): Promise<void> {
+async function compare(model: Model, wal: Wal): Promise<void> {
   if (wal.last().index !== model.last) throw new Error(`last ${wal.last().index}, expected ${model.last}`)
   if (wal.first() !== model.base.index + 1) throw new Error(`first ${wal.first()}, expected ${model.base.index + 1}`)
   const read: StoredEntry[] = []
   while (wal.first() + read.length <= wal.last().index) {
-    read.push(...await wal.read(index(wal.first() + read.length), wal.last().index, 500))
+    read.push(...(await wal.read(index(wal.first() + read.length), wal.last().index, 500)))
   }
   const [now, expected] = [read.map(plain), model.entries.map(plain)]
   if (now.join() !== expected.join()) throw new Error(`reads ${now.join()}, expected ${expected.join()}`)
@@ -94,7 +96,7 @@ async function compare (model: Model, wal: Wal): Promise<void> {
 }
 
 /** The cache has only entries that the log has. */
-function compareCache (model: Model, wal: Wal, read: readonly StoredEntry[]): void {
+function compareCache(model: Model, wal: Wal, read: readonly StoredEntry[]): void {
   for (const one of read) {
     const [known] = wal.readCached(one.index, one.index) ?? []
     const differs = known !== undefined && (plain(known) !== plain(one) || Buffer.compare(known.chain, one.chain) !== 0)

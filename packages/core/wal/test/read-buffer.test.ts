@@ -20,14 +20,21 @@ const FILES = [
 ] as const
 
 t.test('files are read one after another into one buffer', async t => {
-  const image = new Map(FILES.map(([content, zeros], nth) =>
-    [`${nth}`, Buffer.concat([Buffer.alloc(content, nth + 1), Buffer.alloc(zeros)])]))
+  const image = new Map(
+    FILES.map(([content, zeros], nth) => [
+      `${nth}`,
+      Buffer.concat([Buffer.alloc(content, nth + 1), Buffer.alloc(zeros)])
+    ])
+  )
   const disk = MemoryDisk.of(image)
   const buffer = readBufferFor(512 * KIB)
   for (const [name, bytes] of image) {
     const { contents, zerosFrom } = await readSegment(await disk.open(name), bytes.length, buffer)
     t.ok(contents.equals(bytes), `file ${name} is complete`)
-    t.ok(bytes.subarray(zerosFrom).every(byte => byte === 0), 'only zeros follow')
+    t.ok(
+      bytes.subarray(zerosFrom).every(byte => byte === 0),
+      'only zeros follow'
+    )
   }
 })
 

@@ -13,14 +13,14 @@ import { MemoryDisk } from './fixtures/memory-disk.ts'
 const NAME = '0000000000000001.wal'
 const owner = ownerOf(SMALL.identity)
 
-function parsed (bytes: Buffer): ParsedSegment {
+function parsed(bytes: Buffer): ParsedSegment {
   const result = parseSegment(Buffer.from(bytes), 1, owner)
   if (typeof result === 'string') throw new Error(result)
   return result
 }
 
 /** The first segment of a log, before and after it was sealed. */
-async function segment (): Promise<{ open: Buffer, sealed: Buffer }> {
+async function segment(): Promise<{ open: Buffer; sealed: Buffer }> {
   const disk = new MemoryDisk()
   const wal = await openSmall(disk)
   await wal.append(batch([entry(1, 1), entry(2, 1), entry(3, 1)], { hard: [1, 'a'] }))
@@ -32,8 +32,16 @@ async function segment (): Promise<{ open: Buffer, sealed: Buffer }> {
 }
 
 /** The result without what only the newest segment needs. */
-const resultOf = ({ offsets, last, state, commit, isSealed, lost, isStateLost, cursor }: ParsedSegment) =>
-  ({ offsets, last, state, commit, isSealed, lost, isStateLost, cursor: { ...cursor, checksum: 0, link: 0 } })
+const resultOf = ({ offsets, last, state, commit, isSealed, lost, isStateLost, cursor }: ParsedSegment) => ({
+  offsets,
+  last,
+  state,
+  commit,
+  isSealed,
+  lost,
+  isStateLost,
+  cursor: { ...cursor, checksum: 0, link: 0 }
+})
 
 /** Position of the seal, the last record. */
 const sealAt = (bytes: Buffer): number => parsed(bytes).cursor.position - 96

@@ -3,7 +3,13 @@
  * applies as soon as the entry is in the log. Source: Raft thesis 4.1.
  */
 import {
-  HivemindError, type Index, LIMITS, type NodeId, type Term, index as toIndex, term as toTerm
+  HivemindError,
+  type Index,
+  LIMITS,
+  type NodeId,
+  type Term,
+  index as toIndex,
+  term as toTerm
 } from '@hivemind/base'
 import type { Envelope } from '@hivemind/control'
 import type { Configuration, Entry } from '@hivemind/raft'
@@ -23,7 +29,7 @@ export type EntryKind = (typeof KINDS)[number]
  * @throws {HivemindError} HIVE_WIRE_CONFIGURATION when `kind` is `configuration` and the payload names no voters;
  *   HIVE_WIRE_TOO_LARGE, HIVE_WIRE_RANGE
  */
-export function entryOf (index: Index, term: Term, kind: EntryKind, payload: Uint8Array): Entry {
+export function entryOf(index: Index, term: Term, kind: EntryKind, payload: Uint8Array): Entry {
   boundedBytes(payload, 'entry payload', LIMITS.entryBytesMax)
   if (kind === 'noop' && payload.length > 0) throw outOfRange('bytes of a no-op', payload.length, '0')
   if (kind !== 'configuration') return { index, term, kind, payload }
@@ -42,7 +48,7 @@ const unreadable = (index: Index, why: string): HivemindError =>
  *
  * @returns sorted ids; null when the envelope has another type or an invalid body
  */
-export function configurationOf (envelope: Envelope): Configuration | null {
+export function configurationOf(envelope: Envelope): Configuration | null {
   const { type, body } = envelope
   if (!isRecord(body)) return null
   if (type === 'voters-changed') return orNull(() => configuration(body['voters'], body['learners'], body['outgoing']))
@@ -54,7 +60,7 @@ export function configurationOf (envelope: Envelope): Configuration | null {
 }
 
 /** `outgoing` is set in a joint configuration (thesis 4.3). An outgoing voter may also be a voter or learner. */
-function configuration (votersFound: unknown, learnersFound: unknown, outgoingFound: unknown): Configuration {
+function configuration(votersFound: unknown, learnersFound: unknown, outgoingFound: unknown): Configuration {
   const found = {
     voters: voters(ids(votersFound), 'voters').sort(),
     learners: learners(ids(learnersFound), 'learners').sort()
@@ -69,7 +75,7 @@ function configuration (votersFound: unknown, learnersFound: unknown, outgoingFo
   return { ...found, outgoing }
 }
 
-function ids (value: unknown): readonly NodeId[] {
+function ids(value: unknown): readonly NodeId[] {
   if (!Array.isArray(value)) throw outOfRange('ids', value, 'a list')
   return value.map(one => node(typeof one === 'string' ? one : null, 'id'))
 }
@@ -77,7 +83,7 @@ function ids (value: unknown): readonly NodeId[] {
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-function orNull<Result> (read: () => Result): Result | null {
+function orNull<Result>(read: () => Result): Result | null {
   try {
     return read()
   } catch (error) {
@@ -90,12 +96,17 @@ function orNull<Result> (read: () => Result): Result | null {
 export type EntryFields = Omit<Entry, 'configuration'>
 
 /** The index is not sent: it follows from the position. */
-export const fromEntry = ({ term, kind, payload }: EntryFields): hivemind.LogEntry.$Properties =>
-  ({ term, kind: KINDS.indexOf(kind), payload })
+export const fromEntry = ({ term, kind, payload }: EntryFields): hivemind.LogEntry.$Properties => ({
+  term,
+  kind: KINDS.indexOf(kind),
+  payload
+})
 
 /** Decode consecutive entries, and check their number, size and order of terms. @param first - the first index */
-export function toEntryFields (
-  raws: readonly hivemind.LogEntry.$Properties[] | null | undefined, first: number, termBefore: number
+export function toEntryFields(
+  raws: readonly hivemind.LogEntry.$Properties[] | null | undefined,
+  first: number,
+  termBefore: number
 ): EntryFields[] {
   const found = raws ?? []
   if (found.length > LIMITS.appendEntriesMax) throw tooLarge('entries', found.length, LIMITS.appendEntriesMax)

@@ -21,7 +21,7 @@ const BODY_BYTES_MAX = LIMITS.entryBytesMax
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE, HIVE_WIRE_RANGE or HIVE_WIRE_MALFORMED if it could not be decoded again
  */
-export function encodeEnvelope (envelope: Envelope): Uint8Array {
+export function encodeEnvelope(envelope: Envelope): Uint8Array {
   const fast = fastEncodeEnvelope(envelope)
   if (fast !== null) return fast
   const raw = fromDraft(envelope)
@@ -31,13 +31,13 @@ export function encodeEnvelope (envelope: Envelope): Uint8Array {
 }
 
 /** @returns null if the bytes are not an envelope; `readEnvelope` says why */
-export function decodeEnvelope (bytes: Uint8Array): Envelope | null {
+export function decodeEnvelope(bytes: Uint8Array): Envelope | null {
   const found = readEnvelope(bytes)
   return 'envelope' in found ? found.envelope : null
 }
 
 /** Decode an envelope, or say why it is invalid. Never throws. */
-export function readEnvelope (bytes: Uint8Array): { readonly envelope: Envelope } | { readonly error: ErrorDetails } {
+export function readEnvelope(bytes: Uint8Array): { readonly envelope: Envelope } | { readonly error: ErrorDetails } {
   const fast = fastDecodeEnvelope(bytes)
   if (fast !== null) return { envelope: fast }
   try {
@@ -50,17 +50,17 @@ export function readEnvelope (bytes: Uint8Array): { readonly envelope: Envelope 
 }
 
 /** @throws {HivemindError} when a receiver would reject it */
-export function fromDraft (draft: Draft): hivemind.Envelope.$Properties {
+export function fromDraft(draft: Draft): hivemind.Envelope.$Properties {
   return { ...fields(draft), body: bodyBytes(draft.body) }
 }
 
 /** @throws {HivemindError} HIVE_WIRE_RANGE, HIVE_WIRE_TOO_LARGE, HIVE_WIRE_MALFORMED */
-export function toDraft (raw: hivemind.Envelope.$Properties): Draft {
+export function toDraft(raw: hivemind.Envelope.$Properties): Draft {
   return { ...fields(raw), body: bodyOf(raw.body ?? new Uint8Array(0)) }
 }
 
 /** Check the fields that need no conversion. Unpaired surrogates in text are replaced. */
-function fields (from: hivemind.Envelope.$Properties | Draft): Omit<Draft, 'body'> {
+function fields(from: hivemind.Envelope.$Properties | Draft): Omit<Draft, 'body'> {
   return {
     type: text(from.type?.toWellFormed(), 'envelope type', LIMITS.eventTypeBytesMax, 1),
     version: count(from.version, 'envelope version', 65_535, 1),
@@ -74,7 +74,7 @@ function fields (from: hivemind.Envelope.$Properties | Draft): Omit<Draft, 'body
   }
 }
 
-function bodyBytes (body: unknown): Uint8Array {
+function bodyBytes(body: unknown): Uint8Array {
   let json: string | undefined
   try {
     json = JSON.stringify(body)
@@ -91,7 +91,7 @@ function bodyBytes (body: unknown): Uint8Array {
  * Parse a body. It may be longer when it is encoded again: `1e20` becomes 21 digits. A proposal must fit into an entry
  * even then, otherwise a peer could make the leader fail on its own entry.
  */
-function bodyOf (bytes: Uint8Array): unknown {
+function bodyOf(bytes: Uint8Array): unknown {
   if (!isUtf8(bytes)) throw malformed('envelope body is not UTF-8')
   checkDepth(bytes)
   let body: unknown
@@ -108,7 +108,7 @@ const QUOTE = 0x22
 const BACKSLASH = 0x5c
 
 /** Count nested brackets outside of strings, before recursive code sees the body. */
-function checkDepth (json: Uint8Array): void {
+function checkDepth(json: Uint8Array): void {
   let depth = 0
   for (let at = 0; at < json.length; at++) {
     const byte = json[at]
@@ -120,7 +120,7 @@ function checkDepth (json: Uint8Array): void {
 }
 
 /** @returns the position of the closing quote: the first one after an even number of backslashes */
-function endOfString (json: Uint8Array, from: number): number {
+function endOfString(json: Uint8Array, from: number): number {
   for (let at = json.indexOf(QUOTE, from); at >= 0; at = json.indexOf(QUOTE, at + 1)) {
     let before = at
     while (before > from && json[before - 1] === BACKSLASH) before--

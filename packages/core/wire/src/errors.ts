@@ -5,22 +5,34 @@ export const errors = defineErrors({
   HIVE_WIRE_MALFORMED: {
     about: 'Data from a peer or from disk cannot be decoded.',
     hint: 'Compare the versions of both agents with hivemind node list.',
-    exit: EXIT.failure, status: 400, changed: 'no', retry: 'no'
+    exit: EXIT.failure,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_WIRE_TOO_LARGE: {
     about: 'A message, or a part of it, is too large.',
     hint: 'Send less at once. The message contains the limit.',
-    exit: EXIT.failure, status: 413, changed: 'no', retry: 'no'
+    exit: EXIT.failure,
+    status: 413,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_WIRE_RANGE: {
     about: 'A field of a message has an invalid value.',
     hint: 'Compare the versions of both agents with hivemind node list.',
-    exit: EXIT.failure, status: 400, changed: 'no', retry: 'no'
+    exit: EXIT.failure,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_WIRE_CONFIGURATION: {
     about: 'A log entry that changes the voters does not contain them.',
     hint: 'Report it with the output of hivemind debug state; the log may be of another release.',
-    exit: EXIT.failure, status: 400, changed: 'no', retry: 'no'
+    exit: EXIT.failure,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
   }
 })
 

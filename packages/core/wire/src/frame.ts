@@ -17,7 +17,7 @@ import { decodeMessage, encodedBytes } from './protobuf.ts'
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE, and HIVE_WIRE_* for drafts that a leader would reject
  */
-export function encodeFrame (stamp: Stamp, framed: Framed): Uint8Array {
+export function encodeFrame(stamp: Stamp, framed: Framed): Uint8Array {
   if (framed.protocol === 'raft' && framed.message.type === 'append-request') {
     const append = fastEncodeAppend(stamp, checkOrder(framed.message))
     if (append !== null) return append
@@ -28,12 +28,16 @@ export function encodeFrame (stamp: Stamp, framed: Framed): Uint8Array {
 const bytesMax = (protocol: Framed['protocol']): number =>
   protocol === 'feed' ? BOUNDS.feedFrameBytesMax : LIMITS.frameBytesMax
 
-function writer (stamp: Stamp, framed: Framed): ReturnType<typeof hivemind.RaftFrame.encode> {
+function writer(stamp: Stamp, framed: Framed): ReturnType<typeof hivemind.RaftFrame.encode> {
   switch (framed.protocol) {
-    case 'raft': return hivemind.RaftFrame.encode({ stamp, ...fromRaft(framed.message) })
-    case 'ask': return hivemind.AskFrame.encode({ stamp, ...fromAsk(framed.message) })
-    case 'swim': return hivemind.SwimFrame.encode({ stamp, ...fromSwim(framed.message) })
-    case 'feed': return hivemind.FeedFrame.encode({ stamp, topic: framed.topic, ...fromFeed(framed.message) })
+    case 'raft':
+      return hivemind.RaftFrame.encode({ stamp, ...fromRaft(framed.message) })
+    case 'ask':
+      return hivemind.AskFrame.encode({ stamp, ...fromAsk(framed.message) })
+    case 'swim':
+      return hivemind.SwimFrame.encode({ stamp, ...fromSwim(framed.message) })
+    case 'feed':
+      return hivemind.FeedFrame.encode({ stamp, topic: framed.topic, ...fromFeed(framed.message) })
   }
 }
 
@@ -42,9 +46,10 @@ function writer (stamp: Stamp, framed: Framed): ReturnType<typeof hivemind.RaftF
  *
  * @throws {HivemindError} HIVE_WIRE_*, and nothing else, for any bytes
  */
-export function decodeFrame (
-  protocol: Framed['protocol'], bytes: Uint8Array
-): { readonly stamp: Stamp, readonly framed: Framed } {
+export function decodeFrame(
+  protocol: Framed['protocol'],
+  bytes: Uint8Array
+): { readonly stamp: Stamp; readonly framed: Framed } {
   switch (protocol) {
     case 'raft': {
       const append = fastDecodeAppend(bytes)

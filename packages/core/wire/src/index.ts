@@ -32,11 +32,21 @@ export {
 export { digestBytes } from './messages/digest.ts'
 export { signedContentsBytes } from './messages/feed.ts'
 export {
-  decodeIdentityCheck, decodeIdentityReply, encodeIdentityCheck, encodeIdentityReply, type IdentityCheck,
-  type IdentityReply, startingBytes
+  decodeIdentityCheck,
+  decodeIdentityReply,
+  encodeIdentityCheck,
+  encodeIdentityReply,
+  type IdentityCheck,
+  type IdentityReply,
+  startingBytes
 } from './messages/identity-check.ts'
 export { decodeJoin, decodeJoinReply, encodeJoin, encodeJoinReply } from './messages/join.ts'
 export {
-  decodePull, decodePullFrame, encodePull, encodePullFrame, pullRequestBytes, signedFrameBytes
+  decodePull,
+  decodePullFrame,
+  encodePull,
+  encodePullFrame,
+  pullRequestBytes,
+  signedFrameBytes
 } from './messages/pull.ts'
 export { concatState, concatStateSteps, decodeState, encodeState, encodeStateSlices } from './state.ts'

@@ -8,7 +8,11 @@ import { isUtf8 } from 'node:buffer'
 import { malformed, tooLarge } from './errors.ts'
 
 /** What follows a type byte and its length: `size` bytes, then `values` values. */
-interface Shape { readonly size: number, readonly values: number, readonly text: boolean }
+interface Shape {
+  readonly size: number
+  readonly values: number
+  readonly text: boolean
+}
 
 const scalar = (size: number): Shape => ({ size, values: 0, text: false })
 const NOTHING = scalar(0)
@@ -19,7 +23,7 @@ const NOTHING = scalar(0)
  * @param levelsMax - the deepest nesting of arrays and maps
  * @throws {HivemindError} HIVE_WIRE_MALFORMED, HIVE_WIRE_TOO_LARGE
  */
-export function checkMsgpack (bytes: Uint8Array, levelsMax: number): void {
+export function checkMsgpack(bytes: Uint8Array, levelsMax: number): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   /** The number of values that each open array or map still has. In a map every second one is a key. */
   const left = [1]
@@ -55,36 +59,55 @@ export function checkMsgpack (bytes: Uint8Array, levelsMax: number): void {
 const holdsPairs = (type: number): boolean => (type & 0xf0) === 0x80 || type === 0xde || type === 0xdf
 
 /** The size of the length that follows a type byte. */
-function headBytes (type: number): number {
+function headBytes(type: number): number {
   if (type === 0xd9) return 1
   if (type === 0xda || type === 0xdc || type === 0xde) return 2
   return type === 0xdb || type === 0xdd || type === 0xdf ? 4 : 0
 }
 
-function shape (type: number, view: DataView, at: number): Shape {
+function shape(type: number, view: DataView, at: number): Shape {
   if (type < 0x80 || type >= 0xe0) return NOTHING
   if (type < 0x90) return { size: 0, values: (type & 15) * 2, text: false }
   if (type < 0xa0) return { size: 0, values: type & 15, text: false }
   if (type < 0xc0) return { size: type & 31, values: 0, text: true }
   if (at + headBytes(type) > view.byteLength) throw malformed(`msgpack ends at ${at} within a length`)
   switch (type) {
-    case 0xc0: case 0xc2: case 0xc3: return NOTHING
-    case 0xca: case 0xcb: return float(type, view, at)
-    case 0xcc: case 0xd0: return scalar(1)
-    case 0xcd: case 0xd1: return scalar(2)
-    case 0xce: case 0xd2: return scalar(4)
-    case 0xd9: return { size: view.getUint8(at), values: 0, text: true }
-    case 0xda: return { size: view.getUint16(at), values: 0, text: true }
-    case 0xdb: return { size: view.getUint32(at), values: 0, text: true }
-    case 0xdc: return { size: 0, values: view.getUint16(at), text: false }
-    case 0xdd: return { size: 0, values: view.getUint32(at), text: false }
-    case 0xde: return { size: 0, values: view.getUint16(at) * 2, text: false }
-    case 0xdf: return { size: 0, values: view.getUint32(at) * 2, text: false }
-    default: throw malformed(`msgpack type 0x${type.toString(16)} at ${at - 1} is not supported`)
+    case 0xc0:
+    case 0xc2:
+    case 0xc3:
+      return NOTHING
+    case 0xca:
+    case 0xcb:
+      return float(type, view, at)
+    case 0xcc:
+    case 0xd0:
+      return scalar(1)
+    case 0xcd:
+    case 0xd1:
+      return scalar(2)
+    case 0xce:
+    case 0xd2:
+      return scalar(4)
+    case 0xd9:
+      return { size: view.getUint8(at), values: 0, text: true }
+    case 0xda:
+      return { size: view.getUint16(at), values: 0, text: true }
+    case 0xdb:
+      return { size: view.getUint32(at), values: 0, text: true }
+    case 0xdc:
+      return { size: 0, values: view.getUint16(at), text: false }
+    case 0xdd:
+      return { size: 0, values: view.getUint32(at), text: false }
+    case 0xde:
+      return { size: 0, values: view.getUint16(at) * 2, text: false }
+    case 0xdf:
+      return { size: 0, values: view.getUint32(at) * 2, text: false }
+    default:
+      throw malformed(`msgpack type 0x${type.toString(16)} at ${at - 1} is not supported`)
   }
 }
 
-function float (type: number, view: DataView, at: number): Shape {
+function float(type: number, view: DataView, at: number): Shape {
   const size = type === 0xca ? 4 : 8
   if (at + size > view.byteLength) throw malformed(`msgpack ends at ${at} within a number`)
   const value = size === 4 ? view.getFloat32(at) : view.getFloat64(at)

@@ -13,13 +13,13 @@ export class StrictReader extends protobuf.Reader {
   override discardUnknown = true
 
   /** Count all fields, also unknown ones: a frame of empty fields would become millions of objects. */
-  override tag (): number {
+  override tag(): number {
     if (--this.#fieldsLeft < 0) throw tooLarge('fields of one message', BOUNDS.fieldsMax + 1, BOUNDS.fieldsMax)
     return super.tag()
   }
 
   /** All our 64-bit fields hold safe integers. The return type is that of the base class. */
-  override uint64 (): ReturnType<protobuf.Reader['uint64']> {
+  override uint64(): ReturnType<protobuf.Reader['uint64']> {
     let value = 0
     let scale = 1
     for (let length = 0; length < 10; length++) {
@@ -37,7 +37,9 @@ export class StrictReader extends protobuf.Reader {
 }
 
 /** A message type in the generated code. */
-export interface GeneratedType<Raw> { readonly decode: (reader: protobuf.Reader) => Raw }
+export interface GeneratedType<Raw> {
+  readonly decode: (reader: protobuf.Reader) => Raw
+}
 
 /**
  * Decode a message. Its fields still have to be checked (fields.ts).
@@ -45,7 +47,7 @@ export interface GeneratedType<Raw> { readonly decode: (reader: protobuf.Reader)
  * @param what - the name of the message in errors
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE, HIVE_WIRE_RANGE, HIVE_WIRE_MALFORMED
  */
-export function decodeMessage<Raw> (what: string, type: GeneratedType<Raw>, bytes: Uint8Array, bytesMax: number): Raw {
+export function decodeMessage<Raw>(what: string, type: GeneratedType<Raw>, bytes: Uint8Array, bytesMax: number): Raw {
   if (bytes.length > bytesMax) throw tooLarge(`bytes of ${what}`, bytes.length, bytesMax)
   try {
     // Not a Buffer, so that byte fields are plain Uint8Arrays.
@@ -61,7 +63,7 @@ export function decodeMessage<Raw> (what: string, type: GeneratedType<Raw>, byte
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE when a receiver would reject them
  */
-export function encodedBytes (what: string, writer: protobuf.Writer, bytesMax: number): Uint8Array {
+export function encodedBytes(what: string, writer: protobuf.Writer, bytesMax: number): Uint8Array {
   const bytes = writer.finish()
   if (bytes.length > bytesMax) throw tooLarge(`bytes of ${what}`, bytes.length, bytesMax)
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)

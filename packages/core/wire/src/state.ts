@@ -26,11 +26,11 @@ const SLICE_RECORDS = 200
 export const encodeState = (snapshot: ControlSnapshot): Uint8Array => concatState([...encodeStateSlices(snapshot)])
 
 /** The bytes of `encodeState` in slices, so that the event loop can run between them. */
-export function * encodeStateSlices (snapshot: ControlSnapshot): Generator<Uint8Array, void, void> {
-  yield * recordSlices({ ...snapshot })
+export function* encodeStateSlices(snapshot: ControlSnapshot): Generator<Uint8Array, void, void> {
+  yield* recordSlices({ ...snapshot })
 }
 
-function * listSlices (list: readonly unknown[]): Generator<Uint8Array, void, void> {
+function* listSlices(list: readonly unknown[]): Generator<Uint8Array, void, void> {
   yield listHeader(list.length)
   for (let at = 0; at < list.length; at += SLICE_RECORDS) {
     const slice = list.slice(at, at + SLICE_RECORDS)
@@ -38,29 +38,29 @@ function * listSlices (list: readonly unknown[]): Generator<Uint8Array, void, vo
   }
 }
 
-function * recordSlices (record: Readonly<Record<string, unknown>>): Generator<Uint8Array, void, void> {
+function* recordSlices(record: Readonly<Record<string, unknown>>): Generator<Uint8Array, void, void> {
   const fields = Object.entries(record)
   yield mapHeader(fields.length)
   for (const [name, value] of fields) {
     yield packr.pack(name)
-    if (name === 'sessions' && Array.isArray(value)) yield * sessionSlices(value)
-    else if (Array.isArray(value)) yield * listSlices(value)
+    if (name === 'sessions' && Array.isArray(value)) yield* sessionSlices(value)
+    else if (Array.isArray(value)) yield* listSlices(value)
     else yield packr.pack(value)
   }
 }
 
 /** A session may have thousands of answers, too many for one slice. */
-function * sessionSlices (sessions: readonly unknown[]): Generator<Uint8Array, void, void> {
+function* sessionSlices(sessions: readonly unknown[]): Generator<Uint8Array, void, void> {
   yield listHeader(sessions.length)
   for (const session of sessions) {
     if (typeof session === 'object' && session !== null && !Array.isArray(session))
-      yield * recordSlices(session as Readonly<Record<string, unknown>>)
+      yield* recordSlices(session as Readonly<Record<string, unknown>>)
     else yield packr.pack(session)
   }
 }
 
 /** Join slices. @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
-export function concatState (slices: readonly Uint8Array[]): Uint8Array {
+export function concatState(slices: readonly Uint8Array[]): Uint8Array {
   const steps = concatStateSteps(slices)
   for (;;) {
     const { done, value } = steps.next()
@@ -74,7 +74,7 @@ export function concatState (slices: readonly Uint8Array[]): Uint8Array {
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE
  */
-export function * concatStateSteps (slices: readonly Uint8Array[]): Generator<void, Uint8Array, void> {
+export function* concatStateSteps(slices: readonly Uint8Array[]): Generator<void, Uint8Array, void> {
   const size = slices.reduce((sum, { length }) => sum + length, 0)
   if (size > LIMITS.stateBytesMax) throw tooLarge('bytes of a state', size, LIMITS.stateBytesMax)
   const bytes = Buffer.allocUnsafeSlow(size) // All of it is overwritten.
@@ -91,7 +91,7 @@ export function * concatStateSteps (slices: readonly Uint8Array[]): Generator<vo
 const mapHeader = (fields: number): Uint8Array => Uint8Array.of(0xde, fields >> 8, fields & 0xff)
 
 /** The header of a list. */
-function listHeader (length: number): Uint8Array {
+function listHeader(length: number): Uint8Array {
   const header = Buffer.alloc(5, 0xdd)
   header.writeUInt32BE(length, 1)
   return header
@@ -102,7 +102,7 @@ function listHeader (length: number): Uint8Array {
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE, HIVE_WIRE_MALFORMED
  */
-export function decodeState (bytes: Uint8Array): ControlSnapshot {
+export function decodeState(bytes: Uint8Array): ControlSnapshot {
   if (bytes.length > LIMITS.stateBytesMax) throw tooLarge('bytes of a state', bytes.length, LIMITS.stateBytesMax)
   checkMsgpack(bytes, LEVELS_MAX)
   const found = unpacked(bytes)
@@ -110,7 +110,7 @@ export function decodeState (bytes: Uint8Array): ControlSnapshot {
   return found as ControlSnapshot
 }
 
-function unpacked (bytes: Uint8Array): unknown {
+function unpacked(bytes: Uint8Array): unknown {
   try {
     return unpackr.unpack(bytes)
   } catch (cause) {

@@ -21,7 +21,11 @@ const entry = (kind: 'noop' | 'command' | 'configuration', payload: Uint8Array):
 test('an entry that changes the voters has a sorted configuration', t => {
   const payload = encodeEnvelope(voterChange)
   t.strictSame(entryOf(index(7), term(2), 'configuration', payload), {
-    index: 7, term: 2, kind: 'configuration', payload, configuration: { voters: ['Alice', 'Bob'], learners: ['Carol'] }
+    index: 7,
+    term: 2,
+    kind: 'configuration',
+    payload,
+    configuration: { voters: ['Alice', 'Bob'], learners: ['Carol'] }
   })
   const unsorted = changing({ voters: ['b', 'a'], learners: ['d', 'c'] })
   t.same(configurationOf(unsorted), { voters: ['a', 'b'], learners: ['c', 'd'] })
@@ -45,9 +49,19 @@ test('the first node of a cluster is its only voter', t => {
 
 test('an envelope without valid voters is not a configuration', t => {
   for (const body of [
-    null, [], {}, { voters: [] }, { voters: [], learners: [] }, { voters: ['a'] }, { voters: 'a', learners: [] },
-    { voters: ['a', 'a'], learners: [] }, { voters: ['a'], learners: ['a'] }, { voters: [1], learners: [] },
-    { voters: ['a b'], learners: [] }, { voters: [''], learners: [] }, { voters: [...'abcdefgh'], learners: [] },
+    null,
+    [],
+    {},
+    { voters: [] },
+    { voters: [], learners: [] },
+    { voters: ['a'] },
+    { voters: 'a', learners: [] },
+    { voters: ['a', 'a'], learners: [] },
+    { voters: ['a'], learners: ['a'] },
+    { voters: [1], learners: [] },
+    { voters: ['a b'], learners: [] },
+    { voters: [''], learners: [] },
+    { voters: [...'abcdefgh'], learners: [] },
     { voters: ['x'.repeat(129)], learners: [] }
   ]) {
     t.equal(configurationOf(changing(body)), null, JSON.stringify(body))

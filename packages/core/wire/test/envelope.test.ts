@@ -72,8 +72,12 @@ test('fields around the body are limited, and unpaired surrogates are replaced',
 
 test('the largest event with the longest fields fits into an entry', t => {
   const largest: Envelope = {
-    ...envelope, type: 'event-appended', txid: 't'.repeat(BOUNDS.nameBytesMax), actor: 'a'.repeat(BOUNDS.actorBytesMax),
-    reason: 'r'.repeat(LIMITS.reasonBytesMax), cause: 'c'.repeat(BOUNDS.nameBytesMax),
+    ...envelope,
+    type: 'event-appended',
+    txid: 't'.repeat(BOUNDS.nameBytesMax),
+    actor: 'a'.repeat(BOUNDS.actorBytesMax),
+    reason: 'r'.repeat(LIMITS.reasonBytesMax),
+    cause: 'c'.repeat(BOUNDS.nameBytesMax),
     trace: 't'.repeat(BOUNDS.nameBytesMax),
     session: 's'.repeat(LIMITS.sessionBytesMax),
     body: { event: 'e'.repeat(LIMITS.eventTypeBytesMax), payload: 'p'.repeat(LIMITS.eventBytesMax - 2) }
@@ -88,7 +92,10 @@ test('a proposed body that is too large when it is encoded again is rejected', t
   const drafts = [{ ...draft, body: Buffer.from(growing) }]
   const frame = hivemind.AskFrame.encode({ stamp, ask: { id: 1, propose: { drafts } } }).finish()
   t.ok(frame.length < LIMITS.entryBytesMax)
-  t.equal(codeOf(() => decodeFrame('ask', frame)), 'HIVE_WIRE_TOO_LARGE')
+  t.equal(
+    codeOf(() => decodeFrame('ask', frame)),
+    'HIVE_WIRE_TOO_LARGE'
+  )
   t.end()
 })
 
@@ -97,7 +104,10 @@ test('a leader can encode every draft that it accepts', t => {
   const frame = encodeFrame(stamp, { protocol: 'ask', message: { type: 'ask', id: 1, deadlineTicks: 1, request } })
   const { message } = decodeFrame('ask', frame).framed
   if (message.type !== 'ask' || message.request.type !== 'propose') throw new Error(`decoded a ${message.type}`)
-  t.same(message.request.drafts.map(one => encodeEnvelope({ ...one, at: envelope.at })), [encodeEnvelope(envelope)])
+  t.same(
+    message.request.drafts.map(one => encodeEnvelope({ ...one, at: envelope.at })),
+    [encodeEnvelope(envelope)]
+  )
   t.end()
 })
 

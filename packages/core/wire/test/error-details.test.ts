@@ -5,8 +5,15 @@ import { hivemind } from '../src/generated/messages.js'
 import { fromErrorDetails, toErrorDetails } from '../src/messages/error-details.ts'
 
 t.test('an error arrives with its issue, and gains none', async t => {
-  const plain: ErrorDetails =
-    { code: 'HIVE_X', message: 'm', hint: '', exit: 2, status: 400, changed: 'no', retry: 'no' }
+  const plain: ErrorDetails = {
+    code: 'HIVE_X',
+    message: 'm',
+    hint: '',
+    exit: 2,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
+  }
   for (const error of [plain, { ...plain, issue: { field: 'port', text: 'expected a number' } }]) {
     const bytes = hivemind.ErrorDetails.encode(fromErrorDetails(error)).finish()
     t.strictSame(toErrorDetails(hivemind.ErrorDetails.decode(bytes)), error)

@@ -17,7 +17,7 @@ const SEED = 20_261
 type Decode = (bytes: Uint8Array) => unknown
 
 /** Mostly valid frames with changes. */
-function damaged (frames: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> {
+function damaged(frames: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> {
   const good = fc.constantFrom(...fc.sample(frames, { numRuns: 400, seed: SEED }))
   const places = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 8 })
   return fc.oneof(
@@ -28,42 +28,60 @@ function damaged (frames: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> {
   )
 }
 
-function changed (bytes: Uint8Array, places: ReadonlyArray<readonly [number, number]>): Uint8Array {
+function changed(bytes: Uint8Array, places: ReadonlyArray<readonly [number, number]>): Uint8Array {
   const copy = bytes.slice()
   for (const [at, byte] of places) if (copy.length > 0) copy[at % copy.length] = byte
   return copy
 }
 
-interface Seen { readonly decoded: number, readonly rejected: number }
+interface Seen {
+  readonly decoded: number
+  readonly rejected: number
+}
 
-function decodeAll (good: fc.Arbitrary<Uint8Array>, decode: Decode): Seen {
+function decodeAll(good: fc.Arbitrary<Uint8Array>, decode: Decode): Seen {
   const seen = { decoded: 0, rejected: 0 }
-  fc.assert(fc.property(damaged(good), bytes => {
-    try {
-      decode(bytes)
-      seen.decoded++
-    } catch (error) {
-      if (!(error instanceof HivemindError) || !error.code.startsWith('HIVE_WIRE_')) throw error
-      if (error.message.length > 400) throw new Error(`a message of ${error.message.length} characters`)
-      seen.rejected++
-    }
-  }), { numRuns: FRAMES, seed: SEED })
+  fc.assert(
+    fc.property(damaged(good), bytes => {
+      try {
+        decode(bytes)
+        seen.decoded++
+      } catch (error) {
+        if (!(error instanceof HivemindError) || !error.code.startsWith('HIVE_WIRE_')) throw error
+        if (error.message.length > 400) throw new Error(`a message of ${error.message.length} characters`)
+        seen.rejected++
+      }
+    }),
+    { numRuns: FRAMES, seed: SEED }
+  )
   return seen
 }
 
 const { stamp } = arbitrary
 type Protocol = readonly [fc.Arbitrary<Uint8Array>, Decode]
 
-function framed (protocol: Framed['protocol'], all: fc.Arbitrary<Framed>): Protocol {
+function framed(protocol: Framed['protocol'], all: fc.Arbitrary<Framed>): Protocol {
   const bytes = fc.tuple(stamp, all).map(([at, one]) => wire.encodeFrame(at, one))
   return [bytes, found => wire.decodeFrame(protocol, found)]
 }
 
 const protocols: Readonly<Record<string, Protocol>> = {
-  raft: framed('raft', arbitrary.raft.map(message => ({ protocol: 'raft', message }))),
-  ask: framed('ask', arbitrary.ask.map(message => ({ protocol: 'ask', message }))),
-  swim: framed('swim', arbitrary.swim.map(message => ({ protocol: 'swim', message }))),
-  feed: framed('feed', arbitrary.feed.map(message => ({ protocol: 'feed', topic: 'host', message }))),
+  raft: framed(
+    'raft',
+    arbitrary.raft.map(message => ({ protocol: 'raft', message }))
+  ),
+  ask: framed(
+    'ask',
+    arbitrary.ask.map(message => ({ protocol: 'ask', message }))
+  ),
+  swim: framed(
+    'swim',
+    arbitrary.swim.map(message => ({ protocol: 'swim', message }))
+  ),
+  feed: framed(
+    'feed',
+    arbitrary.feed.map(message => ({ protocol: 'feed', topic: 'host', message }))
+  ),
   join: [arbitrary.join.map(wire.encodeJoin), wire.decodeJoin],
   'join reply': [arbitrary.joinReply.map(wire.encodeJoinReply), wire.decodeJoinReply],
   'identity check': [arbitrary.identityCheck.map(wire.encodeIdentityCheck), wire.decodeIdentityCheck],
@@ -85,11 +103,14 @@ for (const [protocol, [good, decode]] of Object.entries(protocols)) {
 
 test(`${FRAMES} damaged envelopes are decoded or rejected with an error`, t => {
   const seen = { decoded: 0, rejected: 0 }
-  fc.assert(fc.property(damaged(arbitrary.envelope.map(wire.encodeEnvelope)), bytes => {
-    const found = wire.readEnvelope(bytes)
-    if ('error' in found !== (wire.decodeEnvelope(bytes) === null)) throw new Error('the decoders disagree')
-    'error' in found ? seen.rejected++ : seen.decoded++
-  }), { numRuns: FRAMES, seed: SEED })
+  fc.assert(
+    fc.property(damaged(arbitrary.envelope.map(wire.encodeEnvelope)), bytes => {
+      const found = wire.readEnvelope(bytes)
+      if ('error' in found !== (wire.decodeEnvelope(bytes) === null)) throw new Error('the decoders disagree')
+      'error' in found ? seen.rejected++ : seen.decoded++
+    }),
+    { numRuns: FRAMES, seed: SEED }
+  )
   t.ok(seen.decoded > 100 && seen.rejected > 100, `${seen.decoded} read, ${seen.rejected} rejected`)
   t.end()
 })

@@ -43,7 +43,9 @@ for (const [type, message] of Object.entries(examples.joinReply)) {
 }
 vectors.set('pull', { message: examples.pull, bytes: wire.encodePull(examples.pull), decode: wire.decodePull })
 vectors.set('pull relayed', {
-  message: examples.relayedPull, bytes: wire.encodePull(examples.relayedPull), decode: wire.decodePull
+  message: examples.relayedPull,
+  bytes: wire.encodePull(examples.relayedPull),
+  decode: wire.decodePull
 })
 for (const [type, message] of Object.entries(examples.pullFrame)) {
   vectors.set(`pull-frame ${type}`, { message, bytes: wire.encodePullFrame(message), decode: wire.decodePullFrame })

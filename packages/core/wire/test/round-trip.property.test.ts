@@ -9,7 +9,7 @@ import * as wire from '../src/index.ts'
 import * as arbitrary from './fixtures/arbitrary.ts'
 
 /** Prototypes are compared too: decoded messages consist of plain objects, arrays and Uint8Arrays. */
-function checkEqual<Message> (message: Message, decoded: unknown): void {
+function checkEqual<Message>(message: Message, decoded: unknown): void {
   if (isDeepStrictEqual(decoded, message)) return
   throw new Error(`encoded ${JSON.stringify(message)}\ndecoded ${JSON.stringify(decoded)}`)
 }
@@ -20,8 +20,11 @@ const runs = { numRuns: 500 }
 type Encode<Message> = (message: Message) => Uint8Array
 type Decode = (bytes: Uint8Array) => unknown
 
-function hold<Message> (arb: fc.Arbitrary<Message>, encode: Encode<Message>, decode: Decode): void {
-  fc.assert(fc.property(plain(arb), message => checkEqual(message, decode(encode(message)))), runs)
+function hold<Message>(arb: fc.Arbitrary<Message>, encode: Encode<Message>, decode: Decode): void {
+  fc.assert(
+    fc.property(plain(arb), message => checkEqual(message, decode(encode(message)))),
+    runs
+  )
 }
 
 test('frames of each protocol can be decoded', t => {
@@ -31,9 +34,12 @@ test('frames of each protocol can be decoded', t => {
     plain(arbitrary.swim).map(message => ({ protocol: 'swim' as const, message })),
     plain(arbitrary.feed).map(message => ({ protocol: 'feed' as const, topic: 'host', message }))
   )
-  fc.assert(fc.property(plain(arbitrary.stamp), framed, (stamp, message) => {
-    checkEqual({ stamp, framed: message }, wire.decodeFrame(message.protocol, wire.encodeFrame(stamp, message)))
-  }), { numRuns: 1_500 })
+  fc.assert(
+    fc.property(plain(arbitrary.stamp), framed, (stamp, message) => {
+      checkEqual({ stamp, framed: message }, wire.decodeFrame(message.protocol, wire.encodeFrame(stamp, message)))
+    }),
+    { numRuns: 1_500 }
+  )
   t.end()
 })
 
@@ -67,19 +73,25 @@ test('feed contents have the same bytes to sign only if they, cluster and topic 
     topic: fc.constantFrom('a', 'b')
   })
   const signed = plain(fc.tuple(scope, arbitrary.contents))
-  fc.assert(fc.property(signed, signed, plain(scope), (one, other, its) => {
-    const bytes = ([around, contents]: typeof one): Uint8Array => wire.signedContentsBytes(around, contents)
-    const same = (its: typeof one): boolean => Buffer.compare(bytes(one), bytes(its)) === 0
-    const elsewhere: typeof one = [its, one[1]]
-    return [other, elsewhere, structuredClone(one)].every(two => same(two) === isDeepStrictEqual(one, two))
-  }), runs)
+  fc.assert(
+    fc.property(signed, signed, plain(scope), (one, other, its) => {
+      const bytes = ([around, contents]: typeof one): Uint8Array => wire.signedContentsBytes(around, contents)
+      const same = (its: typeof one): boolean => Buffer.compare(bytes(one), bytes(its)) === 0
+      const elsewhere: typeof one = [its, one[1]]
+      return [other, elsewhere, structuredClone(one)].every(two => same(two) === isDeepStrictEqual(one, two))
+    }),
+    runs
+  )
   t.end()
 })
 
 test('two digests have the same bytes to sign only if they are equal', t => {
-  fc.assert(fc.property(plain(arbitrary.digest), plain(arbitrary.digest), (one, other) => {
-    const same = (its: typeof one): boolean => Buffer.compare(wire.digestBytes(one), wire.digestBytes(its)) === 0
-    return same(other) === isDeepStrictEqual(one, other) && same(structuredClone(one))
-  }), runs)
+  fc.assert(
+    fc.property(plain(arbitrary.digest), plain(arbitrary.digest), (one, other) => {
+      const same = (its: typeof one): boolean => Buffer.compare(wire.digestBytes(one), wire.digestBytes(its)) === 0
+      return same(other) === isDeepStrictEqual(one, other) && same(structuredClone(one))
+    }),
+    runs
+  )
   t.end()
 })

@@ -55,10 +55,16 @@ test('a definition with the keys constructor and toJSON is data like any other',
 
 test('any JSON object can be decoded', t => {
   const record = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 6 })).map(value => JSON.stringify(value))
-  fc.assert(fc.property(record.filter(text => !text.includes('__proto__')), text => {
-    const value = JSON.parse(text) as ControlSnapshot
-    t.same(decodeState(encodeState(value)), value)
-  }), { numRuns: 300 })
+  fc.assert(
+    fc.property(
+      record.filter(text => !text.includes('__proto__')),
+      text => {
+        const value = JSON.parse(text) as ControlSnapshot
+        t.same(decodeState(encodeState(value)), value)
+      }
+    ),
+    { numRuns: 300 }
+  )
   t.end()
 })
 
@@ -94,8 +100,11 @@ test('data is rejected that is not JSON-like, incomplete, too deep or followed b
 test('random and changed data is decoded or rejected', t => {
   const good = encodeState({ list: [1, 'two', { three: 3.5 }], more: null } as unknown as ControlSnapshot)
   const changed = fc.tuple(fc.nat(good.length - 1), fc.nat(255)).map(([at, byte]) => good.with(at, byte))
-  fc.assert(fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), changed), bytes => {
-    codeOf(bytes)
-  }), { numRuns: 5_000 })
+  fc.assert(
+    fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), changed), bytes => {
+      codeOf(bytes)
+    }),
+    { numRuns: 5_000 }
+  )
   t.end()
 })

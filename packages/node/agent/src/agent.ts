@@ -48,7 +48,11 @@ import { openStorage, type Storage, writeCommitted } from './storage/startup-rec
 import { VERSION } from './version.ts'
 
 /** When each phase of the startup ended, in milliseconds since the process began. */
-interface StartupTimes { readonly loaded: number, readonly opened: number, readonly applied: number }
+interface StartupTimes {
+  readonly loaded: number
+  readonly opened: number
+  readonly applied: number
+}
 
 interface AgentParts {
   readonly directory: DataDirectory
@@ -93,12 +97,19 @@ export class Agent {
   /** Resolves to the exit code once everything is closed. */
   readonly ended: Promise<number>
   /** Set before `ended` resolves when the node has to rejoin: through `peers`, without following those in `avoid`. */
-  rejoins: { readonly peers: readonly string[], readonly avoid: readonly NodeId[] } | null = null
+  rejoins: { readonly peers: readonly string[]; readonly avoid: readonly NodeId[] } | null = null
   isQuarantined = false // Set before `ended` resolves when the node has to start again in quarantine.
 
-  private constructor (parts: AgentParts) {
+  private constructor(parts: AgentParts) {
     this.#parts = parts
-    const { directory, settings, addresses, log, switches, storage: { wal, db, identity } } = parts
+    const {
+      directory,
+      settings,
+      addresses,
+      log,
+      switches,
+      storage: { wal, db, identity }
+    } = parts
     const { kernel } = parts.node.started
     const ending = Promise.withResolvers<number>()
     this.ended = ending.promise
@@ -106,39 +117,71 @@ export class Agent {
     const calls: PeerCalls = new PeerCalls(kernel, to => nat.table.has(to) || nat.table.has(kernel.self))
     const broadcasts = new Broadcasts(kernel)
     this.#runtime = new Runtime({
-      kernel, identity, wal, db, log, directory, calls, outcomes: parts.outcomes, trace: switches,
-      tickMs: settings.tickMs, retainEntries: settings.retainEntries,
+      kernel,
+      identity,
+      wal,
+      db,
+      log,
+      directory,
+      calls,
+      outcomes: parts.outcomes,
+      trace: switches,
+      tickMs: settings.tickMs,
+      retainEntries: settings.retainEntries,
       makeNet: calls.connect(broadcasts.connect(libp2pNet({ identity, listen: addresses.listen }))),
-      onFenced: effect => { void this.#fenced(effect) },
+      onFenced: effect => {
+        void this.#fenced(effect)
+      },
       onDiskFailure: error => this.#diskFailed(error),
       onInternalError: error => this.stopOnInternalError(error),
       onHandedOver: () => this.#handedOver()
     })
     switches.onTracing = on => this.#runtime.feed({ type: 'tracing', on })
     const context = {
-      kernel, runtime: this.#runtime, dataDirectory: directory.path, tickMs: settings.tickMs, log, calls
+      kernel,
+      runtime: this.#runtime,
+      dataDirectory: directory.path,
+      tickMs: settings.tickMs,
+      log,
+      calls
     }
     const search = new PeerSearch({ ...context, directory, net: this.#runtime.net })
     const nat = new NatDiscovery({ ...context, directory, net: this.#runtime.net })
     const reachability = new ReachabilityCheck(kernel, this.#runtime.net)
     this.#diskStamp = new DiskStamp(context, directory)
     const startCheck = new StartCheck({ kernel, identity, directory, diskStamp: this.#diskStamp })
-    this.#addresses =
-      new AddressMonitor({ ...context, settings, directory, search, nat, reachability, startCheck }, addresses)
+    this.#addresses = new AddressMonitor(
+      { ...context, settings, directory, search, nat, reachability, startCheck },
+      addresses
+    )
     this.#secrets = new SecretService(context, directory)
     this.#lastWords = new LastWords(kernel, calls)
     this.#monitor = new Monitor({
-      ...context, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
-      roleStatus: role => this.#roles.status(role), boundAddresses: () => this.#addresses.bound,
+      ...context,
+      roleReports: () => this.#roles.reports,
+      https: () => this.#http?.https.view() ?? null,
+      roleStatus: role => this.#roles.status(role),
+      boundAddresses: () => this.#addresses.bound,
       restoreSockets: () => Promise.all([this.#http?.restoreSocket(), this.#lite.restore()]),
-      history: () => this.#node, wal, notices: () => switches.notices(kernel.name),
-      lastWords: () => this.#lastWords.current(), snapshotFails: () => this.#runtime.snapshotFails,
-      refusedCopies: () => this.#runtime.copyGuard.refused, rollback: () => this.#diskStamp.rollback()
+      history: () => this.#node,
+      wal,
+      notices: () => switches.notices(kernel.name),
+      lastWords: () => this.#lastWords.current(),
+      snapshotFails: () => this.#runtime.snapshotFails,
+      refusedCopies: () => this.#runtime.copyGuard.refused,
+      rollback: () => this.#diskStamp.rollback()
     })
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({
-      ...context, secrets: this.#secrets, broadcasts, problems, storage: { wal, db }, behindNat: () => nat.table,
-      events: this.#runtime.events, retainEntries: settings.retainEntries, development: parts.development,
+      ...context,
+      secrets: this.#secrets,
+      broadcasts,
+      problems,
+      storage: { wal, db },
+      behindNat: () => nat.table,
+      events: this.#runtime.events,
+      retainEntries: settings.retainEntries,
+      development: parts.development,
       backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
     })
     this.#processes = new ProcessLoader(context)
@@ -148,16 +191,27 @@ export class Agent {
     this.#leaderContact = new LeaderContact(context)
     this.#commitSaver = new CommitSaver(directory.path, parts.storage, this.#runtime.appliedIndex)
     this.#node = createLocalNode({
-      ...parts, kernel, runtime: this.#runtime, feed: kernel.feed, addresses: this.#addresses, monitor: this.#monitor,
-      roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
-      calls, nat, leaderContact: this.#leaderContact, stop: reason => void this.stop(reason)
+      ...parts,
+      kernel,
+      runtime: this.#runtime,
+      feed: kernel.feed,
+      addresses: this.#addresses,
+      monitor: this.#monitor,
+      roles: this.#roles,
+      processes: this.#processes,
+      cron: this.#cron,
+      secrets: this.#secrets,
+      calls,
+      nat,
+      leaderContact: this.#leaderContact,
+      stop: reason => void this.stop(reason)
     })
     this.#lite = new LiteSockets(this.#node, log)
     this.#serveCalls(context, nat)
   }
 
   /** Give each call of calls/table.ts its handler. */
-  #serveCalls (context: AgentContext, nat: NatDiscovery): void {
+  #serveCalls(context: AgentContext, nat: NatDiscovery): void {
     const { kernel, calls, runtime, tickMs } = context
     const source = { node: this.#node, tickMs }
     const report = async () => await (await import('./status/debug-report.ts')).reportOf(source)
@@ -165,18 +219,25 @@ export class Agent {
       if (this.#http === null) throw unknownCall(name) // The API opens a moment after the network.
       return this.#http.handlers
     }
-    calls.serve({
-      ...nat.handlers, ...this.#runtime.events.handlers, ...this.#secrets.handlers, ...this.#roles.handlers(kernel),
-      ...this.#monitor.records.handlers, ...debugHandlers(context, this.#parts.switches, report),
-      api: (...call) => http('api').api(...call),
-      'https-port': (...call) => http('https-port')['https-port'](...call),
-      'roll-call': () => true,
-      'last-words': (text, from) => this.#lastWords.hear(text, from),
-      time: kind => timeOf(runtime.wallClock, kind),
-      usage: count => this.#usage.latest(count),
-      problems: async input => problemsForCaller(await this.#monitor.knownProblems(), input),
-      metrics: async () => await (await import('./status/metrics.ts')).exposition(source)
-    }, this.#secrets.audit)
+    calls.serve(
+      {
+        ...nat.handlers,
+        ...this.#runtime.events.handlers,
+        ...this.#secrets.handlers,
+        ...this.#roles.handlers(kernel),
+        ...this.#monitor.records.handlers,
+        ...debugHandlers(context, this.#parts.switches, report),
+        api: (...call) => http('api').api(...call),
+        'https-port': (...call) => http('https-port')['https-port'](...call),
+        'roll-call': () => true,
+        'last-words': (text, from) => this.#lastWords.hear(text, from),
+        time: kind => timeOf(runtime.wallClock, kind),
+        usage: count => this.#usage.latest(count),
+        problems: async input => problemsForCaller(await this.#monitor.knownProblems(), input),
+        metrics: async () => await (await import('./status/metrics.ts')).exposition(source)
+      },
+      this.#secrets.audit
+    )
   }
 
   /**
@@ -186,8 +247,10 @@ export class Agent {
    * @param development - only for the agent of `hivemind role dev`
    * @throws {HivemindError} HIVE_AGENT_*, HIVE_WAL_*, HIVE_DB_*: nothing was started
    */
-  static async open (
-    directory: DataDirectory, tracePath: string | null, development: Development | null = null
+  static async open(
+    directory: DataDirectory,
+    tracePath: string | null,
+    development: Development | null = null
   ): Promise<Agent> {
     const loaded = sinceStartMs()
     const settings = readSettings(directory.path)
@@ -210,7 +273,16 @@ export class Agent {
       for (const effect of node.started.effects) outcomes.observe(effect)
       const startupTimes = { loaded, opened, applied: sinceStartMs() }
       return new Agent({
-        directory, settings, addresses, log, storage, outcomes, node, switches, startupTimes, development
+        directory,
+        settings,
+        addresses,
+        log,
+        storage,
+        outcomes,
+        node,
+        switches,
+        startupTimes,
+        development
       })
     } catch (error) {
       await closeStorage(directory, storage)
@@ -223,7 +295,7 @@ export class Agent {
    *
    * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_API_LISTEN, HIVE_AGENT_CLONED; everything is closed again
    */
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     this.#starting = this.#start()
     try {
       await this.#starting
@@ -234,8 +306,16 @@ export class Agent {
     }
   }
 
-  async #start (): Promise<void> {
-    const { directory, log, storage, node: { started: { kernel, effects } }, startupTimes } = this.#parts
+  async #start(): Promise<void> {
+    const {
+      directory,
+      log,
+      storage,
+      node: {
+        started: { kernel, effects }
+      },
+      startupTimes
+    } = this.#parts
     const node = this.#node
     await listenWhenPossible(() => this.#addresses.listen(), directory, log, this.#stopping.signal)
     await this.#lite.start(liteSocketOf(directory.path))
@@ -244,17 +324,24 @@ export class Agent {
     this.#runtime.start(effects)
     this.#addresses.start()
     if (kernel.quarantine === null) this.#startServices()
-    log.info({
-      version: VERSION, id: kernel.self, listen: this.#runtime.net.addresses(), advertise: this.#addresses.advertise,
-      dataDir: directory.path, tookMs: { ...startupTimes, started: sinceStartMs() }
-    }, 'agent started')
+    log.info(
+      {
+        version: VERSION,
+        id: kernel.self,
+        listen: this.#runtime.net.addresses(),
+        advertise: this.#addresses.advertise,
+        dataDir: directory.path,
+        tookMs: { ...startupTimes, started: sinceStartMs() }
+      },
+      'agent started'
+    )
     const endOfLife = nodeEndOfLife(process.versions.node, new Date().toISOString())
     if (endOfLife !== null) log.warn({ hint: NODE_REMEDY }, endOfLife)
     notifySupervisor('READY=1', 'STATUS=running')
   }
 
   /** Start the services of a working member. A node in quarantine runs none of them. */
-  #startServices (): void {
+  #startServices(): void {
     this.#monitor.start()
     this.#usage.start()
     this.#commitSaver.start()
@@ -269,15 +356,18 @@ export class Agent {
   /**
    * Shut down: transfer leadership, flush, close. The node stays a member. Later calls wait for the first.
    */
-  stop (reason: string): Promise<void> {
+  stop(reason: string): Promise<void> {
     this.#ending ??= this.#stop(reason)
     return this.#ending
   }
 
-  async #stop (reason: string): Promise<void> {
+  async #stop(reason: string): Promise<void> {
     this.#parts.log.info({ reason }, 'agent stops')
     this.#stopping.abort()
-    const running = await this.#starting?.then(() => true, () => false)
+    const running = await this.#starting?.then(
+      () => true,
+      () => false
+    )
     await this.#roles.stopConsumers()
     if (this.#parts.development !== null) await this.#removeWork()
     if (running === true) await this.#transferLeadership()
@@ -287,29 +377,42 @@ export class Agent {
   }
 
   /** The cluster of `role dev` never comes back, so its roles clean up for good, and no program outlives it. */
-  async #removeWork (): Promise<void> {
+  async #removeWork(): Promise<void> {
     await stopRoles(this.#parts.log, () => this.#roles.stop('removed'))
     await this.#processes.endAll()
   }
 
-  async #transferLeadership (): Promise<void> {
+  async #transferLeadership(): Promise<void> {
     await new Promise<void>(resolve => {
       this.#handedOver = resolve
       this.#runtime.feed({ type: 'stopping' })
     })
   }
 
-  async #close (): Promise<void> {
+  async #close(): Promise<void> {
     const { directory, log, switches, storage } = this.#parts
     await closeAll(log, [
       ['socket of hivemind-lite', () => this.#lite.stop()],
       ['HTTP', () => this.#http?.stop()],
-      ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
+      [
+        'host facts and jobs',
+        () => {
+          this.#addresses.stop()
+          this.#factCollector.stop()
+          this.#cron.stop()
+        }
+      ],
       ['monitor', () => this.#monitor.stop()],
       ['disk stamp', () => this.#diskStamp.stop()],
       ['leader contact', () => this.#leaderContact.stop()],
       ['usage', () => this.#usage.stop()],
-      ['roles', () => { this.#secrets.stop(); return this.#roles.stop('stopping') }],
+      [
+        'roles',
+        () => {
+          this.#secrets.stop()
+          return this.#roles.stop('stopping')
+        }
+      ],
       ['processes', () => this.#processes.stop()],
       ['network and kernel', () => this.#runtime.stop()],
       ['commit saver', () => this.#commitSaver.stop()],
@@ -320,24 +423,27 @@ export class Agent {
   }
 
   /** After a bug the state in memory cannot be trusted: end the process without another write. */
-  stopOnInternalError (error: unknown): void {
+  stopOnInternalError(error: unknown): void {
     if (error instanceof HivemindError && error.code === 'HIVE_AGENT_DISK') return this.#diskFailed(error)
-    const text = error instanceof Error ? error.stack ?? error.message : String(error)
+    const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     void this.#abort('internal error; the agent stops at once', {
-      code: 'HIVE_API_INTERNAL', message: text, hint: 'start the agent again, and report this with its log'
+      code: 'HIVE_API_INTERNAL',
+      message: text,
+      hint: 'start the agent again, and report this with its log'
     })
   }
 
   /** An agent that cannot persist its state must stop: it could vote twice in a term. */
-  #diskFailed (error: unknown): void {
+  #diskFailed(error: unknown): void {
     void this.#abort('the disk failed; the agent stops at once', {
-      code: 'HIVE_AGENT_DISK', message: `the disk failed: ${String(error)}`,
+      code: 'HIVE_AGENT_DISK',
+      message: `the disk failed: ${String(error)}`,
       hint: 'repair the disk or free some space, then start the agent again'
     })
   }
 
   /** Take no further input, close all connections, and end the process without another write to the data directory. */
-  async #abort (event: string, error: Pick<ErrorDetails, 'code' | 'message' | 'hint'>): Promise<void> {
+  async #abort(event: string, error: Pick<ErrorDetails, 'code' | 'message' | 'hint'>): Promise<void> {
     if (this.#isAborted) return
     this.#isAborted = true
     this.#runtime.halt()
@@ -349,7 +455,13 @@ export class Agent {
     await this.#lastWords.say(error.code === 'HIVE_AGENT_DISK' ? error.message : 'an internal error')
     await this.#disconnect()
     const { db } = this.#parts.storage
-    const isClosed = await Promise.race([db.close().then(() => true, () => true), delay(SHUTDOWN_MS.disconnect, false)])
+    const isClosed = await Promise.race([
+      db.close().then(
+        () => true,
+        () => true
+      ),
+      delay(SHUTDOWN_MS.disconnect, false)
+    ])
     await endProcess(EXIT.failure, !isClosed)
   }
 
@@ -357,7 +469,7 @@ export class Agent {
    * Close all connections of peers and clients. A clean stop of the API removes its socket file, which would block on a
    * frozen disk, so the clients are only cut off then.
    */
-  async #disconnect (): Promise<void> {
+  async #disconnect(): Promise<void> {
     const network = this.#runtime.net.stop()
     const frozen = await isFrozen(this.#parts.directory)
     const clients = frozen ? this.#http?.cut() : this.#http?.stop(SHUTDOWN_MS.disconnect / 2)
@@ -366,7 +478,7 @@ export class Agent {
   }
 
   /** The cluster does not accept this agent any more: disconnect, report why, close, and exit or rejoin. */
-  async #fenced (effect: Effect & { type: 'fence' }): Promise<void> {
+  async #fenced(effect: Effect & { type: 'fence' }): Promise<void> {
     this.#ending ??= this.#closeAfterRemoval(effect)
     await this.#ending
   }
@@ -375,7 +487,7 @@ export class Agent {
    * Connections close before anything is written, since a disk may be slow. A node that is no member runs no processes
    * for the cluster. Its roles end first, because they would start their programs again.
    */
-  async #closeAfterRemoval (effect: Effect & { type: 'fence' }): Promise<void> {
+  async #closeAfterRemoval(effect: Effect & { type: 'fence' }): Promise<void> {
     const { error, rejoin, avoid = [], quarantine } = effect
     const hasLeft = error.code === 'HIVE_MEMBER_LEFT'
     const endAfter = (ms: number): NodeJS.Timeout => setTimeout(() => void endProcess(EXIT.failure, true), ms)

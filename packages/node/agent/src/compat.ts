@@ -6,7 +6,13 @@ import { errorOf } from '@hivemind/api'
 import { HivemindError, isOlder, type NodeId } from '@hivemind/base'
 import { OLD_WORDS, shippedRoleAt, shippedRoleOf } from '@hivemind/catalogue'
 import {
-  type Control, errorOf as controlErrorOf, everyoneRuns, heldBackCapabilities, type Role, type RoleSpec, type SecretKey
+  type Control,
+  errorOf as controlErrorOf,
+  everyoneRuns,
+  heldBackCapabilities,
+  type Role,
+  type RoleSpec,
+  type SecretKey
 } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import type { ClusterProblem } from '@hivemind/role/protocol'
@@ -30,11 +36,15 @@ export const answersForwardedReads = ({ members }: Members, id: NodeId): boolean
  * release, the role watches only the kinds that are safe, and lacks the capabilities that need the others.
  * It also lacks those with which it would write what a member misreads. `upgrade finish` adds them all.
  */
-export function forAllMembers<Spec extends Pick<RoleSpec, 'performs' | 'watches'>> (
-  { members }: Members, name: string, source: Role['source'], spec: Spec
+export function forAllMembers<Spec extends Pick<RoleSpec, 'performs' | 'watches'>>(
+  { members }: Members,
+  name: string,
+  source: Role['source'],
+  spec: Spec
 ): Spec {
-  const limit = shippedRoleOf(name, source)?.compat?.manifests
-    ?.find(({ releases }) => [...members.values()].some(({ version }) => releases.includes(version)))
+  const limit = shippedRoleOf(name, source)?.compat?.manifests?.find(({ releases }) =>
+    [...members.values()].some(({ version }) => releases.includes(version))
+  )
   const heldBack = heldBackCapabilities({ members })
   const performs = (limit ?? spec).performs.filter(capability => !heldBack.includes(capability))
   if (limit === undefined) return { ...spec, performs }
@@ -47,15 +57,16 @@ export function forAllMembers<Spec extends Pick<RoleSpec, 'performs' | 'watches'
  * matching name, so a newer command of a shipped role would hide a team's command. Later command lines find the newer
  * commands in their own catalogue.
  */
-export function withoutNewCommands<Command extends { readonly name: string }> (
-  role: Role | undefined, commands: readonly Command[]
+export function withoutNewCommands<Command extends { readonly name: string }>(
+  role: Role | undefined,
+  commands: readonly Command[]
 ): readonly Command[] {
   if (role === undefined || shippedRoleAt(role.source) === undefined) return commands
   return commands.filter(({ name }) => OLD_WORDS.has(name.includes(' ') ? name.slice(0, name.indexOf(' ')) : role.id))
 }
 
 /** Agents of 0.1.1 send no permission with an ask. Their callers who may write are at least operators. */
-export const impliedPermission = (writes: boolean): 'operator' | 'viewer' => writes ? 'operator' : 'viewer'
+export const impliedPermission = (writes: boolean): 'operator' | 'viewer' => (writes ? 'operator' : 'viewer')
 
 /** Whether a balancer runs code from before the ask for admission. It then cannot object to a rolling update. */
 export const lacksAdmission = (error: unknown): boolean =>
@@ -87,21 +98,23 @@ const FOUNDER_ENTRIES_MAX = 1_000
  * did that without recording it: when the previous key was lost, or when the founder, which alone had the key of
  * `hivemind init`, was away.
  */
-export async function wasMadeUnseen ({ index }: SecretKey, history: History): Promise<boolean> {
+export async function wasMadeUnseen({ index }: SecretKey, history: History): Promise<boolean> {
   const entry = await history.entry(index)
   // Later releases give a reason.
   if (entry?.type !== 'secret-key-changed' || entry.reason !== '' || !/(^| via )role:/.test(entry.actor)) return false
   if (entry.body.from !== '') return true
   const first = await Promise.all(FIRST_ENTRIES.map(async at => await history.entry(at)))
-  const [founder] = first.flatMap(one => one?.type === 'cluster-created' ? one.body.founder.id : [])
+  const [founder] = first.flatMap(one => (one?.type === 'cluster-created' ? one.body.founder.id : []))
   return founder !== undefined && wasAway(founder, await history.about(founder, FOUNDER_ENTRIES_MAX, index))
 }
 
 /** Whether the founder was unreachable, or had stopped voting and so deleted its key. Its latest entry comes first. */
-function wasAway (founder: string, entries: readonly Entry[]): boolean {
+function wasAway(founder: string, entries: readonly Entry[]): boolean {
   const own = entries.filter(({ body }) => 'member' in body && body.member === founder).map(({ type }) => type)
-  return own.some(type => ['voter-unwanted', 'voter-replaced', 'member-left', 'member-removed'].includes(type)) ||
+  return (
+    own.some(type => ['voter-unwanted', 'voter-replaced', 'member-left', 'member-removed'].includes(type)) ||
     own.find(type => type === 'member-failed' || type === 'member-returned') === 'member-failed'
+  )
 }
 
 /** Whether no member runs 0.1.0, which does not understand a role that stores a selector for its nodes. */
@@ -112,10 +125,12 @@ export const supportsRoleSelectors = (control: Members): boolean => everyoneRuns
  *
  * @throws {HivemindError} HIVE_UPGRADE_PENDING while such a voter exists
  */
-export function requireMuteSupport (members: readonly MemberView[]): void {
+export function requireMuteSupport(members: readonly MemberView[]): void {
   const release = '0.1.3'
-  const behind = members.filter(({ raft, version }) => raft === 'voter' && isOlder(version, release))
-    .map(({ name }) => name).join(', ')
+  const behind = members
+    .filter(({ raft, version }) => raft === 'voter' && isOlder(version, release))
+    .map(({ name }) => name)
+    .join(', ')
   if (behind === '') return
   const message = `muting needs release ${release} on all voters, and an older one runs on ${behind}`
   throw new HivemindError(controlErrorOf('HIVE_UPGRADE_PENDING', message))

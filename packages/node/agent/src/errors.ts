@@ -29,22 +29,34 @@ export const errors = defineErrors({
   HIVE_SECRET_LOCKED: {
     about: 'A secret cannot be decrypted, because no voter that can be reached has its key.',
     hint: 'Start the other voters, or use the recovery key: hivemind secret unlock. Without it, set the secret again.',
-    exit: 6, status: 409, changed: 'no', retry: 'yes'
+    exit: 6,
+    status: 409,
+    changed: 'no',
+    retry: 'yes'
   },
   HIVE_SECRET_DENIED: {
     about: 'The role or node may not read the secret.',
     hint: 'See who may: hivemind secret list.',
-    exit: 9, status: 403, changed: 'no', retry: 'no'
+    exit: 9,
+    status: 403,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_SECRET_NO_VOTER: {
     about: 'No voter can be reached, and only voters can decrypt secrets.',
     hint: 'Check the connection to the voters: hivemind cp peers.',
-    exit: 3, status: 503, changed: 'no', retry: 'yes'
+    exit: 3,
+    status: 503,
+    changed: 'no',
+    retry: 'yes'
   },
   HIVE_SECRET_RECOVERY_KEY: {
     about: 'The recovery key is invalid, or does not belong to these secrets.',
     hint: 'Use the one that was shown last, by hivemind init, secret set or secret rotate.',
-    exit: 2, status: 400, changed: 'no', retry: 'no'
+    exit: 2,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_PROCESS_ELSEWHERE: {
     about: 'The node of the process has not started it yet, or must be upgraded to tell other nodes its output.',
@@ -219,7 +231,16 @@ export const errors = defineErrors({
 export const errorOf = errorFactory(errors)
 
 const TRANSIENT = new Set([
-  'EDQUOT', 'EIO', 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOSPC', 'EROFS', 'ESTALE', 'ETIMEDOUT', 'EADDRINUSE'
+  'EDQUOT',
+  'EIO',
+  'EMFILE',
+  'ENFILE',
+  'ENOMEM',
+  'ENOSPC',
+  'EROFS',
+  'ESTALE',
+  'ETIMEDOUT',
+  'EADDRINUSE'
 ])
 
 /** Whether a system error is transient, so that a restart of the agent may help without a change of its settings. */

@@ -4,7 +4,12 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import { type ControlSnapshot, checkDeclaredEvent, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
 import {
-  brokenLinks, clusterStatus, type Kernel, shutOutReporter, votersShortOfSpace, workingLeader
+  brokenLinks,
+  clusterStatus,
+  type Kernel,
+  shutOutReporter,
+  votersShortOfSpace,
+  workingLeader
 } from '@hivemind/kernel'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
 import type { NatDiscovery } from './addresses/nat-discovery.ts'
@@ -56,57 +61,82 @@ export interface LocalNodeParts {
   readonly stop: (reason: string) => void
 }
 
-export function createLocalNode (parts: LocalNodeParts): LocalNode {
-  const { kernel, runtime, storage: { wal } } = parts
+export function createLocalNode(parts: LocalNodeParts): LocalNode {
+  const {
+    kernel,
+    runtime,
+    storage: { wal }
+  } = parts
   const startedAt = Date.now()
-  const reader = new RowReader(wal, () => runtime.appliedIndex.value, () => runtime.control().epochs)
+  const reader = new RowReader(
+    wal,
+    () => runtime.appliedIndex.value,
+    () => runtime.control().epochs
+  )
   return {
-    now: () => runtime.wallClock.now(), view: () => runtime.view(),
+    now: () => runtime.wallClock.now(),
+    view: () => runtime.view(),
     clusterStatus: () => ({
-      ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase,
-      shutOut: shutOutReporter(kernel) !== null, isLogFull: wal.full() !== null,
+      ...clusterStatus(kernel),
+      appliedIndex: kernel.control.appliedIndex,
+      phase: kernel.phase,
+      shutOut: shutOutReporter(kernel) !== null,
+      isLogFull: wal.full() !== null,
       earlierAgeMs: parts.leaderContact.earlierAgeMs
     }),
     votersShortOfSpace: () => votersShortOfSpace(kernel),
     control: () => runtime.control(),
-    brokenLinks: () => brokenLinks(kernel), workingLeader: () => workingLeader(kernel),
+    brokenLinks: () => brokenLinks(kernel),
+    workingLeader: () => workingLeader(kernel),
     precheck: draft => precheck(runtime.control(), draft) ?? checkDeclaredEvent(runtime.control(), kernel.self, draft),
     monitor: parts.monitor,
     roleStatus: (...query) => parts.roles.status(...query),
     roleCleanupProblem: name => parts.roles.cleanupProblem(name),
-    examineRole: role => parts.roles.examine(role), roleCode: parts.roles.code,
+    examineRole: role => parts.roles.examine(role),
+    roleCode: parts.roles.code,
     describeRole: async (...args) => await parts.roles.describe(...args),
     checkResource: async (resource, terms) => await parts.roles.checkResource(resource, terms),
     convergence: async () => await parts.roles.convergence(),
     absentMembers: async () => await findAbsent(kernel, parts.calls),
-    behindNat: () => parts.nat.table, whenNatChecked: async () => await parts.nat.whenChecked(),
+    behindNat: () => parts.nat.table,
+    whenNatChecked: async () => await parts.nat.whenChecked(),
     roleReach: async () => await parts.roles.reach(),
-    askVoter: parts.secrets.askVoter, handOverSecrets: async () => await parts.secrets.handOver(),
+    askVoter: parts.secrets.askVoter,
+    handOverSecrets: async () => await parts.secrets.handOver(),
     processOutput: (id, lines) => parts.processes.output(id, lines),
     nextRuns: async (job, count) => await parts.cron.nextRuns(job, count),
-    broadcasts: parts.roles.broadcasts, agentStatus: () => agentStatus(parts, startedAt, runtime.clock.delayMs),
+    broadcasts: parts.roles.broadcasts,
+    agentStatus: () => agentStatus(parts, startedAt, runtime.clock.delayMs),
     hostFacts: (id, deadlineMs) => hostFacts(parts, id, Math.min(deadlineMs, HOST_FACTS_TIMEOUT_MS)),
     request: (request, deadlineMs) => runtime.request(request, deadlineMs),
-    readLog: (from, limit, options) => reader.read(from, limit, options), firstIndex: () => wal.first(),
+    readLog: (from, limit, options) => reader.read(from, limit, options),
+    firstIndex: () => wal.first(),
     ...exportAndBackup(parts),
-    readableIndex: () => runtime.appliedIndex.value, searchLog: search => runtime.indexes.search.find(search),
-    objects: runtime.indexes.objects, events: runtime.events,
+    readableIndex: () => runtime.appliedIndex.value,
+    searchLog: search => runtime.indexes.search.find(search),
+    objects: runtime.indexes.objects,
+    events: runtime.events,
     waitForApplied: (index, deadlineMs) => runtime.waitForApplied(index, deadlineMs),
     onApplied: listener => runtime.appliedIndex.subscribe(listener),
     onChanged: listener => onChangedThrottled(runtime, listener),
-    stop: reason => parts.stop(reason), askDebug: debugClient(parts),
+    stop: reason => parts.stop(reason),
+    askDebug: debugClient(parts),
     askUsage: async (id, count, signal) => await parts.calls.ask(id, 'usage', count, signal)
   }
 }
 
-function exportAndBackup (parts: LocalNodeParts): Pick<LocalNode, 'exportState' | 'backup'> {
-  const { runtime, directory, storage: { wal } } = parts
+function exportAndBackup(parts: LocalNodeParts): Pick<LocalNode, 'exportState' | 'backup'> {
+  const {
+    runtime,
+    directory,
+    storage: { wal }
+  } = parts
   return {
-    async exportState (deadlineMs) {
+    async exportState(deadlineMs) {
       const state = await durableState(runtime, deadlineMs)
       return { chain: await chainAt(wal, state.appliedIndex), state }
     },
-    async backup (deadlineMs) {
+    async backup(deadlineMs) {
       const { self: id, name } = runtime.view()
       const state = await durableState(runtime, deadlineMs)
       const code = new ArchiveStore(directory.file(CODE_DIRECTORY))
@@ -115,7 +145,7 @@ function exportAndBackup (parts: LocalNodeParts): Pick<LocalNode, 'exportState' 
   }
 }
 
-async function hostFacts ({ runtime, feed }: LocalNodeParts, id: NodeId, waitMs: number): Promise<FactsView | null> {
+async function hostFacts({ runtime, feed }: LocalNodeParts, id: NodeId, waitMs: number): Promise<FactsView | null> {
   runtime.feed({ type: 'fetch-facts', member: id }) // Replicas ignore this, because they have all facts.
   const known = factsOf(feed, id)
   if (known !== null || isReplica(feed)) return known
@@ -126,12 +156,14 @@ async function hostFacts ({ runtime, feed }: LocalNodeParts, id: NodeId, waitMs:
       resolve(factsOf(feed, id))
     }
     const timer = setTimeout(finish, waitMs)
-    const unsubscribe = runtime.onChanged(() => { if (feed.stored.has(id)) finish() })
+    const unsubscribe = runtime.onChanged(() => {
+      if (feed.stored.has(id)) finish()
+    })
   })
 }
 
 /** Wait until the last applied entry is on this disk, because the log is read from there. */
-async function durableState (runtime: Runtime, deadlineMs: number): Promise<ControlSnapshot> {
+async function durableState(runtime: Runtime, deadlineMs: number): Promise<ControlSnapshot> {
   const state = runtime.copyState()
   if (state.cluster === null)
     throw new HivemindError(errorOf('HIVE_RECOVER_UNUSABLE', 'this agent does not belong to a cluster yet'))
@@ -139,7 +171,7 @@ async function durableState (runtime: Runtime, deadlineMs: number): Promise<Cont
   throw new HivemindError(errorOf('HIVE_READ_TIMEOUT', `entry ${state.appliedIndex} is not on this disk yet`))
 }
 
-function agentStatus (
+function agentStatus(
   { kernel, runtime, storage, directory, settings, feed, addresses, nat }: LocalNodeParts,
   startedAt: number,
   eventLoopDelayMs: number
@@ -162,22 +194,23 @@ function agentStatus (
     clockStep: runtime.wallClock.lastStep,
     factsHeld: feed.stored.size,
     followers: runtime.transfers.followers,
-    peers: runtime.net
-      .peers()
-      .map(({ id, connected, remoteAddress, rttMs, addressError }) => ({
-        id,
-        connected,
-        remoteAddress: remoteAddress ?? '',
-        rttMs: rttMs ?? null,
-        ...(addressError === undefined || nat.table.has(id) ? {} : { addressError })
-      }))
+    peers: runtime.net.peers().map(({ id, connected, remoteAddress, rttMs, addressError }) => ({
+      id,
+      connected,
+      remoteAddress: remoteAddress ?? '',
+      rttMs: rttMs ?? null,
+      ...(addressError === undefined || nat.table.has(id) ? {} : { addressError })
+    }))
   }
 }
 
-function onChangedThrottled (runtime: Runtime, listener: () => void): () => void {
+function onChangedThrottled(runtime: Runtime, listener: () => void): () => void {
   let timer: NodeJS.Timeout | null = null
   const unsubscribe = runtime.onChanged(() => {
-    timer ??= setTimeout(() => { timer = null; listener() }, CHANGE_INTERVAL_MS)
+    timer ??= setTimeout(() => {
+      timer = null
+      listener()
+    }, CHANGE_INTERVAL_MS)
   })
   return () => {
     unsubscribe()

@@ -37,7 +37,7 @@ let stopSignal: string | null = null
 let stoppedAt = 0
 const stopping = new AbortController()
 
-async function main (): Promise<number> {
+async function main(): Promise<number> {
   const options = readOptions()
   if (options === null) {
     printLines('usage: main.js run --data-dir DIR [--foreground] [--standby] [--trace FILE]')
@@ -62,7 +62,8 @@ async function main (): Promise<number> {
       else void agent.stop(stopSignal) // The signal arrived while the storage was being opened.
       const code = await ended
       if (agent.isQuarantined) continue
-      if (agent.rejoins === null) // A systemd unit restarts an agent that failed, but not one that was removed.
+      if (agent.rejoins === null)
+        // A systemd unit restarts an agent that failed, but not one that was removed.
         return options.isStandby && code !== EXIT.ok && forgetFailedJoin(directory) ? EXIT.failure : code
       archiveState(directory, agent.rejoins.peers, agent.rejoins.avoid)
     }
@@ -81,15 +82,19 @@ const mayDevelop = (directory: DataDirectory): boolean =>
   process.connected === true && !directory.wasMember() && !existsSync(directory.file('agent.json'))
 
 /** Open the agent. On a full disk it waits for space, and says so. */
-function openAgent (directory: DataDirectory, trace: string | null, development: Development | null): Promise<Agent> {
+function openAgent(directory: DataDirectory, trace: string | null, development: Development | null): Promise<Agent> {
   const open = async (): Promise<Agent> => {
     finishArchiving(directory)
     return await Agent.open(directory, trace, development)
   }
-  return startWithSpace(open, ({ message }) => {
-    printLines(`the disk is full; the agent waits for space: ${message}`)
-    notifySupervisor(`STATUS=waiting for disk space: ${message}`)
-  }, stopping.signal)
+  return startWithSpace(
+    open,
+    ({ message }) => {
+      printLines(`the disk is full; the agent waits for space: ${message}`)
+      notifySupervisor(`STATUS=waiting for disk space: ${message}`)
+    },
+    stopping.signal
+  )
 }
 
 interface Options {
@@ -101,21 +106,27 @@ interface Options {
 }
 
 /** Command line options; null when they are invalid. */
-function readOptions (): Options | null {
+function readOptions(): Options | null {
   try {
     const { positionals, values } = parseArgs({
       allowPositionals: true,
       options: {
-        'data-dir': { type: 'string' }, foreground: { type: 'boolean', default: false },
-        standby: { type: 'boolean', default: false }, trace: { type: 'string' },
-        'role-dev': { type: 'string' }, 'inspector-port': { type: 'string' }
+        'data-dir': { type: 'string' },
+        foreground: { type: 'boolean', default: false },
+        standby: { type: 'boolean', default: false },
+        trace: { type: 'string' },
+        'role-dev': { type: 'string' },
+        'inspector-port': { type: 'string' }
       }
     })
     const { 'data-dir': path = '', foreground: isForeground, standby: isStandby, trace } = values
     if (positionals[0] !== 'run' || path === '' || trace === '') return null
     const { 'role-dev': role, 'inspector-port': port } = values
     return {
-      dataDirectory: resolve(path), isForeground, isStandby, trace: trace === undefined ? null : resolve(trace),
+      dataDirectory: resolve(path),
+      isForeground,
+      isStandby,
+      trace: trace === undefined ? null : resolve(trace),
       development: role === undefined ? null : { path: role, inspectorPort: port === undefined ? null : Number(port) }
     }
   } catch {
@@ -124,7 +135,7 @@ function readOptions (): Options | null {
 }
 
 /** systemd and shells may send a signal several times. Only a second Ctrl-C on a terminal ends the process at once. */
-function stopOn (signal: string): void {
+function stopOn(signal: string): void {
   const isImpatient = signal === 'SIGINT' && isatty(0) && performance.now() - stoppedAt > SAME_KEY_MS
   if (stopSignal !== null) return isImpatient ? process.exit(EXIT.interrupted) : undefined
   stopSignal = signal
@@ -136,23 +147,27 @@ function stopOn (signal: string): void {
 }
 
 /** An error that no caller handles leaves the state in memory undefined. */
-function stopOnBug (error: unknown): void {
+function stopOnBug(error: unknown): void {
   if (agent !== null) return agent.stopOnInternalError(error)
   printLines(`error: ${error instanceof Error ? error.stack : String(error)}`)
   void endProcess(EXIT.failure)
 }
 
 /** A launcher on an old version of Node cannot be replaced by the agent, which ends with it instead. */
-function endWithLauncher (): void {
+function endWithLauncher(): void {
   const launcher = process.ppid
   if (process.env['HIVEMIND_LAUNCHER'] !== String(launcher)) return
-  setInterval(() => { if (process.ppid !== launcher) stopOn('the end of its launcher') }, LAUNCHER_MS).unref()
+  setInterval(() => {
+    if (process.ppid !== launcher) stopOn('the end of its launcher')
+  }, LAUNCHER_MS).unref()
 }
 
 process.on('uncaughtException', stopOnBug)
 process.on('unhandledRejection', stopOnBug)
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => stopOn(signal))
-process.on('SIGHUP', () => { for (const output of [standardOutput, standardError]) output.reopen() })
+process.on('SIGHUP', () => {
+  for (const output of [standardOutput, standardError]) output.reopen()
+})
 process.on('SIGUSR1', () => {}) // Node would open a debugger.
 setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_ATTEMPT_MS)
 endWithLauncher()

@@ -21,8 +21,8 @@ import { openSurvivor } from './recovery/survivor.ts'
 import { ArchiveStore } from './roles/code/archive-store.ts'
 
 export type OfflineRequest =
-  | { readonly type: 'recover-inspect', readonly directory: string }
-  | { readonly type: 'recover-plan', readonly sources: readonly string[] }
+  | { readonly type: 'recover-inspect'; readonly directory: string }
+  | { readonly type: 'recover-plan'; readonly sources: readonly string[] }
   | {
       readonly type: 'recover-apply'
       readonly sources: readonly string[]
@@ -30,33 +30,45 @@ export type OfflineRequest =
       readonly reason: string
       readonly actor: string
     }
-  | { readonly type: 'backup-save', readonly directory: string, readonly file: string }
-  | { readonly type: 'backup-check', readonly file: string }
-  | ({ readonly type: 'backup-restore' | 'state-import', readonly file: string } & RestoreChoices)
-  | { readonly type: 'state-export', readonly directory: string }
-  | { readonly type: 'processes-stop', readonly directory: string }
+  | { readonly type: 'backup-save'; readonly directory: string; readonly file: string }
+  | { readonly type: 'backup-check'; readonly file: string }
+  | ({ readonly type: 'backup-restore' | 'state-import'; readonly file: string } & RestoreChoices)
+  | { readonly type: 'state-export'; readonly directory: string }
+  | { readonly type: 'processes-stop'; readonly directory: string }
   | ({ readonly type: 'look' } & PreflightRequest)
 
-const write = (row: unknown): void => { process.stdout.write(`${JSON.stringify(row)}\n`) }
+const write = (row: unknown): void => {
+  process.stdout.write(`${JSON.stringify(row)}\n`)
+}
 const progress = (step: string): void => write({ type: 'progress', step })
 
-async function answer (request: OfflineRequest): Promise<unknown> {
+async function answer(request: OfflineRequest): Promise<unknown> {
   switch (request.type) {
-    case 'recover-inspect': return await inspectDirectory(request.directory)
-    case 'recover-plan': return await planFromSources(request.sources, progress)
-    case 'recover-apply': return await applyPlan(request.sources, request, progress)
-    case 'backup-save': return await saveBackup(request.directory, request.file)
-    case 'backup-check': return await verifyBackup(request.file)
-    case 'backup-restore': return await restoreBackup(request.file, request, progress)
-    case 'state-import': return await restoreState(request.file, request)
-    case 'state-export': return await exportDirectory(request.directory)
-    case 'processes-stop': return await stopWithoutAgent(request.directory)
-    case 'look': return await runPreflight(request, progress)
+    case 'recover-inspect':
+      return await inspectDirectory(request.directory)
+    case 'recover-plan':
+      return await planFromSources(request.sources, progress)
+    case 'recover-apply':
+      return await applyPlan(request.sources, request, progress)
+    case 'backup-save':
+      return await saveBackup(request.directory, request.file)
+    case 'backup-check':
+      return await verifyBackup(request.file)
+    case 'backup-restore':
+      return await restoreBackup(request.file, request, progress)
+    case 'state-import':
+      return await restoreState(request.file, request)
+    case 'state-export':
+      return await exportDirectory(request.directory)
+    case 'processes-stop':
+      return await stopWithoutAgent(request.directory)
+    case 'look':
+      return await runPreflight(request, progress)
   }
 }
 
 /** Create a backup from the data directory of a stopped agent. */
-async function saveBackup (directory: string, file: string): Promise<unknown> {
+async function saveBackup(directory: string, file: string): Promise<unknown> {
   const survivor = await openSurvivor(directory)
   try {
     const { id, name, commit, lastIndex } = survivor.report
@@ -75,13 +87,13 @@ async function saveBackup (directory: string, file: string): Promise<unknown> {
   }
 }
 
-async function verifyBackup (file: string): Promise<unknown> {
+async function verifyBackup(file: string): Promise<unknown> {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true)
     throw new HivemindError(errorOf('HIVE_BACKUP_FORMAT', `${file} is not a file`))
   return await checkBackup(createReadStream(file), DISCARD, progress)
 }
 
-async function exportDirectory (directory: string): Promise<unknown> {
+async function exportDirectory(directory: string): Promise<unknown> {
   const survivor = await openSurvivor(directory)
   try {
     const state = exportState(survivor.control)
@@ -91,7 +103,7 @@ async function exportDirectory (directory: string): Promise<unknown> {
   }
 }
 
-async function main (): Promise<number> {
+async function main(): Promise<number> {
   const chunks: Buffer[] = []
   for await (const chunk of process.stdin) chunks.push(chunk as Buffer)
   try {

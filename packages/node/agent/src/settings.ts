@@ -6,8 +6,17 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DEFAULT_PORT } from '@hivemind/api/host-address'
 import {
-  decodeText, HivemindError, LIMITS, NAMES, type NameForm, parseCount, parseDuration, parseHostPort, parseJson,
-  parseSize, withPort
+  decodeText,
+  HivemindError,
+  LIMITS,
+  NAMES,
+  type NameForm,
+  parseCount,
+  parseDuration,
+  parseHostPort,
+  parseJson,
+  parseSize,
+  withPort
 } from '@hivemind/base'
 import { errorOf, isTransient } from './errors.ts'
 
@@ -18,7 +27,7 @@ export type StartMode = {
    */
   readonly vouched?: readonly string[]
 } & (
-  | { readonly type: 'init', readonly cluster: string, readonly peers?: readonly string[] }
+  | { readonly type: 'init'; readonly cluster: string; readonly peers?: readonly string[] }
   | {
       readonly type: 'join'
       readonly peers: readonly string[]
@@ -50,7 +59,16 @@ export interface Settings {
 }
 
 const SETTINGS = [
-  'name', 'listen', 'advertise', 'tickMs', 'retainEntries', 'logLevel', 'logFileMiB', 'logFiles', 'leaseReads', 'start'
+  'name',
+  'listen',
+  'advertise',
+  'tickMs',
+  'retainEntries',
+  'logLevel',
+  'logFileMiB',
+  'logFiles',
+  'leaseReads',
+  'start'
 ]
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent']
 
@@ -60,7 +78,7 @@ const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent']
  * @throws {HivemindError} HIVE_AGENT_SETTINGS naming the field, what was found and what was expected;
  *   HIVE_AGENT_DISK when the file cannot be read now
  */
-export function readSettings (directory: string): Settings {
+export function readSettings(directory: string): Settings {
   const path = join(directory, 'agent.json')
   if (!existsSync(path)) throw settingsError(`${path} does not exist`)
   let raw: unknown
@@ -91,7 +109,7 @@ export function readSettings (directory: string): Settings {
   }
 }
 
-function logLevel (given: unknown): string {
+function logLevel(given: unknown): string {
   const level = typeof given === 'string' ? given.trim().toLowerCase() : ''
   if (LOG_LEVELS.includes(level)) return level
   throw settingsError(`logLevel is ${JSON.stringify(given)}, expected one of ${LOG_LEVELS.join(', ')}`)
@@ -99,7 +117,7 @@ function logLevel (given: unknown): string {
 
 const CLUSTER_ID = { pattern: /^[A-Za-z0-9-]{1,64}$/, expected: 'the ID of a cluster, as in hivemind status' }
 
-function startMode (raw: unknown): StartMode {
+function startMode(raw: unknown): StartMode {
   const fields = (typeof raw === 'object' && raw !== null ? raw : {}) as Record<string, unknown>
   const vouched = fields['vouched'] === undefined ? {} : { vouched: peers(fields, 'vouched') }
   if (fields['type'] === 'init')
@@ -121,7 +139,7 @@ function startMode (raw: unknown): StartMode {
 }
 
 /** Other nodes connect to these addresses, so port 0 is not possible. */
-function addresses (fields: Record<string, unknown>, key: 'listen' | 'advertise'): readonly string[] | null {
+function addresses(fields: Record<string, unknown>, key: 'listen' | 'advertise'): readonly string[] | null {
   if (fields[key] === undefined) return null
   const found = peers(fields, key)
   const zero = found.find(address => /(:|\/)0$/.test(address))
@@ -130,7 +148,7 @@ function addresses (fields: Record<string, unknown>, key: 'listen' | 'advertise'
 }
 
 /** Addresses of nodes, each as `host:port`; the transport checks those that only a multiaddr can express. */
-function peers (fields: Record<string, unknown>, key: string): readonly string[] {
+function peers(fields: Record<string, unknown>, key: string): readonly string[] {
   return texts(fields, key).map(address => {
     if (address.trim().startsWith('/')) return address.trim()
     const { host, port } = parsed(`${key}: "${address}"`, () => parseHostPort(address, DEFAULT_PORT))
@@ -138,14 +156,14 @@ function peers (fields: Record<string, unknown>, key: string): readonly string[]
   })
 }
 
-function text (fields: Record<string, unknown>, key: string, { pattern, expected }: NameForm): string {
+function text(fields: Record<string, unknown>, key: string, { pattern, expected }: NameForm): string {
   const value = fields[key]
   if (typeof value !== 'string' || !pattern.test(value))
     throw settingsError(`${key} is ${JSON.stringify(value)}, expected ${expected}`)
   return value
 }
 
-function texts (fields: Record<string, unknown>, key: string): readonly string[] {
+function texts(fields: Record<string, unknown>, key: string): readonly string[] {
   const value = fields[key]
   const fits =
     Array.isArray(value) &&
@@ -159,27 +177,32 @@ function texts (fields: Record<string, unknown>, key: string): readonly string[]
   return value as string[]
 }
 
-function flag (fields: Record<string, unknown>, key: string): boolean {
+function flag(fields: Record<string, unknown>, key: string): boolean {
   const value = fields[key] ?? false
   if (typeof value !== 'boolean') throw settingsError(`${key} is ${JSON.stringify(value)}, expected true or false`)
   return value
 }
 
 /** @param parse - reads a text with a unit, such as `"20 ms"` */
-function whole (
-  fields: Record<string, unknown>, key: string, defaultValue: number, min: number, max: number,
+function whole(
+  fields: Record<string, unknown>,
+  key: string,
+  defaultValue: number,
+  min: number,
+  max: number,
   parse: (text: string) => number = parseCount
 ): number {
   const given = fields[key] ?? defaultValue
-  const value = typeof given === 'string'
-    ? parsed(key, () => /^\s*\d+\s*$/.test(given) ? parseCount(given) : parse(given))
-    : given
+  const value =
+    typeof given === 'string'
+      ? parsed(key, () => (/^\s*\d+\s*$/.test(given) ? parseCount(given) : parse(given)))
+      : given
   if (!Number.isSafeInteger(value) || (value as number) < min || (value as number) > max)
     throw settingsError(`${key} is ${JSON.stringify(value)}, expected a whole number from ${min} to ${max}`)
   return value as number
 }
 
-function parsed<Value> (what: string, parse: () => Value): Value {
+function parsed<Value>(what: string, parse: () => Value): Value {
   try {
     return parse()
   } catch (cause) {

@@ -27,15 +27,21 @@ export const SHUTDOWN_MS = {
 const FROZEN_MS = 250
 
 /** Whether a write would block the event loop, as while the volume is frozen for a snapshot. */
-export function isFrozen ({ path }: Pick<DataDirectory, 'path'>): Promise<boolean> {
+export function isFrozen({ path }: Pick<DataDirectory, 'path'>): Promise<boolean> {
   const now = new Date()
-  return Promise.race([utimes(path, now, now).then(() => false, () => false), delay(FROZEN_MS, true)])
+  return Promise.race([
+    utimes(path, now, now).then(
+      () => false,
+      () => false
+    ),
+    delay(FROZEN_MS, true)
+  ])
 }
 
 type Part = readonly [name: string, close: () => void | Promise<void> | undefined]
 
 /** A failure is logged and does not prevent the next part from closing: the last ones release the directory's lock. */
-export async function closeAll (log: Logger, parts: readonly Part[]): Promise<void> {
+export async function closeAll(log: Logger, parts: readonly Part[]): Promise<void> {
   for (const [part, close] of parts) {
     try {
       await close()
@@ -46,12 +52,12 @@ export async function closeAll (log: Logger, parts: readonly Part[]): Promise<vo
 }
 
 /** Neither a role that fails nor one that hangs may keep a fenced node from ending its processes. */
-export async function stopRoles (log: Logger, stop: () => Promise<void>): Promise<void> {
+export async function stopRoles(log: Logger, stop: () => Promise<void>): Promise<void> {
   await Promise.race([closeAll(log, [['roles', stop]]), delay(SHUTDOWN_MS.releaseRoles, undefined, { ref: false })])
 }
 
 /** The database closes last, because it holds the lock of the directory. */
-export async function closeStorage (directory: DataDirectory, { wal, db }: Storage): Promise<void> {
+export async function closeStorage(directory: DataDirectory, { wal, db }: Storage): Promise<void> {
   try {
     await wal.close()
   } finally {
@@ -65,9 +71,11 @@ export const isRemoval = ({ code }: Pick<ErrorDetails, 'code'>): boolean =>
   code === 'HIVE_MEMBER_LEFT' || code === 'HIVE_MEMBER_CUT'
 
 /** Save and log why the cluster no longer accepts this node, with the marks that its next start needs. */
-export function recordRemoval (
+export function recordRemoval(
   { error, laterBoot, rejoin, quarantine }: Effect & { type: 'fence' },
-  directory: DataDirectory, log: Logger, secrets: Pick<SecretService, 'forgetKeys'>
+  directory: DataDirectory,
+  log: Logger,
+  secrets: Pick<SecretService, 'forgetKeys'>
 ): void {
   if (laterBoot !== undefined) directory.skipBoots(laterBoot)
   if (quarantine !== undefined) writeQuarantine(directory, error)

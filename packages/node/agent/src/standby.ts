@@ -19,7 +19,7 @@ const POLL_MS = 1_000
  *
  * @returns false when `stop` was aborted first
  */
-export async function waitForSettings (directory: DataDirectory, stop: AbortSignal): Promise<boolean> {
+export async function waitForSettings(directory: DataDirectory, stop: AbortSignal): Promise<boolean> {
   const settings = directory.file('agent.json')
   if (directory.wasMember() || existsSync(settings)) return true
   directory.writePid()
@@ -36,15 +36,17 @@ export async function waitForSettings (directory: DataDirectory, stop: AbortSign
  *
  * @returns whether the node had never been a member
  */
-export function forgetFailedJoin (directory: DataDirectory): boolean {
+export function forgetFailedJoin(directory: DataDirectory): boolean {
   if (directory.wasMember() || readRejoin(directory) !== null) return false
   for (const name of ['agent.json', 'join-token']) rmSync(directory.file(name), { force: true })
   return true
 }
 
-async function waitForFile (path: string, folder: string, stop: AbortSignal): Promise<void> {
+async function waitForFile(path: string, folder: string, stop: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
-  const check = (): void => { if (stop.aborted || existsSync(path)) resolve() }
+  const check = (): void => {
+    if (stop.aborted || existsSync(path)) resolve()
+  }
   const watcher = watchFolder(folder, check)
   const timer = setInterval(check, POLL_MS)
   stop.addEventListener('abort', check)
@@ -54,7 +56,7 @@ async function waitForFile (path: string, folder: string, stop: AbortSignal): Pr
   watcher?.close()
 }
 
-function watchFolder (folder: string, changed: () => void): FSWatcher | null {
+function watchFolder(folder: string, changed: () => void): FSWatcher | null {
   try {
     return watch(folder, changed).on('error', () => {})
   } catch {

@@ -17,13 +17,15 @@ interface Agent {
   readonly ended: Promise<number | null>
 }
 
-function run (t: Test, words: readonly string[]): Agent & { stderr: () => string } {
+function run(t: Test, words: readonly string[]): Agent & { stderr: () => string } {
   const child = spawn(process.execPath, ['--conditions=hivemind-src', MAIN, ...words], {
     stdio: ['ignore', 'pipe', 'pipe']
   })
   t.teardown(() => child.kill('SIGKILL'))
   let [stdout, stderr] = ['', '']
-  child.stderr.on('data', chunk => { stderr += String(chunk) })
+  child.stderr.on('data', chunk => {
+    stderr += String(chunk)
+  })
   const ended = new Promise<number | null>(resolve => child.on('close', code => resolve(code)))
   const started = new Promise<void>((resolve, reject) => {
     child.stdout.on('data', chunk => {
@@ -36,7 +38,7 @@ function run (t: Test, words: readonly string[]): Agent & { stderr: () => string
   return { child, started, ended, stderr: () => stderr }
 }
 
-async function freePort (): Promise<number> {
+async function freePort(): Promise<number> {
   const server = createServer()
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as { port: number }
@@ -44,15 +46,18 @@ async function freePort (): Promise<number> {
   return port
 }
 
-async function settled (t: Test, over: object = {}): Promise<string> {
+async function settled(t: Test, over: object = {}): Promise<string> {
   const directory = newDirectory(t)
   await settle(directory, over)
   return directory
 }
 
-async function settle (directory: string, over: object): Promise<void> {
+async function settle(directory: string, over: object): Promise<void> {
   const settings = {
-    name: 'a', listen: [`127.0.0.1:${await freePort()}`], start: { type: 'init', cluster: 'lab' }, ...over
+    name: 'a',
+    listen: [`127.0.0.1:${await freePort()}`],
+    start: { type: 'init', cluster: 'lab' },
+    ...over
   }
   writeFileSync(join(directory, 'agent.json'), JSON.stringify(settings))
 }

@@ -8,7 +8,7 @@ import { newDirectory, type Test } from './fixtures/disk.ts'
 const GOOD = { name: 'a', listen: ['127.0.0.1:7400'], start: { type: 'init', cluster: 'lab' } }
 const JOIN = { type: 'join', peers: ['127.0.0.1:7400'], voter: true, tokenFile: 'join-token' }
 
-function given (t: Test, text: unknown): string {
+function given(t: Test, text: unknown): string {
   const directory = newDirectory(t)
   writeFileSync(join(directory, 'agent.json'), typeof text === 'string' ? text : JSON.stringify(text))
   return directory
@@ -16,12 +16,17 @@ function given (t: Test, text: unknown): string {
 
 t.test('missing settings have their defaults', async t => {
   t.match(readSettings(given(t, GOOD)), {
-    tickMs: 20, retainEntries: 10_000_000, logLevel: 'info', leaseReads: false, logFiles: 3
+    tickMs: 20,
+    retainEntries: 10_000_000,
+    logLevel: 'info',
+    leaseReads: false,
+    logFiles: 3
   })
   t.equal(readSettings(given(t, { ...GOOD, leaseReads: true })).leaseReads, true)
   t.match(readSettings(given(t, { ...GOOD, start: JOIN })).start, JOIN)
   t.match(readSettings(given(t, { ...GOOD, start: { type: 'join', peers: ['h:1'] } })).start, {
-    voter: false, tokenFile: ''
+    voter: false,
+    tokenFile: ''
   })
 })
 

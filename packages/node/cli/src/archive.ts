@@ -14,7 +14,7 @@ export interface ArchiveEntry {
 }
 
 /** @returns null when the archive has more than `bytesMax` bytes */
-export async function writeArchive (entries: readonly ArchiveEntry[], bytesMax: number): Promise<Buffer | null> {
+export async function writeArchive(entries: readonly ArchiveEntry[], bytesMax: number): Promise<Buffer | null> {
   const parts: Buffer[] = []
   let bytes = 0
   const pack = new Pack({ gzip: true, portable: true, noMtime: true })
@@ -22,10 +22,11 @@ export async function writeArchive (entries: readonly ArchiveEntry[], bytesMax: 
     parts.push(part)
     bytes += part.length
   })
-  const sorted = [...entries].sort((one, other) => one.path < other.path ? -1 : 1)
+  const sorted = [...entries].sort((one, other) => (one.path < other.path ? -1 : 1))
   for (const { path, file, isProgram, target } of sorted) {
-    const content = typeof file === 'string' ? readFileSync(file) : file ?? Buffer.alloc(0)
-    const kind = target === undefined ? { type: 'File' } as const : { type: 'SymbolicLink', linkpath: target } as const
+    const content = typeof file === 'string' ? readFileSync(file) : (file ?? Buffer.alloc(0))
+    const kind =
+      target === undefined ? ({ type: 'File' } as const) : ({ type: 'SymbolicLink', linkpath: target } as const)
     const header = new Header({ path, mode: isProgram ? 0o755 : 0o644, size: content.length, ...kind })
     const entry = new ReadEntry(header)
     const added = once(entry, 'end')

@@ -26,15 +26,15 @@ export const lacksDebugReport = (error: unknown): boolean => hasCode(error, 'HIV
  *
  * @param lack - completes "this agent is older than RELEASE, and ..."
  */
-export const explainOldAgent = (
-  release: string, lack: string, hint = 'Upgrade it, or ask a node that is upgraded: hivemind upgrade status.'
-) => (error: unknown): never => {
-  if (!hasCode(error, 'HIVE_API_NO_ROUTE')) throw error
-  throw new HivemindError({ ...error.details, message: `this agent is older than ${release}, and ${lack}`, hint })
-}
+export const explainOldAgent =
+  (release: string, lack: string, hint = 'Upgrade it, or ask a node that is upgraded: hivemind upgrade status.') =>
+  (error: unknown): never => {
+    if (!hasCode(error, 'HIVE_API_NO_ROUTE')) throw error
+    throw new HivemindError({ ...error.details, message: `this agent is older than ${release}, and ${lack}`, hint })
+  }
 
 /** An agent before 0.1.2 has no console, and refuses to check the access to one of the console's routes. */
-export async function explainMissingConsole (error: unknown): Promise<never> {
+export async function explainMissingConsole(error: unknown): Promise<never> {
   const isOld = lacksField(error) || lacksRoute(error)
   throw isOld ? (await import('@hivemind/command/console')).noConsole() : error
 }
@@ -43,20 +43,22 @@ export async function explainMissingConsole (error: unknown): Promise<never> {
 export const knowsProblems = ({ problems }: Status): boolean => problems !== undefined
 
 /** Agents of 0.1.1 cannot try an update. It then goes on untried, unless the user has asked for a dry run. */
-export function skipTrial (error: unknown, dryRun: boolean): null {
+export function skipTrial(error: unknown, dryRun: boolean): null {
   if (!dryRun && lacksField(error)) return null
   throw error
 }
 
 /** Whether a rotation uses the recovery key that the caller has made. Agents before 0.1.2 make their own. */
-export const acceptsRecoveryKey = async (client: Client): Promise<boolean> => (await client.members())
-  .every(({ raft, condition, version }) => (raft !== 'voter' && condition !== 'self') || !isOlder(version, '0.1.2'))
+export const acceptsRecoveryKey = async (client: Client): Promise<boolean> =>
+  (await client.members()).every(
+    ({ raft, condition, version }) => (raft !== 'voter' && condition !== 'self') || !isOlder(version, '0.1.2')
+  )
 
 /** Release 0.1.1 took `instances=4,level=debug` for two settings, so that form stays. Other commas are text. */
 export const SEVERAL_SETTINGS = /^[^=,]+=[^=,]*(,\s*([^=,]+=[^,]*)?)+$/
 
 /** Roles and agents of 0.1.4 name an invalid field only in their message, after this prefix. */
-export function issueInMessage (message: string, prefix: string): InputIssue | undefined {
+export function issueInMessage(message: string, prefix: string): InputIssue | undefined {
   if (!message.startsWith(prefix)) return undefined
   const [, field = '', text = ''] = /^([\w-]+)[^:]*: (.*)/s.exec(message.slice(prefix.length)) ?? []
   return { field, text }

@@ -25,7 +25,7 @@ t.test('status exits 7 and gives the reason when the cluster is degraded', async
     leader: null,
     quorum: { voters: 3, needed: 2, reachable: 1, tolerates: 0 }
   })
-  const { exit, out } = await withAgent(t, { 'status': () => ({ item: degraded }) }, ['status'])
+  const { exit, out } = await withAgent(t, { status: () => ({ item: degraded }) }, ['status'])
   t.equal(exit, 7)
   t.match(out, /DEGRADED {2}no leader/)
   t.match(out, /degraded +1 of 3 voters reachable, 2 needed/)
@@ -36,7 +36,7 @@ t.test('status shows repairs, disk notes and pending joins', async t => {
   const { out } = await withAgent(
     t,
     {
-      'status': () => ({ item: { ...item, agent: { ...item.agent, diskNotes: ['a torn tail was cut at index 7'] } } })
+      status: () => ({ item: { ...item, agent: { ...item.agent, diskNotes: ['a torn tail was cut at index 7'] } } })
     },
     ['status']
   )
@@ -48,7 +48,7 @@ t.test('status shows repairs, disk notes and pending joins', async t => {
 t.test('status and doctor show unmet requirements of a role', async t => {
   const item = status({ unmet: [{ role: 'pages', capability: 'dns.records/1' }] } as never)
   for (const command of ['status', 'doctor']) {
-    const { out } = await withAgent(t, { 'status': () => ({ item }) }, [command])
+    const { out } = await withAgent(t, { status: () => ({ item }) }, [command])
     t.match(out, /pages.* requires dns\.records\/1, which no node provides/)
   }
 })
@@ -65,7 +65,7 @@ t.test('status works while an agent is joining', async t => {
     refusal: null
   } satisfies Status['joining']
   const answers: Answers = {
-    'status': () => ({ item: status({ phase: 'joining', health: 'joining', cluster: null, leader: null, joining }) }),
+    status: () => ({ item: status({ phase: 'joining', health: 'joining', cluster: null, leader: null, joining }) }),
     'control-plane-list': () => ({ problem: problem({ code: 'HIVE_NOT_FOUND', exit: 5, status: 404, retry: 'no' }) })
   }
   const { exit, out } = await withAgent(t, answers, ['status'])
@@ -78,7 +78,10 @@ t.test('status shows the distribution over the voters with -o wide and in JSON',
   t.match(out, /load +a 20 +b 17 +nodes for each voter; 19 connected to a now/)
   t.notMatch((await withAgent(t, {}, ['status'])).out, /^load/m)
   const { item } = JSON.parse((await withAgent(t, {}, ['status', '-o', 'json'])).out)
-  t.match(item.controlPlaneLoad, [{ name: 'a', members: 20, followers: 19 }, { members: 17, followers: null }])
+  t.match(item.controlPlaneLoad, [
+    { name: 'a', members: 20, followers: 19 },
+    { members: 17, followers: null }
+  ])
 })
 
 t.test('-o json prints a versioned envelope, -o ndjson a line for each item', async t => {
@@ -90,7 +93,10 @@ t.test('-o json prints a versioned envelope, -o ndjson a line for each item', as
     meta: META
   })
   const lines = (await withAgent(t, {}, ['node', 'list', '-o', 'ndjson'])).out.trimEnd().split('\n')
-  t.strictSame(lines.map(line => (JSON.parse(line) as { name: string }).name), ['a', 'b'])
+  t.strictSame(
+    lines.map(line => (JSON.parse(line) as { name: string }).name),
+    ['a', 'b']
+  )
   t.equal((await withAgent(t, {}, ['status', '--json'], { columns: 80 })).out.includes('\u001b'), false)
 })
 
@@ -129,7 +135,8 @@ t.test('a command exits with the code of its error', async t => {
 })
 
 t.test('an unreachable agent gives exit code 3', async t => {
-  for (const words of [['status'], ['fleet', 'list']]) { // One of hivemind, and one of a role.
+  for (const words of [['status'], ['fleet', 'list']]) {
+    // One of hivemind, and one of a role.
     const { exit, err } = await ran([...words, '--data-dir', t.testdir()])
     t.equal(exit, 3)
     t.match(err, /HIVE_AGENT_UNREACHABLE/)
@@ -218,14 +225,16 @@ t.test('cp replace waits until the new node votes and the old one does not', asy
     'control-plane-list': () => {
       const done = ++looks > 2
       const part = done ? { raft: 'voter', standing: 'follower' } : { raft: 'learner', standing: 'learner' }
-      return { items: [peer('d', part), ...looks > 4 ? [] : [peer('c', { raft: 'voter', standing: 'unknown' })]] }
+      return { items: [peer('d', part), ...(looks > 4 ? [] : [peer('c', { raft: 'voter', standing: 'unknown' })])] }
     }
   }
   const words = ['cp', 'replace', 'c', 'd', '--yes', '--reason', 'burnt']
   const { exit, out, err, asked } = await withAgent(t, answers, words)
   t.equal(exit, 0, err)
   t.match(asked[1], {
-    route: 'control-plane-replace', params: { name: '12D3Kooc' }, body: { by: 'd', reason: 'burnt' }
+    route: 'control-plane-replace',
+    params: { name: '12D3Kooc' },
+    body: { by: 'd', reason: 'burnt' }
   })
   t.match(err, /d is a voter, after[\s\S]*c is no longer a voter, after/)
   t.match(out, /replaced voter c with d\nindex 813/)
@@ -268,5 +277,11 @@ t.test('-w prints a JSON line for each change in a pipe', async t => {
     }
   })
   t.equal(exit, 0)
-  t.strictSame(out.trimEnd().split('\n').map(line => (JSON.parse(line) as { items: unknown[] }).items.length), [1, 2])
+  t.strictSame(
+    out
+      .trimEnd()
+      .split('\n')
+      .map(line => (JSON.parse(line) as { items: unknown[] }).items.length),
+    [1, 2]
+  )
 })

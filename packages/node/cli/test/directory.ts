@@ -3,8 +3,10 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-export function directory (t: { readonly teardown: (remove: () => void) => unknown }): string {
+export function directory(t: { readonly teardown: (remove: () => void) => unknown }): string {
   const path = realpathSync(mkdtempSync(join(tmpdir(), 'hive-')))
-  t.teardown(() => { rmSync(path, { recursive: true, force: true }) })
+  t.teardown(() => {
+    rmSync(path, { recursive: true, force: true })
+  })
   return path
 }

@@ -7,7 +7,10 @@ import { ran } from './running.ts'
 
 t.test('lab down and lab status exit 5 without a lab', async t => {
   const dir = directory(t)
-  for (const words of [['lab', 'down'], ['lab', 'status']]) {
+  for (const words of [
+    ['lab', 'down'],
+    ['lab', 'status']
+  ]) {
     const { exit, err } = await ran([...words, '--dir', dir])
     t.equal(exit, 5)
     t.match(err, /HIVE_CLI_NO_LAB/)

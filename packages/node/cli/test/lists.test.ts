@@ -6,7 +6,9 @@ import { withAgent } from './with-agent.ts'
 
 t.test('an empty list says how to add a row, but not when a filter hides the rows', async t => {
   const none: Answers = {
-    'process-list': () => ({ items: [] }), 'resource-list': () => ({ items: [] }), 'task-list': () => ({ items: [] }),
+    'process-list': () => ({ items: [] }),
+    'resource-list': () => ({ items: [] }),
+    'task-list': () => ({ items: [] }),
     'member-list': () => ({ items: [] })
   }
   const expectations: ReadonlyArray<readonly [words: string, out: string]> = [
@@ -26,9 +28,11 @@ t.test('an empty list says how to add a row, but not when a filter hides the row
 
 t.test('process IDs and indexes are printed as other commands accept them', async t => {
   const { out } = await withAgent(t, { 'process-show': () => ({ item: { ...ours, pid: 14_427 } }) }, [
-    'process', 'show', 'b.server-1'
+    'process',
+    'show',
+    'b.server-1'
   ])
   t.match(out, /^pid +14427$/m)
-  const shown = await withAgent(t, { 'status': () => ({ item: status({ appliedIndex: 81_234 }) }) }, ['status'])
+  const shown = await withAgent(t, { status: () => ({ item: status({ appliedIndex: 81_234 }) }) }, ['status'])
   t.match(shown.out, / index 81234$/m)
 })

@@ -10,9 +10,18 @@ const repeated: Answers = {
   'task-cancel': () => ({ item: { ...place, task: { id: 'T1', targets: 2 } } }),
   'join-request-show': () => ({
     item: {
-      id: 'J-1', claim: { id: '12D3Koob', name: 'b', addresses: [], version: '0.1.3' }, voter: false, token: null,
-      via: '12D3Kooa', status: 'approved', code: '', message: '', requestedIndex: 812,
-      requestedAt: '2026-01-02T00:00:00.000Z', decidedIndex: 813, decidedBy: 'operator'
+      id: 'J-1',
+      claim: { id: '12D3Koob', name: 'b', addresses: [], version: '0.1.3' },
+      voter: false,
+      token: null,
+      via: '12D3Kooa',
+      status: 'approved',
+      code: '',
+      message: '',
+      requestedIndex: 812,
+      requestedAt: '2026-01-02T00:00:00.000Z',
+      decidedIndex: 813,
+      decidedBy: 'operator'
     }
   }),
   'join-request-approve': () => ({ item: { ...place, request: 'J-1' } }),

@@ -17,18 +17,45 @@ export const request = {
   decidedBy: ''
 }
 const resource = {
-  id: 'R1', kind: 'vm', name: 'web', definition: { cpus: 2 }, tags: { zone: 'ams' }, parent: '12D3Koob',
-  parentName: 'b', keys: ['ip-1'], version: 1, createdIndex: 5, createdAt: TIME, changedIndex: 5, changedAt: TIME
+  id: 'R1',
+  kind: 'vm',
+  name: 'web',
+  definition: { cpus: 2 },
+  tags: { zone: 'ams' },
+  parent: '12D3Koob',
+  parentName: 'b',
+  keys: ['ip-1'],
+  version: 1,
+  createdIndex: 5,
+  createdAt: TIME,
+  changedIndex: 5,
+  changedAt: TIME
 }
 const role = {
-  name: 'pages', version: '1.0.0', source: { type: 'path', at: '/r' }, holders: 1, members: [], user: 'www-data',
+  name: 'pages',
+  version: '1.0.0',
+  source: { type: 'path', at: '/r' },
+  holders: 1,
+  members: [],
+  user: 'www-data',
   performs: [],
-  requires: ['dns.records/1'], observes: ['vm'], bootstrapRequires: [], unmet: ['dns.records/1'], degraded: 'stop',
+  requires: ['dns.records/1'],
+  observes: ['vm'],
+  bootstrapRequires: [],
+  unmet: ['dns.records/1'],
+  degraded: 'stop',
   config: {},
   actions: [{ name: 'fill', about: 'fills it', repeatable: true }],
   templates: [{ name: 'server', about: 'serves', multiplicity: 2, opens: ['instances'], managed: true }],
-  kinds: [{ name: 'vm', fields: ['cpus', 'ip'], alike: true }, { name: 'site', fields: [], alike: false }],
-  revision: 2, update: null, changedIndex: 5, changedAt: TIME, holdingCount: 0,
+  kinds: [
+    { name: 'vm', fields: ['cpus', 'ip'], alike: true },
+    { name: 'site', fields: [], alike: false }
+  ],
+  revision: 2,
+  update: null,
+  changedIndex: 5,
+  changedAt: TIME,
+  holdingCount: 0,
   holding: [{ id: '12D3Koob', name: 'b', fence: 7, reachable: false }],
   here: {
     state: 'waiting',
@@ -47,18 +74,54 @@ const role = {
 }
 const roleWritten = { item: { ...PLACE, role: { name: 'pages', version: '1.1.0', revision: 3 } } }
 export const task = {
-  id: 'T1', role: 'pages', action: 'fill', input: { by: 2 }, queue: 'q', holds: true, triesMax: 2, state: 'failed',
-  waitsFor: '', targets: { waiting: 0, begun: 0, done: 1, failed: 1, gone: 0, cancelled: 0 }, open: 0,
-  actor: 'operator', cause: '', addedIndex: 5, addedAt: TIME, endedIndex: 9, endedAt: TIME
+  id: 'T1',
+  role: 'pages',
+  action: 'fill',
+  input: { by: 2 },
+  queue: 'q',
+  holds: true,
+  triesMax: 2,
+  state: 'failed',
+  waitsFor: '',
+  targets: { waiting: 0, begun: 0, done: 1, failed: 1, gone: 0, cancelled: 0 },
+  open: 0,
+  actor: 'operator',
+  cause: '',
+  addedIndex: 5,
+  addedAt: TIME,
+  endedIndex: 9,
+  endedAt: TIME
 }
 const ledgerRow = {
-  task: 'T1', target: 'b', state: 'failed', reachable: true, attempt: 2, tries: 2, by: 'b', fence: 7, result: null,
-  problem: 'it leaks', beganAt: TIME, at: TIME
+  task: 'T1',
+  target: 'b',
+  state: 'failed',
+  reachable: true,
+  attempt: 2,
+  tries: 2,
+  by: 'b',
+  fence: 7,
+  result: null,
+  problem: 'it leaks',
+  beganAt: TIME,
+  at: TIME
 }
 export const job = {
-  name: 'nightly', schedule: '30 2 * * *', zone: 'UTC', catchUp: 'last', overlaps: false, jitterMs: 300_000,
+  name: 'nightly',
+  schedule: '30 2 * * *',
+  zone: 'UTC',
+  catchUp: 'last',
+  overlaps: false,
+  jitterMs: 300_000,
   task: {
-    role: 'pages', action: 'fill', input: {}, members: [], any: true, queue: '', holds: false, triesMax: 1
+    role: 'pages',
+    action: 'fill',
+    input: {},
+    members: [],
+    any: true,
+    queue: '',
+    holds: false,
+    triesMax: 1
   },
   paused: false,
   nextAt: TIME,
@@ -73,24 +136,56 @@ export const job = {
 const jobWritten = { item: { ...PLACE, job: { name: 'nightly' } } }
 const taskWritten = { item: { ...PLACE, task: { id: 'T1', targets: 2 } } }
 export const ours = {
-  id: 'p9-1', name: 'b.server-1', node: 'b', nodeId: '12D3Koob', role: 'pages', template: 'server', instance: 1,
-  managed: true, wanted: 'offline', state: 'OFFLINE', last: 'OFFLINE', settled: true, since: TIME, pid: null, ends: 2,
-  problem: 'it was killed', endpoints: [{ name: 'http', port: 8_080 }], command: ['/bin/serve', '100%', 'a "b" $c'],
-  environment: { PORT_HTTP: '8080', WORDS: 'it\'s' }, settings: {}, stop: { signal: 'SIGTERM', ms: 500, kills: true },
+  id: 'p9-1',
+  name: 'b.server-1',
+  node: 'b',
+  nodeId: '12D3Koob',
+  role: 'pages',
+  template: 'server',
+  instance: 1,
+  managed: true,
+  wanted: 'offline',
+  state: 'OFFLINE',
+  last: 'OFFLINE',
+  settled: true,
+  since: TIME,
+  pid: null,
+  ends: 2,
+  problem: 'it was killed',
+  endpoints: [{ name: 'http', port: 8_080 }],
+  command: ['/bin/serve', '100%', 'a "b" $c'],
+  environment: { PORT_HTTP: '8080', WORDS: "it's" },
+  settings: {},
+  stop: { signal: 'SIGTERM', ms: 500, kills: true },
   user: 'www-data',
-  keys: ['port-b/8080'], version: 2, changedIndex: 9, changedAt: TIME
+  keys: ['port-b/8080'],
+  version: 2,
+  changedIndex: 9,
+  changedAt: TIME
 }
 const watched = { ...ours, name: 'b.backup-1', managed: false, wanted: 'watched', state: 'UNKNOWN', last: 'ONLINE' }
 const oursWritten = { item: { place: PLACE, process: ours } }
 const kind = {
-  name: 'vm', role: 'pages', schema: { type: 'object', properties: { cpus: { type: 'integer' } } }, revision: 2,
-  resources: 3, changedIndex: 5, changedAt: TIME
+  name: 'vm',
+  role: 'pages',
+  schema: { type: 'object', properties: { cpus: { type: 'integer' } } },
+  revision: 2,
+  resources: 3,
+  changedIndex: 5,
+  changedAt: TIME
 }
 const kindWritten = { item: { ...PLACE, kind: { name: 'vm', revision: 2 } } }
 const claim = { key: 'ip-1', holder: 'vm/web', resource: 'R1', index: 5, at: TIME }
 const https = {
-  on: true, listen: '10.0.0.1:7443', url: 'https://10.0.0.1:7443', certificate: '', pin: 'p'.repeat(43),
-  certificateFile: '', keyFile: '', monitors: ['10.0.9.0/24'], problem: ''
+  on: true,
+  listen: '10.0.0.1:7443',
+  url: 'https://10.0.0.1:7443',
+  certificate: '',
+  pin: 'p'.repeat(43),
+  certificateFile: '',
+  keyFile: '',
+  monitors: ['10.0.9.0/24'],
+  problem: ''
 }
 export const answers: Answers = {
   'control-plane-remove': () => ({ item: written }),
@@ -137,10 +232,19 @@ export const answers: Answers = {
   'resource-show': () => ({
     item: {
       ...resource,
-      observed: [{
-        member: 'b', memberId: '12D3Koob', role: 'pages', at: TIME, ageMs: 5, reachable: false, boot: 1, seq: 2,
-        value: { state: 'running' }
-      }]
+      observed: [
+        {
+          member: 'b',
+          memberId: '12D3Koob',
+          role: 'pages',
+          at: TIME,
+          ageMs: 5,
+          reachable: false,
+          boot: 1,
+          seq: 2,
+          value: { state: 'running' }
+        }
+      ]
     }
   }),
   'resource-create': () => ({ item: { ...PLACE, resource: { id: 'R1', kind: 'vm', name: 'web', version: 1 } } }),
@@ -156,8 +260,10 @@ export const answers: Answers = {
   'process-show': () => ({ item: ours }),
   'process-add': ({ body }) => ({
     item: {
-      place: (body as { dryRun: boolean }).dryRun ? null : PLACE, node: { id: '12D3Koob', name: 'b' },
-      enabled: ['pages'], processes: [ours]
+      place: (body as { dryRun: boolean }).dryRun ? null : PLACE,
+      node: { id: '12D3Koob', name: 'b' },
+      enabled: ['pages'],
+      processes: [ours]
     }
   }),
   'process-want': () => oursWritten,
@@ -177,10 +283,16 @@ export const answers: Answers = {
   'broadcast-send': () => ({ item: { topic: 'purge', peers: 3 } }),
   'epoch-bump': () => ({ item: { ...PLACE, epoch: 4 } }),
   'config-list': () => ({
-    items: [{
-      key: 'members.failed', value: 'never', standard: 'keep', about: 'What becomes of it.', expected: 'keep',
-      set: { index: 7, at: TIME }
-    }]
+    items: [
+      {
+        key: 'members.failed',
+        value: 'never',
+        standard: 'keep',
+        about: 'What becomes of it.',
+        expected: 'keep',
+        set: { index: 7, at: TIME }
+      }
+    ]
   }),
   'config-set': () => ({ item: { ...PLACE, key: 'members.failed', value: 'keep' } }),
   'config-unset': () => ({ item: { ...PLACE, key: 'members.failed', value: 'keep' } }),

@@ -11,7 +11,8 @@ t.test('commands call their routes and show the response', async t => {
     ['cp transfer b', 'control-plane-transfer', /b is the leader/],
     ['member list', 'member-list', /b +up +5\.0 s +0\.4 ms/],
     [
-      'member why b', 'member-why',
+      'member why b',
+      'member-why',
       /by 2 of 3 observers[\s\S]*c +unreachable +4 +3 +6\.0 s +open[\s\S]*reachable again/
     ],
     ['node rename b z', 'member-rename', /^renamed b to z\nindex 813/],
@@ -27,7 +28,8 @@ t.test('commands call their routes and show the response', async t => {
     ['node tree -l zone=ams', 'member-list', /^ *b {2}up\n {2}vm\/web {2}zone=ams ip-1$/m],
     ['resource list -l zone=ams', 'resource-list', /vm +web +b +1 +2026.* zone=ams +ip-1 +R1/],
     [
-      'resource show web', 'resource-show',
+      'resource show web',
+      'resource-show',
       /on +b[\s\S]*definition +\{"cpus":2\}\nobserved +\{"state":"running"\} {2}b \(unreachable\), role pages/
     ],
     [
@@ -64,7 +66,8 @@ t.test('commands call their routes and show the response', async t => {
     ['process configuration b.server-1', 'process-show', /^# b\.server-1\nPORT_HTTP=8080/],
     ['process configuration b.server-1 --json', 'process-show', /"kind": "ProcessConfigurationList"[\s\S]*"PORT_HTTP"/],
     [
-      'process configuration b.server-1 -o systemd', 'process-show',
+      'process configuration b.server-1 -o systemd',
+      'process-show',
       /="PORT_HTTP=8080".*\nUser=www-data\nExecStart="\/bin\/serve" "100%%" "a \\"b\\" \$\$c"\n.*StopSec=500ms/s
     ],
     ['process start b.server-1 --detach', 'process-want', /starting b\.server-1\nindex 813/],
@@ -83,7 +86,8 @@ t.test('commands call their routes and show the response', async t => {
     ['task ledger --on b', 'ledger-list', /T1 +waiting, on rejoin +2/],
     ['cron list', 'cron-list', /nightly +30 2 \* \* \* +UTC +pages fill +2026\S+ +3 +- +nobody was there for it/],
     [
-      'cron show nightly', 'cron-show',
+      'cron show nightly',
+      'cron-show',
       /random delay of up to 5 m 0 s[\s\S]*any node that holds[\s\S]*missed runs +run once/
     ],
     ['cron history nightly', 'cron-show', /^SCHEDULED[\s\S]*2026\S+ +2026\S+ +9 +- +2 +- +nobody was there/],
@@ -113,7 +117,10 @@ t.test('commands call their routes and show the response', async t => {
   for (const [words, route, picture] of expectations) {
     const { exit, out, err, asked } = await withAgent(t, answers, words.split(' '))
     t.equal(exit, 0, `${words}: ${err}`)
-    t.ok(asked.some(each => each.route === route), `${words} asks ${route}`)
+    t.ok(
+      asked.some(each => each.route === route),
+      `${words} asks ${route}`
+    )
     t.match(out, picture)
   }
 })
@@ -127,7 +134,7 @@ t.test('leave first removes a voter from the control plane', async t => {
       voting = false
       return { item: written }
     },
-    'leave': () => ({ item: written })
+    leave: () => ({ item: written })
   }
   const { exit, out, asked } = await withAgent(t, answers, ['leave', '--yes', '--reason', 'sold'])
   t.equal(exit, 0)
@@ -142,10 +149,24 @@ t.test('leave first removes a voter from the control plane', async t => {
 t.test('task wait polls for changes and exits with the result of the task', async t => {
   const shown = (state: string, done: number, open: number) => ({
     item: {
-      id: 'T1', role: 'pages', action: 'fill', input: {}, queue: '', holds: false, triesMax: 1, state, waitsFor: '',
-      targets: { waiting: open, begun: 0, done, failed: 2 - done - open, gone: 0, cancelled: 0 }, open,
-      actor: 'operator', cause: '', addedIndex: 5, addedAt: TIME, endedIndex: open > 0 ? 0 : 9,
-      endedAt: open > 0 ? null : TIME, ledger: []
+      id: 'T1',
+      role: 'pages',
+      action: 'fill',
+      input: {},
+      queue: '',
+      holds: false,
+      triesMax: 1,
+      state,
+      waitsFor: '',
+      targets: { waiting: open, begun: 0, done, failed: 2 - done - open, gone: 0, cancelled: 0 },
+      open,
+      actor: 'operator',
+      cause: '',
+      addedIndex: 5,
+      addedAt: TIME,
+      endedIndex: open > 0 ? 0 : 9,
+      endedAt: open > 0 ? null : TIME,
+      ledger: []
     }
   })
   const steps = [shown('open', 0, 2), shown('open', 1, 1), shown('failed', 1, 0)]

@@ -23,17 +23,31 @@ export const ran = (argv: readonly string[], given: RunOptions = {}): Promise<Ra
 export const ranLite = (argv: readonly string[], given: RunOptions = {}): Promise<Ran> =>
   capture(given, io => runLite(argv, io))
 
-async function capture (given: RunOptions, body: (io: CommandIo) => Promise<number>): Promise<Ran> {
+async function capture(given: RunOptions, body: (io: CommandIo) => Promise<number>): Promise<Ran> {
   let out = ''
   let err = ''
   const stdin = new PassThrough()
   stdin.end(given.typed ?? given.stdin ?? '')
-  const screen = new PassThrough().on('data', chunk => { err += String(chunk) })
+  const screen = new PassThrough().on('data', chunk => {
+    err += String(chunk)
+  })
   const isTyped = given.typed !== undefined
   const terminal = given.columns === undefined ? {} : { isTTY: true, columns: given.columns }
   const exit = await body({
-    stdout: { write: text => { out += text; given.onOut?.(text) }, ...terminal },
-    stderr: isTyped ? Object.assign(screen, { isTTY: true }) : { write: text => { err += text } },
+    stdout: {
+      write: text => {
+        out += text
+        given.onOut?.(text)
+      },
+      ...terminal
+    },
+    stderr: isTyped
+      ? Object.assign(screen, { isTTY: true })
+      : {
+          write: text => {
+            err += text
+          }
+        },
     stdin: isTyped ? Object.assign(stdin, { isTTY: true }) : stdin,
     // No home directory, so that no real agent on this machine is found.
     env: { HOME: '/nonexistent', ...given.env },

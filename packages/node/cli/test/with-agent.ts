@@ -2,7 +2,7 @@
 import { type Answers, answering } from './answering.ts'
 import { type Ran, ran } from './running.ts'
 
-export async function withAgent (
+export async function withAgent(
   t: { teardown: (close: () => void) => unknown },
   answers: Answers,
   words: readonly string[],
@@ -10,5 +10,5 @@ export async function withAgent (
 ): Promise<Ran & { asked: Awaited<ReturnType<typeof answering>>['asked'] }> {
   const agent = await answering(answers)
   t.teardown(agent.close)
-  return { ...await ran([...words, '--addr', agent.addr], given), asked: agent.asked }
+  return { ...(await ran([...words, '--addr', agent.addr], given)), asked: agent.asked }
 }

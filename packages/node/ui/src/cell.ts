@@ -5,29 +5,35 @@ export class Cell<Value> {
   #value: Value
   readonly #listeners = new Set<() => void>()
 
-  constructor (value: Value) { this.#value = value }
+  constructor(value: Value) {
+    this.#value = value
+  }
 
-  get value (): Value { return this.#value }
+  get value(): Value {
+    return this.#value
+  }
 
-  set (value: Value): void {
+  set(value: Value): void {
     this.#value = value
     for (const listener of [...this.#listeners]) listener()
   }
 
   /** @returns a function that ends the subscription */
-  watch (listener: () => void): () => void {
+  watch(listener: () => void): () => void {
     this.#listeners.add(listener)
-    return () => { this.#listeners.delete(listener) }
+    return () => {
+      this.#listeners.delete(listener)
+    }
   }
 }
 
 /** A function that renders the component again. */
-export function useRender (): () => void {
+export function useRender(): () => void {
   const [, render] = useReducer<number, void>(count => count + 1, 0)
   return render
 }
 
-export function useCell<Value> (cell: Cell<Value>): Value {
+export function useCell<Value>(cell: Cell<Value>): Value {
   const render = useRender()
   const { value } = cell
   useLayoutEffect(() => {

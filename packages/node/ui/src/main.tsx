@@ -13,14 +13,17 @@ import { SignIn } from './shell/sign-in.tsx'
 import { followTheme } from './theme.ts'
 
 /** Each session begins anew, since it may be that of another person. */
-function show (failure?: Failure, hasEnded = false): void {
+function show(failure?: Failure, hasEnded = false): void {
   render(null, document.body)
   render(isSignedIn() ? <Console /> : <SignIn linkFailure={failure} hasEnded={hasEnded} />, document.body)
 }
 
 /** A login link may also be pasted into a tab that shows the console already. */
-async function follow (): Promise<Failure | undefined> {
-  const failure = await takeLoginLink().then(() => undefined, (error: Failure) => error)
+async function follow(): Promise<Failure | undefined> {
+  const failure = await takeLoginLink().then(
+    () => undefined,
+    (error: Failure) => error
+  )
   readAddress()
   return failure
 }
@@ -28,4 +31,8 @@ async function follow (): Promise<Failure | undefined> {
 followTheme()
 show(await follow())
 onSession(() => show(undefined, true))
-addEventListener('hashchange', () => { void follow().then(failure => { if (failure !== undefined) show(failure) }) })
+addEventListener('hashchange', () => {
+  void follow().then(failure => {
+    if (failure !== undefined) show(failure)
+  })
+})

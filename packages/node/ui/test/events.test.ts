@@ -6,14 +6,27 @@ import { type Entry, eventOf, headlines, requestersIn } from '../src/model/event
 const NODES = new Map([['ID', 'px-1']])
 const DEPLOYER = 'role:hivemind-deployer@a'
 
-const entry = (type: string, payload: unknown, rest: Partial<Entry> = {}): Entry =>
-  ({ index: 1, at: null, kind: 'decision', type, payload, actor: 'person:ann@a', reason: '', ...rest })
+const entry = (type: string, payload: unknown, rest: Partial<Entry> = {}): Entry => ({
+  index: 1,
+  at: null,
+  kind: 'decision',
+  type,
+  payload,
+  actor: 'person:ann@a',
+  reason: '',
+  ...rest
+})
 const changed = (object: string, definition: object, actor = DEPLOYER): Entry =>
   entry('role-wrote', { fact: { type: 'resource-changed', body: { definition } } }, { object, actor })
 const scaled = (actor: string): Entry =>
-  entry('fleet-scaled', { pool: 'web', change: { create: 0, drain: ['x'] }, reasons: ['idle'] }, {
-    kind: 'event', actor
-  })
+  entry(
+    'fleet-scaled',
+    { pool: 'web', change: { create: 0, drain: ['x'] }, reasons: ['idle'] },
+    {
+      kind: 'event',
+      actor
+    }
+  )
 
 t.test('an entry says what happened to which object, why, and by whom', async t => {
   const failed = { wanted: 3, serving: 2, rollout: { release: 3, failure: { reason: 'it crashed' } } }
@@ -50,18 +63,23 @@ t.test('any payload gives texts', async t => {
   const types = fc.constantFrom('role-wrote', 'resource-changed', 'member-failed', 'join-requested', 'fleet-scaled')
   const objects = fc.constantFrom('', 'machine/x', 'user/x', 'hivemind-app/x', 'hivemind-release/x')
   const kinds = fc.constantFrom('event', 'decision')
-  fc.assert(fc.property(types, objects, kinds, fc.jsonValue(), (type, object, kind, value) => {
-    const payload = { member: value, definition: value, fact: value, change: value, reasons: value }
-    const event = eventOf(entry(type, payload, { object, kind, actor: 'role:fleet@a' }), NODES)
-    return [event.object, event.text, event.reason].every(text => typeof text === 'string')
-  }), { seed: 1, numRuns: 300 })
+  fc.assert(
+    fc.property(types, objects, kinds, fc.jsonValue(), (type, object, kind, value) => {
+      const payload = { member: value, definition: value, fact: value, change: value, reasons: value }
+      const event = eventOf(entry(type, payload, { object, kind, actor: 'role:fleet@a' }), NODES)
+      return [event.object, event.text, event.reason].every(text => typeof text === 'string')
+    }),
+    { seed: 1, numRuns: 300 }
+  )
   t.pass()
 })
 
 t.test('headlines have the steps of a rollout once, and not what carries them out', async t => {
   const events = [
-    changed('hivemind-app/shop', { wanted: 2, serving: 2 }), changed('vm/shop.web.1.1', {}),
-    changed('hivemind-app/shop', { wanted: 2, serving: 1 }), changed('hivemind-app/shop', { wanted: 2, serving: 1 }),
+    changed('hivemind-app/shop', { wanted: 2, serving: 2 }),
+    changed('vm/shop.web.1.1', {}),
+    changed('hivemind-app/shop', { wanted: 2, serving: 1 }),
+    changed('hivemind-app/shop', { wanted: 2, serving: 1 }),
     changed('machine/m', { state: 'ready' }, 'role:fleet@a'),
     changed('machine/m', { state: 'booting' }, 'role:fleet@a'),
     changed('route/shop', {}, 'person:ann@a via role:nginx@a')

@@ -4,7 +4,15 @@ import fc from 'fast-check'
 import t from 'tap'
 import { hrefOf, hrefOfProblem, hrefOfTab, parseAddress, TABS } from '../src/model/address.ts'
 import {
-  ageText, amountIn, bytesText, commandText, latencyText, numberText, percentText, quotaText, withReason
+  ageText,
+  amountIn,
+  bytesText,
+  commandText,
+  latencyText,
+  numberText,
+  percentText,
+  quotaText,
+  withReason
 } from '../src/model/format.ts'
 import { honeycombOf } from '../src/model/honeycomb.ts'
 import { menuOf } from '../src/model/menu.ts'
@@ -18,21 +26,36 @@ const SEEDED = { seed: 1, numRuns: 200 }
 const anyText = fc.string({ unit: 'grapheme' })
 
 t.test('an address gives back its name and parameters', async t => {
-  fc.assert(fc.property(anyText, fc.string({ minLength: 1 }), (name, filter) => {
-    const { section, ...read } = parseAddress(hrefOf('guests', name, { filter, empty: '' }))
-    return section === 'guests' && JSON.stringify(read) === JSON.stringify({ name, parameters: { filter } })
-  }), SEEDED)
-  t.same(['', '#/', '#/nowhere', '#/nodes/%E0'].map(hash => parseAddress(hash).section), ['', '', null, null])
+  fc.assert(
+    fc.property(anyText, fc.string({ minLength: 1 }), (name, filter) => {
+      const { section, ...read } = parseAddress(hrefOf('guests', name, { filter, empty: '' }))
+      return section === 'guests' && JSON.stringify(read) === JSON.stringify({ name, parameters: { filter } })
+    }),
+    SEEDED
+  )
+  t.same(
+    ['', '#/', '#/nowhere', '#/nodes/%E0'].map(hash => parseAddress(hash).section),
+    ['', '', null, null]
+  )
 })
 
 t.test('each tab of an application has an address, and addresses without a tab keep their meaning', async t => {
-  fc.assert(fc.property(anyText.filter(Boolean), fc.constantFrom(...TABS), (name, tab) => {
-    const read = parseAddress(hrefOfTab(name, tab))
-    return read.name === name && read.tab === tab
-  }), SEEDED)
+  fc.assert(
+    fc.property(anyText.filter(Boolean), fc.constantFrom(...TABS), (name, tab) => {
+      const read = parseAddress(hrefOfTab(name, tab))
+      return read.name === name && read.tab === tab
+    }),
+    SEEDED
+  )
   const read = (rest: string) => parseAddress(`#/applications/shop${rest}`)
-  t.same(['', '/', '?hours=24', '?replica=x'].map(rest => read(rest).tab), ['overview', 'overview', 'overview', 'logs'])
-  t.same(['/nothing', '/logs/more'].map(rest => read(rest).section), [null, null])
+  t.same(
+    ['', '/', '?hours=24', '?replica=x'].map(rest => read(rest).tab),
+    ['overview', 'overview', 'overview', 'logs']
+  )
+  t.same(
+    ['/nothing', '/logs/more'].map(rest => read(rest).section),
+    [null, null]
+  )
 })
 
 t.test('a problem leads to the page that shows its object', async t => {
@@ -44,7 +67,8 @@ t.test('a problem leads to the page that shows its object', async t => {
     ['volume-lost', 'vm/volume.shop_pg', '#/problems/vm%2Fvolume.shop_pg'],
     ['kept-disks', 'vm/db', '#/problems/vm%2Fdb'],
     ['no-quorum', 'cluster', '#/problems/cluster']
-  ] as const) t.equal(hrefOfProblem({ type, object }), href)
+  ] as const)
+    t.equal(hrefOfProblem({ type, object }), href)
 })
 
 t.test('a shell reads a command as the words that it was made of', async t => {
@@ -54,8 +78,10 @@ t.test('a shell reads a command as the words that it was made of', async t => {
 })
 
 t.test('a reason becomes neither an option nor, in zsh, a path', async t => {
-  t.same(['', '-5 % disk', '=ls'].map(reason => commandText(withReason([], reason))),
-    ['hivemind', "hivemind '--reason=-5 % disk'", "hivemind --reason '=ls'"])
+  t.same(
+    ['', '-5 % disk', '=ls'].map(reason => commandText(withReason([], reason))),
+    ['hivemind', "hivemind '--reason=-5 % disk'", "hivemind --reason '=ls'"]
+  )
 })
 
 t.test('a reason does not become an operand', async t => {
@@ -68,23 +94,47 @@ t.test('numbers have a few digits and a unit', async t => {
   t.same([5.5, 2_500].map(latencyText), ['5.5 ms', '2.5 s'])
   t.same([0, 1_536, 2 ** 30].map(bytesText), ['0 B', '1.5 KiB', '1 GiB'])
   t.same(['12%', '1.5 KiB', undefined].map(amountIn), [12, 1_536, null])
-  t.same([5_000, -90_000, 3 * 86_400_000].map(time => ageText(time, 0)), ['just now', '1 min ago', 'in 3 d'])
+  t.same(
+    [5_000, -90_000, 3 * 86_400_000].map(time => ageText(time, 0)),
+    ['just now', '1 min ago', 'in 3 d']
+  )
 })
 
 t.test('rows are filtered by all words, and sorted with numbers in their order and empty cells last', async t => {
-  const rows = [['px-10', 'alive'], ['', 'alive'], ['px-2', 'Draining']]
-  t.same(filterRows(rows, ' PX  drain', row => row), [rows[2]])
-  t.same(sortRows(rows, ([name]) => name, false).map(([name]) => name), ['px-2', 'px-10', ''])
-  t.same(sortRows([0, null, 10, 9], row => row, true), [10, 9, 0, null])
+  const rows = [
+    ['px-10', 'alive'],
+    ['', 'alive'],
+    ['px-2', 'Draining']
+  ]
+  t.same(
+    filterRows(rows, ' PX  drain', row => row),
+    [rows[2]]
+  )
+  t.same(
+    sortRows(rows, ([name]) => name, false).map(([name]) => name),
+    ['px-2', 'px-10', '']
+  )
+  t.same(
+    sortRows([0, null, 10, 9], row => row, true),
+    [10, 9, 0, null]
+  )
 })
 
 t.test('the drawn rows cover the view, and stay within a list that has shrunk', async t => {
-  fc.assert(fc.property(fc.nat(5_000), fc.nat(300_000), (count, topPx) => {
-    const { from, to } = visibleRange(count, { topPx, heightPx: 800, rowPx: 40 })
-    const shownPx = Math.max(0, Math.min(topPx, count * 40 - 800))
-    return from >= 0 && to <= count && to - from < 50 &&
-      from * 40 <= shownPx && to * 40 >= Math.min(count * 40, shownPx + 800)
-  }), SEEDED)
+  fc.assert(
+    fc.property(fc.nat(5_000), fc.nat(300_000), (count, topPx) => {
+      const { from, to } = visibleRange(count, { topPx, heightPx: 800, rowPx: 40 })
+      const shownPx = Math.max(0, Math.min(topPx, count * 40 - 800))
+      return (
+        from >= 0 &&
+        to <= count &&
+        to - from < 50 &&
+        from * 40 <= shownPx &&
+        to * 40 >= Math.min(count * 40, shownPx + 800)
+      )
+    }),
+    SEEDED
+  )
   t.pass()
 })
 
@@ -99,14 +149,19 @@ t.test('the cells of a honeycomb stay within its box', async t => {
   for (const width of [40, 330, 700]) {
     const { heightPx, centreOf } = honeycombOf(500, width)
     const centres = Array.from({ length: 500 }, (_, cell) => centreOf(cell))
-    t.ok(centres.every(([x, y]) => x >= 12 && x <= width - 12 && y <= heightPx - 12), `${width} pixels`)
+    t.ok(
+      centres.every(([x, y]) => x >= 12 && x <= width - 12 && y <= heightPx - 12),
+      `${width} pixels`
+    )
   }
 })
 
 t.test('the notice names the worst reason not to trust the page', async t => {
   const meta = { degraded: false, stale: false, ageMs: 12_000 }
-  const status = (reachable: number) =>
-    ({ quorum: { voters: 3, needed: 2, reachable, tolerates: 0 }, degradedReason: '' })
+  const status = (reachable: number) => ({
+    quorum: { voters: 3, needed: 2, reachable, tolerates: 0 },
+    degradedReason: ''
+  })
   t.equal(noticeOf({ state: 'live', meta }, status(2)), null)
   t.match(noticeOf({ state: 'live', meta: { ...meta, stale: true } }, status(3)), { text: /for 12 s/ })
   t.match(noticeOf({ state: 'live', meta: { ...meta, degraded: true } }, undefined), { title: /no contact/ })
@@ -122,27 +177,55 @@ t.test('an action needs the agent and a quorum', async t => {
 t.test('the menu has the sections with content, and the one that is shown', async t => {
   const always = ['', 'problems', 'nodes']
   t.same(menuOf({ kinds: [], roles: [], services: 0 }, 'pools'), [...always, 'pools', 'log'])
-  const kinds = [{ name: 'route', resources: 2 }, { name: 'vm', resources: 0 }]
-  t.same(menuOf({ kinds, roles: [{ name: 'placement' }, { name: 'ssh-proxy' }], services: 1 }, ''),
-    [...always, 'traffic', 'services', 'roles', 'users', 'log'])
+  const kinds = [
+    { name: 'route', resources: 2 },
+    { name: 'vm', resources: 0 }
+  ]
+  t.same(menuOf({ kinds, roles: [{ name: 'placement' }, { name: 'ssh-proxy' }], services: 1 }, ''), [
+    ...always,
+    'traffic',
+    'services',
+    'roles',
+    'users',
+    'log'
+  ])
 })
 
 t.test('an outage lasts from its first failing slot to its last, also across slots without requests', async t => {
-  const slots = ([[9, 0], [9, 5], [0, 0], [9, 9], [9, 1], [1, 1], [9, 0], [9, 9], [0, 0]] as const)
-    .map(([requests, errors], at) => ({ at: new Date(at * 10_000).toISOString(), requests, errors }))
+  const slots = (
+    [
+      [9, 0],
+      [9, 5],
+      [0, 0],
+      [9, 9],
+      [9, 1],
+      [1, 1],
+      [9, 0],
+      [9, 9],
+      [0, 0]
+    ] as const
+  ).map(([requests, errors], at) => ({ at: new Date(at * 10_000).toISOString(), requests, errors }))
   t.same(outagesIn(slots, 10_000), [
-    { from: 10_000, to: 40_000, requests: 18, errors: 14 }, { from: 70_000, to: 80_000, requests: 9, errors: 9 }
+    { from: 10_000, to: 40_000, requests: 18, errors: 14 },
+    { from: 70_000, to: 80_000, requests: 9, errors: 9 }
   ])
 })
 
 t.test('what a user has moved does not read as a limit', async t => {
-  t.same([quotaText('7KB', ''), quotaText(undefined, ''), quotaText('7KB', '1GB/day'), quotaText(undefined, '1GB/day')],
-    ['7KB used, no limit', 'no limit', '7KB of 1GB/day', '1GB/day'])
+  t.same(
+    [quotaText('7KB', ''), quotaText(undefined, ''), quotaText('7KB', '1GB/day'), quotaText(undefined, '1GB/day')],
+    ['7KB used, no limit', 'no limit', '7KB of 1GB/day', '1GB/day']
+  )
 })
 
 t.test('the state of a node puts failure before a drain', async t => {
-  const states = ([['unreachable', false], ['unreachable', true], ['alive', false]] as const)
-    .map(([condition, stopped]) => nodeState({ condition, stopped, draining: true }))
+  const states = (
+    [
+      ['unreachable', false],
+      ['unreachable', true],
+      ['alive', false]
+    ] as const
+  ).map(([condition, stopped]) => nodeState({ condition, stopped, draining: true }))
   t.same(states, ['unreachable', 'stopped', 'draining'])
   t.same([...states, 'paused: load test'].map(toneOf), ['bad', 'idle', 'warning', 'warning'])
 })
@@ -166,11 +249,20 @@ t.test('an application says where it stands, and offers a rollback if there is a
 t.test('a rollback without a number is offered only if an earlier file has served', async t => {
   const rest = { author: '', at: '', changed: [], verdict: '', reason: '', replica: '' } as const
   for (const [origins, isOffered] of Object.entries({
-    'apply,apply': true, 'apply,env,restart': false, 'apply,apply,env': true, 'restart,apply': true,
-    'apply,apply,rollback to 1': false, 'apply,apply,apply,rollback to 2': true
+    'apply,apply': true,
+    'apply,env,restart': false,
+    'apply,apply,env': true,
+    'restart,apply': true,
+    'apply,apply,rollback to 1': false,
+    'apply,apply,apply,rollback to 2': true
   })) {
-    const releases = origins.split(',').reverse().map((origin, at, { length }) =>
-      ({ ...rest, origin, release: length - at, state: at === 0 ? 'serving' : 'retired' }) as const)
+    const releases = origins
+      .split(',')
+      .reverse()
+      .map(
+        (origin, at, { length }) =>
+          ({ ...rest, origin, release: length - at, state: at === 0 ? 'serving' : 'retired' }) as const
+      )
     const serving = releases.length
     t.equal(canRollBack({ state: 'settled', serving, wanted: serving, releases }), isOffered, origins)
   }

@@ -5,13 +5,24 @@ import t from 'tap'
 import { commandsOf, logsLinkOf, selectWithCauses, splitStep } from '../src/model/problems.ts'
 
 const problem = (object: string, cause?: string): ClusterProblem => ({
-  role: '', type: 'down', object, severity: 'critical', cause: '', remedy: '', since: '', nodes: [], nodeCount: 0,
-  ...cause !== undefined && { causedBy: { role: '', type: 'down', object: cause } }
+  role: '',
+  type: 'down',
+  object,
+  severity: 'critical',
+  cause: '',
+  remedy: '',
+  since: '',
+  nodes: [],
+  nodeCount: 0,
+  ...(cause !== undefined && { causedBy: { role: '', type: 'down', object: cause } })
 })
 
 t.test('the page of an object has the causes of its problems, but not their other effects', async t => {
   const all = [problem('node/b'), problem('vm/db', 'node/b'), problem('vm/x', 'node/b'), problem('route/a', 'vm/db')]
-  t.strictSame(selectWithCauses(all, ({ object }) => object === 'route/a'), all.toSpliced(2, 1))
+  t.strictSame(
+    selectWithCauses(all, ({ object }) => object === 'route/a'),
+    all.toSpliced(2, 1)
+  )
 })
 
 t.test('commands come from the steps, and from the text only if there are none', async t => {

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import t from 'tap'
 import { type Answer, type Failure, type Query, QueryCache } from '../src/agent/query-cache.ts'
 
-function setUp () {
+function setUp() {
   let now = 0
   const cache = new QueryCache(() => now)
   const reads: Array<PromiseWithResolvers<Answer<string>>> = []
@@ -27,7 +27,9 @@ function setUp () {
 t.test('components that show the same share one request, and hear of its answer', async t => {
   const { cache, query, reads, answer } = setUp()
   let heard = 0
-  cache.watch({ ...query }, () => { heard++ })
+  cache.watch({ ...query }, () => {
+    heard++
+  })
   await answer('a')
   t.same([reads.length, heard, cache.resultOf(query).value], [1, 1, 'a'])
 })

@@ -2,23 +2,31 @@
 import t from 'tap'
 
 const storage = (items = new Map<string, string>()) => ({
-  getItem: (key: string) => items.get(key) ?? null, setItem: items.set.bind(items), removeItem: items.delete.bind(items)
+  getItem: (key: string) => items.get(key) ?? null,
+  setItem: items.set.bind(items),
+  removeItem: items.delete.bind(items)
 })
 const location = new URL('https://hive.test/ui/')
-const go = (address: string): void => { location.href = new URL(address, location).href }
+const go = (address: string): void => {
+  location.href = new URL(address, location).href
+}
 const asked: string[] = []
 for (const [name, value] of Object.entries({
-  location, localStorage: storage(), sessionStorage: storage(), addEventListener () {},
+  location,
+  localStorage: storage(),
+  sessionStorage: storage(),
+  addEventListener() {},
   history: { replaceState: (_state: null, _title: string, address: string) => go(address) },
-  async fetch (path: string) {
+  async fetch(path: string) {
     asked.push(path)
     return Response.json({}, { status: path.endsWith('/v1/revoked') ? 401 : 200 })
   }
-})) Object.defineProperty(globalThis, name, { value })
+}))
+  Object.defineProperty(globalThis, name, { value })
 // Not a static import: it needs the globals, and their types are only in the project of the pages.
 const { agentFetch, takeLoginLink } = await import(import.meta.resolve('../src/agent/session.ts'))
 
-async function openLink (path: string): Promise<string> {
+async function openLink(path: string): Promise<string> {
   go(`${path}#hml_ann_${'a'.repeat(43)}`)
   await takeLoginLink()
   return location.hash
@@ -27,7 +35,13 @@ async function openLink (path: string): Promise<string> {
 t.test('a new link leads back to the view in which the session has ended, once', async t => {
   t.equal(await openLink('/ui/'), '')
   go('#/nodes/b')
-  t.match(await agentFetch('/v1/revoked').then(() => null, (error: unknown) => error), { status: 401 })
+  t.match(
+    await agentFetch('/v1/revoked').then(
+      () => null,
+      (error: unknown) => error
+    ),
+    { status: 401 }
+  )
   t.same([await openLink('/ui/'), await openLink('/ui/')], ['#/nodes/b', ''])
 })
 

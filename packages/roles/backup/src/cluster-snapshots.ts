@@ -11,9 +11,10 @@ const tagOf = ({ tags }: Snapshot, name: string): string | undefined =>
   tags.find(tag => tag.startsWith(`${name}=`))?.slice(name.length + 1)
 
 /** Within a lineage the log's index decides, because a clock may have been wrong. Lineages have only their times. */
-export function newestFirst (snapshots: readonly Snapshot[]): Snapshot[] {
+export function newestFirst(snapshots: readonly Snapshot[]): Snapshot[] {
   const indexOf = (snapshot: Snapshot): number => Number(tagOf(snapshot, 'index') ?? 0)
   return [...Map.groupBy(snapshots, one => tagOf(one, 'lineage')).values()]
     .map(lineage => lineage.sort((one, other) => indexOf(other) - indexOf(one) || other.at - one.at))
-    .sort(([one], [other]) => (other?.at ?? 0) - (one?.at ?? 0)).flat()
+    .sort(([one], [other]) => (other?.at ?? 0) - (one?.at ?? 0))
+    .flat()
 }

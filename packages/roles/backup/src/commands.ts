@@ -23,20 +23,19 @@ const POLL_MS = 200
 const name = z.string().max(160).describe('An application, volume/NAME, vm/NAME, or cluster.')
 
 /** An application may be called `cluster`; it is `app/cluster` then. */
-function subjectNamed ({ subjects }: BackupView, name: string): Subject | undefined {
+function subjectNamed({ subjects }: BackupView, name: string): Subject | undefined {
   const found = [name, `app/${name}`, `volume/${name}`, `vm/${name}`].find(one => Object.hasOwn(subjects, one))
   return found === undefined ? undefined : subjects[found]
 }
 
-function entryOf ({ name, subject, at, parts, beforeRelease, isAdminOnly }: Backup): BackupEntry {
-  const sum = (field: 'files' | 'bytes' | 'addedBytes'): number =>
-    parts.reduce((total, part) => total + part[field], 0)
+function entryOf({ name, subject, at, parts, beforeRelease, isAdminOnly }: Backup): BackupEntry {
+  const sum = (field: 'files' | 'bytes' | 'addedBytes'): number => parts.reduce((total, part) => total + part[field], 0)
   return {
     name,
     subject,
     at,
     parts,
-    ...beforeRelease !== undefined && { beforeRelease },
+    ...(beforeRelease !== undefined && { beforeRelease }),
     isAdminOnly,
     files: sum('files'),
     bytes: sum('bytes'),
@@ -44,15 +43,17 @@ function entryOf ({ name, subject, at, parts, beforeRelease, isAdminOnly }: Back
   }
 }
 
-function list ({ view, caller }: Asked, name: string | undefined): BackupEntry[] {
+function list({ view, caller }: Asked, name: string | undefined): BackupEntry[] {
   const subjects = name === undefined ? Object.values(view.subjects) : [subjectNamed(view, name)]
-  return subjects.flatMap(subject => subject?.backups ?? [])
+  return subjects
+    .flatMap(subject => subject?.backups ?? [])
     .filter(({ subject }) => coversApp(caller.scope, /^app\/(.+)/.exec(subject)?.[1]))
-    .sort(newestBackupFirst).map(entryOf)
+    .sort(newestBackupFirst)
+    .map(entryOf)
 }
 
 /** Wait for the worker of a subject. After a new holder or a new subject, that takes up to a second. */
-async function workerOf (holder: Holder, subject: string, context: Asked): Promise<Worker> {
+async function workerOf(holder: Holder, subject: string, context: Asked): Promise<Worker> {
   for (; subject in context.view.subjects; await delay(POLL_MS, null, { signal: context.signal })) {
     const { session, obstacle, workers } = holder
     if (obstacle !== null) throw new Error(obstacle)
@@ -67,14 +68,17 @@ async function workerOf (holder: Holder, subject: string, context: Asked): Promi
   throw notFound(`${subject} was removed`)
 }
 
-function withBytesDone (text: string, { jobs }: Subject): string {
+function withBytesDone(text: string, { jobs }: Subject): string {
   const bytes = jobs.reduce((sum, { fact }) => sum + (fact?.state === 'running' ? fact.doneBytes : 0), 0)
   return bytes === 0 ? text : `${text}, ${formatSize(bytes)}`
 }
 
 /** Stream the progress until the snapshot before a release is uploaded or gone, or until an attempt has failed. */
-async function * followUpload (
-  holder: Holder, subject: string, release: number, context: Asked
+async function* followUpload(
+  holder: Holder,
+  subject: string,
+  release: number,
+  context: Asked
 ): AsyncGenerator<BackupProgress> {
   await context.refresh()
   let worker = await workerOf(holder, subject, context)
@@ -85,15 +89,19 @@ async function * followUpload (
   for (let shown = ''; isAwaited(); await delay(POLL_MS, null, { signal: context.signal })) {
     worker = await workerOf(holder, subject, context)
     if (worker.reader.damage !== undefined) {
-      throw new Error(`the snapshot before release ${release} stays on its node while the repository is damaged. ` +
-        `Nothing was changed. ${repairStep(subject).text}`)
+      throw new Error(
+        `the snapshot before release ${release} stays on its node while the repository is damaged. ` +
+          `Nothing was changed. ${repairStep(subject).text}`
+      )
     }
     const failure = worker.failures.get('upload-snapshot')
     if (failure !== undefined && failure.tries > triesMax) {
       // The errors of restic have the address of the repository, which the token of a deployer must not learn.
       const cause = context.caller.scope === undefined ? failure.cause : 'an operator sees why in hivemind problems'
-      throw new Error(`the snapshot before release ${release} cannot be uploaded yet: ${cause}. Its node keeps ` +
-        'it, so remove the cause and repeat this command. Nothing was changed')
+      throw new Error(
+        `the snapshot before release ${release} cannot be uploaded yet: ${cause}. Its node keeps ` +
+          'it, so remove the cause and repeat this command. Nothing was changed'
+      )
     }
     worker.endBackoff()
     const text = withBytesDone(`uploading the snapshot before release ${release}`, worker.subject)
@@ -103,7 +111,7 @@ async function * followUpload (
 }
 
 /** Ask a worker for a backup, and stream its progress until it is recorded or has failed. */
-async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress, Backup, void> {
+async function* backUp(holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress, Backup, void> {
   const earlier = new Map(worker.failures)
   const known = new Set(worker.subject.backups.map(({ name }) => name))
   const requestedAt = await worker.request()
@@ -114,12 +122,14 @@ async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncG
     const needsImages = unsavedImages(subject).length > 0 && workingHosts(subject, context.view).length > 0
     const earliestAt = Math.min(requestedAt, worker.requestedAt) // The clock may have been set back.
     const backup = backups.find(one =>
-      needsData ? isRegular(one) && one.at >= earliestAt && !known.has(one.name) : !hasData(one))
+      needsData ? isRegular(one) && one.at >= earliestAt && !known.has(one.name) : !hasData(one)
+    )
     if (backup !== undefined && !needsImages) return backup
-    if (!needsData && !needsImages) throw new Error(`${name} has no volume with a backup schedule, and no image to save`)
+    if (!needsData && !needsImages)
+      throw new Error(`${name} has no volume with a backup schedule, and no image to save`)
     if (holder.workers.get(name) !== worker) throw incomplete(`the backup of ${name} was interrupted; order it again`)
     const isDataOpen = needsData && backup === undefined
-    for (const activity of isDataOpen ? ['backup'] as const : ['backup', 'save-images'] as const) {
+    for (const activity of isDataOpen ? (['backup'] as const) : (['backup', 'save-images'] as const)) {
       const failure = worker.failures.get(activity)
       if (failure === undefined || failure === earlier.get(activity)) continue
       const what = isDataOpen ? name : `the images of ${name}`
@@ -132,7 +142,7 @@ async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncG
 }
 
 /** A backup survives the loss of all nodes only once the cluster's own backup lists it. */
-async function * backUpWithCluster (holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress> {
+async function* backUpWithCluster(holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress> {
   const { name } = worker.subject
   for (const { object, cause, remedy } of damageProblems(holder))
     if (name === CLUSTER || [name, CLUSTER].includes(object))
@@ -142,25 +152,27 @@ async function * backUpWithCluster (holder: Holder, worker: Worker, context: Ask
   yield { backup: entryOf(backup) }
 }
 
-function expectSubject (view: BackupView, name: string): Subject {
+function expectSubject(view: BackupView, name: string): Subject {
   const subject = subjectNamed(view, name)
   if (subject === undefined) throw notFound(`there are no backups of "${name}"; hivemind backup list shows all`)
   return subject
 }
 
-async function * readBack (holder: Holder, name: string | undefined, context: Asked): AsyncGenerator<object> {
+async function* readBack(holder: Holder, name: string | undefined, context: Asked): AsyncGenerator<object> {
   await context.refresh()
-  const subjects = name === undefined
-    ? Object.values(context.view.subjects)
-      .filter(one => one.name === CLUSTER || presentBackups(one).length > 0 || hasOnlyDamagedBackups(one))
-    : [expectSubject(context.view, name)]
+  const subjects =
+    name === undefined
+      ? Object.values(context.view.subjects).filter(
+          one => one.name === CLUSTER || presentBackups(one).length > 0 || hasOnlyDamagedBackups(one)
+        )
+      : [expectSubject(context.view, name)]
   for (const subject of subjects) {
     yield { text: `reading ${subject.name}` }
     yield await readWhole(holder, await workerOf(holder, subject.name, context), context)
   }
 }
 
-async function * repairAndBackUp (holder: Holder, given: string, context: Asked): AsyncGenerator<BackupProgress> {
+async function* repairAndBackUp(holder: Holder, given: string, context: Asked): AsyncGenerator<BackupProgress> {
   await context.refresh()
   const { name, sources } = expectSubject(context.view, given)
   const folder = await repair(holder, await workerOf(holder, name, context), context)
@@ -169,38 +181,46 @@ async function * repairAndBackUp (holder: Holder, given: string, context: Asked)
     const { cause, remedy } = ONLY_DAMAGED
     throw incomplete(`${name} has a new repository, but no data to back up again, so ${cause}. ${remedy}`)
   }
-  const text = folder === undefined
-    ? `no damage of ${name} is known, so it keeps its repository`
-    : `backups of ${name} now go to the folder ${folder}; the damaged one stays as it is`
+  const text =
+    folder === undefined
+      ? `no damage of ${name} is known, so it keeps its repository`
+      : `backups of ${name} now go to the folder ${folder}; the damaged one stays as it is`
   yield { text, isNote: true }
   if (name !== CLUSTER && sources.length === 0) return
-  yield * backUpWithCluster(holder, await workerOf(holder, name, context), context)
+  yield* backUpWithCluster(holder, await workerOf(holder, name, context), context)
 }
 
 export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, BackupView>>> => ({
-  'backup-enable': defineAsk(enableInput, async function * (input, context: Asked): AsyncGenerator<BackupProgress> {
-    yield { text: `checking ${input.location}` }
-    await enable(holder, input, context)
-    if (!input.readOnly) yield * backUpWithCluster(holder, await workerOf(holder, CLUSTER, context), context)
-  }, { needs: 'admin', audit: ({ location }) => location }),
+  'backup-enable': defineAsk(
+    enableInput,
+    async function* (input, context: Asked): AsyncGenerator<BackupProgress> {
+      yield { text: `checking ${input.location}` }
+      await enable(holder, input, context)
+      if (!input.readOnly) yield* backUpWithCluster(holder, await workerOf(holder, CLUSTER, context), context)
+    },
+    { needs: 'admin', audit: ({ location }) => location }
+  ),
 
   'backup-read-back': defineAsk(
-    z.strictObject({ name: name.optional() }), ({ name }, context: Asked) => readBack(holder, name, context),
+    z.strictObject({ name: name.optional() }),
+    ({ name }, context: Asked) => readBack(holder, name, context),
     { needs: 'operator', audit: ({ name = 'all' }) => name }
   ),
 
   'backup-repair': defineAsk(
-    z.strictObject({ name }), ({ name }, context: Asked) => repairAndBackUp(holder, name, context),
+    z.strictObject({ name }),
+    ({ name }, context: Asked) => repairAndBackUp(holder, name, context),
     { needs: 'admin', audit: ({ name }) => name }
   ),
 
   'backup-list': defineAsk(
-    z.strictObject({ name: name.optional() }), ({ name }, context: Asked) => list(context, name),
+    z.strictObject({ name: name.optional() }),
+    ({ name }, context: Asked) => list(context, name),
     { fromLog: true, scoped: { app: null } }
   ),
 
   // The answer names no application and no repository, so the token of a deployer may have it too.
-  'warnings': defineAsk(
+  warnings: defineAsk(
     z.strictObject({}),
     () => roleProblems(holder).map(({ object, cause, remedy }) => ({ object, cause, remedy })),
     { reads: true, scoped: { app: null } }
@@ -214,13 +234,11 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
   ),
 
   // Like `app exec`, it reads any file of an application. With `reads` it would not be in the audit log.
-  'app-files': defineAsk(
-    filesInput, (input, context: Asked) => sendFiles(input, holder, context),
-    {
-      needs: 'admin', scoped: { app: ({ name }) => name, grant: 'exec' },
-      audit: ({ name, volume, path }) => `${name} ${volume} /${path}`
-    }
-  ),
+  'app-files': defineAsk(filesInput, (input, context: Asked) => sendFiles(input, holder, context), {
+    needs: 'admin',
+    scoped: { app: ({ name }) => name, grant: 'exec' },
+    audit: ({ name, volume, path }) => `${name} ${volume} /${path}`
+  }),
 
   'app-backup': defineAsk(
     z.strictObject({ name, detach: z.boolean().default(false) }),
@@ -228,8 +246,10 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
       await context.refresh()
       const subject = subjectNamed(context.view, input.name)
       if (subject === undefined) {
-        throw notFound(`there is no application "${input.name}", and no such volume or machine with a backup schedule ` +
-          'that has been in use')
+        throw notFound(
+          `there is no application "${input.name}", and no such volume or machine with a backup schedule ` +
+            'that has been in use'
+        )
       }
       // Each new backup lets an older one expire, so ordering many could destroy the history.
       if (subject.isAdminOnly && !context.caller.isAdmin) throw new Error(`only an admin may back up ${subject.name}`)

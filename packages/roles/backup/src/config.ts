@@ -11,7 +11,11 @@ export const config = z.strictObject({
   keepWeekly: periods('weeks', 4),
   keepMonthly: periods('months', 6),
   // restic divides a repository into at most 256 parts.
-  readBackDays: z.int().min(0).max(256).default(30)
+  readBackDays: z
+    .int()
+    .min(0)
+    .max(256)
+    .default(30)
     .describe('Number of days in which all data of each repository is read back, a part each day; 0 for never.')
 })
 export type Config = z.output<typeof config>

@@ -23,7 +23,7 @@ export const enableInput = z.strictObject({
 type EnableInput = z.output<typeof enableInput>
 
 /** @throws if the target cannot be used; the cluster then goes on with the one that it had */
-export async function enable (holder: Holder, input: EnableInput, context: BackupContext): Promise<void> {
+export async function enable(holder: Holder, input: EnableInput, context: BackupContext): Promise<void> {
   const { recoveryKey, readOnly, forgetMissing, yes } = input
   await context.refresh()
   if (context.view.awaitsUpgrade) throw new Error('hypervisors make backups only after hivemind upgrade finish')
@@ -35,12 +35,15 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
   const cluster = context.view.subjects[CLUSTER] ?? emptySubject(CLUSTER)
   const access = presentAccess(target, cluster, recoveryKey)
   const store = holder.openStore(access, context.signal)
-  const found = await store.probe().then(store.snapshots).catch((error: unknown) => {
-    if (isMissing(error) && !readOnly) return undefined
-    // A damaged repository must not keep out new keys, which its repair may need.
-    if (before !== null && !isMissing(error) && showsDamage(error, access)) return []
-    throw error
-  })
+  const found = await store
+    .probe()
+    .then(store.snapshots)
+    .catch((error: unknown) => {
+      if (isMissing(error) && !readOnly) return undefined
+      // A damaged repository must not keep out new keys, which its repair may need.
+      if (before !== null && !isMissing(error) && showsDamage(error, access)) return []
+      throw error
+    })
   // A cluster without a target may have been restored from a file that is older than the first `backup enable`.
   const isTakeover = before === null ? (found ?? []).length > 0 : before.writer !== target.writer
   if (isTakeover && !readOnly && !yes)
@@ -48,24 +51,32 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
   const findings = readOnly ? [] : await inspect(holder, target, recoveryKey, context)
   const lost = readOnly
     ? []
-    : [...findings.flatMap(one => one.lost), ...await lostBeforeRepairs(holder, target, context)]
+    : [...findings.flatMap(one => one.lost), ...(await lostBeforeRepairs(holder, target, context))]
   if (lost.length > 0 && !forgetMissing) {
-    throw new Error(`${target.location} lacks ${lost.length} of the listed backups; copy them there, or add ` +
-      '--forget-missing to take them off the list')
+    throw new Error(
+      `${target.location} lacks ${lost.length} of the listed backups; copy them there, or add ` +
+        '--forget-missing to take them off the list'
+    )
   }
   const isMove = before?.location !== target.location
   const damaged = findings.find(({ damage }) => damage !== undefined)
   if (damaged !== undefined && isMove && !forgetMissing) {
-    throw new Error(`${target.location} has no whole copy of ${damaged.subject.name}: ${damaged.damage}; copy it ` +
-      'again, or add --forget-missing to use it as it is')
+    throw new Error(
+      `${target.location} has no whole copy of ${damaged.subject.name}: ${damaged.damage}; copy it ` +
+        'again, or add --forget-missing to use it as it is'
+    )
   }
   // The worker tries again, and then reports the remains of a repository as damage.
-  if (found === undefined) await store.create().catch(error => { if (!isDamaged(error)) throw error })
+  if (found === undefined)
+    await store.create().catch(error => {
+      if (!isDamaged(error)) throw error
+    })
   await holder.interrupt(async () => {
     await context.writeSecret(TARGET_SECRET, JSON.stringify({ ...target, confirmedAt: holder.now() }))
     for (const backup of lost) await context.resources.remove(backup, { reason: 'the repository lacks it' })
     for (const { subject, damage, lost } of context.view.keepsHealth ? findings : []) {
-      const health = healthOf(context.view.subjects[subject.name] ?? subject, recoveryKey) ??
+      const health =
+        healthOf(context.view.subjects[subject.name] ?? subject, recoveryKey) ??
         newHealth(subject, recoveryKey, holder.now())
       // Known damage is no longer certain in another place, or without the lost backups, so it is checked again.
       const cause = damage ?? (isMove || lost.length > 0 ? health.damage?.cause : undefined)
@@ -75,7 +86,7 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
   })
 }
 
-function targetOf (input: EnableInput, before: Target | null, lineage: string): Target {
+function targetOf(input: EnableInput, before: Target | null, lineage: string): Target {
   const { location, keys, recoveryKey, readOnly } = input
   const hadOwnKeys = before !== null && !isDeepStrictEqual(before.keys, before.hypervisorKeys)
   const ownKeys = input.hypervisorKeys ?? (hadOwnKeys && before.location === location ? before.hypervisorKeys : null)
@@ -89,11 +100,18 @@ function targetOf (input: EnableInput, before: Target | null, lineage: string): 
   return { location, keys, hypervisorKeys, borrowsKeys, seed, writer: readOnly ? null : lineage, confirmedAt: 0 }
 }
 
-interface Finding { readonly subject: Subject, readonly lost: readonly Backup[], readonly damage?: string }
+interface Finding {
+  readonly subject: Subject
+  readonly lost: readonly Backup[]
+  readonly damage?: string
+}
 
 /** Which recorded backups a target lacks, and whether it has all files that the others need. */
-async function inspect (
-  { openStore }: Holder, target: Target, recoveryKey: string, { view, signal }: BackupContext
+async function inspect(
+  { openStore }: Holder,
+  target: Target,
+  recoveryKey: string,
+  { view, signal }: BackupContext
 ): Promise<readonly Finding[]> {
   const findings: Finding[] = []
   for (const subject of Object.values(view.subjects)) {
@@ -117,8 +135,10 @@ async function inspect (
 }
 
 /** Which recorded backups of earlier generations a target lacks. These are known to be damaged, so it only lists. */
-async function lostBeforeRepairs (
-  { openStore }: Holder, target: Target, { view, signal }: BackupContext
+async function lostBeforeRepairs(
+  { openStore }: Holder,
+  target: Target,
+  { view, signal }: BackupContext
 ): Promise<readonly Backup[]> {
   const lost: Backup[] = []
   for (const subject of Object.values(view.subjects)) {

@@ -25,32 +25,35 @@ const TAGS = { requestedAt: 'requested-at', failing: 'failing', missing: 'missin
 const placeOf = ({ repository }: Subject, { confirmedAt, writer }: Target): string =>
   digestOf(`${writer} ${confirmedAt} ${repository?.health?.generation ?? 1}`)
 
-const countIn = (text = ''): number => /^\d{1,15}$/.test(text) ? Number(text) : 0
+const countIn = (text = ''): number => (/^\d{1,15}$/.test(text) ? Number(text) : 0)
 
-export function readHandover (subject: Subject, target: Target): Handover {
+export function readHandover(subject: Subject, target: Target): Handover {
   const tags = subject.repository?.tags ?? {}
   const faults = tags[TAGS.place] === placeOf(subject, target) ? tags : {}
   const failing = faults[TAGS.failing]?.split('.') ?? []
   return {
-    requestedAt: countIn(tags[TAGS.requestedAt]), missing: countIn(faults[TAGS.missing]),
+    requestedAt: countIn(tags[TAGS.requestedAt]),
+    missing: countIn(faults[TAGS.missing]),
     failing: ACTIVITIES.filter(activity => failing.includes(activity))
   }
 }
 
-function tagsWith ({ requestedAt, failing, missing }: Handover, subject: Subject, target: Target): Tags {
+function tagsWith({ requestedAt, failing, missing }: Handover, subject: Subject, target: Target): Tags {
   const own: readonly string[] = Object.values(TAGS)
   return {
     ...Object.fromEntries(Object.entries(subject.repository?.tags ?? {}).filter(([name]) => !own.includes(name))),
-    ...requestedAt > 0 && { [TAGS.requestedAt]: String(Math.floor(requestedAt)) },
-    ...failing.length > 0 && { [TAGS.failing]: failing.toSorted().join('.') },
-    ...missing > 0 && { [TAGS.missing]: String(missing) },
-    ...failing.length + missing > 0 && { [TAGS.place]: placeOf(subject, target) }
+    ...(requestedAt > 0 && { [TAGS.requestedAt]: String(Math.floor(requestedAt)) }),
+    ...(failing.length > 0 && { [TAGS.failing]: failing.toSorted().join('.') }),
+    ...(missing > 0 && { [TAGS.missing]: String(missing) }),
+    ...(failing.length + missing > 0 && { [TAGS.place]: placeOf(subject, target) })
   }
 }
 
 /** @param present - is called again after a conflict, so that an older handover never replaces a newer one */
-export async function writeHandover (
-  { context: { resources }, target }: Session, subject: Subject, present: () => Handover
+export async function writeHandover(
+  { context: { resources }, target }: Session,
+  subject: Subject,
+  present: () => Handover
 ): Promise<void> {
   const { repository } = subject
   const tags = (): Tags => tagsWith(present(), subject, target)

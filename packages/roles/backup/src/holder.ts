@@ -9,7 +9,7 @@ const RUNNING_MAX = 3
 const LOG_ONLY: ReadonlyArray<Step['type']> = ['grant', 'end', 'expire']
 
 /** @returns null before `backup enable` */
-export async function readTarget (context: BackupContext): Promise<Target | null> {
+export async function readTarget(context: BackupContext): Promise<Target | null> {
   try {
     return target.parse(JSON.parse(await context.secret(TARGET_SECRET)))
   } catch (error) {
@@ -29,13 +29,13 @@ export class Holder {
   #stop = new AbortController()
   #turn: Promise<unknown> = Promise.resolve()
 
-  constructor (openStore: OpenStore, now: () => number) {
+  constructor(openStore: OpenStore, now: () => number) {
     this.openStore = openStore
     this.now = now
   }
 
   /** Start the steps that are due, without waiting for their end. */
-  async advance (context: BackupContext): Promise<void> {
+  async advance(context: BackupContext): Promise<void> {
     if (this.session?.context.signal.aborted === true) await this.interrupt() // The role was granted anew.
     await this.#inTurn(async () => {
       if (context.signal.aborted) return
@@ -43,15 +43,19 @@ export class Holder {
         if (this.session === undefined) this.session = await this.#begin(context)
         if (this.session !== null) this.#startSteps(this.session, (await context.backup.recoveryKeys()).at(-1) ?? '')
         this.obstacle = null
-      } catch (error) { this.obstacle = (error as Error).message }
+      } catch (error) {
+        this.obstacle = (error as Error).message
+      }
       try {
         for (const worker of this.workers.values()) await worker.handOver()
-      } catch (error) { context.log('debug', `the next holder would miss a fault: ${(error as Error).message}`) }
+      } catch (error) {
+        context.log('debug', `the next holder would miss a fault: ${(error as Error).message}`)
+      }
     })
   }
 
   /** End all work, and start none during `change`. The next `advance` reads the target again. */
-  async interrupt (change?: () => Promise<void>): Promise<void> {
+  async interrupt(change?: () => Promise<void>): Promise<void> {
     await this.#inTurn(async () => {
       this.#stop.abort()
       await Promise.all([...this.workers.values()].flatMap(one => [one.running?.ended, one.reader.running?.ended]))
@@ -62,13 +66,13 @@ export class Holder {
     })
   }
 
-  async #inTurn (work: () => Promise<void>): Promise<void> {
+  async #inTurn(work: () => Promise<void>): Promise<void> {
     const done = this.#turn.then(work)
     this.#turn = done.catch(() => {}) // Its caller gets the error.
     await done
   }
 
-  async #begin (context: BackupContext): Promise<Session | null> {
+  async #begin(context: BackupContext): Promise<Session | null> {
     await context.refresh()
     const target = await readTarget(context)
     this.#stop = new AbortController()
@@ -76,7 +80,7 @@ export class Holder {
     return target && { context, target, signal, now: this.now, openStore: this.openStore }
   }
 
-  #startSteps (session: Session, recoveryKey: string): void {
+  #startSteps(session: Session, recoveryKey: string): void {
     const { workers } = this
     const { subjects } = session.context.view
     for (const name of Object.keys(subjects)) if (!workers.has(name)) workers.set(name, new Worker(name, session))
@@ -93,7 +97,7 @@ export class Holder {
   }
 
   /** Readers have a limit of their own, one step of each type, so that they take no place from a backup. */
-  #startReaders (session: Session, recoveryKey: string): void {
+  #startReaders(session: Session, recoveryKey: string): void {
     const workers = [...this.workers.values()]
     for (const { reader, running } of workers) {
       const step = reader.nextStep(recoveryKey, mayWrite(session) && running?.step.type !== 'prune')
@@ -101,7 +105,7 @@ export class Holder {
     }
   }
 
-  #hasRoomFor ({ type }: Step): boolean {
+  #hasRoomFor({ type }: Step): boolean {
     const running = [...this.workers.values()].flatMap(worker => worker.running?.step.type ?? [])
     if (type === 'prune' && running.includes('prune')) return false
     // The agent takes only so many requests of a role at once, so writes to the log have a limit too.

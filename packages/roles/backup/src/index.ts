@@ -60,7 +60,10 @@ export const monitoring = {
   serves: [
     { kind: 'vm', having: 'backup', noun: 'backup schedule', list: 'volume list', problem: notEnabled() },
     {
-      kind: BACKUP_REPOSITORY.name, where: { subject: CLUSTER }, noun: 'cluster', list: 'backup list',
+      kind: BACKUP_REPOSITORY.name,
+      where: { subject: CLUSTER },
+      noun: 'cluster',
+      list: 'backup list',
       problem: noLongerEnabled()
     }
   ]

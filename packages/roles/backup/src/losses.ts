@@ -4,7 +4,7 @@ import type { Config } from './config.ts'
 import { expiredBackups } from './retention.ts'
 import type { BackupView } from './view.ts'
 
-export function backupLosses (change: ProposedChange<Config>, view: BackupView, config: Config): readonly string[] {
+export function backupLosses(change: ProposedChange<Config>, view: BackupView, config: Config): readonly string[] {
   if (change.type !== 'settings') return []
   return Object.values(view.subjects).flatMap(subject => {
     const expired = new Set(expiredBackups(subject, config))

@@ -22,22 +22,27 @@ const PERIODS: ReadonlyArray<readonly [keyof Config & `keep${string}`, (at: numb
 /**
  * By time and not by the log, so that a record which a wrong clock has dated back does not displace a period's last.
  */
-const latestOf = (backups: readonly Backup[]): Backup => backups.reduce((best, one) => one.at > best.at ? one : best)
+const latestOf = (backups: readonly Backup[]): Backup => backups.reduce((best, one) => (one.at > best.at ? one : best))
 
-export function expiredBackups (subject: Subject, config: Config): Backup[] {
+export function expiredBackups(subject: Subject, config: Config): Backup[] {
   const { backups, images, restoring } = subject
   const [last] = backups
   // The cluster's backups from before a new recovery key or a repair leave the list, but stay in their repository.
-  const isOfOldKey = ({ parts }: Backup): boolean =>
-    subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name
+  const isOfOldKey = ({ parts }: Backup): boolean => subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name
   const candidates = backups.filter(backup => isRegular(backup) && !isOfOldKey(backup))
-  const retained = new Set(PERIODS.flatMap(([setting, periodOf]) =>
-    [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(latestOf)))
+  const retained = new Set(
+    PERIODS.flatMap(([setting, periodOf]) =>
+      [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(latestOf)
+    )
+  )
   for (const backup of keptBeforeReleases(subject)) retained.add(backup)
   // A machine that was removed needs its kernel when it is restored.
   const keepsImages = subject.name.startsWith('vm/')
-  const isNeeded = (backup: Backup): boolean => backup.parts.some(({ type, name, snapshot }) =>
-    restoring.includes(snapshot) ||
-    (newestWith(subject, name) === backup && (type === 'volume' || keepsImages || images.kept.includes(name))))
+  const isNeeded = (backup: Backup): boolean =>
+    backup.parts.some(
+      ({ type, name, snapshot }) =>
+        restoring.includes(snapshot) ||
+        (newestWith(subject, name) === backup && (type === 'volume' || keepsImages || images.kept.includes(name)))
+    )
   return backups.filter(backup => !retained.has(backup) && !isNeeded(backup))
 }

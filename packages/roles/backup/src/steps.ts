@@ -11,17 +11,18 @@ import { type Backup, type BackupView, CLUSTER, isRegular, type Job, newestWith,
 
 /** Each activity has its own failures and its own backoff, so that one does not hold up the others. */
 export const ACTIVITIES = ['backup', 'upload-snapshot', 'save-images', 'fetch-images', 'prune'] as const
-export type Activity = typeof ACTIVITIES[number]
+export type Activity = (typeof ACTIVITIES)[number]
 
-export type Order =
-  { readonly node: string } & Partial<Pick<BackupJob, 'secret' | 'guests' | 'from' | 'images' | 'restoreImages'>>
+export type Order = { readonly node: string } & Partial<
+  Pick<BackupJob, 'secret' | 'guests' | 'from' | 'images' | 'restoreImages'>
+>
 
 export type Step = { readonly activity: Activity } & (
   | { readonly type: 'grant' | 'save-cluster' | 'prune' }
-  | { readonly type: 'order', readonly orders: readonly Order[] }
-  | { readonly type: 'record', readonly run: Run, readonly moment: Moment, readonly parts: readonly BackupPart[] }
-  | { readonly type: 'end', readonly jobs: readonly Job[], readonly failure?: string }
-  | { readonly type: 'expire', readonly backups: readonly Backup[] }
+  | { readonly type: 'order'; readonly orders: readonly Order[] }
+  | { readonly type: 'record'; readonly run: Run; readonly moment: Moment; readonly parts: readonly BackupPart[] }
+  | { readonly type: 'end'; readonly jobs: readonly Job[]; readonly failure?: string }
+  | { readonly type: 'expire'; readonly backups: readonly Backup[] }
 )
 
 type Run = readonly [Job, ...Job[]]
@@ -59,37 +60,37 @@ const STARTING_MS = 10 * MINUTE_MS
 /** The most images in one job, so that the node's report fits into one fact. */
 const IMAGES_MAX = 24
 
-function activityOf ({ guests, from, images }: Job): Activity {
+function activityOf({ guests, from, images }: Job): Activity {
   if (guests.length > 0) return from === undefined ? 'backup' : 'upload-snapshot'
   return images.length > 0 ? 'save-images' : 'fetch-images'
 }
 
 /** All steps that are possible now, the most urgent first. */
-export function * stepsFor (state: SubjectState): Generator<Step, void, void> {
+export function* stepsFor(state: SubjectState): Generator<Step, void, void> {
   const { subject, mayWrite } = state
   const { name, sources, backups, jobs, images, repository } = subject
   const isEmpty = [sources, backups, images.serving, awaitingUpload(subject)].every(({ length }) => length === 0)
   if (name !== CLUSTER && repository === undefined && isEmpty) return
   if (repository?.granted !== state.granted) return yield { type: 'grant', activity: 'backup' }
   for (const [first, ...others] of Map.groupBy(jobs, ({ run }) => run.name).values())
-    if (first !== undefined) yield * follow([first, ...others], state)
+    if (first !== undefined) yield* follow([first, ...others], state)
   const isIdle = (activity: Activity): boolean => !jobs.some(job => activityOf(job) === activity)
-  if (isIdle('fetch-images')) yield * fetchImages(state)
+  if (isIdle('fetch-images')) yield* fetchImages(state)
   if (!mayWrite) return
   const expired = expiredBackups(subject, state.config)
   if (expired.length > 0) yield { type: 'expire', activity: 'prune', backups: expired }
   if (name === CLUSTER && isClusterDue(state)) yield { type: 'save-cluster', activity: 'backup' }
   // One run with data at a time, so that `momentOf` knows every backup that has begun earlier.
   if (isIdle('backup') && isIdle('upload-snapshot')) {
-    if (!state.isDamaged) yield * uploadSnapshot(state)
-    yield * saveSources(state)
+    if (!state.isDamaged) yield* uploadSnapshot(state)
+    yield* saveSources(state)
   }
-  if (isIdle('save-images')) yield * saveImages(state)
+  if (isIdle('save-images')) yield* saveImages(state)
   if (state.mayPrune && isPruneDue(state)) yield { type: 'prune', activity: 'prune' }
 }
 
 /** The next step for a run that was ordered: record it once all its jobs are done, or end it if one has failed. */
-function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> {
+function* follow(jobs: Run, state: SubjectState): Generator<Step, void, void> {
   const [{ run }] = jobs
   const activity = activityOf(jobs[0])
   const end = { type: 'end', activity, jobs } as const
@@ -99,7 +100,7 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   if (jobs.some(({ node }) => node === '') || !(state.mayWrite || isFetch)) return yield end
   if (!isFetch && jobs[0].secret !== presentSecret(state.subject)) return yield end // A repair has overtaken the run.
   const snapshot = uploadedBy(jobs[0], state.subject)
-  const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
+  const done = jobs.flatMap(({ fact }) => (fact?.state === 'done' ? [fact] : []))
   // An upload that was complete when its snapshot was dropped still counts.
   const isCalledOff =
     snapshot === undefined || (snapshot.state === 'taken' ? state.isDamaged : done.length < jobs.length)
@@ -109,29 +110,32 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   if (done.length < jobs.length) return
   if (isFetch || isMisdated(run.orderedAt, state.now)) return yield end
   // An impossible time gives way to that of the order. A later one would promise writes that the backup lacks.
-  const at = Math.max(run.orderedAt, Math.min(...done.map(fact => fact.at > state.now ? 0 : fact.at)))
+  const at = Math.max(run.orderedAt, Math.min(...done.map(fact => (fact.at > state.now ? 0 : fact.at))))
   const moment = snapshot === undefined ? { at } : momentOf(snapshot, state.view, state.now)
-  const saved = withNeededSpace(done.flatMap(({ parts }) => parts), state)
+  const saved = withNeededSpace(
+    done.flatMap(({ parts }) => parts),
+    state
+  )
   yield { type: 'record', activity, run: jobs, moment, parts: withHostNames(saved, state) }
 }
 
 /** A record has at most 16 KiB, and a backup without its optional fields is better than none. */
 const PARTS_BYTES_MAX = 15_000
 
-function withNeededSpace (parts: readonly BackupPart[], { view }: SubjectState): readonly BackupPart[] {
+function withNeededSpace(parts: readonly BackupPart[], { view }: SubjectState): readonly BackupPart[] {
   const isAccepted = view.keepsNeededSpace && JSON.stringify(parts).length <= PARTS_BYTES_MAX
   return isAccepted ? parts : parts.map(({ neededMiB: _needed, ...part }) => part)
 }
 
-function withHostNames (parts: readonly BackupPart[], { subject, view }: SubjectState): readonly BackupPart[] {
+function withHostNames(parts: readonly BackupPart[], { subject, view }: SubjectState): readonly BackupPart[] {
   const named = parts.map(part => {
     const { hostNames } = subject.sources.find(({ type, name }) => type === part.type && name === part.name) ?? {}
-    return { ...part, ...hostNames && { hostNames } }
+    return { ...part, ...(hostNames && { hostNames }) }
   })
   return view.keepsHostNames && JSON.stringify(named).length <= PARTS_BYTES_MAX ? named : parts
 }
 
-function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): string | null {
+function failureOf(job: Job, { subject, view, stalledMs }: SubjectState): string | null {
   const { name: node = job.node, reachable = false } = view.nodes[job.node] ?? {}
   const { fact, guests, images } = job
   const ofSnapshot = uploadedBy(job, subject)?.volumes.map(volume => ({ ...volume, type: 'volume' }))
@@ -139,8 +143,11 @@ function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): strin
   if (sources.length < guests.length) return 'a volume or machine was replaced or removed meanwhile'
   if (fact?.state === 'failed') return `on ${node}: ${fact.problem}`
   if (fact?.state === 'done') {
-    const listOf = (parts: ReadonlyArray<{ readonly type: string, readonly name: string }>): string =>
-      parts.map(({ type, name }) => `${type} ${name}`).sort().join()
+    const listOf = (parts: ReadonlyArray<{ readonly type: string; readonly name: string }>): string =>
+      parts
+        .map(({ type, name }) => `${type} ${name}`)
+        .sort()
+        .join()
     const ordered = listOf([...sources, ...images.map(name => ({ type: 'image', name }))])
     return ordered === '' || ordered === listOf(fact.parts) ? null : `${node} has not saved what was ordered`
   }
@@ -151,28 +158,29 @@ function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): strin
 
 /** When a part was last backed up. A time in the future comes from a wrong clock, and must not delay the schedule. */
 export const newestAt = (subject: Subject, part: string, now: number): number | undefined =>
-  subject.backups.filter(isRegular)
+  subject.backups
+    .filter(isRegular)
     .find(({ at, parts }) => !isMisdated(at, now) && parts.some(({ name }) => name === part))?.at
 
 /** After a repair, everything is owed again. The cluster needs no filter, since its part is named after its folder. */
 const sinceRepair = (subject: Subject): Subject =>
   subject.name === CLUSTER ? subject : { ...subject, backups: presentBackups(subject) }
 
-function isDue ({ subject, now, requestedAt }: SubjectState, part: string, intervalMs: number): boolean {
+function isDue({ subject, now, requestedAt }: SubjectState, part: string, intervalMs: number): boolean {
   const last = newestAt(sinceRepair(subject), part, now)
   return last === undefined || last < requestedAt || now - last >= intervalMs
 }
 
 /** The log index up to which a cluster that is restored now would know the backups and releases. */
 const savedIndex = ({ subjects }: BackupView): number =>
-  Math.max(0, ...subjects[CLUSTER]?.backups.map(({ throughIndex = 0 }) => throughIndex) ?? [])
+  Math.max(0, ...(subjects[CLUSTER]?.backups.map(({ throughIndex = 0 }) => throughIndex) ?? []))
 
-function isClusterDue (state: SubjectState): boolean {
+function isClusterDue(state: SubjectState): boolean {
   const hasChanged = savedIndex(state.view) < state.view.lastChangeIndex
   return isDue(state, state.clusterFolder, hasChanged ? COALESCE_MS : CLUSTER_INTERVAL_MS)
 }
 
-function isPruneDue ({ subject: { name, repository, backups, jobs, restoring }, view, now }: SubjectState): boolean {
+function isPruneDue({ subject: { name, repository, backups, jobs, restoring }, view, now }: SubjectState): boolean {
   if (jobs.length + restoring.length > 0 || Math.abs(now - (repository?.prunedAt ?? now)) < DAY_MS) return false
   // Wait until the cluster's own backup lists all records. A restored cluster could otherwise miss its newest one.
   const known = savedIndex(view)
@@ -187,8 +195,11 @@ export const isSourceDue = (state: SubjectState): boolean =>
   state.subject.sources.some(({ name, intervalMs }) => isDue(state, name, intervalMs))
 
 /** All volumes are saved when one is due, so that each backup restores the whole application. */
-function * saveSources (state: SubjectState): Generator<Step, void, void> {
-  const { subject: { sources, isStarting }, view: { nodes } } = state
+function* saveSources(state: SubjectState): Generator<Step, void, void> {
+  const {
+    subject: { sources, isStarting },
+    view: { nodes }
+  } = state
   if (isStarting && state.requestedAt === 0 && state.now - state.since < STARTING_MS) return
   if (state.requestedAt === 0 && state.mayPrune && makesWayForPrune(state)) return
   if (!isSourceDue(state)) return
@@ -197,12 +208,14 @@ function * saveSources (state: SubjectState): Generator<Step, void, void> {
     const failure = `the node of ${lost.type} ${lost.name} is ${lost.node === '' ? 'gone' : 'unreachable'}`
     return yield { type: 'end', activity: 'backup', jobs: [], failure }
   }
-  const orders = [...Map.groupBy(sources, ({ node }) => node)]
-    .map(([node, there]) => ({ node, guests: there.map(({ id }) => id) }))
+  const orders = [...Map.groupBy(sources, ({ node }) => node)].map(([node, there]) => ({
+    node,
+    guests: there.map(({ id }) => id)
+  }))
   yield { type: 'order', activity: 'backup', orders }
 }
 
-function * uploadSnapshot ({ subject, view: { nodes } }: SubjectState): Generator<Step, void, void> {
+function* uploadSnapshot({ subject, view: { nodes } }: SubjectState): Generator<Step, void, void> {
   const [snapshot] = awaitingUpload(subject)
   if (snapshot === undefined) return
   const activity = 'upload-snapshot'
@@ -218,7 +231,7 @@ export const unsavedImages = (subject: Subject): string[] =>
 export const workingHosts = ({ hosts }: Subject, { nodes }: BackupView): string[] =>
   hosts.filter(id => nodes[id]?.reachable === true && nodes[id].images !== null)
 
-function * saveImages ({ subject, view }: SubjectState): Generator<Step, void, void> {
+function* saveImages({ subject, view }: SubjectState): Generator<Step, void, void> {
   const hosts = workingHosts(subject, view)
   const [anyHost] = hosts
   const unsaved = unsavedImages(subject).slice(0, IMAGES_MAX)
@@ -228,16 +241,20 @@ function * saveImages ({ subject, view }: SubjectState): Generator<Step, void, v
 }
 
 /** Restore the images that no node has. One node fetches them, and the others get them from that node. */
-function * fetchImages ({ subject, view }: SubjectState): Generator<Step, void, void> {
+function* fetchImages({ subject, view }: SubjectState): Generator<Step, void, void> {
   const [node] = workingHosts(subject, view)
   const lacking = [...new Set([...subject.images.serving, ...subject.images.wanted])]
     .filter(image => !Object.values(view.nodes).some(({ reachable, images }) => reachable && images?.includes(image)))
     .flatMap(sha256 => {
       const { secret = '', parts = [] } = newestWith(subject, sha256) ?? {}
       return parts.filter(({ name }) => name === sha256).map(({ snapshot }) => ({ sha256, snapshot, secret }))
-    }).slice(0, IMAGES_MAX)
+    })
+    .slice(0, IMAGES_MAX)
   if (node === undefined || lacking.length === 0) return
-  const orders = [...Map.groupBy(lacking, ({ secret }) => secret)].map(([secret, images]) =>
-    ({ node, secret, restoreImages: images.map(({ sha256, snapshot }) => ({ sha256, snapshot })) }))
+  const orders = [...Map.groupBy(lacking, ({ secret }) => secret)].map(([secret, images]) => ({
+    node,
+    secret,
+    restoreImages: images.map(({ sha256, snapshot }) => ({ sha256, snapshot }))
+  }))
   yield { type: 'order', activity: 'fetch-images', orders }
 }

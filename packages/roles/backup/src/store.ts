@@ -55,48 +55,63 @@ export const limitMs = (mib: number): number => Math.min(7 * DAY_MS, HOUR_MS + M
 const FORGET_MAX = 10_000
 
 /** @param directory - only this account can read it */
-export const resticStore = (directory: string): OpenStore => (access, signal) => {
-  async function within<Result> (ms: number, work: (options: Limited) => Promise<Result>): Promise<Result> {
-    const late = new AbortController()
-    const timer = setTimeout(() => late.abort(new Error(`restic did not end in ${ms / 1_000} seconds`)), ms)
-    const options = { signal: AbortSignal.any([signal, late.signal]), cacheDir: join(directory, 'cache') }
-    try { return await work(options) } finally { clearTimeout(timer) }
+export const resticStore =
+  (directory: string): OpenStore =>
+  (access, signal) => {
+    async function within<Result>(ms: number, work: (options: Limited) => Promise<Result>): Promise<Result> {
+      const late = new AbortController()
+      const timer = setTimeout(() => late.abort(new Error(`restic did not end in ${ms / 1_000} seconds`)), ms)
+      const options = { signal: AbortSignal.any([signal, late.signal]), cacheDir: join(directory, 'cache') }
+      try {
+        return await work(options)
+      } finally {
+        clearTimeout(timer)
+      }
+    }
+    return {
+      probe: () => within(PROBE_MS, options => restic(access, ['cat', '--no-lock', 'config'], options)),
+      create: () => within(SHORT_MS, options => restic(access, ['init'], options)),
+      snapshots: () => within(SHORT_MS, options => listSnapshots(access, options)),
+      snapshotIds: () =>
+        within(SHORT_MS, async options => (await list(access, 'snapshots', options)).map(id => ({ id }))),
+      check: (bytes, part) =>
+        within(limitMs(bytes / MIB / (part?.of ?? 1)), async ({ signal }) => {
+          // With a fixed name, the next check removes what a crash has left.
+          const cacheDir = join(directory, part === undefined ? 'check' : 'read-back')
+          await check(access, part, cacheDir, signal)
+        }),
+      unlock: () => within(SHORT_MS, options => unlock(access, options)),
+      forget: (ids, bytes) => {
+        const limit = ['--max-repack-size', `${repackMiB(bytes)}M`, '--quiet']
+        const command = ids.length === 0 ? ['prune'] : ['forget', '--prune', ...ids.slice(0, FORGET_MAX)]
+        return within(limitMs(repackMiB(bytes)), options => restic(access, [...command, ...limit], options))
+      },
+      saveCluster: content =>
+        within(HOUR_MS, options => saveCluster(access, content, join(directory, 'cluster'), options))
+    }
   }
-  return {
-    probe: () => within(PROBE_MS, options => restic(access, ['cat', '--no-lock', 'config'], options)),
-    create: () => within(SHORT_MS, options => restic(access, ['init'], options)),
-    snapshots: () => within(SHORT_MS, options => listSnapshots(access, options)),
-    snapshotIds: () =>
-      within(SHORT_MS, async options => (await list(access, 'snapshots', options)).map(id => ({ id }))),
-    check: (bytes, part) => within(limitMs(bytes / MIB / (part?.of ?? 1)), async ({ signal }) => {
-      // With a fixed name, the next check removes what a crash has left.
-      const cacheDir = join(directory, part === undefined ? 'check' : 'read-back')
-      await check(access, part, cacheDir, signal)
-    }),
-    unlock: () => within(SHORT_MS, options => unlock(access, options)),
-    forget: (ids, bytes) => {
-      const limit = ['--max-repack-size', `${repackMiB(bytes)}M`, '--quiet']
-      const command = ids.length === 0 ? ['prune'] : ['forget', '--prune', ...ids.slice(0, FORGET_MAX)]
-      return within(limitMs(repackMiB(bytes)), options => restic(access, [...command, ...limit], options))
-    },
-    saveCluster: content =>
-      within(HOUR_MS, options => saveCluster(access, content, join(directory, 'cluster'), options))
-  }
-}
 
 const list = async (access: RepositoryAccess, type: string, options: ResticOptions): Promise<readonly string[]> =>
   (await restic(access, ['list', '--no-lock', type], options)).match(/^[0-9a-f]{64}$/gm) ?? []
 
 /** The cache begins empty, because a good copy there would hide a bad file in the repository. */
-async function check (
-  access: RepositoryAccess, part: Part | undefined, cacheDir: string, signal: AbortSignal
+async function check(
+  access: RepositoryAccess,
+  part: Part | undefined,
+  cacheDir: string,
+  signal: AbortSignal
 ): Promise<void> {
   const damage = new AbortController()
   const subset = part === undefined ? [] : [`--read-data-subset=${part.number}/${part.of}`]
   try {
-    await restic(access, ['check', '--no-lock', '--quiet', ...subset],
-      { cacheDir, signal: AbortSignal.any([signal, damage.signal]), onDamage: error => damage.abort(error) })
-  } finally { await rm(cacheDir, { recursive: true, force: true }) }
+    await restic(access, ['check', '--no-lock', '--quiet', ...subset], {
+      cacheDir,
+      signal: AbortSignal.any([signal, damage.signal]),
+      onDamage: error => damage.abort(error)
+    })
+  } finally {
+    await rm(cacheDir, { recursive: true, force: true })
+  }
 }
 
 const LOCK_WRITE_MS = 2_000
@@ -107,7 +122,7 @@ const GARBLED_LOCK = /invalid data|too short|ciphertext verification failed/
  * restic tests whether the owner of a lock lives by sending it SIGHUP, which ends most other programs. So while a lock
  * names a process ID that has gone to another program, as after a reboot, all locks stay.
  */
-async function unlock (access: RepositoryAccess, options: ResticOptions): Promise<void> {
+async function unlock(access: RepositoryAccess, options: ResticOptions): Promise<void> {
   const locks = await list(access, 'locks', options)
   const garbled = new Set<string>()
   for (const id of locks) {
@@ -131,8 +146,10 @@ async function unlock (access: RepositoryAccess, options: ResticOptions): Promis
  * So a lock that an older restic takes just after the last listing is removed too. Its backup is still safe: the lock
  * only keeps a prune away, and this role begins no prune while the repository has a job.
  */
-async function removeGarbledLocks (
-  access: RepositoryAccess, garbled: ReadonlySet<string>, options: ResticOptions
+async function removeGarbledLocks(
+  access: RepositoryAccess,
+  garbled: ReadonlySet<string>,
+  options: ResticOptions
 ): Promise<void> {
   await pause(LOCK_WRITE_MS) // A live lock looks garbled too while it is being written.
   for (const id of garbled) {
@@ -143,8 +160,11 @@ async function removeGarbledLocks (
     await restic(access, ['unlock', '--remove-all'], options)
 }
 
-async function saveCluster (
-  access: RepositoryAccess, { write, passwords, tags }: ClusterContent, cwd: string, options: ResticOptions
+async function saveCluster(
+  access: RepositoryAccess,
+  { write, passwords, tags }: ClusterContent,
+  cwd: string,
+  options: ResticOptions
 ): ReturnType<Store['saveCluster']> {
   await rm(cwd, { recursive: true, force: true })
   await mkdir(cwd, { mode: 0o700 })
@@ -153,16 +173,23 @@ async function saveCluster (
     // The backup goes through a file. On a pipe, restic would take a crash of the writer for the end of the data.
     await write(join(cwd, CLUSTER_BACKUP_FILE))
     await writeFile(join(cwd, 'passwords.json'), `${JSON.stringify(passwords, null, 2)}\n`, { mode: 0o600 })
-    await resticMessages(access, ['backup', '--force', '--tag', tags.join(), '.'], message => {
-      if (message['message_type'] === 'summary') summary = message
-    }, { ...options, cwd })
+    await resticMessages(
+      access,
+      ['backup', '--force', '--tag', tags.join(), '.'],
+      message => {
+        if (message['message_type'] === 'summary') summary = message
+      },
+      { ...options, cwd }
+    )
   } finally {
     await rm(cwd, { recursive: true, force: true })
   }
   const saved = (await listSnapshots(access, options)).find(({ id }) => id.startsWith(String(summary['snapshot_id'])))
   if (saved === undefined) throw new Error('the repository lacks the snapshot that restic has reported')
   return {
-    snapshot: saved.id, files: Number(summary['total_files_processed']),
-    bytes: Number(summary['total_bytes_processed']), addedBytes: Number(summary['data_added'])
+    snapshot: saved.id,
+    files: Number(summary['total_files_processed']),
+    bytes: Number(summary['total_bytes_processed']),
+    addedBytes: Number(summary['data_added'])
   }
 }

@@ -26,8 +26,11 @@ export const derive = (key: string, purpose: string): string => createHmac('sha2
 
 export const digestOf = (text: string): string => hash('sha256', text, 'hex').slice(0, 32)
 
-export const accessTo = ({ location, keys, seed }: Target, subject: string, generation = 1): RepositoryAccess =>
-  ({ repository: `${location}/${folderOf(subject, generation)}`, password: derive(seed, subject), keys })
+export const accessTo = ({ location, keys, seed }: Target, subject: string, generation = 1): RepositoryAccess => ({
+  repository: `${location}/${folderOf(subject, generation)}`,
+  password: derive(seed, subject),
+  keys
+})
 
 /** The name of the secret with which hypervisors open a repository. The name of its folder is too long. */
 export const secretOf = (folder: string): string => `${BACKUP_ROLE}.${digestOf(folder)}`

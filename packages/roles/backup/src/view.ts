@@ -49,30 +49,48 @@ export const CLUSTER = 'cluster'
 
 // The fields that this role needs of the kinds and facts of others.
 const GUEST = defineKind(GUEST_KINDS.guest, {
-  driver: z.string().optional(), backup: backupSchedule.optional(), restored: restoredFrom.optional(),
-  image: z.string().optional(), replica: z.unknown().optional(), copy: z.unknown().optional()
+  driver: z.string().optional(),
+  backup: backupSchedule.optional(),
+  restored: restoredFrom.optional(),
+  image: z.string().optional(),
+  replica: z.unknown().optional(),
+  copy: z.unknown().optional()
 })
 const KERNEL = defineKind(GUEST_KINDS.image, { format: z.literal('kernel'), sha256: z.string() })
 const APP = defineKind('hivemind-app', { wanted: z.int(), serving: z.int(), preview: z.object({}).optional() })
 const RELEASE = defineKind('hivemind-release', {
-  app: z.string(), number: z.int(), services: z.record(z.string(), z.object({ revision: z.int() }))
+  app: z.string(),
+  number: z.int(),
+  services: z.record(z.string(), z.object({ revision: z.int() }))
 })
 const REVISION = defineKind('hivemind-revision', {
-  app: z.string(), service: z.string(), number: z.int(), images: z.record(z.string(), z.string()),
-  spec: z.object(serviceSpec.shape).pick({ rights: true, volumes: true, runtime: true })
+  app: z.string(),
+  service: z.string(),
+  number: z.int(),
+  images: z.record(z.string(), z.string()),
+  spec: z
+    .object(serviceSpec.shape)
+    .pick({ rights: true, volumes: true, runtime: true })
     .extend({ copy: z.unknown().optional() })
 })
 const OFFERS = defineTopic(GUEST_TOPICS.hypervisors, z.object({ node: z.object({ images: z.array(z.string()) }) }))
 
-export const READ_KINDS =
-  [GUEST.name, KERNEL.name, GUEST_KINDS.network, APP.name, RELEASE.name, REVISION.name, RELEASE_SNAPSHOT.name]
+export const READ_KINDS = [
+  GUEST.name,
+  KERNEL.name,
+  GUEST_KINDS.network,
+  APP.name,
+  RELEASE.name,
+  REVISION.name,
+  RELEASE_SNAPSHOT.name
+]
 export const READ_TOPICS = [BACKUP_JOBS, OFFERS.name, DAMAGE_SIGHTINGS.name]
 
 type Logged = Pick<ResourceRow, 'id' | 'name' | 'version'> & { readonly changedIndex: number }
 
 export type Backup = BackupRecord & Logged
 export type LoggedSnapshot = ReleaseSnapshot & Logged
-export type Job = BackupJob & Logged & { readonly node: string, readonly fact: BackupJobFact | undefined }
+export type Job = BackupJob & Logged & { readonly node: string; readonly fact: BackupJobFact | undefined }
 
 /** A volume or virtual machine that has a schedule. */
 export interface Source {
@@ -104,7 +122,11 @@ export interface Subject {
   isStarting: boolean
 }
 
-export interface Node { readonly name: string, readonly reachable: boolean, readonly images: readonly string[] | null }
+export interface Node {
+  readonly name: string
+  readonly reachable: boolean
+  readonly images: readonly string[] | null
+}
 
 export interface BackupView {
   readonly lineage: string
@@ -117,7 +139,7 @@ export interface BackupView {
   /** Whether a record may have the field `neededMiB`. */
   readonly keepsNeededSpace: boolean
   /** Where hypervisors say that they have met damage, each with the id of its node. */
-  readonly sightings: ReadonlyArray<{ readonly node: string, readonly secret: string, readonly at: number }>
+  readonly sightings: ReadonlyArray<{ readonly node: string; readonly secret: string; readonly at: number }>
   readonly subjects: Readonly<Record<string, Subject>>
   readonly nodes: Readonly<Record<string, Node>>
   /** Log index of the last backup or release, which the backup of the cluster must include. */
@@ -127,8 +149,16 @@ export interface BackupView {
 type SubjectNamed = (name: string) => Subject
 
 export const emptySubject = (name: string): Subject => ({
-  name, sources: [], backups: [], jobs: [], restoring: [], hosts: [], images: { serving: [], wanted: [], kept: [] },
-  releaseSnapshots: [], isAdminOnly: false, isStarting: false
+  name,
+  sources: [],
+  backups: [],
+  jobs: [],
+  restoring: [],
+  hosts: [],
+  images: { serving: [], wanted: [], kept: [] },
+  releaseSnapshots: [],
+  isAdminOnly: false,
+  isStarting: false
 })
 
 /** A backup has either data or images, so that an image that cannot be saved does not hold up a database. */
@@ -141,18 +171,19 @@ export const newestWith = ({ backups }: Subject, part: string): Backup | undefin
   backups.find(({ parts }) => parts.some(({ name }) => name === part))
 
 export const isWhole = (
-  { parts }: { readonly parts: Readonly<Backup['parts']> }, found: ReadonlyArray<{ readonly id: string }>
+  { parts }: { readonly parts: Readonly<Backup['parts']> },
+  found: ReadonlyArray<{ readonly id: string }>
 ): boolean => parts.every(({ snapshot }) => found.some(({ id }) => id === snapshot))
 
 /** A rough size of the repository that has these backups: the largest, and what each has added. */
-export function storedBytes (backups: readonly Backup[]): number {
+export function storedBytes(backups: readonly Backup[]): number {
   const largest = Math.max(0, ...backups.map(({ parts }) => parts.reduce((sum, { bytes }) => sum + bytes, 0)))
   return backups.flatMap(({ parts }) => parts).reduce((sum, { addedBytes }) => sum + addedBytes, largest)
 }
 
 const logged = ({ id, name, version, changedIndex = 0 }: ResourceRow): Logged => ({ id, name, version, changedIndex })
 
-export function selectView ({ resources, members, feeds, lineage = '', capabilities = [] }: RoleState): BackupView {
+export function selectView({ resources, members, feeds, lineage = '', capabilities = [] }: RoleState): BackupView {
   const subjects: Record<string, Subject> = { [CLUSTER]: emptySubject(CLUSTER) }
   const subject: SubjectNamed = name => {
     subjects[name] ??= emptySubject(name)
@@ -172,26 +203,37 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
   for (const { row, definition } of readRows(RELEASE_SNAPSHOT, resources))
     subject(`app/${definition.app}`).releaseSnapshots.push({ ...definition, ...logged(row) })
   const offers = readFacts(OFFERS, feeds)
-  const nodes = Object.fromEntries(members.map(({ id, name, reachable }) =>
-    [id, { name, reachable, images: offers.get(id)?.facts.node.images ?? null }]))
+  const nodes = Object.fromEntries(
+    members.map(({ id, name, reachable }) => [
+      id,
+      { name, reachable, images: offers.get(id)?.facts.node.images ?? null }
+    ])
+  )
   const news = [...records.filter(one => one.subject !== CLUSTER), ...resources.filter(({ kind }) => kind === APP.name)]
   return {
-    lineage, subjects, nodes, lastChangeIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
-    keepsHealth: capabilities.includes(READ_BACK), keepsHostNames: capabilities.includes(SAVED_HOST_NAMES),
+    lineage,
+    subjects,
+    nodes,
+    lastChangeIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
+    keepsHealth: capabilities.includes(READ_BACK),
+    keepsHostNames: capabilities.includes(SAVED_HOST_NAMES),
     keepsNeededSpace: capabilities.includes(NEEDED_SPACE),
-    sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)]
-      .flatMap(([id, { facts }]) => facts.sightings.map(one => ({ ...one, node: id }))),
+    sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)].flatMap(([id, { facts }]) =>
+      facts.sightings.map(one => ({ ...one, node: id }))
+    ),
     awaitsUpgrade: publishersOf(OFFERS, members).length > 0 && !capabilities.includes(PROTECTED_VOLUMES)
   }
 }
 
 /** @returns the volumes of serving and wanted releases, each as `APP/VOLUME` */
-function addApplications (resources: readonly ResourceRow[], subject: SubjectNamed): ReadonlySet<string> {
+function addApplications(resources: readonly ResourceRow[], subject: SubjectNamed): ReadonlySet<string> {
   const mounted = new Set<string>()
   const apps = new Map(readRows(APP, resources).map(({ row, definition }) => [row.name, definition]))
   const releases = new Map(readRows(RELEASE, resources).map(({ definition: one }) => [`${one.app}.${one.number}`, one]))
   for (const [name, { serving }] of apps) subject(`app/${name}`).isStarting = serving === 0
-  for (const { definition: { app, service, number, images, spec } } of readRows(REVISION, resources)) {
+  for (const {
+    definition: { app, service, number, images, spec }
+  } of readRows(REVISION, resources)) {
     if (spec.copy !== undefined) continue // It was made by `app restore --as`, and its original has the images.
     const found = subject(`app/${app}`)
     found.images.kept.push(...Object.values(images))
@@ -206,12 +248,15 @@ function addApplications (resources: readonly ResourceRow[], subject: SubjectNam
     }
   }
   // An application is also admin-only while a replica of an earlier release has such rights, which its networks show.
-  for (const { kind, tags: { [APPLICATION_TAG]: app = '' } } of resources.filter(isMarked))
+  for (const {
+    kind,
+    tags: { [APPLICATION_TAG]: app = '' }
+  } of resources.filter(isMarked))
     if (kind === GUEST_KINDS.network && apps.has(app)) subject(`app/${app}`).isAdminOnly = true
   return mounted
 }
 
-function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<string>, subject: SubjectNamed): void {
+function addGuests(resources: readonly ResourceRow[], mounted: ReadonlySet<string>, subject: SubjectNamed): void {
   const kernels = new Map(readRows(KERNEL, resources).map(({ row, definition }) => [row.name, definition.sha256]))
   for (const { row, definition } of readRows(GUEST, resources)) {
     const { id, name: rowName, parent: node, tags } = row
@@ -232,7 +277,7 @@ function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<stri
     const type = isVolume ? 'volume' : 'machine'
     const { sources, hosts, images } = subject(owner)
     const hostNames = hostNamesIn(row.definition)
-    sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup), ...hostNames && { hostNames } })
+    sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup), ...(hostNames && { hostNames }) })
     hosts.push(node)
     // The backup of a disk contains the image that the disk began with. A kernel is on no disk, so it is saved too.
     const kernel = kernels.get(image ?? '')

@@ -23,11 +23,20 @@ import { type Activity, isSourceDue, type Order, type Step, type SubjectState, s
 import type { OpenStore, Store } from './store.ts'
 import { accessTo, digestOf, grantOf, secretOf, type Target } from './target.ts'
 import {
-  type Backup, type BackupView, CLUSTER, emptySubject, isWhole, type Job, type Subject, storedBytes
+  type Backup,
+  type BackupView,
+  CLUSTER,
+  emptySubject,
+  isWhole,
+  type Job,
+  type Subject,
+  storedBytes
 } from './view.ts'
 
-export type BackupContext = Pick<Context<Config, BackupView>,
-  'view' | 'config' | 'signal' | 'resources' | 'refresh' | 'secret' | 'writeSecret' | 'removeSecret' | 'backup' | 'log'>
+export type BackupContext = Pick<
+  Context<Config, BackupView>,
+  'view' | 'config' | 'signal' | 'resources' | 'refresh' | 'secret' | 'writeSecret' | 'removeSecret' | 'backup' | 'log'
+>
 
 /** What the workers of one holder share, until it loses the role or an admin changes the target. */
 export interface Session {
@@ -38,16 +47,23 @@ export interface Session {
   readonly openStore: OpenStore
 }
 
-export interface Failure { readonly cause: string, readonly tries: number, readonly isDamage: boolean }
+export interface Failure {
+  readonly cause: string
+  readonly tries: number
+  readonly isDamage: boolean
+}
 
 /** One failure is normal, as when a node restarts. */
 const TRIES_MIN = 2
-const INHERITED: Failure =
-  { cause: 'it failed before the role moved or restarted, and is being tried again', tries: TRIES_MIN, isDamage: false }
+const INHERITED: Failure = {
+  cause: 'it failed before the role moved or restarted, and is being tried again',
+  tries: TRIES_MIN,
+  isDamage: false
+}
 
 const RETRY_MS = 10_000
 /** Backups wait while restic prunes, so a prune that keeps failing must not come back as often. */
-const retryMsMax = (activity: Activity): number => activity === 'prune' ? 6 * HOUR_MS : 5 * MINUTE_MS
+const retryMsMax = (activity: Activity): number => (activity === 'prune' ? 6 * HOUR_MS : 5 * MINUTE_MS)
 
 /** A restored copy of a cluster has another lineage, and only reads the repository until an admin confirms it. */
 export const mayWrite = ({ target, context }: Session): boolean => target.writer === context.view.lineage
@@ -59,14 +75,14 @@ export class Worker {
   readonly failures = new Map<Activity, Failure>()
   /** Names of the backups that the repository lacked when it was last listed; their number if another holder did so. */
   lost: readonly string[] | number = []
-  running: { readonly step: Step, readonly stop: AbortController, readonly ended: Promise<void> } | null = null
+  running: { readonly step: Step; readonly stop: AbortController; readonly ended: Promise<void> } | null = null
   /** Since when the subject has had its present sources. */
   since: number
   /** When somebody asked for a backup that is still owed; 0 if none is. */
   requestedAt = 0
   #sources = ''
   readonly #notBefore = new Map<Activity, number>()
-  #progress = new Map<string, { readonly doneBytes: number, readonly at: number }>()
+  #progress = new Map<string, { readonly doneBytes: number; readonly at: number }>()
   /** The snapshots whose records this worker has removed. */
   readonly #expired = new Set<string>()
   #observedAt = 0
@@ -77,7 +93,7 @@ export class Worker {
   #isOpen = false
   #recoveryKey = ''
 
-  constructor (name: string, session: Session) {
+  constructor(name: string, session: Session) {
     this.#name = name
     this.#session = session
     this.reader = new Reader(() => this.subject, session)
@@ -85,7 +101,7 @@ export class Worker {
     if (mayWrite(session)) this.#takeOver(readHandover(this.subject, session.target))
   }
 
-  #takeOver ({ requestedAt, failing, missing }: Handover): void {
+  #takeOver({ requestedAt, failing, missing }: Handover): void {
     this.requestedAt = requestedAt
     this.lost = missing
     // A holder of release 0.1.5 may have pruned meanwhile, and only the next prune would end that failure.
@@ -94,22 +110,29 @@ export class Worker {
   }
 
   /** Bring the log up to date for the next holder. It writes only if something has changed. */
-  async handOver (): Promise<void> {
+  async handOver(): Promise<void> {
     if (!mayWrite(this.#session)) return
-    await writeHandover(this.#session, this.subject, () =>
-      ({ requestedAt: this.requestedAt, failing: this.faults.map(([activity]) => activity), missing: this.missing }))
+    await writeHandover(this.#session, this.subject, () => ({
+      requestedAt: this.requestedAt,
+      failing: this.faults.map(([activity]) => activity),
+      missing: this.missing
+    }))
   }
 
-  get subject (): Subject { return this.#session.context.view.subjects[this.#name] ?? emptySubject(this.#name) }
+  get subject(): Subject {
+    return this.#session.context.view.subjects[this.#name] ?? emptySubject(this.#name)
+  }
 
   /** The failures that are problems. Known damage has a problem of its own. */
-  get faults (): ReadonlyArray<readonly [Activity, Failure]> {
-    return [...this.failures].filter(([activity, { tries, isDamage }]) =>
-      tries >= TRIES_MIN && !((isDamage || activity === 'prune') && this.reader.damage !== undefined))
+  get faults(): ReadonlyArray<readonly [Activity, Failure]> {
+    return [...this.failures].filter(
+      ([activity, { tries, isDamage }]) =>
+        tries >= TRIES_MIN && !((isDamage || activity === 'prune') && this.reader.damage !== undefined)
+    )
   }
 
   /** How many of the listed backups the repository lacks. */
-  get missing (): number {
+  get missing(): number {
     const { lost } = this
     return typeof lost === 'number' ? lost : this.subject.backups.filter(({ name }) => lost.includes(name)).length
   }
@@ -119,7 +142,7 @@ export class Worker {
    *
    * @returns the time of the request; an older backup does not satisfy it
    */
-  async request (): Promise<number> {
+  async request(): Promise<number> {
     const at = this.#session.now()
     this.endBackoff()
     this.requestedAt = at
@@ -128,21 +151,31 @@ export class Worker {
   }
 
   /** @returns undefined while it is busy, or has nothing to do */
-  nextStep (recoveryKey: string): Step | undefined {
+  nextStep(recoveryKey: string): Step | undefined {
     const { subject } = this
-    const { context: { view, config }, target } = this.#session
+    const {
+      context: { view, config },
+      target
+    } = this.#session
     const now = this.#session.now()
     this.#observe(now)
     if (this.running !== null) return undefined
     if (recoveryKey !== this.#recoveryKey) this.#isOpen = false
     this.#recoveryKey = recoveryKey
     const state: SubjectState = {
-      subject, view, config, now, mayWrite: mayWrite(this.#session),
+      subject,
+      view,
+      config,
+      now,
+      mayWrite: mayWrite(this.#session),
       mayPrune: this.reader.running?.step.type !== 'read' && this.reader.health?.damage === undefined,
       isDamaged: this.reader.damage !== undefined,
       granted: digestOf(grantOf(target, this.#name, generationOf(subject))),
-      clusterFolder: presentFolder(subject, recoveryKey), requestedAt: this.requestedAt, recordedAt: this.#recordedAt,
-      since: this.since, stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)
+      clusterFolder: presentFolder(subject, recoveryKey),
+      requestedAt: this.requestedAt,
+      recordedAt: this.#recordedAt,
+      since: this.since,
+      stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)
     }
     const steps = [...stepsFor(state)]
     // A backup can be owed although no step says so: it may be postponed, and a volume briefly stops being a source
@@ -159,12 +192,12 @@ export class Worker {
     return steps.find(({ activity }) => now >= (this.#notBefore.get(activity) ?? 0))
   }
 
-  endBackoff (): void {
+  endBackoff(): void {
     for (const activity of ['backup', 'upload-snapshot', 'save-images'] as const) this.#notBefore.delete(activity)
   }
 
   /** The clock was set back, so the remembered times may lie in the future. */
-  #restartTimers (now: number): void {
+  #restartTimers(now: number): void {
     this.#notBefore.clear()
     this.#progress.clear()
     this.#recordedAt = 0
@@ -172,35 +205,44 @@ export class Worker {
     this.requestedAt = Math.min(this.requestedAt, now)
   }
 
-  #observe (now: number): void {
+  #observe(now: number): void {
     const { jobs, sources, restoring } = this.subject
     if (now < Math.max(this.#observedAt, this.requestedAt)) this.#restartTimers(now)
     this.#observedAt = now
     const absent = sources.map(({ node }) => node).filter(id => !this.#session.context.view.nodes[id]?.reachable)
     if (this.#absentNodes.some(id => !absent.includes(id))) this.endBackoff()
     this.#absentNodes = absent
-    this.#progress = new Map(jobs.map(({ id, fact }) => {
-      const doneBytes = fact?.state === 'running' ? fact.doneBytes : 0
-      const before = this.#progress.get(id)
-      return [id, before?.doneBytes === doneBytes ? before : { doneBytes, at: now }]
-    }))
-    const names = sources.map(({ name }) => name).sort().join()
+    this.#progress = new Map(
+      jobs.map(({ id, fact }) => {
+        const doneBytes = fact?.state === 'running' ? fact.doneBytes : 0
+        const before = this.#progress.get(id)
+        return [id, before?.doneBytes === doneBytes ? before : { doneBytes, at: now }]
+      })
+    )
+    const names = sources
+      .map(({ name }) => name)
+      .sort()
+      .join()
     if (names !== this.#sources) [this.#sources, this.since] = [names, now]
     // A restore takes no lock, and pruning moves the data that it reads.
     if (this.running?.step.type === 'prune' && restoring.length > 0) this.running.stop.abort()
   }
 
-  start (step: Step): void {
+  start(step: Step): void {
     const stop = new AbortController()
     const signal = AbortSignal.any([this.#session.signal, stop.signal])
-    const ended = this.#perform(step, signal).catch((error: unknown) => {
-      this.#isOpen = false
-      if (!signal.aborted) this.#fail(step.activity, error as Error)
-    }).finally(() => { this.running = null })
+    const ended = this.#perform(step, signal)
+      .catch((error: unknown) => {
+        this.#isOpen = false
+        if (!signal.aborted) this.#fail(step.activity, error as Error)
+      })
+      .finally(() => {
+        this.running = null
+      })
     this.running = { step, stop, ended }
   }
 
-  #fail (activity: Activity, error: Error): void {
+  #fail(activity: Activity, error: Error): void {
     const cause = error.message
     const tries = (this.failures.get(activity)?.tries ?? 0) + 1
     const isDamage = showsDamage(error, presentAccess(this.#session.target, this.subject, this.#recoveryKey))
@@ -210,11 +252,12 @@ export class Worker {
     this.#session.context.log('warn', `${activity} has failed`, { subject: this.#name, cause })
   }
 
-  async #perform (step: Step, signal: AbortSignal): Promise<void> {
+  async #perform(step: Step, signal: AbortSignal): Promise<void> {
     const { target, openStore, now } = this.#session
     const store = openStore(presentAccess(target, this.subject, this.#recoveryKey), signal)
     switch (step.type) {
-      case 'grant': return await this.#grant()
+      case 'grant':
+        return await this.#grant()
       case 'order':
         if (step.activity !== 'fetch-images') await this.#open(store)
         return await this.#order(step.activity, step.orders)
@@ -228,15 +271,17 @@ export class Worker {
         if (step.activity === 'fetch-images')
           this.#notBefore.set(step.activity, now() + backoffMs(++this.#fetches, MINUTE_MS, HOUR_MS))
         return await this.#end(step.jobs, step.failure)
-      case 'expire': return await this.#expire(step.backups)
-      case 'save-cluster': return await this.#saveCluster(store)
+      case 'expire':
+        return await this.#expire(step.backups)
+      case 'save-cluster':
+        return await this.#saveCluster(store)
       case 'prune':
         await this.#expectNoRival(signal)
         return await this.#prune(store)
     }
   }
 
-  async #grant (): Promise<void> {
+  async #grant(): Promise<void> {
     const { context, target } = this.#session
     const present = generationOf(this.subject)
     // The digest is cleared first, since after a crash it would vouch for a value that the secret no longer has.
@@ -247,8 +292,11 @@ export class Worker {
     await this.#note({ granted: digestOf(grantOf(target, this.#name, present)) })
   }
 
-  async #note (fields: { readonly granted?: string, readonly prunedAt?: number }): Promise<void> {
-    const { context: { resources }, now } = this.#session
+  async #note(fields: { readonly granted?: string; readonly prunedAt?: number }): Promise<void> {
+    const {
+      context: { resources },
+      now
+    } = this.#session
     const { name: subject, repository } = this.subject
     const { granted = '', prunedAt = now() } = { ...repository, ...fields }
     const definition = { subject, granted, prunedAt }
@@ -257,7 +305,7 @@ export class Worker {
     else await resources.change(repository, row => ({ definition: { ...row.definition, ...definition } }), why)
   }
 
-  async #open (store: Store): Promise<void> {
+  async #open(store: Store): Promise<void> {
     if (this.#isOpen) return
     await store.unlock().catch(async (error: unknown) => {
       if (!isMissing(error)) throw error
@@ -270,21 +318,24 @@ export class Worker {
     this.#isOpen = true
   }
 
-  async #list (store: Store): Promise<readonly Snapshot[]> {
+  async #list(store: Store): Promise<readonly Snapshot[]> {
     const found = await store.snapshots()
-    this.lost = presentBackups(this.subject, this.#recoveryKey).flatMap(one => isWhole(one, found) ? [] : [one.name])
+    this.lost = presentBackups(this.subject, this.#recoveryKey).flatMap(one => (isWhole(one, found) ? [] : [one.name]))
     return found
   }
 
   /** Such as `app.shop.20261228T103000.5d41402a`. */
-  #runName (activity: Activity, at: number): string {
+  #runName(activity: Activity, at: number): string {
     const time = new Date(at).toISOString().replace(/[-:]|\..*/g, '')
     const unique = digestOf(`${this.#name} ${activity} ${at}`).slice(0, 8)
     return `${this.#name.replace('/', '.').slice(0, 64)}.${time}.${unique}`
   }
 
-  async #order (activity: Activity, orders: readonly Order[]): Promise<void> {
-    const { context: { resources }, now } = this.#session
+  async #order(activity: Activity, orders: readonly Order[]): Promise<void> {
+    const {
+      context: { resources },
+      now
+    } = this.#session
     const orderedAt = now()
     const run = { name: this.#runName(activity, orderedAt), jobs: orders.length, orderedAt }
     const reason = activity === 'fetch-images' ? 'no node has these images' : 'a backup is due'
@@ -294,10 +345,15 @@ export class Worker {
     }
   }
 
-  async #record (
-    activity: Activity, name: string, content: Moment & Pick<BackupRecord, 'parts' | 'throughIndex'>
+  async #record(
+    activity: Activity,
+    name: string,
+    content: Moment & Pick<BackupRecord, 'parts' | 'throughIndex'>
   ): Promise<void> {
-    const { context: { resources }, now } = this.#session
+    const {
+      context: { resources },
+      now
+    } = this.#session
     const { name: subject, isAdminOnly } = this.subject
     const access =
       subject === CLUSTER ? { secret: '', isAdminOnly: true } : { secret: presentSecret(this.subject), isAdminOnly }
@@ -308,20 +364,20 @@ export class Worker {
     if (activity === 'backup' && content.at >= this.requestedAt) this.requestedAt = 0
   }
 
-  async #end (jobs: readonly Job[], failure?: string): Promise<void> {
+  async #end(jobs: readonly Job[], failure?: string): Promise<void> {
     const reason = failure === undefined ? 'it has ended' : 'it has failed'
     for (const job of jobs) await this.#session.context.resources.remove(job, { reason })
     if (failure !== undefined) throw new Error(failure)
   }
 
-  async #expire (backups: readonly Backup[]): Promise<void> {
+  async #expire(backups: readonly Backup[]): Promise<void> {
     for (const backup of backups) {
       await this.#session.context.resources.remove(backup, { reason: 'it has expired' })
       for (const { snapshot } of backup.parts) this.#expired.add(snapshot)
     }
   }
 
-  async #saveCluster (store: Store): Promise<void> {
+  async #saveCluster(store: Store): Promise<void> {
     const { context, target, now } = this.#session
     const checkKey = async (): Promise<void> => {
       const keys = await context.backup.recoveryKeys()
@@ -332,36 +388,47 @@ export class Worker {
     const at = now()
     await context.refresh()
     const { subjects, lastChangeIndex: throughIndex } = context.view
-    const passwords = Object.fromEntries(Object.values(subjects)
-      .filter(({ name, repository }) => name !== CLUSTER && repository !== undefined)
-      .map(({ name }) => [name, accessTo(target, name).password]))
+    const passwords = Object.fromEntries(
+      Object.values(subjects)
+        .filter(({ name, repository }) => name !== CLUSTER && repository !== undefined)
+        .map(({ name }) => [name, accessTo(target, name).password])
+    )
     const write = async (file: string): Promise<void> => {
       await context.backup.save(file)
       await checkKey() // The key that opens the repository must also open the secrets in it.
     }
-    const { backups: [last], repository } = this.subject
+    const {
+      backups: [last],
+      repository
+    } = this.subject
     const index = Math.max(last?.changedIndex ?? 0, repository?.changedIndex ?? 0)
     // While a holder of release 0.1.3 may follow, its snapshots without an index would count as the older ones.
-    const tags = [writerTag(target), ...context.view.keepsHealth ? [indexTag(index)] : []]
+    const tags = [writerTag(target), ...(context.view.keepsHealth ? [indexTag(index)] : [])]
     const saved = await store.saveCluster({ write, passwords, tags })
     const parts = [{ type: 'cluster' as const, name: presentFolder(this.subject, this.#recoveryKey), ...saved }]
     await this.#record('backup', this.#runName('backup', at), { at, parts, throughIndex })
   }
 
   /** If two clusters wrote to one repository, each would prune the snapshots of the other as leftovers. */
-  async #expectNoRival (signal: AbortSignal): Promise<void> {
-    const { context: { view }, target, openStore } = this.#session
+  async #expectNoRival(signal: AbortSignal): Promise<void> {
+    const {
+      context: { view },
+      target,
+      openStore
+    } = this.#session
     const access = presentAccess(target, view.subjects[CLUSTER] ?? emptySubject(CLUSTER), this.#recoveryKey)
-    const found = await openStore(access, signal).snapshots().catch((cause: Error) => {
-      // Damage there must not be taken for damage of this subject.
-      throw this.#name === CLUSTER ? cause : new Error(`in the cluster's own backups: ${cause.message}`, { cause })
-    })
+    const found = await openStore(access, signal)
+      .snapshots()
+      .catch((cause: Error) => {
+        // Damage there must not be taken for damage of this subject.
+        throw this.#name === CLUSTER ? cause : new Error(`in the cluster's own backups: ${cause.message}`, { cause })
+      })
     const isRival = ({ at, tags }: Snapshot): boolean => at > target.confirmedAt && !tags.includes(writerTag(target))
     if (found.some(isRival))
       throw new Error('a copy of this cluster writes there too; stop it, and run hivemind backup enable again')
   }
 
-  async #prune (store: Store): Promise<void> {
+  async #prune(store: Store): Promise<void> {
     const { context, target, now } = this.#session
     this.#isOpen = false // Any node that was killed since the last time has left a lock.
     await this.#open(store)
@@ -386,7 +453,7 @@ export class Worker {
   }
 
   /** Remove the secret of a subject of which nothing is left, because a cluster has room for only 1,000 secrets. */
-  async #retire (): Promise<void> {
+  async #retire(): Promise<void> {
     const { context } = this.#session
     await this.#note({ granted: '' })
     await context.removeSecret(secretOf(this.#name))

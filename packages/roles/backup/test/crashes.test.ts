@@ -22,32 +22,36 @@ const episode = fc.record({
 })
 
 t.test(`in ${RUNS} runs with faults the last good backup stays whole, and all heals when they end`, async () => {
-  await fc.assert(fc.asyncProperty(fc.array(episode, { minLength: 8, maxLength: 12 }), async episodes => {
-    const world = new World()
-    await world.enable()
-    for (const { afterMs, turns, faults, mood, outage, release, newKey } of episodes) {
-      Object.assign(world, { now: world.now + afterMs, faults: [...faults], outage })
-      world.moods['a'] = mood ?? 'works'
-      world.recoveryKey += newKey ?? ''
-      const taken = world.shop.releaseSnapshots.length
-      if (release !== null) world.takeSnapshot(2 + taken, taken === 0)
-      world.failsUploads = release === 'fails to upload'
-      await world.run(turns)
-    }
-    Object.assign(world, { faults: [], failsUploads: false, outage: null })
-    world.moods['a'] = 'works'
-    await world.run(10, 5 * MINUTE_MS)
-    await world.run(3 * world.shop.releaseSnapshots.length)
-    world.now += 2 * DAY_MS
-    await world.run(12)
-    assert.ok(world.now - (world.shop.backups.find(hasData)?.at ?? 0) < HOUR_MS, 'there is a new backup')
-    assert.deepEqual([world.problems, world.shop.jobs], [[], []])
-    for (const { release, state, isPinned } of world.shop.releaseSnapshots) {
-      assert.equal(state, 'saved')
-      assert.ok(!isPinned || world.shop.backups.some(one => one.beforeRelease === release), 'the pinned backup stays')
-    }
-    const leftovers = world.repositories.get('/bucket/app/shop')?.snapshots
-      .filter(({ id, at }) => !world.recorded.includes(id) && world.now - at > DAY_MS)
-    assert.deepEqual(leftovers, [])
-  }), { numRuns: RUNS, seed: 1, endOnFailure: true })
+  await fc.assert(
+    fc.asyncProperty(fc.array(episode, { minLength: 8, maxLength: 12 }), async episodes => {
+      const world = new World()
+      await world.enable()
+      for (const { afterMs, turns, faults, mood, outage, release, newKey } of episodes) {
+        Object.assign(world, { now: world.now + afterMs, faults: [...faults], outage })
+        world.moods['a'] = mood ?? 'works'
+        world.recoveryKey += newKey ?? ''
+        const taken = world.shop.releaseSnapshots.length
+        if (release !== null) world.takeSnapshot(2 + taken, taken === 0)
+        world.failsUploads = release === 'fails to upload'
+        await world.run(turns)
+      }
+      Object.assign(world, { faults: [], failsUploads: false, outage: null })
+      world.moods['a'] = 'works'
+      await world.run(10, 5 * MINUTE_MS)
+      await world.run(3 * world.shop.releaseSnapshots.length)
+      world.now += 2 * DAY_MS
+      await world.run(12)
+      assert.ok(world.now - (world.shop.backups.find(hasData)?.at ?? 0) < HOUR_MS, 'there is a new backup')
+      assert.deepEqual([world.problems, world.shop.jobs], [[], []])
+      for (const { release, state, isPinned } of world.shop.releaseSnapshots) {
+        assert.equal(state, 'saved')
+        assert.ok(!isPinned || world.shop.backups.some(one => one.beforeRelease === release), 'the pinned backup stays')
+      }
+      const leftovers = world.repositories
+        .get('/bucket/app/shop')
+        ?.snapshots.filter(({ id, at }) => !world.recorded.includes(id) && world.now - at > DAY_MS)
+      assert.deepEqual(leftovers, [])
+    }),
+    { numRuns: RUNS, seed: 1, endOnFailure: true }
+  )
 })

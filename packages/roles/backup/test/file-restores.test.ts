@@ -8,7 +8,7 @@ t.test('a token has four restores at a time, and the last one is for admins', as
     const context = {
       caller: { author, isAdmin: author === 'person:ann@a' },
       view: { subjects: {} },
-      async refresh () {}
+      async refresh() {}
     }
     return await sendFiles(request, {} as never, context as never)
       .next()
@@ -18,8 +18,11 @@ t.test('a token has four restores at a time, and the last one is for admins', as
       )
   }
   for (const round of ['at first', 'after they have failed']) {
-    const counts = await Promise.all(['token:ci@a', 'token:other@a', 'person:ann@a'].map(async author =>
-      (await Promise.all(Array.from({ length: 5 }, () => isAdmitted(author)))).filter(Boolean).length))
+    const counts = await Promise.all(
+      ['token:ci@a', 'token:other@a', 'person:ann@a'].map(
+        async author => (await Promise.all(Array.from({ length: 5 }, () => isAdmitted(author)))).filter(Boolean).length
+      )
+    )
     t.strictSame(counts, [4, 3, 1], round)
   }
 })

@@ -7,7 +7,7 @@ import { DAY_MS, HOUR_MS } from '../src/retention.ts'
 import { hasData } from '../src/view.ts'
 import { SHOP, World } from './model.ts'
 
-async function backedUp (): Promise<World> {
+async function backedUp(): Promise<World> {
   const world = new World()
   await world.enable()
   await world.run(10)
@@ -15,12 +15,12 @@ async function backedUp (): Promise<World> {
 }
 
 /** The next holder takes one turn, in which no attempt ends. */
-async function move (world: World): Promise<void> {
+async function move(world: World): Promise<void> {
   world.changeHolder()
   await world.run(1, 1)
 }
 
-async function failing (): Promise<World> {
+async function failing(): Promise<World> {
   const world = await backedUp()
   world.moods['a'] = 'fails'
   world.now += HOUR_MS
@@ -28,7 +28,7 @@ async function failing (): Promise<World> {
   return world
 }
 
-async function withFailingPrune (): Promise<World> {
+async function withFailingPrune(): Promise<World> {
   const world = await backedUp()
   world.pruneError = new ResticError('it cannot prune')
   world.now += DAY_MS
@@ -36,7 +36,7 @@ async function withFailingPrune (): Promise<World> {
   return world
 }
 
-async function withMissingBackup (): Promise<World> {
+async function withMissingBackup(): Promise<World> {
   const world = await backedUp()
   world.isChecked = false
   world.repositories.get(`/bucket/${SHOP}`)?.snapshots.splice(0)
@@ -62,8 +62,9 @@ t.test('a failing backup stays a problem after a move, gets its cause back, and 
   world.moods['a'] = 'hangs'
   await world.run(2)
   await move(world)
-  t.strictSame(causes(),
-    [`${SHOP} cannot be backed up: it failed before the role moved or restarted, and is being tried again`])
+  t.strictSame(causes(), [
+    `${SHOP} cannot be backed up: it failed before the role moved or restarted, and is being tried again`
+  ])
   world.moods['a'] = 'fails'
   await world.run(3)
   t.strictSame(causes(), [`${SHOP} cannot be backed up: on a: restic was ended by SIGKILL`])

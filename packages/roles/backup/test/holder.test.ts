@@ -10,14 +10,14 @@ import { secretOf, TARGET_SECRET } from '../src/target.ts'
 import { type Backup, emptySubject, hasData } from '../src/view.ts'
 import { IMAGE, SHOP, World } from './model.ts'
 
-async function backedUp (): Promise<World> {
+async function backedUp(): Promise<World> {
   const world = new World()
   await world.enable()
   await world.run(10)
   return world
 }
 
-async function passDays (world: World, days: number): Promise<void> {
+async function passDays(world: World, days: number): Promise<void> {
   for (let left = days; left > 0; left--) {
     world.now += DAY_MS
     await world.run(12)
@@ -55,8 +55,10 @@ t.test('a preview gets no repository, and its images are not saved', async t => 
 })
 
 for (const [mood, cause] of [
-  ['hangs', 'a has made no progress for 15 minutes'], ['fails', 'on a: restic was ended by SIGKILL'],
-  ['lies', 'lacks a snapshot that a node has reported'], ['omits', 'a has not saved what was ordered'],
+  ['hangs', 'a has made no progress for 15 minutes'],
+  ['fails', 'on a: restic was ended by SIGKILL'],
+  ['lies', 'lacks a snapshot that a node has reported'],
+  ['omits', 'a has not saved what was ordered'],
   ['down', 'the node of volume shop_a is unreachable']
 ] as const) {
   t.test(`a lasting failure is a problem with its cause: ${cause}`, async t => {
@@ -106,7 +108,10 @@ t.test('snapshots that the old cluster made after its last own backup are never 
   world.restore()
   await world.enable({ yes: true })
   await passDays(world, 3)
-  t.same(world.stored.filter(id => !world.recorded.includes(id)), ['unlisted'])
+  t.same(
+    world.stored.filter(id => !world.recorded.includes(id)),
+    ['unlisted']
+  )
 })
 
 t.test('nothing is pruned once a copy of the cluster writes to the same place', async t => {
@@ -118,7 +123,10 @@ t.test('nothing is pruned once a copy of the cluster writes to the same place', 
   t.same(world.problems, [`backup-prune-failed ${SHOP}`, 'backup-prune-failed cluster'])
 })
 
-for (const [reason, type] of [['other', 'backup-prune-failed'], ['damaged', 'backup-damaged']] as const) {
+for (const [reason, type] of [
+  ['other', 'backup-prune-failed'],
+  ['damaged', 'backup-damaged']
+] as const) {
   t.test(`${type} lasts until a prune succeeds, although nothing is left to forget`, async t => {
     const world = new World()
     if (reason === 'damaged') world.capabilities = [] // After `upgrade finish`, reading back decides that.
@@ -206,23 +214,39 @@ t.test('a volume that only has the tag of an application is no part of its backu
   const world = new World()
   const { tags, definition } = world.rows.get('volume.shop_a')!
   world.put('vm', 'volume.shop_dropped', { parent: 'c', tags, definition })
-  t.same([world.shop.sources.map(({ name }) => name), world.shop.hosts], [['shop_a', 'shop_b'], ['a', 'b']])
+  t.same(
+    [world.shop.sources.map(({ name }) => name), world.shop.hosts],
+    [
+      ['shop_a', 'shop_b'],
+      ['a', 'b']
+    ]
+  )
   t.match(world.view.subjects['volume/shop_dropped'], { isAdminOnly: true, sources: [{ node: 'c' }] })
 })
 
 t.test('the default retention keeps a day of hourly backups, and daily, weekly and monthly ones', async t => {
-  const backups = Array.from({ length: 365 * 24 }, (_, age) => ({
-    at: Date.UTC(2030, 5, 12, 23) - age * HOUR_MS, parts: [{ type: 'volume', name: 'data' }]
-  }) as Backup)
+  const backups = Array.from(
+    { length: 365 * 24 },
+    (_, age) =>
+      ({
+        at: Date.UTC(2030, 5, 12, 23) - age * HOUR_MS,
+        parts: [{ type: 'volume', name: 'data' }]
+      }) as Backup
+  )
   const expired = new Set(expiredBackups({ ...emptySubject(SHOP), backups }, config.parse({})))
   const days = backups.filter(one => !expired.has(one)).map(({ at }) => new Date(at).toISOString().slice(5, 10))
-  t.equal(days.join(' '), `${'06-12 '.repeat(24)}06-11 06-10 06-09 06-08 06-07 06-06 06-02 05-31 05-26 04-30 03-31 02-28 01-31`)
+  t.equal(
+    days.join(' '),
+    `${'06-12 '.repeat(24)}06-11 06-10 06-09 06-08 06-07 06-06 06-02 05-31 05-26 04-30 03-31 02-28 01-31`
+  )
 })
 
 t.test('a backup from a clock a year ahead promises no later writes, and does not stay the newest', async t => {
   const world = await backedUp()
-  const chosenAt = (rows = world.rows): number => chooseBackup(
-    { subject: SHOP, names: ['shop_a'], at: undefined, atMs: Number.NaN, now: world.now }, [...rows.values()]).at
+  const chosenAt = (rows = world.rows): number =>
+    chooseBackup({ subject: SHOP, names: ['shop_a'], at: undefined, atMs: Number.NaN, now: world.now }, [
+      ...rows.values()
+    ]).at
   const [earlier, firstAt] = [new Map(world.rows), chosenAt()]
   world.now += 365 * DAY_MS
   await world.run(10)
@@ -247,7 +271,10 @@ t.test('a failed backup is made as soon as its node is back', async t => {
 t.test('a record that is dated back does not displace the last backup of that day', async t => {
   const backups = [50, 1, 23].map(hour => ({ at: hour * HOUR_MS, parts: [{ type: 'volume', name: 'data' }] }) as Backup)
   const expired = expiredBackups({ ...emptySubject(SHOP), backups }, config.parse({ keepLast: 1, keepHourly: 0 }))
-  t.strictSame(expired.map(({ at }) => at), [HOUR_MS])
+  t.strictSame(
+    expired.map(({ at }) => at),
+    [HOUR_MS]
+  )
 })
 
 t.test('a record that is dated back is the newest, but hides no other from a search by time', async t => {
@@ -255,7 +282,8 @@ t.test('a record that is dated back is the newest, but hides no other from a sea
   const choose = (at: string | undefined, all = rows): string =>
     chooseBackup({ subject: SHOP, names: ['shop_a'], at, atMs: Infinity, now: Infinity }, all).name
   const real = choose(undefined)
-  const all = rows.filter(({ name }) => name === real)
+  const all = rows
+    .filter(({ name }) => name === real)
     .flatMap(row => [row, { ...row, name: 'late', changedIndex: 1e9, definition: { ...row.definition, at: 1 } }])
   t.strictSame([choose(undefined, all), choose('now', all)], ['late', real])
 })

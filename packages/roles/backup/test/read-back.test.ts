@@ -11,14 +11,14 @@ const FOLDER = `/bucket/${SHOP}`
 const DAMAGED = [`backup-damaged ${SHOP}`]
 const lasting = () => ({ part: 7, reads: Infinity })
 
-async function backedUp (): Promise<World> {
+async function backedUp(): Promise<World> {
   const world = new World()
   await world.enable()
   await world.run(10)
   return world
 }
 
-async function passDays (world: World, days: number): Promise<void> {
+async function passDays(world: World, days: number): Promise<void> {
   for (let left = days; left > 0; left--) {
     world.now += DAY_MS
     await world.run(14)
@@ -30,7 +30,10 @@ t.test('each part is read once in 30 days, also across an outage and a new holde
   await passDays(world, 10)
   world.outage = 'connection refused'
   await passDays(world, 3)
-  t.strictSame(world.problems.filter(one => /(unread|damaged) app/.test(one)), [`backup-unread ${SHOP}`])
+  t.strictSame(
+    world.problems.filter(one => /(unread|damaged) app/.test(one)),
+    [`backup-unread ${SHOP}`]
+  )
   world.outage = null
   world.changeHolder()
   await passDays(world, 17)
@@ -117,7 +120,7 @@ t.test('a snapshot of the cluster from a clock that was ahead hides no later one
   t.equal(newestFirst([ahead, ...snapshots])[0], snapshots.at(-1))
 })
 
-async function damaged (): Promise<World> {
+async function damaged(): Promise<World> {
   const world = await backedUp()
   world.damage.set(FOLDER, lasting())
   world.sightings = [{ secret: secretOf(SHOP), at: 1 }]
@@ -163,7 +166,10 @@ t.test('the backups of a removed application count as damaged after a repair, un
 })
 
 t.test('false reports cause one whole read a day, and none if their node lacks the keys', async t => {
-  for (const [witness, expected] of [['a', 2], ['c', 0]] as const) {
+  for (const [witness, expected] of [
+    ['a', 2],
+    ['c', 0]
+  ] as const) {
     const world = Object.assign(await backedUp(), { witness })
     for (let at = 1; at <= 5; at++) {
       world.sightings = [{ secret: secretOf(SHOP), at }]

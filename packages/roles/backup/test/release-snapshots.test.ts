@@ -5,7 +5,7 @@ import { DAY_MS, HOUR_MS } from '../src/retention.ts'
 import { hasData } from '../src/view.ts'
 import { World } from './model.ts'
 
-async function enabled (): Promise<World> {
+async function enabled(): Promise<World> {
   const world = new World()
   await world.enable()
   await world.run(10)
@@ -53,8 +53,11 @@ t.test('a late upload does not outrank a newer backup of a volume that no releas
   const { kind = '', definition } = world.rows.get(regular?.name ?? '') ?? {}
   world.put(kind, 'newer', { definition: { ...definition, subject: 'volume/shop_a', at: world.now + 1 } })
   await world.run(5)
-  const all = [...world.shop.backups.filter(hasData), ...world.view.subjects['volume/shop_a']?.backups ?? []]
-  t.strictSame(all.sort(newestBackupFirst).map(one => one.beforeRelease ?? one.name), ['newer', 2, regular?.name])
+  const all = [...world.shop.backups.filter(hasData), ...(world.view.subjects['volume/shop_a']?.backups ?? [])]
+  t.strictSame(
+    all.sort(newestBackupFirst).map(one => one.beforeRelease ?? one.name),
+    ['newer', 2, regular?.name]
+  )
 })
 
 t.test('a deployer does not get the error of restic', async t => {

@@ -20,8 +20,7 @@ const directory = t.testdir()
 const access = { repository: join(directory, 'app', 'shop'), password: 'secret', keys: {} }
 const open = (repository: string) => resticStore(directory)({ ...access, repository }, new AbortController().signal)
 const store = open(access.repository)
-const contentOf = (text: string) =>
-  ({ write: (file: string) => writeFile(file, text), passwords: {}, tags: [text] })
+const contentOf = (text: string) => ({ write: (file: string) => writeFile(file, text), passwords: {}, tags: [text] })
 
 t.test('over sftp, a missing repository is recognised, created and written', { skip }, async t => {
   writeFileSync(join(directory, 'ssh'), `#!/bin/sh\nexec ${SFTP_SERVER}\n`, { mode: 0o755 })
@@ -34,7 +33,7 @@ t.test('over sftp, a missing repository is recognised, created and written', { s
 })
 
 t.test('a killed restic leaves no snapshot, and its lock is cleared for pruning', { skip }, async t => {
-  async function * breaking (): AsyncGenerator<Uint8Array> {
+  async function* breaking(): AsyncGenerator<Uint8Array> {
     yield Buffer.from('half')
     while (!readdirSync(join(access.repository, 'locks')).some(name => /^[0-9a-f]{64}$/.test(name))) await delay(20)
     throw new Error('the source broke')
@@ -46,7 +45,10 @@ t.test('a killed restic leaves no snapshot, and its lock is cleared for pruning'
   await t.rejects(store.forget(old, 0), /the repository is locked/)
   await store.unlock()
   await store.forget(old, 0)
-  t.same((await store.snapshots()).map(({ tags }) => tags), [['new']])
+  t.same(
+    (await store.snapshots()).map(({ tags }) => tags),
+    [['new']]
+  )
   t.equal(await restic(access, ['dump', 'latest', '/cluster.hivebak']), 'new')
 })
 
@@ -61,16 +63,22 @@ t.test('a new lock from another machine stays, and the remedy removes it', { ski
   killed.kill('SIGKILL')
   await once(killed, 'exit')
   await store.unlock()
-  const why = await store.forget([], 0).then(() => '', (error: Error) => error.message)
+  const why = await store.forget([], 0).then(
+    () => '',
+    (error: Error) => error.message
+  )
   t.match(why, /by PID \d+ on laptop/)
   const failed = { subject: 'app/shop', isS3: false, why }
   const { remedy = '' } = problem('backup-failed', 'app/shop', failed)
   t.match(remedy, /removes a lock that is 30 minutes old/)
   t.equal(problem('backup-overdue', 'app/shop', { ...failed, lastAt: 0 }).remedy, remedy)
   const command = /restic -r .*/.exec(remedy)?.[0].split(' ') ?? ['false']
-  const typed = command.map(word => word === 'FOLDER' ? access.repository : word)
+  const typed = command.map(word => (word === 'FOLDER' ? access.repository : word))
   t.equal(spawnSync('unshare', [...ON_LAPTOP, ...typed], { env }).status, 0)
-  t.strictSame(readdirSync(join(access.repository, 'locks')).filter(name => name.length === 64), [])
+  t.strictSame(
+    readdirSync(join(access.repository, 'locks')).filter(name => name.length === 64),
+    []
+  )
 })
 
 t.test('pruning notices lost data, also when no snapshot has expired', { skip }, async t => {
@@ -94,6 +102,12 @@ t.test('a program that has the process ID of a lock gets no signal', { skip }, a
 })
 
 t.test('the limits of a prune grow with the repository', async t => {
-  t.strictSame([1, 100].map(gib => repackMiB(gib * 2 ** 30)), [4_096, 25_600])
-  t.strictSame([0, 3_600, 2 ** 40].map(mib => limitMs(mib) / 3_600_000), [1, 2, 168])
+  t.strictSame(
+    [1, 100].map(gib => repackMiB(gib * 2 ** 30)),
+    [4_096, 25_600]
+  )
+  t.strictSame(
+    [0, 3_600, 2 ** 40].map(mib => limitMs(mib) / 3_600_000),
+    [1, 2, 168]
+  )
 })

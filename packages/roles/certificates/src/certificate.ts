@@ -7,7 +7,8 @@ import type { ResourceRow } from '@hivemind/role'
 
 /** A certificate that was neither ordered nor imported yet. */
 export const NEW: CertificateDefinition = {
-  ...CERTIFICATE.schema.omit({ names: true }).parse({}), names: []
+  ...CERTIFICATE.schema.omit({ names: true }).parse({}),
+  names: []
 }
 
 export interface Certificate extends Readonly<CertificateDefinition> {
@@ -20,13 +21,18 @@ export interface Certificate extends Readonly<CertificateDefinition> {
 }
 
 /** @returns the certificate, or why it cannot be used */
-export function readCertificate (
-  { id, name, version, tags, definition, changedIndex = 0 }: Omit<ResourceRow, 'kind' | 'parent' | 'keys'>
-): Certificate | string {
+export function readCertificate({
+  id,
+  name,
+  version,
+  tags,
+  definition,
+  changedIndex = 0
+}: Omit<ResourceRow, 'kind' | 'parent' | 'keys'>): Certificate | string {
   const read = readDefinition(CERTIFICATE, definition)
   if (typeof read === 'string') return read
   const wrong = read.names.find(one => nameProblem(one) !== null)
-  return wrong === undefined ? { ...read, id, name, version, tags, index: changedIndex } : nameProblem(wrong) ?? ''
+  return wrong === undefined ? { ...read, id, name, version, tags, index: changedIndex } : (nameProblem(wrong) ?? '')
 }
 
 /** Whether a certificate was ever issued or imported. It may have expired since. */
@@ -55,7 +61,7 @@ export const refusalsOf = ({ failures, tags }: Pick<Certificate, 'failures' | 't
 
 /** The value of the tag `refused`. It has a digit for each name, because the names themselves would not fit. */
 export const refusedTag = (names: readonly string[], hosts: readonly string[]): string =>
-  names.map(name => hosts.includes(name.replace(/^\*\./, '')) ? '1' : '0').join('')
+  names.map(name => (hosts.includes(name.replace(/^\*\./, '')) ? '1' : '0')).join('')
 
 /** The names that have failed the CA's last validation. */
 export const refusedNames = (one: Certificate): readonly string[] =>
@@ -63,7 +69,10 @@ export const refusedNames = (one: Certificate): readonly string[] =>
 
 /** When its last validations have failed, the oldest first. */
 export const refusalTimes = ({ tags }: Pick<Certificate, 'tags'>): readonly number[] =>
-  (tags['refused-at'] ?? '').split('.').filter(text => /^\d{1,14}$/.test(text)).map(Number)
+  (tags['refused-at'] ?? '')
+    .split('.')
+    .filter(text => /^\d{1,14}$/.test(text))
+    .map(Number)
 
 /** Whether the CA has not found a balancer behind the names of a new certificate. */
 export const awaitsArrival = (one: Certificate): boolean =>
@@ -79,7 +88,8 @@ export const leadsElsewhere = (one: Certificate): boolean => awaitsArrival(one) 
  * The problem of a wildcard while nobody can tell whether it can be ordered. It is a stored format and must not change,
  * because it is written while the manifest of release 0.1.1 accepts no field for a code.
  */
-export const ZONES_UNKNOWN = 'the zones of the role dns are not known: it has not started yet, or the cluster was ' +
+export const ZONES_UNKNOWN =
+  'the zones of the role dns are not known: it has not started yet, or the cluster was ' +
   'upgraded and needs: hivemind upgrade finish'
 
 /** Whether a certificate is not ordered again until somebody runs `certificate renew`. */
@@ -87,7 +97,7 @@ export const isGivenUp = (one: CertificateDefinition): boolean =>
   isOptionalWildcard(one) && one.failures >= REFUSALS_MAX && one.nextAt === ''
 
 /** What a certificate is now, in a word. */
-export function stateOf (certificate: Certificate, agreed: boolean, now: number): string {
+export function stateOf(certificate: Certificate, agreed: boolean, now: number): string {
   const { source, expiresAt, ordering, failures, problem } = certificate
   const isValid = wasIssued(certificate) && Date.parse(expiresAt) > now
   if (isValid && lacksChain(certificate)) return 'chain missing'
@@ -101,7 +111,7 @@ export function stateOf (certificate: Certificate, agreed: boolean, now: number)
 const HOST = /^(\*\.)?([a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
 
 /** Why a CA gives no certificate for a name; null when it may. */
-export function nameProblem (name: string): string | null {
+export function nameProblem(name: string): string | null {
   if (name.length <= 253 && HOST.test(name)) return null
   return `"${name.slice(0, 80)}": expected a name such as shop.example.com or *.example.com`
 }
@@ -111,7 +121,7 @@ export function nameProblem (name: string): string | null {
  *
  * @throws {SyntaxError}
  */
-export function parseHost (text: string): string {
+export function parseHost(text: string): string {
   const [, wildcard = '', rest = ''] = /^(\*\.)?(.*)$/s.exec(text.trim().replace(/\.$/, '')) ?? []
   const name = `${wildcard}${domainToASCII(rest) || rest}`
   const problem = nameProblem(name)

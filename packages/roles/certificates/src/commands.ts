@@ -26,28 +26,39 @@ const file = z.string().min(1).max(262_144)
 
 type Asks = Readonly<Record<string, Ask<Config, View>>>
 
-function describe (one: Certificate, { config, view }: CertificatesContext) {
+function describe(one: Certificate, { config, view }: CertificatesContext) {
   const { name, names, source, issuer, issuedAt, expiresAt, nextAt, problem, failures, fingerprint, automatic } = one
   const isOrdered = source === 'acme' && config.agreed
   const found = problemOf(one, view, config.agreed, Date.now())?.cause ?? problem
   return {
-    name, names, state: stateOf(one, config.agreed, Date.now()), issuer, expires: expiresAt,
-    next: isOrdered ? nextAt : '', problem: source === 'acme' && !config.agreed ? AGREE.text : found,
-    source, automatic, issued: issuedAt, failures, fingerprint, ca: one.tags['ca'] ?? '',
+    name,
+    names,
+    state: stateOf(one, config.agreed, Date.now()),
+    issuer,
+    expires: expiresAt,
+    next: isOrdered ? nextAt : '',
+    problem: source === 'acme' && !config.agreed ? AGREE.text : found,
+    source,
+    automatic,
+    issued: issuedAt,
+    failures,
+    fingerprint,
+    ca: one.tags['ca'] ?? '',
     cnames: aliasRecords(one, sharedZones(view.nameServers))
   }
 }
 
 /** After a dry run, the view does not have what was written. */
-function describeWritten (row: ResourceRow, context: CertificatesContext) {
+function describeWritten(row: ResourceRow, context: CertificatesContext) {
   const written = readCertificate(row)
   if (typeof written === 'string') throw new Error(written)
   return describe(written, context)
 }
 
-function find (text: string, { view: { certificates } }: CertificatesContext): Certificate {
+function find(text: string, { view: { certificates } }: CertificatesContext): Certificate {
   const host = text.toLowerCase()
-  const found = certificates.find(({ name }) => name === text) ??
+  const found =
+    certificates.find(({ name }) => name === text) ??
     certificates.find(({ names }) => names.includes(host)) ??
     certificates.find(({ names }) => names.some(name => covers(name, host)))
   if (found === undefined)
@@ -57,24 +68,30 @@ function find (text: string, { view: { certificates } }: CertificatesContext): C
 
 const listed = (context: CertificatesContext) => [
   ...context.view.certificates.map(one => describe(one, context)),
-  ...context.view.invalid.map(({ name, problem }) =>
-    ({ name, names: [], state: 'invalid', issuer: '', expires: '', next: '', problem }))
+  ...context.view.invalid.map(({ name, problem }) => ({
+    name,
+    names: [],
+    state: 'invalid',
+    issuer: '',
+    expires: '',
+    next: '',
+    problem
+  }))
 ]
 
 const reads: Asks = {
   'certificate-list': defineAsk(z.strictObject({}), (_, context) => listed(context), { fromLog: true }),
-  'certificate-show': defineAsk(z.strictObject({ certificate }), ({ certificate: text }, context) =>
-    describe(find(text, context), context), { fromLog: true })
+  'certificate-show': defineAsk(
+    z.strictObject({ certificate }),
+    ({ certificate: text }, context) => describe(find(text, context), context),
+    { fromLog: true }
+  )
 }
 
 const writes: Asks = {
   'certificate-add': defineAsk(
     z.strictObject({
-      names: z
-        .array(z.string().max(253))
-        .min(1)
-        .max(CERTIFICATE_NAMES_MAX)
-        .describe('Host names, separated by commas.')
+      names: z.array(z.string().max(253)).min(1).max(CERTIFICATE_NAMES_MAX).describe('Host names, separated by commas.')
     }),
     async ({ names }, context) => {
       const hosts = [...new Set(names.map(parseHost))]
@@ -115,10 +132,12 @@ const writes: Asks = {
 }
 
 /** The host that an import is named after; empty for a file that it will refuse. */
-function nameIn (text: string): string {
+function nameIn(text: string): string {
   try {
     return readCertificateFile(text, Date.now()).names.find(one => nameProblem(one) === null) ?? ''
-  } catch { return '' }
+  } catch {
+    return ''
+  }
 }
 
 /** A certificate may have been made a moment ago, on a machine whose clock is ahead. */
@@ -127,7 +146,7 @@ const isEarly = ({ issuedAt }: { readonly issuedAt: string }): boolean =>
   Date.parse(issuedAt) > Date.now() + CLOCK_SKEW_MS
 
 /** An imported certificate replaces the one for the same name. */
-async function importFile (text: string, context: CertificatesContext): Promise<object> {
+async function importFile(text: string, context: CertificatesContext): Promise<object> {
   const { pem, names, warning, ...facts } = readCertificateFile(text, Date.now())
   const hosts = names.filter(one => nameProblem(one) === null) // Others, such as `localhost`, are of no use here.
   const [first = names[0] ?? ''] = hosts
@@ -141,7 +160,9 @@ async function importFile (text: string, context: CertificatesContext): Promise<
   const secret = keySecret(name)
   await context.writeSecret(secret, pem, context.config.readers) // The key must exist before its certificate.
   const tags = {
-    'ca': undefined, 'next-ca': undefined, 'no-chain': warning === null ? undefined : facts.fingerprint,
+    ca: undefined,
+    'next-ca': undefined,
+    'no-chain': warning === null ? undefined : facts.fingerprint,
     // Balancers read the secret again only if the resource changes, and the chain may be all that is new.
     'imported-at': timeText(Date.now())
   }
@@ -163,15 +184,21 @@ const EXAMPLE = 'shop.example.com'
 
 export const commands: Readonly<Record<string, CommandInput>> = {
   'certificate list': {
-    about: 'List certificates, when they expire, and what is wrong with them.', columns: row,
+    about: 'List certificates, when they expire, and what is wrong with them.',
+    columns: row,
     examples: ['hivemind certificate list']
   },
   'certificate show': {
-    about: 'Show a certificate.', arguments: ['certificate'], examples: [`hivemind certificate show ${EXAMPLE}`]
+    about: 'Show a certificate.',
+    arguments: ['certificate'],
+    examples: [`hivemind certificate show ${EXAMPLE}`]
   },
   'certificate add': {
-    about: 'Order a certificate for names without a route, or for several names.', arguments: ['names'], columns: row,
-    details: 'A wildcard needs the role dns: its name is in one of the zones, or has the CNAME that certificate show ' +
+    about: 'Order a certificate for names without a route, or for several names.',
+    arguments: ['names'],
+    columns: row,
+    details:
+      'A wildcard needs the role dns: its name is in one of the zones, or has the CNAME that certificate show ' +
       'names.',
     examples: [
       'hivemind certificate add example.com,www.example.com',
@@ -179,22 +206,30 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     ]
   },
   'certificate renew': {
-    about: 'Renew a certificate now.', arguments: ['certificate'], columns: row,
-    details: 'Certificates are renewed automatically when the CA suggests it, or when a third of their lifetime ' +
-      'is left. CAs limit how often they issue one for the same names: Let\'s Encrypt five times a week. ' +
+    about: 'Renew a certificate now.',
+    arguments: ['certificate'],
+    columns: row,
+    details:
+      'Certificates are renewed automatically when the CA suggests it, or when a third of their lifetime ' +
+      "is left. CAs limit how often they issue one for the same names: Let's Encrypt five times a week. " +
       'Whatever the CA suggests, renewal begins when a sixth of the lifetime is left. Retries back off from two ' +
       'minutes to twelve hours, or from ten seconds to ten minutes while the CA is unreachable. One node orders at a ' +
       'time, and another continues its open orders if it fails.',
     examples: [`hivemind certificate renew ${EXAMPLE}`]
   },
   'certificate import': {
-    about: 'Store a certificate of your own, or replace it.', arguments: ['file'], files: ['file', 'key'], columns: row,
+    about: 'Store a certificate of your own, or replace it.',
+    arguments: ['file'],
+    files: ['file', 'key'],
+    columns: row,
     notes: 'removed',
     details: 'The files are in PEM. Key, certificate and chain can be in any order, in one file or two.',
     examples: ['hivemind certificate import shop.pem', 'hivemind certificate import fullchain.pem --key privkey.pem']
   },
   'certificate remove': {
-    about: 'Remove a certificate and its key.', arguments: ['certificate'], columns: ['name', 'state'],
+    about: 'Remove a certificate and its key.',
+    arguments: ['certificate'],
+    columns: ['name', 'state'],
     examples: [`hivemind certificate remove ${EXAMPLE}`]
   }
 }

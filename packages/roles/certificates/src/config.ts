@@ -5,20 +5,31 @@ import * as z from 'zod'
 
 export const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory'
 
-function isAddress (text: string): boolean {
+function isAddress(text: string): boolean {
   try {
     const { host, port } = ipFamily(text) === 0 ? parseHostPort(text) : { host: text, port: 53 }
     return ipFamily(host) !== 0 && port > 0
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
 export const config = z.strictObject({
-  agreed: z.boolean().default(false)
+  agreed: z
+    .boolean()
+    .default(false)
     .describe('Whether you agree to the terms of service of the CA. Without it, only imported certificates are used.'),
   contact: z.email().max(254).optional().describe('E-mail address for the CA.'),
-  directory: z.url({ protocol: /^https$/, error: 'expected https://' }).max(512).default(LETS_ENCRYPT)
+  directory: z
+    .url({ protocol: /^https$/, error: 'expected https://' })
+    .max(512)
+    .default(LETS_ENCRYPT)
     .describe('Directory of an ACME server (RFC 8555). Certificates of a former one are replaced.'),
-  caFile: z.string().max(512).refine(isAbsolute, 'expected an absolute path').optional()
+  caFile: z
+    .string()
+    .max(512)
+    .refine(isAbsolute, 'expected an absolute path')
+    .optional()
     .describe('File on each node with the root certificate of a private CA.'),
   externalAccount: z
     .string()

@@ -35,7 +35,7 @@ export const role = defineRole({
     runsHere && caFile !== undefined && !existsSync(caFile) ? `the file ${caFile} does not exist on this node` : null,
   select: selectView,
   losses: (change, view, config) => lossesOf(change, view, config, Date.now()),
-  checkResource (row) {
+  checkResource(row) {
     const read = row.kind === CERTIFICATE.name ? readCertificate(row) : ''
     return typeof read === 'string' && read !== '' ? read : null
   },

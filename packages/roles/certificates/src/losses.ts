@@ -5,14 +5,17 @@ import type { Config } from './config.ts'
 import { isStaging } from './transitions.ts'
 import { isFor, type View } from './view.ts'
 
-export function lossesOf (
-  change: ProposedChange<Pick<Config, 'directory'>>, { certificates, hosts }: Pick<View, 'certificates' | 'hosts'>,
-  { directory }: Pick<Config, 'directory'>, now: number
+export function lossesOf(
+  change: ProposedChange<Pick<Config, 'directory'>>,
+  { certificates, hosts }: Pick<View, 'certificates' | 'hosts'>,
+  { directory }: Pick<Config, 'directory'>,
+  now: number
 ): string[] {
   const isValid = ({ expiresAt }: Certificate): boolean => Date.parse(expiresAt) > now
   const valid = certificates.filter(isValid)
   if (change.type === 'settings' && isStaging(change.config.directory) && !isStaging(directory)) {
-    return valid.filter(({ source }) => source === 'acme')
+    return valid
+      .filter(({ source }) => source === 'acme')
       .map(({ name }) => `sends the next renewal of ${name} to a staging CA, whose certificates no browser trusts`)
   }
   if (change.type !== 'resource') return []
@@ -20,8 +23,9 @@ export function lossesOf (
   if (lost === undefined) return []
   const next = change.after === null ? '' : readCertificate(change.after)
   const losesChain = typeof next !== 'string' && lacksChain(next) && !lacksChain(lost)
-  const left = [...valid.filter(one => one !== lost), ...typeof next !== 'string' && isValid(next) ? [next] : []]
-  return hosts.filter(host => isFor(host, lost) && !left.some(one => isFor(host, one)))
+  const left = [...valid.filter(one => one !== lost), ...(typeof next !== 'string' && isValid(next) ? [next] : [])]
+  return hosts
+    .filter(host => isFor(host, lost) && !left.some(one => isFor(host, one)))
     .map(host => `leaves the route of ${host} without a valid certificate`)
     .concat(losesChain ? [`replaces the certificate ${lost.name} with one whose chain is missing`] : [])
 }

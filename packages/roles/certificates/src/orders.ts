@@ -40,7 +40,10 @@ const LOST_MS = 60_000
 /** How often DNS is asked whether the CNAME for a wildcard exists now. */
 const DELEGATION_MS = 60_000
 
-interface Account { readonly client: Client, readonly thumbprint: string }
+interface Account {
+  readonly client: Client
+  readonly thumbprint: string
+}
 
 export class Orders {
   readonly #renewals: Renewals
@@ -48,62 +51,75 @@ export class Orders {
   /** The certificates that this process has worked on. Any other open order is an earlier holder's, and resumes now. */
   readonly #known = new Set<string>()
   /** Wildcards that the CA could not check, by name: when to look again, unless our zones change. */
-  readonly #postponed = new Map<string, { readonly until: number, readonly zones: string }>()
+  readonly #postponed = new Map<string, { readonly until: number; readonly zones: string }>()
   #account: Promise<Account> | null = null
 
-  constructor (renewals: Renewals) { this.#renewals = renewals }
+  constructor(renewals: Renewals) {
+    this.#renewals = renewals
+  }
 
-  get isBusy (): boolean { return this.#running.size + this.#postponed.size > 0 }
+  get isBusy(): boolean {
+    return this.#running.size + this.#postponed.size > 0
+  }
 
-  startDue (context: CertificatesContext): void {
+  startDue(context: CertificatesContext): void {
     const { certificates, nameServers } = context.view
     const now = Date.now()
     const zones = sharedZones(nameServers).join()
     for (const [name, one] of this.#postponed) if (one.until <= now || one.zones !== zones) this.#postponed.delete(name)
     // New ones first, then those that expire first: after a change of the CA, all are due.
-    const due = certificates.filter(one => this.#isDue(one, now))
+    const due = certificates
+      .filter(one => this.#isDue(one, now))
       .sort((one, other) => (Date.parse(one.expiresAt) || 0) - (Date.parse(other.expiresAt) || 0))
-    const pauseMs = (): number => orderPauseMs(
-      certificates.map(one => this.#running.has(one.name) ? { orderedAt: timeText(now) } : one), now)
+    const pauseMs = (): number =>
+      orderPauseMs(
+        certificates.map(one => (this.#running.has(one.name) ? { orderedAt: timeText(now) } : one)),
+        now
+      )
     for (const certificate of due) {
       if (this.#running.size >= ORDERS_MAX) break
       if (certificate.ordering || pauseMs() <= 0) this.#start(certificate, context)
     }
     const times = [
       ...certificates.filter(({ source }) => source === 'acme').map(({ nextAt }) => Date.parse(nextAt)),
-      ...Array.from(this.#postponed.values(), ({ until }) => until), now + pauseMs()
+      ...Array.from(this.#postponed.values(), ({ until }) => until),
+      now + pauseMs()
     ]
     context.again(Math.min(now + 3_600_000, ...times.filter(at => at > now)))
   }
 
-  #isDue (certificate: Certificate, now: number): boolean {
+  #isDue(certificate: Certificate, now: number): boolean {
     const { name, source, ordering, nextAt, problem } = certificate
     if (source !== 'acme' || this.#running.has(name) || isGivenUp(certificate)) return false
     if (this.#postponed.has(name) && problem !== '') return false // `certificate renew` clears it.
     return !(Date.parse(nextAt) > now) || (ordering && !this.#known.has(name))
   }
 
-  #start (certificate: Certificate, context: CertificatesContext): void {
+  #start(certificate: Certificate, context: CertificatesContext): void {
     const { name } = certificate
     this.#running.add(name)
     this.#known.add(name)
-    void this.#order(certificate, context).catch(async error => await this.#fail(certificate, error, context))
+    void this.#order(certificate, context)
+      .catch(async error => await this.#fail(certificate, error, context))
       .catch((error: unknown) => {
         if (!context.signal.aborted) context.log('warn', `certificate ${name}: ${(error as Error).message}`)
-      }).finally(() => {
+      })
+      .finally(() => {
         this.#running.delete(name)
         context.again(Date.now()) // Other certificates may have waited for this slot.
       })
   }
 
-  async #order (certificate: Certificate, context: CertificatesContext): Promise<void> {
+  async #order(certificate: Certificate, context: CertificatesContext): Promise<void> {
     const recordNames = await this.#findRecordNames(certificate, context)
     if (recordNames === null) return
-    const open = await this.#continue(certificate, context) ?? await this.#begin(certificate, context)
+    const open = (await this.#continue(certificate, context)) ?? (await this.#begin(certificate, context))
     if (open === null) return
     const { client } = await this.#openAccount(context)
     const chain = await completeOrder(open, {
-      client, signal: context.signal, confirm: async () => await context.confirm(1_000),
+      client,
+      signal: context.signal,
+      confirm: async () => await context.confirm(1_000),
       prepare: async answers => await prepareAnswers(certificate, answers, recordNames, context)
     })
     if (chain === null) throw new AuthorityError(UNREACHABLE, 'the CA needs more time; the order stays open')
@@ -115,7 +131,7 @@ export class Orders {
    *
    * @returns null if the CA could not check a wildcard. The order is postponed then, and the log gets the reason
    */
-  async #findRecordNames (certificate: Certificate, context: CertificatesContext): Promise<RecordNames | null> {
+  async #findRecordNames(certificate: Certificate, context: CertificatesContext): Promise<RecordNames | null> {
     const { nameServers } = context.view
     const zones = sharedZones(nameServers)
     const found = await findRecordNames(certificate.names, zones, context.config)
@@ -131,15 +147,15 @@ export class Orders {
   }
 
   /** @returns the open order of a certificate; null if there is none for its present names */
-  async #continue ({ name, names, ordering }: Certificate, context: CertificatesContext): Promise<OpenOrder | null> {
+  async #continue({ name, names, ordering }: Certificate, context: CertificatesContext): Promise<OpenOrder | null> {
     if (!ordering) return null
     const text = await readOptional(orderSecret(name), context)
-    const open = text === null ? null : JSON.parse(text) as OpenOrder
+    const open = text === null ? null : (JSON.parse(text) as OpenOrder)
     return open?.directory === context.config.directory && open.names.join() === names.join() ? open : null
   }
 
   /** @returns null when an earlier holder may have ordered a moment ago */
-  async #begin (certificate: Certificate, context: CertificatesContext): Promise<OpenOrder | null> {
+  async #begin(certificate: Certificate, context: CertificatesContext): Promise<OpenOrder | null> {
     const { name, names, ordering, nextAt } = certificate
     const now = Date.now()
     if (ordering && Date.parse(nextAt) > now) return null
@@ -149,17 +165,26 @@ export class Orders {
     const grounds = isRenewal
       ? { reason: `it is ordered again, because it expires at ${certificate.expiresAt}` }
       : nextStep(certificate, context, 'it is ordered')
-    await change(certificate, context, ({ failures }) => ({
-      account: thumbprint, ordering: true, orderedAt: timeText(now), nextAt: timeText(now + LOST_MS),
-      challenges: undefined, ...failures === 0 ? { problem: '' } : {}
-    }), grounds)
+    await change(
+      certificate,
+      context,
+      ({ failures }) => ({
+        account: thumbprint,
+        ordering: true,
+        orderedAt: timeText(now),
+        nextAt: timeText(now + LOST_MS),
+        challenges: undefined,
+        ...(failures === 0 ? { problem: '' } : {})
+      }),
+      grounds
+    )
     const url = await placeOrder(names, replaces, { client, confirm: async () => await context.confirm(1_000) })
     const open = { url, directory: context.config.directory, names, key: newKey() }
     await context.writeSecret(orderSecret(name), JSON.stringify(open))
     return open
   }
 
-  async #openAccount (context: CertificatesContext): Promise<Account> {
+  async #openAccount(context: CertificatesContext): Promise<Account> {
     this.#account ??= (async () => {
       const stored = await readOptional(ACCOUNT_SECRET, context)
       const key = stored ?? newKey()
@@ -171,10 +196,10 @@ export class Orders {
   }
 
   /** Record why an order has failed, and when to try again. */
-  async #fail (certificate: Certificate, error: Error, context: CertificatesContext): Promise<void> {
+  async #fail(certificate: Certificate, error: Error, context: CertificatesContext): Promise<void> {
     this.#account = null // The CA may have forgotten the account.
     if (context.signal.aborted) return
-    if (!await isStillOrdered(certificate, context)) return
+    if (!(await isStillOrdered(certificate, context))) return
     context.log('warn', `certificate ${certificate.name}: ${error.message.slice(0, 512)}`)
     const failed = (present: Stored): Change => afterFailure(present, error, context.config.directory, Date.now())
     await change(certificate, context, failed, { reason: `its order has failed (${failed(certificate).problem})` })
@@ -183,27 +208,46 @@ export class Orders {
 }
 
 /** @param text - the key and the chain */
-async function store (certificate: Certificate, text: string, context: CertificatesContext): Promise<void> {
+async function store(certificate: Certificate, text: string, context: CertificatesContext): Promise<void> {
   const { name } = certificate
   const { readers, directory } = context.config
   const { pem, issuer, issuedAt, expiresAt, fingerprint } = readCertificateFile(text, Date.now())
   const secret = keySecret(name)
   await context.writeSecret(secret, pem, readers) // The key must exist before its certificate.
-  await change(certificate, context, {
-    issuer, issuedAt, expiresAt, fingerprint, secret, nextAt: timeText(renewalTime({ name, issuedAt, expiresAt })),
-    ordering: false, failures: 0, problem: '', challenges: undefined,
-    tags: {
-      'ca': authorityTag(directory), 'next-ca': undefined, 'refusals': undefined, 'refused': undefined,
-      'refused-at': undefined, 'dns': undefined, 'dns-moves': undefined
-    }
-  }, nextStep(certificate, context, `${issuer} has issued it, and it is valid until ${expiresAt}`))
+  await change(
+    certificate,
+    context,
+    {
+      issuer,
+      issuedAt,
+      expiresAt,
+      fingerprint,
+      secret,
+      nextAt: timeText(renewalTime({ name, issuedAt, expiresAt })),
+      ordering: false,
+      failures: 0,
+      problem: '',
+      challenges: undefined,
+      tags: {
+        ca: authorityTag(directory),
+        'next-ca': undefined,
+        refusals: undefined,
+        refused: undefined,
+        'refused-at': undefined,
+        dns: undefined,
+        'dns-moves': undefined
+      }
+    },
+    nextStep(certificate, context, `${issuer} has issued it, and it is valid until ${expiresAt}`)
+  )
   await context.removeSecret(orderSecret(name))
   context.log('info', `certificate ${name} is valid until ${expiresAt}`)
 }
 
 /** An order takes a while, in which somebody may import another certificate in its place, or remove it. */
-async function isStillOrdered (
-  { id, name }: Certificate, { resources, removeSecret }: CertificatesContext
+async function isStillOrdered(
+  { id, name }: Certificate,
+  { resources, removeSecret }: CertificatesContext
 ): Promise<boolean> {
   const present = await resources.find(CERTIFICATE.name, name)
   if (present?.id === id && present.definition['source'] !== 'imported') return true

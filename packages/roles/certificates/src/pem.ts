@@ -13,7 +13,10 @@ export interface CertificateFile {
   readonly warning: string | null
 }
 
-interface Block { readonly label: string, readonly text: string }
+interface Block {
+  readonly label: string
+  readonly text: string
+}
 
 /** Text around the blocks is ignored, such as the attributes that OpenSSL writes, and so are line ends and indents. */
 const blocksIn = (text: string): readonly Block[] =>
@@ -28,7 +31,7 @@ const blocksIn = (text: string): readonly Block[] =>
  * @param text - one or several files, in any order
  * @throws {Error} with what is wrong, and how to correct it
  */
-export function readCertificateFile (text: string, now: number): CertificateFile {
+export function readCertificateFile(text: string, now: number): CertificateFile {
   const blocks = blocksIn(text)
   const key = readKey(blocks)
   const found = blocks.filter(({ label }) => /^(X509 |TRUSTED )?CERTIFICATE$/.test(label)).map(readOne)
@@ -37,22 +40,26 @@ export function readCertificateFile (text: string, now: number): CertificateFile
     throw new Error(isRequest ? 'this is a request for a certificate; import what the CA has sent' : NO_CERTIFICATE)
   }
   const leaf = found.find(one => one.checkPrivateKey(key))
-  if (leaf === undefined) throw new Error(`the key belongs to none of the certificates: ${found.map(titleOf).join('; ')}`)
+  if (leaf === undefined)
+    throw new Error(`the key belongs to none of the certificates: ${found.map(titleOf).join('; ')}`)
   const names = [...(leaf.subjectAltName ?? '').matchAll(/DNS:([^,\s]+)/g)].map(([, name = '']) => name.toLowerCase())
   if (names.length === 0) throw new Error(`the certificate of ${titleOf(leaf)} has no DNS names, so clients refuse it`)
   if (leaf.validToDate.getTime() <= now)
     throw new Error(`the certificate of ${titleOf(leaf)} expired on ${leaf.validToDate.toISOString()}`)
   const { chain, missing } = chainOf(leaf, found)
   return {
-    pem: key.export({ type: 'pkcs8', format: 'pem' }) + chain.map(String).join(''), names, ...describe(leaf),
+    pem: key.export({ type: 'pkcs8', format: 'pem' }) + chain.map(String).join(''),
+    names,
+    ...describe(leaf),
     warning: missing === null ? null : `the certificate of ${missing} is missing, so clients may not accept the chain`
   }
 }
 
-const NO_CERTIFICATE = 'there is no certificate in PEM form ("-----BEGIN CERTIFICATE-----"); ' +
+const NO_CERTIFICATE =
+  'there is no certificate in PEM form ("-----BEGIN CERTIFICATE-----"); ' +
   'convert a .pfx or .p12 file with: openssl pkcs12 -in FILE -nodes -out shop.pem'
 
-function readKey (blocks: readonly Block[]): KeyObject {
+function readKey(blocks: readonly Block[]): KeyObject {
   const keys = blocks.filter(({ label }) => label.endsWith('PRIVATE KEY'))
   const [first] = keys
   if (first === undefined) {
@@ -64,13 +71,17 @@ function readKey (blocks: readonly Block[]): KeyObject {
     throw new Error('the private key is encrypted; decrypt it with: openssl pkey -in FILE -out shop.key')
   try {
     return createPrivateKey(first.text)
-  } catch (error) { throw new Error(`the private key is damaged: ${(error as Error).message}`) }
+  } catch (error) {
+    throw new Error(`the private key is damaged: ${(error as Error).message}`)
+  }
 }
 
-function readOne ({ text }: Block, at: number): X509Certificate {
+function readOne({ text }: Block, at: number): X509Certificate {
   try {
     return new X509Certificate(text.replaceAll(/(X509|TRUSTED) CERTIFICATE/g, 'CERTIFICATE'))
-  } catch (error) { throw new Error(`certificate ${at + 1} is damaged: ${(error as Error).message}`) }
+  } catch (error) {
+    throw new Error(`certificate ${at + 1} is damaged: ${(error as Error).message}`)
+  }
 }
 
 const nameIn = (subject: string | undefined): string =>
@@ -82,9 +93,10 @@ const titleOf = ({ subject, subjectAltName }: X509Certificate): string =>
  * The chain from a certificate up to its CA. The root is left out, because clients have their own. It stays only if it
  * has signed the certificate itself, which balancers could not otherwise tell from a missing chain.
  */
-function chainOf (
-  leaf: X509Certificate, found: readonly X509Certificate[]
-): { readonly chain: readonly X509Certificate[], readonly missing: string | null } {
+function chainOf(
+  leaf: X509Certificate,
+  found: readonly X509Certificate[]
+): { readonly chain: readonly X509Certificate[]; readonly missing: string | null } {
   const chain = [leaf]
   for (;;) {
     const last = chain.at(-1) ?? leaf
@@ -97,10 +109,11 @@ function chainOf (
 }
 
 /** What a certificate says about itself. */
-function describe (leaf: X509Certificate): Pick<CertificateFile, 'issuer' | 'issuedAt' | 'expiresAt' | 'fingerprint'> {
+function describe(leaf: X509Certificate): Pick<CertificateFile, 'issuer' | 'issuedAt' | 'expiresAt' | 'fingerprint'> {
   return {
     issuer: nameIn(leaf.issuer).slice(0, 256),
-    issuedAt: leaf.validFromDate.toISOString(), expiresAt: leaf.validToDate.toISOString(),
+    issuedAt: leaf.validFromDate.toISOString(),
+    expiresAt: leaf.validToDate.toISOString(),
     fingerprint: leaf.fingerprint256.replaceAll(':', '').toLowerCase()
   }
 }

@@ -10,26 +10,33 @@ import { type CertificatesContext, change, readOptional, timeText } from './stor
 import { failedPollDelayMs, POLL_MS, pollDelayMs, suggestedTime } from './timing.ts'
 import { isFrom } from './transitions.ts'
 
-interface Poll { readonly at: number, readonly failures: number }
+interface Poll {
+  readonly at: number
+  readonly failures: number
+}
 /** The next poll by fingerprint. */
 export type Polls = ReadonlyArray<readonly [string, Poll]>
 
 export class Renewals {
   #polls: Map<string, Poll>
-  #url: { readonly text: string | null, readonly until: number } = { text: null, until: 0 }
+  #url: { readonly text: string | null; readonly until: number } = { text: null, until: 0 }
 
   /** @param polls - `polls` of an earlier process */
-  constructor (polls: Polls = []) { this.#polls = new Map(polls) }
+  constructor(polls: Polls = []) {
+    this.#polls = new Map(polls)
+  }
 
-  get polls (): Polls { return [...this.#polls] }
+  get polls(): Polls {
+    return [...this.#polls]
+  }
 
   /** When the CA is to be asked next; `Infinity` for never. */
-  nextPoll (context: CertificatesContext): number {
+  nextPoll(context: CertificatesContext): number {
     return Math.min(...waitingIn(context, Date.now()).map(({ fingerprint }) => this.#polls.get(fingerprint)?.at ?? 0))
   }
 
   /** Ask about each certificate whose time has come. */
-  async poll (context: CertificatesContext): Promise<void> {
+  async poll(context: CertificatesContext): Promise<void> {
     const now = Date.now()
     const waiting = waitingIn(context, now)
     this.#polls = new Map(
@@ -55,14 +62,14 @@ export class Renewals {
   }
 
   /** @returns the field `replaces` of its next order; null if the CA would not know it */
-  async predecessorOf (certificate: Certificate, context: CertificatesContext): Promise<string | null> {
-    if (!isFrom(certificate, context.config.directory) || await this.#findUrl(context) === null) return null
+  async predecessorOf(certificate: Certificate, context: CertificatesContext): Promise<string | null> {
+    if (!isFrom(certificate, context.config.directory) || (await this.#findUrl(context)) === null) return null
     const pem = await readOptional(certificate.secret, context)
     return pem === null ? null : certificateId(new X509Certificate(pem).raw)
   }
 
   /** @returns when the CA wants to be asked again; 0 if it does not say */
-  async #follow (certificate: Certificate, context: CertificatesContext): Promise<number> {
+  async #follow(certificate: Certificate, context: CertificatesContext): Promise<number> {
     const id = await this.predecessorOf(certificate, context)
     if (id === null) return 0
     const suggestion = await askRenewalInfo(`${this.#url.text}/${id}`, context.signal)
@@ -70,7 +77,7 @@ export class Renewals {
     return suggestion.waitMs
   }
 
-  async #findUrl ({ config, signal }: CertificatesContext): Promise<string | null> {
+  async #findUrl({ config, signal }: CertificatesContext): Promise<string | null> {
     if (Date.now() >= this.#url.until)
       this.#url = { text: await renewalInfoUrl(config, signal), until: Date.now() + POLL_MS }
     return this.#url.text
@@ -82,17 +89,23 @@ const waitingIn = ({ config, view }: CertificatesContext, now: number): readonly
 
 /** A renewal that is due, has begun or waits after a failure stays as it is. */
 const isWaiting = (
-  { ordering, failures, nextAt }: Pick<Certificate, 'ordering' | 'failures' | 'nextAt'>, now: number
+  { ordering, failures, nextAt }: Pick<Certificate, 'ordering' | 'failures' | 'nextAt'>,
+  now: number
 ): boolean => !ordering && failures === 0 && Date.parse(nextAt) > now
 
-async function moveRenewal (
-  certificate: Certificate, { window, explanation }: Suggestion, context: CertificatesContext
+async function moveRenewal(
+  certificate: Certificate,
+  { window, explanation }: Suggestion,
+  context: CertificatesContext
 ): Promise<void> {
   const { name, fingerprint } = certificate
   const nextAt = timeText(suggestedTime(certificate, window))
   if (nextAt === certificate.nextAt) return
-  await change(certificate, context, present =>
-    present.fingerprint === fingerprint && isWaiting(present, Date.now()) ? { nextAt } : {},
-  { reason: `the CA suggests to renew it at ${nextAt}` })
+  await change(
+    certificate,
+    context,
+    present => (present.fingerprint === fingerprint && isWaiting(present, Date.now()) ? { nextAt } : {}),
+    { reason: `the CA suggests to renew it at ${nextAt}` }
+  )
   context.log('info', `certificate ${name} is renewed at ${nextAt}, as the CA suggests`, { explanation })
 }

@@ -21,21 +21,29 @@ const defined = <Value>(fields: Readonly<Record<string, Value | undefined>>): Re
 
 /** For a write that follows from the last change of a certificate. */
 export const nextStep = (
-  { id }: Pick<Certificate, 'id'>, { view }: Pick<CertificatesContext, 'view'>, reason: string
+  { id }: Pick<Certificate, 'id'>,
+  { view }: Pick<CertificatesContext, 'view'>,
+  reason: string
 ): WriteOptions => ({ cause: view.certificates.find(one => one.id === id)?.index || undefined, reason })
 
-export async function change (
-  { id }: Pick<Certificate, 'id'>, { resources }: Pick<CertificatesContext, 'resources'>,
-  revise: Change | ((present: Stored) => Change), grounds?: WriteOptions
+export async function change(
+  { id }: Pick<Certificate, 'id'>,
+  { resources }: Pick<CertificatesContext, 'resources'>,
+  revise: Change | ((present: Stored) => Change),
+  grounds?: WriteOptions
 ): Promise<ResourceRow> {
-  return await resources.change({ id }, row => {
-    const present = { ...NEW, ...row.definition, tags: row.tags }
-    const { tags, ...fields } = typeof revise === 'function' ? revise(present) : revise
-    return { definition: defined({ ...row.definition, ...fields }), tags: defined({ ...row.tags, ...tags }) }
-  }, grounds)
+  return await resources.change(
+    { id },
+    row => {
+      const present = { ...NEW, ...row.definition, tags: row.tags }
+      const { tags, ...fields } = typeof revise === 'function' ? revise(present) : revise
+      return { definition: defined({ ...row.definition, ...fields }), tags: defined({ ...row.tags, ...tags }) }
+    },
+    grounds
+  )
 }
 
-export async function create (
+export async function create(
   names: readonly string[],
   { tags = {}, ...more }: Change,
   { resources }: CertificatesContext,
@@ -45,8 +53,10 @@ export async function create (
   return await resources.create(CERTIFICATE.name, name, { definition, tags: defined(tags) }, grounds)
 }
 
-export async function remove (
-  certificate: Certificate, { resources, removeSecret }: CertificatesContext, grounds?: WriteOptions
+export async function remove(
+  certificate: Certificate,
+  { resources, removeSecret }: CertificatesContext,
+  grounds?: WriteOptions
 ): Promise<void> {
   await resources.remove(certificate, grounds)
   await removeSecret(keySecret(certificate.name))
@@ -54,8 +64,9 @@ export async function remove (
 }
 
 /** @returns null when there is no such secret */
-export async function readOptional (
-  name: string, { secret }: Pick<CertificatesContext, 'secret'>
+export async function readOptional(
+  name: string,
+  { secret }: Pick<CertificatesContext, 'secret'>
 ): Promise<string | null> {
   try {
     return await secret(name)

@@ -33,9 +33,11 @@ const ORDERS_MAX = 100
 const shareOf = (name: string): number => createHash('sha256').update(name).digest().readUInt32BE(0) / 2 ** 32
 
 /** When a certificate must be renewed, in milliseconds since 1970. */
-export function renewalTime (
-  { name, issuedAt, expiresAt }: Pick<Certificate, 'name' | 'issuedAt' | 'expiresAt'>
-): number {
+export function renewalTime({
+  name,
+  issuedAt,
+  expiresAt
+}: Pick<Certificate, 'name' | 'issuedAt' | 'expiresAt'>): number {
   const [from, to] = [Date.parse(issuedAt), Date.parse(expiresAt)]
   return Math.round(to - (to - from) * LEFT * (1 + SPREAD * shareOf(name)))
 }
@@ -45,10 +47,13 @@ export const overdueTime = ({ issuedAt, expiresAt }: Pick<Certificate, 'issuedAt
   Date.parse(expiresAt) - (Date.parse(expiresAt) - Date.parse(issuedAt)) * OVERDUE
 
 /** In milliseconds since 1970. */
-export interface RenewalWindow { readonly start: number, readonly end: number }
+export interface RenewalWindow {
+  readonly start: number
+  readonly end: number
+}
 
 /** A time of renewal within the CA's window. A planned time that is in the window stays, so polls write nothing. */
-export function suggestedTime (
+export function suggestedTime(
   certificate: Pick<Certificate, 'name' | 'issuedAt' | 'expiresAt' | 'orderedAt' | 'nextAt'>,
   { start, end }: RenewalWindow
 ): number {
@@ -73,7 +78,7 @@ export const failedPollDelayMs = (failures: number, isTemporary: boolean, waitMs
  * @param failures - how many orders in a row have failed, from 1
  * @param isReached - whether the CA has answered
  */
-export function retryDelayMs (failures: number, isReached: boolean): number {
+export function retryDelayMs(failures: number, isReached: boolean): number {
   return isReached
     ? Math.min(FAILED_MS_MAX, FAILED_MS * FAILED_FACTOR ** (failures - 1))
     : backoffMs(failures, UNREACHABLE_MS, UNREACHABLE_MS_MAX)
@@ -85,13 +90,13 @@ export function retryDelayMs (failures: number, isReached: boolean): number {
  * @param refusals - when validations have failed, the oldest first
  * @param isAway - whether the name leads elsewhere, so that the last validation of an hour is kept for its arrival
  */
-export function nextValidationTime (refusals: readonly number[], now: number, isAway: boolean): number {
+export function nextValidationTime(refusals: readonly number[], now: number, isAway: boolean): number {
   const oldest = refusals.at(isAway ? 1 - VALIDATIONS_MAX : -VALIDATIONS_MAX)
   return oldest === undefined ? now : Math.max(now, Math.min(now, oldest) + 61 * MINUTE_MS)
 }
 
 /** Milliseconds until the role may order again, by the limits of CAs. */
-export function orderPauseMs (certificates: ReadonlyArray<Pick<Certificate, 'orderedAt'>>, now: number): number {
+export function orderPauseMs(certificates: ReadonlyArray<Pick<Certificate, 'orderedAt'>>, now: number): number {
   const recent = certificates.map(({ orderedAt }) => Date.parse(orderedAt)).filter(at => at > now - 60 * MINUTE_MS)
   const oldest = recent.sort((one, other) => one - other).at(-ORDERS_MAX)
   return oldest === undefined ? 0 : oldest + 60 * MINUTE_MS - now

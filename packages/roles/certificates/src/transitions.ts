@@ -7,8 +7,16 @@
 
 import { AuthorityError, UNREACHABLE, ValidationError } from './acme/authority.ts'
 import {
-  type Certificate, isHere, isOptionalWildcard, REFUSALS_MAX, refusalsOf, refusalTimes, refusedTag, shortened,
-  wasIssued, wildcardBases
+  type Certificate,
+  isHere,
+  isOptionalWildcard,
+  REFUSALS_MAX,
+  refusalsOf,
+  refusalTimes,
+  refusedTag,
+  shortened,
+  wasIssued,
+  wildcardBases
 } from './certificate.ts'
 import { type Change, type Stored, timeText } from './store.ts'
 import { nextValidationTime, renewalTime, retryDelayMs, VALIDATIONS_MAX } from './timing.ts'
@@ -30,8 +38,12 @@ const FRESH = { failures: 0, problem: '', ordering: false } as const
  *
  * @returns null if nothing needs to change
  */
-export function followAuthority (certificate: Certificate, directory: string): Change | null {
-  const { source, issuer, tags: { ca, 'next-ca': next } } = certificate
+export function followAuthority(certificate: Certificate, directory: string): Change | null {
+  const {
+    source,
+    issuer,
+    tags: { ca, 'next-ca': next }
+  } = certificate
   if (source !== 'acme') return null
   const present = authorityTag(directory)
   if (!wasIssued(certificate))
@@ -54,23 +66,26 @@ export const isAnswer = (error: unknown): error is AuthorityError =>
   error instanceof AuthorityError && error.type !== UNREACHABLE
 
 /** What a failed order changes in its certificate: why it has failed, and when it is tried again. */
-export function afterFailure (present: Stored, error: Error, directory: string, now: number): Change {
+export function afterFailure(present: Stored, error: Error, directory: string, now: number): Change {
   const isRefused = isAnswer(error) && !TEMPORARY.has(error.type)
   const failures = present.failures + 1
   const refusals = refusalsOf(present) + (isRefused ? 1 : 0)
   const askedMs = error instanceof AuthorityError ? error.waitMs : 0
   const waitMs = Math.max(askedMs, retryDelayMs(isRefused ? refusals : failures, isAnswer(error)))
   const isInvalid = error instanceof ValidationError
-  const times = [...refusalTimes(present), ...isInvalid ? [now] : []].slice(-VALIDATIONS_MAX)
+  const times = [...refusalTimes(present), ...(isInvalid ? [now] : [])].slice(-VALIDATIONS_MAX)
   const isAway = !wasIssued(present) && wildcardBases(present.names).length === 0 && !isHere(present.tags['dns'])
   const nextAt = timeText(Math.max(now + waitMs, isInvalid ? nextValidationTime(times, now, isAway) : now))
   return {
-    problem: error.message.slice(0, 512), failures, ordering: present.ordering && !isAnswer(error),
+    problem: error.message.slice(0, 512),
+    failures,
+    ordering: present.ordering && !isAnswer(error),
     nextAt: isOptionalWildcard(present) && refusals >= REFUSALS_MAX ? '' : nextAt,
     challenges: undefined,
     tags: {
-      refusals: `${refusals}`, ...!wasIssued(present) && { 'next-ca': authorityTag(directory) },
-      ...isInvalid && { 'refused': refusedTag(present.names, error.hosts), 'refused-at': times.join('.') }
+      refusals: `${refusals}`,
+      ...(!wasIssued(present) && { 'next-ca': authorityTag(directory) }),
+      ...(isInvalid && { refused: refusedTag(present.names, error.hosts), 'refused-at': times.join('.') })
     }
   }
 }

@@ -12,8 +12,16 @@ import {
 } from '@hivemind/contracts'
 import { addressesOf, type ResourceRow, type RoleState } from '@hivemind/role'
 import {
-  type Certificate, covers, isPrivate, nameProblem, REFUSALS_MAX, readCertificate, refusalsOf, refusedNames,
-  wasIssued, wildcardBases,
+  type Certificate,
+  covers,
+  isPrivate,
+  nameProblem,
+  REFUSALS_MAX,
+  readCertificate,
+  refusalsOf,
+  refusedNames,
+  wasIssued,
+  wildcardBases,
   ZONES_UNKNOWN
 } from './certificate.ts'
 import { hasLegacyFailure } from './compat.ts'
@@ -39,7 +47,7 @@ export interface NameServer {
 
 export interface View {
   readonly certificates: readonly Certificate[]
-  readonly invalid: ReadonlyArray<{ readonly name: string, readonly problem: string }>
+  readonly invalid: ReadonlyArray<{ readonly name: string; readonly problem: string }>
   /** Hosts of routes with HTTPS. */
   readonly hosts: readonly string[]
   /** By host, the log index of the last change of one of its routes. */
@@ -50,42 +58,56 @@ export interface View {
   readonly nameServers: readonly NameServer[]
 }
 
-export function selectView ({ resources, members, feeds }: RoleState, { directory }: Config): View {
-  const rows = resources.filter(({ kind }) => kind === CERTIFICATE.name)
-    .map(row => ({ name: row.name, read: readCertificate(row) })).sort(byName)
+export function selectView({ resources, members, feeds }: RoleState, { directory }: Config): View {
+  const rows = resources
+    .filter(({ kind }) => kind === CERTIFICATE.name)
+    .map(row => ({ name: row.name, read: readCertificate(row) }))
+    .sort(byName)
   const published = readFacts(ROUTES, feeds)
   return {
-    certificates: rows.flatMap(({ read }) => typeof read === 'string' ? [] : [read]),
-    invalid: rows.flatMap(({ name, read }) => typeof read === 'string' ? [{ name, problem: read }] : []),
+    certificates: rows.flatMap(({ read }) => (typeof read === 'string' ? [] : [read])),
+    invalid: rows.flatMap(({ name, read }) => (typeof read === 'string' ? [{ name, problem: read }] : [])),
     ...hostsOf(resources, directory === LETS_ENCRYPT),
-    balancers: publishersOf(ROUTES, members).filter(({ reachable }) => reachable).map(one => ({
-      name: one.name, addresses: addressesOf(one), index: published.get(one.id)?.facts.certificates.index ?? null
-    })).sort(byName),
+    balancers: publishersOf(ROUTES, members)
+      .filter(({ reachable }) => reachable)
+      .map(one => ({
+        name: one.name,
+        addresses: addressesOf(one),
+        index: published.get(one.id)?.facts.certificates.index ?? null
+      }))
+      .sort(byName),
     nameServers: nameServersOf({ members, feeds }, directory === LETS_ENCRYPT)
   }
 }
 
-function nameServersOf (
-  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>, isPublic: boolean
+function nameServersOf(
+  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>,
+  isPublic: boolean
 ): readonly NameServer[] {
   const published = readFacts(NAME_SERVERS, feeds)
-  return publishersOf(NAME_SERVERS, members).filter(({ reachable }) => reachable).map(({ id, name }) => {
-    const { zones, challenges = {} } = published.get(id)?.facts ?? {}
-    return { name, zones: zones?.filter(zone => !(isPublic && isPrivate(`.${zone}`))) ?? null, challenges }
-  }).sort(byName)
+  return publishersOf(NAME_SERVERS, members)
+    .filter(({ reachable }) => reachable)
+    .map(({ id, name }) => {
+      const { zones, challenges = {} } = published.get(id)?.facts ?? {}
+      return { name, zones: zones?.filter(zone => !(isPublic && isPrivate(`.${zone}`))) ?? null, challenges }
+    })
+    .sort(byName)
 }
 
 const byName = ({ name: one }: { readonly name: string }, { name: other }: { readonly name: string }): number =>
   one < other ? -1 : 1
 
 /** @param isPublic - whether the CA only knows names of the internet */
-function hostsOf (resources: readonly ResourceRow[], isPublic: boolean): Pick<View, 'hosts' | 'routeIndexes'> {
+function hostsOf(resources: readonly ResourceRow[], isPublic: boolean): Pick<View, 'hosts' | 'routeIndexes'> {
   const routes = readRows(ROUTE_HOSTS, resources).filter(({ definition }) => definition.https !== 'off')
   const hosts = [...new Set(routes.map(({ definition }) => definition.host))]
   return {
     hosts: hosts.filter(host => nameProblem(host) === null && !(isPublic && isPrivate(host))).sort(),
-    routeIndexes: new Map(routes.flatMap(({ row: { changedIndex }, definition: { host } }) =>
-      changedIndex === undefined ? [] : [[host, changedIndex]]))
+    routeIndexes: new Map(
+      routes.flatMap(({ row: { changedIndex }, definition: { host } }) =>
+        changedIndex === undefined ? [] : [[host, changedIndex]]
+      )
+    )
   }
 }
 
@@ -100,28 +122,33 @@ const WAIT_MS_MAX = 3_600_000
  * Whether a wildcard cannot be ordered, and its hosts cannot wait any longer. A temporary error is not enough, because
  * an order for each of those hosts may use up what the CA allows in a week.
  */
-function isStuck (one: Certificate, now: number): boolean {
+function isStuck(one: Certificate, now: number): boolean {
   const { names, problem, failures, nextAt } = one
   if (problem === '' || wildcardBases(names).length === 0 || overdueTime(one) > now) return false
   if (problem === ZONES_UNKNOWN || hasLegacyFailure(one)) return false
   // `orders.ts` records a missing CNAME or zone as a problem without a failure, because it never asked the CA.
   const needsDns = failures === 0
-  return needsDns || refusalsOf(one) >= REFUSALS_MAX || failures > TEMPORARY_FAILURES_MAX ||
+  return (
+    needsDns ||
+    refusalsOf(one) >= REFUSALS_MAX ||
+    failures > TEMPORARY_FAILURES_MAX ||
     Date.parse(nextAt) > now + WAIT_MS_MAX
+  )
 }
 
 /**
  * The names of a shared certificate that need their own, because the CA refuses its other names. That takes an order
  * for each, so they wait until the renewal is long overdue.
  */
-function strandedNames (one: Certificate, now: number): readonly string[] {
+function strandedNames(one: Certificate, now: number): readonly string[] {
   const refused = refusedNames(one)
   const isLate = wasIssued(one) ? overdueTime(one) <= now : refusalsOf(one) >= REFUSALS_MAX
   return refused.length > 0 && isLate ? one.names.filter(name => !refused.includes(name)) : []
 }
 
-const wantedHosts = ({ hosts, certificates }: Rows, now: number): readonly string[] =>
-  [...new Set([...hosts, ...certificates.flatMap(one => strandedNames(one, now))])]
+const wantedHosts = ({ hosts, certificates }: Rows, now: number): readonly string[] => [
+  ...new Set([...hosts, ...certificates.flatMap(one => strandedNames(one, now))])
+]
 
 /** Whether the setting `directory` has changed, and the new CA has yet to replace a certificate (`transitions.ts`). */
 const awaitsOtherCa = ({ tags }: Certificate): boolean => tags['next-ca'] !== undefined
@@ -132,11 +159,13 @@ export const isFor = (host: string, { names }: Certificate): boolean => names.so
  * Hosts that no certificate covers, or only an imported one that nobody has replaced in time, or a wildcard that is
  * stuck, or a shared one with a dead name. A host waits for a wildcard that is being ordered, or is about to be.
  */
-export function uncovered ({ hosts, certificates }: Rows, now: number): readonly string[] {
-  const lasting = certificates.filter(one => one.source === 'acme' || renewalTime(one) > now)
-    .map(one => strandedNames(one, now).length === 0 ? one : { ...one, names: [...refusedNames(one)] })
-  const missing = wantedHosts({ hosts, certificates }, now).filter(host =>
-    !lasting.some(one => isFor(host, one) && (host.startsWith('*.') || !isStuck(one, now))))
+export function uncovered({ hosts, certificates }: Rows, now: number): readonly string[] {
+  const lasting = certificates
+    .filter(one => one.source === 'acme' || renewalTime(one) > now)
+    .map(one => (strandedNames(one, now).length === 0 ? one : { ...one, names: [...refusedNames(one)] }))
+  const missing = wantedHosts({ hosts, certificates }, now).filter(
+    host => !lasting.some(one => isFor(host, one) && (host.startsWith('*.') || !isStuck(one, now)))
+  )
   return missing.filter(host => !missing.some(other => other !== host && covers(other, host)))
 }
 
@@ -145,14 +174,27 @@ export function uncovered ({ hosts, certificates }: Rows, now: number): readonly
  * kept until they would be renewed: the route may return, and a CA gives only a few certificates a week for the same
  * name. A wildcard that was issued stays while it covers a host, unless it has expired and is stuck.
  */
-export function unneeded ({ hosts, certificates }: Rows, now: number): readonly Certificate[] {
-  const wildcards = certificates.filter(one => one.source === 'acme' && one.problem === '' && renewalTime(one) > now &&
-    !awaitsOtherCa(one) && wildcardBases(one.names).length > 0)
+export function unneeded({ hosts, certificates }: Rows, now: number): readonly Certificate[] {
+  const wildcards = certificates.filter(
+    one =>
+      one.source === 'acme' &&
+      one.problem === '' &&
+      renewalTime(one) > now &&
+      !awaitsOtherCa(one) &&
+      wildcardBases(one.names).length > 0
+  )
   const wanted = wantedHosts({ hosts, certificates }, now)
-  const isNeeded = (name: string): boolean => wanted.includes(name) &&
+  const isNeeded = (name: string): boolean =>
+    wanted.includes(name) &&
     (name.startsWith('*.') || !wildcards.some(({ names }) => names.some(other => covers(other, name))))
-  const isServing = (one: Certificate): boolean => wildcardBases(one.names).length > 0 &&
-    hosts.some(host => isFor(host, one)) && (Date.parse(one.expiresAt) > now || !isStuck(one, now))
-  return certificates.filter(one => one.automatic && !one.names.some(isNeeded) &&
-    (!wasIssued(one) || !(Date.parse(one.nextAt) > now || isServing(one))))
+  const isServing = (one: Certificate): boolean =>
+    wildcardBases(one.names).length > 0 &&
+    hosts.some(host => isFor(host, one)) &&
+    (Date.parse(one.expiresAt) > now || !isStuck(one, now))
+  return certificates.filter(
+    one =>
+      one.automatic &&
+      !one.names.some(isNeeded) &&
+      (!wasIssued(one) || !(Date.parse(one.nextAt) > now || isServing(one)))
+  )
 }

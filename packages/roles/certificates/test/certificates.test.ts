@@ -28,19 +28,31 @@ const DAY_MS = 86_400_000
 const NOW = Date.parse('2030-01-01T00:00:00Z')
 const at = (days: number): string => new Date(NOW + days * DAY_MS).toISOString()
 
-const resource = (kind: string, name: string, definition: object): RoleState['resources'][number] =>
-  ({ id: name, kind, name, definition: { ...definition }, tags: {}, parent: '', keys: [], version: 1, changedIndex: 7 })
+const resource = (kind: string, name: string, definition: object): RoleState['resources'][number] => ({
+  id: name,
+  kind,
+  name,
+  definition: { ...definition },
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex: 7
+})
 const route = (host: string, more = {}): RoleState['resources'][number] =>
   resource('route', `route-${host}`, { host, ...more })
 const certificate = (names: readonly string[], more = {}): RoleState['resources'][number] =>
   resource('certificate', names[0] ?? '', { ...NEW, names, ...more })
-const view = (resources: RoleState['resources'], settings = {}) => selectView(
-  { self: { id: 'a', name: 'a' }, members: [], resources, feeds: [], degraded: false }, config.parse(settings)
-)
+const view = (resources: RoleState['resources'], settings = {}) =>
+  selectView(
+    { self: { id: 'a', name: 'a' }, members: [], resources, feeds: [], degraded: false },
+    config.parse(settings)
+  )
 
 t.test('hosts of routes need certificates, unless a CA or the route rules it out', async t => {
-  const routes = ['shop.example.com', '*.example.com', '*', 'intranet', 'a.test', '10.0.0.5', 'tcp:5432']
-    .map(host => route(host))
+  const routes = ['shop.example.com', '*.example.com', '*', 'intranet', 'a.test', '10.0.0.5', 'tcp:5432'].map(host =>
+    route(host)
+  )
   const off = route('off.example.com', { https: 'off' })
   t.same(view([...routes, off]).hosts, ['*.example.com', 'shop.example.com'])
   t.ok(view(routes, { directory: 'https://ca.example.com/dir' }).hosts.includes('a.test'), 'a private CA knows it')
@@ -76,8 +88,18 @@ t.test('the certificate of a host is not renewed once a wildcard covers it', asy
 })
 
 const ISSUED: Certificate = {
-  ...NEW, id: 'R1', name: 'a.example.com', version: 1, index: 1, tags: {}, fingerprint: 'f', issuer: 'R11',
-  orderedAt: at(0), issuedAt: at(0), expiresAt: at(90), nextAt: at(55)
+  ...NEW,
+  id: 'R1',
+  name: 'a.example.com',
+  version: 1,
+  index: 1,
+  tags: {},
+  fingerprint: 'f',
+  issuer: 'R11',
+  orderedAt: at(0),
+  issuedAt: at(0),
+  expiresAt: at(90),
+  nextAt: at(55)
 }
 
 t.test('a wildcard stays without its route while it covers a host', async t => {
@@ -86,7 +108,10 @@ t.test('a wildcard stays without its route while it covers a host', async t => {
     unneeded(view([route(host), certificate(['*.example.com'], { ...due, ...more })]), NOW).length === 0
   t.same([isKept('a.example.com'), isKept('a.example.org')], [true, false])
   const problem = 'it needs a CNAME'
-  t.same([1, -1].map(days => isKept('a.example.com', { problem, expiresAt: at(days) })), [true, false])
+  t.same(
+    [1, -1].map(days => isKept('a.example.com', { problem, expiresAt: at(days) })),
+    [true, false]
+  )
 })
 
 const DOWN = new AuthorityError(UNREACHABLE, 'down')
@@ -94,7 +119,7 @@ const LIMITED = new AuthorityError('rateLimited', 'later', { waitMs: 60_000 })
 const REFUSED = new AuthorityError('unauthorized', 'no record')
 
 /** The wildcard of a route, after orders with these errors. */
-function failedWith (...errors: readonly Error[]): Certificate {
+function failedWith(...errors: readonly Error[]): Certificate {
   const one = { ...NEW, id: 'R2', name: 'all', version: 1, index: 1, tags: {}, names: ['*.example.com'] }
   one.automatic = true
   for (const error of errors) Object.assign(one, afterFailure(one, error, LETS_ENCRYPT, NOW))
@@ -144,8 +169,14 @@ t.test('a renewal moves into the window of the CA, within limits', async t => {
   t.ok(days(60, 62) >= 60 && days(60, 62) <= 62)
   t.equal(days(-2, -1), 1 / 24, 'not at once after its order')
   t.equal(days(100, 101), 75, 'not after it has expired')
-  t.same([0, 1, 7_200, 1e9].map(seconds => pollDelayMs(seconds * 1_000) / 60_000), [360, 1, 120, 720])
-  t.same([1, 2, 20].map(count => failedPollDelayMs(count, true, 0) / 60_000), [1, 2, 360])
+  t.same(
+    [0, 1, 7_200, 1e9].map(seconds => pollDelayMs(seconds * 1_000) / 60_000),
+    [360, 1, 120, 720]
+  )
+  t.same(
+    [1, 2, 20].map(count => failedPollDelayMs(count, true, 0) / 60_000),
+    [1, 2, 360]
+  )
   t.equal(failedPollDelayMs(1, false, 0) / 60_000, 360)
 })
 
@@ -174,7 +205,8 @@ t.test('changing the CA replaces the certificates of the previous CA', async t =
 t.test('the certificate of a removed route is kept until it would be renewed', async t => {
   const rows = [
     certificate(['gone.example.com'], { automatic: true, fingerprint: 'f', nextAt: at(10) }),
-    certificate(['failed.example.com'], { automatic: true, nextAt: at(10) }), certificate(['added.example.com'])
+    certificate(['failed.example.com'], { automatic: true, nextAt: at(10) }),
+    certificate(['added.example.com'])
   ]
   const names = (now: number): readonly string[] => unneeded(view(rows), now).map(({ name }) => name)
   t.same(names(NOW), ['failed.example.com'])
@@ -182,15 +214,23 @@ t.test('the certificate of a removed route is kept until it would be renewed', a
 })
 
 t.test('certificates are renewed when a third of their lifetime is left, not all at once', async t => {
-  const times = Array.from({ length: 100 }, (_, name) =>
-    renewalTime({ name: `${name}.example.com`, issuedAt: at(0), expiresAt: at(90) }) - NOW)
+  const times = Array.from(
+    { length: 100 },
+    (_, name) => renewalTime({ name: `${name}.example.com`, issuedAt: at(0), expiresAt: at(90) }) - NOW
+  )
   t.ok(times.every(time => time >= 52.5 * DAY_MS && time <= 60 * DAY_MS))
   t.ok(new Set(times.map(time => Math.floor(time / DAY_MS))).size >= 7)
 })
 
 t.test('failed orders are retried with a growing backoff, and new orders have a rate limit', async t => {
-  t.same([1, 2, 3, 4, 9].map(count => retryDelayMs(count, true) / 60_000), [2, 6, 18, 54, 720])
-  t.same([1, 2, 9].map(count => retryDelayMs(count, false) / 1_000), [10, 20, 600])
+  t.same(
+    [1, 2, 3, 4, 9].map(count => retryDelayMs(count, true) / 60_000),
+    [2, 6, 18, 54, 720]
+  )
+  t.same(
+    [1, 2, 9].map(count => retryDelayMs(count, false) / 1_000),
+    [10, 20, 600]
+  )
   const orders = (count: number) => Array.from({ length: count }, () => ({ orderedAt: at(0) }))
   t.equal(orderPauseMs(orders(99), NOW + 1), 0)
   t.equal(orderPauseMs(orders(100), NOW + 600_000), 3_000_000)
@@ -202,7 +242,10 @@ t.test('names are read as people type them', async t => {
   for (const name of ['localhost', '10.0.0.1', 'a..example.com', '*.*.example.com', 'a b.com', 'x;y.com'])
     t.throws(() => parseHost(name), { message: /expected a name such as/ }, name)
   const hosts = ['a.example.com', 'example.com', 'a.b.example.com', '*.example.com']
-  t.same(hosts.map(host => covers('*.example.com', host)), [true, false, false, true])
+  t.same(
+    hosts.map(host => covers('*.example.com', host)),
+    [true, false, false, true]
+  )
   const long = `${'a'.repeat(60)}.${'b'.repeat(60)}.example.com`
   t.match([certificateNameFor('*.example.com'), keySecret(long).length], ['wildcard_.example.com', 63])
 })

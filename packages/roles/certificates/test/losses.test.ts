@@ -5,8 +5,16 @@ import { NEW } from '../src/certificate.ts'
 import { config } from '../src/config.ts'
 import { role } from '../src/index.ts'
 
-const rowOf = (kind: string, name: string, definition: Record<string, unknown>) =>
-  ({ id: `R${name}`, kind, name, definition, tags: {}, parent: '', keys: [], version: 1 })
+const rowOf = (kind: string, name: string, definition: Record<string, unknown>) => ({
+  id: `R${name}`,
+  kind,
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
+})
 const issued = (name: string, ...names: string[]) =>
   rowOf('certificate', name, { ...NEW, names, issuedAt: '2020-01-01T00:00:00Z', expiresAt: '2999-01-01T00:00:00Z' })
 

@@ -20,11 +20,20 @@ t.teardown(() => authority.close())
 await new Promise<void>(resolve => authority.listen(0, '127.0.0.1', resolve))
 const directory = `https://127.0.0.1:${(authority.address() as AddressInfo).port}/directory`
 
-const resource = (kind: string, name: string, definition: object): RoleState['resources'][number] =>
-  ({ id: name, kind, name, definition: { ...definition }, tags: {}, parent: '', keys: [], version: 1, changedIndex: 1 })
+const resource = (kind: string, name: string, definition: object): RoleState['resources'][number] => ({
+  id: name,
+  kind,
+  name,
+  definition: { ...definition },
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex: 1
+})
 const route = resource('route', 'shop', { host: 'shop.test' })
 
-async function start (...resources: RoleState['resources']) {
+async function start(...resources: RoleState['resources']) {
   const cluster = harness(role, { config: { agreed: true, directory } })
   t.teardown(async () => await cluster.stop())
   await cluster.apply({ resources }).grant().settled()
@@ -33,7 +42,9 @@ async function start (...resources: RoleState['resources']) {
 
 // The two tests of sleep come first, because all harnesses share the memory of the role.
 t.test('the role stays awake during an order', async t => {
-  const asked = new Promise<Socket>(resolve => { onRequest = resolve })
+  const asked = new Promise<Socket>(resolve => {
+    onRequest = resolve
+  })
   const cluster = await start(route)
   const socket = await asked
   await cluster.settled()
@@ -44,8 +55,9 @@ t.test('the role stays awake during an order', async t => {
 })
 
 t.test('the role sleeps until the next renewal at most, and remembers when it may ask the CA again', async t => {
-  const [issuedAt, nextAt = '', expiresAt] = [-1_000, 0.5, 1_000]
-    .map(hours => new Date(Date.now() + hours * 3_600_000).toISOString())
+  const [issuedAt, nextAt = '', expiresAt] = [-1_000, 0.5, 1_000].map(hours =>
+    new Date(Date.now() + hours * 3_600_000).toISOString()
+  )
   const issued = { ...NEW, names: ['shop.test'], fingerprint: 'f', directory, issuedAt, nextAt, expiresAt }
   const resources = [route, resource('certificate', 'shop.test', issued)]
   t.equal(await (await start(...resources)).sleepsUntil(), 0, 'it has not asked the CA yet')
@@ -109,7 +121,9 @@ t.test('an order that is under way leaves an imported certificate alone', { skip
   const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '90', ...name, '-keyout', key, '-out', cert]
   execFileSync('openssl', words, { stdio: 'ignore' })
 
-  const asked = new Promise<Socket>(resolve => { onRequest = resolve })
+  const asked = new Promise<Socket>(resolve => {
+    onRequest = resolve
+  })
   const cluster = await start(route)
   const socket = await asked
   const input = { file: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }
@@ -139,14 +153,19 @@ t.test('a certificate that is not valid yet does not replace a valid one', { ski
 
 t.test('a certificate is not valid until it is imported with its chain', { skip }, async t => {
   const cwd = t.testdir()
-  const issue = (options: string): string => execFileSync(
-    'openssl', `req -x509 -newkey ed25519 -nodes ${options}`.split(' '), { cwd, encoding: 'utf8', stdio: 'pipe' })
+  const issue = (options: string): string =>
+    execFileSync('openssl', `req -x509 -newkey ed25519 -nodes ${options}`.split(' '), {
+      cwd,
+      encoding: 'utf8',
+      stdio: 'pipe'
+    })
   issue('-subj /CN=root -keyout ca.key -out ca.crt')
   const file = issue('-subj /CN=shop -addext subjectAltName=DNS:shop.test -CA ca.crt -CAkey ca.key -keyout -')
   const cluster = await start()
   t.has(await cluster.ask('certificate-import', { file }), { state: 'chain missing' })
   const complete = file + readFileSync(join(cwd, 'ca.crt'), 'utf8')
   t.has(await cluster.ask('certificate-import', { file: complete }), { state: 'valid' })
-  t.same(await cluster.lossesOfAsk('certificate-import', { file }),
-    ['replaces the certificate shop.test with one whose chain is missing'])
+  t.same(await cluster.lossesOfAsk('certificate-import', { file }), [
+    'replaces the certificate shop.test with one whose chain is missing'
+  ])
 })

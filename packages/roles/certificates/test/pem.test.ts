@@ -16,12 +16,14 @@ const openssl = (...words: readonly string[]): string =>
 const file = (name: string): string => readFileSync(join(directory, name), 'utf8')
 
 /** Make `NAME.crt` and `NAME.key`, signed by another one. */
-function issue (name: string, issuer: string | null, extension: string): void {
+function issue(name: string, issuer: string | null, extension: string): void {
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', `${name}.key`]
   openssl('req', '-new', ...key, '-subj', `/CN=${name}`, '-out', `${name}.csr`)
   writeFileSync(join(directory, 'extension'), extension)
-  const signer = issuer === null
-    ? ['-signkey', `${name}.key`] : ['-CA', `${issuer}.crt`, '-CAkey', `${issuer}.key`, '-CAcreateserial']
+  const signer =
+    issuer === null
+      ? ['-signkey', `${name}.key`]
+      : ['-CA', `${issuer}.crt`, '-CAkey', `${issuer}.key`, '-CAcreateserial']
   const files = ['-in', `${name}.csr`, '-out', `${name}.crt`, '-extfile', 'extension']
   openssl('x509', '-req', '-days', '30', ...files, ...signer)
 }
@@ -34,8 +36,12 @@ t.test('files of certificates', { skip }, async t => {
   issue('other', 'middle', 'subjectAltName=DNS:other.test')
   issue('nameless', 'middle', 'basicConstraints=CA:FALSE')
   const key = file('shop.key')
-  const [leaf, middle, root, other] = ['shop', 'middle', 'root', 'other'].map(name => file(`${name}.crt`)) as
-    [string, string, string, string]
+  const [leaf, middle, root, other] = ['shop', 'middle', 'root', 'other'].map(name => file(`${name}.crt`)) as [
+    string,
+    string,
+    string,
+    string
+  ]
   const now = Date.now()
   const expected = readCertificateFile(key + leaf + middle, now)
 
@@ -44,13 +50,19 @@ t.test('files of certificates', { skip }, async t => {
     t.equal(expected.pem.match(/BEGIN CERTIFICATE/g)?.length, 2, 'without the root')
     const around = fc.constantFrom('', '\n', '\r\n\r\n', '\uFEFF', 'Bag Attributes\n    friendlyName: shop\n', '  \t')
     const edit = fc.constantFrom<(text: string) => string>(
-      text => text, text => text.replaceAll('\n', '\r\n'), text => text.replaceAll('\n', '\n    '), text => text.trim()
+      text => text,
+      text => text.replaceAll('\n', '\r\n'),
+      text => text.replaceAll('\n', '\n    '),
+      text => text.trim()
     )
     const parts = fc.shuffledSubarray([key, leaf, middle, root, other], { minLength: 5 })
-    fc.assert(fc.property(parts, fc.array(around, { minLength: 5, maxLength: 5 }), edit, (parts, around, edit) => {
-      const text = parts.map((part, at) => around[at] + edit(part)).join('')
-      t.same(readCertificateFile(text, now), expected)
-    }), { numRuns: 50, seed: 1 })
+    fc.assert(
+      fc.property(parts, fc.array(around, { minLength: 5, maxLength: 5 }), edit, (parts, around, edit) => {
+        const text = parts.map((part, at) => around[at] + edit(part)).join('')
+        t.same(readCertificateFile(text, now), expected)
+      }),
+      { numRuns: 50, seed: 1 }
+    )
   })
 
   await t.test('are refused with the reason', async t => {

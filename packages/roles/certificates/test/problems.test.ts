@@ -23,11 +23,13 @@ const CASES: ReadonlyArray<readonly [string, ReadonlyArray<Partial<Certificate>>
   ['a failed order', [failed], /^critical order-failed: .*the CA gets 404$/],
   ['a failed order without a route', [{ ...failed, names: ['other.test'] }], /^warning order-failed/],
   [
-    'the wildcard of a route, which needs DNS', [{ ...wildcard, automatic: true, problem: 'no CNAME' }],
+    'the wildcard of a route, which needs DNS',
+    [{ ...wildcard, automatic: true, problem: 'no CNAME' }],
     /^info needs-dns: .* of \*\.test$/
   ],
   [
-    'an expired one whose living name has its own', [{ ...valid(-1), names: ['shop.test', 'dead.test'] }, valid(80)],
+    'an expired one whose living name has its own',
+    [{ ...valid(-1), names: ['shop.test', 'dead.test'] }, valid(80)],
     /^warning expired/
   ],
   ['an added wildcard that needs DNS', [{ ...wildcard, problem: 'no CNAME' }], /^warning order-failed: .*no CNAME$/],
@@ -50,8 +52,16 @@ const CASES: ReadonlyArray<readonly [string, ReadonlyArray<Partial<Certificate>>
 ]
 for (const [what, overs, expected, agreed = true] of CASES) {
   t.test(what, async t => {
-    const certificates = overs.map(over =>
-      ({ ...NEW, id: 'R1', name: 'shop.test', names: ['shop.test'], version: 1, index: 1, tags: {}, ...over }))
+    const certificates = overs.map(over => ({
+      ...NEW,
+      id: 'R1',
+      name: 'shop.test',
+      names: ['shop.test'],
+      version: 1,
+      index: 1,
+      tags: {},
+      ...over
+    }))
     const found = certificateProblems({ certificates, invalid: [], hosts: ['shop.test'] }, agreed, NOW)
     t.match(found.map(({ severity, type, cause }) => `${severity} ${type}: ${cause}`).join('\n'), expected)
   })

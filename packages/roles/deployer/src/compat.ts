@@ -6,15 +6,35 @@
  */
 
 import {
-  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, isPrivateList, JOBS, MEASURED_MEMORY, newResourceOptions, type Plan,
-  PRESENT_MEMORY, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RULE_OWNERS,
-  RUNTIME_OPTIONS, readFacts, type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor, withoutUpdateOrder
+  APPARMOR,
+  formerlyRefused,
+  HYPERVISOR_OFFERS,
+  isPrivateList,
+  JOBS,
+  MEASURED_MEMORY,
+  newResourceOptions,
+  type Plan,
+  PRESENT_MEMORY,
+  PROTECTED_VOLUMES,
+  RELEASE_SNAPSHOT_SUPPORT,
+  REPLICAS_FEATURE,
+  ROUTE_ACCESS,
+  RULE_OWNERS,
+  RUNTIME_OPTIONS,
+  readFacts,
+  type ServiceSpec,
+  SHARED_DISKS,
+  STORED_VARIABLES,
+  withoutAppArmor,
+  withoutUpdateOrder
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
 
-const capability = (name: string) => ({ capabilities }: Pick<View, 'capabilities'>): boolean =>
-  capabilities?.includes(name) === true
+const capability =
+  (name: string) =>
+  ({ capabilities }: Pick<View, 'capabilities'>): boolean =>
+    capabilities?.includes(name) === true
 
 /** Release 0.1.2 knows neither `spec.runtime`, nor previews, deployer tokens and the logs of applications. */
 export const supportsRuntimeOptions = capability(RUNTIME_OPTIONS)
@@ -39,35 +59,43 @@ export const isLegacySpec = ({ runtime }: ServiceSpec): boolean => runtime === u
  * the keys that this release ignored, so only the keys that it refused count as a change. The same holds for
  * release 0.1.3 and `apparmor:unconfined`.
  */
-export function comparableRuntimes (known: ServiceSpec, wanted: ServiceSpec) {
+export function comparableRuntimes(known: ServiceSpec, wanted: ServiceSpec) {
   const [before, after] = [known.runtime, (known.appArmor ? wanted : withoutAppArmor(wanted)).runtime]
   const comparable = (one: ServiceSpec['runtime']) => ({ ...formerlyRefused(one), noAppArmor: one?.noAppArmor })
   return before === undefined || after === undefined
-    ? [comparable(before), comparable(after)] as const
-    : [before, after] as const
+    ? ([comparable(before), comparable(after)] as const)
+    : ([before, after] as const)
 }
 
 /**
  * The services of a file, as new revisions have them. Only an admin may turn the AppArmor profile off. Release 0.1.3
  * let everybody say `apparmor:unconfined`, without effect, so for others that option is ignored and not refused.
  */
-export function withAppArmor<Wanted extends NamedSpec> (
-  filed: readonly Wanted[], present: readonly NamedSpec[], isAdmin: boolean, view: View
-): { readonly services: readonly Wanted[], readonly warnings: readonly string[] } {
+export function withAppArmor<Wanted extends NamedSpec>(
+  filed: readonly Wanted[],
+  present: readonly NamedSpec[],
+  isAdmin: boolean,
+  view: View
+): { readonly services: readonly Wanted[]; readonly warnings: readonly string[] } {
   if (!capability(APPARMOR)(view))
     return { services: filed.map(one => ({ ...one, spec: withoutAppArmor(one.spec) })), warnings: [] }
   const isOff = ({ spec }: NamedSpec): boolean => spec.runtime?.noAppArmor === true
   const ignored = isAdmin || present.some(isOff) ? [] : filed.filter(isOff)
   return {
-    services: filed.map(one =>
-      ({ ...one, spec: { ...ignored.includes(one) ? withoutAppArmor(one.spec) : one.spec, appArmor: true } })),
-    warnings: ignored.map(({ name }) => `service ${name}: apparmor:unconfined is ignored unless an admin applies the ` +
-      'file, so the service has the AppArmor profile from its next change on')
+    services: filed.map(one => ({
+      ...one,
+      spec: { ...(ignored.includes(one) ? withoutAppArmor(one.spec) : one.spec), appArmor: true }
+    })),
+    warnings: ignored.map(
+      ({ name }) =>
+        `service ${name}: apparmor:unconfined is ignored unless an admin applies the ` +
+        'file, so the service has the AppArmor profile from its next change on'
+    )
   }
 }
 
 /** Hypervisors of release 0.1.1 run no replicas. Networks created for them would be unencrypted, and stay so. */
-export function upgradeProblems ({ feeds }: View): readonly string[] {
+export function upgradeProblems({ feeds }: View): readonly string[] {
   const offers = [...readFacts(HYPERVISOR_OFFERS, feeds).values()]
   return offers.length === 0 || offers.some(({ facts }) => facts.node.features.includes(REPLICAS_FEATURE))
     ? []
@@ -81,7 +109,7 @@ export const runtimeProblem = (spec: ServiceSpec, view: View): string | null =>
     : 'no hypervisor knows its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'
 
 /** @throws while nodes of release 0.1.2, which knows no runs, may read the log */
-export function expectRunSupport (view: View): void {
+export function expectRunSupport(view: View): void {
   if (!supportsJobs(view) || !supportsRuntimeOptions(view))
     throw new Error('release 0.1.2 knows no runs; upgrade all nodes, and run: hivemind upgrade finish')
 }
@@ -96,7 +124,7 @@ export const jobOptionsProblem = (specs: readonly ServiceSpec[], view: View): st
 export const ordersSnapshots = capability(RELEASE_SNAPSHOT_SUPPORT.orders)
 
 /** Why a snapshot could not become a backup; null if it can. */
-export function snapshotsProblem (view: View): string | null {
+export function snapshotsProblem(view: View): string | null {
   if (!capability(RELEASE_SNAPSHOT_SUPPORT.takes)(view)) return 'hypervisors take none before hivemind upgrade finish'
   return capability(RELEASE_SNAPSHOT_SUPPORT.uploads)(view) ? null : 'backups are not enabled'
 }
@@ -145,9 +173,10 @@ export const asLastingList = (allow: readonly string[], view: View): readonly st
   supportsRuleOwners(view) || !isPrivateList(allow) ? allow : allow.toSorted()
 
 /** A deployer of release 0.1.4 would start stopped services. Stops came with the same release as access rules. */
-export const stopRefusals = (view: View): string[] => supportsRouteAccess(view)
-  ? []
-  : ['release 0.1.4 cannot keep a service stopped; upgrade all nodes, and run: hivemind upgrade finish']
+export const stopRefusals = (view: View): string[] =>
+  supportsRouteAccess(view)
+    ? []
+    : ['release 0.1.4 cannot keep a service stopped; upgrade all nodes, and run: hivemind upgrade finish']
 
 /** In release 0.1.5, `app start` and `app restore --as` answer with this field even if it is empty. */
 export const withWarningsField = <Answer extends Plan>(plan: Answer): Answer => ({ warnings: [], ...plan })

@@ -2,10 +2,15 @@
 import * as z from 'zod'
 
 export const config = z.object({
-  smallDisks: z.boolean().optional().describe('Whether new volumes and disks without a stated size begin small, ' +
-    'where they can grow in use. It is on in a cluster that first enables the role with release 0.1.5 or later.')
+  smallDisks: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether new volumes and disks without a stated size begin small, ' +
+        'where they can grow in use. It is on in a cluster that first enables the role with release 0.1.5 or later.'
+    )
 })
 export type Config = z.output<typeof config>
 
 /** The programs of an upgraded cluster may count on the space that a new disk has had so far. */
-export const initialConfig = ({ smallDisks }: Config): Config => smallDisks === undefined ? { smallDisks: true } : {}
+export const initialConfig = ({ smallDisks }: Config): Config => (smallDisks === undefined ? { smallDisks: true } : {})

@@ -34,46 +34,47 @@ export const kinds = KINDS
 const names = KINDS.map(({ name }) => name)
 
 /** Tests pass a queue that has their own clock. */
-export const deployerRole = (
-  queue: OrderQueue, reconciler = new Reconciler(), users = new UserSecrets()
-) => defineRole({
-  name: DEPLOYER,
-  version: '1.0.0',
-  about: 'Rolls out applications, and keeps their replicas running.',
-  holders: 'one',
-  degraded: 'stop',
-  stallMs: 300_000,
-  performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES, RULE_OWNERS],
-  watches: {
-    members: true, feeds: READ_TOPICS,
-    resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name, TOKEN_KIND]
-  },
-  proposes: { resources: [...names, ...WRITTEN_KINDS, GUEST_KINDS.image] },
-  // The deployer writes guests with its own rights, so its asks decide what a caller may do. Its kinds are protected so
-  // that nobody can bypass those checks by writing a release directly.
-  protects: { privileged: names, admin: names, secrets: [REPLICA_SECRET_FIELD] },
-  secrets: [`${DEPLOYER}.*`],
-  kinds: Object.fromEntries(KINDS.map(kind => [kind.name, logOutline(kind)])),
-  config, initialConfig,
-  track: trackState,
-  losses: unattendedApplications,
-  async reconcile (_, context) {
-    await users.write(context)
-    await reconciler.reconcile(context)
-  },
-  release: () => reconciler.pause(),
-  problems: () => reconciler.problems,
-  every: {
-    prune: { ms: 5_000, run: async context => await queue.prune(context) },
-    expire: { ms: 5_000, run: async context => await queue.expire(context) }
-  },
-  sleep: {
-    until: ({ view }) => reconciler.isSettled && users.isSettled ? queue.idleUntil(view) : 0,
-    ignores: { [ROUTE_GROUPS.name]: ['groups'] } // Only a rollout looks at the counts of requests.
-  },
-  asks: { ...orderAsks(queue), ...jobAsks(queue), ...queryAsks, ...programAsks, 'app-logs': logsAsk },
-  commands: { ...queryCommands, ...programCommands, ...jobCommands }
-})
+export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler(), users = new UserSecrets()) =>
+  defineRole({
+    name: DEPLOYER,
+    version: '1.0.0',
+    about: 'Rolls out applications, and keeps their replicas running.',
+    holders: 'one',
+    degraded: 'stop',
+    stallMs: 300_000,
+    performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES, RULE_OWNERS],
+    watches: {
+      members: true,
+      feeds: READ_TOPICS,
+      resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name, TOKEN_KIND]
+    },
+    proposes: { resources: [...names, ...WRITTEN_KINDS, GUEST_KINDS.image] },
+    // The deployer writes guests with its own rights, so its asks decide what a caller may do. Its kinds are protected
+    // so that nobody can bypass those checks by writing a release directly.
+    protects: { privileged: names, admin: names, secrets: [REPLICA_SECRET_FIELD] },
+    secrets: [`${DEPLOYER}.*`],
+    kinds: Object.fromEntries(KINDS.map(kind => [kind.name, logOutline(kind)])),
+    config,
+    initialConfig,
+    track: trackState,
+    losses: unattendedApplications,
+    async reconcile(_, context) {
+      await users.write(context)
+      await reconciler.reconcile(context)
+    },
+    release: () => reconciler.pause(),
+    problems: () => reconciler.problems,
+    every: {
+      prune: { ms: 5_000, run: async context => await queue.prune(context) },
+      expire: { ms: 5_000, run: async context => await queue.expire(context) }
+    },
+    sleep: {
+      until: ({ view }) => (reconciler.isSettled && users.isSettled ? queue.idleUntil(view) : 0),
+      ignores: { [ROUTE_GROUPS.name]: ['groups'] } // Only a rollout looks at the counts of requests.
+    },
+    asks: { ...orderAsks(queue), ...jobAsks(queue), ...queryAsks, ...programAsks, 'app-logs': logsAsk },
+    commands: { ...queryCommands, ...programCommands, ...jobCommands }
+  })
 
 export const role = deployerRole(new OrderQueue(steadyNow, () => performance.now()))
 

@@ -6,8 +6,16 @@
  * *run* is one execution of a scheduled job or of `app run`.
  */
 import {
-  type DefinitionOf, defineKind, type Kind, RELEASE_KINDS, RELEASE_SNAPSHOT, RUN_STATES, serviceSpec, shadowOrder,
-  VARIABLES_KIND, variableNames
+  type DefinitionOf,
+  defineKind,
+  type Kind,
+  RELEASE_KINDS,
+  RELEASE_SNAPSHOT,
+  RUN_STATES,
+  serviceSpec,
+  shadowOrder,
+  VARIABLES_KIND,
+  variableNames
 } from '@hivemind/contracts'
 import * as z from 'zod'
 
@@ -24,7 +32,7 @@ const SHADOW_PHASES = ['cloning', 'shadowing', 'clearing'] as const
  */
 const PHASES = [...SHADOW_PHASES, 'starting', 'canary', 'watching', 'finishing', 'returning', 'done'] as const
 
-export type Phase = typeof PHASES[number]
+export type Phase = (typeof PHASES)[number]
 
 export const isShadowPhase = (phase: Phase): boolean => SHADOW_PHASES.some(one => one === phase)
 
@@ -37,7 +45,9 @@ export const shortReason = (text: string): string => text.slice(0, REASON_MAX).t
 
 const failure = z.object({
   service: z.string().max(63).describe('The service that has failed.'),
-  replica: z.string().max(128)
+  replica: z
+    .string()
+    .max(128)
     .describe('Name of a guest that shows it; empty for none. It is kept, stopped, until the next release.'),
   reason: z.string().max(REASON_MAX).describe('What has happened.')
 })
@@ -59,7 +69,9 @@ const rolloutRecord = z.object({
   since: z.int().min(0).describe('When it entered the phase, in milliseconds since 1970.'),
   outcome: z.enum(OUTCOMES).optional().describe('Set from the phases finishing and returning on.'),
   failure: failure.optional().describe('Why the release has failed.'),
-  isWatchOver: z.boolean().optional()
+  isWatchOver: z
+    .boolean()
+    .optional()
     .describe('Whether the old replicas stop, so that dependents are tested without them.'),
   hasRunJob: z.boolean().optional().describe('Whether a job had begun when the release failed.'),
   shadow: shadowResult.optional().describe('How its shadow has ended.')
@@ -71,8 +83,10 @@ const count = (about: string): z.ZodInt => z.int().min(0).describe(about)
 const app = z.string().describe('Name of its application.')
 
 const pastRelease = z.object({
-  release: z.int(), outcome: z.enum(['served', 'failed', 'replaced', 'shadowed']),
-  reason: z.string().max(REASON_MAX).optional(), verdict: shadowResult.shape.verdict.optional()
+  release: z.int(),
+  outcome: z.enum(['served', 'failed', 'replaced', 'shadowed']),
+  reason: z.string().max(REASON_MAX).optional(),
+  verdict: shadowResult.shape.verdict.optional()
 })
 export type PastRelease = z.output<typeof pastRelease>
 
@@ -84,23 +98,39 @@ export const APP = defineKind(RELEASE_KINDS.app, {
   version: count('Number of the last order. One that was planned before it is refused.'),
   wanted: count('Number of the newest release. It only grows: going back is a new release.'),
   serving: count('Number of the last release that has passed; 0 for none.'),
-  canaryPercent: z.int().min(1).max(99).optional()
+  canaryPercent: z
+    .int()
+    .min(1)
+    .max(99)
+    .optional()
     .describe('Share of the requests that the wanted release gets until it is promoted.'),
-  shadow: shadowOrder.extend({ unscaled: z.array(z.string()) }).optional()
-    .describe('How the wanted release is tried as a shadow first, and the services that lose their `scale` after that.'),
+  shadow: shadowOrder
+    .extend({ unscaled: z.array(z.string()) })
+    .optional()
+    .describe(
+      'How the wanted release is tried as a shadow first, and the services that lose their `scale` after that.'
+    ),
   scale: z.record(z.string(), z.int().min(0)).describe('Replicas by service, instead of those of the release.'),
-  stopped: z.array(z.string()).optional()
+  stopped: z
+    .array(z.string())
+    .optional()
     .describe('The services that wait for `app start`. While it is set and no release serves, no rollout begins.'),
   starting: z.array(z.string()).optional().describe('The services that `app start` has not brought up yet.'),
-  startedEarly: z.array(z.string()).optional()
+  startedEarly: z
+    .array(z.string())
+    .optional()
     .describe('The services of the wanted release that `app start` has started before the first rollout.'),
   past: z.array(pastRelease).describe('The earlier releases that are kept, and what became of them; the newest first.'),
-  preview: z.object({ seconds: z.int(), expiresAt: z.int().min(0).max(8e15) }).optional()
+  preview: z
+    .object({ seconds: z.int(), expiresAt: z.int().min(0).max(8e15) })
+    .optional()
     .describe('For a preview: how long it lives after an apply, and when it is removed, in milliseconds since 1970.'),
   copyOf: z.string().optional().describe('The ID of the application from which `app restore --as` has made it.'),
   sourceHosts: z.array(z.string()).optional().describe('For such a copy: some of its hosts that its source has had.'),
   limited: z.boolean().optional().describe('Whether it gets default limits, because a deployer has ordered a release.'),
-  scheduledSince: z.record(z.string(), z.int()).optional()
+  scheduledSince: z
+    .record(z.string(), z.int())
+    .optional()
     .describe('By job, since when it has had its schedule, in milliseconds since 1970.'),
   ceded: z.array(z.string()).optional().describe('The names of its routes that another application has taken over.'),
   removing: z.boolean().optional().describe('Whether it is being removed.'),
@@ -125,7 +155,8 @@ export const RELEASE = defineKind(RELEASE_KINDS.release, {
   places: z.array(z.string()).optional().describe('Digests of the folder and the Git repository of its files.'),
   message: z.string().optional().describe('The reason that its author gave.'),
   at: count('When, in milliseconds since 1970.'),
-  services: z.record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
+  services: z
+    .record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
     .describe('By service, the number of its revision and of its replicas.'),
   stopFirst: z.array(z.string()).optional().describe('The services whose `update_config.order` is `stop-first`.'),
   backups: z.record(z.string(), z.string()).optional().describe('By volume, how often it is backed up.'),
@@ -133,7 +164,9 @@ export const RELEASE = defineKind(RELEASE_KINDS.release, {
     .record(z.string(), z.int())
     .optional()
     .describe('By volume, the seconds between transfers to its standby.'),
-  takes: z.object({ from: z.string(), routes: z.array(z.string()), isByAdmin: z.boolean() }).optional()
+  takes: z
+    .object({ from: z.string(), routes: z.array(z.string()), isByAdmin: z.boolean() })
+    .optional()
     .describe('The names of the routes that it takes over from another application once it has passed.'),
   templates: secretUse.optional().describe('The secret that tells where stored variables go in its services.'),
   variables: variableNames.optional().describe('The names of the variables in its files, with and without a value.')
@@ -173,20 +206,33 @@ export const RUN = defineKind('hivemind-run', {
   release: count('Number of the release that it runs.'),
   author: z.string().optional().describe('Who ordered it; absent if the schedule did.'),
   at: time('When it was due or ordered'),
-  oneOff: oneOff.optional()
+  oneOff: oneOff
+    .optional()
     .describe('Unless it is a scheduled job: its revision, its program, and the paths of volumes that it only reads.'),
-  copy: z.object({
-    path: z.string(), source: z.string().optional(), volumes: z.array(z.string()), isAccepted: z.boolean().optional(),
-    sourcePath: z.string().optional(), deletes: z.boolean().optional()
-  }).optional()
-    .describe('For `app cp`: its path, its source and a hash of that, its volumes, whether it deletes, and whether ' +
-      'a forced start has accepted it.'),
+  copy: z
+    .object({
+      path: z.string(),
+      source: z.string().optional(),
+      volumes: z.array(z.string()),
+      isAccepted: z.boolean().optional(),
+      sourcePath: z.string().optional(),
+      deletes: z.boolean().optional()
+    })
+    .optional()
+    .describe(
+      'For `app cp`: its path, its source and a hash of that, its volumes, whether it deletes, and whether ' +
+        'a forced start has accepted it.'
+    ),
   attachHash: z.string().optional().describe('SHA-256 of the key of its client; absent if it is detached.'),
   state: z.enum(RUN_STATES).describe('How far it is.'),
-  guest: z.object({ vm: z.string(), on: z.string(), node: z.string() }).optional()
+  guest: z
+    .object({ vm: z.string(), on: z.string(), node: z.string() })
+    .optional()
     .describe('The id of the only guest that may run it, and the id and name of its node.'),
   startedAt: time('When it was started').optional(),
-  ending: z.object({ state: z.enum(['failed', 'cancelled']), note }).optional()
+  ending: z
+    .object({ state: z.enum(['failed', 'cancelled']), note })
+    .optional()
     .describe('Set when it has to stop early: the result that it gets then.'),
   endedAt: time('When its result was recorded').optional(),
   exitCode: z.int().optional().describe('That of its program, if anybody saw it.'),
@@ -198,14 +244,28 @@ export type Run = DefinitionOf<typeof RUN>
 export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
   app,
   number: count('Counts the changes of its variables. The highest set that is stored holds.'),
-  state: z.enum(['pending', 'stored', 'ended'])
+  state: z
+    .enum(['pending', 'stored', 'ended'])
     .describe('It is `pending` until it is complete and its release has passed, and `ended` with its preview.'),
   release: z.int().min(1).optional().describe('Number of the release that tries it; absent if no service changes.'),
-  changes: z.array(z.object({
-    names: z.array(z.string()), author: z.string(), isAdmin: z.boolean(), at: time('When'),
-    wasOpen: z.boolean().optional().describe('Whether a removed application that was open to operators has had them.')
-  })).describe('The names of the variables, grouped by who has last set them and when.'),
-  isAdminOnly: z.boolean().optional().describe('Whether only an admin may change its application, or could at its removal.'),
+  changes: z
+    .array(
+      z.object({
+        names: z.array(z.string()),
+        author: z.string(),
+        isAdmin: z.boolean(),
+        at: time('When'),
+        wasOpen: z
+          .boolean()
+          .optional()
+          .describe('Whether a removed application that was open to operators has had them.')
+      })
+    )
+    .describe('The names of the variables, grouped by who has last set them and when.'),
+  isAdminOnly: z
+    .boolean()
+    .optional()
+    .describe('Whether only an admin may change its application, or could at its removal.'),
   ...secretUse.shape
 })
 export type VariableSet = DefinitionOf<typeof VARIABLE_SET>
@@ -231,7 +291,7 @@ export const runName = ({ app, service, number }: Run): string => `${app}.${serv
  * The schema against which the log checks a kind. It has only the types of the top-level fields, because the log's
  * validator does not support `z.record`, and nobody but this role writes these kinds.
  */
-export function logOutline ({ schema }: Kind) {
+export function logOutline({ schema }: Kind) {
   const { properties = {}, required = [] } = z.toJSONSchema(schema, { io: 'input' })
   const types = Object.entries(properties).map(([name, field]) => [name, { type: (field as { type: string }).type }])
   return { type: 'object', required, properties: Object.fromEntries(types) as Record<string, { type: string }> }

@@ -1,10 +1,21 @@
 /** The types of problems that the role reports. Pure. */
 import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
 
-interface OfApp { readonly app: string }
-interface OfService extends OfApp { readonly service: string }
-interface OfRelease extends OfApp { readonly release: number, readonly serving: number, readonly reason: string }
-interface OfRun extends OfService { readonly number: number, readonly note: string }
+interface OfApp {
+  readonly app: string
+}
+interface OfService extends OfApp {
+  readonly service: string
+}
+interface OfRelease extends OfApp {
+  readonly release: number
+  readonly serving: number
+  readonly reason: string
+}
+interface OfRun extends OfService {
+  readonly number: number
+  readonly note: string
+}
 
 /** The way back for lost volumes, which commands advise too. */
 type Recovery = readonly Step[] | undefined
@@ -12,8 +23,8 @@ type Recovery = readonly Step[] | undefined
 /** Why a replica does not work, as far as that decides the remedy. */
 export type ReplicaObstacle =
   | { readonly type: 'program' | 'no-node' }
-  | { readonly type: 'absent-node', readonly node: string, readonly recovery: Recovery }
-  | { readonly type: 'lost-volumes', readonly recovery: readonly Step[] }
+  | { readonly type: 'absent-node'; readonly node: string; readonly recovery: Recovery }
+  | { readonly type: 'lost-volumes'; readonly recovery: readonly Step[] }
   | UnfitNode
 
 /** The node with its volumes cannot run a replica. Another node is of use only if a standby brings the data there. */
@@ -41,7 +52,7 @@ interface MissingReplicas extends OfService {
 
 interface StalledRemoval extends OfApp {
   readonly phase: 'removing'
-  readonly left: { readonly replica: string, readonly node: string | undefined } | undefined
+  readonly left: { readonly replica: string; readonly node: string | undefined } | undefined
   readonly absentNode: string | undefined
 }
 
@@ -49,7 +60,7 @@ interface StalledStart extends OfApp {
   readonly phase: 'starting'
   readonly release: number
   readonly isFirst: boolean
-  readonly late: { readonly service: string, readonly note: string } | undefined
+  readonly late: { readonly service: string; readonly note: string } | undefined
   readonly runningJob: string | undefined
   readonly recovery: Recovery
 }
@@ -58,17 +69,24 @@ export const problemTypes = {
   'replicas-missing': defineProblem({
     about: ['app'],
     severity: {
-      rule: 'critical if none works, otherwise warning', of: ({ isDown }) => isDown ? 'critical' : 'warning'
+      rule: 'critical if none works, otherwise warning',
+      of: ({ isDown }) => (isDown ? 'critical' : 'warning')
     },
     meaning: 'A service has lacked working replicas for 30 seconds, or its last one fails its health check.',
     advice: 'Read `app logs`. If a volume is lost, promote its standby or restore it.',
-    cause: ({ passed, wanted, replaced, replica, note }: MissingReplicas) => `${passed} of ${wanted} replicas work: ` +
+    cause: ({ passed, wanted, replaced, replica, note }: MissingReplicas) =>
+      `${passed} of ${wanted} replicas work: ` +
       `${replaced === undefined ? '' : `${replaced} fails its health check; `}${replica}: ${note}`,
     remedy: missing => [
-      ...missing.followsRefresh && missing.obstacle.type === 'program'
-        ? [step('If the data of its last refresh is the cause, go back: ',
-            hivemind`app restore ${missing.app} --undo`, '.')]
-        : [],
+      ...(missing.followsRefresh && missing.obstacle.type === 'program'
+        ? [
+            step(
+              'If the data of its last refresh is the cause, go back: ',
+              hivemind`app restore ${missing.app} --undo`,
+              '.'
+            )
+          ]
+        : []),
       ...replicaSteps(missing)
     ]
   }),
@@ -77,7 +95,7 @@ export const problemTypes = {
     about: ['app'],
     severity: {
       rule: 'critical if a route or port leads to it without a maintenance page, otherwise info',
-      of: ({ isExposed }) => isExposed ? 'critical' : 'info'
+      of: ({ isExposed }) => (isExposed ? 'critical' : 'info')
     },
     meaning: 'A service or a scheduled job was stopped with `app stop`.',
     advice: 'Run `app start`.',
@@ -87,20 +105,23 @@ export const problemTypes = {
   }),
 
   'dependency-stopped': defineProblem({
-    about: ['app'], severity: 'critical',
+    about: ['app'],
+    severity: 'critical',
     meaning: 'A service is stopped or scaled to 0, and one that depends on it fails.',
     advice: 'Start it or scale it up, or stop its dependents too.',
-    cause: ({ dependents, isStopped }: OfService & { dependents: readonly string[], isStopped: boolean }) =>
+    cause: ({ dependents, isStopped }: OfService & { dependents: readonly string[]; isStopped: boolean }) =>
       `it is ${isStopped ? 'stopped' : 'scaled to 0 replicas'}, and what depends on it fails: ${dependents.join(', ')}`,
-    remedy: ({ app, service, isStopped }) => isStopped
-      ? [step('Start it: ', hivemind`app start ${app} ${service}`)]
-      : [step('Scale it up: ', hivemind`app scale ${app} ${service}=1`)]
+    remedy: ({ app, service, isStopped }) =>
+      isStopped
+        ? [step('Start it: ', hivemind`app start ${app} ${service}`)]
+        : [step('Scale it up: ', hivemind`app scale ${app} ${service}=1`)]
   }),
 
   'dependent-fails': defineProblem({
-    about: ['app'], severity: 'critical',
-    meaning: "A service fails its route's test or its health check since one that it depends on was changed or " +
-      'stopped.',
+    about: ['app'],
+    severity: 'critical',
+    meaning:
+      "A service fails its route's test or its health check since one that it depends on was changed or " + 'stopped.',
     advice: 'Start or correct the service that it depends on.',
     cause: ({ why }: OfService & { why: string }) => `a service that it depends on was changed or stopped, and ${why}`,
     remedy: ({ app, service }) => [
@@ -111,11 +132,12 @@ export const problemTypes = {
 
   'replica-restarts': defineProblem({
     about: ['app'],
-    severity: { rule: 'warning, or info after a healthy minute', of: ({ isOver }) => isOver ? 'info' : 'warning' },
-    meaning: 'A replica was restarted more than once for failing its health check, without ten healthy minutes in ' +
+    severity: { rule: 'warning, or info after a healthy minute', of: ({ isOver }) => (isOver ? 'info' : 'warning') },
+    meaning:
+      'A replica was restarted more than once for failing its health check, without ten healthy minutes in ' +
       'between.',
     advice: 'Correct the service or its check.',
-    cause: ({ replica, restarts }: OfService & { replica: string, restarts: number, isOver: boolean }) =>
+    cause: ({ replica, restarts }: OfService & { replica: string; restarts: number; isOver: boolean }) =>
       `${replica} was restarted ${restarts} times, because it kept failing its health check`,
     remedy: ({ app, service }) => [
       step('Read its output (', hivemind`app logs ${app} ${service}`, '), and correct the service or its health check.')
@@ -123,29 +145,37 @@ export const problemTypes = {
   }),
 
   'job-failed': defineProblem({
-    about: ['app'], severity: 'warning',
+    about: ['app'],
+    severity: 'warning',
     meaning: 'A run of a scheduled job has failed.',
     advice: 'Read its output, then run `app trigger`.',
     cause: ({ number, note }: OfRun & { replica: string }) => `run ${number} has failed: ${note}`,
-    remedy: ({ app, service, replica }) =>
-      [step('Read its output (', hivemind`app logs ${app} --replica ${replica}`, '),'), runAgain(app, service)]
+    remedy: ({ app, service, replica }) => [
+      step('Read its output (', hivemind`app logs ${app} --replica ${replica}`, '),'),
+      runAgain(app, service)
+    ]
   }),
 
   'job-missed': defineProblem({
-    about: ['app'], severity: 'warning',
+    about: ['app'],
+    severity: 'warning',
     meaning: 'A scheduled run did not take place.',
     advice: 'Read `app runs`, then run `app trigger`.',
     cause: ({ number, at, note }: OfRun & { at: number }) =>
       `run ${number} of ${new Date(at).toISOString()} was missed: ${note}`,
-    remedy: ({ app, service }) =>
-      [step('See what was in its way (', hivemind`app runs ${app} ${service}`, '),'), runAgain(app, service)]
+    remedy: ({ app, service }) => [
+      step('See what was in its way (', hivemind`app runs ${app} ${service}`, '),'),
+      runAgain(app, service)
+    ]
   }),
 
   'release-failed': defineProblem({
-    about: ['app'], severity: 'warning', impact: 'aside',
+    about: ['app'],
+    severity: 'warning',
+    impact: 'aside',
     meaning: 'The newest release has failed.',
     advice: 'Read `app logs`, correct the release, and apply it again.',
-    cause: (failure: OfRelease & OfService & { hasRunJob: boolean, hasOutput: boolean, recovery: Recovery }) => {
+    cause: (failure: OfRelease & OfService & { hasRunJob: boolean; hasOutput: boolean; recovery: Recovery }) => {
       const { release, serving, service, reason, hasRunJob } = failure
       const state = serving === 0 ? 'has failed' : `has failed, and ${serving} serves`
       const caution = hasRunJob ? '; a job had begun, so the data may have changed' : ''
@@ -160,38 +190,49 @@ export const problemTypes = {
   }),
 
   'release-stopped': defineProblem({
-    about: ['app'], severity: 'warning', impact: 'aside',
+    about: ['app'],
+    severity: 'warning',
+    impact: 'aside',
     meaning: 'A shadow has kept the release from serving.',
     advice: 'Read `app show`, correct the release, and apply it again.',
     cause: ({ release, serving, reason }: OfRelease) =>
       `release ${release} was stopped by its shadow, and ${serving} serves: ${reason}`,
-    remedy: ({ app }) =>
-      [step('See why (', hivemind`app show ${app}`, '),'), step('correct it, and run: ', hivemind`apply`)]
+    remedy: ({ app }) => [
+      step('See why (', hivemind`app show ${app}`, '),'),
+      step('correct it, and run: ', hivemind`apply`)
+    ]
   }),
 
   'snapshot-dropped': defineProblem({
-    about: ['app'], severity: 'warning', impact: 'aside',
-    meaning: 'The [snapshot before a release](../how-to/restores.md#snapshots-before-releases) was lost before its ' +
+    about: ['app'],
+    severity: 'warning',
+    impact: 'aside',
+    meaning:
+      'The [snapshot before a release](../how-to/restores.md#snapshots-before-releases) was lost before its ' +
       'upload. The next regular backup ends the problem.',
     advice: 'Check the data, and run `app backup`. Enlarge the volume if it lacked space.',
     cause: ({ release, reason }: Omit<OfRelease, 'serving'>) =>
       `the snapshot before release ${release} was dropped before its upload: ${reason}`,
-    remedy: ({ app }) =>
-      [step('Only earlier backups can undo that release. If the data is right, save it: ', hivemind`app backup ${app}`)]
+    remedy: ({ app }) => [
+      step('Only earlier backups can undo that release. If the data is right, save it: ', hivemind`app backup ${app}`)
+    ]
   }),
 
   'rollout-stalls': defineProblem({
-    about: ['app'], severity: 'warning',
+    about: ['app'],
+    severity: 'warning',
     meaning: 'Services have been starting for 30 minutes, or a removal has taken two.',
     advice: 'Read `app show`. End a job that hangs with `app stop`, or run `app rollback`.',
-    cause: (stall: StalledRemoval | StalledStart) => stall.phase === 'removing'
-      ? `it is not removed yet${stall.left ? `: ${stall.left.replica} on ${stall.left.node} has not stopped` : ''}`
-      : `release ${stall.release} is stuck${stall.late ? `: ${stall.late.service}: ${stall.late.note}` : ''}`,
-    remedy: stall => stall.phase === 'removing' ? removalSteps(stall.app, stall.absentNode) : startSteps(stall)
+    cause: (stall: StalledRemoval | StalledStart) =>
+      stall.phase === 'removing'
+        ? `it is not removed yet${stall.left ? `: ${stall.left.replica} on ${stall.left.node} has not stopped` : ''}`
+        : `release ${stall.release} is stuck${stall.late ? `: ${stall.late.service}: ${stall.late.note}` : ''}`,
+    remedy: stall => (stall.phase === 'removing' ? removalSteps(stall.app, stall.absentNode) : startSteps(stall))
   }),
 
   'app-unreadable': defineProblem({
-    about: ['app'], severity: 'critical',
+    about: ['app'],
+    severity: 'critical',
     meaning: 'A resource of the application is missing or invalid. Its replicas are left alone.',
     advice: 'Apply it again.',
     cause: ({ app }: OfApp) => `a resource of ${app} is missing or invalid, so its replicas are left as they are`,
@@ -199,26 +240,33 @@ export const problemTypes = {
   }),
 
   'owner-unconfirmed': defineProblem({
-    about: ['vm', 'network'], severity: 'warning', adminOnly: true,
+    about: ['vm', 'network'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'A volume or network has the tag of an admin-only application, but an operator may have prepared it.',
-    advice: 'Remove it, or check it and ' +
+    advice:
+      'Remove it, or check it and ' +
       '[hand it over](../how-to/applications.md#what-an-admin-only-application-adopts).',
-    cause: ({ name, app }: OfApp & { name: string, handOver: CommandWords }) =>
+    cause: ({ name, app }: OfApp & { name: string; handOver: CommandWords }) =>
       `${name} has the tag of the admin-only application ${app}, but an operator may have prepared it`,
     remedy: ({ handOver }) => [step('Remove it, or check it and hand it over: ', handOver)]
   }),
 
   'guest-unconfirmed': defineProblem({
-    about: ['vm'], severity: 'warning', impact: 'aside', adminOnly: true,
+    about: ['vm'],
+    severity: 'warning',
+    impact: 'aside',
+    adminOnly: true,
     meaning: 'A guest has a volume or network of an admin-only application, and no admin has confirmed that.',
     advice: 'Remove the guest, or check it and give it the tag `hivemind-admin-only=true`.',
-    cause: ({ guest, part, app }: OfApp & { guest: string, part: string, admit: CommandWords }) =>
+    cause: ({ guest, part, app }: OfApp & { guest: string; part: string; admit: CommandWords }) =>
       `${guest} has ${part} of the admin-only application ${app}, and no admin has confirmed that`,
     remedy: ({ admit }) => [step('Remove the guest, or check all its volumes and networks, and confirm them: ', admit)]
   }),
 
   'app-write-refused': defineProblem({
-    about: ['app'], severity: 'warning',
+    about: ['app'],
+    severity: 'warning',
     meaning: 'The log refuses a write, for example because a name is taken.',
     advice: 'Remove or rename what is in the way.',
     cause: (refusal: string) => refusal,
@@ -232,11 +280,12 @@ const runAgain = (app: string, service: string): Step =>
   step('then run it again: ', hivemind`app trigger ${app} ${service}`)
 
 const thenApply = (recovery: readonly Step[]): readonly Step[] => [
-  ...recovery.slice(0, -1), ...recovery.slice(-1).map(last => ({ ...last, text: last.text.replace(/\.?$/, '.') })),
+  ...recovery.slice(0, -1),
+  ...recovery.slice(-1).map(last => ({ ...last, text: last.text.replace(/\.?$/, '.') })),
   step('Then run: ', hivemind`apply`)
 ]
 
-export function removalSteps (app: string, absentNode: string | undefined): readonly Step[] {
+export function removalSteps(app: string, absentNode: string | undefined): readonly Step[] {
   if (absentNode === undefined) return [step('See what is left: ', hivemind`app show ${app}`)]
   return [
     step('Bring that node back.'),
@@ -245,32 +294,41 @@ export function removalSteps (app: string, absentNode: string | undefined): read
 }
 
 /** A rollback does not always help: a first release has nothing to go back to, and a hanging job would run on. */
-function startSteps ({ app, isFirst, runningJob, recovery }: StalledStart): readonly Step[] {
+function startSteps({ app, isFirst, runningJob, recovery }: StalledStart): readonly Step[] {
   if (recovery !== undefined) return thenApply(recovery)
-  const next = runningJob !== undefined ? step('If its job hangs, end it: ', hivemind`app stop ${app} ${runningJob}`)
-    : isFirst ? step('Correct it, and run: ', hivemind`apply`) : step('To go back: ', hivemind`app rollback ${app}`)
+  const next =
+    runningJob !== undefined
+      ? step('If its job hangs, end it: ', hivemind`app stop ${app} ${runningJob}`)
+      : isFirst
+        ? step('Correct it, and run: ', hivemind`apply`)
+        : step('To go back: ', hivemind`app rollback ${app}`)
   return [step('See why (', hivemind`app show ${app}`, ').'), next]
 }
 
-function replicaSteps ({ app, service, obstacle }: MissingReplicas): readonly Step[] {
+function replicaSteps({ app, service, obstacle }: MissingReplicas): readonly Step[] {
   const show = step('See what it waits for: ', hivemind`app show ${app}`)
   switch (obstacle.type) {
-    case 'program': return [
-      step('Read its output (', hivemind`app logs ${app} ${service}`, '),'),
-      step('then try: ', hivemind`app restart ${app} ${service}`)
-    ]
-    case 'no-node': return [step('Add a node that can run it, or make room on one.'), show]
+    case 'program':
+      return [
+        step('Read its output (', hivemind`app logs ${app} ${service}`, '),'),
+        step('then try: ', hivemind`app restart ${app} ${service}`)
+      ]
+    case 'no-node':
+      return [step('Add a node that can run it, or make room on one.'), show]
     case 'absent-node':
-      return [step(`Its volumes are on ${obstacle.node}.`), ...obstacle.recovery ?? [step('Bring that node back.')]]
-    case 'lost-volumes': return obstacle.recovery
-    case 'unfit-node': return unfitNodeSteps(obstacle, show)
+      return [step(`Its volumes are on ${obstacle.node}.`), ...(obstacle.recovery ?? [step('Bring that node back.')])]
+    case 'lost-volumes':
+      return obstacle.recovery
+    case 'unfit-node':
+      return unfitNodeSteps(obstacle, show)
   }
 }
 
-function unfitNodeSteps ({ node, volume, architecture, standbyNode }: UnfitNode, show: Step): readonly Step[] {
-  const correction = architecture === undefined
-    ? 'Give that node the capacity and the tags that it needs'
-    : `Apply it with "platform: linux/${architecture}" for the processor of that node`
+function unfitNodeSteps({ node, volume, architecture, standbyNode }: UnfitNode, show: Step): readonly Step[] {
+  const correction =
+    architecture === undefined
+      ? 'Give that node the capacity and the tags that it needs'
+      : `Apply it with "platform: linux/${architecture}" for the processor of that node`
   const first = `Its volumes are on ${node}. ${correction}`
   if (standbyNode === undefined) return [step(`${first}.`), show]
   return [

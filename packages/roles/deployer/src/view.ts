@@ -18,9 +18,11 @@ class RowTracker implements StateTracker<View> {
   #capabilities: readonly string[] = []
   #view: View | null = null
 
-  constructor (config: Config) { this.#config = config }
+  constructor(config: Config) {
+    this.#config = config
+  }
 
-  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
+  apply({ members, resources, feeds, capabilities }: StateChanges): void {
     this.#capabilities = capabilities ?? this.#capabilities
     this.#view = null
     if (resources.put.length + resources.drop.length > 0) this.#rows = null
@@ -32,12 +34,17 @@ class RowTracker implements StateTracker<View> {
     for (const row of feeds.put) this.#feeds.set(`${row.topic}/${row.origin}`, row)
   }
 
-  view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
+  view({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
     if (this.#view?.degraded === degraded) return this.#view
     this.#rows ??= [...this.#resources.values()]
     this.#view = {
-      self, degraded, resources: this.#rows, members: [...this.#members.values()], feeds: [...this.#feeds.values()],
-      capabilities: this.#capabilities, ...this.#config
+      self,
+      degraded,
+      resources: this.#rows,
+      members: [...this.#members.values()],
+      feeds: [...this.#feeds.values()],
+      capabilities: this.#capabilities,
+      ...this.#config
     }
     return this.#view
   }

@@ -33,7 +33,7 @@ export const compiled = (services: Services, app = 'shop') => ({
   services: Object.entries(services).map(([name, { environment = {}, secretTexts, content = 'v1', ...spec }]) => ({
     name,
     spec: { image: imageOf(String(content), app), ...spec },
-    private: { environment, ...secretTexts !== undefined && { secrets: secretTexts } }
+    private: { environment, ...(secretTexts !== undefined && { secrets: secretTexts }) }
   }))
 })
 
@@ -41,24 +41,32 @@ export class Deployer {
   nowMs = Date.UTC(2027, 0, 5)
   readonly role: Harness
 
-  constructor (adapt = (role: Role): Role => role) {
+  constructor(adapt = (role: Role): Role => role) {
     const role = adapt(deployerRole(new OrderQueue(() => this.nowMs)))
     this.role = harness({ ...role, reconcile: async () => {} }).grant()
   }
 
-  finishUpgrade (): this {
+  finishUpgrade(): this {
     this.role.apply({
       capabilities: [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES]
     })
     return this
   }
 
-  rows (kind: string): ResourceRow[] { return this.role.resources.filter(row => row.kind === kind) }
-  names (kind: string): string[] { return this.rows(kind).map(({ name }) => name).sort() }
-  app (name = 'shop'): App { return APP.schema.parse(this.rows(APP.name).find(row => row.name === name)?.definition) }
+  rows(kind: string): ResourceRow[] {
+    return this.role.resources.filter(row => row.kind === kind)
+  }
+  names(kind: string): string[] {
+    return this.rows(kind)
+      .map(({ name }) => name)
+      .sort()
+  }
+  app(name = 'shop'): App {
+    return APP.schema.parse(this.rows(APP.name).find(row => row.name === name)?.definition)
+  }
 
   /** Create or replace a resource; null removes it. */
-  put (kind: string, name: string, definition: Fields | null, tags: ResourceRow['tags'] = {}): void {
+  put(kind: string, name: string, definition: Fields | null, tags: ResourceRow['tags'] = {}): void {
     const old = this.rows(kind).find(row => row.name === name)
     const { id = `R${hashOf(kind + name).slice(0, 16)}`, version = 0, keys = [] } = old ?? {}
     const rows =
@@ -66,15 +74,15 @@ export class Deployer {
     this.role.apply({ resources: [...this.role.resources.filter(row => row !== old), ...rows] })
   }
 
-  upload (name: string, content = name): void {
+  upload(name: string, content = name): void {
     this.put('image', name, { sha256: hashOf(content), bytes: 1, format: 'rootfs' })
   }
 
-  async order (verb: string, input: Fields = {}, terms: Terms = OPERATOR): Promise<Plan> {
-    return await this.role.ask(`app-${verb}`, { name: 'shop', ...input }, terms) as Plan
+  async order(verb: string, input: Fields = {}, terms: Terms = OPERATOR): Promise<Plan> {
+    return (await this.role.ask(`app-${verb}`, { name: 'shop', ...input }, terms)) as Plan
   }
 
-  async plan (services: Services, terms: Terms = OPERATOR, app = 'shop'): Promise<Plan> {
+  async plan(services: Services, terms: Terms = OPERATOR, app = 'shop'): Promise<Plan> {
     return (await this.role.ask(
       'app-apply',
       { application: compiled(services, app) },
@@ -83,19 +91,22 @@ export class Deployer {
   }
 
   /** As the command does: plan, upload, order. */
-  async apply (services: Services, { app = 'shop', ...more }: Fields = {}, terms: Terms = OPERATOR): Promise<Plan> {
+  async apply(services: Services, { app = 'shop', ...more }: Fields = {}, terms: Terms = OPERATOR): Promise<Plan> {
     const application = compiled(services, String(app))
     const { version } = await this.plan(services, terms, application.name)
-    for (const { spec: { image } } of application.services) if (!this.names('image').includes(image)) this.upload(image)
-    return await this.role.ask('app-apply', { application, version, ...more }, terms) as Plan
+    for (const {
+      spec: { image }
+    } of application.services)
+      if (!this.names('image').includes(image)) this.upload(image)
+    return (await this.role.ask('app-apply', { application, version, ...more }, terms)) as Plan
   }
 
-  async deploy (services: Services, terms: Terms = OPERATOR, app = 'shop'): Promise<void> {
+  async deploy(services: Services, terms: Terms = OPERATOR, app = 'shop'): Promise<void> {
     await this.apply(services, { app }, terms)
     this.end('succeeded', app)
   }
 
-  end (how: 'succeeded' | 'rolled-back' | 'canary', name = 'shop'): void {
+  end(how: 'succeeded' | 'rolled-back' | 'canary', name = 'shop'): void {
     const app = this.app(name)
     const failure = { service: 'web', replica: 'shop-web', reason: 'it has crashed' }
     const state =
@@ -104,9 +115,11 @@ export class Deployer {
     this.put(APP.name, name, { ...app, serving, rollout: { release: app.wanted, since: this.nowMs, ...state } })
   }
 
-  async show (): Promise<AppStatus> { return await this.role.ask('app-show', { name: 'shop' }, true) as AppStatus }
+  async show(): Promise<AppStatus> {
+    return (await this.role.ask('app-show', { name: 'shop' }, true)) as AppStatus
+  }
 
-  async prune (ms = GRACE_MS): Promise<void> {
+  async prune(ms = GRACE_MS): Promise<void> {
     await this.role.run('every.prune')
     this.nowMs += ms
     await this.role.run('every.prune')
@@ -120,26 +133,30 @@ export const changesIn = ({ services }: Plan): string[] =>
   )
 
 /** A deployer whose writes fail after `fuse.left` of them, as if it had died. */
-export function fused (fuse: { left: number }): (role: Role) => Role {
-  const guarded = <Value extends object>(value: Value, names: readonly string[]): Value => new Proxy(value, {
-    get (target, name: string) {
-      const found = Reflect.get(target, name)
-      if (name === 'resources') return guarded(found as object, ['create', 'change'])
-      if (!names.includes(name)) return found
-      return async (...input: unknown[]) => {
-        if (fuse.left-- <= 0) throw new Error('the holder has died')
-        return await (found as (...input: unknown[]) => unknown)(...input)
+export function fused(fuse: { left: number }): (role: Role) => Role {
+  const guarded = <Value extends object>(value: Value, names: readonly string[]): Value =>
+    new Proxy(value, {
+      get(target, name: string) {
+        const found = Reflect.get(target, name)
+        if (name === 'resources') return guarded(found as object, ['create', 'change'])
+        if (!names.includes(name)) return found
+        return async (...input: unknown[]) => {
+          if (fuse.left-- <= 0) throw new Error('the holder has died')
+          return await (found as (...input: unknown[]) => unknown)(...input)
+        }
       }
-    }
-  })
+    })
   const WRITES = ['propose', 'proposeAll', 'writeSecret', 'removeSecret']
   return role => {
     const prune = role.timedWork?.find(({ name }) => name === 'every.prune')
     if (prune === undefined) throw new Error('expected a timer')
-    const asks = Object.entries(role.asks).map(([name, ask]): [string, typeof ask] =>
-      [name, { ...ask, answer: (input, context) => ask.answer(input, guarded(context, WRITES)) }])
+    const asks = Object.entries(role.asks).map(([name, ask]): [string, typeof ask] => [
+      name,
+      { ...ask, answer: (input, context) => ask.answer(input, guarded(context, WRITES)) }
+    ])
     return {
-      ...role, asks: Object.fromEntries(asks),
+      ...role,
+      asks: Object.fromEntries(asks),
       timedWork: [{ ...prune, run: async context => await prune.run(guarded(context, WRITES)) }]
     }
   }

@@ -4,15 +4,17 @@ import { UPLOAD_GRACE_MS } from '../src/pruning/pruner.ts'
 import { HISTORY_BUDGET } from '../src/state/inventory.ts'
 import { Deployer, fused, imageOf, type Services } from './deployer.ts'
 
-const version = (number: number): Services =>
-  ({ web: { content: `v${number}`, environment: { N: String(number) } }, db: { environment: { PASSWORD: 'x' } } })
+const version = (number: number): Services => ({
+  web: { content: `v${number}`, environment: { N: String(number) } },
+  db: { environment: { PASSWORD: 'x' } }
+})
 
 const counts = (deployer: Deployer): number[] => [
   ...['hivemind-release', 'hivemind-revision', 'image'].map(kind => deployer.rows(kind).length),
   deployer.role.secrets.length
 ]
 
-async function after (releases: number, deployer = new Deployer()): Promise<Deployer> {
+async function after(releases: number, deployer = new Deployer()): Promise<Deployer> {
   for (let number = 1; number <= releases; number++) await deployer.deploy(version(number))
   return deployer
 }
@@ -32,7 +34,10 @@ t.test('failed releases push out no earlier good one', async t => {
     deployer.end('rolled-back')
   }
   await deployer.prune()
-  t.strictSame((await deployer.show()).releases.slice(-4).map(({ release }) => release), [6, 3, 2, 1])
+  t.strictSame(
+    (await deployer.show()).releases.slice(-4).map(({ release }) => release),
+    [6, 3, 2, 1]
+  )
   t.match(await deployer.order('rollback', { release: 1 }), { release: 16 })
 })
 
@@ -81,8 +86,11 @@ t.test('fewer releases are kept if they would use up the secrets of the cluster'
   const deployer = new Deployer()
   const value = 'x'.repeat(60_000)
   for (const release of [1, 2, 3]) {
-    await deployer.deploy(Object.fromEntries(Array.from({ length: 40 }, (_, at) =>
-      [`s${at}`, { environment: { value, number: `${release}.${at}` } }])))
+    await deployer.deploy(
+      Object.fromEntries(
+        Array.from({ length: 40 }, (_, at) => [`s${at}`, { environment: { value, number: `${release}.${at}` } }])
+      )
+    )
   }
   await deployer.prune()
   t.ok(120 * value.length > HISTORY_BUDGET.secretBytes)
@@ -91,12 +99,20 @@ t.test('fewer releases are kept if they would use up the secrets of the cluster'
 })
 
 t.test('an order that is interrupted at any write leaves nothing behind after pruning', async t => {
-  for (const [releases, wanted] of [[0, [0, 0, 0, 0]], [1, [1, 2, 1, 2]]] as const) {
+  for (const [releases, wanted] of [
+    [0, [0, 0, 0, 0]],
+    [1, [1, 2, 1, 2]]
+  ] as const) {
     for (let writes = 0; ; writes++) {
       const fuse = { left: Infinity }
       const deployer = await after(releases, new Deployer(fused(fuse)))
       fuse.left = writes
-      if (await deployer.apply(version(2)).then(() => true, () => false)) {
+      if (
+        await deployer.apply(version(2)).then(
+          () => true,
+          () => false
+        )
+      ) {
         t.ok(writes >= 4, 'it has died at each of its steps')
         break
       }
@@ -114,7 +130,10 @@ t.test('the leftovers of an interrupted order neither block the next order nor e
   await t.rejects(deployer.apply(version(2)))
   fuse.left = Infinity
   await deployer.deploy(version(2))
-  t.same((await deployer.show()).releases.map(({ release }) => release), [3, 1])
+  t.same(
+    (await deployer.show()).releases.map(({ release }) => release),
+    [3, 1]
+  )
   await deployer.prune()
   t.same(counts(deployer), [2, 3, 2, 3])
 })

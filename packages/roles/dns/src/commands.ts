@@ -12,16 +12,22 @@ export const asksOf = (holder: ServerHolder): Readonly<Record<string, Ask>> => (
   zones: defineAsk(nothing, () => listZones(holder.server), READS),
   records: defineAsk(
     z.strictObject({ zone: text.optional(), name: text.optional() }),
-    ({ zone, name }) => listRecords(holder.server, zone, name), READS
+    ({ zone, name }) => listRecords(holder.server, zone, name),
+    READS
   ),
   query: defineAsk(
     z.strictObject({ name: text, type: text.default('A') }),
-    ({ name, type }) => runQuery(holder.server, name, type), READS
+    ({ name, type }) => runQuery(holder.server, name, type),
+    READS
   ),
   check: defineAsk(nothing, () => checkServers(holder.server), READS),
   export: defineAsk(z.strictObject({ zone: text.optional() }), ({ zone }) => exportZones(holder.server, zone), READS),
-  resync: defineAsk(nothing, () => {
-    holder.server.update(true)
-    return listZones(holder.server)
-  }, { needs: 'operator', ownNode: true })
+  resync: defineAsk(
+    nothing,
+    () => {
+      holder.server.update(true)
+      return listZones(holder.server)
+    },
+    { needs: 'operator', ownNode: true }
+  )
 })

@@ -12,9 +12,7 @@ import { type Config, listenAddressOf } from './config.ts'
 import { type Key, keyFrom } from './tsig.ts'
 
 /** @returns null. @throws {Error} what is wrong with the settings */
-export async function checkConfig (
-  config: Config, { self, runsHere, present }: ConfigCheck<Config>
-): Promise<null> {
+export async function checkConfig(config: Config, { self, runsHere, present }: ConfigCheck<Config>): Promise<null> {
   checkDriver(config)
   if (!runsHere) return null
   const listen = requireListenAddress(config, self.name)
@@ -24,19 +22,19 @@ export async function checkConfig (
   return null
 }
 
-export function checkDriver ({ driver, zone, zones, reverse }: Config): void {
+export function checkDriver({ driver, zone, zones, reverse }: Config): void {
   if (driver.kind === 'update' && ![zone, ...zones, ...reverse].includes(driver.zone ?? zone))
     throw new Error(`the setting "driver" has zone ${driver.zone}, expected one of "zone", "zones" and "reverse"`)
 }
 
-export function requireListenAddress (config: Config, node: string): NonNullable<ReturnType<typeof listenAddressOf>> {
+export function requireListenAddress(config: Config, node: string): NonNullable<ReturnType<typeof listenAddressOf>> {
   const listen = listenAddressOf(config, node)
   if (listen === null) throw new Error(`the setting "listen" has no address for ${node} or "*"`)
   return listen
 }
 
 /** @param isOurs - whether the present name server uses the port, so that a conflict is expected */
-async function checkAddress ({ host, port }: { readonly host: string, readonly port: number }, isOurs: boolean) {
+async function checkAddress({ host, port }: { readonly host: string; readonly port: number }, isOurs: boolean) {
   const server = createServer()
   try {
     const listening = once(server, 'listening')
@@ -47,7 +45,9 @@ async function checkAddress ({ host, port }: { readonly host: string, readonly p
     if (code === 'EADDRINUSE' && isOurs) return
     const advice = code === 'EADDRINUSE' && port === 53 ? RESOLVED_ADVICE : ''
     throw new Error(`cannot listen on ${host}:${port}: ${REASONS[code] ?? message}${advice}`)
-  } finally { server.close() }
+  } finally {
+    server.close()
+  }
 }
 
 const RESOLVED_ADVICE = '; if that is systemd-resolved, see docs/how-to/dns.md#free-port-53'
@@ -57,12 +57,16 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: 'the agent may not use ports below 1024; run it as root, or choose another port'
 }
 
-export interface Keys { readonly transfer: Key | null, readonly update: Key | null }
+export interface Keys {
+  readonly transfer: Key | null
+  readonly update: Key | null
+}
 
 /** @throws {Error} when a key file cannot be read */
-export async function readKeys ({ transfer, driver }: Config): Promise<Keys> {
+export async function readKeys({ transfer, driver }: Config): Promise<Keys> {
   return {
-    transfer: await readKey(transfer.keyFile), update: driver.kind === 'update' ? await readKey(driver.keyFile) : null
+    transfer: await readKey(transfer.keyFile),
+    update: driver.kind === 'update' ? await readKey(driver.keyFile) : null
   }
 }
 
@@ -70,13 +74,19 @@ export async function readKeys ({ transfer, driver }: Config): Promise<Keys> {
 const TOKEN = /"([^"]*)"|\/\*[\s\S]*?\*\/|(?:\/\/|#).*|[{};]|[^\s{};"]+/g
 /** Which field follows a word. */
 const FIELDS: ReadonlyMap<string, 'name' | 'algorithm' | 'secret'> = new Map([
-  ['key', 'name'], ['id:', 'name'], ['name:', 'name'],
-  ['algorithm', 'algorithm'], ['algorithm:', 'algorithm'], ['secret', 'secret'], ['secret:', 'secret']
+  ['key', 'name'],
+  ['id:', 'name'],
+  ['name:', 'name'],
+  ['algorithm', 'algorithm'],
+  ['algorithm:', 'algorithm'],
+  ['secret', 'secret'],
+  ['secret:', 'secret']
 ])
 
 /** @throws {Error} what is wrong with the text */
-export function parseKey (text: string): Key {
-  const words = [...text.matchAll(TOKEN)].filter(([word]) => !/^(?:\/\*|\/\/|#)/.test(word))
+export function parseKey(text: string): Key {
+  const words = [...text.matchAll(TOKEN)]
+    .filter(([word]) => !/^(?:\/\*|\/\/|#)/.test(word))
     .map(([word, quoted]) => quoted ?? word)
   const found = { name: [] as string[], algorithm: [] as string[], secret: [] as string[] }
   for (let index = 0; index < words.length; index++) {
@@ -92,7 +102,7 @@ export function parseKey (text: string): Key {
 }
 
 /** @param path - empty for no key. @throws {Error} when the file cannot be read or has no valid key */
-export async function readKey (path: string): Promise<Key | null> {
+export async function readKey(path: string): Promise<Key | null> {
   if (path === '') return null
   const bytes = await readFile(path).catch((error: NodeJS.ErrnoException) => {
     const reason = error.code === 'ENOENT' ? 'it does not exist' : error.message

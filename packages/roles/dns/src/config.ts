@@ -4,7 +4,10 @@ import * as z from 'zod'
 import { isAnyAddress, LOCAL } from './addresses.ts'
 import { parseName } from './wire/name.ts'
 
-const zoneName = z.string().min(1).max(253)
+const zoneName = z
+  .string()
+  .min(1)
+  .max(253)
   .refine(text => parseName(text) !== null && text !== '.', 'expected a domain name such as hive.internal')
 
 /** `10.0.0.5:53`, `[::1]:53`. Host names would need a name server. */
@@ -22,7 +25,7 @@ const range = z.string().refine(isRange, {
   error: ({ input }) => `"${input}" is no address or range; expected one such as 10.0.0.5, 10.0.0.0/8 or fd00::/8`
 })
 
-function isRange (text: string): boolean {
+function isRange(text: string): boolean {
   const [, address = '', bits = '0'] = /^([0-9A-Fa-f:.]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
   const family = ipFamily(address)
   return family !== 0 && Number(bits) <= (family === 4 ? 32 : 128)
@@ -35,56 +38,92 @@ const keyFile = z.string().max(1_024).describe('Path of a key in the format of t
 export const config = z.strictObject({
   zone: zoneName.default('hive.internal').describe('Names of nodes and services are below this one.'),
   zones: z.array(zoneName).max(64).default([]).describe('More zones, which have static records only.'),
-  reverse: z.array(zoneName).max(64).default([])
+  reverse: z
+    .array(zoneName)
+    .max(64)
+    .default([])
     .describe('Zones under in-addr.arpa and ip6.arpa, with PTR records for the addresses of all nodes.'),
-  listen: z.union([address, z.record(z.string(), address)]).default('0.0.0.0:7453')
-    .describe('Address for UDP and TCP; or one for each node by name, with * for the others. On 0.0.0.0 and [::], ' +
-      'answers come from the address that was asked.'),
-  clients: z.array(z.union([z.literal(LOCAL), range])).min(1).max(64).optional().describe(
-    'Who may query: addresses, ranges, and local for private addresses, the networks of the node and all nodes of ' +
-      'the cluster. Others get REFUSED. Without it everybody may; a new role gets local.'),
-  ttlSeconds: z.strictObject({
-    service: ttl(5, 'services'), node: ttl(30, 'nodes'), negative: ttl(5, 'answers that a name does not exist'),
-    record: ttl(300, 'static records without their own')
-  }).prefault({}).describe('How long clients may keep answers. With short times, resolvers forget a failed node quickly.'),
-  transfer: z.strictObject({
-    allow: z.array(range).max(64).default([]).describe('Addresses and ranges of secondary servers.'),
-    notify: z.array(address).max(16).default([]).describe('Servers that are told of each change, as ADDRESS:PORT.'),
-    keyFile: keyFile.default('')
-  }).prefault({}).describe('Who may transfer zones (AXFR, IXFR): by address, by key, or with both if both are set.'),
-  responsesPerSecond: z.int().min(0).max(1_000_000).default(1_000)
-    .describe('Equal answers per second to one network (/24 or /56); 0 for no limit.'),
-  driver: z.discriminatedUnion('kind', [
-    z.strictObject({ kind: z.literal('built-in').describe('With update, the settings below apply.') }),
-    z.strictObject({
-      kind: z.literal('update'), server: address.describe('The other server, as ADDRESS:PORT.'),
-      keyFile: keyFile.min(1).describe('Path of the key that signs the updates, on each node.'),
-      zone: zoneName.optional().describe('The zone to copy. The default is that of nodes and services.')
+  listen: z
+    .union([address, z.record(z.string(), address)])
+    .default('0.0.0.0:7453')
+    .describe(
+      'Address for UDP and TCP; or one for each node by name, with * for the others. On 0.0.0.0 and [::], ' +
+        'answers come from the address that was asked.'
+    ),
+  clients: z
+    .array(z.union([z.literal(LOCAL), range]))
+    .min(1)
+    .max(64)
+    .optional()
+    .describe(
+      'Who may query: addresses, ranges, and local for private addresses, the networks of the node and all nodes of ' +
+        'the cluster. Others get REFUSED. Without it everybody may; a new role gets local.'
+    ),
+  ttlSeconds: z
+    .strictObject({
+      service: ttl(5, 'services'),
+      node: ttl(30, 'nodes'),
+      negative: ttl(5, 'answers that a name does not exist'),
+      record: ttl(300, 'static records without their own')
     })
-  ]).default({ kind: 'built-in' })
+    .prefault({})
+    .describe('How long clients may keep answers. With short times, resolvers forget a failed node quickly.'),
+  transfer: z
+    .strictObject({
+      allow: z.array(range).max(64).default([]).describe('Addresses and ranges of secondary servers.'),
+      notify: z.array(address).max(16).default([]).describe('Servers that are told of each change, as ADDRESS:PORT.'),
+      keyFile: keyFile.default('')
+    })
+    .prefault({})
+    .describe('Who may transfer zones (AXFR, IXFR): by address, by key, or with both if both are set.'),
+  responsesPerSecond: z
+    .int()
+    .min(0)
+    .max(1_000_000)
+    .default(1_000)
+    .describe('Equal answers per second to one network (/24 or /56); 0 for no limit.'),
+  driver: z
+    .discriminatedUnion('kind', [
+      z.strictObject({ kind: z.literal('built-in').describe('With update, the settings below apply.') }),
+      z.strictObject({
+        kind: z.literal('update'),
+        server: address.describe('The other server, as ADDRESS:PORT.'),
+        keyFile: keyFile.min(1).describe('Path of the key that signs the updates, on each node.'),
+        zone: zoneName.optional().describe('The zone to copy. The default is that of nodes and services.')
+      })
+    ])
+    .default({ kind: 'built-in' })
     .describe('Whether to copy a zone to another name server, by signed dynamic updates (RFC 2136).'),
-  workers: z.int().min(0).max(4).default(1)
+  workers: z
+    .int()
+    .min(0)
+    .max(4)
+    .default(1)
     .describe('Threads that receive datagrams in batches; 0 to receive them one at a time.')
 })
 export type Config = z.output<typeof config>
 
 /** Any address may be reached from the internet, if only through NAT, so a new role admits only local clients. */
-export const initialConfig = ({ clients }: Config): Partial<Config> => clients === undefined ? { clients: [LOCAL] } : {}
+export const initialConfig = ({ clients }: Config): Partial<Config> =>
+  clients === undefined ? { clients: [LOCAL] } : {}
 
 /** A zone's name in lower case, and without a final dot. */
 export const plainName = (zone: string): string => zone.toLowerCase().replace(/\.$/, '')
 
 /** Address on which a node listens; null when the settings have none for it. */
-export function listenAddressOf ({ listen }: Config, node: string): HostPort | null {
-  const text = typeof listen === 'string' ? listen : listen[node] ?? listen['*']
+export function listenAddressOf({ listen }: Config, node: string): HostPort | null {
+  const text = typeof listen === 'string' ? listen : (listen[node] ?? listen['*'])
   return text === undefined ? null : parseHostPort(text)
 }
 
 /**
  * The ports to open on a new node, which the settings do not name. There are none if it listens at a single address.
  */
-export function portsOf (config: Config): readonly RolePort[] {
+export function portsOf(config: Config): readonly RolePort[] {
   const listen = listenAddressOf(config, '*')
   if (listen === null || !isAnyAddress(listen.host)) return []
-  return [{ port: listen.port, from: 'nodes' }, { port: listen.port, protocol: 'udp' }]
+  return [
+    { port: listen.port, from: 'nodes' },
+    { port: listen.port, protocol: 'udp' }
+  ]
 }

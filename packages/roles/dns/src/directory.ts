@@ -6,8 +6,16 @@
  */
 import { CERTIFICATE, GUEST_NETWORKS, MACHINE, type NamedGuest } from '@hivemind/contracts'
 import {
-  addressesOf, type FeedRow, type MemberRow, publishedServices, type ResourceRow, type RoleState, type RowChanges,
-  SERVICES, type StateChanges, type StateTracker
+  addressesOf,
+  type FeedRow,
+  type MemberRow,
+  publishedServices,
+  type ResourceRow,
+  type RoleState,
+  type RowChanges,
+  SERVICES,
+  type StateChanges,
+  type StateTracker
 } from '@hivemind/role'
 import { ChallengeRecords } from './challenges/records.ts'
 import { LOGGED_GUESTS } from './compat.ts'
@@ -24,7 +32,9 @@ import { type Apexes, hostRecords, nodeName, type Records, staticRecords } from 
 import { ServiceAvailability } from './zone/service-availability.ts'
 
 /** The directory after a change. */
-export interface View { readonly directory: Directory }
+export interface View {
+  readonly directory: Directory
+}
 
 export interface DirectoryChange {
   readonly zones: readonly ZoneChange[]
@@ -56,7 +66,7 @@ export class Directory implements StateTracker<View> {
   readonly #changedHosts = new Set<string>()
   readonly #changedRecords = new Map<string, Records | null>()
 
-  constructor (config: Config) {
+  constructor(config: Config) {
     this.#config = config
     const [main, ...others] = [config.zone, ...config.zones, ...config.reverse].map(text => parseName(text) as Name)
     this.#apexes = { main: main as Name, all: [main as Name, ...others] }
@@ -64,20 +74,32 @@ export class Directory implements StateTracker<View> {
     this.challenges = new ChallengeRecords(this.#builder)
   }
 
-  get zones (): ReadonlyMap<NameKey, ZoneHistory> { return this.#builder.zones }
+  get zones(): ReadonlyMap<NameKey, ZoneHistory> {
+    return this.#builder.zones
+  }
   /** One sentence for each invalid fact, record or name. */
-  get problems (): readonly string[] { return this.#builder.problems }
-  get problemCount (): number { return this.#builder.problemCount }
-  get self (): string { return this.#self.name }
-  get degraded (): boolean { return this.#degraded }
-  get nodeAddresses (): readonly string[] { return [...this.#members.values()].flatMap(addressesOf) }
+  get problems(): readonly string[] {
+    return this.#builder.problems
+  }
+  get problemCount(): number {
+    return this.#builder.problemCount
+  }
+  get self(): string {
+    return this.#self.name
+  }
+  get degraded(): boolean {
+    return this.#degraded
+  }
+  get nodeAddresses(): readonly string[] {
+    return [...this.#members.values()].flatMap(addressesOf)
+  }
   /** All hosts, sorted by name. */
-  get hosts (): readonly Host[] {
-    return [...this.#hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1)
+  get hosts(): readonly Host[] {
+    return [...this.#hosts.values()].sort((one, other) => (one.name < other.name ? -1 : 1))
   }
 
   /** When a name server last published its address under the present agent; null if none has. */
-  get announcedAt (): number | null {
+  get announcedAt(): number | null {
     const own = this.#servers.get(this.#self.id)
     return own?.server ? own.at : null
   }
@@ -86,7 +108,7 @@ export class Directory implements StateTracker<View> {
    * Whether each reachable node has reported on its topics. The roles of this node may be starting too, and add their
    * services one by one, so its own report of services never counts as complete.
    */
-  get hasAllReports (): boolean {
+  get hasAllReports(): boolean {
     return [...this.#members.values()].every(({ id, reachable, publishes = [] }) => {
       if (id === this.#self.id && publishes.includes(SERVICES)) return false
       return !reachable || publishes.every(topic => this.reports.hasReceived({ topic, origin: id }))
@@ -94,23 +116,23 @@ export class Directory implements StateTracker<View> {
   }
 
   /** Use saved reports of the nodes that have not reported yet. */
-  restore (saved: readonly FeedRow[]): void {
+  restore(saved: readonly FeedRow[]): void {
     this.#updateFeeds({ put: this.reports.restore(saved), drop: [] })
     this.#dropOutdated()
   }
 
   /** Stop using saved reports, by default all of them. @returns whether there were any */
-  dropRestored (isOutdated: (row: FeedRow) => boolean = () => true): boolean {
+  dropRestored(isOutdated: (row: FeedRow) => boolean = () => true): boolean {
     const drop = this.reports.dropRestored(isOutdated)
     this.#updateFeeds({ put: [], drop })
     return drop.length > 0
   }
 
-  #dropOutdated (): void {
+  #dropOutdated(): void {
     this.dropRestored(({ origin, topic }) => !mayReport(this.#members.get(origin), topic, this.#self.id))
   }
 
-  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
+  apply({ members, resources, feeds, capabilities }: StateChanges): void {
     this.#hasChanged ||= [members, resources, feeds].some(({ put, drop }) => put.length > 0 || drop.length > 0)
     if (capabilities !== undefined) {
       this.#checksGuests = capabilities.includes(LOGGED_GUESTS)
@@ -135,7 +157,7 @@ export class Directory implements StateTracker<View> {
     }
   }
 
-  view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
+  view({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
     if (this.#hasChanged || degraded !== this.#degraded || self.name !== this.#self.name)
       this.#view = { directory: this }
     this.#hasChanged = false
@@ -144,7 +166,7 @@ export class Directory implements StateTracker<View> {
     return this.#view
   }
 
-  #updateMembers ({ put, drop }: RowChanges<MemberRow>): void {
+  #updateMembers({ put, drop }: RowChanges<MemberRow>): void {
     for (const id of drop) {
       this.#members.delete(id)
       this.#changedHosts.add(id)
@@ -155,17 +177,17 @@ export class Directory implements StateTracker<View> {
     }
   }
 
-  #updateMachine (id: string, row: ResourceRow | null): void {
+  #updateMachine(id: string, row: ResourceRow | null): void {
     const node = this.#machines.set(id, row)
     if (node === null) return
     for (const member of this.#members.values()) if (member.name === node) this.#changedHosts.add(member.id)
   }
 
-  #updateGuests (id: string, row: ResourceRow | null): void {
+  #updateGuests(id: string, row: ResourceRow | null): void {
     for (const node of this.#logged.set(id, row)) if (this.#guests.has(node)) this.#changedHosts.add(node)
   }
 
-  #updateFeeds ({ put, drop }: StateChanges['feeds']): void {
+  #updateFeeds({ put, drop }: StateChanges['feeds']): void {
     for (const { topic, origin } of drop) {
       if (topic === SERVICES) this.#services.delete(origin)
       else if (topic === SERVERS) this.#servers.delete(origin)
@@ -183,9 +205,10 @@ export class Directory implements StateTracker<View> {
   }
 
   /** Bring the zones up to date. @param minSerial - lower bound of a new serial @param force - see `ZoneHistory` */
-  commit (minSerial: (zone: NameKey) => number, force = false): DirectoryChange {
+  commit(minSerial: (zone: NameKey) => number, force = false): DirectoryChange {
     // Names that became free come first, since another host may have one of them now.
-    const versions = [...this.#changedHosts].flatMap(id => this.#updateHost(id))
+    const versions = [...this.#changedHosts]
+      .flatMap(id => this.#updateHost(id))
       .sort(([, one], [, other]) => Number(one !== null) - Number(other !== null))
     for (const id of new Set([...this.#changedHosts, ...this.#availability.takeAffected(), ...this.#updateServers()]))
       this.#builder.set(id, this.#recordsOfHost(id))
@@ -200,8 +223,9 @@ export class Directory implements StateTracker<View> {
   }
 
   /** @returns the IDs of the hosts that gain or lose their NS records because of other hosts */
-  #updateServers (): readonly string[] {
-    const servers = [...this.#servers.keys()].flatMap(id => this.#hosts.get(id) ?? [])
+  #updateServers(): readonly string[] {
+    const servers = [...this.#servers.keys()]
+      .flatMap(id => this.#hosts.get(id) ?? [])
       .filter(({ server, reachable }) => server !== null && reachable)
     const behindNat = servers.filter(({ observedAddress }) => observedAddress !== undefined)
     const before = this.#hasPublicServer
@@ -209,7 +233,7 @@ export class Directory implements StateTracker<View> {
     return before === this.#hasPublicServer ? [] : behindNat.map(({ id }) => id)
   }
 
-  #updateHost (id: string): DirectoryChange['versions'] {
+  #updateHost(id: string): DirectoryChange['versions'] {
     const member = this.#members.get(id)
     const before = this.#hosts.get(id)
     const gone = before === undefined ? [] : [[before.name, null] as const]
@@ -222,19 +246,23 @@ export class Directory implements StateTracker<View> {
     const { name, observedAddress } = member
     const guests = this.#guests.get(id) ?? []
     const host: Host = {
-      id, name, seq, services: this.#machines.servicesOf(name, services), addresses: addressesOf(member),
+      id,
+      name,
+      seq,
+      services: this.#machines.servicesOf(name, services),
+      addresses: addressesOf(member),
       server: this.#servers.get(id)?.server ?? null,
       guests: this.#checksGuests ? this.#logged.credible(id, guests) : guests,
-      ...observedAddress !== undefined && { observedAddress },
-      ...member.isDraining === true && { isDraining: true },
+      ...(observedAddress !== undefined && { observedAddress }),
+      ...(member.isDraining === true && { isDraining: true }),
       reachable: member.reachable || id === this.#self.id // A client that gets an answer can reach this node.
     }
     this.#hosts.set(id, host)
     this.#availability.set(host)
-    return [...before?.name === name ? [] : gone, [name, { name, seq, addresses: host.addresses }]]
+    return [...(before?.name === name ? [] : gone), [name, { name, seq, addresses: host.addresses }]]
   }
 
-  #recordsOfHost (id: string): Records | null {
+  #recordsOfHost(id: string): Records | null {
     const host = this.#hosts.get(id)
     if (host === undefined) return null
     // Resolvers outside its network would wait in vain for a name server behind NAT.
@@ -245,11 +273,12 @@ export class Directory implements StateTracker<View> {
     return { sets, problems: [...invalid, ...problems] }
   }
 
-  #recordsOf (row: ResourceRow): Records {
+  #recordsOf(row: ResourceRow): Records {
     const record = staticRecordOf(row)
     if (typeof record === 'string') return { sets: [], problems: [record] }
     const records = staticRecords(record, this.#config)
-    const outside = records.sets.filter(({ name }) => !this.#builder.hasZoneOf(name))
+    const outside = records.sets
+      .filter(({ name }) => !this.#builder.hasZoneOf(name))
       .map(({ name }) => `${record.resource}: ${nameText(name)} is not in any of the zones`)
     return outside.length === 0 ? records : { sets: [], problems: outside }
   }
@@ -259,9 +288,12 @@ export class Directory implements StateTracker<View> {
    *
    * @param isServed - whether a name server commits the changes; a process that only checks has none
    */
-  problemOf (row: ResourceRow, isServed: boolean): string | null {
+  problemOf(row: ResourceRow, isServed: boolean): string | null {
     if (!isServed) this.commit(() => 1)
-    const { sets, problems: [problem] } = this.#recordsOf(row)
+    const {
+      sets,
+      problems: [problem]
+    } = this.#recordsOf(row)
     // The caller names the resource already.
     if (problem !== undefined) return problem.slice(problem.indexOf(`${row.name}: `) + row.name.length + 2)
     for (const set of sets) {
@@ -272,7 +304,7 @@ export class Directory implements StateTracker<View> {
   }
 
   /** The first reachable name server, by name: the same on all nodes. */
-  get primaryServer (): string {
+  get primaryServer(): string {
     const names = [...this.#servers].flatMap(([id, { server }]) => {
       const host = this.#hosts.get(id)
       return server !== null && host?.reachable === true ? [host.name] : []
@@ -281,7 +313,7 @@ export class Directory implements StateTracker<View> {
   }
 
   /** The serials that the other reachable name servers have published. */
-  get otherSerials (): ReadonlyArray<readonly number[]> {
+  get otherSerials(): ReadonlyArray<readonly number[]> {
     return [...this.#servers]
       .filter(([id, { server }]) => id !== this.#self.id && server !== null && this.#hosts.get(id)?.reachable === true)
       .map(([, { serials }]) => serials)

@@ -16,48 +16,67 @@ export class ServerHolder {
   #failure = ''
   readonly #check = new SelfCheck()
 
-  get isServing (): boolean { return this.#server !== null }
-  get isReady (): boolean { return this.#server?.status.isLoading === false }
+  get isServing(): boolean {
+    return this.#server !== null
+  }
+  get isReady(): boolean {
+    return this.#server?.status.isLoading === false
+  }
 
-  problems (): readonly Problem[] {
+  problems(): readonly Problem[] {
     if (this.#server === null)
       return this.#failure === '' ? [] : [notAnsweringProblem(`the name server does not run: ${this.#failure}`)]
-    const { config: { zone, clients }, directory, secondaries, refusals, counters, updateStatus: update } = this.#server
+    const {
+      config: { zone, clients },
+      directory,
+      secondaries,
+      refusals,
+      counters,
+      updateStatus: update
+    } = this.#server
     const { failure } = this.#check
     const silence = failure === '' ? [] : [notAnsweringProblem(failure)]
     return [
-      ...silence, ...serverProblems({ zone, leftOut: directory.problems, update }),
+      ...silence,
+      ...serverProblems({ zone, leftOut: directory.problems, update }),
       ...secondaryProblems(secondaries.stale),
-      ...refusals.arePrevailing(counters, performance.now()) ? refusalProblems(clients) : []
+      ...(refusals.arePrevailing(counters, performance.now()) ? refusalProblems(clients) : [])
     ]
   }
 
-  async checkSecondaries (): Promise<void> { await this.#server?.checkSecondaries() }
+  async checkSecondaries(): Promise<void> {
+    await this.#server?.checkSecondaries()
+  }
 
-  renewReports (): void { this.#server?.renewReports() }
+  renewReports(): void {
+    this.#server?.renewReports()
+  }
 
-  async probe ({ self }: Pick<Context<Config>, 'self'>): Promise<void> {
+  async probe({ self }: Pick<Context<Config>, 'self'>): Promise<void> {
     if (this.#server === null) return
     const { config, port } = this.#server
     await this.#check.run(async () => await probePort({ ...requireListenAddress(config, self.name), port }))
   }
 
-  metrics (): readonly Metric[] { return this.#server === null ? [] : queryMetrics(this.#server.counters) }
+  metrics(): readonly Metric[] {
+    return this.#server === null ? [] : queryMetrics(this.#server.counters)
+  }
 
   /** @throws while it does not run */
-  get server (): NameServer {
+  get server(): NameServer {
     const reason = this.#failure || 'it is starting; try again in a moment'
     if (this.#server === null) throw new Error(`the name server of this node does not run: ${reason}`)
     return this.#server
   }
 
-  async reconcile (directory: Directory, context: Context<Config>): Promise<void> {
+  async reconcile(directory: Directory, context: Context<Config>): Promise<void> {
     const { config, signal } = context
     if (this.#server?.directory === directory) return this.#server.update()
     this.#close()
     const opened = await NameServer.open(config, directory, context).catch((error: Error) => {
       const [owner] = error.message.includes('EADDRINUSE')
-        ? programsAt(requireListenAddress(config, context.self.name).port, ['udp', 'tcp']) : []
+        ? programsAt(requireListenAddress(config, context.self.name).port, ['udp', 'tcp'])
+        : []
       this.#failure = owner === undefined ? error.message : `${error.message}; ${owner} listens on that port`
       throw error
     })
@@ -67,7 +86,7 @@ export class ServerHolder {
     signal.addEventListener('abort', () => this.#close(), { once: true })
   }
 
-  #close (): void {
+  #close(): void {
     this.#server?.close()
     this.#server = null
   }

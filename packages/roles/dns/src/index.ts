@@ -23,10 +23,18 @@ const SAMPLES: readonly Sample[] = [
     config: { listen: '127.0.0.1:0', zone: 'example.test', workers: 0 },
     state: {
       members: [{ id: '12D3KooWa', name: 'a', addresses: ['10.0.0.1:7946'], reachable: true }],
-      resources: [{
-        id: 'R1', kind: DNS_RECORD.name, name: 'a.www.example.test', tags: {}, parent: '', keys: [], version: 1,
-        definition: { name: 'www.example.test', type: 'A', values: ['10.0.0.9'] }
-      }]
+      resources: [
+        {
+          id: 'R1',
+          kind: DNS_RECORD.name,
+          name: 'a.www.example.test',
+          tags: {},
+          parent: '',
+          keys: [],
+          version: 1,
+          definition: { name: 'www.example.test', type: 'A', values: ['10.0.0.9'] }
+        }
+      ]
     }
   }
 ]
@@ -49,7 +57,8 @@ export const role = defineRole({
   protects: { reserved: ['dns-record'] },
   publishes: [SERVERS],
   config,
-  checkConfig, initialConfig,
+  checkConfig,
+  initialConfig,
   ports: portsOf,
   track: config => new Directory(config),
   checkResource: (row, { directory }) =>

@@ -40,11 +40,14 @@ export const listZones = (server: NameServer) => ({
     ),
     changesKept: differences.length
   })),
-  port: server.port, workers: server.workers, counters: server.counters, degraded: server.directory.degraded
+  port: server.port,
+  workers: server.workers,
+  counters: server.counters,
+  degraded: server.directory.degraded
 })
 
 /** Records in the order of a zone file: the apex first, then by name, compared from the last label. */
-export function listRecords (server: NameServer, zoneName: string | undefined, below: string | undefined) {
+export function listRecords(server: NameServer, zoneName: string | undefined, below: string | undefined) {
   const rows: RecordRow[] = []
   const base = below === undefined ? null : keyOf(requireName(below, 'name'))
   for (const zone of selectZones(server, zoneName)) {
@@ -57,9 +60,11 @@ export function listRecords (server: NameServer, zoneName: string | undefined, b
 }
 
 /** Each zone as a master file, RFC 1035 5. */
-export function exportZones (server: NameServer, zoneName: string | undefined) {
+export function exportZones(server: NameServer, zoneName: string | undefined) {
   const zones = selectZones(server, zoneName).map(zone => {
-    const rows = sorted(zone).flatMap(([, { sets }]) => sets).flatMap(rowsOf)
+    const rows = sorted(zone)
+      .flatMap(([, { sets }]) => sets)
+      .flatMap(rowsOf)
     const soaFirst = [...rows.filter(({ type }) => type === 'SOA'), ...rows.filter(({ type }) => type !== 'SOA')]
     const lines = soaFirst.map(({ name, ttl, type, value }) => `${name}\t${ttl}\tIN\t${type}\t${value}`)
     return { name: nameText(zone.apex), serial: zone.serial, text: `${lines.join('\n')}\n` }
@@ -69,41 +74,48 @@ export function exportZones (server: NameServer, zoneName: string | undefined) {
 
 const sorted = (zone: Zone): ReadonlyArray<readonly [NameKey, Node]> => {
   const order = (key: NameKey): string => nameText(key).split('.').reverse().join('.')
-  return [...zone.nodes].sort(([one], [other]) => order(one) < order(other) ? -1 : 1)
+  return [...zone.nodes].sort(([one], [other]) => (order(one) < order(other) ? -1 : 1))
 }
 
-function selectZones (server: NameServer, name: string | undefined): readonly Zone[] {
+function selectZones(server: NameServer, name: string | undefined): readonly Zone[] {
   if (name === undefined) return [...server.directory.zones.values()].map(({ zone }) => zone)
   const zone = server.directory.zones.get(keyOf(requireName(name, 'zone')))?.zone
   if (zone === undefined) throw notFound(`the zone ${name} is not served here`)
   return [zone]
 }
 
-function requireName (text: string, what: string) {
+function requireName(text: string, what: string) {
   const name = parseName(text)
   if (name === null) throw new Error(`${what}: "${text.slice(0, 80)}" is not a domain name`)
   return name
 }
 
 /** The answer that a resolver would get. A name without a final dot may be relative to the zone: `web.service`. */
-export function runQuery (server: NameServer, text: string, typeName: string) {
+export function runQuery(server: NameServer, text: string, typeName: string) {
   const type = parseType(typeName)
   if (type === null) throw new Error(`"${typeName}" is not a record type`)
   const zones = new Map([...server.directory.zones].map(([key, { zone }]) => [key, zone]))
   const status = server.status
   const fields = {
-    id: 0, opcode: 0, recursionDesired: false, class: 1, question: Buffer.alloc(0), edns: null, from: null, tsig: null
+    id: 0,
+    opcode: 0,
+    recursionDesired: false,
+    class: 1,
+    question: Buffer.alloc(0),
+    edns: null,
+    from: null,
+    tsig: null
   }
   const ask = (name: Name) => ({
     name,
     found: answer(zones, { ...fields, name, type }, (zone, key) =>
-      statusRecord(zone, key, server.main, status, Date.now()))
+      statusRecord(zone, key, server.main, status, Date.now())
+    )
   })
   const absolute = ask(requireName(text, 'name'))
   const isOurs = absolute.found.authoritative || absolute.found.rcode === RCODE.serverFailure
-  const { name, found } = isOurs || text.endsWith('.')
-    ? absolute
-    : ask(requireName(`${text}.${nameText(server.main)}`, 'name'))
+  const { name, found } =
+    isOurs || text.endsWith('.') ? absolute : ask(requireName(`${text}.${nameText(server.main)}`, 'name'))
   const rows = (sets: readonly RecordSet[]): readonly RecordRow[] => sets.flatMap(rowsOf)
   return {
     name: nameText(name),
@@ -121,16 +133,26 @@ export function runQuery (server: NameServer, text: string, typeName: string) {
 const HOSTS_CHECKED_MAX = 100
 const QUERY_TIMEOUT_MS = 700
 
-interface FeedPosition { readonly boot: number, readonly seq: number }
+interface FeedPosition {
+  readonly boot: number
+  readonly seq: number
+}
 
 /** The version of each node's services on every name server, and all problems with records. */
-export async function checkServers (server: NameServer) {
+export async function checkServers(server: NameServer) {
   const { hosts: all, self, degraded, problems } = server.directory
   const here = all.find(({ name }) => name === self) ?? {}
-  const others = all
-    .filter(host => host.server !== null && host.name !== self && host.reachable && !separatedByNat(here, host))
-  const positionsByServer = new Map(await Promise.all(others.map(async other =>
-    [other.name, await positionsAt(other, all.slice(0, HOSTS_CHECKED_MAX), server.config.zone)] as const)))
+  const others = all.filter(
+    host => host.server !== null && host.name !== self && host.reachable && !separatedByNat(here, host)
+  )
+  const positionsByServer = new Map(
+    await Promise.all(
+      others.map(
+        async other =>
+          [other.name, await positionsAt(other, all.slice(0, HOSTS_CHECKED_MAX), server.config.zone)] as const
+      )
+    )
+  )
   const hosts = all.map(host => {
     const own: FeedPosition = host.seq ?? { boot: 0, seq: 0 }
     const positions = [own, ...[...positionsByServer.values()].flatMap(known => known?.get(host.name) ?? [])]
@@ -138,10 +160,14 @@ export async function checkServers (server: NameServer) {
       two.boot > one.boot || (two.boot === one.boot && two.seq > one.seq) ? two : one
     )
     return {
-      host: host.name, reachable: host.reachable, boot: own.boot, seq: own.seq,
+      host: host.name,
+      reachable: host.reachable,
+      boot: own.boot,
+      seq: own.seq,
       // Sequence numbers start again when the node's agent does, so all newer ones are missing here.
       lag: own.boot === newest.boot ? newest.seq - own.seq : newest.seq,
-      at: host.seq?.at ?? null, services: host.services.length,
+      at: host.seq?.at ?? null,
+      services: host.services.length,
       passing: host.reachable ? host.services.filter(({ health }) => health === 'passing').length : 0
     }
   })
@@ -150,13 +176,18 @@ export async function checkServers (server: NameServer) {
     ...others.map(({ name }) => ({ name, answers: positionsByServer.get(name) != null }))
   ]
   return {
-    hosts, servers, problems, degraded, zones: listZones(server).zones, driver: server.updateStatus,
-    ...server.awaited !== null && { waitsFor: server.awaited }
+    hosts,
+    servers,
+    problems,
+    degraded,
+    zones: listZones(server).zones,
+    driver: server.updateStatus,
+    ...(server.awaited !== null && { waitsFor: server.awaited })
   }
 }
 
 /** The versions that another server has; null when it does not answer. */
-async function positionsAt (
+async function positionsAt(
   other: Host,
   hosts: readonly Host[],
   zone: string
@@ -166,15 +197,17 @@ async function positionsAt (
   if (address === undefined) return null
   const resolver = new Resolver({ timeout: QUERY_TIMEOUT_MS, tries: 1 })
   resolver.setServers([withPort(address, port)])
-  const rows = await Promise.all(hosts.map(async ({ name }) => {
-    try {
-      const [texts = []] = await resolver.resolveTxt(`_seq.${name}.node.${zone}`)
-      const [, boot = 0, seq = 0] = /^boot (\d+) seq (\d+)/.exec(texts.join('')) ?? []
-      return [name, { boot: Number(boot), seq: Number(seq) }] as const
-    } catch {
-      return null
-    }
-  }))
+  const rows = await Promise.all(
+    hosts.map(async ({ name }) => {
+      try {
+        const [texts = []] = await resolver.resolveTxt(`_seq.${name}.node.${zone}`)
+        const [, boot = 0, seq = 0] = /^boot (\d+) seq (\d+)/.exec(texts.join('')) ?? []
+        return [name, { boot: Number(boot), seq: Number(seq) }] as const
+      } catch {
+        return null
+      }
+    })
+  )
   const positions = rows.filter(row => row !== null)
   return positions.length === 0 ? null : new Map(positions)
 }

@@ -60,8 +60,12 @@ export class NameServer {
   /** They are renewed only at a check of the secondaries, so that a busy zone does not flood the feed. */
   #publishedSerials: number[] = []
 
-  private constructor (
-    config: Config, directory: Directory, context: RoleContext, keys: Keys, serials: Map<string, number>
+  private constructor(
+    config: Config,
+    directory: Directory,
+    context: RoleContext,
+    keys: Keys,
+    serials: Map<string, number>
   ) {
     const { transfer: key, update: updateKey } = keys
     this.config = config
@@ -72,16 +76,24 @@ export class NameServer {
     this.#reportsFile = new ReportsFile(directory.reports, context.log)
     this.#serials = serials
     this.#key = key
-    const { transfer: { allow, notify: targets }, responsesPerSecond, clients } = config
-    this.#responder = new Responder({
+    const {
+      transfer: { allow, notify: targets },
       responsesPerSecond,
-      clients: clients && rangesOf(clients),
-      isNode: nodeAddressTest(clients, this.status),
-      transfers: { allow, key },
-      isLoading: () => this.status.isLoading,
-      seed: randomInt(2 ** 31),
-      lookUpStatus: (zone, name) => statusRecord(zone, name, this.main, this.status, Date.now())
-    }, new Map([...directory.zones].map(([key, { zone }]) => [key, zone])), directory.zones)
+      clients
+    } = config
+    this.#responder = new Responder(
+      {
+        responsesPerSecond,
+        clients: clients && rangesOf(clients),
+        isNode: nodeAddressTest(clients, this.status),
+        transfers: { allow, key },
+        isLoading: () => this.status.isLoading,
+        seed: randomInt(2 ** 31),
+        lookUpStatus: (zone, name) => statusRecord(zone, name, this.main, this.status, Date.now())
+      },
+      new Map([...directory.zones].map(([key, { zone }]) => [key, zone])),
+      directory.zones
+    )
     const log: DynamicUpdateOptions['log'] = (message, fields) => context.log('warn', message, fields)
     this.#notifySender = new NotifySender({ targets, key, log })
     this.secondaries = new Secondaries(targets)
@@ -98,7 +110,7 @@ export class NameServer {
    *
    * @throws {Error} when the settings have no address for this node, the address is in use, or a key cannot be read
    */
-  static async open (config: Config, directory: Directory, context: RoleContext): Promise<NameServer> {
+  static async open(config: Config, directory: Directory, context: RoleContext): Promise<NameServer> {
     checkDriver(config)
     const listen = requireListenAddress(config, context.self.name)
     const server = new NameServer(config, directory, context, await readKeys(config), await readSerials())
@@ -115,7 +127,7 @@ export class NameServer {
     return server
   }
 
-  async #listen (listen: { readonly host: string, readonly port: number }): Promise<void> {
+  async #listen(listen: { readonly host: string; readonly port: number }): Promise<void> {
     const { config } = this
     this.#listener = await Listener.open({
       ...listen,
@@ -133,19 +145,20 @@ export class NameServer {
     this.#reportStatus()
   }
 
-  #publish (): void {
+  #publish(): void {
     if (this.#listener === null) return
     const { config } = this
     const { host } = requireListenAddress(config, this.#context.self.name)
     const zones = [config.zone, ...config.zones].map(plainName)
     publishFacts(this.#context, NAME_SERVERS, {
-      server: { host, port: this.port }, zones: zones.filter(zone => !zone.endsWith('.arpa')),
+      server: { host, port: this.port },
+      zones: zones.filter(zone => !zone.endsWith('.arpa')),
       challenges: this.#challengeReports.all,
-      ...this.#publishedSerials.length > 0 && { serials: this.#publishedSerials }
+      ...(this.#publishedSerials.length > 0 && { serials: this.#publishedSerials })
     })
   }
 
-  async checkSecondaries (): Promise<void> {
+  async checkSecondaries(): Promise<void> {
     if (this.config.transfer.notify.length === 0 || this.status.isLoading) return
     const zones = [...this.directory.zones.keys()].map(key => nameText(key)).sort()
     const serials = zones.map(zone => this.#serials.get(zone) ?? 0)
@@ -157,27 +170,35 @@ export class NameServer {
   }
 
   /** Call it every `RENEW_MS`. */
-  renewReports (): void {
+  renewReports(): void {
     this.#quorumMs = this.status.isLoading || this.directory.degraded ? 0 : this.#quorumMs + RENEW_MS
     if (this.#quorumMs > RESTORED_MS_MAX && this.directory.dropRestored()) this.#context.again(Date.now())
     this.#reportsFile.renew()
   }
 
   /** What the server needs before it gives its zones to other servers; null once it has caught up. */
-  get awaited (): string | null {
+  get awaited(): string | null {
     if (!this.status.isLoading) return null
     return this.status.awaitsLeader ? 'a leader' : 'the services of the nodes'
   }
 
-  get port (): number { return this.#listener?.port ?? 0 }
-  get counters (): Counters { return sumCounters([this.#responder.counts, ...this.#listener?.counts ?? []]) }
+  get port(): number {
+    return this.#listener?.port ?? 0
+  }
+  get counters(): Counters {
+    return sumCounters([this.#responder.counts, ...(this.#listener?.counts ?? [])])
+  }
   /** State of the dynamic updates; null when none are configured. */
-  get updateStatus (): DynamicUpdateStatus | null { return this.#updateClient?.status ?? null }
+  get updateStatus(): DynamicUpdateStatus | null {
+    return this.#updateClient?.status ?? null
+  }
   /** Number of threads that receive datagrams in batches; 0 when this thread receives them one at a time. */
-  get workers (): number { return this.#listener?.counts.length ?? 0 }
+  get workers(): number {
+    return this.#listener?.counts.length ?? 0
+  }
 
   /** Bring the zones up to date. @param forceNewSerials - also for zones that did not change */
-  update (forceNewSerials = false): void {
+  update(forceNewSerials = false): void {
     const { challenges } = this.directory
     const endsLoading = this.#loading?.continues() === false
     if (endsLoading) this.#loading = null
@@ -192,14 +213,18 @@ export class NameServer {
     if (challenges.firstEnd !== null) this.#context.again(challenges.firstEnd)
   }
 
-  #commit (forceNewSerials: boolean): void {
+  #commit(forceNewSerials: boolean): void {
     const now = Date.now()
     const { degraded } = this.directory
-    const { zones, versions } = this.directory.commit(zone =>
-      Math.max(Math.floor(steadyNow() / 1_000), (this.#serials.get(nameText(zone)) ?? 0) + 1), forceNewSerials)
+    const { zones, versions } = this.directory.commit(
+      zone => Math.max(Math.floor(steadyNow() / 1_000), (this.#serials.get(nameText(zone)) ?? 0) + 1),
+      forceNewSerials
+    )
     const status: StatusChange = {
-      versions, degradedSince: degraded ? this.status.degradedSince ?? now : null,
-      changedAt: zones.length > 0 ? now : this.status.changedAt, isLoading: this.#loading !== null,
+      versions,
+      degradedSince: degraded ? (this.status.degradedSince ?? now) : null,
+      changedAt: zones.length > 0 ? now : this.status.changedAt,
+      isLoading: this.#loading !== null,
       awaitsLeader: this.#loading?.awaitsLeader === true
     }
     this.status.apply(status)
@@ -216,18 +241,18 @@ export class NameServer {
   }
 
   /** Only the primary server sends updates; those of other servers would conflict with them. */
-  #updateRemoteZone (changes: readonly ZoneChange[]): void {
+  #updateRemoteZone(changes: readonly ZoneChange[]): void {
     const { driver, zone } = this.config
     if (this.#updateClient === null || driver.kind !== 'update') return
     const key = keyOf(parseName(driver.zone ?? zone) as Name)
     const { primaryServer, self, zones } = this.directory
     this.#updateClient.setZone(
-      primaryServer === self ? zones.get(key)?.zone ?? null : null,
+      primaryServer === self ? (zones.get(key)?.zone ?? null) : null,
       changes.find(change => change.zone.key === key)?.difference ?? null
     )
   }
 
-  #reportStatus (): void {
+  #reportStatus(): void {
     const { serial = 0, nodes } = this.directory.zones.get(keyOf(this.main))?.zone ?? {}
     const { problemCount } = this.directory
     const problems = problemCount === 0 ? '' : `, ${problemCount} problems`
@@ -237,7 +262,7 @@ export class NameServer {
     this.#context.report(`${names}, port ${this.port}${problems}${quorum}${loading}`)
   }
 
-  #logFailure (error: unknown): void {
+  #logFailure(error: unknown): void {
     if (this.#failures++ > 0) return // Log only the first one, so that a repeated packet cannot flood the log.
     this.#context.log('error', 'a query could not be answered', {
       error: error instanceof Error ? error.stack : String(error)
@@ -245,7 +270,7 @@ export class NameServer {
   }
 
   /** If this fails, serials still rise after a restart, unless the clock was set back: they start at the time. */
-  #saveSerials (): void {
+  #saveSerials(): void {
     try {
       replaceFileSync(SERIALS, JSON.stringify(Object.fromEntries(this.#serials)), { durable: false })
     } catch (error) {
@@ -253,7 +278,7 @@ export class NameServer {
     }
   }
 
-  close (): void {
+  close(): void {
     this.#loading?.close()
     this.#reportsFile.close()
     this.#notifySender.close()
@@ -263,7 +288,7 @@ export class NameServer {
   }
 }
 
-async function readSerials (): Promise<Map<string, number>> {
+async function readSerials(): Promise<Map<string, number>> {
   try {
     const read = JSON.parse(await readFile(SERIALS, 'utf8')) as Record<string, unknown>
     return new Map(Object.entries(read).filter((row): row is [string, number] => Number.isSafeInteger(row[1])))

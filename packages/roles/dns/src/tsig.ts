@@ -16,7 +16,7 @@ const HASHES = { 'hmac-sha256': 'sha256', 'hmac-sha384': 'sha384', 'hmac-sha512'
 const FUDGE_SECONDS = 300
 
 /** @throws {Error} what is wrong with the name, the algorithm or the secret */
-export function keyFrom (nameText: string, algorithmText: string, secretText: string): Key {
+export function keyFrom(nameText: string, algorithmText: string, secretText: string): Key {
   const name = parseName(nameText)
   if (name === null) throw new Error(`"${nameText}" is not a valid name of a key`)
   const known = algorithmText.toLowerCase().replace(/\.$/, '')
@@ -34,12 +34,12 @@ export function keyFrom (nameText: string, algorithmText: string, secretText: st
 }
 
 export type Verified =
-  | { readonly type: 'valid', readonly mac: Buffer }
+  | { readonly type: 'valid'; readonly mac: Buffer }
   /** `mac` is set when the signature itself is right, and only its time is wrong. */
-  | { readonly type: 'invalid', readonly error: number, readonly mac: Buffer | null }
+  | { readonly type: 'invalid'; readonly error: number; readonly mac: Buffer | null }
 
 /** Verify the signature of a request. @param now - wall-clock time in seconds */
-export function verify (packet: Buffer, tsig: Tsig, key: Key | null, now: number): Verified {
+export function verify(packet: Buffer, tsig: Tsig, key: Key | null, now: number): Verified {
   const invalid = (error: number, mac: Buffer | null = null): Verified => ({ type: 'invalid', error, mac })
   if (key === null || keyOf(tsig.key) !== (key.name as string) || keyOf(tsig.algorithm) !== (key.algorithm as string))
     return invalid(RCODE.badKey)
@@ -58,15 +58,17 @@ export class Signer {
   #first = true
 
   /** @param request - signature of the request that is answered; null to sign a request */
-  constructor (key: Key, request: Buffer | null) {
+  constructor(key: Key, request: Buffer | null) {
     this.#key = key
     this.#before = request
   }
 
   /** Signature of the last message. */
-  get mac (): Buffer | null { return this.#before }
+  get mac(): Buffer | null {
+    return this.#before
+  }
 
-  sign (packet: Buffer, now: number): Buffer {
+  sign(packet: Buffer, now: number): Buffer {
     const key = this.#key
     const before = this.#before === null ? [] : [lengthOf(this.#before), this.#before]
     // RFC 8945 5.3.1: from the second message on, only the timers are signed.
@@ -86,13 +88,13 @@ export class ResponseVerifier {
   #first = true
 
   /** @param request - signature of our request */
-  constructor (key: Key, request: Buffer) {
+  constructor(key: Key, request: Buffer) {
     this.#key = key
     this.#before = request
   }
 
   /** @returns what is wrong, or null. Unsigned messages are accepted until the next signature, which covers them. */
-  verify (packet: Buffer, tsig: Tsig | null, now: number): string | null {
+  verify(packet: Buffer, tsig: Tsig | null, now: number): string | null {
     if (tsig === null) {
       if (this.#first || this.#since.length >= UNSIGNED_MAX) return 'the answer is not signed'
       this.#since.push(Buffer.from(packet))
@@ -130,11 +132,14 @@ export const signatureError = (packet: Buffer, { key, algorithm, signedAt }: Tsi
  *
  * @param request - signature of the request
  */
-export function timeError (packet: Buffer, { signedAt }: Tsig, key: Key, request: Buffer, now: number): Buffer {
+export function timeError(packet: Buffer, { signedAt }: Tsig, key: Key, request: Buffer, now: number): Buffer {
   const other = Buffer.alloc(6)
   other.writeUIntBE(now, 0, 6)
   const mac = macOf(key, [
-    lengthOf(request), request, packet, variables(key, signedAt, FUDGE_SECONDS, RCODE.badTime, other)
+    lengthOf(request),
+    request,
+    packet,
+    variables(key, signedAt, FUDGE_SECONDS, RCODE.badTime, other)
   ])
   const id = packet.readUInt16BE(0)
   return appendRecord(packet, tsigRecord(key.name, key.algorithm, signedAt, mac, id, RCODE.badTime, other))
@@ -148,7 +153,7 @@ const macOf = ({ hash, secret }: Key, parts: readonly Buffer[]): Buffer => {
 }
 const lengthOf = (bytes: Buffer): Buffer => Buffer.from([bytes.length >> 8, bytes.length & 0xff])
 
-function timers (at: number, fudge: number): Buffer {
+function timers(at: number, fudge: number): Buffer {
   const bytes = Buffer.alloc(8)
   bytes.writeUIntBE(at, 0, 6)
   bytes.writeUInt16BE(fudge, 6)
@@ -156,17 +161,28 @@ function timers (at: number, fudge: number): Buffer {
 }
 
 /** RFC 8945 4.3.3. */
-function variables ({ name, algorithm }: Key, at: number, fudge: number, error: number, other: Buffer): Buffer {
+function variables({ name, algorithm }: Key, at: number, fudge: number, error: number, other: Buffer): Buffer {
   const start = Buffer.from(`${name}\0\xff\0\0\0\0${algorithm}`, 'latin1') // Class ANY, TTL 0.
   return Buffer.concat([start, timers(at, fudge), Buffer.from([error >> 8, error & 0xff]), lengthOf(other), other])
 }
 
-function tsigRecord (
-  name: Name, algorithm: Name, at: number, mac: Buffer, id: number, error: number, other = NO_BYTES
+function tsigRecord(
+  name: Name,
+  algorithm: Name,
+  at: number,
+  mac: Buffer,
+  id: number,
+  error: number,
+  other = NO_BYTES
 ): Buffer {
   const body = Buffer.concat([
-    Buffer.from(algorithm, 'latin1'), timers(at, FUDGE_SECONDS), lengthOf(mac), mac,
-    Buffer.from([id >> 8, id & 0xff, error >> 8, error & 0xff]), lengthOf(other), other
+    Buffer.from(algorithm, 'latin1'),
+    timers(at, FUDGE_SECONDS),
+    lengthOf(mac),
+    mac,
+    Buffer.from([id >> 8, id & 0xff, error >> 8, error & 0xff]),
+    lengthOf(other),
+    other
   ])
   const fixed = Buffer.alloc(10)
   fixed.writeUInt16BE(TYPE.TSIG, 0)
@@ -175,7 +191,7 @@ function tsigRecord (
   return Buffer.concat([Buffer.from(name, 'latin1'), fixed, body])
 }
 
-function appendRecord (packet: Buffer, record: Buffer): Buffer {
+function appendRecord(packet: Buffer, record: Buffer): Buffer {
   const signed = Buffer.concat([packet, record])
   signed.writeUInt16BE(signed.readUInt16BE(10) + 1, 10)
   return signed

@@ -23,12 +23,12 @@ export interface Host {
   /** The address of its router, if it is behind NAT. */
   readonly observedAddress?: string
   /** Version of its services that is known here; null when it published none. */
-  readonly seq: { readonly boot: number, readonly seq: number, readonly at: number } | null
+  readonly seq: { readonly boot: number; readonly seq: number; readonly at: number } | null
   readonly services: readonly PublishedService[]
   /** The guests of the host, if it is a hypervisor. */
   readonly guests?: readonly NamedGuest[]
   /** Address of its name server; null when it has none. */
-  readonly server: { readonly host: string, readonly port: number } | null
+  readonly server: { readonly host: string; readonly port: number } | null
 }
 export interface StaticRecord {
   readonly resource: string
@@ -39,9 +39,10 @@ export interface StaticRecord {
 }
 
 /** @returns the record, or what is wrong with it */
-export function staticRecordOf ({ name: resource, definition }: ResourceRow): StaticRecord | string {
+export function staticRecordOf({ name: resource, definition }: ResourceRow): StaticRecord | string {
   const read = readDefinition(DNS_RECORD, definition)
-  return typeof read === 'string' ? `${DNS_RECORD.name}/${resource}: ${read}`
+  return typeof read === 'string'
+    ? `${DNS_RECORD.name}/${resource}: ${read}`
     : { ...read, resource, ttlSeconds: read.ttlSeconds ?? null }
 }
 

@@ -15,7 +15,7 @@ export interface QueryOptions {
 }
 
 /** A query for `name type`. */
-export function encodeQuery (text: string, options: QueryOptions = {}): Buffer {
+export function encodeQuery(text: string, options: QueryOptions = {}): Buffer {
   const { id = 7, opcode = 0, class: of = 1, edns, version = 0, from } = options
   const [name = '.', type = 'A'] = text.split(' ')
   const header = Buffer.alloc(12)
@@ -29,8 +29,7 @@ export function encodeQuery (text: string, options: QueryOptions = {}): Buffer {
     from === undefined
       ? []
       : [Buffer.from([0xc0, 12]), words(TYPE.SOA, 1, 0, 0, 22), Buffer.alloc(2), long(from), Buffer.alloc(16)]
-  const opt =
-    edns === undefined ? [] : [Buffer.from([0]), words(TYPE.OPT, edns), Buffer.from([0, version, 0, 0, 0, 0])]
+  const opt = edns === undefined ? [] : [Buffer.from([0]), words(TYPE.OPT, edns), Buffer.from([0, version, 0, 0, 0, 0])]
   return Buffer.concat([header, question, ...soa, ...opt])
 }
 const words = (...all: readonly number[]): Buffer => Buffer.from(all.flatMap(word => [word >> 8, word & 0xff]))
@@ -44,11 +43,11 @@ export interface Decoded {
   readonly answers: readonly string[]
   readonly authority: readonly string[]
   readonly additional: readonly string[]
-  readonly edns: { readonly udpBytes: number, readonly version: number } | null
+  readonly edns: { readonly udpBytes: number; readonly version: number } | null
 }
 
 /** @throws {Error} when the message is malformed or has extra bytes */
-export function decode (packet: Buffer): Decoded {
+export function decode(packet: Buffer): Decoded {
   const flags = packet.readUInt16BE(2)
   let at = 12
   const name = (): string => {
@@ -64,20 +63,21 @@ export function decode (packet: Buffer): Decoded {
   }
   let edns: Decoded['edns'] = null
   let upper = 0
-  const section = (count: number): string[] => Array.from({ length: count }, () => {
-    const owner = name()
-    const type = packet.readUInt16BE(at)
-    const ttl = packet.readUInt32BE(at + 4)
-    const end = at + 10 + packet.readUInt16BE(at + 8)
-    if (end > packet.length) throw new Error(`a record ends at ${end} of ${packet.length}`)
-    if (type === TYPE.OPT) {
-      edns = { udpBytes: packet.readUInt16BE(at + 2), version: packet[at + 5] ?? 0 }
-      upper = packet[at + 4] ?? 0
-    }
-    const text = `${owner} ${ttl} ${typeText(type)} ${rdataText(type, uncompressed(packet, type, at + 10, end))}`
-    at = end
-    return text
-  })
+  const section = (count: number): string[] =>
+    Array.from({ length: count }, () => {
+      const owner = name()
+      const type = packet.readUInt16BE(at)
+      const ttl = packet.readUInt32BE(at + 4)
+      const end = at + 10 + packet.readUInt16BE(at + 8)
+      if (end > packet.length) throw new Error(`a record ends at ${end} of ${packet.length}`)
+      if (type === TYPE.OPT) {
+        edns = { udpBytes: packet.readUInt16BE(at + 2), version: packet[at + 5] ?? 0 }
+        upper = packet[at + 4] ?? 0
+      }
+      const text = `${owner} ${ttl} ${typeText(type)} ${rdataText(type, uncompressed(packet, type, at + 10, end))}`
+      at = end
+      return text
+    })
   const answers = section(packet.readUInt16BE(6))
   const authority = section(packet.readUInt16BE(8))
   const additional = section(packet.readUInt16BE(10)).filter(text => !/ (OPT|TSIG) /.test(text))
@@ -96,10 +96,15 @@ export function decode (packet: Buffer): Decoded {
 
 /** Types whose data has names, which other servers compress: bytes before the first one, and number of names. */
 const NAMES: Readonly<Record<number, readonly [skip: number, names: number]>> = {
-  [TYPE.NS]: [0, 1], [TYPE.CNAME]: [0, 1], [TYPE.PTR]: [0, 1], [TYPE.SOA]: [0, 2], [TYPE.MX]: [2, 1], [TYPE.SRV]: [6, 1]
+  [TYPE.NS]: [0, 1],
+  [TYPE.CNAME]: [0, 1],
+  [TYPE.PTR]: [0, 1],
+  [TYPE.SOA]: [0, 2],
+  [TYPE.MX]: [2, 1],
+  [TYPE.SRV]: [6, 1]
 }
 
-function uncompressed (packet: Buffer, type: number, start: number, end: number): string {
+function uncompressed(packet: Buffer, type: number, start: number, end: number): string {
   const [skip, names] = NAMES[type] ?? [0, 0]
   let rdata = packet.toString('latin1', start, start + skip)
   let at = start + skip

@@ -8,7 +8,9 @@ const root = join(import.meta.dirname, '../../../..')
 const page = 'docs/how-to/dns.md'
 
 t.test(`dig asks the right port in ${page}`, t => {
-  const blocks = readFileSync(join(root, page), 'utf8').split('```').filter((_, place) => place % 2 === 1)
+  const blocks = readFileSync(join(root, page), 'utf8')
+    .split('```')
+    .filter((_, place) => place % 2 === 1)
   // A zone transfer asks another name server, whose records are imported.
   const examples = blocks.filter(block => /^dig .*@/m.test(block) && !block.includes('AXFR'))
   t.ok(examples.length > 0)

@@ -10,7 +10,10 @@ import { hostRecords, nodeName, type Records, staticRecords } from '../src/zone/
 import { ServiceAvailability } from '../src/zone/service-availability.ts'
 import type { Zone } from '../src/zone/zone.ts'
 
-export interface View { readonly hosts: readonly Host[], readonly records: readonly StaticRecord[] }
+export interface View {
+  readonly hosts: readonly Host[]
+  readonly records: readonly StaticRecord[]
+}
 
 export const CONFIG = schema.parse({
   zone: 'hive.test',
@@ -57,11 +60,16 @@ export const VIEW: View = {
     host('n1', { addresses: ['10.0.0.8'], server: { host: '0.0.0.0', port: 53 } })
   ],
   records: [
-    record('www.hive.test|CNAME|web.service.hive.test'), record('out.hive.test|CNAME|elsewhere.example'),
-    record('circle.hive.test|CNAME|circle.hive.test'), record('*.apps.hive.test|A|10.5.5.5', 60),
-    record('one.apps.hive.test|TXT|here'), record('sub.hive.test|NS|ns.sub.hive.test'),
-    record('ns.sub.hive.test|A|10.6.6.6'), record('shop.test|MX|10 a.node.hive.test'),
-    record('shop.test|TXT|v=spf1 "quoted"'), record(`long.hive.test|TXT|${'x'.repeat(600)}`)
+    record('www.hive.test|CNAME|web.service.hive.test'),
+    record('out.hive.test|CNAME|elsewhere.example'),
+    record('circle.hive.test|CNAME|circle.hive.test'),
+    record('*.apps.hive.test|A|10.5.5.5', 60),
+    record('one.apps.hive.test|TXT|here'),
+    record('sub.hive.test|NS|ns.sub.hive.test'),
+    record('ns.sub.hive.test|A|10.6.6.6'),
+    record('shop.test|MX|10 a.node.hive.test'),
+    record('shop.test|TXT|v=spf1 "quoted"'),
+    record(`long.hive.test|TXT|${'x'.repeat(600)}`)
   ]
 }
 
@@ -75,15 +83,21 @@ export class Zones {
   readonly #builder = new ZoneBuilder(APEXES.all)
   #sources: ReadonlyMap<string, Records> = new Map()
 
-  constructor (view: View = VIEW, minSerial = 100) { this.follow(view, minSerial) }
+  constructor(view: View = VIEW, minSerial = 100) {
+    this.follow(view, minSerial)
+  }
 
-  get histories (): ReadonlyMap<NameKey, ZoneHistory> { return this.#builder.zones }
-  get zones (): ReadonlyMap<NameKey, Zone> {
+  get histories(): ReadonlyMap<NameKey, ZoneHistory> {
+    return this.#builder.zones
+  }
+  get zones(): ReadonlyMap<NameKey, Zone> {
     return new Map([...this.histories].map(([key, { zone }]) => [key, zone]))
   }
-  get problems (): readonly string[] { return this.#builder.problems }
+  get problems(): readonly string[] {
+    return this.#builder.problems
+  }
 
-  follow ({ hosts, records }: View, minSerial = 100): readonly ZoneChange[] {
+  follow({ hosts, records }: View, minSerial = 100): readonly ZoneChange[] {
     const availability = new ServiceAvailability()
     for (const one of hosts) availability.set(one)
     const sources = new Map<string, Records>([
@@ -100,7 +114,7 @@ export class Zones {
   }
 }
 
-export function responder (choices: Partial<ResponderOptions> = {}, zones = new Zones()): Responder {
+export function responder(choices: Partial<ResponderOptions> = {}, zones = new Zones()): Responder {
   const options = { transfers: { allow: [], key: null }, responsesPerSecond: 0, lookUpStatus: () => null, ...choices }
   return new Responder(options, zones.zones, zones.histories)
 }

@@ -17,22 +17,37 @@ useTemporaryDirectory(t)
 t.beforeEach(() => rmSync('reports.json', { force: true }))
 
 const self = { id: 'a', name: 'a' }
-const member = (name: string, publishes: readonly string[], reachable = true): MemberRow =>
-  ({ id: name, name, addresses: ['127.0.0.1:7'], reachable, publishes })
+const member = (name: string, publishes: readonly string[], reachable = true): MemberRow => ({
+  id: name,
+  name,
+  addresses: ['127.0.0.1:7'],
+  reachable,
+  publishes
+})
 const members = [member('a', []), member('b', ['services']), member('c', ['services'])]
 const offer = (origin: string, service: string): FeedRow => ({
-  topic: 'services', origin, boot: 1, seq: 1, at: 0,
+  topic: 'services',
+  origin,
+  boot: 1,
+  seq: 1,
+  at: 0,
   facts: { [`service/${service}`]: { port: 80, protocol: 'tcp', tags: [], health: 'passing' } }
 })
 const record = (name: string, type: string, value: string): ResourceRow => ({
-  id: name, kind: 'dns-record', name, tags: {}, parent: '', keys: [], version: 1,
+  id: name,
+  kind: 'dns-record',
+  name,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
   definition: { name: `${name}.hive.test`, type, values: [value] }
 })
 
 /** The monotonic clock stands still unless a test moves it. */
 let nowMs = 0
 
-async function start (t: Test, state: Partial<RoleState>, over: object = {}): Promise<Harness> {
+async function start(t: Test, state: Partial<RoleState>, over: object = {}): Promise<Harness> {
   t.capture(performance, 'now', () => nowMs)
   const config = { zone: 'hive.test', listen: '127.0.0.1:0', workers: 0, transfer: { allow: ['127.0.0.1'] }, ...over }
   const cluster = harness(role, { config, self }).apply({ members, ...state })
@@ -47,20 +62,23 @@ const portOf = ({ published }: Harness): number =>
   (published.get('dns') as { readonly server: { readonly port: number } }).server.port
 const isReady = ({ said }: Harness): boolean | undefined => said.findLast(one => one.type === 'reconciled')?.ready
 
-async function overUdp (cluster: Harness, name: string, type = 'A'): Promise<string> {
+async function overUdp(cluster: Harness, name: string, type = 'A'): Promise<string> {
   const client = await UdpClient.to(portOf(cluster))
   const answer = await client.query(encodeQuery(`${name}.hive.test ${type}`), 20_000).finally(() => client.close())
   return answer === null ? 'no answer' : decode(answer).head
 }
 
-async function overTcp (socket: Socket, query: Buffer): Promise<string> {
+async function overTcp(socket: Socket, query: Buffer): Promise<string> {
   socket.end(Buffer.concat([Buffer.from([0, query.length]), query]))
   return decode(Buffer.concat(await socket.toArray()).subarray(2)).head
 }
 
-const transfers = async (cluster: Harness): Promise<readonly string[]> => await Promise.all(
-  [encodeQuery('hive.test AXFR'), encodeQuery('hive.test IXFR', { from: 1 })]
-    .map(async query => await overTcp(connect(portOf(cluster), '127.0.0.1'), query)))
+const transfers = async (cluster: Harness): Promise<readonly string[]> =>
+  await Promise.all(
+    [encodeQuery('hive.test AXFR'), encodeQuery('hive.test IXFR', { from: 1 })].map(
+      async query => await overTcp(connect(portOf(cluster), '127.0.0.1'), query)
+    )
+  )
 
 for (const workers of [0, 1]) {
   t.test(`a server with ${workers} workers answers only what it knows until all nodes have reported`, async t => {
@@ -92,8 +110,10 @@ t.test('the first NOTIFY announces the complete zone', async t => {
   const cluster = await start(t, {}, { transfer })
   await overUdp(cluster, 'web.service')
   await cluster.apply({ feeds: [offer('b', 'db'), offer('c', 'web')] }).settled()
-  const { zones: [{ serial }] } = await cluster.ask('zones') as { readonly zones: [{ readonly serial: number }] }
-  const [message] = await notified as [Buffer]
+  const {
+    zones: [{ serial }]
+  } = (await cluster.ask('zones')) as { readonly zones: [{ readonly serial: number }] }
+  const [message] = (await notified) as [Buffer]
   t.match(decode(message).answers[0], ` ${serial} `)
 })
 
@@ -137,7 +157,7 @@ t.test('a new fence closes no connection, and the loss of the role closes the po
 })
 
 /** Leave the file of a server that knew the services `db` and `web`. */
-async function runEarlierServer (t: Test): Promise<void> {
+async function runEarlierServer(t: Test): Promise<void> {
   await (await start(t, { feeds: [offer('b', 'db'), offer('c', 'web')] })).stop()
 }
 
@@ -152,8 +172,11 @@ t.test('without a leader, a server answers from its file, denies nothing and tra
   t.same(await transfers(cluster), ['SERVFAIL', 'SERVFAIL'])
 
   await cluster.degrade(false)
-  await until('the contact with a leader', async () => await cluster.ask('query', { name: 'none.hive.test' })
-    .then(answer => Object(answer).rcode === 'NXDOMAIN'))
+  await until(
+    'the contact with a leader',
+    async () =>
+      await cluster.ask('query', { name: 'none.hive.test' }).then(answer => Object(answer).rcode === 'NXDOMAIN')
+  )
   t.same(await transfers(cluster), ['SERVFAIL', 'SERVFAIL'], 'the wait for the nodes begins only now')
   nowMs += 4_000
   await cluster.grant().settled()

@@ -19,22 +19,31 @@ const members: MemberRow[] = [
   { id: 'b', name: 'b', addresses: ['127.0.0.2:7'], reachable: true }
 ]
 const report = (seq: number, health = 'passing'): FeedRow => ({
-  topic: 'services', origin: 'b', boot: 2, seq, at: 0,
+  topic: 'services',
+  origin: 'b',
+  boot: 2,
+  seq,
+  at: 0,
   facts: { 'service/web': { port: 80, protocol: 'tcp', tags: [], health, reason: 'x' }, 'service/Odd': { port: 80 } }
 })
 const config = { zone: 'hive.test', listen: { a: '127.0.0.1:0', '*': '127.0.0.1:1' } }
-const serverOf = (cluster: Harness): { readonly host: string, readonly port: number } =>
+const serverOf = (cluster: Harness): { readonly host: string; readonly port: number } =>
   cluster.published.get('dns')?.['server'] as never
-async function texts (cluster: Harness, name: string): Promise<string> {
+async function texts(cluster: Harness, name: string): Promise<string> {
   const resolver = new Resolver({ timeout: 5_000, tries: 2 })
   resolver.setServers([`127.0.0.1:${serverOf(cluster).port}`])
-  return (await resolver.resolveTxt(name)).map(parts => parts.join('')).sort().join('\n')
+  return (await resolver.resolveTxt(name))
+    .map(parts => parts.join(''))
+    .sort()
+    .join('\n')
 }
 const serial = async (cluster: Harness): Promise<number> =>
   ((await cluster.ask('zones')) as { readonly zones: ReadonlyArray<{ readonly serial: number }> }).zones[0]?.serial ?? 0
 
 t.test('the server answers over UDP, shows the versions of services, and works without a quorum', async t => {
-  const cluster = harness(role, { config, self }).apply({ members, feeds: [report(5)] }).grant()
+  const cluster = harness(role, { config, self })
+    .apply({ members, feeds: [report(5)] })
+    .grant()
   await cluster.settled()
   t.ok(serverOf(cluster).port > 1)
   t.match(await texts(cluster, '_seq.b.node.hive.test'), /^boot 2 seq 5 age \d+$/)
@@ -62,7 +71,9 @@ t.test('a request to a server that cannot listen fails with the reason', async t
   t.teardown(() => taken.close())
   await once(taken, 'listening')
   const listen = `127.0.0.1:${taken.address().port}`
-  const cluster = harness(role, { config: { zone: 'hive.test', listen, workers: 0 }, self }).apply({ members }).grant()
+  const cluster = harness(role, { config: { zone: 'hive.test', listen, workers: 0 }, self })
+    .apply({ members })
+    .grant()
   while (cluster.failures.length === 0) await new Promise(resolve => setImmediate(resolve))
   await t.rejects(cluster.ask('zones'), { message: /does not run: .*EADDRINUSE/ })
   const [problem] = await cluster.problems()
@@ -71,7 +82,9 @@ t.test('a request to a server that cannot listen fails with the reason', async t
 })
 
 t.test('the serial rises with each change and each restart only', async t => {
-  const cluster = harness(role, { config, self }).apply({ members, feeds: [report(5)] }).grant()
+  const cluster = harness(role, { config, self })
+    .apply({ members, feeds: [report(5)] })
+    .grant()
   await cluster.settled()
   const first = await serial(cluster)
   cluster.apply({ feeds: [report(6)] })
@@ -86,20 +99,33 @@ t.test('the serial rises with each change and each restart only', async t => {
   t.ok(third > second)
   cluster.restart()
   await cluster.settled()
-  t.ok(await serial(cluster) > third)
+  t.ok((await serial(cluster)) > third)
   await cluster.stop()
 })
 
 t.test('a large zone is transferred as a whole, as fast as the client reads it', async t => {
   const hosts = Array.from({ length: 1_000 }, (_, at) => ({
-    id: at === 0 ? self.id : `M${at}`, name: `h${at}`, addresses: [`10.0.${at >> 8}.${at & 255}:7`], reachable: true
+    id: at === 0 ? self.id : `M${at}`,
+    name: `h${at}`,
+    addresses: [`10.0.${at >> 8}.${at & 255}:7`],
+    reachable: true
   }))
   const tags = Array.from({ length: 16 }, (_, at) => `${'x'.repeat(60)}${at}`)
-  const feeds = hosts.map(({ id }): FeedRow => ({
-    topic: 'services', origin: id, boot: 1, seq: 1, at: 0,
-    facts: Object.fromEntries(Array.from({ length: 10 }, (_, at) =>
-      [`service/s${at}`, { port: 80, protocol: 'tcp', tags, health: 'passing' }]))
-  }))
+  const feeds = hosts.map(
+    ({ id }): FeedRow => ({
+      topic: 'services',
+      origin: id,
+      boot: 1,
+      seq: 1,
+      at: 0,
+      facts: Object.fromEntries(
+        Array.from({ length: 10 }, (_, at) => [
+          `service/s${at}`,
+          { port: 80, protocol: 'tcp', tags, health: 'passing' }
+        ])
+      )
+    })
+  )
   const cluster = harness(role, { config: { ...config, transfer: { allow: ['127.0.0.1'] } }, self })
   cluster.apply({ members: hosts, feeds }).grant()
   await cluster.settled()
@@ -119,17 +145,22 @@ t.test('a large zone is transferred as a whole, as fast as the client reads it',
 })
 
 t.test('records can be listed and exported as a master file', async t => {
-  const cluster = harness(role, { config, self }).apply({ members, feeds: [report(5)] }).grant()
+  const cluster = harness(role, { config, self })
+    .apply({ members, feeds: [report(5)] })
+    .grant()
   await cluster.settled()
   t.match(await cluster.ask('records', { name: 'web.service.hive.test' }), { total: 4 })
-  const { zones: [zone] } = await cluster.ask('export') as { readonly zones: ReadonlyArray<{ readonly text: string }> }
+  const {
+    zones: [zone]
+  } = (await cluster.ask('export')) as { readonly zones: ReadonlyArray<{ readonly text: string }> }
   t.match(zone?.text, /^hive\.test\.\t5\tIN\tSOA\t[^\n]*\n(.*\n)*web\.service\.hive\.test\.\t5\tIN\tA\t127\.0\.0\.2\n/)
   await t.rejects(cluster.ask('export', { zone: 'other.test' }), {
     code: 'HIVE_ROLE_DECLINED',
     message: /the zone other\.test is not served here/
   })
   await t.rejects(cluster.ask('query', { name: 'a', type: 'B' }), {
-    code: 'HIVE_ROLE_DECLINED', message: /not a record type/
+    code: 'HIVE_ROLE_DECLINED',
+    message: /not a record type/
   })
   await cluster.stop()
 })

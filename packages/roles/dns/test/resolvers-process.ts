@@ -15,25 +15,49 @@ const ZONE = 'hive.example'
 const self = { id: 'M0', name: 'h0' }
 const nodes = Array.from({ length: Number(process.argv[2]) }, (_, at) => at)
 const members = nodes.map(at => ({
-  id: `M${at}`, name: `h${at}`, reachable: true, addresses: [`10.0.${at >> 8}.${at & 255}:7`]
+  id: `M${at}`,
+  name: `h${at}`,
+  reachable: true,
+  addresses: [`10.0.${at >> 8}.${at & 255}:7`]
 }))
-const feeds = nodes.map((at): FeedRow => ({
-  topic: 'services', origin: `M${at}`, boot: 1, seq: 1, at: 0,
-  facts: Object.fromEntries(['many', ...at < 3 ? ['web'] : []].map(name =>
-    [`service/${name}`, { port: 80, protocol: 'tcp', tags: [], health: 'passing' }]))
-}))
+const feeds = nodes.map(
+  (at): FeedRow => ({
+    topic: 'services',
+    origin: `M${at}`,
+    boot: 1,
+    seq: 1,
+    at: 0,
+    facts: Object.fromEntries(
+      ['many', ...(at < 3 ? ['web'] : [])].map(name => [
+        `service/${name}`,
+        { port: 80, protocol: 'tcp', tags: [], health: 'passing' }
+      ])
+    )
+  })
+)
 const record = (name: string, type: string, ...values: string[]) => ({
-  id: name, kind: 'dns-record', name, tags: {}, parent: '', keys: [], version: 1, definition: { name, type, values }
+  id: name,
+  kind: 'dns-record',
+  name,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  definition: { name, type, values }
 })
 const resources = [
-  record(`www.${ZONE}`, 'CNAME', `web.service.${ZONE}`), record('www.shop.example', 'CNAME', `web.service.${ZONE}`)
+  record(`www.${ZONE}`, 'CNAME', `web.service.${ZONE}`),
+  record('www.shop.example', 'CNAME', `web.service.${ZONE}`)
 ]
 
 const cluster = harness(role, { config: { zone: ZONE, zones: ['shop.example'], listen: '0.0.0.0:53' }, self })
-  .apply({ members, feeds, resources }).grant()
+  .apply({ members, feeds, resources })
+  .grant()
 await cluster.settled()
 
-writeFileSync('unbound.conf', `server:
+writeFileSync(
+  'unbound.conf',
+  `server:
   interface: 127.0.0.1
   port: 5301
   directory: "${process.cwd()}"
@@ -50,13 +74,26 @@ remote-control:
 stub-zone:
   name: "example"
   stub-addr: 127.0.0.1
-`)
+`
+)
 const servers = [
   spawn('unbound', ['-d', '-c', 'unbound.conf'], { stdio: 'ignore' }),
-  spawn('dnsmasq', [
-    '--no-daemon', '--conf-file=/dev/null', '--port=5302', '--listen-address=127.0.0.1', '--bind-interfaces',
-    '--no-hosts', '--no-resolv', '--server=/example/127.0.0.1', '--user=root', '--pid-file='
-  ], { stdio: 'ignore' })
+  spawn(
+    'dnsmasq',
+    [
+      '--no-daemon',
+      '--conf-file=/dev/null',
+      '--port=5302',
+      '--listen-address=127.0.0.1',
+      '--bind-interfaces',
+      '--no-hosts',
+      '--no-resolv',
+      '--server=/example/127.0.0.1',
+      '--user=root',
+      '--pid-file='
+    ],
+    { stdio: 'ignore' }
+  )
 ]
 
 const resolverAt = (server: string): Resolver => {
@@ -81,7 +118,7 @@ const RESOLVERS: Readonly<Record<string, (name: string) => Promise<readonly stri
 }
 
 /** Try again while a resolver is starting. */
-async function resolved<Found> (resolve: () => Promise<Found>): Promise<Found | string> {
+async function resolved<Found>(resolve: () => Promise<Found>): Promise<Found | string> {
   return await until('an answer', resolve, 20_000).catch((error: Error) => String(error.cause))
 }
 
@@ -92,13 +129,16 @@ for (const [name, resolve] of Object.entries(RESOLVERS)) {
     return typeof all === 'string' ? all : [...new Set(all)].sort().join()
   }
   found[name] = {
-    service: await addresses(`web.service.${ZONE}`), alias: await addresses(`www.${ZONE}`),
+    service: await addresses(`web.service.${ZONE}`),
+    alias: await addresses(`www.${ZONE}`),
     aliasOfOtherZone: await addresses('www.shop.example'),
     large: (await addresses(`many.service.${ZONE}`)).split(',').length
   }
 }
 for (const [name, server] of [
-  ['unbound', '127.0.0.1:5301'], ['dnsmasq', '127.0.0.1:5302'], ['Node resolve4', '127.0.0.1']
+  ['unbound', '127.0.0.1:5301'],
+  ['dnsmasq', '127.0.0.1:5302'],
+  ['Node resolve4', '127.0.0.1']
 ] as const) {
   const srv = await resolved(async () => await resolverAt(server).resolveSrv(`many.service.${ZONE}`))
   Object.assign(found[name] ?? {}, { srv: typeof srv === 'string' ? srv : srv.length })

@@ -17,7 +17,9 @@ const CONDITIONS = process.execArgv.filter(word => word.startsWith('--conditions
 const SETUP = `ip link set lo up && ip address add 192.0.2.1/32 dev lo && \
 mount --bind resolv.conf /etc/resolv.conf && exec "$@"`
 
-const missing = missingProgram('unbound', ['-V']) ?? missingProgram('dnsmasq', ['--version']) ??
+const missing =
+  missingProgram('unbound', ['-V']) ??
+  missingProgram('dnsmasq', ['--version']) ??
   missingProgram('python3', ['--version']) ??
   (spawnSync('unshare', [...NAMESPACE, 'ip', 'link']).status === 0 ? null : 'network namespaces need root')
 
@@ -27,7 +29,9 @@ t.test('all resolvers find the same addresses', missing === null ? {} : { skip: 
   const env = { ...process.env, PATH: `${process.env['PATH']}:/usr/sbin:/sbin` }
   const command = ['sh', '-c', SETUP, 'sh', process.execPath, ...CONDITIONS, program, '1500']
   const child = spawn('unshare', [...NAMESPACE, ...command], {
-    cwd: directory, env, stdio: ['ignore', 'pipe', 'inherit']
+    cwd: directory,
+    env,
+    stdio: ['ignore', 'pipe', 'inherit']
   })
   const [output] = await Promise.all([text(child.stdout), once(child, 'exit')])
   const found = JSON.parse(output) as Record<string, { readonly srv?: number }>

@@ -5,9 +5,10 @@ import { join } from 'node:path'
 import type { Test } from 'tap'
 
 /** Change to a new directory until the test ends. @returns its path and the previous directory */
-export function useTemporaryDirectory (
-  t: Pick<Test, 'teardown'>
-): { readonly directory: string, readonly home: string } {
+export function useTemporaryDirectory(t: Pick<Test, 'teardown'>): {
+  readonly directory: string
+  readonly home: string
+} {
   const home = process.cwd()
   const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))
   process.chdir(directory)

@@ -19,29 +19,43 @@ import { randomQuery, randomSource } from './random-queries.ts'
 import { useTemporaryDirectory } from './temporary-directory.ts'
 
 const { directory, home } = useTemporaryDirectory(t)
-const skip = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
-  ? {}
-  : { skip: 'batches need Linux on x64 or arm64' }
+const skip =
+  process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
+    ? {}
+    : { skip: 'batches need Linux on x64 or arm64' }
 
 const self = { id: '12D3KooWa', name: 'a' }
 const members: MemberRow[] = Array.from({ length: 12 }, (_, at) => ({
-  id: at === 0 ? self.id : `M${at}`, name: at === 0 ? 'a' : `h${at}`, addresses: [`10.0.0.${at}:7`], reachable: true
+  id: at === 0 ? self.id : `M${at}`,
+  name: at === 0 ? 'a' : `h${at}`,
+  addresses: [`10.0.0.${at}:7`],
+  reachable: true
 }))
 const report = (seq: number, health: string): FeedRow => ({
-  topic: 'services', origin: 'M1', boot: 1, seq, at: 0,
+  topic: 'services',
+  origin: 'M1',
+  boot: 1,
+  seq,
+  at: 0,
   facts: { 'service/web': { port: 80, protocol: 'tcp', tags: [], health } }
 })
 const feeds: readonly FeedRow[] = [report(1, 'passing')]
 
-interface Zones { readonly port: number, readonly workers: number, readonly counters: Counters }
-const zones = async (cluster: Harness): Promise<Zones> => await cluster.ask('zones') as Zones
+interface Zones {
+  readonly port: number
+  readonly workers: number
+  readonly counters: Counters
+}
+const zones = async (cluster: Harness): Promise<Zones> => (await cluster.ask('zones')) as Zones
 
 type Test = Pick<typeof t, 'teardown'>
 
 /** Only one at a time: a role has one name server. */
-async function startRole (t: Test, config: Readonly<Record<string, unknown>>, of: Role = role): Promise<Harness> {
+async function startRole(t: Test, config: Readonly<Record<string, unknown>>, of: Role = role): Promise<Harness> {
   const settings = { zone: 'hive.test', listen: '127.0.0.1:0', responsesPerSecond: 0, ...config }
-  const cluster = harness(of, { config: settings, self }).apply({ members, feeds: [...feeds] }).grant()
+  const cluster = harness(of, { config: settings, self })
+    .apply({ members, feeds: [...feeds] })
+    .grant()
   await cluster.settled()
   t.teardown(() => cluster.stop())
   return cluster
@@ -52,7 +66,7 @@ const openClient = async (t: Test, cluster: Harness): Promise<UdpClient> => {
   return client
 }
 const web = encodeQuery('web.service.hive.test A')
-const count = (answer: Buffer | null): number => answer === null ? -1 : decode(answer).answers.length
+const count = (answer: Buffer | null): number => (answer === null ? -1 : decode(answer).answers.length)
 
 t.test('workers give the same answers as the main thread', skip, async t => {
   const batched = await answersOf(t, 2)
@@ -63,18 +77,26 @@ t.test('workers give the same answers as the main thread', skip, async t => {
   }
 })
 
-interface Answered { readonly text: string, readonly first: unknown, readonly again: unknown }
+interface Answered {
+  readonly text: string
+  readonly first: unknown
+  readonly again: unknown
+}
 
 /** The answers to 300 queries, each sent twice. */
-async function answersOf (t: Test, workers: number): Promise<readonly Answered[]> {
+async function answersOf(t: Test, workers: number): Promise<readonly Answered[]> {
   const cluster = await startRole(t, { workers })
   if ((await zones(cluster)).workers !== workers) throw new Error(`there are ${(await zones(cluster)).workers} workers`)
   const client = await openClient(t, cluster)
-  const { records } = await cluster.ask('records') as { readonly records: ReadonlyArray<{ readonly name: string }> }
+  const { records } = (await cluster.ask('records')) as { readonly records: ReadonlyArray<{ readonly name: string }> }
   const below = randomSource(3)
   const found: Answered[] = []
   for (let id = 1; id <= 300; id++) {
-    const { text, packet } = randomQuery(below, records.map(({ name }) => name), id)
+    const { text, packet } = randomQuery(
+      below,
+      records.map(({ name }) => name),
+      id
+    )
     // The second query always gets an answer. If the first has none by then, it never will.
     const form = async (nth: number): Promise<unknown> =>
       comparable(await client.queryBefore(packet, encodeQuery('hive.test SOA', { id: 1_000 * nth + id })))
@@ -85,7 +107,7 @@ async function answersOf (t: Test, workers: number): Promise<readonly Answered[]
 }
 
 /** An answer without serials, and with sorted records. */
-function comparable (answer: Buffer | null): unknown {
+function comparable(answer: Buffer | null): unknown {
   if (answer === null) return null
   const { head, question, answers, authority, additional, edns } = decode(answer)
   const plain = (rows: readonly string[]): string[] => rows.map(row => row.replace(/\d{9,}/g, 'SERIAL')).sort()
@@ -133,7 +155,10 @@ t.test('the server answers after any malformed packet', skip, async t => {
     if (left % 500 === 0) t.equal(count(await client.query(web, 5_000)), 1)
   }
   sender.close()
-  t.same(cluster.said.filter(one => one.type === 'log' && one.level === 'error'), [])
+  t.same(
+    cluster.said.filter(one => one.type === 'log' && one.level === 'error'),
+    []
+  )
   t.ok((await zones(cluster)).counters.queries > 0)
 })
 
@@ -167,11 +192,12 @@ t.test('without koffi, datagrams are received one at a time, and the log has the
   cpSync(join(import.meta.dirname, '..', 'src'), join(root, 'src'), { recursive: true })
   for (const name of ['@hivemind/contracts', '@hivemind/role', '@hivemind/system', 'zod'])
     symlinkSync(join(modules, name), join(root, 'node_modules', name))
-  const { role: copied } = await import(pathToFileURL(join(root, 'src', 'index.ts')).href) as { readonly role: Role }
+  const { role: copied } = (await import(pathToFileURL(join(root, 'src', 'index.ts')).href)) as { readonly role: Role }
   const cluster = await startRole(t, { workers: 1 }, copied)
-  t.match(cluster.said.filter(({ type }) => type === 'log'), [
-    { level: 'info', message: /one at a time/, fields: { reason: /C library cannot be called.*koffi|batches need/ } }
-  ])
+  t.match(
+    cluster.said.filter(({ type }) => type === 'log'),
+    [{ level: 'info', message: /one at a time/, fields: { reason: /C library cannot be called.*koffi|batches need/ } }]
+  )
   t.equal((await zones(cluster)).workers, 0)
   const client = await openClient(t, cluster)
   t.equal(count(await client.query(web, 5_000)), 1)
@@ -207,7 +233,10 @@ for (const [what, end, status, words] of [
 }
 
 for (const [listen, asked] of [
-  ['0.0.0.0', '127.0.0.1'], ['0.0.0.0', '127.0.0.2'], ['[::]', '::1'], ['[::]', '127.0.0.3']
+  ['0.0.0.0', '127.0.0.1'],
+  ['0.0.0.0', '127.0.0.2'],
+  ['[::]', '::1'],
+  ['[::]', '127.0.0.3']
 ] as const) {
   t.test(`a server on ${listen} answers from ${asked} when that address was asked`, skip, async t => {
     const type = asked.includes(':') ? 'udp6' : 'udp4'
@@ -215,12 +244,13 @@ for (const [listen, asked] of [
     t.teardown(() => sender.close())
     sender.bind(0, asked.includes(':') ? '::1' : '127.0.0.1')
     const hasFamily = await Promise.race([
-      once(sender, 'listening').then(() => true), once(sender, 'error').then(() => false)
+      once(sender, 'listening').then(() => true),
+      once(sender, 'error').then(() => false)
     ])
     if (!hasFamily) return void t.pass('this machine has no IPv6')
     const cluster = await startRole(t, { workers: 1, listen: `${listen}:0` })
     sender.send(web, (await zones(cluster)).port, asked)
-    const [answer, from] = await once(sender, 'message') as [Buffer, AddressInfo]
+    const [answer, from] = (await once(sender, 'message')) as [Buffer, AddressInfo]
     t.equal(count(answer), 1)
     t.equal(from.address, asked)
     await cluster.stop()
@@ -231,12 +261,13 @@ t.test('workers answer over IPv6', skip, async t => {
   const sender = createSocket('udp6')
   sender.bind(0, '::1')
   const listening = await Promise.race([
-    once(sender, 'listening').then(() => true), once(sender, 'error').then(() => false)
+    once(sender, 'listening').then(() => true),
+    once(sender, 'error').then(() => false)
   ])
   if (!listening) return void t.pass('this machine has no IPv6')
   const cluster = await startRole(t, { workers: 1, listen: '[::1]:0' })
   sender.send(web, (await zones(cluster)).port, '::1')
-  const [answer, from] = await once(sender, 'message') as [Buffer, AddressInfo]
+  const [answer, from] = (await once(sender, 'message')) as [Buffer, AddressInfo]
   t.equal(count(answer), 1)
   t.equal(from.address, '::1')
   sender.close()

@@ -9,8 +9,9 @@ import type { MachineRow, Pool } from './pool.ts'
 const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
 
 /** Write something with fields that are new in this release, or without them if the log does not know them yet. */
-export async function withNewFields<Fields extends object, Written> (
-  fields: Fields, write: (fields: Partial<Fields>) => Promise<Written>
+export async function withNewFields<Fields extends object, Written>(
+  fields: Fields,
+  write: (fields: Partial<Fields>) => Promise<Written>
 ): Promise<Written> {
   try {
     return await write(fields)
@@ -38,7 +39,10 @@ export const hasObstacle = (machine: Pick<MachineRow, 'state' | 'reason' | 'obst
   machine.state === OBSTACLE_STATES[obstacle] &&
   (machine.obstacle === obstacle || machine.reason.startsWith(REASON_PREFIXES[obstacle]))
 
-export interface PoolAnswer { readonly notes: readonly string[], readonly consequences?: readonly string[] }
+export interface PoolAnswer {
+  readonly notes: readonly string[]
+  readonly consequences?: readonly string[]
+}
 
 /** A holder of 0.1.4 has only the notes, among which those about replaced values begin with an option. */
 export const consequencesIn = ({ notes, consequences }: PoolAnswer): readonly string[] =>

@@ -19,8 +19,17 @@ import { DECISION_EVENT, readDecision } from './policy/decision-log.ts'
 import { isLost, type Statistic } from './policy/load-policy.ts'
 import { followsConnections, type MachineRow, type PoolRow, type ProviderName } from './pool.ts'
 import {
-  type Condition, dataProblems, type Failure, type FleetStatus, hiddenProblems, leftoverRefusals, obstacleProblems,
-  type PoolStatus, poolProblems, stalledDrains, uncheckedProblems
+  type Condition,
+  dataProblems,
+  type Failure,
+  type FleetStatus,
+  hiddenProblems,
+  leftoverRefusals,
+  obstacleProblems,
+  type PoolStatus,
+  poolProblems,
+  stalledDrains,
+  uncheckedProblems
 } from './problems.ts'
 import { Presence, ReportLog } from './reports/connection-reports.ts'
 import { WaitLog } from './reports/wait-log.ts'
@@ -38,7 +47,11 @@ export interface FleetEnvironment {
 /** A new holder reads this many recorded decisions, to learn at which load each pool has grown. */
 const HISTORY_MAX = 1_000
 
-interface ProviderState { readonly provisioner: Provisioner, readonly prices: PriceList, readonly orphans: OrphanWatch }
+interface ProviderState {
+  readonly provisioner: Provisioner
+  readonly prices: PriceList
+  readonly orphans: OrphanWatch
+}
 
 export class Fleet {
   readonly #environment: FleetEnvironment
@@ -52,19 +65,24 @@ export class Fleet {
   /** Why the last turn at a provider has failed. */
   readonly #failures = new Map<ProviderName, Failure>()
 
-  constructor (environment: FleetEnvironment, { reportSeconds, budget, providers, lineage }: Config) {
+  constructor(environment: FleetEnvironment, { reportSeconds, budget, providers, lineage }: Config) {
     this.#environment = environment
     this.#reports = new ReportLog(reportSeconds * 1_000)
     this.loads = new LoadLog(environment.now)
     this.#waits = new WaitLog(reportSeconds * 1_000, this.loads)
-    this.#providers = new Map(Object.keys(providers).map(name => {
-      const prices = new PriceList(environment.now)
-      const provisioner = new Provisioner(environment.now, this.#reports, prices)
-      return [name, { provisioner, prices, orphans: new OrphanWatch() }]
-    }))
+    this.#providers = new Map(
+      Object.keys(providers).map(name => {
+        const prices = new PriceList(environment.now)
+        const provisioner = new Provisioner(environment.now, this.#reports, prices)
+        return [name, { provisioner, prices, orphans: new OrphanWatch() }]
+      })
+    )
     this.#budgetWatch = new BudgetWatch(environment)
     this.scaler = new Scaler({
-      now: environment.now, budget, reports: this.#reports, waits: this.#waits,
+      now: environment.now,
+      budget,
+      reports: this.#reports,
+      waits: this.#waits,
       pricesOf: pool => this.#providers.get(pool.provider)?.prices,
       holdOf: ({ provider }, view) => {
         if (needsConfirmation(view, { lineage })) return 'this cluster may be a copy'
@@ -75,7 +93,7 @@ export class Fleet {
   }
 
   /** Begin with what earlier holders of the role have learned, as far as it is in the log. */
-  static async start (environment: FleetEnvironment, { config, history, view }: FleetContext): Promise<Fleet> {
+  static async start(environment: FleetEnvironment, { config, history, view }: FleetContext): Promise<Fleet> {
     const fleet = new Fleet(environment, config)
     for (const pool of view.pools)
       fleet.#providers.get(pool.provider)?.provisioner.startFailures.resume(pool, view.machines)
@@ -87,8 +105,11 @@ export class Fleet {
   }
 
   /** @throws the first error that is not a provider's, when everything else has been done */
-  async reconcile (context: FleetContext): Promise<void> {
-    const { view, config: { reportSeconds } } = context
+  async reconcile(context: FleetContext): Promise<void> {
+    const {
+      view,
+      config: { reportSeconds }
+    } = context
     context.again(Date.now() + reportSeconds * 1_000)
     const now = this.#environment.now()
     this.#waits.update(view, now)
@@ -107,13 +128,13 @@ export class Fleet {
     const failed = results.find(({ status }) => status === 'rejected')
     if (failed?.status === 'rejected') throw failed.reason
     const states = context.view.machines.map(machine => this.conditionOf(machine, context.view).state)
-    context.report([summaryOf(states, context), ...problem === null ? [] : [problem]].join('; '))
+    context.report([summaryOf(states, context), ...(problem === null ? [] : [problem])].join('; '))
   }
 
   /**
    * Record the connections of a pool for `scale load`. A late report leaves a gap, because the sum would be too low.
    */
-  #recordConnections (pool: PoolRow, view: FleetView, now: number): void {
+  #recordConnections(pool: PoolRow, view: FleetView, now: number): void {
     const own = view.machines.filter(
       one => one.pool === pool.name && (one.state === 'ready' || one.state === 'draining')
     )
@@ -130,13 +151,14 @@ export class Fleet {
   }
 
   /** An unused provider may well lack a token, so its errors are no problem. */
-  async #searchUnused (name: ProviderName, orphans: OrphanWatch, context: FleetContext): Promise<void> {
+  async #searchUnused(name: ProviderName, orphans: OrphanWatch, context: FleetContext): Promise<void> {
     const list = async () => await (await this.#environment.openProvider(name, context)).list(context.cluster.id)
-    await orphans.searchUnused(list, context.view.machines, this.#environment.now())
+    await orphans
+      .searchUnused(list, context.view.machines, this.#environment.now())
       .catch((error: Error) => context.log('debug', `${name} cannot be searched for orphans: ${error.message}`))
   }
 
-  async #provision (name: ProviderName, state: ProviderState, context: FleetContext): Promise<void> {
+  async #provision(name: ProviderName, state: ProviderState, context: FleetContext): Promise<void> {
     const { provisioner, prices, orphans } = state
     const { view } = context
     const machines = view.machines.filter(({ provider }) => provider === name)
@@ -152,7 +174,8 @@ export class Fleet {
     }
     const provider = await this.#environment.openProvider(name, context).catch((error: Error) => fail(error, true))
     if (provider === null) return
-    await prices.read(provider, pools)
+    await prices
+      .read(provider, pools)
       .catch((error: Error) => context.log('warn', `the prices of ${name} cannot be read: ${error.message}`))
     context.progress() // A slow provider may take half a minute for each request.
     try {
@@ -167,53 +190,67 @@ export class Fleet {
   }
 
   /** The status from which problems and metrics are derived. */
-  status ({ view, config }: Pick<FleetContext, 'view' | 'config'>): FleetStatus {
+  status({ view, config }: Pick<FleetContext, 'view' | 'config'>): FleetStatus {
     const now = this.#environment.now()
     const isServed = ({ provider }: PoolRow): boolean => hasProvider(config, provider)
     const pools = view.pools.filter(isServed)
-    const exhausted = pools.filter(pool => this.scaler.decide(pool, view).decision.isOverBudget)
+    const exhausted = pools
+      .filter(pool => this.scaler.decide(pool, view).decision.isOverBudget)
       .flatMap(pool => this.scaler.exhausted(pool, view))
-    const unserved = view.pools.filter(pool => !isServed(pool))
+    const unserved = view.pools
+      .filter(pool => !isServed(pool))
       .map(({ name, provider }) => ({ name, problem: `the settings of the role have no provider ${provider}` }))
     return {
-      pools: pools.map(pool => this.#statusOf(pool, view)), invalid: [...view.invalid, ...unserved],
-      budgets: budgetUsesOf({ view, config }, new Set(exhausted), now), now
+      pools: pools.map(pool => this.#statusOf(pool, view)),
+      invalid: [...view.invalid, ...unserved],
+      budgets: budgetUsesOf({ view, config }, new Set(exhausted), now),
+      now
     }
   }
 
   /** The problems of missing spares, stopped refreshes, unchecked ports, and hidden, orphaned or staying machines. */
-  obstacles (view: FleetView): readonly Problem[] {
+  obstacles(view: FleetView): readonly Problem[] {
     const leaving = view.machines.filter(isLeaving).map(({ name, reason: why }) => ({ name, why }))
     const hidden = view.machines.filter(one => this.isHidden(one))
     return [
-      ...hiddenProblems(hidden), ...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)),
-      ...dataProblems(leaving, view), ...stalledDrains(view, this.#environment.now()),
+      ...hiddenProblems(hidden),
+      ...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)),
+      ...dataProblems(leaving, view),
+      ...stalledDrains(view, this.#environment.now()),
       ...[...this.#providers].flatMap(([provider, { orphans }]) => orphans.problems(provider)),
       ...[...this.#failures].flatMap(([provider, failure]) => leftoverRefusals(view, provider, failure))
     ]
   }
 
-  #obstaclesOf (pool: PoolRow, view: FleetView): readonly Problem[] {
+  #obstaclesOf(pool: PoolRow, view: FleetView): readonly Problem[] {
     const { obstacles = {} } = this.scaler.decide(pool, view).decision
     const { surplus = [], outdated = [] } = obstacles
-    const wanted = [...new Set([...surplus, ...outdated])]
-      .map(name => ({ name, why: surplus.includes(name) ? 'its pool does not need it' : 'a refresh is to replace it' }))
+    const wanted = [...new Set([...surplus, ...outdated])].map(name => ({
+      name,
+      why: surplus.includes(name) ? 'its pool does not need it' : 'a refresh is to replace it'
+    }))
     return [
-      ...obstacleProblems(pool, obstacles), ...dataProblems(wanted, view), ...uncheckedProblems(pool, view.machines)
+      ...obstacleProblems(pool, obstacles),
+      ...dataProblems(wanted, view),
+      ...uncheckedProblems(pool, view.machines)
     ]
   }
 
   /** The first problem of a pool, for lists; empty for none. */
-  problemOf (pool: PoolRow, view: FleetView): string {
+  problemOf(pool: PoolRow, view: FleetView): string {
     const problems = poolProblems(this.#statusOf(pool, view), this.#environment.now())
     return (problems[0] ?? this.#obstaclesOf(pool, view)[0])?.cause ?? ''
   }
 
-  #statusOf (pool: PoolRow, view: FleetView): PoolStatus {
+  #statusOf(pool: PoolRow, view: FleetView): PoolStatus {
     const { name, provider, minimum } = pool
     return {
-      name, provider, minimum, reasons: this.scaler.decide(pool, view).decision.reasons,
-      machines: view.machines.filter(one => one.pool === name)
+      name,
+      provider,
+      minimum,
+      reasons: this.scaler.decide(pool, view).decision.reasons,
+      machines: view.machines
+        .filter(one => one.pool === name)
         .map(one => ({ name: one.name, isRefused: hasObstacle(one, 'refused'), ...this.conditionOf(one, view) })),
       failure: this.#failures.get(provider) ?? null,
       startFailure: this.#providers.get(provider)?.provisioner.startFailures.causeOf(pool) ?? null
@@ -221,34 +258,41 @@ export class Fleet {
   }
 
   /** The state of a machine as users see it. Beyond the states in the log, it can be `spare` or `unreachable`. */
-  conditionOf (machine: MachineRow, view: FleetView): Condition {
+  conditionOf(machine: MachineRow, view: FleetView): Condition {
     const { name, state, since, reason } = machine
     const now = this.#environment.now()
     if (!isLost(scaledMachine(machine, view), this.statistic(name), now))
       return { state: state === 'ready' && machine.spare ? 'spare' : state, since, reason }
     return {
-      state: 'unreachable', since: Math.max(since, now - this.#reports.silentMs(name, now)),
-      reason: state === 'draining' ? `${reason}; its node does not answer`
-        : 'its node does not answer; it is kept, as people may be connected, and another one may take its place'
+      state: 'unreachable',
+      since: Math.max(since, now - this.#reports.silentMs(name, now)),
+      reason:
+        state === 'draining'
+          ? `${reason}; its node does not answer`
+          : 'its node does not answer; it is kept, as people may be connected, and another one may take its place'
     }
   }
 
   /** Whether the present token of its provider does not show a machine. */
-  isHidden ({ name, provider }: MachineRow): boolean {
+  isHidden({ name, provider }: MachineRow): boolean {
     return this.#providers.get(provider)?.provisioner.hidden.has(name) === true
   }
 
-  statistic (node: string): Statistic { return this.#reports.statistic(node, this.#environment.now()) }
+  statistic(node: string): Statistic {
+    return this.#reports.statistic(node, this.#environment.now())
+  }
 }
 
-function summaryOf (states: ReadonlyArray<Condition['state']>, { view, config }: FleetContext): string {
+function summaryOf(states: ReadonlyArray<Condition['state']>, { view, config }: FleetContext): string {
   const { machines, pools, invalid } = view
   const groups = Map.groupBy(states, state => state)
   const counts = [...groups].map(([state, some]) => `${some.length} ${state}`).join(', ') || 'no machines'
   const named = new Set([...machines, ...pools].map(({ provider }) => provider))
-  const missing = [...named].filter(name => !hasProvider(config, name)).map(name => {
-    const [left, idle] = [machines, pools].map(some => some.filter(({ provider }) => provider === name).length)
-    return `the settings have no provider ${name}, so ${left} machines and ${idle} pools there are left alone`
-  })
+  const missing = [...named]
+    .filter(name => !hasProvider(config, name))
+    .map(name => {
+      const [left, idle] = [machines, pools].map(some => some.filter(({ provider }) => provider === name).length)
+      return `the settings have no provider ${name}, so ${left} machines and ${idle} pools there are left alone`
+    })
   return [counts, ...missing, ...invalid.map(({ name, problem }) => `pool ${name}: ${problem}`)].join('; ')
 }

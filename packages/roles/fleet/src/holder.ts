@@ -12,7 +12,7 @@ const REAL: FleetEnvironment = {
   // A briefly wrong clock must not buy or delete machines, and the agent dates their join tokens by this time too.
   now: steadyNow,
   notify,
-  async openProvider (name, context) {
+  async openProvider(name, context) {
     const module = moduleOf(context.config, name)
     if (module !== undefined) return await openModule(name, module, context)
     if (name !== 'local') return await openServers(name as CloudName, context)
@@ -27,9 +27,11 @@ export class FleetHolder {
   #fleet: Fleet | null = null
   #fence = 0
 
-  constructor (environment = REAL) { this.environment = environment }
+  constructor(environment = REAL) {
+    this.environment = environment
+  }
 
-  async reconcile (context: FleetContext): Promise<void> {
+  async reconcile(context: FleetContext): Promise<void> {
     // A new holder knows no reports yet, and so decides nothing before each node has reported.
     if (this.#fleet === null || this.#fence !== context.fence)
       this.#fleet = await Fleet.start(this.environment, context)
@@ -38,12 +40,16 @@ export class FleetHolder {
   }
 
   /** @returns null when only the log is known: this process answers in place of the holder, or is starting */
-  find ({ isHolder }: { readonly isHolder: boolean }): Fleet | null { return isHolder ? this.#fleet : null }
+  find({ isHolder }: { readonly isHolder: boolean }): Fleet | null {
+    return isHolder ? this.#fleet : null
+  }
 
   /** @returns null while it is starting */
-  status (context: FleetContext): FleetStatus | null { return this.#fleet?.status(context) ?? null }
+  status(context: FleetContext): FleetStatus | null {
+    return this.#fleet?.status(context) ?? null
+  }
 
-  require (): Fleet {
+  require(): Fleet {
     if (this.#fleet === null) throw new Error('the fleet is starting; try again in a moment')
     return this.#fleet
   }

@@ -31,10 +31,12 @@ export type Marks = { readonly [Mark in Name]?: string | undefined }
 export type Obstacle = 'refused' | 'boot' | 'unreached'
 
 export const readMarks = (tags: Tags): Marks =>
-  Object.fromEntries(Object.entries(TAGS).flatMap(([name, tag]) => tags[tag] === undefined ? [] : [[name, tags[tag]]]))
+  Object.fromEntries(
+    Object.entries(TAGS).flatMap(([name, tag]) => (tags[tag] === undefined ? [] : [[name, tags[tag]]]))
+  )
 
 /** @param marks - those to change; undefined removes one */
-export function withMarks (tags: Tags, marks: Marks): Tags {
+export function withMarks(tags: Tags, marks: Marks): Tags {
   const changed = new Map(Object.entries(tags))
   for (const [name, value] of Object.entries(marks)) {
     if (value === undefined) changed.delete(TAGS[name as Name])
@@ -43,7 +45,12 @@ export function withMarks (tags: Tags, marks: Marks): Tags {
   return Object.fromEntries(changed)
 }
 
-export const poolMarks = (
-  pool: { readonly id: string, readonly drainSeconds: number, readonly drainLimitSeconds?: number | undefined }
-): Marks =>
-  ({ poolId: pool.id, drainSeconds: String(pool.drainSeconds), drainLimitSeconds: String(pool.drainLimitSeconds ?? 0) })
+export const poolMarks = (pool: {
+  readonly id: string
+  readonly drainSeconds: number
+  readonly drainLimitSeconds?: number | undefined
+}): Marks => ({
+  poolId: pool.id,
+  drainSeconds: String(pool.drainSeconds),
+  drainLimitSeconds: String(pool.drainLimitSeconds ?? 0)
+})

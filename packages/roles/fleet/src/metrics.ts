@@ -9,20 +9,40 @@ const STATES = [...MACHINE_STATES, 'spare', 'unreachable']
 /** The label of all pools together. */
 const ALL = '*'
 
-export function fleetMetrics (
-  { pools, budgets, now }: FleetStatus, { machines, ledger }: Pick<FleetView, 'machines' | 'ledger'>
+export function fleetMetrics(
+  { pools, budgets, now }: FleetStatus,
+  { machines, ledger }: Pick<FleetView, 'machines' | 'ledger'>
 ): readonly Metric[] {
-  const costs = [null, ...pools.map(({ name }) => name)]
-    .map(pool => [{ pool: pool ?? ALL }, spendingOf(pool, machines, ledger, now)] as const)
+  const costs = [null, ...pools.map(({ name }) => name)].map(
+    pool => [{ pool: pool ?? ALL }, spendingOf(pool, machines, ledger, now)] as const
+  )
   return [
-    gauge('machines', 'Machines by state.', pools.flatMap(({ name: pool, machines }) =>
-      STATES.map(state => [{ pool, state }, machines.filter(one => one.state === state).length] as const))),
-    gauge('machines_minimum', 'Machines that a pool must have.',
-      pools.map(({ name: pool, minimum }) => [{ pool }, minimum])),
-    gauge('spent', 'Costs of this month so far.', costs.map(([labels, { spent }]) => [labels, spent / 100])),
-    gauge('forecast', 'Costs of this month if the present machines stay.',
-      costs.map(([labels, { committed }]) => [labels, committed / 100])),
-    gauge('budget', 'Limit for the costs of a month.',
-      budgets.map(({ pool, budget }) => [{ pool: pool ?? ALL }, budget / 100]))
+    gauge(
+      'machines',
+      'Machines by state.',
+      pools.flatMap(({ name: pool, machines }) =>
+        STATES.map(state => [{ pool, state }, machines.filter(one => one.state === state).length] as const)
+      )
+    ),
+    gauge(
+      'machines_minimum',
+      'Machines that a pool must have.',
+      pools.map(({ name: pool, minimum }) => [{ pool }, minimum])
+    ),
+    gauge(
+      'spent',
+      'Costs of this month so far.',
+      costs.map(([labels, { spent }]) => [labels, spent / 100])
+    ),
+    gauge(
+      'forecast',
+      'Costs of this month if the present machines stay.',
+      costs.map(([labels, { committed }]) => [labels, committed / 100])
+    ),
+    gauge(
+      'budget',
+      'Limit for the costs of a month.',
+      budgets.map(({ pool, budget }) => [{ pool: pool ?? ALL }, budget / 100])
+    )
   ]
 }

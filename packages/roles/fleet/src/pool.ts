@@ -16,7 +16,10 @@ export type Pool = DefinitionOf<typeof POOLS>
 export type MachineDefinition = DefinitionOf<typeof MACHINES>
 
 export interface PoolRow extends Pool, Pick<ResourceRow, 'id' | 'name' | 'changedIndex'> {}
-export interface MachineRow extends MachineDefinition, Marks { readonly name: string, readonly row: ResourceRow }
+export interface MachineRow extends MachineDefinition, Marks {
+  readonly name: string
+  readonly row: ResourceRow
+}
 
 /** Fields of a pool that say what runs on its machines, and who can get into them. */
 export const ADMIN_FIELDS = ['image', 'provider', 'ports', 'sshKeys', 'firewall', 'network'] as const
@@ -26,7 +29,7 @@ export const unknownProvider = (name: string, { providers }: Pick<Config, 'provi
   `provider: expected one of ${[...new Set([...PROVIDERS, ...Object.keys(providers)])].join(', ')}, found "${name}"`
 
 /** The ssh keys, firewall and network with which machines are ordered. An empty text means none. */
-export function attachmentsOf ({
+export function attachmentsOf({
   sshKeys = [],
   firewall,
   network
@@ -40,7 +43,10 @@ export function attachmentsOf ({
 }
 
 /** A size in a region. */
-export interface Offer { readonly size: string, readonly region: string }
+export interface Offer {
+  readonly size: string
+  readonly region: string
+}
 
 /**
  * The offers of a pool, the preferred one first. All sizes are tried before another region, which is further from the
@@ -48,7 +54,8 @@ export interface Offer { readonly size: string, readonly region: string }
  */
 export const offersOf = ({ size, region, fallbackSizes = [], fallbackRegions = [] }: Pool): readonly Offer[] =>
   [...new Set([region, ...fallbackRegions])].flatMap(region =>
-    [...new Set([size, ...fallbackSizes])].map(size => ({ size, region })))
+    [...new Set([size, ...fallbackSizes])].map(size => ({ size, region }))
+  )
 
 /** The larger sizes of a pool, and how many machines of its own size each stands for. */
 export const weightsOf = ({ sizes = [] }: Pick<Pool, 'sizes'>): ReadonlyMap<string, number> =>
@@ -64,8 +71,10 @@ export const offersIn = ({ region, fallbackRegions = [] }: Pool, size: string): 
   [...new Set([region, ...fallbackRegions])].map(region => ({ size, region }))
 
 /** The offers of a pool, including those of its larger sizes. */
-export const allOffersOf = (pool: Pool): readonly Offer[] =>
-  [...offersOf(pool), ...[...weightsOf(pool).keys()].flatMap(size => offersIn(pool, size))]
+export const allOffersOf = (pool: Pool): readonly Offer[] => [
+  ...offersOf(pool),
+  ...[...weightsOf(pool).keys()].flatMap(size => offersIn(pool, size))
+]
 
 /** The total weight of machines. One of the pool's own size weighs 1, and a larger one as many as it replaces. */
 export const weightOf = (machines: ReadonlyArray<Pick<MachineDefinition, 'weight'>>): number =>
@@ -91,7 +100,7 @@ export const followsConnections = ({ service, scaleBy = 'connections' }: Pool): 
   service === '' && scaleBy === 'connections'
 
 /** Why a pool makes no sense, or null. */
-export function poolProblem (pool: Pool): string | null {
+export function poolProblem(pool: Pool): string | null {
   const { minimum, maximum, freeLow, freeHigh, service, announcements, ports = [] } = pool
   if (minimum > maximum) return `minimum is ${minimum}, above the maximum of ${maximum}`
   const { spares = 0, scaleBy = 'connections' } = pool
@@ -108,31 +117,36 @@ export function poolProblem (pool: Pool): string | null {
   if (port !== undefined) return `ports: expected numbers up to 65535, the lower one first, found ${port}`
   try {
     for (const one of announcements) nextStart(one, 0)
-  } catch (error) { return `announcements: ${(error as Error).message}` }
+  } catch (error) {
+    return `announcements: ${(error as Error).message}`
+  }
   return null
 }
 
-function isPortRange (port: string): boolean {
+function isPortRange(port: string): boolean {
   const [first = 0, last] = port.split('-').map(part => Number.parseInt(part, 10))
   return (last ?? first) <= 65_535 && (last === undefined || first < last)
 }
 
 /** Why a pool may not be written beside the others, or null. The log checks its schema. */
-export function poolRowProblem (
-  { name, definition }: Pick<ResourceRow, 'name' | 'definition'>, pools: readonly PoolRow[]
+export function poolRowProblem(
+  { name, definition }: Pick<ResourceRow, 'name' | 'definition'>,
+  pools: readonly PoolRow[]
 ): string | null {
   if (!/^[a-z][a-z0-9-]{0,39}$/.test(name))
     return `pool "${name}": expected at most 40 lower-case letters, digits and dashes`
   const { data } = POOLS.schema.safeParse(definition)
   if (data === undefined) return null
-  const other = data.service === '' ? undefined
-    : pools.find(other => other.name !== name && other.service === data.service)
+  const other =
+    data.service === '' ? undefined : pools.find(other => other.name !== name && other.service === data.service)
   return other === undefined ? poolProblem(data) : `pool ${other.name} is for service ${data.service} already`
 }
 
 /** Why a pool must keep its name, or null. Its machines know it by that name, so it would count as removed. */
-export function renameProblem (
-  { id, name }: Pick<ResourceRow, 'id' | 'name'>, pools: readonly PoolRow[], machines: readonly MachineRow[]
+export function renameProblem(
+  { id, name }: Pick<ResourceRow, 'id' | 'name'>,
+  pools: readonly PoolRow[],
+  machines: readonly MachineRow[]
 ): string | null {
   const oldName = pools.find(pool => pool.id === id)?.name ?? machines.find(one => one.poolId === id)?.pool ?? name
   if (oldName === name || !machines.some(({ pool }) => pool === oldName)) return null
@@ -140,7 +154,7 @@ export function renameProblem (
 }
 
 /** Why the provider of a pool is unknown, or null. A shipped provider passes, because it may be configured later. */
-export function providerProblem (
+export function providerProblem(
   { definition: { provider } }: Pick<ResourceRow, 'definition'>,
   config: Config
 ): string | null {
@@ -163,7 +177,7 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)$/
  *
  * @throws for invalid text
  */
-export function nextStart ({ at, zone, minutes }: Announcement, now: number): number | null {
+export function nextStart({ at, zone, minutes }: Announcement, now: number): number | null {
   const before = now - minutes * MINUTE_MS
   if (!/^\d{4}-/.test(at)) return parseSchedule(at, zone).nextRun(before)
   const start = TIME.test(at) ? Date.parse(at) : Number.NaN

@@ -7,13 +7,25 @@ import { amountText } from './spending.ts'
 /** A machine is usually ready in a minute or two. */
 export const LATE_MINUTES = 5
 
-interface OfPool { readonly pool: string, readonly why: string }
-interface OfMachine { readonly machine: string, readonly why: string }
-interface AtProvider { readonly machine: string, readonly provider: string }
+interface OfPool {
+  readonly pool: string
+  readonly why: string
+}
+interface OfMachine {
+  readonly machine: string
+  readonly why: string
+}
+interface AtProvider {
+  readonly machine: string
+  readonly provider: string
+}
 /** The budget of all pools together has no pool. */
-interface OfBudget { readonly pool: string | null, readonly budget: number }
+interface OfBudget {
+  readonly pool: string | null
+  readonly budget: number
+}
 
-function setTokenCommand (provider: string): CommandWords {
+function setTokenCommand(provider: string): CommandWords {
   const secret = PROVIDERS.includes(provider) ? `${provider}-token` : `fleet-provider-${provider}`
   return hivemind`secret set ${secret} --add-roles fleet`
 }
@@ -33,23 +45,26 @@ const budgetSteps = ({ pool }: OfBudget): readonly Step[] => [
 ]
 
 /** Each threshold of a budget has its own type, so that each one leads to a notification. */
-const budgetThreshold = (percent: number, meaning: string) => defineProblem({
-  about: ['budget'], severity: 'info', meaning,
-  advice: 'Read `scale budget`.',
-  cause: (use: OfBudget & { now: number }) => `${percent} % of ${budgetText(use)} is spent in ${monthOf(use.now)}`,
-  remedy: budgetSteps
-})
+const budgetThreshold = (percent: number, meaning: string) =>
+  defineProblem({
+    about: ['budget'],
+    severity: 'info',
+    meaning,
+    advice: 'Read `scale budget`.',
+    cause: (use: OfBudget & { now: number }) => `${percent} % of ${budgetText(use)} is spent in ${monthOf(use.now)}`,
+    remedy: budgetSteps
+  })
 
 export const problemTypes = {
   'provider-refuses': defineProblem({
     about: ['pool'],
     severity: {
       rule: 'critical while a machine is needed, otherwise warning',
-      of: ({ needsMachine }) => needsMachine ? 'critical' : 'warning'
+      of: ({ needsMachine }) => (needsMachine ? 'critical' : 'warning')
     },
     meaning: 'Requests to the provider fail.',
     advice: 'Check the account, the token and the pool.',
-    cause: ({ provider, why }: OfPool & { provider: string, needsMachine: boolean, isLeftover?: boolean }) =>
+    cause: ({ provider, why }: OfPool & { provider: string; needsMachine: boolean; isLeftover?: boolean }) =>
       `requests to ${provider} fail: ${why}`,
     remedy: ({ pool, provider, isLeftover }) => [
       step(`Check the account at ${provider}, its token (`, setTokenCommand(provider), '),'),
@@ -63,34 +78,40 @@ export const problemTypes = {
     about: ['pool'],
     severity: {
       rule: 'critical without a ready machine, otherwise warning',
-      of: ({ ready }) => ready === 0 ? 'critical' : 'warning'
+      of: ({ ready }) => (ready === 0 ? 'critical' : 'warning')
     },
     meaning: 'The pool has fewer machines than its minimum.',
     advice: 'Read `scale status`.',
-    cause: ({ pool, ready, minimum, why }: OfPool & { ready: number, minimum: number }) =>
+    cause: ({ pool, ready, minimum, why }: OfPool & { ready: number; minimum: number }) =>
       `pool ${pool} has ${ready} ready machines, below its minimum of ${minimum}: ${why}`,
-    remedy: ({ pool }) =>
-      [step('See why (', hivemind`pool list`, '),'), step('and its machines: ', hivemind`fleet list --pool ${pool}`)]
+    remedy: ({ pool }) => [
+      step('See why (', hivemind`pool list`, '),'),
+      step('and its machines: ', hivemind`fleet list --pool ${pool}`)
+    ]
   }),
 
   'machine-not-joined': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'A machine has not started, or is not ready after five minutes.',
     advice: 'Read its cloud-init log, and check its firewalls.',
-    cause: (start: { failure: string } | OfMachine & { hasJoined: boolean }) => {
+    cause: (start: { failure: string } | (OfMachine & { hasJoined: boolean })) => {
       if ('failure' in start) return start.failure
       const state = start.hasJoined ? 'has joined, and is not ready' : 'has not joined'
       return `machine ${start.machine} ${state} after ${LATE_MINUTES} minutes: ${start.why}`
     },
     remedy: () => [
       step('Read /var/log/cloud-init-output.log on the machine.'),
-      step('It must reach the voters and the package, its firewalls must let the voters reach its ports (or set ' +
-        '--port-check off), and it must run a role that reports its connections.')
+      step(
+        'It must reach the voters and the package, its firewalls must let the voters reach its ports (or set ' +
+          '--port-check off), and it must run a role that reports its connections.'
+      )
     ]
   }),
 
   'machine-not-reached': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'A machine gets clients, although no voter has reached its ports.',
     advice: 'Open the ports, or run `pool change` with `--port-check off`.',
     cause: ({ machine, why }: OfPool & OfMachine) => `machine ${machine} gets clients, who may not get through: ${why}`,
@@ -102,7 +123,8 @@ export const problemTypes = {
   }),
 
   'machine-unreachable': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'Machines do not answer, and still cost money.',
     advice: 'Start or delete them.',
     cause: (machines: readonly [string, ...string[]]) =>
@@ -111,17 +133,21 @@ export const problemTypes = {
   }),
 
   'machine-not-deleted': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'A machine is still there five minutes after its deletion began.',
     advice: 'See whether it is locked at the provider.',
     cause: ({ machine }: AtProvider) =>
       `machine ${machine} is still there ${LATE_MINUTES} minutes after its deletion began, and keeps its place`,
-    remedy: ({ provider }) =>
-      [step(`Unless its node has data of guests, look at ${provider} whether it is locked, and delete it there.`)]
+    remedy: ({ provider }) => [
+      step(`Unless its node has data of guests, look at ${provider} whether it is locked, and delete it there.`)
+    ]
   }),
 
   'machine-orphaned': defineProblem({
-    about: ['provider'], severity: 'warning', afterMs: 60_000,
+    about: ['provider'],
+    severity: 'warning',
+    afterMs: 60_000,
     meaning: 'A machine has the label of this cluster, but is not in the log. It costs money, and no budget counts it.',
     advice: 'Read `fleet orphans`, and delete it at the provider.',
     cause: ({ machine, provider, others }: AtProvider & { others: number }) =>
@@ -134,10 +160,12 @@ export const problemTypes = {
   }),
 
   'machine-not-listed': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'A new token does not show a machine, so no pool at that provider grows or shrinks.',
     advice: "Set a token of the machine's project.",
-    cause: ({ machine, provider }: AtProvider) => `${provider} does not list machine ${machine} since the token has ` +
+    cause: ({ machine, provider }: AtProvider) =>
+      `${provider} does not list machine ${machine} since the token has ` +
       'changed. The token may belong to another project, so no pool there grows or shrinks',
     remedy: ({ machine, provider }) => [
       step("Set a token of the machine's project (", setTokenCommand(provider), ').'),
@@ -146,16 +174,20 @@ export const problemTypes = {
   }),
 
   'fleet-unconfirmed': defineProblem({
-    about: ['role'], severity: 'warning', adminOnly: true,
+    about: ['role'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'A restored or recovered cluster creates and deletes no machine.',
     advice: 'Set `lineage` to the value in the remedy.',
     cause: (_: { lineage: string }) => 'this cluster was restored or recovered, so it creates and deletes no machine',
-    remedy: ({ lineage }) =>
-      [step('If no other cluster uses its pools: ', hivemind`role update fleet --set lineage=${lineage}`)]
+    remedy: ({ lineage }) => [
+      step('If no other cluster uses its pools: ', hivemind`role update fleet --set lineage=${lineage}`)
+    ]
   }),
 
   'drain-stalled': defineProblem({
-    about: ['machine'], severity: 'info',
+    about: ['machine'],
+    severity: 'info',
     meaning: "A deletion or a refresh has waited an hour for a machine's last connection.",
     advice: 'Wait, or delete it with `--force`.',
     cause: ({ machine, why }: OfMachine) =>
@@ -164,7 +196,8 @@ export const problemTypes = {
   }),
 
   'spares-missing': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'The maximum or the budget does not allow all spares.',
     advice: 'Raise it, or lower `--spares`.',
     cause: ({ pool, why }: OfPool) => `pool ${pool} has ${why}`,
@@ -172,7 +205,8 @@ export const problemTypes = {
   }),
 
   'refresh-stopped': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'A refresh waits until it may order a machine, or its new machine has failed.',
     advice: 'Remove the cause, or cancel the refresh.',
     cause: ({ pool, why, hasFailed }: OfPool & { hasFailed: boolean }) =>
@@ -187,7 +221,8 @@ export const problemTypes = {
   }),
 
   'invalid-pool': defineProblem({
-    about: ['pool'], severity: 'warning',
+    about: ['pool'],
+    severity: 'warning',
     meaning: 'The pool cannot be used, so it is left alone.',
     advice: "Correct the pool or the role's settings.",
     cause: ({ pool, why }: OfPool & { oldName: string | undefined }) => `pool ${pool} is left alone: ${why}`,
@@ -202,7 +237,8 @@ export const problemTypes = {
   }),
 
   'machine-holds-data': defineProblem({
-    about: ['machine'], severity: 'warning',
+    about: ['machine'],
+    severity: 'warning',
     meaning: 'A machine is not deleted, because it has disks of guests.',
     advice: 'Drain it, or delete the guests.',
     cause: ({ machine, why, contents }: OfMachine & { contents: string }) =>
@@ -218,7 +254,8 @@ export const problemTypes = {
   'budget-100': budgetThreshold(100, "The month's budget is spent."),
 
   'budget-exhausted': defineProblem({
-    about: ['budget'], severity: 'critical',
+    about: ['budget'],
+    severity: 'critical',
     meaning: 'A machine is needed, and the budget does not allow it.',
     advice: '[Raise the budget](../how-to/machine-pools.md#budgets).',
     cause: (use: OfBudget) => `a machine is needed, and ${budgetText(use)} does not allow it`,

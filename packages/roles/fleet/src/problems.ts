@@ -24,7 +24,7 @@ export interface Failure {
 }
 
 export interface PoolStatus extends Pick<PoolRow, 'name' | 'provider' | 'minimum'> {
-  readonly machines: ReadonlyArray<Condition & { readonly name: string, readonly isRefused?: boolean }>
+  readonly machines: ReadonlyArray<Condition & { readonly name: string; readonly isRefused?: boolean }>
   readonly failure: Failure | null
   /** Why its last machine did not start; null if one has started since. */
   readonly startFailure: string | null
@@ -45,12 +45,13 @@ const BUDGET_PERCENTS = [100, 80, 50] as const
 export const fleetProblems = ({ pools, invalid, budgets, now }: FleetStatus): readonly Problem[] => [
   ...pools.flatMap(pool => poolProblems(pool, now)),
   ...invalid.map(({ name: pool, problem: why, oldName }) =>
-    problem('invalid-pool', `pool/${pool}`, { pool, why, oldName })),
+    problem('invalid-pool', `pool/${pool}`, { pool, why, oldName })
+  ),
   ...budgets.flatMap(use => budgetProblems(use, now))
 ]
 
 /** The problems of one pool. Lists show only the first, so causes come before their effects. */
-export function poolProblems (pool: PoolStatus, now: number): readonly Problem[] {
+export function poolProblems(pool: PoolStatus, now: number): readonly Problem[] {
   const causes = [...refusals(pool), ...lateMachines(pool, now), ...undeletedMachines(pool, now)]
   const obstacle = causes[0]?.cause ?? pool.failure?.message ?? null
   return [...causes, ...shortage(pool, obstacle), ...unreachableMachines(pool)]
@@ -62,13 +63,15 @@ export const fleetUnconfirmed = ({ lineage }: Pick<FleetView, 'lineage'>): Probl
 /** @param hidden - machines that the present token of their provider does not show */
 export const hiddenProblems = (hidden: ReadonlyArray<Pick<MachineRow, 'name' | 'pool' | 'provider'>>): Problem[] =>
   [...new Map(hidden.map(machine => [machine.pool, machine])).values()].map(({ name, pool, provider }) =>
-    problem('machine-not-listed', `pool/${pool}`, { machine: name, provider }))
+    problem('machine-not-listed', `pool/${pool}`, { machine: name, provider })
+  )
 
 const STALLED_MS = 3_600_000
 
 /** Machines that somebody wants deleted or replaced, and that one idle session can keep for ever. */
-export function stalledDrains (
-  { machines, poolNames, nodes }: Pick<FleetView, 'machines' | 'poolNames' | 'nodes'>, now: number
+export function stalledDrains(
+  { machines, poolNames, nodes }: Pick<FleetView, 'machines' | 'poolNames' | 'nodes'>,
+  now: number
 ): readonly Problem[] {
   const withData = new Set(nodes.filter(({ contents }) => contents !== '').map(({ name }) => name))
   return machines
@@ -78,28 +81,34 @@ export function stalledDrains (
     .map(({ name, reason }) => problem('drain-stalled', `machine/${name}`, { machine: name, why: reason }))
 }
 
-function refusals ({ name, provider, machines, failure }: PoolStatus): readonly Problem[] {
+function refusals({ name, provider, machines, failure }: PoolStatus): readonly Problem[] {
   const waiting = machines.filter(({ state }) => state === 'wanted')
-  const why = failure?.isProviders === true ? failure.message
-    : waiting.find(({ isRefused }) => isRefused)?.reason.replace(REASON_PREFIXES.refused, '')
+  const why =
+    failure?.isProviders === true
+      ? failure.message
+      : waiting.find(({ isRefused }) => isRefused)?.reason.replace(REASON_PREFIXES.refused, '')
   if (why === undefined) return []
   return [problem('provider-refuses', `pool/${name}`, { pool: name, provider, why, needsMachine: waiting.length > 0 })]
 }
 
 /** Machines still cost money after their pool was removed, became invalid, or went to another provider. */
-export function leftoverRefusals (
-  { machines, pools }: Pick<FleetView, 'machines' | 'pools'>, provider: string, { message: why, isProviders }: Failure
+export function leftoverRefusals(
+  { machines, pools }: Pick<FleetView, 'machines' | 'pools'>,
+  provider: string,
+  { message: why, isProviders }: Failure
 ): readonly Problem[] {
   if (!isProviders) return []
   const names = new Set(machines.filter(one => one.provider === provider).map(({ pool }) => pool))
   for (const pool of pools) if (pool.provider === provider) names.delete(pool.name)
   return [...names].map(pool =>
-    problem('provider-refuses', `pool/${pool}`, { pool, provider, why, needsMachine: false, isLeftover: true }))
+    problem('provider-refuses', `pool/${pool}`, { pool, provider, why, needsMachine: false, isLeftover: true })
+  )
 }
 
-function lateMachines ({ name, machines, startFailure }: PoolStatus, now: number): readonly Problem[] {
-  const late = machines.find(({ state, since }) =>
-    (state === 'booting' || state === 'joined') && now - since >= LATE_MINUTES * 60_000)
+function lateMachines({ name, machines, startFailure }: PoolStatus, now: number): readonly Problem[] {
+  const late = machines.find(
+    ({ state, since }) => (state === 'booting' || state === 'joined') && now - since >= LATE_MINUTES * 60_000
+  )
   if (late !== undefined) {
     const start = { machine: late.name, hasJoined: late.state === 'joined', why: late.reason }
     return [problem('machine-not-joined', `pool/${name}`, start)]
@@ -108,27 +117,27 @@ function lateMachines ({ name, machines, startFailure }: PoolStatus, now: number
   return [problem('machine-not-joined', `pool/${name}`, { failure: startFailure })]
 }
 
-function undeletedMachines ({ name, provider, machines }: PoolStatus, now: number): readonly Problem[] {
+function undeletedMachines({ name, provider, machines }: PoolStatus, now: number): readonly Problem[] {
   const left = machines.find(({ state, since }) => state === 'deleting' && now - since >= LATE_MINUTES * 60_000)
   return left === undefined ? [] : [problem('machine-not-deleted', `pool/${name}`, { machine: left.name, provider })]
 }
 
 /** The problem of a pool below its minimum. Starting machines count towards it, unless an obstacle holds them up. */
-function shortage ({ name, minimum, machines, reasons }: PoolStatus, obstacle: string | null): readonly Problem[] {
+function shortage({ name, minimum, machines, reasons }: PoolStatus, obstacle: string | null): readonly Problem[] {
   const ready = machines.filter(({ state }) => state === 'ready').length
   const expected = obstacle === null ? machines.filter(({ state }) => STARTING.has(state)).length : 0
   if (ready + expected >= minimum) return []
   return [problem('below-minimum', `pool/${name}`, { pool: name, ready, minimum, why: obstacle ?? reasons.join('; ') })]
 }
 
-function unreachableMachines ({ name, machines }: PoolStatus): readonly Problem[] {
+function unreachableMachines({ name, machines }: PoolStatus): readonly Problem[] {
   const [first, ...others] = machines.filter(({ state }) => state === 'unreachable').map(machine => machine.name)
   if (first === undefined) return []
   return [problem('machine-unreachable', `pool/${name}`, [first, ...others], { dependsOn: [`node/${first}`] })]
 }
 
 /** Machines that get clients although no voter has reached their ports. */
-export function uncheckedProblems (
+export function uncheckedProblems(
   { name, portCheck }: Pick<PoolRow, 'name' | 'portCheck'>,
   machines: ReadonlyArray<Pick<MachineRow, 'name' | 'pool' | 'state' | 'unchecked'>>
 ): readonly Problem[] {
@@ -137,28 +146,30 @@ export function uncheckedProblems (
   return [problem('machine-not-reached', `pool/${name}`, { pool: name, machine: found.name, why: found.unchecked })]
 }
 
-function budgetProblems ({ pool, spent, budget, isExhausted }: BudgetUse, now: number): readonly Problem[] {
+function budgetProblems({ pool, spent, budget, isExhausted }: BudgetUse, now: number): readonly Problem[] {
   const object = `budget/${pool ?? '*'}` as const
   if (isExhausted) return [problem('budget-exhausted', object, { pool, budget })]
   const percent = BUDGET_PERCENTS.find(percent => spent * 100 >= budget * percent)
   return percent === undefined ? [] : [problem(`budget-${percent}`, object, { pool, budget, now })]
 }
 
-export function obstacleProblems ({ name: pool, refresh }: PoolRow, obstacles: Obstacles): readonly Problem[] {
+export function obstacleProblems({ name: pool, refresh }: PoolRow, obstacles: Obstacles): readonly Problem[] {
   const object = `pool/${pool}` as const
   const stopped = (why: string | undefined, hasFailed: boolean): readonly Problem[] =>
     why === undefined ? [] : [problem('refresh-stopped', object, { pool, why, hasFailed })]
   return [
-    ...obstacles.spares === undefined ? [] : [problem('spares-missing', object, { pool, why: obstacles.spares })],
+    ...(obstacles.spares === undefined ? [] : [problem('spares-missing', object, { pool, why: obstacles.spares })]),
     ...stopped(obstacles.refresh, false),
-    ...refresh?.cancelled === true ? [] : stopped(refresh?.failure, true)
+    ...(refresh?.cancelled === true ? [] : stopped(refresh?.failure, true))
   ]
 }
 
 /** @param wanted - machines that the fleet would delete, and why */
 export const dataProblems = (
-  wanted: ReadonlyArray<{ readonly name: string, readonly why: string }>, { nodes }: Pick<FleetView, 'nodes'>
-): readonly Problem[] => wanted.flatMap(({ name, why }) => {
-  const contents = nodes.find(node => node.name === name)?.contents ?? ''
-  return contents === '' ? [] : [problem('machine-holds-data', `machine/${name}`, { machine: name, why, contents })]
-})
+  wanted: ReadonlyArray<{ readonly name: string; readonly why: string }>,
+  { nodes }: Pick<FleetView, 'nodes'>
+): readonly Problem[] =>
+  wanted.flatMap(({ name, why }) => {
+    const contents = nodes.find(node => node.name === name)?.contents ?? ''
+    return contents === '' ? [] : [problem('machine-holds-data', `machine/${name}`, { machine: name, why, contents })]
+  })

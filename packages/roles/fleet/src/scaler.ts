@@ -13,7 +13,12 @@ import { poolMarks, withMarks } from './marks.ts'
 import { announcedAt, slowestStartMs } from './policy/announcements.ts'
 import { type Change, type Decision, isChange } from './policy/change.ts'
 import {
-  causeOfDecision, DECISION_EVENT, DecisionFilter, decideOn, type Inputs, recordOf
+  causeOfDecision,
+  DECISION_EVENT,
+  DecisionFilter,
+  decideOn,
+  type Inputs,
+  recordOf
 } from './policy/decision-log.ts'
 import type { ScaledMachine } from './policy/load-policy.ts'
 import { isOutdated } from './policy/refresh.ts'
@@ -36,7 +41,10 @@ export interface ScalerOptions {
 }
 
 /** A decision, and what it was made from. */
-export interface ExplainedDecision { readonly inputs: Inputs, readonly decision: Decision }
+export interface ExplainedDecision {
+  readonly inputs: Inputs
+  readonly decision: Decision
+}
 
 /** States of machines that the provider has, and that nobody deletes yet. */
 const EXISTING: ReadonlySet<MachineState> = new Set(['booting', 'joined', 'ready'])
@@ -46,15 +54,17 @@ export class Scaler {
   readonly #filter = new DecisionFilter()
   #lastTurn: Promise<unknown> = Promise.resolve()
 
-  constructor (options: ScalerOptions) { this.#options = options }
+  constructor(options: ScalerOptions) {
+    this.#options = options
+  }
 
   /** Highest price of a machine of a pool a month, in cents; null while it is not known. */
-  priceOf (pool: PoolRow, size?: string): number | null {
+  priceOf(pool: PoolRow, size?: string): number | null {
     return this.#options.pricesOf(pool)?.highest(pool, size) ?? null
   }
 
   /** What the policy of a pool wants now, and why. */
-  decide (pool: PoolRow, view: FleetView): ExplainedDecision {
+  decide(pool: PoolRow, view: FleetView): ExplainedDecision {
     const { ledger } = view
     const machines = billedOf(view.machines)
     const at = this.#options.now()
@@ -64,23 +74,30 @@ export class Scaler {
     const choices = this.#options.pricesOf(pool)?.choices(pool)
     const announced = announcedAt(pool.announcements, slowestStartMs(own), at)
     const inputs: Inputs = {
-      pool: pool.name, at, ...waits === undefined ? {} : { waits },
+      pool: pool.name,
+      at,
+      ...(waits === undefined ? {} : { waits }),
       policy: {
-        ...pool, price: price ?? 0, ...announced === null ? {} : { announced }, ...choices && { choices },
+        ...pool,
+        price: price ?? 0,
+        ...(announced === null ? {} : { announced }),
+        ...(choices && { choices }),
         paused: pool.paused || this.#options.holdOf(pool, view),
         outside: outsideRoom(view, node => this.#options.reports.statistic(node, at)),
         affordable: affordable(price, budgetsOf(pool, this.#options.budget), machines, ledger, at)
       },
       machines: own.map(machine => ({
-        ...scaledMachine(machine, view), statistic: this.#options.reports.statistic(machine.name, at),
-        ageMs: this.#options.reports.ageMs(machine.name, at), price: pool.price || machine.price
+        ...scaledMachine(machine, view),
+        statistic: this.#options.reports.statistic(machine.name, at),
+        ageMs: this.#options.reports.ageMs(machine.name, at),
+        price: pool.price || machine.price
       }))
     }
     return { inputs, decision: decideOn(inputs) }
   }
 
   /** @returns the budgets that forbid a machine which is needed: names of pools, and null for that of all */
-  async scale (context: FleetContext): Promise<ReadonlySet<string | null>> {
+  async scale(context: FleetContext): Promise<ReadonlySet<string | null>> {
     const exhausted = new Set<string | null>()
     for (const pool of context.view.pools.filter(({ provider }) => context.config.providers[provider] !== undefined)) {
       await this.#addPrice(pool, context)
@@ -101,7 +118,7 @@ export class Scaler {
   }
 
   /** Machines that were created before their price was known count for the budgets from now on. */
-  async #addPrice (pool: PoolRow, { view: { machines }, resources }: FleetContext): Promise<void> {
+  async #addPrice(pool: PoolRow, { view: { machines }, resources }: FleetContext): Promise<void> {
     const price = this.priceOf(pool) ?? 0
     const unpriced = price === 0 ? [] : machines.filter(machine => machine.pool === pool.name && machine.price === 0)
     for (const { row } of unpriced) {
@@ -110,14 +127,16 @@ export class Scaler {
     }
   }
 
-  exhausted (pool: PoolRow, { machines, ledger }: FleetView): ReadonlyArray<string | null> {
+  exhausted(pool: PoolRow, { machines, ledger }: FleetView): ReadonlyArray<string | null> {
     const price = this.priceOf(pool)
-    return price === null ? [] : budgetsOf(pool, this.#options.budget)
-      .filter(budget => affordable(price, [budget], billedOf(machines), ledger, this.#options.now()) === 0)
-      .map(({ pool }) => pool)
+    return price === null
+      ? []
+      : budgetsOf(pool, this.#options.budget)
+          .filter(budget => affordable(price, [budget], billedOf(machines), ledger, this.#options.now()) === 0)
+          .map(({ pool }) => pool)
   }
 
-  async #change (pool: PoolRow, { inputs, decision }: ExplainedDecision, context: FleetContext): Promise<void> {
+  async #change(pool: PoolRow, { inputs, decision }: ExplainedDecision, context: FleetContext): Promise<void> {
     const { change, reasons } = decision
     if (!this.#filter.isNew(pool.name, decision, inputs.at)) return
     const payload = recordOf(inputs, decision)
@@ -131,7 +150,7 @@ export class Scaler {
     if (change.failure !== undefined) await stopRefresh(pool, change.failure, context, recorded)
     await this.#changeMachines(change, reason, context, recorded)
     const { spare, replaces } = change
-    const purpose = { ...spare && { spare }, ...replaces === undefined ? {} : { replaces } }
+    const purpose = { ...(spare && { spare }), ...(replaces === undefined ? {} : { replaces }) }
     for (let created = 0; created < change.create; created++) {
       const size = change.sizes?.[created] ?? pool.size
       const weight = weightsOf(pool).get(size)
@@ -145,13 +164,13 @@ export class Scaler {
   /**
    * Machines get traffic before others lose it, so a crash in between leaves too much capacity, and never too little.
    */
-  async #changeMachines (change: Change, reason: string, context: FleetContext, cause: Cause): Promise<void> {
+  async #changeMachines(change: Change, reason: string, context: FleetContext, cause: Cause): Promise<void> {
     const { keep, drain, promote = [], demote = [], retire } = change
     const now = this.#options.now()
     const named = (names: readonly string[]): readonly MachineRow[] =>
       context.view.machines.filter(({ name }) => names.includes(name))
     for (const machine of named([...keep, ...promote]))
-      await enterState(machine, { state: 'ready', reason, ...machine.spare && { spare: false } }, now, context, cause)
+      await enterState(machine, { state: 'ready', reason, ...(machine.spare && { spare: false }) }, now, context, cause)
     for (const machine of named(demote)) {
       const { state, since } = machine
       const why = state === 'ready' ? 'a spare has taken its place' : machine.reason
@@ -159,7 +178,7 @@ export class Scaler {
     }
     for (const machine of named(drain)) {
       const state = deletionStateOf(machine)
-      await enterState(machine, { state, reason, ...retire && { retired: true } }, now, context, cause)
+      await enterState(machine, { state, reason, ...(retire && { retired: true }) }, now, context, cause)
     }
   }
 
@@ -167,22 +186,31 @@ export class Scaler {
    * Run `work` after all earlier work. So two callers cannot both pass a check of the limits, and both create a
    * machine.
    */
-  async inTurn<Result> (work: () => Promise<Result>): Promise<Result> {
+  async inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#lastTurn.then(work)
     this.#lastTurn = result.catch(() => {})
     return await result
   }
 
   /** Write that a machine is wanted. @returns its name */
-  async createMachine (
-    pool: PoolRow, reason: string, { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
-    cause?: Cause, purpose: Pick<MachineRow, 'spare' | 'replaces' | 'size' | 'weight'> = {}
+  async createMachine(
+    pool: PoolRow,
+    reason: string,
+    { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
+    cause?: Cause,
+    purpose: Pick<MachineRow, 'spare' | 'replaces' | 'size' | 'weight'> = {}
   ): Promise<string> {
     const name = `${pool.name}-${randomBytes(4).toString('hex')}`
     const definition = {
-      pool: pool.name, provider: pool.provider, state: 'wanted', since: this.#options.now(), reason, instance: '',
-      price: this.priceOf(pool, purpose.size) ?? 0, ...purpose,
-      ...pool.refresh && { generation: pool.refresh.generation }
+      pool: pool.name,
+      provider: pool.provider,
+      state: 'wanted',
+      since: this.#options.now(),
+      reason,
+      instance: '',
+      price: this.priceOf(pool, purpose.size) ?? 0,
+      ...purpose,
+      ...(pool.refresh && { generation: pool.refresh.generation })
     }
     await resources.create(MACHINES.name, name, { definition, tags: withMarks({}, poolMarks(pool)) }, { cause })
     log('info', `machine ${name} is wanted: ${reason}`)
@@ -190,19 +218,31 @@ export class Scaler {
   }
 }
 
-async function stopRefresh (
-  { id, name, refresh }: PoolRow, failure: string, { resources, view }: FleetContext, cause: Cause
+async function stopRefresh(
+  { id, name, refresh }: PoolRow,
+  failure: string,
+  { resources, view }: FleetContext,
+  cause: Cause
 ): Promise<void> {
-  const why = view.machines.find(one => one.pool === name && one.state === 'failed' &&
-    one.replaces !== undefined && !one.retired && !isOutdated(one, { refresh }))?.reason
+  const why = view.machines.find(
+    one =>
+      one.pool === name &&
+      one.state === 'failed' &&
+      one.replaces !== undefined &&
+      !one.retired &&
+      !isOutdated(one, { refresh })
+  )?.reason
   const stopped = { ...refresh, failure: (why === undefined ? failure : `${failure}: ${why}`).slice(0, 512) }
   // An operator may have begun another refresh meanwhile, which must not be stopped.
-  await resources.change({ id }, ({ definition }) =>
-    isDeepStrictEqual(definition['refresh'], refresh) ? { definition: { ...definition, refresh: stopped } } : null,
-  { cause, reason: `its refresh stops: ${stopped.failure}` })
+  await resources.change(
+    { id },
+    ({ definition }) =>
+      isDeepStrictEqual(definition['refresh'], refresh) ? { definition: { ...definition, refresh: stopped } } : null,
+    { cause, reason: `its refresh stops: ${stopped.failure}` }
+  )
 }
 
-export function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
+export function scaledMachine(machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
   const { name, pool, state, since, retired, spare, generation, replaces, weight } = machine
   // A refused or unreached machine adds no capacity, but ordering a further machine would not help either.
   const refused = hasObstacle(machine, 'refused') || hasObstacle(machine, 'unreached')
@@ -211,7 +251,12 @@ export function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView)
   const holdsData = contents !== '' || undefined
   const optional = Object.entries({ bootSeconds, spare, generation, replaces, weight, holdsData })
   return {
-    name, state, since, retired, reachable, refused,
+    name,
+    state,
+    since,
+    retired,
+    reachable,
+    refused,
     ...Object.fromEntries(optional.filter(([, value]) => value !== undefined))
   }
 }

@@ -42,7 +42,7 @@ export const monthStart = (now: number, later = 0): number => {
 }
 
 /** The ledger of the present month. */
-export function presentLedger (known: Ledger, now: number): Ledger {
+export function presentLedger(known: Ledger, now: number): Ledger {
   const month = monthOf(now)
   if (known.month === month) return known
   const { former, ...replaced } = known
@@ -51,17 +51,22 @@ export function presentLedger (known: Ledger, now: number): Ledger {
 }
 
 /** What a machine costs in this month until some time. */
-function costUntil (
-  { price, ordered, since }: Omit<BilledMachine, 'name' | 'pool'>, until: number, now: number
+function costUntil(
+  { price, ordered, since }: Omit<BilledMachine, 'name' | 'pool'>,
+  until: number,
+  now: number
 ): number {
   const start = Math.max(ordered === 0 ? since : ordered, monthStart(now))
   const hours = Math.ceil(Math.max(0, until - start) / HOUR_MS)
-  return Math.min(price, Math.ceil(price * hours / HOURS))
+  return Math.min(price, Math.ceil((price * hours) / HOURS))
 }
 
 /** Add the costs of a machine that is gone. @returns null when they are counted already */
-export function countMachine (
-  known: Ledger, machine: BilledMachine, present: readonly string[], now: number
+export function countMachine(
+  known: Ledger,
+  machine: BilledMachine,
+  present: readonly string[],
+  now: number
 ): Ledger | null {
   const before = presentLedger(known, now)
   if (before.counted.includes(machine.name)) return null
@@ -78,18 +83,24 @@ export interface Spending {
 }
 
 /** @param pool - null for all */
-export function spendingOf (
-  pool: string | null, machines: readonly BilledMachine[], known: Ledger, now: number
+export function spendingOf(
+  pool: string | null,
+  machines: readonly BilledMachine[],
+  known: Ledger,
+  now: number
 ): Spending {
   const { cents, counted } = presentLedger(known, now)
-  const gone = Object.entries(cents).reduce((sum, [name, cost]) => pool === null || name === pool ? sum + cost : sum, 0)
+  const gone = Object.entries(cents).reduce(
+    (sum, [name, cost]) => (pool === null || name === pool ? sum + cost : sum),
+    0
+  )
   const own = machines.filter(one => (pool === null || one.pool === pool) && !counted.includes(one.name))
   const sum = (until: number): number => own.reduce((all, machine) => all + costUntil(machine, until, now), gone)
   return { spent: sum(now), committed: sum(monthStart(now, 1)) }
 }
 
 /** What each pool costs in a whole month, if the machines stay. The ledger must not be of a later month. */
-export function costsIn (month: string, machines: readonly BilledMachine[], known: Ledger): Ledger['cents'] {
+export function costsIn(month: string, machines: readonly BilledMachine[], known: Ledger): Ledger['cents'] {
   const start = Date.parse(month)
   const pools = new Set([...Object.keys(presentLedger(known, start).cents), ...machines.map(({ pool }) => pool)])
   const uncounted = machines.filter(({ name }) => !known.counted.includes(name))
@@ -98,26 +109,41 @@ export function costsIn (month: string, machines: readonly BilledMachine[], know
 }
 
 /** A budget a month, and the machines that it is for. */
-interface Budget { readonly cents: number, readonly pool: string | null }
+interface Budget {
+  readonly cents: number
+  readonly pool: string | null
+}
 
 export const budgetsOf = (pool: Pick<Pool, 'budget'> & { readonly name: string }, total: number): readonly Budget[] =>
-  [{ cents: pool.budget, pool: pool.name }, { cents: total, pool: null }].filter(({ cents }) => cents > 0)
+  [
+    { cents: pool.budget, pool: pool.name },
+    { cents: total, pool: null }
+  ].filter(({ cents }) => cents > 0)
 
 /**
  * How many more machines the budgets allow, in this month and in the next ones.
  *
  * @param price - of a new machine a month; null while it is not known, so that none can be bought
  */
-export function affordable (
-  price: number | null, budgets: readonly Budget[], machines: readonly BilledMachine[], known: Ledger, now: number
+export function affordable(
+  price: number | null,
+  budgets: readonly Budget[],
+  machines: readonly BilledMachine[],
+  known: Ledger,
+  now: number
 ): number {
   if (budgets.length === 0 || price === 0) return Infinity
   if (price === null) return 0
   const rest = costUntil({ price, ordered: now, since: now }, monthStart(now, 1), now)
-  return Math.max(0, Math.min(...budgets.map(({ cents, pool }) => {
-    const own = machines.filter(machine => pool === null || machine.pool === pool)
-    const monthly = own.reduce((sum, { price }) => sum + price, 0)
-    const { committed } = spendingOf(pool, machines, known, now)
-    return Math.floor(Math.min((cents - committed) / rest, (cents - monthly) / price))
-  })))
+  return Math.max(
+    0,
+    Math.min(
+      ...budgets.map(({ cents, pool }) => {
+        const own = machines.filter(machine => pool === null || machine.pool === pool)
+        const monthly = own.reduce((sum, { price }) => sum + price, 0)
+        const { committed } = spendingOf(pool, machines, known, now)
+        return Math.floor(Math.min((cents - committed) / rest, (cents - monthly) / price))
+      })
+    )
+  )
 }

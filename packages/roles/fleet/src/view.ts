@@ -20,7 +20,12 @@ import {
   type WaitReport
 } from '@hivemind/contracts'
 import {
-  addressesOf, type Context, type FeedRow, type MemberRow, type ResourceRow, type RoleState
+  addressesOf,
+  type Context,
+  type FeedRow,
+  type MemberRow,
+  type ResourceRow,
+  type RoleState
 } from '@hivemind/role'
 import { MONTH_PATTERN } from '@hivemind/system'
 import type { Config } from './config.ts'
@@ -66,7 +71,11 @@ export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable' | '
   readonly addresses?: readonly string[]
 }
 
-export interface InvalidPool { readonly name: string, readonly problem: string, readonly oldName?: string }
+export interface InvalidPool {
+  readonly name: string
+  readonly problem: string
+  readonly oldName?: string
+}
 
 export interface FleetView {
   /** The lineage of the log, and the last one in which the role was allowed to work. */
@@ -105,10 +114,14 @@ export const LOAD_KIND = 'hivemind-load'
 const PACKAGE_HASH = pickFields(PACKAGE, 'sha256')
 const ROUTE_CAPACITY = pickFields(ROUTE, 'capacity')
 
-export function selectView ({ members, resources, feeds, lineage }: RoleState): FleetView {
+export function selectView({ members, resources, feeds, lineage }: RoleState): FleetView {
   const poolRows = resources.filter(({ kind }) => kind === POOLS.name)
-  const machines = readRows(MACHINES, resources)
-    .map(({ row, definition }) => ({ ...definition, ...readMarks(row.tags), name: row.name, row }))
+  const machines = readRows(MACHINES, resources).map(({ row, definition }) => ({
+    ...definition,
+    ...readMarks(row.tags),
+    name: row.name,
+    row
+  }))
   const names = new Set(poolRows.map(({ name }) => name))
   const oldNames = new Map(machines.filter(({ pool }) => !names.has(pool)).map(({ poolId, pool }) => [poolId, pool]))
   const pools = poolRows.map(row => readPool(row, oldNames.get(row.id)))
@@ -120,13 +133,17 @@ export function selectView ({ members, resources, feeds, lineage }: RoleState): 
     ledger: ledger.safeParse(spending?.definition).data ?? ledger.parse({}),
     closedMonths: resources.filter(({ kind, name }) => kind === SPENDING_KIND && MONTH_PATTERN.test(name)),
     poolNames: [...names, ...poolRows.flatMap(({ id }) => oldNames.get(id) ?? [])],
-    pools: pools.flatMap(read => 'problem' in read ? [] : [read]),
+    pools: pools.flatMap(read => ('problem' in read ? [] : [read])),
     invalid: pools.filter(read => 'problem' in read),
     machines,
     nodes: nodesIn({ members, feeds }, machines),
     balancers: balancersIn({ members, feeds }),
-    capacities: new Map(readRows(ROUTE_CAPACITY, resources.filter(({ definition }) => 'capacity' in definition))
-      .flatMap(({ row, definition: { capacity } }) => capacity === undefined ? [] : [[row.name, capacity]])),
+    capacities: new Map(
+      readRows(
+        ROUTE_CAPACITY,
+        resources.filter(({ definition }) => 'capacity' in definition)
+      ).flatMap(({ row, definition: { capacity } }) => (capacity === undefined ? [] : [[row.name, capacity]]))
+    ),
     loadRows: resources.filter(({ kind }) => kind === LOAD_KIND),
     bootReports: bootReportsIn({ members, feeds }),
     packages: packagesIn({ members, feeds }),
@@ -135,25 +152,33 @@ export function selectView ({ members, resources, feeds, lineage }: RoleState): 
     reports: members.flatMap(({ id, name: node, isDraining = false }) => {
       const report = connections.get(id)
       if (report === undefined) return []
-      const { row, facts: { active, capacity, accepting: said } } = report
+      const {
+        row,
+        facts: { active, capacity, accepting: said }
+      } = report
       const accepting = isDraining ? false : said
-      return [{ node, version: versionOf(row), active, capacity, ...accepting === undefined ? {} : { accepting } }]
+      return [{ node, version: versionOf(row), active, capacity, ...(accepting === undefined ? {} : { accepting }) }]
     })
   }
 }
 
 /** Nodes behind NAT come last: a new machine tries the URLs in order, and sends its reports only to the first few. */
-function packagesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly string[] {
+function packagesIn({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly string[] {
   const served = readFacts(SERVED_PACKAGE, feeds)
-  const { direct = [], hidden = [] } = Object.groupBy(members, one => one.isBehindNat ? 'hidden' : 'direct')
-  return [direct, hidden].flatMap(group => group.flatMap(member => {
-    const facts = served.get(member.id)?.facts
-    return facts === undefined || !member.reachable ? [] : packageUrls(facts, addressesOf(member))
-  }).sort())
+  const { direct = [], hidden = [] } = Object.groupBy(members, one => (one.isBehindNat ? 'hidden' : 'direct'))
+  return [direct, hidden].flatMap(group =>
+    group
+      .flatMap(member => {
+        const facts = served.get(member.id)?.facts
+        return facts === undefined || !member.reachable ? [] : packageUrls(facts, addressesOf(member))
+      })
+      .sort()
+  )
 }
 
-function nodesIn (
-  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>, machines: readonly MachineRow[]
+function nodesIn(
+  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>,
+  machines: readonly MachineRow[]
 ): readonly NodeRow[] {
   const hadDisks = new Set(machines.filter(({ keptDisks }) => keptDisks !== undefined).map(({ name }) => name))
   const disks = readFacts(KEPT_DISKS, feeds)
@@ -182,7 +207,7 @@ function nodesIn (
   })
 }
 
-function dataOn ({ hasData, publishes = [] }: MemberRow, keptDisks: number | undefined, hadDisks: boolean): string {
+function dataOn({ hasData, publishes = [] }: MemberRow, keptDisks: number | undefined, hadDisks: boolean): string {
   if (hasData === true) return 'guests, or other data of users'
   if (hadDisks && !publishes.includes(KEPT_DISKS.name))
     return 'disks of former guests, which only the role hypervisor can discard'
@@ -194,23 +219,25 @@ function dataOn ({ hasData, publishes = [] }: MemberRow, keptDisks: number | und
 
 const versionOf = ({ boot, seq }: FeedRow): string => `${boot}.${seq}`
 
-function balancersIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly Balancer[] {
+function balancersIn({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly Balancer[] {
   const reports = readFacts(WAITS, feeds)
   return publishersOf(WAITS, members).map(({ id, name: node, reachable }) => {
     const report = reports.get(id)
     const version = report === undefined ? null : versionOf(report.row)
     const { services = {}, cpuPercent } = report?.facts ?? {}
-    return { node, reachable, version, services, ...cpuPercent === undefined ? {} : { cpuPercent } }
+    return { node, reachable, version, services, ...(cpuPercent === undefined ? {} : { cpuPercent }) }
   })
 }
 
-function bootReportsIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): FleetView['bootReports'] {
+function bootReportsIn({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): FleetView['bootReports'] {
   const reports = readFacts(BOOT_REPORTS, feeds)
-  return publishersOf(BOOT_REPORTS, members).flatMap(({ id }) => Object.entries(reports.get(id)?.facts ?? {}))
-    .map(([machine, report]) => ({ ...report, machine })).sort((one, other) => other.at - one.at)
+  return publishersOf(BOOT_REPORTS, members)
+    .flatMap(({ id }) => Object.entries(reports.get(id)?.facts ?? {}))
+    .map(([machine, report]) => ({ ...report, machine }))
+    .sort((one, other) => other.at - one.at)
 }
 
-function readPool ({ id, name, definition, changedIndex }: ResourceRow, oldName?: string): PoolRow | InvalidPool {
+function readPool({ id, name, definition, changedIndex }: ResourceRow, oldName?: string): PoolRow | InvalidPool {
   if (oldName !== undefined) return { name, oldName, problem: `it was renamed, and its machines belong to ${oldName}` }
   const read = readDefinition(POOLS, definition)
   if (typeof read === 'string') return { name, problem: read }

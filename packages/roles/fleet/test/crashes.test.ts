@@ -22,24 +22,47 @@ const USER_DATA = '#!/bin/sh\nhivemind join {{peers}} --name {{name}} --token {{
 /** In the future, so that the timers of the harness do not fire: only `step` lets time pass. */
 const START = Date.now() + 86_400_000
 const POOL = {
-  id: 'R1', kind: 'pool', name: 'px', tags: {}, parent: '', keys: [], version: 1, changedIndex: 1, definition: {
-    provider: 'hetzner', region: 'fsn1', size: 'cx22', image: 'debian-12', minimum: 1, maximum: 6,
-    connections: CAPACITY, freeLow: 5, freeHigh: 8, idleSeconds: 30, drainSeconds: 15, price: 0, budget: 0
+  id: 'R1',
+  kind: 'pool',
+  name: 'px',
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex: 1,
+  definition: {
+    provider: 'hetzner',
+    region: 'fsn1',
+    size: 'cx22',
+    image: 'debian-12',
+    minimum: 1,
+    maximum: 6,
+    connections: CAPACITY,
+    freeLow: 5,
+    freeHigh: 8,
+    idleSeconds: 30,
+    drainSeconds: 15,
+    price: 0,
+    budget: 0
   }
 }
 
 /** Mulberry32. */
-function randomFrom (seed: number): () => number {
+function randomFrom(seed: number): () => number {
   let state = seed
   return () => {
-    state = (state + 0x6D2B79F5) | 0
+    state = (state + 0x6d2b79f5) | 0
     let mixed = Math.imul(state ^ (state >>> 15), 1 | state)
     mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296
   }
 }
 
-interface Row { readonly name: string, readonly kind: string, readonly definition: object }
+interface Row {
+  readonly name: string
+  readonly kind: string
+  readonly definition: object
+}
 
 class World {
   now = START
@@ -57,7 +80,7 @@ class World {
   lost = 0
   readonly deletedInUse: string[] = []
 
-  constructor () {
+  constructor() {
     const { provider } = this
     const now = (): number => {
       this.#disturb('write')
@@ -65,33 +88,42 @@ class World {
     }
     const needs = { now, openProvider: async () => provider, notify: async () => false }
     this.cluster = harness(fleetRole(new FleetHolder(needs)), {
-      config: { providers: { hetzner: { url: 'http://127.0.0.1:1' } } }, secrets: { 'fleet-user-data': USER_DATA }
+      config: { providers: { hetzner: { url: 'http://127.0.0.1:1' } } },
+      secrets: { 'fleet-user-data': USER_DATA }
     })
     provider.interrupt = step => this.#disturb(step)
-    provider.beforeDelete = name => { if ((this.active.get(name) ?? 0) > 0) this.deletedInUse.push(name) }
+    provider.beforeDelete = name => {
+      if ((this.active.get(name) ?? 0) > 0) this.deletedInUse.push(name)
+    }
     this.cluster.apply({ resources: [POOL] }).grant()
   }
 
   /** Kill holder and leader before writes and within requests, and lose answers; null for no more faults. */
-  disturb (random: (() => number) | null): void {
+  disturb(random: (() => number) | null): void {
     this.cluster.refuseWith(null)
-    this.#disturb = random === null ? () => {} : where => {
-      // A new leader: it is unknown whether the next write was committed.
-      const isLeaderLost = random() < 0.01
-      if (isLeaderLost) this.leaders++
-      this.cluster.refuseWith(isLeaderLost ? { code: 'HIVE_TIMEOUT', message: 'no answer' } : null, random() < 0.5)
-      const isKilled = random() < (where === 'write' ? 0.01 : 0.1)
-      if (isKilled) {
-        this.crashes++
-        this.cluster.restart().grant()
-      }
-      if (where === 'write' || (!isKilled && random() > 0.1)) return
-      this.lost++
-      throw new ProviderError('no answer')
-    }
+    this.#disturb =
+      random === null
+        ? () => {}
+        : where => {
+            // A new leader: it is unknown whether the next write was committed.
+            const isLeaderLost = random() < 0.01
+            if (isLeaderLost) this.leaders++
+            this.cluster.refuseWith(
+              isLeaderLost ? { code: 'HIVE_TIMEOUT', message: 'no answer' } : null,
+              random() < 0.5
+            )
+            const isKilled = random() < (where === 'write' ? 0.01 : 0.1)
+            if (isKilled) {
+              this.crashes++
+              this.cluster.restart().grant()
+            }
+            if (where === 'write' || (!isKilled && random() > 0.1)) return
+            this.lost++
+            throw new ProviderError('no answer')
+          }
   }
 
-  get machines (): ReadonlyArray<MachineDefinition & { readonly name: string }> {
+  get machines(): ReadonlyArray<MachineDefinition & { readonly name: string }> {
     for (const { fact } of this.cluster.written.slice(this.#read)) {
       if (fact.type === 'resource-created') this.#rows.set(fact.body.id, fact.body)
       const before = this.#rows.get(fact.type === 'resource-changed' ? fact.body.id : '')
@@ -104,7 +136,7 @@ class World {
   }
 
   /** Five seconds pass: machines boot, users come to those that are ready and leave the others, and all report. */
-  async step (load: number): Promise<void> {
+  async step(load: number): Promise<void> {
     this.now += 5_000
     const present = [...this.provider.instances.values()].map(({ machine }) => machine)
     for (const name of this.active.keys()) if (!present.includes(name)) this.active.delete(name)
@@ -118,10 +150,16 @@ class World {
     this.#reports++
     const gone = this.cluster.members.filter(({ name }) => !present.includes(name))
     this.cluster.apply({
-      members: [...gone.map(member => ({ ...member, reachable: false })), ...present.map(name =>
-        ({ id: `M-${name}`, name, addresses: [], reachable: true }))],
+      members: [
+        ...gone.map(member => ({ ...member, reachable: false })),
+        ...present.map(name => ({ id: `M-${name}`, name, addresses: [], reachable: true }))
+      ],
       feeds: present.map(name => ({
-        topic: CONNECTIONS.name, origin: `M-${name}`, boot: 1, seq: this.#reports, at: 0,
+        topic: CONNECTIONS.name,
+        origin: `M-${name}`,
+        boot: 1,
+        seq: this.#reports,
+        at: 0,
         facts: { active: this.active.get(name) ?? 0, capacity: CAPACITY }
       }))
     })
@@ -132,7 +170,7 @@ class World {
 
 const count = { crashes: 0, leaders: 0, lost: 0, created: 0, deleted: 0 }
 
-async function run (seed: number): Promise<string | null> {
+async function run(seed: number): Promise<string | null> {
   const random = randomFrom(seed)
   const world = new World()
   world.disturb(random)
@@ -169,6 +207,9 @@ t.test('crashes and lost answers leave no orphan, no duplicate, and cut no conne
     if (problem !== null) failures.push(`seed ${seed}: ${problem}`)
   }
   t.same(failures, [])
-  t.ok([count.crashes, count.leaders, count.lost, count.deleted].every(times => times > SEEDS), 'faults happen')
+  t.ok(
+    [count.crashes, count.leaders, count.lost, count.deleted].every(times => times > SEEDS),
+    'faults happen'
+  )
   t.comment(JSON.stringify(count))
 })

@@ -13,5 +13,8 @@ t.test('a new machine tries the nodes behind NAT last', async t => {
   const facts = { sha256: 'f'.repeat(64), port: 7_480 }
   const feeds = members.map(({ id }) => ({ topic: SERVED_PACKAGE.name, origin: id, facts }))
   const { packages } = selectView({ members, feeds, resources: [] } as unknown as RoleState)
-  t.same(packages.map(url => new URL(url).hostname), ['203.0.113.7', '10.0.0.2'])
+  t.same(
+    packages.map(url => new URL(url).hostname),
+    ['203.0.113.7', '10.0.0.2']
+  )
 })

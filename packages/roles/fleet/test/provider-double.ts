@@ -32,7 +32,7 @@ export class ProviderDouble implements Provider {
     await this.#step('after delete')
   }
 
-  async #step (step: string): Promise<void> {
+  async #step(step: string): Promise<void> {
     await null
     this.interrupt(step)
   }

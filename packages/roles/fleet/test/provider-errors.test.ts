@@ -8,7 +8,7 @@ import { makeFleet, rowOf, START } from './web-fleet.ts'
 const MACHINE = { pool: 'gone', provider: 'hetzner', state: 'deleting', since: START, instance: '7', price: 400 }
 
 /** Let one listing fail, and see what the role says just afterwards. */
-async function afterError (error: Error, { cluster, provider, world, follow } = makeFleet()) {
+async function afterError(error: Error, { cluster, provider, world, follow } = makeFleet()) {
   await follow(0, 4)
   provider.interrupt = () => {
     provider.interrupt = () => {}
@@ -18,7 +18,7 @@ async function afterError (error: Error, { cluster, provider, world, follow } = 
   cluster.setSecret('fleet-user-data', '{{token}}') // Reconciles again, as its timer does in production.
   await cluster.settled()
   return {
-    failures: cluster.said.flatMap(event => event.type === 'failed' ? event.message : []),
+    failures: cluster.said.flatMap(event => (event.type === 'failed' ? event.message : [])),
     problems: (await cluster.problems()).map(({ type, object }) => `${type} ${object}`)
   }
 }
@@ -30,7 +30,7 @@ t.test('an error of the provider is reported once, as a problem of the pool', as
 t.test('the machines of a removed pool have that problem too', async t => {
   const fleet = makeFleet({}, rowOf('machine', 'gone-1', MACHINE))
   fleet.provider.instances.set('7', { id: '7', machine: 'gone-1', cluster: 'C1' })
-  Object.assign(fleet.provider, { async delete () {} })
+  Object.assign(fleet.provider, { async delete() {} })
   const { problems } = await afterError(new ProviderError('401'), fleet)
   t.strictSame(problems, ['provider-refuses pool/gone', 'provider-refuses pool/web'])
 })
@@ -41,9 +41,10 @@ t.test('any other error makes the role fail', async t => {
 
 t.test('a refused machine is marked until an order succeeds', async t => {
   const { cluster, world, follow } = makeFleet()
-  const lastMark = () => cluster.written
-    .flatMap(({ fact }) => fact.type === 'resource-changed' && fact.body.name.startsWith('web-') ? fact.body : [])
-    .at(-1)?.tags['hivemind-obstacle']
+  const lastMark = () =>
+    cluster.written
+      .flatMap(({ fact }) => (fact.type === 'resource-changed' && fact.body.name.startsWith('web-') ? fact.body : []))
+      .at(-1)?.tags['hivemind-obstacle']
   world.soldOut = 'cx22'
   t.same([await follow(0, 2), lastMark()], [0, 'refused'])
   world.soldOut = ''
@@ -63,6 +64,10 @@ t.test('the policy reads the mark of a machine, or the reason that an earlier re
     const tags = mark === null ? {} : { 'hivemind-obstacle': mark }
     const resources = [{ ...rowOf('machine', 'gone-1', { ...MACHINE, state, reason }), tags }]
     const view = selectView({ members: [], feeds: [], resources } as unknown as Parameters<typeof selectView>[0])
-    t.same(view.machines.map(one => scaledMachine(one, view).refused), [expected], `${state}: ${reason}`)
+    t.same(
+      view.machines.map(one => scaledMachine(one, view).refused),
+      [expected],
+      `${state}: ${reason}`
+    )
   }
 })

@@ -17,7 +17,7 @@ t.test('a pool at the provider of the example gets a machine, at its price, and 
   const servers: object[] = []
   const api = createServer(async (request, response) => {
     const { method, headers } = request
-    const order = method === 'POST' ? await json(request) as { readonly size: string } : null
+    const order = method === 'POST' ? ((await json(request)) as { readonly size: string }) : null
     if (headers.authorization !== 'Bearer key') return response.writeHead(401).end()
     if (order?.size === 'small') return response.writeHead(422).end('sold out')
     if (order !== null) servers.push({ ...order, id: 7, ip: null })
@@ -31,7 +31,10 @@ t.test('a pool at the provider of the example gets a machine, at its price, and 
     config: { providers: { acme: { module: EXAMPLE, settings } } },
     secrets: { 'fleet-provider-acme': 'key\n', 'fleet-user-data': '{{token}}' }
   })
-  t.teardown(async () => { await cluster.stop(); api.close().closeAllConnections() })
+  t.teardown(async () => {
+    await cluster.stop()
+    api.close().closeAllConnections()
+  })
   await cluster.apply({}).grant().settled()
   const pool = { name: 'px', provider: 'acme', region: 'north', size: 'small', image: 'debian', minimum: 1, maximum: 1 }
   await t.rejects(cluster.ask('pool-add', { ...pool, provider: 'acne' }), /expected one of .*local, acme, found "acne"/)
@@ -39,7 +42,10 @@ t.test('a pool at the provider of the example gets a machine, at its price, and 
   await cluster.ask('pool-add', { ...pool, fallbackSizes: ['large'] })
   await cluster.settled()
   t.match(servers, [{ group: 'C1', size: 'large', userData: 'hmj_test' }])
-  t.match(cluster.resources.find(({ kind }) => kind === 'machine'), { definition: { instance: '7', price: 900 } })
+  t.match(
+    cluster.resources.find(({ kind }) => kind === 'machine'),
+    { definition: { instance: '7', price: 900 } }
+  )
   now += 10_000
   await cluster.ask('pool-remove', { name: 'px' })
   await cluster.settled()
@@ -58,7 +64,9 @@ t.test('settings with a module that cannot be used are refused', async t => {
 })
 
 t.test('a wrong result, an error or silence of a module leaves open whether a machine was created', async t => {
-  const module = join(t.testdir({ 'faulty.mjs': `export const list = () => [{ id: 7 }]
+  const module = join(
+    t.testdir({
+      'faulty.mjs': `export const list = () => [{ id: 7 }]
     export const create = () => { throw Object.assign(new Error('busy'), { retryMs: 5 }) }
     export const remove = (id, { signal }) => new Promise(() => {
       const timer = setInterval(() => signal.aborted && clearInterval(timer), 10)

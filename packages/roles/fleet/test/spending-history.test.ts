@@ -7,18 +7,25 @@ import { ProviderDouble } from './provider-double.ts'
 import { rowOf } from './web-fleet.ts'
 
 /** A machine that costs a cent an hour, and that the role finds deleted. */
-const deleted = (name: string, day: string) => rowOf('machine', name, {
-  pool: 'px', provider: 'hetzner', state: 'deleting', since: Date.parse(day), instance: name, price: 672
-})
+const deleted = (name: string, day: string) =>
+  rowOf('machine', name, {
+    pool: 'px',
+    provider: 'hetzner',
+    state: 'deleting',
+    since: Date.parse(day),
+    instance: name,
+    price: 672
+  })
 
-function startFleet (t: Test, now: () => number) {
+function startFleet(t: Test, now: () => number) {
   const provider = new ProviderDouble()
   const holder = new FleetHolder({ now, openProvider: async () => provider, notify: async () => false })
   const cluster = harness(fleetRole(holder), { config: { providers: { hetzner: { url: 'http://127.0.0.1:1' } } } })
   t.teardown(() => cluster.stop())
   const spent = async (month?: string): Promise<string> =>
-    (await cluster.ask('scale-budget', month ? { month } : {}) as Array<{ pool: string, spent: string }>)
-      .map(row => `${row.pool} ${row.spent}`).join(', ')
+    ((await cluster.ask('scale-budget', month ? { month } : {})) as Array<{ pool: string; spent: string }>)
+      .map(row => `${row.pool} ${row.spent}`)
+      .join(', ')
   return { cluster, spent }
 }
 
@@ -28,12 +35,19 @@ t.test('the months of a ledger of release 0.1.4 and of its machines are kept for
   const names = (): readonly string[] => cluster.resources.map(({ name }) => name).sort()
 
   const ledger = rowOf('spending', 'fleet', { month: '2030-01', cents: { old: 100 }, counted: [], notified: {} })
-  await cluster.apply({ resources: [ledger, deleted('a', '2030-01-31'), deleted('b', '2030-02-28')] }).grant().settled()
+  await cluster
+    .apply({ resources: [ledger, deleted('a', '2030-01-31'), deleted('b', '2030-02-28')] })
+    .grant()
+    .settled()
   t.same(names(), ['2030-01', '2030-02', 'fleet'])
   t.equal(await spent(), 'px 0.48, all 0.48')
   now = Date.parse('2032-01-31')
-  t.same(await Promise.all(['2030-01', '2030-02', '2030-03', '2030-04'].map(spent)),
-    ['old 1.00, px 0.24, all 1.24', 'px 6.96, all 6.96', 'px 0.48, all 0.48', 'all 0.00'])
+  t.same(await Promise.all(['2030-01', '2030-02', '2030-03', '2030-04'].map(spent)), [
+    'old 1.00, px 0.24, all 1.24',
+    'px 6.96, all 6.96',
+    'px 0.48, all 0.48',
+    'all 0.00'
+  ])
 
   for (const day of ['2032-02-01', '2032-03-01']) {
     now = Date.parse(`${day}T01:00Z`)
@@ -47,7 +61,10 @@ for (const wrong of ['2029-06-01', '2030-02-01', '2030-04-01', '2035-01-01']) {
   t.test(`the costs of February and March stay if a machine leaves in March with the clock at ${wrong}`, async t => {
     let now = Date.parse('2030-03-02')
     const { cluster, spent } = startFleet(t, () => now)
-    await cluster.apply({ resources: [deleted('a', '2030-02-28')] }).grant().settled()
+    await cluster
+      .apply({ resources: [deleted('a', '2030-02-28')] })
+      .grant()
+      .settled()
     for (const day of [wrong, '2030-03-03']) {
       now = Date.parse(day)
       await cluster.apply({ resources: [...cluster.resources, deleted(`m${day}`, day)] }).settled()

@@ -7,8 +7,13 @@ import { affordable, type BilledMachine, countMachine, ledger, spendingOf } from
 const DAY = 86_400_000
 const START = Date.UTC(2026, 10, 1)
 const EMPTY = ledger.parse({})
-const machine = (name: string, ordered: number, price = 672): BilledMachine =>
-  ({ name, pool: 'px', price, ordered, since: ordered })
+const machine = (name: string, ordered: number, price = 672): BilledMachine => ({
+  name,
+  pool: 'px',
+  price,
+  ordered,
+  since: ordered
+})
 
 t.test('machines cost each started hour, at most the price of a month, from its first day', async t => {
   const machines = [machine('a', START - 5 * DAY), machine('b', START + 1.5 * 3_600_000)]
@@ -37,18 +42,21 @@ t.test('an unknown price allows no machine, and no budget or a price of 0 allows
 
 t.test('the budget is never exceeded', async () => {
   const steps = fc.array(fc.record({ hours: fc.integer({ min: 1, max: 100 }), keep: fc.nat(4) }), { maxLength: 40 })
-  fc.assert(fc.property(fc.integer({ min: 1, max: 900 }), fc.nat(4_000), steps, (price, cents, steps) => {
-    const budgets = [{ cents, pool: 'px' }]
-    let [now, known, machines] = [START, EMPTY, [] as readonly BilledMachine[]]
-    return steps.every(({ hours, keep }, at) => {
-      const wanted = cents === 0 ? 0 : Math.min(3, affordable(price, budgets, machines, known, now))
-      machines = [...machines, ...Array.from({ length: wanted }, (_, nth) => machine(`${at}-${nth}`, now, price))]
-      now += hours * 3_600_000
-      for (const gone of machines.slice(keep)) known = countMachine(known, gone, [], now) ?? known
-      machines = machines.slice(0, keep)
-      return spendingOf('px', machines, known, now).spent <= cents
-    })
-  }), { seed: 34, numRuns: 500 })
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 900 }), fc.nat(4_000), steps, (price, cents, steps) => {
+      const budgets = [{ cents, pool: 'px' }]
+      let [now, known, machines] = [START, EMPTY, [] as readonly BilledMachine[]]
+      return steps.every(({ hours, keep }, at) => {
+        const wanted = cents === 0 ? 0 : Math.min(3, affordable(price, budgets, machines, known, now))
+        machines = [...machines, ...Array.from({ length: wanted }, (_, nth) => machine(`${at}-${nth}`, now, price))]
+        now += hours * 3_600_000
+        for (const gone of machines.slice(keep)) known = countMachine(known, gone, [], now) ?? known
+        machines = machines.slice(0, keep)
+        return spendingOf('px', machines, known, now).spent <= cents
+      })
+    }),
+    { seed: 34, numRuns: 500 }
+  )
 })
 
 t.test('each share of a budget is reported once a month', async t => {
@@ -57,7 +65,10 @@ t.test('each share of a budget is reported once a month', async t => {
   const november = ledger.parse({ month: '2026-11' })
   const percents = (spent: number, known = november, isExhausted = false): readonly number[] =>
     dueNotices('mail', cluster, use(spent, isExhausted), known).map(({ percent }) => percent)
-  t.same([499, 500, 799, 800, 1_000].map(spent => percents(spent)), [[], [50], [50], [80], [100]])
+  t.same(
+    [499, 500, 799, 800, 1_000].map(spent => percents(spent)),
+    [[], [50], [50], [80], [100]]
+  )
   t.same(percents(10, november, true), [100], 'a machine is needed, and not created')
   const [notice] = dueNotices('mail', cluster, use(800), november)
   if (notice === undefined) throw new Error('a notice is due')

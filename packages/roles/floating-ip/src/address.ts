@@ -5,10 +5,10 @@ import { ipFamily, type ResourceRow } from '@hivemind/role'
 import { parseProbe } from '@hivemind/system'
 import * as z from 'zod'
 
-
 /** The kind as the log checks it: with the providers of this release. */
 export const ADDRESSES = defineKind(ADDRESS.name, {
-  ...ADDRESS.schema.shape, provider: z.enum(['', ...CLOUD_NAMES]).default('')
+  ...ADDRESS.schema.shape,
+  provider: z.enum(['', ...CLOUD_NAMES]).default('')
 })
 export type AddressDefinition = DefinitionOf<typeof ADDRESSES>
 
@@ -25,9 +25,12 @@ export interface Address extends Readonly<AddressDefinition> {
 export const mayBeElsewhere = ({ former }: Pick<Address, 'former'>): boolean => former !== ''
 
 /** @returns the address, or why it cannot be used */
-export function readAddress (
-  { id, name, version, definition: raw }: Pick<ResourceRow, 'id' | 'name' | 'version' | 'definition'>
-): Address | string {
+export function readAddress({
+  id,
+  name,
+  version,
+  definition: raw
+}: Pick<ResourceRow, 'id' | 'name' | 'version' | 'definition'>): Address | string {
   const read = readDefinition(KNOWN_FIELDS, raw)
   if (typeof read === 'string') return read
   const { ip, prefix, check, provider } = read
@@ -36,7 +39,7 @@ export function readAddress (
   return checkProblem(check) ?? { ...read, id, name, version }
 }
 
-export function checkProblem (check: string): string | null {
+export function checkProblem(check: string): string | null {
   try {
     if (check !== '') parseProbe(check)
     return null
@@ -46,16 +49,17 @@ export function checkProblem (check: string): string | null {
 }
 
 /** Parse an address with the length of its prefix, such as `203.0.113.10/24`. @throws {Error} when it is invalid */
-export function parseAddress (given: string): Pick<AddressDefinition, 'ip' | 'prefix'> {
+export function parseAddress(given: string): Pick<AddressDefinition, 'ip' | 'prefix'> {
   const [, host = '', length] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(given.trim()) ?? []
   const family = ipFamily(host)
   const longest = family === 4 ? 32 : 128
   const prefix = length === undefined ? longest : Number(length)
   if (family === 0 || host.includes('%') || prefix < 1 || prefix > longest)
-    throw new Error(`expected an address with the length of its prefix, such as 203.0.113.10/24; found "${given.slice(0, 80)}"`)
+    throw new Error(
+      `expected an address with the length of its prefix, such as 203.0.113.10/24; found "${given.slice(0, 80)}"`
+    )
   return { ip: canonicalIp(host), prefix }
 }
 
 /** IPv6 addresses as the system writes them (RFC 5952). */
-const canonicalIp = (ip: string): string =>
-  ipFamily(ip) === 6 ? new URL(`http://[${ip}]`).hostname.slice(1, -1) : ip
+const canonicalIp = (ip: string): string => (ipFamily(ip) === 6 ? new URL(`http://[${ip}]`).hostname.slice(1, -1) : ip)

@@ -10,7 +10,7 @@ const ALL_NODES_MAC = '333300000001'
 const ALL_NODES = 'ff020000000000000000000000000001'
 
 /** @param mac - of the interface, such as `52:54:00:12:34:56`. @returns an Ethernet frame in hexadecimal digits */
-export function announcement (ip: string, mac: string): string {
+export function announcement(ip: string, mac: string): string {
   const from = mac.replaceAll(':', '')
   return ipFamily(ip) === 4 ? arpFrame(ipv4Digits(ip), from) : neighbourFrame(ipv6Digits(ip), from)
 }
@@ -19,7 +19,7 @@ export function announcement (ip: string, mac: string): string {
 const arpFrame = (ip: string, mac: string): string =>
   `${BROADCAST}${mac}08060001080006040001${mac}${ip}${'0'.repeat(12)}${ip}`
 
-function neighbourFrame (ip: string, mac: string): string {
+function neighbourFrame(ip: string, mac: string): string {
   // Type 136, "override", and the option with the address of the interface.
   const message = (checksum: string): string => `8800${checksum}20000000${ip}0201${mac}`
   const length = message('0000').length / 2
@@ -29,9 +29,13 @@ function neighbourFrame (ip: string, mac: string): string {
 }
 
 const digits = (value: number, length: number): string => value.toString(16).padStart(length, '0')
-const ipv4Digits = (ip: string): string => ip.split('.').map(part => digits(Number(part), 2)).join('')
+const ipv4Digits = (ip: string): string =>
+  ip
+    .split('.')
+    .map(part => digits(Number(part), 2))
+    .join('')
 
-function ipv6Digits (ip: string): string {
+function ipv6Digits(ip: string): string {
   const [, head = '', tail = ''] = /^(.*?)(?:::(.*))?$/.exec(new URL(`http://[${ip}]`).hostname.slice(1, -1)) ?? []
   const groups = (text: string): readonly string[] =>
     text === '' ? [] : text.split(':').map(group => group.padStart(4, '0'))
@@ -40,7 +44,7 @@ function ipv6Digits (ip: string): string {
 }
 
 /** Checksum of RFC 1071. */
-function onesComplementSum (hex: string): number {
+function onesComplementSum(hex: string): number {
   let sum = 0
   for (let at = 0; at < hex.length; at += 4) sum += Number.parseInt(hex.slice(at, at + 4), 16)
   while (sum > 0xffff) sum = (sum & 0xffff) + (sum >>> 16)

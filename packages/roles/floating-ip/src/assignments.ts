@@ -23,13 +23,13 @@ export class Assignments {
   readonly #now: () => number
 
   /** @param providerErrors - gets why the last request has failed, by IP address */
-  constructor (providerErrors: Map<string, string>, now = () => performance.now()) {
+  constructor(providerErrors: Map<string, string>, now = () => performance.now()) {
     this.#providerErrors = providerErrors
     this.#now = now
   }
 
   /** Stop assigning an address that this node no longer has. */
-  forget (ip: string): void {
+  forget(ip: string): void {
     this.#schedules.delete(ip)
     this.#providerErrors.delete(ip)
   }
@@ -40,7 +40,7 @@ export class Assignments {
    *
    * @param confirm - throws if this node has lost the address in the meantime
    */
-  async keep ({ ip, provider }: Address, context: Context<Config>, confirm: () => void): Promise<void> {
+  async keep({ ip, provider }: Address, context: Context<Config>, confirm: () => void): Promise<void> {
     const schedule = this.#schedules.get(ip) ?? { dueMs: 0, failures: 0 }
     if (provider === '' || this.#now() < schedule.dueMs) return
     this.#schedules.set(ip, schedule)
@@ -52,7 +52,7 @@ export class Assignments {
       context.report('')
     } catch (error) {
       const { message } = error as Error
-      const askedMs = error instanceof ProviderError ? error.retryMs ?? 0 : 0
+      const askedMs = error instanceof ProviderError ? (error.retryMs ?? 0) : 0
       schedule.dueMs = this.#now() + Math.max(askedMs, backoffMs(++schedule.failures, RETRY_MS, CHECK_MS))
       if (this.#schedules.get(ip) === schedule) this.#providerErrors.set(ip, message.slice(0, 200))
       const text = `cannot assign ${ip}: ${message}`

@@ -43,7 +43,7 @@ export interface FormerLease {
    * How long the former holder has been silent, as the leader said, and when its answer arrived. The question may have
    * been on its way for seconds, such as after a change of the leader, so the time when it was sent would be too early.
    */
-  readonly answer: { readonly atMs: number, readonly silentMs: number } | null
+  readonly answer: { readonly atMs: number; readonly silentMs: number } | null
 }
 
 /** When no other node can have the address any more. */
@@ -73,19 +73,29 @@ export type Decision =
   /** Put the address on the interface, as soon as no other node can have it. */
   | { readonly type: 'hold' }
   /** Remove it from the interface, and make another node the holder; null for none. */
-  | { readonly type: 'hand-over', readonly to: string | null, readonly reason: string }
+  | { readonly type: 'hand-over'; readonly to: string | null; readonly reason: string }
   /** Become the holder. */
-  | { readonly type: 'take', readonly reason: string }
+  | { readonly type: 'take'; readonly reason: string }
   /** Keep the address off this node. */
   | { readonly type: 'leave' }
 
-export function decide (observation: Observation): Decision {
-  const { self, address: { holder } } = observation
+export function decide(observation: Observation): Decision {
+  const {
+    self,
+    address: { holder }
+  } = observation
   return holder === self ? decideAsHolder(observation) : decideAsOther(observation)
 }
 
-function decideAsHolder (observation: Observation): Decision {
-  const { self, address: { moveTo }, ready, isHolderPresent, holderName, problem } = observation
+function decideAsHolder(observation: Observation): Decision {
+  const {
+    self,
+    address: { moveTo },
+    ready,
+    isHolderPresent,
+    holderName,
+    problem
+  } = observation
   if (moveTo !== self && ready.includes(moveTo))
     return { type: 'hand-over', to: moveTo, reason: 'an operator moved it' }
   if (ready.includes(self)) return { type: 'hold' }
@@ -96,8 +106,16 @@ function decideAsHolder (observation: Observation): Decision {
   return { type: 'hand-over', to: next, reason: `${holderName} was not ready: ${problem || 'it is drained'}` }
 }
 
-function decideAsOther (observation: Observation): Decision {
-  const { self, address: { holder, moveTo }, ready, isHolderPresent, holderName, silentMs, unheldMs } = observation
+function decideAsOther(observation: Observation): Decision {
+  const {
+    self,
+    address: { holder, moveTo },
+    ready,
+    isHolderPresent,
+    holderName,
+    silentMs,
+    unheldMs
+  } = observation
   const others = ready.filter(id => id !== holder)
   const turn = moveTo === self && others.includes(self) ? 0 : others.indexOf(self)
   if (turn < 0) return { type: 'leave' }
@@ -118,11 +136,12 @@ export const formerAfterTake = ({ holder, former }: Pick<Address, 'holder' | 'fo
 /**
  * The reason and the causing log entry of a change, for `hivemind why`. Silence or a failed check has no such entry.
  */
-export function explainChange (
-  { address, row, candidates, departure }: AddressView, { holder, reason }: Partial<AddressDefinition>
+export function explainChange(
+  { address, row, candidates, departure }: AddressView,
+  { holder, reason }: Partial<AddressDefinition>
 ): WriteOptions {
   if (holder === undefined) return { cause: row.changedIndex, reason: 'no other node has it any more' }
-  const name = holder === '' ? 'no node' : candidates.find(({ id }) => id === holder)?.name ?? holder
+  const name = holder === '' ? 'no node' : (candidates.find(({ id }) => id === holder)?.name ?? holder)
   const isOrdered = address.holder === '' || (holder !== '' && holder === address.moveTo)
   return { cause: isOrdered ? row.changedIndex : departure, reason: `${name} gets it, because ${reason}` }
 }

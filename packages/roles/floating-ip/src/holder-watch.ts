@@ -23,13 +23,19 @@ export class HolderWatch {
   readonly #watched = new Map<string, Watched>()
   readonly #now: () => number
 
-  constructor (now: () => number) { this.#now = now }
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
   /** The last known silence of a node; null if it is unknown. It is refreshed in the background when that is due. */
-  silentMs (id: string, context: Context<unknown>): number | null {
+  silentMs(id: string, context: Context<unknown>): number | null {
     const now = this.#now()
-    const watched = this.#watched.get(id) ??
-      { askedMs: -Infinity, silentMs: null, roleAskedMs: -Infinity, stoppedSinceMs: null }
+    const watched = this.#watched.get(id) ?? {
+      askedMs: -Infinity,
+      silentMs: null,
+      roleAskedMs: -Infinity,
+      stoppedSinceMs: null
+    }
     this.#watched.set(id, watched)
     if (now - watched.askedMs >= RENEW_MS) void this.#askLeader(id, watched, context)
     if (now - watched.roleAskedMs >= ROLE_MS) void this.#askRole(id, watched, context)
@@ -37,17 +43,17 @@ export class HolderWatch {
     return stoppedMs === null ? watched.silentMs : Math.max(stoppedMs, watched.silentMs ?? 0)
   }
 
-  async #askLeader (id: string, watched: Watched, { silentMs }: Context<unknown>): Promise<void> {
+  async #askLeader(id: string, watched: Watched, { silentMs }: Context<unknown>): Promise<void> {
     watched.askedMs = this.#now()
     watched.silentMs = await silentMs({ id }).catch(() => null)
   }
 
-  async #askRole (id: string, watched: Watched, { membership }: Context<unknown>): Promise<void> {
+  async #askRole(id: string, watched: Watched, { membership }: Context<unknown>): Promise<void> {
     watched.roleAskedMs = Infinity // Send no further request until this one is answered.
     const roles = await membership.rolesOf({ id }).catch(() => [])
     const state = roles.find(({ role }) => role === ROLE)?.state ?? null
     const isStopped = state !== null && !RUNNING.includes(state)
-    watched.stoppedSinceMs = isStopped ? watched.stoppedSinceMs ?? this.#now() : null
+    watched.stoppedSinceMs = isStopped ? (watched.stoppedSinceMs ?? this.#now()) : null
     watched.roleAskedMs = this.#now()
   }
 }

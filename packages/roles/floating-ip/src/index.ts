@@ -15,7 +15,6 @@ import { addressProblems } from './monitoring/problems.ts'
 import { ReadinessReports } from './readiness-reports.ts'
 import { READINESS, selectView, writeProblem } from './view.ts'
 
-
 const readiness = new ReadinessReports()
 const keeper = new AddressKeeper(readiness)
 
@@ -33,21 +32,25 @@ export const role = defineRole({
   proposes: { resources: [ADDRESSES.name] },
   kinds: logSchemas(ADDRESSES),
   secrets: [...TOKEN_SECRETS],
-  systemPackages: { 'iproute2': 'ip', 'perl-base': 'perl' },
+  systemPackages: { iproute2: 'ip', 'perl-base': 'perl' },
   config,
   select: selectView,
   checkResource: writeProblem,
-  losses: (change, { addresses }) => addresses
-    .filter(({ holderName }) => change.type === 'stop' && change.withAgent && holderName === change.node)
-    .map(({ address, holderName }) => `takes the address ${address.ip} from ${holderName}, and ends its connections`),
+  losses: (change, { addresses }) =>
+    addresses
+      .filter(({ holderName }) => change.type === 'stop' && change.withAgent && holderName === change.node)
+      .map(({ address, holderName }) => `takes the address ${address.ip} from ${holderName}, and ends its connections`),
   reconcile: async (_view, context) => await keeper.run(context),
   every: {
     renewal: { ms: 100, run: async context => await keeper.run(context) },
     readiness: {
-      ms: 200, run: async context => { if (await readiness.update(context)) await keeper.run(context) }
+      ms: 200,
+      run: async context => {
+        if (await readiness.update(context)) await keeper.run(context)
+      }
     }
   },
-  async release (reason, context) {
+  async release(reason, context) {
     // A new version continues at once, and the address outlasts the restart.
     if (reason !== 'updating') await keeper.release(context, `${context.self.name} stopped`)
   },

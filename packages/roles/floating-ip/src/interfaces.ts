@@ -12,10 +12,14 @@ import type { Address } from './address.ts'
 import { announcement } from './announcement.ts'
 import { COMMAND_MS, LIFETIME_S } from './decisions.ts'
 
-
 /** Numbers of the system call setitimer(2): Perl's own timers take whole seconds. */
 const SETITIMER: Readonly<Record<string, number>> = {
-  x64: 38, arm64: 103, riscv64: 103, loong64: 103, ppc64: 104, s390x: 104
+  x64: 38,
+  arm64: 103,
+  riscv64: 103,
+  loong64: 103,
+  ppc64: 104,
+  s390x: 104
 }
 
 const TOO_LATE = 'too late\n'
@@ -38,12 +42,21 @@ my ($index, $frame) = @ARGV;
 socket my $packet, 17, 3, 0 or die "$!\\n";
 send $packet, pack('H*', $frame), 0, pack('SnlSCCx8', 17, 0, $index, 0, 0, 6) or die "$!\\n"`
 
-const interfaceList = z.array(z.looseObject({
-  ifindex: z.int(), ifname: z.string(), address: z.string().default(''),
-  addr_info: z.array(z.looseObject({
-    local: z.string().default(''), prefixlen: z.int(), dynamic: z.boolean().default(false), valid_life_time: z.number()
-  }))
-}))
+const interfaceList = z.array(
+  z.looseObject({
+    ifindex: z.int(),
+    ifname: z.string(),
+    address: z.string().default(''),
+    addr_info: z.array(
+      z.looseObject({
+        local: z.string().default(''),
+        prefixlen: z.int(),
+        dynamic: z.boolean().default(false),
+        valid_life_time: z.number()
+      })
+    )
+  })
+)
 type Interface = z.output<typeof interfaceList>[number]
 
 /** The interface that an address is put on, and its prefix length there. */
@@ -61,22 +74,25 @@ export const isOnInterface = (ip: string): boolean =>
   Object.values(networkInterfaces()).some(addresses => addresses?.some(({ address }) => address === ip))
 
 /** Why this node has no interface for an address; empty if it has one. */
-export function interfaceProblem ({ ip, prefix, interface: name }: Wanted): string {
+export function interfaceProblem({ ip, prefix, interface: name }: Wanted): string {
   const all = networkInterfaces()
   if (name !== '') return all[name] === undefined ? `there is no interface ${name} that is up` : ''
-  const isInNetwork = Object.values(all).some(addresses => addresses?.some(({ address, cidr }) =>
-    address !== ip && cidr !== null && contains(address, Number(cidr.split('/')[1]), ip)))
+  const isInNetwork = Object.values(all).some(addresses =>
+    addresses?.some(
+      ({ address, cidr }) => address !== ip && cidr !== null && contains(address, Number(cidr.split('/')[1]), ip)
+    )
+  )
   return isInNetwork ? '' : `no interface has an address in the network of ${ip}/${prefix}; choose one with --interface`
 }
 
-function contains (address: string, prefix: number, ip: string): boolean {
+function contains(address: string, prefix: number, ip: string): boolean {
   if (ipFamily(address) !== ipFamily(ip) || prefix === 0) return false
   const network = new BlockList()
   network.addSubnet(address, prefix, ipFamily(ip) === 4 ? 'ipv4' : 'ipv6')
   return network.check(ip, ipFamily(ip) === 4 ? 'ipv4' : 'ipv6')
 }
 
-async function listInterfaces (): Promise<readonly Interface[]> {
+async function listInterfaces(): Promise<readonly Interface[]> {
   const { stdout } = await run('ip', ['-json', 'address', 'show'])
   return interfaceList.parse(JSON.parse(stdout))
 }
@@ -85,24 +101,27 @@ const isOurs = ({ dynamic, valid_life_time: seconds }: Interface['addr_info'][nu
   dynamic && seconds <= LIFETIME_S
 
 /** Find the interface for an address. @throws when there is none, or something else has put the address there */
-export async function bindingOf ({ ip, prefix, interface: name }: Wanted): Promise<Binding> {
+export async function bindingOf({ ip, prefix, interface: name }: Wanted): Promise<Binding> {
   const all = await listInterfaces()
   const other = all.find(({ addr_info: rows }) => rows.some(row => row.local === ip && !isOurs(row)))
   if (other !== undefined) throw new Error(`${ip} is on ${other.ifname} already, and this role did not put it there`)
   const hasNeighbour = ({ addr_info: rows }: Interface): boolean =>
     rows.some(row => row.local !== ip && !isOurs(row) && contains(row.local, row.prefixlen, ip))
-  const found = all.find(one => name === '' ? hasNeighbour(one) : one.ifname === name)
+  const found = all.find(one => (name === '' ? hasNeighbour(one) : one.ifname === name))
   if (found === undefined) throw new Error(interfaceProblem({ ip, prefix, interface: name }))
   const longest = ipFamily(ip) === 4 ? 32 : 128
   // If the interface is in that network already, use a host prefix. The address could otherwise become the primary one
   // of the network, and its removal would also remove the addresses that were added after it.
   return {
-    interface: found.ifname, index: found.ifindex, mac: found.address, prefix: hasNeighbour(found) ? longest : prefix
+    interface: found.ifname,
+    index: found.ifindex,
+    mac: found.address,
+    prefix: hasNeighbour(found) ? longest : prefix
   }
 }
 
 /** @returns false if it was too late. @throws when the command failed, with its output */
-export async function runUntil (untilMs: number, command: readonly string[]): Promise<boolean> {
+export async function runUntil(untilMs: number, command: readonly string[]): Promise<boolean> {
   try {
     await run('perl', ['-e', RUN_UNTIL, String(untilMs / 1_000), ...command])
     return true
@@ -119,8 +138,10 @@ export async function runUntil (untilMs: number, command: readonly string[]): Pr
  * @param untilMs - it is not changed after that time
  * @returns false if it was too late
  */
-export async function renewAddress (
-  ip: string, { interface: name, prefix }: Binding, untilMs: number
+export async function renewAddress(
+  ip: string,
+  { interface: name, prefix }: Binding,
+  untilMs: number
 ): Promise<boolean> {
   const lifetime = ['valid_lft', String(LIFETIME_S), 'preferred_lft', String(LIFETIME_S)]
   const options = ipFamily(ip) === 4 ? [] : ['nodad']
@@ -128,13 +149,13 @@ export async function renewAddress (
 }
 
 /** Tell all neighbours that an address is here. @param untilMs - nothing is sent after that time */
-export async function announce (ip: string, { index, mac }: Binding, untilMs: number): Promise<void> {
+export async function announce(ip: string, { index, mac }: Binding, untilMs: number): Promise<void> {
   if (!/^([\da-f]{2}:){5}[\da-f]{2}$/.test(mac)) return // Not an Ethernet interface: it has no neighbours to tell.
   await runUntil(untilMs, ['perl', '-e', SEND_FRAME, String(index), announcement(ip, mac)])
 }
 
 /** Remove an address that this role has put on an interface. It may be gone already. */
-export async function removeAddress (ip: string): Promise<void> {
+export async function removeAddress(ip: string): Promise<void> {
   if (!isOnInterface(ip)) return
   for (const { ifname, addr_info: rows } of await listInterfaces()) {
     for (const row of rows.filter(row => row.local === ip && isOurs(row))) {

@@ -10,7 +10,14 @@ t.test('an address is read with the length of its prefix', async t => {
   t.same(parseAddress(' 203.0.113.10 '), { ip: '203.0.113.10', prefix: 32 })
   t.same(parseAddress('2001:DB8:0:0::10/64'), { ip: '2001:db8::10', prefix: 64 })
   const invalid = [
-    '', '203.0.113.10/33', '203.0.113.10/0', '203.0.113', 'fe80::1%eth0/64', 'host/24', '::1/129', '1.2.3.4/24; reboot'
+    '',
+    '203.0.113.10/33',
+    '203.0.113.10/0',
+    '203.0.113',
+    'fe80::1%eth0/64',
+    'host/24',
+    '::1/129',
+    '1.2.3.4/24; reboot'
   ]
   for (const text of invalid) t.throws(() => parseAddress(text), /expected an address/, text)
 })
@@ -28,11 +35,17 @@ t.test('a resource that cannot be used tells why', async t => {
   ])
     t.match(read({ check }), { check })
   for (const [definition, problem] of [
-    [{ ip: 'x' }, /^ip: expected an IPv4/], [{ prefix: 64 }, /^prefix: expected at most 32/],
-    [{ interface: 'eth0; id' }, /^interface: /], [{ interface: 'a/../b' }, /^interface: /],
-    [{ check: 'tcp://127.0.0.1' }, /^check: expected/], [{ check: 'file:///etc/passwd' }, /^check: expected/],
-    [{ check: 'nginx' }, /^check: expected/], [{ nodes: ['a b'] }, /^nodes\.0: /], [{ other: 1 }, /other/]
-  ] as const) t.match(read(definition), problem)
+    [{ ip: 'x' }, /^ip: expected an IPv4/],
+    [{ prefix: 64 }, /^prefix: expected at most 32/],
+    [{ interface: 'eth0; id' }, /^interface: /],
+    [{ interface: 'a/../b' }, /^interface: /],
+    [{ check: 'tcp://127.0.0.1' }, /^check: expected/],
+    [{ check: 'file:///etc/passwd' }, /^check: expected/],
+    [{ check: 'nginx' }, /^check: expected/],
+    [{ nodes: ['a b'] }, /^nodes\.0: /],
+    [{ other: 1 }, /other/]
+  ] as const)
+    t.match(read(definition), problem)
 })
 
 t.test('each spelling of a TCP check is stored as release 0.1.1 reads it', async t => {

@@ -3,11 +3,23 @@ import t from 'tap'
 import { announcement } from '../src/announcement.ts'
 
 t.test('gratuitous ARP is a request for the own address', async t => {
-  t.equal(announcement('198.18.0.100', '52:54:00:12:34:56'), [
-    'ffffffffffff', '525400123456', '0806', // to all, from the interface
-    '0001', '0800', '06', '04', '0001', // Ethernet, IPv4, a request
-    '525400123456', 'c6120064', '000000000000', 'c6120064'
-  ].join(''))
+  t.equal(
+    announcement('198.18.0.100', '52:54:00:12:34:56'),
+    [
+      'ffffffffffff',
+      '525400123456',
+      '0806', // to all, from the interface
+      '0001',
+      '0800',
+      '06',
+      '04',
+      '0001', // Ethernet, IPv4, a request
+      '525400123456',
+      'c6120064',
+      '000000000000',
+      'c6120064'
+    ].join('')
+  )
 })
 
 t.test('an unsolicited neighbour advertisement has a valid checksum', async t => {

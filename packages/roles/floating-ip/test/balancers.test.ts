@@ -5,23 +5,36 @@ import { READINESS, selectView } from '../src/view.ts'
 
 const ip = '203.0.113.10'
 const nodes = ['a', 'b']
-const feed = (topic: string, origin: string, facts: Readonly<Record<string, unknown>>) =>
-  ({ topic, origin, boot: 1, seq: 1, at: 1, facts })
+const feed = (topic: string, origin: string, facts: Readonly<Record<string, unknown>>) => ({
+  topic,
+  origin,
+  boot: 1,
+  seq: 1,
+  at: 1,
+  facts
+})
 
 /** @param outages - of the nodes that are balancers */
-function readyNodes (outages: Readonly<Record<string, string | undefined>>, check = ''): string | undefined {
+function readyNodes(outages: Readonly<Record<string, string | undefined>>, check = ''): string | undefined {
   const definition = { ip, prefix: 24, nodes, check }
-  const { addresses: [address] } = selectView({
-    self: { id: 'a', name: 'a' }, degraded: false,
+  const {
+    addresses: [address]
+  } = selectView({
+    self: { id: 'a', name: 'a' },
+    degraded: false,
     members: nodes.map(name => ({ id: name, name, addresses: [], reachable: true, publishes: [READINESS] })),
     resources: [{ id: 'R1', kind: 'address', name: ip, definition, tags: {}, parent: '', keys: [], version: 1 }],
     feeds: [
       ...nodes.map(node => feed(READINESS, node, { [ip]: { ready: true, problem: '' } })),
       ...Object.entries(outages).map(([node, outage]) =>
-        feed(ROUTES.name, node, { outage, ports: { own: [80, 443], permitted: [] }, certificates: { index: 1 } }))
+        feed(ROUTES.name, node, { outage, ports: { own: [80, 443], permitted: [] }, certificates: { index: 1 } })
+      )
     ]
   })
-  return address?.candidates.filter(({ ready }) => ready).map(({ name }) => name).join()
+  return address?.candidates
+    .filter(({ ready }) => ready)
+    .map(({ name }) => name)
+    .join()
 }
 
 t.test('a balancer with an outage is not ready while another one serves', async t => {

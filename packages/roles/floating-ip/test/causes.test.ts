@@ -4,14 +4,33 @@ import t from 'tap'
 import { explainChange } from '../src/decisions.ts'
 import { READINESS, selectView } from '../src/view.ts'
 
-const row = (kind: string, name: string, changedIndex: number, definition: ResourceRow['definition']): ResourceRow =>
-  ({ id: name, kind, name, definition, tags: {}, parent: '', keys: [], version: 1, changedIndex })
+const row = (kind: string, name: string, changedIndex: number, definition: ResourceRow['definition']): ResourceRow => ({
+  id: name,
+  kind,
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex
+})
 
-function groundsFor (held: object, a: Partial<MemberRow> = {}, state = 'ready') {
-  const member = (name: string): MemberRow =>
-    ({ id: `N${name}`, name, addresses: [], reachable: true, publishes: [READINESS] })
-  const { addresses: [address] } = selectView({
-    self: member('b'), degraded: false, feeds: [], members: [{ ...member('a'), ...a }, member('b')],
+function groundsFor(held: object, a: Partial<MemberRow> = {}, state = 'ready') {
+  const member = (name: string): MemberRow => ({
+    id: `N${name}`,
+    name,
+    addresses: [],
+    reachable: true,
+    publishes: [READINESS]
+  })
+  const {
+    addresses: [address]
+  } = selectView({
+    self: member('b'),
+    degraded: false,
+    feeds: [],
+    members: [{ ...member('a'), ...a }, member('b')],
     resources: [
       row('address', 'web', 5, { ip: '203.0.113.10', prefix: 24, holder: 'Na', ...held }),
       row('machine', 'a', 6, { state })

@@ -10,17 +10,32 @@ import { role } from '../src/index.ts'
 import { READINESS, selectView } from '../src/view.ts'
 
 const IP = '203.0.113.10'
-const member = (id: string, over: Partial<MemberRow> = {}): MemberRow =>
-  ({ id, name: `node-${id}`, addresses: [], reachable: true, publishes: [READINESS], ...over })
-const reports = (origin: string, ready: boolean, problem = '') =>
-  ({ topic: READINESS, origin, boot: 1, seq: 1, at: 1, facts: { [IP]: { ready, problem } } })
+const member = (id: string, over: Partial<MemberRow> = {}): MemberRow => ({
+  id,
+  name: `node-${id}`,
+  addresses: [],
+  reachable: true,
+  publishes: [READINESS],
+  ...over
+})
+const reports = (origin: string, ready: boolean, problem = '') => ({
+  topic: READINESS,
+  origin,
+  boot: 1,
+  seq: 1,
+  at: 1,
+  facts: { [IP]: { ready, problem } }
+})
 
 const start = async () => {
   const cluster = harness(role, { self: { id: 'a', name: 'node-a' } })
   t.teardown(() => cluster.stop())
   const absent = [member('d', { reachable: false }), member('e', { publishes: [] })]
   const members = [member('a'), member('b'), member('c'), ...absent]
-  await cluster.apply({ members, feeds: [reports('b', true), reports('c', false, 'no nginx')] }).grant().settled()
+  await cluster
+    .apply({ members, feeds: [reports('b', true), reports('c', false, 'no nginx')] })
+    .grant()
+    .settled()
   await cluster.ask('address-add', { address: `${IP}/24`, nodes: ['node-c', 'node-b', 'node-d', 'node-e'] })
   return cluster
 }
@@ -74,8 +89,14 @@ t.test('addresses are listed from the log while no node runs the role', async t 
 
 t.test('only the role writes who has an address', async t => {
   const row = (definition: object): ResourceRow => ({
-    id: 'R1', kind: 'address', name: 'web', definition: { ip: IP, prefix: 24, ...definition }, tags: {}, parent: '',
-    keys: [], version: 1
+    id: 'R1',
+    kind: 'address',
+    name: 'web',
+    definition: { ip: IP, prefix: 24, ...definition },
+    tags: {},
+    parent: '',
+    keys: [],
+    version: 1
   })
   const state = { self: { id: 'a', name: 'node-a' }, members: [], feeds: [], degraded: false }
   const view = selectView({ ...state, resources: [row({ holder: 'b', former: '' })] })

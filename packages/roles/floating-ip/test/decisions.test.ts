@@ -2,15 +2,32 @@
 import { ANYBODY } from '@hivemind/contracts'
 import t from 'tap'
 import {
-  type Decision, decide, formerAfterTake, freeAt, LEASE_MS, LIFETIME_S, type Observation, renewableUntil
+  type Decision,
+  decide,
+  formerAfterTake,
+  freeAt,
+  LEASE_MS,
+  LIFETIME_S,
+  type Observation,
+  renewableUntil
 } from '../src/decisions.ts'
 
 const base: Observation = {
-  self: 'a', address: { holder: 'a', former: '', moveTo: '' }, ready: ['a', 'b', 'c'], isHolderPresent: true,
-  holderName: 'node-a', problem: '', silentMs: null, unheldMs: 0
+  self: 'a',
+  address: { holder: 'a', former: '', moveTo: '' },
+  ready: ['a', 'b', 'c'],
+  isHolderPresent: true,
+  holderName: 'node-a',
+  problem: '',
+  silentMs: null,
+  unheldMs: 0
 }
-const heldBy = (holder: string, over: Partial<Observation> = {}): Observation =>
-  ({ ...base, address: { ...base.address, holder }, holderName: `node-${holder}`, ...over })
+const heldBy = (holder: string, over: Partial<Observation> = {}): Observation => ({
+  ...base,
+  address: { ...base.address, holder },
+  holderName: `node-${holder}`,
+  ...over
+})
 
 const hold: Decision = { type: 'hold' }
 const leave: Decision = { type: 'leave' }
@@ -21,11 +38,17 @@ const free: Partial<Observation> = { isHolderPresent: false, holderName: '' }
 
 const TABLE: ReadonlyArray<readonly [what: string, Observation, Decision]> = [
   ['a holder that is ready keeps it', base, hold],
-  ['a holder that is not ready hands over to the first that is',
-    heldBy('a', { ready: ['c', 'b'], problem: 'no nginx' }), handOver('c', 'node-a was not ready: no nginx')],
+  [
+    'a holder that is not ready hands over to the first that is',
+    heldBy('a', { ready: ['c', 'b'], problem: 'no nginx' }),
+    handOver('c', 'node-a was not ready: no nginx')
+  ],
   ['a holder keeps it while no node is ready', heldBy('a', { ready: [] }), hold],
-  ['a holder that may not have it gives it up',
-    heldBy('a', { ready: [], isHolderPresent: false }), handOver(null, 'node-a may not have it any more')],
+  [
+    'a holder that may not have it gives it up',
+    heldBy('a', { ready: [], isHolderPresent: false }),
+    handOver(null, 'node-a may not have it any more')
+  ],
   ['an operator moves it', movedTo('b'), handOver('b', 'an operator moved it')],
   ['a move to a node that is not ready waits', movedTo('d'), hold],
   ['the address of a node that works is left alone', heldBy('b', { silentMs: 600 }), leave],
@@ -33,18 +56,29 @@ const TABLE: ReadonlyArray<readonly [what: string, Observation, Decision]> = [
   ['a silent holder is replaced', heldBy('b', { silentMs: 2_500 }), take('node-b was silent for 2.5 s')],
   ['the second in the order waits for the first', heldBy('c', { ready: ['b', 'a'], silentMs: 2_500 }), leave],
   ['a lost holder is replaced at once', heldBy('b', { isHolderPresent: false }), take('node-b was lost')],
-  ['a restored cluster leaves the address of its original alone',
-    heldBy('x', { isHolderPresent: false, isInherited: true, unheldMs: 60_000 }), leave],
-  ['a restored cluster takes an address that an operator moves',
+  [
+    'a restored cluster leaves the address of its original alone',
+    heldBy('x', { isHolderPresent: false, isInherited: true, unheldMs: 60_000 }),
+    leave
+  ],
+  [
+    'a restored cluster takes an address that an operator moves',
     { ...base, ...free, isInherited: true, address: { holder: 'x', former: '', moveTo: 'a' } },
-    take('an operator moved it')],
+    take('an operator moved it')
+  ],
   ['a node that is not ready takes nothing', heldBy('', { ...free, ready: ['b'], unheldMs: 60_000 }), leave],
   ['a free address goes to the first', heldBy('', free), take('no node had it')],
-  ['the next one takes it if the first does not',
-    heldBy('', { ...free, ready: ['b', 'a'], unheldMs: 500 }), take('no node had it')]
+  [
+    'the next one takes it if the first does not',
+    heldBy('', { ...free, ready: ['b', 'a'], unheldMs: 500 }),
+    take('no node had it')
+  ]
 ]
 
-for (const [what, situation, decision] of TABLE) t.test(what, async t => { t.same(decide(situation), decision) })
+for (const [what, situation, decision] of TABLE)
+  t.test(what, async t => {
+    t.same(decide(situation), decision)
+  })
 
 t.test('a takeover records which nodes may still have the address', async t => {
   t.equal(formerAfterTake({ holder: '', former: '' }), '', 'nobody')

@@ -9,7 +9,7 @@ import { runUntil } from '../src/interfaces.ts'
 const directory = mkdtempSync(join(tmpdir(), 'hm-'))
 t.teardown(() => rmSync(directory, { recursive: true }))
 const inMs = (ms: number): number => uptime() * 1_000 + ms
-const read = (file: string): string => existsSync(file) ? readFileSync(file, 'utf8') : ''
+const read = (file: string): string => (existsSync(file) ? readFileSync(file, 'utf8') : '')
 
 t.test('a command runs in time, or not at all', { skip: process.platform !== 'linux' }, async t => {
   const file = join(directory, 'ran')
@@ -27,7 +27,7 @@ t.test('a command that was frozen does nothing when it continues', { skip: proce
   const pid = Number(read(pidFile))
   /** Signals that wait until it continues: SIGALRM is the 14th. */
   const pending = (): bigint => BigInt(`0x${/^ShdPnd:\s*(\w+)$/m.exec(read(`/proc/${pid}/status`))?.[1] ?? '0'}`)
-  while ((pending() >> 13n & 1n) === 0n) await pause(5)
+  while (((pending() >> 13n) & 1n) === 0n) await pause(5)
   process.kill(pid, 'SIGCONT')
   t.equal(await ended, false)
   t.notOk(existsSync(file))

@@ -30,8 +30,17 @@ t.test('a machine that is being drained is not ready, and a spare comes before a
       row('address', ip, { ip, prefix: 24, nodes: ['d', 'a', 'b', 'c'] }),
       ...machines.map(one => row('machine', ...one))
     ],
-    feeds: machines.map(([origin]) =>
-      ({ topic: READINESS, origin, boot: 1, seq: 1, at: 1, facts: { [ip]: { ready: true, problem: '' } } }))
+    feeds: machines.map(([origin]) => ({
+      topic: READINESS,
+      origin,
+      boot: 1,
+      seq: 1,
+      at: 1,
+      facts: { [ip]: { ready: true, problem: '' } }
+    }))
   })
-  t.same(address?.candidates.filter(({ ready }) => ready).map(({ name }) => name), ['c', 'b', 'd'])
+  t.same(
+    address?.candidates.filter(({ ready }) => ready).map(({ name }) => name),
+    ['c', 'b', 'd']
+  )
 })

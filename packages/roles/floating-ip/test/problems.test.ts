@@ -15,7 +15,10 @@ const CASES: ReadonlyArray<readonly [string, definition: object, Readiness, isMi
   ['a lease that has ended', { holder: 'a' }, READY, true, /^no-node: .*quorum/],
   ['a holder whose check fails', { holder: 'a' }, UNREADY, false, /^not-ready: .*stays on a.*no nginx/],
   [
-    'a provider that refuses', { holder: 'a', provider: 'hetzner' }, { ...READY, refusal: '401 unauthorized' }, false,
+    'a provider that refuses',
+    { holder: 'a', provider: 'hetzner' },
+    { ...READY, refusal: '401 unauthorized' },
+    false,
     /^provider-refuses: hetzner .*401 unauthorized/
   ]
 ]
@@ -23,23 +26,35 @@ for (const [what, more, readiness, isMissing, expected] of CASES) {
   t.test(what, async t => {
     const definition = { ip: IP, prefix: 24, ...more }
     const view = selectView({
-      self: { id: 'a', name: 'a' }, degraded: false,
+      self: { id: 'a', name: 'a' },
+      degraded: false,
       members: [{ id: 'a', name: 'a', addresses: [], reachable: true, publishes: [READINESS] }],
       resources: [{ id: 'R1', kind: ADDRESSES.name, name: IP, definition, tags: {}, parent: '', keys: [], version: 1 }],
       feeds: [{ topic: READINESS, origin: 'a', boot: 1, seq: 1, at: 1, facts: { [IP]: readiness } }]
     })
-    t.match(addressProblems(view, () => isMissing).map(({ type, cause }) => `${type}: ${cause}`).join('\n'), expected)
+    t.match(
+      addressProblems(view, () => isMissing)
+        .map(({ type, cause }) => `${type}: ${cause}`)
+        .join('\n'),
+      expected
+    )
   })
 }
 
 t.test('an address waits for a person only if a restore or a recovery has left its holder behind', async t => {
   for (const [lineage, tags, holder, waits] of [
-    ['0', {}, 'gone', false], ['2', {}, 'gone', true], ['2', { 'hivemind-lineage': '1' }, 'gone', true],
-    ['2', { 'hivemind-lineage': '2' }, 'gone', false], ['2', {}, 'a', false], ['2', {}, '', false]
+    ['0', {}, 'gone', false],
+    ['2', {}, 'gone', true],
+    ['2', { 'hivemind-lineage': '1' }, 'gone', true],
+    ['2', { 'hivemind-lineage': '2' }, 'gone', false],
+    ['2', {}, 'a', false],
+    ['2', {}, '', false]
   ] as const) {
     const definition = { ip: IP, prefix: 24, holder }
     const view = selectView({
-      self: { id: 'a', name: 'a' }, degraded: false, lineage,
+      self: { id: 'a', name: 'a' },
+      degraded: false,
+      lineage,
       members: [{ id: 'a', name: 'a', addresses: [], reachable: true, publishes: [READINESS] }],
       resources: [{ id: 'R1', kind: ADDRESSES.name, name: IP, definition, tags, parent: '', keys: [], version: 1 }],
       feeds: [{ topic: READINESS, origin: 'a', boot: 1, seq: 1, at: 1, facts: { [IP]: READY } }]

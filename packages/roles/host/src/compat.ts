@@ -5,7 +5,9 @@ import type { Service } from './service.ts'
 /** A capability. Release 0.1.6 takes an instance with an ID for a guest, and cannot read a file that has one. */
 export const INSTANCE_IDS = 'host.instance-ids/1'
 
-export interface View { readonly supportsIds: boolean }
+export interface View {
+  readonly supportsIds: boolean
+}
 
 /**
  * Voters report a lost service only if its facts have this mark. `upgrade run` stops at a new critical problem, so a
@@ -14,8 +16,9 @@ export interface View { readonly supportsIds: boolean }
 export const registeredMark = ({ id }: Service, { supportsIds }: View): { readonly registered?: true } =>
   supportsIds || id !== undefined ? { registered: true } : {}
 
-export const selectView = ({ capabilities = [] }: RoleState): View =>
-  ({ supportsIds: capabilities.includes(INSTANCE_IDS) })
+export const selectView = ({ capabilities = [] }: RoleState): View => ({
+  supportsIds: capabilities.includes(INSTANCE_IDS)
+})
 
 export const IDS_PENDING =
   'an instance cannot have an ID until the upgrade is finished; upgrade all nodes, and run: hivemind upgrade finish'

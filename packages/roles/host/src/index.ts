@@ -25,9 +25,10 @@ export const role = defineRole({
   publishes: [SERVICES],
   config: z.strictObject({}),
   select: selectView,
-  losses: change => change.type === 'stop' && change.withAgent
-    ? holder.services.map(({ service }) => `stops offering the service ${fullName(service)} of ${change.node} in DNS`)
-    : [],
+  losses: change =>
+    change.type === 'stop' && change.withAgent
+      ? holder.services.map(({ service }) => `stops offering the service ${fullName(service)} of ${change.node} in DNS`)
+      : [],
   reconcile: async (_view, context) => await holder.reconcile(context),
   problems: async ({ addresses, self }) => [
     ...serviceProblems(await loopback.examine(holder.services, await addresses()), self.name),

@@ -12,12 +12,16 @@ export class LoopbackCheck {
   readonly #inside = new ConnectProbes()
 
   /** @param addresses - the IP addresses of this node */
-  async examine (
-    services: ReadonlyArray<{ readonly service: Service, readonly health: Health }>, addresses: readonly string[]
+  async examine(
+    services: ReadonlyArray<{ readonly service: Service; readonly health: Health }>,
+    addresses: readonly string[]
   ): Promise<readonly ServiceStatus[]> {
     const own = addresses.find(one => ipFamily(one) === 4) ?? addresses[0]
     const rows = services.map(row => {
-      const { service: { address: host = own, port, protocol }, health: { state } } = row
+      const {
+        service: { address: host = own, port, protocol },
+        health: { state }
+      } = row
       // An address that is not that of the node may be on another machine.
       const isProbed = state === 'passing' && protocol === 'tcp' && host !== LOOPBACK && addresses.includes(host ?? '')
       return { ...row, endpoint: isProbed && host !== undefined ? { host, port } : null }
@@ -38,7 +42,7 @@ export class LoopbackCheck {
  * The endpoints whose port is open on the loopback only. They are probed at once; frequent probes of all would fill
  * the logs of their servers. The probe still decides, because a firewall rule may lead to the port.
  */
-function suspectsAmong (endpoints: readonly Endpoint[]): readonly Endpoint[] {
+function suspectsAmong(endpoints: readonly Endpoint[]): readonly Endpoint[] {
   if (endpoints.length === 0) return []
   const listeners = Map.groupBy(readListeners('tcp'), ({ port }) => port)
   return endpoints.filter(({ port }) => listeners.get(port)?.every(({ host }) => host === LOOPBACK || host === '::1'))

@@ -2,28 +2,36 @@
 import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
 import { FLAPPING, fullName, type InstanceName } from './service.ts'
 
-interface OfService { readonly service: InstanceName, readonly node: string }
+interface OfService {
+  readonly service: InstanceName
+  readonly node: string
+}
 
 const deregistration = ({ name, id }: InstanceName) =>
   id === undefined ? hivemind`service deregister ${name}` : hivemind`service deregister ${name} --id ${id}`
 
 export const problemTypes = {
   'check-fails': defineProblem({
-    about: ['service'], severity: 'warning',
+    about: ['service'],
+    severity: 'warning',
     meaning: 'A registered service fails its check.',
     advice: 'Start it, or deregister it.',
-    cause: ({ service, node, why }: OfService & { why: string, needsHeader: boolean }) =>
+    cause: ({ service, node, why }: OfService & { why: string; needsHeader: boolean }) =>
       `service ${fullName(service)} on ${node} fails its check: ${why}`,
-    remedy: ({ service, needsHeader }) => needsHeader
-      ? [step('Register it again with the headers that its clients send: --check-header "NAME: VALUE"')]
-      : [step('Start it, or run there: ', deregistration(service))]
+    remedy: ({ service, needsHeader }) =>
+      needsHeader
+        ? [step('Register it again with the headers that its clients send: --check-header "NAME: VALUE"')]
+        : [step('Start it, or run there: ', deregistration(service))]
   }),
 
   'check-flaps': defineProblem({
-    about: ['service'], severity: 'warning', impact: 'aside',
+    about: ['service'],
+    severity: 'warning',
+    impact: 'aside',
     meaning: `A check has gone from passing to failing ${FLAPPING.failures} times in ${FLAPPING.minutes} minutes.`,
     advice: 'Repair the service, or make its check more tolerant.',
-    cause: ({ service, node }: OfService) => `the check of service ${fullName(service)} on ${node} is flapping: ` +
+    cause: ({ service, node }: OfService) =>
+      `the check of service ${fullName(service)} on ${node} is flapping: ` +
       `it has begun to fail at least ${FLAPPING.failures} times in ${FLAPPING.minutes} minutes`,
     remedy: ({ node }) => [
       step('See why it fails: ', hivemind`role logs host --on ${node}`, '.'),
@@ -32,10 +40,11 @@ export const problemTypes = {
   }),
 
   'loopback-only': defineProblem({
-    about: ['service'], severity: 'warning',
+    about: ['service'],
+    severity: 'warning',
     meaning: 'The service listens on 127.0.0.1 only.',
     advice: "Let it listen on the node's address.",
-    cause: ({ service, node, address, port }: OfService & { address: string, port: number }) =>
+    cause: ({ service, node, address, port }: OfService & { address: string; port: number }) =>
       `service ${fullName(service)} on ${node} listens on 127.0.0.1 only, ` +
       `and others look for it at ${address}, port ${port}`,
     remedy: ({ address }) => [step(`Make the application listen on ${address} or on all addresses.`)]

@@ -19,7 +19,7 @@ export const serviceProblems = (services: readonly ServiceStatus[], node: string
     const object = objectOf(service)
     if (state === 'failing') {
       // What a script prints may contain a secret, and problems are sent by mail.
-      const why = check?.type === 'script' ? reason.split(': ')[0] ?? '' : reason
+      const why = check?.type === 'script' ? (reason.split(': ')[0] ?? '') : reason
       return [problem('check-fails', object, { service, node, why, needsHeader }, { since })]
     }
     return refusedAt === null ? [] : [problem('loopback-only', object, { service, node, address: refusedAt, port })]
@@ -29,7 +29,12 @@ export const flappingProblems = (services: readonly InstanceName[], node: string
   services.map(service => problem('check-flaps', objectOf(service), { service, node }))
 
 export const serviceMetrics = (services: ReadonlyArray<Omit<ServiceStatus, 'refusedAt'>>): readonly Metric[] => [
-  gauge('service_passing', '1 if a service of this node passes its check, otherwise 0.',
-    services.map(({ service: { name, id }, health: { state } }) =>
-      [{ service: name, ...id !== undefined && { id } }, Number(state === 'passing')]))
+  gauge(
+    'service_passing',
+    '1 if a service of this node passes its check, otherwise 0.',
+    services.map(({ service: { name, id }, health: { state } }) => [
+      { service: name, ...(id !== undefined && { id }) },
+      Number(state === 'passing')
+    ])
+  )
 ]

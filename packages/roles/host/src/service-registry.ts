@@ -6,7 +6,15 @@ import { type Context, notFound, SERVICES } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
 import { registeredMark, type View } from './compat.ts'
 import {
-  FLAPPING, factOf, fullName, type Health, type InstanceName, initialHealth, isFlapping, nextHealth, SERVICES_MAX,
+  FLAPPING,
+  factOf,
+  fullName,
+  type Health,
+  type InstanceName,
+  initialHealth,
+  isFlapping,
+  nextHealth,
+  SERVICES_MAX,
   type Service
 } from './service.ts'
 import { readServices, writeServices } from './services-file.ts'
@@ -36,10 +44,12 @@ class ServiceRegistry {
    */
   #firstChecks: PromiseWithResolvers<void> | null = null
 
-  private constructor (context: RegistryContext) { this.#context = context }
+  private constructor(context: RegistryContext) {
+    this.#context = context
+  }
 
   /** Load the services, and check them until the signal of the context is aborted. */
-  static async start (context: RegistryContext): Promise<ServiceRegistry> {
+  static async start(context: RegistryContext): Promise<ServiceRegistry> {
     const registry = new ServiceRegistry(context)
     const services = await readServices()
     context.signal.throwIfAborted() // The role was revoked in the meantime.
@@ -50,7 +60,7 @@ class ServiceRegistry {
     return registry
   }
 
-  async #publishWhenChecked (): Promise<void> {
+  async #publishWhenChecked(): Promise<void> {
     this.#firstChecks = Promise.withResolvers()
     const timer = setTimeout(this.#firstChecks.resolve, FIRST_CHECKS_MS)
     this.publish()
@@ -61,12 +71,13 @@ class ServiceRegistry {
   }
 
   /** All services with their health. */
-  list (): ReadonlyArray<{ readonly service: Service, readonly health: Health }> {
+  list(): ReadonlyArray<{ readonly service: Service; readonly health: Health }> {
     return [...this.#services.values()].map(({ service, health }) => ({ service, health }))
   }
 
-  get flapping (): readonly Service[] {
-    return [...this.#services.values()].filter(({ failedAtMs }) => isFlapping(failedAtMs, performance.now()))
+  get flapping(): readonly Service[] {
+    return [...this.#services.values()]
+      .filter(({ failedAtMs }) => isFlapping(failedAtMs, performance.now()))
       .map(({ service }) => service)
   }
 
@@ -75,7 +86,7 @@ class ServiceRegistry {
    *
    * @returns the registration that it replaces
    */
-  async register (service: Service): Promise<Service | undefined> {
+  async register(service: Service): Promise<Service | undefined> {
     const key = fullName(service)
     const before = this.#services.get(key)?.service
     if (before === undefined && this.#services.size >= SERVICES_MAX)
@@ -92,11 +103,13 @@ class ServiceRegistry {
   }
 
   /** @throws when there is no such service */
-  async deregister (instance: InstanceName): Promise<void> {
+  async deregister(instance: InstanceName): Promise<void> {
     const key = fullName(instance)
     const registered = this.#services.get(key)
     if (registered === undefined) {
-      const others = this.list().map(({ service }) => service).filter(({ name }) => name === instance.name)
+      const others = this.list()
+        .map(({ service }) => service)
+        .filter(({ name }) => name === instance.name)
       const advice = others.length === 0 ? '' : `, only ${others.map(fullName).join(', ')}; --id selects an instance`
       throw notFound(`there is no service "${key}" on this node${advice}`)
     }
@@ -106,7 +119,7 @@ class ServiceRegistry {
     this.publish()
   }
 
-  #write (change: (all: readonly Service[]) => readonly Service[]): Promise<void> {
+  #write(change: (all: readonly Service[]) => readonly Service[]): Promise<void> {
     const written = this.#writing.then(async () => {
       await writeServices(change(await readServices()))
     })
@@ -114,15 +127,18 @@ class ServiceRegistry {
     return written
   }
 
-  #start (service: Service): void {
+  #start(service: Service): void {
     const health = initialHealth(service, Date.now())
     const registered: RegisteredService = { service, health, failedAtMs: [], cancel: new AbortController() }
     this.#services.set(fullName(service), registered)
     if (service.check !== null) void this.#check(registered, service.check)
   }
 
-  async #check (registered: RegisteredService, check: NonNullable<Service['check']>): Promise<void> {
-    const { service, cancel: { signal } } = registered
+  async #check(registered: RegisteredService, check: NonNullable<Service['check']>): Promise<void> {
+    const {
+      service,
+      cancel: { signal }
+    } = registered
     while (!signal.aborted) {
       const result = await runProbe(check, { timeoutMs: service.timeoutMs, signal })
       if (signal.aborted) return
@@ -135,36 +151,43 @@ class ServiceRegistry {
     }
   }
 
-  #logChange ({ service, health: { state, reason } }: RegisteredService, before: Health['state']): void {
+  #logChange({ service, health: { state, reason } }: RegisteredService, before: Health['state']): void {
     const name = fullName(service)
     const level = state === 'failing' ? 'warn' : 'info'
     this.#context.log(level, `service ${name} is ${state}`, { service: name, before, reason })
     this.publish()
   }
 
-  publish (): void {
+  publish(): void {
     const rows = this.list()
     if (this.#firstChecks !== null) {
       if (rows.every(({ health }) => health.state !== 'unknown')) this.#firstChecks.resolve()
       return
     }
-    this.#context.publish(SERVICES, Object.fromEntries(rows.map(({ service, health }) => [
-      `service/${fullName(service)}`, { ...factOf(service, health), ...registeredMark(service, this.#context.view) }
-    ])))
+    this.#context.publish(
+      SERVICES,
+      Object.fromEntries(
+        rows.map(({ service, health }) => [
+          `service/${fullName(service)}`,
+          { ...factOf(service, health), ...registeredMark(service, this.#context.view) }
+        ])
+      )
+    )
     const passing = rows.filter(({ health }) => health.state === 'passing').length
     this.#context.report(`${rows.length} services, ${passing} passing`)
   }
 
-  #stop (): void {
+  #stop(): void {
     for (const { cancel } of this.#services.values()) cancel.abort()
     this.#firstChecks?.resolve()
   }
 }
 
 /** Balancers know an instance by its address and port, so they could not tell two with the same ones apart. */
-function requireOwnEndpoint ({ name, address, port, protocol }: Service, others: readonly Service[]): void {
-  const same = others.find(one =>
-    one.name === name && one.address === address && one.port === port && one.protocol === protocol)
+function requireOwnEndpoint({ name, address, port, protocol }: Service, others: readonly Service[]): void {
+  const same = others.find(
+    one => one.name === name && one.address === address && one.port === port && one.protocol === protocol
+  )
   if (same !== undefined)
     throw new Error(`${fullName(same)} already has port ${port} on this node; deregister it, or choose another port`)
 }
@@ -173,19 +196,29 @@ function requireOwnEndpoint ({ name, address, port, protocol }: Service, others:
 export class RegistryHolder {
   #registry: ServiceRegistry | null = null
 
-  async reconcile (context: RegistryContext): Promise<void> {
+  async reconcile(context: RegistryContext): Promise<void> {
     if (this.#registry !== null) return this.#registry.publish()
     this.#registry = await ServiceRegistry.start(context)
-    context.signal.addEventListener('abort', () => { this.#registry = null }, { once: true })
+    context.signal.addEventListener(
+      'abort',
+      () => {
+        this.#registry = null
+      },
+      { once: true }
+    )
   }
 
   /** The list is empty until the services are loaded. */
-  get services (): ReturnType<ServiceRegistry['list']> { return this.#registry?.list() ?? [] }
+  get services(): ReturnType<ServiceRegistry['list']> {
+    return this.#registry?.list() ?? []
+  }
 
-  get flapping (): readonly Service[] { return this.#registry?.flapping ?? [] }
+  get flapping(): readonly Service[] {
+    return this.#registry?.flapping ?? []
+  }
 
   /** @throws until the services are loaded */
-  get registry (): ServiceRegistry {
+  get registry(): ServiceRegistry {
     if (this.#registry === null) throw new Error('the services of this node are being loaded; try again in a moment')
     return this.#registry
   }

@@ -15,11 +15,16 @@ const port = z.int().min(1).max(65_535)
 const milliseconds = (least: number): z.ZodInt => z.int().min(least).max(3_600_000)
 const isWebAddress = (text: string): boolean => URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)
 
-export const checkHeaders = z.array(z.string().max(1_024)).max(16).superRefine((lines, issues) => {
-  try {
-    parseProbeHeaders(lines)
-  } catch (error) { issues.addIssue(`a header must be ${(error as Error).message}`) }
-})
+export const checkHeaders = z
+  .array(z.string().max(1_024))
+  .max(16)
+  .superRefine((lines, issues) => {
+    try {
+      parseProbeHeaders(lines)
+    } catch (error) {
+      issues.addIssue(`a header must be ${(error as Error).message}`)
+    }
+  })
 
 const check = z.discriminatedUnion('type', [
   /** Passes when the answer has a status of 200 to 299; redirects are not followed. */
@@ -41,7 +46,10 @@ export const service = z.strictObject({
   id: label.optional(),
   port,
   /** Its address; by default that of the node. */
-  address: z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address').optional(),
+  address: z
+    .string()
+    .refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address')
+    .optional(),
   protocol: z.enum(['tcp', 'udp']).default('tcp'),
   tags: z.array(label).max(16).default([]),
   /** A service without a check passes while its node is reachable. */
@@ -58,13 +66,13 @@ export const services = z.array(service).max(SERVICES_MAX)
 export type InstanceName = Pick<Service, 'name' | 'id'>
 
 /** `shop`, or `shop/blue` for an instance with an ID. It is unique on a node. */
-export const fullName = ({ name, id }: InstanceName): string => id === undefined ? name : `${name}/${id}`
+export const fullName = ({ name, id }: InstanceName): string => (id === undefined ? name : `${name}/${id}`)
 
 /** What a registration loses when another one replaces it, in words. */
 export const droppedParts = (before: Service, after: Service): readonly string[] => [
-  ...before.check !== null && after.check === null ? ['the health check'] : [],
-  ...before.address !== undefined && after.address === undefined ? [`the address ${before.address}`] : [],
-  ...before.protocol === after.protocol ? [] : [`the protocol ${before.protocol}`],
+  ...(before.check !== null && after.check === null ? ['the health check'] : []),
+  ...(before.address !== undefined && after.address === undefined ? [`the address ${before.address}`] : []),
+  ...(before.protocol === after.protocol ? [] : [`the protocol ${before.protocol}`]),
   ...before.tags.filter(tag => !after.tags.includes(tag)).map(tag => `the tag ${tag}`)
 ]
 
@@ -80,17 +88,16 @@ export interface Health {
   readonly since: number
 }
 
-export const initialHealth = ({ check }: Service, now: number): Health => check === null
-  ? { state: 'passing', against: 0, reason: 'it has no check', since: now }
-  : { state: 'unknown', against: 0, reason: 'it was not checked yet', since: now }
+export const initialHealth = ({ check }: Service, now: number): Health =>
+  check === null
+    ? { state: 'passing', against: 0, reason: 'it has no check', since: now }
+    : { state: 'unknown', against: 0, reason: 'it was not checked yet', since: now }
 
 /**
  * The health after one more result. The first result counts at once. Later the state changes only after several results
  * in a row, so that one late answer does not remove a service from DNS.
  */
-export function nextHealth (
-  health: Health, { ok, ...last }: ProbeResult, { rise, fall }: Service, now: number
-): Health {
+export function nextHealth(health: Health, { ok, ...last }: ProbeResult, { rise, fall }: Service, now: number): Health {
   const { since } = health
   const state = ok ? 'passing' : 'failing'
   if (state === health.state) return { state, against: 0, ...last, since }
@@ -115,19 +122,31 @@ export const listInput = z.strictObject({ selector: z.string().max(2_048).defaul
  *
  * @throws {HivemindError} HIVE_SELECTOR
  */
-export function selectServices<Row extends { readonly service: Service, readonly health: Health }> (
-  rows: readonly Row[], text: string
+export function selectServices<Row extends { readonly service: Service; readonly health: Health }>(
+  rows: readonly Row[],
+  text: string
 ): readonly Row[] {
   const selector = parseSelector(text)
-  return rows.filter(({ service: { name, id, protocol, tags }, health }) => selects(selector, {
-    ...Object.fromEntries(tags.map(tag => [tag, ''])), name, ...id && { id }, protocol, health: health.state
-  }))
+  return rows.filter(({ service: { name, id, protocol, tags }, health }) =>
+    selects(selector, {
+      ...Object.fromEntries(tags.map(tag => [tag, ''])),
+      name,
+      ...(id && { id }),
+      protocol,
+      health: health.state
+    })
+  )
 }
 
 /**
  * The published fact. It holds no result of a passing check, so that nothing is sent while the health stays the same.
  */
 export const factOf = ({ port, address, protocol, tags }: Service, { state, since, reason }: Health) => ({
-  port, protocol, tags, ...address === undefined ? {} : { address }, health: state, since,
-  ...state === 'passing' ? {} : { reason }
+  port,
+  protocol,
+  tags,
+  ...(address === undefined ? {} : { address }),
+  health: state,
+  since,
+  ...(state === 'passing' ? {} : { reason })
 })

@@ -17,7 +17,7 @@ const HEADERS_FILE = 'check-headers.json'
 const savedHeaders = z.array(z.object({ name: z.string(), url: z.string(), headers: checkHeaders }))
 
 /** @throws {Error} when a file exists and is invalid; it is not overwritten */
-export async function readServices (): Promise<readonly Service[]> {
+export async function readServices(): Promise<readonly Service[]> {
   const saved = readList(HEADERS_FILE, savedHeaders)
   return readList(FILE, services).map(service => {
     const { check } = service
@@ -27,27 +27,36 @@ export async function readServices (): Promise<readonly Service[]> {
   })
 }
 
-function readList<Item> (file: string, schema: z.ZodType<Item[]>): readonly Item[] {
+function readList<Item>(file: string, schema: z.ZodType<Item[]>): readonly Item[] {
   const read = schema.safeParse(JSON.parse(readIfAny(file) ?? '[]'))
   if (read.success) return read.data
   throw new Error(`${file} is invalid: ${read.error.issues[0]?.message ?? 'unknown format'}`)
 }
 
-export async function writeServices (all: readonly Service[]): Promise<void> {
-  const headers = all.flatMap(({ check, ...service }) => check?.type === 'http' && check.headers !== undefined
-    ? [{ name: fullName(service), url: check.url, headers: check.headers }]
-    : [])
+export async function writeServices(all: readonly Service[]): Promise<void> {
+  const headers = all.flatMap(({ check, ...service }) =>
+    check?.type === 'http' && check.headers !== undefined
+      ? [{ name: fullName(service), url: check.url, headers: check.headers }]
+      : []
+  )
   if (headers.length > 0 || readIfAny(HEADERS_FILE) !== null) await writeList(HEADERS_FILE, headers)
-  await writeList(FILE, all.map(service =>
-    service.check?.type === 'http' ? { ...service, check: { ...service.check, headers: undefined } } : service))
+  await writeList(
+    FILE,
+    all.map(service =>
+      service.check?.type === 'http' ? { ...service, check: { ...service.check, headers: undefined } } : service
+    )
+  )
 }
 
-async function writeList (file: string, list: readonly object[]): Promise<void> {
+async function writeList(file: string, list: readonly object[]): Promise<void> {
   try {
     await replaceFile(file, `${JSON.stringify(list, null, 2)}\n`)
   } catch (cause) {
     if (!isOutOfSpace(cause)) throw cause
-    throw new Error(`the disk of ${process.cwd()} is full, so the services of this node stay as they were; ` +
-      'free some space, and try again', { cause })
+    throw new Error(
+      `the disk of ${process.cwd()} is full, so the services of this node stay as they were; ` +
+        'free some space, and try again',
+      { cause }
+    )
   }
 }

@@ -78,8 +78,10 @@ t.test('a recovering check is reported with its last failure', async t => {
   const shop = service.parse({ name: 'shop', port, check: { type: 'tcp', port } })
   const failed = nextHealth(initialHealth(shop, 0), { ok: false, reason: 'HTTP 503' }, shop, 1)
   const health = nextHealth(failed, { ok: true, reason: 'HTTP 200' }, shop, 2)
-  t.equal(serviceProblems([{ service: shop, health, refusedAt: null }], 'a')[0]?.cause,
-    'service shop on a fails its check: HTTP 503')
+  t.equal(
+    serviceProblems([{ service: shop, health, refusedAt: null }], 'a')[0]?.cause,
+    'service shop on a fails its check: HTTP 503'
+  )
 })
 
 t.test('a check flaps while three of its failures began in the last five minutes', async t => {

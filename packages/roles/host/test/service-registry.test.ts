@@ -26,8 +26,12 @@ type Facts = Readonly<Record<string, { readonly health: string }>>
 const published = (cluster: Harness): Facts => (cluster.published.get('services') ?? {}) as Facts
 t.test('a service is checked, and published when its health changes', async t => {
   let status = 204
-  const web = createHttp((_request, response) => { response.writeHead(status).end() })
-  await new Promise<void>(resolve => { web.listen(0, '127.0.0.1', () => resolve()) })
+  const web = createHttp((_request, response) => {
+    response.writeHead(status).end()
+  })
+  await new Promise<void>(resolve => {
+    web.listen(0, '127.0.0.1', () => resolve())
+  })
   t.teardown(() => web.close())
   const { port } = web.address() as AddressInfo
   const cluster = harness(role).grant()
@@ -48,8 +52,10 @@ t.test('services survive a restart, until they are deregistered', async t => {
   const cluster = harness(role).grant()
   await cluster.settled()
   await cluster.ask('register', { name: 'db', port: 5432, address: '127.0.0.2', tags: ['primary'] })
-  t.match(await cluster.ask('register', { name: 'db', port: 5432 }),
-    { replaced: true, dropped: ['the address 127.0.0.2', 'the tag primary'] })
+  t.match(await cluster.ask('register', { name: 'db', port: 5432 }), {
+    replaced: true,
+    dropped: ['the address 127.0.0.2', 'the tag primary']
+  })
   cluster.restart()
   await cluster.settled()
   t.match(published(cluster), { 'service/db': { health: 'passing', port: 5432 } })
@@ -63,12 +69,16 @@ t.test('services survive a restart, until they are deregistered', async t => {
 t.test('headers of a check survive a restart, outside the file that release 0.1.1 reads', async t => {
   const cluster = harness(role).grant()
   await cluster.settled()
-  const web = createHttp(({ headers }, response) => { response.writeHead(headers.host === 'a.test' ? 200 : 400).end() })
-  await new Promise<void>(resolve => { web.listen(0, '127.0.0.1', () => resolve()) })
+  const web = createHttp(({ headers }, response) => {
+    response.writeHead(headers.host === 'a.test' ? 200 : 400).end()
+  })
+  await new Promise<void>(resolve => {
+    web.listen(0, '127.0.0.1', () => resolve())
+  })
   t.teardown(() => web.close())
   const check = { type: 'http', url: `http://127.0.0.1:${(web.address() as AddressInfo).port}/` }
   const register = async (headers?: readonly string[]): Promise<unknown> =>
-    await cluster.ask('register', { name: 'shop', port: 80, check: { ...check, ...headers && { headers } } })
+    await cluster.ask('register', { name: 'shop', port: 80, check: { ...check, ...(headers && { headers }) } })
   const checkAfterRestart = async (): Promise<string | undefined> => {
     cluster.restart()
     await cluster.settled()
@@ -87,18 +97,27 @@ t.test('headers of a check survive a restart, outside the file that release 0.1.
 t.test('instances with IDs have their own facts and headers, also after a restart', async t => {
   const cluster = harness(role).grant()
   await cluster.settled()
-  const web = createHttp(({ headers }, response) => { response.writeHead(headers.host === 'one' ? 200 : 400).end() })
-  await new Promise<void>(resolve => { web.listen(0, '127.0.0.1', () => resolve()) })
+  const web = createHttp(({ headers }, response) => {
+    response.writeHead(headers.host === 'one' ? 200 : 400).end()
+  })
+  await new Promise<void>(resolve => {
+    web.listen(0, '127.0.0.1', () => resolve())
+  })
   t.teardown(() => web.close())
   const check = { type: 'http', url: `http://127.0.0.1:${(web.address() as AddressInfo).port}/` }
   await cluster.ask('register', { name: 'api', port: 80 })
-  for (const [id, port] of [['one', 81], ['two', 82]] as const)
+  for (const [id, port] of [
+    ['one', 81],
+    ['two', 82]
+  ] as const)
     await cluster.ask('register', { name: 'api', id, port, check: { ...check, headers: [`Host: ${id}`] } })
   await t.rejects(cluster.ask('register', { name: 'api', id: 'three', port: 81 }), /api\/one already has port 81/)
   cluster.restart()
   await cluster.settled()
-  t.same(['api', 'api/one', 'api/two', 'api/three'].map(name => published(cluster)[`service/${name}`]?.health),
-    ['passing', 'passing', 'failing', undefined])
+  t.same(
+    ['api', 'api/one', 'api/two', 'api/three'].map(name => published(cluster)[`service/${name}`]?.health),
+    ['passing', 'passing', 'failing', undefined]
+  )
   await cluster.ask('deregister', { name: 'api' })
   await t.rejects(cluster.ask('deregister', { name: 'api' }), /only api\/one, api\/two; --id selects/)
   for (const id of ['one', 'two']) await cluster.ask('deregister', { name: 'api', id })
@@ -106,7 +125,9 @@ t.test('instances with IDs have their own facts and headers, also after a restar
 })
 
 t.test('IDs and the mark of registered services wait until the upgrade from 0.1.6 is finished', async t => {
-  const cluster = harness(role).apply({ capabilities: ['host.services/1'] }).grant()
+  const cluster = harness(role)
+    .apply({ capabilities: ['host.services/1'] })
+    .grant()
   await cluster.settled()
   await t.rejects(cluster.ask('register', { name: 'api', id: 'one', port: 81 }), /hivemind upgrade finish/)
   t.notOk('service/api/one' in published(cluster))
@@ -124,7 +145,7 @@ t.test('services are selected by their tags and their fields', async t => {
   await cluster.ask('register', { name: 'db', port: 5432, tags: ['primary'] })
   await cluster.ask('register', { name: 'ntp', port: 123, protocol: 'udp' })
   const found = async (selector: string): Promise<string> =>
-    (await cluster.ask('list', { selector }) as ServiceList).services.map(({ service }) => service.name).join()
+    ((await cluster.ask('list', { selector })) as ServiceList).services.map(({ service }) => service.name).join()
   t.equal(await found('primary'), 'db')
   t.equal(await found('!primary,health=passing'), 'ntp')
   t.equal(await found('protocol!=udp,name!=web'), 'db')
@@ -133,12 +154,19 @@ t.test('services are selected by their tags and their fields', async t => {
   for (const name of ['db', 'ntp']) await cluster.ask('deregister', { name })
   await cluster.stop()
 })
-interface ServiceList { readonly services: ReadonlyArray<{ readonly service: { readonly name: string } }> }
+interface ServiceList {
+  readonly services: ReadonlyArray<{ readonly service: { readonly name: string } }>
+}
 
 t.test('a role that is revoked at once starts no checks', async t => {
   let requests = 0
-  const web = createHttp((_request, response) => { requests++; response.end() })
-  await new Promise<void>(resolve => { web.listen(0, '127.0.0.1', () => resolve()) })
+  const web = createHttp((_request, response) => {
+    requests++
+    response.end()
+  })
+  await new Promise<void>(resolve => {
+    web.listen(0, '127.0.0.1', () => resolve())
+  })
   t.teardown(() => web.close())
   const check = { type: 'http', url: `http://127.0.0.1:${(web.address() as AddressInfo).port}/` }
   const cluster = harness(role).grant()

@@ -26,7 +26,12 @@ for (const [results, state, since] of [
 t.test('a service without a check passes, and its fact has only the needed fields', async t => {
   const plain = service.parse({ name: 'db', port: 5432, address: '10.0.0.7' })
   t.same(factOf(plain, initialHealth(plain, 5)), {
-    port: 5432, protocol: 'tcp', tags: [], address: '10.0.0.7', health: 'passing', since: 5
+    port: 5432,
+    protocol: 'tcp',
+    tags: [],
+    address: '10.0.0.7',
+    health: 'passing',
+    since: 5
   })
   t.match(factOf(web, after('-')), { health: 'failing', reason: '-' })
 })
@@ -36,7 +41,8 @@ for (const [wrong, why] of [
   [{ name: 'w', port: 0 }, />=1/],
   [{ name: 'w', port: 80, address: 'x' }, /IPv4/],
   [{ name: 'w', port: 80, check: { type: 'http', url: 'file:///etc/passwd' } }, /http:\/\//],
-  [{ name: 'w', port: 80, check: { type: 'script', argv: [] } }, />=1/], [{ name: 'w', port: 80, more: 1 }, /more/]
+  [{ name: 'w', port: 80, check: { type: 'script', argv: [] } }, />=1/],
+  [{ name: 'w', port: 80, more: 1 }, /more/]
 ] as const) {
   t.test(`${JSON.stringify(wrong)} is refused`, async t => {
     t.match(service.safeParse(wrong).error?.message, why)

@@ -37,9 +37,7 @@ const predatesVolumes = (offer: Offer): boolean =>
   offer !== null && !offer.drivers.includes(VOLUME_DRIVER) && offer.problems[VOLUME_DRIVER] === undefined
 
 /** A container may move to any hypervisor, so all of them must know volumes. @returns null if they do */
-export function volumeUpgradeProblem (
-  hosts: Iterable<{ readonly name: string, readonly offer: Offer }>
-): string | null {
+export function volumeUpgradeProblem(hosts: Iterable<{ readonly name: string; readonly offer: Offer }>): string | null {
   const older = [...hosts].find(({ offer }) => predatesVolumes(offer))
   return older === undefined ? null : `volumes need release 0.1.2 on every hypervisor; upgrade ${older.name}`
 }
@@ -49,7 +47,7 @@ export const hasNetworkTopics = (self: Pick<MemberRow, 'publishes'> | undefined)
   self?.publishes?.includes(GUEST_NETWORKS.name) === true
 
 /** Without the network topics, a replica would get no names and no requests. So the node offers to run none. */
-export const replicaFeatures = (hasTopics: boolean): readonly string[] => hasTopics ? [REPLICAS_FEATURE] : []
+export const replicaFeatures = (hasTopics: boolean): readonly string[] => (hasTopics ? [REPLICAS_FEATURE] : [])
 
 /** Release 0.1.1 has no aliases, services or published ports, and would join an encrypted network in clear text. */
 export const supportsGuestNetworks = (offer: Offer): boolean => hasFeature(offer, NETWORKS_FEATURE)
@@ -58,7 +56,7 @@ export const supportsGuestNetworks = (offer: Offer): boolean => hasFeature(offer
 export const supportsKeptDisks = (offer: Offer): boolean => offer?.keptDisks !== undefined
 
 /** Release 0.1.2 refuses a request for logs with the field `health`, so the field is sent only when it is set. */
-export const healthLogField = (health: boolean | undefined): { readonly health?: true } => health ? { health } : {}
+export const healthLogField = (health: boolean | undefined): { readonly health?: true } => (health ? { health } : {})
 
 /**
  * Release 0.1.2 sends a volume as a whole file system, which is less safe than sending its files. The log has this
@@ -87,11 +85,12 @@ export const needsWholeMiB = (processor: string): boolean => processor === ''
  * a record may have been the last user of shared disks, even if these name another id.
  */
 export const predatesDiskClaims = (
-  record: { readonly claimedAs?: string | undefined } | null, provenance: object | null
+  record: { readonly claimedAs?: string | undefined } | null,
+  provenance: object | null
 ): boolean => record !== null && record.claimedAs === undefined && provenance === null
 
 /** Release 0.1.2 kept the output of a replica in two files. Each is removed only after it was added to the log. */
-export function migrateOutputFiles (paths: readonly string[], addToLog: (path: string) => void): void {
+export function migrateOutputFiles(paths: readonly string[], addToLog: (path: string) => void): void {
   for (const path of paths.filter(existsSync)) {
     addToLog(path)
     rmSync(path)
@@ -99,13 +98,13 @@ export function migrateOutputFiles (paths: readonly string[], addToLog: (path: s
 }
 
 /** The `placement` of release 0.1.3 refuses an image with an `architecture`, which so waits for `upgrade finish`. */
-export function recordedFacts (facts: Omit<Image, 'id' | 'name'>, isUpgraded = false): typeof facts {
+export function recordedFacts(facts: Omit<Image, 'id' | 'name'>, isUpgraded = false): typeof facts {
   const { architecture: _architecture, ...known } = facts
   return isUpgraded ? facts : known
 }
 
 /** Release 0.1.3 let every account read the files of a resolver. Its dnsmasq goes on, so its group keeps that right. */
-export function closeResolverDirectory (directory: string, pid: number): void {
+export function closeResolverDirectory(directory: string, pid: number): void {
   const { mode, uid } = statSync(directory)
   if ((mode & 0o007) === 0) return
   chownSync(directory, uid, statSync(`/proc/${pid}`).gid)
@@ -117,7 +116,8 @@ export const promisedCapMiB = (leftMiB: number, needed: Memory): number => Math.
 
 /** The file beside a replica in which release 0.1.6 has left its peaks of memory. */
 export const STORED_PEAKS = {
-  file: 'memory-peaks.json', schema: z.object({ periodAt: z.number(), presentMiB: z.int(), previousMiB: z.int() }),
+  file: 'memory-peaks.json',
+  schema: z.object({ periodAt: z.number(), presentMiB: z.int(), previousMiB: z.int() }),
   periodMs: 86_400_000
 } as const
 
@@ -125,8 +125,10 @@ export const STORED_PEAKS = {
  * These peaks count until the upgrade is finished, or an upgraded node would look emptier than the others. They expire
  * as they would have under 0.1.6, where a peak lasts for its own period and the next one.
  */
-export function withStoredPeaks (
-  { peakMiB, isSettled }: MemoryReport, peaks: z.output<typeof STORED_PEAKS.schema> | null, now: number
+export function withStoredPeaks(
+  { peakMiB, isSettled }: MemoryReport,
+  peaks: z.output<typeof STORED_PEAKS.schema> | null,
+  now: number
 ): MemoryReport {
   if (peaks === null) return { peakMiB, isSettled }
   const endedPeriods = Math.floor(Math.abs(now - peaks.periodAt) / STORED_PEAKS.periodMs)

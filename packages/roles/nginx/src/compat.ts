@@ -23,13 +23,22 @@ import { CLOSED_SERVICES, TARGET_RULE, type TargetRule } from './routes/target-r
 export const ROUTE_FORMAT = 3
 
 const NEW_OPTIONS = {
-  protocol: 'protocol', allow: 'allow', auth: 'auth', hsts: 'hsts', requestHeaders: 'request-header',
-  responseHeaders: 'response-header', spread: 'spread', groups: 'weights', slowPaths: 'slow-paths',
-  clusters: 'clusters', capacity: 'capacity', compress: 'compress'
+  protocol: 'protocol',
+  allow: 'allow',
+  auth: 'auth',
+  hsts: 'hsts',
+  requestHeaders: 'request-header',
+  responseHeaders: 'response-header',
+  spread: 'spread',
+  groups: 'weights',
+  slowPaths: 'slow-paths',
+  clusters: 'clusters',
+  capacity: 'capacity',
+  compress: 'compress'
 }
 
 /** What a route has that release 0.1.1 does not know; null for nothing. */
-function newFeatureOf (route: Route): string | null {
+function newFeatureOf(route: Route): string | null {
   if (isStream(route)) return isUdp(route) ? 'a UDP route' : 'a TCP route'
   if (route.targets.some(({ type }) => type === 'socket' || type === 'redirect')) return `the target ${route.to[0]}`
   if (/[^ -~]/.test(route.path)) return 'a path with letters beyond ASCII'
@@ -38,33 +47,41 @@ function newFeatureOf (route: Route): string | null {
 }
 
 /** Why some balancer would leave a route out; null when all read it. */
-export function formatProblem (
-  route: Route, { balancers }: { readonly balancers: ReadonlyArray<{ readonly name: string, readonly isOld: boolean }> }
+export function formatProblem(
+  route: Route,
+  { balancers }: { readonly balancers: ReadonlyArray<{ readonly name: string; readonly isOld: boolean }> }
 ): string | null {
-  const behind = balancers.filter(({ isOld }) => isOld).map(({ name }) => name).sort()
+  const behind = balancers
+    .filter(({ isOld }) => isOld)
+    .map(({ name }) => name)
+    .sort()
   const what = behind.length === 0 ? null : newFeatureOf(route)
-  return what === null ? null
+  return what === null
+    ? null
     : `${what} needs release 0.1.2 on every node with the role nginx; upgrade ${behind.slice(0, 5).join(', ')} first`
 }
 
 /** The IDs of the balancers that are known to run release 0.1.1, because they have published no format. */
-export const legacyBalancerIds = ({ feeds }: Pick<RoleState, 'feeds'>): ReadonlySet<string> => new Set(
-  [...readFacts(ROUTES, feeds)].filter(([, { facts }]) => facts.routes?.format === undefined).map(([id]) => id)
-)
+export const legacyBalancerIds = ({ feeds }: Pick<RoleState, 'feeds'>): ReadonlySet<string> =>
+  new Set([...readFacts(ROUTES, feeds)].filter(([, { facts }]) => facts.routes?.format === undefined).map(([id]) => id))
 
 /**
  * Balancers of release 0.1.1 do not tag their own service, so it is recognised by its name, port and address. A
  * balancer that has published nothing yet may run that release too.
  */
-export function untaggedBalancerTest (
-  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>, config: Pick<Config, 'service' | 'port' | 'address'>
+export function untaggedBalancerTest(
+  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>,
+  config: Pick<Config, 'service' | 'port' | 'address'>
 ): (service: PublishedService, member: MemberRow) => boolean {
   const formats = readFacts(ROUTES, feeds)
   const untagged = new Set(
     publishersOf(ROUTES, members).filter(({ id }) => formats.get(id)?.facts.routes?.format === undefined)
   )
-  return ({ name, port, address }, member) => untagged.has(member) &&
-    name === config.service && port === portOf(config) && address === (addressOf(config, member.name) ?? null)
+  return ({ name, port, address }, member) =>
+    untagged.has(member) &&
+    name === config.service &&
+    port === portOf(config) &&
+    address === (addressOf(config, member.name) ?? null)
 }
 
 /** The manifest of release 0.1.1 knows neither shadows nor the topic of their tallies. */
@@ -72,11 +89,13 @@ export const supportsShadows = ({ members }: Pick<RoleState, 'members'>): boolea
   publishersOf(SHADOW_TALLIES, members).length > 0
 
 /** How release 0.1.1 addressed the test of an instance. A test that was written for it may pass only in this way. */
-export const legacyTestOrigin = ({ host }: Pick<Route, 'host'>, instanceId: string) =>
-  ({ host: host.includes('*') ? instanceId : host, scheme: 'http' })
+export const legacyTestOrigin = ({ host }: Pick<Route, 'host'>, instanceId: string) => ({
+  host: host.includes('*') ? instanceId : host,
+  scheme: 'http'
+})
 
 /** What keeps the target rule, which came with release 0.1.3, from taking effect; null if nothing does. */
-export function pendingUpgrade (state: RoleState): TargetRule['behind'] {
+export function pendingUpgrade(state: RoleState): TargetRule['behind'] {
   const [balancers, published] = [publishersOf(ROUTES, state.members), readFacts(ROUTES, state.feeds)]
   if (balancers.length > 0 && state.capabilities?.includes(TARGET_RULE) !== true) return 'manifest'
   const isOld = (id: string): boolean =>
@@ -116,11 +135,15 @@ export class TargetRuleMigration {
   #isInForce = existsSync(FILES.targetRule)
 
   /** Whether a closed address may still be used. @param sent - the instances that nginx has */
-  tolerates (endpoint: Endpoint, rule: TargetRule, sent: Pools): boolean {
+  tolerates(endpoint: Endpoint, rule: TargetRule, sent: Pools): boolean {
     if (hasLegacyManifest(rule)) return true
     if (this.#isInForce) return false
-    return rule.behind === 'balancers' || Object.entries(sent).some(([pool, instances]) =>
-      pool.startsWith(SERVERS_PREFIX) && instances.some(({ id }) => id === serverId(endpoint)))
+    return (
+      rule.behind === 'balancers' ||
+      Object.entries(sent).some(
+        ([pool, instances]) => pool.startsWith(SERVERS_PREFIX) && instances.some(({ id }) => id === serverId(endpoint))
+      )
+    )
   }
 
   /**
@@ -128,18 +151,21 @@ export class TargetRuleMigration {
    *
    * @param toleratedOf - the targets of a route that are served only because of `tolerates`
    */
-  async advance (
-    routes: readonly Route[], rule: TargetRule, toleratedOf: (route: Route) => readonly string[],
+  async advance(
+    routes: readonly Route[],
+    rule: TargetRule,
+    toleratedOf: (route: Route) => readonly string[],
     { resources, log, again }: Pick<Context<unknown>, 'resources' | 'log' | 'again'>
   ): Promise<void> {
-    if (hasLegacyManifest(rule) && this.#isInForce) { // A backup of an earlier release was restored.
+    if (hasLegacyManifest(rule) && this.#isInForce) {
+      // A backup of an earlier release was restored.
       rmSync(FILES.targetRule, { force: true })
       this.#isInForce = false
     }
     if (this.#isInForce || !supportsAdminTargets(rule)) return
     const unlisted = routes.flatMap(route => {
       const texts = toleratedOf(route)
-      const inheritedTargets = [...new Set([...route.inheritedTargets ?? [], ...texts])]
+      const inheritedTargets = [...new Set([...(route.inheritedTargets ?? []), ...texts])]
       return texts.length === 0 ? [] : [{ id: route.id, inheritedTargets }]
     })
     if (unlisted.length === 0) {
@@ -149,8 +175,9 @@ export class TargetRuleMigration {
     try {
       // Each write changes the view, so the rule begins in a later round, when nginx has the changed routes.
       for (const { id, inheritedTargets } of unlisted) {
-        await resources.change({ id }, ({ definition }) => ({ definition: { ...definition, inheritedTargets } }),
-          { reason: 'it has served before the upgrade' })
+        await resources.change({ id }, ({ definition }) => ({ definition: { ...definition, inheritedTargets } }), {
+          reason: 'it has served before the upgrade'
+        })
       }
     } catch (error) {
       log('warn', `the targets of earlier routes cannot be recorded yet: ${(error as Error).message}`)

@@ -8,19 +8,23 @@ import { type ListeningSocket, listeningSockets } from './listeners/sockets.ts'
 
 /** Debian's packages without which nginx does not start, with a file of each. */
 const REQUIRED = {
-  nginx: NGINX, 'libnginx-mod-http-lua': `${MODULES}/ngx_http_lua_module.so`, 'lua-cjson': '/usr/share/lua/5.1/cjson'
+  nginx: NGINX,
+  'libnginx-mod-http-lua': `${MODULES}/ngx_http_lua_module.so`,
+  'lua-cjson': '/usr/share/lua/5.1/cjson'
 }
 /** The further packages are needed for HTTPS, both to clients and to servers. */
 export const systemPackages = { ...REQUIRED, openssl: 'openssl', 'ca-certificates': CERTIFICATES }
 
 /** The ports of the role. That for HTTPS is needed only with a certificate, and that for gRPC only with a route. */
 export const rolePorts = (config: Config): readonly RolePort[] => [
-  { port: portOf(config), onDemand: config.address !== undefined }, { port: httpsPortOf(config), onDemand: true },
-  ...config.grpcPort === undefined ? [] : [{ port: config.grpcPort, onDemand: true }]
+  { port: portOf(config), onDemand: config.address !== undefined },
+  { port: httpsPortOf(config), onDemand: true },
+  ...(config.grpcPort === undefined ? [] : [{ port: config.grpcPort, onDemand: true }])
 ]
 
-export async function checkConfig (
-  config: Config, { self, runsHere, present }: ConfigCheck<Config>
+export async function checkConfig(
+  config: Config,
+  { self, runsHere, present }: ConfigCheck<Config>
 ): Promise<string | null> {
   if (config.proxyProtocol && config.trustedProxies.length === 0)
     return '"proxyProtocol" needs "trustedProxies": the addresses of the proxies that may name a client'
@@ -48,8 +52,10 @@ const movedHttpsPort = ({ httpsPort }: Config, present: Config | null): readonly
  * The listening sockets of this node. New settings are checked outside the role's directory, where its nginx cannot be
  * identified. So a socket counts as ours if the present settings listen there.
  */
-function socketsOf (present: Config | null, node: string): readonly ListeningSocket[] {
-  const isPresent = ({ host, port }: ListeningSocket): boolean => present !== null && portsOf(present).includes(port) &&
+function socketsOf(present: Config | null, node: string): readonly ListeningSocket[] {
+  const isPresent = ({ host, port }: ListeningSocket): boolean =>
+    present !== null &&
+    portsOf(present).includes(port) &&
     (isWildcard(host) || hostsOf(addressOf(present, node)).includes(host))
   return listeningSockets().map(socket => ({ ...socket, isOurs: socket.isOurs || isPresent(socket) }))
 }

@@ -1,10 +1,25 @@
 /** Files in the directory of the role. nginx reads these names relative to its working directory. */
 export const FILES = {
-  config: 'nginx.conf', next: 'nginx.next.conf', pid: 'nginx.pid', control: 'control/nginx.sock',
-  instances: 'instances.json', baselines: 'baselines.json', certificates: 'certificates.json', users: 'users',
-  defaultCertificate: 'default.crt', defaultKey: 'default.key', accessLog: 'access.log', errorLog: 'error.log',
-  shadows: 'shadows.json', history: 'history', recentHistory: 'recent-history', targetRule: 'target-rule',
-  relay: 'temp/relay.sock', handover: 'handover.json', trial: 'trial', masterLog: 'master.log'
+  config: 'nginx.conf',
+  next: 'nginx.next.conf',
+  pid: 'nginx.pid',
+  control: 'control/nginx.sock',
+  instances: 'instances.json',
+  baselines: 'baselines.json',
+  certificates: 'certificates.json',
+  users: 'users',
+  defaultCertificate: 'default.crt',
+  defaultKey: 'default.key',
+  accessLog: 'access.log',
+  errorLog: 'error.log',
+  shadows: 'shadows.json',
+  history: 'history',
+  recentHistory: 'recent-history',
+  targetRule: 'target-rule',
+  relay: 'temp/relay.sock',
+  handover: 'handover.json',
+  trial: 'trial',
+  masterLog: 'master.log'
 } as const
 
 /** Files of Debian's packages. */

@@ -61,7 +61,9 @@ export interface HttpResponse {
 }
 
 export class RequestTimeout extends Error {
-  constructor (limitMs: number) { super(`no answer in ${limitMs} ms`) }
+  constructor(limitMs: number) {
+    super(`no answer in ${limitMs} ms`)
+  }
 }
 
 /**
@@ -69,8 +71,10 @@ export class RequestTimeout extends Error {
  *
  * @throws {RequestTimeout}, the error of the connection, or a TypeError for a request that Node refuses to send
  */
-export function sendRequest (
-  transport: Transport, request: HttpRequest, options: SendOptions = {}
+export function sendRequest(
+  transport: Transport,
+  request: HttpRequest,
+  options: SendOptions = {}
 ): Promise<HttpResponse> {
   const { address, tls = null, agent = false } = transport
   const { method, path, headers, body } = request
@@ -78,7 +82,15 @@ export function sendRequest (
   return new Promise((resolve, reject) => {
     const startedMs = performance.now()
     const outgoing = (tls === null ? plainRequest : secureRequest)({
-      ...address, ...tls, agent, method, path, headers, signal, timeout: idleTimeoutMs, maxHeaderSize: headerBytesMax
+      ...address,
+      ...tls,
+      agent,
+      method,
+      path,
+      headers,
+      signal,
+      timeout: idleTimeoutMs,
+      maxHeaderSize: headerBytesMax
     })
     let [connectedMs, isSettled, hasTimedOut] = [startedMs, false, false]
     const expire = (limitMs: number): void => {
@@ -89,7 +101,9 @@ export function sendRequest (
     if (idleTimeoutMs !== undefined) outgoing.on('timeout', () => expire(idleTimeoutMs))
     outgoing.on('socket', socket => {
       if (outgoing.reusedSocket) return
-      socket.once(tls === null ? 'connect' : 'secureConnect', () => { connectedMs = performance.now() })
+      socket.once(tls === null ? 'connect' : 'secureConnect', () => {
+        connectedMs = performance.now()
+      })
     })
     outgoing.on('response', message => {
       isSettled = true
@@ -104,7 +118,7 @@ export function sendRequest (
     outgoing.on('error', error => {
       if (isSettled) return
       isSettled = true
-      const next = outgoing.reusedSocket ? retry?.(error) ?? null : null
+      const next = outgoing.reusedSocket ? (retry?.(error) ?? null) : null
       if (next === null) reject(error)
       else resolve(sendRequest(next, request, options))
     })
@@ -118,7 +132,7 @@ export function sendRequest (
 }
 
 /** @returns null for a body of more than `bytesMax` @throws when the body breaks off */
-export async function readBody ({ message }: HttpResponse, bytesMax = Infinity): Promise<Buffer | null> {
+export async function readBody({ message }: HttpResponse, bytesMax = Infinity): Promise<Buffer | null> {
   const parts: Buffer[] = []
   let bytes = 0
   for await (const part of message as AsyncIterable<Buffer>) {
@@ -134,8 +148,9 @@ export async function readBody ({ message }: HttpResponse, bytesMax = Infinity):
  *
  * @param trust - gives the trusted authorities; by default they are read from the system's file
  */
-export function tlsOptionsOf (
-  encryption: Encryption | null, trust = (): TlsOptions => ({ ca: readFileSync(CERTIFICATES) })
+export function tlsOptionsOf(
+  encryption: Encryption | null,
+  trust = (): TlsOptions => ({ ca: readFileSync(CERTIFICATES) })
 ): TlsOptions | null {
   if (encryption === null) return null
   return encryption.name === null ? { rejectUnauthorized: false } : { servername: encryption.name, ...trust() }
@@ -150,14 +165,14 @@ export class ConnectionPool {
   #trusted: SecureContext | undefined
 
   /** `idleMs` closes unused connections, and `authorities` is the file with the trusted certificates. */
-  constructor ({ idleMs, authorities = CERTIFICATES }: { idleMs?: number, authorities?: string | undefined }) {
-    const options = { keepAlive: true, ...idleMs !== undefined && { timeout: idleMs } }
+  constructor({ idleMs, authorities = CERTIFICATES }: { idleMs?: number; authorities?: string | undefined }) {
+    const options = { keepAlive: true, ...(idleMs !== undefined && { timeout: idleMs }) }
     this.#plain = new Agent(options)
     this.#secure = new SecureAgent(options)
     this.#authorities = authorities
   }
 
-  transportTo (address: Address, encryption: Encryption | null): Transport {
+  transportTo(address: Address, encryption: Encryption | null): Transport {
     const tls = tlsOptionsOf(encryption, () => {
       this.#trusted ??= createSecureContext({ ca: readFileSync(this.#authorities) })
       return { secureContext: this.#trusted }
@@ -165,7 +180,7 @@ export class ConnectionPool {
     return { address, tls, agent: tls === null ? this.#plain : this.#secure }
   }
 
-  close (): void {
+  close(): void {
     this.#plain.destroy()
     this.#secure.destroy()
   }
@@ -183,12 +198,12 @@ export interface Destination extends Endpoint {
 export class LoadTestAgent extends Agent {
   readonly #destination: Destination
 
-  constructor (destination: Destination) {
+  constructor(destination: Destination) {
     super({ keepAlive: true, maxFreeSockets: 1_024 })
     this.#destination = destination
   }
 
-  override createConnection (): Duplex {
+  override createConnection(): Duplex {
     const { host, port, tls, proxyProtocol } = this.#destination
     const socket = connect({ host, port, noDelay: true })
     if (proxyProtocol === true) socket.write('PROXY UNKNOWN\r\n')

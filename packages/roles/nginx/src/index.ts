@@ -56,7 +56,11 @@ const shadows = new Shadows(taps)
 const reservations = new Reservations(view => proxy.poolsOf(view))
 
 const followShadows = (view: View): void =>
-  shadows.follow(view, () => proxy.poolsOf(view), endpoint => proxy.guard.refusal(endpoint, view.targetRule))
+  shadows.follow(
+    view,
+    () => proxy.poolsOf(view),
+    endpoint => proxy.guard.refusal(endpoint, view.targetRule)
+  )
 
 export const role = defineRole({
   name: 'nginx',
@@ -69,13 +73,22 @@ export const role = defineRole({
   watches: {
     members: true,
     resources: [
-      ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name, ADDRESS.name, SHADOW.name, GUEST_KINDS.network,
+      ROUTE.name,
+      CERTIFICATE.name,
+      POOL.name,
+      MACHINE.name,
+      ADDRESS.name,
+      SHADOW.name,
+      GUEST_KINDS.network,
       GUEST_KINDS.guest
     ],
     feeds: [SERVICES, ROUTES.name, SHADOW_TALLIES.name]
   },
   publishes: {
-    [SERVICES]: {}, [ROUTES.name]: {}, [WAITS.name]: {}, [ROUTE_GROUPS.name]: { kiB: ROUTE_GROUPS.kiB },
+    [SERVICES]: {},
+    [ROUTES.name]: {},
+    [WAITS.name]: {},
+    [ROUTE_GROUPS.name]: { kiB: ROUTE_GROUPS.kiB },
     [SHADOW_TALLIES.name]: { kiB: SHADOW_TALLIES.kiB }
   },
   observes: [ROUTE.name],
@@ -92,7 +105,7 @@ export const role = defineRole({
   ports: rolePorts,
   select: selectView,
   checkResource: (row, view, config, write) => checkResource(row, view, config, write, proxy.guard),
-  losses (change, view, config) {
+  losses(change, view, config) {
     if (change.type === 'resource') return [...routeLosses(change, view), ...shadowLosses(change, view)]
     return change.type === 'settings' ? [...lostBySettings(config, change.config, view)] : []
   },
@@ -100,17 +113,17 @@ export const role = defineRole({
     [PROGRAM]: {
       lifetime: 'role',
       command: [process.execPath, LAUNCHER],
-      ready: async () => await askGeneration() !== null,
+      ready: async () => (await askGeneration()) !== null,
       stop: { signal: 'SIGQUIT' },
       outlives: ['updating', 'stopping', 'degraded']
     }
   },
-  async reconcile (view, context) {
+  async reconcile(view, context) {
     followShadows(view)
     await proxy.reconcile(view, context)
   },
   pending: () => proxy.isPending,
-  release (reason) {
+  release(reason) {
     shadows.stop()
     if (reason === 'removed') cleanUp()
   },
@@ -130,7 +143,8 @@ export const role = defineRole({
     },
     groups: { ms: 500, run: async context => await proxy.reportGroups(context) },
     shadows: {
-      ms: 2_000, run (context) {
+      ms: 2_000,
+      run(context) {
         followShadows(context.view)
         shadows.publish(context)
       }
@@ -143,15 +157,19 @@ export const role = defineRole({
     history: { ms: 5_000, run: async context => await updateHistory(proxy, context) },
     'history-files': { ms: 30_000, run: () => proxy.history.save() },
     'access-log': {
-      ms: 60_000, run: async ({ config, process }) => {
+      ms: 60_000,
+      run: async ({ config, process }) => {
         if (renameLargeLog(config)) await process(PROGRAM).signal('SIGUSR1')
       }
     }
   },
-  problems: async context => [...await proxy.problems(context), ...shadows.problems(context.view)],
+  problems: async context => [...(await proxy.problems(context)), ...shadows.problems(context.view)],
   metrics: async context => await proxy.metrics(context),
   asks: {
-    ...routeAsks(proxy), ...admissionAsks(proxy), ...shadowAsks(shadows), ...recordingAsks(taps),
+    ...routeAsks(proxy),
+    ...admissionAsks(proxy),
+    ...shadowAsks(shadows),
+    ...recordingAsks(taps),
     ...loadTestAsks(proxy, reservations)
   },
   commands: { ...commands, ...shadowCommands }

@@ -11,7 +11,7 @@ import * as z from 'zod'
 const shop: { server: Server | null } = { server: null }
 
 /** Answers in the order of the requests, each after a fixed time. */
-function startServer (slots: number, handlingMs: number): Server {
+function startServer(slots: number, handlingMs: number): Server {
   const free = Array.from({ length: slots }, () => Promise.resolve())
   let next = 0
   return createServer((_, answer) => {
@@ -33,13 +33,13 @@ export const role = defineRole({
   publishes: ['services'],
   config: z.strictObject({ port: z.int(), slots: z.int(), handlingMs: z.int() }),
   select: ({ members, self }) => members.filter(({ id }) => id === self.id).flatMap(addressesOf)[0] ?? null,
-  async reconcile (address, { config: { port, slots, handlingMs }, serve }) {
+  async reconcile(address, { config: { port, slots, handlingMs }, serve }) {
     if (address === null) return
     shop.server ??= startServer(slots, handlingMs)
     if (!shop.server.listening) await once(shop.server.listen(port, address), 'listening')
     await serve('shop', { port, address })
   },
-  release () {
+  release() {
     shop.server?.close()
     shop.server = null
   }

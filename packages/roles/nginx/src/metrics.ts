@@ -11,13 +11,14 @@ const BUCKET_CLASSES = [4, 6, 8, 10, 12, 14, 16, 18, 20, 22]
 const NONE: Counts = { requests: 0, errors: 0, limited: 0, ms: 0, times: {} }
 
 /** @param instances - the number of instances, by the name of each route that is served */
-export function proxyMetrics (
+export function proxyMetrics(
   instances: ReadonlyMap<string, number>,
   { classes, routes }: Statistics
 ): readonly Metric[] {
   const counted = new Map(Object.entries(routes))
   // The busiest routes come first, so that they are kept if there are too many samples.
-  const rows = [...instances.keys()].map(route => [{ route }, counted.get(route) ?? NONE] as const)
+  const rows = [...instances.keys()]
+    .map(route => [{ route }, counted.get(route) ?? NONE] as const)
     .sort(([, one], [, other]) => other.requests - one.requests)
   const each = (field: 'requests' | 'errors' | 'limited') =>
     rows.map(([labels, counts]) => [labels, counts[field]] as const)
@@ -25,17 +26,27 @@ export function proxyMetrics (
     counter('requests', 'Requests of a route, without those over its rate limit.', each('requests')),
     counter('errors', 'Requests of a route with a status of 500 or more.', each('errors')),
     counter('limited', 'Requests over the rate limit of a route.', each('limited')),
-    gauge('instances', 'Instances that get the requests of a route.',
-      rows.map(([labels]) => [labels, instances.get(labels.route) ?? 0])),
-    histogram('request_duration_seconds', 'Time from the start of a request to its end.',
+    gauge(
+      'instances',
+      'Instances that get the requests of a route.',
+      rows.map(([labels]) => [labels, instances.get(labels.route) ?? 0])
+    ),
+    histogram(
+      'request_duration_seconds',
+      'Time from the start of a request to its end.',
       BUCKET_CLASSES.map(number => (classes[number - 1] ?? 0) / 1_000),
-      rows.map(([labels, counts]) => [labels, distributionOf(counts)]))
+      rows.map(([labels, counts]) => [labels, distributionOf(counts)])
+    )
   ]
 }
 
-function distributionOf ({ times, ms }: Counts): Distribution {
+function distributionOf({ times, ms }: Counts): Distribution {
   const counts = [...BUCKET_CLASSES, Infinity].map((last, index) =>
-    Object.entries(times).reduce((sum, [number, count]) =>
-      Number(number) > (BUCKET_CLASSES[index - 1] ?? 0) && Number(number) <= last ? sum + count : sum, 0))
+    Object.entries(times).reduce(
+      (sum, [number, count]) =>
+        Number(number) > (BUCKET_CLASSES[index - 1] ?? 0) && Number(number) <= last ? sum + count : sum,
+      0
+    )
+  )
   return { counts, sum: ms / 1_000 }
 }

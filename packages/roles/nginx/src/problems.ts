@@ -87,14 +87,20 @@ const UNANSWERED_SHARE = 0.9
 /** A few impatient clients also leave a page that is only slow, so short waits need this number. */
 const SHORT_WAITS_MIN = 15
 
-export const proxyProblems = (
-  { routes, invalid, https, buckets, address, auth, exaggerating }: ProxyStatus
-): readonly Problem[] => [
+export const proxyProblems = ({
+  routes,
+  invalid,
+  https,
+  buckets,
+  address,
+  auth,
+  exaggerating
+}: ProxyStatus): readonly Problem[] => [
   ...routes.flatMap(route => routeProblem(route) ?? []),
   ...invalid.map(route => problem('route-refused', `route/${route.name}`, route)),
-  ...https === '' ? [] : [problem('https-fails', 'role/nginx', https)],
-  ...address === '' ? [] : [problem('address-removed', 'role/nginx', address)],
-  ...buckets === '' ? [] : [problem('bucket-keys', 'role/nginx', buckets)],
+  ...(https === '' ? [] : [problem('https-fails', 'role/nginx', https)]),
+  ...(address === '' ? [] : [problem('address-removed', 'role/nginx', address)]),
+  ...(buckets === '' ? [] : [problem('bucket-keys', 'role/nginx', buckets)]),
   ...[...auth].map(([name, why]) => problem('auth-secret', `secret/${name}`, { name, why })),
   ...exaggerating.map(node => problem('false-report', `node/${node}`, node))
 ]
@@ -102,8 +108,7 @@ export const proxyProblems = (
 export const offerProblems = (refused: readonly Offer[], isUpgrading: boolean): readonly Problem[] =>
   refused.map(offer => problem('target-refused', `service/${offer.service}`, { offer, isUpgrading }))
 
-export const costlyHashProblem = (found: CostlyHashes): Problem =>
-  problem('costly-hash', `route/${found.route}`, found)
+export const costlyHashProblem = (found: CostlyHashes): Problem => problem('costly-hash', `route/${found.route}`, found)
 
 export const idleShadowProblem = (name: string, why: string): Problem =>
   problem('shadow-idle', `shadow/${name}`, { name, why })
@@ -123,7 +128,7 @@ const SYMPTOMS: ReadonlySet<string> = new Set(['not-answering', 'https-fails', '
  * Put symptoms below the problems of the workers. They depend on the role only then, because they would otherwise be
  * shown below the agent's general warning that the role fails.
  */
-export function withCauses (ofWorkers: readonly Problem[], others: readonly Problem[]): readonly Problem[] {
+export function withCauses(ofWorkers: readonly Problem[], others: readonly Problem[]): readonly Problem[] {
   const isDown = ofWorkers.some(({ impact }) => impact === 'outage')
   return [
     ...ofWorkers,
@@ -132,14 +137,21 @@ export function withCauses (ofWorkers: readonly Problem[], others: readonly Prob
 }
 
 /** The most basic problem of a route, which would explain its other problems; null if it has none. */
-export function routeProblem (status: RouteStatus): Problem | null {
+export function routeProblem(status: RouteStatus): Problem | null {
   const { route, closed = null } = status
   if (route.maintenance !== '') return null
   if (closed?.severity === 'critical') return closed
   const nat = hiddenByNat(status)
   if (nat !== null && isOutage(status)) return nat
-  return noInstance(status) ?? refusedConnections(status) ?? serverErrors(status) ?? ejections(status) ?? nat ??
-    failedTests(status) ?? closed
+  return (
+    noInstance(status) ??
+    refusedConnections(status) ??
+    serverErrors(status) ??
+    ejections(status) ??
+    nat ??
+    failedTests(status) ??
+    closed
+  )
 }
 
 /** Whether no request of a route can reach an instance, which explains all of its errors. */
@@ -149,48 +161,78 @@ export const isOutage = (status: RouteStatus): boolean =>
 /**
  * Whether most requests get an error or no answer. Clients also leave long polls, so this only grades a known fault.
  */
-function mostFail ({ errors: counted }: RouteStatus): boolean {
+function mostFail({ errors: counted }: RouteStatus): boolean {
   const { requests = 0, errors = 0, abandoned = 0 } = counted ?? {}
   return errors + abandoned >= Math.max(ERRORS_MIN, requests * SHARES.critical)
 }
 
-function hiddenByNat (status: RouteStatus): Problem | null {
+function hiddenByNat(status: RouteStatus): Problem | null {
   const { route, behindNat: [instance, ...others] = [], isRelieved } = status
-  return instance === undefined ? null : problem('instance-behind-nat', `route/${route.name}`,
-    { instance, more: others.length, isAll: isOutage(status), isRelieved })
+  return instance === undefined
+    ? null
+    : problem('instance-behind-nat', `route/${route.name}`, {
+        instance,
+        more: others.length,
+        isAll: isOutage(status),
+        isRelieved
+      })
 }
 
-function noInstance (status: RouteStatus): Problem | null {
+function noInstance(status: RouteStatus): Problem | null {
   const { route, instances } = status
   const [target] = route.targets
   if (instances.length > 0 || target === undefined || !isProxied(target)) return null
-  return problem('no-instance', `route/${route.name}`, {
-    ...status, substitutes: substitutesOf(status), isHeld: heldPools([route]).length > 0, doMostFail: mostFail(status)
-  }, { dependsOn: providersOf(status) })
+  return problem(
+    'no-instance',
+    `route/${route.name}`,
+    {
+      ...status,
+      substitutes: substitutesOf(status),
+      isHeld: heldPools([route]).length > 0,
+      doMostFail: mostFail(status)
+    },
+    { dependsOn: providersOf(status) }
+  )
 }
 
 /** The objects from which a route gets its instances. A failed release or job of the same application is no cause. */
-function providersOf ({ route: { targets: [target] }, application, service }: RouteStatus): readonly string[] {
+function providersOf({
+  route: {
+    targets: [target]
+  },
+  application,
+  service
+}: RouteStatus): readonly string[] {
   if (application !== undefined) return [service === undefined ? `app/${application}` : `app/${application}/${service}`]
   return target?.type === 'service' ? [`service/${target.service}`] : []
 }
 
-function refusedConnections (status: RouteStatus): Problem | null {
+function refusedConnections(status: RouteStatus): Problem | null {
   const { route, instances, local = [], application, isRelieved } = status
   const failing = instances.filter(({ failure }) => failure !== '')
   const [instance] = failing
   if (instance === undefined) return null
   const { node, failure } = instance
   const isServer = route.targets[0]?.type !== 'service'
-  const suspects = [...isRefusal(failure) || isServer ? [] : [`node/${node}`], ...providersOf(status)]
-  return problem('connection-refused', `route/${route.name}`, {
-    instance, more: failing.length - 1, isAll: failing.length === instances.length, doMostFail: mostFail(status),
-    isLocal: local.some(one => one.node === node), isReplica: application !== undefined, isRelieved,
-    isServer
-  }, shortageOf(failure) === undefined ? { dependsOn: suspects } : {})
+  const suspects = [...(isRefusal(failure) || isServer ? [] : [`node/${node}`]), ...providersOf(status)]
+  return problem(
+    'connection-refused',
+    `route/${route.name}`,
+    {
+      instance,
+      more: failing.length - 1,
+      isAll: failing.length === instances.length,
+      doMostFail: mostFail(status),
+      isLocal: local.some(one => one.node === node),
+      isReplica: application !== undefined,
+      isRelieved,
+      isServer
+    },
+    shortageOf(failure) === undefined ? { dependsOn: suspects } : {}
+  )
 }
 
-function serverErrors (served: RouteStatus): Problem | null {
+function serverErrors(served: RouteStatus): Problem | null {
   const { route, errors: counted, application, handshake } = served
   if (counted === null) return null
   const { requests, errors, status, abandoned = 0, impatient = 0, own = 0, unconnected = 0 } = counted
@@ -209,7 +251,7 @@ function serverErrors (served: RouteStatus): Problem | null {
   return problem('server-errors', object, { extent, status, application })
 }
 
-function ejections ({ route, ejected: [first, ...others], application }: RouteStatus): Problem | null {
+function ejections({ route, ejected: [first, ...others], application }: RouteStatus): Problem | null {
   if (first === undefined) return null
   return problem('instance-ejected', `route/${route.name}`, { ...first, more: others.length, application })
 }

@@ -45,8 +45,14 @@ import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { startProgram } from './nginx/exits.ts'
 import { routesWithBodies } from './nginx/location.ts'
 import {
-  costlyHashProblem, notAnsweringProblem, notListeningProblem, offerProblems, outdatedProblem, type ProxyStatus,
-  proxyProblems, withCauses
+  costlyHashProblem,
+  notAnsweringProblem,
+  notListeningProblem,
+  offerProblems,
+  outdatedProblem,
+  type ProxyStatus,
+  proxyProblems,
+  withCauses
 } from './problems.ts'
 import { Handshakes } from './program/handshakes.ts'
 import { ProgramWatch } from './program/program-watch.ts'
@@ -94,8 +100,10 @@ export class WebProxy {
   readonly purges = new CachePurge(async context => await this.send(context))
   readonly admitted = new AdmittedElsewhere()
   readonly clusters = new OtherClusters()
-  readonly guard =
-    new TargetGuard({ addressesOf: host => this.#servers.addressesOf(host), sent: () => this.#instances.sent })
+  readonly guard = new TargetGuard({
+    addressesOf: host => this.#servers.addressesOf(host),
+    sent: () => this.#instances.sent
+  })
   readonly history = new RouteHistory()
   readonly #monitor = new RouteMonitor()
   #bucketProblem = ''
@@ -113,7 +121,7 @@ export class WebProxy {
   /** Whether a full disk keeps nginx from getting the present routes, passwords or certificates. */
   #lacksSpace = false
 
-  async reconcile (view: View, context: ProxyContext): Promise<void> {
+  async reconcile(view: View, context: ProxyContext): Promise<void> {
     this.#instances.node = context.self.name
     try {
       await this.#watch.noteObstacle(this.#reconcile(view, context))
@@ -127,7 +135,7 @@ export class WebProxy {
     }
   }
 
-  async #reconcile (view: View, context: ProxyContext): Promise<void> {
+  async #reconcile(view: View, context: ProxyContext): Promise<void> {
     const { config, self } = context
     const program = context.process(PROGRAM)
     this.own.update(view)
@@ -135,16 +143,17 @@ export class WebProxy {
     const settings = prepareDirectory(config, self.name, this.#nginxVersion)
     if (!this.#hasStarted) await this.#upkeep.resume(program)
     if (await this.#upkeep.repair(program, settings, context)) this.#forgetSent()
-    if (!this.#hasStarted && existsSync(FILES.config)) await startProgram(program).catch(error => {
-      context.log('warn', `nginx does not start with its last configuration: ${(error as Error).message}`)
-    })
+    if (!this.#hasStarted && existsSync(FILES.config))
+      await startProgram(program).catch(error => {
+        context.log('warn', `nginx does not start with its last configuration: ${(error as Error).message}`)
+      })
     this.#hasStarted = true
     // The next steps need workers that answer, so a repaired package must not wait for them.
     if (this.#watch.isCrashing) {
       await this.#upkeep.awaitUpdate(program, context)
       await this.#renew(context, settings)
     }
-    if (await askGeneration() === null) this.#forgetSent()
+    if ((await askGeneration()) === null) this.#forgetSent()
     await this.send(context)
     this.#test(context)
     this.#authProblems = await writeUserFiles(context)
@@ -155,7 +164,9 @@ export class WebProxy {
       await Promise.race([lookups, delay(LOOKUP_MS, undefined, { ref: false })])
       await this.#load(view, context, settings)
       await this.#renew(context, settings)
-    } finally { clearInterval(timer) }
+    } finally {
+      clearInterval(timer)
+    }
     this.#lacksSpace = false
     await this.send(context)
     await this.#offer(context)
@@ -168,28 +179,32 @@ export class WebProxy {
   }
 
   /** Why clients are better off at another balancer; empty if this one serves on all its ports. */
-  get #outage (): string {
+  get #outage(): string {
     return this.#watch.failure || this.#https.outage || (this.#lacksSpace ? 'its disk is too full for a change' : '')
   }
 
   /** A balancer with an outage or behind NAT becomes a standby, so it stays in DNS only if no other is better. */
-  async #offer ({ config, self, serve, view }: ProxyContext): Promise<void> {
+  async #offer({ config, self, serve, view }: ProxyContext): Promise<void> {
     const address = singleAddress(addressOf(config, self.name))
     await serve(config.service, {
-      port: portOf(config), process: PROGRAM, tags: [BALANCER_TAG], yields: true,
-      standby: this.#outage !== '' || view.isBehindNat, ...address === null ? {} : { address }
+      port: portOf(config),
+      process: PROGRAM,
+      tags: [BALANCER_TAG],
+      yields: true,
+      standby: this.#outage !== '' || view.isBehindNat,
+      ...(address === null ? {} : { address })
     })
   }
 
   /** A new nginx begins with saved data, and may have missed an update meanwhile, so everything is sent again. */
-  #forgetSent (): void {
+  #forgetSent(): void {
     this.#instances.forget()
     this.#https.forget()
   }
 
-  async #renew (context: ProxyContext, settings: Settings): Promise<void> {
+  async #renew(context: ProxyContext, settings: Settings): Promise<void> {
     if (this.#loader.isPending && !this.#watch.isCrashing) return
-    if (!await this.#upkeep.renew(context.process(PROGRAM), settings, context)) return
+    if (!(await this.#upkeep.renew(context.process(PROGRAM), settings, context))) return
     this.#forgetSent()
     if (!this.#upkeep.isCurrent) return
     this.#nginxVersion = installedVersion()
@@ -197,10 +212,14 @@ export class WebProxy {
   }
 
   /** Look after the processes of nginx, and renew the evidence that it answers on its ports. */
-  async checkProgram (context: ProxyContext): Promise<void> {
+  async checkProgram(context: ProxyContext): Promise<void> {
     const before = this.#outage
-    await this.#watch.check(context.process(PROGRAM), this.#settings, context.view.floating,
-      async status => await this.#upkeep.check(status, context))
+    await this.#watch.check(
+      context.process(PROGRAM),
+      this.#settings,
+      context.view.floating,
+      async status => await this.#upkeep.check(status, context)
+    )
     // Only a reconcile finds out which program has taken the port while nginx was restarting.
     if (this.#watch.failure !== '' && this.#listeners.failure === '' && isTakenByOthers(portOf(context.config)))
       context.again(Date.now())
@@ -210,16 +229,17 @@ export class WebProxy {
   }
 
   /** Renew the evidence for certificates. During an outage every handshake would only repeat it. */
-  async checkCertificates (): Promise<void> {
+  async checkCertificates(): Promise<void> {
     if (this.#settings?.tls?.listen.length && this.#outage === '')
       await this.#handshakes.check(this.#https.expected, this.#settings)
     else this.#handshakes.forget()
   }
 
-  async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
+  async #load(view: View, context: ProxyContext, prepared: Settings): Promise<void> {
     const pools = this.#servedPools(view)
-    const { settings, https, inTheWay } =
-      await this.#listeners.plan(view, context, route => this.#streamInstances(route, pools, view))
+    const { settings, https, inTheWay } = await this.#listeners.plan(view, context, route =>
+      this.#streamInstances(route, pools, view)
+    )
     const tls = await this.#https.prepare(context, https)
     const routes = [...view.routes, ...view.closed]
     const complete = { ...prepared, ...settings, tls, withBodies: routesWithBodies(view) }
@@ -235,10 +255,12 @@ export class WebProxy {
   }
 
   /** Whether nginx does not serve the last reconciled view yet. */
-  get isPending (): boolean { return this.#loader.isPending || this.tests.isPending || this.#instances.isPending }
+  get isPending(): boolean {
+    return this.#loader.isPending || this.tests.isPending || this.#instances.isPending
+  }
 
   /** Follow what changes instances without changing the view: probes, time limits, tests and names of servers. */
-  async checkInstances (context: ProxyContext): Promise<void> {
+  async checkInstances(context: ProxyContext): Promise<void> {
     if (!this.#hasStarted) return
     this.#instances.save()
     // A reconcile that has failed is repeated only after a pause, for which changed instances must not wait.
@@ -257,31 +279,38 @@ export class WebProxy {
   }
 
   /** @returns why clients should not be sent to this balancer yet; empty if they can be */
-  async readiness (context: ProxyContext): Promise<string> {
+  async readiness(context: ProxyContext): Promise<string> {
     await context.refresh()
     if (!this.#hasStarted) return 'nginx is starting'
     await this.send(context)
     if (!this.#instances.isConfirmed) return 'nginx has not got its instances yet'
     const { view } = context
-    return await readinessObstacle(this.#servedRoutes(view).filter(route => !isStream(route)), view, this.poolsOf(view))
+    return await readinessObstacle(
+      this.#servedRoutes(view).filter(route => !isStream(route)),
+      view,
+      this.poolsOf(view)
+    )
   }
 
   /** Look up the names of servers again. */
-  async refreshServers (context: ProxyContext): Promise<void> {
+  async refreshServers(context: ProxyContext): Promise<void> {
     await this.#servers.refresh(context.view, true)
     if (this.#hasStarted) await this.send(context)
   }
 
   /** Routes that are left out, and why. */
-  invalidRoutes ({ routes, invalid }: View): readonly InvalidRoute[] {
-    return [...invalid, ...routes.flatMap(route => {
-      const reason = this.#refusal(route)
-      return reason === null ? [] : [{ id: route.id, name: route.name, ...definitionText({ ...route }), reason }]
-    })]
+  invalidRoutes({ routes, invalid }: View): readonly InvalidRoute[] {
+    return [
+      ...invalid,
+      ...routes.flatMap(route => {
+        const reason = this.#refusal(route)
+        return reason === null ? [] : [{ id: route.id, name: route.name, ...definitionText({ ...route }), reason }]
+      })
+    ]
   }
 
   /** The status from which `problems.ts` derives the problems. */
-  status (view: View): ProxyStatus {
+  status(view: View): ProxyStatus {
     const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
     const poolsFor = (route: Route): Pools =>
       isStream(route) ? { [targetPool(route)]: this.#tcpInstances(route, pools, view) } : pools
@@ -298,94 +327,109 @@ export class WebProxy {
           exchange: this.clusters.exchangeOf(one.route),
           closed: this.guard.problemOf(one.route, view.targetRule) ?? unconfirmedService(one.route, view)
         })),
-      invalid: this.invalidRoutes(view), https: this.#https.problem, buckets: this.#bucketProblem,
-      auth: this.#authProblems, exaggerating: this.admitted.exaggerating, address: this.#listeners.problem
+      invalid: this.invalidRoutes(view),
+      https: this.#https.problem,
+      buckets: this.#bucketProblem,
+      auth: this.#authProblems,
+      exaggerating: this.admitted.exaggerating,
+      address: this.#listeners.problem
     }
   }
 
-  async problems ({ view, config, self }: ProxyContext): Promise<readonly Problem[]> {
+  async problems({ view, config, self }: ProxyContext): Promise<readonly Problem[]> {
     // Questions to an nginx that hangs would take longer than the agent waits for this answer.
-    await this.#watch.measure(this.#watch.failure === ''
-      ? await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view)) : NO_ACTIVITY)
+    await this.#watch.measure(
+      this.#watch.failure === ''
+        ? await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
+        : NO_ACTIVITY
+    )
     const status = this.status(view)
     const place = { node: self.name, owner: this.#settings?.user ?? null, isRelieved: view.isRelieved }
     return [
-      ...withCauses(view.routes.length === 0 ? [] : this.#watch.problems(place),
-        [...proxyProblems(status), ...await this.#programProblems(view), ...this.#handshakes.problems]),
+      ...withCauses(view.routes.length === 0 ? [] : this.#watch.problems(place), [
+        ...proxyProblems(status),
+        ...(await this.#programProblems(view)),
+        ...this.#handshakes.problems
+      ]),
       ...this.#hashProblems,
-      ...this.#watch.failure === '' ? await redirectLoopProblems(config.trustedProxies) : [],
+      ...(this.#watch.failure === '' ? await redirectLoopProblems(config.trustedProxies) : []),
       ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),
       ...clusterProblems(status.routes, this.clusters.problem)
     ]
   }
 
-  async #programProblems ({ routes, isRelieved }: View): Promise<readonly Problem[]> {
+  async #programProblems({ routes, isRelieved }: View): Promise<readonly Problem[]> {
     const outdated = this.#upkeep.problem === '' ? [] : [outdatedProblem(this.#upkeep.problem)]
     if (routes.length === 0) return outdated
     const { failure, problem: removedAddress } = this.#listeners
-    if (failure !== '' && await askGeneration() === null) return [notListeningProblem(failure, isRelieved)]
+    if (failure !== '' && (await askGeneration()) === null) return [notListeningProblem(failure, isRelieved)]
     if (this.#watch.failure === '' || removedAddress !== '') return outdated
     return [notAnsweringProblem(this.#watch.failure, isRelieved)]
   }
 
-  async metrics ({ view }: ProxyContext): Promise<readonly Metric[]> {
+  async metrics({ view }: ProxyContext): Promise<readonly Metric[]> {
     const pools = this.#servedPools(view)
     const instances = new Map(this.#servedRoutes(view).map(route => [route.name, instancesOf(route, pools).length]))
     const counts = await readCounts()
     return [...clusterMetrics(this.clusters.exchanges, counts), ...proxyMetrics(instances, counts)]
   }
 
-  #servedRoutes ({ routes }: View): readonly Route[] {
+  #servedRoutes({ routes }: View): readonly Route[] {
     return routes.filter(route => this.#refusal(route) === null)
   }
 
-  #refusal (route: Route): string | null { return this.#loader.refusal(route) ?? this.#listeners.refusal(route) }
+  #refusal(route: Route): string | null {
+    return this.#loader.refusal(route) ?? this.#listeners.refusal(route)
+  }
 
-  tcpRoutes (view: View): TcpRoutes {
+  tcpRoutes(view: View): TcpRoutes {
     const pools = this.#servedPools(view)
     return { refusal: route => this.#refusal(route), instancesOf: route => this.#tcpInstances(route, pools, view) }
   }
 
-  #tcpInstances (route: Route, pools: Pools, view: View): readonly Instance[] {
+  #tcpInstances(route: Route, pools: Pools, view: View): readonly Instance[] {
     return this.#listeners.usable(route, this.#streamInstances(route, pools, view))
   }
 
   /** The instances of a TCP or UDP route need no test, except for those behind NAT. */
-  #streamInstances (route: Route, pools: Pools, view: View): readonly Instance[] {
+  #streamInstances(route: Route, pools: Pools, view: View): readonly Instance[] {
     const pool = targetPool(route)
-    const listed = (view.services[pool] ?? [])
-      .filter(({ id, nat }) => nat === undefined || pools[pool]?.some(served => served.id === id))
+    const listed = (view.services[pool] ?? []).filter(
+      ({ id, nat }) => nat === undefined || pools[pool]?.some(served => served.id === id)
+    )
     return preferListed(route, pools, { services: this.own.redirect({ [pool]: listed }) })
   }
 
   /** The instances that get traffic, including those that nginx keeps for nodes which have not reported yet. */
-  #servedPools (view: View): Pools { return keepUnknown(this.poolsOf(view), this.#instances.sent, view.unknownNodes) }
+  #servedPools(view: View): Pools {
+    return keepUnknown(this.poolsOf(view), this.#instances.sent, view.unknownNodes)
+  }
 
   /** @returns why nginx refuses a route, or null */
-  async testRoute (route: Route, { config, self }: ProxyContext): Promise<string | null> {
+  async testRoute(route: Route, { config, self }: ProxyContext): Promise<string | null> {
     const { text } = renderConfig([route], prepareDirectory(config, self.name, this.#nginxVersion))
     return await testConfig(text, `test-${randomUUID()}.conf`)
   }
 
   /** All instances, also those that have not passed their tests. */
-  candidatesOf (view: View): Pools {
+  candidatesOf(view: View): Pools {
     const servers = this.#servers.pools(view, endpoint => this.guard.refusal(endpoint, view.targetRule) === null)
     return { ...this.own.redirect(this.#kept.pools(view, this.#instances.sent)), ...servers }
   }
 
   /** The instances that get traffic. */
-  poolsOf (view: View): Pools {
+  poolsOf(view: View): Pools {
     return this.tests.admit(view.routes, this.candidatesOf(view), this.#instances.sent)
   }
 
   /** Report response times to the role `fleet`. The same timer repeats the tests that are due. */
-  async reportWaits (context: ProxyContext): Promise<void> {
+  async reportWaits(context: ProxyContext): Promise<void> {
     this.#test(context)
     await this.#waits.report(context, this.poolsOf(context.view), this.tests)
   }
 
   /** Report to the deployer which version of each route with groups is in effect, and what its instances do. */
-  async reportGroups (context: ProxyContext): Promise<void> {
+  async reportGroups(context: ProxyContext): Promise<void> {
     const [loaded, { view }] = [this.#loaded, context]
     if (loaded.length === 0) return this.#groups.withdraw(context)
     const { sent, isConfirmed } = this.#instances
@@ -395,41 +439,52 @@ export class WebProxy {
     if (!this.#instances.isConfirmed) return this.#groups.withdraw(context)
     const passed = this.#servedPools(view)
     const balancing: Balancing = {
-      passed, tests: this.tests,
-      serving: route => isStream(route) ? this.#tcpInstances(route, passed, view) : instancesOf(route, passed),
+      passed,
+      tests: this.tests,
+      serving: route => (isStream(route) ? this.#tcpInstances(route, passed, view) : instancesOf(route, passed)),
       isUsable: (route, instance) => !isStream(route) || this.#listeners.usable(route, [instance]).length > 0
     }
     const routes = new Map(view.routes.map(route => [route.id, route]))
     const refusals = new Map(this.invalidRoutes(view).map(({ id, reason }) => [id, reason]))
-    await this.#groups.report(context, loaded.map(({ id, version }) => {
-      const route = routes.get(id) ?? null
-      const instances = route === null ? [] : instanceStates(route, view, balancing)
-      return { id, version, route, refusal: refusals.get(id) ?? '', instances }
-    }))
+    await this.#groups.report(
+      context,
+      loaded.map(({ id, version }) => {
+        const route = routes.get(id) ?? null
+        const instances = route === null ? [] : instanceStates(route, view, balancing)
+        return { id, version, route, refusal: refusals.get(id) ?? '', instances }
+      })
+    )
   }
 
   /** Send instances and purges, if any have changed. */
-  async send (context: ProxyContext): Promise<void> {
+  async send(context: ProxyContext): Promise<void> {
     const { view } = context
     await this.#instances.send(this.poolsOf(view), view.unknownNodes, purgePatterns(view.routes), view.routes)
   }
 
-  #test (context: ProxyContext): void {
+  #test(context: ProxyContext): void {
     const { routes, unknownNodes } = context.view
     this.tests.run(routes, this.candidatesOf(context.view), unknownNodes.length === 0, () => {
       void this.send(context).catch(error => context.log('warn', (error as Error).message))
     })
   }
 
-  #report ({ view, config, report, publish, observe }: ProxyContext): void {
+  #report({ view, config, report, publish, observe }: ProxyContext): void {
     const invalid = this.invalidRoutes(view)
     const served = view.routes.length + view.invalid.length - invalid.length
     publishFacts({ publish }, ROUTES, {
-      routes: { served, invalid: invalid.length, format: ROUTE_FORMAT }, certificates: this.#https.facts,
-      ports: portFacts(config), ...this.#outage !== '' && { outage: this.#outage.slice(0, 200) }
+      routes: { served, invalid: invalid.length, format: ROUTE_FORMAT },
+      certificates: this.#https.facts,
+      ports: portFacts(config),
+      ...(this.#outage !== '' && { outage: this.#outage.slice(0, 200) })
     })
-    observe(Object.fromEntries(invalid.slice(0, OBSERVED_MAX).map(({ id, reason }) =>
-      [id, { state: 'left out', reason: reason.slice(0, 120) }])))
+    observe(
+      Object.fromEntries(
+        invalid
+          .slice(0, OBSERVED_MAX)
+          .map(({ id, reason }) => [id, { state: 'left out', reason: reason.slice(0, 120) }])
+      )
+    )
     const leftOut = invalid.length === 0 ? '' : `, ${invalid.length} left out: hivemind route list`
     const problems = [this.#bucketProblem, this.#https.problem].filter(text => text !== '').map(text => `; ${text}`)
     report(`${served} routes${leftOut}${problems.join('')}`)
@@ -440,12 +495,16 @@ export class WebProxy {
  * Give routes that were created as plain resources the unique key of their host and path. Each claim changes the view,
  * so the next reconcile continues with the rest.
  */
-async function claimKeys ({ view, resources, log }: ProxyContext): Promise<void> {
-  await Promise.all(view.unclaimed.slice(0, CLAIMS_MAX).map(async id => {
-    await resources.change({ id }, row => {
-      const route = row.kind === ROUTE.name ? readRoute(row) : ''
-      if (typeof route === 'string') return null
-      return { keys: [...row.keys.filter(key => !key.startsWith(ROUTE_KEY_PREFIX)), uniqueKeyOf(route)] }
-    }).catch(error => log('warn', `the key of route ${id} cannot be claimed: ${(error as Error).message}`))
-  }))
+async function claimKeys({ view, resources, log }: ProxyContext): Promise<void> {
+  await Promise.all(
+    view.unclaimed.slice(0, CLAIMS_MAX).map(async id => {
+      await resources
+        .change({ id }, row => {
+          const route = row.kind === ROUTE.name ? readRoute(row) : ''
+          if (typeof route === 'string') return null
+          return { keys: [...row.keys.filter(key => !key.startsWith(ROUTE_KEY_PREFIX)), uniqueKeyOf(route)] }
+        })
+        .catch(error => log('warn', `the key of route ${id} cannot be claimed: ${(error as Error).message}`))
+    })
+  )
 }

@@ -4,12 +4,26 @@
  */
 
 import {
-  ADDRESS, APPLICATION_TAG, adminNetworksIn, matchText, pickFields, publishersOf, ROUTE,
-  ROUTES, readRows, SERVICE_TAG, SOLE_WRITER_TAG
+  ADDRESS,
+  APPLICATION_TAG,
+  adminNetworksIn,
+  matchText,
+  pickFields,
+  publishersOf,
+  ROUTE,
+  ROUTES,
+  readRows,
+  SERVICE_TAG,
+  SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
 import {
-  hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsAdminRules, supportsClosedServices, supportsShadows
+  hasLegacyManifest,
+  legacyBalancerIds,
+  pendingUpgrade,
+  supportsAdminRules,
+  supportsClosedServices,
+  supportsShadows
 } from './compat.ts'
 import type { Config } from './config.ts'
 import { clustersOf } from './routes/clusters.ts'
@@ -30,7 +44,11 @@ import { type SelectedShadow, selectShadows } from './selection/shadows.ts'
 const ADDRESS_IP = pickFields(ADDRESS, 'ip')
 
 /** A server outside the cluster, whose address may have to be looked up. */
-export interface Server { readonly host: string, readonly port: number, readonly isExempt?: boolean }
+export interface Server {
+  readonly host: string
+  readonly port: number
+  readonly isExempt?: boolean
+}
 
 /** A route that cannot be used. */
 export interface InvalidRoute {
@@ -52,7 +70,11 @@ export interface ServiceReport {
 }
 
 /** `boot` counts the starts of the agent, as of its last published services; 0 if it has published none. */
-export interface Agent { readonly isReachable: boolean, readonly boot: number, readonly addresses: readonly string[] }
+export interface Agent {
+  readonly isReachable: boolean
+  readonly boot: number
+  readonly addresses: readonly string[]
+}
 
 export interface View extends Certificates {
   /** The valid routes, sorted by host and path. */
@@ -70,7 +92,7 @@ export interface View extends Certificates {
   readonly grouped: ReadonlyArray<Pick<Row, 'id' | 'version'>>
   /** The application and the service of each route that belongs to one, by the ID of the route. */
   readonly applications: Readonly<
-    Record<string, { readonly application: string, readonly service: string | undefined }>
+    Record<string, { readonly application: string; readonly service: string | undefined }>
   >
   /** By the pool of a service. */
   readonly reports: Readonly<Record<string, ServiceReport>>
@@ -93,7 +115,7 @@ export interface View extends Certificates {
   /** Reachable nodes whose services are not known yet, such as after a restart. */
   readonly unknownNodes: readonly string[]
   /** The nodes that run the role, and whether they are known to run release 0.1.1. */
-  readonly balancers: ReadonlyArray<{ readonly name: string, readonly reachable: boolean, readonly isOld: boolean }>
+  readonly balancers: ReadonlyArray<{ readonly name: string; readonly reachable: boolean; readonly isOld: boolean }>
   /** Whether this node is drained, and other balancers have its clients. */
   readonly isRelieved?: true
   /** Whether this node is behind NAT, so that only the clients in its own network reach it. */
@@ -117,7 +139,7 @@ export interface View extends Certificates {
 
 export type ProxyContext = Context<Config, View>
 
-export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pick<Config, 'tcpPermitted'>): View {
+export function selectView(state: RoleState, config: LocalPaths & OwnOffer & Pick<Config, 'tcpPermitted'>): View {
   const { routes, invalid, closed, unserved, unclaimed } = selectRoutes(state, config)
   const targetRule = {
     permitted: config.tcpPermitted,
@@ -131,36 +153,54 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
   const legacyIds = legacyBalancerIds(state)
   const agents = selectAgents(state)
   return {
-    routes, invalid, closed, unserved, ...selectPools(state, routes, offers), agents,
-    scaled: scaledServices(state, offers), ...selectCertificates(state.resources), isCpuWatched: isCpuWatched(state),
-    grouped: state.resources.filter(({ kind, definition }) => kind === ROUTE.name && 'groups' in definition)
+    routes,
+    invalid,
+    closed,
+    unserved,
+    ...selectPools(state, routes, offers),
+    agents,
+    scaled: scaledServices(state, offers),
+    ...selectCertificates(state.resources),
+    isCpuWatched: isCpuWatched(state),
+    grouped: state.resources
+      .filter(({ kind, definition }) => kind === ROUTE.name && 'groups' in definition)
       .map(({ id, version }) => ({ id, version })),
-    applications: Object.fromEntries(state.resources.flatMap(({ id, kind, tags }) => {
-      const { [APPLICATION_TAG]: application, [SERVICE_TAG]: service } = tags
-      return kind === ROUTE.name && application !== undefined ? [[id, { application, service }]] : []
-    })),
+    applications: Object.fromEntries(
+      state.resources.flatMap(({ id, kind, tags }) => {
+        const { [APPLICATION_TAG]: application, [SERVICE_TAG]: service } = tags
+        return kind === ROUTE.name && application !== undefined ? [[id, { application, service }]] : []
+      })
+    ),
     ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
     ownGuests: offers.filter(({ node, isGuest }) => node === state.self.name && isGuest).map(({ host }) => host),
     serviceNames: [...new Set(all.map(({ service }) => service))].sort(),
-    floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),
+    floating: readRows(ADDRESS_IP, state.resources)
+      .map(({ definition }) => definition.ip)
+      .sort(),
     unknownNodes: missing(state, SERVICES)
-      .filter(({ at, name }) => at === null && agents[name]?.isReachable === true).map(({ name }) => name).sort(),
+      .filter(({ at, name }) => at === null && agents[name]?.isReachable === true)
+      .map(({ name }) => name)
+      .sort(),
     balancers: balancersOf(state).map(({ id, name, reachable }) => ({ name, reachable, isOld: legacyIds.has(id) })),
     shadows: selectShadows(state, offers, ({ host, port, node }) => instanceAt(host, port, node)),
     canShadow: supportsShadows(state),
     canMarkRules: supportsAdminRules(state),
     canConfirmServices: supportsClosedServices(state),
     unclaimed: isClaimant(state) ? unclaimed : [],
-    targetRule, ...isRelieved(state) && { isRelieved: true },
+    targetRule,
+    ...(isRelieved(state) && { isRelieved: true }),
     isBehindNat: state.members.some(({ id, isBehindNat }) => id === state.self.id && isBehindNat),
     separatedOffers: separatedOffers(offers, state.members, balancersOf(state)),
     refusedOffers: refused.filter(({ service }) =>
-      routes.some(({ targets: [target] }) => target?.type === 'service' && target.service === service))
+      routes.some(({ targets: [target] }) => target?.type === 'service' && target.service === service)
+    )
   }
 }
 
-function selectPools (
-  state: RoleState, routes: readonly Route[], offers: readonly Offer[]
+function selectPools(
+  state: RoleState,
+  routes: readonly Route[],
+  offers: readonly Offer[]
 ): Pick<View, 'services' | 'draining' | 'offered' | 'reports' | 'servers'> {
   const byService = Map.groupBy(offers, ({ service }) => service)
   const [leaving, spares] = [leavingNodes(state), spareNodes(state)]
@@ -208,8 +248,11 @@ function selectPools (
  * in every route. An instance that waits to be admitted by name gets no requests anyway, and stays so that it is
  * tested.
  */
-function withdrawnOffers (
-  offers: readonly Offer[], routes: readonly Route[], drained: ReadonlySet<string>, leaving: ReadonlySet<string>
+function withdrawnOffers(
+  offers: readonly Offer[],
+  routes: readonly Route[],
+  drained: ReadonlySet<string>,
+  leaving: ReadonlySet<string>
 ): readonly Offer[] {
   if (!offers.some(({ node }) => drained.has(node))) return []
   const usable = offers.filter(({ state }) => state === 'active' || state === 'standby')
@@ -219,15 +262,16 @@ function withdrawnOffers (
     return own === undefined ? !admitsByName(route) : membersOf(route, others).some(({ group }) => group === own.group)
   }
   const grouped = routes.filter(({ groups }) => groups !== undefined)
-  return usable
-    .filter(offer => drained.has(offer.node) && others.length > 0 && grouped.every(route => isReplaced(offer, route)))
+  return usable.filter(
+    offer => drained.has(offer.node) && others.length > 0 && grouped.every(route => isReplaced(offer, route))
+  )
 }
 
 /**
  * This node may have been cut off, and still run a database that another node has taken over. Its clients must not
  * write to both. So while the old instance runs here, the instances of other nodes are left out.
  */
-function withoutSuccessors (offers: readonly Offer[], route: Route | undefined, self: string): readonly Offer[] {
+function withoutSuccessors(offers: readonly Offer[], route: Route | undefined, self: string): readonly Offer[] {
   const own = offers.filter(({ node }) => node === self)
   const isSuperseded = (offer: Offer): boolean =>
     route !== undefined &&
@@ -241,39 +285,47 @@ function withoutSuccessors (offers: readonly Offer[], route: Route | undefined, 
  * admitted.
  */
 const firstAdmitted = (
-  route: Route | undefined, choices: ReadonlyArray<readonly Instance[]>
+  route: Route | undefined,
+  choices: ReadonlyArray<readonly Instance[]>
 ): readonly Instance[] | undefined => route && choices.find(instances => membersOf(route, instances).length > 0)
 
 /**
  * The agents whose instances may be kept while they are away. A drained node is expected to go with its applications.
  * A node that is shut out must not see requests any more.
  */
-function selectAgents (state: RoleState): View['agents'] {
+function selectAgents(state: RoleState): View['agents'] {
   const { members, feeds, self } = state
   const leaving = leavingNodes(state)
   const boots = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(({ origin, boot }) => [origin, boot]))
-  return Object.fromEntries(members.flatMap(({ id, name, reachable, isDraining, isShutOut, publishes, addresses }) => {
-    const isReachable = reachable || id === self.id
-    const isGone = leaving.has(name) || (isDraining === true && !isReachable) || publishes?.includes(SERVICES) === false
-    if (isGone || isShutOut === true) return []
-    return [[name, { isReachable, boot: boots.get(id) ?? 0, addresses: addressesOf({ addresses }) }]]
-  }))
+  return Object.fromEntries(
+    members.flatMap(({ id, name, reachable, isDraining, isShutOut, publishes, addresses }) => {
+      const isReachable = reachable || id === self.id
+      const isGone =
+        leaving.has(name) || (isDraining === true && !isReachable) || publishes?.includes(SERVICES) === false
+      if (isGone || isShutOut === true) return []
+      return [[name, { isReachable, boot: boots.get(id) ?? 0, addresses: addressesOf({ addresses }) }]]
+    })
+  )
 }
 
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
-  'host' in target ? [{ host: target.host, port: target.port, ...target.isExempt && { isExempt: true } }] : []
+  'host' in target ? [{ host: target.host, port: target.port, ...(target.isExempt && { isExempt: true }) }] : []
 
 const instanceOf = ({ host, port, node, udp, nat }: Offer): Instance => ({
   ...instanceAt(host, port, node),
   ...(udp && { udp }),
   ...(nat && { nat })
 })
-const namedInstanceOf = (offer: Offer): Instance =>
-  ({ ...instanceOf(offer), name: offer.name, tags: offer.tags, ...offer.round && { round: offer.round } })
+const namedInstanceOf = (offer: Offer): Instance => ({
+  ...instanceOf(offer),
+  name: offer.name,
+  tags: offer.tags,
+  ...(offer.round && { round: offer.round })
+})
 
 /** The nodes that run the role. */
 const balancersOf = ({ members }: RoleState): RoleState['members'] =>
-  publishersOf(ROUTES, members).sort((one, other) => one.id < other.id ? -1 : 1)
+  publishersOf(ROUTES, members).sort((one, other) => (one.id < other.id ? -1 : 1))
 
 const isRelieved = (state: RoleState): boolean =>
   state.members.some(({ id, isDraining }) => id === state.self.id && isDraining) &&
@@ -285,7 +337,7 @@ const isClaimant = (state: RoleState): boolean =>
 
 /** A cache of parsed routes by their row. Parsing thousands of routes would take longer than the rest of the view. */
 const read = new WeakMap<Row, Route | string>()
-function readRow (row: Row): Route | string {
+function readRow(row: Row): Route | string {
   const route = read.get(row) ?? readRoute(row)
   read.set(row, route)
   return route
@@ -294,13 +346,15 @@ function readRow (row: Row): Route | string {
 interface SelectedRoutes extends Pick<View, 'routes' | 'invalid' | 'closed' | 'unserved' | 'unclaimed'> {}
 
 /** Of several routes for the same requests, the one that holds their unique key is used. */
-function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: LocalPaths): SelectedRoutes {
+function selectRoutes({ resources }: Pick<RoleState, 'resources'>, config: LocalPaths): SelectedRoutes {
   const invalid: InvalidRoute[] = []
   const unserved: Route[] = []
   const unclaimed: string[] = []
   const [routes, closed] = [new Map<string, Route>(), new Map<string, Route>()]
-  const rows = resources.filter(({ kind }) => kind === ROUTE.name).sort((one, other) => one.name < other.name ? -1 : 1)
-  const { holders = [], others = [] } = Object.groupBy(rows, row => holdsKey(row) ? 'holders' : 'others')
+  const rows = resources
+    .filter(({ kind }) => kind === ROUTE.name)
+    .sort((one, other) => (one.name < other.name ? -1 : 1))
+  const { holders = [], others = [] } = Object.groupBy(rows, row => (holdsKey(row) ? 'holders' : 'others'))
   for (const row of [...holders, ...others]) {
     const shown = { id: row.id, name: row.name, ...definitionText(row.definition) }
     const route = readRow(row)
@@ -321,16 +375,20 @@ function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: Loca
       if (!holdsKey(row)) unclaimed.push(row.id)
     }
   }
-  const sorted = [...routes].sort(([one], [other]) => one < other ? -1 : 1)
+  const sorted = [...routes].sort(([one], [other]) => (one < other ? -1 : 1))
   for (const match of routes.keys()) closed.delete(match)
   return {
-    routes: inheritGroups(sorted.map(([, route]) => route)), invalid, closed: [...closed.values()], unserved, unclaimed
+    routes: inheritGroups(sorted.map(([, route]) => route)),
+    invalid,
+    closed: [...closed.values()],
+    unserved,
+    unclaimed
   }
 }
 
 type Row = RoleState['resources'][number]
 
-function holdsKey (row: Row): boolean {
+function holdsKey(row: Row): boolean {
   const route = readRow(row)
   return typeof route !== 'string' && row.keys.includes(uniqueKeyOf(route))
 }

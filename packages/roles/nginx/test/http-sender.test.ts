@@ -8,12 +8,14 @@ const GET = { method: 'GET', path: '/' }
 const OK = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok'
 
 /** Start a server that calls `respond` with each request. @returns its address */
-async function serve (t: Test, respond: (socket: Socket, request: string) => void) {
+async function serve(t: Test, respond: (socket: Socket, request: string) => void) {
   const server = createServer(socket => {
     socket.on('error', () => {}).on('data', bytes => respond(socket, bytes.toString('latin1')))
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  t.teardown(() => { server.close() })
+  t.teardown(() => {
+    server.close()
+  })
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
 }
 
@@ -26,7 +28,7 @@ t.test('the path and the headers keep their bytes and their order', async t => {
 
 t.test('a request is retried only if it failed on a reused connection', async t => {
   let requests = 0
-  const address = await serve(t, socket => ++requests === 1 ? socket.write(OK) : socket.destroy())
+  const address = await serve(t, socket => (++requests === 1 ? socket.write(OK) : socket.destroy()))
   const transport = new ConnectionPool({}).transportTo(address, null)
   const first = await sendRequest(transport, GET)
   await readBody(first)

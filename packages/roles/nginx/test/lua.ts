@@ -9,10 +9,12 @@ import { MODULES, NGINX } from '../src/files.ts'
 const pathOf = (folder: string): string => `${fileURLToPath(new URL(`${folder}/`, import.meta.url))}?.lua`
 
 /** Runs Lua when nginx reads its configuration. @returns what the code returns */
-export function runLua (code: string): unknown {
+export function runLua(code: string): unknown {
   const directory = mkdtempSync(join(tmpdir(), 'hm-lua-'))
   try {
-    writeFileSync(join(directory, 'nginx.conf'), `load_module ${MODULES}/ndk_http_module.so;
+    writeFileSync(
+      join(directory, 'nginx.conf'),
+      `load_module ${MODULES}/ndk_http_module.so;
 load_module ${MODULES}/ngx_http_lua_module.so;
 pid nginx.pid; daemon off; master_process off;
 events {}
@@ -31,11 +33,15 @@ http {
     os.exit(0)
   }
 }
-`)
+`
+    )
     const { stdout, stderr } = spawnSync(NGINX, ['-p', '.', '-c', 'nginx.conf', '-e', 'stderr'], {
-      cwd: directory, encoding: 'utf8'
+      cwd: directory,
+      encoding: 'utf8'
     })
     if (stdout === '') throw new Error(stderr)
     return JSON.parse(stdout)
-  } finally { rmSync(directory, { recursive: true, force: true }) }
+  } finally {
+    rmSync(directory, { recursive: true, force: true })
+  }
 }

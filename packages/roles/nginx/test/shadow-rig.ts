@@ -20,18 +20,18 @@ export class ShadowRig {
   #routes: readonly Route[] = []
   #facts: Readonly<Record<string, unknown>> = {}
 
-  async start (routes: readonly Route[]): Promise<void> {
+  async start(routes: readonly Route[]): Promise<void> {
     this.#routes = routes
     await this.nginx.start(routes)
   }
 
-  async setOld (route: Route, instances: readonly Instance[]): Promise<void> {
+  async setOld(route: Route, instances: readonly Instance[]): Promise<void> {
     this.#pools[targetPool(route)] = instances
     await this.nginx.putInstances(this.#pools)
   }
 
   /** Create or change the shadow of a route, and wait until nginx follows it. */
-  async shadow (route: Route, offered: readonly Instance[], settings: object = {}): Promise<void> {
+  async shadow(route: Route, offered: readonly Instance[], settings: object = {}): Promise<void> {
     const definition = { route: route.name, to: ['service:next'], until: '2999-01-01T00:00:00Z', ...settings }
     const version = (this.#selected.get(route.name)?.version ?? 0) + 1
     const shadow = readShadow({ id: `R-${route.name}`, name: route.name, version, definition })
@@ -43,31 +43,39 @@ export class ShadowRig {
     await delay(20)
   }
 
-  remove (route: Route): void {
+  remove(route: Route): void {
     this.#selected.delete(route.name)
     this.#follow()
   }
 
-  report (route: Route): ShadowReport {
+  report(route: Route): ShadowReport {
     this.#follow()
-    this.shadows.publish({ publish: (_, facts) => { this.#facts = facts } })
+    this.shadows.publish({
+      publish: (_, facts) => {
+        this.#facts = facts
+      }
+    })
     const feeds = [{ topic: SHADOW_TALLIES.name, origin: 'a', facts: this.#facts }]
     return shadowReport(this.#selected.get(route.name) as SelectedShadow, { members: MEMBERS, feeds })
   }
 
-  async until (route: Route, isReached: (report: ShadowReport) => boolean): Promise<ShadowReport> {
-    for (;; await delay(50)) {
+  async until(route: Route, isReached: (report: ShadowReport) => boolean): Promise<ShadowReport> {
+    for (; ; await delay(50)) {
       const report = this.report(route)
       if (isReached(report)) return report
     }
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.shadows.stop()
     await this.nginx.stop()
   }
 
-  #follow (): void {
-    this.shadows.follow({ routes: this.#routes, shadows: [...this.#selected.values()] }, () => this.#pools, () => null)
+  #follow(): void {
+    this.shadows.follow(
+      { routes: this.#routes, shadows: [...this.#selected.values()] },
+      () => this.#pools,
+      () => null
+    )
   }
 }

@@ -19,15 +19,21 @@ export interface Sender {
  * @returns null if the channel is not set up
  * @throws if its setup is incomplete, or its secret cannot be read
  */
-export async function openChannel (channel: Channel, context: Context<Config>): Promise<Sender | null> {
-  const { secret, config: { mail, caFile }, signal } = context
+export async function openChannel(channel: Channel, context: Context<Config>): Promise<Sender | null> {
+  const {
+    secret,
+    config: { mail, caFile },
+    signal
+  } = context
   const url = await urlIn(secret, SECRETS[channel])
   if (url !== null) trustStore.trust(caFile)
   if (channel === 'webhook') {
-    return url === null ? null : {
-      send: async message => await postJson(url, { ...message, text: inert(message.text) }, signal).then(() => []),
-      check: async () => await checkWebHook(url)
-    }
+    return url === null
+      ? null
+      : {
+          send: async message => await postJson(url, { ...message, text: inert(message.text) }, signal).then(() => []),
+          check: async () => await checkWebHook(url)
+        }
   }
   if (url === null && mail === undefined) return null
   if (url === null) throw new Error(`the setting mail needs the secret ${SECRETS.mail}, which is not set`)
@@ -41,7 +47,7 @@ export async function openChannel (channel: Channel, context: Context<Config>): 
 export type Ping = (signal: AbortSignal) => Promise<void>
 
 /** @returns null if no heartbeat is set up */
-export async function openMonitor ({ secret, config }: Context<Config>): Promise<Ping | null> {
+export async function openMonitor({ secret, config }: Context<Config>): Promise<Ping | null> {
   const url = await urlIn(secret, HEARTBEAT_SECRET)
   if (url === null) return null
   trustStore.trust(config.caFile)
@@ -52,7 +58,7 @@ export async function openMonitor ({ secret, config }: Context<Config>): Promise
 class TrustStore {
   #own: string | undefined
 
-  trust (caFile: string | undefined): void {
+  trust(caFile: string | undefined): void {
     const own = caFile === undefined ? [] : certificatesIn(caFile)
     if (own.join() === this.#own) return // Node would parse hundreds of certificates again, and block meanwhile.
     const known = (['bundled', 'system', 'extra'] as const).flatMap(store => getCACertificates(store))
@@ -64,7 +70,7 @@ class TrustStore {
 /** The holder and the commands share it, because Node has one list of CAs for the process. */
 const trustStore = new TrustStore()
 
-function certificatesIn (file: string): readonly string[] {
+function certificatesIn(file: string): readonly string[] {
   const found = readFileSync(file, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   if (found === null) throw new Error(`${file} contains no certificate in PEM`)
   return found

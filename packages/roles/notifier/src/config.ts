@@ -3,19 +3,31 @@ import { isAbsolute } from 'node:path'
 import * as z from 'zod'
 
 export const config = z.strictObject({
-  mail: z.strictObject({
-    from: z.email().describe('Sender.'), to: z.array(z.email()).min(1).max(16).describe('Recipients.')
-  }).optional().describe('Notices by mail. The server is in the secret hivemind-smtp.'),
-  caFile: z.string().max(512).refine(isAbsolute, 'expected an absolute path').optional()
+  mail: z
+    .strictObject({
+      from: z.email().describe('Sender.'),
+      to: z.array(z.email()).min(1).max(16).describe('Recipients.')
+    })
+    .optional()
+    .describe('Notices by mail. The server is in the secret hivemind-smtp.'),
+  caFile: z
+    .string()
+    .max(512)
+    .refine(isAbsolute, 'expected an absolute path')
+    .optional()
     .describe('PEM file with more authorities to trust than those of the system, on each node that may hold the role.'),
-  afterSeconds: z.int().min(0).max(86_400).default(60)
+  afterSeconds: z
+    .int()
+    .min(0)
+    .max(86_400)
+    .default(60)
     .describe('Seconds for which a problem must be listed until it is sent, and gone until its end is sent.'),
   severity: z.enum(['critical', 'warning', 'info']).default('info').describe('The least severity that is sent.')
 })
 export type Config = z.output<typeof config>
 
 export const CHANNELS = ['webhook', 'mail'] as const
-export type Channel = typeof CHANNELS[number]
+export type Channel = (typeof CHANNELS)[number]
 
 /** The secret with the URL of each channel. */
 export const SECRETS: Readonly<Record<Channel, string>> = { webhook: 'hivemind-webhook', mail: 'hivemind-smtp' }

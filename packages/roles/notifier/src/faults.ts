@@ -22,21 +22,27 @@ export interface Faults {
 const CAUSE_MAX = 1_000
 
 /** The definitions of the resources, by their names. */
-export function faultRows (channel: Channel, { outage, refused }: Faults): ReadonlyArray<readonly [string, Sent]> {
+export function faultRows(channel: Channel, { outage, refused }: Faults): ReadonlyArray<readonly [string, Sent]> {
   const row = (type: string, { cause, since }: Outage): readonly [string, Sent] => [
     `${FAULT_PREFIX}${channel}-${type}`,
     {
-      channel, role: 'hivemind-notifier', type, object: `channel/${channel}`, severity: 'info',
-      cause: cause.slice(0, CAUSE_MAX).toWellFormed(), since, nodes: []
+      channel,
+      role: 'hivemind-notifier',
+      type,
+      object: `channel/${channel}`,
+      severity: 'info',
+      cause: cause.slice(0, CAUSE_MAX).toWellFormed(),
+      since,
+      nodes: []
     }
   ]
   return [
-    ...outage === null ? [] : [row('not-sent', outage)],
-    ...refused.length === 0 ? [] : [row('recipient-refused', { cause: refused.join(' '), since: 0 })]
+    ...(outage === null ? [] : [row('not-sent', outage)]),
+    ...(refused.length === 0 ? [] : [row('recipient-refused', { cause: refused.join(' '), since: 0 })])
   ]
 }
 
-export function readFaults (channel: Channel, { faults }: NotifierView, { mail }: Config): Faults {
+export function readFaults(channel: Channel, { faults }: NotifierView, { mail }: Config): Faults {
   const find = (type: string): Sent | undefined =>
     faults.find(({ definition }) => definition.channel === channel && definition.type === type)?.definition
   const outage = find('not-sent')

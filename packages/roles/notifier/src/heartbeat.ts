@@ -15,17 +15,22 @@ export class Heartbeat {
   #dueMs = 0
   #failure = ''
 
-  rereadSecret (): void { this.#mustReadSecret = true }
+  rereadSecret(): void {
+    this.#mustReadSecret = true
+  }
 
   /** @param nowMs - of a monotonic clock */
-  async run (context: Context<Config>, nowMs: number): Promise<void> {
+  async run(context: Context<Config>, nowMs: number): Promise<void> {
     if (context.degraded || nowMs < this.#dueMs || (this.#ping === null && !this.#mustReadSecret)) return
     // A node learns late that it is cut off, but this read succeeds only with a quorum.
-    const hasQuorum = await context.refresh().then(() => true, () => false)
+    const hasQuorum = await context.refresh().then(
+      () => true,
+      () => false
+    )
     if (!hasQuorum) return
     try {
       if (this.#mustReadSecret || this.#ping === undefined) {
-        [this.#mustReadSecret, this.#ping] = [false, undefined]
+        ;[this.#mustReadSecret, this.#ping] = [false, undefined]
         this.#ping = await openMonitor(context)
       }
       await this.#ping?.(context.signal)
@@ -38,7 +43,7 @@ export class Heartbeat {
     }
   }
 
-  problems (): readonly Problem[] {
+  problems(): readonly Problem[] {
     return this.#failure === '' ? [] : [problem('heartbeat-fails', 'channel/heartbeat', this.#failure)]
   }
 }

@@ -9,8 +9,8 @@ import type { Config } from './config.ts'
 import type { Sent } from './view.ts'
 
 export type Notice =
-  | { readonly state: 'began', readonly problem: ClusterProblem }
-  | { readonly state: 'ended', readonly problem: Sent }
+  | { readonly state: 'began'; readonly problem: ClusterProblem }
+  | { readonly state: 'ended'; readonly problem: Sent }
 
 export interface ClusterHealth {
   /** Null while the list of problems is incomplete. */
@@ -27,7 +27,7 @@ export const keyOf = ({ role, type, object }: Identity): string => `${role} ${ty
 const URGENCY: Readonly<Record<Severity, number>> = { info: 0, warning: 1, critical: 2 }
 
 /** The changes that have not been sent on a channel yet, however briefly they have lasted. */
-export function unsent (
+export function unsent(
   { problems, down, degraded }: ClusterHealth,
   sent: ReadonlyMap<string, Sent>,
   { severity: least }: Pick<Config, 'severity'>
@@ -51,8 +51,8 @@ export function unsent (
     (nodes.length > 0 && nodes.every(node => down.includes(node)))
   const ended = [...sent].filter(([key, one]) => !listed.has(key) && !isUnknown(one))
   return [
-    ...began.map(problem => ({ state: 'began', problem } as const)),
-    ...ended.map(([, problem]) => ({ state: 'ended', problem } as const))
+    ...began.map(problem => ({ state: 'began', problem }) as const),
+    ...ended.map(([, problem]) => ({ state: 'ended', problem }) as const)
   ]
 }
 
@@ -63,12 +63,13 @@ const EXPECTED_MS: ReadonlyMap<string, number> = new Map([
   // Each agent that starts is unconfirmed for some seconds.
   [' unconfirmed warning', 60_000],
   // The command has told its user what is left to do, so these only remind of it.
-  [' upgrade-unfinished info', DAY_MS], ['placement kept-disks info', DAY_MS]
+  [' upgrade-unfinished info', DAY_MS],
+  ['placement kept-disks info', DAY_MS]
 ])
 
-function expectedMs ({ state, problem: { role, type, object, severity } }: Notice): number {
+function expectedMs({ state, problem: { role, type, object, severity } }: Notice): number {
   const isOfPlannedWork = state === 'began' && (type !== 'unconfirmed' || object.startsWith('node/'))
-  return isOfPlannedWork ? EXPECTED_MS.get(`${role} ${type} ${severity}`) ?? 0 : 0
+  return isOfPlannedWork ? (EXPECTED_MS.get(`${role} ${type} ${severity}`) ?? 0) : 0
 }
 
 /** Holds changes back until they have lasted, so that a flapping problem sends no notices. */
@@ -80,7 +81,7 @@ export class Delay {
    *
    * @returns those that have lasted for `afterMs` without a break, and for longer than planned work explains
    */
-  lasting (changes: readonly Notice[], nowMs: number, afterMs: number): readonly Notice[] {
+  lasting(changes: readonly Notice[], nowMs: number, afterMs: number): readonly Notice[] {
     const idOf = ({ state, problem }: Notice): string => `${state} ${keyOf(problem)}`
     this.#firstMs = new Map(changes.map(one => [idOf(one), this.#firstMs.get(idOf(one)) ?? nowMs]))
     return changes.filter(one => nowMs - (this.#firstMs.get(idOf(one)) ?? nowMs) >= Math.max(afterMs, expectedMs(one)))
@@ -96,12 +97,14 @@ export type Incident = readonly [cause: Notice, ...effects: Notice[]]
  *
  * @param changes - all that are unsent, including the due ones
  */
-export function incidentsOf (
-  due: readonly Notice[], changes: readonly Notice[], problems: readonly ClusterProblem[]
+export function incidentsOf(
+  due: readonly Notice[],
+  changes: readonly Notice[],
+  problems: readonly ClusterProblem[]
 ): readonly Incident[] {
   const causes = new Map(problems.map(one => [keyOf(one), one.causedBy && keyOf(one.causedBy)]))
   const waiting = new Map(changes.map(one => [keyOf(one.problem), one]))
-  function headOf (notice: Notice): Notice {
+  function headOf(notice: Notice): Notice {
     const chain = new Set([keyOf(notice.problem)])
     for (const key of chain) chain.add(causes.get(key) ?? key)
     return [...chain].flatMap(key => waiting.get(key) ?? []).at(-1) ?? notice
@@ -129,11 +132,12 @@ const CRITICAL_EFFECTS_MAX = 3
 
 export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 24)
 
-const listOf = (items: readonly string[]): string => items.slice(0, EFFECTS_MAX).join(', ') +
+const listOf = (items: readonly string[]): string =>
+  items.slice(0, EFFECTS_MAX).join(', ') +
   (items.length > EFFECTS_MAX ? `, and ${items.length - EFFECTS_MAX} more` : '')
 
 /** Equal for new problems that differ only in the name of their object, as those of a service's replicas do. */
-function likenessOf ({ state, problem }: Notice): string {
+function likenessOf({ state, problem }: Notice): string {
   if (state === 'ended') return keyOf(problem)
   const { role, type, object, severity, cause, remedy, nodes, causedBy } = problem
   const name = object.slice(object.indexOf('/') + 1)
@@ -144,19 +148,20 @@ function likenessOf ({ state, problem }: Notice): string {
 type Alike = readonly [Incident, ...Incident[]]
 
 const groupAlike = (incidents: readonly Incident[]): readonly Alike[] =>
-  [...Map.groupBy(incidents, ([head]) => likenessOf(head)).values()]
-    .flatMap(([first, ...others]) => first === undefined ? [] : [[first, ...others] as const])
+  [...Map.groupBy(incidents, ([head]) => likenessOf(head)).values()].flatMap(([first, ...others]) =>
+    first === undefined ? [] : [[first, ...others] as const]
+  )
 
-function textOf ([[{ state, problem }], ...others]: Alike, effects: readonly Notice[]): string {
+function textOf([[{ state, problem }], ...others]: Alike, effects: readonly Notice[]): string {
   if (state === 'ended') return `resolved: ${problem.object}: ${problem.cause}`
   const { severity, object, cause, remedy, nodes, causedBy } = problem
   const named = effects.map(({ problem: one }) => `${one.object} (${one.severity}, ${one.type})`)
   return [
     `${severity}: ${object}: ${cause}${nodes.length === 0 ? '' : ` (on ${nodes.join(', ')})`}`,
-    ...others.length === 0 ? [] : [`The same holds for ${listOf(others.map(([head]) => head.problem.object))}.`],
-    ...causedBy === undefined ? [] : [`This follows from ${causedBy.object} (${causedBy.type}).`],
+    ...(others.length === 0 ? [] : [`The same holds for ${listOf(others.map(([head]) => head.problem.object))}.`]),
+    ...(causedBy === undefined ? [] : [`This follows from ${causedBy.object} (${causedBy.type}).`]),
     remedy,
-    ...effects.length === 0 ? [] : [`It affects ${listOf(named)}.`]
+    ...(effects.length === 0 ? [] : [`It affects ${listOf(named)}.`])
   ].join('\n  ')
 }
 
@@ -166,17 +171,23 @@ const isCritical = ({ state, problem }: Notice): boolean => state === 'began' &&
  * Critical effects with a remedy of their own are told in full, as far as there is room. Their cause may be inferred
  * wrongly, and users cannot always wait for its repair.
  */
-function textsOf (alike: Alike, room: number): readonly string[] {
+function textsOf(alike: Alike, room: number): readonly string[] {
   const [[head]] = alike
   const effects = alike.flatMap(incident => incident.slice(1))
-  const remedyOf = ({ problem }: Notice): string => 'remedy' in problem ? problem.remedy : ''
+  const remedyOf = ({ problem }: Notice): string => ('remedy' in problem ? problem.remedy : '')
   const urgent = effects.filter(one => isCritical(one) && remedyOf(one) !== remedyOf(head))
   const groups = groupAlike(urgent.map(one => [one])).slice(0, room)
   const told = new Set(groups.flat(2))
-  return [textOf(alike, effects.filter(one => !told.has(one))), ...groups.map(group => textOf(group, []))]
+  return [
+    textOf(
+      alike,
+      effects.filter(one => !told.has(one))
+    ),
+    ...groups.map(group => textOf(group, []))
+  ]
 }
 
-export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Message {
+export function messageOf(cluster: Cluster, incidents: readonly Incident[]): Message {
   const rows = incidents.flat().map(({ state, problem }) => {
     const { role, type, object, severity, cause, nodes, since } = problem
     return {
@@ -188,7 +199,7 @@ export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Me
       severity,
       cause,
       remedy: 'remedy' in problem ? problem.remedy : '',
-      ...'causedBy' in problem && { causedBy: problem.causedBy },
+      ...('causedBy' in problem && { causedBy: problem.causedBy }),
       nodes,
       since: new Date(since).toISOString()
     }
@@ -204,7 +215,10 @@ export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Me
   const untold = groups.slice(TEXTS_MAX).flat(2).length
   const more = untold > 0 ? [`and ${untold} more: hivemind problems`] : []
   return {
-    id: digestOf(rows.map(({ id }) => id).join()), cluster: cluster.name, subject, notices: rows,
+    id: digestOf(rows.map(({ id }) => id).join()),
+    cluster: cluster.name,
+    subject,
+    notices: rows,
     text: [`Cluster ${cluster.name}`, ...texts, ...more].join('\n')
   }
 }

@@ -10,9 +10,10 @@ interface ChannelState {
   readonly failure: { readonly cause: string } | null
 }
 
-export function channelProblems (outboxes: ReadonlyArray<readonly [Channel, ChannelState]>): readonly Problem[] {
+export function channelProblems(outboxes: ReadonlyArray<readonly [Channel, ChannelState]>): readonly Problem[] {
   const failures = outboxes.flatMap(([channel, { failure }]) =>
-    failure === null ? [] : [problem('not-sent', `channel/${channel}`, { channel, why: failure.cause })])
+    failure === null ? [] : [problem('not-sent', `channel/${channel}`, { channel, why: failure.cause })]
+  )
   for (const [channel, { refused, sender }] of outboxes)
     if (refused.length > 0 && sender) failures.push(problem('recipient-refused', `channel/${channel}`, refused))
   const isUnused = failures.length === 0 && outboxes.length > 0 && outboxes.every(([, one]) => one.sender === null)

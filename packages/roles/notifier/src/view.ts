@@ -20,7 +20,10 @@ export type Sent = DefinitionOf<typeof NOTICE>
 /** How the names of the resources begin that are faults of channels. */
 export const FAULT_PREFIX = 'fault-'
 
-interface Logged { readonly row: ResourceRow, readonly definition: Sent }
+interface Logged {
+  readonly row: ResourceRow
+  readonly definition: Sent
+}
 
 export interface NotifierView {
   readonly logged: readonly Logged[]
@@ -29,8 +32,9 @@ export interface NotifierView {
   readonly down: readonly string[]
 }
 
-export function selectView ({ resources, members }: RoleState): NotifierView {
-  const { logged = [], faults = [] } =
-    Object.groupBy(readRows(NOTICE, resources), ({ row }) => row.name.startsWith(FAULT_PREFIX) ? 'faults' : 'logged')
+export function selectView({ resources, members }: RoleState): NotifierView {
+  const { logged = [], faults = [] } = Object.groupBy(readRows(NOTICE, resources), ({ row }) =>
+    row.name.startsWith(FAULT_PREFIX) ? 'faults' : 'logged'
+  )
   return { logged, faults, down: members.filter(({ reachable }) => !reachable).map(({ name }) => name) }
 }

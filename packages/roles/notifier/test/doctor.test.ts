@@ -13,5 +13,6 @@ t.test('notices are ok only with a channel that the notifier can use', async t =
     [{}, [secret('hivemind-smtp')], 'warning'],
     [{}, [secret('hivemind-heartbeat')], 'warning'],
     [{}, [secret('hivemind-webhook', 'nginx')], 'warning']
-  ] as const) t.equal(noticesRow(config, secrets)[1], verdict, JSON.stringify([config, secrets]))
+  ] as const)
+    t.equal(noticesRow(config, secrets)[1], verdict, JSON.stringify([config, secrets]))
 })

@@ -10,15 +10,17 @@ import type { PackageView } from './view.ts'
 
 type PackageContext = AskContext<Config, PackageView>
 
-async function addPackage (file: string, holder: PackageHolder, context: PackageContext): Promise<object> {
+async function addPackage(file: string, holder: PackageHolder, context: PackageContext): Promise<object> {
   const { config, resources, dryRun, self, view } = context
   if (!isAbsolute(file)) throw new Error(`"${file}" is no absolute path; try "$PWD/${file}"`)
   if (config.file !== undefined)
     throw new Error(`the settings of the role name the package ${config.file}; remove "file" from them first`)
   const { sha256, bytes } = dryRun ? await readPackage(file) : await holder.store.add(file)
   if (view.isBehindNat) {
-    context.announce(`leaves new machines outside the network of ${self.name} without a package, because ` +
-      `${self.name} is behind NAT; add it on a voter that is not`)
+    context.announce(
+      `leaves new machines outside the network of ${self.name} without a package, because ` +
+        `${self.name} is behind NAT; add it on a voter that is not`
+    )
   }
   const definition = { sha256, bytes }
   const row = await resources.find(PACKAGE.name, PACKAGE_NAME)
@@ -29,7 +31,9 @@ async function addPackage (file: string, holder: PackageHolder, context: Package
 
 const listPackages = ({ served }: PackageHolder, { self, view: { wanted, others } }: PackageContext): object[] =>
   [{ node: self.name, sha256: served }, ...others].map(({ node, sha256 }) => ({
-    node, sha256, state: sha256 === '' ? 'none' : wanted === null || wanted.sha256 === sha256 ? 'ready' : 'old'
+    node,
+    sha256,
+    state: sha256 === '' ? 'none' : wanted === null || wanted.sha256 === sha256 ? 'ready' : 'old'
   }))
 
 export const asksOf = (holder: PackageHolder): Readonly<Record<string, Ask<Config, PackageView>>> => ({
@@ -44,13 +48,17 @@ export const asksOf = (holder: PackageHolder): Readonly<Record<string, Ask<Confi
 export const commands: Readonly<Record<string, CommandInput>> = {
   'package add': {
     about: 'Add the package that new machines install.',
-    details: 'Run it as root on a voter that holds the role. The file is copied from there to all nodes with the role ' +
+    details:
+      'Run it as root on a voter that holds the role. The file is copied from there to all nodes with the role ' +
       'package-server, and replaces the one before.',
-    examples: ['hivemind package add /srv/hivemind_0.1.2_amd64.deb'], arguments: ['file'], paths: ['file'],
+    examples: ['hivemind package add /srv/hivemind_0.1.2_amd64.deb'],
+    arguments: ['file'],
+    paths: ['file'],
     columns: ['file', 'sha256', 'bytes']
   },
   'package list': {
-    about: 'List the nodes that serve a package to new machines.', examples: ['hivemind package list'],
+    about: 'List the nodes that serve a package to new machines.',
+    examples: ['hivemind package list'],
     columns: ['node', 'state', 'sha256']
   }
 }

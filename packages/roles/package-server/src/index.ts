@@ -33,7 +33,7 @@ export const role = defineRole({
   every: { reports: { ms: 2_000, run: context => holder.publishReports(context) } },
   release: () => holder.close(),
   // With the setting "file", each node serves its own.
-  problems: ({ view, config }) => config.file === undefined ? packageProblems(view, holder.served) : [],
+  problems: ({ view, config }) => (config.file === undefined ? packageProblems(view, holder.served) : []),
   metrics: () => packageMetrics(holder.served),
   asks: asksOf(holder),
   commands

@@ -4,7 +4,7 @@ import { problem } from './problem-types.ts'
 import type { PackageView } from './view.ts'
 
 /** @param served - SHA-256 of the package that this node serves; empty for none */
-export function packageProblems (
+export function packageProblems(
   { wanted, others }: Pick<PackageView, 'wanted' | 'others'>,
   served: string
 ): readonly Problem[] {

@@ -11,7 +11,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { AnonymousConnections } from '@hivemind/system'
 import type { BootReports } from './boot-reports.ts'
 
-export interface PackageFile { readonly path: string, readonly sha256: string, readonly bytes: number }
+export interface PackageFile {
+  readonly path: string
+  readonly sha256: string
+  readonly bytes: number
+}
 
 export interface PackageServerOptions {
   readonly file: PackageFile
@@ -40,35 +44,46 @@ export class PackageServer {
   readonly #waiting = new AnonymousConnections({ connections: WAITING_MAX, ms: IDLE_MS })
   #downloads = 0
 
-  constructor (options: PackageServerOptions) {
+  constructor(options: PackageServerOptions) {
     this.#options = options
-    this.#server = createServer({ maxHeaderSize: 4_096, headersTimeout: HEADER_MS, requestTimeout: HEADER_MS },
+    this.#server = createServer(
+      { maxHeaderSize: 4_096, headersTimeout: HEADER_MS, requestTimeout: HEADER_MS },
       (request, response) => {
         response.setHeader('connection', 'close')
         if (request.method === 'POST') this.#takeReport(request, response)
         else void this.#answer(request, response)
-      })
+      }
+    )
     this.#server.on('connection', socket => this.#waiting.add(socket))
     this.#server.setTimeout(IDLE_MS)
   }
 
-  get downloads (): number { return this.#downloads }
+  get downloads(): number {
+    return this.#downloads
+  }
   /** The port, also when any free one was asked for. */
-  get port (): number { return (this.#server.address() as { readonly port: number }).port }
-
-  /** @throws when the port is in use */
-  async listen (): Promise<void> {
-    const { port, address } = this.#options
-    await once(this.#server.listen({ port, ...address === undefined ? {} : { host: address } }), 'listening')
+  get port(): number {
+    return (this.#server.address() as { readonly port: number }).port
   }
 
-  close (): void {
+  /** @throws when the port is in use */
+  async listen(): Promise<void> {
+    const { port, address } = this.#options
+    await once(this.#server.listen({ port, ...(address === undefined ? {} : { host: address }) }), 'listening')
+  }
+
+  close(): void {
     this.#server.close()
     this.#server.closeAllConnections()
   }
 
-  async #answer (request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { method, url, headers: { range }, socket } = request
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const {
+      method,
+      url,
+      headers: { range },
+      socket
+    } = request
     const { downloads, bytesPerSecond } = this.#options
     const file = method === 'GET' ? this.#find(url) : null
     if (file === null) return void response.writeHead(404).end()
@@ -80,8 +95,10 @@ export class PackageServer {
     this.#downloads++
     this.#waiting.recognise(socket)
     response.writeHead(start === 0 ? 200 : 206, {
-      'content-type': 'application/octet-stream', 'content-length': bytes - start, 'accept-ranges': 'bytes',
-      ...start === 0 ? {} : { 'content-range': `bytes ${start}-${bytes - 1}/${bytes}` }
+      'content-type': 'application/octet-stream',
+      'content-length': bytes - start,
+      'accept-ranges': 'bytes',
+      ...(start === 0 ? {} : { 'content-range': `bytes ${start}-${bytes - 1}/${bytes}` })
     })
     const left = new AbortController()
     response.once('close', () => left.abort())
@@ -90,28 +107,36 @@ export class PackageServer {
       await pipeline(content, chunks => paced(chunks, bytesPerSecond, left.signal), response)
     } catch {
       response.destroy() // The client has gone, or the file cannot be read any more.
-    } finally { this.#downloads-- }
+    } finally {
+      this.#downloads--
+    }
   }
 
   /** Without the right key, the body is not read, and the answer does not reveal whether the machine exists. */
-  #takeReport (request: IncomingMessage, response: ServerResponse): void {
+  #takeReport(request: IncomingMessage, response: ServerResponse): void {
     const { reports } = this.#options
-    const { url = '', headers: { authorization = '', 'content-length': length } } = request
+    const {
+      url = '',
+      headers: { authorization = '', 'content-length': length }
+    } = request
     const [, machine = ''] = /^\/boot\/([\w-]+)$/.exec(url) ?? []
     if (reports?.admits(machine, authorization.replace(/^Bearer /, '')) !== true)
       return void response.writeHead(404).end()
     if (!(Number(length) <= REPORT_BYTES_MAX)) return void response.writeHead(413).end()
-    readText(request).then(text => {
-      reports.add(machine, text)
-      response.writeHead(204).end()
-    }, () => response.destroy())
+    readText(request).then(
+      text => {
+        reports.add(machine, text)
+        response.writeHead(204).end()
+      },
+      () => response.destroy()
+    )
   }
 
-  #find (url = ''): PackageFile | null {
+  #find(url = ''): PackageFile | null {
     const { file, findOlder } = this.#options
     if (url === `/${file.sha256}`) return file
     const [, sha256] = /^\/([0-9a-f]{64})$/.exec(url) ?? []
-    return sha256 === undefined ? null : findOlder?.(sha256) ?? null
+    return sha256 === undefined ? null : (findOlder?.(sha256) ?? null)
   }
 }
 
@@ -119,15 +144,17 @@ export class PackageServer {
 const firstByte = (range = ''): number => Number(/^bytes=(\d{1,15})-$/.exec(range)?.[1] ?? 0)
 
 /** Pass chunks on at a limited speed. */
-async function * paced (
-  chunks: AsyncIterable<Buffer>, bytesPerSecond: number, signal: AbortSignal
+async function* paced(
+  chunks: AsyncIterable<Buffer>,
+  bytesPerSecond: number,
+  signal: AbortSignal
 ): AsyncGenerator<Buffer, void, void> {
   const startedMs = performance.now()
   let passed = 0
   for await (const chunk of chunks) {
     yield chunk
     passed += chunk.length
-    const aheadMs = passed / bytesPerSecond * 1_000 - (performance.now() - startedMs)
+    const aheadMs = (passed / bytesPerSecond) * 1_000 - (performance.now() - startedMs)
     if (aheadMs > 0) await delay(aheadMs, undefined, { signal })
   }
 }

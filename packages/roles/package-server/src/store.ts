@@ -19,35 +19,39 @@ const KEEP_MS = 3_600_000
 /** A fetch that takes longer is continued by the next one. */
 const FETCH_MS = 600_000
 
-export const readPackage = async (path: string): Promise<PackageFile> => ({ path, ...await hashFile(path) })
+export const readPackage = async (path: string): Promise<PackageFile> => ({ path, ...(await hashFile(path)) })
 
 export class PackageStore {
   readonly #directory: string
 
-  constructor (directory: string) { this.#directory = directory }
+  constructor(directory: string) {
+    this.#directory = directory
+  }
 
-  pathOf (sha256: string): string { return join(this.#directory, `${sha256}.deb`) }
+  pathOf(sha256: string): string {
+    return join(this.#directory, `${sha256}.deb`)
+  }
 
   /** The file that is stored under a hash. Its content is not read; `isIntact` checks that. */
-  find (sha256: string): PackageFile | null {
+  find(sha256: string): PackageFile | null {
     const path = this.pathOf(sha256)
     const bytes = fileSize(path)
     return bytes === 0 ? null : { path, sha256, bytes }
   }
 
   /** Whether a package is stored, and its content has the hash in its name. This reads the whole file. */
-  async isIntact (sha256: string): Promise<boolean> {
+  async isIntact(sha256: string): Promise<boolean> {
     const file = this.find(sha256)
     return file !== null && (await hashFile(file.path)).sha256 === sha256
   }
 
   /** Keep a package that is not wanted any more for a while. */
-  keep (sha256: string, now: number): void {
+  keep(sha256: string, now: number): void {
     if (this.find(sha256) !== null) utimesSync(this.pathOf(sha256), now / 1_000, now / 1_000)
   }
 
   /** Copy a package, so that the file is not needed any more. */
-  async add (file: string): Promise<PackageFile> {
+  async add(file: string): Promise<PackageFile> {
     const { size } = await stat(file)
     if (size === 0 || size > PACKAGE_BYTES_MAX)
       throw new Error(`${file} has ${size} bytes; expected a package of 1 to ${PACKAGE_BYTES_MAX} bytes`)
@@ -59,7 +63,9 @@ export class PackageStore {
       const path = this.pathOf(sha256)
       await commitDurably(new PartialFile(path, copy))
       return { path, sha256, bytes }
-    } finally { await rm(copy, { force: true }) }
+    } finally {
+      await rm(copy, { force: true })
+    }
   }
 
   /**
@@ -69,19 +75,22 @@ export class PackageStore {
    * @param progress - called whenever some of it has arrived
    * @throws when no URL has it
    */
-  async fetch (
-    wanted: WantedPackage, urls: readonly string[], signal: AbortSignal, progress = (): void => {}
+  async fetch(
+    wanted: WantedPackage,
+    urls: readonly string[],
+    signal: AbortSignal,
+    progress = (): void => {}
   ): Promise<void> {
     mkdirSync(this.#directory, { recursive: true })
     const part = new PartialFile(this.pathOf(wanted.sha256))
     await fetchFromAny(urls, {
-      async fetchFrom (url) {
+      async fetchFrom(url) {
         if (part.receivedBytes < wanted.bytes) await download(url, part, wanted.bytes, signal, progress)
         const { isIntact, sha256 } = await part.verify(wanted.sha256)
         if (!isIntact) throw new Error(`it sent something else, with the SHA-256 ${sha256}`)
         await commitDurably(part)
       },
-      describeFailure (url, error) {
+      describeFailure(url, error) {
         signal.throwIfAborted()
         return `${url}: ${messageOf(error)}`
       },
@@ -90,7 +99,7 @@ export class PackageStore {
   }
 
   /** Delete the files that are older than `KEEP_MS`, except the wanted package and its partial download. */
-  prune (wantedSha256: string | undefined, now: number): void {
+  prune(wantedSha256: string | undefined, now: number): void {
     if (!existsSync(this.#directory)) return
     for (const name of readdirSync(this.#directory)) {
       if (wantedSha256 !== undefined && name.startsWith(wantedSha256)) continue
@@ -101,17 +110,22 @@ export class PackageStore {
 }
 
 /** Sync the content before the rename. Otherwise a power cut could leave a truncated file under the final name. */
-async function commitDurably (file: PartialFile): Promise<void> {
+async function commitDurably(file: PartialFile): Promise<void> {
   await syncFile(file.path)
   await file.commit({ durable: true })
 }
 
-async function download (
-  url: string, part: PartialFile, bytes: number, signal: AbortSignal, progress: () => void
+async function download(
+  url: string,
+  part: PartialFile,
+  bytes: number,
+  signal: AbortSignal,
+  progress: () => void
 ): Promise<void> {
   const present = part.receivedBytes
   const response = await fetch(url, {
-    redirect: 'error', headers: { range: `bytes=${present}-` },
+    redirect: 'error',
+    headers: { range: `bytes=${present}-` },
     signal: AbortSignal.any([signal, AbortSignal.timeout(FETCH_MS)])
   })
   if (!response.ok || response.body === null) throw new Error(`HTTP status ${response.status}`)
@@ -119,13 +133,17 @@ async function download (
   const left = bytes - (isContinued ? present : 0)
   const file = createWriteStream(part.path, { flags: isContinued ? 'a' : 'w' })
   const tooLong = (): Error => new Error(`it sends more than ${left} bytes`)
-  await pipeline(response.body, async function * (chunks) {
-    for await (const chunk of limitBytes(chunks, left, tooLong)) {
-      progress()
-      yield chunk
-    }
-  }, file)
+  await pipeline(
+    response.body,
+    async function* (chunks) {
+      for await (const chunk of limitBytes(chunks, left, tooLong)) {
+        progress()
+        yield chunk
+      }
+    },
+    file
+  )
   if (part.receivedBytes < bytes) throw new Error(`it sent ${part.receivedBytes} of ${bytes} bytes`)
 }
 
-const messageOf = ({ cause, message }: Error): string => cause instanceof Error ? cause.message : message
+const messageOf = ({ cause, message }: Error): string => (cause instanceof Error ? cause.message : message)

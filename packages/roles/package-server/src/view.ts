@@ -40,21 +40,24 @@ export interface PackageView {
 
 const MACHINE_KEY = pickFields(MACHINE, 'state', 'bootKey')
 
-export function selectView ({ self, members, resources, feeds }: RoleState): PackageView {
+export function selectView({ self, members, resources, feeds }: RoleState): PackageView {
   const served = readFacts(SERVED_PACKAGE, feeds)
   const own = members.find(({ id }) => id === self.id) ?? {}
-  const others = members.filter(({ id, reachable }) => reachable && id !== self.id).flatMap(member => {
-    const facts = served.get(member.id)?.facts
-    if (facts === undefined) return []
-    const urls = packageUrls(facts, addressesOf(member))
-    return [{ node: member.name, sha256: facts.sha256, urls, isBehindNat: separatedByNat(own, member) }]
-  })
+  const others = members
+    .filter(({ id, reachable }) => reachable && id !== self.id)
+    .flatMap(member => {
+      const facts = served.get(member.id)?.facts
+      if (facts === undefined) return []
+      const urls = packageUrls(facts, addressesOf(member))
+      return [{ node: member.name, sha256: facts.sha256, urls, isBehindNat: separatedByNat(own, member) }]
+    })
   const keys = readRows(MACHINE_KEY, resources).flatMap(({ row, definition: { state, bootKey } }) =>
-    bootKey !== undefined && (state === 'requested' || state === 'booting') ? [[row.name, bootKey] as const] : [])
+    bootKey !== undefined && (state === 'requested' || state === 'booting') ? [[row.name, bootKey] as const] : []
+  )
   return {
     isBehindNat: separatedByNat({}, own),
     bootKeys: Object.fromEntries(keys.sort()),
     wanted: readRows(PACKAGE, resources).find(({ row }) => row.name === PACKAGE_NAME)?.definition ?? null,
-    others: others.toSorted((a, b) => a.node < b.node ? -1 : 1)
+    others: others.toSorted((a, b) => (a.node < b.node ? -1 : 1))
   }
 }

@@ -8,7 +8,12 @@ import { PackageServer } from '../src/server.ts'
 const hashOf = (key: string): string => createHash('sha256').update(key).digest('hex')
 const reports = new BootReports()
 const server = new PackageServer({
-  file: { path: '', sha256: '', bytes: 0 }, port: 0, address: '127.0.0.1', downloads: 1, bytesPerSecond: 1, reports
+  file: { path: '', sha256: '', bytes: 0 },
+  port: 0,
+  address: '127.0.0.1',
+  downloads: 1,
+  bytesPerSecond: 1,
+  reports
 })
 await server.listen()
 t.teardown(() => server.close())
@@ -19,9 +24,13 @@ t.beforeEach(() => {
 })
 
 const post = async (machine: string, key: string, body: string): Promise<number> =>
-  (await fetch(`http://127.0.0.1:${server.port}/boot/${machine}`, {
-    method: 'POST', headers: { authorization: `Bearer ${key}` }, body
-  })).status
+  (
+    await fetch(`http://127.0.0.1:${server.port}/boot/${machine}`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${key}` },
+      body
+    })
+  ).status
 
 t.test('a report with a wrong key or name, or a long one, changes nothing', async t => {
   const table = [

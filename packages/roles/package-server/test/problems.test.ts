@@ -7,8 +7,10 @@ t.test('a package is missing while no node serves it', async t => {
   const wanted = { sha256: 'new' } as WantedPackage
   const other = (sha256: string): PackageView['others'] => [{ node: 'b', sha256, urls: [], isBehindNat: false }]
   const cases: ReadonlyArray<readonly [Pick<PackageView, 'wanted' | 'others'>, served: string, count: number]> = [
-    [{ wanted: null, others: [] }, '', 0], [{ wanted, others: [] }, 'new', 0],
-    [{ wanted, others: other('new') }, '', 0], [{ wanted, others: other('old') }, 'old', 1]
+    [{ wanted: null, others: [] }, '', 0],
+    [{ wanted, others: [] }, 'new', 0],
+    [{ wanted, others: other('new') }, '', 0],
+    [{ wanted, others: other('old') }, 'old', 1]
   ]
   for (const [view, served, count] of cases) t.equal(packageProblems(view, served).length, count)
 })

@@ -23,7 +23,7 @@ t.teardown(() => {
   rmSync(directory, { recursive: true })
 })
 
-async function freePort (): Promise<number> {
+async function freePort(): Promise<number> {
   const server = createServer()
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as { readonly port: number }
@@ -32,7 +32,7 @@ async function freePort (): Promise<number> {
 }
 
 /** Enable the role on a node, which works in a directory of its own. */
-async function enable (name: string) {
+async function enable(name: string) {
   mkdirSync(join(directory, name))
   process.chdir(join(directory, name))
   const port = await freePort()
@@ -74,23 +74,42 @@ t.test('a node behind NAT says first that others cannot fetch a package from it'
 })
 
 /** Tell a node that the log names the package, and that the node `a` serves it. */
-async function offerPackage (t: Test, node: Awaited<ReturnType<typeof enable>>['node']): Promise<void> {
+async function offerPackage(t: Test, node: Awaited<ReturnType<typeof enable>>['node']): Promise<void> {
   writeFileSync(file, BYTES)
   const source = new PackageServer({
-    file: await readPackage(file), port: 0, address: '127.0.0.1', downloads: 1, bytesPerSecond: Infinity
+    file: await readPackage(file),
+    port: 0,
+    address: '127.0.0.1',
+    downloads: 1,
+    bytesPerSecond: Infinity
   })
   await source.listen()
   t.teardown(() => source.close())
   node.apply({
     members: [{ id: 'M-a', name: 'a', addresses: [], reachable: true }],
-    feeds: [{
-      topic: SERVED_PACKAGE.name, origin: 'M-a', boot: 1, seq: 1, at: 0,
-      facts: { sha256: SHA256, port: source.port, address: '127.0.0.1' }
-    }],
-    resources: [{
-      id: 'R1', kind: 'package', name: 'hivemind', definition: { sha256: SHA256, bytes: BYTES.length }, tags: {},
-      parent: '', keys: [], version: 1, changedIndex: 1
-    }]
+    feeds: [
+      {
+        topic: SERVED_PACKAGE.name,
+        origin: 'M-a',
+        boot: 1,
+        seq: 1,
+        at: 0,
+        facts: { sha256: SHA256, port: source.port, address: '127.0.0.1' }
+      }
+    ],
+    resources: [
+      {
+        id: 'R1',
+        kind: 'package',
+        name: 'hivemind',
+        definition: { sha256: SHA256, bytes: BYTES.length },
+        tags: {},
+        parent: '',
+        keys: [],
+        version: 1,
+        changedIndex: 1
+      }
+    ]
   })
   await node.settled()
 }

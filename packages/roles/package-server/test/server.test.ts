@@ -13,9 +13,11 @@ import { readPackage } from '../src/store.ts'
 const BYTES = randomBytes(300_000)
 const SHA256 = createHash('sha256').update(BYTES).digest('hex')
 
-async function start (
-  t: Test, bytesPerSecond = Infinity, downloads = 1
-): Promise<{ readonly server: PackageServer, readonly url: string }> {
+async function start(
+  t: Test,
+  bytesPerSecond = Infinity,
+  downloads = 1
+): Promise<{ readonly server: PackageServer; readonly url: string }> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))
   const path = join(directory, 'hivemind.deb')
   writeFileSync(path, BYTES)
@@ -77,7 +79,9 @@ t.test('idle connections from one address do not keep a machine from its downloa
   const { server, url } = await start(t)
   const to = { host: '127.0.0.1', port: server.port, localAddress: '127.0.0.2' }
   const idle = Array.from({ length: 300 }, () => connect(to))
-  t.teardown(() => { for (const socket of idle) socket.destroy() })
+  t.teardown(() => {
+    for (const socket of idle) socket.destroy()
+  })
   await Promise.all(idle.map(socket => once(socket, 'connect')))
   t.ok(Buffer.from(await (await fetch(`${url}/${SHA256}`)).arrayBuffer()).equals(BYTES))
 })

@@ -1,7 +1,14 @@
 /** A node fetches the package from others: a download goes on where it ended, and what they send is checked. */
 import { createHash, randomBytes } from 'node:crypto'
 import {
-  existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync
 } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
@@ -13,7 +20,7 @@ const BYTES = randomBytes(300_000)
 const WANTED = { sha256: createHash('sha256').update(BYTES).digest('hex'), bytes: BYTES.length }
 const signal = AbortSignal.timeout(60_000)
 
-function makeStore (t: Test): { readonly store: PackageStore, readonly directory: string, readonly part: string } {
+function makeStore(t: Test): { readonly store: PackageStore; readonly directory: string; readonly part: string } {
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
   const store = new PackageStore(join(directory, 'packages'))
@@ -21,7 +28,7 @@ function makeStore (t: Test): { readonly store: PackageStore, readonly directory
 }
 
 /** A node that sends these bytes, and breaks off after some. It notes the ranges that it was asked for. */
-async function serve (t: Test, bytes: Buffer, breaksAfter = Infinity) {
+async function serve(t: Test, bytes: Buffer, breaksAfter = Infinity) {
   const ranges: string[] = []
   const server = createServer(({ headers: { range = '' } }, response) => {
     ranges.push(range)
@@ -50,7 +57,9 @@ t.test('a download that breaks off goes on at the next node', async t => {
 t.test('a node that sends something else, or too much, is passed over', async t => {
   const { store } = makeStore(t)
   const [other, endless, good] = await Promise.all([
-    serve(t, randomBytes(BYTES.length)), serve(t, Buffer.alloc(BYTES.length + 1)), serve(t, BYTES)
+    serve(t, randomBytes(BYTES.length)),
+    serve(t, Buffer.alloc(BYTES.length + 1)),
+    serve(t, BYTES)
   ])
   await t.rejects(store.fetch(WANTED, [other.url], signal), /it sent something else, with the SHA-256/)
   await t.rejects(store.fetch(WANTED, [endless.url], signal), /it sends more than 300000 bytes/)
@@ -67,7 +76,10 @@ t.test('a package that is added is copied, and replaces older ones', async t => 
   writeFileSync(file, BYTES)
   t.match(await store.add(file), WANTED)
   mkdirSync(join(directory, 'packages'), { recursive: true })
-  for (const [name, ageMs] of [['old.deb', 3_700_000], ['new.deb', 0]] as const) {
+  for (const [name, ageMs] of [
+    ['old.deb', 3_700_000],
+    ['new.deb', 0]
+  ] as const) {
     const path = join(directory, 'packages', name)
     writeFileSync(path, 'x')
     utimesSync(path, new Date(), new Date(Date.now() - ageMs))

@@ -8,10 +8,15 @@ export const OWN_PERIODS = 'accounts.own-periods/1'
 
 /** @returns why these users cannot be written yet; null if they can */
 export const upgradeProblem = (
-  users: ReadonlyArray<Partial<Pick<User, 'quota'>> | null>, capabilities: readonly string[]
-): string | null => capabilities.includes(OWN_PERIODS) || !users.some(user => namesFirstDay(user?.quota ?? '')) ? null
-  : 'a quota with "from" needs the role accounts of this release; after an upgrade, run: hivemind upgrade finish'
+  users: ReadonlyArray<Partial<Pick<User, 'quota'>> | null>,
+  capabilities: readonly string[]
+): string | null =>
+  capabilities.includes(OWN_PERIODS) || !users.some(user => namesFirstDay(user?.quota ?? ''))
+    ? null
+    : 'a quota with "from" needs the role accounts of this release; after an upgrade, run: hivemind upgrade finish'
 
 /** A proxy of release 0.1.4 does not say which months it reports. Its 35 days reach the end of the previous one. */
-export const assumedWholeMonths = (countedAt: number): readonly [first: string, next: string] =>
-  [previousMonth(countedAt), monthOf(countedAt)]
+export const assumedWholeMonths = (countedAt: number): readonly [first: string, next: string] => [
+  previousMonth(countedAt),
+  monthOf(countedAt)
+]

@@ -13,7 +13,13 @@ import { makeSessionDirectory } from './ssh-proxy/accounting/journal.ts'
 import { serveRequests } from './ssh-proxy/gate/control-socket.ts'
 import { Gate, log } from './ssh-proxy/gate/gate.ts'
 import {
-  digestOf, FILES, LISTENER_VERSION, type ListenerSettings, type ListenerState, readState, THIS_BOOT
+  digestOf,
+  FILES,
+  LISTENER_VERSION,
+  type ListenerSettings,
+  type ListenerState,
+  readState,
+  THIS_BOOT
 } from './ssh-proxy/sessions.ts'
 
 /** How soon a state that did not fit on the disk is written again. */
@@ -29,7 +35,7 @@ class Listener {
   #nextSave: NodeJS.Timeout | undefined
 
   /** Read the files, end what they do not permit any more, and listen where they say. */
-  apply (): void {
+  apply(): void {
     const keys = readFileSync(FILES.authorizedKeys, 'utf8')
     const settings = readFileSync(FILES.settings, 'utf8')
     const wanted = JSON.parse(settings) as ListenerSettings
@@ -48,7 +54,7 @@ class Listener {
    * @param before - where to listen if this attempt fails
    * @param problem - set if this is such a fallback: why the wanted settings have failed
    */
-  #listen (settings: ListenerSettings, before: ListenerSettings | null = null, problem = ''): void {
+  #listen(settings: ListenerSettings, before: ListenerSettings | null = null, problem = ''): void {
     const { port, address } = settings
     const server = createServer({ pauseOnConnect: true }, socket => this.gate.accept(socket))
     server.on('error', (error: NodeJS.ErrnoException) => {
@@ -64,7 +70,7 @@ class Listener {
       this.#problem = found
       this.#save()
     })
-    server.listen({ port, ...address === undefined ? {} : { host: address } }, () => {
+    server.listen({ port, ...(address === undefined ? {} : { host: address }) }, () => {
       this.#close()
       this.#server = server
       this.#served = settings
@@ -74,15 +80,19 @@ class Listener {
   }
 
   /** Accept no more connections. The present ones go on. */
-  #close (): void {
+  #close(): void {
     this.#server?.close()
     this.#server = this.#served = null
   }
 
   /** @returns false if the disk has no room for the state */
-  #save (): boolean {
+  #save(): boolean {
     const state: ListenerState = {
-      pid: process.pid, boot: THIS_BOOT, version: LISTENER_VERSION, applied: this.#applied, problem: this.#problem,
+      pid: process.pid,
+      boot: THIS_BOOT,
+      version: LISTENER_VERSION,
+      applied: this.#applied,
+      problem: this.#problem,
       connections: this.gate.connections
     }
     clearTimeout(this.#nextSave)

@@ -6,15 +6,22 @@ import { config } from '../src/ssh-proxy/config.ts'
 import { lostBySecret, lostBySettings } from '../src/ssh-proxy/losses.ts'
 
 t.test('new settings name the users whose sessions end', async t => {
-  const users = [{ name: 'ada', groups: ['dba'] }, { name: 'bob' }, { name: 'eve', enabled: false }]
-    .map(user => ({ ...NEW_USER, id: user.name, ...user }))
+  const users = [{ name: 'ada', groups: ['dba'] }, { name: 'bob' }, { name: 'eve', enabled: false }].map(user => ({
+    ...NEW_USER,
+    id: user.name,
+    ...user
+  }))
   const before = config.parse({ targets: ['10.0.0.5:80'], groups: { dba: ['db:5432'] } })
   const lost = (changed: object) => [...lostBySettings(before, { ...before, ...changed }, { users, adminNetworks: [] })]
   t.same(lost({ targets: ['10.0.0.0/24:*'], capacity: 9 }), [])
   t.same(lost({ groups: {} }), ['ends all ssh-proxy sessions of ada, who can no longer reach db:5432'])
-  t.same(lost({ targets: ['www:80'] }),
-    ['ada', 'bob'].map(name => `ends all ssh-proxy sessions of ${name}, who can no longer reach 10.0.0.5:80`))
-  t.same(lost({ forwardLogDays: 7 }), ['ends the ssh-proxy sessions whose forwards cannot be checked for "deny" or logged'])
+  t.same(
+    lost({ targets: ['www:80'] }),
+    ['ada', 'bob'].map(name => `ends all ssh-proxy sessions of ${name}, who can no longer reach 10.0.0.5:80`)
+  )
+  t.same(lost({ forwardLogDays: 7 }), [
+    'ends the ssh-proxy sessions whose forwards cannot be checked for "deny" or logged'
+  ])
 })
 
 t.test('a new host key is announced if there are users who may know the present one', async t => {
@@ -30,7 +37,9 @@ t.test('a replaced user announces each limit that is lifted', async t => {
   t.same(lost({ enabled: false, quota: '1GB/day' }, { enabled: false }), [])
   t.same(lost({ enabled: false }, {}), ['enables the disabled user ada'])
   t.same(lost({ expires: '2029-01-31' }, {}), ['admits the user ada again, whose access ended on 2029-01-31'])
-  t.same(lost({ expires: '2031-01-31', quota: '1GB/day' }, {}),
-    ['removes the expiry date of the user ada', 'removes the quota of the user ada'])
+  t.same(lost({ expires: '2031-01-31', quota: '1GB/day' }, {}), [
+    'removes the expiry date of the user ada',
+    'removes the quota of the user ada'
+  ])
   t.same(lost({}, undefined), ['ends the sessions of the user ada'])
 })

@@ -6,10 +6,13 @@ import { errorOf } from './errors.ts'
 export const SOCKET_NAME = 'agent.sock'
 
 export type Address =
-  | { readonly type: 'unix', readonly path: string }
-  | { readonly type: 'tcp' | 'https', readonly host: string, readonly port: number }
+  | { readonly type: 'unix'; readonly path: string }
+  | { readonly type: 'tcp' | 'https'; readonly host: string; readonly port: number }
 
-export interface AddressChoice { readonly addr?: string | undefined, readonly dataDirectory?: string | undefined }
+export interface AddressChoice {
+  readonly addr?: string | undefined
+  readonly dataDirectory?: string | undefined
+}
 
 /**
  * Find the address of the API: `addr`, else the data directory's socket, else HIVEMIND_ADDR, else the
@@ -18,7 +21,7 @@ export interface AddressChoice { readonly addr?: string | undefined, readonly da
  * @returns `unix:///path/agent.sock` or `http://host:port`
  * @throws {HivemindError} HIVE_API_ADDRESS when none is set
  */
-export function resolveAddress (choice: AddressChoice = {}, environment: NodeJS.ProcessEnv = process.env): string {
+export function resolveAddress(choice: AddressChoice = {}, environment: NodeJS.ProcessEnv = process.env): string {
   if (choice.addr) return choice.addr
   if (choice.dataDirectory) return socketAddress(choice.dataDirectory)
   if (environment['HIVEMIND_ADDR']) return environment['HIVEMIND_ADDR']
@@ -40,7 +43,7 @@ export const socketAddress = (dataDirectory: string): string =>
  *
  * @throws {HivemindError} HIVE_API_ADDRESS
  */
-export function parseAddress (text: string): Address {
+export function parseAddress(text: string): Address {
   const given = text.trim()
   const [, path = ''] = /^(?:unix:\/\/)?(\/.+)$/.exec(given) ?? /^unix:\/\/(.+)$/.exec(given) ?? []
   if (path !== '') return { type: 'unix', path }

@@ -15,7 +15,7 @@ export const breaksDeclaration = ({ code }: { readonly code: string }): boolean 
  *
  * @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE
  */
-export function eventJson (type: string, payload: unknown): string {
+export function eventJson(type: string, payload: unknown): string {
   if (!TYPE.test(type) || type.length > LIMITS.eventTypeBytesMax) {
     throw badRequest(
       `event type "${type.slice(0, 140)}" must match ${TYPE.source}, ` +
@@ -28,10 +28,7 @@ export function eventJson (type: string, payload: unknown): string {
   const bytes = type.length + Buffer.byteLength(json)
   if (bytes <= LIMITS.eventBytesMax) return json
   throw new HivemindError(
-    errorOf(
-      'HIVE_API_TOO_LARGE',
-      `event "${type}" has ${bytes} bytes; the maximum is ${LIMITS.eventBytesMax}`
-    )
+    errorOf('HIVE_API_TOO_LARGE', `event "${type}" has ${bytes} bytes; the maximum is ${LIMITS.eventBytesMax}`)
   )
 }
 
@@ -41,14 +38,14 @@ export function eventJson (type: string, payload: unknown): string {
  * @returns the approximate size of its payload
  * @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE
  */
-export function checkEvent (type: string, payload: unknown): number {
+export function checkEvent(type: string, payload: unknown): number {
   // A character takes at most six bytes in JSON, so a short text always fits.
   const fits = typeof payload === 'string' && type.length + 6 * payload.length + 2 <= LIMITS.eventBytesMax
   return (fits && type.length <= LIMITS.eventTypeBytesMax && TYPE.test(type) ? payload : eventJson(type, payload))
     .length
 }
 
-function serialise (type: string, payload: unknown): string {
+function serialise(type: string, payload: unknown): string {
   let json: string | undefined
   try {
     json = JSON.stringify(payload)

@@ -13,7 +13,13 @@ import type { Status } from './routes/monitoring/status.ts'
 import type { Meta } from './schemas/envelope.ts'
 
 export {
-  type AbsentNode, type AbsentNodes, type LostQuorum, reserveOf, SHARED_TYPES, SPACE_MIN_BYTES, type SupplyKind,
+  type AbsentNode,
+  type AbsentNodes,
+  type LostQuorum,
+  reserveOf,
+  SHARED_TYPES,
+  SPACE_MIN_BYTES,
+  type SupplyKind,
   sharedProblem
 } from './health/problem-types.ts'
 
@@ -37,15 +43,34 @@ export interface Verdict {
 }
 
 /** An instance without the reason for its health, which may quote the URL or the output of its check. */
-export type LiteInstance =
-  Pick<ServiceInstance, 'service' | 'instance' | 'node' | 'address' | 'port' | 'protocol' | 'health'>
+export type LiteInstance = Pick<
+  ServiceInstance,
+  'service' | 'instance' | 'node' | 'address' | 'port' | 'protocol' | 'health'
+>
 
-export const liteInstance = (
-  { service, instance, node, address, port, protocol, health }: LiteInstance
-): LiteInstance => ({ service, ...instance !== undefined && { instance }, node, address, port, protocol, health })
+export const liteInstance = ({
+  service,
+  instance,
+  node,
+  address,
+  port,
+  protocol,
+  health
+}: LiteInstance): LiteInstance => ({
+  service,
+  ...(instance !== undefined && { instance }),
+  node,
+  address,
+  port,
+  protocol,
+  health
+})
 
 /** The list is `complete` if it is the whole list of a voter that has caught up with the other nodes. */
-export interface LiteServices { readonly items: readonly LiteInstance[], readonly complete: boolean }
+export interface LiteServices {
+  readonly items: readonly LiteInstance[]
+  readonly complete: boolean
+}
 
 /** What an agent shows to every account on its machine, for `hivemind-lite`: a fixed part of its status and members. */
 export interface LiteSummary {
@@ -81,15 +106,18 @@ export const hasNoQuorum = ({ phase, degraded, leader }: Status): boolean =>
 export const INCOMPLETE = 'no voter tells the problems of other nodes; it may be down, or of an older release'
 const JOIN_AGAIN = step('Run ', hivemind`agent reset`, ', and join again.')
 
-const when = (isSo: boolean, fault: Fault): readonly Fault[] => isSo ? [fault] : []
+const when = (isSo: boolean, fault: Fault): readonly Fault[] => (isSo ? [fault] : [])
 const critical = (cause: string, ...steps: readonly Step[]): Fault => ({ severity: 'critical', cause, steps })
 const warning = (cause: string, ...steps: readonly Step[]): Fault => ({ severity: 'warning', cause, steps })
 
 /** The problem of an agent that has no quorum, or is about to notice that. */
 export const quorumProblem = ({ name, degraded, degradedReason, quorum }: Status, age: Age): RaisedProblem =>
   sharedProblem('no-quorum', 'cluster', {
-    reason: degradedReason || 'no leader', node: name, isShutOut: age.shutOut === true,
-    isElection: !degraded && quorum.reachable >= quorum.voters, reachesNoVoter: quorum.reachable === 0
+    reason: degradedReason || 'no leader',
+    node: name,
+    isShutOut: age.shutOut === true,
+    isElection: !degraded && quorum.reachable >= quorum.voters,
+    reachesNoVoter: quorum.reachable === 0
   })
 
 /**
@@ -103,69 +131,93 @@ const mutedAs = ({ problems }: Status, wanted: string): readonly string[] =>
  * seconds, and then counts as a listed problem.
  */
 const RULES = {
-  'fenced': { find: ({ phase }) => when(phase === 'fenced', critical('this agent is fenced', JOIN_AGAIN)) },
+  fenced: { find: ({ phase }) => when(phase === 'fenced', critical('this agent is fenced', JOIN_AGAIN)) },
   'join-refused': {
-    find: ({ joining }) => when(joining?.step === 'refused',
-      critical(`the join was refused: ${joining?.refusal?.detail ?? 'no reason was given'}`, JOIN_AGAIN))
+    find: ({ joining }) =>
+      when(
+        joining?.step === 'refused',
+        critical(`the join was refused: ${joining?.refusal?.detail ?? 'no reason was given'}`, JOIN_AGAIN)
+      )
   },
   'no-quorum': {
-    listedAs: 'no-quorum', replacesProblem: true,
+    listedAs: 'no-quorum',
+    replacesProblem: true,
     find: (status, age) => when(hasNoQuorum(status), quorumProblem(status, age))
   },
-  'joining': {
+  joining: {
     find: ({ phase, health, joining }) =>
-      when((phase === 'joining' || health === 'joining') && joining?.step !== 'refused',
-        warning('this agent is still joining', step('See what it waits for: ', hivemind`status`)))
+      when(
+        (phase === 'joining' || health === 'joining') && joining?.step !== 'refused',
+        warning('this agent is still joining', step('See what it waits for: ', hivemind`status`))
+      )
   },
-  'repairing': {
-    find: ({ repair }) => when(repair !== null, warning('this agent is repairing its log',
-      step('Wait until it has fetched the missing entries from other nodes.')))
+  repairing: {
+    find: ({ repair }) =>
+      when(
+        repair !== null,
+        warning(
+          'this agent is repairing its log',
+          step('Wait until it has fetched the missing entries from other nodes.')
+        )
+      )
   },
-  'disk': {
+  disk: {
     listedAs: 'disk-full',
-    find: status => status.agent.diskNotes.map(note =>
-      note === status.agent.diskFull && !mutedAs(status, 'disk-full').includes(`node/${status.name}`)
-        ? sharedProblem('disk-full', 'node', { node: status.name, shortage: note })
-        : warning(note, step('Check the disk of this node: ', hivemind`doctor`)))
+    find: status =>
+      status.agent.diskNotes.map(note =>
+        note === status.agent.diskFull && !mutedAs(status, 'disk-full').includes(`node/${status.name}`)
+          ? sharedProblem('disk-full', 'node', { node: status.name, shortage: note })
+          : warning(note, step('Check the disk of this node: ', hivemind`doctor`))
+      )
   },
   'capability-missing': {
-    listedAs: 'capability-missing', replacesProblem: true,
-    find: status => status.unmet.filter(({ role }) => !mutedAs(status, 'capability-missing').includes(`role/${role}`))
-      .map(({ role, capability }) => ({
-        ...sharedProblem('capability-missing', 'role', { role, missing: [capability] }),
-        cause: `role ${role} lacks ${capability}`
-      }))
+    listedAs: 'capability-missing',
+    replacesProblem: true,
+    find: status =>
+      status.unmet
+        .filter(({ role }) => !mutedAs(status, 'capability-missing').includes(`role/${role}`))
+        .map(({ role, capability }) => ({
+          ...sharedProblem('capability-missing', 'role', { role, missing: [capability] }),
+          cause: `role ${role} lacks ${capability}`
+        }))
   },
-  'unreachable': {
+  unreachable: {
     listedAs: 'unreachable',
-    find (status) {
+    find(status) {
       const { unreachable: count, names } = status.members
-      return when(count > mutedAs(status, 'unreachable').length,
-        sharedProblem('unreachable', 'node', { count, names, hasQuorum: !hasNoQuorum(status) }))
+      return when(
+        count > mutedAs(status, 'unreachable').length,
+        sharedProblem('unreachable', 'node', { count, names, hasQuorum: !hasNoQuorum(status) })
+      )
     }
   },
   'few-voters': {
     listedAs: 'unreachable',
-    find (status) {
+    find(status) {
       const { voters, reachable, tolerates } = status.quorum
       const isAtRisk = !hasNoQuorum(status) && voters > 1 && (tolerates === 0 || reachable < voters)
       return when(isAtRisk, warning(`${reachable} of ${voters} voters, tolerates ${tolerates}`, ...voterSteps(status)))
     }
   },
-  'incomplete': {
+  incomplete: {
     find: ({ problems, phase }) =>
       when(phase === 'member' && problems?.complete === false, warning(INCOMPLETE, step('Ask on a voter.')))
   },
-  'stale': {
-    find: (status, { stale, ageMs }) => when(stale && !hasNoQuorum(status),
-      warning(`last contact with a leader ${Math.round(ageMs / 1_000)} s ago`,
-        step('Check the network between this node and the voters: ', hivemind`doctor`)))
+  stale: {
+    find: (status, { stale, ageMs }) =>
+      when(
+        stale && !hasNoQuorum(status),
+        warning(
+          `last contact with a leader ${Math.round(ageMs / 1_000)} s ago`,
+          step('Check the network between this node and the voters: ', hivemind`doctor`)
+        )
+      )
   }
 } satisfies Readonly<Record<string, Rule>>
 type RuleName = keyof typeof RULES
 
 /** What lets a cluster that has a quorum tolerate more failures. */
-export function voterSteps ({ quorum: { reachable, voters, brokenLinks = [] } }: Status): readonly Step[] {
+export function voterSteps({ quorum: { reachable, voters, brokenLinks = [] } }: Status): readonly Step[] {
   const repairs = brokenLinks.map(pair => step(`Repair the network between ${pair.join(' and ')}.`))
   if (reachable < voters) {
     return [
@@ -191,43 +243,50 @@ const RANKS = { critical: 0, warning: 1, info: 2 } as const
  *
  * @param age - how recent the status is, from the `meta` of its response
  */
-export function verdictOf (status: Status, age: Age): Verdict {
+export function verdictOf(status: Status, age: Age): Verdict {
   const { problems } = status
   const shown = problems === undefined ? [] : [...problems.worst, ...groupsOf(problems).map(({ problem }) => problem)]
   const isListed = (wanted: string | undefined): boolean =>
     shown.some(({ role, type, muted }) => role === '' && type === wanted && muted === undefined)
   const found = (Object.entries(RULES) as Array<[RuleName, Rule]>).flatMap(([rule, { find, listedAs }]) =>
     find(status, age).flatMap(({ severity, cause: text, steps }): Reason[] =>
-      severity === 'info' ? [] : [{ rule, severity, text, ...adviceOf(steps), listed: isListed(listedAs) }]))
-  const reasons = [...found, ...problems === undefined ? [] : problemReasons(problems)]
-    .sort((one, other) => RANKS[one.severity] - RANKS[other.severity])
+      severity === 'info' ? [] : [{ rule, severity, text, ...adviceOf(steps), listed: isListed(listedAs) }]
+    )
+  )
+  const reasons = [...found, ...(problems === undefined ? [] : problemReasons(problems))].sort(
+    (one, other) => RANKS[one.severity] - RANKS[other.severity]
+  )
   const level = reasons[0]?.severity ?? 'ok'
   return { level, state: stateOf(status, level), reasons }
 }
 
 /** Choose the word to show. A word such as `repairing` is more specific than `warning`, but never hides `critical`. */
-function stateOf (status: Status, level: Verdict['level']): Verdict['state'] {
+function stateOf(status: Status, level: Verdict['level']): Verdict['state'] {
   if (hasNoQuorum(status)) return 'degraded'
   if (status.phase !== 'member' || level === 'ok') return status.health
   return level === 'critical' || status.health === 'healthy' ? level : status.health
 }
 
 /** How many problems need attention, and the cause of the worst one. */
-function problemReasons (summary: ProblemSummary): readonly Reason[] {
+function problemReasons(summary: ProblemSummary): readonly Reason[] {
   const count = summary.critical + summary.warning
   if (count === 0) return []
-  const first = groupsOf(summary).flatMap(({ problem, effects }) => [problem, ...effects])
+  const first = groupsOf(summary)
+    .flatMap(({ problem, effects }) => [problem, ...effects])
     .find(({ severity }) => severity !== 'info')
-  return [{
-    rule: 'problems', severity: summary.critical > 0 ? 'critical' : 'warning', listed: true,
-    text: `${count} ${count === 1 ? 'problem' : 'problems'}${first ? `: ${first.object}: ${first.cause}` : ''}`,
-    ...adviceOf([step('See the causes and what to do: ', hivemind`problems`)])
-  }]
+  return [
+    {
+      rule: 'problems',
+      severity: summary.critical > 0 ? 'critical' : 'warning',
+      listed: true,
+      text: `${count} ${count === 1 ? 'problem' : 'problems'}${first ? `: ${first.object}: ${first.cause}` : ''}`,
+      ...adviceOf([step('See the causes and what to do: ', hivemind`problems`)])
+    }
+  ]
 }
 
 /** The worst groups of a status. An agent of release 0.1.2 knows no causes, so each of its problems stands alone. */
-export const groupsOf = ({ groups, worst }: ProblemSummary): readonly ProblemGroup[] =>
-  groups ?? underCauses(worst)
+export const groupsOf = ({ groups, worst }: ProblemSummary): readonly ProblemGroup[] => groups ?? underCauses(worst)
 
 type Identity = Pick<ClusterProblem, 'role' | 'type' | 'object'>
 
@@ -239,13 +298,15 @@ export const problemKey = ({ role, type, object }: Identity): string => `${role}
  *
  * @param problems - worst first. The groups then come in the order of their worst problems.
  */
-export function underCauses (problems: readonly ClusterProblem[]): ProblemGroup[] {
+export function underCauses(problems: readonly ClusterProblem[]): ProblemGroup[] {
   const byKey = new Map(problems.map(one => [problemKey(one), one]))
   const firstCauseOf = (problem: ClusterProblem): ClusterProblem => {
     const chain = new Set([problem])
     for (const { causedBy } of chain) chain.add((causedBy && byKey.get(problemKey(causedBy))) ?? problem)
     return [...chain].at(-1) ?? problem
   }
-  return [...Map.groupBy(problems, firstCauseOf)]
-    .map(([problem, all]) => ({ problem, effects: all.filter(one => one !== problem) }))
+  return [...Map.groupBy(problems, firstCauseOf)].map(([problem, all]) => ({
+    problem,
+    effects: all.filter(one => one !== problem)
+  }))
 }

@@ -8,7 +8,16 @@ export * from './client/client.ts'
 export * from './client/ndjson-reader.ts'
 export * from './client/pinned-certificate.ts'
 export type {
-  Hypervisor, OrderOptions, Vm, VmDefinition, VmFilter, VmLogOptions, VmMetadata, VmOptions, VmSnapshot, VmStatus,
+  Hypervisor,
+  OrderOptions,
+  Vm,
+  VmDefinition,
+  VmFilter,
+  VmLogOptions,
+  VmMetadata,
+  VmOptions,
+  VmSnapshot,
+  VmStatus,
   Vms
 } from './client/vms.ts'
 export * from './compat.ts'

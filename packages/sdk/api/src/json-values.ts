@@ -3,7 +3,10 @@
  * finite number is written with the value that it has.
  */
 
-interface Flaw { readonly path: string, readonly problem: string }
+interface Flaw {
+  readonly path: string
+  readonly problem: string
+}
 
 /**
  * Find a value that would be stored as another one, or that is nested deeper than the limit. The key `__proto__`
@@ -12,12 +15,12 @@ interface Flaw { readonly path: string, readonly problem: string }
  * @param name - of the whole value, for the path
  * @returns a sentence with the path of the value, or null
  */
-export function valueFlaw (value: unknown, name: string, levelsMax: number): string | null {
+export function valueFlaw(value: unknown, name: string, levelsMax: number): string | null {
   const flaw = findFlaw(value, levelsMax)
   return flaw === null ? null : `${name}${flaw.path.slice(0, 200)} ${flaw.problem}`
 }
 
-function findFlaw (value: unknown, levelsLeft: number): Flaw | null {
+function findFlaw(value: unknown, levelsLeft: number): Flaw | null {
   if (typeof value === 'number' && !Number.isFinite(value))
     return { path: '', problem: `is ${value}, a number that JSON cannot represent` }
   if (typeof value === 'bigint') return { path: '', problem: `is the BigInt ${value}; send it as text` }

@@ -12,9 +12,9 @@ export interface WrittenResource {
  *
  * @returns null for other entries than those of resources, which a client or a role has written
  */
-export function resourceIn (type: string, body: unknown): WrittenResource | null {
+export function resourceIn(type: string, body: unknown): WrittenResource | null {
   if (type === 'role-wrote') {
-    const fact = Object(Object(body).fact) as { readonly type?: unknown, readonly body?: unknown }
+    const fact = Object(Object(body).fact) as { readonly type?: unknown; readonly body?: unknown }
     return resourceIn(String(fact.type), fact.body)
   }
   if (type !== 'resource-created' && type !== 'resource-changed' && type !== 'resource-removed') return null
@@ -30,11 +30,12 @@ export const isObject = ({ kind, name }: Pick<WrittenResource, 'kind' | 'name'>,
 const WHOLE_NAME = /^(?:person|token|account|role|node):[^\s@]+(?:@[^\s@]+)?$/
 
 /** Whether an actor matches a search. Any substring matches, but the full name `person:ann` is not `person:anna`. */
-export const isActor = (actor: string, wanted: string): boolean => actor.includes(wanted) &&
+export const isActor = (actor: string, wanted: string): boolean =>
+  actor.includes(wanted) &&
   (!WHOLE_NAME.test(wanted) || actor.split(' ').some(one => one === wanted || one.startsWith(`${wanted}@`)))
 
 /** All texts in a JSON value. */
-export function textsIn (value: unknown, found: string[] = []): string[] {
+export function textsIn(value: unknown, found: string[] = []): string[] {
   if (typeof value === 'string') found.push(value)
   else if (typeof value === 'object' && value !== null) for (const one of Object.values(value)) textsIn(one, found)
   return found

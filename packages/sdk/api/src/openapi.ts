@@ -20,7 +20,7 @@ const ANYWHERE: readonly ApiErrorCode[] = [
 const REFERENCE = '#/components/schemas/'
 
 /** Build the document. Schemas with an ID become components; others are inlined. */
-export function openapi (version: string): Json {
+export function openapi(version: string): Json {
   const schemas = new Schemas()
   const paths: { [path: string]: Json } = {}
   for (const name of Object.keys(ROUTES) as RouteName[]) {
@@ -51,7 +51,7 @@ export function openapi (version: string): Json {
   }
 }
 
-function operation (name: RouteName, route: Route, schemas: Schemas): Json {
+function operation(name: RouteName, route: Route, schemas: Schemas): Json {
   const { access } = PATHS[name]
   const { params, query, body } = route
   const parameters = [
@@ -80,7 +80,7 @@ function operation (name: RouteName, route: Route, schemas: Schemas): Json {
   }
 }
 
-function success (route: Route, schemas: Schemas): Json {
+function success(route: Route, schemas: Schemas): Json {
   const content: Json = {}
   if (route.stream?.when !== 'always') {
     content[route.media ?? 'application/json'] = { schema: schemas.add(route.response, 'output') }
@@ -90,7 +90,7 @@ function success (route: Route, schemas: Schemas): Json {
   return { description: route.about, content }
 }
 
-function failures (name: RouteName, route: Route, schemas: Schemas): Json {
+function failures(name: RouteName, route: Route, schemas: Schemas): Json {
   const probe = name === 'livez' || name === 'readyz' || name === 'healthz'
   const byStatus = Map.groupBy(new Set([...ANYWHERE, ...route.errors]), code => apiErrors[code].status)
   const responses: Json = {}
@@ -106,10 +106,10 @@ function failures (name: RouteName, route: Route, schemas: Schemas): Json {
   return responses
 }
 
-function parametersOf (schema: z.ZodType | undefined, where: 'path' | 'query', schemas: Schemas): Json[] {
+function parametersOf(schema: z.ZodType | undefined, where: 'path' | 'query', schemas: Schemas): Json[] {
   if (schema === undefined) return []
   const { properties = {}, required = [] } = schemas.add(schema, 'input') as {
-    properties?: { [name: string]: Json },
+    properties?: { [name: string]: Json }
     required?: string[]
   }
   return Object.entries(properties).map(([name, { description, ...rest }]) => ({
@@ -126,13 +126,13 @@ class Schemas {
   readonly components: Json = {}
 
   /** Convert a zod schema. Named parts become components. */
-  add (schema: z.ZodType, io: 'input' | 'output'): Json {
+  add(schema: z.ZodType, io: 'input' | 'output'): Json {
     const {
       $schema: _,
       $defs = {},
       id,
       ...written
-    } = z.toJSONSchema(schema, { io, unrepresentable: 'any' }) as Json & { $defs?: Json, id?: string }
+    } = z.toJSONSchema(schema, { io, unrepresentable: 'any' }) as Json & { $defs?: Json; id?: string }
     for (const [name, part] of Object.entries($defs)) this.components[name] = this.#relocate(withoutId(part as Json))
     if (id === undefined) return this.#relocate(written)
     this.components[id] = this.#relocate(written)
@@ -140,11 +140,11 @@ class Schemas {
   }
 
   /** Change references to point to the components. */
-  #relocate (part: Json): Json {
+  #relocate(part: Json): Json {
     return JSON.parse(JSON.stringify(part).replaceAll('"#/$defs/', `"${REFERENCE}`)) as Json
   }
 }
 
-function withoutId ({ id: _, ...rest }: Json): Json {
+function withoutId({ id: _, ...rest }: Json): Json {
   return rest
 }

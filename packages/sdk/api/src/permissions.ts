@@ -6,7 +6,7 @@ import type { RouteName } from './paths.ts'
 export type RoutePermission = 'none' | 'viewer' | 'operator' | 'admin'
 
 /** @throws {TypeError} for a name that is not a route */
-export function permissionOf (route: RouteName): RoutePermission {
+export function permissionOf(route: RouteName): RoutePermission {
   if (!Object.hasOwn(PERMISSIONS, route)) throw new TypeError(`there is no route "${route}"`)
   return PERMISSIONS[route]
 }

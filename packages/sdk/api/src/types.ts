@@ -9,20 +9,23 @@ type Part<Key extends string, Value> =
   Record<never, never> extends Value ? { readonly [key in Key]?: Value } : { readonly [key in Key]: Value }
 
 /** Schema of a part of a request, or never. */
-type Schema<Name extends RouteName, Key extends keyof RouteRequest> =
-  Name extends keyof Requests
-    ? Requests[Name] extends { readonly [key in Key]: infer Found extends z.ZodType } ? Found : never
+type Schema<Name extends RouteName, Key extends keyof RouteRequest> = Name extends keyof Requests
+  ? Requests[Name] extends { readonly [key in Key]: infer Found extends z.ZodType }
+    ? Found
     : never
+  : never
 
-type Given<Name extends RouteName, Key extends keyof RouteRequest> =
-  [Schema<Name, Key>] extends [never] ? unknown : Part<Key, z.input<Schema<Name, Key>>>
+type Given<Name extends RouteName, Key extends keyof RouteRequest> = [Schema<Name, Key>] extends [never]
+  ? unknown
+  : Part<Key, z.input<Schema<Name, Key>>>
 
 /** Arguments of a route: `params` of the path, `query`, `body`. */
 export type Args<Name extends RouteName> = Given<Name, 'params'> & Given<Name, 'query'> & Given<Name, 'body'>
 
 /** A validated part of a request, or undefined if the route has none. */
-export type Checked<Name extends RouteName, Key extends keyof RouteRequest> =
-  [Schema<Name, Key>] extends [never] ? undefined : z.output<Schema<Name, Key>>
+export type Checked<Name extends RouteName, Key extends keyof RouteRequest> = [Schema<Name, Key>] extends [never]
+  ? undefined
+  : z.output<Schema<Name, Key>>
 
 /** The response of a route, with its envelope. */
 export type Reply<Name extends RouteName> = z.output<Contract[Name]['response']>
@@ -35,6 +38,7 @@ export interface CallOptions {
 }
 
 /** Arguments of `call`, optional if the route requires none. */
-export type CallArguments<Name extends RouteName> = Record<never, never> extends Args<Name>
-  ? [args?: Args<Name>, options?: CallOptions]
-  : [args: Args<Name>, options?: CallOptions]
+export type CallArguments<Name extends RouteName> =
+  Record<never, never> extends Args<Name>
+    ? [args?: Args<Name>, options?: CallOptions]
+    : [args: Args<Name>, options?: CallOptions]

@@ -14,5 +14,8 @@ t.test('importing the client loads no validator', async t => {
     execFileSync(process.execPath, ['--conditions=hivemind-src', '--input-type=module', '-e', script], options)
   ) as string[]
   t.ok(loaded.some(url => url.endsWith('/client.ts')))
-  t.same(loaded.filter(url => url.includes('node_modules') || /\/(contract|openapi|schemas|src\/routes)/.test(url)), [])
+  t.same(
+    loaded.filter(url => url.includes('node_modules') || /\/(contract|openapi|schemas|src\/routes)/.test(url)),
+    []
+  )
 })

@@ -6,17 +6,17 @@ import { openapi } from '../src/openapi.ts'
 
 type Json = { readonly [key: string]: unknown }
 const document = openapi('1.2.3') as {
-  paths: Record<string, Record<string, Json>>,
-  components: { schemas: Json },
-  info: Json,
+  paths: Record<string, Record<string, Json>>
+  components: { schemas: Json }
+  info: Json
   openapi: string
 }
 
 /** Every object of the document, with its place. */
-function * objects (value: unknown, at = '#'): Generator<readonly [at: string, object: Json]> {
+function* objects(value: unknown, at = '#'): Generator<readonly [at: string, object: Json]> {
   if (value === null || typeof value !== 'object') return
   if (!Array.isArray(value)) yield [at, value as Json]
-  for (const [key, field] of Object.entries(value)) yield * objects(field, `${at}/${key}`)
+  for (const [key, field] of Object.entries(value)) yield* objects(field, `${at}/${key}`)
 }
 
 t.test('each route of the contract is an operation, and nothing else is', async t => {
@@ -32,7 +32,7 @@ t.test('each route of the contract is an operation, and nothing else is', async 
 })
 
 t.test('each reference leads to a component, and each component is referred to', async t => {
-  const references = new Set([...objects(document)].flatMap(([, { $ref }]) => typeof $ref === 'string' ? [$ref] : []))
+  const references = new Set([...objects(document)].flatMap(([, { $ref }]) => (typeof $ref === 'string' ? [$ref] : [])))
   t.same(
     [...references].toSorted(),
     Object.keys(document.components.schemas)
@@ -44,11 +44,15 @@ t.test('each reference leads to a component, and each component is referred to',
 t.test('each placeholder of a path is a required parameter', async t => {
   for (const [path, item] of Object.entries(document.paths)) {
     for (const { operationId, parameters = [] } of Object.values(item) as Array<{
-      operationId: string,
-      parameters?: Array<{ name: string, in: string, required: boolean, schema: Json }>
+      operationId: string
+      parameters?: Array<{ name: string; in: string; required: boolean; schema: Json }>
     }>) {
       const inPath = parameters.filter(one => one.in === 'path')
-      t.same(inPath.map(({ name }) => name), [...path.matchAll(/\{(\w+)\}/g)].map(found => found[1]), operationId)
+      t.same(
+        inPath.map(({ name }) => name),
+        [...path.matchAll(/\{(\w+)\}/g)].map(found => found[1]),
+        operationId
+      )
       t.ok(inPath.every(({ required }) => required))
       t.ok(parameters.every(({ schema }) => typeof schema === 'object'))
     }
@@ -59,7 +63,7 @@ t.test('each operation has an answer and says how it can fail', async t => {
   for (const [path, item] of Object.entries(document.paths)) {
     for (const operation of Object.values(item)) {
       const { responses, operationId } = operation as {
-        responses: Record<string, { description: string, content: Json }>,
+        responses: Record<string, { description: string; content: Json }>
         operationId: string
       }
       t.ok(Object.keys(responses['200']?.content ?? {}).length > 0, `${operationId} answers`)

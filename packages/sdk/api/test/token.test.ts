@@ -19,9 +19,10 @@ t.test('decoding returns the token that was encoded', async t => {
 
 t.test('the encoding matches a fixed example', async t => {
   // Computed apart from this code, with Python's hashlib and base64.
-  t.equal(encodeJoinToken({ ...token, voters: ['v'] }),
+  t.equal(
+    encodeJoinToken({ ...token, voters: ['v'] }),
     'hmj_GdDyvlsxLCI4ZjJjIiwidDEiLCJxNnVycTZ1cnE2dXJxNnVycTZ1cnE2dXJxNnVycTZ1cnE2dXJxNnVycTZzIixbInYiXSwx' +
-    'ODAwMDAwMDAwMDAwXQ'
+      'ODAwMDAwMDAwMDAwXQ'
   )
   t.equal(tokenProof('00'.repeat(32)), '66687aadf862bd776c8fc18b8e9f8e20089714856ee233b3902a591d0d5f2925')
 })

@@ -22,20 +22,32 @@ interface Write {
 }
 
 /** What the author did, such as `scaled web to 3 in app/shop`, and the part of the reason that this does not say. */
-export interface Deed { readonly action: string, readonly reason: string }
+export interface Deed {
+  readonly action: string
+  readonly reason: string
+}
 
 const STEPS: ReadonlyMap<string, string> = new Map([
-  ['cloning', 'started a shadow for'], ['shadowing', 'began to copy requests to'], ['clearing', 'ended the shadow for'],
-  ['starting', 'began to roll out'], ['canary', 'gave a share of the requests to'], ['watching', 'switched to'],
-  ['finishing', 'accepted'], ['returning', 'gave up'], ['done', 'ended the rollout of']
+  ['cloning', 'started a shadow for'],
+  ['shadowing', 'began to copy requests to'],
+  ['clearing', 'ended the shadow for'],
+  ['starting', 'began to roll out'],
+  ['canary', 'gave a share of the requests to'],
+  ['watching', 'switched to'],
+  ['finishing', 'accepted'],
+  ['returning', 'gave up'],
+  ['done', 'ended the rollout of']
 ])
 const PURPOSES: ReadonlyMap<string, string> = new Map([
-  ['apply', ''], ['rollback', ' to roll back'], ['restart', ' to restart services'], ['restore', ' to restore data'],
+  ['apply', ''],
+  ['rollback', ' to roll back'],
+  ['restart', ' to restart services'],
+  ['restore', ' to restore data'],
   ['env', ' to change variables']
 ])
 
 /** @param app - how to name the application */
-export function applicationDeed (app: string, { before, after, reason }: Write): Deed {
+export function applicationDeed(app: string, { before, after, reason }: Write): Deed {
   const release = `release ${after.wanted} of ${app}`
   const purpose = PURPOSES.get(RELEASE_REASONS.order.pattern.exec(reason)?.[1] ?? '')
   if (purpose !== undefined) return { action: `ordered ${release}${purpose}`, reason: '' }
@@ -45,7 +57,7 @@ export function applicationDeed (app: string, { before, after, reason }: Write):
   return { action: `${before === undefined ? 'changed' : orderBetween(before, after)} ${app}`, reason }
 }
 
-function orderBetween (before: Definition, { removing, canaryPercent, scale, stopped = [] }: Definition): string {
+function orderBetween(before: Definition, { removing, canaryPercent, scale, stopped = [] }: Definition): string {
   if (removing === true && before.removing !== true) return 'ordered the removal of'
   if (canaryPercent !== before.canaryPercent)
     return `gave ${canaryPercent === undefined ? 'all' : `${canaryPercent} % of the`} requests to the canary of`
@@ -53,7 +65,8 @@ function orderBetween (before: Definition, { removing, canaryPercent, scale, sto
   if (added.length > 0) return `stopped ${added.join(', ')} in`
   const started = before.stopped?.filter(service => !stopped.includes(service)) ?? []
   if (started.length > 0) return `started ${started.join(', ')} in`
-  const scaled = Object.entries(scale ?? {}).filter(([service, count]) => count !== before.scale?.[service])
+  const scaled = Object.entries(scale ?? {})
+    .filter(([service, count]) => count !== before.scale?.[service])
     .map(([service, count]) => `${service} to ${JSON.stringify(count)}`)
   return scaled.length === 0 ? 'changed' : `scaled ${scaled.join(' and ')} in`
 }

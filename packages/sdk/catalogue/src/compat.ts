@@ -4,5 +4,15 @@
  * The first words of commands that shipped roles had in release 0.1.1. No team can have used them earlier, so they need
  * not yield to a team's commands. This list never grows.
  */
-export const OLD_WORDS: ReadonlySet<string> =
-  new Set(['address', 'certificate', 'fleet', 'image', 'network', 'package', 'route', 'scale', 'user', 'vm'])
+export const OLD_WORDS: ReadonlySet<string> = new Set([
+  'address',
+  'certificate',
+  'fleet',
+  'image',
+  'network',
+  'package',
+  'route',
+  'scale',
+  'user',
+  'vm'
+])

@@ -39,7 +39,7 @@ type Owners = ReadonlyMap<string, ReadonlyArray<{ readonly name: string }>>
 type Rule = (row: Row, find: Find, ownersByApp: Map<string, Owners>) => ReadonlyArray<Dependency | Halt>
 
 /** The values at a path such as `volumes.name`, through lists. The log checks only the outline of some kinds. */
-function valuesAt (value: unknown, path: string): readonly unknown[] {
+function valuesAt(value: unknown, path: string): readonly unknown[] {
   const dot = path.indexOf('.')
   const field: unknown = Object(value)[dot < 0 ? path : path.slice(0, dot)] ?? []
   const found = Array.isArray(field) ? field : [field]
@@ -47,7 +47,9 @@ function valuesAt (value: unknown, path: string): readonly unknown[] {
 }
 
 const textsAt = (value: unknown, path: string): readonly string[] =>
-  valuesAt(value, path).filter(one => typeof one !== 'object' && one !== '').map(String)
+  valuesAt(value, path)
+    .filter(one => typeof one !== 'object' && one !== '')
+    .map(String)
 const textAt = (value: unknown, path: string): string => textsAt(value, path)[0] ?? ''
 
 const links = (object: string, type: Dependency['type'], prefix: string, names: readonly string[]): Dependency[] =>
@@ -57,7 +59,7 @@ const haltIf = (isHalted: boolean, object: string, cause: string, remedy: Step):
   isHalted ? [{ object, cause, steps: [remedy] }] : []
 
 /** The services of the release that serves, and of the one that is wanted. */
-function servicesOf (app: string, find: Find): ReadonlyArray<{ name: string, replicas: string, spec: unknown }> {
+function servicesOf(app: string, find: Find): ReadonlyArray<{ name: string; replicas: string; spec: unknown }> {
   const { definition } = find(`app/${app}`) ?? {}
   return [...new Set([textAt(definition, 'serving'), textAt(definition, 'wanted')])]
     .flatMap(release => valuesAt(find(`release/${app}.${release}`), 'definition.services'))
@@ -73,16 +75,20 @@ const application: Rule = ({ name: app }, find) => [
   ...links(`app/${app}`, 'shared', 'role/', ['hivemind-deployer']),
   ...servicesOf(app, find).flatMap(({ name, replicas, spec }) => {
     const object = `app/${app}/${name}`
-    const volumes = valuesAt(spec, 'volumes')
-      .map(volume => (textAt(volume, 'external') === '' ? `${app}_` : '') + textAt(volume, 'name'))
+    const volumes = valuesAt(spec, 'volumes').map(
+      volume => (textAt(volume, 'external') === '' ? `${app}_` : '') + textAt(volume, 'name')
+    )
     return [
       ...links(`app/${app}`, 'part', '', [object]),
       ...links(object, 'related', 'app/', [app]),
       ...links(object, 'part', `app/${app}/`, textsAt(spec, 'dependsOn.service')),
       ...links(object, 'part', 'vm/volume.', volumes),
-      ...haltIf(replicas === '0' && textAt(spec, 'job') !== 'true', object, 'it is scaled to 0 replicas',
-        step('Scale it up: ', hivemind`app scale ${app} ${name}=1`))
-        .map(halt => ({ ...halt, listedAs: 'dependency-stopped' }))
+      ...haltIf(
+        replicas === '0' && textAt(spec, 'job') !== 'true',
+        object,
+        'it is scaled to 0 replicas',
+        step('Scale it up: ', hivemind`app scale ${app} ${name}=1`)
+      ).map(halt => ({ ...halt, listedAs: 'dependency-stopped' }))
     ]
   })
 ]
@@ -94,9 +100,11 @@ const matchesOf = (spec: unknown): readonly string[] => [
 ]
 
 /** The services of an application, by the host and path or the port that they serve. */
-const ownersOf = (app: string, find: Find): Owners => Map.groupBy(
-  servicesOf(app, find).flatMap(({ name, spec }) => [...new Set(matchesOf(spec))].map(match => ({ name, match }))),
-  ({ match }) => match)
+const ownersOf = (app: string, find: Find): Owners =>
+  Map.groupBy(
+    servicesOf(app, find).flatMap(({ name, spec }) => [...new Set(matchesOf(spec))].map(match => ({ name, match }))),
+    ({ match }) => match
+  )
 
 const route: Rule = ({ name, definition, tags }, find, ownersByApp) => {
   const object = `route/${name}`
@@ -112,11 +120,22 @@ const route: Rule = ({ name, definition, tags }, find, ownersByApp) => {
       const owners = ownersByApp.get(app)?.get(matchOf(definition)) ?? []
       return [
         ...links(`app/${app}`, 'related', '', [object]),
-        ...services.flatMap(service => links(`service/${service}`, 'part', `app/${app}/`, owners.map(one => one.name)))
+        ...services.flatMap(service =>
+          links(
+            `service/${service}`,
+            'part',
+            `app/${app}/`,
+            owners.map(one => one.name)
+          )
+        )
       ]
     }),
-    ...haltIf(textAt(definition, 'maintenance') !== '', object, 'it is in maintenance, and answers 503',
-      step('End the maintenance: ', hivemind`route change ${name} --maintenance ${''}`))
+    ...haltIf(
+      textAt(definition, 'maintenance') !== '',
+      object,
+      'it is in maintenance, and answers 503',
+      step('End the maintenance: ', hivemind`route change ${name} --maintenance ${''}`)
+    )
   ]
 }
 
@@ -137,18 +156,20 @@ const guest: Rule = ({ name, definition, tags }, find) => {
     return [
       ...ofAnyGuest,
       ...textsAt(definition, 'services.name').flatMap(service => links(`service/${service}`, 'part', '', [object])),
-      ...haltIf(isStopped, object, 'it is stopped, as it was ordered',
-        step('Start it: ', hivemind`vm start ${name}`))
+      ...haltIf(isStopped, object, 'it is stopped, as it was ordered', step('Start it: ', hivemind`vm start ${name}`))
     ]
   }
   // Its service does not miss a one-off run, a replica that was replaced, or a job that has done its work.
-  const isSpare = 'hivemind-run' in tags || (isStopped && run !== '0') ||
+  const isSpare =
+    'hivemind-run' in tags ||
+    (isStopped && run !== '0') ||
     (textAt(definition, 'exit.run') === run && textAt(definition, 'exit.outcome') === 'finished')
   const service = `app/${app}/${textAt(definition, 'replica.service')}`
   // The services that it needs explain why its program fails, but not why it has no node.
   const revision = find(`revision/${textAt(definition, 'replica.revision')}`)
-  const peers = links(object, 'part', `app/${app}/`, textsAt(revision, 'definition.spec.dependsOn.service'))
-    .map(peer => ({ ...peer, onlyWith: 'guest-fails' }))
+  const peers = links(object, 'part', `app/${app}/`, textsAt(revision, 'definition.spec.dependsOn.service')).map(
+    peer => ({ ...peer, onlyWith: 'guest-fails' })
+  )
   return [...ofAnyGuest, ...peers, ...links(service, 'part', '', isSpare ? [] : [object])]
 }
 
@@ -156,10 +177,18 @@ const user: Rule = ({ name, definition }) => {
   const [object, suspended] = [`user/${name}`, textAt(definition, 'suspended')]
   return [
     ...links(object, 'shared', 'role/', ['ssh-proxy']),
-    ...haltIf(textAt(definition, 'enabled') === 'false', object, 'the user is disabled',
-      step('Let the user in again: ', hivemind`user enable ${name}`)),
-    ...haltIf(suspended !== '', object, `the user is suspended: ${suspended}`,
-      step('See ', hivemind`user show ${name}`))
+    ...haltIf(
+      textAt(definition, 'enabled') === 'false',
+      object,
+      'the user is disabled',
+      step('Let the user in again: ', hivemind`user enable ${name}`)
+    ),
+    ...haltIf(
+      suspended !== '',
+      object,
+      `the user is suspended: ${suspended}`,
+      step('See ', hivemind`user show ${name}`)
+    )
   ]
 }
 
@@ -175,13 +204,20 @@ const address: Rule = ({ name }) => links(`address/${name}`, 'shared', 'role/', 
 
 /** By the role that defines a kind, and the kind: a team may have a kind of its own with one of these names. */
 const RULES: ReadonlyMap<string, Rule> = new Map([
-  ['hivemind-deployer hivemind-app', application], ['nginx route', route], ['placement vm', guest],
-  ['accounts user', user], ['fleet pool', pool], ['fleet machine', machine], ['floating-ip address', address]
+  ['hivemind-deployer hivemind-app', application],
+  ['nginx route', route],
+  ['placement vm', guest],
+  ['accounts user', user],
+  ['fleet pool', pool],
+  ['fleet machine', machine],
+  ['floating-ip address', address]
 ])
 
 /** The dependencies and halts that follow from resources. @param roleOf - gives the role that has defined a kind */
-export function dependenciesOf (
-  rows: ReadonlyArray<Row & { readonly kind: string }>, roleOf: (kind: string) => string, find: Find
+export function dependenciesOf(
+  rows: ReadonlyArray<Row & { readonly kind: string }>,
+  roleOf: (kind: string) => string,
+  find: Find
 ): ReturnType<Rule> {
   // Without this, each route would read all routes of its application.
   const ownersByApp = new Map<string, Owners>()

@@ -15,27 +15,32 @@ export { isDrainPause, mayFollowPause } from './drain-pauses.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
 export { OUTAGES, outageLines } from './outages.ts'
 export {
-  type CommandPermission, commandPermission, permissionOfLine, permissionText, shippedPermission
+  type CommandPermission,
+  commandPermission,
+  permissionOfLine,
+  permissionText,
+  shippedPermission
 } from './permissions.ts'
 export type { DeclaredProblem, Property, Served, ShippedRole } from './shipped-role.ts'
 export { SHIPPED_ROLES }
 
 /** The shipped role whose code a source names; undefined for a team's role. */
-export const shippedRoleAt = ({ type, at }: { readonly type: string, readonly at: string }): ShippedRole | undefined =>
+export const shippedRoleAt = ({ type, at }: { readonly type: string; readonly at: string }): ShippedRole | undefined =>
   type === 'package' ? SHIPPED_ROLES.find(({ name, module }) => at === name || at === module) : undefined
 
 /** The shipped role that is enabled under a name; undefined for a team's role of that name. */
-export function shippedRoleOf (name: string, source: Parameters<typeof shippedRoleAt>[0]): ShippedRole | undefined {
+export function shippedRoleOf(name: string, source: Parameters<typeof shippedRoleAt>[0]): ShippedRole | undefined {
   const found = shippedRoleAt(source)
   return found?.name === name ? found : undefined
 }
 
 /** The kinds that a role owns, including those that have no schema in the log. */
-export const kindsOf = ({ kinds, protects: { reserved, privileged } }: ShippedRole): readonly string[] =>
-  [...new Set([...kinds.map(({ name }) => name), ...reserved, ...privileged])]
+export const kindsOf = ({ kinds, protects: { reserved, privileged } }: ShippedRole): readonly string[] => [
+  ...new Set([...kinds.map(({ name }) => name), ...reserved, ...privileged])
+]
 
 /** The command that enables a shipped role; undefined for any other name. */
-export function enableCommandOf (role: string): string | undefined {
+export function enableCommandOf(role: string): string | undefined {
   const enabled = roleToEnable(role)
   return enabled === undefined ? undefined : `hivemind role enable ${enabled}`
 }

@@ -25,54 +25,140 @@ export interface OperatorRights {
 const NONE: OperatorRights = { operations: [], fields: [] }
 const ALL: readonly Operation[] = ['create', 'change', 'remove', 'choose-id', 'reparent']
 
-const RIGHTS: ReadonlyMap<string, OperatorRights> = new Map(Object.entries<OperatorRights>({
-  address: { operations: ALL, fields: ['ip', 'prefix', 'interface', 'nodes', 'check', 'provider'] },
-  certificate: { operations: ALL, fields: ['names'] },
-  'dns-record': { operations: ALL, fields: ['name', 'type', 'values', 'ttlSeconds'], checksAlone: true },
-  'hivemind-shadow': {
-    operations: ALL,
-    fields: [
-      'route', 'to', 'instances', 'isolated', 'percent', 'perSecond', 'answers', 'ignorePaths', 'ignoreFields',
-      'headers', 'until'
-    ]
-  },
-  image: { operations: ['change', 'remove'], fields: [], checksRemoval: true },
-  // Nodes name the devices of a network after its ID.
-  network: {
-    operations: ['create', 'change', 'remove'],
-    fields: ['subnet', 'vxlan', 'bridge', 'gateway', 'nameServers', 'range', 'encrypted'],
-    checksRemoval: true
-  },
-  pool: {
-    operations: ['change', 'remove'],
-    fields: [
-      'region', 'size', 'fallbackSizes', 'fallbackRegions', 'sizes', 'portCheck', 'bootSeconds', 'minimum', 'maximum',
-      'spares', 'scaleBy', 'cpuPercent', 'connections', 'freeLow', 'freeHigh', 'idleSeconds', 'drainSeconds',
-      'drainLimitSeconds', 'price', 'budget', 'service', 'waitMultiplier', 'ceilingMs', 'slowSeconds', 'announcements',
-      'paused'
-    ]
-  },
-  route: {
-    operations: ALL,
-    fields: [
-      'host', 'path', 'to', 'sticky', 'slots', 'timeoutSeconds', 'streaming', 'bodyMiB', 'maintenance', 'directives',
-      'test', 'rate', 'rateBy', 'burst', 'cache', 'https', 'tls', 'protocol', 'allow', 'auth', 'clusters', 'hsts',
-      'requestHeaders', 'responseHeaders', 'spread', 'slowPaths', 'limitsLiftedUntil', 'limitsLiftedFor', 'capacity',
-      'compress', 'purges', 'groups', 'hold'
-    ],
-    checksRemoval: true
-  },
-  user: { operations: ALL, fields: ['keys', 'groups', 'enabled', 'expires', 'quota', 'reason'], checksAlone: true },
-  // The ID and the parent say which disks on which node belong to a guest, including those that a removed one has left.
-  vm: {
-    operations: ['create', 'change', 'remove'],
-    fields: [
-      'driver', 'image', 'cpus', 'memoryMiB', 'processor', 'firmware', 'disks', 'networks', 'aliases', 'services',
-      'ports', 'volumes', 'stopSignal', 'restartPolicy', 'shmMiB', 'stopSeconds', 'backup', 'standbySeconds', 'storage',
-      'hint', 'nodeTags', 'whenLost', 'wanted', 'run', 'force', 'install', 'installed'
-    ],
-    checksRemoval: true
-  }
-}))
+const RIGHTS: ReadonlyMap<string, OperatorRights> = new Map(
+  Object.entries<OperatorRights>({
+    address: { operations: ALL, fields: ['ip', 'prefix', 'interface', 'nodes', 'check', 'provider'] },
+    certificate: { operations: ALL, fields: ['names'] },
+    'dns-record': { operations: ALL, fields: ['name', 'type', 'values', 'ttlSeconds'], checksAlone: true },
+    'hivemind-shadow': {
+      operations: ALL,
+      fields: [
+        'route',
+        'to',
+        'instances',
+        'isolated',
+        'percent',
+        'perSecond',
+        'answers',
+        'ignorePaths',
+        'ignoreFields',
+        'headers',
+        'until'
+      ]
+    },
+    image: { operations: ['change', 'remove'], fields: [], checksRemoval: true },
+    // Nodes name the devices of a network after its ID.
+    network: {
+      operations: ['create', 'change', 'remove'],
+      fields: ['subnet', 'vxlan', 'bridge', 'gateway', 'nameServers', 'range', 'encrypted'],
+      checksRemoval: true
+    },
+    pool: {
+      operations: ['change', 'remove'],
+      fields: [
+        'region',
+        'size',
+        'fallbackSizes',
+        'fallbackRegions',
+        'sizes',
+        'portCheck',
+        'bootSeconds',
+        'minimum',
+        'maximum',
+        'spares',
+        'scaleBy',
+        'cpuPercent',
+        'connections',
+        'freeLow',
+        'freeHigh',
+        'idleSeconds',
+        'drainSeconds',
+        'drainLimitSeconds',
+        'price',
+        'budget',
+        'service',
+        'waitMultiplier',
+        'ceilingMs',
+        'slowSeconds',
+        'announcements',
+        'paused'
+      ]
+    },
+    route: {
+      operations: ALL,
+      fields: [
+        'host',
+        'path',
+        'to',
+        'sticky',
+        'slots',
+        'timeoutSeconds',
+        'streaming',
+        'bodyMiB',
+        'maintenance',
+        'directives',
+        'test',
+        'rate',
+        'rateBy',
+        'burst',
+        'cache',
+        'https',
+        'tls',
+        'protocol',
+        'allow',
+        'auth',
+        'clusters',
+        'hsts',
+        'requestHeaders',
+        'responseHeaders',
+        'spread',
+        'slowPaths',
+        'limitsLiftedUntil',
+        'limitsLiftedFor',
+        'capacity',
+        'compress',
+        'purges',
+        'groups',
+        'hold'
+      ],
+      checksRemoval: true
+    },
+    user: { operations: ALL, fields: ['keys', 'groups', 'enabled', 'expires', 'quota', 'reason'], checksAlone: true },
+    // The ID and the parent say which disks on which node belong to a guest, also those that a removed one has left.
+    vm: {
+      operations: ['create', 'change', 'remove'],
+      fields: [
+        'driver',
+        'image',
+        'cpus',
+        'memoryMiB',
+        'processor',
+        'firmware',
+        'disks',
+        'networks',
+        'aliases',
+        'services',
+        'ports',
+        'volumes',
+        'stopSignal',
+        'restartPolicy',
+        'shmMiB',
+        'stopSeconds',
+        'backup',
+        'standbySeconds',
+        'storage',
+        'hint',
+        'nodeTags',
+        'whenLost',
+        'wanted',
+        'run',
+        'force',
+        'install',
+        'installed'
+      ],
+      checksRemoval: true
+    }
+  })
+)
 
 export const operatorRightsOf = (kind: string): OperatorRights => RIGHTS.get(kind) ?? NONE

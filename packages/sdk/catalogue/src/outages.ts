@@ -9,7 +9,7 @@ export interface Outage {
   /** If set, nothing is lost without resources of this kind, and their names follow the text. */
   readonly kind?: string
   /** Set if each of the role's secrets is then a problem: what the role does with one, and what users call it. */
-  readonly secrets?: { readonly verb: string, readonly noun: string }
+  readonly secrets?: { readonly verb: string; readonly noun: string }
 }
 
 /** Null for a role whose hook `losses` says it. */
@@ -36,7 +36,7 @@ export const OUTAGES: Readonly<Record<string, Outage | null>> = {
 const NAMES_SHOWN = 5
 
 /** @param names - of the resources of its kind */
-export function outageLines ({ loss, kind }: Outage, names: readonly string[]): string[] {
+export function outageLines({ loss, kind }: Outage, names: readonly string[]): string[] {
   if (kind === undefined) return [loss]
   const more = names.length > NAMES_SHOWN ? ' and others' : ''
   return names.length === 0 ? [] : [`${loss}: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`]

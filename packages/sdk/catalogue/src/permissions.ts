@@ -9,13 +9,15 @@ const RIGHTS: ReadonlyArray<AskPermission['needs']> = ['viewer', 'operator', 'ad
 /** Who may use a command that hivemind ships. */
 export interface CommandRight extends Omit<AskPermission, 'stricter'> {
   /** What it needs with any of these options. */
-  readonly stricter?: { readonly needs: AskPermission['needs'], readonly options: readonly string[] }
+  readonly stricter?: { readonly needs: AskPermission['needs']; readonly options: readonly string[] }
 }
 
 /** Who may send an ask to a role. */
-export interface CommandPermission extends AskPermission { readonly role: string }
+export interface CommandPermission extends AskPermission {
+  readonly role: string
+}
 
-export function shippedPermission (role: string, ask: string): CommandPermission | undefined {
+export function shippedPermission(role: string, ask: string): CommandPermission | undefined {
   const { permission } = SHIPPED_ROLES.find(({ name }) => name === role)?.asks.find(({ name }) => name === ask) ?? {}
   return permission && { ...permission, role }
 }
@@ -25,21 +27,22 @@ export function shippedPermission (role: string, ask: string): CommandPermission
  *
  * @returns undefined if the role declares no permission
  */
-export function commandPermission (
-  role: string, { permission, next }: Pick<RoleCommands['commands'][number], 'permission' | 'next'>
+export function commandPermission(
+  role: string,
+  { permission, next }: Pick<RoleCommands['commands'][number], 'permission' | 'next'>
 ): CommandPermission | undefined {
   if (permission === undefined) return undefined
   const second = next && shippedPermission(next.role, next.ask)
   if (second !== undefined && RIGHTS.indexOf(second.needs) > RIGHTS.indexOf(permission.needs))
-    return { ...second, ...second.scoped && permission.scoped === undefined && { scoped: undefined } }
+    return { ...second, ...(second.scoped && permission.scoped === undefined && { scoped: undefined }) }
   // The second ask may go to another node, where root of this one is only a viewer.
   const needsToken = next !== undefined && !next.reads
   if (needsToken && permission.needs === 'viewer') return undefined // Only the other role of the team knows.
-  return { ...permission, ...needsToken && { ownNode: false }, role }
+  return { ...permission, ...(needsToken && { ownNode: false }), role }
 }
 
 /** Who may run a command line; undefined for another program, and for a command of a team. */
-export function permissionOfLine ([program, ...words]: CommandWords): AskPermission | undefined {
+export function permissionOfLine([program, ...words]: CommandWords): AskPermission | undefined {
   const found = COMMAND_RIGHTS.get(words.slice(0, 2).join(' ')) ?? COMMAND_RIGHTS.get(words[0] ?? '')
   if (program !== 'hivemind' || found === undefined) return undefined
   const { stricter, ...usual } = found
@@ -49,8 +52,8 @@ export function permissionOfLine ([program, ...words]: CommandWords): AskPermiss
 }
 
 /** Such as "operator; admin with a script; root on the node that answers needs no token". */
-export function permissionText ({ needs, ownNode = false, stricter, scoped }: AskPermission): string {
-  const who = (right: AskPermission['needs']): string => right === 'root' ? 'root on the node that answers' : right
+export function permissionText({ needs, ownNode = false, stricter, scoped }: AskPermission): string {
+  const who = (right: AskPermission['needs']): string => (right === 'root' ? 'root on the node that answers' : right)
   return [
     who(needs),
     ...(stricter === undefined ? [] : [`${who(stricter.needs)} ${stricter.about}`]),

@@ -67,16 +67,19 @@ export interface ShippedRole {
   readonly topics: readonly string[]
   readonly secrets: readonly string[]
   readonly settings: readonly Property[]
-  readonly kinds: ReadonlyArray<{ readonly name: string, readonly fields: readonly Property[] }>
+  readonly kinds: ReadonlyArray<{ readonly name: string; readonly fields: readonly Property[] }>
   /** Kinds that not everybody may write. */
-  readonly protects: Readonly<Record<'reserved' | 'privileged' | 'admin', readonly string[]>> &
-    { readonly [Level in 'data' | 'managed' | 'secrets']?: readonly string[] | undefined }
+  readonly protects: Readonly<Record<'reserved' | 'privileged' | 'admin', readonly string[]>> & {
+    readonly [Level in 'data' | 'managed' | 'secrets']?: readonly string[] | undefined
+  }
   /** The asks, and who may send each. A test fails for an ask that declares no permission. */
   readonly asks: ReadonlyArray<{
-    readonly name: string, readonly reads: boolean, readonly permission?: AskPermission | undefined
+    readonly name: string
+    readonly reads: boolean
+    readonly permission?: AskPermission | undefined
     /** Whether it is answered from the log while the role has no holder. */
     readonly fromLog?: boolean
   }>
-  readonly actions: ReadonlyArray<{ readonly name: string, readonly needs?: 'operator' | 'admin' | undefined }>
+  readonly actions: ReadonlyArray<{ readonly name: string; readonly needs?: 'operator' | 'admin' | undefined }>
   readonly commands: RoleCommands['commands']
 }

@@ -18,7 +18,7 @@ export const TOKEN_SECRETS: readonly string[] = CLOUD_NAMES.map(tokenSecret)
 const powerSecret = (name: CloudName): string => `hivemind-voters-${name}-token`
 export const POWER_SECRETS: readonly string[] = CLOUD_NAMES.map(powerSecret)
 
-function isSafe (text: string): boolean {
+function isSafe(text: string): boolean {
   const url = URL.parse(text)
   if (url === null) return false
   const isLocal = /^(127\.\d+\.\d+\.\d+|\[::1\]|localhost)$/.test(url.hostname)
@@ -27,14 +27,22 @@ function isSafe (text: string): boolean {
   )
 }
 
-const settingOf = (name: CloudName, secret: string) => z.strictObject({
-  url: z.url().refine(isSafe, { error: 'expected https://, or http:// on this machine, without user or query' })
-    .describe(`Base URL of the API: ${publicUrl(name)}. The token is sent nowhere else.`)
-}).optional().describe(`Account at ${clouds[name].title}. Its token is the secret ${secret}.`)
+const settingOf = (name: CloudName, secret: string) =>
+  z
+    .strictObject({
+      url: z
+        .url()
+        .refine(isSafe, { error: 'expected https://, or http:// on this machine, without user or query' })
+        .describe(`Base URL of the API: ${publicUrl(name)}. The token is sent nowhere else.`)
+    })
+    .optional()
+    .describe(`Account at ${clouds[name].title}. Its token is the secret ${secret}.`)
 
 const settingsWith = (secretOf: (name: CloudName) => string) =>
-  Object.fromEntries(CLOUD_NAMES.map(name => [name, settingOf(name, secretOf(name))])) as
-    Record<CloudName, ReturnType<typeof settingOf>>
+  Object.fromEntries(CLOUD_NAMES.map(name => [name, settingOf(name, secretOf(name))])) as Record<
+    CloudName,
+    ReturnType<typeof settingOf>
+  >
 
 /** Fields of the setting `providers` of a role. */
 export const accountSettings = settingsWith(tokenSecret)
@@ -51,8 +59,11 @@ const SERVER_TIMEOUT_MS = 30_000
 /** Clients wait while an address is assigned or a server is powered off, so such a request is repeated sooner. */
 const FAILOVER_TIMEOUT_MS = 10_000
 
-async function connect (
-  name: CloudName, { config, secret, signal }: AccountContext, timeoutMs: number, secretName = tokenSecret(name)
+async function connect(
+  name: CloudName,
+  { config, secret, signal }: AccountContext,
+  timeoutMs: number,
+  secretName = tokenSecret(name)
 ): Promise<HttpClient> {
   const url = config.providers[name]?.url
   if (url === undefined) throw new Error(`the settings of the role have no provider "${name}"`)
@@ -61,8 +72,10 @@ async function connect (
 }
 
 /** The servers and prices of an account. @throws when its setting or its token is missing */
-export async function openServers (
-  name: CloudName, context: AccountContext, timeoutMs = SERVER_TIMEOUT_MS
+export async function openServers(
+  name: CloudName,
+  context: AccountContext,
+  timeoutMs = SERVER_TIMEOUT_MS
 ): Promise<Provider> {
   const http = await connect(name, context, timeoutMs)
   return { ...clouds[name].servers(http), account: http.fingerprint }
@@ -77,8 +90,12 @@ export const openPower = async (name: CloudName, context: AccountContext): Promi
  *
  * @param confirm - called right before something is changed; throws if this node may not have the address any more
  */
-export async function assignAddress (
-  name: CloudName, context: AccountContext, ip: string, server: string, confirm: () => void
+export async function assignAddress(
+  name: CloudName,
+  context: AccountContext,
+  ip: string,
+  server: string,
+  confirm: () => void
 ): Promise<void> {
   const addresses = clouds[name].addresses(await connect(name, context, FAILOVER_TIMEOUT_MS))
   const assignment = await addresses.find(ip, server)

@@ -35,7 +35,11 @@ export interface Power {
 }
 
 /** An address, and the ids of the server that it is sent to now and of the one that is to get it. */
-export interface Assignment { readonly id: string, readonly present: string | null, readonly wanted: string }
+export interface Assignment {
+  readonly id: string
+  readonly present: string | null
+  readonly wanted: string
+}
 
 /** Addresses that a provider reserves for an account, and sends to one of its servers. */
 export interface Addresses {
@@ -46,7 +50,7 @@ export interface Addresses {
 }
 
 /** @param what - names the rows in the error */
-export function only<Row> (rows: readonly Row[], what: string): Row {
+export function only<Row>(rows: readonly Row[], what: string): Row {
   const [row] = rows
   if (row !== undefined && rows.length === 1) return row
   throw new Error(`the account has ${rows.length} ${what}, expected one`)
@@ -68,7 +72,10 @@ export interface Order {
 
 /** The kinds of objects in an account that can be attached to a new machine. */
 export type Attachment = 'ssh key' | 'firewall' | 'network'
-export interface Named { readonly id: string, readonly name: string }
+export interface Named {
+  readonly id: string
+  readonly name: string
+}
 
 /** A machine that the provider has, and the name of the `machine` resource on its label. */
 export interface Instance {
@@ -120,11 +127,13 @@ export const CLUSTER_LABEL = 'hivemind-cluster'
 export const MACHINE_LABEL = 'hivemind-machine'
 
 /** Labels for providers whose tags are single words. Some ignore the case of tags. */
-export const tagsOf = ({ cluster, machine }: Pick<Order, 'cluster' | 'machine'>): readonly [string, string] =>
-  [`${CLUSTER_LABEL}:${cluster}`, `${MACHINE_LABEL}:${machine}`]
+export const tagsOf = ({ cluster, machine }: Pick<Order, 'cluster' | 'machine'>): readonly [string, string] => [
+  `${CLUSTER_LABEL}:${cluster}`,
+  `${MACHINE_LABEL}:${machine}`
+]
 
 /** The machine on the tags, or null if they lack the tag of the cluster. */
-export function machineOnTags (tags: readonly string[], cluster: string): string | null {
+export function machineOnTags(tags: readonly string[], cluster: string): string | null {
   const lower = tags.map(tag => tag.toLowerCase())
   if (!lower.includes(`${CLUSTER_LABEL}:${cluster}`.toLowerCase())) return null
   return lower.find(tag => tag.startsWith(`${MACHINE_LABEL}:`))?.slice(MACHINE_LABEL.length + 1) ?? null

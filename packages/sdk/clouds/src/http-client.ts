@@ -20,7 +20,7 @@ export class ProviderError extends Error {
   readonly retryMs: number | null
   readonly status: number | null
 
-  constructor (message: string, { refused = false, retryMs, status }: ProviderErrorOptions = {}) {
+  constructor(message: string, { refused = false, retryMs, status }: ProviderErrorOptions = {}) {
     super(message)
     this.refused = refused
     this.retryMs = retryMs ?? null
@@ -46,7 +46,11 @@ const PAGES_MAX = 200
 const POLL = { stepMs: 250, times: 20 } as const
 
 /** Work that a provider does after it has answered. */
-export interface Action { readonly id: number, readonly isRunning: boolean, readonly error: string | null }
+export interface Action {
+  readonly id: number
+  readonly isRunning: boolean
+  readonly error: string | null
+}
 
 type Method = 'GET' | 'POST' | 'DELETE'
 
@@ -57,13 +61,20 @@ export const fingerprintOf = (settings: unknown, token: string): string =>
 export class HttpClient {
   readonly #options: HttpClientOptions
 
-  constructor (options: HttpClientOptions) { this.#options = options }
+  constructor(options: HttpClientOptions) {
+    this.#options = options
+  }
 
-  get fingerprint (): string { return fingerprintOf(this.#options.url, this.#options.token) }
+  get fingerprint(): string {
+    return fingerprintOf(this.#options.url, this.#options.token)
+  }
 
   /** @throws {ProviderError} */
-  async request<Schema extends z.ZodType> (
-    method: Method, path: string, schema: Schema, body?: object
+  async request<Schema extends z.ZodType>(
+    method: Method,
+    path: string,
+    schema: Schema,
+    body?: object
   ): Promise<z.output<Schema>> {
     const what = `${method} ${path.replace(/\?.*/, '')}`
     const response = await this.#send(method, path, body).catch((error: Error) => {
@@ -78,14 +89,16 @@ export class HttpClient {
   }
 
   /** Start an action whose answer does not matter. */
-  async post (path: string, body?: object): Promise<void> { await this.request('POST', path, z.unknown(), body) }
+  async post(path: string, body?: object): Promise<void> {
+    await this.request('POST', path, z.unknown(), body)
+  }
 
   /**
    * Start an action whose result the caller observes in another way, so an answer without an action is no error.
    *
    * @returns a function that asks for the state of the action, and words it; null without an action
    */
-  async begin (path: string, schema: z.ZodType<Action>, body?: object): Promise<(() => Promise<string>) | null> {
+  async begin(path: string, schema: z.ZodType<Action>, body?: object): Promise<(() => Promise<string>) | null> {
     const begun = schema.safeParse(await this.request('POST', path, z.unknown(), body)).data
     if (begun === undefined) return null
     return async () => {
@@ -98,7 +111,7 @@ export class HttpClient {
   }
 
   /** Start an action, and wait for its end. @throws {ProviderError} also when it fails or takes too long */
-  async perform (path: string, body: object, schema: z.ZodType<Action>): Promise<void> {
+  async perform(path: string, body: object, schema: z.ZodType<Action>): Promise<void> {
     let action = await this.request('POST', path, schema, body)
     for (let polls = 1; action.isRunning; polls++) {
       if (polls > POLL.times) throw new ProviderError(`POST ${path}: action ${action.id} is still running`)
@@ -108,41 +121,48 @@ export class HttpClient {
     if (action.error !== null) throw new ProviderError(`POST ${path}: action ${action.id} has failed: ${action.error}`)
   }
 
-  async exists (path: string): Promise<boolean> {
-    return await this.request('GET', path, z.unknown()).then(() => true, (error: unknown) => {
-      if (error instanceof ProviderError && error.status === 404) return false
-      throw error
-    })
+  async exists(path: string): Promise<boolean> {
+    return await this.request('GET', path, z.unknown()).then(
+      () => true,
+      (error: unknown) => {
+        if (error instanceof ProviderError && error.status === 404) return false
+        throw error
+      }
+    )
   }
 
   /** Delete something that may be gone already. */
-  async delete (path: string): Promise<void> {
+  async delete(path: string): Promise<void> {
     await this.request('DELETE', path, z.unknown()).catch((error: unknown) => {
       if (!(error instanceof ProviderError) || error.status !== 404) throw error
     })
   }
 
-  async #send (method: Method, path: string, body?: object): Promise<Response> {
+  async #send(method: Method, path: string, body?: object): Promise<Response> {
     const { url, token, signal, timeoutMs } = this.#options
     return await fetchOutside(`${url.replace(/\/+$/, '')}${path}`, {
-      method, signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+      method,
+      signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-      ...body === undefined ? {} : { body: JSON.stringify(body) }
+      ...(body === undefined ? {} : { body: JSON.stringify(body) })
     })
   }
 }
 
 /** The schema of a page whose rows are in the field `key`. Its result has them as `rows`. */
-export function pageOf<Row, Shape extends z.ZodRawShape> (
-  key: string, row: z.ZodType<Row>, others: Shape
+export function pageOf<Row, Shape extends z.ZodRawShape>(
+  key: string,
+  row: z.ZodType<Row>,
+  others: Shape
 ): z.ZodType<z.output<z.ZodObject<Shape>> & { readonly rows: readonly Row[] }> {
   const page = z.object({ ...others, [key]: z.array(row) }) as z.ZodType<Record<string, unknown>>
   return page.transform(found => ({ ...found, rows: found[key] })) as never
 }
 
 /** Read all pages. @param next - reads a page, and returns the mark of the next one, or null after the last */
-export async function readPages<Row, Mark> (
-  first: Mark, next: (mark: Mark) => Promise<{ readonly rows: readonly Row[], readonly next: Mark | null }>
+export async function readPages<Row, Mark>(
+  first: Mark,
+  next: (mark: Mark) => Promise<{ readonly rows: readonly Row[]; readonly next: Mark | null }>
 ): Promise<readonly Row[]> {
   const rows: Row[] = []
   let mark: Mark | null = first
@@ -155,7 +175,7 @@ export async function readPages<Row, Mark> (
   return rows
 }
 
-function errorOf (what: string, { status, headers }: Response, text: string, secret: string): ProviderError {
+function errorOf(what: string, { status, headers }: Response, text: string, secret: string): ProviderError {
   const advice = status === 401 ? `; check the token in the secret ${secret}` : ''
   const message = `${what}: ${status} ${text.replaceAll(/\s+/g, ' ').slice(0, 200)}${advice}`
   if (status === 429) return new ProviderError(message, { status, refused: true, retryMs: retryMsOf(headers) })
@@ -168,17 +188,24 @@ function errorOf (what: string, { status, headers }: Response, text: string, sec
  * `Retry-After` has seconds or a date. `RateLimit-Reset`, in seconds since 1970, may be when the whole quota is back,
  * an hour after the next request is allowed, so it only shortens the pause.
  */
-export function retryMsOf (headers: Headers, now = Date.now()): number {
+export function retryMsOf(headers: Headers, now = Date.now()): number {
   const after = headers.get('retry-after')
   const reset = headers.get('ratelimit-reset')
-  const ms = after !== null
-    ? /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - now
-    : reset !== null ? Math.min(Number(reset) * 1_000 - now, RETRY_MS) : RETRY_MS
+  const ms =
+    after !== null
+      ? /^\d+$/.test(after)
+        ? Number(after) * 1_000
+        : Date.parse(after) - now
+      : reset !== null
+        ? Math.min(Number(reset) * 1_000 - now, RETRY_MS)
+        : RETRY_MS
   return Number.isFinite(ms) ? Math.min(Math.max(ms, 1_000), RETRY_MS_MAX) : RETRY_MS
 }
 
-function parseJson (text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return text === '' ? null : JSON.parse(text)
-  } catch { return undefined }
+  } catch {
+    return undefined
+  }
 }

@@ -5,8 +5,16 @@
  * name of its secret and help texts follow from that list. A team adds one as a module: `provider-module.ts`.
  */
 export {
-  accountSettings, assignAddress, CLOUD_NAMES, type CloudName, openPower, openServers, POWER_SECRETS, powerSettings,
-  publicUrl, TOKEN_SECRETS
+  accountSettings,
+  assignAddress,
+  CLOUD_NAMES,
+  type CloudName,
+  openPower,
+  openServers,
+  POWER_SECRETS,
+  powerSettings,
+  publicUrl,
+  TOKEN_SECRETS
 } from './accounts.ts'
 export type { Attachment, Created, Instance, Order, Power, Provider, ServerState, Size } from './cloud.ts'
 export { ProviderError } from './http-client.ts'

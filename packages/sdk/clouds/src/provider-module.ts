@@ -36,20 +36,22 @@ const sizes = z.array(z.object({ name: z.string(), prices: z.record(z.string(), 
 const thrown = z.object({ refused: z.boolean().optional(), retryMs: z.number().min(0).max(3_600_000).optional() })
 
 /** @throws when it cannot be loaded, or lacks a function */
-export async function loadModule (path: string): Promise<Module> {
-  const loaded = await import(pathToFileURL(path).href) as Readonly<Record<string, unknown>>
+export async function loadModule(path: string): Promise<Module> {
+  const loaded = (await import(pathToFileURL(path).href)) as Readonly<Record<string, unknown>>
   const missing = ['list', 'create', 'remove'].filter(name => typeof loaded[name] !== 'function')
   if (missing.length > 0) throw new Error(`${path} does not export the functions ${missing.join(', ')}`)
   return loaded as unknown as Module
 }
 
-export async function openModule (
-  name: string, { module: path, settings = {} }: ModuleSetting, context: Omit<AccountContext, 'config'>,
+export async function openModule(
+  name: string,
+  { module: path, settings = {} }: ModuleSetting,
+  context: Omit<AccountContext, 'config'>,
   timeoutMs = TIMEOUT_MS
 ): Promise<Provider> {
   const module = await loadModule(path)
   const secret = async (): Promise<string> => (await context.secret(`${SECRET_PREFIX}${name}`)).trim()
-  async function call<Value> (what: keyof Module, argument: unknown, schema: z.ZodType<Value>): Promise<Value> {
+  async function call<Value>(what: keyof Module, argument: unknown, schema: z.ZodType<Value>): Promise<Value> {
     const signal = AbortSignal.any([context.signal, AbortSignal.timeout(timeoutMs)])
     const read = schema.safeParse(
       await within(signal, what, () => module[what]?.(argument, { settings, secret, signal }))
@@ -62,18 +64,24 @@ export async function openModule (
   return {
     account: fingerprintOf(settings, token.length < TOKEN_LENGTH_MIN ? '' : token),
     list: async cluster => await call('list', cluster, instances),
-    create: async order => ({ ...await call('create', order, z.object({ id })), machine: order.machine }),
-    delete: async id => { await call('remove', id, z.unknown()) },
-    ...module.sizes && {
-      sizes: async () => (await call('sizes', null, sizes)).map(({ name, prices }) =>
-        ({ name, regions: Object.keys(prices), priceIn: region => prices[region] ?? null }))
+    create: async order => ({ ...(await call('create', order, z.object({ id }))), machine: order.machine }),
+    delete: async id => {
+      await call('remove', id, z.unknown())
     },
-    ...module.hasImage && { hasImage: async image => await call('hasImage', image, z.boolean()) }
+    ...(module.sizes && {
+      sizes: async () =>
+        (await call('sizes', null, sizes)).map(({ name, prices }) => ({
+          name,
+          regions: Object.keys(prices),
+          priceIn: region => prices[region] ?? null
+        }))
+    }),
+    ...(module.hasImage && { hasImage: async image => await call('hasImage', image, z.boolean()) })
   }
 }
 
 /** @throws {ProviderError} for whatever the work throws, and when the signal is aborted first */
-async function within (signal: AbortSignal, what: string, work: () => unknown): Promise<unknown> {
+async function within(signal: AbortSignal, what: string, work: () => unknown): Promise<unknown> {
   const aborted = Promise.withResolvers<never>()
   const abort = (): void => aborted.reject(new Error('no answer'))
   signal.addEventListener('abort', abort)
@@ -84,6 +92,11 @@ async function within (signal: AbortSignal, what: string, work: () => unknown): 
     const { refused = false, retryMs } = thrown.safeParse(error).data ?? {}
     const message = `${what}: ${error instanceof Error ? error.message : String(error)}`.replaceAll(/\s+/g, ' ')
     // After a pause the fleet sends the same order again, so only a refusal may ask for one.
-    throw new ProviderError(message.slice(0, 300), { refused, ...refused && retryMs !== undefined ? { retryMs } : {} })
-  } finally { signal.removeEventListener('abort', abort) }
+    throw new ProviderError(message.slice(0, 300), {
+      refused,
+      ...(refused && retryMs !== undefined ? { retryMs } : {})
+    })
+  } finally {
+    signal.removeEventListener('abort', abort)
+  }
 }

@@ -10,7 +10,8 @@ for (const provider of FAKED) {
     const fake = await new FakeAccount(provider).listen()
     const account = accountAt(provider, fake, token)
     return {
-      fake, [Symbol.asyncDispose]: async () => await fake[Symbol.asyncDispose](),
+      fake,
+      [Symbol.asyncDispose]: async () => await fake[Symbol.asyncDispose](),
       assign: async (server: string, { ip = RESERVED, confirm = () => {} } = {}) =>
         await assignAddress(provider, account, ip, server, confirm)
     }
@@ -30,7 +31,9 @@ for (const provider of FAKED) {
   t.test(`${provider}: a node whose lease has ended changes nothing`, async t => {
     await using cloud = await open()
     await cloud.assign('a')
-    const confirm = (): void => { throw new Error('the lease has ended') }
+    const confirm = (): void => {
+      throw new Error('the lease has ended')
+    }
     await t.rejects(cloud.assign('b', { confirm }), /the lease has ended/)
     t.equal(cloud.fake.assigned, 11)
   })
@@ -48,6 +51,9 @@ for (const provider of ['digitalocean', 'hetzner'] as const) {
   t.test(`${provider}: an action that fails after it was accepted is an error`, async t => {
     await using fake = await new FakeAccount(provider).listen()
     fake.failsActions = true
-    await t.rejects(assignAddress(provider, accountAt(provider, fake), RESERVED, 'a', () => {}), /action 9 has failed/)
+    await t.rejects(
+      assignAddress(provider, accountAt(provider, fake), RESERVED, 'a', () => {}),
+      /action 9 has failed/
+    )
   })
 }

@@ -11,7 +11,10 @@ export const RESERVED = '203.0.113.10'
 const SERVERS: Readonly<Record<string, number>> = { a: 11, b: 12 }
 
 type Body = Readonly<Record<string, unknown>>
-interface Answer { readonly status: number, readonly body: unknown }
+interface Answer {
+  readonly status: number
+  readonly body: unknown
+}
 const ok = (body: unknown, status = 200): Answer => ({ status, body })
 const NOT_FOUND: Answer = { status: 404, body: { error: 'not found' } }
 
@@ -32,16 +35,20 @@ export class FakeAccount implements AsyncDisposable {
     })
   })
 
-  constructor (provider: FakedName) { this.#provider = provider }
+  constructor(provider: FakedName) {
+    this.#provider = provider
+  }
 
-  async listen (): Promise<this> {
+  async listen(): Promise<this> {
     await new Promise<void>(resolve => this.#server.listen(0, '127.0.0.1', resolve))
     return this
   }
 
-  get url (): string { return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}` }
+  get url(): string {
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
+  }
 
-  async #answer (request: IncomingMessage): Promise<Answer> {
+  async #answer(request: IncomingMessage): Promise<Answer> {
     if (request.headers.authorization !== `Bearer ${TOKEN}`) return { status: 401, body: { error: 'unauthorized' } }
     const { pathname, searchParams } = new URL(request.url ?? '', this.url)
     let text = ''
@@ -63,13 +70,13 @@ export class FakeAccount implements AsyncDisposable {
     return this.#vultr(call, id === undefined ? [] : [{ id: `i-${id}`, label: name }], body)
   }
 
-  #endAction (): Answer {
+  #endAction(): Answer {
     if (!this.failsActions) this.assigned = this.#pending
     const [done, failed] = this.#provider === 'hetzner' ? ['success', 'error'] : ['completed', 'errored']
     return ok({ action: { id: 9, status: this.failsActions ? failed : done } })
   }
 
-  #digitalocean (call: string, droplets: readonly unknown[], { type, droplet_id: id }: Body): Answer {
+  #digitalocean(call: string, droplets: readonly unknown[], { type, droplet_id: id }: Body): Answer {
     const droplet = this.assigned === null ? null : { id: this.assigned }
     if (call === 'GET /droplets') return ok({ droplets })
     if (call === `GET /reserved_ips/${RESERVED}`) return ok({ reserved_ip: { ip: RESERVED, droplet } })
@@ -78,7 +85,7 @@ export class FakeAccount implements AsyncDisposable {
     return ok({ action: { id: 9, status: 'in-progress' } }, 201)
   }
 
-  #hetzner (call: string, servers: readonly unknown[], { server }: Body): Answer {
+  #hetzner(call: string, servers: readonly unknown[], { server }: Body): Answer {
     if (call === 'GET /servers') return ok({ servers })
     const address = { id: 5, ip: RESERVED, server: this.assigned }
     if (call === 'GET /floating_ips') return ok({ floating_ips: [address], meta: { pagination: { next_page: null } } })
@@ -87,7 +94,7 @@ export class FakeAccount implements AsyncDisposable {
     return ok({ action: { id: 9, status: 'running' } }, 201)
   }
 
-  #vultr (call: string, instances: readonly unknown[], { instance_id: id }: Body): Answer {
+  #vultr(call: string, instances: readonly unknown[], { instance_id: id }: Body): Answer {
     const present = this.assigned === null ? '' : `i-${this.assigned}`
     if (call === 'GET /instances') return ok({ instances })
     const address = { id: 'r-1', subnet: RESERVED, instance_id: present }
@@ -99,7 +106,7 @@ export class FakeAccount implements AsyncDisposable {
     return { status: 204, body: null }
   }
 
-  async [Symbol.asyncDispose] (): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#server.closeAllConnections()
     await new Promise(resolve => this.#server.close(resolve))
   }

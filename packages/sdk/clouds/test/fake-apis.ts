@@ -20,7 +20,7 @@ export interface Api {
   readonly deleted: Reply
   readonly show: (machine: Machine, isOff: boolean) => unknown
   /** The request that cuts the power, below the path of a machine. */
-  readonly powerOff: { readonly path: string, readonly body: string, readonly reply: Reply }
+  readonly powerOff: { readonly path: string; readonly body: string; readonly reply: Reply }
   /** Answers by path. In `ams3`, `small` costs 4.51 a month with all that is billed, and `large` 9.00. */
   readonly catalogue: (query: URLSearchParams) => Readonly<Record<string, unknown>>
   readonly soldOut: Reply
@@ -41,8 +41,10 @@ const hostname = z.string().regex(/^[a-z0-9][a-z0-9-]{0,61}[a-z0-9]$/)
 const tags = z.array(z.string().regex(/^[\w:-]{1,255}$/))
 
 /** The rows of a page, and the mark of the next one. */
-function pageOf<Row> (
-  rows: readonly Row[], query: URLSearchParams, max: number
+function pageOf<Row>(
+  rows: readonly Row[],
+  query: URLSearchParams,
+  max: number
 ): readonly [readonly Row[], number | null] {
   const size = Math.min(Number(query.get('per_page') ?? 20), max, 3) // Small pages, so that few machines fill several.
   const page = Number(query.get('page') ?? query.get('cursor') ?? 1)
@@ -51,46 +53,73 @@ function pageOf<Row> (
 const tagged = ({ body }: Machine, tag: string | null): boolean =>
   tag === null || (body['tags'] as readonly string[]).includes(tag)
 
-const hetznerPrice = (location: string, monthly: string, hourly: string): object =>
-  ({ location, price_monthly: { gross: monthly }, price_hourly: { gross: hourly } })
+const hetznerPrice = (location: string, monthly: string, hourly: string): object => ({
+  location,
+  price_monthly: { gross: monthly },
+  price_hourly: { gross: hourly }
+})
 
 export const FAKED = ['digitalocean', 'hetzner', 'vultr'] as const
-export type FakedName = typeof FAKED[number]
+export type FakedName = (typeof FAKED)[number]
 
 export const APIS: Readonly<Record<FakedName, Api>> = {
   digitalocean: {
     path: '/droplets',
     order: z.strictObject({
-      name: hostname, region: text, size: text, image: z.union([text, z.int()]), user_data: z.string().max(65_536),
-      tags, ssh_keys: z.array(z.literal(KEY)).optional(), vpc_uuid: z.literal(`${NETWORK}`).optional()
+      name: hostname,
+      region: text,
+      size: text,
+      image: z.union([text, z.int()]),
+      user_data: z.string().max(65_536),
+      tags,
+      ssh_keys: z.array(z.literal(KEY)).optional(),
+      vpc_uuid: z.literal(`${NETWORK}`).optional()
     }),
-    refusal: ({ image, ssh_keys: keys }) => image !== KEY_ONLY_IMAGE || keys !== undefined ? null : {
-      status: 422, body: { message: 'The image for this droplet does not use root passwords, please use an SSH key.' }
-    },
+    refusal: ({ image, ssh_keys: keys }) =>
+      image !== KEY_ONLY_IMAGE || keys !== undefined
+        ? null
+        : {
+            status: 422,
+            body: { message: 'The image for this droplet does not use root passwords, please use an SSH key.' }
+          },
     created: ({ id, body }) => ({ status: 202, body: { droplet: { ...body, id: Number(id), status: 'new' } } }),
-    page (machines, query, self) {
-      const [rows, next] = pageOf(machines.filter(one => tagged(one, query.get('tag_name'))), query, 200)
+    page(machines, query, self) {
+      const [rows, next] = pageOf(
+        machines.filter(one => tagged(one, query.get('tag_name'))),
+        query,
+        200
+      )
       const droplets = rows.map(({ id, body, address }) => {
-        const v4 = [{ type: 'private', ip_address: '127.9.9.9' }, { type: 'public', ip_address: address }]
+        const v4 = [
+          { type: 'private', ip_address: '127.9.9.9' },
+          { type: 'public', ip_address: address }
+        ]
         return { ...body, id: Number(id), status: 'active', networks: { v4: address === undefined ? [] : v4 } }
       })
       const links = next === null ? {} : { pages: { next: `${self}?page=${next}` } }
       return { droplets, links, meta: { total: machines.length } }
     },
     deleted: { status: 204 },
-    show: ({ id, body, address }, isOff) => ({ droplet: {
-      ...body, id: Number(id), status: isOff ? 'off' : 'active',
-      networks: { v4: address === undefined ? [] : [{ type: 'public', ip_address: address }] }
-    } }),
+    show: ({ id, body, address }, isOff) => ({
+      droplet: {
+        ...body,
+        id: Number(id),
+        status: isOff ? 'off' : 'active',
+        networks: { v4: address === undefined ? [] : [{ type: 'public', ip_address: address }] }
+      }
+    }),
     powerOff: {
-      path: '/actions', body: '{"type":"power_off"}',
+      path: '/actions',
+      body: '{"type":"power_off"}',
       reply: { status: 201, body: { action: { id: 3, status: 'in-progress' } } }
     },
     catalogue: query => ({
-      '/sizes': query.get('page') === '2'
-        ? { sizes: [{ slug: 'small', price_monthly: 4.51, regions: ['ams3', 'fsn1'] }], links: {} }
-        : { sizes: [{ slug: 'large', price_monthly: 9, regions: ['ams3'] }], links: { pages: { next: '?page=2' } } },
-      '/images/2136': { image: { id: 2136 } }, [`/images/${KEY_ONLY_IMAGE}`]: { image: { id: 2137 } },
+      '/sizes':
+        query.get('page') === '2'
+          ? { sizes: [{ slug: 'small', price_monthly: 4.51, regions: ['ams3', 'fsn1'] }], links: {} }
+          : { sizes: [{ slug: 'large', price_monthly: 9, regions: ['ams3'] }], links: { pages: { next: '?page=2' } } },
+      '/images/2136': { image: { id: 2136 } },
+      [`/images/${KEY_ONLY_IMAGE}`]: { image: { id: 2137 } },
       '/account/keys': { ssh_keys: [{ id: KEY, name: 'admin' }] },
       '/firewalls': { firewalls: [{ id: `${FIREWALL}`, name: 'proxies' }] },
       '/vpcs': { vpcs: [{ id: `${NETWORK}`, name: 'inner' }] }
@@ -100,42 +129,60 @@ export const APIS: Readonly<Record<FakedName, Api>> = {
   hetzner: {
     path: '/servers',
     order: z.strictObject({
-      name: hostname, location: text, server_type: text, image: text, user_data: z.string().max(32_768),
+      name: hostname,
+      location: text,
+      server_type: text,
+      image: text,
+      user_data: z.string().max(32_768),
       labels: z.record(z.string(), z.string().regex(/^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/)),
-      ssh_keys: z.array(z.literal(KEY)).optional(), networks: z.array(z.literal(NETWORK)).optional(),
+      ssh_keys: z.array(z.literal(KEY)).optional(),
+      networks: z.array(z.literal(NETWORK)).optional(),
       firewalls: z.array(z.strictObject({ firewall: z.literal(FIREWALL) })).optional()
     }),
     created: ({ id, body }) => ({
       status: 201,
       body: {
-        server: { ...body, id: Number(id), status: 'initializing' }, action: { id: Number(id), status: 'running' },
+        server: { ...body, id: Number(id), status: 'initializing' },
+        action: { id: Number(id), status: 'running' },
         root_password: body['ssh_keys'] === undefined ? 'expired' : null
       }
     }),
-    page (machines, query) {
+    page(machines, query) {
       const [key = '', value] = (query.get('label_selector') ?? '').split('==')
       const found = machines.filter(({ body }) => (body['labels'] as Readonly<Record<string, string>>)[key] === value)
       const [rows, next] = pageOf(found, query, 50)
-      const servers = rows.map(({ id, body, address: ip }) =>
-        ({ ...body, id: Number(id), public_net: { ipv4: ip === undefined ? null : { ip } } }))
+      const servers = rows.map(({ id, body, address: ip }) => ({
+        ...body,
+        id: Number(id),
+        public_net: { ipv4: ip === undefined ? null : { ip } }
+      }))
       return { servers, meta: { pagination: { next_page: next } } }
     },
     deleted: { status: 200, body: { action: { id: 2, status: 'running' } } },
-    show: ({ id, body, address: ip }, isOff) => ({ server: {
-      ...body, id: Number(id), status: isOff ? 'off' : 'running', private_net: [],
-      public_net: { ipv4: ip === undefined ? null : { ip } }
-    } }),
+    show: ({ id, body, address: ip }, isOff) => ({
+      server: {
+        ...body,
+        id: Number(id),
+        status: isOff ? 'off' : 'running',
+        private_net: [],
+        public_net: { ipv4: ip === undefined ? null : { ip } }
+      }
+    }),
     powerOff: {
-      path: '/actions/poweroff', body: '', reply: { status: 201, body: { action: { id: 3, status: 'running' } } }
+      path: '/actions/poweroff',
+      body: '',
+      reply: { status: 201, body: { action: { id: 3, status: 'running' } } }
     },
     catalogue: query => ({
-      '/pricing': { pricing: {
-        server_types: [
-          { name: 'small', prices: [hetznerPrice('fsn1', '3.49', '0.0056'), hetznerPrice('ams3', '4.01', '0.0050')] },
-          { name: 'large', prices: [hetznerPrice('ams3', '8.5000', '0.0100')] }
-        ],
-        primary_ips: [{ type: 'ipv4', prices: ['fsn1', 'ams3'].map(at => hetznerPrice(at, '0.5000', '0.0007')) }]
-      } },
+      '/pricing': {
+        pricing: {
+          server_types: [
+            { name: 'small', prices: [hetznerPrice('fsn1', '3.49', '0.0056'), hetznerPrice('ams3', '4.01', '0.0050')] },
+            { name: 'large', prices: [hetznerPrice('ams3', '8.5000', '0.0100')] }
+          ],
+          primary_ips: [{ type: 'ipv4', prices: ['fsn1', 'ams3'].map(at => hetznerPrice(at, '0.5000', '0.0007')) }]
+        }
+      },
       '/images': { images: query.get('name') === 'debian-12' ? [{ id: 2136 }] : [] },
       '/images/2136': { image: { id: 2136 } },
       '/ssh_keys': { ssh_keys: [{ id: KEY, name: 'admin' }], ...LAST_PAGE },
@@ -147,30 +194,56 @@ export const APIS: Readonly<Record<FakedName, Api>> = {
   vultr: {
     path: '/instances',
     order: z.strictObject({
-      region: text, plan: text, label: text, hostname, tags, user_data: z.base64(), os_id: z.int().optional(),
-      snapshot_id: text.optional(), sshkey_id: z.array(z.literal(`${KEY}`)).optional(),
-      firewall_group_id: z.literal(`${FIREWALL}`).optional(), attach_vpc: z.array(z.literal(`${NETWORK}`)).optional()
+      region: text,
+      plan: text,
+      label: text,
+      hostname,
+      tags,
+      user_data: z.base64(),
+      os_id: z.int().optional(),
+      snapshot_id: text.optional(),
+      sshkey_id: z.array(z.literal(`${KEY}`)).optional(),
+      firewall_group_id: z.literal(`${FIREWALL}`).optional(),
+      attach_vpc: z.array(z.literal(`${NETWORK}`)).optional()
     }),
     created: ({ id, body }) => ({ status: 202, body: { instance: { ...body, id, status: 'pending' } } }),
-    page (machines, query) {
-      const [rows, next] = pageOf(machines.filter(one => tagged(one, query.get('tag'))), query, 500)
+    page(machines, query) {
+      const [rows, next] = pageOf(
+        machines.filter(one => tagged(one, query.get('tag'))),
+        query,
+        500
+      )
       return {
         instances: rows.map(({ id, body, address }) => ({ ...body, id, main_ip: address ?? '0.0.0.0' })),
         meta: { links: { next: next === null ? '' : String(next), prev: '' } }
       }
     },
     deleted: { status: 204 },
-    show: ({ id, body, address }, isOff) => ({ instance: {
-      ...body, id, status: 'active', power_status: isOff ? 'stopped' : 'running', main_ip: address ?? '0.0.0.0',
-      internal_ip: ''
-    } }),
+    show: ({ id, body, address }, isOff) => ({
+      instance: {
+        ...body,
+        id,
+        status: 'active',
+        power_status: isOff ? 'stopped' : 'running',
+        main_ip: address ?? '0.0.0.0',
+        internal_ip: ''
+      }
+    }),
     powerOff: { path: '/halt', body: '', reply: { status: 204 } },
     catalogue: () => ({
-      '/plans': { plans: [
-        { id: 'small', monthly_cost: 3, locations: ['ams3', 'fsn1'], location_cost: { ams3: { monthly_cost: 4.51 } } },
-        { id: 'large', monthly_cost: 9, locations: ['ams3'], location_cost: {} }
-      ] },
-      '/os': { os: [{ id: 2136 }] }, '/ssh-keys': { ssh_keys: [{ id: `${KEY}`, name: 'admin' }] },
+      '/plans': {
+        plans: [
+          {
+            id: 'small',
+            monthly_cost: 3,
+            locations: ['ams3', 'fsn1'],
+            location_cost: { ams3: { monthly_cost: 4.51 } }
+          },
+          { id: 'large', monthly_cost: 9, locations: ['ams3'], location_cost: {} }
+        ]
+      },
+      '/os': { os: [{ id: 2136 }] },
+      '/ssh-keys': { ssh_keys: [{ id: `${KEY}`, name: 'admin' }] },
       '/firewalls': { firewall_groups: [{ id: `${FIREWALL}`, description: 'proxies' }] },
       '/vpcs': { vpcs: [{ id: `${NETWORK}`, description: 'inner' }] }
     }),

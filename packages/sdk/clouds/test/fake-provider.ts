@@ -38,28 +38,32 @@ export class FakeProvider implements AsyncDisposable {
   readonly #server = createServer((request, response) => void this.#serve(request, response))
   #ids = 100
 
-  constructor (name: FakedName) { this.#api = APIS[name] }
+  constructor(name: FakedName) {
+    this.#api = APIS[name]
+  }
 
-  async listen (): Promise<this> {
+  async listen(): Promise<this> {
     await new Promise<void>(resolve => this.#server.listen(0, '127.0.0.1', resolve))
     return this
   }
 
   /** Add a machine without labels, as an admin would by hand. @returns its ID */
-  add (address?: string): string {
+  add(address?: string): string {
     const id = String(this.#ids++)
     this.machines.set(id, { id, body: { labels: {}, tags: [] }, address })
     return id
   }
 
-  get url (): string { return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/v1` }
+  get url(): string {
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/v1`
+  }
 
-  async [Symbol.asyncDispose] (): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#server.closeAllConnections()
     await new Promise(resolve => this.#server.close(resolve))
   }
 
-  async #serve (request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     let body = ''
     for await (const part of request) body += String(part)
     this.requests.push(`${request.method} ${request.url}`)
@@ -72,7 +76,7 @@ export class FakeProvider implements AsyncDisposable {
     response.end(reply.body === undefined ? '' : JSON.stringify(reply.body))
   }
 
-  #answer ({ method, url = '', headers }: IncomingMessage, text: string): Reply {
+  #answer({ method, url = '', headers }: IncomingMessage, text: string): Reply {
     if (headers.authorization !== `Bearer ${TOKEN}`) return { status: 401, body: { error: 'unauthorized' } }
     const { pathname, searchParams } = new URL(url, this.url)
     const { path, order, page, created, deleted, catalogue, soldOut, refusal } = this.#api
@@ -93,7 +97,7 @@ export class FakeProvider implements AsyncDisposable {
     if (method === 'GET') return { status: 200, body: page([...this.machines.values()], searchParams, this.url + path) }
     const read = order.safeParse(JSON.parse(text))
     if (!read.success) return { status: 422, body: { error: read.error.message } }
-    const refused = this.soldOut.has(offerOf(read.data)) ? soldOut : refusal?.(read.data) ?? null
+    const refused = this.soldOut.has(offerOf(read.data)) ? soldOut : (refusal?.(read.data) ?? null)
     if (refused !== null) return refused
     const machine = { id: String(this.#ids++), body: read.data }
     this.machines.set(machine.id, machine)
@@ -101,7 +105,7 @@ export class FakeProvider implements AsyncDisposable {
     return created(machine)
   }
 
-  #answerPower (call: string, text: string): Reply | null {
+  #answerPower(call: string, text: string): Reply | null {
     const { path, show, powerOff } = this.#api
     const machine = this.machines.get(call.split('/')[2] ?? '')
     if (machine === undefined) return null
@@ -112,21 +116,21 @@ export class FakeProvider implements AsyncDisposable {
   }
 
   /** Actions of Hetzner, which have the id of their server, and tags of DigitalOcean. */
-  #answerOther (call: string, text: string): Reply | null {
+  #answerOther(call: string, text: string): Reply | null {
     const machine = this.machines.get(call.replace('GET /actions/', ''))
     if (machine !== undefined)
       return { status: 200, body: { action: { id: Number(machine.id), ...this.#finish(machine) } } }
     if (call === `GET /firewalls/${ATTACHED.firewall}`)
       return { status: 200, body: { firewall: { tags: this.firewallTags } } }
     if (call !== 'POST /tags' && call !== `POST /firewalls/${ATTACHED.firewall}/tags`) return null
-    const { name, tags = [] } = JSON.parse(text) as { readonly name?: string, readonly tags?: readonly string[] }
+    const { name, tags = [] } = JSON.parse(text) as { readonly name?: string; readonly tags?: readonly string[] }
     if (name !== undefined) this.#tags.add(name)
     if (!tags.every(tag => this.#tags.has(tag))) return { status: 422, body: { message: 'the tag does not exist' } }
     this.firewallTags.push(...tags)
     return { status: name === undefined ? 204 : 201 }
   }
 
-  #finish (machine: Machine): object {
+  #finish(machine: Machine): object {
     if (!this.soldOutLate.has(offerOf(machine.body))) return { status: 'success' }
     this.machines.delete(machine.id)
     this.changed(machine, false)
@@ -139,6 +143,7 @@ const offerOf = ({ size, server_type, plan, region, location }: Machine['body'])
 
 /** The context of a role with an account at a fake. */
 export const accountAt = (name: FakedName, { url }: { readonly url: string }, token = TOKEN): AccountContext => ({
-  config: { providers: { [name]: { url } } }, signal: new AbortController().signal,
-  secret: async secret => secret === `${name}-token` ? `${token}\n` : ''
+  config: { providers: { [name]: { url } } },
+  signal: new AbortController().signal,
+  secret: async secret => (secret === `${name}-token` ? `${token}\n` : '')
 })

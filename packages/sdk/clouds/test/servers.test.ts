@@ -6,11 +6,20 @@ import { openServers, type Provider, ProviderError } from '../src/index.ts'
 import { accountAt, FAKED, FakeProvider, TOKEN } from './fake-provider.ts'
 
 const CLUSTER = 'C0ffee-1'
-const order = (machine: string, cluster = CLUSTER) =>
-  ({ cluster, machine, region: 'ams3', size: 'small', image: '2136', userData: '#!/bin/sh\necho hällo' })
+const order = (machine: string, cluster = CLUSTER) => ({
+  cluster,
+  machine,
+  region: 'ams3',
+  size: 'small',
+  image: '2136',
+  userData: '#!/bin/sh\necho hällo'
+})
 
 const failure = async (promise: Promise<unknown>): Promise<ProviderError> => {
-  const error = await promise.then(() => null, (error: unknown) => error)
+  const error = await promise.then(
+    () => null,
+    (error: unknown) => error
+  )
   if (error instanceof ProviderError) return error
   throw new Error(`expected a ProviderError, found ${String(error)}`)
 }
@@ -26,11 +35,17 @@ for (const name of FAKED) {
     for (const machine of names) await provider.create(order(machine))
     await provider.create(order('px-0', 'C0ffee-2'))
     const listed = await provider.list(CLUSTER)
-    t.same(listed.map(({ machine }) => machine), names)
+    t.same(
+      listed.map(({ machine }) => machine),
+      names
+    )
     const [first] = listed
     await provider.delete(first?.id ?? '')
     await provider.delete(first?.id ?? '')
-    t.same((await provider.list(CLUSTER)).map(({ machine }) => machine), names.slice(1))
+    t.same(
+      (await provider.list(CLUSTER)).map(({ machine }) => machine),
+      names.slice(1)
+    )
     t.equal(fake.machines.size, 8)
   })
 
@@ -56,11 +71,11 @@ for (const name of FAKED) {
 
   t.test(`${name}: sizes have their regions, and a price with all that is billed there`, async t => {
     await using fake = await new FakeProvider(name).listen()
-    const sizes = await (await open(fake)).sizes?.() ?? []
-    t.same(
-      sizes.map(size => `${size.name} ${size.priceIn('ams3')} ${size.regions.toSorted()}`).sort(),
-      ['large 900 ams3', 'small 451 ams3,fsn1']
-    )
+    const sizes = (await (await open(fake)).sizes?.()) ?? []
+    t.same(sizes.map(size => `${size.name} ${size.priceIn('ams3')} ${size.regions.toSorted()}`).sort(), [
+      'large 900 ams3',
+      'small 451 ams3,fsn1'
+    ])
   })
 
   t.test(`${name}: hasImage tells whether an image exists, and throws if the request fails`, async t => {
@@ -82,7 +97,7 @@ for (const name of FAKED) {
 
 t.test('a price covers the hours of a provider that reaches its monthly price early', async t => {
   await using fake = await new FakeProvider('hetzner').listen()
-  const [small] = await (await openServers('hetzner', accountAt('hetzner', fake))).sizes?.() ?? []
+  const [small] = (await (await openServers('hetzner', accountAt('hetzner', fake))).sizes?.()) ?? []
   t.equal(small?.priceIn('fsn1'), 427, '672 hours at 0.0056, and 0.50 for the address')
 })
 

@@ -17,8 +17,20 @@ const RANKS: readonly RoutePermission[] = ['none', 'viewer', 'operator', 'admin'
  * this agent. Any other one is awaited, and so is every new one.
  */
 const NOT_AWAITED: ReadonlySet<RouteName> = new Set([
-  'role-describe', 'role-code-send', 'role-code-share', 'task-add', 'task-retry', 'cron-run', 'broadcast-send',
-  'debug-set', 'debug-report', 'https-set', 'login', 'logout', 'sign-on-begin', 'sign-on-finish'
+  'role-describe',
+  'role-code-send',
+  'role-code-share',
+  'task-add',
+  'task-retry',
+  'cron-run',
+  'broadcast-send',
+  'debug-set',
+  'debug-report',
+  'https-set',
+  'login',
+  'logout',
+  'sign-on-begin',
+  'sign-on-finish'
 ])
 
 export class CallRecord {
@@ -29,7 +41,7 @@ export class CallRecord {
   #changedAtMs: number | null = null
   #isAwaited = true
   /** Set when a token is shown on a socket, where the account has rights of its own. */
-  #socket: { readonly account: string, readonly node: string, readonly votes: boolean, readonly rank: number } | null =
+  #socket: { readonly account: string; readonly node: string; readonly votes: boolean; readonly rank: number } | null =
     null
 
   /**
@@ -37,7 +49,7 @@ export class CallRecord {
    *
    * @param showsToken - whether the client sends a token over the agent's socket
    */
-  async watch (client: Client, { permissionOf, PATHS }: Access, showsToken: boolean): Promise<Client> {
+  async watch(client: Client, { permissionOf, PATHS }: Access, showsToken: boolean): Promise<Client> {
     if (showsToken) await this.#askAccess(client)
     const note = (route: RouteName): void => {
       this.#needed = Math.max(this.#needed, RANKS.indexOf(permissionOf(route)))
@@ -68,12 +80,16 @@ export class CallRecord {
   }
 
   /** When the command sent its first change, by `performance.now()`; null if it has nothing to wait for. */
-  get changedAtMs (): number | null { return this.#isAwaited ? this.#changedAtMs : null }
+  get changedAtMs(): number | null {
+    return this.#isAwaited ? this.#changedAtMs : null
+  }
 
   /** The command ends without a wait, whatever it sends. */
-  skipWait (): void { this.#isAwaited = false }
+  skipWait(): void {
+    this.#isAwaited = false
+  }
 
-  async #askAccess (client: Client): Promise<void> {
+  async #askAccess(client: Client): Promise<void> {
     // The command itself reports an agent that does not answer.
     const reply = await client.call('access-show', {}, { deadlineMs: ACCESS_MS }).catch(() => null)
     if (reply === null) return
@@ -84,31 +100,37 @@ export class CallRecord {
   }
 
   /** The warning for a command that has succeeded although its token may not permit it; otherwise null. */
-  get tokenWarning (): string | null {
+  get tokenWarning(): string | null {
     if (this.#socket === null) return null
     const { account, node, votes, rank } = this.#socket
     if (rank >= (votes ? RANKS.indexOf('admin') : this.#needed)) return null
-    return `warning: the token is not what permits this: ${account} may open the socket of ${node}. To test a token, ` +
+    return (
+      `warning: the token is not what permits this: ${account} may open the socket of ${node}. To test a token, ` +
       'use it over HTTPS: hivemind context add.'
+    )
   }
 
   /** An error that says "nothing was changed" knows only its own call, and not the earlier ones of the command. */
-  withWrites (error: ErrorDetails): ErrorDetails {
+  withWrites(error: ErrorDetails): ErrorDetails {
     if (error.changed !== 'no' || this.#written === 0) return error
-    return { ...error, message: `${error.message} (the command had written entry ${this.#written})`, changed: 'unknown' }
+    return {
+      ...error,
+      message: `${error.message} (the command had written entry ${this.#written})`,
+      changed: 'unknown'
+    }
   }
 }
 
 const ACCESS_MS = 2_000
 
-function isDryRun (args: unknown): boolean {
+function isDryRun(args: unknown): boolean {
   const { body, query } = Object(args) as Partial<Record<'body' | 'query', { readonly dryRun?: unknown }>>
   return String(body?.dryRun ?? query?.dryRun) === 'true'
 }
 
 /** The index of the entry that a call has written. It is 0 for reads, dry runs and repeated writes. */
-function writtenBy (reply: unknown): number {
-  const { kind, item } = Object(reply) as { readonly kind?: string, readonly item?: unknown }
-  const { index, txid, unchanged } = Object(item) as { index?: number, txid?: string | null, unchanged?: boolean }
-  return kind !== 'LogRow' && txid && unchanged !== true ? index ?? 0 : 0
+function writtenBy(reply: unknown): number {
+  const { kind, item } = Object(reply) as { readonly kind?: string; readonly item?: unknown }
+  const { index, txid, unchanged } = Object(item) as { index?: number; txid?: string | null; unchanged?: boolean }
+  return kind !== 'LogRow' && txid && unchanged !== true ? (index ?? 0) : 0
 }

@@ -39,7 +39,9 @@ type ValueOf<Row extends OptionRow> = Row['kind'] extends 'flag'
   ? boolean
   : Row extends { readonly repeats: true }
     ? readonly string[] | undefined
-    : Row extends { readonly default: string } ? Read<Row['kind']> : Read<Row['kind']> | undefined
+    : Row extends { readonly default: string }
+      ? Read<Row['kind']>
+      : Read<Row['kind']> | undefined
 
 /** The parsed options of a table. */
 export type Values<Table extends OptionTable> = { readonly [Name in keyof Table]: ValueOf<Table[Name]> }
@@ -87,7 +89,7 @@ export interface Given<Table extends OptionTable> {
 /** A command without the type of its options. */
 export type AnyCommand = Omit<Command, 'run'> & {
   readonly run: (
-    given: { readonly options: Readonly<Record<string, never>>, readonly operands: readonly string[] },
+    given: { readonly options: Readonly<Record<string, never>>; readonly operands: readonly string[] },
     context: Context
   ) => Promise<ExitCode>
 }
@@ -100,7 +102,7 @@ export const anyCommand = <Table extends OptionTable>(command: Command<Table>): 
   command as unknown as AnyCommand
 
 /** `hivemind join <peer>... [options]`. */
-export function usageOf (command: Pick<Command, 'name' | 'operands'>, program = 'hivemind'): string {
+export function usageOf(command: Pick<Command, 'name' | 'operands'>, program = 'hivemind'): string {
   const operands = command.operands.map(({ name, optional, many }) => {
     const dots = many === true ? '...' : ''
     return optional === true ? `[${name}${dots}]` : `<${name}>${dots}`

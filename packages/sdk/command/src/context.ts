@@ -59,7 +59,7 @@ export interface Context {
   readonly closing: Array<() => unknown>
 }
 
-export function contextOf (io: CommandIo, globals: GlobalValues, program: Program): Context {
+export function contextOf(io: CommandIo, globals: GlobalValues, program: Program): Context {
   const { env } = io
   const styleOptions = { noColor: globals['no-color'], ascii: globals.ascii, env }
   const form = formOf(globals, env)
@@ -68,12 +68,13 @@ export function contextOf (io: CommandIo, globals: GlobalValues, program: Progra
   let client: Promise<Client> | null = null
   let found: AgentLocation | null = null
   // Commands that change contexts work even when the chosen one is gone.
-  const locate = (): AgentLocation => found ??= findAgent(globals, env)
+  const locate = (): AgentLocation => (found ??= findAgent(globals, env))
   const calls = new CallRecord()
   const open = async (location: AgentLocation, reach: Reach): Promise<Client> => {
-    const { addr, ...credentials } = reach === 'cluster'
-      ? await destinationOf(location, env, globals.timeout, io.stop)
-      : await ownDestinationOf(location, env)
+    const { addr, ...credentials } =
+      reach === 'cluster'
+        ? await destinationOf(location, env, globals.timeout, io.stop)
+        : await ownDestinationOf(location, env)
     const connected = await dial(addr, globals.timeout, credentials)
     closing.push(() => connected.close())
     const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
@@ -89,7 +90,9 @@ export function contextOf (io: CommandIo, globals: GlobalValues, program: Progra
     program,
     io,
     globals,
-    get location () { return locate() },
+    get location() {
+      return locate()
+    },
     output: outputTo(io.stdout, form, styleOf(io.stdout, styleOptions)),
     progress,
     client: connectOnce,
@@ -115,12 +118,12 @@ const withLoadingTime = (client: Client, timeoutMs: number): Client => ({
 })
 
 /** Connect to an agent's API. */
-export async function dial (addr: string, deadlineMs: number, credentials: Credentials = {}): Promise<Client> {
+export async function dial(addr: string, deadlineMs: number, credentials: Credentials = {}): Promise<Client> {
   const { connect } = await import('@hivemind/api')
   return await connect({ addr, deadlineMs, ...credentials })
 }
 
-function formOf (globals: GlobalValues, env: Environment): Form {
+function formOf(globals: GlobalValues, env: Environment): Form {
   const format = outputFormat(globals, env)
   return format === 'wide' ? 'table' : format
 }
@@ -130,7 +133,7 @@ export const isWide = ({ globals, io: { env } }: Pick<Context, 'globals' | 'io'>
   outputFormat(globals, env) !== 'table'
 
 /** Throw HIVE_CLI_INTERRUPTED after Ctrl-C. */
-export function throwIfInterrupted (stop: AbortSignal, hint: string): void {
+export function throwIfInterrupted(stop: AbortSignal, hint: string): void {
   if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', 'stopped waiting', { hint }))
 }
 

@@ -7,19 +7,24 @@ import { formatDuration } from './terminal/units.ts'
 
 export const globalOptions = {
   'data-dir': {
-    kind: 'text', value: 'DIR',
+    kind: 'text',
+    value: 'DIR',
     about: 'Data directory of the agent [HIVEMIND_DATA_DIR].'
   },
   addr: {
-    kind: 'text', value: 'ADDR',
+    kind: 'text',
+    value: 'ADDR',
     about: 'API address of the agent, such as unix:///run/hivemind/agent.sock [HIVEMIND_ADDR].'
   },
   context: {
-    kind: 'text', value: 'NAME',
+    kind: 'text',
+    value: 'NAME',
     about: 'Remote cluster, as named with "hivemind context add" [HIVEMIND_CONTEXT].'
   },
   output: {
-    kind: 'text', short: 'o', value: 'FORMAT',
+    kind: 'text',
+    short: 'o',
+    value: 'FORMAT',
     choices: ['table', 'wide', 'json', 'ndjson'],
     about: 'Output format: table, wide (more columns), json or ndjson [HIVEMIND_OUTPUT].'
   },
@@ -36,10 +41,10 @@ export type GlobalValues = Values<typeof globalOptions>
 const OUTPUT_FORMATS = globalOptions.output.choices
 
 /** The output format by the options and the environment. @throws {HivemindError} HIVE_CLI_USAGE */
-export function outputFormat (
-  { json, output }: { readonly json: boolean, readonly output: string | undefined },
+export function outputFormat(
+  { json, output }: { readonly json: boolean; readonly output: string | undefined },
   { HIVEMIND_OUTPUT: byDefault }: Readonly<Record<string, string | undefined>>
-): typeof OUTPUT_FORMATS[number] {
+): (typeof OUTPUT_FORMATS)[number] {
   if (json) return 'json'
   // A command may have formats of its own, which are text.
   if (output !== undefined) return OUTPUT_FORMATS.find(format => format === output) ?? 'table'
@@ -61,13 +66,22 @@ export const usageError = (message: string, hint?: string): HivemindError =>
  * @throws {HivemindError} HIVE_CLI_USAGE with the invalid word and what was expected
  */
 export function readOptions<Table extends OptionTable>(
-  table: Table, words: readonly string[], unlisted: OptionTable = {}
-): { options: Values<Table>, operands: string[], overridden: string[] } {
+  table: Table,
+  words: readonly string[],
+  unlisted: OptionTable = {}
+): { options: Values<Table>; operands: string[]; overridden: string[] } {
   const rows = Object.entries({ ...unlisted, ...table })
   rejectSingleDash(table, words)
-  const { values, positionals } = parsed(table, words.map(protect), Object.fromEntries(rows.map(([name, row]) => [
-    name, { type: row.kind === 'flag' ? 'boolean' : 'string', multiple: true, ...row.short && { short: row.short } }
-  ])))
+  const { values, positionals } = parsed(
+    table,
+    words.map(protect),
+    Object.fromEntries(
+      rows.map(([name, row]) => [
+        name,
+        { type: row.kind === 'flag' ? 'boolean' : 'string', multiple: true, ...(row.short && { short: row.short }) }
+      ])
+    )
+  )
   const given = (name: string): string[] => [values[name] ?? []].flat().map(value => restore(String(value)))
   return {
     options: Object.fromEntries(rows.map(([name, row]) => [name, valueFor(name, row, given(name))])) as Values<Table>,
@@ -82,10 +96,10 @@ export function readOptions<Table extends OptionTable>(
  * A pasted PEM key begins with dashes, so `parseArgs` would take it for an option. A NUL in front hides it from the
  * parser. The mark is unambiguous, because no argument of a program can contain a NUL.
  */
-const protect = (word: string): string => word.startsWith('---') ? `\0${word}` : word
-const restore = (word: string): string => word.startsWith('\0') ? word.slice(1) : word
+const protect = (word: string): string => (word.startsWith('---') ? `\0${word}` : word)
+const restore = (word: string): string => (word.startsWith('\0') ? word.slice(1) : word)
 
-function parsed (table: OptionTable, words: readonly string[], options: ParseArgsOptionsConfig) {
+function parsed(table: OptionTable, words: readonly string[], options: ParseArgsOptionsConfig) {
   try {
     return parseArgs({ args: [...words], options, allowPositionals: true, strict: true })
   } catch (cause) {
@@ -97,17 +111,17 @@ function parsed (table: OptionTable, words: readonly string[], options: ParseArg
   }
 }
 
-function valueFor (name: string, row: OptionRow, given: readonly string[]): unknown {
+function valueFor(name: string, row: OptionRow, given: readonly string[]): unknown {
   if (row.kind === 'flag') return given.length > 0
   if (given.length === 0 && (row.repeats === true || row.isDefaultRemote === true)) return undefined
   if (row.repeats === true) return given
-  const text = row.repeats === ',' && given.length > 0 ? given.join() : given.at(-1) ?? row.default
+  const text = row.repeats === ',' && given.length > 0 ? given.join() : (given.at(-1) ?? row.default)
   if (text === undefined) return undefined
   if (row.choices !== undefined) return chosen(`--${name}`, text, row.choices)
   if (row.kind === 'duration') {
     const ms = parsedBy(`--${name}`, () => parseDuration(text, row.plain))
-    if (ms < (row.minimum ?? 0)) throw usageError(`--${name} must be at least ${formatDuration(row.minimum ?? 0)}; ` +
-      `found "${text}"`)
+    if (ms < (row.minimum ?? 0))
+      throw usageError(`--${name} must be at least ${formatDuration(row.minimum ?? 0)}; ` + `found "${text}"`)
     return ms
   }
   if (row.kind === 'count') {
@@ -120,7 +134,7 @@ function valueFor (name: string, row: OptionRow, given: readonly string[]): unkn
 }
 
 /** Find the choice that a text names, ignoring case. @throws {HivemindError} HIVE_CLI_USAGE */
-export function chosen<Word extends string> (what: string, text: string, choices: readonly Word[]): Word {
+export function chosen<Word extends string>(what: string, text: string, choices: readonly Word[]): Word {
   const word = text.trim().toLowerCase()
   const found = choices.find(choice => choice.toLowerCase() === word)
   if (found !== undefined) return found
@@ -128,7 +142,7 @@ export function chosen<Word extends string> (what: string, text: string, choices
 }
 
 /** Run a parser, and turn its SyntaxError into a usage error that reads "WHAT must be MESSAGE". */
-export function parsedBy<Value> (what: string, parse: () => Value): Value {
+export function parsedBy<Value>(what: string, parse: () => Value): Value {
   try {
     return parse()
   } catch (cause) {
@@ -138,7 +152,7 @@ export function parsedBy<Value> (what: string, parse: () => Value): Value {
 }
 
 /** An age or a time, in milliseconds since 1970. @throws {HivemindError} HIVE_CLI_USAGE */
-export function timeIn (option: string, text: string): number {
+export function timeIn(option: string, text: string): number {
   if (!/^\d{4}-/.test(text.trim())) return Date.now() - parsedBy(option, () => parseDuration(text))
   const time = Date.parse(text)
   if (!Number.isNaN(time)) return time
@@ -150,7 +164,7 @@ export const alternatives = (words: readonly string[]): string =>
   words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`
 
 /** Reject `-type`, which would be parsed as `-t -y -p -e` and reported as an unknown `-t`. */
-export function rejectSingleDash (table: OptionTable, words: readonly string[]): void {
+export function rejectSingleDash(table: OptionTable, words: readonly string[]): void {
   for (const word of words) {
     if (word === '--') return
     const long = /^-([a-z][a-z-]{1,})(=.*)?$/i.exec(word)?.[1]

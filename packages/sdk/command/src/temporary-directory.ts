@@ -12,7 +12,7 @@ import { errorOf } from './errors.ts'
  * @param beside - a place to try after the system's
  * @throws {HivemindError} HIVE_CLI_TEMPORARY
  */
-export function temporaryDirectory (command: string, beside: string): string {
+export function temporaryDirectory(command: string, beside: string): string {
   const failures: string[] = []
   for (const place of [tmpdir(), beside, process.cwd(), homedir()]) {
     try {

@@ -3,7 +3,7 @@ import t from 'tap'
 import { answerTextOf } from '../src/roles/answer-text.ts'
 import { showAnswer } from '../src/roles/answers.ts'
 
-async function verdictOn (answer: unknown, columns = ['name', 'problem']): Promise<string> {
+async function verdictOn(answer: unknown, columns = ['name', 'problem']): Promise<string> {
   const lines: string[] = []
   const context = { output: { form: 'table', show: () => {}, write: (line: string) => lines.push(line) } }
   const reply = { reply: { item: { answer }, meta: {} } }

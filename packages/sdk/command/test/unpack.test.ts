@@ -7,18 +7,19 @@ import { unpackArchive } from '../src/files/unpack.ts'
 
 type Entry = HeaderData & { readonly text?: string }
 
-const archiveOf = (...entries: readonly Entry[]): Buffer => Buffer.concat([
-  ...entries.flatMap(({ text = '', ...given }) => {
-    const fields: HeaderData = { type: 'File', mode: 0o644, mtime: new Date(1e12), size: text.length, ...given }
-    const header = Buffer.alloc(512)
-    const extended = new Header(fields).encode(header) ? [new Pax(fields).encode()] : []
-    return [...extended, header, Buffer.from(text), Buffer.alloc(-text.length & 511)]
-  }),
-  Buffer.alloc(1_024)
-])
+const archiveOf = (...entries: readonly Entry[]): Buffer =>
+  Buffer.concat([
+    ...entries.flatMap(({ text = '', ...given }) => {
+      const fields: HeaderData = { type: 'File', mode: 0o644, mtime: new Date(1e12), size: text.length, ...given }
+      const header = Buffer.alloc(512)
+      const extended = new Header(fields).encode(header) ? [new Pax(fields).encode()] : []
+      return [...extended, header, Buffer.from(text), Buffer.alloc(-text.length & 511)]
+    }),
+    Buffer.alloc(1_024)
+  ])
 const link = (path: string, linkpath: string): Entry => ({ type: 'SymbolicLink', path, linkpath })
 
-async function * inPieces (archive: Buffer, bytes = 700, atEnd = (): void => {}): AsyncGenerator<Buffer> {
+async function* inPieces(archive: Buffer, bytes = 700, atEnd = (): void => {}): AsyncGenerator<Buffer> {
   for (let at = 0; at < archive.length; at += bytes) yield archive.subarray(at, at + bytes)
   atEnd()
 }
@@ -88,7 +89,10 @@ t.test('a name that is left out shows its undecodable byte, which restic drops f
   extended[extended.lastIndexOf('?')] = 0xff
   const archive = Buffer.concat([extended, archiveOf({ path: 'in/bad' }, { path: 'in/good' })])
   const { leftOut } = await unpackArchive(inPieces(archive), into(t.testdir()))
-  t.strictSame(leftOut.map(({ path }) => path), ['bad\uFFFD'])
+  t.strictSame(
+    leftOut.map(({ path }) => path),
+    ['bad\uFFFD']
+  )
 })
 
 t.test('an entry outside the root refuses the whole archive', async t => {
@@ -110,7 +114,15 @@ t.test('an archive that is cut anywhere, is garbled, or fails at its end leaves 
   for (let length = 0; length < archive.length; length += 128)
     await t.rejects(unpackArchive(inPieces(archive.subarray(0, length)), into(folder)), /ended too early/)
   await t.rejects(unpackArchive(inPieces(Buffer.from(archive).fill('?', 1_536, 1_540)), into(folder)), /checksum/)
-  await t.rejects(unpackArchive(inPieces(archive, 700, () => { throw new Error('late') }), into(folder)), /late/)
+  await t.rejects(
+    unpackArchive(
+      inPieces(archive, 700, () => {
+        throw new Error('late')
+      }),
+      into(folder)
+    ),
+    /late/
+  )
   t.strictSame(listing(folder), [])
 })
 
@@ -118,7 +130,13 @@ t.test('what exists is not replaced, even if it appears during the transfer', as
   const folder = t.testdir()
   const archive = archiveOf({ path: 'in', text: 'theirs' })
   const options = into(folder)
-  await t.rejects(unpackArchive(inPieces(archive, 700, () => writeFileSync(options.target, 'mine')), options), /exists/)
+  await t.rejects(
+    unpackArchive(
+      inPieces(archive, 700, () => writeFileSync(options.target, 'mine')),
+      options
+    ),
+    /exists/
+  )
   symlinkSync('nowhere', join(folder, 'link'))
   for (const name of ['out', 'link'])
     await t.rejects(unpackArchive(inPieces(archive), into(folder, name)), /exists already/)

@@ -5,9 +5,13 @@ import t from 'tap'
 import { findOffered } from '../src/roles/uploads.ts'
 
 t.test('a role reads only the offered files, and the files inside an offered directory', async t => {
-  const directory = realpathSync(t.testdir({
-    one: 'one', 'layout-key': 'secret', layout: { blobs: { a: 'a' }, link: t.fixture('symlink', '../layout-key') }
-  }))
+  const directory = realpathSync(
+    t.testdir({
+      one: 'one',
+      'layout-key': 'secret',
+      layout: { blobs: { a: 'a' }, link: t.fixture('symlink', '../layout-key') }
+    })
+  )
   const files = { file: join(directory, 'layout'), initrd: join(directory, 'one') }
   t.equal(await findOffered(files, 'initrd'), files.initrd)
   t.equal(await findOffered(files, 'file/blobs/a'), join(files.file, 'blobs/a'))

@@ -5,6 +5,9 @@ export const errors = defineErrors({
   HIVE_FILE_REFUSED: {
     about: 'A YAML or Compose file cannot be read, or asks for something that hivemind cannot do.',
     hint: 'Change the lines that the message names; docs/reference/compose.md lists the keys of Compose files.',
-    exit: EXIT.usage, status: 400, changed: 'no', retry: 'no'
+    exit: EXIT.usage,
+    status: 400,
+    changed: 'no',
+    retry: 'no'
   }
 })

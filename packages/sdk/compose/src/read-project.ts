@@ -19,7 +19,7 @@ const OVERRIDES = [
 ]
 
 /** The default file of a folder, and its override file. Unlike Docker we do not look in the folders above. */
-export function findComposeFiles (directory: string): string[] {
+export function findComposeFiles(directory: string): string[] {
   const [main, override] = [NAMES, OVERRIDES].map(names => names.map(name => join(directory, name)).find(isFile))
   return main === undefined ? [] : override === undefined ? [main] : [main, override]
 }
@@ -34,7 +34,7 @@ export interface OpenedProject {
 }
 
 /** Read a project as far as its name, under which the cluster may have variables. @throws {RefusedFile} */
-export function openProject (options: ReadOptions): OpenedProject {
+export function openProject(options: ReadOptions): OpenedProject {
   const sources = new Sources(options.directory, boundaryOf(options), options.isConfined === true)
   const files = filesOf(options, sources)
   const [first = refuse({ file: options.directory, line: 0 }, 'there is no compose.yaml here; name a file with -f')] =
@@ -43,7 +43,7 @@ export function openProject (options: ReadOptions): OpenedProject {
   const outer = variablesOf(options, directory, sources)
   const documents = files.flatMap(path => readDocuments(path, { sources }))
   const given = nameOf(documents, options, directory, { sources, lookup: outer })
-  const lookup: Lookup = name => name === 'COMPOSE_PROJECT_NAME' ? given.dockerName : outer(name)
+  const lookup: Lookup = name => (name === 'COMPOSE_PROJECT_NAME' ? given.dockerName : outer(name))
   const compile = (stored: readonly string[]): Project => {
     sources.stored = new Set(stored)
     const choosingServices = { COMPOSE_FILE: options.files, COMPOSE_PROFILES: options.profiles }
@@ -51,7 +51,8 @@ export function openProject (options: ReadOptions): OpenedProject {
       if (stored.includes(name) && typed.length === 0 && lookup(name) === undefined)
         refuse({ file: sources.shown(first), line: 0 }, needsLocalValue(name))
     }
-    const tree = new Loader().load(documents, { sources, lookup, directory, projectDirectory: directory }) ??
+    const tree =
+      new Loader().load(documents, { sources, lookup, directory, projectDirectory: directory }) ??
       refuse({ file: sources.shown(first), line: 0 }, 'it is empty; expected "services:"')
     const root = new Value(tree, tree, sources)
     root.get('name')
@@ -59,8 +60,15 @@ export function openProject (options: ReadOptions): OpenedProject {
     const profiles = named.length > 0 ? named : (lookup('COMPOSE_PROFILES') ?? '').split(',').map(one => one.trim())
     const compiled = compileServices(root, profiles, { sources, directory, lookup })
     return {
-      name: given.name, directory, files, privateFiles: [...sources.privateFiles], ...compiled, notes: sources.notes,
-      variables: sources.variables.names, unset: sources.variables.usedGaps.map(unsetVariableOf), stored,
+      name: given.name,
+      directory,
+      files,
+      privateFiles: [...sources.privateFiles],
+      ...compiled,
+      notes: sources.notes,
+      variables: sources.variables.names,
+      unset: sources.variables.usedGaps.map(unsetVariableOf),
+      stored,
       isNamedByFolder: given.isNamedByFolder
     }
   }
@@ -72,25 +80,25 @@ export function openProject (options: ReadOptions): OpenedProject {
  *
  * @throws {RefusedFile}
  */
-export function readEnvFile (
-  file: string, options: Pick<ReadOptions, 'directory' | 'environment'>
-): EnvFile {
+export function readEnvFile(file: string, options: Pick<ReadOptions, 'directory' | 'environment'>): EnvFile {
   const sources = new Sources(options.directory, boundaryOf(options), false)
   return sources.envFile(file === '-' ? file : resolve(options.directory, file), lookupIn(options.environment))
 }
 
-const lookupIn = (environment: ReadOptions['environment']): Lookup => name =>
-  Object.hasOwn(environment, name) ? environment[name] : undefined
+const lookupIn =
+  (environment: ReadOptions['environment']): Lookup =>
+  name =>
+    Object.hasOwn(environment, name) ? environment[name] : undefined
 
 /** The boundary follows only from what the user has typed, since a `.env` could name any folder in COMPOSE_FILE. */
-function boundaryOf ({ directory, files = [], envFiles = [], environment }: ReadOptions): Boundary {
+function boundaryOf({ directory, files = [], envFiles = [], environment }: ReadOptions): Boundary {
   const [first = '-'] = files
   const named = [...files, ...envFiles].map(path => resolve(directory, path))
   return new Boundary(first === '-' ? directory : dirname(resolve(directory, first)), named, environment['HOME'])
 }
 
-function filesOf (options: ReadOptions, sources: Sources): readonly string[] {
-  const absolute = (path: string): string => path === '-' ? path : resolve(options.directory, path)
+function filesOf(options: ReadOptions, sources: Sources): readonly string[] {
+  const absolute = (path: string): string => (path === '-' ? path : resolve(options.directory, path))
   if (options.files !== undefined && options.files.length > 0) return options.files.map(absolute)
   const lookup = variablesOf(options, options.directory, sources)
   const listed = lookup('COMPOSE_FILE')
@@ -98,13 +106,18 @@ function filesOf (options: ReadOptions, sources: Sources): readonly string[] {
   const found = findComposeFiles(options.directory)
   for (const path of [...NAMES, ...OVERRIDES].map(name => join(options.directory, name))) {
     if (found.length > 0 && !found.includes(path) && isFile(path))
-      sources.note({ file: basename(path), line: 0 }, `not read; the files are ${found.map(one => basename(one)).join(' and ')}`)
+      sources.note(
+        { file: basename(path), line: 0 },
+        `not read; the files are ${found.map(one => basename(one)).join(' and ')}`
+      )
   }
   return found
 }
 
-function variablesOf (
-  { environment, envFiles = [], files = [], directory: here }: ReadOptions, directory: string, sources: Sources
+function variablesOf(
+  { environment, envFiles = [], files = [], directory: here }: ReadOptions,
+  directory: string,
+  sources: Sources
 ): Lookup {
   // The .env that names a file in another folder, with COMPOSE_FILE, counts for that file too.
   const defaults = [...new Set(files.length > 0 ? [directory] : [directory, here])].map(one => join(one, '.env'))
@@ -112,9 +125,12 @@ function variablesOf (
   return sources.withEnvFiles(lookupIn(environment), paths)
 }
 
-function nameOf (
-  documents: readonly Mapping[], options: ReadOptions, directory: string, scope: { sources: Sources, lookup: Lookup }
-): { readonly name: string, readonly dockerName: string, readonly isNamedByFolder: boolean } {
+function nameOf(
+  documents: readonly Mapping[],
+  options: ReadOptions,
+  directory: string,
+  scope: { sources: Sources; lookup: Lookup }
+): { readonly name: string; readonly dockerName: string; readonly isNamedByFolder: boolean } {
   const tree = documents.findLast(({ entries }) => entries.has('name'))?.entries.get('name')
   const written = tree && new Value(withVariables(tree, scope), tree, scope.sources, ['name']).text()
   const named = options.name || scope.lookup('COMPOSE_PROJECT_NAME') || written
@@ -122,8 +138,10 @@ function nameOf (
   const dockerName = dockerNameOf(chosen)
   const name = labelOf(dockerName)
   if (!applicationName.safeParse(name).success) {
-    refuse(chosen === written && tree ? tree : { file: scope.sources.shown(directory), line: 0 },
-      `"${chosen.slice(0, 80)}" gives no name of 1 to 40 letters, digits and dashes; choose one with --name or "name:"`)
+    refuse(
+      chosen === written && tree ? tree : { file: scope.sources.shown(directory), line: 0 },
+      `"${chosen.slice(0, 80)}" gives no name of 1 to 40 letters, digits and dashes; choose one with --name or "name:"`
+    )
   }
   return { name, dockerName, isNamedByFolder: !named }
 }

@@ -3,7 +3,10 @@ import { errorFactory, escapeControls, HivemindError } from '@hivemind/base'
 import { errors } from './errors.ts'
 
 /** `line` counts from 1, and is 0 for the whole file. */
-export interface Place { readonly file: string, readonly line: number }
+export interface Place {
+  readonly file: string
+  readonly line: number
+}
 
 export interface Remark extends Place {
   /** Such as `services.web.ports`; may be empty. */
@@ -15,10 +18,11 @@ export const formatRemark = ({ file, line, key, message }: Remark): string =>
   escapeControls(`${file}${line === 0 ? '' : `:${line}`}: ${key === '' ? '' : `${key}: `}${message}`)
 
 /** A line for each message: what many services share is said once. */
-export function formatNotes (notes: readonly Remark[]): string[] {
+export function formatNotes(notes: readonly Remark[]): string[] {
   const groups = Map.groupBy(notes, ({ key, message }) => `${key.replace(/^\w+\.[^.]*/, '')}: ${message}`)
   return [...groups.values()].flatMap(([first, ...others]) =>
-    first === undefined ? [] : [formatRemark(first) + (others.length === 0 ? '' : ` (and ${others.length} more)`)])
+    first === undefined ? [] : [formatRemark(first) + (others.length === 0 ? '' : ` (and ${others.length} more)`)]
+  )
 }
 
 const errorOf = errorFactory(errors)
@@ -28,13 +32,13 @@ const SHOWN_MAX = 30
 export class RefusedFile extends HivemindError {
   readonly reasons: readonly Remark[]
 
-  constructor (reasons: readonly Remark[]) {
+  constructor(reasons: readonly Remark[]) {
     const more = reasons.length > SHOWN_MAX ? [`and ${reasons.length - SHOWN_MAX} more`] : []
     super(errorOf('HIVE_FILE_REFUSED', [...reasons.slice(0, SHOWN_MAX).map(formatRemark), ...more].join('\n')))
     this.reasons = reasons
   }
 }
 
-export function refuse ({ file, line }: Place, message: string, key = ''): never {
+export function refuse({ file, line }: Place, message: string, key = ''): never {
   throw new RefusedFile([{ file, line, key, message }])
 }

@@ -5,7 +5,9 @@ import { type Place, refuse } from './remarks.ts'
 
 const CHUNK_BYTES = 65_536
 const CAUSES: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file', ENOTDIR: 'there is no such file', EISDIR: 'it is a folder',
+  ENOENT: 'there is no such file',
+  ENOTDIR: 'there is no such file',
+  EISDIR: 'it is a folder',
   EACCES: 'you may not read it'
 }
 
@@ -14,12 +16,12 @@ const CAUSES: Readonly<Record<string, string>> = {
  *
  * @returns the content, or why it cannot be read
  */
-export function readBytes (path: string, bytesMax: number): Buffer | string {
+export function readBytes(path: string, bytesMax: number): Buffer | string {
   let descriptor: number | undefined
   try {
     descriptor = path === '-' ? 0 : openSync(path, 'r')
     const chunks: Buffer[] = []
-    for (let total = 0; total <= bytesMax;) {
+    for (let total = 0; total <= bytesMax; ) {
       const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
       const length = readSync(descriptor, chunk)
       if (length === 0) return Buffer.concat(chunks)
@@ -42,7 +44,7 @@ export function readBytes (path: string, bytesMax: number): Buffer | string {
  * @param from - the place that names it
  * @throws {RefusedFile}
  */
-export function readText (path: string, bytesMax: number, shown = path, from?: Place): string {
+export function readText(path: string, bytesMax: number, shown = path, from?: Place): string {
   const whole = { file: shown, line: 0 }
   const bytes = readBytes(path, bytesMax)
   if (typeof bytes === 'string') refuse(from ?? whole, from === undefined ? bytes : `cannot read ${shown}: ${bytes}`)

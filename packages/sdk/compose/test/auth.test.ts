@@ -4,15 +4,19 @@ import { read, refusal, web } from './project.ts'
 
 const USER = `ann:$6$salt$${'x'.repeat(86)}`
 
-const project = (keys: string, users: string | Buffer = USER) =>
-  ({ 'compose.yaml': web(`x-hivemind: { ${keys} }`, 'secrets: { staff: { file: users } }'), users })
+const project = (keys: string, users: string | Buffer = USER) => ({
+  'compose.yaml': web(`x-hivemind: { ${keys} }`, 'secrets: { staff: { file: users } }'),
+  users
+})
 
 t.test('the users reach the private part in one spelling, and no container', async t => {
   const keys = 'port: 1, auth: staff, route: [a.test, { route: a.test/hook, auth: false }]'
   for (const users of [USER, `# staff\r\n${USER} \r\n\r\n`, Buffer.from(`\uFEFF${USER}\r\n`, 'utf16le')]) {
     const [service] = read(project(keys, users)).services
-    t.strictSame([service?.spec.routes.map(({ auth }) => auth), service?.spec.secrets, service?.private.secrets],
-      [['staff', ''], [], { staff: btoa(`${USER}\n`) }])
+    t.strictSame(
+      [service?.spec.routes.map(({ auth }) => auth), service?.spec.secrets, service?.private.secrets],
+      [['staff', ''], [], { staff: btoa(`${USER}\n`) }]
+    )
   }
 })
 

@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { type ReadOptions, readProject } from '../src/index.ts'
 import { notesOf, web } from './project.ts'
 
-function reader (t: Test, text: string, beside: object = {}) {
+function reader(t: Test, text: string, beside: object = {}) {
   const home = t.testdir({
     work: {
       ...beside,
@@ -28,7 +28,7 @@ for (const [what, text] of Object.entries({
   'a link': web('volumes: [./link/key:/key:ro]'),
   'a config': web('configs: [a]', 'configs: { a: { file: ../keys/key } }'),
   'a secret': web('secrets: [a]', SECRET),
-  'variables': web('env_file: link/key'),
+  variables: web('env_file: link/key'),
   'a link through a link': web('env_file: detour'),
   'a base': web('extends: { file: ../keys/base.yaml, service: base }'),
   'a context': web('build: { context: ../keys, dockerfile: ../shop/Dockerfile }'),

@@ -29,7 +29,10 @@ t.test('a cache is an image or a list of fields, and its folder is in the projec
 t.test('a context may be the build of a service that does not run, also in an included file', async t => {
   const file = web(build('additional_contexts: [a=service:base]'), `  base: { profiles: [x], ${build('target: b')} }`)
   const { bases } = buildIn(read({ 'compose.yaml': 'include: [lib/compose.yaml]', 'lib/compose.yaml': file }))
-  t.strictSame(bases?.map(({ name, service, build }) => [name, service, build.target]), [['a', 'base', 'b']])
+  t.strictSame(
+    bases?.map(({ name, service, build }) => [name, service, build.target]),
+    [['a', 'base', 'b']]
+  )
 })
 
 t.test('what cannot be done is refused with advice', async t => {
@@ -39,5 +42,6 @@ t.test('what cannot be done is refused with advice', async t => {
     [build('pull: true, additional_contexts: [a=service:web]'), /move "pull: true"/],
     ['volumes_from: [db]', /write "volumes: \[data:\/PATH\]" in both/],
     ['ports: ["9000-9100:9000-9100"]', /101 ports.*"network_mode: host"/]
-  ] as const) t.match(refusal(web(keys)), expected)
+  ] as const)
+    t.match(refusal(web(keys)), expected)
 })

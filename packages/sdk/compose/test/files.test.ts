@@ -9,10 +9,14 @@ const numbered = (count: number, line: (index: number) => string): string =>
 
 t.test('an override file replaces, joins and removes by the rules of Compose', async t => {
   const [service] = read({
-    'compose.yaml': web('command: [a, b]\nenvironment: [A=1, B=1, C=1]\nports: [1001:1]\nuser: old\n' +
-      'cap_drop: [CHOWN]\nvolumes: [/one:/x, /one:/y]\nhealthcheck: { test: [CMD, a], retries: 2 }'),
-    'compose.override.yaml': web('command: [c]\nenvironment: { B: 2, C: }\nports: [1002:2]\nuser: !reset\n' +
-      'cap_drop: !override [KILL]\nvolumes: [/two:/x]\nhealthcheck: { test: [CMD, b] }')
+    'compose.yaml': web(
+      'command: [a, b]\nenvironment: [A=1, B=1, C=1]\nports: [1001:1]\nuser: old\n' +
+        'cap_drop: [CHOWN]\nvolumes: [/one:/x, /one:/y]\nhealthcheck: { test: [CMD, a], retries: 2 }'
+    ),
+    'compose.override.yaml': web(
+      'command: [c]\nenvironment: { B: 2, C: }\nports: [1002:2]\nuser: !reset\n' +
+        'cap_drop: !override [KILL]\nvolumes: [/two:/x]\nhealthcheck: { test: [CMD, b] }'
+    )
   }).services
   t.strictSame(service?.private.environment, { A: '1', B: '2' })
   t.strictSame(service?.spec.container, {
@@ -22,8 +26,14 @@ t.test('an override file replaces, joins and removes by the rules of Compose', a
     healthCheck: { command: ['b'], retries: 2 },
     capDrop: ['KILL']
   })
-  t.strictSame(service?.spec.ports.map(({ target }) => target), [1, 2])
-  t.strictSame(service?.spec.rights?.hostPaths?.map(({ source }) => source), ['/two', '/one'])
+  t.strictSame(
+    service?.spec.ports.map(({ target }) => target),
+    [1, 2]
+  )
+  t.strictSame(
+    service?.spec.rights?.hostPaths?.map(({ source }) => source),
+    ['/two', '/one']
+  )
 })
 
 t.test('a reason names the file that has the key', async t => {
@@ -34,10 +44,15 @@ t.test('a reason names the file that has the key', async t => {
 })
 
 t.test('the shell takes precedence over .env, and environment over env_file', async t => {
-  const { services } = read({
-    'compose.yaml': web('env_file: [one.env, two.env]\nenvironment: [A=$A, B, C=own, "D=$$A"]'),
-    '.env': 'A=dot\nexport B = "two\\nlines" # why\n', 'one.env': "C=one\nE=one\nF='$A'", 'two.env': 'E=${B:+two} # why'
-  }, { environment: { A: 'shell' } })
+  const { services } = read(
+    {
+      'compose.yaml': web('env_file: [one.env, two.env]\nenvironment: [A=$A, B, C=own, "D=$$A"]'),
+      '.env': 'A=dot\nexport B = "two\\nlines" # why\n',
+      'one.env': "C=one\nE=one\nF='$A'",
+      'two.env': 'E=${B:+two} # why'
+    },
+    { environment: { A: 'shell' } }
+  )
   t.strictSame(services[0]?.private.environment, { A: 'shell', B: 'two\nlines', C: 'own', D: '$A', E: 'two', F: '$A' })
 })
 
@@ -58,16 +73,21 @@ t.test('the name comes from the option, the variable, the file or the folder', a
 })
 
 t.test('own keys take precedence over merged ones, and earlier anchors over later ones', async t => {
-  t.strictSame(readYaml('a: &a { x: 1, y: 1 }\nb: &b { y: 2, z: 2 }\nc: { x: 3, <<: [*a, *b] }', 'f').value,
-    { a: { x: 1, y: 1 }, b: { y: 2, z: 2 }, c: { x: 3, y: 1, z: 2 } })
+  t.strictSame(readYaml('a: &a { x: 1, y: 1 }\nb: &b { y: 2, z: 2 }\nc: { x: 3, <<: [*a, *b] }', 'f').value, {
+    a: { x: 1, y: 1 },
+    b: { y: 2, z: 2 },
+    c: { x: 3, y: 1, z: 2 }
+  })
 })
 
 t.test('paths of an extended or included file begin in its folder', async t => {
   const { services, directory } = read({
-    'compose.yaml': 'include: [db/compose.yaml]\nservices:\n' +
-      '  web: { extends: { file: lib/base.yaml, service: base }, user: b }',
-    'lib/base.yaml': 'services: { base: { build: ., user: a } }', 'lib/Dockerfile': '',
-    'db/compose.yaml': 'services: { db: { image: $IMAGE, volumes: [./data:/data] } }', 'db/.env': 'IMAGE=postgres'
+    'compose.yaml':
+      'include: [db/compose.yaml]\nservices:\n' + '  web: { extends: { file: lib/base.yaml, service: base }, user: b }',
+    'lib/base.yaml': 'services: { base: { build: ., user: a } }',
+    'lib/Dockerfile': '',
+    'db/compose.yaml': 'services: { db: { image: $IMAGE, volumes: [./data:/data] } }',
+    'db/.env': 'IMAGE=postgres'
   })
   t.match(services, [
     { image: { reference: 'postgres' }, spec: { volumes: [{ name: 'dir.db.data' }] } },
@@ -78,13 +98,16 @@ t.test('paths of an extended or included file begin in its folder', async t => {
 t.test('a service of a profile runs only on request', async t => {
   const text = web('', '  debug: { image: a, profiles: [tools] }')
   t.match(notesOf(read(text)), /services.debug: left out; add --profile tools/)
-  t.strictSame([read(text), read(text, { profiles: ['tools'] })].map(({ services }) => services.length), [1, 2])
+  t.strictSame(
+    [read(text), read(text, { profiles: ['tools'] })].map(({ services }) => services.length),
+    [1, 2]
+  )
 })
 
 const SAVED: Readonly<Record<string, (text: string) => string | Uint8Array>> = {
   'a byte order mark': text => `\ufeff${text}`,
-  'CRLF': text => text.replaceAll('\n', '\r\n'),
-  'CR': text => text.replaceAll('\n', '\r'),
+  CRLF: text => text.replaceAll('\n', '\r\n'),
+  CR: text => text.replaceAll('\n', '\r'),
   'UTF-16': text => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
 }
 for (const [form, save] of Object.entries(SAVED)) {

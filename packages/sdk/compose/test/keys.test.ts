@@ -11,18 +11,31 @@ const CONTAINERS: ReadonlyArray<readonly [string, object]> = [
   ['stop_signal: SIGQUIT\nstop_grace_period: 1m30s', { stopSignal: 'SIGQUIT', stopSeconds: 90 }],
   ['restart: unless-stopped', { restartPolicy: 'always' }],
   ['restart: no', { restartPolicy: 'no' }],
-  ['healthcheck: { test: curl -f x, interval: 1m, timeout: 500ms, retries: 5, start_period: 0s }',
-    { healthCheck: { command: ['/bin/sh', '-c', 'curl -f x'], intervalSeconds: 60, timeoutSeconds: 0.5, retries: 5 } }],
+  [
+    'healthcheck: { test: curl -f x, interval: 1m, timeout: 500ms, retries: 5, start_period: 0s }',
+    { healthCheck: { command: ['/bin/sh', '-c', 'curl -f x'], intervalSeconds: 60, timeoutSeconds: 0.5, retries: 5 } }
+  ],
   ['healthcheck: { test: [CMD, ping], disable: true }', { healthCheck: { command: [] } }],
   ['deploy: { resources: { limits: { cpus: "1.5", memory: 1.5G } } }', { cpus: 2, memoryMiB: 1_536 }],
   ['mem_limit: 268435456\nshm_size: 128mb\nstorage_opt: { size: 5g }', { memoryMiB: 256, shmMiB: 128, diskMiB: 5_120 }],
-  ['deploy: { placement: { constraints: [node.labels.zone == ams, disk != hdd] } }',
-    { nodeTags: 'zone=ams,disk!=hdd' }],
+  [
+    'deploy: { placement: { constraints: [node.labels.zone == ams, disk != hdd] } }',
+    { nodeTags: 'zone=ams,disk!=hdd' }
+  ],
   ['container_name: Shop_Web\nhostname: www', { hostname: 'www', aliases: ['shop_web', 'www'] }],
-  ['extra_hosts: ["a:10.0.0.1", "b=[::1]"]',
-    { extraHosts: [{ name: 'a', address: '10.0.0.1' }, { name: 'b', address: '::1' }] }],
-  ['read_only: "true"\ncap_drop: [all]\ntmpfs: /tmp:size=64m',
-    { readOnly: true, capDrop: ['ALL'], tmpfs: [{ path: '/tmp', sizeMiB: 64 }] }]
+  [
+    'extra_hosts: ["a:10.0.0.1", "b=[::1]"]',
+    {
+      extraHosts: [
+        { name: 'a', address: '10.0.0.1' },
+        { name: 'b', address: '::1' }
+      ]
+    }
+  ],
+  [
+    'read_only: "true"\ncap_drop: [all]\ntmpfs: /tmp:size=64m',
+    { readOnly: true, capDrop: ['ALL'], tmpfs: [{ path: '/tmp', sizeMiB: 64 }] }
+  ]
 ]
 for (const [keys, fields] of CONTAINERS) {
   t.test(`the container follows ${JSON.stringify(keys)}`, async t => {
@@ -33,62 +46,100 @@ for (const [keys, fields] of CONTAINERS) {
 
 const route = { path: '/', test: '', public: true }
 const SPECS: ReadonlyArray<readonly [string, object]> = [
-  ['ports: [8080:80, "9000-9001:90-91", { published: "81", target: 82 }, 8080:80/tcp]', {
-    ports: [[8_080, 80], [9_000, 90], [9_001, 91], [81, 82]]
-      .map(([published, target]) => ({ published, target, public: false }))
-  }],
-  ['ports: [53:53, 53:53/udp, 80:81/udp]', {
-    ports: [
-      { published: 53, target: 53 }, { published: 53, target: 53, protocol: 'udp' },
-      { published: 80, target: 81, protocol: 'udp' }
-    ].map(port => ({ ...port, public: false })),
-    routes: []
-  }],
+  [
+    'ports: [8080:80, "9000-9001:90-91", { published: "81", target: 82 }, 8080:80/tcp]',
+    {
+      ports: [
+        [8_080, 80],
+        [9_000, 90],
+        [9_001, 91],
+        [81, 82]
+      ].map(([published, target]) => ({ published, target, public: false }))
+    }
+  ],
+  [
+    'ports: [53:53, 53:53/udp, 80:81/udp]',
+    {
+      ports: [
+        { published: 53, target: 53 },
+        { published: 53, target: 53, protocol: 'udp' },
+        { published: 80, target: 81, protocol: 'udp' }
+      ].map(port => ({ ...port, public: false })),
+      routes: []
+    }
+  ],
   ['ports: [127.0.0.1:5432:5432, "[::1]:1:2", 3000]', { ports: [] }],
   ['ports: [80:8000]', { ports: [], routes: [{ ...route, host: '*', port: 8_000, public: false }] }],
   ['ports: [2222:22]\nx-hivemind: { public: true }', { ports: [{ published: 2_222, target: 22, public: true }] }],
-  ['ports: [80:8000]\nx-hivemind: { route: Shop.example.com, test: GET /up, pool: web }',
-    { ports: [], routes: [{ ...route, host: 'shop.example.com', port: 8_000, test: 'GET /up' }], pool: 'web' }],
-  ['x-hivemind: { port: 1, max_body: 1g, cache: 10m, route: [a.test, { route: b.test, cache: "", allow: 10.0.0.0/8 }] }',
+  [
+    'ports: [80:8000]\nx-hivemind: { route: Shop.example.com, test: GET /up, pool: web }',
+    { ports: [], routes: [{ ...route, host: 'shop.example.com', port: 8_000, test: 'GET /up' }], pool: 'web' }
+  ],
+  [
+    'x-hivemind: { port: 1, max_body: 1g, cache: 10m, route: [a.test, { route: b.test, cache: "", allow: 10.0.0.0/8 }] }',
     {
       routes: [
         { ...route, host: 'a.test', port: 1, settings: { bodyMiB: 1_024, cache: '10m' } },
         { ...route, host: 'b.test', port: 1, settings: { bodyMiB: 1_024, cache: '', allow: ['10.0.0.0/8'] } }
       ]
-    }],
-  ['ports: [80:1]\nx-hivemind: { public: true, response_timeout: 5m, https: off }',
-    { routes: [{ ...route, host: '*', port: 1, settings: { timeoutSeconds: 300, https: 'off' } }] }],
-  ['x-hivemind: { port: 1, route: [a.test, { route: b.test/api, port: 2, public: false }] }',
+    }
+  ],
+  [
+    'ports: [80:1]\nx-hivemind: { public: true, response_timeout: 5m, https: off }',
+    { routes: [{ ...route, host: '*', port: 1, settings: { timeoutSeconds: 300, https: 'off' } }] }
+  ],
+  [
+    'x-hivemind: { port: 1, route: [a.test, { route: b.test/api, port: 2, public: false }] }',
     {
       routes: [
-        { ...route, host: 'a.test', port: 1 }, { ...route, host: 'b.test', path: '/api', port: 2, public: false }
+        { ...route, host: 'a.test', port: 1 },
+        { ...route, host: 'b.test', path: '/api', port: 2, public: false }
       ]
-    }],
-  ['volumes: [/var/cache/, ./data:/data, "${PWD}/logs:/logs", ~/saves:/saves]', {
-    volumes: [['web.var.cache', '/var/cache'], ['dir.data', '/data'], ['dir.logs', '/logs'], ['home.saves', '/saves']]
-      .map(([name, path]) => ({ name, path, readOnly: false }))
-  }],
-  ['privileged: true\ncap_add: [CAP_NET_ADMIN]\ndevices: [/dev/fuse]\nvolumes: [/etc/ssl:/ssl:ro]', {
-    rights: {
-      privileged: true, capAdd: ['NET_ADMIN'], devices: [{ source: '/dev/fuse', path: '/dev/fuse' }],
-      hostPaths: [{ source: '/etc/ssl', path: '/ssl', readOnly: true }]
     }
-  }],
+  ],
+  [
+    'volumes: [/var/cache/, ./data:/data, "${PWD}/logs:/logs", ~/saves:/saves]',
+    {
+      volumes: [
+        ['web.var.cache', '/var/cache'],
+        ['dir.data', '/data'],
+        ['dir.logs', '/logs'],
+        ['home.saves', '/saves']
+      ].map(([name, path]) => ({ name, path, readOnly: false }))
+    }
+  ],
+  [
+    'privileged: true\ncap_add: [CAP_NET_ADMIN]\ndevices: [/dev/fuse]\nvolumes: [/etc/ssl:/ssl:ro]',
+    {
+      rights: {
+        privileged: true,
+        capAdd: ['NET_ADMIN'],
+        devices: [{ source: '/dev/fuse', path: '/dev/fuse' }],
+        hostPaths: [{ source: '/etc/ssl', path: '/ssl', readOnly: true }]
+      }
+    }
+  ],
   ['network_mode: host\nports: ["81:81"]', { networks: [], ports: [], runtime: { hostNetwork: true } }],
   ['logging: { driver: journald }', { runtime: { journald: {} } }],
   ['logging: { driver: journald, options: { tag: shop/web } }', { runtime: { journald: { tag: 'shop/web' } } }],
   ['init: true\ntty: true\nstdin_open: false\ncpus: 0.5', { runtime: { init: true, tty: true, cpuLimit: 0.5 } }],
-  ['ulimits: { core: 0, nofile: { soft: 9, hard: -1 } }',
-    { runtime: { ulimits: { core: { soft: 0, hard: 0 }, nofile: { soft: 9, hard: -1 } } } }],
+  [
+    'ulimits: { core: 0, nofile: { soft: 9, hard: -1 } }',
+    { runtime: { ulimits: { core: { soft: 0, hard: 0 }, nofile: { soft: 9, hard: -1 } } } }
+  ],
   ['dns: 192.0.2.1\ngroup_add: [video, 44]', { runtime: { dns: ['192.0.2.1'], groupAdd: ['video', '44'] } }],
   ['restart: on-failure', { runtime: { mayFinish: true } }],
   ['security_opt: ["no-new-privileges:true"]\npids_limit: 9', { runtime: { noNewPrivileges: true, pidsLimit: 9 } }],
   ['sysctls: [net.core.somaxconn=511]', { runtime: { sysctls: { 'net.core.somaxconn': '511' } } }],
   ['security_opt: ["apparmor=unconfined"]', { runtime: { noAppArmor: true } }],
-  ['extra_hosts: ["node:host-gateway"]\nsecurity_opt: ["seccomp=unconfined"]',
-    { runtime: { gatewayHosts: ['node'], unconfined: true } }],
-  ['tmpfs: /a:exec,size=1m,uid=7,dev\nvolumes: [{ type: tmpfs, target: /b, tmpfs: { mode: 0750 } }]',
-    { runtime: { tmpfsOptions: { '/a': ['exec', 'uid=7'], '/b': ['mode=750'] } } }],
+  [
+    'extra_hosts: ["node:host-gateway"]\nsecurity_opt: ["seccomp=unconfined"]',
+    { runtime: { gatewayHosts: ['node'], unconfined: true } }
+  ],
+  [
+    'tmpfs: /a:exec,size=1m,uid=7,dev\nvolumes: [{ type: tmpfs, target: /b, tmpfs: { mode: 0750 } }]',
+    { runtime: { tmpfsOptions: { '/a': ['exec', 'uid=7'], '/b': ['mode=750'] } } }
+  ],
   ['network_mode: none\nscale: 0', { networks: [], replicas: 0 }],
   ['x-hivemind: { job: true }', { job: true }]
 ]
@@ -101,8 +152,10 @@ for (const [keys, fields] of SPECS) {
 
 t.test('an external volume has its name in the cluster', async t => {
   const volumes = 'volumes: { a: { external: true }, b: { external: true, name: x }, c: { external: { name: y } } }'
-  t.strictSame(read(web('volumes: [a:/a, b:/x, c:/y]', volumes)).services[0]?.spec.volumes,
-    ['a', 'x', 'y'].map(name => ({ name, path: `/${name}`, readOnly: false, external: true })))
+  t.strictSame(
+    read(web('volumes: [a:/a, b:/x, c:/y]', volumes)).services[0]?.spec.volumes,
+    ['a', 'x', 'y'].map(name => ({ name, path: `/${name}`, readOnly: false, external: true }))
+  )
 })
 
 const NOTES: ReadonlyArray<readonly [string, RegExp]> = [
@@ -203,15 +256,20 @@ volumes: { data: { x-hivemind: { size: 20g } } }
 secrets: { password: { file: password.txt } }
 configs: { motd: { content: hello } }
 `,
-  'Dockerfile': '', 'site/index.html': '', 'uploads/.gitkeep': '', 'password.txt': 'secret\n'
+  Dockerfile: '',
+  'site/index.html': '',
+  'uploads/.gitkeep': '',
+  'password.txt': 'secret\n'
 }
 const shop = read(SHOP)
 const [front, migrate, db] = shop.services
 
 t.test('a service is a job if another service waits for its completion', async t => {
   t.match(migrate?.spec, { job: true, container: { restartPolicy: 'no' } })
-  t.strictSame(front?.spec.dependsOn,
-    [{ service: 'migrate', condition: 'completed', restart: true }, { service: 'my-db', condition: 'started' }])
+  t.strictSame(front?.spec.dependsOn, [
+    { service: 'migrate', condition: 'completed', restart: true },
+    { service: 'my-db', condition: 'started' }
+  ])
 })
 
 t.test('a service that names the image of a build gets that build', async t => {
@@ -226,20 +284,28 @@ t.test('a service keeps its networks, and every name that Docker gives it', asyn
 
 t.test('a folder with files is packed, and an empty one is a volume that its readers share', async t => {
   t.strictSame(front?.pack, [{ from: `${shop.directory}/site`, source: front?.spec.files[0]?.source }])
-  t.strictSame([front, migrate].map(one => one?.spec.volumes[0]?.name), ['dir.uploads', 'dir.uploads'])
+  t.strictSame(
+    [front, migrate].map(one => one?.spec.volumes[0]?.name),
+    ['dir.uploads', 'dir.uploads']
+  )
   t.equal(db?.spec.volumes[0]?.sizeMiB, 20_480)
 })
 
 t.test('contents of secrets and configs are only in the private part', async t => {
   t.strictSame(db?.spec.secrets, [{ name: 'password', path: '/run/secrets/password', mode: 0o440, uid: 999, gid: 0 }])
-  t.strictSame([db?.private.secrets, front?.private.secrets],
-    [{ password: btoa('secret\n') }, { 'config.motd': btoa('hello') }])
+  t.strictSame(
+    [db?.private.secrets, front?.private.secrets],
+    [{ password: btoa('secret\n') }, { 'config.motd': btoa('hello') }]
+  )
   t.strictSame(shop.privateFiles, [`${shop.directory}/password.txt`])
 })
 
 t.test('the schema of the deployer accepts what the compiler makes', async t => {
-  const services = shop.services.map(one =>
-    ({ name: one.name, spec: { ...one.spec, image: 'a', filesImage: 'b' }, private: one.private }))
+  const services = shop.services.map(one => ({
+    name: one.name,
+    spec: { ...one.spec, image: 'a', filesImage: 'b' },
+    private: one.private
+  }))
   t.equal(compiledApplication.safeParse({ name: shop.name, services }).error, undefined)
 })
 
@@ -264,7 +330,10 @@ t.test('long names that begin alike stay apart, and still resolve', async t => {
   const names = ['a', 'b'].map(end => `${'worker-'.repeat(7)}${end}`)
   const { services } = read(`services:\n${names.map(name => `  ${name}: { image: app }\n`).join('')}`)
   t.equal(new Set(services.map(({ name }) => name)).size, 2)
-  t.same(services.flatMap(({ spec }) => spec.container.aliases), names)
+  t.same(
+    services.flatMap(({ spec }) => spec.container.aliases),
+    names
+  )
 })
 
 t.test('an alias holds only in the networks that list it', async t => {
@@ -276,7 +345,10 @@ t.test('a network with a name is offered to other applications, and an external 
   const networks = 'networks: { a: { name: my_net }, b: { external: true }, c: { external: true, name: x }, d: }'
   const { spec } = read(web('networks: [a, b, c, d]', networks)).services[0] ?? {}
   t.same(spec?.runtime, { networkNames: { a: 'my_net' } })
-  t.same(spec?.networks.map(({ external }) => external?.name), [undefined, 'b', 'x', undefined])
+  t.same(
+    spec?.networks.map(({ external }) => external?.name),
+    [undefined, 'b', 'x', undefined]
+  )
   t.match(refusal(web('networks: [b, c]', networks.replace('name: x', 'name: b'))), /an external network twice/)
 })
 
@@ -288,7 +360,10 @@ t.test('a global service has no volume and no number of replicas, and is no job'
 
 t.test('a schedule makes a service a job, for which no other one can wait', async t => {
   const keys = 'x-hivemind: { schedule: "0  3 * * *", time_zone: Europe/Amsterdam, timeout: 1h }'
-  t.has(read(web(keys)).services[0]?.spec,
-    { job: true, schedule: { cron: '0 3 * * *', timeZone: 'Europe/Amsterdam' }, timeoutSeconds: 3_600 })
+  t.has(read(web(keys)).services[0]?.spec, {
+    job: true,
+    schedule: { cron: '0 3 * * *', timeZone: 'Europe/Amsterdam' },
+    timeoutSeconds: 3_600
+  })
   t.match(refusal(web(keys, '  other: { image: app, depends_on: [web] }')), /nothing can wait for it/)
 })

@@ -7,7 +7,7 @@ import { formatRemark, type Project, type ReadOptions, RefusedFile, readProject 
 export type Files = Readonly<Record<string, string | Uint8Array>>
 
 /** The folder is `shop`. One text is its `compose.yaml`. */
-export function read (files: Files | string, options: Partial<ReadOptions> = {}): Project {
+export function read(files: Files | string, options: Partial<ReadOptions> = {}): Project {
   const parent = realpathSync(mkdtempSync(join(tmpdir(), 'hive-')))
   const directory = join(parent, 'shop')
   try {
@@ -22,7 +22,7 @@ export function read (files: Files | string, options: Partial<ReadOptions> = {})
 }
 
 /** A line for each reason; empty if the project is accepted. */
-export function refusal (files: Files | string, options: Partial<ReadOptions> = {}): string {
+export function refusal(files: Files | string, options: Partial<ReadOptions> = {}): string {
   try {
     read(files, options)
     return ''

@@ -2,14 +2,20 @@
 import t from 'tap'
 import { read, refusal, web } from './project.ts'
 
-const project = (routes: string) =>
-  ({ 'compose.yaml': web(`x-hivemind: { port: 1, compress: true, https: "on", route: [${routes}] }`) })
+const project = (routes: string) => ({
+  'compose.yaml': web(`x-hivemind: { port: 1, compress: true, https: "on", route: [${routes}] }`)
+})
 const redirect = (to: string): string => `a.test, { route: www.a.test, redirect: ${to} }`
 
 t.test('a redirect comes after the routes of its service, and takes only https from it', async t => {
   const [service] = read(project('{ route: a.test, redirect: "https://a.test/app" }, a.test/app')).services
-  t.strictSame(service?.spec.routes.map(one => [one.path, one.redirect, one.settings]),
-    [['/app', undefined, { compress: true, https: 'on' }], ['/', 'https://a.test/app', { https: 'on' }]])
+  t.strictSame(
+    service?.spec.routes.map(one => [one.path, one.redirect, one.settings]),
+    [
+      ['/app', undefined, { compress: true, https: 'on' }],
+      ['/', 'https://a.test/app', { https: 'on' }]
+    ]
+  )
 })
 
 t.test('a redirect names an address, and nothing of a node', async t => {

@@ -2,8 +2,10 @@
 import t from 'tap'
 import { type Files, read, web } from './project.ts'
 
-const unsetIn = (files: Files | string, environment = {}): string[] => read(files, { environment }).unset
-  .map(({ name, service = '-', field = ['-'] }) => `${name} ${service} ${field.join('.')}`)
+const unsetIn = (files: Files | string, environment = {}): string[] =>
+  read(files, { environment }).unset.map(
+    ({ name, service = '-', field = ['-'] }) => `${name} ${service} ${field.join('.')}`
+  )
 
 const CHAINED = { 'compose.yaml': web('environment: [URL]'), '.env': 'LOGIN=x:$KEY\nURL=$LOGIN@db' }
 
@@ -13,9 +15,9 @@ t.test('a variable that is not set is followed on every way into a service', asy
     [web('environment: [URL=$KEY]'), 'web private.environment.URL'],
     [web('environment: [KEY]'), 'web private.environment.KEY'],
     [CHAINED, 'web private.environment.URL'],
-    [{ 'compose.yaml': web('env_file: a'), 'a': 'URL=$KEY\nMODE=1' }, 'web private.environment.URL'],
-    [{ 'compose.yaml': web('env_file: a'), 'a': 'KEY' }, 'web private.environment.KEY'],
-    [{ 'compose.yaml': web('env_file: [{ path: a, format: raw }]'), 'a': 'KEY' }, 'web private.environment.KEY'],
+    [{ 'compose.yaml': web('env_file: a'), a: 'URL=$KEY\nMODE=1' }, 'web private.environment.URL'],
+    [{ 'compose.yaml': web('env_file: a'), a: 'KEY' }, 'web private.environment.KEY'],
+    [{ 'compose.yaml': web('env_file: [{ path: a, format: raw }]'), a: 'KEY' }, 'web private.environment.KEY'],
     [web('command: serve --key=$KEY'), 'web spec.container.command'],
     [web('volumes: ["/srv/$KEY:/data"]'), 'web spec.rights.hostPaths'],
     [web('configs: [c]', 'configs: { c: { content: key=$KEY } }'), '- private.secrets.config.c'],
@@ -23,7 +25,7 @@ t.test('a variable that is not set is followed on every way into a service', asy
       { ...CHAINED, 'compose.yaml': web('secrets: [s]', 'secrets: { s: { environment: URL } }') },
       '- private.secrets.s'
     ],
-    [{ 'compose.yaml': web('build: { context: ., args: [KEY] }'), 'Dockerfile': '' }, '- -']
+    [{ 'compose.yaml': web('build: { context: ., args: [KEY] }'), Dockerfile: '' }, '- -']
   ] as const) {
     t.strictSame([...new Set(unsetIn(files))], [`KEY ${expected}`], JSON.stringify(files))
     t.strictSame(unsetIn(files, { KEY: '' }), [])
@@ -37,9 +39,10 @@ t.test('a variable does not count if it has a default, or if its value is not us
     web('labels: [commit=$KEY]'),
     web('', '  debug: { image: app, profiles: [debug], command: $KEY }'),
     { 'compose.yaml': web('command: $KEY'), 'compose.override.yaml': web('command: serve') },
-    { 'compose.yaml': web('env_file: a\nenvironment: [URL=db]'), 'a': 'URL=$KEY' },
+    { 'compose.yaml': web('env_file: a\nenvironment: [URL=db]'), a: 'URL=$KEY' },
     { ...CHAINED, 'compose.yaml': web('') }
-  ]) t.strictSame(unsetIn(files), [], JSON.stringify(files))
+  ])
+    t.strictSame(unsetIn(files), [], JSON.stringify(files))
   t.strictSame(unsetIn(CHAINED, { URL: 'db' }), [])
 })
 

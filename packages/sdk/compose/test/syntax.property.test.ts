@@ -12,12 +12,17 @@ const pick = <Item>(random: RandomSource, items: readonly Item[]): Item => items
 const textOf = (random: RandomSource): string =>
   Array.from({ length: draw(random, 12) }, () => pick(random, SIGNS)).join('')
 const variables = {
-  lookup: () => undefined, onUnset () {}, onRead () {}, onEntry () {}, file: '.env', isStored: () => false,
+  lookup: () => undefined,
+  onUnset() {},
+  onRead() {},
+  onEntry() {},
+  file: '.env',
+  isStored: () => false,
   refer: (name: string) => ({ name })
 }
 
 /** @param trial - returns what was read, and what was expected */
-function property (title: string, trial: (random: RandomSource) => readonly [unknown, unknown], rounds = 1_000): void {
+function property(title: string, trial: (random: RandomSource) => readonly [unknown, unknown], rounds = 1_000): void {
   t.test(title, async t => {
     const results = Array.from({ length: rounds }, (_, seed) => ({ seed, pair: trial({ prng: prng(seed) }) }))
     const wrong = results.find(({ pair: [read, expected] }) => JSON.stringify(read) !== JSON.stringify(expected))
@@ -32,10 +37,11 @@ property('a text with doubled dollar signs reads as itself, and a value is never
 
 const NAMES = ['A', 'B', 'C']
 
-const drawTemplate = (random: RandomSource, depth: number): string => Array.from({ length: draw(random, 4) }, () => {
-  if (depth === 0 || draw(random, 2) === 0) return pick(random, ['.', '$$', '{}', `$${pick(random, NAMES)}`])
-  return `\${${pick(random, NAMES)}${pick(random, ['-', ':-', '+', ':+', '?', ':?'])}${drawTemplate(random, depth - 1)}}`
-}).join('')
+const drawTemplate = (random: RandomSource, depth: number): string =>
+  Array.from({ length: draw(random, 4) }, () => {
+    if (depth === 0 || draw(random, 2) === 0) return pick(random, ['.', '$$', '{}', `$${pick(random, NAMES)}`])
+    return `\${${pick(random, NAMES)}${pick(random, ['-', ':-', '+', ':+', '?', ':?'])}${drawTemplate(random, depth - 1)}}`
+  }).join('')
 
 property('a template that is filled with stored values gives what the shell would give with them', random => {
   const drawValues = () => new Map(NAMES.map(name => [name, pick(random, [undefined, '', textOf(random)])]))
@@ -55,7 +61,8 @@ property('a template that is filled with stored values gives what the shell woul
 property('quoted words are split into those words', random => {
   const words = Array.from({ length: draw(random, 5) }, () => textOf(random))
   const quoted = words.map(word =>
-    draw(random, 2) === 0 ? `'${word.replaceAll("'", "'\\''")}'` : `"${word.replace(/["\\]/g, '\\$&')}"`)
+    draw(random, 2) === 0 ? `'${word.replaceAll("'", "'\\''")}'` : `"${word.replace(/["\\]/g, '\\$&')}"`
+  )
   return [splitWords(quoted.join(pick(random, [' ', ' \n\t']))), words]
 })
 
@@ -75,26 +82,52 @@ property('durations, sizes and ports read as their numbers', random => {
 property('any text is read, or refused with a reason', random => {
   const text = textOf(random)
   const parsers = [
-    splitWords, parsePorts, parseMount, parseSeconds, parseMiB,
-    () => interpolate(text, variables), () => parseEnvFile(text, variables)
+    splitWords,
+    parsePorts,
+    parseMount,
+    parseSeconds,
+    parseMiB,
+    () => interpolate(text, variables),
+    () => parseEnvFile(text, variables)
   ]
-  return [parsers.flatMap(parse => {
-    try {
-      parse(text)
-      return []
-    } catch (error) {
-      return error instanceof SyntaxError || 'reasons' in (error as object) ? [] : [String(error)]
-    }
-  }), []]
+  return [
+    parsers.flatMap(parse => {
+      try {
+        parse(text)
+        return []
+      } catch (error) {
+        return error instanceof SyntaxError || 'reasons' in (error as object) ? [] : [String(error)]
+      }
+    }),
+    []
+  ]
 })
 
-const KEYS = ('image build command environment env_file ports expose volumes tmpfs secrets configs healthcheck ' +
+const KEYS = (
+  'image build command environment env_file ports expose volumes tmpfs secrets configs healthcheck ' +
   'test deploy depends_on links networks devices extends extra_hosts x-hivemind route ' +
-  'source target type file context args a __proto__').split(' ')
-const SCALARS =
-  [null, true, 0, -1, 1e99, '', 'a', 'bind', '.', '/', 'compose.yaml/x:/y', 'a:/b', '1:2', '\0', '$', 'constructor']
+  'source target type file context args a __proto__'
+).split(' ')
+const SCALARS = [
+  null,
+  true,
+  0,
+  -1,
+  1e99,
+  '',
+  'a',
+  'bind',
+  '.',
+  '/',
+  'compose.yaml/x:/y',
+  'a:/b',
+  '1:2',
+  '\0',
+  '$',
+  'constructor'
+]
 
-function drawValue (random: RandomSource, depth: number): unknown {
+function drawValue(random: RandomSource, depth: number): unknown {
   const form = depth === 0 ? 0 : draw(random, 3)
   const some = <Item>(make: () => Item): Item[] => Array.from({ length: draw(random, 4) }, make)
   if (form === 0) return pick(random, SCALARS)
@@ -103,11 +136,15 @@ function drawValue (random: RandomSource, depth: number): unknown {
     : Object.fromEntries(some(() => [pick(random, KEYS), drawValue(random, depth - 1)]))
 }
 
-property('a file with values of any shape is read, or refused with its name', random => {
-  const section = pick(random, ['volumes', 'secrets', 'configs', 'networks', 'include', 'name'])
-  const file = {
-    services: { a: { image: 'a', [pick(random, KEYS)]: drawValue(random, 3) } },
-    ...draw(random, 3) === 0 && { [section]: drawValue(random, 2) }
-  }
-  return [/^(compose\.yaml|$)/.test(refusal(JSON.stringify(file))), true]
-}, 600)
+property(
+  'a file with values of any shape is read, or refused with its name',
+  random => {
+    const section = pick(random, ['volumes', 'secrets', 'configs', 'networks', 'include', 'name'])
+    const file = {
+      services: { a: { image: 'a', [pick(random, KEYS)]: drawValue(random, 3) } },
+      ...(draw(random, 3) === 0 && { [section]: drawValue(random, 2) })
+    }
+    return [/^(compose\.yaml|$)/.test(refusal(JSON.stringify(file))), true]
+  },
+  600
+)

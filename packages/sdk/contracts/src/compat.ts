@@ -4,29 +4,37 @@ import type { RuntimeOptions } from './applications/runtime-options.ts'
 import type { ProblemCode } from './guests/problem-code.ts'
 
 /** The options of a service's volumes, networks and routes that release 0.1.2 does not know. */
-export const newResourceOptions = (
-  { volumes, networks, routes }: Pick<ServiceDraft, 'volumes' | 'networks' | 'routes'>
-): string[] => [
-  ...networks.some(({ external }) => external) ? ['external networks'] : [],
-  ...volumes.some(({ concurrent }) => concurrent) ? ['concurrent'] : [],
-  ...routes.some(({ settings }) => settings !== undefined) ? ['settings of routes'] : []
+export const newResourceOptions = ({
+  volumes,
+  networks,
+  routes
+}: Pick<ServiceDraft, 'volumes' | 'networks' | 'routes'>): string[] => [
+  ...(networks.some(({ external }) => external) ? ['external networks'] : []),
+  ...(volumes.some(({ concurrent }) => concurrent) ? ['concurrent'] : []),
+  ...(routes.some(({ settings }) => settings !== undefined) ? ['settings of routes'] : [])
 ]
 
 const FORMERLY_IGNORED_SYSCTL = /\.(somaxconn|ip_unprivileged_port_start|ping_group_range)$/
 
 /** The options whose keys release 0.1.2 refused. It ignored the others, so an unchanged file may have them. */
-export function formerlyRefused (given: RuntimeOptions = {}): RuntimeOptions {
+export function formerlyRefused(given: RuntimeOptions = {}): RuntimeOptions {
   const { dns, gatewayHosts, groupAdd, hostNetwork, networkOf, unconfined, sysctls = {} } = given
   const hasNewSysctl = Object.keys(sysctls).some(name => !FORMERLY_IGNORED_SYSCTL.test(name))
   const options = {
-    dns, gatewayHosts, global: given.global, groupAdd, hostNetwork, networkOf, unconfined,
-    ...hasNewSysctl && { sysctls }
+    dns,
+    gatewayHosts,
+    global: given.global,
+    groupAdd,
+    hostNetwork,
+    networkOf,
+    unconfined,
+    ...(hasNewSysctl && { sysctls })
   }
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
 }
 
 /** A service as release 0.1.3 has it, which accepted `apparmor:unconfined` and loaded no profile. */
-export function withoutAppArmor<Spec extends Pick<ServiceDraft, 'appArmor' | 'runtime'>> (spec: Spec): Spec {
+export function withoutAppArmor<Spec extends Pick<ServiceDraft, 'appArmor' | 'runtime'>>(spec: Spec): Spec {
   const copy = structuredClone(spec)
   delete copy.appArmor
   delete copy.runtime?.noAppArmor

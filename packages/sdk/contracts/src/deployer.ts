@@ -37,11 +37,14 @@ export const shadowOrder = z.strictObject({
 })
 export type ShadowOrder = z.output<typeof shadowOrder>
 
-export const NOTHING_TO_SHADOW = 'no release serves, so a shadow has nothing to be compared with: apply without --shadow'
+export const NOTHING_TO_SHADOW =
+  'no release serves, so a shadow has nothing to be compared with: apply without --shadow'
 
 const boundedShadowOrder = shadowOrder
-  .refine(order => new TextEncoder().encode(JSON.stringify(order)).length <= SHADOW_BYTES_MAX,
-    `expected at most ${SHADOW_BYTES_MAX} bytes of routes, paths and fields`)
+  .refine(
+    order => new TextEncoder().encode(JSON.stringify(order)).length <= SHADOW_BYTES_MAX,
+    `expected at most ${SHADOW_BYTES_MAX} bytes of routes, paths and fields`
+  )
   .refine(({ ignorePaths }) => !ignorePaths.includes('/'), 'expected a path that is not ignored')
 
 export const PREVIEW_SECONDS_MAX = 365 * 86_400
@@ -104,7 +107,10 @@ export const applyRequest = z.strictObject({
   /** The `version` of the plan that the caller has seen; 0 for a new application. Only a dry run may leave it out. */
   version: z.int().min(0).optional(),
   /** The commit of the caller's checkout, for the history. It is no part of the content, and so changes nothing. */
-  commit: z.string().regex(/^[0-9a-f]{7,64}(-dirty)?$/).optional(),
+  commit: z
+    .string()
+    .regex(/^[0-9a-f]{7,64}(-dirty)?$/)
+    .optional(),
   project: projectIdentity.optional(),
   canaryPercent: z.int().min(1).max(99).optional(),
   shadow: boundedShadowOrder.optional(),
@@ -150,16 +156,21 @@ const filedAudience = (one: Pick<ServiceDraft['routes'][number], 'public' | 'set
   audienceOf(accessIn({ auth: one.auth, allow: one.settings?.allow ?? (one.public ? [] : PRIVATE_NETWORKS) }))
 
 /** What the files alone say. The deployer also knows the access rules that routes have in the cluster. */
-export const exposuresOf = (services: ReadonlyArray<{ name: string, spec: ServiceDraft }>): Exposure[] =>
+export const exposuresOf = (services: ReadonlyArray<{ name: string; spec: ServiceDraft }>): Exposure[] =>
   services.flatMap(({ name: service, spec: { routes, ports } }) => [
-    ...routes.map(({ host, path, port, redirect, ...access }) =>
-      ({ service, at: host + path, port, to: filedAudience(access), ...redirect && { redirect } })),
+    ...routes.map(({ host, path, port, redirect, ...access }) => ({
+      service,
+      at: host + path,
+      port,
+      to: filedAudience(access),
+      ...(redirect && { redirect })
+    })),
     ...ports.map(port => ({ service, at: portHostOf(port), port: port.target, to: filedAudience(port) }))
   ])
 
 /** What is said before an order is written, the heaviest first. A plain `warning` takes nothing away. */
 const WARNING_KINDS = ['deletes', 'opens', 'unprotects', 'interrupts', 'warning'] as const
-export type WarningKind = typeof WARNING_KINDS[number]
+export type WarningKind = (typeof WARNING_KINDS)[number]
 
 /** One thing that a check has found out about an order. */
 export interface Consequence {
@@ -203,8 +214,10 @@ export interface Plan {
 }
 
 /** All that an order takes away, each as the end of a sentence that begins with "this". */
-export const announcementsOf = ({ losses = [], announcements = [] }: Plan): readonly string[] =>
-  [...losses.map(loss => `deletes ${loss}`), ...announcements]
+export const announcementsOf = ({ losses = [], announcements = [] }: Plan): readonly string[] => [
+  ...losses.map(loss => `deletes ${loss}`),
+  ...announcements
+]
 
 /** The input of the ask `app-restore`. Volumes are named as in the Compose file, or as in `volume list`. */
 export const restoreRequest = z.strictObject({
@@ -262,7 +275,15 @@ export interface RestorePlan extends Plan {
  * verdict of its shadow. `stopped`: its rollout waits for `app start`.
  */
 export type ReleaseState =
-  'stopped' | 'shadow' | 'shadowed' | 'rolling' | 'canary' | 'serving' | 'retired' | 'failed' | 'replaced'
+  | 'stopped'
+  | 'shadow'
+  | 'shadowed'
+  | 'rolling'
+  | 'canary'
+  | 'serving'
+  | 'retired'
+  | 'failed'
+  | 'replaced'
 
 /** A row of `app-history`. */
 export interface ReleaseStatus {
@@ -321,7 +342,10 @@ export interface ServiceStatus {
   readonly retest?: 'testing' | 'failed'
 }
 
-export interface RouteShadow extends ShadowReport { readonly name: string, readonly route: string }
+export interface RouteShadow extends ShadowReport {
+  readonly name: string
+  readonly route: string
+}
 
 export interface ShadowStatus {
   readonly release: number
@@ -341,8 +365,17 @@ export interface AppStatus {
    * `unknown` while no holder of the role answers, and `failed` if none serves. It is `stopped` if all its services
    * were stopped, or if its first rollout waits for `app start`.
    */
-  readonly state: 'shadow' | 'rolling' | 'canary' | 'rolling-back' | 'settled' | 'incomplete' | 'unknown' | 'failed' |
-    'removing' | 'stopped'
+  readonly state:
+    | 'shadow'
+    | 'rolling'
+    | 'canary'
+    | 'rolling-back'
+    | 'settled'
+    | 'incomplete'
+    | 'unknown'
+    | 'failed'
+    | 'removing'
+    | 'stopped'
   /** Numbers of releases; 0 for none. */
   readonly wanted: number
   readonly serving: number

@@ -3,7 +3,14 @@
  * the wire, so they keep their form. Pure.
  */
 export {
-  claimantOfAsk, closedTagIn, isTokenActor, RELEASE_REASONS, SharedLimit, STORED_SHARE, type Stock, stockRefusal
+  claimantOfAsk,
+  closedTagIn,
+  isTokenActor,
+  RELEASE_REASONS,
+  SharedLimit,
+  STORED_SHARE,
+  type Stock,
+  stockRefusal
 } from '@hivemind/base'
 export * from './address-range.ts'
 export * from './applications/application.ts'
@@ -35,8 +42,17 @@ export * from './kind.ts'
 export * from './life-cycle/names.ts'
 export * from './life-cycle/permissions.ts'
 export {
-  addedField, diskFields, diskProperties, keepingFields, type LifeRecord, lifeOf, type Membership, type PromotionMode,
-  type Replaced, relationFields, type StateFields
+  addedField,
+  diskFields,
+  diskProperties,
+  keepingFields,
+  type LifeRecord,
+  lifeOf,
+  type Membership,
+  type PromotionMode,
+  type Replaced,
+  relationFields,
+  type StateFields
 } from './life-cycle/record.ts'
 export * from './life-cycle/reports.ts'
 export * from './life-cycle/state.ts'

@@ -1,12 +1,19 @@
 /** The kinds of shipped roles: one zod schema for all readers, and the JSON schema for the log. Pure. */
 import {
-  type DefinitionOf, defineKind as defineNamedKind, type Fields, type InputOf, type Kind as NamedKind
+  type DefinitionOf,
+  defineKind as defineNamedKind,
+  type Fields,
+  type InputOf,
+  type Kind as NamedKind
 } from '@hivemind/role/kind'
 import * as z from 'zod'
 
 export type { DefinitionOf, InputOf }
 
-interface Row { readonly kind: string, readonly definition: unknown }
+interface Row {
+  readonly kind: string
+  readonly definition: unknown
+}
 
 export interface Kind<Shape extends Fields = Fields> extends NamedKind<Shape> {
   /** Whether the schema in the log has the descriptions of the fields. */
@@ -22,7 +29,8 @@ export const textField = (length: number, about: string, value = ''): z.ZodDefau
 
 /** The kind for a reader that needs only some fields, so that the others cannot make a resource unreadable. */
 export const pickFields = <Shape extends Fields, Name extends keyof Shape & string>(
-  { name, schema: { shape } }: Kind<Shape>, ...names: readonly Name[]
+  { name, schema: { shape } }: Kind<Shape>,
+  ...names: readonly Name[]
 ): Kind<Pick<Shape, Name>> =>
   defineKind(name, Object.fromEntries(names.map(field => [field, shape[field]])) as Pick<Shape, Name>)
 
@@ -35,8 +43,9 @@ export const withoutDefaults = <Shape extends Fields>(fields: Shape): { [Name in
   ) as { [Name in keyof Shape]: Bare<Shape[Name]> }
 
 /** @returns the definition, or its first invalid field and what is wrong with it */
-export function readDefinition<Schema extends z.ZodType<object>> (
-  { schema }: { readonly schema: Schema }, definition: unknown
+export function readDefinition<Schema extends z.ZodType<object>>(
+  { schema }: { readonly schema: Schema },
+  definition: unknown
 ): z.output<Schema> | string {
   const { data, error } = schema.safeParse(definition)
   return data ?? `${error?.issues[0]?.path.join('.')}: ${error?.issues[0]?.message}`
@@ -44,12 +53,15 @@ export function readDefinition<Schema extends z.ZodType<object>> (
 
 /** The resources of a kind that can be read, each with its definition. */
 export const readRows = <Of extends Kind, Given extends Row>(
-  { name, schema }: Of, rows: readonly Given[]
-): Array<{ readonly row: Given, readonly definition: DefinitionOf<Of> }> =>
-  rows.filter(({ kind }) => kind === name).flatMap(row => {
-    const { data } = schema.safeParse(row.definition)
-    return data === undefined ? [] : [{ row, definition: data as DefinitionOf<Of> }]
-  })
+  { name, schema }: Of,
+  rows: readonly Given[]
+): Array<{ readonly row: Given; readonly definition: DefinitionOf<Of> }> =>
+  rows
+    .filter(({ kind }) => kind === name)
+    .flatMap(row => {
+      const { data } = schema.safeParse(row.definition)
+      return data === undefined ? [] : [{ row, definition: data as DefinitionOf<Of> }]
+    })
 
 type LogSchema = Record<string, z.core.util.JSONType>
 
@@ -60,10 +72,10 @@ type LogSchema = Record<string, z.core.util.JSONType>
 export const logSchemas = (...kinds: readonly Kind[]): Record<string, LogSchema> =>
   Object.fromEntries(kinds.map(kind => [kind.name, logSchema(kind)]))
 
-function logSchema ({ schema, logsDescriptions = false }: Kind): LogSchema {
+function logSchema({ schema, logsDescriptions = false }: Kind): LogSchema {
   const { $schema: _dialect, ...derived } = z.toJSONSchema(schema, {
     io: 'input',
-    override ({ jsonSchema: part }) {
+    override({ jsonSchema: part }) {
       if (part.type === 'object') part.additionalProperties = false
       if (JSON.stringify(part.items) === '{}') delete part.items
       if (part.minimum === Number.MIN_SAFE_INTEGER) delete part.minimum

@@ -1,20 +1,39 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import * as z from 'zod'
-import { ADDRESS,
-  CERTIFICATE, CONNECTIONS, defineKind, type Kind, logSchemas, MACHINE, PACKAGE, POOL, pickFields, publishFacts, ROUTE,
-  readDefinition, readFacts, readRows, USER, WAITS, withoutDefaults} from '../src/index.ts'
+import {
+  ADDRESS,
+  CERTIFICATE,
+  CONNECTIONS,
+  defineKind,
+  type Kind,
+  logSchemas,
+  MACHINE,
+  PACKAGE,
+  POOL,
+  pickFields,
+  publishFacts,
+  ROUTE,
+  readDefinition,
+  readFacts,
+  readRows,
+  USER,
+  WAITS,
+  withoutDefaults
+} from '../src/index.ts'
 
 t.test('the schemas for the log are those of release 0.1.1, with optional fields that have no default', async t => {
-  const released: Record<string, { properties: object }> =
-    JSON.parse(readFileSync(new URL('kinds-0.1.1.json', import.meta.url), 'utf8'))
+  const released: Record<string, { properties: object }> = JSON.parse(
+    readFileSync(new URL('kinds-0.1.1.json', import.meta.url), 'utf8')
+  )
   const clouds = ['digitalocean', 'hetzner', 'vultr']
   const provider = z.enum([...clouds, 'local'])
   const narrowed = [POOL, MACHINE].map(({ name, schema }): Kind => defineKind(name, { ...schema.shape, provider }))
   const address = defineKind(ADDRESS.name, { ...ADDRESS.schema.shape, provider: z.enum(['', ...clouds]).default('') })
   const kinds = [CERTIFICATE, ROUTE, PACKAGE, USER, address, ...narrowed].map((kind): Kind => {
-    const [before, later] = [true, false].map(isOld => Object.entries(kind.schema.shape)
-      .filter(([name]) => name in (released[kind.name]?.properties ?? {}) === isOld))
+    const [before, later] = [true, false].map(isOld =>
+      Object.entries(kind.schema.shape).filter(([name]) => name in (released[kind.name]?.properties ?? {}) === isOld)
+    )
     t.strictSame(z.object(Object.fromEntries(later ?? [])).parse({}), {}, kind.name)
     return { ...kind, schema: z.object(Object.fromEntries(before ?? [])) }
   })
@@ -53,8 +72,16 @@ t.test('a report of waits is published in parts of 100 nodes, and read as a whol
   const open = Object.fromEntries(Array.from({ length: 250 }, (_, at) => [`web-${at}`, at]))
   const routes = [{ route: 'shop', requests: 9, medianMs: 12, baselineMs: null }]
   const report = { at: 5, services: { shop: { perSecond: 1.5, routes, open } } }
-  const feeds: Array<{ topic: string, origin: string, facts: Readonly<Record<string, unknown>> }> = []
-  publishFacts({ publish: (topic, facts) => { feeds.push({ topic, origin: 'a', facts }) } }, WAITS, report)
+  const feeds: Array<{ topic: string; origin: string; facts: Readonly<Record<string, unknown>> }> = []
+  publishFacts(
+    {
+      publish: (topic, facts) => {
+        feeds.push({ topic, origin: 'a', facts })
+      }
+    },
+    WAITS,
+    report
+  )
   const keys = ['at', 'service/shop', 'open/shop/0', 'open/shop/1', 'open/shop/2']
   t.strictSame(Object.keys(feeds[0]?.facts ?? {}), keys)
   t.strictSame(readFacts(WAITS, feeds).get('a')?.facts, report)

@@ -25,7 +25,7 @@ const OUTPUTS = {
     [7] FATAL:  the database system is starting up
    >[1] FATAL:  database files are incompatible with server
     [1] DETAIL:  The data directory was initialized by PostgreSQL version 14`,
-  'MySQL': `
+  MySQL: `
     0 [Warning] [MY-011068] [Server] The syntax '--skip-host-cache' is deprecated
    >1 [ERROR] [MY-012224] [InnoDB] Checksum mismatch in datafile: ./ibdata1, Space ID:0, Flags: 16384.
     1 [ERROR] [MY-012930] [InnoDB] Plugin initialization aborted with error Data structure corruption.
@@ -42,7 +42,7 @@ const OUTPUTS = {
     Reading the configuration file, at line 2
    >>>> 'maxmemry 1gb'
     Bad directive or wrong number of arguments`,
-  'nginx': `
+  nginx: `
     [warn] 1#1: the "user" directive makes sense only if the master process runs with super-user privileges
    >nginx: [emerg] bind() to 0.0.0.0:80 failed (13: Permission denied)
     nginx: [emerg] still could not bind()`,
@@ -76,7 +76,7 @@ const OUTPUTS = {
     KeyError: 'SECRET_KEY'
     During handling of the above exception, another exception occurred:
    >django.core.exceptions.ImproperlyConfigured: Set the SECRET_KEY environment variable`,
-  'Go': `
+  Go: `
     level=error msg="cache is cold"
    >panic: runtime error: invalid memory address or nil pointer dereference
     [signal SIGSEGV: segmentation violation code=0x1 addr=0x0 pc=0x48f3b6]
@@ -87,7 +87,7 @@ const OUTPUTS = {
     2027/01/03 01:00:00 starting
    >2027/01/03 01:00:00 dial tcp 10.0.0.5:5432: connect: connection refused
     2027/01/03 01:00:01 starting`,
-  'Java': `
+  Java: `
     ERROR 1 --- [main] o.s.boot.SpringApplication : Application run failed
     org.springframework.beans.factory.BeanCreationException: Error creating bean with name 'flyway'
     \tat org.springframework.beans.factory.support.AbstractBeanFactory.getBean(AbstractBeanFactory.java:199)
@@ -101,11 +101,11 @@ const OUTPUTS = {
 
    >Failed to configure a DataSource: 'url' attribute is not specified.
     Action:`,
-  'Rust': `
+  Rust: `
    >thread 'main' panicked at src/main.rs:4:37:
    >PORT must be set: NotPresent
     note: run with RUST_BACKTRACE=1 environment variable to display a backtrace`,
-  'Ruby': `
+  Ruby: `
    >/app/config.rb:3:in 'fetch': key not found: "REDIS_URL" (KeyError)
     \tfrom /app/config.rb:3:in '<main>'
     Exiting`,
@@ -128,7 +128,10 @@ for (const [program, output] of Object.entries(OUTPUTS)) {
   t.test(`the reason is found in the output of ${program}`, async t => {
     const rows = output.split('\n')
     const texts = rows.map(row => row.slice(4))
-    const expected = texts.filter((_, at) => rows[at]?.[3] === '>').join(' ').trim()
+    const expected = texts
+      .filter((_, at) => rows[at]?.[3] === '>')
+      .join(' ')
+      .trim()
     t.equal(chosen(texts), expected)
     t.equal(chosen([...texts, ...texts, ...texts]), expected, 'also if it is started again at once')
   })
@@ -150,8 +153,11 @@ t.test('without an error, only the one replica that is known to fail is quoted',
 
 t.test('a program that has started well is quoted only with a complaint', async t => {
   for (const ready of [
-    '1:M 03 Jan 2027 03:04:57.322 * Ready to accept connections', 'mysqld: ready for connections.',
-    '[INFO] Listening at: http://0.0.0.0:8000', 'Uvicorn running on http://0.0.0.0:8000', 'Server started'
+    '1:M 03 Jan 2027 03:04:57.322 * Ready to accept connections',
+    'mysqld: ready for connections.',
+    '[INFO] Listening at: http://0.0.0.0:8000',
+    'Uvicorn running on http://0.0.0.0:8000',
+    'Server started'
   ]) {
     t.equal(chosen(['starting', ready]), undefined, ready)
     t.equal(chosen([ready, 'GET / 200']), undefined)
@@ -165,10 +171,13 @@ t.test('a quote is short, keeps its error, and has nothing that a terminal or a 
   const parts = ['ERROR ', 'Error: ', ':', '\u001b[', '😀', '\u2028', '\0', 'a.b.', 'x'.repeat(290), ' ', '\ud800']
   let seed = 1
   const next = (below: number): number => {
-    seed = seed * 48_271 % 2_147_483_647
+    seed = (seed * 48_271) % 2_147_483_647
     return seed % below
   }
   const noise = (): string => Array.from({ length: next(40) }, () => parts[next(parts.length)]).join('')
   const quotes = Array.from({ length: 300 }, () => chosen([noise(), noise(), noise()]) ?? '')
-  t.strictSame(quotes.filter(text => text.length > 300 || /[\p{Cc}\p{Cs}\p{Zl}]/u.test(text)), [])
+  t.strictSame(
+    quotes.filter(text => text.length > 300 || /[\p{Cc}\p{Cs}\p{Zl}]/u.test(text)),
+    []
+  )
 })

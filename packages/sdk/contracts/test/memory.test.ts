@@ -1,8 +1,16 @@
 /** The count of memory, as tables. */
 import t from 'tap'
 import {
-  addMemory, fitsMemory, fitsOnceSettled, fixedMemory, holdsMemory, type Memory, type MemoryReport, memoryOf,
-  memoryOfDefinition, subtractMemory
+  addMemory,
+  fitsMemory,
+  fitsOnceSettled,
+  fixedMemory,
+  holdsMemory,
+  type Memory,
+  type MemoryReport,
+  memoryOf,
+  memoryOfDefinition,
+  subtractMemory
 } from '../src/index.ts'
 
 const replica = (inheritedMiB?: number) =>
@@ -20,8 +28,11 @@ const COUNTS: ReadonlyArray<readonly [string, Memory, measuredMiB: number]> = [
   ['a report from before a restart does not lower it', memoryOf(replica(), { run: 0, memory: settled(4) }), 128],
   ['a replacement of release 0.1.6 counts as its predecessor', memoryOf(replica(400)), 516],
   ['it counts as its estimate if that is more', memoryOf(replica(4)), 128],
-  ['an expected use replaces the estimate',
-    memoryOf({ memoryMiB: 128, replica: { sharesMemory: true, expectedMiB: 4 } }), 21],
+  [
+    'an expected use replaces the estimate',
+    memoryOf({ memoryMiB: 128, replica: { sharesMemory: true, expectedMiB: 4 } }),
+    21
+  ],
   ['a malformed report is no report', memoryOfDefinition(replica(), { run: 1, memory: settled(-900) }), 128]
 ]
 for (const [title, memory, measuredMiB] of COUNTS) t.test(title, async t => t.equal(memory.measuredMiB, measuredMiB))
@@ -36,10 +47,20 @@ const FITS: ReadonlyArray<readonly [string, needed: Memory, free: Memory, fits: 
   ['seven replicas that start leave no room', NEW, freeBeside(7, NEW), false, false],
   ['a limit fits beside tiny replicas, to the last MiB', fixedMemory(790), freeBeside(10, measured(4)), true, true],
   ['and not beyond', fixedMemory(791), freeBeside(10, measured(4)), false, false],
-  ['a large replacement does not fit where a new one would', memoryOf(replica(400)), freeBeside(30, measured(4)), false,
-    false],
-  ['what the estimates admit fits, except in a failover', memoryOf(replica(400)), freeBeside(2, measured(400)), true,
-    false],
+  [
+    'a large replacement does not fit where a new one would',
+    memoryOf(replica(400)),
+    freeBeside(30, measured(4)),
+    false,
+    false
+  ],
+  [
+    'what the estimates admit fits, except in a failover',
+    memoryOf(replica(400)),
+    freeBeside(2, measured(400)),
+    true,
+    false
+  ],
   ['such a failover needs no margin', memoryOf(replica(200)), freeBeside(2, measured(400)), true, true]
 ]
 for (const [title, needed, free, ...expected] of FITS)
@@ -53,8 +74,13 @@ t.test('replicas that start may make room, unless they replace large ones', asyn
 t.test('a guest counts while it should run, and a replica without volumes also before its first start', async t => {
   const prepared = { wanted: 'stopped', run: 0, replica: {} }
   t.strictSame([{ wanted: 'running' }, prepared].map(holdsMemory), [true, true])
-  t.strictSame([
-    { ...prepared, replica: undefined }, { ...prepared, run: 1 }, { ...prepared, volumes: [{}] },
-    { ...prepared, replica: { runtime: { networkOf: 'vpn' } } }
-  ].filter(holdsMemory), [])
+  t.strictSame(
+    [
+      { ...prepared, replica: undefined },
+      { ...prepared, run: 1 },
+      { ...prepared, volumes: [{}] },
+      { ...prepared, replica: { runtime: { networkOf: 'vpn' } } }
+    ].filter(holdsMemory),
+    []
+  )
 })

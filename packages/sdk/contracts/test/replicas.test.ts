@@ -27,16 +27,24 @@ t.test('the phase of a replica follows from its order and its fact', async t => 
   }
 })
 
-const offer = (origin: string, ...features: string[]) =>
-  ({ topic: 'hypervisors', origin, facts: { node: { drivers: [], features } } })
+const offer = (origin: string, ...features: string[]) => ({
+  topic: 'hypervisors',
+  origin,
+  facts: { node: { drivers: [], features } }
+})
 
 t.test('a network of an application avoids other networks, and that of the nodes', async t => {
   const around = {
     networks: [{ subnet: '10.209.0.0/23' }, { subnet: '10.209.4.0/22', vxlan: 2 }],
-    members: [{ addresses: ['10.208.77.5:7400'] }], feeds: [offer('a')]
+    members: [{ addresses: ['10.208.77.5:7400'] }],
+    feeds: [offer('a')]
   }
-  t.strictSame(networkDefinition(around, false),
-    { subnet: '10.209.8.0/22', vxlan: 3, isolated: true, gateway: '10.209.8.1' })
+  t.strictSame(networkDefinition(around, false), {
+    subnet: '10.209.8.0/22',
+    vxlan: 3,
+    isolated: true,
+    gateway: '10.209.8.1'
+  })
   t.equal(networkDefinition({ ...around, networks: [{ subnet: '10.0.0.0/8' }] }, false), null)
 })
 
@@ -63,10 +71,13 @@ t.test('a new network tells which routes it hides, and what a missing WireGuard 
   const hosts = [{ name: 'a', features: ['wireguard'], routes: ['10.0.0.0/8'] }, { name: 'b' }]
   const losses = (definition: object) => newNetworkLosses('lan', { subnet: '172.20.0.0/24', ...definition }, hosts)
   t.same(losses({}), [])
-  t.same(losses({ subnet: '10.1.0.0/16' }),
-    ['gives 10.1.0.0/16 to the guests of the network lan, which hides these addresses of the route to 10.0.0.0/8 on a'])
-  t.same(losses({ encrypted: true }),
-    ['keeps b out of the encrypted network lan until wireguard-tools is installed there'])
-  t.same(losses({ isolated: true }),
-    ['makes the network lan without encryption for good; first install wireguard-tools on b'])
+  t.same(losses({ subnet: '10.1.0.0/16' }), [
+    'gives 10.1.0.0/16 to the guests of the network lan, which hides these addresses of the route to 10.0.0.0/8 on a'
+  ])
+  t.same(losses({ encrypted: true }), [
+    'keeps b out of the encrypted network lan until wireguard-tools is installed there'
+  ])
+  t.same(losses({ isolated: true }), [
+    'makes the network lan without encryption for good; first install wireguard-tools on b'
+  ])
 })

@@ -2,8 +2,15 @@
 import t from 'tap'
 import { type BackupPart, volumeToRestore } from '../src/index.ts'
 
-const PART: BackupPart =
-  { type: 'volume', name: 'data', snapshot: '', files: 1, bytes: 2 ** 31, addedBytes: 0, sizeMiB: 12_288 }
+const PART: BackupPart = {
+  type: 'volume',
+  name: 'data',
+  snapshot: '',
+  files: 1,
+  bytes: 2 ** 31,
+  addedBytes: 0,
+  sizeMiB: 12_288
+}
 
 const SIZES: ReadonlyArray<readonly [string, Partial<BackupPart>, statedMiB: number, grows: boolean, number]> = [
   ['a growing volume gets the recorded need with the margin', { neededMiB: 3_277 }, 0, true, 4_480],
@@ -16,6 +23,9 @@ const SIZES: ReadonlyArray<readonly [string, Partial<BackupPart>, statedMiB: num
   ['a stated size holds', { neededMiB: 1 }, 20_000, true, 20_000]
 ]
 for (const [title, part, statedMiB, grows, sizeMiB] of SIZES) {
-  t.test(title, async t => t.strictSame(
-    volumeToRestore(undefined, { ...PART, ...part }, statedMiB, grows)['disks'], [{ name: 'data', sizeMiB }]))
+  t.test(title, async t =>
+    t.strictSame(volumeToRestore(undefined, { ...PART, ...part }, statedMiB, grows)['disks'], [
+      { name: 'data', sizeMiB }
+    ])
+  )
 }

@@ -1,14 +1,26 @@
 /** What a role that writes routes learns from the facts of balancers. */
 import t from 'tap'
 import {
-  type BalancerState, type GroupsReport, groupsFacts, parseMatch, ROUTE_GROUPS, ROUTES, routeClaimProblem, routeStatusOf
+  type BalancerState,
+  type GroupsReport,
+  groupsFacts,
+  parseMatch,
+  ROUTE_GROUPS,
+  ROUTES,
+  routeClaimProblem,
+  routeStatusOf
 } from '../src/index.ts'
 
 const ROUTE = { id: 'R1', version: 5 }
-const member = (name: string, reachable = true, publishes = [ROUTES.name, ROUTE_GROUPS.name]) =>
-  ({ id: name, name, reachable, publishes })
+const member = (name: string, reachable = true, publishes = [ROUTES.name, ROUTE_GROUPS.name]) => ({
+  id: name,
+  name,
+  reachable,
+  publishes
+})
 const feed = (origin: string, report: Partial<GroupsReport>): BalancerState['feeds'][number] => ({
-  topic: ROUTE_GROUPS.name, origin,
+  topic: ROUTE_GROUPS.name,
+  origin,
   facts: Object.fromEntries(groupsFacts({ ...ROUTE, refusal: '', groups: {}, instances: {}, ...report }))
 })
 
@@ -51,7 +63,10 @@ t.test('an operator cannot take a port of the balancers, nor a low port unless i
   const facts = { certificates: { index: 0 }, ports: { own: [80, 8_443], permitted: ['tcp:25'] } }
   const problem = (match: string, members = [member('a')]): string =>
     routeClaimProblem(parseMatch(match), { members, feeds: [{ topic: ROUTES.name, origin: 'a', facts }] }) ?? ''
-  t.same(['shop.test', 'tcp:25', 'tcp:5432'].map(match => problem(match)), ['', '', ''])
+  t.same(
+    ['shop.test', 'tcp:25', 'tcp:5432'].map(match => problem(match)),
+    ['', '', '']
+  )
   t.match(problem('tcp:80'), /use a route with a host name/)
   t.match(problem('tcp:8443'), /use a route with a host name/)
   t.match(problem('tcp:22'), /add tcp:22 to the setting "tcpPermitted" of the role nginx/)

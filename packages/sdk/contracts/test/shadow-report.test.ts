@@ -1,7 +1,16 @@
 import t from 'tap'
 import {
-  type FieldTally, NO_ANSWER_FIELD, type PathTally, SHADOW, SHADOW_TALLIES, type ShadowReport, type ShadowTally,
-  shadowFactName, shadowReport, timeClassOf, UNPAIRED_ID
+  type FieldTally,
+  NO_ANSWER_FIELD,
+  type PathTally,
+  SHADOW,
+  SHADOW_TALLIES,
+  type ShadowReport,
+  type ShadowTally,
+  shadowFactName,
+  shadowReport,
+  timeClassOf,
+  UNPAIRED_ID
 } from '../src/index.ts'
 
 const CALM: ShadowTally = {
@@ -24,15 +33,25 @@ const CALM: ShadowTally = {
   candidateTimes: {},
   fields: []
 }
-const row = (differing: number, confirmed: number, noise: number, field = 'price', path = 'GET /'): FieldTally =>
-  ({ path, field, differing, confirmed, noise, unjudged: 0 })
+const row = (differing: number, confirmed: number, noise: number, field = 'price', path = 'GET /'): FieldTally => ({
+  path,
+  field,
+  differing,
+  confirmed,
+  noise,
+  unjudged: 0
+})
 const unjudged = (answers: number, field = 'price'): FieldTally => ({ ...row(0, 0, 0, field), unjudged: answers })
-const path = (name: string, requests: number, compared: number, slower = 0): PathTally =>
-  ({ path: name, requests, compared, slower })
+const path = (name: string, requests: number, compared: number, slower = 0): PathTally => ({
+  path: name,
+  requests,
+  compared,
+  slower
+})
 const HOME = path('GET /', 3_000, 3_000)
 
 /** @param tallies - of each balancer; null for one that has published none */
-function reportOf (...tallies: ReadonlyArray<Partial<ShadowTally> | null>): ShadowReport {
+function reportOf(...tallies: ReadonlyArray<Partial<ShadowTally> | null>): ShadowReport {
   const members = tallies.map((_, at) => ({
     id: `${at}`,
     name: `b${at}`,
@@ -87,7 +106,10 @@ t.test('the noise of one balancer explains the differences of another', async t 
 t.test('counts and times of balancers add up, and those that do not follow are named', async t => {
   const [fast, slow] = [{ [timeClassOf(2)]: 80 }, { [timeClassOf(64)]: 20 }]
   t.match(reportOf({ compared: 2_000, oldTimes: fast }, { compared: 1_000, oldTimes: slow, version: 0 }, null), {
-    verdict: 'same', compared: 3_000, behind: ['b1', 'b2'], times: { old: { medianMs: 2, p90Ms: 64 } }
+    verdict: 'same',
+    compared: 3_000,
+    behind: ['b1', 'b2'],
+    times: { old: { medianMs: 2, p90Ms: 64 } }
   })
 })
 
@@ -99,12 +121,28 @@ t.test('a path counts as slower if it has enough answers, and most of them are s
 
 t.test('a final report of 0.1.2 can be read', async t => {
   const report = {
-    verdict: 'same', reason: '', compared: 9, differing: 1, unsteady: 0, checking: 0, dropped: 0, writes: 0,
-    lostWrites: 0, needed: 9, noise: [], times: {}, balancers: [], behind: [], problems: [],
+    verdict: 'same',
+    reason: '',
+    compared: 9,
+    differing: 1,
+    unsteady: 0,
+    checking: 0,
+    dropped: 0,
+    writes: 0,
+    lostWrites: 0,
+    needed: 9,
+    noise: [],
+    times: {},
+    balancers: [],
+    behind: [],
+    problems: [],
     differences: [{ path: 'GET /', field: 'a', differing: 1, confirmed: 0, noise: 2, judgement: 'noise' }]
   }
-  t.has(SHADOW.schema.parse({ route: 'a', to: ['service:b'], until: '2030-01-01T00:00:00Z', report }).report,
-    { ...report, slowerPaths: { length: 0 }, extraRequests: 0 })
+  t.has(SHADOW.schema.parse({ route: 'a', to: ['service:b'], until: '2030-01-01T00:00:00Z', report }).report, {
+    ...report,
+    slowerPaths: { length: 0 },
+    extraRequests: 0
+  })
 })
 
 t.test('a final report fits its resource, and needs no balancer', async t => {

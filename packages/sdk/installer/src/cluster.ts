@@ -5,8 +5,14 @@ import { refusal } from './errors.ts'
 import { type Machine, type Surveyed, surveyMachines, type Tools } from './machine/machine.ts'
 
 const member = z.object({
-  id: z.string(), name: z.string(), addresses: z.array(z.string()), version: z.string(), wanted: z.string(),
-  condition: z.string(), tags: z.record(z.string(), z.string()).optional(), behindNat: z.boolean().optional()
+  id: z.string(),
+  name: z.string(),
+  addresses: z.array(z.string()),
+  version: z.string(),
+  wanted: z.string(),
+  condition: z.string(),
+  tags: z.record(z.string(), z.string()).optional(),
+  behindNat: z.boolean().optional()
 })
 export type Member = z.output<typeof member>
 
@@ -48,7 +54,7 @@ export const listMembers = async (machine: Machine): Promise<Member[]> =>
  *
  * @throws {HivemindError} HIVE_INSTALL_REFUSED when no voter answers, or a named machine is the copy of a member
  */
-export async function findCluster (known: KnownCluster, named: readonly Machine[], tools: Tools): Promise<Cluster> {
+export async function findCluster(known: KnownCluster, named: readonly Machine[], tools: Tools): Promise<Cluster> {
   const search = new MemberSearch(known, named, tools)
   const { seed, members } = await search.askVoter()
   const machines: Machine[] = []
@@ -56,11 +62,16 @@ export async function findCluster (known: KnownCluster, named: readonly Machine[
     const machine = await search.find(member, members)
     if (machine !== undefined) machines.push(machine)
   }
-  const copies = members.flatMap(member => named
-    .filter(one => claims(one, member) && one.survey.identity !== machineOf(member, machines)?.survey.identity)
-    .map(({ destination }) => `${destination}: it has the identity of node ${member.name}, which is at ` +
-      `${member.addresses.join(', ')}; if it is a clone, run hivemind agent stop --guests and ` +
-      'hivemind agent reset --yes there'))
+  const copies = members.flatMap(member =>
+    named
+      .filter(one => claims(one, member) && one.survey.identity !== machineOf(member, machines)?.survey.identity)
+      .map(
+        ({ destination }) =>
+          `${destination}: it has the identity of node ${member.name}, which is at ` +
+          `${member.addresses.join(', ')}; if it is a clone, run hivemind agent stop --guests and ` +
+          'hivemind agent reset --yes there'
+      )
+  )
   if (copies.length > 0) throw refusal(...copies)
   return { id: known.id, members, seed, machines, failures: search.failures }
 }
@@ -75,7 +86,7 @@ class MemberSearch {
   readonly #tools: Tools
   readonly #visited: Map<string, Machine | undefined>
 
-  constructor (known: KnownCluster, named: readonly Machine[], tools: Tools) {
+  constructor(known: KnownCluster, named: readonly Machine[], tools: Tools) {
     this.#known = known
     this.#named = named
     this.#tools = tools
@@ -83,61 +94,68 @@ class MemberSearch {
   }
 
   /** Named voters come first, because a new context leads to the voter that answers. */
-  async askVoter (): Promise<Pick<Cluster, 'seed' | 'members'>> {
+  async askVoter(): Promise<Pick<Cluster, 'seed' | 'members'>> {
     const listed = await this.#firstList()
     const named = this.#named.flatMap(machine => listed.filter(member => claims(machine, member)))
     for (const voter of [...new Set([...named, ...listed.filter(isUp), ...listed])].filter(isVoter)) {
       const seed = await this.find(voter, listed)
-      const members = seed && await this.#list(seed)
+      const members = seed && (await this.#list(seed))
       if (seed !== undefined && members !== undefined) return { seed, members }
     }
-    throw refusal(...new Set(this.failures), `no voter of the cluster ${this.#known.id} answers over ssh; name one as ` +
-      'well, or, if that cluster is gone, remove its context with hivemind context remove')
+    throw refusal(
+      ...new Set(this.failures),
+      `no voter of the cluster ${this.#known.id} answers over ssh; name one as ` +
+        'well, or, if that cluster is gone, remove its context with hivemind context remove'
+    )
   }
 
   /**
    * A member counts by the ID on its disk, since an address may have gone to another machine. But a clone has that ID
    * too, and any machine can claim it. So the machine at the member's usual destination goes before a named one.
    */
-  async find (member: Member, members: readonly Member[]): Promise<Machine | undefined> {
+  async find(member: Member, members: readonly Member[]): Promise<Machine | undefined> {
     const ofPlainNodes = members.filter(one => !isVoter(one)).map(one => this.#destinationOf(one))
-    const named = this.#named
-      .filter(one => claims(one, member) && !(isVoter(member) && ofPlainNodes.includes(one.destination)))
+    const named = this.#named.filter(
+      one => claims(one, member) && !(isVoter(member) && ofPlainNodes.includes(one.destination))
+    )
     const usual = await this.#visit(this.#destinationOf(member))
     const first = named.find(({ survey }) => survey.identity === usual?.survey.identity) ?? usual
     const candidates = first !== undefined && claims(first, member) ? [...new Set([first, ...named])] : named
     const atAddress = candidates.find(({ survey }) => hostsOf(member).some(host => survey.addresses.includes(host)))
     if (atAddress !== undefined || !isUp(member)) return atAddress ?? candidates[0]
     // Behind NAT no machine has the member's address. The agent of a refused copy does not run.
-    for (const machine of candidates) if (await this.#list(machine) !== undefined) return machine
+    for (const machine of candidates) if ((await this.#list(machine)) !== undefined) return machine
     return undefined
   }
 
   /** Who votes, according to the context, or else to the machine that this computer has known longest. */
-  async #firstList (): Promise<readonly Member[]> {
+  async #firstList(): Promise<readonly Member[]> {
     const { id, members, destinations } = this.#known
     if (members.length > 0) return members
     for (const destination of new Set([...Object.values(destinations), ...this.#visited.keys()])) {
       const machine = await this.#visit(destination)
       const agent = machine?.survey.agent
-      const listed = machine !== undefined && agent?.cluster === id && agent.node !== '' && await this.#list(machine)
+      const listed = machine !== undefined && agent?.cluster === id && agent.node !== '' && (await this.#list(machine))
       if (listed) return listed
     }
     return []
   }
 
-  #destinationOf (member: Member): string | undefined {
+  #destinationOf(member: Member): string | undefined {
     return this.#known.destinations[member.id] ?? (isOfPool(member) ? undefined : asRoot(member))
   }
 
-  async #list (machine: Machine): Promise<Member[] | undefined> {
+  async #list(machine: Machine): Promise<Member[] | undefined> {
     return await listMembers(machine).catch(({ message }: Error) => void this.failures.push(message))
   }
 
-  async #visit (destination: string | undefined): Promise<Machine | undefined> {
+  async #visit(destination: string | undefined): Promise<Machine | undefined> {
     if (destination === undefined) return undefined
     if (!this.#visited.has(destination)) {
-      const { machines: [machine], failures } = await surveyMachines([destination], this.#tools)
+      const {
+        machines: [machine],
+        failures
+      } = await surveyMachines([destination], this.#tools)
       this.#visited.set(destination, machine)
       this.failures.push(...failures)
     }

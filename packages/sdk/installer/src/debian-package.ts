@@ -19,21 +19,25 @@ export interface PackageFacts {
 }
 
 /** A package is built or fetched only when the user has agreed, and a machine needs it. */
-export interface PackageSource extends PackageFacts { readonly load: () => Promise<Buffer> }
+export interface PackageSource extends PackageFacts {
+  readonly load: () => Promise<Buffer>
+}
 
 export const ARCHITECTURES: readonly string[] = ['amd64', 'arm64']
 
 /** The first package for the processor of a machine. Without one it is the first of all, which a plan then refuses. */
-export function sourceFor<Source extends PackageFacts> (
-  { survey, destination }: Surveyed, sources: readonly Source[]
+export function sourceFor<Source extends PackageFacts>(
+  { survey, destination }: Surveyed,
+  sources: readonly Source[]
 ): Source | null {
   const usable = sources.filter(({ onlyFor = destination }) => onlyFor === destination)
   return usable.find(({ architecture }) => architecture === survey.architecture) ?? usable[0] ?? null
 }
 
 /** Load each package that these machines need once. @returns the package of a machine among them */
-export async function loadPackages (
-  machines: readonly Surveyed[], sources: readonly PackageSource[]
+export async function loadPackages(
+  machines: readonly Surveyed[],
+  sources: readonly PackageSource[]
 ): Promise<(machine: Surveyed) => Buffer> {
   const contents = new Map<string, Buffer>()
   for (const source of new Set(machines.flatMap(machine => sourceFor(machine, sources) ?? [])))
@@ -77,22 +81,24 @@ echo '${createHash('sha256').update(content).digest('hex')}  hivemind.deb' | sha
 export const INSTALL_PACKAGE = 'install_hivemind --reinstall --allow-downgrades -o Dpkg::Options::=--force-confold'
 
 /** Of several files for one processor, the last one counts, as with other options. */
-export async function givenPackages (paths: readonly string[], reader: Machine): Promise<PackageSource[]> {
+export async function givenPackages(paths: readonly string[], reader: Machine): Promise<PackageSource[]> {
   const sources: PackageSource[] = []
   for (const path of paths) sources.push(await givenPackage(path, reader))
   return [...new Map(sources.map(source => [source.architecture, source])).values()]
 }
 
 /** A machine reads the package's fields, because this computer may have no dpkg. */
-async function givenPackage (path: string, reader: Machine): Promise<PackageSource> {
-  const content = await readFile(path)
-    .catch(({ message }: Error) => { throw refusal(`cannot read the package: ${message}`) })
+async function givenPackage(path: string, reader: Machine): Promise<PackageSource> {
+  const content = await readFile(path).catch(({ message }: Error) => {
+    throw refusal(`cannot read the package: ${message}`)
+  })
   const damage = await findDamage(content)
   if (damage !== null) throw refusal(`the package ${path} is damaged: ${damage}; download or build it again`)
   const script = `head=$(mktemp); cat > "$head"
     dpkg-deb --show --showformat '\${Package} \${Version} \${Architecture}' "$head" || :; rm "$head"`
-  const [name, version = '', architecture = ''] =
-    (await reader.run(script, { input: content.subarray(0, HEAD_BYTES) })).toString().split(' ')
+  const [name, version = '', architecture = ''] = (await reader.run(script, { input: content.subarray(0, HEAD_BYTES) }))
+    .toString()
+    .split(' ')
   if (name !== 'hivemind') throw refusal(`dpkg on ${reader.destination} finds no package of hivemind in ${path}`)
   return { version, architecture, origin: path, load: async () => content }
 }
@@ -104,17 +110,22 @@ export const installedPackage = (machine: Machine): PackageSource => ({
   load: async () => await machine.change([REPACK, 'cat repacked.deb >&3'])
 })
 
-export interface Checkout { readonly root: string, readonly version: string }
+export interface Checkout {
+  readonly root: string
+  readonly version: string
+}
 
 export const checkoutPackages = (checkout: Checkout | null, signal: AbortSignal): PackageSource[] =>
-  checkout === null ? [] : ARCHITECTURES.map(architecture => ({
-    version: checkout.version,
-    architecture,
-    origin: `built in ${checkout.root}`,
-    load: async () => await buildPackage(checkout, architecture, signal)
-  }))
+  checkout === null
+    ? []
+    : ARCHITECTURES.map(architecture => ({
+        version: checkout.version,
+        architecture,
+        origin: `built in ${checkout.root}`,
+        load: async () => await buildPackage(checkout, architecture, signal)
+      }))
 
-async function buildPackage ({ root }: Checkout, architecture: string, signal: AbortSignal): Promise<Buffer> {
+async function buildPackage({ root }: Checkout, architecture: string, signal: AbortSignal): Promise<Buffer> {
   const folder = await mkdtemp(join(tmpdir(), 'hivemind-package-'))
   try {
     const words = ['scripts/package.ts', '--to', folder, '--only', 'deb', '--architecture', architecture]
@@ -123,5 +134,7 @@ async function buildPackage ({ root }: Checkout, architecture: string, signal: A
   } catch (error) {
     const { stderr = '', message } = error as Error & { readonly stderr?: string }
     throw refusal(`cannot build the package in ${root}: ${/\bError: (.*)/.exec(stderr)?.[1] ?? message}`)
-  } finally { await rm(folder, { recursive: true, force: true }) }
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
 }

@@ -5,17 +5,26 @@ export const errors = defineErrors({
   HIVE_INSTALL_REFUSED: {
     about: 'The machines or the package are not fit for the setup or the upgrade.',
     hint: 'Correct what the message names, and run the command again.',
-    exit: 9, status: 409, changed: 'no', retry: 'no'
+    exit: 9,
+    status: 409,
+    changed: 'no',
+    retry: 'no'
   },
   HIVE_INSTALL_FAILED: {
     about: 'A step has failed on a machine, or the ssh connection was lost.',
     hint: 'Run the command again; it keeps what is done. The machine has details in /var/log/hivemind-setup.log.',
-    exit: 1, status: 500, changed: 'unknown', retry: 'yes'
+    exit: 1,
+    status: 500,
+    changed: 'unknown',
+    retry: 'yes'
   },
   HIVE_INSTALL_UPGRADE_STOPPED: {
     about: 'A node could not be upgraded, or the cluster was not healthy afterwards. Later nodes were not touched.',
     hint: 'Run the command again with a package that works, or install the previous one on that node.',
-    exit: 10, status: 500, changed: 'unknown', retry: 'no'
+    exit: 10,
+    status: 500,
+    changed: 'unknown',
+    retry: 'no'
   }
 })
 

@@ -13,20 +13,27 @@ const LAST_MEMBER = /^data\.tar(\.(gz|xz|zst|bz2|lzma))?$/
  *
  * @returns null if nothing is damaged, or if this is another kind of file, which dpkg then refuses
  */
-export async function findDamage (content: Buffer): Promise<string | null> {
+export async function findDamage(content: Buffer): Promise<string | null> {
   if (content.toString('latin1', 0, MAGIC.length) !== MAGIC) return null
-  for (let offset = MAGIC.length; offset + HEADER_BYTES <= content.length;) {
+  for (let offset = MAGIC.length; offset + HEADER_BYTES <= content.length; ) {
     const start = offset + HEADER_BYTES
     const [, name, size] = HEADER.exec(content.toString('latin1', offset, start)) ?? []
     if (name === undefined) return `the header at byte ${offset} is invalid`
     const end = start + Number(size)
     if (end > content.length) return `it has ${content.length} bytes, expected at least ${end}`
-    if (name.endsWith('.gz') && !await isIntactGzip(content.subarray(start, end))) return `its ${name} is corrupt`
+    if (name.endsWith('.gz') && !(await isIntactGzip(content.subarray(start, end)))) return `its ${name} is corrupt`
     if (LAST_MEMBER.test(name)) return null
-    offset = end + end % 2
+    offset = end + (end % 2)
   }
   return 'it has no data.tar'
 }
 
 const isIntactGzip = async (content: Buffer): Promise<boolean> =>
-  await finished(createGunzip({ chunkSize: 2 ** 20 }).end(content).resume()).then(() => true, () => false)
+  await finished(
+    createGunzip({ chunkSize: 2 ** 20 })
+      .end(content)
+      .resume()
+  ).then(
+    () => true,
+    () => false
+  )

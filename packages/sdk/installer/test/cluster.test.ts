@@ -27,18 +27,24 @@ const a = { address: '10.0.0.1', node: 'a', lists: MEMBERS }
 const e = { address: '10.0.0.5', node: 'e', lists: MEMBERS }
 const fresh = { address: '10.0.0.6' }
 
-const surveyOf = (name: string, { address, node, cpu = 'amd64', hasPackage = node !== undefined }: Host): string => [
-  `identity ${name}`, `clock ${Math.floor(Date.now() / 1_000)}`, `architecture ${cpu}`, 'systemd yes', 'memory 4000000',
-  'disk 40000000', `address 2: eth0 inet ${address}/24`,
-  ...hasPackage ? ['installed hivemind', 'hivemind-installed 0.1.3'] : [],
-  ...node === undefined ? [] : [`member.json {"cluster":"${KNOWN.id}","id":"${idOf(node)}"}`]
-].join('\n')
+const surveyOf = (name: string, { address, node, cpu = 'amd64', hasPackage = node !== undefined }: Host): string =>
+  [
+    `identity ${name}`,
+    `clock ${Math.floor(Date.now() / 1_000)}`,
+    `architecture ${cpu}`,
+    'systemd yes',
+    'memory 4000000',
+    'disk 40000000',
+    `address 2: eth0 inet ${address}/24`,
+    ...(hasPackage ? ['installed hivemind', 'hivemind-installed 0.1.3'] : []),
+    ...(node === undefined ? [] : [`member.json {"cluster":"${KNOWN.id}","id":"${idOf(node)}"}`])
+  ].join('\n')
 
 const ROLE = { name: 'till', holders: 1, actions: [] }
 const JOB = { name: 'nightly', paused: false, task: { role: 'till', action: 'count', members: [], any: false } }
 
-function toolsFor (hosts: Hosts, release = '0.1.4'): Tools {
-  async function run (name: string, script: string, options?: { onLine?: (line: string) => void }): Promise<string> {
+function toolsFor(hosts: Hosts, release = '0.1.4'): Tools {
+  async function run(name: string, script: string, options?: { onLine?: (line: string) => void }): Promise<string> {
     const host = hosts[name]
     if (host === undefined) throw new Error(`${name}: no route`)
     if (script === SURVEY_SCRIPT) return surveyOf(name, host)
@@ -51,18 +57,33 @@ function toolsFor (hosts: Hosts, release = '0.1.4'): Tools {
     if (/cron\W+list/.test(script)) return JSON.stringify({ items: [JOB] })
     return JSON.stringify({ items: host.lists, item: { remaining: [] } })
   }
-  return { ssh: { run, signal: new AbortController().signal }, reporter: { hint () {}, step () {} } } as never
+  return { ssh: { run, signal: new AbortController().signal }, reporter: { hint() {}, step() {} } } as never
 }
 
-const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN, needsContext = false) => prepareSetup({
-  id: 'run', name: 'ours', destinations, known, packageFiles: [], checkout: null, packages: [],
-  needsContext, ownsContext: true, tokenName: 'setup-run', silentGateway: undefined, owesKey: false
-}, toolsFor(hosts))
+const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN, needsContext = false) =>
+  prepareSetup(
+    {
+      id: 'run',
+      name: 'ours',
+      destinations,
+      known,
+      packageFiles: [],
+      checkout: null,
+      packages: [],
+      needsContext,
+      ownsContext: true,
+      tokenName: 'setup-run',
+      silentGateway: undefined,
+      owesKey: false
+    },
+    toolsFor(hosts)
+  )
 
-const upgrade = (destinations: readonly string[], hosts: Hosts, release?: string) => prepareUpgrade(
-  { destinations, known: KNOWN, packageFiles: [import.meta.filename], checkout: null, waitMs: 0 },
-  toolsFor(hosts, release)
-)
+const upgrade = (destinations: readonly string[], hosts: Hosts, release?: string) =>
+  prepareUpgrade(
+    { destinations, known: KNOWN, packageFiles: [import.meta.filename], checkout: null, waitMs: 0 },
+    toolsFor(hosts, release)
+  )
 
 t.test('the package and the join token come from a voter, also if a plain node says that it votes', async t => {
   const liar = { ...e, lists: MEMBERS.map(one => ({ ...one, wanted: 'voter' })) }
@@ -98,7 +119,10 @@ t.test('a plain node does not stand in for a voter, even with its ID and address
 
 t.test('a clone is refused, whether or not ssh reaches its original', async t => {
   const clone = { address: '10.0.0.9', node: 'e' }
-  for (const hosts of [{ a, e, clone }, { a, clone }])
+  for (const hosts of [
+    { a, e, clone },
+    { a, clone }
+  ])
     for (const prepare of [setup, upgrade])
       await t.rejects<unknown>(prepare(['clone'], hosts), /clone: it has the identity of node e/)
 })
@@ -106,13 +130,19 @@ t.test('a clone is refused, whether or not ssh reaches its original', async t =>
 t.test('a member is found under a new destination, also behind NAT', async t => {
   for (const moved of [e, { ...e, address: '192.168.0.2' }]) {
     const { plan } = await setup(['moved'], { a, moved })
-    t.strictSame(plan.nodes.map(({ name, action }) => [name, action]), [['e', 'keep']])
+    t.strictSame(
+      plan.nodes.map(({ name, action }) => [name, action]),
+      [['e', 'keep']]
+    )
   }
 })
 
 t.test('the HTTPS port is opened on named voters, and on no plain node', async t => {
   const { spareGateways } = await setup(['a', 'e'], { a, e })
-  t.strictSame(spareGateways.map(({ destination }) => destination), ['a'])
+  t.strictSame(
+    spareGateways.map(({ destination }) => destination),
+    ['a']
+  )
 })
 
 t.test('a context whose token ends gets only a new token', async t => {
@@ -127,6 +157,9 @@ t.test('ufw is opened only together with an HTTPS port that was off', async t =>
     const change = (lines: string[]) => steps.push(...lines)
     const machine = { survey: { hasUfw: true, sshAddress: '10.0.0.1' }, ask: read, read, change }
     await openHttpsPort(machine as never, { ssh: { hostOf: () => 'a' } } as never)
-    t.strictSame(steps.map(line => line.split(' ')[0]), on ? [] : ['hivemind', 'open_port'])
+    t.strictSame(
+      steps.map(line => line.split(' ')[0]),
+      on ? [] : ['hivemind', 'open_port']
+    )
   }
 })

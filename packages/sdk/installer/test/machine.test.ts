@@ -26,22 +26,34 @@ t.test('a survey ranks addresses, and counts what packages provide', async t => 
 })
 
 t.test('a slow login does not look like a wrong clock', async t => {
-  t.same([0, 50_000, 160_000].map(at => parseSurvey(SURVEY, at, at + 60_000).clockOffsetMs), [40_000, 0, -60_000])
+  t.same(
+    [0, 50_000, 160_000].map(at => parseSurvey(SURVEY, at, at + 60_000).clockOffsetMs),
+    [40_000, 0, -60_000]
+  )
 })
 
 t.test('a survey names the missing controllers under both versions of control groups', async t => {
   const root = t.testdir({ 1: { cpu: {}, pids: {} }, 2: { 'cgroup.controllers': 'cpuset memory pids\n' } })
   const [loop = ''] = /^for name in memory.*?^done/ms.exec(SURVEY_SCRIPT) ?? []
   const printed = ['1', '2'].map(version =>
-    execFileSync('sh', ['-c', loop.replaceAll('/sys/fs/cgroup', version)], { cwd: root, encoding: 'utf8' }))
-  t.strictSame(printed.map(text => parseSurvey(text, 0, 0).missingControllers), [['memory'], ['cpu']])
+    execFileSync('sh', ['-c', loop.replaceAll('/sys/fs/cgroup', version)], { cwd: root, encoding: 'utf8' })
+  )
+  t.strictSame(
+    printed.map(text => parseSurvey(text, 0, 0).missingControllers),
+    [['memory'], ['cpu']]
+  )
 })
 
 t.test('a damaged survey gives only valid addresses and numbers', async t => {
-  t.doesNotThrow(() => fc.assert(fc.property(fc.nat(SURVEY.length), fc.string(), (at, text) => {
-    const { addresses, clockOffsetMs } = parseSurvey(SURVEY.slice(0, at) + text + SURVEY.slice(at + 3), 0, 0)
-    return addresses.every(address => isIPv4(address)) && Number.isFinite(clockOffsetMs)
-  }), { seed: 1, numRuns: 1_000 }))
+  t.doesNotThrow(() =>
+    fc.assert(
+      fc.property(fc.nat(SURVEY.length), fc.string(), (at, text) => {
+        const { addresses, clockOffsetMs } = parseSurvey(SURVEY.slice(0, at) + text + SURVEY.slice(at + 3), 0, 0)
+        return addresses.every(address => isIPv4(address)) && Number.isFinite(clockOffsetMs)
+      }),
+      { seed: 1, numRuns: 1_000 }
+    )
+  )
 })
 
 t.test('a destination never becomes an option of ssh', async t => {
@@ -52,14 +64,23 @@ t.test('a destination never becomes an option of ssh', async t => {
 
 t.test('quoted words pass a shell unchanged', async t => {
   const words = fc.sample(fc.string({ unit: fc.constantFrom(...'\'"\\$` \n*x') }), { seed: 1, numRuns: 500 })
-  t.same(execFileSync('sh', ['-c', `printf '%s\\0' ${quoted(...words)}`]).toString().split('\0'), [...words, ''])
+  t.same(
+    execFileSync('sh', ['-c', `printf '%s\\0' ${quoted(...words)}`])
+      .toString()
+      .split('\0'),
+    [...words, '']
+  )
 })
 
 t.test('a refusal of sudo or sudo-rs says what the account needs', async t => {
   for (const line of [
-    'sudo: a password is required', 'sh: 1: exec: sudo: not found', 'sudo: interactive authentication is required',
-    'sudo-rs: interactive authentication is required', "sudo-rs: I'm sorry ann. I'm afraid I can't do that"
-  ]) t.equal(explainExit(1, [line]), `the account must be root, or have sudo without a password (${line})`)
+    'sudo: a password is required',
+    'sh: 1: exec: sudo: not found',
+    'sudo: interactive authentication is required',
+    'sudo-rs: interactive authentication is required',
+    "sudo-rs: I'm sorry ann. I'm afraid I can't do that"
+  ])
+    t.equal(explainExit(1, [line]), `the account must be root, or have sudo without a password (${line})`)
 })
 
 t.test('an account that answers instead of running the script is quoted', async t => {
@@ -74,9 +95,13 @@ t.test('an account that answers instead of running the script is quoted', async 
     writeFileSync(join(folder, 'ssh'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
     await t.rejects(ssh.run('root@a', 'true'), { message })
   }
-  await failsWith(`echo 'Please login as the user "ubuntu" rather than the user "root".'; echo; exit 142`,
-    /root@a: the machine accepts only the account ubuntu; name it as ubuntu@HOST/)
-  await failsWith(String.raw`printf 'Welcome\n\033[1mThis account is not available.\r\n'; exit 1`,
-    /the account runs no commands, and answers "This account is not available\." \(exit code 1\)/)
+  await failsWith(
+    `echo 'Please login as the user "ubuntu" rather than the user "root".'; echo; exit 142`,
+    /root@a: the machine accepts only the account ubuntu; name it as ubuntu@HOST/
+  )
+  await failsWith(
+    String.raw`printf 'Welcome\n\033[1mThis account is not available.\r\n'; exit 1`,
+    /the account runs no commands, and answers "This account is not available\." \(exit code 1\)/
+  )
   await failsWith('echo Welcome; echo hivemind-output-begins; echo no space >&2; exit 1', /root@a: no space/)
 })

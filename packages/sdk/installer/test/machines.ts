@@ -11,8 +11,16 @@ const addressOf = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}`
 export const empty = (name: string, change: Partial<Survey> = {}): Surveyed => ({
   destination: name,
   survey: {
-    ...parseSurvey('', 0, 0), identity: name, hostName: name, system: 'debian 13', architecture: 'amd64',
-    hasSystemd: true, memoryBytes: 2 ** 31, freeDiskBytes: 2 ** 34, addresses: [addressOf(name)], ...change
+    ...parseSurvey('', 0, 0),
+    identity: name,
+    hostName: name,
+    system: 'debian 13',
+    architecture: 'amd64',
+    hasSystemd: true,
+    memoryBytes: 2 ** 31,
+    freeDiskBytes: 2 ** 34,
+    addresses: [addressOf(name)],
+    ...change
   }
 })
 

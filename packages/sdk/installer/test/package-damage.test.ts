@@ -13,7 +13,7 @@ const root = t.testdir({ tree: { DEBIAN: { control }, file: 'content' } })
 const path = join(root, 'tree.deb')
 const skip = findProgram('dpkg-deb') === undefined && 'needs dpkg-deb'
 
-function build (compression: string): Buffer {
+function build(compression: string): Buffer {
   chmodSync(join(root, 'tree/DEBIAN'), 0o755)
   execFileSync('dpkg-deb', [`-Z${compression}`, '--root-owner-group', '--build', join(root, 'tree')])
   return readFileSync(path)
@@ -23,8 +23,15 @@ t.test('a package of any compression passes unless it is cut', { skip }, async t
   for (const content of ['gzip', 'xz', 'none'].map(build)) {
     t.equal(await findDamage(content), null)
     // The first eight bytes name the format, and the last one may be padding.
-    await t.resolves(fc.assert(fc.asyncProperty(fc.integer({ min: 8, max: content.length - 2 }),
-      async length => await findDamage(content.subarray(0, length)) !== null), { seed: 1 }))
+    await t.resolves(
+      fc.assert(
+        fc.asyncProperty(
+          fc.integer({ min: 8, max: content.length - 2 }),
+          async length => (await findDamage(content.subarray(0, length))) !== null
+        ),
+        { seed: 1 }
+      )
+    )
   }
 })
 
@@ -32,11 +39,15 @@ t.test('a package with changed bytes is refused before a machine reads it', { sk
   const content = build('gzip')
   const header = content.indexOf('data.tar.gz')
   for (const [offset, damage] of [
-    [header - 20, 'its control.tar.gz is corrupt'], [header, 'it has no data.tar'],
-    [header + 48, `the header at byte ${header} is invalid`], [content.length - 9, 'its data.tar.gz is corrupt']
+    [header - 20, 'its control.tar.gz is corrupt'],
+    [header, 'it has no data.tar'],
+    [header + 48, `the header at byte ${header} is invalid`],
+    [content.length - 9, 'its data.tar.gz is corrupt']
   ] as const) {
     writeFileSync(path, Buffer.from(content).fill('X', offset, offset + 8))
-    await t.rejects(givenPackages([path], {} as never),
-      { code: 'HIVE_INSTALL_REFUSED', message: `the package ${path} is damaged: ${damage}; download or build it again` })
+    await t.rejects(givenPackages([path], {} as never), {
+      code: 'HIVE_INSTALL_REFUSED',
+      message: `the package ${path} is damaged: ${damage}; download or build it again`
+    })
   }
 })

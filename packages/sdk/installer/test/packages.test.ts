@@ -12,7 +12,7 @@ t.test('only the packages that machines need are loaded, each once', async t => 
   const loaded: string[] = []
   const sources = [SOURCE, { ...SOURCE, origin: 'spare.deb' }, ARM_SOURCE].map(facts => ({
     ...facts,
-    async load () {
+    async load() {
       loaded.push(facts.origin)
       return Buffer.from(facts.origin)
     }

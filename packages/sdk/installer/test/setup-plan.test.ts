@@ -4,8 +4,15 @@ import type { Survey } from '../src/machine/survey.ts'
 import { type Inventory, linkRefusals, planSetup } from '../src/setup/plan.ts'
 import { ARM_SOURCE, empty, installed, member, SOURCE } from './machines.ts'
 
-const USUAL: Inventory =
-  { named: [], cluster: null, links: [], sources: [SOURCE], shortages: new Map(), packages: [], needsContext: true }
+const USUAL: Inventory = {
+  named: [],
+  cluster: null,
+  links: [],
+  sources: [SOURCE],
+  shortages: new Map(),
+  packages: [],
+  needsContext: true
+}
 const plan = (change: Partial<Inventory>) => planSetup({ ...USUAL, ...change })
 
 /** Capital letters are voters. */
@@ -23,8 +30,16 @@ t.test('a member behind NAT is not made a voter', async t => {
 
 t.test('the number of voters ends odd, wherever an earlier run has stopped', async t => {
   for (const [before, added, voters] of [
-    ['', 'a', 'a'], ['', 'ab', 'a'], ['', 'abc', 'abc'], ['', 'abcde', 'abc'], ['A', 'bcd', 'bc'], ['AB', 'cd', 'c'],
-    ['ABC', 'd', ''], ['Ab', 'c', 'bc'], ['ABCD', 'ef', 'e'], ['Abc', '', '']
+    ['', 'a', 'a'],
+    ['', 'ab', 'a'],
+    ['', 'abc', 'abc'],
+    ['', 'abcde', 'abc'],
+    ['A', 'bcd', 'bc'],
+    ['AB', 'cd', 'c'],
+    ['ABC', 'd', ''],
+    ['Ab', 'c', 'bc'],
+    ['ABCD', 'ef', 'e'],
+    ['Abc', '', '']
   ] as const) {
     const { nodes, promotions } = plan({
       named: [...added].map(name => empty(name)),
@@ -76,8 +91,9 @@ t.test('the plan warns of what an agent can do without', async t => {
   t.match(plan({ named }).notes, [/a runs ubuntu 24.04/, /no loop devices/, /apache2 uses port 80/])
   t.match(plan({ named: [empty('a', { memoryBytes: 2 ** 29 })] }).notes, [/little or none for containers/])
   t.notMatch(plan({ named: [empty('a', { memoryBytes: 960 * 2 ** 20 })] }).notes.join(), /of memory/)
-  t.match(plan({ named: [empty('a', { hasLoopDevices: true, missingControllers: ['memory'] })] }).notes,
-    [/^a cannot run containers, because its control groups cannot limit memory:/])
+  t.match(plan({ named: [empty('a', { hasLoopDevices: true, missingControllers: ['memory'] })] }).notes, [
+    /^a cannot run containers, because its control groups cannot limit memory:/
+  ])
 })
 
 t.test('a new node needs a package of the release that its cluster runs', async t => {
@@ -100,16 +116,20 @@ t.test('a system that lacks a package is refused with what would help', async t 
     ['debian 13', 'no route', ', and cannot update its lists: no route']
   ] as const) {
     const shortages = new Map([['a', { packages: ['libnginx-mod-http-lua'], fetchError }]])
-    t.strictSame(plan({ named: [empty('a', { system })], shortages }).refusals,
-      [`a: apt finds no libnginx-mod-http-lua for ${system}${advice}`])
+    t.strictSame(plan({ named: [empty('a', { system })], shortages }).refusals, [
+      `a: apt finds no libnginx-mod-http-lua for ${system}${advice}`
+    ])
   }
 })
 
 t.test('hosts with the same name become nodes with different names', async t => {
-  const named = ['Web_1.example.com', 'web-1', 'a', '_', 'localhost']
-    .map((hostName, at) => empty('bcdef'.charAt(at), { hostName }))
-  t.same(plan({ named, cluster: clusterOf('A') }).nodes.map(({ name }) => name),
-    ['web-1', 'web-1-2', 'a-2', 'node', 'node-2'])
+  const named = ['Web_1.example.com', 'web-1', 'a', '_', 'localhost'].map((hostName, at) =>
+    empty('bcdef'.charAt(at), { hostName })
+  )
+  t.same(
+    plan({ named, cluster: clusterOf('A') }).nodes.map(({ name }) => name),
+    ['web-1', 'web-1-2', 'a-2', 'node', 'node-2']
+  )
 })
 
 t.test('a public address is used only if the private one leads nowhere', async t => {
@@ -137,13 +157,18 @@ t.test('a member with ufw admits the new node, and its port must be open afterwa
 t.test('a closed port of hypervisors is a warning, and no refusal', async t => {
   const links = [{ from: 'b', to: 'a', address: '10.0.0.1', state: 'open', closed: ['UDP 7457'] } as const]
   const { refusals, warnings } = plan({ named: [empty('a'), empty('b')], links })
-  t.strictSame([refusals, warnings.map(text => text.split(';')[0])],
-    [[], ['applications will not work on a: UDP 7457 at 10.0.0.1 cannot be reached from b']])
+  t.strictSame(
+    [refusals, warnings.map(text => text.split(';')[0])],
+    [[], ['applications will not work on a: UDP 7457 at 10.0.0.1 cannot be reached from b']]
+  )
 })
 
 t.test('a taken HTTPS port refuses the first machine, and is a warning on further voters', async t => {
   const listeners = new Map([[7443, 'x']])
   const { refusals, warnings } = plan({ named: [...'abcd'].map(name => empty(name, { listeners })) })
   t.strictSame(refusals, ['a: port 7443 is in use by x'])
-  t.strictSame(warnings.map(text => text.split(',')[0]), ['b: port 7443 is in use by x', 'c: port 7443 is in use by x'])
+  t.strictSame(
+    warnings.map(text => text.split(',')[0]),
+    ['b: port 7443 is in use by x', 'c: port 7443 is in use by x']
+  )
 })

@@ -23,7 +23,7 @@ t.test('the state of a node decides whether and when it is upgraded', async t =>
     [OLD, { ...OLD, packages: new Set() }, /by hand/]
   ]
   for (const [state, survey, expected] of cases) {
-    const machines = [installed('a', OLD), ...survey === null ? [] : [installed('b', survey)]]
+    const machines = [installed('a', OLD), ...(survey === null ? [] : [installed('b', survey)])]
     const { refusals, nodes } = planUpgrade([member('a', OLD), member('b', state)], machines, RELEASE)
     t.match(refusals.join() || nodes.map(node => node.member.name).join(), expected)
   }
@@ -35,14 +35,20 @@ t.test('a cluster with two kinds of processors needs two packages of one release
   const refusalsWith = (version: string) =>
     planUpgrade(members, machines, { ...RELEASE, sources: [SOURCE, { ...ARM_SOURCE, version }] }).refusals
   t.strictSame(refusalsWith('0.1.3'), [])
-  t.strictSame(refusalsWith('0.1.4'),
-    ['the packages have the releases 0.1.3 (new.deb) and 0.1.4 (arm.deb), expected the same for all processors'])
+  t.strictSame(refusalsWith('0.1.4'), [
+    'the packages have the releases 0.1.3 (new.deb) and 0.1.4 (arm.deb), expected the same for all processors'
+  ])
 })
 
-function healthOf (change: Partial<Health['status']['item']>, more: Partial<Health> = {}): Health {
+function healthOf(change: Partial<Health['status']['item']>, more: Partial<Health> = {}): Health {
   const item = {
-    phase: 'member', degraded: false, commitIndex: 9, appliedIndex: 9, quorum: { voters: 3, reachable: 3 },
-    agent: { version: '0.1.3', pid: 1 }, ...change
+    phase: 'member',
+    degraded: false,
+    commitIndex: 9,
+    appliedIndex: 9,
+    quorum: { voters: 3, reachable: 3 },
+    agent: { version: '0.1.3', pid: 1 },
+    ...change
   }
   return { status: { item, meta: { stale: false } }, roles: [], problems: [], ...more }
 }
@@ -54,7 +60,8 @@ t.test('an upgrade waits for the agent and all voters', async t => {
     [{ degraded: true }, /leader/],
     [{ commitIndex: 5_000 }, /catching up/],
     [{ quorum: { voters: 3, reachable: 2 } }, /2 of 3/]
-  ] as const) t.match(obstacleOf(healthOf(change), '0.1.3', []), reason)
+  ] as const)
+    t.match(obstacleOf(healthOf(change), '0.1.3', []), reason)
 })
 
 t.test('a fault stops an upgrade only if it is new', async t => {

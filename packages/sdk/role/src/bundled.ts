@@ -18,7 +18,7 @@ const BUNDLES = new Map([
 ])
 
 registerHooks({
-  resolve (specifier, context, next) {
+  resolve(specifier, context, next) {
     const found = next(specifier, context)
     return { ...found, url: BUNDLES.get(found.url) ?? found.url }
   }

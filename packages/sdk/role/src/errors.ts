@@ -7,109 +7,160 @@ export const errors = defineErrors({
   HIVE_ROLE_LOAD: {
     about: 'The code of a role cannot be loaded, or does not define a role.',
     hint: 'Test it: hivemind role test PATH.',
-    exit: 2, status: 400, ...FINAL
+    exit: 2,
+    status: 400,
+    ...FINAL
   },
   HIVE_ROLE_CODE: {
     about: 'The code of a role cannot be packed, stored or fetched.',
     hint: 'Do as the message says, and try again.',
-    exit: 6, status: 409, changed: 'no', retry: 'yes'
+    exit: 6,
+    status: 409,
+    changed: 'no',
+    retry: 'yes'
   },
   HIVE_ROLE_MANIFEST: {
     about: 'The manifest of a role is invalid.',
     hint: 'Correct the named field in defineRole.',
-    exit: 2, status: 400, ...FINAL
+    exit: 2,
+    status: 400,
+    ...FINAL
   },
   HIVE_ROLE_CONFIG: {
     about: 'The configuration of a role is invalid.',
     hint: 'Correct the named setting, or what prevents its use on the node. With --set, a text that looks like a number needs quotes: \'key="1"\'.',
-    exit: 2, status: 400, ...FINAL
+    exit: 2,
+    status: 400,
+    ...FINAL
   },
   HIVE_ROLE_ACTION: {
     about: 'The role has no such action, or the input or the result of the action is invalid.',
     hint: 'Do as the message says, and add the task again.',
-    exit: 2, status: 400, ...FINAL
+    exit: 2,
+    status: 400,
+    ...FINAL
   },
   HIVE_ROLE_VERSION: {
-    about: 'This node has an incompatible version of the role\'s code, or of its protocol.',
+    about: "This node has an incompatible version of the role's code, or of its protocol.",
     hint: 'Install the enabled major version on this node, or enable the one that is installed.',
-    exit: 6, status: 409, ...FINAL
+    exit: 6,
+    status: 409,
+    ...FINAL
   },
   HIVE_ROLE_PROTOCOL: {
     about: 'The role process sent an invalid or oversized message.',
     hint: 'None: the process is restarted. Report it to the author of the role.',
-    exit: 1, status: 502, ...FINAL
+    exit: 1,
+    status: 502,
+    ...FINAL
   },
   HIVE_ROLE_USER: {
     about: 'A role cannot run as its account on this node.',
     hint: 'Create the account and let it read the code of the role, or enable the role on other nodes.',
-    exit: 6, status: 409, ...FINAL
+    exit: 6,
+    status: 409,
+    ...FINAL
   },
   HIVE_ROLE_REVOKED: {
     about: 'This node does not hold the role any more, so the role can write nothing.',
     hint: 'None: the present holder does the work.',
-    exit: 6, status: 409, ...FINAL
+    exit: 6,
+    status: 409,
+    ...FINAL
   },
   HIVE_ROLE_ASK: {
     about: 'The role has no such request, or its input is invalid.',
     hint: 'Correct what the message names. It lists the requests of the role if this one is unknown.',
-    exit: 2, status: 400, ...FINAL
+    exit: 2,
+    status: 400,
+    ...FINAL
   },
   HIVE_ROLE_FORBIDDEN: {
     about: 'The caller lacks the right that a request to a role needs.',
-    hint: 'Run the command as root on the node that it is about, or sign in with the permission that it needs. ' +
+    hint:
+      'Run the command as root on the node that it is about, or sign in with the permission that it needs. ' +
       'During an upgrade, run it on an upgraded voter.',
-    exit: 4, status: 403, ...FINAL
+    exit: 4,
+    status: 403,
+    ...FINAL
   },
   HIVE_ROLE_DECLINED: {
     about: 'The role refused a request, for the reason in the message.',
     hint: 'Do as the message says, and try again.',
-    exit: 6, status: 409, ...FINAL
+    exit: 6,
+    status: 409,
+    ...FINAL
   },
   HIVE_ROLE_INCOMPLETE: {
     about: 'The role began what was requested, and it has not come about.',
     hint: 'Do as the message says.',
-    exit: 1, status: 409, changed: 'unknown', retry: 'yes'
+    exit: 1,
+    status: 409,
+    changed: 'unknown',
+    retry: 'yes'
   },
   HIVE_ROLE_UNCHECKED: {
     about: 'The shipped role that owns the kind must check the write of an operator, and cannot do that now.',
     hint: 'Try again in a moment. If it lasts, see whether the role is enabled and works: hivemind role list',
-    exit: 1, status: 503, changed: 'no', retry: 'yes'
+    exit: 1,
+    status: 503,
+    changed: 'no',
+    retry: 'yes'
   },
   HIVE_ROLE_ELSEWHERE: {
     about: 'The role does not work on this node now.',
-    hint: 'Find its holders: hivemind role list. Commands and requests choose one with --on NODE. ' +
+    hint:
+      'Find its holders: hivemind role list. Commands and requests choose one with --on NODE. ' +
       'If it fails or crashes on a holder, see why: hivemind problems',
-    exit: 5, status: 404, changed: 'no', retry: 'yes'
+    exit: 5,
+    status: 404,
+    changed: 'no',
+    retry: 'yes'
   },
   HIVE_ROLE_FACTS: {
     about: 'A role published too many facts, or used a topic that its manifest does not declare.',
     hint: 'Publish less, or add the topic to "publishes" in the manifest.',
-    exit: 1, status: 409, ...FINAL
+    exit: 1,
+    status: 409,
+    ...FINAL
   },
   HIVE_CRON_SCHEDULE: {
     about: 'A schedule is not a cron expression, has an unknown time zone, or never matches.',
     hint: 'Use five fields such as "30 2 * * *" or @daily, and a time zone such as Europe/Amsterdam.',
-    exit: 2, status: 400, ...FINAL
+    exit: 2,
+    status: 400,
+    ...FINAL
   },
   HIVE_ROLE_BEHIND: {
     about: 'A write of the role is in the log, but the role has not received it within the time limit.',
     hint: 'Do not write it again: reconcile is called with it when this node catches up.',
-    exit: 8, status: 504, changed: 'unknown', retry: 'no'
+    exit: 8,
+    status: 504,
+    changed: 'unknown',
+    retry: 'no'
   },
   HIVE_SECRET_BINARY: {
     about: 'A secret is not text.',
     hint: 'Read it with context.secretBytes.',
-    exit: 1, status: 409, ...FINAL
+    exit: 1,
+    status: 409,
+    ...FINAL
   },
   HIVE_ROLE_PROCESS: {
     about: 'A program that a role runs exited before it was ready, or the role declares no such program.',
     hint: 'Do as the message says. All its output is in processes/ROLE.NAME/output.log in the data directory.',
-    exit: 1, status: 502, changed: 'no', retry: 'yes'
+    exit: 1,
+    status: 502,
+    changed: 'no',
+    retry: 'yes'
   },
   HIVE_ROLE_ENDED: {
     about: 'The role process exited before it answered. A request may have been carried out, or a part of it.',
     hint: 'See why, and its last output: hivemind role show NAME.',
-    exit: 1, status: 502, changed: 'no', retry: 'yes'
+    exit: 1,
+    status: 502,
+    changed: 'no',
+    retry: 'yes'
   }
 })
 
@@ -126,10 +177,10 @@ export interface Refusal {
 }
 
 export const refusalError = ({ code, message, changed }: Refusal): HivemindError =>
-  new HivemindError({ ...errorFrom(code, message), ...changed !== undefined && { changed } })
+  new HivemindError({ ...errorFrom(code, message), ...(changed !== undefined && { changed }) })
 
 /** The error for a code that another process sent. An invalid code becomes HIVE_ROLE_PROTOCOL. */
-export function errorFrom (code: string, message: string): ErrorDetails {
+export function errorFrom(code: string, message: string): ErrorDetails {
   if (Object.hasOwn({ ...sharedErrors, ...errors }, code)) return errorOf(code as keyof typeof errors, message)
   const known = /^HIVE_[A-Z0-9_]{1,59}$/.test(code) ? code : 'HIVE_ROLE_PROTOCOL'
   const hint = 'Look the code up in docs/errors.md.'

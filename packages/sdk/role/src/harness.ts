@@ -8,7 +8,12 @@ import { HivemindError, type Numbering } from '@hivemind/base'
 import { FOLLOW_UP_REQUEST, SEQUENCE_REQUEST } from './context/appends.ts'
 import { MEMBERSHIP_REQUEST } from './context/membership.ts'
 import {
-  ADDRESSES_REQUEST, type ClusterProblems, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST,
+  ADDRESSES_REQUEST,
+  type ClusterProblems,
+  EVENTS_REQUEST,
+  PROBLEMS_REQUEST,
+  REFRESH_REQUEST,
+  SILENCE_REQUEST,
   silenceRequest
 } from './context/queries.ts'
 import type { ResourceQuery } from './context/resources.ts'
@@ -22,7 +27,13 @@ import { LOSSES_ASK, limitLosses, type ProposedChange } from './definition/losse
 import { errorFrom, errorOf } from './errors.ts'
 import { traceErrors } from './failures/tracing.ts'
 import {
-  AgentDouble, answerMembership, type CauseAndReason, causeAndReason, eventsIn, SecretsDouble, withoutReadiness
+  AgentDouble,
+  answerMembership,
+  type CauseAndReason,
+  causeAndReason,
+  eventsIn,
+  SecretsDouble,
+  withoutReadiness
 } from './harness/agent-double.ts'
 import { ContractsDouble } from './harness/contracts-double.ts'
 import { FailureWatch, keepStack } from './harness/failure-watch.ts'
@@ -48,7 +59,10 @@ export interface HarnessOptions {
 }
 
 /** A write of the role, with the fence that it used, and the cause and reason if it has them. */
-export interface Written extends CauseAndReason { readonly fence: number, readonly fact: RoleFact }
+export interface Written extends CauseAndReason {
+  readonly fence: number
+  readonly fact: RoleFact
+}
 
 export class Harness {
   readonly #role: Role
@@ -64,7 +78,7 @@ export class Harness {
   /** Its present observations, by resource id. */
   observed: Readonly<Record<string, unknown>> = {}
   /** Broadcasts that it has sent. */
-  readonly broadcasts: Array<{ readonly topic: string, readonly value: unknown }> = []
+  readonly broadcasts: Array<{ readonly topic: string; readonly value: unknown }> = []
   /** What `silentMs` returns, by the id of a node; null for others. */
   readonly silentMs = new Map<string, number>()
   /** What `context.problems` returns. */
@@ -81,13 +95,19 @@ export class Harness {
   readonly #secrets: SecretsDouble
   readonly #contracts: ContractsDouble
   readonly #log: LogDouble
-  #writeError: { readonly code: string, readonly message: string } | null = null
+  #writeError: { readonly code: string; readonly message: string } | null = null
   #isWritten = false
 
   /** @throws {HivemindError} HIVE_ROLE_CONFIG when the configuration is invalid */
-  constructor (role: Role, {
-    config = {}, self = { id: '12D3KooWa', name: 'a' }, cluster = { id: 'C1', name: 'test' }, secrets = {}
-  }: HarnessOptions = {}) {
+  constructor(
+    role: Role,
+    {
+      config = {},
+      self = { id: '12D3KooWa', name: 'a' },
+      cluster = { id: 'C1', name: 'test' },
+      secrets = {}
+    }: HarnessOptions = {}
+  ) {
     const read = role.readConfig(config)
     if ('refusal' in read) throw new HivemindError(read.refusal)
     traceErrors()
@@ -104,20 +124,34 @@ export class Harness {
   }
 
   /** How often `reconcile` succeeded. */
-  get reconciled (): number { return this.said.filter(({ type }) => type === 'reconciled').length }
-  get failures (): readonly string[] { return this.said.flatMap(one => one.type === 'failed' ? [one.message] : []) }
+  get reconciled(): number {
+    return this.said.filter(({ type }) => type === 'reconciled').length
+  }
+  get failures(): readonly string[] {
+    return this.said.flatMap(one => (one.type === 'failed' ? [one.message] : []))
+  }
   /** Programs that the role has started. No real ones run, and each is ready at once. */
-  get processes (): AgentDouble['processes'] { return this.#agent.processes }
+  get processes(): AgentDouble['processes'] {
+    return this.#agent.processes
+  }
   /** Instances that the role offers, by service. */
-  get served (): AgentDouble['served'] { return this.#agent.served }
-  get config (): Readonly<Record<string, unknown>> { return this.#config }
+  get served(): AgentDouble['served'] {
+    return this.#agent.served
+  }
+  get config(): Readonly<Record<string, unknown>> {
+    return this.#config
+  }
   /** The members of the cluster, without those that the role has removed. */
-  get members (): RoleState['members'] { return this.#state.members }
+  get members(): RoleState['members'] {
+    return this.#state.members
+  }
   /** All resources, also those that the role wrote. */
-  get resources (): RoleState['resources'] { return this.#state.resources }
+  get resources(): RoleState['resources'] {
+    return this.#state.resources
+  }
 
   /** Change the state. Fields that are left out keep their value; resources replace those that the role wrote. */
-  apply (change: Partial<Omit<RoleState, 'self'>>): this {
+  apply(change: Partial<Omit<RoleState, 'self'>>): this {
     this.#state = { ...this.#state, ...change }
     this.#index++
     this.#update()
@@ -125,7 +159,7 @@ export class Harness {
   }
 
   /** Grant the role, with a new fence. */
-  grant (): this {
+  grant(): this {
     this.#fence = ++this.#index
     this.#log.restart()
     this.#update()
@@ -138,16 +172,16 @@ export class Harness {
    *
    * @throws {HivemindError} HIVE_EVENT_INVALID if the payload fails the schema of a type from `defineEvent`
    */
-  append<Of extends EventType> (type: Of, payload: NewPayloadOf<Of>): LoggedEvent
-  append (type: string, payload?: unknown): LoggedEvent
-  append (of: EventType | string, payload: unknown = null): LoggedEvent {
+  append<Of extends EventType>(type: Of, payload: NewPayloadOf<Of>): LoggedEvent
+  append(type: string, payload?: unknown): LoggedEvent
+  append(of: EventType | string, payload: unknown = null): LoggedEvent {
     const type = typeof of === 'string' ? of : of.type
     this.#contracts.checkPayload(type, payload)
     return this.#log.append(++this.#index, type, payload, `person:test@${this.#self.name}`)
   }
 
   /** The payloads of all events of a type that have taken effect, in order. */
-  appended<Of extends EventType> ({ type }: Of): ReadonlyArray<NewPayloadOf<Of>> {
+  appended<Of extends EventType>({ type }: Of): ReadonlyArray<NewPayloadOf<Of>> {
     return this.#log.payloadsOf(type) as Array<NewPayloadOf<Of>>
   }
 
@@ -157,14 +191,16 @@ export class Harness {
    *
    * @throws when a payload is invalid, or `resume` or `apply` fails; the next call tries again
    */
-  async deliver (): Promise<Delivered> {
+  async deliver(): Promise<Delivered> {
     await this.settled()
     return await this.#log.deliver(this.#runner, this.#state.lineage ?? 'test')
   }
 
   /** Run an action, as a task does. */
-  async act (
-    action: string, input: ActionRequest['input'] = {}, over: Partial<ActionRequest> = {}
+  async act(
+    action: string,
+    input: ActionRequest['input'] = {},
+    over: Partial<ActionRequest> = {}
   ): Promise<ActionResult> {
     const act = { task: `T${++this.#index}`, attempt: 1, action, input, ...over }
     return await this.#runner.act(act, new AbortController().signal)
@@ -176,19 +212,27 @@ export class Harness {
    *
    * @throws what it throws
    */
-  async run (name: string): Promise<void> { await this.#runner.run(name) }
+  async run(name: string): Promise<void> {
+    await this.#runner.run(name)
+  }
 
   /** Until when it would sleep if nothing disturbed it; 0 if it would stay awake. */
-  async sleepsUntil (): Promise<number> { return (await this.#runner.consentToSleep())?.untilMs ?? 0 }
+  async sleepsUntil(): Promise<number> {
+    return (await this.#runner.consentToSleep())?.untilMs ?? 0
+  }
 
   /** The problems that it reports now, worst first; none while it is not held. @throws when one is invalid */
-  async problems (): Promise<readonly CheckedProblem[]> { return await this.#runner.problems() ?? [] }
+  async problems(): Promise<readonly CheckedProblem[]> {
+    return (await this.#runner.problems()) ?? []
+  }
 
   /** Its metrics, as a scrape gets them. @throws when one is invalid */
-  async metrics (): Promise<readonly Metric[]> { return (await this.#runner.metrics())?.metrics ?? [] }
+  async metrics(): Promise<readonly Metric[]> {
+    return (await this.#runner.metrics())?.metrics ?? []
+  }
 
   /** Revoke the role. Resolves when its work has ended, and it has cleaned up. */
-  async revoke (reason: ReleaseReason = 'moved'): Promise<void> {
+  async revoke(reason: ReleaseReason = 'moved'): Promise<void> {
     this.#fence = null
     await this.#runner.revoke(reason)
   }
@@ -196,20 +240,20 @@ export class Harness {
   /**
    * Lose the quorum, or get it back. A role with `degraded: 'stop'` is revoked and granted again, as the agent does.
    */
-  async degrade (degraded: boolean): Promise<void> {
+  async degrade(degraded: boolean): Promise<void> {
     this.#degraded = degraded
     if (degraded && this.#role.manifest.degraded === 'stop') return await this.#runner.revoke('degraded')
     this.#update()
   }
 
   /** End it without cleaning up, like a killed process. */
-  crash (): void {
+  crash(): void {
     void this.#runner.stop(null)
     this.#runner = this.#start()
   }
 
   /** Crash it, and start it again with the present state and fence. */
-  restart (): this {
+  restart(): this {
     this.crash()
     this.#update()
     return this
@@ -220,17 +264,19 @@ export class Harness {
    *
    * @param isWritten - whether they reach the log nevertheless, as when only the answer is lost
    */
-  refuseWith (error: { readonly code: string, readonly message: string } | null, isWritten = false): this {
+  refuseWith(error: { readonly code: string; readonly message: string } | null, isWritten = false): this {
     this.#writeError = error
     this.#isWritten = isWritten
     return this
   }
 
   /** Names of all secrets, also those that the role wrote. */
-  get secrets (): readonly string[] { return this.#secrets.names }
+  get secrets(): readonly string[] {
+    return this.#secrets.names
+  }
 
   /** Change a secret; null removes it. The role reconciles again. */
-  setSecret (name: string, value: string | Uint8Array | null): this {
+  setSecret(name: string, value: string | Uint8Array | null): this {
     this.#secrets.set(name, value)
     this.#runner.again()
     return this
@@ -243,29 +289,32 @@ export class Harness {
    *   `{ asker: { permission: 'operator' } }`, and `{ standby: true }` to ask a process that does not hold the role
    * @throws {HivemindError} as `Runner.ask`
    */
-  async ask (name: string, input: unknown = {}, terms: boolean | Partial<AskTerms> = false): Promise<unknown> {
+  async ask(name: string, input: unknown = {}, terms: boolean | Partial<AskTerms> = false): Promise<unknown> {
     const given = typeof terms === 'boolean' ? { readsOnly: terms } : terms
     if (given.standby === true) this.#runner.apply(this.#sent.changesTo(structuredClone(this.#state)))
     return await this.#runner.ask(name, input, { readsOnly: false, ...given, signal: new AbortController().signal })
   }
 
   /** What the role says that a change would take away. */
-  async losses (change: ProposedChange): Promise<readonly string[]> {
-    return await this.ask(LOSSES_ASK, { changes: [change] }) as readonly string[]
+  async losses(change: ProposedChange): Promise<readonly string[]> {
+    return (await this.ask(LOSSES_ASK, { changes: [change] })) as readonly string[]
   }
 
   /** What the dry run of a request finds that it would take away. */
-  async lossesOfAsk (name: string, input: unknown = {}): Promise<readonly string[]> {
+  async lossesOfAsk(name: string, input: unknown = {}): Promise<readonly string[]> {
     const found: Array<readonly string[]> = []
     const answer = await this.#runner.ask(name, input, {
-      readsOnly: false, dryRun: true, signal: new AbortController().signal, announced: losses => found.push(losses)
+      readsOnly: false,
+      dryRun: true,
+      signal: new AbortController().signal,
+      announced: losses => found.push(losses)
     })
     if (isStream(answer)) for await (const _value of answer);
     return limitLosses(found.flat())
   }
 
   /** Let it receive a broadcast. @throws what its function throws, as `ask` does */
-  async receive (topic: string, value: unknown, from: Self = this.#self): Promise<void> {
+  async receive(topic: string, value: unknown, from: Self = this.#self): Promise<void> {
     await this.ask(receiveAsk(topic), structuredClone({ value, from }))
   }
 
@@ -274,11 +323,15 @@ export class Harness {
    *
    * @throws the error of `reconcile`, when it has kept failing for ten seconds, or for one if waiting cannot help
    */
-  async settled (): Promise<void> { await this.#failures.until(this.#runner) }
+  async settled(): Promise<void> {
+    await this.#failures.until(this.#runner)
+  }
 
-  async stop (): Promise<void> { await this.#runner.stop() }
+  async stop(): Promise<void> {
+    await this.#runner.stop()
+  }
 
-  #start (): Runner {
+  #start(): Runner {
     this.#log.restart()
     this.#sent = new SentRows(this.#role.track === undefined)
     return new Runner(withoutReadiness(this.#role), {
@@ -295,8 +348,12 @@ export class Harness {
         await null // As with an agent, nothing is written while the role's code runs.
         return this.#propose({ fence, fact, ...causeAndReason(cause, reason) })
       },
-      publish: (topic, facts) => { this.published.set(topic, structuredClone(facts)) },
-      observe: seen => { this.observed = structuredClone(seen) },
+      publish: (topic, facts) => {
+        this.published.set(topic, structuredClone(facts))
+      },
+      observe: seen => {
+        this.observed = structuredClone(seen)
+      },
       request: async (name, input) => {
         if (name === 'resource') return this.#registry.read(input as ResourceQuery, this.#state.resources)
         if (name === BATCH_REQUEST || name === CHECK_REQUEST) return this.#proposeAll(input as BatchInput, name)
@@ -318,23 +375,23 @@ export class Harness {
     })
   }
 
-  #update (): void {
+  #update(): void {
     if (this.#fence === null || (this.#degraded && this.#role.manifest.degraded === 'stop')) return
     this.#runner.apply(this.#sent.changesTo(structuredClone(this.#state)))
     this.#runner.update({ index: this.#index, fence: this.#fence, degraded: this.#degraded })
   }
 
-  #changeMembers (input: unknown): unknown {
+  #changeMembers(input: unknown): unknown {
     const { members, answer } = answerMembership(input, this.#state)
     if (members !== this.#state.members) this.apply({ members })
     return answer
   }
 
-  #refresh (): void {
+  #refresh(): void {
     if (this.#degraded) throw new HivemindError(errorFrom('HIVE_TIMEOUT', 'there is no quorum to ask'))
   }
 
-  #proposeAll (input: BatchInput, request: string): BatchAnswer {
+  #proposeAll(input: BatchInput, request: string): BatchAnswer {
     const fence = this.#fence ?? 0
     return input.facts.map(({ cause = input.cause, reason, once, ...fact }) => {
       try {
@@ -348,7 +405,7 @@ export class Harness {
     })
   }
 
-  #propose (one: Written, once?: Numbering): LogPosition & { readonly repeated?: true } {
+  #propose(one: Written, once?: Numbering): LogPosition & { readonly repeated?: true } {
     const { fence, fact } = one
     if (fence !== this.#fence) {
       this.refused.push(one)

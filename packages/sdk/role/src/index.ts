@@ -1,10 +1,41 @@
 /** `@hivemind/role`: what the author of a role imports. `selectorIn` is the name of `parseSelector` in 0.1.0. */
 export {
-  type ColumnNames, type CommandWords, coversApp, coversHost, decodeText, defineProblem, didYouMean, type HostPort,
-  hivemind, ipFamily, isGranted, NAMES, type ProblemFactory, type ProblemType, parseDuration, parseHost,
-  parseHostPort, parseSelector, parseSelector as selectorIn, parseSize, parseTable, problemFactory,
-  type RaisedProblem, remedyText, type ScopeGrant, type Selector, type Severity, type Step, selects, shellLine, step,
-  type Table, type TableRow, type Tags, type TokenScope, withPort
+  type ColumnNames,
+  type CommandWords,
+  coversApp,
+  coversHost,
+  decodeText,
+  defineProblem,
+  didYouMean,
+  type HostPort,
+  hivemind,
+  ipFamily,
+  isGranted,
+  NAMES,
+  type ProblemFactory,
+  type ProblemType,
+  parseDuration,
+  parseHost,
+  parseHostPort,
+  parseSelector,
+  parseSelector as selectorIn,
+  parseSize,
+  parseTable,
+  problemFactory,
+  type RaisedProblem,
+  remedyText,
+  type ScopeGrant,
+  type Selector,
+  type Severity,
+  type Step,
+  selects,
+  shellLine,
+  step,
+  type Table,
+  type TableRow,
+  type Tags,
+  type TokenScope,
+  withPort
 } from '@hivemind/base'
 export { inPostgres, type PostgresSql } from './consumers/postgres.ts'
 export { inSqlite } from './consumers/sqlite.ts'
@@ -19,19 +50,40 @@ export type { NewResource, ResourceChange } from './context/resources.ts'
 export type { ChangeOf, Resources, ResourcesOf } from './context/typed-resources.ts'
 export type { ProposeAll, WriteOptions, WriteResult } from './context/writes.ts'
 export {
-  type Ask, type AskContext, type AskOptions, type CallableAsk, type Caller, defineAsk, incomplete, notFound,
-  type Receive, requireApp, unmetInput
+  type Ask,
+  type AskContext,
+  type AskOptions,
+  type CallableAsk,
+  type Caller,
+  defineAsk,
+  incomplete,
+  notFound,
+  type Receive,
+  requireApp,
+  unmetInput
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
 export type { ApplyContext, Consumer, ConsumerContext, EventOf, LoggedEvent, Stored } from './definition/consumers.ts'
 export {
-  type ConfigCheck, defineRole, type Role, type RoleDefinition, type Sample, type TrackingRoleDefinition
+  type ConfigCheck,
+  defineRole,
+  type Role,
+  type RoleDefinition,
+  type Sample,
+  type TrackingRoleDefinition
 } from './definition/definition.ts'
 export type { Action, ReleaseReason, ResourceVerdict, ResourceWrite, Sleep } from './definition/hooks.ts'
 export type { ProposedChange } from './definition/losses.ts'
 export type { ProgramInput } from './definition/program.ts'
 export {
-  defineEvent, type EventType, type NewPayloadOf, NODE_FAILED, NODE_JOINED, NODE_LEFT, NODE_RETURNED, type PayloadOf
+  defineEvent,
+  type EventType,
+  type NewPayloadOf,
+  NODE_FAILED,
+  NODE_JOINED,
+  NODE_LEFT,
+  NODE_RETURNED,
+  type PayloadOf
 } from './kinds/event-type.ts'
 export { type DefinitionOf, defineKind, type InputOf, type Kind } from './kinds/kind.ts'
 export type { ResourceOf } from './kinds/typed-rows.ts'
@@ -58,5 +110,8 @@ export {
 } from './state/services.ts'
 export type * from './state/state.ts'
 export {
-  type ChangedResource, type StateTracker, type TrackedResources, trackResources
+  type ChangedResource,
+  type StateTracker,
+  type TrackedResources,
+  trackResources
 } from './state/state-tracker.ts'

@@ -16,7 +16,12 @@ import { traced, traceErrors } from './failures/tracing.ts'
 import { missingPackages, needsOf, type SystemPackages } from './manifest/node-needs.ts'
 import { followAgentClock } from './protocol/agent-clock.ts'
 import {
-  AGENT_LINE_MAX, type FromAgent, type FromRole, type Origin, PROTOCOL, readFromAgent
+  AGENT_LINE_MAX,
+  type FromAgent,
+  type FromRole,
+  type Origin,
+  PROTOCOL,
+  readFromAgent
 } from './protocol/messages.ts'
 import { NdjsonStream } from './protocol/ndjson.ts'
 import { interrupted } from './runner/actions.ts'
@@ -38,11 +43,11 @@ class RoleMain {
   readonly #lines: NdjsonStream
   readonly #proposals = new Map<
     number,
-    { readonly resolve: (place: LogPosition) => void, readonly reject: (error: Error) => void }
+    { readonly resolve: (place: LogPosition) => void; readonly reject: (error: Error) => void }
   >()
   readonly #requests = new Map<
     number,
-    { readonly resolve: (value: unknown) => void, readonly reject: (error: Error) => void }
+    { readonly resolve: (value: unknown) => void; readonly reject: (error: Error) => void }
   >()
   readonly #runningActions = new Map<number, AbortController>()
   readonly #lease = new Lease()
@@ -54,7 +59,7 @@ class RoleMain {
   /** System packages of the role, until all of them are installed. */
   #awaited: SystemPackages = {}
 
-  constructor (socket: Socket) {
+  constructor(socket: Socket) {
     socket.on('close', () => process.exit(0)) // The agent exited.
     this.#lines = new NdjsonStream({
       stream: socket,
@@ -64,46 +69,65 @@ class RoleMain {
     })
   }
 
-  #send (message: FromRole): void { this.#lines.write(message) }
+  #send(message: FromRole): void {
+    this.#lines.write(message)
+  }
 
-  #exit (reason: string): void {
+  #exit(reason: string): void {
     process.stderr.write(`the agent sent an invalid message: ${reason}\n`)
     process.exit(EXIT_PROTOCOL)
   }
 
-  #read (value: unknown): void {
+  #read(value: unknown): void {
     const message = readFromAgent(value)
     if (message === null) return this.#exit(JSON.stringify(value)?.slice(0, 200) ?? 'nothing')
     switch (message.type) {
-      case 'begin': return void this.#start(message)
-      case 'rows': return this.#runner?.apply(message)
-      case 'now': return this.#runner?.update(message)
-      case 'again': return this.#runner?.again()
+      case 'begin':
+        return void this.#start(message)
+      case 'rows':
+        return this.#runner?.apply(message)
+      case 'now':
+        return this.#runner?.update(message)
+      case 'again':
+        return this.#runner?.again()
       case 'clock':
         followAgentClock(message.offsetMs)
         return this.#runner?.followClock()
-      case 'lease': return this.#lease.renew(message.untilMs)
-      case 'revoke': return void this.#revoke(message)
-      case 'answer': return this.#answer(message)
-      case 'reply': return this.#takeReply(message)
-      case 'ask': return void this.#asks?.answer(message).then(answered => this.#send(answered))
-      case 'act': return void this.#act(message)
-      case 'consume': return void this.#consume(message)
-      case 'cease': return this.#runningActions.get(message.id)?.abort(new Error('the action was cancelled'))
-      case 'ping': return this.#send({
-        type: 'pong', id: message.id, rssBytes: process.memoryUsage.rss(), activity: this.#runner?.activity,
-        reconcilingMs: this.#runner?.reconcilingMs ?? 0, missingPackages: this.#missingPackages()
-      })
+      case 'lease':
+        return this.#lease.renew(message.untilMs)
+      case 'revoke':
+        return void this.#revoke(message)
+      case 'answer':
+        return this.#answer(message)
+      case 'reply':
+        return this.#takeReply(message)
+      case 'ask':
+        return void this.#asks?.answer(message).then(answered => this.#send(answered))
+      case 'act':
+        return void this.#act(message)
+      case 'consume':
+        return void this.#consume(message)
+      case 'cease':
+        return this.#runningActions.get(message.id)?.abort(new Error('the action was cancelled'))
+      case 'ping':
+        return this.#send({
+          type: 'pong',
+          id: message.id,
+          rssBytes: process.memoryUsage.rss(),
+          activity: this.#runner?.activity,
+          reconcilingMs: this.#runner?.reconcilingMs ?? 0,
+          missingPackages: this.#missingPackages()
+        })
     }
   }
 
-  #missingPackages (): string[] {
+  #missingPackages(): string[] {
     const missing = missingPackages(this.#awaited)
     if (missing.length === 0) this.#awaited = {}
     return missing
   }
 
-  async #start (begin: FromAgent & { type: 'begin' }): Promise<void> {
+  async #start(begin: FromAgent & { type: 'begin' }): Promise<void> {
     this.#self = begin.self
     this.#cluster = begin.cluster ?? this.#cluster
     const role = await loadRole(begin.path)
@@ -127,16 +151,25 @@ class RoleMain {
     const hasLease = manifest.holders !== 'every' && manifest.degraded === 'stop'
     const needed = {
       endsChildren: role.endsChildren ?? hasLease,
-      releaseMs, limits, receives, needs, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages(),
-      flaw, stallMs: role.stallMs, sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
+      releaseMs,
+      limits,
+      receives,
+      needs,
+      undeclared: undeclaredIn(role),
+      missingPackages: this.#missingPackages(),
+      flaw,
+      stallMs: role.stallMs,
+      sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
     }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })
     if (unusable !== null) void waitUntilUsable(role, begin, config).then(() => this.#send({ type: 'usable' }))
   }
 
-  #unfit ({ code, message }: ErrorDetails): void { this.#send({ type: 'unfit', refusal: { code, message } }) }
+  #unfit({ code, message }: ErrorDetails): void {
+    this.#send({ type: 'unfit', refusal: { code, message } })
+  }
 
-  #makeRunner (role: Role, config: unknown): Runner {
+  #makeRunner(role: Role, config: unknown): Runner {
     return new Runner(role, {
       self: this.#self,
       cluster: this.#cluster,
@@ -151,7 +184,7 @@ class RoleMain {
     })
   }
 
-  #propose (fact: RoleFact, fence: number, cause: string, origin?: Origin): Promise<LogPosition> {
+  #propose(fact: RoleFact, fence: number, cause: string, origin?: Origin): Promise<LogPosition> {
     const id = this.#nextId++
     return new Promise((resolve, reject) => {
       this.#proposals.set(id, { resolve, reject })
@@ -159,14 +192,14 @@ class RoleMain {
     })
   }
 
-  #answer ({ id, place, refusal: error }: FromAgent & { type: 'answer' }): void {
+  #answer({ id, place, refusal: error }: FromAgent & { type: 'answer' }): void {
     const proposal = this.#proposals.get(id)
     this.#proposals.delete(id)
     if (place !== null) proposal?.resolve(place)
     else proposal?.reject(refusalError(error ?? { code: '', message: 'no reason was given' }))
   }
 
-  #request (name: string, input: unknown, fence: number, origin?: Origin): Promise<unknown> {
+  #request(name: string, input: unknown, fence: number, origin?: Origin): Promise<unknown> {
     const id = this.#nextId++
     return new Promise((resolve, reject) => {
       this.#requests.set(id, { resolve, reject })
@@ -174,23 +207,23 @@ class RoleMain {
     })
   }
 
-  #takeReply ({ id, value, refusal }: FromAgent & { type: 'reply' }): void {
+  #takeReply({ id, value, refusal }: FromAgent & { type: 'reply' }): void {
     const request = this.#requests.get(id)
     this.#requests.delete(id)
     if (refusal === null) request?.resolve(value)
     else request?.reject(refusalError(refusal))
   }
 
-  async #act ({ id, type: _type, ...act }: FromAgent & { type: 'act' }): Promise<void> {
+  async #act({ id, type: _type, ...act }: FromAgent & { type: 'act' }): Promise<void> {
     const cancel = new AbortController()
     this.#runningActions.set(id, cancel)
-    const actionResult = await this.#runner?.act(act, cancel.signal) ?? interrupted('the role has not started yet')
+    const actionResult = (await this.#runner?.act(act, cancel.signal)) ?? interrupted('the role has not started yet')
     const { outcome, result, problem } = actionResult
     this.#runningActions.delete(id)
     this.#send({ type: 'acted', id, outcome, result: result as (FromRole & { type: 'acted' })['result'], problem })
   }
 
-  async #consume ({ call }: FromAgent & { type: 'consume' }): Promise<void> {
+  async #consume({ call }: FromAgent & { type: 'consume' }): Promise<void> {
     const { consumer } = call
     let toldMs = performance.now()
     const progress = (): void => {
@@ -198,12 +231,12 @@ class RoleMain {
       toldMs = performance.now()
       this.#send({ type: 'consuming', consumer })
     }
-    const outcome = await this.#runner?.consume(call, progress) ?? { type: 'interrupted' }
+    const outcome = (await this.#runner?.consume(call, progress)) ?? { type: 'interrupted' }
     toldMs = Infinity // A timer that this call has left behind says nothing about the next call.
     this.#send({ type: 'consumed', consumer, outcome })
   }
 
-  async #revoke ({ reason, after, isNodeRemoved }: FromAgent & { type: 'revoke' }): Promise<void> {
+  async #revoke({ reason, after, isNodeRemoved }: FromAgent & { type: 'revoke' }): Promise<void> {
     await this.#runner?.revoke(reason, after, isNodeRemoved)
     this.#send({ type: 'revoked' })
   }

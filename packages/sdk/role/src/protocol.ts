@@ -2,7 +2,12 @@
 export * from './compat.ts'
 export { FOLLOW_UP_REQUEST, followUpRequest, SEQUENCE_REQUEST, sequenceRequest } from './context/appends.ts'
 export {
-  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NewJoinToken, needsRequest, type RoleOnNode
+  MEMBERSHIP_REQUEST,
+  membershipRequest,
+  NEEDS_REQUEST,
+  type NewJoinToken,
+  needsRequest,
+  type RoleOnNode
 } from './context/membership.ts'
 export { type ProcessStatus, type ProgramRequest, type ProgramSpec, programRequest } from './context/programs.ts'
 export { type ServedInstance, serveRequest } from './context/publishing.ts'

@@ -23,7 +23,7 @@ export const framePath = (line: string): string => pathOf(FRAME.exec(line.trimEn
 export const sourceLocation = (error: unknown): string | null =>
   ownLocation(error) ?? (error instanceof Error ? ownLocation(error.cause) : null)
 
-function ownLocation (error: unknown): string | null {
+function ownLocation(error: unknown): string | null {
   if (!(error instanceof Error)) return null
   for (const line of (error.stack ?? '').split('\n')) {
     const [, place = '', row = ''] = FRAME.exec(line.trimEnd()) ?? []
@@ -33,20 +33,24 @@ function ownLocation (error: unknown): string | null {
   return null
 }
 
-function pathOf (place: string): string {
+function pathOf(place: string): string {
   if (!place.startsWith('file:')) return place
-  try { return fileURLToPath(place.replace(/\?.*$/, '')) } catch { return '' }
+  try {
+    return fileURLToPath(place.replace(/\?.*$/, ''))
+  } catch {
+    return ''
+  }
 }
 
 /** A connection that all addresses of a host refuse fails with an `AggregateError` that has no message of its own. */
-export function messageOf (error: unknown): string {
+export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  const [first] = error instanceof AggregateError ? error.errors as unknown[] : []
+  const [first] = error instanceof AggregateError ? (error.errors as unknown[]) : []
   return error.message || (first instanceof Error && first.message) || error.name
 }
 
 /** The message of an error, followed by the line that it comes from. */
-export function locatedMessage (error: unknown): string {
+export function locatedMessage(error: unknown): string {
   const message = messageOf(error)
   const at = sourceLocation(error)
   return at === null || message.includes(at) ? message : `${message} (${at})`
@@ -54,8 +58,11 @@ export function locatedMessage (error: unknown): string {
 
 /** Whether an error is a mistake in the role's code. A plain `Error` is what the role wants to say. */
 export const isProgrammingError = (error: unknown): boolean =>
-  error instanceof TypeError || error instanceof ReferenceError || error instanceof SyntaxError ||
-  error instanceof RangeError || !(error instanceof Error)
+  error instanceof TypeError ||
+  error instanceof ReferenceError ||
+  error instanceof SyntaxError ||
+  error instanceof RangeError ||
+  !(error instanceof Error)
 
 /** The message of an error, with the line of the role's code if it is a mistake there. */
 export const programmingErrorMessage = (error: unknown): string =>

@@ -9,7 +9,7 @@ import { json } from 'node:stream/consumers'
 import { STRIPPED_FOLDER, strippedPathOf } from './stripped-code.ts'
 
 /** @returns null for syntax that cannot be stripped, which Node reports if the role ever imports that file */
-function withoutTypes (source: Buffer): string | null {
+function withoutTypes(source: Buffer): string | null {
   try {
     return stripTypeScriptTypes(source.toString())
   } catch (error) {
@@ -20,7 +20,7 @@ function withoutTypes (source: Buffer): string | null {
 
 const directory = process.argv[2] as string
 mkdirSync(join(directory, STRIPPED_FOLDER))
-for (const file of await json(process.stdin) as readonly string[]) {
+for (const file of (await json(process.stdin)) as readonly string[]) {
   const source = readFileSync(file)
   const code = withoutTypes(source)
   if (code !== null) writeFileSync(strippedPathOf(directory, source), code)

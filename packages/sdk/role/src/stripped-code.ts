@@ -21,10 +21,10 @@ export const strippedPathOf = (directory: string, source: Uint8Array): string =>
   join(directory, STRIPPED_FOLDER, hash('sha256', source))
 
 /** Load the ES modules of the role in this directory from their copies, if it has any. */
-export function useStrippedCode (directory: string): void {
+export function useStrippedCode(directory: string): void {
   if (!existsSync(join(directory, STRIPPED_FOLDER))) return
   registerHooks({
-    load (url, context, next) {
+    load(url, context, next) {
       const source = TYPESCRIPT_MODULE.test(url) ? readCopy(directory, url) : null
       if (source === null || !isEsModule(source, context.format)) return next(url, context)
       return { format: 'module', source, shortCircuit: true }
@@ -32,17 +32,21 @@ export function useStrippedCode (directory: string): void {
   })
 }
 
-function readCopy (directory: string, url: string): string | null {
+function readCopy(directory: string, url: string): string | null {
   try {
     return readFileSync(strippedPathOf(directory, readFileSync(new URL(url))), 'utf8')
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 /** Without a `type` in package.json, Node takes a file for an ES module if it does not compile as CommonJS. */
-function isEsModule (code: string, format: string | null | undefined): boolean {
+function isEsModule(code: string, format: string | null | undefined): boolean {
   if (format === 'module-typescript' || format === 'commonjs-typescript') return format === 'module-typescript'
   try {
     compileFunction(code, ['exports', 'require', 'module', '__filename', '__dirname'])
     return false
-  } catch { return true }
+  } catch {
+    return true
+  }
 }

@@ -39,19 +39,20 @@ const CHECKS: Readonly<Record<string, Check>> = {
   [SUCCEEDS]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
-      return await finishesWithin(cluster.settled(), timeoutMs) ? null : lastFailure(cluster, 'it does not succeed')
+      return (await finishesWithin(cluster.settled(), timeoutMs)) ? null : lastFailure(cluster, 'it does not succeed')
     }),
 
   'reconcile is idempotent after a restart': async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
-      if (!await finishesWithin(cluster.settled(), timeoutMs)) return 'it does not settle'
+      if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle'
       const before = cluster.written.length
       cluster.restart()
-      if (!await finishesWithin(cluster.settled(), timeoutMs)) return 'it does not settle after a restart'
+      if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle after a restart'
       // The state does not contain events, so it may write the same ones again, and nothing else.
       const [first, second] = [cluster.written.slice(0, before), cluster.written.slice(before)].map(rows =>
-        JSON.stringify(rows.map(({ fact }) => fact)))
+        JSON.stringify(rows.map(({ fact }) => fact))
+      )
       return second === '[]' || first === second ? null : 'it writes other things the second time'
     }),
 
@@ -70,7 +71,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       cluster.apply(sample.state).grant()
       if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle'
       const collecting = Promise.all([cluster.problems(), cluster.metrics()]).then(() => {})
-      return await finishesWithin(collecting, timeoutMs) ? null : 'they are not returned in time'
+      return (await finishesWithin(collecting, timeoutMs)) ? null : 'they are not returned in time'
     }),
 
   [STOPS]: async (role, sample, timeoutMs) =>
@@ -107,11 +108,11 @@ const CONSUMER_CHECKS: Readonly<Record<string, Check>> = {
   'its consumers apply events, and continue after a restart': async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       const checking = consumersFlaw(cluster.apply(sample.state).grant(), role, sample)
-      return await finishesWithin(checking, timeoutMs) ? await checking : 'they do not return in time'
+      return (await finishesWithin(checking, timeoutMs)) ? await checking : 'they do not return in time'
     })
 }
 
-async function consumersFlaw (cluster: Harness, role: Role, { events = [] }: Sample): Promise<string | null> {
+async function consumersFlaw(cluster: Harness, role: Role, { events = [] }: Sample): Promise<string | null> {
   const { consumes = [] } = role.manifest
   const stray = events.find(({ type }) => !consumes.some(consumer => consumer.events.includes(type)))
   if (stray !== undefined) return `no consumer declares the event ${stray.type}`
@@ -131,7 +132,7 @@ async function consumersFlaw (cluster: Harness, role: Role, { events = [] }: Sam
  * @param timeoutMs - time for the role to settle or to stop
  * @returns one finding for each check and sample, in order
  */
-export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<readonly Finding[]> {
+export async function conform(role: Role, timeoutMs = TIMEOUT_MS): Promise<readonly Finding[]> {
   const findings: Finding[] = []
   for (const [at, sample] of role.samples.entries()) {
     const checks = sample.events === undefined ? CHECKS : { ...CHECKS, ...CONSUMER_CHECKS }
@@ -153,17 +154,17 @@ export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<read
 }
 
 const reasonOf = (flaw: Flaw): Pick<Finding, 'reason' | 'details'> =>
-  typeof flaw === 'string' ? { reason: flaw } : flaw ?? { reason: '' }
+  typeof flaw === 'string' ? { reason: flaw } : (flaw ?? { reason: '' })
 
 /** The last error of `reconcile`, with the line that threw it. */
-function lastFailure ({ said }: Harness, what: string): Flaw {
+function lastFailure({ said }: Harness, what: string): Flaw {
   const last = said.findLast(one => one.type === 'failed')
   if (last === undefined) return `${what}: it does not return`
   const { message, at, stack } = last
-  return { reason: `${what}: ${message}${at === undefined ? '' : ` (${at})`}`, ...stack && { details: stack } }
+  return { reason: `${what}: ${message}${at === undefined ? '' : ` (${at})`}`, ...(stack && { details: stack }) }
 }
 
-async function withHarness (
+async function withHarness(
   role: Role,
   { config = {}, secrets = {} }: Sample,
   check: (cluster: Harness) => Promise<Flaw>
@@ -176,9 +177,11 @@ async function withHarness (
   }
 }
 
-async function finishesWithin (work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
+async function finishesWithin(work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined
-  const late = new Promise<false>(resolve => { timer = setTimeout(() => resolve(false), timeoutMs) })
+  const late = new Promise<false>(resolve => {
+    timer = setTimeout(() => resolve(false), timeoutMs)
+  })
   return await Promise.race([work.then(() => true), late]).finally(() => clearTimeout(timer))
 }
 
@@ -191,7 +194,7 @@ const stateOf = (state: Partial<RoleState>): RoleState => ({
   ...structuredClone(state)
 })
 
-function deepFreeze<Value> (value: Value): Value {
+function deepFreeze<Value>(value: Value): Value {
   if (typeof value === 'object' && value !== null) {
     for (const field of Object.values(value)) deepFreeze(field)
     Object.freeze(value)

@@ -19,7 +19,7 @@ import { conform } from './suite.ts'
 
 const NAME = /^[a-z][a-z0-9-]{0,30}$/
 
-function writeScaffold (name: string, directory: string): object | ErrorDetails {
+function writeScaffold(name: string, directory: string): object | ErrorDetails {
   if (!NAME.test(name)) {
     const expected = 'expected up to 31 lower-case letters, digits and dashes'
     return errorOf('HIVE_ROLE_MANIFEST', `"${name}" is not a valid name; ${expected}`)
@@ -39,7 +39,7 @@ function writeScaffold (name: string, directory: string): object | ErrorDetails 
   return { name, directory, files: [...Object.keys(files), sdk] }
 }
 
-async function testRole (path: string): Promise<object | ErrorDetails> {
+async function testRole(path: string): Promise<object | ErrorDetails> {
   provideSdk()
   const role = await loadRole(path)
   if ('code' in role) return role
@@ -49,7 +49,7 @@ async function testRole (path: string): Promise<object | ErrorDetails> {
   try {
     const { name, version, holders, degraded } = role.manifest
     const unhandled = collectUnhandled()
-    const findings = [...await conform(role), ...unhandled, ...runOwnTests(path)]
+    const findings = [...(await conform(role)), ...unhandled, ...runOwnTests(path)]
     const flaw = await varyingDefaultIn(role)
     if (flaw !== undefined)
       findings.push({ check: 'its defaults are constant', sample: 0, ok: false, reason: flaw, details: flaw })
@@ -64,7 +64,7 @@ async function testRole (path: string): Promise<object | ErrorDetails> {
 }
 
 /** Such an error would end the role's process on a node. Here the checks go on, and it becomes a finding. */
-function collectUnhandled (): readonly Finding[] {
+function collectUnhandled(): readonly Finding[] {
   const findings: Finding[] = []
   process.on('uncaughtException', error => {
     if (findings.length === 0) findings.push(failedCheck('it leaves no error unhandled', 0, error))
@@ -73,7 +73,6 @@ function collectUnhandled (): readonly Finding[] {
 }
 
 const [command = '', operand = '', directory = ''] = process.argv.slice(2)
-const result = command === 'scaffold'
-  ? writeScaffold(operand, resolve(directory || operand))
-  : await testRole(resolve(operand))
+const result =
+  command === 'scaffold' ? writeScaffold(operand, resolve(directory || operand)) : await testRole(resolve(operand))
 process.stdout.write(`${JSON.stringify(result)}\n`, () => process.exit('code' in result ? EXIT.failure : EXIT.ok))

@@ -8,10 +8,18 @@ import { conform } from '../src/suite.ts'
 const events = { counted: z.int() }
 type Counter = Omit<Consumer<unknown, typeof events>, 'events'>
 
-const roleWith = (counter: Counter, sample: Partial<Sample> = {}): Role => defineRole({
-  name: 'counter', version: '1.0.0', holders: 'one', config: z.object({}), select: () => null, reconcile () {},
-  proposes: { events: ['counted'] }, consumes: { numbers: { events, ...counter } }, samples: [{ state: {}, ...sample }]
-})
+const roleWith = (counter: Counter, sample: Partial<Sample> = {}): Role =>
+  defineRole({
+    name: 'counter',
+    version: '1.0.0',
+    holders: 'one',
+    config: z.object({}),
+    select: () => null,
+    reconcile() {},
+    proposes: { events: ['counted'] },
+    consumes: { numbers: { events, ...counter } },
+    samples: [{ state: {}, ...sample }]
+  })
 
 class Store {
   readonly numbers: number[] = []
@@ -25,13 +33,13 @@ class Store {
   }
 }
 
-function started (counter: Counter): Harness {
+function started(counter: Counter): Harness {
   const cluster = harness(roleWith(counter)).grant()
   t.teardown(() => cluster.stop())
   return cluster
 }
 
-async function count (cluster: Harness, ...payloads: unknown[]): Promise<void> {
+async function count(cluster: Harness, ...payloads: unknown[]): Promise<void> {
   for (const payload of payloads) cluster.append('counted', payload)
   await cluster.deliver()
 }
@@ -51,7 +59,7 @@ t.test('a consumer with resume repeats nothing after a lost answer or a restart'
   const { apply, resume, numbers } = new Store()
   const cluster = started({
     resume,
-    apply (batch, context) {
+    apply(batch, context) {
       apply(batch, context)
       if (numbers.length === 1) throw new Error('the connection broke')
     }
@@ -76,7 +84,10 @@ t.test('a consumer gets the events of its own role', async t => {
   })
   await count(cluster, 1)
   const { numbers } = await cluster.deliver()
-  t.strictSame(numbers?.map(({ payload, actor }) => [payload, actor]), [[7, 'role:counter@a']])
+  t.strictSame(
+    numbers?.map(({ payload, actor }) => [payload, actor]),
+    [[7, 'role:counter@a']]
+  )
 })
 
 t.test('role test applies only the events of a sample, and names each flaw', async t => {

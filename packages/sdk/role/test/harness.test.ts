@@ -12,10 +12,15 @@ const { id, kind: _kind, ...wanted } = fields
 const doing = (work: (context: Context<unknown>) => unknown) => {
   let done = false
   return defineRole({
-    name: 'writer', version: '1.0.0', holders: 'one', watches: { resources: ['site'] }, publishes: ['t'],
-    proposes: { events: ['greeted'], resources: ['site', 'hidden'], keys: ['ip'] }, config: z.object({}),
+    name: 'writer',
+    version: '1.0.0',
+    holders: 'one',
+    watches: { resources: ['site'] },
+    publishes: ['t'],
+    proposes: { events: ['greeted'], resources: ['site', 'hidden'], keys: ['ip'] },
+    config: z.object({}),
     select: ({ resources }) => resources.map(({ name, version }) => `${name}@${version}`),
-    async reconcile (_, context) {
+    async reconcile(_, context) {
       if (done) return
       done = true
       await work(context)
@@ -33,7 +38,7 @@ t.test('a role sees the resources that it has written', async t => {
     proposes: { resources: ['site'] },
     config: z.object({}),
     select: ({ resources }) => resources.map(({ name, version }) => `${name}@${version}`),
-    async reconcile (view, { propose }) {
+    async reconcile(view, { propose }) {
       views.push(view)
       if (view.length === 0) await propose({ type: 'resource-created', body: fields })
       if (view[0] === 'a@1') await propose({ type: 'resource-changed', body: { id, from: 1, ...wanted } })
@@ -60,8 +65,12 @@ const REFUSED: ReadonlyArray<readonly [fact: RoleFact, code: string]> = [
 for (const [fact, code] of REFUSED) {
   t.test(`${fact.type} ${JSON.stringify(fact.body)} is refused with ${code}`, async t => {
     let refusal: unknown
-    const role = doing(async ({ propose }) => { refusal = await propose(fact).catch((error: unknown) => error) })
-    const cluster = harness(role).apply({ resources: [site('a')] }).grant()
+    const role = doing(async ({ propose }) => {
+      refusal = await propose(fact).catch((error: unknown) => error)
+    })
+    const cluster = harness(role)
+      .apply({ resources: [site('a')] })
+      .grant()
     await cluster.settled()
     t.match(refusal, { code })
     t.same(cluster.written, [])
@@ -78,7 +87,7 @@ t.test('a fact with an invalid name is refused by name, and none is published', 
 })
 
 t.test('a part of the wrong type is refused by name', async t => {
-  const whole = { name: 'a', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {} }
+  const whole = { name: 'a', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile() {} }
   for (const field of ['config', 'select', 'reconcile'])
     t.throws(() => defineRole({ ...whole, [field]: 5 } as never), {
       code: 'HIVE_ROLE_MANIFEST',

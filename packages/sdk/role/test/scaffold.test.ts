@@ -12,7 +12,7 @@ const tool = (...args: string[]) => {
     encoding: 'utf8'
   })
   if (stdout === '') throw new Error(stderr)
-  return { status, output: JSON.parse(stdout) as { code?: string, message?: string, findings?: { ok: boolean }[] } }
+  return { status, output: JSON.parse(stdout) as { code?: string; message?: string; findings?: { ok: boolean }[] } }
 }
 const root = mkdtempSync(join(tmpdir(), 'hm-scaffold-'))
 t.teardown(() => rmSync(root, { recursive: true }))
@@ -24,16 +24,25 @@ t.test('a scaffold has less than 50 lines and passes every check', async t => {
   const { output } = tool('test', path)
   t.equal(output.findings?.filter(({ ok }) => ok).length, 9, JSON.stringify(output))
   t.match(JSON.stringify(output), '"undeclared":[]', 'it says who may run its action')
-  t.same(output.findings?.filter(({ ok }) => !ok), [])
+  t.same(
+    output.findings?.filter(({ ok }) => !ok),
+    []
+  )
   t.equal(tool('scaffold', 'pages', path).output.code, 'HIVE_ROLE_LOAD', 'existing files are not overwritten')
 })
 
 t.test('a test that leaves a process behind ends when its own process exits', { timeout: 60_000 }, async t => {
   const path = join(root, 'leaves')
   tool('scaffold', 'leaves', path)
-  writeFileSync(join(path, 'leaves.test.ts'), `import { spawn } from 'node:child_process'
-  spawn('sleep', ['300'], { stdio: 'inherit' }).unref()`)
-  t.same(tool('test', path).output.findings?.filter(({ ok }) => !ok), [])
+  writeFileSync(
+    join(path, 'leaves.test.ts'),
+    `import { spawn } from 'node:child_process'
+  spawn('sleep', ['300'], { stdio: 'inherit' }).unref()`
+  )
+  t.same(
+    tool('test', path).output.findings?.filter(({ ok }) => !ok),
+    []
+  )
 })
 
 t.test('a missing role and an invalid name have error codes', async t => {

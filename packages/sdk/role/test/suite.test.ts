@@ -41,10 +41,16 @@ const FLAWS: ReadonlyArray<readonly [flaw: string, over: Over, check: RegExp]> =
   ],
   ['other writes at each start', { reconcile: async (_names, context) => await writeRandom(context) }, /idempotent/],
   ['a reconcile that never returns', { reconcile: async () => await new Promise(() => {}) }, /signal is aborted/],
-  ['no work without a quorum, although it declares that', {
-    degraded: 'continue',
-    reconcile: (_names, { degraded }) => { if (degraded) throw new Error('not now') }
-  }, /works without a quorum only if/]
+  [
+    'no work without a quorum, although it declares that',
+    {
+      degraded: 'continue',
+      reconcile: (_names, { degraded }) => {
+        if (degraded) throw new Error('not now')
+      }
+    },
+    /works without a quorum only if/
+  ]
 ]
 for (const [flaw, over, check] of FLAWS) {
   t.test(`the conformance suite finds ${flaw}`, async t =>

@@ -5,7 +5,10 @@
 import type { NetConnectOpts } from 'node:net'
 import { runProbe } from './probe.ts'
 
-export interface Endpoint { readonly host: string, readonly port: number }
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
 
 /** An endpoint that has accepted a connection is not probed again for this long. */
 const REPEAT_MS = 60_000
@@ -16,17 +19,19 @@ const keyOf = ({ host, port }: Endpoint): string => `${host} ${port}`
 
 export class ConnectProbes {
   /** The last probe of each endpoint; `failure` is empty if it has passed. */
-  #results = new Map<string, { readonly atMs: number, readonly failure: string }>()
+  #results = new Map<string, { readonly atMs: number; readonly failure: string }>()
 
   /** Why the last connection to an endpoint has failed; empty if it has not, or there was none yet. */
-  failureOf (endpoint: Endpoint): string { return this.#results.get(keyOf(endpoint))?.failure ?? '' }
+  failureOf(endpoint: Endpoint): string {
+    return this.#results.get(keyOf(endpoint))?.failure ?? ''
+  }
 
   /**
    * Probe the endpoints that are new, have failed, or are due, and forget all others.
    *
    * @param suspects - those of them that are probed although they are not due
    */
-  async update (endpoints: readonly Endpoint[], suspects: readonly Endpoint[] = []): Promise<void> {
+  async update(endpoints: readonly Endpoint[], suspects: readonly Endpoint[] = []): Promise<void> {
     const all = new Map(endpoints.map(endpoint => [keyOf(endpoint), endpoint]))
     const suspected = new Set(suspects.map(keyOf))
     this.#results = new Map([...this.#results].filter(([key]) => all.has(key)))
@@ -35,10 +40,12 @@ export class ConnectProbes {
       .map(([key, endpoint]) => ({ key, endpoint, atMs: -REPEAT_MS, failure: '', ...this.#results.get(key) }))
       .filter(last => last.failure !== '' || suspected.has(last.key) || atMs - last.atMs >= REPEAT_MS)
       .sort((one, other) => one.atMs - other.atMs)
-    await Promise.all(due.slice(0, PROBES_MAX).map(async ({ key, endpoint: { host, port } }) => {
-      const { ok, reason } = await runProbe({ type: 'tcp', host, port }, { timeoutMs: TIMEOUT_MS })
-      this.#results.set(key, { atMs, failure: ok ? '' : reason })
-    }))
+    await Promise.all(
+      due.slice(0, PROBES_MAX).map(async ({ key, endpoint: { host, port } }) => {
+        const { ok, reason } = await runProbe({ type: 'tcp', host, port }, { timeoutMs: TIMEOUT_MS })
+        this.#results.set(key, { atMs, failure: ok ? '' : reason })
+      })
+    )
   }
 }
 
@@ -46,7 +53,8 @@ export class ConnectProbes {
 export const ANSWER_MS = 3_000
 
 /** The address at which this node reaches a listener of its own. */
-export const localAddressFor = (host: string): string => host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '::1' : host
+export const localAddressFor = (host: string): string =>
+  host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '::1' : host
 
 /**
  * Send a request, and return the first bytes of the answer. The kernel accepts connections even for a frozen server.
@@ -72,7 +80,7 @@ export class SelfCheck {
   failure = ''
 
   /** @param probe - returns why it has failed, or an empty string */
-  async run (probe: () => Promise<string>): Promise<void> {
+  async run(probe: () => Promise<string>): Promise<void> {
     if (this.#last === 'passed') {
       this.#last = 'skipped'
       return

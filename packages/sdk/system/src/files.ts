@@ -3,7 +3,15 @@
  * a reader finds the old content or the new one, never a part.
  */
 import {
-  closeSync, existsSync, fchmodSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync
+  closeSync,
+  existsSync,
+  fchmodSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { access, constants, open, rename, rm } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
@@ -22,8 +30,10 @@ export interface ReplaceOptions {
 
 type Content = string | Uint8Array
 
-export function replaceFileSync (
-  path: string, content: Content, { mode = 0o600, durable = true, temporary = `${path}.new` }: ReplaceOptions = {}
+export function replaceFileSync(
+  path: string,
+  content: Content,
+  { mode = 0o600, durable = true, temporary = `${path}.new` }: ReplaceOptions = {}
 ): void {
   rmSync(temporary, { force: true }) // A file that a crash has left would keep its old mode.
   try {
@@ -32,7 +42,9 @@ export function replaceFileSync (
       fchmodSync(file, mode)
       writeFileSync(file, content)
       if (durable) fsyncSync(file)
-    } finally { closeSync(file) }
+    } finally {
+      closeSync(file)
+    }
     renameSync(temporary, path)
   } catch (error) {
     rmSync(temporary, { force: true })
@@ -50,7 +62,7 @@ export const isOutOfSpace = (error: unknown): boolean =>
  *
  * @returns false if there was no space; the old content then stays
  */
-export function replaceIfSpace (path: string, content: Content, options: Pick<ReplaceOptions, 'mode'> = {}): boolean {
+export function replaceIfSpace(path: string, content: Content, options: Pick<ReplaceOptions, 'mode'> = {}): boolean {
   try {
     replaceFileSync(path, content, { ...options, durable: false })
     return true
@@ -64,16 +76,22 @@ export function replaceIfSpace (path: string, content: Content, options: Pick<Re
 const replacing = new Map<string, Promise<void>>()
 
 /** Like `replaceFileSync`, without blocking the event loop. Calls for one path take effect in their order. */
-export async function replaceFile (path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
+export async function replaceFile(path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
   const key = resolve(path)
   const write = async (): Promise<void> => await replace(key, content, options)
   const written = replacing.get(key)?.then(write, write) ?? write()
   replacing.set(key, written)
-  try { await written } finally { if (replacing.get(key) === written) replacing.delete(key) }
+  try {
+    await written
+  } finally {
+    if (replacing.get(key) === written) replacing.delete(key)
+  }
 }
 
-async function replace (
-  path: string, content: Content, { mode = 0o600, durable = true, temporary = `${path}.new` }: ReplaceOptions
+async function replace(
+  path: string,
+  content: Content,
+  { mode = 0o600, durable = true, temporary = `${path}.new` }: ReplaceOptions
 ): Promise<void> {
   await rm(temporary, { force: true })
   try {
@@ -82,7 +100,9 @@ async function replace (
       await file.chmod(mode)
       await file.writeFile(content)
       if (durable) await file.sync()
-    } finally { await file.close() }
+    } finally {
+      await file.close()
+    }
     await rename(temporary, path)
   } catch (error) {
     await rm(temporary, { force: true })
@@ -92,32 +112,40 @@ async function replace (
 }
 
 /** Put the content of a file, or the names in a directory, on the disk without blocking the event loop. */
-export async function syncFile (path: string): Promise<void> {
+export async function syncFile(path: string): Promise<void> {
   const file = await open(path, 'r')
-  try { await file.sync() } finally { await file.close() }
+  try {
+    await file.sync()
+  } finally {
+    await file.close()
+  }
 }
 
 /** Put the names in a directory on the disk: a file that was created or renamed is not there before (fsync(2)). */
-export function syncDirectory (path: string): void {
+export function syncDirectory(path: string): void {
   const directory = openSync(path, 'r')
-  try { fsyncSync(directory) } finally { closeSync(directory) }
+  try {
+    fsyncSync(directory)
+  } finally {
+    closeSync(directory)
+  }
 }
 
 /** The new name is on the disk when this returns. The caller must have synced the content. */
-export function renameDurably (from: string, to: string): void {
+export function renameDurably(from: string, to: string): void {
   renameSync(from, to)
   syncDirectory(dirname(to))
 }
 
 /** Remove a file, if it exists, so that a power cut does not bring it back. */
-export function removeDurably (path: string): void {
+export function removeDurably(path: string): void {
   if (!existsSync(path)) return
   rmSync(path, { force: true })
   syncDirectory(dirname(path))
 }
 
 /** @returns null when the file does not exist. @throws when it cannot be read */
-export function readIfAny (path: string): string | null {
+export function readIfAny(path: string): string | null {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
@@ -133,7 +161,7 @@ export function readIfAny (path: string): string | null {
  * @param file - the name of one in the directory; it need not exist
  * @throws the system's error, such as EROFS
  */
-export async function expectWritable (directory: string, file: string): Promise<void> {
+export async function expectWritable(directory: string, file: string): Promise<void> {
   await access(directory, constants.R_OK | constants.W_OK | constants.X_OK)
   const opened = await open(join(directory, file), 'r+').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'EROFS' || error.code === 'EIO') throw error

@@ -9,23 +9,65 @@ export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, 
 export { onDisk } from './copy/names.ts'
 export { lastLines, quoteError, quoteOutput } from './evidence.ts'
 export {
-  expectWritable, isOutOfSpace, type ReplaceOptions, readIfAny, removeDurably, renameDurably, replaceFile,
-  replaceFileSync, replaceIfSpace, syncDirectory, syncFile
+  expectWritable,
+  isOutOfSpace,
+  type ReplaceOptions,
+  readIfAny,
+  removeDurably,
+  renameDurably,
+  replaceFile,
+  replaceFileSync,
+  replaceIfSpace,
+  syncDirectory,
+  syncFile
 } from './files.ts'
 export { AnonymousConnections } from './listeners/anonymous-connections.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export {
-  likelyCause, PROBE_OUTCOME, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
+  likelyCause,
+  PROBE_OUTCOME,
+  type Probe,
+  type ProbeOptions,
+  type ProbeResult,
+  parseProbe,
+  parseProbeHeaders,
+  runProbe
 } from './probe.ts'
 export {
-  bootId, childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,
-  type ProcessIdentity, type ProcessStat, processIds, readProcessFile, sendSignal, statOf, usageOf
+  bootId,
+  childrenOf,
+  commandLineOf,
+  environmentOf,
+  hasOthersInGroup,
+  identityOf,
+  isAlive,
+  isBeforeExec,
+  isStopped,
+  type ProcessIdentity,
+  type ProcessStat,
+  processIds,
+  readProcessFile,
+  sendSignal,
+  statOf,
+  usageOf
 } from './processes.ts'
 export {
-  findProgram, MonitorProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync
+  findProgram,
+  MonitorProgram,
+  ProgramError,
+  type ProgramOutput,
+  type RunOptions,
+  run,
+  runSync
 } from './programs.ts'
 export { mappingsOf, replacedFilesIn, replacedFilesOf } from './replaced-files.ts'
 export { formatMoment, parseMoment } from './time/moment.ts'
 export {
-  addMonths, MONTH_PATTERN, MONTHS_KEPT, monthOf, oldestKeptMonth, pastMonths, previousMonth
+  addMonths,
+  MONTH_PATTERN,
+  MONTHS_KEPT,
+  monthOf,
+  oldestKeptMonth,
+  pastMonths,
+  previousMonth
 } from './time/months.ts'

@@ -8,8 +8,8 @@ type HttpProbe = {
   /** As `NAME: VALUE`. With HTTPS, `Host` is also the name that the certificate must have. */
   readonly headers?: readonly string[] | undefined
 }
-type TcpProbe = { readonly type: 'tcp', readonly host: string, readonly port: number }
-type ScriptProbe = { readonly type: 'script', readonly argv: readonly string[] }
+type TcpProbe = { readonly type: 'tcp'; readonly host: string; readonly port: number }
+type ScriptProbe = { readonly type: 'script'; readonly argv: readonly string[] }
 export type Probe = HttpProbe | TcpProbe | ScriptProbe
 
 /**
@@ -45,7 +45,7 @@ const LAST_OUTPUT_MS = 50
  *
  * @throws {SyntaxError} whose message completes "it must be"
  */
-export function parseProbe (text: string): HttpProbe | TcpProbe {
+export function parseProbe(text: string): HttpProbe | TcpProbe {
   if (/^https?:$/.test(URL.parse(text)?.protocol ?? '')) return { type: 'http', url: text }
   const [, at] = /^tcp:(?:\/\/)?([^/]*)(?:\/.*)?$/i.exec(text.trim()) ?? []
   if (at === undefined) throw new SyntaxError(`an HTTP URL, tcp:PORT or tcp:HOST:PORT; found "${text.slice(0, 80)}"`)
@@ -63,11 +63,12 @@ const FRAMING = /^(content-length|transfer-encoding|connection|upgrade|expect)$/
  * @returns their values by name, in lower case
  * @throws {SyntaxError} whose message completes "it must be"
  */
-export function parseProbeHeaders (lines: readonly string[]): Readonly<Record<string, string>> {
+export function parseProbeHeaders(lines: readonly string[]): Readonly<Record<string, string>> {
   const headers = new Map<string, string>()
   for (const line of lines) {
     const [, name = '', value = ''] = HEADER.exec(line)?.map(part => part.trim()) ?? []
-    if (value === '') throw new SyntaxError(`"NAME: VALUE" on one line of ASCII; found ${JSON.stringify(line.slice(0, 80))}`)
+    if (value === '')
+      throw new SyntaxError(`"NAME: VALUE" on one line of ASCII; found ${JSON.stringify(line.slice(0, 80))}`)
     if (FRAMING.test(name)) throw new SyntaxError(`another header than ${name}, which the check writes itself`)
     if (headers.has(name.toLowerCase())) throw new SyntaxError(`given once for each name; found ${name} twice`)
     headers.set(name.toLowerCase(), value)
@@ -81,15 +82,16 @@ export function parseProbeHeaders (lines: readonly string[]): Readonly<Record<st
  * @param location - that header of the answer
  * @param host - that header of the request
  */
-export function likelyCause (status: number, location: string | undefined, host: string): string {
+export function likelyCause(status: number, location: string | undefined, host: string): string {
   if (status === 400 || status === 421) return `it may not accept "Host: ${host}"`
   const isToHttps = status >= 300 && status < 400 && /^https:/i.test(location ?? '')
   return isToHttps ? 'it redirects to HTTPS, so it may need to get and trust "X-Forwarded-Proto: https"' : ''
 }
 
 /** Run a probe once. An error, the end of its time or an abort is a failed probe, never an exception. */
-export async function runProbe (
-  probe: Probe, { timeoutMs, signal, accepts = status => status >= 200 && status < 300 }: ProbeOptions
+export async function runProbe(
+  probe: Probe,
+  { timeoutMs, signal, accepts = status => status >= 200 && status < 300 }: ProbeOptions
 ): Promise<ProbeResult> {
   const timeout = AbortSignal.timeout(timeoutMs)
   const ending = signal === undefined ? timeout : AbortSignal.any([signal, timeout])
@@ -98,8 +100,12 @@ export async function runProbe (
   const dialing = { signal: ending, autoSelectFamilyAttemptTimeout: attemptMs }
   try {
     ending.throwIfAborted()
-    const running = probe.type === 'http' ? request(probe, dialing, accepts)
-      : probe.type === 'tcp' ? connect(probe, dialing) : runScript(probe, ending)
+    const running =
+      probe.type === 'http'
+        ? request(probe, dialing, accepts)
+        : probe.type === 'tcp'
+          ? connect(probe, dialing)
+          : runScript(probe, ending)
     return { ok: true, reason: oneLine(await Promise.race([running, rejectWhenAborted(ending)])) }
   } catch (error) {
     if (error instanceof MissingHeaderError) return { ok: false, reason: oneLine(error.message), needsHeader: true }
@@ -107,25 +113,32 @@ export async function runProbe (
   }
 }
 
-const oneLine = (text: string): string => text.replace(/[^\x20-\x7e]+/g, ' ').trim().slice(0, REASON_MAX)
+const oneLine = (text: string): string =>
+  text
+    .replace(/[^\x20-\x7e]+/g, ' ')
+    .trim()
+    .slice(0, REASON_MAX)
 
 /** A name with several addresses fails with an error for each, and no message. */
 const messageOf = (error: Error): string =>
   error instanceof AggregateError ? error.errors.map(messageOf).join(', ') : error.message
 
-const rejectWhenAborted = (signal: AbortSignal): Promise<never> => new Promise((_, reject) => {
-  signal.addEventListener('abort', () => reject(new Error('it was aborted')), { once: true })
-})
+const rejectWhenAborted = (signal: AbortSignal): Promise<never> =>
+  new Promise((_, reject) => {
+    signal.addEventListener('abort', () => reject(new Error('it was aborted')), { once: true })
+  })
 
-interface Dialing { readonly signal: AbortSignal, readonly autoSelectFamilyAttemptTimeout: number }
+interface Dialing {
+  readonly signal: AbortSignal
+  readonly autoSelectFamilyAttemptTimeout: number
+}
 
 const request = (probe: HttpProbe, dialing: Dialing, accepts: (status: number) => boolean): Promise<string> =>
   new Promise((resolve, reject) => {
     const url = new URL(probe.url)
     const headers = { 'user-agent': 'hivemind', host: url.host, ...parseProbeHeaders(probe.headers ?? []) }
-    const { get } = url.protocol === 'https:'
-      ? process.getBuiltinModule('node:https')
-      : process.getBuiltinModule('node:http')
+    const { get } =
+      url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http')
     get(url, { ...dialing, agent: false, headers }, response => {
       const { statusCode = 0 } = response
       response.destroy() // Only the status matters.
@@ -136,13 +149,14 @@ const request = (probe: HttpProbe, dialing: Dialing, accepts: (status: number) =
     }).on('error', reject)
   })
 
-const connect = ({ host, port }: TcpProbe, dialing: Dialing): Promise<string> => new Promise((resolve, reject) => {
-  const socket = process.getBuiltinModule('node:net').connect({ host, port, ...dialing })
-  socket.on('error', reject).on('connect', () => {
-    socket.destroy()
-    resolve(`connected to ${host}:${port}`)
+const connect = ({ host, port }: TcpProbe, dialing: Dialing): Promise<string> =>
+  new Promise((resolve, reject) => {
+    const socket = process.getBuiltinModule('node:net').connect({ host, port, ...dialing })
+    socket.on('error', reject).on('connect', () => {
+      socket.destroy()
+      resolve(`connected to ${host}:${port}`)
+    })
   })
-})
 
 /** This process enforces the time limit of a script. When it is killed, the input of this shell ends. */
 const KILL_AT_END_OF_INPUT = 'read -r line; kill -KILL "-$1"'
@@ -159,7 +173,9 @@ const runScript = ({ argv: [program = '', ...args] }: ScriptProbe, signal: Abort
       child.on('close', () => watchdog.kill('SIGKILL'))
     }
     let output = ''
-    const append = (chunk: Buffer): void => { output = (output + chunk.toString('utf8')).slice(-REASON_MAX) }
+    const append = (chunk: Buffer): void => {
+      output = (output + chunk.toString('utf8')).slice(-REASON_MAX)
+    }
     child.stdout.on('data', append)
     child.stderr.on('data', append)
     const kill = (): void => {
@@ -170,9 +186,11 @@ const runScript = ({ argv: [program = '', ...args] }: ScriptProbe, signal: Abort
     child.on('error', reject)
     child.on('close', () => signal.removeEventListener('abort', kill))
     // The program's exit decides, because a process that it left behind may keep its output open.
-    child.on('exit', (code, by) => setTimeout(() => {
-      const suffix = output.trim() === '' ? '' : `: ${output}`
-      if (code === 0) resolve(`it exited with 0${suffix}`)
-      else reject(new Error(`it ${by === null ? `exited with ${code}` : `was ended by ${by}`}${suffix}`))
-    }, LAST_OUTPUT_MS))
+    child.on('exit', (code, by) =>
+      setTimeout(() => {
+        const suffix = output.trim() === '' ? '' : `: ${output}`
+        if (code === 0) resolve(`it exited with 0${suffix}`)
+        else reject(new Error(`it ${by === null ? `exited with ${code}` : `was ended by ${by}`}${suffix}`))
+      }, LAST_OUTPUT_MS)
+    )
   })

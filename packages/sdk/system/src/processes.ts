@@ -7,22 +7,34 @@ import { createReadStream, existsSync, readdirSync, readFileSync } from 'node:fs
 import { text as readText } from 'node:stream/consumers'
 
 /** `start` is the start time in clock ticks since boot. */
-export interface ProcessStat { readonly parent: number, readonly group: number, readonly start: string }
-export interface ProcessIdentity { readonly pid: number, readonly start: string, readonly boot: string }
+export interface ProcessStat {
+  readonly parent: number
+  readonly group: number
+  readonly start: string
+}
+export interface ProcessIdentity {
+  readonly pid: number
+  readonly start: string
+  readonly boot: string
+}
 
 /** Empty when the file cannot be read: a process may end at any time, or belong to another account. */
-function read (path: string): string {
-  try { return readFileSync(`/proc/${path}`, 'utf8') } catch { return '' }
+function read(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, 'utf8')
+  } catch {
+    return ''
+  }
 }
 
 /** The fields after the name of the program, which is in parentheses and may contain anything. */
-function statFields (pid: number): readonly string[] {
+function statFields(pid: number): readonly string[] {
   const text = read(`${pid}/stat`)
   return text.slice(text.lastIndexOf(')') + 2).split(' ')
 }
 
 /** @returns null when no such process runs; one that has exited and was not reaped does not */
-export function statOf (pid: number): ProcessStat | null {
+export function statOf(pid: number): ProcessStat | null {
   const fields = statFields(pid)
   const [state, parent, group] = fields
   const start = fields[19]
@@ -47,7 +59,7 @@ export const isBeforeExec = (pid: number): boolean =>
 const TICKS_A_SECOND = 100
 
 /** CPU time since its start, and resident memory. @returns null when no such process runs */
-export function usageOf (pid: number): { readonly cpuSeconds: number, readonly memoryBytes: number } | null {
+export function usageOf(pid: number): { readonly cpuSeconds: number; readonly memoryBytes: number } | null {
   const [user, system] = statFields(pid).slice(11)
   const [, kiB] = /^VmRSS:\s+(\d+)/m.exec(read(`${pid}/status`)) ?? []
   if (system === undefined || kiB === undefined) return null
@@ -55,40 +67,48 @@ export function usageOf (pid: number): { readonly cpuSeconds: number, readonly m
 }
 
 /** Identity of a running process; null when there is none. Without `/proc` it is the pid alone. */
-export function identityOf (pid: number): ProcessIdentity | null {
+export function identityOf(pid: number): ProcessIdentity | null {
   const stat = statOf(pid)
   if (stat !== null) return { pid, start: stat.start, boot: bootId() }
   return !existsSync('/proc/self/stat') && exists(pid) ? { pid, start: '', boot: '' } : null
 }
 
-function exists (pid: number): boolean {
+function exists(pid: number): boolean {
   try {
     return process.kill(pid, 0)
-  } catch (error) { return (error as NodeJS.ErrnoException).code === 'EPERM' }
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM'
+  }
 }
 
-function lacksDescriptors (): boolean {
+function lacksDescriptors(): boolean {
   try {
     readFileSync('/proc/self/stat')
     return false
-  } catch (error) { return ['EMFILE', 'ENFILE'].includes((error as NodeJS.ErrnoException).code ?? '') }
+  } catch (error) {
+    return ['EMFILE', 'ENFILE'].includes((error as NodeJS.ErrnoException).code ?? '')
+  }
 }
 
 /** Whether that very process still runs. While the caller can open no file, the pid alone decides. */
-export function isAlive ({ pid, start, boot }: ProcessIdentity): boolean {
+export function isAlive({ pid, start, boot }: ProcessIdentity): boolean {
   const now = identityOf(pid)
   return (now !== null && now.start === start && now.boot === boot) || (lacksDescriptors() && exists(pid))
 }
 
 /** All processes; none without `/proc`. */
 export const processIds = (): number[] =>
-  existsSync('/proc/self/stat') ? readdirSync('/proc').filter(name => /^\d+$/.test(name)).map(Number) : []
+  existsSync('/proc/self/stat')
+    ? readdirSync('/proc')
+        .filter(name => /^\d+$/.test(name))
+        .map(Number)
+    : []
 
 /** Whether processes besides its leader run in a process group. */
 export const hasOthersInGroup = (leader: number): boolean =>
   processIds().some(pid => pid !== leader && statOf(pid)?.group === leader)
 
-const wordsOf = (text: string): string[] => text === '' ? [] : text.replace(/\0$/, '').split('\0')
+const wordsOf = (text: string): string[] => (text === '' ? [] : text.replace(/\0$/, '').split('\0'))
 
 /** The program and its arguments; none when no such process runs. */
 export const commandLineOf = (pid: number): string[] => wordsOf(read(`${pid}/cmdline`))
@@ -110,7 +130,7 @@ export const readProcessFile = (pid: number, name: 'cmdline' | 'environ' | 'maps
  *
  * @returns why that failed, or an empty string
  */
-export function sendSignal (pid: number, name: NodeJS.Signals): string {
+export function sendSignal(pid: number, name: NodeJS.Signals): string {
   // For kill(2), 0 is the group of the caller and -1 every process.
   if (pid === 0 || pid === -1) return `cannot send ${name}: ${pid} is no process`
   try {

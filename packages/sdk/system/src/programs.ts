@@ -16,7 +16,10 @@ export interface RunOptions {
   readonly encoding?: 'utf8' | 'latin1'
 }
 
-export interface ProgramOutput { readonly stdout: string, readonly stderr: string }
+export interface ProgramOutput {
+  readonly stdout: string
+  readonly stderr: string
+}
 
 /** A program that prints more is killed. */
 const OUTPUT_BYTES_MAX = 64 * 1_048_576
@@ -36,7 +39,7 @@ export class ProgramError extends Error implements Ending {
   readonly stdout: string
   readonly stderr: string
 
-  constructor (program: string, ending: Ending) {
+  constructor(program: string, ending: Ending) {
     const complaint = quoteOutput(ending.stderr.trim() || ending.stdout)
     super(`${basename(program)} ${endingText(ending)}${complaint === '' ? '' : `: ${complaint}`}`)
     this.exitCode = ending.exitCode
@@ -47,7 +50,7 @@ export class ProgramError extends Error implements Ending {
   }
 }
 
-function endingText ({ exitCode, signal, code }: Ending): string {
+function endingText({ exitCode, signal, code }: Ending): string {
   if (code === 'ENOENT') return 'was not found (ENOENT)'
   if (code === 'ETIMEDOUT') return 'did not end in time'
   if (code === 'ENOBUFS' || code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return 'printed too much'
@@ -65,8 +68,10 @@ interface AsyncRunOptions extends RunOptions {
 }
 
 /** @throws {ProgramError} unless it exits with 0; an `AbortError` when `signal` has ended it */
-export async function run (
-  program: string, args: readonly string[], options: AsyncRunOptions = {}
+export async function run(
+  program: string,
+  args: readonly string[],
+  options: AsyncRunOptions = {}
 ): Promise<ProgramOutput> {
   const { execFile } = process.getBuiltinModule('node:child_process')
   // `execFile` cannot detach. A missing program is run directly, so that its error is ENOENT.
@@ -90,7 +95,7 @@ export async function run (
 }
 
 /** Like `run`, and blocks the event loop. */
-export function runSync (program: string, args: readonly string[], options: RunOptions = {}): ProgramOutput {
+export function runSync(program: string, args: readonly string[], options: RunOptions = {}): ProgramOutput {
   const { spawnSync } = process.getBuiltinModule('node:child_process')
   const result = spawnSync(program, args, { ...settingsOf(options), input: Buffer.from(options.input ?? '') })
   const output = { stdout: result.stdout ?? '', stderr: result.stderr ?? '' }
@@ -102,7 +107,11 @@ export function runSync (program: string, args: readonly string[], options: RunO
 
 /** @returns the path of a program in `PATH`; undefined if it is not installed */
 export const findProgram = (name: string, path = process.env['PATH'] ?? ''): string | undefined =>
-  path.split(delimiter).filter(directory => directory !== '').map(directory => join(directory, name)).find(existsSync)
+  path
+    .split(delimiter)
+    .filter(directory => directory !== '')
+    .map(directory => join(directory, name))
+    .find(existsSync)
 
 /** The memory of `nft monitor` grows with the events that it has seen. */
 const RENEWAL_LINES = 5_000
@@ -114,7 +123,7 @@ export class MonitorProgram {
   #child: ChildProcess | null = null
   #lines = 0
 
-  constructor (command: readonly [string, ...string[]], onLine: (line: string) => void) {
+  constructor(command: readonly [string, ...string[]], onLine: (line: string) => void) {
     this.#command = command
     this.#onLine = onLine
   }
@@ -123,12 +132,15 @@ export class MonitorProgram {
    * Start the program unless it runs. Call this regularly, and keep a slow check behind it: the program may be missing
    * or be killed, and the kernel drops events when there are too many.
    */
-  keep (): void {
+  keep(): void {
     if (this.#child !== null) return
     const [program, ...args] = this.#command
-    const child = process.getBuiltinModule('node:child_process')
+    const child = process
+      .getBuiltinModule('node:child_process')
       .spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] })
-    const forget = (): void => { if (this.#child === child) this.#child = null }
+    const forget = (): void => {
+      if (this.#child === child) this.#child = null
+    }
     this.#child = child.on('error', forget).on('close', forget)
     this.#lines = 0
     let rest = ''
@@ -141,13 +153,13 @@ export class MonitorProgram {
   }
 
   /** Replace a program that has printed much. Events are missed meanwhile, so call this just before the slow check. */
-  renew (): void {
+  renew(): void {
     if (this.#child === null || this.#lines < RENEWAL_LINES) return
     this.stop()
     this.keep()
   }
 
-  stop (): void {
+  stop(): void {
     this.#child?.kill('SIGKILL')
     this.#child = null
   }

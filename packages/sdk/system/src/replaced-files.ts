@@ -10,14 +10,18 @@ const DELETED_CODE = /^\S+ ..x. \S+ \S+ \d+ +(\/.*) \(deleted\)$/gm
 const MEMORY = /^\/(memfd:|dev\/|SYSV|\[aio\]|anon_hugepage)/
 
 /** The text of `/proc/PID/maps`; empty if the process has ended, or belongs to another account. */
-export function mappingsOf (pid: number): string {
-  try { return readFileSync(`/proc/${pid}/maps`, 'utf8') } catch { return '' }
+export function mappingsOf(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/maps`, 'utf8')
+  } catch {
+    return ''
+  }
 }
 
 /** The sorted paths of the replaced program and libraries of a process. Scripts are not mapped, and so not found. */
 export const replacedFilesOf = (pid: number): readonly string[] => replacedFilesIn(mappingsOf(pid))
 
-export function replacedFilesIn (mappings: string): readonly string[] {
+export function replacedFilesIn(mappings: string): readonly string[] {
   const paths = [...mappings.matchAll(DELETED_CODE)].map(([, path = '']) => path)
   return [...new Set(paths)].filter(path => !MEMORY.test(path)).sort()
 }

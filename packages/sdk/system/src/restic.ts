@@ -50,14 +50,18 @@ const LOW_PRIORITY = ['nice', '-n', '10', 'ionice', '--ignore', '--class', '2', 
 const GRACE_MS = 1_000
 
 /** What restic says about a file that the server has delivered with wrong content, or has declared absent. */
-const DAMAGE = new RegExp([
-  /invalid data returned|ciphertext verification failed|Pack ID does not match|unexpected pack id|wrong data returned/,
-  /unexpected file size|file.(is )?too.short|(ReadFull|StreamPack).*(unexpected EOF|range is not satisfiable)/,
-  /pack \w+: does not exist|(<data\/|StreamPack).*(key does not exist|file does not exist|no such file)/,
-  /not found in (repository|index)|packs from index missing in repo|index is not complete|Unknown blob/,
-  /config or key \w+ is damaged|config cannot be loaded|config file has zero size|Fatal: Unmarshal:/,
-  /repository already contains (keys|snapshots)|only supported KDF|crypto\.KDF/
-].map(({ source }) => source).join('|'))
+const DAMAGE = new RegExp(
+  [
+    /invalid data returned|ciphertext verification failed|Pack ID does not match|unexpected pack id|wrong data returned/,
+    /unexpected file size|file.(is )?too.short|(ReadFull|StreamPack).*(unexpected EOF|range is not satisfiable)/,
+    /pack \w+: does not exist|(<data\/|StreamPack).*(key does not exist|file does not exist|no such file)/,
+    /not found in (repository|index)|packs from index missing in repo|index is not complete|Unknown blob/,
+    /config or key \w+ is damaged|config cannot be loaded|config file has zero size|Fatal: Unmarshal:/,
+    /repository already contains (keys|snapshots)|only supported KDF|crypto\.KDF/
+  ]
+    .map(({ source }) => source)
+    .join('|')
+)
 
 /** A lock holds no data, so a garbled one is no damage. */
 const ABOUT_LOCK = /<lock\/|invalid lock file|unable to create lock/
@@ -77,11 +81,11 @@ const FAILURES = [
 ] as const
 
 export class ResticError extends Error {
-  readonly reason: typeof FAILURES[number][0] | 'damaged' | 'other'
+  readonly reason: (typeof FAILURES)[number][0] | 'damaged' | 'other'
   /** The end of what restic has printed there. */
   readonly stderr: string
 
-  constructor (message: string, reason: ResticError['reason'] = 'other', stderr = '') {
+  constructor(message: string, reason: ResticError['reason'] = 'other', stderr = '') {
     super(message)
     this.reason = reason
     this.stderr = stderr
@@ -103,16 +107,20 @@ export const folderOf = (first: string, generation: number): string =>
   generation === 1 ? first : `${first}@${generation}`
 
 export const clusterAccess = (
-  { location, keys }: { readonly location: string, readonly keys: ResticAccess['keys'] }, recoveryKey: string,
+  { location, keys }: { readonly location: string; readonly keys: ResticAccess['keys'] },
+  recoveryKey: string,
   generation = 1
-): ResticAccess =>
-  ({ repository: `${location}/${folderOf(clusterFolder(recoveryKey), generation)}`, password: recoveryKey, keys })
+): ResticAccess => ({
+  repository: `${location}/${folderOf(clusterFolder(recoveryKey), generation)}`,
+  password: recoveryKey,
+  keys
+})
 
 /**
  * Why restic must not be started; null if it may. Without keys, its clients for S3 and other clouds would ask the
  * metadata service for the credentials of the machine.
  */
-export function accessProblem ({ repository, keys }: Omit<ResticAccess, 'password'>): string | null {
+export function accessProblem({ repository, keys }: Omit<ResticAccess, 'password'>): string | null {
   if (!/^(s3:|sftp:|\/)/.test(repository))
     return 'a repository is s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or an absolute path'
   const missing = repository.startsWith('s3:') ? S3_KEYS.filter(name => (keys[name] ?? '').trim() === '') : []
@@ -123,13 +131,15 @@ export function accessProblem ({ repository, keys }: Omit<ResticAccess, 'passwor
  * restic does not sync its cache, and takes a file that a power cut has damaged there for damage of the repository. So
  * each boot has its own cache, and removes the earlier ones.
  */
-async function cacheIn (directory: string): Promise<string> {
+async function cacheIn(directory: string): Promise<string> {
   const own = `boot-${bootId()}`
   try {
     await mkdir(join(directory, own), { recursive: true, mode: 0o700 })
     for (const name of await readdir(directory))
       if (name !== own) await rm(join(directory, name), { recursive: true, force: true })
-  } catch { /* On a full or read-only disk, restic decides whether it can do without a cache. */ }
+  } catch {
+    /* On a full or read-only disk, restic decides whether it can do without a cache. */
+  }
   return join(directory, own)
 }
 
@@ -138,13 +148,15 @@ async function cacheIn (directory: string): Promise<string> {
  *
  * @throws {ResticError} unless it exits with 0; the reason of `signal`; what `read` or `input` throws
  */
-export async function resticStream<Result> (
-  access: ResticAccess, args: readonly string[], read: (output: Readable) => Promise<Result>,
+export async function resticStream<Result>(
+  access: ResticAccess,
+  args: readonly string[],
+  read: (output: Readable) => Promise<Result>,
   { signal: given, cwd, cacheDir, input = [], through = [], onStderr, onDamage }: ResticOptions = {}
 ): Promise<Result> {
   const cache = cacheDir === undefined ? ['--no-cache'] : ['--cache-dir', await cacheIn(cacheDir), '--cleanup-cache']
   const complaints = new Complaints(onDamage)
-  const signal = AbortSignal.any([complaints.hopeless, ...given === undefined ? [] : [given]])
+  const signal = AbortSignal.any([complaints.hopeless, ...(given === undefined ? [] : [given])])
   signal.throwIfAborted()
   const problem = accessProblem(access)
   if (problem !== null) throw new ResticError(problem)
@@ -166,7 +178,13 @@ export async function resticStream<Result> (
     grace = setTimeout(fail, GRACE_MS, signal.reason)
   }
   signal.addEventListener('abort', interrupt)
-  const source = async function * () { try { yield * input } catch (error) { fail(error) } }
+  const source = async function* () {
+    try {
+      yield* input
+    } catch (error) {
+      fail(error)
+    }
+  }
   pipeline(source, child.stdin).catch(() => {}) // If restic ends early, its exit code says why.
   const [result] = await Promise.all([read(child.stdout).catch(fail), closed])
   signal.removeEventListener('abort', interrupt)
@@ -179,7 +197,7 @@ export async function resticStream<Result> (
   return result as Result
 }
 
-async function explained (error: ResticError, access: ResticAccess, signal: AbortSignal): Promise<ResticError> {
+async function explained(error: ResticError, access: ResticAccess, signal: AbortSignal): Promise<ResticError> {
   const destination = sftpDestination(access.repository)
   if (destination === undefined || error.reason !== 'other' || !NO_SESSION.test(error.stderr)) return error
   const cause = await askSsh(destination, environmentFor(access), signal)
@@ -191,29 +209,41 @@ export const restic = async (access: ResticAccess, args: readonly string[], opti
   await resticStream(access, args, text, options)
 
 /** Run it with `--json`, and pass on each object as it is printed. `backup` reports its progress once a second. */
-export async function resticMessages (
-  access: ResticAccess, args: readonly string[], onMessage: (message: Readonly<Record<string, unknown>>) => void,
+export async function resticMessages(
+  access: ResticAccess,
+  args: readonly string[],
+  onMessage: (message: Readonly<Record<string, unknown>>) => void,
   options?: ResticOptions
 ): Promise<void> {
-  await resticStream(access, ['--json', ...args], async output => {
-    const lines = createInterface({ input: output })
-    output.once('close', () => lines.close())
-    for await (const line of lines) {
-      // restic 0.14 may put terminal codes before an object, and plain notes between objects.
-      const start = line.indexOf('{"')
-      if (start >= 0 && line.endsWith('}')) onMessage(JSON.parse(line.slice(start)))
-    }
-  }, options)
+  await resticStream(
+    access,
+    ['--json', ...args],
+    async output => {
+      const lines = createInterface({ input: output })
+      output.once('close', () => lines.close())
+      for await (const line of lines) {
+        // restic 0.14 may put terminal codes before an object, and plain notes between objects.
+        const start = line.indexOf('{"')
+        if (start >= 0 && line.endsWith('}')) onMessage(JSON.parse(line.slice(start)))
+      }
+    },
+    options
+  )
 }
 
-export interface Snapshot { readonly id: string, readonly at: number, readonly tags: readonly string[] }
+export interface Snapshot {
+  readonly id: string
+  readonly at: number
+  readonly tags: readonly string[]
+}
 
 /** List the snapshots, the newest first. This takes no lock, and so writes nothing. */
-export async function listSnapshots (access: ResticAccess, options?: ResticOptions): Promise<Snapshot[]> {
+export async function listSnapshots(access: ResticAccess, options?: ResticOptions): Promise<Snapshot[]> {
   const printed = await restic(access, ['snapshots', '--json', '--no-lock'], options)
   // A note about the cache may come first.
-  const listed: Array<{ id: string, time: string, tags?: string[] }> = JSON.parse(printed.slice(printed.search(/^\[/m)))
-  return listed.map(({ id, time, tags = [] }) => ({ id, at: Date.parse(time), tags }))
+  const listed: Array<{ id: string; time: string; tags?: string[] }> = JSON.parse(printed.slice(printed.search(/^\[/m)))
+  return listed
+    .map(({ id, time, tags = [] }) => ({ id, at: Date.parse(time), tags }))
     .sort((one, other) => other.at - one.at)
 }
 
@@ -221,15 +251,19 @@ const environmentFor = ({ repository, password, keys }: ResticAccess): NodeJS.Pr
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => INHERITED.test(name))),
   ...proxyVariables(),
   ...Object.fromEntries(Object.entries(keys).filter(([name]) => S3_VARIABLES.includes(name))),
-  RESTIC_REPOSITORY: repository, RESTIC_PASSWORD: password, RESTIC_PROGRESS_FPS: '1'
+  RESTIC_REPOSITORY: repository,
+  RESTIC_PASSWORD: password,
+  RESTIC_PROGRESS_FPS: '1'
 })
 
 /** From release 0.17 on, `--json` also wraps the last error. */
-function unwrapped (line: string): string {
+function unwrapped(line: string): string {
   try {
     const { message } = JSON.parse(line) as { readonly message?: unknown }
     return typeof message === 'string' ? message : line
-  } catch { return line }
+  } catch {
+    return line
+  }
 }
 
 /** Reads the standard error of one restic while it runs. */
@@ -242,9 +276,11 @@ class Complaints {
   #damage: string | undefined
   #openings = 0
 
-  constructor (onDamage: ResticOptions['onDamage']) { this.#onDamage = onDamage }
+  constructor(onDamage: ResticOptions['onDamage']) {
+    this.#onDamage = onDamage
+  }
 
-  add (line: string): void {
+  add(line: string): void {
     this.#text = lastLines(`${this.#text}${line}\n`)
     if (RETRY.test(line)) {
       const error = failureOf('cannot reach the repository', line.replace(RETRY, ':'))
@@ -256,18 +292,23 @@ class Complaints {
     }
   }
 
-  failure (ending: string): ResticError {
+  failure(ending: string): ResticError {
     return this.#damage === undefined
       ? failureOf(ending, this.#text)
       : new ResticError(`the repository has lost data: ${this.#damage}`, 'damaged', this.#text)
   }
 }
 
-function failureOf (ending: string, stderr: string): ResticError {
+function failureOf(ending: string, stderr: string): ResticError {
   const [reason, , meaning = `restic ${ending}`] = FAILURES.find(([, pattern]) => pattern.test(stderr)) ?? []
   const isStackTrace = (line: string): boolean => /^(\t|github\.com\/|golang\.org\/|main\.|runtime\.)/.test(line)
-  const lines = stderr.split('\n').map(unwrapped).join('\n')
-    .replace(/^(Is there a repository at|the `unlock` command).*/ms, '').split('\n').filter(line => !isStackTrace(line))
+  const lines = stderr
+    .split('\n')
+    .map(unwrapped)
+    .join('\n')
+    .replace(/^(Is there a repository at|the `unlock` command).*/ms, '')
+    .split('\n')
+    .filter(line => !isStackTrace(line))
   const complaint = quoteOutput(lines.join('\n')).replaceAll('Fatal: ', '')
   return new ResticError(complaint === '' ? meaning : `${meaning}: ${complaint}`, reason, stderr)
 }

@@ -24,12 +24,14 @@ export interface Fetcher<Source> {
 }
 
 /** Try the sources in their order, until one of them has delivered the file. */
-export async function fetchFromAny<Source> (sources: Iterable<Source>, fetcher: Fetcher<Source>): Promise<void> {
+export async function fetchFromAny<Source>(sources: Iterable<Source>, fetcher: Fetcher<Source>): Promise<void> {
   const failures: string[] = []
   for (const source of sources) {
     try {
       return await fetcher.fetchFrom(source)
-    } catch (error) { failures.push(fetcher.describeFailure(source, error as Error)) }
+    } catch (error) {
+      failures.push(fetcher.describeFailure(source, error as Error))
+    }
   }
   throw fetcher.giveUp(failures)
 }
@@ -41,30 +43,36 @@ export class PartialFile {
   readonly #target: string
 
   /** @param target - the final name, in the same directory */
-  constructor (target: string, path = `${target}${PARTIAL_SUFFIX}`) {
+  constructor(target: string, path = `${target}${PARTIAL_SUFFIX}`) {
     this.#target = target
     this.path = path
   }
 
-  get receivedBytes (): number { return fileSize(this.path) }
+  get receivedBytes(): number {
+    return fileSize(this.path)
+  }
 
   /** Check the hash. A file with wrong content is deleted, because every attempt to resume it would fail as well. */
-  async verify (expected: string): Promise<{ readonly isIntact: boolean, readonly sha256: string }> {
+  async verify(expected: string): Promise<{ readonly isIntact: boolean; readonly sha256: string }> {
     const { sha256 } = await hashFile(this.path)
     if (sha256 !== expected) rmSync(this.path, { force: true })
     return { isIntact: sha256 === expected, sha256 }
   }
 
   /** Give the file its final name. `durable` also syncs that name; the writer must have synced the content. */
-  async commit ({ durable }: { readonly durable: boolean }): Promise<void> {
+  async commit({ durable }: { readonly durable: boolean }): Promise<void> {
     await rename(this.path, this.#target)
     if (durable) await syncFile(dirname(this.#target))
   }
 
   /** Sync the content, rename it and sync the name in one step, so no other task sees the file too early. */
-  commitSync (): void {
+  commitSync(): void {
     const file = openSync(this.path, 'r')
-    try { fsyncSync(file) } finally { closeSync(file) }
+    try {
+      fsyncSync(file)
+    } finally {
+      closeSync(file)
+    }
     renameDurably(this.path, this.#target)
   }
 }
@@ -72,10 +80,13 @@ export class PartialFile {
 /** @returns 0 for a missing file */
 export const fileSize = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
 
-export interface Digest { readonly sha256: string, readonly bytes: number }
+export interface Digest {
+  readonly sha256: string
+  readonly bytes: number
+}
 
 /** @param progress - gets the number of bytes that have been read so far */
-export async function hashStream (chunks: AsyncIterable<Buffer>, progress?: (bytes: number) => void): Promise<Digest> {
+export async function hashStream(chunks: AsyncIterable<Buffer>, progress?: (bytes: number) => void): Promise<Digest> {
   const hash = createHash('sha256')
   let bytes = 0
   for await (const chunk of chunks) {
@@ -89,8 +100,10 @@ export async function hashStream (chunks: AsyncIterable<Buffer>, progress?: (byt
 export const hashFile = async (path: string): Promise<Digest> => await hashStream(createReadStream(path))
 
 /** Pass chunks on, and throw the error of `tooLong` in place of the chunk that exceeds the limit. */
-export async function * limitBytes<Chunk extends Uint8Array> (
-  chunks: AsyncIterable<Chunk>, bytesMax: number, tooLong: () => Error
+export async function* limitBytes<Chunk extends Uint8Array>(
+  chunks: AsyncIterable<Chunk>,
+  bytesMax: number,
+  tooLong: () => Error
 ): AsyncGenerator<Chunk, void, void> {
   let bytes = 0
   for await (const chunk of chunks) {

@@ -26,7 +26,8 @@ t.test('a line keeps known messages, names, numbers, and the places of a stack t
     ],
     [line({ msg: 'agent started', role: 'pages', stream: 'stdout' }), undefined],
     ['  code: HIVE_AGENT_DISK', { msg: 'the agent ends with an error', code: 'HIVE_AGENT_DISK' }],
-    ['error: hunter2', undefined], ['{"level":"info","msg":"hunter2', undefined]
+    ['error: hunter2', undefined],
+    ['{"level":"info","msg":"hunter2', undefined]
   ]
   for (const [given, kept] of cases) t.strictSame(filterLog(given)[0], kept, given)
 })
@@ -35,14 +36,20 @@ t.test('the end of a long log is read, across its rotation', async t => {
   const lines = (from: number, count: number): string =>
     Array.from({ length: count }, (_, at) => `${line({ msg: 'new epoch', epoch: from + at })}\n`).join('')
   const directory = t.testdir({ 'agent.log.1': lines(0, 100_000), 'agent.log': lines(100_000, 10) })
-  const log = await readAgentLog(directory) ?? []
+  const log = (await readAgentLog(directory)) ?? []
   t.same([log.length, log[0]?.['epoch'], log.at(-1)?.['epoch']], [3_000, 97_010, 100_009])
   t.equal(await readAgentLog(join(directory, 'none')), null)
 })
 
 t.test('every known message is one that an agent writes', async t => {
   const files = globSync(join(import.meta.dirname, '../../../{node/agent,core/kernel,core/net}/src/**/*.ts'))
-  const sources = files.map(file => readFileSync(file, 'utf8')).join('').replaceAll('\\\'', '\'')
+  const sources = files
+    .map(file => readFileSync(file, 'utf8'))
+    .join('')
+    .replaceAll("\\'", "'")
   const isComposed = (message: string): boolean => /^(member|peer) /.test(message)
-  t.same(KNOWN_MESSAGES.filter(message => !isComposed(message) && !sources.includes(message)), [])
+  t.same(
+    KNOWN_MESSAGES.filter(message => !isComposed(message) && !sources.includes(message)),
+    []
+  )
 })

@@ -6,9 +6,13 @@ import t from 'tap'
 import { Header, type HeaderData } from 'tar'
 import { nameOfCopy, receiveFiles, sendFiles, localTree as tree } from '../src/copy/index.ts'
 
-const filesIn = (folder: string): string => readdirSync(folder, { recursive: true, withFileTypes: true })
-  .filter(entry => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name))
-  .map(path => `${relative(folder, path)}=${readFileSync(path)}`).sort().join(' ')
+const filesIn = (folder: string): string =>
+  readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter(entry => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .map(path => `${relative(folder, path)}=${readFileSync(path)}`)
+    .sort()
+    .join(' ')
 
 const receive = async (archive: Iterable<Buffer>, path: string, name = '.') =>
   await receiveFiles(archive, { tree, path, name, allowsAnyLink: false })
@@ -73,17 +77,32 @@ for (const [what, archive, error] of [
     const home = t.testdir({ outside: { kept: 'K' }, to: { old: 'O', way: t.fixture('symlink', '../outside') } })
     await t.rejects(receive(archive, `${home}/to`), error)
     t.strictSame([filesIn(`${home}/outside`), readFileSync(`${home}/to/old`, 'utf8')], ['kept=K', 'O'])
-    t.strictSame(readdirSync(`${home}/to`).filter(name => name !== 'own'), ['old', 'way'])
+    t.strictSame(
+      readdirSync(`${home}/to`).filter(name => name !== 'own'),
+      ['old', 'way']
+    )
   })
 }
 
 t.test('devices, hard links, links to the outside and setuid bits do not arrive', async t => {
   const home = t.testdir()
-  const { leftOut } = await receive(archiveOf(
-    { path: 'content/su', mode: 0o6700 }, { path: 'content/disk', type: 'BlockDevice' }, link('up', '..'),
-    { path: 'content/hard', type: 'Link', linkpath: '../other' }, link('near', 'su')
-  ), home)
-  t.strictSame([leftOut.map(({ path }) => path), readdirSync(home)], [['disk', 'up', 'hard'], ['near', 'su']])
+  const { leftOut } = await receive(
+    archiveOf(
+      { path: 'content/su', mode: 0o6700 },
+      { path: 'content/disk', type: 'BlockDevice' },
+      link('up', '..'),
+      { path: 'content/hard', type: 'Link', linkpath: '../other' },
+      link('near', 'su')
+    ),
+    home
+  )
+  t.strictSame(
+    [leftOut.map(({ path }) => path), readdirSync(home)],
+    [
+      ['disk', 'up', 'hard'],
+      ['near', 'su']
+    ]
+  )
   t.strictSame([lstatSync(`${home}/su`).mode & 0o7777, readlinkSync(`${home}/near`)], [0o700, 'su'])
 })
 
@@ -94,9 +113,13 @@ t.test('with their owners, folders open only after the last file, and setuid bit
   const [, ...archive] = archiveOf(
     { path: 'content', type: 'Directory', mode: 0o777, uid, gid },
     { path: 'content/sub', type: 'Directory', mode: 0o2775, uid, gid },
-    { path: 'content/sub/program', mode: 0o6755, uid, gid }, { path: 'content/disk', type: 'BlockDevice' })
+    { path: 'content/sub/program', mode: 0o6755, uid, gid },
+    { path: 'content/disk', type: 'BlockDevice' }
+  )
   const during: number[] = []
-  const onPartial = (): void => { during.push(...['', 'sub'].map(name => modeOf(name) & 0o777)) }
+  const onPartial = (): void => {
+    during.push(...['', 'sub'].map(name => modeOf(name) & 0o777))
+  }
   await receiveFiles(archive, { tree, path: home, name: 'to', allowsAnyLink: false, keepsOwners: true, onPartial })
   t.strictSame(during, [0o700, 0o700])
   t.strictSame([['', 'sub', 'sub/program'].map(modeOf), readdirSync(`${home}/to`)], [[0o777, 0o2775, 0o755], ['sub']])

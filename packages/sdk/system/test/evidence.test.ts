@@ -24,7 +24,8 @@ t.test('a quote hides credentials', async t => {
     ['{"token": "a\\"b", "n": 1}', '{"token": ***, "n": 1}'],
     ['sent Authorization: Basic YW5uOnB3Cg==', 'sent Authorization: Basic ***'],
     ['invalid key: too short', 'invalid key: too short']
-  ] as const) t.equal(quoteError(text), quoted)
+  ] as const)
+    t.equal(quoteError(text), quoted)
 })
 
 t.test('a password stays hidden where the limit of reading cuts its URL', async t => {
@@ -41,7 +42,8 @@ t.test('an output that does not fit is quoted from its deciding line', async t =
     [[filler, filler, 'the end'], 'the end'],
     [[`cannot open ${'a/'.repeat(40)} at all: timeout`], 'cannot open ... at all: timeout'],
     [[`cannot open ${'a/'.repeat(40)}`], 'cannot open...']
-  ] as const) t.equal(quoteOutput(lines.join('\n'), 36), quoted)
+  ] as const)
+    t.equal(quoteOutput(lines.join('\n'), 36), quoted)
 })
 
 t.test('the kept end of an output begins with a whole line', async t => {
@@ -51,6 +53,7 @@ t.test('the kept end of an output begins with a whole line', async t => {
 
 t.test('a program that complains at length is quoted from its first error', async t => {
   const missing = Array.from({ length: 40 }, (_, at) => `${t.testdirName}/missing-${at}`)
-  await t.rejects(run('tar', ['-cf', '/dev/null', ...missing], { env: { PATH: process.env['PATH'] } }),
-    { message: /^tar exited with 2: tar: \S+missing-0: Cannot stat: No such file/ })
+  await t.rejects(run('tar', ['-cf', '/dev/null', ...missing], { env: { PATH: process.env['PATH'] } }), {
+    message: /^tar exited with 2: tar: \S+missing-0: Cannot stat: No such file/
+  })
 })

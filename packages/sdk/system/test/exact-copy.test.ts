@@ -1,8 +1,22 @@
 /** Goal: an exact copy equals its source, and `--delete` deletes only leftovers, inside, after a complete transfer. */
 import { execFileSync } from 'node:child_process'
 import {
-  chmodSync, closeSync, ftruncateSync, linkSync, lstatSync, lutimesSync, openSync, readdirSync, readFileSync,
-  readlinkSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync, writeSync
+  chmodSync,
+  closeSync,
+  ftruncateSync,
+  linkSync,
+  lstatSync,
+  lutimesSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+  writeSync
 } from 'node:fs'
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
@@ -15,13 +29,19 @@ import type { ReceiveOptions } from '../src/copy/receiver.ts'
 const send = (path: string) => sendFiles(tree, path, false, { exact: true })
 const receive = async (archive: Iterable<Buffer>, path: string, more: Partial<ReceiveOptions> = {}) =>
   await receiveFiles(archive, {
-    tree, path, name: '.', allowsAnyLink: 'below-top', keepsOwners: true, exact: true, ...more
+    tree,
+    path,
+    name: '.',
+    allowsAnyLink: 'below-top',
+    keepsOwners: true,
+    exact: true,
+    ...more
   })
 const mirror = async (archive: Iterable<Buffer>, path: string, more: Partial<ReceiveOptions> = {}) =>
   await receive(archive, path, { deletes: true, ...more })
 
 /** Such as `a=text b/ b/c->target`. Temporary names are left out. */
-function contentOf (folder: string): string {
+function contentOf(folder: string): string {
   const lines = execFileSync('find', ['.', '-name', '.hivemind-*', '-prune', '-o', '-printf', '%P:%y\n'], {
     cwd: folder
   })
@@ -38,7 +58,7 @@ function contentOf (folder: string): string {
     .join(' ')
 }
 
-function archiveOf (...entries: readonly HeaderData[]): Buffer[] {
+function archiveOf(...entries: readonly HeaderData[]): Buffer[] {
   const blocks = [{ path: 'content', type: 'Directory' } as const, ...entries].map(entry => {
     const block = Buffer.alloc(512)
     new Header({ type: 'File', size: 0, mode: 0o755, ...entry }).encode(block)
@@ -90,32 +110,52 @@ t.test('holes, hard links, times, closed folders, any names and absolute links a
       round
     )
   t.ok(readFileSync(`${to}/sparse`).equals(readFileSync(`${from}/sparse`)))
-  t.strictSame(['sparse', 'reserved'].map(name => lstatSync(`${to}/${name}`).blocks < 64), [true, false])
+  t.strictSame(
+    ['sparse', 'reserved'].map(name => lstatSync(`${to}/${name}`).blocks < 64),
+    [true, false]
+  )
   t.equal(lstatSync(latin(to)).ino, lstatSync(`${to}/closed/first`).ino)
   t.strictSame([readFileSync(`${to}/100%25\n`, 'utf8'), readlinkSync(`${to}/away`, 'buffer')], ['N', latin('/etc')])
-  t.strictSame(['away', 'closed'].map(name => lstatSync(`${to}/${name}`).mtimeMs), [1_000_000, 2_000_000])
+  t.strictSame(
+    ['away', 'closed'].map(name => lstatSync(`${to}/${name}`).mtimeMs),
+    [1_000_000, 2_000_000]
+  )
   t.equal(lstatSync(`${to}/closed`).mode & 0o777, 0o555)
   for (const folder of [from, to]) chmodSync(`${folder}/closed`, 0o755)
 
   const strict = await receive(send(`${from}/.`), `${home}/strict`, { tree: { ...tree, needsUtf8: true } })
-  t.strictSame(strict.leftOut.map(({ path }) => path), ['away', 'caf\uFFFD', 'closed/first'])
+  t.strictSame(
+    strict.leftOut.map(({ path }) => path),
+    ['away', 'caf\uFFFD', 'closed/first']
+  )
   await t.rejects(receive(send(`${from}/away`), `${home}/link`), /may be outside/)
 })
 
-function aclOf (entries: string): Buffer {
+function aclOf(entries: string): Buffer {
   const tags: Record<string, number> = { user: 0x02, owners: 0x04, group: 0x08 }
-  return Buffer.from([2, 0, 0, 0, ...entries.split(' ').flatMap(entry => {
-    const [tag = '', rights] = entry.split(':')
-    return [tags[tag] ?? 0, 0, Number(rights), 0, 0, 0, 0, 0]
-  })])
+  return Buffer.from([
+    2,
+    0,
+    0,
+    0,
+    ...entries.split(' ').flatMap(entry => {
+      const [tag = '', rights] = entry.split(':')
+      return [tags[tag] ?? 0, 0, Number(rights), 0, 0, 0, 0, 0]
+    })
+  ])
 }
 
 t.test('without its ACL, a file gives nobody more', async t => {
   for (const [mode, entries, expected] of [
-    [0o660, 'user:6 owners:0', 0o600], [0o664, 'user:6 owners:4', 0o644], [0o640, 'user:6 owners:6', 0o640],
-    [0o644, 'owners:4 group:0', 0o640], [0o644, 'user:0 owners:4', 0o600], [0o646, 'owners:4 group:6', 0o644],
+    [0o660, 'user:6 owners:0', 0o600],
+    [0o664, 'user:6 owners:4', 0o644],
+    [0o640, 'user:6 owners:6', 0o640],
+    [0o644, 'owners:4 group:0', 0o640],
+    [0o644, 'user:0 owners:4', 0o600],
+    [0o646, 'owners:4 group:6', 0o644],
     [0o2770, 'owners:5 group:7', 0o2750]
-  ] as const) t.equal(modeWithoutAcl(mode, aclOf(entries)).toString(8), expected.toString(8), entries)
+  ] as const)
+    t.equal(modeWithoutAcl(mode, aclOf(entries)).toString(8), expected.toString(8), entries)
 })
 
 t.test('what a file loses is named', async t => {
@@ -145,7 +185,11 @@ t.test('a folder that lands in a folder of its own name is reported', async t =>
   t.equal(await nestedAt('db/', 'to/db'), undefined, 'the first copy creates the folder')
   t.equal(await nestedAt('db/', 'to/db/'), `${home}/to/db/db`)
   t.equal(contentOf(`${home}/to/db`), 'db/file=F db/ file=F')
-  for (const [source, destination] of [['db', 'to'], ['db/.', 'to/db/.'], ['db/file', 'to/file']] as const)
+  for (const [source, destination] of [
+    ['db', 'to'],
+    ['db/.', 'to/db/.'],
+    ['db/file', 'to/file']
+  ] as const)
     t.equal(await nestedAt(source, destination), undefined, source)
 })
 
@@ -160,14 +204,19 @@ t.test('a copy names what it leaves behind only if it overwrites something', asy
 })
 
 /** Each name has another type on the two sides, or is on only one. */
-const twoSides = (test: Test): string => test.testdir({
-  outside: { kept: 'K' },
-  from: { a: 'new', b: { file: 'B' }, c: 'C', way: { kept: 'mine' } },
-  to: {
-    a: 'new', b: 'file', c: { inner: 'I' }, way: t.fixture('symlink', '../outside'),
-    extra: { deep: { away: t.fixture('symlink', '../../../outside') } }, out: t.fixture('symlink', '../outside')
-  }
-})
+const twoSides = (test: Test): string =>
+  test.testdir({
+    outside: { kept: 'K' },
+    from: { a: 'new', b: { file: 'B' }, c: 'C', way: { kept: 'mine' } },
+    to: {
+      a: 'new',
+      b: 'file',
+      c: { inner: 'I' },
+      way: t.fixture('symlink', '../outside'),
+      extra: { deep: { away: t.fixture('symlink', '../../../outside') } },
+      out: t.fixture('symlink', '../outside')
+    }
+  })
 
 t.test('--delete makes the destination equal to the source, and follows no link', async t => {
   const home = twoSides(t)
@@ -195,7 +244,9 @@ t.test('the target is checked again before the first deletion', async t => {
   const home = twoSides(t)
   const before = contentOf(`${home}/to`)
   let checks = 0
-  const checkTarget = (): void => { if (++checks > 1) throw new Error('it is in use now') }
+  const checkTarget = (): void => {
+    if (++checks > 1) throw new Error('it is in use now')
+  }
   await t.rejects(mirror(send(`${home}/from`), `${home}/to`, { checkTarget }), /in use now/)
   t.equal(contentOf(`${home}/to`), before)
 })
@@ -206,21 +257,27 @@ t.test('--delete spares what the sender has skipped', async t => {
     to: { fifo: { file: 'F' }, moved: { old: 'O' }, z: '' }
   })
   execFileSync('mkfifo', [`${home}/from/fifo`])
-  function * movingMeanwhile (): Generator<Buffer> {
+  function* movingMeanwhile(): Generator<Buffer> {
     const archive = send(`${home}/from`)
     yield archive.next().value as Buffer
     renameSync(`${home}/from/moved`, `${home}/moved`)
-    yield * archive
+    yield* archive
   }
   const { leftOut } = await mirror(movingMeanwhile(), `${home}/to`)
-  t.strictSame(leftOut.map(({ why }) => why), ['it is a special file', 'it has vanished during the copy'])
+  t.strictSame(
+    leftOut.map(({ why }) => why),
+    ['it is a special file', 'it has vanished during the copy']
+  )
   t.equal(contentOf(`${home}/to`), 'a=A fifo/file=F fifo/ moved/old=O moved/')
 })
 
 t.test('both ends refuse --delete for a source without files', async t => {
-  const home = t.testdir({ from: { 'lost+found': {}, 'sub': { file: '' } }, to: { kept: 'K' } })
+  const home = t.testdir({ from: { 'lost+found': {}, sub: { file: '' } }, to: { kept: 'K' } })
   expectFilledFolder(tree, `${home}/from`, false)
-  for (const [source, error] of [['from/sub/file', /needs a folder/], ['from', /has no files/]] as const) {
+  for (const [source, error] of [
+    ['from/sub/file', /needs a folder/],
+    ['from', /has no files/]
+  ] as const) {
     t.throws(() => expectFilledFolder(tree, `${home}/${source}`, false), error)
     await t.rejects(mirror(send(`${home}/${source}`), `${home}/to`), error)
     t.equal(readFileSync(`${home}/to/kept`, 'utf8'), 'K')

@@ -23,7 +23,11 @@ t.test('NO_PROXY exempts names, domains, ports and networks, and loopback needs 
   ]
   for (const [list, direct, proxied] of table) {
     const env = { HIVEMIND_PROXY: PROXY, NO_PROXY: list }
-    t.strictSame([...direct, ...proxied].filter(host => proxyFor(new URL(`https://${host}`), env)), proxied, list)
+    t.strictSame(
+      [...direct, ...proxied].filter(host => proxyFor(new URL(`https://${host}`), env)),
+      proxied,
+      list
+    )
   }
 })
 
@@ -36,14 +40,16 @@ t.test('only HIVEMIND_PROXY turns the proxy on, and an invalid one is refused wi
 })
 
 /** Set a proxy with one answer to everything. @returns the method and target of its first request */
-async function useProxy (t: Test, answer: string): Promise<{ readonly asked: Promise<string> }> {
+async function useProxy(t: Test, answer: string): Promise<{ readonly asked: Promise<string> }> {
   const { promise: asked, resolve } = Promise.withResolvers<string>()
   const server = createServer(socket => {
     t.teardown(() => socket.destroy())
-    socket.on('error', () => {}).once('data', head => {
-      resolve(String(head).split(' ', 2).join(' '))
-      socket.write(answer)
-    })
+    socket
+      .on('error', () => {})
+      .once('data', head => {
+        resolve(String(head).split(' ', 2).join(' '))
+        socket.write(answer)
+      })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())

@@ -9,7 +9,7 @@ import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { parseProbeHeaders, runProbe } from '../src/index.ts'
 
-async function listen (t: Test, server: Server, scheme: string) {
+async function listen(t: Test, server: Server, scheme: string) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())
   const url = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}/`
@@ -17,10 +17,14 @@ async function listen (t: Test, server: Server, scheme: string) {
 }
 
 t.test('a probe sends its headers whole, and names the one that an application may lack', async t => {
-  const probe = await listen(t, createServer(({ headers }, answer) => {
-    if (headers.host !== 'shop.test') answer.writeHead(400).end()
-    else answer.writeHead(headers.accept === 'a/b, c/d; q=1' ? 200 : 301, { location: 'https://shop.test/' }).end()
-  }), 'http')
+  const probe = await listen(
+    t,
+    createServer(({ headers }, answer) => {
+      if (headers.host !== 'shop.test') answer.writeHead(400).end()
+      else answer.writeHead(headers.accept === 'a/b, c/d; q=1' ? 200 : 301, { location: 'https://shop.test/' }).end()
+    }),
+    'http'
+  )
   t.match(await probe(), { ok: false, reason: /^HTTP 400; it may not accept "Host: 127\.0\.0\.1:\d+"$/ })
   t.match(await probe('HOST: shop.test'), { ok: false, reason: /^HTTP 301; .*"X-Forwarded-Proto: https"$/ })
   t.equal((await probe()).needsHeader, true)
@@ -28,8 +32,11 @@ t.test('a probe sends its headers whole, and names the one that an application m
 })
 
 const NAMED = '-subj /CN=shop.test -addext subjectAltName=DNS:shop.test'
-const { stdout: pem, status } = spawnSync('openssl',
-  `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - ${NAMED}`.split(' '), { encoding: 'utf8' })
+const { stdout: pem, status } = spawnSync(
+  'openssl',
+  `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - ${NAMED}`.split(' '),
+  { encoding: 'utf8' }
+)
 
 t.test(
   'with HTTPS, Host is the name that the certificate must have',
@@ -60,12 +67,17 @@ t.test('a header that cannot be sent as it is typed is refused', async t => {
   ])
     t.throws(() => parseProbeHeaders(lines), SyntaxError, JSON.stringify(lines))
   const text = fc.string({ unit: fc.constantFrom(...'aZ-:, \t\r\n\0ü"'), maxLength: 4 })
-  fc.assert(fc.property(text, text, (name, value) => {
-    try {
-      for (const [one, sent] of Object.entries(parseProbeHeaders([`${name}:${value}`]))) {
-        validateHeaderName(one)
-        validateHeaderValue(one, sent)
+  fc.assert(
+    fc.property(text, text, (name, value) => {
+      try {
+        for (const [one, sent] of Object.entries(parseProbeHeaders([`${name}:${value}`]))) {
+          validateHeaderName(one)
+          validateHeaderValue(one, sent)
+        }
+      } catch (error) {
+        if (!(error instanceof SyntaxError)) throw error
       }
-    } catch (error) { if (!(error instanceof SyntaxError)) throw error }
-  }), { seed: 1, numRuns: 2_000 })
+    }),
+    { seed: 1, numRuns: 2_000 }
+  )
 })

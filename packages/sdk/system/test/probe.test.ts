@@ -25,8 +25,10 @@ t.test('a probe passes while its server answers', async t => {
   t.same(await runProbe(parseProbe(`http://${at}/204`), { timeoutMs }), { ok: true, reason: 'HTTP 204' })
   t.same(await runProbe(parseProbe(`http://${at}/404`), { timeoutMs }), { ok: false, reason: 'HTTP 404' })
   t.ok((await runProbe(parseProbe(`http://${at}/404`), { timeoutMs, accepts: status => status < 500 })).ok)
-  t.same(await runProbe(parseProbe(`http://${at}/silent`), { timeoutMs: 20 }),
-    { ok: false, reason: 'no answer in 20 ms' })
+  t.same(await runProbe(parseProbe(`http://${at}/silent`), { timeoutMs: 20 }), {
+    ok: false,
+    reason: 'no answer in 20 ms'
+  })
   server.close().closeAllConnections()
   t.match(await runProbe(parseProbe(`tcp:${at}`), { timeoutMs }), { ok: false, reason: /ECONNREFUSED/ })
 })

@@ -11,13 +11,20 @@ for (const start of [run, runSync]) {
   })
 
   t.test(`${start.name} says how a program has failed`, async t => {
-    await t.rejects(async () => await start('/bin/sh', ['-c', 'echo out; echo a >&2; echo b >&2; exit 3']),
-      { message: 'sh exited with 3: a; b', exitCode: 3, stdout: 'out\n' })
-    await t.rejects(async () => await start('sh', ['-c', 'kill -ALRM $$']),
-      { message: 'sh was ended by SIGALRM', signal: 'SIGALRM' })
+    await t.rejects(async () => await start('/bin/sh', ['-c', 'echo out; echo a >&2; echo b >&2; exit 3']), {
+      message: 'sh exited with 3: a; b',
+      exitCode: 3,
+      stdout: 'out\n'
+    })
+    await t.rejects(async () => await start('sh', ['-c', 'kill -ALRM $$']), {
+      message: 'sh was ended by SIGALRM',
+      signal: 'SIGALRM'
+    })
     await t.rejects(async () => await start('no-such-program', []), { message: /was not found/, code: 'ENOENT' })
-    await t.rejects(async () => await start('sh', ['-c', 'trap "" TERM; exec sleep 600'], { timeoutMs: 20 }),
-      { message: 'sh did not end in time', code: 'ETIMEDOUT' })
+    await t.rejects(async () => await start('sh', ['-c', 'trap "" TERM; exec sleep 600'], { timeoutMs: 20 }), {
+      message: 'sh did not end in time',
+      code: 'ETIMEDOUT'
+    })
     await t.rejects(async () => await start('cat', ['/dev/zero']), { message: /^cat printed too much/ })
   })
 }

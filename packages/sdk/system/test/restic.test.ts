@@ -29,7 +29,10 @@ t.test('restic gets secrets only as variables, and no variable that would run a 
 t.test('restic is killed if it ignores the interrupt', async t => {
   install('trap "" INT; echo \'{"ready":true}\'; exec sleep 3600')
   const stop = new AbortController()
-  await t.rejects(resticMessages(access, [], () => stop.abort(new Error('called off')), stop), /called off/)
+  await t.rejects(
+    resticMessages(access, [], () => stop.abort(new Error('called off')), stop),
+    /called off/
+  )
 })
 
 t.test('an error that restic has wrapped in JSON is shown as its text', async t => {

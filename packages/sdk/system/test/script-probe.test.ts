@@ -9,12 +9,16 @@ const script = (text: string): Probe => ({ type: 'script', argv: ['/bin/sh', '-c
 /** It only limits broken tests. */
 const DEADLINE_MS = 30_000
 
-function isAlive (pid: number): boolean {
-  try { return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8')) } catch { return false }
+function isAlive(pid: number): boolean {
+  try {
+    return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'))
+  } catch {
+    return false
+  }
 }
 
 /** @returns whether the condition came true before the deadline */
-async function comesTrue (condition: () => boolean): Promise<boolean> {
+async function comesTrue(condition: () => boolean): Promise<boolean> {
   const endMs = performance.now() + DEADLINE_MS
   while (!condition() && performance.now() < endMs) await delay(10)
   return condition()
@@ -29,14 +33,16 @@ interface Check {
 }
 
 /** Start a check whose program starts a child, and then runs `rest`. Its time passes only when the test says so. */
-async function startCheck (t: Test, rest: string): Promise<Check> {
+async function startCheck(t: Test, rest: string): Promise<Check> {
   const [file, clock] = [join(t.testdir(), 'pid'), new AbortController()]
   const timeout = t.capture(AbortSignal, 'timeout', () => clock.signal)
   const result = runProbe(script(`trap "" TERM; sleep infinity & echo $! > '${file}'; ${rest}`), { timeoutMs: 300 })
   t.same(timeout.args(), [[300]])
   await comesTrue(() => existsSync(file) && readFileSync(file, 'utf8').endsWith('\n'))
   const child = Number(readFileSync(file, 'utf8'))
-  t.teardown(() => { if (isAlive(child)) process.kill(child, 'SIGKILL') })
+  t.teardown(() => {
+    if (isAlive(child)) process.kill(child, 'SIGKILL')
+  })
   return { result, child, expire: () => clock.abort() }
 }
 

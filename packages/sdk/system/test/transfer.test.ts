@@ -8,7 +8,7 @@ import t from 'tap'
 import { type Fetcher, fetchFromAny, limitBytes, PartialFile } from '../src/transfer.ts'
 
 const fetcher = (asked: string[]): Fetcher<string> => ({
-  async fetchFrom (source) {
+  async fetchFrom(source) {
     asked.push(source)
     if (source !== 'good') throw new Error('down')
   },
@@ -27,7 +27,14 @@ t.test('the error names the failure of each source', async t => {
 })
 
 t.test('a fetcher can end the search after a failure', async t => {
-  await t.rejects(fetchFromAny(['a', 'good'], { ...fetcher([]), describeFailure: (_, error) => { throw error } }))
+  await t.rejects(
+    fetchFromAny(['a', 'good'], {
+      ...fetcher([]),
+      describeFailure: (_, error) => {
+        throw error
+      }
+    })
+  )
 })
 
 t.test('an intact file gets its final name when it is committed', async t => {

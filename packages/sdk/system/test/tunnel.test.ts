@@ -13,7 +13,7 @@ import { Tunnel } from '../src/tunnel/tunnel.ts'
 
 mock.timers.enable({ apis: ['setInterval'] })
 
-async function pass (seconds: number): Promise<void> {
+async function pass(seconds: number): Promise<void> {
   for (let second = 0; second < seconds; second++) {
     mock.timers.tick(1_000)
     await turn()
@@ -21,26 +21,30 @@ async function pass (seconds: number): Promise<void> {
 }
 
 /** One end, and the connection of the other. */
-function openEnd () {
+function openEnd() {
   const [near, far] = duplexPair()
   return { client: new Tunnel(near, 'b'), far }
 }
 
-function openBoth () {
+function openBoth() {
   const { client, far } = openEnd()
   return { client, role: new Tunnel(far, 'the client') }
 }
 
 t.test('frames are read as they were written, wherever the chunks end', async () => {
   const frame = fc.record({ type: fc.nat(255), lane: fc.nat(255), body: fc.uint8Array({ size: 'large' }) })
-  fc.assert(fc.property(fc.array(frame), fc.integer({ min: 1, max: 600 }), (frames, size) => {
-    const sent = frames.map(({ type, lane, body }) => ({ type, lane, body: Buffer.from(body) }))
-    const bytes = Buffer.concat(sent.map(({ type, lane, body }) => encodeFrame(type, lane, body)))
-    const reader = new FrameReader()
-    const read = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) => at * size)
-      .flatMap(at => reader.take(bytes.subarray(at, at + size)))
-    return JSON.stringify(read) === JSON.stringify(sent)
-  }), { seed: 1 })
+  fc.assert(
+    fc.property(fc.array(frame), fc.integer({ min: 1, max: 600 }), (frames, size) => {
+      const sent = frames.map(({ type, lane, body }) => ({ type, lane, body: Buffer.from(body) }))
+      const bytes = Buffer.concat(sent.map(({ type, lane, body }) => encodeFrame(type, lane, body)))
+      const reader = new FrameReader()
+      const read = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) => at * size).flatMap(at =>
+        reader.take(bytes.subarray(at, at + size))
+      )
+      return JSON.stringify(read) === JSON.stringify(sent)
+    }),
+    { seed: 1 }
+  )
 })
 
 t.test('a frame that is too long is refused by its header', async t => {
@@ -81,7 +85,10 @@ t.test('a connection that ends does not look like the end of the data', async t 
 })
 
 t.test('an end that exceeds its window is cut off, also with tiny frames', async t => {
-  for (const [size, count] of [[BODY_BYTES_MAX, 65], [1, 20_000]] as const) {
+  for (const [size, count] of [
+    [BODY_BYTES_MAX, 65],
+    [1, 20_000]
+  ] as const) {
     const { client, far } = openEnd()
     far.write(Buffer.concat(Array(count).fill(encodeFrame(FRAME.data, 0, Buffer.alloc(size)))))
     await t.rejects(client.result, /more than its window/)
@@ -112,6 +119,6 @@ t.test('an unread byte does not keep the chunk in which it came', async t => {
   const { client, far } = openEnd()
   const padding = encodeFrame(FRAME.heartbeat, 0, Buffer.alloc(60_000))
   far.write(Buffer.concat([encodeFrame(FRAME.data, 0, Buffer.of(1)), padding]))
-  const [byte] = await once(client.data, 'data') as [Buffer]
+  const [byte] = (await once(client.data, 'data')) as [Buffer]
   t.equal(byte.buffer.byteLength, 1)
 })

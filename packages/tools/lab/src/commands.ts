@@ -6,7 +6,15 @@ import { formatDuration, showOrWatch } from '@hivemind/command/output'
 import { openLabConsole } from './cluster/console.ts'
 import { demoText, enableDemoRoles } from './cluster/demo-roles.ts'
 import {
-  choosePorts, deleteLab, type Lab, type LabAgent, labDirOf, planLab, readLab, requireLab, runningOf
+  choosePorts,
+  deleteLab,
+  type Lab,
+  type LabAgent,
+  labDirOf,
+  planLab,
+  readLab,
+  requireLab,
+  runningOf
 } from './cluster/lab-file.ts'
 import { ISOLATIONS } from './cluster/own-network.ts'
 import { restartLab, startLab } from './cluster/start.ts'
@@ -27,10 +35,13 @@ interface Hints {
 export const labUp = defineCommand({
   name: 'lab up',
   about: 'Start a test cluster on this machine and show its status until Ctrl-C.',
-  details: 'The lab consists of real agents, started with init, join-token create and join. A stopped lab continues ' +
+  details:
+    'The lab consists of real agents, started with init, join-token create and join. A stopped lab continues ' +
     'with its data, unless you use --fresh. With --detach, the lab runs until hivemind lab down.',
   examples: [
-    'hivemind lab up', 'hivemind lab up --demo', 'hivemind lab up --voters 5 --members 3',
+    'hivemind lab up',
+    'hivemind lab up --demo',
+    'hivemind lab up --voters 5 --members 3',
     'hivemind lab up --detach -o json'
   ],
   operands: [],
@@ -39,14 +50,19 @@ export const labUp = defineCommand({
     members: { kind: 'count', value: 'N', default: '1', about: 'Number of other nodes.' },
     dir: { kind: 'text', value: 'DIR', about: 'Directory of the lab. The default is ~/.hivemind/lab.' },
     'base-port': {
-      kind: 'count', value: 'PORT', default: '0',
+      kind: 'count',
+      value: 'PORT',
+      default: '0',
       about: 'First port. The agents use consecutive ports; 0 selects free ones.'
     },
-    demo: { kind: 'flag', about: 'Enable the roles host and dns, and an example role that adds up orders from the log.' },
+    demo: {
+      kind: 'flag',
+      about: 'Enable the roles host and dns, and an example role that adds up orders from the log.'
+    },
     fresh: { kind: 'flag', about: 'Delete the data of a stopped lab first.' },
     detach: { kind: 'flag', about: 'Keep the lab running in the background.' }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const dir = labDirOf(options.dir, context.io.env)
     const before = readLab(dir)
     assertStopped(dir, before)
@@ -70,7 +86,7 @@ export const labUp = defineCommand({
     }
     try {
       if (again !== null) await restartLab(context, again)
-      const whole = again ?? await startLab(context, dir, lab.agents)
+      const whole = again ?? (await startLab(context, dir, lab.agents))
       const note = again === null ? '' : ', with existing data (use --fresh to start over)'
       context.progress.done(`${whole.agents.length} agents up in ${formatDuration(performance.now() - began)}${note}`)
       if (options.demo) await enableDemoRoles(context, whole)
@@ -89,7 +105,7 @@ export const labUp = defineCommand({
   }
 })
 
-function assertStopped (dir: string, lab: Lab | null): void {
+function assertStopped(dir: string, lab: Lab | null): void {
   const running = lab === null ? [] : runningOf(lab)
   if (running.length === 0) return
   throw new HivemindError(
@@ -100,7 +116,7 @@ function assertStopped (dir: string, lab: Lab | null): void {
   )
 }
 
-async function leaveRunning (context: Context, dir: string, lab: Lab, hints: Hints): Promise<ExitCode> {
+async function leaveRunning(context: Context, dir: string, lab: Lab, hints: Hints): Promise<ExitCode> {
   const { shown } = await showLab(context, dir, lab)
   context.output.show(shown)
   if (context.output.form === 'table') context.progress.print(`\n${await hints.text()}`)
@@ -108,7 +124,7 @@ async function leaveRunning (context: Context, dir: string, lab: Lab, hints: Hin
 }
 
 /** Show the status of the lab until Ctrl-C, then stop it. */
-async function watchLab (context: Context, dir: string, lab: Lab, hints: Hints): Promise<ExitCode> {
+async function watchLab(context: Context, dir: string, lab: Lab, hints: Hints): Promise<ExitCode> {
   const { output, progress, io } = context
   const address = await openLabConsole(context, hints.spared?.dataDir ?? '')
   const live = output.style.width !== null
@@ -131,7 +147,7 @@ async function watchLab (context: Context, dir: string, lab: Lab, hints: Hints):
 }
 
 /** The fields whose change is printed when the output is not a terminal: not memory, uptime or ages. */
-function importantFields (item: unknown): string {
+function importantFields(item: unknown): string {
   const { agents, status } = item as {
     agents: ReadonlyArray<{ pid: number | null }>
     status: {
@@ -160,7 +176,7 @@ export const labDown = defineCommand({
     dir: { kind: 'text', value: 'DIR', about: 'Directory of the lab. The default is ~/.hivemind/lab.' },
     wipe: { kind: 'flag', about: 'Delete the data as well.' }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const dir = labDirOf(options.dir, context.io.env)
     const lab = requireLab(dir)
     const running = runningOf(lab)
@@ -170,8 +186,7 @@ export const labDown = defineCommand({
     context.output.show({
       kind: 'LabStopped',
       item,
-      text: () =>
-        `stopped agents: ${running.length}; ${options.wipe ? 'deleted the data' : `the data is in ${dir}`}`
+      text: () => `stopped agents: ${running.length}; ${options.wipe ? 'deleted the data' : `the data is in ${dir}`}`
     })
     return EXIT.ok
   }
@@ -184,25 +199,32 @@ export const labStatus = defineCommand({
   operands: [],
   options: { dir: { kind: 'text', value: 'DIR', about: 'Directory of the lab. The default is ~/.hivemind/lab.' } },
   watches: true,
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const dir = labDirOf(options.dir, context.io.env)
     let exit: ExitCode = EXIT.ok
-    return await showOrWatch(context, async () => {
-      const found = await showLab(context, dir, requireLab(dir))
-      exit = found.exit
-      return found.shown
-    }, () => exit)
+    return await showOrWatch(
+      context,
+      async () => {
+        const found = await showLab(context, dir, requireLab(dir))
+        exit = found.exit
+        return found.shown
+      },
+      () => exit
+    )
   }
 })
 
 export const labFleet = defineCommand({
   name: 'lab fleet',
   about: 'Show a fleet of ssh proxies on this machine that grows and shrinks with its clients.',
-  details: 'Starts a cluster whose role fleet creates machines (real agents, with the provider local), and real ssh ' +
+  details:
+    'Starts a cluster whose role fleet creates machines (real agents, with the provider local), and real ssh ' +
     'clients that find them in DNS. They come, stay a while and leave. Ctrl-C stops and deletes everything. Exit code 1 ' +
     'means that a client was refused, that its connection was cut, or that the fleet has lost track of a machine.',
   examples: [
-    'hivemind lab fleet', 'hivemind lab fleet --for 60s -o json', 'hivemind lab fleet --clients 200 --capacity 25'
+    'hivemind lab fleet',
+    'hivemind lab fleet --for 60s -o json',
+    'hivemind lab fleet --clients 200 --capacity 25'
   ],
   operands: [],
   options: {
@@ -212,11 +234,16 @@ export const labFleet = defineCommand({
     spares: { kind: 'count', value: 'N', default: '0', minimum: 0, about: 'Ready machines that get no clients yet.' },
     faults: { kind: 'flag', about: 'The provider is sold out of the first size, and fails every third call.' },
     for: {
-      kind: 'duration', value: 'TIME', minimum: 10_000,
+      kind: 'duration',
+      value: 'TIME',
+      minimum: 10_000,
       about: 'Show one wave of that length, then the figures. Without it, a wave takes 2 minutes, and another follows.'
     },
     isolation: {
-      kind: 'text', value: 'KIND', choices: ISOLATIONS, default: 'auto',
+      kind: 'text',
+      value: 'KIND',
+      choices: ISOLATIONS,
+      default: 'auto',
       about: 'Whether machines have a network, an /etc and a host name of their own; auto: if this runs as root.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-fleet.' }
@@ -227,19 +254,25 @@ export const labFleet = defineCommand({
 export const labWeb = defineCommand({
   name: 'lab web',
   about: 'Show a web service on this machine whose nodes autoscale with the load.',
-  details: 'Starts a cluster with nginx on each voter, and a service whose machines (real agents, with the provider ' +
+  details:
+    'Starts a cluster with nginx on each voter, and a service whose machines (real agents, with the provider ' +
     'local) handle 80 requests a second each. With more, it gets slow, and the role fleet adds machines. Ctrl-C stops ' +
     'and deletes everything. Exit code 1 means that a request failed.',
   examples: ['hivemind lab web', 'hivemind lab web --for 60s -o json', 'hivemind lab web --requests 400'],
   operands: [],
   options: {
     requests: {
-      kind: 'count', value: 'N', default: '120', minimum: 1,
+      kind: 'count',
+      value: 'N',
+      default: '120',
+      minimum: 1,
       about: 'Requests a second at the top of a wave.'
     },
     voters: { kind: 'count', value: 'N', default: '3', minimum: 1, about: 'Number of voters, each with nginx.' },
     for: {
-      kind: 'duration', value: 'TIME', minimum: 10_000,
+      kind: 'duration',
+      value: 'TIME',
+      minimum: 10_000,
       about: 'Show one wave of that length, then the figures. Without it, a wave takes 2 minutes, and another follows.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-web.' }
@@ -250,7 +283,8 @@ export const labWeb = defineCommand({
 export const labApp = defineCommand({
   name: 'lab app',
   about: 'Deploy a small application on this machine under load, update it, and try two bad versions.',
-  details: 'Starts a cluster of three real agents, each with a network of its own, and runs "hivemind apply" four ' +
+  details:
+    'Starts a cluster of three real agents, each with a network of its own, and runs "hivemind apply" four ' +
     'times. The third version fails its test, and is rolled back. The fourth has a wrong price, and is stopped by its ' +
     'shadow. The containers have the BusyBox of this machine. It needs root and Linux. Ctrl-C stops and deletes ' +
     'everything. Exit code 1 means that a request failed, or that a bad version was not stopped.',
@@ -258,7 +292,9 @@ export const labApp = defineCommand({
   operands: [],
   options: {
     for: {
-      kind: 'duration', value: 'TIME', minimum: 10_000,
+      kind: 'duration',
+      value: 'TIME',
+      minimum: 10_000,
       about: 'End after that time, but not before the last version, and show the figures.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-app.' }
@@ -269,14 +305,17 @@ export const labApp = defineCommand({
 export const labVm = defineCommand({
   name: 'lab vm',
   about: 'Boot two virtual machines on three nodes of this machine, and move one while it answers.',
-  details: 'Starts a cluster of three real agents, each with a network of its own, and guests with the kernel and the ' +
+  details:
+    'Starts a cluster of three real agents, each with a network of its own, and guests with the kernel and the ' +
     'BusyBox of this machine. It needs root and Linux, and works without hardware virtualization, only slower. Ctrl-C ' +
     'stops and deletes everything. Exit code 1 means that a guest did not start or move.',
   examples: ['hivemind lab vm', 'hivemind lab vm --for 120s -o json'],
   operands: [],
   options: {
     for: {
-      kind: 'duration', value: 'TIME', minimum: 10_000,
+      kind: 'duration',
+      value: 'TIME',
+      minimum: 10_000,
       about: 'End after that time, but not before a guest has moved, and show the figures.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-vm.' }

@@ -21,15 +21,28 @@ t.test('the pool has room for all clients, and for the connections that stay fre
 
 t.test('requests increase to the top of a wave, and decrease before the next one', async t => {
   const plan = { most: 200, waveMs: 100_000 }
-  t.same([0, 40, 50, 56, 99, 100].map(share => Math.round(requestsAt(plan, share * 1_000))), [60, 200, 200, 60, 60, 60])
-  t.ok(Number(webPoolFor(plan)['maximum']) * SLOTS * 1_000 / HANDLING_MS > plan.most)
+  t.same(
+    [0, 40, 50, 56, 99, 100].map(share => Math.round(requestsAt(plan, share * 1_000))),
+    [60, 200, 200, 60, 60, 60]
+  )
+  t.ok((Number(webPoolFor(plan)['maximum']) * SLOTS * 1_000) / HANDLING_MS > plan.most)
 })
 
 t.test('a demo names all packages that are missing', async t => {
   t.doesNotThrow(() => requirePrograms([['/', 'base-files']]))
-  t.throws(() => requirePrograms([['/none/nginx', 'nginx'], ['/', 'base-files'], ['/none/lua', 'lua-cjson']]), {
-    code: 'HIVE_CLI_PROGRAM', message: '/none/nginx does not exist', hint: 'Install the packages nginx lua-cjson.'
-  })
+  t.throws(
+    () =>
+      requirePrograms([
+        ['/none/nginx', 'nginx'],
+        ['/', 'base-files'],
+        ['/none/lua', 'lua-cjson']
+      ]),
+    {
+      code: 'HIVE_CLI_PROGRAM',
+      message: '/none/nginx does not exist',
+      hint: 'Install the packages nginx lua-cjson.'
+    }
+  )
 })
 
 t.test('a computer that has the address of the voters is not the network of the demo', async t => {

@@ -5,12 +5,12 @@ import { Display } from '../src/role-dev/display.ts'
 
 const refusal = (message: string, hint: string): ErrorDetails => ({ code: 'HIVE_ROLE_KIND', message, hint }) as never
 
-function started (): { readonly display: Display, readonly lines: readonly string[] } {
+function started(): { readonly display: Display; readonly lines: readonly string[] } {
   const lines: string[] = []
   const display = new Display({
     io: { env: {} },
     output: { form: 'table', show: ({ text }: { text: () => string }) => lines.push(text()) },
-    progress: { hint () {}, error: ({ message, hint }: ErrorDetails) => lines.push(message, hint) }
+    progress: { hint() {}, error: ({ message, hint }: ErrorDetails) => lines.push(message, hint) }
   } as never)
   display.started('/lab', null)
   lines.length = 0

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { EchoFilter, Saves } from '../src/role-dev/saves.ts'
 
-function watched (t: Test) {
+function watched(t: Test) {
   const root = join(t.testdir({ role: { 'index.ts': '', node_modules: { pg: {} }, '.git': {} } }), 'role')
   const saves = new Saves(root)
   t.teardown(() => saves.close())

@@ -63,8 +63,17 @@ export interface MachineFaults {
 }
 
 const NO_MACHINE_FAULTS: MachineFaults = {
-  powerPercent: 100, boundaryPercent: 0, pausePermille: 0, pauseTicksMax: 1, driftPercent: 0, clockJumpPermille: 0,
-  syncErrorPermille: 0, diskFullPermille: 0, lostWritePermille: 0, bitFlipPercent: 0, halfOpenPercent: 0,
+  powerPercent: 100,
+  boundaryPercent: 0,
+  pausePermille: 0,
+  pauseTicksMax: 1,
+  driftPercent: 0,
+  clockJumpPermille: 0,
+  syncErrorPermille: 0,
+  diskFullPermille: 0,
+  lostWritePermille: 0,
+  bitFlipPercent: 0,
+  halfOpenPercent: 0,
   faultySourcePercent: 0
 }
 
@@ -90,8 +99,8 @@ export const NO_FAULTS: Faults = {
   machine: NO_MACHINE_FAULTS
 }
 
-export function drawFaults (chance: RandomSource): Faults {
-  const maybe = (most: number): number => draw(chance, 2) === 0 ? 0 : between(chance, 1, most)
+export function drawFaults(chance: RandomSource): Faults {
+  const maybe = (most: number): number => (draw(chance, 2) === 0 ? 0 : between(chance, 1, most))
   return {
     lossPercent: maybe(25),
     duplicatePercent: maybe(25),
@@ -115,8 +124,8 @@ export function drawFaults (chance: RandomSource): Faults {
   }
 }
 
-export function drawMachineFaults (chance: RandomSource, { damagePermille }: Faults): MachineFaults {
-  const maybe = (most: number): number => draw(chance, 2) === 0 ? 0 : between(chance, 1, most)
+export function drawMachineFaults(chance: RandomSource, { damagePermille }: Faults): MachineFaults {
+  const maybe = (most: number): number => (draw(chance, 2) === 0 ? 0 : between(chance, 1, most))
   const lies = damagePermille > 0
   return {
     powerPercent: draw(chance, 3) * 50,

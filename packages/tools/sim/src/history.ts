@@ -17,7 +17,10 @@ export interface Mark {
 }
 
 /** A removed member, and how many epochs ago it was removed. */
-export interface RemovedMember { readonly member: NodeId, readonly epochsAgo: number }
+export interface RemovedMember {
+  readonly member: NodeId
+  readonly epochsAgo: number
+}
 
 export type Observation =
   /** A node started with this log, from index 1 on. `lost`: its disk was damaged before. */
@@ -28,10 +31,10 @@ export type Observation =
       readonly log: readonly Mark[]
       readonly lost: boolean
     }
-  | { readonly type: 'crashed', readonly node: NodeId }
+  | { readonly type: 'crashed'; readonly node: NodeId }
   /** Somebody emptied the disk of a node: its term, vote and log are gone, and the node does not know. */
-  | { readonly type: 'wiped', readonly node: NodeId }
-  | { readonly type: 'role-changed', readonly node: NodeId, readonly role: RaftRole, readonly term: Term }
+  | { readonly type: 'wiped'; readonly node: NodeId }
+  | { readonly type: 'role-changed'; readonly node: NodeId; readonly role: RaftRole; readonly term: Term }
   /**
    * A log changed in memory. `leads`: the node was leader of the same term before and after. The term is 0 while a node
    * copies committed entries without obeying a leader.
@@ -53,13 +56,13 @@ export type Observation =
       readonly entries: readonly Mark[]
     }
   /** Raft counts an entry as persisted. */
-  | { readonly type: 'counted', readonly node: NodeId, readonly index: Index, readonly term: Term }
+  | { readonly type: 'counted'; readonly node: NodeId; readonly index: Index; readonly term: Term }
   /**
    * A node whose disk had lost acknowledged entries votes again. No lost entry has a later index or term than `lost`.
    */
-  | { readonly type: 'repaired', readonly node: NodeId, readonly lost: Repair }
+  | { readonly type: 'repaired'; readonly node: NodeId; readonly lost: Repair }
   /** A node sent a Raft message. */
-  | { readonly type: 'sent', readonly node: NodeId, readonly to: NodeId, readonly message: Message }
+  | { readonly type: 'sent'; readonly node: NodeId; readonly to: NodeId; readonly message: Message }
   /** A node learned a new commit index. `voters` and `outgoing` are those it counts. */
   | {
       readonly type: 'committed'
@@ -71,36 +74,36 @@ export type Observation =
       readonly outgoing: readonly NodeId[]
     }
   /** A node applied an entry; `state` is a hash of its applied state. */
-  | { readonly type: 'applied', readonly node: NodeId, readonly mark: Mark, readonly state: string }
+  | { readonly type: 'applied'; readonly node: NodeId; readonly mark: Mark; readonly state: string }
   /** A node installed a whole state from another node. */
-  | { readonly type: 'installed', readonly node: NodeId, readonly index: Index, readonly state: string }
+  | { readonly type: 'installed'; readonly node: NodeId; readonly index: Index; readonly state: string }
   /** A client's command changed the applied state. */
-  | { readonly type: 'effect', readonly node: NodeId, readonly command: string, readonly index: Index }
+  | { readonly type: 'effect'; readonly node: NodeId; readonly command: string; readonly index: Index }
   /** An entry repeats the command of an earlier one: same session, same sequence number. */
-  | { readonly type: 'repeated', readonly node: NodeId, readonly command: string, readonly index: Index }
+  | { readonly type: 'repeated'; readonly node: NodeId; readonly command: string; readonly index: Index }
   /** A client was told that its command is at this index, or that it will never be applied. */
-  | { readonly type: 'acknowledged', readonly command: string, readonly index: Index }
-  | { readonly type: 'refused', readonly command: string }
+  | { readonly type: 'acknowledged'; readonly command: string; readonly index: Index }
+  | { readonly type: 'refused'; readonly command: string }
   /** A linearizable read began; it may be served at this index. */
-  | { readonly type: 'asked', readonly read: number }
-  | { readonly type: 'served', readonly read: number, readonly index: Index }
+  | { readonly type: 'asked'; readonly read: number }
+  | { readonly type: 'served'; readonly read: number; readonly index: Index }
   /** A client began to write (or to read, if `wrote` is null), and got its answer: all values in order. */
-  | { readonly type: 'invoked', readonly operation: number, readonly wrote: string | null }
-  | { readonly type: 'returned', readonly operation: number, readonly read: readonly string[] | null }
+  | { readonly type: 'invoked'; readonly operation: number; readonly wrote: string | null }
+  | { readonly type: 'returned'; readonly operation: number; readonly read: readonly string[] | null }
   /** A subscriber received an entry. */
-  | { readonly type: 'notified', readonly subscriber: string, readonly mark: Mark }
+  | { readonly type: 'notified'; readonly subscriber: string; readonly mark: Mark }
   /** A node applied an entry that admits or removes a member. */
-  | { readonly type: 'joined', readonly node: NodeId, readonly member: NodeId, readonly token: string }
-  | { readonly type: 'member-removed', readonly node: NodeId, readonly member: NodeId }
+  | { readonly type: 'joined'; readonly node: NodeId; readonly member: NodeId; readonly token: string }
+  | { readonly type: 'member-removed'; readonly node: NodeId; readonly member: NodeId }
   /** A node took over a state; these members are removed in it, and no others. */
-  | { readonly type: 'removed-members', readonly node: NodeId, readonly members: readonly RemovedMember[] }
+  | { readonly type: 'removed-members'; readonly node: NodeId; readonly members: readonly RemovedMember[] }
   /** A node applied an entry that raises the epoch. */
-  | { readonly type: 'epoch-rose', readonly node: NodeId }
+  | { readonly type: 'epoch-rose'; readonly node: NodeId }
   /** A member is shut out, and may have the log through an index; or an admin orders its approval. */
-  | { readonly type: 'shut-out', readonly member: NodeId, readonly through: Index }
-  | { readonly type: 'readmitted', readonly member: NodeId }
+  | { readonly type: 'shut-out'; readonly member: NodeId; readonly through: Index }
+  | { readonly type: 'readmitted'; readonly member: NodeId }
   /** The members that a node accepts as peers. */
-  | { readonly type: 'admits', readonly node: NodeId, readonly members: readonly NodeId[] }
+  | { readonly type: 'admits'; readonly node: NodeId; readonly members: readonly NodeId[] }
   /** A node runs an attempt of a task. */
   | {
       readonly type: 'ran'
@@ -148,12 +151,12 @@ export type Observation =
       readonly tasks: ReadonlyArray<{
         readonly id: string
         readonly queue: string
-        readonly rows: ReadonlyArray<{ readonly target: string, readonly state: string, readonly attempt: number }>
+        readonly rows: ReadonlyArray<{ readonly target: string; readonly state: string; readonly attempt: number }>
       }>
-      readonly jobs: ReadonlyArray<{ readonly id: string, readonly runs: number }>
+      readonly jobs: ReadonlyArray<{ readonly id: string; readonly runs: number }>
     }
   /** The simulation is over: these are the members, and no request is pending. */
-  | { readonly type: 'ended', readonly members: readonly NodeId[] }
+  | { readonly type: 'ended'; readonly members: readonly NodeId[] }
 
 /** Checks one property of the system. */
 export interface Checker {
@@ -162,7 +165,11 @@ export interface Checker {
   readonly check: (seen: Observation) => string | null
 }
 
-export interface Failure { readonly tick: number, readonly checker: string, readonly sentence: string }
+export interface Failure {
+  readonly tick: number
+  readonly checker: string
+  readonly sentence: string
+}
 
 export interface History {
   readonly checkers: readonly Checker[]
@@ -172,11 +179,14 @@ export interface History {
   failure: Failure | null
 }
 
-export const history = (checkers: readonly Checker[], traced: boolean): History =>
-  ({ checkers, lines: traced ? [] : null, failure: null })
+export const history = (checkers: readonly Checker[], traced: boolean): History => ({
+  checkers,
+  lines: traced ? [] : null,
+  failure: null
+})
 
 /** Give an observation to every checker. */
-export function recordObservation (history: History, tick: number, seen: Observation): void {
+export function recordObservation(history: History, tick: number, seen: Observation): void {
   history.lines?.push(`${tick} ${describe(seen)}`)
   for (const { name, check: see } of history.checkers) {
     const sentence = see(seen)
@@ -184,14 +194,14 @@ export function recordObservation (history: History, tick: number, seen: Observa
   }
 }
 
-export function recordFailure (history: History, tick: number, checker: string, sentence: string): void {
+export function recordFailure(history: History, tick: number, checker: string, sentence: string): void {
   if (history.failure !== null) return
   history.failure = { tick, checker, sentence }
   history.lines?.push(`${tick} VIOLATED ${checker}: ${sentence}`)
 }
 
 /** Add a line to the trace that no checker sees. */
-export function recordNote (history: History, tick: number, words: string): void {
+export function recordNote(history: History, tick: number, words: string): void {
   history.lines?.push(`${tick} -- ${words}`)
 }
 
@@ -200,11 +210,13 @@ const describeEntries = (entries: readonly Mark[]): string =>
     ? `${describeEntries(entries.slice(0, 1))} .. ${describeEntries(entries.slice(-1))}`
     : entries.map(({ index, term, kind, content }) => `${index}:${term}:${kind} ${content.slice(0, 60)}`).join(', ')
 
-function describe (seen: Observation): string {
+function describe(seen: Observation): string {
   switch (seen.type) {
     case 'started':
-      return `${seen.node} starts in term ${seen.hard.term} with ${seen.log.length} entries` +
+      return (
+        `${seen.node} starts in term ${seen.hard.term} with ${seen.log.length} entries` +
         (seen.lost ? ', some lost' : '')
+      )
     case 'crashed':
       return `${seen.node} crashes`
     case 'role-changed':
@@ -225,8 +237,10 @@ function describe (seen: Observation): string {
     case 'notified':
       return `${seen.subscriber} gets ${describeEntries([seen.mark])}`
     case 'returned':
-      return `returned ${seen.operation}` +
+      return (
+        `returned ${seen.operation}` +
         (seen.read === null ? '' : ` ${seen.read.length} values, last ${seen.read.at(-1)}`)
+      )
     default: {
       const { type, ...rest } = seen
       return `${type} ${JSON.stringify(rest)}`
@@ -234,7 +248,7 @@ function describe (seen: Observation): string {
   }
 }
 
-function describeMessage (message: Message): string {
+function describeMessage(message: Message): string {
   const { type, ...rest } = message
   if (message.type !== 'append-request') return `${type} ${JSON.stringify(rest)}`
   const { term, prevIndex, prevTerm, commit, entries } = message

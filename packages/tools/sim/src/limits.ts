@@ -10,7 +10,7 @@ export type Limits = Partial<Record<keyof typeof LIMITS, number>>
 const knobs: { -readonly [Name in keyof typeof LIMITS]: number } = LIMITS
 
 /** Run something under other limits. */
-export async function withLimits<Result> (limits: Limits, live: () => Result | Promise<Result>): Promise<Result> {
+export async function withLimits<Result>(limits: Limits, live: () => Result | Promise<Result>): Promise<Result> {
   const before = { ...LIMITS }
   Object.assign(knobs, limits)
   try {

@@ -25,8 +25,9 @@ export interface Model<State, Call> {
 }
 
 /** @returns whether some order explains the history */
-export function isLinearizable<State, Call> (
-  model: Model<State, Call>, history: ReadonlyArray<Operation<Call>>
+export function isLinearizable<State, Call>(
+  model: Model<State, Call>,
+  history: ReadonlyArray<Operation<Call>>
 ): boolean {
   const operations = [...history].sort((one, other) => one.from - other.from)
   const search = { model, operations, done: new Uint8Array(operations.length), from: 0, tried: new Set<string>() }
@@ -43,10 +44,14 @@ interface Search<State, Call> {
 }
 
 /** A decision: which operation took effect, in which state, and whether it was the only option. */
-interface Choice<State> { readonly at: number, readonly before: State, readonly only: boolean }
+interface Choice<State> {
+  readonly at: number
+  readonly before: State
+  readonly only: boolean
+}
 
 /** Depth first with an explicit stack, since histories are longer than the call stack. */
-function explain<State, Call> (search: Search<State, Call>, initial: State): boolean {
+function explain<State, Call>(search: Search<State, Call>, initial: State): boolean {
   const choices: Array<Choice<State>> = []
   let state = initial
   let from = 0
@@ -68,8 +73,9 @@ function explain<State, Call> (search: Search<State, Call>, initial: State): boo
 }
 
 /** Undo decisions back to one with another option. */
-function undo<State> (
-  search: Pick<Search<State, unknown>, 'done' | 'from'>, choices: Array<Choice<State>>
+function undo<State>(
+  search: Pick<Search<State, unknown>, 'done' | 'from'>,
+  choices: Array<Choice<State>>
 ): Choice<State> | undefined {
   let last = choices.pop()
   for (; last !== undefined; last = choices.pop()) {
@@ -81,9 +87,11 @@ function undo<State> (
 }
 
 /** The next operation, at `from` or later, that may take effect now. */
-function findNext<State, Call> (
-  search: Search<State, Call>, state: State, from: number
-): { readonly at: number, readonly state: State } | 'all done' | null {
+function findNext<State, Call>(
+  search: Search<State, Call>,
+  state: State,
+  from: number
+): { readonly at: number; readonly state: State } | 'all done' | null {
   const { model, operations, done, tried } = search
   while (done[search.from] === 1) search.from++
   const first = search.from

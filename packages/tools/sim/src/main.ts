@@ -11,9 +11,11 @@ import { runSwim, type ScenarioSummary, swimText } from './swim/run.ts'
 /** Time between two lines of progress. */
 const PROGRESS_MS = 10_000
 
-const say = (text: string): void => { process.stdout.write(`${text}\n`) }
+const say = (text: string): void => {
+  process.stdout.write(`${text}\n`)
+}
 
-async function simulate ({ simulations, from, seeds, ticks, trace, json }: Options): Promise<Summary> {
+async function simulate({ simulations, from, seeds, ticks, trace, json }: Options): Promise<Summary> {
   const sum = newSummary()
   let saidMs = performance.now()
   for (const sim of simulations) {
@@ -32,16 +34,18 @@ async function simulate ({ simulations, from, seeds, ticks, trace, json }: Optio
   return sum
 }
 
-function show (sum: Summary, seconds: number): void {
+function show(sum: Summary, seconds: number): void {
   const width = Math.max(0, ...Object.keys(sum.counts).map(what => what.length))
   for (const [what, times] of Object.entries(sum.counts).sort(([one], [other]) => (one < other ? -1 : 1)))
     say(`  ${what.padEnd(width)} ${String(times).padStart(9)}`)
-  say(`${sum.runs} seeds, ${sum.ticks} ticks, ${sum.failures.length} failed; ` +
-    `${Math.round((sum.runs / seconds) * 60)} seeds a minute`)
+  say(
+    `${sum.runs} seeds, ${sum.ticks} ticks, ${sum.failures.length} failed; ` +
+      `${Math.round((sum.runs / seconds) * 60)} seeds a minute`
+  )
 }
 
 /** Print each SWIM scenario when it is over. @returns the number of violations */
-function simulateSwim ({ swim, from, seeds, json }: Options): number {
+function simulateSwim({ swim, from, seeds, json }: Options): number {
   const all: ScenarioSummary[] = []
   for (const one of runSwim({ members: 128, scenarios: [], ...swim, from, seeds })) {
     all.push(one)
@@ -52,7 +56,7 @@ function simulateSwim ({ swim, from, seeds, json }: Options): number {
 }
 
 /** Print each step of a large cluster when it is over. @returns whether all kept their limits */
-function simulateSize ({ from, seeds, json }: Options, members: number): boolean {
+function simulateSize({ from, seeds, json }: Options, members: number): boolean {
   const all: Array<StepResult & { readonly seed: number }> = []
   for (let seed = from; seed < from + seeds; seed++) {
     if (!json) say(`${members} members, seed ${seed}`)
@@ -65,7 +69,7 @@ function simulateSize ({ from, seeds, json }: Options, members: number): boolean
   return all.every(({ isMet }) => isMet)
 }
 
-async function main (words: readonly string[]): Promise<number> {
+async function main(words: readonly string[]): Promise<number> {
   let wanted: Options
   try {
     wanted = parseOptions(words)

@@ -9,14 +9,17 @@ import type { Mark } from './history.ts'
 
 const known = new WeakMap<Entry, Mark>()
 
-export function markOf (entry: Entry): Mark {
+export function markOf(entry: Entry): Mark {
   const before = known.get(entry)
   if (before !== undefined) return before
   const { index, term, kind, payload, configuration } = entry
   const counted = configuration === undefined ? '' : ` ${canonical(configuration)}`
   const mark: Mark = {
-    index, term, kind, content: `${textOf(payload)}${counted}`,
-    ...configuration !== undefined && { voters: [configuration.voters, configuration.outgoing ?? []] }
+    index,
+    term,
+    kind,
+    content: `${textOf(payload)}${counted}`,
+    ...(configuration !== undefined && { voters: [configuration.voters, configuration.outgoing ?? []] })
   }
   known.set(entry, mark)
   return mark
@@ -25,7 +28,7 @@ export function markOf (entry: Entry): Mark {
 export const marksOf = (entries: readonly Entry[]): readonly Mark[] => entries.map(markOf)
 
 /** Bytes as text and back, one character a byte. Payloads of the simulations are ASCII. */
-export function textOf (bytes: Uint8Array): string {
+export function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
 }
 

@@ -31,16 +31,26 @@ export interface Network<Message> {
 
 const PAST_MAX = 400
 
-export const network = <Message>(): Network<Message> =>
-  ({ flying: new Map(), cuts: new Set(), past: [], nextNumber: 1, loses: null, arrived: new Map() })
+export const network = <Message>(): Network<Message> => ({
+  flying: new Map(),
+  cuts: new Set(),
+  past: [],
+  nextNumber: 1,
+  loses: null,
+  arrived: new Map()
+})
 
 export const linkOf = (from: NodeId, to: NodeId): string => `${from}>${to}`
 
 export const isCut = (net: Network<unknown>, from: NodeId, to: NodeId): boolean => net.cuts.has(linkOf(from, to))
 
 /** Send a message, subject to the faults of the simulation. */
-export function post<Message extends object> (
-  sim: Simulation, net: Network<Message>, from: NodeId, to: NodeId, message: Message
+export function post<Message extends object>(
+  sim: Simulation,
+  net: Network<Message>,
+  from: NodeId,
+  to: NodeId,
+  message: Message
 ): void {
   if (isCut(net, from, to)) return tally(sim, 'messages dropped by partitions')
   if (net.loses !== null && 'type' in message && message.type === net.loses) {
@@ -59,7 +69,7 @@ export function post<Message extends object> (
   if (net.past.length > PAST_MAX) net.past.splice(0, PAST_MAX / 2)
 }
 
-function fly<Message> (sim: Simulation, net: Network<Message>, packet: Packet<Message>): void {
+function fly<Message>(sim: Simulation, net: Network<Message>, packet: Packet<Message>): void {
   const at = sim.tick + 1 + draw(sim, sim.faults.delayTicksMax)
   const due = net.flying.get(at)
   if (due === undefined) net.flying.set(at, [packet])
@@ -67,8 +77,10 @@ function fly<Message> (sim: Simulation, net: Network<Message>, packet: Packet<Me
 }
 
 /** Deliver the packets that arrive in this tick. */
-export function arrivals<Message> (
-  sim: Simulation, net: Network<Message>, give: (from: NodeId, to: NodeId, message: Message) => void
+export function arrivals<Message>(
+  sim: Simulation,
+  net: Network<Message>,
+  give: (from: NodeId, to: NodeId, message: Message) => void
 ): void {
   if (net.past.length > 0 && permille(sim, sim.faults.replayPermille)) {
     fly(sim, net, pick(sim, net.past))
@@ -92,8 +104,11 @@ export type Link = readonly [from: NodeId, to: NodeId]
  * Draw a partition: between two halves, around one node (the leader if possible), or of random links. A one-way
  * partition drops one direction only.
  */
-export function drawCuts (
-  sim: Simulation, ids: readonly NodeId[], leader: NodeId | undefined, oneWay: boolean
+export function drawCuts(
+  sim: Simulation,
+  ids: readonly NodeId[],
+  leader: NodeId | undefined,
+  oneWay: boolean
 ): readonly Link[] {
   const links = ids.flatMap(from => ids.filter(to => to !== from).map((to): Link => [from, to]))
   const how = draw(sim, 4)
@@ -107,12 +122,12 @@ export function drawCuts (
 }
 
 /** Drop everything on these links from now on. */
-export function cut (sim: Simulation, net: Network<unknown>, links: readonly Link[]): void {
+export function cut(sim: Simulation, net: Network<unknown>, links: readonly Link[]): void {
   for (const [from, to] of links) net.cuts.add(linkOf(from, to))
   note(sim, `partition: ${links.map(link => link.join('>')).join(' ')}`)
 }
 
-export function heal (sim: Simulation, net: Network<unknown>): void {
+export function heal(sim: Simulation, net: Network<unknown>): void {
   if (net.cuts.size > 0) note(sim, 'end of the partition')
   net.cuts.clear()
 }

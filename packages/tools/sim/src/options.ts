@@ -38,7 +38,7 @@ examples:
 export interface Options {
   readonly simulations: readonly SimulationName[]
   /** The SWIM scenarios to run; null for other simulations. */
-  readonly swim: { readonly members: number, readonly scenarios: readonly string[] } | null
+  readonly swim: { readonly members: number; readonly scenarios: readonly string[] } | null
   /** The number of members for `size`; null for other simulations. */
   readonly size: number | null
   readonly from: number
@@ -50,8 +50,11 @@ export interface Options {
 }
 
 /** @throws {Error} with a sentence about the wrong option */
-export function parseOptions (words: readonly string[]): Options {
-  const { values, positionals: [first, ...more] } = parseArgs({
+export function parseOptions(words: readonly string[]): Options {
+  const {
+    values,
+    positionals: [first, ...more]
+  } = parseArgs({
     args: [...words],
     allowPositionals: true,
     options: {
@@ -74,7 +77,9 @@ export function parseOptions (words: readonly string[]): Options {
     wanted === undefined ? name === 'raft' || name === 'kernel' : name === wanted
   )
   if (simulations.length === 0 && wanted !== 'swim' && wanted !== 'size')
-    throw new Error(`unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins, forgeries, epochs, links, swim or size`)
+    throw new Error(
+      `unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins, forgeries, epochs, links, swim or size`
+    )
   if (seed !== undefined && (values.seeds ?? values.from) !== undefined) {
     throw new Error('--seed runs a single seed and cannot be combined with --seeds or --from')
   }
@@ -91,20 +96,20 @@ export function parseOptions (words: readonly string[]): Options {
   }
 }
 
-function swimOptions (values: { readonly members?: string, readonly scenario?: string }): Options['swim'] {
+function swimOptions(values: { readonly members?: string; readonly scenario?: string }): Options['swim'] {
   const members = membersOf(values.members, 128)
   const scenarios = scenariosOf(values.scenario)
   if (scenarios.length > 0) return { members, scenarios }
   throw new Error(`--scenario is ${values.scenario}, expected one of ${SCENARIO_NAMES.join(', ')}`)
 }
 
-function membersOf (text: string | undefined, byDefault: number): number {
+function membersOf(text: string | undefined, byDefault: number): number {
   const members = wholeNumber('members', text) ?? byDefault
   if (members < MEMBERS_MIN) throw new Error(`--members is ${members}, expected ${MEMBERS_MIN} or more`)
   return members
 }
 
-function wholeNumber (name: string, text: string | undefined): number | undefined {
+function wholeNumber(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (!/^\d{1,9}$/.test(text)) throw new Error(`--${name} is ${text}, expected a whole number below a billion`)
   return Number(text)

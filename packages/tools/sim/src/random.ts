@@ -14,7 +14,7 @@ export const between = (chance: RandomSource, least: number, most: number): numb
   least + draw(chance, most - least + 1)
 
 /** One element of a list that is not empty. */
-export function pick<One> (chance: RandomSource, from: readonly One[]): One {
+export function pick<One>(chance: RandomSource, from: readonly One[]): One {
   const one = from[draw(chance, from.length)]
   invariant(one !== undefined, 'pick needs a list with elements')
   return one

@@ -5,7 +5,13 @@
  */
 import type { Checker, Failure } from './history.ts'
 import {
-  simulateEpochs, simulateForgeries, simulateJoins, simulateKernel, simulateLinks, simulateMoves, simulateRestores,
+  simulateEpochs,
+  simulateForgeries,
+  simulateJoins,
+  simulateKernel,
+  simulateLinks,
+  simulateMoves,
+  simulateRestores,
   simulateTasks
 } from './kernel/run.ts'
 import { simulateRaft } from './raft/run.ts'
@@ -16,13 +22,37 @@ import { simulateRaft } from './raft/run.ts'
  * member that forges messages, `epochs` the one with nodes that are shut out, `links` the one with broken links.
  */
 export type SimulationName =
-  'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries' | 'epochs' | 'links'
-export const SIMULATIONS: readonly SimulationName[] =
-  ['raft', 'kernel', 'tasks', 'restores', 'moves', 'joins', 'forgeries', 'epochs', 'links']
+  | 'raft'
+  | 'kernel'
+  | 'tasks'
+  | 'restores'
+  | 'moves'
+  | 'joins'
+  | 'forgeries'
+  | 'epochs'
+  | 'links'
+export const SIMULATIONS: readonly SimulationName[] = [
+  'raft',
+  'kernel',
+  'tasks',
+  'restores',
+  'moves',
+  'joins',
+  'forgeries',
+  'epochs',
+  'links'
+]
 
 /** Default duration of the faults. */
 export const FAULT_TICKS: Readonly<Record<SimulationName, number>> = {
-  raft: 1_000, kernel: 2_000, tasks: 2_000, restores: 600, moves: 600, joins: 600, forgeries: 2_000, epochs: 2_000,
+  raft: 1_000,
+  kernel: 2_000,
+  tasks: 2_000,
+  restores: 600,
+  moves: 600,
+  joins: 600,
+  forgeries: 2_000,
+  epochs: 2_000,
   links: 600
 }
 
@@ -59,13 +89,18 @@ export interface Run {
   readonly replay: string
 }
 
-export async function run ({ simulation, seed, ticks, traced, checkers }: RunOptions): Promise<Run> {
+export async function run({ simulation, seed, ticks, traced, checkers }: RunOptions): Promise<Run> {
   const live = RUNNERS[simulation]
   const choices = { seed, ticks: ticks ?? FAULT_TICKS[simulation], traced: traced ?? false }
   const { tick, history, counts } = await live(checkers === undefined ? choices : { ...choices, checkers })
   const length = ticks === undefined ? '' : ` --ticks ${ticks}`
   return {
-    simulation, seed, ticks: tick, failure: history.failure, counts, lines: history.lines ?? [],
+    simulation,
+    seed,
+    ticks: tick,
+    failure: history.failure,
+    counts,
+    lines: history.lines ?? [],
     replay: `npm run sim -- ${simulation} --seed ${seed}${length} --trace`
   }
 }
@@ -79,7 +114,7 @@ export interface Summary {
 
 export const newSummary = (): Summary => ({ runs: 0, ticks: 0, failures: [], counts: {} })
 
-export function add (sum: Summary, { simulation, seed, ticks, failure, counts, replay }: Run): void {
+export function add(sum: Summary, { simulation, seed, ticks, failure, counts, replay }: Run): void {
   sum.runs++
   sum.ticks += ticks
   for (const [what, times] of Object.entries(counts)) sum.counts[what] = (sum.counts[what] ?? 0) + times

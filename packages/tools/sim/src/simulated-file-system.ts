@@ -6,7 +6,14 @@
 import type { RandomSource } from '@hivemind/base'
 import type { Disk, DiskFile } from '@hivemind/wal'
 import {
-  failSync, type Inode, misdirectWrite, type Names, type SimulatedDisk, syncNames, syncWrites, writeBytes
+  failSync,
+  type Inode,
+  misdirectWrite,
+  type Names,
+  type SimulatedDisk,
+  syncNames,
+  syncWrites,
+  writeBytes
 } from './simulated-disk.ts'
 
 /** Faults that the simulation injects into the operations of one mount. */
@@ -32,7 +39,10 @@ interface FaultyWrite {
   batch: 'its own' | 'synced' | 'the next'
 }
 
-interface Pending { readonly dueAt: number, readonly done: () => void }
+interface Pending {
+  readonly dueAt: number
+  readonly done: () => void
+}
 
 /** A disk from the start of a node to its end. Operations finish when `advance` reaches their time. */
 export interface MountedDisk {
@@ -51,25 +61,34 @@ const never = (): Promise<never> => new Promise(() => {})
 const ioError = (code: string): Error => Object.assign(new Error(`${code}: injected fault`), { code })
 
 /** @param tick - the current time; `advance` updates it */
-export function mount (device: SimulatedDisk, faults: DiskFaults, tick: number): MountedDisk {
+export function mount(device: SimulatedDisk, faults: DiskFaults, tick: number): MountedDisk {
   const fs = fileSystem(() => mounted, device)
   const mounted: MountedDisk = {
-    fs, device, faults, pending: [], faultyWrite: null, now: tick, hangsUntil: 0, isUp: true
+    fs,
+    device,
+    faults,
+    pending: [],
+    faultyWrite: null,
+    now: tick,
+    hangsUntil: 0,
+    isUp: true
   }
   return mounted
 }
 
-function fileSystem (mounted: () => MountedDisk, device: SimulatedDisk): Disk {
+function fileSystem(mounted: () => MountedDisk, device: SimulatedDisk): Disk {
   const change = (names: (names: Names) => void): Promise<void> =>
     changeNames(mounted(), names) ? Promise.resolve() : never()
   return {
-    list: () => mounted().isUp ? Promise.resolve([...device.names.keys()]) : never(),
+    list: () => (mounted().isUp ? Promise.resolve([...device.names.keys()]) : never()),
     size: async name => inodeOf(device, name).bytes.length,
     free: async () => device.capacityBytes - usedBytes(device),
     open: async name => fileOf(mounted(), inodeOf(device, name)),
     create: name => {
       const inode: Inode = { bytes: Buffer.alloc(0), durable: Buffer.alloc(0), unsynced: [] }
-      const isCreated = changeNames(mounted(), names => { names.set(name, inode) })
+      const isCreated = changeNames(mounted(), names => {
+        names.set(name, inode)
+      })
       return isCreated ? Promise.resolve(fileOf(mounted(), inode)) : never()
     },
     rename: (from, to) => {
@@ -79,32 +98,40 @@ function fileSystem (mounted: () => MountedDisk, device: SimulatedDisk): Disk {
         names.set(to, inode)
       })
     },
-    remove: name => change(names => { names.delete(name) }),
-    syncDirectory: () => mayChange(mounted()) ? afterTicks(mounted(), 0, () => { syncNames(device) }) : never()
+    remove: name =>
+      change(names => {
+        names.delete(name)
+      }),
+    syncDirectory: () =>
+      mayChange(mounted())
+        ? afterTicks(mounted(), 0, () => {
+            syncNames(device)
+          })
+        : never()
   }
 }
 
 /** Let time pass: finish the syncs that are due, in order. */
-export function advance (mounted: MountedDisk, tick: number): void {
+export function advance(mounted: MountedDisk, tick: number): void {
   const { pending } = mounted
   mounted.now = tick
   if (tick < mounted.hangsUntil) return
   while (mounted.isUp && pending[0] !== undefined && pending[0].dueAt <= tick) pending.shift()?.done()
 }
 
-function fileOf (mounted: MountedDisk, inode: Inode): DiskFile {
+function fileOf(mounted: MountedDisk, inode: Inode): DiskFile {
   const readNow = (target: Uint8Array, position: number): number =>
     inode.bytes.copy(target, 0, position, Math.min(inode.bytes.length, position + target.length))
   return {
     readSync: readNow,
-    read: (target, position) => mounted.isUp ? Promise.resolve(readNow(target, position)) : never(),
-    write: (source, at) => mayChange(mounted) ? writeFile(mounted, inode, source, at) : never(),
-    sync: () => mayChange(mounted) ? syncFile(mounted, inode) : never(),
+    read: (target, position) => (mounted.isUp ? Promise.resolve(readNow(target, position)) : never()),
+    write: (source, at) => (mayChange(mounted) ? writeFile(mounted, inode, source, at) : never()),
+    sync: () => (mayChange(mounted) ? syncFile(mounted, inode) : never()),
     close: () => Promise.resolve()
   }
 }
 
-function writeFile (mounted: MountedDisk, inode: Inode, source: Uint8Array, at: number): Promise<void> {
+function writeFile(mounted: MountedDisk, inode: Inode, source: Uint8Array, at: number): Promise<void> {
   const { device, faults, faultyWrite } = mounted
   const more = at + source.length - inode.bytes.length
   if (more > 0 && isFull(device, more)) return Promise.reject(ioError('ENOSPC'))
@@ -116,7 +143,7 @@ function writeFile (mounted: MountedDisk, inode: Inode, source: Uint8Array, at: 
   return Promise.resolve()
 }
 
-function syncFile (mounted: MountedDisk, inode: Inode): Promise<void> {
+function syncFile(mounted: MountedDisk, inode: Inode): Promise<void> {
   const { faults, faultyWrite } = mounted
   if (faults.syncFails()) {
     failSync(faults.chance, inode)
@@ -132,7 +159,7 @@ function syncFile (mounted: MountedDisk, inode: Inode): Promise<void> {
 }
 
 /** At the end of a mount, store a faulty write that no log could have noticed. */
-export function completeFaultyWrite (mounted: MountedDisk): void {
+export function completeFaultyWrite(mounted: MountedDisk): void {
   const { faultyWrite } = mounted
   if (faultyWrite === null) return
   writeBytes(faultyWrite.inode, faultyWrite.at, faultyWrite.bytes)
@@ -140,28 +167,36 @@ export function completeFaultyWrite (mounted: MountedDisk): void {
 }
 
 /** Finish at once if the operation takes no time and no other is pending; otherwise in `advance`. */
-function afterTicks ({ now, hangsUntil, pending }: MountedDisk, ticks: number, act: () => void): Promise<void> {
+function afterTicks({ now, hangsUntil, pending }: MountedDisk, ticks: number, act: () => void): Promise<void> {
   if (ticks === 0 && now >= hangsUntil && pending.length === 0) {
     act()
     return Promise.resolve()
   }
-  return new Promise(resolve => pending.push({ dueAt: now + ticks, done: () => { act(); resolve() } }))
+  return new Promise(resolve =>
+    pending.push({
+      dueAt: now + ticks,
+      done: () => {
+        act()
+        resolve()
+      }
+    })
+  )
 }
 
 /** Whether a change is still possible: the power may go before it. */
-function mayChange (mounted: MountedDisk): boolean {
+function mayChange(mounted: MountedDisk): boolean {
   if (mounted.isUp && !mounted.faults.hasPower()) mounted.isUp = false
   return mounted.isUp
 }
 
-function changeNames (mounted: MountedDisk, change: (names: Names) => void): boolean {
+function changeNames(mounted: MountedDisk, change: (names: Names) => void): boolean {
   if (!mayChange(mounted)) return false
   change(mounted.device.names)
   mounted.device.nameChanges.push(change)
   return true
 }
 
-function inodeOf (device: SimulatedDisk, name: string): Inode {
+function inodeOf(device: SimulatedDisk, name: string): Inode {
   const inode = device.names.get(name)
   if (inode === undefined) throw ioError('ENOENT')
   return inode

@@ -7,7 +7,13 @@
 import { type Prng, prng } from '@hivemind/base'
 import { drawFaults, type Faults } from './faults.ts'
 import {
-  type Checker, type History, history, type Observation, recordFailure, recordNote, recordObservation
+  type Checker,
+  type History,
+  history,
+  type Observation,
+  recordFailure,
+  recordNote,
+  recordObservation
 } from './history.ts'
 
 export interface Simulation {
@@ -20,13 +26,13 @@ export interface Simulation {
   readonly counts: Record<string, number>
 }
 
-export function newSimulation (seed: number, checkers: readonly Checker[], traced: boolean): Simulation {
+export function newSimulation(seed: number, checkers: readonly Checker[], traced: boolean): Simulation {
   const chance = { prng: prng(Math.imul(seed, 0x9e3779b1)) }
   const faults = drawFaults(chance)
   return { seed, prng: chance.prng, tick: 0, faults, history: history(checkers, traced), counts: {} }
 }
 
-export function tally (sim: Simulation, what: string, times = 1): void {
+export function tally(sim: Simulation, what: string, times = 1): void {
   if (times > 0) sim.counts[what] = (sim.counts[what] ?? 0) + times
 }
 
@@ -40,7 +46,7 @@ export const note = (sim: Simulation, words: string): void => recordNote(sim.his
 export const hasFailed = (sim: Simulation): boolean => sim.history.failure !== null
 
 /** Run something; an exception is a violation and ends the simulation. */
-export function guarded (sim: Simulation, act: () => void): void {
+export function guarded(sim: Simulation, act: () => void): void {
   try {
     act()
   } catch (error) {

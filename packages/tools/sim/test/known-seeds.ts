@@ -6,9 +6,15 @@
  */
 import type { SimulationName } from '../src/index.ts'
 
-interface Known { readonly simulation: SimulationName, readonly seed: number, readonly showed: string }
+interface Known {
+  readonly simulation: SimulationName
+  readonly seed: number
+  readonly showed: string
+}
 
-const known = (simulation: SimulationName) => (seed: number, showed: string): Known => ({ simulation, seed, showed })
+const known =
+  (simulation: SimulationName) =>
+  (seed: number, showed: string): Known => ({ simulation, seed, showed })
 const [raft, kernel, tasks, moves] = [known('raft'), known('kernel'), known('tasks'), known('moves')]
 
 export const REGRESSIONS: readonly Known[] = [
@@ -50,7 +56,7 @@ export const REGRESSIONS: readonly Known[] = [
 /** Events that occur in one seed of twenty, so that each test run covers them. */
 export const RARE: readonly Known[] = [
   kernel(94, 'two nodes join with a single-use token, and the second is fenced'),
-  kernel(56, 'a peer tells a voter what it had on disk before it knows of the voter\'s last start'),
+  kernel(56, "a peer tells a voter what it had on disk before it knows of the voter's last start"),
   kernel(34, 'a voter whose disk was emptied joins again under its old key, and is fenced'),
   kernel(36, 'a bit flips on the disk of a node that is down')
 ]

@@ -5,7 +5,7 @@
 import t from 'tap'
 import { linksOf, PROGRESS_TICKS, type Progress, randomCuts, runWithCuts, someNodeReachesQuorum } from '../src/index.ts'
 
-function wrong ({ ticks, leaderChanges, failure }: Progress): boolean {
+function wrong({ ticks, leaderChanges, failure }: Progress): boolean {
   return failure !== null || ticks === null || ticks > PROGRESS_TICKS || leaderChanges > 2
 }
 

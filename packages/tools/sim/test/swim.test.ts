@@ -6,7 +6,7 @@ import { runScenario, runSwim, SCENARIO_NAMES } from '../src/index.ts'
 
 const mean = (samples: readonly number[] | undefined): number =>
   (samples ?? []).reduce((sum, one) => sum + one, 0) / (samples?.length ?? 0)
-const most = (samples: readonly number[] | undefined): number => Math.max(...samples ?? [Number.NaN])
+const most = (samples: readonly number[] | undefined): number => Math.max(...(samples ?? [Number.NaN]))
 
 const QUICK = SCENARIO_NAMES.filter(name => name !== 'formulas' && name !== 'forged')
 
@@ -20,7 +20,12 @@ for (const members of [9, 24]) {
 t.test('the simulator agrees with the formulas of the paper', async t => {
   const { figures, failure: broken } = runScenario('formulas', 1, 0)
   t.equal(broken, null)
-  t.match(Object.entries(figures).slice(1).map(([, samples]) => mean(samples)), [2, 14])
+  t.match(
+    Object.entries(figures)
+      .slice(1)
+      .map(([, samples]) => mean(samples)),
+    [2, 14]
+  )
 })
 
 t.test('an idle member of a hundred sends at most 2.2 messages and 400 bytes per second', async t => {

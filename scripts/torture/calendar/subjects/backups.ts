@@ -23,38 +23,44 @@ export class Backups implements Subject {
   readonly #site: Site
   readonly #stopsMs: number[] = []
 
-  constructor (site: Site) { this.#site = site }
+  constructor(site: Site) {
+    this.#site = site
+  }
 
-  async setUp (): Promise<void> {
+  async setUp(): Promise<void> {
     await this.#site.cluster.enableBackups()
     await this.#site.type(['role update hivemind-backup', ...RETENTION, READ_BACK].join(' --set '))
   }
 
   /** The backup of this stop exists by now, so it is the last one without this write. */
-  async use ({ atMs }: Stop): Promise<void> {
+  async use({ atMs }: Stop): Promise<void> {
     await this.#query(String(atMs))
     this.#stopsMs.push(atMs)
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     const { client, cluster, now } = this.#site
     const promised = this.#promised()
     for (const name of [APP, 'cluster']) {
       const times = (await this.#site.ask<readonly BackupEntry[]>('hivemind-backup', 'backup-list', { name }))
-        .filter(({ parts }) => parts.some(({ type }) => type !== 'image')).map(({ at }) => at)
+        .filter(({ parts }) => parts.some(({ type }) => type !== 'image'))
+        .map(({ at }) => at)
       for (const atMs of promised)
         if (!times.some(at => Math.abs(at - atMs) < HOUR_MS)) yield `${name} has no backup of ${dayOf(atMs)}`
       for (const at of times)
         if (monthOf(at) < monthOf(Math.min(...promised))) yield `${name} still has its backup of ${dayOf(at)}`
     }
     const { items } = await client.call('resource-list', { query: { kind: 'hivemind-backup-repository' } })
-    for (const { name, definition: { prunedAt } } of items)
+    for (const {
+      name,
+      definition: { prunedAt }
+    } of items)
       if (!(now - Number(prunedAt) < UNPRUNED_MS_MAX)) yield `the repository ${name} is not pruned`
     const { length } = globSync('*/*/snapshots/*', { cwd: cluster.path('repository') })
     if (length === 0 || length > SNAPSHOTS_MAX) yield `the repositories have ${length} snapshots`
   }
 
-  async finish (): Promise<void> {
+  async finish(): Promise<void> {
     const oldestMs = Math.min(...this.#promised())
     await this.#site.type(`app restore ${APP} --yes --at`, new Date(oldestMs + HOUR_MS).toISOString())
     const [found, expected] = [await this.#query('all'), this.#stopsMs.filter(atMs => atMs < oldestMs)]
@@ -63,12 +69,12 @@ export class Backups implements Subject {
   }
 
   /** The last stop of each of the last months. */
-  #promised (): readonly number[] {
+  #promised(): readonly number[] {
     const months = Map.groupBy([...this.#stopsMs, this.#site.now], monthOf)
     return [...months.values()].slice(-MONTHS_KEPT).map(times => Math.max(...times))
   }
 
-  async #query (query: string): Promise<readonly number[]> {
+  async #query(query: string): Promise<readonly number[]> {
     const answer = await this.#site.visit(ROUTE, `/cgi-bin/orders?${query}`)
     if (!answer.startsWith('200 ')) throw new Error(`the shop answers ${answer.slice(0, 3)}`)
     return (answer.match(/^\d+$/gm) ?? []).map(Number)

@@ -20,20 +20,20 @@ export class Certificates implements Subject {
   readonly #person: Person
   readonly #authority: Authority
 
-  constructor (site: Site, person: Person) {
+  constructor(site: Site, person: Person) {
     this.#site = site
     this.#person = person
     this.#authority = new Authority(site)
   }
 
-  async setUp (): Promise<void> {
+  async setUp(): Promise<void> {
     const { expiryMs } = this.#site.calendar
     await this.#site.type('role enable certificates --config', JSON.stringify(await this.#authority.start()))
     await this.#import(MOVED_HOST, expiryMs)
     this.#person.owns(await this.#import(MANUAL_HOST, expiryMs))
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     for (const host of [ROUTE, MOVED_HOST, MANUAL_HOST]) {
       for (const node of NODES) {
         const flaw = this.#flawOf(await this.#shakeHands(node, host), host)
@@ -42,7 +42,7 @@ export class Certificates implements Subject {
     }
   }
 
-  #flawOf (certificate: X509Certificate | undefined, host: string): string | null {
+  #flawOf(certificate: X509Certificate | undefined, host: string): string | null {
     if (certificate?.checkHost(host) === undefined) return 'is for another host'
     if (!certificate.verify(this.#authority.root.publicKey)) return 'is not from the CA'
     const [{ now }, endMs] = [this.#site, certificate.validToDate.getTime()]
@@ -52,16 +52,18 @@ export class Certificates implements Subject {
   }
 
   /** TLS would check the dates by the true time, so `#flawOf` does the client's checks. */
-  async #shakeHands (node: string, servername: string): Promise<X509Certificate | undefined> {
+  async #shakeHands(node: string, servername: string): Promise<X509Certificate | undefined> {
     const host = this.#site.cluster.network.ip(node)
     const socket = connect({ host, port: 443, servername, rejectUnauthorized: false })
     try {
       await once(socket, 'secureConnect', { signal: AbortSignal.timeout(ANSWER_MS) })
       return socket.getPeerX509Certificate()
-    } finally { socket.destroy() }
+    } finally {
+      socket.destroy()
+    }
   }
 
-  async #import (host: string, expiresMs: number): Promise<Expiring> {
+  async #import(host: string, expiresMs: number): Promise<Expiring> {
     const site = this.#site
     const { key, cert } = this.#authority.issue(`DNS:${host}`, expiresMs - LIFETIME_DAYS * DAY_MS)
     const [chainFile, keyFile] = [site.cluster.write('own.crt', cert), site.cluster.write('own.key', key)]

@@ -17,7 +17,7 @@ const TWICE_A_MONTH: Schedule = ['30 2 1,15 * *', /-(01|15)$/]
 /** Tasks that have ended are collected, so only those of the last few steps may be left. */
 const TASKS_MAX = 60
 
-function yearly (dayMs: number): Schedule {
+function yearly(dayMs: number): Schedule {
   const [, month, day] = dayOf(dayMs).split('-')
   return [`30 2 ${Number(day)} ${Number(month)} *`, new RegExp(`-${month}-${day}$`)]
 }
@@ -38,35 +38,49 @@ export class Jobs implements Subject {
   readonly #runs: string[] = []
   readonly #url: string
 
-  constructor (site: Site) {
+  constructor(site: Site) {
     const { springMs, autumnMs } = site.calendar
     this.#site = site
     this.#url = site.serve('runs', job => void this.#runs.push(job))
-    this.#services =
-      { invoices: TWICE_A_MONTH, spring: yearly(springMs), autumn: yearly(autumnMs), leap: ['30 2 29 2 *', /-02-29$/] }
+    this.#services = {
+      invoices: TWICE_A_MONTH,
+      spring: yearly(springMs),
+      autumn: yearly(autumnMs),
+      leap: ['30 2 29 2 *', /-02-29$/]
+    }
   }
 
   /** Its part of a Compose file. */
-  get services (): object {
-    return Object.fromEntries(Object.entries(this.#services).map(([job, [schedule]]) => [job, {
-      ...containerOf(`/bin/busybox wget -O - ${this.#url}/${job}`), 'x-hivemind': { schedule, time_zone: ZONE }
-    }]))
+  get services(): object {
+    return Object.fromEntries(
+      Object.entries(this.#services).map(([job, [schedule]]) => [
+        job,
+        {
+          ...containerOf(`/bin/busybox wget -O - ${this.#url}/${job}`),
+          'x-hivemind': { schedule, time_zone: ZONE }
+        }
+      ])
+    )
   }
 
-  async setUp (): Promise<void> {
+  async setUp(): Promise<void> {
     const site = this.#site
     await site.type('role enable', dirname(site.cluster.write('clerk/index.ts', roleSource(this.#url))))
     await site.type(`cron add --zone ${ZONE} --catch-up all --overlap --any nightly`, NIGHTLY[0], 'clerk', 'sweep')
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     const nights = nightsBetween(this.#site.calendar.startMs, this.#site.now)
     for (const [job, [, days]] of Object.entries({ ...this.#services, task: NIGHTLY, role: TWICE_A_MONTH })) {
       const [due, runs] = [nights.filter(day => days.test(day)).length, this.#runs.filter(one => one === job).length]
       if (runs !== due) yield `the job ${job} was due ${due} times, and has run ${runs} times`
     }
     const { items } = await this.#site.client.call('resource-list', { query: { kind: 'hivemind-run' } })
-    for (const { name, definition: { state } } of items) if (state !== 'succeeded') yield `${name} is ${state}`
+    for (const {
+      name,
+      definition: { state }
+    } of items)
+      if (state !== 'succeeded') yield `${name} is ${state}`
     const tasks = await this.#site.client.call('task-list')
     if (tasks.items.length > TASKS_MAX) yield `${tasks.items.length} tasks are kept`
   }

@@ -23,11 +23,15 @@ export class Person implements Subject {
   /** When the alert about an object was answered. Its problem stays listed for a while, which need not be awaited. */
   readonly #answeredMs = new Map<string, number>()
 
-  constructor (site: Site) { this.#site = site }
+  constructor(site: Site) {
+    this.#site = site
+  }
 
-  owns (one: Expiring): void { this.#expiring.add(one) }
+  owns(one: Expiring): void {
+    this.#expiring.add(one)
+  }
 
-  async setUp (): Promise<void> {
+  async setUp(): Promise<void> {
     const site = this.#site
     const url = site.serve('notices', (_, body) => {
       for (const notice of JSON.parse(body).notices as ReadonlyArray<SeenProblem & { state: string }>) {
@@ -40,7 +44,7 @@ export class Person implements Subject {
     await site.type('role enable hivemind-notifier --set afterSeconds=0')
   }
 
-  async answerAlerts (): Promise<void> {
+  async answerAlerts(): Promise<void> {
     for (const { object, cause } of this.#unread.splice(0)) {
       const named = [...this.#expiring].find(({ name }) => `${object} ${cause}`.includes(name))
       if (named === undefined) continue
@@ -50,7 +54,7 @@ export class Person implements Subject {
     }
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     const { cluster, now } = this.#site
     for (const { name, expiresMs } of this.#expiring)
       if (expiresMs - now < WARNING_MS) yield `no alert says that ${name} expires on ${dayOf(expiresMs)}`

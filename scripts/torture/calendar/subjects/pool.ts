@@ -17,9 +17,17 @@ const call = path => async body =>
 export const [list, create, remove] = ['list', 'create', 'remove'].map(call)
 `
 
-interface Order { readonly machine: string, readonly userData: string }
+interface Order {
+  readonly machine: string
+  readonly userData: string
+}
 /** Its ID is the name of its host. */
-interface Server { readonly id: string, readonly machine: string, readonly fromMs: number, untilMs: number }
+interface Server {
+  readonly id: string
+  readonly machine: string
+  readonly fromMs: number
+  untilMs: number
+}
 
 export class Pool implements Subject {
   readonly #site: Site
@@ -27,24 +35,32 @@ export class Pool implements Subject {
   /** The months in whose peak the calendar has stopped. */
   readonly #peaks = new Set<string>()
 
-  constructor (site: Site) { this.#site = site }
+  constructor(site: Site) {
+    this.#site = site
+  }
 
-  get hosts (): readonly string[] { return this.#running.map(({ id }) => id) }
+  get hosts(): readonly string[] {
+    return this.#running.map(({ id }) => id)
+  }
 
-  get #running (): readonly Server[] { return this.#servers.filter(({ untilMs }) => untilMs === Infinity) }
+  get #running(): readonly Server[] {
+    return this.#servers.filter(({ untilMs }) => untilMs === Infinity)
+  }
 
-  async setUp (): Promise<void> {
+  async setUp(): Promise<void> {
     const [site, { cluster }] = [this.#site, this.#site]
     const url = site.serve('provider', (call, body) => JSON.stringify(this.#answer(call, JSON.parse(body))))
     const userData = cluster.write('user-data', '{{token}} {{peers}}')
     await site.type('secret set fleet-user-data --roles fleet --file', userData)
     await site.type('role enable fleet --set', `providers.own.module=${cluster.write('own.mjs', providerSource(url))}`)
-    await site.type('pool add px --provider own --region here --size small --image debian --minimum 1 --maximum 2 ' +
-      `--free-low 5 --free-high 10 --idle 1s --drain 1s --price ${PRICE} --budget ${BUDGET}`)
+    await site.type(
+      'pool add px --provider own --region here --size small --image debian --minimum 1 --maximum 2 ' +
+        `--free-low 5 --free-high 10 --idle 1s --drain 1s --price ${PRICE} --budget ${BUDGET}`
+    )
     await site.type(`scale announce px peak --machines 2 --for ${PEAK.length} --at`, PEAK.cron)
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     const site = this.#site
     const isPeak = PEAK.days.test(new Date(site.now).toISOString())
     if (isPeak) this.#peaks.add(monthOf(site.now))
@@ -61,7 +77,7 @@ export class Pool implements Subject {
     }
   }
 
-  #billOf (month: string): number {
+  #billOf(month: string): number {
     const start = new Date(month)
     const endMs = Math.min(this.#site.now, Date.UTC(start.getUTCFullYear(), start.getUTCMonth() + 1))
     return this.#servers
@@ -69,7 +85,7 @@ export class Pool implements Subject {
       .reduce((sum, ms) => sum + PRICE * Math.min(1, Math.ceil(ms / HOUR_MS) / HOURS_BILLED_MAX), 0)
   }
 
-  #answer (call: string, input: unknown): unknown {
+  #answer(call: string, input: unknown): unknown {
     if (call === 'list') return this.#running.map(({ id, machine }) => ({ id, machine }))
     if (call === 'create') return { id: this.#create(input as Order) }
     for (const server of this.#running.filter(({ id }) => id === input)) {
@@ -80,7 +96,7 @@ export class Pool implements Subject {
     return null
   }
 
-  #create (order: Order): string {
+  #create(order: Order): string {
     const { journal, now } = this.#site
     const id = POOL_HOSTS[this.#servers.length]
     if (id === undefined) throw new Error('sold out')
@@ -90,11 +106,16 @@ export class Pool implements Subject {
     return id
   }
 
-  async #boot (host: string, { machine, userData }: Order): Promise<void> {
+  async #boot(host: string, { machine, userData }: Order): Promise<void> {
     const { cluster } = this.#site
     const [token = '', ...peers] = userData.trim().split(' ')
     await cluster.addMachine(host)
-    await cluster.prepare(host, `join --name ${machine} --listen ${cluster.network.address(host)}`,
-      ...peers, '--token-file', cluster.write(`${host}.token`, token))
+    await cluster.prepare(
+      host,
+      `join --name ${machine} --listen ${cluster.network.address(host)}`,
+      ...peers,
+      '--token-file',
+      cluster.write(`${host}.token`, token)
+    )
   }
 }

@@ -6,16 +6,21 @@ import type { Site, Subject } from '../site.ts'
 /** Stops are at full hours, so a preview does not expire during one. */
 const LIFETIME_MS = PREVIEW_DAYS * DAY_MS - HOUR_MS / 2
 /** A certificate stays until its renewal is due. Releases are pruned within a minute, for which no stop need wait. */
-const KEPT_MS: Readonly<Record<string, number>> =
-  { certificate: 60 * DAY_MS, 'hivemind-release': 2 * LIFETIME_MS, 'hivemind-revision': 2 * LIFETIME_MS }
+const KEPT_MS: Readonly<Record<string, number>> = {
+  certificate: 60 * DAY_MS,
+  'hivemind-release': 2 * LIFETIME_MS,
+  'hivemind-revision': 2 * LIFETIME_MS
+}
 
 export class Previews implements Subject {
   readonly #site: Site
   readonly #openedMs = new Map<string, number>()
 
-  constructor (site: Site) { this.#site = site }
+  constructor(site: Site) {
+    this.#site = site
+  }
 
-  async use ({ opensPreview }: Stop): Promise<void> {
+  async use({ opensPreview }: Stop): Promise<void> {
     if (!opensPreview) return
     const name = `preview-${this.#openedMs.size + 1}`
     const route = { route: `${name}.test`, port: 8_000 }
@@ -25,7 +30,7 @@ export class Previews implements Subject {
     this.#openedMs.set(name, this.#site.now)
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     const { client, now } = this.#site
     const { items } = await client.call('resource-list')
     for (const [name, openedMs] of this.#openedMs) {

@@ -12,25 +12,29 @@ const [USUAL_DAYS, SHORT_DAYS] = [90, 7]
 export class Tokens implements Subject {
   readonly #site: Site
   readonly #person: Person
-  readonly #tokens = new Map<string, { readonly secret: string, readonly expiresMs: number }>()
+  readonly #tokens = new Map<string, { readonly secret: string; readonly expiresMs: number }>()
 
-  constructor (site: Site, person: Person) {
+  constructor(site: Site, person: Person) {
     this.#site = site
     this.#person = person
   }
 
-  async setUp (): Promise<void> {
+  async setUp(): Promise<void> {
     await this.#site.type('agent https on')
     await this.#create('visitor', SHORT_DAYS)
     this.#person.owns(await this.#createAccessToken(1))
     this.#person.owns(await this.#createJoinToken())
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     for (const [name, { secret, expiresMs }] of this.#tokens) {
       const answer = await get({
-        host: this.#site.cluster.network.ip(NODES[0]), port: API_PORT, path: '/v1/epoch', ca: [],
-        rejectUnauthorized: false, headers: { authorization: `Bearer ${secret}` },
+        host: this.#site.cluster.network.ip(NODES[0]),
+        port: API_PORT,
+        path: '/v1/epoch',
+        ca: [],
+        rejectUnauthorized: false,
+        headers: { authorization: `Bearer ${secret}` },
         signal: AbortSignal.timeout(ANSWER_MS)
       })
       const expected = this.#site.now < expiresMs ? '200' : '401'
@@ -39,14 +43,14 @@ export class Tokens implements Subject {
   }
 
   /** @returns when it expires */
-  async #create (name: string, days: number): Promise<number> {
+  async #create(name: string, days: number): Promise<number> {
     const secret = (await this.#site.type(`access-token create ${name} --ttl ${days}d`)).trim()
     const expiresMs = this.#site.now + days * DAY_MS
     this.#tokens.set(name, { secret, expiresMs })
     return expiresMs
   }
 
-  async #createAccessToken (number: number): Promise<Expiring> {
+  async #createAccessToken(number: number): Promise<Expiring> {
     const name = `program-${number}`
     const renew = async (): Promise<Expiring> => {
       await this.#site.type(`access-token revoke ${name}`)
@@ -56,7 +60,7 @@ export class Tokens implements Subject {
     return { name, expiresMs: await this.#create(name, USUAL_DAYS), renew }
   }
 
-  async #createJoinToken (): Promise<Expiring> {
+  async #createJoinToken(): Promise<Expiring> {
     const { id } = JSON.parse(await this.#site.type(`join-token create --ttl ${USUAL_DAYS}d -o json`)).item
     const renew = async (): Promise<Expiring> => {
       await this.#site.type(`join-token revoke ${id} --yes`)

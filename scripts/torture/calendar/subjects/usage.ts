@@ -17,21 +17,25 @@ const [SMALL_FILES, SMALL_FILE_BYTES] = [4, 125_000]
 const QUOTA_BYTES = 2 * FILE_BYTES + SMALL_FILES * SMALL_FILE_BYTES
 const USERS = { regular: 'ada', limited: 'bob', guest: 'eve' } as const
 
-interface ReportRow { readonly name: string, readonly bytes: number, readonly complete: boolean }
+interface ReportRow {
+  readonly name: string
+  readonly bytes: number
+  readonly complete: boolean
+}
 
 export class Usage implements Subject {
   readonly #site: Site
   readonly #pool: Pool
-  readonly #downloads: Array<{ readonly month: string, readonly user: string, readonly bytes: number }> = []
+  readonly #downloads: Array<{ readonly month: string; readonly user: string; readonly bytes: number }> = []
   /** The logins that have gone as expected on a day. Repeating them would add traffic. */
   readonly #confirmed = new Set<string>()
 
-  constructor (site: Site, pool: Pool) {
+  constructor(site: Site, pool: Pool) {
     this.#site = site
     this.#pool = pool
   }
 
-  async setUp (): Promise<void> {
+  async setUp(): Promise<void> {
     const [site, { cluster }] = [this.#site, this.#site]
     site.serve('file', bytes => Buffer.alloc(Number(bytes)))
     await site.type(`role enable ssh-proxy -l pool=px --set targets=${cluster.outside}`)
@@ -40,21 +44,21 @@ export class Usage implements Subject {
     await cluster.addUser(USERS.guest, '--expires', dayOf(site.calendar.expiryMs))
   }
 
-  async * complaints (): AsyncIterable<string> {
+  async *complaints(): AsyncIterable<string> {
     for (const user of Object.values(USERS)) {
       for (const host of this.#pool.hosts) {
         const mayLogIn = this.#mayLogIn(user)
         const login = [dayOf(this.#site.now), user, host, mayLogIn].join()
         if (this.#confirmed.has(login)) continue
-        const isAdmitted = await this.#download(user, host, 0) > 0
+        const isAdmitted = (await this.#download(user, host, 0)) > 0
         if (isAdmitted === mayLogIn) this.#confirmed.add(login)
         else yield `${user} is ${mayLogIn ? 'refused' : 'admitted'} at ${host}`
       }
     }
-    for (const month of this.#site.months) yield * this.#checkReport(month)
+    for (const month of this.#site.months) yield* this.#checkReport(month)
   }
 
-  async use (): Promise<void> {
+  async use(): Promise<void> {
     for (const user of Object.values(USERS)) {
       for (const host of this.#pool.hosts) {
         if (!this.#mayLogIn(user)) continue
@@ -66,13 +70,13 @@ export class Usage implements Subject {
     }
   }
 
-  async #countedDownload (user: string, host: string, size: number): Promise<number> {
+  async #countedDownload(user: string, host: string, size: number): Promise<number> {
     const bytes = await this.#download(user, host, size)
     this.#downloads.push({ month: monthOf(this.#site.now), user, bytes })
     return bytes
   }
 
-  async * #checkReport (month: string): AsyncIterable<string> {
+  async *#checkReport(month: string): AsyncIterable<string> {
     const rows = await this.#site.ask<readonly ReportRow[]>('accounts', 'user-usage', { month })
     const hasEnded = month < monthOf(this.#site.now)
     if (hasEnded && !rows.every(({ complete }) => complete)) yield `the report of ${month} is incomplete`
@@ -84,18 +88,18 @@ export class Usage implements Subject {
     }
   }
 
-  #movedBy (user: string, month: string): number {
-    return this.#downloads.reduce((sum, one) => one.user === user && one.month === month ? sum + one.bytes : sum, 0)
+  #movedBy(user: string, month: string): number {
+    return this.#downloads.reduce((sum, one) => (one.user === user && one.month === month ? sum + one.bytes : sum), 0)
   }
 
-  #mayLogIn (user: string): boolean {
+  #mayLogIn(user: string): boolean {
     const { now, calendar } = this.#site
     if (user === USERS.limited) return this.#movedBy(user, monthOf(now)) < 2 * FILE_BYTES
     return user !== USERS.guest || now < calendar.expiryMs
   }
 
   /** @returns the bytes that have arrived, with the head of the answer; 0 for a user who is refused */
-  async #download (user: string, host: string, bytes: number): Promise<number> {
+  async #download(user: string, host: string, bytes: number): Promise<number> {
     const words = sshArguments(this.#site.cluster, user, host)
     const ssh = spawn('ssh', words, { stdio: ['pipe', 'pipe', 'ignore'], timeout: 6 * ANSWER_MS })
     ssh.stdin.on('error', () => {}).write(`GET /file/${bytes} HTTP/1.0\r\n\r\n`)

@@ -8,7 +8,7 @@ import type { Stage } from '../stage.ts'
 const POLL_MS = 300
 
 /** Wait for something, with a fresh copy of the log for each look. */
-export async function untilLogged ({ workload }: Stage, what: string, holds: () => unknown): Promise<void> {
+export async function untilLogged({ workload }: Stage, what: string, holds: () => unknown): Promise<void> {
   await until(what, async () => {
     await pause(POLL_MS)
     await workload.readLeadersLog()
@@ -17,7 +17,7 @@ export async function untilLogged ({ workload }: Stage, what: string, holds: () 
 }
 
 /** The databases must get all that is in the log now, once and in order. */
-export async function auditBooks ({ examples, workload }: Stage): Promise<void> {
+export async function auditBooks({ examples, workload }: Stage): Promise<void> {
   const { laws } = workload
   await workload.readLeadersLog()
   const [charges, changes] = [laws.charges.length, laws.history.length]
@@ -33,7 +33,7 @@ export async function auditBooks ({ examples, workload }: Stage): Promise<void> 
 }
 
 /** Exactly these nodes must be registered and set up, and each must have the users that the log has. */
-export async function auditNodes (stage: Stage, nodes: readonly string[] = NODES): Promise<void> {
+export async function auditNodes(stage: Stage, nodes: readonly string[] = NODES): Promise<void> {
   const { site, examples, workload } = stage
   await workload.without('users', () =>
     untilLogged(stage, 'all nodes to be set up', async () => {
@@ -41,7 +41,7 @@ export async function auditNodes (stage: Stage, nodes: readonly string[] = NODES
         const users: unknown = JSON.parse(examples.fileOn(node, 'users-file/users.json'))
         deepStrictEqual({ node, users }, { node, users: workload.laws.users })
       }
-      const listed = await examples.inventory.query<{ id: string, name: string, state: string }>(
+      const listed = await examples.inventory.query<{ id: string; name: string; state: string }>(
         "select * from nodes where state != 'left' order by name"
       )
       deepStrictEqual(
@@ -60,8 +60,9 @@ export async function auditNodes (stage: Stage, nodes: readonly string[] = NODES
 }
 
 /** The meters must report every connection that their nodes have accepted so far. */
-export async function auditMeters (stage: Stage, nodes: readonly string[] = NODES): Promise<void> {
+export async function auditMeters(stage: Stage, nodes: readonly string[] = NODES): Promise<void> {
   const accepted = nodes.map(node => ({ node, total: stage.examples.acceptedBy(node) }))
   await untilLogged(stage, `the meters to report ${JSON.stringify(accepted)}`, () =>
-    accepted.every(({ node, total }) => (stage.workload.laws.totals.get(node) ?? -1) >= total))
+    accepted.every(({ node, total }) => (stage.workload.laws.totals.get(node) ?? -1) >= total)
+  )
 }

@@ -11,13 +11,13 @@ export class Database {
   readonly password = randomBytes(12).toString('hex')
   readonly #site: Site
 
-  constructor (site: Site, name: string) {
+  constructor(site: Site, name: string) {
     this.#site = site
     this.name = name
   }
 
   /** The server trusts all other users, but asks this one for its password. */
-  async create (): Promise<void> {
+  async create(): Promise<void> {
     const { name, password } = this
     await this.#site.query(`create user ${name} password '${password}'`)
     await this.#site.query(`create database ${name} owner ${name}`)
@@ -26,29 +26,31 @@ export class Database {
     await this.#site.query('select pg_reload_conf()')
   }
 
-  async query<Row extends object> (text: string, database = this.name): Promise<Row[]> {
+  async query<Row extends object>(text: string, database = this.name): Promise<Row[]> {
     const client = new pg.Client({ host: LOOPBACK, port: 5_432, user: 'postgres', database })
     client.on('error', () => {}) // The query fails too.
     await client.connect()
     return (await client.query<Row>(text).finally(() => client.end())).rows
   }
 
-  async copy (): Promise<void> {
+  async copy(): Promise<void> {
     await this.#withoutSessions(`create database ${this.name}_copy template ${this.name} owner ${this.name}`)
   }
 
-  async replaceByCopy (): Promise<void> {
+  async replaceByCopy(): Promise<void> {
     const { name } = this
     await this.#withoutSessions(`alter database ${name} rename to lost; alter database ${name}_copy rename to ${name}`)
     await this.#site.query('drop database lost')
   }
 
   /** New connections wait, as behind a pooler during a failover. An error would make the consumer call `resume`. */
-  async #withoutSessions (statement: string): Promise<void> {
-    await this.#site.proxy.delayConnections(() => until(statement, async () => {
-      await this.#site.query('select pg_terminate_backend(pid) from pg_stat_activity where datname = $1', [this.name])
-      await this.query(statement, 'postgres') // It fails if a session was just logging in.
-      return true
-    }))
+  async #withoutSessions(statement: string): Promise<void> {
+    await this.#site.proxy.delayConnections(() =>
+      until(statement, async () => {
+        await this.#site.query('select pg_terminate_backend(pid) from pg_stat_activity where datname = $1', [this.name])
+        await this.query(statement, 'postgres') // It fails if a session was just logging in.
+        return true
+      })
+    )
   }
 }

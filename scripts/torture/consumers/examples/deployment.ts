@@ -29,13 +29,13 @@ export class Deployment {
   readonly inventory: Database
   readonly #site: Site
 
-  constructor (site: Site) {
+  constructor(site: Site) {
     this.#site = site
     this.billing = new Database(site, 'billing')
     this.inventory = new Database(site, 'inventory')
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const { fleet, network } = this.#site
     const type = async (words: readonly string[], input = ''): Promise<unknown> =>
       expectOk(await fleet.run(NODES[0], words, { input }))
@@ -55,15 +55,20 @@ export class Deployment {
   }
 
   /** Give each meter a connection to count. */
-  async visitHosts (): Promise<void> {
-    await Promise.allSettled(HOSTS.map(host => {
-      const socket = connect({ host: this.#site.network.ip(host), port: SERVICE_PORT, timeout: 500 })
-      return once(socket.on('timeout', () => socket.destroy()), 'close')
-    }))
+  async visitHosts(): Promise<void> {
+    await Promise.allSettled(
+      HOSTS.map(host => {
+        const socket = connect({ host: this.#site.network.ip(host), port: SERVICE_PORT, timeout: 500 })
+        return once(
+          socket.on('timeout', () => socket.destroy()),
+          'close'
+        )
+      })
+    )
   }
 
   /** The meters also count connections between agents, so only a firewall makes them idle. Open connections stay. */
-  async withoutUsage<Result> (work: () => Promise<Result>): Promise<Result> {
+  async withoutUsage<Result>(work: () => Promise<Result>): Promise<Result> {
     const configure = (rules: string): void => {
       for (const node of NODES) runSystem(...this.#site.network.prefix(node), 'nft', rules)
     }
@@ -72,12 +77,12 @@ export class Deployment {
   }
 
   /** How many connections the kernel has accepted in the network namespace of a node. */
-  acceptedBy (node: string): number {
+  acceptedBy(node: string): number {
     const counters = readFileSync(`/proc/${this.#site.fleet.agent(node).pid}/net/snmp`, 'utf8')
     return Number(/^Tcp:(?: -?\d+){5} (\d+)/m.exec(counters)?.[1])
   }
 
-  async books (): Promise<Books> {
+  async books(): Promise<Books> {
     return {
       charges: await this.billing.query<Charge>('select usage::int, node, cents::int from charges order by id'),
       history: await this.inventory.query<NodeChange>('select node, event from node_history order by id')
@@ -85,7 +90,7 @@ export class Deployment {
   }
 
   /** @param path - `ROLE/FILE` */
-  fileOn (node: string, path: string): string {
+  fileOn(node: string, path: string): string {
     return readFileSync(join(this.#site.fleet.agent(node).dataDir, 'roles', path), 'utf8')
   }
 }

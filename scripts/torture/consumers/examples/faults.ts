@@ -13,8 +13,11 @@ import { EXAMPLES } from './deployment.ts'
 const ADVANCE = 'UPDATE hivemind_consumers SET position'
 
 /** Kill an agent until the log has its failure and the work is done. Then wait until the log has its return. */
-async function whileFailed (stage: Stage, name: string, work?: () => Promise<void>): Promise<void> {
-  const { site, workload: { laws } } = stage
+async function whileFailed(stage: Stage, name: string, work?: () => Promise<void>): Promise<void> {
+  const {
+    site,
+    workload: { laws }
+  } = stage
   const { id } = await site.client(name).status()
   const logged = (event: string): Promise<void> =>
     untilLogged(stage, `${event} of ${name}`, () => laws.history.findLast(({ node }) => node === id)?.event === event)
@@ -22,7 +25,7 @@ async function whileFailed (stage: Stage, name: string, work?: () => Promise<voi
   await logged('node:returned')
 }
 
-async function billAnotherReport (stage: Stage): Promise<void> {
+async function billAnotherReport(stage: Stage): Promise<void> {
   const { charges } = stage.workload.laws
   await stage.workload.readLeadersLog()
   const before = charges.length
@@ -31,44 +34,59 @@ async function billAnotherReport (stage: Stage): Promise<void> {
 }
 
 /** The next batch meets the older copy, so only the check of the previous position can notice the loss. */
-const rewindBusy: Fault = stage => stage.workload.without('fillers', async () => {
-  const { billing } = stage.examples
-  await billAnotherReport(stage)
-  await billing.copy()
-  await billAnotherReport(stage)
-  await billing.replaceByCopy()
-  await billAnotherReport(stage)
-  return 'billing has made up for the lost charges'
-})
+const rewindBusy: Fault = stage =>
+  stage.workload.without('fillers', async () => {
+    const { billing } = stage.examples
+    await billAnotherReport(stage)
+    await billing.copy()
+    await billAnotherReport(stage)
+    await billing.replaceByCopy()
+    await billAnotherReport(stage)
+    return 'billing has made up for the lost charges'
+  })
 
 /** The copies end with recent events, so the log covers them. They lack some charges, and the return of a node. */
-const rewindIdle: Fault = stage => stage.workload.without('fillers', async () => {
-  const { site, workload, examples: { billing, inventory }, chance } = stage
-  const events = (): number => workload.laws.charges.length + workload.laws.history.length
-  // A meter counts from its first reading, so one that began while the nodes are idle would never report.
-  await untilLogged(stage, 'a report of each meter', () => NODES.every(node => workload.laws.totals.has(node)))
-  await whileFailed(stage, pick(chance, othersThan((await site.fleet.leader()).name)), async () => {
-    await auditBooks(stage)
-    for (const database of [billing, inventory]) await database.copy()
+const rewindIdle: Fault = stage =>
+  stage.workload.without('fillers', async () => {
+    const {
+      site,
+      workload,
+      examples: { billing, inventory },
+      chance
+    } = stage
+    const events = (): number => workload.laws.charges.length + workload.laws.history.length
+    // A meter counts from its first reading, so one that began while the nodes are idle would never report.
+    await untilLogged(stage, 'a report of each meter', () => NODES.every(node => workload.laws.totals.has(node)))
+    await whileFailed(stage, pick(chance, othersThan((await site.fleet.leader()).name)), async () => {
+      await auditBooks(stage)
+      for (const database of [billing, inventory]) await database.copy()
+    })
+    await auditNodes(stage)
+    await stage.examples.visitHosts()
+    return await stage.examples.withoutUsage(async () => {
+      await auditMeters(stage)
+      await auditBooks(stage)
+      const before = events()
+      for (const database of [billing, inventory]) await database.replaceByCopy()
+      await auditBooks(stage)
+      return events() === before ? 'billing and inventory have caught up without a new event' : null
+    })
   })
-  await auditNodes(stage)
-  await stage.examples.visitHosts()
-  return await stage.examples.withoutUsage(async () => {
-    await auditMeters(stage)
-    await auditBooks(stage)
-    const before = events()
-    for (const database of [billing, inventory]) await database.replaceByCopy()
-    await auditBooks(stage)
-    return events() === before ? 'billing and inventory have caught up without a new event' : null
-  })
-})
 
 /** The server hears nothing more, not even that the connection has ended, so only its own timeout frees the lock. */
 const loseLink: Fault = async ({ site, examples }) => {
   const statement = await site.proxy.hold(ADVANCE, 'billing')
   const node = senderOf(site, statement)
   const startMs = performance.now()
-  site.network.cut([...othersThan(node), 'db'].flatMap(other => [[node, other], [other, node]] as const))
+  site.network.cut(
+    [...othersThan(node), 'db'].flatMap(
+      other =>
+        [
+          [node, other],
+          [other, node]
+        ] as const
+    )
+  )
   const locking = await site.query(`select from pg_stat_activity
     where datname = 'billing' and state = 'idle in transaction' and backend_xid is not null`)
   const before = (await examples.books()).charges.length
@@ -99,10 +117,18 @@ const moveExamples: Fault = async ({ site, chance }) => {
 
 /** No log has the event that created the first user, so the node can get that user only from a resource. */
 const joinLate: Fault = async stage => {
-  const { site, site: { fleet }, workload, chance } = stage
+  const {
+    site,
+    site: { fleet },
+    workload,
+    chance
+  } = stage
   for (const node of NODES) {
-    await untilLogged(stage, `${node} to compact its log`, async () =>
-      (await site.client(node).status()).firstIndex > workload.firstUserIndex)
+    await untilLogged(
+      stage,
+      `${node} to compact its log`,
+      async () => (await site.client(node).status()).firstIndex > workload.firstUserIndex
+    )
   }
   const { name, client, dataDir } = await fleet.join(`${SPARE_HOST}-${workload.readIndex}`, NODES[0])
   await auditNodes(stage, [...NODES, name])

@@ -2,14 +2,35 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Entry } from '../checker.ts'
 
-export interface Charge { readonly usage: number, readonly node: string, readonly cents: number }
-export interface NodeChange { readonly node: string, readonly event: string }
-export interface User { readonly name: string, readonly publicKey: string }
+export interface Charge {
+  readonly usage: number
+  readonly node: string
+  readonly cents: number
+}
+export interface NodeChange {
+  readonly node: string
+  readonly event: string
+}
+export interface User {
+  readonly name: string
+  readonly publicKey: string
+}
 /** The rows of the databases, in the order of their insertion. */
-export interface Books { readonly charges: readonly Charge[], readonly history: readonly NodeChange[] }
+export interface Books {
+  readonly charges: readonly Charge[]
+  readonly history: readonly NodeChange[]
+}
 
-interface Usage { readonly node: string, readonly connections: number, readonly total: number }
-interface AboutNode { readonly member: string, readonly request: string, readonly claim: { readonly id: string } }
+interface Usage {
+  readonly node: string
+  readonly connections: number
+  readonly total: number
+}
+interface AboutNode {
+  readonly member: string
+  readonly request: string
+  readonly claim: { readonly id: string }
+}
 
 const CENTS_PER_CONNECTION = 2
 const EVENT_BY_ENTRY: Readonly<Record<string, string>> = {
@@ -31,9 +52,11 @@ export class ExampleLaws implements Books {
   readonly #meterErrors: string[] = []
   #hasInventory = false
 
-  get users (): User[] { return [...this.#users.values()].sort((one, other) => one.name < other.name ? -1 : 1) }
+  get users(): User[] {
+    return [...this.#users.values()].sort((one, other) => (one.name < other.name ? -1 : 1))
+  }
 
-  add ({ index, type, payload, outcome }: Entry): void {
+  add({ index, type, payload, outcome }: Entry): void {
     if (outcome !== undefined) return
     if (type === 'usage.recorded') this.#addUsage(index, payload as Usage)
     else if (type === 'invoice.created') this.invoices.push(payload as Charge)
@@ -44,19 +67,19 @@ export class ExampleLaws implements Books {
   }
 
   /** A role may be behind, but it must have made no mistake so far. Read the log after the books. */
-  errors ({ charges, history }: Books): string[] {
+  errors({ charges, history }: Books): string[] {
     const lacksInvoice = charges.length > this.invoices.length
     return [
       ...this.#meterErrors,
       ...prefixErrors('charge', charges, this.charges),
       ...prefixErrors('invoice', this.invoices, this.charges),
       ...prefixErrors('inventory row', history, this.history),
-      ...lacksInvoice ? [`${charges.length} charges have ${this.invoices.length} invoices`] : []
+      ...(lacksInvoice ? [`${charges.length} charges have ${this.invoices.length} invoices`] : [])
     ]
   }
 
   /** A report that is lost or repeated breaks the chain of readings. */
-  #addUsage (index: number, { node, connections, total }: Usage): void {
+  #addUsage(index: number, { node, connections, total }: Usage): void {
     const from = total - connections
     const last = this.totals.get(node) ?? from
     if (from !== last) this.#meterErrors.push(`report ${index} of ${node} counts from ${from}, expected ${last}`)
@@ -65,14 +88,14 @@ export class ExampleLaws implements Books {
   }
 
   /** This ignores the events that the leader has written into the entry, because those are under test. */
-  #addNodeChange (type: string, about: AboutNode): void {
+  #addNodeChange(type: string, about: AboutNode): void {
     if (type === 'join-requested') this.#nodeByRequest.set(about.request, about.claim.id)
     const event = EVENT_BY_ENTRY[type]
     if (event !== undefined) this.history.push({ node: this.#nodeByRequest.get(about.request) ?? about.member, event })
   }
 }
 
-function prefixErrors<Row> (noun: string, found: readonly Row[], expected: readonly Row[]): string[] {
+function prefixErrors<Row>(noun: string, found: readonly Row[], expected: readonly Row[]): string[] {
   const at = found.findIndex((row, place) => !isDeepStrictEqual(row, expected[place]))
   if (at === -1) return []
   const isThatRow = (row: Row): boolean => isDeepStrictEqual(row, found[at])

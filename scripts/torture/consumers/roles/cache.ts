@@ -5,7 +5,12 @@ import { config, events, numbersOf, Session } from './store.ts'
 const session = new Session()
 
 export const role = defineRole({
-  name: 'cache', version: '1.0.0', holders: 'every', config, select: () => 0, reconcile () {},
+  name: 'cache',
+  version: '1.0.0',
+  holders: 'every',
+  config,
+  select: () => 0,
+  reconcile() {},
   consumes: {
     numbers: {
       events,

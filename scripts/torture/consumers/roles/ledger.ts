@@ -5,16 +5,21 @@ import { config, events, numbersOf, Session } from './store.ts'
 const session = new Session()
 
 export const role = defineRole({
-  name: 'ledger', version: '1.0.0', holders: 'one', config, select: () => 0, reconcile () {},
+  name: 'ledger',
+  version: '1.0.0',
+  holders: 'one',
+  config,
+  select: () => 0,
+  reconcile() {},
   consumes: {
     numbers: {
       events,
-      async resume (context) {
+      async resume(context) {
         const values = [context.fence, context.self.name]
         const [row] = await session.query<{ at: string | null }>(context, 'select take_over($1, $2) as at', values)
         return row?.at ?? null
       },
-      async apply (batch, context) {
+      async apply(batch, context) {
         const values = [context.fence, numbersOf(batch), batch.at(-1)?.position]
         await session.query(context, 'select book($1, $2, $3)', values)
       }

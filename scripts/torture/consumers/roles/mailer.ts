@@ -9,7 +9,12 @@ const WORK_MS = 200
 const [forEvents, forTasks] = [new Session(), new Session()]
 
 export const role = defineRole({
-  name: 'mailer', version: '1.0.0', holders: 'one', config, select: () => 0, reconcile () {},
+  name: 'mailer',
+  version: '1.0.0',
+  holders: 'one',
+  config,
+  select: () => 0,
+  reconcile() {},
   consumes: {
     numbers: {
       events,
@@ -20,7 +25,7 @@ export const role = defineRole({
     send: {
       needs: 'operator',
       input: z.object({ number: z.int() }),
-      async run ({ number }, context) {
+      async run({ number }, context) {
         await pause(WORK_MS)
         await forTasks.query(context, 'insert into task_runs (fence, number) values ($1, $2)', [context.fence, number])
       }

@@ -8,15 +8,17 @@ export const events = { [EVENT]: z.object({ number: z.int() }) }
 /** An update of a role changes only `generation`. */
 export const config = z.object({ host: z.string(), generation: z.int().default(0) })
 
-interface Caller { readonly config: z.output<typeof config> }
+interface Caller {
+  readonly config: z.output<typeof config>
+}
 
 /** One session, which is opened again after a failure. */
 export class Session {
   #client: pg.Client | null = null
 
-  async query<Row extends pg.QueryResultRow> (caller: Caller, text: string, values: unknown[] = []): Promise<Row[]> {
+  async query<Row extends pg.QueryResultRow>(caller: Caller, text: string, values: unknown[] = []): Promise<Row[]> {
     try {
-      const client = this.#client ?? await this.#open(caller)
+      const client = this.#client ?? (await this.#open(caller))
       return (await client.query<Row>(text, values)).rows
     } catch (error) {
       await this.#client?.end()
@@ -25,7 +27,7 @@ export class Session {
     }
   }
 
-  async #open ({ config: { host } }: Caller): Promise<pg.Client> {
+  async #open({ config: { host } }: Caller): Promise<pg.Client> {
     const client = new pg.Client({ host, port: 5_432, user: 'postgres' })
     client.on('error', () => {}) // The next query fails too.
     await client.connect()

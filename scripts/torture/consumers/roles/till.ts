@@ -8,22 +8,31 @@ import { z } from 'zod'
 import { config, EVENT } from './store.ts'
 
 export const role = defineRole({
-  name: 'till', version: '1.0.0', holders: 'one', config, select: () => 0, reconcile () {},
+  name: 'till',
+  version: '1.0.0',
+  holders: 'one',
+  config,
+  select: () => 0,
+  reconcile() {},
   proposes: { events: [EVENT] },
   asks: {
     /** It answers when the first event is written, and goes on with the others. */
-    ring: defineAsk(z.object({ first: z.int(), count: z.int() }), async ({ first, count }, { fence, propose }) => {
-      const write = (number: number): Promise<unknown> =>
-        propose({ type: 'event-appended', body: { event: EVENT, payload: { number, fence } } })
-      const writeOthers = async (): Promise<void> => {
-        for (let number = first + 1; number < first + count; number++) {
-          write(number).catch(() => {}) // The run reads the outcome from the log.
-          await pause(1)
+    ring: defineAsk(
+      z.object({ first: z.int(), count: z.int() }),
+      async ({ first, count }, { fence, propose }) => {
+        const write = (number: number): Promise<unknown> =>
+          propose({ type: 'event-appended', body: { event: EVENT, payload: { number, fence } } })
+        const writeOthers = async (): Promise<void> => {
+          for (let number = first + 1; number < first + count; number++) {
+            write(number).catch(() => {}) // The run reads the outcome from the log.
+            await pause(1)
+          }
         }
-      }
-      await write(first)
-      void writeOthers()
-      return {}
-    }, { needs: 'operator' })
+        await write(first)
+        void writeOthers()
+        return {}
+      },
+      { needs: 'operator' }
+    )
   }
 })

@@ -23,19 +23,23 @@ const UNSHARE = ['unshare', '--pid', '--uts', '--mount-proc', '--kill-child']
 const DISK_MIB = 16_384
 
 /** Machines that boot after this have a clock that can be set. */
-export function buildClock (folder: string): void {
+export function buildClock(folder: string): void {
   runSystem('cc', '-shared', '-fPIC', '-O1', '-o', join(folder, 'clock.so'), join(import.meta.dirname, 'clock.c'))
 }
 
-function descendantsOf (ancestor: number): readonly number[] {
+function descendantsOf(ancestor: number): readonly number[] {
   const children = Map.groupBy(processIds(), pid => statOf(pid)?.parent)
   const below = (pid: number): number[] => (children.get(pid) ?? []).flatMap(child => [child, ...below(child)])
   return below(ancestor)
 }
 
 /** The control group of a process, if it is in a container. */
-function containerOf (pid: number): string | undefined {
-  try { return /:(\/hivemind\/.+)/.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))?.[1] } catch { return undefined }
+function containerOf(pid: number): string | undefined {
+  try {
+    return /:(\/hivemind\/.+)/.exec(readFileSync(`/proc/${pid}/cgroup`, 'utf8'))?.[1]
+  } catch {
+    return undefined
+  }
 }
 
 export class Machine {
@@ -49,7 +53,7 @@ export class Machine {
   /** Its first process; null while it is off. */
   #init: number | null = null
 
-  constructor (cleanup: Cleanup, network: Network, folder: string, name: string, program = HIVEMIND) {
+  constructor(cleanup: Cleanup, network: Network, folder: string, name: string, program = HIVEMIND) {
     this.name = name
     this.#program = program
     this.#folder = folder
@@ -65,7 +69,7 @@ export class Machine {
   }
 
   /** Its running agent, as this process sees it. */
-  get agent (): SampledAgent {
+  get agent(): SampledAgent {
     const inner = readFileSync(`/proc/${this.#init}/root/run/agent.pid`, 'utf8').trim()
     const isAgent = new RegExp(`^NSpid:.*\\t${inner}$`, 'm')
     const pid = this.#processes().find(pid => isAgent.test(readIfAny(`/proc/${pid}/status`) ?? ''))
@@ -73,13 +77,24 @@ export class Machine {
     return { name: this.name, client: this.client, dataDir: this.#dataDir, prefix: this.#inside(), pid }
   }
 
-  async boot (): Promise<void> {
+  async boot(): Promise<void> {
     if (this.#init !== null) return
     this.#network.configure(this.name, 'link set eth0 up')
     const [command = '', ...words] = [
-      ...this.#network.prefix(this.name), ...UNSHARE,
-      'bash', join(import.meta.dirname, 'boot.sh'), this.name, this.#folder, this.#disk.path,
-      process.execPath, this.#program, 'agent', 'run', '--standby', '--data-dir', this.#dataDir
+      ...this.#network.prefix(this.name),
+      ...UNSHARE,
+      'bash',
+      join(import.meta.dirname, 'boot.sh'),
+      this.name,
+      this.#folder,
+      this.#disk.path,
+      process.execPath,
+      this.#program,
+      'agent',
+      'run',
+      '--standby',
+      '--data-dir',
+      this.#dataDir
     ]
     const log = openSync(this.#file('log'), 'a')
     const child = spawn(command, words, { stdio: ['pipe', 'pipe', log], detached: true })
@@ -90,35 +105,39 @@ export class Machine {
   }
 
   /** Boot with an empty disk, and wait until the agent is ready for `init` or `join`. */
-  async bootFirst (): Promise<void> {
+  async bootFirst(): Promise<void> {
     await this.boot()
     await until(`the agent of ${this.name}`, () => existsSync(join(this.#dataDir, 'agent.pid')))
   }
 
   /** Type a command of hivemind, and press Ctrl-C if it takes too long. */
-  async type (words: readonly string[], patienceSeconds: number): Promise<CommandResult> {
+  async type(words: readonly string[], patienceSeconds: number): Promise<CommandResult> {
     const prefix = [...this.#inside(), 'timeout', '--signal=INT', '--kill-after=10', String(patienceSeconds)]
     return await run([...words, '--data-dir', this.#dataDir], this.#program, { prefix })
   }
 
   /** How many containers have a process whose command line begins so. */
-  countContainers (command = ''): number {
+  countContainers(command = ''): number {
     const processes = this.#processes().filter(pid => commandLineOf(pid).join(' ').startsWith(command))
     return new Set(processes.flatMap(pid => containerOf(pid) ?? [])).size
   }
 
   /** It stays down until `releaseAgent`. */
-  killAgent (): void {
+  killAgent(): void {
     writeFileSync(this.#file('held'), '')
     if (this.#init !== null) runSystem(...this.#inside(), 'sh', '-c', 'kill -KILL $(cat /run/agent.pid) || true')
   }
 
-  releaseAgent (): void { rmSync(this.#file('held'), { force: true }) }
+  releaseAgent(): void {
+    rmSync(this.#file('held'), { force: true })
+  }
 
   /** Start an agent that was told to stop. */
-  startAgent (): void { runSystem(...this.#inside(), 'timeout', '60', 'sh', '-c', 'echo > /run/start') }
+  startAgent(): void {
+    runSystem(...this.#inside(), 'timeout', '60', 'sh', '-c', 'echo > /run/start')
+  }
 
-  freeze (): void {
+  freeze(): void {
     const stopped = new Set<number>()
     // A process may have started another since it was listed.
     for (let found = this.#processes(); found.length > 0; found = this.#processes().filter(pid => !stopped.has(pid))) {
@@ -129,10 +148,12 @@ export class Machine {
     }
   }
 
-  thaw (): void { for (const pid of this.#processes()) sendSignal(pid, 'SIGCONT') }
+  thaw(): void {
+    for (const pid of this.#processes()) sendSignal(pid, 'SIGCONT')
+  }
 
   /** Unsynced writes are lost, and no peer is told that a connection has ended. */
-  cutPower (): void {
+  cutPower(): void {
     this.freeze()
     this.#network.configure(this.name, 'link set eth0 down')
     this.#disk.cutPower()
@@ -143,7 +164,7 @@ export class Machine {
   }
 
   /** @returns a function that frees the space */
-  fillDisk (): () => void {
+  fillDisk(): () => void {
     const path = join(this.#disk.path, 'filler')
     spawnSync('fallocate', ['--length', `${DISK_MIB}M`, path]) // It fails, and keeps what it got.
     const freeRest = this.#disk.fill(0)
@@ -154,21 +175,25 @@ export class Machine {
   }
 
   /** The file is written in place, because processes have mapped it. */
-  setClock (offsetSeconds: number): void {
+  setClock(offsetSeconds: number): void {
     writeFileSync(this.#file('clock'), BigInt64Array.of(BigInt(offsetSeconds)), { flag: 'r+' })
   }
 
-  #file (extension: string): string { return join(this.#folder, `${this.name}.${extension}`) }
+  #file(extension: string): string {
+    return join(this.#folder, `${this.name}.${extension}`)
+  }
 
-  #processes (): readonly number[] { return this.#init === null ? [] : descendantsOf(this.#init) }
+  #processes(): readonly number[] {
+    return this.#init === null ? [] : descendantsOf(this.#init)
+  }
 
-  #inside (): readonly string[] {
+  #inside(): readonly string[] {
     if (this.#init === null) throw new Error(`${this.name} is off`)
     return ['nsenter', `--target=${this.#init}`, '--pid', '--mount', '--net', '--uts']
   }
 
   /** The disk is free only when all processes have ended, and their control groups are empty then. */
-  #halt (): void {
+  #halt(): void {
     const groups = new Set(this.#processes().flatMap(pid => containerOf(pid) ?? []))
     if (this.#init !== null) sendSignal(this.#init, 'SIGKILL')
     this.#init = null

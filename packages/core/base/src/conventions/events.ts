@@ -23,7 +23,7 @@ export const BEFORE_FIRST: Ordinal = [0, 0]
 /** How a role numbers an event that it appends exactly once. */
 export type Numbering =
   | { readonly sequence: number }
-  | { readonly consumer: string, readonly ordinal: Ordinal, readonly after: Ordinal }
+  | { readonly consumer: string; readonly ordinal: Ordinal; readonly after: Ordinal }
 
 /** What has a high-water mark: the follow-ups of one consumer, or the numbered events of one type. */
 export const seriesOf = (type: string, once: Numbering): string =>
@@ -31,16 +31,17 @@ export const seriesOf = (type: string, once: Numbering): string =>
 
 export const followUpSeries = (consumer: string): string => `consumer:${consumer}`
 
-export const ordinalOf = (once: Numbering): Ordinal => 'sequence' in once ? [once.sequence, 0] : once.ordinal
+export const ordinalOf = (once: Numbering): Ordinal => ('sequence' in once ? [once.sequence, 0] : once.ordinal)
 
 const isBelow = (one: Ordinal, other: Ordinal): boolean => (one[0] - other[0] || one[1] - other[1]) < 0
 
 /** Compare a numbered event with the high-water mark of its series. With a `gap`, its predecessor is missing. */
-export function turnOf (once: Numbering, mark: Ordinal = BEFORE_FIRST): 'repeated' | 'next' | 'gap' {
+export function turnOf(once: Numbering, mark: Ordinal = BEFORE_FIRST): 'repeated' | 'next' | 'gap' {
   if (!isBelow(mark, ordinalOf(once))) return 'repeated'
   return isBelow(mark, 'sequence' in once ? [once.sequence - 1, 0] : once.after) ? 'gap' : 'next'
 }
 
-export const gapText = (type: string, once: Numbering, [last]: Ordinal = BEFORE_FIRST): string => 'sequence' in once
-  ? `${type} has the sequence number ${once.sequence}, expected ${last + 1}`
-  : `${type} follows another event of consumer ${once.consumer}, which was not appended`
+export const gapText = (type: string, once: Numbering, [last]: Ordinal = BEFORE_FIRST): string =>
+  'sequence' in once
+    ? `${type} has the sequence number ${once.sequence}, expected ${last + 1}`
+    : `${type} follows another event of consumer ${once.consumer}, which was not appended`

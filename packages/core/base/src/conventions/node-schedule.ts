@@ -8,14 +8,15 @@ const LAST_DAYS: Readonly<Record<number, string>> = { 24: '2028-04-30', 25: '202
 /** From this line on, one appears each April, and is supported for three years. */
 const YEARLY = { line: 26, lastYear: 2029 }
 
-export const NODE_REMEDY = 'Install a supported LTS release of Node.js, or a newer package of hivemind, which includes one.'
+export const NODE_REMEDY =
+  'Install a supported LTS release of Node.js, or a newer package of hivemind, which includes one.'
 
 /**
  * @param version - such as `25.9.0`
  * @param today - a date or a time, in ISO 8601
  * @returns a warning; null while its line is supported
  */
-export function nodeEndOfLife (version: string, today: string): string | null {
+export function nodeEndOfLife(version: string, today: string): string | null {
   const line = Number.parseInt(version, 10)
   const lastDay = line >= YEARLY.line ? `${YEARLY.lastYear + line - YEARLY.line}-04-30` : LAST_DAYS[line]
   if (lastDay === undefined || today.slice(0, lastDay.length) <= lastDay) return null

@@ -23,23 +23,25 @@ export const isHostPattern = (text: string): boolean =>
   /^(?=[^.].{0,252}$)[a-z0-9_-]*\*?[a-z0-9_-]*(\.[a-z0-9_-]+)*$/.test(text)
 
 const isList = (value: unknown, isItem: (text: string) => boolean): value is readonly string[] =>
-  Array.isArray(value) && value.length <= SCOPE_PATTERNS_MAX &&
+  Array.isArray(value) &&
+  value.length <= SCOPE_PATTERNS_MAX &&
   value.every(one => typeof one === 'string' && isItem(one))
 const isAmount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0
 
 /** @returns null if it is no scope */
-export function readScope (value: unknown): TokenScope | null {
+export function readScope(value: unknown): TokenScope | null {
   const { apps, hosts, grants, memoryMiB, diskMiB } = Object(value) as Partial<Record<string, unknown>>
   if (!isList(apps, isAppPattern) || !isList(hosts, isHostPattern) || !isList(grants, () => true)) return null
   return isAmount(memoryMiB) && isAmount(diskMiB) ? { apps, hosts, grants, memoryMiB, diskMiB } : null
 }
 
-function matches (pattern: string, name: string): boolean {
+function matches(pattern: string, name: string): boolean {
   const [head = '', tail] = pattern.split('*')
   if (tail === undefined) return name === pattern
   const end = name.length - tail.length
-  return end >= head.length && name.startsWith(head) && name.endsWith(tail) &&
-    !name.slice(head.length, end).includes('.')
+  return (
+    end >= head.length && name.startsWith(head) && name.endsWith(tail) && !name.slice(head.length, end).includes('.')
+  )
 }
 
 /**
@@ -49,7 +51,7 @@ function matches (pattern: string, name: string): boolean {
  * In `HEAD-verify-x8aff0`, only the first 26 characters of the owner are left. `HEAD*` stands for all names that begin
  * so, and only a pattern that covers them all matches it.
  */
-function ownersOf (app: string): readonly string[] {
+function ownersOf(app: string): readonly string[] {
   const name = app.replace(/\.shadow-\d+$/, '')
   return [name, name.replace(/-verify-[0-9a-f]{6}$/, '').replace(/^(.{26})-verify-x[0-9a-f]{5}$/, '$1*')]
 }

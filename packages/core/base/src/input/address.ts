@@ -6,7 +6,10 @@
  */
 
 /** Where something listens, or can be reached. An IPv6 address has no brackets here. */
-export interface HostPort { readonly host: string, readonly port: number }
+export interface HostPort {
+  readonly host: string
+  readonly port: number
+}
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/
 /** What `URL` then checks. An interface may follow a link-local address (RFC 4007 11). */
@@ -15,24 +18,30 @@ const HOST_BYTES_MAX = 253
 const HOST_LABEL = /^[\w-]{1,63}$/
 
 /** @returns 4 or 6; 0 for a text that is no IP address */
-export function ipFamily (text: string): 0 | 4 | 6 {
+export function ipFamily(text: string): 0 | 4 | 6 {
   if (IPV4.test(text)) return 4
   const [, address] = IPV6.exec(text) ?? []
   return address !== undefined && URL.canParse(`http://[${address}]`) ? 6 : 0
 }
 
 /** One spelling for each IP address. A socket for both families reports IPv4 as `::ffff:10.0.0.1`, which is undone. */
-export function canonicalIp (address: string): string {
+export function canonicalIp(address: string): string {
   if (ipFamily(address) !== 6) return address
-  const [before = [], after = []] = new URL(`http://[${address.replace(/%.*/, '')}]`).hostname.slice(1, -1).split('::')
-    .map(part => part === '' ? [] : part.split(':'))
+  const [before = [], after = []] = new URL(`http://[${address.replace(/%.*/, '')}]`).hostname
+    .slice(1, -1)
+    .split('::')
+    .map(part => (part === '' ? [] : part.split(':')))
   const groups = [...before, ...Array<string>(8 - before.length - after.length).fill('0'), ...after]
   if (groups.slice(0, 6).join(':') !== '0:0:0:0:0:ffff') return groups.join(':')
-  return groups.slice(6).map(group => Number.parseInt(group, 16)).flatMap(bits => [bits >> 8, bits & 0xff]).join('.')
+  return groups
+    .slice(6)
+    .map(group => Number.parseInt(group, 16))
+    .flatMap(bits => [bits >> 8, bits & 0xff])
+    .join('.')
 }
 
 /** What limits on clients count by: the IPv4 address, or the /64 of IPv6, since one host has all of that. */
-export function sourceOf (address: string): string {
+export function sourceOf(address: string): string {
   const canonical = canonicalIp(address)
   return canonical.includes(':') ? `${canonical.split(':', 4).join(':')}::/64` : canonical
 }
@@ -46,7 +55,7 @@ export const withPort = (host: string, port: number | string): string =>
  *
  * @param defaultPort - for an address without a port; null when it needs one
  */
-export function parseHostPort (text: string, defaultPort: number | null = null): HostPort {
+export function parseHostPort(text: string, defaultPort: number | null = null): HostPort {
   const given = text.trim()
   const [, bracketed, afterBracket] = /^\[([^\]]*)\](?::(.*))?$/.exec(given) ?? []
   if (bracketed !== undefined) {
@@ -63,13 +72,13 @@ export function parseHostPort (text: string, defaultPort: number | null = null):
 const MULTIADDR = /^\/(?:ip4|ip6|dns)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/\w+)?$/
 
 /** Parse the address of a node: `host:port`, or a multiaddr of libp2p such as `/ip4/10.0.0.5/tcp/7400`. */
-export function parsePeerAddress (text: string, defaultPort: number | null = null): HostPort {
+export function parsePeerAddress(text: string, defaultPort: number | null = null): HostPort {
   const [, host, port] = MULTIADDR.exec(text.trim()) ?? []
   return host === undefined ? parseHostPort(text, defaultPort) : { host: parseHost(host), port: parsePort(port ?? '') }
 }
 
 /** Parse an IP address, or a host name. */
-export function parseHost (text: string): string {
+export function parseHost(text: string): string {
   const given = text.trim()
   const host = /^\[(.*)\]$/.exec(given)?.[1] ?? given
   if (ipFamily(host) === 0) checkHost(host, given)
@@ -77,31 +86,33 @@ export function parseHost (text: string): string {
 }
 
 /** Parse a port. @param least - 0 where the system may choose one */
-export function parsePort (text: string, least: 0 | 1 = 0): number {
+export function parsePort(text: string, least: 0 | 1 = 0): number {
   const port = /^\d{1,5}$/.test(text.trim()) ? Number(text) : -1
   if (port >= least && port <= 65_535) return port
   throw found(`a port from ${least} to 65535`, text)
 }
 
-function portOf (given: string, text: string | undefined, defaultPort: number | null): number {
+function portOf(given: string, text: string | undefined, defaultPort: number | null): number {
   if (text !== undefined) return parsePort(text)
   if (defaultPort !== null) return defaultPort
   throw new SyntaxError(`host:port, such as 10.0.0.5:7400; found "${shown(given)}" without a port`)
 }
 
 /** The port for an IPv6 address without brackets, whose last group may be meant as its port. */
-function barePort (given: string, defaultPort: number | null): number {
+function barePort(given: string, defaultPort: number | null): number {
   const [, before = '', last = ''] = /^(.*[^:]):(\d+)$/.exec(given) ?? []
   const hasTwoReadings = ipFamily(before) === 6
   if (defaultPort !== null && !(hasTwoReadings && last === String(defaultPort))) return defaultPort
   const whole = `[${given}]:${defaultPort ?? 'PORT'}`
-  throw new SyntaxError(hasTwoReadings
-    ? `an IPv6 address in brackets: "${given}" may be [${before}]:${last} or ${whole}`
-    : `an IPv6 address in brackets with a port, such as ${whole}`)
+  throw new SyntaxError(
+    hasTwoReadings
+      ? `an IPv6 address in brackets: "${given}" may be [${before}]:${last} or ${whole}`
+      : `an IPv6 address in brackets with a port, such as ${whole}`
+  )
 }
 
 /** A host name (RFC 1123 2.1), also with underscores, as containers have them. */
-function checkHost (host: string, given: string): void {
+function checkHost(host: string, given: string): void {
   const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(given)?.[0]
   if (scheme !== undefined) throw new SyntaxError(`host:port without "${scheme}"; found "${shown(given)}"`)
   const labels = host.replace(/\.$/, '').split('.')
@@ -113,4 +124,4 @@ function checkHost (host: string, given: string): void {
 }
 
 const found = (expected: string, text: string): SyntaxError => new SyntaxError(`${expected}; found "${shown(text)}"`)
-const shown = (text: string): string => text.length > 80 ? `${text.slice(0, 80)}...` : text
+const shown = (text: string): string => (text.length > 80 ? `${text.slice(0, 80)}...` : text)

@@ -13,5 +13,7 @@ const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
  *
  * @param kept - those that stay as they are
  */
-export const escapeControls = (text: string, kept = ''): string => text.replace(CONTROLS, found =>
-  kept.includes(found) ? found : SHORT[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`)
+export const escapeControls = (text: string, kept = ''): string =>
+  text.replace(CONTROLS, found =>
+    kept.includes(found) ? found : (SHORT[found] ?? `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  )

@@ -1,7 +1,7 @@
 /** Suggests the known word that is closest to a mistyped one. */
 
 /** The edit distance of two words: insertions, deletions, replacements and swaps of neighbours. */
-export function distance (a: string, b: string): number {
+export function distance(a: string, b: string): number {
   const rows = Array.from({ length: a.length + 1 }, (_, row) =>
     Array.from({ length: b.length + 1 }, (_, column) => (row === 0 ? column : column === 0 ? row : 0))
   )
@@ -20,7 +20,7 @@ export function distance (a: string, b: string): number {
 }
 
 /** The closest known word, or null when none is close. */
-export function nearest (typed: string, known: readonly string[]): string | null {
+export function nearest(typed: string, known: readonly string[]): string | null {
   if (typed.length > 64) return null
   let best: string | null = null
   // Half of a short word may be wrong, or a third of a long one. A suggestion further away does not help.
@@ -36,7 +36,7 @@ export function nearest (typed: string, known: readonly string[]): string | null
 }
 
 /** `; did you mean "node list"?`, or an empty string. */
-export function didYouMean (typed: string, known: readonly string[]): string {
+export function didYouMean(typed: string, known: readonly string[]): string {
   const word = nearest(typed, known)
   return word === null ? '' : `; did you mean "${word}"?`
 }

@@ -16,7 +16,7 @@ const DIGITS_MAX = 100
  *
  * @returns null when the text is not a number
  */
-export function isKeptNumber (text: string): boolean | null {
+export function isKeptNumber(text: string): boolean | null {
   const parts = NUMBER.exec(text)
   if (parts === null) return null
   const value = Number(text)
@@ -36,7 +36,7 @@ export function isKeptNumber (text: string): boolean | null {
 }
 
 /** Digits without zeros at either end, and the power of ten of the first one. */
-function significant ([, whole = '0', fraction = '', power = '0']: readonly (string | undefined)[]) {
+function significant([, whole = '0', fraction = '', power = '0']: readonly (string | undefined)[]) {
   const all = whole + fraction
   let [from, end] = [0, all.length]
   while (all[from] === '0') from++

@@ -13,7 +13,7 @@ import { lineAndColumn } from './text.ts'
  * @param firstLine - number of its first line, when it is part of a text
  * @throws {SyntaxError} with the line and column of what is invalid or would change
  */
-export function parseJson (text: string, firstLine = 1): unknown {
+export function parseJson(text: string, firstLine = 1): unknown {
   const json = text.startsWith('\ufeff') ? text.slice(1) : text
   const value = parsed(json)
   checkParsed(value, json, firstLine)
@@ -26,13 +26,13 @@ export function parseJson (text: string, firstLine = 1): unknown {
  * @param value - what it returned; undefined when it failed
  * @throws {SyntaxError} as `parseJson`
  */
-export function checkParsed (value: unknown, json: string, firstLine = 1): void {
+export function checkParsed(value: unknown, json: string, firstLine = 1): void {
   if (value !== undefined && isWrittenAs(value, json)) return
   const problem = jsonProblem(json, firstLine)
   if (problem !== null) throw new SyntaxError(problem)
 }
 
-function parsed (json: string): unknown {
+function parsed(json: string): unknown {
   try {
     return JSON.parse(json)
   } catch {
@@ -41,7 +41,7 @@ function parsed (json: string): unknown {
 }
 
 /** Whether the value gives the same text again. Most programs write it like this, and it is faster than to scan it. */
-function isWrittenAs (value: unknown, json: string): boolean {
+function isWrittenAs(value: unknown, json: string): boolean {
   try {
     return JSON.stringify(value) === json
   } catch {
@@ -59,7 +59,10 @@ interface Level {
 }
 
 /** What is wrong, and where. */
-interface Flaw { readonly at: number, readonly problem: string }
+interface Flaw {
+  readonly at: number
+  readonly problem: string
+}
 
 const LEVELS_MAX = 1_000
 const SPACE = /[ \t\n\r]*/y
@@ -69,13 +72,13 @@ const ESCAPE = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y
 const SCALAR = /[^\s,:"[\]{}]*/y
 
 /** The end of what a sticky expression matches. */
-function endOf (form: RegExp, text: string, from: number): number {
+function endOf(form: RegExp, text: string, from: number): number {
   form.lastIndex = from
   return form.test(text) ? form.lastIndex : from
 }
 
 /** What is invalid in a JSON text, or would be changed by `JSON.parse`; null for nothing. */
-export function jsonProblem (text: string, firstLine = 1): string | null {
+export function jsonProblem(text: string, firstLine = 1): string | null {
   const levels: Level[] = []
   let next: number | Flaw = endOf(SPACE, text, 0)
   while (typeof next === 'number') {
@@ -86,11 +89,13 @@ export function jsonProblem (text: string, firstLine = 1): string | null {
   return `${next.problem} (${lineAndColumn(text, next.at, firstLine)})`
 }
 
-const expected = (text: string, at: number, what: string): Flaw =>
-  ({ at, problem: `expected ${what}, found ${at < text.length ? JSON.stringify(text.slice(at, at + 20)) : 'the end'}` })
+const expected = (text: string, at: number, what: string): Flaw => ({
+  at,
+  problem: `expected ${what}, found ${at < text.length ? JSON.stringify(text.slice(at, at + 20)) : 'the end'}`
+})
 
 /** @returns the end of a scalar, or of the bracket that opens an object or a list */
-function scanValue (text: string, at: number, levels: Level[]): number | Flaw {
+function scanValue(text: string, at: number, levels: Level[]): number | Flaw {
   const first = text[at]
   if (first === '{' || first === '[') {
     if (levels.length === LEVELS_MAX) return { at, problem: `nested deeper than ${LEVELS_MAX} levels` }
@@ -110,7 +115,7 @@ function scanValue (text: string, at: number, levels: Level[]): number | Flaw {
 }
 
 /** From the end of a value or an opening bracket to the next value. @returns the end of the text when there is none */
-function scanToValue (text: string, from: number, levels: Level[]): number | Flaw {
+function scanToValue(text: string, from: number, levels: Level[]): number | Flaw {
   let at = from
   for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
     const close = level.keys === null ? ']' : '}'
@@ -127,7 +132,7 @@ function scanToValue (text: string, from: number, levels: Level[]): number | Fla
 }
 
 /** @returns the start of the value that belongs to the key */
-function scanKey (text: string, at: number, level: Level, levels: readonly Level[]): number | Flaw {
+function scanKey(text: string, at: number, level: Level, levels: readonly Level[]): number | Flaw {
   if (text[at] !== '"') return expected(text, at, 'a key in double quotes')
   const end = scanString(text, at)
   if (typeof end !== 'number') return end
@@ -139,8 +144,8 @@ function scanKey (text: string, at: number, level: Level, levels: readonly Level
 }
 
 /** @returns the position after the closing quote */
-function scanString (text: string, from: number): number | Flaw {
-  for (let at = from + 1; ;) {
+function scanString(text: string, from: number): number | Flaw {
+  for (let at = from + 1; ; ) {
     at = endOf(PLAIN, text, at)
     if (text[at] === '"') return at + 1
     const end = endOf(ESCAPE, text, at)
@@ -151,7 +156,7 @@ function scanString (text: string, from: number): number | Flaw {
 }
 
 /** `events[2].payload.id`. */
-function pathOf (levels: readonly Level[]): string {
-  const path = levels.map(({ keys, field }) => keys === null ? `[${field}]` : `.${field}`).join('')
+function pathOf(levels: readonly Level[]): string {
+  const path = levels.map(({ keys, field }) => (keys === null ? `[${field}]` : `.${field}`)).join('')
   return path === '' ? 'the value' : path.replace(/^\./, '').slice(0, 200)
 }

@@ -5,7 +5,10 @@
  * one instead of changing it.
  */
 
-export interface NameForm { readonly pattern: RegExp, readonly expected: string }
+export interface NameForm {
+  readonly pattern: RegExp
+  readonly expected: string
+}
 
 export const NAMES = {
   /** Nodes, services and their tags, since DNS names are made from them (RFC 1035 2.3.1). */
@@ -14,15 +17,18 @@ export const NAMES = {
     expected: 'a DNS label: 1 to 63 lower-case letters, digits and dashes, no dash at either end'
   },
   cluster: {
-    pattern: /^[a-z0-9][a-z0-9.-]{0,62}$/, expected: '1 to 63 lower-case letters, digits, dashes and dots'
+    pattern: /^[a-z0-9][a-z0-9.-]{0,62}$/,
+    expected: '1 to 63 lower-case letters, digits, dashes and dots'
   },
   /** Roles and their actions. */
   role: {
-    pattern: /^[a-z][a-z0-9-]{0,62}$/, expected: '1 to 63 lower-case letters, digits and dashes, a letter first'
+    pattern: /^[a-z][a-z0-9-]{0,62}$/,
+    expected: '1 to 63 lower-case letters, digits and dashes, a letter first'
   },
   /** Kinds of resources, topics, templates, settings and cron jobs. */
   word: {
-    pattern: /^[a-z][a-z0-9-]{0,31}$/, expected: '1 to 32 lower-case letters, digits and dashes, a letter first'
+    pattern: /^[a-z][a-z0-9-]{0,31}$/,
+    expected: '1 to 32 lower-case letters, digits and dashes, a letter first'
   },
   kindField: {
     pattern: /^[a-z][a-z0-9-]{0,31}(\.[A-Za-z_][\w-]{0,63})?$/,
@@ -39,10 +45,12 @@ export const NAMES = {
   },
   /** Generated ids, and those of sessions. */
   identifier: {
-    pattern: /^[A-Za-z0-9._-]{1,64}$/, expected: '1 to 64 letters, digits, dots, dashes and underscores'
+    pattern: /^[A-Za-z0-9._-]{1,64}$/,
+    expected: '1 to 64 letters, digits, dots, dashes and underscores'
   },
   queue: {
-    pattern: /^[a-z][a-z0-9._-]{0,62}$/, expected: 'the name of a queue: up to 63 lower-case letters, digits and signs'
+    pattern: /^[a-z][a-z0-9._-]{0,62}$/,
+    expected: 'the name of a queue: up to 63 lower-case letters, digits and signs'
   },
   event: {
     pattern: /^[A-Za-z][A-Za-z0-9._/-]{0,127}$/,
@@ -57,11 +65,13 @@ export const NAMES = {
   },
   /** `dns.records/1`. */
   capability: {
-    pattern: /^[a-z][a-z0-9.-]{0,62}\/\d{1,4}$/, expected: 'a capability and its version, such as dns.records/1'
+    pattern: /^[a-z][a-z0-9.-]{0,62}\/\d{1,4}$/,
+    expected: 'a capability and its version, such as dns.records/1'
   },
   /** A fact on a feed: `disk` or `dns/www.example.org/a`. */
   fact: {
-    pattern: /^[a-z0-9][a-z0-9./:_-]{0,319}$/, expected: '1 to 320 lower-case letters, digits and ./:_-, no sign first'
+    pattern: /^[a-z0-9][a-z0-9./:_-]{0,319}$/,
+    expected: '1 to 320 lower-case letters, digits and ./:_-, no sign first'
   },
   secret: {
     pattern: /^[a-z0-9][a-z0-9._-]{0,62}$/,
@@ -69,7 +79,8 @@ export const NAMES = {
   },
   /** A user of the operating system. */
   account: {
-    pattern: /^[A-Za-z_][A-Za-z0-9_.-]{0,31}$/, expected: 'the name of an account, up to 32 letters, digits and signs'
+    pattern: /^[A-Za-z_][A-Za-z0-9_.-]{0,31}$/,
+    expected: 'the name of an account, up to 32 letters, digits and signs'
   }
 } as const satisfies Readonly<Record<string, NameForm>>
 
@@ -78,7 +89,7 @@ export const NAMES = {
  *
  * @throws {SyntaxError} whose message completes "it must be"
  */
-export function parseName (kind: keyof typeof NAMES, text: string): string {
+export function parseName(kind: keyof typeof NAMES, text: string): string {
   const { pattern, expected } = NAMES[kind]
   const given = text.trim()
   const name = [given, given.toLowerCase()].find(one => pattern.test(one))
@@ -96,7 +107,7 @@ const DOMAIN_LABEL = /^[a-z0-9_]([a-z0-9_/-]{0,61}[a-z0-9_])?$/
  * @returns it in small letters, without the final dot
  * @throws {SyntaxError} whose message completes "it must be"
  */
-export function parseDomainName (text: string): string {
+export function parseDomainName(text: string): string {
   const name = text.trim().toLowerCase().replace(/\.$/, '')
   const labels = name.replace(/^\*\./, '').split('.')
   if (name.length <= DOMAIN_BYTES_MAX && labels.every(label => DOMAIN_LABEL.test(label))) return name

@@ -7,8 +7,12 @@
 
 const MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 }
 const DURATION_UNITS: Readonly<Record<string, RegExp>> = {
-  ms: /^(?:ms|msecs?|millis|milliseconds?)$/i, s: /^(?:s|secs?|seconds?)$/i, m: /^(?:m|mins?|minutes?)$/i,
-  h: /^(?:h|hrs?|hours?)$/i, d: /^(?:d|days?)$/i, w: /^(?:w|wks?|weeks?)$/i
+  ms: /^(?:ms|msecs?|millis|milliseconds?)$/i,
+  s: /^(?:s|secs?|seconds?)$/i,
+  m: /^(?:m|mins?|minutes?)$/i,
+  h: /^(?:h|hrs?|hours?)$/i,
+  d: /^(?:d|days?)$/i,
+  w: /^(?:w|wks?|weeks?)$/i
 }
 /** Their length depends on the date. */
 const CALENDAR_UNIT = /^(?:mo|mons?|mths?|months?|y|yrs?|years?)$/i
@@ -20,7 +24,7 @@ const DURATION_PART = /(\d{1,15}(?:\.\d{1,9})?)\s*([a-z]+)(?:\s*,\s*(?=\d)|\s+an
  * @param plain - the unit of a number without one; if there is none, the error names two readings
  * @returns milliseconds
  */
-export function parseDuration (text: string, plain: 's' | null = null): number {
+export function parseDuration(text: string, plain: 's' | null = null): number {
   const given = text.trim()
   if (/^\d{1,15}$/.test(given)) return plainDuration(Number(given), plain)
   let ms = 0
@@ -36,13 +40,13 @@ export function parseDuration (text: string, plain: 's' | null = null): number {
   throw new SyntaxError(`a shorter duration; found "${shown(given)}"`)
 }
 
-function plainDuration (count: number, plain: 's' | null): number {
+function plainDuration(count: number, plain: 's' | null): number {
   if (count === 0) return 0
   if (plain === 's') return count * 1_000
   throw new SyntaxError(`a duration with a unit: ${count} may be seconds (${count}s) or milliseconds (${count}ms)`)
 }
 
-function unitMs (given: string, count: string, unit: string): number {
+function unitMs(given: string, count: string, unit: string): number {
   if (unit === 'M') {
     throw new SyntaxError(
       `a duration with a clear unit: "${shown(given)}" may be minutes (${count}m) or months (${Number(count) * 30}d)`
@@ -65,7 +69,7 @@ const durationError = (given: string): SyntaxError =>
 const SIZE = /^(\d{1,15}(?:\.\d{1,9})?)\s*(?:([kmgt])(i)?)?(b|bytes?)?$/i
 
 /** Parse `512 KiB`, `10GB` or `1048576`. @returns bytes */
-export function parseSize (text: string): number {
+export function parseSize(text: string): number {
   const given = text.trim()
   const [, count = '', prefix, binary, unit] = SIZE.exec(given) ?? []
   if (count === '') throw new SyntaxError(`a size, such as 16MiB or 10GB; found "${shown(given)}"`)
@@ -73,8 +77,10 @@ export function parseSize (text: string): number {
   if (prefix !== undefined && binary === undefined && unit === undefined) {
     const letter = prefix.toUpperCase()
     const [decimal, larger] = [1000, 1024].map(base => Number(count) * base ** power)
-    throw new SyntaxError(`a size with a clear unit: "${given}" may be ${count}${letter}B (${decimal} bytes) or ` +
-      `${count}${letter}iB (${larger} bytes)`)
+    throw new SyntaxError(
+      `a size with a clear unit: "${given}" may be ${count}${letter}B (${decimal} bytes) or ` +
+        `${count}${letter}iB (${larger} bytes)`
+    )
   }
   const bytes = Math.round(Number(count) * (binary === undefined ? 1000 : 1024) ** power)
   if (Number.isSafeInteger(bytes)) return bytes
@@ -82,7 +88,7 @@ export function parseSize (text: string): number {
 }
 
 /** Parse `8080`, or with groups of three digits as hivemind prints them, `81 234`. */
-export function parseCount (text: string): number {
+export function parseCount(text: string): number {
   const given = text.trim()
   const digits = /^\d{1,3}(?:[\s_]\d{3})+$/.test(given) ? given.replace(/[\s_]/g, '') : given
   if (/^\d{1,15}$/.test(digits)) return Number(digits)
@@ -94,4 +100,4 @@ export function parseCount (text: string): number {
   throw new SyntaxError(`a whole number; found "${shown(given)}"`)
 }
 
-const shown = (text: string): string => text.length > 80 ? `${text.slice(0, 80)}...` : text
+const shown = (text: string): string => (text.length > 80 ? `${text.slice(0, 80)}...` : text)

@@ -25,15 +25,20 @@ export interface Table<Column extends string> {
 /** The names of each column, in the order of a table without a header. */
 export type ColumnNames<Column extends string> = Readonly<Record<Column, RegExp>>
 
-interface Row { readonly line: number, readonly fields: readonly string[] }
+interface Row {
+  readonly line: number
+  readonly fields: readonly string[]
+}
 
 const SEPARATORS = [',', ';', '\t', '|']
 /** Rows in which the header may be. */
 const HEADER_ROWS_MAX = 10
 
 /** @param required - columns without which a row is no header */
-export function parseTable<Column extends string> (
-  text: string, names: ColumnNames<Column>, required: readonly NoInfer<Column>[]
+export function parseTable<Column extends string>(
+  text: string,
+  names: ColumnNames<Column>,
+  required: readonly NoInfer<Column>[]
 ): Table<Column> {
   const plain = text.replace(/\r\n?/g, '\n')
   const columns = Object.keys(names) as Column[]
@@ -52,22 +57,27 @@ export function parseTable<Column extends string> (
   return { header: null, headings: [], rows }
 }
 
-function firstOf (rows: Generator<Row>): readonly Row[] {
+function firstOf(rows: Generator<Row>): readonly Row[] {
   const first: Row[] = []
   for (const row of rows) if (first.push(row) === HEADER_ROWS_MAX) break
   return first
 }
 
 const named = <Column extends string>(
-  { line, fields }: Row, columns: readonly Column[], places: readonly number[]
+  { line, fields }: Row,
+  columns: readonly Column[],
+  places: readonly number[]
 ): TableRow<Column> => ({
-  line, cells: fields,
-  fields: Object.fromEntries(columns.map((column, at) =>
-    [column, fields[places[at] ?? -1] ?? ''])) as Record<Column, string>
+  line,
+  cells: fields,
+  fields: Object.fromEntries(columns.map((column, at) => [column, fields[places[at] ?? -1] ?? ''])) as Record<
+    Column,
+    string
+  >
 })
 
 /** The rows with a value. A value in quotes may contain separators, line ends, and quotes that are written twice. */
-function * rowsOf (text: string, separator: string): Generator<Row, void, void> {
+function* rowsOf(text: string, separator: string): Generator<Row, void, void> {
   const field = new RegExp(` *"((?:[^"]|"")*)" *(?=[${separator}\n]|$)|[^${separator}\n]*`, 'y')
   let [at, line] = [0, 1]
   while (at < text.length) {

@@ -7,7 +7,7 @@
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
 /** The encoding by the byte order mark. Without one, a zero byte shows the order of an ASCII character in UTF-16. */
-export function encodingOf ([first, second]: Uint8Array): Encoding {
+export function encodingOf([first, second]: Uint8Array): Encoding {
   if (first === undefined || second === undefined) return 'utf-8'
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : 'utf-8'
@@ -19,7 +19,7 @@ export function encodingOf ([first, second]: Uint8Array): Encoding {
  * @param firstLine - number of its first line, when it is part of a text
  * @throws {SyntaxError} with the line, column and byte of the first character that is neither UTF-8 nor UTF-16
  */
-export function decodeText (bytes: Uint8Array, firstLine = 1): string {
+export function decodeText(bytes: Uint8Array, firstLine = 1): string {
   const encoding = encodingOf(bytes)
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes)
@@ -28,16 +28,18 @@ export function decodeText (bytes: Uint8Array, firstLine = 1): string {
   }
 }
 
-function encodingProblem (bytes: Uint8Array, encoding: Encoding, firstLine: number): string {
+function encodingProblem(bytes: Uint8Array, encoding: Encoding, firstLine: number): string {
   const before = textBeforeError(bytes, encoding)
   const at = encoding === 'utf-8' ? new TextEncoder().encode(before).length : before.length * 2
   const found = `0x${(bytes[at] ?? 0).toString(16).padStart(2, '0')}`
-  return `byte ${at + 1} is ${found}, which is not ${encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} ` +
+  return (
+    `byte ${at + 1} is ${found}, which is not ${encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} ` +
     `(${lineAndColumn(before, before.length, firstLine)}); save the text as UTF-8`
+  )
 }
 
 /** The valid characters at the start, by binary search for the longest prefix that can be decoded. */
-function textBeforeError (bytes: Uint8Array, encoding: Encoding): string {
+function textBeforeError(bytes: Uint8Array, encoding: Encoding): string {
   let text = ''
   let [valid, invalid] = [0, bytes.length + 1]
   while (invalid - valid > 1) {
@@ -55,7 +57,7 @@ function textBeforeError (bytes: Uint8Array, encoding: Encoding): string {
 }
 
 /** `line 3 column 14`, both from 1. */
-export function lineAndColumn (text: string, at: number, firstLine = 1): string {
+export function lineAndColumn(text: string, at: number, firstLine = 1): string {
   let [line, start] = [firstLine, 0]
   for (let end = text.indexOf('\n'); end >= 0 && end < at; end = text.indexOf('\n', start)) {
     line++

@@ -7,16 +7,19 @@ const MAC_FORMS = /^(?:[0-9a-f]{2}-){5}[0-9a-f]{2}$|^(?:[0-9a-f]{4}\.){2}[0-9a-f
 const IPV6 = /^([0-9a-f:.]{2,45})(\/\d{1,3})?$/i
 
 /** A key with its value as most tools write it: MAC addresses, IPv6 addresses (RFC 5952) and names. */
-export function usualKey (key: string): string {
+export function usualKey(key: string): string {
   const dash = key.indexOf('-')
   const [family, value] = [key.slice(0, dash), key.slice(dash + 1)]
   return `${family}-${usualValue(family, value)}`
 }
 
-function usualValue (family: string, value: string): string {
+function usualValue(family: string, value: string): string {
   if (MAC.test(value)) return value.toLowerCase()
   if (family === 'mac' && MAC_FORMS.test(value))
-    return value.toLowerCase().replace(/[^0-9a-f]/g, '').replace(/(..)(?=.)/g, '$1:')
+    return value
+      .toLowerCase()
+      .replace(/[^0-9a-f]/g, '')
+      .replace(/(..)(?=.)/g, '$1:')
   const [, address, prefix = ''] = IPV6.exec(value) ?? []
   if (address !== undefined && URL.canParse(`http://[${address}]`))
     return new URL(`http://[${address}]`).hostname.slice(1, -1) + prefix

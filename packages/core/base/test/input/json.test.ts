@@ -15,7 +15,7 @@ t.test('what would change is an error with its path and position', async t => {
     ['{"a":1e-400}', `a is 1e-400, ${LOST} (line 1 column 6)`],
     ['{"a":1,"b":{"a":2,"\\u0061":3}}', 'b.a is there twice (line 1 column 19)'],
     ['{"a":1,}', 'expected a key in double quotes, found "}" (line 1 column 8)'],
-    ['{\'a\':1}', 'expected a key in double quotes, found "\'a\':1}" (line 1 column 2)'],
+    ["{'a':1}", 'expected a key in double quotes, found "\'a\':1}" (line 1 column 2)'],
     ['{"a":NaN}', 'expected a JSON value, found "NaN}" (line 1 column 6)'],
     ['{"a":01}', 'expected a JSON value, found "01}" (line 1 column 6)'],
     ['[1 2]', 'expected "," or "]", found "2]" (line 1 column 4)'],
@@ -24,7 +24,8 @@ t.test('what would change is an error with its path and position', async t => {
     ['["a', 'expected a closing quote, found the end (line 1 column 4)'],
     ['{} x', 'expected the end of the JSON text, found "x" (line 1 column 4)'],
     ['', 'expected a JSON value, found the end (line 1 column 1)']
-  ] as const) t.throws(() => parseJson(text), { name: 'SyntaxError', message }, text.slice(0, 40))
+  ] as const)
+    t.throws(() => parseJson(text), { name: 'SyntaxError', message }, text.slice(0, 40))
   t.throws(() => parseJson('['.repeat(1_000_000)), { message: /nested deeper than 1000 levels/ })
 })
 
@@ -50,10 +51,13 @@ t.test('numbers keep their value', async t => {
 })
 
 t.test('any value is the same after it was written and parsed', async () => {
-  fc.assert(fc.property(fc.jsonValue(), fc.constantFrom(undefined, 2, '\t'), (value, indent) => {
-    const text = JSON.stringify(value, null, indent)
-    return JSON.stringify(parseJson(`\ufeff${text}\r\n`)) === JSON.stringify(value) && jsonProblem(text) === null
-  }), { seed: 1, numRuns: 500 })
+  fc.assert(
+    fc.property(fc.jsonValue(), fc.constantFrom(undefined, 2, '\t'), (value, indent) => {
+      const text = JSON.stringify(value, null, indent)
+      return JSON.stringify(parseJson(`\ufeff${text}\r\n`)) === JSON.stringify(value) && jsonProblem(text) === null
+    }),
+    { seed: 1, numRuns: 500 }
+  )
 })
 
 t.test('a text is rejected if and only if JSON.parse rejects it or loses something', async () => {
@@ -84,14 +88,17 @@ t.test('a text is rejected if and only if JSON.parse rejects it or loses somethi
     fc.array(piece, { maxLength: 12 }).map(parts => parts.join('')),
     fc.tuple(fc.json(), fc.nat(200), piece).map(([json, at, part]) => json.slice(0, at) + part + json.slice(at + 1))
   )
-  fc.assert(fc.property(text, json => {
-    const problem = jsonProblem(json)
-    const isLoss = problem !== null && / is there twice | cannot keep exactly;/.test(problem)
-    return isValid(json) === (problem === null || (isLoss && isValid(json)))
-  }), { seed: 1, numRuns: Number(process.env['RUNS'] ?? 2_000) })
+  fc.assert(
+    fc.property(text, json => {
+      const problem = jsonProblem(json)
+      const isLoss = problem !== null && / is there twice | cannot keep exactly;/.test(problem)
+      return isValid(json) === (problem === null || (isLoss && isValid(json)))
+    }),
+    { seed: 1, numRuns: Number(process.env['RUNS'] ?? 2_000) }
+  )
 })
 
-function isValid (json: string): boolean {
+function isValid(json: string): boolean {
   try {
     JSON.parse(json)
     return true

@@ -9,7 +9,8 @@ t.test('names without capitals are read in small letters, others as they are', a
   t.equal(parseName('label', ' PX-09\r\n'), 'px-09')
   t.equal(parseName('resource', 'Site.A'), 'Site.A')
   t.throws(() => parseName('label', 'px_09'), {
-    name: 'SyntaxError', message: `${NAMES.label.expected}; found "px_09"`
+    name: 'SyntaxError',
+    message: `${NAMES.label.expected}; found "px_09"`
   })
   for (const text of ['', '-', 'a-', '-a', 'a b', 'ä', 'x'.repeat(64)])
     t.throws(() => parseName('label', text), SyntaxError, text)
@@ -17,9 +18,12 @@ t.test('names without capitals are read in small letters, others as they are', a
 
 t.test('domain names are read as people write them', async t => {
   for (const [text, name] of [
-    ['WWW.Example.org.', 'www.example.org'], ['*.example.org', '*.example.org'], ['_sip._udp.a', '_sip._udp.a'],
+    ['WWW.Example.org.', 'www.example.org'],
+    ['*.example.org', '*.example.org'],
+    ['_sip._udp.a', '_sip._udp.a'],
     ['0/25.2.0.192.in-addr.arpa', '0/25.2.0.192.in-addr.arpa']
-  ] as const) t.equal(parseDomainName(text), name)
+  ] as const)
+    t.equal(parseDomainName(text), name)
   t.throws(() => parseDomainName('a..b'), {
     message: 'a domain name, such as www.example.org; found "a..b" with the label ""'
   })
@@ -30,20 +34,26 @@ t.test('domain names are read as people write them', async t => {
 t.test('any name is read again; any other text is an error', async () => {
   const kinds = Object.keys(NAMES) as ReadonlyArray<keyof typeof NAMES>
   const names = fc.oneof(...kinds.map(kind => fc.tuple(fc.constant(kind), fc.stringMatching(NAMES[kind].pattern))))
-  fc.assert(fc.property(names, fc.string({ maxLength: 200 }), ([kind, name], text) => {
-    t.equal(parseName(kind, ` ${name}\n`), name)
-    try {
-      t.match(parseName(kind, text), NAMES[kind].pattern)
-    } catch (error) {
-      t.type(error, SyntaxError)
-    }
-  }), RUNS)
-  fc.assert(fc.property(fc.domain(), fc.string(), (name, text) => {
-    t.equal(parseDomainName(`${name.toUpperCase()}.`), name.toLowerCase())
-    try {
-      t.equal(parseDomainName(parseDomainName(text)), parseDomainName(text))
-    } catch (error) {
-      t.type(error, SyntaxError)
-    }
-  }), RUNS)
+  fc.assert(
+    fc.property(names, fc.string({ maxLength: 200 }), ([kind, name], text) => {
+      t.equal(parseName(kind, ` ${name}\n`), name)
+      try {
+        t.match(parseName(kind, text), NAMES[kind].pattern)
+      } catch (error) {
+        t.type(error, SyntaxError)
+      }
+    }),
+    RUNS
+  )
+  fc.assert(
+    fc.property(fc.domain(), fc.string(), (name, text) => {
+      t.equal(parseDomainName(`${name.toUpperCase()}.`), name.toLowerCase())
+      try {
+        t.equal(parseDomainName(parseDomainName(text)), parseDomainName(text))
+      } catch (error) {
+        t.type(error, SyntaxError)
+      }
+    }),
+    RUNS
+  )
 })

@@ -20,14 +20,13 @@ type Entry = Pick<Draft, 'type' | 'body'>
 export const MUTE_KIND = 'hivemind-mute'
 
 /** People, their tokens and mutes; and the records by which `apply --prune` removes cron jobs. */
-const CORE: Protections =
-  { reserved: ['hivemind-source'], privileged: [], admin: [PERSON_KIND, TOKEN_KIND, MUTE_KIND] }
+const CORE: Protections = { reserved: ['hivemind-source'], privileged: [], admin: [PERSON_KIND, TOKEN_KIND, MUTE_KIND] }
 
 /** During an update, those of both versions hold. */
-export function declared ({ roles }: Roles, level: keyof Protections): readonly string[] {
-  const all = [...CORE[level] ?? [], ...SHIPPED_PROTECTIONS[level] ?? []]
+export function declared({ roles }: Roles, level: keyof Protections): readonly string[] {
+  const all = [...(CORE[level] ?? []), ...(SHIPPED_PROTECTIONS[level] ?? [])]
   for (const { protects, update } of roles.values())
-    all.push(...protects?.[level] ?? [], ...update?.to.protects?.[level] ?? [])
+    all.push(...(protects?.[level] ?? []), ...(update?.to.protects?.[level] ?? []))
   return all
 }
 
@@ -36,7 +35,8 @@ export const isPrivileged = (control: Roles, kind: string): boolean => declared(
 
 /** Whether a role protects a kind in any way. */
 export const isProtected = (control: Roles, kind: string): boolean =>
-  isPrivileged(control, kind) || declared(control, 'reserved').includes(kind) ||
+  isPrivileged(control, kind) ||
+  declared(control, 'reserved').includes(kind) ||
   declared(control, 'admin').some(one => one === kind || one.startsWith(`${kind}.`))
 
 /** The values that a resource has in some fields, which are given as `KIND.FIELD`. */
@@ -47,36 +47,38 @@ export const valuesIn = ({ kind, definition }: Pick<Resource, 'kind' | 'definiti
     .filter(value => value !== undefined)
 
 /** What the log must say of a manifest: the catalogue says the rest. Undefined for nothing. */
-export function protectionsToLog (protects: Protections | undefined): Protections | undefined {
+export function protectionsToLog(protects: Protections | undefined): Protections | undefined {
   if (protects === undefined) return undefined
   const own = (level: keyof Protections): string[] =>
     protects[level]?.filter(one => SHIPPED_PROTECTIONS[level]?.includes(one) !== true) ?? []
   const left = {
-    reserved: own('reserved'), privileged: own('privileged'), admin: own('admin'),
+    reserved: own('reserved'),
+    privileged: own('privileged'),
+    admin: own('admin'),
     ...Object.fromEntries(OPTIONAL_LEVELS.filter(level => own(level).length > 0).map(level => [level, own(level)]))
   }
   return Object.values(left).some(kinds => kinds.length > 0) ? left : undefined
 }
 
 /** Whether an entry has a manifest with protected kinds, or with an action for admins. */
-export function declaresRights ({ type, body }: Entry): boolean {
+export function declaresRights({ type, body }: Entry): boolean {
   if (type !== 'role-enabled' && type !== 'role-update-begun') return false
   const { protects, actions = [] } = body as RoleSpec
   return protects !== undefined || actions.some(({ needs }) => needs !== undefined)
 }
 
 /** The kind of the resource that an entry writes; empty for other entries. */
-export function kindIn ({ resources }: Pick<Control, 'resources'>, { type, body }: Entry): string {
+export function kindIn({ resources }: Pick<Control, 'resources'>, { type, body }: Entry): string {
   const { kind = '', id = '' } = body as Partial<EntryBodies['resource-created']>
   if (type === 'resource-created') return kind
-  return type === 'resource-changed' || type === 'resource-removed' ? resources.get(id)?.kind ?? '' : ''
+  return type === 'resource-changed' || type === 'resource-removed' ? (resources.get(id)?.kind ?? '') : ''
 }
 
 /**
  * Whether an entry writes a kind of admins, or gets in its way: by taking the name of a resource as a key, or by
  * becoming its child, so that it cannot be removed.
  */
-export function touchesAdminKind (control: Registry, entry: Entry): boolean {
+export function touchesAdminKind(control: Registry, entry: Entry): boolean {
   const kind = kindIn(control, entry)
   if (kind === '' && entry.type !== 'key-claimed' && entry.type !== 'key-released') return false
   const kinds = declared(control, 'admin')
@@ -90,31 +92,35 @@ export function touchesAdminKind (control: Registry, entry: Entry): boolean {
 const contentOf = (value: unknown): string => canonical(value ?? '').replace(/^(\[\]|\{\})$/, '""')
 
 /** The first field of admins that an entry sets or changes, as `pool.image`. */
-function adminFieldIn (control: Registry, entry: Entry): string | undefined {
+function adminFieldIn(control: Registry, entry: Entry): string | undefined {
   if (entry.type !== 'resource-created' && entry.type !== 'resource-changed') return undefined
   const { id, definition } = entry.body as EntryBodies['resource-created']
-  const before = entry.type === 'resource-changed' ? control.resources.get(id)?.definition ?? {} : {}
+  const before = entry.type === 'resource-changed' ? (control.resources.get(id)?.definition ?? {}) : {}
   const prefix = `${kindIn(control, entry)}.`
-  return declared(control, 'admin').filter(one => one.startsWith(prefix)).find(one => {
-    const field = one.slice(prefix.length)
-    return contentOf(definition[field]) !== contentOf(before[field])
-  })
+  return declared(control, 'admin')
+    .filter(one => one.startsWith(prefix))
+    .find(one => {
+      const field = one.slice(prefix.length)
+      return contentOf(definition[field]) !== contentOf(before[field])
+    })
 }
 
 /** The resource that an entry creates, changes, removes or gives a child, if a role manages it. */
-function managedIn (control: Registry, entry: Entry): string | undefined {
+function managedIn(control: Registry, entry: Entry): string | undefined {
   const kind = kindIn(control, entry)
   if (kind === '') return undefined
   const { id, name = '', parent = '', definition = {} } = entry.body as Partial<ResourceSpec> & { readonly id: string }
   const fields = declared(control, 'managed')
-  const found = [control.resources.get(id), { kind, name, definition }, control.resources.get(parent)]
-    .find(one => one !== undefined && valuesIn(one, fields).length > 0)
+  const found = [control.resources.get(id), { kind, name, definition }, control.resources.get(parent)].find(
+    one => one !== undefined && valuesIn(one, fields).length > 0
+  )
   return found && `${found.kind}/${found.name}`
 }
 
 /** The action that an entry lets run, now or later. */
-function actionIn (
-  { tasks, jobs }: Pick<Control, 'tasks' | 'jobs'>, { type, body }: Entry
+function actionIn(
+  { tasks, jobs }: Pick<Control, 'tasks' | 'jobs'>,
+  { type, body }: Entry
 ): Pick<EntryBodies['task-added'], 'role' | 'action'> | undefined {
   if (type === 'task-added') return body as EntryBodies['task-added']
   if (type === 'task-retried') return tasks.get((body as EntryBodies['task-retried']).task)
@@ -130,7 +136,7 @@ function actionIn (
  * @param entry - it is well-formed
  * @returns words for the error; null for nothing
  */
-export function adminsPartOf (control: Registry & Pick<Control, 'tasks' | 'jobs'>, entry: Entry): string | null {
+export function adminsPartOf(control: Registry & Pick<Control, 'tasks' | 'jobs'>, entry: Entry): string | null {
   const { enables } = entry.body as Partial<EntryBodies['processes-added']>
   if ((entry.type === 'processes-added' && enables?.length !== 0) || touchesAdminKind(control, entry))
     return 'this change'
@@ -140,7 +146,8 @@ export function adminsPartOf (control: Registry & Pick<Control, 'tasks' | 'jobs'
   if (managed !== undefined) return `a change of ${managed}, which a role manages,`
   const { role: id = '', action } = actionIn(control, entry) ?? {}
   const role = control.roles.get(id)
-  const isForAdmins = [...role?.actions ?? [], ...role?.update?.to.actions ?? []]
-    .some(({ name, needs }) => name === action && needs === 'admin')
+  const isForAdmins = [...(role?.actions ?? []), ...(role?.update?.to.actions ?? [])].some(
+    ({ name, needs }) => name === action && needs === 'admin'
+  )
   return isForAdmins ? `the action ${action} of role ${id}` : null
 }

@@ -14,18 +14,21 @@ export type SecretAccess = Pick<Control, 'secrets' | 'roles' | 'resources' | 'ch
 /** A secret whose name begins so stays on voters, wherever its roles run. */
 export const isForVoters = (name: string): boolean => name.startsWith('hivemind-voters-')
 
-export interface Reader { readonly role: string, readonly node: string }
+export interface Reader {
+  readonly role: string
+  readonly node: string
+}
 
 /**
  * Whether the node holds the role is not checked.
  *
  * @returns a test for names, which looks at the resources of the node once. Do not keep it beyond this state
  */
-export function readableBy (control: SecretAccess, { role, node }: Reader): (name: string) => boolean {
+export function readableBy(control: SecretAccess, { role, node }: Reader): (name: string) => boolean {
   const named = new Map<readonly string[], ReadonlySet<unknown>>()
   const namedIn = (fields: readonly string[]): ReadonlySet<unknown> => {
     const observed = control.roles.get(role)?.observes ?? []
-    const resources = [...control.children.get(node) ?? []].flatMap(id => control.resources.get(id) ?? [])
+    const resources = [...(control.children.get(node) ?? [])].flatMap(id => control.resources.get(id) ?? [])
     return new Set(resources.filter(({ kind }) => observed.includes(kind)).flatMap(one => valuesIn(one, fields)))
   }
   return name => {

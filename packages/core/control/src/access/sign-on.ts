@@ -20,7 +20,7 @@ export interface SignOnProvider {
 }
 
 /** Null when there is none. */
-export function readProvider ({ resources, keys }: Pick<Control, 'resources' | 'keys'>): SignOnProvider | null {
+export function readProvider({ resources, keys }: Pick<Control, 'resources' | 'keys'>): SignOnProvider | null {
   const found = resources.get(keys.get(nameKey(TOKEN_KIND, PROVIDER_NAME))?.resource ?? '')
   const { issuer, clientId, scope, claim, groups } = found?.definition ?? {}
   const areTexts = [issuer, clientId, scope, claim].every(one => typeof one === 'string')
@@ -32,7 +32,9 @@ export function readProvider ({ resources, keys }: Pick<Control, 'resources' | '
 export const groupsIn = (claim: unknown): readonly string[] => [claim ?? []].flat().map(String)
 
 /** The highest permission of the groups in a claim; null when none of them has one. */
-export function permissionOfGroups ({ groups }: Pick<SignOnProvider, 'groups'>, claim: unknown): Permission | null {
-  const given = groupsIn(claim).filter(name => Object.hasOwn(groups, name)).map(name => groups[name])
+export function permissionOfGroups({ groups }: Pick<SignOnProvider, 'groups'>, claim: unknown): Permission | null {
+  const given = groupsIn(claim)
+    .filter(name => Object.hasOwn(groups, name))
+    .map(name => groups[name])
   return PERMISSIONS.findLast(one => given.includes(one)) ?? null
 }

@@ -54,13 +54,13 @@ export interface Authority extends Pick<AccessToken, 'permission' | 'scope' | 'f
 type Registry = Pick<Control, 'resources' | 'keys'>
 
 /** A resource of another kind may hold the key, if somebody named it so. */
-function found ({ resources, keys }: Registry, kind: string, name: string): Resource | undefined {
+function found({ resources, keys }: Registry, kind: string, name: string): Resource | undefined {
   const holder = resources.get(keys.get(nameKey(kind, name))?.resource ?? '')
   return holder?.kind === kind && holder.name === name ? holder : undefined
 }
 
 /** The person of a token or login. One who was added later has only the name of its owner. */
-function ownerOf (control: Registry, { definition: { owner }, createdIndex }: Resource): Resource | undefined {
+function ownerOf(control: Registry, { definition: { owner }, createdIndex }: Resource): Resource | undefined {
   const person = found(control, PERSON_KIND, String(owner))
   return person !== undefined && person.createdIndex < createdIndex ? person : undefined
 }
@@ -70,7 +70,7 @@ export const allTokens = ({ resources }: Pick<Control, 'resources'>): readonly R
   [...resources.values()].filter(({ kind, definition }) => kind === TOKEN_KIND && 'owner' in definition)
 
 /** The entry that ends a token. One with resources below it cannot be removed, so it expires. */
-export function endOfToken (control: Pick<Control, 'resources' | 'children'>, token: Resource): TokenEnd {
+export function endOfToken(control: Pick<Control, 'resources' | 'children'>, token: Resource): TokenEnd {
   const { id, name, tags, parent, keys, version: from } = token
   if (childrenOf(control, id).length === 0) return { type: 'resource-removed', body: { id, from } }
   const definition = { ...token.definition, expiresAt: 0 }
@@ -86,9 +86,12 @@ const isPermission = (value: unknown): value is Permission => PERMISSIONS.some(o
  * @param hash - the hash of its proof
  * @returns null when it was used, has expired or never existed; callers are not told which
  */
-export function findLogin (
-  control: Registry, name: string, hash: string, now: number
-): { readonly resource: Resource, readonly login: Login } | null {
+export function findLogin(
+  control: Registry,
+  name: string,
+  hash: string,
+  now: number
+): { readonly resource: Resource; readonly login: Login } | null {
   const resource = found(control, TOKEN_KIND, name)
   const { login, permission, owner, expiresAt, tokenMs } = resource?.definition ?? {}
   if (resource === undefined || login !== hash || !isPermission(permission) || typeof owner !== 'string') return null
@@ -101,7 +104,7 @@ export const includesPermission = (one: TokenPermission, other: TokenPermission)
   one === 'deployer' || other === 'deployer' ? one === other : PERMISSIONS.indexOf(one) >= PERMISSIONS.indexOf(other)
 
 /** A deployer has no owner: its grants could give a person more than that person may do. */
-function rightsIn (definition: Resource['definition']): Pick<AccessToken, 'permission' | 'scope'> | null {
+function rightsIn(definition: Resource['definition']): Pick<AccessToken, 'permission' | 'scope'> | null {
   const { permission, owner } = definition
   if (isPermission(permission)) return { permission }
   const scope = readScope(definition['scope'])
@@ -109,7 +112,7 @@ function rightsIn (definition: Resource['definition']): Pick<AccessToken, 'permi
 }
 
 /** @returns null for a definition that somebody wrote by hand, and that is no token */
-export function readAccessToken ({ definition }: Pick<Resource, 'definition'>): AccessToken | null {
+export function readAccessToken({ definition }: Pick<Resource, 'definition'>): AccessToken | null {
   const { hash, owner, expiresAt, from } = definition
   const rights = rightsIn(definition)
   if (typeof hash !== 'string' || !/^[0-9a-f]{64}$/.test(hash) || rights === null) return null
@@ -129,7 +132,7 @@ export const hasProof = (control: Registry, name: string, hash: string): boolean
  * @param hash - the hash of the proof that the caller showed
  * @returns why it is not valid, for the log of the agent; callers are not told
  */
-export function authorityOf (control: Registry, name: string, hash: string, now: number): Authority | string {
+export function authorityOf(control: Registry, name: string, hash: string, now: number): Authority | string {
   const resource = found(control, TOKEN_KIND, name)
   const token = resource === undefined ? null : readAccessToken(resource)
   if (resource === undefined || token === null) return 'there is no such token'
@@ -137,7 +140,7 @@ export function authorityOf (control: Registry, name: string, hash: string, now:
   if (now >= token.expiresAt) return 'it has expired'
   const from = token.from === undefined ? {} : { from: token.from }
   if (token.owner === '')
-    return { actor: `token:${name}`, permission: token.permission, ...from, ...token.scope && { scope: token.scope } }
+    return { actor: `token:${name}`, permission: token.permission, ...from, ...(token.scope && { scope: token.scope }) }
   const own = ownerOf(control, resource)?.definition['permission']
   if (!isPermission(own)) return `its owner ${token.owner} was removed`
   const permission = includesPermission(own, token.permission) ? token.permission : own

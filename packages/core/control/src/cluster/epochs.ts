@@ -14,22 +14,35 @@ import { checkShutOut, shutOut } from '../members/shut-out.ts'
 import type { Control } from '../state.ts'
 import { addEpoch, drop, setFields } from '../state-hash.ts'
 
-export function applyClusterCreated (
-  control: Control, entry: EnvelopeOf<'cluster-created'>, index: Index
+export function applyClusterCreated(
+  control: Control,
+  entry: EnvelopeOf<'cluster-created'>,
+  index: Index
 ): readonly Change[] {
-  const { body: { cluster, name, founder }, at, reason, actor } = entry
+  const {
+    body: { cluster, name, founder },
+    at,
+    reason,
+    actor
+  } = entry
   setFields(control, { cluster: { id: cluster, name, createdAt: at }, voters: [founder.id], learners: [] })
   addEpoch(control, { epoch: toEpoch(1), index, at, reason: reason || 'the cluster was created', actor })
   const { epoch, voters, learners } = control
   addMember(control, {
-    ...copyClaim(founder), wanted: 'voter', role: '', joinedIndex: index, joinedEpoch: epoch, joinedAt: at
+    ...copyClaim(founder),
+    wanted: 'voter',
+    role: '',
+    joinedIndex: index,
+    joinedEpoch: epoch,
+    joinedAt: at
   })
   return [{ type: 'cluster-created' }, { type: 'voters-changed', voters, learners }, { type: 'epoch-changed', epoch }]
 }
 
 /** A bump names the epoch that it ends, so two operators who bump at the same time bump once. */
-export function checkEpochBumped (
-  control: Control, { from, absent = [] }: EntryBodies['epoch-bumped']
+export function checkEpochBumped(
+  control: Control,
+  { from, absent = [] }: EntryBodies['epoch-bumped']
 ): ErrorDetails | null {
   const { epoch } = control
   if (from !== epoch) return errorOf('HIVE_EPOCH_MISMATCH', `the epoch is ${epoch}, expected ${from}`)
@@ -37,10 +50,13 @@ export function checkEpochBumped (
 }
 
 /** Tombstones are kept during the following epoch too, so that a removed node that returns gets a clear error. */
-export function applyEpochBumped (
-  control: Control, entry: EnvelopeOf<'epoch-bumped'>, index: Index
-): readonly Change[] {
-  const { body: { absent = [] }, at, reason, actor } = entry
+export function applyEpochBumped(control: Control, entry: EnvelopeOf<'epoch-bumped'>, index: Index): readonly Change[] {
+  const {
+    body: { absent = [] },
+    at,
+    reason,
+    actor
+  } = entry
   for (const { id, epoch } of [...control.tombstones.values()]) {
     if (epoch < control.epoch) drop(control, 'tombstones', id)
   }

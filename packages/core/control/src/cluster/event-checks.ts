@@ -15,33 +15,37 @@ import { eventIn } from './events.ts'
 type Content = Pick<Draft, 'type' | 'body'>
 
 /** @param entry - it is well-formed. @returns null if the entry is no event, or may be appended */
-export function checkDeclaredEvent (control: Control, writer: NodeId, entry: Content): ErrorDetails | null {
+export function checkDeclaredEvent(control: Control, writer: NodeId, entry: Content): ErrorDetails | null {
   const event = eventIn(entry)
   const declared = event === null ? undefined : control.eventTypes.get(event.event)
   if (event === null || declared === undefined) return null
   return checkAuthor(control, declared, writer, entry) ?? checkPayload(declared, event.payload)
 }
 
-function checkPayload ({ id, schema }: EventType, payload: unknown): ErrorDetails | null {
+function checkPayload({ id, schema }: EventType, payload: unknown): ErrorDetails | null {
   const wrong = mismatchIn(schema, payload, 'payload')
   if (wrong === null) return null
   return errorOf('HIVE_EVENT_INVALID', `${wrong.field} of ${id} is ${shown(wrong.found)}, expected ${wrong.expected}`)
 }
 
-function checkAuthor (
-  control: Control, declared: EventType, writer: NodeId, { type, body }: Content
+function checkAuthor(
+  control: Control,
+  declared: EventType,
+  writer: NodeId,
+  { type, body }: Content
 ): ErrorDetails | null {
   const needs = declared.restriction?.needs
   if (needs === undefined) return null
-  const found = type === 'role-wrote'
-    ? unfitRole(control, declared, body as EntryBodies['role-wrote'])
-    : unfitCaller(control, needs, writer, body as EntryBodies['event-appended'])
+  const found =
+    type === 'role-wrote'
+      ? unfitRole(control, declared, body as EntryBodies['role-wrote'])
+      : unfitCaller(control, needs, writer, body as EntryBodies['event-appended'])
   if (found === null) return null
   const rule = needs === 'role' ? 'may be appended only by a role' : `needs the permission ${needs}`
   return errorOf('HIVE_EVENT_FORBIDDEN', `${declared.id} ${rule}, and ${found}`)
 }
 
-function unfitRole ({ roles, voters }: Control, declared: EventType, wrote: EntryBodies['role-wrote']): string | null {
+function unfitRole({ roles, voters }: Control, declared: EventType, wrote: EntryBodies['role-wrote']): string | null {
   const role = roles.get(wrote.role)
   if (role === undefined) return `role ${wrote.role} is not enabled`
   if (declared.restriction?.needs === 'role') {
@@ -54,8 +58,11 @@ function unfitRole ({ roles, voters }: Control, declared: EventType, wrote: Entr
   return isChosen || voters.includes(wrote.member) ? null : `role ${role.id} is held by a node that does not vote`
 }
 
-function unfitCaller (
-  { voters, members }: Control, needs: EventAuthor, writer: NodeId, { permission }: EntryBodies['event-appended']
+function unfitCaller(
+  { voters, members }: Control,
+  needs: EventAuthor,
+  writer: NodeId,
+  { permission }: EntryBodies['event-appended']
 ): string | null {
   const node = members.get(writer)?.name ?? writer
   if (needs === 'role') return 'this event comes from a client'

@@ -12,13 +12,13 @@ import { countEvent } from '../state-hash.ts'
 export const EVENT_NAME = NAMES.event.pattern
 
 /** The event in an entry, written by a client or a role; null for other entries. */
-export function eventIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): EntryBodies['event-appended'] | null {
+export function eventIn({ type, body }: Pick<Envelope, 'type' | 'body'>): EntryBodies['event-appended'] | null {
   if (type === 'event-appended') return body as EntryBodies['event-appended']
   const written = type === 'role-wrote' ? (body as EntryBodies['role-wrote']).fact : null
   return written?.type === 'event-appended' ? written.body : null
 }
 
-export function applyEventAppended (control: Control): readonly Change[] {
+export function applyEventAppended(control: Control): readonly Change[] {
   countEvent(control)
   return []
 }

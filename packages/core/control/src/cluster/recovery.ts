@@ -18,7 +18,7 @@ import { addEpoch, drop, setFields } from '../state-hash.ts'
 type Body = EntryBodies['cluster-recovered']
 
 /** A recovery names the epoch that it ends and a higher lineage, so none applies twice or after a newer one. */
-export function checkClusterRecovered (control: Control, { from, lineage, survivor, lost }: Body): ErrorDetails | null {
+export function checkClusterRecovered(control: Control, { from, lineage, survivor, lost }: Body): ErrorDetails | null {
   if (from !== control.epoch) {
     return errorOf('HIVE_EPOCH_MISMATCH', `the epoch is ${control.epoch}, expected ${from}`)
   }
@@ -29,7 +29,7 @@ export function checkClusterRecovered (control: Control, { from, lineage, surviv
   return holder !== undefined && lost.includes(holder) ? null : checkName(control, survivor.name, survivor.id)
 }
 
-export function applyClusterRecovered (
+export function applyClusterRecovered(
   control: Control,
   { body, at, reason, actor }: Envelope<'cluster-recovered', Body>,
   index: Index
@@ -50,17 +50,22 @@ export function applyClusterRecovered (
   ]
 }
 
-function addSurvivor (control: Control, { survivor }: Body, at: Envelope['at'], index: Index): readonly Change[] {
+function addSurvivor(control: Control, { survivor }: Body, at: Envelope['at'], index: Index): readonly Change[] {
   if (control.members.has(survivor.id)) return []
   const member = {
-    ...survivor, addresses: [...survivor.addresses], wanted: 'voter' as const, role: '',
-    joinedIndex: index, joinedEpoch: control.epoch, joinedAt: at
+    ...survivor,
+    addresses: [...survivor.addresses],
+    wanted: 'voter' as const,
+    role: '',
+    joinedIndex: index,
+    joinedEpoch: control.epoch,
+    joinedAt: at
   }
   addMember(control, member)
   return [{ type: 'member-joined', member, request: '' }]
 }
 
-function dropInvitations (control: Control): void {
+function dropInvitations(control: Control): void {
   for (const id of [...control.tokens.keys()]) drop(control, 'tokens', id)
   for (const id of [...control.requests.keys()]) drop(control, 'requests', id)
 }

@@ -15,7 +15,7 @@ import { applyTaskAdded, checkAction, checkTaskAdded, selectHolders } from '../t
 
 const unknownJob = (id: string): ErrorDetails => errorOf('HIVE_CRON_UNKNOWN', `there is no job "${id}"`)
 
-export function checkCronAdded (control: Control, { id, task }: CronBodies['cron-added']): ErrorDetails | null {
+export function checkCronAdded(control: Control, { id, task }: CronBodies['cron-added']): ErrorDetails | null {
   const before = control.jobs.get(id)
   if (before !== undefined) return errorOf('HIVE_CRON_TAKEN', `job ${id} exists since index ${before.addedIndex}`)
   if (control.jobs.size >= LIMITS.jobsMax)
@@ -24,17 +24,38 @@ export function checkCronAdded (control: Control, { id, task }: CronBodies['cron
   return 'code' in selector ? selector : checkAction(control, task)
 }
 
-export function applyCronAdded (
-  control: Control, { body, actor, at }: EnvelopeOf<'cron-added'>, index: Index
+export function applyCronAdded(
+  control: Control,
+  { body, actor, at }: EnvelopeOf<'cron-added'>,
+  index: Index
 ): readonly Change[] {
   const { id, schedule, zone, task, catchUp, overlaps, jitterMs } = body
   const { role, action, input, members, any, queue, holds, triesMax, selector = '' } = task
   put(control, 'jobs', id, {
-    id, schedule, zone, catchUp, overlaps,
+    id,
+    schedule,
+    zone,
+    catchUp,
+    overlaps,
     task: {
-      role, action, input, members: [...members], any, queue, holds, triesMax, ...selector === '' ? {} : { selector }
+      role,
+      action,
+      input,
+      members: [...members],
+      any,
+      queue,
+      holds,
+      triesMax,
+      ...(selector === '' ? {} : { selector })
     },
-    jitterMs, paused: false, actor, addedIndex: index, addedAt: at, tickedAt: at, runs: 0, history: []
+    jitterMs,
+    paused: false,
+    actor,
+    addedIndex: index,
+    addedAt: at,
+    tickedAt: at,
+    runs: 0,
+    history: []
   })
   return []
 }
@@ -42,12 +63,12 @@ export function applyCronAdded (
 export const checkCronExists = (control: Control, { id }: { readonly id: string }): ErrorDetails | null =>
   control.jobs.has(id) ? null : unknownJob(id)
 
-export function applyCronRemoved (control: Control, { body }: EnvelopeOf<'cron-removed'>): readonly Change[] {
+export function applyCronRemoved(control: Control, { body }: EnvelopeOf<'cron-removed'>): readonly Change[] {
   drop(control, 'jobs', body.id)
   return []
 }
 
-export function applyCronPaused (control: Control, { body, at }: EnvelopeOf<'cron-paused'>): readonly Change[] {
+export function applyCronPaused(control: Control, { body, at }: EnvelopeOf<'cron-paused'>): readonly Change[] {
   const job = control.jobs.get(body.id)
   if (job === undefined) return []
   const tickedAt = job.paused && !body.paused ? wallMs(Math.max(job.tickedAt, at)) : job.tickedAt
@@ -55,12 +76,15 @@ export function applyCronPaused (control: Control, { body, at }: EnvelopeOf<'cro
   return []
 }
 
-export function checkCronTicked (control: Control, body: CronBodies['cron-ticked']): ErrorDetails | null {
+export function checkCronTicked(control: Control, body: CronBodies['cron-ticked']): ErrorDetails | null {
   const job = control.jobs.get(body.id)
   if (job === undefined) return unknownJob(body.id)
   if (job.paused) return errorOf('HIVE_CRON_PAUSED', `job ${body.id} is paused`)
   if (job.tickedAt === body.after && body.scheduled > body.after) return null
-  return errorOf('HIVE_CRON_TICKED', `the last tick of job ${body.id} is ${job.tickedAt}, and the tick ${body.scheduled} follows ${body.after}`)
+  return errorOf(
+    'HIVE_CRON_TICKED',
+    `the last tick of job ${body.id} is ${job.tickedAt}, and the tick ${body.scheduled} follows ${body.after}`
+  )
 }
 
 /** The id of a tick's task: the job and the scheduled time in seconds. */
@@ -69,21 +93,23 @@ export const tickTaskId = (id: string, scheduled: WallMs): string => `${id}.${Ma
 /** The note of a tick for which the leader has asked for no task. It is a stored format. */
 export const NOT_RUN_NOTE = 'nobody was there for it'
 
-export function applyCronTicked (control: Control, entry: EnvelopeOf<'cron-ticked'>, index: Index): readonly Change[] {
+export function applyCronTicked(control: Control, entry: EnvelopeOf<'cron-ticked'>, index: Index): readonly Change[] {
   const { id, scheduled, missed, run } = entry.body
   const job = control.jobs.get(id)
   if (job === undefined) return []
   const { task, note } = run ? addTickTask(control, job, entry, index) : { task: '', note: NOT_RUN_NOTE }
   const tick: CronTick = { scheduled, at: entry.at, index, task, missed, note }
   put(control, 'jobs', id, {
-    ...job, tickedAt: scheduled, runs: job.runs + (task === '' ? 0 : 1),
+    ...job,
+    tickedAt: scheduled,
+    runs: job.runs + (task === '' ? 0 : 1),
     history: [...job.history, tick].slice(-LIMITS.jobHistoryMax)
   })
   return []
 }
 
 /** Replace the selector of a job's task by the members that match it now; null when none does. */
-export function resolveJobTask (
+export function resolveJobTask(
   control: Pick<Control, 'roles' | 'grants' | 'members'>,
   { task: { selector: text = '', ...task } }: Pick<CronJob, 'task'>
 ): Omit<JobTask, 'selector'> | null {
@@ -93,9 +119,12 @@ export function resolveJobTask (
   return members.length === 0 ? null : { ...task, members }
 }
 
-function addTickTask (
-  control: Control, job: CronJob, entry: EnvelopeOf<'cron-ticked'>, index: Index
-): { readonly task: string, readonly note: string } {
+function addTickTask(
+  control: Control,
+  job: CronJob,
+  entry: EnvelopeOf<'cron-ticked'>,
+  index: Index
+): { readonly task: string; readonly note: string } {
   const open = job.history.findLast(({ task }) => task !== '' && control.pending.has(task))
   if (open !== undefined && !job.overlaps) return { task: '', note: `${open.task} is not over yet` }
   const task = resolveJobTask(control, job)

@@ -22,13 +22,20 @@ export const jitterOf = ({ id, jitterMs }: Pick<CronJob, 'id' | 'jitterMs'>, sch
  * @param scheduled - times after the last tick and up to now, ascending
  * @returns null when no tick is due
  */
-export function nextCronTick (
-  job: CronJob, scheduled: readonly WallMs[], now: WallMs
+export function nextCronTick(
+  job: CronJob,
+  scheduled: readonly WallMs[],
+  now: WallMs
 ): CronBodies['cron-ticked'] | null {
   const waits = scheduled.findIndex(time => time + job.jitterMs > now && time + jitterOf(job, time) > now)
   const times = waits < 0 ? scheduled : scheduled.slice(0, waits)
-  const tick = (scheduled: WallMs, missed: number, run: boolean): CronBodies['cron-ticked'] =>
-    ({ id: job.id, scheduled, after: job.tickedAt, missed, run })
+  const tick = (scheduled: WallMs, missed: number, run: boolean): CronBodies['cron-ticked'] => ({
+    id: job.id,
+    scheduled,
+    after: job.tickedAt,
+    missed,
+    run
+  })
   const late = times.filter(time => now - time > GRACE_MS + job.jitterMs)
   const [first] = times
   const last = late.at(-1)

@@ -32,7 +32,7 @@ export interface CronBodies {
   }
   'cron-removed': { readonly id: string }
   /** Ticks during a pause are not made up for. */
-  'cron-paused': { readonly id: string, readonly paused: boolean }
+  'cron-paused': { readonly id: string; readonly paused: boolean }
   /**
    * A job was due. `after` is the tick before it, so when two leaders propose a tick only one applies. Without `run` it
    * only skips missed ticks.

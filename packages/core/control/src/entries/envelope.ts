@@ -25,7 +25,10 @@ export interface Claim {
 }
 
 /** Proof of holding a join token: its public id and the SHA-256 of its secret, hexadecimal. */
-export interface TokenProof { readonly id: string, readonly secretHash: string }
+export interface TokenProof {
+  readonly id: string
+  readonly secretHash: string
+}
 
 /** One observer's evidence against a member, when it was found to have failed. */
 export interface Accuser {
@@ -50,7 +53,10 @@ export interface ResourceSpec {
 }
 
 /** A kind that a role defines. */
-export interface KindSpec { readonly kind: string, readonly schema: Readonly<Record<string, unknown>> }
+export interface KindSpec {
+  readonly kind: string
+  readonly schema: Readonly<Record<string, unknown>>
+}
 
 /** The part of a role's manifest that other members need. */
 export interface RoleSpec {
@@ -117,7 +123,7 @@ export interface RoleEnabled extends RoleSpec {
 /** The body of every entry type of this release. */
 export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, SecretBodies, ConsumerBodies {
   /** The first entry of every log. The founder is the only voter. */
-  'cluster-created': { readonly cluster: ClusterId, readonly name: string, readonly founder: Claim }
+  'cluster-created': { readonly cluster: ClusterId; readonly name: string; readonly founder: Claim }
   /**
    * A Raft configuration change; the envelope of entries of kind `configuration`. `outgoing` is there during joint
    * consensus.
@@ -131,7 +137,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'voter-wanted': { readonly member: NodeId }
   'voter-unwanted': { readonly member: NodeId }
   /** Both at once: `by` starts to vote when `member` stops. */
-  'voter-replaced': { readonly member: NodeId, readonly by: NodeId }
+  'voter-replaced': { readonly member: NodeId; readonly by: NodeId }
   'token-created': {
     readonly id: string
     readonly secretHash: string
@@ -160,7 +166,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     /** The member that it replaces was never ready, so the token that admitted that one gets its use back. */
     readonly neverReady?: true
   }
-  'join-denied': { readonly request: string, readonly code: string, readonly message: string }
+  'join-denied': { readonly request: string; readonly code: string; readonly message: string }
   'member-left': WithNodeEvents & { readonly member: NodeId }
   'member-removed': WithNodeEvents & {
     readonly member: NodeId
@@ -180,7 +186,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly stopped?: true
   }
   /** The member is heard again, at a higher incarnation. */
-  'member-returned': WithNodeEvents & { readonly member: NodeId, readonly incarnation: number }
+  'member-returned': WithNodeEvents & { readonly member: NodeId; readonly incarnation: number }
   /** A member has new addresses, signed by itself (members/attributes.ts). */
   'member-moved': {
     readonly member: NodeId
@@ -190,15 +196,15 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     /** Ed25519 of the member over its advertised addresses, hexadecimal. */
     readonly signature: string
   }
-  'member-renamed': { readonly member: NodeId, readonly name: string }
+  'member-renamed': { readonly member: NodeId; readonly name: string }
   /** Set some tags of a member and drop others. */
-  'member-tagged': { readonly member: NodeId, readonly put: Tags, readonly drop: readonly string[] }
+  'member-tagged': { readonly member: NodeId; readonly put: Tags; readonly drop: readonly string[] }
   /** A setting of the cluster (settings.ts); null resets it to its default. */
-  'setting-changed': { readonly key: string, readonly value: string | null }
+  'setting-changed': { readonly key: string; readonly value: string | null }
   /** `from` keeps a repeated command from bumping the epoch twice. The members in `absent` are shut out. */
-  'epoch-bumped': { readonly from: Epoch, readonly absent?: readonly NodeId[] }
+  'epoch-bumped': { readonly from: Epoch; readonly absent?: readonly NodeId[] }
   /** An admin approves a member that is shut out. `since` keeps a delayed approval from undoing a later bump. */
-  'member-readmitted': { readonly member: NodeId, readonly since: Epoch }
+  'member-readmitted': { readonly member: NodeId; readonly since: Epoch }
   /**
    * A forced configuration by an operator, after the quorum was lost for ever. It is written to one disk and never
    * proposed. The entry before it makes `survivor` the only voter. `plan` is the SHA-256 of the recovery plan.
@@ -215,21 +221,21 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly lost: readonly NodeId[]
   }
   /** A resource is created together with all of its unique keys, or not at all. */
-  'resource-created': ResourceSpec & { readonly id: string, readonly kind: string }
+  'resource-created': ResourceSpec & { readonly id: string; readonly kind: string }
   /** The complete new spec. `from` is the version that it was changed from. */
-  'resource-changed': ResourceSpec & { readonly id: string, readonly from: number }
-  'resource-removed': { readonly id: string, readonly from: number }
+  'resource-changed': ResourceSpec & { readonly id: string; readonly from: number }
+  'resource-removed': { readonly id: string; readonly from: number }
   /** From now on, resources of a kind must match the schema. `from` is the revision that it was changed from. */
   'kind-defined': {
     readonly kind: string
     readonly schema: Readonly<Record<string, unknown>>
     readonly from: number
   }
-  'kind-removed': { readonly kind: string, readonly from: number }
-  'key-claimed': { readonly key: string, readonly holder: string }
-  'key-released': { readonly key: string, readonly holder: string }
+  'kind-removed': { readonly kind: string; readonly from: number }
+  'key-claimed': { readonly key: string; readonly holder: string }
+  'key-released': { readonly key: string; readonly holder: string }
   'role-enabled': RoleEnabled
-  'role-disabled': { readonly role: string, readonly from: number }
+  'role-disabled': { readonly role: string; readonly from: number }
   /** The leader or an admin assigns a role to a member, perhaps in place of another. `after` is the last grant. */
   'role-granted': {
     readonly role: string
@@ -251,7 +257,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly problem: string
   }
   /** An operator continues an update, or aborts it, which rolls back to the version before. */
-  'role-update-decided': { readonly role: string, readonly revision: number, readonly go: boolean }
+  'role-update-decided': { readonly role: string; readonly revision: number; readonly go: boolean }
   /** A holder of a role writes something that its manifest declares, with its fencing token. */
   'role-wrote': {
     readonly role: string
@@ -275,12 +281,17 @@ export type EntryType = keyof EntryBodies
 
 /** An entry written by a role: one of the types below. */
 export type RoleWrite = {
-  [Type in RoleWritableType]: { readonly type: Type, readonly body: EntryBodies[Type] }
+  [Type in RoleWritableType]: { readonly type: Type; readonly body: EntryBodies[Type] }
 }[RoleWritableType]
 
 /** Entry types that a role can write. */
 export type RoleWritableType =
-  | 'event-appended' | 'resource-created' | 'resource-changed' | 'resource-removed' | 'key-claimed' | 'key-released'
+  | 'event-appended'
+  | 'resource-created'
+  | 'resource-changed'
+  | 'resource-removed'
+  | 'key-claimed'
+  | 'key-released'
 
 /** Who, why and when, around the body of one entry. Fields are only ever added. */
 export interface Envelope<Type extends string = string, Body = unknown> {

@@ -15,10 +15,16 @@ export interface RoleEvents {
   readonly imports: readonly string[]
 }
 
-export interface NodeEvent { readonly type: NodeEventType, readonly id: NodeId, readonly name: string }
+export interface NodeEvent {
+  readonly type: NodeEventType
+  readonly id: NodeId
+  readonly name: string
+}
 
 /** The leader adds these to an entry for its readers. They have no effect on the state. */
-export interface WithNodeEvents { readonly nodes?: readonly NodeEvent[] }
+export interface WithNodeEvents {
+  readonly nodes?: readonly NodeEvent[]
+}
 
 /** The last event that a role has appended in a numbered series (events/high-water-marks.ts). */
 export interface HighWaterMark {

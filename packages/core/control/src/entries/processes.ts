@@ -13,11 +13,15 @@ export type ProcessState = 'STARTING' | 'ONLINE' | 'STOPPING' | 'OFFLINE' | 'FAI
 /** The health check of a process. A pid file is written by the process itself. */
 export type HealthCheck =
   | { readonly type: 'none' }
-  | { readonly type: 'tcp', readonly endpoint: string }
-  | { readonly type: 'pid-file', readonly path: string }
+  | { readonly type: 'tcp'; readonly endpoint: string }
+  | { readonly type: 'pid-file'; readonly path: string }
 
 /** How to stop a process: a signal, a grace period, and whether to kill it after that. */
-export interface StopPolicy { readonly signal: string, readonly ms: number, readonly kills: boolean }
+export interface StopPolicy {
+  readonly signal: string
+  readonly ms: number
+  readonly kills: boolean
+}
 
 /**
  * A template for the processes of a role. `command`, `environment` and the path of a pid file may have the placeholders
@@ -38,7 +42,7 @@ export interface ProcessTemplate {
   readonly command: readonly string[]
   readonly environment: Readonly<Record<string, string>>
   /** Each gets the first free port of the `most` ports from `port` on. */
-  readonly endpoints: ReadonlyArray<{ readonly name: string, readonly port: number, readonly most: number }>
+  readonly endpoints: ReadonlyArray<{ readonly name: string; readonly port: number; readonly most: number }>
   readonly check: HealthCheck
   /** Crashes in a row after which it is not restarted any more. */
   readonly restarts: number
@@ -57,11 +61,11 @@ export interface ProcessDefinition {
   readonly wanted: 'online' | 'offline' | 'watched'
   readonly command: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  readonly endpoints: ReadonlyArray<{ readonly name: string, readonly port: number }>
+  readonly endpoints: ReadonlyArray<{ readonly name: string; readonly port: number }>
   readonly check:
     | { readonly type: 'none' }
-    | { readonly type: 'tcp', readonly port: number }
-    | { readonly type: 'pid-file', readonly path: string }
+    | { readonly type: 'tcp'; readonly port: number }
+    | { readonly type: 'pid-file'; readonly path: string }
   readonly restarts: number
   readonly stop: StopPolicy
   readonly settings: Readonly<Record<string, string>>
@@ -89,7 +93,7 @@ export interface ProcessBodies {
    * `from` is the version that the change is based on. `online` also retries a failed process; `restarted` is `online`
    * after a stop.
    */
-  'process-wanted': { readonly id: string, readonly from: number, readonly wanted: 'online' | 'offline' | 'restarted' }
+  'process-wanted': { readonly id: string; readonly from: number; readonly wanted: 'online' | 'offline' | 'restarted' }
   /** `state` is the last one that its member reported, `UNKNOWN` for none. `forced` needs a reason. */
   'process-removed': {
     readonly id: string
@@ -98,5 +102,5 @@ export interface ProcessBodies {
     readonly forced: boolean
   }
   /** Drain a member, or end the drain. */
-  'member-drained': { readonly member: NodeId, readonly draining: boolean }
+  'member-drained': { readonly member: NodeId; readonly draining: boolean }
 }

@@ -2,7 +2,7 @@
 
 export interface SecretBodies {
   /** From now on voters encrypt with this key. `from` is the ID of the key before, or empty for the first one. */
-  'secret-key-changed': { readonly key: string, readonly from: string }
+  'secret-key-changed': { readonly key: string; readonly from: string }
   /** A secret gets a value. `from` is the version that it was changed from, 0 for a new one. */
   'secret-set': {
     readonly name: string
@@ -21,5 +21,5 @@ export interface SecretBodies {
     readonly key: string
     readonly sealed: string
   }
-  'secret-removed': { readonly name: string, readonly from: number }
+  'secret-removed': { readonly name: string; readonly from: number }
 }

@@ -14,16 +14,22 @@ export interface Check<Value = unknown> {
   readonly passes?: Value
 }
 /** Checks by field. A nested record is a nested shape, so that an error names the inner field. */
-export interface Shape { readonly [field: string]: Check | Shape }
+export interface Shape {
+  readonly [field: string]: Check | Shape
+}
 
 export type ValueOf<Wanted> = Wanted extends Check<infer Value> ? Value : RecordOf<Wanted>
 /** A field whose check accepts `undefined` may be absent. */
-type RecordOf<Fields> =
-  { readonly [Name in keyof Fields as undefined extends ValueOf<Fields[Name]> ? never : Name]: ValueOf<Fields[Name]> } &
-  { readonly [Name in keyof Fields]?: ValueOf<Fields[Name]> }
+type RecordOf<Fields> = {
+  readonly [Name in keyof Fields as undefined extends ValueOf<Fields[Name]> ? never : Name]: ValueOf<Fields[Name]>
+} & { readonly [Name in keyof Fields]?: ValueOf<Fields[Name]> }
 
 /** A field that fails its check, with its path, such as `claim.name`. */
-export interface Wrong { readonly field: string, readonly found: unknown, readonly expected: string }
+export interface Wrong {
+  readonly field: string
+  readonly found: unknown
+  readonly expected: string
+}
 
 export const check = <Value = unknown>(expected: string, holds: Check['holds']): Check<Value> => ({ holds, expected })
 
@@ -31,11 +37,12 @@ export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Bytes of a text in UTF-8. */
-export function utf8Bytes (text: string): number {
+export function utf8Bytes(text: string): number {
   let bytes = text.length
   for (let at = 0; at < text.length; at++) {
     const unit = text.charCodeAt(at)
-    if (unit >= 0xd800 && unit < 0xe000) bytes += 1 // Two units, four bytes.
+    if (unit >= 0xd800 && unit < 0xe000)
+      bytes += 1 // Two units, four bytes.
     else if (unit >= 0x800) bytes += 2
     else if (unit >= 0x80) bytes += 1
   }
@@ -48,16 +55,17 @@ export const bounded = (bytesMax: number): Check =>
   check(
     `text of at most ${bytesMax} bytes`,
     value =>
-      value === '' || (
-        typeof value === 'string' &&
+      value === '' ||
+      (typeof value === 'string' &&
         value.length <= bytesMax &&
         (value.length * 3 <= bytesMax || utf8Bytes(value) <= bytesMax) &&
-        value.isWellFormed()
-      )
+        value.isWellFormed())
   )
 export const whole = (least: number, most: number = Number.MAX_SAFE_INTEGER): Check<number> =>
-  check(`a whole number ${most === Number.MAX_SAFE_INTEGER ? `from ${least}` : `from ${least} to ${most}`}`, value =>
-    Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most)
+  check(
+    `a whole number ${most === Number.MAX_SAFE_INTEGER ? `from ${least}` : `from ${least} to ${most}`}`,
+    value => Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most
+  )
 export const exactly = <const Value>(wanted: Value): Check<Value> => check(String(wanted), value => value === wanted)
 export const flag = check<boolean>('true or false', value => typeof value === 'boolean')
 export const present = check('a value', value => value !== undefined)
@@ -74,11 +82,15 @@ export const anything = <Value>(): Check<Value> => check('anything', () => true)
 export const object = <Value extends object>(): Check<Value> => check('an object', isObject)
 /** A list. `Array.from` fills holes, which `every` would skip. */
 export const listOf = <Item>(
-  one: Check<Item>, most: number = Number.MAX_SAFE_INTEGER, least = 0
+  one: Check<Item>,
+  most: number = Number.MAX_SAFE_INTEGER,
+  least = 0
 ): Check<readonly Item[]> =>
-  check(`${countOf(least, most)}, each ${one.expected}`, value =>
-    Array.isArray(value) && value.length >= least && value.length <= most && Array.from(value).every(one.holds))
-function countOf (least: number, most: number): string {
+  check(
+    `${countOf(least, most)}, each ${one.expected}`,
+    value => Array.isArray(value) && value.length >= least && value.length <= most && Array.from(value).every(one.holds)
+  )
+function countOf(least: number, most: number): string {
   if (most === Number.MAX_SAFE_INTEGER) return 'a list'
   return least === 0 ? `at most ${most}` : `${least} to ${most}`
 }
@@ -95,7 +107,7 @@ type Field = readonly [name: string, wanted: Check | Shape]
 /** Shapes are constants, and used for every entry. */
 const known = new WeakMap<Shape, readonly Field[]>()
 
-function fieldsOf (shape: Shape): readonly Field[] {
+function fieldsOf(shape: Shape): readonly Field[] {
   const before = known.get(shape)
   if (before !== undefined) return before
   const fields = Object.entries(shape)
@@ -104,7 +116,7 @@ function fieldsOf (shape: Shape): readonly Field[] {
 }
 
 /** The first field that fails its check; null when all pass. */
-export function wrongField (shape: Shape, record: Record<string, unknown>): Wrong | null {
+export function wrongField(shape: Shape, record: Record<string, unknown>): Wrong | null {
   const fields = fieldsOf(shape)
   for (let at = 0; at < fields.length; at++) {
     const [field, wanted] = fields[at] as Field
@@ -149,9 +161,15 @@ const address = check(`host:port of at most ${LIMITS.addressBytesMax} bytes`, va
 })
 
 /** True or absent. */
-export const marked = either(check('nothing', value => value === undefined), exactly(true))
+export const marked = either(
+  check('nothing', value => value === undefined),
+  exactly(true)
+)
 /** Only there during joint consensus. */
-export const outgoing = either(check('nothing', value => value === undefined), listOf(id, LIMITS.votersMax, 1))
+export const outgoing = either(
+  check('nothing', value => value === undefined),
+  listOf(id, LIMITS.votersMax, 1)
+)
 
 export const addresses = listOf(address, LIMITS.addressesMax)
 export const version = bounded(64)
@@ -160,8 +178,15 @@ export const claim: Shape = { id, name: label, addresses, version }
 export const signature = text(/^(?:[0-9a-f]{2}){1,64}$/, 'at most 128 lower-case hexadecimal digits')
 /** Observers of one member: all others, in a small cluster. */
 export const ACCUSERS_MAX = 16
-export const accusers = listOf(shaped(
-  { id, missed: whole(0), denied: whole(0), silentTicks: whole(0), connected: flag }, 'an observer and its evidence'
-), ACCUSERS_MAX, 1)
-export const proof =
-  either(exactly(null), shaped({ id: identifier, secretHash: sha256 }, 'a token\'s id and secret hash'))
+export const accusers = listOf(
+  shaped(
+    { id, missed: whole(0), denied: whole(0), silentTicks: whole(0), connected: flag },
+    'an observer and its evidence'
+  ),
+  ACCUSERS_MAX,
+  1
+)
+export const proof = either(
+  exactly(null),
+  shaped({ id: identifier, secretHash: sha256 }, "a token's id and secret hash")
+)

@@ -26,17 +26,20 @@ export const declaredBy = (spec: Declaring | undefined): readonly EventTypeSpec[
 
 const versionOf = ({ schema }: EventTypeSpec): string => fingerprintText(fingerprint(schema))
 
-export function checkRoleEvents (control: EventTypeTable, role: string, spec: Declaring): ErrorDetails | null {
+export function checkRoleEvents(control: EventTypeTable, role: string, spec: Declaring): ErrorDetails | null {
   const declared = declaredBy(spec)
   const types = new Set(declared.map(({ type }) => type))
   if (types.size < declared.length) return errorOf('HIVE_FACT_MALFORMED', `role ${role} declares an event type twice`)
   const count = new Set([...control.eventTypes.keys(), ...types]).size
   if (count > LIMITS.eventTypesMax)
-    return errorOf('HIVE_EVENT_TYPE_LIMIT', `the cluster would have ${count} event types, at most ${LIMITS.eventTypesMax}`)
+    return errorOf(
+      'HIVE_EVENT_TYPE_LIMIT',
+      `the cluster would have ${count} event types, at most ${LIMITS.eventTypesMax}`
+    )
   return declared.map(one => checkDeclaration(control, role, one)).find(error => error !== null) ?? null
 }
 
-function checkDeclaration ({ eventTypes }: EventTypeTable, role: string, spec: EventTypeSpec): ErrorDetails | null {
+function checkDeclaration({ eventTypes }: EventTypeTable, role: string, spec: EventTypeSpec): ErrorDetails | null {
   const { type } = spec
   const problem = schemaProblem(spec.schema)
   if (problem !== null) return errorOf('HIVE_FACT_MALFORMED', `event type ${type} of role ${role}: ${problem}`)
@@ -45,7 +48,9 @@ function checkDeclaration ({ eventTypes }: EventTypeTable, role: string, spec: E
   if (before.role !== role)
     return errorOf('HIVE_EVENT_TYPE_TAKEN', `role ${role} declares ${type}, which role ${before.role} has declared`)
   const schema = schemaAfter(before, spec)
-  const flaw = narrowingOf(before.schema, schema, 'payload') ?? schemaProblem(schema) ??
+  const flaw =
+    narrowingOf(before.schema, schema, 'payload') ??
+    schemaProblem(schema) ??
     (definition.holds(schema) ? null : 'it is too large together with the fields that it has dropped')
   if (flaw === null) return null
   return errorOf('HIVE_EVENT_TYPE_NARROWED', `the new schema of ${type} does not accept all earlier events: ${flaw}`)
@@ -57,31 +62,36 @@ const schemaAfter = (before: EventType | undefined, spec: EventTypeSpec): Schema
     : keepFields(before?.schema, spec.schema as unknown as Schema)
 
 /** Store the declarations of a role. An entry that enables several roles may have some that conflict by then. */
-export function declareRoleEvents (control: Control, role: string, declaring: Declaring, index: Index): void {
+export function declareRoleEvents(control: Control, role: string, declaring: Declaring, index: Index): void {
   if (checkRoleEvents(control, role, declaring) !== null) return
   for (const spec of declaredBy(declaring)) {
     const before = control.eventTypes.get(spec.type)
     const version = versionOf(spec)
     put(control, 'eventTypes', spec.type, {
-      id: spec.type, role, schema: schemaAfter(before, spec), declaredIndex: before?.declaredIndex ?? index,
-      versions: [...before?.versions.filter(one => one !== version) ?? [], version].slice(-VERSIONS_MAX),
+      id: spec.type,
+      role,
+      schema: schemaAfter(before, spec),
+      declaredIndex: before?.declaredIndex ?? index,
+      versions: [...(before?.versions.filter(one => one !== version) ?? []), version].slice(-VERSIONS_MAX),
       ...restrictionAfter(before?.restriction, spec, index)
     })
   }
 }
 
-function restrictionAfter (
-  before: EventType['restriction'], { needs }: EventTypeSpec, index: Index
+function restrictionAfter(
+  before: EventType['restriction'],
+  { needs }: EventTypeSpec,
+  index: Index
 ): Pick<EventType, 'restriction'> {
   if (needs === undefined) return {}
   if (before?.needs === needs) return { restriction: before }
   if (before?.needs === 'admin' && needs === 'operator')
     return { restriction: { needs, sinceIndex: before.operatorsIndex ?? before.sinceIndex } }
   const isTightened = before?.needs === 'operator' && needs === 'admin'
-  return { restriction: { needs, sinceIndex: index, ...isTightened && { operatorsIndex: before.sinceIndex } } }
+  return { restriction: { needs, sinceIndex: index, ...(isTightened && { operatorsIndex: before.sinceIndex }) } }
 }
 
-export function checkEventTypeRemoved ({ eventTypes, roles }: Control, { type }: Removed): ErrorDetails | null {
+export function checkEventTypeRemoved({ eventTypes, roles }: Control, { type }: Removed): ErrorDetails | null {
   const declared = eventTypes.get(type)
   if (declared === undefined) return errorOf('HIVE_EVENT_TYPE_UNKNOWN', `no role has declared the event type ${type}`)
   const role = roles.get(declared.role)
@@ -89,7 +99,7 @@ export function checkEventTypeRemoved ({ eventTypes, roles }: Control, { type }:
   return isInUse ? errorOf('HIVE_EVENT_TYPE_IN_USE', `the enabled role ${declared.role} declares ${type}`) : null
 }
 
-export function applyEventTypeRemoved (control: Control, { type }: Removed): readonly Change[] {
+export function applyEventTypeRemoved(control: Control, { type }: Removed): readonly Change[] {
   drop(control, 'eventTypes', type)
   return []
 }

@@ -5,9 +5,7 @@
  * Pure. A number is compared when its entry is applied, since its predecessor may still be on its way when the leader
  * appends it. Marks outlive their role, as the positions of its consumers do.
  */
-import {
-  type ErrorDetails, gapText, type NodeId, ordinalOf, seriesOf, turnOf
-} from '@hivemind/base'
+import { type ErrorDetails, gapText, type NodeId, ordinalOf, seriesOf, turnOf } from '@hivemind/base'
 import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
 import type { HighWaterMark } from '../entries/events.ts'
 import { errorOf } from '../errors.ts'
@@ -18,7 +16,7 @@ import { numbering } from './shape.ts'
 type Wrote = EntryBodies['role-wrote']
 type Tables = Pick<Control, 'marks' | 'roles'>
 
-function ownerOf ({ roles }: Tables, role: string, holder: NodeId): NodeId | '' {
+function ownerOf({ roles }: Tables, role: string, holder: NodeId): NodeId | '' {
   return roles.get(role)?.holders === 0 ? holder : ''
 }
 
@@ -27,42 +25,53 @@ const keyOf = (control: Tables, role: string, holder: NodeId, series: string): s
 
 /** The mark that a holder of the role continues from. */
 export const highWaterMark = (
-  control: Tables, role: string, holder: NodeId, series: string
+  control: Tables,
+  role: string,
+  holder: NodeId,
+  series: string
 ): HighWaterMark | undefined => control.marks.get(keyOf(control, role, holder, series))
 
 /** A leader of 0.1.6 stores unknown fields, so a number counts only for a role that could not be enabled then. */
-function mayNumber ({ roles }: Tables, name: string): boolean {
+function mayNumber({ roles }: Tables, name: string): boolean {
   const role = roles.get(name)
   return (role?.sdk ?? role?.update?.to.sdk) !== undefined
 }
 
 /** Before an entry is written: refuse a number that would not count. */
-export function checkNumberCounts (control: Tables, { role, once }: Wrote): ErrorDetails | null {
+export function checkNumberCounts(control: Tables, { role, once }: Wrote): ErrorDetails | null {
   if (once === undefined || mayNumber(control, role)) return null
   return errorOf('HIVE_ROLE_UNDECLARED', `role ${role} must list the type from defineEvent in "events" or "proposes"`)
 }
 
 /** Only what a manifest names can have a mark, which limits their number. */
-export function checkNumbering (
-  control: Control, { role, fact, once }: Wrote, { proposes, consumes = [] }: RoleSpec
+export function checkNumbering(
+  control: Control,
+  { role, fact, once }: Wrote,
+  { proposes, consumes = [] }: RoleSpec
 ): ErrorDetails | null {
   if (once === undefined || !mayNumber(control, role)) return null
   if (fact.type !== 'event-appended' || !numbering.holds(once))
     return errorOf('HIVE_FACT_MALFORMED', `once of ${fact.type}: expected an event with ${numbering.expected}`)
   if ('sequence' in once) {
     if (proposes.events.includes(fact.body.event)) return null
-    return errorOf('HIVE_ROLE_UNDECLARED', `role ${role} numbers the event ${fact.body.event}, and does not list it by name`)
+    return errorOf(
+      'HIVE_ROLE_UNDECLARED',
+      `role ${role} numbers the event ${fact.body.event}, and does not list it by name`
+    )
   }
   if (!consumes.some(({ name }) => name === once.consumer))
     return errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role} has no consumer "${once.consumer}"`)
   // A source in the future would suppress the follow-ups of all events until then.
   const [source] = once.ordinal
   if (source <= control.appliedIndex) return null
-  return errorOf('HIVE_CONSUMER_POSITION', `entry ${source} is beyond the end of the log, which is ${control.appliedIndex}`)
+  return errorOf(
+    'HIVE_CONSUMER_POSITION',
+    `entry ${source} is beyond the end of the log, which is ${control.appliedIndex}`
+  )
 }
 
 /** Move the mark to a numbered event. @returns why the event has no effect; null if it has, or has no number */
-export function advanceMark (control: Control, { role, member, fact, once }: Wrote): ErrorDetails | 'repeated' | null {
+export function advanceMark(control: Control, { role, member, fact, once }: Wrote): ErrorDetails | 'repeated' | null {
   if (once === undefined || fact.type !== 'event-appended' || !mayNumber(control, role)) return null
   const id = keyOf(control, role, member, seriesOf(fact.body.event, once))
   const mark = control.marks.get(id)?.ordinal
@@ -70,7 +79,10 @@ export function advanceMark (control: Control, { role, member, fact, once }: Wro
   if (turn === 'repeated') return turn
   if (turn === 'gap') return errorOf('HIVE_EVENT_GAP', gapText(fact.body.event, once, mark))
   put(control, 'marks', id, {
-    id, member: ownerOf(control, role, member), ordinal: [...ordinalOf(once)], index: control.appliedIndex
+    id,
+    member: ownerOf(control, role, member),
+    ordinal: [...ordinalOf(once)],
+    index: control.appliedIndex
   })
   return null
 }

@@ -13,14 +13,24 @@ export const nodeType = oneOf(...NODE_EVENT_TYPES)
 const needs = oneOf(...EVENT_AUTHORS)
 const absent = exactly(undefined)
 
-const declarations =
-  listOf(shaped({ type, schema: definition, needs: either(absent, needs) }, 'a type of events'), LIMITS.roleWordsMax)
+const declarations = listOf(
+  shaped({ type, schema: definition, needs: either(absent, needs) }, 'a type of events'),
+  LIMITS.roleWordsMax
+)
 
-export const ofRole = either(absent, shaped({
-  declares: check('declarations', value =>
-    declarations.holds(value) && utf8Bytes(JSON.stringify(value)) <= SCHEMA_BYTES_MAX),
-  imports: listOf(type, LIMITS.eventTypesMax)
-}, `at most ${LIMITS.roleWordsMax} types, of ${LIMITS.definitionBytesMax} bytes each and ${SCHEMA_BYTES_MAX} in all`))
+export const ofRole = either(
+  absent,
+  shaped(
+    {
+      declares: check(
+        'declarations',
+        value => declarations.holds(value) && utf8Bytes(JSON.stringify(value)) <= SCHEMA_BYTES_MAX
+      ),
+      imports: listOf(type, LIMITS.eventTypesMax)
+    },
+    `at most ${LIMITS.roleWordsMax} types, of ${LIMITS.definitionBytesMax} bytes each and ${SCHEMA_BYTES_MAX} in all`
+  )
+)
 
 const ordinal = listOf(whole(0), 2, 2)
 

@@ -17,15 +17,18 @@ const CHANGES_KEPT = 4_096
 
 export const createJournal = (): ChangeJournal => ({ count: 0, ids: [] })
 
-export function recordChange ({ changedResources: journal }: Pick<Control, 'changedResources'>, id: string): void {
+export function recordChange({ changedResources: journal }: Pick<Control, 'changedResources'>, id: string): void {
   journal.ids[journal.count++ % CHANGES_KEPT] = id
 }
 
 /** What a watcher has seen: this many changes of a journal. */
-export interface JournalPosition { readonly journal: ChangeJournal, readonly count: number }
+export interface JournalPosition {
+  readonly journal: ChangeJournal
+  readonly count: number
+}
 
 /** Ids of the resources that changed since a position, or were removed; of all resources if that is not known. */
-export function resourcesSince (
+export function resourcesSince(
   { changedResources: journal, resources }: Pick<Control, 'changedResources' | 'resources'>,
   position: JournalPosition | null
 ): Iterable<string> {

@@ -9,10 +9,11 @@ export type ResourceTree = Pick<Control, 'resources' | 'children'>
 
 /** The direct children of a member or a resource, in the order of their last change. */
 export const childrenOf = ({ resources, children: childIndex }: ResourceTree, parent: string): readonly Resource[] =>
-  [...childIndex.get(parent) ?? []].flatMap(id => resources.get(id) ?? [])
+  [...(childIndex.get(parent) ?? [])].flatMap(id => resources.get(id) ?? [])
 
-export function addChild (
-  { children: childIndex }: Pick<Control, 'children'>, { id, parent }: Pick<Resource, 'id' | 'parent'>
+export function addChild(
+  { children: childIndex }: Pick<Control, 'children'>,
+  { id, parent }: Pick<Resource, 'id' | 'parent'>
 ): void {
   if (parent === '') return
   const there = childIndex.get(parent)
@@ -20,8 +21,9 @@ export function addChild (
   else there.add(id)
 }
 
-export function removeChild (
-  { children: childIndex }: Pick<Control, 'children'>, { id, parent }: Pick<Resource, 'id' | 'parent'>
+export function removeChild(
+  { children: childIndex }: Pick<Control, 'children'>,
+  { id, parent }: Pick<Resource, 'id' | 'parent'>
 ): void {
   const there = childIndex.get(parent)
   there?.delete(id)

@@ -10,7 +10,7 @@ import type { Control, KeyClaim } from '../state.ts'
 type Spellings = Pick<Control, 'spellings'>
 
 /** Remember a claimed key that has another spelling than the usual one. */
-export function addSpelling ({ spellings }: Spellings, key: string): void {
+export function addSpelling({ spellings }: Spellings, key: string): void {
   const usual = usualKey(key)
   if (usual === key) return
   const there = spellings.get(usual)
@@ -18,7 +18,7 @@ export function addSpelling ({ spellings }: Spellings, key: string): void {
   else there.add(key)
 }
 
-export function removeSpelling ({ spellings }: Spellings, key: string): void {
+export function removeSpelling({ spellings }: Spellings, key: string): void {
   const usual = usualKey(key)
   const there = spellings.get(usual)
   there?.delete(key)
@@ -28,7 +28,7 @@ export function removeSpelling ({ spellings }: Spellings, key: string): void {
 type Keys = Pick<Control, 'keys' | 'spellings'>
 
 /** The claims of a key in all spellings, first the one that was given. */
-export function claimsOf ({ keys, spellings }: Keys, key: string): readonly KeyClaim[] {
+export function claimsOf({ keys, spellings }: Keys, key: string): readonly KeyClaim[] {
   const usual = usualKey(key)
-  return [...new Set([key, usual, ...spellings.get(usual) ?? []])].flatMap(one => keys.get(one) ?? [])
+  return [...new Set([key, usual, ...(spellings.get(usual) ?? [])])].flatMap(one => keys.get(one) ?? [])
 }

@@ -9,16 +9,17 @@ type KindIndex = Pick<Control, 'idsByKind'>
 
 /** The resources of a kind, in the order of their last change. */
 export const resourcesOfKind = (
-  { resources, idsByKind }: Pick<Control, 'resources' | 'idsByKind'>, kind: string
-): readonly Resource[] => [...idsByKind.get(kind) ?? []].flatMap(id => resources.get(id) ?? [])
+  { resources, idsByKind }: Pick<Control, 'resources' | 'idsByKind'>,
+  kind: string
+): readonly Resource[] => [...(idsByKind.get(kind) ?? [])].flatMap(id => resources.get(id) ?? [])
 
-export function addToKind ({ idsByKind }: KindIndex, { id, kind }: Pick<Resource, 'id' | 'kind'>): void {
+export function addToKind({ idsByKind }: KindIndex, { id, kind }: Pick<Resource, 'id' | 'kind'>): void {
   const ids = idsByKind.get(kind)
   if (ids === undefined) idsByKind.set(kind, new Set([id]))
   else ids.add(id)
 }
 
-export function removeFromKind ({ idsByKind }: KindIndex, { id, kind }: Pick<Resource, 'id' | 'kind'>): void {
+export function removeFromKind({ idsByKind }: KindIndex, { id, kind }: Pick<Resource, 'id' | 'kind'>): void {
   const ids = idsByKind.get(kind)
   ids?.delete(id)
   if (ids?.size === 0) idsByKind.delete(kind)

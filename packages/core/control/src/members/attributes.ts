@@ -13,9 +13,7 @@ import type { Control, Member } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { checkName } from './members.ts'
 
-export function checkMemberMoved (
-  control: Control, { member, boot }: EntryBodies['member-moved']
-): ErrorDetails | null {
+export function checkMemberMoved(control: Control, { member, boot }: EntryBodies['member-moved']): ErrorDetails | null {
   const known = control.members.get(member)
   if (known === undefined) return unknownMember(member)
   const { name, boot: before = 0 } = known
@@ -23,7 +21,7 @@ export function checkMemberMoved (
   return errorOf('HIVE_MEMBER_STALE', `"${name}" sent addresses of boot ${boot}, and those of boot ${before} are known`)
 }
 
-export function applyMemberMoved (control: Control, body: EntryBodies['member-moved']): readonly Change[] {
+export function applyMemberMoved(control: Control, body: EntryBodies['member-moved']): readonly Change[] {
   const known = control.members.get(body.member)
   if (known === undefined) return []
   const member = { ...known, addresses: [...body.addresses], version: body.version, boot: body.boot }
@@ -31,14 +29,16 @@ export function applyMemberMoved (control: Control, body: EntryBodies['member-mo
   return [{ type: 'member-changed', member }]
 }
 
-export function checkMemberRenamed (
-  control: Control, { member, name }: EntryBodies['member-renamed']
+export function checkMemberRenamed(
+  control: Control,
+  { member, name }: EntryBodies['member-renamed']
 ): ErrorDetails | null {
   return control.members.has(member) ? checkName(control, name, member) : unknownMember(member)
 }
 
-export function applyMemberRenamed (
-  control: Control, { member: id, name }: EntryBodies['member-renamed']
+export function applyMemberRenamed(
+  control: Control,
+  { member: id, name }: EntryBodies['member-renamed']
 ): readonly Change[] {
   const known = control.members.get(id)
   if (known === undefined) return []
@@ -52,7 +52,7 @@ export function applyMemberRenamed (
 const tagsAfter = ({ tags = {} }: Pick<Member, 'tags'>, { put: extra, drop }: EntryBodies['member-tagged']) =>
   Object.fromEntries(Object.entries({ ...tags, ...extra }).filter(([key]) => !drop.includes(key)))
 
-export function checkMemberTagged (control: Control, body: EntryBodies['member-tagged']): ErrorDetails | null {
+export function checkMemberTagged(control: Control, body: EntryBodies['member-tagged']): ErrorDetails | null {
   const known = control.members.get(body.member)
   if (known === undefined) return unknownMember(body.member)
   const { length } = Object.keys(tagsAfter(known, body))
@@ -60,7 +60,7 @@ export function checkMemberTagged (control: Control, body: EntryBodies['member-t
   return errorOf('HIVE_MEMBER_TAGS', `"${known.name}" would have ${length} tags, at most ${LIMITS.resourceTagsMax}`)
 }
 
-export function applyMemberTagged (control: Control, body: EntryBodies['member-tagged']): readonly Change[] {
+export function applyMemberTagged(control: Control, body: EntryBodies['member-tagged']): readonly Change[] {
   const known = control.members.get(body.member)
   if (known === undefined) return []
   const { tags: _before, ...rest } = known

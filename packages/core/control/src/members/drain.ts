@@ -18,8 +18,10 @@ export const checkMemberDrained = (control: Control, { member }: EntryBodies['me
   control.members.has(member) ? null : unknownMember(member)
 
 /** A repeated drain keeps the index of the first one. */
-export function applyMemberDrained (
-  control: Control, body: EntryBodies['member-drained'], index: Index
+export function applyMemberDrained(
+  control: Control,
+  body: EntryBodies['member-drained'],
+  index: Index
 ): readonly Change[] {
   const known = control.members.get(body.member)
   if (known === undefined || (known.drainedIndex !== undefined) === body.draining) return []

@@ -13,7 +13,7 @@ import { errorOf, unknownMember } from '../errors.ts'
 import { type Control, type Failure, isUnreachable } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 
-export function checkMemberFailed (control: Control, id: NodeId): ErrorDetails | null {
+export function checkMemberFailed(control: Control, id: NodeId): ErrorDetails | null {
   const known = control.members.get(id)
   if (known === undefined) return unknownMember(id)
   if (!isUnreachable(control, id)) return null
@@ -21,8 +21,9 @@ export function checkMemberFailed (control: Control, id: NodeId): ErrorDetails |
 }
 
 /** A return needs a higher incarnation than the failure; anything else is from before the failure. */
-export function checkMemberReturned (
-  control: Control, { member, incarnation }: EntryBodies['member-returned']
+export function checkMemberReturned(
+  control: Control,
+  { member, incarnation }: EntryBodies['member-returned']
 ): ErrorDetails | null {
   const known = control.members.get(member)
   if (known === undefined) return unknownMember(member)
@@ -36,20 +37,29 @@ export function checkMemberReturned (
   )
 }
 
-export function applyMemberFailed (
-  control: Control, { body, at }: EnvelopeOf<'member-failed'>, index: Index
+export function applyMemberFailed(
+  control: Control,
+  { body, at }: EnvelopeOf<'member-failed'>,
+  index: Index
 ): readonly Change[] {
   const { member: id, incarnation, observers, stopped } = body
-  const accusers = body.accusers.map(({ id: by, missed, denied, silentTicks, connected }) =>
-    ({ id: by, missed, denied, silentTicks, connected }))
+  const accusers = body.accusers.map(({ id: by, missed, denied, silentTicks, connected }) => ({
+    id: by,
+    missed,
+    denied,
+    silentTicks,
+    connected
+  }))
   const mark = stopped === true ? { stopped } : {}
   const failure: Failure = { id, index, at, incarnation, observers, accusers, ...mark, returned: null }
   put(control, 'failures', id, failure)
   return [{ type: 'member-failed', failure }]
 }
 
-export function applyMemberReturned (
-  control: Control, { body, at }: EnvelopeOf<'member-returned'>, index: Index
+export function applyMemberReturned(
+  control: Control,
+  { body, at }: EnvelopeOf<'member-returned'>,
+  index: Index
 ): readonly Change[] {
   const known = control.failures.get(body.member)
   if (known === undefined) return []
@@ -58,4 +68,6 @@ export function applyMemberReturned (
   return [{ type: 'member-returned', failure }]
 }
 
-export function forgetFailure (control: Control, id: NodeId): void { drop(control, 'failures', id) }
+export function forgetFailure(control: Control, id: NodeId): void {
+  drop(control, 'failures', id)
+}

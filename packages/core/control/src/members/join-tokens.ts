@@ -11,20 +11,31 @@ import { errorOf } from '../errors.ts'
 import type { Control, JoinRequest, Token } from '../state.ts'
 import { put } from '../state-hash.ts'
 
-export function checkTokenCreated (control: Control, body: EntryBodies['token-created']): ErrorDetails | null {
+export function checkTokenCreated(control: Control, body: EntryBodies['token-created']): ErrorDetails | null {
   if (control.tokens.has(body.id)) return errorOf('HIVE_TOKEN_TAKEN', `a join token "${body.id}" exists`)
   const { size } = control.tokens
   if (size < LIMITS.tokensMax) return null
   return errorOf('HIVE_TOKEN_LIMIT', `the cluster has ${size} join tokens, the maximum`)
 }
 
-export function applyTokenCreated (
-  control: Control, { body }: EnvelopeOf<'token-created'>, at: Index
+export function applyTokenCreated(
+  control: Control,
+  { body }: EnvelopeOf<'token-created'>,
+  at: Index
 ): readonly Change[] {
   const { id, secretHash, role, uses, expiresAt, voter, tags, replaces } = body
   const token: Token = {
-    id, secretHash, role, uses, usesLeft: uses, expiresAt, voter, revoked: false, createdIndex: at,
-    ...tags !== undefined && { tags }, ...replaces !== undefined && { replaces }
+    id,
+    secretHash,
+    role,
+    uses,
+    usesLeft: uses,
+    expiresAt,
+    voter,
+    revoked: false,
+    createdIndex: at,
+    ...(tags !== undefined && { tags }),
+    ...(replaces !== undefined && { replaces })
   }
   put(control, 'tokens', id, token)
   return []
@@ -33,7 +44,7 @@ export function applyTokenCreated (
 export const checkTokenRevoked = (control: Control, { id }: EntryBodies['token-revoked']): ErrorDetails | null =>
   control.tokens.has(id) ? null : errorOf('HIVE_TOKEN_NOT_FOUND', `there is no join token "${id}"`)
 
-export function applyTokenRevoked (control: Control, { body }: EnvelopeOf<'token-revoked'>): readonly Change[] {
+export function applyTokenRevoked(control: Control, { body }: EnvelopeOf<'token-revoked'>): readonly Change[] {
   const token = control.tokens.get(body.id)
   if (token !== undefined) put(control, 'tokens', token.id, { ...token, revoked: true })
   return []
@@ -44,8 +55,11 @@ export function applyTokenRevoked (control: Control, { body }: EnvelopeOf<'token
  *
  * @param returned - the token that gets a use back with this approval
  */
-export function checkToken (
-  control: Control, { token: proof, voter }: JoinRequest, at: WallMs, returned?: Token
+export function checkToken(
+  control: Control,
+  { token: proof, voter }: JoinRequest,
+  at: WallMs,
+  returned?: Token
 ): ErrorDetails | null {
   if (proof === null) return errorOf('HIVE_TOKEN_UNKNOWN', 'the request came without a join token')
   const token = control.tokens.get(proof.id)
@@ -56,7 +70,10 @@ export function checkToken (
   }
   if (token.revoked) return errorOf('HIVE_TOKEN_REVOKED', `join token "${id}" was revoked`)
   if (at >= token.expiresAt) {
-    return errorOf('HIVE_TOKEN_EXPIRED', `join token "${id}" expired ${Math.ceil((at - token.expiresAt) / 1_000)} s ago`)
+    return errorOf(
+      'HIVE_TOKEN_EXPIRED',
+      `join token "${id}" expired ${Math.ceil((at - token.expiresAt) / 1_000)} s ago`
+    )
   }
   if (token.usesLeft < 1 && returned !== token)
     return errorOf('HIVE_TOKEN_USED', `join token "${id}" has been used ${uses} of ${uses} times`)
@@ -76,14 +93,13 @@ export const namesReplaced = ({ type, body }: Pick<Draft, 'type' | 'body'>): boo
 
 /** Whether an entry gives a use of a token back. */
 export const returnsUse = ({ type, body }: Pick<Draft, 'type' | 'body'>): boolean =>
-  (type === 'member-removed' || type === 'join-approved') &&
-  (body as EntryBodies['member-removed']).neverReady === true
+  (type === 'member-removed' || type === 'join-approved') && (body as EntryBodies['member-removed']).neverReady === true
 
 /**
  * The token by which a member was admitted. Its approved request says so, which is kept as long as the member, unless
  * thousands of later ones took its place.
  */
-export function admittingToken ({ requests, tokens }: Control, member: NodeId): Token | undefined {
+export function admittingToken({ requests, tokens }: Control, member: NodeId): Token | undefined {
   for (const { claim, status, token, decidedBy } of requests.values()) {
     if (claim.id === member && status === 'approved' && token !== null && decidedBy === decisionOf(token))
       return tokens.get(token.id)
@@ -98,14 +114,14 @@ export const decisionOf = ({ id }: Pick<Token, 'id'>): string => `token ${id}`
  * Give back the use that a member's join has spent. It happens once, because the member and its request are removed in
  * the same entry. A token that was revoked or has expired stays so.
  */
-export function returnUse (control: Control, member: NodeId): void {
+export function returnUse(control: Control, member: NodeId): void {
   const token = admittingToken(control, member)
   if (token === undefined) return
   put(control, 'tokens', token.id, { ...token, usesLeft: Math.min(token.uses, token.usesLeft + 1) })
 }
 
 /** Use the token of a request once. @returns undefined when the request has none */
-export function useToken (control: Control, { token: proof }: JoinRequest): Token | undefined {
+export function useToken(control: Control, { token: proof }: JoinRequest): Token | undefined {
   const token = proof === null ? undefined : control.tokens.get(proof.id)
   if (token !== undefined) put(control, 'tokens', token.id, { ...token, usesLeft: token.usesLeft - 1 })
   return token

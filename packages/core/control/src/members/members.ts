@@ -19,7 +19,7 @@ import { returnUse } from './join-tokens.ts'
 const ADDRESSES_SHOWN = 3
 
 /** Names are unique. The error names the member that has it and its addresses. */
-export function checkName (control: Control, name: string, id: NodeId): ErrorDetails | null {
+export function checkName(control: Control, name: string, id: NodeId): ErrorDetails | null {
   const holder = control.names.get(name)
   if (holder === undefined || holder === id) return null
   const addresses = control.members.get(holder)?.addresses ?? []
@@ -28,13 +28,13 @@ export function checkName (control: Control, name: string, id: NodeId): ErrorDet
   return errorOf('HIVE_NAME_TAKEN', `"${name}" is held by ${holder} at ${where === '' ? 'no known address' : where}`)
 }
 
-export function addMember (control: Control, member: Member): void {
+export function addMember(control: Control, member: Member): void {
   put(control, 'members', member.id, member)
   control.names.set(member.name, member.id)
 }
 
 /** A member must leave the Raft configuration first, so that leaving never breaks the quorum. */
-export function checkDeparture (control: Control, id: NodeId): ErrorDetails | null {
+export function checkDeparture(control: Control, id: NodeId): ErrorDetails | null {
   const known = control.members.get(id)
   if (known === undefined) return unknownMember(id)
   const votes = control.voters.includes(id) || control.outgoing.includes(id)
@@ -43,8 +43,9 @@ export function checkDeparture (control: Control, id: NodeId): ErrorDetails | nu
 }
 
 /** An operator removes any member. The leader removes one only if it is still unreachable since the same failure. */
-export function checkMemberRemoved (
-  control: Control, { member, failed }: EntryBodies['member-removed']
+export function checkMemberRemoved(
+  control: Control,
+  { member, failed }: EntryBodies['member-removed']
 ): ErrorDetails | null {
   const error = checkDeparture(control, member) ?? checkFailedPolicy(control, member)
   if (error !== null || failed === undefined) return error
@@ -52,15 +53,21 @@ export function checkMemberRemoved (
   return errorOf('HIVE_MEMBER_REACHABLE', `"${control.members.get(member)?.name}" came back since index ${failed}`)
 }
 
-export function applyMemberRemoved (
-  control: Control, { body: { member, neverReady }, reason }: EnvelopeOf<'member-removed'>, at: Index
+export function applyMemberRemoved(
+  control: Control,
+  { body: { member, neverReady }, reason }: EnvelopeOf<'member-removed'>,
+  at: Index
 ): readonly Change[] {
   if (neverReady === true) returnUse(control, member)
   return removeMember(control, member, 'removed', reason, at)
 }
 
-export function removeMember (
-  control: Control, id: NodeId, how: 'left' | 'removed', reason: string, at: Index
+export function removeMember(
+  control: Control,
+  id: NodeId,
+  how: 'left' | 'removed',
+  reason: string,
+  at: Index
 ): readonly Change[] {
   const member = control.members.get(id)
   if (member === undefined) return []

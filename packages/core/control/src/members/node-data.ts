@@ -15,7 +15,7 @@ type Registry = Pick<Control, 'roles' | 'resources' | 'children' | 'members' | '
  * Those of a node, one at a time, since it may have thousands. What a role manages, it can make again: only a drain
  * waits for that, while the node is reachable.
  */
-export function * dataOn (control: Registry, node: string): Generator<Resource, void, void> {
+export function* dataOn(control: Registry, node: string): Generator<Resource, void, void> {
   const children = control.children.get(node)
   if (children === undefined) return
   const kinds = declared(control, 'data').map(one => one.split('.'))
@@ -25,9 +25,7 @@ export function * dataOn (control: Registry, node: string): Generator<Resource, 
     const resource = control.resources.get(id)
     const isData = kinds.some(
       ([kind, field]) =>
-        resource !== undefined &&
-        kind === resource.kind &&
-        (field === undefined || resource.definition[field] === true)
+        resource !== undefined && kind === resource.kind && (field === undefined || resource.definition[field] === true)
     )
     if (resource !== undefined && isData && (valuesIn(resource, managed).length === 0 || awaitsManaged()))
       yield resource
@@ -37,7 +35,9 @@ export function * dataOn (control: Registry, node: string): Generator<Resource, 
 export const hasData = (control: Registry, node: string): boolean => dataOn(control, node).next().done !== true
 
 /** The roles that observe a kind of data. They may report more of it on their nodes than the log has. */
-export function dataObservers (control: Registry): readonly string[] {
+export function dataObservers(control: Registry): readonly string[] {
   const kinds = new Set(declared(control, 'data').map(one => one.split('.')[0]))
-  return [...control.roles.values()].flatMap(({ id, observes = [] }) => observes.some(one => kinds.has(one)) ? id : [])
+  return [...control.roles.values()].flatMap(({ id, observes = [] }) =>
+    observes.some(one => kinds.has(one)) ? id : []
+  )
 }

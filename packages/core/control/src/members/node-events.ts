@@ -32,7 +32,7 @@ const concernsNodes = (type: string): boolean => NODE_EVENT_BY_ENTRY.has(type) |
  *
  * @param previous - the entry before it in the same append, which may be the request that it approves
  */
-export function withNodeEvents<Entry extends Content> (control: Control, entry: Entry, previous?: Content): Entry {
+export function withNodeEvents<Entry extends Content>(control: Control, entry: Entry, previous?: Content): Entry {
   if (!concernsNodes(entry.type)) return entry
   const { nodes: _claimed, ...body } = entry.body as WithNodeEvents
   // Once a role depends on these events, a member must not end them by claiming an earlier release.
@@ -41,7 +41,7 @@ export function withNodeEvents<Entry extends Content> (control: Control, entry: 
   return { ...entry, body: isMixed ? body : { ...body, nodes: eventsOf(control, entry, previous) } }
 }
 
-function eventsOf (control: Control, { type, body }: Content, previous?: Content): readonly NodeEvent[] {
+function eventsOf(control: Control, { type, body }: Content, previous?: Content): readonly NodeEvent[] {
   if (type === 'cluster-recovered') {
     const { lost, survivor } = body as EntryBodies['cluster-recovered']
     const left = lost.flatMap(id => aboutMember(control, 'node:left', id))
@@ -49,21 +49,22 @@ function eventsOf (control: Control, { type, body }: Content, previous?: Content
   }
   if (type !== 'join-approved')
     return aboutMember(control, NODE_EVENT_BY_ENTRY.get(type), (body as EntryBodies['member-left']).member)
-  const request = control.requests.get((body as EntryBodies['join-approved']).request) ??
-    (previous?.type === 'join-requested' ? previous.body as EntryBodies['join-requested'] : undefined)
+  const request =
+    control.requests.get((body as EntryBodies['join-approved']).request) ??
+    (previous?.type === 'join-requested' ? (previous.body as EntryBodies['join-requested']) : undefined)
   if (request === undefined) return NONE
   return [...aboutMember(control, 'node:left', replacedMember(control, request)), joined(request.claim)]
 }
 
 const joined = ({ id, name }: Pick<NodeEvent, 'id' | 'name'>): NodeEvent => ({ type: 'node:joined', id, name })
 
-function aboutMember ({ members }: Control, type?: NodeEventType, id?: NodeId): readonly NodeEvent[] {
+function aboutMember({ members }: Control, type?: NodeEventType, id?: NodeId): readonly NodeEvent[] {
   const member = id === undefined ? undefined : members.get(id)
   return member === undefined || type === undefined ? NONE : [{ type, id: member.id, name: member.name }]
 }
 
 /** The events in an entry that has taken effect. */
-export function nodeEventsIn ({ type, body }: Content): readonly NodeEvent[] {
+export function nodeEventsIn({ type, body }: Content): readonly NodeEvent[] {
   if (type === 'cluster-created') {
     const { founder } = body as EntryBodies['cluster-created']
     return isOlder(founder.version, SINCE) ? NONE : [joined(founder)]

@@ -14,13 +14,15 @@ import { removeMember } from './members.ts'
 type Newcomer = Pick<JoinRequest, 'claim' | 'voter'>
 
 /** The member that a request replaces; undefined for none. */
-export function replacedMember (control: Control, { claim, replaces }: Pick<JoinRequest, 'claim' | 'replaces'>):
-NodeId | undefined {
+export function replacedMember(
+  control: Control,
+  { claim, replaces }: Pick<JoinRequest, 'claim' | 'replaces'>
+): NodeId | undefined {
   const holder = replaces === true ? control.names.get(claim.name) : undefined
   return holder === claim.id ? undefined : holder
 }
 
-export function checkReplacement (control: Control, { claim: { id, name }, voter }: Newcomer): ErrorDetails | null {
+export function checkReplacement(control: Control, { claim: { id, name }, voter }: Newcomer): ErrorDetails | null {
   const holder = control.names.get(name)
   const member = holder === undefined ? undefined : control.members.get(holder)
   if (member === undefined) return errorOf('HIVE_REPLACE_NOBODY', `no member is called "${name}"`)
@@ -42,7 +44,7 @@ export const countsForQuorum = ({ members, voters, learners, outgoing }: Control
  * Remove the replaced member. A dead voter is removed while it is still in the Raft configuration; the leader then
  * changes the configuration to the wanted voters, in which its successor replaces it.
  */
-export function removeReplaced (control: Control, request: JoinRequest, index: Index): readonly Change[] {
+export function removeReplaced(control: Control, request: JoinRequest, index: Index): readonly Change[] {
   const old = replacedMember(control, request)
   return old === undefined ? [] : removeMember(control, old, 'removed', `replaced by ${request.claim.id}`, index)
 }

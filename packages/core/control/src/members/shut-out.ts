@@ -16,7 +16,7 @@ export const isShutOut = ({ members }: Pick<Control, 'members'>, id: NodeId): bo
   members.get(id)?.shutOutEpoch !== undefined
 
 /** An approval is an entry, so the voters that remain must be a quorum, or nobody could ever be approved. */
-export function checkShutOut (control: Control, absent: readonly NodeId[]): ErrorDetails | null {
+export function checkShutOut(control: Control, absent: readonly NodeId[]): ErrorDetails | null {
   const { voters, members } = control
   const lost = absent.filter(id => countsForQuorum(control, id) && !isShutOut(control, id))
   if (lost.length === 0) return null
@@ -28,21 +28,22 @@ export function checkShutOut (control: Control, absent: readonly NodeId[]): Erro
   return errorOf('HIVE_EPOCH_QUORUM', `without the absent ${names}, only ${length} of ${voters.length} voters remain`)
 }
 
-function areVotersChanging ({ members, voters, learners, outgoing }: Control): boolean {
+function areVotersChanging({ members, voters, learners, outgoing }: Control): boolean {
   const wanted = [...members.values()].filter(member => member.wanted === 'voter')
   const isSettled = wanted.length === voters.length && wanted.every(({ id }) => voters.includes(id))
   return !isSettled || learners.length + outgoing.length > 0
 }
 
 /** A member that is shut out already keeps its epoch, and so the ID of its request. */
-export function shutOut (control: Control, id: NodeId): readonly Change[] {
+export function shutOut(control: Control, id: NodeId): readonly Change[] {
   const known = control.members.get(id)
   if (known === undefined || isShutOut(control, id)) return []
   return changeMember(control, { ...known, shutOutEpoch: control.epoch })
 }
 
-export function checkMemberReadmitted (
-  control: Control, { member, since }: EntryBodies['member-readmitted']
+export function checkMemberReadmitted(
+  control: Control,
+  { member, since }: EntryBodies['member-readmitted']
 ): ErrorDetails | null {
   const known = control.members.get(member)
   if (known === undefined) return unknownMember(member)
@@ -50,14 +51,14 @@ export function checkMemberReadmitted (
   return errorOf('HIVE_REQUEST_DECIDED', `"${known.name}" does not wait for an approval since epoch ${since}`)
 }
 
-export function readmit (control: Control, id: NodeId): readonly Change[] {
+export function readmit(control: Control, id: NodeId): readonly Change[] {
   const known = control.members.get(id)
   if (known?.shutOutEpoch === undefined) return []
   const { shutOutEpoch: _ended, ...rest } = known
   return changeMember(control, { ...rest, readmittedEpoch: control.epoch })
 }
 
-function changeMember (control: Control, member: Member): readonly Change[] {
+function changeMember(control: Control, member: Member): readonly Change[] {
   put(control, 'members', member.id, member)
   return [{ type: 'member-changed', member }]
 }
@@ -73,9 +74,22 @@ export const readmissionRequests = ({ members, epochs }: Control): readonly Join
   [...members.values()].flatMap(member => {
     const { id, name, addresses, version, wanted, shutOutEpoch } = member
     const bump = shutOutEpoch === undefined ? undefined : epochs.find(({ epoch }) => epoch === shutOutEpoch)
-    return bump === undefined ? [] : [{
-      id: readmissionId(member), claim: { id, name, addresses, version }, voter: wanted === 'voter', token: null,
-      via: id, status: 'waiting', code: '', message: '', requestedIndex: bump.index, requestedAt: bump.at,
-      decidedIndex: index(0), decidedBy: ''
-    }]
+    return bump === undefined
+      ? []
+      : [
+          {
+            id: readmissionId(member),
+            claim: { id, name, addresses, version },
+            voter: wanted === 'voter',
+            token: null,
+            via: id,
+            status: 'waiting',
+            code: '',
+            message: '',
+            requestedIndex: bump.index,
+            requestedAt: bump.at,
+            decidedIndex: index(0),
+            decidedBy: ''
+          }
+        ]
   })

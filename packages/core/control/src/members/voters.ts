@@ -11,7 +11,7 @@ import { errorOf, unknownMember } from '../errors.ts'
 import type { Control, Member } from '../state.ts'
 import { put, setFields } from '../state-hash.ts'
 
-export function checkVoterWanted (control: Control, id: NodeId, wanted: Member['wanted']): ErrorDetails | null {
+export function checkVoterWanted(control: Control, id: NodeId, wanted: Member['wanted']): ErrorDetails | null {
   const known = control.members.get(id)
   if (known === undefined) return unknownMember(id)
   if (known.wanted === wanted) return null
@@ -19,7 +19,7 @@ export function checkVoterWanted (control: Control, id: NodeId, wanted: Member['
 }
 
 /** Whether one more voter would exceed the limit. `without` is a member that is being removed. */
-export function checkVoterLimit (control: Control, without?: NodeId): ErrorDetails | null {
+export function checkVoterLimit(control: Control, without?: NodeId): ErrorDetails | null {
   let wanted = 0
   for (const member of control.members.values()) if (member.wanted === 'voter' && member.id !== without) wanted++
   if (wanted < LIMITS.votersMax) return null
@@ -27,12 +27,12 @@ export function checkVoterLimit (control: Control, without?: NodeId): ErrorDetai
 }
 
 /** One of the current voters must remain: a member that is only wanted as a voter cannot elect a leader. */
-function checkLastVoter (control: Control, { id, name }: Member): ErrorDetails | null {
+function checkLastVoter(control: Control, { id, name }: Member): ErrorDetails | null {
   const stays = control.voters.some(other => other !== id && control.members.get(other)?.wanted === 'voter')
   return stays ? null : errorOf('HIVE_VOTER_LAST', `"${name}" is the only voter that stays`)
 }
 
-export function setWanted (control: Control, id: NodeId, wanted: Member['wanted']): readonly Change[] {
+export function setWanted(control: Control, id: NodeId, wanted: Member['wanted']): readonly Change[] {
   const known = control.members.get(id)
   if (known === undefined || known.wanted === wanted) return []
   const member = { ...known, wanted }
@@ -41,8 +41,9 @@ export function setWanted (control: Control, id: NodeId, wanted: Member['wanted'
 }
 
 /** A replacement does not change the number of voters, so the limit does not apply. */
-export function checkVoterReplaced (
-  control: Control, { member, by }: EntryBodies['voter-replaced']
+export function checkVoterReplaced(
+  control: Control,
+  { member, by }: EntryBodies['voter-replaced']
 ): ErrorDetails | null {
   const [before, after] = [control.members.get(member), control.members.get(by)]
   if (before === undefined) return unknownMember(member)
@@ -53,11 +54,11 @@ export function checkVoterReplaced (
 }
 
 export const applyVoterReplaced = (
-  control: Control, { member, by }: EntryBodies['voter-replaced']
-): readonly Change[] =>
-  [...setWanted(control, by, 'voter'), ...setWanted(control, member, 'member')]
+  control: Control,
+  { member, by }: EntryBodies['voter-replaced']
+): readonly Change[] => [...setWanted(control, by, 'voter'), ...setWanted(control, member, 'member')]
 
-export function applyVotersChanged (control: Control, body: EntryBodies['voters-changed']): readonly Change[] {
+export function applyVotersChanged(control: Control, body: EntryBodies['voters-changed']): readonly Change[] {
   const { voters, learners, outgoing = [] } = body
   setFields(control, { voters: [...voters], learners: [...learners], outgoing: [...outgoing] })
   return [{ type: 'voters-changed', voters: control.voters, learners: control.learners }]

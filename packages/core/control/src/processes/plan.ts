@@ -37,7 +37,7 @@ interface Plan {
 export const portKey = (member: Pick<Member, 'id'>, port: number): string => `port-${member.id}/${port}`
 
 /** @returns the processes that an entry would add, or why it is refused */
-export function planProcesses (
+export function planProcesses(
   control: PlanTables,
   { member: id, enables, adds }: EntryBodies['processes-added']
 ): readonly PlannedProcess[] | ErrorDetails {
@@ -50,16 +50,16 @@ export function planProcesses (
   const plan: Plan = { control, member, processes: [], taken: new Set() }
   for (const add of adds) {
     const role = enables.find(one => one.role === add.role) ?? control.roles.get(add.role)
-    const wrong = role === undefined
-      ? errorOf('HIVE_ROLE_UNKNOWN', `no role "${add.role}" is enabled`)
-      : addRole(plan, role, add)
+    const wrong =
+      role === undefined ? errorOf('HIVE_ROLE_UNKNOWN', `no role "${add.role}" is enabled`) : addRole(plan, role, add)
     if (wrong !== null) return wrong
   }
   return checkLimits(plan) ?? plan.processes
 }
 
-function checkEnabledRoles (
-  control: PlanTables, enables: EntryBodies['processes-added']['enables']
+function checkEnabledRoles(
+  control: PlanTables,
+  enables: EntryBodies['processes-added']['enables']
 ): ErrorDetails | null {
   const names = new Set(enables.map(({ role }) => role))
   if (names.size < enables.length)
@@ -77,12 +77,13 @@ function checkEnabledRoles (
   return null
 }
 
-function addRole (
-  plan: Plan, role: Placement & Pick<Role, 'processes' | 'user'>, add: ProcessRequest
+function addRole(
+  plan: Plan,
+  role: Placement & Pick<Role, 'processes' | 'user'>,
+  add: ProcessRequest
 ): ErrorDetails | null {
   const { member } = plan
-  if (!mayRunOn(role, member))
-    return errorOf('HIVE_PROCESS_ROLE', `role ${add.role} does not run on "${member.name}"`)
+  if (!mayRunOn(role, member)) return errorOf('HIVE_PROCESS_ROLE', `role ${add.role} does not run on "${member.name}"`)
   const { processes: all = [] } = role
   const chosen = add.template === '' ? all : all.filter(({ name }) => name === add.template)
   if (chosen.length === 0) {
@@ -104,7 +105,7 @@ function addRole (
   return null
 }
 
-function checkSettings ({ role, settings }: ProcessRequest, chosen: readonly ProcessTemplate[]): ErrorDetails | null {
+function checkSettings({ role, settings }: ProcessRequest, chosen: readonly ProcessTemplate[]): ErrorDetails | null {
   for (const [key, value] of Object.entries(settings)) {
     if (!chosen.some(({ opens }) => opens.includes(key))) {
       const which = chosen.map(({ name, opens }) => `${name} allows ${opens.join(', ') || 'no settings'}`).join('; ')
@@ -112,14 +113,20 @@ function checkSettings ({ role, settings }: ProcessRequest, chosen: readonly Pro
     }
     if (key === 'instances' && !(/^[1-9]\d{0,3}$/.test(value) && Number(value) <= LIMITS.processesMax)) {
       const found = value.slice(0, 40)
-      return errorOf('HIVE_PROCESS_SETTING', `instances is "${found}", expected a number from 1 to ${LIMITS.processesMax}`)
+      return errorOf(
+        'HIVE_PROCESS_SETTING',
+        `instances is "${found}", expected a number from 1 to ${LIMITS.processesMax}`
+      )
     }
   }
   return null
 }
 
-function addProcess (
-  plan: Plan, { role, settings }: ProcessRequest, template: ProcessTemplate, user: string | undefined
+function addProcess(
+  plan: Plan,
+  { role, settings }: ProcessRequest,
+  template: ProcessTemplate,
+  user: string | undefined
 ): ErrorDetails | null {
   const { member, processes, taken } = plan
   const [instance, name] = firstFreeInstance(plan, template.name)
@@ -146,7 +153,7 @@ function addProcess (
 }
 
 /** The lowest free instance number and the name, such as `b.web-1`. */
-function firstFreeInstance ({ control, member, taken }: Plan, template: string): readonly [number, string] {
+function firstFreeInstance({ control, member, taken }: Plan, template: string): readonly [number, string] {
   for (let instance = 1; ; instance++) {
     const name = `${member.name}.${template}-${instance}`
     const key = nameKey('process', name)
@@ -155,8 +162,9 @@ function firstFreeInstance ({ control, member, taken }: Plan, template: string):
 }
 
 /** Operators claim ports by the name of the member, so that key must be free as well. */
-function freePort (
-  { control, member, taken }: Plan, { name, port: first, most }: ProcessTemplate['endpoints'][number]
+function freePort(
+  { control, member, taken }: Plan,
+  { name, port: first, most }: ProcessTemplate['endpoints'][number]
 ): number | ErrorDetails {
   const holders: string[] = []
   const last = Math.min(first + most - 1, 65_535)
@@ -168,47 +176,77 @@ function freePort (
   }
   const shown = holders.slice(0, HOLDERS_SHOWN).join(', ')
   const extra = holders.length > HOLDERS_SHOWN ? ` and ${holders.length - HOLDERS_SHOWN} more` : ''
-  return errorOf('HIVE_PROCESS_PORTS', `no port from ${first} to ${last} of "${member.name}" is free for ${name}: ${shown}${extra}`)
+  return errorOf(
+    'HIVE_PROCESS_PORTS',
+    `no port from ${first} to ${last} of "${member.name}" is free for ${name}: ${shown}${extra}`
+  )
 }
 /** Holders in an error; all of them might not fit into a message. */
 const HOLDERS_SHOWN = 8
 
-function fillTemplate (
-  template: ProcessTemplate, role: string, instance: number, settings: Readonly<Record<string, string>>,
-  ports: ReadonlyMap<string, number>, { name, member }: { readonly name: string, readonly member: string }
+function fillTemplate(
+  template: ProcessTemplate,
+  role: string,
+  instance: number,
+  settings: Readonly<Record<string, string>>,
+  ports: ReadonlyMap<string, number>,
+  { name, member }: { readonly name: string; readonly member: string }
 ): ProcessDefinition & Readonly<Record<string, unknown>> {
-  const { managed, environment, endpoints, check, restarts, stop: { signal, ms, kills } } = template
+  const {
+    managed,
+    environment,
+    endpoints,
+    check,
+    restarts,
+    stop: { signal, ms, kills }
+  } = template
   const numbers = [...ports].map(([endpoint, port]) => [`port.${endpoint}`, String(port)] as const)
   const values = new Map([
-    ...Object.entries(settings), ...numbers, ['name', name], ['member', member], ['instance', String(instance)]
+    ...Object.entries(settings),
+    ...numbers,
+    ['name', name],
+    ['member', member],
+    ['instance', String(instance)]
   ] as ReadonlyArray<readonly [string, string]>)
   const fill = (text: string): string => text.replace(PLACEHOLDER, (whole, key: string) => values.get(key) ?? whole)
   return {
-    role, template: template.name, instance, managed, wanted: managed ? 'online' : 'watched',
+    role,
+    template: template.name,
+    instance,
+    managed,
+    wanted: managed ? 'online' : 'watched',
     command: template.command.map(fill),
     environment: Object.fromEntries(Object.entries(environment).map(([key, value]) => [key, fill(value)])),
     endpoints: endpoints.map(endpoint => ({ name: endpoint.name, port: ports.get(endpoint.name) ?? 0 })),
-    check: checkOf(check, ports, fill), restarts, stop: { signal, ms, kills }, settings: { ...settings }
+    check: checkOf(check, ports, fill),
+    restarts,
+    stop: { signal, ms, kills },
+    settings: { ...settings }
   }
 }
 const PLACEHOLDER = /\{\{([a-z][a-z0-9.-]{0,63})\}\}/g
 
-function checkOf (
-  check: ProcessTemplate['check'], ports: ReadonlyMap<string, number>, fill: (text: string) => string
+function checkOf(
+  check: ProcessTemplate['check'],
+  ports: ReadonlyMap<string, number>,
+  fill: (text: string) => string
 ): ProcessDefinition['check'] {
   if (check.type === 'pid-file') return { type: 'pid-file', path: fill(check.path) }
   const port = check.type === 'tcp' ? ports.get(check.endpoint) : undefined
   return port === undefined ? { type: 'none' } : { type: 'tcp', port }
 }
 
-function checkLimits ({ control, member, processes, taken }: Plan): ErrorDetails | null {
+function checkLimits({ control, member, processes, taken }: Plan): ErrorDetails | null {
   const here = childrenOf(control, member.id).filter(({ kind }) => kind === 'process').length
   if (here + processes.length > LIMITS.processesMax) {
     const most = `${here + processes.length} processes, at most ${LIMITS.processesMax}`
     return errorOf('HIVE_PROCESS_LIMIT', `"${member.name}" would have ${most}`)
   }
   if (control.resources.size + processes.length > LIMITS.resourcesMax)
-    return errorOf('HIVE_RESOURCE_LIMIT', `the cluster has ${control.resources.size} resources, at most ${LIMITS.resourcesMax}`)
+    return errorOf(
+      'HIVE_RESOURCE_LIMIT',
+      `the cluster has ${control.resources.size} resources, at most ${LIMITS.resourcesMax}`
+    )
   if (control.keys.size + taken.size <= LIMITS.keysMax) return null
   return errorOf('HIVE_KEY_LIMIT', `the cluster has ${control.keys.size} unique keys, at most ${LIMITS.keysMax}`)
 }

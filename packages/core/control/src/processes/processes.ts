@@ -22,17 +22,20 @@ export const PROCESS = 'process'
 
 type ProcessTables = Pick<Control, 'resources' | 'children' | 'members'>
 
-export interface Process { readonly resource: Resource, readonly definition: ProcessDefinition }
+export interface Process {
+  readonly resource: Resource
+  readonly definition: ProcessDefinition
+}
 
 /** @returns null for a resource that is no process */
-export function processOf (resource: Resource | undefined): Process | null {
+export function processOf(resource: Resource | undefined): Process | null {
   if (resource?.kind !== PROCESS) return null
   const definition = definitionOf(resource.definition)
   return definition === null ? null : { resource, definition }
 }
 
 /** The processes of one member, or all. */
-export function processesOf (control: ResourceTree, member?: NodeId): readonly Process[] {
+export function processesOf(control: ResourceTree, member?: NodeId): readonly Process[] {
   const found: Process[] = []
   for (const resource of member === undefined ? control.resources.values() : childrenOf(control, member)) {
     if (resource.kind !== PROCESS) continue
@@ -42,23 +45,38 @@ export function processesOf (control: ResourceTree, member?: NodeId): readonly P
   return found
 }
 
-export function checkProcessesAdded (control: Control, body: EntryBodies['processes-added']): ErrorDetails | null {
+export function checkProcessesAdded(control: Control, body: EntryBodies['processes-added']): ErrorDetails | null {
   const plan = planProcesses(control, body)
   return 'code' in plan ? plan : null
 }
 
-export function applyProcessesAdded (
-  control: Control, entry: EnvelopeOf<'processes-added'>, index: Index
+export function applyProcessesAdded(
+  control: Control,
+  entry: EnvelopeOf<'processes-added'>,
+  index: Index
 ): readonly Change[] {
-  const { body: { member, enables }, at } = entry
+  const {
+    body: { member, enables },
+    at
+  } = entry
   const plan = planProcesses(control, entry.body)
   if ('code' in plan) return []
   const changes = enables.flatMap(body => applyRoleEnabled(control, { ...entry, type: 'role-enabled', body }, index))
   for (const [place, { name, definition, keys }] of plan.entries()) {
     const id = processId(index, place)
     put(control, 'resources', id, {
-      id, kind: PROCESS, name, definition: { ...definition }, tags: {}, parent: member, keys: [...keys], version: 1,
-      createdIndex: index, createdAt: at, changedIndex: index, changedAt: at
+      id,
+      kind: PROCESS,
+      name,
+      definition: { ...definition },
+      tags: {},
+      parent: member,
+      keys: [...keys],
+      version: 1,
+      createdIndex: index,
+      createdAt: at,
+      changedIndex: index,
+      changedAt: at
     })
     updateKeys(control, id, [], keysOf({ kind: PROCESS, name, keys }), index, at)
   }
@@ -72,36 +90,50 @@ type Named = Pick<Process, 'definition'> & { readonly resource: Pick<Resource, '
 
 /** The environment variables of a process. */
 export const environmentOf = (
-  { resource: { id, name }, definition: { role, instance, endpoints, environment } }: Named, node: string
+  { resource: { id, name }, definition: { role, instance, endpoints, environment } }: Named,
+  node: string
 ): Readonly<Record<string, string>> => ({
-  HIVEMIND_PROCESS: name, HIVEMIND_PROCESS_ID: id, HIVEMIND_NODE: node, HIVEMIND_ROLE: role,
+  HIVEMIND_PROCESS: name,
+  HIVEMIND_PROCESS_ID: id,
+  HIVEMIND_NODE: node,
+  HIVEMIND_ROLE: role,
   HIVEMIND_INSTANCE: String(instance),
-  ...Object.fromEntries(endpoints.map(({ name: endpoint, port }) =>
-    [`PORT_${endpoint.toUpperCase().replaceAll('-', '_')}`, String(port)])),
+  ...Object.fromEntries(
+    endpoints.map(({ name: endpoint, port }) => [`PORT_${endpoint.toUpperCase().replaceAll('-', '_')}`, String(port)])
+  ),
   ...environment
 })
 
 const unknownProcess = (id: string): ErrorDetails => errorOf('HIVE_PROCESS_UNKNOWN', `there is no process ${id}`)
 
-function checkVersion ({ resource: { name, version } }: Process, from: number): ErrorDetails | null {
+function checkVersion({ resource: { name, version } }: Process, from: number): ErrorDetails | null {
   if (version === from) return null
-  return errorOf('HIVE_RESOURCE_CHANGED', `process ${name} is at version ${version}, and the command is based on ${from}`)
+  return errorOf(
+    'HIVE_RESOURCE_CHANGED',
+    `process ${name} is at version ${version}, and the command is based on ${from}`
+  )
 }
 
-export function checkProcessWanted (
-  control: ProcessTables, { id, from }: EntryBodies['process-wanted']
+export function checkProcessWanted(
+  control: ProcessTables,
+  { id, from }: EntryBodies['process-wanted']
 ): ErrorDetails | null {
   const found = processOf(control.resources.get(id))
   if (found === null) return unknownProcess(id)
-  const { resource: { name, parent }, definition } = found
+  const {
+    resource: { name, parent },
+    definition
+  } = found
   if (!definition.managed) return errorOf('HIVE_PROCESS_UNMANAGED', `process ${name} is not managed, only monitored`)
   if (!control.members.has(parent as NodeId))
     return errorOf('HIVE_MEMBER_UNKNOWN', `the node of process ${name} is no longer a member`)
   return checkVersion(found, from)
 }
 
-export function applyProcessWanted (
-  control: Control, { body, at }: EnvelopeOf<'process-wanted'>, index: Index
+export function applyProcessWanted(
+  control: Control,
+  { body, at }: EnvelopeOf<'process-wanted'>,
+  index: Index
 ): readonly Change[] {
   const found = processOf(control.resources.get(body.id))
   if (found === null) return []
@@ -109,19 +141,27 @@ export function applyProcessWanted (
   const version = resource.version + 1
   const change = body.wanted === 'restarted' ? { wanted: 'online', restarted: version } : { wanted: body.wanted }
   put(control, 'resources', resource.id, {
-    ...resource, definition: { ...definition, ...change }, version, changedIndex: index, changedAt: at
+    ...resource,
+    definition: { ...definition, ...change },
+    version,
+    changedIndex: index,
+    changedAt: at
   })
   return []
 }
 
 /** After its member was removed, a process can always be removed. */
-export function checkProcessRemoved (
-  control: ProcessTables, { body, reason }: Pick<EnvelopeOf<'process-removed'>, 'body' | 'reason'>
+export function checkProcessRemoved(
+  control: ProcessTables,
+  { body, reason }: Pick<EnvelopeOf<'process-removed'>, 'body' | 'reason'>
 ): ErrorDetails | null {
   const { id, from, state, forced } = body
   const found = processOf(control.resources.get(id))
   if (found === null) return unknownProcess(id)
-  const { resource: { name, parent }, definition: { managed, wanted } } = found
+  const {
+    resource: { name, parent },
+    definition: { managed, wanted }
+  } = found
   if (forced && reason === '')
     return errorOf('HIVE_PROCESS_FORCE', `process ${name} cannot be removed by force without a reason`)
   if (!forced && control.members.has(parent as NodeId)) {
@@ -133,15 +173,18 @@ export function checkProcessRemoved (
 
 export const applyProcessRemoved = (control: Control, entry: EnvelopeOf<'process-removed'>): readonly Change[] =>
   applyResourceRemoved(control, {
-    ...entry, type: 'resource-removed', body: { id: entry.body.id, from: entry.body.from }
+    ...entry,
+    type: 'resource-removed',
+    body: { id: entry.body.id, from: entry.body.from }
   })
 
 /**
  * Commands for resources must not change processes, which have commands of their own. Only the leader checks this,
  * since older releases accepted such entries and their meaning must not change.
  */
-export function checkReserved (
-  { resources }: Pick<Control, 'resources'>, { type, body }: { readonly type: string, readonly body: unknown }
+export function checkReserved(
+  { resources }: Pick<Control, 'resources'>,
+  { type, body }: { readonly type: string; readonly body: unknown }
 ): ErrorDetails | null {
   if (type === 'role-wrote') return checkReserved({ resources }, (body as EntryBodies['role-wrote']).fact)
   if (type === 'resource-created' && (body as EntryBodies['resource-created']).kind === PROCESS)

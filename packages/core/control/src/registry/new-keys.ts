@@ -11,11 +11,11 @@ import type { Control, Resource, Schema } from '../state.ts'
 import { conformToKind } from './kinds.ts'
 import { holderText, keysOf } from './unique-keys.ts'
 
-type Fact = { readonly [Type in EntryType]: { readonly type: Type, readonly body: EntryBodies[Type] } }[EntryType]
+type Fact = { readonly [Type in EntryType]: { readonly type: Type; readonly body: EntryBodies[Type] } }[EntryType]
 type NewKey = readonly [key: string, resource: string]
 
 /** Whether another holder has one of the new keys of an entry in another spelling. */
-export function checkSpelling (control: Control, entry: KnownEnvelope): ErrorDetails | null {
+export function checkSpelling(control: Control, entry: KnownEnvelope): ErrorDetails | null {
   for (const [key, resource] of newKeys(control, entry as Fact)) {
     const claim = claimsOf(control, key).find(one => one.id !== key && (resource === '' || one.resource !== resource))
     if (claim === undefined) continue
@@ -26,43 +26,57 @@ export function checkSpelling (control: Control, entry: KnownEnvelope): ErrorDet
 }
 
 /** Keys that an entry claims, except those that its resource holds already. */
-function newKeys (control: Control, { type, body }: Fact): readonly NewKey[] {
+function newKeys(control: Control, { type, body }: Fact): readonly NewKey[] {
   switch (type) {
-    case 'key-claimed': return [[body.key, '']]
-    case 'role-wrote': return newKeys(control, body.fact as Fact)
-    case 'resource-created': return keysAfter(control, body, body.kind)
-    case 'resource-changed': return keysAfter(control, body, control.resources.get(body.id)?.kind ?? '')
-    default: return []
+    case 'key-claimed':
+      return [[body.key, '']]
+    case 'role-wrote':
+      return newKeys(control, body.fact as Fact)
+    case 'resource-created':
+      return keysAfter(control, body, body.kind)
+    case 'resource-changed':
+      return keysAfter(control, body, control.resources.get(body.id)?.kind ?? '')
+    default:
+      return []
   }
 }
 
-function keysAfter (
-  control: Control, body: Pick<Resource, 'id' | 'name' | 'definition' | 'keys'>, kind: string
+function keysAfter(
+  control: Control,
+  body: Pick<Resource, 'id' | 'name' | 'definition' | 'keys'>,
+  kind: string
 ): readonly NewKey[] {
   const fitting = conformToKind(control, { ...body, kind })
   const claims = 'code' in fitting ? [] : fitting.claims
-  return keysOf({ ...body, kind, claims }).filter(key => control.keys.get(key)?.resource !== body.id)
+  return keysOf({ ...body, kind, claims })
+    .filter(key => control.keys.get(key)?.resource !== body.id)
     .map(key => [key, body.id])
 }
 
 type KeyTables = Pick<Control, 'resources' | 'kinds' | 'keys' | 'spellings'>
 
 /** The body of a new entry with its unique keys in their usual spelling. */
-export function withUsualKeys<Type extends EntryType> (
-  control: KeyTables, type: Type, body: EntryBodies[Type]
+export function withUsualKeys<Type extends EntryType>(
+  control: KeyTables,
+  type: Type,
+  body: EntryBodies[Type]
 ): EntryBodies[Type] {
   const fact = { type, body } as Fact
   switch (fact.type) {
-    case 'key-claimed': return { ...body, key: usualKey(fact.body.key) }
-    case 'key-released': return { ...body, key: claimsOf(control, fact.body.key)[0]?.id ?? fact.body.key }
-    case 'resource-created': return { ...body, ...usualFields(control, fact.body, fact.body.kind) }
+    case 'key-claimed':
+      return { ...body, key: usualKey(fact.body.key) }
+    case 'key-released':
+      return { ...body, key: claimsOf(control, fact.body.key)[0]?.id ?? fact.body.key }
+    case 'resource-created':
+      return { ...body, ...usualFields(control, fact.body, fact.body.kind) }
     case 'resource-changed':
       return { ...body, ...usualFields(control, fact.body, control.resources.get(fact.body.id)?.kind ?? '') }
     case 'role-wrote': {
       const { fact: written } = fact.body
       return { ...body, fact: { ...written, body: withUsualKeys(control, written.type, written.body) } }
     }
-    default: return body
+    default:
+      return body
   }
 }
 
@@ -70,7 +84,7 @@ export function withUsualKeys<Type extends EntryType> (
  * A valid draft with its keys in their usual spelling. The leader does this too, for roles and nodes of earlier
  * releases: of two entries in flight that claim one key, the second is refused only if both spell it alike.
  */
-export function withUsualSpelling (control: KeyTables, draft: Draft): Draft {
+export function withUsualSpelling(control: KeyTables, draft: Draft): Draft {
   const { type, body } = draft as KnownEnvelope
   const spelled = withUsualKeys(control, type, body)
   return spelled === body ? draft : { ...draft, body: spelled }
@@ -80,34 +94,34 @@ export function withUsualSpelling (control: KeyTables, draft: Draft): Draft {
  * Keys that a resource holds already keep their spelling, since another resource may hold the usual one from an earlier
  * release.
  */
-function usualFields (
-  { resources, kinds }: KeyTables, { id, keys, definition }: Pick<Resource, 'id' | 'keys' | 'definition'>, kind: string
+function usualFields(
+  { resources, kinds }: KeyTables,
+  { id, keys, definition }: Pick<Resource, 'id' | 'keys' | 'definition'>,
+  kind: string
 ): Pick<Resource, 'keys' | 'definition'> {
   const before = resources.get(id)
   const held = new Set(before === undefined ? [] : keysOf(before))
   const heldAs = new Map([...held].map(key => [usualKey(key), key]))
-  const spell = (key: string): string => held.has(key) ? key : heldAs.get(usualKey(key)) ?? usualKey(key)
+  const spell = (key: string): string => (held.has(key) ? key : (heldAs.get(usualKey(key)) ?? usualKey(key)))
   const schema = kinds.get(kind)?.schema
   const spelled = keys.map(spell)
   // A key that was given twice is an error; one in two spellings is not.
   const isDistinct = new Set(keys).size === keys.length
   return {
     keys: isDistinct ? [...new Set(spelled)] : spelled,
-    definition: schema === undefined ? definition : spellFields(schema, definition, spell) as Resource['definition']
+    definition: schema === undefined ? definition : (spellFields(schema, definition, spell) as Resource['definition'])
   }
 }
 
 /** Spell the values that claim keys by the schema. */
-function spellFields (
-  { key, items, properties = {} }: Schema,
-  value: unknown,
-  spell: (key: string) => string
-): unknown {
+function spellFields({ key, items, properties = {} }: Schema, value: unknown, spell: (key: string) => string): unknown {
   if (typeof value === 'string') return key === undefined ? value : spell(`${key}-${value}`).slice(key.length + 1)
   if (Array.isArray(value)) return items === undefined ? value : value.map(one => spellFields(items, one, spell))
   if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => {
-    const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
-    return [name, schema === undefined ? one : spellFields(schema, one, spell)]
-  }))
+  return Object.fromEntries(
+    Object.entries(value).map(([name, one]) => {
+      const schema = Object.hasOwn(properties, name) ? properties[name] : undefined
+      return [name, schema === undefined ? one : spellFields(schema, one, spell)]
+    })
+  )
 }

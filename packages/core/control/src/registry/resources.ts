@@ -19,7 +19,7 @@ const unknownResource = (id: string): ErrorDetails => errorOf('HIVE_RESOURCE_UNK
 
 const displayName = ({ kind, name, id }: Resource): string => `${kind}/${name} (${id})`
 
-export function checkResourceCreated (control: Control, body: EntryBodies['resource-created']): ErrorDetails | null {
+export function checkResourceCreated(control: Control, body: EntryBodies['resource-created']): ErrorDetails | null {
   const { id, parent } = body
   const before = control.resources.get(id)
   if (before !== undefined) return errorOf('HIVE_RESOURCE_TAKEN', `${id} is ${displayName(before)}`)
@@ -29,26 +29,39 @@ export function checkResourceCreated (control: Control, body: EntryBodies['resou
   }
   const fitting = conformToKind(control, body)
   if ('code' in fitting) return fitting
-  return checkDefinitionBytes(control, bytesOf(fitting)) ?? checkParent(control, parent, id) ??
+  return (
+    checkDefinitionBytes(control, bytesOf(fitting)) ??
+    checkParent(control, parent, id) ??
     checkKeys(control, keysOf({ ...body, claims: fitting.claims }), id)
+  )
 }
 
 /** The definition with its defaults and claimed keys. An error cannot occur here, since it was checked before. */
-function conformed (fitting: Conformed | ErrorDetails): Pick<Resource, 'definition' | 'claims'> {
+function conformed(fitting: Conformed | ErrorDetails): Pick<Resource, 'definition' | 'claims'> {
   if ('code' in fitting) return { definition: {} }
   const { definition, claims } = fitting
   return claims.length === 0 ? { definition } : { definition, claims }
 }
 
-export function applyResourceCreated (
+export function applyResourceCreated(
   control: Control,
   { body, at }: EnvelopeOf<'resource-created'>,
   index: Index
 ): readonly Change[] {
   const { id, kind, name, tags, parent, keys } = body
   const made: Resource = {
-    id, kind, name, ...conformed(conformToKind(control, body)), tags, parent, keys: [...keys], version: 1,
-    createdIndex: index, createdAt: at, changedIndex: index, changedAt: at
+    id,
+    kind,
+    name,
+    ...conformed(conformToKind(control, body)),
+    tags,
+    parent,
+    keys: [...keys],
+    version: 1,
+    createdIndex: index,
+    createdAt: at,
+    changedIndex: index,
+    changedAt: at
   }
   put(control, 'resources', id, made)
   control.definitionBytes += bytesOf(made)
@@ -56,7 +69,7 @@ export function applyResourceCreated (
   return []
 }
 
-export function checkResourceChanged (control: Control, body: EntryBodies['resource-changed']): ErrorDetails | null {
+export function checkResourceChanged(control: Control, body: EntryBodies['resource-changed']): ErrorDetails | null {
   const { id, from, parent } = body
   const before = control.resources.get(id)
   if (before === undefined) return unknownResource(id)
@@ -65,11 +78,14 @@ export function checkResourceChanged (control: Control, body: EntryBodies['resou
   if (stale !== null) return stale
   const fitting = conformToKind(control, wanted)
   if ('code' in fitting) return fitting
-  return checkDefinitionBytes(control, bytesOf(fitting) - bytesOf(before)) ?? checkParent(control, parent, id) ??
+  return (
+    checkDefinitionBytes(control, bytesOf(fitting) - bytesOf(before)) ??
+    checkParent(control, parent, id) ??
     checkKeys(control, keysOf({ ...wanted, claims: fitting.claims }), id)
+  )
 }
 
-export function applyResourceChanged (
+export function applyResourceChanged(
   control: Control,
   { body, at }: EnvelopeOf<'resource-changed'>,
   index: Index
@@ -79,8 +95,15 @@ export function applyResourceChanged (
   const { name, tags, parent, keys } = body
   const { claims: _before, ...rest } = before
   const after: Resource = {
-    ...rest, ...conformed(conformToKind(control, { ...body, kind: before.kind })), name, tags, parent, keys: [...keys],
-    version: before.version + 1, changedIndex: index, changedAt: at
+    ...rest,
+    ...conformed(conformToKind(control, { ...body, kind: before.kind })),
+    name,
+    tags,
+    parent,
+    keys: [...keys],
+    version: before.version + 1,
+    changedIndex: index,
+    changedAt: at
   }
   put(control, 'resources', before.id, after)
   control.definitionBytes += bytesOf(after) - bytesOf(before)
@@ -88,8 +111,9 @@ export function applyResourceChanged (
   return []
 }
 
-export function checkResourceRemoved (
-  control: ResourceTree, { id, from }: EntryBodies['resource-removed']
+export function checkResourceRemoved(
+  control: ResourceTree,
+  { id, from }: EntryBodies['resource-removed']
 ): ErrorDetails | null {
   const before = control.resources.get(id)
   if (before === undefined) return unknownResource(id)
@@ -98,7 +122,7 @@ export function checkResourceRemoved (
   return errorOf('HIVE_RESOURCE_PARENT', `${displayName(before)} has ${displayName(child)} below it`)
 }
 
-export function applyResourceRemoved (control: Control, { body }: EnvelopeOf<'resource-removed'>): readonly Change[] {
+export function applyResourceRemoved(control: Control, { body }: EnvelopeOf<'resource-removed'>): readonly Change[] {
   const before = control.resources.get(body.id)
   if (before === undefined) return []
   drop(control, 'resources', before.id)
@@ -111,7 +135,7 @@ export function applyResourceRemoved (control: Control, { body }: EnvelopeOf<'re
  * A member was removed: its resources lose their parent. They keep their unique keys until an operator decides, since
  * an address that may still be in use must not be given away automatically.
  */
-export function detachChildren (control: Control, member: NodeId): void {
+export function detachChildren(control: Control, member: NodeId): void {
   for (const resource of childrenOf(control, member))
     put(control, 'resources', resource.id, { ...resource, parent: '', version: resource.version + 1 })
 }
@@ -127,16 +151,20 @@ const checkDefinitionBytes = (control: Control, extra: number): ErrorDetails | n
   extra <= 0 || control.definitionBytes + extra <= LIMITS.definitionBytesSumMax
     ? null
     : errorOf(
-      'HIVE_RESOURCE_LIMIT',
-      `the definitions of all resources have ${control.definitionBytes} bytes, at most ${LIMITS.definitionBytesSumMax} expected`
-    )
+        'HIVE_RESOURCE_LIMIT',
+        `the definitions of all resources have ${control.definitionBytes} bytes, at most ${LIMITS.definitionBytesSumMax} expected`
+      )
 
-const checkVersion = (before: Resource, from: number): ErrorDetails | null => before.version === from
-  ? null
-  : errorOf('HIVE_RESOURCE_CHANGED', `${displayName(before)} is at version ${before.version}, and the command is based on ${from}`)
+const checkVersion = (before: Resource, from: number): ErrorDetails | null =>
+  before.version === from
+    ? null
+    : errorOf(
+        'HIVE_RESOURCE_CHANGED',
+        `${displayName(before)} is at version ${before.version}, and the command is based on ${from}`
+      )
 
 /** A parent is a member or a resource, without cycles. */
-function checkParent ({ resources, members }: Control, parent: string, id: string): ErrorDetails | null {
+function checkParent({ resources, members }: Control, parent: string, id: string): ErrorDetails | null {
   let above = parent
   for (let levels = 1; above !== '' && !members.has(above as NodeId); levels++) {
     const found = resources.get(above)

@@ -6,7 +6,7 @@ import { shown } from './schema.ts'
  * The next schema, in which the fields that it has dropped stay as optional ones. It may not have been checked yet, so
  * any part of it may be null.
  */
-export function keepFields (present: Schema | undefined, next: Schema): Schema {
+export function keepFields(present: Schema | undefined, next: Schema): Schema {
   if (present === undefined || present.type !== next?.type) return next
   if (next.items !== undefined) return { ...next, items: keepFields(present.items, next.items) }
   const fields = Object.entries(present.properties ?? {})
@@ -27,7 +27,7 @@ const UPPER_BOUNDS = ['maximum', 'maxLength', 'maxItems'] as const
  * How the next schema refuses a value that the present one accepts; null if it refuses none. A new optional field does
  * not count, although a producer may have sent an unknown field of that name.
  */
-export function narrowingOf (present: Schema, next: Schema, path: string): string | null {
+export function narrowingOf(present: Schema, next: Schema, path: string): string | null {
   if (next.type !== present.type && !(present.type === 'integer' && next.type === 'number'))
     return `${path} changes from ${present.type} to ${next.type}`
   const own = lostValues(present, next) ?? tighterBound(present, next)
@@ -38,20 +38,21 @@ export function narrowingOf (present: Schema, next: Schema, path: string): strin
     : narrowingOf(present.items, next.items, `${path}[]`)
 }
 
-function lostValues (present: Schema, next: Schema): string | null {
+function lostValues(present: Schema, next: Schema): string | null {
   if (next.enum === undefined) return null
   if (present.enum === undefined) return 'accepts only certain values'
   const lost = present.enum.find(value => !next.enum?.includes(value))
   return lost === undefined ? null : `no longer accepts ${shown(lost)}`
 }
 
-function tighterBound (present: Schema, next: Schema): string | null {
-  const bound = LOWER_BOUNDS.find(name => (next[name] ?? -Infinity) > (present[name] ?? -Infinity)) ??
+function tighterBound(present: Schema, next: Schema): string | null {
+  const bound =
+    LOWER_BOUNDS.find(name => (next[name] ?? -Infinity) > (present[name] ?? -Infinity)) ??
     UPPER_BOUNDS.find(name => (next[name] ?? Infinity) < (present[name] ?? Infinity))
   return bound === undefined ? null : `gets a ${bound} of ${next[bound]}`
 }
 
-function narrowedField (present: Schema, next: Schema, path: string): string | null {
+function narrowedField(present: Schema, next: Schema, path: string): string | null {
   const required = next.required?.find(name => !present.required?.includes(name))
   if (required !== undefined) return `${path}.${required} becomes required`
   const fields = new Map(Object.entries(present.properties ?? {}))
@@ -64,7 +65,7 @@ function narrowedField (present: Schema, next: Schema, path: string): string | n
 }
 
 /** The paths of the fields that only the next schema has. */
-export function addedFields (present: Schema, next: Schema, path: string): string[] {
+export function addedFields(present: Schema, next: Schema, path: string): string[] {
   if (present.items !== undefined && next.items !== undefined)
     return addedFields(present.items, next.items, `${path}[]`)
   const fields = new Map(Object.entries(present.properties ?? {}))

@@ -17,7 +17,11 @@ export interface Conformed {
 }
 
 /** A field that does not match the schema. */
-export interface Mismatch { readonly field: string, readonly found: unknown, readonly expected: string }
+export interface Mismatch {
+  readonly field: string
+  readonly found: unknown
+  readonly expected: string
+}
 
 const LEVELS_MAX = 8
 const FIELD = /^[A-Za-z_$][A-Za-z0-9_$.-]{0,62}$/
@@ -28,7 +32,9 @@ const isText = (value: unknown): boolean => typeof value === 'string' && value.i
 
 type Keyword = readonly [holds: (value: unknown) => boolean, expected: string]
 const COMMON_KEYWORDS: Readonly<Record<string, Keyword>> = {
-  type: [isText, 'a type'], title: [isText, 'text'], description: [isText, 'text'],
+  type: [isText, 'a type'],
+  title: [isText, 'text'],
+  description: [isText, 'text'],
   default: [value => isPlain(value, LEVELS_MAX), 'a value'],
   enum: [value => Array.isArray(value) && value.length > 0 && value.every(one => isPlain(one, 0)), 'a list of values']
 }
@@ -49,13 +55,13 @@ const KEYWORDS: Readonly<Record<Schema['type'], Readonly<Record<string, Keyword>
 }
 
 /** @returns what is wrong with a schema; null when it is valid */
-export function schemaProblem (value: unknown): string | null {
+export function schemaProblem(value: unknown): string | null {
   const problem = problemAt(value, 'schema', LEVELS_MAX)
   if (problem !== null || (value as Schema).type === 'object') return problem
   return `schema.type is ${shown((value as Schema).type)}, expected object`
 }
 
-function problemAt (value: unknown, path: string, levels: number): string | null {
+function problemAt(value: unknown, path: string, levels: number): string | null {
   if (!isObject(value)) return `${path} is ${shown(value)}, expected a schema`
   if (levels === 0) return `${path} is deeper than ${LEVELS_MAX} levels`
   const { type } = value
@@ -64,14 +70,15 @@ function problemAt (value: unknown, path: string, levels: number): string | null
   const keywords = { ...COMMON_KEYWORDS, ...KEYWORDS[type as Schema['type']] }
   for (const [keyword, given] of Object.entries(value)) {
     const known = Object.hasOwn(keywords, keyword) ? keywords[keyword] : undefined
-    if (known === undefined) return `${path}.${keyword.slice(0, 40)} is no keyword of ${type}, expected one of ${Object.keys(keywords).join(', ')}`
+    if (known === undefined)
+      return `${path}.${keyword.slice(0, 40)} is no keyword of ${type}, expected one of ${Object.keys(keywords).join(', ')}`
     const [holds, expected] = known
     if (!holds(given)) return `${path}.${keyword} is ${shown(given)}, expected ${expected}`
   }
   return insideProblem(value as unknown as Schema, path, levels)
 }
 
-function insideProblem (schema: Schema, path: string, levels: number): string | null {
+function insideProblem(schema: Schema, path: string, levels: number): string | null {
   const { properties = {}, items, required = [], key } = schema
   for (const [name, field] of Object.entries(properties)) {
     if (!FIELD.test(name)) return `${path}.properties has ${shown(name)}, expected the name of a field`
@@ -89,15 +96,17 @@ function insideProblem (schema: Schema, path: string, levels: number): string | 
 }
 
 /** The fields that claim unique keys, with their families. Schemas with equal texts claim the same keys. */
-export function keyFields (schema: Schema, path = ''): string {
+export function keyFields(schema: Schema, path = ''): string {
   const { key, items, properties = {} } = schema
   const own = key === undefined ? '' : `${path}=${key};`
-  const inside = Object.keys(properties).sort().map(name => keyFields(properties[name] as Schema, `${path}.${name}`))
+  const inside = Object.keys(properties)
+    .sort()
+    .map(name => keyFields(properties[name] as Schema, `${path}.${name}`))
   return own + (items === undefined ? '' : keyFields(items, `${path}[]`)) + inside.join('')
 }
 
 /** Validate a definition and fill in defaults. */
-export function conform (schema: Schema, definition: Readonly<Record<string, unknown>>): Conformed | Mismatch {
+export function conform(schema: Schema, definition: Readonly<Record<string, unknown>>): Conformed | Mismatch {
   const claims: string[] = []
   const filled = fill(schema, definition, 'definition', claims)
   if ('expected' in filled) return filled
@@ -108,14 +117,14 @@ export function conform (schema: Schema, definition: Readonly<Record<string, unk
  * The first field of a value that does not match; null if all do. Unknown fields are accepted. An event can be far
  * larger than a definition, so this copies nothing, and visits the fields of the value instead of those of the schema.
  */
-export function mismatchIn (schema: Schema, found: unknown, field: string): Mismatch | null {
+export function mismatchIn(schema: Schema, found: unknown, field: string): Mismatch | null {
   const expected = expectationOf(schema, found)
   if (expected !== null) return { field, found, expected }
   if (Array.isArray(found)) return mismatchInList(schema, found, field)
   return isObject(found) ? mismatchInObject(schema, found, field) : null
 }
 
-function mismatchInList ({ items }: Schema, found: readonly unknown[], field: string): Mismatch | null {
+function mismatchInList({ items }: Schema, found: readonly unknown[], field: string): Mismatch | null {
   if (items === undefined) return null
   for (const [at, item] of found.entries()) {
     const inner = mismatchIn(items, item, '')
@@ -124,8 +133,10 @@ function mismatchInList ({ items }: Schema, found: readonly unknown[], field: st
   return null
 }
 
-function mismatchInObject (
-  { properties = {}, required }: Schema, found: Record<string, unknown>, field: string
+function mismatchInObject(
+  { properties = {}, required }: Schema,
+  found: Record<string, unknown>,
+  field: string
 ): Mismatch | null {
   const missing = required?.find(name => !Object.hasOwn(found, name))
   if (missing !== undefined) return { field: `${field}.${missing}`, found: undefined, expected: 'a value' }
@@ -137,7 +148,7 @@ function mismatchInObject (
 }
 
 /** @returns what the schema expects in place of the value; null if it fits, apart from what it contains */
-function expectationOf (schema: Schema, found: unknown): string | null {
+function expectationOf(schema: Schema, found: unknown): string | null {
   const { type } = schema
   if (!isOfType(type, found)) return type === 'integer' ? 'a whole number' : `a value of type ${type}`
   if (schema.enum !== undefined && !schema.enum.includes(found)) return schema.enum.map(shown).join(' or ')
@@ -146,7 +157,7 @@ function expectationOf (schema: Schema, found: unknown): string | null {
 
 type Filled = { readonly value: unknown } | Mismatch
 
-function fill (schema: Schema, found: unknown, field: string, claims: string[]): Filled {
+function fill(schema: Schema, found: unknown, field: string, claims: string[]): Filled {
   const unfit = (expected: string): Mismatch => ({ field, found, expected })
   const expected = expectationOf(schema, found)
   if (expected !== null) return unfit(expected)
@@ -159,18 +170,23 @@ function fill (schema: Schema, found: unknown, field: string, claims: string[]):
   return isObject(found) ? fillObject(schema, found, field, claims) : { value: found }
 }
 
-function isOfType (type: Schema['type'], value: unknown): boolean {
+function isOfType(type: Schema['type'], value: unknown): boolean {
   switch (type) {
-    case 'integer': return Number.isSafeInteger(value)
-    case 'number': return Number.isFinite(value)
-    case 'array': return Array.isArray(value)
-    case 'object': return isObject(value)
-    default: return typeof value === type
+    case 'integer':
+      return Number.isSafeInteger(value)
+    case 'number':
+      return Number.isFinite(value)
+    case 'array':
+      return Array.isArray(value)
+    case 'object':
+      return isObject(value)
+    default:
+      return typeof value === type
   }
 }
 
 /** @returns the expected size; null when the value is within bounds */
-function outOfBounds (schema: Schema, value: unknown): string | null {
+function outOfBounds(schema: Schema, value: unknown): string | null {
   const between = (least = 0, most: number | undefined, size: number, what: string): string | null =>
     size >= least && size <= (most ?? Number.POSITIVE_INFINITY) ? null : `${rangeOf(least, most)} ${what}`.trim()
   const { minLength, maxLength, minItems, maxItems, minimum = Number.NEGATIVE_INFINITY, maximum } = schema
@@ -180,12 +196,12 @@ function outOfBounds (schema: Schema, value: unknown): string | null {
   return typeof value === 'number' ? between(minimum, maximum, value, '') : null
 }
 
-function rangeOf (least: number, most: number | undefined): string {
+function rangeOf(least: number, most: number | undefined): string {
   if (most === undefined) return `at least ${least}`
   return least === Number.NEGATIVE_INFINITY ? `at most ${most}` : `${least} to ${most}`
 }
 
-function fillList ({ items }: Schema, found: readonly unknown[], field: string, claims: string[]): Filled {
+function fillList({ items }: Schema, found: readonly unknown[], field: string, claims: string[]): Filled {
   if (items === undefined) return { value: found }
   const value: unknown[] = []
   for (const [at, one] of found.entries()) {
@@ -196,9 +212,11 @@ function fillList ({ items }: Schema, found: readonly unknown[], field: string, 
   return { value }
 }
 
-function fillObject (
-  { properties = {}, required = [], additionalProperties = true }: Schema, found: Record<string, unknown>,
-  field: string, claims: string[]
+function fillObject(
+  { properties = {}, required = [], additionalProperties = true }: Schema,
+  found: Record<string, unknown>,
+  field: string,
+  claims: string[]
 ): Filled {
   const value: Record<string, unknown> = { ...found }
   const stray = Object.keys(found).find(name => !Object.hasOwn(properties, name))

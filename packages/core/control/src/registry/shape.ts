@@ -16,15 +16,14 @@ export const holder = text(/^[\x21-\x7e]{1,128}$/, '1 to 128 printable character
 export const keys = listOf(key, LIMITS.resourceKeysMax)
 
 export const tagKey = text(TAG_KEY, 'the key of a tag: up to 63 lower-case letters, digits and signs')
-export const tags = check(
-  `at most ${LIMITS.resourceTagsMax} tags, as zone=ams`,
-  value => {
-    if (!isObject(value)) return false
-    const rows = Object.entries(value)
-    return rows.length <= LIMITS.resourceTagsMax &&
-      rows.every(([tag, one]) => TAG_KEY.test(tag) && typeof one === 'string' && TAG_VALUE.test(one))
-  }
-)
+export const tags = check(`at most ${LIMITS.resourceTagsMax} tags, as zone=ams`, value => {
+  if (!isObject(value)) return false
+  const rows = Object.entries(value)
+  return (
+    rows.length <= LIMITS.resourceTagsMax &&
+    rows.every(([tag, one]) => TAG_KEY.test(tag) && typeof one === 'string' && TAG_VALUE.test(one))
+  )
+})
 
 /** Nesting of a definition. */
 const LEVELS_MAX = 8
@@ -39,12 +38,16 @@ export const definition: Check = check(
 )
 
 /** Whether a value does not change when it is stored as JSON. */
-export function isPlain (value: unknown, levels: number): boolean {
+export function isPlain(value: unknown, levels: number): boolean {
   if (value === null || typeof value === 'boolean') return true
   if (typeof value === 'number') return Number.isFinite(value)
   if (typeof value === 'string') return value.isWellFormed()
   if (levels === 0) return false
   if (Array.isArray(value)) return Array.from(value).every(one => isPlain(one, levels - 1))
-  return isObject(value) && Object.keys(value).every(field =>
-    field !== '__proto__' && field.isWellFormed() && isPlain(value[field], levels - 1))
+  return (
+    isObject(value) &&
+    Object.keys(value).every(
+      field => field !== '__proto__' && field.isWellFormed() && isPlain(value[field], levels - 1)
+    )
+  )
 }

@@ -16,19 +16,22 @@ import { drop, put } from '../state-hash.ts'
 export const nameKey = (kind: string, name: string): string => `name-${kind}/${name}`
 
 /** All keys of a resource: its name, the explicit ones, and those that its definition claims. */
-export const keysOf = (
-  { kind, name, keys, claims = [] }: Pick<Resource, 'kind' | 'name' | 'keys' | 'claims'>
-): readonly string[] => [nameKey(kind, name), ...keys, ...claims]
+export const keysOf = ({
+  kind,
+  name,
+  keys,
+  claims = []
+}: Pick<Resource, 'kind' | 'name' | 'keys' | 'claims'>): readonly string[] => [nameKey(kind, name), ...keys, ...claims]
 
 /** The holder of a key, for messages. */
-export function holderText ({ resources }: Pick<Control, 'resources'>, { resource, holder }: KeyClaim): string {
+export function holderText({ resources }: Pick<Control, 'resources'>, { resource, holder }: KeyClaim): string {
   if (resource === '') return `"${holder}"`
   const found = resources.get(resource)
   return found === undefined ? resource : `${found.kind}/${found.name} (${resource})`
 }
 
 /** Whether a resource can hold these keys; it may hold some of them already. */
-export function checkKeys (control: Control, keys: readonly string[], resource: string): ErrorDetails | null {
+export function checkKeys(control: Control, keys: readonly string[], resource: string): ErrorDetails | null {
   if (new Set(keys).size < keys.length) {
     return errorOf('HIVE_KEY_TWICE', `keys are ${keys.join(', ').slice(0, 300)}, each expected once`)
   }
@@ -48,8 +51,13 @@ const keysFull = ({ keys }: Control): ErrorDetails =>
   errorOf('HIVE_KEY_LIMIT', `the cluster has ${keys.size} unique keys, at most ${LIMITS.keysMax}`)
 
 /** Release the keys that a resource no longer has, and claim the new ones. */
-export function updateKeys (
-  control: Control, resource: string, before: readonly string[], after: readonly string[], index: Index, at: WallMs
+export function updateKeys(
+  control: Control,
+  resource: string,
+  before: readonly string[],
+  after: readonly string[],
+  index: Index,
+  at: WallMs
 ): void {
   for (const key of before) if (!after.includes(key)) drop(control, 'keys', key)
   for (const key of after) {
@@ -60,8 +68,10 @@ export function updateKeys (
 export const checkKeyClaimed = (control: Control, { key }: EntryBodies['key-claimed']): ErrorDetails | null =>
   checkKeys(control, [key], '')
 
-export function applyKeyClaimed (
-  control: Control, { body, at }: EnvelopeOf<'key-claimed'>, index: Index
+export function applyKeyClaimed(
+  control: Control,
+  { body, at }: EnvelopeOf<'key-claimed'>,
+  index: Index
 ): readonly Change[] {
   const { key, holder } = body
   put(control, 'keys', key, { id: key, resource: '', holder, index, at })
@@ -69,7 +79,7 @@ export function applyKeyClaimed (
 }
 
 /** Only the holder can release a key, so a late release does not take it from the next holder. */
-export function checkKeyReleased (control: Control, { key, holder }: EntryBodies['key-released']): ErrorDetails | null {
+export function checkKeyReleased(control: Control, { key, holder }: EntryBodies['key-released']): ErrorDetails | null {
   const claim = control.keys.get(key)
   if (claim === undefined) return errorOf('HIVE_KEY_UNKNOWN', `${key} has no holder`)
   if (claim.resource !== '') {
@@ -79,7 +89,7 @@ export function checkKeyReleased (control: Control, { key, holder }: EntryBodies
   return errorOf('HIVE_KEY_HOLDER', `${key} is held by "${claim.holder}", not by "${holder}"`)
 }
 
-export function applyKeyReleased (control: Control, { body }: EnvelopeOf<'key-released'>): readonly Change[] {
+export function applyKeyReleased(control: Control, { body }: EnvelopeOf<'key-released'>): readonly Change[] {
   drop(control, 'keys', body.key)
   return []
 }

@@ -24,23 +24,28 @@ const keyOf = (role: string, name: string, member: NodeId | '' = ''): string => 
 
 /** The record that a holder of the role follows. */
 export const consumerAt = (
-  { consumers }: Table, role: Pick<Role, 'id' | 'holders'>, name: string, holder: NodeId
+  { consumers }: Table,
+  role: Pick<Role, 'id' | 'holders'>,
+  name: string,
+  holder: NodeId
 ): Consumer | undefined => consumers.get(keyOf(role.id, name, role.holders === 0 ? holder : ''))
 
 /** Whether a node got a consumer later than the first nodes of its role did. */
-export function isLatecomer ({ consumers }: Table, { role, name, checkpoint }: Consumer): boolean {
+export function isLatecomer({ consumers }: Table, { role, name, checkpoint }: Consumer): boolean {
   // The log has no checkpoints of single nodes, so these still name the entries that have started the two records.
   return checkpoint.movedIndex > (consumers.get(keyOf(role, name))?.checkpoint.movedIndex ?? Infinity)
 }
 
 /** The consumers of a role, followed by those of the version to which it is being updated. */
-export const declaredConsumers = ({ consumes = [], update }: Role): readonly ConsumerSpec[] =>
-  [...consumes, ...update?.to.consumes ?? []]
+export const declaredConsumers = ({ consumes = [], update }: Role): readonly ConsumerSpec[] => [
+  ...consumes,
+  ...(update?.to.consumes ?? [])
+]
 
 export const mayStartConsumers = ({ type }: Change): boolean => type === 'roles-changed' || type === 'member-joined'
 
 /** Store the start of each consumer that is new, or new on a node. */
-export function startConsumers (control: Control, index: Index): void {
+export function startConsumers(control: Control, index: Index): void {
   for (const role of control.roles.values()) {
     for (const spec of declaredConsumers(role)) {
       const members = role.holders === 0 ? [...control.members.keys()].filter(id => runsOn(control, role, id)) : []
@@ -50,13 +55,17 @@ export function startConsumers (control: Control, index: Index): void {
   }
 }
 
-function recordSdkStore (control: Control, id: string): void {
+function recordSdkStore(control: Control, id: string): void {
   const record = control.consumers.get(id)
   if (record !== undefined && !record.hadSdkStore) put(control, 'consumers', id, { ...record, hadSdkStore: true })
 }
 
-function startConsumer (
-  control: Control, role: string, { name, from }: ConsumerSpec, member: NodeId | '', index: Index
+function startConsumer(
+  control: Control,
+  role: string,
+  { name, from }: ConsumerSpec,
+  member: NodeId | '',
+  index: Index
 ): void {
   const id = keyOf(role, name, member)
   if (control.consumers.has(id)) return
@@ -64,13 +73,21 @@ function startConsumer (
   const { recoveries = [], isUnconfirmed = false } = control.consumers.get(keyOf(role, name)) ?? {}
   const start = from === 'oldest' ? null : index
   put(control, 'consumers', id, {
-    id, role, name, member, start, movedIndex: index, target: null, recoveries, isUnconfirmed,
+    id,
+    role,
+    name,
+    member,
+    start,
+    movedIndex: index,
+    target: null,
+    recoveries,
+    isUnconfirmed,
     checkpoint: { applied: null, scanned: start, movedIndex: index }
   })
 }
 
 /** A restore or a recovery has begun a new history at that entry. */
-export function suspendConsumers (control: Control, index: Index): void {
+export function suspendConsumers(control: Control, index: Index): void {
   for (const record of [...control.consumers.values()])
     put(control, 'consumers', record.id, { ...record, recoveries: [...record.recoveries, index], isUnconfirmed: true })
 }
@@ -79,13 +96,13 @@ const unknown = (role: string, consumer: string): ErrorDetails =>
   errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role} has no consumer "${consumer}" there`)
 
 /** A place in the future would skip events that nobody has seen. */
-function checkReached ({ appliedIndex }: Control, index: Index | null): ErrorDetails | null {
+function checkReached({ appliedIndex }: Control, index: Index | null): ErrorDetails | null {
   if (index === null || index <= appliedIndex) return null
   return errorOf('HIVE_CONSUMER_POSITION', `entry ${index} is beyond the end of the log, which is ${appliedIndex}`)
 }
 
 /** A checkpoint names its fence and the last move, so that a late one undoes neither a successor's work nor a move. */
-export function checkConsumerCheckpointed (control: Control, body: Checkpointed): ErrorDetails | null {
+export function checkConsumerCheckpointed(control: Control, body: Checkpointed): ErrorDetails | null {
   const { role, consumer, member, fence, movedIndex, scanned } = body
   if (control.roles.get(role)?.holders !== 1 || fenceOf(control, role, member) !== fence)
     return errorOf('HIVE_ROLE_FENCED', `${member} is not the only holder of role ${role} with fence ${fence}`)
@@ -96,7 +113,7 @@ export function checkConsumerCheckpointed (control: Control, body: Checkpointed)
   return errorOf('HIVE_CONSUMER_POSITION', found)
 }
 
-export function applyConsumerCheckpointed (control: Control, body: Checkpointed): readonly Change[] {
+export function applyConsumerCheckpointed(control: Control, body: Checkpointed): readonly Change[] {
   const { role, consumer, applied, scanned, movedIndex } = body
   const record = control.consumers.get(keyOf(role, consumer))
   if (record === undefined) return []
@@ -107,10 +124,12 @@ export function applyConsumerCheckpointed (control: Control, body: Checkpointed)
 export const checkConsumerMoved = (control: Control, { role, consumer, member, target }: Moved): ErrorDetails | null =>
   control.consumers.has(keyOf(role, consumer, member)) ? checkReached(control, target) : unknown(role, consumer)
 
-export function applyConsumerMoved (
-  control: Control, { role, consumer, member, target, skips }: Moved, index: Index
+export function applyConsumerMoved(
+  control: Control,
+  { role, consumer, member, target, skips }: Moved,
+  index: Index
 ): readonly Change[] {
-  const move = { movedIndex: index, target, isUnconfirmed: false, ...skips && { skips } }
+  const move = { movedIndex: index, target, isUnconfirmed: false, ...(skips && { skips }) }
   for (const { skips: _earlier, ...record } of [...control.consumers.values()]) {
     const isMeant = record.role === role && record.name === consumer && (member === '' || record.member === member)
     if (isMeant) put(control, 'consumers', record.id, { ...record, ...move })

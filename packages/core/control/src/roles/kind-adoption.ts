@@ -18,7 +18,7 @@ type Tables = Pick<Control, 'kinds' | 'resources' | 'roles'>
 const QUOTED_MAX = 1_500
 
 /** @returns the kind whose schema has to be removed first, null if there is none, or why the role cannot have it */
-export function adoptedKind (control: Tables, role: string, { kind, schema }: KindSpec): Kind | ErrorDetails | null {
+export function adoptedKind(control: Tables, role: string, { kind, schema }: KindSpec): Kind | ErrorDetails | null {
   const before = control.kinds.get(kind)
   const isOthers = before !== undefined && before.role !== role && !isSameSchema(before, schema)
   // A kind of another enabled role stays with it: the log refuses this one, and names the other.
@@ -34,7 +34,10 @@ export function adoptedKind (control: Tables, role: string, { kind, schema }: Ki
         hint: `If nothing needs that schema, remove it, and enable the role again: hivemind kind remove ${kind}`
       })
     if (keyFields(wanted) !== '' && all.length > 0)
-      return errorOf('HIVE_KIND_IN_USE', `${kind}/${all[0]?.name} exists, and role ${role} claims unique keys for this kind`)
+      return errorOf(
+        'HIVE_KIND_IN_USE',
+        `${kind}/${all[0]?.name} exists, and role ${role} claims unique keys for this kind`
+      )
   }
   for (const { name, definition } of all) {
     const found = conform(wanted, definition)
@@ -42,7 +45,8 @@ export function adoptedKind (control: Tables, role: string, { kind, schema }: Ki
     const problem = `${found.field} is ${shown(found.found)}, expected ${found.expected}`
     const advice = before?.role === role ? adviceForAuthor(before.schema, wanted, found) : null
     return errorOf('HIVE_KIND_IN_USE', `role ${role} cannot use ${kind}/${name}: ${problem}`, {
-      hint: advice ??
+      hint:
+        advice ??
         `Correct that field, and repeat the command: hivemind resource change ${kind}/${name} -d ${quoted(definition)}`
     })
   }
@@ -50,17 +54,20 @@ export function adoptedKind (control: Tables, role: string, { kind, schema }: Ki
 }
 
 /** The first field that cannot be what both schemas want. */
-function differenceOf (present: Schema, wanted: Schema, path: string): string | null {
-  const [one, other] = [present, wanted].map(({ type }) => type === 'integer' ? 'number' : type)
+function differenceOf(present: Schema, wanted: Schema, path: string): string | null {
+  const [one, other] = [present, wanted].map(({ type }) => (type === 'integer' ? 'number' : type))
   if (one !== other) return `${path} is of type ${present.type} there, and of type ${wanted.type} for the role`
   if (present.key !== undefined && present.key !== wanted.key)
     return `${path} is a unique key there, and not for the role`
   const { properties = {}, additionalProperties = true } = wanted
   for (const [name, field] of Object.entries(present.properties ?? {})) {
     const next = properties[name]
-    const inside = next !== undefined
-      ? differenceOf(field, next, `${path}.${name}`)
-      : additionalProperties ? null : `the role does not know ${path}.${name}`
+    const inside =
+      next !== undefined
+        ? differenceOf(field, next, `${path}.${name}`)
+        : additionalProperties
+          ? null
+          : `the role does not know ${path}.${name}`
     if (inside !== null) return inside
   }
   return present.items === undefined || wanted.items === undefined
@@ -69,18 +76,21 @@ function differenceOf (present: Schema, wanted: Schema, path: string): string | 
 }
 
 /** Keys that a schema claims are lost with it, so the resources have to hold them themselves. */
-function keysError (
-  role: string, { id: kind, schema }: Kind, { name, definition, keys, claims = [] }: Resource, count: number
+function keysError(
+  role: string,
+  { id: kind, schema }: Kind,
+  { name, definition, keys, claims = [] }: Resource,
+  count: number
 ): ErrorDetails {
   const fields = Object.entries(schema.properties ?? {})
     .filter(([, field]) => keyFields(field) !== '')
     .map(([name]) => name)
   const { required = [], ...rest } = schema
   const left = required.filter(field => !fields.includes(field))
-  const loose = `hivemind kind define ${kind} ${quoted({ ...rest, ...left.length === 0 ? {} : { required: left } })}`
+  const loose = `hivemind kind define ${kind} ${quoted({ ...rest, ...(left.length === 0 ? {} : { required: left }) })}`
   const without = Object.fromEntries(Object.entries(definition).filter(([field]) => !fields.includes(field)))
   const steps = [
-    ...left.length < required.length ? [loose] : [],
+    ...(left.length < required.length ? [loose] : []),
     `hivemind resource change ${kind}/${name} -d ${quoted(without)} --keys ${[...new Set([...keys, ...claims])].join(',')}`
   ]
   return errorOf(
@@ -91,7 +101,7 @@ function keysError (
   )
 }
 
-function quoted (value: unknown): string {
+function quoted(value: unknown): string {
   const text = JSON.stringify(value)
-  return text.length > QUOTED_MAX ? 'JSON' : `'${text.replaceAll('\'', '\'\\\'\'')}'`
+  return text.length > QUOTED_MAX ? 'JSON' : `'${text.replaceAll("'", "'\\''")}'`
 }

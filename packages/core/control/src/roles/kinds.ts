@@ -18,15 +18,20 @@ export type KindTables = Pick<Control, 'kinds' | 'resources'>
 export const isSameSchema = (before: Kind | undefined, schema: KindSpec['schema']): boolean =>
   before !== undefined && canonical(before.schema) === canonical(schema)
 
-export function checkRoleKinds (
-  control: KindTables, role: string, kinds: readonly KindSpec[] = []
+export function checkRoleKinds(
+  control: KindTables,
+  role: string,
+  kinds: readonly KindSpec[] = []
 ): ErrorDetails | null {
   const names = new Set(kinds.map(({ kind }) => kind))
   if (names.size < kinds.length)
     return errorOf('HIVE_ROLE_KIND', `role ${role} defines a kind twice, expected each once`)
   const fresh = [...names].filter(kind => !control.kinds.has(kind)).length
   if (fresh > 0 && control.kinds.size + fresh > LIMITS.kindsMax)
-    return errorOf('HIVE_KIND_LIMIT', `the cluster has ${control.kinds.size} kinds with a schema, at most ${LIMITS.kindsMax}`)
+    return errorOf(
+      'HIVE_KIND_LIMIT',
+      `the cluster has ${control.kinds.size} kinds with a schema, at most ${LIMITS.kindsMax}`
+    )
   for (const one of kinds) {
     const error = checkRoleKind(control, role, one)
     if (error !== null) return error
@@ -34,27 +39,38 @@ export function checkRoleKinds (
   return null
 }
 
-function checkRoleKind (control: KindTables, role: string, { kind, schema }: KindSpec): ErrorDetails | null {
+function checkRoleKind(control: KindTables, role: string, { kind, schema }: KindSpec): ErrorDetails | null {
   const problem = schemaProblem(schema)
   if (problem !== null) return errorOf('HIVE_KIND_SCHEMA', `kind ${kind} of role ${role}: ${problem}`)
   const before = control.kinds.get(kind)
   if (isSameSchema(before, schema)) return null
   if (before !== undefined && before.role !== role) {
     const by = before.role === undefined ? 'an operator' : `role ${before.role}`
-    return errorOf('HIVE_ROLE_KIND', `role ${role} defines kind ${kind}, which ${by} defined differently at index ${before.changedIndex}`)
+    return errorOf(
+      'HIVE_ROLE_KIND',
+      `role ${role} defines kind ${kind}, which ${by} defined differently at index ${before.changedIndex}`
+    )
   }
   return checkExistingResources(control, kind, before, schema as unknown as Schema)
 }
 
 /** Define the kinds that differ, except those that would be refused. */
-export function defineRoleKinds (
-  control: Control, role: string, kinds: readonly KindSpec[] = [], index: Index, at: WallMs
+export function defineRoleKinds(
+  control: Control,
+  role: string,
+  kinds: readonly KindSpec[] = [],
+  index: Index,
+  at: WallMs
 ): void {
   for (const { kind, schema } of kinds) {
     const before = control.kinds.get(kind)
     if (isSameSchema(before, schema) || checkRoleKind(control, role, { kind, schema }) !== null) continue
     put(control, 'kinds', kind, {
-      id: kind, schema: schema as unknown as Schema, role, revision: (before?.revision ?? 0) + 1, changedIndex: index,
+      id: kind,
+      schema: schema as unknown as Schema,
+      role,
+      revision: (before?.revision ?? 0) + 1,
+      changedIndex: index,
       changedAt: at
     })
   }

@@ -15,13 +15,18 @@ import { drop } from '../state-hash.ts'
 export type Placement = Pick<Role, 'members' | 'selector'>
 
 /** Absent in entries of older releases. */
-export const selector = either(exactly(undefined), check('a selector of tags', value =>
-  typeof value === 'string' && value.length <= 1_024 && value !== '' && !('code' in readSelector(value))))
+export const selector = either(
+  exactly(undefined),
+  check(
+    'a selector of tags',
+    value => typeof value === 'string' && value.length <= 1_024 && value !== '' && !('code' in readSelector(value))
+  )
+)
 
 /** Records of the state are replaced, never changed. */
 const parsed = new WeakMap<Placement, Selector>()
 
-function selectorOf (role: Placement): Selector {
+function selectorOf(role: Placement): Selector {
   const known = parsed.get(role)
   if (known !== undefined) return known
   const read = readSelector(role.selector ?? '')
@@ -31,7 +36,7 @@ function selectorOf (role: Placement): Selector {
 }
 
 /** Whether a role may run on a member. */
-export function mayRunOn (role: Placement, { id, tags = {} }: Pick<Member, 'id' | 'tags'>): boolean {
+export function mayRunOn(role: Placement, { id, tags = {} }: Pick<Member, 'id' | 'tags'>): boolean {
   if (role.selector === undefined) return role.members.length === 0 || role.members.includes(id)
   return role.members.includes(id) || selects(selectorOf(role), tags)
 }
@@ -42,7 +47,7 @@ export const runsOn = ({ members }: Members, role: Placement, member: NodeId): b
   mayRunOn(role, members.get(member) ?? { id: member })
 
 /** The tags of a member changed: it loses the roles that do not select it any more. */
-export function moveRoles (control: Control, before: Member, after: Member): readonly Change[] {
+export function moveRoles(control: Control, before: Member, after: Member): readonly Change[] {
   const moved = [...control.roles.values()].filter(role => mayRunOn(role, before) !== mayRunOn(role, after))
   for (const grant of [...control.grants.values()])
     if (grant.member === after.id && moved.some(({ id }) => id === grant.role)) drop(control, 'grants', grant.id)
@@ -50,7 +55,7 @@ export function moveRoles (control: Control, before: Member, after: Member): rea
 }
 
 /** Whether an entry gives a role a selector. */
-export function hasSelector ({ type, body }: Pick<Draft, 'type' | 'body'>): boolean {
+export function hasSelector({ type, body }: Pick<Draft, 'type' | 'body'>): boolean {
   const { selector: own, enables = [] } = body as Partial<Placement> & { readonly enables?: readonly Placement[] }
   if (type === 'role-enabled') return own !== undefined
   return type === 'processes-added' && Array.isArray(enables) && enables.some(one => one?.selector !== undefined)

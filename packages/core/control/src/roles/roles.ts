@@ -33,28 +33,29 @@ export const grantsOf = ({ grants }: Pick<Control, 'grants'>, role: string): rea
   [...grants.values()].filter(grant => grant.role === role)
 
 /** The version of a role that a member should run now; differs between members during a rolling update. */
-export function roleAt (role: Role, member: NodeId): Role {
+export function roleAt(role: Role, member: NodeId): Role {
   const { update, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
   if (update === undefined || (update.turn !== member && !update.done.includes(member))) return role
   return { ...rest, ...update.to, revision: update.revision }
 }
 
 /** The fencing token of a member for a role; null when it does not hold the role. */
-export function fenceOf (
+export function fenceOf(
   control: Pick<Control, 'roles' | 'grants' | 'members'>,
   name: string,
   member: NodeId
 ): Index | null {
   const role = control.roles.get(name)
   if (role === undefined || !control.members.has(member) || !runsOn(control, role, member)) return null
-  return role.holders === 0 ? role.changedIndex : control.grants.get(grantKey(name, member))?.fence ?? null
+  return role.holders === 0 ? role.changedIndex : (control.grants.get(grantKey(name, member))?.fence ?? null)
 }
 
 /** The holders of a role that are reachable. */
-export function holdersOf (control: HolderTables, role: Role): readonly NodeId[] {
-  const all = role.holders > 0
-    ? grantsOf(control, role.id).map(({ member }) => member)
-    : [...control.members.keys()].filter(member => runsOn(control, role, member))
+export function holdersOf(control: HolderTables, role: Role): readonly NodeId[] {
+  const all =
+    role.holders > 0
+      ? grantsOf(control, role.id).map(({ member }) => member)
+      : [...control.members.keys()].filter(member => runsOn(control, role, member))
   return all.filter(member => !isUnreachable(control, member))
 }
 
@@ -70,14 +71,20 @@ export const workingHolders = (control: HolderTables, role: Role, cutOff: readon
   holdersOf(control, role).filter(id => !needsLease(role) || !cutOff.includes(id))
 
 /** Capabilities that a role requires and no reachable holder provides. */
-export function missingCapabilities (control: HolderTables, { requires }: Role): readonly string[] {
-  const performed = new Set([...control.roles.values()]
-    .filter(other => holdersOf(control, other).length > 0).flatMap(({ performs }) => performs))
+export function missingCapabilities(control: HolderTables, { requires }: Role): readonly string[] {
+  const performed = new Set(
+    [...control.roles.values()]
+      .filter(other => holdersOf(control, other).length > 0)
+      .flatMap(({ performs }) => performs)
+  )
   return requires.filter(capability => !performed.has(capability))
 }
 
 /** A capability that a role needs to start, and no other member provides. */
-export interface MissingCapability { readonly role: string, readonly capability: string }
+export interface MissingCapability {
+  readonly role: string
+  readonly capability: string
+}
 
 /**
  * Missing capabilities that the roles of a member need to start there (`bootstrapRequires`), for the roles that it
@@ -85,16 +92,20 @@ export interface MissingCapability { readonly role: string, readonly capability:
  *
  * @param isReached - whether the caller can reach a member; it must be reachable by the log as well
  */
-export function missingForBootstrap (
-  control: HolderTables, member: NodeId, isReached: (id: NodeId) => boolean
+export function missingForBootstrap(
+  control: HolderTables,
+  member: NodeId,
+  isReached: (id: NodeId) => boolean
 ): readonly MissingCapability[] {
-  const needy = [...control.roles.values()]
-    .filter(role => role.bootstrapRequires.length > 0 && mayHold(control, role, member))
+  const needy = [...control.roles.values()].filter(
+    role => role.bootstrapRequires.length > 0 && mayHold(control, role, member)
+  )
   if (needy.length === 0) return []
   const others = (role: Role): boolean => holdersOf(control, role).some(id => id !== member && isReached(id))
   const performed = new Set([...control.roles.values()].filter(others).flatMap(({ performs }) => performs))
-  return needy.flatMap(({ id: role, bootstrapRequires }) => bootstrapRequires
-    .filter(capability => !performed.has(capability)).map(capability => ({ role, capability })))
+  return needy.flatMap(({ id: role, bootstrapRequires }) =>
+    bootstrapRequires.filter(capability => !performed.has(capability)).map(capability => ({ role, capability }))
+  )
 }
 
 const mayHold = (control: HolderTables, role: Role, member: NodeId): boolean =>
@@ -102,7 +113,7 @@ const mayHold = (control: HolderTables, role: Role, member: NodeId): boolean =>
   (runsOn(control, role, member) && grantsOf(control, role.id).length < role.holders)
 
 /** Consumers have no partitions, so only one node at a time may follow a position. */
-function checkConsumerHolders (role: string, { consumes, holders, degraded }: RoleSpec): ErrorDetails | null {
+function checkConsumerHolders(role: string, { consumes, holders, degraded }: RoleSpec): ErrorDetails | null {
   if (consumes === undefined || holders === 0 || (holders === 1 && degraded === 'stop')) return null
   const expected = 'one holder that stops without a quorum, or every node'
   return errorOf('HIVE_FACT_MALFORMED', `role ${role} has consumers, so it needs ${expected}`)
@@ -110,12 +121,15 @@ function checkConsumerHolders (role: string, { consumes, holders, degraded }: Ro
 
 /** Whether a version of a role fits what the cluster has. */
 export const checkManifest = (
-  control: KindTables & EventTypeTable, role: string, spec: RoleSpec
+  control: KindTables & EventTypeTable,
+  role: string,
+  spec: RoleSpec
 ): ErrorDetails | null =>
   checkConsumerHolders(role, spec) ?? checkRoleKinds(control, role, spec.kinds) ?? checkRoleEvents(control, role, spec)
 
-export function checkRoleEnabled (
-  control: Pick<Control, 'roles' | 'members'> & KindTables & EventTypeTable, body: EntryBodies['role-enabled']
+export function checkRoleEnabled(
+  control: Pick<Control, 'roles' | 'members'> & KindTables & EventTypeTable,
+  body: EntryBodies['role-enabled']
 ): ErrorDetails | null {
   const { role, from, members } = body
   const revision = control.roles.get(role)?.revision ?? 0
@@ -124,26 +138,36 @@ export function checkRoleEnabled (
   }
   const stranger = members.find(id => !control.members.has(id))
   if (stranger !== undefined) return errorOf('HIVE_MEMBER_UNKNOWN', `${stranger} is no member`)
-  if (from > 0 || control.roles.size < LIMITS.rolesMax)
-    return checkManifest(control, role, body)
+  if (from > 0 || control.roles.size < LIMITS.rolesMax) return checkManifest(control, role, body)
   return errorOf('HIVE_ROLE_LIMIT', `the cluster has ${control.roles.size} roles, the maximum`)
 }
 
-export function applyRoleEnabled (
-  control: Control, { body, at }: EnvelopeOf<'role-enabled'>, index: Index
+export function applyRoleEnabled(
+  control: Control,
+  { body, at }: EnvelopeOf<'role-enabled'>,
+  index: Index
 ): readonly Change[] {
   const { role: id, from, source, members, selector, user, ...rest } = body
   const role: Role = {
-    ...copySpec(rest), id, source: copySource(source), members: [...members],
-    ...selector === undefined ? {} : { selector },
-    ...user === undefined ? {} : { user }, ...previousVersion(control.roles.get(id), source), revision: from + 1,
-    changedIndex: index, changedAt: at, grantedIndex: control.roles.get(id)?.grantedIndex ?? index
+    ...copySpec(rest),
+    id,
+    source: copySource(source),
+    members: [...members],
+    ...(selector === undefined ? {} : { selector }),
+    ...(user === undefined ? {} : { user }),
+    ...previousVersion(control.roles.get(id), source),
+    revision: from + 1,
+    changedIndex: index,
+    changedAt: at,
+    grantedIndex: control.roles.get(id)?.grantedIndex ?? index
   }
   put(control, 'roles', id, role)
   defineRoleKinds(control, id, role.kinds, index, at)
   declareRoleEvents(control, id, role, index)
   const kept = role.holders
-  for (const [place, grant] of grantsOf(control, id).filter(({ member }) => runsOn(control, role, member)).entries()) {
+  for (const [place, grant] of grantsOf(control, id)
+    .filter(({ member }) => runsOn(control, role, member))
+    .entries()) {
     if (place >= kept) drop(control, 'grants', grant.id)
   }
   for (const grant of grantsOf(control, id)) if (!runsOn(control, role, grant.member)) drop(control, 'grants', grant.id)
@@ -151,36 +175,70 @@ export function applyRoleEnabled (
 }
 
 /** Copy a spec without unknown fields: only what was checked is stored. */
-export const copySpec = (
-  {
-    version, holders, performs, requires, bootstrapRequires, degraded, watches, publishes, feedKiB, observes, proposes,
-    config, actions, processes, kinds, protects, consumes, events, sdk
-  }: RoleSpec
-): RoleSpec => ({
-  version, holders, degraded, config, performs: [...performs], requires: [...requires],
+export const copySpec = ({
+  version,
+  holders,
+  performs,
+  requires,
+  bootstrapRequires,
+  degraded,
+  watches,
+  publishes,
+  feedKiB,
+  observes,
+  proposes,
+  config,
+  actions,
+  processes,
+  kinds,
+  protects,
+  consumes,
+  events,
+  sdk
+}: RoleSpec): RoleSpec => ({
+  version,
+  holders,
+  degraded,
+  config,
+  performs: [...performs],
+  requires: [...requires],
   bootstrapRequires: [...bootstrapRequires],
   watches: {
-    members: watches.members, resources: [...watches.resources],
-    ...watches.feeds === undefined ? {} : { feeds: [...watches.feeds] }
+    members: watches.members,
+    resources: [...watches.resources],
+    ...(watches.feeds === undefined ? {} : { feeds: [...watches.feeds] })
   },
-  ...publishes === undefined ? {} : { publishes: [...publishes] },
-  ...feedKiB === undefined ? {} : { feedKiB: { ...feedKiB } },
-  ...observes === undefined ? {} : { observes: [...observes] },
+  ...(publishes === undefined ? {} : { publishes: [...publishes] }),
+  ...(feedKiB === undefined ? {} : { feedKiB: { ...feedKiB } }),
+  ...(observes === undefined ? {} : { observes: [...observes] }),
   proposes: { events: [...proposes.events], resources: [...proposes.resources], keys: [...proposes.keys] },
-  ...(actions === undefined ? {} : {
-    actions: actions.map(({ name, about, repeatable, needs }) => ({ name, about, repeatable, ...needs && { needs } }))
-  }),
+  ...(actions === undefined
+    ? {}
+    : {
+        actions: actions.map(({ name, about, repeatable, needs }) => ({
+          name,
+          about,
+          repeatable,
+          ...(needs && { needs })
+        }))
+      }),
   ...(processes === undefined ? {} : { processes: processes.map(copyTemplate) }),
   ...(kinds === undefined ? {} : { kinds: kinds.map(({ kind, schema }) => ({ kind, schema })) }),
   ...(consumes === undefined ? {} : { consumes: consumes.map(copyConsumer) }),
   ...(events === undefined ? {} : { events: copyEvents(events) }),
   ...(sdk === undefined ? {} : { sdk }),
-  ...(protects === undefined ? {} : {
-    protects: {
-      reserved: [...protects.reserved], privileged: [...protects.privileged], admin: [...protects.admin],
-      ...Object.fromEntries(OPTIONAL_LEVELS.flatMap(level => protects[level] ? [[level, [...protects[level]]]] : []))
-    }
-  })
+  ...(protects === undefined
+    ? {}
+    : {
+        protects: {
+          reserved: [...protects.reserved],
+          privileged: [...protects.privileged],
+          admin: [...protects.admin],
+          ...Object.fromEntries(
+            OPTIONAL_LEVELS.flatMap(level => (protects[level] ? [[level, [...protects[level]]]] : []))
+          )
+        }
+      })
 })
 
 const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty }: ConsumerSpec): ConsumerSpec => ({
@@ -193,27 +251,46 @@ const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty }: Co
 })
 
 const copyEvents = ({ declares, imports }: RoleEvents): RoleEvents => ({
-  declares: declares.map(({ type, schema, needs }) => ({ type, schema, ...needs && { needs } })), imports: [...imports]
+  declares: declares.map(({ type, schema, needs }) => ({ type, schema, ...(needs && { needs }) })),
+  imports: [...imports]
 })
 
-const copyTemplate = (
-  {
-    name, about, multiplicity, opens, settings, managed, command, environment, endpoints, check, restarts, stop,
-    user
-  }: ProcessTemplate
-): ProcessTemplate => ({
-  name, about, multiplicity, opens: [...opens], settings: { ...settings }, managed, command: [...command],
+const copyTemplate = ({
+  name,
+  about,
+  multiplicity,
+  opens,
+  settings,
+  managed,
+  command,
+  environment,
+  endpoints,
+  check,
+  restarts,
+  stop,
+  user
+}: ProcessTemplate): ProcessTemplate => ({
+  name,
+  about,
+  multiplicity,
+  opens: [...opens],
+  settings: { ...settings },
+  managed,
+  command: [...command],
   environment: { ...environment },
   endpoints: endpoints.map(({ name: endpoint, port, most }) => ({ name: endpoint, port, most })),
-  check: check.type === 'tcp'
-    ? { type: check.type, endpoint: check.endpoint }
-    : check.type === 'none' ? { type: check.type } : { type: check.type, path: check.path },
-  restarts, stop: { signal: stop.signal, ms: stop.ms, kills: stop.kills }, ...user === undefined ? {} : { user }
+  check:
+    check.type === 'tcp'
+      ? { type: check.type, endpoint: check.endpoint }
+      : check.type === 'none'
+        ? { type: check.type }
+        : { type: check.type, path: check.path },
+  restarts,
+  stop: { signal: stop.signal, ms: stop.ms, kills: stop.kills },
+  ...(user === undefined ? {} : { user })
 })
 
-export function checkRoleDisabled (
-  control: Control, { role, from }: EntryBodies['role-disabled']
-): ErrorDetails | null {
+export function checkRoleDisabled(control: Control, { role, from }: EntryBodies['role-disabled']): ErrorDetails | null {
   const revision = control.roles.get(role)?.revision
   if (revision === undefined) return errorOf('HIVE_ROLE_UNKNOWN', `no role "${role}" is enabled`)
   return revision === from
@@ -221,19 +298,22 @@ export function checkRoleDisabled (
     : errorOf('HIVE_ROLE_CHANGED', `role ${role} is at revision ${revision}, and the command is based on ${from}`)
 }
 
-export function applyRoleDisabled (control: Control, { body }: EnvelopeOf<'role-disabled'>): readonly Change[] {
+export function applyRoleDisabled(control: Control, { body }: EnvelopeOf<'role-disabled'>): readonly Change[] {
   for (const { id } of grantsOf(control, body.role)) drop(control, 'grants', id)
   drop(control, 'roles', body.role)
   return [{ type: 'roles-changed' }]
 }
 
 /** A grant names the one before it, so of repeated grants, or of grants by two leaders, only one applies. */
-export function checkRoleGranted (control: Control, body: EntryBodies['role-granted']): ErrorDetails | null {
+export function checkRoleGranted(control: Control, body: EntryBodies['role-granted']): ErrorDetails | null {
   const { role: name, member, replaces, after } = body
   const role = control.roles.get(name)
   if (role === undefined) return errorOf('HIVE_ROLE_UNKNOWN', `no role "${name}" is enabled`)
   if (role.grantedIndex !== after) {
-    return errorOf('HIVE_ROLE_CHANGED', `the last grant of role ${name} is ${role.grantedIndex}, and this one follows ${after}`)
+    return errorOf(
+      'HIVE_ROLE_CHANGED',
+      `the last grant of role ${name} is ${role.grantedIndex}, and this one follows ${after}`
+    )
   }
   if (!control.members.has(member) || !runsOn(control, role, member) || fenceOf(control, name, member) !== null) {
     return errorOf('HIVE_ROLE_HOLDER', `${member} already holds role ${name}, or the role may not run there`)
@@ -243,8 +323,10 @@ export function checkRoleGranted (control: Control, body: EntryBodies['role-gran
   return errorOf('HIVE_ROLE_HOLDER', `role ${name} already has ${others} of ${role.holders} holders`)
 }
 
-export function applyRoleGranted (
-  control: Control, { body, at }: EnvelopeOf<'role-granted'>, index: Index
+export function applyRoleGranted(
+  control: Control,
+  { body, at }: EnvelopeOf<'role-granted'>,
+  index: Index
 ): readonly Change[] {
   const { role: name, member, replaces } = body
   const role = control.roles.get(name)
@@ -260,7 +342,7 @@ export function applyRoleGranted (
  * A member was removed: drop its grants, consumers and marks, and remove it from the members of roles. A role that was
  * limited to it alone keeps it, since an empty list would mean all members; so that role runs nowhere.
  */
-export function releaseRoles (control: Control, member: NodeId): void {
+export function releaseRoles(control: Control, member: NodeId): void {
   for (const one of [...control.consumers.values()]) if (one.member === member) drop(control, 'consumers', one.id)
   for (const mark of [...control.marks.values()]) if (mark.member === member) drop(control, 'marks', mark.id)
   for (const grant of [...control.grants.values()]) if (grant.member === member) drop(control, 'grants', grant.id)
@@ -271,17 +353,23 @@ export function releaseRoles (control: Control, member: NodeId): void {
 }
 
 /** A role may write when the fence is valid and its manifest declares the write. */
-export function checkRoleWrote (control: Control, body: EntryBodies['role-wrote']): ErrorDetails | null {
+export function checkRoleWrote(control: Control, body: EntryBodies['role-wrote']): ErrorDetails | null {
   const { role: name, member, fence, fact: entry } = body
   const role = control.roles.get(name)
   const valid = fenceOf(control, name, member)
   if (role === undefined || valid !== fence) {
-    return errorOf('HIVE_ROLE_FENCED', `${member} writes for role ${name} with fence ${fence}, expected ${valid ?? 'none'}`)
+    return errorOf(
+      'HIVE_ROLE_FENCED',
+      `${member} writes for role ${name} with fence ${fence}, expected ${valid ?? 'none'}`
+    )
   }
   const running = roleAt(role, member)
   const [what, wanted, allowed] = neededPermission(control, entry, running.proposes)
   if (allowed.includes('*') || allowed.includes(wanted)) return checkNumbering(control, body, running)
-  return errorOf('HIVE_ROLE_UNDECLARED', `role ${name} writes ${what} ${wanted}, and declares ${allowed.join(', ') || 'none'}`)
+  return errorOf(
+    'HIVE_ROLE_UNDECLARED',
+    `role ${name} writes ${what} ${wanted}, and declares ${allowed.join(', ') || 'none'}`
+  )
 }
 
 /** The inner entry that a role wrote. */
@@ -289,17 +377,21 @@ export const writtenEntry = (envelope: EnvelopeOf<'role-wrote'>): Extract<KnownE
   ({ ...envelope, ...envelope.body.fact }) as Extract<KnownEnvelope, { type: RoleWritableType }>
 
 /** @returns for the message what is written, its name in the manifest, and the names that the manifest allows */
-function neededPermission (
+function neededPermission(
   { resources }: Control,
   { type, body }: EntryBodies['role-wrote']['fact'],
   { events, resources: kinds, keys }: Role['proposes']
 ): readonly [string, string, readonly string[]] {
   switch (type) {
-    case 'event-appended': return ['event', body.event, events]
+    case 'event-appended':
+      return ['event', body.event, events]
     case 'key-claimed':
-    case 'key-released': return ['a key of family', body.key.split('-')[0] ?? '', keys]
-    case 'resource-created': return ['a resource of kind', body.kind, kinds]
+    case 'key-released':
+      return ['a key of family', body.key.split('-')[0] ?? '', keys]
+    case 'resource-created':
+      return ['a resource of kind', body.kind, kinds]
     case 'resource-changed':
-    case 'resource-removed': return ['a resource of kind', resources.get(body.id)?.kind ?? '', kinds]
+    case 'resource-removed':
+      return ['a resource of kind', resources.get(body.id)?.kind ?? '', kinds]
   }
 }

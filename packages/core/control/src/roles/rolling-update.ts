@@ -28,21 +28,29 @@ const roleInUpdate = (control: Control, name: string): (Role & { readonly update
 const holdersLeft = (control: Control, role: Role, { done }: Pick<RoleUpdate, 'done'>): readonly NodeId[] =>
   holdersOf(control, role).filter(member => !done.includes(member))
 
-export function checkRoleUpdateBegun (control: Control, body: EntryBodies['role-update-begun']): ErrorDetails | null {
+export function checkRoleUpdateBegun(control: Control, body: EntryBodies['role-update-begun']): ErrorDetails | null {
   const { role: name, from, holders } = body
   const role = control.roles.get(name)
   if (role === undefined) return errorOf('HIVE_ROLE_UNKNOWN', `no role "${name}" is enabled`)
   if (role.revision !== from)
-    return errorOf('HIVE_ROLE_CHANGED', `role ${name} is at revision ${role.revision}, and the command is based on ${from}`)
+    return errorOf(
+      'HIVE_ROLE_CHANGED',
+      `role ${name} is at revision ${role.revision}, and the command is based on ${from}`
+    )
   if (role.update !== undefined)
     return errorOf('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${role.update.to.version}`)
   return role.holders === holders
     ? checkManifest(control, name, body)
-    : errorOf('HIVE_ROLE_UPDATE', `role ${name} has ${role.holders} holders, and the new version ${holders}; an update cannot change that`)
+    : errorOf(
+        'HIVE_ROLE_UPDATE',
+        `role ${name} has ${role.holders} holders, and the new version ${holders}; an update cannot change that`
+      )
 }
 
-export function applyRoleUpdateBegun (
-  control: Control, { body, at }: EnvelopeOf<'role-update-begun'>, index: Index
+export function applyRoleUpdateBegun(
+  control: Control,
+  { body, at }: EnvelopeOf<'role-update-begun'>,
+  index: Index
 ): readonly Change[] {
   const role = control.roles.get(body.role)
   if (role === undefined) return []
@@ -54,13 +62,17 @@ export function applyRoleUpdateBegun (
 }
 
 /** Give the next holder its turn; when none is left, finish the update. */
-function nextTurn (control: Control, role: Role, update: RoleUpdate, index: Index, at: WallMs): readonly Change[] {
+function nextTurn(control: Control, role: Role, update: RoleUpdate, index: Index, at: WallMs): readonly Change[] {
   const [turn = ''] = holdersLeft(control, role, update)
   if (turn !== '') put(control, 'roles', role.id, { ...role, update: { ...update, turn, failed: null } })
   else {
     const { update: _over, previous: _previous, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
     put(control, 'roles', role.id, {
-      ...rest, ...update.to, ...previousVersion(role, update.to.source), revision: update.revision, changedIndex: index,
+      ...rest,
+      ...update.to,
+      ...previousVersion(role, update.to.source),
+      revision: update.revision,
+      changedIndex: index,
       changedAt: at
     })
   }
@@ -68,8 +80,9 @@ function nextTurn (control: Control, role: Role, update: RoleUpdate, index: Inde
 }
 
 /** Only the holder whose turn it is can report. */
-export function checkRoleUpdateReported (
-  control: Control, body: EntryBodies['role-update-reported']
+export function checkRoleUpdateReported(
+  control: Control,
+  body: EntryBodies['role-update-reported']
 ): ErrorDetails | null {
   const { role: name, member, revision } = body
   const role = roleInUpdate(control, name)
@@ -79,8 +92,10 @@ export function checkRoleUpdateReported (
   return errorOf('HIVE_ROLE_TURN', `${member} reports revision ${revision} of role ${name}, and ${turn}`)
 }
 
-export function applyRoleUpdateReported (
-  control: Control, { body, at }: EnvelopeOf<'role-update-reported'>, index: Index
+export function applyRoleUpdateReported(
+  control: Control,
+  { body, at }: EnvelopeOf<'role-update-reported'>,
+  index: Index
 ): readonly Change[] {
   const role = roleInUpdate(control, body.role)
   if (role === null) return []
@@ -91,19 +106,25 @@ export function applyRoleUpdateReported (
   return [{ type: 'roles-changed' }]
 }
 
-export function checkRoleUpdateDecided (
-  control: Control, { role: name, revision }: EntryBodies['role-update-decided']
+export function checkRoleUpdateDecided(
+  control: Control,
+  { role: name, revision }: EntryBodies['role-update-decided']
 ): ErrorDetails | null {
   const role = roleInUpdate(control, name)
   if (role === null) return errorOf('HIVE_ROLE_UPDATE', `role ${name} is not being updated`)
   return role.update.revision === revision
     ? null
-    : errorOf('HIVE_ROLE_CHANGED', `role ${name} is being updated to revision ${role.update.revision}, expected ${revision}`)
+    : errorOf(
+        'HIVE_ROLE_CHANGED',
+        `role ${name} is being updated to revision ${role.update.revision}, expected ${revision}`
+      )
 }
 
 /** Continue after a problem, or abort: holders with the new version return to the one before. */
-export function applyRoleUpdateDecided (
-  control: Control, { body, at }: EnvelopeOf<'role-update-decided'>, index: Index
+export function applyRoleUpdateDecided(
+  control: Control,
+  { body, at }: EnvelopeOf<'role-update-decided'>,
+  index: Index
 ): readonly Change[] {
   const role = roleInUpdate(control, body.role)
   if (role === null) return []
@@ -116,7 +137,7 @@ export function applyRoleUpdateDecided (
 }
 
 /** Holders changed: the one whose turn it was may have gone. */
-export function skipLostTurns (control: Control, index: Index): void {
+export function skipLostTurns(control: Control, index: Index): void {
   for (const { id } of [...control.roles.values()]) {
     const role = roleInUpdate(control, id)
     if (role === null || role.update.failed !== null) continue

@@ -7,7 +7,18 @@ import { LIMITS, NAMES } from '@hivemind/base'
 import { templates, user } from '../entries/process-shape.ts'
 import * as shape from '../entries/shape.ts'
 import {
-  type Check, check, either, exactly, listOf, named, oneOf, type Shape, shaped, text, utf8Bytes, whole
+  type Check,
+  check,
+  either,
+  exactly,
+  listOf,
+  named,
+  oneOf,
+  type Shape,
+  shaped,
+  text,
+  utf8Bytes,
+  whole
 } from '../entries/shape.ts'
 import * as events from '../events/shape.ts'
 import { definition, kind } from '../registry/shape.ts'
@@ -27,34 +38,57 @@ export const HOLDERS_MAX = 100
 const members = listOf(shape.id, LIMITS.roleMembersMax)
 const topic = named(NAMES.word)
 /** Absent in entries of older releases. */
-const topics = either(check('nothing', value => value === undefined), items(topic))
+const topics = either(
+  check('nothing', value => value === undefined),
+  items(topic)
+)
 
 const sizes = check(`topics with a size of 1 to ${LIMITS.feedKiBMax} KiB`, value => {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
   const entries = Object.entries(value)
   const kiB = whole(1, LIMITS.feedKiBMax)
-  return entries.length > 0 && entries.length <= LIMITS.roleWordsMax &&
+  return (
+    entries.length > 0 &&
+    entries.length <= LIMITS.roleWordsMax &&
     entries.every(([name, size]) => topic.holds(name) && kiB.holds(size))
+  )
 })
 
 const kindBrought = shaped({ kind, schema: definition }, 'a kind and its schema')
 /** Together within the limit of one definition. */
-const kinds: Check = either(exactly(undefined), check(
-  `at most ${LIMITS.roleKindsMax} kinds of ${LIMITS.definitionBytesMax} bytes in all`,
-  value => Array.isArray(value) && value.length <= LIMITS.roleKindsMax && Array.from(value).every(kindBrought.holds) &&
-    utf8Bytes(JSON.stringify(value)) <= LIMITS.definitionBytesMax
-))
+const kinds: Check = either(
+  exactly(undefined),
+  check(
+    `at most ${LIMITS.roleKindsMax} kinds of ${LIMITS.definitionBytesMax} bytes in all`,
+    value =>
+      Array.isArray(value) &&
+      value.length <= LIMITS.roleKindsMax &&
+      Array.from(value).every(kindBrought.holds) &&
+      utf8Bytes(JSON.stringify(value)) <= LIMITS.definitionBytesMax
+  )
+)
 
 const optionalFields = either(exactly(undefined), items(named(NAMES.kindField)))
 
-const consumer = shaped({
-  name, events: listOf(either(event, events.nodeType), LIMITS.roleWordsMax, 1), from: oneOf('now', 'oldest'),
-  resumes: shape.flag, rechecks: shape.marked, startsEmpty: either(exactly(undefined), shape.flag)
-}, 'a consumer')
+const consumer = shaped(
+  {
+    name,
+    events: listOf(either(event, events.nodeType), LIMITS.roleWordsMax, 1),
+    from: oneOf('now', 'oldest'),
+    resumes: shape.flag,
+    rechecks: shape.marked,
+    startsEmpty: either(exactly(undefined), shape.flag)
+  },
+  'a consumer'
+)
 
 const manifest: Shape = {
-  version, holders: whole(0, HOLDERS_MAX), performs: items(capability), requires: items(capability),
-  bootstrapRequires: items(capability), degraded: oneOf('continue', 'stop'),
+  version,
+  holders: whole(0, HOLDERS_MAX),
+  performs: items(capability),
+  requires: items(capability),
+  bootstrapRequires: items(capability),
+  degraded: oneOf('continue', 'stop'),
   watches: { members: shape.flag, resources: items(either(kind, all)), feeds: topics },
   publishes: topics,
   feedKiB: either(exactly(undefined), sizes),
@@ -65,16 +99,37 @@ const manifest: Shape = {
     keys: items(either(family, all))
   },
   config: definition,
-  actions: either(exactly(undefined), listOf(shaped(
-    { name, about: shape.bounded(256), repeatable: shape.flag, needs: either(exactly(undefined), exactly('admin')) },
-    'an action'
-  ), LIMITS.roleWordsMax)),
+  actions: either(
+    exactly(undefined),
+    listOf(
+      shaped(
+        {
+          name,
+          about: shape.bounded(256),
+          repeatable: shape.flag,
+          needs: either(exactly(undefined), exactly('admin'))
+        },
+        'an action'
+      ),
+      LIMITS.roleWordsMax
+    )
+  ),
   processes: templates,
   kinds,
-  protects: either(exactly(undefined), shaped({
-    reserved: items(kind), privileged: items(kind), admin: items(named(NAMES.kindField)),
-    data: optionalFields, managed: optionalFields, secrets: optionalFields
-  }, 'protected kinds')),
+  protects: either(
+    exactly(undefined),
+    shaped(
+      {
+        reserved: items(kind),
+        privileged: items(kind),
+        admin: items(named(NAMES.kindField)),
+        data: optionalFields,
+        managed: optionalFields,
+        secrets: optionalFields
+      },
+      'protected kinds'
+    )
+  ),
   consumes: either(exactly(undefined), listOf(consumer, LIMITS.roleConsumersMax, 1)),
   events: events.ofRole,
   sdk: either(exactly(undefined), exactly('0.1.7'))
@@ -83,13 +138,23 @@ const manifest: Shape = {
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }
 export const disabled: Shape = { role: name, from: whole(1) }
 export const granted: Shape = {
-  role: name, member: shape.id, replaces: either(exactly(''), shape.id), after: whole(1)
+  role: name,
+  member: shape.id,
+  replaces: either(exactly(''), shape.id),
+  after: whole(1)
 }
 export const wrote: Shape = {
-  role: name, member: shape.id, fence: whole(1),
+  role: name,
+  member: shape.id,
+  fence: whole(1),
   fact: {
     type: oneOf(
-      'event-appended', 'resource-created', 'resource-changed', 'resource-removed', 'key-claimed', 'key-released'
+      'event-appended',
+      'resource-created',
+      'resource-changed',
+      'resource-removed',
+      'key-claimed',
+      'key-released'
     ),
     body: shape.present
   }
@@ -99,36 +164,83 @@ const problem = shape.bounded(LIMITS.taskProblemBytesMax)
 export const updateBegun: Shape = { role: name, ...manifest, source, from: whole(1) }
 export const updateReported: Shape = { role: name, member: shape.id, revision: whole(1), problem }
 export const updateDecided: Shape = { role: name, revision: whole(1), go: shape.flag }
-const update = shaped({
-  to: { ...manifest, source }, revision: whole(2), done: listOf(shape.id, LIMITS.membersMax),
-  turn: either(exactly(''), shape.id),
-  failed: either(exactly(null), shaped({ member: shape.id, problem }, 'what failed'))
-}, 'an update')
+const update = shaped(
+  {
+    to: { ...manifest, source },
+    revision: whole(2),
+    done: listOf(shape.id, LIMITS.membersMax),
+    turn: either(exactly(''), shape.id),
+    failed: either(exactly(null), shaped({ member: shape.id, problem }, 'what failed'))
+  },
+  'an update'
+)
 
 const previous = shaped({ version, config: definition, source }, 'an earlier version')
 
-export const stored = shaped({
-  id: name, ...manifest, source, update: either(exactly(undefined), update),
-  previous: either(exactly(undefined), previous), members, selector, user, revision: whole(1),
-  changedIndex: whole(1), changedAt: whole(0), grantedIndex: whole(1)
-}, 'a role')
-export const storedGrant = shaped({
-  id: shape.bounded(256), role: name, member: shape.id, fence: whole(1), at: whole(0)
-}, 'a grant')
+export const stored = shaped(
+  {
+    id: name,
+    ...manifest,
+    source,
+    update: either(exactly(undefined), update),
+    previous: either(exactly(undefined), previous),
+    members,
+    selector,
+    user,
+    revision: whole(1),
+    changedIndex: whole(1),
+    changedAt: whole(0),
+    grantedIndex: whole(1)
+  },
+  'a role'
+)
+export const storedGrant = shaped(
+  {
+    id: shape.bounded(256),
+    role: name,
+    member: shape.id,
+    fence: whole(1),
+    at: whole(0)
+  },
+  'a grant'
+)
 
 const place = either(exactly(null), whole(0))
 const memberOrAll = either(exactly(''), shape.id)
 const checkpoint: Shape = {
-  applied: either(exactly(null), shape.bounded(LIMITS.positionBytesMax)), scanned: place, movedIndex: whole(1)
+  applied: either(exactly(null), shape.bounded(LIMITS.positionBytesMax)),
+  scanned: place,
+  movedIndex: whole(1)
 }
 export const isCheckpoint = shaped(checkpoint, 'a checkpoint').holds
 export const consumerCheckpointed: Shape = {
-  role: name, consumer: name, member: shape.id, fence: whole(1), ...checkpoint
+  role: name,
+  consumer: name,
+  member: shape.id,
+  fence: whole(1),
+  ...checkpoint
 }
 export const consumerMoved: Shape = {
-  role: name, consumer: name, member: memberOrAll, target: place, skips: shape.marked
+  role: name,
+  consumer: name,
+  member: memberOrAll,
+  target: place,
+  skips: shape.marked
 }
-export const storedConsumer = shaped({
-  id: shape.bounded(256), role: name, name, member: memberOrAll, start: place, checkpoint, movedIndex: whole(1),
-  target: place, skips: shape.marked, recoveries: listOf(whole(1)), isUnconfirmed: shape.flag, hadSdkStore: shape.marked
-}, 'a consumer')
+export const storedConsumer = shaped(
+  {
+    id: shape.bounded(256),
+    role: name,
+    name,
+    member: memberOrAll,
+    start: place,
+    checkpoint,
+    movedIndex: whole(1),
+    target: place,
+    skips: shape.marked,
+    recoveries: listOf(whole(1)),
+    isUnconfirmed: shape.flag,
+    hadSdkStore: shape.marked
+  },
+  'a consumer'
+)

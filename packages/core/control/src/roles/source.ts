@@ -25,16 +25,21 @@ export const copySource = ({ type, at, packedFrom }: RoleSource): RoleSource =>
   type === 'archive' && packedFrom !== undefined ? { type, at, packedFrom } : { type, at }
 
 /** The `previous` of a role whose code comes from `next` from now on. */
-export function previousVersion (before: Role | undefined, next: RoleSource): { readonly previous?: PreviousVersion } {
+export function previousVersion(before: Role | undefined, next: RoleSource): { readonly previous?: PreviousVersion } {
   if (before === undefined) return {}
-  const { version, config, source: { type, at }, previous } = before
+  const {
+    version,
+    config,
+    source: { type, at },
+    previous
+  } = before
   if (type === next.type && at === next.at) return previous === undefined ? {} : { previous }
   return type === 'archive' ? { previous: { version, config, source: copySource(before.source) } } : {}
 }
 
 /** Archives that a role needs: for its version, for a running update, and for a rollback. */
 export const archivesOf = ({ source: present, update, previous }: Role): readonly string[] =>
-  [present, update?.to.source, previous?.source].flatMap(one => one?.type === 'archive' ? [one.at] : [])
+  [present, update?.to.source, previous?.source].flatMap(one => (one?.type === 'archive' ? [one.at] : []))
 
 /** All archives that enabled roles need. */
 export const neededArchives = ({ roles }: Pick<Control, 'roles'>): ReadonlySet<string> =>

@@ -93,7 +93,7 @@ export interface ControlSnapshot {
 }
 
 /** The result shares nothing that later entries change. */
-export function exportState (control: Control): ControlSnapshot {
+export function exportState(control: Control): ControlSnapshot {
   const { cluster, lineage, appliedIndex, appliedTerm, voters, learners, eventCount, unknownCount } = control
   return {
     version: 1,
@@ -133,15 +133,19 @@ export function exportState (control: Control): ControlSnapshot {
   }
 }
 
-const exportSession = ([name, { lastIndex, floor, answers }]: readonly [string, Session]): SessionSnapshot =>
-  ({ name, lastIndex, floor, answers: storedAnswers(answers) })
+const exportSession = ([name, { lastIndex, floor, answers }]: readonly [string, Session]): SessionSnapshot => ({
+  name,
+  lastIndex,
+  floor,
+  answers: storedAnswers(answers)
+})
 
 /**
  * Restore a state from a value of unknown origin.
  *
  * @returns the state, or HIVE_STATE_DAMAGED with the first problem
  */
-export function importState (value: unknown): Control | ErrorDetails {
+export function importState(value: unknown): Control | ErrorDetails {
   const damage = findDamage(value)
   if (damage !== null) return errorOf('HIVE_STATE_DAMAGED', `the state cannot be used: ${damage}`)
   const snapshot = value as ControlSnapshot
@@ -151,12 +155,20 @@ export function importState (value: unknown): Control | ErrorDetails {
   return errorOf('HIVE_STATE_DAMAGED', `the hash of the state is ${found}, expected ${snapshot.hash}`)
 }
 
-function restore (snapshot: ControlSnapshot): Control {
+function restore(snapshot: ControlSnapshot): Control {
   const { cluster, lineage, appliedTerm, voters, learners, eventCount, unknownCount } = snapshot
   const control = start()
   Object.assign(control, {
-    cluster, epoch: epoch(snapshot.epoch), lineage, appliedIndex: index(snapshot.appliedIndex), appliedTerm,
-    voters: [...voters], learners: [...learners], outgoing: [...snapshot.outgoing ?? []], eventCount, unknownCount
+    cluster,
+    epoch: epoch(snapshot.epoch),
+    lineage,
+    appliedIndex: index(snapshot.appliedIndex),
+    appliedTerm,
+    voters: [...voters],
+    learners: [...learners],
+    outgoing: [...(snapshot.outgoing ?? [])],
+    eventCount,
+    unknownCount
   })
   for (const table of TABLES) {
     const rows = control[table] as unknown as Map<string, unknown>

@@ -16,7 +16,7 @@ import { put } from '../state-hash.ts'
 import { isNext, openTargets, rowKey } from './queue-order.ts'
 import { settleTarget, unknownTask } from './tasks.ts'
 
-export function checkTaskBegun (control: Control, body: EntryBodies['task-begun']): ErrorDetails | null {
+export function checkTaskBegun(control: Control, body: EntryBodies['task-begun']): ErrorDetails | null {
   const { task: id, target, attempt, member, fence } = body
   const task = control.tasks.get(id)
   if (task === undefined) return unknownTask(id)
@@ -25,44 +25,69 @@ export function checkTaskBegun (control: Control, body: EntryBodies['task-begun'
   }
   const row = control.ledger.get(rowKey(id, target))
   if (row?.state === 'begun' || attempt !== (row?.attempt ?? 0) + 1) {
-    return errorOf('HIVE_TASK_ATTEMPT', `attempt ${attempt} of ${id} at ${target} cannot start: the last one is ${row?.attempt ?? 0}, ${row?.state ?? 'waiting'}`)
+    return errorOf(
+      'HIVE_TASK_ATTEMPT',
+      `attempt ${attempt} of ${id} at ${target} cannot start: the last one is ${row?.attempt ?? 0}, ${row?.state ?? 'waiting'}`
+    )
   }
   const valid = fenceOf(control, task.role, member)
   if (valid !== fence || (target !== ANY_HOLDER && target !== member)) {
-    return errorOf('HIVE_ROLE_FENCED', `${member} starts ${id} at ${target} with fence ${fence}, expected ${valid ?? 'none'}`)
+    return errorOf(
+      'HIVE_ROLE_FENCED',
+      `${member} starts ${id} at ${target} with fence ${fence}, expected ${valid ?? 'none'}`
+    )
   }
   return isNext(control, task, target) ? null : errorOf('HIVE_TASK_ORDER', `${id} is not next in queue ${task.queue}`)
 }
 
-export function applyTaskBegun (
-  control: Control, { body, at }: EnvelopeOf<'task-begun'>, index: Index
+export function applyTaskBegun(
+  control: Control,
+  { body, at }: EnvelopeOf<'task-begun'>,
+  index: Index
 ): readonly Change[] {
   const { task, target, attempt, member, fence, once } = body
   const id = rowKey(task, target)
   const { tries = 0 } = control.ledger.get(id) ?? {}
   put(control, 'ledger', id, {
-    id, task, target, state: 'begun', attempt, tries, member, fence, result: null, problem: '', beganAt: at, index, at,
-    ...once && { once }
+    id,
+    task,
+    target,
+    state: 'begun',
+    attempt,
+    tries,
+    member,
+    fence,
+    result: null,
+    problem: '',
+    beganAt: at,
+    index,
+    at,
+    ...(once && { once })
   })
   return []
 }
 
 /** Only a running attempt can end, so a repeated or late report is refused. */
-export function checkTaskReported (control: Control, body: EntryBodies['task-reported']): ErrorDetails | null {
+export function checkTaskReported(control: Control, body: EntryBodies['task-reported']): ErrorDetails | null {
   const { task: id, target, attempt, member } = body
   const task = control.tasks.get(id)
   if (task === undefined) return unknownTask(id)
   const row = control.ledger.get(rowKey(id, target))
   if (row?.state !== 'begun' || row.attempt !== attempt || row.member !== member) {
     const found = row === undefined ? 'none' : `${row.attempt}, ${row.state}`
-    return errorOf('HIVE_TASK_ATTEMPT', `${member} reports attempt ${attempt} of ${id} at ${target}, and the last is ${found}`)
+    return errorOf(
+      'HIVE_TASK_ATTEMPT',
+      `${member} reports attempt ${attempt} of ${id} at ${target}, and the last is ${found}`
+    )
   }
   if (target !== ANY_HOLDER || fenceOf(control, task.role, member) === row.fence) return null
   return errorOf('HIVE_ROLE_FENCED', `${member} reports ${id} with fence ${row.fence}, which is no longer valid`)
 }
 
-export function applyTaskReported (
-  control: Control, { body, at }: EnvelopeOf<'task-reported'>, index: Index
+export function applyTaskReported(
+  control: Control,
+  { body, at }: EnvelopeOf<'task-reported'>,
+  index: Index
 ): readonly Change[] {
   const { outcome, result, problem } = body
   const row = control.ledger.get(rowKey(body.task, body.target))
@@ -76,8 +101,10 @@ export function applyTaskReported (
   return []
 }
 
-function isGivenUp (
-  control: Control, { role, action, triesMax }: Task, { attempt, tries, once }: LedgerRow,
+function isGivenUp(
+  control: Control,
+  { role, action, triesMax }: Task,
+  { attempt, tries, once }: LedgerRow,
   outcome: 'failed' | 'interrupted'
 ): boolean {
   if (outcome === 'failed') return tries >= triesMax

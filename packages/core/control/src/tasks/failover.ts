@@ -22,7 +22,7 @@ const followsRole = ({ roles }: Tables, { role, members, selector = '' }: JobTas
   roles.get(role)?.holders === 1 && members.length === 0 && selector === ''
 
 /** The targets with which a requested task is added. */
-export function chooseTargets (control: TaskTables, task: JobTask): Targets {
+export function chooseTargets(control: TaskTables, task: JobTask): Targets {
   const { members, any } = task
   if (isRepeatable(control, task) || supportsTaskFailover(control)) {
     return { members, any: any || followsRole(control, task) }

@@ -29,7 +29,7 @@ const blocksLaterTasks = (control: TaskTables, task: Task, open: ReadonlySet<Tar
 }
 
 /** Whether the order of the queue allows a target to start a task now. */
-export function isNext (control: TaskTables, { id, queue }: Task, target: Target): boolean {
+export function isNext(control: TaskTables, { id, queue }: Task, target: Target): boolean {
   if (queue === '') return true
   for (const [earlier, open] of control.pending) {
     if (earlier === id) return true
@@ -49,9 +49,12 @@ export interface RunnableTask {
 }
 
 /** Attempts that a member may start now, in order, and its running ones. */
-export interface TaskAssignments { readonly next: readonly RunnableTask[], readonly running: readonly LedgerRow[] }
+export interface TaskAssignments {
+  readonly next: readonly RunnableTask[]
+  readonly running: readonly LedgerRow[]
+}
 
-export function taskAssignments (control: TaskTables, self: NodeId): TaskAssignments {
+export function taskAssignments(control: TaskTables, self: NodeId): TaskAssignments {
   const next: RunnableTask[] = []
   const running: LedgerRow[] = []
   const blockedQueues = new Set<string>()
@@ -70,8 +73,9 @@ export function taskAssignments (control: TaskTables, self: NodeId): TaskAssignm
     const own = open.has(self) ? self : open.has(ANY_HOLDER) ? ANY_HOLDER : null
     if (own !== null) {
       const row = control.ledger.get(rowKey(id, own))
-      if (row?.state === 'begun') { if (row.member === self) running.push(row) }
-      else if (task.state === 'open' && fenceOf(control, task.role, self) !== null) {
+      if (row?.state === 'begun') {
+        if (row.member === self) running.push(row)
+      } else if (task.state === 'open' && fenceOf(control, task.role, self) !== null) {
         const turn = own === self || assignToLeastBusy(control, task, load(task.role)) === self
         next.push({ task, target: own, attempt: (row?.attempt ?? 0) + 1, turn })
       }
@@ -82,7 +86,7 @@ export function taskAssignments (control: TaskTables, self: NodeId): TaskAssignm
 }
 
 /** The number of attempts that run on each member, of all roles. */
-function runningAttempts (control: TaskTables): Map<NodeId, number> {
+function runningAttempts(control: TaskTables): Map<NodeId, number> {
   const load = new Map<NodeId, number>()
   for (const [id, open] of control.pending) {
     for (const target of open) {
@@ -97,7 +101,7 @@ function runningAttempts (control: TaskTables): Map<NodeId, number> {
  * Choose the reachable holder with the least load, and count the task for it, so that tasks that wait together are
  * spread too. Equally busy holders take turns by the task's index in the log.
  */
-function assignToLeastBusy (control: TaskTables, task: Task, load: Map<NodeId, number>): NodeId | undefined {
+function assignToLeastBusy(control: TaskTables, task: Task, load: Map<NodeId, number>): NodeId | undefined {
   const role = control.roles.get(task.role)
   const holders = role === undefined ? [] : holdersOf(control, role)
   const least = Math.min(...holders.map(one => load.get(one) ?? 0))

@@ -16,7 +16,7 @@ export const mayChangeHolders = ({ type }: Change): boolean =>
   type === 'roles-changed' || type === 'member-gone' || type === 'member-failed'
 
 /** Finish tasks at targets that can no longer do them, and release those that another holder can take over. */
-export function reassignTasks (control: Control, index: Index): void {
+export function reassignTasks(control: Control, index: Index): void {
   for (const [id, open] of [...control.pending]) {
     const task = control.tasks.get(id)
     if (task === undefined) continue
@@ -30,7 +30,7 @@ export function reassignTasks (control: Control, index: Index): void {
 /** Stored in the state, so the text must be the same in all releases. */
 const NOT_REPEATED_PROBLEM = 'its node failed or lost the role while it ran, and the action is not repeatable'
 
-function releaseAttempt (control: Control, { id, role }: Task, index: Index): void {
+function releaseAttempt(control: Control, { id, role }: Task, index: Index): void {
   const row = control.ledger.get(rowKey(id, ANY_HOLDER))
   if (row?.state !== 'begun' || row.member === '') return
   if (fenceOf(control, role, row.member) === row.fence && !isUnreachable(control, row.member)) return
@@ -39,7 +39,7 @@ function releaseAttempt (control: Control, { id, role }: Task, index: Index): vo
 }
 
 /** A member that may still be given the role is not gone. */
-function isGone (control: Control, { role: name }: Task, target: Exclude<Target, typeof ANY_HOLDER>): boolean {
+function isGone(control: Control, { role: name }: Task, target: Exclude<Target, typeof ANY_HOLDER>): boolean {
   if (!control.members.has(target)) return true
   const role = control.roles.get(name)
   if (role === undefined || fenceOf(control, name, target) !== null) return false
@@ -50,13 +50,24 @@ function isGone (control: Control, { role: name }: Task, target: Exclude<Target,
 const NO_HOLDER_PROBLEM = 'it holds the role no more'
 
 /** The entry that changed the holders may have no time, so use the last one of the task. */
-function settleGone (control: Control, task: Task, target: Target, index: Index): void {
+function settleGone(control: Control, task: Task, target: Target, index: Index): void {
   const id = rowKey(task.id, target)
   const { ledger } = control
   const times = task.targets.map(one => ledger.get(rowKey(task.id, one))?.at ?? task.addedAt)
   const before: LedgerRow = ledger.get(id) ?? {
-    id, task: task.id, target, state: 'waiting', attempt: 0, tries: 0, member: '', fence: toIndex(0), result: null,
-    problem: '', beganAt: wallMs(0), index, at: task.addedAt
+    id,
+    task: task.id,
+    target,
+    state: 'waiting',
+    attempt: 0,
+    tries: 0,
+    member: '',
+    fence: toIndex(0),
+    result: null,
+    problem: '',
+    beganAt: wallMs(0),
+    index,
+    at: task.addedAt
   }
   const gone: LedgerRow = { ...before, state: 'gone', problem: NO_HOLDER_PROBLEM, index }
   settleTarget(control, gone, index, wallMs(Math.max(...times)))

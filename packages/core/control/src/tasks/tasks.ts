@@ -8,7 +8,15 @@
  * that block their queue, in order; (3) every row of the ledger belongs to a target of a task.
  */
 import {
-  type ErrorDetails, type Index, LIMITS, type NodeId, type Selector, selects, index as toIndex, type WallMs, wallMs
+  type ErrorDetails,
+  type Index,
+  LIMITS,
+  type NodeId,
+  type Selector,
+  selects,
+  index as toIndex,
+  type WallMs,
+  wallMs
 } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
@@ -24,7 +32,7 @@ const NEVER = { endedIndex: toIndex(0), endedAt: wallMs(0) } as const
 
 export const unknownTask = (id: string): ErrorDetails => errorOf('HIVE_TASK_UNKNOWN', `there is no task ${id}`)
 
-export function checkTaskAdded (control: Control, body: EntryBodies['task-added']): ErrorDetails | null {
+export function checkTaskAdded(control: Control, body: EntryBodies['task-added']): ErrorDetails | null {
   if (control.tasks.has(body.id)) return errorOf('HIVE_TASK_TAKEN', `${body.id} is a task already`)
   const role = control.roles.get(body.role)
   const error = checkAction(control, body)
@@ -36,7 +44,7 @@ export function checkTaskAdded (control: Control, body: EntryBodies['task-added'
  * Whether the role exists and has the action. Cron stores the messages of this check and of `checkTaskAdded` in the
  * state, so they must be the same in all releases (test/stored-texts.test.ts).
  */
-export function checkAction (
+export function checkAction(
   { roles }: Pick<Control, 'roles'>,
   { role: name, action }: Pick<EntryBodies['task-added'], 'role' | 'action'>
 ): ErrorDetails | null {
@@ -49,7 +57,7 @@ export function checkAction (
 }
 
 /** Without named members these are the current holders. */
-function targetsOf (control: Control, role: Role, { members, any }: EntryBodies['task-added']): readonly Target[] {
+function targetsOf(control: Control, role: Role, { members, any }: EntryBodies['task-added']): readonly Target[] {
   if (any) return [ANY_HOLDER]
   if (members.length > 0) return [...new Set(members)]
   return currentHolders(control, role)
@@ -57,24 +65,38 @@ function targetsOf (control: Control, role: Role, { members, any }: EntryBodies[
 
 /** The holders of a role that match a selector, limited to the named members if there are any. */
 export const selectHolders = (
-  control: Pick<Control, 'roles' | 'grants' | 'members'>, role: string, named: readonly NodeId[], selector: Selector
-): readonly NodeId[] => [...control.members.values()].filter(({ id, tags = {} }) =>
-  fenceOf(control, role, id) !== null && (named.length === 0 || named.includes(id)) && selects(selector, tags))
-  .map(({ id }) => id)
+  control: Pick<Control, 'roles' | 'grants' | 'members'>,
+  role: string,
+  named: readonly NodeId[],
+  selector: Selector
+): readonly NodeId[] =>
+  [...control.members.values()]
+    .filter(
+      ({ id, tags = {} }) =>
+        fenceOf(control, role, id) !== null && (named.length === 0 || named.includes(id)) && selects(selector, tags)
+    )
+    .map(({ id }) => id)
 
-const currentHolders = (control: Control, role: Role): readonly NodeId[] => role.holders > 0
-  ? grantsOf(control, role.id).map(({ member }) => member)
-  : [...control.members.keys()].filter(member => runsOn(control, role, member))
+const currentHolders = (control: Control, role: Role): readonly NodeId[] =>
+  role.holders > 0
+    ? grantsOf(control, role.id).map(({ member }) => member)
+    : [...control.members.keys()].filter(member => runsOn(control, role, member))
 
-function checkTargets (control: Control, role: Role, body: EntryBodies['task-added']): ErrorDetails | null {
+function checkTargets(control: Control, role: Role, body: EntryBodies['task-added']): ErrorDetails | null {
   const stranger = body.any ? undefined : body.members.find(member => fenceOf(control, role.id, member) === null)
   if (stranger !== undefined) {
-    return errorOf('HIVE_TASK_TARGETS', `${control.members.get(stranger)?.name ?? stranger} does not hold role ${role.id}`)
+    return errorOf(
+      'HIVE_TASK_TARGETS',
+      `${control.members.get(stranger)?.name ?? stranger} does not hold role ${role.id}`
+    )
   }
   const { length } = targetsOf(control, role, body)
   if (length === 0) return errorOf('HIVE_TASK_TARGETS', `nobody holds role ${role.id}`)
   if (length > LIMITS.taskTargetsMax) {
-    return errorOf('HIVE_TASK_TARGETS', `${length} members hold role ${role.id}, at most ${LIMITS.taskTargetsMax} for a task`)
+    return errorOf(
+      'HIVE_TASK_TARGETS',
+      `${length} members hold role ${role.id}, at most ${LIMITS.taskTargetsMax} for a task`
+    )
   }
   let all = length
   for (const { targets } of control.tasks.values()) all += targets.length
@@ -87,7 +109,7 @@ const canAddTask = ({ tasks, pending }: Control): boolean => tasks.size < LIMITS
 const tasksFull = ({ tasks }: Control): ErrorDetails =>
   errorOf('HIVE_TASK_LIMIT', `the cluster keeps ${tasks.size} tasks, as many as it can`)
 
-export function applyTaskAdded (control: Control, entry: EnvelopeOf<'task-added'>, index: Index): readonly Change[] {
+export function applyTaskAdded(control: Control, entry: EnvelopeOf<'task-added'>, index: Index): readonly Change[] {
   const { body, actor, cause, at } = entry
   const role = control.roles.get(body.role)
   if (role === undefined) return []
@@ -95,23 +117,40 @@ export function applyTaskAdded (control: Control, entry: EnvelopeOf<'task-added'
   const { id, action, input, queue, holds, triesMax } = body
   const targets = targetsOf(control, role, body)
   put(control, 'tasks', id, {
-    id, role: role.id, action, input, queue, holds, triesMax, targets, state: 'open', order: index, actor, cause,
-    addedIndex: index, addedAt: at, ...NEVER
+    id,
+    role: role.id,
+    action,
+    input,
+    queue,
+    holds,
+    triesMax,
+    targets,
+    state: 'open',
+    order: index,
+    actor,
+    cause,
+    addedIndex: index,
+    addedAt: at,
+    ...NEVER
   })
   control.pending.set(id, new Set(targets))
   return []
 }
 
 /** Whether a task has ended without a result: each of its targets was gone, or its last attempt was interrupted. */
-export function isLostTask ({ ledger }: Pick<Control, 'ledger'>, { id, state, targets, triesMax }: Task): boolean {
-  return state === 'failed' && targets.every(target => {
-    const row = ledger.get(rowKey(id, target))
-    return row?.state === 'gone' || (row?.state === 'failed' && row.tries < triesMax)
-  })
+export function isLostTask({ ledger }: Pick<Control, 'ledger'>, { id, state, targets, triesMax }: Task): boolean {
+  return (
+    state === 'failed' &&
+    targets.every(target => {
+      const row = ledger.get(rowKey(id, target))
+      return row?.state === 'gone' || (row?.state === 'failed' && row.tries < triesMax)
+    })
+  )
 }
 
-export function checkTaskCancelled (
-  control: Control, { task: id, lost }: EntryBodies['task-cancelled']
+export function checkTaskCancelled(
+  control: Control,
+  { task: id, lost }: EntryBodies['task-cancelled']
 ): ErrorDetails | null {
   const task = control.tasks.get(id)
   if (task === undefined) return unknownTask(id)
@@ -120,8 +159,10 @@ export function checkTaskCancelled (
 }
 
 /** A running attempt is told to stop, and its result is ignored. */
-export function applyTaskCancelled (
-  control: Control, { body, at }: EnvelopeOf<'task-cancelled'>, index: Index
+export function applyTaskCancelled(
+  control: Control,
+  { body, at }: EnvelopeOf<'task-cancelled'>,
+  index: Index
 ): readonly Change[] {
   const task = control.tasks.get(body.task)
   if (task === undefined) return []
@@ -135,7 +176,7 @@ export function applyTaskCancelled (
 }
 
 /** Targets where the task is not done and that still hold the role. */
-function retryTargets (control: TaskTables, task: Task): readonly Target[] {
+function retryTargets(control: TaskTables, task: Task): readonly Target[] {
   return task.targets.filter(target => {
     if (target !== ANY_HOLDER && fenceOf(control, task.role, target) === null) return false
     return control.ledger.get(rowKey(task.id, target))?.state !== 'done'
@@ -144,27 +185,33 @@ function retryTargets (control: TaskTables, task: Task): readonly Target[] {
 
 /** Whether a task is not done, and its role, which has one holder, has left its only target. */
 export const isLeftBehind = (control: TaskTables, task: Task): boolean =>
-  control.roles.get(task.role)?.holders === 1 && task.state !== 'done' && task.targets.length === 1 &&
+  control.roles.get(task.role)?.holders === 1 &&
+  task.state !== 'done' &&
+  task.targets.length === 1 &&
   retryTargets(control, task).length === 0
 
 /** Whether some node could run a finished task again. */
 export const canRetryTask = (control: TaskTables, task: Task): boolean =>
   retryTargets(control, task).length > 0 || isLeftBehind(control, task)
 
-export function checkTaskRetried (
-  control: Control, { task: id, any }: EntryBodies['task-retried']
+export function checkTaskRetried(
+  control: Control,
+  { task: id, any }: EntryBodies['task-retried']
 ): ErrorDetails | null {
   const task = control.tasks.get(id)
   if (task === undefined) return unknownTask(id)
   if (task.state === 'open') return errorOf('HIVE_TASK_OPEN', `${id} is not finished yet`)
   if (retryTargets(control, task).length > 0 || (any && isLeftBehind(control, task))) return null
-  return errorOf('HIVE_TASK_ENDED', task.state === 'done'
-    ? `${id} is done at all targets that still hold the role`
-    : `the nodes on which ${id} is not done no longer hold role ${task.role}`)
+  return errorOf(
+    'HIVE_TASK_ENDED',
+    task.state === 'done'
+      ? `${id} is done at all targets that still hold the role`
+      : `the nodes on which ${id} is not done no longer hold role ${task.role}`
+  )
 }
 
 /** The row moves with the task, so that no number of an attempt is used twice. */
-function moveToAnyHolder (control: Control, task: Task): Task {
+function moveToAnyHolder(control: Control, task: Task): Task {
   const id = rowKey(task.id, ANY_HOLDER)
   for (const target of task.targets) {
     const row = control.ledger.get(rowKey(task.id, target))
@@ -176,8 +223,10 @@ function moveToAnyHolder (control: Control, task: Task): Task {
 }
 
 /** A task that blocks its queue keeps its place; any other one moves to the end. */
-export function applyTaskRetried (
-  control: Control, { body }: EnvelopeOf<'task-retried'>, index: Index
+export function applyTaskRetried(
+  control: Control,
+  { body }: EnvelopeOf<'task-retried'>,
+  index: Index
 ): readonly Change[] {
   const ended = control.tasks.get(body.task)
   if (ended === undefined) return []
@@ -193,7 +242,7 @@ export function applyTaskRetried (
   return []
 }
 
-export function applyTasksForgotten (control: Control, { body }: EnvelopeOf<'tasks-forgotten'>): readonly Change[] {
+export function applyTasksForgotten(control: Control, { body }: EnvelopeOf<'tasks-forgotten'>): readonly Change[] {
   for (const task of [...control.tasks.values()]) {
     if (task.state !== 'open' && !blocksQueue(task) && task.endedIndex <= body.through) dropTask(control, task)
   }
@@ -201,7 +250,7 @@ export function applyTasksForgotten (control: Control, { body }: EnvelopeOf<'tas
 }
 
 /** A finished task moves to the end of the table, so the first finished one is the oldest. */
-function dropOldestEnded (control: Control): void {
+function dropOldestEnded(control: Control): void {
   for (const task of control.tasks.values()) {
     if (control.pending.has(task.id)) continue
     dropTask(control, task)
@@ -209,13 +258,13 @@ function dropOldestEnded (control: Control): void {
   }
 }
 
-function dropTask (control: Control, task: Task): void {
+function dropTask(control: Control, task: Task): void {
   for (const target of task.targets) drop(control, 'ledger', rowKey(task.id, target))
   drop(control, 'tasks', task.id)
 }
 
 /** Record the final state of a task at one target; the last target finishes the task. */
-export function settleTarget (control: Control, row: LedgerRow, index: Index, at: WallMs): void {
+export function settleTarget(control: Control, row: LedgerRow, index: Index, at: WallMs): void {
   put(control, 'ledger', row.id, row)
   const open = control.pending.get(row.task)
   open?.delete(row.target)
@@ -223,22 +272,28 @@ export function settleTarget (control: Control, row: LedgerRow, index: Index, at
   if (task?.state !== 'open' || open === undefined || open.size > 0) return
   const states = task.targets.map(target => control.ledger.get(rowKey(task.id, target))?.state)
   const ended: Task = {
-    ...task, state: states.includes('failed') || !states.includes('done') ? 'failed' : 'done',
-    endedIndex: index, endedAt: at
+    ...task,
+    state: states.includes('failed') || !states.includes('done') ? 'failed' : 'done',
+    endedIndex: index,
+    endedAt: at
   }
   put(control, 'tasks', task.id, ended)
   if (!blocksQueue(ended)) control.pending.delete(task.id)
 }
 
 /** Derive `pending` from the tables, for a state that comes from a snapshot. */
-export function pendingTasks (
-  { tasks, ledger }: Pick<Control, 'tasks' | 'ledger'>
-): Array<readonly [string, Set<Target>]> {
-  const isOpen = (task: Task) => (target: Target): boolean => {
-    const state = ledger.get(rowKey(task.id, target))?.state ?? 'waiting'
-    return state === 'waiting' || state === 'begun'
-  }
-  return [...tasks.values()].filter(task => task.state === 'open' || blocksQueue(task))
+export function pendingTasks({
+  tasks,
+  ledger
+}: Pick<Control, 'tasks' | 'ledger'>): Array<readonly [string, Set<Target>]> {
+  const isOpen =
+    (task: Task) =>
+    (target: Target): boolean => {
+      const state = ledger.get(rowKey(task.id, target))?.state ?? 'waiting'
+      return state === 'waiting' || state === 'begun'
+    }
+  return [...tasks.values()]
+    .filter(task => task.state === 'open' || blocksQueue(task))
     .sort((one, other) => one.order - other.order)
     .map(task => [task.id, new Set(task.state === 'open' ? task.targets.filter(isOpen(task)) : [])] as const)
 }

@@ -7,13 +7,23 @@ const HASH = 'ab'.repeat(32)
 const AT = wallMs(0)
 
 /** A state with these resources, by KIND/NAME, created in this order. */
-function withResources (definitions: Readonly<Record<string, Resource['definition']>>) {
+function withResources(definitions: Readonly<Record<string, Resource['definition']>>) {
   const control = start()
   for (const [key, definition] of Object.entries(definitions)) {
     const [kind = '', name = ''] = key.split('/')
     control.resources.set(key, {
-      id: key, kind, name, definition, tags: {}, parent: '', keys: [], version: 1,
-      createdIndex: index(control.resources.size + 1), createdAt: AT, changedIndex: index(1), changedAt: AT
+      id: key,
+      kind,
+      name,
+      definition,
+      tags: {},
+      parent: '',
+      keys: [],
+      version: 1,
+      createdIndex: index(control.resources.size + 1),
+      createdAt: AT,
+      changedIndex: index(1),
+      changedAt: AT
     })
     control.keys.set(`name-${key}`, { id: `name-${key}`, resource: key, holder: '', index: index(1), at: AT })
   }
@@ -43,9 +53,16 @@ t.test('a token says from where it is valid, and permits at most what its person
 
 t.test('a deployer is valid only with a whole scope, and without a person', async t => {
   const scope = { apps: ['shop-*'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
-  const check = (fields: object): unknown => authorityOf(withResources({
-    ...ANN, 'access-token/x': { ...TOKEN, permission: 'deployer', owner: '', ...fields }
-  }), 'x', HASH, 99)
+  const check = (fields: object): unknown =>
+    authorityOf(
+      withResources({
+        ...ANN,
+        'access-token/x': { ...TOKEN, permission: 'deployer', owner: '', ...fields }
+      }),
+      'x',
+      HASH,
+      99
+    )
   t.same(check({ scope }), { actor: 'token:x', permission: 'deployer', scope })
   for (const fields of [{}, { scope: { ...scope, apps: '*' } }, { scope: { apps: ['a'] } }, { scope, owner: 'ann' }])
     t.type(check(fields), 'string', JSON.stringify(fields))

@@ -10,7 +10,7 @@ import { apply, asking, founded, token } from '../fixtures/entries.ts'
 
 const name = (at: number): string => `m${at}`
 
-function winners (turns: readonly number[], uses: number): { readonly members: number, readonly left: number } {
+function winners(turns: readonly number[], uses: number): { readonly members: number; readonly left: number } {
   const control = founded()
   apply(control, 'token-created', token('t1', { uses }))
   const asked = new Set<number>()

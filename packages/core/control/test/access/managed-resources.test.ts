@@ -5,10 +5,13 @@ import { adminsPartOf, type Control, hasData, start } from '../../src/index.ts'
 const guest = (id: string, definition: object) => ({ id, kind: 'vm', name: id, parent: 'N1', definition })
 const [replica, plain] = [guest('replica', { replica: {}, installed: true }), guest('plain', {})]
 
-const stateWith = (change: object = {}): Control => ({
-  ...start(), resources: new Map([replica, plain].map(one => [one.id, one])),
-  children: new Map([['N1', new Set(['replica', 'plain'])]]), ...change
-}) as unknown as Control
+const stateWith = (change: object = {}): Control =>
+  ({
+    ...start(),
+    resources: new Map([replica, plain].map(one => [one.id, one])),
+    children: new Map([['N1', new Set(['replica', 'plain'])]]),
+    ...change
+  }) as unknown as Control
 
 t.test('an operator cannot create, change or remove one, nor give it a child', async t => {
   const partOf = (type: string, body: object): unknown => adminsPartOf(stateWith(), { type, body } as never)

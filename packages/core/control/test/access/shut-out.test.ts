@@ -7,7 +7,7 @@ import { apply, asking, claimOf, draftOf, founded, secretHash, token } from '../
 const [a, b, c, d] = [nodeId('a'), nodeId('b'), nodeId('c'), nodeId('d')] as const
 
 /** The voters a, b and c, and the plain member d. */
-function cluster (): Control {
+function cluster(): Control {
   const control = founded()
   for (const id of [b, c, d]) {
     apply(control, 'join-requested', asking(`J${id}`, id, null, id !== d))

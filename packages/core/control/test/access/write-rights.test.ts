@@ -5,8 +5,18 @@
 import { nodeId, wallMs } from '@hivemind/base'
 import t from 'tap'
 import {
-  authorityOf, type Control, checkAsker, checkRemoteAsker, checkUnderstood, checkWriter, type EntryType,
-  type JoinRequest, limitsMembers, mayHold, mayInherit, type Role
+  authorityOf,
+  type Control,
+  checkAsker,
+  checkRemoteAsker,
+  checkUnderstood,
+  checkWriter,
+  type EntryType,
+  type JoinRequest,
+  limitsMembers,
+  mayHold,
+  mayInherit,
+  type Role
 } from '../../src/index.ts'
 import { apply, asking, enabling, founded, token } from '../fixtures/entries.ts'
 
@@ -15,7 +25,7 @@ const NEW = { actor: 'account:root@a' }
 const HOUR = 60 * 60_000
 
 /** Voter `a`, and the member `b`. */
-function cluster (around = NEW): Control {
+function cluster(around = NEW): Control {
   const control = founded('a', around)
   apply(control, 'token-created', token('t'))
   apply(control, 'join-requested', asking('j', 'b', 't'))
@@ -47,18 +57,62 @@ const FIELDS = { drop: ['x'], fact: { type: 'event-appended', body: {} } }
 
 /** What a plain member may write about itself or others: nothing, or the rest of the tests says more. */
 const TYPES: Readonly<Record<EntryType, 'yes' | 'no' | 'own'>> = {
-  'cluster-created': 'no', 'voters-changed': 'no', 'voter-wanted': 'no', 'voter-unwanted': 'no', 'voter-replaced': 'no',
-  'token-created': 'no', 'token-revoked': 'no', 'join-requested': 'no', 'join-approved': 'no', 'join-denied': 'no',
-  'member-left': 'own', 'member-removed': 'no', 'member-failed': 'no', 'member-returned': 'no', 'member-moved': 'no',
-  'member-renamed': 'no', 'member-tagged': 'no', 'setting-changed': 'no', 'epoch-bumped': 'no',
-  'cluster-recovered': 'no', 'resource-created': 'yes', 'resource-changed': 'yes', 'resource-removed': 'yes',
-  'kind-defined': 'no', 'kind-removed': 'no', 'key-claimed': 'yes', 'key-released': 'yes', 'role-enabled': 'no',
-  'role-disabled': 'no', 'role-granted': 'no', 'role-wrote': 'yes', 'processes-added': 'no', 'process-wanted': 'no',
-  'process-removed': 'no', 'member-drained': 'own', 'role-update-begun': 'no', 'role-update-reported': 'yes',
-  'role-update-decided': 'no', 'task-added': 'no', 'task-begun': 'yes', 'task-reported': 'yes', 'task-cancelled': 'no',
-  'task-retried': 'no', 'tasks-forgotten': 'no', 'cron-added': 'no', 'cron-removed': 'no', 'cron-paused': 'no',
-  'cron-ticked': 'no', 'secret-key-changed': 'no', 'secret-set': 'no', 'secret-resealed': 'no', 'secret-removed': 'no',
-  'member-readmitted': 'no', 'event-appended': 'yes', 'consumer-checkpointed': 'yes', 'consumer-moved': 'no',
+  'cluster-created': 'no',
+  'voters-changed': 'no',
+  'voter-wanted': 'no',
+  'voter-unwanted': 'no',
+  'voter-replaced': 'no',
+  'token-created': 'no',
+  'token-revoked': 'no',
+  'join-requested': 'no',
+  'join-approved': 'no',
+  'join-denied': 'no',
+  'member-left': 'own',
+  'member-removed': 'no',
+  'member-failed': 'no',
+  'member-returned': 'no',
+  'member-moved': 'no',
+  'member-renamed': 'no',
+  'member-tagged': 'no',
+  'setting-changed': 'no',
+  'epoch-bumped': 'no',
+  'cluster-recovered': 'no',
+  'resource-created': 'yes',
+  'resource-changed': 'yes',
+  'resource-removed': 'yes',
+  'kind-defined': 'no',
+  'kind-removed': 'no',
+  'key-claimed': 'yes',
+  'key-released': 'yes',
+  'role-enabled': 'no',
+  'role-disabled': 'no',
+  'role-granted': 'no',
+  'role-wrote': 'yes',
+  'processes-added': 'no',
+  'process-wanted': 'no',
+  'process-removed': 'no',
+  'member-drained': 'own',
+  'role-update-begun': 'no',
+  'role-update-reported': 'yes',
+  'role-update-decided': 'no',
+  'task-added': 'no',
+  'task-begun': 'yes',
+  'task-reported': 'yes',
+  'task-cancelled': 'no',
+  'task-retried': 'no',
+  'tasks-forgotten': 'no',
+  'cron-added': 'no',
+  'cron-removed': 'no',
+  'cron-paused': 'no',
+  'cron-ticked': 'no',
+  'secret-key-changed': 'no',
+  'secret-set': 'no',
+  'secret-resealed': 'no',
+  'secret-removed': 'no',
+  'member-readmitted': 'no',
+  'event-appended': 'yes',
+  'consumer-checkpointed': 'yes',
+  'consumer-moved': 'no',
   'event-type-removed': 'no'
 }
 
@@ -73,17 +127,20 @@ t.test('a member writes its own data and nothing that gives power; a voter write
   t.ok(refused(control, 'of-a-later-release', {}))
 })
 
-t.test('kinds that a role defines are reserved, and so are users and machines before their role is enabled', async t => {
-  const control = cluster()
-  const create = (kind: string): boolean => refused(control, 'resource-created', { kind })
-  t.same(['user', 'machine', 'route', 'guest', 'site'].map(create), [true, true, true, false, false])
-  apply(control, 'role-enabled', enabling('inn', { kinds: [{ kind: 'guest', schema: { type: 'object' } }] }))
-  t.ok(create('guest'))
-  const body = { id: 'R1', kind: 'guest', name: 'ada', definition: {}, tags: {}, parent: '', keys: [] }
-  t.equal(apply(control, 'resource-created', body).error, null)
-  t.ok(refused(control, 'resource-removed', { id: 'R1', from: 1 }))
-  t.ok(refused(control, 'resource-changed', { ...body, from: 1 }))
-})
+t.test(
+  'kinds that a role defines are reserved, and so are users and machines before their role is enabled',
+  async t => {
+    const control = cluster()
+    const create = (kind: string): boolean => refused(control, 'resource-created', { kind })
+    t.same(['user', 'machine', 'route', 'guest', 'site'].map(create), [true, true, true, false, false])
+    apply(control, 'role-enabled', enabling('inn', { kinds: [{ kind: 'guest', schema: { type: 'object' } }] }))
+    t.ok(create('guest'))
+    const body = { id: 'R1', kind: 'guest', name: 'ada', definition: {}, tags: {}, parent: '', keys: [] }
+    t.equal(apply(control, 'resource-created', body).error, null)
+    t.ok(refused(control, 'resource-removed', { id: 'R1', from: 1 }))
+    t.ok(refused(control, 'resource-changed', { ...body, from: 1 }))
+  }
+)
 
 t.test('the kinds of shipped roles are reserved while these are disabled', async t => {
   const control = cluster()
@@ -116,8 +173,14 @@ t.test('no member takes the name of a token, and a token is found by its kind', 
   const key = 'name-access-token/evil'
   const definition = { hash: '0'.repeat(64), permission: 'admin', owner: '', expiresAt: 1e15 }
   const body = { id: 'R1', kind: 'guest', name: 'evil', definition, tags: {}, parent: '', keys: [key] }
-  t.same(['resource-created', 'resource-changed'].map(type => refused(control, type, body)), [true, true])
-  t.same(['key-claimed', 'key-released'].map(type => refused(control, type, { key, holder: 'x' })), [true, true])
+  t.same(
+    ['resource-created', 'resource-changed'].map(type => refused(control, type, body)),
+    [true, true]
+  )
+  t.same(
+    ['key-claimed', 'key-released'].map(type => refused(control, type, { key, holder: 'x' })),
+    [true, true]
+  )
   t.equal(apply(control, 'resource-created', body).error, null, 'a voter may')
   t.equal(authorityOf(control, 'evil', definition.hash, 0), 'there is no such token')
 })
@@ -126,9 +189,13 @@ t.test('a role that manages machines works on voters, and where somebody put it'
   const control = cluster()
   const proposes = { events: [], resources: ['machine'], keys: [] }
   const role = (): Role => control.roles.get('fleet') as Role
-  const writes = (): boolean => refused(control, 'role-wrote', {
-    role: 'fleet', member: b, fence: 1, fact: { type: 'resource-created', body: { kind: 'machine' } }
-  })
+  const writes = (): boolean =>
+    refused(control, 'role-wrote', {
+      role: 'fleet',
+      member: b,
+      fence: 1,
+      fact: { type: 'resource-created', body: { kind: 'machine' } }
+    })
   apply(control, 'role-enabled', enabling('fleet', { proposes }))
   t.same([mayHold(control, role(), a), mayHold(control, role(), b), writes()], [true, false, true])
   apply(control, 'role-enabled', enabling('fleet', { proposes, members: [b], from: role().revision }))

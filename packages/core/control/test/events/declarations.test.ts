@@ -2,13 +2,22 @@
 import { type EventAuthor, wallMs } from '@hivemind/base'
 import t from 'tap'
 import {
-  type Control, checkWriter, type EventTypeSpec, exportState, importState, mayHold, precheck, type Role
+  type Control,
+  checkWriter,
+  type EventTypeSpec,
+  exportState,
+  importState,
+  mayHold,
+  precheck,
+  type Role
 } from '../../src/index.ts'
 import { apply, claimOf, draftOf, enabling } from '../fixtures/entries.ts'
 import { a, b, declare, eventCluster, loadBy } from '../fixtures/event-cluster.ts'
 
-const load = (properties = {}, more = {}): EventTypeSpec =>
-  ({ type: 'load', schema: { type: 'object', properties, ...more } })
+const load = (properties = {}, more = {}): EventTypeSpec => ({
+  type: 'load',
+  schema: { type: 'object', properties, ...more }
+})
 const errorFor = (control: Control, body: object, writer = a, type = 'event-appended') =>
   checkWriter(control, writer, draftOf(type, { event: 'load', payload: {}, ...body }), wallMs(0))
 
@@ -23,7 +32,9 @@ t.test('a wrong payload is refused by its field, and unknown fields and types ar
 
 const AUTHORS: ReadonlyArray<[EventAuthor | undefined, string]> = [
   [undefined, 'admin operator unstated member owner listing wildcard'],
-  ['operator', 'admin operator owner'], ['admin', 'admin owner'], ['role', 'owner listing']
+  ['operator', 'admin operator owner'],
+  ['admin', 'admin owner'],
+  ['role', 'owner listing']
 ]
 
 t.test('each restriction admits only its authors, whatever members may write', async t => {
@@ -36,11 +47,20 @@ t.test('each restriction admits only its authors, whatever members may write', a
       declare(control, 'wildcard', [], { proposes: { events: ['*'], resources: [], keys: [] } })
       const ofRole = (role: string) => errorFor(control, loadBy(control, role), a, 'role-wrote')
       const errors = {
-        admin: errorFor(control, { permission: 'admin' }), operator: errorFor(control, { permission: 'operator' }),
-        unstated: errorFor(control, {}), member: errorFor(control, { permission: 'admin' }, b),
-        owner: ofRole('owner'), listing: ofRole('listing'), wildcard: ofRole('wildcard')
+        admin: errorFor(control, { permission: 'admin' }),
+        operator: errorFor(control, { permission: 'operator' }),
+        unstated: errorFor(control, {}),
+        member: errorFor(control, { permission: 'admin' }, b),
+        owner: ofRole('owner'),
+        listing: ofRole('listing'),
+        wildcard: ofRole('wildcard')
       }
-      t.equal(Object.entries(errors).flatMap(([who, error]) => error ? [] : who).join(' '), expected)
+      t.equal(
+        Object.entries(errors)
+          .flatMap(([who, error]) => (error ? [] : who))
+          .join(' '),
+        expected
+      )
     }
   }
 })
@@ -56,10 +76,16 @@ t.test('the elected owner of an admin-only type gets to a plain node only if an 
 t.test('a new version must accept what the previous one did', async t => {
   const [int, text] = [{ type: 'integer' }, { type: 'string' }]
   for (const [before, after, flaw] of [
-    [int, { type: 'number' }], [{ ...int, maximum: 5 }, int], [{ ...text, enum: ['a'] }, { ...text, enum: ['a', 'b'] }],
+    [int, { type: 'number' }],
+    [{ ...int, maximum: 5 }, int],
+    [
+      { ...text, enum: ['a'] },
+      { ...text, enum: ['a', 'b'] }
+    ],
     [{ type: 'object' }, { type: 'object', properties: { y: int } }],
     [{ type: 'object' }, { type: 'object', properties: { y: int }, required: ['y'] }, '.y becomes required'],
-    [{ type: 'number' }, int, ' changes from number to integer'], [int, { ...int, minimum: 0 }, ' gets a minimum of 0'],
+    [{ type: 'number' }, int, ' changes from number to integer'],
+    [int, { ...int, minimum: 0 }, ' gets a minimum of 0'],
     [{ ...text, maxLength: 9 }, { ...text, maxLength: 8 }, ' gets a maxLength of 8'],
     [text, { ...text, enum: ['a'] }, ' accepts only certain values'],
     [{ ...text, enum: ['a', 'b'] }, { ...text, enum: ['a'] }, ' no longer accepts "b"'],
@@ -126,15 +152,18 @@ t.test('the leader refuses the name of an entry, and any declaration beside an e
   )
 })
 
-t.test('a plain node that holds a role when an update restricts its type can append none, and loses the role', async t => {
-  const control = eventCluster()
-  const { index: after } = declare(control, 'web', [load()], { holders: 1 })
-  apply(control, 'role-granted', { role: 'web', member: b, replaces: '', after })
-  const events = { declares: [{ ...load(), needs: 'admin' as const }], imports: [] }
-  apply(control, 'role-update-begun', enabling('web', { from: 1, events }))
-  t.equal(errorFor(control, loadBy(control, 'web', b), b, 'role-wrote')?.code, 'HIVE_EVENT_FORBIDDEN')
-  t.equal(mayHold(control, control.roles.get('web') as Role, b), false)
-})
+t.test(
+  'a plain node that holds a role when an update restricts its type can append none, and loses the role',
+  async t => {
+    const control = eventCluster()
+    const { index: after } = declare(control, 'web', [load()], { holders: 1 })
+    apply(control, 'role-granted', { role: 'web', member: b, replaces: '', after })
+    const events = { declares: [{ ...load(), needs: 'admin' as const }], imports: [] }
+    apply(control, 'role-update-begun', enabling('web', { from: 1, events }))
+    t.equal(errorFor(control, loadBy(control, 'web', b), b, 'role-wrote')?.code, 'HIVE_EVENT_FORBIDDEN')
+    t.equal(mayHold(control, control.roles.get('web') as Role, b), false)
+  }
+)
 
 t.test('a number that JSON cannot store is refused, with its path', async t => {
   const control = eventCluster()

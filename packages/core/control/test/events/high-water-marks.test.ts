@@ -6,12 +6,12 @@ import { type Control, exportState, importState, precheck } from '../../src/inde
 import { apply, draftOf, enabling } from '../fixtures/entries.ts'
 import { a, b, declare, eventCluster, loadBy } from '../fixtures/event-cluster.ts'
 
-function withRole (control = eventCluster()): Control {
+function withRole(control = eventCluster()): Control {
   declare(control, 'web', [], { consumes: [{ name: 'orders', events: ['sold'], from: 'now', resumes: false }] })
   return control
 }
 
-function append (control: Control, once: Numbering, member = a): string {
+function append(control: Control, once: Numbering, member = a): string {
   const { error, repeats } = apply(control, 'role-wrote', loadBy(control, 'web', member, once))
   return error?.code ?? (repeats === null ? 'appended' : 'repeated')
 }
@@ -32,20 +32,31 @@ const REPORTS = [1, 2, 3, 4].map(sequence => ({ sequence }))
 
 t.test('any earlier attempts, followed by a whole one, append each event once', async t => {
   for (const series of [FOLLOW_UPS, REPORTS]) {
-    t.doesNotThrow(() => fc.assert(fc.property(fc.array(fc.constantFrom<Numbering>(...series)), attempts => {
-      const control = withRole()
-      const appended = [...attempts, ...series].filter(once => append(control, once) === 'appended')
-      return JSON.stringify(appended) === JSON.stringify(series) && control.eventCount === series.length
-    }), { seed: 1 }))
+    t.doesNotThrow(() =>
+      fc.assert(
+        fc.property(fc.array(fc.constantFrom<Numbering>(...series)), attempts => {
+          const control = withRole()
+          const appended = [...attempts, ...series].filter(once => append(control, once) === 'appended')
+          return JSON.stringify(appended) === JSON.stringify(series) && control.eventCount === series.length
+        }),
+        { seed: 1 }
+      )
+    )
   }
 })
 
 t.test('each node has its own mark, which outlives the role and a snapshot, but not the node', async t => {
   const before = withRole()
-  t.strictSame([a, b].map(member => append(before, { sequence: 1 }, member)), ['appended', 'appended'])
+  t.strictSame(
+    [a, b].map(member => append(before, { sequence: 1 }, member)),
+    ['appended', 'appended']
+  )
   apply(before, 'role-disabled', { role: 'web', from: 1 })
   const control = withRole(importState(exportState(before)) as Control)
-  t.strictSame([1, 3, 2].map(sequence => append(control, { sequence }, b)), ['repeated', 'HIVE_EVENT_GAP', 'appended'])
+  t.strictSame(
+    [1, 3, 2].map(sequence => append(control, { sequence }, b)),
+    ['repeated', 'HIVE_EVENT_GAP', 'appended']
+  )
   apply(control, 'member-removed', { member: b })
   t.strictSame([...control.marks.keys()], ['web/a/load'])
 })

@@ -5,14 +5,18 @@ import { asking } from '../fixtures/entries.ts'
 import { b, claim, declare, eventCluster } from '../fixtures/event-cluster.ts'
 
 type Entry = Parameters<typeof nodeEventsIn>[0]
-const textOf = (entry: Entry): string => nodeEventsIn(entry).map(event => Object.values(event).join(' ')).join(', ')
+const textOf = (entry: Entry): string =>
+  nodeEventsIn(entry)
+    .map(event => Object.values(event).join(' '))
+    .join(', ')
 
 t.test('a replacement and a recovery name the nodes that leave, and then the new one', async t => {
   const request = { type: 'join-requested', body: { ...asking('J2', 'n'), claim: claim('n', 'b'), replaces: true } }
   for (const entry of [
     { type: 'join-approved', body: { request: 'J2', by: 'token' } },
     { type: 'cluster-recovered', body: { lost: [b], survivor: claim('n', 'b') } }
-  ]) t.equal(textOf(withNodeEvents(eventCluster(), entry, request)), 'node:left b b, node:joined n b')
+  ])
+    t.equal(textOf(withNodeEvents(eventCluster(), entry, request)), 'node:left b b, node:joined n b')
 })
 
 t.test('a leaving node cannot add events about others, under any leader', async t => {

@@ -7,8 +7,18 @@ import type { Resource } from '../../src/state.ts'
 import { drop, put } from '../../src/state-hash.ts'
 
 const resource = (id: string): Resource => ({
-  id, kind: 'vm', name: id, definition: {}, tags: {}, parent: '', keys: [], version: 1, createdIndex: index(1),
-  createdAt: wallMs(0), changedIndex: index(1), changedAt: wallMs(0)
+  id,
+  kind: 'vm',
+  name: id,
+  definition: {},
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  createdIndex: index(1),
+  createdAt: wallMs(0),
+  changedIndex: index(1),
+  changedAt: wallMs(0)
 })
 
 t.test('a watcher finds the resources that were written or removed since its last look', async t => {

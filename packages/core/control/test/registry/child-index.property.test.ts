@@ -7,34 +7,46 @@ import t from 'tap'
 import { type Control, childrenOf, exportState, importState, start } from '../../src/index.ts'
 import { history, write } from '../fixtures/random-history.ts'
 
-function isRight (control: Control): boolean {
+function isRight(control: Control): boolean {
   const all = [...control.resources.values()]
   const parents = new Set([...all.map(({ parent }) => parent), ...control.members.keys(), ...control.children.keys()])
   parents.delete('')
   return [...parents].every(parent => {
     const found = childrenOf(control, parent).map(({ id }) => id)
-    return found.join() === all.filter(one => one.parent === parent).map(({ id }) => id).join()
+    return (
+      found.join() ===
+      all
+        .filter(one => one.parent === parent)
+        .map(({ id }) => id)
+        .join()
+    )
   })
 }
 
 t.test('the children of a parent are those that a scan finds', async () => {
-  fc.assert(fc.property(history(), entries => {
-    const control = start()
-    return entries.every(one => {
-      write(control, one)
-      return isRight(control)
-    })
-  }), { numRuns: 200 })
+  fc.assert(
+    fc.property(history(), entries => {
+      const control = start()
+      return entries.every(one => {
+        write(control, one)
+        return isRight(control)
+      })
+    }),
+    { numRuns: 200 }
+  )
 })
 
 t.test('a restored state has the same child index', async () => {
-  fc.assert(fc.property(history(), entries => {
-    const control = start()
-    for (const one of entries) write(control, one)
-    const restored = importState(exportState(control))
-    if ('code' in restored) throw new Error(restored.message)
-    const rows = ({ children }: Control): string =>
-      JSON.stringify([...children].map(([id, set]) => [id, ...set]).sort())
-    return isRight(restored) && rows(restored) === rows(control)
-  }), { numRuns: 200 })
+  fc.assert(
+    fc.property(history(), entries => {
+      const control = start()
+      for (const one of entries) write(control, one)
+      const restored = importState(exportState(control))
+      if ('code' in restored) throw new Error(restored.message)
+      const rows = ({ children }: Control): string =>
+        JSON.stringify([...children].map(([id, set]) => [id, ...set]).sort())
+      return isRight(restored) && rows(restored) === rows(control)
+    }),
+    { numRuns: 200 }
+  )
 })

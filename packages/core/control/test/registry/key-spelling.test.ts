@@ -3,33 +3,57 @@ import { usualKey } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  type Control, type ControlSnapshot, claimsOf, type EntryBodies, exportState, importState, precheck, withUsualKeys
+  type Control,
+  type ControlSnapshot,
+  claimsOf,
+  type EntryBodies,
+  exportState,
+  importState,
+  precheck,
+  withUsualKeys
 } from '../../src/index.ts'
 import { apply, draftOf, founded } from '../fixtures/entries.ts'
 
 const MAC = 'mac-02:42:0a:00:00:01'
-const resource = (id: string, keys: string[], over: Partial<EntryBodies['resource-created']> = {}) =>
-  ({ id, kind: 'vm', name: id.toLowerCase(), definition: {}, tags: {}, parent: '', keys, ...over })
+const resource = (id: string, keys: string[], over: Partial<EntryBodies['resource-created']> = {}) => ({
+  id,
+  kind: 'vm',
+  name: id.toLowerCase(),
+  definition: {},
+  tags: {},
+  parent: '',
+  keys,
+  ...over
+})
 
 t.test('the usual spelling is the one of most tools', async t => {
   for (const [key, usual] of [
-    ['mac-02:42:0A:00:00:01', MAC], ['mac-02-42-0A-00-00-01', MAC], ['mac-0242.0A00.0001', MAC],
+    ['mac-02:42:0A:00:00:01', MAC],
+    ['mac-02-42-0A-00-00-01', MAC],
+    ['mac-0242.0A00.0001', MAC],
     ['mac-02420A000001', MAC],
-    ['nic-02:42:0A:00:00:01', 'nic-02:42:0a:00:00:01'], ['ip-2001:DB8:0:0::1', 'ip-2001:db8::1'],
-    ['ip-2001:db8:0:0:1:0:0:1', 'ip-2001:db8::1:0:0:1'], ['net-2001:0DB8::/32', 'net-2001:db8::/32'],
+    ['nic-02:42:0A:00:00:01', 'nic-02:42:0a:00:00:01'],
+    ['ip-2001:DB8:0:0::1', 'ip-2001:db8::1'],
+    ['ip-2001:db8:0:0:1:0:0:1', 'ip-2001:db8::1:0:0:1'],
+    ['net-2001:0DB8::/32', 'net-2001:db8::/32'],
     ['ip-10.0.0.5', 'ip-10.0.0.5'],
-    ['dns-Web.Example.com.', 'dns-web.example.com'], ['port-A/8080', 'port-A/8080'],
+    ['dns-Web.Example.com.', 'dns-web.example.com'],
+    ['port-A/8080', 'port-A/8080'],
     ['serial-02420A000001', 'serial-02420A000001'],
     ['time-12:30:45', 'time-12:30:45']
-  ] as const) t.equal(usualKey(key), usual, key)
+  ] as const)
+    t.equal(usualKey(key), usual, key)
 })
 
 t.test('the usual spelling is the same for the usual spelling', async () => {
   const value = fc.oneof(fc.ipV6(), fc.ipV4(), fc.domain(), fc.stringMatching(/^[A-Za-z0-9._:@/+-]{1,40}$/))
-  fc.assert(fc.property(fc.constantFrom('ip', 'mac', 'dns', 'x'), value, (family, one) => {
-    const usual = usualKey(`${family}-${one}`)
-    return usualKey(usual) === usual && usual.startsWith(`${family}-`)
-  }), { seed: 1, numRuns: 2_000 })
+  fc.assert(
+    fc.property(fc.constantFrom('ip', 'mac', 'dns', 'x'), value, (family, one) => {
+      const usual = usualKey(`${family}-${one}`)
+      return usualKey(usual) === usual && usual.startsWith(`${family}-`)
+    }),
+    { seed: 1, numRuns: 2_000 }
+  )
 })
 
 t.test('the leader refuses a key that is held in another spelling, also after a restart', async t => {
@@ -39,7 +63,8 @@ t.test('the leader refuses a key that is held in another spelling, also after a 
   const restarted = importState(JSON.parse(JSON.stringify(exportState(control))) as ControlSnapshot) as Control
   for (const state of [control, restarted]) {
     t.match(precheck(state, draftOf('key-claimed', { key: MAC, holder: 'new' })), {
-      code: 'HIVE_KEY_TAKEN', message: `${MAC} is held by "old" as mac-02:42:0A:00:00:01 since index 2`
+      code: 'HIVE_KEY_TAKEN',
+      message: `${MAC} is held by "old" as mac-02:42:0A:00:00:01 since index 2`
     })
     for (const other of [resource('R2', ['ip-2001:db8:0::1']), resource('R2', [], { name: 'R1' })])
       t.match(precheck(state, draftOf('resource-created', other)), { code: 'HIVE_KEY_TAKEN' })
@@ -49,9 +74,15 @@ t.test('the leader refuses a key that is held in another spelling, also after a 
 
 t.test('keys of earlier releases stay valid: each holder can change, and release its key in any spelling', async t => {
   const control = founded()
-  for (const [id, key] of [['R1', 'mac-02:42:0A:00:00:01'], ['R2', MAC]] as const)
+  for (const [id, key] of [
+    ['R1', 'mac-02:42:0A:00:00:01'],
+    ['R2', MAC]
+  ] as const)
     apply(control, 'resource-created', resource(id, [key]))
-  for (const [id, key] of [['R1', 'mac-02:42:0A:00:00:01'], ['R2', MAC]] as const) {
+  for (const [id, key] of [
+    ['R1', 'mac-02:42:0A:00:00:01'],
+    ['R2', MAC]
+  ] as const) {
     const { kind: _kind, ...rest } = resource(id, [key], { tags: { zone: 'ams' } })
     const body = withUsualKeys(control, 'resource-changed', { ...rest, from: 1 })
     t.same(body.keys, [key])

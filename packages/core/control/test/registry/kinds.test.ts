@@ -7,15 +7,19 @@ import { type Control, exportState, importState } from '../../src/index.ts'
 import { apply, founded } from '../fixtures/entries.ts'
 
 const VM = {
-  type: 'object', additionalProperties: false, required: ['ip'],
+  type: 'object',
+  additionalProperties: false,
+  required: ['ip'],
   properties: {
     ip: { type: 'string', minLength: 7, maxLength: 15, key: 'ip' },
     cpus: { type: 'integer', minimum: 1, maximum: 64, default: 2 },
     size: { type: 'string', enum: ['small', 'large'], default: 'small' },
     disks: {
-      type: 'array', maxItems: 2,
+      type: 'array',
+      maxItems: 2,
       items: {
-        type: 'object', required: ['gb'],
+        type: 'object',
+        required: ['gb'],
         properties: { gb: { type: 'number', minimum: 0.5 }, mac: { type: 'string', key: 'mac' } }
       }
     }
@@ -79,7 +83,10 @@ t.test('an invalid schema is refused with the name of the keyword', async t => {
   const cases: ReadonlyArray<readonly [object, string]> = [
     [{}, 'schema.type is missing, expected string, integer, number, boolean, array, object'],
     [{ type: 'string' }, 'schema.type is "string", expected object'],
-    [field({ type: 'string', pattern: 'a*' }), 'schema.properties.a.pattern is no keyword of string, expected one of type, title'],
+    [
+      field({ type: 'string', pattern: 'a*' }),
+      'schema.properties.a.pattern is no keyword of string, expected one of type, title'
+    ],
     [field({ type: 'integer', minimum: '1' }), 'schema.properties.a.minimum is "1", expected a number'],
     [field({ type: 'integer', minimum: 1, default: 0 }), 'schema.properties.a.default is 0, expected at least 1'],
     [field({ type: 'string', key: 'ip', default: 'x' }), 'schema.properties.a.default cannot be combined with key'],

@@ -11,20 +11,27 @@ import { history, writeAll } from '../fixtures/random-history.ts'
 const said = ({ resources }: Control): string[] =>
   [...resources.values()].flatMap(one => keysOf(one).map(key => `${key} ${one.id}`)).sort()
 const kept = ({ keys }: Control): string[] =>
-  [...keys.values()].filter(({ resource }) => resource !== '').map(({ id, resource }) => `${id} ${resource}`).sort()
+  [...keys.values()]
+    .filter(({ resource }) => resource !== '')
+    .map(({ id, resource }) => `${id} ${resource}`)
+    .sort()
 
 t.test('the table of keys matches the resources after any history', async () => {
-  fc.assert(fc.property(history(80), entries => {
-    const control = writeAll(entries)
-    const found = said(control)
-    return new Set(found.map(row => row.split(' ')[0])).size === found.length && found.join() === kept(control).join()
-  }), { numRuns: 300 })
+  fc.assert(
+    fc.property(history(80), entries => {
+      const control = writeAll(entries)
+      const found = said(control)
+      return new Set(found.map(row => row.split(' ')[0])).size === found.length && found.join() === kept(control).join()
+    }),
+    { numRuns: 300 }
+  )
 })
 
 t.test('of 1,000 claims of one key one wins, and 999 get the name of the holder', async t => {
   const control = founded()
   const outcomes = Array.from({ length: 1_000 }, (_, at) =>
-    apply(control, 'key-claimed', { key: 'ip-10.0.0.7', holder: `worker-${at}` }))
+    apply(control, 'key-claimed', { key: 'ip-10.0.0.7', holder: `worker-${at}` })
+  )
   t.equal(outcomes.filter(({ error }) => error === null).length, 1)
   const told = outcomes.filter(({ error }) => error?.message === 'ip-10.0.0.7 is held by "worker-0" since index 2')
   t.equal(told.length, 999)

@@ -2,8 +2,16 @@
 import { index, nodeId } from '@hivemind/base'
 import t from 'tap'
 import {
-  type ConsumerSpec, type Control, checkUnderstood, consumerAt, type EntryBodies, exportState, fenceOf, importState,
-  type Role, roleAt
+  type ConsumerSpec,
+  type Control,
+  checkUnderstood,
+  consumerAt,
+  type EntryBodies,
+  exportState,
+  fenceOf,
+  importState,
+  type Role,
+  roleAt
 } from '../../src/index.ts'
 import { apply, asking, claimOf, enabling, founded } from '../fixtures/entries.ts'
 
@@ -19,16 +27,20 @@ const enable = (control: Control, over: Partial<EntryBodies['role-enabled']> = {
 const grant = (control: Control, member = a, replaces: typeof a | '' = '') =>
   apply(control, 'role-granted', { role: 'web', member, replaces, after: web(control).grantedIndex })
 const checkpointOf = (control: Control): EntryBodies['consumer-checkpointed'] => ({
-  ...ABOUT, member: a, fence: fenceOf(control, 'web', a) ?? index(1), applied: '2-ab', scanned: control.appliedIndex,
+  ...ABOUT,
+  member: a,
+  fence: fenceOf(control, 'web', a) ?? index(1),
+  applied: '2-ab',
+  scanned: control.appliedIndex,
   movedIndex: orders(control)?.movedIndex ?? index(1)
 })
 
-function join (control: Control, name: string): number {
+function join(control: Control, name: string): number {
   apply(control, 'join-requested', asking(`J-${name}`, name))
   return apply(control, 'join-approved', { request: `J-${name}`, by: 'operator' }).index
 }
 
-function held (): Control {
+function held(): Control {
   const control = founded()
   enable(control)
   grant(control)
@@ -80,7 +92,13 @@ t.test('after a restore each node waits for a move, also one that joins later', 
   const control = founded()
   enable(control, { holders: 0 })
   apply(control, 'cluster-recovered', {
-    how: 'restore', plan: 'f'.repeat(64), from: control.epoch, lineage: 7, survivor: claimOf('a'), voters: [a], lost: []
+    how: 'restore',
+    plan: 'f'.repeat(64),
+    from: control.epoch,
+    lineage: 7,
+    survivor: claimOf('a'),
+    voters: [a],
+    lost: []
   })
   join(control, 'b')
   const waiting = () => [...control.members.keys()].filter(member => orders(control, member)?.isUnconfirmed)

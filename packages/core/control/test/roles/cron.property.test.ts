@@ -12,7 +12,7 @@ const EVERY_MS = 1_000
 const LEADERS = 1_000
 
 /** Scheduled times after the last tick and up to now. */
-function timesOf ({ tickedAt }: CronJob, now: number): WallMs[] {
+function timesOf({ tickedAt }: CronJob, now: number): WallMs[] {
   const times: WallMs[] = []
   for (let at = Math.floor(tickedAt / EVERY_MS + 1) * EVERY_MS; at <= now; at += EVERY_MS) times.push(wallMs(at))
   return times
@@ -23,7 +23,12 @@ t.test('a tick counts once over a thousand changes of the leader', t => {
   const control = founded()
   apply(control, 'role-enabled', enabling('web', { holders: 0 }))
   apply(control, 'cron-added', {
-    id: 'every-second', schedule: '* * * * * *', zone: 'UTC', catchUp: 'all', overlaps: true, jitterMs: 0,
+    id: 'every-second',
+    schedule: '* * * * * *',
+    zone: 'UTC',
+    catchUp: 'all',
+    overlaps: true,
+    jitterMs: 0,
     task: { role: 'web', action: 'fill', input: {}, members: [], any: false, queue: '', holds: false, triesMax: 1 }
   })
   const job = (): CronJob => control.jobs.get('every-second') as CronJob
@@ -51,7 +56,11 @@ t.test('a tick counts once over a thousand changes of the leader', t => {
     for (const { id } of [...control.tasks.values()].slice(0, 2)) apply(control, 'task-cancelled', { task: id })
   }
   t.ok(counted.length > 1_000, 'enough ticks')
-  t.same(counted, counted.map((_, at) => (at + 1) * EVERY_MS), 'each once, in order, without gaps')
+  t.same(
+    counted,
+    counted.map((_, at) => (at + 1) * EVERY_MS),
+    'each once, in order, without gaps'
+  )
   t.equal(job().runs, counted.length)
   t.end()
 })

@@ -9,23 +9,29 @@ import { history, write } from '../fixtures/random-history.ts'
 const MACHINES = ['a', 'b', 'c', 'd', 'e'] as never[]
 
 /** All valid fencing tokens, as `role member fence`. */
-const valid = (control: Control): string[] => [...control.roles.keys()].flatMap(role =>
-  MACHINES.map(member => [role, member, fenceOf(control, role, member)])
-    .filter(([, , fence]) => fence !== null).map(row => row.join(' ')))
+const valid = (control: Control): string[] =>
+  [...control.roles.keys()].flatMap(role =>
+    MACHINES.map(member => [role, member, fenceOf(control, role, member)])
+      .filter(([, , fence]) => fence !== null)
+      .map(row => row.join(' '))
+  )
 
 t.test('a role has at most `holders` grants, and a fence that lost its validity never regains it', async () => {
-  fc.assert(fc.property(history(80), entries => {
-    const control = start()
-    const over = new Set<string>()
-    let before: string[] = []
-    for (const entry of entries) {
-      write(control, entry)
-      const now = valid(control)
-      for (const row of before) if (!now.includes(row)) over.add(row)
-      if (now.some(row => over.has(row))) return false
-      for (const [name, { holders }] of control.roles) if (grantsOf(control, name).length > holders) return false
-      before = now
-    }
-    return true
-  }), { numRuns: 300 })
+  fc.assert(
+    fc.property(history(80), entries => {
+      const control = start()
+      const over = new Set<string>()
+      let before: string[] = []
+      for (const entry of entries) {
+        write(control, entry)
+        const now = valid(control)
+        for (const row of before) if (!now.includes(row)) over.add(row)
+        if (now.some(row => over.has(row))) return false
+        for (const [name, { holders }] of control.roles) if (grantsOf(control, name).length > holders) return false
+        before = now
+      }
+      return true
+    }),
+    { numRuns: 300 }
+  )
 })

@@ -11,7 +11,7 @@ const wanted = { type: 'object', properties: { cpus: { type: 'integer', minimum:
 const vm = (name: string, definition: object, over: Partial<Resource> = {}) =>
   ({ id: name, kind: 'vm', name, definition, keys: [], ...over }) as unknown as Resource
 
-function adopted (schema: Partial<Schema> | null, resources: readonly Resource[], role?: string) {
+function adopted(schema: Partial<Schema> | null, resources: readonly Resource[], role?: string) {
   const kind = {
     id: 'vm',
     schema: { type: 'object', ...schema },
@@ -19,7 +19,8 @@ function adopted (schema: Partial<Schema> | null, resources: readonly Resource[]
     ...(role === undefined ? {} : { role })
   } as Kind
   const control = {
-    kinds: new Map(schema === null ? [] : [['vm', kind]]), resources: new Map(resources.map(one => [one.id, one])),
+    kinds: new Map(schema === null ? [] : [['vm', kind]]),
+    resources: new Map(resources.map(one => [one.id, one])),
     roles: new Map([['other', {}]])
   } as unknown as Control
   return adoptedKind(control, 'placement', { kind: 'vm', schema: wanted })
@@ -34,12 +35,14 @@ t.test('a compatible schema is replaced, and resources without one are fine', as
 })
 
 t.test('otherwise the error has the commands that help', async t => {
-  t.match(adopted(null, [vm('web', { cpus: 'two', note: 'it\'s old' })]), {
-    code: 'HIVE_KIND_IN_USE', message: /vm\/web: definition\.cpus is "two", expected a whole number/,
+  t.match(adopted(null, [vm('web', { cpus: 'two', note: "it's old" })]), {
+    code: 'HIVE_KIND_IN_USE',
+    message: /vm\/web: definition\.cpus is "two", expected a whole number/,
     hint: /hivemind resource change vm\/web -d '\{"cpus":"two","note":"it'\\''s old"\}'$/
   })
   t.match(adopted({ properties: { cpus: text } }, []), {
-    code: 'HIVE_ROLE_KIND', message: /definition\.cpus is of type string there, and of type integer for the role/,
+    code: 'HIVE_ROLE_KIND',
+    message: /definition\.cpus is of type string there, and of type integer for the role/,
     hint: /hivemind kind remove vm$/
   })
   const ip = {
@@ -47,8 +50,11 @@ t.test('otherwise the error has the commands that help', async t => {
     required: ['ip', 'cpus']
   } as const
   t.match(adopted(ip, [vm('web', { ip: '10.0.0.6', cpus: 2 }, { keys: ['serial-7'], claims: ['ip-10.0.0.6'] })]), {
-    code: 'HIVE_KIND_IN_USE', message: /1 resources hold unique keys .* vm\/web with ip-10\.0\.0\.6/,
-    hint: new RegExp('hivemind kind define vm \'.*"required":\\["cpus"\\]\\}\' && ' +
-      'hivemind resource change vm/web -d \'{"cpus":2}\' --keys serial-7,ip-10.0.0.6$')
+    code: 'HIVE_KIND_IN_USE',
+    message: /1 resources hold unique keys .* vm\/web with ip-10\.0\.0\.6/,
+    hint: new RegExp(
+      'hivemind kind define vm \'.*"required":\\["cpus"\\]\\}\' && ' +
+        'hivemind resource change vm/web -d \'{"cpus":2}\' --keys serial-7,ip-10.0.0.6$'
+    )
   })
 })

@@ -5,8 +5,12 @@ import { withDroppedFields } from '../../src/roles/kind-versions.ts'
 import type { Control, Schema } from '../../src/state.ts'
 
 const [text, whole] = [{ type: 'string' }, { type: 'integer' }] as const
-const object = (properties: object, ...required: string[]) =>
-  ({ type: 'object', additionalProperties: false, properties, required })
+const object = (properties: object, ...required: string[]) => ({
+  type: 'object',
+  additionalProperties: false,
+  properties,
+  required
+})
 const list = (items: object) => ({ type: 'array', items })
 
 const next = (present: object | undefined, schema: Record<string, unknown>): unknown =>
@@ -14,13 +18,25 @@ const next = (present: object | undefined, schema: Record<string, unknown>): unk
 
 t.test('a dropped field stays with its checks, optional and without its default, at every level', async t => {
   const ip = { ...text, key: 'ip' }
-  const present = object({
-    ip, port: { ...whole, minimum: 1, default: 80 }, name: text, backends: list(object({ host: text }, 'host'))
-  }, 'ip')
+  const present = object(
+    {
+      ip,
+      port: { ...whole, minimum: 1, default: 80 },
+      name: text,
+      backends: list(object({ host: text }, 'host'))
+    },
+    'ip'
+  )
   const declared = object({ name: whole, backends: list(object({ url: text })) }, 'name')
-  const kept = object({
-    ip, port: { ...whole, minimum: 1 }, name: whole, backends: list(object({ host: text, url: text }))
-  }, 'name')
+  const kept = object(
+    {
+      ip,
+      port: { ...whole, minimum: 1 },
+      name: whole,
+      backends: list(object({ host: text, url: text }))
+    },
+    'name'
+  )
   t.strictSame(next(present, declared), kept)
   t.strictSame(next(kept, declared), kept, 'the same code gives the same schema again')
 })
@@ -32,9 +48,10 @@ t.test('a first schema, an unchanged one and an invalid one stay as they are', a
   t.strictSame(next(schema, object({ port: null })), object({ port: null }))
 })
 
-function hintFor (present: object, schema: Record<string, unknown>, definition: object): string | undefined {
+function hintFor(present: object, schema: Record<string, unknown>, definition: object): string | undefined {
   const control = {
-    kinds: new Map([['site', { id: 'site', schema: present, role: 'sites' }]]), roles: new Map(),
+    kinds: new Map([['site', { id: 'site', schema: present, role: 'sites' }]]),
+    roles: new Map(),
     resources: new Map([['R1', { kind: 'site', name: 'shop', definition }]])
   } as unknown as Control
   const found = adoptedKind(control, 'sites', { kind: 'site', schema })

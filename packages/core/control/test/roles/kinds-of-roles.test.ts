@@ -6,16 +6,25 @@ import t from 'tap'
 import { type Control, type EntryBodies, exportState, importState } from '../../src/index.ts'
 import { apply, enabling, founded } from '../fixtures/entries.ts'
 
-const schema = (most: number): Readonly<Record<string, unknown>> =>
-  ({ type: 'object', properties: { cpus: { type: 'integer', maximum: most, default: 1 } } })
+const schema = (most: number): Readonly<Record<string, unknown>> => ({
+  type: 'object',
+  properties: { cpus: { type: 'integer', maximum: most, default: 1 } }
+})
 const brings = (most: number, kind = 'vm') => ({ kinds: [{ kind, schema: schema(most) }] })
 const enable = (control: Control, role: string, over: Partial<EntryBodies['role-enabled']>) =>
   apply(control, 'role-enabled', enabling(role, over)).error
 const define = (control: Control, most: number, from: number) =>
   apply(control, 'kind-defined', { kind: 'vm', schema: schema(most), from }).error
-const create = (control: Control, id: string, cpus: number) => apply(control, 'resource-created', {
-  id, kind: 'vm', name: id, definition: { cpus }, tags: {}, parent: '', keys: []
-}).error
+const create = (control: Control, id: string, cpus: number) =>
+  apply(control, 'resource-created', {
+    id,
+    kind: 'vm',
+    name: id,
+    definition: { cpus },
+    tags: {},
+    parent: '',
+    keys: []
+  }).error
 const most = ({ kinds }: Control): unknown => {
   const { properties } = (kinds.get('vm')?.schema ?? {}) as { properties?: { cpus: { maximum: number } } }
   return properties?.cpus.maximum
@@ -47,12 +56,16 @@ t.test('a role cannot change the kind of another definer, but may have an equal 
   t.equal(define(control, 9, 1), null, 'it still belongs to the operator')
   t.equal(enable(control, 'one', brings(1, 'site')), null)
   t.match(enable(control, 'other', brings(2, 'site')), { code: 'HIVE_ROLE_KIND', message: /which role one defined/ })
-  t.match(enable(control, 'twice', { kinds: [...brings(1, 'a').kinds, ...brings(1, 'a').kinds] }),
-    { code: 'HIVE_ROLE_KIND' })
-  t.match(enable(control, 'wrong', { kinds: [{ kind: 'x', schema: { type: 'list' } }] }),
-    { code: 'HIVE_KIND_SCHEMA', message: /^kind x of role wrong: schema\.type/ })
+  t.match(enable(control, 'twice', { kinds: [...brings(1, 'a').kinds, ...brings(1, 'a').kinds] }), {
+    code: 'HIVE_ROLE_KIND'
+  })
+  t.match(enable(control, 'wrong', { kinds: [{ kind: 'x', schema: { type: 'list' } }] }), {
+    code: 'HIVE_KIND_SCHEMA',
+    message: /^kind x of role wrong: schema\.type/
+  })
   const both = apply(control, 'processes-added', {
-    member: [...control.members.keys()][0] as never, adds: [],
+    member: [...control.members.keys()][0] as never,
+    adds: [],
     enables: [enabling('p', brings(1, 'b')), enabling('q', brings(2, 'b'))]
   })
   t.match(both.error, { code: 'HIVE_ROLE_KIND' })
@@ -84,7 +97,10 @@ t.test('an update defines its kinds at the start, and an abort restores those th
     const control = founded()
     enable(control, 'hosting', brings(8))
     apply(control, 'role-granted', {
-      role: 'hosting', member: [...control.members.keys()][0] as never, replaces: '', after: control.appliedIndex
+      role: 'hosting',
+      member: [...control.members.keys()][0] as never,
+      replaces: '',
+      after: control.appliedIndex
     })
     t.equal(begin(control), null)
     t.equal(most(control), 16)

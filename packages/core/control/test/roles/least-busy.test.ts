@@ -6,7 +6,7 @@ import { apply, asking, enabling, founded } from '../fixtures/entries.ts'
 
 const NAMES = ['a', 'b', 'c'] as never[]
 
-function threeHolders (): Control {
+function threeHolders(): Control {
   const control = founded()
   for (const [at, name] of NAMES.slice(1).entries()) {
     apply(control, 'join-requested', asking(`J${at}`, name))
@@ -16,17 +16,29 @@ function threeHolders (): Control {
   return control
 }
 
-function add (control: Control, id: string, members: never[] = [], role = 'web'): void {
+function add(control: Control, id: string, members: never[] = [], role = 'web'): void {
   const any = members.length === 0
   apply(control, 'task-added', {
-    id, role, action: 'fill', input: {}, members, any, queue: '', holds: false, triesMax: 1
+    id,
+    role,
+    action: 'fill',
+    input: {},
+    members,
+    any,
+    queue: '',
+    holds: false,
+    triesMax: 1
   })
 }
 
-function occupy (control: Control, id: string, member: never): void {
+function occupy(control: Control, id: string, member: never): void {
   add(control, id, [member])
   apply(control, 'task-begun', {
-    task: id, target: member, attempt: 1, member, fence: fenceOf(control, 'web', member) as Index
+    task: id,
+    target: member,
+    attempt: 1,
+    member,
+    fence: fenceOf(control, 'web', member) as Index
   })
 }
 
@@ -51,7 +63,8 @@ t.test('one holder has the turn, also when a task of a role waits that only some
     for (let at = 0; at <= skipped; at++) add(control, `M${at}`, [], 'mail')
     add(control, 'T')
     const starting = NAMES.filter(name =>
-      taskAssignments(control, name).next.some(({ task, turn }) => turn && task.id === 'T'))
+      taskAssignments(control, name).next.some(({ task, turn }) => turn && task.id === 'T')
+    )
     t.equal(starting.length, 1)
   }
 })

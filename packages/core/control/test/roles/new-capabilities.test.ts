@@ -4,8 +4,10 @@ import { checkUnderstood, isTooOld } from '../../src/index.ts'
 import { apply, enabling, founded } from '../fixtures/entries.ts'
 
 for (const [capability, before, since] of [
-  ['nginx.admin-rules/1', '0.1.5', '0.1.6'], ['deployer.rule-owners/1', '0.1.5', '0.1.6'],
-  ['host.instance-ids/1', '0.1.6', '0.1.7'], ['hypervisor.present-memory/1', '0.1.6', '0.1.7'],
+  ['nginx.admin-rules/1', '0.1.5', '0.1.6'],
+  ['deployer.rule-owners/1', '0.1.5', '0.1.6'],
+  ['host.instance-ids/1', '0.1.6', '0.1.7'],
+  ['hypervisor.present-memory/1', '0.1.6', '0.1.7'],
   ['backup.needed-space/1', '0.1.6', '0.1.7']
 ] as const) {
   const role = enabling('web', { performs: ['web.pages/1', capability] })

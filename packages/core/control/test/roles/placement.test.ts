@@ -26,9 +26,13 @@ t.test('a role starts on a member that gets its tags, and stops when they change
 t.test('a member that loses the tags loses its grant, and gets none without them', async t => {
   const control = founded()
   enable(control, { holders: 1 })
-  const grant = () => apply(control, 'role-granted', {
-    role: 'web', member: a, replaces: '', after: role(control).grantedIndex
-  })
+  const grant = () =>
+    apply(control, 'role-granted', {
+      role: 'web',
+      member: a,
+      replaces: '',
+      after: role(control).grantedIndex
+    })
   t.match(grant().error, { code: 'HIVE_ROLE_HOLDER' })
   tag(control, { zone: 'ams' })
   t.equal(grant().error, null)
@@ -48,7 +52,7 @@ t.test('named members run it as well, and an invalid selector is refused', async
 t.test('no selector is written beside a member of an older release', async t => {
   const control = founded()
   const body = enabling('web', { selector: 'zone=ams' })
-  const member = { ...control.members.get(a) as Member, version: '0.1.1' }
+  const member = { ...(control.members.get(a) as Member), version: '0.1.1' }
   control.members.set(a, member)
   t.equal(checkUnderstood(control, { type: 'role-enabled', body }), null)
   control.members.set(b, { ...member, id: b, name: 'b', version: '0.1.0' })

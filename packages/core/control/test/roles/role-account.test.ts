@@ -35,13 +35,23 @@ t.test('a process runs as the account of its template, or of its role at the tim
   const usersOf = (): readonly (string | undefined)[] => processesOf(control).map(({ definition }) => definition.user)
   const add = (from: number, user?: string): void => {
     const { error } = apply(control, 'processes-added', {
-      member: member as never, adds: [{ role: 'web', template: '', settings: {} }],
-      enables: [enabling('web', {
-        from, ...user === undefined ? {} : { user },
-        processes: [template('site', { endpoints: [], check: { type: 'none' } }), template('mail', {
-          endpoints: [], check: { type: 'none' }, command: ['/bin/mail'], user: 'mail'
-        })]
-      })]
+      member: member as never,
+      adds: [{ role: 'web', template: '', settings: {} }],
+      enables: [
+        enabling('web', {
+          from,
+          ...(user === undefined ? {} : { user }),
+          processes: [
+            template('site', { endpoints: [], check: { type: 'none' } }),
+            template('mail', {
+              endpoints: [],
+              check: { type: 'none' },
+              command: ['/bin/mail'],
+              user: 'mail'
+            })
+          ]
+        })
+      ]
     })
     t.equal(error, null)
   }
@@ -51,7 +61,15 @@ t.test('a process runs as the account of its template, or of its role at the tim
   t.same(usersOf(), ['www-data', 'mail', undefined, 'mail'], 'existing processes keep their account')
   const again = importState(JSON.parse(JSON.stringify(exportState(control))))
   t.same('code' in again ? again : exportState(again), exportState(control))
-  t.match(apply(control, 'role-enabled', enabling('web', {
-    from: 2, processes: [template('site', { user: '../x' })]
-  })).error, { code: 'HIVE_FACT_MALFORMED' })
+  t.match(
+    apply(
+      control,
+      'role-enabled',
+      enabling('web', {
+        from: 2,
+        processes: [template('site', { user: '../x' })]
+      })
+    ).error,
+    { code: 'HIVE_FACT_MALFORMED' }
+  )
 })

@@ -46,7 +46,11 @@ t.test('a rolling update needs the old and the new archive, until it is over or 
 
 t.test('the source of a role is a path, a package, or the hash of an archive', async t => {
   const control = founded()
-  for (const [type, at] of [['archive', '../../etc'], ['archive', 'AB'.repeat(32)], ['url', 'x']])
+  for (const [type, at] of [
+    ['archive', '../../etc'],
+    ['archive', 'AB'.repeat(32)],
+    ['url', 'x']
+  ])
     t.match(enable(control, { type, at } as RoleSource, 0), { code: 'HIVE_FACT_MALFORMED' }, at ?? '')
   t.equal(control.roles.size, 0)
 })

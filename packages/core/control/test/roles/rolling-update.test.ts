@@ -6,7 +6,7 @@ import t from 'tap'
 import { type Control, type EntryBodies, exportState, importState, type Role, roleAt } from '../../src/index.ts'
 import { apply, asking, enabling, founded } from '../fixtures/entries.ts'
 
-function members (...names: readonly string[]): Control {
+function members(...names: readonly string[]): Control {
   const control = founded()
   for (const name of names) {
     apply(control, 'join-requested', asking(`J-${name}`, name))
@@ -14,8 +14,14 @@ function members (...names: readonly string[]): Control {
   }
   return control
 }
-const { from: _from, members: _members, ...NEW } = enabling('web', {
-  version: '1.1.0', holders: 0, proposes: { events: ['more'], resources: [], keys: [] }
+const {
+  from: _from,
+  members: _members,
+  ...NEW
+} = enabling('web', {
+  version: '1.1.0',
+  holders: 0,
+  proposes: { events: ['more'], resources: [], keys: [] }
 })
 const begin = (control: Control, over: Partial<EntryBodies['role-update-begun']> = {}) =>
   apply(control, 'role-update-begun', { ...NEW, from: 1, ...over }).error
@@ -37,10 +43,13 @@ t.test('each holder in turn gets the new version, and then the update is finishe
   t.match(report(control, 'a', '', 1), { code: 'HIVE_ROLE_TURN' })
   t.equal(report(control, 'a'), null)
   t.equal(versions(control), 'a 1.1.0, b 1.1.0, c 1.0.0')
-  const wrote = (member: string) => apply(control, 'role-wrote', {
-    role: 'web', member: nodeId(member), fence: web(control).changedIndex,
-    fact: { type: 'event-appended', body: { event: 'more', payload: 1 } }
-  }).error
+  const wrote = (member: string) =>
+    apply(control, 'role-wrote', {
+      role: 'web',
+      member: nodeId(member),
+      fence: web(control).changedIndex,
+      fact: { type: 'event-appended', body: { event: 'more', payload: 1 } }
+    }).error
   t.equal(wrote('a'), null, 'the new version has its own permissions')
   t.match(wrote('c'), { code: 'HIVE_ROLE_UNDECLARED' }, 'and the old version the old ones')
   const again = importState(JSON.parse(JSON.stringify(exportState(control))))
@@ -69,10 +78,13 @@ t.test('an update pauses at the first problem, and then continues or rolls back'
 t.test('an unreachable or removed holder is skipped', async t => {
   const control = members('b', 'c', 'd')
   apply(control, 'role-enabled', enabling('web', { holders: 0 }))
-  const fail = (member: string) => apply(control, 'member-failed', {
-    member: nodeId(member), incarnation: 0, observers: 2,
-    accusers: ['a', 'd'].map(id => ({ id: nodeId(id), missed: 1, denied: 0, silentTicks: 50, connected: false }))
-  })
+  const fail = (member: string) =>
+    apply(control, 'member-failed', {
+      member: nodeId(member),
+      incarnation: 0,
+      observers: 2,
+      accusers: ['a', 'd'].map(id => ({ id: nodeId(id), missed: 1, denied: 0, silentTicks: 50, connected: false }))
+    })
   fail('c')
   begin(control)
   report(control, 'a')

@@ -6,22 +6,45 @@ import { readFileSync } from 'node:fs'
 import { fingerprintText, index, nodeId, wallMs } from '@hivemind/base'
 import t from 'tap'
 import {
-  beginsOnce, type CommittedEntry, type Control, type CronJob, checkUnderstood, chooseTargets, exportState, fenceOf,
-  grantsOf, importState, type JobTask, start, step, type Target, tickFollowsRole
+  beginsOnce,
+  type CommittedEntry,
+  type Control,
+  type CronJob,
+  checkUnderstood,
+  chooseTargets,
+  exportState,
+  fenceOf,
+  grantsOf,
+  importState,
+  type JobTask,
+  start,
+  step,
+  type Target,
+  tickFollowsRole
 } from '../../src/index.ts'
 import { apply, asking, enabling, founded } from '../fixtures/entries.ts'
 
 const [a, b] = [nodeId('a'), nodeId('b')]
 const TASK: JobTask = {
-  role: 'lead', action: 'fill', input: {}, members: [], any: false, queue: '', holds: false, triesMax: 1
+  role: 'lead',
+  action: 'fill',
+  input: {},
+  members: [],
+  any: false,
+  queue: '',
+  holds: false,
+  triesMax: 1
 }
 
 /** The node `a` holds `lead`, and both nodes hold `web`. */
-function cluster (versionOfB = '0.1.6'): Control {
+function cluster(versionOfB = '0.1.6'): Control {
   const control = founded()
   apply(control, 'join-requested', asking('J1', 'b'))
   apply(control, 'join-approved', { request: 'J1', by: 'operator' })
-  for (const [member, version] of [[a, '0.1.6'], [b, versionOfB]] as const) {
+  for (const [member, version] of [
+    [a, '0.1.6'],
+    [b, versionOfB]
+  ] as const) {
     apply(control, 'member-moved', { member, boot: 1, addresses: ['x:1'], version, signature: 'ab' })
   }
   apply(control, 'role-enabled', enabling('web', { holders: 0 }))
@@ -30,29 +53,36 @@ function cluster (versionOfB = '0.1.6'): Control {
   return control
 }
 
-function moveRole (control: Control): void {
+function moveRole(control: Control): void {
   const replaces = grantsOf(control, 'lead')[0]?.member ?? ''
   const after = control.roles.get('lead')?.grantedIndex ?? index(0)
   apply(control, 'role-granted', { role: 'lead', member: replaces === a ? b : a, replaces, after })
 }
 
-function beginPayment (control: Control, target: Target) {
+function beginPayment(control: Control, target: Target) {
   apply(control, 'task-added', { ...TASK, id: 'T', action: 'pay', any: target === '*' })
   const attempt = { task: 'T', target, attempt: 1, member: a }
   apply(control, 'task-begun', { ...attempt, fence: fenceOf(control, 'lead', a) ?? index(0), once: true })
   return attempt
 }
 
-function restarted (control: Control): Control {
+function restarted(control: Control): Control {
   const restored = importState(JSON.parse(JSON.stringify(exportState(control))))
   if ('code' in restored) throw new Error(restored.message)
   return restored
 }
 
-function addJob (control: Control, over: Partial<JobTask> = {}): CronJob {
+function addJob(control: Control, over: Partial<JobTask> = {}): CronJob {
   const task = { ...TASK, ...over }
-  apply(control, 'cron-added',
-    { id: 'j', schedule: '@daily', zone: 'UTC', catchUp: 'skip', overlaps: false, jitterMs: 0, task })
+  apply(control, 'cron-added', {
+    id: 'j',
+    schedule: '@daily',
+    zone: 'UTC',
+    catchUp: 'skip',
+    overlaps: false,
+    jitterMs: 0,
+    task
+  })
   return control.jobs.get('j') as CronJob
 }
 
@@ -68,7 +98,9 @@ for (const [title, version, over, any, members] of [
   ['beside 0.1.5, another action stays on the holder', '0.1.5', { action: 'pay' }, false, []],
   ['beside 0.1.5, it stays there despite --any', '0.1.5', { action: 'pay', any: true }, false, [a]]
 ] as const) {
-  t.test(title, async t => { t.strictSame(chooseTargets(cluster(version), { ...TASK, ...over }), { members, any }) })
+  t.test(title, async t => {
+    t.strictSame(chooseTargets(cluster(version), { ...TASK, ...over }), { members, any })
+  })
 }
 
 t.test('a cron job follows its role, unless it names nodes or tags', async t => {
@@ -119,8 +151,10 @@ t.test('a task of a role on every node is not moved to another node', async t =>
   const control = cluster()
   apply(control, 'task-added', { ...TASK, id: 'T', role: 'web', members: [a] })
   apply(control, 'role-enabled', enabling('web', { holders: 0, members: [b], from: 1 }))
-  t.equal(apply(control, 'task-retried', { task: 'T', any: true }).error?.message,
-    'the nodes on which T is not done no longer hold role web')
+  t.equal(
+    apply(control, 'task-retried', { task: 'T', any: true }).error?.message,
+    'the nodes on which T is not done no longer hold role web'
+  )
 })
 
 t.test('no new field is written beside 0.1.5', async t => {
@@ -140,11 +174,10 @@ const OLD_LOG = new URL('../fixtures/gone-tasks-0.1.5.jsonl', import.meta.url)
 t.test('a log of 0.1.5 with gone tasks replays to the same hash', async t => {
   const control = start()
   for (const line of readFileSync(OLD_LOG, 'utf8').trimEnd().split('\n')) {
-    const { entry, ...expected } = JSON.parse(line) as { entry: CommittedEntry, code: string, hash: string }
+    const { entry, ...expected } = JSON.parse(line) as { entry: CommittedEntry; code: string; hash: string }
     const code = step(control, entry).error?.code ?? ''
     t.strictSame({ code, hash: fingerprintText(control.hash) }, expected, `entry ${entry.index}`)
   }
-  t.strictSame(ledgerOf(control),
-    ['T1/a gone 1', 'T2/a gone 0', 'j.60/a gone 0', 'T3/* done 2', 'T4/b waiting 1'])
+  t.strictSame(ledgerOf(control), ['T1/a gone 1', 'T2/a gone 0', 'j.60/a gone 0', 'T3/* done 2', 'T4/b waiting 1'])
   t.equal(apply(control, 'task-retried', { task: 'T2', any: true }).error, null, 'its tasks can be retried')
 })

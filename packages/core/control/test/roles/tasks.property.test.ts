@@ -6,7 +6,15 @@
 import { draw, prng, type RandomSource } from '@hivemind/base'
 import t from 'tap'
 import {
-  type Control, exportState, fenceOf, grantsOf, importState, isUnreachable, type LedgerRow, rowKey, taskAssignments
+  type Control,
+  exportState,
+  fenceOf,
+  grantsOf,
+  importState,
+  isUnreachable,
+  type LedgerRow,
+  rowKey,
+  taskAssignments
 } from '../../src/index.ts'
 import { apply, asking, enabling, founded } from '../fixtures/entries.ts'
 
@@ -16,18 +24,22 @@ const pick = <One>(chance: RandomSource, from: readonly One[]): One => from[draw
 const NAMES = ['a', 'b', 'c', 'd', 'e'] as never[]
 const TASKS = 12
 
-interface Machine { readonly id: never, alive: boolean, readonly runs: Map<string, LedgerRow> }
+interface Machine {
+  readonly id: never
+  alive: boolean
+  readonly runs: Map<string, LedgerRow>
+}
 interface World {
   control: Control
   readonly machines: readonly Machine[]
   /** `target task#attempt` of every run, in order. */
-  readonly ran: Array<{ readonly task: string, readonly target: string, readonly attempt: number }>
+  readonly ran: Array<{ readonly task: string; readonly target: string; readonly attempt: number }>
   readonly chance: { prng: ReturnType<typeof prng> }
   readonly late: Array<() => void>
   incarnation: number
 }
 
-function began (seed: number): World {
+function began(seed: number): World {
   const control = founded()
   for (const [at, name] of NAMES.slice(1).entries()) {
     apply(control, 'join-requested', asking(`J${at}`, name))
@@ -37,7 +49,15 @@ function began (seed: number): World {
   apply(control, 'role-enabled', enabling('web', { holders: any ? 1 : 0 }))
   for (let at = 1; at <= TASKS; at++) {
     apply(control, 'task-added', {
-      id: `T${at}`, role: 'web', action: 'fill', input: {}, members: [], any, queue: 'q', holds: false, triesMax: 3
+      id: `T${at}`,
+      role: 'web',
+      action: 'fill',
+      input: {},
+      members: [],
+      any,
+      queue: 'q',
+      holds: false,
+      triesMax: 3
     })
   }
   const machines = NAMES.map(id => ({ id, alive: true, runs: new Map<string, LedgerRow>() }))
@@ -45,14 +65,16 @@ function began (seed: number): World {
 }
 
 /** One step of one member: it starts, runs or reports a task, and may be killed before or after each. */
-function work ({ control, ran, chance, late }: World, { id, runs }: Machine): void {
+function work({ control, ran, chance, late }: World, { id, runs }: Machine): void {
   const { next, running: begun } = taskAssignments(control, id)
   for (const row of begun) {
     const key = `${row.id}#${row.attempt}`
     const mine = runs.get(key)
     const body = { task: row.task, target: row.target, attempt: row.attempt, member: id, result: null, problem: '' }
     const outcome = mine === undefined ? 'interrupted' : percent(chance, 20) ? 'failed' : 'done'
-    const report = (): void => { apply(control, 'task-reported', { ...body, outcome }) }
+    const report = (): void => {
+      apply(control, 'task-reported', { ...body, outcome })
+    }
     if (percent(chance, 10)) late.push(report)
     report()
     if (percent(chance, 10)) report()
@@ -71,19 +93,27 @@ function work ({ control, ran, chance, late }: World, { id, runs }: Machine): vo
   ran.push({ task: task.id, target, attempt })
 }
 
-function disturb (world: World): void {
+function disturb(world: World): void {
   const { control, machines, chance, late } = world
   const one = pick(chance, machines)
   const roll = draw(chance, 10)
-  if (roll < 3) { one.alive = false; one.runs.clear() }
-  else if (roll < 6) { one.alive = true; one.runs.clear() }
+  if (roll < 3) {
+    one.alive = false
+    one.runs.clear()
+  } else if (roll < 6) {
+    one.alive = true
+    one.runs.clear()
+  }
   if (!one.alive && !isUnreachable(control, one.id)) {
     const incarnation = world.incarnation++
     apply(control, 'member-failed', { member: one.id, incarnation, observers: 1, accusers: [accuser] })
   } else if (one.alive && isUnreachable(control, one.id))
     apply(control, 'member-returned', { member: one.id, incarnation: world.incarnation++ })
   settleHolder(world)
-  if (roll === 9) late.splice(0).forEach(report => { report() })
+  if (roll === 9)
+    late.splice(0).forEach(report => {
+      report()
+    })
   if (roll === 8) {
     const back = importState(JSON.parse(JSON.stringify(exportState(control))))
     if (!('code' in back)) world.control = back
@@ -92,7 +122,7 @@ function disturb (world: World): void {
 const accuser = { id: 'a' as never, missed: 1, denied: 1, silentTicks: 9, connected: false }
 
 /** Assign the role to a reachable member, as the leader does (kernel/assignments/role-assignment.ts). */
-function settleHolder ({ control, machines, chance }: World): void {
+function settleHolder({ control, machines, chance }: World): void {
   const role = control.roles.get('web')
   if (role === undefined || role.holders === 0) return
   const [held] = grantsOf(control, 'web')
@@ -100,7 +130,10 @@ function settleHolder ({ control, machines, chance }: World): void {
   const up = machines.filter(({ id }) => !isUnreachable(control, id) && held?.member !== id)
   if (up.length === 0) return
   apply(control, 'role-granted', {
-    role: 'web', member: pick(chance, up).id, replaces: held?.member ?? '', after: role.grantedIndex
+    role: 'web',
+    member: pick(chance, up).id,
+    replaces: held?.member ?? '',
+    after: role.grantedIndex
   })
 }
 
@@ -128,13 +161,25 @@ t.test('each target runs each task once and in order, and the ledger is complete
     const keys = ran.map(({ task, target, attempt }) => `${task}/${target}#${attempt}`)
     t.equal(new Set(keys).size, keys.length, `seed ${seed}: no attempt runs twice`)
     const open = [...control.tasks.values()].filter(({ state }) => state === 'open')
-    t.same(open.map(({ id }) => id), [], `seed ${seed}: nothing is left open`)
+    t.same(
+      open.map(({ id }) => id),
+      [],
+      `seed ${seed}: nothing is left open`
+    )
     const rows = [...control.tasks.values()].flatMap(({ id, targets }) =>
-      targets.map(target => control.ledger.get(rowKey(id, target))?.state))
-    t.ok(rows.every(state => state === 'done' || state === 'failed'), `seed ${seed}: the ledger is complete`)
+      targets.map(target => control.ledger.get(rowKey(id, target))?.state)
+    )
+    t.ok(
+      rows.every(state => state === 'done' || state === 'failed'),
+      `seed ${seed}: the ledger is complete`
+    )
     for (const target of new Set(ran.map(one => one.target))) {
       const order = ran.filter(one => one.target === target).map(({ task }) => numberOf(task))
-      t.same(order, [...order].sort((one, other) => one - other), `seed ${seed}: ${target} did them in order`)
+      t.same(
+        order,
+        [...order].sort((one, other) => one - other),
+        `seed ${seed}: ${target} did them in order`
+      )
     }
   }
   t.end()

@@ -18,12 +18,12 @@ import { pull, sendDigest } from './pull.ts'
 import { connectedReplicas, sendVersions } from './rumour-mongering.ts'
 
 /** After a change the next round comes soon, in case the rumour about it is lost. */
-export function scheduleRoundSoon (feed: Feed): void {
+export function scheduleRoundSoon(feed: Feed): void {
   feed.roundTicks = FEED_LIMITS.roundTicksMin
   feed.nextRoundAt = ticks(Math.min(feed.nextRoundAt, feed.now + FEED_LIMITS.roundTicksMin))
 }
 
-export function runRound (feed: Feed, effects: Effect[]): void {
+export function runRound(feed: Feed, effects: Effect[]): void {
   if (feed.now < feed.nextRoundAt) return
   feed.nextRoundAt = ticks(feed.now + feed.roundTicks)
   feed.roundTicks = ticks(Math.min(2 * feed.roundTicks, FEED_LIMITS.roundTicksMax))
@@ -35,13 +35,13 @@ export function runRound (feed: Feed, effects: Effect[]): void {
 }
 
 /** Start a comparison with a replica. */
-export function compareWith (feed: Feed, to: NodeId, effects: Effect[]): void {
+export function compareWith(feed: Feed, to: NodeId, effects: Effect[]): void {
   if (isReplica(feed)) sendDigest(feed, to, effects)
   else if (feed.stored.has(feed.self)) sendVersions(feed, to, [feed.self], [], effects)
 }
 
 /** Pull subscribed facts again, in case they have changed. */
-function refreshSubscriptions (feed: Feed, replicas: readonly NodeId[], effects: Effect[]): void {
+function refreshSubscriptions(feed: Feed, replicas: readonly NodeId[], effects: Effect[]): void {
   if (isReplica(feed) || replicas.length === 0) return
   const origins = [...feed.subscriptions.keys()].slice(0, FEED_LIMITS.pullMax)
   const from = replicas[draw(feed, replicas.length)]
@@ -49,14 +49,17 @@ function refreshSubscriptions (feed: Feed, replicas: readonly NodeId[], effects:
 }
 
 /** Answer a digest with the versions in the buckets that differ, as many as fit into a message. */
-export function onDigest (
-  feed: Feed, from: NodeId, { sums }: FeedMessage & { type: 'digest' }, effects: Effect[]
+export function onDigest(
+  feed: Feed,
+  from: NodeId,
+  { sums }: FeedMessage & { type: 'digest' },
+  effects: Effect[]
 ): void {
   if (!isReplica(feed) || !feed.replicas.has(from)) {
     effects.push({ type: 'unheard', from, reason: 'no-holder' })
     return
   }
-  const differing = feed.sums.flatMap((own, bucket) => own === sums[bucket] ? [] : [bucket])
+  const differing = feed.sums.flatMap((own, bucket) => (own === sums[bucket] ? [] : [bucket]))
   if (differing.length === 0) return
   const originsIn = new Map<number, NodeId[]>(differing.map(bucket => [bucket, []]))
   for (const [origin, { bucket }] of feed.stored) originsIn.get(bucket)?.push(origin)
@@ -76,8 +79,11 @@ export function onDigest (
 }
 
 /** Pull what is newer at the sender, and send the versions of what is newer here. */
-export function onVersions (
-  feed: Feed, from: NodeId, { versions, buckets }: FeedMessage & { type: 'heads' }, effects: Effect[]
+export function onVersions(
+  feed: Feed,
+  from: NodeId,
+  { versions, buckets }: FeedMessage & { type: 'heads' },
+  effects: Effect[]
 ): void {
   if (feed.backoffs.has(from)) return
   const fromReplica = feed.replicas.has(from)
@@ -99,7 +105,7 @@ const isNewer = (feed: Feed, version: OriginVersion): boolean =>
   compareVersions(version, storedVersion(feed, version.origin)) > 0
 
 /** @param buckets - those that the peer listed in full */
-function missingAtPeer (feed: Feed, versions: readonly OriginVersion[], buckets: readonly number[]): NodeId[] {
+function missingAtPeer(feed: Feed, versions: readonly OriginVersion[], buckets: readonly number[]): NodeId[] {
   if (buckets.length === 0) return []
   const [listed, known] = [new Set(buckets), new Set(versions.map(({ origin }) => origin))]
   const missing = [...feed.stored].filter(([origin, { bucket }]) => listed.has(bucket) && !known.has(origin))

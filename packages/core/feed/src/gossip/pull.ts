@@ -18,26 +18,34 @@ import { compareVersions, deltaSuffices, NO_VERSION } from '../version.ts'
  *
  * @param announced - whether the peer said that it has something newer
  */
-export function pull (
-  feed: Feed, from: NodeId, origins: readonly NodeId[], announced: boolean, effects: Effect[]
+export function pull(
+  feed: Feed,
+  from: NodeId,
+  origins: readonly NodeId[],
+  announced: boolean,
+  effects: Effect[]
 ): void {
   const free = FEED_LIMITS.pullMax - [...feed.pendingPulls.values()].filter(({ peer }) => peer === from).length
   const pulled = origins.filter(origin => wants(feed, origin) && !feed.pendingPulls.has(origin)).slice(0, free)
   if (pulled.length === 0) return
   for (const origin of pulled) addPendingPull(feed, from, origin, announced)
   const message: FeedMessage = {
-    type: 'pull', wants: pulled.map(origin => ({ origin, ...storedVersion(feed, origin) }))
+    type: 'pull',
+    wants: pulled.map(origin => ({ origin, ...storedVersion(feed, origin) }))
   }
   effects.push({ type: 'send', to: from, message })
 }
 
-function addPendingPull (feed: Feed, peer: NodeId, origin: NodeId, announced: boolean): void {
+function addPendingPull(feed: Feed, peer: NodeId, origin: NodeId, announced: boolean): void {
   feed.pendingPulls.set(origin, { peer, until: ticks(feed.now + FEED_LIMITS.pullTimeoutTicks), announced })
 }
 
 /** Send what is newer here, in as few messages as the size limits allow. */
-export function onPull (
-  feed: Feed, from: NodeId, { wants: wanted }: FeedMessage & { type: 'pull' }, effects: Effect[]
+export function onPull(
+  feed: Feed,
+  from: NodeId,
+  { wants: wanted }: FeedMessage & { type: 'pull' },
+  effects: Effect[]
 ): void {
   let feeds: ContentsDelta[] = []
   let bytes = 0
@@ -68,15 +76,13 @@ export function onPull (
 }
 
 /** The facts after a version, or all of them when that version is of another boot or too old. */
-function deltaSince ({ contents, signature }: StoredContents, version: OriginVersion): ContentsDelta {
+function deltaSince({ contents, signature }: StoredContents, version: OriginVersion): ContentsDelta {
   if (!deltaSuffices(contents, version)) return { ...contents, after: 0, signature }
   return { ...contents, facts: contents.facts.filter(({ seq }) => seq > version.seq), after: version.seq, signature }
 }
 
 /** Accept facts that were asked for. */
-export function onGive (
-  feed: Feed, from: NodeId, { feeds }: FeedMessage & { type: 'give' }, effects: Effect[]
-): void {
+export function onGive(feed: Feed, from: NodeId, { feeds }: FeedMessage & { type: 'give' }, effects: Effect[]): void {
   for (const delta of feeds) {
     const { origin, signature } = delta
     if (feed.pendingPulls.get(origin)?.peer !== from) {
@@ -100,23 +106,23 @@ export function onGive (
 }
 
 /** Send another replica the sums of everything that is stored here. */
-export function sendDigest (feed: Feed, to: NodeId, effects: Effect[]): void {
+export function sendDigest(feed: Feed, to: NodeId, effects: Effect[]): void {
   effects.push({ type: 'send', to, message: { type: 'digest', sums: [...feed.sums] } })
 }
 
 /** Ignore what a peer announces for a while, and let others be asked for what it was asked for. */
-function backOff (feed: Feed, peer: NodeId): void {
+function backOff(feed: Feed, peer: NodeId): void {
   feed.backoffs.set(peer, ticks(feed.now + FEED_LIMITS.backoffTicks))
   cancelPulls(feed, peer)
 }
 
-export function cancelPulls (feed: Feed, peer: NodeId): void {
+export function cancelPulls(feed: Feed, peer: NodeId): void {
   for (const [origin, pending] of feed.pendingPulls) if (pending.peer === peer) feed.pendingPulls.delete(origin)
   feed.incomplete.delete(peer)
 }
 
 /** End pulls that timed out, and backoffs that are over. */
-export function expirePulls (feed: Feed): void {
+export function expirePulls(feed: Feed): void {
   for (const [origin, { peer, until, announced }] of [...feed.pendingPulls]) {
     if (feed.now < until) continue
     feed.pendingPulls.delete(origin)

@@ -10,7 +10,7 @@ import { isReplica, storedVersion } from '../replica.ts'
 import type { Feed } from '../state.ts'
 
 /** Send a few replicas the versions that changed since the last tick. */
-export function spreadChanges (feed: Feed, effects: Effect[]): void {
+export function spreadChanges(feed: Feed, effects: Effect[]): void {
   if (feed.changed.size === 0) return
   const changed = [...feed.changed].slice(0, FEED_LIMITS.versionsMax)
   for (const origin of changed) feed.changed.delete(origin)
@@ -25,8 +25,12 @@ export function spreadChanges (feed: Feed, effects: Effect[]): void {
 }
 
 /** @param buckets - those of which `origins` has every origin that is stored here */
-export function sendVersions (
-  feed: Feed, to: NodeId, origins: readonly NodeId[], buckets: readonly number[], effects: Effect[]
+export function sendVersions(
+  feed: Feed,
+  to: NodeId,
+  origins: readonly NodeId[],
+  buckets: readonly number[],
+  effects: Effect[]
 ): void {
   const versions = origins.map(origin => ({ origin, ...storedVersion(feed, origin) }))
   effects.push({ type: 'send', to, message: { type: 'heads', versions, buckets } })

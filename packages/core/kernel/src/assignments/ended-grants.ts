@@ -11,11 +11,13 @@ import type { EndedGrant, GrantHistory, Kernel } from '../state.ts'
 const ENDED_MAX = 1_000
 
 export const startGrantHistory = ({ grants, roles }: Kernel['control']): GrantHistory => ({
-  present: new Map(grants), limited: new Map([...roles.values()].map(({ id, holders }) => [id, holders > 0])), ended: []
+  present: new Map(grants),
+  limited: new Map([...roles.values()].map(({ id, holders }) => [id, holders > 0])),
+  ended: []
 })
 
 /** Roles or members changed by an entry. */
-export function recordEndedGrants ({ control, grantHistory: history }: Kernel): void {
+export function recordEndedGrants({ control, grantHistory: history }: Kernel): void {
   const { grants, roles, appliedIndex: endedIndex } = control
   const ended: EndedGrant[] = []
   for (const [id, { role, member, fence }] of history.present) {
@@ -29,15 +31,16 @@ export function recordEndedGrants ({ control, grantHistory: history }: Kernel): 
 }
 
 /** A snapshot replaced the state: every role may have had holders that neither state knows. */
-export function recordUnknownGrants ({ control, grantHistory: history }: Kernel): void {
+export function recordUnknownGrants({ control, grantHistory: history }: Kernel): void {
   remember(history, control, unknownHolders(control))
 }
 
 const unknownHolders = ({ roles, appliedIndex }: Kernel['control']): readonly EndedGrant[] =>
-  [...roles.values()].filter(({ holders }) => holders > 0)
+  [...roles.values()]
+    .filter(({ holders }) => holders > 0)
     .map(({ id }) => ({ role: id, member: null, fence: appliedIndex, endedIndex: appliedIndex }))
 
-function remember (history: GrantHistory, control: Kernel['control'], ended: readonly EndedGrant[]): void {
+function remember(history: GrantHistory, control: Kernel['control'], ended: readonly EndedGrant[]): void {
   const { present, limited } = startGrantHistory(control)
   replaceAll(history.present, present)
   replaceAll(history.limited, limited)
@@ -46,7 +49,7 @@ function remember (history: GrantHistory, control: Kernel['control'], ended: rea
   if (history.ended.length > ENDED_MAX) history.ended = unknownHolders(control)
 }
 
-function replaceAll<Value> (target: Map<string, Value>, source: ReadonlyMap<string, Value>): void {
+function replaceAll<Value>(target: Map<string, Value>, source: ReadonlyMap<string, Value>): void {
   target.clear()
   for (const [key, value] of source) target.set(key, value)
 }

@@ -27,8 +27,13 @@ const copyName = ({ addedIndex }: CronJob): string => `restore-${addedIndex}`
 const originalOf = ({ id, actor }: CronJob): string | null =>
   id.startsWith('restore-') && actor.startsWith(COPY_ACTOR) ? actor.slice(COPY_ACTOR.length) : null
 
-export function restorePostponedJobs (kernel: Kernel, effects: Effects): void {
-  const { control: { cluster, jobs }, observing: { followedAt }, now, tick } = kernel
+export function restorePostponedJobs(kernel: Kernel, effects: Effects): void {
+  const {
+    control: { cluster, jobs },
+    observing: { followedAt },
+    now,
+    tick
+  } = kernel
   if (jobs.size === 0 || tick - followedAt < OBSERVE_FIRST_TICKS) return
   if (now < (cluster?.createdAt ?? now)) return // Then it is this clock that is wrong.
   const copied = new Set<string>()
@@ -41,10 +46,12 @@ export function restorePostponedJobs (kernel: Kernel, effects: Effects): void {
   for (const job of jobs.values()) {
     if (!isPostponed(kernel, job) || copied.has(job.id) || originalOf(job) !== null) continue
     if (jobs.size >= LIMITS.jobsMax || !isTime(kernel, `copy ${job.id}`)) continue
-    effects.push(note('warn', 'a job was postponed by a wrong clock, and is added again', {
-      job: job.id,
-      until: job.tickedAt
-    }))
+    effects.push(
+      note('warn', 'a job was postponed by a wrong clock, and is added again', {
+        job: job.id,
+        until: job.tickedAt
+      })
+    )
     proposeBatch(kernel, [{ ...added(job, copyName(job)), actor: `${COPY_ACTOR}${job.id}` }], effects)
   }
 }
@@ -52,7 +59,7 @@ export function restorePostponedJobs (kernel: Kernel, effects: Effects): void {
 const isPostponed = ({ now }: Kernel, { paused, tickedAt }: CronJob): boolean => !paused && tickedAt - now > AHEAD_MS
 
 /** The next step for a job whose copy is applied: remove it, add it again, or remove the copy. */
-function replaceJob (kernel: Kernel, name: string, copy: CronJob, effects: Effects): void {
+function replaceJob(kernel: Kernel, name: string, copy: CronJob, effects: Effects): void {
   const job = kernel.control.jobs.get(name)
   const isRestored = job !== undefined && !isPostponed(kernel, job)
   const fact = job === undefined ? added(copy, name) : removed(isRestored ? copy.id : name)
@@ -61,11 +68,13 @@ function replaceJob (kernel: Kernel, name: string, copy: CronJob, effects: Effec
 
 const removed = (id: string) => ({ type: 'cron-removed', body: { id } })
 
-const added = ({ schedule, zone, task, catchUp, overlaps, jitterMs }: CronJob, id: string) =>
-  ({ type: 'cron-added', body: { id, schedule, zone, task, catchUp, overlaps, jitterMs } })
+const added = ({ schedule, zone, task, catchUp, overlaps, jitterMs }: CronJob, id: string) => ({
+  type: 'cron-added',
+  body: { id, schedule, zone, task, catchUp, overlaps, jitterMs }
+})
 
 /** Whether a step may be proposed: it was not proposed in the last second. */
-function isTime ({ observing: { proposedAt }, tick }: Kernel, step: string): boolean {
+function isTime({ observing: { proposedAt }, tick }: Kernel, step: string): boolean {
   const key = `postponed ${step}`
   if (proposedAt.has(key)) return false
   proposedAt.set(key, ticks(tick + REPROPOSE_TICKS))

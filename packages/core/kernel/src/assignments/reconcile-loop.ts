@@ -38,7 +38,7 @@ export const reconcileInterval = ({ raft }: Kernel): number =>
 export const isReconcileDue = (kernel: Kernel): boolean =>
   kernel.tick % reconcileInterval(kernel) === 0 || kernel.reconcileSoon
 
-export function reconcile (kernel: Kernel, effects: Effects): void {
+export function reconcile(kernel: Kernel, effects: Effects): void {
   if (kernel.leadsFrom === 0) return
   answerOverdueJoins(kernel, effects)
   if (!isReconcileDue(kernel)) return
@@ -60,7 +60,7 @@ export function reconcile (kernel: Kernel, effects: Effects): void {
   handOverIfCutOff(kernel, effects)
 }
 
-function expireTransfers (kernel: Kernel, effects: Effects): void {
+function expireTransfers(kernel: Kernel, effects: Effects): void {
   const late = kernel.transfers.filter(({ until }) => kernel.tick >= until)
   kernel.transfers = kernel.transfers.filter(({ until }) => kernel.tick < until)
   const error = errorOf('HIVE_TRANSFER_FAILED', `${kernel.name} is still the leader: the target did not take over`)
@@ -68,21 +68,14 @@ function expireTransfers (kernel: Kernel, effects: Effects): void {
 }
 
 /** Approve or deny a request by its token. A request without one waits for an operator. */
-function decideJoinRequest (kernel: Kernel, request: JoinRequest, effects: Effects): void {
+function decideJoinRequest(kernel: Kernel, request: JoinRequest, effects: Effects): void {
   const again = kernel.joinRetryAt.get(request.id)
   if (again !== undefined && kernel.tick < again) return
   kernel.joinRetryAt.set(request.id, ticks(kernel.tick + REPROPOSE_TICKS))
   const error = tokenError(kernel, request)
   const cause = String(request.requestedIndex)
   if (error === null)
-    return proposeAsLeader(
-      kernel,
-      'join-approved',
-      tokenApproval(kernel, request.id, request),
-      cause,
-      '',
-      effects
-    )
+    return proposeAsLeader(kernel, 'join-approved', tokenApproval(kernel, request.id, request), cause, '', effects)
   proposeAsLeader(
     kernel,
     'join-denied',

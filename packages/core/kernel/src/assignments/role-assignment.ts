@@ -27,11 +27,15 @@ const REPROPOSE_TICKS = 50
 const MOVES_MAX = 2
 
 /** Propose one new holder for each role that needs one. */
-export function reconcileRoles (kernel: Kernel, effects: Effects): void {
+export function reconcileRoles(kernel: Kernel, effects: Effects): void {
   const { control } = kernel
   if (control.roles.size === 0) return
-  const contactOf: ContactOf = member => isConnected(kernel, member) ? 'connected'
-    : ticksWithoutContact(kernel, member) < CUT_OFF_TICKS ? 'interrupted' : 'cut-off'
+  const contactOf: ContactOf = member =>
+    isConnected(kernel, member)
+      ? 'connected'
+      : ticksWithoutContact(kernel, member) < CUT_OFF_TICKS
+        ? 'interrupted'
+        : 'cut-off'
   for (const role of control.roles.values()) {
     if (kernel.tick < (kernel.grantRetryAt.get(role.id) ?? 0)) continue
     const body = nextGrant(control, role, member => failedFence(kernel, role.id, member), contactOf)
@@ -44,7 +48,9 @@ export function reconcileRoles (kernel: Kernel, effects: Effects): void {
 }
 
 /** Assignments changed, so earlier proposals are done. */
-export function clearProposedGrants (kernel: Kernel): void { kernel.grantRetryAt.clear() }
+export function clearProposedGrants(kernel: Kernel): void {
+  kernel.grantRetryAt.clear()
+}
 
 interface NextGrant {
   readonly role: string
@@ -59,10 +65,11 @@ type FailedOn = (member: NodeId) => number | null
 type ContactOf = (member: NodeId) => 'connected' | 'interrupted' | 'cut-off'
 
 /** The next assignment of a role; null when it has enough working holders or no member can take it. */
-export function nextGrant (control: Control, role: Role, failedOn: FailedOn, contactOf: ContactOf): NextGrant | null {
+export function nextGrant(control: Control, role: Role, failedOn: FailedOn, contactOf: ContactOf): NextGrant | null {
   if (role.holders === 0) return null
   const grants = grantsOf(control, role.id)
-  const lost = grants.find(({ member }) => isUnreachable(control, member)) ??
+  const lost =
+    grants.find(({ member }) => isUnreachable(control, member)) ??
     grants.find(({ member }) => isDraining(control, member)) ??
     grants.find(({ member }) => !mayHold(control, role, member)) ??
     grants.find(({ member }) => contactOf(member) === 'cut-off')
@@ -74,7 +81,7 @@ export function nextGrant (control: Control, role: Role, failedOn: FailedOn, con
   if (member === undefined) return null
   const backingOff = candidates.filter(id => Boolean(failedOn(id)))
   if (isFull && lost === undefined && (backingOff.includes(member) || backingOff.length >= MOVES_MAX)) return null
-  const replaces = isFull ? (lost ?? failing)?.member ?? '' : ''
+  const replaces = isFull ? ((lost ?? failing)?.member ?? '') : ''
   return { role: role.id, member, replaces, after: role.grantedIndex }
 }
 
@@ -83,9 +90,11 @@ export function nextGrant (control: Control, role: Role, failedOn: FailedOn, con
  *
  * @param cutOff - the members whose link to the leader is broken
  */
-export function obstacleToHolding (
-  control: Pick<Control, 'members' | 'failures' | 'roles' | 'voters' | 'settings' | 'epochs'>, role: Role,
-  member: NodeId, cutOff: readonly NodeId[] = []
+export function obstacleToHolding(
+  control: Pick<Control, 'members' | 'failures' | 'roles' | 'voters' | 'settings' | 'epochs'>,
+  role: Role,
+  member: NodeId,
+  cutOff: readonly NodeId[] = []
 ): string | null {
   if (!runsOn(control, role, member)) return 'is not among the nodes of the role'
   if (isUnreachable(control, member)) return 'is unreachable'
@@ -98,7 +107,7 @@ export function obstacleToHolding (
  * The eligible members, the best first: where the role has not failed, or else not lately. Among equals, that is the
  * member with the fewest roles, and then the one that joined first.
  */
-function candidatesFor (control: Control, role: Role, grants: readonly Grant[], failedOn: FailedOn): readonly NodeId[] {
+function candidatesFor(control: Control, role: Role, grants: readonly Grant[], failedOn: FailedOn): readonly NodeId[] {
   const held = Map.groupBy(control.grants.values(), ({ member }) => member)
   return [...control.members.keys()]
     .filter(id => obstacleToHolding(control, role, id) === null && !grants.some(({ member }) => member === id))
@@ -108,16 +117,22 @@ function candidatesFor (control: Control, role: Role, grants: readonly Grant[], 
 }
 
 /** The entry that made a holder unreachable or began to drain it. */
-const lossOf = (control: Control, holder: NodeId): number | '' => isUnreachable(control, holder)
-  ? control.failures.get(holder)?.index ?? ''
-  : control.members.get(holder)?.drainedIndex ?? ''
+const lossOf = (control: Control, holder: NodeId): number | '' =>
+  isUnreachable(control, holder)
+    ? (control.failures.get(holder)?.index ?? '')
+    : (control.members.get(holder)?.drainedIndex ?? '')
 
-function reasonOf (control: Control, role: Role, { member, replaces }: NextGrant, contactOf: ContactOf): string {
+function reasonOf(control: Control, role: Role, { member, replaces }: NextGrant, contactOf: ContactOf): string {
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   if (replaces === '') return `${nameOf(member)} is available`
-  const problem = isUnreachable(control, replaces) ? 'is unreachable'
-    : isDraining(control, replaces) ? 'is draining'
-      : !mayHold(control, role, replaces) ? 'may not hold the role any more'
-        : contactOf(replaces) === 'cut-off' ? 'does not reach the leader' : 'keeps failing to run the role'
+  const problem = isUnreachable(control, replaces)
+    ? 'is unreachable'
+    : isDraining(control, replaces)
+      ? 'is draining'
+      : !mayHold(control, role, replaces)
+        ? 'may not hold the role any more'
+        : contactOf(replaces) === 'cut-off'
+          ? 'does not reach the leader'
+          : 'keeps failing to run the role'
   return `${nameOf(replaces)} ${problem}; ${nameOf(member)} takes over`
 }

@@ -4,7 +4,6 @@ import type { Control } from '@hivemind/control'
 import { type Configuration, configurationsAfter, membersOf, type SnapshotPoint, votersOf } from '@hivemind/raft'
 import type { Kernel } from '../state.ts'
 
-
 export const appliedConfiguration = ({ voters, learners, outgoing }: Control): Configuration =>
   outgoing.length === 0 ? { voters, learners } : { voters, learners, outgoing }
 
@@ -14,8 +13,11 @@ export const appliedVoters = (control: Control): readonly NodeId[] => votersOf(a
 export const includesNode = (configuration: Configuration, id: NodeId): boolean => membersOf(configuration).includes(id)
 
 /** The applied state as the snapshot from which a Raft log starts. */
-export const appliedPoint = (control: Control): SnapshotPoint =>
-  ({ index: control.appliedIndex, term: control.appliedTerm, configuration: appliedConfiguration(control) })
+export const appliedPoint = (control: Control): SnapshotPoint => ({
+  index: control.appliedIndex,
+  term: control.appliedTerm,
+  configuration: appliedConfiguration(control)
+})
 
 /**
  * Whether the applied configuration or a later one in the log includes this node. Raft uses the latest one in the log

@@ -25,13 +25,15 @@ const nameOf = ({ control }: Kernel, id: NodeId): string => control.members.get(
 
 /** The names of all voters that are low on space. */
 export const lowVoters = (kernel: Kernel): readonly string[] =>
-  appliedVoters(kernel.control).filter(id => isLow(kernel, id)).map(id => nameOf(kernel, id))
+  appliedVoters(kernel.control)
+    .filter(id => isLow(kernel, id))
+    .map(id => nameOf(kernel, id))
 
 /**
  * The names of the voters that are low on space, if every quorum needs one of them; otherwise none. The space of an
  * unreachable voter helps nobody.
  */
-export function votersShortOfSpace (kernel: Kernel): readonly string[] {
+export function votersShortOfSpace(kernel: Kernel): readonly string[] {
   const { control } = kernel
   const low = lowVoters(kernel)
   const hasSpace = (id: NodeId): boolean => !isLow(kernel, id) && !isUnreachable(control, id)
@@ -49,16 +51,16 @@ const REPEATABLE: ReadonlySet<string> = new Set([
 const REPORT_CHARACTERS_MAX = 8 * 1024
 
 /** @param draft - it may be malformed */
-function needsSpace (control: Control, isVoter: boolean, { type, body }: Draft): boolean {
+function needsSpace(control: Control, isVoter: boolean, { type, body }: Draft): boolean {
   const { role = '', fact } = Object(body) as Partial<EntryBodies['role-wrote']>
   if (type === 'role-wrote' && isShippedRole(control.roles.get(role))) return false
-  const written = type === 'role-wrote' ? fact?.type ?? '' : type
+  const written = type === 'role-wrote' ? (fact?.type ?? '') : type
   if (written === 'event-appended') return true
   return !isVoter && (REPEATABLE.has(written) || (JSON.stringify(body)?.length ?? 0) > REPORT_CHARACTERS_MAX)
 }
 
 /** Why the leader refuses a whole request; null if it has the space. What is in the log already is never refused. */
-export function spaceError (kernel: Kernel, requester: Requester, drafts: readonly Draft[]): ErrorDetails | null {
+export function spaceError(kernel: Kernel, requester: Requester, drafts: readonly Draft[]): ErrorDetails | null {
   const short = requester.type === 'own' ? [] : votersShortOfSpace(kernel)
   if (short.length === 0) return null
   const isVoter = requester.type !== 'peer' || kernel.control.voters.includes(requester.peer)
@@ -69,6 +71,7 @@ export function spaceError (kernel: Kernel, requester: Requester, drafts: readon
 export const lowSpaceError = (voters: readonly string[]): ErrorDetails =>
   errorOf('HIVE_LOW_SPACE', `${shortageText(voters)}, so the remaining space is kept for the changes of admins`)
 
-export const shortageText = (voters: readonly string[]): string => voters.length === 1
-  ? `the disk of voter ${voters[0]} is nearly full`
-  : `the disks of voters ${voters.toSorted().join(', ')} are nearly full`
+export const shortageText = (voters: readonly string[]): string =>
+  voters.length === 1
+    ? `the disk of voter ${voters[0]} is nearly full`
+    : `the disks of voters ${voters.toSorted().join(', ')} are nearly full`

@@ -17,7 +17,7 @@ export const commandKey = ({ session, sequence }: Pick<Draft, 'session' | 'seque
   session === '' ? '' : `${session}#${sequence}`
 
 /** Everything that waits for the command's entry, if it has one that is not applied yet. */
-export function waitersOf (kernel: Kernel, key: string): EntryWaiter[] | undefined {
+export function waitersOf(kernel: Kernel, key: string): EntryWaiter[] | undefined {
   const at = key === '' ? undefined : kernel.inFlight.get(key)
   return at === undefined ? undefined : kernel.awaitedEntries.get(at)?.waiters
 }
@@ -28,7 +28,7 @@ export const isKnownCommand = (kernel: Kernel, draft: Draft): boolean =>
   (draft.session !== '' && previousAnswer(kernel.control, draft.session, draft.sequence) !== null)
 
 /** The content of an entry. The one that this leader proposed need not be decoded again. */
-export function envelopeOf (kernel: Kernel, { index, term, kind, payload }: Entry): Envelope | null {
+export function envelopeOf(kernel: Kernel, { index, term, kind, payload }: Entry): Envelope | null {
   if (kind === 'noop') return null
   const awaited = kernel.awaitedEntries.get(index)
   return (awaited?.term === term ? awaited.envelope : null) ?? kernel.tools.decodeEnvelope(payload)
@@ -39,7 +39,7 @@ export const mayDeclareEvents = (entry: Draft): boolean =>
   entry.type === 'role-update-decided' || manifestsIn(entry).some(({ events }) => events !== undefined)
 
 /** Leadership begins: find the commands that earlier leaders left in the log. */
-export function trackInherited (kernel: Kernel): void {
+export function trackInherited(kernel: Kernel): void {
   kernel.declarationIndex = 0
   if (!knowsInheritedCommands(kernel)) return
   for (const entry of tailAfter(kernel.raft, kernel.control.appliedIndex)) {
@@ -59,7 +59,7 @@ export const knowsInheritedCommands = ({ leadsFrom, control }: Kernel): boolean 
   leadsFrom > 0 && leadsFrom - control.appliedIndex <= INHERITED_MAX
 
 /** Raft appended a proposal: remember what waits for which entry. */
-export function trackProposal (kernel: Kernel, id: number, first: Index, term: Term): void {
+export function trackProposal(kernel: Kernel, id: number, first: Index, term: Term): void {
   const entries = kernel.pendingProposals.get(id)
   kernel.pendingProposals.delete(id)
   for (const [offset, entry] of (entries ?? []).entries()) {

@@ -8,12 +8,12 @@ import { lowVoters, shortageText } from './disk-space.ts'
 import { dissentingMember } from './split-cluster.ts'
 
 /** The leader to send requests to; null when none is known. */
-export function currentLeader (kernel: Kernel): NodeId | null {
+export function currentLeader(kernel: Kernel): NodeId | null {
   return kernel.mode === 'follow' && kernel.upstream.degraded ? null : knownLeader(kernel)
 }
 
 /** The name of a leader that this node only hears of through others: it cannot send it requests. */
-export function unreachedLeader (kernel: Kernel): string | null {
+export function unreachedLeader(kernel: Kernel): string | null {
   const leader = currentLeader(kernel)
   if (kernel.mode !== 'follow' || leader === null || kernel.open.has(leader) || isDegraded(kernel)) return null
   return kernel.control.members.get(leader)?.name ?? leader
@@ -23,8 +23,14 @@ export function unreachedLeader (kernel: Kernel): string | null {
 const REPORT_TICKS = 100
 
 /** The leader that other voters follow, while this voter has none and no connection to it. */
-export function leaderOfOthers (kernel: Kernel): NodeId | null {
-  const { contacts: { reportedLeader: reported }, tick, leaderSeenAt, open, self } = kernel
+export function leaderOfOthers(kernel: Kernel): NodeId | null {
+  const {
+    contacts: { reportedLeader: reported },
+    tick,
+    leaderSeenAt,
+    open,
+    self
+  } = kernel
   // Right after a leader has failed, some voters still name it.
   if (reported === null || reported.at - leaderSeenAt <= TIMES.electionWaitTicks) return null
   return tick - reported.at > REPORT_TICKS || reported.id === self || open.has(reported.id) ? null : reported.id
@@ -42,7 +48,7 @@ export const hasLostQuorum = (kernel: Kernel): boolean =>
   isDegraded(kernel) && kernel.tick - kernel.leaderSeenAt > TIMES.electionWaitTicks
 
 /** Whether this node has caught up with a leader that its own log names as a voter. */
-export function isCaughtUp (kernel: Kernel): boolean {
+export function isCaughtUp(kernel: Kernel): boolean {
   const { control, mode, raft, upstream } = kernel
   const leader = currentLeader(kernel)
   if (leader === null || kernel.phase !== 'member' || isDegraded(kernel)) return false
@@ -57,7 +63,7 @@ export function isCaughtUp (kernel: Kernel): boolean {
  *
  * @returns whether it forgot something
  */
-export function endDoubts (kernel: Kernel): boolean {
+export function endDoubts(kernel: Kernel): boolean {
   const { evictionNotice, doubtedPeers, vouchedPeers } = kernel
   if ((evictionNotice === null && doubtedPeers.size + vouchedPeers.size === 0) || !isCaughtUp(kernel)) return false
   if (dissentingMember(kernel) === null) kernel.evictionNotice = null
@@ -67,17 +73,19 @@ export function endDoubts (kernel: Kernel): boolean {
 }
 
 /** The name of the member that says that this node is shut out; null if none has since a leader was last heard. */
-export function shutOutReporter ({ shutOutNotice: notice, leaderSeenAt, control }: Kernel): string | null {
+export function shutOutReporter({ shutOutNotice: notice, leaderSeenAt, control }: Kernel): string | null {
   if (notice === null || notice.at < leaderSeenAt) return null
   return control.members.get(notice.from)?.name ?? notice.from
 }
 
 /** Why nothing can be changed now, with the voters that this node does not reach. */
-export function degradedReason (kernel: Kernel): string {
+export function degradedReason(kernel: Kernel): string {
   const reporter = shutOutReporter(kernel)
   if (reporter !== null)
-    return `${kernel.name} is shut out, says ${reporter}: it was absent when a new epoch began, and waits until an ` +
+    return (
+      `${kernel.name} is shut out, says ${reporter}: it was absent when a new epoch began, and waits until an ` +
       `admin runs on a voter: hivemind join-request approve ${kernel.name}`
+    )
   const { members, voters, outgoing } = kernel.control
   const leader = leaderOfOthers(kernel)
   if (leader !== null)
@@ -94,6 +102,6 @@ export function degradedReason (kernel: Kernel): string {
 }
 
 /** The latest known leader, even if its cluster is degraded; null when none is known. */
-export function knownLeader (kernel: Kernel): NodeId | null {
+export function knownLeader(kernel: Kernel): NodeId | null {
   return kernel.mode === 'raft' ? leaderOf(kernel.raft) : kernel.upstream.leader
 }

@@ -19,7 +19,7 @@ export const isOutOfTouch = ({ open, control }: Kernel, id: NodeId): boolean =>
  * The member that keeps telling this voter that it was removed, and takes no part in its cluster. A leader does not
  * refute that: it may have been removed as well.
  */
-export function dissentingMember (kernel: Kernel): NodeId | null {
+export function dissentingMember(kernel: Kernel): NodeId | null {
   const { evictionNotice: notice, mode, tick } = kernel
   if (notice === null || mode !== 'raft') return null
   return tick - notice.at < RECENT_TICKS && isOutOfTouch(kernel, notice.from) ? notice.from : null
@@ -27,4 +27,4 @@ export function dissentingMember (kernel: Kernel): NodeId | null {
 
 /** Names of the nodes that a recovery removed, and that still run with the old log. */
 export const returnedNodes = ({ returnedAt, tick, control }: Kernel): readonly string[] =>
-  [...returnedAt].flatMap(([id, at]) => tick - at < RECENT_TICKS ? control.tombstones.get(id)?.name ?? [] : [])
+  [...returnedAt].flatMap(([id, at]) => (tick - at < RECENT_TICKS ? (control.tombstones.get(id)?.name ?? []) : []))

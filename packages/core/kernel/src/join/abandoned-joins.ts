@@ -26,7 +26,7 @@ const ABANDONED_TICKS = 30_000
 /** A proposal that was not applied by then is made again. */
 const REPROPOSE_TICKS = 50
 
-export function removeAbandonedJoins (kernel: Kernel, effects: Effects): void {
+export function removeAbandonedJoins(kernel: Kernel, effects: Effects): void {
   if (failedPolicy(kernel.control).type === 'never') return
   const { proposedAt } = kernel.observing
   for (const failure of kernel.control.failures.values()) {
@@ -39,10 +39,11 @@ export function removeAbandonedJoins (kernel: Kernel, effects: Effects): void {
 }
 
 /** A node that was to become a voter is a learner, which must leave the Raft configuration first. */
-function proposeRemoval (kernel: Kernel, { id: member, index }: Failure, effects: Effects): void {
+function proposeRemoval(kernel: Kernel, { id: member, index }: Failure, effects: Effects): void {
   const { control } = kernel
   const known = control.members.get(member)
-  const reason = `its join was approved at index ${known?.joinedIndex}, but it was never ready, and is unreachable ` +
+  const reason =
+    `its join was approved at index ${known?.joinedIndex}, but it was never ready, and is unreachable ` +
     `since index ${index}`
   if (known?.wanted === 'voter')
     return proposeAsLeader(kernel, 'voter-unwanted', { member }, String(index), reason, effects)

@@ -4,11 +4,26 @@
  *
  * Pure. Every answer follows from the applied state, so a repeated request changes nothing.
  */
-import {areCompatible, drawHex,
-  type ErrorDetails, fingerprintText, index, type NodeId, ticks, wallMs
+import {
+  areCompatible,
+  drawHex,
+  type ErrorDetails,
+  fingerprintText,
+  index,
+  type NodeId,
+  ticks,
+  wallMs
 } from '@hivemind/base'
-import {type Claim,
-  checkAdmission, errorFromCode, isShutOut, isTooOld, type JoinRequest, type Member, precheck, readmissionId
+import {
+  type Claim,
+  checkAdmission,
+  errorFromCode,
+  isShutOut,
+  isTooOld,
+  type JoinRequest,
+  type Member,
+  precheck,
+  readmissionId
 } from '@hivemind/control'
 import { status as raftStatus, votesIn } from '@hivemind/raft'
 import { appliedVoters } from '../consensus/applied-configuration.ts'
@@ -35,8 +50,11 @@ const REPROPOSE_TICKS = 50
 const FOREIGN_NODES_MAX = 64
 
 /** Log once that a node of another cluster contacted us, or we contacted it. */
-export function reportForeignNode (
-  kernel: Kernel, from: NodeId, { code, message }: ErrorDetails, effects: Effects
+export function reportForeignNode(
+  kernel: Kernel,
+  from: NodeId,
+  { code, message }: ErrorDetails,
+  effects: Effects
 ): void {
   const { foreignNodes } = kernel
   if (code !== 'HIVE_JOIN_WRONG_CLUSTER' || foreignNodes.has(from) || foreignNodes.size >= FOREIGN_NODES_MAX) return
@@ -47,21 +65,31 @@ export function reportForeignNode (
 
 /** A join request as it would be in the log. */
 export const draftRequest = (
-  from: NodeId, { claim, voter, token, replaces }: Omit<JoinRequestMessage, 'type'>
+  from: NodeId,
+  { claim, voter, token, replaces }: Omit<JoinRequestMessage, 'type'>
 ): Omit<JoinRequest, 'via'> => ({
-  id: '', claim: { ...claim, id: from }, voter, token: storedToken(token), ...(replaces === true ? { replaces } : {}),
-  status: 'waiting', code: '', message: '', requestedIndex: index(0), requestedAt: wallMs(0), decidedIndex: index(0),
+  id: '',
+  claim: { ...claim, id: from },
+  voter,
+  token: storedToken(token),
+  ...(replaces === true ? { replaces } : {}),
+  status: 'waiting',
+  code: '',
+  message: '',
+  requestedIndex: index(0),
+  requestedAt: wallMs(0),
+  decidedIndex: index(0),
   decidedBy: ''
 })
 
-export function wrongClusterError (kernel: Kernel, found: string): ErrorDetails {
+export function wrongClusterError(kernel: Kernel, found: string): ErrorDetails {
   const own = kernel.control.cluster
   const why = `${kernel.name} belongs to cluster "${own?.name}" (${own?.id}), but the other node names cluster ${found}`
   return errorOf('HIVE_JOIN_WRONG_CLUSTER', why)
 }
 
 /** Answer a join request, or hold it until the decision is applied. */
-export function handleJoinRequest (
+export function handleJoinRequest(
   kernel: Kernel,
   work: LeaderRequest,
   { from, message }: Request & { type: 'admit' },
@@ -75,13 +103,12 @@ export function handleJoinRequest (
 }
 
 /** Answer the requests whose decision takes too long. They are still pending. */
-export function answerOverdueJoins (kernel: Kernel, effects: Effects): void {
+export function answerOverdueJoins(kernel: Kernel, effects: Effects): void {
   if (kernel.heldJoins.some(({ until }) => kernel.tick >= until))
     answerHeldJoins(kernel, ({ until }) => kernel.tick >= until, effects)
 }
 
-
-function answerHeldJoins (kernel: Kernel, isDue: (held: HeldJoin) => boolean, effects: Effects): void {
+function answerHeldJoins(kernel: Kernel, isDue: (held: HeldJoin) => boolean, effects: Effects): void {
   const due = kernel.heldJoins.filter(isDue)
   kernel.heldJoins = kernel.heldJoins.filter(held => !isDue(held))
   for (const { work, from, message } of due) {
@@ -90,8 +117,12 @@ function answerHeldJoins (kernel: Kernel, isDue: (held: HeldJoin) => boolean, ef
   }
 }
 
-function decideJoin (
-  kernel: Kernel, { requester }: LeaderRequest, from: NodeId, message: JoinRequestMessage, effects: Effects
+function decideJoin(
+  kernel: Kernel,
+  { requester }: LeaderRequest,
+  from: NodeId,
+  message: JoinRequestMessage,
+  effects: Effects
 ): JoinReply {
   const { control } = kernel
   const refused = (error: ErrorDetails, request = ''): JoinReply => ({ type: 'refused', request, error })
@@ -117,8 +148,10 @@ function decideJoin (
 }
 
 /** Why the node cannot join, whatever its token allows; null when it may. */
-export function immediateError (
-  kernel: Kernel, from: NodeId, { cluster, claim }: JoinRequestMessage | PreflightMessage
+export function immediateError(
+  kernel: Kernel,
+  from: NodeId,
+  { cluster, claim }: JoinRequestMessage | PreflightMessage
 ): ErrorDetails | null {
   const { control } = kernel
   if (cluster !== '' && cluster !== control.cluster?.id) return wrongClusterError(kernel, cluster)
@@ -140,7 +173,7 @@ const votesByLog = ({ mode, raft }: Kernel, id: NodeId): boolean =>
 /**
  * Whether a denied node may ask again: with another token, or with one that is valid now. An operator's denial stays.
  */
-function allowsNewRequest (kernel: Kernel, request: JoinRequest, message: JoinRequestMessage): boolean {
+function allowsNewRequest(kernel: Kernel, request: JoinRequest, message: JoinRequestMessage): boolean {
   if (request.token?.id !== message.token?.id) return true
   if (request.code === 'HIVE_JOIN_DENIED') return false
   const again = { ...draftRequest(request.claim.id, message), via: request.via }
@@ -148,7 +181,7 @@ function allowsNewRequest (kernel: Kernel, request: JoinRequest, message: JoinRe
   return tokenError(kernel, again) === null
 }
 
-function openRequest (kernel: Kernel, from: NodeId, message: JoinRequestMessage, effects: Effects): JoinReply {
+function openRequest(kernel: Kernel, from: NodeId, message: JoinRequestMessage, effects: Effects): JoinReply {
   const key = `join ${from}`
   const again = kernel.joinRetryAt.get(key)
   if (again !== undefined && kernel.tick < again) return pendingReply(kernel, '')
@@ -172,10 +205,13 @@ function openRequest (kernel: Kernel, from: NodeId, message: JoinRequestMessage,
   return pendingReply(kernel, request)
 }
 
-const pendingReply = (kernel: Kernel, request: string): JoinReply =>
-  ({ type: 'pending', request, clusterName: kernel.control.cluster?.name ?? '' })
+const pendingReply = (kernel: Kernel, request: string): JoinReply => ({
+  type: 'pending',
+  request,
+  clusterName: kernel.control.cluster?.name ?? ''
+})
 
-function latestRequest (kernel: Kernel, from: NodeId): JoinRequest | undefined {
+function latestRequest(kernel: Kernel, from: NodeId): JoinRequest | undefined {
   let latest: JoinRequest | undefined
   for (const request of kernel.control.requests.values()) {
     if (request.claim.id === from && (latest === undefined || request.requestedIndex > latest.requestedIndex))
@@ -185,7 +221,7 @@ function latestRequest (kernel: Kernel, from: NodeId): JoinRequest | undefined {
 }
 
 /** What an approved node needs to start, signed. */
-function approvalReply (kernel: Kernel, member: Member): JoinReply {
+function approvalReply(kernel: Kernel, member: Member): JoinReply {
   const { control } = kernel
   const peers: PeerAddress[] = []
   const twice = needsSignatures(kernel) ? [kernel.self] : [] // See `approvalNeedsSignatures`.
@@ -212,7 +248,7 @@ function approvalReply (kernel: Kernel, member: Member): JoinReply {
 }
 
 /** The decision about a join request was applied: answer the requests that wait for it. */
-export function joinDecided (kernel: Kernel, request: JoinRequest, effects: Effects): void {
+export function joinDecided(kernel: Kernel, request: JoinRequest, effects: Effects): void {
   kernel.joinRetryAt.delete(request.id)
   kernel.joinRetryAt.delete(`join ${request.claim.id}`)
   if (kernel.leadsFrom === 0) return

@@ -25,8 +25,7 @@ const ROUNDS_MAX = 10
 /** After the approval the voters have this long to connect, before the member that was asked may relay: 2 s. */
 const RELAY_TICKS = 100
 
-
-export function joinTick (kernel: Kernel, effects: Effects): void {
+export function joinTick(kernel: Kernel, effects: Effects): void {
   const { joining } = kernel
   if (joining?.step === 'requires') return readinessTick(kernel, joining, effects)
   if (kernel.phase !== 'joining' || joining === null) return
@@ -35,28 +34,34 @@ export function joinTick (kernel: Kernel, effects: Effects): void {
   sendJoinRequest(kernel, joining, effects)
 }
 
-function sendJoinRequest (kernel: Kernel, joining: JoinState, effects: Effects): void {
+function sendJoinRequest(kernel: Kernel, joining: JoinState, effects: Effects): void {
   if (joining.requested || joining.error !== null || kernel.tick < joining.nextAt) return
   const { plan } = joining
   joining.requested = true
   effects.push({
-    type: 'join-request', lane: 'early', id: kernel.nextJoinId++, address: joining.addresses[joining.at] ?? '',
+    type: 'join-request',
+    lane: 'early',
+    id: kernel.nextJoinId++,
+    address: joining.addresses[joining.at] ?? '',
     message: joinRequestOf(kernel.self, plan)
   })
 }
 
 /** The join request: the same for every peer and every try. */
 const joinRequestOf = (
-  self: NodeId, { name, listen, version, voter, replaces, cluster, token }: JoinPlan
+  self: NodeId,
+  { name, listen, version, voter, replaces, cluster, token }: JoinPlan
 ): JoinMessage => ({
-  type: 'join', cluster: clusterId(token?.cluster ?? cluster ?? ''), voter,
+  type: 'join',
+  cluster: clusterId(token?.cluster ?? cluster ?? ''),
+  voter,
   claim: { id: self, name, addresses: listen, version },
   token: token === null ? null : { id: token.id, secretHash: token.secretHash },
-  ...(replaces === true ? { replaces } : {}), ...(token === null ? {} : { trusts: token.voters })
+  ...(replaces === true ? { replaces } : {}),
+  ...(token === null ? {} : { trusts: token.voters })
 })
 
-
-export function handleJoinReply (kernel: Kernel, from: NodeId, reply: JoinReply, effects: Effects): void {
+export function handleJoinReply(kernel: Kernel, from: NodeId, reply: JoinReply, effects: Effects): void {
   const { joining } = kernel
   if (joining === null || joining.error !== null) return
   if (joining.digest !== null && !needsNewerDigest(kernel, joining)) return
@@ -83,7 +88,7 @@ export function handleJoinReply (kernel: Kernel, from: NodeId, reply: JoinReply,
   }
 }
 
-function handleRejection (
+function handleRejection(
   kernel: Kernel,
   joining: JoinState,
   from: NodeId,
@@ -104,8 +109,7 @@ function handleRejection (
   giveUp(joining, error, effects)
 }
 
-
-export function handleJoinFailure (kernel: Kernel, error: ErrorDetails, effects: Effects): void {
+export function handleJoinFailure(kernel: Kernel, error: ErrorDetails, effects: Effects): void {
   const { joining } = kernel
   if (joining === null || joining.error !== null) return
   if (joining.digest !== null && !needsNewerDigest(kernel, joining)) return
@@ -120,7 +124,7 @@ export function handleJoinFailure (kernel: Kernel, error: ErrorDetails, effects:
   tryNextAddress(kernel, joining, error, effects)
 }
 
-function tryNextAddress (kernel: Kernel, joining: JoinState, error: ErrorDetails, effects: Effects): void {
+function tryNextAddress(kernel: Kernel, joining: JoinState, error: ErrorDetails, effects: Effects): void {
   joining.at = (joining.at + 1) % joining.addresses.length
   if (joining.at === 0) joining.rounds++
   joining.nextAt = ticks(kernel.tick + RETRY_TICKS)
@@ -135,15 +139,19 @@ function tryNextAddress (kernel: Kernel, joining: JoinState, error: ErrorDetails
   giveUp(joining, reached, effects)
 }
 
-function giveUp (joining: JoinState, error: ErrorDetails, effects: Effects): void {
+function giveUp(joining: JoinState, error: ErrorDetails, effects: Effects): void {
   joining.step = 'refused'
   joining.error = error
   effects.push({ type: 'fence', lane: 'early', error })
 }
 
 /** Accept an approval only if a voter signed it; with a token, one that the token names must vouch for it. */
-function acceptApproval (
-  kernel: Kernel, joining: JoinState, from: NodeId, signed: SignedDigest, effects: Effects
+function acceptApproval(
+  kernel: Kernel,
+  joining: JoinState,
+  from: NodeId,
+  signed: SignedDigest,
+  effects: Effects
 ): void {
   const { digest, signer } = signed
   const { token, cluster = token?.cluster } = joining.plan
@@ -174,7 +182,7 @@ function acceptApproval (
 }
 
 /** The node is a member once it has applied its own approval and its state is verified. */
-function completeCatchUp (kernel: Kernel, joining: JoinState, effects: Effects): void {
+function completeCatchUp(kernel: Kernel, joining: JoinState, effects: Effects): void {
   if (!kernel.control.members.has(kernel.self) || kernel.control.appliedIndex < (joining.digest?.index ?? 0)) return
   if (!joining.stateVerified) return
   kernel.phase = 'member'

@@ -10,11 +10,9 @@ import { type MissingCapability, missingForBootstrap } from '@hivemind/control'
 import { type Effects, note } from '../effect.ts'
 import type { JoinState, Kernel } from '../state.ts'
 
-
 const RECHECK_TICKS = 10
 
-
-export function checkReadiness (kernel: Kernel, joining: JoinState, effects: Effects): void {
+export function checkReadiness(kernel: Kernel, joining: JoinState, effects: Effects): void {
   const before = joining.lacks
   joining.step = 'requires'
   joining.lacks = missingCapabilities(kernel)
@@ -28,8 +26,7 @@ export function checkReadiness (kernel: Kernel, joining: JoinState, effects: Eff
   }
 }
 
-
-export function readinessTick (kernel: Kernel, joining: JoinState, effects: Effects): void {
+export function readinessTick(kernel: Kernel, joining: JoinState, effects: Effects): void {
   if (kernel.tick >= joining.nextAt) checkReadiness(kernel, joining, effects)
 }
 
@@ -37,7 +34,7 @@ const missingCapabilities = ({ control, conditions, self }: Kernel): readonly Mi
   missingForBootstrap(control, self, id => conditions.get(id)?.condition !== 'unreachable')
 
 /** Whether a role must not start on this node yet, because the join is not complete. */
-export function isRoleBlocked ({ phase, joining, control }: Kernel, role: string): boolean {
+export function isRoleBlocked({ phase, joining, control }: Kernel, role: string): boolean {
   if (joining === null || joining.step === 'ready') return false
   if (phase === 'joining') return (control.roles.get(role)?.bootstrapRequires.length ?? 0) > 0
   return joining.lacks.some(lack => lack.role === role)

@@ -20,8 +20,12 @@ const STATE_HASHES_MAX = 50_000
 const ADDRESSES_MAX = 16
 
 /** The joining node has applied an entry or installed a snapshot. */
-export function checkAppliedState (kernel: Kernel, effects: Effects): void {
-  const { joining, pull, control: { appliedIndex, hash } } = kernel
+export function checkAppliedState(kernel: Kernel, effects: Effects): void {
+  const {
+    joining,
+    pull,
+    control: { appliedIndex, hash }
+  } = kernel
   if (joining === null || joining.stateVerified || kernel.phase !== 'joining') return
   if (pull !== null) joining.sources.add(pull.from)
   const point = joining.digest?.state
@@ -33,8 +37,9 @@ export function checkAppliedState (kernel: Kernel, effects: Effects): void {
 }
 
 /** An approval arrived. Its index may be ahead of our state, equal, or behind. */
-export function checkDigest (kernel: Kernel, joining: JoinState, { state }: Digest, effects: Effects): void {
-  if (state === undefined) joining.stateVerified = true // The signer runs a release that sends no hash.
+export function checkDigest(kernel: Kernel, joining: JoinState, { state }: Digest, effects: Effects): void {
+  if (state === undefined)
+    joining.stateVerified = true // The signer runs a release that sends no hash.
   else if (kernel.control.appliedIndex === state.index) checkAppliedState(kernel, effects)
   else {
     const found = joining.stateHashes.get(state.index)
@@ -46,12 +51,13 @@ export function checkDigest (kernel: Kernel, joining: JoinState, { state }: Dige
 export const needsNewerDigest = ({ control }: Kernel, { stateVerified, digest }: JoinState): boolean =>
   !stateVerified && digest?.state !== undefined && control.appliedIndex > digest.state.index
 
-function compareHashes (kernel: Kernel, joining: JoinState, point: StatePoint, found: string, effects: Effects): void {
+function compareHashes(kernel: Kernel, joining: JoinState, point: StatePoint, found: string, effects: Effects): void {
   joining.stateHashes.clear()
   joining.stateVerified = found === point.hash
   if (joining.stateVerified) return
   const sources = [...joining.sources].map(id => nameOf(joining, id)).join(', ') || 'an earlier start'
-  const why = `the state from ${sources} has the hash ${found} at index ${point.index}, ` +
+  const why =
+    `the state from ${sources} has the hash ${found} at index ${point.index}, ` +
     `but ${nameOf(joining, joining.signer)}, which approved this node, signed ${point.hash}`
   restartJoin(kernel, joining, why, effects)
 }
@@ -60,15 +66,15 @@ const nameOf = ({ digest }: JoinState, id: NodeId | null): string =>
   digest?.peers.find(peer => peer.id === id)?.name ?? id ?? ''
 
 /** Archive the state and join again, copying from other members. If no other member is known, stop. */
-function restartJoin (kernel: Kernel, joining: JoinState, why: string, effects: Effects): void {
-  const avoid = [...new Set([...joining.plan.avoid ?? [], ...joining.sources])]
+function restartJoin(kernel: Kernel, joining: JoinState, why: string, effects: Effects): void {
+  const avoid = [...new Set([...(joining.plan.avoid ?? []), ...joining.sources])]
   const others = joining.digest?.peers.filter(({ id }) => !avoid.includes(id)) ?? []
   const error = errorOf('HIVE_JOIN_DIVERGED', why)
   joining.step = 'refused'
   joining.error = error
   kernel.phase = 'fenced'
   failPendingRequests(kernel, error, effects)
-  effects.push(note('error', 'the received state differs from the cluster\'s and is not used', { reason: why, avoid }))
+  effects.push(note('error', "the received state differs from the cluster's and is not used", { reason: why, avoid }))
   const again = others.length === 0 ? {} : { rejoin: otherAddresses(joining, others), avoid }
   effects.push({ type: 'fence', lane: 'early', error, ...again })
 }

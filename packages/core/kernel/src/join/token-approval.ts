@@ -14,5 +14,8 @@ export const tokenError = (kernel: Kernel, request: JoinRequest): ErrorDetails |
   checkTokenApproval(kernel.control, request, kernel.now, replacesUnready(kernel, request))
 
 /** Leader: the body of the entry that approves a request by its token. */
-export const tokenApproval = (kernel: Kernel, id: string, request: JoinRequest): EntryBodies['join-approved'] =>
-  ({ request: id, by: 'token', ...(replacesUnready(kernel, request) && { neverReady: true }) })
+export const tokenApproval = (kernel: Kernel, id: string, request: JoinRequest): EntryBodies['join-approved'] => ({
+  request: id,
+  by: 'token',
+  ...(replacesUnready(kernel, request) && { neverReady: true })
+})

@@ -10,12 +10,18 @@ import type { JoinRequestMessage, PreflightMessage } from '../message.ts'
 import type { Kernel } from '../state.ts'
 
 /** Null when the request has no token, a valid signature, or a token of release 0.1.0. */
-export function signatureError (
-  { tools }: Kernel, message: JoinRequestMessage | PreflightMessage, from: NodeId, to: NodeId
+export function signatureError(
+  { tools }: Kernel,
+  message: JoinRequestMessage | PreflightMessage,
+  from: NodeId,
+  to: NodeId
 ): ErrorDetails | null {
   const { token } = message
   if (token === null || !isSignedToken(token.id) || tools.verifyRequest(message, from, to)) return null
-  return errorFromCode('HIVE_TOKEN_FORGED', `the request of ${from} is not signed with the key of join token "${token.id}"`)
+  return errorFromCode(
+    'HIVE_TOKEN_FORGED',
+    `the request of ${from} is not signed with the key of join token "${token.id}"`
+  )
 }
 
 /** What the log gets of a proof. */

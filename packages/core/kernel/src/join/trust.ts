@@ -16,7 +16,7 @@ import type { JoinState, Kernel, Requester } from '../state.ts'
 const ADDRESSES_MAX = 16
 
 /** Leader: the answer to a node that would not trust an approval which takes this way; null when it would. */
-export function redirectJoin (kernel: Kernel, message: JoinRequestMessage, requester: Requester): JoinReply | null {
+export function redirectJoin(kernel: Kernel, message: JoinRequestMessage, requester: Requester): JoinReply | null {
   const { trusts = [] } = message
   const relay = requester.type === 'peer' ? requester.peer : kernel.self
   if (trusts.length === 0 || trusts.includes(kernel.self) || trusts.includes(relay)) return null
@@ -32,20 +32,22 @@ export function redirectJoin (kernel: Kernel, message: JoinRequestMessage, reque
 }
 
 /** The error when none of the members that the token names can vouch for the cluster any more. */
-export function untrustedError (
-  kernel: Kernel, { trusts = [] }: JoinRequestMessage | PreflightMessage
+export function untrustedError(
+  kernel: Kernel,
+  { trusts = [] }: JoinRequestMessage | PreflightMessage
 ): ErrorDetails | null {
   if (trusts.length === 0 || reachableVouchers(kernel, trusts).length > 0) return null
   const names = trusts.map(id => kernel.control.members.get(id)?.name ?? id).join(', ')
   return errorOf('HIVE_JOIN_UNTRUSTED', `the token names only voters that are gone or unreachable now: ${names}`)
 }
 
-const reachableVouchers = ({ control }: Kernel, trusts: readonly NodeId[]): PeerAddress[] => trusts.flatMap(id => {
-  const member = control.members.get(id)
-  return member === undefined || isUnreachable(control, id)
-    ? []
-    : [{ id, name: member.name, addresses: member.addresses }]
-})
+const reachableVouchers = ({ control }: Kernel, trusts: readonly NodeId[]): PeerAddress[] =>
+  trusts.flatMap(id => {
+    const member = control.members.get(id)
+    return member === undefined || isUnreachable(control, id)
+      ? []
+      : [{ id, name: member.name, addresses: member.addresses }]
+  })
 
 /** Joining node: whether a voter that the token names signed the approval or passed it on. */
 export const isVouchedFor = ({ plan: { token } }: JoinState, from: NodeId, { signer }: SignedDigest): boolean =>
@@ -57,7 +59,7 @@ export const isVouchedFor = ({ plan: { token } }: JoinState, from: NodeId, { sig
  *
  * @returns whether there is one that was not asked yet
  */
-export function askVouchers (joining: JoinState, peers: readonly PeerAddress[]): boolean {
+export function askVouchers(joining: JoinState, peers: readonly PeerAddress[]): boolean {
   const named = peers.filter(({ id }) => joining.plan.token?.voters.includes(id))
   const more = named.flatMap(({ addresses }) => addresses).filter(address => !joining.addresses.includes(address))
   if (more.length === 0 || joining.addresses.length >= ADDRESSES_MAX) return false

@@ -11,31 +11,36 @@ import type { Kernel } from '../state.ts'
 import { isConnected, isPresent } from './contacts.ts'
 
 /** If both ends vote, `voter` is the one with the lower ID. */
-export interface BrokenLink { readonly voter: NodeId, readonly member: NodeId }
+export interface BrokenLink {
+  readonly voter: NodeId
+  readonly member: NodeId
+}
 
 const KEY = 'missed-voters'
 /** Time to dial again after a connection has closed: 3 s by default. */
 const REDIAL_TICKS = 150
 
 const missedMembers = ({ contacts, tick }: Kernel): readonly NodeId[] =>
-  [...contacts.missedSince].flatMap(([id, since]) => tick - since >= REDIAL_TICKS ? [id] : [])
+  [...contacts.missedSince].flatMap(([id, since]) => (tick - since >= REDIAL_TICKS ? [id] : []))
 
 /** The fact that this node should publish now. */
-export function linkFact (kernel: Kernel): Publication {
+export function linkFact(kernel: Kernel): Publication {
   const voters = appliedVoters(kernel.control)
-  const missed = missedMembers(kernel).filter(id => voters.includes(id)).sort()
+  const missed = missedMembers(kernel)
+    .filter(id => voters.includes(id))
+    .sort()
   return { key: KEY, value: missed.length === 0 ? null : new TextEncoder().encode(missed.join(' ')) }
 }
 
 /** The voters that a member misses, according to its fact. */
-export function reportedMisses ({ feed, control }: Kernel, member: NodeId): readonly NodeId[] {
+export function reportedMisses({ feed, control }: Kernel, member: NodeId): readonly NodeId[] {
   const value = feed.stored.get(member)?.contents.facts.find(({ key }) => key === KEY)?.value ?? null
   if (value === null) return []
   const named = new TextDecoder().decode(value).split(' ')
   return appliedVoters(control).filter(id => id !== member && named.includes(id))
 }
 
-export function brokenLinks (kernel: Kernel): readonly BrokenLink[] {
+export function brokenLinks(kernel: Kernel): readonly BrokenLink[] {
   const { control, self } = kernel
   const voters = appliedVoters(control)
   const links = new Map<string, BrokenLink>()
@@ -51,7 +56,7 @@ export function brokenLinks (kernel: Kernel): readonly BrokenLink[] {
 }
 
 /** A node also misses one that is down, which the log tells late, and never without a quorum. */
-function isCredible (kernel: Kernel, from: NodeId, to: NodeId): boolean {
+function isCredible(kernel: Kernel, from: NodeId, to: NodeId): boolean {
   const { control, self, open, swim } = kernel
   if (!isPresent(control, from) || !isPresent(control, to)) return false
   if (to === self) return !open.has(from)
@@ -62,4 +67,4 @@ function isCredible (kernel: Kernel, from: NodeId, to: NodeId): boolean {
 
 /** The nodes to which a node has a broken link. */
 export const cutOffFrom = (links: readonly BrokenLink[], id: NodeId | null): readonly NodeId[] =>
-  links.flatMap(({ voter, member }) => voter === id ? [member] : member === id ? [voter] : [])
+  links.flatMap(({ voter, member }) => (voter === id ? [member] : member === id ? [voter] : []))

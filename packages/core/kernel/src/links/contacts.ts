@@ -22,29 +22,45 @@ export const isPresent = (control: Control, id: NodeId): boolean =>
 export const isConnected = ({ self, open }: Kernel, id: NodeId): boolean => id === self || open.has(id)
 
 /** The connection to a member, or its place in the cluster, has changed. */
-export function updateContact (kernel: Kernel, id: NodeId, voters = appliedVoters(kernel.control)): void {
-  const { control, self, tick, contacts: { missedSince } } = kernel
+export function updateContact(kernel: Kernel, id: NodeId, voters = appliedVoters(kernel.control)): void {
+  const {
+    control,
+    self,
+    tick,
+    contacts: { missedSince }
+  } = kernel
   const isNeeded = isPresent(control, id) && (voters.includes(id) || voters.includes(self))
   if (!isNeeded || isConnected(kernel, id)) missedSince.delete(id)
   else if (!missedSince.has(id)) missedSince.set(id, tick)
 }
 
 /** The members or the voters have changed. */
-export function updateContacts (kernel: Kernel): void {
-  const { control, contacts: { heardAt, missedSince } } = kernel
+export function updateContacts(kernel: Kernel): void {
+  const {
+    control,
+    contacts: { heardAt, missedSince }
+  } = kernel
   for (const times of [heardAt, missedSince])
     for (const id of times.keys()) if (!control.members.has(id)) times.delete(id)
   const voters = appliedVoters(control)
   for (const id of control.members.keys()) updateContact(kernel, id, voters)
 }
 
-export function noteContact ({ contacts, tick }: Kernel, id: NodeId): void { contacts.heardAt.set(id, tick) }
+export function noteContact({ contacts, tick }: Kernel, id: NodeId): void {
+  contacts.heardAt.set(id, tick)
+}
 
-export function noteBehindNat ({ contacts }: Kernel, members: readonly NodeId[]): void { contacts.behindNat = members }
+export function noteBehindNat({ contacts }: Kernel, members: readonly NodeId[]): void {
+  contacts.behindNat = members
+}
 
 /** For how long this node has led without contact to a member; 0 while they are connected. */
-export function ticksWithoutContact (kernel: Kernel, id: NodeId): Ticks {
-  const { tick, contacts: { heardAt }, observing: { followedAt } } = kernel
+export function ticksWithoutContact(kernel: Kernel, id: NodeId): Ticks {
+  const {
+    tick,
+    contacts: { heardAt },
+    observing: { followedAt }
+  } = kernel
   return ticks(isConnected(kernel, id) ? 0 : tick - Math.max(heardAt.get(id) ?? 0, followedAt))
 }
 
@@ -52,7 +68,7 @@ export function ticksWithoutContact (kernel: Kernel, id: NodeId): Ticks {
  * A holder whose roles sleep or have no lease may have nothing to tell the leader for hours. Without these pings, its
  * last contact would be long ago as soon as its connection closes, and a restart of its agent would move its roles.
  */
-export function pingIdleHolders ({ tick, control, open, contacts, swim }: Kernel, effects: Effects): void {
+export function pingIdleHolders({ tick, control, open, contacts, swim }: Kernel, effects: Effects): void {
   if (tick % PING_TICKS !== 0) return
   const message = { type: 'ping', sequence: 0, incarnation: swim.incarnation, updates: [] } as const
   for (const to of new Set([...control.grants.values()].map(({ member }) => member))) {

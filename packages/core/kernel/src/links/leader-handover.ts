@@ -18,8 +18,13 @@ const HANDOVER_TICKS = 2 * CUT_OFF_TICKS
 /** An attempt holds up writes, so there is one in 10 s. It must be a multiple of the reconcile loop's intervals. */
 const ATTEMPT_TICKS = 500
 
-export function handOverIfCutOff (kernel: Kernel, effects: Effects): void {
-  const { tick, self, control: { voters, members }, contacts: { behindNat } } = kernel
+export function handOverIfCutOff(kernel: Kernel, effects: Effects): void {
+  const {
+    tick,
+    self,
+    control: { voters, members },
+    contacts: { behindNat }
+  } = kernel
   if (tick % ATTEMPT_TICKS !== 0) return
   const watched = behindNat.includes(self) ? [...members.keys()] : voters
   const silent = new Set(watched.filter(id => ticksWithoutContact(kernel, id) >= HANDOVER_TICKS))
@@ -27,8 +32,10 @@ export function handOverIfCutOff (kernel: Kernel, effects: Effects): void {
   const missed = cutOffFrom(links, self).filter(id => silent.has(id))
   if (missed.length === 0) return
   const missesVoter = missed.some(id => voters.includes(id))
-  const [successor] = raftStatus(kernel.raft).progress
-    .filter(({ id, recentlyActive }) => recentlyActive && voters.includes(id) && members.get(id)?.wanted === 'voter')
+  const [successor] = raftStatus(kernel.raft)
+    .progress.filter(
+      ({ id, recentlyActive }) => recentlyActive && voters.includes(id) && members.get(id)?.wanted === 'voter'
+    )
     .filter(({ id }) => cutOffFrom(links, id).length === 0 && (missesVoter || !behindNat.includes(id)))
     .sort((one, other) => other.match - one.match)
   if (successor === undefined) return

@@ -35,7 +35,7 @@ import { admittedPeers } from './peers.ts'
 const REPROPOSE_TICKS = 50
 
 /** Our own addresses, signed once per start; null before this node is a member. */
-function ownAddresses (kernel: Kernel): SignedAddresses | null {
+function ownAddresses(kernel: Kernel): SignedAddresses | null {
   const { self, control, boot, listen: addresses, version, advertised } = kernel
   const known = advertised.get(self)
   if (known !== undefined) return known
@@ -52,7 +52,7 @@ const differs = ({ addresses, version, boot = 0 }: Member, latest: Omit<Advertis
   latest.boot > boot && (latest.addresses.join() !== addresses.join() || latest.version !== version)
 
 /** Send our addresses to a peer and, between voters, those of other voters that are not in the log yet. */
-export function sendAddresses (kernel: Kernel, to: NodeId, effects: Effects): void {
+export function sendAddresses(kernel: Kernel, to: NodeId, effects: Effects): void {
   const signed = ownAddresses(kernel)
   if (signed !== null) sendSigned(kernel, to, signed, effects)
   for (const id of kernel.movedMembers) relayAddresses(kernel, to, id, effects)
@@ -62,7 +62,7 @@ export function sendAddresses (kernel: Kernel, to: NodeId, effects: Effects): vo
  * Voters tell each other where other voters are: after several have moved, one may know all, and yet need the others to
  * find each other before one of them can lead and write it to the log.
  */
-function relayAddresses (kernel: Kernel, to: NodeId, id: NodeId, effects: Effects): void {
+function relayAddresses(kernel: Kernel, to: NodeId, id: NodeId, effects: Effects): void {
   const signed = kernel.advertised.get(id)
   const involved = [kernel.self, to, id]
   if (signed === undefined || new Set(involved).size < 3 || !involved.every(node => isVoter(kernel, node))) return
@@ -72,8 +72,10 @@ function relayAddresses (kernel: Kernel, to: NodeId, id: NodeId, effects: Effect
 const isVoter = ({ control }: Kernel, id: NodeId): boolean => appliedVoters(control).includes(id)
 
 /** This node has moved while it runs, or outbids a copy: advertise its addresses under a new boot number. */
-export function changeAddresses (
-  kernel: Kernel, { boot, addresses }: Input & { type: 'addresses-changed' }, effects: Effects
+export function changeAddresses(
+  kernel: Kernel,
+  { boot, addresses }: Input & { type: 'addresses-changed' },
+  effects: Effects
 ): void {
   kernel.boot = boot
   // Peers may have seen the incarnation of a copy, and would ignore all refutations below it.
@@ -88,19 +90,21 @@ export function changeAddresses (
 }
 
 /** Send our addresses to all connected peers, after joining and after a new epoch: they ignored earlier messages. */
-export function broadcastAddresses (kernel: Kernel, effects: Effects): void {
+export function broadcastAddresses(kernel: Kernel, effects: Effects): void {
   for (const peer of kernel.open) sendAddresses(kernel, peer, effects)
 }
 
-function sendSigned (kernel: Kernel, to: NodeId, signed: SignedAddresses, effects: Effects): void {
-  const { swim: { incarnation } } = kernel
+function sendSigned(kernel: Kernel, to: NodeId, signed: SignedAddresses, effects: Effects): void {
+  const {
+    swim: { incarnation }
+  } = kernel
   const acknowledged = kernel.acknowledged.get(to)
-  const message = { type: 'whereabouts', incarnation, signed, ...acknowledged && { acknowledged } } as const
+  const message = { type: 'whereabouts', incarnation, signed, ...(acknowledged && { acknowledged }) } as const
   effects.push({ type: 'send', lane: 'early', to, framed: { protocol: 'swim', message } })
 }
 
 /** A member sent its own addresses, the latest ones that it knows of ours, or a voter those of another voter. */
-export function handleAddresses (kernel: Kernel, from: NodeId, signed: SignedAddresses, effects: Effects): void {
+export function handleAddresses(kernel: Kernel, from: NodeId, signed: SignedAddresses, effects: Effects): void {
   const latest = signed.advertised
   const { member: id, boot } = latest
   if (latest.cluster !== kernel.control.cluster?.id) return countRefusedFrame(kernel, 'wrong-cluster')
@@ -128,12 +132,13 @@ export function handleAddresses (kernel: Kernel, from: NodeId, signed: SignedAdd
 /**
  * A peer sent addresses that our identity has signed. If they are of a later start, this agent is a copy or has one.
  */
-export function stopIfCloned (kernel: Kernel, signed: SignedAddresses, effects: Effects): void {
+export function stopIfCloned(kernel: Kernel, signed: SignedAddresses, effects: Effects): void {
   const { member, boot, addresses } = signed.advertised
   if (member !== kernel.self || boot <= kernel.boot) return
   if (!kernel.tools.verifyAddresses(signed)) return countRefusedFrame(kernel, 'forged')
   const where = addresses[0] ?? 'an unknown address'
-  const why = `another agent with the identity of "${kernel.name}" runs at ${where} since boot ${boot}; ` +
+  const why =
+    `another agent with the identity of "${kernel.name}" runs at ${where} since boot ${boot}; ` +
     `this one is boot ${kernel.boot}`
   fence(kernel, errorOf('HIVE_AGENT_CLONED', why), effects, boot)
 }
@@ -144,7 +149,7 @@ const fromHex = (text: string): Uint8Array =>
   Uint8Array.from({ length: text.length / 2 }, (_, at) => Number.parseInt(text.slice(2 * at, 2 * at + 2), 16))
 
 /** Leader: write the addresses to the log that are not there yet. */
-export function proposeMovedMembers (kernel: Kernel, effects: Effects): void {
+export function proposeMovedMembers(kernel: Kernel, effects: Effects): void {
   ownAddresses(kernel)
   for (const id of kernel.movedMembers) {
     const signed = kernel.advertised.get(id)
@@ -166,8 +171,12 @@ export function proposeMovedMembers (kernel: Kernel, effects: Effects): void {
  * Learn addresses from entries that are not known to be committed. After a restart the applied state may only have the
  * earlier ones, and if this node has moved as well, nobody finds the other. Like messages, the entries are signed.
  */
-export function learnAddresses (kernel: Kernel, entries: readonly Entry[]): void {
-  const { control: { cluster, members }, uncommittedAddresses, tools } = kernel
+export function learnAddresses(kernel: Kernel, entries: readonly Entry[]): void {
+  const {
+    control: { cluster, members },
+    uncommittedAddresses,
+    tools
+  } = kernel
   for (const { kind, payload } of entries) {
     const envelope = kind === 'command' ? tools.decodeEnvelope(payload) : null
     if (envelope?.type !== 'member-moved' || cluster === null) continue
@@ -179,7 +188,7 @@ export function learnAddresses (kernel: Kernel, entries: readonly Entry[]): void
   }
 }
 
-export function forgetAddresses (kernel: Kernel, id: NodeId): void {
+export function forgetAddresses(kernel: Kernel, id: NodeId): void {
   kernel.advertised.delete(id)
   kernel.uncommittedAddresses.delete(id)
   kernel.acknowledged.delete(id)

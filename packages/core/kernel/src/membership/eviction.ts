@@ -19,7 +19,7 @@ import { admittedPeers } from './peers.ts'
  *
  * @param code - the reported error; a second member must report the same one
  */
-export function isEvictionTrusted (kernel: Kernel, from: NodeId, code: string, effects: Effects): boolean {
+export function isEvictionTrusted(kernel: Kernel, from: NodeId, code: string, effects: Effects): boolean {
   const { control, evictionNotice } = kernel
   if (appliedVoters(control).includes(from) || kernel.vouchedPeers.has(from)) return true
   const isRepeated = evictionNotice?.code === code
@@ -39,7 +39,7 @@ export function isEvictionTrusted (kernel: Kernel, from: NodeId, code: string, e
 export const mayHaveOldEpoch = ({ mode, epochConfirmed }: Kernel): boolean => mode === 'follow' && !epochConfirmed
 
 /** The error for a node that left or was removed; null for any other. */
-export function removalError (kernel: Kernel, id: NodeId): ErrorDetails | null {
+export function removalError(kernel: Kernel, id: NodeId): ErrorDetails | null {
   const tombstone = kernel.control.tombstones.get(id)
   if (tombstone === undefined) return null
   const when = `at index ${tombstone.index} in epoch ${tombstone.epoch}`
@@ -48,32 +48,37 @@ export function removalError (kernel: Kernel, id: NodeId): ErrorDetails | null {
   return errorOf('HIVE_MEMBER_CUT', `"${tombstone.name}" was removed from the cluster ${when}${why}`)
 }
 
-
 const REJOIN_ADDRESSES_MAX = 16
 
 /** Stop if the applied state says that this node left or was removed. */
-export function fenceIfRemoved (kernel: Kernel, effects: Effects): void {
+export function fenceIfRemoved(kernel: Kernel, effects: Effects): void {
   const error = removalError(kernel, kernel.self)
   if (error !== null) fence(kernel, error, effects)
 }
 
 /** Stop being a member: answer all pending requests, then tell the runtime to stop the agent. */
-export function fence (kernel: Kernel, error: ErrorDetails, effects: Effects, laterBoot?: number): void {
+export function fence(kernel: Kernel, error: ErrorDetails, effects: Effects, laterBoot?: number): void {
   if (kernel.phase === 'fenced') return
   kernel.phase = 'fenced'
   failPendingRequests(kernel, error, effects)
   const rejoin = error.code === 'HIVE_EPOCH_STALE' || error.code === 'HIVE_LOG_DIVERGED' ? rejoinAddresses(kernel) : []
   const quarantine = QUARANTINES[error.code]
   effects.push({
-    type: 'fence', lane: 'early', error, ...(laterBoot === undefined ? {} : { laterBoot }),
+    type: 'fence',
+    lane: 'early',
+    error,
+    ...(laterBoot === undefined ? {} : { laterBoot }),
     ...(rejoin.length === 0 ? {} : { rejoin }),
     ...(quarantine === undefined || !isOneOfSeveralVoters(kernel) ? {} : { quarantine })
   })
 }
 
 /** Errors after which a voter may have forgotten votes or entries (quarantine.ts). */
-const QUARANTINES: Readonly<Record<string, 'now' | 'later'>> =
-  { HIVE_LOG_DIVERGED: 'now', HIVE_DISK_RESTORED: 'now', HIVE_AGENT_CLONED: 'later' }
+const QUARANTINES: Readonly<Record<string, 'now' | 'later'>> = {
+  HIVE_LOG_DIVERGED: 'now',
+  HIVE_DISK_RESTORED: 'now',
+  HIVE_AGENT_CLONED: 'later'
+}
 
 /** A single voter has promised nothing to anybody. */
 const isOneOfSeveralVoters = (kernel: Kernel): boolean =>
@@ -83,7 +88,7 @@ const isOneOfSeveralVoters = (kernel: Kernel): boolean =>
  * Addresses through which a node of an earlier epoch joins again, voters first; none if `members.stale` is `stop`. A
  * voter always stops: its log may hold acknowledged entries and votes, so only an operator may archive it.
  */
-function rejoinAddresses (kernel: Kernel): readonly string[] {
+function rejoinAddresses(kernel: Kernel): readonly string[] {
   return stalePolicy(kernel.control) === 'stop' || isInRaftLog(kernel) ? [] : memberAddresses(kernel)
 }
 
@@ -95,7 +100,7 @@ export const isRecovered = ({ otherLineages, control }: Kernel, id: NodeId): boo
  * Addresses of the other members, for a node that joins again and believes the first that answers: those that an
  * operator vouches for, then the voters. Any member can claim a recovery, so that only orders each group.
  */
-export function memberAddresses (kernel: Kernel): readonly string[] {
+export function memberAddresses(kernel: Kernel): readonly string[] {
   const { control } = kernel
   const rank = ({ id }: Peer): number =>
     kernel.vouchedPeers.has(id) ? 0 : (control.voters.includes(id) ? 1 : 3) + (isRecovered(kernel, id) ? 0 : 1)
@@ -104,8 +109,11 @@ export function memberAddresses (kernel: Kernel): readonly string[] {
 }
 
 /** An upstream member rejected our log. If the cluster was recovered without this node, our history is over. */
-export function fenceIfSuperseded (
-  kernel: Kernel, from: NodeId, { code, message }: ErrorDetails, effects: Effects
+export function fenceIfSuperseded(
+  kernel: Kernel,
+  from: NodeId,
+  { code, message }: ErrorDetails,
+  effects: Effects
 ): void {
   if (code !== 'HIVE_PULL_DIVERGED' || kernel.highestLineage <= kernel.control.lineage) return
   if (!isEvictionTrusted(kernel, from, 'HIVE_EPOCH_STALE', effects)) return

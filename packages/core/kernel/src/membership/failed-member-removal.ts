@@ -39,7 +39,7 @@ const countsForQuorum = ({ control }: Kernel, { id }: Failure): boolean =>
   control.members.get(id)?.wanted === 'voter' || includesNode(appliedConfiguration(control), id)
 
 /** Facts are lost when all voters restart, and a node whose roles could have reported data then stays too. */
-function mayHaveData ({ control, feed }: Kernel, { id }: Failure): boolean {
+function mayHaveData({ control, feed }: Kernel, { id }: Failure): boolean {
   if (hasData(control, id)) return true
   const published = factsOf(feed, id)
   return published === null
@@ -47,7 +47,7 @@ function mayHaveData ({ control, feed }: Kernel, { id }: Failure): boolean {
     : reportedData(id, published.facts).length > 0
 }
 
-export function removeFailedMembers (kernel: Kernel, effects: Effects): void {
+export function removeFailedMembers(kernel: Kernel, effects: Effects): void {
   const policy = failedPolicy(kernel.control)
   if (policy.type !== 'remove') return
   const removeAfterTicks = Math.ceil(policy.afterMs / MS_A_TICK)

@@ -15,10 +15,14 @@ import { type Failure, isShutOut, isUnreachable } from '@hivemind/control'
 import type { Kernel, KnownFailure } from '../state.ts'
 
 /** A count to save: for how many ticks the member has been unreachable. */
-export interface FailureAge { readonly member: NodeId, readonly failed: Index, readonly ticks: number }
+export interface FailureAge {
+  readonly member: NodeId
+  readonly failed: Index
+  readonly ticks: number
+}
 
 /** The members changed: start to count for new failures, and forget those that are over. */
-export function updateFailureAges ({ control, observing: { knownFailures }, tick }: Kernel): void {
+export function updateFailureAges({ control, observing: { knownFailures }, tick }: Kernel): void {
   for (const id of knownFailures.keys()) {
     if (!isUnreachable(control, id) || isShutOut(control, id)) knownFailures.delete(id)
   }

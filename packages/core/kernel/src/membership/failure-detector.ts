@@ -6,15 +6,21 @@
 
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
-import {dropRemovedSubjects,
-  FULL_MESH_MAX, isStopped, OBSERVERS, probeSetOf, type Input as SwimInput, step as stepSwim,
+import {
+  dropRemovedSubjects,
+  FULL_MESH_MAX,
+  isStopped,
+  OBSERVERS,
+  probeSetOf,
+  type Input as SwimInput,
+  step as stepSwim,
   updateRings
 } from '@hivemind/swim'
 import type { Effects } from '../effect.ts'
 import type { Kernel } from '../state.ts'
 
 /** Its suspicions are shown and reported to the leader. Only the log makes a member unreachable. */
-export function stepFailureDetector (kernel: Kernel, input: SwimInput, effects: Effects): void {
+export function stepFailureDetector(kernel: Kernel, input: SwimInput, effects: Effects): void {
   for (const effect of stepSwim(kernel.swim, input)) {
     if (effect.type === 'send') {
       effects.push({
@@ -29,7 +35,10 @@ export function stepFailureDetector (kernel: Kernel, input: SwimInput, effects: 
       const { by, incarnation } = effect
       const name = kernel.control.members.get(by)?.name
       effects.push({
-        type: 'note', lane: 'early', level: 'info', message: 'refuted a suspicion of this node',
+        type: 'note',
+        lane: 'early',
+        level: 'info',
+        message: 'refuted a suspicion of this node',
         fields: { by, name, incarnation }
       })
       continue
@@ -56,9 +65,12 @@ const hasJustJoined = ({ control, startIndex, advertised }: Kernel, id: NodeId):
   !advertised.has(id) && (control.members.get(id)?.joinedIndex ?? 0) > startIndex
 
 /** The members changed: choose the members to probe, and those that send indirect probes for this node. */
-export function updateProbeSet (kernel: Kernel, effects: Effects): void {
+export function updateProbeSet(kernel: Kernel, effects: Effects): void {
   const { control, observing, self } = kernel
-  updateRings(observing.rings, [...control.members.keys()].filter(id => !isUnreachable(control, id)))
+  updateRings(
+    observing.rings,
+    [...control.members.keys()].filter(id => !isUnreachable(control, id))
+  )
   dropRemovedSubjects(observing)
   observing.probeSet = observing.rings.places.has(self) ? probeSetOf(observing.rings, self) : []
   const small = observing.rings.places.size <= FULL_MESH_MAX

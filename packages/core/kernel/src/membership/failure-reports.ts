@@ -11,8 +11,17 @@
 import { type NodeId, ticks } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import {
-  type Accusation, clearReports, confirmationRequests, decideFailures, expireReports, ownAccusations,
-  REPORT_TICKS, REPROPOSE_TICKS, recordReport, remembersStop, type Verdict
+  type Accusation,
+  clearReports,
+  confirmationRequests,
+  decideFailures,
+  expireReports,
+  ownAccusations,
+  REPORT_TICKS,
+  REPROPOSE_TICKS,
+  recordReport,
+  remembersStop,
+  type Verdict
 } from '@hivemind/swim'
 import { isEstablishedLeader } from '../consensus/consensus.ts'
 import { currentLeader } from '../consensus/known-leader.ts'
@@ -23,7 +32,7 @@ import type { Kernel } from '../state.ts'
 import { stepFailureDetector } from './failure-detector.ts'
 
 /** Report to the leader, or decide as the leader. */
-export function failureReportTick (kernel: Kernel, effects: Effects): void {
+export function failureReportTick(kernel: Kernel, effects: Effects): void {
   if (kernel.phase !== 'member') return
   refuteFailure(kernel, effects)
   if (kernel.leadsFrom === 0) {
@@ -46,13 +55,13 @@ export function failureReportTick (kernel: Kernel, effects: Effects): void {
 }
 
 /** If the log has this node as unreachable, use a higher incarnation. */
-function refuteFailure (kernel: Kernel, effects: Effects): void {
+function refuteFailure(kernel: Kernel, effects: Effects): void {
   const failure = kernel.control.failures.get(kernel.self)
   if (failure !== undefined && failure.returned === null)
     stepFailureDetector(kernel, { type: 'failed', incarnation: failure.incarnation }, effects)
 }
 
-function sendReport (kernel: Kernel, effects: Effects): void {
+function sendReport(kernel: Kernel, effects: Effects): void {
   const { observing, tick } = kernel
   const leader = currentLeader(kernel)
   if (leader === null || !kernel.open.has(leader)) return
@@ -69,17 +78,17 @@ function sendReport (kernel: Kernel, effects: Effects): void {
 }
 
 /** Leader: a report replaces the sender's earlier one. */
-export function handleReport (kernel: Kernel, from: NodeId, { accusations: rows }: FailureReport): void {
+export function handleReport(kernel: Kernel, from: NodeId, { accusations: rows }: FailureReport): void {
   if (kernel.leadsFrom > 0) recordReport(kernel.observing, kernel.self, from, rows, kernel.tick)
 }
 
 /** Leader: every frame has the sender's incarnation, by which an unreachable member returns. */
-export function noteIncarnation (kernel: Kernel, from: NodeId, incarnation: number): void {
+export function noteIncarnation(kernel: Kernel, from: NodeId, incarnation: number): void {
   if (kernel.leadsFrom > 0 && isUnreachable(kernel.control, from)) kernel.observing.incarnations.set(from, incarnation)
 }
 
 /** Ask the other observers of a suspected member to probe it now. */
-function requestConfirmations (kernel: Kernel, effects: Effects): void {
+function requestConfirmations(kernel: Kernel, effects: Effects): void {
   if (kernel.observing.unconfirmed.size === 0) return
   const { incarnation } = kernel.swim
   for (const { target, to, updates } of confirmationRequests(kernel.observing)) {
@@ -92,13 +101,18 @@ function requestConfirmations (kernel: Kernel, effects: Effects): void {
 }
 
 /** Propose all failures in one append. */
-function proposeFailures (kernel: Kernel, effects: Effects): void {
+function proposeFailures(kernel: Kernel, effects: Effects): void {
   const verdicts = decideFailures(kernel.observing, kernel.tick, id => canObserve(kernel, id))
   if (verdicts.length === 0) return
   // Observers that have no connection to a member do not hear it announce its stop.
   const bodies = verdicts.map(verdict =>
-    failureBody({ ...verdict, stopped: verdict.stopped || remembersStop(kernel.swim, verdict.subject) }))
-  proposeBatch(kernel, bodies.map(body => ({ type: 'member-failed', body })), effects)
+    failureBody({ ...verdict, stopped: verdict.stopped || remembersStop(kernel.swim, verdict.subject) })
+  )
+  proposeBatch(
+    kernel,
+    bodies.map(body => ({ type: 'member-failed', body })),
+    effects
+  )
 }
 
 /** Whether an observer counts for the majority: it has a connection to us and is not suspected itself. */
@@ -106,20 +120,31 @@ const canObserve = ({ self, open, swim: { peers } }: Kernel, id: NodeId): boolea
   id === self || (open.has(id) && peers.get(id)?.condition !== 'unreachable')
 
 const failureBody = ({ subject, incarnation, observers, accusers, stopped }: Verdict) => ({
-  member: subject, incarnation, observers, ...(stopped ? { stopped } : {}),
-  accusers: accusers.map(({ id, missed, denied, silentTicks, connected }) =>
-    ({ id, missed, denied, silentTicks, connected }))
+  member: subject,
+  incarnation,
+  observers,
+  ...(stopped ? { stopped } : {}),
+  accusers: accusers.map(({ id, missed, denied, silentTicks, connected }) => ({
+    id,
+    missed,
+    denied,
+    silentTicks,
+    connected
+  }))
 })
 
 /** The key of a return in `proposedAt`. The key of a failure is the member's id. */
 export const returnKey = (member: NodeId): string => `back ${member}`
 
 /** Unreachable members that use a higher incarnation have returned. */
-function proposeReturns (kernel: Kernel, effects: Effects): void {
+function proposeReturns(kernel: Kernel, effects: Effects): void {
   const { incarnations, proposedAt } = kernel.observing
   for (const [member, incarnation] of incarnations) {
     const failure = kernel.control.failures.get(member)
-    if (failure === undefined || failure.returned !== null) { incarnations.delete(member); continue }
+    if (failure === undefined || failure.returned !== null) {
+      incarnations.delete(member)
+      continue
+    }
     if (incarnation <= failure.incarnation || (member !== kernel.self && !kernel.open.has(member))) continue
     if (proposedAt.has(returnKey(member))) continue
     proposedAt.set(returnKey(member), ticks(kernel.tick + REPROPOSE_TICKS))
@@ -128,11 +153,16 @@ function proposeReturns (kernel: Kernel, effects: Effects): void {
 }
 
 /** Current accusations: on the leader those of all observers, elsewhere this node's own. */
-export function accusationViews (kernel: Kernel): readonly AccusationView[] {
-  const { observing: { reports }, tick, self } = kernel
+export function accusationViews(kernel: Kernel): readonly AccusationView[] {
+  const {
+    observing: { reports },
+    tick,
+    self
+  } = kernel
   if (kernel.leadsFrom === 0) return ownAccusations(kernel.swim).map(row => ({ ...row, accuser: self, ageTicks: 0 }))
   return [...reports.values()].flatMap(byAccuser =>
-    [...byAccuser].map(([accuser, { at, ...row }]) => ({ ...row, accuser, ageTicks: tick - at })))
+    [...byAccuser].map(([accuser, { at, ...row }]) => ({ ...row, accuser, ageTicks: tick - at }))
+  )
 }
 
 /** What an observer reports about a suspected member, before it is in the log. */

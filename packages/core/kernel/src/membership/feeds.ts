@@ -19,16 +19,22 @@ export const HOST_FACTS = 'host'
 /** A publisher keeps a connection to so many replicas of its topic. Facts that reach one replica reach all. */
 const TOPIC_REPLICAS = 3
 
-export const noTopics = (): Pick<Kernel, 'topics' | 'topicPeers' | 'topicsRevision'> =>
-  ({ topics: new Map(), topicPeers: new Set(), topicsRevision: 0 })
+export const noTopics = (): Pick<Kernel, 'topics' | 'topicPeers' | 'topicsRevision'> => ({
+  topics: new Map(),
+  topicPeers: new Set(),
+  topicsRevision: 0
+})
 
-export function stepFeed (kernel: Kernel, one: Feed, input: FeedInput, effects: Effects): void {
+export function stepFeed(kernel: Kernel, one: Feed, input: FeedInput, effects: Effects): void {
   const { topic } = one
   for (const effect of step(one, input)) {
     switch (effect.type) {
       case 'send':
         effects.push({
-          type: 'send', lane: 'early', to: effect.to, framed: { protocol: 'feed', topic, message: effect.message }
+          type: 'send',
+          lane: 'early',
+          to: effect.to,
+          framed: { protocol: 'feed', topic, message: effect.message }
         })
         break
       case 'unheard':
@@ -51,15 +57,18 @@ export function stepFeed (kernel: Kernel, one: Feed, input: FeedInput, effects: 
   }
 }
 
-
-export function stepAllFeeds (kernel: Kernel, input: FeedInput, effects: Effects): void {
+export function stepAllFeeds(kernel: Kernel, input: FeedInput, effects: Effects): void {
   stepFeed(kernel, kernel.feed, input, effects)
   for (const one of kernel.topics.values()) stepFeed(kernel, one, input, effects)
 }
 
 /** A message of an unknown topic is ignored: this node may not have applied the entry yet that involves it. */
-export function handleFeedMessage (
-  kernel: Kernel, from: NodeId, topic: string, message: FeedMessage, effects: Effects
+export function handleFeedMessage(
+  kernel: Kernel,
+  from: NodeId,
+  topic: string,
+  message: FeedMessage,
+  effects: Effects
 ): void {
   const one = topic === kernel.feed.topic ? kernel.feed : kernel.topics.get(topic)
   if (one === undefined) return countRefusedFrame(kernel, 'feed-topic')
@@ -67,14 +76,14 @@ export function handleFeedMessage (
 }
 
 /** Publish facts of this node. Ignored while the log does not have it as a publisher of the topic. */
-export function publish (kernel: Kernel, topic: string, facts: readonly Publication[], effects: Effects): void {
+export function publish(kernel: Kernel, topic: string, facts: readonly Publication[], effects: Effects): void {
   const one = topic === kernel.feed.topic ? kernel.feed : kernel.topics.get(topic)
   if (one === undefined) return countRefusedFrame(kernel, 'feed-topic')
   stepFeed(kernel, one, { type: 'publish', facts, at: kernel.now }, effects)
 }
 
 /** Members or roles changed: tell the feeds their members and replicas. */
-export function updateFeedMembers (kernel: Kernel, effects: Effects): void {
+export function updateFeedMembers(kernel: Kernel, effects: Effects): void {
   const { cluster, members } = kernel.control
   if (cluster === null || !members.has(kernel.self)) return
   const replicas = new Set(membersOf(appliedConfiguration(kernel.control)))
@@ -105,24 +114,31 @@ const KEEPING_RELEASE = '0.1.1'
  * All topics of enabled roles. Topics of disabled ones have no publishers and replicas any more. Voters are replicas as
  * well, so that facts survive the only node that watches them.
  */
-function topicNodes ({ control, topics }: Kernel): ReadonlyMap<string, TopicNodes> {
+function topicNodes({ control, topics }: Kernel): ReadonlyMap<string, TopicNodes> {
   const roles = [...control.roles.values()]
-  const named = new Set(roles.flatMap(({ watches, publishes }) => [...watches.feeds ?? [], ...publishes ?? []]))
-  const voters = membersOf(appliedConfiguration(control))
-    .filter(id => !isOlder(control.members.get(id)?.version ?? '', KEEPING_RELEASE))
+  const named = new Set(roles.flatMap(({ watches, publishes }) => [...(watches.feeds ?? []), ...(publishes ?? [])]))
+  const voters = membersOf(appliedConfiguration(control)).filter(
+    id => !isOlder(control.members.get(id)?.version ?? '', KEEPING_RELEASE)
+  )
   const holdersOf = (matches: (role: Role) => boolean): ReadonlySet<NodeId> => {
     const matching = roles.filter(matches)
     return new Set(
       [...control.members.keys()].filter(id => matching.some(role => fenceOf(control, role.id, id) !== null))
     )
   }
-  return new Map([...new Set([...topics.keys(), ...named])].map(topic => [topic, {
-    publishers: holdersOf(({ publishes }) => publishes?.includes(topic) === true),
-    replicas: new Set([
-      ...holdersOf(({ watches }) => watches.feeds?.includes(topic) === true), ...named.has(topic) ? voters : []
-    ]),
-    bytesMax: Math.max(LIMITS.feedBytesMax, ...roles.map(({ feedKiB }) => (feedKiB?.[topic] ?? 0) * 1_024))
-  }]))
+  return new Map(
+    [...new Set([...topics.keys(), ...named])].map(topic => [
+      topic,
+      {
+        publishers: holdersOf(({ publishes }) => publishes?.includes(topic) === true),
+        replicas: new Set([
+          ...holdersOf(({ watches }) => watches.feeds?.includes(topic) === true),
+          ...(named.has(topic) ? voters : [])
+        ]),
+        bytesMax: Math.max(LIMITS.feedBytesMax, ...roles.map(({ feedKiB }) => (feedKiB?.[topic] ?? 0) * 1_024))
+      }
+    ])
+  )
 }
 
 /**
@@ -131,7 +147,7 @@ function topicNodes ({ control, topics }: Kernel): ReadonlyMap<string, TopicNode
  *
  * @returns whether these replicas changed
  */
-export function updateTopics (kernel: Kernel): boolean {
+export function updateTopics(kernel: Kernel): boolean {
   const { self, boot, topics, tools, topicPeers } = kernel
   const chosen = new Set<NodeId>()
   for (const [topic, { publishers, replicas }] of topicNodes(kernel)) {
@@ -151,5 +167,8 @@ export function updateTopics (kernel: Kernel): boolean {
 
 /** By rendezvous hash: each publisher has others, and keeps them when replicas are added or removed. */
 const chooseReplicas = (self: NodeId, replicas: readonly NodeId[]): readonly NodeId[] =>
-  replicas.map(id => ({ id, weight: fingerprint([self, id]).low })).sort((one, other) => other.weight - one.weight)
-    .slice(0, TOPIC_REPLICAS).map(({ id }) => id)
+  replicas
+    .map(id => ({ id, weight: fingerprint([self, id]).low }))
+    .sort((one, other) => other.weight - one.weight)
+    .slice(0, TOPIC_REPLICAS)
+    .map(({ id }) => id)

@@ -26,7 +26,7 @@ export const isBeforeApproval = ({ joining, control }: Kernel): boolean =>
   control.appliedIndex < (joining?.digest?.state?.index ?? joining?.digest?.index ?? 0)
 
 /** The member through which a node joins, once that may relay the log. The approval names only voters. */
-export function joinRelay ({ phase, joining, tick }: Kernel): PeerAddress | null {
+export function joinRelay({ phase, joining, tick }: Kernel): PeerAddress | null {
   const relay = phase === 'joining' ? joining?.relay : null
   return relay != null && tick >= relay.usedFrom ? relay.peer : null
 }
@@ -35,13 +35,13 @@ export function joinRelay ({ phase, joining, tick }: Kernel): PeerAddress | null
  * Whether to treat a member as a stranger, because it is shut out. The network then closes its connections, and lets it
  * reach the join protocol only. A joining node replays old entries, so it goes by its approval, which is newer.
  */
-export function isKeptOut (kernel: Kernel, id: NodeId): boolean {
+export function isKeptOut(kernel: Kernel, id: NodeId): boolean {
   if (!isShutOut(kernel.control, id)) return false
   const isNamed = joinRelay(kernel)?.id === id || kernel.joining?.digest?.peers.some(peer => peer.id === id) === true
   return !(isNamed && isBeforeApproval(kernel))
 }
 
-export function isAdmitted (kernel: Kernel, id: NodeId): boolean {
+export function isAdmitted(kernel: Kernel, id: NodeId): boolean {
   if (kernel.control.members.has(id)) return !isKeptOut(kernel, id)
   if (kernel.control.tombstones.has(id)) return false
   if (kernel.vouchedStrangers.has(id)) return true
@@ -56,7 +56,7 @@ export function isAdmitted (kernel: Kernel, id: NodeId): boolean {
  *
  * @returns null, or the reason for the counter of rejected frames
  */
-export function frameError (
+export function frameError(
   kernel: Kernel,
   from: NodeId,
   stamped: Stamp,
@@ -69,6 +69,6 @@ export function frameError (
   return protocol !== 'ask' && stamped.epoch < own.epoch ? 'old-epoch' : null
 }
 
-export function countRefusedFrame (kernel: Kernel, reason: string): void {
+export function countRefusedFrame(kernel: Kernel, reason: string): void {
   kernel.refusedFrames[reason] = (kernel.refusedFrames[reason] ?? 0) + 1
 }

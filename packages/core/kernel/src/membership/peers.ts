@@ -17,7 +17,7 @@ import { isBeforeApproval, isKeptOut, joinRelay } from './peer-authorization.ts'
  * All other members in the log that are not shut out; before this node has the log, the peers in its approval. While a
  * damaged log is repaired, also the peers known before: only they can return the entries that name them.
  */
-export function admittedPeers (kernel: Kernel): readonly Peer[] {
+export function admittedPeers(kernel: Kernel): readonly Peer[] {
   const controlPlane = new Set(membersOf(appliedConfiguration(kernel.control)))
   const { rings, probeSet } = kernel.observing
   const probed = new Set(probeSet)
@@ -47,15 +47,16 @@ export function admittedPeers (kernel: Kernel): readonly Peer[] {
 }
 
 /** The member's latest addresses, which may not be in the log yet. */
-export function addressesOf (
-  { advertised, uncommittedAddresses }: Kernel, { id, addresses, boot = 0 }: Member
+export function addressesOf(
+  { advertised, uncommittedAddresses }: Kernel,
+  { id, addresses, boot = 0 }: Member
 ): readonly string[] {
   const latest = advertised.get(id)?.advertised ?? uncommittedAddresses.get(id)
   return latest !== undefined && latest.boot > boot ? latest.addresses : addresses
 }
 
 /** The members changed: update the failure detector, the feeds and the connections. */
-export function updatePeers (kernel: Kernel, effects: Effects): void {
+export function updatePeers(kernel: Kernel, effects: Effects): void {
   kernel.name = kernel.control.members.get(kernel.self)?.name ?? kernel.name
   updateFailureAges(kernel)
   updateContacts(kernel)
@@ -67,7 +68,7 @@ export function updatePeers (kernel: Kernel, effects: Effects): void {
 }
 
 /** The log is repaired and names its members again. */
-export function forgetKnownPeers (kernel: Kernel, effects: Effects): void {
+export function forgetKnownPeers(kernel: Kernel, effects: Effects): void {
   if (kernel.knownPeers === null) return
   kernel.knownPeers = null
   updatePeers(kernel, effects)
@@ -77,12 +78,11 @@ export function forgetKnownPeers (kernel: Kernel, effects: Effects): void {
 const LEAVE_GRACE_TICKS = 15
 
 /** A member left. Its frames are ignored from now on; its connection is closed a little later. */
-export function keepLeavingPeer (kernel: Kernel, id: NodeId, name: string): void {
+export function keepLeavingPeer(kernel: Kernel, id: NodeId, name: string): void {
   if (kernel.open.has(id)) kernel.leavingPeers.set(id, { name, until: ticks(kernel.tick + LEAVE_GRACE_TICKS) })
 }
 
-
-export function dropLeftPeers (kernel: Kernel, effects: Effects): void {
+export function dropLeftPeers(kernel: Kernel, effects: Effects): void {
   const late = [...kernel.leavingPeers].filter(([, { until }]) => kernel.tick >= until)
   if (late.length === 0) return
   for (const [id] of late) kernel.leavingPeers.delete(id)

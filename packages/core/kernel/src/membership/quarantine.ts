@@ -23,23 +23,31 @@ const RETRY_TICKS = 25
 const DEADLINE_TICKS = 200
 
 /** As the agent keeps it on disk. */
-export interface QuarantineReason { readonly code: string, readonly message: string }
+export interface QuarantineReason {
+  readonly code: string
+  readonly message: string
+}
 
 const CODES = ['HIVE_LOG_DIVERGED', 'HIVE_AGENT_CLONED', 'HIVE_DISK_RESTORED'] as const
 
-export function enterQuarantine (kernel: Kernel, { code, message }: QuarantineReason): void {
+export function enterQuarantine(kernel: Kernel, { code, message }: QuarantineReason): void {
   const error = errorOf(CODES.find(one => one === code) ?? 'HIVE_DISK_RESTORED', message)
   const isAllowed = stalePolicy(kernel.control) !== 'stop'
   kernel.phase = 'fenced'
   kernel.mode = 'follow'
   kernel.quarantine = {
-    error, until: ticks(isAllowed ? QUARANTINE_TICKS : 0), step: 'resign', leader: null, resignedAt: 0 as Index,
-    request: 0, nextAt: ticks(0)
+    error,
+    until: ticks(isAllowed ? QUARANTINE_TICKS : 0),
+    step: 'resign',
+    leader: null,
+    resignedAt: 0 as Index,
+    request: 0,
+    nextAt: ticks(0)
   }
 }
 
 /** Everything that a node does in quarantine. */
-export function stepQuarantine (kernel: Kernel, quarantine: Quarantine, input: Input): readonly Effect[] {
+export function stepQuarantine(kernel: Kernel, quarantine: Quarantine, input: Input): readonly Effect[] {
   const effects: Effect[] = []
   switch (input.type) {
     case 'tick':
@@ -47,7 +55,9 @@ export function stepQuarantine (kernel: Kernel, quarantine: Quarantine, input: I
       kernel.tick = ticks(kernel.tick + (input.type === 'idle' ? input.ticks : 1))
       quarantineTick(kernel, quarantine, effects)
       break
-    case 'opened': kernel.open.add(input.peer); break
+    case 'opened':
+      kernel.open.add(input.peer)
+      break
     case 'closed':
       kernel.open.delete(input.peer)
       if (quarantine.leader === input.peer) quarantine.leader = null
@@ -66,12 +76,13 @@ export function stepQuarantine (kernel: Kernel, quarantine: Quarantine, input: I
       effects.push({ type: 'join-reply', lane: 'early', id: input.id, reply: { type: 'refused', request: '', error } })
       break
     }
-    case 'stopping': effects.push({ type: 'handed-over', lane: 'early' })
+    case 'stopping':
+      effects.push({ type: 'handed-over', lane: 'early' })
   }
   return effects
 }
 
-function quarantineTick (kernel: Kernel, quarantine: Quarantine, effects: Effect[]): void {
+function quarantineTick(kernel: Kernel, quarantine: Quarantine, effects: Effect[]): void {
   if (kernel.tick > quarantine.until)
     return void effects.push({ type: 'fence', lane: 'early', error: quarantine.error })
   if (kernel.tick < quarantine.nextAt) return
@@ -90,21 +101,26 @@ const sendAsk = (to: NodeId, message: AskMessage, effects: Effect[]): void => {
   effects.push({ type: 'send', lane: 'early', to, framed: { protocol: 'ask', message } })
 }
 
-function askLeader (kernel: Kernel, quarantine: Quarantine, leader: NodeId, effects: Effect[]): void {
+function askLeader(kernel: Kernel, quarantine: Quarantine, leader: NodeId, effects: Effect[]): void {
   quarantine.request = kernel.nextRequestId++
   quarantine.nextAt = ticks(kernel.tick + DEADLINE_TICKS)
   const draft: Draft = {
-    type: quarantine.step === 'resign' ? 'voter-unwanted' : 'voter-wanted', version: 1, txid: drawHex(kernel, 16),
-    actor: `node:${kernel.name}`, cause: '', reason: quarantine.error.message, trace: '',
-    session: '', sequence: 0, body: { member: kernel.self }
+    type: quarantine.step === 'resign' ? 'voter-unwanted' : 'voter-wanted',
+    version: 1,
+    txid: drawHex(kernel, 16),
+    actor: `node:${kernel.name}`,
+    cause: '',
+    reason: quarantine.error.message,
+    trace: '',
+    session: '',
+    sequence: 0,
+    body: { member: kernel.self }
   }
   const request = { type: 'propose', drafts: [draft] } as const
   sendAsk(leader, { type: 'ask', id: quarantine.request, deadlineTicks: DEADLINE_TICKS, request }, effects)
 }
 
-function handleAsk (
-  kernel: Kernel, quarantine: Quarantine, from: NodeId, message: AskMessage, effects: Effect[]
-): void {
+function handleAsk(kernel: Kernel, quarantine: Quarantine, from: NodeId, message: AskMessage, effects: Effect[]): void {
   if (message.type === 'here') {
     if (message.leader !== quarantine.leader && quarantine.step !== 'wait') quarantine.nextAt = kernel.tick
     quarantine.leader = message.leader !== null && kernel.open.has(message.leader) ? message.leader : null
@@ -116,7 +132,7 @@ function handleAsk (
   }
 }
 
-function handleAnswer (kernel: Kernel, quarantine: Quarantine, answer: Answer, effects: Effect[]): void {
+function handleAnswer(kernel: Kernel, quarantine: Quarantine, answer: Answer, effects: Effect[]): void {
   const result = answer.type === 'proposed' ? answer.results[0] : undefined
   if (result?.type !== 'applied') {
     quarantine.leader = null
@@ -129,7 +145,7 @@ function handleAnswer (kernel: Kernel, quarantine: Quarantine, answer: Answer, e
   }
 }
 
-function nextStep (kernel: Kernel, quarantine: Quarantine, step: Quarantine['step']): void {
+function nextStep(kernel: Kernel, quarantine: Quarantine, step: Quarantine['step']): void {
   quarantine.step = step
   quarantine.nextAt = kernel.tick
 }

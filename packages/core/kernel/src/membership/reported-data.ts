@@ -11,11 +11,13 @@ export const observationKey = (role: string, resource: string): string =>
 
 /** @returns its names, as `KIND/NAME` */
 export const reportedData = (node: string, facts: ReadonlyMap<string, Uint8Array>): readonly string[] =>
-  [...facts].flatMap(([key, bytes]) => key === observationKey(key.split('/')[1] ?? '', node) ? namesIn(bytes) : [])
+  [...facts].flatMap(([key, bytes]) => (key === observationKey(key.split('/')[1] ?? '', node) ? namesIn(bytes) : []))
 
-function namesIn (bytes: Uint8Array): readonly string[] {
+function namesIn(bytes: Uint8Array): readonly string[] {
   try {
     const { value } = JSON.parse(new TextDecoder().decode(bytes)) as { readonly value?: { readonly data?: unknown } }
     return Array.isArray(value?.data) ? value.data.filter(name => typeof name === 'string') : []
-  } catch { return [] } // Another release may use another form.
+  } catch {
+    return []
+  } // Another release may use another form.
 }

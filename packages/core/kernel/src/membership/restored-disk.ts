@@ -18,7 +18,7 @@ import type { Kernel, StartPosition } from '../state.ts'
 import { fence } from './eviction.ts'
 
 /** A Raft message proves what its sender has on disk. */
-export function recordAcknowledged (kernel: Kernel, from: NodeId, message: Message): void {
+export function recordAcknowledged(kernel: Kernel, from: NodeId, message: Message): void {
   const boot = kernel.advertised.get(from)?.advertised.boot
   const proven = provenEntry(message)
   if (boot === undefined || proven === null) return
@@ -31,7 +31,7 @@ export function recordAcknowledged (kernel: Kernel, from: NodeId, message: Messa
  * A peer told what this node had on disk in an earlier start. The peer may not know of the last start yet: what this
  * process has proven itself says nothing about the disk with which it started.
  */
-export function stopIfRestored (
+export function stopIfRestored(
   kernel: Kernel,
   from: NodeId,
   { boot, term, index }: Acknowledged,
@@ -41,13 +41,14 @@ export function stopIfRestored (
   if (start === null || boot >= start.boot || !isLater({ term, index }, start)) return
   if (proven !== null && !isLater({ term, index }, proven)) return
   const peer = kernel.control.members.get(from)?.name ?? from
-  const why = `"${name}" started with entry ${start.index} of term ${start.term}, but "${peer}" knows that ${self} had ` +
+  const why =
+    `"${name}" started with entry ${start.index} of term ${start.term}, but "${peer}" knows that ${self} had ` +
     `entry ${index} of term ${term} on disk`
   fence(kernel, errorOf('HIVE_DISK_RESTORED', why), effects)
 }
 
 /** Only a voter whose disk reports no damage can be compared: a damaged log has a mark of its own. */
-export function startPositionOf ({ raft, mode, boot }: Kernel): StartPosition | null {
+export function startPositionOf({ raft, mode, boot }: Kernel): StartPosition | null {
   const { term, lastIndex, repair } = status(raft)
   return mode === 'raft' && repair === null ? { boot, term, index: lastIndex } : null
 }

@@ -12,7 +12,7 @@ const RENUMBERING_RELEASE = '0.1.7'
 /** A return is remembered for 30 s, which are six rounds of anti-entropy. */
 const AWAITED_TICKS = 1_500
 
-export function recordReturn ({ observing: { returns }, control, tick }: Kernel, envelope: Envelope | null): void {
+export function recordReturn({ observing: { returns }, control, tick }: Kernel, envelope: Envelope | null): void {
   if (envelope?.type !== 'member-returned') return
   for (const [id, { until }] of returns) if (until <= tick) returns.delete(id)
   const { member, incarnation } = (envelope as EnvelopeOf<'member-returned'>).body
@@ -21,7 +21,7 @@ export function recordReturn ({ observing: { returns }, control, tick }: Kernel,
 }
 
 /** The members that have just returned, and whose stored facts on a topic are from an earlier start. */
-export function outdatedOrigins ({ observing: { returns }, topics, tick }: Kernel, topic: string): readonly NodeId[] {
+export function outdatedOrigins({ observing: { returns }, topics, tick }: Kernel, topic: string): readonly NodeId[] {
   const storedBoot = (id: NodeId): number => topics.get(topic)?.stored.get(id)?.contents.boot ?? Infinity
   return [...returns].filter(([id, { boot, until }]) => tick < until && storedBoot(id) < boot).map(([id]) => id)
 }

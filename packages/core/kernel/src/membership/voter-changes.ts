@@ -6,7 +6,12 @@
 import { LIMITS, type NodeId } from '@hivemind/base'
 import { isShutOut } from '@hivemind/control'
 import {
-  type Configuration, hasQuorum, type ProgressView, type RaftView, status as raftStatus, stepToward
+  type Configuration,
+  hasQuorum,
+  type ProgressView,
+  type RaftView,
+  status as raftStatus,
+  stepToward
 } from '@hivemind/raft'
 import { stepRaft } from '../consensus/consensus.ts'
 import { type Effects, note } from '../effect.ts'
@@ -27,7 +32,7 @@ const SILENT_TICKS = 100
  * up are no quorum, because they could not commit the change. A leader that is removed first transfers leadership to a
  * voter that stays.
  */
-export function reconcileVoters (kernel: Kernel, effects: Effects): void {
+export function reconcileVoters(kernel: Kernel, effects: Effects): void {
   const raft = raftStatus(kernel.raft)
   const { voters, learners, outgoing } = raft.configuration
   if (raft.changePending || outgoing !== undefined) return
@@ -35,7 +40,10 @@ export function reconcileVoters (kernel: Kernel, effects: Effects): void {
   const learning = wanted.filter(id => !voters.includes(id)).sort()
   if (!sameIds(learning, learners))
     return changeConfiguration(
-      kernel, { voters, learners: learning }, learningReason(kernel, learners, learning), effects
+      kernel,
+      { voters, learners: learning },
+      learningReason(kernel, learners, learning),
+      effects
     )
 
   const keepsUp = (id: NodeId): boolean =>
@@ -47,7 +55,10 @@ export function reconcileVoters (kernel: Kernel, effects: Effects): void {
     const after = [...voters.filter(id => !surplus.includes(id)), ...ready].sort()
     if (sameIds(after, voters) || after.length > LIMITS.votersMax || !hasQuorum({ voters: after }, keepsUp)) continue
     if (surplus.includes(kernel.self)) {
-      const successor = mostCaughtUpOf(raft, voters.filter(id => after.includes(id) && keepsUp(id)))
+      const successor = mostCaughtUpOf(
+        raft,
+        voters.filter(id => after.includes(id) && keepsUp(id))
+      )
       if (successor === undefined) continue // The remaining nodes must become voters first.
       return stepRaft(kernel, { type: 'transfer', to: successor }, effects)
     }
@@ -56,19 +67,19 @@ export function reconcileVoters (kernel: Kernel, effects: Effects): void {
   }
 }
 
-function changeConfiguration (kernel: Kernel, wanted: Configuration, reason: string, effects: Effects): void {
+function changeConfiguration(kernel: Kernel, wanted: Configuration, reason: string, effects: Effects): void {
   const configuration = stepToward(raftStatus(kernel.raft).configuration, wanted)
   effects.push(note('info', `control plane changes: ${reason}`, { ...configuration }))
   proposeConfiguration(kernel, configuration, reason, effects)
 }
 
 /** `a`, `a and b`, `a, b and c`. */
-function namesOf (kernel: Kernel, ids: readonly NodeId[]): string {
+function namesOf(kernel: Kernel, ids: readonly NodeId[]): string {
   const names = ids.map(id => kernel.control.members.get(id)?.name ?? id)
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }
 
-function learningReason (kernel: Kernel, before: readonly NodeId[], after: readonly NodeId[]): string {
+function learningReason(kernel: Kernel, before: readonly NodeId[], after: readonly NodeId[]): string {
   const [begin, end] = [after.filter(id => !before.includes(id)), before.filter(id => !after.includes(id))]
   return sentences(
     describe(kernel, begin, 'becomes a learner', 'become learners'),
@@ -76,10 +87,11 @@ function learningReason (kernel: Kernel, before: readonly NodeId[], after: reado
   )
 }
 
-const votingReason = (kernel: Kernel, ready: readonly NodeId[], surplus: readonly NodeId[]): string => sentences(
-  describe(kernel, ready, 'is caught up and becomes a voter', 'are caught up and become voters'),
-  describe(kernel, surplus, 'leaves the control plane', 'leave the control plane')
-)
+const votingReason = (kernel: Kernel, ready: readonly NodeId[], surplus: readonly NodeId[]): string =>
+  sentences(
+    describe(kernel, ready, 'is caught up and becomes a voter', 'are caught up and become voters'),
+    describe(kernel, surplus, 'leaves the control plane', 'leave the control plane')
+  )
 
 const sentences = (...parts: readonly string[]): string => parts.filter(part => part !== '').join('; ')
 
@@ -89,7 +101,7 @@ const describe = (kernel: Kernel, ids: readonly NodeId[], singular: string, plur
 const sameIds = (one: readonly NodeId[], other: readonly NodeId[]): boolean =>
   one.length === other.length && one.every((id, at) => id === other[at])
 
-function mostCaughtUpOf (raft: RaftView, ids: readonly NodeId[]): NodeId | undefined {
+function mostCaughtUpOf(raft: RaftView, ids: readonly NodeId[]): NodeId | undefined {
   const matchOf = (id: NodeId): number => progressOf(raft, id)?.match ?? 0
   return [...ids].sort((one, other) => matchOf(other) - matchOf(one))[0]
 }
@@ -100,7 +112,7 @@ const progressOf = (raft: RaftView, id: NodeId): ProgressView | undefined => raf
  * Close to the leader's log, and with the latest configuration: a node that does not know that it is a voter won't
  * vote.
  */
-function isCaughtUp (raft: RaftView, id: NodeId): boolean {
+function isCaughtUp(raft: RaftView, id: NodeId): boolean {
   const progress = progressOf(raft, id)
   if (progress?.recentlyActive !== true || progress.match < raft.configurationIndex) return false
   return raft.lastIndex - progress.match <= CAUGHT_UP_ENTRIES

@@ -16,11 +16,13 @@ export const agentSession = (self: NodeId, digits: string): string => `${self}.$
 
 /** Whose session it is; null for that of a client, or of an agent of release 0.1.0. */
 export const ownerOf = (session: string): NodeId | null =>
-  session.at(-DIGITS - 1) === '.' ? session.slice(0, -DIGITS - 1) as NodeId : null
+  session.at(-DIGITS - 1) === '.' ? (session.slice(0, -DIGITS - 1) as NodeId) : null
 
 /** Leader: why a requester may not send commands in a session; null when it may. */
-export function sessionError (
-  { self, control }: Kernel, requester: Requester, { session }: Pick<Draft, 'session'>
+export function sessionError(
+  { self, control }: Kernel,
+  requester: Requester,
+  { session }: Pick<Draft, 'session'>
 ): ErrorDetails | null {
   const owner = ownerOf(session)
   const from = requester.type === 'peer' ? requester.peer : self

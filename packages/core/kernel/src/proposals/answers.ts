@@ -11,7 +11,7 @@ import type { Answer, JoinReply } from '../message.ts'
 import type { Kernel, PendingRequest, Requester } from '../state.ts'
 
 /** The answer does not wait for our own disk: the result is committed, so a quorum of disks has it. */
-export function answerRequester (kernel: Kernel, requester: Requester, result: Answer, effects: Effects): void {
+export function answerRequester(kernel: Kernel, requester: Requester, result: Answer, effects: Effects): void {
   if (requester.type === 'own') return
   if (requester.type === 'peer') {
     effects.push({
@@ -26,7 +26,7 @@ export function answerRequester (kernel: Kernel, requester: Requester, result: A
   if (pending !== undefined) answerLocally(kernel, pending, result, effects)
 }
 
-export function answerLocally (kernel: Kernel, pending: PendingRequest, result: Answer, effects: Effects): void {
+export function answerLocally(kernel: Kernel, pending: PendingRequest, result: Answer, effects: Effects): void {
   if (result.type === 'refused' && result.error.code === 'HIVE_NOT_LEADER') {
     pending.sentTo = null // Nothing happened there: `retryPending` sends it to the next leader.
     return
@@ -41,7 +41,7 @@ export function answerLocally (kernel: Kernel, pending: PendingRequest, result: 
   )
 }
 
-export function endRequest (kernel: Kernel, pending: PendingRequest, result: Answer, effects: Effects): void {
+export function endRequest(kernel: Kernel, pending: PendingRequest, result: Answer, effects: Effects): void {
   kernel.pendingRequests.delete(pending.id)
   const { type, id } = pending.owner
   if (type === 'newcomer') return sendJoinReply(id, result, effects)
@@ -52,10 +52,10 @@ export function endRequest (kernel: Kernel, pending: PendingRequest, result: Ans
  * End all pending requests because this agent stops being a member. A joining node gets a neutral error: our removal
  * does not concern it, and another member can forward its request.
  */
-export function failPendingRequests (kernel: Kernel, reason: ErrorDetails, effects: Effects): void {
+export function failPendingRequests(kernel: Kernel, reason: ErrorDetails, effects: Effects): void {
   const notMember = errorOf('HIVE_NOT_MEMBER', `${kernel.name} is not a member any more`)
   for (const pending of [...kernel.pendingRequests.values()]) {
-    const error = { ...pending.owner.type === 'newcomer' ? notMember : reason, changed: changedOnFailure(pending) }
+    const error = { ...(pending.owner.type === 'newcomer' ? notMember : reason), changed: changedOnFailure(pending) }
     endRequest(kernel, pending, { type: 'refused', error }, effects)
   }
 }
@@ -64,12 +64,7 @@ export function failPendingRequests (kernel: Kernel, reason: ErrorDetails, effec
  * Answer a request from the applied entry, without the leader's answer. A node that leaves needs this: its own
  * departure is the last entry that it receives.
  */
-export function answerFromLog (
-  kernel: Kernel,
-  txid: string,
-  { index, term, epoch }: Outcome,
-  effects: Effects
-): void {
+export function answerFromLog(kernel: Kernel, txid: string, { index, term, epoch }: Outcome, effects: Effects): void {
   for (const pending of [...kernel.pendingRequests.values()]) {
     const { request } = pending
     if (request.type !== 'propose' || request.drafts.length !== 1 || request.drafts[0]?.txid !== txid) continue
@@ -82,7 +77,7 @@ export const changedOnFailure = ({ sent, request }: PendingRequest): ErrorDetail
   sent && request.type !== 'read-index' ? 'unknown' : 'no'
 
 /** Pass the leader's answer on to the joining node. */
-function sendJoinReply (id: number, result: Answer, effects: Effects): void {
+function sendJoinReply(id: number, result: Answer, effects: Effects): void {
   const reply: JoinReply =
     result.type === 'admitted'
       ? result.reply

@@ -18,7 +18,7 @@ export const emptyEventQueue = (): EventQueue => ({ requests: new Map(), events:
 
 export const isAppend = (drafts: readonly Draft[]): boolean => drafts.some(({ type }) => type === 'event-appended')
 
-function hasOpenWindow ({ raft }: Kernel): boolean {
+function hasOpenWindow({ raft }: Kernel): boolean {
   const { entries, bytes } = uncommitted(raft)
   return entries < LIMITS.eventWindowEntries && bytes < LIMITS.eventWindowBytes
 }
@@ -29,7 +29,7 @@ const awaitsDeclaration = ({ control, declarationIndex }: Kernel): boolean => co
 const isEventOfRole = ({ type, body }: Draft): boolean =>
   type === 'role-wrote' && Object(body).fact?.type === 'event-appended'
 
-function mustWait (kernel: Kernel, drafts: readonly Draft[]): boolean {
+function mustWait(kernel: Kernel, drafts: readonly Draft[]): boolean {
   if (awaitsDeclaration(kernel)) return isAppend(drafts) || drafts.some(isEventOfRole)
   const { requests } = kernel.eventQueue
   if (isAppend(drafts)) return requests.size > 0 || !hasOpenWindow(kernel)
@@ -45,7 +45,7 @@ const keyOf = (requester: Requester): string =>
   requester.type === 'own' ? '' : `${requester.type === 'peer' ? requester.peer : ''} ${requester.id}`
 
 /** A request that its sender repeats keeps its place. @returns an error if the queue is full */
-export function queueEvents (kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[]): ErrorDetails | null {
+export function queueEvents(kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[]): ErrorDetails | null {
   const queue = kernel.eventQueue
   const key = keyOf(work.requester)
   if (queue.requests.has(key)) return null
@@ -59,9 +59,9 @@ export function queueEvents (kernel: Kernel, work: LeaderRequest, drafts: readon
 }
 
 /** Take requests from the queue while the window is open. Those whose senders have given up are dropped. */
-export function * takeQueuedEvents (
+export function* takeQueuedEvents(
   kernel: Kernel
-): Generator<{ readonly work: LeaderRequest, readonly drafts: readonly Draft[] }, void, void> {
+): Generator<{ readonly work: LeaderRequest; readonly drafts: readonly Draft[] }, void, void> {
   const queue = kernel.eventQueue
   for (const [key, queued] of queue.requests) {
     if (!hasOpenWindow(kernel) || awaitsDeclaration(kernel)) return
@@ -73,7 +73,7 @@ export function * takeQueuedEvents (
 }
 
 /** Empty the queue. @returns the requests that were in it */
-export function clearEventQueue (kernel: Kernel): readonly LeaderRequest[] {
+export function clearEventQueue(kernel: Kernel): readonly LeaderRequest[] {
   const { requests } = kernel.eventQueue
   kernel.eventQueue = emptyEventQueue()
   return [...requests.values()].map(({ work }) => work)

@@ -11,7 +11,13 @@
  */
 import { type Index, type NodeId, TIMES, ticks } from '@hivemind/base'
 import {
-  admittingToken, checkUnderstood, type Draft, type EntryBodies, isTokenSpent, type JoinRequest, replacedMember
+  admittingToken,
+  checkUnderstood,
+  type Draft,
+  type EntryBodies,
+  isTokenSpent,
+  type JoinRequest,
+  replacedMember
 } from '@hivemind/control'
 import { factsOf } from '@hivemind/feed'
 import { appliedVoters } from '../consensus/applied-configuration.ts'
@@ -22,22 +28,22 @@ import type { Kernel } from '../state.ts'
 export const CATCH_UP_TICKS = ticks(500)
 
 /** A member was admitted. */
-export function watchJoin (kernel: Kernel, id: NodeId): void {
+export function watchJoin(kernel: Kernel, id: NodeId): void {
   if (kernel.mode === 'raft' && kernel.tick >= kernel.watchesJoinsFrom) kernel.watchedJoins.add(id)
 }
 
 /** This node may miss what others see. */
-export function stopWatchingJoins (kernel: Kernel): void {
+export function stopWatchingJoins(kernel: Kernel): void {
   kernel.watchedJoins.clear()
   kernel.watchesJoinsFrom = ticks(kernel.tick + CATCH_UP_TICKS)
 }
 
 /** @param missed - ticks for which the process stood still */
-export function joinWatchTick (kernel: Kernel, missed: number): void {
+export function joinWatchTick(kernel: Kernel, missed: number): void {
   if (kernel.mode === 'raft' && (isDegraded(kernel) || missed > TIMES.degradedTicks)) stopWatchingJoins(kernel)
 }
 
-export function wasNeverReady ({ control, leadsFrom, watchedJoins, advertised, feed }: Kernel, id: NodeId): boolean {
+export function wasNeverReady({ control, leadsFrom, watchedJoins, advertised, feed }: Kernel, id: NodeId): boolean {
   const joinedIndex = control.members.get(id)?.joinedIndex ?? 0
   const isWatched = watchedJoins.has(id) || (leadsFrom > 0 && joinedIndex > leadsFrom)
   return isWatched && !advertised.has(id) && factsOf(feed, id) === null && !appliedVoters(control).includes(id)
@@ -51,7 +57,7 @@ export const removalOf = (kernel: Kernel, member: NodeId, failed?: Index): Entry
 })
 
 /** Leader: an operator's removal or approval. Whether a member was never ready is not for a client to say. */
-export function withReturnedUse (kernel: Kernel, draft: Draft): Draft {
+export function withReturnedUse(kernel: Kernel, draft: Draft): Draft {
   const { type, body } = draft
   if (type === 'member-removed') {
     const { member, failed } = body as EntryBodies['member-removed']
@@ -65,13 +71,13 @@ export function withReturnedUse (kernel: Kernel, draft: Draft): Draft {
 }
 
 /** Whether a request replaces a member that was never ready, so that its approval returns a use. */
-export function replacesUnready (kernel: Kernel, request: Pick<JoinRequest, 'claim' | 'replaces'>): boolean {
+export function replacesUnready(kernel: Kernel, request: Pick<JoinRequest, 'claim' | 'replaces'>): boolean {
   const goes = replacedMember(kernel.control, request)
   return goes !== undefined && returnsItsUse(kernel, goes, 'join-approved')
 }
 
 /** Whether there is a use to give back, of a token that still admits nodes, and every member understands it. */
-function returnsItsUse (kernel: Kernel, id: NodeId, type: 'member-removed' | 'join-approved'): boolean {
+function returnsItsUse(kernel: Kernel, id: NodeId, type: 'member-removed' | 'join-approved'): boolean {
   const { control, now } = kernel
   if (!wasNeverReady(kernel, id) || checkUnderstood(control, { type, body: { neverReady: true } }) !== null)
     return false

@@ -6,7 +6,14 @@
  */
 import { drawHex, type ErrorDetails, HivemindError, LIMITS } from '@hivemind/base'
 import {
-  type Draft, type Envelope, errorFromCode, type Outcome, precheck, previousAnswer, withNodeEvents, withUsualSpelling
+  type Draft,
+  type Envelope,
+  errorFromCode,
+  type Outcome,
+  precheck,
+  previousAnswer,
+  withNodeEvents,
+  withUsualSpelling
 } from '@hivemind/control'
 import { type Configuration, type Entry, type Proposal, status as raftStatus } from '@hivemind/raft'
 import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
@@ -32,7 +39,7 @@ const LEADER_ONLY_TYPES: ReadonlySet<string> = new Set([
   'tasks-forgotten'
 ])
 
-export function holdRequest (kernel: Kernel, work: LeaderRequest, effects: Effects): void {
+export function holdRequest(kernel: Kernel, work: LeaderRequest, effects: Effects): void {
   if (kernel.heldRequests.length >= LIMITS.requestsPendingMax) {
     return answerRequester(
       kernel,
@@ -44,7 +51,7 @@ export function holdRequest (kernel: Kernel, work: LeaderRequest, effects: Effec
   kernel.heldRequests.push(work)
 }
 
-export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
+export function propose(kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
   const pending: PendingProposal = { work, results: drafts.map(() => null), missing: 0, lost: false }
   const proposals: Proposal[] = []
   const entries: AwaitedEntry[] = []
@@ -52,16 +59,26 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
   let declaresEvents = false
   for (const [at, draft] of drafts.entries()) {
     const known = work.chained === true && at > 0 ? null : resultWithoutEntry(kernel, work, draft)
-    if (known !== null) { pending.results[at] = known; continue }
+    if (known !== null) {
+      pending.results[at] = known
+      continue
+    }
     const key = commandKey(draft)
     const shared = waitersByKey.get(key) ?? waitersOf(kernel, key)
     const waiter: EntryWaiter = { pending, at, txid: draft.txid, isFirst: shared === undefined }
-    if (shared !== undefined) { pending.missing++; shared.push(waiter); continue }
+    if (shared !== undefined) {
+      pending.missing++
+      shared.push(waiter)
+      continue
+    }
     const complete = work.requester.type === 'own' ? draft : withReturnedUse(kernel, draft)
     const named = withNodeEvents(kernel.control, complete, work.chained === true ? drafts[0] : undefined)
     const envelope = { ...withUsualSpelling(kernel.control, named), at: kernel.now }
     const payload = encodeOrRefuse(kernel, envelope)
-    if ('code' in payload) { pending.results[at] = { type: 'refused', error: payload }; continue }
+    if ('code' in payload) {
+      pending.results[at] = { type: 'refused', error: payload }
+      continue
+    }
     pending.missing++
     const waiters = [waiter]
     if (key !== '') waitersByKey.set(key, waiters)
@@ -78,7 +95,7 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
 }
 
 /** Only the encoder knows whether an entry is too large or too deeply nested, and a member may propose anything. */
-function encodeOrRefuse ({ tools }: Kernel, envelope: Envelope): Uint8Array | ErrorDetails {
+function encodeOrRefuse({ tools }: Kernel, envelope: Envelope): Uint8Array | ErrorDetails {
   try {
     return tools.encodeEnvelope(envelope)
   } catch (error) {
@@ -95,7 +112,7 @@ function encodeOrRefuse ({ tools }: Kernel, envelope: Envelope): Uint8Array | Er
 const isAppliedAsProposed = ({ type }: Draft): boolean => type === 'event-appended'
 
 /** The result of a draft that needs no entry, because it is rejected or was answered before; null for any other. */
-export function resultWithoutEntry (kernel: Kernel, work: LeaderRequest, draft: Draft): ProposeResult | null {
+export function resultWithoutEntry(kernel: Kernel, work: LeaderRequest, draft: Draft): ProposeResult | null {
   const foreign = sessionError(kernel, work.requester, draft)
   if (foreign !== null) return { type: 'refused', error: foreign }
   const before = draft.session === '' ? null : previousAnswer(kernel.control, draft.session, draft.sequence)
@@ -103,20 +120,21 @@ export function resultWithoutEntry (kernel: Kernel, work: LeaderRequest, draft: 
     if (before.code !== '') return { type: 'refused', error: repeatedError(kernel, draft, before.code) }
     return repeatedResult(before, draft.txid)
   }
-  const error = work.requester.type !== 'own' && LEADER_ONLY_TYPES.has(draft.type)
-    ? errorFromCode('HIVE_FACT_RESERVED', `only the leader writes entries of type ${draft.type}`)
-    : precheck(kernel.control, draft) ?? writerError(kernel, work.requester, draft)
+  const error =
+    work.requester.type !== 'own' && LEADER_ONLY_TYPES.has(draft.type)
+      ? errorFromCode('HIVE_FACT_RESERVED', `only the leader writes entries of type ${draft.type}`)
+      : (precheck(kernel.control, draft) ?? writerError(kernel, work.requester, draft))
   return error === null ? null : { type: 'refused', error }
 }
 
 /** Sessions keep only the error code. If the command fails again in the same way, use the full message. */
-function repeatedError ({ control }: Kernel, draft: Draft, code: string): ErrorDetails {
+function repeatedError({ control }: Kernel, draft: Draft, code: string): ErrorDetails {
   const again = precheck(control, draft)
   return again?.code === code ? again : errorFromCode(code, 'the command was rejected when it was first applied')
 }
 
 /** An entry was applied. Its waiters get the result, unless another leader's entry took its place. */
-export function completeEntry (kernel: Kernel, entry: Entry, outcome: Outcome, effects: Effects): void {
+export function completeEntry(kernel: Kernel, entry: Entry, outcome: Outcome, effects: Effects): void {
   const awaited = kernel.awaitedEntries.get(entry.index)
   if (awaited === undefined) return
   kernel.awaitedEntries.delete(entry.index)
@@ -130,18 +148,18 @@ export function completeEntry (kernel: Kernel, entry: Entry, outcome: Outcome, e
   }
 }
 
-function resultOf (outcome: Outcome, txid: string, isFirst: boolean): ProposeResult {
+function resultOf(outcome: Outcome, txid: string, isFirst: boolean): ProposeResult {
   const { error, repeats, index, term, epoch } = outcome
   if (error !== null) return { type: 'refused', error }
   if (repeats === null && isFirst) return { type: 'applied', index, term, epoch, txid }
   return repeatedResult(repeats ?? outcome, txid)
 }
 
-function repeatedResult (first: Pick<Outcome, 'index' | 'term' | 'epoch'>, txid: string): ProposeResult {
+function repeatedResult(first: Pick<Outcome, 'index' | 'term' | 'epoch'>, txid: string): ProposeResult {
   return { type: 'applied', index: first.index, term: first.term, epoch: first.epoch, txid, repeated: true }
 }
 
-function completeProposal (kernel: Kernel, { work, results, lost }: PendingProposal, effects: Effects): void {
+function completeProposal(kernel: Kernel, { work, results, lost }: PendingProposal, effects: Effects): void {
   const complete = results.filter(result => result !== null)
   if (!lost && complete.length === results.length)
     return answerRequester(kernel, work.requester, { type: 'proposed', results: complete }, effects)
@@ -154,10 +172,14 @@ function completeProposal (kernel: Kernel, { work, results, lost }: PendingPropo
   )
 }
 
-interface LeaderFact { readonly type: string, readonly body: unknown, readonly actor?: string }
+interface LeaderFact {
+  readonly type: string
+  readonly body: unknown
+  readonly actor?: string
+}
 
 /** Propose an entry of the leader's own. Nothing waits for it: the reconcile loop checks the state again later. */
-export function proposeAsLeader (
+export function proposeAsLeader(
   kernel: Kernel,
   type: string,
   body: unknown,
@@ -172,9 +194,7 @@ export function proposeAsLeader (
  * Propose an entry and one that follows from it in one append, so that members receive them together and every disk
  * writes once. The second is checked when it is applied.
  */
-export function proposeChained (
-  kernel: Kernel, first: LeaderFact, second: LeaderFact, effects: Effects
-): void {
+export function proposeChained(kernel: Kernel, first: LeaderFact, second: LeaderFact, effects: Effects): void {
   const cause = String(raftStatus(kernel.raft).lastIndex + 1)
   const next = { ...leaderDraft(kernel, second.type, second.body), cause }
   const drafts = [leaderDraft(kernel, first.type, first.body), next]
@@ -182,38 +202,62 @@ export function proposeChained (
 }
 
 /** Propose several entries of the leader's own in one append. */
-export function proposeBatch (
-  kernel: Kernel,
-  facts: readonly LeaderFact[],
-  effects: Effects
-): void {
-  proposeOrHold(kernel, facts.map(({ type, body, actor }) => leaderDraft(kernel, type, body, actor)), effects)
+export function proposeBatch(kernel: Kernel, facts: readonly LeaderFact[], effects: Effects): void {
+  proposeOrHold(
+    kernel,
+    facts.map(({ type, body, actor }) => leaderDraft(kernel, type, body, actor)),
+    effects
+  )
 }
 
 const leaderDraft = (kernel: Kernel, type: string, body: unknown, actor = 'leader'): Draft => ({
-  type, version: 1, txid: drawHex(kernel, 16), actor, cause: '', reason: '', trace: '', session: '',
-  sequence: 0, body
+  type,
+  version: 1,
+  txid: drawHex(kernel, 16),
+  actor,
+  cause: '',
+  reason: '',
+  trace: '',
+  session: '',
+  sequence: 0,
+  body
 })
 
-function proposeOrHold (
-  kernel: Kernel, drafts: readonly Draft[], effects: Effects, options: Pick<LeaderRequest, 'chained'> = {}
+function proposeOrHold(
+  kernel: Kernel,
+  drafts: readonly Draft[],
+  effects: Effects,
+  options: Pick<LeaderRequest, 'chained'> = {}
 ): void {
-  const request: LeaderRequest =
-    { requester: { type: 'own' }, request: { type: 'propose', drafts }, deadlineAt: kernel.tick, ...options }
+  const request: LeaderRequest = {
+    requester: { type: 'own' },
+    request: { type: 'propose', drafts },
+    deadlineAt: kernel.tick,
+    ...options
+  }
   if (isEstablishedLeader(kernel)) propose(kernel, request, drafts, effects)
   else holdRequest(kernel, request, effects)
 }
 
 /** Propose a configuration change. Raft rejects it while another one is in progress. */
-export function proposeConfiguration (
+export function proposeConfiguration(
   kernel: Kernel,
   configuration: Configuration,
   reason: string,
   effects: Effects
 ): void {
   const payload = kernel.tools.encodeEnvelope({
-    type: 'voters-changed', version: 1, txid: drawHex(kernel, 16), actor: 'leader', cause: '', reason, trace: '',
-    at: kernel.now, session: '', sequence: 0, body: configuration
+    type: 'voters-changed',
+    version: 1,
+    txid: drawHex(kernel, 16),
+    actor: 'leader',
+    cause: '',
+    reason,
+    trace: '',
+    at: kernel.now,
+    session: '',
+    sequence: 0,
+    body: configuration
   })
   stepRaft(
     kernel,

@@ -9,7 +9,7 @@ import type { Draft, Envelope } from '@hivemind/control'
 import type { Kernel } from '../state.ts'
 
 /** An entry was applied without an error: remember who resigned, until it votes again. */
-export function recordResignation ({ control, resignedVoters }: Kernel, envelope: Envelope | null): void {
+export function recordResignation({ control, resignedVoters }: Kernel, envelope: Envelope | null): void {
   if (envelope?.type !== 'voter-unwanted' && envelope?.type !== 'voter-wanted') return
   const { member } = envelope.body as { readonly member: NodeId }
   const isOwn = envelope.actor === `node:${control.members.get(member)?.name}`

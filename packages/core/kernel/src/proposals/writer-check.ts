@@ -5,11 +5,16 @@ import type { Kernel, Requester } from '../state.ts'
 import { isReturningVoter } from './resigned-voters.ts'
 
 /** Entries in which a member reports on its own roles and tasks. */
-const OWN_MEMBER_TYPES: ReadonlySet<string> =
-  new Set(['role-wrote', 'role-update-reported', 'consumer-checkpointed', 'task-begun', 'task-reported'])
+const OWN_MEMBER_TYPES: ReadonlySet<string> = new Set([
+  'role-wrote',
+  'role-update-reported',
+  'consumer-checkpointed',
+  'task-begun',
+  'task-reported'
+])
 
 /** @param draft - it is well-formed */
-export function writerError (kernel: Kernel, requester: Requester, draft: Draft): ErrorDetails | null {
+export function writerError(kernel: Kernel, requester: Requester, draft: Draft): ErrorDetails | null {
   // Only the leader's clock decides which scheduled runs are due.
   if (draft.type === 'cron-ticked' && requester.type === 'peer')
     return errorFromCode('HIVE_FACT_RESERVED', 'only the leader decides which scheduled runs are due')

@@ -29,13 +29,13 @@ import type { Kernel } from '../state.ts'
 import { snapshotWhenDue } from './snapshot-trigger.ts'
 
 /** Apply Raft's committed entries through an index. */
-export function applyThrough (kernel: Kernel, through: Index, effects: Effects): void {
+export function applyThrough(kernel: Kernel, through: Index, effects: Effects): void {
   if (through <= kernel.control.appliedIndex) return
   applyEntries(kernel, entriesBetween(kernel.raft, kernel.control.appliedIndex, through), effects)
 }
 
 /** Apply entries that are known to be committed and follow the applied index without a gap. */
-export function applyEntries (kernel: Kernel, entries: readonly Entry[], effects: Effects): void {
+export function applyEntries(kernel: Kernel, entries: readonly Entry[], effects: Effects): void {
   if (entries.length === 0) return
   const rows: AppliedRow[] = []
   let gone: ErrorDetails | null = null
@@ -70,16 +70,20 @@ export function applyEntries (kernel: Kernel, entries: readonly Entry[], effects
 }
 
 /** Changes that affect the set of peers. */
-const DIRECTORY_CHANGES: ReadonlySet<Change['type']> =
-  new Set([
-    'cluster-created', 'member-joined', 'member-changed', 'member-gone', 'member-failed', 'member-returned',
-    'voters-changed'
-  ])
+const DIRECTORY_CHANGES: ReadonlySet<Change['type']> = new Set([
+  'cluster-created',
+  'member-joined',
+  'member-changed',
+  'member-gone',
+  'member-failed',
+  'member-returned',
+  'voters-changed'
+])
 
 /** Changes that affect the publishers and replicas of topics. */
 const ROLE_CHANGES: ReadonlySet<Change['type']> = new Set(['roles-changed'])
 
-function handleChange (
+function handleChange(
   kernel: Kernel,
   change: Change,
   envelope: Envelope | null,
@@ -104,20 +108,24 @@ function handleChange (
 }
 
 /** Peers that knew the new epoch before us ignored our earlier frames, so send them our addresses again. */
-function announceEpoch (kernel: Kernel, epoch: Epoch, effects: Effects): void {
+function announceEpoch(kernel: Kernel, epoch: Epoch, effects: Effects): void {
   effects.push(note('info', 'new epoch', { epoch }))
   broadcastAddresses(kernel, effects)
 }
 
 /** The log has a member as failed or returned. From now on the view shows that. */
-function recordFailureChange (
-  kernel: Kernel, { type, failure }: Change & { type: 'member-failed' | 'member-returned' }, effects: Effects
+function recordFailureChange(
+  kernel: Kernel,
+  { type, failure }: Change & { type: 'member-failed' | 'member-returned' },
+  effects: Effects
 ): void {
   const failed = type === 'member-failed'
   kernel.observing.proposedAt.delete(failed ? failure.id : returnKey(failure.id))
   kernel.conditions.set(failure.id, { condition: failed ? 'unreachable' : 'alive', since: kernel.tick })
   const fields = {
-    member: failure.id, name: kernel.control.members.get(failure.id)?.name, observers: failure.observers,
+    member: failure.id,
+    name: kernel.control.members.get(failure.id)?.name,
+    observers: failure.observers,
     accusers: failure.accusers.map(({ id }) => kernel.control.members.get(id)?.name ?? id)
   }
   effects.push(note(failed ? 'warn' : 'info', `member ${failed ? 'is unreachable' : 'has returned'}`, fields))

@@ -19,14 +19,15 @@ import { startPull } from './log-follower.ts'
 const FETCH_PAUSE_TICKS = 100
 
 /** A peer has told who leads, and how much it has applied. */
-export function followThroughVoter (kernel: Kernel, from: NodeId, here: Here, effects: Effects): void {
+export function followThroughVoter(kernel: Kernel, from: NodeId, here: Here, effects: Effects): void {
   const { mode, control, contacts, tick, pull, leaderSeenAt, nextPullAt } = kernel
   if (mode !== 'raft' || !appliedVoters(control).includes(from)) return
   if (here.leader !== null) contacts.reportedLeader = { id: here.leader, at: tick }
   const isDue = tick - leaderSeenAt >= CUT_OFF_TICKS && pull === null && tick >= nextPullAt + FETCH_PAUSE_TICKS
   if (!isDue || here.appliedIndex <= control.appliedIndex) return
-  const isUseful = here.leader === null
-    ? hasQuorum(appliedConfiguration(control), id => isConnected(kernel, id))
-    : leaderOfOthers(kernel) !== null
+  const isUseful =
+    here.leader === null
+      ? hasQuorum(appliedConfiguration(control), id => isConnected(kernel, id))
+      : leaderOfOthers(kernel) !== null
   if (isUseful) startPull(kernel, from, 'snapshot', here.appliedIndex, effects)
 }

@@ -13,9 +13,10 @@ import { fence } from '../membership/eviction.ts'
 import type { ActivePull, Kernel } from '../state.ts'
 
 /** The leader has another history than this node. */
-export function stopOnDivergence (kernel: Kernel, from: NodeId, index: Index, effects: Effects): void {
+export function stopOnDivergence(kernel: Kernel, from: NodeId, index: Index, effects: Effects): void {
   const leader = kernel.control.members.get(from)?.name ?? from
-  const why = `at entry ${index} the log of "${kernel.name}" differs from that of the leader "${leader}", ` +
+  const why =
+    `at entry ${index} the log of "${kernel.name}" differs from that of the leader "${leader}", ` +
     'although they have to be equal; one of them was restored from an older copy'
   fence(kernel, errorOf('HIVE_LOG_DIVERGED', why), effects)
 }
@@ -24,8 +25,11 @@ export function stopOnDivergence (kernel: Kernel, from: NodeId, index: Index, ef
  * An upstream member did not send entries because its history differs from this node's. A relay may lie, so a voter
  * stops only when a second member says the same.
  */
-export function checkRejectedHistory (
-  kernel: Kernel, { from, signers }: ActivePull, { code, message }: ErrorDetails, effects: Effects
+export function checkRejectedHistory(
+  kernel: Kernel,
+  { from, signers }: ActivePull,
+  { code, message }: ErrorDetails,
+  effects: Effects
 ): void {
   const { control, mode, rejectedBy } = kernel
   if (code !== 'HIVE_PULL_DIVERGED') return

@@ -12,14 +12,14 @@ import type { Framed } from '../message.ts'
 export type HashAt = (index: Index) => number
 
 /** Add the sender's hash to an append. */
-export function withPrevHash (framed: Framed, hashAt: HashAt): Framed {
+export function withPrevHash(framed: Framed, hashAt: HashAt): Framed {
   if (framed.protocol !== 'raft' || framed.message.type !== 'append-request') return framed
   const prevHash = hashAt(framed.message.prevIndex)
   return prevHash === 0 ? framed : { protocol: 'raft', message: { ...framed.message, prevHash } }
 }
 
 /** Add the receiver's hash to an input that has a sender's. The receiver's log must not change before the next step. */
-export function withOwnHash (input: Input, hashAt: HashAt): Input {
+export function withOwnHash(input: Input, hashAt: HashAt): Input {
   if (input.type !== 'frame' || input.framed.protocol !== 'raft') return input
   const { message } = input.framed
   if (message.type !== 'append-request' || message.prevHash === undefined) return input

@@ -20,8 +20,15 @@ import { forwardPending } from '../requests/request-forwarding.ts'
 import type { ActivePull, Kernel } from '../state.ts'
 import { isOutdatedPull, leaveRelay, signersFor } from '../upstream/log-relay.ts'
 import {
-  BACKOFF_TICKS, backOff, chooseUpstream, hasBetterUpstream, hasOtherUpstream, isNearlyCaughtUp, isOtherUpstream,
-  isStillSilent, silenceTimeout
+  BACKOFF_TICKS,
+  backOff,
+  chooseUpstream,
+  hasBetterUpstream,
+  hasOtherUpstream,
+  isNearlyCaughtUp,
+  isOtherUpstream,
+  isStillSilent,
+  silenceTimeout
 } from '../upstream/upstream-selection.ts'
 import { applyEntries } from './applied-entries.ts'
 import { checkRejectedHistory } from './divergence.ts'
@@ -30,8 +37,7 @@ const RETRY_TICKS = 5
 /** More entries than this are written at once, fewer may wait for later ones. An idle cluster writes fewer. */
 const FEW_ENTRIES = 16
 
-
-export function followTick (kernel: Kernel, effects: Effects): void {
+export function followTick(kernel: Kernel, effects: Effects): void {
   if (kernel.mode !== 'follow') return
   if (kernel.pull !== null) {
     leaveSilentUpstream(kernel, effects)
@@ -43,8 +49,12 @@ export function followTick (kernel: Kernel, effects: Effects): void {
   if (from !== null) startPull(kernel, from, 'follow', toIndex(0), effects)
 }
 
-export function startPull (
-  kernel: Kernel, from: NodeId, purpose: ActivePull['purpose'], through: Index, effects: Effects
+export function startPull(
+  kernel: Kernel,
+  from: NodeId,
+  purpose: ActivePull['purpose'],
+  through: Index,
+  effects: Effects
 ): void {
   const id = kernel.nextPullId++
   const signers = signersFor(kernel, from)
@@ -62,14 +72,14 @@ export function startPull (
   })
 }
 
-export function stopPull (kernel: Kernel, effects: Effects): void {
+export function stopPull(kernel: Kernel, effects: Effects): void {
   if (kernel.pull === null) return
   effects.push({ type: 'stop-pull', lane: 'early', pull: kernel.pull.id })
   kernel.pull = null
 }
 
 /** Back off from the upstream member and use another one. */
-function abandonPull (kernel: Kernel, effects: Effects): void {
+function abandonPull(kernel: Kernel, effects: Effects): void {
   const { pull } = kernel
   if (pull === null) return
   backOff(kernel, pull.from)
@@ -79,7 +89,7 @@ function abandonPull (kernel: Kernel, effects: Effects): void {
 }
 
 /** Fetch the log and, if that is shorter, a snapshot through an index. */
-export function fetchSnapshot (kernel: Kernel, from: NodeId, through: Index, effects: Effects): void {
+export function fetchSnapshot(kernel: Kernel, from: NodeId, through: Index, effects: Effects): void {
   if (kernel.pull !== null) return
   effects.push(
     note('info', 'too far behind; fetching the log or a snapshot', {
@@ -94,7 +104,7 @@ export function fetchSnapshot (kernel: Kernel, from: NodeId, through: Index, eff
 /** Raft must not append to the log during a fetch. */
 export const isFetching = (kernel: Kernel): boolean => kernel.pull?.purpose === 'snapshot'
 
-export function handlePulledEntries (kernel: Kernel, id: number, entries: readonly Entry[], effects: Effects): void {
+export function handlePulledEntries(kernel: Kernel, id: number, entries: readonly Entry[], effects: Effects): void {
   if (kernel.pull?.id !== id) return
   notePullProgress(kernel, id)
   if (kernel.mode === 'raft' && raftStatus(kernel.raft).role === 'leader') return abandonPull(kernel, effects)
@@ -114,7 +124,7 @@ export function handlePulledEntries (kernel: Kernel, id: number, entries: readon
 }
 
 /** What was just applied may have taken the vote from the source. */
-function stopOutdatedPull (kernel: Kernel, effects: Effects): void {
+function stopOutdatedPull(kernel: Kernel, effects: Effects): void {
   if (kernel.pull !== null && isOutdatedPull(kernel, kernel.pull)) stopPull(kernel, effects)
 }
 
@@ -122,7 +132,7 @@ function stopOutdatedPull (kernel: Kernel, effects: Effects): void {
  * Write the entries that the log does not have yet. They replace everything else on disk from there on: entries of
  * other terms, and the log before a snapshot that never arrived because its source fell silent.
  */
-function persistMissing (kernel: Kernel, entries: readonly Entry[], effects: Effects): void {
+function persistMissing(kernel: Kernel, entries: readonly Entry[], effects: Effects): void {
   const from = entries.findIndex(entry => termAt(kernel.raft, entry.index) !== entry.term)
   const missing = from === -1 ? [] : entries.slice(from)
   const first = missing[0]
@@ -143,7 +153,7 @@ function persistMissing (kernel: Kernel, entries: readonly Entry[], effects: Eff
 }
 
 /** Replace our state with a fetched snapshot. The log through its index is on disk. */
-export function installState (
+export function installState(
   kernel: Kernel,
   id: number,
   snapshot: ControlSnapshot,
@@ -179,7 +189,7 @@ export function installState (
   stopOutdatedPull(kernel, effects)
 }
 
-export function handlePullEnd (kernel: Kernel, id: number, error: ErrorDetails | null, effects: Effects): void {
+export function handlePullEnd(kernel: Kernel, id: number, error: ErrorDetails | null, effects: Effects): void {
   const { pull } = kernel
   if (pull?.id !== id) return
   kernel.pull = null
@@ -204,21 +214,21 @@ export function handlePullEnd (kernel: Kernel, id: number, error: ErrorDetails |
  * However a fetch ended: Raft's log continues after the applied entries, which are committed. The log before a snapshot
  * that never arrived is replaced on disk by Raft's entries.
  */
-function completeFetch (kernel: Kernel, { purpose, from }: ActivePull, effects: Effects): void {
+function completeFetch(kernel: Kernel, { purpose, from }: ActivePull, effects: Effects): void {
   if (purpose !== 'snapshot') return
   advanceRaft(kernel, from, effects)
   rewriteTail(kernel, effects)
 }
 
 /** Part of a transfer arrived: the upstream member is not silent. */
-export function notePullProgress (kernel: Kernel, id: number): void {
+export function notePullProgress(kernel: Kernel, id: number): void {
   if (kernel.pull?.id !== id) return
   kernel.pull.heardAt = kernel.tick
   kernel.pull.answered = true
 }
 
 /** A silent upstream member may be paused, or the stream is broken: use another one. */
-function leaveSilentUpstream (kernel: Kernel, effects: Effects): void {
+function leaveSilentUpstream(kernel: Kernel, effects: Effects): void {
   const { pull, tick } = kernel
   if (pull === null) return
   if (isStillSilent(kernel, pull) && hasOtherUpstream(kernel)) return abandonPull(kernel, effects)
@@ -231,8 +241,10 @@ function leaveSilentUpstream (kernel: Kernel, effects: Effects): void {
 }
 
 /** The upstream member reports whether there is a leader. */
-export function handleUpstreamStatus (
-  kernel: Kernel, { pull, commit, leader, ageTicks, degraded }: Input & { type: 'upstream-status' }, effects: Effects
+export function handleUpstreamStatus(
+  kernel: Kernel,
+  { pull, commit, leader, ageTicks, degraded }: Input & { type: 'upstream-status' },
+  effects: Effects
 ): void {
   if (kernel.pull?.id !== pull) return
   notePullProgress(kernel, pull)
@@ -255,7 +267,7 @@ export function handleUpstreamStatus (
  * The upstream member has no leader and no new entries. It may be cut off from the others, so use another voter.
  * Without one, use any member, but seldom: the voters that we know may have been replaced.
  */
-function tryOtherUpstream (kernel: Kernel, effects: Effects): void {
+function tryOtherUpstream(kernel: Kernel, effects: Effects): void {
   if (kernel.pull?.purpose !== 'follow') return
   if (hasOtherUpstream(kernel)) return abandonPull(kernel, effects)
   if (![...kernel.open].some(id => isOtherUpstream(kernel, id))) return

@@ -28,9 +28,12 @@ const LEADERS_MAX = 64
  * @param done - earlier effects for the runtime
  * @returns `done` with the further ones; what follows from a decision takes its place
  */
-export function carryOut (kernel: Kernel, effects: Effects, done: Effect[] = []): readonly Effect[] {
+export function carryOut(kernel: Kernel, effects: Effects, done: Effect[] = []): readonly Effect[] {
   for (const effect of effects) {
-    if (effect.type !== 'raft-decision') { done.push(effect); continue }
+    if (effect.type !== 'raft-decision') {
+      done.push(effect)
+      continue
+    }
     const next: Effects = []
     perform(kernel, effect.decision, next)
     carryOut(kernel, next, done)
@@ -38,16 +41,22 @@ export function carryOut (kernel: Kernel, effects: Effects, done: Effect[] = [])
   return done
 }
 
-function perform (kernel: Kernel, decision: RaftDecision['decision'], effects: Effects): void {
+function perform(kernel: Kernel, decision: RaftDecision['decision'], effects: Effects): void {
   switch (decision.type) {
-    case 'commit': return applyThrough(kernel, decision.index, effects)
-    case 'refused': return failRaftRequest(kernel, decision.id, decision.code, decision.message, effects)
-    case 'read-ready': return completeRead(kernel, decision.id, decision.index, effects)
-    case 'leave-joint': return proposeConfiguration(kernel, decision.configuration, LEAVE_REASON, effects)
+    case 'commit':
+      return applyThrough(kernel, decision.index, effects)
+    case 'refused':
+      return failRaftRequest(kernel, decision.id, decision.code, decision.message, effects)
+    case 'read-ready':
+      return completeRead(kernel, decision.id, decision.index, effects)
+    case 'leave-joint':
+      return proposeConfiguration(kernel, decision.configuration, LEAVE_REASON, effects)
     case 'role-changed':
       return updateLeadership(kernel, decision.role === 'leader', decision.term, decision.leader, effects)
-    case 'fetch-snapshot': return fetchSnapshot(kernel, decision.from, decision.index, effects)
-    case 'diverged': return stopOnDivergence(kernel, decision.from, decision.index, effects)
+    case 'fetch-snapshot':
+      return fetchSnapshot(kernel, decision.from, decision.index, effects)
+    case 'diverged':
+      return stopOnDivergence(kernel, decision.from, decision.index, effects)
     case 'repaired':
       effects.push({ type: 'repaired', lane: 'log', index: decision.index })
       effects.push(note('info', 'the damaged log is repaired; this node votes again', { index: decision.index }))
@@ -55,7 +64,7 @@ function perform (kernel: Kernel, decision: RaftDecision['decision'], effects: E
   }
 }
 
-function updateLeadership (kernel: Kernel, leads: boolean, term: Term, leader: NodeId | null, effects: Effects): void {
+function updateLeadership(kernel: Kernel, leads: boolean, term: Term, leader: NodeId | null, effects: Effects): void {
   const last = kernel.leaders.at(-1)
   if (leader !== null && (last?.term !== term || last.leader !== leader)) {
     kernel.leaders.push({ term, leader })

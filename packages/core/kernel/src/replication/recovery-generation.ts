@@ -22,7 +22,7 @@ const SUSPEND_TICKS = 500
 const DISTRUST_TICKS = 5_000
 
 /** Every frame has the sender's generation, also those that are rejected. */
-export function checkLineage (kernel: Kernel, from: NodeId, stamp: Stamp, effects: Effects): void {
+export function checkLineage(kernel: Kernel, from: NodeId, stamp: Stamp, effects: Effects): void {
   const { control } = kernel
   if (stamp.lineage === control.lineage) return void kernel.otherLineages.delete(from)
   if (stamp.cluster !== control.cluster?.id || !isAdmitted(kernel, from)) return
@@ -32,17 +32,24 @@ export function checkLineage (kernel: Kernel, from: NodeId, stamp: Stamp, effect
   if (kernel.mode !== 'raft' || kernel.pull !== null || kernel.tick < kernel.lineageTrustedAt) return
   if (!isLineageBelieved(kernel, from, effects)) return
   kernel.suspended = { from, lineage: control.lineage, until: ticks(kernel.tick + SUSPEND_TICKS) }
-  effects.push(note('warn', 'the cluster was recovered without this node; following its new log', {
-    from, lineage: stamp.lineage, own: control.lineage
-  }))
+  effects.push(
+    note('warn', 'the cluster was recovered without this node; following its new log', {
+      from,
+      lineage: stamp.lineage,
+      own: control.lineage
+    })
+  )
   switchToFollow(kernel, effects)
 }
 
 /** End the search when entries of the new generation have arrived, or when the time is over. */
-export function lineageTick (kernel: Kernel, effects: Effects): void {
+export function lineageTick(kernel: Kernel, effects: Effects): void {
   const { suspended } = kernel
   if (suspended === null) return
-  if (kernel.control.lineage > suspended.lineage) { kernel.suspended = null; return }
+  if (kernel.control.lineage > suspended.lineage) {
+    kernel.suspended = null
+    return
+  }
   if (kernel.tick < suspended.until) return
   kernel.suspended = null
   kernel.lineageTrustedAt = ticks(kernel.tick + DISTRUST_TICKS)

@@ -6,7 +6,14 @@
  * the one with the highest last term and index.
  */
 import {
-  type ErrorDetails, fingerprint, type Index, LIMITS, type NodeId, type Term, index as toIndex, term as toTerm
+  type ErrorDetails,
+  fingerprint,
+  type Index,
+  LIMITS,
+  type NodeId,
+  type Term,
+  index as toIndex,
+  term as toTerm
 } from '@hivemind/base'
 import { type Member, nextLineage } from '@hivemind/control'
 import { errorOf } from '../errors.ts'
@@ -37,7 +44,7 @@ export interface SurvivorReport {
   readonly name: string
   readonly addresses: readonly string[]
   readonly software: string
-  readonly cluster: { readonly id: string, readonly name: string }
+  readonly cluster: { readonly id: string; readonly name: string }
   readonly epoch: number
   readonly lineage: number
   readonly term: Term
@@ -71,7 +78,10 @@ export interface SurvivorReport {
   readonly damagedThrough: Index | null
 }
 
-interface Named { readonly id: NodeId, readonly name: string }
+interface Named {
+  readonly id: NodeId
+  readonly name: string
+}
 
 /**
  * Entries of a survivor that the chosen log does not have. Their term is earlier than its last, so no quorum had them.
@@ -83,10 +93,10 @@ interface Dropped extends Named {
 }
 
 export interface RecoveryPlan {
-  readonly cluster: { readonly id: string, readonly name: string }
-  readonly survivor: Named & { readonly lastIndex: Index, readonly lastTerm: Term }
-  readonly epoch: { readonly from: number, readonly to: number }
-  readonly lineage: { readonly from: number, readonly to: number }
+  readonly cluster: { readonly id: string; readonly name: string }
+  readonly survivor: Named & { readonly lastIndex: Index; readonly lastTerm: Term }
+  readonly epoch: { readonly from: number; readonly to: number }
+  readonly lineage: { readonly from: number; readonly to: number }
   /** Term of the entries that the recovery writes: higher than every term that a survivor has seen. */
   readonly term: Term
   /** The voters after the recovery, including the survivor. */
@@ -102,7 +112,7 @@ export interface RecoveryPlan {
     readonly entries: readonly ReportedEntry[]
   } | null
   readonly dropped: readonly Dropped[]
-  readonly behind: ReadonlyArray<Named & { readonly lastIndex: Index, readonly entries: number }>
+  readonly behind: ReadonlyArray<Named & { readonly lastIndex: Index; readonly entries: number }>
   /** Whether the lost voters may have acknowledged entries that no survivor has, and after which index. */
   readonly maybeLost: {
     readonly possible: boolean
@@ -118,12 +128,13 @@ export interface RecoveryPlan {
  * @param reports - of stopped nodes; all of them become voters
  * @returns the plan, or an error: HIVE_RECOVER_SURVIVORS, HIVE_RECOVER_QUORUM or HIVE_RECOVER_DIVERGED
  */
-export function planRecovery (reports: readonly SurvivorReport[]): RecoveryPlan | ErrorDetails {
+export function planRecovery(reports: readonly SurvivorReport[]): RecoveryPlan | ErrorDetails {
   const ordered = [...reports].sort((one, other) => (one.id < other.id ? -1 : 1))
   const best = longestLog(ordered)
-  const error = best === null
-    ? errorOf('HIVE_RECOVER_SURVIVORS', 'no survivor is named')
-    : survivorError(ordered, best) ?? quorumError(ordered, best) ?? divergenceError(ordered, best)
+  const error =
+    best === null
+      ? errorOf('HIVE_RECOVER_SURVIVORS', 'no survivor is named')
+      : (survivorError(ordered, best) ?? quorumError(ordered, best) ?? divergenceError(ordered, best))
   if (best === null || error !== null) return error ?? errorOf('HIVE_RECOVER_SURVIVORS', 'no survivor is named')
   const compared = ordered.map(comparedLine)
   const mark = fingerprint(compared).low
@@ -139,7 +150,10 @@ export function planRecovery (reports: readonly SurvivorReport[]): RecoveryPlan 
     lineage: { from: best.lineage, to: nextLineage(best.lineage, mark) },
     term: toTerm(Math.max(...ordered.flatMap(({ term, lastTerm }) => [term, lastTerm])) + 1),
     voters: survivors.map(named),
-    lost: counted.filter(id => !survivors.includes(id)).sort().map(named),
+    lost: counted
+      .filter(id => !survivors.includes(id))
+      .sort()
+      .map(named),
     others: others.sort().map(named),
     undecided: undecidedOf(ordered, best),
     dropped: ordered.flatMap(report => droppedOf(report, best)),
@@ -154,20 +168,22 @@ export function planRecovery (reports: readonly SurvivorReport[]): RecoveryPlan 
  * expect, then the one with the highest commit index. A damaged log can win: the rest of it is verified and may be the
  * only copy.
  */
-function longestLog (reports: readonly SurvivorReport[]): SurvivorReport | null {
+function longestLog(reports: readonly SurvivorReport[]): SurvivorReport | null {
   const rank = (report: SurvivorReport): readonly number[] => {
     const { id, damagedThrough, lastTerm, lastIndex, commit, voters } = report
     return [lastTerm, lastIndex, damagedThrough === null ? 1 : 0, voters.includes(id) ? 1 : 0, commit]
   }
-  return [...reports].sort((one, other) => {
-    const [left, right] = [rank(one), rank(other)]
-    const at = left.findIndex((value, place) => value !== right[place])
-    return at === -1 ? (one.id < other.id ? -1 : 1) : (right[at] ?? 0) - (left[at] ?? 0)
-  })[0] ?? null
+  return (
+    [...reports].sort((one, other) => {
+      const [left, right] = [rank(one), rank(other)]
+      const at = left.findIndex((value, place) => value !== right[place])
+      return at === -1 ? (one.id < other.id ? -1 : 1) : (right[at] ?? 0) - (left[at] ?? 0)
+    })[0] ?? null
+  )
 }
 
 /** Why these nodes cannot be the survivors of one cluster; null when they can. */
-function survivorError (reports: readonly SurvivorReport[], best: SurvivorReport): ErrorDetails | null {
+function survivorError(reports: readonly SurvivorReport[], best: SurvivorReport): ErrorDetails | null {
   const wrong = (message: string): ErrorDetails => errorOf('HIVE_RECOVER_SURVIVORS', message)
   if (new Set(reports.map(({ id }) => id)).size < reports.length) return wrong('one node is named twice')
   if (reports.length > LIMITS.votersMax)
@@ -185,7 +201,7 @@ function survivorError (reports: readonly SurvivorReport[], best: SurvivorReport
 }
 
 /** A living majority needs no forced recovery, and one could lose what the majority writes meanwhile. */
-function quorumError (reports: readonly SurvivorReport[], best: SurvivorReport): ErrorDetails | null {
+function quorumError(reports: readonly SurvivorReport[], best: SurvivorReport): ErrorDetails | null {
   const sides = sidesOf(reports, best)
   if (!sides.every(({ whole, needed }) => whole >= needed)) return null
   const [{ whole, all, needed } = { whole: 0, all: 0, needed: 0 }] = sides
@@ -193,17 +209,19 @@ function quorumError (reports: readonly SurvivorReport[], best: SurvivorReport):
 }
 
 /** The voters, and in a joint configuration also the previous ones: a quorum is a majority of each. */
-function sidesOf (reports: readonly SurvivorReport[], { voters, outgoing }: Omit<ReplacedVoters, 'until'>) {
-  return [voters, outgoing].filter(ids => ids.length > 0).map(ids => {
-    const whole = reports.filter(({ id, damagedThrough }) => ids.includes(id) && damagedThrough === null).length
-    return { all: ids.length, whole, gone: ids.length - whole, needed: majority(ids.length) }
-  })
+function sidesOf(reports: readonly SurvivorReport[], { voters, outgoing }: Omit<ReplacedVoters, 'until'>) {
+  return [voters, outgoing]
+    .filter(ids => ids.length > 0)
+    .map(ids => {
+      const whole = reports.filter(({ id, damagedThrough }) => ids.includes(id) && damagedThrough === null).length
+      return { all: ids.length, whole, gone: ids.length - whole, needed: majority(ids.length) }
+    })
 }
 
 const majority = (voters: number): number => Math.floor(voters / 2) + 1
 
 /** Committed entries must be equal everywhere. If they differ, no choice is safe. */
-function divergenceError (reports: readonly SurvivorReport[], best: SurvivorReport): ErrorDetails | null {
+function divergenceError(reports: readonly SurvivorReport[], best: SurvivorReport): ErrorDetails | null {
   for (const report of reports) {
     const shared = lastShared(report, best)
     if (shared === null) continue
@@ -214,7 +232,8 @@ function divergenceError (reports: readonly SurvivorReport[], best: SurvivorRepo
       return errorOf('HIVE_RECOVER_DIVERGED', why)
     }
     if (report.commit > shared) {
-      const why = `on ${report.name} entries through ${report.commit} are committed, ` +
+      const why =
+        `on ${report.name} entries through ${report.commit} are committed, ` +
         `but ${best.name} has the same ones only through ${shared}`
       return errorOf('HIVE_RECOVER_DIVERGED', why)
     }
@@ -225,7 +244,7 @@ function divergenceError (reports: readonly SurvivorReport[], best: SurvivorRepo
 /**
  * Last index at which two logs are equal (Raft 5.3, log matching); null when the parts that were read do not overlap.
  */
-function lastShared (one: SurvivorReport, other: SurvivorReport): Index | null {
+function lastShared(one: SurvivorReport, other: SurvivorReport): Index | null {
   let found = 0
   for (const left of one.runs) {
     for (const right of other.runs) {
@@ -236,19 +255,20 @@ function lastShared (one: SurvivorReport, other: SurvivorReport): Index | null {
   return found === 0 ? null : toIndex(found)
 }
 
-const chainsOf = ({ runs, tail }: SurvivorReport): Map<number, string> => new Map([
-  ...runs.map(({ through, chain }) => [through as number, chain] as const),
-  ...tail.map(({ index, chain }) => [index as number, chain] as const)
-])
+const chainsOf = ({ runs, tail }: SurvivorReport): Map<number, string> =>
+  new Map([
+    ...runs.map(({ through, chain }) => [through as number, chain] as const),
+    ...tail.map(({ index, chain }) => [index as number, chain] as const)
+  ])
 
-function undecidedOf (reports: readonly SurvivorReport[], best: SurvivorReport): RecoveryPlan['undecided'] {
+function undecidedOf(reports: readonly SurvivorReport[], best: SurvivorReport): RecoveryPlan['undecided'] {
   const committed = Math.max(...reports.map(({ commit }) => commit))
   if (committed >= best.lastIndex) return null
   const entries = best.tail.filter(({ index }) => index > committed)
   return { from: toIndex(committed + 1), through: best.lastIndex, entries }
 }
 
-function droppedOf (report: SurvivorReport, best: SurvivorReport): readonly Dropped[] {
+function droppedOf(report: SurvivorReport, best: SurvivorReport): readonly Dropped[] {
   const shared = lastShared(report, best)
   if (shared === null || report.lastIndex <= shared) return []
   const { id, name, lastIndex, tail } = report
@@ -257,7 +277,7 @@ function droppedOf (report: SurvivorReport, best: SurvivorReport): readonly Drop
   ]
 }
 
-function behindOf ({ id, name, lastIndex }: SurvivorReport, best: SurvivorReport): RecoveryPlan['behind'] {
+function behindOf({ id, name, lastIndex }: SurvivorReport, best: SurvivorReport): RecoveryPlan['behind'] {
   return lastIndex >= best.lastIndex ? [] : [{ id, name, lastIndex, entries: best.lastIndex - lastIndex }]
 }
 
@@ -265,16 +285,17 @@ function behindOf ({ id, name, lastIndex }: SurvivorReport, best: SurvivorReport
  * Whether the missing voters could be a majority: then they may have committed entries alone (Raft 5.4.3). An
  * uncommitted change of voters may not have reached them, so earlier sets of voters count as well.
  */
-function maybeLostOf (reports: readonly SurvivorReport[], best: SurvivorReport): RecoveryPlan['maybeLost'] {
+function maybeLostOf(reports: readonly SurvivorReport[], best: SurvivorReport): RecoveryPlan['maybeLost'] {
   const committed = Math.max(...reports.map(({ commit }) => commit))
   const ways = [best, ...best.replaced.filter(({ until }) => until > committed)].map(one => sidesOf(reports, one))
   const alone = ways.find(sides => sides.every(({ gone, needed }) => gone >= needed))
   const [side = { gone: 0, all: 0, needed: 1 }] = alone ?? ways[0]?.filter(({ gone, needed }) => gone < needed) ?? []
   const { gone, all, needed } = side
-  const why = alone !== undefined
-    ? `${gone} of ${all} voters are lost or damaged and ${needed} are a majority, ` +
-      'so they may have acknowledged entries that no survivor has'
-    : `only ${gone} of ${all} voters are lost and ${needed} are a majority, so a survivor has all acknowledged entries`
+  const why =
+    alone !== undefined
+      ? `${gone} of ${all} voters are lost or damaged and ${needed} are a majority, ` +
+        'so they may have acknowledged entries that no survivor has'
+      : `only ${gone} of ${all} voters are lost and ${needed} are a majority, so a survivor has all acknowledged entries`
   return { possible: alone !== undefined, after: best.lastIndex, since: best.lastAt, why }
 }
 

@@ -10,7 +10,7 @@ import type { Kernel } from '../state.ts'
 import { stopPull } from './log-follower.ts'
 
 /** A leader has this node in its configuration: entries come by Raft from now on. */
-export function switchToRaft (kernel: Kernel, effects: Effects): void {
+export function switchToRaft(kernel: Kernel, effects: Effects): void {
   stopPull(kernel, effects)
   kernel.mode = 'raft'
   stopWatchingJoins(kernel)
@@ -26,7 +26,7 @@ export function switchToRaft (kernel: Kernel, effects: Effects): void {
  * The configuration does not include this node any more: it pulls the log from another member. It keeps its own entries
  * until the pulled ones contradict them: before the last restart it may have known that they are committed.
  */
-export function switchToFollow (kernel: Kernel, effects: Effects): void {
+export function switchToFollow(kernel: Kernel, effects: Effects): void {
   stopPull(kernel, effects)
   kernel.mode = 'follow'
   kernel.inConfiguration = false
@@ -39,7 +39,7 @@ export function switchToFollow (kernel: Kernel, effects: Effects): void {
 }
 
 /** Check after each step whether the configuration still includes this node. */
-export function updateMode (kernel: Kernel, effects: Effects): void {
+export function updateMode(kernel: Kernel, effects: Effects): void {
   if (kernel.mode === 'follow') return
   const before = kernel.inConfiguration
   kernel.inConfiguration = isInRaftLog(kernel)

@@ -16,18 +16,18 @@ const IDLE_TICKS = 50
 const IDLE_SHARE = 10
 
 /** Called after entries were applied. */
-export function snapshotWhenDue (kernel: Kernel, effects: Effects): void {
+export function snapshotWhenDue(kernel: Kernel, effects: Effects): void {
   kernel.lastAppliedAt = kernel.tick
   if (isSnapshotDue(kernel) || hasTooManyBytes(kernel)) takeSnapshot(kernel, effects)
 }
 
 /** Take a snapshot on an idle log. */
-export function snapshotTick (kernel: Kernel, effects: Effects): void {
+export function snapshotTick(kernel: Kernel, effects: Effects): void {
   if (kernel.tick >= kernel.lastAppliedAt + IDLE_TICKS && isDueWhenIdle(kernel)) takeSnapshot(kernel, effects)
 }
 
 /** Ticks until `snapshotTick` may take a snapshot. */
-export function ticksToSnapshot (kernel: Kernel): number {
+export function ticksToSnapshot(kernel: Kernel): number {
   const isNeeded = !kernel.snapshotting && isDueWhenIdle(kernel)
   return isNeeded ? kernel.lastAppliedAt + IDLE_TICKS - kernel.tick : Number.POSITIVE_INFINITY
 }
@@ -39,7 +39,7 @@ const isDueWhenIdle = (kernel: Kernel): boolean =>
  * The limit grows with the state, so that writing snapshots costs no more than writing the log. Each node lowers it by
  * up to a quarter, for the reason given at `isSnapshotDue`.
  */
-function hasTooManyBytes ({ bytesSinceSnapshot: bytes, control, self }: Kernel): boolean {
+function hasTooManyBytes({ bytesSinceSnapshot: bytes, control, self }: Kernel): boolean {
   const limit = Math.max(LIMITS.snapshotEveryBytes, control.definitionBytes)
   // The first comparison spares most writes the hash.
   return bytes >= limit / 2 && bytes >= limit * (1 - intervalOffset(self) / 4)
@@ -55,7 +55,7 @@ const snapshotInterval = ({ control }: Kernel): number =>
  * All members apply the same entries, but each takes its snapshots at other indexes: a snapshot makes a node slow for a
  * moment, and that must not happen to a quorum at once. So each node shifts its intervals by an offset of its own.
  */
-function isSnapshotDue (kernel: Kernel): boolean {
+function isSnapshotDue(kernel: Kernel): boolean {
   const interval = snapshotInterval(kernel)
   const missing = entriesSinceSnapshot(kernel)
   if (kernel.tick < kernel.snapshotPauseUntil) return missing >= INTERVALS_MAX * interval
@@ -72,7 +72,7 @@ const MINIMUM_SHARE = 4
 /** A number from 0 to 1 for each node. */
 const intervalOffset = (id: NodeId): number => fingerprint(id).low / 2 ** 32
 
-function takeSnapshot (kernel: Kernel, effects: Effects): void {
+function takeSnapshot(kernel: Kernel, effects: Effects): void {
   if (kernel.snapshotting) return
   const { appliedIndex: index, appliedTerm: term } = kernel.control
   kernel.snapshotting = true

@@ -7,12 +7,14 @@ import type { Kernel } from '../state.ts'
 const WHO_MAX = 128
 
 /** The request of a member, whose drafts end with `@` and its name. */
-export function withActors ({ control }: Kernel, from: NodeId, request: Request): Request {
+export function withActors({ control }: Kernel, from: NodeId, request: Request): Request {
   if (request.type !== 'propose') return request
   const name = control.members.get(from)?.name ?? from
-  const drafts = request.drafts.map(draft => isNamed(draft.actor, name)
-    ? draft
-    : { ...draft, actor: `${draft.actor.replace(/@[^@]*$/, '').slice(0, WHO_MAX)}@${name}` })
+  const drafts = request.drafts.map(draft =>
+    isNamed(draft.actor, name)
+      ? draft
+      : { ...draft, actor: `${draft.actor.replace(/@[^@]*$/, '').slice(0, WHO_MAX)}@${name}` }
+  )
   return { ...request, drafts }
 }
 

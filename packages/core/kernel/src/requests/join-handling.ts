@@ -22,12 +22,19 @@ import { submitRequest } from './request-forwarding.ts'
 /** Deadline for the leader's answer: less than the join protocol's own five seconds. */
 const FORWARD_TICKS = 200
 
-export function handleJoinMessage (
-  kernel: Kernel, id: number, from: NodeId, message: JoinMessage, effects: Effects
+export function handleJoinMessage(
+  kernel: Kernel,
+  id: number,
+  from: NodeId,
+  message: JoinMessage,
+  effects: Effects
 ): void {
-  const error = kernel.phase !== 'member'
-    ? errorOf('HIVE_NOT_MEMBER', `${kernel.name} is not a member of a cluster yet`)
-    : message.type === 'hello' ? null : signatureError(kernel, message, from, kernel.self)
+  const error =
+    kernel.phase !== 'member'
+      ? errorOf('HIVE_NOT_MEMBER', `${kernel.name} is not a member of a cluster yet`)
+      : message.type === 'hello'
+        ? null
+        : signatureError(kernel, message, from, kernel.self)
   if (error !== null) {
     effects.push({ type: 'join-reply', lane: 'early', id, reply: { type: 'refused', request: '', error } })
   } else if (message.type === 'hello') {
@@ -44,7 +51,7 @@ export function handleJoinMessage (
 /**
  * Members send a hello after a start and when they have no connection or no leader. The sender may have been removed.
  */
-function answerHello (kernel: Kernel, from: NodeId, hello: HelloMessage): JoinReply {
+function answerHello(kernel: Kernel, from: NodeId, hello: HelloMessage): JoinReply {
   const { control } = kernel
   const refused = (error: ErrorDetails): JoinReply => ({ type: 'refused', request: '', error })
   const cluster = control.cluster
@@ -68,22 +75,35 @@ function answerHello (kernel: Kernel, from: NodeId, hello: HelloMessage): JoinRe
   }
   const known = kernel.advertised.get(from)
   return {
-    type: 'welcome', cluster: cluster.id, clusterName: cluster.name, epoch: control.epoch,
-    standing: control.members.has(from) ? 'member' : 'stranger', leader: knownLeader(kernel),
+    type: 'welcome',
+    cluster: cluster.id,
+    clusterName: cluster.name,
+    epoch: control.epoch,
+    standing: control.members.has(from) ? 'member' : 'stranger',
+    leader: knownLeader(kernel),
     ...(known === undefined ? {} : { known })
   }
 }
 
 /** Preflight: nothing is written, so any member answers from its applied state. */
-function answerPreflight (kernel: Kernel, from: NodeId, message: PreflightMessage): JoinReply {
+function answerPreflight(kernel: Kernel, from: NodeId, message: PreflightMessage): JoinReply {
   const { control, version, now } = kernel
   const { cluster, epoch } = control
   if (cluster === null) return { type: 'refused', request: '', error: wrongClusterError(kernel, message.cluster) }
   const request = { ...draftRequest(from, message), via: kernel.self }
-  const error = immediateError(kernel, from, message) ?? untrustedError(kernel, message) ??
+  const error =
+    immediateError(kernel, from, message) ??
+    untrustedError(kernel, message) ??
     (message.token === null ? checkAdmission(control, request) : tokenError(kernel, request))
   return {
-    type: 'shown', cluster: cluster.id, clusterName: cluster.name, epoch, leader: knownLeader(kernel),
-    degraded: isDegraded(kernel) ? degradedReason(kernel) : '', version, at: now, error
+    type: 'shown',
+    cluster: cluster.id,
+    clusterName: cluster.name,
+    epoch,
+    leader: knownLeader(kernel),
+    degraded: isDegraded(kernel) ? degradedReason(kernel) : '',
+    version,
+    at: now,
+    error
   }
 }

@@ -18,32 +18,35 @@ import { mustQueue, queueEvents, takeQueuedEvents } from '../proposals/event-que
 import { holdRequest, propose, resultWithoutEntry } from '../proposals/proposals.ts'
 import type { Kernel, LeaderRequest } from '../state.ts'
 
-
-export function serveRequest (kernel: Kernel, work: LeaderRequest, effects: Effects): void {
+export function serveRequest(kernel: Kernel, work: LeaderRequest, effects: Effects): void {
   const { request } = work
   if (!isEstablishedLeader(kernel) && mustHold(kernel, work)) return holdRequest(kernel, work, effects)
   switch (request.type) {
-    case 'propose': return proposeInTurn(kernel, work, request.drafts, effects)
-    case 'admit': return handleJoinRequest(kernel, work, request, effects)
-    case 'read-index': return startRead(kernel, work, request, effects)
-    case 'transfer': return transferLeadership(kernel, work, request, effects)
+    case 'propose':
+      return proposeInTurn(kernel, work, request.drafts, effects)
+    case 'admit':
+      return handleJoinRequest(kernel, work, request, effects)
+    case 'read-index':
+      return startRead(kernel, work, request, effects)
+    case 'transfer':
+      return transferLeadership(kernel, work, request, effects)
   }
 }
 
-function proposeInTurn (kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
+function proposeInTurn(kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
   if (!mustQueue(kernel, drafts)) return proposeIfSpace(kernel, work, drafts, effects)
   const error = queueEvents(kernel, work, drafts)
   if (error !== null) answerRequester(kernel, work.requester, { type: 'refused', error }, effects)
 }
 
-function proposeIfSpace (kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
+function proposeIfSpace(kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
   const error = spaceError(kernel, work.requester, drafts)
   if (error === null) propose(kernel, work, drafts, effects)
   else answerRequester(kernel, work.requester, { type: 'refused', error }, effects)
 }
 
 /** Append the events whose turn has come. */
-export function serveQueuedEvents (kernel: Kernel, effects: Effects): void {
+export function serveQueuedEvents(kernel: Kernel, effects: Effects): void {
   if (kernel.eventQueue.requests.size === 0) return
   for (const { work, drafts } of takeQueuedEvents(kernel)) proposeIfSpace(kernel, work, drafts, effects)
 }
@@ -51,29 +54,26 @@ export function serveQueuedEvents (kernel: Kernel, effects: Effects): void {
 /**
  * Whether only the state after the whole log can decide this request. That includes every draft that may be rejected.
  */
-function mustHold (kernel: Kernel, work: LeaderRequest): boolean {
+function mustHold(kernel: Kernel, work: LeaderRequest): boolean {
   const { request, requester } = work
   if (request.type === 'transfer' || request.type === 'read-index') return false
   if (request.type !== 'propose' || requester.type === 'own' || !knowsInheritedCommands(kernel)) return true
   const { drafts } = request
-  return mustQueue(kernel, drafts) || spaceError(kernel, requester, drafts) !== null ||
+  return (
+    mustQueue(kernel, drafts) ||
+    spaceError(kernel, requester, drafts) !== null ||
     drafts.some(draft => resultWithoutEntry(kernel, work, draft)?.type === 'refused')
+  )
 }
 
 /** Serve the requests that waited for the term's first entry. */
-export function serveHeldRequests (kernel: Kernel, effects: Effects): void {
+export function serveHeldRequests(kernel: Kernel, effects: Effects): void {
   if (kernel.heldRequests.length === 0 || !isEstablishedLeader(kernel)) return
   for (const work of kernel.heldRequests.splice(0)) serveRequest(kernel, work, effects)
 }
 
 /** Raft rejected a proposal, a read or a transfer: nothing of it is in the log. */
-export function failRaftRequest (
-  kernel: Kernel,
-  id: number,
-  code: ErrorCode,
-  message: string,
-  effects: Effects
-): void {
+export function failRaftRequest(kernel: Kernel, id: number, code: ErrorCode, message: string, effects: Effects): void {
   const error = code === 'HIVE_RAFT_NOT_LEADER' ? errorOf('HIVE_NOT_LEADER', message) : errorFromCode(code, message)
   const other = kernel.pendingReads.get(id) ?? kernel.transfers.find(transfer => transfer.id === id)?.work
   if (other !== undefined) {
@@ -88,8 +88,11 @@ export function failRaftRequest (
   answerRequester(kernel, pending.work.requester, { type: 'refused', error }, effects)
 }
 
-function startRead (
-  kernel: Kernel, work: LeaderRequest, { lastReadOf }: Request & { type: 'read-index' }, effects: Effects
+function startRead(
+  kernel: Kernel,
+  work: LeaderRequest,
+  { lastReadOf }: Request & { type: 'read-index' },
+  effects: Effects
 ): void {
   const id = kernel.nextRaftId++
   const { requester } = work
@@ -104,12 +107,12 @@ function startRead (
  * How long ago a member sent its last successful read, at least. An earlier leader served only reads that were sent
  * before this one led.
  */
-function ticksSinceRead ({ tick, readsSeen, observing: { followedAt } }: Kernel, member: NodeId): number {
+function ticksSinceRead({ tick, readsSeen, observing: { followedAt } }: Kernel, member: NodeId): number {
   const last = Math.max(readsSeen.get(member) ?? 0, followedAt + 1)
   return Math.max(0, tick - last - 1) // Both were rounded to whole ticks.
 }
 
-export function completeRead (kernel: Kernel, id: number, index: Index, effects: Effects): void {
+export function completeRead(kernel: Kernel, id: number, index: Index, effects: Effects): void {
   const read = kernel.pendingReads.get(id)
   kernel.pendingReads.delete(id)
   if (read === undefined) return
@@ -118,8 +121,11 @@ export function completeRead (kernel: Kernel, id: number, index: Index, effects:
   answerRequester(kernel, requester, { type: 'read-index', index, ...more }, effects)
 }
 
-function transferLeadership (
-  kernel: Kernel, work: LeaderRequest, request: Request & { type: 'transfer' }, effects: Effects
+function transferLeadership(
+  kernel: Kernel,
+  work: LeaderRequest,
+  request: Request & { type: 'transfer' },
+  effects: Effects
 ): void {
   const { requester } = work
   const from = requester.type === 'peer' ? requester.peer : kernel.self
@@ -130,7 +136,7 @@ function transferLeadership (
   stepRaft(kernel, { type: 'transfer', to: request.to, id }, effects)
 }
 
-function transferError (kernel: Kernel, { to }: Request & { type: 'transfer' }): ErrorDetails | null {
+function transferError(kernel: Kernel, { to }: Request & { type: 'transfer' }): ErrorDetails | null {
   const { voters } = kernel.control
   if (to === kernel.self) return errorOf('HIVE_TRANSFER_FAILED', `${kernel.name} is already the leader`)
   if (to !== null && !voters.includes(to)) {

@@ -8,7 +8,12 @@ import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
 import { lowVoters } from '../consensus/disk-space.ts'
 import {
-  currentLeader, degradedReason, hasLostQuorum, isDegraded, shutOutReporter, unreachedLeader
+  currentLeader,
+  degradedReason,
+  hasLostQuorum,
+  isDegraded,
+  shutOutReporter,
+  unreachedLeader
 } from '../consensus/known-leader.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
@@ -29,8 +34,12 @@ const DEADLINE_TICKS_MAX = 15_000
 export const SWEEP_TICKS = 5
 
 /** Take a request from a local client or a joining node, and send it to the leader. */
-export function submitRequest (
-  kernel: Kernel, owner: PendingRequest['owner'], deadlineTicks: number, request: Request, effects: Effects
+export function submitRequest(
+  kernel: Kernel,
+  owner: PendingRequest['owner'],
+  deadlineTicks: number,
+  request: Request,
+  effects: Effects
 ): void {
   const error = unavailableError(kernel) ?? sessionWindowError(kernel, request)
   const pending: PendingRequest = {
@@ -38,7 +47,10 @@ export function submitRequest (
     owner,
     request: error === null ? withActors(kernel, kernel.self, withSessions(kernel, request)) : request,
     deadlineAt: ticks(kernel.tick + Math.min(deadlineTicks, DEADLINE_TICKS_MAX)),
-    sentTo: null, sentAt: kernel.tick, sent: false, resent: false
+    sentTo: null,
+    sentAt: kernel.tick,
+    sent: false,
+    resent: false
   }
   if (error !== null) return endRequest(kernel, pending, { type: 'refused', error }, effects)
   kernel.pendingRequests.set(pending.id, pending)
@@ -46,7 +58,7 @@ export function submitRequest (
 }
 
 /** Why this node accepts no requests now; null when it does. */
-function unavailableError (kernel: Kernel): ErrorDetails | null {
+function unavailableError(kernel: Kernel): ErrorDetails | null {
   if (kernel.phase === 'fenced') return errorOf('HIVE_NOT_MEMBER', `${kernel.name} is not a member any more`)
   if (kernel.phase !== 'member') return errorOf('HIVE_NOT_MEMBER', `${kernel.name} has not joined yet`)
   if (kernel.stopping !== null) return errorOf('HIVE_AGENT_STOPPING', `${kernel.name} is shutting down`)
@@ -58,7 +70,7 @@ function unavailableError (kernel: Kernel): ErrorDetails | null {
  * The cluster keeps the latest answers of a session only (control/sessions.ts). So our own session may not
  * get too far ahead of its oldest pending command, or that command could not be repeated safely.
  */
-function sessionWindowError (kernel: Kernel, request: Request): ErrorDetails | null {
+function sessionWindowError(kernel: Kernel, request: Request): ErrorDetails | null {
   const more = ownDrafts(request, '').length
   if (more === 0) return null
   let oldest = kernel.sequence + 1
@@ -77,7 +89,7 @@ function sessionWindowError (kernel: Kernel, request: Request): ErrorDetails | n
 const ownDrafts = (request: Request, session: string): readonly Draft[] =>
   request.type === 'propose' ? request.drafts.filter(draft => draft.session === session) : []
 
-function withSessions (kernel: Kernel, request: Request): Request {
+function withSessions(kernel: Kernel, request: Request): Request {
   if (request.type !== 'propose') return request
   const drafts = request.drafts.map(
     (draft): Draft =>
@@ -86,7 +98,7 @@ function withSessions (kernel: Kernel, request: Request): Request {
   return { type: 'propose', drafts }
 }
 
-function sendToLeader (kernel: Kernel, pending: PendingRequest, effects: Effects): void {
+function sendToLeader(kernel: Kernel, pending: PendingRequest, effects: Effects): void {
   const leader = currentLeader(kernel)
   if (leader === null || (leader !== kernel.self && !kernel.open.has(leader))) return
   pending.sentTo = leader
@@ -101,8 +113,11 @@ function sendToLeader (kernel: Kernel, pending: PendingRequest, effects: Effects
 }
 
 /** Another agent sent a request, because it takes this node for the leader. */
-export function handlePeerRequest (
-  kernel: Kernel, from: NodeId, message: AskMessage & { type: 'ask' }, effects: Effects
+export function handlePeerRequest(
+  kernel: Kernel,
+  from: NodeId,
+  message: AskMessage & { type: 'ask' },
+  effects: Effects
 ): void {
   const requester: Requester = { type: 'peer', peer: from, id: message.id }
   if (kernel.leadsFrom === 0) {
@@ -117,7 +132,7 @@ export function handlePeerRequest (
   serveRequest(kernel, { requester, request: withActors(kernel, from, message.request), deadlineAt }, effects)
 }
 
-export function handlePeerAnswer (
+export function handlePeerAnswer(
   kernel: Kernel,
   from: NodeId,
   message: AskMessage & { type: 'answer' },
@@ -134,7 +149,7 @@ const isRefused = (answer: Answer): boolean =>
   answer.type === 'refused' || (answer.type === 'proposed' && answer.results.some(({ type }) => type === 'refused'))
 
 /** A leader was found: send it all pending requests. */
-export function forwardPending (kernel: Kernel, leader: NodeId, effects: Effects): void {
+export function forwardPending(kernel: Kernel, leader: NodeId, effects: Effects): void {
   kernel.leaderSeenAt = kernel.tick
   for (const pending of [...kernel.pendingRequests.values()]) {
     if (pending.sentTo === leader) continue
@@ -145,7 +160,7 @@ export function forwardPending (kernel: Kernel, leader: NodeId, effects: Effects
 }
 
 /** This node does not lead any more: the requests that it could not finish go back to their senders. */
-export function returnLeaderRequests (kernel: Kernel, leader: NodeId | null, effects: Effects): void {
+export function returnLeaderRequests(kernel: Kernel, leader: NodeId | null, effects: Effects): void {
   const error = errorOf('HIVE_NOT_LEADER', `${kernel.name} is not the leader any more`)
   const lost: Answer = { type: 'refused', error }
   for (const { requester } of kernel.heldRequests.splice(0)) answerRequester(kernel, requester, lost, effects)
@@ -163,12 +178,12 @@ export function returnLeaderRequests (kernel: Kernel, leader: NodeId | null, eff
 }
 
 /** A connection closed: requests sent over it may have been lost. */
-export function markUnsent (kernel: Kernel, peer: NodeId): void {
+export function markUnsent(kernel: Kernel, peer: NodeId): void {
   for (const pending of kernel.pendingRequests.values()) if (pending.sentTo === peer) pending.sentTo = null
 }
 
 /** Check the pending requests: send them, send them again, or end them with an error. */
-export function retryPending (kernel: Kernel, effects: Effects): void {
+export function retryPending(kernel: Kernel, effects: Effects): void {
   if (kernel.tick % SWEEP_TICKS !== 0) return
   for (const pending of [...kernel.pendingRequests.values()]) {
     const error = expiryError(kernel, pending)
@@ -183,7 +198,7 @@ const resendTicks = (request: Request): number =>
   request.type === 'propose' && isAppend(request.drafts) ? RESEND_EVENTS_TICKS : RESEND_TICKS
 
 /** A request waits through an election, even if the cluster counts as degraded meanwhile. */
-function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | null {
+function expiryError(kernel: Kernel, pending: PendingRequest): ErrorDetails | null {
   const { sent, deadlineAt } = pending
   const changed = changedOnFailure(pending)
   // A newcomer asks again by itself.
@@ -198,7 +213,7 @@ function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | n
 }
 
 /** The usual hint is to start the missing voters. */
-function degradedHint (kernel: Kernel): { readonly hint?: string } {
+function degradedHint(kernel: Kernel): { readonly hint?: string } {
   if (shutOutReporter(kernel) !== null) return { hint: 'Until then, run the command on another node.' }
   if (lowVoters(kernel).length === 0) return {}
   return { hint: 'Free some space on those disks, and start any missing voters (hivemind cp peers). Then try again.' }

@@ -50,7 +50,7 @@ const approvalNeedsSignatures = ({ joining }: Kernel): boolean =>
   (joining?.digest?.peers.filter(({ id }) => id === joining.signer).length ?? 0) > 1
 
 const approvingVoters = ({ phase, joining }: Kernel): readonly NodeId[] =>
-  phase === 'joining' ? joining?.digest?.voters ?? [] : []
+  phase === 'joining' ? (joining?.digest?.voters ?? []) : []
 
 /** Whether a node's own log counts. While a voter cannot sign, that of every member does. */
 const isLogBelieved = (kernel: Kernel, id: NodeId): boolean =>
@@ -58,10 +58,10 @@ const isLogBelieved = (kernel: Kernel, id: NodeId): boolean =>
   (isReplaying(kernel) ? !approvalNeedsSignatures(kernel) : isRaftPeer(kernel, id) || !needsSignatures(kernel))
 
 /** The nodes of which one must sign what a member sends; null if the member is believed itself. */
-export function signersFor (kernel: Kernel, from: NodeId): readonly NodeId[] | null {
+export function signersFor(kernel: Kernel, from: NodeId): readonly NodeId[] | null {
   if (isLogBelieved(kernel, from)) return null
-  const avoid = kernel.phase === 'joining' ? kernel.joining?.plan.avoid ?? [] : []
-  const believed = new Set([...approvingVoters(kernel), ...isReplaying(kernel) ? [] : raftPeers(kernel)])
+  const avoid = kernel.phase === 'joining' ? (kernel.joining?.plan.avoid ?? []) : []
+  const believed = new Set([...approvingVoters(kernel), ...(isReplaying(kernel) ? [] : raftPeers(kernel))])
   return [...believed].filter(id => id !== kernel.self && !avoid.includes(id)).slice(0, LIMITS.signersMax)
 }
 
@@ -74,8 +74,10 @@ export const isOutdatedPull = (kernel: Kernel, { purpose, from, signers }: Activ
  *
  * @returns this node if it is to answer; null if it knows no way
  */
-export function nextHop (
-  kernel: Kernel, asker: NodeId, { signers, hops }: Pick<RelayedPull, 'signers' | 'hops'>
+export function nextHop(
+  kernel: Kernel,
+  asker: NodeId,
+  { signers, hops }: Pick<RelayedPull, 'signers' | 'hops'>
 ): NodeId | null {
   const { self, open, mode, raft, pull } = kernel
   if (signers.includes(self)) return self
@@ -84,11 +86,11 @@ export function nextHop (
   const source = mode === 'raft' ? leaderOf(raft) : pull?.answered === true ? pull.from : null
   const own = source !== null && isUsable(source) ? source : null
   // This node's own source is known to work; another signer may be cut off from the leader.
-  return own !== null && signers.includes(own) ? own : upstreamOf(asker, signers.filter(isUsable)) ?? own
+  return own !== null && signers.includes(own) ? own : (upstreamOf(asker, signers.filter(isUsable)) ?? own)
 }
 
 /** A pull through a relay ended. The voters that this node asked for may have been replaced, so ask who votes. */
-export function leaveRelay (kernel: Kernel, from: NodeId, error: ErrorDetails | null, effects: Effects): void {
+export function leaveRelay(kernel: Kernel, from: NodeId, error: ErrorDetails | null, effects: Effects): void {
   const { tick, suspended, backoffUntil } = kernel
   if (suspended === null) queryPeer(from, effects)
   else queryVoters(kernel, kernel.open, effects) // It pulls from one member only, whose report is not enough.
@@ -107,4 +109,4 @@ export function leaveRelay (kernel: Kernel, from: NodeId, error: ErrorDetails | 
 
 /** Names of the members through which a forged log came lately. */
 export const forgingRelays = ({ forgedAt, tick, control }: Kernel): readonly string[] =>
-  [...forgedAt].flatMap(([id, at]) => tick - at < FORGER_REPORT_TICKS ? control.members.get(id)?.name ?? [] : [])
+  [...forgedAt].flatMap(([id, at]) => (tick - at < FORGER_REPORT_TICKS ? (control.members.get(id)?.name ?? []) : []))

@@ -5,7 +5,7 @@ import t from 'tap'
 import { collectableIndex } from '../../src/assignments/task-collection.ts'
 
 /** How many runs of a job can be deleted a month after they have ended in these states. */
-function collectable (states: ReadonlyArray<Task['state']>, paused = false): number {
+function collectable(states: ReadonlyArray<Task['state']>, paused = false): number {
   const control = start()
   control.jobs.set('j', { id: 'j', addedIndex: 0, paused } as CronJob)
   for (const [at, state] of states.entries()) {

@@ -10,14 +10,23 @@ import { clusterDisk, copyOf } from '../fixtures/disk.ts'
 import { draft } from '../fixtures/drafts.ts'
 
 const ROLE = {
-  role: 'lead', version: '1.0.0', source: { type: 'path', at: '/r' }, holders: 1, performs: [], requires: [],
-  bootstrapRequires: [], degraded: 'continue', watches: { members: false, resources: [] },
-  proposes: { events: [], resources: [], keys: [] }, config: {}, from: 0
+  role: 'lead',
+  version: '1.0.0',
+  source: { type: 'path', at: '/r' },
+  holders: 1,
+  performs: [],
+  requires: [],
+  bootstrapRequires: [],
+  degraded: 'continue',
+  watches: { members: false, resources: [] },
+  proposes: { events: [], resources: [], keys: [] },
+  config: {},
+  from: 0
 }
 
 class Site extends Cluster {
   /** @param eligible - the nodes of the role, of which the first gets it */
-  constructor (eligible: string, voters = 'abc', members = 'mn') {
+  constructor(eligible: string, voters = 'abc', members = 'mn') {
     super(() => undefined)
     const disk = clusterDisk([...voters].map(nodeId), [...members].map(nodeId), this.now)
     for (const id of voters + members) this.begin(nodeId(id), copyOf(disk), null).kernel.raft.leaseGrantTicks = ticks(0)
@@ -28,21 +37,34 @@ class Site extends Cluster {
     this.run(1)
   }
 
-  run (seconds: number): void {
+  run(seconds: number): void {
     for (let second = 0; second < seconds; second++) {
       for (const node of this.nodes.values()) this.give(node, { type: 'publish', facts: [linkFact(node.kernel)] })
       for (let tick = 0; tick < 50; tick++) this.tickAll()
     }
   }
 
-  cut (pairs: string, seconds: number): void {
+  cut(pairs: string, seconds: number): void {
     for (const pair of pairs.split(' ')) this.setLink([...pair], false)
     this.run(seconds)
   }
 
-  holder (on = 'a'): string { return grantsOf(this.at(on).kernel.control, 'lead').map(({ member }) => member).join() }
-  links (on: string): string { return brokenLinks(this.at(on).kernel).map(one => one.voter + one.member).sort().join() }
-  leaders (on: string): string { return this.at(on).kernel.leaders.map(({ leader }) => leader).join() }
+  holder(on = 'a'): string {
+    return grantsOf(this.at(on).kernel.control, 'lead')
+      .map(({ member }) => member)
+      .join()
+  }
+  links(on: string): string {
+    return brokenLinks(this.at(on).kernel)
+      .map(one => one.voter + one.member)
+      .sort()
+      .join()
+  }
+  leaders(on: string): string {
+    return this.at(on)
+      .kernel.leaders.map(({ leader }) => leader)
+      .join()
+  }
 }
 
 t.test('a role moves after 15 seconds without contact, and its former holder learns that', async t => {
@@ -75,11 +97,17 @@ t.test('a role does not move to a node that is cut off too, and such nodes cause
 t.test('every voter knows the broken links until they are repaired, and a member its own', async t => {
   const site = new Site('a')
   site.cut('ac bm', 10)
-  t.strictSame([...'abcmn'].map(on => site.links(on)), ['ac,bm', 'ac,bm', 'ac,bm', 'bm', ''])
+  t.strictSame(
+    [...'abcmn'].map(on => site.links(on)),
+    ['ac,bm', 'ac,bm', 'ac,bm', 'bm', '']
+  )
   t.equal(degradedReason(site.at('c').kernel), 'c does not reach the leader a, which other voters follow')
   site.setLink(['a', 'c'], true)
   site.tickAll()
-  t.strictSame([...'abc'].map(on => site.links(on)), ['bm', 'bm', 'bm'])
+  t.strictSame(
+    [...'abc'].map(on => site.links(on)),
+    ['bm', 'bm', 'bm']
+  )
 })
 
 t.test('a voter that fetches the log from another one does not take that for contact with the leader', async t => {
@@ -102,7 +130,10 @@ t.test('voters that are down have no broken links, although no quorum can record
 })
 
 t.test('a leader that is cut off from a voter hands over once, and only to a voter that reaches all', async t => {
-  for (const [pairs, leaders] of [['ac', 'a,b'], ['ac bm', 'a']] as const) {
+  for (const [pairs, leaders] of [
+    ['ac', 'a,b'],
+    ['ac bm', 'a']
+  ] as const) {
     const site = new Site('c', 'abc', 'm')
     site.cut(pairs, 81)
     t.equal(site.leaders('b'), leaders, pairs)
@@ -110,7 +141,11 @@ t.test('a leader that is cut off from a voter hands over once, and only to a vot
 })
 
 t.test('a leader behind NAT that a member does not reach hands over to a voter that is not behind NAT', async t => {
-  for (const [behindNat, pairs, leaders] of [['ab', 'am', 'a,c'], ['abc', 'am', 'a'], ['a', 'bm', 'a']] as const) {
+  for (const [behindNat, pairs, leaders] of [
+    ['ab', 'am', 'a,c'],
+    ['abc', 'am', 'a'],
+    ['a', 'bm', 'a']
+  ] as const) {
     const site = new Site('c', 'abc', 'm')
     site.give(site.at('a'), { type: 'behind-nat', members: [...behindNat].map(nodeId) })
     site.cut(pairs, 41)
@@ -128,7 +163,11 @@ t.test('the only voter that reaches a majority is elected, although what it lack
     site.setLink(['b', id], true)
   }
   site.run(7)
-  t.strictSame([...'abcd'].filter(id => !hasLostQuorum(site.at(id).kernel)), [], 'until then, no node claims a quorum')
+  t.strictSame(
+    [...'abcd'].filter(id => !hasLostQuorum(site.at(id).kernel)),
+    [],
+    'until then, no node claims a quorum'
+  )
   site.run(5)
   t.equal(site.leaders('c'), 'a,b')
 })

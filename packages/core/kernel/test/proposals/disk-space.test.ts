@@ -8,18 +8,31 @@ import { events, Writers } from '../fixtures/writers.ts'
 const one = (type: string, body: unknown) => [draft(type, body, {}, 0)]
 const note = (id: string) => ({ id, kind: 'note', name: id, definition: {}, tags: {}, parent: '', keys: [] })
 
-function report (cluster: Writers, nodes: string, isLow = true): void {
+function report(cluster: Writers, nodes: string, isLow = true): void {
   for (const id of nodes) cluster.give(cluster.at(id), { type: 'publish', facts: [spaceFact(isLow)] })
   cluster.run(2)
 }
 
 /** @returns a function that makes a write of the role on a node */
-function enableRole (cluster: Writers, role: string, source: object) {
-  cluster.write('a', one('role-enabled', {
-    role, version: '1.0.0', source, holders: 0, performs: [], requires: [], bootstrapRequires: [], members: [],
-    degraded: 'continue', watches: { members: false, resources: [] }, config: {}, from: 0,
-    proposes: { events: ['*'], resources: ['note'], keys: [] }
-  }))
+function enableRole(cluster: Writers, role: string, source: object) {
+  cluster.write(
+    'a',
+    one('role-enabled', {
+      role,
+      version: '1.0.0',
+      source,
+      holders: 0,
+      performs: [],
+      requires: [],
+      bootstrapRequires: [],
+      members: [],
+      degraded: 'continue',
+      watches: { members: false, resources: [] },
+      config: {},
+      from: 0,
+      proposes: { events: ['*'], resources: ['note'], keys: [] }
+    })
+  )
   return (member: string, type: string, body: unknown) => {
     const fence = fenceOf(cluster.at('a').kernel.control, role, cluster.at(member).id)
     return cluster.write(member, one('role-wrote', { role, member, fence, fact: { type, body } }))
@@ -31,7 +44,10 @@ t.test('events are refused while a majority of the voters is low on space, whoev
   report(cluster, 'am')
   t.equal(cluster.write('m', events(1)), 'written')
   report(cluster, 'c')
-  t.strictSame([...'abm'].map(from => cluster.write(from, events(1))), Array(3).fill('HIVE_LOW_SPACE'))
+  t.strictSame(
+    [...'abm'].map(from => cluster.write(from, events(1))),
+    Array(3).fill('HIVE_LOW_SPACE')
+  )
   t.match([...cluster.answers.values()].at(-1), { error: { changed: 'no', message: /voters a, c are nearly full/ } })
   report(cluster, 'a', false)
   t.equal(cluster.write('m', events(1)), 'written')
@@ -42,10 +58,12 @@ t.test('voters still write resources and keys, and other nodes only remove them'
   const cluster = new Writers()
   cluster.write('m', one('resource-created', note('old')))
   report(cluster, 'abc')
-  const writes = (from: string) => [
-    one('resource-created', note(from)), one('resource-changed', { ...note('old'), from: 1 }),
-    one('key-claimed', { key: `port-tcp/${from}`, holder: from })
-  ].map(drafts => cluster.write(from, drafts))
+  const writes = (from: string) =>
+    [
+      one('resource-created', note(from)),
+      one('resource-changed', { ...note('old'), from: 1 }),
+      one('key-claimed', { key: `port-tcp/${from}`, holder: from })
+    ].map(drafts => cluster.write(from, drafts))
   t.strictSame(writes('m'), Array(3).fill('HIVE_LOW_SPACE'))
   t.strictSame(writes('b'), Array(3).fill('written'))
   t.equal(cluster.write('m', one('resource-removed', { id: 'old', from: 2 })), 'written')

@@ -12,7 +12,7 @@ t.test('a draft that fits into no entry is refused, and the others of its reques
   Object.assign(kernel, {
     tools: {
       ...kernel.tools,
-      encodeEnvelope (envelope: Envelope) {
+      encodeEnvelope(envelope: Envelope) {
         if (Object(envelope.body).payload !== 'too large') return encodeEnvelope(envelope)
         throw new HivemindError(errorLike('HIVE_WIRE_TOO_LARGE', 'it has too many bytes'))
       }

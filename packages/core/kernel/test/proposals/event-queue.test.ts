@@ -17,7 +17,10 @@ t.test('another write passes the waiting events, which keep their order', async 
   const admin = cluster.send('a', setting)
   cluster.run(3)
   t.equal(cluster.outcome(admin), first + WINDOW)
-  t.strictSame(bulk.map(id => cluster.outcome(id)), [first, first + WINDOW + 1, first + 2 * WINDOW + 1])
+  t.strictSame(
+    bulk.map(id => cluster.outcome(id)),
+    [first, first + WINDOW + 1, first + 2 * WINDOW + 1]
+  )
 })
 
 t.test('the window is also limited in bytes', async t => {
@@ -33,7 +36,8 @@ t.test('a full queue refuses new events, but never the repetition of one that is
   const cluster = new Writers()
   const first = cluster.send('a', events(WINDOW, null, 'first'))
   const batches = Array.from({ length: Math.floor(LIMITS.proposalsPendingMax / WINDOW) + 1 }, (_, at) =>
-    cluster.send('a', events(WINDOW, null, `later-${at}`)))
+    cluster.send('a', events(WINDOW, null, `later-${at}`))
+  )
   const repeated = cluster.send('a', events(WINDOW, null, 'first'))
   t.equal(cluster.outcome(batches.at(-1)), 'HIVE_BUSY')
   cluster.run(3)
@@ -68,11 +72,30 @@ t.test('events whose sender has given up are not appended later', async t => {
 
 t.test('an event that follows a declaration is checked against it, although that is not applied yet', async t => {
   const cluster = new Writers('abc', '0.1.7')
-  const enable = (role: string, more = {}) => cluster.send('a', [draft('role-enabled', {
-    role, version: '1.0.0', source: { type: 'path', at: '/r' }, holders: 0, members: [], performs: [], requires: [],
-    bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] }, config: {}, from: 0,
-    proposes: { events: ['tick'], resources: [], keys: [] }, ...more
-  }, {}, 0)])
+  const enable = (role: string, more = {}) =>
+    cluster.send('a', [
+      draft(
+        'role-enabled',
+        {
+          role,
+          version: '1.0.0',
+          source: { type: 'path', at: '/r' },
+          holders: 0,
+          members: [],
+          performs: [],
+          requires: [],
+          bootstrapRequires: [],
+          degraded: 'stop',
+          watches: { members: false, resources: [] },
+          config: {},
+          from: 0,
+          proposes: { events: ['tick'], resources: [], keys: [] },
+          ...more
+        },
+        {},
+        0
+      )
+    ])
   const other = enable('other')
   cluster.run(3)
   const fact = { type: 'event-appended', body: { event: 'tick', payload: {} } }
@@ -81,7 +104,10 @@ t.test('an event that follows a declaration is checked against it, although that
   const racing = [cluster.send('m', [ofRole]), cluster.send('m', events(1, {})), cluster.send('b', events(1, {}))]
   cluster.deliverRequests()
   cluster.run(3)
-  t.strictSame(racing.map(id => cluster.outcome(id)), Array(3).fill('HIVE_EVENT_FORBIDDEN'))
+  t.strictSame(
+    racing.map(id => cluster.outcome(id)),
+    Array(3).fill('HIVE_EVENT_FORBIDDEN')
+  )
 })
 
 t.test('a declaration that is refused holds back no events', async t => {

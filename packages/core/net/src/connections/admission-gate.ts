@@ -8,14 +8,17 @@ import { HandshakeQueue } from './handshake-queue.ts'
 import type { Peer, PeerConnections } from './peer-connections.ts'
 
 /** Lets each inbound connection wait for its turn before the handshake. */
-export function connectionGate (peers: PeerConnections): ConnectionGater {
+export function connectionGate(peers: PeerConnections): ConnectionGater {
   const handshakes = new HandshakeQueue(host => peers.isMemberHost(host))
-  return { denyInboundConnection: async connection => !await handshakes.wait(connection) }
+  return { denyInboundConnection: async connection => !(await handshakes.wait(connection)) }
 }
 
 /** @returns the peer of a new inbound stream; undefined if it is not admitted, in which case the stream is reset */
-export function admittedPeer (
-  stream: Stream, connection: Connection, peers: PeerConnections, events: NetEvents
+export function admittedPeer(
+  stream: Stream,
+  connection: Connection,
+  peers: PeerConnections,
+  events: NetEvents
 ): Peer | undefined {
   const id = peerIdOf(connection)
   const peer = peers.find(id)

@@ -12,10 +12,16 @@ import { toMultiaddr } from '../addresses.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { Peer, PeerConnections } from './peer-connections.ts'
 
-interface BulkConnection { readonly dialled: Promise<Connection | undefined>, users: number }
+interface BulkConnection {
+  readonly dialled: Promise<Connection | undefined>
+  users: number
+}
 
 /** A connection to pull on, if there is one. Call `release` when the pull is over. */
-export interface Lease { readonly connection: Connection | undefined, release (): void }
+export interface Lease {
+  readonly connection: Connection | undefined
+  release(): void
+}
 
 export type Dialer = Pick<Libp2p, 'dial'>
 
@@ -23,20 +29,22 @@ export class BulkConnections {
   readonly #peers: Pick<PeerConnections, 'connections' | 'first'>
   readonly #connections = new Map<NodeId, BulkConnection>()
 
-  constructor (peers: Pick<PeerConnections, 'connections' | 'first'>) { this.#peers = peers }
+  constructor(peers: Pick<PeerConnections, 'connections' | 'first'>) {
+    this.#peers = peers
+  }
 
   /** The connection that everything else uses. */
-  shared (peer: Peer): Lease {
+  shared(peer: Peer): Lease {
     return { connection: peer.open ? this.#peers.first(peer.id) : undefined, release: () => {} }
   }
 
   /** @throws the reason of `signal`, even while dialling */
-  async acquire (node: Dialer, peer: Peer, signal: AbortSignal): Promise<Lease> {
-    return await this.separate(node, peer, NET_LIMITS.bulkConnectionWaitMs, signal) ?? this.shared(peer)
+  async acquire(node: Dialer, peer: Peer, signal: AbortSignal): Promise<Lease> {
+    return (await this.separate(node, peer, NET_LIMITS.bulkConnectionWaitMs, signal)) ?? this.shared(peer)
   }
 
   /** Like `acquire`. @returns null instead of the shared connection */
-  async separate (node: Dialer, peer: Peer, waitMs: number, signal: AbortSignal): Promise<Lease | null> {
+  async separate(node: Dialer, peer: Peer, waitMs: number, signal: AbortSignal): Promise<Lease | null> {
     const bulk = this.#connections.get(peer.id) ?? this.#dial(node, peer)
     const release = (): void => this.#release(peer.id, bulk)
     bulk.users++
@@ -52,15 +60,17 @@ export class BulkConnections {
     return null
   }
 
-  #dial (node: Dialer, peer: Peer): BulkConnection {
+  #dial(node: Dialer, peer: Peer): BulkConnection {
     const bulk: BulkConnection = { dialled: this.#connect(node, peer), users: 0 }
     this.#connections.set(peer.id, bulk)
     // After a failure the next pull dials again.
-    void bulk.dialled.then(connection => { if (connection === undefined) this.#forget(peer.id, bulk) })
+    void bulk.dialled.then(connection => {
+      if (connection === undefined) this.#forget(peer.id, bulk)
+    })
     return bulk
   }
 
-  #release (id: NodeId, bulk: BulkConnection): void {
+  #release(id: NodeId, bulk: BulkConnection): void {
     if (--bulk.users > 0) return
     void bulk.dialled.then(connection => {
       if (bulk.users > 0) return // Another pull began while it was dialled.
@@ -69,12 +79,12 @@ export class BulkConnections {
     })
   }
 
-  #forget (id: NodeId, bulk: BulkConnection): void {
+  #forget(id: NodeId, bulk: BulkConnection): void {
     if (this.#connections.get(id) === bulk) this.#connections.delete(id)
   }
 
   /** @returns undefined if the dial fails, or if libp2p returns a connection that is already in use */
-  async #connect (node: Dialer, peer: Peer): Promise<Connection | undefined> {
+  async #connect(node: Dialer, peer: Peer): Promise<Connection | undefined> {
     const inUse = new Set(this.#peers.connections(peer.id))
     const addresses = peer.options.addresses.map(text => toMultiaddr(text, peer.id))
     if (addresses.length === 0) return undefined
@@ -89,8 +99,10 @@ export class BulkConnections {
 }
 
 /** The value of a promise, or undefined after a time. @throws the reason of `signal` */
-export async function within<Value> (
-  value: Promise<Value>, ms: number, signal: AbortSignal
+export async function within<Value>(
+  value: Promise<Value>,
+  ms: number,
+  signal: AbortSignal
 ): Promise<Value | undefined> {
   signal.throwIfAborted()
   const { promise, resolve, reject } = Promise.withResolvers<Value | undefined>()

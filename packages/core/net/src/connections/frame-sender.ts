@@ -29,14 +29,14 @@ export class FrameSender {
   #backoffMs: number = NET_LIMITS.dialBackoffMsMin
 
   /** @param connection - finds the connection to use */
-  constructor (protocol: FrameProtocol, connection: () => Connection | undefined, counters: PeerCounters) {
+  constructor(protocol: FrameProtocol, connection: () => Connection | undefined, counters: PeerCounters) {
     this.#protocol = protocol
     this.#connection = connection
     this.#counters = counters
   }
 
   /** @returns false when the frame was dropped */
-  send (frame: Uint8Array): boolean {
+  send(frame: Uint8Array): boolean {
     const size = frame.byteLength + HEADER_BYTES
     const waiting = this.#queuedBytes + (this.#stream?.writeBufferLength ?? 0)
     const sizeIsValid = frame.byteLength > 0 && frame.byteLength <= LIMITS.frameBytesMax
@@ -51,7 +51,7 @@ export class FrameSender {
   }
 
   /** The peer was disconnected: drop everything. */
-  reset (): void {
+  reset(): void {
     this.#drop()
     this.#stream?.abort(new Error('the peer was disconnected'))
     this.#stream = undefined
@@ -61,7 +61,7 @@ export class FrameSender {
   }
 
   /** The first frames leave after the current task, later ones together at the end of the turn. */
-  #schedule (): void {
+  #schedule(): void {
     if (this.#scheduled) return
     this.#scheduled = true
     queueMicrotask(() => this.#flush())
@@ -71,7 +71,7 @@ export class FrameSender {
     })
   }
 
-  #flush (): void {
+  #flush(): void {
     const connection = this.#connection()
     const transport = connection === undefined ? undefined : frameTransport(connection)
     if (transport !== undefined) return this.#flushTo(transport)
@@ -84,7 +84,7 @@ export class FrameSender {
     this.#flushing = false
   }
 
-  #flushTo (transport: FrameTransport): void {
+  #flushTo(transport: FrameTransport): void {
     while (this.#queue.length > 0 && transport.writable && transport.bufferedBytes < NET_LIMITS.writeAheadBytes)
       transport.send(this.#protocol, this.#takeBatch())
     if (this.#queue.length === 0 || this.#full === transport) return
@@ -97,7 +97,7 @@ export class FrameSender {
     })
   }
 
-  #takeBatch (): readonly Uint8Array[] {
+  #takeBatch(): readonly Uint8Array[] {
     let bytes = 0
     let count = 0
     while (count < this.#queue.length && (count === 0 || bytes < NET_LIMITS.batchBytes)) {
@@ -110,7 +110,7 @@ export class FrameSender {
     return this.#queue.splice(0, count)
   }
 
-  async #open (): Promise<void> {
+  async #open(): Promise<void> {
     if (this.#opening || this.#queue.length === 0) return
     const connection = this.#connection()
     if (connection === undefined || performance.now() < this.#openAfter) return this.#drop()
@@ -128,9 +128,12 @@ export class FrameSender {
     if (this.#stream !== undefined) this.#flush()
   }
 
-  #use (stream: Stream): void {
+  #use(stream: Stream): void {
     this.#stream = stream
-    const flush = (): void => queueMicrotask(() => { if (this.#stream === stream) this.#flush() })
+    const flush = (): void =>
+      queueMicrotask(() => {
+        if (this.#stream === stream) this.#flush()
+      })
     const openedAt = performance.now()
     stream.addEventListener('drain', flush)
     stream.addEventListener('idle', flush)
@@ -143,13 +146,13 @@ export class FrameSender {
   }
 
   /** Frames in flight are lost; senders that need an answer send again. The next stream is opened after a pause. */
-  #onStreamLost (): void {
+  #onStreamLost(): void {
     this.#drop()
     this.#openAfter = performance.now() + this.#backoffMs
     this.#backoffMs = Math.min(this.#backoffMs * 2, NET_LIMITS.streamBackoffMsMax)
   }
 
-  #drop (): void {
+  #drop(): void {
     this.#counters.framesDropped += this.#queue.length
     this.#queue = []
     this.#queuedBytes = 0

@@ -40,10 +40,12 @@ export class HandshakeQueue {
   #isBeginning = false
 
   /** @param isMemberHost - gets an address in the form of `canonicalIp` */
-  constructor (isMemberHost: (host: string) => boolean) { this.#isMemberHost = isMemberHost }
+  constructor(isMemberHost: (host: string) => boolean) {
+    this.#isMemberHost = isMemberHost
+  }
 
   /** Wait for the turn of a new connection. @returns false if it must be closed instead */
-  async wait (connection: MultiaddrConnection): Promise<boolean> {
+  async wait(connection: MultiaddrConnection): Promise<boolean> {
     const host = canonicalIp(connection.remoteAddr.getComponents()[0]?.value ?? '')
     // A member's address is a source of its own, because strangers may live in the same IPv6 network.
     const [source, group] = this.#isMemberHost(host) ? [host, this.#members] : [sourceOf(host), this.#others]
@@ -66,20 +68,20 @@ export class HandshakeQueue {
   }
 
   /** The larger group loses a connection, so each keeps half of the places however many sources the other has. */
-  #enforceLimit (): void {
+  #enforceLimit(): void {
     const [members, others] = [this.#members.waiting, this.#others.waiting]
     if (members.size + others.size <= NET_LIMITS.waitingMax) return
     const evicted = (members.size > others.size ? members : others).nextToEvict()
     if (evicted !== undefined) this.#end(evicted, false)
   }
 
-  #enqueue (waiting: Waiting): void {
+  #enqueue(waiting: Waiting): void {
     if (!waiting.group.waiting.has(waiting)) return
     waiting.group.ready.add(waiting, waiting.source)
     if (!this.#isBeginning) void this.#beginAll()
   }
 
-  async #beginAll (): Promise<void> {
+  async #beginAll(): Promise<void> {
     this.#isBeginning = true
     while (this.#members.ready.size + this.#others.ready.size > 0) {
       this.#beginNext()
@@ -89,7 +91,7 @@ export class HandshakeQueue {
   }
 
   /** Begin one handshake. On the way, close the connections whose clients would give up in the middle of theirs. */
-  #beginNext (): void {
+  #beginNext(): void {
     const [members, others] = [this.#members.ready, this.#others.ready]
     const [first, second] = this.#isMembersTurn ? [members, others] : [others, members]
     this.#isMembersTurn = !this.#isMembersTurn
@@ -100,7 +102,7 @@ export class HandshakeQueue {
     }
   }
 
-  #end (waiting: Waiting, mayBegin: boolean): void {
+  #end(waiting: Waiting, mayBegin: boolean): void {
     waiting.group.waiting.delete(waiting)
     waiting.group.ready.delete(waiting)
     waiting.resolve(mayBegin)

@@ -16,7 +16,7 @@ import { StrangerConnections } from './stranger-connections.ts'
 export interface FrameSource {
   readonly connection: Connection
   /** The peer continues on a newer one. Frames that still arrive here must be ignored. */
-  supersede (): void
+  supersede(): void
 }
 
 export interface Peer {
@@ -46,8 +46,12 @@ export type OnDisconnected = (peer: Peer, isNew: boolean) => void
 const hostOf = ({ remoteAddr }: Connection): string => splitAddress(remoteAddr.toString()).host
 
 /** None for an invalid address, which the dialer reports. */
-function advertisedHost (address: string): string[] {
-  try { return [canonicalIp(parsePeerAddress(address).host)] } catch { return [] }
+function advertisedHost(address: string): string[] {
+  try {
+    return [canonicalIp(parsePeerAddress(address).host)]
+  } catch {
+    return []
+  }
 }
 
 export class PeerConnections {
@@ -67,59 +71,76 @@ export class PeerConnections {
   #stopped = false
   #revision = 0
 
-  constructor (events: NetEvents, strangerTimeoutMs: number, onDisconnected: OnDisconnected) {
+  constructor(events: NetEvents, strangerTimeoutMs: number, onDisconnected: OnDisconnected) {
     this.#events = events
-    this.#strangerConnections =
-      new StrangerConnections(strangerTimeoutMs, ({ remotePeer }) => this.isAdmitted(nodeId(remotePeer.toString())))
+    this.#strangerConnections = new StrangerConnections(strangerTimeoutMs, ({ remotePeer }) =>
+      this.isAdmitted(nodeId(remotePeer.toString()))
+    )
     this.#onDisconnected = onDisconnected
   }
 
-  all (): IterableIterator<Peer> { return this.#peers.values() }
-  find (id: NodeId): Peer | undefined { return this.#peers.get(id) }
-  isAdmitted (id: NodeId): boolean { return this.#peers.get(id)?.options.admitted === true }
-  isBehindNat (id: NodeId): boolean { return this.#behindNat.has(id) }
-  counters (id: NodeId): PeerCounters { return this.#peers.get(id)?.counters ?? this.strangers }
+  all(): IterableIterator<Peer> {
+    return this.#peers.values()
+  }
+  find(id: NodeId): Peer | undefined {
+    return this.#peers.get(id)
+  }
+  isAdmitted(id: NodeId): boolean {
+    return this.#peers.get(id)?.options.admitted === true
+  }
+  isBehindNat(id: NodeId): boolean {
+    return this.#behindNat.has(id)
+  }
+  counters(id: NodeId): PeerCounters {
+    return this.#peers.get(id)?.counters ?? this.strangers
+  }
 
   /** The sender of a protocol to a peer. Undefined for an unknown peer. */
-  sender (id: NodeId, protocol: FrameProtocol): FrameSender | undefined {
+  sender(id: NodeId, protocol: FrameProtocol): FrameSender | undefined {
     const peer = this.#peers.get(id)
     if (peer === undefined) return undefined
-    const connection = (): Connection | undefined => this.isAdmitted(id) ? this.first(id) : undefined
+    const connection = (): Connection | undefined => (this.isAdmitted(id) ? this.first(id) : undefined)
     peer.senders[protocol] ??= new FrameSender(protocol, connection, peer.counters)
     return peer.senders[protocol]
   }
 
   /** The open connections of a peer, oldest first. */
-  connections (id: NodeId): Connection[] {
-    return [...this.#connections.get(id) ?? []].filter(connection => this.#isUsable(connection))
+  connections(id: NodeId): Connection[] {
+    return [...(this.#connections.get(id) ?? [])].filter(connection => this.#isUsable(connection))
   }
 
   /** The connection that frames to a peer use: the oldest open one. */
-  first (id: NodeId): Connection | undefined { return this.connections(id)[0] }
+  first(id: NodeId): Connection | undefined {
+    return this.connections(id)[0]
+  }
 
-  #isUsable (connection: Connection): boolean { return connection.status === 'open' && !this.#closing.has(connection) }
+  #isUsable(connection: Connection): boolean {
+    return connection.status === 'open' && !this.#closing.has(connection)
+  }
 
   /** Close a connection after everything has been sent. */
-  closeWhenSent (connection: Connection): void {
+  closeWhenSent(connection: Connection): void {
     this.#closing.add(connection)
     connection.close().catch((error: Error) => connection.abort(error))
   }
 
-  markSuperseded (connection: Connection): void { this.#superseded.add(connection) }
+  markSuperseded(connection: Connection): void {
+    this.#superseded.add(connection)
+  }
 
   /**
    * The frames of a peer come on another connection now. Behind NAT, its router has dropped the earlier one without
    * telling this end, and all that came from its former address. Our frames would be lost there until a keepalive
    * fails.
    */
-  closeDroppedByRouter (id: NodeId, earlier: Connection, present: Connection): void {
+  closeDroppedByRouter(id: NodeId, earlier: Connection, present: Connection): void {
     if (!this.isBehindNat(id) || earlier === present) return
     for (const connection of this.connections(id))
       if (connection === earlier || hostOf(connection) !== hostOf(present))
         connection.abort(new Error('the router of the peer has dropped this connection'))
   }
 
-  setBehindNat (nodes: ReadonlySet<NodeId>): void {
+  setBehindNat(nodes: ReadonlySet<NodeId>): void {
     const before = this.#behindNat
     this.#behindNat = nodes
     for (const id of before) {
@@ -129,13 +150,16 @@ export class PeerConnections {
   }
 
   /** Whether an admitted peer advertises this IP address. @param host - in the form of `canonicalIp` */
-  isMemberHost (host: string): boolean {
-    this.#memberHosts ??= new Set([...this.#peers.values()]
-      .flatMap(({ options }) => options.admitted ? options.addresses.flatMap(advertisedHost) : []))
+  isMemberHost(host: string): boolean {
+    this.#memberHosts ??= new Set(
+      [...this.#peers.values()].flatMap(({ options }) =>
+        options.admitted ? options.addresses.flatMap(advertisedHost) : []
+      )
+    )
     return this.#memberHosts.has(host)
   }
 
-  setPeers (all: readonly PeerOptions[]): void {
+  setPeers(all: readonly PeerOptions[]): void {
     const wasEmpty = this.#peers.size === 0
     const added = new Set<Peer>()
     this.#revision++
@@ -159,21 +183,21 @@ export class PeerConnections {
   /**
    * The host of a peer has another address: connections with the earlier one are dead, which a keepalive finds late.
    */
-  #closeMoved ({ id, options: { addresses } }: Peer, before: readonly string[]): void {
+  #closeMoved({ id, options: { addresses } }: Peer, before: readonly string[]): void {
     const hosts = new Set(addresses.map(address => splitAddress(address).host))
     const left = before.map(address => splitAddress(address).host).filter(host => !hosts.has(host))
     for (const connection of left.length === 0 ? [] : this.connections(id))
       if (left.includes(hostOf(connection))) connection.abort(new Error('the peer has moved to another address'))
   }
 
-  #removeOthers (): void {
+  #removeOthers(): void {
     const removed = [...this.#peers.values()].filter(peer => peer.revision !== this.#revision)
     for (const peer of removed) this.#peers.delete(peer.id)
     for (const peer of removed) if (peer.options.admitted) this.#disconnect(peer)
   }
 
   /** The handshake of a connection is complete. */
-  connected (connection: Connection): void {
+  connected(connection: Connection): void {
     if (this.#stopped) return connection.abort(new Error('the agent is stopping'))
     const id = nodeId(connection.remotePeer.toString())
     const connections = this.#connections.get(id) ?? new Set()
@@ -186,19 +210,19 @@ export class PeerConnections {
   }
 
   /** The peer has closed its end. libp2p may take longer to close the connection. */
-  markEnded (connection: Connection): void {
+  markEnded(connection: Connection): void {
     this.#closing.add(connection)
     const peer = this.#peers.get(nodeId(connection.remotePeer.toString()))
     if (peer !== undefined) this.#refresh(peer)
   }
 
   /** @returns whether it was the last connection of the peer */
-  disconnected (connection: Connection): boolean {
+  disconnected(connection: Connection): boolean {
     const id = nodeId(connection.remotePeer.toString())
     const connections = this.#connections.get(id)
     connections?.delete(connection)
     // If another process with the same identity replaced these connections and has ended, the peer has to reconnect.
-    for (const other of [...connections ?? []])
+    for (const other of [...(connections ?? [])])
       if (this.#superseded.has(other)) other.abort(new Error('the connection that replaced this one was closed'))
     const peer = this.#peers.get(id)
     if (peer !== undefined) this.#refresh(peer)
@@ -209,22 +233,22 @@ export class PeerConnections {
   }
 
   /** Close every connection, and accept no new one. Calls `onClosed` for each open peer. */
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     for (const peer of this.#peers.values()) this.#disconnect(peer)
     for (const id of [...this.#connections.keys()]) this.abort(id, 'the agent is stopping')
   }
 
   /** Close the connections of all peers, which are then dialled again. */
-  reconnect (): void {
+  reconnect(): void {
     for (const id of [...this.#connections.keys()]) this.abort(id, 'the address of this node has changed')
   }
 
-  abort (id: NodeId, why: string): void {
-    for (const connection of [...this.#connections.get(id) ?? []]) connection.abort(new Error(why))
+  abort(id: NodeId, why: string): void {
+    for (const connection of [...(this.#connections.get(id) ?? [])]) connection.abort(new Error(why))
   }
 
-  #add (options: PeerOptions): Peer {
+  #add(options: PeerOptions): Peer {
     const peer: Peer = {
       id: options.id,
       options,
@@ -245,7 +269,7 @@ export class PeerConnections {
   }
 
   /** Update `open`, and report a change. */
-  #refresh (peer: Peer): void {
+  #refresh(peer: Peer): void {
     const open = peer.options.admitted && this.first(peer.id) !== undefined
     if (open === peer.open) return
     if (!open) return this.#close(peer)
@@ -256,7 +280,7 @@ export class PeerConnections {
     this.#events.onOpened(peer.id)
   }
 
-  #close (peer: Peer): void {
+  #close(peer: Peer): void {
     peer.open = false
     peer.refused = true
     peer.rttMs = undefined
@@ -266,7 +290,7 @@ export class PeerConnections {
   }
 
   /** The peer is no longer admitted. `onClosed` comes first, so that no frame follows it. */
-  #disconnect (peer: Peer): void {
+  #disconnect(peer: Peer): void {
     if (peer.open) this.#close(peer)
     this.abort(peer.id, 'the peer is no longer admitted')
   }

@@ -8,20 +8,23 @@ export class StrangerConnections {
   readonly #isAdmitted: (connection: Connection) => boolean
   readonly #inbound = new FairQueue<Connection>()
 
-  constructor (timeoutMs: number, isAdmitted: (connection: Connection) => boolean) {
+  constructor(timeoutMs: number, isAdmitted: (connection: Connection) => boolean) {
     this.#timeoutMs = timeoutMs
     this.#isAdmitted = isAdmitted
   }
 
-  add (connection: Connection, host: string): void {
+  add(connection: Connection, host: string): void {
     const { joinTimeoutMsMax, joinLingerMs } = NET_LIMITS
     const isInbound = connection.direction === 'inbound'
     if (isInbound && !this.#makeRoom(sourceOf(host))) return connection.abort(new Error('too many strangers'))
     if (isInbound) this.#inbound.add(connection, sourceOf(host))
-    setTimeout(() => {
-      this.#inbound.delete(connection)
-      if (!this.#isAdmitted(connection)) connection.abort(new Error('the peer was not admitted in time'))
-    }, isInbound ? this.#timeoutMs : joinTimeoutMsMax + joinLingerMs).unref()
+    setTimeout(
+      () => {
+        this.#inbound.delete(connection)
+        if (!this.#isAdmitted(connection)) connection.abort(new Error('the peer was not admitted in time'))
+      },
+      isInbound ? this.#timeoutMs : joinTimeoutMsMax + joinLingerMs
+    ).unref()
   }
 
   /**
@@ -30,7 +33,7 @@ export class StrangerConnections {
    *
    * @returns whether there is a place
    */
-  #makeRoom (source: string): boolean {
+  #makeRoom(source: string): boolean {
     for (const one of this.#inbound.items())
       if (one.status !== 'open' || this.#isAdmitted(one)) this.#inbound.delete(one)
     if (this.#inbound.size < NET_LIMITS.strangersMax) return true

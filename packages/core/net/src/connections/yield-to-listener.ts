@@ -7,7 +7,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import { NET_LIMITS } from '../limits.ts'
 
 /** Let the listener accept some connections. Call it between two dials or handshakes. It takes no time when idle. */
-export async function yieldToListener (): Promise<void> {
+export async function yieldToListener(): Promise<void> {
   const endsAt = performance.now() + NET_LIMITS.yieldMsMax
   for (let count = 0; count < NET_LIMITS.yieldIterations && performance.now() < endsAt; count++) await nextIteration()
 }

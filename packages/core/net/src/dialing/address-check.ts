@@ -16,27 +16,35 @@ export class AddressCheck {
   readonly #peers: PeerConnections
   #timer: NodeJS.Timeout | undefined
 
-  constructor (peers: PeerConnections) { this.#peers = peers }
+  constructor(peers: PeerConnections) {
+    this.#peers = peers
+  }
 
-  start (node: Libp2p): void {
+  start(node: Libp2p): void {
     this.#timer = setInterval(() => {
       for (const peer of this.#peers.all())
         if (peer.open && peer.options.watched !== false && this.#isDue(peer)) void this.#check(node, peer)
     }, NET_LIMITS.addressCheckMs).unref()
   }
 
-  stop (): void { clearInterval(this.#timer) }
+  stop(): void {
+    clearInterval(this.#timer)
+  }
 
   /** New addresses are checked once, those that failed again and again. */
-  #isDue ({ id, options: { addresses }, checkedAddresses, addressError }: Peer): boolean {
+  #isDue({ id, options: { addresses }, checkedAddresses, addressError }: Peer): boolean {
     if (this.#peers.isBehindNat(id)) return false
     return addresses.length > 0 && (addresses.join() !== checkedAddresses?.join() || addressError !== undefined)
   }
 
-  async #check (node: Libp2p, peer: Peer): Promise<void> {
-    const { id, options: { addresses } } = peer
-    const isDialled = this.#peers.connections(id).some(({ direction, remoteAddr }) =>
-      direction === 'outbound' && addresses.includes(toText(remoteAddr)))
+  async #check(node: Libp2p, peer: Peer): Promise<void> {
+    const {
+      id,
+      options: { addresses }
+    } = peer
+    const isDialled = this.#peers
+      .connections(id)
+      .some(({ direction, remoteAddr }) => direction === 'outbound' && addresses.includes(toText(remoteAddr)))
     const error = isDialled ? undefined : await findAddressError(node, this.#peers, id, addresses)
     if (peer.options.addresses !== addresses) return // It has moved meanwhile.
     peer.checkedAddresses = addresses
@@ -45,15 +53,21 @@ export class AddressCheck {
 }
 
 /** @returns why a node is not reached at its addresses; undefined if it is */
-export async function findAddressError (
-  node: Libp2p, peers: PeerConnections, id: NodeId, addresses: readonly string[]
+export async function findAddressError(
+  node: Libp2p,
+  peers: PeerConnections,
+  id: NodeId,
+  addresses: readonly string[]
 ): Promise<string | undefined> {
   const result = await probeAddresses(addresses)
   if (result !== 'accepted') return result === 'refused' ? 'connection refused' : 'no answer'
   const inUse = new Set(peers.connections(id))
   try {
     const signal = AbortSignal.timeout(NET_LIMITS.addressHandshakeMs)
-    const connection = await node.dial(addresses.map(text => toMultiaddr(text, id)), { force: true, signal })
+    const connection = await node.dial(
+      addresses.map(text => toMultiaddr(text, id)),
+      { force: true, signal }
+    )
     if (!inUse.has(connection)) connection.close().catch((error: Error) => connection.abort(error))
     return undefined
   } catch (error) {

@@ -10,13 +10,13 @@ import { NET_LIMITS } from '../limits.ts'
 export type ProbeResult = 'accepted' | 'refused' | 'no-response'
 
 /** @returns `accepted` if one address accepts, `refused` if all refuse, else `no-response` */
-export async function probeAddresses (addresses: readonly string[]): Promise<ProbeResult> {
+export async function probeAddresses(addresses: readonly string[]): Promise<ProbeResult> {
   const results = await Promise.all(addresses.map(probeAddress))
   if (results.includes('accepted')) return 'accepted'
   return results.length > 0 && results.every(result => result === 'refused') ? 'refused' : 'no-response'
 }
 
-async function probeAddress (address: string): Promise<ProbeResult> {
+async function probeAddress(address: string): Promise<ProbeResult> {
   const [host, port] = toMultiaddr(address).getComponents()
   if (host?.value === undefined || port?.value === undefined || port.name !== 'tcp') return 'no-response'
   const socket = connect({ host: host.value, port: Number(port.value), timeout: NET_LIMITS.probeTimeoutMs })

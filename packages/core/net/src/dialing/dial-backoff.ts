@@ -19,16 +19,18 @@ export interface DialBackoff {
 export const isBusy = ({ timeouts }: DialBackoff): boolean => timeouts >= 2
 
 /** A dial begins: the next pause is twice as long. */
-export function recordAttempt (backoff: DialBackoff): void {
+export function recordAttempt(backoff: DialBackoff): void {
   const { dialBackoffMsMin, dialBackoffMsMax } = NET_LIMITS
   backoff.pauseMs = Math.min(Math.max(backoff.pauseMs * 2, dialBackoffMsMin), dialBackoffMsMax)
 }
 
-export function recordFailure (backoff: DialBackoff, tookMs: number): void {
+export function recordFailure(backoff: DialBackoff, tookMs: number): void {
   backoff.timeouts = tookMs < NET_LIMITS.dialTimedOutMs ? 0 : backoff.timeouts + 1
   if (!isBusy(backoff)) return
   backoff.pauseMs = backoffMs(backoff.timeouts, NET_LIMITS.dialTimeoutMs, NET_LIMITS.busyBackoffMsMax)
 }
 
 /** A connect probe got no response either: the peer is unreachable, not busy. */
-export function recordUnreachable (backoff: DialBackoff): void { backoff.timeouts = Math.min(backoff.timeouts, 1) }
+export function recordUnreachable(backoff: DialBackoff): void {
+  backoff.timeouts = Math.min(backoff.timeouts, 1)
+}

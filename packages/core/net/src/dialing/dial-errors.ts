@@ -4,14 +4,21 @@ import { errorOf } from '../errors.ts'
 
 /** Names of errors after which something accepted the connection, but not the expected peer. */
 const HANDSHAKE = new Set([
-  'EncryptionFailedError', 'UnexpectedPeerError', 'InvalidCryptoExchangeError', 'InvalidPeerIdError',
-  'MuxerUnavailableError', 'UnsupportedProtocolError', 'HandshakeTimeoutError', 'ConnectionInterceptedError',
-  'InvalidMessageError', 'InvalidMessageLengthError'
+  'EncryptionFailedError',
+  'UnexpectedPeerError',
+  'InvalidCryptoExchangeError',
+  'InvalidPeerIdError',
+  'MuxerUnavailableError',
+  'UnsupportedProtocolError',
+  'HandshakeTimeoutError',
+  'ConnectionInterceptedError',
+  'InvalidMessageError',
+  'InvalidMessageLengthError'
 ])
 const TIMEOUT = new Set(['TimeoutError', 'AbortError'])
 
-export function dialError (cause: unknown, address: string): HivemindError {
-  const all = cause instanceof AggregateError ? cause.errors as Error[] : [cause as Error]
+export function dialError(cause: unknown, address: string): HivemindError {
+  const all = cause instanceof AggregateError ? (cause.errors as Error[]) : [cause as Error]
   const names = all.map(({ name }) => name)
   const why = all.map(({ message }) => message).join('; ')
   if (names.some(name => HANDSHAKE.has(name)))

@@ -13,7 +13,11 @@ import { type DialBackoff, isBusy, recordAttempt, recordFailure, recordUnreachab
 import { dialError } from './dial-errors.ts'
 
 /** The dials of one peer. */
-interface Dials extends DialBackoff { timer: NodeJS.Timeout | undefined, dialling: boolean, dialledAt: number }
+interface Dials extends DialBackoff {
+  timer: NodeJS.Timeout | undefined
+  dialling: boolean
+  dialledAt: number
+}
 
 export class PeerDialer {
   readonly #self: NodeId
@@ -26,18 +30,18 @@ export class PeerDialer {
   #peers: PeerConnections | undefined
   readonly #stopping = new AbortController()
 
-  constructor (self: NodeId, events: NetEvents) {
+  constructor(self: NodeId, events: NetEvents) {
     this.#self = self
     this.#events = events
   }
 
-  start (node: Libp2p, peers: PeerConnections): void {
+  start(node: Libp2p, peers: PeerConnections): void {
     this.#node = node
     this.#peers = peers
     for (const peer of peers.all()) this.redial(peer)
   }
 
-  stop (): void {
+  stop(): void {
     this.#stopping.abort()
     for (const { timer } of this.#dials.values()) clearTimeout(timer)
     this.#dials.clear()
@@ -45,7 +49,7 @@ export class PeerDialer {
   }
 
   /** Forget peers that were removed. */
-  forgetRemoved (): void {
+  forgetRemoved(): void {
     for (const [id, { timer, dialling }] of this.#dials) {
       if (this.#peers?.find(id) !== undefined || dialling) continue
       clearTimeout(timer)
@@ -55,7 +59,7 @@ export class PeerDialer {
   }
 
   /** Schedule a dial of a disconnected peer, if it is to be kept connected. @param isNew - it was just added */
-  redial (peer: Peer, isNew = false): void {
+  redial(peer: Peer, isNew = false): void {
     if (this.#node === undefined || this.#stopping.signal.aborted || !this.#isKept(peer)) return
     const dials = this.#dials.get(peer.id) ?? this.#add(peer)
     if (dials.dialling || dials.timer !== undefined || this.#unwatched.waiting.has(peer.id)) return
@@ -65,7 +69,7 @@ export class PeerDialer {
     this.#schedule(peer.id, dials, isNew ? NET_LIMITS.newPeerDelayMs : dials.pauseMs)
   }
 
-  #add (peer: Peer): Dials {
+  #add(peer: Peer): Dials {
     const pauseMs = this.#firstPauseMs(peer)
     const dials: Dials = { timer: undefined, dialling: false, pauseMs, dialledAt: -Infinity, timeouts: 0 }
     this.#dials.set(peer.id, dials)
@@ -73,22 +77,25 @@ export class PeerDialer {
   }
 
   /** The node with the smaller id dials first, so that two nodes that lose their connection do not make two. */
-  #firstPauseMs ({ id, refused, options: { watched = true } }: Peer): number {
+  #firstPauseMs({ id, refused, options: { watched = true } }: Peer): number {
     if (refused && !watched) return NET_LIMITS.refusedBackoffMs
     return this.#self < id ? 1 : NET_LIMITS.dialBackoffMsMin
   }
 
   /** The jitter spreads the dials of many nodes to a returning peer. */
-  #schedule (id: NodeId, dials: Dials, meanMs: number): void {
-    dials.timer = setTimeout(() => {
-      dials.timer = undefined
-      if (this.#peers?.find(id)?.options.watched !== false) return void this.#dial(id, dials)
-      this.#unwatched.waiting.set(id, dials)
-      void this.#dialWaiting()
-    }, meanMs * (0.5 + Math.random()))
+  #schedule(id: NodeId, dials: Dials, meanMs: number): void {
+    dials.timer = setTimeout(
+      () => {
+        dials.timer = undefined
+        if (this.#peers?.find(id)?.options.watched !== false) return void this.#dial(id, dials)
+        this.#unwatched.waiting.set(id, dials)
+        void this.#dialWaiting()
+      },
+      meanMs * (0.5 + Math.random())
+    )
   }
 
-  async #dialWaiting (): Promise<void> {
+  async #dialWaiting(): Promise<void> {
     if (this.#isStartingDials) return
     this.#isStartingDials = true
     const { dialling, waiting } = this.#unwatched
@@ -105,7 +112,7 @@ export class PeerDialer {
     this.#isStartingDials = false
   }
 
-  async #dial (id: NodeId, dials: Dials): Promise<void> {
+  async #dial(id: NodeId, dials: Dials): Promise<void> {
     const peer = this.#peers?.find(id)
     if (peer === undefined || !this.#isKept(peer)) return void this.#dials.delete(id)
     if (peer.open || this.#node === undefined) return
@@ -127,12 +134,15 @@ export class PeerDialer {
     if (now !== undefined && !now.open) this.redial(now)
   }
 
-  async #connect (node: Libp2p, peer: Peer, dials: Dials): Promise<void> {
+  async #connect(node: Libp2p, peer: Peer, dials: Dials): Promise<void> {
     const { id, options } = peer
     const startedAt = performance.now()
     try {
       const signal = AbortSignal.any([AbortSignal.timeout(NET_LIMITS.dialTimeoutMs), this.#stopping.signal])
-      await node.dial(options.addresses.map(text => toMultiaddr(text, id)), { signal })
+      await node.dial(
+        options.addresses.map(text => toMultiaddr(text, id)),
+        { signal }
+      )
       dials.timeouts = 0
     } catch (error) {
       recordFailure(dials, performance.now() - startedAt)
@@ -143,13 +153,13 @@ export class PeerDialer {
   }
 
   /** A peer that ended before it was ever connected: only a connect probe can tell. */
-  async #reportIfGone (peer: Peer): Promise<void> {
+  async #reportIfGone(peer: Peer): Promise<void> {
     const result = await probeAddresses(peer.options.addresses)
     if (result === 'refused' && !peer.wasOpen && this.#isKept(peer) && !this.#stopping.signal.aborted)
       this.#events.onGone(peer.id)
   }
 
-  #onFailure (peer: Peer, cause: unknown): void {
+  #onFailure(peer: Peer, cause: unknown): void {
     if (this.#stopping.signal.aborted || peer.open) return
     const target = `${peer.id} at ${peer.options.addresses.join(', ')}`
     const error = cause instanceof HivemindError ? cause : dialError(cause, target)
@@ -159,7 +169,7 @@ export class PeerDialer {
     this.#events.onLog('info', 'cannot connect to a peer', { peer: peer.id, code: error.code, why: error.message })
   }
 
-  #isKept (peer: Peer): boolean {
+  #isKept(peer: Peer): boolean {
     const { keepConnected, admitted, addresses } = peer.options
     const isDialable = addresses.length > 0 && this.#peers?.isBehindNat(peer.id) !== true
     return keepConnected && admitted && isDialable && peer.id !== this.#self
@@ -172,8 +182,12 @@ export class PeerDialer {
  *
  * @throws {HivemindError} HIVE_NET_UNREACHABLE if it refuses again; HIVE_NET_TIMEOUT if it does not respond again
  */
-async function probeFirst (peer: Peer, dials: Dials): Promise<void> {
-  const { id, refused, options: { addresses } } = peer
+async function probeFirst(peer: Peer, dials: Dials): Promise<void> {
+  const {
+    id,
+    refused,
+    options: { addresses }
+  } = peer
   if (!refused && dials.timeouts === 0) return
   const result = await probeAddresses(addresses)
   const target = `${id} at ${addresses.join(', ')}`
@@ -187,8 +201,10 @@ async function probeFirst (peer: Peer, dials: Dials): Promise<void> {
 }
 
 /** Connect to the peer at an address, which is not known to be its own. @throws {HivemindError} see `Net.connect` */
-export async function connectAddress (
-  node: Libp2p, peers: PeerConnections, address: string
+export async function connectAddress(
+  node: Libp2p,
+  peers: PeerConnections,
+  address: string
 ): Promise<NodeId | undefined> {
   try {
     const connection = await node.dial(toMultiaddr(address), { signal: AbortSignal.timeout(NET_LIMITS.dialTimeoutMs) })

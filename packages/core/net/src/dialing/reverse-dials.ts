@@ -16,24 +16,27 @@ import { onClose, protocolName } from '../streams.ts'
 
 export const REVERSE_DIAL = protocolName('reverse-dial')
 
-interface Request { readonly peer: NodeId, readonly resolve: (connection: Connection) => void }
+interface Request {
+  readonly peer: NodeId
+  readonly resolve: (connection: Connection) => void
+}
 
 export class ReverseDials {
   readonly #self: NodeId
   readonly #peers: PeerConnections
   readonly #requests = new Set<Request>()
 
-  constructor (self: NodeId, peers: PeerConnections) {
+  constructor(self: NodeId, peers: PeerConnections) {
     this.#self = self
     this.#peers = peers
   }
 
   /** What makes one more connection to a connected peer. */
-  dialerFor (node: Dialer, peer: NodeId): Dialer {
+  dialerFor(node: Dialer, peer: NodeId): Dialer {
     return this.#peers.isBehindNat(peer) ? { dial: async () => await this.#request(peer) } : node
   }
 
-  handler (node: Dialer, events: NetEvents): StreamHandler {
+  handler(node: Dialer, events: NetEvents): StreamHandler {
     return async (stream, connection) => {
       const peer = admittedPeer(stream, connection, this.#peers, events)
       if (peer === undefined) return
@@ -46,7 +49,7 @@ export class ReverseDials {
     }
   }
 
-  async #request (peer: NodeId): Promise<Connection> {
+  async #request(peer: NodeId): Promise<Connection> {
     const shared = this.#peers.first(peer)
     if (shared === undefined) throw new Error('the peer is not connected')
     const signal = AbortSignal.timeout(NET_LIMITS.dialTimeoutMs)
@@ -65,10 +68,13 @@ export class ReverseDials {
     }
   }
 
-  async #dial (node: Dialer, { id, options }: Peer): Promise<void> {
+  async #dial(node: Dialer, { id, options }: Peer): Promise<void> {
     if (!this.#peers.isBehindNat(this.#self)) throw new Error('this node can be dialled')
     const signal = AbortSignal.timeout(NET_LIMITS.dialTimeoutMs)
-    const connection = await node.dial(options.addresses.map(text => toMultiaddr(text, id)), { force: true, signal })
+    const connection = await node.dial(
+      options.addresses.map(text => toMultiaddr(text, id)),
+      { force: true, signal }
+    )
     await connection.newStream(REVERSE_DIAL, { signal })
   }
 }

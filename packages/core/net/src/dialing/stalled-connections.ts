@@ -15,7 +15,10 @@ import type { NetEvents } from '../net.ts'
 import { probeAddresses } from './connect-probe.ts'
 
 /** No frame has arrived since the first one was sent at `since`. */
-interface Silence { readonly framesReceived: number, since: number }
+interface Silence {
+  readonly framesReceived: number
+  since: number
+}
 
 export class StalledConnections {
   readonly #peers: PeerConnections
@@ -23,13 +26,13 @@ export class StalledConnections {
   readonly #silences = new WeakMap<Peer, Silence>()
   readonly #probed = new Set<Peer>()
 
-  constructor (peers: PeerConnections, events: NetEvents) {
+  constructor(peers: PeerConnections, events: NetEvents) {
     this.#peers = peers
     this.#events = events
   }
 
   /** Call it for each frame that is sent to an open peer. */
-  frameSent (peer: Peer): void {
+  frameSent(peer: Peer): void {
     const now = performance.now()
     const { framesReceived } = peer.counters
     const silence = this.#silences.get(peer)
@@ -37,7 +40,7 @@ export class StalledConnections {
     else if (now - silence.since > NET_LIMITS.silentPeerMs) void this.#watch(peer, silence)
   }
 
-  async #watch (peer: Peer, silence: Silence): Promise<void> {
+  async #watch(peer: Peer, silence: Silence): Promise<void> {
     if (this.#peers.isBehindNat(peer.id)) return // It replaces them from its end.
     if (this.#probed.has(peer) || this.#probed.size >= NET_LIMITS.silentPeersProbedMax) return
     const connections = this.#peers.connections(peer.id)
@@ -55,11 +58,11 @@ export class StalledConnections {
    *
    * @returns how many probes failed before; 0 if its address never responds although frames arrive, as behind NAT
    */
-  async #failedProbes (peer: Peer, { framesReceived }: Silence): Promise<number> {
+  async #failedProbes(peer: Peer, { framesReceived }: Silence): Promise<number> {
     for (let failures = 0; peer.open; failures++) {
       // Frames may arrive again on a new connection from the peer, while we still send on the stalled one.
       const isSilent = peer.counters.framesReceived === framesReceived
-      if (await probeAddresses(peer.options.addresses) !== 'no-response') return failures
+      if ((await probeAddresses(peer.options.addresses)) !== 'no-response') return failures
       if (!isSilent) return 0
       await delay(NET_LIMITS.silentPeerPauseMs, undefined, { ref: false })
     }

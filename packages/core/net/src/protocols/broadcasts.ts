@@ -37,28 +37,30 @@ export class Broadcasts {
   #loading: Promise<Router> | undefined
   #router: Router | undefined
 
-  constructor (identity: Identity, peers: PeerConnections, events: NetEvents) {
+  constructor(identity: Identity, peers: PeerConnections, events: NetEvents) {
     this.#identity = identity
     this.#peers = peers
     this.#events = events
   }
 
-  async start (node: Libp2p): Promise<void> {
+  async start(node: Libp2p): Promise<void> {
     this.#node = node
     const maxInboundStreams = NET_LIMITS.streamsPerProtocolMax
     await node.handle(GOSSIPSUB, this.#onStream, { maxInboundStreams, maxOutboundStreams: maxInboundStreams })
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#node = undefined
     await (await this.#loading)?.gossip.stop()
   }
 
   /** Take part: connected nodes then send us broadcasts, and begin to take part as well. */
-  async join (): Promise<void> { await this.#load() }
+  async join(): Promise<void> {
+    await this.#load()
+  }
 
   /** @returns to how many peers it was sent, which forward it */
-  async send (message: Uint8Array): Promise<number> {
+  async send(message: Uint8Array): Promise<number> {
     const router = await this.#load()
     if (router === undefined) return 0
     await this.#findPeer(router.gossip)
@@ -66,7 +68,7 @@ export class Broadcasts {
   }
 
   /** Connected peers answer within a round trip, unless they are all of an earlier release. */
-  async #findPeer (gossip: GossipSub): Promise<void> {
+  async #findPeer(gossip: GossipSub): Promise<void> {
     const isConnected = [...this.#peers.all()].some(({ open }) => open)
     if (!isConnected || gossip.getSubscribers(TOPIC).length > 0) return
     const signal = AbortSignal.timeout(NET_LIMITS.broadcastPeerWaitMs)
@@ -74,13 +76,15 @@ export class Broadcasts {
   }
 
   /** A peer is connected, or continues on another connection. */
-  announce (id: NodeId): void {
+  announce(id: NodeId): void {
     const connection = this.#peers.isAdmitted(id) ? this.#peers.first(id) : undefined
     if (connection !== undefined) this.#router?.topology.onConnect?.(connection.remotePeer, connection)
   }
 
   /** A peer has no connection any more, or is no longer admitted. */
-  withdraw (id: NodeId): void { this.#router?.topology.onDisconnect?.(peerIdFromString(id)) }
+  withdraw(id: NodeId): void {
+    this.#router?.topology.onDisconnect?.(peerIdFromString(id))
+  }
 
   readonly #onStream: StreamHandler = async (stream, connection) => {
     if (admittedPeer(stream, connection, this.#peers, this.#events) === undefined) return
@@ -90,24 +94,33 @@ export class Broadcasts {
     await router.onStream(stream, connection)
   }
 
-  async #load (): Promise<Router | undefined> {
+  async #load(): Promise<Router | undefined> {
     if (this.#node === undefined) return undefined
     this.#loading ??= this.#start(this.#node)
     return await this.#loading
   }
 
-  async #start (node: Libp2p): Promise<Router> {
+  async #start(node: Libp2p): Promise<Router> {
     const { gossipsub, TopicValidatorResult } = await import('@libp2p/gossipsub')
     const registered = { onStream: (() => undefined) as StreamHandler, topology: {} as Topology }
     const registrar = {
-      handle: async (_protocol: string, handler: StreamHandler) => { registered.onStream = handler },
+      handle: async (_protocol: string, handler: StreamHandler) => {
+        registered.onStream = handler
+      },
       unhandle: async () => undefined,
-      register: async (_protocol: string, topology: Topology) => { registered.topology = topology; return '' },
+      register: async (_protocol: string, topology: Topology) => {
+        registered.topology = topology
+        return ''
+      },
       unregister: () => undefined
     }
     const { peerId, peerStore, logger } = node
     const components = {
-      peerId, peerStore, logger, registrar, privateKey: privateKeyOf(this.#identity.privateKeyBytes)
+      peerId,
+      peerStore,
+      logger,
+      registrar,
+      privateKey: privateKeyOf(this.#identity.privateKeyBytes)
     }
     const gossip = gossipsub({
       allowPublishToZeroTopicPeers: true,
@@ -117,7 +130,8 @@ export class Broadcasts {
       scoreParams: { IPColocationFactorWeight: 0 }
     })(components as unknown as GossipSubComponents) as GossipSub & Startable
     gossip.topicValidators.set(TOPIC, (_peer, message) =>
-      this.#accepts(message) ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore)
+      this.#accepts(message) ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore
+    )
     gossip.addEventListener('message', ({ detail }) => {
       if (detail.type === 'signed') this.#events.onBroadcast?.(nodeId(detail.from.toString()), detail.data)
     })
@@ -129,7 +143,7 @@ export class Broadcasts {
   }
 
   /** Whether to deliver and forward a message. gossipsub has checked the signature of its origin. */
-  #accepts (message: Message): boolean {
+  #accepts(message: Message): boolean {
     if (message.type !== 'signed' || message.data.byteLength > NET_LIMITS.broadcastBytesMax) return false
     const origin = nodeId(message.from.toString())
     return this.#peers.isAdmitted(origin) && this.#rates.take(origin, performance.now())

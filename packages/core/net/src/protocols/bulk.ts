@@ -17,31 +17,31 @@ import { firstFrame, isWritable, onClose, protocolName, readFrames, sendOn } fro
 /** Answers requests of admitted peers with a stream of frames. */
 export type Answerer = NetEvents['onPull']
 
-export const streamHandler = (
-  peers: PeerConnections, events: NetEvents, answer: Answerer
-): StreamHandler => async (stream, connection) => {
-  const peer = admittedPeer(stream, connection, peers, events)
-  if (peer === undefined) return
-  let request: Uint8Array | undefined
-  try {
-    request = await firstFrame(stream, LIMITS.frameBytesMax, AbortSignal.timeout(NET_LIMITS.streamOpenTimeoutMs))
-    if (!peer.open) return
-    await answer(peer.id, request, bulkWriter(stream, peer.counters))
-    await stream.close()
-  } catch (error) {
-    const { message: why, code } = error as Error & { code?: string }
-    if (request === undefined && code === 'HIVE_NET_FRAME_SIZE') peer.counters.framesRefused++
-    events.onLog('debug', 'a stream of answers was interrupted', { peer: peer.id, protocol: stream.protocol, why })
-    stream.abort(error as Error)
+export const streamHandler =
+  (peers: PeerConnections, events: NetEvents, answer: Answerer): StreamHandler =>
+  async (stream, connection) => {
+    const peer = admittedPeer(stream, connection, peers, events)
+    if (peer === undefined) return
+    let request: Uint8Array | undefined
+    try {
+      request = await firstFrame(stream, LIMITS.frameBytesMax, AbortSignal.timeout(NET_LIMITS.streamOpenTimeoutMs))
+      if (!peer.open) return
+      await answer(peer.id, request, bulkWriter(stream, peer.counters))
+      await stream.close()
+    } catch (error) {
+      const { message: why, code } = error as Error & { code?: string }
+      if (request === undefined && code === 'HIVE_NET_FRAME_SIZE') peer.counters.framesRefused++
+      events.onLog('debug', 'a stream of answers was interrupted', { peer: peer.id, protocol: stream.protocol, why })
+      stream.abort(error as Error)
+    }
   }
-}
 
-export function bulkWriter (stream: Stream, counters: PeerCounters): BulkWriter {
+export function bulkWriter(stream: Stream, counters: PeerCounters): BulkWriter {
   const gone = new AbortController()
   onClose(stream, () => gone.abort(interrupted('the reader closed the stream')))
   return {
     signal: gone.signal,
-    async write (frame) {
+    async write(frame) {
       checkLength(frame.byteLength, LIMITS.frameBytesMax)
       const sent = isWritable(stream) && sendOn(stream, encodeFrames([frame], LIMITS.frameBytesMax))
       if (!sent) throw interrupted('the reader closed the stream')
@@ -53,7 +53,7 @@ export function bulkWriter (stream: Stream, counters: PeerCounters): BulkWriter 
 }
 
 /** Wait until the stream has sent some of its buffer. */
-async function drained (stream: Stream): Promise<void> {
+async function drained(stream: Stream): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     const settle = (error?: Error): void => {
       clearTimeout(timer)
@@ -91,8 +91,12 @@ interface ReadBuffer {
  *
  * @throws {HivemindError} HIVE_NET_UNSUPPORTED, HIVE_NET_CUT; the reason of `signal`
  */
-export async function * requestFrames (
-  connection: Connection, protocol: StreamProtocol, request: Uint8Array, signal: AbortSignal, counters: PeerCounters
+export async function* requestFrames(
+  connection: Connection,
+  protocol: StreamProtocol,
+  request: Uint8Array,
+  signal: AbortSignal,
+  counters: PeerCounters
 ): AsyncGenerator<Uint8Array, void, void> {
   signal.throwIfAborted()
   const bytes = encodeFrames([request], LIMITS.frameBytesMax)
@@ -102,7 +106,7 @@ export async function * requestFrames (
   try {
     const buffer = readInto(stream, counters)
     sendOn(stream, bytes)
-    yield * framesIn(stream, buffer, signal)
+    yield* framesIn(stream, buffer, signal)
   } finally {
     signal.removeEventListener('abort', onAbort)
     stream.abort(new Error('the request is over'))
@@ -110,8 +114,10 @@ export async function * requestFrames (
 }
 
 /** Yield frames as they arrive, and let more come as they are read. */
-export async function * framesIn (
-  stream: Stream, buffer: ReadBuffer, signal?: AbortSignal
+export async function* framesIn(
+  stream: Stream,
+  buffer: ReadBuffer,
+  signal?: AbortSignal
 ): AsyncGenerator<Uint8Array, void, void> {
   while (true) {
     const frame = buffer.frames.shift()
@@ -124,15 +130,20 @@ export async function * framesIn (
       signal?.throwIfAborted()
       throw buffer.error
     } else if (buffer.ended) return
-    else await new Promise<void>(resolve => { buffer.wake = resolve })
+    else
+      await new Promise<void>(resolve => {
+        buffer.wake = resolve
+      })
   }
 }
 
 export const notConnected = (id: NodeId): HivemindError =>
   new HivemindError(errorOf('HIVE_NET_NOT_CONNECTED', `${id} is not connected or not admitted`))
 
-export async function openStream (
-  connection: Connection, protocol: StreamProtocol | 'tunnel', signal: AbortSignal
+export async function openStream(
+  connection: Connection,
+  protocol: StreamProtocol | 'tunnel',
+  signal: AbortSignal
 ): Promise<Stream> {
   try {
     const either = AbortSignal.any([signal, AbortSignal.timeout(NET_LIMITS.streamOpenTimeoutMs)])
@@ -142,13 +153,15 @@ export async function openStream (
     if ((error as Error).name === 'UnsupportedProtocolError')
       throw new HivemindError(errorOf('HIVE_NET_UNSUPPORTED', `the peer does not know ${protocolName(protocol)}`))
     // The request was not sent, so another node can be asked.
-    throw new HivemindError(errorOf('HIVE_NET_CUT', `the stream did not open: ${(error as Error).message}`, {
-      changed: 'no'
-    }))
+    throw new HivemindError(
+      errorOf('HIVE_NET_CUT', `the stream did not open: ${(error as Error).message}`, {
+        changed: 'no'
+      })
+    )
   }
 }
 
-export function readInto (stream: Stream, counters: PeerCounters): ReadBuffer {
+export function readInto(stream: Stream, counters: PeerCounters): ReadBuffer {
   const wake = (): void => undefined
   const buffer: ReadBuffer = { frames: [], bytes: 0, paused: false, ended: false, error: undefined, wake }
   const finish = (error?: Error): void => {
@@ -156,17 +169,22 @@ export function readInto (stream: Stream, counters: PeerCounters): ReadBuffer {
     buffer.ended = true
     buffer.wake()
   }
-  const decoder = readFrames(stream, LIMITS.frameBytesMax, frame => {
-    buffer.frames.push(frame)
-    buffer.bytes += frame.byteLength
-    counters.framesReceived++
-    counters.bytesReceived += frame.byteLength + HEADER_BYTES
-    pauseIfFull(stream, buffer)
-    buffer.wake()
-  }, error => {
-    counters.framesRefused++
-    finish(error)
-  })
+  const decoder = readFrames(
+    stream,
+    LIMITS.frameBytesMax,
+    frame => {
+      buffer.frames.push(frame)
+      buffer.bytes += frame.byteLength
+      counters.framesReceived++
+      counters.bytesReceived += frame.byteLength + HEADER_BYTES
+      pauseIfFull(stream, buffer)
+      buffer.wake()
+    },
+    error => {
+      counters.framesRefused++
+      finish(error)
+    }
+  )
   stream.addEventListener('end', () => {
     // A reset emits `end` too. If the stream is still open, the writer ended it.
     if (stream.status !== 'open') finish(interrupted(`the stream was ${stream.status}`))
@@ -176,14 +194,14 @@ export function readInto (stream: Stream, counters: PeerCounters): ReadBuffer {
   return buffer
 }
 
-function pauseIfFull (stream: Stream, buffer: ReadBuffer): void {
+function pauseIfFull(stream: Stream, buffer: ReadBuffer): void {
   if (buffer.paused || buffer.bytes <= NET_LIMITS.readAheadBytes || stream.readStatus !== 'readable') return
   buffer.paused = true
   stream.pause()
 }
 
 /** `resume` delivers what the stream holds and then opens its window, even if it was paused meanwhile: pause after. */
-function resumeIfRead (stream: Stream, buffer: ReadBuffer): void {
+function resumeIfRead(stream: Stream, buffer: ReadBuffer): void {
   if (!buffer.paused || buffer.bytes > NET_LIMITS.readAheadBytes / 2) return
   if (stream.status === 'open' && stream.readStatus === 'paused') stream.resume()
   buffer.paused = false

@@ -19,17 +19,17 @@ export class ConnectionPruner {
   readonly #self: NodeId
   readonly #peers: PeerConnections
   /** The frame count of each peer at the last check, and for how many checks it has not changed. */
-  readonly #idle = new WeakMap<Peer, { readonly frames: number, readonly checks: number }>()
+  readonly #idle = new WeakMap<Peer, { readonly frames: number; readonly checks: number }>()
   /** For how many checks in a row a connection was redundant. */
   readonly #redundant = new WeakMap<Connection, number>()
 
-  constructor (self: NodeId, peers: PeerConnections) {
+  constructor(self: NodeId, peers: PeerConnections) {
     this.#self = self
     this.#peers = peers
   }
 
   /** Called once per keepalive interval. */
-  prune (): void {
+  prune(): void {
     for (const peer of this.#peers.all()) {
       const connections = peer.open ? this.#peers.connections(peer.id) : []
       if (this.#isUnwanted(peer)) for (const connection of connections) this.#peers.closeWhenSent(connection)
@@ -37,8 +37,11 @@ export class ConnectionPruner {
     }
   }
 
-  #isUnwanted (peer: Peer): boolean {
-    const { options: { keepConnected, peerKeepsConnected = true }, counters: { framesSent, framesReceived } } = peer
+  #isUnwanted(peer: Peer): boolean {
+    const {
+      options: { keepConnected, peerKeepsConnected = true },
+      counters: { framesSent, framesReceived }
+    } = peer
     const frames = framesSent + framesReceived
     const before = this.#idle.get(peer)
     const wanted = keepConnected || peerKeepsConnected || !peer.open || before?.frames !== frames
@@ -47,7 +50,7 @@ export class ConnectionPruner {
   }
 
   /** Which connection stays is known only after the peer has sent a frame. */
-  #pruneRedundant (peer: Peer, connections: readonly Connection[]): void {
+  #pruneRedundant(peer: Peer, connections: readonly Connection[]): void {
     const sources = [...peer.inbound.values()].map(({ connection }) => connection)
     const receivedOn = new Set(sources.filter(connection => connections.includes(connection)))
     if (receivedOn.size === 0) return
@@ -63,7 +66,7 @@ export class ConnectionPruner {
    * Close only after a pause in which we sent nothing. Otherwise the next frame, on another connection, could overtake
    * one that is in flight here, which the peer would then ignore.
    */
-  #closeWhenIdle (peer: Peer, connection: Connection): void {
+  #closeWhenIdle(peer: Peer, connection: Connection): void {
     const { framesSent } = peer.counters
     setTimeout(() => {
       if (peer.counters.framesSent === framesSent) this.#peers.closeWhenSent(connection)
@@ -74,7 +77,7 @@ export class ConnectionPruner {
    * Whether neither end sends on a connection. If each end sends on a different one, the node with the larger id
    * changes to the connection of the other.
    */
-  #isRedundant (peer: Peer, connection: Connection, receivedOn: ReadonlySet<Connection>): boolean {
+  #isRedundant(peer: Peer, connection: Connection, receivedOn: ReadonlySet<Connection>): boolean {
     const hasStreams = connection.streams.some(({ protocol }) => !MOVABLE.includes(protocol))
     if (hasStreams || receivedOn.has(connection)) return false
     return connection !== this.#peers.first(peer.id) || (receivedOn.size === 1 && this.#self > peer.id)

@@ -17,30 +17,36 @@ export const JOIN = 'join'
 export const SIGNED_JOIN = 'signed-join'
 
 /** Answers join requests. */
-export const joinHandler = (peers: PeerConnections, events: NetEvents): StreamHandler => async (stream, connection) => {
-  const from = peerIdOf(connection)
-  const remoteAddress = toText(connection.remoteAddr)
-  const timeoutMs = NET_LIMITS.strangerTimeoutMs
-  const timer = setTimeout(() => stream.abort(new Error(`a join request took more than ${timeoutMs} ms`)), timeoutMs)
-  let frame: Uint8Array | undefined
-  try {
-    frame = await firstFrame(stream, LIMITS.joinFrameBytesMax, AbortSignal.timeout(timeoutMs))
-    const reply = await events.onJoinRequest(from, frame, remoteAddress)
-    sendOn(stream, encodeFrames([reply], LIMITS.joinFrameBytesMax))
-    await stream.close()
-  } catch (error) {
-    const { message: why, code } = error as Error & { code?: string }
-    if (frame === undefined && code === 'HIVE_NET_FRAME_SIZE') peers.counters(from).framesRefused++
-    events.onLog('info', 'a join request failed', { peer: from, remoteAddress, why })
-    stream.abort(error as Error)
-  } finally {
-    clearTimeout(timer)
+export const joinHandler =
+  (peers: PeerConnections, events: NetEvents): StreamHandler =>
+  async (stream, connection) => {
+    const from = peerIdOf(connection)
+    const remoteAddress = toText(connection.remoteAddr)
+    const timeoutMs = NET_LIMITS.strangerTimeoutMs
+    const timer = setTimeout(() => stream.abort(new Error(`a join request took more than ${timeoutMs} ms`)), timeoutMs)
+    let frame: Uint8Array | undefined
+    try {
+      frame = await firstFrame(stream, LIMITS.joinFrameBytesMax, AbortSignal.timeout(timeoutMs))
+      const reply = await events.onJoinRequest(from, frame, remoteAddress)
+      sendOn(stream, encodeFrames([reply], LIMITS.joinFrameBytesMax))
+      await stream.close()
+    } catch (error) {
+      const { message: why, code } = error as Error & { code?: string }
+      if (frame === undefined && code === 'HIVE_NET_FRAME_SIZE') peers.counters(from).framesRefused++
+      events.onLog('info', 'a join request failed', { peer: from, remoteAddress, why })
+      stream.abort(error as Error)
+    } finally {
+      clearTimeout(timer)
+    }
   }
-}
 
 /** Send a join request to any node at an address. @throws {HivemindError} see `Net.requestJoin` */
-export async function requestJoin (
-  node: Libp2p, peers: PeerConnections, address: string, frame: JoinFrame, deadlineMs: number
+export async function requestJoin(
+  node: Libp2p,
+  peers: PeerConnections,
+  address: string,
+  frame: JoinFrame,
+  deadlineMs: number
 ): Promise<JoinResponse> {
   const isSigned = typeof frame === 'function'
   if (!isSigned) checkLength(frame.byteLength, LIMITS.joinFrameBytesMax)
@@ -65,19 +71,19 @@ export async function requestJoin (
 }
 
 /** Both ends may be about to admit each other; then this connection is used, and none has to be dialled. */
-function closeUnlessAdmitted (connection: Connection, peers: PeerConnections): void {
+function closeUnlessAdmitted(connection: Connection, peers: PeerConnections): void {
   setTimeout(() => {
     if (!peers.isAdmitted(peerIdOf(connection))) connection.abort(new Error('the join request is over'))
   }, NET_LIMITS.joinLingerMs).unref()
 }
 
-function timeoutError (address: string, deadlineMs: number, connected: boolean, cause: unknown): HivemindError {
+function timeoutError(address: string, deadlineMs: number, connected: boolean, cause: unknown): HivemindError {
   const what = connected ? `${address} did not answer the join request` : `${address} did not accept a connection`
   const changed = connected ? 'unknown' : 'no'
   return new HivemindError(errorOf('HIVE_NET_TIMEOUT', `${what} within ${deadlineMs} ms`, { changed }), { cause })
 }
 
-function answerError (address: string, isSigned: boolean, cause: unknown): HivemindError {
+function answerError(address: string, isSigned: boolean, cause: unknown): HivemindError {
   if (cause instanceof HivemindError) return cause
   const { name, message } = cause as Error
   if (name === 'UnsupportedProtocolError' && isSigned) {

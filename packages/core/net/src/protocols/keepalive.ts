@@ -50,14 +50,18 @@ export class Keepalive {
   readonly #states = new WeakMap<Connection, KeepaliveState>()
   #timer: NodeJS.Timeout | undefined
 
-  constructor (self: NodeId, peers: PeerConnections, events: NetEvents) {
+  constructor(self: NodeId, peers: PeerConnections, events: NetEvents) {
     this.#peers = peers
     this.#events = events
     this.#pruner = new ConnectionPruner(self, peers)
   }
 
-  start (intervalMs: number): void { this.#timer = setInterval(() => this.#tick(), intervalMs).unref() }
-  stop (): void { clearInterval(this.#timer) }
+  start(intervalMs: number): void {
+    this.#timer = setInterval(() => this.#tick(), intervalMs).unref()
+  }
+  stop(): void {
+    clearInterval(this.#timer)
+  }
 
   /** Handles inbound streams, from peers without a frame transport. */
   readonly handler: StreamHandler = (stream, connection) => {
@@ -65,7 +69,7 @@ export class Keepalive {
   }
 
   /** A keepalive of an admitted peer arrived: the answer to ours if we dialled, otherwise one to return. */
-  receive (connection: Connection, frame: Uint8Array): void {
+  receive(connection: Connection, frame: Uint8Array): void {
     if (frame.byteLength !== FRAME_BYTES) return connection.abort(new Error(`a keepalive has ${FRAME_BYTES} bytes`))
     const state = this.#state(connection)
     state.received = true
@@ -81,7 +85,7 @@ export class Keepalive {
     this.#write(connection, state, frame)
   }
 
-  #tick (): void {
+  #tick(): void {
     this.#pruner.prune()
     for (const peer of this.#peers.all()) {
       const connections = peer.open ? this.#peers.connections(peer.id) : []
@@ -90,7 +94,7 @@ export class Keepalive {
   }
 
   /** @param peer - null if it has several connections, since its frames may then arrive on another one */
-  #check (connection: Connection, peer: Peer | null): void {
+  #check(connection: Connection, peer: Peer | null): void {
     const dialled = connection.direction === 'outbound'
     const state = this.#states.get(connection) ?? (dialled ? this.#state(connection) : undefined)
     if (state === undefined) return
@@ -110,28 +114,28 @@ export class Keepalive {
   }
 
   /** Any byte proves that a connection works. On a slow link, a keepalive may wait long behind a bulk transfer. */
-  #countBytes (connection: Connection, state: KeepaliveState): void {
+  #countBytes(connection: Connection, state: KeepaliveState): void {
     const bytes = frameTransport(connection)?.socket.bytesRead ?? 0
     if (bytes > state.bytes) state.missed = 0
     state.bytes = bytes
   }
 
   /** Whether frames arrived since the last interval. They prove that the peer is alive, without waking it. */
-  #isActive (state: KeepaliveState, { counters: { framesReceived } }: Peer): boolean {
+  #isActive(state: KeepaliveState, { counters: { framesReceived } }: Peer): boolean {
     const active = framesReceived > state.frames
     state.frames = framesReceived
     if (active) state.missed = 0
     return active
   }
 
-  #send (connection: Connection, state: KeepaliveState): void {
+  #send(connection: Connection, state: KeepaliveState): void {
     const frame = new Uint8Array(FRAME_BYTES)
     new DataView(frame.buffer).setFloat64(0, state.rttMs, true)
     if (state.missed === 1) state.sentAt = performance.now() // Otherwise the answer may belong to an earlier one.
     this.#write(connection, state, frame)
   }
 
-  #write (connection: Connection, { stream }: KeepaliveState, frame: Uint8Array): void {
+  #write(connection: Connection, { stream }: KeepaliveState, frame: Uint8Array): void {
     const transport = frameTransport(connection)
     if (transport === undefined) {
       if (stream !== undefined) sendOn(stream, encodeFrames([frame], FRAME_BYTES))
@@ -140,7 +144,7 @@ export class Keepalive {
     }
   }
 
-  async #open (connection: Connection, state: KeepaliveState): Promise<void> {
+  async #open(connection: Connection, state: KeepaliveState): Promise<void> {
     state.opening = true
     try {
       const signal = AbortSignal.timeout(NET_LIMITS.streamOpenTimeoutMs)
@@ -155,22 +159,37 @@ export class Keepalive {
     }
   }
 
-  #listen (stream: Stream, connection: Connection): void {
+  #listen(stream: Stream, connection: Connection): void {
     const state = this.#state(connection)
     state.stream = stream
     onClose(stream, () => {
       if (state.stream === stream) state.stream = undefined
       if (stream.status === 'reset') state.missed = 0 // The peer has not admitted us yet, but it is alive.
     })
-    readFrames(stream, FRAME_BYTES, frame => this.receive(connection, frame), error => {
-      this.#events.onLog('warn', 'a peer sent an invalid keepalive', { peer: peerIdOf(connection), why: error.message })
-    })
+    readFrames(
+      stream,
+      FRAME_BYTES,
+      frame => this.receive(connection, frame),
+      error => {
+        this.#events.onLog('warn', 'a peer sent an invalid keepalive', {
+          peer: peerIdOf(connection),
+          why: error.message
+        })
+      }
+    )
   }
 
-  #state (connection: Connection): KeepaliveState {
+  #state(connection: Connection): KeepaliveState {
     const state = this.#states.get(connection) ?? {
-      stream: undefined, opening: false, received: false, missed: 0, sentAt: 0, rttMs: 0,
-      frames: 0, bytes: 0, skipped: 0
+      stream: undefined,
+      opening: false,
+      received: false,
+      missed: 0,
+      sentAt: 0,
+      rttMs: 0,
+      frames: 0,
+      bytes: 0,
+      skipped: 0
     }
     this.#states.set(connection, state)
     return state

@@ -26,8 +26,11 @@ export const tunnelHandler =
   }
 
 /** @throws {HivemindError} HIVE_NET_UNSUPPORTED, HIVE_NET_CUT */
-export async function openTunnel (
-  connection: Connection, frame: Uint8Array, signal: AbortSignal, counters: PeerCounters
+export async function openTunnel(
+  connection: Connection,
+  frame: Uint8Array,
+  signal: AbortSignal,
+  counters: PeerCounters
 ): Promise<Duplex> {
   const stream = await openStream(connection, 'tunnel', signal)
   const tunnel = duplexOf(stream, framesIn(stream, readInto(stream, counters)), counters)
@@ -35,17 +38,23 @@ export async function openTunnel (
   return tunnel
 }
 
-function duplexOf (stream: Stream, frames: AsyncIterator<Uint8Array, void>, counters: PeerCounters): Duplex {
+function duplexOf(stream: Stream, frames: AsyncIterator<Uint8Array, void>, counters: PeerCounters): Duplex {
   const writer = bulkWriter(stream, counters)
-  const close = (): void => { tunnel.destroy() }
+  const close = (): void => {
+    tunnel.destroy()
+  }
   const send = async (bytes: Buffer): Promise<void> => {
     const { batchBytes } = NET_LIMITS
     for (let at = 0; at < bytes.length; at += batchBytes) await writer.write(bytes.subarray(at, at + batchBytes))
   }
   const tunnel: Duplex = new Duplex({
-    read () { frames.next().then(({ value }) => tunnel.push(value ?? null), close) },
-    write (bytes: Buffer, _, done) { send(bytes).then(() => done(), close) },
-    destroy (error, done) {
+    read() {
+      frames.next().then(({ value }) => tunnel.push(value ?? null), close)
+    },
+    write(bytes: Buffer, _, done) {
+      send(bytes).then(() => done(), close)
+    },
+    destroy(error, done) {
       stream.abort(new Error('the tunnel is closed'))
       done(error)
     }

@@ -13,12 +13,24 @@ import { publicKeyFromProtobuf, publicKeyToProtobuf } from '@libp2p/crypto/keys'
 import { InvalidCryptoExchangeError, type PeerId, type PrivateKey, UnexpectedPeerError } from '@libp2p/interface'
 import { peerIdFromPublicKey } from '@libp2p/peer-id'
 import {
-  type BaseBlock, BitString, Constructed, Boolean as Flag, fromBER, GeneralizedTime, Integer, ObjectIdentifier,
-  OctetString, Sequence, UTCTime
+  type BaseBlock,
+  BitString,
+  Constructed,
+  Boolean as Flag,
+  fromBER,
+  GeneralizedTime,
+  Integer,
+  ObjectIdentifier,
+  OctetString,
+  Sequence,
+  UTCTime
 } from 'asn1js'
 
 /** PEM texts for `node:tls`. */
-export interface Certificate { readonly cert: string, readonly key: string }
+export interface Certificate {
+  readonly cert: string
+  readonly key: string
+}
 
 const PEER_KEY = '1.3.6.1.4.1.53594.1.1'
 const ECDSA_SHA256 = '1.2.840.10045.4.3.2'
@@ -39,20 +51,27 @@ const SERIAL_BYTES = 8
 const newKeyPair = promisify(generateKeyPair)
 
 /** Create a key pair, and a certificate that binds it to an identity key. */
-export async function createCertificate (owner: PrivateKey): Promise<Certificate> {
+export async function createCertificate(owner: PrivateKey): Promise<Certificate> {
   const { publicKey, privateKey } = await newKeyPair('ec', { namedCurve: 'P-256' })
   const subjectKey = publicKey.export({ type: 'spki', format: 'der' })
   const proof = sequence(
-    octets(publicKeyToProtobuf(owner.publicKey)), octets(await owner.sign(signedBytes(subjectKey)))
+    octets(publicKeyToProtobuf(owner.publicKey)),
+    octets(await owner.sign(signedBytes(subjectKey)))
   )
   const extension = sequence(
-    new ObjectIdentifier({ value: PEER_KEY }), new Flag({ value: true }), octets(bytesOf(proof))
+    new ObjectIdentifier({ value: PEER_KEY }),
+    new Flag({ value: true }),
+    octets(bytesOf(proof))
   )
   const algorithm = sequence(new ObjectIdentifier({ value: ECDSA_SHA256 }))
   const body = sequence(
     tagged(VERSION, new Integer({ value: 2 })), // Version 3 has the value 2.
-    new Integer({ valueHex: serialNumber() }), algorithm, sequence(), // No issuer.
-    sequence(timeOf(VALID_FROM_MS), timeOf(VALID_UNTIL_MS)), sequence(), parse(subjectKey),
+    new Integer({ valueHex: serialNumber() }),
+    algorithm,
+    sequence(), // No issuer.
+    sequence(timeOf(VALID_FROM_MS), timeOf(VALID_UNTIL_MS)),
+    sequence(),
+    parse(subjectKey),
     tagged(EXTENSIONS, sequence(extension))
   )
   const signature = new BitString({ valueHex: sign('sha256', bytesOf(body), privateKey) })
@@ -67,20 +86,23 @@ const tagged = (tagNumber: number, content: BaseBlock): Constructed =>
 const bytesOf = (block: BaseBlock): Uint8Array => new Uint8Array(block.toBER())
 
 /** Positive and of fixed length: the highest bit is clear and the next one set. */
-function serialNumber (): Uint8Array {
+function serialNumber(): Uint8Array {
   const bytes = randomBytes(SERIAL_BYTES)
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40
   return bytes
 }
 
 /** Years before 2050 have two digits, later ones four (RFC 5280, 4.1.2.5). */
-function timeOf (ms: number): UTCTime | GeneralizedTime {
+function timeOf(ms: number): UTCTime | GeneralizedTime {
   const valueDate = new Date(ms)
   return valueDate.getUTCFullYear() < 2050 ? new UTCTime({ valueDate }) : new GeneralizedTime({ valueDate })
 }
 
-function pemOf (bytes: Uint8Array): string {
-  const lines = Buffer.from(bytes).toString('base64').match(/.{1,64}/g) ?? []
+function pemOf(bytes: Uint8Array): string {
+  const lines =
+    Buffer.from(bytes)
+      .toString('base64')
+      .match(/.{1,64}/g) ?? []
   return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n')
 }
 
@@ -94,13 +116,13 @@ const signedBytes = (subjectKey: Uint8Array): Uint8Array => Buffer.concat([SIGNE
  * @throws {InvalidCryptoExchangeError} when it is invalid
  * @throws {UnexpectedPeerError} when it belongs to another peer
  */
-export async function verifyCertificate (raw: Uint8Array, expected?: PeerId): Promise<PeerId> {
+export async function verifyCertificate(raw: Uint8Array, expected?: PeerId): Promise<PeerId> {
   const owner = await ownerOf(raw)
   if (expected?.equals(owner) === false) throw new UnexpectedPeerError(`expected ${expected}, found ${owner}`)
   return owner
 }
 
-async function ownerOf (raw: Uint8Array): Promise<PeerId> {
+async function ownerOf(raw: Uint8Array): Promise<PeerId> {
   try {
     const certificate = new X509Certificate(raw)
     checkValidity(certificate)
@@ -115,7 +137,7 @@ async function ownerOf (raw: Uint8Array): Promise<PeerId> {
   throw new InvalidCryptoExchangeError('invalid certificate: the identity key did not sign its key')
 }
 
-function checkValidity (certificate: X509Certificate): void {
+function checkValidity(certificate: X509Certificate): void {
   const { validFromDate, validToDate, issuer, subject, publicKey } = certificate
   const now = Date.now()
   if (!(validFromDate.getTime() <= now && now <= validToDate.getTime()))
@@ -123,10 +145,13 @@ function checkValidity (certificate: X509Certificate): void {
   if (issuer !== subject || !certificate.verify(publicKey)) throw new Error('it is not self-signed')
 }
 
-interface IdentityExtension { readonly publicKey: Uint8Array, readonly signature: Uint8Array }
+interface IdentityExtension {
+  readonly publicKey: Uint8Array
+  readonly signature: Uint8Array
+}
 
 /** Find the extension with the identity key and its signature. */
-function identityExtension (raw: Uint8Array): IdentityExtension {
+function identityExtension(raw: Uint8Array): IdentityExtension {
   const [body] = childrenOf(parse(raw))
   const isExtensions = ({ idBlock }: BaseBlock): boolean => idBlock.tagClass === 3 && idBlock.tagNumber === EXTENSIONS
   const extensions = childrenOf(body).filter(isExtensions)
@@ -139,9 +164,13 @@ function identityExtension (raw: Uint8Array): IdentityExtension {
   return { publicKey: octetsOf(publicKey), signature: octetsOf(signature) }
 }
 
-interface Extension { readonly id: string, readonly critical: boolean, readonly value: Uint8Array }
+interface Extension {
+  readonly id: string
+  readonly critical: boolean
+  readonly value: Uint8Array
+}
 
-function extensionOf (block: BaseBlock): Extension {
+function extensionOf(block: BaseBlock): Extension {
   const [id, ...fields] = childrenOf(block)
   if (!(id instanceof ObjectIdentifier)) throw new Error('an extension without an identifier')
   const [value, flag] = fields.toReversed()
@@ -149,23 +178,23 @@ function extensionOf (block: BaseBlock): Extension {
 }
 
 /** Parse all of the bytes as one ASN.1 value. */
-function parse (bytes: Uint8Array): BaseBlock {
+function parse(bytes: Uint8Array): BaseBlock {
   const { offset, result } = fromBER(bytes)
   if (offset !== bytes.byteLength) throw new Error(`not one ASN.1 value: ${result.error}`)
   return result
 }
 
-function childrenOf (block: BaseBlock | undefined): readonly BaseBlock[] {
+function childrenOf(block: BaseBlock | undefined): readonly BaseBlock[] {
   if (block instanceof Constructed) return block.valueBlock.value
   throw new Error(`found ${block?.constructor.name ?? 'nothing'}, expected a sequence`)
 }
 
-function octetsOf (block: BaseBlock | undefined): Uint8Array {
+function octetsOf(block: BaseBlock | undefined): Uint8Array {
   if (block instanceof OctetString) return new Uint8Array(block.getValue())
   throw new Error(`found ${block?.constructor.name ?? 'nothing'}, expected an octet string`)
 }
 
-function only<Value> (values: readonly Value[]): Value {
+function only<Value>(values: readonly Value[]): Value {
   const [first] = values
   if (first === undefined || values.length > 1) throw new Error(`found ${values.length} values, expected one`)
   return first

@@ -19,15 +19,15 @@ const LENGTH_MAX = 2 ** LENGTH_BITS - 1
 
 export interface TransportHandlers {
   /** Called for each header. A frame that is not accepted is skipped without being stored. */
-  accepts (protocol: TransportProtocol): boolean
+  accepts(protocol: TransportProtocol): boolean
   /** A whole frame. The handler owns the bytes. */
-  onFrame (protocol: TransportProtocol, frame: Uint8Array): void
+  onFrame(protocol: TransportProtocol, frame: Uint8Array): void
   /** Bytes of the muxer: a part of the receive buffer. */
-  onMuxerBytes (bytes: Uint8Array): void
+  onMuxerBytes(bytes: Uint8Array): void
 }
 
 /** A decoder that throws HIVE_NET_FRAME_SIZE at an unknown kind or an invalid length. */
-export function transportDecoder (handlers: TransportHandlers): FrameDecoder {
+export function transportDecoder(handlers: TransportHandlers): FrameDecoder {
   let protocol: TransportProtocol = KEEPALIVE
   const header = (value: number): Header => {
     const kind = value >>> LENGTH_BITS
@@ -44,7 +44,7 @@ export function transportDecoder (handlers: TransportHandlers): FrameDecoder {
   })
 }
 
-function protocolOf (kind: number): TransportProtocol {
+function protocolOf(kind: number): TransportProtocol {
   const protocol = TRANSPORT_PROTOCOLS[kind - 1]
   if (protocol !== undefined) return protocol
   const found = `a frame of kind ${kind}, expected 0 to ${TRANSPORT_PROTOCOLS.length}`
@@ -56,7 +56,7 @@ export const encodeTransportFrames = (protocol: TransportProtocol, frames: reado
   encodeFrames(frames, LIMITS.frameBytesMax, TRANSPORT_PROTOCOLS.indexOf(protocol) + 1)
 
 /** Bytes of the muxer, each part with its header. */
-export function encodeMuxerBytes (bytes: Uint8Array): Uint8Array {
+export function encodeMuxerBytes(bytes: Uint8Array): Uint8Array {
   const parts: Uint8Array[] = []
   for (let at = 0; at < bytes.byteLength; at += LENGTH_MAX) parts.push(bytes.subarray(at, at + LENGTH_MAX))
   return encodeFrames(parts, LENGTH_MAX, MUXER)

@@ -10,14 +10,14 @@ import type { Connection, MessageStream } from '@libp2p/interface'
  *
  * @returns a function that detaches the socket, with all bytes that the connection had read ahead
  */
-export function tcpSocketOf (connection: MessageStream): () => Socket {
+export function tcpSocketOf(connection: MessageStream): () => Socket {
   const socket = 'socket' in connection ? connection.socket : undefined
   if (!(socket instanceof Socket))
     throw new Error('this release of @libp2p/tcp keeps no socket in its connections; see libp2p-internals.ts')
   connection.pause()
   return () => {
     const readAhead: Uint8Array[] = []
-    const onMessage = ({ data }: { readonly data: { subarray (): Uint8Array } }): void => {
+    const onMessage = ({ data }: { readonly data: { subarray(): Uint8Array } }): void => {
       readAhead.push(data.subarray())
     }
     connection.addEventListener('message', onMessage)

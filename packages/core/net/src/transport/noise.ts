@@ -6,7 +6,7 @@ import type { ConnectionEncrypter } from '@libp2p/interface'
 import type { NoiseComponents } from '@libp2p/noise'
 
 /** For `connectionEncrypters` of libp2p. */
-export function noise (components: NoiseComponents): ConnectionEncrypter {
+export function noise(components: NoiseComponents): ConnectionEncrypter {
   let loaded: ConnectionEncrypter | undefined
   const load = async (): Promise<ConnectionEncrypter> => {
     const library = await import('@libp2p/noise')

@@ -9,14 +9,16 @@ export class SocketStream extends AbstractMessageStream {
   readonly #socket: TLSSocket | FrameTransport
 
   /** @param below - the TCP connection under the socket; both are closed together */
-  constructor (below: MessageStream, socket: TLSSocket | FrameTransport) {
+  constructor(below: MessageStream, socket: TLSSocket | FrameTransport) {
     const { log, inactivityTimeout, maxReadBufferLength, direction } = below
     super({ log, inactivityTimeout, maxReadBufferLength, direction })
     this.#below = below
     this.#socket = socket
     socket.on('data', (bytes: Uint8Array) => this.onData(bytes))
     socket.on('error', (error: Error) => below.abort(error))
-    socket.on('close', () => { this.#closeBelow() })
+    socket.on('close', () => {
+      this.#closeBelow()
+    })
     socket.on('drain', () => this.safeDispatchEvent('drain'))
     below.addEventListener('close', ({ error, local }) => {
       socket.destroy()
@@ -27,25 +29,29 @@ export class SocketStream extends AbstractMessageStream {
     if (socket.closed) this.#closeBelow()
   }
 
-  override sendData (bytes: Parameters<AbstractMessageStream['sendData']>[0]): SendResult {
+  override sendData(bytes: Parameters<AbstractMessageStream['sendData']>[0]): SendResult {
     // In one write: the header and body of a muxer frame are then one TLS record.
     return { sentBytes: bytes.byteLength, canSendMore: this.#socket.write(bytes.subarray()) }
   }
 
-  override sendPause (): void { this.#socket.pause() }
-  override sendResume (): void { this.#socket.resume() }
+  override sendPause(): void {
+    this.#socket.pause()
+  }
+  override sendResume(): void {
+    this.#socket.resume()
+  }
 
-  override sendReset (error: Error): void {
+  override sendReset(error: Error): void {
     this.#socket.destroy()
     this.#below.abort(error)
   }
 
-  override async close (options?: AbortOptions): Promise<void> {
+  override async close(options?: AbortOptions): Promise<void> {
     if (this.status === 'open') this.#socket.destroySoon()
     await this.#below.close(options)
   }
 
-  #closeBelow (): void {
+  #closeBelow(): void {
     this.#below.close().catch((error: Error) => this.#below.abort(error))
   }
 }

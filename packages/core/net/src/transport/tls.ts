@@ -7,8 +7,14 @@
 import type { Socket } from 'node:net'
 import { connect, createSecureContext, type SecureContext, TLSSocket, type TLSSocketOptions } from 'node:tls'
 import {
-  type ConnectionEncrypter, InvalidCryptoExchangeError, type MessageStream, type PeerId, type PrivateKey,
-  type SecureConnectionOptions, type SecuredConnection, type Upgrader
+  type ConnectionEncrypter,
+  InvalidCryptoExchangeError,
+  type MessageStream,
+  type PeerId,
+  type PrivateKey,
+  type SecureConnectionOptions,
+  type SecuredConnection,
+  type Upgrader
 } from '@libp2p/interface'
 import { createCertificate, verifyCertificate } from './certificate.ts'
 import { FrameTransport } from './frame-transport.ts'
@@ -18,7 +24,10 @@ import { SocketStream } from './socket-stream.ts'
 /** The ALPN name of the frame transport. */
 const FRAME_TRANSPORT = '/hivemind/bypass/2'
 
-interface Components { readonly privateKey: PrivateKey, readonly upgrader: Upgrader }
+interface Components {
+  readonly privateKey: PrivateKey
+  readonly upgrader: Upgrader
+}
 
 /** Starts one end of the handshake. */
 type Start = (socket: Socket, options: TLSSocketOptions) => TLSSocket
@@ -27,7 +36,7 @@ const startClient: Start = (socket, options) => connect({ ...options, socket })
 const startServer: Start = (socket, options) => new TLSSocket(socket, { ...options, isServer: true })
 
 /** For `connectionEncrypters` of libp2p. */
-export function tls (components: Components): ConnectionEncrypter {
+export function tls(components: Components): ConnectionEncrypter {
   const encrypter = new TlsEncrypter(components)
   return {
     protocol: '/tls/1.0.0',
@@ -41,10 +50,14 @@ class TlsEncrypter {
   /** One certificate for all connections of the process: a context takes 50 kB. */
   #context: Promise<SecureContext> | undefined
 
-  constructor (components: Components) { this.#components = components }
+  constructor(components: Components) {
+    this.#components = components
+  }
 
-  async secure (
-    connection: MessageStream, start: Start, options: SecureConnectionOptions = {}
+  async secure(
+    connection: MessageStream,
+    start: Start,
+    options: SecureConnectionOptions = {}
   ): Promise<SecuredConnection> {
     const { privateKey, upgrader } = this.#components
     const detachSocket = tcpSocketOf(connection)
@@ -58,7 +71,7 @@ class TlsEncrypter {
       secureContext,
       requestCert: true,
       rejectUnauthorized: false, // Certificates are self-signed; `remotePeerOf` verifies them.
-      ALPNProtocols: [...muxers.length > 0 ? [FRAME_TRANSPORT] : [], ...muxerNames, 'libp2p']
+      ALPNProtocols: [...(muxers.length > 0 ? [FRAME_TRANSPORT] : []), ...muxerNames, 'libp2p']
     })
     closeTlsFirst(tcpSocket, socket)
     const remotePeer = await remotePeerOf(socket, connection, options)
@@ -73,7 +86,7 @@ class TlsEncrypter {
 }
 
 const createContext = async (owner: PrivateKey): Promise<SecureContext> =>
-  createSecureContext({ ...await createCertificate(owner), minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3' })
+  createSecureContext({ ...(await createCertificate(owner)), minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3' })
 
 /**
  * Node can crash with a segmentation fault when the TCP socket under a TLS socket is closed first. So
@@ -81,7 +94,7 @@ const createContext = async (owner: PrivateKey): Promise<SecureContext> =>
  *
  * To see whether a release of Node still needs this, run `test/contract-tls.test.ts` without it. 24.24 does.
  */
-function closeTlsFirst (tcpSocket: Socket, socket: TLSSocket): void {
+function closeTlsFirst(tcpSocket: Socket, socket: TLSSocket): void {
   const destroy = tcpSocket.destroy.bind(tcpSocket)
   tcpSocket.destroy = error => {
     if (socket.destroyed) return destroy(error)
@@ -93,8 +106,10 @@ function closeTlsFirst (tcpSocket: Socket, socket: TLSSocket): void {
 }
 
 /** Wait for the handshake. @returns the peer that the certificate of the other end belongs to */
-async function remotePeerOf (
-  socket: TLSSocket, connection: MessageStream, { signal, remotePeer }: SecureConnectionOptions
+async function remotePeerOf(
+  socket: TLSSocket,
+  connection: MessageStream,
+  { signal, remotePeer }: SecureConnectionOptions
 ): Promise<PeerId> {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const onAbort = (): void => reject(signal?.reason as Error)

@@ -49,7 +49,10 @@ t.test('64 strangers keep out another from their address, but no admitted peer a
   const connections = []
   for (const stranger of strangers) connections.push(await stranger.dial(address))
   await (await rawNode(t)).dial(address).then(closed, () => undefined) // Refused in the handshake or right after.
-  t.ok(connections.every(({ status }) => status === 'open'), 'the others stay connected')
+  t.ok(
+    connections.every(({ status }) => status === 'open'),
+    'the others stay connected'
+  )
   await peer.dial(address)
   await network.until(() => node.connectionEvents.includes(`opened ${peer.id}`))
   const joining = await (await rawNode(t, undefined, '127.0.0.2')).dial(address)

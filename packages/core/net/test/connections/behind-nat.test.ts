@@ -7,7 +7,7 @@ import { isOpen, peerOptions, readAll, testNetwork } from '../fixtures/test-netw
 const never = new AbortController().signal
 
 /** The router counts the connections that the hidden node makes. */
-async function behindRouter (t: Test) {
+async function behindRouter(t: Test) {
   const network = testNetwork(t, { keepaliveMs: 3_600_000 })
   const [voter, hidden] = [await network.start(), await network.start()]
   const router = await startRelay(t, voter.net.addresses()[0] ?? '')
@@ -32,11 +32,13 @@ t.test('a call does not dial a peer behind NAT, which is dialled again once it h
 t.test('a peer behind NAT dials the connection for the tunnels to it', async t => {
   const { voter, hidden, router, dial } = await behindRouter(t)
   await dial()
-  const echoes = await Promise.all(Array.from({ length: 20 }, async () => {
-    const tunnel = await voter.net.tunnel(hidden.id, Buffer.of(1), never)
-    tunnel.write('x')
-    return String(await once(tunnel, 'data'))
-  }))
+  const echoes = await Promise.all(
+    Array.from({ length: 20 }, async () => {
+      const tunnel = await voter.net.tunnel(hidden.id, Buffer.of(1), never)
+      tunnel.write('x')
+      return String(await once(tunnel, 'data'))
+    })
+  )
   t.equal(echoes.join(''), 'x'.repeat(20))
   t.equal(router.connections(), 2)
 })

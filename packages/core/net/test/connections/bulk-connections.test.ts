@@ -4,13 +4,19 @@ import { type AddressInfo, createServer, type Socket } from 'node:net'
 import t, { type Test } from 'tap'
 import { type Relay, startRelay } from '../fixtures/relay.ts'
 import {
-  connect, isOpen, peerOptions, readAll, type TestNetwork, type TestNode, testNetwork
+  connect,
+  isOpen,
+  peerOptions,
+  readAll,
+  type TestNetwork,
+  type TestNode,
+  testNetwork
 } from '../fixtures/test-network.ts'
 
 const never = new AbortController().signal
 
 /** Two nodes, connected through a relay that counts connections. */
-async function relayed (t: Test): Promise<{ network: TestNetwork, a: TestNode, b: TestNode, relay: Relay }> {
+async function relayed(t: Test): Promise<{ network: TestNetwork; a: TestNode; b: TestNode; relay: Relay }> {
   const network = testNetwork(t)
   const [a, b] = [await network.start(), await network.start()]
   const relay = await startRelay(t, b.net.addresses()[0] ?? '')
@@ -23,7 +29,9 @@ async function relayed (t: Test): Promise<{ network: TestNetwork, a: TestNode, b
 t.test('a pull dials a connection of its own, and closes it', async t => {
   const { network, a, b, relay } = await relayed(t)
   t.equal(relay.connections(), 1)
-  b.onPull = async (_request, stream) => { while (true) await stream.write(new Uint8Array(100_000)) }
+  b.onPull = async (_request, stream) => {
+    while (true) await stream.write(new Uint8Array(100_000))
+  }
   for await (const _frame of a.net.pull(b.id, new Uint8Array([1]), never)) {
     t.equal(relay.connections(), 2)
     b.net.send(a.id, 'raft', new Uint8Array([7]))
@@ -61,12 +69,15 @@ t.test('concurrent pulls share a connection, and each gets its own answer', asyn
   b.onPull = async (request, stream) => await stream.write(new Uint8Array([...request, 9]))
   const pull = async (mark: number) => await readAll(a.net.pull(b.id, new Uint8Array([mark]), never))
   const answers = await Promise.all([1, 2, 3].map(pull))
-  t.same(answers, [1, 2, 3].map(mark => [new Uint8Array([mark, 9])]))
+  t.same(
+    answers,
+    [1, 2, 3].map(mark => [new Uint8Array([mark, 9])])
+  )
   t.ok(isOpen(a, b))
 })
 
 /** `a` has dialled `b`, which knows no address of `a`. */
-async function withoutAddress (t: Test): Promise<{ a: TestNode, b: TestNode }> {
+async function withoutAddress(t: Test): Promise<{ a: TestNode; b: TestNode }> {
   const network = testNetwork(t)
   const [a, b] = [await network.start(), await network.start()]
   b.net.setPeers([peerOptions(a, { keepConnected: false, addresses: [] })])
@@ -82,9 +93,11 @@ t.test('a pull from a peer without an address uses the shared connection', async
 })
 
 /** `b` has dialled `a`, which knows `b` at the address of a server that accepts connections and never answers. */
-async function withSilentServer (t: Test): Promise<{ a: TestNode, b: TestNode, accepted: readonly Socket[] }> {
+async function withSilentServer(t: Test): Promise<{ a: TestNode; b: TestNode; accepted: readonly Socket[] }> {
   const accepted: Socket[] = []
-  const server = createServer(socket => { accepted.push(socket.on('error', () => {}).resume()) })
+  const server = createServer(socket => {
+    accepted.push(socket.on('error', () => {}).resume())
+  })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => {
@@ -111,7 +124,10 @@ t.test('a pull uses the shared connection when its own takes long to dial', asyn
 t.test('a pull can be aborted while its connection is dialled', async t => {
   const { a, b, accepted } = await withSilentServer(t)
   const abort = new AbortController()
-  const first = a.net.pull(b.id, new Uint8Array([1]), abort.signal)[Symbol.asyncIterator]().next()
+  const first = a.net
+    .pull(b.id, new Uint8Array([1]), abort.signal)
+    [Symbol.asyncIterator]()
+    .next()
   while (accepted.length === 0) await new Promise(setImmediate)
   abort.abort(new Error('enough'))
   await t.rejects(first, { message: 'enough' })

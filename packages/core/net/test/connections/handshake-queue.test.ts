@@ -15,13 +15,13 @@ const MEMBER = '2001:db8:0:0:0:0:0:7'
 
 interface Busy {
   /** Let a client connect, and send some bytes. */
-  connect (name: string, host: string, bytes?: number): MultiaddrConnection
+  connect(name: string, host: string, bytes?: number): MultiaddrConnection
   /** Wait until each client that has sent something is in one of the lists. */
-  outcome (): Promise<{ readonly begun: readonly string[], readonly refused: readonly string[] }>
+  outcome(): Promise<{ readonly begun: readonly string[]; readonly refused: readonly string[] }>
   readonly clock: { ms: number }
 }
 
-function busyQueue (t: Test): Busy {
+function busyQueue(t: Test): Busy {
   const queue = new HandshakeQueue(host => host === MEMBER)
   const [begun, refused, decisions, clock] = [[] as string[], [] as string[], [] as Array<Promise<unknown>>, { ms: 0 }]
   t.capture(performance, 'now', () => clock.ms)

@@ -17,7 +17,10 @@ t.test('frames use the second connection after the first is lost', async t => {
   await second.newStream('/hivemind/join/1') // Now the node knows the second connection, too.
   await network.until(() => node.connectionEvents.length === 1)
 
-  for (const [mark, connection] of [[1, first], [2, second]] as const) {
+  for (const [mark, connection] of [
+    [1, first],
+    [2, second]
+  ] as const) {
     while (!node.net.send(raw.id, 'raft', new Uint8Array([mark]))) await new Promise(setImmediate)
     t.same((await sendUntil(mark))?.at(-1), mark)
     t.equal(connection.streams.filter(({ protocol }) => protocol === '/hivemind/raft/1').length, 1)
@@ -29,8 +32,8 @@ t.test('frames use the second connection after the first is lost', async t => {
   t.same(node.connectionEvents, [`opened ${raw.id}`, `closed ${raw.id}`])
 
   /** Frames of a lost stream are lost, so send until one arrives. */
-  async function sendUntil (mark: number): Promise<Uint8Array | undefined> {
-    for (let answer: Uint8Array | undefined; ;) {
+  async function sendUntil(mark: number): Promise<Uint8Array | undefined> {
+    for (let answer: Uint8Array | undefined; ; ) {
       const turn = new Promise<undefined>(resolve => setImmediate(() => resolve(undefined)))
       answer = await Promise.race([arrived.promise, turn])
       if (answer !== undefined) return answer

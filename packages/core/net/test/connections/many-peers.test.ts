@@ -8,8 +8,16 @@ import { createIdentity, libp2pNet, type NetEvents, type PeerOptions } from '../
 import { NET_LIMITS } from '../../src/limits.ts'
 
 const EVENTS: NetEvents = {
-  onFrame () {}, onOpened () {}, onClosed () {}, onGone () {}, onLog () {},
-  async onJoinRequest () { return new Uint8Array(1) }, async onPull () {}, async onCall () {}
+  onFrame() {},
+  onOpened() {},
+  onClosed() {},
+  onGone() {},
+  onLog() {},
+  async onJoinRequest() {
+    return new Uint8Array(1)
+  },
+  async onPull() {},
+  async onCall() {}
 }
 
 t.test('unwatched peers that do not answer take turns, and delay no watched one', async t => {
@@ -17,8 +25,15 @@ t.test('unwatched peers that do not answer take turns, and delay no watched one'
   const peers: PeerOptions[] = []
   const count = NET_LIMITS.unwatchedDialsMax * 2
   for (let at = 0; at <= count; at++) {
-    const server = createServer(socket => sockets.set(at, socket.on('error', () => {}))).listen(0, '127.0.0.1')
-    t.teardown(() => { server.close() })
+    const server = createServer(socket =>
+      sockets.set(
+        at,
+        socket.on('error', () => {})
+      )
+    ).listen(0, '127.0.0.1')
+    t.teardown(() => {
+      server.close()
+    })
     await once(server, 'listening')
     const addresses = [`127.0.0.1:${(server.address() as AddressInfo).port}`]
     peers.push({
@@ -30,7 +45,10 @@ t.test('unwatched peers that do not answer take turns, and delay no watched one'
     })
   }
   const net = libp2pNet({ identity: await createIdentity(), listen: [] })(EVENTS)
-  t.teardown(async () => { for (const socket of sockets.values()) socket.destroy(); await net.stop() })
+  t.teardown(async () => {
+    for (const socket of sockets.values()) socket.destroy()
+    await net.stop()
+  })
   net.setPeers(peers)
   await net.start()
   await until(() => sockets.has(count) && sockets.size > NET_LIMITS.unwatchedDialsMax)

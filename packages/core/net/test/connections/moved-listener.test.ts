@@ -7,7 +7,10 @@ t.test('a node that moves listens at the new address only', async t => {
   const { net } = await testNetwork(t).start()
   const before = net.addresses()
   await net.moveTo(['127.0.0.2:0'])
-  t.same(net.addresses().map(address => address.split(':')[0]), ['127.0.0.2'])
+  t.same(
+    net.addresses().map(address => address.split(':')[0]),
+    ['127.0.0.2']
+  )
   t.equal(await probeAddresses(net.addresses()), 'accepted')
   t.equal(await probeAddresses(before), 'refused')
 })

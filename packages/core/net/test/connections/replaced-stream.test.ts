@@ -17,6 +17,9 @@ t.test('a newer stream resets the older one', async t => {
   newer.send(encodeFrames([new Uint8Array([2])], 10))
   await closed(older)
   await network.until(() => node.received.length === 2)
-  t.same(node.received.map(({ frame }) => [...frame]), [[1], [2]])
+  t.same(
+    node.received.map(({ frame }) => [...frame]),
+    [[1], [2]]
+  )
   t.equal(newer.status, 'open')
 })

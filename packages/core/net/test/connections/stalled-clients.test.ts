@@ -15,8 +15,10 @@ const OPENINGS = {
   'the choice of TLS': '\x13/multistream/1.0.0\n\x0b/tls/1.0.0\n'
 }
 
-const portOf = ({ net }: TestNode, localAddress: string): TcpNetConnectOpts =>
-  ({ ...splitAddress(net.addresses()[0] ?? ''), localAddress })
+const portOf = ({ net }: TestNode, localAddress: string): TcpNetConnectOpts => ({
+  ...splitAddress(net.addresses()[0] ?? ''),
+  localAddress
+})
 
 for (const [what, opening] of Object.entries(OPENINGS)) {
   t.test(`a member and a joining node get in while five addresses hold connections that sent ${what}`, async t => {

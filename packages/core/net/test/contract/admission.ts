@@ -3,7 +3,7 @@ import type { NetOptions } from '@hivemind/net'
 import type { Test } from 'tap'
 import { codeOf, connect, isOpen, peerOptions, readAll, testNetwork } from '../fixtures/test-network.ts'
 
-export function testAdmission (t: Test, options: Partial<NetOptions>): void {
+export function testAdmission(t: Test, options: Partial<NetOptions>): void {
   t.test('frames of a peer that is not admitted are ignored and counted', async t => {
     const network = testNetwork(t, options)
     const [stranger, b] = [await network.start(), await network.start()]
@@ -62,7 +62,10 @@ export function testAdmission (t: Test, options: Partial<NetOptions>): void {
     a.net.setPeers([peerOptions(b, { admitted: false }), peerOptions(c)])
     c.net.setPeers([peerOptions(a, { keepConnected: false })])
     await network.until(() => isOpen(a, c))
-    t.match(a.net.peers(), [{ id: b.id, admitted: false, connected: false }, { id: c.id, connected: true }])
+    t.match(a.net.peers(), [
+      { id: b.id, admitted: false, connected: false },
+      { id: c.id, connected: true }
+    ])
     t.notOk(a.net.send(b.id, 'swim', new Uint8Array([1])))
   })
 }

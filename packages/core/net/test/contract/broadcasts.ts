@@ -4,14 +4,14 @@ import type { Test } from 'tap'
 import { connect, peerOptions, type TestNetwork, type TestNode, testNetwork } from '../fixtures/test-network.ts'
 
 /** Send a text again and again until all these nodes got it: a node that has just joined may miss the first ones. */
-async function reach ({ until }: TestNetwork, from: TestNode, to: readonly TestNode[], text: string): Promise<void> {
+async function reach({ until }: TestNetwork, from: TestNode, to: readonly TestNode[], text: string): Promise<void> {
   const got = (): boolean => to.every(({ broadcasts }) => broadcasts.some(one => one.text === text))
   const timer = setInterval(() => void from.net.broadcast(Buffer.from(text)), 200)
   await until(got)
   clearInterval(timer)
 }
 
-export function testBroadcasts (t: Test, options: Partial<NetOptions>): void {
+export function testBroadcasts(t: Test, options: Partial<NetOptions>): void {
   t.test('a broadcast reaches a node that is connected through others only', async t => {
     const network = testNetwork(t, options)
     const nodes = [await network.start(), await network.start(), await network.start()] as const
@@ -28,7 +28,11 @@ export function testBroadcasts (t: Test, options: Partial<NetOptions>): void {
       const second = broadcasts.filter(({ text }) => text === 'second')
       t.same(second, [{ origin: a.id, text: 'second' }], 'it comes once, with its origin')
     }
-    t.same(a.broadcasts.filter(({ text }) => text !== 'first'), [], 'none comes back')
+    t.same(
+      a.broadcasts.filter(({ text }) => text !== 'first'),
+      [],
+      'none comes back'
+    )
   })
 
   t.test('nobody forwards or delivers the broadcasts of a node that is not admitted', async t => {

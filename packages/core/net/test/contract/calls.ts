@@ -9,7 +9,7 @@ const never = new AbortController().signal
 const admit = (node: TestNode, ...others: readonly TestNode[]): void =>
   node.net.setPeers(others.map(other => peerOptions(other, { keepConnected: false, peerKeepsConnected: false })))
 
-export function testCalls (t: Test, options: Partial<NetOptions>): void {
+export function testCalls(t: Test, options: Partial<NetOptions>): void {
   t.test('a call connects the peer, and yields what it answers', async t => {
     const network = testNetwork(t, options)
     const [a, b] = [await network.start(), await network.start()]

@@ -3,7 +3,7 @@ import { createIdentity, type NetOptions } from '@hivemind/net'
 import type { Test } from 'tap'
 import { connect, isOpen, peerOptions, testNetwork } from '../fixtures/test-network.ts'
 
-export function testConnections (t: Test, options: Partial<NetOptions>): void {
+export function testConnections(t: Test, options: Partial<NetOptions>): void {
   t.test('two admitted peers connect, and each reports it once', async t => {
     const network = testNetwork(t, options)
     const [a, b] = [await network.start(), await network.start()]

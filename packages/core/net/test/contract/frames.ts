@@ -4,15 +4,15 @@ import type { NetOptions } from '@hivemind/net'
 import type { Test } from 'tap'
 import { connect, testFrame, testNetwork } from '../fixtures/test-network.ts'
 
-export function testFrames (t: Test, options: Partial<NetOptions>): void {
+export function testFrames(t: Test, options: Partial<NetOptions>): void {
   t.test('frames of one protocol arrive whole and in order', async t => {
     const network = testNetwork(t, options)
     const [a, b] = [await network.start(), await network.start()]
     await connect(network, a, b)
-    const sizes = Array.from({ length: 2_000 }, (_, at) => 1 + (at * 7_919) % 3_000)
+    const sizes = Array.from({ length: 2_000 }, (_, at) => 1 + ((at * 7_919) % 3_000))
     sizes.forEach((size, at) => {
       a.net.send(b.id, 'raft', testFrame(size, at))
-      if (at % 3 === 0) a.net.send(b.id, 'swim', testFrame(1 + at % 50, at))
+      if (at % 3 === 0) a.net.send(b.id, 'swim', testFrame(1 + (at % 50), at))
     })
     await network.until(() => b.received.filter(({ protocol }) => protocol === 'raft').length === sizes.length)
     const arrived = b.received.filter(({ protocol }) => protocol === 'raft')

@@ -9,7 +9,7 @@ import { testFrames } from './frames.ts'
 import { testJoinRequests } from './join-requests.ts'
 import { testPulls } from './pulls.ts'
 
-export function testContract (t: Test, encryption: Encryption): void {
+export function testContract(t: Test, encryption: Encryption): void {
   const options = { encryption: [encryption] }
   testConnections(t, options)
   testAdmission(t, options)

@@ -4,7 +4,7 @@ import type { NetOptions } from '@hivemind/net'
 import type { Test } from 'tap'
 import { codeOf, type TestNode, testFrame, testNetwork } from '../fixtures/test-network.ts'
 
-export function testJoinRequests (t: Test, options: Partial<NetOptions>): void {
+export function testJoinRequests(t: Test, options: Partial<NetOptions>): void {
   t.test('an address that refuses connections is unreachable', async t => {
     const a = await testNetwork(t, options).start()
     t.equal(await codeOf(a.net.requestJoin('127.0.0.1:1', new Uint8Array([1]), 5_000)), 'HIVE_NET_UNREACHABLE')
@@ -24,7 +24,9 @@ export function testJoinRequests (t: Test, options: Partial<NetOptions>): void {
   t.test('a request that the peer fails to handle is refused', async t => {
     const network = testNetwork(t, options)
     const [a, b] = [await network.start(), await network.start()]
-    b.onJoin = async () => { throw new Error('no') }
+    b.onJoin = async () => {
+      throw new Error('no')
+    }
     t.equal(await codeOf(a.net.requestJoin(b.net.addresses()[0] ?? '', new Uint8Array([1]), 5_000)), 'HIVE_NET_REFUSED')
   })
 
@@ -47,6 +49,9 @@ export function testJoinRequests (t: Test, options: Partial<NetOptions>): void {
     const askers = await Promise.all(Array.from({ length: 8 }, async () => await network.start()))
     const ask = async ({ net }: TestNode, at: number) => await net.requestJoin(address, new Uint8Array([at]), 5_000)
     const answers = await Promise.all(askers.map(ask))
-    t.same(answers.map(({ reply }) => [...reply]), askers.map((_, at) => [at]))
+    t.same(
+      answers.map(({ reply }) => [...reply]),
+      askers.map((_, at) => [at])
+    )
   })
 }

@@ -5,7 +5,7 @@ import { codeOf, connect, readAll, testFrame, testNetwork } from '../fixtures/te
 
 const never = new AbortController().signal
 
-export function testPulls (t: Test, options: Partial<NetOptions>): void {
+export function testPulls(t: Test, options: Partial<NetOptions>): void {
   t.test('a pull yields what the peer writes and ends when it does', async t => {
     const network = testNetwork(t, options)
     const [a, b] = [await network.start(), await network.start()]
@@ -45,7 +45,9 @@ export function testPulls (t: Test, options: Partial<NetOptions>): void {
     await connect(network, a, b)
     const ended = Promise.withResolvers<string>()
     b.onPull = async (_request, stream) => {
-      const writing = async (): Promise<void> => { while (true) await stream.write(new Uint8Array(100_000)) }
+      const writing = async (): Promise<void> => {
+        while (true) await stream.write(new Uint8Array(100_000))
+      }
       ended.resolve(await codeOf(writing()))
       t.ok(stream.signal.aborted)
     }
@@ -107,7 +109,7 @@ export function testPulls (t: Test, options: Partial<NetOptions>): void {
 }
 
 /** Wait until a number has not changed for 500 turns of the event loop. */
-async function unchanged (read: () => number): Promise<void> {
+async function unchanged(read: () => number): Promise<void> {
   for (let turns = 0, last = read(); turns < 500; turns = read() === last ? turns + 1 : 0) {
     last = read()
     await new Promise(resolve => setImmediate(resolve))

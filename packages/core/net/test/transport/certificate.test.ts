@@ -7,7 +7,14 @@ import type { Ed25519PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { generateCertificate, verifyPeerCertificate } from '@libp2p/tls/utils'
 import {
-  type BaseBlock, BitString, Constructed, Boolean as Flag, fromBER, GeneralizedTime, ObjectIdentifier, OctetString,
+  type BaseBlock,
+  BitString,
+  Constructed,
+  Boolean as Flag,
+  fromBER,
+  GeneralizedTime,
+  ObjectIdentifier,
+  OctetString,
   Sequence
 } from 'asn1js'
 import t from 'tap'
@@ -24,14 +31,14 @@ const blockOf = (bytes: Uint8Array): BaseBlock => fromBER(bytes).result
 const bytesOf = (block: BaseBlock): Uint8Array => new Uint8Array(block.toBER())
 
 /** The fields of a certificate's body, and its key. */
-async function parts () {
+async function parts() {
   const { cert, key } = await createCertificate(owner)
   const [body] = inside(blockOf(rawOf(cert)))
   return { fields: inside(body), key: createPrivateKey(key) }
 }
 
 /** A certificate of these fields, correctly signed. */
-function signed (fields: BaseBlock[], key: Parameters<typeof sign>[2]): Uint8Array {
+function signed(fields: BaseBlock[], key: Parameters<typeof sign>[2]): Uint8Array {
   const body = sequence(...fields)
   const signature = new BitString({ valueHex: sign('sha256', bytesOf(body), key) })
   return bytesOf(sequence(body, fields[2] ?? body, signature))
@@ -39,7 +46,10 @@ function signed (fields: BaseBlock[], key: Parameters<typeof sign>[2]): Uint8Arr
 
 /** The id that a certificate proves, or the name of the error. */
 const verify = async (raw: Uint8Array): Promise<string> =>
-  await verifyCertificate(raw).then(id => id.toString(), (error: Error) => error.name)
+  await verifyCertificate(raw).then(
+    id => id.toString(),
+    (error: Error) => error.name
+  )
 
 t.test('libp2p accepts our certificates', async t => {
   for (let round = 0; round < 20; round++) {
@@ -82,7 +92,7 @@ t.test('a certificate with a changed bit is rejected', async t => {
   for (let at = 0; at < raw.byteLength; at++) {
     const changed = Buffer.from(raw)
     changed[at] = (changed[at] ?? 0) ^ (1 << (at % 8))
-    if (await verify(changed) !== 'InvalidCryptoExchangeError') t.fail(`byte ${at} can be changed`)
+    if ((await verify(changed)) !== 'InvalidCryptoExchangeError') t.fail(`byte ${at} can be changed`)
   }
   t.equal(await verify(raw.subarray(0, -1)), 'InvalidCryptoExchangeError', 'a part of one')
   t.equal(await verify(Buffer.concat([raw, raw])), 'InvalidCryptoExchangeError', 'two certificates')
@@ -99,13 +109,23 @@ t.test('a correctly signed certificate with missing or additional extensions is 
   const { fields, key } = await parts()
   t.equal(await verify(signed(fields, key)), idOf(owner), 'the unchanged fields are accepted')
   const [extension = sequence()] = inside(inside(fields[7])[0])
-  const unknown = (critical: boolean): BaseBlock => sequence(
-    new ObjectIdentifier({ value: '1.2.3' }), new Flag({ value: critical }),
-    new OctetString({ valueHex: Uint8Array.of(5, 0) })
-  )
-  const withExtensions = (...all: BaseBlock[]): Uint8Array => signed(fields.with(7, new Constructed({
-    idBlock: { tagClass: 3, tagNumber: 3 }, value: [sequence(...all)]
-  })), key)
+  const unknown = (critical: boolean): BaseBlock =>
+    sequence(
+      new ObjectIdentifier({ value: '1.2.3' }),
+      new Flag({ value: critical }),
+      new OctetString({ valueHex: Uint8Array.of(5, 0) })
+    )
+  const withExtensions = (...all: BaseBlock[]): Uint8Array =>
+    signed(
+      fields.with(
+        7,
+        new Constructed({
+          idBlock: { tagClass: 3, tagNumber: 3 },
+          value: [sequence(...all)]
+        })
+      ),
+      key
+    )
   t.equal(await verify(withExtensions(unknown(false), extension)), idOf(owner), 'an unknown extension')
   t.equal(await verify(withExtensions(unknown(true), extension)), 'InvalidCryptoExchangeError', 'a critical one')
   t.equal(await verify(withExtensions(extension, extension)), 'InvalidCryptoExchangeError', 'two identity extensions')

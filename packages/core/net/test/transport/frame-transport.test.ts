@@ -11,9 +11,12 @@ import { type FrameTransport, frameTransport, tls } from '../../src/transport/in
 import { closed, type RawNode, rawNode } from '../fixtures/raw-node.ts'
 import { connect, type TestNode, testNetwork } from '../fixtures/test-network.ts'
 
-interface Client { readonly connection: Connection, readonly transport: FrameTransport }
+interface Client {
+  readonly connection: Connection
+  readonly transport: FrameTransport
+}
 
-async function dial (raw: RawNode, node: TestNode): Promise<Client> {
+async function dial(raw: RawNode, node: TestNode): Promise<Client> {
   const connection = await raw.dial(node.net.addresses()[0] ?? '')
   const transport = frameTransport(connection)
   if (transport === undefined) throw new Error('the connection has no frame transport')
@@ -31,7 +34,9 @@ t.test('agents send frames without opening a stream', async t => {
   const [a, b] = [await network.start(), await network.start()]
   const written: number[] = []
   const write = Socket.prototype.write
-  t.teardown(() => { Socket.prototype.write = write })
+  t.teardown(() => {
+    Socket.prototype.write = write
+  })
   await connect(network, a, b)
   Socket.prototype.write = function (this: Socket, chunk: Uint8Array, ...more: []) {
     written.push(chunk.byteLength)
@@ -40,7 +45,10 @@ t.test('agents send frames without opening a stream', async t => {
   a.net.send(b.id, 'raft', new Uint8Array(1_000))
   await network.until(() => b.received.length === 1)
   t.ok(written.includes(1_004), 'header and frame are one write')
-  t.notOk(written.some(size => size > 1_004), 'nothing is negotiated')
+  t.notOk(
+    written.some(size => size > 1_004),
+    'nothing is negotiated'
+  )
 })
 
 t.test('a libp2p node without frame transport gets frames on streams', async t => {
@@ -88,7 +96,10 @@ t.test('frames are ignored before admission and received after it', async t => {
 t.test('a stranger that keeps sending frames is disconnected', async t => {
   const node = await testNetwork(t).start({ strangerTimeoutMs: 2 ** 30 })
   const { connection, transport } = await dial(await rawNode(t, [tls]), node)
-  transport.send('raft', Array.from({ length: NET_LIMITS.unadmittedFramesMax + 1 }, () => bytes(1)))
+  transport.send(
+    'raft',
+    Array.from({ length: NET_LIMITS.unadmittedFramesMax + 1 }, () => bytes(1))
+  )
   await closed(connection)
   t.equal(node.received.length, 0)
 })
@@ -112,6 +123,14 @@ t.test('frames on an older transport or stream are ignored after a newer one has
   await network.until(() => node.received.some(({ protocol }) => protocol === 'swim'))
   newer.transport.send('raft', [bytes(6)])
   await network.until(() => node.received.length === 5)
-  t.same(node.received.map(({ protocol, frame }) => [protocol, ...frame]),
-    [['raft', 1], ['raft', 2], ['raft', 3], ['swim', 5], ['raft', 6]])
+  t.same(
+    node.received.map(({ protocol, frame }) => [protocol, ...frame]),
+    [
+      ['raft', 1],
+      ['raft', 2],
+      ['raft', 3],
+      ['swim', 5],
+      ['raft', 6]
+    ]
+  )
 })

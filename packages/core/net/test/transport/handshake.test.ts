@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net'
 import t from 'tap'
 import { codeOf, testNetwork } from '../fixtures/test-network.ts'
 
-async function listening (t: { teardown: (end: () => void) => void }, server: Server): Promise<string> {
+async function listening(t: { teardown: (end: () => void) => void }, server: Server): Promise<string> {
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.teardown(() => server.close())
@@ -12,15 +12,23 @@ async function listening (t: { teardown: (end: () => void) => void }, server: Se
 }
 
 t.test('a server of another protocol fails the handshake', async t => {
-  const address = await listening(t, createServer(socket => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')))
+  const address = await listening(
+    t,
+    createServer(socket => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'))
+  )
   const { net } = await testNetwork(t).start()
   t.equal(await codeOf(net.requestJoin(address, new Uint8Array([1]), 5_000)), 'HIVE_NET_HANDSHAKE')
 })
 
 t.test('a server that does not answer causes a timeout', async t => {
   const sockets = new Set<{ destroy: () => void }>()
-  const address = await listening(t, createServer(socket => sockets.add(socket)))
-  t.teardown(() => { for (const socket of sockets) socket.destroy() })
+  const address = await listening(
+    t,
+    createServer(socket => sockets.add(socket))
+  )
+  t.teardown(() => {
+    for (const socket of sockets) socket.destroy()
+  })
   const { net } = await testNetwork(t).start()
   t.equal(await codeOf(net.requestJoin(address, new Uint8Array([1]), 200)), 'HIVE_NET_TIMEOUT')
 })

@@ -13,7 +13,7 @@ t.test('libp2p still has the private details that the frame transport needs', as
     return {
       protocol: inner.protocol,
       secureInbound: async (connection, options) => await inner.secureInbound(connection, options),
-      async secureOutbound (connection, options) {
+      async secureOutbound(connection, options) {
         seen.push(connection)
         return await inner.secureOutbound(connection, options)
       }
@@ -22,8 +22,13 @@ t.test('libp2p still has the private details that the frame transport needs', as
   const node = await testNetwork(t).start()
   const connection = await (await rawNode(t, [encrypter])).dial(node.net.addresses()[0] ?? '')
   const [below = connection as unknown as MessageStream] = seen
-  t.ok('socket' in below && below.socket instanceof Socket,
-    'a connection of @libp2p/tcp has its TCP socket in the field `socket` (tcpSocketOf)')
-  t.equal(connectionKey(below), connectionKey(connection),
-    'a connection of libp2p has the `timeline` object of the TCP connection below it (connectionKey)')
+  t.ok(
+    'socket' in below && below.socket instanceof Socket,
+    'a connection of @libp2p/tcp has its TCP socket in the field `socket` (tcpSocketOf)'
+  )
+  t.equal(
+    connectionKey(below),
+    connectionKey(connection),
+    'a connection of libp2p has the `timeline` object of the TCP connection below it (connectionKey)'
+  )
 })

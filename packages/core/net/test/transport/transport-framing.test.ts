@@ -3,20 +3,29 @@ import { LIMITS } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  encodeMuxerBytes, encodeTransportFrames, TRANSPORT_PROTOCOLS, type TransportHandlers, type TransportProtocol,
+  encodeMuxerBytes,
+  encodeTransportFrames,
+  TRANSPORT_PROTOCOLS,
+  type TransportHandlers,
+  type TransportProtocol,
   transportDecoder
 } from '../../src/transport/framing.ts'
 
-interface Part { readonly kind: TransportProtocol | 'muxer', readonly bytes: Uint8Array }
+interface Part {
+  readonly kind: TransportProtocol | 'muxer'
+  readonly bytes: Uint8Array
+}
 
 /** Records what was decoded. Consecutive bytes of the muxer are one part. */
-function recorder (refused?: TransportProtocol): TransportHandlers & { readonly parts: Array<[string, number[]]> } {
+function recorder(refused?: TransportProtocol): TransportHandlers & { readonly parts: Array<[string, number[]]> } {
   const parts: Array<[string, number[]]> = []
   return {
     parts,
     accepts: protocol => protocol !== refused,
-    onFrame: (protocol, bytes) => { parts.push([protocol, [...bytes]]) },
-    onMuxerBytes (bytes) {
+    onFrame: (protocol, bytes) => {
+      parts.push([protocol, [...bytes]])
+    },
+    onMuxerBytes(bytes) {
       const last = parts.at(-1)
       if (last?.[0] === 'muxer') last[1].push(...bytes)
       else parts.push(['muxer', [...bytes]])
@@ -24,17 +33,19 @@ function recorder (refused?: TransportProtocol): TransportHandlers & { readonly 
   }
 }
 
-function expected (parts: readonly Part[]): ReturnType<typeof recorder>['parts'] {
+function expected(parts: readonly Part[]): ReturnType<typeof recorder>['parts'] {
   const { parts: all, onMuxerBytes, onFrame } = recorder()
   for (const { kind, bytes } of parts) kind === 'muxer' ? onMuxerBytes(bytes) : onFrame(kind, bytes)
   return all
 }
 
-const encoded = (parts: readonly Part[]): Buffer => Buffer.concat(parts.map(({ kind, bytes }) =>
-  kind === 'muxer' ? encodeMuxerBytes(bytes) : encodeTransportFrames(kind, [bytes])))
+const encoded = (parts: readonly Part[]): Buffer =>
+  Buffer.concat(
+    parts.map(({ kind, bytes }) => (kind === 'muxer' ? encodeMuxerBytes(bytes) : encodeTransportFrames(kind, [bytes])))
+  )
 
 /** Decode bytes that arrive in parts. */
-function decode (bytes: Uint8Array, cuts: readonly number[], handlers: TransportHandlers): void {
+function decode(bytes: Uint8Array, cuts: readonly number[], handlers: TransportHandlers): void {
   const decoder = transportDecoder(handlers)
   const places = [...new Set([0, ...cuts.map(cut => cut % (bytes.length + 1)), bytes.length])].toSorted((a, b) => a - b)
   for (const [at, place] of places.entries()) decoder.decode(bytes.subarray(place, places[at + 1]))
@@ -46,19 +57,25 @@ const part = fc.record({
 })
 
 t.test('frames and muxer bytes are decoded from arbitrary parts', async () => {
-  fc.assert(fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat()), (parts, cuts) => {
-    const handlers = recorder()
-    decode(encoded(parts), cuts, handlers)
-    t.strictSame(handlers.parts, expected(parts))
-  }), { numRuns: 200 })
+  fc.assert(
+    fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat()), (parts, cuts) => {
+      const handlers = recorder()
+      decode(encoded(parts), cuts, handlers)
+      t.strictSame(handlers.parts, expected(parts))
+    }),
+    { numRuns: 200 }
+  )
 })
 
 t.test('only frames that are not accepted are skipped', async () => {
-  fc.assert(fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat()), (parts, cuts) => {
-    const handlers = recorder('swim')
-    decode(encoded(parts), cuts, handlers)
-    t.strictSame(handlers.parts, expected(parts.filter(({ kind }) => kind !== 'swim')))
-  }), { numRuns: 100 })
+  fc.assert(
+    fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat()), (parts, cuts) => {
+      const handlers = recorder('swim')
+      decode(encoded(parts), cuts, handlers)
+      t.strictSame(handlers.parts, expected(parts.filter(({ kind }) => kind !== 'swim')))
+    }),
+    { numRuns: 100 }
+  )
 })
 
 t.test('several frames are encoded together', async t => {
@@ -69,7 +86,12 @@ t.test('several frames are encoded together', async t => {
 
 t.test('a frame does not keep a larger buffer alive', async t => {
   const frames: Uint8Array[] = []
-  const handlers = { ...recorder(), onFrame: (_: string, bytes: Uint8Array) => { frames.push(bytes) } }
+  const handlers = {
+    ...recorder(),
+    onFrame: (_: string, bytes: Uint8Array) => {
+      frames.push(bytes)
+    }
+  }
   const bytes = encodeTransportFrames('ask', [new Uint8Array([1, 2, 3])])
   decode(bytes, [], handlers)
   decode(bytes, [5], handlers)
@@ -88,7 +110,9 @@ t.test('an invalid header is rejected', async t => {
   }
   const kinds = TRANSPORT_PROTOCOLS.length
   for (const [what, bytes] of [
-    ['an unknown kind', header(kinds + 1, 1)], ['the highest kind', header(255, 1)], ['an empty frame', header(1, 0)],
+    ['an unknown kind', header(kinds + 1, 1)],
+    ['the highest kind', header(255, 1)],
+    ['an empty frame', header(1, 0)],
     ['a frame that is too large', header(kinds, LIMITS.frameBytesMax + 1)]
   ] as const)
     t.throws(() => decode(bytes, [1, 2], recorder()), { code: 'HIVE_NET_FRAME_SIZE' }, what)

@@ -27,7 +27,7 @@ import { diskTimeoutOf, quorumTimeoutOf } from '../tick.ts'
 const RECENT = 16
 
 /** @throws {Error} on the first invariant that does not hold */
-export function checkInvariants (raft: Raft): void {
+export function checkInvariants(raft: Raft): void {
   checkLog(raft)
   checkRole(raft)
   if (raft.leaderState === null) return
@@ -35,7 +35,7 @@ export function checkInvariants (raft: Raft): void {
   checkTimeouts(raft, raft.leaderState)
 }
 
-function checkLog ({ log, term, commit, persisted, self }: Raft): void {
+function checkLog({ log, term, commit, persisted, self }: Raft): void {
   const last = lastIndexOf(log)
   for (let at = Math.max(0, log.entries.length - RECENT); at < log.entries.length; at++) {
     const entry = log.entries[at]
@@ -60,7 +60,7 @@ function checkLog ({ log, term, commit, persisted, self }: Raft): void {
   )
 }
 
-function checkRole ({ role, leader, leaderState, self, votedFor, repair }: Raft): void {
+function checkRole({ role, leader, leaderState, self, votedFor, repair }: Raft): void {
   invariant((role === 'leader') === (leaderState !== null), `4: ${self} has leader state exactly while it leads`)
   invariant((role === 'leader') === (leader === self), `4: ${self} is its own leader exactly while it leads`)
   invariant(role !== 'candidate' || votedFor === self, `5: ${self} votes for itself as a candidate`)
@@ -68,7 +68,7 @@ function checkRole ({ role, leader, leaderState, self, votedFor, repair }: Raft)
   invariant(repair === null || role === 'follower', `6: ${self} is a follower while its log is under repair`)
 }
 
-function checkLeader ({ log, self, term }: Raft, { progress, firstIndex }: LeaderState): void {
+function checkLeader({ log, self, term }: Raft, { progress, firstIndex }: LeaderState): void {
   const others = membersOf(configurationOf(log)).filter(id => id !== self)
   invariant(
     others.length === progress.size && others.every(id => progress.has(id)),
@@ -84,7 +84,7 @@ function checkLeader ({ log, self, term }: Raft, { progress, firstIndex }: Leade
   )
 }
 
-function checkTimeouts (raft: Raft, { diskStallTicks, transfer }: LeaderState): void {
+function checkTimeouts(raft: Raft, { diskStallTicks, transfer }: LeaderState): void {
   const hung = diskTimeoutOf(raft)
   invariant(diskStallTicks < hung, `9: the disk of leader ${raft.self} hangs for ${diskStallTicks} of ${hung} ticks`)
   const limit = quorumTimeoutOf(raft)

@@ -46,7 +46,7 @@ export interface RaftView {
   readonly progress: readonly ProgressView[]
 }
 
-export function status (raft: Raft): RaftView {
+export function status(raft: Raft): RaftView {
   const { self, role, term, votedFor, leader, commit, log, persisted, repair, leaderState } = raft
   return {
     self,
@@ -85,7 +85,7 @@ export const uncommitted = ({
   log,
   commit,
   leaderState
-}: Raft): { readonly entries: number, readonly bytes: number } =>
+}: Raft): { readonly entries: number; readonly bytes: number } =>
   leaderState === null
     ? { entries: 0, bytes: 0 }
     : { entries: lastIndexOf(log) - commit, bytes: leaderState.pendingBytes }

@@ -11,8 +11,18 @@ import { configurationAt, configurationOf, lastIndexOf, lastTermOf } from '../lo
 import type { Configuration, Entry, Raft, RaftRole } from '../state.ts'
 
 export type TraceEvent =
-  | 'InitState' | 'BecomeFollower' | 'BecomePreCandidate' | 'BecomeCandidate' | 'BecomeLeader'
-  | 'Replicate' | 'ChangeConf' | 'ApplyConfChange' | 'Commit' | 'Ready' | 'Persisted' | 'InstallSnapshot'
+  | 'InitState'
+  | 'BecomeFollower'
+  | 'BecomePreCandidate'
+  | 'BecomeCandidate'
+  | 'BecomeLeader'
+  | 'Replicate'
+  | 'ChangeConf'
+  | 'ApplyConfChange'
+  | 'Commit'
+  | 'Ready'
+  | 'Persisted'
+  | 'InstallSnapshot'
   | `${'Send' | 'Receive'}${MessageName}`
 
 type MessageName =
@@ -30,7 +40,10 @@ type MessageName =
 
 /** The fields of a message, with its entries summarized. */
 export type TraceMessage = Readonly<Record<string, unknown>> & {
-  readonly type: Message['type'], readonly from: NodeId, readonly to: NodeId, readonly term: Term
+  readonly type: Message['type']
+  readonly from: NodeId
+  readonly to: NodeId
+  readonly term: Term
 }
 
 /** One event. All fields through `configuration` are the state after the step. */
@@ -44,6 +57,7 @@ export interface TraceRow {
   readonly log: Index
   readonly lastTerm: Term
   /** The role; docs/internals/checking.md fixes the name. */
+  // biome-ignore format: the quotes exempt a fixed name from the glossary of `npm run tidy`.
   readonly 'standing': RaftRole
   readonly leader: NodeId | null
   /** In force, committed or not. */
@@ -61,7 +75,7 @@ export interface TraceRow {
 export interface TraceEntries {
   readonly count: number
   readonly terms: ReadonlyArray<readonly [Index, Term]>
-  readonly configurations?: ReadonlyArray<{ readonly index: Index, readonly configuration: Configuration }>
+  readonly configurations?: ReadonlyArray<{ readonly index: Index; readonly configuration: Configuration }>
 }
 
 /** The state before a step, as far as `traceRows` needs it. */
@@ -80,11 +94,16 @@ export const traceStateOf = ({ role, term, leader, commit }: Raft): TraceState =
 export const initialRow = (raft: Raft): TraceRow => row(raft, 'InitState')
 
 /** @returns rows for a step in the order input, role, log and messages; none if nothing visible happened */
-export function traceRows (
-  before: TraceState, raft: Raft, input: Input, effects: readonly Effect[]
+export function traceRows(
+  before: TraceState,
+  raft: Raft,
+  input: Input,
+  effects: readonly Effect[]
 ): readonly TraceRow[] {
   const rows: TraceRow[] = []
-  const add = (event: TraceEvent, more: More = {}): void => { rows.push(row(raft, event, more)) }
+  const add = (event: TraceEvent, more: More = {}): void => {
+    rows.push(row(raft, event, more))
+  }
   const { self } = raft
   if (input.type === 'message') addReceived(input.from, self, input.message, add)
   if (input.type === 'persisted') add('Persisted', { through: input.index })
@@ -96,36 +115,39 @@ export function traceRows (
 
 type Add = (event: TraceEvent, more?: More) => void
 
-function row (raft: Raft, event: TraceEvent, more: More = {}): TraceRow {
+function row(raft: Raft, event: TraceEvent, more: More = {}): TraceRow {
   const { self: node, term, votedFor: vote, commit, log, role, leader } = raft
   return {
-    event, node, term, vote, commit, log: lastIndexOf(log), lastTerm: lastTermOf(log), standing: role, leader,
-    configuration: configurationOf(log), ...more
+    event,
+    node,
+    term,
+    vote,
+    commit,
+    log: lastIndexOf(log),
+    lastTerm: lastTermOf(log),
+    standing: role,
+    leader,
+    configuration: configurationOf(log),
+    ...more
   }
 }
 
-function addReceived (from: NodeId, to: NodeId, message: Message, add: Add): void {
+function addReceived(from: NodeId, to: NodeId, message: Message, add: Add): void {
   add(`Receive${nameOf(message)}`, { message: traceMessage(from, to, message) })
 }
 
 /** A node that wins an election within one step was a candidate in between. */
-function addRoleChange (before: TraceState, raft: Raft, add: Add): void {
+function addRoleChange(before: TraceState, raft: Raft, add: Add): void {
   const { role, term, leader } = raft
   if (role === before.role && term === before.term && leader === before.leader) return
   if (role === 'leader') {
     if (term > before.term) add('BecomeCandidate')
     return add('BecomeLeader')
   }
-  add(
-    role === 'candidate'
-      ? 'BecomeCandidate'
-      : role === 'pre-candidate'
-        ? 'BecomePreCandidate'
-        : 'BecomeFollower'
-  )
+  add(role === 'candidate' ? 'BecomeCandidate' : role === 'pre-candidate' ? 'BecomePreCandidate' : 'BecomeFollower')
 }
 
-function addEffect (before: TraceState, raft: Raft, effect: Effect, add: Add): void {
+function addEffect(before: TraceState, raft: Raft, effect: Effect, add: Add): void {
   switch (effect.type) {
     case 'persist': {
       const entries = summarizeEntries(effect.entries)
@@ -146,21 +168,31 @@ function addEffect (before: TraceState, raft: Raft, effect: Effect, add: Add): v
       const { to, message } = effect
       return add(`Send${nameOf(message)}`, { message: traceMessage(raft.self, to, message) })
     }
-    default: return
+    default:
+      return
   }
 }
 
-function nameOf (message: Message): MessageName {
+function nameOf(message: Message): MessageName {
   switch (message.type) {
-    case 'vote-request': return message.pre ? 'RequestPreVoteRequest' : 'RequestVoteRequest'
-    case 'vote-reply': return message.pre ? 'RequestPreVoteResponse' : 'RequestVoteResponse'
-    case 'append-request': return 'AppendEntriesRequest'
-    case 'append-reply': return 'AppendEntriesResponse'
-    case 'heartbeat': return 'HeartbeatRequest'
-    case 'heartbeat-reply': return 'HeartbeatResponse'
-    case 'snapshot-offer': return 'Snapshot'
-    case 'timeout-now': return 'TimeoutNow'
-    case 'log-tail': return 'LogTail'
+    case 'vote-request':
+      return message.pre ? 'RequestPreVoteRequest' : 'RequestVoteRequest'
+    case 'vote-reply':
+      return message.pre ? 'RequestPreVoteResponse' : 'RequestVoteResponse'
+    case 'append-request':
+      return 'AppendEntriesRequest'
+    case 'append-reply':
+      return 'AppendEntriesResponse'
+    case 'heartbeat':
+      return 'HeartbeatRequest'
+    case 'heartbeat-reply':
+      return 'HeartbeatResponse'
+    case 'snapshot-offer':
+      return 'Snapshot'
+    case 'timeout-now':
+      return 'TimeoutNow'
+    case 'log-tail':
+      return 'LogTail'
   }
 }
 
@@ -169,9 +201,9 @@ const traceMessage = (from: NodeId, to: NodeId, message: Message): TraceMessage 
     ? { ...message, from, to, entries: summarizeEntries(message.entries) }
     : { ...message, from, to }
 
-function summarizeEntries (entries: readonly Entry[]): TraceEntries {
+function summarizeEntries(entries: readonly Entry[]): TraceEntries {
   const terms: Array<readonly [Index, Term]> = []
-  const configurations: Array<{ readonly index: Index, readonly configuration: Configuration }> = []
+  const configurations: Array<{ readonly index: Index; readonly configuration: Configuration }> = []
   for (const { index, term, configuration } of entries) {
     if (terms.at(-1)?.[1] !== term) terms.push([index, term])
     if (configuration !== undefined) configurations.push({ index, configuration })

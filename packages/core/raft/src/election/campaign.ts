@@ -19,7 +19,7 @@ import { becomeFollower, enterTerm, extendElectionTimeout, resetElectionTimer } 
 import type { Raft } from '../state.ts'
 
 /** Ask whether an election could be won, without a new term. Thesis 9.6. */
-export function preCampaign (raft: Raft, ready: Ready): void {
+export function preCampaign(raft: Raft, ready: Ready): void {
   raft.role = 'pre-candidate'
   raft.leader = null
   raft.startupPeers = null
@@ -28,7 +28,7 @@ export function preCampaign (raft: Raft, ready: Ready): void {
 }
 
 /** Start an election in the next term. Raft 5.2. */
-export function campaign (raft: Raft, ready: Ready, transfer: boolean): void {
+export function campaign(raft: Raft, ready: Ready, transfer: boolean): void {
   raft.role = 'candidate'
   raft.leader = null
   enterTerm(raft, toTerm(raft.term + 1))
@@ -38,12 +38,12 @@ export function campaign (raft: Raft, ready: Ready, transfer: boolean): void {
 }
 
 /** Ask again after an election timeout, or later on a busy machine. */
-function awaitVotes (raft: Raft): void {
+function awaitVotes(raft: Raft): void {
   resetElectionTimer(raft)
   extendElectionTimeout(raft, ownSlack(raft))
 }
 
-function requestVotes (raft: Raft, ready: Ready, transfer: boolean): void {
+function requestVotes(raft: Raft, ready: Ready, transfer: boolean): void {
   const configuration = configurationOf(raft.log)
   raft.votes.clear()
   raft.votes.set(raft.self, true)
@@ -52,7 +52,7 @@ function requestVotes (raft: Raft, ready: Ready, transfer: boolean): void {
 }
 
 /** Ask one voter for a vote, or as a pre-candidate for a pre-vote. */
-export function requestVote (raft: Raft, ready: Ready, to: NodeId, transfer: boolean): void {
+export function requestVote(raft: Raft, ready: Ready, to: NodeId, transfer: boolean): void {
   const pre = raft.role === 'pre-candidate'
   send(ready, 'log', to, {
     type: 'vote-request',
@@ -65,13 +65,13 @@ export function requestVote (raft: Raft, ready: Ready, to: NodeId, transfer: boo
   })
 }
 
-function winElection (raft: Raft, ready: Ready): void {
+function winElection(raft: Raft, ready: Ready): void {
   if (raft.role === 'pre-candidate') campaign(raft, ready, false)
   else becomeLeader(raft, ready)
 }
 
 /** Count a reply. Each voter counts once, even if the network repeats its reply. */
-export function countVote (
+export function countVote(
   raft: Raft,
   ready: Ready,
   from: NodeId,

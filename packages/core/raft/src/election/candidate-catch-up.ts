@@ -22,7 +22,7 @@ import type { Raft } from '../state.ts'
 type VoteRequest = Message & { type: 'vote-request' }
 
 /** Send a candidate the entries after the last one that both logs certainly have. */
-export function sendLogTail (raft: Raft, ready: Ready, to: NodeId, candidate: VoteRequest): void {
+export function sendLogTail(raft: Raft, ready: Ready, to: NodeId, candidate: VoteRequest): void {
   if (!votersOf(configurationOf(raft.log)).includes(to)) return
   const prevIndex = commonIndex(raft, candidate)
   const prevTerm = termIn(raft.log, prevIndex)
@@ -38,7 +38,7 @@ const commonIndex = ({ log }: Raft, { lastIndex, lastTerm, commit }: VoteRequest
   termIn(log, lastIndex) === lastTerm ? lastIndex : index(Math.min(commit, lastIndex))
 
 /** Accept the entries if they make our log more up to date, and campaign again. */
-export function handleLogTail (raft: Raft, ready: Ready, tail: Message & { type: 'log-tail' }): void {
+export function handleLogTail(raft: Raft, ready: Ready, tail: Message & { type: 'log-tail' }): void {
   const { prevIndex, prevTerm, entries } = tail
   const last = entries.at(-1)
   if (last === undefined || raft.leader !== null || raft.role === 'candidate' || last.term > raft.term) return

@@ -14,7 +14,7 @@ import { configurationOf } from '../log.ts'
 import { hasQuorum } from '../membership/quorum.ts'
 import type { Raft } from '../state.ts'
 
-export function startupPeerConnected (raft: Raft, peer: NodeId): void {
+export function startupPeerConnected(raft: Raft, peer: NodeId): void {
   const { startupPeers } = raft
   if (startupPeers === null) return
   startupPeers.add(peer)

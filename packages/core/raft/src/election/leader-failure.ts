@@ -17,19 +17,19 @@ import type { Raft } from '../state.ts'
 import { checkElectionTimeout } from '../tick.ts'
 import { startupPeerConnected } from './first-election.ts'
 
-export function handlePeerClosed (raft: Raft, peer: NodeId): void {
+export function handlePeerClosed(raft: Raft, peer: NodeId): void {
   raft.closedPeers.add(peer)
   raft.startupPeers?.delete(peer)
 }
 
-export function handlePeerGone (raft: Raft, ready: Ready, peer: NodeId): void {
+export function handlePeerGone(raft: Raft, ready: Ready, peer: NodeId): void {
   raft.closedPeers.add(peer)
   if (!isOurLeader(raft, peer) || raft.leaseGrantTicks > 0) return
   raft.electionTimeout = ticks(Math.min(raft.electionTimeout, raft.electionElapsed + votersBefore(raft)))
   checkElectionTimeout(raft, ready)
 }
 
-export function handlePeerOpened (raft: Raft, ready: Ready, peer: NodeId): void {
+export function handlePeerOpened(raft: Raft, ready: Ready, peer: NodeId): void {
   startupPeerConnected(raft, peer)
   const wasClosed = raft.closedPeers.delete(peer)
   if (wasClosed && isOurLeader(raft, peer))
@@ -41,7 +41,7 @@ export function handlePeerOpened (raft: Raft, ready: Ready, peer: NodeId): void 
  * A learner lost its disk, so what it acknowledged counts no more: probe its log again before it may become a voter.
  * The acknowledgements of a voter stay, since entries were committed because of them.
  */
-export function handlePeerEmptied ({ log, leaderState }: Raft, peer: NodeId): void {
+export function handlePeerEmptied({ log, leaderState }: Raft, peer: NodeId): void {
   const progress = leaderState?.progress.get(peer)
   if (progress === undefined || votesIn(configurationOf(log), peer)) return
   progress.match = index(0)

@@ -19,7 +19,7 @@ import { sendLogTail } from './candidate-catch-up.ts'
 type VoteRequest = Message & { type: 'vote-request' }
 
 /** Reply to a candidate. The reply leaves after the vote is durable. */
-export function handleVoteRequest (raft: Raft, ready: Ready, from: NodeId, request: VoteRequest): void {
+export function handleVoteRequest(raft: Raft, ready: Ready, from: NodeId, request: VoteRequest): void {
   const granted = request.pre ? mayPreGrant(raft, from, request) : mayGrant(raft, from, request)
   if (granted && !request.pre) {
     raft.votedFor = from
@@ -39,14 +39,15 @@ export function handleVoteRequest (raft: Raft, ready: Ready, from: NodeId, reque
  * lower id.
  */
 const goesFirst = (raft: Raft, from: NodeId, { lastIndex, lastTerm }: VoteRequest): boolean =>
-  raft.role === 'follower' || (raft.role === 'pre-candidate' &&
+  raft.role === 'follower' ||
+  (raft.role === 'pre-candidate' &&
     (from < raft.self || lastIndex !== lastIndexOf(raft.log) || lastTerm !== lastTermOf(raft.log)))
 
 /**
  * Give the candidate one heartbeat interval to win. It may be unable to, so a node that was a pre-candidate itself asks
  * again right after that.
  */
-function postponeCampaign (raft: Raft): void {
+function postponeCampaign(raft: Raft): void {
   const earliest = raft.electionElapsed + raft.times.heartbeatTicks
   raft.electionTimeout = ticks(raft.role === 'follower' ? Math.max(raft.electionTimeout, earliest) : earliest)
   raft.role = 'follower'
@@ -58,20 +59,20 @@ function postponeCampaign (raft: Raft): void {
  * The voter denied our pre-vote while it still had a leader. Its own request shows that it has none now, so ask again.
  * Of two nodes at most one denies the other because of its log, so this ends.
  */
-function requestVoteAgain (raft: Raft, ready: Ready, voter: NodeId): void {
+function requestVoteAgain(raft: Raft, ready: Ready, voter: NodeId): void {
   if (raft.role !== 'pre-candidate' || raft.votes.get(voter) !== false) return
   raft.votes.delete(voter)
   requestVote(raft, ready, voter, false)
 }
 
 /** One vote per term, first come first served, and only for a log with every committed entry. */
-function mayGrant (raft: Raft, from: NodeId, request: VoteRequest): boolean {
+function mayGrant(raft: Raft, from: NodeId, request: VoteRequest): boolean {
   const free = raft.votedFor === from || (raft.votedFor === null && raft.leader === null)
   return free && (request.transfer || raft.leaseGrantTicks === 0) && isUpToDate(raft, request)
 }
 
 /** A pre-vote binds nothing: every node that could get the real vote gets it. */
-function mayPreGrant (raft: Raft, from: NodeId, request: VoteRequest): boolean {
+function mayPreGrant(raft: Raft, from: NodeId, request: VoteRequest): boolean {
   if (isSticky(raft)) return false
   return request.term > raft.term ? isUpToDate(raft, request) : mayGrant(raft, from, request)
 }

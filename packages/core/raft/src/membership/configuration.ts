@@ -16,8 +16,9 @@ export const votersOf = ({ voters, outgoing }: Configuration): readonly NodeId[]
   outgoing === undefined ? voters : [...new Set([...voters, ...outgoing])]
 
 /** All voters and learners, each once. */
-export const membersOf = (configuration: Configuration): readonly NodeId[] =>
-  [...new Set([...votersOf(configuration), ...configuration.learners])]
+export const membersOf = (configuration: Configuration): readonly NodeId[] => [
+  ...new Set([...votersOf(configuration), ...configuration.learners])
+]
 
 /** Whether a node is a quorum by itself. */
 export const isSoleVoter = (configuration: Configuration, id: NodeId): boolean =>
@@ -27,7 +28,7 @@ export const isSoleVoter = (configuration: Configuration, id: NodeId): boolean =
  * Whether a configuration is valid: ids are sorted, distinct and not empty, no voter is a learner, and there is a
  * voter. An outgoing voter may be a learner already: it votes until the joint configuration is left.
  */
-export function isConfiguration (configuration: Configuration): boolean {
+export function isConfiguration(configuration: Configuration): boolean {
   const { voters, learners, outgoing } = configuration
   if (!isVoters(voters) || (outgoing !== undefined && !isVoters(outgoing))) return false
   if (membersOf(configuration).length > LIMITS.membersMax) return false
@@ -48,7 +49,7 @@ export const votersChanged = (before: Configuration, after: Configuration): numb
  * The next step toward a configuration: itself if at most one voter changes, otherwise the joint configuration in which
  * the previous voters count as well. Thesis 4.3.
  */
-export function stepToward (before: Configuration, wanted: Configuration): Configuration {
+export function stepToward(before: Configuration, wanted: Configuration): Configuration {
   const after = withoutOutgoing(wanted)
   return votersChanged(before, after) <= 1 ? after : { ...after, outgoing: before.voters }
 }
@@ -59,7 +60,7 @@ export const withoutOutgoing = ({ voters, learners }: Configuration): Configurat
 export const sameIds = (one: readonly NodeId[], other: readonly NodeId[]): boolean =>
   one.length === other.length && one.every((id, at) => id === other[at])
 
-export function formatConfiguration ({ voters, learners, outgoing }: Configuration): string {
+export function formatConfiguration({ voters, learners, outgoing }: Configuration): string {
   const before = outgoing === undefined ? '' : ` outgoing [${outgoing.join(' ')}]`
   return `voters [${voters.join(' ')}]${before} learners [${learners.slice(0, 10).join(' ')}]`
 }

@@ -11,7 +11,12 @@ import { configurationIndexOf, configurationOf } from '../log.ts'
 import type { Ready, Reason } from '../ready.ts'
 import type { Configuration, LeaderState, Raft } from '../state.ts'
 import {
-  formatConfiguration, isConfiguration, sameIds, votersChanged, votesIn, withoutOutgoing
+  formatConfiguration,
+  isConfiguration,
+  sameIds,
+  votersChanged,
+  votesIn,
+  withoutOutgoing
 } from './configuration.ts'
 
 /** Whether the configuration in force is not committed yet. */
@@ -20,7 +25,7 @@ export const changePending = (raft: Raft): boolean => configurationIndexOf(raft.
 export const isVoter = (raft: Raft): boolean => votesIn(configurationOf(raft.log), raft.self)
 
 /** Why a leader may not propose a configuration now; null if it may. */
-export function changeError (raft: Raft, next: Configuration | undefined): Reason | null {
+export function changeError(raft: Raft, next: Configuration | undefined): Reason | null {
   if (next === undefined || !isConfiguration(next)) {
     const found = next === undefined ? 'none given' : formatConfiguration(next)
     return invalid(`invalid configuration: ${found}; expected sorted, distinct ids and 1 to ${LIMITS.votersMax} voters`)
@@ -28,7 +33,7 @@ export function changeError (raft: Raft, next: Configuration | undefined): Reaso
   return pendingChangeError(raft) ?? transitionError(configurationOf(raft.log), next)
 }
 
-function pendingChangeError (raft: Raft): Reason | null {
+function pendingChangeError(raft: Raft): Reason | null {
   if (raft.leaderState !== null && raft.commit < raft.leaderState.firstIndex)
     return pending(`the leader has committed nothing in term ${raft.term} yet`)
   if (!changePending(raft)) return null
@@ -36,7 +41,7 @@ function pendingChangeError (raft: Raft): Reason | null {
 }
 
 /** Why one step may not lead from a configuration to the next; null if it may. */
-function transitionError (before: Configuration, next: Configuration): Reason | null {
+function transitionError(before: Configuration, next: Configuration): Reason | null {
   if (before.outgoing !== undefined) {
     const leaves =
       next.outgoing === undefined && votersChanged(before, next) === 0 && sameIds(before.learners, next.learners)
@@ -64,7 +69,7 @@ const invalid = (message: string): Reason => ({ code: 'HIVE_RAFT_CHANGE_INVALID'
  * only the caller knows how to write the payload. The effect is repeated with each heartbeat until the entry is in the
  * log.
  */
-export function proposeLeavingJoint (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+export function proposeLeavingJoint(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   const configuration = configurationOf(raft.log)
   if (configuration.outgoing === undefined || leaderState.transfer !== null || pendingChangeError(raft) !== null) return
   ready.effects.push({ type: 'leave-joint', lane: 'early', configuration: withoutOutgoing(configuration) })

@@ -15,19 +15,19 @@ export const quorumSize = (voters: readonly NodeId[]): number => Math.floor(vote
 export const hasQuorum = ({ voters, outgoing }: Voters, agrees: (id: NodeId) => boolean): boolean =>
   hasMajority(voters, agrees) && (outgoing === undefined || hasMajority(outgoing, agrees))
 
-function hasMajority (voters: readonly NodeId[], agrees: (id: NodeId) => boolean): boolean {
+function hasMajority(voters: readonly NodeId[], agrees: (id: NodeId) => boolean): boolean {
   let count = 0
   for (const id of voters) if (agrees(id)) count++
   return count >= quorumSize(voters)
 }
 
 /** The highest index that a quorum has; 0 without voters. */
-export function quorumIndex ({ voters, outgoing }: Voters, matchOf: (id: NodeId) => Index): Index {
+export function quorumIndex({ voters, outgoing }: Voters, matchOf: (id: NodeId) => Index): Index {
   const held = majorityIndex(voters, matchOf)
   return outgoing === undefined ? held : index(Math.min(held, majorityIndex(outgoing, matchOf)))
 }
 
-function majorityIndex (voters: readonly NodeId[], matchOf: (id: NodeId) => Index): Index {
+function majorityIndex(voters: readonly NodeId[], matchOf: (id: NodeId) => Index): Index {
   const held = voters.map(matchOf).sort((a, b) => b - a)
   return held[quorumSize(voters) - 1] ?? index(0)
 }

@@ -13,7 +13,7 @@ const FULL_TICKS = 8
 /** What a proposal adds to the bucket if it follows an announcement so closely that this is still unanswered. */
 const OVERTAKING_ENTRIES = 8
 
-export function countCommitted ({ times }: Raft, leaderState: LeaderState, entries: number): void {
+export function countCommitted({ times }: Raft, leaderState: LeaderState, entries: number): void {
   if (times.sparseEntriesPerTick === undefined) return
   const { ticks, commitsDrainAt } = leaderState
   const drainAt = Math.max(ticks, commitsDrainAt) + entries / times.sparseEntriesPerTick
@@ -24,7 +24,7 @@ export function countCommitted ({ times }: Raft, leaderState: LeaderState, entri
  * Count a proposal before it is sent. A client that writes again as soon as it has its answer is a stream at any rate,
  * because its next append arrives about as early as an announcement, which would only slow it down.
  */
-export function countProposal (raft: Raft, leaderState: LeaderState): void {
+export function countProposal(raft: Raft, leaderState: LeaderState): void {
   for (const { commitSentAt, inFlight, awaitingReply } of leaderState.progress.values()) {
     if (commitSentAt === leaderState.ticks && inFlight.length === 0 && awaitingReply)
       return countCommitted(raft, leaderState, OVERTAKING_ENTRIES)

@@ -19,14 +19,14 @@ import { startReadRound } from './read-index.ts'
 import { broadcastHeartbeat, laneOf, sendCommitIndex } from './sender.ts'
 
 /** Raise the commit index to `to`. It never falls. */
-export function commitThrough (raft: Raft, ready: Ready, to: Index): void {
+export function commitThrough(raft: Raft, ready: Ready, to: Index): void {
   if (to <= raft.commit) return
   moveCommit(raft, to)
   ready.effects.push({ type: 'commit', lane: 'log', index: to })
 }
 
 /** Raise the commit index without an effect, for entries that a snapshot already brought. */
-export function moveCommit (raft: Raft, to: Index): void {
+export function moveCommit(raft: Raft, to: Index): void {
   invariant(to <= lastIndexOf(raft.log), 'only entries in the log can be committed')
   if (raft.leaderState !== null) {
     for (const entry of sliceOf(raft.log, raft.commit, to)) raft.leaderState.pendingBytes -= entry.payload.length
@@ -40,7 +40,7 @@ export function moveCommit (raft: Raft, to: Index): void {
  * with it, never by counting (Raft figure 8). The leader's own disk counts like any other, as far as it has
  * acknowledged, so a quorum of followers may be first. A leader that is not a voter does not count itself.
  */
-export function advanceCommit (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+export function advanceCommit(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   const held = quorumIndex(configurationOf(raft.log), id =>
     id === raft.self ? raft.persisted : (leaderState.progress.get(id)?.match ?? index(0))
   )
@@ -52,7 +52,7 @@ export function advanceCommit (raft: Raft, ready: Ready, leaderState: LeaderStat
 }
 
 /** Leader: the commit index rose, perhaps past a change of the configuration. */
-export function afterCommit (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+export function afterCommit(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   if (!isVoter(raft) && !changePending(raft)) return stepDownAfterRemoval(raft, ready, leaderState)
   proposeLeavingJoint(raft, ready, leaderState)
   startReadRound(raft, ready, leaderState)
@@ -63,7 +63,7 @@ export function afterCommit (raft: Raft, ready: Ready, leaderState: LeaderState)
  * A removed leader leads until its removal is committed (thesis 4.2.2). It announces the commit index and tells the
  * best voter to take over (3.10).
  */
-function stepDownAfterRemoval (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+function stepDownAfterRemoval(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   broadcastHeartbeat(raft, ready, leaderState)
   const successor = bestTransferTarget(raft, leaderState)
   if (successor !== null) {

@@ -17,8 +17,12 @@ import { grantLease } from './leader-lease.ts'
 type AppendRequest = Message & { type: 'append-request' }
 
 /** @param ownHash - hash of this node's log through the previous entry */
-export function handleAppendRequest (
-  raft: Raft, ready: Ready, from: NodeId, request: AppendRequest, ownHash: number | undefined
+export function handleAppendRequest(
+  raft: Raft,
+  ready: Ready,
+  from: NodeId,
+  request: AppendRequest,
+  ownHash: number | undefined
 ): void {
   const { prevIndex, prevTerm, prevHash, entries } = request
   const differs = prevHash !== undefined && ownHash !== undefined && prevHash !== ownHash
@@ -44,7 +48,7 @@ export function handleAppendRequest (
  * @returns null, or the first index at which no correct node has another entry: it is committed, or of the same term.
  *   The log is unchanged then
  */
-export function mergeEntries (raft: Raft, ready: Ready, entries: readonly Entry[]): Index | null {
+export function mergeEntries(raft: Raft, ready: Ready, entries: readonly Entry[]): Index | null {
   let known = 0
   for (const entry of entries) {
     if (termIn(raft.log, entry.index) !== entry.term) break
@@ -62,11 +66,12 @@ export function mergeEntries (raft: Raft, ready: Ready, entries: readonly Entry[
 
 /** @param own - undefined for an entry that is no longer in memory */
 const hasSameContent = (own: Entry | undefined, { kind, payload }: Entry): boolean =>
-  own === undefined || own.payload === payload ||
+  own === undefined ||
+  own.payload === payload ||
   (own.kind === kind && own.payload.length === payload.length && own.payload.every((byte, at) => byte === payload[at]))
 
 /** Tell the leader that our log equals its own through an index. */
-export function acceptAppend (raft: Raft, ready: Ready, to: NodeId, through: Index): void {
+export function acceptAppend(raft: Raft, ready: Ready, to: NodeId, through: Index): void {
   send(ready, 'log', to, {
     type: 'append-reply',
     term: raft.term,
@@ -77,12 +82,12 @@ export function acceptAppend (raft: Raft, ready: Ready, to: NodeId, through: Ind
   })
 }
 
-function reportDivergence (ready: Ready, from: NodeId, at: Index): void {
+function reportDivergence(ready: Ready, from: NodeId, at: Index): void {
   ready.effects.push({ type: 'diverged', lane: 'early', from, index: at })
 }
 
 /** Tell the leader where the logs may still be equal: our last entry whose term is at most the leader's `prevTerm`. */
-function rejectAppend (raft: Raft, ready: Ready, to: NodeId, { prevIndex, prevTerm }: AppendRequest): void {
+function rejectAppend(raft: Raft, ready: Ready, to: NodeId, { prevIndex, prevTerm }: AppendRequest): void {
   if (prevIndex <= raft.commit) return reportDivergence(ready, to, prevIndex) // A leader has all committed entries.
   const hint = index(Math.max(lastWithTermAtMost(raft.log, prevIndex, prevTerm), raft.commit))
   const hintTerm = termIn(raft.log, hint) ?? raft.log.base.term
@@ -100,8 +105,11 @@ function rejectAppend (raft: Raft, ready: Ready, to: NodeId, { prevIndex, prevTe
  * A leader sends no higher commit index than the entries that it knows us to have. Under repair that knowledge may be
  * older than the damage, so only entries that a leader has confirmed since the start are committed.
  */
-export function handleHeartbeat (
-  raft: Raft, ready: Ready, from: NodeId, heartbeat: Message & { type: 'heartbeat' }
+export function handleHeartbeat(
+  raft: Raft,
+  ready: Ready,
+  from: NodeId,
+  heartbeat: Message & { type: 'heartbeat' }
 ): void {
   awaitNextHeartbeat(raft, heartbeat.next ?? 0)
   const through = raft.repair === null ? lastIndexOf(raft.log) : Math.min(raft.leaderMatch, lastIndexOf(raft.log))

@@ -13,7 +13,7 @@ import { extendElectionTimeout } from '../role.ts'
 import type { LeaderState, Progress, Raft } from '../state.ts'
 
 /** The leader has work: the next heartbeat follows soon. */
-export function endIdle ({ times }: Raft, leaderState: LeaderState): void {
+export function endIdle({ times }: Raft, leaderState: LeaderState): void {
   leaderState.activeAt = leaderState.ticks
   leaderState.heartbeatInterval = times.heartbeatTicks
 }
@@ -22,7 +22,7 @@ export const isIdleLeader = ({ leaderState, times }: Raft): boolean =>
   leaderState !== null && leaderState.heartbeatInterval > times.heartbeatTicks
 
 /** Whether anything waits for the next heartbeat or for replies. The passing of time alone never causes this. */
-export function hasPendingWork (raft: Raft, { reads, transfer, progress }: LeaderState): boolean {
+export function hasPendingWork(raft: Raft, { reads, transfer, progress }: LeaderState): boolean {
   if (raft.commit < lastIndexOf(raft.log) || transfer !== null) return true
   if (reads.round !== null || reads.waiting.length > 0) return true
   if (configurationOf(raft.log).outgoing !== undefined) return true
@@ -39,7 +39,7 @@ export const isHeartbeatDue = (raft: Raft, leaderState: LeaderState, awake: bool
   leaderState.heartbeatElapsed >= leaderState.heartbeatInterval || (awake && isIdleLeader(raft))
 
 /** A heartbeat is about to be sent: choose when the next one follows. */
-export function startHeartbeatInterval ({ times }: Raft, leaderState: LeaderState): void {
+export function startHeartbeatInterval({ times }: Raft, leaderState: LeaderState): void {
   const { heartbeatTicks, idleHeartbeatTicks = heartbeatTicks, idleAfterTicks = 0 } = times
   const idle = leaderState.ticks - leaderState.activeAt >= idleAfterTicks
   leaderState.heartbeatInterval = idle ? idleHeartbeatTicks : heartbeatTicks
@@ -53,9 +53,8 @@ export function startHeartbeatInterval ({ times }: Raft, leaderState: LeaderStat
 export const isReplyExpected = (raft: Raft, { awaitingReply }: Progress): boolean =>
   awaitingReply || !isIdleLeader(raft)
 
-export function countSilence (raft: Raft, { progress }: LeaderState, count: number): void {
-  for (const one of progress.values())
-    if (isReplyExpected(raft, one)) one.silentTicks = ticks(one.silentTicks + count)
+export function countSilence(raft: Raft, { progress }: LeaderState, count: number): void {
+  for (const one of progress.values()) if (isReplyExpected(raft, one)) one.silentTicks = ticks(one.silentTicks + count)
 }
 
 /** What a heartbeat says about the next one. A slow leader announces it for later; see adaptive-timeout.ts. */
@@ -63,7 +62,7 @@ export const nextHeartbeatTicks = (raft: Raft, { heartbeatInterval }: LeaderStat
   heartbeatInterval + ownSlack(raft)
 
 /** A follower learns when its leader's next heartbeat comes. What it adds is limited, whatever the leader says. */
-export function awaitNextHeartbeat (raft: Raft, next: number): void {
+export function awaitNextHeartbeat(raft: Raft, next: number): void {
   const { heartbeatTicks, electionTicksMin, slackTicksMax = 0 } = raft.times
   extendElectionTimeout(raft, Math.min(Math.max(0, next - heartbeatTicks), electionTicksMin + slackTicksMax))
 }

@@ -25,18 +25,18 @@ export const leaseRequest = (raft: Raft, leaderState: LeaderState): number =>
   usesLeases(raft) && leaderState.transfers === 0 ? leaderState.ticks : 0
 
 /** @returns the tick for the reply to a heartbeat; 0 when no lease is granted */
-export function grantLease (raft: Raft, requested: number): number {
+export function grantLease(raft: Raft, requested: number): number {
   if (requested === 0 || !usesLeases(raft)) return 0
   raft.leaseGrantTicks = raft.times.electionTicksMin
   return requested
 }
 
-export function recordLeaseGrant (leaderState: LeaderState, progress: Progress, returned: number): void {
+export function recordLeaseGrant(leaderState: LeaderState, progress: Progress, returned: number): void {
   if (returned <= leaderState.ticks) progress.leaseGrantedAt = ticks(Math.max(progress.leaseGrantedAt, returned))
 }
 
 /** Whether the leader may serve a read at once. */
-export function holdsLease (raft: Raft, leaderState: LeaderState): boolean {
+export function holdsLease(raft: Raft, leaderState: LeaderState): boolean {
   if (!usesLeases(raft) || leaderState.transfers > 0 || raft.commit < leaderState.firstIndex) return false
   const oldest = leaderState.ticks - (raft.times.leaseTicks ?? 0)
   const hasGranted = (id: NodeId): boolean => {
@@ -47,6 +47,6 @@ export function holdsLease (raft: Raft, leaderState: LeaderState): boolean {
 }
 
 /** Time passed without ticks: all grants may be over, also those still on their way. */
-export function expireLease ({ times }: Raft, leaderState: LeaderState): void {
+export function expireLease({ times }: Raft, leaderState: LeaderState): void {
   leaderState.ticks = ticks(leaderState.ticks + (times.leaseTicks ?? 0))
 }

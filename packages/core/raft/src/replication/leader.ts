@@ -26,7 +26,7 @@ import { broadcastAppends, sendAppends, sendEmptyAppend } from './sender.ts'
 const NOTHING = new Uint8Array(0)
 
 /** Begin the term with a no-op: once it is committed, so is everything before it (Raft 5.4.2, 8). */
-export function becomeLeader (raft: Raft, ready: Ready): void {
+export function becomeLeader(raft: Raft, ready: Ready): void {
   const firstIndex = index(lastIndexOf(raft.log) + 1)
   const configuration = configurationOf(raft.log)
   let pendingBytes = 0
@@ -58,7 +58,7 @@ export function becomeLeader (raft: Raft, ready: Ready): void {
 }
 
 /** Keep progress for exactly the other members of the configuration in force. */
-function trackMembers (raft: Raft, leaderState: LeaderState, before: Configuration | null, next: Index): void {
+function trackMembers(raft: Raft, leaderState: LeaderState, before: Configuration | null, next: Index): void {
   const configuration = configurationOf(raft.log)
   const members = membersOf(configuration)
   for (const id of members) {
@@ -72,7 +72,7 @@ function trackMembers (raft: Raft, leaderState: LeaderState, before: Configurati
 }
 
 /** Append all proposals or none. */
-export function propose (raft: Raft, ready: Ready, id: number, proposals: readonly Proposal[]): void {
+export function propose(raft: Raft, ready: Ready, id: number, proposals: readonly Proposal[]): void {
   const { leaderState } = raft
   if (leaderState === null) return reportNotLeader(raft, ready, id)
   const error = proposalError(raft, leaderState, proposals)
@@ -100,7 +100,7 @@ export function propose (raft: Raft, ready: Ready, id: number, proposals: readon
   broadcastAppends(raft, ready, leaderState)
 }
 
-function proposalError (raft: Raft, leaderState: LeaderState, proposals: readonly Proposal[]): Reason | null {
+function proposalError(raft: Raft, leaderState: LeaderState, proposals: readonly Proposal[]): Reason | null {
   if (leaderState.transfer !== null) {
     const message = `${raft.self} is transferring leadership to ${leaderState.transfer.to}`
     return { code: 'HIVE_RAFT_NOT_LEADER', message }
@@ -129,7 +129,7 @@ function proposalError (raft: Raft, leaderState: LeaderState, proposals: readonl
   return { code: 'HIVE_BUSY', message: `${limit}; with this proposal there would be ${count} and ${bytes}` }
 }
 
-export function handleAppendReply (
+export function handleAppendReply(
   raft: Raft,
   ready: Ready,
   leaderState: LeaderState,
@@ -153,13 +153,13 @@ export function handleAppendReply (
 }
 
 /** Probe the end of the log, but only after the next heartbeat: releases that do not compare would answer the same. */
-function probeEnd (raft: Raft, progress: Progress): void {
+function probeEnd(raft: Raft, progress: Progress): void {
   probe(progress, index(lastIndexOf(raft.log) + 1))
   progress.waiting = true
 }
 
 /** The logs differ before the append: go back one term at a time. Raft 5.3. */
-function handleRejection (
+function handleRejection(
   raft: Raft,
   ready: Ready,
   leaderState: LeaderState,
@@ -182,7 +182,7 @@ function handleRejection (
   sendAppends(raft, ready, leaderState, from, progress)
 }
 
-export function handleHeartbeatReply (
+export function handleHeartbeatReply(
   raft: Raft,
   ready: Ready,
   leaderState: LeaderState,
@@ -201,7 +201,7 @@ export function handleHeartbeatReply (
 }
 
 /** A member has a new connection: messages in flight on the old one are lost. */
-export function handleReconnect (raft: Raft, ready: Ready, leaderState: LeaderState, peer: NodeId): void {
+export function handleReconnect(raft: Raft, ready: Ready, leaderState: LeaderState, peer: NodeId): void {
   const progress = leaderState.progress.get(peer)
   if (progress === undefined) return
   if (progress.state !== 'snapshot') probe(progress, index(progress.match + 1))

@@ -15,7 +15,7 @@ import { endIdle } from './heartbeat-interval.ts'
 import { laneOf, sendAppends } from './sender.ts'
 
 /** Start a transfer. Without a target, a running transfer continues. */
-export function transferLeadership (raft: Raft, ready: Ready, to: NodeId | null, id: number | undefined): void {
+export function transferLeadership(raft: Raft, ready: Ready, to: NodeId | null, id: number | undefined): void {
   const { leaderState } = raft
   if (leaderState === null) return id === undefined ? undefined : reportNotLeader(raft, ready, id)
   if (to === raft.self || (leaderState.transfer !== null && (to === null || to === leaderState.transfer.to))) return
@@ -32,7 +32,7 @@ export function transferLeadership (raft: Raft, ready: Ready, to: NodeId | null,
 }
 
 /** Tell the target to campaign, if it has the whole log. */
-export function sendTimeoutNow (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+export function sendTimeoutNow(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   if (leaderState.transfer === null) return
   const { to, number } = leaderState.transfer
   if (leaderState.progress.get(to)?.match !== lastIndexOf(raft.log)) return
@@ -40,7 +40,7 @@ export function sendTimeoutNow (raft: Raft, ready: Ready, leaderState: LeaderSta
 }
 
 /** The recently active voter with the longest log; the first by id among equals. */
-export function bestTransferTarget (raft: Raft, leaderState: LeaderState): NodeId | null {
+export function bestTransferTarget(raft: Raft, leaderState: LeaderState): NodeId | null {
   let best: NodeId | null = null
   for (const id of configurationOf(raft.log).voters) {
     const progress = leaderState.progress.get(id)

@@ -14,7 +14,7 @@ import type { Ready } from '../ready.ts'
 import type { Raft } from '../state.ts'
 
 /** End the repair if the log is complete again. */
-export function finishRepair (raft: Raft, ready: Ready): void {
+export function finishRepair(raft: Raft, ready: Ready): void {
   if (raft.repair === null) return
   const held = index(Math.min(raft.commit, raft.persisted))
   if (held < raft.repair.index && (termIn(raft.log, held) ?? 0) <= raft.repair.term) return

@@ -16,7 +16,7 @@ import { endIdle } from './heartbeat-interval.ts'
 import { holdsLease } from './leader-lease.ts'
 import { broadcastHeartbeat } from './sender.ts'
 
-export function readIndex (raft: Raft, ready: Ready, id: number): void {
+export function readIndex(raft: Raft, ready: Ready, id: number): void {
   const { leaderState } = raft
   if (leaderState === null) return reportNotLeader(raft, ready, id)
   if (leaderState.reads.waiting.length >= LIMITS.requestsPendingMax)
@@ -30,7 +30,7 @@ export function readIndex (raft: Raft, ready: Ready, id: number): void {
   startReadRound(raft, ready, leaderState)
 }
 
-export function startReadRound (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+export function startReadRound(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   const { reads } = leaderState
   if (reads.round !== null || reads.waiting.length === 0 || raft.commit < leaderState.firstIndex) return
   reads.context++
@@ -39,8 +39,12 @@ export function startReadRound (raft: Raft, ready: Ready, leaderState: LeaderSta
   if (!confirmReads(raft, ready, leaderState)) broadcastHeartbeat(raft, ready, leaderState)
 }
 
-export function handleRoundReply (
-  raft: Raft, ready: Ready, leaderState: LeaderState, from: NodeId, context: number
+export function handleRoundReply(
+  raft: Raft,
+  ready: Ready,
+  leaderState: LeaderState,
+  from: NodeId,
+  context: number
 ): void {
   const { round } = leaderState.reads
   if (round === null || context !== leaderState.reads.context) return
@@ -48,7 +52,7 @@ export function handleRoundReply (
   if (confirmReads(raft, ready, leaderState)) startReadRound(raft, ready, leaderState)
 }
 
-function confirmReads (raft: Raft, ready: Ready, leaderState: LeaderState): boolean {
+function confirmReads(raft: Raft, ready: Ready, leaderState: LeaderState): boolean {
   const { round } = leaderState.reads
   if (round === null || !hasQuorum(configurationOf(raft.log), id => round.replied.has(id))) return false
   leaderState.reads.round = null

@@ -16,10 +16,10 @@ import { awaitSnapshot, maySend, recordSent } from './progress.ts'
 const NO_ENTRIES: readonly Entry[] = []
 
 /** The lane for a leader's messages. election/campaign.ts explains why a sole voter must first write its term. */
-export const laneOf = (leaderState: LeaderState): 'log' | 'early' => leaderState.termDurable ? 'early' : 'log'
+export const laneOf = (leaderState: LeaderState): 'log' | 'early' => (leaderState.termDurable ? 'early' : 'log')
 
 /** Send a member the entries that it lacks, as many as may be in flight. A probe is sent even without new entries. */
-export function sendAppends (raft: Raft, ready: Ready, leaderState: LeaderState, to: NodeId, progress: Progress): void {
+export function sendAppends(raft: Raft, ready: Ready, leaderState: LeaderState, to: NodeId, progress: Progress): void {
   const last = lastIndexOf(raft.log)
   while (maySend(progress) && (progress.next <= last || progress.state === 'probe')) {
     const entries = batchAfter(raft.log, index(progress.next - 1), LIMITS.appendEntriesMax, LIMITS.appendBytesMax)
@@ -33,7 +33,7 @@ export function sendAppends (raft: Raft, ready: Ready, leaderState: LeaderState,
  *
  * @returns whether an append was sent
  */
-function sendAppend (
+function sendAppend(
   raft: Raft,
   ready: Ready,
   leaderState: LeaderState,
@@ -62,15 +62,23 @@ function sendAppend (
 }
 
 /** Ask a member whether it received everything, with an empty append at the end of the stream. */
-export function sendEmptyAppend (
-  raft: Raft, ready: Ready, leaderState: LeaderState, to: NodeId, progress: Progress
+export function sendEmptyAppend(
+  raft: Raft,
+  ready: Ready,
+  leaderState: LeaderState,
+  to: NodeId,
+  progress: Progress
 ): void {
   sendAppend(raft, ready, leaderState, to, progress, NO_ENTRIES)
 }
 
 /** Tell a member that lacks entries which are no longer in memory to fetch committed history. Raft 7. */
-export function offerSnapshot (
-  raft: Raft, ready: Ready, leaderState: LeaderState, to: NodeId, progress: Progress
+export function offerSnapshot(
+  raft: Raft,
+  ready: Ready,
+  leaderState: LeaderState,
+  to: NodeId,
+  progress: Progress
 ): void {
   awaitSnapshot(progress)
   progress.awaitingReply = true
@@ -79,7 +87,7 @@ export function offerSnapshot (
   send(ready, laneOf(leaderState), to, { type: 'snapshot-offer', term: raft.term, index: raft.commit, lastTerm })
 }
 
-function sendHeartbeat (raft: Raft, ready: Ready, leaderState: LeaderState, to: NodeId, progress: Progress): void {
+function sendHeartbeat(raft: Raft, ready: Ready, leaderState: LeaderState, to: NodeId, progress: Progress): void {
   // At most what the member is known to have: entries after that may differ from ours.
   const commit = index(Math.min(raft.commit, progress.match))
   progress.commitSent = commit
@@ -97,11 +105,11 @@ function sendHeartbeat (raft: Raft, ready: Ready, leaderState: LeaderState, to: 
   })
 }
 
-export function broadcastHeartbeat (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+export function broadcastHeartbeat(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   for (const [to, progress] of leaderState.progress) sendHeartbeat(raft, ready, leaderState, to, progress)
 }
 
-export function broadcastAppends (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+export function broadcastAppends(raft: Raft, ready: Ready, leaderState: LeaderState): void {
   for (const [to, progress] of leaderState.progress) sendAppends(raft, ready, leaderState, to, progress)
 }
 
@@ -111,8 +119,8 @@ export function broadcastAppends (raft: Raft, ready: Ready, leaderState: LeaderS
  * append or a later tick brings the commit index then. Sparse writes are exempt, because readers on the members would
  * wait long for that append, and then for its write to disk.
  */
-export function sendCommitIndex (raft: Raft, ready: Ready, leaderState: LeaderState): void {
-  const intervalTicks = areWritesSparse(raft, leaderState) ? 0 : raft.times.commitTicks ?? 0
+export function sendCommitIndex(raft: Raft, ready: Ready, leaderState: LeaderState): void {
+  const intervalTicks = areWritesSparse(raft, leaderState) ? 0 : (raft.times.commitTicks ?? 0)
   for (const [to, progress] of leaderState.progress) {
     const elapsed = leaderState.ticks - progress.commitSentAt
     if (!needsCommitIndex(raft, progress) || elapsed < intervalTicks) continue
@@ -122,7 +130,7 @@ export function sendCommitIndex (raft: Raft, ready: Ready, leaderState: LeaderSt
 }
 
 /** Whether `sendCommitIndex` has something to send, now or at a later tick. */
-export function hasUnsentCommitIndex (raft: Raft, { progress }: LeaderState): boolean {
+export function hasUnsentCommitIndex(raft: Raft, { progress }: LeaderState): boolean {
   for (const one of progress.values()) if (needsCommitIndex(raft, one)) return true
   return false
 }

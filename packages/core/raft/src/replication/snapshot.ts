@@ -17,13 +17,13 @@ import { acceptAppend } from './follower.ts'
  * Drop applied entries from memory, but keep `trailing` for followers that are a little behind, or fewer if they are
  * large.
  */
-export function compactLog (raft: Raft, through: Index, trailing: number): void {
+export function compactLog(raft: Raft, through: Index, trailing: number): void {
   const last = index(Math.min(through, raft.commit, raft.persisted))
   const to = index(last - countWithin(raft.log, last, trailing, LIMITS.logTrailingBytes))
   if (to > raft.log.base.index) compactThrough(raft.log, to)
 }
 
-export function handleSnapshotOffer (
+export function handleSnapshotOffer(
   raft: Raft,
   ready: Ready,
   from: NodeId,
@@ -41,7 +41,7 @@ export function handleSnapshotOffer (
  * snapshot replaces the log and its configurations. A node that was elected leader while it fetched learns here what is
  * committed, which may include a change of the configuration.
  */
-export function handleSnapshotInstalled (raft: Raft, ready: Ready, from: NodeId, point: SnapshotPoint): void {
+export function handleSnapshotInstalled(raft: Raft, ready: Ready, from: NodeId, point: SnapshotPoint): void {
   if (point.term > raft.term) becomeFollower(raft, ready, point.term, null)
   if (point.index > raft.commit) {
     if (termIn(raft.log, point.index) === point.term) {

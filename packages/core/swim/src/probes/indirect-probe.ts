@@ -23,7 +23,7 @@ export const INDIRECT_PROBES_MAX = 64
 const INDIRECT_PROBE_TICKS = ACK_TIMEOUT_TICKS - 2
 
 /** Ask a few random members that we consider alive to probe a peer. */
-export function requestIndirectProbes (swim: Swim, peer: Peer, effects: Effect[]): void {
+export function requestIndirectProbes(swim: Swim, peer: Peer, effects: Effect[]): void {
   const probers = isDistant(swim, peer) ? swim.voters : swim.indirectProbers
   const able = probers.filter(id => id !== peer.id && id !== swim.self && isAvailable(swim, id))
   peer.unanswered.clear()
@@ -47,8 +47,11 @@ export const silentProbers = (swim: Swim, { unanswered: asked }: Peer): number =
   [...asked].filter(id => isAvailable(swim, id)).length
 
 /** Another member asks for an indirect probe. If the target is in our probe set, the probe counts for us as well. */
-export function probeForPeer (
-  swim: Swim, from: NodeId, request: SwimMessage & { type: 'ping-request' }, effects: Effect[]
+export function probeForPeer(
+  swim: Swim,
+  from: NodeId,
+  request: SwimMessage & { type: 'ping-request' },
+  effects: Effect[]
 ): void {
   const { sequence, target } = request
   // An observer without a connection has not heard the announcement, and would take a restart for a failure.
@@ -66,12 +69,12 @@ export function probeForPeer (
 
 type ProbeRequest = Pick<IndirectProbe, 'from' | 'sequence' | 'target'>
 
-function answerRequest (swim: Swim, { from, sequence, target }: ProbeRequest, heard: boolean, effects: Effect[]): void {
+function answerRequest(swim: Swim, { from, sequence, target }: ProbeRequest, heard: boolean, effects: Effect[]): void {
   send(swim, from, { type: 'ping-answer', sequence, target, heard }, effects)
 }
 
 /** A target was heard: answer all who asked for it. */
-export function reportHeard (swim: Swim, target: NodeId, effects: Effect[]): void {
+export function reportHeard(swim: Swim, target: NodeId, effects: Effect[]): void {
   if (swim.indirectProbes.length === 0) return
   const done = swim.indirectProbes.filter(one => one.target === target)
   if (done.length === 0) return
@@ -80,7 +83,7 @@ export function reportHeard (swim: Swim, target: NodeId, effects: Effect[]): voi
 }
 
 /** Answer "not heard" to requests that timed out. */
-export function expireIndirectProbes (swim: Swim, effects: Effect[]): void {
+export function expireIndirectProbes(swim: Swim, effects: Effect[]): void {
   if (swim.indirectProbes.length === 0) return
   const late = swim.indirectProbes.filter(({ until }) => swim.now >= until)
   if (late.length === 0) return

@@ -14,7 +14,9 @@ export const HEALTH_MAX = 8
 const STALL_TICKS = 15
 const STALL_PENALTY_MAX = 3
 
-export const improveHealth = (swim: Swim): void => { swim.health = Math.max(0, swim.health - 1) }
+export const improveHealth = (swim: Swim): void => {
+  swim.health = Math.max(0, swim.health - 1)
+}
 export const worsenHealth = (swim: Swim, steps: number): void => {
   swim.health = Math.min(HEALTH_MAX, swim.health + steps)
 }

@@ -28,14 +28,14 @@ export interface Rings {
 export const emptyRings = (): Rings => ({ places: new Map(), rings: Array.from({ length: OBSERVERS }, () => []) })
 
 /** Make the rings hold exactly these members. The cost depends on what changed. */
-export function updateRings (rings: Rings, members: Iterable<NodeId>): void {
+export function updateRings(rings: Rings, members: Iterable<NodeId>): void {
   const wanted = new Set(members)
   for (const id of [...rings.places.keys()]) if (!wanted.has(id)) remove(rings, id)
   for (const id of wanted) if (!rings.places.has(id)) add(rings, id)
 }
 
 /** The observers of a member, in no particular order. */
-export function observersOf (rings: Rings, subject: NodeId): readonly NodeId[] {
+export function observersOf(rings: Rings, subject: NodeId): readonly NodeId[] {
   if (rings.places.size <= FULL_MESH_MAX) return allOthers(rings, subject)
   const chosen = new Set<NodeId>([subject])
   for (const ring of rings.rings) chosen.add(firstBefore(rings, ring, subject, chosen))
@@ -44,7 +44,7 @@ export function observersOf (rings: Rings, subject: NodeId): readonly NodeId[] {
 }
 
 /** The members that a member observes. */
-export function probeSetOf (rings: Rings, self: NodeId): readonly NodeId[] {
+export function probeSetOf(rings: Rings, self: NodeId): readonly NodeId[] {
   if (rings.places.size <= FULL_MESH_MAX) return allOthers(rings, self)
   const found = new Set<NodeId>()
   for (const [number, ring] of rings.rings.entries()) {
@@ -60,7 +60,7 @@ export function probeSetOf (rings: Rings, self: NodeId): readonly NodeId[] {
 
 const allOthers = (rings: Rings, id: NodeId): readonly NodeId[] => [...rings.places.keys()].filter(one => one !== id)
 
-function firstBefore (rings: Rings, ring: readonly NodeId[], subject: NodeId, chosen: ReadonlySet<NodeId>): NodeId {
+function firstBefore(rings: Rings, ring: readonly NodeId[], subject: NodeId, chosen: ReadonlySet<NodeId>): NodeId {
   const at = placeIn(rings, rings.rings.indexOf(ring as NodeId[]), subject)
   for (let back = 1; ; back++) {
     const id = ring[(at - back + ring.length) % ring.length] as NodeId
@@ -68,24 +68,27 @@ function firstBefore (rings: Rings, ring: readonly NodeId[], subject: NodeId, ch
   }
 }
 
-function add (rings: Rings, id: NodeId): void {
-  rings.places.set(id, rings.rings.map((_, number) => placeOf(number, id)))
+function add(rings: Rings, id: NodeId): void {
+  rings.places.set(
+    id,
+    rings.rings.map((_, number) => placeOf(number, id))
+  )
   for (const [number, ring] of rings.rings.entries()) ring.splice(placeIn(rings, number, id), 0, id)
 }
 
-function remove (rings: Rings, id: NodeId): void {
+function remove(rings: Rings, id: NodeId): void {
   for (const [number, ring] of rings.rings.entries()) ring.splice(placeIn(rings, number, id), 1)
   rings.places.delete(id)
 }
 
 /** 53 bits of a fingerprint that differs from ring to ring. */
-function placeOf (number: number, id: NodeId): number {
+function placeOf(number: number, id: NodeId): number {
   const { high, low } = fingerprint([number, id])
   return high * 2 ** 21 + (low >>> 11)
 }
 
 /** The index of a member on a ring, or the one to insert it at; equal places are ordered by identity. */
-function placeIn (rings: Rings, number: number, id: NodeId): number {
+function placeIn(rings: Rings, number: number, id: NodeId): number {
   const ring = rings.rings[number] as NodeId[]
   const place = placeAt(rings, number, id)
   let from = 0

@@ -30,7 +30,7 @@ export const silenceCountsFrom = ({ noVerdictBefore, joinsUntil, heardAt }: Peer
 const FRESH_TICKS = PROBE_PERIOD_TICKS / 2
 
 /** Send a ping. It replaces a probe that still waits for its ack, which then does not count as missed. */
-export function probe (swim: Swim, peer: Peer, effects: Effect[]): void {
+export function probe(swim: Swim, peer: Peer, effects: Effect[]): void {
   peer.awaiting = ++swim.sequence
   peer.probedAt = swim.now
   peer.heardSince = false
@@ -45,12 +45,12 @@ export function probe (swim: Swim, peer: Peer, effects: Effect[]): void {
  * A peer answered in time: the period that began then has its usual length after all. So the worst health is over eight
  * seconds after its cause, and not after the 45 that eight ever shorter periods would take.
  */
-export function endPeriod (swim: Swim, began: Ticks): void {
+export function endPeriod(swim: Swim, began: Ticks): void {
   swim.nextProbeAt = ticks(Math.min(swim.nextProbeAt, Math.max(swim.now, began + PROBE_PERIOD_TICKS)))
 }
 
 /** Once a period, probe the next peer. Suspects are skipped: they are probed all the time. */
-export function probeNext (swim: Swim, effects: Effect[]): void {
+export function probeNext(swim: Swim, effects: Effect[]): void {
   if (swim.now < swim.nextProbeAt) return
   swim.nextProbeAt = ticks(swim.now + scaledTimeout(swim, PROBE_PERIOD_TICKS))
   let fresh = 0
@@ -67,7 +67,7 @@ export function probeNext (swim: Swim, effects: Effect[]): void {
 const isFresh = ({ now }: Swim, { condition, heardAt, since }: Peer): boolean =>
   condition === 'alive' && heardAt > since && now - heardAt < FRESH_TICKS
 
-function nextInOrder (swim: Swim): NodeId {
+function nextInOrder(swim: Swim): NodeId {
   if (swim.orderIndex >= swim.order.length) {
     shuffle(swim)
     swim.orderIndex = 0
@@ -76,7 +76,7 @@ function nextInOrder (swim: Swim): NodeId {
 }
 
 /** Fisher-Yates, in place. */
-function shuffle (swim: Swim): void {
+function shuffle(swim: Swim): void {
   const { order } = swim
   for (let last = order.length - 1; last > 0; last--) {
     const other = draw(swim, last + 1)
@@ -87,7 +87,7 @@ function shuffle (swim: Swim): void {
 }
 
 /** Replace the probe set. Peers that stay keep their state. */
-export function setProbeSet (swim: Swim, peers: readonly NodeId[], arriving: readonly NodeId[]): void {
+export function setProbeSet(swim: Swim, peers: readonly NodeId[], arriving: readonly NodeId[]): void {
   const wanted = new Set(peers)
   wanted.delete(swim.self)
   for (const id of swim.peers.keys()) {
@@ -105,19 +105,32 @@ export function setProbeSet (swim: Swim, peers: readonly NodeId[], arriving: rea
 }
 
 /** A new member is ready: from now on its silence counts. */
-export function endJoinGrace (swim: Swim, id: NodeId): void {
+export function endJoinGrace(swim: Swim, id: NodeId): void {
   const peer = swim.peers.get(id)
   if (peer !== undefined) peer.joinsUntil = swim.now
 }
 
 /** A new peer enters the rest of the round at a random place (SWIM 4.3). */
-function addPeer (swim: Swim, id: NodeId, graceTicks: number): void {
+function addPeer(swim: Swim, id: NodeId, graceTicks: number): void {
   const { now } = swim
   swim.peers.set(id, {
-    id, condition: 'alive', reported: { status: 'alive', incarnation: 0 }, accusers: new Set(),
-    awaiting: 0, probedAt: now, heardSince: false, missAt: now, missed: 0,
-    requestSequence: 0, unanswered: new Set(), denied: 0, refused: false, isDirect: swim.open.has(id),
-    heardAt: now, since: now, noVerdictBefore: now,
+    id,
+    condition: 'alive',
+    reported: { status: 'alive', incarnation: 0 },
+    accusers: new Set(),
+    awaiting: 0,
+    probedAt: now,
+    heardSince: false,
+    missAt: now,
+    missed: 0,
+    requestSequence: 0,
+    unanswered: new Set(),
+    denied: 0,
+    refused: false,
+    isDirect: swim.open.has(id),
+    heardAt: now,
+    since: now,
+    noVerdictBefore: now,
     joinsUntil: ticks(now + graceTicks)
   })
   swim.order.splice(swim.orderIndex + draw(swim, swim.order.length - swim.orderIndex + 1), 0, id)

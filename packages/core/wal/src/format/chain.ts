@@ -18,41 +18,41 @@ const scratch = Buffer.alloc(64 * 1024)
 let lastInput = scratch
 
 /** The hashed fields of an entry. */
-type Hashed =
-  { readonly index: number, readonly term: number, readonly kind: EntryKind, readonly payload: Uint8Array }
+type Hashed = { readonly index: number; readonly term: number; readonly kind: EntryKind; readonly payload: Uint8Array }
 
 /**
  * Chain hash after an entry: sha256(hash before ‖ u64 index ‖ u64 term ‖ u8 kind ‖ payload), little-endian.
  *
  * @returns a new buffer of 32 bytes
  */
-export function chainAfter (before: Uint8Array, entry: Hashed): Uint8Array {
+export function chainAfter(before: Uint8Array, entry: Hashed): Uint8Array {
   const chain = Buffer.alloc(CHAIN_BYTES)
   chain.write(digest(before, 0, entry), 'binary')
   return chain
 }
 
 /** Whether the chain hash that is stored with an entry follows from the one before it. */
-export function continuesChain (before: Uint8Array, entry: Hashed & { readonly chain: Uint8Array }): boolean {
+export function continuesChain(before: Uint8Array, entry: Hashed & { readonly chain: Uint8Array }): boolean {
   const expected = digest(before, 0, entry)
   for (let at = 0; at < CHAIN_BYTES; at++) if (entry.chain[at] !== expected.charCodeAt(at)) return false
   return true
 }
 
 /** Chain hashes after each of the entries, in one buffer. */
-export function chainsAfter (before: Uint8Array, entries: readonly Hashed[]): Buffer {
+export function chainsAfter(before: Uint8Array, entries: readonly Hashed[]): Buffer {
   const chains = Buffer.alloc(entries.length * CHAIN_BYTES)
   for (let nth = 0; nth < entries.length; nth++) {
-    const text = nth === 0
-      ? digest(before, 0, entries[nth] as Hashed)
-      : digest(chains, (nth - 1) * CHAIN_BYTES, entries[nth] as Hashed)
+    const text =
+      nth === 0
+        ? digest(before, 0, entries[nth] as Hashed)
+        : digest(chains, (nth - 1) * CHAIN_BYTES, entries[nth] as Hashed)
     chains.write(text, nth * CHAIN_BYTES, 'binary')
   }
   return chains
 }
 
 /** A digest as binary string: allocating a buffer for each one takes three times as long as the hash. */
-function digest (before: Uint8Array, beforeAt: number, entry: Hashed): string {
+function digest(before: Uint8Array, beforeAt: number, entry: Hashed): string {
   const bytes = PREFIX_BYTES + entry.payload.length
   const buffer = bytes <= scratch.length ? scratch : Buffer.allocUnsafe(bytes)
   copyChain(buffer, 0, before, beforeAt)
@@ -66,13 +66,13 @@ function digest (before: Uint8Array, beforeAt: number, entry: Hashed): string {
 }
 
 /** The first 48 bits of a chain hash as a number. */
-export function shortHash (chains: Uint8Array, at = 0): number {
+export function shortHash(chains: Uint8Array, at = 0): number {
   let value = 0
   for (let byte = at; byte < at + 6; byte++) value = value * 256 + (chains[byte] as number)
   return value
 }
 
-export function sameChain (left: Uint8Array, right: Uint8Array): boolean {
+export function sameChain(left: Uint8Array, right: Uint8Array): boolean {
   for (let at = 0; at < CHAIN_BYTES; at++) if (left[at] !== right[at]) return false
   return true
 }

@@ -5,8 +5,24 @@
  * Pure.
  */
 import {
-  type DecodedRecord, decodeRecord, decodeSlot, ENTRY, HEADER_BYTES, INDEX_AT, LENGTH_AT, RING_AT, readU64, recordBytes,
-  recordsAt, SEAL, SLOT_BYTES, STATE, type Superblock, stateBytes, TRUNCATE, typeAt
+  type DecodedRecord,
+  decodeRecord,
+  decodeSlot,
+  ENTRY,
+  HEADER_BYTES,
+  INDEX_AT,
+  LENGTH_AT,
+  RING_AT,
+  readU64,
+  recordBytes,
+  recordsAt,
+  SEAL,
+  SLOT_BYTES,
+  STATE,
+  type Superblock,
+  stateBytes,
+  TRUNCATE,
+  typeAt
 } from './format.ts'
 import { checksumAfter, checksumIn } from './segment-checksum.ts'
 
@@ -28,8 +44,11 @@ export interface ChecksummedRange {
  * @param contentEnd - position after which there are only zeros
  * @returns null if the segment is not sealed or has changed since
  */
-export function readSealedSegment (
-  file: Buffer, block: Superblock, seed: number, contentEnd: number
+export function readSealedSegment(
+  file: Buffer,
+  block: Superblock,
+  seed: number,
+  contentEnd: number
 ): ChecksummedRange | null {
   const seal = findSeal(file, block, seed)
   const checksum = seal === null ? null : checksumIn(seal.payload)
@@ -44,8 +63,11 @@ export function readSealedSegment (
  *
  * @returns null if there is no copy, or the records before it have changed
  */
-export function readCheckedPrefix (
-  file: Buffer, block: Superblock, seed: number, contentEnd: number
+export function readCheckedPrefix(
+  file: Buffer,
+  block: Superblock,
+  seed: number,
+  contentEnd: number
 ): ChecksummedRange | null {
   const start = recordsAt(block.ringSlots)
   for (const at of findStates(file, start, contentEnd).toReversed()) {
@@ -61,9 +83,9 @@ export function readCheckedPrefix (
 }
 
 /** Positions where states may be, according to record lengths that are not verified yet. */
-function findStates (file: Buffer, start: number, contentEnd: number): readonly number[] {
+function findStates(file: Buffer, start: number, contentEnd: number): readonly number[] {
   const states: number[] = []
-  for (let at = start; at + HEADER_BYTES <= contentEnd;) {
+  for (let at = start; at + HEADER_BYTES <= contentEnd; ) {
     const length = file.readUInt32LE(at + LENGTH_AT)
     if (length > contentEnd - at) break
     if (typeAt(file, at) === STATE) states.push(at)
@@ -73,7 +95,7 @@ function findStates (file: Buffer, start: number, contentEnd: number): readonly 
 }
 
 /** Find the seal by its slot in the header ring. */
-function findSeal (file: Buffer, { ringSlots }: Superblock, seed: number): DecodedRecord | null {
+function findSeal(file: Buffer, { ringSlots }: Superblock, seed: number): DecodedRecord | null {
   for (let nth = 0; nth < ringSlots; nth++) {
     const at = RING_AT + nth * SLOT_BYTES
     if (typeAt(file, at) !== SEAL) continue
@@ -86,8 +108,12 @@ function findSeal (file: Buffer, { ringSlots }: Superblock, seed: number): Decod
 }
 
 /** Go from record to record by their lengths, up to the carrier. */
-function listRecords (
-  file: Buffer, { base, ringSlots }: Superblock, seed: number, carrier: DecodedRecord, checksum: number
+function listRecords(
+  file: Buffer,
+  { base, ringSlots }: Superblock,
+  seed: number,
+  carrier: DecodedRecord,
+  checksum: number
 ): ChecksummedRange | null {
   const [offsets, positions]: [number[], number[]] = [[], []]
   let at = recordsAt(ringSlots)

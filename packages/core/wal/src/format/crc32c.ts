@@ -8,7 +8,7 @@ const POLYNOMIAL = 0x82f63b78
 const LANES = 8
 const TABLES = tables()
 
-function tables (): Int32Array {
+function tables(): Int32Array {
   const entries = new Int32Array(LANES * 256)
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte
@@ -28,18 +28,26 @@ function tables (): Int32Array {
  * @param seed - checksum of the bytes before; 0 at the start
  * @returns an unsigned 32-bit number
  */
-export function crc32c (bytes: Uint8Array, seed = 0, from = 0, end = bytes.length): number {
+export function crc32c(bytes: Uint8Array, seed = 0, from = 0, end = bytes.length): number {
   const table = TABLES
   let crc = ~seed
   let at = from
   // All indexes are within the table and the bytes, so `as number` is safe.
   for (const last = end - 7; at < last; at += 8) {
-    crc ^= (bytes[at] as number) | ((bytes[at + 1] as number) << 8) |
-      ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24)
-    crc = (table[1792 + (crc & 0xff)] as number) ^ (table[1536 + ((crc >>> 8) & 0xff)] as number) ^
-      (table[1280 + ((crc >>> 16) & 0xff)] as number) ^ (table[1024 + (crc >>> 24)] as number) ^
-      (table[768 + (bytes[at + 4] as number)] as number) ^ (table[512 + (bytes[at + 5] as number)] as number) ^
-      (table[256 + (bytes[at + 6] as number)] as number) ^ (table[bytes[at + 7] as number] as number)
+    crc ^=
+      (bytes[at] as number) |
+      ((bytes[at + 1] as number) << 8) |
+      ((bytes[at + 2] as number) << 16) |
+      ((bytes[at + 3] as number) << 24)
+    crc =
+      (table[1792 + (crc & 0xff)] as number) ^
+      (table[1536 + ((crc >>> 8) & 0xff)] as number) ^
+      (table[1280 + ((crc >>> 16) & 0xff)] as number) ^
+      (table[1024 + (crc >>> 24)] as number) ^
+      (table[768 + (bytes[at + 4] as number)] as number) ^
+      (table[512 + (bytes[at + 5] as number)] as number) ^
+      (table[256 + (bytes[at + 6] as number)] as number) ^
+      (table[bytes[at + 7] as number] as number)
   }
   for (; at < end; at++) crc = (crc >>> 8) ^ (table[(crc ^ (bytes[at] as number)) & 0xff] as number)
   return ~crc >>> 0

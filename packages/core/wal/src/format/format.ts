@@ -85,7 +85,9 @@ export interface RecordFields {
   readonly commit: number
 }
 
-export interface Slot extends RecordFields { readonly content: State | null }
+export interface Slot extends RecordFields {
+  readonly content: State | null
+}
 
 export interface DecodedRecord extends RecordFields {
   readonly crc: number
@@ -96,18 +98,18 @@ export interface DecodedRecord extends RecordFields {
   readonly payload: Uint8Array
 }
 
-export function writeU64 (bytes: Buffer, at: number, value: number): void {
+export function writeU64(bytes: Buffer, at: number, value: number): void {
   bytes.writeUInt32LE(value >>> 0, at)
   bytes.writeUInt32LE(Math.floor(value / 2 ** 32) >>> 0, at + 4)
 }
 
 /** Copy a chain hash. */
-export function copyChain (to: Uint8Array, at: number, from: Uint8Array, fromAt: number): void {
+export function copyChain(to: Uint8Array, at: number, from: Uint8Array, fromAt: number): void {
   for (let nth = 0; nth < CHAIN_BYTES; nth++) to[at + nth] = from[fromAt + nth] as number
 }
 
 /** @returns NaN above 2^53, which only corrupt data has */
-export function readU64 (bytes: Buffer, at: number): number {
+export function readU64(bytes: Buffer, at: number): number {
   const value = bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32
   return Number.isSafeInteger(value) ? value : Number.NaN
 }
@@ -118,13 +120,13 @@ export const recordsAt = (ringSlots: number): number => RING_AT + ringSlots * SL
 export const slotAt = (ordinal: number, ringSlots: number): number => RING_AT + (ordinal % ringSlots) * SLOT_BYTES
 
 /** Seed of all checksums in a segment. Sectors of another segment or another owner therefore never match. */
-export function segmentSeed (owner: Uint8Array, sequence: number): number {
+export function segmentSeed(owner: Uint8Array, sequence: number): number {
   const bytes = Buffer.alloc(8)
   writeU64(bytes, 0, sequence)
   return crc32c(bytes, crc32c(owner))
 }
 
-export function encodeSuperblock (block: Superblock): Buffer {
+export function encodeSuperblock(block: Superblock): Buffer {
   const bytes = Buffer.alloc(SUPERBLOCK_BYTES)
   bytes.set(SUPERBLOCK_MAGIC, 0)
   bytes.writeUInt32LE(VERSION, 8)
@@ -141,7 +143,7 @@ export function encodeSuperblock (block: Superblock): Buffer {
 }
 
 /** @returns the superblock; `version` if it is valid but has another format version; null if it is corrupt */
-export function decodeSuperblock (file: Buffer, at: number): Superblock | 'version' | null {
+export function decodeSuperblock(file: Buffer, at: number): Superblock | 'version' | null {
   if (file.length < at + SUPERBLOCK_BYTES) return null
   const bytes = file.subarray(at, at + SUPERBLOCK_BYTES)
   if (bytes.compare(SUPERBLOCK_MAGIC, 0, 8, 0, 8) !== 0) return null
@@ -154,18 +156,25 @@ export function decodeSuperblock (file: Buffer, at: number): Superblock | 'versi
     readU64(bytes, 108)
   ]
   const ringSlots = bytes.readUInt32LE(104)
-  const sound = sequence > 0 && baseIndex >= 0 && baseTerm >= 0 && ringSlots > 0 &&
-    fileBytes <= SEGMENT_BYTES_MAX && fileBytes > recordsAt(ringSlots)
+  const sound =
+    sequence > 0 &&
+    baseIndex >= 0 &&
+    baseTerm >= 0 &&
+    ringSlots > 0 &&
+    fileBytes <= SEGMENT_BYTES_MAX &&
+    fileBytes > recordsAt(ringSlots)
   if (!sound) return null
   return {
-    sequence, ringSlots, fileBytes,
+    sequence,
+    ringSlots,
+    fileBytes,
     base: { index: baseIndex as Index, term: baseTerm as Term, chain: Uint8Array.from(bytes.subarray(40, 72)) },
     owner: Uint8Array.from(bytes.subarray(72, 104)),
     supersedes: (bytes.readUInt32LE(12) & FLAG_SUPERSEDES) !== 0
   }
 }
 
-function writeFields (bytes: Buffer, at: number, fields: RecordFields, magic: number, content: State | null): void {
+function writeFields(bytes: Buffer, at: number, fields: RecordFields, magic: number, content: State | null): void {
   bytes.writeUInt32LE(fields.ordinal, at + 4)
   bytes.writeUInt32LE(fields.offset, at + 8)
   bytes.writeUInt32LE(fields.length, at + 12)
@@ -184,13 +193,13 @@ function writeFields (bytes: Buffer, at: number, fields: RecordFields, magic: nu
 const flagsOf = (state: State): number =>
   (state.votedFor === null ? 0 : VOTED) | (state.repair === null ? 0 : REPAIR) | (state.amnesia ? AMNESIA : 0)
 
-function writeState (bytes: Buffer, at: number, state: State): void {
+function writeState(bytes: Buffer, at: number, state: State): void {
   writeU64(bytes, at, state.repair?.index ?? 0)
   writeU64(bytes, at + 8, state.repair?.term ?? 0)
   bytes.write(state.votedFor ?? '', at + STATE_TAIL_BYTES, 'utf8')
 }
 
-function readState (bytes: Buffer, header: number, at: number, term: number): State | null {
+function readState(bytes: Buffer, header: number, at: number, term: number): State | null {
   const flags = bytes[header + 22] ?? 0
   const voteBytes = bytes[header + 23] ?? 0
   const [repairIndex, repairTerm] = [readU64(bytes, at), readU64(bytes, at + 8)]
@@ -198,7 +207,7 @@ function readState (bytes: Buffer, header: number, at: number, term: number): St
   const vote = bytes.toString('utf8', at + STATE_TAIL_BYTES, at + STATE_TAIL_BYTES + voteBytes)
   return {
     term: term as Term,
-    votedFor: (flags & VOTED) === 0 ? null : vote as NodeId,
+    votedFor: (flags & VOTED) === 0 ? null : (vote as NodeId),
     repair: (flags & REPAIR) === 0 ? null : { index: repairIndex as Index, term: repairTerm as Term },
     amnesia: (flags & AMNESIA) !== 0
   }
@@ -207,15 +216,22 @@ function readState (bytes: Buffer, header: number, at: number, term: number): St
 /** Type of the record or slot at a position; any number if there is none. */
 export const typeAt = (bytes: Buffer, at: number): number => bytes[at + TYPE_AT] ?? 0
 
-function readFields (bytes: Buffer, at: number): RecordFields | null {
+function readFields(bytes: Buffer, at: number): RecordFields | null {
   const [type, kind] = [bytes[at + 20] ?? 0, KINDS[bytes[at + 21] ?? 255]]
   const [index, term, commit] = [readU64(bytes, at + 32), readU64(bytes, at + 40), readU64(bytes, at + 48)]
   if (type < ENTRY || type > SEAL || kind === undefined) return null
   if (!(index >= 0) || !(term >= 0) || !(commit >= 0)) return null
   return {
-    ordinal: bytes.readUInt32LE(at + 4), offset: bytes.readUInt32LE(at + 8), length: bytes.readUInt32LE(at + 12),
-    link: bytes.readUInt32LE(at + 16), type: type as RecordType, kind, state: bytes.readUInt32LE(at + 24),
-    index, term, commit
+    ordinal: bytes.readUInt32LE(at + 4),
+    offset: bytes.readUInt32LE(at + 8),
+    length: bytes.readUInt32LE(at + 12),
+    link: bytes.readUInt32LE(at + 16),
+    type: type as RecordType,
+    kind,
+    state: bytes.readUInt32LE(at + 24),
+    index,
+    term,
+    commit
   }
 }
 
@@ -226,8 +242,13 @@ function readFields (bytes: Buffer, at: number): RecordFields | null {
  * @param chainAt - position of the chain hash in `chain`
  * @returns its checksum
  */
-export function encodeRecord (
-  bytes: Buffer, at: number, seed: number, fields: RecordFields, chain: Uint8Array, body: Uint8Array | State | null,
+export function encodeRecord(
+  bytes: Buffer,
+  at: number,
+  seed: number,
+  fields: RecordFields,
+  chain: Uint8Array,
+  body: Uint8Array | State | null,
   chainAt = 0
 ): number {
   const content = body === null || body instanceof Uint8Array ? null : body
@@ -246,7 +267,7 @@ export function encodeRecord (
  * @param offset - position of `bytes[at]` in the file, which the record must contain too
  * @returns null if it is not valid
  */
-export function decodeRecord (bytes: Buffer, at: number, seed: number, offset: number = at): DecodedRecord | null {
+export function decodeRecord(bytes: Buffer, at: number, seed: number, offset: number = at): DecodedRecord | null {
   const available = bytes.length - at - HEADER_BYTES
   if (available < 0 || bytes.readUInt32LE(at + 28) !== RECORD_MAGIC) return null
   if (bytes.readUInt32LE(at + 8) !== offset) return null
@@ -261,16 +282,33 @@ export function decodeRecord (bytes: Buffer, at: number, seed: number, offset: n
   // Spreading the fields would take longer than the checksum.
   const { ordinal, link, type, kind, state, index, term, commit } = fields
   return {
-    ordinal, offset, length, link, type, kind, state, index, term, commit, crc, content,
+    ordinal,
+    offset,
+    length,
+    link,
+    type,
+    kind,
+    state,
+    index,
+    term,
+    commit,
+    crc,
+    content,
     chain: bytes.subarray(at + TAIL_AT, at + HEADER_BYTES),
     payload: bytes.subarray(at + HEADER_BYTES, at + HEADER_BYTES + length)
   }
 }
 
 /** Write the slot of a record: its fields, and a second copy of its state or chain hash. */
-export function encodeSlot (
-  bytes: Buffer, at: number, seed: number, fields: RecordFields, recordCrc: number, chain: Uint8Array,
-  content: State | null, chainAt = 0
+export function encodeSlot(
+  bytes: Buffer,
+  at: number,
+  seed: number,
+  fields: RecordFields,
+  recordCrc: number,
+  chain: Uint8Array,
+  content: State | null,
+  chainAt = 0
 ): void {
   writeFields(bytes, at, fields, SLOT_MAGIC, content)
   bytes.writeUInt32LE(recordCrc, at + LINK_AT)
@@ -280,7 +318,7 @@ export function encodeSlot (
 }
 
 /** @returns null if the slot is empty or not valid */
-export function decodeSlot (bytes: Buffer, at: number, seed: number): Slot | null {
+export function decodeSlot(bytes: Buffer, at: number, seed: number): Slot | null {
   if (bytes.length < at + SLOT_BYTES || bytes.readUInt32LE(at + 28) !== SLOT_MAGIC) return null
   if (bytes.readUInt32LE(at) !== crc32c(bytes, seed, at + 4, at + SLOT_BYTES)) return null
   const fields = readFields(bytes, at)
@@ -292,7 +330,7 @@ export function decodeSlot (bytes: Buffer, at: number, seed: number): Slot | nul
 const ZEROS = Buffer.alloc(64 * 1024)
 
 /** Position after the last byte that is not zero. */
-export function contentEnd (file: Buffer): number {
+export function contentEnd(file: Buffer): number {
   let end = file.length
   while (end >= ZEROS.length && file.compare(ZEROS, 0, ZEROS.length, end - ZEROS.length, end) === 0) end -= ZEROS.length
   while (end > 0 && file[end - 1] === 0) end--

@@ -3,9 +3,7 @@
  *
  * Pure.
  */
-import {
-  decodeRecord, decodeSlot, encodeSlot, RING_AT, SLOT_BYTES, type Superblock, slotAt
-} from './format.ts'
+import { decodeRecord, decodeSlot, encodeSlot, RING_AT, SLOT_BYTES, type Superblock, slotAt } from './format.ts'
 
 /** The valid records of a segment file. */
 export interface ParsedRecords {
@@ -20,9 +18,14 @@ export interface ParsedRecords {
 }
 
 /** Records at the end without a slot, which may not be durable; null if all have one. */
-export function findUnconfirmed (
-  { file, block, seed, positions, ordinal, position }: ParsedRecords
-): { readonly offset: number, readonly bytes: number } | null {
+export function findUnconfirmed({
+  file,
+  block,
+  seed,
+  positions,
+  ordinal,
+  position
+}: ParsedRecords): { readonly offset: number; readonly bytes: number } | null {
   let first = ordinal
   while (first > 0 && decodeSlot(file, slotAt(first - 1, block.ringSlots), seed)?.ordinal !== first - 1) first--
   const offset = positions[first]
@@ -30,7 +33,7 @@ export function findUnconfirmed (
 }
 
 /** The ring that matches the records; null if it is on disk already. */
-export function repairedRing (records: ParsedRecords): Buffer | null {
+export function repairedRing(records: ParsedRecords): Buffer | null {
   const { file, block, seed, positions, ordinal } = records
   const ring = Buffer.alloc(block.ringSlots * SLOT_BYTES)
   for (let nth = Math.max(0, ordinal - block.ringSlots); nth < ordinal; nth++) {

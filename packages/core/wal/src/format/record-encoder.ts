@@ -6,8 +6,22 @@
 
 import type { ChainedEntries, EntryKind, LogEntry } from '../types.ts'
 import {
-  CHAIN_BYTES, ENTRY, encodeRecord, encodeSlot, HEADER_BYTES, type RecordFields, type RecordType, RING_AT, recordBytes,
-  SEAL, SLOT_BYTES, STATE, type State, slotAt, stateBytes, TRUNCATE
+  CHAIN_BYTES,
+  ENTRY,
+  encodeRecord,
+  encodeSlot,
+  HEADER_BYTES,
+  type RecordFields,
+  type RecordType,
+  RING_AT,
+  recordBytes,
+  SEAL,
+  SLOT_BYTES,
+  STATE,
+  type State,
+  slotAt,
+  stateBytes,
+  TRUNCATE
 } from './format.ts'
 import { CHECKSUM_BYTES, checksumAfter } from './segment-checksum.ts'
 
@@ -25,7 +39,10 @@ export interface Cursor {
   readonly checksum: number
 }
 
-export interface Geometry { readonly seed: number, readonly ringSlots: number }
+export interface Geometry {
+  readonly seed: number
+  readonly ringSlots: number
+}
 
 /** A record to write. */
 export interface LogRecord {
@@ -43,7 +60,10 @@ export interface LogRecord {
   readonly changes?: boolean
 }
 
-export interface Write { readonly at: number, readonly bytes: Buffer }
+export interface Write {
+  readonly at: number
+  readonly bytes: Buffer
+}
 
 export interface Encoded {
   /** First the bodies, then one or two parts of the ring. */
@@ -56,18 +76,36 @@ export interface Encoded {
 /** The last entry of the log. */
 type EndOfLog = Pick<LogRecord, 'index' | 'term' | 'chain'>
 
-export const stateRecord = ({ index, chain }: EndOfLog, state: State, commit: number, changes: boolean): LogRecord =>
-  ({ type: STATE, kind: 'noop', index, term: state.term, commit, chain, body: state, changes })
+export const stateRecord = ({ index, chain }: EndOfLog, state: State, commit: number, changes: boolean): LogRecord => ({
+  type: STATE,
+  kind: 'noop',
+  index,
+  term: state.term,
+  commit,
+  chain,
+  body: state,
+  changes
+})
 
 /** @param last - the last entry to keep */
-export const truncateRecord = ({ index, term, chain }: EndOfLog, commit: number): LogRecord =>
-  ({ type: TRUNCATE, kind: 'noop', index: index + 1, term, commit, chain, body: null })
+export const truncateRecord = ({ index, term, chain }: EndOfLog, commit: number): LogRecord => ({
+  type: TRUNCATE,
+  kind: 'noop',
+  index: index + 1,
+  term,
+  commit,
+  chain,
+  body: null
+})
 
 /** @param checksum - checksum over all previous records; null if there is no space for it */
-export const sealRecord = ({ index, term, chain }: EndOfLog, commit: number, checksum: Uint8Array | null): LogRecord =>
-  ({ type: SEAL, kind: 'noop', index, term, commit, chain, body: checksum })
+export const sealRecord = (
+  { index, term, chain }: EndOfLog,
+  commit: number,
+  checksum: Uint8Array | null
+): LogRecord => ({ type: SEAL, kind: 'noop', index, term, commit, chain, body: checksum })
 
-export function entryRecord ({ entries, chains }: ChainedEntries, nth: number, commit: number): LogRecord {
+export function entryRecord({ entries, chains }: ChainedEntries, nth: number, commit: number): LogRecord {
   const { index, term, kind, payload } = entries[nth] as LogEntry
   return { type: ENTRY, kind, index, term, commit, chain: chains, chainAt: nth * CHAIN_BYTES, body: payload }
 }
@@ -80,16 +118,18 @@ const bodyBytes = (body: LogRecord['body']): number =>
 /** Copies of the state store a checksum from this record on. Checking fewer records one by one takes no time. */
 const CHECKSUMS_FROM = 1_024
 
-const hasChecksum = ({ changes }: LogRecord, ordinal: number): boolean =>
-  changes === false && ordinal >= CHECKSUMS_FROM
+const hasChecksum = ({ changes }: LogRecord, ordinal: number): boolean => changes === false && ordinal >= CHECKSUMS_FROM
 
 const payloadBytes = (record: LogRecord, ordinal: number): number =>
   bodyBytes(record.body) + (hasChecksum(record, ordinal) ? CHECKSUM_BYTES : 0)
 
 /** The checksum over all records, including the first `bytes` of the current write. */
-interface RunningChecksum { value: number, bytes: number }
+interface RunningChecksum {
+  value: number
+  bytes: number
+}
 
-function updateChecksum (checksum: RunningChecksum, bodies: Buffer, end: number): number {
+function updateChecksum(checksum: RunningChecksum, bodies: Buffer, end: number): number {
   checksum.value = checksumAfter(checksum.value, bodies.subarray(checksum.bytes, end))
   checksum.bytes = end
   return checksum.value
@@ -100,8 +140,10 @@ function updateChecksum (checksum: RunningChecksum, bodies: Buffer, end: number)
  *
  * @param allocate - returns a zeroed buffer, which is used until all writes are done
  */
-export function encodeGroup (
-  { seed, ringSlots }: Geometry, cursor: Cursor, records: readonly LogRecord[],
+export function encodeGroup(
+  { seed, ringSlots }: Geometry,
+  cursor: Cursor,
+  records: readonly LogRecord[],
   allocate: (bytes: number) => Buffer = Buffer.alloc
 ): Encoded {
   const size = records.reduce((sum, record, nth) => sum + recordBytes(payloadBytes(record, cursor.ordinal + nth)), 0)
@@ -118,8 +160,18 @@ export function encodeGroup (
     if (type === STATE) stateRecord = ordinal
     if (record.changes === true) stateChange = ordinal
     const length = payloadBytes(record, ordinal)
-    const fields: RecordFields =
-      { ordinal, offset: position, length, link, type, kind, state: stateChange, index, term, commit }
+    const fields: RecordFields = {
+      ordinal,
+      offset: position,
+      length,
+      link,
+      type,
+      kind,
+      state: stateChange,
+      index,
+      term,
+      commit
+    }
     const at = position - cursor.position
     if (hasChecksum(record, ordinal))
       bodies.writeUInt32LE(updateChecksum(checksum, bodies, at), at + HEADER_BYTES + bodyBytes(body))
@@ -135,13 +187,18 @@ export function encodeGroup (
     writes: [{ at: cursor.position, bytes: bodies }, ...ringWrites(slots, ordinal - slotCount, ringSlots)],
     offsets,
     cursor: {
-      ordinal, position, link, stateChange, stateRecord, checksum: updateChecksum(checksum, bodies, bodies.length)
+      ordinal,
+      position,
+      link,
+      stateChange,
+      stateRecord,
+      checksum: updateChecksum(checksum, bodies, bodies.length)
     }
   }
 }
 
 /** The ring wraps at most once, because at most one slot for each place is written. */
-function ringWrites (slots: Buffer, firstOrdinal: number, ringSlots: number): Write[] {
+function ringWrites(slots: Buffer, firstOrdinal: number, ringSlots: number): Write[] {
   if (slots.length === 0) return []
   const untilEnd = (ringSlots - (firstOrdinal % ringSlots)) * SLOT_BYTES
   const first = { at: slotAt(firstOrdinal, ringSlots), bytes: slots.subarray(0, untilEnd) }

@@ -11,7 +11,7 @@ export const CHECKSUM_BYTES = 4
 /** Checksum including `bytes`; `before` is the checksum up to them, 0 for the first record. */
 export const checksumAfter = (before: number, bytes: Uint8Array): number => crc32(bytes, before)
 
-export function checksumBytes (checksum: number): Uint8Array {
+export function checksumBytes(checksum: number): Uint8Array {
   const bytes = Buffer.alloc(CHECKSUM_BYTES)
   bytes.writeUInt32LE(checksum)
   return bytes

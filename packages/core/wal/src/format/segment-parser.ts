@@ -9,15 +9,34 @@ import type { Base } from '../types.ts'
 import { chainAfter, sameChain } from './chain.ts'
 import { readCheckedPrefix, readSealedSegment } from './checksummed-range.ts'
 import {
-  contentEnd, type DecodedRecord, decodeRecord, decodeSlot, decodeSuperblock, ENTRY, RING_AT, recordBytes, recordsAt,
-  SEAL, SLOT_BYTES, type Slot, type State, SUPERBLOCK_AT, type Superblock, segmentSeed, slotAt, TRUNCATE
+  contentEnd,
+  type DecodedRecord,
+  decodeRecord,
+  decodeSlot,
+  decodeSuperblock,
+  ENTRY,
+  RING_AT,
+  recordBytes,
+  recordsAt,
+  SEAL,
+  SLOT_BYTES,
+  type Slot,
+  type State,
+  SUPERBLOCK_AT,
+  type Superblock,
+  segmentSeed,
+  slotAt,
+  TRUNCATE
 } from './format.ts'
 import { findUnconfirmed, repairedRing } from './header-ring.ts'
 import type { Cursor } from './record-encoder.ts'
 import { checksumAfter } from './segment-checksum.ts'
 
 /** Entries that the segment held, or may have held, and that cannot be read. */
-export interface LostEntries { readonly through: number, readonly term: number }
+export interface LostEntries {
+  readonly through: number
+  readonly term: number
+}
 
 export interface ParsedSegment {
   readonly superblock: Superblock
@@ -39,9 +58,9 @@ export interface ParsedSegment {
   /** Durable data is corrupt, even if all of it was restored from second copies. */
   readonly isCorrupt: boolean
   /** Bytes after the last record: the rest of a torn write. */
-  readonly torn: { readonly offset: number, readonly bytes: number } | null
+  readonly torn: { readonly offset: number; readonly bytes: number } | null
   /** Records without a slot: they may be in the page cache only. */
-  readonly unconfirmed: { readonly offset: number, readonly bytes: number } | null
+  readonly unconfirmed: { readonly offset: number; readonly bytes: number } | null
   /** The repaired header ring; null if the one on disk is right. */
   readonly ring: Buffer | null
   readonly cursor: Cursor
@@ -71,7 +90,7 @@ interface ParserState {
   position: number
   link: number
   /** The checksum over all records before a position. */
-  checksum: { readonly position: number, readonly value: number }
+  checksum: { readonly position: number; readonly value: number }
 }
 
 /**
@@ -81,8 +100,11 @@ interface ParserState {
  * @param owner - SHA-256 of the identity that opens the log
  * @param end - position after which there are only zeros
  */
-export function parseSegment (
-  all: Buffer, sequence: number, owner: Uint8Array, end = all.length
+export function parseSegment(
+  all: Buffer,
+  sequence: number,
+  owner: Uint8Array,
+  end = all.length
 ): ParsedSegment | ParseFailure {
   const copies = SUPERBLOCK_AT.map(at => decodeSuperblock(all, at))
   const block = copies.find((copy): copy is Superblock => copy !== null && copy !== 'version')
@@ -93,9 +115,23 @@ export function parseSegment (
   const file = short ? Buffer.concat([all], block.fileBytes) : all.subarray(0, block.fileBytes)
   const start = recordsAt(block.ringSlots)
   const parser: ParserState = {
-    file, contentEnd: contentEnd(file.subarray(0, end)), block, seed: segmentSeed(owner, sequence), offsets: [],
-    positions: [], last: block.base, latestState: -1, state: null, latestChange: -1, commit: 0, isSealed: false,
-    isCorrupt: short, ordinal: 0, position: start, link: 0, checksum: { position: start, value: 0 }
+    file,
+    contentEnd: contentEnd(file.subarray(0, end)),
+    block,
+    seed: segmentSeed(owner, sequence),
+    offsets: [],
+    positions: [],
+    last: block.base,
+    latestState: -1,
+    state: null,
+    latestChange: -1,
+    commit: 0,
+    isSealed: false,
+    isCorrupt: short,
+    ordinal: 0,
+    position: start,
+    link: 0,
+    checksum: { position: start, value: 0 }
   }
   readChecksummed(parser)
   if (!parser.isSealed) while (readNext(parser) || readFromSlot(parser) || skipDamage(parser));
@@ -104,11 +140,14 @@ export function parseSegment (
   return {
     superblock: block,
     corruptCopies: SUPERBLOCK_AT.filter((_, nth) => copies[nth] === null),
-    offsets: parser.offsets, state: parser.state,
+    offsets: parser.offsets,
+    state: parser.state,
     last: { ...parser.last, chain: Uint8Array.from(parser.last.chain) },
     isStateLost: parser.latestChange > parser.latestState,
     isEmpty: parser.positions.length === 0,
-    commit: parser.commit, isSealed: parser.isSealed, lost,
+    commit: parser.commit,
+    isSealed: parser.isSealed,
+    lost,
     isCorrupt: parser.isCorrupt || lost !== null,
     torn: tornBytes === 0 ? null : { offset: parser.position, bytes: tornBytes },
     unconfirmed: findUnconfirmed(parser),
@@ -118,17 +157,28 @@ export function parseSegment (
 }
 
 /** Where the next record goes. A sealed segment gets none, so its checksum is not computed. */
-function cursorOf ({
-  file, isSealed, ordinal, position, link, latestChange, latestState, checksum
+function cursorOf({
+  file,
+  isSealed,
+  ordinal,
+  position,
+  link,
+  latestChange,
+  latestState,
+  checksum
 }: ParserState): Cursor {
   return {
-    ordinal, position, link, stateChange: Math.max(0, latestChange), stateRecord: Math.max(0, latestState),
+    ordinal,
+    position,
+    link,
+    stateChange: Math.max(0, latestChange),
+    stateRecord: Math.max(0, latestState),
     checksum: isSealed ? 0 : checksumAfter(checksum.value, file.subarray(checksum.position, position))
   }
 }
 
 /** Read all records that one checksum covers: a sealed segment, or the part before the last copy of the state. */
-function readChecksummed (parser: ParserState): void {
+function readChecksummed(parser: ParserState): void {
   const { file, block, seed, contentEnd } = parser
   const range = readSealedSegment(file, block, seed, contentEnd) ?? readCheckedPrefix(file, block, seed, contentEnd)
   if (range === null) return
@@ -145,7 +195,7 @@ function readChecksummed (parser: ParserState): void {
 }
 
 /** Read the record at the current position if it is valid and continues the previous one. */
-function readNext (parser: ParserState): boolean {
+function readNext(parser: ParserState): boolean {
   const record = decodeRecord(parser.file, parser.position, parser.seed)
   if (record === null || record.ordinal !== parser.ordinal || record.link !== parser.link) return false
   if (!continuesLog(parser, record)) return false
@@ -154,7 +204,7 @@ function readNext (parser: ParserState): boolean {
 }
 
 /** Replace a corrupt record by its slot, which has a second copy of everything but the payload of an entry. */
-function readFromSlot (parser: ParserState): boolean {
+function readFromSlot(parser: ParserState): boolean {
   const { file, block, seed, ordinal } = parser
   const slot = decodeSlot(file, slotAt(ordinal, block.ringSlots), seed)
   if (slot === null || slot.ordinal !== ordinal || slot.offset !== parser.position || slot.type === ENTRY) return false
@@ -174,7 +224,7 @@ function readFromSlot (parser: ParserState): boolean {
  * Continue after corrupt records if the chain hash of a later one continues the log: the records between held nothing
  * that still matters. A lost state is noticed by the ordinals that later records refer to.
  */
-function skipDamage (parser: ParserState): boolean {
+function skipDamage(parser: ParserState): boolean {
   const next = findContinuation(parser)
   if (next === null) return false
   const before = indexBefore(next)
@@ -190,7 +240,7 @@ function skipDamage (parser: ParserState): boolean {
   return true
 }
 
-function findContinuation (parser: ParserState): DecodedRecord | null {
+function findContinuation(parser: ParserState): DecodedRecord | null {
   for (const record of findRecords(parser, parser.position)) {
     if (record.ordinal > parser.ordinal && continuesAfterDamage(parser, record)) return record
   }
@@ -198,7 +248,7 @@ function findContinuation (parser: ParserState): DecodedRecord | null {
 }
 
 /** Whether a record after corrupt ones continues the log from an entry that was read. */
-function continuesAfterDamage (parser: ParserState, record: DecodedRecord): boolean {
+function continuesAfterDamage(parser: ParserState, record: DecodedRecord): boolean {
   const before = indexBefore(record)
   if (before < parser.block.base.index || before > parser.last.index) return false
   const point = pointAt(parser, before)
@@ -208,7 +258,7 @@ function continuesAfterDamage (parser: ParserState, record: DecodedRecord): bool
 const indexBefore = (record: DecodedRecord): number =>
   record.type === ENTRY || record.type === TRUNCATE ? record.index - 1 : record.index
 
-function continuesLog (parser: ParserState, record: DecodedRecord): boolean {
+function continuesLog(parser: ParserState, record: DecodedRecord): boolean {
   const { last, block } = parser
   switch (record.type) {
     case ENTRY:
@@ -218,14 +268,17 @@ function continuesLog (parser: ParserState, record: DecodedRecord): boolean {
         sameChain(chainAfter(last.chain, record), record.chain)
       )
     case TRUNCATE:
-      return record.index > block.base.index && record.index <= last.index &&
+      return (
+        record.index > block.base.index &&
+        record.index <= last.index &&
         sameChain(pointAt(parser, record.index - 1).chain, record.chain)
+      )
     default:
       return record.index === last.index && sameChain(last.chain, record.chain)
   }
 }
 
-function addRecord (parser: ParserState, record: DecodedRecord): void {
+function addRecord(parser: ParserState, record: DecodedRecord): void {
   readMetadata(parser, record)
   if (record.type === ENTRY) {
     parser.offsets.push(record.offset)
@@ -238,7 +291,7 @@ function addRecord (parser: ParserState, record: DecodedRecord): void {
 }
 
 /** Take over the state, commit index and seal from a record or slot. */
-function readMetadata (parser: ParserState, record: DecodedRecord | Slot): void {
+function readMetadata(parser: ParserState, record: DecodedRecord | Slot): void {
   parser.latestChange = Math.max(parser.latestChange, record.state)
   parser.commit = Math.max(parser.commit, record.commit)
   if (record.type === SEAL) parser.isSealed = true
@@ -248,13 +301,13 @@ function readMetadata (parser: ParserState, record: DecodedRecord | Slot): void 
   }
 }
 
-function truncate (parser: ParserState, through: number): void {
+function truncate(parser: ParserState, through: number): void {
   const point = pointAt(parser, through)
   parser.offsets.length = through - parser.block.base.index
   parser.last = point
 }
 
-function pointAt (parser: ParserState, index: number): Base {
+function pointAt(parser: ParserState, index: number): Base {
   const { file, block, offsets } = parser
   const offset = offsets[index - block.base.index - 1]
   if (offset === undefined) return block.base
@@ -263,7 +316,7 @@ function pointAt (parser: ParserState, index: number): Base {
 }
 
 /** Valid records from a position on, searched at every possible offset. */
-function * findRecords (parser: ParserState, from: number): Generator<DecodedRecord, undefined> {
+function* findRecords(parser: ParserState, from: number): Generator<DecodedRecord, undefined> {
   const { file, seed, contentEnd } = parser
   for (let at = from; at < contentEnd; at += 8) {
     const record = decodeRecord(file, at, seed)
@@ -278,7 +331,7 @@ function * findRecords (parser: ParserState, from: number): Generator<DecodedRec
  * Entries that were durable and cannot be read. Only a slot proves that, because it is written after the sync of its
  * record. Valid records behind corrupt ones prove nothing: they may be part of one torn write.
  */
-function findLostEntries (parser: ParserState): LostEntries | null {
+function findLostEntries(parser: ParserState): LostEntries | null {
   const { file, block, seed, ordinal } = parser
   let newest: DecodedRecord | Slot | null = null
   let through = 0

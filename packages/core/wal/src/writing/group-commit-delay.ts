@@ -6,7 +6,7 @@ export class GroupCommitDelay {
   #finish: (() => void) | null = null
 
   /** Resolves after the delay, or when `end` is called. Only one caller may wait at a time. */
-  wait (): Promise<void> {
+  wait(): Promise<void> {
     return new Promise(resolve => {
       const timer = setTimeout(() => this.end(), GROUP_COMMIT_DELAY_MS)
       this.#finish = () => {
@@ -16,7 +16,7 @@ export class GroupCommitDelay {
     })
   }
 
-  end (): void {
+  end(): void {
     this.#finish?.()
     this.#finish = null
   }

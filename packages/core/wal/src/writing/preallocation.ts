@@ -10,7 +10,10 @@ import type { DiskSpace } from '../disk-space.ts'
 import { SEGMENT_BYTES_MAX } from '../format/format.ts'
 import { PREALLOCATED_NAME, preallocateFile } from '../segment.ts'
 
-export interface PreallocatedFile { readonly file: DiskFile, readonly fileBytes: number }
+export interface PreallocatedFile {
+  readonly file: DiskFile
+  readonly fileBytes: number
+}
 
 export class Preallocation {
   readonly #disk: Disk
@@ -19,17 +22,19 @@ export class Preallocation {
   #next: Promise<PreallocatedFile | null> | null = null
   #nextBytes = 0
 
-  constructor (disk: Disk, space: DiskSpace, segmentBytes: number) {
+  constructor(disk: Disk, space: DiskSpace, segmentBytes: number) {
     this.#disk = disk
     this.#space = space
     this.#segmentBytes = segmentBytes
   }
 
   /** Size of the preallocated file. */
-  get bytes (): number { return this.#nextBytes }
+  get bytes(): number {
+    return this.#nextBytes
+  }
 
   /** Create the next file in the background. */
-  start (): void {
+  start(): void {
     if (this.#next !== null) return
     const fileBytes = this.#segmentBytes
     this.#nextBytes = fileBytes
@@ -48,7 +53,7 @@ export class Preallocation {
    *
    * @throws {HIVE_WAL_FULL} nothing changed
    */
-  async take (bytes: number): Promise<PreallocatedFile> {
+  async take(bytes: number): Promise<PreallocatedFile> {
     const next = await this.#next
     this.#next = null
     this.#nextBytes = 0
@@ -60,7 +65,7 @@ export class Preallocation {
   }
 
   /** Delete the preallocated file. `take` will create another one. */
-  async release (): Promise<void> {
+  async release(): Promise<void> {
     const next = await this.#next?.catch(() => null)
     if (!next) return
     this.#next = Promise.resolve(null)
@@ -69,7 +74,7 @@ export class Preallocation {
     await this.#disk.remove(PREALLOCATED_NAME)
   }
 
-  async #create (fileBytes: number, inSteps: boolean): Promise<PreallocatedFile> {
+  async #create(fileBytes: number, inSteps: boolean): Promise<PreallocatedFile> {
     const file = await preallocateFile(this.#disk, PREALLOCATED_NAME, fileBytes, this.#segmentBytes, inSteps)
     return { file, fileBytes }
   }

@@ -5,7 +5,12 @@
  */
 import { CHAIN_BYTES, recordBytes, type State, stateBytes, VOTE_BYTES_MAX } from '../format/format.ts'
 import {
-  type Cursor, entryRecord, type LogRecord, recordBytesOf, stateRecord, truncateRecord
+  type Cursor,
+  entryRecord,
+  type LogRecord,
+  recordBytesOf,
+  stateRecord,
+  truncateRecord
 } from '../format/record-encoder.ts'
 import { CHECKSUM_BYTES } from '../format/segment-checksum.ts'
 import type { Base, ChainedEntries, HardState, LogEntry, StoredEntry } from '../types.ts'
@@ -52,10 +57,14 @@ export interface QueuedJob {
 }
 
 /** The log before or after a write. */
-export interface LogState { readonly state: State, readonly last: Base, readonly commit: number }
+export interface LogState {
+  readonly state: State
+  readonly last: Base
+  readonly commit: number
+}
 
 /** The state after an append; the same object if it does not change. */
-export function stateAfter (state: State, job: PendingAppend): State {
+export function stateAfter(state: State, job: PendingAppend): State {
   const hard = job.hard ?? state
   const repair = job.repaired ? null : state.repair
   const same = hard.term === state.term && hard.votedFor === state.votedFor && repair === state.repair
@@ -66,7 +75,7 @@ export function stateAfter (state: State, job: PendingAppend): State {
 export const changesLog = (job: PendingAppend): boolean => job.truncateTo !== null || job.entries.length > 0
 
 /** Upper bound for the size of an append, including copies of the state between its entries. */
-export function bytesOf (entries: readonly LogEntry[], ringSlots: number): number {
+export function bytesOf(entries: readonly LogEntry[], ringSlots: number): number {
   let bytes = SEAL_BYTES + (2 + Math.ceil(entries.length / (stateCopyInterval(ringSlots) - 1))) * STATE_BYTES_MAX
   for (const { payload } of entries) bytes += recordBytesOf(payload)
   return bytes
@@ -79,8 +88,11 @@ const stateCopyInterval = (ringSlots: number): number => Math.max(2, Math.floor(
  * Plan the records of a write. Their order within an append is state, truncation, entries: a torn write loses the last
  * ones first.
  */
-export function planWrite (
-  jobs: readonly PendingAppend[], from: LogState, cursor: Cursor, ringSlots: number
+export function planWrite(
+  jobs: readonly PendingAppend[],
+  from: LogState,
+  cursor: Cursor,
+  ringSlots: number
 ): LogState & { readonly records: LogRecord[] } {
   const records: LogRecord[] = []
   let { state, last, commit } = from
@@ -122,8 +134,11 @@ export function planWrite (
  * @param available - free bytes of the segment
  * @param base - base of the segment
  */
-export function countFitting (
-  jobs: ReadonlyArray<QueuedJob['job']>, available: number, base: Base, current: State,
+export function countFitting(
+  jobs: ReadonlyArray<QueuedJob['job']>,
+  available: number,
+  base: Base,
+  current: State,
   ringSlots: number
 ): number {
   let [bytes, count, state] = [0, 0, current]
@@ -141,13 +156,13 @@ export function countFitting (
 }
 
 /** Index, term and chain hash of the nth entry. */
-export function pointAt ({ entries, chains }: ChainedEntries, nth: number): Base {
+export function pointAt({ entries, chains }: ChainedEntries, nth: number): Base {
   const { index, term } = entries[nth] as LogEntry
   return { index, term, chain: chains.subarray(nth * CHAIN_BYTES, (nth + 1) * CHAIN_BYTES) }
 }
 
 /** The nth entry with its chain hash. */
-export function storedAt (batch: ChainedEntries, nth: number): StoredEntry {
+export function storedAt(batch: ChainedEntries, nth: number): StoredEntry {
   const { index, term, kind, payload } = batch.entries[nth] as LogEntry
   return { index, term, kind, payload, chain: pointAt(batch, nth).chain }
 }

@@ -18,8 +18,16 @@ import { afterPendingCallbacks, GroupCommitDelay } from './group-commit-delay.ts
 import { Preallocation } from './preallocation.ts'
 import { WriteBuffer } from './write-buffer.ts'
 import {
-  bytesOf, changesLog, countFitting, type MaintenanceJob, type PendingAppend, planWrite, type QueuedJob, RESERVE_BYTES,
-  SEAL_BYTES, stateAfter
+  bytesOf,
+  changesLog,
+  countFitting,
+  type MaintenanceJob,
+  type PendingAppend,
+  planWrite,
+  type QueuedJob,
+  RESERVE_BYTES,
+  SEAL_BYTES,
+  stateAfter
 } from './write-plan.ts'
 
 const LOG_NEEDS = 'the next records of the log'
@@ -58,7 +66,7 @@ export class Writer {
   readonly #sizes: Sizes
   readonly #options: WriterOptions
 
-  constructor (disk: Disk, sizes: Sizes, opened: OpenedLog, options: WriterOptions) {
+  constructor(disk: Disk, sizes: Sizes, opened: OpenedLog, options: WriterOptions) {
     this.#disk = disk
     this.#sizes = sizes
     this.#options = options
@@ -74,13 +82,17 @@ export class Writer {
   }
 
   /** The error that stopped the log; null while it works. */
-  get failure (): HivemindError | null { return this.#failure }
+  get failure(): HivemindError | null {
+    return this.#failure
+  }
 
   /** Why appends wait; null unless the disk is full. */
-  get full (): HivemindError | null { return this.#space.full }
+  get full(): HivemindError | null {
+    return this.#space.full
+  }
 
   /** @param delayable - whether the job may wait a moment for others, to share their sync */
-  submit (job: PendingAppend | MaintenanceJob, delayable = false): Promise<void> {
+  submit(job: PendingAppend | MaintenanceJob, delayable = false): Promise<void> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
     return new Promise((resolve, reject) => {
       this.#queue.push({ job, resolve, reject })
@@ -89,7 +101,7 @@ export class Writer {
     })
   }
 
-  async #start (delayable: boolean): Promise<void> {
+  async #start(delayable: boolean): Promise<void> {
     if (delayable) await this.#delay.wait()
     // A leader appends and sends in the same moment: messages go first, because they take longer.
     await afterPendingCallbacks()
@@ -97,7 +109,7 @@ export class Writer {
   }
 
   /** Resolves when the queue is empty and all files are closed. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     this.#space.stopWaiting()
     this.#delay.end()
     await this.#running
@@ -108,12 +120,12 @@ export class Writer {
     }
   }
 
-  sizeBytes (): number {
+  sizeBytes(): number {
     return this.segments.reduce((sum, segment) => sum + segment.fileBytes, this.#preallocation.bytes)
   }
 
   /** Delete all entries and continue after `base`. Only for maintenance jobs. */
-  async restartAt (base: Base): Promise<void> {
+  async restartAt(base: Base): Promise<void> {
     const old = this.segments.slice()
     await this.#rotate(base, this.#state, 0, true)
     this.#commit = base.index
@@ -122,16 +134,18 @@ export class Writer {
   }
 
   /** Delete sealed segments that are completely below an index. Only for maintenance jobs. */
-  async dropBefore (index: Index): Promise<void> {
+  async dropBefore(index: Index): Promise<void> {
     let count = 0
     while (count < this.segments.length - 1 && (this.segments[count + 1]?.base.index ?? index) < index) count++
     await removeSegments(this.#disk, this.segments.splice(0, count), this.#space)
   }
 
   /** An open log always has a segment. */
-  get #active (): Segment { return this.segments.at(-1) as Segment }
+  get #active(): Segment {
+    return this.segments.at(-1) as Segment
+  }
 
-  async #run (): Promise<void> {
+  async #run(): Promise<void> {
     while (this.#queue.length > 0) {
       try {
         if (this.#queue[0]?.job.type === 'maintenance') await this.#runMaintenance()
@@ -144,7 +158,7 @@ export class Writer {
   }
 
   /** Reject all pending jobs. The log remains usable after HIVE_WAL_FULL, but not after any other error. */
-  #rejectAll (cause: unknown): void {
+  #rejectAll(cause: unknown): void {
     const isFull = isFullError(cause)
     const error = isFull
       ? cause
@@ -154,7 +168,7 @@ export class Writer {
     for (const { reject } of this.#queue.splice(0)) reject(error)
   }
 
-  async #runMaintenance (): Promise<void> {
+  async #runMaintenance(): Promise<void> {
     const [queued] = this.#queue
     if (queued?.job.type !== 'maintenance') return
     await queued.job.perform()
@@ -165,7 +179,7 @@ export class Writer {
   /**
    * While an append waits for space, delete the preallocated file, and run the jobs behind it that only delete files.
    */
-  async #freeSpace (): Promise<void> {
+  async #freeSpace(): Promise<void> {
     await this.#preallocation.release()
     if (this.#queue[0]?.job.type !== 'append') return
     for (const queued of this.#queue.filter(({ job }) => job.type === 'maintenance' && job.freesSpace === true)) {
@@ -175,7 +189,7 @@ export class Writer {
     }
   }
 
-  async #writeGroup (): Promise<void> {
+  async #writeGroup(): Promise<void> {
     const first = this.#queue[0]?.job
     if (first?.type !== 'append') return
     if (first.truncateTo !== null && first.truncateTo.index < this.#active.base.index) await this.#rotateFor(first)
@@ -195,7 +209,7 @@ export class Writer {
     if (this.#cursor.position >= preallocateAt) this.#preallocation.start()
   }
 
-  #countFitting (): number {
+  #countFitting(): number {
     const { fileBytes, base } = this.#active
     const jobs = this.#queue.map(({ job }) => job)
     return countFitting(jobs, fileBytes - this.#cursor.position, base, this.#state, this.#sizes.ringSlots)
@@ -206,9 +220,15 @@ export class Writer {
    * without the state, which looks like a corrupt vote (amnesia) although it was only a power cut. The commit index
    * belongs to the entries: written with the state, it could cover entries that the append truncates.
    */
-  async #writeStateFirst (job: PendingAppend): Promise<void> {
-    const stateOnly: PendingAppend =
-      { ...job, truncateTo: null, chains: NO_CHAINS, entries: [], commit: 0, last: this.#last }
+  async #writeStateFirst(job: PendingAppend): Promise<void> {
+    const stateOnly: PendingAppend = {
+      ...job,
+      truncateTo: null,
+      chains: NO_CHAINS,
+      entries: [],
+      commit: 0,
+      last: this.#last
+    }
     const bytes = bytesOf(stateOnly.entries, this.#sizes.ringSlots)
     if (bytes > this.#active.fileBytes - this.#cursor.position - SEAL_BYTES) await this.#rotateFor(job)
     else await this.#write([stateOnly])
@@ -216,7 +236,7 @@ export class Writer {
     job.repaired = false
   }
 
-  async #write (jobs: readonly PendingAppend[]): Promise<void> {
+  async #write(jobs: readonly PendingAppend[]): Promise<void> {
     const before = { state: this.#state, last: this.#last, commit: this.#commit }
     const { records, state, last, commit } = planWrite(jobs, before, this.#cursor, this.#sizes.ringSlots)
     if (records.length > 0) await this.#writeRecords(records)
@@ -226,7 +246,7 @@ export class Writer {
     for (const job of jobs) this.#options.onDurable(job)
   }
 
-  async #writeRecords (records: readonly LogRecord[]): Promise<void> {
+  async #writeRecords(records: readonly LogRecord[]): Promise<void> {
     const active = this.#active
     const { writes, offsets, cursor } = encodeGroup(active, this.#cursor, records, bytes => this.#buffer.zeros(bytes))
     const [bodies, ...slots] = writes
@@ -249,7 +269,7 @@ export class Writer {
    * @param end - position after the last record
    * @returns the slots, unless the file has written them too
    */
-  async #writeAndSync (writes: readonly Write[], end: number, slots: Write[] = []): Promise<readonly Write[]> {
+  async #writeAndSync(writes: readonly Write[], end: number, slots: Write[] = []): Promise<readonly Write[]> {
     const active = this.#active
     const offset = this.#cursor.position
     const leftover = Math.max(0, this.#leftoverEnd - end)
@@ -269,7 +289,7 @@ export class Writer {
    * Start a new segment with space for an append; it takes over the state of the append. If the append truncates the
    * log, the base of the new segment does that, and segments above the base are deleted.
    */
-  async #rotateFor (job: PendingAppend): Promise<void> {
+  async #rotateFor(job: PendingAppend): Promise<void> {
     const base = job.truncateTo ?? this.#last
     await this.#rotate(base, stateAfter(this.#state, job), bytesOf(job.entries, this.#sizes.ringSlots), false)
     job.truncateTo = null
@@ -277,7 +297,7 @@ export class Writer {
   }
 
   /** Start the next segment, then seal the old one. @throws {HIVE_WAL_FULL} */
-  async #rotate (base: Base, state: State, bytes: number, supersedes: boolean): Promise<void> {
+  async #rotate(base: Base, state: State, bytes: number, supersedes: boolean): Promise<void> {
     const old = this.#active
     const { owner, ringSlots } = this.#sizes
     const { file, fileBytes } = await this.#preallocation.take(fileBytesFor(bytes + RESERVE_BYTES, ringSlots))

@@ -10,7 +10,7 @@ import { MemoryDisk } from '../fixtures/memory-disk.ts'
 /** Almost the size of a sector, so that a power cut keeps some of the entries. */
 const large = (index: number): ReturnType<typeof entry> => entry(index, 1, 'x'.repeat(300))
 
-async function appendCommitted (disk: MemoryDisk): Promise<void> {
+async function appendCommitted(disk: MemoryDisk): Promise<void> {
   const wal = await openSmall(disk)
   await wal.append(batch([entry(1, 1)], { commit: 1 }))
   await wal.append(batch([large(2), large(3), large(4)], { commit: 4 }))

@@ -13,27 +13,34 @@ type Scenario = (disk: MemoryDisk) => Promise<void>
 const replacements = [entry(2, 3), entry(3, 3)]
 
 const scenarios: ReadonlyArray<readonly [what: string, run: Scenario]> = [
-  ['one append with a new term, a truncation and a commit index', async disk => {
-    const wal = await openSmall(disk)
-    await wal.append(batch([entry(1, 1), entry(2, 2), entry(3, 2)], { hard: [2, 'a'], commit: 1 }))
-    await wal.append(batch(replacements, { hard: [3, null], from: 2, commit: 3 }))
-  }],
-  ['the same behind other appends', async disk => {
-    const wal = await openSmall(disk)
-    await Promise.all([
-      wal.append(batch([entry(1, 1)], { hard: [2, 'a'], commit: 1 })),
-      wal.append(batch([entry(2, 2), entry(3, 2)])),
-      wal.append(batch([], { hard: [3, null] })),
-      wal.append(batch(replacements, { from: 2, commit: 3 }))
-    ])
-  }],
+  [
+    'one append with a new term, a truncation and a commit index',
+    async disk => {
+      const wal = await openSmall(disk)
+      await wal.append(batch([entry(1, 1), entry(2, 2), entry(3, 2)], { hard: [2, 'a'], commit: 1 }))
+      await wal.append(batch(replacements, { hard: [3, null], from: 2, commit: 3 }))
+    }
+  ],
+  [
+    'the same behind other appends',
+    async disk => {
+      const wal = await openSmall(disk)
+      await Promise.all([
+        wal.append(batch([entry(1, 1)], { hard: [2, 'a'], commit: 1 })),
+        wal.append(batch([entry(2, 2), entry(3, 2)])),
+        wal.append(batch([], { hard: [3, null] })),
+        wal.append(batch(replacements, { from: 2, commit: 3 }))
+      ])
+    }
+  ],
   // Different sizes, so that a sector ends between the copy and the truncation.
-  ...[0, 90, 180, 270, 360, 450].map(bytes =>
-    [`a copy of the state before the truncation, at offset ${bytes}`, withStateCopy(bytes)] as const)
+  ...[0, 90, 180, 270, 360, 450].map(
+    bytes => [`a copy of the state before the truncation, at offset ${bytes}`, withStateCopy(bytes)] as const
+  )
 ]
 
 /** Enough records since the last state that the write of the truncation begins with a copy of it. */
-function withStateCopy (bytes: number): Scenario {
+function withStateCopy(bytes: number): Scenario {
   return async disk => {
     const wal = await openSmall(disk)
     await wal.append(batch([], { hard: [3, null] }))
@@ -43,8 +50,10 @@ function withStateCopy (bytes: number): Scenario {
 }
 
 /** Run until the power cut. */
-async function untilPowerCut (run: Scenario, disk: MemoryDisk): Promise<void> {
-  try { await run(disk) } catch (error) {
+async function untilPowerCut(run: Scenario, disk: MemoryDisk): Promise<void> {
+  try {
+    await run(disk)
+  } catch (error) {
     if (!(error instanceof PowerCut || (error as Error).cause instanceof PowerCut)) throw error
   }
 }

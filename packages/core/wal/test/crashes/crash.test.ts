@@ -11,15 +11,22 @@ import { batch, contents, entry, openSmall, texts } from '../fixtures/logs.ts'
 import { MemoryDisk, PowerCut, type Survival } from '../fixtures/memory-disk.ts'
 
 /** Expected log after a step: entries from the first stored one, term and vote. */
-interface Model { first: number, entries: LogEntry[], hard: string }
+interface Model {
+  first: number
+  entries: LogEntry[]
+  hard: string
+}
 
-interface Step { readonly perform: (wal: Wal) => Promise<unknown>, readonly after: (model: Model) => Model }
+interface Step {
+  readonly perform: (wal: Wal) => Promise<unknown>
+  readonly after: (model: Model) => Model
+}
 
-function append (
+function append(
   from: number,
   to: number,
   term: number,
-  more: { hard?: [number, string | null], cut?: number } = {}
+  more: { hard?: [number, string | null]; cut?: number } = {}
 ): Step {
   const entries = Array.from({ length: to - from + 1 }, (_, nth) => entry(from + nth, term))
   return {
@@ -67,7 +74,7 @@ const causedByPower = (error: unknown): boolean =>
   error instanceof PowerCut || (error instanceof Error && error.cause instanceof PowerCut)
 
 /** Run the script until the power cut. @returns the number of acknowledged steps, -1 if the log did not open */
-async function run (disk: MemoryDisk): Promise<number> {
+async function run(disk: MemoryDisk): Promise<number> {
   let done = -1
   try {
     const wal = await openSmall(disk)
@@ -90,13 +97,13 @@ const modelAfter = (steps: number): Model =>
     hard: '0 null'
   })
 
-async function readLog (wal: Wal): Promise<{ first: number, texts: string[], hard: string }> {
+async function readLog(wal: Wal): Promise<{ first: number; texts: string[]; hard: string }> {
   const { term, votedFor } = wal.restored.hard
   return { first: wal.first(), texts: await contents(wal), hard: `${term} ${votedFor}` }
 }
 
 /** @returns what is wrong with the reopened log, or null */
-async function findError (wal: Wal, done: number): Promise<string | null> {
+async function findError(wal: Wal, done: number): Promise<string | null> {
   const [before, after] = [modelAfter(done), modelAfter(done + 1)]
   const now = await readLog(wal)
   const { repair, damage } = wal.restored
@@ -120,7 +127,7 @@ async function findError (wal: Wal, done: number): Promise<string | null> {
 }
 
 /** Cut the power during recovery, then open the log again. */
-async function reopen (disk: MemoryDisk, survival: Survival, cutAt: number): Promise<{ disk: MemoryDisk, wal: Wal }> {
+async function reopen(disk: MemoryDisk, survival: Survival, cutAt: number): Promise<{ disk: MemoryDisk; wal: Wal }> {
   disk.cutAt = cutAt
   try {
     return { disk, wal: await openSmall(disk) }
@@ -130,7 +137,7 @@ async function reopen (disk: MemoryDisk, survival: Survival, cutAt: number): Pro
   }
 }
 
-async function cutEverywhere (survivalOf: (cutAt: number) => Survival): Promise<{ cuts: number, wrong: string[] }> {
+async function cutEverywhere(survivalOf: (cutAt: number) => Survival): Promise<{ cuts: number; wrong: string[] }> {
   const completed = new MemoryDisk()
   await run(completed)
   const wrong: string[] = []
@@ -148,7 +155,7 @@ async function cutEverywhere (survivalOf: (cutAt: number) => Survival): Promise<
 }
 
 /** Append to a reopened log and open it again. @returns errors */
-async function continueLog ({ disk, wal }: { disk: MemoryDisk, wal: Wal }): Promise<string[]> {
+async function continueLog({ disk, wal }: { disk: MemoryDisk; wal: Wal }): Promise<string[]> {
   disk.cutAt = Number.POSITIVE_INFINITY
   const { index: at, term } = wal.last()
   await wal.append(batch([entry(at + 1, term + 1), entry(at + 2, term + 1)], { hard: [99, 'z'] }))

@@ -7,7 +7,7 @@ import t from 'tap'
 import { batch, contents, entry, openSmall, SMALL } from '../fixtures/logs.ts'
 import { MemoryDisk, PowerCut } from '../fixtures/memory-disk.ts'
 
-async function killedBeforeSync (): Promise<MemoryDisk> {
+async function killedBeforeSync(): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
   const wal = await openSmall(disk)
   await wal.append(batch([entry(1, 1)]))

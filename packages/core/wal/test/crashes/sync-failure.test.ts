@@ -9,7 +9,7 @@ import { MemoryDisk } from '../fixtures/memory-disk.ts'
 
 const ENTRIES = 40
 
-async function run (disk: MemoryDisk): Promise<{ acknowledged: number, after: number, codes: Set<unknown> }> {
+async function run(disk: MemoryDisk): Promise<{ acknowledged: number; after: number; codes: Set<unknown> }> {
   const codes = new Set<unknown>()
   let [acknowledged, after] = [0, 0]
   try {

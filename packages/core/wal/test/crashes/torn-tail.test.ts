@@ -10,7 +10,7 @@ const RING_AT = 8192
 const SLOT = 128
 
 /** A log of three entries. The header ring tells where each record is. */
-async function threeEntries (): Promise<{
+async function threeEntries(): Promise<{
   name: string
   bytes: Buffer
   slot: (ordinal: number) => Buffer
@@ -30,10 +30,10 @@ async function threeEntries (): Promise<{
 }
 
 /** Open the file again. Records 0 and 1 are states; records 2 to 4 are entries 1 to 3. */
-async function reopened (
+async function reopened(
   name: string,
   bytes: Buffer
-): Promise<{ texts: string[], damage: readonly Damage[], disk: MemoryDisk }> {
+): Promise<{ texts: string[]; damage: readonly Damage[]; disk: MemoryDisk }> {
   const disk = MemoryDisk.of(new Map([[name, bytes]]))
   const wal = await openSmall(disk)
   return { texts: await contents(wal), damage: wal.restored.damage, disk }
@@ -103,7 +103,10 @@ t.test('a corrupt state is restored from its header, a corrupt header from its s
     const { restored } = await openSmall(disk)
     t.match(restored.hard, { term: 1, votedFor: 'a' }, which)
     t.equal(restored.lastIndex, 3)
-    t.strictSame(restored.damage.map(({ type }) => type), which === 'body' ? ['healed'] : [])
+    t.strictSame(
+      restored.damage.map(({ type }) => type),
+      which === 'body' ? ['healed'] : []
+    )
   }
 })
 
@@ -114,7 +117,10 @@ t.test('amnesia is reported when both copies of term and vote are lost, and it i
   state.fill(0)
   const { texts, damage, disk } = await reopened(name, bytes)
   t.equal(texts.length, 3, 'the entries remain')
-  t.match(damage.map(({ type }) => type), ['healed', 'amnesia'])
+  t.match(
+    damage.map(({ type }) => type),
+    ['healed', 'amnesia']
+  )
   const again = await openSmall(disk)
   t.match(again.restored.damage, [{ type: 'amnesia', reason: 'found at an earlier start' }])
   t.equal(again.restored.hard.term, 1, 'the term of the entries has passed')

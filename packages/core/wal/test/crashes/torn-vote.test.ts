@@ -11,7 +11,7 @@ import { MemoryDisk, PowerCut } from '../fixtures/memory-disk.ts'
 const open = (fs: MemoryDisk): Promise<Wal> => openWal({ ...SMALL, segmentBytes: 64 * 1024, ringSlots: 64, fs })
 const large = 'x'.repeat(600)
 
-async function run (disk: MemoryDisk): Promise<void> {
+async function run(disk: MemoryDisk): Promise<void> {
   try {
     const wal = await open(disk)
     await Promise.all([

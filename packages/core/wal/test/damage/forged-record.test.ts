@@ -16,13 +16,13 @@ const NAME = '0000000000000001.wal'
 const owner = ownerOf(SMALL.identity)
 const geometry = { seed: segmentSeed(owner, 1), ringSlots: SMALL.ringSlots }
 
-function parsed (bytes: Buffer): ParsedSegment {
+function parsed(bytes: Buffer): ParsedSegment {
   const result = parseSegment(bytes, 1, owner)
   if (typeof result === 'string') throw new Error(result)
   return result
 }
 
-async function oneEntry (): Promise<{ disk: MemoryDisk, bytes: Buffer, cursor: Cursor }> {
+async function oneEntry(): Promise<{ disk: MemoryDisk; bytes: Buffer; cursor: Cursor }> {
   const disk = new MemoryDisk()
   const wal = await openSmall(disk)
   await wal.append(batch([entry(1, 1)], { hard: [1, 'a'] }))
@@ -38,7 +38,7 @@ const second = (more: Partial<LogRecord> = {}): LogRecord => {
 }
 
 /** Add a record after the first entry, without a slot. */
-function appended (bytes: Buffer, cursor: Cursor, put: LogRecord, change: Partial<Cursor> = {}): Buffer {
+function appended(bytes: Buffer, cursor: Cursor, put: LogRecord, change: Partial<Cursor> = {}): Buffer {
   const [body] = encodeGroup(geometry, { ...cursor, ...change }, [put]).writes
   const copy = Buffer.from(bytes)
   copy.set(body?.bytes ?? [], cursor.position)

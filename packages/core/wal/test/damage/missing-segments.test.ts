@@ -5,7 +5,7 @@ import { openWal } from '../../src/index.ts'
 import { batch, contents, entry, openSmall, SMALL } from '../fixtures/logs.ts'
 import { MemoryDisk } from '../fixtures/memory-disk.ts'
 
-async function threeSegments (text = 'entry'): Promise<{ image: Map<string, Buffer>, names: string[], last: number }> {
+async function threeSegments(text = 'entry'): Promise<{ image: Map<string, Buffer>; names: string[]; last: number }> {
   const disk = new MemoryDisk()
   const wal = await openSmall(disk)
   await wal.append(batch([], { hard: [1, 'a'] }))

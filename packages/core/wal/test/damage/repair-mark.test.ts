@@ -8,7 +8,7 @@ import { batch, entry, openSmall, SMALL } from '../fixtures/logs.ts'
 import { MemoryDisk } from '../fixtures/memory-disk.ts'
 
 /** The disk with one byte changed in the payload of an entry. */
-function corruptAt (disk: MemoryDisk, at: number): MemoryDisk {
+function corruptAt(disk: MemoryDisk, at: number): MemoryDisk {
   const image = disk.image()
   for (const bytes of image.values()) {
     const found = bytes.indexOf(`payload ${at}!`)
@@ -17,7 +17,7 @@ function corruptAt (disk: MemoryDisk, at: number): MemoryDisk {
   return MemoryDisk.of(image)
 }
 
-async function six (commit: number): Promise<MemoryDisk> {
+async function six(commit: number): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
   const wal = await openSmall(disk)
   for (let at = 1; at <= 5; at++) await wal.append(batch([entry(at, 1, `payload ${at}!`)]))

@@ -8,7 +8,10 @@ import { casesOf } from '../fixtures/sweep.ts'
 
 const written = await writtenLog()
 
-for (const [which, name] of [['sealed', written.sealed], ['active', written.active]] as const) {
+for (const [which, name] of [
+  ['sealed', written.sealed],
+  ['active', written.active]
+] as const) {
   const original = written.image.get(name) as Buffer
   for (const [how, corrupt] of [
     ['cut off', (at: number) => original.subarray(0, at)],

@@ -12,7 +12,10 @@ import { cluster } from '../fields.ts'
 import { Cursor, noLastText, readAscii, varintLength, writeVarint, writeVarintField } from './protobuf-cursor.ts'
 
 export type AppendRequest = Extract<Message, { readonly type: 'append-request' }>
-export interface StampedAppend { readonly stamp: Stamp, readonly message: AppendRequest }
+export interface StampedAppend {
+  readonly stamp: Stamp
+  readonly message: AppendRequest
+}
 
 /** Protobuf tags: field number * 8 + wire type. */
 const STAMP = 10
@@ -33,7 +36,7 @@ const NO_BYTES = new Uint8Array(0)
 const lastCluster = noLastText()
 
 /** @returns null for any other frame, and for an uncommon one */
-export function fastDecodeAppend (bytes: Uint8Array): StampedAppend | null {
+export function fastDecodeAppend(bytes: Uint8Array): StampedAppend | null {
   if (bytes.length > LIMITS.frameBytesMax) return null
   const cursor = new Cursor(bytes)
   if (cursor.tag() !== STAMP) return null
@@ -47,7 +50,7 @@ export function fastDecodeAppend (bytes: Uint8Array): StampedAppend | null {
   return stamp === null || message === null ? null : { stamp, message }
 }
 
-function readStamp (cursor: Cursor): Stamp | null {
+function readStamp(cursor: Cursor): Stamp | null {
   let id: ClusterId | null = null
   const numbers: Record<number, number> = { [LINEAGE]: 0, [EPOCH]: 0 }
   while (cursor.at < cursor.end) {
@@ -61,14 +64,14 @@ function readStamp (cursor: Cursor): Stamp | null {
 }
 
 /** @throws {HivemindError} HIVE_WIRE_RANGE */
-function readCluster (cursor: Cursor): ClusterId | null {
+function readCluster(cursor: Cursor): ClusterId | null {
   const from = cursor.bytesField()
   if (from < 0) return null
   const text = readAscii(cursor.bytes, from, cursor.at, lastCluster)
   return text === null ? null : cluster(text, 'stamp cluster')
 }
 
-function readAppend (cursor: Cursor): AppendRequest | null {
+function readAppend(cursor: Cursor): AppendRequest | null {
   const fields: Record<number, number> = { [TERM]: 0, [PREV_INDEX]: 0, [PREV_TERM]: 0, [COMMIT]: 0 }
   let tag = cursor.tag()
   for (; tag === TERM || tag === PREV_INDEX || tag === PREV_TERM || tag === COMMIT; tag = cursor.tag()) {
@@ -90,12 +93,17 @@ function readAppend (cursor: Cursor): AppendRequest | null {
   if (cursor.at !== cursor.end || (tag !== -1 && prevHash <= 0)) return null
   if (prevTerm > term || (entries.at(-1)?.term ?? 0) > term) return null
   return {
-    type: 'append-request', term: term as Term, prevIndex: prevIndex as Index, prevTerm: prevTerm as Term, entries,
-    commit: commit as Index, ...prevHash > 0 && { prevHash }
+    type: 'append-request',
+    term: term as Term,
+    prevIndex: prevIndex as Index,
+    prevTerm: prevTerm as Term,
+    entries,
+    commit: commit as Index,
+    ...(prevHash > 0 && { prevHash })
   }
 }
 
-function readEntry (bytes: Uint8Array, from: number, end: number, index: number): Entry | null {
+function readEntry(bytes: Uint8Array, from: number, end: number, index: number): Entry | null {
   const cursor = new Cursor(bytes, from, end)
   let [term, kindNumber, payload] = [0, 0, NO_BYTES]
   while (cursor.at < end) {
@@ -125,12 +133,12 @@ function readEntry (bytes: Uint8Array, from: number, end: number, index: number)
  * @param message - its entries are consecutive
  * @returns null when the frame would be too large
  */
-export function fastEncodeAppend (stamp: Stamp, message: AppendRequest): Uint8Array | null {
+export function fastEncodeAppend(stamp: Stamp, message: AppendRequest): Uint8Array | null {
   const { term, prevIndex, prevTerm, commit, entries, prevHash = 0 } = message
-  const stampBytes = 1 + varintLength(stamp.cluster.length) + stamp.cluster.length +
-    fieldBytes(stamp.lineage) + fieldBytes(stamp.epoch)
-  let bodyBytes = fieldBytes(term) + fieldBytes(prevIndex) + fieldBytes(prevTerm) + fieldBytes(commit) +
-    fieldBytes(prevHash)
+  const stampBytes =
+    1 + varintLength(stamp.cluster.length) + stamp.cluster.length + fieldBytes(stamp.lineage) + fieldBytes(stamp.epoch)
+  let bodyBytes =
+    fieldBytes(term) + fieldBytes(prevIndex) + fieldBytes(prevTerm) + fieldBytes(commit) + fieldBytes(prevHash)
   for (const entry of entries) {
     const inner = entryBytes(entry)
     bodyBytes += 1 + varintLength(inner) + inner
@@ -150,13 +158,13 @@ export function fastEncodeAppend (stamp: Stamp, message: AppendRequest): Uint8Ar
   return bytes
 }
 
-const fieldBytes = (value: number): number => value === 0 ? 0 : 1 + varintLength(value)
+const fieldBytes = (value: number): number => (value === 0 ? 0 : 1 + varintLength(value))
 
-function entryBytes ({ term, kind, payload: { length } }: Entry): number {
+function entryBytes({ term, kind, payload: { length } }: Entry): number {
   return fieldBytes(term) + fieldBytes(KINDS.indexOf(kind)) + (length === 0 ? 0 : 1 + varintLength(length) + length)
 }
 
-function writeStamp (bytes: Uint8Array, { cluster: name, lineage, epoch }: Stamp, size: number): number {
+function writeStamp(bytes: Uint8Array, { cluster: name, lineage, epoch }: Stamp, size: number): number {
   bytes[0] = STAMP
   let at = writeVarint(bytes, 1, size)
   bytes[at] = CLUSTER
@@ -165,7 +173,7 @@ function writeStamp (bytes: Uint8Array, { cluster: name, lineage, epoch }: Stamp
   return writeVarintField(bytes, writeVarintField(bytes, at, LINEAGE, lineage), EPOCH, epoch)
 }
 
-function writeEntry (bytes: Uint8Array, from: number, entry: Entry): number {
+function writeEntry(bytes: Uint8Array, from: number, entry: Entry): number {
   const { term, kind, payload } = entry
   bytes[from] = ENTRY
   let at = writeVarint(bytes, from + 1, entryBytes(entry))

@@ -29,8 +29,12 @@ export const SEQUENCE = 80
 export const BODY = 90
 
 export const BYTES_MAX: Readonly<Record<number, number>> = {
-  [TYPE]: LIMITS.eventTypeBytesMax, [TXID]: BOUNDS.nameBytesMax, [ACTOR]: BOUNDS.actorBytesMax,
-  [CAUSE]: BOUNDS.nameBytesMax, [REASON]: LIMITS.reasonBytesMax, [TRACE]: BOUNDS.nameBytesMax,
+  [TYPE]: LIMITS.eventTypeBytesMax,
+  [TXID]: BOUNDS.nameBytesMax,
+  [ACTOR]: BOUNDS.actorBytesMax,
+  [CAUSE]: BOUNDS.nameBytesMax,
+  [REASON]: LIMITS.reasonBytesMax,
+  [TRACE]: BOUNDS.nameBytesMax,
   [SESSION]: LIMITS.sessionBytesMax
 }
 
@@ -44,10 +48,20 @@ type Texts = Pick<Envelope, 'type' | 'txid' | 'actor' | 'cause' | 'reason' | 'tr
 type Writable<Record> = { -readonly [Field in keyof Record]: Record[Field] }
 
 /** @returns null when the bytes are not a common envelope; they may be a valid one nevertheless */
-export function fastDecodeEnvelope (bytes: Uint8Array): Envelope | null {
+export function fastDecodeEnvelope(bytes: Uint8Array): Envelope | null {
   const cursor = new Cursor(bytes)
-  const fields: Writable<Texts & Numbers> =
-    { type: '', version: 0, txid: '', actor: '', cause: '', reason: '', trace: '', session: '', sequence: 0, at: 0 }
+  const fields: Writable<Texts & Numbers> = {
+    type: '',
+    version: 0,
+    txid: '',
+    actor: '',
+    cause: '',
+    reason: '',
+    trace: '',
+    session: '',
+    sequence: 0,
+    at: 0
+  }
   let [bodyFrom, bodyEnd] = [-1, -1]
   while (cursor.at < bytes.length) {
     const tag = bytes[cursor.at++] as number
@@ -71,27 +85,48 @@ export function fastDecodeEnvelope (bytes: Uint8Array): Envelope | null {
   return { type, version, txid, actor, cause, reason, trace, session, sequence, body, at: at as WallMs }
 }
 
-function readText (fields: Writable<Texts>, tag: number, bytes: Uint8Array, from: number, end: number): boolean {
+function readText(fields: Writable<Texts>, tag: number, bytes: Uint8Array, from: number, end: number): boolean {
   const most = BYTES_MAX[tag]
   if (most === undefined || end - from > most) return false
-  const last = tag === SESSION ? lastSession : tag === ACTOR ? lastActor : tag === TYPE ? lastType :
-    tag === REASON ? lastReason : null
+  const last =
+    tag === SESSION
+      ? lastSession
+      : tag === ACTOR
+        ? lastActor
+        : tag === TYPE
+          ? lastType
+          : tag === REASON
+            ? lastReason
+            : null
   const text = readAscii(bytes, from, end, last)
   if (text === null) return false
   switch (tag) {
-    case TYPE: fields.type = text; break
-    case TXID: fields.txid = text; break
-    case ACTOR: fields.actor = text; break
-    case CAUSE: fields.cause = text; break
-    case REASON: fields.reason = text; break
-    case TRACE: fields.trace = text; break
-    default: fields.session = text
+    case TYPE:
+      fields.type = text
+      break
+    case TXID:
+      fields.txid = text
+      break
+    case ACTOR:
+      fields.actor = text
+      break
+    case CAUSE:
+      fields.cause = text
+      break
+    case REASON:
+      fields.reason = text
+      break
+    case TRACE:
+      fields.trace = text
+      break
+    default:
+      fields.session = text
   }
   return true
 }
 
 /** @returns undefined when it is not a JSON object, or may be nested too deeply */
-function readBody (bytes: Uint8Array, from: number, end: number): unknown {
+function readBody(bytes: Uint8Array, from: number, end: number): unknown {
   if (end - from > BODY_BYTES_MAX) return undefined
   const text = bufferOver(bytes).toString('utf8', bytes.byteOffset + from, bytes.byteOffset + end)
   if (text.includes('\ufffd')) return undefined // Invalid UTF-8 decodes to this. A real one is rare.
@@ -107,14 +142,14 @@ function readBody (bytes: Uint8Array, from: number, end: number): unknown {
 const isShallowObject = (json: string): boolean =>
   json.startsWith('{') && countOf('{', json) + countOf('[', json) <= BOUNDS.bodyDepthMax
 
-function countOf (character: string, text: string): number {
+function countOf(character: string, text: string): number {
   let count = 0
   for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++
   return count
 }
 
 /** Whether a body is an object without objects in it, and without values that JSON does not have. */
-function isFlat (body: unknown): boolean {
+function isFlat(body: unknown): boolean {
   if (typeof body !== 'object' || body === null || Array.isArray(body)) return false
   for (const key in body) {
     const value = (body as Readonly<Record<string, unknown>>)[key]
@@ -135,7 +170,7 @@ let slabUsed = 0
 const scratch = Buffer.alloc(SLAB_PAYLOAD_BYTES_MAX + FIELDS_BYTES_MAX)
 
 /** @returns null when the envelope is not a common one */
-export function fastEncodeEnvelope (envelope: Envelope): Uint8Array | null {
+export function fastEncodeEnvelope(envelope: Envelope): Uint8Array | null {
   // Other entries can be large, and would then be serialised twice.
   const isFlatBody = isFlat(envelope.body)
   if (!(isFlatBody || envelope.type === 'event-appended') || !isCommon(envelope)) return null
@@ -161,7 +196,7 @@ export function fastEncodeEnvelope (envelope: Envelope): Uint8Array | null {
 }
 
 /** @returns undefined for what JSON cannot express; generated code then says why */
-function jsonOf (body: unknown): string | undefined {
+function jsonOf(body: unknown): string | undefined {
   try {
     return JSON.stringify(body)
   } catch {
@@ -170,18 +205,30 @@ function jsonOf (body: unknown): string | undefined {
 }
 
 /** Whether texts and numbers are within their limits, and the body has no `toJSON`. */
-function isCommon (envelope: Envelope): boolean {
+function isCommon(envelope: Envelope): boolean {
   const { type, version, txid, actor, cause, reason, trace, at, session, sequence, body } = envelope
-  return type !== '' && type.length <= LIMITS.eventTypeBytesMax && version >= 1 && version <= VERSION_MAX &&
-    Number.isSafeInteger(version) && Number.isSafeInteger(at) && at >= 0 && Number.isSafeInteger(sequence) &&
-    sequence >= 0 && txid.length <= BOUNDS.nameBytesMax && actor.length <= BOUNDS.actorBytesMax &&
-    cause.length <= BOUNDS.nameBytesMax && reason.length <= LIMITS.reasonBytesMax &&
-    trace.length <= BOUNDS.nameBytesMax && session.length <= LIMITS.sessionBytesMax &&
+  return (
+    type !== '' &&
+    type.length <= LIMITS.eventTypeBytesMax &&
+    version >= 1 &&
+    version <= VERSION_MAX &&
+    Number.isSafeInteger(version) &&
+    Number.isSafeInteger(at) &&
+    at >= 0 &&
+    Number.isSafeInteger(sequence) &&
+    sequence >= 0 &&
+    txid.length <= BOUNDS.nameBytesMax &&
+    actor.length <= BOUNDS.actorBytesMax &&
+    cause.length <= BOUNDS.nameBytesMax &&
+    reason.length <= LIMITS.reasonBytesMax &&
+    trace.length <= BOUNDS.nameBytesMax &&
+    session.length <= LIMITS.sessionBytesMax &&
     Object(body).toJSON === undefined
+  )
 }
 
 /** @returns the next position; NaN when the text is not ASCII */
-function writeText (from: number, tag: number, text: string): number {
+function writeText(from: number, tag: number, text: string): number {
   if (text === '') return from
   let at = from
   scratch[at++] = tag
@@ -195,7 +242,7 @@ function writeText (from: number, tag: number, text: string): number {
 }
 
 /** Copy the start of the scratch buffer into a slab. */
-function copyToSlab (length: number): Uint8Array {
+function copyToSlab(length: number): Uint8Array {
   if (slabUsed + length > slab.length) {
     slab = new Uint8Array(Buffer.allocUnsafeSlow(SLAB_BYTES).buffer)
     slabUsed = 0

@@ -28,7 +28,7 @@ const NUMBER = String.raw`-?(?:[1-9]\d{0,20}(?:\.\d+)?|0\.0{0,5}[1-9]\d*)(?:e[+-
 const NAME = '[A-Za-z0-9._/-]+'
 
 /** The next character always decides between the alternatives, so a mismatch takes linear time too. */
-function valuePattern (depth: number): string {
+function valuePattern(depth: number): string {
   const scalar = `${STRING}|${NUMBER}|true|false|null`
   if (depth === 0) return `(?:${scalar})`
   const inner = valuePattern(depth - 1)
@@ -41,22 +41,28 @@ const EVENT_START = String.raw`\{"event":"(${NAME})","payload":`
 const ROLE_FIELDS = `"role":${STRING},"member":${STRING},"fence":(?:${NUMBER})`
 
 /** The text before and after the payload, by the type of the entry. */
-const SURROUNDINGS = new Map<string, { readonly before: RegExp, readonly after: RegExp }>([
-  ['event-appended', {
-    before: new RegExp(`^${EVENT_START}`),
-    after: new RegExp(String.raw`(?:,"permission":${STRING})?\}$`, 'y')
-  }],
-  ['role-wrote', {
-    before: new RegExp(String.raw`^\{${ROLE_FIELDS},"fact":\{"type":"event-appended","body":${EVENT_START}`),
-    after: new RegExp(String.raw`\}\}(?:,"once":${valuePattern(2)})?\}$`, 'y')
-  }]
+const SURROUNDINGS = new Map<string, { readonly before: RegExp; readonly after: RegExp }>([
+  [
+    'event-appended',
+    {
+      before: new RegExp(`^${EVENT_START}`),
+      after: new RegExp(String.raw`(?:,"permission":${STRING})?\}$`, 'y')
+    }
+  ],
+  [
+    'role-wrote',
+    {
+      before: new RegExp(String.raw`^\{${ROLE_FIELDS},"fact":\{"type":"event-appended","body":${EVENT_START}`),
+      after: new RegExp(String.raw`\}\}(?:,"once":${valuePattern(2)})?\}$`, 'y')
+    }
+  ]
 ])
 
 const lastType = noLastText()
 const lastActor = noLastText()
 
 /** @returns null when the bytes are not a common event; they may be an event nevertheless */
-export function readRawEvent (bytes: Uint8Array): RawEvent | null {
+export function readRawEvent(bytes: Uint8Array): RawEvent | null {
   const cursor = new Cursor(bytes)
   let entryType: string | null = ''
   let actor: string | null = ''
@@ -90,12 +96,12 @@ export function readRawEvent (bytes: Uint8Array): RawEvent | null {
 }
 
 /** @returns -1 unless the sticky pattern matches at `from` */
-function endOfMatch (pattern: RegExp, text: string, from: number): number {
+function endOfMatch(pattern: RegExp, text: string, from: number): number {
   pattern.lastIndex = from
   return pattern.test(text) ? pattern.lastIndex : -1
 }
 
-function isAscii (bytes: Uint8Array, from: number, end: number): boolean {
+function isAscii(bytes: Uint8Array, from: number, end: number): boolean {
   for (let at = from; at < end; at++) if ((bytes[at] as number) > 127) return false
   return true
 }

@@ -15,7 +15,7 @@ const DOMAIN = new TextEncoder().encode('hivemind whereabouts 1\n')
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE
  */
-export function advertisedAddressBytes (advertised: AdvertisedAddresses): Uint8Array {
+export function advertisedAddressBytes(advertised: AdvertisedAddresses): Uint8Array {
   const writer = hivemind.Whereabouts.encode(fromAdvertised(advertised))
   const body = encodedBytes('advertised addresses', writer, BOUNDS.joinReplyBytesMax)
   const bytes = new Uint8Array(DOMAIN.length + body.length)
@@ -24,12 +24,15 @@ export function advertisedAddressBytes (advertised: AdvertisedAddresses): Uint8A
   return bytes
 }
 
-const fromAdvertised = (advertised: AdvertisedAddresses): hivemind.Whereabouts.$Properties =>
-  ({ ...advertised, addresses: [...advertised.addresses] })
+const fromAdvertised = (advertised: AdvertisedAddresses): hivemind.Whereabouts.$Properties => ({
+  ...advertised,
+  addresses: [...advertised.addresses]
+})
 
-export const fromSignedAddress =
-  ({ advertised, signature }: SignedAddresses): hivemind.SignedWhereabouts.$Properties =>
-    ({ whereabouts: fromAdvertised(advertised), signature })
+export const fromSignedAddress = ({
+  advertised,
+  signature
+}: SignedAddresses): hivemind.SignedWhereabouts.$Properties => ({ whereabouts: fromAdvertised(advertised), signature })
 
 /** @throws {HivemindError} HIVE_WIRE_* */
 export const toSignedAddress = (raw: hivemind.SignedWhereabouts.$Properties): SignedAddresses => ({

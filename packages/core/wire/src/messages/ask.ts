@@ -4,7 +4,16 @@ import type { Answer, AskMessage, ProposeResult, Request } from '@hivemind/kerne
 import { fromDraft, toDraft } from '../envelope.ts'
 import { malformed } from '../errors.ts'
 import {
-  count, epochField, indexField, learners, list, name, node, nodeOrNull, required, termField
+  count,
+  epochField,
+  indexField,
+  learners,
+  list,
+  name,
+  node,
+  nodeOrNull,
+  required,
+  termField
 } from '../fields.ts'
 import type { hivemind } from '../generated/messages.js'
 import { fromErrorDetails, toErrorDetails } from './error-details.ts'
@@ -15,20 +24,23 @@ type Raw = hivemind.AskFrame.$Properties
 /** The longest deadline that fits the field: 2.7 years. */
 const DEADLINE_TICKS_MAX = 0xffff_ffff
 
-export function fromAsk (message: AskMessage): Raw {
+export function fromAsk(message: AskMessage): Raw {
   switch (message.type) {
     case 'ask': {
       const deadlineTicks = Math.min(message.deadlineTicks, DEADLINE_TICKS_MAX)
       return { ask: { id: message.id, deadlineTicks, ...fromRequest(message.request) } }
     }
-    case 'answer': return { answer: { id: message.id, ...fromAnswer(message.answer) } }
-    case 'where': return { where: {} }
-    case 'here': return { here: { ...message, voters: [...message.voters], learners: [...message.learners] } }
+    case 'answer':
+      return { answer: { id: message.id, ...fromAnswer(message.answer) } }
+    case 'where':
+      return { where: {} }
+    case 'here':
+      return { here: { ...message, voters: [...message.voters], learners: [...message.learners] } }
   }
 }
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function toAsk (raw: Raw): AskMessage {
+export function toAsk(raw: Raw): AskMessage {
   if (raw.ask != null) {
     const deadlineTicks = count(raw.ask.deadlineTicks, 'deadline', DEADLINE_TICKS_MAX)
     return { type: 'ask', id: count(raw.ask.id, 'ask id'), deadlineTicks, request: toRequest(raw.ask) }
@@ -49,22 +61,26 @@ const toHere = (raw: hivemind.Here.$Properties): AskMessage => ({
   learners: learners(raw.learners, 'learners')
 })
 
-function fromRequest (request: Request): Omit<hivemind.Ask.$Properties, 'id' | 'deadlineTicks'> {
+function fromRequest(request: Request): Omit<hivemind.Ask.$Properties, 'id' | 'deadlineTicks'> {
   switch (request.type) {
-    case 'propose': return { propose: { drafts: request.drafts.map(fromDraft) } }
-    case 'read-index': return { readIndex: request.lastReadOf === undefined ? {} : { lastReadOf: request.lastReadOf } }
-    case 'transfer': return { transfer: { to: request.to } }
-    case 'admit': return { admit: { from: request.from, message: fromJoinRequest(request.message) } }
+    case 'propose':
+      return { propose: { drafts: request.drafts.map(fromDraft) } }
+    case 'read-index':
+      return { readIndex: request.lastReadOf === undefined ? {} : { lastReadOf: request.lastReadOf } }
+    case 'transfer':
+      return { transfer: { to: request.to } }
+    case 'admit':
+      return { admit: { from: request.from, message: fromJoinRequest(request.message) } }
   }
 }
 
-function toRequest (raw: hivemind.Ask.$Properties): Request {
+function toRequest(raw: hivemind.Ask.$Properties): Request {
   if (raw.propose != null) {
     return { type: 'propose', drafts: list(raw.propose.drafts, 'drafts', LIMITS.appendEntriesMax, toDraft) }
   }
   if (raw.readIndex != null) {
     const lastReadOf = nodeOrNull(raw.readIndex.lastReadOf, 'reading member')
-    return { type: 'read-index', ...lastReadOf === null ? {} : { lastReadOf } }
+    return { type: 'read-index', ...(lastReadOf === null ? {} : { lastReadOf }) }
   }
   if (raw.transfer != null) return { type: 'transfer', to: nodeOrNull(raw.transfer.to, 'transfer target') }
   if (raw.admit != null) {
@@ -74,17 +90,22 @@ function toRequest (raw: hivemind.Ask.$Properties): Request {
   throw malformed('the ask message has no request')
 }
 
-function fromAnswer (answer: Answer): Omit<hivemind.Answer.$Properties, 'id'> {
+function fromAnswer(answer: Answer): Omit<hivemind.Answer.$Properties, 'id'> {
   switch (answer.type) {
-    case 'proposed': return { proposed: { results: answer.results.map(fromProposed) } }
-    case 'read-index': return { readIndex: answer }
-    case 'transferred': return { transferred: { leader: answer.leader } }
-    case 'admitted': return { admitted: fromJoinReply(answer.reply) }
-    case 'refused': return { refused: fromErrorDetails(answer.error) }
+    case 'proposed':
+      return { proposed: { results: answer.results.map(fromProposed) } }
+    case 'read-index':
+      return { readIndex: answer }
+    case 'transferred':
+      return { transferred: { leader: answer.leader } }
+    case 'admitted':
+      return { admitted: fromJoinReply(answer.reply) }
+    case 'refused':
+      return { refused: fromErrorDetails(answer.error) }
   }
 }
 
-function toAnswer (raw: hivemind.Answer.$Properties): Answer {
+function toAnswer(raw: hivemind.Answer.$Properties): Answer {
   if (raw.proposed != null) {
     return { type: 'proposed', results: list(raw.proposed.results, 'results', LIMITS.appendEntriesMax, toProposed) }
   }
@@ -102,7 +123,7 @@ function toAnswer (raw: hivemind.Answer.$Properties): Answer {
 const fromProposed = (result: ProposeResult): hivemind.ProposedDraft.$Properties =>
   result.type === 'applied' ? { applied: result } : { refused: fromErrorDetails(result.error) }
 
-function toProposed (raw: hivemind.ProposedDraft.$Properties): ProposeResult {
+function toProposed(raw: hivemind.ProposedDraft.$Properties): ProposeResult {
   if (raw.refused != null) return { type: 'refused', error: toErrorDetails(raw.refused) }
   const { index, term, epoch, txid, repeated } = required(raw.applied, 'result of a draft')
   return {
@@ -111,6 +132,6 @@ function toProposed (raw: hivemind.ProposedDraft.$Properties): ProposeResult {
     term: termField(term, 'term'),
     epoch: epochField(epoch, 'epoch'),
     txid: name(txid, 'txid'),
-    ...repeated === true && { repeated }
+    ...(repeated === true && { repeated })
   }
 }

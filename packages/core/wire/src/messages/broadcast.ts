@@ -20,7 +20,7 @@ export const encodeBroadcast = (message: BroadcastMessage): Uint8Array =>
   encodedBytes('broadcast', hivemind.Broadcast.encode(message), BOUNDS.broadcastFrameBytesMax)
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function decodeBroadcast (bytes: Uint8Array): BroadcastMessage {
+export function decodeBroadcast(bytes: Uint8Array): BroadcastMessage {
   const raw = decodeMessage('broadcast', hivemind.Broadcast, bytes, BOUNDS.broadcastFrameBytesMax)
   const topic = text(raw.topic, 'topic', BOUNDS.nameBytesMax)
   if (!NAMES.word.pattern.test(topic)) throw malformed(`the topic is ${JSON.stringify(topic)}`)

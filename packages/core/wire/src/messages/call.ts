@@ -14,9 +14,9 @@ export interface CallMessage {
 }
 
 export type CallFrame =
-  | { readonly type: 'value', readonly value: unknown }
+  | { readonly type: 'value'; readonly value: unknown }
   /** The last frame of a request that failed. */
-  | { readonly type: 'error', readonly error: ErrorDetails }
+  | { readonly type: 'error'; readonly error: ErrorDetails }
   /** The answer continues. */
   | { readonly type: 'idle' }
 
@@ -25,7 +25,7 @@ export const encodeCall = ({ name, input }: CallMessage): Uint8Array =>
   encodedBytes('call', hivemind.CallRequest.encode({ name, input: jsonText(input) }), LIMITS.frameBytesMax)
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function decodeCall (bytes: Uint8Array): CallMessage {
+export function decodeCall(bytes: Uint8Array): CallMessage {
   const raw = decodeMessage('call', hivemind.CallRequest, bytes, LIMITS.frameBytesMax)
   return { name: text(raw.name, 'name', BOUNDS.nameBytesMax, 1), input: jsonValue(raw.input, 'input') }
 }
@@ -35,7 +35,7 @@ export const encodeCallFrame = (frame: CallFrame): Uint8Array =>
   encodedBytes('call frame', hivemind.CallFrame.encode(fromFrame(frame)), LIMITS.frameBytesMax)
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function decodeCallFrame (bytes: Uint8Array): CallFrame {
+export function decodeCallFrame(bytes: Uint8Array): CallFrame {
   const raw = decodeMessage('call frame', hivemind.CallFrame, bytes, LIMITS.frameBytesMax)
   if (raw.value != null) return { type: 'value', value: jsonValue(raw.value, 'value') }
   if (raw.error != null) return { type: 'error', error: toErrorDetails(raw.error) }
@@ -43,17 +43,20 @@ export function decodeCallFrame (bytes: Uint8Array): CallFrame {
   throw malformed('the call frame is empty')
 }
 
-function fromFrame (frame: CallFrame): hivemind.CallFrame.$Properties {
+function fromFrame(frame: CallFrame): hivemind.CallFrame.$Properties {
   switch (frame.type) {
-    case 'value': return { value: jsonText(frame.value) }
-    case 'error': return { error: fromErrorDetails(frame.error) }
-    case 'idle': return { idle: true }
+    case 'value':
+      return { value: jsonText(frame.value) }
+    case 'error':
+      return { error: fromErrorDetails(frame.error) }
+    case 'idle':
+      return { idle: true }
   }
 }
 
 const jsonText = (value: unknown): string => JSON.stringify(value) ?? 'null'
 
-function jsonValue (json: string | null | undefined, what: string): unknown {
+function jsonValue(json: string | null | undefined, what: string): unknown {
   try {
     return parseBoundedJson(json ?? '')
   } catch (cause) {

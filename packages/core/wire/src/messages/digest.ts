@@ -14,7 +14,7 @@ const DOMAIN = new TextEncoder().encode('hivemind digest 1\n')
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE
  */
-export function digestBytes (digest: Digest): Uint8Array {
+export function digestBytes(digest: Digest): Uint8Array {
   const body = encodedBytes('digest', hivemind.Digest.encode(fromDigest(digest)), BOUNDS.joinReplyBytesMax)
   const bytes = new Uint8Array(DOMAIN.length + body.length)
   bytes.set(DOMAIN)
@@ -22,8 +22,11 @@ export function digestBytes (digest: Digest): Uint8Array {
   return bytes
 }
 
-export const fromSignedDigest = ({ digest, signer, signature }: SignedDigest): hivemind.SignedDigest.$Properties =>
-  ({ digest: fromDigest(digest), signer, signature })
+export const fromSignedDigest = ({ digest, signer, signature }: SignedDigest): hivemind.SignedDigest.$Properties => ({
+  digest: fromDigest(digest),
+  signer,
+  signature
+})
 
 /** @throws {HivemindError} HIVE_WIRE_* */
 export const toSignedDigest = (raw: hivemind.SignedDigest.$Properties): SignedDigest => ({

@@ -17,13 +17,13 @@ export const fromErrorDetails = (error: ErrorDetails): hivemind.ErrorDetails.$Pr
   status: error.status,
   changed: CHANGED.indexOf(error.changed),
   retry: RETRY.indexOf(error.retry),
-  ...error.issue && {
+  ...(error.issue && {
     issueField: truncate(error.issue.field, BOUNDS.errorMessageBytesMax),
     issueText: truncate(error.issue.text, BOUNDS.errorMessageBytesMax)
-  }
+  })
 })
 
-export function toErrorDetails (raw: hivemind.ErrorDetails.$Properties): ErrorDetails {
+export function toErrorDetails(raw: hivemind.ErrorDetails.$Properties): ErrorDetails {
   const exit = count(raw.exit, 'error exit', 255)
   if (!EXITS.has(exit)) throw outOfRange('error exit', exit, `one of ${[...EXITS].join(', ')}`)
   const issue = {
@@ -38,6 +38,6 @@ export function toErrorDetails (raw: hivemind.ErrorDetails.$Properties): ErrorDe
     status: count(raw.status, 'error status', 599, 400),
     changed: enumField(raw.changed, 'error changed', CHANGED),
     retry: enumField(raw.retry, 'error retry', RETRY),
-    ...issue.text !== '' && { issue }
+    ...(issue.text !== '' && { issue })
   }
 }

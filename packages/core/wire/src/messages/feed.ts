@@ -17,7 +17,7 @@ import { encodedBytes } from '../protobuf.ts'
 
 const U32_MAX = 2 ** 32 - 1
 /** Of the largest topic that a role may declare. The feed knows the size of each topic. */
-const FACTS_MAX = LIMITS.feedKiBMax * 1_024 / LIMITS.feedFactBytes
+const FACTS_MAX = (LIMITS.feedKiBMax * 1_024) / LIMITS.feedFactBytes
 
 /** Separates signatures of feed contents from all others. */
 const DOMAIN = new TextEncoder().encode('hivemind feed 1\n')
@@ -27,7 +27,7 @@ const DOMAIN = new TextEncoder().encode('hivemind feed 1\n')
  *
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE
  */
-export function signedContentsBytes (scope: Scope, contents: Contents): Uint8Array {
+export function signedContentsBytes(scope: Scope, contents: Contents): Uint8Array {
   const signed = hivemind.FeedSigned.encode({ ...scope, contents: fromContents(contents) })
   const body = encodedBytes('feed contents', signed, BOUNDS.feedFrameBytesMax)
   const bytes = new Uint8Array(DOMAIN.length + body.length)
@@ -36,26 +36,39 @@ export function signedContentsBytes (scope: Scope, contents: Contents): Uint8Arr
   return bytes
 }
 
-export function fromFeed (message: FeedMessage): hivemind.FeedFrame.$Properties {
+export function fromFeed(message: FeedMessage): hivemind.FeedFrame.$Properties {
   switch (message.type) {
-    case 'digest': return { digest: { sums: [...message.sums] } }
-    case 'heads': return { heads: { heads: [...message.versions], buckets: [...message.buckets] } }
-    case 'pull': return { pull: { wants: [...message.wants] } }
-    case 'give': return { give: { feeds: message.feeds.map(fromGiven) } }
+    case 'digest':
+      return { digest: { sums: [...message.sums] } }
+    case 'heads':
+      return { heads: { heads: [...message.versions], buckets: [...message.buckets] } }
+    case 'pull':
+      return { pull: { wants: [...message.wants] } }
+    case 'give':
+      return { give: { feeds: message.feeds.map(fromGiven) } }
   }
 }
 
-const fromGiven = (given: ContentsDelta): hivemind.FeedGiven.$Properties =>
-  ({ contents: fromContents(given), after: given.after, signature: given.signature })
+const fromGiven = (given: ContentsDelta): hivemind.FeedGiven.$Properties => ({
+  contents: fromContents(given),
+  after: given.after,
+  signature: given.signature
+})
 
-const fromContents = ({ origin, boot, seq, floor, at, facts }: Contents): hivemind.FeedContents.$Properties =>
-  ({ origin, boot, seq, floor, at, facts: facts.map(fromFact) })
+const fromContents = ({ origin, boot, seq, floor, at, facts }: Contents): hivemind.FeedContents.$Properties => ({
+  origin,
+  boot,
+  seq,
+  floor,
+  at,
+  facts: facts.map(fromFact)
+})
 
 const fromFact = ({ key, seq, value }: Fact): hivemind.FeedFact.$Properties =>
   value === null ? { key, seq, takenBack: true } : { key, seq, value }
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function toFeed (raw: hivemind.FeedFrame.$Properties): FeedMessage {
+export function toFeed(raw: hivemind.FeedFrame.$Properties): FeedMessage {
   if (raw.digest != null) return { type: 'digest', sums: sums(raw.digest.sums) }
   if (raw.heads != null) {
     const { heads, buckets } = raw.heads
@@ -71,7 +84,7 @@ export function toFeed (raw: hivemind.FeedFrame.$Properties): FeedMessage {
   throw malformed('feed frame has no message')
 }
 
-function sums (raw: readonly number[] | null | undefined): number[] {
+function sums(raw: readonly number[] | null | undefined): number[] {
   const found = list(raw, 'sums', FEED_LIMITS.buckets, value => count(value, 'sum', U32_MAX))
   if (found.length !== FEED_LIMITS.buckets) throw outOfRange('number of sums', found.length, `${FEED_LIMITS.buckets}`)
   return found

@@ -35,20 +35,20 @@ export const encodeIdentityCheck = ({ type, start }: IdentityCheck): Uint8Array 
   encodedBytes('join frame', hivemind.JoinFrame.encode({ [type]: fromSignedAddress(start) }), LIMITS.joinFrameBytesMax)
 
 /** @returns null for another frame of the join protocol @throws {HivemindError} HIVE_WIRE_* */
-export function decodeIdentityCheck (bytes: Uint8Array): IdentityCheck | null {
+export function decodeIdentityCheck(bytes: Uint8Array): IdentityCheck | null {
   const { starting, rival } = decodeMessage('join frame', hivemind.JoinFrame, bytes, LIMITS.joinFrameBytesMax)
   if (starting != null) return { type: 'starting', start: toSignedAddress(starting) }
   return rival == null ? null : { type: 'rival', start: toSignedAddress(rival) }
 }
 
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
-export function encodeIdentityReply ({ runsAt, diskStamp, own }: IdentityReply): Uint8Array {
+export function encodeIdentityReply({ runsAt, diskStamp, own }: IdentityReply): Uint8Array {
   const writer = hivemind.IdentityReply.encode({ runsAt: [...runsAt], diskStamp, own: own && fromSignedAddress(own) })
   return encodedBytes('identity reply', writer, BOUNDS.joinReplyBytesMax)
 }
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function decodeIdentityReply (bytes: Uint8Array): IdentityReply {
+export function decodeIdentityReply(bytes: Uint8Array): IdentityReply {
   const raw = decodeMessage('identity reply', hivemind.IdentityReply, bytes, BOUNDS.joinReplyBytesMax)
   return {
     runsAt: addresses(raw.runsAt),

@@ -2,13 +2,31 @@
 import { LIMITS } from '@hivemind/base'
 import type { Claim } from '@hivemind/control'
 import type {
-  AddressConfirmation, HelloMessage, JoinMessage, JoinReply, JoinRequestMessage, PreflightMessage, PreflightReply,
+  AddressConfirmation,
+  HelloMessage,
+  JoinMessage,
+  JoinReply,
+  JoinRequestMessage,
+  PreflightMessage,
+  PreflightReply,
   SignedTokenProof
 } from '@hivemind/kernel'
 import { BOUNDS } from '../bounds.ts'
 import { malformed } from '../errors.ts'
 import {
-  cluster, count, enumField, epochField, fixedBytes, hexHash, name, node, nodeOrNull, required, text, truncate, voters,
+  cluster,
+  count,
+  enumField,
+  epochField,
+  fixedBytes,
+  hexHash,
+  name,
+  node,
+  nodeOrNull,
+  required,
+  text,
+  truncate,
+  voters,
   wallField
 } from '../fields.ts'
 import { hivemind } from '../generated/messages.js'
@@ -21,20 +39,23 @@ const STANDINGS = ['stranger', 'member'] as const
 const REACHED = ['unchecked', 'reached', 'unreached'] as const
 
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
-export function encodeJoin (message: JoinMessage): Uint8Array {
+export function encodeJoin(message: JoinMessage): Uint8Array {
   return encodedBytes('join frame', hivemind.JoinFrame.encode(fromJoin(message)), LIMITS.joinFrameBytesMax)
 }
 
-function fromJoin (message: JoinMessage): hivemind.JoinFrame.$Properties {
+function fromJoin(message: JoinMessage): hivemind.JoinFrame.$Properties {
   switch (message.type) {
-    case 'hello': return { hello: message }
-    case 'join': return { join: fromJoinRequest(message) }
-    case 'look': return { look: { ...fromJoinRequest(message), confirm: message.confirm ?? null } }
+    case 'hello':
+      return { hello: message }
+    case 'join':
+      return { join: fromJoinRequest(message) }
+    case 'look':
+      return { look: { ...fromJoinRequest(message), confirm: message.confirm ?? null } }
   }
 }
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function decodeJoin (bytes: Uint8Array): JoinMessage {
+export function decodeJoin(bytes: Uint8Array): JoinMessage {
   const raw = decodeMessage('join frame', hivemind.JoinFrame, bytes, LIMITS.joinFrameBytesMax)
   if (raw.hello != null) return toHello(raw.hello)
   if (raw.join != null) return toJoinRequest(raw.join)
@@ -43,7 +64,7 @@ export function decodeJoin (bytes: Uint8Array): JoinMessage {
   throw malformed('the join frame has no message')
 }
 
-function toHello (raw: hivemind.Hello.$Properties): HelloMessage {
+function toHello(raw: hivemind.Hello.$Properties): HelloMessage {
   return {
     type: 'hello',
     cluster: cluster(raw.cluster, 'hello cluster'),
@@ -54,7 +75,7 @@ function toHello (raw: hivemind.Hello.$Properties): HelloMessage {
   }
 }
 
-export function fromJoinRequest (message: JoinRequestMessage | PreflightMessage): hivemind.JoinRequest.$Properties {
+export function fromJoinRequest(message: JoinRequestMessage | PreflightMessage): hivemind.JoinRequest.$Properties {
   const { id, name, addresses, version } = message.claim
   return {
     cluster: message.cluster,
@@ -62,11 +83,11 @@ export function fromJoinRequest (message: JoinRequestMessage | PreflightMessage)
     voter: message.voter,
     token: message.token,
     replaces: message.replaces ?? null,
-    trusts: [...message.trusts ?? []]
+    trusts: [...(message.trusts ?? [])]
   }
 }
 
-export function toJoinRequest (raw: hivemind.JoinRequest.$Properties): JoinRequestMessage {
+export function toJoinRequest(raw: hivemind.JoinRequest.$Properties): JoinRequestMessage {
   const trusts = voters(raw.trusts, 'trusted voters')
   return {
     type: 'join',
@@ -74,7 +95,8 @@ export function toJoinRequest (raw: hivemind.JoinRequest.$Properties): JoinReque
     claim: toClaim(required(raw.claim, 'claim')),
     voter: raw.voter ?? false,
     token: raw.token == null ? null : toToken(raw.token),
-    ...(raw.replaces === true ? { replaces: true } : {}), ...(trusts.length === 0 ? {} : { trusts })
+    ...(raw.replaces === true ? { replaces: true } : {}),
+    ...(trusts.length === 0 ? {} : { trusts })
   }
 }
 
@@ -86,9 +108,10 @@ const toClaim = (raw: hivemind.Claim.$Properties): Claim => ({
 })
 
 const toToken = (raw: hivemind.TokenProof.$Properties): SignedTokenProof => ({
-  id: name(raw.id, 'token id'), secretHash: hexHash(raw.secretHash, 'token secret hash'),
-  ...raw.signature != null && raw.signature.length > 0 &&
-    { signature: fixedBytes(raw.signature, 'token signature', BOUNDS.signatureBytes) }
+  id: name(raw.id, 'token id'),
+  secretHash: hexHash(raw.secretHash, 'token secret hash'),
+  ...(raw.signature != null &&
+    raw.signature.length > 0 && { signature: fixedBytes(raw.signature, 'token signature', BOUNDS.signatureBytes) })
 })
 
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
@@ -99,17 +122,22 @@ export const encodeJoinReply = (reply: JoinReply): Uint8Array =>
 export const decodeJoinReply = (bytes: Uint8Array): JoinReply =>
   toJoinReply(decodeMessage('join reply', hivemind.JoinReply, bytes, BOUNDS.joinReplyBytesMax))
 
-export function fromJoinReply (reply: JoinReply): hivemind.JoinReply.$Properties {
+export function fromJoinReply(reply: JoinReply): hivemind.JoinReply.$Properties {
   switch (reply.type) {
-    case 'welcome': return { welcome: fromWelcome(reply) }
-    case 'shown': return { shown: fromShown(reply) }
-    case 'pending': return { pending: reply }
-    case 'approved': return { approved: { request: reply.request, signed: fromSignedDigest(reply.signed) } }
-    case 'refused': return { refused: fromRefused(reply) }
+    case 'welcome':
+      return { welcome: fromWelcome(reply) }
+    case 'shown':
+      return { shown: fromShown(reply) }
+    case 'pending':
+      return { pending: reply }
+    case 'approved':
+      return { approved: { request: reply.request, signed: fromSignedDigest(reply.signed) } }
+    case 'refused':
+      return { refused: fromRefused(reply) }
   }
 }
 
-export function toJoinReply (raw: hivemind.JoinReply.$Properties): JoinReply {
+export function toJoinReply(raw: hivemind.JoinReply.$Properties): JoinReply {
   if (raw.welcome != null) return toWelcome(raw.welcome)
   if (raw.pending != null) {
     const { request, clusterName } = raw.pending
@@ -124,7 +152,9 @@ export function toJoinReply (raw: hivemind.JoinReply.$Properties): JoinReply {
     const { request, refusal } = raw.refused
     const peers = toPeers(raw.refused.peers, 'peers to ask')
     return {
-      type: 'refused', request: name(request, 'request'), error: toErrorDetails(required(refusal, 'refusal')),
+      type: 'refused',
+      request: name(request, 'request'),
+      error: toErrorDetails(required(refusal, 'refusal')),
       ...(peers.length === 0 ? {} : { peers })
     }
   }
@@ -134,14 +164,22 @@ export function toJoinReply (raw: hivemind.JoinReply.$Properties): JoinReply {
 
 const nameOfCluster = (value: string | null | undefined): string => text(value, 'cluster name', LIMITS.nameBytesMax)
 
-const fromRefused = (
-  { request, error, peers = [] }: Extract<JoinReply, { readonly type: 'refused' }>
-): hivemind.JoinRefused.$Properties => ({ request, refusal: fromErrorDetails(error), peers: fromPeers(peers) })
+const fromRefused = ({
+  request,
+  error,
+  peers = []
+}: Extract<JoinReply, { readonly type: 'refused' }>): hivemind.JoinRefused.$Properties => ({
+  request,
+  refusal: fromErrorDetails(error),
+  peers: fromPeers(peers)
+})
 
 type WelcomeReply = Extract<JoinReply, { readonly type: 'welcome' }>
 
 const fromWelcome = ({ known, standing, ...reply }: WelcomeReply): hivemind.Welcome.$Properties => ({
-  ...reply, standing: STANDINGS.indexOf(standing), known: known === undefined ? null : fromSignedAddress(known)
+  ...reply,
+  standing: STANDINGS.indexOf(standing),
+  known: known === undefined ? null : fromSignedAddress(known)
 })
 
 const toWelcome = (raw: hivemind.Welcome.$Properties): WelcomeReply => ({
@@ -174,8 +212,10 @@ const toShown = (raw: hivemind.Shown.$Properties): PreflightReply => ({
   ...(raw.address == null ? {} : { address: toConfirmation(raw.address) })
 })
 
-const fromConfirmation = ({ result, reason }: AddressConfirmation): hivemind.AddressConfirmation.$Properties =>
-  ({ result: REACHED.indexOf(result), reason: truncate(reason, BOUNDS.errorMessageBytesMax) })
+const fromConfirmation = ({ result, reason }: AddressConfirmation): hivemind.AddressConfirmation.$Properties => ({
+  result: REACHED.indexOf(result),
+  reason: truncate(reason, BOUNDS.errorMessageBytesMax)
+})
 
 const toConfirmation = (raw: hivemind.AddressConfirmation.$Properties): AddressConfirmation => ({
   result: enumField(raw.result, 'address check', REACHED),

@@ -5,7 +5,18 @@ import { BOUNDS } from '../bounds.ts'
 import { fromEntry, toEntryFields } from '../entry.ts'
 import { malformed } from '../errors.ts'
 import {
-  boundedBytes, code, count, epochField, fixedBytes, indexField, list, node, nodeOrNull, required, termField, text,
+  boundedBytes,
+  code,
+  count,
+  epochField,
+  fixedBytes,
+  indexField,
+  list,
+  node,
+  nodeOrNull,
+  required,
+  termField,
+  text,
   truncate
 } from '../fields.ts'
 import { hivemind } from '../generated/messages.js'
@@ -19,7 +30,7 @@ const PULL_BYTES_MAX = 1024 + LIMITS.signersMax * (BOUNDS.idBytesMax + 3)
 const DOMAIN = 'hivemind pull 1\n'
 
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
-export function encodePull ({ relayed, ...message }: PullMessage): Uint8Array {
+export function encodePull({ relayed, ...message }: PullMessage): Uint8Array {
   const raw = relayed === undefined ? message : { ...message, relayed: { ...relayed, signers: [...relayed.signers] } }
   return encodedBytes('pull', hivemind.PullRequest.encode(raw), PULL_BYTES_MAX)
 }
@@ -27,11 +38,16 @@ export function encodePull ({ relayed, ...message }: PullMessage): Uint8Array {
 /** The parts of a request that the first signature of its answer covers: all that the answer depends on. */
 export const pullRequestBytes = ({ stamp, after, chain, wantState, through, relayed }: PullMessage): Uint8Array =>
   encodePull({
-    stamp, after, chain, wantState, through, ...relayed && { relayed: { nonce: relayed.nonce, signers: [], hops: 0 } }
+    stamp,
+    after,
+    chain,
+    wantState,
+    through,
+    ...(relayed && { relayed: { nonce: relayed.nonce, signers: [], hops: 0 } })
   })
 
 /** The bytes to sign for a frame. @param before - the previous signature; for the first frame, `pullRequestBytes` */
-export function signedFrameBytes (before: Uint8Array, elapsedMs: number, frame: Uint8Array): Uint8Array {
+export function signedFrameBytes(before: Uint8Array, elapsedMs: number, frame: Uint8Array): Uint8Array {
   const head = new TextEncoder().encode(`${DOMAIN}${elapsedMs} ${before.length}\n`)
   const bytes = new Uint8Array(head.length + before.length + frame.length)
   bytes.set(head)
@@ -41,7 +57,7 @@ export function signedFrameBytes (before: Uint8Array, elapsedMs: number, frame: 
 }
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function decodePull (bytes: Uint8Array): PullMessage {
+export function decodePull(bytes: Uint8Array): PullMessage {
   const raw = decodeMessage('pull', hivemind.PullRequest, bytes, PULL_BYTES_MAX)
   return {
     stamp: toStamp(required(raw.stamp, 'stamp')),
@@ -64,7 +80,7 @@ export const encodePullFrame = (frame: PullFrame): Uint8Array =>
   encodedBytes('pull frame', hivemind.PullFrame.encode(fromFrame(frame)), LIMITS.frameBytesMax)
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function decodePullFrame (bytes: Uint8Array): PullFrame {
+export function decodePullFrame(bytes: Uint8Array): PullFrame {
   const raw = decodeMessage('pull frame', hivemind.PullFrame, bytes, LIMITS.frameBytesMax)
   if (raw.entries != null) return toEntries(raw.entries)
   if (raw.beat != null) return toBeat(raw.beat)
@@ -99,13 +115,18 @@ const toBeat = (raw: hivemind.Beat.$Properties): PullFrame => ({
   degraded: raw.degraded ?? false
 })
 
-function fromFrame (frame: PullFrame): hivemind.PullFrame.$Properties {
+function fromFrame(frame: PullFrame): hivemind.PullFrame.$Properties {
   switch (frame.type) {
-    case 'start': return { start: frame }
-    case 'state-chunk': return { stateChunk: frame }
-    case 'entries': return { entries: fromEntries(frame.entries, frame.chain) }
-    case 'beat': return { beat: frame }
-    case 'signed': return { signed: frame }
+    case 'start':
+      return { start: frame }
+    case 'state-chunk':
+      return { stateChunk: frame }
+    case 'entries':
+      return { entries: fromEntries(frame.entries, frame.chain) }
+    case 'beat':
+      return { beat: frame }
+    case 'signed':
+      return { signed: frame }
     case 'refused': {
       const message = truncate(frame.message, BOUNDS.errorMessageBytesMax)
       return { refused: { code: frame.code, message } }
@@ -113,19 +134,22 @@ function fromFrame (frame: PullFrame): hivemind.PullFrame.$Properties {
   }
 }
 
-function fromEntries (entries: readonly PulledEntry[], chain: Uint8Array): hivemind.PullEntries.$Properties {
+function fromEntries(entries: readonly PulledEntry[], chain: Uint8Array): hivemind.PullEntries.$Properties {
   const firstIndex = entries[0]?.index ?? index(0)
-  invariant(entries.every((entry, offset) => entry.index === firstIndex + offset), 'pulled entries are consecutive')
+  invariant(
+    entries.every((entry, offset) => entry.index === firstIndex + offset),
+    'pulled entries are consecutive'
+  )
   return { firstIndex, entries: entries.map(fromEntry), chain }
 }
 
-function toEntries (raw: hivemind.PullEntries.$Properties): PullFrame {
+function toEntries(raw: hivemind.PullEntries.$Properties): PullFrame {
   const first = count(raw.firstIndex, 'first index')
   const chain = fixedBytes(raw.chain, 'chain', BOUNDS.hashBytes)
   return { type: 'entries', entries: toEntryFields(raw.entries, first, 0), chain }
 }
 
-function toStart (raw: hivemind.PullStart.$Properties): PullFrame {
+function toStart(raw: hivemind.PullStart.$Properties): PullFrame {
   const { baseIndex, baseTerm, baseChain, state } = raw
   return {
     type: 'start',

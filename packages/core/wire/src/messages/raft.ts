@@ -9,29 +9,37 @@ import type { hivemind } from '../generated/messages.js'
 type Raw = hivemind.RaftFrame.$Properties
 type Of<Type extends Message['type']> = Extract<Message, { readonly type: Type }>
 
-export function fromRaft (message: Message): Raw {
+export function fromRaft(message: Message): Raw {
   switch (message.type) {
     case 'append-request': {
       const { commit, prevHash } = message
-      return { appendRequest: { ...fromFollowing(message), commit, ...prevHash !== undefined && { prevHash } } }
+      return { appendRequest: { ...fromFollowing(message), commit, ...(prevHash !== undefined && { prevHash }) } }
     }
-    case 'log-tail': return { logTail: fromFollowing(message) }
-    case 'append-reply': return { appendReply: message }
-    case 'heartbeat': return { heartbeat: message }
-    case 'heartbeat-reply': return { heartbeatReply: message }
-    case 'vote-request': return { voteRequest: message }
-    case 'vote-reply': return { voteReply: message }
-    case 'snapshot-offer': return { snapshotOffer: message }
-    case 'timeout-now': return { timeoutNow: message }
+    case 'log-tail':
+      return { logTail: fromFollowing(message) }
+    case 'append-reply':
+      return { appendReply: message }
+    case 'heartbeat':
+      return { heartbeat: message }
+    case 'heartbeat-reply':
+      return { heartbeatReply: message }
+    case 'vote-request':
+      return { voteRequest: message }
+    case 'vote-reply':
+      return { voteReply: message }
+    case 'snapshot-offer':
+      return { snapshotOffer: message }
+    case 'timeout-now':
+      return { timeoutNow: message }
   }
 }
 
 /** @throws {HivemindError} HIVE_WIRE_* */
-export function toRaft (raw: Raw): Message {
+export function toRaft(raw: Raw): Message {
   if (raw.appendRequest != null) {
     const commit = indexField(raw.appendRequest.commit, 'commit')
     const prevHash = count(raw.appendRequest.prevHash, 'previous hash')
-    return { type: 'append-request', ...toFollowing(raw.appendRequest), commit, ...prevHash > 0 && { prevHash } }
+    return { type: 'append-request', ...toFollowing(raw.appendRequest), commit, ...(prevHash > 0 && { prevHash }) }
   }
   if (raw.appendReply != null) return toAppendReply(raw.appendReply)
   if (raw.heartbeat != null) {
@@ -55,7 +63,7 @@ export function toRaft (raw: Raw): Message {
   return toRare(raw)
 }
 
-function toRare (raw: Raw): Message {
+function toRare(raw: Raw): Message {
   if (raw.voteRequest != null) {
     const { term, lastIndex, lastTerm, pre, transfer, commit } = raw.voteRequest
     return {
@@ -85,13 +93,13 @@ function toRare (raw: Raw): Message {
   throw malformed('raft frame has no message')
 }
 
-function fromFollowing (message: Of<'append-request' | 'log-tail'>): hivemind.LogTail.$Properties {
+function fromFollowing(message: Of<'append-request' | 'log-tail'>): hivemind.LogTail.$Properties {
   const { term, prevIndex, prevTerm, entries } = checkOrder(message)
   return { term, prevIndex, prevTerm, entries: entries.map(fromEntry) }
 }
 
 /** Check that entries are consecutive: only the first index is sent. @returns the same message */
-export function checkOrder<Checked extends Of<'append-request' | 'log-tail'>> (message: Checked): Checked {
+export function checkOrder<Checked extends Of<'append-request' | 'log-tail'>>(message: Checked): Checked {
   const { prevIndex, entries } = message
   const consecutive = entries.every((entry, offset) => entry.index === prevIndex + 1 + offset)
   invariant(consecutive, 'the entries of a message are consecutive')
@@ -100,7 +108,7 @@ export function checkOrder<Checked extends Of<'append-request' | 'log-tail'>> (m
 
 type Following = Omit<Of<'log-tail'>, 'type'>
 
-function toFollowing (raw: hivemind.LogTail.$Properties): Following {
+function toFollowing(raw: hivemind.LogTail.$Properties): Following {
   const term = termField(raw.term, 'term')
   const prevIndex = indexField(raw.prevIndex, 'previous index')
   const prevTerm = termField(raw.prevTerm, 'previous term')
@@ -111,7 +119,7 @@ function toFollowing (raw: hivemind.LogTail.$Properties): Following {
   return { term, prevIndex, prevTerm, entries }
 }
 
-function toAppendReply (raw: hivemind.AppendReply.$Properties): Of<'append-reply'> {
+function toAppendReply(raw: hivemind.AppendReply.$Properties): Of<'append-reply'> {
   const { term, success, index, rejected, hintTerm } = raw
   return {
     type: 'append-reply',

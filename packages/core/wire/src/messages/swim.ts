@@ -11,21 +11,24 @@ type Raw = hivemind.SwimFrame.$Properties
 
 const STATUSES = ['suspect', 'dead', 'left', 'stopped'] as const
 
-export function fromSwim (message: SwimFrameMessage): Raw {
+export function fromSwim(message: SwimFrameMessage): Raw {
   const { incarnation, type } = message
   if (type === 'report') return { incarnation, report: { accusations: [...message.accusations] } }
   if (type === 'whereabouts') {
     const { signed, acknowledged } = message
-    return { incarnation, whereabouts: fromSignedAddress(signed), ...acknowledged && { acknowledged } }
+    return { incarnation, whereabouts: fromSignedAddress(signed), ...(acknowledged && { acknowledged }) }
   }
   const gossip = {
     incarnation,
     updates: message.updates.map(update => ({ ...update, word: STATUSES.indexOf(update.status) }))
   }
   switch (type) {
-    case 'ping': return { ...gossip, ping: { sequence: message.sequence } }
-    case 'ack': return { ...gossip, ack: { sequence: message.sequence } }
-    case 'ping-request': return { ...gossip, pingRequest: { sequence: message.sequence, target: message.target } }
+    case 'ping':
+      return { ...gossip, ping: { sequence: message.sequence } }
+    case 'ack':
+      return { ...gossip, ack: { sequence: message.sequence } }
+    case 'ping-request':
+      return { ...gossip, pingRequest: { sequence: message.sequence, target: message.target } }
     case 'ping-answer': {
       const { sequence, target, heard } = message
       return { ...gossip, pingAnswer: { sequence, target, heard } }
@@ -34,7 +37,7 @@ export function fromSwim (message: SwimFrameMessage): Raw {
 }
 
 /** @throws {HivemindError} HIVE_WIRE_MALFORMED, HIVE_WIRE_RANGE, HIVE_WIRE_TOO_LARGE */
-export function toSwim (raw: Raw): SwimFrameMessage {
+export function toSwim(raw: Raw): SwimFrameMessage {
   const incarnation = incarnationField(raw.incarnation)
   if (raw.report != null) {
     const accusations = list(raw.report.accusations, 'accusations', BOUNDS.accusationsMax, toAccusation)
@@ -47,16 +50,21 @@ export function toSwim (raw: Raw): SwimFrameMessage {
   return { ...toBody(raw), incarnation, updates: list(raw.updates, 'updates', UPDATES_MAX, toUpdate) }
 }
 
-const toAcknowledged = ({ boot, term, index }: hivemind.Acknowledged.$Properties): Acknowledged =>
-  ({ boot: count(boot, 'boot', BOOTS_MAX - 1), term: termField(term, 'term'), index: indexField(index, 'index') })
+const toAcknowledged = ({ boot, term, index }: hivemind.Acknowledged.$Properties): Acknowledged => ({
+  boot: count(boot, 'boot', BOOTS_MAX - 1),
+  term: termField(term, 'term'),
+  index: indexField(index, 'index')
+})
 
 const incarnationField = (value: number | null | undefined): number => count(value, 'incarnation', INCARNATION_MAX)
 
 type Body = SwimMessage extends infer One
-  ? One extends SwimMessage ? Omit<One, 'incarnation' | 'updates'> : never
+  ? One extends SwimMessage
+    ? Omit<One, 'incarnation' | 'updates'>
+    : never
   : never
 
-function toBody ({ ping, ack, pingRequest, pingAnswer }: Raw): Body {
+function toBody({ ping, ack, pingRequest, pingAnswer }: Raw): Body {
   if (ping != null) return { type: 'ping', sequence: count(ping.sequence, 'sequence') }
   if (ack != null) return { type: 'ack', sequence: count(ack.sequence, 'sequence') }
   if (pingRequest != null) {
@@ -66,7 +74,10 @@ function toBody ({ ping, ack, pingRequest, pingAnswer }: Raw): Body {
   if (pingAnswer != null) {
     const { sequence, target, heard } = pingAnswer
     return {
-      type: 'ping-answer', sequence: count(sequence, 'sequence'), target: node(target, 'target'), heard: heard === true
+      type: 'ping-answer',
+      sequence: count(sequence, 'sequence'),
+      target: node(target, 'target'),
+      heard: heard === true
     }
   }
   throw malformed('the swim frame has no message')

@@ -20,7 +20,12 @@ import type { DataDirectory } from '../storage/data-directory.ts'
 import { deviceOf, type Surroundings } from './automatic-address.ts'
 import type { NatDiscovery } from './nat-discovery.ts'
 import {
-  chooseAddresses, isLoopback, isWildcard, type NodeAddresses, ownAddresses, resolveHost
+  chooseAddresses,
+  isLoopback,
+  isWildcard,
+  type NodeAddresses,
+  ownAddresses,
+  resolveHost
 } from './node-addresses.ts'
 import type { PeerSearch } from './peer-search.ts'
 import type { ReachabilityCheck } from './reachability.ts'
@@ -34,16 +39,16 @@ interface AddressMonitorOptions {
   readonly directory: Pick<DataDirectory, 'nextBoot' | 'file' | 'writeFile'>
   readonly runtime: {
     readonly net: Net
-    feed (input: Input): void
-    control (): Pick<Control, 'members' | 'resources'>
-    listen (): Promise<void>
+    feed(input: Input): void
+    control(): Pick<Control, 'members' | 'resources'>
+    listen(): Promise<void>
   }
   readonly log: Pick<Logger, 'info' | 'warn'>
   readonly nat: NatDiscovery
   readonly search: PeerSearch
   readonly reachability: ReachabilityCheck
   /** Throws if this node must not appear at these addresses. */
-  readonly startCheck: { run (advertise: readonly string[]): Promise<void> }
+  readonly startCheck: { run(advertise: readonly string[]): Promise<void> }
 }
 
 export class AddressMonitor {
@@ -53,7 +58,7 @@ export class AddressMonitor {
   #timer: NodeJS.Timeout | undefined
   #failure = ''
 
-  constructor (options: AddressMonitorOptions, addresses: NodeAddresses) {
+  constructor(options: AddressMonitorOptions, addresses: NodeAddresses) {
     this.#options = options
     this.#addresses = addresses
     const path = options.directory.file(DEVICE_FILE)
@@ -61,27 +66,33 @@ export class AddressMonitor {
   }
 
   /** The addresses at which other nodes reach this one. */
-  get advertise (): readonly string[] { return this.#addresses.advertise }
+  get advertise(): readonly string[] {
+    return this.#addresses.advertise
+  }
 
   /** The addresses on which this node listens. */
-  get bound (): readonly string[] { return this.#addresses.listen }
+  get bound(): readonly string[] {
+    return this.#addresses.listen
+  }
 
   /** Why other nodes do not reach this one there; undefined if they do, or if that is not known. */
-  get error (): string | undefined { return this.#options.reachability.error }
+  get error(): string | undefined {
+    return this.#options.reachability.error
+  }
 
   /**
    * Listen for peers. The network may come later than the agent, and with another address than before.
    *
    * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_NET_ADDRESS, HIVE_AGENT_CLONED; nothing listens then
    */
-  async listen (): Promise<void> {
+  async listen(): Promise<void> {
     const { runtime, startCheck } = this.#options
     await this.#update(runtime.control().members.get(runtime.net.self)?.addresses ?? [])
     await startCheck.run(this.advertise)
     await runtime.listen()
   }
 
-  start (): void {
+  start(): void {
     const { search, nat, reachability, runtime } = this.#options
     this.#timer = setInterval(() => {
       void this.#follow()
@@ -91,7 +102,7 @@ export class AddressMonitor {
     }, INTERVAL_MS).unref()
   }
 
-  stop (): void {
+  stop(): void {
     clearInterval(this.#timer)
     this.#options.nat.stop()
   }
@@ -102,7 +113,7 @@ export class AddressMonitor {
    * @param known - the addresses that other nodes know
    * @throws {HivemindError} HIVE_NET_LISTEN; the earlier ones stay in use
    */
-  async #update (known: readonly string[]): Promise<void> {
+  async #update(known: readonly string[]): Promise<void> {
     const { settings, directory, runtime, log } = this.#options
     const before = this.#addresses
     const network = readHostNetwork()
@@ -119,7 +130,7 @@ export class AddressMonitor {
       log.info({ before: known, now: next.advertise }, 'the address of this node has changed')
   }
 
-  #surroundings (): Surroundings {
+  #surroundings(): Surroundings {
     const { runtime } = this.#options
     const { members, resources } = runtime.control()
     const others = [...members.values()].filter(({ id }) => id !== runtime.net.self)
@@ -131,7 +142,7 @@ export class AddressMonitor {
     }
   }
 
-  #rememberDevice (network: HostNetwork, addresses: NodeAddresses): void {
+  #rememberDevice(network: HostNetwork, addresses: NodeAddresses): void {
     const { directory, log, settings } = this.#options
     const host = hostOf(inUse(settings, addresses)[0] ?? '')
     const device = isLoopback(host) ? undefined : deviceOf(network, host)
@@ -145,7 +156,7 @@ export class AddressMonitor {
     }
   }
 
-  async #follow (): Promise<void> {
+  async #follow(): Promise<void> {
     try {
       if (!this.#isCurrent()) await this.#update(inUse(this.#options.settings, this.#addresses))
       this.#failure = ''
@@ -162,20 +173,27 @@ export class AddressMonitor {
    * Whether this machine has all addresses in use. A loopback address that was chosen automatically does not count,
    * because a better address may have appeared.
    */
-  #isCurrent (): boolean {
+  #isCurrent(): boolean {
     const { settings } = this.#options
     const present = new Set(ownAddresses())
     const { listen: bound, advertise: advertised } = this.#addresses
-    return [...bound, ...settings.advertise === null ? advertised : []].map(hostOf).every(host =>
-      isLoopback(host) ? !isAutomatic(settings) : present.has(host) || isWildcard(host) || isIP(host) === 0)
+    return [...bound, ...(settings.advertise === null ? advertised : [])]
+      .map(hostOf)
+      .every(host =>
+        isLoopback(host) ? !isAutomatic(settings) : present.has(host) || isWildcard(host) || isIP(host) === 0
+      )
   }
 }
 
 const hostOf = (address: string): string => splitAddress(address).host
 
 /** Another node may advertise any text, which must not stop this one. */
-function hostOfPeer (address: string): readonly string[] {
-  try { return [hostOf(address)] } catch { return [] }
+function hostOfPeer(address: string): readonly string[] {
+  try {
+    return [hostOf(address)]
+  } catch {
+    return []
+  }
 }
 
 /** Whether the agent chooses an address by itself, to listen on it or to advertise it. */
@@ -195,10 +213,13 @@ const TRANSIENT = /EADDRINUSE|EADDRNOTAVAIL|ENOTFOUND|EAI_AGAIN|ENETDOWN|ENODEV/
  *
  * @throws {HivemindError} HIVE_NET_LISTEN when that needs another configuration, or `stop` is aborted
  */
-export async function listenWhenPossible (
-  listen: () => Promise<void>, directory: DataDirectory, log: Logger, stop: AbortSignal
+export async function listenWhenPossible(
+  listen: () => Promise<void>,
+  directory: DataDirectory,
+  log: Logger,
+  stop: AbortSignal
 ): Promise<void> {
-  for (let waitsFor = ''; ;) {
+  for (let waitsFor = ''; ; ) {
     try {
       await listen()
       if (waitsFor === '') return

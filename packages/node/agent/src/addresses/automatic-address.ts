@@ -30,7 +30,7 @@ export const deviceOf = ({ interfaces }: HostNetwork, ip: string): string | unde
   Object.keys(interfaces).find(device => interfaces[device]?.some(({ address }) => address === ip))
 
 /** @returns an address of the machine, or the one for whose return the node waits; null if there is neither */
-export function automaticAddress (network: HostNetwork, choice: Choice): string | null {
+export function automaticAddress(network: HostNetwork, choice: Choice): string | null {
   const { device, floating = [], families } = choice
   const before = choice.before.filter(ip => !isOwnDevice(deviceOf(network, ip) ?? ''))
   const kept = before.find(ip => deviceOf(network, ip) !== undefined)
@@ -55,14 +55,14 @@ export function automaticAddress (network: HostNetwork, choice: Choice): string 
   return bestOn([...own, ...network.defaultRoutes, ...routed], others) ?? before[0] ?? null
 }
 
-const familyOf = (ip: string): 'ipv4' | 'ipv6' => isIP(ip) === 4 ? 'ipv4' : 'ipv6'
+const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIP(ip) === 4 ? 'ipv4' : 'ipv6')
 const isLinkLocal = (ip: string): boolean => ip.startsWith('169.254.')
 
 /** When a link returns, an IPv6 or link-local address often comes before the answer of the DHCP server. */
 const isOfKnownKind = (ip: string, known: readonly string[]): boolean =>
   known.some(other => familyOf(other) === familyOf(ip) && (isLinkLocal(other) || !isLinkLocal(ip)))
 
-function leadsToAny ({ destination, prefix }: HostRoute, ips: readonly string[]): boolean {
+function leadsToAny({ destination, prefix }: HostRoute, ips: readonly string[]): boolean {
   const family = familyOf(destination)
   const subnet = new BlockList()
   subnet.addSubnet(destination, prefix, family)

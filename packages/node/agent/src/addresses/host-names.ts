@@ -10,7 +10,10 @@ import { isLoopback, isWildcard, type Resolve, resolveHost } from './node-addres
 export const REFRESH_MS = 30_000
 const ADDRESSES_MAX = 4
 
-interface Advertiser { readonly id: string, readonly addresses: readonly string[] }
+interface Advertiser {
+  readonly id: string
+  readonly addresses: readonly string[]
+}
 
 export interface HostNamesOptions {
   readonly self: string
@@ -22,8 +25,12 @@ export interface HostNamesOptions {
 /** Addresses with ports, by the id of a member. A list stays the same object while it does not change. */
 export type ResolvedAddresses = ReadonlyMap<string, readonly string[]>
 
-function hasName (address: string): boolean {
-  try { return !address.startsWith('[') && isIP(splitAddress(address).host) === 0 } catch { return false }
+function hasName(address: string): boolean {
+  try {
+    return !address.startsWith('[') && isIP(splitAddress(address).host) === 0
+  } catch {
+    return false
+  }
 }
 
 /** A member that also advertises an IPv4 address is known by that. */
@@ -38,12 +45,16 @@ export class HostNames {
   #timer: NodeJS.Timeout | undefined
   #lookups = Promise.resolve()
 
-  constructor (options: HostNamesOptions) { this.#options = options }
+  constructor(options: HostNamesOptions) {
+    this.#options = options
+  }
 
-  get resolved (): ResolvedAddresses { return this.#resolved }
+  get resolved(): ResolvedAddresses {
+    return this.#resolved
+  }
 
   /** Call this when the members may have changed. */
-  update (): void {
+  update(): void {
     const [before, names] = [this.#names, new Map<string, string>()]
     for (const member of this.#options.members()) {
       const name = nameOf(member)
@@ -55,13 +66,13 @@ export class HostNames {
     if (added.length > 0) this.#enqueue(added)
   }
 
-  stop (): void {
+  stop(): void {
     this.#names = new Map()
     clearTimeout(this.#timer)
   }
 
   /** One lookup runs at a time, because a silent name server would block all threads that also write the log. */
-  #enqueue (names: ReadonlyArray<readonly [string, string]>): void {
+  #enqueue(names: ReadonlyArray<readonly [string, string]>): void {
     this.#lookups = this.#lookups.then(async () => {
       for (const [id, name] of names) if (this.#names.get(id) === name) await this.#refresh(id, name)
       clearTimeout(this.#timer)
@@ -70,17 +81,19 @@ export class HostNames {
   }
 
   /** A name that is not found keeps its addresses. */
-  async #refresh (id: string, name: string): Promise<void> {
+  async #refresh(id: string, name: string): Promise<void> {
     const { self, resolve = resolveHost, onChanged } = this.#options
     const { host, port } = splitAddress(name)
     const found = (await resolve(host)).filter(ip => isIP(ip) !== 0 && !isWildcard(ip))
     // Debian gives a machine's own name the address 127.0.1.1, at which nobody else reaches it.
     const usable = found.flatMap(ip => {
       if (!isLoopback(ip) || isLoopback(host)) return ip
-      return id === self ? hostAddress(readHostNetwork(), ['IPv4']) ?? [] : []
+      return id === self ? (hostAddress(readHostNetwork(), ['IPv4']) ?? []) : []
     })
     const ipv4 = usable.filter(ip => isIP(ip) === 4)
-    const addresses = [...new Set(ipv4.length > 0 ? ipv4 : usable)].sort().slice(0, ADDRESSES_MAX)
+    const addresses = [...new Set(ipv4.length > 0 ? ipv4 : usable)]
+      .sort()
+      .slice(0, ADDRESSES_MAX)
       .map(ip => withPort(ip, port))
     const isNew = addresses.length > 0 && addresses.join() !== this.#resolved.get(id)?.join()
     if (!isNew || this.#names.get(id) !== name) return

@@ -26,7 +26,7 @@ const EMPTY = encodeNatTable(NO_NAT)
 
 interface NatDiscoveryOptions {
   readonly kernel: Kernel
-  readonly runtime: { feed (input: Input): void }
+  readonly runtime: { feed(input: Input): void }
   readonly calls: Pick<PeerCalls, 'ask'>
   readonly log: Pick<Logger, 'info'>
   readonly net: Pick<Net, 'peers' | 'findAddressError' | 'setBehindNat'>
@@ -34,7 +34,11 @@ interface NatDiscoveryOptions {
 }
 
 /** The latest check of a member, and the addresses for which it holds. */
-interface Check { readonly addresses: string, readonly atMs: number, readonly done: Promise<void> }
+interface Check {
+  readonly addresses: string
+  readonly atMs: number
+  readonly done: Promise<void>
+}
 
 export class NatDiscovery {
   readonly #options: NatDiscoveryOptions
@@ -52,7 +56,7 @@ export class NatDiscovery {
   #firstFetch: Promise<unknown> | null
   #isStopped = false
 
-  constructor (options: NatDiscoveryOptions) {
+  constructor(options: NatDiscoveryOptions) {
     this.#options = options
     const { kernel, directory } = options
     this.#firstFetch = kernel.phase === 'joining' ? null : Promise.resolve()
@@ -65,10 +69,12 @@ export class NatDiscovery {
     'nat-changed': async (_, from) => await this.#fetch(from)
   }
 
-  get table (): NatTable { return this.#table }
+  get table(): NatTable {
+    return this.#table
+  }
 
   /** Wait until a node that has just joined knows whether it is behind NAT. Only the first question takes time. */
-  async whenChecked (): Promise<void> {
+  async whenChecked(): Promise<void> {
     const { kernel } = this.#options
     const { leader } = clusterStatus(kernel)
     if (kernel.phase === 'member' && leader !== null) this.#firstFetch ??= this.#fetch(leader.id)
@@ -76,7 +82,7 @@ export class NatDiscovery {
   }
 
   /** Call it every few seconds. */
-  async run (): Promise<void> {
+  async run(): Promise<void> {
     const { kernel } = this.#options
     if (this.#table.size > 0) this.#updateNet() // The voters may have changed.
     await this.whenChecked()
@@ -90,10 +96,16 @@ export class NatDiscovery {
     if (isInDoubt && leader !== null && kernel.open.has(leader)) await this.#fetch(leader)
   }
 
-  stop (): void { this.#isStopped = true }
+  stop(): void {
+    this.#isStopped = true
+  }
 
-  async #lead (): Promise<void> {
-    const { kernel: { self, control, listen }, net, runtime } = this.#options
+  async #lead(): Promise<void> {
+    const {
+      kernel: { self, control, listen },
+      net,
+      runtime
+    } = this.#options
     for (const known of [this.#checks, this.#fetchedBy])
       for (const id of known.keys()) if (!control.members.has(id)) known.delete(id)
     for (const id of this.#table.keys()) if (!control.members.has(id)) this.#record(id, undefined)
@@ -104,13 +116,15 @@ export class NatDiscovery {
     const peers = net.peers().filter(({ id, connected }) => connected && knowsCall(control, id, 'nat-changed'))
     await Promise.all(peers.map(peer => this.#check(peer)))
     const outdated = peers.filter(({ id }) => (this.#fetchedBy.get(id) ?? EMPTY) !== this.#text)
-    await Promise.all(outdated.map(async ({ id }) => {
-      if (await this.#ask(id, 'nat-changed', null) !== true) this.#fetchedBy.set(id, 'unknown')
-    }))
+    await Promise.all(
+      outdated.map(async ({ id }) => {
+        if ((await this.#ask(id, 'nat-changed', null)) !== true) this.#fetchedBy.set(id, 'unknown')
+      })
+    )
   }
 
   /** @returns null unless this node leads */
-  async #tableFor (member: NodeId): Promise<string | null> {
+  async #tableFor(member: NodeId): Promise<string | null> {
     const { kernel, net } = this.#options
     if (kernel.leadsFrom === 0) return null
     const peer = this.#checks.has(member) ? undefined : net.peers().find(({ id }) => id === member)
@@ -120,7 +134,7 @@ export class NatDiscovery {
   }
 
   /** Check a member if that is due. A leader that is behind NAT itself cannot tell how others see its neighbours. */
-  #check ({ id, remoteAddress }: PeerStatus): Promise<void> | undefined {
+  #check({ id, remoteAddress }: PeerStatus): Promise<void> | undefined {
     const { kernel } = this.#options
     const member = kernel.control.members.get(id)
     const isNeighbour = this.#table.has(id) && this.#table.get(id) === this.#table.get(kernel.self)
@@ -145,10 +159,10 @@ export class NatDiscovery {
    *
    * @returns null if it does not answer
    */
-  async #isBehindNat (id: NodeId, observed: string, advertised: readonly string[]): Promise<boolean | null> {
+  async #isBehindNat(id: NodeId, observed: string, advertised: readonly string[]): Promise<boolean | null> {
     try {
       if (!mayBeTranslated(observed, advertised)) return false
-      if (await this.#options.net.findAddressError(id, advertised) === undefined) return false
+      if ((await this.#options.net.findAddressError(id, advertised)) === undefined) return false
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
       return null
@@ -157,7 +171,7 @@ export class NatDiscovery {
     return typeof hasAddress === 'boolean' ? !hasAddress : null
   }
 
-  #record (id: NodeId, router: string | undefined): void {
+  #record(id: NodeId, router: string | undefined): void {
     if (this.#table.get(id) === router) return
     const { kernel, log } = this.#options
     const table = new Map(this.#table)
@@ -169,7 +183,7 @@ export class NatDiscovery {
   }
 
   /** One at a time, so that no older answer replaces a newer one. @returns whether the leader has sent its table */
-  #fetch (leader: NodeId): Promise<boolean> {
+  #fetch(leader: NodeId): Promise<boolean> {
     const fetched = this.#fetching.then(async () => {
       if (!knowsCall(this.#options.kernel.control, leader, 'nat-table')) return false
       const text = await this.#ask(leader, 'nat-table', null)
@@ -183,32 +197,39 @@ export class NatDiscovery {
   }
 
   /** @returns null without an answer; a later run asks again */
-  async #ask<Name extends CallName> (to: NodeId, name: Name, input: CallInput<Name>): Promise<Output<Name> | null> {
+  async #ask<Name extends CallName>(to: NodeId, name: Name, input: CallInput<Name>): Promise<Output<Name> | null> {
     return await this.#options.calls.ask(to, name, input, AbortSignal.timeout(CALL_MS)).catch(() => null)
   }
 
-  #store (table: NatTable): void {
+  #store(table: NatTable): void {
     if (this.#isStopped) return
     this.#use(table)
     try {
       this.#options.directory.writeFile(FILE, `${this.#text}\n`)
-    } catch { /* The disk is full. After a restart the node fetches the table again. */ }
+    } catch {
+      /* The disk is full. After a restart the node fetches the table again. */
+    }
   }
 
-  #use (table: NatTable): void {
+  #use(table: NatTable): void {
     this.#table = table
     this.#text = encodeNatTable(table)
     this.#updateNet()
   }
 
-  #updateNet (): void {
-    const { kernel: { self, control }, net } = this.#options
+  #updateNet(): void {
+    const {
+      kernel: { self, control },
+      net
+    } = this.#options
     net.setBehindNat(hiddenNodes(this.#table, self, control.voters))
   }
 }
 
-function readTable (path: string): NatTable {
+function readTable(path: string): NatTable {
   try {
     return decodeNatTable(readFileSync(path, 'utf8'))
-  } catch { return NO_NAT } // Most clusters have no such file.
+  } catch {
+    return NO_NAT
+  } // Most clusters have no such file.
 }

@@ -12,16 +12,22 @@ export const NO_NAT: NatTable = new Map()
 export const encodeNatTable = (table: NatTable): string => JSON.stringify(Object.fromEntries([...table].sort()))
 
 /** Roles give these addresses to other programs, so whatever is no IP address is left out. */
-export function decodeNatTable (text: string): NatTable {
+export function decodeNatTable(text: string): NatTable {
   try {
-    return new Map(Object.entries(Object(JSON.parse(text))).filter((row): row is [NodeId, string] =>
-      isNodeId(row[0]) && typeof row[1] === 'string' && ipFamily(row[1]) !== 0))
-  } catch { return NO_NAT }
+    return new Map(
+      Object.entries(Object(JSON.parse(text))).filter(
+        (row): row is [NodeId, string] => isNodeId(row[0]) && typeof row[1] === 'string' && ipFamily(row[1]) !== 0
+      )
+    )
+  } catch {
+    return NO_NAT
+  }
 }
 
 /** Whether a connection from this host may have passed NAT. For most members it has not, and nothing is checked. */
 export const mayBeTranslated = (observed: string, advertised: readonly string[]): boolean =>
-  ipFamily(observed) !== 0 && !isLoopback(observed) &&
+  ipFamily(observed) !== 0 &&
+  !isLoopback(observed) &&
   advertised.every(address => splitAddress(address).host !== observed)
 
 /**

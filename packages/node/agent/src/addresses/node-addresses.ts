@@ -34,9 +34,12 @@ export const ownAddresses = (): readonly string[] =>
  *
  * @param known - the addresses that other nodes know
  */
-export async function chooseAddresses (
-  { listen, advertise }: Pick<Settings, 'listen' | 'advertise'>, known: readonly string[],
-  network: HostNetwork = readHostNetwork(), resolve: Resolve = resolveHost, surroundings: Surroundings = {}
+export async function chooseAddresses(
+  { listen, advertise }: Pick<Settings, 'listen' | 'advertise'>,
+  known: readonly string[],
+  network: HostNetwork = readHostNetwork(),
+  resolve: Resolve = resolveHost,
+  surroundings: Surroundings = {}
 ): Promise<NodeAddresses> {
   const reached = (families: readonly string[] = ['IPv4', 'IPv6']): string => {
     const choice = { ...surroundings, before: externalIps(known, families), mayBeForeign: advertise !== null, families }
@@ -54,15 +57,17 @@ export async function chooseAddresses (
   }
   const external = usable.filter(address => !isLoopback(splitAddress(address).host))
   return {
-    listen: [...new Set(bound)], advertise: advertise ?? [...new Set(external.length > 0 ? external : usable)]
+    listen: [...new Set(bound)],
+    advertise: advertise ?? [...new Set(external.length > 0 ? external : usable)]
   }
 }
 
-const externalIps = (addresses: readonly string[], families: readonly string[]): readonly string[] => addresses
-  .map(address => splitAddress(address).host)
-  .filter(host => !isLoopback(host) && !isWildcard(host) && families.includes(`IPv${isIP(host)}`))
+const externalIps = (addresses: readonly string[], families: readonly string[]): readonly string[] =>
+  addresses
+    .map(address => splitAddress(address).host)
+    .filter(host => !isLoopback(host) && !isWildcard(host) && families.includes(`IPv${isIP(host)}`))
 
-export async function resolveHost (host: string): Promise<readonly string[]> {
+export async function resolveHost(host: string): Promise<readonly string[]> {
   const found = await lookup(host, { all: true }).catch(() => [])
   return found.length === 0 ? [host] : [...new Set(found.map(({ address }) => address))]
 }

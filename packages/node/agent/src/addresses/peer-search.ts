@@ -28,10 +28,12 @@ export class PeerSearch {
   readonly #found = new Map<string, NodeId>()
   #isBusy = false
 
-  constructor (options: PeerSearchOptions) { this.#options = options }
+  constructor(options: PeerSearchOptions) {
+    this.#options = options
+  }
 
   /** Try all addresses once, unless there is a leader or the last try still runs. */
-  async run (): Promise<void> {
+  async run(): Promise<void> {
     const { kernel, directory, log } = this.#options
     if (isCaughtUp(kernel)) return this.#endVouching()
     if (this.#isBusy || kernel.phase !== 'member' || clusterStatus(kernel).leader !== null) return
@@ -47,7 +49,7 @@ export class PeerSearch {
     }
   }
 
-  #endVouching (): void {
+  #endVouching(): void {
     const { directory } = this.#options
     try {
       const settings = parseJson(decodeText(readFileSync(join(directory.path, 'agent.json')))) as { start: object }
@@ -59,7 +61,7 @@ export class PeerSearch {
     }
   }
 
-  async #try (address: string, isVouched: boolean): Promise<void> {
+  async #try(address: string, isVouched: boolean): Promise<void> {
     const { net, runtime, log } = this.#options
     const before = this.#found.get(address)
     const isConnected = net.peers().some(({ id, connected }) => connected && id === before)

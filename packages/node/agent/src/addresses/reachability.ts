@@ -25,16 +25,18 @@ export class ReachabilityCheck {
   #nextAt = 0
   #turn = 0
 
-  constructor (kernel: Readonly<Kernel>, net: Net) {
+  constructor(kernel: Readonly<Kernel>, net: Net) {
     this.#kernel = kernel
     this.#net = net
   }
 
   /** Why other nodes do not reach this one; undefined if they do, or if that is not known. */
-  get error (): string | undefined { return this.#error }
+  get error(): string | undefined {
+    return this.#error
+  }
 
   /** Ask the next peer, if it is time. */
-  async run (): Promise<void> {
+  async run(): Promise<void> {
     const kernel = this.#kernel
     const net = this.#net
     const addresses = kernel.listen
@@ -58,28 +60,41 @@ export class ReachabilityCheck {
 }
 
 const questionOf = ({ self: id, name, version, listen, control }: Readonly<Kernel>): PreflightMessage => ({
-  type: 'look', cluster: control.cluster?.id ?? '' as ClusterId, voter: false, token: null, confirm: true,
+  type: 'look',
+  cluster: control.cluster?.id ?? ('' as ClusterId),
+  voter: false,
+  token: null,
+  confirm: true,
   claim: { id, name, addresses: listen, version }
 })
 
 /** @returns a function that dials the addresses that the node claims */
-export const dialBack = (
-  net: Pick<Net, 'peers' | 'findAddressError'>, from: NodeId, remoteAddress: string
-) => async (addresses: readonly string[]): Promise<AddressConfirmation> => {
-  const remote = splitAddress(remoteAddress).host
-  const isMember = net.peers().some(({ id, admitted }) => admitted && id === from)
-  if (!isMember && !await areOfHost(addresses, remote))
-    return { result: 'unchecked', reason: `the request came from ${remote}, and only that host is dialled` }
-  const reason = await net.findAddressError(from, addresses)
-  return reason === undefined ? { result: 'reached', reason: '' } : { result: 'unreached', reason }
-}
+export const dialBack =
+  (net: Pick<Net, 'peers' | 'findAddressError'>, from: NodeId, remoteAddress: string) =>
+  async (addresses: readonly string[]): Promise<AddressConfirmation> => {
+    const remote = splitAddress(remoteAddress).host
+    const isMember = net.peers().some(({ id, admitted }) => admitted && id === from)
+    if (!isMember && !(await areOfHost(addresses, remote)))
+      return { result: 'unchecked', reason: `the request came from ${remote}, and only that host is dialled` }
+    const reason = await net.findAddressError(from, addresses)
+    return reason === undefined ? { result: 'reached', reason: '' } : { result: 'unreached', reason }
+  }
 
 /** Whether all addresses belong to a host. A request from this machine may name any of its addresses. */
-async function areOfHost (addresses: readonly string[], host: string): Promise<boolean> {
+async function areOfHost(addresses: readonly string[], host: string): Promise<boolean> {
   const own = ownAddresses()
   const isLocal = own.includes(host) || host.startsWith('127.')
-  const found = await Promise.all(addresses.map(address =>
-    lookup(splitAddress(address).host, { all: true }).catch(() => [])))
-  return found.length > 0 && found.every(resolved => resolved.length > 0 && resolved.every(({ address }) =>
-    address === host || (isLocal && (own.includes(address) || address.startsWith('127.')))))
+  const found = await Promise.all(
+    addresses.map(address => lookup(splitAddress(address).host, { all: true }).catch(() => []))
+  )
+  return (
+    found.length > 0 &&
+    found.every(
+      resolved =>
+        resolved.length > 0 &&
+        resolved.every(
+          ({ address }) => address === host || (isLocal && (own.includes(address) || address.startsWith('127.')))
+        )
+    )
+  )
 }

@@ -16,8 +16,14 @@ import type { Log } from '../os/logging.ts'
 import { isRootActor } from './actors.ts'
 
 export interface AuditRecord {
-  readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'role-restarted' | 'secret-used' | 'secret-refused' |
-    'debug-changed'
+  readonly event:
+    | 'call-refused'
+    | 'role-asked'
+    | 'role-refused'
+    | 'role-restarted'
+    | 'secret-used'
+    | 'secret-refused'
+    | 'debug-changed'
   /** `person:ann`, `role:dns`, or `nobody` for a caller without a valid token. */
   readonly actor: string
   /** The node or address that asked. */
@@ -57,7 +63,9 @@ const budgetOf = ({ actor, from }: Pick<AuditRecord, 'actor' | 'from'>): string 
 export type Audit = Pick<AuditLog, 'admit' | 'record'>
 
 /** The last of some refusals, with the number of the others. */
-interface OmittedRecord extends AuditRecord { readonly omittedBefore: number }
+interface OmittedRecord extends AuditRecord {
+  readonly omittedBefore: number
+}
 
 export class AuditLog {
   readonly #path: string
@@ -73,8 +81,8 @@ export class AuditLog {
   #writing: Promise<void> | null = null
   #isBroken = false
 
-  constructor (
-    directory: { file (name: string): string },
+  constructor(
+    directory: { file(name: string): string },
     log: Pick<Log, 'warn'>,
     syslog: Pick<Syslog, 'write' | 'close'> = new Syslog(log)
   ) {
@@ -84,14 +92,14 @@ export class AuditLog {
   }
 
   /** Call this before an act that may be recorded. Root is always admitted. @throws {HivemindError} HIVE_BUSY */
-  admit (caller: Pick<AuditRecord, 'actor' | 'from'>): void {
+  admit(caller: Pick<AuditRecord, 'actor' | 'from'>): void {
     if (isRootActor(caller.actor) || this.#acts.allows(budgetOf(caller), performance.now())) return
     const { burst, perSecond } = RATES.acts
     const message = `${caller.actor} has used up its ${burst} records in the audit log, and gets ${perSecond} more a second`
     throw new HivemindError({ ...errorFromCode('HIVE_BUSY', message), hint: 'Try again in a moment, at a lower rate.' })
   }
 
-  record (record: AuditRecord): void {
+  record(record: AuditRecord): void {
     const [budget, nowMs] = [budgetOf(record), performance.now()]
     if (record.code === undefined) this.#acts.charge(budget, nowMs, this.#append(record))
     else if (!this.#refusals.allows(budget, nowMs)) this.#omit(budget, record)
@@ -100,26 +108,26 @@ export class AuditLog {
   }
 
   /** Resolves when all records are in the file. */
-  async close (): Promise<void> {
+  async close(): Promise<void> {
     this.#appendOmitted()
     this.#syslog.close()
     await this.#writing
   }
 
-  #omit (budget: string | null, record: AuditRecord): void {
+  #omit(budget: string | null, record: AuditRecord): void {
     if (this.#omitted.size === 0) this.#omittedTimer = setTimeout(() => this.#appendOmitted(), OMITTED_MS).unref()
     const last = this.#omitted.get(budget)
     this.#omitted.set(budget, { ...record, omittedBefore: last === undefined ? 0 : last.omittedBefore + 1 })
   }
 
-  #appendOmitted (): void {
+  #appendOmitted(): void {
     clearTimeout(this.#omittedTimer)
     for (const record of this.#omitted.values()) this.#append(record)
     this.#omitted.clear()
   }
 
   /** @returns as how many records it counts */
-  #append (record: AuditRecord): number {
+  #append(record: AuditRecord): number {
     const text = JSON.stringify({ at: new Date().toISOString(), ...record })
     this.#lines.push(`${text}\n`)
     this.#syslog.write(text)
@@ -127,7 +135,7 @@ export class AuditLog {
     return Math.ceil(Buffer.byteLength(text) / RECORD_BYTES)
   }
 
-  async #write (): Promise<void> {
+  async #write(): Promise<void> {
     await null // Records of one event loop turn are written together.
     while (this.#lines.length > 0) {
       const text = this.#lines.splice(0).join('')
@@ -143,8 +151,11 @@ export class AuditLog {
     this.#writing = null
   }
 
-  async #rotate (): Promise<void> {
-    const size = await stat(this.#path).then(found => found.size, () => 0)
+  async #rotate(): Promise<void> {
+    const size = await stat(this.#path).then(
+      found => found.size,
+      () => 0
+    )
     if (size < FILE_BYTES_MAX) return
     await rm(`${this.#path}.${FILES - 1}`, { force: true })
     for (let older = FILES - 2; older >= 0; older--) {
@@ -173,12 +184,12 @@ export class Syslog {
   #notBefore = 0
   #isBroken = false
 
-  constructor (log: Pick<Log, 'warn'>, socket = SOCKET) {
+  constructor(log: Pick<Log, 'warn'>, socket = SOCKET) {
     this.#log = log
     this.#socket = socket
   }
 
-  write (line: string): void {
+  write(line: string): void {
     if (this.#logger === null && performance.now() < this.#notBefore) return
     this.#logger ??= this.#start()
     const { stdin } = this.#logger
@@ -188,25 +199,29 @@ export class Syslog {
     this.#idle = setTimeout(() => this.close(), IDLE_MS).unref()
   }
 
-  close (): void {
+  close(): void {
     clearTimeout(this.#idle)
     this.#logger?.stdin?.end()
     this.#logger = null
   }
 
-  #start (): ChildProcess {
+  #start(): ChildProcess {
     const words = ['--tag', 'hivemind', '--priority', 'authpriv.notice', '--size', '64KiB', '--socket-errors=on']
     const logger = spawn('logger', [...words, '--socket', this.#socket], { stdio: ['pipe', 'ignore', 'pipe'] })
     let problem = ''
-    logger.stderr.on('data', chunk => { problem = `${problem}${String(chunk)}`.slice(0, 500) })
+    logger.stderr.on('data', chunk => {
+      problem = `${problem}${String(chunk)}`.slice(0, 500)
+    })
     logger.stdin.on('error', () => {}) // It has ended, which is reported below.
     logger.once('error', error => this.#failed(logger, error.message))
-    logger.once('close', code => { if (code !== 0) this.#failed(logger, problem.trim()) })
+    logger.once('close', code => {
+      if (code !== 0) this.#failed(logger, problem.trim())
+    })
     logger.unref()
     return logger
   }
 
-  #failed (logger: ChildProcess, problem: string): void {
+  #failed(logger: ChildProcess, problem: string): void {
     if (this.#logger === logger) this.#logger = null
     this.#notBefore = performance.now() + RETRY_MS
     if (!this.#isBroken) this.#log.warn({ problem }, 'audit records do not reach syslog; they are in audit.log')

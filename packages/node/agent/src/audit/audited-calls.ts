@@ -3,7 +3,10 @@ import { authorAt, callerIn } from './actors.ts'
 import type { AuditRecord } from './audit-log.ts'
 
 /** @param node - the name of the caller's node */
-export type CallAudit = (input: Readonly<Record<string, unknown>>, node: string) => {
+export type CallAudit = (
+  input: Readonly<Record<string, unknown>>,
+  node: string
+) => {
   readonly refused: AuditRecord
   /** Absent if a success is not recorded. */
   readonly done?: AuditRecord | undefined
@@ -32,16 +35,22 @@ export const debugChange: CallAudit = ({ change, actor }, node) => {
 }
 
 /** A role works for all callers, so one of them must not be able to get it refused. */
-export const secretUse = (verb: string): CallAudit => ({ role, name = 'all secrets', actor = 'an admin' }, from) => {
-  const who = role === undefined ? String(actor).slice(0, 256) : `role:${role}`
-  const record = { actor: who, from, object: `${verb} ${name}` }
-  return {
-    refused: { event: 'secret-refused', ...record }, done: { event: 'secret-used', ...record },
-    recordsErrors: true, isExempt: role !== undefined
+export const secretUse =
+  (verb: string): CallAudit =>
+  ({ role, name = 'all secrets', actor = 'an admin' }, from) => {
+    const who = role === undefined ? String(actor).slice(0, 256) : `role:${role}`
+    const record = { actor: who, from, object: `${verb} ${name}` }
+    return {
+      refused: { event: 'secret-refused', ...record },
+      done: { event: 'secret-used', ...record },
+      recordsErrors: true,
+      isExempt: role !== undefined
+    }
   }
-}
 
 /** For a call that neither uses a value nor changes who can. */
-export const secretError = (verb: string): CallAudit => (...call) => ({ ...secretUse(verb)(...call), done: undefined })
+export const secretError =
+  (verb: string): CallAudit =>
+  (...call) => ({ ...secretUse(verb)(...call), done: undefined })
 
-const reasonIn = (text: unknown): Pick<AuditRecord, 'reason'> => text ? { reason: String(text).slice(0, 4_000) } : {}
+const reasonIn = (text: unknown): Pick<AuditRecord, 'reason'> => (text ? { reason: String(text).slice(0, 4_000) } : {})

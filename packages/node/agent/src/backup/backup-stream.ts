@@ -14,7 +14,13 @@ import type { ArchiveStore } from '../roles/code/archive-store.ts'
 import { encodeSnapshot } from '../storage/snapshot-store.ts'
 import { VERSION } from '../version.ts'
 import {
-  type BackupDone, type BackupMeta, encodeCode, encodeEntries, entryBytes, jsonBytes, SectionWriter
+  type BackupDone,
+  type BackupMeta,
+  encodeCode,
+  encodeEntries,
+  entryBytes,
+  jsonBytes,
+  SectionWriter
 } from './format.ts'
 
 /** Far below the limit of a section, so that one more entry always fits. */
@@ -25,20 +31,20 @@ export interface BackupSource {
   /** The state after an entry that the log holds. */
   readonly state: ControlSnapshot
   readonly outcomes: OutcomeRecord
-  readonly from: { readonly id: string, readonly name: string }
+  readonly from: { readonly id: string; readonly name: string }
   /** The code of roles on this node. */
   readonly code: ArchiveStore
 }
 
 /** Create a backup in parts of about a megabyte. */
-export async function * createBackup (source: BackupSource): AsyncGenerator<Buffer, void, void> {
+export async function* createBackup(source: BackupSource): AsyncGenerator<Buffer, void, void> {
   const { wal, state, from, code } = source
   const outcomes = source.outcomes.through(state.appliedIndex)
   const writer = new SectionWriter()
   const base = await baseOf(wal)
   yield writer.head()
   // Earlier releases ignore a new field, but would refuse a new section.
-  yield writer.section('META', jsonBytes({ ...await metaOf(wal, state, from, base), outcomes }))
+  yield writer.section('META', jsonBytes({ ...(await metaOf(wal, state, from, base)), outcomes }))
   const stateBytes = await encodeSnapshot(state)
   for (let at = 0; at < stateBytes.length; at += BATCH_BYTES)
     yield writer.section('STAT', stateBytes.subarray(at, at + BATCH_BYTES))
@@ -58,9 +64,9 @@ export async function * createBackup (source: BackupSource): AsyncGenerator<Buff
 }
 
 /** Archives that enabled roles need. A damaged or missing one is left out, and must be sent again after a restore. */
-async function * codeParts (code: ArchiveStore, { roles = [] }: ControlSnapshot): AsyncGenerator<Buffer, void, void> {
+async function* codeParts(code: ArchiveStore, { roles = [] }: ControlSnapshot): AsyncGenerator<Buffer, void, void> {
   for (const sha256 of new Set(roles.flatMap(archivesOf))) {
-    if (!await code.isIntact(sha256)) continue
+    if (!(await code.isIntact(sha256))) continue
     for (let at = 0; at < code.bytesOf(sha256); at += BATCH_BYTES)
       yield encodeCode(sha256, code.read(sha256, at, BATCH_BYTES))
   }
@@ -70,7 +76,7 @@ async function * codeParts (code: ArchiveStore, { roles = [] }: ControlSnapshot)
  * The entry before the kept history. After a compaction its chain hash may be unknown; then the first entry is left
  * out.
  */
-async function baseOf (wal: Wal): Promise<BackupMeta['base'] & { readonly index: Index }> {
+async function baseOf(wal: Wal): Promise<BackupMeta['base'] & { readonly index: Index }> {
   const first = wal.first()
   const { base } = wal.restored
   if (first === 1) return { index: toIndex(0), term: 0, chain: hex(NO_CHAIN) }
@@ -79,7 +85,7 @@ async function baseOf (wal: Wal): Promise<BackupMeta['base'] & { readonly index:
   return { index: first, term: row?.term ?? 0, chain: hex(row?.chain ?? NO_CHAIN) }
 }
 
-async function metaOf (
+async function metaOf(
   wal: Wal,
   state: ControlSnapshot,
   from: BackupSource['from'],
@@ -87,21 +93,30 @@ async function metaOf (
 ): Promise<BackupMeta> {
   const { cluster, epoch, lineage, appliedIndex, appliedTerm, members, eventCount } = state
   return {
-    software: VERSION, createdAt: new Date().toISOString(), from,
-    cluster: { id: cluster?.id ?? '', name: cluster?.name ?? '' }, epoch, lineage, base,
-    index: appliedIndex, term: appliedTerm, chain: await chainAt(wal, appliedIndex), stateHash: state.hash,
-    members: members.length, events: eventCount
+    software: VERSION,
+    createdAt: new Date().toISOString(),
+    from,
+    cluster: { id: cluster?.id ?? '', name: cluster?.name ?? '' },
+    epoch,
+    lineage,
+    base,
+    index: appliedIndex,
+    term: appliedTerm,
+    chain: await chainAt(wal, appliedIndex),
+    stateHash: state.hash,
+    members: members.length,
+    events: eventCount
   }
 }
 
 /** Chain hash through an entry that the log holds. */
-export async function chainAt (wal: Wal, index: Index): Promise<string> {
+export async function chainAt(wal: Wal, index: Index): Promise<string> {
   if (index === wal.restored.base.index) return hex(wal.restored.base.chain)
   const [row] = await wal.read(index, index, 1)
   return hex(row?.chain ?? NO_CHAIN)
 }
 
-async function * entryBatches (wal: Wal, after: Index, through: Index): AsyncGenerator<LogEntry[], void, void> {
+async function* entryBatches(wal: Wal, after: Index, through: Index): AsyncGenerator<LogEntry[], void, void> {
   let batch: LogEntry[] = []
   let bytes = 0
   for await (const row of rowsOf(wal, toIndex(after + 1), through)) {

@@ -23,20 +23,24 @@ const KINDS = ['noop', 'command', 'configuration'] as const
 const ENTRY_HEAD_BYTES = 13
 
 const SECTION_TYPES = ['META', 'STAT', 'HIST', 'CODE', 'DONE'] as const
-export type SectionType = typeof SECTION_TYPES[number]
-export interface Section { readonly type: SectionType, readonly payload: Buffer, readonly sha256: Buffer }
+export type SectionType = (typeof SECTION_TYPES)[number]
+export interface Section {
+  readonly type: SectionType
+  readonly payload: Buffer
+  readonly sha256: Buffer
+}
 
 /** The first section. */
 export interface BackupMeta {
   readonly software: string
   readonly createdAt: string
   /** The node that created it. */
-  readonly from: { readonly id: string, readonly name: string }
-  readonly cluster: { readonly id: string, readonly name: string }
+  readonly from: { readonly id: string; readonly name: string }
+  readonly cluster: { readonly id: string; readonly name: string }
   readonly epoch: number
   readonly lineage: number
   /** The entry before the first one of the history; index 0 when the history is complete. */
-  readonly base: { readonly index: number, readonly term: number, readonly chain: string }
+  readonly base: { readonly index: number; readonly term: number; readonly chain: string }
   /** The last entry. The state is the one after it. */
   readonly index: number
   readonly term: number
@@ -57,13 +61,13 @@ export interface BackupDone {
 export class SectionWriter {
   readonly #all = createHash('sha256')
 
-  head (): Buffer {
+  head(): Buffer {
     const version = Buffer.alloc(4)
     version.writeUInt32LE(FORMAT)
     return Buffer.concat([MAGIC, version])
   }
 
-  section (type: SectionType, payload: Uint8Array): Buffer {
+  section(type: SectionType, payload: Uint8Array): Buffer {
     const head = Buffer.alloc(HEAD_BYTES)
     head.write(type, 0, 'latin1')
     head.writeUInt32LE(payload.length, 4)
@@ -74,20 +78,24 @@ export class SectionWriter {
   }
 
   /** SHA-256 over the hashes of all sections. Nothing can be written after it. */
-  bound (): string { return this.#all.digest('hex') }
+  bound(): string {
+    return this.#all.digest('hex')
+  }
 }
 
 export const jsonBytes = (value: unknown): Buffer => Buffer.from(JSON.stringify(value))
 
 /** Encode consecutive entries as the payload of a HIST section. */
-export function encodeEntries (entries: readonly LogEntry[]): Buffer {
-  return Buffer.concat(entries.flatMap(({ term, kind, payload }) => {
-    const head = Buffer.alloc(ENTRY_HEAD_BYTES)
-    head.writeBigUInt64LE(BigInt(term))
-    head.writeUInt8(KINDS.indexOf(kind), 8)
-    head.writeUInt32LE(payload.length, 9)
-    return [head, payload]
-  }))
+export function encodeEntries(entries: readonly LogEntry[]): Buffer {
+  return Buffer.concat(
+    entries.flatMap(({ term, kind, payload }) => {
+      const head = Buffer.alloc(ENTRY_HEAD_BYTES)
+      head.writeBigUInt64LE(BigInt(term))
+      head.writeUInt8(KINDS.indexOf(kind), 8)
+      head.writeUInt32LE(payload.length, 9)
+      return [head, payload]
+    })
+  )
 }
 
 export const entryBytes = ({ payload }: LogEntry): number => ENTRY_HEAD_BYTES + payload.length
@@ -96,13 +104,15 @@ export const entryBytes = ({ payload }: LogEntry): number => ENTRY_HEAD_BYTES + 
 export const encodeCode = (sha256: string, bytes: Uint8Array): Buffer =>
   Buffer.concat([Buffer.from(sha256, 'hex'), bytes])
 
-export const decodeCode = (payload: Buffer): { readonly sha256: string, readonly bytes: Buffer } =>
-  ({ sha256: payload.toString('hex', 0, HASH_BYTES), bytes: payload.subarray(HASH_BYTES) })
+export const decodeCode = (payload: Buffer): { readonly sha256: string; readonly bytes: Buffer } => ({
+  sha256: payload.toString('hex', 0, HASH_BYTES),
+  bytes: payload.subarray(HASH_BYTES)
+})
 
 /** @throws {HivemindError} HIVE_BACKUP_DAMAGED */
-export function decodeEntries (payload: Buffer, after: number): LogEntry[] {
+export function decodeEntries(payload: Buffer, after: number): LogEntry[] {
   const entries: LogEntry[] = []
-  for (let at = 0; at < payload.length;) {
+  for (let at = 0; at < payload.length; ) {
     if (at + ENTRY_HEAD_BYTES > payload.length) throw damaged('an entry is truncated')
     const term = payload.readBigUInt64LE(at)
     const kind = KINDS[payload.readUInt8(at + 8)]
@@ -127,7 +137,7 @@ export function decodeEntries (payload: Buffer, after: number): LogEntry[] {
  *
  * @throws {HivemindError} HIVE_BACKUP_FORMAT, HIVE_BACKUP_DAMAGED
  */
-export async function * sectionsOf (source: AsyncIterable<Uint8Array>): AsyncGenerator<Section, void, void> {
+export async function* sectionsOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Section, void, void> {
   const bytes = new ByteReader(source)
   const head = await bytes.take(MAGIC.length + 4)
   if (head === null || !head.subarray(0, MAGIC.length).equals(MAGIC))
@@ -143,12 +153,12 @@ export async function * sectionsOf (source: AsyncIterable<Uint8Array>): AsyncGen
     const section = await sectionAfter(start, bytes)
     yield section
     if (section.type !== 'DONE') continue
-    if (await bytes.take(1) !== null) throw damaged('there are bytes after the last section')
+    if ((await bytes.take(1)) !== null) throw damaged('there are bytes after the last section')
     return
   }
 }
 
-async function sectionAfter (start: Buffer, bytes: ByteReader): Promise<Section> {
+async function sectionAfter(start: Buffer, bytes: ByteReader): Promise<Section> {
   const type = start.toString('latin1', 0, 4) as SectionType
   if (!SECTION_TYPES.includes(type)) throw damaged('a section has an unknown name')
   const length = start.readUInt32LE(4)
@@ -168,10 +178,12 @@ class ByteReader {
   #buffered: Buffer[] = []
   #length = 0
 
-  constructor (source: AsyncIterable<Uint8Array>) { this.#source = source[Symbol.asyncIterator]() }
+  constructor(source: AsyncIterable<Uint8Array>) {
+    this.#source = source[Symbol.asyncIterator]()
+  }
 
   /** @returns exactly `count` bytes, or null at the end of the stream. @throws when it ends in between */
-  async take (count: number): Promise<Buffer | null> {
+  async take(count: number): Promise<Buffer | null> {
     while (this.#length < count) {
       const next = await this.#source.next()
       if (next.done === true) {

@@ -7,7 +7,14 @@
 import { randomBytes } from 'node:crypto'
 import { HivemindError, type NodeId, index as toIndex, type WallMs } from '@hivemind/base'
 import {
-  type Control, type EntryBodies, type Envelope, exportState, importState, mayRunOn, type Role, step
+  type Control,
+  type EntryBodies,
+  type Envelope,
+  exportState,
+  importState,
+  mayRunOn,
+  type Role,
+  step
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
@@ -21,7 +28,7 @@ export interface RestoredWork {
    * Roles that were enabled for nodes by name. `namesAll` is true if the cluster had several nodes, and the role named
    * all of them.
    */
-  readonly namingNodes: ReadonlyArray<{ readonly role: string, readonly namesAll: boolean }>
+  readonly namingNodes: ReadonlyArray<{ readonly role: string; readonly namesAll: boolean }>
   /** Jobs that are not paused. */
   readonly jobs: readonly string[]
 }
@@ -32,7 +39,8 @@ export const restoredWork = ({ roles, jobs, members }: Control, node: NodeId): R
   namingNodes: [...roles.values()]
     .filter(role => role.selector === undefined && role.members.some(id => members.has(id)))
     .map(role => ({
-      role: role.id, namesAll: members.size > 1 && [...members.values()].every(member => mayRunOn(role, member))
+      role: role.id,
+      namesAll: members.size > 1 && [...members.values()].every(member => mayRunOn(role, member))
     })),
   jobs: [...jobs.values()].filter(({ paused }) => !paused).map(({ id }) => id)
 })
@@ -44,18 +52,22 @@ export const restoredWork = ({ roles, jobs, members }: Control, node: NodeId): R
  * @param control - the state after the whole log; it is not changed
  * @returns the state after the new entries
  */
-export async function pauseWork (
-  wal: Wal, control: Control, { roles, jobs }: RestoredWork,
-  given: { readonly reason: string, readonly actor: string, readonly at: WallMs }
+export async function pauseWork(
+  wal: Wal,
+  control: Control,
+  { roles, jobs }: RestoredWork,
+  given: { readonly reason: string; readonly actor: string; readonly at: WallMs }
 ): Promise<Control> {
   const after = importState(exportState(control))
   if ('code' in after) throw new HivemindError(after)
   const [member] = control.members.keys()
   const envelopes = [
-    ...member === undefined ? [] : roles.flatMap(id => {
-      const role = control.roles.get(id)
-      return role === undefined ? [] : [envelopeOf('role-enabled', limitedTo(role, [member]), given)]
-    }),
+    ...(member === undefined
+      ? []
+      : roles.flatMap(id => {
+          const role = control.roles.get(id)
+          return role === undefined ? [] : [envelopeOf('role-enabled', limitedTo(role, [member]), given)]
+        })),
     ...jobs.map(id => envelopeOf('cron-paused', { id, paused: true }, given))
   ]
   const term = control.appliedTerm
@@ -69,7 +81,7 @@ export async function pauseWork (
   return after
 }
 
-function limitedTo (role: Role, members: Role['members']): EntryBodies['role-enabled'] {
+function limitedTo(role: Role, members: Role['members']): EntryBodies['role-enabled'] {
   const {
     id,
     revision,
@@ -83,8 +95,10 @@ function limitedTo (role: Role, members: Role['members']): EntryBodies['role-ena
   return { ...rest, role: id, from: revision, members }
 }
 
-function envelopeOf<Type extends 'role-enabled' | 'cron-paused'> (
-  type: Type, body: EntryBodies[Type], { reason, actor, at }: Parameters<typeof pauseWork>[3]
+function envelopeOf<Type extends 'role-enabled' | 'cron-paused'>(
+  type: Type,
+  body: EntryBodies[Type],
+  { reason, actor, at }: Parameters<typeof pauseWork>[3]
 ): Envelope {
   const txid = randomBytes(8).toString('hex')
   return { version: 1, txid, actor, cause: '', reason, trace: '', at, session: '', sequence: 0, type, body }

@@ -10,7 +10,14 @@ import { hash } from 'node:crypto'
 import { chmodSync, createReadStream, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import {
-  decodeText, fingerprint, fingerprintText, HivemindError, type NodeId, parseJson, index as toIndex, term as toTerm,
+  decodeText,
+  fingerprint,
+  fingerprintText,
+  HivemindError,
+  type NodeId,
+  parseJson,
+  index as toIndex,
+  term as toTerm,
   wallMs
 } from '@hivemind/base'
 import { type Control, type ControlSnapshot, importState, nextLineage } from '@hivemind/control'
@@ -24,7 +31,10 @@ import { OutcomeRecord } from '../history/outcome-record.ts'
 import { OutcomeStore } from '../history/outcome-store.ts'
 import { CODE_DIRECTORY } from '../processes/account.ts'
 import {
-  accessRevocations, type ForcedEntry, forceConfiguration, tasksToCancel
+  accessRevocations,
+  type ForcedEntry,
+  forceConfiguration,
+  tasksToCancel
 } from '../recovery/forced-configuration.ts'
 import { ArchiveStore } from '../roles/code/archive-store.ts'
 import { type RestoredSecrets, restoreSecrets } from '../secrets/keyring.ts'
@@ -52,7 +62,7 @@ export interface RestoreChoices {
 export interface Restored {
   readonly id: NodeId
   readonly dataDir: string
-  readonly cluster: { readonly id: string, readonly name: string }
+  readonly cluster: { readonly id: string; readonly name: string }
   /** The last entry of the restored history, and the state after it. */
   readonly index: number
   readonly chain: string
@@ -72,34 +82,44 @@ const EXPORT_BYTES_MAX = 512 * 1024 * 1024
 /**
  * @throws {HivemindError} HIVE_BACKUP_TARGET, HIVE_BACKUP_FORMAT, HIVE_BACKUP_DAMAGED: the target is as it was
  */
-export async function restoreBackup (
-  file: string, choices: RestoreChoices, progress: (step: string) => void
+export async function restoreBackup(
+  file: string,
+  choices: RestoreChoices,
+  progress: (step: string) => void
 ): Promise<Restored> {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true)
     throw new HivemindError(errorOf('HIVE_BACKUP_FORMAT', `${file} is not a file`))
   return await buildDirectory(choices, async (wal, db, code) => {
     const archives = new Set<string>()
     let meta: BackupMeta | null = null
-    let held: { bytes: Buffer, control: Control } | null = null
+    let held: { bytes: Buffer; control: Control } | null = null
     let outcomes = new OutcomeRecord()
-    const { done } = await checkBackup(createReadStream(file), {
-      meta: async found => {
-        meta = found
-        const { index, term, chain } = found.base
-        const point = { index: toIndex(index), term: toTerm(term), chain: Buffer.from(chain, 'hex') }
-        if (index > 0) await wal.startAt(point)
+    const { done } = await checkBackup(
+      createReadStream(file),
+      {
+        meta: async found => {
+          meta = found
+          const { index, term, chain } = found.base
+          const point = { index: toIndex(index), term: toTerm(term), chain: Buffer.from(chain, 'hex') }
+          if (index > 0) await wal.startAt(point)
+        },
+        entries: rows => append(wal, rows),
+        state: async (bytes, _snapshot, control) => {
+          held = { bytes, control }
+        },
+        outcomes: record => {
+          outcomes = record
+        },
+        code: (sha256, bytes) => {
+          archives.add(sha256)
+          code.append(sha256, code.received(sha256), bytes)
+        }
       },
-      entries: rows => append(wal, rows),
-      state: async (bytes, _snapshot, control) => { held = { bytes, control } },
-      outcomes: record => { outcomes = record },
-      code: (sha256, bytes) => {
-        archives.add(sha256)
-        code.append(sha256, code.received(sha256), bytes)
-      }
-    }, progress)
+      progress
+    )
     for (const sha256 of archives) await code.complete(sha256)
     const { chain, cluster } = meta as unknown as BackupMeta
-    const { bytes, control } = held as unknown as { readonly bytes: Buffer, readonly control: Control }
+    const { bytes, control } = held as unknown as { readonly bytes: Buffer; readonly control: Control }
     await new OutcomeStore({ db, wal }, outcomes, control.appliedIndex).save()
     await db.saveSnapshot({ index: control.appliedIndex, term: control.appliedTerm, bytes })
     return { control, chain, cluster, entries: done.entries }
@@ -107,7 +127,7 @@ export async function restoreBackup (
 }
 
 /** @throws {HivemindError} HIVE_BACKUP_TARGET, HIVE_BACKUP_DAMAGED: the target is as it was */
-export async function restoreState (file: string, choices: RestoreChoices): Promise<Restored> {
+export async function restoreState(file: string, choices: RestoreChoices): Promise<Restored> {
   const { chain, state } = readExport(file)
   return await buildDirectory(choices, async (wal, db) => {
     const control = importState(state)
@@ -123,15 +143,13 @@ export async function restoreState (file: string, choices: RestoreChoices): Prom
 interface Built {
   readonly control: Control
   readonly chain: string
-  readonly cluster: { readonly id: string, readonly name: string }
+  readonly cluster: { readonly id: string; readonly name: string }
   readonly entries: number
 }
 type Build = (wal: Wal, db: Db, code: ArchiveStore) => Promise<Built>
 
 /** Build a temporary directory, write the forced configuration, and move the files into place. */
-async function buildDirectory (
-  choices: RestoreChoices, build: Build
-): Promise<Restored> {
+async function buildDirectory(choices: RestoreChoices, build: Build): Promise<Restored> {
   const target = openRestoreTarget(choices.dataDir)
   try {
     const restored = await buildIn(new DataDirectory(target.temporary), target.path, choices, build)
@@ -142,7 +160,7 @@ async function buildDirectory (
   }
 }
 
-async function buildIn (
+async function buildIn(
   directory: DataDirectory,
   target: string,
   { name, listen, advertise, reason, actor, recoveryKey, paused = false }: RestoreChoices,
@@ -170,13 +188,25 @@ async function buildIn (
       term: toTerm(control.appliedTerm + 1),
       revocations: accessRevocations(now), // The entry of a restore drops the join tokens itself.
       cancelledTasks: tasksToCancel(now),
-      reason, actor, at
+      reason,
+      actor,
+      at
     })
     const settings = { name, listen, advertise, start: { type: 'init', cluster: cluster.name } }
     directory.writeFile(SETTINGS, `${JSON.stringify(settings, null, 2)}\n`)
     return {
-      id, dataDir: target, cluster, index: control.appliedIndex, chain, stateHash: fingerprintText(control.hash),
-      entries, lost: lost.length, work, paused, secrets, written
+      id,
+      dataDir: target,
+      cluster,
+      index: control.appliedIndex,
+      chain,
+      stateHash: fingerprintText(control.hash),
+      entries,
+      lost: lost.length,
+      work,
+      paused,
+      secrets,
+      written
     }
   } finally {
     await wal.close()
@@ -186,16 +216,20 @@ async function buildIn (
 
 const codeIn = (directory: DataDirectory): ArchiveStore => new ArchiveStore(directory.file(CODE_DIRECTORY))
 
-async function append (wal: Wal, rows: readonly StoredEntry[]): Promise<void> {
+async function append(wal: Wal, rows: readonly StoredEntry[]): Promise<void> {
   const last = rows.at(-1)
   if (last === undefined) return
   // Payloads are copied, since the reader reuses the memory of the section.
-  const entries = rows.map(({ index, term, kind, payload }) =>
-    ({ index, term, kind, payload: Uint8Array.from(payload) }))
+  const entries = rows.map(({ index, term, kind, payload }) => ({
+    index,
+    term,
+    kind,
+    payload: Uint8Array.from(payload)
+  }))
   await wal.append({ hard: null, truncateFrom: null, entries, commit: last.index })
 }
 
-function readExport (file: string): { readonly chain: string, readonly state: ControlSnapshot } {
+function readExport(file: string): { readonly chain: string; readonly state: ControlSnapshot } {
   const found = statSync(file, { throwIfNoEntry: false })
   if (found === undefined || found.size > EXPORT_BYTES_MAX)
     throw wrongFormat(`${file} ${found === undefined ? 'does not exist' : `has ${found.size} bytes`}`)
@@ -205,7 +239,7 @@ function readExport (file: string): { readonly chain: string, readonly state: Co
   } catch (cause) {
     throw wrongFormat(`${file} is not JSON: ${(cause as Error).message}`, cause)
   }
-  const { kind, item } = Object(parsed) as { readonly kind?: unknown, readonly item?: unknown }
+  const { kind, item } = Object(parsed) as { readonly kind?: unknown; readonly item?: unknown }
   const { chain, state } = Object(kind === 'State' ? item : parsed) as Partial<Record<'chain' | 'state', unknown>>
   if (typeof chain !== 'string' || !/^[0-9a-f]{64}$/.test(chain) || typeof state !== 'object' || state === null)
     throw wrongFormat(`${file} is not an exported state: its chain or its state is missing`)
@@ -239,7 +273,7 @@ export interface RestoreTarget {
 }
 
 /** @throws {HivemindError} HIVE_BACKUP_TARGET: nothing changed */
-export function openRestoreTarget (dataDir: string): RestoreTarget {
+export function openRestoreTarget(dataDir: string): RestoreTarget {
   const path = resolve(dataDir)
   const exists = isFreeDirectory(path)
   // A mount point cannot be replaced, and a new directory does not have its file system beside it.
@@ -252,22 +286,22 @@ export function openRestoreTarget (dataDir: string): RestoreTarget {
   } catch (cause) {
     throw targetError(`cannot create files in ${exists ? path : dirname(path)}: ${(cause as Error).message}`, cause)
   }
-  const finish = (): void => exists ? moveFiles(temporary, path) : renameDurably(temporary, path)
+  const finish = (): void => (exists ? moveFiles(temporary, path) : renameDurably(temporary, path))
   return { path, temporary, finish, discard }
 }
 
 /** @returns false if there is nothing at the path */
-function isFreeDirectory (path: string): boolean {
+function isFreeDirectory(path: string): boolean {
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return false
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw targetError(`${path} is not a directory`)
   const names = readdirSync(path)
   const wasUsed = names.some(name => KEPT.includes(name))
-  const found = names.find(name => wasUsed ? TAKEN.includes(name) : !IGNORED.test(name))
+  const found = names.find(name => (wasUsed ? TAKEN.includes(name) : !IGNORED.test(name)))
   if (found !== undefined) throw targetError(`${path} is not empty: it contains ${found}`)
   return true
 }
 
-function moveFiles (from: string, to: string): void {
+function moveFiles(from: string, to: string): void {
   const names = readdirSync(from).sort((one, other) => Number(one === SETTINGS) - Number(other === SETTINGS))
   const moved: string[] = []
   try {

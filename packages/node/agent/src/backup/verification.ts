@@ -13,7 +13,13 @@ import { decodeState, entryOf } from '@hivemind/wire'
 import { OutcomeRecord, type Outcomes, readOutcomes } from '../history/outcome-record.ts'
 import { applyRow } from '../recovery/survivor.ts'
 import {
-  type BackupDone, type BackupMeta, damaged, decodeCode, decodeEntries, type Section, sectionsOf
+  type BackupDone,
+  type BackupMeta,
+  damaged,
+  decodeCode,
+  decodeEntries,
+  type Section,
+  sectionsOf
 } from './format.ts'
 
 export interface CheckedBackup {
@@ -36,12 +42,19 @@ export interface BackupReader {
   readonly code: (sha256: string, bytes: Buffer) => void
 }
 
-export const DISCARD: BackupReader =
-  { meta: async () => {}, entries: async () => {}, state: async () => {}, outcomes: () => {}, code: () => {} }
+export const DISCARD: BackupReader = {
+  meta: async () => {},
+  entries: async () => {},
+  state: async () => {},
+  outcomes: () => {},
+  code: () => {}
+}
 
 /** @throws {HivemindError} HIVE_BACKUP_FORMAT, HIVE_BACKUP_DAMAGED */
-export async function checkBackup (
-  source: AsyncIterable<Uint8Array>, reader: BackupReader, progress: (step: string) => void = () => {}
+export async function checkBackup(
+  source: AsyncIterable<Uint8Array>,
+  reader: BackupReader,
+  progress: (step: string) => void = () => {}
 ): Promise<CheckedBackup> {
   const checking = new BackupVerifier(reader, progress)
   for await (const section of sectionsOf(source)) await checking.take(section)
@@ -66,16 +79,19 @@ class BackupVerifier {
   #replay: Control | null = null
   #outcomes = new OutcomeRecord()
 
-  constructor (reader: BackupReader, progress: (step: string) => void) {
+  constructor(reader: BackupReader, progress: (step: string) => void) {
     this.#reader = reader
     this.#progress = progress
   }
 
-  async take (section: Section): Promise<void> {
+  async take(section: Section): Promise<void> {
     const { type, payload, sha256 } = section
     if ((type === 'META') !== (this.#meta === null)) throw damaged(`section ${type} is in the wrong place`)
     this.#bytes += payload.length + 40
-    if (type === 'DONE') { this.#done = parseDone(payload, this.#all.digest('hex')); return }
+    if (type === 'DONE') {
+      this.#done = parseDone(payload, this.#all.digest('hex'))
+      return
+    }
     this.#all.update(sha256)
     if (type === 'META') return await this.#start(payload)
     if (type === 'STAT') return this.#addState(payload)
@@ -83,7 +99,7 @@ class BackupVerifier {
     return await this.#addEntries(payload)
   }
 
-  async #start (payload: Buffer): Promise<void> {
+  async #start(payload: Buffer): Promise<void> {
     const { meta, outcomes } = parseMeta(payload)
     this.#meta = meta
     const { base } = this.#meta
@@ -96,21 +112,21 @@ class BackupVerifier {
     await this.#reader.meta(this.#meta)
   }
 
-  #addState (payload: Buffer): void {
+  #addState(payload: Buffer): void {
     if (this.#entries > 0) throw damaged('section STAT is in the wrong place')
     this.#stateBytes += payload.length
     if (this.#stateBytes > LIMITS.stateBytesMax) throw damaged(`its state has more than ${LIMITS.stateBytesMax} bytes`)
     this.#state.push(Buffer.from(payload))
   }
 
-  #addCode (payload: Buffer): void {
+  #addCode(payload: Buffer): void {
     const { sha256, bytes } = decodeCode(payload)
     const found = this.#code.get(sha256) ?? createHash('sha256')
     this.#code.set(sha256, found.update(bytes))
     this.#reader.code(sha256, bytes)
   }
 
-  async #addEntries (payload: Buffer): Promise<void> {
+  async #addEntries(payload: Buffer): Promise<void> {
     const rows: StoredEntry[] = []
     for (const entry of decodeEntries(payload, this.#at)) {
       if (entry.term < this.#term) throw damaged(`the term falls at entry ${entry.index}`)
@@ -127,17 +143,17 @@ class BackupVerifier {
     await this.#reader.entries(rows)
   }
 
-  async end (): Promise<CheckedBackup> {
+  async end(): Promise<CheckedBackup> {
     const [meta, done] = [this.#meta, this.#done]
     if (meta === null || done === null) throw damaged('its first or last section is missing')
     if (done.entries !== this.#entries || this.#at !== meta.index || this.#term !== meta.term)
       throw damaged(
-        `its history ends at index ${this.#at}, term ${this.#term}, expected ${meta.index}, term ${meta.term}`)
+        `its history ends at index ${this.#at}, term ${this.#term}, expected ${meta.index}, term ${meta.term}`
+      )
     const chain = Buffer.from(this.#chain).toString('hex')
     if (chain !== meta.chain) throw damaged(`the hash chain of its history is ${chain}, expected ${meta.chain}`)
     const bytes = Buffer.concat(this.#state)
-    if (hash('sha256', bytes, 'hex') !== done.stateSha256)
-      throw damaged('the SHA-256 of its state is wrong')
+    if (hash('sha256', bytes, 'hex') !== done.stateSha256) throw damaged('the SHA-256 of its state is wrong')
     for (const [sha256, found] of this.#code)
       if (found.digest('hex') !== sha256) throw damaged(`the code ${sha256} of a role has another SHA-256`)
     const { snapshot, control } = decodeAndCheckState(bytes, meta)
@@ -150,7 +166,7 @@ class BackupVerifier {
   }
 }
 
-function checkEntry (entry: Omit<StoredEntry, 'chain'>): void {
+function checkEntry(entry: Omit<StoredEntry, 'chain'>): void {
   try {
     entryOf(entry.index, entry.term, entry.kind, entry.payload)
   } catch (error) {
@@ -158,10 +174,10 @@ function checkEntry (entry: Omit<StoredEntry, 'chain'>): void {
   }
 }
 
-function decodeAndCheckState (
+function decodeAndCheckState(
   bytes: Buffer,
   meta: BackupMeta
-): { readonly snapshot: ControlSnapshot, readonly control: Control } {
+): { readonly snapshot: ControlSnapshot; readonly control: Control } {
   let snapshot: ControlSnapshot
   try {
     snapshot = decodeState(bytes)
@@ -187,11 +203,12 @@ const hashOf = ({ hash: { high, low } }: Control): string =>
 const HEX_64 = /^[0-9a-f]{64}$/
 const whole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
-function parseMeta (payload: Buffer): { readonly meta: BackupMeta, readonly outcomes: Outcomes | undefined } {
+function parseMeta(payload: Buffer): { readonly meta: BackupMeta; readonly outcomes: Outcomes | undefined } {
   const { outcomes: listed, ...meta } = parseJson(payload) as Partial<BackupMeta> & { readonly outcomes?: unknown }
   const outcomes = listed === undefined ? undefined : readOutcomes(listed)
   const { base, index, term, epoch, lineage, chain, cluster, from, stateHash } = meta
-  const fits = [base?.index, base?.term, index, term, epoch, lineage].every(whole) &&
+  const fits =
+    [base?.index, base?.term, index, term, epoch, lineage].every(whole) &&
     [base?.chain, chain].every(one => typeof one === 'string' && HEX_64.test(one)) &&
     [cluster?.id, cluster?.name, from?.id, from?.name, stateHash, meta.software, meta.createdAt].every(
       one => typeof one === 'string'
@@ -200,7 +217,7 @@ function parseMeta (payload: Buffer): { readonly meta: BackupMeta, readonly outc
   return { meta: meta as BackupMeta, outcomes }
 }
 
-function parseDone (payload: Buffer, sectionsHash: string): BackupDone {
+function parseDone(payload: Buffer, sectionsHash: string): BackupDone {
   const done = parseJson(payload) as Partial<BackupDone>
   if (!whole(done.entries) || !whole(done.stateBytes) || typeof done.stateSha256 !== 'string')
     throw damaged('its last section is invalid')
@@ -208,7 +225,7 @@ function parseDone (payload: Buffer, sectionsHash: string): BackupDone {
   return done as BackupDone
 }
 
-function parseJson (payload: Buffer): object {
+function parseJson(payload: Buffer): object {
   try {
     return Object(JSON.parse(payload.toString('utf8'))) as object
   } catch {

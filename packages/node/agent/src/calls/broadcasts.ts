@@ -13,7 +13,7 @@ import { decodeBroadcast, encodeBroadcast } from '@hivemind/wire'
 export interface Broadcast {
   readonly topic: string
   readonly value: unknown
-  readonly from: { readonly id: NodeId, readonly name: string }
+  readonly from: { readonly id: NodeId; readonly name: string }
 }
 
 /** A token leaves half of a node's broadcasts to its roles and to other callers. */
@@ -23,15 +23,18 @@ export class Broadcasts {
   readonly #kernel: Readonly<Kernel>
   readonly #listeners = new Set<(broadcast: Broadcast) => void>()
   readonly #rate = new RateLimit<null>({
-    perSecond: LIMITS.broadcastsPerSecond, burst: LIMITS.broadcastsAtOnce
+    perSecond: LIMITS.broadcastsPerSecond,
+    burst: LIMITS.broadcastsAtOnce
   })
   readonly #tokenRate = new RateLimit<string>(TOKEN_RATE)
   #net: Net | null = null
 
-  constructor (kernel: Readonly<Kernel>) { this.#kernel = kernel }
+  constructor(kernel: Readonly<Kernel>) {
+    this.#kernel = kernel
+  }
 
   /** Create the network, and receive its broadcasts. */
-  connect (makeNet: (events: NetEvents) => Net): (events: NetEvents) => Net {
+  connect(makeNet: (events: NetEvents) => Net): (events: NetEvents) => Net {
     return events => {
       this.#net = makeNet({ ...events, onBroadcast: (...given) => this.#receive(...given) })
       return this.#net
@@ -45,15 +48,17 @@ export class Broadcasts {
    * @returns to how many nodes it was sent directly
    * @throws {HivemindError} HIVE_API_TOO_LARGE; HIVE_BUSY after too many. Then it was not sent
    */
-  async send (topic: string, value: unknown, actor = ''): Promise<number> {
+  async send(topic: string, value: unknown, actor = ''): Promise<number> {
     const { broadcastBytesMax, broadcastsPerSecond, broadcastsAtOnce } = LIMITS
     const text = JSON.stringify(value) ?? 'null'
     const bytes = Buffer.byteLength(text)
     if (bytes > broadcastBytesMax) {
       const message = `the value has ${bytes} bytes as JSON, a broadcast has at most ${broadcastBytesMax}`
-      throw new HivemindError(errorOf('HIVE_API_TOO_LARGE', message, {
-        hint: 'Write large data to the log, a feed or a store, and broadcast its name.'
-      }))
+      throw new HivemindError(
+        errorOf('HIVE_API_TOO_LARGE', message, {
+          hint: 'Write large data to the log, a feed or a store, and broadcast its name.'
+        })
+      )
     }
     if (isTokenActor(actor) && !this.#tokenRate.take(actor, performance.now())) {
       const message = `a token sends at most ${TOKEN_RATE.perSecond} broadcasts a second, ${TOKEN_RATE.burst} after a pause`
@@ -65,27 +70,31 @@ export class Broadcasts {
     }
     const message = encodeBroadcast({ stamp: stamp(this.#kernel), topic, value: text })
     this.#deliver({ topic, value: JSON.parse(text), from: { id: this.#kernel.self, name: this.#kernel.name } })
-    return await this.#net?.broadcast(message) ?? 0
+    return (await this.#net?.broadcast(message)) ?? 0
   }
 
   /** Receive the broadcasts of all topics. @returns function that ends this */
-  listen (listener: (broadcast: Broadcast) => void): () => void {
+  listen(listener: (broadcast: Broadcast) => void): () => void {
     void this.#net?.joinBroadcasts()
     this.#listeners.add(listener)
-    return () => { this.#listeners.delete(listener) }
+    return () => {
+      this.#listeners.delete(listener)
+    }
   }
 
-  #receive (origin: NodeId, bytes: Uint8Array): void {
+  #receive(origin: NodeId, bytes: Uint8Array): void {
     if (this.#listeners.size === 0) return
     try {
       const { stamp: stamped, topic, value } = decodeBroadcast(bytes)
       if (frameError(this.#kernel, origin, stamped, 'broadcast') !== null) return
       const name = this.#kernel.control.members.get(origin)?.name ?? origin
       this.#deliver({ topic, value: parseBoundedJson(value), from: { id: origin, name } })
-    } catch { /* A later release may use another form. */ }
+    } catch {
+      /* A later release may use another form. */
+    }
   }
 
-  #deliver (broadcast: Broadcast): void {
+  #deliver(broadcast: Broadcast): void {
     for (const listener of this.#listeners) listener(broadcast)
   }
 }

@@ -12,14 +12,21 @@ export type Rule = (control: Control, node: NodeId) => ErrorDetails | null
 export const anyMember: Rule = (control, node) =>
   isShutOut(control, node) ? apiErrorOf('HIVE_API_FORBIDDEN', 'a member that is shut out may not call') : null
 
-export const admittedMember = (request: string): Rule => (control, node) =>
-  isAdmitted(control, node) ? null : apiErrorOf('HIVE_API_FORBIDDEN', `only an admitted member may ${request}`)
+export const admittedMember =
+  (request: string): Rule =>
+  (control, node) =>
+    isAdmitted(control, node) ? null : apiErrorOf('HIVE_API_FORBIDDEN', `only an admitted member may ${request}`)
 
-export const voter = (request: string): Rule => ({ voters }, node) =>
-  voters.includes(node) ? null : netErrorOf('HIVE_NET_REFUSED', `only a voter may ${request}`, { changed: 'no' })
+export const voter =
+  (request: string): Rule =>
+  ({ voters }, node) =>
+    voters.includes(node) ? null : netErrorOf('HIVE_NET_REFUSED', `only a voter may ${request}`, { changed: 'no' })
 
 /** A voter, or any member if the setting `members.write` gives all members the rights of voters. */
-export const writer = (request: string): Rule => (control, node) => checkVoterOnly(control, node, request)
+export const writer =
+  (request: string): Rule =>
+  (control, node) =>
+    checkVoterOnly(control, node, request)
 
 export const keyHolder: Rule = (control, node) =>
   mayHoldKeys(control, node) ? null : errorOf('HIVE_SECRET_DENIED', `${node} is no voter, and gets no key`)

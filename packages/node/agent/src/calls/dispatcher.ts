@@ -23,14 +23,23 @@ interface DispatcherOptions {
 export class Dispatcher {
   readonly #options: DispatcherOptions
 
-  constructor (options: DispatcherOptions) { this.#options = options }
+  constructor(options: DispatcherOptions) {
+    this.#options = options
+  }
 
   /** Check the caller and the input, run the handler, and write the audit record. */
-  async * answer (name: CallName, input: unknown, from: NodeId, signal: AbortSignal): Frames {
-    const [call, { kernel: { self, control }, handlers, audit }] = [callNamed(name), this.#options]
+  async *answer(name: CallName, input: unknown, from: NodeId, signal: AbortSignal): Frames {
+    const [
+      call,
+      {
+        kernel: { self, control },
+        handlers,
+        audit
+      }
+    ] = [callNamed(name), this.#options]
     const misdirected = call.to?.(control, self) ?? null
     if (misdirected !== null) throw new HivemindError(misdirected)
-    const denied = from === self ? null : call.from(control, from) ?? anyMember(control, from)
+    const denied = from === self ? null : (call.from(control, from) ?? anyMember(control, from))
     if (denied !== null && call.otherwise !== undefined) return yield call.otherwise
     const audited = call.audit?.(Object(input), control.members.get(from)?.name ?? from)
     try {
@@ -39,7 +48,7 @@ export class Dispatcher {
       if (audited?.done !== undefined && audited.isExempt !== true) audit.admit(audited.done)
       const answer = await handlers[name](input as never, from, signal)
       if (audited?.done !== undefined) audit.record(audited.done)
-      if (call.framing === 'stream') yield * answer as Frames
+      if (call.framing === 'stream') yield* answer as Frames
       else yield answer
     } catch (error) {
       if (audited !== undefined && error instanceof HivemindError && (denied !== null || audited.recordsErrors))
@@ -49,27 +58,27 @@ export class Dispatcher {
   }
 
   /** The answer to another agent, as it travels. */
-  async * frames (name: string, input: unknown, from: NodeId, signal: AbortSignal): Frames {
+  async *frames(name: string, input: unknown, from: NodeId, signal: AbortSignal): Frames {
     if (!isCallName(name)) throw unknownCall(name)
     const { framing = 'stream' } = callNamed(name)
     for await (const value of this.answer(name, input, from, signal)) {
       if (framing === 'stream') yield value
-      else yield * chunksOf(framing === 'json' ? JSON.stringify(value) : value as string | unknown[])
+      else yield* chunksOf(framing === 'json' ? JSON.stringify(value) : (value as string | unknown[]))
     }
   }
 }
 
-export function * chunksOf<Whole extends string | readonly unknown[]> (whole: Whole): Generator<Whole, void, void> {
+export function* chunksOf<Whole extends string | readonly unknown[]>(whole: Whole): Generator<Whole, void, void> {
   const size = typeof whole === 'string' ? CHUNK.characters : CHUNK.items
   for (let at = 0; at < whole.length; at += size) yield whole.slice(at, at + size) as Whole
 }
 
 /** Join the chunks of an answer, and check its size and its shape. @throws {HivemindError} HIVE_NET_REFUSED */
-export async function * readAnswer<Name extends CallName> (name: Name, frames: Frames): Values<Name> {
+export async function* readAnswer<Name extends CallName>(name: Name, frames: Frames): Values<Name> {
   const { framing = 'stream', output, sizeMax = LIMITS.frameBytesMax } = callNamed(name)
   const refuse = (problem: string): HivemindError =>
     new HivemindError(netErrorOf('HIVE_NET_REFUSED', `the answer to "${name}" ${problem}`, { changed: 'unknown' }))
-  function checked (value: unknown): never {
+  function checked(value: unknown): never {
     if (output.holds(value)) return value as never
     throw refuse(`is invalid; expected ${output.expected}`)
   }
@@ -86,8 +95,12 @@ export async function * readAnswer<Name extends CallName> (name: Name, frames: F
   if (framing === 'json') yield checked(jsonIn(chunks.join('')))
 }
 
-function jsonIn (text: string): unknown {
-  try { return JSON.parse(text) } catch { return undefined }
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
 }
 
 export const unknownCall = (name: string): HivemindError =>

@@ -6,19 +6,32 @@ import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
 import { encodeEnvelope } from '@hivemind/wire'
 
 /** The actor and the reason for the entries of a request. Agents of 0.1.1 name no actor. */
-export interface ChangeNote { readonly actor?: string | undefined, readonly reason: string }
+export interface ChangeNote {
+  readonly actor?: string | undefined
+  readonly reason: string
+}
 
 export const draftOf = <Type extends keyof EntryBodies>(
-  type: Type, body: EntryBodies[Type], { actor = 'operator', reason }: ChangeNote
+  type: Type,
+  body: EntryBodies[Type],
+  { actor = 'operator', reason }: ChangeNote
 ): Draft => ({
-  type, version: 1, txid: randomBytes(16).toString('hex'), actor, cause: '', reason, trace: '', session: '',
-  sequence: 0, body
+  type,
+  version: 1,
+  txid: randomBytes(16).toString('hex'),
+  actor,
+  cause: '',
+  reason,
+  trace: '',
+  session: '',
+  sequence: 0,
+  body
 })
 
 export type Submit = (request: Request, deadlineMs: number) => Promise<Answer>
 
 /** A refusal of the whole request becomes the result of the draft. */
-export async function proposeDraft (submit: Submit, draft: Draft, deadlineMs: number): Promise<ProposeResult> {
+export async function proposeDraft(submit: Submit, draft: Draft, deadlineMs: number): Promise<ProposeResult> {
   const answer = await submit({ type: 'propose', drafts: [draft] }, deadlineMs)
   const result = answer.type === 'proposed' ? answer.results[0] : answer
   invariant(result?.type === 'applied' || result?.type === 'refused', 'a draft is applied or refused')
@@ -26,12 +39,14 @@ export async function proposeDraft (submit: Submit, draft: Draft, deadlineMs: nu
 }
 
 /** @returns the bytes of its entry, or why it fits into none */
-export function entrySize (draft: Draft): number | ErrorDetails {
+export function entrySize(draft: Draft): number | ErrorDetails {
   try {
     return encodeEnvelope({ ...draft, at: wallMs(0) }).length
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    return validate(draft) ??
+    return (
+      validate(draft) ??
       errorFromCode('HIVE_FACT_MALFORMED', `the write does not fit into an entry of the log: ${error.message}`)
+    )
   }
 }

@@ -11,11 +11,12 @@ import { knowsCall } from './table.ts'
 export type Membership = Readonly<Pick<Kernel, 'self' | 'control' | 'open' | 'conditions'>>
 
 /** The voters that could pass on a call to a member; none if it is connected. */
-export function forwardersTo ({ control, open, conditions }: Membership, to: NodeId): readonly NodeId[] {
+export function forwardersTo({ control, open, conditions }: Membership, to: NodeId): readonly NodeId[] {
   if (open.has(to) || !isAdmitted(control, to) || isUnreachable(control, to)) return []
   if (!knowsCall(control, to, 'forwarded')) return []
-  return control.voters.filter(id =>
-    open.has(id) && knowsCall(control, id, 'forward') && (conditions.get(id)?.condition ?? 'alive') === 'alive')
+  return control.voters.filter(
+    id => open.has(id) && knowsCall(control, id, 'forward') && (conditions.get(id)?.condition ?? 'alive') === 'alive'
+  )
 }
 
 /** Whether this node passes on calls and tunnels to a member. It never dials for another node. */
@@ -27,7 +28,7 @@ export const acceptsOrigin = ({ self, control }: Membership, origin: NodeId): bo
   origin !== self && isAdmitted(control, origin)
 
 /** The network and the limits know nodes only by their ids, and users know them by their names. */
-export function withNodeNames ({ control }: Membership, error: unknown): unknown {
+export function withNodeNames({ control }: Membership, error: unknown): unknown {
   if (!(error instanceof HivemindError) || !(error.code === 'HIVE_BUSY' || error.code.startsWith('HIVE_NET_')))
     return error
   const message = error.message.replace(/\w+/g, word => control.members.get(word as NodeId)?.name ?? word)
@@ -38,7 +39,7 @@ export function withNodeNames ({ control }: Membership, error: unknown): unknown
 export const wrapTicket = (to: NodeId, ticket: string): string => `forward ${to} ${ticket}`
 
 /** @returns null for a bare ticket. The ticket inside has no space, so it cannot be wrapped again. */
-export function unwrapTicket (text: string): { readonly to: NodeId, readonly ticket: string } | null {
+export function unwrapTicket(text: string): { readonly to: NodeId; readonly ticket: string } | null {
   const [word, to, ticket, more] = text.split(' ', 4)
   return word === 'forward' && ticket !== undefined && more === undefined ? { to: to as NodeId, ticket } : null
 }

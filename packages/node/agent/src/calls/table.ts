@@ -3,7 +3,12 @@
  * enforces it. Inputs may have unknown fields, because later releases add some. This file is loaded at startup.
  */
 import {
-  type DebugChange, type DebugReport, type DebugSettings, errorOf, type RoleCommands, type RouteName
+  type DebugChange,
+  type DebugReport,
+  type DebugSettings,
+  errorOf,
+  type RoleCommands,
+  type RouteName
 } from '@hivemind/api'
 import { HivemindError, type Index, isOlder, LIMITS, type NodeId } from '@hivemind/base'
 import { type Control, shape } from '@hivemind/control'
@@ -51,8 +56,22 @@ export type AnswerPart = ({ readonly answer: unknown } | { readonly values: read
 }
 
 const {
-  anything, check, either, exactly, flag, listOf, nullable, number, object, oneOf, optional, record, sha256, string,
-  text, whole
+  anything,
+  check,
+  either,
+  exactly,
+  flag,
+  listOf,
+  nullable,
+  number,
+  object,
+  oneOf,
+  optional,
+  record,
+  sha256,
+  string,
+  text,
+  whole
 } = shape
 const MEBI = 1024 * 1024
 const unknown = anything<unknown>()
@@ -78,21 +97,35 @@ const SECRET_CHANGE = { from: writer('change secrets'), to: secretVoter } as con
 
 /** Only voters are believed about the rights of their callers; the handler lowers those that other members claim. */
 const ROLE_ASK = {
-  from: anyMember, ...ROLE, ...ENDLESS, output: object<AnswerPart>(),
+  from: anyMember,
+  ...ROLE,
+  ...ENDLESS,
+  output: object<AnswerPart>(),
   input: record({
-    role: string, ask: text(/^[a-z][a-z0-9-]{0,62}$/, 'a name that a role defines'), input: unknown,
+    role: string,
+    ask: text(/^[a-z][a-z0-9-]{0,62}$/, 'a name that a role defines'),
+    input: unknown,
     deadlineMs: check<number>('a positive number', value => typeof value === 'number' && value > 0),
-    readsOnly: optional(flag), dryRun: optional(flag), passedOn: optional(flag), asker: optional(object<Asker>()),
-    author: optional(string), reason: optional(string)
+    readsOnly: optional(flag),
+    dryRun: optional(flag),
+    passedOn: optional(flag),
+    asker: optional(object<Asker>()),
+    author: optional(string),
+    reason: optional(string)
   })
 } as const
 
 /** Wraps another call, and names the node at the far end. It is not forwardable itself, so there is one hop. */
 const wrapping = record({ node: string, name: string, input: unknown })
 const WRAPPED = {
-  ...ENDLESS, output: unknown, since: '0.1.5', invalid: badRequest('this call cannot pass through a voter'),
+  ...ENDLESS,
+  output: unknown,
+  since: '0.1.5',
+  invalid: badRequest('this call cannot pass through a voter'),
   input: check<CallMessage & { readonly node: NodeId }>(
-    'a forwardable call', value => wrapping.holds(value) && isForwardable(value as CallMessage))
+    'a forwardable call',
+    value => wrapping.holds(value) && isForwardable(value as CallMessage)
+  )
 } as const
 
 /** Agents of 0.1.1 name no actor. */
@@ -115,19 +148,30 @@ export const CALLS = {
   'https-port': { from: anyMember, input: ignored, output: fields },
   /** The handler checks the token. Voters of 0.1.1 ignore `accept`, and collect a stream into one answer. */
   api: {
-    from: anyMember, ...ENDLESS, output: unknown, forwardable: (input: unknown) => Object(input).token === '',
+    from: anyMember,
+    ...ENDLESS,
+    output: unknown,
+    forwardable: (input: unknown) => Object(input).token === '',
     input: record({
-      route: string as shape.Check<RouteName>, params: unknown, query: unknown, body: unknown, token: string,
-      deadlineMs: number, accept: optional(string)
+      route: string as shape.Check<RouteName>,
+      params: unknown,
+      query: unknown,
+      body: unknown,
+      token: string,
+      deadlineMs: number,
+      accept: optional(string)
     })
   },
   'log-history': {
-    from: admittedMember('read the log'), output: unknown,
+    from: admittedMember('read the log'),
+    output: unknown,
     input: either(
       record({ type: oneOf('first', 'oldest'), lineage: count }),
       record({ type: oneOf('place', 'outcomes'), lineage: count, index }),
       record({
-        type: exactly('events'), lineage: count, index,
+        type: exactly('events'),
+        lineage: count,
+        index,
         query: record({ after: index, types: strings, limit: whole(1), bytesMax: count })
       })
     )
@@ -137,21 +181,33 @@ export const CALLS = {
   time: { from: anyMember, input: nullable(oneOf('system', 'steady')), output: number },
   usage: { from: anyMember, input: number, output: unknown, forwardable: true },
   metrics: {
-    from: anyMember, input: ignored, output: string, framing: 'text', sizeMax: 32 * MEBI, large: true, forwardable: true
+    from: anyMember,
+    input: ignored,
+    output: string,
+    framing: 'text',
+    sizeMax: 32 * MEBI,
+    large: true,
+    forwardable: true
   },
   problems: { from: anyMember, input: nullable(string), output: listOf(object<ClusterProblem>()), ...LONG_LIST },
   'problem-history': { from: anyMember, input: nullable(number), output: listOf(unknown), ...LONG_LIST },
   registrations: { from: anyMember, input: ignored, output: listOf(unknown), ...LONG_LIST },
   /** The last value says that the list is complete, unless the voter may lack some instances. */
   'service-instances': {
-    from: anyMember, input: ignored, output: either(listOf(unknown), exactly('complete')),
-    framing: 'stream', sizeMax: 32 * MEBI
+    from: anyMember,
+    input: ignored,
+    output: either(listOf(unknown), exactly('complete')),
+    framing: 'stream',
+    sizeMax: 32 * MEBI
   },
   'debug-show': { from: anyMember, input: ignored, output: object<DebugSettings>(), ...DEBUG },
   'debug-report': { from: anyMember, input: ignored, output: object<DebugReport>(), ...DEBUG, large: true },
   'debug-set': {
-    from: writer('change the log level or trace of another node'), audit: debugChange, ...DEBUG,
-    input: record({ change: object<DebugChange>(), actor: string }), invalid: badRequest('the change is not valid'),
+    from: writer('change the log level or trace of another node'),
+    audit: debugChange,
+    ...DEBUG,
+    input: record({ change: object<DebugChange>(), actor: string }),
+    invalid: badRequest('the change is not valid'),
     output: object<DebugSettings>()
   },
 
@@ -162,73 +218,116 @@ export const CALLS = {
   /** Agents of 0.1.2 would take a token with a scope for an operator's. */
   'role-ask-with-scope': { ...ROLE_ASK, unsupported: 'does not know the permission deployer' },
   'role-commands': {
-    from: anyMember, ...ROLE, input: record({ role: string }), output: listOf(object<RoleCommands['commands'][0]>())
+    from: anyMember,
+    ...ROLE,
+    input: record({ role: string }),
+    output: listOf(object<RoleCommands['commands'][0]>())
   },
   /** `at` is when the node published them, by its clock. */
   'role-facts': {
-    from: anyMember, ...ROLE, input: record({ role: string, topic: string }),
+    from: anyMember,
+    ...ROLE,
+    input: record({ role: string, topic: string }),
     output: nullable(record({ at: number, facts: fields }))
   },
   /** `withPrograms` asks for errors and the output of programs, which the handler gives only to voters. */
   'role-status': {
-    from: anyMember, ...ROLE, input: record({ role: string, withPrograms: optional(flag) }),
+    from: anyMember,
+    ...ROLE,
+    input: record({ role: string, withPrograms: optional(flag) }),
     output: nullable(object())
   },
   /** The latest messages, or the withheld errors with `subjects`. Both may show such things as the URLs of clients. */
   'role-messages': {
-    from: voter('read the messages of a role'), otherwise: null, ...ROLE, output: unknown,
+    from: voter('read the messages of a role'),
+    otherwise: null,
+    ...ROLE,
+    output: unknown,
     input: record({ role: string, count, sinceMs: number, subjects: optional(strings) })
   },
   /** The caller's agent has checked that the author is an admin. */
   'role-restart': {
-    from: writer('restart a role on another node'), audit: roleRestart, ...ROLE, unsupported: 'cannot restart a role',
-    input: record({ role: string, author: string, reason: optional(string) }), output: exactly(null)
+    from: writer('restart a role on another node'),
+    audit: roleRestart,
+    ...ROLE,
+    unsupported: 'cannot restart a role',
+    input: record({ role: string, author: string, reason: optional(string) }),
+    output: exactly(null)
   },
   'node-progress': { from: anyMember, input: ignored, output: unknown, forwardable: true, since: '0.1.4' },
   /** The size of the archive comes first, and then its bytes in base64. */
   'role-code-read': {
-    from: anyMember, input: record({ sha256, from: count }), invalid: badCodeRequest, large: true, framing: 'stream',
-    output: record({ bytes: optional(count), data: optional(string) }), sizeMax: 2 * LIMITS.codeArchiveBytesMax
+    from: anyMember,
+    input: record({ sha256, from: count }),
+    invalid: badCodeRequest,
+    large: true,
+    framing: 'stream',
+    output: record({ bytes: optional(count), data: optional(string) }),
+    sizeMax: 2 * LIMITS.codeArchiveBytesMax
   },
   'role-code-keep': {
-    from: anyMember, input: record({ sha256, bytes: count }), invalid: badCodeRequest,
-    output: record({ received: count }), framing: 'stream'
+    from: anyMember,
+    input: record({ sha256, bytes: count }),
+    invalid: badCodeRequest,
+    output: record({ received: count }),
+    framing: 'stream'
   },
 
   // Secrets. Values and keys are in base64.
   /** A null value, or null roles, stay as they are. */
   'secret-set': {
-    ...SECRET_CHANGE, audit: secretUse('set'),
+    ...SECRET_CHANGE,
+    audit: secretUse('set'),
     input: record({ name: string, value: nullable(string), roles: nullable(strings), ...note }),
     output: record({
-      index: count, term: count, epoch: count, txid: string, name: string, version: count,
+      index: count,
+      term: count,
+      epoch: count,
+      txid: string,
+      name: string,
+      version: count,
       // The first use of a key shows it, unless `hivemind init` has done so. Then `isNewKey` is false.
-      recoveryKey: nullable(string), isNewKey: optional(flag)
+      recoveryKey: nullable(string),
+      isNewKey: optional(flag)
     })
   },
   /** Voters of 0.1.1 make their own key. `unreadable` secrets have lost theirs, and those `left` need the old one. */
   'secret-rotate': {
-    ...SECRET_CHANGE, audit: secretUse('rotate'), input: record({ recoveryKey: optional(string), ...note }),
+    ...SECRET_CHANGE,
+    audit: secretUse('rotate'),
+    input: record({ recoveryKey: optional(string), ...note }),
     output: record({ index: count, secrets: count, unreadable: strings, left: strings, recoveryKey: string })
   },
   'secret-found': {
-    ...SECRET_CHANGE, audit: secretError('found'), input: record({}),
+    ...SECRET_CHANGE,
+    audit: secretError('found'),
+    input: record({}),
     output: record({ recoveryKey: nullable(string) })
   },
   'secret-unlock': {
-    ...SECRET_CHANGE, audit: secretUse('unlock'), input: record({ recoveryKey: string }),
+    ...SECRET_CHANGE,
+    audit: secretUse('unlock'),
+    input: record({ recoveryKey: string }),
     output: record({ secrets: count })
   },
   'secret-readable': { ...SECRET_USE, audit: secretError('readable'), input: record({}), output: keys },
   /** The handlers of these two check that the caller holds the role. A null value removes the secret. */
   'secret-read': {
-    ...SECRET_USE, audit: secretUse('read'), input: record(secretOfRole),
+    ...SECRET_USE,
+    audit: secretUse('read'),
+    input: record(secretOfRole),
     output: record({ value: string, index: count })
   },
   'secret-write': {
-    ...SECRET_USE, audit: secretUse('write'), output: record({ index: count }),
+    ...SECRET_USE,
+    audit: secretUse('write'),
+    output: record({ index: count }),
     input: record({
-      ...secretOfRole, fence: count, value: nullable(string), readers: strings, author: optional(string),
+      ...secretOfRole,
+      fence: count,
+      value: nullable(string),
+      readers: strings,
+      author: optional(string),
       reason: optional(string)
     })
   },
@@ -246,14 +345,17 @@ export type Values<Name extends CallName> = AsyncGenerator<Output<Name>, void, v
 
 /** A handler's signal is aborted when the caller does not want the answer any more. */
 export type Handlers<Names extends CallName = CallName> = {
-  readonly [Name in Names]: (input: Input<Name>, from: NodeId, signal: AbortSignal) =>
-    Table[Name] extends { readonly framing: 'stream' } ? Values<Name> : Output<Name> | Promise<Output<Name>>
+  readonly [Name in Names]: (
+    input: Input<Name>,
+    from: NodeId,
+    signal: AbortSignal
+  ) => Table[Name] extends { readonly framing: 'stream' } ? Values<Name> : Output<Name> | Promise<Output<Name>>
 }
 
 export const isCallName = (name: string): name is CallName => Object.hasOwn(CALLS, name)
 export const callNamed = (name: CallName): Call => CALLS[name]
 
-export function isForwardable ({ name, input }: CallMessage): boolean {
+export function isForwardable({ name, input }: CallMessage): boolean {
   const forwardable = isCallName(name) && callNamed(name).forwardable
   return typeof forwardable === 'function' ? forwardable(input) : forwardable === true
 }

@@ -8,12 +8,17 @@ import type { Kernel } from '@hivemind/kernel'
 export const otherVoters = (
   { self, control, open }: Pick<Kernel, 'self' | 'control' | 'open'>,
   mayAnswer = (id: NodeId): boolean => !isUnreachable(control, id)
-): readonly NodeId[] => control.voters.filter(id => id !== self && mayAnswer(id))
-  .sort((one, other) => Number(open.has(other)) - Number(open.has(one)))
+): readonly NodeId[] =>
+  control.voters
+    .filter(id => id !== self && mayAnswer(id))
+    .sort((one, other) => Number(open.has(other)) - Number(open.has(one)))
 
 /** A random order spreads calls over the nodes. */
 export const shuffled = (nodes: readonly NodeId[]): readonly NodeId[] =>
-  nodes.map(id => [Math.random(), id] as const).sort(([one], [other]) => one - other).map(([, id]) => id)
+  nodes
+    .map(id => [Math.random(), id] as const)
+    .sort(([one], [other]) => one - other)
+    .map(([, id]) => id)
 
 export interface VoterSearch {
   readonly voters: readonly NodeId[]
@@ -30,10 +35,11 @@ export interface VoterSearch {
  *
  * @throws {HivemindError} the error of the voter that was asked last
  */
-export async function askVoters <Answer> (
-  { voters, first, unreached, elsewhere }: VoterSearch, ask: (voter: NodeId) => Promise<Answer>
+export async function askVoters<Answer>(
+  { voters, first, unreached, elsewhere }: VoterSearch,
+  ask: (voter: NodeId) => Promise<Answer>
 ): Promise<Answer> {
-  const rank = (id: NodeId): number => first.includes(id) ? first.indexOf(id) : first.length
+  const rank = (id: NodeId): number => (first.includes(id) ? first.indexOf(id) : first.length)
   let last = unreached(null)
   for (const id of [...voters].sort((one, other) => rank(one) - rank(other))) {
     try {
@@ -53,13 +59,14 @@ export const isUnreached = ({ code, details }: HivemindError): boolean =>
   code.startsWith('HIVE_NET_') && details.changed === 'no'
 
 /** Also ask the next voter when one fails, or is silent for `hedgeMs`. @returns null if none answers in `waitMs` */
-export async function readFromVoters<Answer> (
-  voters: readonly NodeId[], { hedgeMs, waitMs }: { readonly hedgeMs: number, readonly waitMs: number },
+export async function readFromVoters<Answer>(
+  voters: readonly NodeId[],
+  { hedgeMs, waitMs }: { readonly hedgeMs: number; readonly waitMs: number },
   read: (voter: NodeId, signal: AbortSignal) => Promise<Answer>
 ): Promise<Answer | null> {
   const ended = new AbortController()
   const { signal } = ended
-  async function readFrom ([voter, ...others]: readonly NodeId[]): Promise<Answer | null> {
+  async function readFrom([voter, ...others]: readonly NodeId[]): Promise<Answer | null> {
     if (voter === undefined || signal.aborted) return null
     const answer = read(voter, signal).catch(() => null)
     const prompt = await Promise.race([answer, delay(hedgeMs, null, { signal })])

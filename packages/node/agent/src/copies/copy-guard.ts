@@ -11,12 +11,25 @@
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { isShutOut } from '@hivemind/control'
 import {
-  type AdvertisedAddresses, addressesOf, clusterStatus, type Input, isDegraded, type Kernel, type SignedAddresses, stamp
+  type AdvertisedAddresses,
+  addressesOf,
+  clusterStatus,
+  type Input,
+  isDegraded,
+  type Kernel,
+  type SignedAddresses,
+  stamp
 } from '@hivemind/kernel'
 import { type Net, netErrorOf, verifySignature } from '@hivemind/net'
 import {
-  decodeIdentityReply, encodeFrame, encodeIdentityCheck, encodeIdentityReply, encodeJoin, type IdentityCheck,
-  type IdentityReply, startingBytes
+  decodeIdentityReply,
+  encodeFrame,
+  encodeIdentityCheck,
+  encodeIdentityReply,
+  encodeJoin,
+  type IdentityCheck,
+  type IdentityReply,
+  startingBytes
 } from '@hivemind/wire'
 import type { Logger } from '../os/logging.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
@@ -52,21 +65,28 @@ export class CopyGuard {
   readonly #held = new Map<NodeId, Frame[]>()
   readonly #refused = new Map<NodeId, RefusedCopy>()
 
-  constructor (options: CopyGuardOptions) { this.#options = options }
+  constructor(options: CopyGuardOptions) {
+    this.#options = options
+  }
 
   /** The last refused copy of each member. */
-  get refused (): readonly RefusedCopy[] { return [...this.#refused.values()] }
+  get refused(): readonly RefusedCopy[] {
+    return [...this.#refused.values()]
+  }
 
   /** @throws {HivemindError} HIVE_NET_REFUSED if the sender may not ask, or this node cannot judge */
-  async answer (from: NodeId, { type, start }: IdentityCheck): Promise<Uint8Array> {
+  async answer(from: NodeId, { type, start }: IdentityCheck): Promise<Uint8Array> {
     const reply = type === 'starting' ? await this.#judgeStart(from, start) : this.#answerRival(from, start)
     if (reply !== null) return encodeIdentityReply(reply)
     throw new HivemindError(netErrorOf('HIVE_NET_REFUSED', 'an identity check is invalid, or not for this node'))
   }
 
   /** Give a frame to the kernel, unless it may come from a copy. */
-  receive (frame: Frame): void {
-    const { from, framed: { message } } = frame
+  receive(frame: Frame): void {
+    const {
+      from,
+      framed: { message }
+    } = frame
     const held = this.#held.get(from)
     if (held !== undefined) {
       if (held.length < HELD_FRAMES_MAX) held.push(frame)
@@ -79,14 +99,20 @@ export class CopyGuard {
     this.#options.feed(frame)
   }
 
-  async #judgeStart (from: NodeId, { advertised: start, signature }: SignedAddresses): Promise<IdentityReply | null> {
-    const { kernel, kernel: { self, control: { members, voters } } } = this.#options
+  async #judgeStart(from: NodeId, { advertised: start, signature }: SignedAddresses): Promise<IdentityReply | null> {
+    const {
+      kernel,
+      kernel: {
+        self,
+        control: { members, voters }
+      }
+    } = this.#options
     const member = members.get(start.member)
     if (member === undefined || (member.id !== self && !voters.includes(self))) return null
     if (!verifySignature(member.id, startingBytes(start, from), signature)) return null
     const elsewhere = (): string[] => addressesOf(kernel, member).filter(one => !start.addresses.includes(one))
     const hello = encodeJoin({ type: 'hello', ...stamp(kernel), booting: false, version: kernel.version })
-    const isRunning = member.id !== self && await this.#ask(member.id, elsewhere(), hello, () => true)
+    const isRunning = member.id !== self && (await this.#ask(member.id, elsewhere(), hello, () => true))
     // The addresses are read again: a sender that has not waited may have moved the member, and answered itself.
     const runsAt = member.id === self ? kernel.listen : isRunning ? elsewhere() : []
     if (runsAt.length > 0) this.#noteRefused(start, runsAt)
@@ -98,7 +124,7 @@ export class CopyGuard {
    *
    * @returns where the member was until this start; null if there is nothing to dispute
    */
-  #earlierAddresses (signed: SignedAddresses): readonly string[] | null {
+  #earlierAddresses(signed: SignedAddresses): readonly string[] | null {
     const { kernel } = this.#options
     const member = kernel.control.members.get(signed.advertised.member)
     if (member === undefined || !this.#isUndecided(signed)) return null
@@ -108,13 +134,13 @@ export class CopyGuard {
   }
 
   /** Whether a start is authentic, and not the one that the log has accepted. */
-  #isUndecided (signed: SignedAddresses): boolean {
+  #isUndecided(signed: SignedAddresses): boolean {
     const { control, tools } = this.#options.kernel
     const { member, addresses } = signed.advertised
     return control.members.get(member)?.addresses.join() !== addresses.join() && tools.verifyAddresses(signed)
   }
 
-  async #dispute (first: Frame, rival: SignedAddresses, addresses: readonly string[]): Promise<void> {
+  async #dispute(first: Frame, rival: SignedAddresses, addresses: readonly string[]): Promise<void> {
     const { member } = rival.advertised
     const { kernel, net, feed } = this.#options
     const held = [first]
@@ -133,8 +159,16 @@ export class CopyGuard {
     net.sendBack(member, 'swim', encodeFrame(stamp(kernel), framed)) // The copy stops if this start is the later one.
   }
 
-  #answerRival (from: NodeId, rival: SignedAddresses): IdentityReply | null {
-    const { kernel, kernel: { self, control: { members, voters } }, directory, feed } = this.#options
+  #answerRival(from: NodeId, rival: SignedAddresses): IdentityReply | null {
+    const {
+      kernel,
+      kernel: {
+        self,
+        control: { members, voters }
+      },
+      directory,
+      feed
+    } = this.#options
     const { member, boot } = rival.advertised
     if (!members.has(from) || isShutOut(kernel.control, from)) return null
     if (kernel.phase !== 'member' || member !== self || !this.#isUndecided(rival)) return null
@@ -148,17 +182,22 @@ export class CopyGuard {
   }
 
   /** @returns the first answer of the member at one of the addresses; null if it is silent */
-  async #ask<Answer> (
-    member: NodeId, addresses: readonly string[], question: Uint8Array, read: (reply: Uint8Array) => Answer
+  async #ask<Answer>(
+    member: NodeId,
+    addresses: readonly string[],
+    question: Uint8Array,
+    read: (reply: Uint8Array) => Answer
   ): Promise<Answer | null> {
-    return await Promise.any(addresses.map(async address => {
-      const { from, reply } = await this.#options.net.requestJoin(address, question, ANSWER_MS)
-      if (from !== member) throw new Error(`another node answers at ${address}`)
-      return read(reply)
-    })).catch(() => null)
+    return await Promise.any(
+      addresses.map(async address => {
+        const { from, reply } = await this.#options.net.requestJoin(address, question, ANSWER_MS)
+        if (from !== member) throw new Error(`another node answers at ${address}`)
+        return read(reply)
+      })
+    ).catch(() => null)
   }
 
-  #noteRefused ({ member, addresses: copy }: AdvertisedAddresses, original: readonly string[]): void {
+  #noteRefused({ member, addresses: copy }: AdvertisedAddresses, original: readonly string[]): void {
     this.#refused.set(member, { member, copy, original, atMs: performance.now() })
     this.#options.log.warn({ member, copy, original }, 'refused the copy of a node that still runs')
   }

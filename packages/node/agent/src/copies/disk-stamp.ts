@@ -22,7 +22,7 @@ const RECORD_FILE = 'rolled-back'
 /** A disk that goes back by less than this may pass unnoticed. */
 const STAMP_MS = 15_000
 
-const parseStamp = (text: string): number => /^\d{1,15}$/.test(text) ? Number(text) : 0
+const parseStamp = (text: string): number => (/^\d{1,15}$/.test(text) ? Number(text) : 0)
 const timeOf = (stamp: number): string => new Date(stamp).toISOString().replace(/\.\d+/, '')
 
 /** @returns 0 if this node knows no stamp of the member */
@@ -51,14 +51,14 @@ export class DiskStamp {
   #timer: NodeJS.Timeout | undefined
   #isWriting = false
 
-  constructor (context: DiskStampContext, directory: DataDirectory) {
+  constructor(context: DiskStampContext, directory: DataDirectory) {
     this.#context = context
     this.#directory = directory
     this.#stamp = parseStamp(this.#read(STAMP) ?? '')
   }
 
   /** Call this before the node publishes any fact, which makes the voters forget the stamp that they know. */
-  compare (known: number): void {
+  compare(known: number): void {
     if (known <= this.#stamp) return
     const period = `${this.#stamp === 0 ? '' : `from ${timeOf(this.#stamp)} `}until about ${timeOf(known + STAMP_MS)}`
     this.#directory.writeFile(RECORD_FILE, `${period}\n`)
@@ -66,18 +66,18 @@ export class DiskStamp {
     this.#stamp = known
   }
 
-  start (): void {
+  start(): void {
     this.#timer = setInterval(() => void this.#advance(), STAMP_MS).unref()
     void this.#advance()
   }
 
-  stop (): void {
+  stop(): void {
     clearInterval(this.#timer)
     this.#timer = undefined
   }
 
   /** @returns null unless the disk went back in time, and no admin has accepted that */
-  rollback (): Rollback | null {
+  rollback(): Rollback | null {
     const { control, self } = this.#context.kernel
     const period = this.#read(RECORD_FILE)
     if (period === null) return null
@@ -85,7 +85,7 @@ export class DiskStamp {
     return { names, period, record: this.#directory.file(RECORD_FILE) }
   }
 
-  async #advance (): Promise<void> {
+  async #advance(): Promise<void> {
     const { kernel, runtime, log } = this.#context
     if (this.#isWriting || !hasData(kernel.control, kernel.self)) return
     this.#isWriting = true
@@ -101,7 +101,7 @@ export class DiskStamp {
     }
   }
 
-  #read (name: string): string | null {
+  #read(name: string): string | null {
     const path = this.#directory.file(name)
     return existsSync(path) ? readFileSync(path, 'utf8').trim() : null
   }

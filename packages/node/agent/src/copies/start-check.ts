@@ -36,7 +36,9 @@ export class StartCheck {
   /** The addresses that a voter has accepted. An agent that waits for its port need not ask again. */
   #accepted: string | null = null
 
-  constructor (options: StartCheckOptions) { this.#options = options }
+  constructor(options: StartCheckOptions) {
+    this.#options = options
+  }
 
   /**
    * If nobody answers, the node starts: all voters may be starting too.
@@ -44,7 +46,7 @@ export class StartCheck {
    * @param addresses - those that this process is about to advertise
    * @throws {HivemindError} HIVE_AGENT_CLONED
    */
-  async run (addresses: readonly string[]): Promise<void> {
+  async run(addresses: readonly string[]): Promise<void> {
     const { kernel, directory, diskStamp } = this.#options
     const mark = directory.file(REFUSED_FILE)
     if (existsSync(mark)) throw copyError(readFileSync(mark, 'utf8').trim(), mark)
@@ -62,7 +64,7 @@ export class StartCheck {
   }
 
   /** The member's own address in the log is asked too: the original may be the only voter. */
-  async #askAll (me: Member, addresses: readonly string[]): Promise<readonly IdentityReply[]> {
+  async #askAll(me: Member, addresses: readonly string[]): Promise<readonly IdentityReply[]> {
     const { members, voters } = this.#options.kernel.control
     const targets = new Set([me.id, ...voters].flatMap(id => members.get(id)?.addresses ?? []))
     const net = libp2pNet({ identity: await createIdentity(), listen: [] })(NO_HANDLERS)
@@ -80,22 +82,33 @@ export class StartCheck {
     return replies
   }
 
-  #question (addresses: readonly string[], sender: NodeId): Uint8Array {
-    const { kernel, kernel: { self: member, boot, version }, identity } = this.#options
+  #question(addresses: readonly string[], sender: NodeId): Uint8Array {
+    const {
+      kernel,
+      kernel: { self: member, boot, version },
+      identity
+    } = this.#options
     const advertised = { cluster: stamp(kernel).cluster, member, boot, addresses, version }
     const signature = signBytes(identity, startingBytes(advertised, sender))
     return encodeIdentityCheck({ type: 'starting', start: { advertised, signature } })
   }
 
   /** @returns null unless a voter or the original answers there */
-  async #ask (net: Net, address: string, question: Uint8Array): Promise<IdentityReply | null> {
-    const { self, control: { voters } } = this.#options.kernel
+  async #ask(net: Net, address: string, question: Uint8Array): Promise<IdentityReply | null> {
+    const {
+      self,
+      control: { voters }
+    } = this.#options.kernel
     let isOriginal = false
     try {
-      const { from, reply } = await net.requestJoin(address, peer => {
-        isOriginal = peer === self // The handshake is proof enough. Release 0.1.3 does not understand the question.
-        return question
-      }, VOTER_MS)
+      const { from, reply } = await net.requestJoin(
+        address,
+        peer => {
+          isOriginal = peer === self // The handshake is proof enough. Release 0.1.3 does not understand the question.
+          return question
+        },
+        VOTER_MS
+      )
       if (!isOriginal && voters.includes(from)) return decodeIdentityReply(reply)
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
@@ -104,8 +117,9 @@ export class StartCheck {
   }
 }
 
-function copyError (why: string, mark: string): HivemindError {
-  const hint = 'To make this machine a new node, run hivemind agent reset, and join it. If the original is gone for ' +
+function copyError(why: string, mark: string): HivemindError {
+  const hint =
+    'To make this machine a new node, run hivemind agent reset, and join it. If the original is gone for ' +
     `good and this copy is to replace it with its older data, delete ${mark}, and start the agent again.`
   return new HivemindError(errorFactory(errors)('HIVE_AGENT_CLONED', why, { hint }))
 }

@@ -14,15 +14,17 @@ export class CronLoader {
   #scheduler: Scheduler | null = null
   #loading = false
 
-  constructor (agent: AgentContext) { this.#agent = agent }
+  constructor(agent: AgentContext) {
+    this.#agent = agent
+  }
 
   /** Run jobs whenever this agent is the leader, from now on. */
-  start (): void {
+  start(): void {
     this.#unsubscribe = this.#agent.runtime.onChanged(() => this.#updateTimer())
     this.#updateTimer()
   }
 
-  stop (): void {
+  stop(): void {
     this.#unsubscribe()
     this.#unsubscribe = () => {}
     if (this.#timer !== null) clearInterval(this.#timer)
@@ -30,7 +32,7 @@ export class CronLoader {
   }
 
   /** Keep the timer only while this agent leads and there are jobs. */
-  #updateTimer (): void {
+  #updateTimer(): void {
     const { kernel } = this.#agent
     const isNeeded = kernel.leadsFrom > 0 && kernel.control.jobs.size > 0
     if (isNeeded === (this.#timer !== null)) return
@@ -43,8 +45,9 @@ export class CronLoader {
    *
    * @throws {HivemindError} HIVE_CRON_SCHEDULE
    */
-  async nextRuns (
-    job: Pick<CronJob, 'schedule' | 'zone' | 'paused' | 'tickedAt'>, count: number
+  async nextRuns(
+    job: Pick<CronJob, 'schedule' | 'zone' | 'paused' | 'tickedAt'>,
+    count: number
   ): Promise<readonly number[]> {
     const { schedule, zone, paused, tickedAt } = job
     if (paused) return []
@@ -53,17 +56,20 @@ export class CronLoader {
     return timesBetween(parseSchedule(schedule, zone), after, Number.POSITIVE_INFINITY, count)
   }
 
-  #tick (): void {
+  #tick(): void {
     if (this.#scheduler !== null) return this.#scheduler.proposeDue()
     if (!this.#loading) void this.#load()
   }
 
-  async #load (): Promise<void> {
+  async #load(): Promise<void> {
     this.#loading = true
     const { Scheduler } = await import('./scheduler.ts')
     const { kernel, runtime, log } = this.#agent
     this.#scheduler = new Scheduler({
-      control: () => kernel.control, leads: () => kernel.leadsFrom > 0, now: () => kernel.now, log,
+      control: () => kernel.control,
+      leads: () => kernel.leadsFrom > 0,
+      now: () => kernel.now,
+      log,
       request: async (request, deadlineMs) => await runtime.request(request, deadlineMs)
     })
   }

@@ -11,7 +11,7 @@ export const firstFailedTarget = ({ ledger }: Pick<Control, 'ledger'>, task: Tas
  *
  * @param error - what that node has kept, if the log has only a summary
  */
-export function failureOf (control: Pick<Control, 'ledger' | 'members'>, task: Task, error?: string): string {
+export function failureOf(control: Pick<Control, 'ledger' | 'members'>, task: Task, error?: string): string {
   if (task.state !== 'failed') return ''
   const { ledger, members } = control
   const target = firstFailedTarget(control, task)

@@ -30,21 +30,26 @@ const ACTOR = 'leader'
  * Whether a scheduled run is still open although it has left the job's history. The state machine looks only there,
  * and cannot change, because every release must get the same state from a log.
  */
-const waitsForOldRun = (control: Pick<Control, 'tasks'>, job: CronJob): boolean => !job.overlaps && runsIn(control)(job)
-  .some(({ id, state, actor }) => state === 'open' && actor === ACTOR && !job.history.some(({ task }) => task === id))
+const waitsForOldRun = (control: Pick<Control, 'tasks'>, job: CronJob): boolean =>
+  !job.overlaps &&
+  runsIn(control)(job).some(
+    ({ id, state, actor }) => state === 'open' && actor === ACTOR && !job.history.some(({ task }) => task === id)
+  )
 
 export class Scheduler {
   readonly #options: SchedulerOptions
   /** Parsed schedules; null for one that is invalid here. */
   readonly #schedules = new Map<string, Schedule | null>()
   /** The first scheduled time after the last tick of each job, so that most calls only compare numbers. */
-  readonly #next = new Map<string, { readonly job: string, readonly after: WallMs, readonly at: number }>()
+  readonly #next = new Map<string, { readonly job: string; readonly after: WallMs; readonly at: number }>()
   /** Jobs whose tick was proposed and not answered. */
   readonly #proposing = new Set<string>()
 
-  constructor (options: SchedulerOptions) { this.#options = options }
+  constructor(options: SchedulerOptions) {
+    this.#options = options
+  }
 
-  proposeDue (): void {
+  proposeDue(): void {
     const { control, leads, now } = this.#options
     if (!leads()) return
     for (const job of control().jobs.values()) {
@@ -52,11 +57,11 @@ export class Scheduler {
       const tick = this.#due(job, now())
       if (tick === null) continue
       const run = tick.run && !waitsForOldRun(control(), job)
-      void this.#propose({ ...tick, run, ...tickFollowsRole(control(), job) && { any: true } })
+      void this.#propose({ ...tick, run, ...(tickFollowsRole(control(), job) && { any: true }) })
     }
   }
 
-  #due (job: CronJob, now: WallMs): CronBodies['cron-ticked'] | null {
+  #due(job: CronJob, now: WallMs): CronBodies['cron-ticked'] | null {
     const schedule = this.#schedule(job)
     if (schedule === null || now < this.#nextTime(job, schedule)) return null
     const times = timesBetween(schedule, job.tickedAt, now)
@@ -67,7 +72,7 @@ export class Scheduler {
     return hasMore ? { ...tick, missed: tick.missed + 1, run: false } : tick
   }
 
-  #nextTime ({ id, schedule: text, zone, tickedAt: after }: CronJob, schedule: Schedule): number {
+  #nextTime({ id, schedule: text, zone, tickedAt: after }: CronJob, schedule: Schedule): number {
     const job = `${zone} ${text}`
     const known = this.#next.get(id)
     if (known?.job === job && known.after === after) return known.at
@@ -76,7 +81,7 @@ export class Scheduler {
     return at
   }
 
-  #schedule ({ id, schedule, zone }: CronJob): Schedule | null {
+  #schedule({ id, schedule, zone }: CronJob): Schedule | null {
     const key = `${zone} ${schedule}`
     const known = this.#schedules.get(key)
     if (known !== undefined) return known
@@ -93,7 +98,7 @@ export class Scheduler {
     }
   }
 
-  async #propose (body: CronBodies['cron-ticked']): Promise<void> {
+  async #propose(body: CronBodies['cron-ticked']): Promise<void> {
     this.#proposing.add(body.id)
     const draft = draftOf('cron-ticked', body, { actor: ACTOR, reason: '' })
     await this.#options.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)

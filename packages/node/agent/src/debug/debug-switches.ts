@@ -12,7 +12,11 @@ import type { Logger } from '../os/logging.ts'
 import { TraceFile } from '../runtime/trace-file.ts'
 
 /** How long a change lasts. The times are by the wall clock, because they are shown to people. */
-interface Period { readonly since: number, readonly until: number | null, readonly timer?: NodeJS.Timeout }
+interface Period {
+  readonly since: number
+  readonly until: number | null
+  readonly timer?: NodeJS.Timeout
+}
 
 /** Callers do not choose the file, since the agent may run as root. */
 const TRACE_FILE = 'trace.ndjson'
@@ -24,7 +28,7 @@ export class DebugSwitches {
   readonly #configured: string
   readonly #path: string
   #level: Period | null = null
-  #trace: { readonly file: TraceFile, readonly period: Period } | null = null
+  #trace: { readonly file: TraceFile; readonly period: Period } | null = null
   #traceProblem = ''
   /** Tells the kernel whether to trace. */
   onTracing: (on: boolean) => void = () => {}
@@ -33,44 +37,47 @@ export class DebugSwitches {
    * @param tracePath - the file of `agent run --trace`; null without it
    * @throws {HivemindError} HIVE_AGENT_TRACE
    */
-  constructor (log: Logger, dataDirectory: string, tracePath: string | null) {
+  constructor(log: Logger, dataDirectory: string, tracePath: string | null) {
     this.#log = log
     this.#configured = log.level
     this.#path = tracePath ?? join(dataDirectory, TRACE_FILE)
     if (tracePath !== null) this.#trace = { file: this.#open(0), period: { since: Date.now(), until: null } }
   }
 
-  write (rows: readonly TraceRow[]): void { this.#trace?.file.write(rows) }
+  write(rows: readonly TraceRow[]): void {
+    this.#trace?.file.write(rows)
+  }
 
   /** @throws {HivemindError} HIVE_AGENT_TRACE; nothing was changed */
-  change ({ logLevel, trace, forMs }: DebugChange): void {
+  change({ logLevel, trace, forMs }: DebugChange): void {
     if (trace === true) this.#startTrace(forMs)
     if (trace === false) this.#stopTrace()
     if (logLevel !== undefined) this.#setLevel(logLevel === 'reset' ? this.#configured : logLevel, forMs)
   }
 
-  settings (node: string, inRaft: boolean): DebugSettings {
+  settings(node: string, inRaft: boolean): DebugSettings {
     const [on, until] = [this.#trace !== null, untilOf(this.#trace?.period)]
     return {
-      node, log: { level: this.#log.level, configured: this.#configured, until: untilOf(this.#level) },
+      node,
+      log: { level: this.#log.level, configured: this.#configured, until: untilOf(this.#level) },
       trace: { on, file: this.#path, until, inRaft, problem: this.#traceProblem }
     }
   }
 
   /** Report an active trace or a changed log level as a problem, so that nobody forgets to switch it off. */
-  notices (node: string): readonly NodeProblem[] {
+  notices(node: string): readonly NodeProblem[] {
     const { level } = this.#log
     const notice = (type: 'log-level-changed' | 'trace-on', period: Period | null | undefined): NodeProblem[] =>
       period ? [{ ...finding(type, `node/${node}`, { node, level, until: untilOf(period) }), since: period.since }] : []
     return [...notice('log-level-changed', this.#level), ...notice('trace-on', this.#trace?.period)]
   }
 
-  close (): void {
+  close(): void {
     clearTimeout(this.#level?.timer)
     this.#closeTrace()
   }
 
-  #setLevel (level: string, forMs: number): void {
+  #setLevel(level: string, forMs: number): void {
     clearTimeout(this.#level?.timer)
     this.#level = level === this.#configured ? null : periodOf(forMs, () => this.#setLevel(this.#configured, 0))
     if (level === this.#log.level) return
@@ -80,7 +87,7 @@ export class DebugSwitches {
     this.#log.level = level
   }
 
-  #startTrace (forMs: number): void {
+  #startTrace(forMs: number): void {
     const running = this.#trace
     const file = running?.file ?? this.#openOnRequest()
     clearTimeout(running?.period.timer)
@@ -91,21 +98,21 @@ export class DebugSwitches {
     this.onTracing(true)
   }
 
-  #stopTrace (): void {
+  #stopTrace(): void {
     if (this.#trace === null) return
     this.onTracing(false)
     this.#closeTrace()
     this.#log.warn({ path: this.#path }, 'the trace ends')
   }
 
-  #closeTrace (): void {
+  #closeTrace(): void {
     const trace = this.#trace
     this.#trace = null
     clearTimeout(trace?.period.timer)
     trace?.file.close()
   }
 
-  #openOnRequest (): TraceFile {
+  #openOnRequest(): TraceFile {
     try {
       return this.#open(FREE_BYTES_MIN)
     } catch (cause) {
@@ -115,7 +122,7 @@ export class DebugSwitches {
     }
   }
 
-  #open (freeBytesMin: number): TraceFile {
+  #open(freeBytesMin: number): TraceFile {
     const onFailure = (error: unknown): void => {
       this.#traceProblem = error instanceof Error ? error.message : String(error)
       this.#log.warn({ path: this.#path, error: String(error) }, 'the trace file cannot be written; tracing stops')
@@ -125,7 +132,7 @@ export class DebugSwitches {
   }
 }
 
-function periodOf (forMs: number, end: () => void): Period {
+function periodOf(forMs: number, end: () => void): Period {
   const since = Date.now()
   return forMs === 0 ? { since, until: null } : { since, until: since + forMs, timer: setTimeout(end, forMs).unref() }
 }

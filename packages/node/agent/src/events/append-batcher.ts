@@ -20,7 +20,9 @@ export interface Append {
   readonly deadlineMs: number
 }
 
-interface Waiting extends Append { readonly resolve: (answer: Answer | Promise<Answer>) => void }
+interface Waiting extends Append {
+  readonly resolve: (answer: Answer | Promise<Answer>) => void
+}
 
 interface Batch {
   readonly appends: Waiting[]
@@ -36,13 +38,13 @@ export class AppendBatcher {
   #open: Batch | null = null
   #inFlight = 0
 
-  constructor (submit: Submit, tickMs: number) {
+  constructor(submit: Submit, tickMs: number) {
     this.#submit = submit
     this.#tickMs = tickMs
   }
 
   /** Appends reach the leader in the order of these calls. One that finds no other in flight leaves at once. */
-  append ({ drafts, bytes, deadlineMs }: Append): Promise<Answer> {
+  append({ drafts, bytes, deadlineMs }: Append): Promise<Answer> {
     const isAlone = this.#inFlight === 0 && this.#open === null
     const batch = this.#batchFor(drafts.length, bytes, Math.ceil(deadlineMs / this.#tickMs))
     return new Promise(resolve => {
@@ -55,16 +57,20 @@ export class AppendBatcher {
   }
 
   /** The kernel counts deadlines in ticks, so only appends with the same number of them can share a request. */
-  #batchFor (events: number, bytes: number, deadlineTicks: number): Batch {
+  #batchFor(events: number, bytes: number, deadlineTicks: number): Batch {
     const open = this.#open
-    if (open?.deadlineTicks === deadlineTicks &&
-      open.events + events <= BATCH.eventsMax && open.bytes + bytes <= BATCH.bytesMax) return open
+    if (
+      open?.deadlineTicks === deadlineTicks &&
+      open.events + events <= BATCH.eventsMax &&
+      open.bytes + bytes <= BATCH.bytesMax
+    )
+      return open
     this.#send()
     this.#open = { appends: [], deadlineTicks, events: 0, bytes: 0 }
     return this.#open
   }
 
-  #send (): void {
+  #send(): void {
     if (this.#open === null) return
     const { appends, deadlineTicks } = this.#open
     const deadlineMs = deadlineTicks * this.#tickMs
@@ -72,16 +78,19 @@ export class AppendBatcher {
     this.#open = null
     this.#inFlight++
     const answered = this.#submit({ type: 'propose', drafts: appends.flatMap(({ drafts }) => drafts) }, deadlineMs)
-    answered.then(answer => {
-      this.#inFlight--
-      this.#distribute(answer, appends, endMs - performance.now())
-    }, () => {
-      this.#inFlight--
-      for (const { resolve } of appends) resolve(answered)
-    })
+    answered.then(
+      answer => {
+        this.#inFlight--
+        this.#distribute(answer, appends, endMs - performance.now())
+      },
+      () => {
+        this.#inFlight--
+        for (const { resolve } of appends) resolve(answered)
+      }
+    )
   }
 
-  #distribute (answer: Answer, appends: readonly Waiting[], leftMs: number): void {
+  #distribute(answer: Answer, appends: readonly Waiting[], leftMs: number): void {
     // An unknown outcome is shared, because an event without a session could be appended twice.
     const sendsAgain = answer.type === 'refused' && answer.error.changed === 'no' && appends.length > 1 && leftMs > 0
     let from = 0

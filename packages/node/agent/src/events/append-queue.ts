@@ -7,7 +7,10 @@
 import { errorOf } from '@hivemind/api'
 import { HivemindError, LIMITS } from '@hivemind/base'
 
-export interface AppendSize { readonly events: number, readonly bytes: number }
+export interface AppendSize {
+  readonly events: number
+  readonly bytes: number
+}
 
 export class AppendQueue {
   readonly #waiting = new Set<() => void>()
@@ -21,8 +24,10 @@ export class AppendQueue {
    * window
    * @throws {HivemindError} HIVE_BUSY at the deadline, or what `append` throws
    */
-  run<Result> (
-    size: AppendSize, deadlineMs: number, append: (leftMs: number, release: () => void) => Promise<Result>
+  run<Result>(
+    size: AppendSize,
+    deadlineMs: number,
+    append: (leftMs: number, release: () => void) => Promise<Result>
   ): Promise<Result> {
     if (this.#waiting.size === 0 && this.#isOpen()) return append(deadlineMs, this.#take(size))
     const endMs = performance.now() + deadlineMs
@@ -33,15 +38,19 @@ export class AppendQueue {
       }
       const timer = setTimeout(() => {
         this.#waiting.delete(start)
-        reject(new HivemindError(errorOf('HIVE_BUSY', `earlier writes were still being appended after ${deadlineMs} ms`)))
+        reject(
+          new HivemindError(errorOf('HIVE_BUSY', `earlier writes were still being appended after ${deadlineMs} ms`))
+        )
       }, deadlineMs)
       this.#waiting.add(start)
     })
   }
 
-  #isOpen (): boolean { return this.#events < LIMITS.eventWindowEntries && this.#bytes < LIMITS.eventWindowBytes }
+  #isOpen(): boolean {
+    return this.#events < LIMITS.eventWindowEntries && this.#bytes < LIMITS.eventWindowBytes
+  }
 
-  #take ({ events, bytes }: AppendSize): () => void {
+  #take({ events, bytes }: AppendSize): () => void {
     this.#events += events
     this.#bytes += bytes
     return () => {
@@ -51,7 +60,7 @@ export class AppendQueue {
     }
   }
 
-  #startWaiting (): void {
+  #startWaiting(): void {
     for (const start of this.#waiting) {
       if (!this.#isOpen()) return
       this.#waiting.delete(start)

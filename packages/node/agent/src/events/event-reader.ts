@@ -40,8 +40,12 @@ export class EventReader {
   readonly #voters: VoterLogs
   readonly handlers: Handlers<'log-history'> = { 'log-history': async question => await this.#voters.answer(question) }
 
-  constructor (options: EventReaderOptions) {
-    const { wal, applied, outcomes: { record } } = options
+  constructor(options: EventReaderOptions) {
+    const {
+      wal,
+      applied,
+      outcomes: { record }
+    } = options
     this.#options = options
     this.#local = new LocalEvents(wal, record, applied)
     this.#voters = new VoterLogs({ ...options, local: this.#local, record })
@@ -52,51 +56,63 @@ export class EventReader {
    * @returns the index of a position that belongs to this history
    * @throws {HivemindError} HIVE_API_BAD_REQUEST if it is no position; otherwise as `positionAt`
    */
-  async check (position: string, deadlineMs?: number): Promise<Index> {
+  async check(position: string, deadlineMs?: number): Promise<Index> {
     const place = readPosition(position)
     if (place === null) {
       const message = `${JSON.stringify(position.slice(0, 40))} is not a position in the log`
       const hint = 'Store the position of an event as text, and pass it on unchanged.'
       throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message, { hint }))
     }
-    if (await this.positionAt(place.index, deadlineMs) === position) return place.index
+    if ((await this.positionAt(place.index, deadlineMs)) === position) return place.index
     const message = `position ${position} belongs to another history: this log has a different entry ${place.index}`
     throw new HivemindError(errorOf('HIVE_LOG_HISTORY_LOST', message))
   }
 
   /** @throws {HivemindError} HIVE_LOG_HISTORY_LOST beyond the end; HIVE_LOG_COMPACTED; those of a quorum read */
-  async positionAt (index: Index, deadlineMs: number = API_TIMES.deadlineMs): Promise<string> {
+  async positionAt(index: Index, deadlineMs: number = API_TIMES.deadlineMs): Promise<string> {
     const { applied, catchUp } = this.#options
     if (index > applied()) await catchUp(deadlineMs)
     if (index > applied()) {
       const message = `entry ${index} belongs to another history: this log ends at ${applied()}`
       throw new HivemindError(errorOf('HIVE_LOG_HISTORY_LOST', message))
     }
-    const { position } = await hereOrThere(() => this.#local.placeAt(index), () => this.#voters.places(index))
+    const { position } = await hereOrThere(
+      () => this.#local.placeAt(index),
+      () => this.#voters.places(index)
+    )
     return position
   }
 
   /** The place before the oldest entry that is kept. Reading from there may meet an event of unknown outcome. */
-  async first (): Promise<Place> { return await this.#earliest('first') }
+  async first(): Promise<Place> {
+    return await this.#earliest('first')
+  }
 
   /** The oldest place from which every event can be read. */
-  async oldest (): Promise<Place> { return await this.#earliest('oldest') }
+  async oldest(): Promise<Place> {
+    return await this.#earliest('oldest')
+  }
 
   /** @throws {HivemindError} HIVE_LOG_COMPACTED, also for a wanted event whose outcome nobody has recorded */
-  async read (query: EventQuery, options?: ReadOptions): Promise<EventBatch> {
+  async read(query: EventQuery, options?: ReadOptions): Promise<EventBatch> {
     const end = this.#options.applied()
-    return await hereOrThere(() => this.#local.read(query, end, options), () => this.#voters.batches(query, end))
+    return await hereOrThere(
+      () => this.#local.read(query, end, options),
+      () => this.#voters.batches(query, end)
+    )
   }
 
   /** @returns null if an applied entry has taken effect */
-  markOf (index: number): Mark | null { return this.#options.outcomes.record.markOf(index) }
+  markOf(index: number): Mark | null {
+    return this.#options.outcomes.record.markOf(index)
+  }
 
   /** If this node is just asking the voters for the outcome of an entry, wait for their answers. */
-  async whenMarked (index: number): Promise<void> {
+  async whenMarked(index: number): Promise<void> {
     if (this.markOf(index) === 'unknown') await this.gaps.settled()
   }
 
-  async #earliest (type: 'first' | 'oldest'): Promise<Place> {
+  async #earliest(type: 'first' | 'oldest'): Promise<Place> {
     let earliest = this.#local[type]()
     if (earliest.index === 0) return earliest
     let hasVoterAnswered = this.#voters.includesSelf()
@@ -111,8 +127,9 @@ export class EventReader {
 }
 
 /** The answer of this node, or else that of the first voter that has one. */
-async function hereOrThere<Answer> (
-  here: () => Answer | Promise<Answer>, there: () => Replies<Answer>
+async function hereOrThere<Answer>(
+  here: () => Answer | Promise<Answer>,
+  there: () => Replies<Answer>
 ): Promise<Answer> {
   try {
     return await here()

@@ -23,27 +23,31 @@ export class GapFiller {
   #timer: NodeJS.Timeout | undefined
   #isStopped = false
 
-  constructor (options: GapFillerOptions) { this.#options = options }
+  constructor(options: GapFillerOptions) {
+    this.#options = options
+  }
 
   /** Ask the voters, and again with backoff while one that could help is silent. */
-  start (retryMs: number = RETRY.firstMs): void {
+  start(retryMs: number = RETRY.firstMs): void {
     this.#round = this.#round.then(async () => {
       clearTimeout(this.#timer)
-      if (this.#isStopped || await this.#askVoters()) return
+      if (this.#isStopped || (await this.#askVoters())) return
       this.#timer = setTimeout(() => this.start(Math.min(2 * retryMs, RETRY.maxMs)), retryMs).unref()
     })
   }
 
-  stop (): void {
+  stop(): void {
     this.#isStopped = true
     clearTimeout(this.#timer)
   }
 
   /** Resolves when the present round has ended. */
-  async settled (): Promise<void> { await this.#round }
+  async settled(): Promise<void> {
+    await this.#round
+  }
 
   /** @returns whether there is nothing more to learn */
-  async #askVoters (): Promise<boolean> {
+  async #askVoters(): Promise<boolean> {
     const { outcomes, voters, wal, log } = this.#options
     const through = toIndex(outcomes.record.lastUnknown())
     if (through < wal.first()) return true

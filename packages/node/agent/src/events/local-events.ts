@@ -33,7 +33,10 @@ export interface ReadOptions {
 }
 
 /** The next read continues after `scanned`. A batch can be empty although the log goes on. */
-export interface EventBatch { readonly events: LoggedEvent[], readonly scanned: Place }
+export interface EventBatch {
+  readonly events: LoggedEvent[]
+  readonly scanned: Place
+}
 
 /** These limit the time for which one read occupies the agent, however few entries match. */
 const SCAN = { entriesMax: 8_192, bytesMax: 4 * 1024 * 1024 } as const
@@ -49,20 +52,24 @@ export class LocalEvents {
   /** The last entry that readers may see. */
   readonly end: () => Index
 
-  constructor (wal: Wal, record: OutcomeRecord, end: () => Index) {
+  constructor(wal: Wal, record: OutcomeRecord, end: () => Index) {
     this.#wal = wal
     this.#record = record
     this.end = end
   }
 
   /** The place before the first entry on this disk. */
-  first (): Place { return this.placeAt(toIndex(this.#wal.first() - 1)) }
+  first(): Place {
+    return this.placeAt(toIndex(this.#wal.first() - 1))
+  }
 
   /** The first place after which this node has every entry, and knows its outcome. */
-  oldest (): Place { return this.placeAt(toIndex(Math.max(this.#wal.first() - 1, this.#record.lastUnknown()))) }
+  oldest(): Place {
+    return this.placeAt(toIndex(Math.max(this.#wal.first() - 1, this.#record.lastUnknown())))
+  }
 
   /** @throws {HivemindError} HIVE_LOG_COMPACTED, HIVE_API_NOT_KNOWN */
-  placeAt (index: Index): Place {
+  placeAt(index: Index): Place {
     this.#expectEntriesAfter(index)
     const position = index > this.end() ? null : positionIn(this.#wal, index)
     if (position !== null) return { index, position }
@@ -73,21 +80,21 @@ export class LocalEvents {
    * @param through - the last entry to consider
    * @throws {HivemindError} HIVE_LOG_COMPACTED if the next entry is gone, or is a wanted event of unknown outcome
    */
-  async read (query: EventQuery, through: Index, { isForRole = false }: ReadOptions = {}): Promise<EventBatch> {
+  async read(query: EventQuery, through: Index, { isForRole = false }: ReadOptions = {}): Promise<EventBatch> {
     const end = Math.min(through, this.end(), query.after + SCAN.entriesMax)
     const scan = new Scan(query, this.#record, isForRole)
     while (scan.index < end && !scan.isComplete) {
       this.#expectEntriesAfter(scan.index)
       const from = toIndex(scan.index + 1)
       const last = toIndex(Math.min(end, scan.index + scan.wantedEntries()))
-      const entries = this.#wal.readCached(from, last) ?? await this.#wal.read(from, last, CHUNK_BYTES)
+      const entries = this.#wal.readCached(from, last) ?? (await this.#wal.read(from, last, CHUNK_BYTES))
       if (entries.length === 0) break
       scan.take(entries)
     }
     return { events: scan.events, scanned: scan.place() ?? this.placeAt(query.after) }
   }
 
-  #expectEntriesAfter (index: Index): void {
+  #expectEntriesAfter(index: Index): void {
     const first = this.#wal.first()
     if (index + 1 >= first) return
     const message = `entry ${index + 1} was compacted; the log of this node begins at ${first}`
@@ -107,24 +114,28 @@ class Scan {
   #eventBytes = 0
   #scannedBytes = 0
 
-  constructor (query: EventQuery, record: OutcomeRecord, isForRole: boolean) {
+  constructor(query: EventQuery, record: OutcomeRecord, isForRole: boolean) {
     this.#query = query
     this.#record = record
     this.#types = new Set(query.types)
     this.#isForRole = isForRole
   }
 
-  get index (): Index { return this.#last?.index ?? this.#query.after }
+  get index(): Index {
+    return this.#last?.index ?? this.#query.after
+  }
 
-  place (): Place | null { return this.#last && { index: this.#last.index, position: positionOfEntry(this.#last) } }
+  place(): Place | null {
+    return this.#last && { index: this.#last.index, position: positionOfEntry(this.#last) }
+  }
 
   /** Entries beyond the batch would be verified in vain, so reads grow only when entries do not match. */
-  wantedEntries (): number {
+  wantedEntries(): number {
     const { after, limit } = this.#query
     return Math.max(limit, this.index - after) - this.events.length
   }
 
-  take (entries: readonly StoredEntry[]): void {
+  take(entries: readonly StoredEntry[]): void {
     for (const entry of entries) {
       const isTaken = this.#takeOne(entry)
       if (isTaken) this.#last = entry
@@ -135,7 +146,7 @@ class Scan {
   }
 
   /** @returns false if the batch must end before this entry */
-  #takeOne (entry: StoredEntry): boolean {
+  #takeOne(entry: StoredEntry): boolean {
     const mark = this.#record.markOf(entry.index)
     const events = mark === 'refused' || mark === 'repeated' ? [] : this.#wantedEventsIn(entry)
     if (events.length === 0) return true
@@ -149,19 +160,25 @@ class Scan {
     return true
   }
 
-  #wantedEventsIn (entry: StoredEntry): readonly LoggedEvent[] {
+  #wantedEventsIn(entry: StoredEntry): readonly LoggedEvent[] {
     if (entry.kind === 'noop') return []
     const raw = this.#isForRole ? readRawEvent(entry.payload) : null
     if (raw === null) return this.#parsedEventsIn(entry)
     return this.#types.has(raw.type) ? [new UnparsedEvent(positionOfEntry(entry), entry.index, raw)] : []
   }
 
-  #parsedEventsIn (entry: StoredEntry): readonly LoggedEvent[] {
+  #parsedEventsIn(entry: StoredEntry): readonly LoggedEvent[] {
     const envelope = decodeEnvelope(entry.payload)
     if (envelope === null) return []
     const { at, actor } = envelope
-    const logged = (type: string, payload: unknown): LoggedEvent =>
-      ({ position: positionOfEntry(entry), index: entry.index, type, payload, at, actor })
+    const logged = (type: string, payload: unknown): LoggedEvent => ({
+      position: positionOfEntry(entry),
+      index: entry.index,
+      type,
+      payload,
+      at,
+      actor
+    })
     const found = eventIn(envelope)
     if (found !== null) return this.#types.has(found.event) ? [logged(found.event, found.payload)] : []
     return nodeEventsIn(envelope).flatMap(({ type, id, name }) =>
@@ -173,7 +190,7 @@ class Scan {
 const positionOfEntry = ({ index, chain }: StoredEntry): string =>
   positionOf(index, (Buffer.isBuffer(chain) ? chain : Buffer.from(chain)).toString('hex', 0, POSITION_HASH_BYTES))
 
-function unknownOutcome (index: Index): HivemindError {
+function unknownOutcome(index: Index): HivemindError {
   const message = `no record says whether the event in entry ${index} took effect`
   const hint = 'Releases before 0.1.6 kept no such record. Continue from a later position.'
   return new HivemindError(errorOf('HIVE_LOG_COMPACTED', message, { hint }))

@@ -7,7 +7,10 @@ export const versionsOf = (role: Role | undefined): readonly RoleSpec[] =>
   [role, role?.update?.to].filter(version => version !== undefined)
 
 const rolesWith = ({ roles }: Roles, matches: (version: RoleSpec) => boolean): string[] =>
-  [...roles.values()].filter(role => versionsOf(role).some(matches)).map(({ id }) => id).sort()
+  [...roles.values()]
+    .filter(role => versionsOf(role).some(matches))
+    .map(({ id }) => id)
+    .sort()
 
 export const producersOf = (control: Roles, type: string): string[] =>
   rolesWith(control, ({ proposes }) => proposes.events.includes(type))

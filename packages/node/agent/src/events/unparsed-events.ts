@@ -19,29 +19,41 @@ export class UnparsedEvent implements LoggedEvent {
   readonly index: number
   readonly #raw: RawEvent
 
-  constructor (position: string, index: number, raw: RawEvent) {
+  constructor(position: string, index: number, raw: RawEvent) {
     this.position = position
     this.index = index
     this.#raw = raw
   }
 
-  get type (): string { return this.#raw.type }
-  get payload (): unknown { return JSON.parse(this.#raw.payloadJson) }
-  get at (): number { return this.#raw.at }
-  get actor (): string { return this.#raw.actor }
-
-  get json (): string {
-    const { type, payloadJson, at, actor } = this.#raw
-    if (lastActor.text !== actor) lastActor = { text: actor, json: JSON.stringify(actor) }
-    return `{"position":"${this.position}","index":${this.index},"type":"${type}","payload":${payloadJson},` +
-      `"at":${at},"actor":${lastActor.json}}`
+  get type(): string {
+    return this.#raw.type
+  }
+  get payload(): unknown {
+    return JSON.parse(this.#raw.payloadJson)
+  }
+  get at(): number {
+    return this.#raw.at
+  }
+  get actor(): string {
+    return this.#raw.actor
   }
 
-  toJSON (): unknown { return JSON.parse(this.json) }
+  get json(): string {
+    const { type, payloadJson, at, actor } = this.#raw
+    if (lastActor.text !== actor) lastActor = { text: actor, json: JSON.stringify(actor) }
+    return (
+      `{"position":"${this.position}","index":${this.index},"type":"${type}","payload":${payloadJson},` +
+      `"at":${at},"actor":${lastActor.json}}`
+    )
+  }
+
+  toJSON(): unknown {
+    return JSON.parse(this.json)
+  }
 }
 
 /** The line of a `consume` message with a batch of events, in pieces. */
-export function * applyLine ({ events, ...call }: ConsumerCall & { readonly type: 'apply' }): Generator<string> {
+export function* applyLine({ events, ...call }: ConsumerCall & { readonly type: 'apply' }): Generator<string> {
   let piece = `{"type":"consume","call":${JSON.stringify(call).slice(0, -1)},"events":[`
   let separator = ''
   for (const event of events) {

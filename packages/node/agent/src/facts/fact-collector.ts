@@ -27,19 +27,26 @@ export class FactCollector {
   readonly #options: FactCollectorOptions
   #timer: NodeJS.Timeout | null = null
   #stopped = false
-  readonly #agent: Fact<'agent'> =
-    { version: VERSION, nodeVersion: process.versions.node, startedAt: new Date().toISOString() }
+  readonly #agent: Fact<'agent'> = {
+    version: VERSION,
+    nodeVersion: process.versions.node,
+    startedAt: new Date().toISOString()
+  }
 
-  constructor (options: FactCollectorOptions) { this.#options = options }
+  constructor(options: FactCollectorOptions) {
+    this.#options = options
+  }
 
-  start (): void { this.#scheduleIn(FIRST_MS) }
+  start(): void {
+    this.#scheduleIn(FIRST_MS)
+  }
 
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     if (this.#timer !== null) clearTimeout(this.#timer)
   }
 
-  async #collect (): Promise<void> {
+  async #collect(): Promise<void> {
     const { log, publish, system = systemAt } = this.#options
     try {
       const facts = await collectFacts(system(), this.#agent)
@@ -50,7 +57,7 @@ export class FactCollector {
     if (!this.#stopped) this.#scheduleIn(INTERVAL_MS)
   }
 
-  #scheduleIn (ms: number): void {
+  #scheduleIn(ms: number): void {
     const { intervalMs = INTERVAL_MS } = this.#options
     this.#timer = setTimeout(() => void this.#collect(), Math.min(ms, intervalMs)).unref()
   }
@@ -61,7 +68,7 @@ type Facts = { readonly [Key in FactKey]: Fact<Key> }
 /**
  * The facts are read one after the other, so that reading never takes more than one thread from the writer of the log.
  */
-export async function collectFacts (system: SystemReader, agent: Fact<'agent'>): Promise<Facts> {
+export async function collectFacts(system: SystemReader, agent: Fact<'agent'>): Promise<Facts> {
   return {
     host: await hostFact(system),
     os: await osFact(system),

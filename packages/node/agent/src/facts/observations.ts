@@ -17,38 +17,50 @@ export interface Observation {
   readonly value: unknown
 }
 
-interface Published { readonly text: string, readonly at: number }
+interface Published {
+  readonly text: string
+  readonly at: number
+}
 
 /** The last time that a Date can hold (ECMA-262, time range). */
 const DATE_MS_MAX = 8.64e15
 
 /** Keep observations of existing resources whose kinds the role declared, and that of its own node. */
 export const declaredObservations = (
-  { resources }: Pick<Control, 'resources'>, observes: readonly string[], seen: Readonly<Record<string, unknown>>,
+  { resources }: Pick<Control, 'resources'>,
+  observes: readonly string[],
+  seen: Readonly<Record<string, unknown>>,
   self: string
-): Readonly<Record<string, unknown>> => Object.fromEntries(Object.entries(seen).filter(([id]) => {
-  const kind = resources.get(id)?.kind
-  return id === self || (kind !== undefined && (observes.includes(kind) || observes.includes('*')))
-}))
+): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(
+    Object.entries(seen).filter(([id]) => {
+      const kind = resources.get(id)?.kind
+      return id === self || (kind !== undefined && (observes.includes(kind) || observes.includes('*')))
+    })
+  )
 
 export class ObservationFeed {
   readonly #publish: (facts: readonly Publication[]) => void
   readonly #published = new Map<string, ReadonlyMap<string, Published>>()
 
-  constructor (publish: (facts: readonly Publication[]) => void) { this.#publish = publish }
+  constructor(publish: (facts: readonly Publication[]) => void) {
+    this.#publish = publish
+  }
 
   /**
    * Replace the observations of a role. An unchanged value keeps its time and is not sent again.
    *
    * @returns which limit they exceed, and then nothing changes; null when they were published
    */
-  publish (role: string, seen: Readonly<Record<string, unknown>>, nowMs: number): string | null {
+  publish(role: string, seen: Readonly<Record<string, unknown>>, nowMs: number): string | null {
     const before = this.#published.get(role) ?? new Map<string, Published>()
-    const now = new Map(Object.entries(seen).map(([resource, value]): readonly [string, Published] => {
-      const text = JSON.stringify(value) ?? 'null'
-      const known = before.get(resource)
-      return [resource, known?.text === text ? known : { text, at: nowMs }]
-    }))
+    const now = new Map(
+      Object.entries(seen).map(([resource, value]): readonly [string, Published] => {
+        const text = JSON.stringify(value) ?? 'null'
+        const known = before.get(resource)
+        return [resource, known?.text === text ? known : { text, at: nowMs }]
+      })
+    )
     const all = [...[...this.#published].filter(([name]) => name !== role).map(([, one]) => one), now]
     const problem = limitProblem(all)
     if (problem !== null) return problem
@@ -60,7 +72,8 @@ export class ObservationFeed {
     this.#publish([
       ...removed.map(resource => ({ key: observationKey(role, resource), value: null })),
       ...changed.map(([resource, { text, at }]) => ({
-        key: observationKey(role, resource), value: new Uint8Array(Buffer.from(`{"at":${at},"value":${text}}`))
+        key: observationKey(role, resource),
+        value: new Uint8Array(Buffer.from(`{"at":${at},"value":${text}}`))
       }))
     ])
     return null
@@ -68,7 +81,7 @@ export class ObservationFeed {
 }
 
 /** The roles of a node share these limits, since its facts and its processes use the same feed. */
-function limitProblem (all: ReadonlyArray<ReadonlyMap<string, Published>>): string | null {
+function limitProblem(all: ReadonlyArray<ReadonlyMap<string, Published>>): string | null {
   const { observationsMax, observationsBytesMax } = LIMITS
   const count = all.reduce((sum, { size }) => sum + size, 0)
   if (count > observationsMax)
@@ -80,7 +93,7 @@ function limitProblem (all: ReadonlyArray<ReadonlyMap<string, Published>>): stri
 }
 
 /** Read observations from the facts of a node; unreadable ones are left out. */
-export function readObservations (facts: ReadonlyMap<string, Uint8Array>): readonly Observation[] {
+export function readObservations(facts: ReadonlyMap<string, Uint8Array>): readonly Observation[] {
   const found: Observation[] = []
   for (const [key, bytes] of facts) {
     const [, role, resource] = key.startsWith(OBSERVATION_PREFIX) ? key.split('/') : []
@@ -90,19 +103,23 @@ export function readObservations (facts: ReadonlyMap<string, Uint8Array>): reado
       if (!Number.isSafeInteger(at) || at < 0 || at > DATE_MS_MAX || value === undefined) continue
       const id = resource.replace(/:([a-z])/g, (_, letter: string) => letter.toUpperCase())
       found.push({ role, resource: id, at, value })
-    } catch { /* Another release may use another form. */ }
+    } catch {
+      /* Another release may use another form. */
+    }
   }
   return found
 }
 
 /** Parse the facts of a topic as JSON, the only form that roles read. Facts in another form are left out. */
-export function parseFacts (facts: StoredContents['contents']['facts']): Record<string, unknown> {
+export function parseFacts(facts: StoredContents['contents']['facts']): Record<string, unknown> {
   const parsed: Array<[string, unknown]> = []
   for (const { key, value } of facts) {
     if (value === null) continue
     try {
       parsed.push([key, parseBoundedJson(Buffer.from(value).toString('utf8'))])
-    } catch { /* Another release may use another form. */ }
+    } catch {
+      /* Another release may use another form. */
+    }
   }
   return Object.fromEntries(parsed)
 }

@@ -27,16 +27,16 @@ export interface SystemInfo {
 export interface SystemReader {
   readonly readings: SystemInfo
   /** @returns the first part of a file, or null when it cannot be read */
-  text (path: string): Promise<string | null>
+  text(path: string): Promise<string | null>
   /** @returns the sorted entries of a directory; empty when it cannot be read */
-  names (path: string): Promise<readonly string[]>
+  names(path: string): Promise<readonly string[]>
   /** @returns the size of the file system that contains a path, or null when it is unknown */
-  bytes (path: string): Promise<number | null>
+  bytes(path: string): Promise<number | null>
 }
 
 export const systemAt = (root = '/', readings = readSystemInfo()): SystemReader => ({
   readings,
-  async text (path) {
+  async text(path) {
     const bytes = Buffer.allocUnsafe(FILE_BYTES_MAX)
     try {
       const file = await open(join(root, path))
@@ -50,14 +50,14 @@ export const systemAt = (root = '/', readings = readSystemInfo()): SystemReader 
       return null // It does not exist, or may not be read.
     }
   },
-  async names (path) {
+  async names(path) {
     try {
       return (await readdir(join(root, path))).sort().slice(0, NAMES_MAX)
     } catch {
       return []
     }
   },
-  async bytes (path) {
+  async bytes(path) {
     try {
       const { bsize, blocks } = await statfs(join(root, path))
       return bsize * blocks
@@ -67,7 +67,7 @@ export const systemAt = (root = '/', readings = readSystemInfo()): SystemReader 
   }
 })
 
-function readSystemInfo (): SystemInfo {
+function readSystemInfo(): SystemInfo {
   return {
     hostname: os.hostname(),
     kernel: os.release(),

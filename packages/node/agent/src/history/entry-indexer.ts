@@ -41,10 +41,12 @@ export class EntryIndexer<Row> {
   #timer: NodeJS.Timeout | null = null
   #stopped = false
 
-  constructor (options: IndexerOptions<Row>) { this.#options = options }
+  constructor(options: IndexerOptions<Row>) {
+    this.#options = options
+  }
 
   /** Index newly applied rows. */
-  add (rows: readonly AppliedRow[]): void {
+  add(rows: readonly AppliedRow[]): void {
     const [first, last] = [rows[0], rows.at(-1)]
     if (first === undefined || last === undefined || last.entry.index <= this.#target) return
     const follows = first.entry.index === this.#target + 1
@@ -55,46 +57,48 @@ export class EntryIndexer<Row> {
   }
 
   /** Index the log through an entry. */
-  indexThrough (through: Index): void {
+  indexThrough(through: Index): void {
     if (through <= this.#target) return
     this.#clearBuffer(toIndex(through + 1))
     this.#schedule(through)
   }
 
-  #clearBuffer (from: Index): void {
+  #clearBuffer(from: Index): void {
     this.#buffer = []
     this.#bufferFrom = from
   }
 
   /** Resolves when the current write is done. The next start indexes the rest. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#stopped = true
     if (this.#timer !== null) clearTimeout(this.#timer)
     await this.#running
   }
 
   /** Resolves when the index is complete, or a write has failed. */
-  async settled (): Promise<void> {
+  async settled(): Promise<void> {
     await this.#running
     if (this.#timer !== null) this.#startRun()
     await this.#running
   }
 
-  #schedule (through: Index): void {
+  #schedule(through: Index): void {
     this.#target = through
     if (this.#running === null && !this.#stopped) this.#timer ??= setTimeout(() => this.#startRun(), BATCH_MS)
   }
 
-  #startRun (): void {
+  #startRun(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
-    this.#running ??= this.#run().catch(this.#options.onFailure).finally(() => {
-      this.#running = null
-      if (this.#hasMore) this.#schedule(this.#target)
-    })
+    this.#running ??= this.#run()
+      .catch(this.#options.onFailure)
+      .finally(() => {
+        this.#running = null
+        if (this.#hasMore) this.#schedule(this.#target)
+      })
   }
 
-  async #run (): Promise<void> {
+  async #run(): Promise<void> {
     const { index, wal } = this.#options
     const target = this.#target
     this.#hasMore = false // After a failure the next rows start another run.
@@ -107,13 +111,13 @@ export class EntryIndexer<Row> {
     this.#hasMore = this.#target > target
   }
 
-  async #indexFromBuffer (): Promise<void> {
+  async #indexFromBuffer(): Promise<void> {
     const rows = this.#buffer
     this.#clearBuffer(toIndex(this.#target + 1))
     await this.#options.index.add(rows, this.#target)
   }
 
-  async #indexFromLog (from: Index, through: Index): Promise<void> {
+  async #indexFromLog(from: Index, through: Index): Promise<void> {
     const { index, rowsOf, wal } = this.#options
     const entries = await wal.read(from, through, READ_BYTES)
     const rows = entries.flatMap(entry => {
@@ -127,14 +131,17 @@ export class EntryIndexer<Row> {
 /**
  * Only `context.history` reads it, so the events of clients are left out. Releases before 0.1.7 have indexed them too.
  */
-export const eventIndexer = (
-  { db, ...options }: Pick<IndexerOptions<EventRow>, 'wal' | 'onFailure'> &
-    { readonly db: Pick<Db, 'indexEvents' | 'indexedThrough'> }
-): EntryIndexer<EventRow> => new EntryIndexer<EventRow>({
-  ...options,
-  index: { add: (rows, through) => db.indexEvents(rows, through), through: () => db.indexedThrough() },
-  rowsOf (index, envelope) {
-    const found = envelope.type === 'role-wrote' ? eventIn(envelope) : null
-    return found === null ? [] : [{ type: found.event, index }]
-  }
-})
+export const eventIndexer = ({
+  db,
+  ...options
+}: Pick<IndexerOptions<EventRow>, 'wal' | 'onFailure'> & {
+  readonly db: Pick<Db, 'indexEvents' | 'indexedThrough'>
+}): EntryIndexer<EventRow> =>
+  new EntryIndexer<EventRow>({
+    ...options,
+    index: { add: (rows, through) => db.indexEvents(rows, through), through: () => db.indexedThrough() },
+    rowsOf(index, envelope) {
+      const found = envelope.type === 'role-wrote' ? eventIn(envelope) : null
+      return found === null ? [] : [{ type: found.event, index }]
+    }
+  })

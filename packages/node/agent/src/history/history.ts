@@ -12,11 +12,11 @@ import { nameKey, type ObjectEntries } from './object-index.ts'
 
 /** The part of a node from which its history is read. `LocalNode` describes each member. */
 export interface HistorySource {
-  control (): Readonly<Pick<Control, 'resources' | 'members' | 'kinds' | 'roles' | 'secrets' | 'jobs'>>
-  view (): NodeView
-  readLog (from: Index, limit: number): Promise<readonly LogRow[]>
-  firstIndex (): Index
-  readableIndex (): Index
+  control(): Readonly<Pick<Control, 'resources' | 'members' | 'kinds' | 'roles' | 'secrets' | 'jobs'>>
+  view(): NodeView
+  readLog(from: Index, limit: number): Promise<readonly LogRow[]>
+  firstIndex(): Index
+  readableIndex(): Index
   readonly objects: ObjectEntries
 }
 
@@ -25,7 +25,10 @@ const NAMESAKES_MAX = 50
 /** How many of an object's latest entries are searched for a particular one. */
 const NEARBY = 8
 
-export interface Named { readonly kind: string, readonly name: string }
+export interface Named {
+  readonly kind: string
+  readonly name: string
+}
 
 export class History {
   readonly node: HistorySource
@@ -33,38 +36,39 @@ export class History {
   readonly end: Index
   readonly #entries = new Map<number, Promise<Entry | null>>()
 
-  constructor (node: HistorySource) {
+  constructor(node: HistorySource) {
     this.node = node
     this.end = node.readableIndex()
   }
 
   /** @returns null if the log does not have it, or it has changed nothing */
-  async entry (index: number): Promise<Entry | null> {
+  async entry(index: number): Promise<Entry | null> {
     if (index < this.node.firstIndex() || index > this.end) return null
-    const reading = this.#entries.get(index) ??
+    const reading =
+      this.#entries.get(index) ??
       this.node.readLog(toIndex(index), 1).then(([row]) => entryOf(toIndex(index), row?.envelope ?? null))
     this.#entries.set(index, reading)
     return await reading
   }
 
   /** @returns the entries with a key of the object index, the latest first */
-  async about (key: string, limit: number, through: number = this.end): Promise<readonly Entry[]> {
+  async about(key: string, limit: number, through: number = this.end): Promise<readonly Entry[]> {
     const indexes = await this.node.objects.latest(key, through, limit)
     return (await Promise.all(indexes.map(async index => await this.entry(index)))).filter(entry => entry !== null)
   }
 
   /** The entries that gave a name to an object, or removed one that had it. */
-  async naming (name: string, through?: number): Promise<readonly Entry[]> {
+  async naming(name: string, through?: number): Promise<readonly Entry[]> {
     return await this.about(nameKey(name), NAMESAKES_MAX, through)
   }
 
   /** The write of the same resource before this one. */
-  async before (entry: Entry): Promise<Entry | undefined> {
+  async before(entry: Entry): Promise<Entry | undefined> {
     return withoutConflicts(await this.about(resourceOf(entry), NEARBY, entry.index - 1))[0]
   }
 
   /** The index of the entry that led to this one; null if it names none. A person needs no cause. */
-  async causeOf (entry: Entry): Promise<number | null> {
+  async causeOf(entry: Entry): Promise<number | null> {
     if (authorOf(entry).isPerson) return null
     const [, kind, name = ''] = /^removed (.+)\/(.+)$/.exec(entry.cause) ?? []
     if (kind !== undefined) return await this.#removalOf({ kind, name }, entry.index - 1)
@@ -79,7 +83,7 @@ export class History {
   }
 
   /** The latest removal of a resource with that kind and name. */
-  async #removalOf ({ kind, name }: Named, through: number): Promise<number | null> {
+  async #removalOf({ kind, name }: Named, through: number): Promise<number | null> {
     for (const id of new Set((await this.naming(name, through)).map(resourceOf))) {
       const removal = (await this.about(id, NEARBY, through)).find(({ type }) => type === 'resource-removed')
       if (removal !== undefined && (await this.resource(id)).kind === kind) return removal.index
@@ -88,16 +92,16 @@ export class History {
   }
 
   /** The kind and name of a resource, also of one that is gone. What the log no longer tells is empty. */
-  async resource (id: string): Promise<Named> {
-    const known = this.node.control().resources.get(id) ?? await this.node.objects.removedAs(id)
+  async resource(id: string): Promise<Named> {
+    const known = this.node.control().resources.get(id) ?? (await this.node.objects.removedAs(id))
     if (known !== undefined && known.kind !== '') return known
-    const [name = ''] = (await this.about(id, NEARBY)).flatMap(({ body }) => 'name' in body ? body.name : [])
+    const [name = ''] = (await this.about(id, NEARBY)).flatMap(({ body }) => ('name' in body ? body.name : []))
     const created = (await this.naming(name)).find(one => one.type === 'resource-created' && one.body.id === id)
     return { kind: created?.type === 'resource-created' ? created.body.kind : '', name }
   }
 
   /** The ID of the node that an entry is about; empty for other entries. */
-  async memberOf (entry: Entry): Promise<string> {
+  async memberOf(entry: Entry): Promise<string> {
     if (entry.type === 'cluster-created') return entry.body.founder.id
     if (entry.type === 'join-requested') return entry.body.claim.id
     if (entry.type !== 'join-approved' && entry.type !== 'join-denied')
@@ -110,19 +114,22 @@ export class History {
   }
 
   /** @returns empty if it is not the ID of a node, as far as the log tells */
-  async memberName (id: string): Promise<string> {
-    const known = this.node.control().members.get(id as NodeId) ??
+  async memberName(id: string): Promise<string> {
+    const known =
+      this.node.control().members.get(id as NodeId) ??
       this.node.view().tombstones.find(tombstone => tombstone.id === id)
     if (known !== undefined) return known.name
-    return (await this.about(id, NAMESAKES_MAX)).flatMap(entry => {
-      if (entry.type === 'member-renamed') return entry.body.name
-      if (entry.type === 'cluster-created') return entry.body.founder.name
-      return entry.type === 'join-requested' ? entry.body.claim.name : []
-    })[0] ?? ''
+    return (
+      (await this.about(id, NAMESAKES_MAX)).flatMap(entry => {
+        if (entry.type === 'member-renamed') return entry.body.name
+        if (entry.type === 'cluster-created') return entry.body.founder.name
+        return entry.type === 'join-requested' ? entry.body.claim.name : []
+      })[0] ?? ''
+    )
   }
 
   /** `KIND/NAME` of a node or a resource, or else its ID. */
-  async label (id: string): Promise<string> {
+  async label(id: string): Promise<string> {
     const { kind, name } = await this.resource(id)
     if (kind !== '') return `${kind}/${name}`
     const member = await this.memberName(id)
@@ -134,16 +141,20 @@ export class History {
 export type Entry = KnownEnvelope & { readonly index: Index }
 
 /** @returns null for one that has changed nothing, because it is malformed or unknown */
-export function entryOf (index: Index, envelope: Envelope | null): Entry | null {
+export function entryOf(index: Index, envelope: Envelope | null): Entry | null {
   const read = envelope === null ? 'unknown' : readEntry(envelope)
   if (read === 'unknown' || 'code' in read) return null
-  return { ...read.type === 'role-wrote' ? writtenEntry(read) : read, index }
+  return { ...(read.type === 'role-wrote' ? writtenEntry(read) : read), index }
 }
 
 /** The ID of the resource that it writes; empty for other entries. */
 export const resourceOf = (entry: Entry): string =>
-  entry.type === 'resource-created' || entry.type === 'resource-changed' || entry.type === 'resource-removed' ||
-  entry.type === 'process-wanted' ? entry.body.id : ''
+  entry.type === 'resource-created' ||
+  entry.type === 'resource-changed' ||
+  entry.type === 'resource-removed' ||
+  entry.type === 'process-wanted'
+    ? entry.body.id
+    : ''
 
 /**
  * Drop the writes that lost a version conflict, which the log contains although they changed nothing.
@@ -151,8 +162,8 @@ export const resourceOf = (entry: Entry): string =>
  * @param entries - of one resource, the latest first
  * @param applied - an entry that is known to have won
  */
-export function withoutConflicts (entries: readonly Entry[], applied = 0): readonly Entry[] {
-  const versionOf = ({ body }: Entry): unknown => 'from' in body ? body.from : 0
+export function withoutConflicts(entries: readonly Entry[], applied = 0): readonly Entry[] {
+  const versionOf = ({ body }: Entry): unknown => ('from' in body ? body.from : 0)
   return [...Map.groupBy(entries, versionOf).values()]
     .flatMap(rivals => rivals.find(({ index }) => index === applied) ?? rivals.slice(-1))
     .sort((one, other) => other.index - one.index)
@@ -167,7 +178,7 @@ export interface Author {
 }
 
 /** The first party in an actor. For `person:ann@b via role:ROLE@a`, that is ann. */
-export function authorOf ({ actor }: Pick<Entry, 'actor'>): Author {
+export function authorOf({ actor }: Pick<Entry, 'actor'>): Author {
   const [first = ''] = actor.split(' via ')
   const [, name = first, node] = /^(.*)@([^@]*)$/.exec(first) ?? []
   const [, type = name, own = name] = /^(\w+):(.+)$/.exec(name) ?? []
@@ -183,7 +194,7 @@ export function authorOf ({ actor }: Pick<Entry, 'actor'>): Author {
  * Whether an entry records an observation, at which a story ends. An entry that names a cause or has no known author
  * does not.
  */
-export function isMeasurement ({ type, reason, cause, actor }: Entry): boolean {
+export function isMeasurement({ type, reason, cause, actor }: Entry): boolean {
   if (type === 'member-failed' || type === 'member-returned') return true
   return cause === '' && authorOf({ actor }).name !== '' && (reason !== '' || type === 'event-appended')
 }

@@ -25,7 +25,7 @@ export class LogIndexes {
   /** The first entry of the log when the search index was last compacted. */
   #first = 1
 
-  constructor (options: LogIndexOptions) {
+  constructor(options: LogIndexOptions) {
     const { db, wal, kernel } = options
     this.#options = options
     this.#events = eventIndexer({ wal, db, onFailure: this.#warn })
@@ -38,7 +38,7 @@ export class LogIndexes {
   readonly #warn = (error: unknown): void =>
     this.#options.log.warn({ error: String(error) }, 'an index of the log could not be written')
 
-  add (rows: readonly AppliedRow[]): void {
+  add(rows: readonly AppliedRow[]): void {
     const { db, wal } = this.#options
     this.#events.add(rows)
     this.objects.add(rows) // While the names of removed resources are still known.
@@ -49,13 +49,13 @@ export class LogIndexes {
   }
 
   /** The state has jumped to an entry without `add`, as it does at startup and with a snapshot. */
-  skipTo (applied: Index): void {
+  skipTo(applied: Index): void {
     this.#events.indexThrough(applied)
     this.objects.indexThrough(applied)
     this.#removals.reset(this.#options.kernel.control.resources)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     await Promise.all([this.#events.stop(), this.objects.stop(), this.#removals.save()])
   }
 }

@@ -22,28 +22,28 @@ export interface LogRow {
 }
 
 /** An event of a client is shown under its own name with its own payload, every other entry as it is in the log. */
-export function rowOf ({ index, term, epoch, kind, hash, envelope }: Omit<LogRow, 'bytes'>): ApiRow {
+export function rowOf({ index, term, epoch, kind, hash, envelope }: Omit<LogRow, 'bytes'>): ApiRow {
   const place = { index, term, epoch }
   if (envelope === null) {
     const [shown, type] =
       kind === 'noop'
-        ? ['noop', 'leader-elected'] as const
-        : [kind === 'configuration' ? kind : 'decision', 'undecodable'] as const
+        ? (['noop', 'leader-elected'] as const)
+        : ([kind === 'configuration' ? kind : 'decision', 'undecodable'] as const)
     return { ...place, kind: shown, type, payload: null, hash, at: null, txid: null, actor: null, reason: '' }
   }
   const { at, txid, actor, cause, reason } = envelope
-  const why = { ...cause === '' ? {} : { cause }, reason }
+  const why = { ...(cause === '' ? {} : { cause }), reason }
   return { ...place, ...payloadOf(kind, envelope), hash, at: timeText(at), txid, actor, ...why }
 }
 
 /** A row that says so if its entry had no effect, or may have had none. */
-export function markedRowOf (stored: LogRow, marks: { markOf (index: number): Mark | null }): ApiRow {
+export function markedRowOf(stored: LogRow, marks: { markOf(index: number): Mark | null }): ApiRow {
   const row = rowOf(stored)
   const outcome = marks.markOf(stored.index)
   return outcome === null ? row : { ...row, outcome }
 }
 
-function payloadOf (kind: LogRow['kind'], { type, body }: Envelope): Pick<ApiRow, 'kind' | 'type' | 'payload'> {
+function payloadOf(kind: LogRow['kind'], { type, body }: Envelope): Pick<ApiRow, 'kind' | 'type' | 'payload'> {
   if (kind === 'noop') return { kind: 'noop', type: 'leader-elected', payload: null }
   if (kind === 'configuration') return { kind: 'configuration', type, payload: body }
   const found = eventIn({ type, body })
@@ -56,6 +56,8 @@ function payloadOf (kind: LogRow['kind'], { type, body }: Envelope): Pick<ApiRow
 }
 
 /** The hash of a token's secret is enough to use the token, so readers of the log must not see it. */
-function withoutSecrets (body: unknown): unknown {
-  return JSON.parse(JSON.stringify(body, (key, value: unknown) => key === 'secretHash' ? '(hidden)' : value)) as unknown
+function withoutSecrets(body: unknown): unknown {
+  return JSON.parse(
+    JSON.stringify(body, (key, value: unknown) => (key === 'secretHash' ? '(hidden)' : value))
+  ) as unknown
 }

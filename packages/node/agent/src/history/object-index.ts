@@ -16,11 +16,25 @@ import { EntryIndexer } from './entry-indexer.ts'
 const COMPACTION_ENTRIES = 500_000
 
 const ABOUT_MEMBER: ReadonlySet<string> = new Set([
-  'member-failed', 'member-returned', 'member-drained', 'member-renamed', 'member-tagged', 'member-left',
-  'member-readmitted', 'member-removed', 'voter-wanted', 'voter-unwanted', 'voter-replaced'
+  'member-failed',
+  'member-returned',
+  'member-drained',
+  'member-renamed',
+  'member-tagged',
+  'member-left',
+  'member-readmitted',
+  'member-removed',
+  'voter-wanted',
+  'voter-unwanted',
+  'voter-replaced'
 ])
 const ABOUT_ROLE: ReadonlySet<string> = new Set([
-  'role-enabled', 'role-disabled', 'role-granted', 'role-update-begun', 'role-update-decided', 'consumer-moved'
+  'role-enabled',
+  'role-disabled',
+  'role-granted',
+  'role-update-begun',
+  'role-update-decided',
+  'consumer-moved'
 ])
 const ABOUT_JOB: ReadonlySet<string> = new Set(['cron-added', 'cron-paused', 'cron-removed'])
 
@@ -28,7 +42,7 @@ const ABOUT_JOB: ReadonlySet<string> = new Set(['cron-added', 'cron-paused', 'cr
 export const nameKey = (name: string): string => `name ${name}`
 
 /** @returns the IDs of what an entry changes, and the key of the name that it gives. Its body may be malformed */
-function objectsIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): readonly string[] {
+function objectsIn({ type, body }: Pick<Envelope, 'type' | 'body'>): readonly string[] {
   if (type === 'event-appended') return []
   const resource = resourceIn(type, body)
   if (resource !== null) return resource.kind === '' ? [resource.id] : [resource.id, nameKey(resource.name)]
@@ -61,40 +75,45 @@ export class ObjectIndex {
   readonly #indexer: EntryIndexer<IndexRow>
   #compactions: number
 
-  constructor (options: ObjectIndexOptions) {
+  constructor(options: ObjectIndexOptions) {
     const { db, wal, names, onFailure } = options
     this.#options = options
     this.#compactions = Math.floor(wal.first() / COMPACTION_ENTRIES)
     this.#indexer = new EntryIndexer<IndexRow>({
-      wal, onFailure,
+      wal,
+      onFailure,
       index: { add: (rows, through) => db.indexObjects(rows, through), through: () => db.objectsIndexedThrough() },
-      rowsOf (index, envelope) {
+      rowsOf(index, envelope) {
         const keys = objectsIn(envelope)
         if (keys.length === 0) return []
         // A removal has only the ID, and may outlive the entry that told the name.
         const isRemoval = resourceIn(envelope.type, envelope.body)?.isRemoved === true
         const name = isRemoval ? names.nameOf(keys[0] ?? '') : undefined
-        return [...keys, ...name === undefined ? [] : [nameKey(name)]].map(key => ({ key, index }))
+        return [...keys, ...(name === undefined ? [] : [nameKey(name)])].map(key => ({ key, index }))
       }
     })
   }
 
   /** Entries that were refused get no rows, unless they are read from the log later, which does not tell that. */
-  add (rows: readonly AppliedRow[]): void {
+  add(rows: readonly AppliedRow[]): void {
     const { db, wal, onFailure } = this.#options
     const isVoid = ({ outcome }: AppliedRow): boolean => outcome.error !== null || outcome.repeats !== null
-    this.#indexer.add(rows.some(isVoid) ? rows.map(row => isVoid(row) ? { ...row, envelope: null } : row) : rows)
+    this.#indexer.add(rows.some(isVoid) ? rows.map(row => (isVoid(row) ? { ...row, envelope: null } : row)) : rows)
     const compactions = Math.floor(wal.first() / COMPACTION_ENTRIES)
     if (compactions > this.#compactions) db.compactObjectIndex(wal.first()).catch(onFailure)
     this.#compactions = compactions
   }
 
-  indexThrough (through: Index): void { this.#indexer.indexThrough(through) }
+  indexThrough(through: Index): void {
+    this.#indexer.indexThrough(through)
+  }
 
-  async stop (): Promise<void> { await this.#indexer.stop() }
+  async stop(): Promise<void> {
+    await this.#indexer.stop()
+  }
 
   /** @returns whether the index has reached that entry in time. After an upgrade it has the whole log to read */
-  async catchUp (through: Index, waitMs: number): Promise<boolean> {
+  async catchUp(through: Index, waitMs: number): Promise<boolean> {
     const { db, wal, names } = this.#options
     const timer = new AbortController()
     const done = Promise.all([this.#indexer.settled(), names.save()])
@@ -103,13 +122,13 @@ export class ObjectIndex {
   }
 
   /** @returns the entries with a key that the log still has, the latest first */
-  async latest (key: string, through: number, limit: number): Promise<readonly Index[]> {
+  async latest(key: string, through: number, limit: number): Promise<readonly Index[]> {
     const { db, wal } = this.#options
     return (await db.entriesAbout(key, toIndex(through), limit)).filter(index => index >= wal.first())
   }
 
   /** The kind and name that a resource had at its removal; undefined if this agent has not seen that. */
-  async removedAs (id: string): Promise<ResourceName | undefined> {
+  async removedAs(id: string): Promise<ResourceName | undefined> {
     return (await this.#options.db.resourceNames([id])).get(id)
   }
 }
@@ -129,19 +148,27 @@ export class RemovalNames {
   #timer: NodeJS.Timeout | undefined
   #saving = Promise.resolve()
 
-  constructor (db: Pick<Db, 'putResourceNames'>, onFailure: (error: unknown) => void) {
+  constructor(db: Pick<Db, 'putResourceNames'>, onFailure: (error: unknown) => void) {
     this.#db = db
     this.#onFailure = onFailure
   }
 
   /** Begin with the resources of a snapshot. */
-  reset (resources: ReadonlyMap<string, Pick<Resource, 'kind' | 'name'>>): void { this.#existing = new Map(resources) }
+  reset(resources: ReadonlyMap<string, Pick<Resource, 'kind' | 'name'>>): void {
+    this.#existing = new Map(resources)
+  }
 
   /** @returns undefined if the resource is gone */
-  nameOf (id: string): string | undefined { return this.#existing.get(id)?.name }
+  nameOf(id: string): string | undefined {
+    return this.#existing.get(id)?.name
+  }
 
-  add (rows: readonly AppliedRow[]): void {
-    for (const { entry: { index }, envelope, outcome } of rows) {
+  add(rows: readonly AppliedRow[]): void {
+    for (const {
+      entry: { index },
+      envelope,
+      outcome
+    } of rows) {
       const written = envelope === null ? null : resourceIn(envelope.type, envelope.body)
       if (written === null || outcome.error !== null || outcome.repeats !== null) continue
       const { id, kind, name, isRemoved } = written
@@ -156,7 +183,7 @@ export class RemovalNames {
   }
 
   /** Resolves when all names are written, or that has failed. */
-  async save (): Promise<void> {
+  async save(): Promise<void> {
     clearTimeout(this.#timer)
     this.#timer = undefined
     const names = this.#unsaved.splice(0)

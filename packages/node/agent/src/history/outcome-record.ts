@@ -8,13 +8,16 @@ import type { Outcome } from '@hivemind/control'
 
 /** `unknown` is a gap in the record, such as the entries that a snapshot has spared this node from applying. */
 const MARKS = ['refused', 'repeated', 'unknown'] as const
-export type Mark = typeof MARKS[number]
+export type Mark = (typeof MARKS)[number]
 
 /** Consecutive entries with the same mark. */
 type Run = readonly [from: number, through: number, mark: Mark]
 
 /** The record on disk, in a backup and on the network. Entries up to `through` that no run names have taken effect. */
-export interface Outcomes { readonly through: number, readonly runs: readonly Run[] }
+export interface Outcomes {
+  readonly through: number
+  readonly runs: readonly Run[]
+}
 
 /** With more runs, the oldest tenth becomes a gap. So a record fits into a frame, and into a section of a backup. */
 export const RUNS_MAX = 80_000
@@ -24,13 +27,13 @@ export class OutcomeRecord {
   #runs: Run[]
   #through: number
 
-  constructor ({ through, runs }: Outcomes = { through: 0, runs: [] }) {
+  constructor({ through, runs }: Outcomes = { through: 0, runs: [] }) {
     this.#through = through
     this.#runs = [...runs]
   }
 
   /** Record an entry that was just applied. */
-  add ({ index, error, repeats }: Pick<Outcome, 'index' | 'error' | 'repeats'>): void {
+  add({ index, error, repeats }: Pick<Outcome, 'index' | 'error' | 'repeats'>): void {
     if (index <= this.#through) return
     this.skipTo(index - 1)
     this.#through = index
@@ -39,48 +42,51 @@ export class OutcomeRecord {
   }
 
   /** The state has jumped to an entry, which leaves a gap. */
-  skipTo (index: number): void {
+  skipTo(index: number): void {
     if (index <= this.#through) return
     this.#push([this.#through + 1, index, 'unknown'])
     this.#through = index
   }
 
   /** @returns null if the entry has taken effect */
-  markOf (index: number): Mark | null {
+  markOf(index: number): Mark | null {
     if (index > this.#through) return 'unknown'
     const run = this.#runs[this.#firstReaching(index)]
     return run !== undefined && run[0] <= index ? run[2] : null
   }
 
   /** The last entry of the last gap; 0 without one. */
-  lastUnknown (): number { return this.#runs.findLast(([, , mark]) => mark === 'unknown')?.[1] ?? 0 }
-
-  /** Close gaps with another record of the same history. What this one knows stays. */
-  fill (outcomes: Outcomes): void {
-    const other = new OutcomeRecord(outcomes)
-    other.skipTo(this.#through)
-    this.#replace(this.#runs.flatMap(run => run[2] === 'unknown' ? other.#between(run[0], run[1]) : [run]))
+  lastUnknown(): number {
+    return this.#runs.findLast(([, , mark]) => mark === 'unknown')?.[1] ?? 0
   }
 
-  forgetBefore (first: number): void {
+  /** Close gaps with another record of the same history. What this one knows stays. */
+  fill(outcomes: Outcomes): void {
+    const other = new OutcomeRecord(outcomes)
+    other.skipTo(this.#through)
+    this.#replace(this.#runs.flatMap(run => (run[2] === 'unknown' ? other.#between(run[0], run[1]) : [run])))
+  }
+
+  forgetBefore(first: number): void {
     const last = Math.min(first - 1, this.#through)
     if (last > 0) this.#replace([[1, last, 'unknown'], ...this.#between(last + 1, this.#through)])
   }
 
   /** A copy that ends at an entry, or earlier if the record does. */
-  through (index: number): Outcomes {
+  through(index: number): Outcomes {
     const through = Math.min(index, this.#through)
     return { through, runs: this.#between(1, through) }
   }
 
-  #between (from: number, through: number): Run[] {
-    return this.#runs.slice(this.#firstReaching(from), this.#firstReaching(through) + 1)
+  #between(from: number, through: number): Run[] {
+    return this.#runs
+      .slice(this.#firstReaching(from), this.#firstReaching(through) + 1)
       .map(([first, last, mark]): Run => [Math.max(first, from), Math.min(last, through), mark])
       .filter(([first, last]) => first <= last)
   }
 
   /** Binary search for the first run that ends at an index or later. */
-  #firstReaching (index: number): number {
+  #firstReaching(index: number): number {
     let low = 0
     let high = this.#runs.length
     while (low < high) {
@@ -91,12 +97,12 @@ export class OutcomeRecord {
     return low
   }
 
-  #replace (runs: readonly Run[]): void {
+  #replace(runs: readonly Run[]): void {
     this.#runs = []
     for (const run of runs) this.#push(run)
   }
 
-  #push (run: Run): void {
+  #push(run: Run): void {
     const [from, through, mark] = run
     const last = this.#runs.at(-1)
     if (last?.[2] === mark && last[1] === from - 1) this.#runs[this.#runs.length - 1] = [last[0], through, mark]
@@ -106,7 +112,7 @@ export class OutcomeRecord {
 }
 
 /** Validate a record from a disk, a backup or another node. @returns null if it is none */
-export function readOutcomes (given: unknown): Outcomes | null {
+export function readOutcomes(given: unknown): Outcomes | null {
   const { through, runs } = Object(given) as Outcomes
   if (!Number.isSafeInteger(through) || !Array.isArray(runs) || runs.length > RUNS_MAX) return null
   let end = 0
@@ -117,7 +123,7 @@ export function readOutcomes (given: unknown): Outcomes | null {
   return end <= through ? { through, runs } : null
 }
 
-function isRun (given: unknown): given is Run {
+function isRun(given: unknown): given is Run {
   if (!Array.isArray(given) || given.length !== 3) return false
   const [from, through, mark] = given
   return Number.isSafeInteger(from) && Number.isSafeInteger(through) && from <= through && MARKS.includes(mark)

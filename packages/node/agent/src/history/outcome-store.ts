@@ -11,7 +11,10 @@ import { positionIn } from './position.ts'
 
 const FACT = 'outcomes'
 
-interface Disk { readonly db: Pick<Db, 'getFact' | 'putFact'>, readonly wal: Pick<Wal, 'first' | 'hashAt'> }
+interface Disk {
+  readonly db: Pick<Db, 'getFact' | 'putFact'>
+  readonly wal: Pick<Wal, 'first' | 'hashAt'>
+}
 
 export class OutcomeStore {
   readonly record: OutcomeRecord
@@ -19,14 +22,14 @@ export class OutcomeStore {
   /** The index of the latest snapshot, which may still be on its way to the disk. */
   #snapshotIndex: Index
 
-  constructor (disk: Disk, record: OutcomeRecord, snapshotIndex: Index) {
+  constructor(disk: Disk, record: OutcomeRecord, snapshotIndex: Index) {
     this.#disk = disk
     this.record = record
     this.#snapshotIndex = snapshotIndex
   }
 
   /** A record that is missing, damaged or of another history leaves a gap up to the snapshot. */
-  static async open (disk: Disk, snapshotIndex: Index): Promise<OutcomeStore> {
+  static async open(disk: Disk, snapshotIndex: Index): Promise<OutcomeStore> {
     const fact = Object(await disk.db.getFact(FACT)) as { readonly position?: unknown }
     const saved = readOutcomes(fact)
     const record = new OutcomeRecord()
@@ -36,19 +39,19 @@ export class OutcomeStore {
   }
 
   /** Take an effect of the kernel before it enters its lane, because the two lanes overtake each other. */
-  observe (effect: Effect): void {
+  observe(effect: Effect): void {
     if (effect.type !== 'applied') return
     for (const { outcome } of effect.rows) this.record.add(outcome)
   }
 
   /** A snapshot at this entry is about to be saved, or has come from a peer. */
-  noteSnapshot (index: Index): void {
+  noteSnapshot(index: Index): void {
     this.record.skipTo(index)
     if (index > this.#snapshotIndex) this.#snapshotIndex = index
   }
 
   /** @throws {HivemindError} HIVE_DB_FAILED, HIVE_DB_FULL */
-  async save (): Promise<void> {
+  async save(): Promise<void> {
     const { db, wal } = this.#disk
     this.record.forgetBefore(wal.first())
     const outcomes = this.record.through(this.#snapshotIndex)

@@ -27,31 +27,37 @@ export class RowReader {
   readonly #rows = new WeakMap<StoredEntry, LogRow>()
   readonly #diskReads = new PQueue({ concurrency: READS_AT_ONCE })
 
-  constructor (wal: Pick<Wal, 'read' | 'readCached'>, applied: () => Index, epochs: () => Epochs) {
+  constructor(wal: Pick<Wal, 'read' | 'readCached'>, applied: () => Index, epochs: () => Epochs) {
     this.#wal = wal
     this.#applied = applied
     this.#epochs = epochs
   }
 
   /** @throws {HivemindError} HIVE_LOG_COMPACTED */
-  async read (from: Index, limit: number, options: ReadOptions = {}): Promise<readonly LogRow[]> {
+  async read(from: Index, limit: number, options: ReadOptions = {}): Promise<readonly LogRow[]> {
     const { bytesMax = READ_BYTES_MAX, fromDisk = false } = options
     const through = toIndex(Math.min(this.#applied(), from + limit - 1))
     if (from > through) return []
     const recent = fromDisk ? null : this.#wal.readCached(from, through)
-    const entries = recent === null
-      ? await this.#diskReads.add(() => this.#wal.read(from, through, bytesMax))
-      : firstWithin(recent, bytesMax)
+    const entries =
+      recent === null
+        ? await this.#diskReads.add(() => this.#wal.read(from, through, bytesMax))
+        : firstWithin(recent, bytesMax)
     return entries.map(entry => this.#rowOf(entry))
   }
 
-  #rowOf (entry: StoredEntry): LogRow {
+  #rowOf(entry: StoredEntry): LogRow {
     const known = this.#rows.get(entry)
     if (known !== undefined) return known
     const { index, term, kind, payload, chain } = entry
     const row: LogRow = {
-      index, term, kind, epoch: epochAt(this.#epochs(), index), hash: Buffer.from(chain).toString('hex'),
-      envelope: kind === 'noop' ? null : decodeEnvelope(payload), bytes: payload.length
+      index,
+      term,
+      kind,
+      epoch: epochAt(this.#epochs(), index),
+      hash: Buffer.from(chain).toString('hex'),
+      envelope: kind === 'noop' ? null : decodeEnvelope(payload),
+      bytes: payload.length
     }
     this.#rows.set(entry, row)
     return row
@@ -59,7 +65,7 @@ export class RowReader {
 }
 
 /** At least one entry is returned. */
-function firstWithin (entries: readonly StoredEntry[], bytesMax: number): readonly StoredEntry[] {
+function firstWithin(entries: readonly StoredEntry[], bytesMax: number): readonly StoredEntry[] {
   let bytes = 0
   for (const [at, { payload }] of entries.entries()) {
     bytes += payload.length

@@ -46,7 +46,7 @@ export interface Search {
 
 export interface Matches {
   /** The latest first. */
-  readonly found: ReadonlyArray<{ readonly index: Index, readonly resource: WrittenResource | null }>
+  readonly found: ReadonlyArray<{ readonly index: Index; readonly resource: WrittenResource | null }>
   /** `through` of the search that continues this one; null when it is complete. */
   readonly next: number | null
 }
@@ -67,9 +67,11 @@ export class SearchIndex {
   /** Blocks whose names this process has put into the database. */
   readonly #named = new Set<number>()
 
-  constructor (options: SearchIndexOptions) { this.#options = options }
+  constructor(options: SearchIndexOptions) {
+    this.#options = options
+  }
 
-  async find (search: Search): Promise<Matches> {
+  async find(search: Search): Promise<Matches> {
     const { db, wal, namesSaved } = this.#options
     const found: Array<Matches['found'][number]> = []
     const from = Math.max(search.from, wal.first())
@@ -93,11 +95,12 @@ export class SearchIndex {
   }
 
   /** The entries of a block with the kinds and names of their resources; null when the time was too short for that. */
-  async #entriesOf (block: number, { end, isLate }: Search): Promise<readonly Entry[] | null> {
+  async #entriesOf(block: number, { end, isLate }: Search): Promise<readonly Entry[] | null> {
     const { db, wal, control } = this.#options
     const entries = await this.#read(block, end)
-    const ids = [...new Set(entries.flatMap(({ resource }) => resource?.kind === '' ? resource.id : []))]
-      .filter(id => !control().resources.has(id))
+    const ids = [...new Set(entries.flatMap(({ resource }) => (resource?.kind === '' ? resource.id : [])))].filter(
+      id => !control().resources.has(id)
+    )
     let names = await db.resourceNames(ids)
     for (let before = block - 1; before >= blockOf(wal.first()) && ids.some(id => !names.get(id)?.kind); before--) {
       if (this.#named.has(before)) continue
@@ -107,7 +110,7 @@ export class SearchIndex {
     }
     const named = entries.map(entry => {
       const { resource } = entry
-      const known = resource?.kind === '' ? names.get(resource.id) ?? control().resources.get(resource.id) : undefined
+      const known = resource?.kind === '' ? (names.get(resource.id) ?? control().resources.get(resource.id)) : undefined
       return resource === null || known === undefined
         ? entry
         : { ...entry, resource: { ...resource, kind: known.kind, name: resource.name || known.name } }
@@ -117,11 +120,11 @@ export class SearchIndex {
     return named
   }
 
-  async #read (block: number, end: number): Promise<readonly Entry[]> {
+  async #read(block: number, end: number): Promise<readonly Entry[]> {
     const { db, wal } = this.#options
     const entries: Entry[] = []
     const last = toIndex(Math.min(lastOf(block), end))
-    for (let next = Math.max(lastOf(block - 1) + 1, wal.first()); next <= last;) {
+    for (let next = Math.max(lastOf(block - 1) + 1, wal.first()); next <= last; ) {
       const rows = await wal.read(toIndex(next), last, READ_BYTES)
       if (rows.length === 0) throw new Error(`the log ends before entry ${next}, although ${end} was applied`)
       next += rows.length
@@ -138,24 +141,29 @@ export class SearchIndex {
   }
 }
 
-const namesIn = (entries: readonly Entry[]): readonly ResourceName[] => entries.flatMap(({ index, resource: one }) =>
-  one === null || one.name === '' ? [] : [{ id: one.id, kind: one.kind, name: one.name, index }])
+const namesIn = (entries: readonly Entry[]): readonly ResourceName[] =>
+  entries.flatMap(({ index, resource: one }) =>
+    one === null || one.name === '' ? [] : [{ id: one.id, kind: one.kind, name: one.name, index }]
+  )
 
-function summaryOf (entries: readonly Entry[]): BlockSummary {
-  const texts = new Set(entries.flatMap(({ texts, resource }) =>
-    resource === null ? texts : [...texts, resource.name, `${resource.kind}/${resource.name}`]))
+function summaryOf(entries: readonly Entry[]): BlockSummary {
+  const texts = new Set(
+    entries.flatMap(({ texts, resource }) =>
+      resource === null ? texts : [...texts, resource.name, `${resource.kind}/${resource.name}`]
+    )
+  )
   return {
     actors: [...new Set(entries.map(({ actor }) => actor))],
     texts: texts.size > TEXTS_MAX ? null : [...texts].map(text => crc32(text))
   }
 }
 
-function mayMatch ({ actors, texts }: BlockSummary, { actor, object, ids }: Search): boolean {
+function mayMatch({ actors, texts }: BlockSummary, { actor, object, ids }: Search): boolean {
   const hasObject = object === '' || texts === null || [object, ...ids].some(text => texts.includes(crc32(text)))
   return hasObject && actors.some(one => isActor(one, actor))
 }
 
-function matches ({ actor, texts, resource }: Entry, { actor: part, object, ids }: Search): boolean {
+function matches({ actor, texts, resource }: Entry, { actor: part, object, ids }: Search): boolean {
   if (resource !== null && object !== '' && isObject(resource, object)) ids.add(resource.id)
   return isActor(actor, part) && (object === '' || texts.some(text => text === object || ids.has(text)))
 }

@@ -46,14 +46,14 @@ import { StalledReaders } from './streams/stalled-readers.ts'
 
 export interface Application {
   readonly load: Load
-  route (request: IncomingMessage, response: ServerResponse): void
+  route(request: IncomingMessage, response: ServerResponse): void
   /** Switch a connection to NDJSON RPC, or to the WebSocket of a tunnel. */
-  upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void
   /** Carry out a call of another node: a forwarded read, or one that the token of its caller permits. */
-  answerDelegated (call: DelegatedCall, from: NodeId): Promise<unknown>
+  answerDelegated(call: DelegatedCall, from: NodeId): Promise<unknown>
   /** Close all NDJSON RPC connections, even with calls in progress. */
-  cut (): void
-  close (): Promise<void>
+  cut(): void
+  close(): Promise<void>
 }
 
 export interface Listeners {
@@ -62,7 +62,7 @@ export interface Listeners {
   readonly transportOf: (request: IncomingMessage) => Transport
 }
 
-export async function openApplication (
+export async function openApplication(
   { node, tcp, log, peers, audit, limits = LOAD_LIMITS }: HttpOptions,
   { https, transportOf }: Listeners,
   stopping: AbortSignal
@@ -75,17 +75,32 @@ export async function openApplication (
   }
   const logPages = new LogPages(node)
   const service: Service = {
-    node, log, tickMs, logPages, readIndex, tokens: new TokenAuthority(node, readIndex),
+    node,
+    log,
+    tickMs,
+    logPages,
+    readIndex,
+    tokens: new TokenAuthority(node, readIndex),
     liveFollowers: new LiveFollowers(node, logPages),
-    changes: new ChangeWatcher(node), reads: new ForwardedReads(node, peers?.calls), delegate: delegation, https,
-    appends: new AppendQueue(), batcher: new AppendBatcher((request, ms) => node.request(request, ms), tickMs),
-    stalledReaders: new StalledReaders(), peers, stopping
+    changes: new ChangeWatcher(node),
+    reads: new ForwardedReads(node, peers?.calls),
+    delegate: delegation,
+    https,
+    appends: new AppendQueue(),
+    batcher: new AppendBatcher((request, ms) => node.request(request, ms), tickMs),
+    stalledReaders: new StalledReaders(),
+    peers,
+    stopping
   }
   const app = application(log, audit)
   logAccess(app, log)
   const uses = new TokenUses(node, async call => await delegation(ANONYMOUS, call, NO_VOTER))
   const authentication = {
-    uses, transportOf, token: tcp?.token ?? null, control: () => node.control(), now: () => node.now(),
+    uses,
+    transportOf,
+    token: tcp?.token ?? null,
+    control: () => node.control(),
+    now: () => node.now(),
     isMonitor: (address: string | undefined) => https.isMonitor(address)
   }
   authenticate(app, authentication)
@@ -100,14 +115,16 @@ export async function openApplication (
   const rpc = new RpcServer(upgrades)
   return {
     load,
-    upgrade (request, socket, head) {
+    upgrade(request, socket, head) {
       if (request.url !== TUNNEL_PATH) return rpc.upgrade(request, socket, head)
       import('./routing/tunnel-server.ts')
         .then(async ({ TunnelConnection }) => await new TunnelConnection(upgrades, request).accept(head))
         .catch(() => socket.destroy())
     },
     cut: () => rpc.cut(),
-    route: (request, response) => { app.routing(request, response) },
+    route: (request, response) => {
+      app.routing(request, response)
+    },
     answerDelegated: async (call, from) => await answerDelegated(service, uses, call, from),
     close: () => app.close()
   }
@@ -120,11 +137,17 @@ const noSchemas = (): never => {
   throw new Error('a route has a fastify schema; requests are checked against the schemas of @hivemind/api')
 }
 
-function application (log: Log, audit: HttpOptions['audit']): FastifyInstance {
+function application(log: Log, audit: HttpOptions['audit']): FastifyInstance {
   const sendError = (error: unknown, request: FastifyRequest, reply: FastifyReply): void => {
     const details = detailsOf(error)
     if (details.code === 'HIVE_API_INTERNAL') log.error({ req: request.id, err: error }, 'api call failed')
-    const { caller, id, params, raw: { socket }, routeOptions } = request
+    const {
+      caller,
+      id,
+      params,
+      raw: { socket },
+      routeOptions
+    } = request
     const { route } = routeOptions.config ?? {}
     auditError(audit, details, { caller, request: id, route, params, address: socket.remoteAddress })
     void reply.code(details.status).type('application/problem+json').send(problemOf(details, request.id))
@@ -157,13 +180,14 @@ function application (log: Log, audit: HttpOptions['audit']): FastifyInstance {
 }
 
 const PROTOTYPE_KEY = new HivemindError(
-  errorOf('HIVE_API_BAD_REQUEST', 'body: the keys __proto__ and constructor.prototype are not allowed'))
+  errorOf('HIVE_API_BAD_REQUEST', 'body: the keys __proto__ and constructor.prototype are not allowed')
+)
 
 /** Other texts need no second parse. An escape can spell any key. */
 const MAY_CHANGE_PROTOTYPE = /__proto__|constructor|\\u/
 
 /** Parse JSON bodies strictly. Invalid UTF-8, duplicate keys and numbers that would lose digits are errors. */
-function parseJsonBodies (app: FastifyInstance): void {
+function parseJsonBodies(app: FastifyInstance): void {
   const parseChecked = app.getDefaultJsonParser('error', 'error') // Rejects keys that would change a prototype.
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, (request, body: Buffer, done) => {
     try {
@@ -185,9 +209,7 @@ function parseJsonBodies (app: FastifyInstance): void {
  *
  * @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN, HIVE_API_NO_ROUTE, or the error of the route
  */
-async function answerDelegated (
-  service: Service, uses: TokenUses, call: DelegatedCall, from: NodeId
-): Promise<unknown> {
+async function answerDelegated(service: Service, uses: TokenUses, call: DelegatedCall, from: NodeId): Promise<unknown> {
   const { route, params, query, body, token, deadlineMs, accept = '' } = call
   if (!Object.hasOwn(PATHS, route) || TEXT_ROUTES.has(route) || STREAM_ROUTES.has(route))
     throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `"${route.slice(0, 60)}" has no single answer`))

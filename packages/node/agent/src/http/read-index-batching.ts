@@ -12,10 +12,12 @@ export class ReadIndexBatcher {
   readonly #open = new Map<number, Promise<Index>>()
 
   /** @param request - gets a read index, and waits until it is applied here */
-  constructor (request: (deadlineMs: number) => Promise<Index>) { this.#request = request }
+  constructor(request: (deadlineMs: number) => Promise<Index>) {
+    this.#request = request
+  }
 
   /** Wait until this node has applied everything that was committed before the call. @throws as the request does */
-  read (deadlineMs: number): Promise<Index> {
+  read(deadlineMs: number): Promise<Index> {
     const open = this.#open.get(deadlineMs)
     if (open !== undefined) return open
     const batch = Promise.resolve().then(() => {

@@ -31,7 +31,7 @@ export interface HttpOptions {
   /** The data directory, which has the settings and the certificate of the HTTPS port. */
   readonly directory: SettingsDirectory
   /** Loopback only. Callers must send the token. For port 0 the system chooses a port. */
-  readonly tcp?: { readonly host: string, readonly port: number, readonly token: string }
+  readonly tcp?: { readonly host: string; readonly port: number; readonly token: string }
   readonly log: Log
   /** The audit log, which records refused calls. Tests may omit it. */
   readonly audit?: Pick<AuditLog, 'record'>
@@ -47,11 +47,11 @@ export interface HttpServer {
   readonly https: Pick<HttpsPort, 'view'>
   readonly handlers: Handlers<'api' | 'https-port'>
   /** Listen again if the unix socket was deleted. Calls in progress go on. @throws {HivemindError} HIVE_API_LISTEN */
-  restoreSocket (): Promise<void>
+  restoreSocket(): Promise<void>
   /** Refuse new calls, end streams, wait up to `graceMs` for calls in progress, then close. */
-  stop (graceMs?: number): Promise<void>
+  stop(graceMs?: number): Promise<void>
   /** Refuse new calls and close all connections, without touching the disk: the listener stays open. */
-  cut (): void
+  cut(): void
 }
 
 /**
@@ -59,7 +59,7 @@ export interface HttpServer {
  *
  * @throws {HivemindError} HIVE_API_LISTEN when a listener cannot be opened; then none stays open
  */
-export async function startHttp (options: HttpOptions): Promise<HttpServer> {
+export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const { directory, socketPath = directory.file('agent.sock'), tcp } = options
   const stopping = new AbortController()
   const application = new ApplicationLoader(options, stopping.signal)
@@ -77,11 +77,12 @@ export async function startHttp (options: HttpOptions): Promise<HttpServer> {
     })
   }
   await https.start()
-  const servers = (): readonly Server[] => https.server === null ? fixed : [...fixed, https.server]
+  const servers = (): readonly Server[] => (https.server === null ? fixed : [...fixed, https.server])
   let stopped: Promise<void> | null = null
   const stop = (graceMs = 5_000): Promise<void> => {
-    stopped ??= stopAll(servers(), stopping, () => application.loaded, graceMs)
-      .finally(() => application.loaded?.close())
+    stopped ??= stopAll(servers(), stopping, () => application.loaded, graceMs).finally(() =>
+      application.loaded?.close()
+    )
     https.stop()
     return stopped
   }
@@ -94,13 +95,17 @@ export async function startHttp (options: HttpOptions): Promise<HttpServer> {
     if (!stopping.signal.aborted && isDeleted(socketPath)) await listenUnix(unix.close(), socketPath)
   }
   const handlers: HttpServer['handlers'] = {
-    api: (call, from, signal) => valuesOf(application.load().then(app => app.answerDelegated(call, from)), signal),
+    api: (call, from, signal) =>
+      valuesOf(
+        application.load().then(app => app.answerDelegated(call, from)),
+        signal
+      ),
     'https-port': async () => (await import('./handlers/access/https.ts')).ownPort({ node: options.node, https })
   }
   return { socketPath, tcpPort, https, handlers, restoreSocket, stop, cut }
 }
 
-async function stopAll (
+async function stopAll(
   servers: readonly Server[],
   stopping: AbortController,
   loaded: () => Application | null,
@@ -121,15 +126,22 @@ async function stopAll (
   clearTimeout(cut)
 }
 
-const close = (one: Server): Promise<void> => new Promise(resolve => { one.close(() => resolve()) })
+const close = (one: Server): Promise<void> =>
+  new Promise(resolve => {
+    one.close(() => resolve())
+  })
 
 /** Not imported: importing reads all exports of `node:http`, which loads a WebSocket client (14 MB). */
 const { createServer } = process.getBuiltinModule('node:http')
 
 const TIMEOUTS = {
-  keepAliveTimeout: 60_000, headersTimeout: 10_000, requestTimeout: 30_000, connectionsCheckingInterval: 5_000,
+  keepAliveTimeout: 60_000,
+  headersTimeout: 10_000,
+  requestTimeout: 30_000,
+  connectionsCheckingInterval: 5_000,
   // TCP probes find a lost client whose stream is silent. Node sends ten of them, one in each second.
-  keepAlive: true, keepAliveInitialDelay: 40_000
+  keepAlive: true,
+  keepAliveInitialDelay: 40_000
 } as const
 
 /** Creates the servers of all listeners, and loads the application when the first of them gets a call. */
@@ -142,51 +154,71 @@ class ApplicationLoader {
   /** Null before the first call. */
   loaded: Application | null = null
 
-  constructor (options: HttpOptions, stopping: AbortSignal) {
+  constructor(options: HttpOptions, stopping: AbortSignal) {
     this.#options = options
     this.#stopping = stopping
     const { directory, log } = options
     this.https = new HttpsPort({ directory, log, serve: tls => this.serve('https', tls) })
   }
 
-  load (): Promise<Application> {
+  load(): Promise<Application> {
     const transportOf = (request: IncomingMessage): Transport => this.#transports.get(request) ?? 'https'
     this.#loading ??= import('./application.ts')
       .then(one => one.openApplication(this.#options, { https: this.https, transportOf }, this.#stopping))
-      .then(opened => this.loaded = opened)
+      .then(opened => (this.loaded = opened))
     return this.#loading
   }
 
   /** A server that answers with the application, and does not listen yet. */
-  serve (transport: Transport, tls?: ServerOptions): Server {
+  serve(transport: Transport, tls?: ServerOptions): Server {
     const { log } = this.#options
-    return server((request, response) => {
-      if (serveConsole(request, response, { keepsConnection: transport !== 'https', log })) return
-      this.#transports.set(request, transport)
-      if (this.loaded !== null) return this.loaded.route(request, response)
-      this.load().then(({ route }) => { route(request, response) }, error => { answerLoadError(error, response, log) })
-    }, (request, socket, head) => {
-      this.#transports.set(request, transport)
-      socket.on('error', () => undefined) // Its `close` follows.
-      this.load().then(({ upgrade }) => { upgrade(request, socket, head) }, () => { socket.destroy() })
-    }, tls)
+    return server(
+      (request, response) => {
+        if (serveConsole(request, response, { keepsConnection: transport !== 'https', log })) return
+        this.#transports.set(request, transport)
+        if (this.loaded !== null) return this.loaded.route(request, response)
+        this.load().then(
+          ({ route }) => {
+            route(request, response)
+          },
+          error => {
+            answerLoadError(error, response, log)
+          }
+        )
+      },
+      (request, socket, head) => {
+        this.#transports.set(request, transport)
+        socket.on('error', () => undefined) // Its `close` follows.
+        this.load().then(
+          ({ upgrade }) => {
+            upgrade(request, socket, head)
+          },
+          () => {
+            socket.destroy()
+          }
+        )
+      },
+      tls
+    )
   }
 }
 
-function server (
+function server(
   serve: (request: IncomingMessage, response: ServerResponse) => void,
   upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void,
   tls?: ServerOptions
 ): Server {
-  const http = tls === undefined ? createServer(TIMEOUTS, serve)
-    : process.getBuiltinModule('node:https').createServer({ ...TIMEOUTS, ...tls }, serve)
+  const http =
+    tls === undefined
+      ? createServer(TIMEOUTS, serve)
+      : process.getBuiltinModule('node:https').createServer({ ...TIMEOUTS, ...tls }, serve)
   http.on('clientError', answerInvalidHttp)
   http.on('upgrade', upgrade)
   return http
 }
 
 /** Answer a request that is not valid HTTP, if the connection is still open. */
-function answerInvalidHttp (error: NodeJS.ErrnoException, socket: Duplex): void {
+function answerInvalidHttp(error: NodeJS.ErrnoException, socket: Duplex): void {
   if (!socket.writable || error.code === 'ECONNRESET') return void socket.destroy()
   const status = error.code === 'HPE_HEADER_OVERFLOW' ? 431 : error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? 408 : 400
   const details = {
@@ -197,9 +229,9 @@ function answerInvalidHttp (error: NodeJS.ErrnoException, socket: Duplex): void 
 }
 
 /** Answer when the application cannot be loaded: the agent's files were replaced on disk while it runs. */
-function answerLoadError (error: unknown, response: ServerResponse, log: Log): void {
+function answerLoadError(error: unknown, response: ServerResponse, log: Log): void {
   log.error({ error: String(error) }, 'the API cannot be loaded; restart the agent')
   const details = errorOf('HIVE_API_INTERNAL', `the API cannot be loaded: ${String(error)}`)
-  response.writeHead(details.status, { 'content-type': 'application/problem+json', 'connection': 'close' })
+  response.writeHead(details.status, { 'content-type': 'application/problem+json', connection: 'close' })
   response.end(JSON.stringify(problemOf(details, requestIdOf({ headers: {} }))))
 }

@@ -26,20 +26,22 @@ export class LiteSockets {
   readonly #summary: LiteSocket
   readonly #services: LiteSocket
 
-  constructor (node: LocalNode, log: Pick<Logger, 'warn'>) {
+  constructor(node: LocalNode, log: Pick<Logger, 'warn'>) {
     this.#summary = new LiteSocket(node, log, async () => await (await import('./lite-summary.ts')).liteSummary(node))
     this.#services = new LiteSocket(node, log, async () => await (await import('./lite-summary.ts')).liteServices(node))
   }
 
   /** Never rejects: the agent also works without these sockets. */
-  async start (path: string | null): Promise<void> {
+  async start(path: string | null): Promise<void> {
     if (path !== null) await Promise.all([this.#summary.start(path), this.#services.start(servicesSocketOf(path))])
   }
 
   /** Listen again on a socket that was deleted. */
-  async restore (): Promise<void> { await Promise.all([this.#summary.restore(), this.#services.restore()]) }
+  async restore(): Promise<void> {
+    await Promise.all([this.#summary.restore(), this.#services.restore()])
+  }
 
-  stop (): void {
+  stop(): void {
     this.#summary.stop()
     this.#services.stop()
   }
@@ -53,15 +55,15 @@ class LiteSocket {
   readonly #connections = new AnonymousConnections(LIMITS)
   /** Null unless this agent has opened the socket, and still wants it. */
   #path: string | null = null
-  #last: { readonly atMs: number, readonly json: Promise<string> } | null = null
+  #last: { readonly atMs: number; readonly json: Promise<string> } | null = null
 
-  constructor (node: LocalNode, log: Pick<Logger, 'warn'>, read: () => Promise<object>) {
+  constructor(node: LocalNode, log: Pick<Logger, 'warn'>, read: () => Promise<object>) {
     this.#node = node
     this.#log = log
     this.#read = read
   }
 
-  async start (path: string): Promise<void> {
+  async start(path: string): Promise<void> {
     const warn = (error: unknown): void =>
       this.#log.warn({ path, error: String(error) }, 'other accounts cannot use hivemind-lite')
     try {
@@ -70,28 +72,30 @@ class LiteSocket {
       if (this.#path === null) this.#server.on('error', warn).unref()
       this.#path = path
       chmodSync(path, 0o666)
-    } catch (error) { warn(error) }
+    } catch (error) {
+      warn(error)
+    }
   }
 
-  async restore (): Promise<void> {
+  async restore(): Promise<void> {
     if (this.#path === null || !isDeleted(this.#path)) return
     this.#server.close()
     await this.start(this.#path)
   }
 
-  stop (): void {
+  stop(): void {
     this.#path = null
     this.#server.close()
   }
 
-  #answer (socket: Socket): void {
+  #answer(socket: Socket): void {
     const close = (): void => void socket.destroy()
     this.#connections.add(socket.on('error', close))
     this.#json().then(json => socket.end(`${json}\n`, close), close)
   }
 
   /** While the setting is off the answer is `null`, so that the client can tell that from an agent that is down. */
-  async #json (): Promise<string> {
+  async #json(): Promise<string> {
     if (settingOf(this.#node.control(), 'lite.access') !== 'everyone') return 'null'
     const atMs = performance.now()
     if (this.#last === null || atMs - this.#last.atMs >= FRESH_MS)

@@ -12,32 +12,72 @@ const DEADLINE_MS = 2_500
  * Health rules whose texts are public, since they contain only numbers and node names. Of other rules, only the name is
  * shown.
  */
-const PUBLIC_RULES: ReadonlySet<Reason['rule']> =
-  new Set(['fenced', 'joining', 'repairing', 'unreachable', 'few-voters', 'incomplete', 'stale'])
+const PUBLIC_RULES: ReadonlySet<Reason['rule']> = new Set([
+  'fenced',
+  'joining',
+  'repairing',
+  'unreachable',
+  'few-voters',
+  'incomplete',
+  'stale'
+])
 
-export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
+export async function liteSummary(node: LocalNode): Promise<LiteSummary> {
   const problems = await problemSummary({ node, deadlineMs: DEADLINE_MS })
   const status = statusOf({ node })
-  const { name, cluster, epoch, leader, appliedIndex, quorum, members, agent: { tickMs } } = status
+  const {
+    name,
+    cluster,
+    epoch,
+    leader,
+    appliedIndex,
+    quorum,
+    members,
+    agent: { tickMs }
+  } = status
   const { index, consistency, stale, ageMs, degraded, shutOut } = metaOf({ node, tickMs })
   const { level, state, reasons } = verdictOf({ ...status, problems }, { stale, ageMs })
   const { critical, warning } = problems
-  const textOf = ({ rule, text }: Reason): string => PUBLIC_RULES.has(rule) ? text
-    : rule === 'no-quorum' && shutOut === true ? 'this node is shut out'
-    : rule === 'problems' ? `problems: ${critical} critical, ${warning} warning` : rule.replace('-', ' ')
+  const textOf = ({ rule, text }: Reason): string =>
+    PUBLIC_RULES.has(rule)
+      ? text
+      : rule === 'no-quorum' && shutOut === true
+        ? 'this node is shut out'
+        : rule === 'problems'
+          ? `problems: ${critical} critical, ${warning} warning`
+          : rule.replace('-', ' ')
   return {
     status: {
-      name, epoch, appliedIndex, cluster: cluster && { name: cluster.name }, leader: leader && { name: leader.name },
+      name,
+      epoch,
+      appliedIndex,
+      cluster: cluster && { name: cluster.name },
+      leader: leader && { name: leader.name },
       quorum: { voters: quorum.voters, reachable: quorum.reachable },
       members: { total: members.total, alive: members.alive, unreachable: members.unreachable },
       problems: { critical, warning },
       verdict: { level, state, reasons: reasons.map(one => ({ severity: one.severity, text: textOf(one) })) }
     },
     nodes: node.view().members.map(({ id, name, condition, stopped, shutOut, conditionTicks, raft, addresses }) => ({
-      name, condition, stopped, sinceMs: conditionTicks * tickMs, raft, addresses: [...addresses],
-      roles: rolesHeldBy(node.control(), id), ...shutOut && { shutOut }
+      name,
+      condition,
+      stopped,
+      sinceMs: conditionTicks * tickMs,
+      raft,
+      addresses: [...addresses],
+      roles: rolesHeldBy(node.control(), id),
+      ...(shutOut && { shutOut })
     })),
-    meta: { epoch, index, consistency, stale, ageMs, degraded, leader: leader?.name ?? null, ...shutOut && { shutOut } }
+    meta: {
+      epoch,
+      index,
+      consistency,
+      stale,
+      ageMs,
+      degraded,
+      leader: leader?.name ?? null,
+      ...(shutOut && { shutOut })
+    }
   }
 }
 

@@ -14,17 +14,21 @@ const FILE = 'failures.json'
 const SAVE_MS = 600_000
 
 /** @returns nothing when there is no readable file: the count begins again */
-export function readFailureAges (directory: string): readonly FailureAge[] {
+export function readFailureAges(directory: string): readonly FailureAge[] {
   try {
     const ages = JSON.parse(readFileSync(join(directory, FILE), 'utf8')) as readonly FailureAge[]
     return ages.map(({ member, failed, ticks }) => ({
-      member: nodeId(String(member)), failed: toIndex(whole(failed)), ticks: whole(ticks)
+      member: nodeId(String(member)),
+      failed: toIndex(whole(failed)),
+      ticks: whole(ticks)
     }))
-  } catch { return [] }
+  } catch {
+    return []
+  }
 }
 
-function whole (value: unknown): number {
-  if (Number.isSafeInteger(value) && value as number >= 0) return value as number
+function whole(value: unknown): number {
+  if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number
   throw new Error(`expected a whole number, found ${String(value)}`)
 }
 
@@ -34,21 +38,23 @@ export class FailureAgeFile {
   #saved = '[]'
   #timer: NodeJS.Timeout | null = null
 
-  constructor (directory: string, ages: () => readonly FailureAge[]) {
+  constructor(directory: string, ages: () => readonly FailureAge[]) {
     this.#path = join(directory, FILE)
     this.#ages = ages
   }
 
-  start (): void { this.#timer = setInterval(() => void this.save(), SAVE_MS).unref() }
+  start(): void {
+    this.#timer = setInterval(() => void this.save(), SAVE_MS).unref()
+  }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#timer === null) return
     clearInterval(this.#timer)
     await this.save()
   }
 
   /** A count that is lost only postpones a removal, so a disk that does not accept it is no error. */
-  async save (): Promise<void> {
+  async save(): Promise<void> {
     const text = JSON.stringify(this.#ages())
     if (text === this.#saved) return
     this.#saved = text

@@ -18,14 +18,16 @@ const TIMEOUT_MS = 5_000
 
 /** Network handlers that ignore everything, for a program that only sends requests. */
 export const NO_HANDLERS: NetEvents = {
-  onFrame () {},
-  onOpened () {},
-  onClosed () {},
-  onGone () {},
-  async onJoinRequest () { throw new Error('this program accepts no join requests') },
-  async onPull () {},
-  async onCall () {},
-  onLog () {}
+  onFrame() {},
+  onOpened() {},
+  onClosed() {},
+  onGone() {},
+  async onJoinRequest() {
+    throw new Error('this program accepts no join requests')
+  },
+  async onPull() {},
+  async onCall() {},
+  onLog() {}
 }
 
 export interface PreflightRequest {
@@ -61,8 +63,9 @@ export interface PeerCheck {
 }
 
 /** Check all peers, one after the other. @throws {HivemindError} HIVE_JOIN_TOKEN_MALFORMED; other errors are results */
-export async function runPreflight (
-  request: PreflightRequest, progress: (step: string) => void
+export async function runPreflight(
+  request: PreflightRequest,
+  progress: (step: string) => void
 ): Promise<readonly PeerCheck[]> {
   const { listen = null, advertise = null } = request
   const addresses = await chooseAddresses({ listen, advertise }, [])
@@ -72,7 +75,7 @@ export async function runPreflight (
     const checks: PeerCheck[] = []
     for (const address of request.peers) {
       progress(`checking ${address}`)
-      checks.push({ ...await checkPeer(net, address, message), listenError })
+      checks.push({ ...(await checkPeer(net, address, message)), listenError })
     }
     return checks
   } finally {
@@ -81,7 +84,7 @@ export async function runPreflight (
 }
 
 /** Listen as the agent would, so that peers can dial back. Another program may use the port. */
-async function startNet (listen: readonly string[]): Promise<{ net: Net, listenError: ErrorDetails | null }> {
+async function startNet(listen: readonly string[]): Promise<{ net: Net; listenError: ErrorDetails | null }> {
   const identity = await createIdentity()
   const net = libp2pNet({ identity, listen })(NO_HANDLERS)
   try {
@@ -95,22 +98,35 @@ async function startNet (listen: readonly string[]): Promise<{ net: Net, listenE
   }
 }
 
-function createMessage (
-  { name, voter, replaces, token }: PreflightRequest, addresses: readonly string[], confirm: boolean
+function createMessage(
+  { name, voter, replaces, token }: PreflightRequest,
+  addresses: readonly string[],
+  confirm: boolean
 ): (self: NodeId) => PreflightMessage {
   const known = token === null ? null : decodeJoinToken(token)
   return self => ({
-    type: 'look', cluster: clusterId(known?.cluster ?? ''), voter, confirm, ...(replaces === true ? { replaces } : {}),
+    type: 'look',
+    cluster: clusterId(known?.cluster ?? ''),
+    voter,
+    confirm,
+    ...(replaces === true ? { replaces } : {}),
     claim: { id: self, name, addresses, version: VERSION },
     token: known === null ? null : { id: known.id, secretHash: tokenProof(known.secret) },
     ...(known === null ? {} : { trusts: known.voters.map(nodeId) })
   })
 }
 
-async function checkPeer (net: Net, address: string, message: (self: NodeId) => PreflightMessage): Promise<PeerCheck> {
+async function checkPeer(net: Net, address: string, message: (self: NodeId) => PreflightMessage): Promise<PeerCheck> {
   const check: PeerCheck = {
-    address, resolved: null, connectMs: null, id: null, roundTripMs: null, clockAheadMs: null, shown: null,
-    trouble: null, listenError: null
+    address,
+    resolved: null,
+    connectMs: null,
+    id: null,
+    roundTripMs: null,
+    clockAheadMs: null,
+    shown: null,
+    trouble: null,
+    listenError: null
   }
   try {
     const { host, port } = splitAddress(address)
@@ -124,7 +140,7 @@ async function checkPeer (net: Net, address: string, message: (self: NodeId) => 
   return check
 }
 
-async function resolveHost (host: string): Promise<readonly string[]> {
+async function resolveHost(host: string): Promise<readonly string[]> {
   try {
     const found = await lookup(host, { all: true })
     return [...new Set(found.map(({ address }) => address))]
@@ -134,7 +150,7 @@ async function resolveHost (host: string): Promise<readonly string[]> {
 }
 
 /** Distinguishes a closed port, a port behind a firewall, and an agent that does not answer. */
-async function measureConnect (host: string, port: number): Promise<number> {
+async function measureConnect(host: string, port: number): Promise<number> {
   const startedAt = performance.now()
   const { promise, resolve, reject } = Promise.withResolvers<number>()
   const socket = connect({ host, port, timeout: TIMEOUT_MS })
@@ -150,7 +166,7 @@ async function measureConnect (host: string, port: number): Promise<number> {
   }
 }
 
-async function queryPeer (net: Net, check: PeerCheck, frame: JoinFrame): Promise<void> {
+async function queryPeer(net: Net, check: PeerCheck, frame: JoinFrame): Promise<void> {
   const startedAt = performance.now()
   const { from, reply } = await net.requestJoin(check.address, frame, TIMEOUT_MS)
   const receivedAt = Date.now()

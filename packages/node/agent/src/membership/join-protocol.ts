@@ -14,7 +14,9 @@ const JOIN_TIMEOUT_MS = 5_000
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
-interface PendingRequest { readonly settle: (reply: JoinReply | ErrorDetails) => void }
+interface PendingRequest {
+  readonly settle: (reply: JoinReply | ErrorDetails) => void
+}
 
 /** Dials the addresses that the sender of a request claims. */
 type DialBack = (addresses: readonly string[]) => Promise<AddressConfirmation>
@@ -25,12 +27,14 @@ export class JoinProtocol {
   readonly #pending = new Map<number, PendingRequest>()
   #nextId = 1
 
-  constructor (feed: (input: Input) => void, deadlineMs = JOIN_TIMEOUT_MS) {
+  constructor(feed: (input: Input) => void, deadlineMs = JOIN_TIMEOUT_MS) {
     this.#feed = feed
     this.#deadlineMs = deadlineMs
   }
 
-  get pending (): number { return this.#pending.size }
+  get pending(): number {
+    return this.#pending.size
+  }
 
   /**
    * Handle a join request of another node.
@@ -39,14 +43,14 @@ export class JoinProtocol {
    * @returns the encoded reply
    * @throws {HivemindError} HIVE_WIRE_* for an invalid request; HIVE_BUSY; HIVE_TIMEOUT. The stream is reset
    */
-  async receive (from: NodeId, frame: Uint8Array, dialBack: DialBack, self: NodeId): Promise<Uint8Array> {
+  async receive(from: NodeId, frame: Uint8Array, dialBack: DialBack, self: NodeId): Promise<Uint8Array> {
     const message = withoutSecret(decodeJoin(frame), from, self)
     const reply = await this.#ask(from, message)
     if (reply.type !== 'shown' || message.type !== 'look' || message.confirm !== true) return encodeJoinReply(reply)
     return encodeJoinReply({ ...reply, address: await dialBack(message.claim.addresses) })
   }
 
-  async #ask (from: NodeId, message: JoinMessage): Promise<JoinReply> {
+  async #ask(from: NodeId, message: JoinMessage): Promise<JoinReply> {
     if (this.#pending.size >= LIMITS.joinRequestsMax)
       throw new HivemindError(sharedErrorOf('HIVE_BUSY', `${this.#pending.size} join requests are pending`))
     const id = this.#nextId++
@@ -64,18 +68,18 @@ export class JoinProtocol {
     })
   }
 
-  reply ({ id, reply }: { readonly id: number, readonly reply: JoinReply }): void {
+  reply({ id, reply }: { readonly id: number; readonly reply: JoinReply }): void {
     this.#settle(id, reply)
   }
 
   /** Fail all pending requests. */
-  stop (): void {
+  stop(): void {
     const stopping = sharedErrorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down')
     for (const id of [...this.#pending.keys()]) this.#settle(id, stopping)
   }
 
   /** Send a join request to a peer, and give the reply or the error to the kernel. */
-  async send (net: Net, { id, address, message }: Effect & { type: 'join-request' }): Promise<void> {
+  async send(net: Net, { id, address, message }: Effect & { type: 'join-request' }): Promise<void> {
     try {
       const { from, reply } = await net.requestJoin(address, joinFrame(message, net.self), this.#deadlineMs)
       this.#feed({ type: 'join-answered', id, from, reply: decodeJoinReply(reply) })
@@ -88,7 +92,7 @@ export class JoinProtocol {
     }
   }
 
-  #settle (id: number, reply: JoinReply | ErrorDetails): void {
+  #settle(id: number, reply: JoinReply | ErrorDetails): void {
     const waiting = this.#pending.get(id)
     this.#pending.delete(id)
     waiting?.settle(reply)

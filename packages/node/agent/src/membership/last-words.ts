@@ -18,20 +18,20 @@ type Membership = Readonly<Pick<Kernel, 'control' | 'open'>>
 export class LastWords {
   readonly #kernel: Membership
   readonly #calls: Pick<PeerCalls, 'ask'>
-  readonly #heard = new Map<NodeId, { readonly text: string, readonly atMs: number }>()
+  readonly #heard = new Map<NodeId, { readonly text: string; readonly atMs: number }>()
 
-  constructor (kernel: Membership, calls: Pick<PeerCalls, 'ask'>) {
+  constructor(kernel: Membership, calls: Pick<PeerCalls, 'ask'>) {
     this.#kernel = kernel
     this.#calls = calls
   }
 
-  hear (text: string, from: NodeId): true {
+  hear(text: string, from: NodeId): true {
     this.#heard.set(from, { text: quoteError(text), atMs: performance.now() })
     return true
   }
 
   /** Never rejects: a voter may be gone, or of a release that does not know the call. */
-  async say (text: string): Promise<void> {
+  async say(text: string): Promise<void> {
     const { control, open } = this.#kernel
     const signal = AbortSignal.timeout(SEND_MS)
     const calls = control.voters.filter(id => open.has(id)).map(id => this.#calls.ask(id, 'last-words', text, signal))
@@ -39,7 +39,7 @@ export class LastWords {
   }
 
   /** Why the agents of members have ended. Call this regularly, because it also forgets those that are back. */
-  current (nowMs = performance.now()): ReadonlyMap<NodeId, string> {
+  current(nowMs = performance.now()): ReadonlyMap<NodeId, string> {
     const { control, open } = this.#kernel
     for (const [id, { atMs }] of this.#heard)
       if (!control.members.has(id) || (open.has(id) && nowMs - atMs > ENDING_MS)) this.#heard.delete(id)

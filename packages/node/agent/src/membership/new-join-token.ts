@@ -7,7 +7,10 @@ import { supportsSignedTokens } from '../compat.ts'
 import { storedProof } from './token-signature.ts'
 
 type Fact = EntryBodies['token-created']
-interface ClusterView { readonly cluster: { readonly id: ClusterId } | null, readonly voters: readonly NodeId[] }
+interface ClusterView {
+  readonly cluster: { readonly id: ClusterId } | null
+  readonly voters: readonly NodeId[]
+}
 
 export interface NewJoinToken {
   /** Body of the entry, with a hash of the secret. */
@@ -16,10 +19,12 @@ export interface NewJoinToken {
   readonly text: (cluster: ClusterView) => string
 }
 
-export function newJoinToken (
+export function newJoinToken(
   control: Pick<Control, 'members'>,
   rights: Pick<Fact, 'role' | 'uses' | 'voter'> & {
-    readonly expiresAt: WallMs, readonly tags?: Tags | undefined, readonly replaces?: string | undefined
+    readonly expiresAt: WallMs
+    readonly tags?: Tags | undefined
+    readonly replaces?: string | undefined
   }
 ): NewJoinToken {
   const { tags, replaces, ...more } = rights
@@ -29,13 +34,22 @@ export function newJoinToken (
   const secret = randomBytes(32).toString('hex')
   return {
     fact: {
-      id, secretHash: storedProof(id, tokenProof(secret)), ...more, ...set, ...replaces !== undefined && { replaces }
+      id,
+      secretHash: storedProof(id, tokenProof(secret)),
+      ...more,
+      ...set,
+      ...(replaces !== undefined && { replaces })
     },
-    text ({ cluster, voters }) {
+    text({ cluster, voters }) {
       invariant(cluster !== null, 'a node whose proposal was applied belongs to a cluster')
       const { expiresAt } = more
       return encodeJoinToken({
-        cluster: cluster.id, id, secret, voters, expiresAt, ...tags === undefined ? {} : { tags }
+        cluster: cluster.id,
+        id,
+        secret,
+        voters,
+        expiresAt,
+        ...(tags === undefined ? {} : { tags })
       })
     }
   }

@@ -16,13 +16,13 @@ const NAMES_SHOWN = 10
  *
  * @param published - the facts of that node
  */
-export function dataNames (control: Registry, node: string, published: Facts = null): string[] {
+export function dataNames(control: Registry, node: string, published: Facts = null): string[] {
   const described = [...dataOn(control, node)].map(({ kind, name }) => `${kind}/${name}`)
-  return [...new Set([...described, ...published === null ? [] : reportedData(node, published.facts)])].sort()
+  return [...new Set([...described, ...(published === null ? [] : reportedData(node, published.facts))])].sort()
 }
 
 /** @throws {HivemindError} HIVE_MEMBER_DATA */
-export function expectNoData (control: Registry, { id, name }: Record<'id' | 'name', string>, published?: Facts): void {
+export function expectNoData(control: Registry, { id, name }: Record<'id' | 'name', string>, published?: Facts): void {
   const names = dataNames(control, id, published)
   if (names.length === 0) return
   const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''

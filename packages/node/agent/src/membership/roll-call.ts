@@ -14,12 +14,13 @@ const ANSWER_MS = 7_000
 const RETRY_MS = 250
 
 /** Hold a roll call. @returns the members that do not answer */
-export async function findAbsent (
-  kernel: Pick<Kernel, 'self' | 'control'>, calls: Pick<PeerCalls, 'ask'>
+export async function findAbsent(
+  kernel: Pick<Kernel, 'self' | 'control'>,
+  calls: Pick<PeerCalls, 'ask'>
 ): Promise<readonly NodeId[]> {
   const isKnownAbsent = (id: NodeId): boolean => isUnreachable(kernel.control, id) || isShutOut(kernel.control, id)
 
-  async function isPresent (id: NodeId): Promise<boolean> {
+  async function isPresent(id: NodeId): Promise<boolean> {
     if (isKnownAbsent(id)) return false
     const ended = new AbortController()
     const deadlineMs = performance.now() + ANSWER_MS
@@ -29,11 +30,19 @@ export async function findAbsent (
     }, RETRY_MS)
     try {
       while (!ended.signal.aborted) {
-        if (await calls.ask(id, 'roll-call', null, ended.signal).then(() => true, () => false)) return true
+        if (
+          await calls.ask(id, 'roll-call', null, ended.signal).then(
+            () => true,
+            () => false
+          )
+        )
+          return true
         await delay(RETRY_MS)
       }
       return false
-    } finally { clearInterval(timer) }
+    } finally {
+      clearInterval(timer)
+    }
   }
 
   const others = [...kernel.control.members.keys()].filter(id => id !== kernel.self)

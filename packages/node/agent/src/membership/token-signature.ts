@@ -18,14 +18,14 @@ export const storedProof = (id: string, proof: string): string =>
   isSignedToken(id) ? Buffer.from(publicKeyOf(Buffer.from(proof, 'hex'))).toString('hex') : proofHash(proof)
 
 /** The signature covers every field that a peer could change on the way to the leader. */
-function signedBytes ({ type, cluster, claim, voter, replaces, token }: Request, from: NodeId, to: NodeId): Uint8Array {
+function signedBytes({ type, cluster, claim, voter, replaces, token }: Request, from: NodeId, to: NodeId): Uint8Array {
   const { name, addresses, version } = claim
   const fields = [type, cluster, token?.id, from, to, name, addresses, version, voter, replaces === true]
   return Buffer.from(JSON.stringify(['hivemind join request', 1, ...fields]))
 }
 
 /** Replace the proof in a request by a signature with it. */
-export function signRequest <Message extends Request> (message: Message, from: NodeId, to: NodeId): Message {
+export function signRequest<Message extends Request>(message: Message, from: NodeId, to: NodeId): Message {
   const { token } = message
   if (token === null) return message
   const signature = signWith(Buffer.from(token.secretHash, 'hex'), signedBytes(message, from, to))
@@ -40,7 +40,7 @@ export const verifyRequest = (message: Request, from: NodeId, to: NodeId): boole
  * Remove everything from a request that would let another node join, before the kernel and the log get it. A node of
  * release 0.1.0 sends its secret, so the receiver signs the request in its place.
  */
-export function withoutSecret (message: JoinMessage, from: NodeId, to: NodeId): JoinMessage {
+export function withoutSecret(message: JoinMessage, from: NodeId, to: NodeId): JoinMessage {
   if (message.type === 'hello' || message.token === null || message.token.signature !== undefined) return message
   const { id, secretHash } = message.token
   if (isSignedToken(id)) return signRequest(message, from, to)
@@ -48,7 +48,7 @@ export function withoutSecret (message: JoinMessage, from: NodeId, to: NodeId): 
 }
 
 /** Encode a join request. It is signed for each peer, unless its token has no key pair and must be sent as it is. */
-export function joinFrame (message: JoinMessage, self: NodeId): JoinFrame {
+export function joinFrame(message: JoinMessage, self: NodeId): JoinFrame {
   if (message.type === 'hello' || message.token === null || !isSignedToken(message.token.id)) return encodeJoin(message)
   return peer => encodeJoin(signRequest(message, self, peer))
 }

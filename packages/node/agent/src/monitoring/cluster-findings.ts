@@ -2,8 +2,19 @@
 import { LIMITS, type NodeId } from '@hivemind/base'
 import { OUTAGES, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
-  type Control, dataOn, holdersOf, isDraining, isShutOut, isUnreachable, missingCapabilities, presentSecretKey,
-  type Resource, type Role, resourcesOfKind, runsOn, workingHolders
+  type Control,
+  dataOn,
+  holdersOf,
+  isDraining,
+  isShutOut,
+  isUnreachable,
+  missingCapabilities,
+  presentSecretKey,
+  type Resource,
+  type Role,
+  resourcesOfKind,
+  runsOn,
+  workingHolders
 } from '@hivemind/control'
 import { type BrokenLink, obstacleToHolding } from '@hivemind/kernel'
 import type { Finding } from './finding.ts'
@@ -18,20 +29,30 @@ const TOKENS_WARNING_SHARE = 0.8
  * @param lastWords - why the agents of members have ended, as far as they could tell
  */
 export const clusterFindings = (
-  control: Control, cutOff: readonly NodeId[] = [], lastWords: ReadonlyMap<NodeId, string> = new Map()
+  control: Control,
+  cutOff: readonly NodeId[] = [],
+  lastWords: ReadonlyMap<NodeId, string> = new Map()
 ): readonly Finding[] => [
-  ...unreachableNodes(control, lastWords), ...shutOutNodes(control), ...unfinishedRotation(control),
+  ...unreachableNodes(control, lastWords),
+  ...shutOutNodes(control),
+  ...unfinishedRotation(control),
   ...unsupportedSize(control),
-  ...SHIPPED_ROLES.filter(({ name }) => isAbsent(control, name))
-    .flatMap(role => [...unserved(control, role), ...unusedSecrets(control, role)]),
-  ...unattendedKinds(control), ...manyJoinTokens(control),
-  ...[...control.roles.values()].flatMap(role =>
-    [...missingHolder(control, role, cutOff), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
+  ...SHIPPED_ROLES.filter(({ name }) => isAbsent(control, name)).flatMap(role => [
+    ...unserved(control, role),
+    ...unusedSecrets(control, role)
+  ]),
+  ...unattendedKinds(control),
+  ...manyJoinTokens(control),
+  ...[...control.roles.values()].flatMap(role => [
+    ...missingHolder(control, role, cutOff),
+    ...stoppedUpdate(control, role),
+    ...missingProviders(control, role)
+  ])
 ]
 
 const nameOf = ({ members }: Control, id: NodeId): string => members.get(id)?.name ?? id
 
-function unreachableNodes (control: Control, lastWords: ReadonlyMap<NodeId, string>): readonly Finding[] {
+function unreachableNodes(control: Control, lastWords: ReadonlyMap<NodeId, string>): readonly Finding[] {
   const failures = [...control.failures.values()].filter(
     ({ id }) => control.members.has(id) && isUnreachable(control, id) && !isShutOut(control, id)
   )
@@ -42,18 +63,23 @@ function unreachableNodes (control: Control, lastWords: ReadonlyMap<NodeId, stri
 }
 
 /** To its roles and guests such a node is as absent as one that is down, so only the cause and the remedy differ. */
-function shutOutNodes (control: Control): readonly Finding[] {
-  return [...control.members.values()].filter(({ id }) => isShutOut(control, id)).map(({ id, name, shutOutEpoch }) => {
-    const since = control.epochs.find(({ epoch }) => epoch === shutOutEpoch)?.at
-    return finding('unreachable', `node/${name}`, { ...absentNode(control, id), shutOutEpoch }, { since, afterMs: 0 })
-  })
+function shutOutNodes(control: Control): readonly Finding[] {
+  return [...control.members.values()]
+    .filter(({ id }) => isShutOut(control, id))
+    .map(({ id, name, shutOutEpoch }) => {
+      const since = control.epochs.find(({ epoch }) => epoch === shutOutEpoch)?.at
+      return finding('unreachable', `node/${name}`, { ...absentNode(control, id), shutOutEpoch }, { since, afterMs: 0 })
+    })
 }
 
-const absentNode = (control: Control, id: NodeId) =>
-  ({ node: nameOf(control, id), isVoter: control.voters.includes(id), hasData: [...dataOn(control, id)].length > 0 })
+const absentNode = (control: Control, id: NodeId) => ({
+  node: nameOf(control, id),
+  isVoter: control.voters.includes(id),
+  hasData: [...dataOn(control, id)].length > 0
+})
 
 /** There is one finding for each voter, because its firewall can break hundreds of links at once. */
-export function linkFindings (control: Control, links: readonly BrokenLink[]): readonly Finding[] {
+export function linkFindings(control: Control, links: readonly BrokenLink[]): readonly Finding[] {
   return [...Map.groupBy(links, ({ voter }) => voter)].map(([id, own]) => {
     const [voter, others] = [nameOf(control, id), own.map(({ member }) => nameOf(control, member))]
     const addresses = control.members.get(id)?.addresses ?? []
@@ -64,16 +90,16 @@ export function linkFindings (control: Control, links: readonly BrokenLink[]): r
 export const spaceFindings = (voters: readonly string[]): readonly Finding[] =>
   voters.length === 0 ? [] : [finding('events-refused', 'cluster', { voters })]
 
-function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {
+function unsupportedSize({ members: { size } }: Control): readonly Finding[] {
   return size <= LIMITS.membersSupported ? [] : [finding('cluster-size', 'cluster', { size })]
 }
 
 /** A pool spends a token on each machine, and only a new epoch removes them. */
-function manyJoinTokens ({ tokens: { size } }: Control): readonly Finding[] {
+function manyJoinTokens({ tokens: { size } }: Control): readonly Finding[] {
   return size < LIMITS.tokensMax * TOKENS_WARNING_SHARE ? [] : [finding('many-join-tokens', 'cluster', { size })]
 }
 
-function unfinishedRotation (control: Control): readonly Finding[] {
+function unfinishedRotation(control: Control): readonly Finding[] {
   const present = presentSecretKey(control)
   const { size } = control.secrets
   const old = [...control.secrets.values()].filter(({ key }) => key !== present).length
@@ -81,7 +107,7 @@ function unfinishedRotation (control: Control): readonly Finding[] {
 }
 
 /** A role whose tags no node has waits for one, such as a machine of a pool: that alone is no problem. */
-function missingHolder (control: Control, role: Role, cutOff: readonly NodeId[] = []): readonly Finding[] {
+function missingHolder(control: Control, role: Role, cutOff: readonly NodeId[] = []): readonly Finding[] {
   if (workingHolders(control, role, cutOff).length > 0) return []
   const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
   const isOrphan = matching.length === 0 && role.selector === undefined
@@ -89,34 +115,50 @@ function missingHolder (control: Control, role: Role, cutOff: readonly NodeId[] 
   const obstacleOf = (id: NodeId): string => obstacleToHolding(control, role, id, cutOff) ?? 'has not got it yet'
   const obstacles = matching.slice(0, NAMES_SHOWN).map(id => `${nameOf(control, id)} ${obstacleOf(id)}`)
   const others = matching.length - obstacles.length
-  const away = matching.filter(id => isUnreachable(control, id) || isDraining(control, id))
+  const away = matching
+    .filter(id => isUnreachable(control, id) || isDraining(control, id))
     .sort((one, other) => Number(isDraining(control, one)) - Number(isDraining(control, other)))
   const dependsOn = away.slice(0, NAMES_SHOWN).map(id => `node/${nameOf(control, id)}`)
   return [finding('no-holder', `role/${role.id}`, { role: role.id, obstacles, others }, { dependsOn })]
 }
 
 /** Whether a role is disabled, or no node has its tags. Other reasons give `no-holder`. */
-function isAbsent (control: Control, name: string): boolean {
+function isAbsent(control: Control, name: string): boolean {
   const role = control.roles.get(name)
   return role === undefined || [...holdersOf(control, role), ...missingHolder(control, role)].length === 0
 }
 
 /** Secrets show that somebody counts on an absent role. */
-function unusedSecrets (control: Control, { name, secrets: declared }: ShippedRole): readonly Finding[] {
+function unusedSecrets(control: Control, { name, secrets: declared }: ShippedRole): readonly Finding[] {
   const [use, secrets] = [OUTAGES[name]?.secrets, declared.filter(one => control.secrets.has(one))]
   if (use === undefined || secrets.length === 0) return []
-  return [finding('unattended', `role/${name}`, {
-    role: name, isDisabled: !control.roles.has(name), ...use, count: secrets.length, list: 'secret list', secrets
-  })]
+  return [
+    finding('unattended', `role/${name}`, {
+      role: name,
+      isDisabled: !control.roles.has(name),
+      ...use,
+      count: secrets.length,
+      list: 'secret list',
+      secrets
+    })
+  ]
 }
 
 /** Resources need an absent role. */
-function unserved (control: Control, { name, monitoring: { serves = [] } = {} }: ShippedRole): readonly Finding[] {
+function unserved(control: Control, { name, monitoring: { serves = [] } = {} }: ShippedRole): readonly Finding[] {
   const role = control.roles.get(name)
-  const wanted = serves.map(one => ({ ...one, names: wantedResources(control, one).map(({ name }) => name) }))
+  const wanted = serves
+    .map(one => ({ ...one, names: wantedResources(control, one).map(({ name }) => name) }))
     .find(({ names }) => names.length > 0)
   if (wanted === undefined) return []
-  const { noun, names, names: { length: count }, list, upkeep, problem } = wanted
+  const {
+    noun,
+    names,
+    names: { length: count },
+    list,
+    upkeep,
+    problem
+  } = wanted
   const needed = { role: name, isDisabled: role === undefined, verb: upkeep ?? 'serves', count, noun, list }
   const dependsOn = SHIPPED_ROLES.filter(({ companion }) => companion === name).map(main => `role/${main.name}`)
   const general = finding(upkeep === undefined ? 'unserved' : 'unattended', `role/${name}`, needed, { dependsOn })
@@ -133,25 +175,33 @@ const isWatchedByTeam = ({ roles }: Control, kind: string): boolean =>
   [...roles.values()].some(({ id, watches }) => watches.resources.includes(kind) && !isShipped(id))
 
 /** A team's disabled role has left resources of a kind that it defined, and no other role has taken them over. */
-function unattendedKinds (control: Control): readonly Finding[] {
-  const left = [...control.kinds.values()].filter(({ id, role = '' }) =>
-    role !== '' && !control.roles.has(role) && !isShipped(role) && !isWatchedByTeam(control, id))
+function unattendedKinds(control: Control): readonly Finding[] {
+  const left = [...control.kinds.values()].filter(
+    ({ id, role = '' }) => role !== '' && !control.roles.has(role) && !isShipped(role) && !isWatchedByTeam(control, id)
+  )
   return left.flatMap(({ id, role = '' }) => {
     const count = control.idsByKind.get(id)?.size ?? 0
-    return count === 0 ? [] : finding('unattended', `role/${role}`, {
-      role, isDisabled: true, verb: 'manages', count, noun: `${id} resource`, list: `resource list --kind ${id}`
-    })
+    return count === 0
+      ? []
+      : finding('unattended', `role/${role}`, {
+          role,
+          isDisabled: true,
+          verb: 'manages',
+          count,
+          noun: `${id} resource`,
+          list: `resource list --kind ${id}`
+        })
   })
 }
 
 /** A team may have a kind of the same name. Without a schema, only the roles that watch a kind tell whose it is. */
-function isShippedKind (control: Control, kind: string): boolean {
+function isShippedKind(control: Control, kind: string): boolean {
   const defined = control.kinds.get(kind)
   if (defined !== undefined) return isShipped(defined.role ?? '')
   return !SHIPPED_ROLES.some(({ kinds }) => kinds.some(({ name }) => name === kind)) && !isWatchedByTeam(control, kind)
 }
 
-export function wantedResources (control: Control, { kind, where = {}, having }: Served): Resource[] {
+export function wantedResources(control: Control, { kind, where = {}, having }: Served): Resource[] {
   if (!isShippedKind(control, kind)) return []
   const conditions = Object.entries(where)
   return resourcesOfKind(control, kind)
@@ -159,17 +209,18 @@ export function wantedResources (control: Control, { kind, where = {}, having }:
     .filter(({ definition }) => having === undefined || definition[having] !== undefined)
 }
 
-function stoppedUpdate (control: Control, { id, update }: Role): readonly Finding[] {
+function stoppedUpdate(control: Control, { id, update }: Role): readonly Finding[] {
   if (update?.failed == null) return []
   const { member, problem } = update.failed
   const node = nameOf(control, member)
   return [finding('update-stopped', `role/${id}`, { role: id, version: update.to.version, node, why: problem })]
 }
 
-function missingProviders (control: Control, role: Role): readonly Finding[] {
+function missingProviders(control: Control, role: Role): readonly Finding[] {
   const missing = role.requires.length === 0 ? [] : missingCapabilities(control, role)
   if (missing.length === 0) return []
-  const dependsOn = [...control.roles.values()].filter(({ performs }) => performs.some(one => missing.includes(one)))
+  const dependsOn = [...control.roles.values()]
+    .filter(({ performs }) => performs.some(one => missing.includes(one)))
     .map(({ id }) => `role/${id}`)
   return [finding('capability-missing', `role/${role.id}`, { role: role.id, missing }, { dependsOn })]
 }

@@ -9,15 +9,18 @@ import { finding } from './problem-types/index.ts'
 const LISTED_MS = 3_600_000
 
 export const copyFindings = (
-  { members }: Pick<Control, 'members'>, refused: readonly RefusedCopy[], nowMs: number
-): readonly Finding[] => refused.flatMap(({ member, copy: [copy = ''], original: [original], atMs }) => {
-  const name = members.get(member)?.name
-  if (name === undefined || nowMs - atMs > LISTED_MS) return []
-  const hasJoined = copy !== original && [...members.values()].some(({ addresses }) => addresses.includes(copy))
-  return hasJoined ? [] : [finding('node-copied', `node/${name}`, { node: name, copy, original })]
-})
+  { members }: Pick<Control, 'members'>,
+  refused: readonly RefusedCopy[],
+  nowMs: number
+): readonly Finding[] =>
+  refused.flatMap(({ member, copy: [copy = ''], original: [original], atMs }) => {
+    const name = members.get(member)?.name
+    if (name === undefined || nowMs - atMs > LISTED_MS) return []
+    const hasJoined = copy !== original && [...members.values()].some(({ addresses }) => addresses.includes(copy))
+    return hasJoined ? [] : [finding('node-copied', `node/${name}`, { node: name, copy, original })]
+  })
 
-export function rollbackFindings (node: string, rollback: Rollback | null): readonly Finding[] {
+export function rollbackFindings(node: string, rollback: Rollback | null): readonly Finding[] {
   if (rollback === null || rollback.names.length === 0) return []
   return [finding('disk-rolled-back', `node/${node}`, { ...rollback, node })]
 }

@@ -21,7 +21,7 @@ import { COMPARED_FILE, DROPPED_FILE } from './recovery-findings.ts'
  * @returns the number of entries in the file; without any there is no file
  * @throws {HivemindError} HIVE_WAL_*; errors of the file system
  */
-export async function saveDroppedEntries (archive: string, self: NodeId, wal: Wal, control: Control): Promise<number> {
+export async function saveDroppedEntries(archive: string, self: NodeId, wal: Wal, control: Control): Promise<number> {
   const file = join(archive, DROPPED_FILE)
   let count = 0
   // A node that never became a member has only copied entries from a faulty source.
@@ -59,7 +59,7 @@ export async function saveDroppedEntries (archive: string, self: NodeId, wal: Wa
 }
 
 /** The first entry of the old log that the present one lacks; the index after its last if there is none. */
-async function firstDifference (old: Wal, wal: Wal, { epochs }: Control): Promise<Index> {
+async function firstDifference(old: Wal, wal: Wal, { epochs }: Control): Promise<Index> {
   // What the present log no longer keeps cannot be compared. But a recovery begins an epoch, after one other entry.
   for (const { index } of epochs.slice(1)) {
     if (index >= wal.first() || index < old.first() || index > old.last().index) continue
@@ -70,7 +70,7 @@ async function firstDifference (old: Wal, wal: Wal, { epochs }: Control): Promis
   // Hash chains that differ once differ from there on.
   let low = Math.max(old.first(), wal.first())
   if (low > old.last().index) return toIndex(old.last().index + 1)
-  for (let high = Math.min(old.last().index, wal.last().index); low <= high;) {
+  for (let high = Math.min(old.last().index, wal.last().index); low <= high; ) {
     const at = toIndex(Math.floor((low + high) / 2))
     const [[one], [other]] = [await old.read(at, at, 1), await wal.read(at, at, 1)]
     if (one !== undefined && other !== undefined && sameChain(one.chain, other.chain)) low = at + 1

@@ -24,15 +24,17 @@ export const RANKS = { critical: 0, warning: 1, info: 2 } as const
 /** Almost anything can fail because of these, and may be noticed sooner than they are. */
 const FUNDAMENTAL_TYPES = ['no-quorum', 'disk-full']
 
-function precedenceOf ({ role, type }: NodeProblem): number {
+function precedenceOf({ role, type }: NodeProblem): number {
   const place = role === '' ? FUNDAMENTAL_TYPES.indexOf(type) : -1
   return place === -1 ? FUNDAMENTAL_TYPES.length : place
 }
 
 /** Worst first. Among equally severe problems, a lost quorum and full disks come first, and then the oldest. */
 export const byUrgency = (one: NodeProblem, other: NodeProblem): number =>
-  RANKS[one.severity] - RANKS[other.severity] || precedenceOf(one) - precedenceOf(other) ||
-  one.since - other.since || (keyOf(one) < keyOf(other) ? -1 : 1)
+  RANKS[one.severity] - RANKS[other.severity] ||
+  precedenceOf(one) - precedenceOf(other) ||
+  one.since - other.since ||
+  (keyOf(one) < keyOf(other) ? -1 : 1)
 
 /**
  * How long a finding must last to begin a problem, and be absent to end it. Both times are a little below a multiple of
@@ -58,12 +60,14 @@ export class Debounce {
   readonly #tracked = new Map<string, Tracked>()
 
   /** @param endMs - 0 for findings that are certain, such as those from the log */
-  constructor (endMs = END_MS) { this.#endMs = endMs }
+  constructor(endMs = END_MS) {
+    this.#endMs = endMs
+  }
 
   /**
    * Take over problems that were listed before. They stay until `untilMs`, and then end unless they are found again.
    */
-  restore (problems: readonly NodeProblem[], untilMs: number): void {
+  restore(problems: readonly NodeProblem[], untilMs: number): void {
     for (const finding of problems)
       this.#tracked.set(keyOf(finding), {
         finding,
@@ -74,20 +78,28 @@ export class Debounce {
   }
 
   /** End problems that are certain to be over, by default those that say so. @returns whether there were any */
-  end (isOver: (finding: Finding) => boolean = hasEnded): boolean {
+  end(isOver: (finding: Finding) => boolean = hasEnded): boolean {
     const before = this.#tracked.size
     for (const [key, { finding }] of this.#tracked) if (isOver(finding)) this.#tracked.delete(key)
     return this.#tracked.size < before
   }
 
   /** @param findings - all that there are now. @returns the problems */
-  update (findings: readonly Finding[], steadyMs: number, wallMs: number): readonly NodeProblem[] {
+  update(findings: readonly Finding[], steadyMs: number, wallMs: number): readonly NodeProblem[] {
     this.end()
-    const present = new Map(findings.filter(one => !hasEnded(one)).reverse().map(one => [keyOf(one), one]))
+    const present = new Map(
+      findings
+        .filter(one => !hasEnded(one))
+        .reverse()
+        .map(one => [keyOf(one), one])
+    )
     for (const [key, finding] of present) {
       const { since = wallMs, firstMs = steadyMs, lastMs = steadyMs } = this.#tracked.get(key) ?? {}
       this.#tracked.set(key, {
-        finding, since: Math.min(finding.since ?? since, since), firstMs, lastMs: Math.max(lastMs, steadyMs)
+        finding,
+        since: Math.min(finding.since ?? since, since),
+        firstMs,
+        lastMs: Math.max(lastMs, steadyMs)
       })
     }
     for (const [key, { lastMs }] of this.#tracked)
@@ -95,7 +107,7 @@ export class Debounce {
     return this.problems()
   }
 
-  problems (): readonly NodeProblem[] {
+  problems(): readonly NodeProblem[] {
     return [...this.#tracked.values()].flatMap(({ finding, since, firstMs, lastMs }) => {
       const { afterMs = BEGIN_MS, isOver, ...rest } = finding
       return lastMs - firstMs >= afterMs ? [{ ...rest, since }] : []

@@ -11,14 +11,19 @@ import { byUrgency, keyOf, type NodeProblem } from './finding.ts'
 import { finding } from './problem-types/index.ts'
 
 /** The problems that one node reports. `node` is null for problems that follow from the log. */
-export interface Report { readonly node: string | null, readonly problems: readonly NodeProblem[] }
+export interface Report {
+  readonly node: string | null
+  readonly problems: readonly NodeProblem[]
+}
 
 const NAMES_MAX = 16
 const CLUSTER_PROBLEMS_MAX = 1_000
 
 /** Whether a node can know about a problem. One that was broken into must not speak for other nodes or roles. */
-export function mayReport (
-  control: Pick<Control, 'roles' | 'grants' | 'members' | 'voters'>, node: NodeId, { role, type, object }: NodeProblem
+export function mayReport(
+  control: Pick<Control, 'roles' | 'grants' | 'members' | 'voters'>,
+  node: NodeId,
+  { role, type, object }: NodeProblem
 ): boolean {
   if (control.voters.includes(node)) return true
   if (role !== '') return fenceOf(control, role, node) !== null
@@ -30,7 +35,7 @@ export function mayReport (
 }
 
 /** Whether a node's problem is from or about a role that was disabled. It then ends without a delay. */
-export function isOfDisabledRole ({ roles }: Pick<Control, 'roles'>, problem: Omit<NodeProblem, 'since'>): boolean {
+export function isOfDisabledRole({ roles }: Pick<Control, 'roles'>, problem: Omit<NodeProblem, 'since'>): boolean {
   const { role, type, object } = problem
   if (role !== '') return !roles.has(role)
   const [kind, name = ''] = object.split('/')
@@ -38,22 +43,27 @@ export function isOfDisabledRole ({ roles }: Pick<Control, 'roles'>, problem: Om
 }
 
 /** Whether a role reports about the cluster, another role, or a node that does not say so itself. */
-function isAboutOthers ({ role, object, nodes }: ClusterProblem): boolean {
+function isAboutOthers({ role, object, nodes }: ClusterProblem): boolean {
   const [kind, name = ''] = object.split('/')
-  return role !== '' &&
+  return (
+    role !== '' &&
     (kind === 'cluster' || (kind === 'role' && name !== role) || (kind === 'node' && !nodes.includes(name)))
+  )
 }
 
 /** Whether the voters report a type of a role's own, because no node holds that role. */
-const standsForUnserved = ({ role, type, object }: ClusterProblem): boolean => role === '' && SHIPPED_ROLES.some(
-  ({ name, monitoring }) => object === `role/${name}` && monitoring?.serves?.some(one => one.problem?.type === type))
+const standsForUnserved = ({ role, type, object }: ClusterProblem): boolean =>
+  role === '' &&
+  SHIPPED_ROLES.some(
+    ({ name, monitoring }) => object === `role/${name}` && monitoring?.serves?.some(one => one.problem?.type === type)
+  )
 
 /**
  * Give a problem the traits that this release declares for its type. Its report may lack them, or come from a node that
  * was broken into. Only a team's role is taken at its word, because the catalogue does not have its types.
  * No role declares others down or silent, because that would mute their problems, or keep them from ending.
  */
-export function withTraits ({ roles }: Pick<Control, 'roles'>, problem: ClusterProblem): ClusterProblem {
+export function withTraits({ roles }: Pick<Control, 'roles'>, problem: ClusterProblem): ClusterProblem {
   const { impact, hidesOthers, ...plain } = problem
   const { role, type, object } = problem
   // The SDK raises this type in the name of any role.
@@ -61,29 +71,39 @@ export function withTraits ({ roles }: Pick<Control, 'roles'>, problem: ClusterP
   const source = roles.get(owner)?.source
   const isOfTeam = source !== undefined && shippedRoleOf(owner, source) === undefined
   const traits = isOfTeam ? problem : declaredProblem(owner, type)
-  const isAdminOnly = traits?.adminOnly === true ||
+  const isAdminOnly =
+    traits?.adminOnly === true ||
     SHIPPED_ROLES.some(({ name, monitoring }) => monitoring?.adminOnly && (role === name || object === `role/${name}`))
   const isOwn = !isAboutOthers(problem)
   const isSilent = traits?.hidesOthers === true || standsForUnserved(problem)
   return {
-    ...plain, ...traits?.impact && (isOwn || traits.impact === 'aside') && { impact: traits.impact },
-    ...isOwn && isSilent && { hidesOthers: true }, ...isAdminOnly && { adminOnly: true }
+    ...plain,
+    ...(traits?.impact && (isOwn || traits.impact === 'aside') && { impact: traits.impact }),
+    ...(isOwn && isSilent && { hidesOthers: true }),
+    ...(isAdminOnly && { adminOnly: true })
   }
 }
 
 /**
  * Merge equal problems of several nodes into one. The most urgent report gives the cause, and its node is listed first.
  */
-export function mergeProblems (reports: readonly Report[]): readonly ClusterProblem[] {
+export function mergeProblems(reports: readonly Report[]): readonly ClusterProblem[] {
   const all = reports.flatMap(({ node, problems }) => problems.map(problem => ({ node, problem })))
-  const merged = [...Map.groupBy(all, ({ problem }) => keyOf(problem)).values()].flatMap(equal => {
-    const sorted = equal.toSorted((one, other) => byUrgency(one.problem, other.problem))
-    const nodes = [...new Set(sorted.flatMap(({ node }) => node ?? []))]
-    const since = equal.reduce((first, { problem }) => Math.min(first, problem.since), Infinity)
-    const rights = equal.some(({ problem }) => problem.adminOnly === true) && { adminOnly: true }
-    return sorted.slice(0, 1).map(({ problem }) =>
-      ({ ...problem, ...rights, since, nodes: nodes.slice(0, NAMES_MAX), nodeCount: nodes.length }))
-  }).sort(byUrgency)
+  const merged = [...Map.groupBy(all, ({ problem }) => keyOf(problem)).values()]
+    .flatMap(equal => {
+      const sorted = equal.toSorted((one, other) => byUrgency(one.problem, other.problem))
+      const nodes = [...new Set(sorted.flatMap(({ node }) => node ?? []))]
+      const since = equal.reduce((first, { problem }) => Math.min(first, problem.since), Infinity)
+      const rights = equal.some(({ problem }) => problem.adminOnly === true) && { adminOnly: true }
+      return sorted.slice(0, 1).map(({ problem }) => ({
+        ...problem,
+        ...rights,
+        since,
+        nodes: nodes.slice(0, NAMES_MAX),
+        nodeCount: nodes.length
+      }))
+    })
+    .sort(byUrgency)
   const next = merged[CLUSTER_PROBLEMS_MAX]
   if (next === undefined) return merged
   const rest = { owner: 'the cluster', count: merged.length - CLUSTER_PROBLEMS_MAX, severity: next.severity }
@@ -92,7 +112,7 @@ export function mergeProblems (reports: readonly Report[]): readonly ClusterProb
 }
 
 /** Each holder reports for its role that the upgrade is not finished, but a single command finishes it for all. */
-export function withOneUpgrade (problems: readonly ClusterProblem[]): readonly ClusterProblem[] {
+export function withOneUpgrade(problems: readonly ClusterProblem[]): readonly ClusterProblem[] {
   const ofRoles = problems.filter(({ role, type }) => role === '' && type === 'upgrade-unfinished')
   const [first] = ofRoles
   if (first === undefined) return problems

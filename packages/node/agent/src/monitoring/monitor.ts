@@ -12,7 +12,14 @@ import { isDrainPause } from '@hivemind/catalogue'
 import { isUnreachable } from '@hivemind/control'
 import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
 import {
-  brokenLinks, clusterStatus, cutOffFrom, degradedReason, isDegraded, linkFact, shutOutReporter, votersShortOfSpace,
+  brokenLinks,
+  clusterStatus,
+  cutOffFrom,
+  degradedReason,
+  isDegraded,
+  linkFact,
+  shutOutReporter,
+  votersShortOfSpace,
   workingLeader
 } from '@hivemind/kernel'
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
@@ -41,7 +48,12 @@ import { SpaceWatch } from './host/space-watch.ts'
 import { isOfDisabledRole, mayReport, mergeProblems, type Report, withOneUpgrade, withTraits } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import {
-  cutOffFindings, type HttpsState, nodeFindings, openFileFindings, processFindings, relayFindings
+  cutOffFindings,
+  type HttpsState,
+  nodeFindings,
+  openFileFindings,
+  processFindings,
+  relayFindings
 } from './node-findings.ts'
 import { encodeProblems } from './problem-fact.ts'
 import { finding } from './problem-types/index.ts'
@@ -52,8 +64,8 @@ import { VoterRecords } from './voter-records.ts'
 
 /** Reports on the roles that this node holds. */
 export interface RoleReporter {
-  findings (): Promise<readonly Finding[]>
-  metrics (): Promise<ReadonlyMap<string, RoleMetrics | null>>
+  findings(): Promise<readonly Finding[]>
+  metrics(): Promise<ReadonlyMap<string, RoleMetrics | null>>
 }
 
 interface MonitorOptions extends HostWatchOptions {
@@ -108,20 +120,21 @@ export class Monitor {
   #timer: NodeJS.Timeout | null = null
   #unsubscribe: (() => void) | null = null
 
-  constructor (options: MonitorOptions) {
+  constructor(options: MonitorOptions) {
     this.#options = options
     this.records = new VoterRecords(options, () => this.#isInformed && !isDegraded(options.kernel))
     this.#dropped = new DroppedEntries(options, options.wal)
     this.#evidence = new OwnEvidence({
-      ...options, listed: () => [...this.#own, ...this.#checkCluster()],
-      findings: async () => [...await options.roleReports()?.findings() ?? [], ...this.#clusterFindings()]
+      ...options,
+      listed: () => [...this.#own, ...this.#checkCluster()],
+      findings: async () => [...((await options.roleReports()?.findings()) ?? []), ...this.#clusterFindings()]
     })
     this.#host = new HostWatch(options)
     this.#space = new SpaceWatch(options)
     this.#readings = new Readings(this.#checks(), options.log)
   }
 
-  start (): void {
+  start(): void {
     this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref()
     this.#unsubscribe = this.#options.runtime.appliedIndex.subscribe(() => {
       this.#space.checkIfGrown()
@@ -137,7 +150,7 @@ export class Monitor {
    * Publish the problems that the previous agent process saved. This cannot wait for the first check, because the first
    * facts of a new process replace all earlier ones.
    */
-  async #restore (fact: Uint8Array): Promise<void> {
+  async #restore(fact: Uint8Array): Promise<void> {
     const { kernel, runtime } = this.#options
     runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
     this.#published = { ...this.#published, problems: '' }
@@ -146,7 +159,7 @@ export class Monitor {
     this.#ofNode.restore(this.#own, performance.now() + RESTORED_MS)
   }
 
-  stop (): void {
+  stop(): void {
     if (this.#timer !== null) clearInterval(this.#timer)
     this.#timer = null
     this.#unsubscribe?.()
@@ -154,20 +167,24 @@ export class Monitor {
   }
 
   /** Whether this node stores the facts of all nodes: voters and learners do. */
-  get knowsAll (): boolean { return isReplica(this.#options.kernel.feed) }
+  get knowsAll(): boolean {
+    return isReplica(this.#options.kernel.feed)
+  }
 
   /** The problems of the cluster. Never rejects. */
-  async problems (deadlineMs = Infinity): Promise<ClusterProblems> {
+  async problems(deadlineMs = Infinity): Promise<ClusterProblems> {
     const fromVoter = this.knowsAll ? null : await this.#askVoters(Math.min(VOTER_MS, deadlineMs / 2))
-    const problems = fromVoter?.map(one => withTraits(this.#options.kernel.control, one)) ?? await this.knownProblems()
+    const problems =
+      fromVoter?.map(one => withTraits(this.#options.kernel.control, one)) ?? (await this.knownProblems())
     return { problems, complete: this.knowsAll || fromVoter !== null }
   }
 
   /** All problems on a voter; on another node its own. */
-  async knownProblems (): Promise<readonly ClusterProblem[]> {
+  async knownProblems(): Promise<readonly ClusterProblem[]> {
     const { kernel, runtime } = this.#options
     const reports: Report[] = [
-      { node: null, problems: this.#checkCluster() }, { node: kernel.name, problems: this.#withNotices() }
+      { node: null, problems: this.#checkCluster() },
+      { node: kernel.name, problems: this.#withNotices() }
     ]
     for (const { id, name } of this.knowsAll ? [...kernel.control.members.values()] : []) {
       const fact = id === kernel.self || isUnreachable(kernel.control, id) ? undefined : this.#fact(id, PROBLEMS_FACT)
@@ -180,41 +197,50 @@ export class Monitor {
   }
 
   /** Add causes and mutes. A healthy agent neither loads the ranking nor keeps its graph. */
-  async #explain (all: readonly ClusterProblem[]): Promise<readonly ClusterProblem[]> {
+  async #explain(all: readonly ClusterProblem[]): Promise<readonly ClusterProblem[]> {
     const { kernel, runtime } = this.#options
     const [problems, pauses] = [all.filter(one => !isDrainPause(one)), all.filter(isDrainPause)]
-    this.#causes = problems.length === 0 || all.length < 2
-      ? null
-      : this.#causes ?? new (await import('./causes/candidate-cache.ts')).CandidateCache()
+    this.#causes =
+      problems.length === 0 || all.length < 2
+        ? null
+        : (this.#causes ?? new (await import('./causes/candidate-cache.ts')).CandidateCache())
     const { candidates = new Map(), graph } = this.#causes?.find(kernel, problems) ?? {}
-    const listed = problems.length === 0 ? problems : withCausesAndMutes(
-      problems, candidates, this.#muteIndex.mutes(kernel.control), drainsIn(kernel.control), runtime.wallClock.now())
+    const listed =
+      problems.length === 0
+        ? problems
+        : withCausesAndMutes(
+            problems,
+            candidates,
+            this.#muteIndex.mutes(kernel.control),
+            drainsIn(kernel.control),
+            runtime.wallClock.now()
+          )
     return this.#drainErrors.explain(listed, pauses, graph)
   }
 
   /** The metrics of the roles that this node holds. */
-  async roleMetrics (): Promise<ReadonlyMap<string, RoleMetrics | null>> {
-    return await this.#options.roleReports()?.metrics() ?? new Map()
+  async roleMetrics(): Promise<ReadonlyMap<string, RoleMetrics | null>> {
+    return (await this.#options.roleReports()?.metrics()) ?? new Map()
   }
 
   /** The metrics of another node as text. @throws {HivemindError} HIVE_NET_* */
-  async expositionOf (id: NodeId, signal: AbortSignal): Promise<string> {
+  async expositionOf(id: NodeId, signal: AbortSignal): Promise<string> {
     return await this.#options.calls.ask(id, 'metrics', null, signal)
   }
 
   /** Where the HTTPS port of a node listens, as `host:port`; null when it is closed or that is unknown. */
-  httpsOf (id: NodeId): string | null {
+  httpsOf(id: NodeId): string | null {
     const fact = this.#fact(id, HTTPS_FACT)
     return fact === undefined ? null : Buffer.from(fact).toString()
   }
 
   /** The facts that this node has on a topic of roles, by the member that published them. */
-  topic (name: string): ReadonlyMap<string, StoredContents> {
+  topic(name: string): ReadonlyMap<string, StoredContents> {
     return this.#options.kernel.topics.get(name)?.stored ?? new Map()
   }
 
   /** For the facts of hosts and for each topic, a text that changes with the facts that this node stores. */
-  factVersions (): ReadonlyMap<string, string> {
+  factVersions(): ReadonlyMap<string, string> {
     const { feed, topics } = this.#options.kernel
     return new Map([['hosts', feed] as const, ...topics].map(([name, { sums }]) => [name, sums.join()]))
   }
@@ -223,46 +249,59 @@ export class Monitor {
    * The leader removes mutes that have ended, so that they hide no later problem. A refused removal is retried at the
    * next check.
    */
-  async #removeEndedMutes (): Promise<void> {
+  async #removeEndedMutes(): Promise<void> {
     const { kernel, runtime } = this.#options
     if (!this.#isInformed || clusterStatus(kernel).leader?.id !== kernel.self) return
     const stored = this.#muteIndex.mutes(kernel.control)
     if (stored.length === 0) return
-    const down = [...kernel.control.members.values()].filter(({ id }) => isUnreachable(kernel.control, id))
+    const down = [...kernel.control.members.values()]
+      .filter(({ id }) => isUnreachable(kernel.control, id))
       .map(({ name }) => name)
     const drafts = endedMutes(stored, await this.knownProblems(), down, runtime.wallClock.now())
-      .slice(0, MUTES_REMOVED_MAX).map(({ resource: { id, version }, reason }) =>
-        draftOf('resource-removed', { id, from: version }, { actor: 'leader', reason }))
+      .slice(0, MUTES_REMOVED_MAX)
+      .map(({ resource: { id, version }, reason }) =>
+        draftOf('resource-removed', { id, from: version }, { actor: 'leader', reason })
+      )
     if (drafts.length > 0) await runtime.request({ type: 'propose', drafts }, WRITE_MS)
   }
 
   /**
    * Whether this node has had the facts of all nodes for long enough to conclude that an unlisted problem has ended.
    */
-  get #isInformed (): boolean { return this.#informedChecks * CHECK_MS >= RESTORED_MS }
+  get #isInformed(): boolean {
+    return this.#informedChecks * CHECK_MS >= RESTORED_MS
+  }
 
-  #withNotices (): readonly NodeProblem[] { return [...this.#own, ...this.#options.notices()] }
+  #withNotices(): readonly NodeProblem[] {
+    return [...this.#own, ...this.#options.notices()]
+  }
 
-  #fact (id: NodeId, key: string): Uint8Array | undefined {
+  #fact(id: NodeId, key: string): Uint8Array | undefined {
     return factsOf(this.#options.kernel.feed, id)?.facts.get(key)
   }
 
-  #evidenceOf (id: NodeId): MissingEvidence | null {
+  #evidenceOf(id: NodeId): MissingEvidence | null {
     const { self, feed } = this.#options.kernel
     if (id === self) return this.#evidence.missing
     const stored = feed.stored.get(id)
     return stored === undefined ? null : decodeEvidence(stored.contents.facts)
   }
 
-  #checkCluster (): readonly NodeProblem[] {
+  #checkCluster(): readonly NodeProblem[] {
     return this.#ofCluster.update(this.#clusterFindings(), performance.now(), this.#options.runtime.wallClock.now())
   }
 
-  #clusterFindings (): readonly Finding[] {
+  #clusterFindings(): readonly Finding[] {
     const { kernel, lastWords } = this.#options
-    const noQuorum = !isDegraded(kernel) ? [] : [finding('no-quorum', 'cluster', {
-      reason: degradedReason(kernel), node: kernel.name, isShutOut: shutOutReporter(kernel) !== null
-    })]
+    const noQuorum = !isDegraded(kernel)
+      ? []
+      : [
+          finding('no-quorum', 'cluster', {
+            reason: degradedReason(kernel),
+            node: kernel.name,
+            isShutOut: shutOutReporter(kernel) !== null
+          })
+        ]
     const links = brokenLinks(kernel)
     const cutOff = cutOffFrom(links, workingLeader(kernel))
     const ofLog = this.knowsAll
@@ -274,17 +313,23 @@ export class Monitor {
     const unconfirmed =
       this.knowsAll && !isDegraded(kernel) ? evidenceFindings(kernel.control, id => this.#evidenceOf(id)) : []
     return [
-      ...noQuorum, ...oldLogFindings(kernel), ...linkFindings(kernel.control, links),
-      ...spaceFindings(votersShortOfSpace(kernel)), ...ofLog, ...ofTasks, ...ofServices, ...unconfirmed
+      ...noQuorum,
+      ...oldLogFindings(kernel),
+      ...linkFindings(kernel.control, links),
+      ...spaceFindings(votersShortOfSpace(kernel)),
+      ...ofLog,
+      ...ofTasks,
+      ...ofServices,
+      ...unconfirmed
     ]
   }
 
-  #checks (): Checks {
+  #checks(): Checks {
     const { kernel, wal, roleReports, history, https, refusedCopies, rollback, dataDirectory } = this.#options
     return {
       // The host watch reports a directory that cannot be read.
       'the disk': async () =>
-        nodeFindings(kernel.name, wal.full()?.message ?? await diskShortage(dataDirectory).catch(() => null), null),
+        nodeFindings(kernel.name, wal.full()?.message ?? (await diskShortage(dataDirectory).catch(() => null)), null),
       'the HTTPS port': () => nodeFindings(kernel.name, null, https()),
       'the processes': () => processFindings(kernel),
       'the log': () => [...relayFindings(kernel), ...cutOffFindings(kernel), ...splitFindings(kernel)],
@@ -294,9 +339,10 @@ export class Monitor {
         ...rollbackFindings(kernel.name, rollback()),
         ...copyFindings(kernel.control, refusedCopies(), performance.now())
       ],
-      'open files': () => this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
+      'open files': () =>
+        this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
       'archived logs': async () => await this.#dropped.findings(),
-      'the roles': async () => await roleReports()?.findings() ?? [],
+      'the roles': async () => (await roleReports()?.findings()) ?? [],
       // These findings are not this node's, so only a failure to get them is published.
       'the cluster': async () => {
         if (this.knowsAll && this.topic(SERVICES_TOPIC).size > 0)
@@ -308,7 +354,7 @@ export class Monitor {
     }
   }
 
-  async #check (): Promise<void> {
+  async #check(): Promise<void> {
     const { kernel, runtime, log } = this.#options
     try {
       if (kernel.phase === 'member') runtime.feed({ type: 'publish', facts: [linkFact(kernel)] })
@@ -322,18 +368,20 @@ export class Monitor {
       this.#evidence.noteFailures(this.#own)
       if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
       await this.#removeEndedMutes()
-    } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
+    } catch (error) {
+      log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later')
+    }
   }
 
   /** An entry can end a problem. Whoever has just followed its remedy must not be told to do that again. */
-  #dropEnded (): void {
+  #dropEnded(): void {
     if (!this.#ofNode.end()) return
     this.#own = this.#ofNode.problems()
     // The runtime is still applying the entry, so it gets the fact afterwards.
     setImmediate(() => this.#publish())
   }
 
-  #publish (): void {
+  #publish(): void {
     const { kernel, runtime, https, dataDirectory, log } = this.#options
     const [own, port] = [this.#withNotices(), https()]
     const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
@@ -352,28 +400,35 @@ export class Monitor {
     try {
       // Debug switches end with the agent, so their notices are not saved.
       saveProblems(dataDirectory, this.#own.length === 0 ? null : encodeProblems(kernel.name, this.#own))
-    } catch (error) { log.warn({ error: String(error) }, 'cannot save the problems of this node') }
+    } catch (error) {
+      log.warn({ error: String(error) }, 'cannot save the problems of this node')
+    }
   }
 
   /** @returns null when no voter answers in time */
-  async #askVoters (timeoutMs: number): Promise<readonly ClusterProblem[] | null> {
+  async #askVoters(timeoutMs: number): Promise<readonly ClusterProblem[] | null> {
     const { kernel, calls } = this.#options
     const waitMs = clusterStatus(kernel).leader === null ? Math.min(timeoutMs, 2 * HEDGE_MS) : timeoutMs
-    return await readFromVoters(otherVoters(kernel), { hedgeMs: HEDGE_MS, waitMs }, async (id, signal) =>
-      await calls.ask(id, 'problems', WITH_STEPS, signal))
+    return await readFromVoters(
+      otherVoters(kernel),
+      { hedgeMs: HEDGE_MS, waitMs },
+      async (id, signal) => await calls.ask(id, 'problems', WITH_STEPS, signal)
+    )
   }
 }
 
 const fileIn = (dataDirectory: string): string => join(dataDirectory, 'problems')
 
 /** @param fact - null for no problems. @throws when the disk is full */
-function saveProblems (dataDirectory: string, fact: Uint8Array | null): void {
+function saveProblems(dataDirectory: string, fact: Uint8Array | null): void {
   if (fact === null) rmSync(fileIn(dataDirectory), { force: true })
   else replaceFileSync(fileIn(dataDirectory), fact, { durable: false })
 }
 
-function loadProblems (dataDirectory: string): Uint8Array | null {
+function loadProblems(dataDirectory: string): Uint8Array | null {
   try {
     return new Uint8Array(readFileSync(fileIn(dataDirectory)))
-  } catch { return null }
+  } catch {
+    return null
+  }
 }

@@ -5,7 +5,13 @@
  * its author saw: no worse severity, no more nodes, and no later problem of the same name.
  */
 import {
-  type Control, isDraining, isUnreachable, type JournalPosition, MUTE_KIND, type Resource, resourcesSince
+  type Control,
+  isDraining,
+  isUnreachable,
+  type JournalPosition,
+  MUTE_KIND,
+  type Resource,
+  resourcesSince
 } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { type Candidates, withBestLinks, withStatedLinks } from './causes/links.ts'
@@ -21,7 +27,9 @@ export interface Mute
 
 type Row = Pick<Resource, 'id' | 'kind' | 'version' | 'definition'> & { readonly changedAt: number }
 
-export interface StoredMute extends Mute { readonly resource: Row }
+export interface StoredMute extends Mute {
+  readonly resource: Row
+}
 
 /** The drained nodes as `node/NAME`, each with the time since when it is away; null if it is there. */
 export type Drains = ReadonlyMap<string, number | null>
@@ -36,16 +44,17 @@ const SPREAD_MS = 10_000
 /** The last time that RFC 3339 can write. */
 const TIME_MS_MAX = Date.UTC(9999, 11, 31)
 
-export const mutesIn = (resources: Iterable<Row>): readonly StoredMute[] => [...resources]
-  .filter(({ kind, definition }) => kind === MUTE_KIND && isMute(definition))
-  .map(resource => ({ ...resource.definition as unknown as Mute, resource }))
+export const mutesIn = (resources: Iterable<Row>): readonly StoredMute[] =>
+  [...resources]
+    .filter(({ kind, definition }) => kind === MUTE_KIND && isMute(definition))
+    .map(resource => ({ ...(resource.definition as unknown as Mute), resource }))
 
 /** Finds the mutes among the resources that have changed. A scan of 100,000 would block every check for 20 ms. */
 export class MuteIndex {
   #ids: readonly string[] = []
   #position: JournalPosition | null = null
 
-  mutes (control: Pick<Control, 'changedResources' | 'resources'>): readonly StoredMute[] {
+  mutes(control: Pick<Control, 'changedResources' | 'resources'>): readonly StoredMute[] {
     const { changedResources: journal, resources } = control
     const ids = new Set(this.#ids)
     for (const id of resourcesSince(control, this.#position)) if (resources.get(id)?.kind === MUTE_KIND) ids.add(id)
@@ -59,30 +68,48 @@ export class MuteIndex {
 
 /** An admin may have written the resource by hand. */
 const isMute = ({ role, type, object, severity, nodes, nodeCount, forMs, reason }: Row['definition']): boolean =>
-  Array.isArray(nodes) && [role, type, object, severity, reason, ...nodes].every(one => typeof one === 'string') &&
-  Object.hasOwn(RANKS, String(severity)) && [nodeCount, forMs].every(Number.isSafeInteger)
+  Array.isArray(nodes) &&
+  [role, type, object, severity, reason, ...nodes].every(one => typeof one === 'string') &&
+  Object.hasOwn(RANKS, String(severity)) &&
+  [nodeCount, forMs].every(Number.isSafeInteger)
 
 /** Only the API drains a node. A role that removes nodes does so in another way, which mutes nothing. */
-export const drainsIn = (control: Control): Drains => new Map([...control.members.values()]
-  .filter(({ id }) => isDraining(control, id))
-  .map(({ id, name }) => [`node/${name}`, isUnreachable(control, id) ? control.failures.get(id)?.at ?? null : null]))
+export const drainsIn = (control: Control): Drains =>
+  new Map(
+    [...control.members.values()]
+      .filter(({ id }) => isDraining(control, id))
+      .map(({ id, name }) => [
+        `node/${name}`,
+        isUnreachable(control, id) ? (control.failures.get(id)?.at ?? null) : null
+      ])
+  )
 
 const untilOf = ({ resource, forMs }: StoredMute): number => Math.min(resource.changedAt + forMs, TIME_MS_MAX)
 
 /** @returns the same problems with `causedBy` and `muted`, worst first */
-export function withCausesAndMutes (
-  problems: readonly ClusterProblem[], candidates: Candidates, mutes: readonly StoredMute[], drains: Drains, now: number
+export function withCausesAndMutes(
+  problems: readonly ClusterProblem[],
+  candidates: Candidates,
+  mutes: readonly StoredMute[],
+  drains: Drains,
+  now: number
 ): readonly ClusterProblem[] {
   const ordered = new Map(mutes.filter(one => now < untilOf(one)).map(one => [keyOf(one), one]))
-  const linked = withStatedLinks(problems.map(problem =>
-    mutedByUser(problem, ordered.get(keyOf(problem))) ?? mutedByDrain(problem, drains, now) ?? problem), candidates)
+  const linked = withStatedLinks(
+    problems.map(
+      problem => mutedByUser(problem, ordered.get(keyOf(problem))) ?? mutedByDrain(problem, drains, now) ?? problem
+    ),
+    candidates
+  )
   const effects = Map.groupBy(linked, ({ causedBy }) => causedBy && keyOf(causedBy))
-  const withEffects = (cause: ClusterProblem): readonly ClusterProblem[] =>
-    [cause, ...(effects.get(keyOf(cause)) ?? []).flatMap(effect => withEffects(mutedByCause(effect, cause) ?? effect))]
+  const withEffects = (cause: ClusterProblem): readonly ClusterProblem[] => [
+    cause,
+    ...(effects.get(keyOf(cause)) ?? []).flatMap(effect => withEffects(mutedByCause(effect, cause) ?? effect))
+  ]
   return withBestLinks((effects.get(undefined) ?? []).flatMap(withEffects).sort(byUrgency), candidates)
 }
 
-function mutedByUser (problem: ClusterProblem, seen: StoredMute | undefined): ClusterProblem | null {
+function mutedByUser(problem: ClusterProblem, seen: StoredMute | undefined): ClusterProblem | null {
   if (seen === undefined || (problem.adminOnly === true && seen.adminOnly !== true)) return null
   if (problem.nodeCount > seen.nodeCount || RANKS[problem.severity] < RANKS[seen.severity]) return null
   return muted(problem, { by: 'order', until: new Date(untilOf(seen)).toISOString(), reason: seen.reason })
@@ -96,7 +123,7 @@ const isAbsence = ({ role, type }: ClusterProblem): boolean => role === '' && ty
  * Mute a problem that depends only on drained nodes. This uses `dependsOn` and not `causedBy`, because the problem may
  * be listed before the node counts as unreachable, and after it is back.
  */
-function mutedByDrain (problem: ClusterProblem, drains: Drains, now: number): ClusterProblem | null {
+function mutedByDrain(problem: ClusterProblem, drains: Drains, now: number): ClusterProblem | null {
   const missed = isAbsence(problem) ? [problem.object] : (problem.dependsOn ?? []).filter(isNode)
   if (problem.adminOnly === true || missed.length === 0 || !missed.every(node => drains.has(node))) return null
   const until = Math.min(...missed.map(node => drains.get(node) ?? problem.since)) + DRAIN_MS
@@ -108,14 +135,14 @@ function mutedByDrain (problem: ClusterProblem, drains: Drains, now: number): Cl
  * Mute a problem whose cause is muted. A manual mute may last for weeks, so it does not extend to critical problems
  * that its author has not named.
  */
-function mutedByCause (effect: ClusterProblem, { muted: ofCause }: ClusterProblem): ClusterProblem | null {
+function mutedByCause(effect: ClusterProblem, { muted: ofCause }: ClusterProblem): ClusterProblem | null {
   if (ofCause === undefined || effect.muted !== undefined || effect.adminOnly === true) return null
   if (ofCause.by === 'drain') return muted(effect, ofCause)
   return effect.severity === 'critical' ? null : muted(effect, { ...ofCause, by: 'cause' })
 }
 
 /** A drain stops notices, but the cluster is not healthy while its users get no service. */
-function muted (problem: ClusterProblem, how: Omit<NonNullable<ClusterProblem['muted']>, 'severity'>): ClusterProblem {
+function muted(problem: ClusterProblem, how: Omit<NonNullable<ClusterProblem['muted']>, 'severity'>): ClusterProblem {
   const { severity } = problem
   const staysCritical = how.by === 'drain' && severity === 'critical' && !isAbsence(problem)
   return { ...problem, severity: staysCritical ? severity : 'info', muted: { ...how, severity } }
@@ -127,9 +154,12 @@ function muted (problem: ClusterProblem, how: Omit<NonNullable<ClusterProblem['m
  * @param problems - all that the cluster has
  * @param down - names of the unreachable nodes, whose problems are not listed
  */
-export function endedMutes (
-  mutes: readonly StoredMute[], problems: readonly ClusterProblem[], down: readonly string[], now: number
-): ReadonlyArray<{ readonly resource: Row, readonly reason: string }> {
+export function endedMutes(
+  mutes: readonly StoredMute[],
+  problems: readonly ClusterProblem[],
+  down: readonly string[],
+  now: number
+): ReadonlyArray<{ readonly resource: Row; readonly reason: string }> {
   const listed = new Set(problems.map(keyOf))
   const silent = new Set([
     ...problems.filter(({ hidesOthers }) => hidesOthers === true).map(({ object }) => object),

@@ -8,13 +8,17 @@ import type { Finding } from './finding.ts'
 import { finding } from './problem-types/index.ts'
 
 /** Where the HTTPS port listens, and why it is closed; `problem` is empty while it is open. */
-export interface HttpsState { readonly listen: string, readonly certificate: string, readonly problem: string }
+export interface HttpsState {
+  readonly listen: string
+  readonly certificate: string
+  readonly problem: string
+}
 
-export function nodeFindings (node: string, diskFull: string | null, https: HttpsState | null): readonly Finding[] {
+export function nodeFindings(node: string, diskFull: string | null, https: HttpsState | null): readonly Finding[] {
   const object = `node/${node}` as const
   return [
-    ...diskFull === null ? [] : [finding('disk-full', object, { node, shortage: diskFull })],
-    ...https === null || https.problem === '' ? [] : [finding('https-closed', object, { node, why: https.problem })]
+    ...(diskFull === null ? [] : [finding('disk-full', object, { node, shortage: diskFull })]),
+    ...(https === null || https.problem === '' ? [] : [finding('https-closed', object, { node, why: https.problem })])
   ]
 }
 
@@ -22,20 +26,20 @@ export function nodeFindings (node: string, diskFull: string | null, https: Http
 const OTHER_FILES = 256
 
 /** @param limits - the text of /proc/self/limits of a node that is connected to all members */
-export function openFileFindings (node: string, members: number, limits: string): readonly Finding[] {
+export function openFileFindings(node: string, members: number, limits: string): readonly Finding[] {
   const allowed = Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? Infinity)
   const needed = members * LIMITS.connectionsPerMember + OTHER_FILES
   return allowed >= needed ? [] : [finding('open-files', `node/${node}`, { node, allowed, needed, members })]
 }
 
 /** A forged log was sent to this node. */
-export function relayFindings (kernel: Kernel): readonly Finding[] {
+export function relayFindings(kernel: Kernel): readonly Finding[] {
   const relays = forgingRelays(kernel)
   return relays.length === 0 ? [] : [finding('log-forged', `node/${kernel.name}`, { node: kernel.name, relays })]
 }
 
 /** This node gets the log through another one, and cannot send requests to the leader. */
-export function cutOffFindings (kernel: Kernel): readonly Finding[] {
+export function cutOffFindings(kernel: Kernel): readonly Finding[] {
   const { name, pull, control, phase } = kernel
   const leader = unreachedLeader(kernel)
   if (leader === null || pull === null || phase !== 'member') return []
@@ -43,7 +47,7 @@ export function cutOffFindings (kernel: Kernel): readonly Finding[] {
   return [finding('relayed', `node/${name}`, { node: name, leader, relay })]
 }
 
-export function processFindings ({ control, feed, self }: Kernel): readonly Finding[] {
+export function processFindings({ control, feed, self }: Kernel): readonly Finding[] {
   const facts = factsOf(feed, self)?.facts ?? new Map<string, Uint8Array>()
   return childrenOf(control, self).flatMap(({ id, kind, name }): readonly Finding[] => {
     const status = kind === PROCESS ? readStatus(facts, id) : null

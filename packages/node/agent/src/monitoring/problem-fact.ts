@@ -19,23 +19,25 @@ const PLAIN_REMEDY_MAX = 400
  * Encode the most urgent problems. If they do not fit, steps go first, because a problem that is left out sends no
  * notice. If some still do not fit, one more problem says how many.
  */
-export function encodeProblems (node: string, problems: readonly NodeProblem[]): Uint8Array {
+export function encodeProblems(node: string, problems: readonly NodeProblem[]): Uint8Array {
   const sorted = problems.toSorted(byUrgency)
   const whole = sorted.length < PROBLEMS_MAX ? packed(sorted) : null
   if (whole !== null) return whole
-  const plain = sorted.map(({ steps, ...one }) => one.remedy.length > PLAIN_REMEDY_MAX ? { ...one, steps } : one)
+  const plain = sorted.map(({ steps, ...one }) => (one.remedy.length > PLAIN_REMEDY_MAX ? { ...one, steps } : one))
   for (let count = Math.min(sorted.length, PROBLEMS_MAX - 1); ; count = Math.floor(count * 0.75)) {
-    const more = sorted.slice(count, count + 1).map(({ severity, since }): NodeProblem => ({
-      ...finding('more-problems', `node/${node}`, { owner: `node ${node}`, count: sorted.length - count, severity }),
-      since
-    }))
+    const more = sorted.slice(count, count + 1).map(
+      ({ severity, since }): NodeProblem => ({
+        ...finding('more-problems', `node/${node}`, { owner: `node ${node}`, count: sorted.length - count, severity }),
+        since
+      })
+    )
     const bytes = packed([...plain.slice(0, count), ...more])
     if (bytes !== null) return bytes
   }
 }
 
 /** @returns null if they do not fit */
-function packed (problems: readonly NodeProblem[]): Uint8Array | null {
+function packed(problems: readonly NodeProblem[]): Uint8Array | null {
   const text = Buffer.from(JSON.stringify(problems))
   const bytes = brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } })
   return bytes.length <= FACT_BYTES_MAX && text.length <= TEXT_BYTES_MAX ? new Uint8Array(bytes) : null

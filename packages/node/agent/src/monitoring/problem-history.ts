@@ -27,31 +27,38 @@ export const hasEnded = (episode: Episode): episode is EndedEpisode => episode.e
  *
  * @param mayEnd - false while the list may lack problems, as it does just after a start
  */
-export function recorded (
-  history: readonly Episode[], listed: readonly ClusterProblem[], now: number, mayEnd: boolean
+export function recorded(
+  history: readonly Episode[],
+  listed: readonly ClusterProblem[],
+  now: number,
+  mayEnd: boolean
 ): readonly Episode[] {
   const open = new Map(history.filter(one => !hasEnded(one)).map(one => [keyOf(one), one]))
-  const present = new Map(listed.flatMap(problem => {
-    const severity = problem.muted?.severity ?? problem.severity
-    if (severity === 'info') return []
-    const before = open.get(keyOf(problem))
-    const { role, type, object, cause, nodes, ...worst } = worse(before, { ...problem, severity })
-    const since = before?.since ?? problem.since
-    return [[keyOf(problem), { role, type, object, severity: worst.severity, cause, since, nodes }] as const]
-  }))
+  const present = new Map(
+    listed.flatMap(problem => {
+      const severity = problem.muted?.severity ?? problem.severity
+      if (severity === 'info') return []
+      const before = open.get(keyOf(problem))
+      const { role, type, object, cause, nodes, ...worst } = worse(before, { ...problem, severity })
+      const since = before?.since ?? problem.since
+      return [[keyOf(problem), { role, type, object, severity: worst.severity, cause, since, nodes }] as const]
+    })
+  )
   const gone = [...open.values()].filter(one => !present.has(keyOf(one)))
   const ended = mayEnd ? gone.map(one => ({ ...one, endedAt: Math.max(now, one.since) })) : []
-  return [...present.values(), ...mayEnd ? [] : gone, ...bounded([...ended, ...history.filter(hasEnded)], now)]
+  return [...present.values(), ...(mayEnd ? [] : gone), ...bounded([...ended, ...history.filter(hasEnded)], now)]
 }
 
 const worse = (one: Episode | undefined, other: Episode): Episode =>
   one === undefined || (one.severity === 'warning' && other.severity === 'critical') ? other : one
 
-function bounded (ended: readonly EndedEpisode[], now: number): readonly EndedEpisode[] {
-  const latestFirst = ended.filter(({ endedAt }) => endedAt > now - HISTORY_LIMITS.ageMs)
+function bounded(ended: readonly EndedEpisode[], now: number): readonly EndedEpisode[] {
+  const latestFirst = ended
+    .filter(({ endedAt }) => endedAt > now - HISTORY_LIMITS.ageMs)
     .sort((one, other) => other.endedAt - one.endedAt)
-  const kept =
-    new Set([...Map.groupBy(latestFirst, keyOf).values()].flatMap(all => all.slice(0, HISTORY_LIMITS.repeats)))
+  const kept = new Set(
+    [...Map.groupBy(latestFirst, keyOf).values()].flatMap(all => all.slice(0, HISTORY_LIMITS.repeats))
+  )
   return latestFirst.filter(one => kept.has(one)).slice(0, HISTORY_LIMITS.problems)
 }
 
@@ -61,32 +68,44 @@ function bounded (ended: readonly EndedEpisode[], now: number): readonly EndedEp
  *
  * @returns those that have ended, the latest first
  */
-export function mergeHistories (episodes: readonly Episode[], now: number): readonly EndedEpisode[] {
-  return bounded([...Map.groupBy(episodes, keyOf).values()].flatMap(ofProblem => {
-    const merged: Episode[] = []
-    const witnessesFirst = ofProblem.toSorted((one, other) => Number(one.isUnseen ?? 0) - Number(other.isUnseen ?? 0))
-    for (const next of witnessesFirst) {
-      const known = merged.find(one => one.since <= endOf(next) && next.since <= endOf(one))
-      if (known === undefined) merged.push(next)
-      else if (next.isUnseen !== true) merged[merged.indexOf(known)] = joined(known, next)
-    }
-    return merged.filter(hasEnded)
-  }), now)
+export function mergeHistories(episodes: readonly Episode[], now: number): readonly EndedEpisode[] {
+  return bounded(
+    [...Map.groupBy(episodes, keyOf).values()].flatMap(ofProblem => {
+      const merged: Episode[] = []
+      const witnessesFirst = ofProblem.toSorted((one, other) => Number(one.isUnseen ?? 0) - Number(other.isUnseen ?? 0))
+      for (const next of witnessesFirst) {
+        const known = merged.find(one => one.since <= endOf(next) && next.since <= endOf(one))
+        if (known === undefined) merged.push(next)
+        else if (next.isUnseen !== true) merged[merged.indexOf(known)] = joined(known, next)
+      }
+      return merged.filter(hasEnded)
+    }),
+    now
+  )
 }
 
 const endOf = ({ endedAt = Infinity }: Episode): number => endedAt
 
-function joined (one: Episode, other: Episode): Episode {
+function joined(one: Episode, other: Episode): Episode {
   const { severity, cause, nodes } = worse(one, other)
-  return { ...endOf(one) > endOf(other) ? one : other, severity, cause, nodes, since: Math.min(one.since, other.since) }
+  return {
+    ...(endOf(one) > endOf(other) ? one : other),
+    severity,
+    cause,
+    nodes,
+    since: Math.min(one.since, other.since)
+  }
 }
 
 /** Keep the valid episodes among values from a file or from another node. */
 export const episodesIn = (values: readonly unknown[]): readonly Episode[] => values.filter(isEpisode)
 
-function isEpisode (value: unknown): value is Episode {
+function isEpisode(value: unknown): value is Episode {
   const { role, type, object, severity, cause, since, nodes, endedAt = 0 } = Object(value) as Record<string, unknown>
-  return (severity === 'critical' || severity === 'warning') && Array.isArray(nodes) &&
+  return (
+    (severity === 'critical' || severity === 'warning') &&
+    Array.isArray(nodes) &&
     [role, type, object, cause, ...nodes].every(text => typeof text === 'string') &&
     [since, endedAt].every(time => typeof time === 'number' && !Number.isNaN(new Date(time).getTime()))
+  )
 }

@@ -13,7 +13,7 @@ export const DROPPED_FILE = 'dropped.ndjson'
 export const COMPARED_FILE = 'dropped.count'
 
 /** Nodes that do not follow the present voters: this one, or connected ones if this one leads or votes. */
-export function oldLogFindings (kernel: Kernel): readonly Finding[] {
+export function oldLogFindings(kernel: Kernel): readonly Finding[] {
   const { control, otherLineages, evictionNotice, open, self } = kernel
   const oldLog = (stuck: NodeId, recovered: NodeId, witness: string | null): Finding => {
     const name = control.members.get(stuck)?.name ?? stuck
@@ -22,9 +22,7 @@ export function oldLogFindings (kernel: Kernel): readonly Finding[] {
   }
   const peers = [...otherLineages].filter(([id]) => open.has(id))
   if (control.voters.includes(self) && !isDegraded(kernel))
-    return peers
-      .filter(([, lineage]) => lineage < control.lineage)
-      .map(([id]) => oldLog(id, self, null))
+    return peers.filter(([, lineage]) => lineage < control.lineage).map(([id]) => oldLog(id, self, null))
   if (!isDegraded(kernel)) return []
   const reporter = evictionNotice?.code === 'HIVE_EPOCH_STALE' ? evictionNotice.from : undefined
   const from = peers.find(([, lineage]) => lineage > control.lineage)?.[0] ?? reporter
@@ -36,7 +34,7 @@ export function oldLogFindings (kernel: Kernel): readonly Finding[] {
  * One member reports voters that this node does not know. They may all have been replaced while it was away, but a
  * single member is not trusted with that, so an operator must confirm it.
  */
-function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name }: Kernel): readonly Finding[] {
+function unknownVoterFindings({ control, doubtedPeers, vouchedPeers, open, name }: Kernel): readonly Finding[] {
   const id = [...doubtedPeers].find(id => open.has(id) && !vouchedPeers.has(id))
   const member = id === undefined ? undefined : control.members.get(id)
   if (member === undefined) return []
@@ -48,7 +46,7 @@ function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name
  * Detect a split brain, in which voters that a recovery removed still run beside the recovered cluster. This node may
  * be one of them, or may get connections from them.
  */
-export function splitFindings (kernel: Kernel): readonly Finding[] {
+export function splitFindings(kernel: Kernel): readonly Finding[] {
   const { name, control } = kernel
   const dissenter = dissentingMember(kernel)
   if (dissenter !== null) {
@@ -63,24 +61,30 @@ export function splitFindings (kernel: Kernel): readonly Finding[] {
 export class DroppedEntries {
   readonly #agent: AgentContext
   readonly #wal: Wal
-  #archives: Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> | null = null
+  #archives: Promise<ReadonlyArray<{ readonly file: string; readonly count: number }>> | null = null
 
-  constructor (agent: AgentContext, wal: Wal) {
+  constructor(agent: AgentContext, wal: Wal) {
     this.#agent = agent
     this.#wal = wal
   }
 
-  async findings (): Promise<readonly Finding[]> {
+  async findings(): Promise<readonly Finding[]> {
     const { kernel } = this.#agent
     if (kernel.phase !== 'member' || (this.#archives === null && isDegraded(kernel))) return []
     this.#archives ??= this.#compare()
     const found = (await this.#archives).filter(({ file }) => existsSync(file))
-    return found.length === 0 ? [] : [finding('entries-dropped', `node/${kernel.name}`, {
-      node: kernel.name, count: found.reduce((sum, { count }) => sum + count, 0), files: found.map(({ file }) => file)
-    })]
+    return found.length === 0
+      ? []
+      : [
+          finding('entries-dropped', `node/${kernel.name}`, {
+            node: kernel.name,
+            count: found.reduce((sum, { count }) => sum + count, 0),
+            files: found.map(({ file }) => file)
+          })
+        ]
   }
 
-  async #compare (): Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> {
+  async #compare(): Promise<ReadonlyArray<{ readonly file: string; readonly count: number }>> {
     const { kernel, dataDirectory, log } = this.#agent
     const root = join(dataDirectory, 'archive')
     const found = []

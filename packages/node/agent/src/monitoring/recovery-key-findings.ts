@@ -16,16 +16,16 @@ export class RecoveryKeyCheck {
   /** What the log has told about a key. */
   #read = { id: '', isUnseen: false }
 
-  findings (control: Control): readonly Finding[] {
+  findings(control: Control): readonly Finding[] {
     const id = presentSecretKey(control)
     return control.keys.has(unseenKeyClaim(id).key) || (this.#read.id === id && this.#read.isUnseen) ? [UNSEEN] : []
   }
 
   /** Read the log, once for each key. */
-  async refresh (control: Control, node: HistorySource): Promise<void> {
+  async refresh(control: Control, node: HistorySource): Promise<void> {
     const key = control.secretKeys.get(presentSecretKey(control))
     if (key === undefined || key.id === this.#read.id || node.readableIndex() < key.index) return
-    if (!await node.objects.catchUp(key.index, INDEX_WAIT_MS)) return
+    if (!(await node.objects.catchUp(key.index, INDEX_WAIT_MS))) return
     const { History } = await import('../history/history.ts')
     this.#read = { id: key.id, isUnseen: await wasMadeUnseen(key, new History(node)) }
   }

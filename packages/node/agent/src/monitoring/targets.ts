@@ -7,7 +7,11 @@ import type { Kernel } from '@hivemind/kernel'
 import { SERVICES } from '@hivemind/role/protocol'
 import { hostOf, servicesIn } from './services/instances.ts'
 
-export interface Registration { readonly service: string, readonly node: string, readonly id?: string }
+export interface Registration {
+  readonly service: string
+  readonly node: string
+  readonly id?: string
+}
 
 type Members = Pick<Control, 'members' | 'voters' | 'failures'>
 
@@ -33,7 +37,7 @@ export const nodeTargets = (control: Members, httpsOf: (id: NodeId) => string | 
     }
   })
 
-function httpsAddress (member: Member, listen: string | null): string | null {
+function httpsAddress(member: Member, listen: string | null): string | null {
   if (listen === null) return null
   const { host, port } = parseHostPort(listen)
   return withPort(ANY_ADDRESS.has(host) ? hostOf(member) : host, port)
@@ -41,19 +45,25 @@ function httpsAddress (member: Member, listen: string | null): string | null {
 
 /** Every instance, whatever its health: Prometheus finds out by itself which ones are down. */
 export const serviceTargets = (
-  control: Members, published: ReadonlyMap<string, StoredContents>, wanted: string | undefined
-): TargetGroup[] => [...control.members.values()].flatMap(member => {
-  const services = servicesIn(published.get(member.id))
-  return services.filter(({ name }) => wanted === undefined || name === wanted).map(service => ({
-    targets: [withPort(service.address ?? hostOf(member), service.port)],
-    labels: {
-      ...labelsOf(control, member), __meta_hivemind_service: service.name,
-      ...service.registered && service.instance !== undefined && { __meta_hivemind_service_id: service.instance },
-      __meta_hivemind_health: isUnreachable(control, member.id) ? 'unknown' : service.health,
-      __meta_hivemind_service_tags: `,${service.tags.join(',')},`
-    }
-  }))
-})
+  control: Members,
+  published: ReadonlyMap<string, StoredContents>,
+  wanted: string | undefined
+): TargetGroup[] =>
+  [...control.members.values()].flatMap(member => {
+    const services = servicesIn(published.get(member.id))
+    return services
+      .filter(({ name }) => wanted === undefined || name === wanted)
+      .map(service => ({
+        targets: [withPort(service.address ?? hostOf(member), service.port)],
+        labels: {
+          ...labelsOf(control, member),
+          __meta_hivemind_service: service.name,
+          ...(service.registered && service.instance !== undefined && { __meta_hivemind_service_id: service.instance }),
+          __meta_hivemind_health: isUnreachable(control, member.id) ? 'unknown' : service.health,
+          __meta_hivemind_service_tags: `,${service.tags.join(',')},`
+        }
+      }))
+  })
 
 /**
  * The nodes that have registered each service. Guests are left out: the log tells where those are now, while
@@ -63,10 +73,13 @@ export const registrationsIn = ({ control, topics }: Pick<Kernel, 'control' | 't
   [...control.members.values()].flatMap(({ id, name: node }) =>
     servicesIn(topics.get(SERVICES)?.stored.get(id))
       .filter(({ instance, registered }) => instance === undefined || registered === true)
-      .map(({ name, instance }) => ({ service: name, node, ...instance !== undefined && { id: instance } })))
+      .map(({ name, instance }) => ({ service: name, node, ...(instance !== undefined && { id: instance }) }))
+  )
 
 const labelsOf = ({ voters }: Members, { id, name, tags = {} }: Member): Record<string, string> => ({
-  __meta_hivemind_node: name, __meta_hivemind_voter: String(voters.includes(id)),
-  ...Object.fromEntries(Object.entries(tags).map(([key, value]) =>
-    [`__meta_hivemind_tag_${key.replace(/[^a-z0-9]/g, '_')}`, value]))
+  __meta_hivemind_node: name,
+  __meta_hivemind_voter: String(voters.includes(id)),
+  ...Object.fromEntries(
+    Object.entries(tags).map(([key, value]) => [`__meta_hivemind_tag_${key.replace(/[^a-z0-9]/g, '_')}`, value])
+  )
 })

@@ -4,7 +4,7 @@ import { proxyVariables } from '@hivemind/system/outside'
 import { errorOf } from '../errors.ts'
 
 /** @throws {HivemindError} HIVE_AGENT_SETTINGS */
-export function checkProxy (env: NodeJS.ProcessEnv): void {
+export function checkProxy(env: NodeJS.ProcessEnv): void {
   try {
     proxyVariables(env)
   } catch (error) {

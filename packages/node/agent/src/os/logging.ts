@@ -14,17 +14,23 @@ export type { Logger }
 export const standardOutput = new OutputWriter(1)
 export const standardError = new OutputWriter(2)
 
-export function makeLog (level: string, node: string): Logger {
-  const log = pino({
-    level, base: { node }, timestamp: pino.stdTimeFunctions.isoTime, messageKey: 'msg',
-    formatters: { level: (label: string) => ({ level: label }) },
-    redact: ['token', 'secret', '*.token', '*.secret', 'headers.authorization']
-  }, { write: isatty(1) ? prettyWriter() : line => standardOutput.write(escapeControls(line, '\n')) })
+export function makeLog(level: string, node: string): Logger {
+  const log = pino(
+    {
+      level,
+      base: { node },
+      timestamp: pino.stdTimeFunctions.isoTime,
+      messageKey: 'msg',
+      formatters: { level: (label: string) => ({ level: label }) },
+      redact: ['token', 'secret', '*.token', '*.secret', 'headers.authorization']
+    },
+    { write: isatty(1) ? prettyWriter() : line => standardOutput.write(escapeControls(line, '\n')) }
+  )
   standardOutput.onLoss(lines => log.warn({ lines }, 'log lines were lost: the disk was full, or nobody read them'))
   return log
 }
 
-function prettyWriter (): (line: string) => void {
+function prettyWriter(): (line: string) => void {
   // Loaded here, since most agents have no terminal.
   const { prettyFactory } = createRequire(import.meta.url)('pino-pretty') as typeof PinoPretty
   const format = prettyFactory({ colorize: process.env['NO_COLOR'] === undefined, ignore: 'node' })
@@ -38,8 +44,8 @@ export const printLines = (text: string): void => standardError.write(`${escapeC
 
 /** The part of pino that most code needs, and that a test can easily provide. */
 export interface Log {
-  debug (fields: object, message: string): void
-  info (fields: object, message: string): void
-  warn (fields: object, message: string): void
-  error (fields: object, message: string): void
+  debug(fields: object, message: string): void
+  info(fields: object, message: string): void
+  warn(fields: object, message: string): void
+  error(fields: object, message: string): void
 }

@@ -13,7 +13,10 @@ import { promisify } from 'node:util'
 const QUEUE_CHARACTERS_MAX = 1024 * 1024
 const RETRY_MS = 100
 
-export interface Rotation { readonly bytesMax: number, readonly files: number }
+export interface Rotation {
+  readonly bytesMax: number
+  readonly files: number
+}
 
 const writeSome = promisify(write)
 
@@ -32,7 +35,7 @@ export class OutputWriter {
   #lostLines = 0
   #reportLoss: (lines: number) => void = () => {}
 
-  constructor (fd: 1 | 2) {
+  constructor(fd: 1 | 2) {
     this.#fd = fd
     const found = fstatSync(fd)
     this.#path = found.isFile() ? pathOf(fd) : null
@@ -42,14 +45,16 @@ export class OutputWriter {
   }
 
   /** Rotate the output if it is this file. */
-  rotate (path: string, rotation: Rotation): void {
+  rotate(path: string, rotation: Rotation): void {
     if (path === this.#path) this.#rotation = rotation
   }
 
   /** @param report - called when lines were lost and the output accepts new ones */
-  onLoss (report: (lines: number) => void): void { this.#reportLoss = report }
+  onLoss(report: (lines: number) => void): void {
+    this.#reportLoss = report
+  }
 
-  write (text: string): void {
+  write(text: string): void {
     if (this.#queued > QUEUE_CHARACTERS_MAX) {
       this.#lostLines++
       return
@@ -60,17 +65,17 @@ export class OutputWriter {
   }
 
   /** Open the file of this name again: the present one was renamed. */
-  reopen (): void {
+  reopen(): void {
     this.#shouldReopen = true
     this.#writing ??= this.#writeQueue()
   }
 
   /** Resolves when everything is written, or after `limitMs`. */
-  async flush (limitMs: number): Promise<void> {
+  async flush(limitMs: number): Promise<void> {
     await Promise.race([this.#writing, delay(limitMs, undefined, { ref: false })])
   }
 
-  async #writeQueue (): Promise<void> {
+  async #writeQueue(): Promise<void> {
     await null // Lines of one event loop turn are written together.
     while (this.#queue.length > 0 || this.#shouldReopen) {
       if (this.#shouldReopen) this.#reopenFile()
@@ -80,15 +85,17 @@ export class OutputWriter {
         await this.#writeText(`${this.#isTorn ? '\n' : ''}${lines.join('')}`)
         if (this.#lostLines > 0) this.#reportLoss(this.#lostLines)
         this.#lostLines = 0
-      } catch { this.#lostLines += lines.length }
+      } catch {
+        this.#lostLines += lines.length
+      }
       if (this.#rotation !== null && this.#size > this.#rotation.bytesMax) await this.#rotateFile(this.#rotation)
     }
     this.#writing = null
   }
 
-  async #writeText (text: string): Promise<void> {
+  async #writeText(text: string): Promise<void> {
     const bytes = Buffer.from(text)
-    for (let at = 0; at < bytes.length;) {
+    for (let at = 0; at < bytes.length; ) {
       try {
         const { bytesWritten } = await writeSome(this.#fd, bytes, at)
         at += bytesWritten
@@ -101,7 +108,7 @@ export class OutputWriter {
     }
   }
 
-  #reopenFile (): void {
+  #reopenFile(): void {
     this.#shouldReopen = false
     if (this.#path === null) return
     try {
@@ -109,31 +116,37 @@ export class OutputWriter {
       if (this.#fd > 2) close(this.#fd, () => {})
       this.#fd = fd
       this.#size = fstatSync(fd).size
-    } catch { /* The present file remains in use. */ }
+    } catch {
+      /* The present file remains in use. */
+    }
   }
 
   /**
    * The file is copied and emptied, not renamed: the last output of a process that crashes goes to the same open file.
    * On a disk that is too full for the copy the lines are lost.
    */
-  async #rotateFile ({ files }: Rotation): Promise<void> {
+  async #rotateFile({ files }: Rotation): Promise<void> {
     const path = this.#path ?? ''
     if (!this.#isOpenFile(path)) return this.#reopenFile() // logrotate has renamed it.
     this.#size = 0
     for (let number = files - 1; number > 0; number--)
       await rename(`${path}.${number}`, `${path}.${number + 1}`).catch(() => {})
-    await copyFile(path, `${path}.1`).catch(() => rm(`${path}.1`, { force: true })).catch(() => {})
+    await copyFile(path, `${path}.1`)
+      .catch(() => rm(`${path}.1`, { force: true }))
+      .catch(() => {})
     await truncate(path).catch(() => {})
   }
 
-  #isOpenFile (path: string): boolean {
+  #isOpenFile(path: string): boolean {
     const found = statSync(path, { throwIfNoEntry: false })
     return found !== undefined && found.ino === fstatSync(this.#fd).ino
   }
 }
 
-function pathOf (fd: number): string | null {
+function pathOf(fd: number): string | null {
   try {
     return readlinkSync(`/proc/self/fd/${fd}`)
-  } catch { return null }
+  } catch {
+    return null
+  }
 }

@@ -13,7 +13,7 @@ const LAST_LINES_MS = 200
 const LAST_IO_MS = 200
 
 /** Explain on the standard error why the agent stops. */
-export function printError ({ message, hint, code }: Pick<ErrorDetails, 'message' | 'hint' | 'code'>): void {
+export function printError({ message, hint, code }: Pick<ErrorDetails, 'message' | 'hint' | 'code'>): void {
   printLines(`error: ${message}\n  try: ${hint}\n  code: ${code}`)
 }
 
@@ -23,7 +23,7 @@ export function printError ({ message, hint, code }: Pick<ErrorDetails, 'message
  *
  * @param isStuck - whether I/O that Node does not list, as that of the database, did not end in time
  */
-export async function endProcess (code: number, isStuck = false): Promise<never> {
+export async function endProcess(code: number, isStuck = false): Promise<never> {
   await Promise.all([standardOutput.flush(LAST_LINES_MS), standardError.flush(LAST_LINES_MS)])
   const end = performance.now() + LAST_IO_MS
   const hasIo = (): boolean =>

@@ -7,13 +7,16 @@
 let sent: Promise<void> = Promise.resolve()
 
 /** Send assignments such as `READY=1` in order; without a supervisor that listens, do nothing. */
-export function notifySupervisor (...state: readonly string[]): void {
+export function notifySupervisor(...state: readonly string[]): void {
   if (process.env['NOTIFY_SOCKET'] === undefined) return
   const { spawn } = process.getBuiltinModule('node:child_process')
-  sent = sent.then(() => new Promise(resolve => {
-    const child = spawn('systemd-notify', state, { stdio: 'ignore' })
-    child.once('error', () => resolve()) // It is not installed, so no systemd waits.
-    child.once('exit', () => resolve())
-    child.unref()
-  }))
+  sent = sent.then(
+    () =>
+      new Promise(resolve => {
+        const child = spawn('systemd-notify', state, { stdio: 'ignore' })
+        child.once('error', () => resolve()) // It is not installed, so no systemd waits.
+        child.once('exit', () => resolve())
+        child.unref()
+      })
+  )
 }

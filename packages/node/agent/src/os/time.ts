@@ -7,7 +7,7 @@ import { believeStep, type ClockStep, readClock, startClock } from '@hivemind/ke
 import type { Logger } from './logging.ts'
 
 /** A test that lets months pass cannot wait ten minutes after each step of the clock. */
-function waitOfTestMs (): number | undefined {
+function waitOfTestMs(): number | undefined {
   const ms = Number(process.env['HIVEMIND_TEST_CLOCK_WAIT_MS'])
   return ms > 0 ? ms : undefined
 }
@@ -17,31 +17,40 @@ export class WallClock {
   readonly #log: Pick<Logger, 'warn'>
   readonly #clock = startClock(Date.now(), performance.now(), waitOfTestMs())
 
-  constructor (log: Pick<Logger, 'warn'>) { this.#log = log }
+  constructor(log: Pick<Logger, 'warn'>) {
+    this.#log = log
+  }
 
-  get lastStep (): ClockStep | null { return this.#clock.lastStep }
+  get lastStep(): ClockStep | null {
+    return this.#clock.lastStep
+  }
 
   /** The step of the system clock that `now` ignores at present. */
-  get doubtedStep (): ClockStep | null { return this.#clock.other === null ? null : this.#clock.lastStep }
+  get doubtedStep(): ClockStep | null {
+    return this.#clock.other === null ? null : this.#clock.lastStep
+  }
 
   /** Follow a step at once, unless the system clock has stepped again. */
-  believe (step: ClockStep): void {
+  believe(step: ClockStep): void {
     this.now()
     if (step !== this.doubtedStep) return
     believeStep(this.#clock)
     this.#log.warn({ seconds: Math.round(step.byMs / 1_000) }, 'the voters confirm the new time of the system clock')
   }
 
-  now (): WallMs {
+  now(): WallMs {
     const before = this.#clock.lastStep
     const wasUsed = before?.used
     const now = readClock(this.#clock, Date.now(), performance.now())
     const { lastStep } = this.#clock
     if (lastStep === null || (lastStep === before && lastStep.used === wasUsed)) return now
     const seconds = Math.round(lastStep.byMs / 1_000)
-    this.#log.warn({ seconds }, lastStep.used
-      ? 'the new time of the system clock is used from now on'
-      : 'the system clock stepped; jobs and log entries follow when the new time has lasted for up to ten minutes')
+    this.#log.warn(
+      { seconds },
+      lastStep.used
+        ? 'the new time of the system clock is used from now on'
+        : 'the system clock stepped; jobs and log entries follow when the new time has lasted for up to ten minutes'
+    )
     return now
   }
 }
@@ -57,19 +66,21 @@ export class StepWatch {
   readonly #wallNow: () => number
   #offsetsMs: readonly number[]
 
-  constructor (wallNow: () => number) {
+  constructor(wallNow: () => number) {
     this.#wallNow = wallNow
     this.#offsetsMs = this.#readOffsets()
   }
 
   /** Whether one of the two clocks has stepped since the last call. */
-  takeStep (): boolean {
+  takeStep(): boolean {
     const before = this.#offsetsMs
     this.#offsetsMs = this.#readOffsets()
     return this.#offsetsMs.some((ms, at) => Math.abs(ms - (before[at] ?? ms)) >= STEP_MS_MIN)
   }
 
-  #readOffsets (): readonly number[] { return [Date.now(), this.#wallNow()].map(ms => ms - performance.now()) }
+  #readOffsets(): readonly number[] {
+    return [Date.now(), this.#wallNow()].map(ms => ms - performance.now())
+  }
 }
 
 /**
@@ -82,10 +93,12 @@ export class RunningTime {
   #ms = 0
 
   /** @param readsEveryMs - how often `ms` is read at least; twice that long without a reading is a pause */
-  constructor (readsEveryMs: number) { this.#gapMsMax = 2 * readsEveryMs }
+  constructor(readsEveryMs: number) {
+    this.#gapMsMax = 2 * readsEveryMs
+  }
 
   /** The running time since this object was created, in milliseconds. */
-  get ms (): number {
+  get ms(): number {
     const now = performance.now()
     this.#ms += Math.min(now - this.#readAt, this.#gapMsMax)
     this.#readAt = now

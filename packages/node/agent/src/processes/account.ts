@@ -13,7 +13,11 @@ import { SHARED_DIRECTORIES } from '../storage/permissions.ts'
 /** Directory for the code of roles, in the data directory. */
 export const CODE_DIRECTORY = 'role-code'
 
-export interface Account { readonly user: string, readonly uid: number, readonly gid: number }
+export interface Account {
+  readonly user: string
+  readonly uid: number
+  readonly gid: number
+}
 
 export interface Places {
   /** What is to run, for error messages. */
@@ -36,14 +40,15 @@ const accountError = (message: string): HivemindError => new HivemindError(roleE
  * @returns null when the agent itself runs as that account
  * @throws {HivemindError} HIVE_ROLE_USER: it does not exist, cannot read what it needs, or the agent is not root
  */
-export async function accountFor (user: string, places: Places): Promise<Account | null> {
+export async function accountFor(user: string, places: Places): Promise<Account | null> {
   const agent = agentUid()
   const found = { user, uid: await idOf('-u', user), gid: await idOf('-g', user) }
   if (found.uid === agent) return null
   if (agent !== 0)
     throw accountError(`the agent runs as uid ${agent}, and only one that is root can run ${places.what} as "${user}"`)
   // Change no permissions for an account that lacks others.
-  const reason = entryProblem(found, realpathSync(places.dataDirectory)) ??
+  const reason =
+    entryProblem(found, realpathSync(places.dataDirectory)) ??
     places.reads.map(path => readProblem(found, path)).find(problem => problem !== null)
   if (reason !== undefined && reason !== null)
     throw accountError(`${places.what} cannot run as "${user}" here: ${reason}`)
@@ -52,7 +57,7 @@ export async function accountFor (user: string, places: Places): Promise<Account
   return found
 }
 
-async function idOf (which: '-u' | '-g', user: string): Promise<number> {
+async function idOf(which: '-u' | '-g', user: string): Promise<number> {
   let text: string
   try {
     text = (await run('id', [which, '--', user], { timeoutMs: ID_MS })).stdout
@@ -67,7 +72,7 @@ async function idOf (which: '-u' | '-g', user: string): Promise<number> {
  * Let an account enter the data directory to reach its own. First everything else there is closed to other accounts.
  * Permissions of the group are not changed.
  */
-function openPath ({ dataDirectory, directory }: Places): void {
+function openPath({ dataDirectory, directory }: Places): void {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const top = resolve(dataDirectory)
   for (let child = resolve(directory), path = ''; path !== top; child = path) {
@@ -90,7 +95,7 @@ function openPath ({ dataDirectory, directory }: Places): void {
  *
  * @throws {HivemindError} HIVE_ROLE_USER
  */
-function chownDirectory ({ what, directory }: Places, { user, uid, gid }: Account): void {
+function chownDirectory({ what, directory }: Places, { user, uid, gid }: Account): void {
   const { uid: owner } = lstatSync(directory)
   if (owner === uid) return
   if (owner !== agentUid()) {
@@ -101,7 +106,7 @@ function chownDirectory ({ what, directory }: Places, { user, uid, gid }: Accoun
 }
 
 /** This avoids the option `recursive`, with which Node follows links to directories. */
-function chownTree (directory: string, uid: number, gid: number): void {
+function chownTree(directory: string, uid: number, gid: number): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     if (entry.isDirectory()) chownTree(join(directory, entry.name), uid, gid)
     else lchownSync(join(directory, entry.name), uid, gid)
@@ -117,7 +122,7 @@ const may = ({ uid, gid }: Account, { uid: owner, gid: group, mode }: Stats, bit
 }
 
 /** Why an account cannot reach a path: a parent directory that it may not enter. Null when it can. */
-function entryProblem (account: Account, real: string): string | null {
+function entryProblem(account: Account, real: string): string | null {
   for (let above = dirname(real); ; above = dirname(above)) {
     if (!may(account, statSync(above), ENTER)) return `it may not enter ${above}`
     if (above === dirname(above)) return null
@@ -125,10 +130,12 @@ function entryProblem (account: Account, real: string): string | null {
 }
 
 /** Why an account cannot read a path; null when it can, or when the path does not exist, which is reported later. */
-function readProblem (account: Account, path: string): string | null {
+function readProblem(account: Account, path: string): string | null {
   let real: string
   try {
     real = realpathSync(path)
-  } catch { return null }
+  } catch {
+    return null
+  }
   return entryProblem(account, real) ?? (may(account, statSync(real), READ) ? null : `it may not read ${real}`)
 }

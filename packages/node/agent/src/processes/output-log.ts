@@ -14,34 +14,38 @@ const TAIL_BYTES = 256 * 1024
 export const outputLogOf = (home: string): string => join(home, 'output.log')
 
 /** Open the file for a process to append to. */
-export function openOutputLog (home: string): number {
+export function openOutputLog(home: string): number {
   mkdirSync(home, { recursive: true, mode: 0o700 })
   return openSync(outputLogOf(home), 'a', 0o600)
 }
 
 /** Rotate the log when it has reached its limit. */
-export function rotateOutputLog (home: string): void {
+export function rotateOutputLog(home: string): void {
   const path = outputLogOf(home)
   try {
     if (statSync(path).size <= BYTES_MAX) return
     copyFileSync(path, `${path}.1`)
     truncateSync(path)
-  } catch { /* There is no output, or the disk is full: the next call tries again. */ }
+  } catch {
+    /* There is no output, or the disk is full: the next call tries again. */
+  }
 }
 
 /** The last lines, oldest first. */
-export function readOutputLog (home: string, lines: number): readonly string[] {
+export function readOutputLog(home: string, lines: number): readonly string[] {
   const path = outputLogOf(home)
   const now = tailOf(path)
   const all = now.length >= lines ? now : [...tailOf(`${path}.1`), ...now]
   return all.slice(-lines)
 }
 
-function tailOf (path: string): readonly string[] {
+function tailOf(path: string): readonly string[] {
   let file: number
   try {
     file = openSync(path, 'r')
-  } catch { return [] }
+  } catch {
+    return []
+  }
   try {
     const bytes = Buffer.alloc(TAIL_BYTES)
     const { size } = statSync(path)
@@ -51,5 +55,7 @@ function tailOf (path: string): readonly string[] {
     if (from > 0) lines.shift() // It may be incomplete.
     if (lines.at(-1) === '') lines.pop()
     return lines
-  } finally { closeSync(file) }
+  } finally {
+    closeSync(file)
+  }
 }

@@ -20,19 +20,26 @@ const STATES: readonly unknown[] = ['STARTING', 'ONLINE', 'STOPPING', 'OFFLINE',
 const PROBLEM_MAX = 500
 
 /** Read the status of a process from the facts of its node; null when it is missing or unreadable. */
-export function readStatus (facts: ReadonlyMap<string, Uint8Array>, id: string): ProcessStatus | null {
+export function readStatus(facts: ReadonlyMap<string, Uint8Array>, id: string): ProcessStatus | null {
   const bytes = facts.get(statusKey(id))
   if (bytes === undefined) return null
   try {
-    const { state, sinceMs, version, pid, ends, restarts, problem } =
-      JSON.parse(Buffer.from(bytes).toString('utf8')) as Partial<ProcessStatus>
+    const { state, sinceMs, version, pid, ends, restarts, problem } = JSON.parse(
+      Buffer.from(bytes).toString('utf8')
+    ) as Partial<ProcessStatus>
     if (state === undefined || !STATES.includes(state)) return null
     return {
-      state, sinceMs: whole(sinceMs), version: whole(version), ends: whole(ends),
-      ...restarts !== undefined && { restarts: whole(restarts) },
-      pid: pid === undefined || pid === null ? null : whole(pid), problem: String(problem ?? '').slice(0, PROBLEM_MAX)
+      state,
+      sinceMs: whole(sinceMs),
+      version: whole(version),
+      ends: whole(ends),
+      ...(restarts !== undefined && { restarts: whole(restarts) }),
+      pid: pid === undefined || pid === null ? null : whole(pid),
+      problem: String(problem ?? '').slice(0, PROBLEM_MAX)
     }
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
-const whole = (value: unknown): number => Number.isSafeInteger(value) ? Math.max(0, value as number) : 0
+const whole = (value: unknown): number => (Number.isSafeInteger(value) ? Math.max(0, value as number) : 0)

@@ -18,11 +18,23 @@ import type { Account } from './account.ts'
 import { openOutputLog, outputLogOf, rotateOutputLog } from './output-log.ts'
 import type { ProcessStatus } from './process-status.ts'
 import {
-  findByHome, HOME_VARIABLE, loadState, removeHome, saveState, signalGroup, signalProcess
+  findByHome,
+  HOME_VARIABLE,
+  loadState,
+  removeHome,
+  saveState,
+  signalGroup,
+  signalProcess
 } from './saved-state.ts'
 import { SYSTEM_PATH, setChildPriority, spawnChild } from './spawn.ts'
 import {
-  type DesiredState, type Effect, type Input, initialLifecycle, isRunning, type Lifecycle, step
+  type DesiredState,
+  type Effect,
+  type Input,
+  initialLifecycle,
+  isRunning,
+  type Lifecycle,
+  step
 } from './state-machine.ts'
 
 interface ProcessSupervisorOptions {
@@ -77,7 +89,7 @@ export class ProcessSupervisor {
   #lastSaved: string | null = ''
   #detached = false
 
-  constructor (options: ProcessSupervisorOptions, process: SupervisedProcess) {
+  constructor(options: ProcessSupervisorOptions, process: SupervisedProcess) {
     this.#options = options
     this.#process = process
     this.#time = new RunningTime(options.ticksEveryMs)
@@ -86,14 +98,14 @@ export class ProcessSupervisor {
     this.#input({ type: 'tick' })
   }
 
-  update (process: SupervisedProcess): void {
+  update(process: SupervisedProcess): void {
     if (process.resource === this.#process.resource) return
     this.#process = process
     this.#input({ type: 'desired', desired: desiredStateOf(process, this.#options) })
   }
 
   /** Stop the process because it was removed from the log. @returns whether that is done */
-  release (): boolean {
+  release(): boolean {
     const { desired, phase } = this.#lifecycle
     const isDone = desired.wanted === 'watched' || phase === 'stuck' || !isRunning(this.#lifecycle)
     if (!isDone && desired.wanted !== 'offline')
@@ -104,36 +116,51 @@ export class ProcessSupervisor {
     return true
   }
 
-  tick (): void {
+  tick(): void {
     if (this.#identity !== null && this.#child === null && !isAlive(this.#identity)) this.#handleExit('it exited')
     if (isRunning(this.#lifecycle)) rotateOutputLog(this.#options.home)
     this.#input({ type: 'tick' })
   }
 
   /** Whether the process exited by itself, and waits for a restart or is not started again. */
-  get hasFailed (): boolean { return ['pausing', 'spent', 'stuck'].includes(this.#lifecycle.phase) }
+  get hasFailed(): boolean {
+    return ['pausing', 'spent', 'stuck'].includes(this.#lifecycle.phase)
+  }
 
   /** Send a signal to the process alone. @returns why that failed, or an empty string */
-  sendSignal (name: NodeJS.Signals): string {
+  sendSignal(name: NodeJS.Signals): string {
     if (this.#identity === null || !isAlive(this.#identity)) return 'it does not run'
     return signalProcess(this.#identity, name)
   }
 
   /** Stop supervising because the agent exits. The process goes on. */
-  detach (): void { this.#detached = true }
+  detach(): void {
+    this.#detached = true
+  }
 
   /** Null until it is known. */
-  status (): ProcessStatus | null {
-    const { state, desired: { version }, ends, restarts, problem } = this.#lifecycle
+  status(): ProcessStatus | null {
+    const {
+      state,
+      desired: { version },
+      ends,
+      restarts,
+      problem
+    } = this.#lifecycle
     if (state === null) return null
     return {
-      state, sinceMs: this.#since, version, pid: this.#identity?.pid ?? null, ends, restarts,
+      state,
+      sinceMs: this.#since,
+      version,
+      pid: this.#identity?.pid ?? null,
+      ends,
+      restarts,
       problem: problem.slice(0, PROBLEM_MAX)
     }
   }
 
   /** Continue from the saved state of the last agent: adopt the process if it still runs, or handle its exit. */
-  #resume (): void {
+  #resume(): void {
     const saved = loadState(this.#options.home)
     if (saved === null) return this.#resumeWithoutState()
     const { version, phase, ends, restarts, problem, startedVersion, born } = saved
@@ -158,7 +185,7 @@ export class ProcessSupervisor {
   }
 
   /** An output log shows that the process was started before, so it may still run although its state is lost. */
-  #resumeWithoutState (): void {
+  #resumeWithoutState(): void {
     const { home } = this.#options
     this.#identity = existsSync(outputLogOf(home)) ? findByHome(home) : null
     if (this.#identity === null) return
@@ -166,7 +193,7 @@ export class ProcessSupervisor {
     this.#input({ type: 'found', startedMs: this.#time.ms })
   }
 
-  #input (input: Input): void {
+  #input(input: Input): void {
     if (this.#detached) return
     const { state, startedMs } = this.#lifecycle
     const effects = step(this.#lifecycle, input, this.#time.ms)
@@ -178,14 +205,22 @@ export class ProcessSupervisor {
   }
 
   /** Saved before a start, without a pid: if the agent dies in between, the next one looks for the process. */
-  #save (isStarting = false): void {
+  #save(isStarting = false): void {
     const { desired, phase, ends, restarts, problem, startedVersion } = this.#lifecycle
     const { wanted, version, stop } = desired
     if (wanted === 'watched') return
     const born = isStarting ? null : this.#identity
     const state = {
-      version, phase, ends, restarts, problem, startedMs: this.#startedAt, startedVersion, sinceMs: this.#since,
-      born, stop
+      version,
+      phase,
+      ends,
+      restarts,
+      problem,
+      startedMs: this.#startedAt,
+      startedVersion,
+      sinceMs: this.#since,
+      born,
+      stop
     }
     const text = JSON.stringify(state)
     if (text === this.#lastSaved) return
@@ -198,35 +233,53 @@ export class ProcessSupervisor {
     }
   }
 
-  #perform (effect: Effect): void {
+  #perform(effect: Effect): void {
     switch (effect.type) {
-      case 'start': return this.#start()
-      case 'check': return void this.#check()
-      case 'signal': return this.#signal(effect.signal as NodeJS.Signals)
-      case 'kill': return this.#signal('SIGKILL')
+      case 'start':
+        return this.#start()
+      case 'check':
+        return void this.#check()
+      case 'signal':
+        return this.#signal(effect.signal as NodeJS.Signals)
+      case 'kill':
+        return this.#signal('SIGKILL')
     }
   }
 
-  #start (): void {
-    const { definition: { command: [program = ''], user } } = this.#process
+  #start(): void {
+    const {
+      definition: {
+        command: [program = ''],
+        user
+      }
+    } = this.#process
     if (user === undefined) return this.#spawn(null)
     const lookup = Symbol(user)
     this.#accountLookup = lookup
-    this.#options.account(user, this.#workingDirectory, program).then(account => {
-      if (this.#accountLookup !== lookup || this.#detached) return
-      this.#accountLookup = null
-      this.#spawn(account)
-    }, (error: Error) => {
-      if (this.#accountLookup === lookup) this.#handleExit(error.message)
-    })
+    this.#options.account(user, this.#workingDirectory, program).then(
+      account => {
+        if (this.#accountLookup !== lookup || this.#detached) return
+        this.#accountLookup = null
+        this.#spawn(account)
+      },
+      (error: Error) => {
+        if (this.#accountLookup === lookup) this.#handleExit(error.message)
+      }
+    )
   }
 
   /** The agent's own files about the process are one level up, where its account cannot write. */
-  get #workingDirectory (): string { return this.#options.workingDirectory ?? join(this.#options.home, 'work') }
+  get #workingDirectory(): string {
+    return this.#options.workingDirectory ?? join(this.#options.home, 'work')
+  }
 
-  #spawn (account: Account | null): void {
+  #spawn(account: Account | null): void {
     const { home, node } = this.#options
-    const { definition: { command: [program = '', ...args] } } = this.#process
+    const {
+      definition: {
+        command: [program = '', ...args]
+      }
+    } = this.#process
     const cwd = this.#workingDirectory
     const [user, ids] = account === null ? [{}, {}] : [{ USER: account.user }, { uid: account.uid, gid: account.gid }]
     const env = { PATH: SYSTEM_PATH, HOME: cwd, ...user, ...environmentOf(this.#process, node), [HOME_VARIABLE]: home }
@@ -236,8 +289,12 @@ export class ProcessSupervisor {
       const output = openOutputLog(home)
       try {
         child = spawnChild(program, args, { cwd, env, ...ids, detached: true, stdio: ['ignore', output, output] })
-      } finally { closeSync(output) }
-    } catch (error) { return this.#exitLater(`it could not be started: ${String(error)}`) }
+      } finally {
+        closeSync(output)
+      }
+    } catch (error) {
+      return this.#exitLater(`it could not be started: ${String(error)}`)
+    }
     setChildPriority(child.pid, 'normal')
     child.unref()
     this.#child = child
@@ -256,9 +313,11 @@ export class ProcessSupervisor {
   }
 
   /** An exit that is known while an input is handled becomes the next input. */
-  #exitLater (reason: string): void { setImmediate(() => this.#handleExit(reason)) }
+  #exitLater(reason: string): void {
+    setImmediate(() => this.#handleExit(reason))
+  }
 
-  #signal (name: NodeJS.Signals): void {
+  #signal(name: NodeJS.Signals): void {
     if (this.#accountLookup !== null) return this.#exitLater('it was stopped before it started')
     if (this.#identity === null) return
     // The pid of a process that is not our child may belong to another process by now.
@@ -267,7 +326,7 @@ export class ProcessSupervisor {
     this.#log(problem === '' ? `sent ${name}` : problem)
   }
 
-  async #check (): Promise<void> {
+  async #check(): Promise<void> {
     if (this.#isChecking) return
     this.#isChecking = true
     const { startedMs } = this.#lifecycle
@@ -278,20 +337,30 @@ export class ProcessSupervisor {
   }
 
   /** The children get the time to stop that the process has: a script may have exited before the server that it ran. */
-  #stopChildren (leader: Pick<ProcessIdentity, 'pid'>): void {
-    const { phase, desired: { stop: { signal, ms, kills } } } = this.#lifecycle
+  #stopChildren(leader: Pick<ProcessIdentity, 'pid'>): void {
+    const {
+      phase,
+      desired: {
+        stop: { signal, ms, kills }
+      }
+    } = this.#lifecycle
     // If a process has the leader's pid again, the group of that number is another one.
     const areLeft = (): boolean => {
       try {
         return identityOf(leader.pid) === null && hasOthersInGroup(leader.pid)
-      } catch { return false } // Without a free file descriptor, the agent cannot tell whose group it is.
+      } catch {
+        return false
+      } // Without a free file descriptor, the agent cannot tell whose group it is.
     }
     if (!areLeft()) return
     if (phase === 'starting' || phase === 'on') signalGroup(leader, signal as NodeJS.Signals)
-    if (kills) setTimeout(() => { if (areLeft()) signalGroup(leader, 'SIGKILL') }, ms).unref()
+    if (kills)
+      setTimeout(() => {
+        if (areLeft()) signalGroup(leader, 'SIGKILL')
+      }, ms).unref()
   }
 
-  #handleExit (reason: string): void {
+  #handleExit(reason: string): void {
     // A quick script may have exited before its identity was read.
     const pid = this.#identity?.pid ?? this.#child?.pid
     if (this.#options.endsChildren === true && pid !== undefined) this.#stopChildren({ pid })
@@ -303,19 +372,22 @@ export class ProcessSupervisor {
     if (this.hasFailed) this.#options.crashed?.(reason)
   }
 
-  #reportStatus (): void {
+  #reportStatus(): void {
     const text = JSON.stringify(this.status())
     if (text === this.#lastStatus) return
     this.#lastStatus = text
     this.#options.changed()
   }
 
-  #log (message: string, level: 'info' | 'warn' = 'info'): void {
+  #log(message: string, level: 'info' | 'warn' = 'info'): void {
     this.#options.log[level]({ process: this.#process.resource.name }, message)
   }
 }
 
-export interface CheckResult { readonly verdict: 'up' | 'down' | 'dead', readonly problem: string }
+export interface CheckResult {
+  readonly verdict: 'up' | 'down' | 'dead'
+  readonly problem: string
+}
 
 const UP: CheckResult = { verdict: 'up', problem: '' }
 const CONNECT_MS = 1_000
@@ -323,21 +395,24 @@ const CONNECT_MS = 1_000
 const PID_BYTES_MAX = 64
 
 /** Check whether the port of a process accepts a connection, or its pid file names a running process. */
-export async function checkHealth (check: ProcessDefinition['check']): Promise<CheckResult> {
+export async function checkHealth(check: ProcessDefinition['check']): Promise<CheckResult> {
   switch (check.type) {
-    case 'none': return UP
-    case 'tcp': return await checkTcp(check.port)
-    case 'pid-file': return await checkPidFile(check.path)
+    case 'none':
+      return UP
+    case 'tcp':
+      return await checkTcp(check.port)
+    case 'pid-file':
+      return await checkPidFile(check.path)
   }
 }
 
-async function checkTcp (port: number): Promise<CheckResult> {
+async function checkTcp(port: number): Promise<CheckResult> {
   const { ok, reason } = await runProbe({ type: 'tcp', host: '127.0.0.1', port }, { timeoutMs: CONNECT_MS })
   return ok ? UP : { verdict: 'down', problem: `port ${port}: ${/\bE[A-Z]+\b/.exec(reason)?.[0] ?? reason}` }
 }
 
 /** Without a file, it stopped cleanly or never started. A file that names no running process is left from a crash. */
-async function checkPidFile (path: string): Promise<CheckResult> {
+async function checkPidFile(path: string): Promise<CheckResult> {
   let text: string
   try {
     text = await readStart(path)
@@ -352,10 +427,12 @@ async function checkPidFile (path: string): Promise<CheckResult> {
 }
 
 /** Read the start of a file without blocking, because the path may be a named pipe that has no writer. */
-async function readStart (path: string): Promise<string> {
+async function readStart(path: string): Promise<string> {
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(PID_BYTES_MAX), 0, PID_BYTES_MAX, null)
     return buffer.toString('utf8', 0, bytesRead).trim()
-  } finally { await file.close() }
+  } finally {
+    await file.close()
+  }
 }

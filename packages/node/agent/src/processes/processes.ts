@@ -30,7 +30,7 @@ export class Processes {
   readonly #timer: NodeJS.Timeout
   #stopped = false
 
-  constructor (options: ProcessesOptions) {
+  constructor(options: ProcessesOptions) {
     this.#options = options
     this.#home = homeOf(options.dataDirectory)
     this.#timer = setInterval(() => this.#tick(), TICK_MS).unref()
@@ -38,7 +38,7 @@ export class Processes {
   }
 
   /** Start, update and release supervisors as the applied state requires. */
-  reconcile (): void {
+  reconcile(): void {
     const { self, control } = this.#options
     // Without the state of its cluster, a node does not know which processes it should run.
     if (this.#stopped || !control().members.has(self)) return
@@ -55,37 +55,49 @@ export class Processes {
   }
 
   /** The last lines of a process's output. @throws {HivemindError} HIVE_PROCESS_ELSEWHERE */
-  outputLines (id: string, lines: number): readonly string[] {
+  outputLines(id: string, lines: number): readonly string[] {
     if (this.#supervisors.has(id)) return readOutputLog(join(this.#home, id), lines)
     throw new HivemindError(errorOf('HIVE_PROCESS_ELSEWHERE', `process ${id} is not on this node`))
   }
 
   /** Stop supervising. Processes go on, and the next agent finds them. */
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     clearInterval(this.#timer)
     for (const supervisor of this.#supervisors.values()) supervisor.detach()
   }
 
-  #supervisor (id: string, process: Process): ProcessSupervisor {
+  #supervisor(id: string, process: Process): ProcessSupervisor {
     const { self, control, log, dataDirectory } = this.#options
     const node = control().members.get(self)?.name ?? ''
-    return new ProcessSupervisor({
-      node, home: join(this.#home, id), log, changed: () => this.#publish(), ticksEveryMs: TICK_MS,
-      endsChildren: true, keepsChecking: true,
-      account: async (user, directory, program) => await accountFor(user, {
-        what: 'a process', dataDirectory, directory, reads: isAbsolute(program) ? [program] : []
-      })
-    }, process)
+    return new ProcessSupervisor(
+      {
+        node,
+        home: join(this.#home, id),
+        log,
+        changed: () => this.#publish(),
+        ticksEveryMs: TICK_MS,
+        endsChildren: true,
+        keepsChecking: true,
+        account: async (user, directory, program) =>
+          await accountFor(user, {
+            what: 'a process',
+            dataDirectory,
+            directory,
+            reads: isAbsolute(program) ? [program] : []
+          })
+      },
+      process
+    )
   }
 
-  #tick (): void {
+  #tick(): void {
     for (const supervisor of this.#supervisors.values()) supervisor.tick()
     this.reconcile()
   }
 
   /** Publish changed statuses, and withdraw those of removed processes. */
-  #publish (): void {
+  #publish(): void {
     if (this.#stopped) return
     const publications: Publication[] = []
     for (const [id, supervisor] of this.#supervisors) {

@@ -11,7 +11,7 @@ const BACKOFF_MS_MAX = 60_000
 const BACKOFF_RESET_MS = 60_000
 
 /** Count exits in a row, with this one. @param runMs - how long it ran this time */
-export const countExits = (exits: number, runMs: number): number => runMs >= BACKOFF_RESET_MS ? 1 : exits + 1
+export const countExits = (exits: number, runMs: number): number => (runMs >= BACKOFF_RESET_MS ? 1 : exits + 1)
 
 /** A start is no evidence of a repair, so what kept exiting must run twice as long as the last time. */
 export const hasRecovered = (runMs: number, lastRunMs: number): boolean =>

@@ -9,7 +9,14 @@ import { basename, join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { StopPolicy } from '@hivemind/control'
 import {
-  environmentOf, identityOf, isAlive, type ProcessIdentity, processIds, replaceFileSync, sendSignal, statOf
+  environmentOf,
+  identityOf,
+  isAlive,
+  type ProcessIdentity,
+  processIds,
+  replaceFileSync,
+  sendSignal,
+  statOf
 } from '@hivemind/system'
 import type { Logger } from '../os/logging.ts'
 import { outputLogOf } from './output-log.ts'
@@ -35,7 +42,7 @@ export interface SavedState {
 const FILE = 'process.json'
 
 /** @throws after it has removed the outdated state, whose pid would keep the next agent from looking for the process */
-export function saveState (home: string, state: SavedState): void {
+export function saveState(home: string, state: SavedState): void {
   mkdirSync(home, { recursive: true, mode: 0o700 })
   const path = join(home, FILE)
   try {
@@ -47,23 +54,27 @@ export function saveState (home: string, state: SavedState): void {
 }
 
 /** @returns null when there is no readable file */
-export function loadState (home: string): SavedState | null {
+export function loadState(home: string): SavedState | null {
   try {
     const state = JSON.parse(readFileSync(join(home, FILE), 'utf8')) as SavedState
     const { version, phase, ends, problem, startedMs, born, stop } = state
     const { startedVersion = version, sinceMs = startedMs, restarts = 0 } = state
-    const isBorn = born === null || (Number.isInteger(born.pid) && typeof born.start === 'string' &&
-      typeof born.boot === 'string')
+    const isBorn =
+      born === null || (Number.isInteger(born.pid) && typeof born.start === 'string' && typeof born.boot === 'string')
     const numbers = [version, ends, restarts, startedMs, startedVersion, sinceMs]
     if (!numbers.every(Number.isFinite) || !isBorn || !PHASES.includes(phase)) return null
     return { version, phase, ends, restarts, problem: String(problem), startedMs, startedVersion, sinceMs, born, stop }
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 const PHASES: readonly unknown[] = ['off', 'starting', 'on', 'pausing', 'spent', 'stopping', 'killing', 'stuck']
 
 /** Delete the files of a process: its saved state, its output log and its working directory. */
-export function removeHome (home: string): void { rmSync(home, { recursive: true, force: true }) }
+export function removeHome(home: string): void {
+  rmSync(home, { recursive: true, force: true })
+}
 
 /** Environment variable by which a process is found whose pid was not saved in time. */
 export const HOME_VARIABLE = 'HIVEMIND_PROCESS_HOME'
@@ -72,13 +83,15 @@ export const HOME_VARIABLE = 'HIVEMIND_PROCESS_HOME'
  * Find the process group leader that was started for a directory, when its pid is unknown. A program that writes its
  * title over its environment, as nginx does, is known by its output.
  */
-export function findByHome (home: string): ProcessIdentity | null {
+export function findByHome(home: string): ProcessIdentity | null {
   const output = unlessGone(() => realpathSync(outputLogOf(home)))
   const accounts = accountsOf(home)
-  const isMarked = (pid: number): boolean => environmentOf(pid).includes(`${HOME_VARIABLE}=${home}`) ||
+  const isMarked = (pid: number): boolean =>
+    environmentOf(pid).includes(`${HOME_VARIABLE}=${home}`) ||
     (output !== null && unlessGone(() => readlinkSync(`/proc/${pid}/fd/1`)) === output)
-  const found = processIds()
-    .find(pid => pid > 1 && statOf(pid)?.group === pid && accounts.includes(realUidOf(pid)) && isMarked(pid))
+  const found = processIds().find(
+    pid => pid > 1 && statOf(pid)?.group === pid && accounts.includes(realUidOf(pid)) && isMarked(pid)
+  )
   return found === undefined ? null : identityOf(found)
 }
 
@@ -86,7 +99,7 @@ export function findByHome (home: string): ProcessIdentity | null {
  * Any account can set a variable, so only these count: the owner of the directory, which is the agent, and that of the
  * working directory. The program `ROLE.NAME` works in the directory of its role.
  */
-function accountsOf (home: string): readonly number[] {
+function accountsOf(home: string): readonly number[] {
   const [role = '', program] = basename(home).split('.')
   const work = program === undefined ? join(home, 'work') : join(home, '..', '..', 'roles', role)
   return [home, work].flatMap(path => unlessGone(() => statSync(path).uid) ?? [])
@@ -95,8 +108,12 @@ function accountsOf (home: string): readonly number[] {
 const realUidOf = (pid: number): number =>
   Number(unlessGone(() => readFileSync(`/proc/${pid}/status`, 'latin1'))?.match(/\nUid:\t(\d+)/)?.[1])
 
-function unlessGone<Value> (read: () => Value): Value | null {
-  try { return read() } catch { return null }
+function unlessGone<Value>(read: () => Value): Value | null {
+  try {
+    return read()
+  } catch {
+    return null
+  }
 }
 
 /** Signal the process group of a process. @returns why that failed, or an empty string */
@@ -111,26 +128,32 @@ const FENCED_MS = 5_000
 const KILL_MS = 2_000
 const POLL_MS = 50
 
-interface Leftover { readonly home: string, readonly born: ProcessIdentity, readonly stop: StopPolicy }
+interface Leftover {
+  readonly home: string
+  readonly born: ProcessIdentity
+  readonly stop: StopPolicy
+}
 
 /** Directory with one directory for each process of a node. */
 export const homeOf = (dataDirectory: string): string => resolve(dataDirectory, 'processes')
 
 /** Directories of processes that an earlier agent started. */
-export function leftoverHomes (dataDirectory: string): readonly string[] {
+export function leftoverHomes(dataDirectory: string): readonly string[] {
   try {
     const home = homeOf(dataDirectory)
     return readdirSync(home).map(id => join(home, id))
-  } catch { return [] }
+  } catch {
+    return []
+  }
 }
 
 /** The process that an earlier agent started for a directory; null when it has exited. */
-export function findLeftover (home: string): ProcessIdentity | null {
+export function findLeftover(home: string): ProcessIdentity | null {
   const born = loadState(home)?.born ?? findByHome(home)
   return born !== null && isAlive(born) ? born : null
 }
 
-function findRunning (dataDirectory: string): readonly Leftover[] {
+function findRunning(dataDirectory: string): readonly Leftover[] {
   return leftoverHomes(dataDirectory).flatMap(home => {
     const born = findLeftover(home)
     const stop = loadState(home)?.stop ?? { signal: 'SIGTERM', ms: FENCED_MS, kills: true }
@@ -139,10 +162,17 @@ function findRunning (dataDirectory: string): readonly Leftover[] {
 }
 
 /** Signal processes, wait for their end, and kill those that may be killed. @returns those that still run */
-async function end (running: readonly Leftover[]): Promise<readonly Leftover[]> {
-  for (const { born, stop: { signal } } of running) signalGroup(born, signal as NodeJS.Signals)
+async function end(running: readonly Leftover[]): Promise<readonly Leftover[]> {
+  for (const {
+    born,
+    stop: { signal }
+  } of running)
+    signalGroup(born, signal as NodeJS.Signals)
   const startedMs = performance.now()
-  for (const { born, stop: { ms, kills } } of running) {
+  for (const {
+    born,
+    stop: { ms, kills }
+  } of running) {
     while (isAlive(born) && performance.now() - startedMs < ms) await delay(POLL_MS)
     if (isAlive(born) && kills) signalGroup(born, 'SIGKILL')
   }
@@ -153,8 +183,10 @@ async function end (running: readonly Leftover[]): Promise<readonly Leftover[]> 
 }
 
 /** Stop all processes that this node started, and delete their files: the node was removed from the cluster. */
-export async function stopLeftovers (
-  dataDirectory: string, log: Pick<Logger, 'info' | 'warn'>, timeoutMs = FENCED_MS
+export async function stopLeftovers(
+  dataDirectory: string,
+  log: Pick<Logger, 'info' | 'warn'>,
+  timeoutMs = FENCED_MS
 ): Promise<void> {
   const running = findRunning(dataDirectory)
   for (const { home, born } of running)
@@ -163,7 +195,10 @@ export async function stopLeftovers (
   for (const home of leftoverHomes(dataDirectory)) removeHome(home)
 }
 
-export interface StoppedProcesses { readonly stopped: readonly number[], readonly running: readonly number[] }
+export interface StoppedProcesses {
+  readonly stopped: readonly number[]
+  readonly running: readonly number[]
+}
 
 /**
  * Stop the processes that a stopped agent has left running, as their templates say. Their desired state does not
@@ -171,7 +206,7 @@ export interface StoppedProcesses { readonly stopped: readonly number[], readonl
  *
  * @returns their pids
  */
-export async function stopWithoutAgent (dataDirectory: string): Promise<StoppedProcesses> {
+export async function stopWithoutAgent(dataDirectory: string): Promise<StoppedProcesses> {
   const found = findRunning(dataDirectory)
   const left = await end(found)
   const stopped = found.filter(one => !left.includes(one))

@@ -50,17 +50,17 @@ export interface Lifecycle {
 }
 
 export type Input =
-  | { readonly type: 'desired', readonly desired: DesiredState }
+  | { readonly type: 'desired'; readonly desired: DesiredState }
   | { readonly type: 'tick' }
   /** It has been running since before the agent started. */
-  | { readonly type: 'found', readonly startedMs: number }
-  | { readonly type: 'exited', readonly reason: string }
+  | { readonly type: 'found'; readonly startedMs: number }
+  | { readonly type: 'exited'; readonly reason: string }
   /** `dead`: it left traces of a crash, such as a pid file. */
-  | { readonly type: 'checked', readonly verdict: 'up' | 'down' | 'dead', readonly problem: string }
+  | { readonly type: 'checked'; readonly verdict: 'up' | 'down' | 'dead'; readonly problem: string }
 
 export type Effect =
   | { readonly type: 'start' | 'check' | 'kill' }
-  | { readonly type: 'signal', readonly signal: string }
+  | { readonly type: 'signal'; readonly signal: string }
 
 /** A process without a health check is online after running for this long. */
 export const STEADY_MS = 500
@@ -82,8 +82,17 @@ export const RECHECK_MS = 5_000
 const FAILED_CHECKS_MAX = 3
 
 export const initialLifecycle = (desired: DesiredState, nowMs: number): Lifecycle => ({
-  desired, phase: 'off', state: null, startedMs: nowMs, startedVersion: 0, deadlineMs: nowMs,
-  nextCheckMs: nowMs, ends: 0, restarts: 0, failedChecks: 0, problem: ''
+  desired,
+  phase: 'off',
+  state: null,
+  startedMs: nowMs,
+  startedVersion: 0,
+  deadlineMs: nowMs,
+  nextCheckMs: nowMs,
+  ends: 0,
+  restarts: 0,
+  failedChecks: 0,
+  problem: ''
 })
 
 /** Whether a process of it runs, as far as is known. */
@@ -94,24 +103,33 @@ export const isRunning = ({ phase }: Pick<Lifecycle, 'phase'>): boolean =>
 const isRetrying = ({ phase, state }: Lifecycle): boolean =>
   state === 'FAILED' && (phase === 'pausing' || phase === 'starting')
 
-export function step (lifecycle: Lifecycle, input: Input, nowMs: number): readonly Effect[] {
+export function step(lifecycle: Lifecycle, input: Input, nowMs: number): readonly Effect[] {
   switch (input.type) {
-    case 'desired': setDesired(lifecycle, input.desired, nowMs); break
-    case 'found': adopt(lifecycle, input.startedMs, nowMs); break
-    case 'exited': handleExit(lifecycle, input.reason, nowMs); break
-    case 'checked': handleCheck(lifecycle, input); break
-    case 'tick': break
+    case 'desired':
+      setDesired(lifecycle, input.desired, nowMs)
+      break
+    case 'found':
+      adopt(lifecycle, input.startedMs, nowMs)
+      break
+    case 'exited':
+      handleExit(lifecycle, input.reason, nowMs)
+      break
+    case 'checked':
+      handleCheck(lifecycle, input)
+      break
+    case 'tick':
+      break
   }
   return reconcile(lifecycle, nowMs)
 }
 
-function enter (lifecycle: Lifecycle, phase: Phase, state: ProcessState, problem = ''): void {
+function enter(lifecycle: Lifecycle, phase: Phase, state: ProcessState, problem = ''): void {
   lifecycle.phase = phase
   lifecycle.state = state
   lifecycle.problem = problem
 }
 
-function setDesired (lifecycle: Lifecycle, desired: DesiredState, nowMs: number): void {
+function setDesired(lifecycle: Lifecycle, desired: DesiredState, nowMs: number): void {
   const isNewRequest = desired.version > lifecycle.desired.version
   lifecycle.desired = desired
   if (!isNewRequest) return
@@ -128,14 +146,14 @@ function setDesired (lifecycle: Lifecycle, desired: DesiredState, nowMs: number)
   if (lifecycle.phase === 'stuck') adopt(lifecycle, nowMs, nowMs)
 }
 
-function adopt (lifecycle: Lifecycle, startedMs: number, nowMs: number): void {
+function adopt(lifecycle: Lifecycle, startedMs: number, nowMs: number): void {
   lifecycle.startedMs = startedMs
   lifecycle.deadlineMs = nowMs + START_MS
   lifecycle.nextCheckMs = nowMs
   enter(lifecycle, 'starting', 'STARTING')
 }
 
-function handleExit (lifecycle: Lifecycle, reason: string, nowMs: number): void {
+function handleExit(lifecycle: Lifecycle, reason: string, nowMs: number): void {
   if (!isRunning(lifecycle)) return
   if (lifecycle.phase === 'stopping' || lifecycle.phase === 'killing' || lifecycle.phase === 'stuck') {
     lifecycle.ends = 0
@@ -152,7 +170,7 @@ function handleExit (lifecycle: Lifecycle, reason: string, nowMs: number): void 
   else enter(lifecycle, 'pausing', 'STARTING', problem)
 }
 
-function handleCheck (lifecycle: Lifecycle, { verdict, problem }: Input & { type: 'checked' }): void {
+function handleCheck(lifecycle: Lifecycle, { verdict, problem }: Input & { type: 'checked' }): void {
   if (lifecycle.desired.wanted === 'watched') {
     const state = verdict === 'up' ? 'ONLINE' : verdict === 'dead' ? 'FAILED' : 'OFFLINE'
     return enter(lifecycle, 'off', state, problem)
@@ -167,35 +185,44 @@ function handleCheck (lifecycle: Lifecycle, { verdict, problem }: Input & { type
     enter(lifecycle, 'on', 'FAILED', `it runs, but its check fails: ${problem || 'its pid file is missing'}`)
 }
 
-function reconcile (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+function reconcile(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   switch (lifecycle.desired.wanted) {
-    case 'watched': return nowMs >= lifecycle.nextCheckMs ? requestCheck(lifecycle, nowMs + WATCH_MS) : []
-    case 'online': return reconcileOnline(lifecycle, nowMs)
-    case 'offline': return reconcileOffline(lifecycle, nowMs)
+    case 'watched':
+      return nowMs >= lifecycle.nextCheckMs ? requestCheck(lifecycle, nowMs + WATCH_MS) : []
+    case 'online':
+      return reconcileOnline(lifecycle, nowMs)
+    case 'offline':
+      return reconcileOffline(lifecycle, nowMs)
   }
 }
 
-function requestCheck (lifecycle: Lifecycle, nextMs: number): readonly Effect[] {
+function requestCheck(lifecycle: Lifecycle, nextMs: number): readonly Effect[] {
   lifecycle.nextCheckMs = nextMs
   return [{ type: 'check' }]
 }
 
-function reconcileOnline (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+function reconcileOnline(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   switch (lifecycle.phase) {
-    case 'off': return start(lifecycle, nowMs)
-    case 'pausing': return nowMs >= lifecycle.deadlineMs ? start(lifecycle, nowMs) : []
-    case 'starting': return needsRestart(lifecycle) ? stop(lifecycle, nowMs) : awaitReady(lifecycle, nowMs)
-    case 'on': return needsRestart(lifecycle) ? stop(lifecycle, nowMs) : recheck(lifecycle, nowMs)
+    case 'off':
+      return start(lifecycle, nowMs)
+    case 'pausing':
+      return nowMs >= lifecycle.deadlineMs ? start(lifecycle, nowMs) : []
+    case 'starting':
+      return needsRestart(lifecycle) ? stop(lifecycle, nowMs) : awaitReady(lifecycle, nowMs)
+    case 'on':
+      return needsRestart(lifecycle) ? stop(lifecycle, nowMs) : recheck(lifecycle, nowMs)
     case 'stopping':
-    case 'killing': return awaitExit(lifecycle, nowMs) // It is started again when it has exited.
-    default: return []
+    case 'killing':
+      return awaitExit(lifecycle, nowMs) // It is started again when it has exited.
+    default:
+      return []
   }
 }
 
 /** Whether it was started before a restart was requested. */
 const needsRestart = ({ desired, startedVersion }: Lifecycle): boolean => startedVersion < desired.restarted
 
-function start (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+function start(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   lifecycle.restarts = lifecycle.phase === 'pausing' && !needsRestart(lifecycle) ? lifecycle.restarts + 1 : 0
   lifecycle.startedMs = nowMs
   lifecycle.startedVersion = lifecycle.desired.version
@@ -205,7 +232,7 @@ function start (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   return [{ type: 'start' }]
 }
 
-function awaitReady (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+function awaitReady(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   if (!lifecycle.desired.checks) {
     const steadyMs = isRetrying(lifecycle) ? RECOVERY_MS : STEADY_MS
     if (nowMs - lifecycle.startedMs >= steadyMs) enter(lifecycle, 'on', 'ONLINE')
@@ -218,12 +245,15 @@ function awaitReady (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   return nowMs >= lifecycle.nextCheckMs ? requestCheck(lifecycle, nowMs + CHECK_MS) : []
 }
 
-function recheck (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
-  const { desired: { checks, keepsChecking }, nextCheckMs } = lifecycle
+function recheck(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+  const {
+    desired: { checks, keepsChecking },
+    nextCheckMs
+  } = lifecycle
   return checks && keepsChecking && nowMs >= nextCheckMs ? requestCheck(lifecycle, nowMs + RECHECK_MS) : []
 }
 
-function reconcileOffline (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+function reconcileOffline(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   switch (lifecycle.phase) {
     case 'off':
     case 'pausing':
@@ -231,14 +261,17 @@ function reconcileOffline (lifecycle: Lifecycle, nowMs: number): readonly Effect
       enter(lifecycle, 'off', 'OFFLINE', lifecycle.phase === 'pausing' ? '' : lifecycle.problem)
       return []
     case 'spent':
-    case 'stuck': return []
+    case 'stuck':
+      return []
     case 'starting':
-    case 'on': return stop(lifecycle, nowMs)
-    default: return awaitExit(lifecycle, nowMs)
+    case 'on':
+      return stop(lifecycle, nowMs)
+    default:
+      return awaitExit(lifecycle, nowMs)
   }
 }
 
-function stop (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+function stop(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   const { signal, ms } = lifecycle.desired.stop
   lifecycle.deadlineMs = nowMs + ms
   enter(lifecycle, 'stopping', 'STOPPING')
@@ -246,7 +279,7 @@ function stop (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
 }
 
 /** Wait for a signalled process; when its time is over, kill it if that is allowed. */
-function awaitExit (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+function awaitExit(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   if (nowMs < lifecycle.deadlineMs) return []
   const { kills, ms } = lifecycle.desired.stop
   if (lifecycle.phase === 'stopping' && kills) {
@@ -254,9 +287,10 @@ function awaitExit (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
     enter(lifecycle, 'killing', 'STOPPING', `it did not stop within ${ms} ms and was killed`)
     return [{ type: 'kill' }]
   }
-  const problem = lifecycle.phase === 'stopping'
-    ? `it did not stop within ${ms} ms, and killing it is not allowed`
-    : 'it was killed, and still runs'
+  const problem =
+    lifecycle.phase === 'stopping'
+      ? `it did not stop within ${ms} ms, and killing it is not allowed`
+      : 'it was killed, and still runs'
   enter(lifecycle, 'stuck', 'FAILED', problem)
   return []
 }

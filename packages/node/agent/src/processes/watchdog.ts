@@ -29,7 +29,7 @@ done
 kill -KILL "-$1"`
 
 /** POSIX has no `read -t`. A system without bash, such as Alpine, has the shell of BusyBox. */
-function findShell (): readonly string[] {
+function findShell(): readonly string[] {
   const bash = findProgram('bash', SYSTEM_PATH) ?? findProgram('bash')
   return bash === undefined ? ['busybox', 'sh'] : [bash, '--norc']
 }
@@ -45,40 +45,47 @@ export class Watchdog {
   #hasExpired = false
   #isClosed = false
 
-  constructor (group: number, [shell = '', ...options] = findShell()) {
+  constructor(group: number, [shell = '', ...options] = findShell()) {
     this.group = group
     try {
       this.#child = spawnChild(shell, [...options, '-c', SCRIPT, 'hivemind-watchdog', String(group)], {
-        cwd: '/', env: { PATH: SYSTEM_PATH }, detached: true, stdio: ['pipe', 'pipe', 'ignore']
+        cwd: '/',
+        env: { PATH: SYSTEM_PATH },
+        detached: true,
+        stdio: ['pipe', 'pipe', 'ignore']
       })
-    } catch { this.#handleExit() }
+    } catch {
+      this.#handleExit()
+    }
     // The event `close` follows each error.
     this.#child?.on('error', () => {}).on('close', () => this.#handleExit())
     this.#child?.stdin?.on('error', () => {})
-    this.#child?.stdout?.on('data', () => { this.#hasExpired = true })
+    this.#child?.stdout?.on('data', () => {
+      this.#hasExpired = true
+    })
   }
 
   /** @param deadlineMs - by `bootMs`; `Infinity` to wait only for the end of the agent */
-  renew (deadlineMs: number): void {
+  renew(deadlineMs: number): void {
     if (deadlineMs === this.#deadlineMs) return
     this.#deadlineMs = deadlineMs
     this.#child?.stdin?.write(` ${deadlineMs === Infinity ? 'none' : Math.floor(deadlineMs)}\n`)
   }
 
   /** Kill what is left of the group, and end the watchdog. */
-  async close (): Promise<WatchdogOutcome> {
+  async close(): Promise<WatchdogOutcome> {
     this.#killGroup()
     this.#child?.kill('SIGKILL')
     return await this.#outcome.promise
   }
 
-  #handleExit (): void {
+  #handleExit(): void {
     this.#outcome.resolve(this.#hasExpired ? 'expired' : this.#isClosed ? 'closed' : 'failed')
     this.#killGroup()
   }
 
   /** Only once, since the number of the group may later belong to another one. */
-  #killGroup (): void {
+  #killGroup(): void {
     if (!this.#isClosed) sendSignal(-this.group, 'SIGKILL')
     this.#isClosed = true
   }

@@ -7,11 +7,29 @@
  */
 import { randomBytes } from 'node:crypto'
 import {
-  type Epoch, HivemindError, type Index, type NodeId, type Term, index as toIndex, type WallMs
+  type Epoch,
+  HivemindError,
+  type Index,
+  type NodeId,
+  type Term,
+  index as toIndex,
+  type WallMs
 } from '@hivemind/base'
 import {
-  ANY_HOLDER, allTokens, type Claim, type Control, type Draft, type EntryBodies, type Envelope, endOfToken, exportState,
-  importState, isRepeatable, rowKey, step, withNodeEvents
+  ANY_HOLDER,
+  allTokens,
+  type Claim,
+  type Control,
+  type Draft,
+  type EntryBodies,
+  type Envelope,
+  endOfToken,
+  exportState,
+  importState,
+  isRepeatable,
+  rowKey,
+  step,
+  withNodeEvents
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
@@ -51,8 +69,10 @@ export interface ForcedEntry {
  * @param control - the state after the whole log; it is not changed
  * @throws {HivemindError} HIVE_EPOCH_MISMATCH, HIVE_NAME_TAKEN, HIVE_WAL_*: nothing was written
  */
-export async function forceConfiguration (
-  wal: Wal, control: Control, forced: ForcedConfiguration
+export async function forceConfiguration(
+  wal: Wal,
+  control: Control,
+  forced: ForcedConfiguration
 ): Promise<ForcedEntry> {
   const { term, survivor, cancelledTasks } = forced
   const first = toIndex(wal.last().index + 1)
@@ -60,22 +80,35 @@ export async function forceConfiguration (
   const envelopes = envelopesOf(control.epoch, forced, txid).map(envelope => withNodeEvents(control, envelope))
   const after = tryApply(control, first, term, envelopes)
   await wal.append({
-    hard: { term, votedFor: survivor.id }, truncateFrom: null, commit: after.appliedIndex,
-    entries: envelopes.map((envelope, at) =>
-      ({ index: toIndex(first + at), term, kind: kindAt(at), payload: encodeEnvelope(envelope) }))
+    hard: { term, votedFor: survivor.id },
+    truncateFrom: null,
+    commit: after.appliedIndex,
+    entries: envelopes.map((envelope, at) => ({
+      index: toIndex(first + at),
+      term,
+      kind: kindAt(at),
+      payload: encodeEnvelope(envelope)
+    }))
   })
   const { epoch, lineage } = after
   return { index: toIndex(first + 1), term, epoch, lineage, txid, revoked: forced.revocations.length, cancelledTasks }
 }
 
-const kindAt = (place: number): 'configuration' | 'command' => place === 0 ? 'configuration' : 'command'
+const kindAt = (place: number): 'configuration' | 'command' => (place === 0 ? 'configuration' : 'command')
 
-function envelopesOf (from: Epoch, forced: ForcedConfiguration, txid: string): readonly Envelope[] {
+function envelopesOf(from: Epoch, forced: ForcedConfiguration, txid: string): readonly Envelope[] {
   const { how, plan, survivor, others, lost, lineage, reason, actor, at } = forced
   const metadata = { version: 1, txid, actor, cause: '', reason, trace: '', at, session: '', sequence: 0 }
   const voters = { voters: [survivor.id], learners: [...others].sort() }
-  const recovered: EntryBodies['cluster-recovered'] =
-    { how, plan, from, lineage, survivor, voters: [survivor.id, ...others].sort(), lost }
+  const recovered: EntryBodies['cluster-recovered'] = {
+    how,
+    plan,
+    from,
+    lineage,
+    survivor,
+    voters: [survivor.id, ...others].sort(),
+    lost
+  }
   const cancellations = forced.cancelledTasks.map(task => ({ type: 'task-cancelled', body: { task } }))
   const following = [...forced.revocations, ...cancellations]
   return [
@@ -86,7 +119,7 @@ function envelopesOf (from: Epoch, forced: ForcedConfiguration, txid: string): r
 }
 
 /** Apply the entries to a copy of the state first, since they must not be refused later. */
-function tryApply (control: Control, first: Index, term: Term, envelopes: readonly Envelope[]): Control {
+function tryApply(control: Control, first: Index, term: Term, envelopes: readonly Envelope[]): Control {
   const copy = importState(exportState(control))
   if ('code' in copy) throw new HivemindError(copy)
   for (const [at, envelope] of envelopes.entries()) {
@@ -103,15 +136,16 @@ export const accessRevocations = (control: Control): readonly Content[] =>
   allTokens(control).map(token => endOfToken(control, token))
 
 /** Entries that revoke the join tokens that can still be used. */
-export const joinRevocations = ({ tokens }: Control, now: WallMs): readonly Content[] => [...tokens.values()]
-  .filter(({ revoked, usesLeft, expiresAt }) => !revoked && usesLeft > 0 && expiresAt > now)
-  .map(({ id }) => ({ type: 'token-revoked', body: { id } }))
+export const joinRevocations = ({ tokens }: Control, now: WallMs): readonly Content[] =>
+  [...tokens.values()]
+    .filter(({ revoked, usesLeft, expiresAt }) => !revoked && usesLeft > 0 && expiresAt > now)
+    .map(({ id }) => ({ type: 'token-revoked', body: { id } }))
 
 /**
  * The open tasks that a new holder could run again although their action is not repeatable, with those behind them in
  * their queues, in order. A task for a lost node ends by itself, and so does an attempt that was begun with `once`.
  */
-export function tasksToCancel (control: Control): readonly string[] {
+export function tasksToCancel(control: Control): readonly string[] {
   const ids: string[] = []
   const queues = new Set<string>()
   for (const [id, open] of control.pending) {

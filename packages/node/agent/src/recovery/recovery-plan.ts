@@ -12,7 +12,11 @@ import { errorOf } from '../errors.ts'
 import { clearQuarantine } from '../storage/rejoin.ts'
 import { VERSION } from '../version.ts'
 import {
-  accessRevocations, type ForcedEntry, forceConfiguration, joinRevocations, tasksToCancel
+  accessRevocations,
+  type ForcedEntry,
+  forceConfiguration,
+  joinRevocations,
+  tasksToCancel
 } from './forced-configuration.ts'
 import { type Survey, surveyMembers } from './member-survey.ts'
 import { openSurvivor, readReport, type Survivor } from './survivor.ts'
@@ -29,7 +33,7 @@ export interface ShownPlan extends NamedPlan {
   /** Null when all sources are reports: without a data directory there is no identity to ask with. */
   readonly survey: Survey | null
   /** Where the others find the node that continues, and whether they know it as a voter. */
-  readonly peer: { readonly address: string, readonly wasVoter: boolean }
+  readonly peer: { readonly address: string; readonly wasVoter: boolean }
 }
 
 export interface Applied {
@@ -44,8 +48,9 @@ export interface Applied {
 const PREFIX_MIN = 12
 
 /** @param sources - data directories of stopped agents, and report files from other nodes */
-export async function planFromSources (
-  sources: readonly string[], progress: (step: string) => void
+export async function planFromSources(
+  sources: readonly string[],
+  progress: (step: string) => void
 ): Promise<ShownPlan> {
   return await withSurvivors(sources, progress, async (survivors, reports) => {
     const found = planOf(reports, survivors)
@@ -60,11 +65,15 @@ export async function planFromSources (
 }
 
 /** Report what the disk of one stopped agent holds. */
-export async function inspectDirectory (path: string): Promise<SurvivorReport> {
-  return await withSurvivors([path], () => {}, async (_survivors, [report]) => {
-    if (report === undefined) throw new Error('a directory gave no report')
-    return report
-  })
+export async function inspectDirectory(path: string): Promise<SurvivorReport> {
+  return await withSurvivors(
+    [path],
+    () => {},
+    async (_survivors, [report]) => {
+      if (report === undefined) throw new Error('a directory gave no report')
+      return report
+    }
+  )
 }
 
 /**
@@ -72,9 +81,9 @@ export async function inspectDirectory (path: string): Promise<SurvivorReport> {
  *
  * @throws {HivemindError} HIVE_RECOVER_MOVED, HIVE_RECOVER_ELSEWHERE, or an error of planning; nothing was written
  */
-export async function applyPlan (
+export async function applyPlan(
   sources: readonly string[],
-  { plan: wanted, reason, actor }: { readonly plan: string, readonly reason: string, readonly actor: string },
+  { plan: wanted, reason, actor }: { readonly plan: string; readonly reason: string; readonly actor: string },
   progress: (step: string) => void
 ): Promise<Applied> {
   return await withSurvivors(sources, progress, async (survivors, reports) => {
@@ -82,9 +91,7 @@ export async function applyPlan (
     if (before !== null) return before
     const { hash, plan } = planOf(reports, survivors)
     if (wanted.length < PREFIX_MIN || !hash.startsWith(wanted.toLowerCase()))
-      throw new HivemindError(
-        errorOf('HIVE_RECOVER_MOVED', `the plan for these survivors is ${hash}, not ${wanted}`)
-      )
+      throw new HivemindError(errorOf('HIVE_RECOVER_MOVED', `the plan for these survivors is ${hash}, not ${wanted}`))
     const survivor = survivors.find(({ identity }) => identity.id === plan.survivor.id)
     if (survivor === undefined)
       throw new HivemindError(
@@ -96,7 +103,7 @@ export async function applyPlan (
   })
 }
 
-async function writePlan (
+async function writePlan(
   survivor: Survivor,
   plan: RecoveryPlan,
   hash: string,
@@ -111,9 +118,18 @@ async function writePlan (
   const revocations = plan.maybeLost.possible ? [...accessRevocations(control), ...joinRevocations(control, at)] : []
   const cancelledTasks = plan.maybeLost.possible ? tasksToCancel(control) : []
   const written = await forceConfiguration(wal, control, {
-    how: 'recovery', plan: hash, survivor: { id, name, addresses, version: VERSION }, lineage: plan.lineage.to,
-    others: plan.voters.map(one => one.id).filter(one => one !== id), lost: plan.lost.map(one => one.id),
-    term: plan.term, revocations, cancelledTasks, reason, actor, at
+    how: 'recovery',
+    plan: hash,
+    survivor: { id, name, addresses, version: VERSION },
+    lineage: plan.lineage.to,
+    others: plan.voters.map(one => one.id).filter(one => one !== id),
+    lost: plan.lost.map(one => one.id),
+    term: plan.term,
+    revocations,
+    cancelledTasks,
+    reason,
+    actor,
+    at
   })
   // The plan accounts for entries that the damaged log has lost, so the log counts as repaired.
   if (wal.restored.repair !== null) await wal.setRepaired()
@@ -123,7 +139,7 @@ async function writePlan (
 }
 
 /** Find an earlier application of the same plan, which its entry names by hash. */
-async function appliedBefore (survivors: readonly Survivor[], wanted: string): Promise<Applied | null> {
+async function appliedBefore(survivors: readonly Survivor[], wanted: string): Promise<Applied | null> {
   if (wanted.length < PREFIX_MIN) return null
   for (const { wal, control, directory, identity } of survivors) {
     // Each recovery begins an epoch. Any number of revocations may follow its entry.
@@ -140,7 +156,7 @@ async function appliedBefore (survivors: readonly Survivor[], wanted: string): P
   return null
 }
 
-function planOf (reports: readonly SurvivorReport[], survivors: readonly Survivor[]): NamedPlan {
+function planOf(reports: readonly SurvivorReport[], survivors: readonly Survivor[]): NamedPlan {
   const plan = planRecovery(reports)
   if ('code' in plan) throw new HivemindError(plan)
   const directories: Record<NodeId, string> = {}
@@ -149,7 +165,7 @@ function planOf (reports: readonly SurvivorReport[], survivors: readonly Survivo
 }
 
 /** Open all sources, and keep the directories locked while `work` runs. */
-async function withSurvivors<Result> (
+async function withSurvivors<Result>(
   sources: readonly string[],
   progress: (step: string) => void,
   work: (survivors: readonly Survivor[], reports: readonly SurvivorReport[]) => Promise<Result>
@@ -159,7 +175,10 @@ async function withSurvivors<Result> (
   try {
     for (const [at, source] of sources.entries()) {
       progress(`reading ${source} (${at + 1} of ${sources.length})`)
-      if (!isDirectory(source)) { reports.push(readReport(source)); continue }
+      if (!isDirectory(source)) {
+        reports.push(readReport(source))
+        continue
+      }
       const survivor = await openSurvivor(source)
       survivors.push(survivor)
       reports.push(survivor.report)
@@ -170,7 +189,7 @@ async function withSurvivors<Result> (
   }
 }
 
-function isDirectory (path: string): boolean {
+function isDirectory(path: string): boolean {
   const found = statSync(path, { throwIfNoEntry: false })
   if (found === undefined) throw new HivemindError(errorOf('HIVE_RECOVER_UNUSABLE', `${path} does not exist`))
   return found.isDirectory()

@@ -45,7 +45,7 @@ export interface Survivor {
  * @throws {HivemindError} HIVE_RECOVER_UNUSABLE; HIVE_AGENT_RUNNING; HIVE_AGENT_AMNESIA; HIVE_WAL_*. Then nothing stays
  *   open
  */
-export async function openSurvivor (path: string): Promise<Survivor> {
+export async function openSurvivor(path: string): Promise<Survivor> {
   const full = resolve(path)
   for (const needed of ['identity.key', 'wal', 'db'])
     if (!existsSync(`${full}/${needed}`)) throw unusable(`${full} has no ${needed}`)
@@ -67,21 +67,24 @@ export async function openSurvivor (path: string): Promise<Survivor> {
   }
 }
 
-async function closeAll (wal: Wal | null, db: Db): Promise<void> {
+async function closeAll(wal: Wal | null, db: Db): Promise<void> {
   await wal?.close()
   await db.close()
 }
 
 /** The highest index that any record on this disk shows to be committed. */
-async function knownCommitted (db: Db, wal: Wal): Promise<Index> {
+async function knownCommitted(db: Db, wal: Wal): Promise<Index> {
   const { commit, base } = wal.restored
   const hint = Math.max(commit, await readCommitted(db, wal), base.index, db.snapshotIndex())
   return toIndex(Math.min(hint, wal.last().index))
 }
 
 /** Apply the whole log, and list the voters before each configuration change that may not be committed. */
-async function replay (
-  db: Db, wal: Wal, path: string, commit: Index
+async function replay(
+  db: Db,
+  wal: Wal,
+  path: string,
+  commit: Index
 ): Promise<Pick<Survivor, 'control' | 'outcomes'> & { readonly replaced: readonly ReplacedVoters[] }> {
   const saved = await usableSnapshot(db, wal, [])
   const control = saved === null ? start() : importState(saved)
@@ -100,23 +103,24 @@ async function replay (
 }
 
 /** Apply one stored entry to a state. */
-export function applyRow (control: Control, { index, term, kind, payload }: Omit<StoredEntry, 'chain'>): Outcome {
+export function applyRow(control: Control, { index, term, kind, payload }: Omit<StoredEntry, 'chain'>): Outcome {
   return step(control, { index, term, kind, envelope: kind === 'noop' ? null : decodeEnvelope(payload) })
 }
 
 /** Read entries of a log, a few megabytes at a time. */
-export async function * rowsOf (wal: Wal, from: Index, through: Index): AsyncGenerator<StoredEntry, void, void> {
-  for (let next = from; next <= through;) {
+export async function* rowsOf(wal: Wal, from: Index, through: Index): AsyncGenerator<StoredEntry, void, void> {
+  for (let next = from; next <= through; ) {
     const rows = await wal.read(next, through, READ_BYTES)
     if (rows.length === 0) return
-    yield * rows
+    yield* rows
     next = toIndex(next + rows.length)
   }
 }
 
-async function reportOf (
+async function reportOf(
   { directory, identity, wal, control }: Pick<Survivor, 'directory' | 'identity' | 'wal' | 'control'>,
-  commit: Index, replaced: readonly ReplacedVoters[]
+  commit: Index,
+  replaced: readonly ReplacedVoters[]
 ): Promise<SurvivorReport> {
   const { hard } = wal.restored
   const last = wal.last()
@@ -130,15 +134,28 @@ async function reportOf (
     addresses: member?.addresses ?? [],
     software: VERSION,
     cluster: { id: control.cluster?.id ?? '', name: control.cluster?.name ?? '' },
-    epoch: control.epoch, lineage: control.lineage, term: hard.term, votedFor: hard.votedFor,
-    firstIndex: wal.first(), lastIndex: last.index, lastTerm: last.term, chain: hex(last.chain), commit, runs, tail,
-    voters: control.voters, learners: control.learners, outgoing: control.outgoing, replaced,
+    epoch: control.epoch,
+    lineage: control.lineage,
+    term: hard.term,
+    votedFor: hard.votedFor,
+    firstIndex: wal.first(),
+    lastIndex: last.index,
+    lastTerm: last.term,
+    chain: hex(last.chain),
+    commit,
+    runs,
+    tail,
+    voters: control.voters,
+    learners: control.learners,
+    outgoing: control.outgoing,
+    replaced,
     members: [...control.members.values()].map(({ id, name, wanted }) => ({ id, name, wanted })),
-    lastAt, damagedThrough: repair?.index ?? null
+    lastAt,
+    damagedThrough: repair?.index ?? null
   }
 }
 
-async function compareTerms (wal: Wal, commit: Index): Promise<Pick<SurvivorReport, 'runs' | 'tail' | 'lastAt'>> {
+async function compareTerms(wal: Wal, commit: Index): Promise<Pick<SurvivorReport, 'runs' | 'tail' | 'lastAt'>> {
   const last = wal.last().index
   const from = toIndex(Math.max(wal.first(), last - COMPARED_ENTRIES + 1))
   const runs: Array<SurvivorReport['runs'][number]> = []
@@ -158,7 +175,7 @@ async function compareTerms (wal: Wal, commit: Index): Promise<Pick<SurvivorRepo
   return { runs, tail, lastAt }
 }
 
-function reportedEntry (row: StoredEntry, chain: string): ReportedEntry {
+function reportedEntry(row: StoredEntry, chain: string): ReportedEntry {
   const { index, term } = row
   const envelope = row.kind === 'noop' ? null : decodeEnvelope(row.payload)
   const event = envelope?.type === 'event-appended' ? (envelope.body as { readonly event?: unknown }).event : null
@@ -194,18 +211,36 @@ const objectOf =
   }
 
 const FIELDS: Readonly<Record<Exclude<keyof SurvivorReport, 'version'>, Check>> = {
-  id: text, name: text, addresses: listOf(text, LIMITS.addressesMax), software: text,
-  cluster: objectOf({ id: text, name: text }), epoch: whole, lineage: whole, term: whole, votedFor: orNull(text),
-  firstIndex: whole, lastIndex: whole, lastTerm: whole, chain, commit: whole,
+  id: text,
+  name: text,
+  addresses: listOf(text, LIMITS.addressesMax),
+  software: text,
+  cluster: objectOf({ id: text, name: text }),
+  epoch: whole,
+  lineage: whole,
+  term: whole,
+  votedFor: orNull(text),
+  firstIndex: whole,
+  lastIndex: whole,
+  lastTerm: whole,
+  chain,
+  commit: whole,
   runs: listOf(objectOf({ term: whole, from: whole, through: whole, chain }), 100_000),
   tail: listOf(objectOf({ index: whole, term: whole, type: text, at: whole, txid: text, chain }), 10_000),
-  voters: listOf(text, LIMITS.votersMax), learners: listOf(text, LIMITS.membersMax),
+  voters: listOf(text, LIMITS.votersMax),
+  learners: listOf(text, LIMITS.membersMax),
   outgoing: listOf(text, LIMITS.votersMax),
-  replaced: listOf(objectOf({
-    until: whole, voters: listOf(text, LIMITS.votersMax), outgoing: listOf(text, LIMITS.votersMax)
-  }), 10_000),
+  replaced: listOf(
+    objectOf({
+      until: whole,
+      voters: listOf(text, LIMITS.votersMax),
+      outgoing: listOf(text, LIMITS.votersMax)
+    }),
+    10_000
+  ),
   members: listOf(objectOf({ id: text, name: text, wanted: text }), LIMITS.membersMax),
-  lastAt: whole, damagedThrough: orNull(whole)
+  lastAt: whole,
+  damagedThrough: orNull(whole)
 }
 
 /**
@@ -213,7 +248,7 @@ const FIELDS: Readonly<Record<Exclude<keyof SurvivorReport, 'version'>, Check>> 
  *
  * @throws {HivemindError} HIVE_RECOVER_REPORT naming the field that is wrong
  */
-export function readReport (path: string): SurvivorReport {
+export function readReport(path: string): SurvivorReport {
   const { size } = statSync(path)
   if (size > BYTES_MAX) throw reportError(path, `it has ${size} bytes, at most ${BYTES_MAX} are allowed`)
   let found: unknown
@@ -222,7 +257,7 @@ export function readReport (path: string): SurvivorReport {
   } catch (cause) {
     throw reportError(path, `it is not JSON: ${(cause as Error).message}`)
   }
-  const envelope = found as { readonly kind?: unknown, readonly item?: unknown } | null
+  const envelope = found as { readonly kind?: unknown; readonly item?: unknown } | null
   const report = (envelope?.kind === 'SurvivorReport' ? envelope.item : found) as Record<string, unknown> | null
   const version = report?.['version']
   if (report === null || version !== 1) throw reportError(path, `its version is ${JSON.stringify(version)}, expected 1`)

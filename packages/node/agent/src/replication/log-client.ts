@@ -65,25 +65,29 @@ export class LogClient {
   readonly ended: Promise<void>
 
   /** @param before - end of the previous transfer, which may still write to the log */
-  constructor (
-    options: LogClientOptions, effect: Effect & { type: 'pull' }, before: Promise<void> = Promise.resolve()
-  ) {
+  constructor(options: LogClientOptions, effect: Effect & { type: 'pull' }, before: Promise<void> = Promise.resolve()) {
     this.#options = options
     this.id = effect.pull
     this.#position = effect.after
     this.ended = before.then(() => this.#run(effect))
   }
 
-  stop (): void { this.#abort.abort() }
+  stop(): void {
+    this.#abort.abort()
+  }
 
-  async #run ({ from, after, wantState, through, little, signers }: Effect & { type: 'pull' }): Promise<void> {
+  async #run({ from, after, wantState, through, little, signers }: Effect & { type: 'pull' }): Promise<void> {
     if (this.#abort.signal.aborted) return
     let problem: ErrorDetails | null = null
     try {
       await this.#findPosition(after)
       const request = {
-        stamp: this.#options.stamp(), after: this.#position, chain: this.#chain, wantState, through,
-        ...signers !== null && { relayed: { nonce: randomBytes(BOUNDS.nonceBytes), signers, hops: 0 } }
+        stamp: this.#options.stamp(),
+        after: this.#position,
+        chain: this.#chain,
+        wantState,
+        through,
+        ...(signers !== null && { relayed: { nonce: randomBytes(BOUNDS.nonceBytes), signers, hops: 0 } })
       }
       const verifier = signers === null ? null : new FrameVerifier(request)
       for await (const bytes of this.#options.net.pull(from, encodePull(request), this.#abort.signal, little)) {
@@ -104,7 +108,7 @@ export class LogClient {
    * Find the entry after which to continue. An interrupted transfer may leave a gap between the applied state and the
    * stored log. The node then asks for everything, like a new one, and needs a snapshot to close the gap.
    */
-  async #findPosition (after: Index): Promise<void> {
+  async #findPosition(after: Index): Promise<void> {
     const chain = await this.#chainAt(after)
     this.#hasGap = chain === null
     this.#position = chain === null ? toIndex(0) : after
@@ -112,7 +116,7 @@ export class LogClient {
   }
 
   /** Hash chain of the stored log through an index; null when the log does not have that entry. */
-  async #chainAt (index: Index): Promise<Uint8Array | null> {
+  async #chainAt(index: Index): Promise<Uint8Array | null> {
     const { wal } = this.#options
     const last = wal.last()
     if (index === last.index) return last.chain
@@ -125,11 +129,12 @@ export class LogClient {
     return entry?.chain ?? null
   }
 
-  async #receive (frame: PullFrame, from: NodeId): Promise<void> {
+  async #receive(frame: PullFrame, from: NodeId): Promise<void> {
     if (this.#abort.signal.aborted) return
     if (frame.type === 'refused')
       throw new HivemindError({
-        ...errorOf('HIVE_PULL_ORDER', `${from} refused to send its log: ${frame.message}`), code: frame.code
+        ...errorOf('HIVE_PULL_ORDER', `${from} refused to send its log: ${frame.message}`),
+        code: frame.code
       })
     if (!this.#started && frame.type !== 'start') throw this.#protocolError(`"${frame.type}" before "start"`)
     switch (frame.type) {
@@ -153,7 +158,7 @@ export class LogClient {
     }
   }
 
-  async #onStart ({ baseIndex, baseTerm, baseChain, state }: PullFrame & { type: 'start' }): Promise<void> {
+  async #onStart({ baseIndex, baseTerm, baseChain, state }: PullFrame & { type: 'start' }): Promise<void> {
     if (this.#started || baseIndex < this.#position)
       throw this.#protocolError(`a start after entry ${baseIndex}, expected ${this.#position}`)
     this.#started = true
@@ -174,7 +179,7 @@ export class LogClient {
     this.#chain = baseChain
   }
 
-  async #onSnapshotChunk (bytes: Uint8Array): Promise<void> {
+  async #onSnapshotChunk(bytes: Uint8Array): Promise<void> {
     const state = this.#incoming
     if (state === null || state.received + bytes.length > state.bytes)
       throw this.#protocolError('more bytes of a snapshot than it announced')
@@ -189,7 +194,7 @@ export class LogClient {
     if (this.#position >= state.index) await this.#installSnapshot()
   }
 
-  async #onEntries (rows: readonly PulledEntry[], chain: Uint8Array): Promise<void> {
+  async #onEntries(rows: readonly PulledEntry[], chain: Uint8Array): Promise<void> {
     const chained = this.#checkEntries(rows, chain)
     const { entries } = chained
     const state = this.#incoming
@@ -207,15 +212,18 @@ export class LogClient {
   }
 
   /** Apply backpressure when the disk is slower than the peer. */
-  async #limitUnwritten (entries: readonly Entry[]): Promise<void> {
+  async #limitUnwritten(entries: readonly Entry[]): Promise<void> {
     const bytes = entries.reduce((sum, { payload }) => sum + payload.length, 0)
     this.#unwrittenBytes += bytes
-    const written = this.#options.lane.flushed().then(() => { this.#unwrittenBytes -= bytes })
+    const written = this.#options.lane.flushed().then(() => {
+      this.#unwrittenBytes -= bytes
+    })
     if (this.#unwrittenBytes > UNWRITTEN_BYTES_MAX) await written
   }
 
-  #checkEntries (
-    rows: readonly PulledEntry[], chain: Uint8Array
+  #checkEntries(
+    rows: readonly PulledEntry[],
+    chain: Uint8Array
   ): ChainedEntries & { readonly entries: readonly Entry[] } {
     const entries = rows.map(({ index, term, kind, payload }, nth) => {
       const before = this.#position + nth
@@ -230,7 +238,7 @@ export class LogClient {
   }
 
   /** Tell the kernel that the peer is alive, although there is nothing to apply yet. */
-  #reportProgress (): void {
+  #reportProgress(): void {
     if (!this.#abort.signal.aborted) this.#options.feed({ type: 'pull-heard', pull: this.id })
   }
 
@@ -238,7 +246,7 @@ export class LogClient {
    * Write entries that the snapshot covers, without applying them. Entries that are already on the disk are skipped.
    * One frame is written while the next one arrives.
    */
-  async #writeHistory (history: ChainedEntries): Promise<void> {
+  async #writeHistory(history: ChainedEntries): Promise<void> {
     const { wal, lane } = this.#options
     const { entries } = history
     const last = wal.last().index
@@ -259,7 +267,7 @@ export class LogClient {
     )
   }
 
-  async #installSnapshot (): Promise<void> {
+  async #installSnapshot(): Promise<void> {
     const state = this.#incoming
     const snapshot = this.#snapshot
     await this.#historyWrite
@@ -275,10 +283,12 @@ export class LogClient {
     this.#options.feed({ type: 'state-installed', pull: this.id, snapshot, index: state.index, term: state.term })
   }
 
-  #protocolError (found: string): HivemindError {
+  #protocolError(found: string): HivemindError {
     return new HivemindError(errorOf('HIVE_PULL_ORDER', `the peer sent ${found}`))
   }
 }
 
-const slice = ({ entries, chains }: ChainedEntries, from: number, end: number): ChainedEntries =>
-  ({ entries: entries.slice(from, end), chains: chains.subarray(from * CHAIN_BYTES, end * CHAIN_BYTES) })
+const slice = ({ entries, chains }: ChainedEntries, from: number, end: number): ChainedEntries => ({
+  entries: entries.slice(from, end),
+  chains: chains.subarray(from * CHAIN_BYTES, end * CHAIN_BYTES)
+})

@@ -22,8 +22,8 @@ const SNAPSHOT_MIN_ENTRIES = 1_000
 const HEARTBEAT_MS = 600
 
 /** Time until the next heartbeat. A timer may fire early, which must not send the same heartbeat twice. */
-export function untilHeartbeatMs (nowMs: number): number {
-  const left = HEARTBEAT_MS - nowMs % HEARTBEAT_MS
+export function untilHeartbeatMs(nowMs: number): number {
+  const left = HEARTBEAT_MS - (nowMs % HEARTBEAT_MS)
   return left < HEARTBEAT_MS / 10 ? left + HEARTBEAT_MS : left
 }
 
@@ -41,7 +41,7 @@ export interface LogServerOptions {
 }
 
 /** Serve one transfer until the peer closes it or has all entries that it asked for. */
-export async function serveLog (options: LogServerOptions, message: PullMessage, stream: BulkWriter): Promise<void> {
+export async function serveLog(options: LogServerOptions, message: PullMessage, stream: BulkWriter): Promise<void> {
   const send = (frame: PullFrame): Promise<void> => stream.write(encodePullFrame(frame))
   const refused = await validateRequest(options, message)
   if (refused !== null) return send(refused)
@@ -67,15 +67,20 @@ export async function serveLog (options: LogServerOptions, message: PullMessage,
  * The answer of a relay that knows no way to a voter. If the two logs have diverged it says so, which the follower
  * believes only when a second member agrees.
  */
-export async function refuseRelay (options: LogServerOptions, message: PullMessage, stream: BulkWriter): Promise<void> {
+export async function refuseRelay(options: LogServerOptions, message: PullMessage, stream: BulkWriter): Promise<void> {
   const own = await validateRequest(options, message)
-  await stream.write(encodePullFrame(own?.type === 'refused' && own.code === 'HIVE_PULL_DIVERGED'
-    ? own
-    : { type: 'refused', code: 'HIVE_PULL_NO_VOTER', message: 'it reaches none of the voters that were asked for' }))
+  await stream.write(
+    encodePullFrame(
+      own?.type === 'refused' && own.code === 'HIVE_PULL_DIVERGED'
+        ? own
+        : { type: 'refused', code: 'HIVE_PULL_NO_VOTER', message: 'it reaches none of the voters that were asked for' }
+    )
+  )
 }
 
-async function validateRequest (
-  options: LogServerOptions, { stamp, after, chain }: PullMessage
+async function validateRequest(
+  options: LogServerOptions,
+  { stamp, after, chain }: PullMessage
 ): Promise<PullFrame | null> {
   const { cluster } = options.clusterStatus()
   if (stamp.cluster !== cluster?.id)
@@ -107,8 +112,10 @@ async function validateRequest (
  * Hash chains show a fork only where this log has the peer's last entry. A recovery shows it also where the peer's log
  * is longer, or ends before the first entry here: a snapshot would replace its entries without a trace.
  */
-function forkError (
-  { lineage, epochs }: ReturnType<LogServerOptions['history']>, stamp: PullMessage['stamp'], after: Index
+function forkError(
+  { lineage, epochs }: ReturnType<LogServerOptions['history']>,
+  stamp: PullMessage['stamp'],
+  after: Index
 ): PullFrame | null {
   if (stamp.lineage === lineage) return null
   if (stamp.lineage > lineage)
@@ -123,7 +130,7 @@ const isSnapshotDue = ({ wal, applied }: LogServerOptions, { after, wantState }:
   after + 1 < wal.first() || (wantState && applied() - after >= SNAPSHOT_MIN_ENTRIES)
 
 /** Send the start frame, and a snapshot when it helps. @returns index after which entries follow */
-async function sendStart (
+async function sendStart(
   options: LogServerOptions,
   { after, chain }: PullMessage,
   withSnapshot: boolean,
@@ -160,15 +167,18 @@ async function sendStart (
   return base.index
 }
 
-async function firstLogEntry (
+async function firstLogEntry(
   wal: Wal
-): Promise<{ readonly index: Index, readonly term: Term, readonly chain: Uint8Array }> {
+): Promise<{ readonly index: Index; readonly term: Term; readonly chain: Uint8Array }> {
   const [entry] = await wal.read(wal.first(), wal.first(), ENTRIES_BYTES)
   return { index: entry?.index ?? toIndex(0), term: entry?.term ?? toTerm(0), chain: entry?.chain ?? NO_CHAIN }
 }
 
-async function sendEntries (
-  options: LogServerOptions, after: Index, through: Index, stream: BulkWriter
+async function sendEntries(
+  options: LogServerOptions,
+  after: Index,
+  through: Index,
+  stream: BulkWriter
 ): Promise<Index> {
   let at = after
   for (;;) {
@@ -185,14 +195,19 @@ async function sendEntries (
 const CACHED_MAX = 4
 const CACHED_BYTES_MAX = 64 * 1024
 
-export interface EntryFrame { readonly bytes: Uint8Array, readonly last: Index }
+export interface EntryFrame {
+  readonly bytes: Uint8Array
+  readonly last: Index
+}
 
 /** Encodes entries as frames. It caches the last few, because followers ask for the same entries at the same time. */
 export class EntryFrames {
   readonly #wal: Pick<Wal, 'read'>
   readonly #cache = new Map<string, Promise<EntryFrame | null>>()
 
-  constructor (wal: Pick<Wal, 'read'>) { this.#wal = wal }
+  constructor(wal: Pick<Wal, 'read'>) {
+    this.#wal = wal
+  }
 
   /**
    * Entries after `at`, through `through` or as many as fit in a frame.
@@ -200,7 +215,7 @@ export class EntryFrames {
    * @returns null when there are none
    * @throws {HivemindError} as `Wal.read`
    */
-  after (at: Index, through: Index): Promise<EntryFrame | null> {
+  after(at: Index, through: Index): Promise<EntryFrame | null> {
     const key = `${at} ${through}`
     const cached = this.#cache.get(key)
     if (cached !== undefined) return cached
@@ -208,12 +223,16 @@ export class EntryFrames {
     this.#cache.set(key, frame)
     const [oldest] = this.#cache.keys()
     if (this.#cache.size > CACHED_MAX && oldest !== undefined) this.#cache.delete(oldest)
-    const forget = (): void => { if (this.#cache.get(key) === frame) this.#cache.delete(key) }
-    frame.then(made => { if (made === null || made.bytes.length > CACHED_BYTES_MAX) forget() }, forget)
+    const forget = (): void => {
+      if (this.#cache.get(key) === frame) this.#cache.delete(key)
+    }
+    frame.then(made => {
+      if (made === null || made.bytes.length > CACHED_BYTES_MAX) forget()
+    }, forget)
     return frame
   }
 
-  async #read (at: Index, through: Index): Promise<EntryFrame | null> {
+  async #read(at: Index, through: Index): Promise<EntryFrame | null> {
     const rows = await this.#wal.read(toIndex(at + 1), through, ENTRIES_BYTES)
     const last = rows.at(-1)
     if (last === undefined) return null

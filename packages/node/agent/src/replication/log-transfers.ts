@@ -42,13 +42,13 @@ export class LogTransfers {
   /** The receiver of each snapshot that is being sent. */
   readonly #snapshotReceivers: NodeId[] = []
 
-  constructor (options: LogTransfersOptions) {
+  constructor(options: LogTransfersOptions) {
     this.#options = options
     this.#frames = new EntryFrames(options.wal)
   }
 
   /** Start to receive, unless the transfer was cancelled. The previous one ends first, so that only one writes. */
-  start (effect: Effect & { type: 'pull' }): void {
+  start(effect: Effect & { type: 'pull' }): void {
     if (effect.pull <= this.#cancelled) return
     const before = this.#client
     before?.stop()
@@ -56,21 +56,23 @@ export class LogTransfers {
   }
 
   /** Cancel a transfer that runs, or whose start effect still waits in the log lane. */
-  cancel (pull: number): void {
+  cancel(pull: number): void {
     this.#cancelled = pull
     if (this.#client?.id === pull) this.#client.stop()
   }
 
   /** Resolves when this node receives nothing any more. Transfers that it serves end with the network. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#client?.stop()
     await this.#client?.ended
   }
 
   /** Number of peers that follow the log through this node. */
-  get followers (): number { return this.#streams.size }
+  get followers(): number {
+    return this.#streams.size
+  }
 
-  async serve (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void> {
+  async serve(from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void> {
     const message = decodePull(frame)
     const { after, through, relayed } = message
     const { log, identity, nextHop } = this.#options
@@ -87,7 +89,7 @@ export class LogTransfers {
         // The follower would attribute an unsigned refusal to this relay, so the refusals of other nodes are not
         // forwarded.
         const decoded = decodePullFrame(answer)
-        if (decoded.type === 'refused' || !await this.#hasApplied(decoded, stream.signal))
+        if (decoded.type === 'refused' || !(await this.#hasApplied(decoded, stream.signal)))
           return await refuseRelay(this.#server(from), message, stream)
         await stream.write(answer)
       }
@@ -100,23 +102,30 @@ export class LogTransfers {
    * A relay passes on only entries that it has applied itself. One of them may shut the follower out or remove it, and
    * the voter does not know for whom it signs.
    */
-  async #hasApplied (frame: PullFrame, signal: AbortSignal): Promise<boolean> {
+  async #hasApplied(frame: PullFrame, signal: AbortSignal): Promise<boolean> {
     const last = lastIndexIn(frame.type === 'signed' ? decodePullFrame(frame.frame) : frame)
-    return last === undefined || await this.#options.appliedIndex.waitFor(last, RELAY_LAG_MS_MAX, signal)
+    return last === undefined || (await this.#options.appliedIndex.waitFor(last, RELAY_LAG_MS_MAX, signal))
   }
 
-  #reserveSnapshot (peer: NodeId): ReturnType<LogServerOptions['reserveSnapshot']> {
+  #reserveSnapshot(peer: NodeId): ReturnType<LogServerOptions['reserveSnapshot']> {
     const receivers = this.#snapshotReceivers
     if (receivers.filter(id => id === peer).length >= SNAPSHOTS_PER_PEER_MAX) return null
     receivers.push(peer)
-    return () => { receivers.splice(receivers.indexOf(peer), 1) }
+    return () => {
+      receivers.splice(receivers.indexOf(peer), 1)
+    }
   }
 
   /** @param pauseMs - before it looks for new entries */
-  #server (peer: NodeId, pauseMs = 0): LogServerOptions {
+  #server(peer: NodeId, pauseMs = 0): LogServerOptions {
     const { wal, db, clusterStatus, history, appliedIndex } = this.#options
     return {
-      wal, db, clusterStatus, history, frames: this.#frames, applied: () => appliedIndex.value,
+      wal,
+      db,
+      clusterStatus,
+      history,
+      frames: this.#frames,
+      applied: () => appliedIndex.value,
       reserveSnapshot: () => this.#reserveSnapshot(peer),
       waitForEntries: async (after, ms, signal) => {
         if (pauseMs > 0) await delay(pauseMs, undefined, { signal })
@@ -127,7 +136,7 @@ export class LogTransfers {
 }
 
 /** The last entry that a frame contains, or announces as a snapshot. */
-function lastIndexIn (frame: PullFrame): Index | undefined {
+function lastIndexIn(frame: PullFrame): Index | undefined {
   if (frame.type === 'start') return frame.state?.index
   return frame.type === 'entries' ? frame.entries.at(-1)?.index : undefined
 }

@@ -18,12 +18,12 @@ const DELAY_MS_MAX = 5_000
 type Clock = () => number
 
 /** A stream that signs every frame written to it. */
-export function signingWriter (identity: Identity, request: PullMessage, stream: BulkWriter): BulkWriter {
+export function signingWriter(identity: Identity, request: PullMessage, stream: BulkWriter): BulkWriter {
   const startMs = performance.now()
   let before = pullRequestBytes(request)
   return {
     signal: stream.signal,
-    write (frame) {
+    write(frame) {
       const elapsedMs = Math.floor(performance.now() - startMs)
       const signature = signBytes(identity, signedFrameBytes(before, elapsedMs, frame))
       before = signature
@@ -39,7 +39,7 @@ export class FrameVerifier {
   readonly #startMs: number
   #before: Uint8Array
 
-  constructor (request: PullMessage, nowMs: Clock = () => performance.now()) {
+  constructor(request: PullMessage, nowMs: Clock = () => performance.now()) {
     this.#signers = request.relayed?.signers ?? []
     this.#nowMs = nowMs
     this.#startMs = nowMs()
@@ -50,7 +50,7 @@ export class FrameVerifier {
    * @returns the frame that a voter signed, or a refusal, which counts as the relay's own
    * @throws {HivemindError} HIVE_PULL_FORGED, HIVE_PULL_NO_VOTER, HIVE_WIRE_*
    */
-  open (outer: PullFrame): PullFrame {
+  open(outer: PullFrame): PullFrame {
     if (outer.type === 'refused') return outer
     if (outer.type !== 'signed') throw forged(`a frame "${outer.type}" without a signature`)
     const { signer, signature, elapsedMs } = outer

@@ -13,7 +13,10 @@ const RETAINED_SHARE = 0.75
 const ERROR_MAX = 280
 
 /** Where the log ended at one check. */
-interface LogEnd { readonly index: number, readonly atMs: number }
+interface LogEnd {
+  readonly index: number
+  readonly atMs: number
+}
 
 /** What the watch needs to know about the log of this node. */
 export interface ConsumedLog {
@@ -30,14 +33,14 @@ export class ConsumerWatch {
   #ends = new Map<string, readonly LogEnd[]>()
   #latest: readonly ConsumerStatus[] = []
 
-  constructor (role: string, node: string, log: ConsumedLog) {
+  constructor(role: string, node: string, log: ConsumedLog) {
     this.#role = role
     this.#node = node
     this.#log = log
   }
 
   /** @param nowMs - by the steady clock */
-  check (consumers: readonly ConsumerStatus[], nowMs: number): readonly Finding[] {
+  check(consumers: readonly ConsumerStatus[], nowMs: number): readonly Finding[] {
     this.#latest = consumers
     this.#ends = new Map(consumers.map(one => [one.name, unreachedEnds(this.#ends.get(one.name) ?? [], one, nowMs)]))
     return consumers
@@ -45,66 +48,78 @@ export class ConsumerWatch {
       .filter(found => found !== null)
   }
 
-  #obstacleOf (status: ConsumerStatus): Finding | null {
+  #obstacleOf(status: ConsumerStatus): Finding | null {
     const found = obstacleFinding(this.#role, this.#node, status)
     if (found === null) return null
     const { name } = status
     const movedIndex = this.#log.movedIndex(this.#role, name)
-    const isOver = (): boolean => this.#log.movedIndex(this.#role, name) !== movedIndex ||
+    const isOver = (): boolean =>
+      this.#log.movedIndex(this.#role, name) !== movedIndex ||
       this.#latest.some(latest => latest.name === name && supersedes(latest, status))
     return { ...found, isOver }
   }
 
   /** A consumer that is held up has its problem already, but that does not say that its events are about to go. */
-  #lagOf (status: ConsumerStatus, nowMs: number): Finding | null {
+  #lagOf(status: ConsumerStatus, nowMs: number): Finding | null {
     const { name, state, lag } = status
     const { retainEntries } = this.#log
     const isAtRisk = state !== 'compacted' && (lag ?? 0) >= retainEntries * RETAINED_SHARE
-    const isLate = (state === 'starting' || state === 'running') &&
-      this.#ends.get(name)?.some(end => isOverdue(end, nowMs)) === true
+    const isLate =
+      (state === 'starting' || state === 'running') && this.#ends.get(name)?.some(end => isOverdue(end, nowMs)) === true
     if (!isAtRisk && !isLate) return null
     const fault = faultOf(this.#role, this.#node, status)
     return finding('consumer-behind', objectOf(fault), { ...fault, retained: isAtRisk ? retainEntries : null })
   }
 
-  #rewindOf (status: ConsumerStatus): Finding | null {
+  #rewindOf(status: ConsumerStatus): Finding | null {
     if (status.rewind === undefined) return null
     const fault = faultOf(this.#role, this.#node, { ...status, entry: null, error: status.rewind })
     return finding('consumer-rewound', objectOf(fault), fault)
   }
 
-  #checkpointOf (status: ConsumerStatus): Finding | null {
+  #checkpointOf(status: ConsumerStatus): Finding | null {
     if (status.checkpointError === '') return null
     const fault = faultOf(this.#role, this.#node, { ...status, entry: null, error: status.checkpointError })
     return finding('checkpoint-failing', objectOf(fault), fault)
   }
 }
 
-const faultOf = (role: string, node: string, { name, entry, error, skipTo }: ConsumerStatus): ConsumerFault =>
-  ({ role, consumer: name, node, entry, canSkip: skipTo !== null, why: oneLine(error, ERROR_MAX) })
+const faultOf = (role: string, node: string, { name, entry, error, skipTo }: ConsumerStatus): ConsumerFault => ({
+  role,
+  consumer: name,
+  node,
+  entry,
+  canSkip: skipTo !== null,
+  why: oneLine(error, ERROR_MAX)
+})
 
 const objectOf = ({ role, consumer }: ConsumerFault): `role/${string}` => `role/${role}/${consumer}`
 
 /** What holds a consumer up; null if nothing does. */
-export function obstacleFinding (role: string, node: string, status: ConsumerStatus): Finding | null {
+export function obstacleFinding(role: string, node: string, status: ConsumerStatus): Finding | null {
   const fault = faultOf(role, node, status)
   const object = objectOf(fault)
   switch (status.state) {
-    case 'failing': return finding('consumer-failing', object, { ...fault, hangs: false })
-    case 'stalled': return finding('consumer-failing', object, { ...fault, hangs: true }, { afterMs: 0 })
-    case 'unconfirmed': return finding('consumer-unconfirmed', object, fault)
+    case 'failing':
+      return finding('consumer-failing', object, { ...fault, hangs: false })
+    case 'stalled':
+      return finding('consumer-failing', object, { ...fault, hangs: true }, { afterMs: 0 })
+    case 'unconfirmed':
+      return finding('consumer-unconfirmed', object, fault)
     case 'invalid':
     case 'compacted':
-    case 'lost': return finding('consumer-stopped', object, { ...fault, reason: status.state })
+    case 'lost':
+      return finding('consumer-stopped', object, { ...fault, reason: status.state })
     case 'starting':
-    case 'running': return null
+    case 'running':
+      return null
   }
 }
 
 const STOPS: ReadonlySet<ConsumerStatus['state']> = new Set(['unconfirmed', 'invalid', 'compacted', 'lost'])
 
 /** Failures can come and go, but a stop cannot. So a change from or to a stop ends the earlier problem for certain. */
-function supersedes (latest: ConsumerStatus, earlier: ConsumerStatus): boolean {
+function supersedes(latest: ConsumerStatus, earlier: ConsumerStatus): boolean {
   if (latest.state === 'starting') return false
   const hasChanged = latest.state !== earlier.state || latest.entry !== earlier.entry
   return hasChanged && (STOPS.has(earlier.state) || STOPS.has(latest.state))
@@ -113,7 +128,7 @@ function supersedes (latest: ConsumerStatus, earlier: ConsumerStatus): boolean {
 const isOverdue = ({ atMs }: LogEnd, nowMs: number): boolean => nowMs - atMs >= BEHIND_MS
 
 /** The ends of the log that a consumer has yet to reach. Of those that are overdue, only the latest matters. */
-function unreachedEnds (before: readonly LogEnd[], { index, lag }: ConsumerStatus, nowMs: number): readonly LogEnd[] {
+function unreachedEnds(before: readonly LogEnd[], { index, lag }: ConsumerStatus, nowMs: number): readonly LogEnd[] {
   if (index === null || lag === null) return before
   const unreached = [...before, { index: index + lag, atMs: nowMs }].filter(end => end.index > index)
   const lastOverdue = unreached.findLastIndex(end => isOverdue(end, nowMs))

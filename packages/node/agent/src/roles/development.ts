@@ -11,10 +11,10 @@ import { spawnChild } from '../processes/spawn.ts'
 
 /** packages/tools/lab/src/role-dev/dev-agent.ts reads these. */
 type Notice = { readonly role: string } & (
-  | { readonly type: 'message', readonly message: RoleMessage }
-  | { readonly type: 'reconciled', readonly revision: number }
+  | { readonly type: 'message'; readonly message: RoleMessage }
+  | { readonly type: 'reconciled'; readonly revision: number }
   | { readonly type: 'failed' }
-  | { readonly type: 'report', readonly text: string }
+  | { readonly type: 'report'; readonly text: string }
 )
 
 export interface DevelopmentOptions {
@@ -31,28 +31,33 @@ export interface DevelopmentOptions {
 const SPARE_MS = 2_000
 /** Loading the stripper of types takes longer than using it. */
 const WARM_UP = [
-  '--disable-warning=ExperimentalWarning', '--import',
+  '--disable-warning=ExperimentalWarning',
+  '--import',
   'data:text/javascript,process.getBuiltinModule("node:module").stripTypeScriptTypes("const one: number = 1")'
 ] as const
 
 export class Development {
   readonly #options: DevelopmentOptions
   /** `key` has the arguments with which it was started. */
-  #spare: { readonly key: string, readonly child: ChildProcess } | null = null
+  #spare: { readonly key: string; readonly child: ChildProcess } | null = null
   /** Starts the next spare; null if none is due. */
   #startDue: (() => void) | null = null
   #timer: NodeJS.Timeout | undefined
 
-  constructor (options: DevelopmentOptions) { this.#options = options }
+  constructor(options: DevelopmentOptions) {
+    this.#options = options
+  }
 
   /** Where the process of a role accepts a debugger. Such a role may rest, so its hangs and stalls are not detected. */
-  inspectorPortOf ({ source }: Pick<Role, 'source'>): number | null {
+  inspectorPortOf({ source }: Pick<Role, 'source'>): number | null {
     return source.type === 'path' && source.at === this.#options.path ? this.#options.inspectorPort : null
   }
 
-  logged (role: string, message: RoleMessage): void { tell({ type: 'message', role, message }) }
+  logged(role: string, message: RoleMessage): void {
+    tell({ type: 'message', role, message })
+  }
 
-  received (role: string, revision: number, message: FromRole): void {
+  received(role: string, revision: number, message: FromRole): void {
     if (message.type === 'reconciled') {
       tell({ type: 'reconciled', role, revision })
       this.#startDue?.()
@@ -78,14 +83,18 @@ export class Development {
   }
 
   /** If that fails, the next reload starts a process itself, and reports the error. */
-  #startSpare (key: string, ...command: Parameters<typeof spawnChild>): void {
+  #startSpare(key: string, ...command: Parameters<typeof spawnChild>): void {
     this.#startDue = null
     clearTimeout(this.#timer)
     try {
       this.#spare = { key, child: spawnChild(...command).on('error', () => {}) }
-    } catch { /* There is no spare. */ }
+    } catch {
+      /* There is no spare. */
+    }
   }
 }
 
 /** The callback takes the error of a parent that has ended. */
-function tell (notice: Notice): void { process.send?.(notice, () => {}) }
+function tell(notice: Notice): void {
+  process.send?.(notice, () => {})
+}

@@ -23,7 +23,7 @@ const WRITE_MS = 10_000
  *
  * @param signal - aborted when the agent stops; the next start continues
  */
-export async function applyJoinTags (node: NodeServices, signal: AbortSignal): Promise<void> {
+export async function applyJoinTags(node: NodeServices, signal: AbortSignal): Promise<void> {
   const { self, dataDirectory, control, log } = node
   const path = join(dataDirectory, FILE)
   const tags = pendingTags(dataDirectory, path)
@@ -42,7 +42,7 @@ export async function applyJoinTags (node: NodeServices, signal: AbortSignal): P
   if (!signal.aborted) rmSync(path, { force: true })
 }
 
-function pendingTags (dataDirectory: string, path: string): Tags | null {
+function pendingTags(dataDirectory: string, path: string): Tags | null {
   if (existsSync(path)) return JSON.parse(readFileSync(path, 'utf8')) as Tags
   const token = join(dataDirectory, 'join-token')
   if (!existsSync(token)) return null
@@ -52,7 +52,7 @@ function pendingTags (dataDirectory: string, path: string): Tags | null {
   return tags
 }
 
-async function writeTags ({ self, request }: NodeServices, tags: Tags): Promise<ErrorDetails | null> {
+async function writeTags({ self, request }: NodeServices, tags: Tags): Promise<ErrorDetails | null> {
   const body = { member: self.id, put: tags, drop: [] }
   const draft = draftOf('member-tagged', body, { actor: `node:${self.name}`, reason: 'tags of its join token' })
   const result = await proposeDraft(request, draft, WRITE_MS)

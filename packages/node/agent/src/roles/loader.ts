@@ -43,7 +43,7 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
 interface RoleLoaderOptions
   extends AgentContext,
     Pick<NodeServices, 'storage' | 'events' | 'retainEntries' | 'problems' | 'backup' | 'behindNat' | 'development'> {
-  readonly secrets: { readonly askVoter: AskVoter, readonly audit: RolesOptions['audit'] }
+  readonly secrets: { readonly askVoter: AskVoter; readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
 
@@ -53,7 +53,7 @@ export interface CodeAccess extends Pick<RoleCode, 'receive' | 'share'> {
 }
 
 /** Calls a listener when topics have changed since the last call. */
-function onTopics (kernel: Kernel, listener: () => void): () => void {
+function onTopics(kernel: Kernel, listener: () => void): () => void {
   let revision = 0
   return () => {
     if (revision === kernel.topicsRevision) return
@@ -78,19 +78,30 @@ export class RoleLoader {
   readonly #hasLostQuorum: () => boolean
   readonly #subscribe: (listener: () => void) => void
 
-  constructor (
-    { kernel, runtime, dataDirectory, tickMs, secrets, log, broadcasts, calls, ...rest }: RoleLoaderOptions
-  ) {
+  constructor({ kernel, runtime, dataDirectory, tickMs, secrets, log, broadcasts, calls, ...rest }: RoleLoaderOptions) {
     const { development = null } = rest
     this.broadcasts = broadcasts
     this.#messages = new MessageLog(dataDirectory, (role, message) => development?.logged(role, message))
     this.#node = {
-      calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
-      self: { id: kernel.self, name: kernel.name }, dataDirectory, log: this.#messages.beside(log), broadcasts,
+      calls,
+      storage: rest.storage,
+      problems: rest.problems,
+      backup: rest.backup,
+      audit: secrets.audit,
+      self: { id: kernel.self, name: kernel.name },
+      dataDirectory,
+      log: this.#messages.beside(log),
+      broadcasts,
       keepError: (...error) => this.#messages.keepError(...error),
-      control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
-      degraded: () => isDegraded(kernel), behindNat: rest.behindNat, development,
-      events: rest.events, retainEntries: rest.retainEntries, appliedIndex: runtime.appliedIndex,
+      control: () => kernel.control,
+      now: () => runtime.wallClock.now(),
+      reach: async () => await this.reach(),
+      degraded: () => isDegraded(kernel),
+      behindNat: rest.behindNat,
+      development,
+      events: rest.events,
+      retainEntries: rest.retainEntries,
+      appliedIndex: runtime.appliedIndex,
       readSecret: async request => await secrets.askVoter('secret-read', request, SECRET_MS),
       writeSecret: async request => await secrets.askVoter('secret-write', request, SECRET_MS),
       isBlocked: role => isRoleBlocked(kernel, role),
@@ -107,7 +118,7 @@ export class RoleLoader {
         if (answer.type !== 'read-index') return false
         // The runtime announces an index only after all writes that are queued for the disk. Leases must not wait so.
         const isApplied = kernel.control.appliedIndex >= answer.index
-        return isApplied || await runtime.appliedIndex.waitFor(answer.index, timeoutMs)
+        return isApplied || (await runtime.appliedIndex.waitFor(answer.index, timeoutMs))
       },
       silentMs: async (member, timeoutMs) => {
         const answer = await runtime.request({ type: 'read-index', lastReadOf: member }, timeoutMs)
@@ -116,7 +127,14 @@ export class RoleLoader {
       },
       publish: (topic, facts) => {
         const present = kernel.topics.get(topic)?.own.facts.filter(({ value }) => value !== null) ?? []
-        runtime.feed({ type: 'publish', topic, facts: replacements(present.map(({ key }) => key), facts) })
+        runtime.feed({
+          type: 'publish',
+          topic,
+          facts: replacements(
+            present.map(({ key }) => key),
+            facts
+          )
+        })
       }
     }
     this.#hasFootprint = hasRecords(dataDirectory) || hasPrograms(dataDirectory)
@@ -129,22 +147,24 @@ export class RoleLoader {
   }
 
   /** Run roles as the log requires, as soon as this node has the tags of its join token. */
-  start (): void {
+  start(): void {
     const { log } = this.#node
     this.#announceInstances()
-    void applyJoinTags(this.#node, this.#stopping.signal).catch((error: unknown) => {
-      log.warn({ error: String(error) }, 'the tags of the join token cannot be read')
-    }).then(() => {
-      this.#subscribe(() => this.#reconcile())
-      this.#reconcile()
-    })
+    void applyJoinTags(this.#node, this.#stopping.signal)
+      .catch((error: unknown) => {
+        log.warn({ error: String(error) }, 'the tags of the join token cannot be read')
+      })
+      .then(() => {
+        this.#subscribe(() => this.#reconcile())
+        this.#reconcile()
+      })
   }
 
   /**
    * Send a role's request to the kernel. Applied events do not trigger `reconcile`, but a read index may point at an
    * event. So this reconciles when that index is applied, or the role would wait in vain.
    */
-  async #request (runtime: RoleLoaderOptions['runtime'], request: Request, deadlineMs: number): Promise<Answer> {
+  async #request(runtime: RoleLoaderOptions['runtime'], request: Request, deadlineMs: number): Promise<Answer> {
     const answer = await runtime.request(request, deadlineMs)
     if (answer.type === 'read-index')
       void runtime.appliedIndex.waitFor(answer.index, deadlineMs).then(() => this.#reconcile())
@@ -155,7 +175,7 @@ export class RoleLoader {
    * Publish the saved instances before any peer hears from this agent, and so before the log can call it reachable.
    * If the applied state lacks the topic, this waits for the entry that adds it.
    */
-  #announceInstances (): void {
+  #announceInstances(): void {
     const own = this.#ownFacts(SERVICES_TOPIC)
     if (this.#hasAnnounced || own === null) return
     this.#hasAnnounced = true
@@ -163,72 +183,108 @@ export class RoleLoader {
     if (own.facts.length === 0) publish(SERVICES_TOPIC, new SavedInstances(dataDirectory, bootId()).readMerged())
   }
 
-  #reconcile (): void {
+  #reconcile(): void {
     this.#announceInstances()
     if (this.#loaded !== null) this.#loaded.reconcile()
     else if (!this.#stopping.signal.aborted && this.#isNeeded()) void this.#load()
   }
 
   /** Tasks that started before their role was disabled must still be reported, and such roles must clean up. */
-  #isNeeded (): boolean {
+  #isNeeded(): boolean {
     const { roles, pending } = this.#node.control()
     return roles.size > 0 || pending.size > 0 || this.#hasFootprint
   }
 
   /** Status of a role on this node; null when it does not run here. */
-  status (name: string, withErrors = false): LocalRoleStatus | null {
+  status(name: string, withErrors = false): LocalRoleStatus | null {
     return this.#loaded?.localStatus(name, withErrors) ?? null
   }
 
   /** Null while this node has no roles. */
-  get reports (): RoleReports | null { return this.#loaded?.reports ?? null }
+  get reports(): RoleReports | null {
+    return this.#loaded?.reports ?? null
+  }
 
   /** Why a role that this node lost could not clean up; empty if nothing has failed. */
-  cleanupProblem (name: string): string { return this.#loaded?.cleanupProblem(name) ?? '' }
+  cleanupProblem(name: string): string {
+    return this.#loaded?.cleanupProblem(name) ?? ''
+  }
 
   /** The code that answers a call is loaded with the first one. */
-  handlers (kernel: Kernel): Handlers<CallsNamed<'role-'> | 'node-progress'> {
+  handlers(kernel: Kernel): Handlers<CallsNamed<'role-'> | 'node-progress'> {
     const roles = async (): Promise<RoleReach['handlers']> => (await this.reach()).handlers
     const code = async (): Promise<RoleCode['handlers']> => (await this.#load()).code.handlers
-    const ask: Handlers['role-ask'] = async function * (...call) { yield * (await roles())['role-ask'](...call) }
+    const ask: Handlers['role-ask'] = async function* (...call) {
+      yield* (await roles())['role-ask'](...call)
+    }
     return {
-      'role-ask': ask, 'role-ask-with-terms': ask, 'role-ask-with-scope': ask,
+      'role-ask': ask,
+      'role-ask-with-terms': ask,
+      'role-ask-with-scope': ask,
       'node-progress': sharedQuestion(() => progressOf(kernel, async () => (await this.#loading)?.progress() ?? [])),
       'role-commands': async (...call) => await (await roles())['role-commands'](...call),
       'role-facts': async (...call) => await (await roles())['role-facts'](...call),
       'role-messages': async (...call) => await (await roles())['role-messages'](...call),
       'role-restart': async (...call) => await (await roles())['role-restart'](...call),
       'role-status': async (...call) => await (await roles())['role-status'](...call),
-      async * 'role-code-read' (...call) { yield * (await code())['role-code-read'](...call) },
-      async * 'role-code-keep' (...call) { yield * (await code())['role-code-keep'](...call) }
+      async *'role-code-read'(...call) {
+        yield* (await code())['role-code-read'](...call)
+      },
+      async *'role-code-keep'(...call) {
+        yield* (await code())['role-code-keep'](...call)
+      }
     }
   }
 
   /** Waits until all nodes and their roles have followed a change. */
-  convergence (): Promise<Convergence> {
-    const { self: { id: self }, control, problems, calls } = this.#node
-    this.#convergence ??= import('./convergence/convergence.ts').then(({ Convergence }) =>
-      new Convergence({
-        self, control, problems, ask: async (node, signal) => await calls.ask(node, 'node-progress', null, signal)
-      }))
+  convergence(): Promise<Convergence> {
+    const {
+      self: { id: self },
+      control,
+      problems,
+      calls
+    } = this.#node
+    this.#convergence ??= import('./convergence/convergence.ts').then(
+      ({ Convergence }) =>
+        new Convergence({
+          self,
+          control,
+          problems,
+          ask: async (node, signal) => await calls.ask(node, 'node-progress', null, signal)
+        })
+    )
     return this.#convergence
   }
 
   /** Reaches roles here and on other nodes. */
-  reach (): Promise<RoleReach> {
-    const { self: { id: self }, control, audit, calls } = this.#node
-    this.#reach ??= import('./reach/role-reach.ts').then(({ RoleReach }) =>
-      new RoleReach({
-        self, control, audit, calls, roles: async () => await this.#load(), ownFacts: this.#ownFacts,
-        hasLostQuorum: this.#hasLostQuorum, messages: this.#messages
-      }))
+  reach(): Promise<RoleReach> {
+    const {
+      self: { id: self },
+      control,
+      audit,
+      calls
+    } = this.#node
+    this.#reach ??= import('./reach/role-reach.ts').then(
+      ({ RoleReach }) =>
+        new RoleReach({
+          self,
+          control,
+          audit,
+          calls,
+          roles: async () => await this.#load(),
+          ownFacts: this.#ownFacts,
+          hasLostQuorum: this.#hasLostQuorum,
+          messages: this.#messages
+        })
+    )
     return this.#reach
   }
 
   /** Ask the roles that watch its kind about a resource. @throws {HivemindError} as `Roles.checkResource` */
-  async checkResource (resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']> {
-    const isChecked = terms.guard !== undefined || [...this.#node.control().roles.values()]
-      .some(({ watches }) => watches.resources.includes(resource.kind))
+  async checkResource(resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']> {
+    const isChecked =
+      terms.guard !== undefined ||
+      [...this.#node.control().roles.values()].some(({ watches }) => watches.resources.includes(resource.kind))
     return isChecked ? await (await this.#load()).checkResource(resource, terms) : resource.definition
   }
 
@@ -238,23 +294,25 @@ export class RoleLoader {
     share: async (...args) => await (await this.#load()).code.share(...args)
   }
 
-  async describe (...args: Parameters<RoleInspection['describe']>): Promise<RoleDescription> {
+  async describe(...args: Parameters<RoleInspection['describe']>): Promise<RoleDescription> {
     return await (await this.#load()).inspection.describe(...args)
   }
 
-  async examine (...args: Parameters<RoleInspection['examine']>): ReturnType<RoleInspection['examine']> {
+  async examine(...args: Parameters<RoleInspection['examine']>): ReturnType<RoleInspection['examine']> {
     return await (await this.#load()).inspection.examine(...args)
   }
 
   /** Their last checkpoints must be proposed before the kernel stops taking writes. */
-  async stopConsumers (): Promise<void> { await this.#loaded?.stopConsumers() }
+  async stopConsumers(): Promise<void> {
+    await this.#loaded?.stopConsumers()
+  }
 
-  async stop (reason: 'stopping' | 'removed'): Promise<void> {
+  async stop(reason: 'stopping' | 'removed'): Promise<void> {
     this.#stopping.abort()
     await (await this.#loading)?.stop(reason)
   }
 
-  #load (): Promise<Roles> {
+  #load(): Promise<Roles> {
     this.#loading ??= import('./roles.ts').then(({ Roles }) => {
       this.#loaded = new Roles(this.#node)
       return this.#loaded

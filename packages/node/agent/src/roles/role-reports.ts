@@ -6,7 +6,12 @@ import { HivemindError } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
 import type { Control, Role, RoleSpec } from '@hivemind/control'
 import {
-  LIST_METRICS, LIST_PROBLEMS, oneLine, parseMetrics, parseProblems, type RoleMetrics
+  LIST_METRICS,
+  LIST_PROBLEMS,
+  oneLine,
+  parseMetrics,
+  parseProblems,
+  type RoleMetrics
 } from '@hivemind/role/protocol'
 import type { Finding } from '../monitoring/finding.ts'
 import { validEntries } from '../monitoring/problem-decoding.ts'
@@ -22,8 +27,8 @@ export interface ReportingRole {
   readonly manifest: RoleSpec | null
   readonly writeLoop: string
   readonly keepsExiting: boolean
-  localStatus (withErrors?: boolean): LocalRoleStatus
-  ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown>
+  localStatus(withErrors?: boolean): LocalRoleStatus
+  ask(ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown>
 }
 
 interface ReportOptions extends ConsumedLog {
@@ -52,9 +57,12 @@ export class RoleReports {
   readonly #consumerWatches = new WeakMap<ReportingRole, ConsumerWatch>()
 
   /** @param roles - those that this node holds, by name */
-  constructor (
-    node: string, roles: ReadonlyMap<string, ReportingRole>, control: () => Readonly<Control>,
-    crashLoopOf: (role: string) => CrashLoop | null, options: ReportOptions
+  constructor(
+    node: string,
+    roles: ReadonlyMap<string, ReportingRole>,
+    control: () => Readonly<Control>,
+    crashLoopOf: (role: string) => CrashLoop | null,
+    options: ReportOptions
   ) {
     this.#node = node
     this.#roles = roles
@@ -63,11 +71,11 @@ export class RoleReports {
     this.#options = options
   }
 
-  async findings (): Promise<readonly Finding[]> {
+  async findings(): Promise<readonly Finding[]> {
     return (await Promise.all([...this.#roles].map(async ([name, role]) => await this.#findingsOf(name, role)))).flat()
   }
 
-  async #findingsOf (name: string, role: ReportingRole): Promise<readonly Finding[]> {
+  async #findingsOf(name: string, role: ReportingRole): Promise<readonly Finding[]> {
     const failure = await this.#refresh(name, role)
     const reported = this.#reported.get(role) ?? []
     // A role that reports its own outage knows better what the exits of its program mean.
@@ -82,25 +90,32 @@ export class RoleReports {
     return [...seen, ...consumers, ...loop, ...upgrade, ...reported]
   }
 
-  #consumerWatchOf (name: string, role: ReportingRole): ConsumerWatch {
+  #consumerWatchOf(name: string, role: ReportingRole): ConsumerWatch {
     const watch = this.#consumerWatches.get(role) ?? new ConsumerWatch(name, this.#node, this.#options)
     this.#consumerWatches.set(role, watch)
     return watch
   }
 
   /** @returns why the role did not tell its problems */
-  async #refresh (name: string, role: ReportingRole): Promise<readonly Finding[]> {
+  async #refresh(name: string, role: ReportingRole): Promise<readonly Finding[]> {
     const source = this.#control().roles.get(name)?.source
     const isOfTeam = source === undefined || shippedRoleOf(name, source) === undefined
-    const unknown = (why: string, isSilent = false): Finding => finding('problems-unknown', `role/${name}`,
-      { role: name, node: this.#node, why: excerpt(why), isMistake: isOfTeam && !isSilent },
-      { afterMs: isSilent ? SILENT_MS : undefined })
+    const unknown = (why: string, isSilent = false): Finding =>
+      finding(
+        'problems-unknown',
+        `role/${name}`,
+        { role: name, node: this.#node, why: excerpt(why), isMistake: isOfTeam && !isSilent },
+        { afterMs: isSilent ? SILENT_MS : undefined }
+      )
     try {
       const answer = await role.ask(LIST_PROBLEMS, null, true, ANSWER_MS)
       this.#thrown.delete(role)
       if (answer === null) return []
       const { valid, invalid } = validEntries(answer, parseProblems)
-      this.#reported.set(role, valid.map(problem => ({ ...problem, role: name })))
+      this.#reported.set(
+        role,
+        valid.map(problem => ({ ...problem, role: name }))
+      )
       return invalid.slice(0, 1).map(entry => unknown(String(Object(entry).unknown ?? 'one of them cannot be read')))
     } catch (error) {
       const code = error instanceof HivemindError ? error.code : ''
@@ -114,14 +129,26 @@ export class RoleReports {
   }
 
   /** By role; null for one that does not work, does not answer in time, or fails. */
-  async metrics (): Promise<ReadonlyMap<string, RoleMetrics | null>> {
-    return new Map(await Promise.all([...this.#roles].map(async ([name, role]) =>
-      [name, await role.ask(LIST_METRICS, null, true, ANSWER_MS).then(parseMetrics).catch(() => null)] as const)))
+  async metrics(): Promise<ReadonlyMap<string, RoleMetrics | null>> {
+    return new Map(
+      await Promise.all(
+        [...this.#roles].map(
+          async ([name, role]) =>
+            [
+              name,
+              await role
+                .ask(LIST_METRICS, null, true, ANSWER_MS)
+                .then(parseMetrics)
+                .catch(() => null)
+            ] as const
+        )
+      )
+    )
   }
 }
 
 /** A role that reports its own outage names the cause, so what the agent sees of it from outside is shown below. */
-export function belowOutage (role: string, seen: readonly Finding[], reported: readonly Finding[]): readonly Finding[] {
+export function belowOutage(role: string, seen: readonly Finding[], reported: readonly Finding[]): readonly Finding[] {
   const own = `role/${role}`
   const isDown = reported.some(({ object, impact }) => object === own && impact === 'outage')
   return isDown ? seen.map(one => ({ ...one, dependsOn: [own] })) : seen
@@ -131,13 +158,21 @@ export function belowOutage (role: string, seen: readonly Finding[], reported: r
 const excerpt = (text: string): string => oneLine(text, EXCERPT_MAX)
 
 /** The faults that the agent sees in a role: it cannot start, keeps exiting, stalls, fails, or does not get ready. */
-export function roleFindings (
-  role: string, node: string, status: LocalRoleStatus, keepsExiting = false, update: RecentUpdate | null = null
+export function roleFindings(
+  role: string,
+  node: string,
+  status: LocalRoleStatus,
+  keepsExiting = false,
+  update: RecentUpdate | null = null
 ): readonly Finding[] {
   const { state, problem, crashes, lastEnd, report, missingPackages = [] } = status
   const found = (fault: RoleFault['fault'], why: string, afterMs?: number): Finding =>
-    finding(fault === 'late' ? 'role-not-ready' : 'role-failing', `role/${role}`,
-      { role, node, fault, why: excerpt(why), missingPackages, update }, { afterMs })
+    finding(
+      fault === 'late' ? 'role-not-ready' : 'role-failing',
+      `role/${role}`,
+      { role, node, fault, why: excerpt(why), missingPackages, update },
+      { afterMs }
+    )
   if (state === 'refused') return [found('refused', problem)]
   if (crashes > 0 && (state === 'waiting' || state === 'starting' || (keepsExiting && state === 'ready')))
     return [found('exits', lastEnd)]
@@ -150,7 +185,7 @@ export function roleFindings (
 const RECENT_MS = 24 * 3_600_000
 
 /** An update ends when the new code is ready, so it misses a fault that shows later. */
-export function recentUpdate (role: Role | undefined, nowMs: number): RecentUpdate | null {
+export function recentUpdate(role: Role | undefined, nowMs: number): RecentUpdate | null {
   if (role?.previous === undefined || role.update !== undefined || nowMs - role.changedAt > RECENT_MS) return null
   return { from: role.previous.version, to: role.version }
 }
@@ -165,13 +200,15 @@ export const loopFindings = (role: string, node: string, loop: string): readonly
  *
  * @param loaded - the manifest of its code; null while that is unknown
  */
-export function upgradeFindings (
-  { roles, members }: Pick<Control, 'roles' | 'members'>, name: string, loaded: RoleSpec | null
+export function upgradeFindings(
+  { roles, members }: Pick<Control, 'roles' | 'members'>,
+  name: string,
+  loaded: RoleSpec | null
 ): readonly Finding[] {
   const role = roles.get(name)
   if (role === undefined || role.update !== undefined || loaded === null) return []
-  const isOld = shippedRoleOf(name, role.source) !== undefined &&
-    changedParts(loaded, role).some(part => part !== 'config')
+  const isOld =
+    shippedRoleOf(name, role.source) !== undefined && changedParts(loaded, role).some(part => part !== 'config')
   if (!isOld || [...members.values()].some(({ version }) => version !== VERSION)) return []
   return [finding('upgrade-unfinished', `role/${name}`, { roles: [name], version: VERSION })]
 }

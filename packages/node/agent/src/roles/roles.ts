@@ -8,7 +8,12 @@ import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { type Control, consumerAt, fenceOf, needsLease, type Role, runsOn } from '@hivemind/control'
 import {
-  bootMs, CHECK_REQUEST, type HeldRoleProgress, type ReleaseReason, type ResourceRow, roleErrorOf
+  bootMs,
+  CHECK_REQUEST,
+  type HeldRoleProgress,
+  type ReleaseReason,
+  type ResourceRow,
+  roleErrorOf
 } from '@hivemind/role/protocol'
 import { HostNames } from '../addresses/host-names.ts'
 import { RoleCode } from './code/role-code.ts'
@@ -73,23 +78,34 @@ export class Roles {
   #stopped = false
   #isNodeRemoved = false
 
-  constructor (node: RolesOptions) {
+  constructor(node: RolesOptions) {
     this.#node = node
     const { self, control, degraded, request, log, dataDirectory } = node
     this.code = new RoleCode(node)
     this.#sources = new RoleSources(dataDirectory, this.#main, this.code)
     this.inspection = new RoleInspection({
-      ...node, main: this.#main, sources: this.#sources, presentSettings: () => this.#presentSettings()
+      ...node,
+      main: this.#main,
+      sources: this.#sources,
+      presentSettings: () => this.#presentSettings()
     })
     const withhold = withholding(node)
     this.#tasks = new TaskRunner({
-      self, control, degraded, request, log, withhold, directory: this.#directory('.outcomes'),
-      actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(node, control(), task)
+      self,
+      control,
+      degraded,
+      request,
+      log,
+      withhold,
+      directory: this.#directory('.outcomes'),
+      actionRunner: role => this.#supervisors.get(role),
+      originOf: task => originOfTask(node, control(), task)
     })
     this.#secrets = new RoleSecrets(node)
     this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role), {
-      retainEntries: node.retainEntries, warn: (role, message) => log.warn({ role }, message),
-      movedIndex (name, consumer) {
+      retainEntries: node.retainEntries,
+      warn: (role, message) => log.warn({ role }, message),
+      movedIndex(name, consumer) {
         const role = control().roles.get(name)
         return role && consumerAt(control(), role, consumer, self.id)?.movedIndex
       }
@@ -103,33 +119,52 @@ export class Roles {
     })
     this.#failed = new FailedRoles(node)
     this.#leases = new RoleLeases({
-      self: self.id, control, endedGrants: node.endedGrants, catchUp: node.catchUp, silentMs: node.silentMs,
-      now: bootMs, startedMs: bootMs() - process.uptime() * 1_000, lastFence: role => this.#held.fenceOf(role),
+      self: self.id,
+      control,
+      endedGrants: node.endedGrants,
+      catchUp: node.catchUp,
+      silentMs: node.silentMs,
+      now: bootMs,
+      startedMs: bootMs() - process.uptime() * 1_000,
+      lastFence: role => this.#held.fenceOf(role),
       releasedFence: (member, role) => releasedFence(node.hostFacts(member), role),
-      isAsleep: role => this.#supervisors.get(role)?.isAsleep === true, changed: () => this.reconcile()
+      isAsleep: role => this.#supervisors.get(role)?.isAsleep === true,
+      changed: () => this.reconcile()
     })
     const reads = readRequests(node)
-    this.#hostNames =
-      new HostNames({ self: self.id, members: () => control().members.values(), onChanged: () => this.reconcile() })
+    this.#hostNames = new HostNames({
+      self: self.id,
+      members: () => control().members.values(),
+      onChanged: () => this.reconcile()
+    })
     this.#standby = new StandbyProcesses({
-      control, topics: node.topics, behindNat: node.behindNat, resolved: this.#hostNames.resolved,
+      control,
+      topics: node.topics,
+      behindNat: node.behindNat,
+      resolved: this.#hostNames.resolved,
       requests: new RoleRequests(reads),
       start: async (role, events) => await this.inspection.start(role, events)
     })
     this.#checks = new ResourceChecks(control, this.#supervisors, this.#standby)
     this.#footprint = new RoleFootprint(node, role => this.#supervisorOptions(role))
     this.#requests = new RoleRequests({
-      ...reads, ...this.#secrets.handlers, ...broadcastRequests(node.broadcasts), ...this.#footprint.handlers,
-      ...membershipRequests({ ...node, localStatus: role => this.localStatus(role) }), ...silenceRequests(node),
-      ...backupRequests(node), ...markRequests(node),
-      ...needsRequests(control, async role => await this.inspection.needsOf(role)), [CHECK_REQUEST]: checkWrites(node)
+      ...reads,
+      ...this.#secrets.handlers,
+      ...broadcastRequests(node.broadcasts),
+      ...this.#footprint.handlers,
+      ...membershipRequests({ ...node, localStatus: role => this.localStatus(role) }),
+      ...silenceRequests(node),
+      ...backupRequests(node),
+      ...markRequests(node),
+      ...needsRequests(control, async role => await this.inspection.needsOf(role)),
+      [CHECK_REQUEST]: checkWrites(node)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()
   }
 
   /** Start, update and stop supervisors as the applied state requires. */
-  reconcile (): void {
+  reconcile(): void {
     if (this.#stopped) return
     const { self } = this.#node
     const [control, degraded, behindNat] = [this.#node.control(), this.#node.degraded(), this.#node.behindNat()]
@@ -157,21 +192,25 @@ export class Roles {
       if (fenceOf(control, name, self.id) === null && !this.#stopping.has(name))
         this.#beginRemoval(name, lossReason(control, name, self.id))
     }
-    this.#held.publishEnded((role, fence) => this.#supervisors.has(role) || this.#stopping.has(role) ||
-      fenceOf(control, role, this.#node.self.id) === fence)
-    this.#failed.update(performance.now(), role =>
-      this.#supervisors.get(role)?.failure || (this.#footprint.crashLoopOf(role)?.problem ?? ''))
+    this.#held.publishEnded(
+      (role, fence) =>
+        this.#supervisors.has(role) || this.#stopping.has(role) || fenceOf(control, role, this.#node.self.id) === fence
+    )
+    this.#failed.update(
+      performance.now(),
+      role => this.#supervisors.get(role)?.failure || (this.#footprint.crashLoopOf(role)?.problem ?? '')
+    )
     this.#tasks.reconcile()
     this.#rollingUpdate.reconcile(control.roles.values(), role => this.#supervisors.get(role))
   }
 
-  #beginRemoval (name: string, reason: ReleaseReason): void {
+  #beginRemoval(name: string, reason: ReleaseReason): void {
     const removal = this.#remove(name, reason).finally(() => this.#removals.delete(removal))
     this.#removals.add(removal)
   }
 
   /** The node does not hold a role any more. */
-  async #remove (name: string, reason: ReleaseReason): Promise<void> {
+  async #remove(name: string, reason: ReleaseReason): Promise<void> {
     const supervisor = this.#supervisors.get(name)
     if (!this.#node.control().roles.has(name)) supervisor?.forget()
     this.#secrets.forget(name)
@@ -183,35 +222,40 @@ export class Roles {
     this.#stopping.delete(name)
   }
 
-  localStatus (name: string, withErrors = false): LocalRoleStatus | null {
+  localStatus(name: string, withErrors = false): LocalRoleStatus | null {
     const status = this.#supervisors.get(name)?.localStatus(withErrors)
     if (status === undefined) return null
     return { ...withCrashLoop(status, this.#footprint.crashLoopOf(name)), missingSecrets: this.#secrets.missing(name) }
   }
 
-  async progress (): Promise<readonly HeldRoleProgress[]> {
+  async progress(): Promise<readonly HeldRoleProgress[]> {
     this.reconcile() // Send earlier writes to the roles first.
-    const ending = [...this.#stopping].map(([role, sinceMs]): HeldRoleProgress =>
-      ({ role, changedAgoMs: performance.now() - sinceMs, views: 'working' }))
-    return [...ending, ...await Promise.all([...this.#supervisors.values()].map(async one => await one.progress()))]
+    const ending = [...this.#stopping].map(
+      ([role, sinceMs]): HeldRoleProgress => ({ role, changedAgoMs: performance.now() - sinceMs, views: 'working' })
+    )
+    return [...ending, ...(await Promise.all([...this.#supervisors.values()].map(async one => await one.progress())))]
   }
 
-  programOutput (name: string): readonly ProgramOutput[] { return this.#footprint.programOutput(name) }
+  programOutput(name: string): readonly ProgramOutput[] {
+    return this.#footprint.programOutput(name)
+  }
 
-  cleanupProblem (name: string): string { return this.#footprint.problemOf(name) }
+  cleanupProblem(name: string): string {
+    return this.#footprint.problemOf(name)
+  }
 
   /** Send a request to a role that works here. @throws {HivemindError} as `RoleSupervisor.ask` */
-  async ask (name: string, ...given: Parameters<RoleSupervisor['ask']>): Promise<unknown> {
+  async ask(name: string, ...given: Parameters<RoleSupervisor['ask']>): Promise<unknown> {
     return await this.#supervisorOf(name).ask(...given)
   }
 
   /** Replace the process of a role. @throws {HivemindError} HIVE_ROLE_ELSEWHERE */
-  restart (name: string): void {
+  restart(name: string): void {
     this.#supervisorOf(name).restart()
     this.#footprint.forgetExits(name)
   }
 
-  #supervisorOf (name: string): RoleSupervisor {
+  #supervisorOf(name: string): RoleSupervisor {
     const supervisor = this.#supervisors.get(name)
     if (supervisor !== undefined) return supervisor
     const { self } = this.#node
@@ -219,14 +263,14 @@ export class Roles {
   }
 
   /** Send a query to a role's code on this node, which need not hold it. @throws {HivemindError} as `ask` */
-  async askStandby (name: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
+  async askStandby(name: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
     const role = this.#node.control().roles.get(name)
     if (role === undefined) throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `no role "${name}" is enabled`))
     return await this.#standby.of(role, true).ask(ask, input, true, deadlineMs)
   }
 
   /** Ask the roles whether they can use a resource. @throws {HivemindError} HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED */
-  async checkResource (resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']> {
+  async checkResource(resource: ResourceRow, terms: CheckTerms): Promise<ResourceRow['definition']> {
     this.reconcile() // Send earlier writes to the roles first.
     const verdict = await this.#checks.check(resource, terms)
     if (typeof verdict !== 'string') return verdict
@@ -234,12 +278,12 @@ export class Roles {
     throw new HivemindError(roleErrorOf('HIVE_ROLE_DECLINED', message))
   }
 
-  async stopConsumers (): Promise<void> {
+  async stopConsumers(): Promise<void> {
     await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stopConsumers()))
   }
 
   /** @param reason - `removed` if the node is out of the cluster for good, so that every role must clean up */
-  async stop (reason: 'stopping' | 'removed' = 'stopping'): Promise<void> {
+  async stop(reason: 'stopping' | 'removed' = 'stopping'): Promise<void> {
     if (this.#stopped) return
     this.#stopped = true
     clearInterval(this.#timer)
@@ -253,7 +297,7 @@ export class Roles {
   }
 
   /** A node that was away learns of its removal from a refusal, while its state still grants it the roles. */
-  async #removeAll (): Promise<void> {
+  async #removeAll(): Promise<void> {
     this.#isNodeRemoved = true
     for (const name of new Set([...this.#supervisors.keys(), ...this.#footprint.allRoles]))
       if (!this.#stopping.has(name)) this.#beginRemoval(name, 'removed')
@@ -264,16 +308,20 @@ export class Roles {
    * The settings in use, by role. Programs outlive a role's process, and use its last good settings until it is ready
    * again.
    */
-  #presentSettings (): Record<string, Record<string, unknown>> {
-    return Object.fromEntries([...this.#supervisors].flatMap(([name, { presentSettings, settings }]) => {
-      const present = presentSettings ?? settings.good
-      return present === null ? [] : [[name, { ...present }]]
-    }))
+  #presentSettings(): Record<string, Record<string, unknown>> {
+    return Object.fromEntries(
+      [...this.#supervisors].flatMap(([name, { presentSettings, settings }]) => {
+        const present = presentSettings ?? settings.good
+        return present === null ? [] : [[name, { ...present }]]
+      })
+    )
   }
 
-  #directory (role: string): string { return roleDirectory(this.#node, role) }
+  #directory(role: string): string {
+    return roleDirectory(this.#node, role)
+  }
 
-  #supervisorOptions (role: string) {
+  #supervisorOptions(role: string) {
     const {
       self,
       log,
@@ -288,12 +336,23 @@ export class Roles {
       events
     } = this.#node
     return {
-      self, log, audit, request, topics, broadcasts, now, quietMs, development, control, events,
+      self,
+      log,
+      audit,
+      request,
+      topics,
+      broadcasts,
+      now,
+      quietMs,
+      development,
+      control,
+      events,
       answer: this.#requests.answer,
       isNodeRemoved: () => this.#isNodeRemoved || this.#node.control().tombstones.has(self.id),
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),
-      main: this.#main, directory: this.#directory(role),
+      main: this.#main,
+      directory: this.#directory(role),
       settingsFile: join(this.#directory('.settings'), role),
       limitsFile: join(this.#directory('.limits'), role),
       locate: this.#sources.locate,
@@ -304,11 +363,7 @@ export class Roles {
 }
 
 /** Why a node does not hold a role any more. */
-export function lossReason (
-  control: Pick<Control, 'roles' | 'members'>,
-  name: string,
-  self: NodeId
-): ReleaseReason {
+export function lossReason(control: Pick<Control, 'roles' | 'members'>, name: string, self: NodeId): ReleaseReason {
   const role = control.roles.get(name)
   const isEnabled = role !== undefined && control.members.has(self) && runsOn(control, role, self)
   return isEnabled ? 'moved' : 'removed'

@@ -10,7 +10,13 @@
 import { LIMITS, type NodeId } from '@hivemind/base'
 import { type Control, type EntryBodies, holdersOf, type Role, roleAt } from '@hivemind/control'
 import {
-  ADMISSION, type Admission, type AdmissionInput, FOR_UPDATE, LIST_PROBLEMS, oneLine, parseProblems
+  ADMISSION,
+  type Admission,
+  type AdmissionInput,
+  FOR_UPDATE,
+  LIST_PROBLEMS,
+  oneLine,
+  parseProblems
 } from '@hivemind/role/protocol'
 import { draftOf } from '../calls/drafts.ts'
 import { lacksAdmission } from '../compat.ts'
@@ -26,7 +32,9 @@ import { type AskProblems, RegressionCheck } from './supervision/regression-chec
 type RollingUpdateOptions = AdmissionOptions & Pick<NodeServices, 'self' | 'request'> & { readonly withhold: Withhold }
 
 /** The local process of a role, and the revision that it runs. */
-export interface SupervisedRole extends Pick<ReportingRole, 'localStatus' | 'ask'> { readonly revision: number }
+export interface SupervisedRole extends Pick<ReportingRole, 'localStatus' | 'ask'> {
+  readonly revision: number
+}
 
 /** This node's turn in the update of a role to a revision. */
 interface Turn {
@@ -56,13 +64,13 @@ export class RollingUpdate {
   readonly #reporting = new Set<string>()
 
   /** @param reconcilesEveryMs - how often `reconcile` is called at least */
-  constructor (options: RollingUpdateOptions, reconcilesEveryMs: number) {
+  constructor(options: RollingUpdateOptions, reconcilesEveryMs: number) {
     this.#options = options
     this.#time = new RunningTime(reconcilesEveryMs)
   }
 
   /** The version that this node should run now. On its turn, the old one stays until it has told its problems. */
-  versionToRun (role: Role, supervised: SupervisedRole | undefined): Role {
+  versionToRun(role: Role, supervised: SupervisedRole | undefined): Role {
     const { id, update } = role
     const next = roleAt(role, this.#options.self.id)
     if (update?.turn !== this.#options.self.id) return next
@@ -76,14 +84,14 @@ export class RollingUpdate {
     return turn.regression?.needsOldVersion === true ? role : next
   }
 
-  #turnOf (role: string, revision: number): Turn {
+  #turnOf(role: string, revision: number): Turn {
     const turn = this.#turns.get(keyOf(role, revision)) ?? { role, revision, beganMs: this.#time.ms }
     this.#turns.set(keyOf(role, revision), turn)
     return turn
   }
 
   /** Report what is known by now. A report that found no leader is repeated by a later call. */
-  reconcile (roles: Iterable<Role>, supervised: (role: string) => SupervisedRole | undefined): void {
+  reconcile(roles: Iterable<Role>, supervised: (role: string) => SupervisedRole | undefined): void {
     const turns = new Set<string>()
     for (const { id, update } of roles) {
       if (update?.turn !== this.#options.self.id) continue
@@ -97,7 +105,7 @@ export class RollingUpdate {
   }
 
   /** Why the new version does not work; empty when it does, null while that is unknown. */
-  #problemOf (turn: Turn, role: SupervisedRole | undefined): string | null {
+  #problemOf(turn: Turn, role: SupervisedRole | undefined): string | null {
     const now = this.#time.ms
     const status = role?.revision === turn.revision ? role.localStatus(true) : null
     if (status?.state === 'ready' && status.problem === '') {
@@ -117,7 +125,7 @@ export class RollingUpdate {
     return now - turn.beganMs < READY_MS_MAX ? null : `it was not ready after ${READY_MS_MAX / 1_000} s: ${reason}`
   }
 
-  async #report (key: string, { role, revision, trial }: Turn, found: string): Promise<void> {
+  async #report(key: string, { role, revision, trial }: Turn, found: string): Promise<void> {
     this.#reporting.add(key)
     const { self, request, withhold } = this.#options
     // The verdict of a balancer has no words of the role.
@@ -136,8 +144,13 @@ const keyOf = (role: string, revision: number): string => `${role}@${revision}`
 const isStarting = ({ state, problem, crashes }: LocalRoleStatus): boolean =>
   state !== 'ready' && problem === '' && crashes === 0
 
-const problemsOf = (role: SupervisedRole): AskProblems => async () =>
-  await role.ask(LIST_PROBLEMS, FOR_UPDATE, true, PROBLEMS_MS).then(parseProblems).catch(() => null)
+const problemsOf =
+  (role: SupervisedRole): AskProblems =>
+  async () =>
+    await role
+      .ask(LIST_PROBLEMS, FOR_UPDATE, true, PROBLEMS_MS)
+      .then(parseProblems)
+      .catch(() => null)
 
 /** Cut at a whole character. */
 const truncate = (text: string): string =>
@@ -152,29 +165,35 @@ export interface AdmissionOptions {
 }
 
 /** The answer of one node of a balancer; `silent` if it gave none. */
-export type Reply = Admission | { readonly state: 'silent', readonly reason: string }
+export type Reply = Admission | { readonly state: 'silent'; readonly reason: string }
 
 /** Longer than a test may take. */
 const ANSWER_MS = 15_000
 
 /** Ask each balancer once about each instance. Never rejects. @returns the worst answer */
-export async function askAdmission (options: AdmissionOptions, role: string, waitedMs: number): Promise<Admission> {
+export async function askAdmission(options: AdmissionOptions, role: string, waitedMs: number): Promise<Admission> {
   const control = options.control()
   const balancers = [...control.roles.values()].filter(({ performs }) => performs.includes(ADMISSION.capability))
-  return worstOf(await Promise.all(options.offered(role).flatMap(instance => balancers.map(async balancer => {
-    const input = { ...instance, node: options.self.name, waitedMs }
-    const replies = await Promise.all(holdersOf(control, balancer).map(async node => {
-      const { state, reason } = await askNode(options, balancer.id, node, input)
-      const who = `${balancer.id} on ${control.members.get(node)?.name ?? node}`
-      return { state, reason: oneLine(`service ${instance.service}: ${reason} (${who})`) }
-    }))
-    return verdictOf(replies)
-  }))))
+  return worstOf(
+    await Promise.all(
+      options.offered(role).flatMap(instance =>
+        balancers.map(async balancer => {
+          const input = { ...instance, node: options.self.name, waitedMs }
+          const replies = await Promise.all(
+            holdersOf(control, balancer).map(async node => {
+              const { state, reason } = await askNode(options, balancer.id, node, input)
+              const who = `${balancer.id} on ${control.members.get(node)?.name ?? node}`
+              return { state, reason: oneLine(`service ${instance.service}: ${reason} (${who})`) }
+            })
+          )
+          return verdictOf(replies)
+        })
+      )
+    )
+  )
 }
 
-async function askNode (
-  { reach }: AdmissionOptions, role: string, node: NodeId, input: AdmissionInput
-): Promise<Reply> {
+async function askNode({ reach }: AdmissionOptions, role: string, node: NodeId, input: AdmissionInput): Promise<Reply> {
   const request: RoleAsk = { role, ask: ADMISSION.ask, input, readsOnly: true, deadlineMs: ANSWER_MS }
   try {
     const parts = (await reach()).askNode(node, 'role-ask', request, ANSWER_MS, AbortSignal.timeout(ANSWER_MS))
@@ -187,17 +206,21 @@ async function askNode (
 }
 
 const worstOf = (answers: readonly Admission[]): Admission =>
-  answers.find(({ state }) => state === 'failed') ?? answers.find(({ state }) => state === 'waiting') ??
-    { state: 'admitted', reason: '' }
+  answers.find(({ state }) => state === 'failed') ??
+  answers.find(({ state }) => state === 'waiting') ?? { state: 'admitted', reason: '' }
 
 /**
  * Combine the answers of a balancer's nodes. A silent node makes the update wait, unless another node says that the
  * service has no test.
  */
-export function verdictOf (replies: readonly Reply[]): Admission {
+export function verdictOf(replies: readonly Reply[]): Admission {
   const isUntested = replies.some(({ state }) => state === 'untested')
-  return worstOf(replies.map(({ state, reason }) =>
-    ({ state: state !== 'silent' ? state : isUntested ? 'untested' : 'waiting', reason })))
+  return worstOf(
+    replies.map(({ state, reason }) => ({
+      state: state !== 'silent' ? state : isUntested ? 'untested' : 'waiting',
+      reason
+    }))
+  )
 }
 
 /** An instance that gets no traffic by then has failed. */
@@ -216,16 +239,18 @@ export class AdmissionTrial {
   #failures = 0
   #last: Admission = { state: 'waiting', reason: 'no balancer has answered' }
 
-  constructor (ask: (waitedMs: number) => Promise<Admission>, nowMs: number) {
+  constructor(ask: (waitedMs: number) => Promise<Admission>, nowMs: number) {
     this.#ask = ask
     this.#beganMs = nowMs
   }
 
   /** Why the balancers have not admitted the instances, by their last answer. */
-  get reason (): string { return this.#last.reason }
+  get reason(): string {
+    return this.#last.reason
+  }
 
   /** Ask again if that is due. @returns why the update must stop; empty when it can go on, null while unknown */
-  problem (nowMs: number): string | null {
+  problem(nowMs: number): string | null {
     const { state, reason } = this.#last
     const waitedMs = nowMs - this.#beganMs
     if (state === 'admitted' || state === 'untested') return ''
@@ -235,7 +260,7 @@ export class AdmissionTrial {
     return null
   }
 
-  async #repeat (waitedMs: number, nowMs: number): Promise<void> {
+  async #repeat(waitedMs: number, nowMs: number): Promise<void> {
     this.#nextMs = Number.POSITIVE_INFINITY
     this.#last = await this.#ask(waitedMs)
     this.#failures = this.#last.state === 'failed' ? this.#failures + 1 : 0

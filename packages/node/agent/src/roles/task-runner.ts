@@ -37,8 +37,8 @@ import { FAILED_ACTION, taskSubject, type Withhold } from './process/withheld-er
 export interface ActionRunner {
   readonly canAct: boolean
   /** Wake a role that sleeps, so that it can act soon, or keep it from falling asleep. */
-  wake (): void
-  act (action: ActionRequest, cancel: AbortSignal): Promise<ActionResult>
+  wake(): void
+  act(action: ActionRequest, cancel: AbortSignal): Promise<ActionResult>
 }
 
 interface TaskRunnerOptions extends Pick<NodeServices, 'self' | 'degraded' | 'request'> {
@@ -75,7 +75,7 @@ interface Attempt {
 const keyOf = (task: string, attempt: number): string => `${task}#${attempt}`
 
 /** Whether a time has passed since the first call for this key. */
-function hasWaited (starts: Map<string, number>, key: string, waitMs: number): boolean {
+function hasWaited(starts: Map<string, number>, key: string, waitMs: number): boolean {
   const since = starts.get(key) ?? performance.now()
   starts.set(key, since)
   return performance.now() - since >= waitMs
@@ -93,13 +93,13 @@ export class TaskRunner {
   readonly #backoffSince = new Map<string, number>()
   #stopped = false
 
-  constructor (options: TaskRunnerOptions) {
+  constructor(options: TaskRunnerOptions) {
     this.#options = options
     this.#outcomes = new Outcomes(options.directory)
   }
 
   /** Start, cancel and report attempts as the applied state requires. */
-  reconcile (): void {
+  reconcile(): void {
     const control = this.#options.control()
     if (this.#stopped || (control.pending.size === 0 && this.#attempts.size === 0)) return
     this.#dropObsolete(control)
@@ -117,10 +117,12 @@ export class TaskRunner {
   }
 
   /** Start nothing more. Running attempts end with their role. */
-  stop (): void { this.#stopped = true }
+  stop(): void {
+    this.#stopped = true
+  }
 
   /** Cancel attempts that the applied state does not list any more, and forget those whose report is applied. */
-  #dropObsolete ({ ledger, tasks }: TaskTables): void {
+  #dropObsolete({ ledger, tasks }: TaskTables): void {
     const { id: self } = this.#options.self
     for (const [key, { task, phase, attempt, target, cancel }] of this.#attempts) {
       const row = ledger.get(rowKey(task, target))
@@ -139,20 +141,20 @@ export class TaskRunner {
   }
 
   /** A node that lags or is cut off applies a start late. If the role slept by then, the attempt would be lost. */
-  #keepAwake ({ tasks }: TaskTables): void {
+  #keepAwake({ tasks }: TaskTables): void {
     for (const { task, phase } of this.#attempts.values()) {
       const role = tasks.get(task)?.role
       if (phase === 'requested' && role !== undefined) this.#options.actionRunner(role)?.wake()
     }
   }
 
-  #isDue ({ ledger }: TaskTables, { task, target, attempt }: RunnableTask): boolean {
+  #isDue({ ledger }: TaskTables, { task, target, attempt }: RunnableTask): boolean {
     const tries = ledger.get(rowKey(task.id, target))?.tries ?? 0
     if (tries === 0) return true
     return hasWaited(this.#backoffSince, keyOf(task.id, attempt), backoffMs(tries, BACKOFF_MS.first, BACKOFF_MS.max))
   }
 
-  #mayStart ({ task, attempt, turn }: RunnableTask): boolean {
+  #mayStart({ task, attempt, turn }: RunnableTask): boolean {
     const key = keyOf(task.id, attempt)
     if (this.#attempts.has(key) || this.#attempts.size >= CONCURRENT_MAX) return false
     const runner = this.#options.actionRunner(task.role)
@@ -162,13 +164,13 @@ export class TaskRunner {
   }
 
   /** Write the start to the log. The action runs when the entry is applied here. */
-  async #start (control: TaskTables, { task, target, attempt }: RunnableTask): Promise<void> {
+  async #start(control: TaskTables, { task, target, attempt }: RunnableTask): Promise<void> {
     const fence = fenceOf(control, task.role, this.#options.self.id)
     if (fence === null) return
     const key = keyOf(task.id, attempt)
     this.#attempts.set(key, { task: task.id, target, attempt, phase: 'requested', cancel: new AbortController() })
     const body = { task: task.id, target, attempt, member: this.#options.self.id, fence }
-    const written = await this.#write('task-begun', { ...body, ...beginsOnce(control, task) && { once: true } })
+    const written = await this.#write('task-begun', { ...body, ...(beginsOnce(control, task) && { once: true }) })
     // The next periodic call tries again. A busy node refuses at once, so a retry from here would block the event loop.
     if (typeof written !== 'number') return void this.#attempts.delete(key)
     this.#granted.set(key, written)
@@ -176,7 +178,7 @@ export class TaskRunner {
   }
 
   /** Run an attempt whose start is applied, or report how one of an earlier process ended. */
-  #continue (control: TaskTables, row: LedgerRow): void {
+  #continue(control: TaskTables, row: LedgerRow): void {
     const { task: id, attempt, target } = row
     const key = keyOf(id, attempt)
     const known = this.#attempts.get(key)
@@ -192,7 +194,7 @@ export class TaskRunner {
     void this.#run(row, current, task)
   }
 
-  async #run (row: LedgerRow, current: Attempt, task: Task): Promise<void> {
+  async #run(row: LedgerRow, current: Attempt, task: Task): Promise<void> {
     const origin = await this.#options.originOf(task)
     const action = { task: task.id, attempt: row.attempt, action: task.action, input: task.input, ...origin }
     const runner = this.#options.actionRunner(task.role)
@@ -209,11 +211,11 @@ export class TaskRunner {
     await this.#report(row, current, result)
   }
 
-  #withoutError ({ id, role }: Task, { attempt }: LedgerRow, result: ActionResult): ActionResult {
+  #withoutError({ id, role }: Task, { attempt }: LedgerRow, result: ActionResult): ActionResult {
     return { ...result, problem: this.#options.withhold(role, taskSubject(id, attempt), result.problem, FAILED_ACTION) }
   }
 
-  #save ({ task, attempt }: ActionRequest, result: ActionResult): void {
+  #save({ task, attempt }: ActionRequest, result: ActionResult): void {
     try {
       this.#outcomes.write(task, attempt, result)
     } catch (error) {
@@ -222,12 +224,12 @@ export class TaskRunner {
   }
 
   /** Retry until the log has the result, or refuses it for good. */
-  async #report ({ task, target, attempt }: LedgerRow, current: Attempt, actionResult: ActionResult): Promise<void> {
+  async #report({ task, target, attempt }: LedgerRow, current: Attempt, actionResult: ActionResult): Promise<void> {
     const { outcome, result, problem } = actionResult
     const body = { task, target, attempt, member: this.#options.self.id, outcome, result, problem }
     for (;;) {
       const written = await this.#write('task-reported', body)
-      if (typeof written === 'number' || written.changed === 'no' && written.retry === 'no') break
+      if (typeof written === 'number' || (written.changed === 'no' && written.retry === 'no')) break
       if (this.#stopped) return
       await new Promise(resolve => setTimeout(resolve, RETRY_MS).unref())
     }
@@ -237,7 +239,7 @@ export class TaskRunner {
   }
 
   /** @returns the index where it was applied, or the error */
-  async #write<Type extends 'task-begun' | 'task-reported'> (
+  async #write<Type extends 'task-begun' | 'task-reported'>(
     type: Type,
     body: EntryBodies[Type]
   ): Promise<Index | ErrorDetails> {
@@ -249,17 +251,20 @@ export class TaskRunner {
 }
 
 /** The leader would refuse such a report for good, and the task would never end. */
-const storable = (ended: ActionResult): ActionResult => taskResult.holds(ended.result)
-  ? ended
-  : { outcome: 'failed', result: null, problem: `it succeeded, but its result is not ${taskResult.expected}` }
+const storable = (ended: ActionResult): ActionResult =>
+  taskResult.holds(ended.result)
+    ? ended
+    : { outcome: 'failed', result: null, problem: `it succeeded, but its result is not ${taskResult.expected}` }
 
 const AGENT_EXITED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the agent ended while it ran' }
 const CANCELLED: ActionResult = { outcome: 'interrupted', result: null, problem: 'it was cancelled before it ran' }
 const ROLE_STOPPED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the role stopped before it ran' }
 
 /** Who ordered a task, and why: for a tick, who added its cron job. The reason is unknown once the log is cut. */
-export async function originOfTask (
-  { storage: { wal } }: NodeServices, { jobs }: Pick<Control, 'jobs'>, task: Task
+export async function originOfTask(
+  { storage: { wal } }: NodeServices,
+  { jobs }: Pick<Control, 'jobs'>,
+  task: Task
 ): Promise<Origin> {
   const isTick = /^leader(@|$)/.test(task.actor) && task.cause.startsWith('cron ')
   const { actor: author, addedIndex } = (isTick ? jobs.get(task.cause.slice('cron '.length)) : undefined) ?? task
@@ -277,25 +282,33 @@ export async function originOfTask (
 export class Outcomes {
   readonly #directory: string
 
-  constructor (directory: string) { this.#directory = directory }
+  constructor(directory: string) {
+    this.#directory = directory
+  }
 
-  #path (task: string, attempt: number): string { return join(this.#directory, `${task}.${attempt}.json`) }
+  #path(task: string, attempt: number): string {
+    return join(this.#directory, `${task}.${attempt}.json`)
+  }
 
-  write (task: string, attempt: number, outcome: ActionResult): void {
+  write(task: string, attempt: number, outcome: ActionResult): void {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
     replaceFileSync(this.#path(task, attempt), JSON.stringify(outcome))
   }
 
   /** The result of an attempt; null when it is unknown. */
-  read (task: string, attempt: number): ActionResult | null {
+  read(task: string, attempt: number): ActionResult | null {
     try {
       const text = readFileSync(this.#path(task, attempt), 'utf8')
       const { outcome, result, problem } = JSON.parse(text) as Partial<ActionResult>
       if (outcome !== 'done' && outcome !== 'failed' && outcome !== 'interrupted') return null
       return { outcome, result: result ?? null, problem: typeof problem === 'string' ? problem : '' }
-    } catch { return null }
+    } catch {
+      return null
+    }
   }
 
   /** Delete a result that the log has, or does not want. */
-  forget (task: string, attempt: number): void { rmSync(this.#path(task, attempt), { force: true }) }
+  forget(task: string, attempt: number): void {
+    rmSync(this.#path(task, attempt), { force: true })
+  }
 }

@@ -11,7 +11,11 @@ import { type Identity, signBytes, verifySignature } from '@hivemind/net'
 import type { Entry } from '@hivemind/raft'
 import type { Wal } from '@hivemind/wal'
 import {
-  advertisedAddressBytes, decodeEnvelope, digestBytes, encodeEnvelope, signedContentsBytes
+  advertisedAddressBytes,
+  decodeEnvelope,
+  digestBytes,
+  encodeEnvelope,
+  signedContentsBytes
 } from '@hivemind/wire'
 import { accountActor } from '../audit/actors.ts'
 import { readFailureAges } from '../membership/failure-age-file.ts'
@@ -32,8 +36,12 @@ export interface BootstrappedNode {
  * @param advertise - the addresses at which peers reach this node
  * @throws {HivemindError} when the durable state cannot be used
  */
-export function bootstrap (
-  directory: DataDirectory, settings: Settings, storage: Storage, advertise: readonly string[], tracing: boolean
+export function bootstrap(
+  directory: DataDirectory,
+  settings: Settings,
+  storage: Storage,
+  advertise: readonly string[],
+  tracing: boolean
 ): BootstrappedNode {
   const { identity, wal, snapshot, repair } = storage
   const tools = kernelTools(identity)
@@ -56,7 +64,9 @@ export function bootstrap (
     name: settings.name,
     version: VERSION,
     listen: advertise,
-    seed, now, tools,
+    seed,
+    now,
+    tools,
     hard: wal.restored.hard,
     snapshot,
     entries,
@@ -75,8 +85,10 @@ export function bootstrap (
 }
 
 /** How the node joins: as its settings say, or again as a known member. Null when it does not have to join. */
-function joinPlan (
-  directory: DataDirectory, { start, name }: Pick<Settings, 'start' | 'name'>, listen: readonly string[]
+function joinPlan(
+  directory: DataDirectory,
+  { start, name }: Pick<Settings, 'start' | 'name'>,
+  listen: readonly string[]
 ): JoinPlan | null {
   const rejoin = readRejoin(directory)
   // A join that stopped because a peer sent wrong history is repeated with its token, which names the voters.
@@ -94,7 +106,7 @@ function joinPlan (
     version: VERSION,
     voter: start.voter,
     ...(start.replaces ? { replaces: true } : {}),
-    ...start.cluster !== undefined && { cluster: clusterId(start.cluster) },
+    ...(start.cluster !== undefined && { cluster: clusterId(start.cluster) }),
     token:
       token === null
         ? null
@@ -111,8 +123,10 @@ function joinPlan (
  * Write the first entries of a new cluster, and that this directory belongs to a member. This follows listening: when
  * the address is in use no cluster is created, and the directory can be used again.
  */
-export async function persistMembership (
-  directory: DataDirectory, wal: Wal, { started: { kernel }, founding }: BootstrappedNode
+export async function persistMembership(
+  directory: DataDirectory,
+  wal: Wal,
+  { started: { kernel }, founding }: BootstrappedNode
 ): Promise<void> {
   const { cluster, members } = kernel.control
   if (founding.length > 0)

@@ -39,28 +39,30 @@ export class Clock {
   #countedUntil = 0
   #idleTicks = 0
 
-  constructor (tickMs: number, tick: Tick) {
+  constructor(tickMs: number, tick: Tick) {
     this.#tickMs = tickMs
     this.#tick = tick
   }
 
   /** 99th percentile of the timer delay since the start, in milliseconds. */
-  get delayMs (): number { return this.#delays.count === 0 ? 0 : this.#delays.percentile(99) / 1e6 }
+  get delayMs(): number {
+    return this.#delays.count === 0 ? 0 : this.#delays.percentile(99) / 1e6
+  }
 
-  start (): void {
+  start(): void {
     this.#running = true
     this.#countedUntil = performance.now()
     this.#arm()
   }
 
-  stop (): void {
+  stop(): void {
     this.#running = false
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
   }
 
   /** Set the number of ticks until the next deadline. The next input may change it. */
-  setIdleTicks (ticks: number): void {
+  setIdleTicks(ticks: number): void {
     this.#idleTicks = ticks
     if (this.#timer === null) return // A tick is running or about to run, and sets the timer afterwards.
     const laterMs = this.#dueAt - this.#firesAt
@@ -73,16 +75,18 @@ export class Clock {
   /**
    * Number of idle ticks that have passed, which the caller gives to the kernel. Those of a pause come with the timer.
    */
-  takeIdleTicks (): number {
+  takeIdleTicks(): number {
     if (!this.#running) return 0
     // A timer may fire early, so the last counted tick may be in the future.
     const elapsed = Math.max(0, Math.floor((performance.now() - this.#countedUntil) / this.#tickMs))
     return elapsed > this.#idleTicks + SLACK_TICKS ? 0 : this.#countIdle(Math.min(elapsed, this.#idleTicks))
   }
 
-  get #dueAt (): number { return this.#countedUntil + (this.#idleTicks + 1) * this.#tickMs }
+  get #dueAt(): number {
+    return this.#countedUntil + (this.#idleTicks + 1) * this.#tickMs
+  }
 
-  #arm (): void {
+  #arm(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#armedBefore = this.#armedAt
     this.#armedAt = performance.now()
@@ -90,7 +94,7 @@ export class Clock {
     this.#timer = setTimeout(() => this.#onTimer(), Math.max(1, this.#firesAt - this.#armedAt))
   }
 
-  #onTimer (): void {
+  #onTimer(): void {
     this.#timer = null
     const now = performance.now()
     const delayMs = Math.max(0, now - this.#firesAt)
@@ -100,14 +104,14 @@ export class Clock {
     this.#tickAfterTurns(TURNS)
   }
 
-  #tickAfterTurns (turns: number): void {
+  #tickAfterTurns(turns: number): void {
     setImmediate(() => {
       if (turns > 1) return this.#tickAfterTurns(turns - 1)
       if (this.#running) this.#runTick()
     })
   }
 
-  #runTick (): void {
+  #runTick(): void {
     const elapsed = this.#elapsedTicks(performance.now())
     const missed = elapsed - this.#idleTicks - 1
     if (missed >= 0) {
@@ -118,9 +122,11 @@ export class Clock {
     if (this.#running) this.#arm()
   }
 
-  #elapsedTicks (now: number): number { return Math.round((now - this.#countedUntil) / this.#tickMs) }
+  #elapsedTicks(now: number): number {
+    return Math.round((now - this.#countedUntil) / this.#tickMs)
+  }
 
-  #countIdle (ticks: number): number {
+  #countIdle(ticks: number): number {
     this.#countedUntil += ticks * this.#tickMs
     this.#idleTicks -= ticks
     return ticks

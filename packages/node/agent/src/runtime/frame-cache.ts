@@ -8,13 +8,15 @@ type Append = Extract<Extract<Framed, { readonly protocol: 'raft' }>['message'],
 
 export class FrameCache {
   readonly #hashAt: HashAt
-  #last: { readonly stamp: Stamp, readonly append: Append, readonly bytes: Uint8Array } | null = null
+  #last: { readonly stamp: Stamp; readonly append: Append; readonly bytes: Uint8Array } | null = null
 
   /** @param hashAt - the hashes of this node's log, which appends carry */
-  constructor (hashAt: HashAt) { this.#hashAt = hashAt }
+  constructor(hashAt: HashAt) {
+    this.#hashAt = hashAt
+  }
 
   /** @throws {HivemindError} HIVE_WIRE_*: the frame exceeds a limit of the receivers */
-  encode (stamp: Stamp, framed: Framed): Uint8Array {
+  encode(stamp: Stamp, framed: Framed): Uint8Array {
     if (framed.protocol !== 'raft' || framed.message.type !== 'append-request') return encodeFrame(stamp, framed)
     const append = framed.message
     const last = this.#last
@@ -30,6 +32,9 @@ const isSameStamp = (one: Stamp, other: Stamp): boolean =>
 
 /** Entries from the log in memory are the same objects, so they are compared by reference. */
 const isSameAppend = (one: Append, other: Append): boolean =>
-  one.term === other.term && one.prevIndex === other.prevIndex && one.prevTerm === other.prevTerm &&
-  one.commit === other.commit && one.entries.length === other.entries.length &&
+  one.term === other.term &&
+  one.prevIndex === other.prevIndex &&
+  one.prevTerm === other.prevTerm &&
+  one.commit === other.commit &&
+  one.entries.length === other.entries.length &&
   one.entries.every((entry, at) => entry === other.entries[at])

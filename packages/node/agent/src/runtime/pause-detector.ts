@@ -13,16 +13,18 @@ export class PauseDetector {
   #ticks = 0
 
   /** @param now - monotonic clock in milliseconds */
-  constructor (tickMs: number, now: () => number = () => performance.now()) {
+  constructor(tickMs: number, now: () => number = () => performance.now()) {
     this.#tickMs = tickMs
     this.#now = now
     this.#startedAt = now()
   }
 
-  countTicks (count = 1): void { this.#ticks += count }
+  countTicks(count = 1): void {
+    this.#ticks += count
+  }
 
   /** @returns true once after each pause */
-  checkPause (): boolean {
+  checkPause(): boolean {
     const now = this.#now()
     if ((now - this.#startedAt) / this.#tickMs - this.#ticks <= SLACK_TICKS) return false
     this.#startedAt = now

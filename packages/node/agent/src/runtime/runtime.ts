@@ -8,8 +8,21 @@ import { HivemindError, type Index, invariant, type NodeId } from '@hivemind/bas
 import { type Control, type ControlSnapshot, exportState } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import {
-  type Answer, type AppliedRow, clusterStatus, type Effect, failureAges, type Input, idleTicks, type Kernel,
-  type NodeView, nextHop,type Request, stamp, step, view, withOwnHash
+  type Answer,
+  type AppliedRow,
+  clusterStatus,
+  type Effect,
+  failureAges,
+  type Input,
+  idleTicks,
+  type Kernel,
+  type NodeView,
+  nextHop,
+  type Request,
+  stamp,
+  step,
+  view,
+  withOwnHash
 } from '@hivemind/kernel'
 import type { FrameProtocol, Identity, Net, NetEvents } from '@hivemind/net'
 import type { Wal } from '@hivemind/wal'
@@ -93,7 +106,7 @@ export class Runtime {
   #snapshotWrite: Promise<void> = Promise.resolve()
   #phase: NodeView['phase']
 
-  constructor (options: RuntimeOptions) {
+  constructor(options: RuntimeOptions) {
     this.#options = options
     this.#phase = options.kernel.phase
     this.#frameCache = new FrameCache(this.#hashAt)
@@ -115,13 +128,24 @@ export class Runtime {
     this.#snapshots = new SnapshotStore(db, full => log.warn({ code: full.code }, full.message))
     this.indexes = new LogIndexes(options)
     this.events = new EventReader({
-      ...options, applied: () => this.appliedIndex.value, catchUp: deadlineMs => this.#catchUp(deadlineMs)
+      ...options,
+      applied: () => this.appliedIndex.value,
+      catchUp: deadlineMs => this.#catchUp(deadlineMs)
     })
     this.transfers = new LogTransfers({
-      wal, db, log, snapshots: this.#snapshots, lane: this.#lane,
-      appliedIndex: this.appliedIndex, net: () => this.net, clusterStatus: () => clusterStatus(options.kernel),
-      stamp: () => stamp(options.kernel), feed: input => this.feed(input), history: () => options.kernel.control,
-      identity: options.identity, nextHop: (asker, relayed) => nextHop(options.kernel, asker, relayed)
+      wal,
+      db,
+      log,
+      snapshots: this.#snapshots,
+      lane: this.#lane,
+      appliedIndex: this.appliedIndex,
+      net: () => this.net,
+      clusterStatus: () => clusterStatus(options.kernel),
+      stamp: () => stamp(options.kernel),
+      feed: input => this.feed(input),
+      history: () => options.kernel.control,
+      identity: options.identity,
+      nextHop: (asker, relayed) => nextHop(options.kernel, asker, relayed)
     })
     this.net = options.makeNet(this.#netEvents())
     this.copyGuard = new CopyGuard({ ...options, net: this.net, feed: input => this.feed(input) })
@@ -132,10 +156,12 @@ export class Runtime {
    *
    * @throws {HivemindError} HIVE_NET_LISTEN, HIVE_NET_ADDRESS; nothing listens then
    */
-  async listen (): Promise<void> { await this.net.start() }
+  async listen(): Promise<void> {
+    await this.net.start()
+  }
 
   /** Perform the first effects of the kernel and start the clock. */
-  start (effects: readonly Effect[]): void {
+  start(effects: readonly Effect[]): void {
     for (const effect of effects) this.#dispatch(effect)
     this.indexes.skipTo(this.appliedIndex.value)
     this.#stepping = false
@@ -146,7 +172,7 @@ export class Runtime {
   }
 
   /** Perform the remaining effects and stop the network. Log and database are not used afterwards. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.clock.stop()
     this.events.gaps.stop()
     await this.#failureAges.stop()
@@ -161,14 +187,14 @@ export class Runtime {
   }
 
   /** Ignore all further inputs, and perform no more effects: the process ends. */
-  halt (): void {
+  halt(): void {
     this.#isHalted = true
     this.events.gaps.stop()
     this.clock.stop()
     this.#lane.stop()
   }
 
-  view (): NodeView {
+  view(): NodeView {
     const idle = this.#stepping ? 0 : this.clock.takeIdleTicks()
     this.#passIdleTicks(idle)
     if (idle > 0) this.#drain()
@@ -176,13 +202,17 @@ export class Runtime {
   }
 
   /** A copy of the applied state. */
-  copyState (): ControlSnapshot { return exportState(this.#options.kernel.control) }
+  copyState(): ControlSnapshot {
+    return exportState(this.#options.kernel.control)
+  }
 
   /** The applied state itself, which callers must not modify. */
-  control (): Readonly<Control> { return this.#options.kernel.control }
+  control(): Readonly<Control> {
+    return this.#options.kernel.control
+  }
 
   /** Give the kernel an input. Inputs that arise while it runs are queued. */
-  feed (input: Input): void {
+  feed(input: Input): void {
     if (this.#isHalted) return
     if (input.type !== 'tick' && !this.#stepping) this.#passIdleTicks(this.clock.takeIdleTicks())
     // The kernel must know of a pause before it handles the next input: a leader lease may have expired.
@@ -192,13 +222,13 @@ export class Runtime {
     if (!this.#stepping) this.#drain()
   }
 
-  #passIdleTicks (ticks: number): void {
+  #passIdleTicks(ticks: number): void {
     if (ticks === 0) return
     this.#pauseDetector.countTicks(ticks)
     this.#inputs.push({ type: 'idle', ticks, now: this.wallClock.now() })
   }
 
-  #drain (): void {
+  #drain(): void {
     this.#stepping = true
     try {
       for (let next = this.#inputs.shift(); next !== undefined && !this.#isHalted; next = this.#inputs.shift()) {
@@ -218,7 +248,7 @@ export class Runtime {
   readonly #hashAt = (index: Index): number => this.#options.wal.hashAt(index)
 
   /** Handle the request of a local client. Never rejects. */
-  request (request: Request, deadlineMs: number): Promise<Answer> {
+  request(request: Request, deadlineMs: number): Promise<Answer> {
     const full = diskFullError(request, this.#options.wal, () => this.view())
     if (full !== null) return Promise.resolve({ type: 'refused', error: full })
     const id = this.#nextId++
@@ -230,7 +260,7 @@ export class Runtime {
   }
 
   /** @throws {HivemindError} HIVE_READ_TIMEOUT; HIVE_WAL_FULL at once if the entry cannot be stored here */
-  async waitForApplied (index: Index, deadlineMs: number): Promise<void> {
+  async waitForApplied(index: Index, deadlineMs: number): Promise<void> {
     const full = this.#options.wal.full()
     if (full !== null && index > this.appliedIndex.value) throw full
     if (await this.appliedIndex.waitFor(index, deadlineMs)) return
@@ -239,22 +269,33 @@ export class Runtime {
   }
 
   /** Wait until everything that was committed before the call is applied here. @returns whether it is */
-  tryCatchUp (deadlineMs: number): Promise<boolean> { return this.#catchUp(deadlineMs).then(() => true, () => false) }
+  tryCatchUp(deadlineMs: number): Promise<boolean> {
+    return this.#catchUp(deadlineMs).then(
+      () => true,
+      () => false
+    )
+  }
 
-  async #catchUp (deadlineMs: number): Promise<void> {
+  async #catchUp(deadlineMs: number): Promise<void> {
     const answer = await this.request({ type: 'read-index' }, deadlineMs)
     if (answer.type === 'refused') throw new HivemindError(answer.error)
     invariant(answer.type === 'read-index', 'a read is answered with its index')
     await this.waitForApplied(answer.index, deadlineMs)
   }
 
-  onChanged (listener: () => void): () => void {
+  onChanged(listener: () => void): () => void {
     this.#changeListeners.add(listener)
-    return () => { this.#changeListeners.delete(listener) }
+    return () => {
+      this.#changeListeners.delete(listener)
+    }
   }
 
-  #notifyChange (): void {
-    const { self, phase, control: { cluster } } = this.#options.kernel
+  #notifyChange(): void {
+    const {
+      self,
+      phase,
+      control: { cluster }
+    } = this.#options.kernel
     // Only when the log is durable: after a power failure, a member without a log would count as one that lost it.
     if (phase === 'member' && this.#phase !== 'member' && cluster !== null)
       this.#lane.afterWrites(() => this.#options.directory.becomeMember(cluster.id, self))
@@ -262,33 +303,49 @@ export class Runtime {
     for (const listener of this.#changeListeners) listener()
   }
 
-  #dispatch (effect: Effect): void {
+  #dispatch(effect: Effect): void {
     this.#options.outcomes.observe(effect)
     if (effect.lane === 'log') this.#lane.push(effect)
     else this.#perform(effect)
   }
 
-  #perform (effect: Effect): void {
+  #perform(effect: Effect): void {
     switch (effect.type) {
-      case 'persist': return // Performed by the log lane itself.
-      case 'send': return this.#send(effect)
-      case 'answer': return this.#answer(effect.id, effect.answer)
-      case 'applied': return this.#applied(effect.rows)
-      case 'take-snapshot': this.#snapshotWrite = this.#takeSnapshot(effect); return
-      case 'peers': return this.#peers(effect)
-      case 'join-request': return void this.#joinProtocol.send(this.net, effect)
-      case 'join-reply': return this.#joinProtocol.reply(effect)
-      case 'pull': return this.transfers.start(effect)
-      case 'stop-pull': return this.transfers.cancel(effect.pull)
-      case 'repaired': return void this.#repaired()
-      case 'fence': return this.#options.onFenced(effect)
-      case 'handed-over': return this.#options.onHandedOver()
-      case 'trace': return this.#options.trace.write(effect.rows)
-      case 'note': return this.#options.log[effect.level](effect.fields, effect.message)
+      case 'persist':
+        return // Performed by the log lane itself.
+      case 'send':
+        return this.#send(effect)
+      case 'answer':
+        return this.#answer(effect.id, effect.answer)
+      case 'applied':
+        return this.#applied(effect.rows)
+      case 'take-snapshot':
+        this.#snapshotWrite = this.#takeSnapshot(effect)
+        return
+      case 'peers':
+        return this.#peers(effect)
+      case 'join-request':
+        return void this.#joinProtocol.send(this.net, effect)
+      case 'join-reply':
+        return this.#joinProtocol.reply(effect)
+      case 'pull':
+        return this.transfers.start(effect)
+      case 'stop-pull':
+        return this.transfers.cancel(effect.pull)
+      case 'repaired':
+        return void this.#repaired()
+      case 'fence':
+        return this.#options.onFenced(effect)
+      case 'handed-over':
+        return this.#options.onHandedOver()
+      case 'trace':
+        return this.#options.trace.write(effect.rows)
+      case 'note':
+        return this.#options.log[effect.level](effect.fields, effect.message)
     }
   }
 
-  #send ({ to, framed }: Effect & { type: 'send' }): void {
+  #send({ to, framed }: Effect & { type: 'send' }): void {
     try {
       this.net.send(to, framed.protocol, this.#frameCache.encode(stamp(this.#options.kernel), framed))
     } catch (error) {
@@ -299,24 +356,27 @@ export class Runtime {
     }
   }
 
-  #answer (id: number, answer: Answer): void {
+  #answer(id: number, answer: Answer): void {
     this.#answers.get(id)?.(answer)
     this.#answers.delete(id)
   }
 
-  #applied (rows: readonly AppliedRow[]): void {
+  #applied(rows: readonly AppliedRow[]): void {
     this.indexes.add(rows)
     this.appliedIndex.add(rows)
   }
 
   /** A snapshot from a peer replaced the applied state. Earlier entries become durable first. */
-  #appliedSnapshot (applied: Index): void {
+  #appliedSnapshot(applied: Index): void {
     this.#options.outcomes.noteSnapshot(applied)
     this.events.gaps.start()
-    this.#lane.afterWrites(() => { this.indexes.skipTo(applied); this.appliedIndex.advance(applied) })
+    this.#lane.afterWrites(() => {
+      this.indexes.skipTo(applied)
+      this.appliedIndex.advance(applied)
+    })
   }
 
-  async #takeSnapshot ({ index, term, snapshot }: Effect & { type: 'take-snapshot' }): Promise<void> {
+  async #takeSnapshot({ index, term, snapshot }: Effect & { type: 'take-snapshot' }): Promise<void> {
     const { wal, log, outcomes, retainEntries } = this.#options
     const bytes = await this.#encodeSnapshot(snapshot)
     // The log on disk keeps all entries, so those in memory can go.
@@ -334,7 +394,7 @@ export class Runtime {
   }
 
   /** All nodes have the same state, so none may stop because of it. @returns null if it cannot be encoded */
-  async #encodeSnapshot (snapshot: ControlSnapshot): Promise<Uint8Array | null> {
+  async #encodeSnapshot(snapshot: ControlSnapshot): Promise<Uint8Array | null> {
     try {
       const bytes = await encodeSnapshot(snapshot)
       this.snapshotFails = false
@@ -346,19 +406,33 @@ export class Runtime {
     }
   }
 
-  #peers ({ peers }: Effect & { type: 'peers' }): void {
-    this.net.setPeers(peers.map(({ id, addresses, keep, kept = true, watched = true }) =>
-      ({ id, addresses, keepConnected: keep, peerKeepsConnected: kept, watched, admitted: true })))
-    const { control: { cluster }, raft: { repair } } = this.#options.kernel
+  #peers({ peers }: Effect & { type: 'peers' }): void {
+    this.net.setPeers(
+      peers.map(({ id, addresses, keep, kept = true, watched = true }) => ({
+        id,
+        addresses,
+        keepConnected: keep,
+        peerKeepsConnected: kept,
+        watched,
+        admitted: true
+      }))
+    )
+    const {
+      control: { cluster },
+      raft: { repair }
+    } = this.#options.kernel
     if (cluster !== null && repair === null) this.#options.directory.savePeers(cluster.id, peers)
   }
 
-  async #repaired (): Promise<void> {
+  async #repaired(): Promise<void> {
     const { wal, directory, onDiskFailure } = this.#options
-    await wal.setRepaired().then(() => directory.writeRepair(null)).catch(onDiskFailure)
+    await wal
+      .setRepaired()
+      .then(() => directory.writeRepair(null))
+      .catch(onDiskFailure)
   }
 
-  #netEvents (): Parameters<RuntimeOptions['makeNet']>[0] {
+  #netEvents(): Parameters<RuntimeOptions['makeNet']>[0] {
     const { log } = this.#options
     return {
       onFrame: (from, protocol, frame) => this.#frame(from, protocol, frame),
@@ -375,7 +449,7 @@ export class Runtime {
     }
   }
 
-  #frame (from: NodeId, protocol: FrameProtocol, frame: Uint8Array): void {
+  #frame(from: NodeId, protocol: FrameProtocol, frame: Uint8Array): void {
     try {
       this.copyGuard.receive({ type: 'frame', from, ...decodeFrame(protocol, frame) })
     } catch (error) {

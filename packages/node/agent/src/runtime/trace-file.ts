@@ -45,7 +45,7 @@ export class TraceFile {
    *
    * @throws {HivemindError} HIVE_AGENT_TRACE
    */
-  constructor ({ path, bytesMax = BYTES_MAX, freeBytesMin = 0, onFailure: failed }: TraceOptions) {
+  constructor({ path, bytesMax = BYTES_MAX, freeBytesMin = 0, onFailure: failed }: TraceOptions) {
     this.#path = path
     this.#bytesMax = bytesMax
     this.#freeBytesMin = freeBytesMin
@@ -62,7 +62,7 @@ export class TraceFile {
     process.once('exit', this.#flush) // A crash in the middle of a turn must not lose the last lines.
   }
 
-  write (rows: readonly TraceRow[]): void {
+  write(rows: readonly TraceRow[]): void {
     if (this.#file === null) return
     if (this.#lines.length === 0) setImmediate(this.#flush)
     const time = Date.now()
@@ -70,25 +70,29 @@ export class TraceFile {
   }
 
   /** Write the buffered lines. */
-  flush (): void {
+  flush(): void {
     const lines = this.#lines
     this.#lines = []
     if (this.#file === null || lines.length === 0) return
     try {
       this.#file = this.#rotate(this.#file)
       const bytes = Buffer.from(`${lines.join('\n')}\n`)
-      for (let at = 0; at < bytes.length;) at += writeSync(this.#file, bytes, at)
+      for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at)
       this.#bytes += bytes.length
       this.#uncheckedBytes += bytes.length
       if (this.#uncheckedBytes >= CHECK_BYTES) this.#checkSpace()
     } catch (error) {
-      try { closeSync(this.#file) } catch { /* It is of no use either way. */ }
+      try {
+        closeSync(this.#file)
+      } catch {
+        /* It is of no use either way. */
+      }
       this.#file = null
       this.#failed(error)
     }
   }
 
-  close (): void {
+  close(): void {
     this.flush()
     process.off('exit', this.#flush)
     if (this.#file !== null) closeSync(this.#file)
@@ -96,7 +100,7 @@ export class TraceFile {
   }
 
   /** Rotate the file when it is full. @returns the file to write to */
-  #rotate (file: number): number {
+  #rotate(file: number): number {
     if (this.#bytes < this.#bytesMax) return file
     renameSync(this.#path, `${this.#path}.1`)
     const next = openSync(this.#path, 'a', 0o600)
@@ -105,22 +109,28 @@ export class TraceFile {
     return next
   }
 
-  #checkSpace (): void {
+  #checkSpace(): void {
     this.#uncheckedBytes = 0
     if (this.#freeBytesMin === 0) return
     const { bavail, bsize } = statfsSync(dirname(this.#path))
     if (bavail * bsize < this.#freeBytesMin)
-      throw new Error(`the disk has ${formatSize(bavail * bsize)} free; a trace needs ${formatSize(this.#freeBytesMin)}`)
+      throw new Error(
+        `the disk has ${formatSize(bavail * bsize)} free; a trace needs ${formatSize(this.#freeBytesMin)}`
+      )
   }
 }
 
 /** SIGKILL can end a write within a line, which the next line would continue. @returns the size of the file */
-function dropTornLine (path: string, file: number): number {
+function dropTornLine(path: string, file: number): number {
   const { size } = fstatSync(file)
   if (size === 0) return 0
   const tail = Buffer.alloc(Math.min(size, LINE_BYTES_MAX))
   const reader = openSync(path, 'r')
-  try { readSync(reader, tail, 0, tail.length, size - tail.length) } finally { closeSync(reader) }
+  try {
+    readSync(reader, tail, 0, tail.length, size - tail.length)
+  } finally {
+    closeSync(reader)
+  }
   const torn = tail.subarray(tail.lastIndexOf('\n') + 1)
   if (!LINE_START.startsWith(torn.toString('utf8', 0, LINE_START.length))) return size // It is not ours.
   ftruncateSync(file, size - torn.length)

@@ -12,7 +12,10 @@ const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
 /** What a value belongs to. */
-export interface SealedFor { readonly name: string, readonly version: number }
+export interface SealedFor {
+  readonly name: string
+  readonly version: number
+}
 
 export const createKey = (): Buffer => randomBytes(KEY_BYTES)
 
@@ -23,18 +26,19 @@ export const keyId = (key: Uint8Array): string =>
 const context = ({ name, version }: SealedFor): Buffer => Buffer.from(JSON.stringify([name, version]))
 
 /** @returns nonce, encrypted value and tag, in base64 */
-export function seal (key: Uint8Array, value: Uint8Array, owner: SealedFor): string {
+export function seal(key: Uint8Array, value: Uint8Array, owner: SealedFor): string {
   const nonce = randomBytes(NONCE_BYTES)
   const cipher = createCipheriv(ALGORITHM, key, nonce, { authTagLength: TAG_BYTES }).setAAD(context(owner))
   return Buffer.concat([nonce, cipher.update(value), cipher.final(), cipher.getAuthTag()]).toString('base64')
 }
 
 /** @returns null when the text was not made with this key for this owner */
-export function unseal (key: Uint8Array, sealed: string, owner: SealedFor): Buffer | null {
+export function unseal(key: Uint8Array, sealed: string, owner: SealedFor): Buffer | null {
   const bytes = Buffer.from(sealed, 'base64')
   if (bytes.length < NONCE_BYTES + TAG_BYTES) return null
   const decipher = createDecipheriv(ALGORITHM, key, bytes.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES })
-    .setAAD(context(owner)).setAuthTag(bytes.subarray(-TAG_BYTES))
+    .setAAD(context(owner))
+    .setAuthTag(bytes.subarray(-TAG_BYTES))
   const value = decipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES))
   try {
     return Buffer.concat([value, decipher.final()])

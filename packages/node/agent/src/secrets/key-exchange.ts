@@ -40,35 +40,43 @@ export class KeyExchange {
   #timer: NodeJS.Timeout | null = null
   #stopped = false
 
-  constructor (options: KeyExchangeOptions) { this.#options = options }
+  constructor(options: KeyExchangeOptions) {
+    this.#options = options
+  }
 
   /** Compare the keys with the state, after each change of it. */
-  reconcile (): void {
+  reconcile(): void {
     const state = this.#options.control()
     for (const id of this.#compared) // A node deletes its keys when it stops voting.
       if (!mayHoldKeys(state, id) || !mayHoldKeys(state, this.#options.self)) this.#compared.delete(id)
     if (this.#stopped || this.#syncing || this.#timer !== null || this.#isSettled()) return
     this.#syncing = true
-    void this.#sync().catch((error: unknown) => {
-      this.#options.log.warn({ reason: String((error as Error).message) }, 'the keys of secrets were not exchanged')
-      return RETRY_MS
-    }).then(pauseMs => {
-      this.#syncing = false
-      if (!this.#stopped) this.#timer = setTimeout(() => { this.#timer = null; this.reconcile() }, pauseMs).unref()
-    })
+    void this.#sync()
+      .catch((error: unknown) => {
+        this.#options.log.warn({ reason: String((error as Error).message) }, 'the keys of secrets were not exchanged')
+        return RETRY_MS
+      })
+      .then(pauseMs => {
+        this.#syncing = false
+        if (!this.#stopped)
+          this.#timer = setTimeout(() => {
+            this.#timer = null
+            this.reconcile()
+          }, pauseMs).unref()
+      })
   }
 
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     if (this.#timer !== null) clearTimeout(this.#timer)
   }
 
-  #missing (): readonly string[] {
+  #missing(): readonly string[] {
     const { control, keyring } = this.#options
     return [...control().secretKeys.keys()].filter(id => keyring.get(id) === undefined)
   }
 
-  #isSettled (): boolean {
+  #isSettled(): boolean {
     const { control, keyring, self } = this.#options
     const state = control()
     if (!state.members.has(self)) return true // The node is still joining, or was removed.
@@ -78,48 +86,56 @@ export class KeyExchange {
   }
 
   /** Before the first secret: the voters, also future ones, with which the first key is still to be exchanged. */
-  #uncompared (): readonly NodeId[] {
+  #uncompared(): readonly NodeId[] {
     const { control, self, keyring } = this.#options
     const state = control()
     const hasKey = keyring.oldest !== ''
     // Peers accept a first key only from a voter.
     if (state.secretKeys.size > 0 || (hasKey && !state.voters.includes(self))) return []
     const future = hasKey ? state.learners : []
-    return [...state.voters, ...future].filter(id => id !== self && !this.#compared.has(id) &&
-      mayHoldKeys(state, id) && !isUnreachable(state, id) && knowsCall(state, id, 'secret-keys'))
+    return [...state.voters, ...future].filter(
+      id =>
+        id !== self &&
+        !this.#compared.has(id) &&
+        mayHoldKeys(state, id) &&
+        !isUnreachable(state, id) &&
+        knowsCall(state, id, 'secret-keys')
+    )
   }
 
   /** @returns whether all have answered */
-  async #exchangeFirstKey (): Promise<boolean> {
+  async #exchangeFirstKey(): Promise<boolean> {
     const { keyring } = this.#options
     const own = keyring.get(keyring.oldest)
-    const answers = await Promise.allSettled(this.#uncompared().map(async id => {
-      if (own === undefined) {
-        const keys = keysFrom((await this.#ask(id, 'secret-keys', { ids: [] })).keys) ?? []
-        if (keys.length > 0 && keyring.oldest === '') {
-          keyring.add(keys.slice(0, 1))
-          this.#compared.clear() // Voters that had no key get this one next.
-          return
-        }
-      } else await this.#ask(id, 'secret-keys-take', { keys: [own.toString('base64')] })
-      if (own !== undefined || keyring.oldest === '') this.#compared.add(id)
-    }))
+    const answers = await Promise.allSettled(
+      this.#uncompared().map(async id => {
+        if (own === undefined) {
+          const keys = keysFrom((await this.#ask(id, 'secret-keys', { ids: [] })).keys) ?? []
+          if (keys.length > 0 && keyring.oldest === '') {
+            keyring.add(keys.slice(0, 1))
+            this.#compared.clear() // Voters that had no key get this one next.
+            return
+          }
+        } else await this.#ask(id, 'secret-keys-take', { keys: [own.toString('base64')] })
+        if (own !== undefined || keyring.oldest === '') this.#compared.add(id)
+      })
+    )
     return answers.every(({ status }) => status === 'fulfilled')
   }
 
   /** @returns when to look again, in milliseconds */
-  async #sync (): Promise<number> {
+  async #sync(): Promise<number> {
     const { control, self } = this.#options
-    if (!mayHoldKeys(control(), self)) return await this.handOver() ? 0 : RETRY_MS
-    if (control().secretKeys.size === 0) return await this.#exchangeFirstKey() ? 0 : RETRY_MS
+    if (!mayHoldKeys(control(), self)) return (await this.handOver()) ? 0 : RETRY_MS
+    if (control().secretKeys.size === 0) return (await this.#exchangeFirstKey()) ? 0 : RETRY_MS
     return (await this.fetch(this.#missing())).length === 0 ? LOCKED_MS : RETRY_MS
   }
 
   /** Give all keys to the voters, and delete them here. @returns false when too few voters could take them */
-  async handOver (): Promise<boolean> {
+  async handOver(): Promise<boolean> {
     const { keyring, control, log } = this.#options
     const keys = keyring.ids.filter(id => control().secretKeys.has(id))
-    if (!await this.share(keys)) return false
+    if (!(await this.share(keys))) return false
     if (mayHoldKeys(control(), this.#options.self)) return true
     keyring.clear()
     log.info({}, 'this node does not vote any more, and deleted the keys of secrets')
@@ -127,14 +143,14 @@ export class KeyExchange {
   }
 
   /** Make sure that the others can do without this voter. @throws {HivemindError} HIVE_SECRET_LOCKED */
-  async leave (): Promise<void> {
+  async leave(): Promise<void> {
     if (await this.handOver()) return
     const problem = 'the other voters could not take the keys of secrets, and without this node nobody would have them'
     throw new HivemindError(errorOf('HIVE_SECRET_LOCKED', problem))
   }
 
   /** Make a new key that a majority of the voters has. @throws {HivemindError} HIVE_SECRET_LOCKED */
-  async create (): Promise<Buffer> {
+  async create(): Promise<Buffer> {
     const key = createKey()
     this.#options.keyring.add([key])
     if (await this.share([keyId(key)])) return key
@@ -142,7 +158,7 @@ export class KeyExchange {
   }
 
   /** Send keys to the other voters. @returns whether a majority has them */
-  async share (ids: readonly string[]): Promise<boolean> {
+  async share(ids: readonly string[]): Promise<boolean> {
     const { control, self, keyring } = this.#options
     if (ids.length === 0) return true
     const keys = ids.flatMap(id => keyring.get(id)?.toString('base64') ?? [])
@@ -159,7 +175,7 @@ export class KeyExchange {
    * @param missing - their IDs; empty for the first key, which the state does not name before it is used
    * @returns voters that may have what is still missing
    */
-  async fetch (missing: readonly string[]): Promise<readonly NodeId[]> {
+  async fetch(missing: readonly string[]): Promise<readonly NodeId[]> {
     const { control, self, keyring } = this.#options
     const unreachable: NodeId[] = []
     const has = (): boolean =>
@@ -174,14 +190,14 @@ export class KeyExchange {
     return has() ? [] : unreachable
   }
 
-  give ({ ids }: Input<'secret-keys'>): Output<'secret-keys'> {
+  give({ ids }: Input<'secret-keys'>): Output<'secret-keys'> {
     const { keyring } = this.#options
     const wanted = ids.length === 0 ? [keyring.oldest] : ids
     return { keys: wanted.flatMap(id => keyring.get(id)?.toString('base64') ?? []) }
   }
 
   /** The state says which keys are genuine. A voter may send one before it is in the log. */
-  take (input: Input<'secret-keys-take'>, from: NodeId): Output<'secret-keys-take'> {
+  take(input: Input<'secret-keys-take'>, from: NodeId): Output<'secret-keys-take'> {
     const { control, keyring, self } = this.#options
     const state = control()
     const keys = keysFrom(input.keys) ?? []
@@ -192,7 +208,7 @@ export class KeyExchange {
     return {}
   }
 
-  async #ask<Name extends CallName> (to: NodeId, name: Name, input: Input<Name>): Promise<Output<Name>> {
+  async #ask<Name extends CallName>(to: NodeId, name: Name, input: Input<Name>): Promise<Output<Name>> {
     return await this.#options.calls.ask(to, name, input, AbortSignal.timeout(CALL_MS))
   }
 }

@@ -30,10 +30,12 @@ export class Rotation {
   #timer: NodeJS.Timeout | null = null
   #stopped = false
 
-  constructor (options: RotationOptions) { this.#options = options }
+  constructor(options: RotationOptions) {
+    this.#options = options
+  }
 
   /** Look for an unfinished rotation, after each change of the state. */
-  reconcile (): void {
+  reconcile(): void {
     const { control, self } = this.#options
     const { voters, secretKeys } = control()
     if (this.#stopped || this.#timer !== null || secretKeys.size === 0 || !voters.includes(self)) return
@@ -41,12 +43,12 @@ export class Rotation {
     this.#timer = setTimeout(() => void this.#resume(), RESUME_MS).unref()
   }
 
-  stop (): void {
+  stop(): void {
     this.#stopped = true
     if (this.#timer !== null) clearTimeout(this.#timer)
   }
 
-  async #resume (): Promise<void> {
+  async #resume(): Promise<void> {
     const { control, leader, self } = this.#options
     const key = presentSecretKey(control())
     if (leader() === self && isClaimed(control(), rotationClaim(key)))
@@ -56,11 +58,12 @@ export class Rotation {
   }
 
   /** Encrypt with a key, as far as the old ones are here and the leader accepts it. */
-  async finish (keyId: string, note: ChangeNote): Promise<void> {
+  async finish(keyId: string, note: ChangeNote): Promise<void> {
     const { control } = this.#options
     const unseen = [...control().keys.keys()].flatMap(key => /^unseen-([0-9a-f]{32})$/.exec(key)?.[1] ?? [])
     const claims = [
-      ...[...control().secretKeys.keys()].map(rotationClaim), ...unseen.filter(id => id !== keyId).map(unseenKeyClaim)
+      ...[...control().secretKeys.keys()].map(rotationClaim),
+      ...unseen.filter(id => id !== keyId).map(unseenKeyClaim)
     ]
     for (const batch of this.#batches(keyId, note)) {
       const results = await writeAll(this.#options, batch)
@@ -73,7 +76,7 @@ export class Rotation {
     if (secretKeys.size === 1 && secretKeys.has(keyId) && releases.length > 0) await writeAll(this.#options, releases)
   }
 
-  * #batches (id: string, note: ChangeNote): Generator<readonly Draft[], void, void> {
+  *#batches(id: string, note: ChangeNote): Generator<readonly Draft[], void, void> {
     const { control, keyring } = this.#options
     const key = keyring.get(id)
     if (key === undefined) return

@@ -7,10 +7,20 @@ import { encodeRecoveryKey } from '@hivemind/api'
 import { HivemindError, invariant, type NodeId } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import {
-  type Control, errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, isForVoters, placingFields, precheck,
-  presentSecretKey, readableBy, rotationClaim, type Secret, unseenKeyClaim
+  type Control,
+  errorFromCode as controlErrorFrom,
+  type EntryBodies,
+  fenceOf,
+  isForVoters,
+  placingFields,
+  precheck,
+  presentSecretKey,
+  readableBy,
+  rotationClaim,
+  type Secret,
+  unseenKeyClaim
 } from '@hivemind/control'
-import type { ProposeResult, } from '@hivemind/kernel'
+import type { ProposeResult } from '@hivemind/kernel'
 import { actorFor } from '../audit/actors.ts'
 import { type ChangeNote, draftOf } from '../calls/drafts.ts'
 import type { Input, Output } from '../calls/table.ts'
@@ -47,20 +57,22 @@ export class Secrets {
   readonly keys: KeyExchange
   readonly rotation: Rotation
 
-  constructor (options: SecretsOptions) {
+  constructor(options: SecretsOptions) {
     this.#options = options
     this.keys = new KeyExchange(options)
     this.rotation = new Rotation(options)
   }
 
   /** Set a value, who may read it, or both. */
-  async set (request: Input<'secret-set'>): Promise<SecretWritten> {
+  async set(request: Input<'secret-set'>): Promise<SecretWritten> {
     return await this.#set(request, 'admin', () => {})
   }
 
   /** @param check - throws when the present state does not permit it */
-  async #set (
-    { name, value, roles, ...note }: Input<'secret-set'>, writer: Writer, check: () => void
+  async #set(
+    { name, value, roles, ...note }: Input<'secret-set'>,
+    writer: Writer,
+    check: () => void
   ): Promise<SecretWritten> {
     let first: PresentKey | undefined
     for (let tries = 1; ; tries++) {
@@ -87,7 +99,7 @@ export class Secrets {
   }
 
   /** Use a new key, and encrypt all secrets with it. The same recovery key again continues that. */
-  async rotate ({ recoveryKey, ...note }: Input<'secret-rotate'>): Promise<Output<'secret-rotate'>> {
+  async rotate({ recoveryKey, ...note }: Input<'secret-rotate'>): Promise<Output<'secret-rotate'>> {
     const { control, keyring } = this.#options
     const chosen = recoveryKey === undefined ? undefined : decodeRecoveryKey(recoveryKey)
     await this.#catchUp()
@@ -102,7 +114,7 @@ export class Secrets {
   }
 
   /** The claim is written first, so that no leader sees the key without it. */
-  async #useChosen (key: Buffer, note: ChangeNote): Promise<Buffer> {
+  async #useChosen(key: Buffer, note: ChangeNote): Promise<Buffer> {
     const { control, keyring } = this.#options
     keyring.add([key])
     if (presentSecretKey(control()) === keyId(key)) return key
@@ -117,14 +129,14 @@ export class Secrets {
   }
 
   /** The first key of a new cluster, before it has secrets. @returns null when there is one already */
-  async found (): Promise<{ readonly recoveryKey: string | null }> {
+  async found(): Promise<{ readonly recoveryKey: string | null }> {
     const { control, keyring } = this.#options
     const exists = control().secretKeys.size > 0 || keyring.newest !== ''
     return { recoveryKey: exists ? null : encodeRecoveryKey(await this.keys.create()) }
   }
 
   /** Make secrets readable again with a recovery key. @throws {HivemindError} HIVE_SECRET_RECOVERY_KEY */
-  async unlock ({ recoveryKey }: { readonly recoveryKey: string }): Promise<{ readonly secrets: number }> {
+  async unlock({ recoveryKey }: { readonly recoveryKey: string }): Promise<{ readonly secrets: number }> {
     const key = decodeRecoveryKey(recoveryKey)
     const { secretKeys, secrets } = this.#options.control()
     if (!secretKeys.has(keyId(key)))
@@ -135,24 +147,28 @@ export class Secrets {
   }
 
   /** For this node only: the keys in use, the present one last. @throws {HivemindError} HIVE_SECRET_LOCKED */
-  recoveryKeys (): readonly string[] {
+  recoveryKeys(): readonly string[] {
     const { control, keyring } = this.#options
     const present = presentSecretKey(control()) || keyring.oldest
     if (keyring.get(present) === undefined)
-      throw locked('this voter has no recovery key: hivemind secret unlock takes it, and hivemind secret rotate makes one')
+      throw locked(
+        'this voter has no recovery key: hivemind secret unlock takes it, and hivemind secret rotate makes one'
+      )
     const ids = new Set([...control().secretKeys.keys(), present])
     return [...ids].flatMap(id => keyring.get(id) ?? []).map(encodeRecoveryKey)
   }
 
   /** IDs of the keys that are here. */
-  async readable (): Promise<{ readonly keys: readonly string[] }> { return { keys: this.#options.keyring.ids } }
+  async readable(): Promise<{ readonly keys: readonly string[] }> {
+    return { keys: this.#options.keyring.ids }
+  }
 
   /**
    * Read a secret for a role that works on a node.
    *
    * Without a quorum the decision uses the state as it was.
    */
-  async read ({ role, name, index }: Input<'secret-read'>, from: NodeId): Promise<Output<'secret-read'>> {
+  async read({ role, name, index }: Input<'secret-read'>, from: NodeId): Promise<Output<'secret-read'>> {
     const { control, catchUp } = this.#options
     await catchUp(CATCH_UP_MS)
     const state = control()
@@ -165,16 +181,18 @@ export class Secrets {
       const [owner = ''] = name.split('.')
       if (!state.roles.has(owner) && SHIPPED_ROLES.some(one => one.name === owner && one.protects.secrets?.length))
         throw denied(`nobody gets ${name} while role ${owner} is disabled: hivemind role enable ${owner}`)
-      throw denied(placingFields(state, name).length > 0
-        ? `${name} is only for the nodes of the resources that name it, and ${from} has none`
-        : `role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`)
+      throw denied(
+        placingFields(state, name).length > 0
+          ? `${name} is only for the nodes of the resources that name it, and ${from} has none`
+          : `role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`
+      )
     }
     if (fenceOf(state, role, from) === null) throw denied(`${from} does not hold role ${role}`)
     return { value: (await this.#open(secret)).toString('base64'), index: secret.changedIndex }
   }
 
   /** Write a secret of a role that works on a node, with the name of the role in front; null removes it. */
-  async write (
+  async write(
     { role, fence, name, value, readers, author, reason }: Input<'secret-write'>,
     from: NodeId
   ): Promise<{ readonly index: number }> {
@@ -203,7 +221,7 @@ export class Secrets {
   }
 
   /** @throws {HivemindError} HIVE_DEGRADED, HIVE_TIMEOUT: nothing can be written now */
-  async #catchUp (): Promise<void> {
+  async #catchUp(): Promise<void> {
     if (await this.#options.catchUp(WRITE_MS)) return
     const answer = await this.#options.request({ type: 'read-index' }, WRITE_MS)
     if (answer.type === 'refused') throw new HivemindError(answer.error)
@@ -211,7 +229,7 @@ export class Secrets {
   }
 
   /** Of several writes that find no key, one makes it, and the others use that. */
-  async #settledKey (note: ChangeNote, writer: Writer): Promise<PresentKey> {
+  async #settledKey(note: ChangeNote, writer: Writer): Promise<PresentKey> {
     return await this.#presentKey(note, writer).catch(async (error: unknown) => {
       if (!(error instanceof HivemindError) || error.code !== 'HIVE_SECRET_CHANGED') throw error
       await this.#catchUp()
@@ -220,7 +238,7 @@ export class Secrets {
   }
 
   /** The key for new values. The first one, or one that replaces a lost one, is made now. */
-  async #presentKey (note: ChangeNote, writer: Writer): Promise<PresentKey> {
+  async #presentKey(note: ChangeNote, writer: Writer): Promise<PresentKey> {
     const { control, keyring } = this.#options
     const id = presentSecretKey(control())
     const kept = (): Buffer | undefined => keyring.get(id === '' ? keyring.oldest : id)
@@ -243,14 +261,14 @@ export class Secrets {
   }
 
   /** A failure leaves a needless warning, and must not cost the answer that has the recovery key. */
-  async #markSeen (key: Buffer, note: ChangeNote): Promise<void> {
+  async #markSeen(key: Buffer, note: ChangeNote): Promise<void> {
     await this.#propose('key-released', unseenKeyClaim(keyId(key)), note).catch((error: unknown) => {
       if (!(error instanceof HivemindError)) throw error
     })
   }
 
   /** A new key that the admin may never keep. Its claim is written first, so that no voter has the key without it. */
-  async #unseenKey (note: ChangeNote): Promise<Buffer> {
+  async #unseenKey(note: ChangeNote): Promise<Buffer> {
     const key = createKey()
     this.#checkKeyChange(note)
     const claimed = await this.#propose('key-claimed', unseenKeyClaim(keyId(key)), note)
@@ -263,7 +281,7 @@ export class Secrets {
    *
    * @throws {HivemindError} HIVE_UPGRADE_PENDING
    */
-  #checkKeyChange (note: ChangeNote): void {
+  #checkKeyChange(note: ChangeNote): void {
     const control = this.#options.control()
     const body = { key: '0'.repeat(32), from: presentSecretKey(control) }
     const error = precheck(control, draftOf('secret-key-changed', body, note))
@@ -271,12 +289,12 @@ export class Secrets {
   }
 
   /** Write to the log that another key is used from now on. @returns the key */
-  async #replaceKey (note: ChangeNote, known?: Buffer): Promise<Buffer> {
+  async #replaceKey(note: ChangeNote, known?: Buffer): Promise<Buffer> {
     const { control } = this.#options
     const from = presentSecretKey(control())
     this.#checkKeyChange(note)
-    const key = known ?? await this.keys.create()
-    if (known !== undefined && !await this.keys.share([keyId(known)]))
+    const key = known ?? (await this.keys.create())
+    if (known !== undefined && !(await this.keys.share([keyId(known)])))
       throw locked('the key did not reach a majority of the voters')
     const result = await this.#propose('secret-key-changed', { key: keyId(key), from }, note)
     if (result.type === 'refused') throw new HivemindError(result.error)
@@ -284,7 +302,7 @@ export class Secrets {
   }
 
   /** @throws {HivemindError} HIVE_SECRET_LOCKED */
-  async #open ({ id: name, version, key: id, sealed }: Secret): Promise<Buffer> {
+  async #open({ id: name, version, key: id, sealed }: Secret): Promise<Buffer> {
     const { keyring } = this.#options
     if (keyring.get(id) === undefined) await this.keys.fetch([id])
     const key = keyring.get(id)
@@ -294,8 +312,10 @@ export class Secrets {
   }
 
   /** Write an entry, and wait until it is applied here. */
-  async #propose<Type extends keyof EntryBodies> (
-    type: Type, body: EntryBodies[Type], note: ChangeNote
+  async #propose<Type extends keyof EntryBodies>(
+    type: Type,
+    body: EntryBodies[Type],
+    note: ChangeNote
   ): Promise<ProposeResult> {
     const [result] = await writeAll(this.#options, [draftOf(type, body, note)])
     invariant(result !== undefined, 'one draft has one result')
@@ -311,4 +331,3 @@ const locked = (message: string): HivemindError => new HivemindError(errorOf('HI
 const denied = (message: string): HivemindError => new HivemindError(errorOf('HIVE_SECRET_DENIED', message))
 const unknown = (name: string): HivemindError =>
   new HivemindError(controlErrorFrom('HIVE_SECRET_UNKNOWN', `there is no secret "${name}"`))
-

@@ -11,14 +11,22 @@ import { type KeyDirectory, Keyring } from './keyring.ts'
 import { Secrets } from './secrets.ts'
 
 /** Ask a voter: this node, then the leader, then the others. @throws {HivemindError} also HIVE_SECRET_NO_VOTER */
-export type AskVoter =
-  <Name extends CallsNamed<'secret-'>>(name: Name, input: Input<Name>, deadlineMs: number) => Promise<Output<Name>>
+export type AskVoter = <Name extends CallsNamed<'secret-'>>(
+  name: Name,
+  input: Input<Name>,
+  deadlineMs: number
+) => Promise<Output<Name>>
 
 /** Error codes after which the next voter is tried. */
 const ELSEWHERE: ReadonlySet<string> = new Set(['HIVE_SECRET_LOCKED', 'HIVE_SECRET_NO_VOTER', 'HIVE_BUSY'])
 
-const unreached = (cause: HivemindError | null): HivemindError => new HivemindError(errorOf('HIVE_SECRET_NO_VOTER',
-  cause === null ? 'the cluster has no voter' : `no voter can be reached: ${cause.message}`))
+const unreached = (cause: HivemindError | null): HivemindError =>
+  new HivemindError(
+    errorOf(
+      'HIVE_SECRET_NO_VOTER',
+      cause === null ? 'the cluster has no voter' : `no voter can be reached: ${cause.message}`
+    )
+  )
 
 export class SecretService {
   readonly askVoter: AskVoter
@@ -30,16 +38,21 @@ export class SecretService {
   readonly #keyring: Keyring
 
   /** @throws {HivemindError} HIVE_AGENT_KEY_OPEN, HIVE_AGENT_SETTINGS when the file of the keys cannot be used */
-  constructor ({ kernel, runtime, calls, log }: AgentContext, directory: KeyDirectory) {
+  constructor({ kernel, runtime, calls, log }: AgentContext, directory: KeyDirectory) {
     this.#keyring = new Keyring(directory)
     this.audit = new AuditLog(directory, log)
     const { self } = kernel
     const control = () => kernel.control
     const leader = () => clusterStatus(kernel).leader?.id ?? null
     this.#secrets = new Secrets({
-      self, control, calls, log, leader, keyring: this.#keyring,
+      self,
+      control,
+      calls,
+      log,
+      leader,
+      keyring: this.#keyring,
       request: async (request, deadlineMs) => await runtime.request(request, deadlineMs),
-      catchUp: async timeoutMs => !isDegraded(kernel) && await runtime.tryCatchUp(timeoutMs)
+      catchUp: async timeoutMs => !isDegraded(kernel) && (await runtime.tryCatchUp(timeoutMs))
     })
     this.peers = { calls, leader, voters: () => control().voters.filter(id => id !== self) }
     this.askVoter = async (name, input, deadlineMs) => {
@@ -71,19 +84,25 @@ export class SecretService {
     'secret-keys-take': (request, from) => this.#secrets.keys.take(request, from)
   }
 
-  recoveryKeys (): readonly string[] { return this.#secrets.recoveryKeys() }
+  recoveryKeys(): readonly string[] {
+    return this.#secrets.recoveryKeys()
+  }
 
   /**
    * Give the keys to the other voters, before this voter leaves the cluster.
    *
    * @throws {HivemindError} HIVE_SECRET_LOCKED when others lack the keys
    */
-  async handOver (): Promise<void> { await this.#secrets.keys.leave() }
+  async handOver(): Promise<void> {
+    await this.#secrets.keys.leave()
+  }
 
   /** Delete the keys of a node that is no member any more. */
-  forgetKeys (): void { this.#keyring.clear() }
+  forgetKeys(): void {
+    this.#keyring.clear()
+  }
 
-  stop (): void {
+  stop(): void {
     this.#secrets.keys.stop()
     this.#secrets.rotation.stop()
     void this.audit.close()

@@ -13,8 +13,9 @@ export const WRITE_MS = 5_000
 export const CATCH_UP_MS = 2_000
 
 /** Write entries, and wait until they are applied here. @returns one result for each */
-export async function writeAll (
-  { request, catchUp }: LogWriter, drafts: readonly Draft[]
+export async function writeAll(
+  { request, catchUp }: LogWriter,
+  drafts: readonly Draft[]
 ): Promise<readonly ProposeResult[]> {
   const answer = await request({ type: 'propose', drafts }, WRITE_MS)
   if (answer.type === 'refused') return drafts.map(() => ({ type: 'refused', error: answer.error }))

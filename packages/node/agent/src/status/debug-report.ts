@@ -4,10 +4,13 @@ import { readAgentLog } from '@hivemind/system/agent-log'
 import { agentExposition } from './metrics.ts'
 import { debugStateOf, type StatusSource, statusOf } from './status.ts'
 
-export async function reportOf (source: StatusSource): Promise<DebugReport> {
+export async function reportOf(source: StatusSource): Promise<DebugReport> {
   const { dataDirectory, peers } = source.node.agentStatus()
   return {
-    status: statusOf(source), state: await debugStateOf(source), metrics: agentExposition(source),
-    peers: peers.map(({ id, connected, rttMs }) => ({ id, connected, rttMs })), log: await readAgentLog(dataDirectory)
+    status: statusOf(source),
+    state: await debugStateOf(source),
+    metrics: agentExposition(source),
+    peers: peers.map(({ id, connected, rttMs }) => ({ id, connected, rttMs })),
+    log: await readAgentLog(dataDirectory)
   }
 }

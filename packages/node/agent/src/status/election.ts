@@ -5,7 +5,7 @@ import type { LocalNode } from './local-node.ts'
 const POLL_MS = 20
 
 /** Wait until this node knows a leader, has had none for `ticks`, or half of the call's deadline has passed. */
-export async function awaitElection (node: LocalNode, ticks: number, deadlineMs: number): Promise<void> {
+export async function awaitElection(node: LocalNode, ticks: number, deadlineMs: number): Promise<void> {
   const isElecting = (): boolean => {
     const { leader, ageTicks } = node.clusterStatus()
     return leader === null && ageTicks <= ticks && node.view().phase === 'member'

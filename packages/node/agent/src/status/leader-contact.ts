@@ -23,7 +23,7 @@ export class LeaderContact {
   #isSaving = false
   #timer: NodeJS.Timeout | undefined
 
-  constructor (agent: Agent) {
+  constructor(agent: Agent) {
     this.#agent = agent
     this.#file = join(agent.dataDirectory, 'leader-contact')
     const savedMs = statSync(this.#file, { throwIfNoEntry: false })?.mtimeMs ?? Infinity
@@ -31,14 +31,23 @@ export class LeaderContact {
   }
 
   /** How long before the agent's start the last contact was; 0 if there has been one since. */
-  get earlierAgeMs (): number { return this.#agent.kernel.leaderSeenAt === 0 ? this.#ageAtStartMs : 0 }
+  get earlierAgeMs(): number {
+    return this.#agent.kernel.leaderSeenAt === 0 ? this.#ageAtStartMs : 0
+  }
 
-  start (): void { this.#timer = setInterval(() => void this.#save(), SAVE_MS).unref() }
+  start(): void {
+    this.#timer = setInterval(() => void this.#save(), SAVE_MS).unref()
+  }
 
-  stop (): void { clearInterval(this.#timer) }
+  stop(): void {
+    clearInterval(this.#timer)
+  }
 
-  async #save (): Promise<void> {
-    const { kernel: { tick, leaderSeenAt }, tickMs } = this.#agent
+  async #save(): Promise<void> {
+    const {
+      kernel: { tick, leaderSeenAt },
+      tickMs
+    } = this.#agent
     if (this.#isSaving || leaderSeenAt === this.#savedTick) return
     this.#isSaving = true
     const time = new Date(Date.now() - (tick - leaderSeenAt) * tickMs)
@@ -48,7 +57,9 @@ export class LeaderContact {
         await utimes(this.#file, time, time)
       })
       this.#savedTick = leaderSeenAt
-    } catch { /* The monitor reports a failing disk, and the next round tries again. */ }
+    } catch {
+      /* The monitor reports a failing disk, and the next round tries again. */
+    }
     this.#isSaving = false
   }
 }

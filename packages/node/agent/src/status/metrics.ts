@@ -3,11 +3,14 @@ import type { ClusterProblem, Metric, RoleMetrics } from '@hivemind/role/protoco
 import { quorumOf } from './quorum.ts'
 import { metaOf, type StatusSource } from './status.ts'
 
-export async function exposition (source: StatusSource): Promise<string> {
+export async function exposition(source: StatusSource): Promise<string> {
   const { monitor } = source.node
   const [problems, roles] = await Promise.all([monitor.knownProblems(), monitor.roleMetrics()])
   return expositionText([
-    ...ofNode(source), ...ofProcess(source), ...ofProblems(problems), ...ofConsumers(source, [...roles.keys()]),
+    ...ofNode(source),
+    ...ofProcess(source),
+    ...ofProblems(problems),
+    ...ofConsumers(source, [...roles.keys()]),
     ...ofRoles(roles)
   ])
 }
@@ -16,9 +19,9 @@ export async function exposition (source: StatusSource): Promise<string> {
 export const agentExposition = (source: StatusSource): string =>
   expositionText([...ofNode(source), ...ofProcess(source)])
 
-function ofNode ({ node, tickMs }: StatusSource): readonly Family[] {
+function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
   const view = node.view()
-  const members = Map.groupBy(view.members, ({ condition }) => condition === 'self' ? 'alive' : condition)
+  const members = Map.groupBy(view.members, ({ condition }) => (condition === 'self' ? 'alive' : condition))
   const conditions = ['alive', 'suspect', 'unreachable', 'unknown'] as const
   const { voters, reachable } = quorumOf(view)
   const waiting = view.requests.filter(({ status }) => status === 'waiting').length
@@ -41,23 +44,29 @@ function ofNode ({ node, tickMs }: StatusSource): readonly Family[] {
     gauge('voters_reachable', 'Voters that this agent reaches, with itself.', reachable),
     gauge('joins_waiting', 'Join requests that wait for approval.', waiting),
     {
-      name: 'members', type: 'gauge', about: 'Members by condition.',
+      name: 'members',
+      type: 'gauge',
+      about: 'Members by condition.',
       samples: conditions.map(condition => [{ condition }, members.get(condition)?.length ?? 0])
     },
     {
-      name: 'refused_frames', type: 'counter', about: 'Frames of peers that were rejected.',
+      name: 'refused_frames',
+      type: 'counter',
+      about: 'Frames of peers that were rejected.',
       samples: Object.entries(view.refusedFrames).map(([reason, count]) => [{ reason }, count])
     }
   ]
 }
 
-function ofProcess ({ node }: StatusSource): readonly Family[] {
+function ofProcess({ node }: StatusSource): readonly Family[] {
   const { version, nodeVersion, logBytes, rssBytes, eventLoopDelayMs, factsHeld, followers, diskFull } =
     node.agentStatus()
   const delay = 'p99 of the delay of the event loop since the start.'
   return [
     {
-      name: 'build', type: 'info', about: 'Version of the agent and of Node.',
+      name: 'build',
+      type: 'info',
+      about: 'Version of the agent and of Node.',
       samples: [[{ version, node_version: nodeVersion }, 1]]
     },
     gauge('feed_origins', 'Nodes whose facts are held here.', factsHeld),
@@ -69,29 +78,53 @@ function ofProcess ({ node }: StatusSource): readonly Family[] {
   ]
 }
 
-const gauge = (name: string, about: string, value: number, unit?: 'seconds' | 'bytes'): Family =>
-  ({ name, type: 'gauge', about, samples: [[{}, value]], ...(unit && { unit }) })
+const gauge = (name: string, about: string, value: number, unit?: 'seconds' | 'bytes'): Family => ({
+  name,
+  type: 'gauge',
+  about,
+  samples: [[{}, value]],
+  ...(unit && { unit })
+})
 
-function ofProblems (problems: readonly ClusterProblem[]): readonly Family[] {
+function ofProblems(problems: readonly ClusterProblem[]): readonly Family[] {
   const about = 'on a voter those of the cluster, on another node its own'
-  return [{
-    name: 'problems', type: 'gauge', about: `Problems by severity: ${about}.`,
-    samples: ['critical', 'warning', 'info'].map(severity =>
-      [{ severity }, problems.filter(problem => problem.severity === severity).length])
-  }, {
-    name: 'problem', type: 'gauge', about: `1 for each problem: ${about}.`,
-    samples: problems.map(({ role, type, object, severity }) =>
-      [{ role, type, object: object.replace(/^(user|person)\/.*/, '$1'), severity }, 1])
-  }]
+  return [
+    {
+      name: 'problems',
+      type: 'gauge',
+      about: `Problems by severity: ${about}.`,
+      samples: ['critical', 'warning', 'info'].map(severity => [
+        { severity },
+        problems.filter(problem => problem.severity === severity).length
+      ])
+    },
+    {
+      name: 'problem',
+      type: 'gauge',
+      about: `1 for each problem: ${about}.`,
+      samples: problems.map(({ role, type, object, severity }) => [
+        { role, type, object: object.replace(/^(user|person)\/.*/, '$1'), severity },
+        1
+      ])
+    }
+  ]
 }
 
 /** A value that is unknown has no sample, because a lag of 0 would look healthy. */
-function ofConsumers ({ node }: StatusSource, roles: readonly string[]): readonly Family[] {
-  const consumers = roles.flatMap(role => (node.roleStatus(role)?.consumers ?? []).map(({ name, state, index, lag }) =>
-    ({ labels: { role, consumer: name }, up: Number(state === 'running'), index, lag })))
+function ofConsumers({ node }: StatusSource, roles: readonly string[]): readonly Family[] {
+  const consumers = roles.flatMap(role =>
+    (node.roleStatus(role)?.consumers ?? []).map(({ name, state, index, lag }) => ({
+      labels: { role, consumer: name },
+      up: Number(state === 'running'),
+      index,
+      lag
+    }))
+  )
   const family = (field: 'up' | 'index' | 'lag', about: string): Family => ({
-    name: `role_consumer_${field}`, type: 'gauge', about,
-    samples: consumers.flatMap(({ labels, [field]: value }) => value === null ? [] : [[labels, value] as const])
+    name: `role_consumer_${field}`,
+    type: 'gauge',
+    about,
+    samples: consumers.flatMap(({ labels, [field]: value }) => (value === null ? [] : [[labels, value] as const]))
   })
   return [
     family('up', 'Whether a consumer on this node is running, and neither fails nor waits.'),
@@ -100,19 +133,27 @@ function ofConsumers ({ node }: StatusSource, roles: readonly string[]): readonl
   ]
 }
 
-function ofRoles (roles: ReadonlyMap<string, RoleMetrics | null>): readonly Family[] {
+function ofRoles(roles: ReadonlyMap<string, RoleMetrics | null>): readonly Family[] {
   const all = [...roles]
   return [
     {
-      name: 'role_up', type: 'gauge', about: 'Whether a role that this node holds works, and has told its metrics.',
+      name: 'role_up',
+      type: 'gauge',
+      about: 'Whether a role that this node holds works, and has told its metrics.',
       samples: all.map(([role, reported]) => [{ role }, Number(reported !== null)])
     },
     {
-      name: 'role_dropped_samples', type: 'gauge', about: 'Samples of a role that exceed the limit, and are left out.',
+      name: 'role_dropped_samples',
+      type: 'gauge',
+      about: 'Samples of a role that exceed the limit, and are left out.',
       samples: all.map(([role, reported]) => [{ role }, reported?.dropped ?? 0])
     },
-    ...all.flatMap(([role, reported]) => (reported?.metrics ?? []).map(metric =>
-      ({ ...metric, name: `${role.replace(/^hivemind-/, '').replace(/\W/g, '_')}_${metric.name}` })))
+    ...all.flatMap(([role, reported]) =>
+      (reported?.metrics ?? []).map(metric => ({
+        ...metric,
+        name: `${role.replace(/^hivemind-/, '').replace(/\W/g, '_')}_${metric.name}`
+      }))
+    )
   ]
 }
 
@@ -124,14 +165,21 @@ export interface Family extends Omit<Metric, 'type'> {
 const SUFFIXES = { gauge: '', histogram: '', counter: '_total', info: '_info' } as const
 
 /** Names get the prefix `hivemind_`. A name or a series that came before is left out: it would spoil the scrape. */
-export function expositionText (families: readonly Family[]): string {
+export function expositionText(families: readonly Family[]): string {
   const named = new Map(families.toReversed().map(family => [family.name, family]))
-  return `${families.filter(family => named.get(family.name) === family).map(familyText).join('')}# EOF\n`
+  return `${families
+    .filter(family => named.get(family.name) === family)
+    .map(familyText)
+    .join('')}# EOF\n`
 }
 
-function familyText ({ name, type, about, unit, samples }: Family): string {
+function familyText({ name, type, about, unit, samples }: Family): string {
   const full = `hivemind_${name}`
-  const head = [`# TYPE ${full} ${type}`, ...unit ? [`# UNIT ${full} ${unit}`] : [], `# HELP ${full} ${escaped(about)}`]
+  const head = [
+    `# TYPE ${full} ${type}`,
+    ...(unit ? [`# UNIT ${full} ${unit}`] : []),
+    `# HELP ${full} ${escaped(about)}`
+  ]
   const lines = new Map<string, string>()
   for (const [labels, value, suffix] of samples) {
     const series = `${full}${(type === 'histogram' && suffix) || SUFFIXES[type]}${labelText(labels)}`
@@ -140,20 +188,23 @@ function familyText ({ name, type, about, unit, samples }: Family): string {
   return `${[...head, ...lines.values()].join('\n')}\n`
 }
 
-function labelText (labels: Readonly<Record<string, string>>): string {
+function labelText(labels: Readonly<Record<string, string>>): string {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`)
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }
 
 const escaped = (text: string): string =>
-  text.replaceAll('\0', '').replace(/[\\"\n]/g, found => found === '\n' ? '\\n' : `\\${found}`)
+  text.replaceAll('\0', '').replace(/[\\"\n]/g, found => (found === '\n' ? '\\n' : `\\${found}`))
 
 /** The same in the older text format of Prometheus, 0.0.4, in which a family has the name of its samples. */
-export function olderText (text: string): string {
-  return text.replace(/^# (UNIT .*|EOF)\n/gm, '').replace(/^# TYPE (\w+) (\w+)\n# HELP \w+ (.*)$/gm,
-    (_all, name: string, type: Family['type'], about: string) => {
+export function olderText(text: string): string {
+  return text
+    .replace(/^# (UNIT .*|EOF)\n/gm, '')
+    .replace(/^# TYPE (\w+) (\w+)\n# HELP \w+ (.*)$/gm, (_all, name: string, type: Family['type'], about: string) => {
       const full = name + SUFFIXES[type]
-      return `# HELP ${full} ${about.replace(/\\(.)/g, (both, one: string) => one === '"' ? one : both)}\n` +
+      return (
+        `# HELP ${full} ${about.replace(/\\(.)/g, (both, one: string) => (one === '"' ? one : both))}\n` +
         `# TYPE ${full} ${type === 'info' ? 'gauge' : type}`
+      )
     })
 }

@@ -3,8 +3,9 @@ import type { Status } from '@hivemind/api'
 import type { NodeId } from '@hivemind/base'
 import { type BrokenLink, cutOffFrom, isReached, type NodeView } from '@hivemind/kernel'
 
-export function quorumOf (
-  { voters, members }: Pick<NodeView, 'voters' | 'members'>, links: readonly BrokenLink[] = []
+export function quorumOf(
+  { voters, members }: Pick<NodeView, 'voters' | 'members'>,
+  links: readonly BrokenLink[] = []
 ): Status['quorum'] {
   // This agent does not reach a suspect now, although it may only be slow.
   const reached = new Set(
@@ -16,16 +17,22 @@ export function quorumOf (
   const between = links.filter(({ voter, member }) => voters.includes(voter) && voters.includes(member))
   const named = members.filter(({ id }) => voters.includes(id))
   const brokenLinks = named.flatMap((one, at) =>
-    named.slice(at + 1).filter(({ id }) => cutOffFrom(between, one.id).includes(id)).map(to => [one.name, to.name]))
+    named
+      .slice(at + 1)
+      .filter(({ id }) => cutOffFrom(between, one.id).includes(id))
+      .map(to => [one.name, to.name])
+  )
   return {
-    voters: voters.length, needed, reachable: reachable.length,
+    voters: voters.length,
+    needed,
+    reachable: reachable.length,
     tolerates: Math.max(0, fewestFatalFailures(reachable, needed, between) - 1),
-    ...brokenLinks.length > 0 && { brokenLinks }
+    ...(brokenLinks.length > 0 && { brokenLinks })
   }
 }
 
 /** How many voters must fail, at least, so that none reaches a majority. Seven voters have only 128 subsets. */
-function fewestFatalFailures (voters: readonly NodeId[], needed: number, links: readonly BrokenLink[]): number {
+function fewestFatalFailures(voters: readonly NodeId[], needed: number, links: readonly BrokenLink[]): number {
   const subsets = Array.from({ length: 2 ** voters.length }, (_, bits) => voters.filter((_, at) => bits & (1 << at)))
   const hasQuorum = (left: readonly NodeId[]): boolean =>
     left.some(leader => left.filter(id => !cutOffFrom(links, leader).includes(id)).length >= needed)

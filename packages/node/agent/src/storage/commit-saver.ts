@@ -15,29 +15,31 @@ export class CommitSaver {
   #timer: NodeJS.Timeout | undefined
   #saving: Promise<void> = Promise.resolve()
 
-  constructor (directory: string, storage: Storage, applied: AppliedIndex) {
+  constructor(directory: string, storage: Storage, applied: AppliedIndex) {
     this.#directory = directory
     this.#storage = storage
     this.#applied = applied
   }
 
-  start (): void {
+  start(): void {
     this.#timer = setTimeout(() => this.#save(), QUIET_MS).unref()
     this.#applied.onStateChanged(() => this.#timer?.refresh())
   }
 
   /** Begin no more writes. Resolves when the last one has ended. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     clearTimeout(this.#timer)
     this.#timer = undefined
     await this.#saving
   }
 
   /** The index is only a hint, and the monitor reports a disk that does not accept it. */
-  #save (): void {
-    this.#saving = this.#saving.then(async () => {
-      // A write to a full disk would force the database to reopen, which needs space too.
-      if (await diskShortage(this.#directory) === null) await writeCommitted(this.#storage, this.#applied.value)
-    }).catch(() => {})
+  #save(): void {
+    this.#saving = this.#saving
+      .then(async () => {
+        // A write to a full disk would force the database to reopen, which needs space too.
+        if ((await diskShortage(this.#directory)) === null) await writeCommitted(this.#storage, this.#applied.value)
+      })
+      .catch(() => {})
   }
 }

@@ -9,7 +9,14 @@ import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import {
-  clusterId, decodeText, type ErrorDetails, HivemindError, LIMITS, nodeId, index as toIndex, term as toTerm
+  clusterId,
+  decodeText,
+  type ErrorDetails,
+  HivemindError,
+  LIMITS,
+  nodeId,
+  index as toIndex,
+  term as toTerm
 } from '@hivemind/base'
 import type { KnownPeer, KnownPeers, Peer } from '@hivemind/kernel'
 import { createIdentity, type Identity, identityFromBytes, isNodeId } from '@hivemind/net'
@@ -36,7 +43,7 @@ export class DataDirectory {
   #saveTimer: NodeJS.Timeout | null = null
 
   /** @throws {HivemindError} HIVE_AGENT_SETTINGS when it cannot be created; HIVE_AGENT_DISK when that may pass */
-  constructor (path: string) {
+  constructor(path: string) {
     this.path = path
     try {
       mkdirSync(path, { recursive: true, mode: 0o700 })
@@ -48,7 +55,9 @@ export class DataDirectory {
     }
   }
 
-  file (name: string): string { return join(this.path, name) }
+  file(name: string): string {
+    return join(this.path, name)
+  }
 
   /**
    * The identity key, which the first start creates. The caller must have the lock of the database.
@@ -56,7 +65,7 @@ export class DataDirectory {
    * @throws {HivemindError} HIVE_AGENT_KEY_OPEN when group or others can read it
    * @throws {HivemindError} HIVE_AGENT_AMNESIA when the key of a member is lost
    */
-  async identity (): Promise<Identity> {
+  async identity(): Promise<Identity> {
     const path = this.file('identity.key')
     if (!existsSync(path)) {
       if (this.wasMember())
@@ -72,44 +81,45 @@ export class DataDirectory {
   }
 
   /** Whether the node has been a member. An empty log then means data loss, not a new node. */
-  wasMember (): boolean { return existsSync(this.file('member.json')) }
+  wasMember(): boolean {
+    return existsSync(this.file('member.json'))
+  }
 
-  becomeMember (cluster: string, id: string): void {
+  becomeMember(cluster: string, id: string): void {
     if (this.wasMember()) return
     this.#write('member.json', `${JSON.stringify({ cluster, id })}\n`)
     for (const name of ['join-token', 'rejoin.json']) removeDurably(this.file(name))
   }
 
-  readToken (name: string): string | null {
+  readToken(name: string): string | null {
     const path = this.file(name)
     return name === '' || !existsSync(path) ? null : decodeText(readFileSync(path)).trim()
   }
 
   /** The repair mark of a log that was restarted (see startup-recovery.ts); null without one. */
-  readRepair (): Repair | null {
+  readRepair(): Repair | null {
     const path = this.file('repair.json')
     if (!existsSync(path)) return null
     const { index, term } = readJson(path)
     const isValid = Number.isSafeInteger(index) && Number.isSafeInteger(term)
-    if (!isValid)
-      throw new HivemindError(errorOf('HIVE_AGENT_AMNESIA', `the repair mark in ${path} cannot be read`))
+    if (!isValid) throw new HivemindError(errorOf('HIVE_AGENT_AMNESIA', `the repair mark in ${path} cannot be read`))
     return { index: toIndex(index as number), term: toTerm(term as number) }
   }
 
   /** Write the mark before the old log is deleted; null removes it. */
-  writeRepair (repair: Repair | null): void {
+  writeRepair(repair: Repair | null): void {
     if (repair === null) removeDurably(this.file('repair.json'))
     else this.#write('repair.json', `${JSON.stringify(repair)}\n`)
   }
 
   /** Peers that were saved last; null without a readable file. */
-  readPeers (): KnownPeers | null {
+  readPeers(): KnownPeers | null {
     const path = this.file('peers.json')
     return existsSync(path) ? decodePeerCache(readFileSync(path, 'utf8')) : null
   }
 
   /** Save the peers after a short delay. When the disk does not accept them, the previous file remains. */
-  savePeers (cluster: string, peers: readonly Peer[]): void {
+  savePeers(cluster: string, peers: readonly Peer[]): void {
     const text = encodePeerCache(cluster, peers)
     if (text === this.#peerCache) return
     this.#peerCache = text
@@ -118,12 +128,12 @@ export class DataDirectory {
     if (!existsSync(this.file('peers.json'))) this.#flushPeers() // Without any peers a damaged log cannot be repaired.
   }
 
-  #flushPeers (): void {
+  #flushPeers(): void {
     if (this.#takePeers()) this.#tryWrite('peers.json', this.#peerCache)
   }
 
   /** @returns whether there are unsaved peers, which the caller must write */
-  #takePeers (): boolean {
+  #takePeers(): boolean {
     if (this.#saveTimer === null) return false
     clearTimeout(this.#saveTimer)
     this.#saveTimer = null
@@ -132,7 +142,7 @@ export class DataDirectory {
   }
 
   /** Without blocking the event loop, since a running agent must act while its disk hangs. */
-  async #writePeers (): Promise<void> {
+  async #writePeers(): Promise<void> {
     if (!this.#takePeers()) return
     const path = this.file('peers.json')
     // The previous file remains after an error. `#flushPeers` may write at the same time.
@@ -144,7 +154,7 @@ export class DataDirectory {
    * low digits are random, so that two copies of a directory get different numbers. When the file cannot be read, the
    * clock gives a larger number.
    */
-  nextBoot (): number {
+  nextBoot(): number {
     const path = this.file('boots')
     const before = existsSync(path) ? Number(readFileSync(path, 'utf8')) : 0
     const known = Number.isSafeInteger(before) && before >= 0 ? before : Math.floor(Date.now() / 1_000)
@@ -154,32 +164,38 @@ export class DataDirectory {
   }
 
   /** Another agent with this identity has this boot number. The next start here will have a larger one. */
-  skipBoots (boot: number): void { this.#tryWrite('boots', `${boot}\n`) }
+  skipBoots(boot: number): void {
+    this.#tryWrite('boots', `${boot}\n`)
+  }
 
   /** Call this with the lock of the database, when a pid in the directory is stale. */
-  markStarted (): void {
+  markStarted(): void {
     closeToOthers(this.path)
     rmSync(this.file('last-error.json'), { force: true })
     this.writePid()
   }
 
   /** Written without a sync, because no process survives a power failure. */
-  writePid (): void { this.#write('agent.pid', `${process.pid}\n`, false) }
+  writePid(): void {
+    this.#write('agent.pid', `${process.pid}\n`, false)
+  }
 
-  markStopped (): void {
+  markStopped(): void {
     this.#flushPeers()
     rmSync(this.file('agent.pid'), { force: true })
   }
 
   /** Save the reason why the agent stops, for the command that started it. The standard error has it too. */
-  writeLastError (error: ErrorDetails): void {
+  writeLastError(error: ErrorDetails): void {
     this.#tryWrite('last-error.json', `${JSON.stringify(error)}\n`, false) // A sync may hang, and delay the end.
   }
 
   /** Write a file of another part of the agent, atomically and durably. @throws {HivemindError} HIVE_AGENT_DISK */
-  writeFile (name: string, content: string): void { this.#write(name, content) }
+  writeFile(name: string, content: string): void {
+    this.#write(name, content)
+  }
 
-  #tryWrite (name: string, content: string, durable = true): void {
+  #tryWrite(name: string, content: string, durable = true): void {
     try {
       this.#write(name, content, durable)
     } catch (error) {
@@ -193,7 +209,7 @@ export class DataDirectory {
    * @param durable - false for a file that is useless after a power failure
    * @throws {HivemindError} HIVE_AGENT_DISK: the file has either the old or the new content
    */
-  #write (name: string, content: string | Uint8Array, durable = true): void {
+  #write(name: string, content: string | Uint8Array, durable = true): void {
     const path = this.file(name)
     try {
       replaceFileSync(path, content, { durable })
@@ -205,7 +221,7 @@ export class DataDirectory {
 }
 
 /** Invalid JSON counts as an object without fields. */
-function readJson (path: string): Readonly<Record<'index' | 'term', unknown>> {
+function readJson(path: string): Readonly<Record<'index' | 'term', unknown>> {
   try {
     return Object(JSON.parse(readFileSync(path, 'utf8'))) as Readonly<Record<'index' | 'term', unknown>>
   } catch {
@@ -218,19 +234,20 @@ const PEERS_MAX = 16
 const TEXT_BYTES_MAX = 64 * 1024
 
 /** Keeps peers with permanent connections, voters before others, sorted by id so that the text seldom changes. */
-export function encodePeerCache (cluster: string, peers: readonly Peer[]): string {
-  const byId = peers.filter(({ keep }) => keep).sort((one, other) => one.id < other.id ? -1 : 1)
+export function encodePeerCache(cluster: string, peers: readonly Peer[]): string {
+  const byId = peers.filter(({ keep }) => keep).sort((one, other) => (one.id < other.id ? -1 : 1))
   const isVoter = ({ votes }: Peer): boolean => votes === true
-  const saved = [...byId.filter(isVoter), ...byId.filter(peer => !isVoter(peer))].slice(0, PEERS_MAX)
+  const saved = [...byId.filter(isVoter), ...byId.filter(peer => !isVoter(peer))]
+    .slice(0, PEERS_MAX)
     .map(({ id, name, addresses, votes = false }) => ({ id, name, addresses, votes }))
   return `${JSON.stringify({ cluster, peers: saved })}\n`
 }
 
 /** @returns null for an invalid text, which counts as a missing file */
-export function decodePeerCache (text: string): KnownPeers | null {
+export function decodePeerCache(text: string): KnownPeers | null {
   if (text.length > TEXT_BYTES_MAX) return null
   try {
-    const { cluster, peers } = Object(JSON.parse(text)) as { readonly cluster?: unknown, readonly peers?: unknown }
+    const { cluster, peers } = Object(JSON.parse(text)) as { readonly cluster?: unknown; readonly peers?: unknown }
     if (typeof cluster !== 'string' || !Array.isArray(peers) || peers.length > PEERS_MAX) return null
     const read = peers.map(peerOf)
     return read.includes(null) ? null : { cluster: clusterId(cluster), peers: read.filter(peer => peer !== null) }
@@ -239,12 +256,12 @@ export function decodePeerCache (text: string): KnownPeers | null {
   }
 }
 
-function peerOf (value: unknown): KnownPeers['peers'][number] | null {
+function peerOf(value: unknown): KnownPeers['peers'][number] | null {
   const { id, name, addresses, votes } = Object(value) as Readonly<Record<keyof KnownPeer, unknown>>
   if (typeof id !== 'string' || !isNodeId(id) || !isText(name, LIMITS.nameBytesMax)) return null
   if (!Array.isArray(addresses) || addresses.length > LIMITS.addressesMax) return null
   const areValid = addresses.every(address => isText(address, LIMITS.addressBytesMax))
-  return areValid ? { id: nodeId(id), name, addresses, ...typeof votes === 'boolean' && { votes } } : null
+  return areValid ? { id: nodeId(id), name, addresses, ...(typeof votes === 'boolean' && { votes }) } : null
 }
 
 const isText = (value: unknown, bytesMax: number): value is string =>

@@ -11,7 +11,7 @@ import type { NodeView, Request } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
 
 /** @returns null when the disk has space, or when another node is the leader and can accept the write */
-export function diskFullError (request: Request, wal: Pick<Wal, 'full'>, view: () => NodeView): ErrorDetails | null {
+export function diskFullError(request: Request, wal: Pick<Wal, 'full'>, view: () => NodeView): ErrorDetails | null {
   const full = wal.full()
   if (full === null || (request.type !== 'propose' && request.type !== 'admit')) return null
   const { leader, self } = view()
@@ -23,7 +23,7 @@ export function diskFullError (request: Request, wal: Pick<Wal, 'full'>, view: (
  *
  * @returns what the disk of a directory has run out of; null if nothing
  */
-export async function diskShortage (directory: string): Promise<string | null> {
+export async function diskShortage(directory: string): Promise<string | null> {
   const { bavail, bsize, blocks, ffree, files } = await statfs(directory)
   // A file system without a fixed number of blocks or inodes reports none.
   if (blocks > 0 && bavail * bsize < SPACE_MIN_BYTES) return `the disk of ${directory} is full`
@@ -34,7 +34,7 @@ const RETRY_MS = 1_000
 const FULL = new Set<unknown>(['ENOSPC', 'EDQUOT', 'HIVE_DB_FULL', 'HIVE_WAL_FULL'])
 
 /** Whether an error or one of its causes says that the disk is full. */
-export function isDiskFull (error: unknown): boolean {
+export function isDiskFull(error: unknown): boolean {
   for (let at = error; at instanceof Error; at = at.cause) if ('code' in at && FULL.has(at.code)) return true
   return false
 }
@@ -46,8 +46,10 @@ export function isDiskFull (error: unknown): boolean {
  * @param onFull - called once if the disk is full
  * @throws the error of `start` when it has another reason, or when `stop` is aborted
  */
-export async function startWithSpace<Result> (
-  start: () => Promise<Result>, onFull: (error: Error) => void, stop: AbortSignal
+export async function startWithSpace<Result>(
+  start: () => Promise<Result>,
+  onFull: (error: Error) => void,
+  stop: AbortSignal
 ): Promise<Result> {
   for (let tries = 1; ; tries++) {
     try {

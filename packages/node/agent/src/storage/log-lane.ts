@@ -7,7 +7,11 @@ import type { Index, Term } from '@hivemind/base'
 import type { Effect } from '@hivemind/kernel'
 import type { Batch, Wal } from '@hivemind/wal'
 
-interface QueueItem { readonly effect: Effect | null, readonly whenDone: (() => void) | null, ready: boolean }
+interface QueueItem {
+  readonly effect: Effect | null
+  readonly whenDone: (() => void) | null
+  ready: boolean
+}
 
 interface LogLaneOptions {
   readonly wal: Wal
@@ -22,10 +26,12 @@ export class LogLane {
   readonly #queue: QueueItem[] = []
   #stopped = false
 
-  constructor (options: LogLaneOptions) { this.#options = options }
+  constructor(options: LogLaneOptions) {
+    this.#options = options
+  }
 
   /** @param effect - an effect whose lane is `log` */
-  push (effect: Effect): void {
+  push(effect: Effect): void {
     if (this.#stopped) return
     if (effect.type === 'persist') return this.#persist(effect)
     if (this.#queue.length === 0) return this.#options.perform(effect)
@@ -33,24 +39,30 @@ export class LogLane {
   }
 
   /** Write entries that are not an effect of the kernel. Resolves when they are durable. */
-  write (batch: Batch): Promise<void> {
-    return new Promise(resolve => { this.#append(batch, null, resolve) })
+  write(batch: Batch): Promise<void> {
+    return new Promise(resolve => {
+      this.#append(batch, null, resolve)
+    })
   }
 
   /** Call a function after the effects in the queue and before later ones. */
-  afterWrites (perform: () => void): void {
+  afterWrites(perform: () => void): void {
     if (this.#queue.length === 0) perform()
     else this.#queue.push({ effect: null, whenDone: perform, ready: true })
   }
 
   /** Resolves when all effects in the queue are performed. */
-  flushed (): Promise<void> {
-    return new Promise(resolve => { this.afterWrites(resolve) })
+  flushed(): Promise<void> {
+    return new Promise(resolve => {
+      this.afterWrites(resolve)
+    })
   }
 
-  stop (): void { this.#stopped = true }
+  stop(): void {
+    this.#stopped = true
+  }
 
-  #persist (effect: Effect & { type: 'persist' }): void {
+  #persist(effect: Effect & { type: 'persist' }): void {
     this.#append(this.#isInGap(effect) ? { ...effect, truncateFrom: null } : effect, effect, null)
   }
 
@@ -58,24 +70,27 @@ export class LogLane {
    * After an interrupted log transfer the log may begin behind the entry where the kernel truncates. There is nothing
    * to truncate then; a snapshot will close the gap.
    */
-  #isInGap ({ entries, truncateFrom }: Effect & { type: 'persist' }): boolean {
+  #isInGap({ entries, truncateFrom }: Effect & { type: 'persist' }): boolean {
     return entries.length === 0 && truncateFrom !== null && truncateFrom < this.#options.wal.first()
   }
 
-  #append (batch: Batch, effect: Effect | null, whenDone: (() => void) | null): void {
+  #append(batch: Batch, effect: Effect | null, whenDone: (() => void) | null): void {
     const item: QueueItem = { effect, whenDone, ready: false }
     this.#queue.push(item)
-    this.#options.wal.append(batch).then(() => {
-      item.ready = true
-      this.#drain()
-    }, (error: unknown) => {
-      if (this.#stopped) return
-      this.stop()
-      this.#options.onFailure(error)
-    })
+    this.#options.wal.append(batch).then(
+      () => {
+        item.ready = true
+        this.#drain()
+      },
+      (error: unknown) => {
+        if (this.#stopped) return
+        this.stop()
+        this.#options.onFailure(error)
+      }
+    )
   }
 
-  #drain (): void {
+  #drain(): void {
     while (!this.#stopped && this.#queue[0]?.ready === true) {
       const item = this.#queue.shift()
       if (item === undefined) return
@@ -83,7 +98,7 @@ export class LogLane {
     }
   }
 
-  #done ({ effect, whenDone }: QueueItem): void {
+  #done({ effect, whenDone }: QueueItem): void {
     whenDone?.()
     if (effect === null) return
     if (effect.type !== 'persist') return this.#options.perform(effect)

@@ -9,7 +9,7 @@ export const SHARED_DIRECTORIES: readonly string[] = ['role-code', 'roles', 'pro
  * Close everything in the data directory to other accounts: LevelDB and Node create directories for everybody. Our own
  * files have mode 0600, so a right of the group was given on purpose, for example to read `agent.log`.
  */
-export function closeToOthers (dataDirectory: string): void {
+export function closeToOthers(dataDirectory: string): void {
   for (const name of readdirSync(dataDirectory)) {
     const path = join(dataDirectory, name)
     try {
@@ -17,7 +17,9 @@ export function closeToOthers (dataDirectory: string): void {
       const mode = found.mode & 0o777
       const closed = mode & rightsLeft(name, found)
       if (closed !== mode && !found.isSymbolicLink()) chmodSync(path, closed)
-    } catch { /* It is gone, or belongs to another account. */ }
+    } catch {
+      /* It is gone, or belongs to another account. */
+    }
   }
 }
 

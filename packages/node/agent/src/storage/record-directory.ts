@@ -16,14 +16,16 @@ export class RecordDirectory {
   readonly #retries = new Map<string, NodeJS.Timeout>()
 
   /** @param path - created with the first record */
-  constructor (path: string, options: Pick<ReplaceOptions, 'durable'>) {
+  constructor(path: string, options: Pick<ReplaceOptions, 'durable'>) {
     this.#path = path
     this.#options = options
   }
 
-  names (): readonly string[] { return existsSync(this.#path) ? readdirSync(this.#path) : [] }
+  names(): readonly string[] {
+    return existsSync(this.#path) ? readdirSync(this.#path) : []
+  }
 
-  write (name: string, record: object): void {
+  write(name: string, record: object): void {
     this.#cancelRetry(name)
     const file = join(this.#path, name)
     try {
@@ -35,12 +37,12 @@ export class RecordDirectory {
     }
   }
 
-  remove (name: string): void {
+  remove(name: string): void {
     this.#cancelRetry(name)
     rmSync(join(this.#path, name), { force: true })
   }
 
-  #cancelRetry (name: string): void {
+  #cancelRetry(name: string): void {
     clearTimeout(this.#retries.get(name))
     this.#retries.delete(name)
   }

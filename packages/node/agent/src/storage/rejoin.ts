@@ -17,20 +17,22 @@ import type { DataDirectory } from './data-directory.ts'
 const QUARANTINE_FILE = 'quarantine.json'
 
 /** @throws {HivemindError} HIVE_AGENT_DISK */
-export function writeQuarantine (directory: DataDirectory, { code, message }: QuarantineReason): void {
+export function writeQuarantine(directory: DataDirectory, { code, message }: QuarantineReason): void {
   directory.writeFile(QUARANTINE_FILE, `${JSON.stringify({ code, message })}\n`)
 }
 
 export const clearQuarantine = (directory: DataDirectory): void => removeDurably(directory.file(QUARANTINE_FILE))
 
 /** @returns null without a mark; an unreadable one counts */
-export function readQuarantine (directory: DataDirectory): QuarantineReason | null {
+export function readQuarantine(directory: DataDirectory): QuarantineReason | null {
   const path = directory.file(QUARANTINE_FILE)
   if (!existsSync(path)) return null
   try {
     const { code, message } = Object(JSON.parse(readFileSync(path, 'utf8'))) as Partial<QuarantineReason>
     if (typeof code === 'string' && typeof message === 'string') return { code, message }
-  } catch { /* The mark counts anyway. */ }
+  } catch {
+    /* The mark counts anyway. */
+  }
   return { code: '', message: `the reason in ${path} cannot be read` }
 }
 
@@ -39,7 +41,14 @@ const REJOIN_FILE = 'rejoin.json'
 const PEERS_MAX = 64
 /** Files and directories that contain the state of the cluster. */
 const STATE = [
-  'wal', 'db', 'member.json', 'peers.json', 'failures.json', 'nat.json', 'repair.json', QUARANTINE_FILE
+  'wal',
+  'db',
+  'member.json',
+  'peers.json',
+  'failures.json',
+  'nat.json',
+  'repair.json',
+  QUARANTINE_FILE
 ] as const
 
 export interface Rejoin {
@@ -58,8 +67,11 @@ export interface Rejoin {
  *
  * @throws {HivemindError} HIVE_AGENT_DISK
  */
-export function archiveState (
-  directory: DataDirectory, peers: readonly string[], avoid: readonly NodeId[] = [], now = new Date()
+export function archiveState(
+  directory: DataDirectory,
+  peers: readonly string[],
+  avoid: readonly NodeId[] = [],
+  now = new Date()
 ): Rejoin {
   const archive = join('archive', now.toISOString().replace(/[^0-9TZ]/g, ''))
   directory.writeFile(REJOIN_FILE, `${JSON.stringify({ peers, avoid, archive, moved: false })}\n`)
@@ -71,7 +83,7 @@ export function archiveState (
  *
  * @throws {HivemindError} HIVE_AGENT_DISK
  */
-export function finishArchiving (directory: DataDirectory): Rejoin | null {
+export function finishArchiving(directory: DataDirectory): Rejoin | null {
   const rejoin = readRejoin(directory)
   if (rejoin === null || rejoin.moved) return rejoin
   try {
@@ -89,7 +101,7 @@ export function finishArchiving (directory: DataDirectory): Rejoin | null {
 }
 
 /** @throws {HivemindError} HIVE_AGENT_SETTINGS when the file is invalid: the node must not create a cluster instead */
-export function readRejoin (directory: DataDirectory): Rejoin | null {
+export function readRejoin(directory: DataDirectory): Rejoin | null {
   const path = directory.file(REJOIN_FILE)
   if (!existsSync(path)) return null
   const { peers, avoid = [], archive, moved } = parseFields(readFileSync(path, 'utf8'))
@@ -100,11 +112,12 @@ export function readRejoin (directory: DataDirectory): Rejoin | null {
 }
 
 const isTextList = (value: unknown): value is readonly string[] =>
-  Array.isArray(value) && value.length <= PEERS_MAX &&
+  Array.isArray(value) &&
+  value.length <= PEERS_MAX &&
   value.every(word => typeof word === 'string' && word.length <= LIMITS.addressBytesMax)
 
 /** Invalid JSON counts as an object without fields. */
-function parseFields (text: string): Readonly<Partial<Record<keyof Rejoin, unknown>>> {
+function parseFields(text: string): Readonly<Partial<Record<keyof Rejoin, unknown>>> {
   try {
     return Object(JSON.parse(text)) as Readonly<Partial<Record<keyof Rejoin, unknown>>>
   } catch {

@@ -22,20 +22,22 @@ export class SnapshotStore {
   readonly #stopping = new AbortController()
 
   /** @param onDiskFull - called each time a snapshot does not fit on the disk */
-  constructor (db: Db, onDiskFull: (full: HivemindError) => void = () => {}) {
+  constructor(db: Db, onDiskFull: (full: HivemindError) => void = () => {}) {
     this.#db = db
     this.#onDiskFull = onDiskFull
   }
 
   /** Stop retrying. */
-  stop (): void { this.#stopping.abort() }
+  stop(): void {
+    this.#stopping.abort()
+  }
 
   /**
    * Save a snapshot from a peer. It replaces any other one, even a newer one.
    *
    * @throws {HivemindError} HIVE_DB_FAILED, HIVE_DB_TOO_LARGE
    */
-  async install (snapshot: Snapshot): Promise<void> {
+  async install(snapshot: Snapshot): Promise<void> {
     this.#installed = snapshot.index
     await this.#db.saveSnapshot(snapshot)
   }
@@ -47,7 +49,7 @@ export class SnapshotStore {
    * @returns whether it was saved
    * @throws {HivemindError} HIVE_DB_FAILED, HIVE_DB_TOO_LARGE
    */
-  async save (snapshot: Snapshot, saveFirst?: () => Promise<void>): Promise<boolean> {
+  async save(snapshot: Snapshot, saveFirst?: () => Promise<void>): Promise<boolean> {
     const { signal } = this.#stopping
     while (snapshot.index >= this.#installed && !signal.aborted) {
       try {
@@ -69,15 +71,18 @@ export class SnapshotStore {
 const SLICE_MS = 4
 
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
-export async function encodeSnapshot (snapshot: ControlSnapshot): Promise<Uint8Array> {
+export async function encodeSnapshot(snapshot: ControlSnapshot): Promise<Uint8Array> {
   const slices: Uint8Array[] = []
-  await runInSlices(encodeStateSlices(snapshot), slice => { slices.push(slice) })
+  await runInSlices(encodeStateSlices(snapshot), slice => {
+    slices.push(slice)
+  })
   return await runInSlices(concatStateSteps(slices))
 }
 
 /** Run a generator and let the event loop continue between its steps. @returns its result */
-async function runInSlices<Step, End> (
-  steps: Generator<Step, End, void>, take: (step: Step) => void = () => {}
+async function runInSlices<Step, End>(
+  steps: Generator<Step, End, void>,
+  take: (step: Step) => void = () => {}
 ): Promise<End> {
   let sinceMs = performance.now()
   for (;;) {

@@ -39,7 +39,7 @@ export interface Storage {
  * @throws {HivemindError} HIVE_AGENT_RUNNING; HIVE_AGENT_KEY_OPEN; HIVE_WAL_*; HIVE_AGENT_AMNESIA when the key, the
  *   term, the vote or the whole log of a member is gone. Nothing is left open
  */
-export async function openStorage (directory: DataDirectory, onFull: OnFull = () => {}): Promise<Storage> {
+export async function openStorage(directory: DataDirectory, onFull: OnFull = () => {}): Promise<Storage> {
   const db = await openDatabase(directory)
   let wal: Wal | null = null
   try {
@@ -56,10 +56,11 @@ export async function openStorage (directory: DataDirectory, onFull: OnFull = ()
 const UNTIL_REPAIRED = 'until it has them again, this node votes only for nodes that have them, and never leads'
 
 const latestMark = (known: Repair | null, { index, term }: Repair): Repair => ({
-  index: toIndex(Math.max(known?.index ?? 0, index)), term: toTerm(Math.max(known?.term ?? 0, term))
+  index: toIndex(Math.max(known?.index ?? 0, index)),
+  term: toTerm(Math.max(known?.term ?? 0, term))
 })
 
-export async function openDatabase (directory: DataDirectory): Promise<Db> {
+export async function openDatabase(directory: DataDirectory): Promise<Db> {
   try {
     return await openDb({ directory: directory.file('db') })
   } catch (error) {
@@ -68,7 +69,7 @@ export async function openDatabase (directory: DataDirectory): Promise<Db> {
   }
 }
 
-async function recover (directory: DataDirectory, identity: Identity, db: Db, wal: Wal): Promise<Storage> {
+async function recover(directory: DataDirectory, identity: Identity, db: Db, wal: Wal): Promise<Storage> {
   const notes = wal.restored.damage.map(describeDamage)
   const rejoin = readRejoin(directory)
   if (rejoin !== null)
@@ -96,22 +97,22 @@ async function recover (directory: DataDirectory, identity: Identity, db: Db, wa
  * Save the commit index. The log stores it only with the next write, so without this a voter that
  * restarts without a quorum would serve fewer entries than before.
  */
-export async function writeCommitted ({ db, wal }: Pick<Storage, 'db' | 'wal'>, index: Index): Promise<void> {
+export async function writeCommitted({ db, wal }: Pick<Storage, 'db' | 'wal'>, index: Index): Promise<void> {
   if (index < wal.first()) return
   const [entry] = await wal.read(index, index, 1)
   if (entry !== undefined) await db.putFact(COMMITTED, { index, chain: Buffer.from(entry.chain).toString('hex') })
 }
 
 /** @returns the commit index that was saved last, or 0 when the log no longer has that entry */
-export async function readCommitted (db: Db, wal: Wal): Promise<Index> {
-  const fact = await db.getFact(COMMITTED) as { readonly index?: unknown, readonly chain?: unknown } | null
+export async function readCommitted(db: Db, wal: Wal): Promise<Index> {
+  const fact = (await db.getFact(COMMITTED)) as { readonly index?: unknown; readonly chain?: unknown } | null
   const index = toIndex(Number(fact?.index ?? 0))
   if (!Number.isSafeInteger(index) || index < wal.first() || index > wal.last().index) return toIndex(0)
   const [entry] = await wal.read(index, index, 1)
   return entry !== undefined && Buffer.from(entry.chain).toString('hex') === fact?.chain ? index : toIndex(0)
 }
 
-export function checkAmnesia (directory: DataDirectory, wal: Wal, hasState: boolean): void {
+export function checkAmnesia(directory: DataDirectory, wal: Wal, hasState: boolean): void {
   const lost = wal.restored.damage.find(damage => damage.type === 'amnesia')
   if (lost !== undefined)
     throw new HivemindError(
@@ -126,7 +127,7 @@ export function checkAmnesia (directory: DataDirectory, wal: Wal, hasState: bool
  * Load the last snapshot. It is ignored when it is ahead of the log, which was truncated and must be followed from its
  * end, or when the log has an entry of another term at its index.
  */
-export async function usableSnapshot (db: Db, wal: Wal, notes: string[]): Promise<ControlSnapshot | null> {
+export async function usableSnapshot(db: Db, wal: Wal, notes: string[]): Promise<ControlSnapshot | null> {
   const saved = await db.loadSnapshot()
   notes.push(...db.notes())
   if (saved === null) return null
@@ -148,7 +149,7 @@ export async function usableSnapshot (db: Db, wal: Wal, notes: string[]): Promis
   }
 }
 
-export async function readEntries (wal: Wal, from: Index): Promise<readonly Entry[]> {
+export async function readEntries(wal: Wal, from: Index): Promise<readonly Entry[]> {
   const entries: Entry[] = []
   let next = from
   while (next <= wal.last().index) {
@@ -159,22 +160,23 @@ export async function readEntries (wal: Wal, from: Index): Promise<readonly Entr
   return entries
 }
 
-function describeDamage (damage: Damage): string {
+function describeDamage(damage: Damage): string {
   switch (damage.type) {
     case 'torn-tail': {
       const { segment, offset, bytes } = damage
       return `removed an incomplete write, which was never acknowledged, from ${segment} at ${offset} (${bytes} bytes)`
     }
-    case 'healed': return `a damaged record was restored from its copy: ${damage.where}`
+    case 'healed':
+      return `a damaged record was restored from its copy: ${damage.where}`
     case 'damaged': {
       const { where, through, term } = damage
       return `the log is damaged at ${where}: acknowledged entries through ${through} of term ${term} may be lost here`
     }
-    case 'amnesia': return damage.reason
+    case 'amnesia':
+      return damage.reason
   }
 }
 
 /** First entry to keep after a snapshot. Peers that are slightly behind then need no snapshot. */
 export const firstEntryToKeep = (snapshotIndex: Index, lastIndex: Index, retainEntries: number): Index =>
   toIndex(Math.max(1, Math.min(snapshotIndex - LIMITS.logTrailingEntries, lastIndex - retainEntries)))
-

@@ -22,7 +22,7 @@ export interface Sources {
   readonly clock: Clock
 }
 
-export async function explain (subject: Subject, sources: Sources): Promise<Explanation> {
+export async function explain(subject: Subject, sources: Sources): Promise<Explanation> {
   const { history, graph, ended, clock } = sources
   const { kind, name, exists, isSuperseded = false } = subject
   const diagnosis = isSuperseded ? { suspects: [], objects: [] } : diagnose(objectOf(subject), graph)
@@ -33,15 +33,20 @@ export async function explain (subject: Subject, sources: Sources): Promise<Expl
   const more = diagnosis.suspects.length - causes.length
   const objects = new Set(diagnosis.objects)
   return {
-    object: `${kind}/${name}`, exists, causes, leads: await storiesFrom(leads, history, clock), stories,
+    object: `${kind}/${name}`,
+    exists,
+    causes,
+    leads: await storiesFrom(leads, history, clock),
+    stories,
     ended: ended.filter(({ object }) => objects.has(subjectOf(object))).slice(0, SHOWN_MAX.ended),
-    notes: [...more > 0 ? [`This leaves out ${more} of its problems. For all: hivemind problems.`] : [], ...notes]
+    notes: [...(more > 0 ? [`This leaves out ${more} of its problems. For all: hivemind problems.`] : []), ...notes]
   }
 }
 
-function causesOf (suspects: readonly Suspect[]): Cause[] {
+function causesOf(suspects: readonly Suspect[]): Cause[] {
   const alike = Map.groupBy(suspects, ({ type }) => type)
-  return suspects.filter(one => alike.get(one.type)?.slice(0, SHOWN_MAX.alike).includes(one))
+  return suspects
+    .filter(one => alike.get(one.type)?.slice(0, SHOWN_MAX.alike).includes(one))
     .slice(0, SHOWN_MAX.causes)
     .map(({ object, type, severity, cause, remedy, steps, since, nodes, nodeCount, path }) => ({
       object,
@@ -60,16 +65,19 @@ function causesOf (suspects: readonly Suspect[]): Cause[] {
  * The changes that may have led to the fault: the last change of the most likely cause, and the last change that a
  * person made to any dependency before the fault began.
  */
-async function leadsOf ({ suspects: [first], objects }: Diagnosis, { history, graph }: Sources): Promise<Entry[]> {
+async function leadsOf({ suspects: [first], objects }: Diagnosis, { history, graph }: Sources): Promise<Entry[]> {
   if (first === undefined) return []
   const { since } = first
   const changesOf = async (object: string): Promise<readonly Entry[]> =>
-    (await history.about(graph.keyOf(object), READ_MAX.changes))
-      .filter(({ at }) => since === undefined || (at >= since - LEAD_MS.before && at <= since + LEAD_MS.after))
+    (await history.about(graph.keyOf(object), READ_MAX.changes)).filter(
+      ({ at }) => since === undefined || (at >= since - LEAD_MS.before && at <= since + LEAD_MS.after)
+    )
   // The log has nothing about the silence of a node, and the object's own changes are told as its stories.
   const [deepest] = first.type === 'silent' || first.path.length === 1 ? [] : await changesOf(first.object)
   const others = await Promise.all(objects.slice(1, READ_MAX.objects).map(changesOf))
-  const [ordered] = others.flat().filter(entry => authorOf(entry).isPerson && entry.index > (deepest?.index ?? 0))
+  const [ordered] = others
+    .flat()
+    .filter(entry => authorOf(entry).isPerson && entry.index > (deepest?.index ?? 0))
     .sort((one, other) => other.index - one.index)
   // A fault of the type `halted` has no start time. If its object has no entries either, the order to halt is in an
   // entry of another dependency.

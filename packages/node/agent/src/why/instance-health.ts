@@ -11,12 +11,14 @@ const nameOf = ({ service, instance }: LiteInstance): string =>
   instance === undefined ? service : `${service}/${instance}`
 
 /** A sentence for each instance of a service, such as `wiki`, or for those with one ID, such as `wiki/blue`. */
-export function healthNotes ({ kind, name }: Pick<Subject, 'kind' | 'name'>, all: readonly LiteInstance[]): string[] {
+export function healthNotes({ kind, name }: Pick<Subject, 'kind' | 'name'>, all: readonly LiteInstance[]): string[] {
   if (kind !== 'service') return []
-  const instances = all.filter(one => one.service === name || nameOf(one) === name)
+  const instances = all
+    .filter(one => one.service === name || nameOf(one) === name)
     .sort((one, other) => WORST_FIRST.indexOf(one.health) - WORST_FIRST.indexOf(other.health))
-  const notes = instances.slice(0, SHOWN_MAX).map(one =>
-    `Instance ${nameOf(one)} on ${one.node} (${withPort(one.address, one.port)}) ${STATES[one.health]}.`)
+  const notes = instances
+    .slice(0, SHOWN_MAX)
+    .map(one => `Instance ${nameOf(one)} on ${one.node} (${withPort(one.address, one.port)}) ${STATES[one.health]}.`)
   const more = instances.length - notes.length
   return more === 0 ? notes : [...notes, `This leaves out ${more} of its instances. For all: hivemind-lite services.`]
 }

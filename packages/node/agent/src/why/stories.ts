@@ -21,35 +21,43 @@ const STEPS_MAX = 8
  * Entries of which each was caused by the next. It ends at its `origin`, where the log has `lost` the next cause, or
  * where it is too `far` to follow.
  */
-interface Chain { readonly entries: readonly Entry[], readonly end: 'origin' | 'lost' | 'far' }
+interface Chain {
+  readonly entries: readonly Entry[]
+  readonly end: 'origin' | 'lost' | 'far'
+}
 
 /** A time in milliseconds since 1970, as people read it. */
 export type Clock = (at: number) => string
 
-export async function storiesOf (
-  subject: Subject, history: History, clock: Clock
+export async function storiesOf(
+  subject: Subject,
+  history: History,
+  clock: Clock
 ): Promise<Pick<Explanation, 'stories' | 'notes'>> {
   const { lasting, createdAt } = subject
   const chains = await chainsOf(subject, history)
   const stories = await Promise.all(chains.map(async chain => await storyOf(chain, history, clock)))
-  const notes = chains.flatMap((chain, at) => stories[at]?.origin.type === 'unknown' ? gapIn(chain) : [])
+  const notes = chains.flatMap((chain, at) => (stories[at]?.origin.type === 'unknown' ? gapIn(chain) : []))
   const first = history.node.firstIndex()
   const isCut = first > 1 && (lasting.at(-1) ?? first) < first
   if (isCut && createdAt !== undefined) notes.push(`It has been there since ${clock(createdAt)}.`)
-  if (isCut || chains.some(({ end }) => end === 'lost')) notes.push(
-    `The log of this node no longer reaches back that far: it begins with entry ${first}. Another node may have more.`)
+  if (isCut || chains.some(({ end }) => end === 'lost'))
+    notes.push(
+      `The log of this node no longer reaches back that far: it begins with entry ${first}. Another node may have more.`
+    )
   return { stories, notes: [...new Set(notes)] }
 }
 
 /** @param changes - of any objects, the latest first */
-export async function storiesFrom (changes: readonly Entry[], history: History, clock: Clock): Promise<Story[]> {
+export async function storiesFrom(changes: readonly Entry[], history: History, clock: Clock): Promise<Story[]> {
   const chains = await chainsOf({ changes, lasting: [] }, history)
   return await Promise.all(chains.map(async chain => await storyOf(chain, history, clock)))
 }
 
 /** Changes that have the same origin are one story, which the latest of them begins. */
-async function chainsOf (
-  { changes, lasting }: Pick<Subject, 'changes' | 'lasting'>, history: History
+async function chainsOf(
+  { changes, lasting }: Pick<Subject, 'changes' | 'lasting'>,
+  history: History
 ): Promise<readonly Chain[]> {
   const chains: Chain[] = []
   const followed = new Set<number>()
@@ -68,9 +76,9 @@ async function chainsOf (
 }
 
 /** @returns null if it leads to an entry that was followed before */
-async function follow (change: Entry, history: History, followed: Set<number>): Promise<Chain | null> {
+async function follow(change: Entry, history: History, followed: Set<number>): Promise<Chain | null> {
   const entries: Entry[] = []
-  for (let entry: Entry | null = change; entry !== null;) {
+  for (let entry: Entry | null = change; entry !== null; ) {
     if (followed.has(entry.index)) return null
     followed.add(entry.index)
     entries.push(entry)
@@ -86,25 +94,28 @@ async function follow (change: Entry, history: History, followed: Set<number>): 
 
 const namesRemoval = (entry: Entry): boolean => entry.cause.startsWith('removed ') && !authorOf(entry).isPerson
 
-async function storyOf ({ entries, end }: Chain, history: History, clock: Clock): Promise<Story> {
-  const ids = await Promise.all(entries.map(async entry => resourceOf(entry) || await history.memberOf(entry)))
+async function storyOf({ entries, end }: Chain, history: History, clock: Clock): Promise<Story> {
+  const ids = await Promise.all(entries.map(async entry => resourceOf(entry) || (await history.memberOf(entry))))
   // Of consecutive changes to one object, keep the earliest, because its cause leads to another object.
-  const turns = entries.map((entry, at) => ({ entry, id: ids[at] ?? '' }))
+  const turns = entries
+    .map((entry, at) => ({ entry, id: ids[at] ?? '' }))
     .filter(({ id }, at) => at === 0 || id === '' || id !== ids[at + 1])
   const told = turns.filter((_, at) => at < STEPS_MAX - 1 || at === turns.length - 1)
-  const steps = await Promise.all(told.map(async ({ entry, id }, at) => {
-    const object = id === '' ? 'a node' : id === told[at - 1]?.id ? 'it' : await history.label(id)
-    const [time, clause] = [clock(entry.at), await clauseOf(entry, object, history)]
-    const text = at === 0 ? `At ${time}, ${clause}.` : `That goes back to ${time}, when ${clause}.`
-    return { text, index: entry.index, at: timeText(entry.at) }
-  }))
+  const steps = await Promise.all(
+    told.map(async ({ entry, id }, at) => {
+      const object = id === '' ? 'a node' : id === told[at - 1]?.id ? 'it' : await history.label(id)
+      const [time, clause] = [clock(entry.at), await clauseOf(entry, object, history)]
+      const text = at === 0 ? `At ${time}, ${clause}.` : `That goes back to ${time}, when ${clause}.`
+      return { text, index: entry.index, at: timeText(entry.at) }
+    })
+  )
   const last = entries.at(-1) as Entry
   const { name, isPerson } = authorOf(last)
   const type = isPerson ? 'person' : end === 'origin' && isMeasurement(last) ? 'measurement' : 'unknown'
   return { steps, origin: { type, name } }
 }
 
-function gapIn ({ entries, end }: Chain): readonly string[] {
+function gapIn({ entries, end }: Chain): readonly string[] {
   const last = entries.at(-1) as Entry
   if (end === 'far') return [`The causes go on before entry ${last.index}: hivemind log show ${last.index}.`]
   const { name, text } = authorOf(last)

@@ -29,29 +29,42 @@ export interface Subject {
 }
 
 /** @param mentioned - objects that the log may not know, such as services and those of problems */
-export async function findSubjects (
-  text: string, history: History, graph: DependencyGraph, mentioned: readonly string[]
+export async function findSubjects(
+  text: string,
+  history: History,
+  graph: DependencyGraph,
+  mentioned: readonly string[]
 ): Promise<readonly Subject[]> {
-  const logged = (await findLogged(text, history))
-    .map(one => ({ ...one, isSuperseded: !one.exists && graph.keyOf(objectOf(one)) !== objectOf(one) }))
+  const logged = (await findLogged(text, history)).map(one => ({
+    ...one,
+    isSuperseded: !one.exists && graph.keyOf(objectOf(one)) !== objectOf(one)
+  }))
   const named = mentioned.filter(object => object.includes('/') && (object === text || partsOf(object).name === text))
   const guessed = hasNamedKind(text) ? [text] : NAMED_KINDS.map(kind => `${kind}/${text}`)
   const others = [...new Set([...named, ...guessed])].filter(object => !logged.some(one => objectOf(one) === object))
-  const found = await Promise.all(others.slice(0, SUBJECTS_MAX).map(async object => hasNamedKind(object)
-    ? await namedSubject(object, named.includes(object), logged.length === 0, history)
-    : await unloggedSubject(object, history, graph)))
+  const found = await Promise.all(
+    others
+      .slice(0, SUBJECTS_MAX)
+      .map(async object =>
+        hasNamedKind(object)
+          ? await namedSubject(object, named.includes(object), logged.length === 0, history)
+          : await unloggedSubject(object, history, graph)
+      )
+  )
   return [...logged, ...found.filter(one => one !== null)].slice(0, SUBJECTS_MAX)
 }
 
 /** @param isOnlyMatch - then it may also be a shipped role that was never enabled */
-async function namedSubject (
-  object: string, isMentioned: boolean, isOnlyMatch: boolean, history: History
+async function namedSubject(
+  object: string,
+  isMentioned: boolean,
+  isOnlyMatch: boolean,
+  history: History
 ): Promise<Subject | null> {
   const { kind, name } = partsOf(object)
   const { roles, secrets, jobs } = history.node.control()
-  const index = kind === 'cron'
-    ? jobs.get(name)?.addedIndex
-    : (kind === 'role' ? roles : secrets).get(name)?.changedIndex
+  const index =
+    kind === 'cron' ? jobs.get(name)?.addedIndex : (kind === 'role' ? roles : secrets).get(name)?.changedIndex
   const changes = await history.about(object, CHANGES_MAX)
   const isShipped = isOnlyMatch && kind === 'role' && enableCommandOf(name) !== undefined
   if (index === undefined && changes.length === 0 && !isMentioned && !isShipped) return null
@@ -60,26 +73,33 @@ async function namedSubject (
 }
 
 /** A service has no entries of its own, so it is told by the last changes of its parts. */
-async function unloggedSubject (object: string, history: History, graph: DependencyGraph): Promise<Subject> {
-  const parts = graph.dependencies(object, false).filter(({ type }) => type === 'part').slice(0, CHANGES_MAX)
-  const changes = (await Promise.all(parts.map(async ({ on }) => await history.about(graph.keyOf(on), 1)))).flat()
+async function unloggedSubject(object: string, history: History, graph: DependencyGraph): Promise<Subject> {
+  const parts = graph
+    .dependencies(object, false)
+    .filter(({ type }) => type === 'part')
+    .slice(0, CHANGES_MAX)
+  const changes = (await Promise.all(parts.map(async ({ on }) => await history.about(graph.keyOf(on), 1))))
+    .flat()
     .sort((one, other) => other.index - one.index)
   return { ...partsOf(object), exists: true, changes, lasting: [] }
 }
 
 /** @returns for each kind the one that has the name, or else had it last; those that exist first, then the oldest */
-async function findLogged (text: string, history: History): Promise<readonly Subject[]> {
+async function findLogged(text: string, history: History): Promise<readonly Subject[]> {
   const [, kind = '', name = text] = /^([^/]+)\/(.+)$/.exec(text) ?? []
   const isWanted = (found: string): boolean => kind === '' || found === kind || found === `hivemind-${kind}`
   const naming = await history.naming(name)
   const node = isWanted('node') ? await findNode(name, naming, history) : null
-  const subjects = [...await findResources(name, naming, isWanted, history), ...node === null ? [] : [node]]
+  const subjects = [...(await findResources(name, naming, isWanted, history)), ...(node === null ? [] : [node])]
   const createdOf = ({ lasting }: Subject): number => lasting.at(-1) ?? 0
   return subjects.sort((one, other) => Number(other.exists) - Number(one.exists) || createdOf(one) - createdOf(other))
 }
 
-async function findResources (
-  name: string, naming: readonly Entry[], isWanted: (kind: string) => boolean, history: History
+async function findResources(
+  name: string,
+  naming: readonly Entry[],
+  isWanted: (kind: string) => boolean,
+  history: History
 ): Promise<readonly Subject[]> {
   const present = [...history.node.control().resources.values()]
   const named = present.filter(one => one.name === name || one.id === name)
@@ -101,8 +121,10 @@ const hasKey = (resource: Resource, value: string): boolean =>
   keysOf(resource).some(key => key === value || key.slice(key.indexOf('-') + 1) === value)
 
 /** @returns null if its creation was refused */
-async function resourceSubject (
-  id: string, named: Pick<Subject, 'kind' | 'name'>, history: History
+async function resourceSubject(
+  id: string,
+  named: Pick<Subject, 'kind' | 'name'>,
+  history: History
 ): Promise<Subject | null> {
   const present = history.node.control().resources.get(id)
   if (present !== undefined) {
@@ -116,40 +138,54 @@ async function resourceSubject (
   const changes = withoutConflicts(all)
   const removal = [...changes, ...all].find(({ type }) => type === 'resource-removed')
   if (removal === undefined) return null
-  const created = [...all, ...await history.naming(named.name)]
-    .find(entry => entry.type === 'resource-created' && entry.body.id === id)
+  const created = [...all, ...(await history.naming(named.name))].find(
+    entry => entry.type === 'resource-created' && entry.body.id === id
+  )
   return {
-    ...named, exists: false, changes: [removal, ...changes.filter(({ index }) => index < removal.index)],
+    ...named,
+    exists: false,
+    changes: [removal, ...changes.filter(({ index }) => index < removal.index)],
     lasting: [created?.index ?? 0]
   }
 }
 
-async function findNode (text: string, naming: readonly Entry[], history: History): Promise<Subject | null> {
+async function findNode(text: string, naming: readonly Entry[], history: History): Promise<Subject | null> {
   const { members } = history.node.control()
   const { tombstones } = history.node.view()
-  const isNamed = (one: { readonly id: string, readonly name: string }): boolean => one.name === text || one.id === text
+  const isNamed = (one: { readonly id: string; readonly name: string }): boolean => one.name === text || one.id === text
   const logged = naming.find(entry => resourceOf(entry) === '')
-  const id = ([...members.values()].find(isNamed) ?? tombstones.findLast(isNamed))?.id ??
+  const id =
+    ([...members.values()].find(isNamed) ?? tombstones.findLast(isNamed))?.id ??
     (logged === undefined ? '' : await history.memberOf(logged))
   if (id === '') return null
   const member = members.get(id as NodeId)
   // A successor or a recovery removes a node with an entry that does not name it.
   const end = await history.entry(tombstones.find(one => one.id === id)?.index ?? 0)
-  const changes = [...end === null ? [] : [end], ...await changesOfNode(id, history)]
-  const joined = member?.joinedIndex ??
-    changes.findLast(({ type }) => type.startsWith('join-') || type === 'cluster-created')?.index ?? 0
+  const changes = [...(end === null ? [] : [end]), ...(await changesOfNode(id, history))]
+  const joined =
+    member?.joinedIndex ??
+    changes.findLast(({ type }) => type.startsWith('join-') || type === 'cluster-created')?.index ??
+    0
   return {
-    kind: 'node', name: await history.memberName(id), exists: member !== undefined, changes,
+    kind: 'node',
+    name: await history.memberName(id),
+    exists: member !== undefined,
+    changes,
     lasting: member?.drainedIndex === undefined ? [joined] : [member.drainedIndex, joined],
-    ...member && { createdAt: member.joinedAt }
+    ...(member && { createdAt: member.joinedAt })
   }
 }
 
-async function changesOfNode (id: string, history: History): Promise<readonly Entry[]> {
-  const entries = await Promise.all((await history.about(id, CHANGES_MAX)).map(async entry =>
-    entry.type === 'join-requested' ? (await history.about(entry.body.request, 1))[0] ?? entry : entry))
+async function changesOfNode(id: string, history: History): Promise<readonly Entry[]> {
+  const entries = await Promise.all(
+    (await history.about(id, CHANGES_MAX)).map(async entry =>
+      entry.type === 'join-requested' ? ((await history.about(entry.body.request, 1))[0] ?? entry) : entry
+    )
+  )
   // Members repeat their request, and the tags that a node gives itself are part of its join.
-  const changes = entries.filter(entry => entry.type !== 'join-requested' &&
-    (entry.type !== 'member-tagged' || !authorOf(entry).name.startsWith('node:')))
+  const changes = entries.filter(
+    entry =>
+      entry.type !== 'join-requested' && (entry.type !== 'member-tagged' || !authorOf(entry).name.startsWith('node:'))
+  )
   return changes.length > 0 ? changes : entries.filter(({ type }) => type === 'join-requested').slice(0, 1)
 }

@@ -8,13 +8,13 @@ const MEMBER = nodeId('a')
 const STRANGER = nodeId('b')
 const OWN = ['127.0.0.1:7400']
 
-function recordingNet (): { readonly dialled: string[], readonly net: Pick<Net, 'peers' | 'findAddressError'> } {
+function recordingNet(): { readonly dialled: string[]; readonly net: Pick<Net, 'peers' | 'findAddressError'> } {
   const dialled: string[] = []
   return {
     dialled,
     net: {
       peers: () => [{ id: MEMBER, admitted: true } as PeerStatus],
-      async findAddressError (_, addresses) {
+      async findAddressError(_, addresses) {
         dialled.push(...addresses)
         return undefined
       }

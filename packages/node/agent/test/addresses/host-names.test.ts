@@ -4,10 +4,13 @@ import { setImmediate as settled } from 'node:timers/promises'
 import t from 'tap'
 import { HostNames, REFRESH_MS } from '../../src/addresses/host-names.ts'
 
-async function resolving (addresses: readonly string[], answer: readonly string[]) {
+async function resolving(addresses: readonly string[], answer: readonly string[]) {
   const state = { members: [{ id: 'b', addresses }], answer, changes: 0 }
   const names = new HostNames({
-    self: 'a', members: () => state.members, onChanged: () => state.changes++, resolve: async () => state.answer
+    self: 'a',
+    members: () => state.members,
+    onChanged: () => state.changes++,
+    resolve: async () => state.answer
   })
   names.update()
   await settled()
@@ -22,7 +25,8 @@ t.test('a name stands for the addresses at which others can reach the member', a
     [['b.test:7400'], ['127.0.1.1', '0.0.0.0'], undefined],
     [['b.test:7400', '10.0.0.2:7400'], ['192.0.2.2'], undefined],
     [['[2001:db8::2]:7400', 'b.test:99999'], ['192.0.2.2'], undefined]
-  ] as const) t.strictSame((await resolving(addresses, answer)).names.resolved.get('b'), expected)
+  ] as const)
+    t.strictSame((await resolving(addresses, answer)).names.resolved.get('b'), expected)
 })
 
 t.test('addresses follow the name, outlast a failed lookup, and end with the member', async t => {

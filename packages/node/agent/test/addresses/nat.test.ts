@@ -11,7 +11,7 @@ const ROUTER = '203.0.113.7'
 const folder = t.testdir()
 
 /** The table that the leader gives to b, and whether it has dialled b for that. */
-async function discover ({ seenAs = ROUTER, isDialable = false, hasAddress = false as boolean | null }) {
+async function discover({ seenAs = ROUTER, isDialable = false, hasAddress = false as boolean | null }) {
   const members = new Map([[B, { id: B, addresses: ['192.168.1.2:7400'] }]])
   let dials = 0
   const discovery = new NatDiscovery({
@@ -24,13 +24,15 @@ async function discover ({ seenAs = ROUTER, isDialable = false, hasAddress = fal
     },
     calls: { ask: async () => hasAddress },
     net: {
-      peers: () => [{ id: B, connected: true, remoteAddress: `${seenAs}:50000` }], setBehindNat () {},
-      async findAddressError () {
+      peers: () => [{ id: B, connected: true, remoteAddress: `${seenAs}:50000` }],
+      setBehindNat() {},
+      async findAddressError() {
         dials++
         return isDialable ? undefined : 'no answer'
       }
     },
-    directory: { file: (name: string) => join(folder, name), writeFile () {} }, log: { info () {} }
+    directory: { file: (name: string) => join(folder, name), writeFile() {} },
+    log: { info() {} }
   } as never)
   await discovery.handlers['nat-table'](null, B, new AbortController().signal)
   return [discovery.table.get(B), dials]
@@ -46,14 +48,21 @@ t.test('a member is behind NAT if it comes from a foreign address and cannot be 
 })
 
 t.test('a node dials its neighbours and the voters, and no other node behind NAT', async t => {
-  const table = new Map([[B, ROUTER], [C, ROUTER], [D, '203.0.113.8']])
+  const table = new Map([
+    [B, ROUTER],
+    [C, ROUTER],
+    [D, '203.0.113.8']
+  ])
   t.strictSame([...hiddenNodes(table, A, [A])], [B, C, D])
   t.strictSame([...hiddenNodes(table, B, [A])], [B, D])
   t.strictSame([...hiddenNodes(table, A, [A, D])], [B, C])
 })
 
 t.test('a table keeps only node IDs with IP addresses', async t => {
-  const table = new Map([[B, ROUTER], [C, '2001:db8::1']])
+  const table = new Map([
+    [B, ROUTER],
+    [C, '2001:db8::1']
+  ])
   t.strictSame(decodeNatTable(encodeNatTable(table)), table)
   for (const text of ['', 'null', '[1]', JSON.stringify({ b: ROUTER, [B]: 'example.com', [C]: 7 })])
     t.equal(decodeNatTable(text).size, 0, text)

@@ -28,13 +28,16 @@ const CASES: ReadonlyArray<readonly [string, string, string, readonly string[], 
   ['0.0.0.0:7400', 'n1.example:80', '', ['10.0.0.5'], '0.0.0.0:7400', 'n1.example:80']
 ]
 
-const list = (text: string): readonly string[] | null => text === '' ? null : text.split(',')
+const list = (text: string): readonly string[] | null => (text === '' ? null : text.split(','))
 
 for (const [listen, advertise, known, addresses, bound, advertised] of CASES) {
   const title = `--listen "${listen}" --advertise "${advertise}" on ${addresses.join(' and ')}, known as "${known}"`
   t.test(`${title} advertises ${advertised}`, async t => {
-    const eth0 = addresses.map(address =>
-      ({ address, internal: address === '127.0.0.1', family: address.includes(':') ? 'IPv6' : 'IPv4' }))
+    const eth0 = addresses.map(address => ({
+      address,
+      internal: address === '127.0.0.1',
+      family: address.includes(':') ? 'IPv6' : 'IPv4'
+    }))
     const network = { interfaces: { eth0: eth0 as NetworkInterfaceInfo[] }, defaultRoutes: ['eth0'] }
     const resolve = async (host: string): Promise<readonly string[]> => NAMES[host] ?? [host]
     const settings = { listen: list(listen), advertise: list(advertise) }

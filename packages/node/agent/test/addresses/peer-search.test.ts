@@ -11,7 +11,10 @@ import { DataDirectory } from '../../src/storage/data-directory.ts'
 t.test('an agent believes the members at addresses that an operator named, but not others', async t => {
   const dataDirectory = t.testdir()
   const start = {
-    type: 'join', peers: ['10.0.0.7', '10.0.0.8:7400'], vouched: ['10.0.0.7'], voter: true
+    type: 'join',
+    peers: ['10.0.0.7', '10.0.0.8:7400'],
+    vouched: ['10.0.0.7'],
+    voter: true
   }
   writeFileSync(join(dataDirectory, 'agent.json'), JSON.stringify({ name: 'b', start }))
   const fed: unknown[] = []
@@ -21,7 +24,11 @@ t.test('an agent believes the members at addresses that an operator named, but n
     directory: new DataDirectory(dataDirectory),
     kernel: { phase: 'member', mode: 'follow', upstream, control } as unknown as Kernel,
     net: { self: nodeId('b'), connect: async address => nodeId(`node at ${address}`), peers: () => [] },
-    runtime: { feed: input => { fed.push(input) } },
+    runtime: {
+      feed: input => {
+        fed.push(input)
+      }
+    },
     log: { info: () => {}, warn: () => {} }
   })
   await search.run()

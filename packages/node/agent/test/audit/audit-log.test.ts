@@ -11,7 +11,11 @@ import { roleCallHandlers } from '../../src/roles/reach/handlers.ts'
 import { callsOf, dispatcherOf } from '../fixtures/calls.ts'
 
 const RECORD: AuditRecord = {
-  event: 'call-refused', actor: 'nobody', from: '10.0.0.9', object: 'role-enable', code: 'HIVE_API_UNAUTHENTICATED'
+  event: 'call-refused',
+  actor: 'nobody',
+  from: '10.0.0.9',
+  object: 'role-enable',
+  code: 'HIVE_API_UNAUTHENTICATED'
 }
 /** Node cannot listen for datagrams on a unix socket. */
 const LISTENER = `socket(S, PF_UNIX, SOCK_DGRAM, 0) && bind(S, sockaddr_un($ARGV[0])) or die $!; $| = 1;
@@ -22,11 +26,19 @@ t.test('a record is in the file and in syslog', async t => {
   const words = ['-MSocket', '-e', LISTENER, join(directory, 'log')]
   const listener = spawn('perl', words, { stdio: ['ignore', 'pipe', 'inherit'] })
   const ended = once(listener, 'exit')
-  t.teardown(async () => { listener.kill(); await ended; rmSync(directory, { recursive: true }) })
+  t.teardown(async () => {
+    listener.kill()
+    await ended
+    rmSync(directory, { recursive: true })
+  })
   const lines = createInterface({ input: listener.stdout })[Symbol.asyncIterator]()
   await lines.next()
   const warned: string[] = []
-  const log = { warn: (_fields: object, message: string) => { warned.push(message) } }
+  const log = {
+    warn: (_fields: object, message: string) => {
+      warned.push(message)
+    }
+  }
   const audit = new AuditLog({ file: name => join(directory, name) }, log, new Syslog(log, join(directory, 'log')))
   audit.record(RECORD)
   t.match((await lines.next()).value, /hivemind: \{"at":"2.*"actor":"nobody".*"object":"role-enable"/)
@@ -40,14 +52,17 @@ type Written = AuditRecord & { readonly omittedBefore?: number }
 const ACT: AuditRecord = { event: 'role-asked', actor: 'token:ci', from: 'a', object: 'hypervisor exec' }
 
 /** An audit log whose clock moves only when the test says so. */
-function frozen (t: Test) {
+function frozen(t: Test) {
   const [directory, clock] = [t.testdir({}), { ms: 0 }]
   performance.now = () => clock.ms
   t.teardown(() => Reflect.deleteProperty(performance, 'now'))
-  const audit = new AuditLog({ file: name => join(directory, name) }, { warn () {} }, { write () {}, close () {} })
+  const audit = new AuditLog({ file: name => join(directory, name) }, { warn() {} }, { write() {}, close() {} })
   const written = async (): Promise<Written[]> => {
     await audit.close()
-    return readFileSync(join(directory, 'audit.log'), 'utf8').trim().split('\n').map(line => JSON.parse(line))
+    return readFileSync(join(directory, 'audit.log'), 'utf8')
+      .trim()
+      .split('\n')
+      .map(line => JSON.parse(line))
   }
   return { audit, clock, written }
 }
@@ -58,16 +73,24 @@ for (const actor of ['nobody', 'token:noisy']) {
     const refused = { ...RECORD, actor, code: 'HIVE_API_FORBIDDEN' }
     for (let count = 0; count < 3_000; count++) audit.record({ ...refused, from: `10.0.0.${count % 200}` })
     for (const record of [ACT, { ...refused, actor: ACT.actor }]) audit.record(record)
-    t.strictSame((await written()).slice(1_000).map(one => [one.actor, one.event, one.omittedBefore]), [
-      ['token:ci', 'role-asked', undefined], ['token:ci', 'call-refused', undefined], [actor, 'call-refused', 1_999]
-    ])
+    t.strictSame(
+      (await written()).slice(1_000).map(one => [one.actor, one.event, one.omittedBefore]),
+      [
+        ['token:ci', 'role-asked', undefined],
+        ['token:ci', 'call-refused', undefined],
+        [actor, 'call-refused', 1_999]
+      ]
+    )
   })
 }
 
 t.test('invented actors get no unlimited number of refusals', async t => {
   const { audit, written } = frozen(t)
   for (let count = 0; count < 11_000; count++) audit.record({ ...RECORD, actor: `token:${count}` })
-  t.strictSame((await written()).slice(10_000).map(one => one.omittedBefore), [999])
+  t.strictSame(
+    (await written()).slice(10_000).map(one => one.omittedBefore),
+    [999]
+  )
 })
 
 t.test('every act is recorded, and an actor beyond its budget waits until it has earned them', async t => {
@@ -87,7 +110,9 @@ t.test('an ask beyond the budget does not reach its role, unless it only reads',
   for (let count = 0; count < 600; count++) audit.record({ ...ACT, object: 'x'.repeat(4_500) })
   const asked: string[] = []
   const { 'role-ask': handler } = roleCallHandlers({
-    self: 'a', audit, control: () => ({ voters: ['a'], members: new Map() }),
+    self: 'a',
+    audit,
+    control: () => ({ voters: ['a'], members: new Map() }),
     roles: async () => ({ ask: async (_role: string, ask: string) => asked.push(ask) })
   } as never)
   const send = async (ask: string, readsOnly: boolean): Promise<unknown> => {
@@ -100,18 +125,24 @@ t.test('an ask beyond the budget does not reach its role, unless it only reads',
   t.match((await written()).at(-1), { event: 'role-refused', object: 'hypervisor exec', code: 'HIVE_BUSY' })
 })
 
-t.test('a role that callers have kept busy still gets its secrets, and a token beyond its budget sets none', async t => {
-  const { audit, written } = frozen(t)
-  for (const actor of ['role:deployer', ACT.actor])
-    for (let count = 0; count < 5_000; count++) audit.record({ ...ACT, actor })
-  const [a, signal, answer] = ['a' as never, new AbortController().signal, () => ({ value: '', index: 1 }) as never]
-  const kernel = { self: a, control: { voters: [a], members: new Map() } }
-  const { ask } = callsOf(a, () => dispatcherOf(kernel, { 'secret-read': answer, 'secret-set': answer }, audit))
-  await ask(a, 'secret-read', { role: 'deployer', name: 'key', index: 0 }, signal)
-  const change = { actor: ACT.actor, name: 'key', value: null, roles: null, reason: '' }
-  await t.rejects(ask(a, 'secret-set', change, signal), { code: 'HIVE_BUSY' })
-  t.strictSame((await written()).slice(10_000).map(({ event }) => event), ['secret-used', 'secret-refused'])
-})
+t.test(
+  'a role that callers have kept busy still gets its secrets, and a token beyond its budget sets none',
+  async t => {
+    const { audit, written } = frozen(t)
+    for (const actor of ['role:deployer', ACT.actor])
+      for (let count = 0; count < 5_000; count++) audit.record({ ...ACT, actor })
+    const [a, signal, answer] = ['a' as never, new AbortController().signal, () => ({ value: '', index: 1 }) as never]
+    const kernel = { self: a, control: { voters: [a], members: new Map() } }
+    const { ask } = callsOf(a, () => dispatcherOf(kernel, { 'secret-read': answer, 'secret-set': answer }, audit))
+    await ask(a, 'secret-read', { role: 'deployer', name: 'key', index: 0 }, signal)
+    const change = { actor: ACT.actor, name: 'key', value: null, roles: null, reason: '' }
+    await t.rejects(ask(a, 'secret-set', change, signal), { code: 'HIVE_BUSY' })
+    t.strictSame(
+      (await written()).slice(10_000).map(({ event }) => event),
+      ['secret-used', 'secret-refused']
+    )
+  }
+)
 
 t.test('without a disk and a syslog the agent warns once about each, and goes on', async t => {
   const directory = t.testdir({ 'audit.log': {} })
@@ -119,7 +150,11 @@ t.test('without a disk and a syslog the agent warns once about each, and goes on
   t.teardown(() => clearInterval(running))
   const warned: string[] = []
   const both = Promise.withResolvers<void>()
-  const log = { warn: (_fields: object, message: string) => { if (warned.push(message) === 2) both.resolve() } }
+  const log = {
+    warn: (_fields: object, message: string) => {
+      if (warned.push(message) === 2) both.resolve()
+    }
+  }
   const audit = new AuditLog({ file: name => join(directory, name) }, log, new Syslog(log, join(directory, 'none')))
   audit.record(RECORD)
   await both.promise

@@ -33,7 +33,7 @@ const metadata = {
 const founder = { id: nodeId('12D3KooWa'), name: 'a', addresses: ['127.0.0.1:1'], version: '1' }
 
 /** A short history and the state after it. */
-function history (): {
+function history(): {
   readonly entries: readonly LogEntry[]
   readonly state: ReturnType<typeof exportState>
   readonly chain: string
@@ -86,7 +86,7 @@ const PARTS: readonly Part[] = [
 ]
 
 /** Encode a backup of these parts, with a correct last section. */
-function file (parts: readonly Part[], done: object = {}): Buffer {
+function file(parts: readonly Part[], done: object = {}): Buffer {
   const writer = new SectionWriter()
   const bytes = [writer.head(), ...parts.map(([type, payload]) => writer.section(type, payload))]
   const end = {
@@ -100,7 +100,7 @@ function file (parts: readonly Part[], done: object = {}): Buffer {
 }
 
 /** Parts of any size, as a disk or a socket delivers them. */
-async function * pieces (bytes: Buffer, size: number): AsyncGenerator<Buffer, void, void> {
+async function* pieces(bytes: Buffer, size: number): AsyncGenerator<Buffer, void, void> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
 }
 const read = (bytes: Buffer, size = 997) => checkBackup(pieces(bytes, size), DISCARD)
@@ -115,7 +115,7 @@ t.test('a complete backup is read in parts of any size', async t => {
 t.test('a flipped bit anywhere is detected', async t => {
   let state = prng(11)
   for (let round = 0; round < 300; round++) {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0 as typeof state
+    state = ((Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0) as typeof state
     const changed = Buffer.from(WHOLE)
     const at = state % WHOLE.length
     changed.writeUInt8(changed.readUInt8(at) ^ (1 << (round % 8)), at)
@@ -168,18 +168,27 @@ t.test('a later format has an error code of its own', async t => {
 })
 
 t.test('a backup tells which entries had no effect, by its history or by its record', async t => {
-  async function marksIn (bytes: Buffer): Promise<unknown[]> {
+  async function marksIn(bytes: Buffer): Promise<unknown[]> {
     let marks: unknown[] = []
     await checkBackup(pieces(bytes, 997), {
-      ...DISCARD, outcomes: record => { marks = [record.markOf(30), record.markOf(31)] }
+      ...DISCARD,
+      outcomes: record => {
+        marks = [record.markOf(30), record.markOf(31)]
+      }
     })
     return marks
   }
   const baseChain = entries.slice(0, 20).reduce((before, entry) => chainAfter(before, entry), NO_CHAIN)
   const base = { index: 20, term: 1, chain: Buffer.from(baseChain).toString('hex') }
-  const compacted = (outcomes?: object): Buffer => file([
-    ['META', jsonBytes({ ...META, base, outcomes })], ['STAT', stateBytes], ['HIST', encodeEntries(entries.slice(20))]
-  ], { entries: 20 })
+  const compacted = (outcomes?: object): Buffer =>
+    file(
+      [
+        ['META', jsonBytes({ ...META, base, outcomes })],
+        ['STAT', stateBytes],
+        ['HIST', encodeEntries(entries.slice(20))]
+      ],
+      { entries: 20 }
+    )
   t.strictSame(await marksIn(WHOLE), [null, null])
   t.strictSame(await marksIn(compacted({ through: 40, runs: [[30, 30, 'refused']] })), ['refused', null])
   t.strictSame(await marksIn(compacted()), ['unknown', 'unknown'], 'release 0.1.5 wrote no record')

@@ -22,20 +22,29 @@ const CASES = [
   ['begun', {}, 'failed']
 ] as const
 
-function write<Type extends EntryType> (control: Control, type: Type, body: EntryBodies[Type]): void {
+function write<Type extends EntryType>(control: Control, type: Type, body: EntryBodies[Type]): void {
   const envelope = { ...eventEnvelope(''), type, body }
   const place = { index: index(control.appliedIndex + 1), term: term(Math.max(1, control.appliedTerm)) }
   const { error } = step(control, { ...place, kind: 'command', envelope })
   if (error !== null) throw new Error(error.message)
 }
 
-function stateWithTasks (): Control {
+function stateWithTasks(): Control {
   const control = start()
   const founder = { id: a, name: 'a', addresses: [], version: '0.1.6' }
   write(control, 'cluster-created', { cluster: clusterId('c'), name: 'test', founder })
   write(control, 'role-enabled', {
-    ...MANIFEST, role: 'till', source: { type: 'path', at: '/r' }, holders: 0, requires: [], members: [], from: 0,
-    actions: [{ name: 'pay', about: '', repeatable: false }, { name: 'count', about: '', repeatable: true }]
+    ...MANIFEST,
+    role: 'till',
+    source: { type: 'path', at: '/r' },
+    holders: 0,
+    requires: [],
+    members: [],
+    from: 0,
+    actions: [
+      { name: 'pay', about: '', repeatable: false },
+      { name: 'count', about: '', repeatable: true }
+    ]
   })
   for (const [id, task] of CASES) write(control, 'task-added', { ...TASK, ...task, id })
   const fence = fenceOf(control, 'till', a) ?? index(0)

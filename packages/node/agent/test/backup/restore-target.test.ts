@@ -5,13 +5,13 @@ import { join } from 'node:path'
 import t from 'tap'
 import { openRestoreTarget } from '../../src/backup/restore.ts'
 
-function runSystem (command: string, ...words: readonly string[]): void {
+function runSystem(command: string, ...words: readonly string[]): void {
   const { status, stderr } = spawnSync(command, words, { encoding: 'utf8' })
   if (status !== 0) throw new Error(stderr)
 }
 
 /** Restore one file into a directory. */
-function restoreInto (path: string): void {
+function restoreInto(path: string): void {
   const target = openRestoreTarget(path)
   try {
     writeFileSync(join(target.temporary, 'agent.json'), '{}')

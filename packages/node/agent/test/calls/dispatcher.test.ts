@@ -8,16 +8,25 @@ import { dispatcherOf } from '../fixtures/calls.ts'
 const SELF = nodeId('a')
 const RESTART = { role: 'web', author: 'ann' }
 
-function makeNode (failingStep = '') {
+function makeNode(failingStep = '') {
   const steps: string[] = []
   const step = (name: string): null => {
     steps.push(name)
     if (name === failingStep) throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', `${name} failed`))
     return null
   }
-  const dispatcher = dispatcherOf({ self: SELF, control: start() }, { 'role-restart': () => step('handler') }, {
-    admit () { step('admission') }, record ({ event }) { step(event) }
-  })
+  const dispatcher = dispatcherOf(
+    { self: SELF, control: start() },
+    { 'role-restart': () => step('handler') },
+    {
+      admit() {
+        step('admission')
+      },
+      record({ event }) {
+        step(event)
+      }
+    }
+  )
   const restart = async (input: unknown, from = SELF) =>
     await dispatcher.answer('role-restart', input, from, new AbortController().signal).next()
   return { steps, restart }

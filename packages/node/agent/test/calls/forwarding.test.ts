@@ -20,14 +20,20 @@ const never = new AbortController().signal
 const ASK = { role: 'shop', ask: 'x', deadlineMs: 1_000 }
 const behindNat = new Set<NodeId>()
 
-async function startNode () {
+async function startNode() {
   const identity = await createIdentity()
   const kernel = { self: identity.id, control: start(), open: new Set<NodeId>(), conditions: new Map() }
   const calls = new PeerCalls(kernel, to => behindNat.has(to))
   const net = calls.connect(libp2pNet({ identity, listen: ['127.0.0.1:0'] }))({
-    ...NO_HANDLERS, onOpened: peer => { kernel.open.add(peer) }
+    ...NO_HANDLERS,
+    onOpened: peer => {
+      kernel.open.add(peer)
+    }
   })
-  async function * echo (input: unknown, from: NodeId) { yield { answer: from }; yield { answer: input } }
+  async function* echo(input: unknown, from: NodeId) {
+    yield { answer: from }
+    yield { answer: input }
+  }
   calls.serve({ 'roll-call': () => true, 'role-ask': echo, api: echo } as never, NO_AUDIT)
   await net.start()
   t.teardown(() => net.stop())
@@ -37,8 +43,14 @@ async function startNode () {
 const [a, b, c] = [await startNode(), await startNode(), await startNode()]
 const nodes = [a, b, c]
 for (const { net } of nodes) {
-  net.setPeers(nodes.map(({ id }) =>
-    ({ id, addresses: id === a.id ? a.net.addresses() : [], admitted: true, keepConnected: false })))
+  net.setPeers(
+    nodes.map(({ id }) => ({
+      id,
+      addresses: id === a.id ? a.net.addresses() : [],
+      admitted: true,
+      keepConnected: false
+    }))
+  )
 }
 for (const { calls } of [b, c]) await calls.ask(a.id, 'roll-call', null, never)
 
@@ -52,8 +64,7 @@ t.beforeEach(() => {
   }
 })
 
-const forward = (name: string, input: unknown = ASK) =>
-  b.calls.ask(a.id, 'forward', { node: c.id, name, input }, never)
+const forward = (name: string, input: unknown = ASK) => b.calls.ask(a.id, 'forward', { node: c.id, name, input }, never)
 
 t.test('the receiver sees the origin as its caller, and the whole answer arrives', async t => {
   const values = await Readable.from(b.calls.stream(c.id, 'role-ask', ASK, never)).toArray()
@@ -100,7 +111,9 @@ t.test('nothing passes through or to a node of 0.1.4', async t => {
 t.test('a tunnel reaches the role that has issued its ticket, over one hop', async t => {
   const ticket = randomUUID()
   const role = createServer(socket => socket.on('error', () => {}).pipe(socket)).listen(socketOf(ticket))
-  t.teardown(() => { role.close() })
+  t.teardown(() => {
+    role.close()
+  })
   const tunnel = await b.calls.tunnel({ actor: 'root', isAdmin: true }, c.id, ticket, never)
   t.equal(String(await once(tunnel, 'data')), ticket)
   tunnel.destroy()

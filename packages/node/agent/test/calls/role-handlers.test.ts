@@ -6,10 +6,10 @@ import { roleCallHandlers } from '../../src/roles/reach/handlers.ts'
 const [SELF, VOTER, MEMBER] = [nodeId('a'), nodeId('b'), nodeId('c')]
 const { signal } = new AbortController()
 
-function makeNode () {
+function makeNode() {
   const world = { isDown: false, asks: 0 }
   const roles = {
-    async ask (role: string) {
+    async ask(role: string) {
       world.asks++
       if (world.isDown) throw new Error('the role restarts')
       return [{ name: role }]

@@ -19,13 +19,15 @@ const ANN = { actor: 'person:ann', permission: 'admin', isAdmin: true } as const
 type Who = Claimant & { readonly permission: string }
 
 /** How many each caller gets, one caller after the other. */
-async function sharesOf<Caller> (callers: readonly Caller[], take: (caller: Caller) => unknown): Promise<number[]> {
+async function sharesOf<Caller>(callers: readonly Caller[], take: (caller: Caller) => unknown): Promise<number[]> {
   const counts: number[] = []
   for (const caller of callers) {
     let count = 0
     try {
       for (; count < 1_000; count++) await take(caller)
-    } catch (error) { if (Object(error).code !== BUSY.code) throw error }
+    } catch (error) {
+      if (Object(error).code !== BUSY.code) throw error
+    }
     counts.push(count)
   }
   return counts
@@ -52,7 +54,8 @@ t.test('a call that has ended or was refused does not count', async t => {
 
 t.test('a token of any name has 24 streams of a role, and those that it has left do not count', async t => {
   const { 'role-ask': ask } = roleCallHandlers({
-    self: 'a', control: () => ({ voters: ['a'], members: new Map() }),
+    self: 'a',
+    control: () => ({ voters: ['a'], members: new Map() }),
     roles: async () => ({ ask: async () => new StreamedAnswer(1, false) })
   } as never)
   for (const actor of ['token:ci', 'token:tcp', 'token:ci']) {
@@ -69,7 +72,12 @@ t.test('a token of any name has 24 streams of a role, and those that it has left
 t.test('a token has a share of the calls and tunnels to another agent, and gets it back', async t => {
   const [calls, to, left] = [new PeerCalls(), nodeId('12D3KooWb'), new AbortController()]
   const tunnel = new PassThrough().setMaxListeners(0)
-  const net = { async * call () { yield encodeCallFrame({ type: 'value', value: true }) }, tunnel: async () => tunnel }
+  const net = {
+    async *call() {
+      yield encodeCallFrame({ type: 'value', value: true })
+    },
+    tunnel: async () => tunnel
+  }
   calls.connect(() => net as never)({} as never)
   const call = async (caller: Who, signal = AbortSignal.any([left.signal])): Promise<unknown> =>
     await calls.stream(to, 'roll-call', null, signal, caller).next()

@@ -11,7 +11,13 @@ import type { AuditRecord } from '../../src/audit/audit-log.ts'
 import { readAnswer } from '../../src/calls/dispatcher.ts'
 import type { PeerCalls } from '../../src/calls/peer-calls.ts'
 import {
-  CALLS, type Call, type CallName, callNamed, type Handlers, type Input, isForwardable
+  CALLS,
+  type Call,
+  type CallName,
+  callNamed,
+  type Handlers,
+  type Input,
+  isForwardable
 } from '../../src/calls/table.ts'
 import { errorOf } from '../../src/errors.ts'
 import { dispatcherOf, NO_AUDIT } from '../fixtures/calls.ts'
@@ -72,18 +78,37 @@ const EXPECTED: { readonly [Name in CallName]: readonly [Input<Name>, member: un
 const NAMES = Object.keys(CALLS) as CallName[]
 
 /** A voter whose handlers all answer with the same function. */
-function agent (answer: () => unknown = () => SERVED, voters = [SELF, VOTER]) {
+function agent(answer: () => unknown = () => SERVED, voters = [SELF, VOTER]) {
   const control = { ...start(), voters }
   for (const id of [SELF, VOTER, MEMBER, SHUT_OUT])
-    control.members.set(id, { id, name: id, ...id === SHUT_OUT && { shutOutEpoch: 2 } } as never)
+    control.members.set(id, { id, name: id, ...(id === SHUT_OUT && { shutOutEpoch: 2 }) } as never)
   control.settings.set('members.write', { id: 'members.write', value: 'own' } as never)
-  const handlers = Object.fromEntries(NAMES.map(name =>
-    [name, callNamed(name).framing === 'stream' ? async function * () { yield answer() } : answer]))
+  const handlers = Object.fromEntries(
+    NAMES.map(name => [
+      name,
+      callNamed(name).framing === 'stream'
+        ? async function* () {
+            yield answer()
+          }
+        : answer
+    ])
+  )
   const records: AuditRecord[] = []
-  const audit = { ...NO_AUDIT, record: (record: AuditRecord) => { records.push(record) } }
+  const audit = {
+    ...NO_AUDIT,
+    record: (record: AuditRecord) => {
+      records.push(record)
+    }
+  }
   const dispatcher = dispatcherOf({ self: SELF, control }, handlers, audit)
   const send = async (name: CallName, from: NodeId, input: unknown = EXPECTED[name][0]): Promise<unknown> =>
-    await dispatcher.answer(name, input, from, never).next().then(({ value }) => value, error => error.code)
+    await dispatcher
+      .answer(name, input, from, never)
+      .next()
+      .then(
+        ({ value }) => value,
+        error => error.code
+      )
   return { dispatcher, send, records }
 }
 
@@ -104,23 +129,42 @@ for (const name of NAMES) {
     const { sizeMax = LIMITS.frameBytesMax } = callNamed(name)
     // The network limits each frame of an endless stream, and its caller keeps none.
     if (sizeMax === Infinity) return t.match(name, /^(forward|api$|role-ask)/)
-    async function * oversized () { yield 'x'.repeat(sizeMax + 1) }
+    async function* oversized() {
+      yield 'x'.repeat(sizeMax + 1)
+    }
     return await t.rejects(readAnswer(name, oversized()).next(), { code: 'HIVE_NET_REFUSED', message: /more than/ })
   })
 }
 
 t.test('the frames of an answer count together, and its shape is checked', async t => {
-  async function * endless () { for (;;) yield 'x'.repeat(65_536) }
+  async function* endless() {
+    for (;;) yield 'x'.repeat(65_536)
+  }
   await t.rejects(readAnswer('metrics', endless()).next(), { message: /more than/, details: { changed: 'unknown' } })
   for (const name of ['time', 'debug-show', 'problems', 'secret-read'] as const)
-    await t.rejects(readAnswer(name, (async function * () { yield 'soon' })()).next(), /is invalid/, name)
+    await t.rejects(
+      readAnswer(
+        name,
+        (async function* () {
+          yield 'soon'
+        })()
+      ).next(),
+      /is invalid/,
+      name
+    )
 })
 
 t.test('long answers travel in the chunks that earlier releases read', async t => {
   const framesOf = async (name: string, answer: unknown): Promise<string[]> =>
     await Readable.from(agent(() => answer).dispatcher.frames(name, null, VOTER, never)).toArray()
-  t.strictSame((await framesOf('metrics', 'x'.repeat(65_537))).map(({ length }) => length), [65_536, 1])
-  t.strictSame((await framesOf('problems', Array(51).fill({}))).map(({ length }) => length), [50, 1])
+  t.strictSame(
+    (await framesOf('metrics', 'x'.repeat(65_537))).map(({ length }) => length),
+    [65_536, 1]
+  )
+  t.strictSame(
+    (await framesOf('problems', Array(51).fill({}))).map(({ length }) => length),
+    [50, 1]
+  )
   t.strictSame(await framesOf('debug-show', { node: 'a' }), ['{"node":"a"}'])
   await t.rejects(framesOf('toString', null), { code: 'HIVE_NET_UNSUPPORTED' })
 })
@@ -130,11 +174,26 @@ t.test('only a voter answers calls about secrets', async t => {
 })
 
 t.test('no call about secrets or code, and none with a token, passes through a voter', async t => {
-  t.strictSame(NAMES.filter(name => isForwardable({ name, input: EXPECTED[name][0] })), [
-    'roll-call', 'usage', 'metrics', 'debug-show', 'debug-report', 'debug-set', 'role-ask', 'role-ask-with-terms',
-    'role-ask-with-scope', 'role-commands', 'role-facts', 'role-status', 'role-messages', 'role-restart',
-    'node-progress'
-  ])
+  t.strictSame(
+    NAMES.filter(name => isForwardable({ name, input: EXPECTED[name][0] })),
+    [
+      'roll-call',
+      'usage',
+      'metrics',
+      'debug-show',
+      'debug-report',
+      'debug-set',
+      'role-ask',
+      'role-ask-with-terms',
+      'role-ask-with-scope',
+      'role-commands',
+      'role-facts',
+      'role-status',
+      'role-messages',
+      'role-restart',
+      'node-progress'
+    ]
+  )
 })
 
 t.test('the audit log has the changes, the uses of secrets, and their refusals', async t => {
@@ -143,21 +202,30 @@ t.test('the audit log has the changes, the uses of secrets, and their refusals',
     return records.map(({ event, actor, from, object }) => `${event} ${actor}@${from} ${object}`)
   }
   t.strictSame(await linesOf(VOTER), [
-    'debug-changed person:ann@voter trace on', 'role-restarted person:ann@voter shop',
-    'secret-used an admin@voter set key', 'secret-used an admin@voter rotate all secrets',
-    'secret-used an admin@voter unlock all secrets', 'secret-used role:shop@voter read shop.key',
+    'debug-changed person:ann@voter trace on',
+    'role-restarted person:ann@voter shop',
+    'secret-used an admin@voter set key',
+    'secret-used an admin@voter rotate all secrets',
+    'secret-used an admin@voter unlock all secrets',
+    'secret-used role:shop@voter read shop.key',
     'secret-used role:shop@voter write shop.key'
   ])
   t.strictSame((await linesOf(MEMBER)).slice(0, 3), [
-    'call-refused person:ann@member debug-set', 'role-refused person:ann@member shop restart',
+    'call-refused person:ann@member debug-set',
+    'role-refused person:ann@member shop restart',
     'secret-refused an admin@member set key'
   ])
-  const locked = agent(() => { throw new HivemindError(errorOf('HIVE_SECRET_LOCKED', 'no key')) })
-  t.strictSame((await linesOf(VOTER, locked)).map(line => line.split(' ')[0]), Array(7).fill('secret-refused'))
+  const locked = agent(() => {
+    throw new HivemindError(errorOf('HIVE_SECRET_LOCKED', 'no key'))
+  })
+  t.strictSame(
+    (await linesOf(VOTER, locked)).map(line => line.split(' ')[0]),
+    Array(7).fill('secret-refused')
+  )
 })
 
 /** Never called: `npm run check:types` fails if one of these mistakes compiles. */
-export function mistakes (calls: PeerCalls, others: Omit<Handlers, 'role-restart'>): unknown {
+export function mistakes(calls: PeerCalls, others: Omit<Handlers, 'role-restart'>): unknown {
   // @ts-expect-error The name is misspelt.
   void calls.ask(VOTER, 'role-restrat', { role, author: 'ann' }, never)
   // @ts-expect-error A field is misspelt.

@@ -9,7 +9,7 @@ const unreached = (): HivemindError => new HivemindError(netErrorOf('HIVE_NET_NO
 const search = { voters: VOTERS, first: [null, nodeId('c')], unreached }
 
 /** Ask voters that answer with these errors, or with their name. */
-async function ask (errors: Readonly<Record<string, Error>>): Promise<{ asked: string, answer: unknown }> {
+async function ask(errors: Readonly<Record<string, Error>>): Promise<{ asked: string; answer: unknown }> {
   let asked = ''
   const answer = await askVoters(search, async id => {
     asked += id
@@ -39,6 +39,9 @@ t.test('a read goes on to the next voter if one fails or is silent, and ends the
     return id === 'b' ? await new Promise(() => {}) : id
   }
   t.equal(await readFromVoters(VOTERS, { hedgeMs: 1, waitMs: 60_000 }, read), 'c')
-  t.strictSame(signals.map(({ aborted }) => aborted), [true, true, true])
+  t.strictSame(
+    signals.map(({ aborted }) => aborted),
+    [true, true, true]
+  )
   t.equal(await readFromVoters(VOTERS, { hedgeMs: 60_000, waitMs: 1 }, read), null)
 })

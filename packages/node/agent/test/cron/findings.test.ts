@@ -10,7 +10,13 @@ const HOUR_MS = 3_600_000
 const a = nodeId('a')
 const TASK = { role: 'web', action: 'fill', input: {}, members: [], any: false, queue: '', holds: false, triesMax: 1 }
 const ROLE: EntryBodies['role-enabled'] = {
-  ...MANIFEST, role: 'web', source: { type: 'path', at: '/r' }, holders: 0, requires: [], members: [], from: 0,
+  ...MANIFEST,
+  role: 'web',
+  source: { type: 'path', at: '/r' },
+  holders: 0,
+  requires: [],
+  members: [],
+  from: 0,
   actions: [{ name: 'fill', about: '', repeatable: false }]
 }
 
@@ -19,55 +25,98 @@ class Cluster {
   readonly control = start()
   now = 0
 
-  constructor () {
+  constructor() {
     const founder = { id: a, name: 'a', addresses: [], version: '1' }
     this.#write('cluster-created', { cluster: clusterId('c'), name: 'test', founder })
     this.#write('role-enabled', ROLE)
   }
 
-  job (): void {
-    this.#write('cron-added',
-      { id: 'j', schedule: '@daily', zone: 'UTC', catchUp: 'skip', overlaps: false, jitterMs: 0, task: TASK })
+  job(): void {
+    this.#write('cron-added', {
+      id: 'j',
+      schedule: '@daily',
+      zone: 'UTC',
+      catchUp: 'skip',
+      overlaps: false,
+      jitterMs: 0,
+      task: TASK
+    })
   }
 
-  tick (run = true): void {
+  tick(run = true): void {
     const after = this.control.jobs.get('j')?.tickedAt ?? wallMs(0)
     this.now += 60_000
     this.#write('cron-ticked', { id: 'j', scheduled: wallMs(this.now), after, missed: 0, run })
   }
 
-  miss (): void { this.tick(false) }
-  run (): void { this.#write('task-added', { ...TASK, id: 'manual' }, 'cron j') }
-  pause (): void { this.#write('cron-paused', { id: 'j', paused: true }) }
-  remove (): void { this.#write('cron-removed', { id: 'j' }) }
-  task (over = {}): void { this.#write('task-added', { ...TASK, id: `t${this.control.tasks.size + 1}`, ...over }) }
-  holding (): void { this.task({ queue: 'q', holds: true }) }
-  done (): void { this.#finish('done') }
-  failed (): void { this.#finish('failed') }
-  gone (): void { this.#write('role-enabled', { ...ROLE, selector: 'elsewhere', from: 1 }) }
-  back (): void { this.#write('role-enabled', { ...ROLE, from: 2 }) }
-  interrupted (): void { this.#finish('interrupted') }
-  retry (): void { this.#write('task-retried', { task: 't1' }) }
-  abandon (): void { this.#write('task-cancelled', { task: 't1', lost: true }) }
-  cancel (): void { this.#write('task-cancelled', { task: this.#oldest }) }
-  disable (): void { this.control.roles.delete('web') }
-  hour (): void { this.now += HOUR_MS }
-  day (): void { this.now += 24 * HOUR_MS }
+  miss(): void {
+    this.tick(false)
+  }
+  run(): void {
+    this.#write('task-added', { ...TASK, id: 'manual' }, 'cron j')
+  }
+  pause(): void {
+    this.#write('cron-paused', { id: 'j', paused: true })
+  }
+  remove(): void {
+    this.#write('cron-removed', { id: 'j' })
+  }
+  task(over = {}): void {
+    this.#write('task-added', { ...TASK, id: `t${this.control.tasks.size + 1}`, ...over })
+  }
+  holding(): void {
+    this.task({ queue: 'q', holds: true })
+  }
+  done(): void {
+    this.#finish('done')
+  }
+  failed(): void {
+    this.#finish('failed')
+  }
+  gone(): void {
+    this.#write('role-enabled', { ...ROLE, selector: 'elsewhere', from: 1 })
+  }
+  back(): void {
+    this.#write('role-enabled', { ...ROLE, from: 2 })
+  }
+  interrupted(): void {
+    this.#finish('interrupted')
+  }
+  retry(): void {
+    this.#write('task-retried', { task: 't1' })
+  }
+  abandon(): void {
+    this.#write('task-cancelled', { task: 't1', lost: true })
+  }
+  cancel(): void {
+    this.#write('task-cancelled', { task: this.#oldest })
+  }
+  disable(): void {
+    this.control.roles.delete('web')
+  }
+  hour(): void {
+    this.now += HOUR_MS
+  }
+  day(): void {
+    this.now += 24 * HOUR_MS
+  }
 
-  forget (): void {
+  forget(): void {
     this.now += 8 * 24 * HOUR_MS
     this.#write('tasks-forgotten', { through: this.control.appliedIndex })
   }
 
-  get #oldest (): string { return [...this.control.pending.keys()][0] ?? '' }
+  get #oldest(): string {
+    return [...this.control.pending.keys()][0] ?? ''
+  }
 
-  #finish (outcome: 'done' | 'failed' | 'interrupted'): void {
+  #finish(outcome: 'done' | 'failed' | 'interrupted'): void {
     const attempt = { task: this.#oldest, target: a, attempt: 1, member: a }
     this.#write('task-begun', { ...attempt, fence: fenceOf(this.control, 'web', a) ?? index(0) })
     this.#write('task-reported', { ...attempt, outcome, result: null, problem: outcome === 'done' ? '' : 'no\nspace' })
   }
 
-  #write<Type extends EntryType> (type: Type, body: EntryBodies[Type], cause = ''): void {
+  #write<Type extends EntryType>(type: Type, body: EntryBodies[Type], cause = ''): void {
     const envelope = { ...eventEnvelope(''), type, body, cause, at: wallMs(this.now) }
     const place = { index: index(this.control.appliedIndex + 1), term: term(1), kind: 'command' } as const
     const { error } = step(this.control, { ...place, envelope })
@@ -75,7 +124,7 @@ class Cluster {
   }
 }
 
-function findingsAfter (history: string) {
+function findingsAfter(history: string) {
   const cluster = new Cluster()
   for (const word of history.split(' ')) cluster[word as Exclude<keyof Cluster, 'control' | 'now'>]()
   return taskFindings(cluster.control, cluster.now)
@@ -118,7 +167,10 @@ for (const [title, history, ...expected] of [
   ['an open task needs its role', 'task disable', 'warning task-stalls task/t1']
 ] as const) {
   t.test(title, async t => {
-    t.strictSame(findingsAfter(history).map(({ severity, type, object }) => `${severity} ${type} ${object}`), expected)
+    t.strictSame(
+      findingsAfter(history).map(({ severity, type, object }) => `${severity} ${type} ${object}`),
+      expected
+    )
   })
 }
 
@@ -127,8 +179,10 @@ t.test('the cause has the error in one line, and its node', async t => {
 })
 
 t.test('the cause of a lost task says whether it had begun', async t => {
-  t.equal(findingsAfter('task task gone')[0]?.cause,
-    'task t1 (web fill) never ran: its nodes no longer hold role web; 2 tasks of this action are lost')
+  t.equal(
+    findingsAfter('task task gone')[0]?.cause,
+    'task t1 (web fill) never ran: its nodes no longer hold role web; 2 tasks of this action are lost'
+  )
   t.match(findingsAfter('task interrupted')[0]?.cause, 'may have had an effect')
 })
 

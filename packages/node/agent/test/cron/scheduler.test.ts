@@ -12,42 +12,76 @@ import { Scheduler } from '../../src/cron/scheduler.ts'
 const at = (text: string): WallMs => wallMs(Date.parse(text))
 
 /** A leader whose clock the test moves. */
-function leader () {
+function leader() {
   const control = start()
-  const apply = (type: string, body: unknown, actor = '') => step(control, {
-    index: index(control.appliedIndex + 1), term: term(1), kind: 'command',
-    envelope: {
-      type, body, version: 1, txid: '', actor, cause: '', reason: '', trace: '', session: '', sequence: 0,
-      at: conditions.now
-    }
-  }).error
+  const apply = (type: string, body: unknown, actor = '') =>
+    step(control, {
+      index: index(control.appliedIndex + 1),
+      term: term(1),
+      kind: 'command',
+      envelope: {
+        type,
+        body,
+        version: 1,
+        txid: '',
+        actor,
+        cause: '',
+        reason: '',
+        trace: '',
+        session: '',
+        sequence: 0,
+        at: conditions.now
+      }
+    }).error
   const fact = <Type extends EntryType>(type: Type, body: EntryBodies[Type]) => apply(type, body)
   const conditions = { now: at('2026-01-01T00:00Z'), leads: true }
   fact('cluster-created', {
-    cluster: clusterId('c'), name: 'test', founder: { id: nodeId('a'), name: 'a', addresses: [], version: '1' }
+    cluster: clusterId('c'),
+    name: 'test',
+    founder: { id: nodeId('a'), name: 'a', addresses: [], version: '1' }
   })
   fact('role-enabled', {
-    role: 'web', version: '1.0.0', source: { type: 'path', at: '/r' }, holders: 0, members: [], performs: [],
-    requires: [], bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] },
-    proposes: { events: [], resources: [], keys: [] }, config: {}, from: 0,
+    role: 'web',
+    version: '1.0.0',
+    source: { type: 'path', at: '/r' },
+    holders: 0,
+    members: [],
+    performs: [],
+    requires: [],
+    bootstrapRequires: [],
+    degraded: 'stop',
+    watches: { members: false, resources: [] },
+    proposes: { events: [], resources: [], keys: [] },
+    config: {},
+    from: 0,
     actions: [{ name: 'fill', about: '', repeatable: true }]
   })
-  const add = (id: string, over: Partial<CronBodies['cron-added']> = {}) => fact('cron-added', {
-    id, schedule: '0 * * * *', zone: 'UTC', catchUp: 'last', overlaps: true, jitterMs: 0,
-    task: { role: 'web', action: 'fill', input: {}, members: [], any: false, queue: '', holds: false, triesMax: 1 },
-    ...over
-  })
+  const add = (id: string, over: Partial<CronBodies['cron-added']> = {}) =>
+    fact('cron-added', {
+      id,
+      schedule: '0 * * * *',
+      zone: 'UTC',
+      catchUp: 'last',
+      overlaps: true,
+      jitterMs: 0,
+      task: { role: 'web', action: 'fill', input: {}, members: [], any: false, queue: '', holds: false, triesMax: 1 },
+      ...over
+    })
   const proposed: CronBodies['cron-ticked'][] = []
-  const make = () => new Scheduler({
-    control: () => control, leads: () => conditions.leads, now: () => conditions.now, log: { warn () {} } as never,
-    async request (request: Request) {
-      for (const { type, body, actor } of request.type === 'propose' ? request.drafts : []) {
-        proposed.push(body as CronBodies['cron-ticked'])
-        apply(type, body, actor)
+  const make = () =>
+    new Scheduler({
+      control: () => control,
+      leads: () => conditions.leads,
+      now: () => conditions.now,
+      log: { warn() {} } as never,
+      async request(request: Request) {
+        for (const { type, body, actor } of request.type === 'propose' ? request.drafts : []) {
+          proposed.push(body as CronBodies['cron-ticked'])
+          apply(type, body, actor)
+        }
+        return { type: 'proposed', results: [] }
       }
-      return { type: 'proposed', results: [] }
-    }
-  })
+    })
   return { control, conditions, add, fact, proposed, make }
 }
 const nextTurn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
@@ -102,7 +136,10 @@ t.test('one task makes up for more missed runs than one tick covers', async t =>
   }
   t.ok(proposed.length > 1)
   t.same([...control.tasks.keys()], [`often.${at('2026-01-09T00:00Z') / 1_000}`])
-  t.equal(proposed.reduce((sum, { missed }) => sum + missed, 0), 8 * 24 * 12 - 1)
+  t.equal(
+    proposed.reduce((sum, { missed }) => sum + missed, 0),
+    8 * 24 * 12 - 1
+  )
 })
 
 t.test('a hung run blocks its job also after it has left the history, until it ends', async t => {

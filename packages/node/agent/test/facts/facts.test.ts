@@ -13,11 +13,17 @@ import { type SystemInfo, type SystemReader, systemAt } from '../../src/facts/sy
 
 const AGENT = { version: '0.1.0', nodeVersion: '24.0.0', startedAt: '2026-01-02T03:04:05.000Z' }
 const READINGS: SystemInfo = {
-  hostname: 'px-01', kernel: '6.1.0-18-amd64', architecture: 'x86_64', processors: ['AMD  EPYC\n 7443P', 'AMD  EPYC'],
-  usable: 1, memoryBytes: 8e9, limitBytes: 0, interfaces: {}
+  hostname: 'px-01',
+  kernel: '6.1.0-18-amd64',
+  architecture: 'x86_64',
+  processors: ['AMD  EPYC\n 7443P', 'AMD  EPYC'],
+  usable: 1,
+  memoryBytes: 8e9,
+  limitBytes: 0,
+  interfaces: {}
 }
 
-function systemOf (t: Test, files: Readonly<Record<string, string>>, readings: Partial<SystemInfo> = {}): SystemReader {
+function systemOf(t: Test, files: Readonly<Record<string, string>>, readings: Partial<SystemInfo> = {}): SystemReader {
   const root = t.testdir()
   for (const [path, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, path)), { recursive: true })
@@ -97,11 +103,19 @@ t.test('the facts of a virtual machine are read from its files', async t => {
     AGENT
   )
   t.same(found.host, {
-    name: 'px-01', fqdn: 'px-01.example.org', virtualisation: 'kvm', container: null, vendor: 'QEMU',
+    name: 'px-01',
+    fqdn: 'px-01.example.org',
+    virtualisation: 'kvm',
+    container: null,
+    vendor: 'QEMU',
     product: 'Standard PC (Q35 + ICH9, 2009)'
   })
   t.same(found.os, {
-    name: 'Debian GNU/Linux 13 (trixie)', id: 'debian', version: '13', kernel: '6.1.0-18-amd64', architecture: 'x86_64'
+    name: 'Debian GNU/Linux 13 (trixie)',
+    id: 'debian',
+    version: '13',
+    kernel: '6.1.0-18-amd64',
+    architecture: 'x86_64'
   })
   t.same(found.cpu, { model: 'AMD EPYC 7443P', threads: 2, usable: 1 })
   t.same(found.memory, { totalBytes: 8e9, swapBytes: 1024 ** 3, limitBytes: null })
@@ -109,8 +123,13 @@ t.test('the facts of a virtual machine are read from its files', async t => {
     { name: 'nvme0n1', bytes: 1024 ** 2, rotational: false, model: 'Samsung SSD' },
     { name: 'vda', bytes: 64 * 1024 ** 3, rotational: true, model: '' }
   ])
-  t.same(found.filesystems.map(({ mount, device, type }) => [mount, device, type]),
-    [['/', '/dev/vda1', 'ext4'], ['/my disk', '/dev/vdb', 'xfs']])
+  t.same(
+    found.filesystems.map(({ mount, device, type }) => [mount, device, type]),
+    [
+      ['/', '/dev/vda1', 'ext4'],
+      ['/my disk', '/dev/vdb', 'xfs']
+    ]
+  )
   t.same(found.interfaces, [{ name: 'eth0', mac: '02:00:00:00:00:02', addresses: ['10.0.0.2/24', 'fe80::2/64'] }])
 })
 
@@ -124,8 +143,11 @@ t.test('hypervisors and containers are recognised by their traces', async t => {
   t.same(await host({ 'run/.containerenv': '' }), [null, 'podman', null])
   t.same(await host({ 'proc/1/cgroup': '0::/lxc/a\n' }), [null, 'lxc', null])
   t.same(await host({ 'run/systemd/container': 'systemd-nspawn\n' }), [null, 'systemd-nspawn', null])
-  t.same(await host({ 'proc/cpuinfo': 'model name : x\nflags\t\t: fpu hypervisor lahf\n' }),
-    ['unknown hypervisor', null, null])
+  t.same(await host({ 'proc/cpuinfo': 'model name : x\nflags\t\t: fpu hypervisor lahf\n' }), [
+    'unknown hypervisor',
+    null,
+    null
+  ])
   t.same(await host({ 'sys/class/dmi/id/product_name': 'VMware Virtual Platform' }), ['vmware', null, null])
   t.same(await host({ 'etc/hosts': '127.0.1.1 px-01.localdomain px-01' }), [null, null, null])
 })
@@ -150,7 +172,12 @@ t.test('each fact fits its limits and its schema, whatever the files contain', a
   for (let disk = 0; disk < 300; disk++) files[`sys/block/sd${disk}/size`] = '100\n'
   files['sys/block/sdx/size'] = '-5\n'
   const address = (at: number) => ({
-    address: `10.0.0.${at}`, netmask: '', family: 'IPv4' as const, mac: '02:00:00:00:00:02', internal: false, cidr: null
+    address: `10.0.0.${at}`,
+    netmask: '',
+    family: 'IPv4' as const,
+    mac: '02:00:00:00:00:02',
+    internal: false,
+    cidr: null
   })
   const interfaces = Object.fromEntries(Array.from({ length: 200 }, (_, at) => [`eth${at}`, [address(at)]]))
   const found = await collectFacts(systemOf(t, files, { interfaces, hostname: long }), AGENT)
@@ -170,10 +197,16 @@ t.test('each fact fits its limits and its schema, whatever the files contain', a
 })
 
 t.test('a fact of another node with another schema is null, and the others are read', async t => {
-  const facts = new Map(Object.entries({
-    host: '{"name":1}', os: 'no json', cpu: `{"model":"${'x'.repeat(300)}","threads":1,"usable":1}`,
-    memory: '{"totalBytes":5,"swapBytes":0,"limitBytes":null,"later":true}', disks: '{}', other: '1'
-  }).map(([key, text]) => [key, new Uint8Array(Buffer.from(text))]))
+  const facts = new Map(
+    Object.entries({
+      host: '{"name":1}',
+      os: 'no json',
+      cpu: `{"model":"${'x'.repeat(300)}","threads":1,"usable":1}`,
+      memory: '{"totalBytes":5,"swapBytes":0,"limitBytes":null,"later":true}',
+      disks: '{}',
+      other: '1'
+    }).map(([key, text]) => [key, new Uint8Array(Buffer.from(text))])
+  )
   const read = readHostFacts({ boot: 1, seq: 6, at: 9, facts } as unknown as Parameters<typeof readHostFacts>[0], 5)
   t.same(read, {
     at: 9,

@@ -7,7 +7,10 @@ import { startServer } from '../http/fixtures/server.ts'
 t.test('waiting for a disk counts as idle, and the time of guests counts once', async t => {
   const before = cpuTicksIn('cpu  100 0 100 700 100 0 0 0 50 0\ncpu0 1 1 1 1')
   t.equal(cpuPercentBetween(before, cpuTicksIn('cpu  120 0 105 750 125 0 0 0 70 0\n')), 25)
-  t.strictSame([before, cpuTicksIn('no numbers')].map(now => cpuPercentBetween(before, now)), [null, null])
+  t.strictSame(
+    [before, cpuTicksIn('no numbers')].map(now => cpuPercentBetween(before, now)),
+    [null, null]
+  )
 })
 
 t.test('a node keeps the samples of one hour', async t => {

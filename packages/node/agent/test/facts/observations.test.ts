@@ -6,7 +6,7 @@ import t from 'tap'
 import { ObservationFeed, readObservations } from '../../src/facts/observations.ts'
 
 /** A feed that keeps the present facts. */
-function feed () {
+function feed() {
   const facts = new Map<string, Uint8Array>()
   const published: string[][] = []
   const observations = new ObservationFeed((publications: readonly Publication[]) => {
@@ -47,9 +47,16 @@ t.test('observations beyond the limits of a node are refused, and earlier ones s
 
 t.test('facts that are no valid observation are left out', async t => {
   const facts = Object.entries({
-    'cpu': '{}', 'seen/a': '{"at":1,"value":1}', 'seen/a/r1': '{', 'seen/a/r2': 'null', 'seen/a/r3': '{"at":1}',
-    'seen/a/r4': '{"at":1e300,"value":1}', 'seen/a/r5': '{"at":-1,"value":1}', 'seen/a/r6': '{"at":"1","value":1}',
-    'seen/a/r7': '{"at":8640000000000001,"value":1}', 'seen/a/r8': '{"at":5,"value":null}'
+    cpu: '{}',
+    'seen/a': '{"at":1,"value":1}',
+    'seen/a/r1': '{',
+    'seen/a/r2': 'null',
+    'seen/a/r3': '{"at":1}',
+    'seen/a/r4': '{"at":1e300,"value":1}',
+    'seen/a/r5': '{"at":-1,"value":1}',
+    'seen/a/r6': '{"at":"1","value":1}',
+    'seen/a/r7': '{"at":8640000000000001,"value":1}',
+    'seen/a/r8': '{"at":5,"value":null}'
   }).map(([key, text]) => [key, new Uint8Array(Buffer.from(text))] as const)
   t.same(readObservations(new Map(facts)), [{ role: 'a', resource: 'r8', at: 5, value: null }])
 })

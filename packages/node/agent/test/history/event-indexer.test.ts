@@ -12,12 +12,14 @@ import { append, entriesOf, eventEnvelope, newDb, newWal, roleEvent, type Test }
 const END = 300
 
 /** Every third entry is a role's event of the type `third`. Clients append that type too. */
-const ENVELOPES = Array.from({ length: END }, (_, at) =>
-  [eventEnvelope('third'), roleEvent('clock', 'other'), roleEvent('clock', 'third')][at % 3]!)
+const ENVELOPES = Array.from(
+  { length: END },
+  (_, at) => [eventEnvelope('third'), roleEvent('clock', 'other'), roleEvent('clock', 'third')][at % 3]!
+)
 const ENTRIES = entriesOf(ENVELOPES)
 
 /** Rows as the kernel returns them. */
-function rowsOf (from: number, through: number): AppliedRow[] {
+function rowsOf(from: number, through: number): AppliedRow[] {
   return ENTRIES.slice(from - 1, through).map(entry => ({
     entry: entry as AppliedRow['entry'],
     envelope: ENVELOPES[entry.index - 1]!,
@@ -25,7 +27,7 @@ function rowsOf (from: number, through: number): AppliedRow[] {
   }))
 }
 
-async function made (t: Test) {
+async function made(t: Test) {
   const [wal, db] = [await newWal(t), await newDb(t)]
   await append(wal, ENTRIES)
   const faults: unknown[] = []

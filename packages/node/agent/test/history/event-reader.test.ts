@@ -20,7 +20,7 @@ const QUERY = { after: index(0), types: ['third'], limit: 50, bytesMax: 1_000_00
 const [LOST, COMPACTED, NOT_KNOWN] = ['HIVE_LOG_HISTORY_LOST', 'HIVE_LOG_COMPACTED', 'HIVE_API_NOT_KNOWN']
 
 /** @param snapshot - the node has applied only the entries after it */
-async function newNode (t: Test, self: NodeId, network = new Map<NodeId, Dispatcher>(), snapshot = 0, term = 1) {
+async function newNode(t: Test, self: NodeId, network = new Map<NodeId, Dispatcher>(), snapshot = 0, term = 1) {
   const disk = { wal: await newWal(t), db: await newDb(t) }
   await append(disk.wal, eventEntries(1, END, term))
   const outcomes = await OutcomeStore.open(disk, index(snapshot))
@@ -31,9 +31,13 @@ async function newNode (t: Test, self: NodeId, network = new Map<NodeId, Dispatc
   const control = { ...start(), voters: [VOTER], members: new Map([VOTER, MEMBER].map(id => [id, { id } as Member])) }
   const state = { applied: END, hasQuorum: true }
   const reader = new EventReader({
-    kernel: { self, control }, wal: disk.wal, outcomes, log: console, applied: () => state.applied,
+    kernel: { self, control },
+    wal: disk.wal,
+    outcomes,
+    log: console,
+    applied: () => state.applied,
     calls: callsOf(self, to => network.get(to)),
-    async catchUp () {
+    async catchUp() {
       if (!state.hasQuorum) throw new HivemindError(errorOf('HIVE_TIMEOUT', 'no quorum'))
       state.applied = END
     }
@@ -42,9 +46,9 @@ async function newNode (t: Test, self: NodeId, network = new Map<NodeId, Dispatc
   return { ...disk, reader, outcomes, control, state, network }
 }
 
-async function readAll (reader: EventReader, start = index(0)): Promise<number[]> {
+async function readAll(reader: EventReader, start = index(0)): Promise<number[]> {
   const found: number[] = []
-  for (let after = start; after < END;) {
+  for (let after = start; after < END; ) {
     const { events, scanned } = await reader.read({ ...QUERY, after })
     found.push(...events.map(event => event.index))
     after = await reader.check(scanned.position)
@@ -95,7 +99,10 @@ t.test('a member reads compacted entries from a voter of its history', async t =
 t.test('a wanted event of unknown outcome is a reported gap', async t => {
   const { reader } = await newNode(t, VOTER, undefined, 100)
   await t.rejects(readAll(reader, (await reader.first()).index), { code: COMPACTED, message: /entry 3 took effect/ })
-  t.strictSame(await readAll(reader, (await reader.oldest()).index), WANTED.filter(at => at > 100))
+  t.strictSame(
+    await readAll(reader, (await reader.oldest()).index),
+    WANTED.filter(at => at > 100)
+  )
   t.equal((await reader.read({ ...QUERY, types: ['new'] })).scanned.index, END, 'other types pass the gap')
 })
 
@@ -107,7 +114,10 @@ t.test('a node keeps the record that a voter has passed on, but only for that hi
   voter.network.clear()
   t.strictSame(await readAll(member.reader), WANTED)
   const { record } = await OutcomeStore.open(member, index(200))
-  t.strictSame([5, REFUSED, 101].map(at => record.markOf(at)), [null, 'refused', 'unknown'])
+  t.strictSame(
+    [5, REFUSED, 101].map(at => record.markOf(at)),
+    [null, 'refused', 'unknown']
+  )
   const { wal } = await newNode(t, VOTER, undefined, 0, 2)
   t.equal((await OutcomeStore.open({ db: member.db, wal }, index(100))).record.markOf(5), 'unknown')
 })

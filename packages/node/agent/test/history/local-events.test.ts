@@ -11,13 +11,13 @@ type Fate = 'applied' | 'refused' | 'repeated'
 
 const QUERY = { after: index(0), types: ['sold'], limit: 100, bytesMax: 1e6 }
 
-async function logWith (t: Test, fates: readonly Fate[], end = fates.length): Promise<LocalEvents> {
+async function logWith(t: Test, fates: readonly Fate[], end = fates.length): Promise<LocalEvents> {
   const wal = await newWal(t)
   const record = new OutcomeRecord()
   await append(wal, entriesOf(fates.map(() => eventEnvelope('sold'))))
   for (const [at, fate] of fates.entries()) {
     const error = fate === 'refused' ? errorOf('HIVE_API_FORBIDDEN', 'fenced') : null
-    const repeats = fate === 'repeated' ? { index: index(1) } as Outcome['repeats'] : null
+    const repeats = fate === 'repeated' ? ({ index: index(1) } as Outcome['repeats']) : null
     record.add({ index: index(at + 1), error, repeats })
   }
   return new LocalEvents(wal, record, () => index(end))

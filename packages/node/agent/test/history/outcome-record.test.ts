@@ -16,7 +16,7 @@ const ERROR = errorOf('HIVE_API_FORBIDDEN', 'fenced')
 const FIRST = { index: index(1), term: term(1), epoch: epoch(1), code: '' }
 const RUNS = { seed: 1, numRuns: 300 }
 
-function add (record: OutcomeRecord, at: number, mark: Mark | null): void {
+function add(record: OutcomeRecord, at: number, mark: Mark | null): void {
   const repeats = mark === 'repeated' ? FIRST : null
   record.add({ index: index(at), error: mark === 'refused' ? ERROR : null, repeats })
 }
@@ -46,7 +46,10 @@ t.test('a full record turns its oldest part into a gap', async t => {
   const record = new OutcomeRecord()
   const base = 10 ** 14
   for (let nth = 1; nth <= 2 * RUNS_MAX + 2; nth++) add(record, base + nth, nth % 2 === 0 ? 'repeated' : null)
-  t.strictSame([1, 2, 2 * RUNS_MAX].map(nth => record.markOf(base + nth)), ['unknown', 'unknown', 'repeated'])
+  t.strictSame(
+    [1, 2, 2 * RUNS_MAX].map(nth => record.markOf(base + nth)),
+    ['unknown', 'unknown', 'repeated']
+  )
   t.ok(JSON.stringify(record.through(2 * base)).length < OUTCOMES_BYTES_MAX)
 })
 

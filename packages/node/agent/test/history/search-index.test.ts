@@ -11,8 +11,11 @@ import { append, eventEnvelope, newDb, newWal, type Test } from '../fixtures/dis
 const END = 5 * BLOCK_ENTRIES + 50
 const ANN = 'person:ann@b via role:accounts@a'
 const spec = { definition: {}, tags: {}, parent: '', keys: [] }
-const byRole = (type: string, body: object): Partial<Envelope> =>
-  ({ type: 'role-wrote', actor: ANN, body: { role: 'accounts', member: 'a', fence: 1, fact: { type, body } } })
+const byRole = (type: string, body: object): Partial<Envelope> => ({
+  type: 'role-wrote',
+  actor: ANN,
+  body: { role: 'accounts', member: 'a', fence: 1, fact: { type, body } }
+})
 const WRITES: Readonly<Record<number, Partial<Envelope>>> = {
   5: byRole('resource-created', { ...spec, id: 'R1', kind: 'user', name: 'ada' }),
   6: { type: 'resource-created', body: { ...spec, id: 'R2', kind: 'shelf', name: 'left', parent: 'R1' } },
@@ -23,21 +26,27 @@ const WRITES: Readonly<Record<number, Partial<Envelope>>> = {
 const envelopeAt = (at: number): Envelope => ({ ...eventEnvelope('other'), ...WRITES[at] })
 
 /** A log as an older release has left it, without any index. */
-async function made (t: Test) {
+async function made(t: Test) {
   const [wal, db] = [await newWal(t), await newDb(t)]
   for (let first = 1; first <= END; first += 200) {
-    await append(wal, Array.from({ length: Math.min(200, END - first + 1) }, (_, at) => ({
-      index: index(first + at), term: term(1), kind: 'command', payload: encodeEnvelope(envelopeAt(first + at))
-    })))
+    await append(
+      wal,
+      Array.from({ length: Math.min(200, END - first + 1) }, (_, at) => ({
+        index: index(first + at),
+        term: term(1),
+        kind: 'command',
+        payload: encodeEnvelope(envelopeAt(first + at))
+      }))
+    )
   }
   return { wal, db }
 }
 
 /** All pages of a search. */
-async function find (searchIndex: SearchIndex, given: Partial<Search>): Promise<string> {
+async function find(searchIndex: SearchIndex, given: Partial<Search>): Promise<string> {
   const search = { actor: '', object: '', ids: new Set<string>(), from: 1, end: END, limit: 100, isLate: () => false }
   const lines: string[] = []
-  for (let through: number | null = END; through !== null;) {
+  for (let through: number | null = END; through !== null; ) {
     const { found, next } = await searchIndex.find({ ...search, ...given, through })
     lines.push(...found.map(({ index: at, resource }) => `${at} ${resource?.kind}/${resource?.name}`))
     through = next
@@ -50,7 +59,7 @@ const ADA = '4000 user/ada, 1024 user/ada, 6 shelf/left, 5 user/ada'
 
 t.test('an old log gets an index, in pages of any size', async t => {
   for (const paging of [{}, { limit: 1 }, { isLate: () => true }]) {
-    const searchIndex = new SearchIndex({ ...await made(t), ...NO_STATE })
+    const searchIndex = new SearchIndex({ ...(await made(t)), ...NO_STATE })
     t.equal(await find(searchIndex, { ...paging, object: 'ada', from: 3000 }), '4000 user/ada')
     for (const object of ['ada', 'user/ada', 'R1']) t.equal(await find(searchIndex, { ...paging, object }), ADA)
     t.equal(
@@ -85,7 +94,7 @@ t.test('a removal keeps its name when the creation is compacted, and the index s
   const resources = new Map([['R0', { kind: 'user', name: 'bob' }]]) as never
   const indexes = new LogIndexes({ wal, db, log: { warn: t.fail } as never, kernel: { control: { resources } } })
   await find(indexes.search, { actor: 'nobody', end: END - 1 })
-  t.ok(await wal.dropBefore(index(3000)) > 2 * BLOCK_ENTRIES)
+  t.ok((await wal.dropBefore(index(3000))) > 2 * BLOCK_ENTRIES)
   ;(resources as Map<string, unknown>).clear()
   const outcome = { error: null, repeats: null }
   indexes.add([{ entry: { index: index(END) }, envelope: envelopeAt(END), outcome } as AppliedRow])

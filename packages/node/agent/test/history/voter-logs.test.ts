@@ -6,7 +6,7 @@ import { VoterLogs } from '../../src/events/voter-logs.ts'
 const failure = (code: string): HivemindError => new HivemindError({ code, message: 'it failed' } as never)
 
 /** @param answers - of each other voter; an error is thrown */
-function makeLogs (answers: Record<string, unknown>, failures: Record<string, object> = {}) {
+function makeLogs(answers: Record<string, unknown>, failures: Record<string, object> = {}) {
   const asked: string[] = []
   const voters = ['self', ...Object.keys(answers)]
   const control = { lineage: '0', voters, failures: new Map(Object.entries(failures)) }
@@ -18,7 +18,7 @@ function makeLogs (answers: Record<string, unknown>, failures: Record<string, ob
   return { asked, logs: new VoterLogs({ kernel: { self: 'self', control }, calls: { ask } } as never) }
 }
 
-async function all (replies: AsyncIterable<unknown>): Promise<unknown[]> {
+async function all(replies: AsyncIterable<unknown>): Promise<unknown[]> {
   const found: unknown[] = []
   for await (const reply of replies) found.push(reply)
   return found

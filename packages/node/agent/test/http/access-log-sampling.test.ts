@@ -5,11 +5,16 @@
 import { test } from 'tap'
 import { AccessLogSampler } from '../../src/http/routing/access-log.ts'
 
-interface LoggedLine { readonly fields: object, readonly message: string }
+interface LoggedLine {
+  readonly fields: object
+  readonly message: string
+}
 
-function makeSampler (): { sampler: AccessLogSampler, lines: LoggedLine[] } {
+function makeSampler(): { sampler: AccessLogSampler; lines: LoggedLine[] } {
   const lines: LoggedLine[] = []
-  const write = (fields: object, message: string): void => { lines.push({ fields, message }) }
+  const write = (fields: object, message: string): void => {
+    lines.push({ fields, message })
+  }
   return { sampler: new AccessLogSampler({ debug: write, info: write, warn: write, error: write }), lines }
 }
 const call = (nth: number, status = 200) =>

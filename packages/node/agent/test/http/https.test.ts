@@ -14,9 +14,15 @@ import { raw, startServer } from './fixtures/server.ts'
 
 t.test('an unknown token and a wrong one get the same answer after the same time', async t => {
   const { client } = await startServer(t)
-  const { item: { certificate: ca, listen } } = await client.call('https-set', {
-    body: { on: true, listen: '127.0.0.1:0' }
-  }, { deadlineMs: 60_000 }) // The first call loads the application.
+  const {
+    item: { certificate: ca, listen }
+  } = await client.call(
+    'https-set',
+    {
+      body: { on: true, listen: '127.0.0.1:0' }
+    },
+    { deadlineMs: 60_000 }
+  ) // The first call loads the application.
   const port = Number(listen.split(':')[1])
   const ask = async (token: string) => {
     const began = performance.now()
@@ -39,7 +45,10 @@ t.test('an unknown token and a wrong one get the same answer after the same time
 t.test('the oldest connection without a token makes room, and one with a token stays', async t => {
   const anonymous = new AnonymousConnections({ connections: 2, ms: 60_000 })
   const accepted: Socket[] = []
-  const listener = createServer(socket => { accepted.push(socket); anonymous.add(socket) }).listen(0, '127.0.0.1')
+  const listener = createServer(socket => {
+    accepted.push(socket)
+    anonymous.add(socket)
+  }).listen(0, '127.0.0.1')
   await once(listener, 'listening')
   const { port } = listener.address() as { port: number }
   const open = async (localAddress = '127.0.0.1'): Promise<Socket> => {
@@ -48,7 +57,10 @@ t.test('the oldest connection without a token makes room, and one with a token s
     return socket
   }
   const [known, first] = [await open(), await open()]
-  t.teardown(() => { for (const socket of accepted) socket.destroy(); listener.close() })
+  t.teardown(() => {
+    for (const socket of accepted) socket.destroy()
+    listener.close()
+  })
   if (accepted[0] !== undefined) anonymous.recognise(accepted[0])
   const ended = once(first, 'close')
   first.resume()
@@ -62,8 +74,11 @@ t.test('the oldest connection without a token makes room, and one with a token s
 })
 
 t.test('callers without a valid token take no share of the load limits', async t => {
-  const { server: { tcpPort } } = await startServer(t, {
-    tcpToken: 'secret-token', limits: { calls: 0, bodyBytes: 0, streams: 0 }
+  const {
+    server: { tcpPort }
+  } = await startServer(t, {
+    tcpToken: 'secret-token',
+    limits: { calls: 0, bodyBytes: 0, streams: 0 }
   })
   const ask = async (headers: Record<string, string>): Promise<number> =>
     (await raw({ port: tcpPort ?? 0 }, 'POST', '/v1/tasks', { body: '{}', headers })).status
@@ -78,7 +93,9 @@ t.test('the port moves to an address that includes the present one, and back whe
   const [, port] = (await open('127.0.0.1:0')).split(':')
   t.equal(await open(`0.0.0.0:${port}`), `0.0.0.0:${port}`)
   await t.rejects(open(`192.0.2.1:${port}`), { code: 'HIVE_API_LISTEN' })
-  const { item: { listen, certificate: ca } } = await client.call('https-show')
+  const {
+    item: { listen, certificate: ca }
+  } = await client.call('https-show')
   t.equal(listen, `0.0.0.0:${port}`)
   const sent = request({ host: '127.0.0.1', port, ca, servername: 'hivemind', path: '/livez', agent: false })
   sent.end()
@@ -95,9 +112,25 @@ t.test('the address of a port with a certificate of an authority is a name in it
   const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes']
   openssl('req', '-x509', ...newKey, '-subj', '/CN=authority', '-keyout', 'ca.key', '-out', 'ca.crt')
   const name = ['-addext', 'subjectAltName=DNS:*.example.org,DNS:hive.example.org']
-  openssl('req', '-x509', '-CA', 'ca.crt', '-CAkey', 'ca.key', ...newKey, '-subj', '/CN=hive', ...name,
-    '-keyout', keyFile, '-out', certificateFile)
-  const { item: { url, listen, pin } } = await client.call('https-set', {
+  openssl(
+    'req',
+    '-x509',
+    '-CA',
+    'ca.crt',
+    '-CAkey',
+    'ca.key',
+    ...newKey,
+    '-subj',
+    '/CN=hive',
+    ...name,
+    '-keyout',
+    keyFile,
+    '-out',
+    certificateFile
+  )
+  const {
+    item: { url, listen, pin }
+  } = await client.call('https-set', {
     body: { on: true, listen: '127.0.0.1:0', files: { certificateFile, keyFile } }
   })
   t.equal(pin, '')
@@ -107,8 +140,10 @@ t.test('the address of a port with a certificate of an authority is a name in it
 t.test('a voter that does not answer in time is no internal error', async t => {
   const calls = {
     tunnel: () => Promise.reject(new Error('a delegated call needs no tunnel')),
-    ask: () => { throw new Error('a delegated call counts for its caller') },
-    async * stream (_to: NodeId, _name: string, _input: unknown, signal: AbortSignal) {
+    ask: () => {
+      throw new Error('a delegated call counts for its caller')
+    },
+    async *stream(_to: NodeId, _name: string, _input: unknown, signal: AbortSignal) {
       await once(signal, 'abort')
       yield signal.throwIfAborted() as never
     }
@@ -120,16 +155,24 @@ t.test('a voter that does not answer in time is no internal error', async t => {
   const running = setInterval(() => {}, 1_000) // As an agent does: the deadline keeps no process alive.
   t.teardown(() => clearInterval(running))
   await t.rejects(delegate({ calls, voters: () => [voter], leader: () => voter }, claimant, call, denied), {
-    code: 'HIVE_TIMEOUT', details: { changed: 'unknown' }
+    code: 'HIVE_TIMEOUT',
+    details: { changed: 'unknown' }
   })
 })
 
 t.test('networks hold their addresses, also as IPv6 writes them', async t => {
   const list = networksOf(['10.0.8.0/21', '192.0.2.7', '2001:db8::/32'])
   for (const [address, expected] of [
-    ['10.0.9.1', true], ['::ffff:10.0.9.1', true], ['10.0.16.1', false], ['192.0.2.7', true], ['192.0.2.8', false],
-    ['2001:db8::5', true], ['2001:db9::5', false], [undefined, false]
-  ] as const) t.equal(isWithin(list, address), expected, String(address))
+    ['10.0.9.1', true],
+    ['::ffff:10.0.9.1', true],
+    ['10.0.16.1', false],
+    ['192.0.2.7', true],
+    ['192.0.2.8', false],
+    ['2001:db8::5', true],
+    ['2001:db9::5', false],
+    [undefined, false]
+  ] as const)
+    t.equal(isWithin(list, address), expected, String(address))
   for (const wrong of ['10.0.0.0/33', 'example.org', '', '10.0.0.0/8/8'])
     t.throws(() => networksOf([wrong]), SyntaxError, wrong)
 })

@@ -15,18 +15,18 @@ class CountedLog implements Pick<LocalNode, 'readLog'> {
   reads = 0
   #bytes: number
 
-  constructor (entries: number, bytes = 10) {
+  constructor(entries: number, bytes = 10) {
     this.#bytes = bytes
     while (this.rows.length < entries) this.grow()
   }
 
-  grow (): void {
+  grow(): void {
     const index = this.rows.length + 1
     const envelope = { type: 'event-appended', body: { event: 'tick', payload: 'x'.repeat(this.#bytes) } }
     this.rows.push({ index, term: 1, kind: 'command', epoch: 1, hash: '', envelope } as unknown as LogRow)
   }
 
-  async readLog (from: number, limit: number): Promise<readonly LogRow[]> {
+  async readLog(from: number, limit: number): Promise<readonly LogRow[]> {
     this.reads++
     await new Promise(setImmediate)
     return this.rows.slice(from - 1, from - 1 + limit)
@@ -34,7 +34,11 @@ class CountedLog implements Pick<LocalNode, 'readLog'> {
 }
 
 const idsIn = (bytes: Uint8Array): number[] =>
-  [...Buffer.from(bytes).toString().matchAll(/^id: (\d+)$/gm)].map(found => Number(found[1]))
+  [
+    ...Buffer.from(bytes)
+      .toString()
+      .matchAll(/^id: (\d+)$/gm)
+  ].map(found => Number(found[1]))
 
 t.test('followers at the same entry share one read', async t => {
   const log = new CountedLog(5)
@@ -59,7 +63,7 @@ t.test('followers of a growing log get each entry once and in order, wherever th
   const pages = new LogPages(log)
   const follow = async (from: number): Promise<readonly number[]> => {
     const seen: number[] = []
-    for (let next = from; next <= 1_200;) {
+    for (let next = from; next <= 1_200; ) {
       const page = await pages.from(next, log.rows.length)
       seen.push(...idsIn(page.bytes))
       next = page.next
@@ -71,7 +75,11 @@ t.test('followers of a growing log get each entry once and in order, wherever th
   const all = await Promise.all(begins.map(follow))
   for (const [at, seen] of all.entries()) {
     const from = begins[at] ?? 0
-    t.same(seen, Array.from({ length: 1_200 - from + 1 }, (_, more) => from + more), `from ${from}`)
+    t.same(
+      seen,
+      Array.from({ length: 1_200 - from + 1 }, (_, more) => from + more),
+      `from ${from}`
+    )
   }
 })
 

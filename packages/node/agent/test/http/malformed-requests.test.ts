@@ -35,8 +35,12 @@ const posts = Object.values(PATHS)
   .filter(({ method }) => method === 'POST')
   .map(({ path }) => path.replace(/\{\w+\}/g, 'x'))
 
-const post = (path: string, body: string, headers?: Record<string, string>): Bad =>
-  ({ method: 'POST', path, body, ...(headers && { headers }) })
+const post = (path: string, body: string, headers?: Record<string, string>): Bad => ({
+  method: 'POST',
+  path,
+  body,
+  ...(headers && { headers })
+})
 const get = (path: string, headers?: Record<string, string>): Bad => ({
   method: 'GET',
   path,
@@ -55,12 +59,25 @@ const events: readonly unknown[] = [
 ]
 const types = ['', '9a', 'a b', 'ä', 'x'.repeat(129), '\n']
 const sessions: readonly object[] = [
-  { session: 's' }, { sequence: 1 }, { session: '', sequence: 1 }, { session: 'x'.repeat(65), sequence: 1 },
-  { session: 's', sequence: 0.5 }, { reason: 'r'.repeat(1_025) }
+  { session: 's' },
+  { sequence: 1 },
+  { session: '', sequence: 1 },
+  { session: 'x'.repeat(65), sequence: 1 },
+  { session: 's', sequence: 0.5 },
+  { reason: 'r'.repeat(1_025) }
 ]
 const queries = [
-  'from=0', 'from=-1', 'from=x', 'limit=10001', 'limit=1.5', 'tail=0', 'consistency=maybe', 'type=9', 'from=1&from=2',
-  'other=1', 'from=1e400'
+  'from=0',
+  'from=-1',
+  'from=x',
+  'limit=10001',
+  'limit=1.5',
+  'tail=0',
+  'consistency=maybe',
+  'type=9',
+  'from=1&from=2',
+  'other=1',
+  'from=1e400'
 ]
 const tokens: readonly object[] = [
   { uses: 0 },
@@ -113,10 +130,18 @@ t.test('a thousand malformed requests are refused and change nothing', async t =
     if (!good) t.fail('not a problem', { bad: JSON.stringify(bad).slice(0, 300), answer })
     if (count === REQUESTS / 2) before = heapUsed()
   }
-  t.same(node.asked.filter(({ type }) => type === 'propose'), [], 'nothing was proposed')
+  t.same(
+    node.asked.filter(({ type }) => type === 'propose'),
+    [],
+    'nothing was proposed'
+  )
   t.same(node.stopped, [], 'nothing was stopped')
   t.same(crashes, [])
-  t.same(lines.filter(({ level }) => level === 'error'), [], 'none was a fault of ours')
+  t.same(
+    lines.filter(({ level }) => level === 'error'),
+    [],
+    'none was a fault of ours'
+  )
   const grownMb = (heapUsed() - before) / 2 ** 20
   t.ok(grownMb < 4, `the heap grew by ${grownMb.toFixed(1)} MiB in the second half`)
   t.equal((await client.status()).name, 'a')
@@ -156,7 +181,9 @@ t.test('bytes that are not HTTP are answered with a problem, too', async t => {
   ]) {
     const socket = dial(socketPath)
     let text = ''
-    socket.on('data', chunk => { text += String(chunk) })
+    socket.on('data', chunk => {
+      text += String(chunk)
+    })
     socket.write(bytes)
     await once(socket, 'close')
     t.match(text, /^HTTP\/1\.1 4\d\d .*application\/problem\+json.*HIVE_API_BAD_REQUEST/s)
@@ -164,7 +191,7 @@ t.test('bytes that are not HTTP are answered with a problem, too', async t => {
   t.equal((await client.status()).name, 'a')
 })
 
-function heapUsed (): number {
+function heapUsed(): number {
   collectGarbage()
   return process.memoryUsage().heapUsed
 }

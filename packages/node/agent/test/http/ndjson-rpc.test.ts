@@ -11,18 +11,23 @@ import { newSocketPath, startServer, type TestServer } from './fixtures/server.t
 
 const UPGRADE = { connection: 'Upgrade', upgrade: CALLS_PROTOCOL }
 
-interface Answer { readonly id: number, readonly status: number, readonly answer?: unknown, readonly problem?: unknown }
+interface Answer {
+  readonly id: number
+  readonly status: number
+  readonly answer?: unknown
+  readonly problem?: unknown
+}
 
 /** A raw NDJSON RPC connection. */
-async function openRpc ({ socketPath }: Pick<TestServer, 'socketPath'>): Promise<Socket> {
+async function openRpc({ socketPath }: Pick<TestServer, 'socketPath'>): Promise<Socket> {
   const sent = request({ socketPath, path: CALLS_PATH, headers: UPGRADE, agent: false })
   sent.end()
-  const [, socket] = await once(sent, 'upgrade') as [unknown, Socket]
+  const [, socket] = (await once(sent, 'upgrade')) as [unknown, Socket]
   return socket
 }
 
 /** Write text, and wait for `count` answers. */
-async function answers (socket: Socket, text: string | Buffer, count: number): Promise<Answer[]> {
+async function answers(socket: Socket, text: string | Buffer, count: number): Promise<Answer[]> {
   const { promise, resolve } = Promise.withResolvers<void>()
   let received = ''
   socket.on('data', chunk => {
@@ -32,13 +37,16 @@ async function answers (socket: Socket, text: string | Buffer, count: number): P
   socket.write(text)
   await promise
   socket.removeAllListeners('data')
-  return received.trim().split('\n').map(one => JSON.parse(one) as Answer)
+  return received
+    .trim()
+    .split('\n')
+    .map(one => JSON.parse(one) as Answer)
 }
 
 const usesRpc = ({ lines }: TestServer): boolean => /^[0-9a-f]{12}-\d+$/.test(String(lines.at(-1)?.fields['req']))
 
 /** Call until the client uses NDJSON RPC. */
-async function callUntilRpc (run: TestServer): Promise<void> {
+async function callUntilRpc(run: TestServer): Promise<void> {
   while (!usesRpc(run)) {
     await run.client.status()
     await new Promise(setImmediate)
@@ -51,7 +59,10 @@ t.test('a client that calls often changes to NDJSON RPC, and gets the same answe
   const first = await client.status()
   t.notOk(usesRpc(run), 'the first call uses HTTP')
   const codeOf = async (work: Promise<unknown>): Promise<string> =>
-    await work.then(() => 'none', error => error instanceof HivemindError ? error.details.code : String(error))
+    await work.then(
+      () => 'none',
+      error => (error instanceof HivemindError ? error.details.code : String(error))
+    )
   const missing = (): Promise<string> => codeOf(client.log.show(999))
   const wrong = (): Promise<string> => codeOf(client.call('log-read', { query: { limit: 0 } }))
   const byHttp = [await missing(), await wrong()]
@@ -96,8 +107,11 @@ t.test('an invalid call is refused without affecting others', async t => {
   const run = await startServer(t)
   const socket = await openRpc(run)
   const asked = [
-    { id: 1, call: 'nothing' }, { id: 2, call: 'log-follow' }, { id: 3, call: 'toString' },
-    { id: 4, call: 'status', deadlineMs: 0 }, { id: 5, call: 'log-show', params: { index: 'x' } },
+    { id: 1, call: 'nothing' },
+    { id: 2, call: 'log-follow' },
+    { id: 3, call: 'toString' },
+    { id: 4, call: 'status', deadlineMs: 0 },
+    { id: 5, call: 'log-show', params: { index: 'x' } },
     { id: 6, call: 'log-append', body: { events: [] } }
   ]
   const received = await answers(socket, asked.map(one => `${JSON.stringify(one)}\n`).join(''), asked.length)
@@ -120,8 +134,13 @@ t.test('a line with the key __proto__ is refused, and the other calls of the con
 
 t.test('a line without a valid id closes the connection', async t => {
   const run = await startServer(t)
-  for (const text of ['\n', 'x\n', '{}\n', '{"id":"1","call":"status"}\n',
-    'x'.repeat(API_LIMITS.callLineBytesMax + 1)]) {
+  for (const text of [
+    '\n',
+    'x\n',
+    '{}\n',
+    '{"id":"1","call":"status"}\n',
+    'x'.repeat(API_LIMITS.callLineBytesMax + 1)
+  ]) {
     const socket = await openRpc(run)
     socket.on('error', () => undefined)
     socket.write(text)
@@ -164,7 +183,9 @@ t.test('the load limits of HTTP apply', async t => {
 })
 
 t.test('an upgrade needs the token, the right path and the right protocol', async t => {
-  const { server: { tcpPort } } = await startServer(t, { tcpToken: 'secret-token' })
+  const {
+    server: { tcpPort }
+  } = await startServer(t, { tcpToken: 'secret-token' })
   const status = async (path: string, headers: Record<string, string>): Promise<number | undefined> => {
     const sent = request({ host: '127.0.0.1', port: tcpPort ?? 0, path, headers, agent: false })
     sent.end()
@@ -203,7 +224,10 @@ t.test('a stopping server answers calls in progress, refuses new ones, and close
   socket.write('{"id":2,"call":"status"}\n')
   while (!run.lines.some(({ fields }) => fields['status'] === 503)) await new Promise(setImmediate)
   release.resolve()
-  t.match(await first, [{ id: 2, problem: { code: 'HIVE_AGENT_STOPPING' } }, { id: 1, status: 200 }])
+  t.match(await first, [
+    { id: 2, problem: { code: 'HIVE_AGENT_STOPPING' } },
+    { id: 1, status: 200 }
+  ])
   await stopped
 })
 

@@ -7,7 +7,7 @@ import t from 'tap'
 import { errorOf } from '../../src/errors.ts'
 import { ReadIndexBatcher } from '../../src/http/read-index-batching.ts'
 
-const makeBatcher = (): { readonly requests: PromiseWithResolvers<Index>[], readonly batcher: ReadIndexBatcher } => {
+const makeBatcher = (): { readonly requests: PromiseWithResolvers<Index>[]; readonly batcher: ReadIndexBatcher } => {
   const requests: PromiseWithResolvers<Index>[] = []
   const batcher = new ReadIndexBatcher(() => {
     const request = Promise.withResolvers<Index>()

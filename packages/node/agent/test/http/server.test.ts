@@ -160,7 +160,9 @@ t.test('each call has one line in the access log', async t => {
 
 t.test('details of an internal error are logged, and not sent to the caller', async t => {
   const { node, socketPath, lines } = await startServer(t)
-  node.readLog = async () => { throw new Error('secret detail') }
+  node.readLog = async () => {
+    throw new Error('secret detail')
+  }
   const answer = await raw({ socketPath }, 'GET', '/v1/log')
   t.match(JSON.parse(answer.text), { code: 'HIVE_API_INTERNAL', status: 500, changed: 'unknown' })
   t.notMatch(answer.text, /secret detail/)

@@ -14,16 +14,18 @@ import { newSocketPath, raw, startServer } from './fixtures/server.ts'
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
 
-function usedBytes (): number {
+function usedBytes(): number {
   collectGarbage()
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   return heapUsed + arrayBuffers
 }
 
-async function holdConnections (t: Test, to: NetConnectOpts, count: number): Promise<void> {
+async function holdConnections(t: Test, to: NetConnectOpts, count: number): Promise<void> {
   for (let opened = 0; opened < count; opened++) {
     const socket = connect(to).on('error', () => undefined)
-    t.teardown(() => { socket.destroy() })
+    t.teardown(() => {
+      socket.destroy()
+    })
     await once(socket, 'connect')
   }
 }
@@ -34,7 +36,9 @@ t.test('a body in chunks of one byte takes about as much memory as it has bytes'
   await raw({ socketPath }, 'POST', '/v1/tasks', { body: '{}' }) // The first call loads the application.
   const chunks = Buffer.from('1\r\n \r\n'.repeat(BODY_BYTES))
   const socket = connect(socketPath)
-  t.teardown(() => { socket.destroy() })
+  t.teardown(() => {
+    socket.destroy()
+  })
   const before = usedBytes()
   socket.write('POST /v1/tasks HTTP/1.1\r\nhost: localhost\r\n')
   socket.write('content-type: application/json\r\ntransfer-encoding: chunked\r\n\r\n')
@@ -47,7 +51,9 @@ t.test('a body in chunks of one byte takes about as much memory as it has bytes'
 })
 
 t.test('idle connections do not lock the loopback port', async t => {
-  const { server: { tcpPort } } = await startServer(t, { tcpToken: 'secret-token' })
+  const {
+    server: { tcpPort }
+  } = await startServer(t, { tcpToken: 'secret-token' })
   const port = tcpPort ?? 0
   await holdConnections(t, { host: '127.0.0.1', port }, 1_000)
   t.equal((await raw({ port }, 'GET', '/v1/status', { headers: { authorization: 'Bearer secret-token' } })).status, 200)
@@ -60,7 +66,9 @@ t.test('accounts that do not read their answers do not lock the lite socket', as
   node.over = { members: node.members.map(member => ({ ...member, name: 'x'.repeat(200_000) })) }
   const [lite, path] = [new LiteSockets(node, { warn: () => undefined }), newSocketPath()]
   await lite.start(path)
-  t.teardown(() => { lite.stop() })
+  t.teardown(() => {
+    lite.stop()
+  })
   await holdConnections(t, { path }, 100)
   const { nodes } = await liteSummary(node)
   t.equal((await text(connect(path))).includes(`"nodes":${JSON.stringify(nodes)}`), true)
@@ -73,7 +81,9 @@ t.test('only a client of the socket for services makes the agent fetch the insta
     node.control().settings.set('lite.access', { id: 'lite.access', value, index: index(1), at: wallMs(0) })
   const fetches = t.capture(node.monitor.records, 'instances', node.monitor.records.instances)
   await lite.start(path)
-  t.teardown(() => { lite.stop() })
+  t.teardown(() => {
+    lite.stop()
+  })
   setAccess('everyone')
   t.match(await text(connect(path)), '"nodes"')
   t.equal(fetches().length, 0)

@@ -10,11 +10,11 @@ const readIndex = { read: async () => 1 } as never
 const LAGGING = [{ node: 'b', cause: 'silent' }]
 
 /** A node that has had no leader for `ageTicks`, and has one once it was asked five times. */
-function electing (ageTicks: number): FakeNode {
+function electing(ageTicks: number): FakeNode {
   const node = new FakeNode()
   let looks = 0
   return Object.assign(node, {
-    clusterStatus: () => ++looks > 5 ? node.view() : { ...node.view(), leader: null, degraded: true, ageTicks },
+    clusterStatus: () => (++looks > 5 ? node.view() : { ...node.view(), leader: null, degraded: true, ageTicks }),
     convergence: async () => ({ wait: async () => LAGGING })
   })
 }
@@ -34,9 +34,9 @@ t.test('an ask waits for the new leader, and its token is then checked again', a
 })
 
 t.test('the wait for an effect outlasts an election, and ends at once without a quorum', async t => {
-  async function lagging (ageTicks: number): Promise<unknown> {
+  async function lagging(ageTicks: number): Promise<unknown> {
     const call = { node: electing(ageTicks), readIndex, query: { sinceMs: 0 }, deadlineMs: DEADLINE_MS, tickMs: 20 }
-    return (await handlers['convergence-wait'](call as never) as { items: unknown }).items
+    return ((await handlers['convergence-wait'](call as never)) as { items: unknown }).items
   }
   t.strictSame(await lagging(TIMES.electionWaitTicks), LAGGING)
   t.strictSame(await lagging(TIMES.electionWaitTicks + 1), [])

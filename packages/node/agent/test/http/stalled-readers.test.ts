@@ -9,10 +9,12 @@ import { raw, startServer } from './fixtures/server.ts'
 const MIB = 1024 * 1024
 const LARGE = 'x'.repeat(1_000_000)
 
-async function until (holds: () => boolean): Promise<void> { while (!holds()) await pause(10) }
+async function until(holds: () => boolean): Promise<void> {
+  while (!holds()) await pause(10)
+}
 
 /** Send a request, and read nothing beyond the buffers of the socket. */
-async function stall (socketPath: string, request: string): Promise<Socket> {
+async function stall(socketPath: string, request: string): Promise<Socket> {
   const socket = dial(socketPath).on('error', () => {})
   socket.write(request)
   await once(socket, 'readable')
@@ -22,7 +24,7 @@ async function stall (socketPath: string, request: string): Promise<Socket> {
 const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: agent\r\n\r\n`
 
 /** @returns whether the server closed the connection before it had sent this text */
-async function isCutBefore (socket: Socket, wanted: string): Promise<boolean> {
+async function isCutBefore(socket: Socket, wanted: string): Promise<boolean> {
   let tail = ''
   for await (const chunk of socket) {
     tail = tail.slice(-wanted.length) + String(chunk)

@@ -7,8 +7,12 @@ import { FakeNode } from './fixtures/fake-node.ts'
 t.test('only calls in progress listen for the end of the server', async t => {
   const node = new FakeNode()
   const stopping = new AbortController()
-  const call = { node, deadlineMs: 1_000, stopping: stopping.signal, request: { headers: {} } } as unknown as
-    Parameters<typeof requestAnswer>[0]
+  const call = {
+    node,
+    deadlineMs: 1_000,
+    stopping: stopping.signal,
+    request: { headers: {} }
+  } as unknown as Parameters<typeof requestAnswer>[0]
   const held = Promise.withResolvers<void>()
   for (let nth = 0; nth < 20; nth++) await requestAnswer(call, { type: 'read-index' }, 'read-index')
   t.equal(getEventListeners(stopping.signal, 'abort').length, 0)

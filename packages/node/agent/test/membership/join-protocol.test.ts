@@ -8,16 +8,26 @@ import { JoinProtocol } from '../../src/membership/join-protocol.ts'
 const WHO = nodeId('12D3KooWGwvvyXyS24TqMeDYPmzSiUzZCp4yQ2sRaubMTQLz3VdC')
 const SELF = nodeId('12D3KooWself')
 const HELLO = encodeJoin({
-  type: 'hello', cluster: clusterId('00112233aabbccdd'), lineage: 0, epoch: epoch(1), booting: true, version: '1'
+  type: 'hello',
+  cluster: clusterId('00112233aabbccdd'),
+  lineage: 0,
+  epoch: epoch(1),
+  booting: true,
+  version: '1'
 } satisfies JoinMessage)
-const UNUSED = async (): Promise<never> => { throw new Error('nobody asked for a dial-back') }
+const UNUSED = async (): Promise<never> => {
+  throw new Error('nobody asked for a dial-back')
+}
 const PENDING = { type: 'pending', request: 'J-1', clusterName: 'lab' } as const
 
 t.test('each reply goes to its request', async t => {
   const heard: Input[] = []
   const protocol = new JoinProtocol(input => heard.push(input))
   const [first, second] = [protocol.receive(WHO, HELLO, UNUSED, SELF), protocol.receive(WHO, HELLO, UNUSED, SELF)]
-  t.match(heard, [{ type: 'join-asked', id: 1, from: WHO }, { type: 'join-asked', id: 2 }])
+  t.match(heard, [
+    { type: 'join-asked', id: 1, from: WHO },
+    { type: 'join-asked', id: 2 }
+  ])
   protocol.reply({ id: 2, reply: { ...PENDING, request: 'J-2' } })
   protocol.reply({ id: 1, reply: PENDING })
   protocol.reply({ id: 1, reply: PENDING })
@@ -38,7 +48,10 @@ t.test('the number of pending requests is limited', async t => {
   const waiting = Array.from({ length: LIMITS.joinRequestsMax }, () => protocol.receive(WHO, HELLO, UNUSED, SELF))
   await t.rejects(protocol.receive(WHO, HELLO, UNUSED, SELF), { code: 'HIVE_BUSY' })
   protocol.stop()
-  t.ok((await Promise.allSettled(waiting)).every(one => one.status === 'rejected'), 'a stop lets all of them go')
+  t.ok(
+    (await Promise.allSettled(waiting)).every(one => one.status === 'rejected'),
+    'a stop lets all of them go'
+  )
 })
 
 t.test('an invalid request is rejected before it reaches the kernel', async t => {
@@ -52,8 +65,15 @@ t.test('a preflight gets the result of the dial-back if it asks for it', async t
   const claim = { id: WHO, name: 'b', addresses: ['127.0.0.1:7400'], version: '1' }
   const look = { type: 'look', cluster: clusterId(''), voter: false, token: null, claim } satisfies JoinMessage
   const shown = {
-    type: 'shown', cluster: clusterId('00112233aabbccdd'), clusterName: 'lab', epoch: epoch(1), leader: null,
-    degraded: '', version: '1', at: wallMs(0), error: null
+    type: 'shown',
+    cluster: clusterId('00112233aabbccdd'),
+    clusterName: 'lab',
+    epoch: epoch(1),
+    leader: null,
+    degraded: '',
+    version: '1',
+    at: wallMs(0),
+    error: null
   } as const
   const asked: Array<readonly string[]> = []
   const dialBack = async (addresses: readonly string[]) => {

@@ -7,7 +7,7 @@ import { dispatcherOf } from '../fixtures/calls.ts'
 const [b, stranger] = [nodeId('b'), nodeId('x')]
 const aMinuteLater = (): number => performance.now() + 60_000
 
-function voter () {
+function voter() {
   const kernel = { control: { members: new Map([[b, {}]]), voters: [b] }, open: new Set([b]) }
   const words = new LastWords(kernel as never, { ask: async () => await new Promise<never>(() => {}) })
   const dispatcher = dispatcherOf(kernel, { 'last-words': (text, from) => words.hear(text, from) })

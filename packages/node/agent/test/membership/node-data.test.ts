@@ -4,13 +4,19 @@ import { declaredObservations, ObservationFeed } from '../../src/facts/observati
 import { dataNames, expectNoData } from '../../src/membership/node-data.ts'
 
 const control = {
-  roles: new Map(), resources: new Map(), children: new Map(), members: new Map(), failures: new Map()
+  roles: new Map(),
+  resources: new Map(),
+  children: new Map(),
+  members: new Map(),
+  failures: new Map()
 }
 
 /** What the node `N1` says when a role observes this. */
-function said (seen: Readonly<Record<string, unknown>>) {
+function said(seen: Readonly<Record<string, unknown>>) {
   const facts = new Map<string, Uint8Array>()
-  const feed = new ObservationFeed(all => { for (const { key, value } of all) if (value) facts.set(key, value) })
+  const feed = new ObservationFeed(all => {
+    for (const { key, value } of all) if (value) facts.set(key, value)
+  })
   feed.publish('store', declaredObservations(control, ['vm'], seen, 'N1'), 0)
   return { facts }
 }

@@ -8,18 +8,32 @@ import { findAbsent } from '../../src/membership/roll-call.ts'
 const DIAL_MS = 5_000
 
 t.test('a roll call waits for a whole dial, unless the log declares the failure', async t => {
-  const control = { members: new Map([['slow', {}], ['failed', {}]]), failures: new Map() }
+  const control = {
+    members: new Map([
+      ['slow', {}],
+      ['failed', {}]
+    ]),
+    failures: new Map()
+  }
   const absent = findAbsent({ self: 'self', control } as never, {
-    ask: async (_to, _name, _input, signal) => await delay(DIAL_MS, true, { signal }) as never
+    ask: async (_to, _name, _input, signal) => (await delay(DIAL_MS, true, { signal })) as never
   })
   control.failures.set('failed', { returned: null })
   t.strictSame(await absent, ['failed'])
 })
 
 t.test('a member that is shut out cannot report a rival', async t => {
-  const members = new Map([['in', {}], ['out', { shutOutEpoch: 2 }]])
+  const members = new Map([
+    ['in', {}],
+    ['out', { shutOutEpoch: 2 }]
+  ])
   const kernel = {
-    self: 'self', phase: 'member', boot: 1, listen: [], advertised: new Map(), control: { members, voters: [] },
+    self: 'self',
+    phase: 'member',
+    boot: 1,
+    listen: [],
+    advertised: new Map(),
+    control: { members, voters: [] },
     tools: { verifyAddresses: () => true }
   }
   const guard = new CopyGuard({ kernel } as never)

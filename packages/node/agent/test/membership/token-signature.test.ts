@@ -12,17 +12,22 @@ const [NEW, PEER, OTHER] = ['12D3KooWnew', '12D3KooWpeer', '12D3KooWother'].map(
 const RIGHTS = { role: '', uses: 1, voter: true, expiresAt: wallMs(1) }
 
 /** A new token, and the request of a node that has it. */
-function tokenFor (control: Control) {
+function tokenFor(control: Control) {
   const { fact, text } = newJoinToken(control, RIGHTS)
   const { id, secret } = decodeJoinToken(text({ cluster: { id: clusterId('c1') }, voters: [PEER] }))
   const claim = { id: NEW, name: 'n', addresses: ['127.0.0.1:1'], version: '0.1.1' }
-  const message: JoinRequestMessage =
-    { type: 'join', cluster: clusterId('c1'), claim, voter: true, token: { id, secretHash: tokenProof(secret) } }
+  const message: JoinRequestMessage = {
+    type: 'join',
+    cluster: clusterId('c1'),
+    claim,
+    voter: true,
+    token: { id, secretHash: tokenProof(secret) }
+  }
   return { fact, message, proof: tokenProof(secret) }
 }
 
 /** What a peer receives. */
-function received (message: JoinRequestMessage, peer = PEER): JoinRequestMessage {
+function received(message: JoinRequestMessage, peer = PEER): JoinRequestMessage {
   const frame = joinFrame(message, NEW)
   return decodeJoin(typeof frame === 'function' ? frame(peer) : frame) as JoinRequestMessage
 }

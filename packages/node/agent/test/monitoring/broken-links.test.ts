@@ -11,9 +11,19 @@ const members = new Map([...'abcmn'].map(id => [id, { id, name: id, addresses: [
 
 t.test('the tolerated failures are those after which some voter still reaches a majority', async t => {
   for (const [voters, down, broken, tolerates] of [
-    ['', '', '', 0], ['a', '', '', 0], ['abc', '', '', 1], ['abc', 'c', '', 0], ['abc', 'bc', '', 0],
-    ['abc', '', 'bc', 0], ['abc', '', 'am', 1], ['abcde', '', 'ab', 2], ['abcde', '', 'ab cd', 2],
-    ['abcde', '', 'ab ac', 1], ['abcde', 'e', 'ab ac', 0], ['abcde', '', 'bc bd be cd ce de', 0], ['abcdefg', '', '', 3]
+    ['', '', '', 0],
+    ['a', '', '', 0],
+    ['abc', '', '', 1],
+    ['abc', 'c', '', 0],
+    ['abc', 'bc', '', 0],
+    ['abc', '', 'bc', 0],
+    ['abc', '', 'am', 1],
+    ['abcde', '', 'ab', 2],
+    ['abcde', '', 'ab cd', 2],
+    ['abcde', '', 'ab ac', 1],
+    ['abcde', 'e', 'ab ac', 0],
+    ['abcde', '', 'bc bd be cd ce de', 0],
+    ['abcdefg', '', '', 3]
   ] as const) {
     const all = [...voters].map(id => ({ id, name: id, condition: down.includes(id) ? 'unreachable' : 'alive' }))
     const quorum = quorumOf({ voters: [...voters], members: all } as never, linksOf(broken))
@@ -23,9 +33,13 @@ t.test('the tolerated failures are those after which some voter still reaches a 
 
 t.test('the broken links of one voter are one problem', async t => {
   const found = linkFindings({ members } as never, linksOf('ac bm bn'))
-  t.strictSame(found.map(({ object, cause }) => [object, cause.split(':')[0]]), [
-    ['node/a', 'voter a has no connection to c'], ['node/b', 'voter b has no connection to m, n']
-  ])
+  t.strictSame(
+    found.map(({ object, cause }) => [object, cause.split(':')[0]]),
+    [
+      ['node/a', 'voter a has no connection to c'],
+      ['node/b', 'voter b has no connection to m, n']
+    ]
+  )
 })
 
 t.test('a holder that is cut off from the leader counts only if its role needs no lease', async t => {

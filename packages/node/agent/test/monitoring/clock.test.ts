@@ -15,12 +15,15 @@ t.beforeEach(t => {
 })
 
 type Answer = (kind: unknown) => unknown
-const offBy = (ms: number): Answer => () => RIGHT + elapsedMs + ms
+const offBy =
+  (ms: number): Answer =>
+  () =>
+    RIGHT + elapsedMs + ms
 
 /** Start the clock and the check of a voter. @param others - how the other voters answer */
-function start (others: Record<string, Answer>) {
+function start(others: Record<string, Answer>) {
   const control = { voters: ['self', ...Object.keys(others)], members: new Map(), failures: new Map() }
-  const wallClock = new WallClock({ warn () {} })
+  const wallClock = new WallClock({ warn() {} })
   const answer: Answer = async kind => timeOf(wallClock, kind as never)
   const calls = callsOf('self' as never, id => dispatcherOf({ control }, { time: others[id] as never }))
   const kernel = { self: 'self', control, open: new Set() }
@@ -50,9 +53,15 @@ t.test('an agent that has started under a wrong clock follows a correction that 
     const nodes = [start({ a: offBy(0), b: offBy(0) }), start({ a: offBy(0), b: offBy(wrongMs) })]
     elapsedMs += 180_000
     errorMs = 0
-    t.strictSame(nodes.map(node => node.errorMs()), [wrongMs, wrongMs])
+    t.strictSame(
+      nodes.map(node => node.errorMs()),
+      [wrongMs, wrongMs]
+    )
     for (const { check } of nodes) await check.findings()
-    t.strictSame(nodes.map(node => node.errorMs()), [0, wrongMs])
+    t.strictSame(
+      nodes.map(node => node.errorMs()),
+      [0, wrongMs]
+    )
   }
 })
 

@@ -9,7 +9,7 @@ import { saveDroppedEntries } from '../../src/monitoring/dropped-entries.ts'
 import { append, eventEntries, newDirectory, newWal, type Test } from '../fixtures/disk.ts'
 
 /** Compare an archive of the entries 1 to 20 with a log that was recovered at an entry. @returns the dropped indexes */
-async function dropped (t: Test, wal: Wal, recoveredAt: number): Promise<readonly number[] | null> {
+async function dropped(t: Test, wal: Wal, recoveredAt: number): Promise<readonly number[] | null> {
   const archive = newDirectory(t)
   writeFileSync(join(archive, 'member.json'), '{}')
   const old = await openWal({ directory: join(archive, 'wal'), identity: 'test' })
@@ -21,7 +21,10 @@ async function dropped (t: Test, wal: Wal, recoveredAt: number): Promise<readonl
   await saveDroppedEntries(archive, nodeId('test'), wal, control)
   const file = join(archive, 'dropped.ndjson')
   if (!existsSync(file)) return null
-  return readFileSync(file, 'utf8').trim().split('\n').map(line => (JSON.parse(line) as { index: number }).index)
+  return readFileSync(file, 'utf8')
+    .trim()
+    .split('\n')
+    .map(line => (JSON.parse(line) as { index: number }).index)
 }
 
 t.test('the file begins with the first entry that differs', async t => {

@@ -4,7 +4,10 @@ import { kindsOf, SHIPPED_ROLES } from '@hivemind/catalogue'
 import { start } from '@hivemind/control'
 import t from 'tap'
 import {
-  decodeEvidence, EVIDENCE_FACT, encodeEvidence, type MissingEvidence
+  decodeEvidence,
+  EVIDENCE_FACT,
+  encodeEvidence,
+  type MissingEvidence
 } from '../../src/monitoring/evidence/evidence-fact.ts'
 import { evidenceFindings } from '../../src/monitoring/evidence/evidence-findings.ts'
 
@@ -14,15 +17,16 @@ const behind = (nginx: number): MissingEvidence => ({ ...WORKS, behind: { nginx 
 const DOWN = { failure: { returned: null } }
 
 /** The balancers `a` and `b`, and a route that has changed at index 10. */
-const clusterWith = (b: Readonly<Record<string, unknown>>) => ({
-  ...start(),
-  members: new Map(['a', 'b'].map(id => [id, { id, name: id, version: '0.1.4', ...id === 'b' && b }])),
-  failures: new Map([['b', b['failure']]]),
-  kinds: new Map([['route', { role: 'nginx' }]]),
-  resources: new Map([['R1', { kind: 'route', name: 'shop', definition: {}, changedIndex: 10 }]]),
-  idsByKind: new Map([['route', new Set(['R1'])]]),
-  roles: new Map([['nginx', { holders: 0, members: [], changedIndex: 1, watches: { resources: ['route'] } }]])
-}) as never
+const clusterWith = (b: Readonly<Record<string, unknown>>) =>
+  ({
+    ...start(),
+    members: new Map(['a', 'b'].map(id => [id, { id, name: id, version: '0.1.4', ...(id === 'b' && b) }])),
+    failures: new Map([['b', b['failure']]]),
+    kinds: new Map([['route', { role: 'nginx' }]]),
+    resources: new Map([['R1', { kind: 'route', name: 'shop', definition: {}, changedIndex: 10 }]]),
+    idsByKind: new Map([['route', new Set(['R1'])]]),
+    roles: new Map([['nginx', { holders: 0, members: [], changedIndex: 1, watches: { resources: ['route'] } }]])
+  }) as never
 
 for (const [title, ofA, ofB, b, expected] of [
   ['nodes that work are confirmed', WORKS, WORKS, {}, []],
@@ -38,7 +42,10 @@ for (const [title, ofA, ofB, b, expected] of [
   ['an unreachable balancer confirms nothing', behind(9), WORKS, DOWN, ['role/nginx']]
 ] as const) {
   t.test(title, async t => {
-    t.strictSame(evidenceFindings(clusterWith(b), id => id === 'a' ? ofA : ofB).map(({ object }) => object), expected)
+    t.strictSame(
+      evidenceFindings(clusterWith(b), id => (id === 'a' ? ofA : ofB)).map(({ object }) => object),
+      expected
+    )
   })
 }
 
@@ -51,7 +58,7 @@ t.test('the fact of another node is read without what is invalid in it', async t
 })
 
 /** The words in backticks in one column of all tables of a reference page. */
-function column (page: string, heading: string): readonly string[] {
+function column(page: string, heading: string): readonly string[] {
   const text = readFileSync(new URL(`../../../../../docs/reference/${page}`, import.meta.url), 'utf8')
   return text.split('\n\n').flatMap(table => {
     const [head = [], ...rows] = table.split('\n').map(row => row.split('|').map(cell => cell.trim()))
@@ -65,5 +72,8 @@ t.test('the reference has a row of evidence for every shipped kind', async t => 
 
 t.test('those rows name only types of problems that exist', async t => {
   const types = column('problems.md', 'type')
-  t.strictSame(column('evidence.md', 'problems').filter(type => !types.includes(type)), [])
+  t.strictSame(
+    column('evidence.md', 'problems').filter(type => !types.includes(type)),
+    []
+  )
 })

@@ -2,12 +2,23 @@
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
 import {
-  type Episode, episodesIn, HISTORY_LIMITS, mergeHistories, recorded
+  type Episode,
+  episodesIn,
+  HISTORY_LIMITS,
+  mergeHistories,
+  recorded
 } from '../../src/monitoring/problem-history.ts'
 import { VoterRecords } from '../../src/monitoring/voter-records.ts'
 
-const LEAK: Episode =
-  { role: 'shop', type: 'leak', object: 'pump/p1', severity: 'warning', cause: 'it drips', since: 10, nodes: ['a'] }
+const LEAK: Episode = {
+  role: 'shop',
+  type: 'leak',
+  object: 'pump/p1',
+  severity: 'warning',
+  cause: 'it drips',
+  since: 10,
+  nodes: ['a']
+}
 const listed = (fields: object = {}): ClusterProblem => ({ ...LEAK, remedy: 'Close it.', nodeCount: 1, ...fields })
 
 /** Check N is at the time 100 + N. */
@@ -26,20 +37,38 @@ t.test('a muted problem is recorded with its real severity, and a mere notice is
 
 t.test('the history is bounded in size and age, and a problem that flaps does not push out another', async t => {
   const { problems, repeats, ageMs } = HISTORY_LIMITS
-  const flaps = Array.from({ length: 2 * problems }, (_, nth) => nth % 2 === 0 ? [listed()] : [])
+  const flaps = Array.from({ length: 2 * problems }, (_, nth) => (nth % 2 === 0 ? [listed()] : []))
   const history = after([listed({ type: 'rust' })], ...flaps)
-  t.same(history.map(({ type }) => type), [...Array(repeats).fill('leak'), 'rust'])
+  t.same(
+    history.map(({ type }) => type),
+    [...Array(repeats).fill('leak'), 'rust']
+  )
   t.same(recorded(history, [], 2 * ageMs, true), [])
-  t.equal(after(flaps.map((_, nth) => listed({ object: `pump/${nth}` })), []).length, problems)
+  t.equal(
+    after(
+      flaps.map((_, nth) => listed({ object: `pump/${nth}` })),
+      []
+    ).length,
+    problems
+  )
 })
 
 t.test('the records of several voters give each episode once', async t => {
   const merged = (...all: readonly object[]): unknown =>
-    mergeHistories(all.map(one => ({ ...LEAK, ...one })), 100).map(({ since, endedAt }) => [since, endedAt])
-  t.same(merged({ endedAt: 20 }, { since: 12, endedAt: 22 }, { since: 30, endedAt: 40 }), [[30, 40], [10, 22]])
+    mergeHistories(
+      all.map(one => ({ ...LEAK, ...one })),
+      100
+    ).map(({ since, endedAt }) => [since, endedAt])
+  t.same(merged({ endedAt: 20 }, { since: 12, endedAt: 22 }, { since: 30, endedAt: 40 }), [
+    [30, 40],
+    [10, 22]
+  ])
   t.same(merged({ endedAt: 20 }, {}), [], 'it has not ended while a voter sees it')
-  t.same(merged({ endedAt: 90, isUnseen: true }, { endedAt: 20 }), [[10, 20]],
-    'a voter that was down does not prolong it')
+  t.same(
+    merged({ endedAt: 90, isUnseen: true }, { endedAt: 20 }),
+    [[10, 20]],
+    'a voter that was down does not prolong it'
+  )
 })
 
 t.test('values that are not valid episodes are dropped', async t => {
@@ -48,11 +77,15 @@ t.test('values that are not valid episodes are dropped', async t => {
 })
 
 /** A voter's records, and what it answers to another node. */
-function voter (dataDirectory: string) {
-  const records = new VoterRecords({
-    dataDirectory, runtime: { wallClock: { now: () => 100 } },
-    log: { warn () {} }
-  } as never, () => true)
+function voter(dataDirectory: string) {
+  const records = new VoterRecords(
+    {
+      dataDirectory,
+      runtime: { wallClock: { now: () => 100 } },
+      log: { warn() {} }
+    } as never,
+    () => true
+  )
   const told = async () => await records.handlers['problem-history'](0, 'b' as never, AbortSignal.any([]))
   return { records, told }
 }

@@ -31,7 +31,7 @@ t.test('a finding is a problem when it lasts, and one problem while it comes and
   ] as const) {
     const debounce = new Debounce()
     const shown = [...found].map((mark, at) => debounce.update(mark === 'x' ? [FINDING] : [], at * 5_000, at * 5_000))
-    t.equal(shown.map(({ length }) => length === 1 ? 'x' : '.').join(''), listed, found)
+    t.equal(shown.map(({ length }) => (length === 1 ? 'x' : '.')).join(''), listed, found)
     t.ok(shown.flat().every(({ since }) => since === 0))
   }
 })
@@ -55,8 +55,16 @@ t.test('equal problems of many nodes are one, with the worst cause and the first
 
 t.test('a node that does not vote reports only about itself and the roles that it holds', async t => {
   const control = {
-    voters: ['A'], members: new Map([['A', { id: 'A', name: 'a' }], ['B', { id: 'B', name: 'b' }]]), grants: new Map(),
-    roles: new Map([['nginx', { holders: 0, members: [], changedIndex: 1 }], ['fleet', { holders: 1, members: [] }]])
+    voters: ['A'],
+    members: new Map([
+      ['A', { id: 'A', name: 'a' }],
+      ['B', { id: 'B', name: 'b' }]
+    ]),
+    grants: new Map(),
+    roles: new Map([
+      ['nginx', { holders: 0, members: [], changedIndex: 1 }],
+      ['fleet', { holders: 1, members: [] }]
+    ])
   } as never
   for (const [role, type, object, expected] of [
     ['nginx', 'no-instance', 'route/shop', true],
@@ -76,8 +84,15 @@ t.test('a node that does not vote reports only about itself and the roles that i
 
 t.test('problems that do not fit into the fact of a node are counted, and the worst are kept', async t => {
   const noise = (at: number): string => createHash('sha512').update(String(at)).digest('base64')
-  const many = Array.from({ length: 300 }, (_, at): NodeProblem =>
-    ({ ...PROBLEM, object: `route/r${at}`, cause: noise(at), severity: at === 299 ? 'critical' : 'warning' }))
+  const many = Array.from(
+    { length: 300 },
+    (_, at): NodeProblem => ({
+      ...PROBLEM,
+      object: `route/r${at}`,
+      cause: noise(at),
+      severity: at === 299 ? 'critical' : 'warning'
+    })
+  )
   const fact = encodeProblems('b', many)
   const read = decodeProblems(fact, 'b', 0)
   t.ok(fact.length <= 4_096)
@@ -92,14 +107,27 @@ t.test('steps push no problem out of the fact of a node, and a long remedy stays
     return { ...PROBLEM, object: `route/r${at}`, since: at, remedy: text, steps: [{ text, command: [word] }] }
   })
   const sent = (problems: readonly NodeProblem[]) => decodeProblems(encodeProblems('b', problems), 'b', 0)
-  t.strictSame(sent(many).map(({ remedy }) => remedy), many.map(({ remedy }) => remedy))
+  t.strictSame(
+    sent(many).map(({ remedy }) => remedy),
+    many.map(({ remedy }) => remedy)
+  )
   t.same(sent(many.slice(0, 5)), many.slice(0, 5), 'steps stay while there is room')
 })
 
 t.test('a name or a series that comes twice does not spoil a scrape', async t => {
-  const family = { name: 'x', type: 'gauge', about: 'a\nb', samples: [[{ k: '"' }, 1], [{ k: '"' }, 2]] } as const
-  t.equal(expositionText([family, { ...family, about: 'other' }]),
-    '# TYPE hivemind_x gauge\n# HELP hivemind_x a\\nb\nhivemind_x{k="\\""} 1\n# EOF\n')
+  const family = {
+    name: 'x',
+    type: 'gauge',
+    about: 'a\nb',
+    samples: [
+      [{ k: '"' }, 1],
+      [{ k: '"' }, 2]
+    ]
+  } as const
+  t.equal(
+    expositionText([family, { ...family, about: 'other' }]),
+    '# TYPE hivemind_x gauge\n# HELP hivemind_x a\\nb\nhivemind_x{k="\\""} 1\n# EOF\n'
+  )
 })
 
 t.test('for a day after an update, the problem of a role names it and advises the rollback', async t => {
@@ -107,15 +135,20 @@ t.test('for a day after an update, the problem of a role names it and advises th
   const status = { state: 'failing', problem: 'no disk', crashes: 0 } as never
   const [found] = roleFindings('job', 'a', status, false, recentUpdate(role as never, 1_000))
   t.equal(found?.cause, 'role job fails: no disk (after its update from 1.0.0 to 1.1.0)')
-  t.equal(found?.remedy, 'See hivemind role doctor job and hivemind role logs job --on a. ' +
-    'If the update is the cause, go back: hivemind role update job --rollback')
+  t.equal(
+    found?.remedy,
+    'See hivemind role doctor job and hivemind role logs job --on a. ' +
+      'If the update is the cause, go back: hivemind role update job --rollback'
+  )
   for (const other of [{ previous: undefined }, { update: {} }, { changedAt: -86_400_000 }])
     t.equal(recentUpdate({ ...role, ...other } as never, 1_000), null)
 })
 
 t.test('the problems of a disabled role end at once, also those from before a restart', async t => {
-  const problemsOf = (name: string): NodeProblem[] =>
-    [{ ...PROBLEM, role: name }, { ...PROBLEM, role: '', type: 'role-failing', object: `role/${name}` }]
+  const problemsOf = (name: string): NodeProblem[] => [
+    { ...PROBLEM, role: name },
+    { ...PROBLEM, role: '', type: 'role-failing', object: `role/${name}` }
+  ]
   const kept = [...problemsOf('job'), { ...PROBLEM, role: '', type: 'unserved', object: 'role/gone' }]
   const debounce = new Debounce()
   debounce.restore([...kept, ...problemsOf('gone')], 30_000)

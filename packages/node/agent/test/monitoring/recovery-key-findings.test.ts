@@ -22,7 +22,8 @@ for (const [what, between, writer, count] of [
     const control = { keys: new Map(), secretKeys: new Map([[key, { id: key, index: log.length }]]) } as Control
     const check = new RecoveryKeyCheck()
     await check.refresh(control, {
-      firstIndex: () => 1, readableIndex: () => log.length,
+      firstIndex: () => 1,
+      readableIndex: () => log.length,
       readLog: async (index: number) => [{ envelope: { ...log[index - 1], at: 0 } }],
       objects: { catchUp: async () => true, latest: async () => between.map((_, at) => at + 2) }
     } as never)

@@ -16,10 +16,12 @@ const value = Buffer.from(JSON.stringify(FAILING))
 
 /** @param counts - how many failing services each node publishes */
 const failing = (counts: Readonly<Record<string, number>>): Published =>
-  new Map(Object.entries(counts).map(([node, length]) => {
-    const facts = Array.from({ length }, (_, at) => ({ key: `service/${node}-${at}`, value }))
-    return [node, { contents: { facts } } as never]
-  }))
+  new Map(
+    Object.entries(counts).map(([node, length]) => {
+      const facts = Array.from({ length }, (_, at) => ({ key: `service/${node}-${at}`, value }))
+      return [node, { contents: { facts } } as never]
+    })
+  )
 
 t.test('a node with thousands of failing services does not crowd out those of other nodes', async t => {
   const found = serviceFindings(control, failing({ a: 2_000, b: 1_000, c: 2 }))
@@ -30,7 +32,7 @@ t.test('a node with thousands of failing services does not crowd out those of ot
 })
 
 /** The records of a voter, and of a member whose calls that voter answers. */
-function cluster (t: Test, { count = 2, isInformed = true, down = '' }) {
+function cluster(t: Test, { count = 2, isInformed = true, down = '' }) {
   const dataDirectory = t.testdir()
   const asked: string[] = []
   const recordsOf = (self: string, stored: Published, calls: object): VoterRecords => {
@@ -39,10 +41,14 @@ function cluster (t: Test, { count = 2, isInformed = true, down = '' }) {
     return new VoterRecords({ dataDirectory, kernel, calls } as never, () => isInformed)
   }
   const voter = recordsOf('a', failing({ a: count }), {})
-  const member = recordsOf('d', new Map(), callsOf('d' as never, id => {
-    asked.push(id)
-    return down.includes(id) ? undefined : dispatcherOf({ self: id, control }, voter.handlers)
-  }))
+  const member = recordsOf(
+    'd',
+    new Map(),
+    callsOf('d' as never, id => {
+      asked.push(id)
+      return down.includes(id) ? undefined : dispatcherOf({ self: id, control }, voter.handlers)
+    })
+  )
   return { voter, member, asked }
 }
 

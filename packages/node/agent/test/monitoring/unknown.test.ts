@@ -8,17 +8,25 @@ import { decodeProblems } from '../../src/monitoring/problem-decoding.ts'
 import { RoleReports } from '../../src/roles/role-reports.ts'
 
 const LEAK = {
-  role: 'pumps', type: 'leak', object: 'pump/a', severity: 'critical', cause: 'it leaks', remedy: 'Close it.', since: 5
+  role: 'pumps',
+  type: 'leak',
+  object: 'pump/a',
+  severity: 'critical',
+  cause: 'it leaks',
+  remedy: 'Close it.',
+  since: 5
 } as const
-const LOG = { warn () {} }
+const LOG = { warn() {} }
 const UNKNOWN = 'warning: not all problems of b are known:'
 
 const linesOf = (all: readonly Finding[]): string[] => all.map(({ severity, cause }) => `${severity}: ${cause}`)
 const packed = (text: string): Uint8Array => brotliCompressSync(text, { params: { 1: 1 } })
 
 t.test('an invalid entry of a fact erases no other', async t => {
-  t.strictSame(linesOf(decodeProblems(packed(JSON.stringify([{ ...LEAK, since: 1e30 }, LEAK])), 'b', 0)),
-    ['critical: it leaks', `${UNKNOWN} a part of its report cannot be read`])
+  t.strictSame(linesOf(decodeProblems(packed(JSON.stringify([{ ...LEAK, since: 1e30 }, LEAK])), 'b', 0)), [
+    'critical: it leaks',
+    `${UNKNOWN} a part of its report cannot be read`
+  ])
 })
 
 t.test('a fact that is invalid, or huge when unpacked, leaves the problems of its node unknown', async t => {
@@ -27,16 +35,21 @@ t.test('a fact that is invalid, or huge when unpacked, leaves the problems of it
 })
 
 t.test('an invalid entry in the answer of a role erases no other', async t => {
-  for (const [entry, why] of [[{ unknown: 'no severity' }, 'no severity'], [null, 'one of them cannot be read']]) {
+  for (const [entry, why] of [
+    [{ unknown: 'no severity' }, 'no severity'],
+    [null, 'one of them cannot be read']
+  ]) {
     const role = {
-      manifest: null, writeLoop: '', keepsExiting: false, ask: async () => [LEAK, entry],
+      manifest: null,
+      writeLoop: '',
+      keepsExiting: false,
+      ask: async () => [LEAK, entry],
       localStatus: () => ({ state: 'ready', problem: '', crashes: 0 }) as never
     }
-    const log = { retainEntries: 2_000, movedIndex: () => 1, warn () {} }
+    const log = { retainEntries: 2_000, movedIndex: () => 1, warn() {} }
     const found = await new RoleReports('b', new Map([['pumps', role]]), start, () => null, log).findings()
     t.match(found[0]?.remedy, /^Correct that in the code .* role update pumps$/)
-    t.strictSame(linesOf(found),
-      [`warning: role pumps does not tell its problems: ${why}`, 'critical: it leaks'])
+    t.strictSame(linesOf(found), [`warning: role pumps does not tell its problems: ${why}`, 'critical: it leaks'])
   }
 })
 
@@ -44,10 +57,14 @@ t.test('a check that throws keeps its findings, and is unknown until it works ag
   let check = (): readonly Finding[] => [LEAK]
   const readings = new Readings({ 'the pumps': () => check() }, LOG)
   await readings.refresh()
-  check = () => { throw new Error('EIO') }
+  check = () => {
+    throw new Error('EIO')
+  }
   await readings.refresh()
-  t.strictSame(linesOf(findingsOf('b', readings.latest())),
-    ['critical: it leaks', `${UNKNOWN} the check of the pumps fails (EIO)`])
+  t.strictSame(linesOf(findingsOf('b', readings.latest())), [
+    'critical: it leaks',
+    `${UNKNOWN} the check of the pumps fails (EIO)`
+  ])
   check = () => []
   await readings.refresh()
   t.strictSame(findingsOf('b', readings.latest()), [])
@@ -55,11 +72,22 @@ t.test('a check that throws keeps its findings, and is unknown until it works ag
 
 t.test('a check that hangs holds up no other, runs only once, and is unknown after a minute', async t => {
   let starts = 0
-  const readings = new Readings({ 'the disk': () => new Promise(() => { starts++ }), 'the pumps': () => [LEAK] }, LOG)
+  const readings = new Readings(
+    {
+      'the disk': () =>
+        new Promise(() => {
+          starts++
+        }),
+      'the pumps': () => [LEAK]
+    },
+    LOG
+  )
   await readings.refresh()
   await readings.refresh()
   t.equal(starts, 1)
   t.strictSame(findingsOf('b', readings.latest()), [LEAK])
-  t.strictSame(linesOf(findingsOf('b', readings.latest(performance.now() + 60_000))),
-    ['critical: it leaks', `${UNKNOWN} the check of the disk has not ended for a minute`])
+  t.strictSame(linesOf(findingsOf('b', readings.latest(performance.now() + 60_000))), [
+    'critical: it leaks',
+    `${UNKNOWN} the check of the disk has not ended for a minute`
+  ])
 })

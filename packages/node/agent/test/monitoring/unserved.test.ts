@@ -7,7 +7,7 @@ import { withTraits } from '../../src/monitoring/merge.ts'
 import { MANIFEST } from '../http/fixtures/applied.ts'
 
 /** A cluster without nodes, and with these resources. */
-function clusterWith (resources: ReadonlyArray<Pick<Resource, 'kind' | 'definition'>>): Control {
+function clusterWith(resources: ReadonlyArray<Pick<Resource, 'kind' | 'definition'>>): Control {
   const control = start()
   for (const [at, resource] of resources.entries()) {
     const id = `R${at}`
@@ -18,19 +18,24 @@ function clusterWith (resources: ReadonlyArray<Pick<Resource, 'kind' | 'definiti
 }
 
 /** The findings of a cluster without nodes and with one resource, whose kind a role has defined. */
-const findings = (kind: string, role: string, definition = {}, enabled?: Partial<Role>): string[] => clusterFindings({
-  ...clusterWith([{ kind, definition }]),
-  kinds: new Map([[kind, { id: kind, role } as Kind]]),
-  roles: new Map(enabled && [[role, { ...MANIFEST, id: role, requires: [], members: [], ...enabled } as Role]])
-}).map(({ severity, type, object }) => `${severity} ${type} ${object}`)
+const findings = (kind: string, role: string, definition = {}, enabled?: Partial<Role>): string[] =>
+  clusterFindings({
+    ...clusterWith([{ kind, definition }]),
+    kinds: new Map([[kind, { id: kind, role } as Kind]]),
+    roles: new Map(enabled && [[role, { ...MANIFEST, id: role, requires: [], members: [], ...enabled } as Role]])
+  }).map(({ severity, type, object }) => `${severity} ${type} ${object}`)
 
 t.test('routes, users, applications and running guests need their roles', async t => {
   t.same(findings('route', 'nginx'), ['critical unserved role/nginx'])
   t.same(findings('user', 'accounts'), ['critical unserved role/ssh-proxy', 'warning unattended role/accounts'])
-  t.same(findings('vm', 'placement', { wanted: 'running' }),
-    ['critical unserved role/hypervisor', 'warning unattended role/placement'])
-  t.same(findings('hivemind-app', 'hivemind-deployer'),
-    ['hivemind-deployer', 'hypervisor', 'placement'].map(role => `critical unserved role/${role}`))
+  t.same(findings('vm', 'placement', { wanted: 'running' }), [
+    'critical unserved role/hypervisor',
+    'warning unattended role/placement'
+  ])
+  t.same(
+    findings('hivemind-app', 'hivemind-deployer'),
+    ['hivemind-deployer', 'hypervisor', 'placement'].map(role => `critical unserved role/${role}`)
+  )
 })
 
 t.test('a stopped guest needs no role', async t => {
@@ -44,18 +49,29 @@ t.test('the kind of a team needs its own role, even if a shipped kind has the sa
 
 t.test('what keeps working for a while is a warning, and what does not is critical', async t => {
   for (const [kind, role, problem] of [
-    ['certificate', 'certificates', 'warning unattended'], ['machine', 'fleet', 'warning unattended'],
-    ['pool', 'fleet', 'warning unattended'], ['package', 'package-server', 'warning unattended'],
+    ['certificate', 'certificates', 'warning unattended'],
+    ['machine', 'fleet', 'warning unattended'],
+    ['pool', 'fleet', 'warning unattended'],
+    ['package', 'package-server', 'warning unattended'],
     ['address', 'floating-ip', 'critical unserved']
-  ] as const) t.same(findings(kind, role), [`${problem} role/${role}`])
+  ] as const)
+    t.same(findings(kind, role), [`${problem} role/${role}`])
 })
 
 t.test('a DNS record, which has no schema, needs a name server unless the role of a team reads it', async t => {
   const control = clusterWith([{ kind: 'dns-record', definition: {} }])
   const reader = {
-    ...MANIFEST, id: 'zones', requires: [], members: [], selector: 'a=b', watches: { resources: ['dns-record'] }
+    ...MANIFEST,
+    id: 'zones',
+    requires: [],
+    members: [],
+    selector: 'a=b',
+    watches: { resources: ['dns-record'] }
   }
-  t.same(clusterFindings(control).map(({ object }) => object), ['role/dns'])
+  t.same(
+    clusterFindings(control).map(({ object }) => object),
+    ['role/dns']
+  )
   t.same(clusterFindings({ ...control, roles: new Map([['zones', reader as never]]) }), [])
 })
 
@@ -65,24 +81,44 @@ t.test('the findings read only the resources of kinds that a role serves', async
   control.kinds.set('invoice', { id: 'invoice', role: 'billing' } as Kind)
   const read = new Set<string>()
   for (const [id, resource] of control.resources) {
-    control.resources.set(id, new Proxy(resource, {
-      get (target, field) {
-        read.add(id)
-        return Reflect.get(target, field)
-      }
-    }))
+    control.resources.set(
+      id,
+      new Proxy(resource, {
+        get(target, field) {
+          read.add(id)
+          return Reflect.get(target, field)
+        }
+      })
+    )
   }
   const found = clusterFindings(control)
-  t.same(found.map(({ object }) => object), ['role/nginx', 'role/billing'])
+  t.same(
+    found.map(({ object }) => object),
+    ['role/nginx', 'role/billing']
+  )
   t.match(found[1]?.cause, /1,?000 invoice resources/)
   t.equal(read.size, 1)
 })
 
 /** These kinds only record what has happened, or matter only as a part of something that is served. */
 const NEED_NO_ROLE = [
-  'fence', 'hivemind-backup-job', 'hivemind-backup-record', 'hivemind-load', 'hivemind-notice', 'hivemind-release',
-  'hivemind-release-snapshot', 'hivemind-revision', 'hivemind-route-access', 'hivemind-run', 'hivemind-shadow',
-  'hivemind-variables', 'image', 'network', 'network-address', 'spending', 'ssh-usage'
+  'fence',
+  'hivemind-backup-job',
+  'hivemind-backup-record',
+  'hivemind-load',
+  'hivemind-notice',
+  'hivemind-release',
+  'hivemind-release-snapshot',
+  'hivemind-revision',
+  'hivemind-route-access',
+  'hivemind-run',
+  'hivemind-shadow',
+  'hivemind-variables',
+  'image',
+  'network',
+  'network-address',
+  'spending',
+  'ssh-usage'
 ]
 
 t.test('some role declares that it serves each other shipped kind', async t => {
@@ -100,21 +136,29 @@ t.test('a backup schedule without the role for backups is a warning', async t =>
 })
 
 t.test('a cluster that used to be backed up misses the role for backups', async t => {
-  t.same(findings('hivemind-backup-repository', 'hivemind-backup', { subject: 'cluster' }),
-    ['warning backups-stopped role/hivemind-backup'])
+  t.same(findings('hivemind-backup-repository', 'hivemind-backup', { subject: 'cluster' }), [
+    'warning backups-stopped role/hivemind-backup'
+  ])
 })
 
 t.test('the problems of a disabled role count as unknown, and not as ended', async t => {
-  for (const [type, role] of [['unserved', 'dns'], ['unattended', 'fleet'], ['backups-stopped', 'hivemind-backup']])
+  for (const [type, role] of [
+    ['unserved', 'dns'],
+    ['unattended', 'fleet'],
+    ['backups-stopped', 'hivemind-backup']
+  ])
     t.equal(withTraits(start(), { role: '', type, object: `role/${role}` } as never).hidesOthers, true, `${type}`)
 })
 
 t.test('receivers of alerts and a heartbeat need the notifier', async t => {
-  const withSecret = (id: string) => clusterFindings({ ...start(), secrets: new Map([[id, { id } as Secret]]) })
-    .filter(({ object }) => object.startsWith('role/'))
+  const withSecret = (id: string) =>
+    clusterFindings({ ...start(), secrets: new Map([[id, { id } as Secret]]) }).filter(({ object }) =>
+      object.startsWith('role/')
+    )
   for (const name of ['hivemind-webhook', 'hivemind-smtp', 'hivemind-heartbeat']) {
     t.match(withSecret(name), {
-      length: 1, 0: { severity: 'warning', object: 'role/hivemind-notifier', remedy: `hivemind secret remove ${name}` }
+      length: 1,
+      0: { severity: 'warning', object: 'role/hivemind-notifier', remedy: `hivemind secret remove ${name}` }
     })
   }
   t.same(withSecret('password'), [])

@@ -6,7 +6,7 @@ import { newDirectory } from '../fixtures/disk.ts'
 
 const MODULE = new URL('../../src/os/process-exit.ts', import.meta.url).href
 
-function run (program: string): { readonly status: number | null, readonly signal: string | null } {
+function run(program: string): { readonly status: number | null; readonly signal: string | null } {
   const code = `import { open } from 'node:fs'; import { endProcess } from '${MODULE}'; ${program}`
   const words = ['--conditions=hivemind-src', '--input-type=module', '-e', code]
   return spawnSync(process.execPath, words, { stdio: 'ignore', timeout: 20_000, killSignal: 'SIGTERM' })

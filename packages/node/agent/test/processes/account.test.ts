@@ -15,7 +15,7 @@ import { stopLeftovers } from '../../src/processes/saved-state.ts'
 
 const skip = process.getuid?.() === 0 ? false : 'only root runs a process as another account'
 const self = nodeId('a')
-const log = { info () {}, warn () {} }
+const log = { info() {}, warn() {} }
 
 t.test('a process runs as its account, and cannot reach anything outside its directory', { skip }, async t => {
   const root = mkdtempSync(join(tmpdir(), 'hm-process-account-'))
@@ -27,22 +27,46 @@ t.test('a process runs as its account, and cannot reach anything outside its dir
   const resources = new Map<string, Resource>()
   const put = (id: string, over: Partial<ProcessDefinition>): void => {
     const definition: ProcessDefinition = {
-      role: 'web', template: 'site', instance: 1, managed: true, wanted: 'online', command: [], environment: {},
-      endpoints: [], check: { type: 'none' }, restarts: 0, stop: { signal: 'SIGTERM', ms: 5_000, kills: true },
-      settings: {}, ...over
+      role: 'web',
+      template: 'site',
+      instance: 1,
+      managed: true,
+      wanted: 'online',
+      command: [],
+      environment: {},
+      endpoints: [],
+      check: { type: 'none' },
+      restarts: 0,
+      stop: { signal: 'SIGTERM', ms: 5_000, kills: true },
+      settings: {},
+      ...over
     }
     const version = (resources.get(id)?.version ?? 0) + 1
     resources.set(id, {
-      id, kind: 'process', name: `a.${id}`, definition: { ...definition }, tags: {}, parent: self, keys: [], version,
-      createdIndex: 1, createdAt: 0, changedIndex: 1, changedAt: 0
+      id,
+      kind: 'process',
+      name: `a.${id}`,
+      definition: { ...definition },
+      tags: {},
+      parent: self,
+      keys: [],
+      version,
+      createdIndex: 1,
+      createdAt: 0,
+      changedIndex: 1,
+      changedAt: 0
     } as unknown as Resource)
     processes.reconcile()
   }
   const children = new Map([[self, new Set(['p1', 'p2'])]])
   const processes = new Processes({
-    self, dataDirectory, log,
+    self,
+    dataDirectory,
+    log,
     control: () => ({ resources, children, members: new Map([[self, { id: self, name: 'a' }]]) }) as unknown as Control,
-    publish: changes => { for (const { key, value } of changes) if (value !== null) facts.set(key, value) }
+    publish: changes => {
+      for (const { key, value } of changes) if (value !== null) facts.set(key, value)
+    }
   })
   t.teardown(async () => {
     processes.stop()
@@ -50,7 +74,7 @@ t.test('a process runs as its account, and cannot reach anything outside its dir
     rmSync(root, { recursive: true, force: true })
   })
   const becomes = async (id: string, state: ProcessStatus['state']): Promise<ProcessStatus> => {
-    for (const end = Date.now() + 60_000; ;) {
+    for (const end = Date.now() + 60_000; ; ) {
       const status = readStatus(facts, id)
       if (status?.state === state && status.version === resources.get(id)?.version) return status
       if (Date.now() > end) throw new Error(`${id} is ${JSON.stringify(status)}, expected ${state}`)
@@ -63,7 +87,7 @@ t.test('a process runs as its account, and cannot reach anything outside its dir
     while :; do sleep 0.05; done`
   put('p1', { command: ['/bin/sh', '-c', script], user: 'nobody' })
   await becomes('p1', 'ONLINE')
-  for (const end = Date.now() + 60_000; !existsSync(join(home, 'work', 'mine')) && Date.now() < end;)
+  for (const end = Date.now() + 60_000; !existsSync(join(home, 'work', 'mine')) && Date.now() < end; )
     await new Promise(resolve => setTimeout(resolve, 10))
   const { uid, gid } = statSync(join(home, 'work', 'mine'))
   t.not(uid, 0)

@@ -7,7 +7,13 @@ import { niceOf, setChildPriority } from '../../src/processes/spawn.ts'
 
 t.test('roles run below the agent, and processes like any service', async t => {
   const rows = [-20, -5, 0, 5, 19].map(own => [own, niceOf('normal', own), niceOf('background', own)])
-  t.same(rows, [[-20, 0, 5], [-5, 0, 5], [0, 0, 5], [5, 5, 10], [19, 19, 19]])
+  t.same(rows, [
+    [-20, 0, 5],
+    [-5, 0, 5],
+    [0, 0, 5],
+    [5, 5, 10],
+    [19, 19, 19]
+  ])
 })
 
 const skip = process.getuid?.() !== 0 && 'needs root'

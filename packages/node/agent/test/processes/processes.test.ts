@@ -20,7 +20,7 @@ import { findByHome, HOME_VARIABLE, stopLeftovers, stopWithoutAgent } from '../.
 
 const root = mkdtempSync(join(tmpdir(), 'hm-processes-'))
 const self = nodeId('a')
-const log = { info () {}, warn () {} }
+const log = { info() {}, warn() {} }
 
 /** One node whose applied state the test writes. */
 class TestNode {
@@ -30,11 +30,14 @@ class TestNode {
   readonly directory = mkdtempSync(join(root, 'agent-'))
   #processes = this.#start()
 
-  #start (): Processes {
+  #start(): Processes {
     const { resources, children } = this
     const control = { resources, children, members: new Map([[self, { id: self, name: 'a' }]]) }
     return new Processes({
-      self, dataDirectory: this.directory, log, control: () => control as unknown as Control,
+      self,
+      dataDirectory: this.directory,
+      log,
+      control: () => control as unknown as Control,
       publish: facts => {
         for (const { key, value } of facts) {
           if (value === null) this.facts.delete(key)
@@ -44,31 +47,45 @@ class TestNode {
     })
   }
 
-  get processes (): Processes { return this.#processes }
+  get processes(): Processes {
+    return this.#processes
+  }
 
-  put (id: string, definition: ProcessDefinition): void {
+  put(id: string, definition: ProcessDefinition): void {
     const version = (this.resources.get(id)?.version ?? 0) + 1
     this.resources.set(id, {
-      id, kind: 'process', name: `a.${id}`, definition: { ...definition }, tags: {}, parent: self, keys: [], version,
-      createdIndex: 1, createdAt: 0, changedIndex: 1, changedAt: 0
+      id,
+      kind: 'process',
+      name: `a.${id}`,
+      definition: { ...definition },
+      tags: {},
+      parent: self,
+      keys: [],
+      version,
+      createdIndex: 1,
+      createdAt: 0,
+      changedIndex: 1,
+      changedAt: 0
     } as unknown as Resource)
     this.children.get(self)?.add(id)
     this.#processes.reconcile()
   }
 
-  want (id: string, wanted: 'online' | 'offline', over: Partial<ProcessDefinition> = {}): void {
-    this.put(id, { ...this.resources.get(id)?.definition as unknown as ProcessDefinition, wanted, ...over })
+  want(id: string, wanted: 'online' | 'offline', over: Partial<ProcessDefinition> = {}): void {
+    this.put(id, { ...(this.resources.get(id)?.definition as unknown as ProcessDefinition), wanted, ...over })
   }
 
-  drop (id: string): void {
+  drop(id: string): void {
     this.resources.delete(id)
     this.children.get(self)?.delete(id)
     this.#processes.reconcile()
   }
 
-  status (id: string): ProcessStatus | null { return readStatus(this.facts, id) }
+  status(id: string): ProcessStatus | null {
+    return readStatus(this.facts, id)
+  }
 
-  async becomes (id: string, state: ProcessStatus['state'] | null): Promise<ProcessStatus | null> {
+  async becomes(id: string, state: ProcessStatus['state'] | null): Promise<ProcessStatus | null> {
     const version = this.resources.get(id)?.version
     const end = Date.now() + 60_000
     for (;;) {
@@ -80,24 +97,47 @@ class TestNode {
   }
 
   /** Restart the agent. */
-  restart (): void { this.#processes.stop(); this.facts.clear(); this.#processes = this.#start() }
+  restart(): void {
+    this.#processes.stop()
+    this.facts.clear()
+    this.#processes = this.#start()
+  }
 }
 
 const shell = (script: string, over: Partial<ProcessDefinition> = {}): ProcessDefinition => ({
-  role: 'web', template: 'site', instance: 1, managed: true, wanted: 'online',
-  command: ['/bin/sh', '-c', `echo $$ >> began; ${script}`], environment: { COLOUR: 'red' },
-  endpoints: [{ name: 'http', port: 8_080 }], check: { type: 'none' }, restarts: 1,
-  stop: { signal: 'SIGTERM', ms: 5_000, kills: true }, settings: {}, ...over
+  role: 'web',
+  template: 'site',
+  instance: 1,
+  managed: true,
+  wanted: 'online',
+  command: ['/bin/sh', '-c', `echo $$ >> began; ${script}`],
+  environment: { COLOUR: 'red' },
+  endpoints: [{ name: 'http', port: 8_080 }],
+  check: { type: 'none' },
+  restarts: 1,
+  stop: { signal: 'SIGTERM', ms: 5_000, kills: true },
+  settings: {},
+  ...over
 })
 const FOREVER = 'while :; do sleep 0.05; done'
 const IGNORES_SIGTERM = `trap "" TERM; echo trapped; ${FOREVER}`
 
 const homeOf = (node: TestNode, id: string): string => join(node.directory, 'processes', id)
 const startedPids = (node: TestNode, id: string): string[] => {
-  try { return readFileSync(join(homeOf(node, id), 'work', 'began'), 'utf8').trim().split('\n') } catch { return [] }
+  try {
+    return readFileSync(join(homeOf(node, id), 'work', 'began'), 'utf8')
+      .trim()
+      .split('\n')
+  } catch {
+    return []
+  }
 }
 const isRunning = (pid: number): boolean => {
-  try { return !/\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8')) } catch { return false }
+  try {
+    return !/\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  } catch {
+    return false
+  }
 }
 
 const nodes: TestNode[] = []

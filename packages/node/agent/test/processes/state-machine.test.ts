@@ -2,29 +2,51 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  type DesiredState, type Effect, type Input, initialLifecycle, isRunning, KILL_MS, type Lifecycle, RECHECK_MS,
-  RECOVERY_MS, START_MS, STEADY_MS, step
+  type DesiredState,
+  type Effect,
+  type Input,
+  initialLifecycle,
+  isRunning,
+  KILL_MS,
+  type Lifecycle,
+  RECHECK_MS,
+  RECOVERY_MS,
+  START_MS,
+  STEADY_MS,
+  step
 } from '../../src/processes/state-machine.ts'
 
 const desired = (over: Partial<DesiredState> = {}): DesiredState => ({
-  wanted: 'online', version: 1, restarted: 0, restarts: 2, checks: false, keepsChecking: true,
-  stop: { signal: 'SIGTERM', ms: 1_000, kills: true }, ...over
+  wanted: 'online',
+  version: 1,
+  restarted: 0,
+  restarts: 2,
+  checks: false,
+  keepsChecking: true,
+  stop: { signal: 'SIGTERM', ms: 1_000, kills: true },
+  ...over
 })
 
 /** A lifecycle with a clock that the test advances. */
 class Driver {
   now = 0
   readonly lifecycle: Lifecycle
-  constructor (given: DesiredState) { this.lifecycle = initialLifecycle(given, 0) }
-  do (input: Input, ms = 0): string {
+  constructor(given: DesiredState) {
+    this.lifecycle = initialLifecycle(given, 0)
+  }
+  do(input: Input, ms = 0): string {
     this.now += ms
     return step(this.lifecycle, input, this.now).map(shown).join(' ')
   }
 
-  tick (ms: number): string { return this.do({ type: 'tick' }, ms) }
-  end (ms: number): string { return this.do({ type: 'exited', reason: 'it exited with code 1' }, ms) }
+  tick(ms: number): string {
+    return this.do({ type: 'tick' }, ms)
+  }
+  end(ms: number): string {
+    return this.do({ type: 'exited', reason: 'it exited with code 1' }, ms)
+  }
 }
-const shown = (effect: Effect): string => effect.type === 'signal' ? effect.signal : effect.type
+const shown = (effect: Effect): string => (effect.type === 'signal' ? effect.signal : effect.type)
 
 t.test('a process is started, becomes ONLINE after a moment, and stops when it is signalled', async t => {
   const driver = new Driver(desired())
@@ -55,7 +77,7 @@ t.test('a process with a health check becomes ONLINE when it passes, and is kill
 })
 
 /** A process that has passed its first check. */
-function readyProcess (over: Partial<DesiredState> = {}): Driver {
+function readyProcess(over: Partial<DesiredState> = {}): Driver {
   const driver = new Driver(desired({ checks: true, ...over }))
   driver.tick(0)
   driver.do({ type: 'checked', verdict: 'up', problem: '' })
@@ -65,8 +87,15 @@ function readyProcess (over: Partial<DesiredState> = {}): Driver {
 t.test('a ready process is FAILED after three failed checks in a row, is left running, and can recover', async t => {
   const driver = readyProcess()
   for (const [verdict, state] of [
-    ['down', 'ONLINE'], ['down', 'ONLINE'], ['up', 'ONLINE'], ['down', 'ONLINE'], ['dead', 'ONLINE'],
-    ['down', 'FAILED'], ['down', 'FAILED'], ['down', 'FAILED'], ['up', 'ONLINE']
+    ['down', 'ONLINE'],
+    ['down', 'ONLINE'],
+    ['up', 'ONLINE'],
+    ['down', 'ONLINE'],
+    ['dead', 'ONLINE'],
+    ['down', 'FAILED'],
+    ['down', 'FAILED'],
+    ['down', 'FAILED'],
+    ['up', 'ONLINE']
   ] as const) {
     const effects = [driver.tick(RECHECK_MS), driver.do({ type: 'checked', verdict, problem: 'refused' })]
     t.strictSame([...effects, driver.lifecycle.state], ['check', '', state])
@@ -74,7 +103,10 @@ t.test('a ready process is FAILED after three failed checks in a row, is left ru
 })
 
 t.test('a request to start a running process replaces it only if it is FAILED', async t => {
-  for (const [failures, effect] of [[2, ''], [3, 'SIGTERM']] as const) {
+  for (const [failures, effect] of [
+    [2, ''],
+    [3, 'SIGTERM']
+  ] as const) {
     const driver = readyProcess()
     for (let count = 0; count < failures; count++) driver.do({ type: 'checked', verdict: 'down', problem: '' })
     t.equal(driver.do({ type: 'desired', desired: desired({ checks: true, version: 2 }) }), effect)
@@ -116,7 +148,7 @@ t.test('a process that exits is restarted with backoff, and is FAILED after too 
 })
 
 /** A process with the default number of restarts, which has used them up. */
-function failedProcess (): Driver {
+function failedProcess(): Driver {
   const driver = new Driver(desired({ restarts: 5 }))
   for (const pauseMs of [0, 250, 500, 1_000, 2_000, 4_000]) {
     driver.tick(pauseMs)
@@ -136,8 +168,10 @@ t.test('a FAILED process is retried with backoff, and stays FAILED until it has 
 
 t.test('a request ends the FAILED state of a process, between its retries and during one', async t => {
   for (const [waitMs, wanted, ...expected] of [
-    [0, 'online', 'start', 'STARTING'], [0, 'offline', '', 'OFFLINE'],
-    [8_000, 'online', '', 'STARTING'], [8_000, 'offline', 'SIGTERM', 'STOPPING']
+    [0, 'online', 'start', 'STARTING'],
+    [0, 'offline', '', 'OFFLINE'],
+    [8_000, 'online', '', 'STARTING'],
+    [8_000, 'offline', 'SIGTERM', 'STOPPING']
   ] as const) {
     const driver = failedProcess()
     driver.tick(waitMs)
@@ -217,7 +251,11 @@ t.test('an unmanaged process is checked only: it is ONLINE, OFFLINE, or FAILED a
   const driver = new Driver(desired({ wanted: 'watched', checks: true }))
   t.equal(driver.tick(0), 'check')
   t.equal(driver.lifecycle.state, null)
-  for (const [verdict, state] of [['up', 'ONLINE'], ['dead', 'FAILED'], ['down', 'OFFLINE']] as const) {
+  for (const [verdict, state] of [
+    ['up', 'ONLINE'],
+    ['dead', 'FAILED'],
+    ['down', 'OFFLINE']
+  ] as const) {
     driver.do({ type: 'checked', verdict, problem: '' })
     t.equal(driver.lifecycle.state, state)
   }
@@ -229,40 +267,52 @@ t.test('a process is never started while another one of it runs, whatever is req
   const stop = { signal: 'SIGTERM', ms: 500 }
   const request = fc.record({
     type: fc.constant('desired' as const),
-    wanted: fc.constantFrom('online' as const, 'offline' as const), kills: fc.boolean(), again: fc.boolean()
+    wanted: fc.constantFrom('online' as const, 'offline' as const),
+    kills: fc.boolean(),
+    again: fc.boolean()
   })
   const input = fc.oneof(
-    request, fc.constantFrom({ type: 'tick' as const }, { type: 'exited' as const, reason: 'it exited' }),
+    request,
+    fc.constantFrom({ type: 'tick' as const }, { type: 'exited' as const, reason: 'it exited' }),
     fc.record({
-      type: fc.constant('checked' as const), verdict: fc.constantFrom('up' as const, 'down' as const),
+      type: fc.constant('checked' as const),
+      verdict: fc.constantFrom('up' as const, 'down' as const),
       problem: fc.constant('')
     })
   )
-  fc.assert(fc.property(fc.array(fc.tuple(input, fc.constantFrom(0, 100, 1_000, 40_000)), { maxLength: 60 }), steps => {
-    const lifecycle = initialLifecycle(desired({ checks: true }), 0)
-    let [now, running, version, restarted] = [0, false, 1, 0]
-    for (const [one, ms] of steps) {
-      now += ms
-      if (one.type === 'exited') {
-        if (!running) continue
-        running = false
+  fc.assert(
+    fc.property(fc.array(fc.tuple(input, fc.constantFrom(0, 100, 1_000, 40_000)), { maxLength: 60 }), steps => {
+      const lifecycle = initialLifecycle(desired({ checks: true }), 0)
+      let [now, running, version, restarted] = [0, false, 1, 0]
+      for (const [one, ms] of steps) {
+        now += ms
+        if (one.type === 'exited') {
+          if (!running) continue
+          running = false
+        }
+        const { kills = true, wanted = 'online', again = false } = one.type === 'desired' ? one : {}
+        if (one.type === 'desired') version++
+        if (again) restarted = version
+        const given: Input =
+          one.type === 'desired'
+            ? {
+                type: 'desired',
+                desired: desired({ checks: true, wanted, version, restarted, stop: { ...stop, kills } })
+              }
+            : one
+        for (const { type } of step(lifecycle, given, now)) {
+          if (type !== 'start') continue
+          if (running) throw new Error('two run at once')
+          running = true
+        }
+        const { phase, state, startedVersion } = lifecycle
+        if (running !== isRunning(lifecycle))
+          throw new Error(`it ${running ? 'runs' : 'does not run'}, and is ${phase}`)
+        if (state === 'OFFLINE' && running) throw new Error('OFFLINE, and it runs')
+        if (state === 'ONLINE' && startedVersion < restarted) throw new Error('ONLINE, and not restarted')
       }
-      const { kills = true, wanted = 'online', again = false } = one.type === 'desired' ? one : {}
-      if (one.type === 'desired') version++
-      if (again) restarted = version
-      const given: Input = one.type === 'desired'
-        ? { type: 'desired', desired: desired({ checks: true, wanted, version, restarted, stop: { ...stop, kills } }) }
-        : one
-      for (const { type } of step(lifecycle, given, now)) {
-        if (type !== 'start') continue
-        if (running) throw new Error('two run at once')
-        running = true
-      }
-      const { phase, state, startedVersion } = lifecycle
-      if (running !== isRunning(lifecycle)) throw new Error(`it ${running ? 'runs' : 'does not run'}, and is ${phase}`)
-      if (state === 'OFFLINE' && running) throw new Error('OFFLINE, and it runs')
-      if (state === 'ONLINE' && startedVersion < restarted) throw new Error('ONLINE, and not restarted')
-    }
-  }), { numRuns: 500 })
+    }),
+    { numRuns: 500 }
+  )
   t.pass('no counterexample')
 })

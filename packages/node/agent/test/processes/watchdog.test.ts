@@ -7,10 +7,13 @@ import t from 'tap'
 import { until } from '../../../../../test/support/until.ts'
 import { Watchdog } from '../../src/processes/watchdog.ts'
 
-const SHELLS = [['bash', '--norc'], ['busybox', 'sh']].filter(([name = '']) => findProgram(name) !== undefined)
+const SHELLS = [
+  ['bash', '--norc'],
+  ['busybox', 'sh']
+].filter(([name = '']) => findProgram(name) !== undefined)
 
 /** Start a script with a child, and its watchdog. `ended` resolves when both are gone. */
-async function startGroup (shell: readonly string[]) {
+async function startGroup(shell: readonly string[]) {
   const script = spawn('sh', ['-c', 'sleep 600 & echo started; wait'], { detached: true })
   await once(script.stdout, 'data')
   return { ended: once(script, 'close'), watchdog: new Watchdog(Number(script.pid), shell) }

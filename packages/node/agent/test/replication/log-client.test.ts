@@ -14,17 +14,25 @@ import { NO_CHAIN, newSource, newTaker, saveState, stateAt } from '../fixtures/l
 const NONE = index(0)
 const state = stateAt(10_000)
 
-async function chainOf (wal: Wal, at: number): Promise<string> {
+async function chainOf(wal: Wal, at: number): Promise<string> {
   const [entry] = await wal.read(index(at), index(at), 1)
   return Buffer.from(entry?.chain ?? []).toString('hex')
 }
 
-const sending = (...frames: PullFrame[]) => async (stream: BulkWriter): Promise<void> => {
-  for (const frame of frames) await stream.write(encodePullFrame(frame))
-}
+const sending =
+  (...frames: PullFrame[]) =>
+  async (stream: BulkWriter): Promise<void> => {
+    for (const frame of frames) await stream.write(encodePullFrame(frame))
+  }
 
-const start = (over: Partial<PullFrame & { type: 'start' }> = {}): PullFrame =>
-  ({ type: 'start', baseIndex: NONE, baseTerm: term(0), baseChain: NO_CHAIN, state: null, ...over })
+const start = (over: Partial<PullFrame & { type: 'start' }> = {}): PullFrame => ({
+  type: 'start',
+  baseIndex: NONE,
+  baseTerm: term(0),
+  baseChain: NO_CHAIN,
+  state: null,
+  ...over
+})
 
 t.test('entries arrive once, in order, with the same hash chain', async t => {
   const [source, taker] = [await newSource(t, 1_500), await newTaker(t)]
@@ -32,8 +40,11 @@ t.test('entries arrive once, in order, with the same hash chain', async t => {
   t.match(await taker.take(source, NONE, index(1_500)), { error: null })
   t.equal(taker.wal.last().index, 1_500)
   t.equal(await chainOf(taker.wal, 1_500), await chainOf(source.wal, 1_500))
-  const seen = taker.inputs.flatMap(input => input.type === 'pulled' ? input.entries.map(entry => entry.index) : [])
-  t.same(seen, Array.from({ length: 1_500 }, (_, at) => at + 1))
+  const seen = taker.inputs.flatMap(input => (input.type === 'pulled' ? input.entries.map(entry => entry.index) : []))
+  t.same(
+    seen,
+    Array.from({ length: 1_500 }, (_, at) => at + 1)
+  )
 })
 
 t.test('a snapshot and the log before it are on the disk before the kernel gets it', async t => {
@@ -43,7 +54,11 @@ t.test('a snapshot and the log before it are on the disk before the kernel gets 
   t.match(await taker.take(source, NONE, index(10_050)), { error: null })
   const installed = taker.inputs.findIndex(input => input.type === 'state-installed')
   t.match(taker.inputs[installed], { index: 10_000 })
-  t.same(taker.inputs.slice(0, installed).filter(input => input.type === 'pulled'), [], 'history is not applied')
+  t.same(
+    taker.inputs.slice(0, installed).filter(input => input.type === 'pulled'),
+    [],
+    'history is not applied'
+  )
   t.equal((await taker.db.loadSnapshot())?.index, 10_000)
   t.equal(taker.wal.first(), 1)
   t.equal(await chainOf(taker.wal, 10_050), await chainOf(source.wal, 10_050))
@@ -70,10 +85,14 @@ t.test('another source closes the gap that an interrupted transfer left', async 
   await short.wal.dropBefore(index(8_000))
   await append(taker.wal, eventEntries(1, 5))
   const [at] = await short.wal.read(short.wal.first(), short.wal.first(), 1)
-  const broken = sending(start({
-    baseIndex: index(at?.index ?? 0), baseTerm: term(1), baseChain: at?.chain ?? NO_CHAIN,
-    state: { index: index(10_000), term: term(1), bytes: 10, sha256: NO_CHAIN }
-  }))
+  const broken = sending(
+    start({
+      baseIndex: index(at?.index ?? 0),
+      baseTerm: term(1),
+      baseChain: at?.chain ?? NO_CHAIN,
+      state: { index: index(10_000), term: term(1), bytes: 10, sha256: NO_CHAIN }
+    })
+  )
   await taker.take(broken, index(5), index(10_050))
   t.ok(taker.wal.first() > 6, 'there is a hole')
   t.match(await taker.take(whole, index(5), index(10_050)), { error: null })
@@ -109,25 +128,38 @@ t.test('invalid frames are rejected, and nothing is written', async t => {
     ['two starts', [start(), start()]],
     ['a later start without a snapshot', [start({ baseIndex: index(9) })]],
     ['a chunk without a snapshot', [start(), { type: 'state-chunk', bytes: new Uint8Array(9) }]],
-    ['a snapshot that is too large', [
-      start({ state: { index: index(5), term: term(1), bytes: LIMITS.stateBytesMax + 1, sha256: NO_CHAIN } })
-    ]],
-    ['more bytes than announced', [
-      start({ state: { index: index(5), term: term(1), bytes: 3, sha256: NO_CHAIN } }),
-      { type: 'state-chunk', bytes: new Uint8Array(4) }
-    ]],
-    ['a snapshot with a wrong digest', [
-      start({ state: { index: index(5), term: term(1), bytes: 3, sha256: NO_CHAIN } }),
-      { type: 'state-chunk', bytes: new Uint8Array(3) }
-    ]],
-    ['a valid snapshot with the digest of another one', [
-      start({ state: { index: index(10_000), term: term(1), bytes: whole.length, sha256: NO_CHAIN } }),
-      { type: 'state-chunk', bytes: whole }
-    ]],
-    ['entries in the middle of a snapshot', [
-      start({ state: { index: index(5), term: term(1), bytes: 3, sha256: NO_CHAIN } }),
-      { type: 'entries', entries: [], chain: NO_CHAIN }
-    ]]
+    [
+      'a snapshot that is too large',
+      [start({ state: { index: index(5), term: term(1), bytes: LIMITS.stateBytesMax + 1, sha256: NO_CHAIN } })]
+    ],
+    [
+      'more bytes than announced',
+      [
+        start({ state: { index: index(5), term: term(1), bytes: 3, sha256: NO_CHAIN } }),
+        { type: 'state-chunk', bytes: new Uint8Array(4) }
+      ]
+    ],
+    [
+      'a snapshot with a wrong digest',
+      [
+        start({ state: { index: index(5), term: term(1), bytes: 3, sha256: NO_CHAIN } }),
+        { type: 'state-chunk', bytes: new Uint8Array(3) }
+      ]
+    ],
+    [
+      'a valid snapshot with the digest of another one',
+      [
+        start({ state: { index: index(10_000), term: term(1), bytes: whole.length, sha256: NO_CHAIN } }),
+        { type: 'state-chunk', bytes: whole }
+      ]
+    ],
+    [
+      'entries in the middle of a snapshot',
+      [
+        start({ state: { index: index(5), term: term(1), bytes: 3, sha256: NO_CHAIN } }),
+        { type: 'entries', entries: [], chain: NO_CHAIN }
+      ]
+    ]
   ]
   for (const [what, frames] of invalid) {
     const taker = await newTaker(t)
@@ -152,7 +184,10 @@ t.test('a cancelled transfer writes nothing and reports nothing', async t => {
   void taker.take(source, NONE, NONE)
   taker.pulling?.stop()
   await taker.pulling?.ended
-  t.same(taker.inputs.filter(({ type }) => type === 'pull-ended'), [])
+  t.same(
+    taker.inputs.filter(({ type }) => type === 'pull-ended'),
+    []
+  )
   t.equal(taker.wal.last().index, 0)
 })
 

@@ -8,26 +8,45 @@ import { append, eventEntries } from '../fixtures/disk.ts'
 import { CLUSTER, NO_CHAIN, newSource, type Source, saveState, stateAt, streamed } from '../fixtures/log-transfer.ts'
 
 const asks = (over: Partial<PullMessage> = {}): PullMessage => ({
-  stamp: { cluster: CLUSTER, lineage: 0, epoch: epoch(1) }, after: index(0), chain: NO_CHAIN, wantState: true,
-  through: index(0), ...over
+  stamp: { cluster: CLUSTER, lineage: 0, epoch: epoch(1) },
+  after: index(0),
+  chain: NO_CHAIN,
+  wantState: true,
+  through: index(0),
+  ...over
 })
 
 /** Decoded frames of one transfer, which the reader ends. */
-async function * frames (
-  { wal, db, waiters }: Source, message: PullMessage, gone = new AbortController(),
+async function* frames(
+  { wal, db, waiters }: Source,
+  message: PullMessage,
+  gone = new AbortController(),
   history: ReturnType<LogServerOptions['history']> = { lineage: 0, epochs: [] }
 ): AsyncGenerator<PullFrame, void, void> {
   const cluster = { id: CLUSTER, name: 'lab' }
   const bearing = () => ({ cluster, leader: null, epoch: epoch(1), degraded: true }) as ClusterStatus
-  const stream = streamed(gone.signal, stream => serveLog({
-    wal, db, clusterStatus: bearing, frames: new EntryFrames(wal), applied: () => waiters.value,
-    history: () => history, reserveSnapshot: () => () => {},
-    waitForEntries: async (after, ms, signal) => { await waiters.waitFor(index(after + 1), ms, signal) }
-  }, message, stream))
+  const stream = streamed(gone.signal, stream =>
+    serveLog(
+      {
+        wal,
+        db,
+        clusterStatus: bearing,
+        frames: new EntryFrames(wal),
+        applied: () => waiters.value,
+        history: () => history,
+        reserveSnapshot: () => () => {},
+        waitForEntries: async (after, ms, signal) => {
+          await waiters.waitFor(index(after + 1), ms, signal)
+        }
+      },
+      message,
+      stream
+    )
+  )
   for await (const bytes of stream) yield decodePullFrame(bytes)
 }
 
-async function all (source: Source, message: PullMessage): Promise<PullFrame[]> {
+async function all(source: Source, message: PullMessage): Promise<PullFrame[]> {
   const got: PullFrame[] = []
   for await (const frame of frames(source, message)) got.push(frame)
   return got
@@ -37,7 +56,10 @@ t.test('a transfer through an index ends there', async t => {
   const source = await newSource(t, 50)
   await append(source.wal, eventEntries(1, 50))
   const got = await all(source, asks({ through: index(20) }))
-  t.same(got.map(({ type }) => type), ['start', 'entries', 'beat'])
+  t.same(
+    got.map(({ type }) => type),
+    ['start', 'entries', 'beat']
+  )
   t.match(got[1], { entries: { length: 20 } })
   t.match(got[2], { commit: 50, leader: null, degraded: true })
 })
@@ -72,7 +94,10 @@ t.test('a slow client gets everything, including later entries', async t => {
   }
   const seen: number[] = []
   for await (const frame of reader) if (frame.type === 'entries') seen.push(...frame.entries.map(entry => entry.index))
-  t.same(seen, Array.from({ length: 5_000 }, (_, at) => at + 1))
+  t.same(
+    seen,
+    Array.from({ length: 5_000 }, (_, at) => at + 1)
+  )
 })
 
 t.test('deleting entries that a slow client needs ends its transfer, and the next one starts later', async t => {
@@ -82,9 +107,14 @@ t.test('deleting entries that a slow client needs ends its transfer, and the nex
   t.match((await reader.next()).value, { type: 'start', state: null })
   t.match((await reader.next()).value, { type: 'entries' })
   await source.wal.dropBefore(index(9_900))
-  await t.rejects((async () => { for await (const frame of reader) if (frame.type === 'beat') return })(), {
-    code: 'HIVE_WAL_COMPACTED'
-  })
+  await t.rejects(
+    (async () => {
+      for await (const frame of reader) if (frame.type === 'beat') return
+    })(),
+    {
+      code: 'HIVE_WAL_COMPACTED'
+    }
+  )
   await saveState(source.db, stateAt(10_000))
   const [begin] = await all(source, asks({ through: index(10_000) }))
   t.match(begin, { type: 'start', baseIndex: source.wal.first(), state: { index: 10_000 } })
@@ -112,8 +142,13 @@ t.test('an invalid request gets an error and nothing else', async t => {
 
 t.test('a peer whose log goes on beyond a recovery is told that it differs, however long it is', async t => {
   const source = await newSource(t, 10)
-  const began = (number: number, at: number) =>
-    ({ epoch: epoch(number), index: index(at), at: wallMs(1), reason: '', actor: '' })
+  const began = (number: number, at: number) => ({
+    epoch: epoch(number),
+    index: index(at),
+    at: wallMs(1),
+    reason: '',
+    actor: ''
+  })
   const answer = async (after: number, lineage: number): Promise<string | undefined> => {
     const message = asks({ after: index(after), stamp: { cluster: CLUSTER, lineage, epoch: epoch(1) } })
     for await (const frame of frames(source, message, undefined, { lineage: 7, epochs: [began(1, 1), began(2, 8)] }))

@@ -23,9 +23,16 @@ const pull = (id: number): Effect & { type: 'pull' } => ({
   signers: null
 })
 
-async function newPulls (t: Test): Promise<{ pulls: LogTransfers, asked: string[], ask: Promise<void> }> {
+async function newPulls(t: Test): Promise<{ pulls: LogTransfers; asked: string[]; ask: Promise<void> }> {
   const wal = await newWal(t)
-  const lane = new LogLane({ wal, perform: () => {}, onPersisted: () => {}, onFailure: error => { throw error } })
+  const lane = new LogLane({
+    wal,
+    perform: () => {},
+    onPersisted: () => {},
+    onFailure: error => {
+      throw error
+    }
+  })
   const asked: string[] = []
   const { promise: ask, resolve } = Promise.withResolvers<void>()
   const net = {
@@ -59,17 +66,24 @@ t.test('the transfer after a cancelled one starts', async t => {
 
 const request = { stamp: stampNow, after: index(0), chain: NO_CHAIN, wantState: true, through: index(1) }
 
-async function newServer (t: Test, more: object): Promise<LogTransfers> {
+async function newServer(t: Test, more: object): Promise<LogTransfers> {
   const needs = {
-    wal: await newWal(t), log: { debug: () => {} }, identity: { id: 'self' }, appliedIndex: { value: 5_000 },
-    clusterStatus: () => ({ cluster: { id: CLUSTER } }), history: () => ({ lineage: 0, epochs: [] }), ...more
+    wal: await newWal(t),
+    log: { debug: () => {} },
+    identity: { id: 'self' },
+    appliedIndex: { value: 5_000 },
+    clusterStatus: () => ({ cluster: { id: CLUSTER } }),
+    history: () => ({ lineage: 0, epochs: [] }),
+    ...more
   }
   return new LogTransfers(needs as unknown as LogTransfersOptions)
 }
 
-async function answers (server: LogTransfers, from: string, frame: Uint8Array): Promise<readonly unknown[]> {
+async function answers(server: LogTransfers, from: string, frame: Uint8Array): Promise<readonly unknown[]> {
   const frames: unknown[] = []
-  const write = async (bytes: Uint8Array): Promise<void> => { frames.push(decodePullFrame(bytes)) }
+  const write = async (bytes: Uint8Array): Promise<void> => {
+    frames.push(decodePullFrame(bytes))
+  }
   await server.serve(nodeId(from), frame, { signal: new AbortController().signal, write })
   return frames
 }
@@ -86,7 +100,10 @@ const AT_SEVEN = { index: index(7), term: term(1) }
 const WITH_ENTRY_SEVEN: readonly PullFrame[] = [
   { type: 'entries', entries: [{ ...AT_SEVEN, kind: 'noop', payload: new Uint8Array() }], chain: NO_CHAIN },
   {
-    type: 'start', baseIndex: index(0), baseTerm: term(0), baseChain: NO_CHAIN,
+    type: 'start',
+    baseIndex: index(0),
+    baseTerm: term(0),
+    baseChain: NO_CHAIN,
     state: { ...AT_SEVEN, bytes: 1, sha256: new Uint8Array(32) }
   }
 ]
@@ -101,7 +118,10 @@ for (const inner of WITH_ENTRY_SEVEN) {
     const frames = answers(relay, 'v', encodePull({ ...request, relayed }))
     t.equal(await Promise.race([frames, setImmediate('held')]), 'held')
     appliedIndex.advance(index(7))
-    t.strictSame((await frames).map(frame => (frame as PullFrame).type), ['signed'])
+    t.strictSame(
+      (await frames).map(frame => (frame as PullFrame).type),
+      ['signed']
+    )
   })
 }
 

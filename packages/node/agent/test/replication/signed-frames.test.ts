@@ -10,7 +10,15 @@ import t from 'tap'
 import { FrameVerifier, signingWriter } from '../../src/replication/signed-frames.ts'
 import { append, eventEntries } from '../fixtures/disk.ts'
 import {
-  NO_CHAIN, newSource, newTaker, type Source, saveState, serve, stampNow, stateAt, streamed
+  NO_CHAIN,
+  newSource,
+  newTaker,
+  type Source,
+  saveState,
+  serve,
+  stampNow,
+  stateAt,
+  streamed
 } from '../fixtures/log-transfer.ts'
 
 const NONE = index(0)
@@ -23,7 +31,7 @@ const forged = await newSource(t, 5)
 await append(forged.wal, eventEntries(1, 5, 7))
 
 /** The frames with which a node answers; signed unless it has no identity. */
-async function answer (from: Source, signer: Identity | null, request: PullMessage): Promise<PullFrame[]> {
+async function answer(from: Source, signer: Identity | null, request: PullMessage): Promise<PullFrame[]> {
   const frames: PullFrame[] = []
   const write = (stream: BulkWriter): Promise<void> =>
     serve(from, request, signer === null ? stream : signingWriter(signer, request, stream))
@@ -33,9 +41,11 @@ async function answer (from: Source, signer: Identity | null, request: PullMessa
 
 type Relay = (request: PullMessage) => Promise<readonly PullFrame[]>
 
-const through = (relays: Relay) => async (stream: BulkWriter, request: PullMessage): Promise<void> => {
-  for (const frame of await relays(request)) await stream.write(encodePullFrame(frame))
-}
+const through =
+  (relays: Relay) =>
+  async (stream: BulkWriter, request: PullMessage): Promise<void> => {
+    for (const frame of await relays(request)) await stream.write(encodePullFrame(frame))
+  }
 
 t.test('a snapshot and a long log arrive through an honest relay', async t => {
   const taker = await newTaker(t)
@@ -66,7 +76,10 @@ for (const [what, lie] of Object.entries(LIES)) {
   t.test(`nothing is used of a relay that sends ${what}`, async t => {
     const taker = await newTaker(t)
     t.match(await taker.take(through(lie), NONE, index(5), [voter.id]), { error: { code: 'HIVE_PULL_FORGED' } })
-    t.same(taker.inputs.map(({ type }) => type), ['pull-ended'])
+    t.same(
+      taker.inputs.map(({ type }) => type),
+      ['pull-ended']
+    )
     t.same([taker.wal.last().index, await taker.db.loadSnapshot()], [0, null])
   })
 }
@@ -77,11 +90,22 @@ t.test('a transfer fails if its relay delays the frames', async t => {
   let nowMs = 0
   const verifier = new FrameVerifier(request, () => nowMs)
   const sent: Uint8Array[] = []
-  const stream = { signal: new AbortController().signal, write: async (bytes: Uint8Array) => { sent.push(bytes) } }
+  const stream = {
+    signal: new AbortController().signal,
+    write: async (bytes: Uint8Array) => {
+      sent.push(bytes)
+    }
+  }
   const writer = signingWriter(voter, request, stream)
   const start = { type: 'start', baseIndex: NONE, baseTerm: term(0), baseChain: NO_CHAIN, state: null } as const
-  const beat =
-    { type: 'beat', commit: NONE, leader: null, ageTicks: ticks(0), epoch: stampNow.epoch, degraded: false } as const
+  const beat = {
+    type: 'beat',
+    commit: NONE,
+    leader: null,
+    ageTicks: ticks(0),
+    epoch: stampNow.epoch,
+    degraded: false
+  } as const
   for (const frame of [start, beat, beat]) await writer.write(encodePullFrame(frame))
   const next = (): PullFrame => verifier.open(decodePullFrame(sent.shift() ?? new Uint8Array(0)))
   t.match([next(), next()], [{ type: 'start' }, { type: 'beat' }])

@@ -6,7 +6,15 @@
  */
 import { spawnSync } from 'node:child_process'
 import {
-  chmodSync, existsSync, lchownSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync
+  chmodSync,
+  existsSync,
+  lchownSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -24,10 +32,14 @@ const USER = 'nobody'
 const SELF = nodeId('12D3KooWa')
 const ACCOUNT = fileURLToPath(new URL('../../src/processes/account.ts', import.meta.url))
 
-interface Place { readonly home: string, readonly code: string, readonly directory: string }
+interface Place {
+  readonly home: string
+  readonly code: string
+  readonly directory: string
+}
 
 /** An agent's data directory with files that a role must not read, and the code of a role beside it. */
-function makePlace (t: Pick<Test, 'teardown'>): Place {
+function makePlace(t: Pick<Test, 'teardown'>): Place {
   const path = mkdtempSync(join(tmpdir(), 'hm-account-'))
   t.teardown(() => rmSync(path, { recursive: true, force: true }))
   chmodSync(path, 0o755)
@@ -37,7 +49,9 @@ function makePlace (t: Pick<Test, 'teardown'>): Place {
   writeFileSync(join(home, 'wal', '1'), 'entries')
   writeFileSync(join(home, 'agent.log'), 'messages')
   mkdirSync(code)
-  writeFileSync(join(code, 'index.ts'), `import { readFileSync, writeFileSync } from 'node:fs'
+  writeFileSync(
+    join(code, 'index.ts'),
+    `import { readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
@@ -49,52 +63,110 @@ export const role = defineRole({
     writeFileSync(resolve('mine'), '')
     report([process.getuid(), process.getgroups().join('+'), process.env.USER, ...config.secrets.map(read)].join())
   }
-})`)
+})`
+  )
   return { home, code, directory: join(home, 'roles', 'pages') }
 }
 
 const isRoot = process.getuid?.() === 0
 /** Why a role cannot run as another account here; false when it can. */
-async function skipped (): Promise<string | false> {
+async function skipped(): Promise<string | false> {
   if (!isRoot) return 'only root runs a role as another account'
   const { home, directory } = makePlace(t)
   const places = { what: 'a role', dataDirectory: home, directory, reads: [process.execPath, ACCOUNT] } as const
-  return await accountFor(USER, places).then(() => false, (error: Error) => error.message)
+  return await accountFor(USER, places).then(
+    () => false,
+    (error: Error) => error.message
+  )
 }
 const skip = await skipped()
 
-function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: string) {
+function runRole(t: Test, dataDirectory: string, over: Partial<Role>, code: string) {
   const control: Control = start()
   control.members.set(SELF, {
-    id: SELF, name: 'a', addresses: [], version: '1', wanted: 'member', role: '', joinedIndex: index(1),
-    joinedEpoch: 1 as never, joinedAt: wallMs(0)
+    id: SELF,
+    name: 'a',
+    addresses: [],
+    version: '1',
+    wanted: 'member',
+    role: '',
+    joinedIndex: index(1),
+    joinedEpoch: 1 as never,
+    joinedAt: wallMs(0)
   })
-  const enable = (revision: number, more: Partial<Role> = {}): void => void control.roles.set('pages', {
-    id: 'pages', version: '1.0.0', source: { type: 'path', at: code }, holders: 0, members: [], performs: [],
-    requires: [], bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] },
-    proposes: { events: [], resources: [], keys: [] }, config: {}, revision, changedIndex: index(5),
-    changedAt: wallMs(0), grantedIndex: index(5), ...over, ...more
-  })
+  const enable = (revision: number, more: Partial<Role> = {}): void =>
+    void control.roles.set('pages', {
+      id: 'pages',
+      version: '1.0.0',
+      source: { type: 'path', at: code },
+      holders: 0,
+      members: [],
+      performs: [],
+      requires: [],
+      bootstrapRequires: [],
+      degraded: 'stop',
+      watches: { members: false, resources: [] },
+      proposes: { events: [], resources: [], keys: [] },
+      config: {},
+      revision,
+      changedIndex: index(5),
+      changedAt: wallMs(0),
+      grantedIndex: index(5),
+      ...over,
+      ...more
+    })
   enable(1)
   const lines: string[] = []
-  const write = (_fields: object, line: string): void => { lines.push(line) }
+  const write = (_fields: object, line: string): void => {
+    lines.push(line)
+  }
   const roles = new Roles({
-    backup: { create: async () => { throw new Error('this node has no log') }, recoveryKeys: () => [] },
-    audit: { admit () {}, record () {} }, reach: async () => { throw new Error('there are no other nodes') },
+    backup: {
+      create: async () => {
+        throw new Error('this node has no log')
+      },
+      recoveryKeys: () => []
+    },
+    audit: { admit() {}, record() {} },
+    reach: async () => {
+      throw new Error('there are no other nodes')
+    },
     problems: async () => ({ problems: [], complete: true }),
-    self: { id: SELF, name: 'a' }, dataDirectory, control: () => control, now: () => wallMs(0),
-    degraded: () => false, isBlocked: () => false, log: { info: write, warn: write } as never,
-    topics: () => new Map(), publish: () => {}, publishFacts: () => {},
-    hostFacts: () => null, endedGrants: () => [], catchUp: async () => true, silentMs: async () => null,
-    keepError () {},
-    calls: new PeerCalls(), behindNat: () => new Map(), storage: { wal: {}, db: {} } as never, retainEntries: 2_000,
-    events: {} as never, appliedIndex: {} as never,
-    readSecret: async () => { throw new Error('there are no secrets') },
-    writeSecret: async () => { throw new Error('there are no secrets') },
+    self: { id: SELF, name: 'a' },
+    dataDirectory,
+    control: () => control,
+    now: () => wallMs(0),
+    degraded: () => false,
+    isBlocked: () => false,
+    log: { info: write, warn: write } as never,
+    topics: () => new Map(),
+    publish: () => {},
+    publishFacts: () => {},
+    hostFacts: () => null,
+    endedGrants: () => [],
+    catchUp: async () => true,
+    silentMs: async () => null,
+    keepError() {},
+    calls: new PeerCalls(),
+    behindNat: () => new Map(),
+    storage: { wal: {}, db: {} } as never,
+    retainEntries: 2_000,
+    events: {} as never,
+    appliedIndex: {} as never,
+    readSecret: async () => {
+      throw new Error('there are no secrets')
+    },
+    writeSecret: async () => {
+      throw new Error('there are no secrets')
+    },
     broadcasts: { send: async () => 0, listen: () => () => {} },
-    request: async () => { throw new Error('no request is expected') }
+    request: async () => {
+      throw new Error('no request is expected')
+    }
   })
-  t.teardown(async () => { await roles.stop() })
+  t.teardown(async () => {
+    await roles.stop()
+  })
   const awaitStatus = async (holds: (status: LocalRoleStatus) => boolean): Promise<LocalRoleStatus> =>
     await until(String(holds), () => {
       const status = roles.localStatus('pages', true)

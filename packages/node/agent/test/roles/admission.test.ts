@@ -9,13 +9,16 @@ type Said = Admission['state'] | 'HIVE_ROLE_ELSEWHERE' | 'HIVE_ROLE_ASK' | 'nons
 
 /** A role that runs on one node for each of the answers. */
 const cluster = (said: readonly Said[], performs: readonly string[] = [ADMISSION.capability]): AdmissionOptions => ({
-  self: { name: 'a' }, offered: () => [{ service: 'shop', port: 80 }],
-  control: () => ({
-    roles: new Map([['gate', { id: 'gate', holders: 0, members: [], performs }]]), failures: new Map(),
-    members: new Map(said.map((_, at) => [String(at), { id: String(at), name: `n${at}` }]))
-  }) as never,
+  self: { name: 'a' },
+  offered: () => [{ service: 'shop', port: 80 }],
+  control: () =>
+    ({
+      roles: new Map([['gate', { id: 'gate', holders: 0, members: [], performs }]]),
+      failures: new Map(),
+      members: new Map(said.map((_, at) => [String(at), { id: String(at), name: `n${at}` }]))
+    }) as never,
   reach: async () => ({
-    async * askNode (node) {
+    async *askNode(node) {
       const state = said[Number(node)]
       if (state === 'HIVE_ROLE_ELSEWHERE' || state === 'HIVE_ROLE_ASK')
         throw new HivemindError(roleErrorOf(state, 'not here'))
@@ -45,10 +48,12 @@ t.test('only roles with the capability are asked, and the reason names who gave 
 })
 
 /** @param states - the last one repeats @returns the problem, and the number of questions */
-async function runTrial (...states: ReadonlyArray<Admission['state']>): Promise<readonly [string, number]> {
+async function runTrial(...states: ReadonlyArray<Admission['state']>): Promise<readonly [string, number]> {
   let asked = 0
-  const trial = new AdmissionTrial(async () =>
-    ({ state: states[Math.min(asked++, states.length - 1)] ?? 'waiting', reason: 'why' }), 0)
+  const trial = new AdmissionTrial(
+    async () => ({ state: states[Math.min(asked++, states.length - 1)] ?? 'waiting', reason: 'why' }),
+    0
+  )
   for (let nowMs = 0; ; nowMs += 250) {
     const problem = trial.problem(nowMs)
     if (problem !== null) return [problem, asked]

@@ -5,8 +5,16 @@ import { ConsumerWatch } from '../../src/roles/consumer-findings.ts'
 import type { ConsumerStatus } from '../../src/roles/process/local-status.ts'
 
 const RUNNING: ConsumerStatus = {
-  name: 'orders', state: 'running', position: null, index: 6, lag: 0, entry: null, error: '', skipTo: null,
-  move: { index: 1, after: 1 }, checkpointError: ''
+  name: 'orders',
+  state: 'running',
+  position: null,
+  index: 6,
+  lag: 0,
+  entry: null,
+  error: '',
+  skipTo: null,
+  move: { index: 1, after: 1 },
+  checkpointError: ''
 }
 const LOG = { retainEntries: 2_000, movedIndex: () => 1 }
 const AT_7 = { entry: 7, skipTo: 7 }
@@ -38,14 +46,16 @@ t.test('each state has its problem and its commands', async t => {
   ]
   for (const [status, ...expected] of cases) {
     const findings = new ConsumerWatch('ledger', 'b', LOG).check([{ ...RUNNING, ...status }], 0)
-    const found = findings.flatMap(({ severity, type, steps = [] }) =>
-      [`${severity} ${type}`, ...steps.flatMap(({ command }) => command?.slice(1).join(' ') ?? [])])
+    const found = findings.flatMap(({ severity, type, steps = [] }) => [
+      `${severity} ${type}`,
+      ...steps.flatMap(({ command }) => command?.slice(1).join(' ') ?? [])
+    ])
     t.strictSame(found, expected, JSON.stringify(status))
   }
 })
 
 /** The log grows by one entry a second. @returns the seconds at which the consumer is reported */
-function reportedAt (indexAt: (second: number) => number | null): readonly number[] {
+function reportedAt(indexAt: (second: number) => number | null): readonly number[] {
   const watch = new ConsumerWatch('ledger', 'b', LOG)
   return [100, 130, 160, 190, 220, 250].filter(second => {
     const index = indexAt(second)
@@ -55,19 +65,41 @@ function reportedAt (indexAt: (second: number) => number | null): readonly numbe
 }
 
 t.test('a consumer is behind as long as it lacks entries that are a minute old', async t => {
-  t.strictSame(reportedAt(second => second - 50), [], 'it always lags, but by less')
-  t.strictSame(reportedAt(second => second - 70), [160, 190, 220, 250], 'it advances, but too late')
-  t.strictSame(reportedAt(second => second < 200 ? 0 : second), [160, 190], 'it catches up')
-  t.strictSame(reportedAt(second => second === 100 ? 0 : null), [160, 190, 220, 250], 'it no longer tells its position')
+  t.strictSame(
+    reportedAt(second => second - 50),
+    [],
+    'it always lags, but by less'
+  )
+  t.strictSame(
+    reportedAt(second => second - 70),
+    [160, 190, 220, 250],
+    'it advances, but too late'
+  )
+  t.strictSame(
+    reportedAt(second => (second < 200 ? 0 : second)),
+    [160, 190],
+    'it catches up'
+  )
+  t.strictSame(
+    reportedAt(second => (second === 100 ? 0 : null)),
+    [160, 190, 220, 250],
+    'it no longer tells its position'
+  )
 })
 
 t.test('each stop of each consumer is a problem of its own, which a move ends at once', async t => {
   let movedIndex = 1
   const watch = new ConsumerWatch('ledger', 'b', { ...LOG, movedIndex: () => movedIndex })
   const debounce = new Debounce()
-  function listedAt (ms: number, ...consumers: ReadonlyArray<Partial<ConsumerStatus>>): readonly string[] {
-    const findings = watch.check(consumers.map(one => ({ ...RUNNING, ...one })), ms)
-    return debounce.update(findings, ms, ms).map(({ object, since }) => `${object} since ${since}`).sort()
+  function listedAt(ms: number, ...consumers: ReadonlyArray<Partial<ConsumerStatus>>): readonly string[] {
+    const findings = watch.check(
+      consumers.map(one => ({ ...RUNNING, ...one })),
+      ms
+    )
+    return debounce
+      .update(findings, ms, ms)
+      .map(({ object, since }) => `${object} since ${since}`)
+      .sort()
   }
   const stop = { state: 'invalid', ...AT_7 } as const
   const other = { ...stop, name: 'refunds' }

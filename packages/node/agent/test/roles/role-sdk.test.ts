@@ -5,8 +5,17 @@ import { makeNode, role, until, writeSimpleRole } from '../fixtures/role-node.ts
 t.test('a reconcile that does not return is reported, and so are invalid facts and the line of an error', async t => {
   const { roles, grant, enable, published } = makeNode()
   enable(role('hangs', writeSimpleRole('hangs', 'reconcile: () => new Promise(() => {})')))
-  enable(role('shouts', writeSimpleRole('shouts', `publishes: ['t'],
-    reconcile (_, { publish }) { publish('t', { good: 1, 'Upper/Case': 1 }) }`), { publishes: ['t'] }))
+  enable(
+    role(
+      'shouts',
+      writeSimpleRole(
+        'shouts',
+        `publishes: ['t'],
+    reconcile (_, { publish }) { publish('t', { good: 1, 'Upper/Case': 1 }) }`
+      ),
+      { publishes: ['t'] }
+    )
+  )
   grant('hangs', 7)
   grant('shouts', 8)
   await until('the time that it takes', () => (roles.localStatus('hangs')?.reconcilingMs ?? 0) > 0)
@@ -22,9 +31,19 @@ t.test('a reconcile that does not return is reported, and so are invalid facts a
 
 t.test('a role cleans up with the reason for which its node stops working for it', async t => {
   const { roles, grant, enable, control, conditions, lines } = makeNode()
-  const tidies = role('tidies', writeSimpleRole('tidies', `reconcile () {},
-    release: (reason, { log, confirm }) => log('info', 'released: ' + reason)`))
-  const released = (): string => lines.filter(line => line.startsWith('released')).map(line => line.slice(10)).join()
+  const tidies = role(
+    'tidies',
+    writeSimpleRole(
+      'tidies',
+      `reconcile () {},
+    release: (reason, { log, confirm }) => log('info', 'released: ' + reason)`
+    )
+  )
+  const released = (): string =>
+    lines
+      .filter(line => line.startsWith('released'))
+      .map(line => line.slice(10))
+      .join()
   const isReady = (): boolean => roles.localStatus('tidies')?.state === 'ready'
   enable(tidies)
   grant('tidies', 7)
@@ -54,8 +73,16 @@ t.test('a role cleans up with the reason for which its node stops working for it
 
 t.test('a role that cleans up for too long is killed', async t => {
   const { roles, grant, enable, control } = makeNode()
-  enable(role('clings', writeSimpleRole('clings', `releaseMs: 100, reconcile () {},
-    release: () => new Promise(() => {})`)))
+  enable(
+    role(
+      'clings',
+      writeSimpleRole(
+        'clings',
+        `releaseMs: 100, reconcile () {},
+    release: () => new Promise(() => {})`
+      )
+    )
+  )
   grant('clings', 7)
   const pid = await until('the role', () => {
     const found = roles.localStatus('clings')
@@ -63,7 +90,14 @@ t.test('a role that cleans up for too long is killed', async t => {
   })
   control.roles.delete('clings')
   grant('clings', null)
-  await until('its end', () => { try { process.kill(pid, 0); return false } catch { return true } })
+  await until('its end', () => {
+    try {
+      process.kill(pid, 0)
+      return false
+    } catch {
+      return true
+    }
+  })
   t.equal(roles.localStatus('clings'), null)
   await roles.stop()
 })

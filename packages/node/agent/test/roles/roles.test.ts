@@ -18,11 +18,13 @@ process.env['SECRET_OF_THE_AGENT'] = 'x'
 const BAD: ReadonlyArray<readonly [name: string, code: string, seen: RegExp]> = [
   ['crashes', 'reconcile: () => { setTimeout(() => { throw new Error("broken at heart") }) }', /exited with code 1/],
   [
-    'floods', 'async reconcile (_, { log }) { for (;;) { log("info", "x"); await new Promise(setImmediate) } }',
+    'floods',
+    'async reconcile (_, { log }) { for (;;) { log("info", "x"); await new Promise(setImmediate) } }',
     /more than 2000 messages/
   ],
   [
-    'leaks', 'reconcile () { const all = []; for (;;) all.push(new Array(1e6).fill(all.length)) }',
+    'leaks',
+    'reconcile () { const all = []; for (;;) all.push(new Array(1e6).fill(all.length)) }',
     /ended by SIG|exited with code/
   ],
   ['babbles', 'reconcile () { process.getBuiltinModule("node:fs").writeSync(3, "what?\\n") }', /invalid message/]
@@ -46,24 +48,40 @@ for (const [name, code, seen] of BAD) {
 
 t.test('a role writes under its fence, and stops when the node does not hold it any more', async t => {
   const { roles, grant, enable, drafts } = makeNode()
-  enable(role('writes', writeSimpleRole('writes', `async reconcile (_, { propose, signal }) {
+  enable(
+    role(
+      'writes',
+      writeSimpleRole(
+        'writes',
+        `async reconcile (_, { propose, signal }) {
     await propose({ type: 'event-appended', body: { event: 'begun', payload: Object.keys(process.env).sort().join() } })
     await new Promise(resolve => signal.addEventListener('abort', resolve))
     await propose({ type: 'event-appended', body: { event: 'late', payload: 0 } })
-  }`)))
+  }`
+      )
+    )
+  )
   grant('writes', 7)
   await until('its first write', () => drafts.length > 0)
   t.match(drafts[0], {
-    type: 'role-wrote', actor: 'role:writes@a',
+    type: 'role-wrote',
+    actor: 'role:writes@a',
     body: { role: 'writes', member: SELF, fence: 7, fact: { type: 'event-appended', body: { event: 'begun' } } }
   })
   const body = JSON.stringify(drafts[0]?.body)
   t.match(body, /HIVEMIND_ROLE/)
-  t.notMatch(body, /OF_THE_AGENT/, 'it does not inherit the agent\'s environment')
+  t.notMatch(body, /OF_THE_AGENT/, "it does not inherit the agent's environment")
   const pid = roles.localStatus('writes')?.pid ?? 0
   t.equal(getPriority(pid), niceOf('background', getPriority()), 'it runs at a lower priority than the agent')
   grant('writes', null)
-  await until('the end of its process', () => { try { process.kill(pid, 0); return false } catch { return true } })
+  await until('the end of its process', () => {
+    try {
+      process.kill(pid, 0)
+      return false
+    } catch {
+      return true
+    }
+  })
   t.equal(drafts.length, 1, 'it wrote nothing more')
   t.equal(roles.localStatus('writes'), null)
   await roles.stop()
@@ -115,17 +133,30 @@ t.test('a role that ignores its abort signal is killed', async t => {
 
 t.test('a role is sent the whole state, then changes; code of another major version is refused', async t => {
   const { control, roles, grant, enable } = makeNode()
-  const path = writeRole('rows', `import { writeFileSync } from 'node:fs'
+  const path = writeRole(
+    'rows',
+    `import { writeFileSync } from 'node:fs'
   export const role = defineRole({
     name: 'rows', version: '1.3.0', holders: 'one', watches: { resources: ['site'] }, config: z.object({}),
     select: ({ resources }) => resources.map(({ name }) => name).sort(),
     reconcile (names) { writeFileSync(\`count-\${names.length}\`, names.join()) }
-  })`)
+  })`
+  )
   const set = (at: number, kind = 'site'): void => {
     const id = `R${at}`
     control.resources.set(id, {
-      id, kind, name: `s${at}`, definition: {}, tags: {}, parent: '', keys: [], version: 1, createdIndex: 1 as Index,
-      createdAt: wallMs(0), changedIndex: 1 as Index, changedAt: wallMs(0)
+      id,
+      kind,
+      name: `s${at}`,
+      definition: {},
+      tags: {},
+      parent: '',
+      keys: [],
+      version: 1,
+      createdIndex: 1 as Index,
+      createdAt: wallMs(0),
+      changedIndex: 1 as Index,
+      changedAt: wallMs(0)
     })
     recordChange(control, id)
   }
@@ -141,7 +172,10 @@ t.test('a role is sent the whole state, then changes; code of another major vers
     }
   }
   await until('the rows of three messages at once', found('count-450'))
-  t.notOk(readdirSync(join(root, 'roles', 'rows')).some(name => name !== 'count-450'), 'it never sees a part of them')
+  t.notOk(
+    readdirSync(join(root, 'roles', 'rows')).some(name => name !== 'count-450'),
+    'it never sees a part of them'
+  )
   set(450)
   for (const id of ['R0', 'R1']) {
     control.resources.delete(id)
@@ -161,10 +195,24 @@ t.test('a role is sent the whole state, then changes; code of another major vers
 
 t.test('observations of a role are facts of its node while the node holds the role', async t => {
   const { roles, grant, enable, control, nodeFacts } = makeNode()
-  for (const [id, kind] of [['R1', 'site'], ['R2', 'vm']] as const) control.resources.set(id, {
-    id, kind, name: id, definition: {}, tags: {}, parent: '', keys: [], version: 1, createdIndex: index(1),
-    createdAt: wallMs(0), changedIndex: index(1), changedAt: wallMs(0)
-  })
+  for (const [id, kind] of [
+    ['R1', 'site'],
+    ['R2', 'vm']
+  ] as const)
+    control.resources.set(id, {
+      id,
+      kind,
+      name: id,
+      definition: {},
+      tags: {},
+      parent: '',
+      keys: [],
+      version: 1,
+      createdIndex: index(1),
+      createdAt: wallMs(0),
+      changedIndex: index(1),
+      changedAt: wallMs(0)
+    })
   const code = 'observes: ["site"], reconcile (_, { observe }) { observe({ R1: { up: true }, R2: 1, R9: 1 }) }'
   enable(role('sees', writeSimpleRole('sees', code), { observes: ['site'] }))
   grant('sees', 7)
@@ -180,22 +228,33 @@ t.test('observations of a role are facts of its node while the node holds the ro
 t.test('in a rolling update, the node whose turn it is runs the new version and reports whether it works', async t => {
   const { roles, grant, enable, drafts } = makeNode()
   const old = writeSimpleRole('turns', 'reconcile () {}')
-  const version = (name: string, code: string): string => writeRole(name, `export const role = defineRole({
+  const version = (name: string, code: string): string =>
+    writeRole(
+      name,
+      `export const role = defineRole({
     name: 'turns', version: '1.3.0', holders: 'one', config: z.object({}), select: () => 0, ${code}
-  })`)
-  const turn = (at: string, revision: number): Role => role('turns', old, {
-    update: {
-      to: role('turns', at, { version: '1.3.0' }), revision, done: [], turn: SELF, failed: null
-    }
-  })
+  })`
+    )
+  const turn = (at: string, revision: number): Role =>
+    role('turns', old, {
+      update: {
+        to: role('turns', at, { version: '1.3.0' }),
+        revision,
+        done: [],
+        turn: SELF,
+        failed: null
+      }
+    })
   enable(role('turns', old))
   grant('turns', 7)
   await until('the old version', () => roles.localStatus('turns')?.state === 'ready')
   const { pid } = roles.localStatus('turns') ?? {}
   enable(turn(version('turns-good', 'reconcile () {}'), 2))
   roles.reconcile()
-  const body = (revision: number) => drafts.map(({ type, body }) => ({ type, ...body as { revision: number } }))
-    .find(one => one.type === 'role-update-reported' && one.revision === revision)
+  const body = (revision: number) =>
+    drafts
+      .map(({ type, body }) => ({ type, ...(body as { revision: number }) }))
+      .find(one => one.type === 'role-update-reported' && one.revision === revision)
   t.match(await until('its report', () => body(2)), { role: 'turns', member: SELF, problem: '' })
   t.not(roles.localStatus('turns')?.pid, pid, 'in another process')
   enable(turn(version('turns-bad', 'reconcile () { process.exit(3) }'), 3))
@@ -216,10 +275,16 @@ t.test('a role that cannot be enabled is refused with the reason', async t => {
     refused(join(root, 'nothing'), 'HIVE_ROLE_LOAD'),
     refused(writeRole('broken', 'export const x = {'), 'HIVE_ROLE_LOAD'),
     refused(writeRole('shapeless', 'export const role = defineRole({ name: "Wrong" })'), 'HIVE_ROLE_MANIFEST'),
-    refused(writeRole('strict', `export const role = defineRole({
+    refused(
+      writeRole(
+        'strict',
+        `export const role = defineRole({
       name: "strict", version: "1.0.0", holders: "one", config: z.object({ a: z.string() }), select: () => 0,
       reconcile () {}
-    })`), 'HIVE_ROLE_CONFIG'),
+    })`
+      ),
+      'HIVE_ROLE_CONFIG'
+    ),
     refused(writeRole('quits', 'process.exit(7)'), 'HIVE_ROLE_ENDED')
   ])
   await roles.stop()

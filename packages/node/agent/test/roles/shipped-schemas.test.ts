@@ -11,27 +11,29 @@ import { withKeptFields } from '../../src/http/handlers/workloads/kind-adoption.
 
 t.test('the log accepts the schema of every shipped kind', async t => {
   for (const { name, module } of SHIPPED_ROLES) {
-    const { role } = await import(module) as { readonly role: Role }
+    const { role } = (await import(module)) as { readonly role: Role }
     t.equal(checkRoleKinds({ kinds: new Map(), resources: new Map() }, name, role.manifest.kinds), null, name)
   }
 })
 
-t.test('the kinds of a shipped role are those of its code, and only a team\'s own keep dropped fields', async t => {
+t.test("the kinds of a shipped role are those of its code, and only a team's own keep dropped fields", async t => {
   const [schema, earlier] = [{ type: 'object' }, { type: 'object', properties: { old: { type: 'string' } } }]
-  const schemaFor = (at: string, definer: string): unknown => withKeptFields(
-    { kinds: new Map([['route', { schema: earlier, role: definer } as unknown as Kind]]) },
-    { role: 'nginx', source: { type: 'package', at }, kinds: [{ kind: 'route', schema }] }
-  ).kinds[0]?.schema
+  const schemaFor = (at: string, definer: string): unknown =>
+    withKeptFields(
+      { kinds: new Map([['route', { schema: earlier, role: definer } as unknown as Kind]]) },
+      { role: 'nginx', source: { type: 'package', at }, kinds: [{ kind: 'route', schema }] }
+    ).kinds[0]?.schema
   t.strictSame(schemaFor('nginx', 'nginx'), schema)
   t.strictSame(schemaFor('our-nginx', 'nginx'), earlier)
 })
 
 t.test('a role drops a field of a kind that it shares with another role, and changes nothing else in it', async t => {
   const stored = { type: 'object', properties: { old: { type: 'string' } } }
-  const schemaFor = (schema: { type: string, title?: string }, definer?: string): unknown => withKeptFields(
-    { kinds: new Map([['site', { schema: stored, role: definer } as unknown as Kind]]) },
-    { role: 'second', source: { type: 'path', at: '/opt/second' }, kinds: [{ kind: 'site', schema }] }
-  ).kinds[0]?.schema
+  const schemaFor = (schema: { type: string; title?: string }, definer?: string): unknown =>
+    withKeptFields(
+      { kinds: new Map([['site', { schema: stored, role: definer } as unknown as Kind]]) },
+      { role: 'second', source: { type: 'path', at: '/opt/second' }, kinds: [{ kind: 'site', schema }] }
+    ).kinds[0]?.schema
   const [dropped, other] = [{ type: 'object' }, { type: 'object', title: 'other' }]
   t.strictSame(schemaFor(dropped, 'first'), stored)
   t.strictSame(schemaFor(other, 'first'), other)

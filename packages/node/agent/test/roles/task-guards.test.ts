@@ -18,16 +18,26 @@ const SELF = nodeId('a')
 const DONE: ActionResult = { outcome: 'done', result: 1, problem: '' }
 const INTERRUPTED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the role stopped' }
 
-function makeNode (t: Test) {
+function makeNode(t: Test) {
   const log = new MemoryLog(false)
   const { control } = log
   control.members.set(SELF, { ...control.members.get(SELF), version: '0.1.7' } as never)
   log.write('role-enabled', {
-    ...MANIFEST, role: 'web', holders: 0, source: { type: 'path', at: '/r' }, members: [], from: 0,
-    actions: [{ name: 'fill', about: '', repeatable: true }, { name: 'charge', about: '', repeatable: false }]
+    ...MANIFEST,
+    role: 'web',
+    holders: 0,
+    source: { type: 'path', at: '/r' },
+    members: [],
+    from: 0,
+    actions: [
+      { name: 'fill', about: '', repeatable: true },
+      { name: 'charge', about: '', repeatable: false }
+    ]
   })
   const world = {
-    canAct: true, wakes: 0, origin: Promise.resolve({}),
+    canAct: true,
+    wakes: 0,
+    origin: Promise.resolve({}),
     /** Errors with which the leader answers the next writes. */
     errors: [] as ErrorDetails[],
     /** The leader answers that a start is in this entry, which the node has yet to apply. */
@@ -37,12 +47,24 @@ function makeNode (t: Test) {
   const starts: Array<EntryBodies['task-begun']> = []
   const directory = t.testdir()
   const tasks = new TaskRunner({
-    self: { id: SELF, name: 'a' }, directory, control: () => control, degraded: () => false, log: { warn () {} },
-    withhold: () => 'withheld', originOf: () => world.origin,
+    self: { id: SELF, name: 'a' },
+    directory,
+    control: () => control,
+    degraded: () => false,
+    log: { warn() {} },
+    withhold: () => 'withheld',
+    originOf: () => world.origin,
     actionRunner: () => ({
-      canAct: world.canAct, wake () { world.wakes++ }, act: () => new Promise(end => { runs.push(end) })
+      canAct: world.canAct,
+      wake() {
+        world.wakes++
+      },
+      act: () =>
+        new Promise(end => {
+          runs.push(end)
+        })
     }),
-    async request (request) {
+    async request(request) {
       const [draft] = request.type === 'propose' ? request.drafts : []
       if (draft?.type === 'task-begun') starts.push(draft.body as EntryBodies['task-begun'])
       const failure = world.errors.shift()
@@ -77,7 +99,13 @@ t.test('only the start of an action that must not be repeated is marked as once'
   const { add, starts } = makeNode(t)
   await add('T1', 'charge')
   await add('T2', 'fill')
-  t.strictSame(starts.map(({ task, once }) => [task, once]), [['T1', true], ['T2', undefined]])
+  t.strictSame(
+    starts.map(({ task, once }) => [task, once]),
+    [
+      ['T1', true],
+      ['T2', undefined]
+    ]
+  )
 })
 
 t.test('a role that cannot act is woken, and gets no attempt until it can', async t => {
@@ -98,7 +126,10 @@ t.test('at most 16 attempts run at once', async t => {
   t.equal(runs.length, 17)
 })
 
-for (const [whose, offset, expected] of [['its own', 0, 1], ['another', 1, 0]] as const) {
+for (const [whose, offset, expected] of [
+  ['its own', 0, 1],
+  ['another', 1, 0]
+] as const) {
   t.test(`an attempt ${expected === 1 ? 'runs' : 'does not run'} when ${whose} start is applied`, async t => {
     const { log, world, add, reconcile, starts, runs } = makeNode(t)
     world.startIndex = log.applied.value + 2 + offset

@@ -10,7 +10,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clusterId, type ErrorDetails, index, nodeId, term, wallMs } from '@hivemind/base'
 import {
-  type Control, type Draft, type EntryBodies, type EntryType, errorOf, rowKey, start, step
+  type Control,
+  type Draft,
+  type EntryBodies,
+  type EntryType,
+  errorOf,
+  rowKey,
+  start,
+  step
 } from '@hivemind/control'
 import type { Request } from '@hivemind/kernel'
 import type { ActionRequest, ActionResult } from '@hivemind/role/protocol'
@@ -31,27 +38,59 @@ interface Run {
 }
 
 /** The member of a cluster of one, whose agent can be started several times. */
-function makeNode (directory = mkdtempSync(join(root, 'm-'))) {
+function makeNode(directory = mkdtempSync(join(root, 'm-'))) {
   const control: Control = start()
-  const apply = (draft: Pick<Draft, 'type' | 'body'> & Partial<Draft>): ErrorDetails | null => step(control, {
-    index: index(control.appliedIndex + 1), term: term(1), kind: 'command', envelope: {
-      version: 1, txid: '', actor: '', cause: '', reason: '', trace: '', session: '', sequence: 0, at: wallMs(1),
-      ...draft
-    }
-  }).error
+  const apply = (draft: Pick<Draft, 'type' | 'body'> & Partial<Draft>): ErrorDetails | null =>
+    step(control, {
+      index: index(control.appliedIndex + 1),
+      term: term(1),
+      kind: 'command',
+      envelope: {
+        version: 1,
+        txid: '',
+        actor: '',
+        cause: '',
+        reason: '',
+        trace: '',
+        session: '',
+        sequence: 0,
+        at: wallMs(1),
+        ...draft
+      }
+    }).error
   const fact = <Type extends EntryType>(type: Type, body: EntryBodies[Type]) => apply({ type, body })
   fact('cluster-created', {
-    cluster: clusterId('c'), name: 'test', founder: { id: SELF, name: 'a', addresses: [], version: '1' }
+    cluster: clusterId('c'),
+    name: 'test',
+    founder: { id: SELF, name: 'a', addresses: [], version: '1' }
   })
   fact('role-enabled', {
-    role: 'web', version: '1.0.0', source: { type: 'path', at: '/r' }, holders: 0, members: [], performs: [],
-    requires: [], bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] },
-    proposes: { events: [], resources: [], keys: [] }, config: {}, from: 0,
+    role: 'web',
+    version: '1.0.0',
+    source: { type: 'path', at: '/r' },
+    holders: 0,
+    members: [],
+    performs: [],
+    requires: [],
+    bootstrapRequires: [],
+    degraded: 'stop',
+    watches: { members: false, resources: [] },
+    proposes: { events: [], resources: [], keys: [] },
+    config: {},
+    from: 0,
     actions: [{ name: 'fill', about: '', repeatable: true }]
   })
   const add = (id: string, queue = '', triesMax = 1): void => {
     fact('task-added', {
-      id, role: 'web', action: 'fill', input: { id }, members: [], any: false, queue, holds: false, triesMax
+      id,
+      role: 'web',
+      action: 'fill',
+      input: { id },
+      members: [],
+      any: false,
+      queue,
+      holds: false,
+      triesMax
     })
   }
   const state = (id: string) => control.ledger.get(rowKey(id, SELF))
@@ -61,13 +100,20 @@ function makeNode (directory = mkdtempSync(join(root, 'm-'))) {
     const tasks = new TaskRunner({
       withhold: (_role, _subject, error) => error,
       originOf: async () => ({}),
-      self: { id: SELF, name: 'a' }, directory, control: () => control, degraded: () => conditions.degraded,
-      log: { warn () {} } as never,
+      self: { id: SELF, name: 'a' },
+      directory,
+      control: () => control,
+      degraded: () => conditions.degraded,
+      log: { warn() {} } as never,
       actionRunner: () => ({
-        canAct: true, wake () {},
-        act: async (act, cancel) => await new Promise<ActionResult>(end => { runs.push({ act, cancel, end }) })
+        canAct: true,
+        wake() {},
+        act: async (act, cancel) =>
+          await new Promise<ActionResult>(end => {
+            runs.push({ act, cancel, end })
+          })
       }),
-      async request (request: Request) {
+      async request(request: Request) {
         if (conditions.refusalsLeft > 0) {
           conditions.refusalsLeft--
           return { type: 'refused', error: errorOf('HIVE_TASK_ORDER', 'the node is busy') }
@@ -99,7 +145,10 @@ t.test('tasks of a queue run one after the other, each once', async t => {
   tasks.reconcile()
   tasks.reconcile()
   await until('the first ones', () => runs.length === 2)
-  t.same(runs.map(({ act }) => act.task), ['T1', 'T3'])
+  t.same(
+    runs.map(({ act }) => act.task),
+    ['T1', 'T3']
+  )
   t.same(runs[0]?.act, { task: 'T1', attempt: 1, action: 'fill', input: { id: 'T1' } })
   runs[0]?.end(done('full'))
   await until('the next one', () => runs.length === 3)

@@ -9,8 +9,8 @@ import { Clock } from '../../src/runtime/clock.ts'
 
 const TICK_MS = 20
 
-function keepBusy (ms: number): void {
-  for (const until = performance.now() + ms; performance.now() < until;);
+function keepBusy(ms: number): void {
+  for (const until = performance.now() + ms; performance.now() < until; );
 }
 
 t.test('messages that arrived during a busy time are read before the next tick', async t => {
@@ -18,7 +18,7 @@ t.test('messages that arrived during a busy time are read before the next tick',
   await once(server, 'listening')
   const { port } = server.address() as { port: number }
   const mouth = connect(port, '127.0.0.1')
-  const [ear] = await once(server, 'connection') as [Socket]
+  const [ear] = (await once(server, 'connection')) as [Socket]
   t.teardown(() => {
     mouth.destroy()
     server.close()
@@ -50,7 +50,10 @@ t.test('missed ticks are reported once and not made up for', async t => {
   await enough.promise
   clock.stop()
   t.ok((missed[0] ?? 0) >= 48, 'the pause is known')
-  t.ok(missed.slice(1).every(more => more < 48), 'and told only once')
+  t.ok(
+    missed.slice(1).every(more => more < 48),
+    'and told only once'
+  )
 })
 
 t.test('a stopped clock does not tick', async t => {
@@ -64,7 +67,7 @@ t.test('a stopped clock does not tick', async t => {
 })
 
 /** A node that is idle for `promise` ticks after each input. */
-function quietNode (promise: number) {
+function quietNode(promise: number) {
   const [lulls, missed]: [number[], number[]] = [[], []]
   const node = { lulls, missed, told: 0, clock: null as unknown as Clock, heard: () => {} }
   node.clock = new Clock(TICK_MS, (slept, more) => {
@@ -82,14 +85,19 @@ t.test('the clock does not fire while the node is idle, and loses no tick', asyn
   const node = quietNode(9)
   const began = performance.now()
   const enough = Promise.withResolvers<number>()
-  node.heard = () => { if (node.told >= 30) enough.resolve(performance.now()) }
+  node.heard = () => {
+    if (node.told >= 30) enough.resolve(performance.now())
+  }
   node.clock.start()
-  const passed = (await enough.promise - began) / TICK_MS
+  const passed = ((await enough.promise) - began) / TICK_MS
   node.clock.stop()
   const told = node.told + node.missed.reduce((sum, more) => sum + more, 0)
   t.ok(Math.abs(passed - told) < 10, `${told} ticks in the time of ${passed}`)
   t.ok(node.missed.length <= 4, `a tick by itself was told ${node.missed.length} times`)
-  t.ok(node.lulls.every(ticks => ticks <= 9), 'never more than was promised')
+  t.ok(
+    node.lulls.every(ticks => ticks <= 9),
+    'never more than was promised'
+  )
 })
 
 t.test('an input during an idle time first gets the idle ticks', async t => {
@@ -110,7 +118,9 @@ t.test('a node that gets a deadline ticks normally again', async t => {
   const node = quietNode(50)
   node.clock.start()
   const ticked = Promise.withResolvers<void>()
-  node.heard = () => { if (node.missed.length > 0) ticked.resolve() }
+  node.heard = () => {
+    if (node.missed.length > 0) ticked.resolve()
+  }
   node.clock.setIdleTicks(0)
   await ticked.promise
   node.clock.stop()

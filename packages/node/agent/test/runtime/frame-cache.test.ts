@@ -7,13 +7,21 @@ import { FrameCache } from '../../src/runtime/frame-cache.ts'
 
 const STAMP: Stamp = { cluster: clusterId('c1'), lineage: 0, epoch: epoch(1) }
 const entries = [5, 6].map(at => ({
-  index: index(at), term: term(2), kind: 'command' as const, payload: Uint8Array.of(at)
+  index: index(at),
+  term: term(2),
+  kind: 'command' as const,
+  payload: Uint8Array.of(at)
 }))
 const append = (over: object = {}): Framed => ({
   protocol: 'raft',
   message: {
-    type: 'append-request', term: term(2), prevIndex: index(4), prevTerm: term(1), commit: index(3),
-    entries: [...entries], ...over
+    type: 'append-request',
+    term: term(2),
+    prevIndex: index(4),
+    prevTerm: term(1),
+    commit: index(3),
+    entries: [...entries],
+    ...over
   }
 })
 

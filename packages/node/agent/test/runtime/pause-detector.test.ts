@@ -2,7 +2,7 @@
 import t from 'tap'
 import { PauseDetector } from '../../src/runtime/pause-detector.ts'
 
-function clocked () {
+function clocked() {
   const clock = { ms: 1_000 }
   return { clock, steady: new PauseDetector(20, () => clock.ms) }
 }

@@ -7,15 +7,27 @@ import t from 'tap'
 import { TraceFile } from '../../src/runtime/trace-file.ts'
 import { newDirectory } from '../fixtures/disk.ts'
 
-const ROW = initialRow(start({
-  self: nodeId('a'), seed: prng(1), hard: { term: term(0), votedFor: null }, snapshot: null, entries: [],
-  commit: index(0), repair: null,
-  times: { heartbeatTicks: ticks(2), electionTicksMin: ticks(10), quorumTimeoutTicks: ticks(20) }
-}))
+const ROW = initialRow(
+  start({
+    self: nodeId('a'),
+    seed: prng(1),
+    hard: { term: term(0), votedFor: null },
+    snapshot: null,
+    entries: [],
+    commit: index(0),
+    repair: null,
+    times: { heartbeatTicks: ticks(2), electionTicksMin: ticks(10), quorumTimeoutTicks: ticks(20) }
+  })
+)
 
 const numbersIn = (path: string): readonly number[] =>
-  readFileSync(path, 'utf8').trimEnd().split('\n').map(line => (JSON.parse(line) as { number: number }).number)
-const neverFails = (error: unknown): never => { throw error }
+  readFileSync(path, 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map(line => (JSON.parse(line) as { number: number }).number)
+const neverFails = (error: unknown): never => {
+  throw error
+}
 
 t.test('lines are written in order, and appended to an existing file', async t => {
   const path = join(newDirectory(t), 'trace.ndjson')
@@ -76,8 +88,10 @@ t.test('a file that cannot be opened is an error', async t => {
 
 t.test('a trace does not begin on a disk with too little free space', async t => {
   const path = join(newDirectory(t), 'trace.ndjson')
-  t.throws(() => new TraceFile({ path, freeBytesMin: 2 ** 52, onFailure: neverFails }),
-    { code: 'HIVE_AGENT_TRACE', message: /the disk has .* free; a trace needs/ })
+  t.throws(() => new TraceFile({ path, freeBytesMin: 2 ** 52, onFailure: neverFails }), {
+    code: 'HIVE_AGENT_TRACE',
+    message: /the disk has .* free; a trace needs/
+  })
 })
 
 t.test('a line that a killed agent left incomplete is dropped, and any other text stays', async t => {

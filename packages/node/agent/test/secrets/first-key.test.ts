@@ -12,26 +12,34 @@ import { applied } from '../http/fixtures/applied.ts'
 const REQUEST = { name: 'a', value: 'eA==', roles: [], reason: '' }
 
 /** @param failing - the types of entries that the log refuses once */
-function founder (t: Test, failing = new Set<string>()): { voter: Secrets, control: Control } {
+function founder(t: Test, failing = new Set<string>()): { voter: Secrets; control: Control } {
   const [self, folder] = [nodeId('12D3KooWa'), t.testdir()]
   const [secretKeys, secrets, keys] = [new Map(), new Map(), new Map()]
   const control = {
-    ...applied(self), cluster: { id: 'C1' }, voters: [self], members: new Map(), secretKeys, secrets, keys
+    ...applied(self),
+    cluster: { id: 'C1' },
+    voters: [self],
+    members: new Map(),
+    secretKeys,
+    secrets,
+    keys
   } as unknown as Control
   const write = (draft: Draft): object => {
     const error = failing.delete(draft.type) ? errorOf('HIVE_AGENT_DISK', 'disk full') : precheck(control, draft)
     if (error !== null) return { type: 'refused', error }
-    const { name, key } = draft.body as { name?: string, key: string }
-    if (draft.type === 'key-claimed') keys.set(key, { ...draft.body as object, resource: '' })
+    const { name, key } = draft.body as { name?: string; key: string }
+    if (draft.type === 'key-claimed') keys.set(key, { ...(draft.body as object), resource: '' })
     else if (draft.type === 'key-released') keys.delete(key)
     else if (name === undefined) secretKeys.set(key, { id: key, index: index(secretKeys.size + 1) })
-    else secrets.set(name, { ...draft.body as object, id: name, version: 1 })
+    else secrets.set(name, { ...(draft.body as object), id: name, version: 1 })
     return { type: 'applied' }
   }
   const needs: Partial<SecretsOptions> = {
-    self, control: () => control, catchUp: async () => true,
-    keyring: new Keyring({ file: name => `${folder}/${name}`, writeFile () {} }),
-    async request (request) {
+    self,
+    control: () => control,
+    catchUp: async () => true,
+    keyring: new Keyring({ file: name => `${folder}/${name}`, writeFile() {} }),
+    async request(request) {
       await setImmediate()
       return { type: 'proposed', results: request.type === 'propose' ? request.drafts.map(write) : [] } as never
     }
@@ -70,7 +78,10 @@ t.test('a new key is shown even if the log cannot record that', async t => {
 })
 
 t.test('all of the first writes succeed, with one key', async t => {
-  const { voter, control: { secrets, secretKeys } } = founder(t)
+  const {
+    voter,
+    control: { secrets, secretKeys }
+  } = founder(t)
   const written = await Promise.all(['a', 'b', 'c'].map(async name => await voter.set({ ...REQUEST, name })))
   t.same([secrets.size, secretKeys.size, written.filter(({ recoveryKey }) => recoveryKey !== null).length], [3, 1, 1])
 })

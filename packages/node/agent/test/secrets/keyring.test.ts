@@ -30,7 +30,13 @@ t.test('keys survive a restart, and only the owner can read them', async t => {
 t.test('an old key is dropped when no secret needs it, a newer one is kept', async t => {
   const keyring = new Keyring(open(t))
   keyring.add(keys)
-  keyring.dropUnused(new Map([[first, 0], [second, 0]]), second)
+  keyring.dropUnused(
+    new Map([
+      [first, 0],
+      [second, 0]
+    ]),
+    second
+  )
   t.same(keyring.ids, [first, second, third], 'the third may be about to replace the second')
   keyring.dropUnused(new Map([[second, 0]]), second)
   t.same(keyring.ids, [second, third])

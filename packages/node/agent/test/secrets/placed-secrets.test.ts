@@ -13,23 +13,37 @@ const FOR_VOTERS = 'hivemind-voters-token'
 const DENIED = { code: 'HIVE_SECRET_DENIED' }
 
 /** Both nodes hold the roles `host`, which observes guests, and `other`. The guest on `node` names a secret. */
-function stateWith (node: NodeId, named = 'apps.one') {
+function stateWith(node: NodeId, named = 'apps.one') {
   const state = applied(a)
   const [lead, grant] = [state.roles.get('lead'), state.grants.get(`lead/${a}`)]
   const roles = {
-    host: { observes: ['vm'] }, other: { observes: [] }, fleet: {},
+    host: { observes: ['vm'] },
+    other: { observes: [] },
+    fleet: {},
     apps: { protects: { reserved: [], privileged: [], admin: [], secrets: ['vm.secret'] } }
   }
   return {
     ...state,
     voters: [a],
     roles: new Map(Object.entries(roles).map(([id, own]) => [id, { ...lead, id, holders: 0, members: [], ...own }])),
-    grants: new Map(['host', 'other'].flatMap(role => [a, b].map(member =>
-      [`${role}/${member}`, { ...grant, id: `${role}/${member}`, role, member }]))),
-    secrets: new Map(['apps.one', 'apps.two', 'fleet.token', 'hivemind-deployer.one', FOR_VOTERS].map(id => [id, {
-      id, version: 1, roles: id === FOR_VOTERS ? ['host'] : [], key: keyId(key), changedIndex: 0,
-      sealed: seal(key, Buffer.from('value'), { name: id, version: 1 })
-    }])),
+    grants: new Map(
+      ['host', 'other'].flatMap(role =>
+        [a, b].map(member => [`${role}/${member}`, { ...grant, id: `${role}/${member}`, role, member }])
+      )
+    ),
+    secrets: new Map(
+      ['apps.one', 'apps.two', 'fleet.token', 'hivemind-deployer.one', FOR_VOTERS].map(id => [
+        id,
+        {
+          id,
+          version: 1,
+          roles: id === FOR_VOTERS ? ['host'] : [],
+          key: keyId(key),
+          changedIndex: 0,
+          sealed: seal(key, Buffer.from('value'), { name: id, version: 1 })
+        }
+      ])
+    ),
     resources: new Map([['R1', { kind: 'vm', definition: { secret: named } }]]),
     children: new Map([[node, new Set(['R1'])]])
   }
@@ -73,8 +87,10 @@ t.test('an agent caches the secret of a guest only while the guest is on its nod
   state = stateWith(a)
   let asked = 0
   const secrets = new RoleSecrets({
-    self: { id: a }, control, writeSecret: async () => ({ index: 0 }),
-    async readSecret (request) {
+    self: { id: a },
+    control,
+    writeSecret: async () => ({ index: 0 }),
+    async readSecret(request) {
       asked++
       return await voter.read(request, a)
     }

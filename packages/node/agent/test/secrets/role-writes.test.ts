@@ -9,7 +9,12 @@ const [holder, other] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
 /** The node `holder` has the role `lead` under fence 2. */
 const state = applied(holder)
 const secret = {
-  id: 'lead.key', version: 3, roles: ['lead'], key: '1'.repeat(32), sealed: '', changedIndex: index(1),
+  id: 'lead.key',
+  version: 3,
+  roles: ['lead'],
+  key: '1'.repeat(32),
+  sealed: '',
+  changedIndex: index(1),
   changedAt: wallMs(0)
 }
 const control = { ...state, secrets: new Map([...state.secrets, [secret.id, secret]]) }
@@ -17,7 +22,9 @@ const control = { ...state, secrets: new Map([...state.secrets, [secret.id, secr
 t.test('a voter checks the name and the holder before it writes', async t => {
   const requests: Request[] = []
   const needs: Partial<SecretsOptions> = {
-    self: holder, control: () => control as never, catchUp: async () => true,
+    self: holder,
+    control: () => control as never,
+    catchUp: async () => true,
     request: async request => {
       requests.push(request)
       return { type: 'proposed', results: [{ type: 'applied', index: index(9), term: 1, epoch: 1, txid: '' }] } as never

@@ -12,7 +12,10 @@ t.test('an applied index resolves at once', async t => {
 t.test('a wait ends when its index is applied, not before', async t => {
   const waiters = new AppliedIndex(index(0))
   let ended = false
-  const waiting = waiters.waitFor(index(3), LONG_MS).then(reached => { ended = true; return reached })
+  const waiting = waiters.waitFor(index(3), LONG_MS).then(reached => {
+    ended = true
+    return reached
+  })
   waiters.advance(index(2))
   await Promise.resolve()
   t.equal(ended, false)
@@ -33,7 +36,10 @@ t.test('a wait ends at its timeout or when it is aborted', async t => {
 t.test('listeners get every change until they unsubscribe, also during a notification', async t => {
   const waiters = new AppliedIndex(index(0))
   const heard: string[] = []
-  const off = waiters.subscribe((applied: Index) => { heard.push(`a${applied}`); off() })
+  const off = waiters.subscribe((applied: Index) => {
+    heard.push(`a${applied}`)
+    off()
+  })
   waiters.subscribe(applied => heard.push(`b${applied}`))
   waiters.advance(index(1))
   waiters.advance(index(2))

@@ -59,7 +59,11 @@ t.test('the pid exists while the agent runs, the last error until the next start
   t.match(JSON.parse(readFileSync(directory.file('last-error.json'), 'utf8')), { code: 'HIVE_AGENT_DISK', exit: 1 })
   directory.markStarted()
   t.notOk(existsSync(directory.file('last-error.json')))
-  t.same(readdirSync(directory.path).filter(name => name.endsWith('.new')), [], 'nothing half-written stays')
+  t.same(
+    readdirSync(directory.path).filter(name => name.endsWith('.new')),
+    [],
+    'nothing half-written stays'
+  )
 })
 
 t.test('the repair mark is saved, and an invalid one stops the agent', async t => {

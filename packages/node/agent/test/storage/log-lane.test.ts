@@ -10,16 +10,16 @@ import { LogLane } from '../../src/storage/log-lane.ts'
 import { append, eventEntries, newWal } from '../fixtures/disk.ts'
 
 const note = (message: string): Effect => ({ type: 'note', lane: 'early', level: 'info', message, fields: {} })
-const said = (effect: Effect): string => effect.type === 'note' ? effect.message : effect.type
+const said = (effect: Effect): string => (effect.type === 'note' ? effect.message : effect.type)
 
-function persist (at: number, over: Partial<Effect & { type: 'persist' }> = {}): Effect & { type: 'persist' } {
+function persist(at: number, over: Partial<Effect & { type: 'persist' }> = {}): Effect & { type: 'persist' } {
   const entries = [{ index: index(at), term: term(1), kind: 'noop' as const, payload: new Uint8Array(0) }]
   return { type: 'persist', lane: 'log', hard: null, truncateFrom: null, entries, commit: index(0), ...over }
 }
 
 /** A lane with a log that only records its calls. */
-function scripted () {
-  const writes: Array<{ batch: Batch, done: () => void, fail: (error: Error) => void }> = []
+function scripted() {
+  const writes: Array<{ batch: Batch; done: () => void; fail: (error: Error) => void }> = []
   const happened: string[] = []
   const wal = {
     last: () => ({ index: index(0), term: term(0), chain: new Uint8Array(32) }),
@@ -27,9 +27,15 @@ function scripted () {
   } as unknown as Wal
   const lane = new LogLane({
     wal,
-    perform: effect => { happened.push(said(effect)) },
-    onPersisted: (at: Index, inTerm: Term) => { happened.push(`persisted ${at} of ${inTerm}`) },
-    onFailure: error => { happened.push(`failed: ${(error as Error).message}`) }
+    perform: effect => {
+      happened.push(said(effect))
+    },
+    onPersisted: (at: Index, inTerm: Term) => {
+      happened.push(`persisted ${at} of ${inTerm}`)
+    },
+    onFailure: error => {
+      happened.push(`failed: ${(error as Error).message}`)
+    }
   })
   return { lane, writes, happened }
 }
@@ -117,7 +123,14 @@ t.test('a stopped lane performs nothing', async t => {
 t.test('a truncation is performed, except in a gap that only a snapshot can close', async t => {
   const wal = await newWal(t)
   await append(wal, eventEntries(1, 9))
-  const lane = new LogLane({ wal, perform: () => {}, onPersisted: () => {}, onFailure: error => { throw error } })
+  const lane = new LogLane({
+    wal,
+    perform: () => {},
+    onPersisted: () => {},
+    onFailure: error => {
+      throw error
+    }
+  })
   lane.push(persist(0, { entries: [], truncateFrom: index(5) }))
   t.equal(wal.last().index, 4)
   await wal.startAt({ index: index(20), term: term(1), chain: new Uint8Array(32) })

@@ -9,7 +9,7 @@ import { archiveState, clearQuarantine, readQuarantine, writeQuarantine } from '
 const REASON = { code: 'HIVE_LOG_DIVERGED', message: 'the logs differ' } as const
 const ERROR = { ...REASON, hint: '', exit: 79, status: 409, changed: 'no', retry: 'no' } as const
 
-function emptyDirectory (t: Test): DataDirectory {
+function emptyDirectory(t: Test): DataDirectory {
   const path = mkdtempSync(join(tmpdir(), 'hm-'))
   t.teardown(() => rmSync(path, { recursive: true }))
   return new DataDirectory(path)

@@ -1,6 +1,13 @@
 /** Before a node rejoins, it archives its state and saves its peers, also after an interruption. */
 import {
-  existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +21,7 @@ const NOW = new Date('2026-11-21T10:11:12.345Z')
 const ARCHIVE = 'archive/20261121T101112345Z'
 
 /** The directory of a member. */
-function member (t: Test): DataDirectory {
+function member(t: Test): DataDirectory {
   const path = mkdtempSync(join(tmpdir(), 'hm-'))
   t.teardown(() => rmSync(path, { recursive: true }))
   for (const name of ['wal', 'db']) mkdirSync(join(path, name))
@@ -24,7 +31,7 @@ function member (t: Test): DataDirectory {
   return new DataDirectory(path)
 }
 
-function isPutAside (t: Test, directory: DataDirectory): void {
+function isPutAside(t: Test, directory: DataDirectory): void {
   t.same(readdirSync(directory.path).sort(), ['agent.json', 'archive', 'boots', 'identity.key', 'rejoin.json'])
   t.same(readdirSync(directory.file(ARCHIVE)).sort(), ['db', 'member.json', 'peers.json', 'wal'])
   t.equal(readFileSync(join(directory.file(ARCHIVE), 'wal', 'log'), 'utf8'), 'what it knew')
@@ -74,7 +81,11 @@ t.test('becoming a member removes rejoin.json', async t => {
 
 t.test('an invalid file prevents the node from creating a cluster', async t => {
   for (const text of [
-    '', '{', '[]', '{}', JSON.stringify({ peers: [], archive: ARCHIVE, moved: true }),
+    '',
+    '{',
+    '[]',
+    '{}',
+    JSON.stringify({ peers: [], archive: ARCHIVE, moved: true }),
     JSON.stringify({ peers: PEERS, archive: '/etc', moved: false }),
     JSON.stringify({ peers: PEERS, archive: '../elsewhere', moved: false }),
     JSON.stringify({ peers: [7400], archive: ARCHIVE, moved: false }),

@@ -14,17 +14,20 @@ import { stateAt } from '../fixtures/log-transfer.ts'
 
 const END = 50
 
-async function closed ({ wal, db }: Storage): Promise<void> {
+async function closed({ wal, db }: Storage): Promise<void> {
   await wal.close()
   await db.close()
 }
 
 /** The directory of a member with some log entries. */
-async function used (t: Test, end = END): Promise<DataDirectory> {
+async function used(t: Test, end = END): Promise<DataDirectory> {
   const directory = new DataDirectory(newDirectory(t))
   const opened = await openStorage(directory)
   await opened.wal.append({
-    hard: { term: term(1), votedFor: nodeId('x') }, truncateFrom: null, entries: [], commit: index(0)
+    hard: { term: term(1), votedFor: nodeId('x') },
+    truncateFrom: null,
+    entries: [],
+    commit: index(0)
   })
   await append(opened.wal, eventEntries(1, end))
   directory.becomeMember('c1', opened.identity.id)
@@ -32,14 +35,14 @@ async function used (t: Test, end = END): Promise<DataDirectory> {
   return directory
 }
 
-async function reopened (t: Test, directory: DataDirectory): Promise<Storage> {
+async function reopened(t: Test, directory: DataDirectory): Promise<Storage> {
   const opened = await openStorage(directory)
   t.teardown(() => closed(opened))
   return opened
 }
 
 /** Damage the payload of one event. */
-function rot (directory: DataDirectory): void {
+function rot(directory: DataDirectory): void {
   const wal = directory.file('wal')
   const path = join(wal, readdirSync(wal).find(one => /\d/.test(one)) ?? '')
   const bytes = readFileSync(path)
@@ -69,7 +72,10 @@ t.test('a commit index of different entries is ignored', async t => {
   const before = await openStorage(directory)
   await writeCommitted(before, index(40))
   await before.wal.append({
-    hard: null, truncateFrom: index(30), entries: eventEntries(30, END, 2), commit: index(0)
+    hard: null,
+    truncateFrom: index(30),
+    entries: eventEntries(30, END, 2),
+    commit: index(0)
   })
   await closed(before)
   t.equal((await reopened(t, directory)).commit, 0)

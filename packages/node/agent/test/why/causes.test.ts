@@ -10,21 +10,32 @@ import type { Test } from '../fixtures/disk.ts'
 import { MANIFEST } from '../http/fixtures/applied.ts'
 import { claimOf, LoggedCluster, NOON } from './logged-cluster.ts'
 
-const KINDS = { 'nginx': ['route'], 'placement': ['vm'], 'hypervisor': [], 'hivemind-deployer': ['hivemind-app'] }
+const KINDS = { nginx: ['route'], placement: ['vm'], hypervisor: [], 'hivemind-deployer': ['hivemind-app'] }
 const HOUR_MS = 3_600_000
 
-const enable = (cluster: LoggedCluster, role: string, fields: object): number => cluster.write('role-enabled', {
-  ...MANIFEST, requires: [], holders: 0, role, source: { type: 'path', at: '/r' }, members: [], from: 0, ...fields
-})
+const enable = (cluster: LoggedCluster, role: string, fields: object): number =>
+  cluster.write('role-enabled', {
+    ...MANIFEST,
+    requires: [],
+    holders: 0,
+    role,
+    source: { type: 'path', at: '/r' },
+    members: [],
+    from: 0,
+    ...fields
+  })
 
 /** The route `shop.test` leads to `web`, which needs `db` with its volume. Nothing says that it needs `cache`. */
-async function shop (t: Test): Promise<LoggedCluster> {
+async function shop(t: Test): Promise<LoggedCluster> {
   const cluster = await LoggedCluster.found(t)
   for (const [role, kinds] of Object.entries(KINDS))
     enable(cluster, role, { kinds: kinds.map(kind => ({ kind, schema: { type: 'object' } })) })
   const [match, parent] = [{ host: 'shop.test', path: '/' }, claimOf('a').id]
-  const specs =
-    { web: { routes: [match], dependsOn: [{ service: 'db' }] }, db: { volumes: [{ name: 'pg' }] }, cache: {} }
+  const specs = {
+    web: { routes: [match], dependsOn: [{ service: 'db' }] },
+    db: { volumes: [{ name: 'pg' }] },
+    cache: {}
+  }
   const services = Object.fromEntries(Object.keys(specs).map(name => [name, { revision: 1, replicas: 1 }]))
   cluster.create('hivemind-app/shop', { definition: { serving: 1, wanted: 1 } })
   cluster.create('hivemind-release/shop.1', { definition: { services } })
@@ -33,14 +44,24 @@ async function shop (t: Test): Promise<LoggedCluster> {
     cluster.create(`hivemind-revision/shop.${service}.1`, { definition: { spec } })
     cluster.create(`vm/${service}`, { parent, definition: { replica: { application: 'shop', service } } })
   }
-  cluster.create('route/shop.test',
-    { definition: { ...match, to: ['service:shop-web'] }, tags: { 'hivemind-app': 'shop' } })
+  cluster.create('route/shop.test', {
+    definition: { ...match, to: ['service:shop-web'] },
+    tags: { 'hivemind-app': 'shop' }
+  })
   return cluster
 }
 
 const critical = (object: string, fields: object = {}): ClusterProblem => ({
-  role: '', type: object, object, severity: 'critical', cause: 'it fails', remedy: 'Repair it.', since: NOON + HOUR_MS,
-  nodes: [], nodeCount: 0, ...fields
+  role: '',
+  type: object,
+  object,
+  severity: 'critical',
+  cause: 'it fails',
+  remedy: 'Repair it.',
+  since: NOON + HOUR_MS,
+  nodes: [],
+  nodeCount: 0,
+  ...fields
 })
 const warning = (object: string, fields: object = {}) => critical(object, { severity: 'warning', ...fields })
 const ROUTE = critical('route/shop.test')
@@ -49,29 +70,54 @@ const causesOf = async (cluster: LoggedCluster, object: string): Promise<string 
   (await cluster.explain(object))[0]?.causes?.map(cause => cause.object).join(' ')
 
 const ORDERS: ReadonlyArray<readonly [string, readonly ClusterProblem[], string]> = [
-  ['the deepest cause comes first', [critical('app/shop/db'), critical('node/a'), warning('vm/volume.shop_pg')],
-    'node/a vm/volume.shop_pg app/shop/db route/shop.test'],
-  ['a second cause comes before the effects of the first',
+  [
+    'the deepest cause comes first',
+    [critical('app/shop/db'), critical('node/a'), warning('vm/volume.shop_pg')],
+    'node/a vm/volume.shop_pg app/shop/db route/shop.test'
+  ],
+  [
+    'a second cause comes before the effects of the first',
     [critical('vm/web'), critical('node/a'), critical('role/nginx')],
-    'node/a role/nginx vm/web route/shop.test'],
-  ['a warning about a replica is a cause, and one about its node is not', [warning('node/a'), warning('vm/web')],
-    'vm/web route/shop.test node/a'],
-  ['kept disks are no cause', [warning('vm/volume.shop_pg', { role: 'placement', impact: 'aside' })],
-    'route/shop.test vm/volume.shop_pg'],
+    'node/a role/nginx vm/web route/shop.test'
+  ],
+  [
+    'a warning about a replica is a cause, and one about its node is not',
+    [warning('node/a'), warning('vm/web')],
+    'vm/web route/shop.test node/a'
+  ],
+  [
+    'kept disks are no cause',
+    [warning('vm/volume.shop_pg', { role: 'placement', impact: 'aside' })],
+    'route/shop.test vm/volume.shop_pg'
+  ],
   ['a late backup is no cause', [warning('vm/web', { adminOnly: true })], 'route/shop.test vm/web'],
-  ['what an unrelated role finds on a node is no cause', [critical('node/a', { role: 'ssh-proxy' })],
-    'route/shop.test node/a'],
-  ['what the hypervisor finds on a node is a cause', [critical('node/a', { role: 'hypervisor' })],
-    'node/a route/shop.test'],
+  [
+    'what an unrelated role finds on a node is no cause',
+    [critical('node/a', { role: 'ssh-proxy' })],
+    'route/shop.test node/a'
+  ],
+  [
+    'what the hypervisor finds on a node is a cause',
+    [critical('node/a', { role: 'hypervisor' })],
+    'node/a route/shop.test'
+  ],
   ['an old warning is no cause', [warning('vm/web', { since: NOON })], 'route/shop.test vm/web'],
-  ['a muted problem is still a cause', [critical('node/a', { severity: 'info', muted: { severity: 'critical' } })],
-    'node/a route/shop.test'],
+  [
+    'a muted problem is still a cause',
+    [critical('node/a', { severity: 'info', muted: { severity: 'critical' } })],
+    'node/a route/shop.test'
+  ],
   ['another service of the application follows what is certain', [critical('vm/cache')], 'route/shop.test vm/cache'],
-  ['other objects and the hypervisors of other nodes are left out',
-    [critical('route/blog.test'), critical('role/hypervisor', { nodes: ['b'], nodeCount: 1 })], 'route/shop.test'],
-  ['what a problem says that it depends on is followed, even in a circle',
+  [
+    'other objects and the hypervisors of other nodes are left out',
+    [critical('route/blog.test'), critical('role/hypervisor', { nodes: ['b'], nodeCount: 1 })],
+    'route/shop.test'
+  ],
+  [
+    'what a problem says that it depends on is followed, even in a circle',
     [critical('vm/web', { dependsOn: ['pump/p1'] }), critical('pump/p1', { dependsOn: ['vm/web'] })],
-    'pump/p1 vm/web route/shop.test']
+    'pump/p1 vm/web route/shop.test'
+  ]
 ]
 
 for (const [title, problems, expected] of ORDERS) {
@@ -120,7 +166,8 @@ t.test("a role's own outage comes before an older problem that the agent sees in
   const outage = critical('role/nginx', { role: 'nginx', type: 'not-listening', impact: 'outage' })
   const seen = critical('role/nginx', { type: 'role-failing', impact: 'outage', since: NOON })
   for (const [reported, expected] of [
-    [outage, 'not-listening'], [critical('role/nginx', { role: 'nginx', type: 'bucket-keys' }), 'role-failing']
+    [outage, 'not-listening'],
+    [critical('role/nginx', { role: 'nginx', type: 'bucket-keys' }), 'role-failing']
   ] as const) {
     cluster.problems = [{ ...seen, ...belowOutage('nginx', [seen], [reported])[0] } as ClusterProblem, reported]
     t.equal((await cluster.explain('shop.test'))[0]?.causes?.[0]?.type, expected)
@@ -150,19 +197,24 @@ t.test('services, volumes and roles are found by the names that users know', asy
 t.test('a disabled role is the cause at once, with the person who disabled it', async t => {
   const cluster = await shop(t)
   cluster.write('role-disabled', { role: 'nginx', from: 1 }, { reason: 'a test' })
-  t.match(await cluster.explain('app/shop'), [{
-    causes: [{ cause: 'role nginx is not enabled', path: ['app/shop', 'route/shop.test', 'role/nginx'] }],
-    leads: [{ steps: [{ text: /ann disabled the role nginx: a test\.$/ }] }]
-  }])
+  t.match(await cluster.explain('app/shop'), [
+    {
+      causes: [{ cause: 'role nginx is not enabled', path: ['app/shop', 'route/shop.test', 'role/nginx'] }],
+      leads: [{ steps: [{ text: /ann disabled the role nginx: a test\.$/ }] }]
+    }
+  ])
 })
 
 t.test('a service that somebody has scaled to zero explains its route', async t => {
   const cluster = await shop(t)
   cluster.change('hivemind-app/shop', { definition: { serving: 1, wanted: 1, scale: { web: 0 } } })
   cluster.problems = [ROUTE]
-  t.match(await cluster.explain('shop.test'), [{
-    causes: [{ object: 'app/shop/web', type: 'halted' }], leads: [{ steps: [{ text: /ann scaled web to 0 in app/ }] }]
-  }])
+  t.match(await cluster.explain('shop.test'), [
+    {
+      causes: [{ object: 'app/shop/web', type: 'halted' }],
+      leads: [{ steps: [{ text: /ann scaled web to 0 in app/ }] }]
+    }
+  ])
 })
 
 t.test('a service and a secret that a route names are reported as missing', async t => {
@@ -187,12 +239,18 @@ t.test('a change of a role names the settings, without values that look secret',
 t.test('the ended problems are those of the object and of what it depends on', async t => {
   const cluster = await shop(t)
   cluster.ended = ['vm/other', 'vm/db'].map(object => ({ ...critical(object), severity: 'critical', endedAt: NOON }))
-  t.same((await cluster.explain('shop.test'))[0]?.ended?.map(({ object }) => object), ['vm/db'])
+  t.same(
+    (await cluster.explain('shop.test'))[0]?.ended?.map(({ object }) => object),
+    ['vm/db']
+  )
 })
 
 const linksOf = (problems: readonly ClusterProblem[]): readonly string[] =>
-  problems.flatMap(({ type, causedBy, isCauseInferred }) =>
-    causedBy === undefined ? [] : `${type} ${isCauseInferred === true ? '~' : '='} ${causedBy.type}`).sort()
+  problems
+    .flatMap(({ type, causedBy, isCauseInferred }) =>
+      causedBy === undefined ? [] : `${type} ${isCauseInferred === true ? '~' : '='} ${causedBy.type}`
+    )
+    .sort()
 
 const ON_A = { nodes: ['a'], nodeCount: 1 }
 const TUNNEL = [critical('tunnel/a/b', ON_A), critical('network/lan', { ...ON_A, dependsOn: ['tunnel/a/b'] })]
@@ -215,12 +273,16 @@ t.test('a stopped database comes first and once, before the replicas that fail f
 })
 
 /** The node a reports that its tunnel to b is broken, some seconds after the other problems began. */
-const splitAfter = (seconds: number): readonly ClusterProblem[] => [
-  { ...ON_A, object: 'tunnel/a/b', type: 'tunnel-fails' },
-  { ...ON_A, object: 'network/lan', type: 'network-split', dependsOn: ['tunnel/a/b'] }
-].map(one => critical(one.object, { ...one, since: ROUTE.since + seconds * 1_000 }))
+const splitAfter = (seconds: number): readonly ClusterProblem[] =>
+  [
+    { ...ON_A, object: 'tunnel/a/b', type: 'tunnel-fails' },
+    { ...ON_A, object: 'network/lan', type: 'network-split', dependsOn: ['tunnel/a/b'] }
+  ].map(one => critical(one.object, { ...one, since: ROUTE.since + seconds * 1_000 }))
 const SPLIT = 'network-split = tunnel-fails'
-const [ROUTE_AT_A, ROUTE_AT_B] = [{ ...ROUTE, ...ON_A }, { ...ROUTE, ...reportedBy('b') }]
+const [ROUTE_AT_A, ROUTE_AT_B] = [
+  { ...ROUTE, ...ON_A },
+  { ...ROUTE, ...reportedBy('b') }
+]
 const impairedAfter = (seconds: number): ClusterProblem =>
   critical('vm/web', { type: 'guest-impaired', since: ROUTE.since + seconds * 1_000 })
 
@@ -249,36 +311,61 @@ t.test('a fault that clearly began after an outage comes after it', async t => {
 
 /** `=` is a stated link, and `~` an inferred one. */
 const LINKS: ReadonlyArray<readonly [string, readonly ClusterProblem[], readonly string[]]> = [
-  ['a closed tunnel explains a route', [ROUTE, ...TUNNEL],
-    ['network/lan = tunnel/a/b', 'route/shop.test ~ tunnel/a/b']],
-  ['of several tunnels, the one from its balancer to its replica explains a route',
-    [{ ...ROUTE, ...reportedBy('c') }, ...THREE_TUNNELS], ['network/lan = tunnel/b/c', 'route/shop.test ~ tunnel/a/c']],
+  [
+    'a closed tunnel explains a route',
+    [ROUTE, ...TUNNEL],
+    ['network/lan = tunnel/a/b', 'route/shop.test ~ tunnel/a/b']
+  ],
+  [
+    'of several tunnels, the one from its balancer to its replica explains a route',
+    [{ ...ROUTE, ...reportedBy('c') }, ...THREE_TUNNELS],
+    ['network/lan = tunnel/b/c', 'route/shop.test ~ tunnel/a/c']
+  ],
   ['none of several tunnels explains a firewall', [FIREWALL, ...THREE_TUNNELS], ['network/lan = tunnel/b/c']],
   ['a foreign firewall explains a route', [ROUTE, FIREWALL], ['route/shop.test ~ firewall-drops']],
   ['a dead database explains a route', [ROUTE, critical('app/shop/db')], ['route/shop.test ~ app/shop/db']],
   ['a dead database explains a failing replica', [FAILING, critical('app/shop/db')], ['guest-fails ~ app/shop/db']],
   ['a dead database explains no lack of a node', [{ ...FAILING, type: 'no-node' }, critical('app/shop/db')], []],
-  ['a full disk explains the warning of it, and no other of its node',
-    [FULL, warning('node/a', { type: 'running-out', since: NOON }), warning('node/a')], ['running-out ~ disk-full']],
+  [
+    'a full disk explains the warning of it, and no other of its node',
+    [FULL, warning('node/a', { type: 'running-out', since: NOON }), warning('node/a')],
+    ['running-out ~ disk-full']
+  ],
   ['a full disk explains a route', [ROUTE, FULL], ['route/shop.test ~ disk-full']],
   ['a full disk explains a role on its node', [critical('role/nginx', ON_A), FULL], ['role/nginx ~ disk-full']],
   ['a full disk explains no role on another node', [critical('role/nginx', { ...ON_A, nodes: ['b'] }), FULL], []],
-  ['a full disk explains no side issue, late backup or much older problem', [
-    FULL, warning('vm/web', { impact: 'aside' }), warning('app/shop', { adminOnly: true }),
-    warning('vm/cache', { since: NOON })
-  ], []],
-  ['a tunnel explains nothing that is wholly on one of its ends', [ROUTE_AT_A, FAILING, ...splitAfter(0)],
-    [SPLIT, 'route/shop.test ~ guest-fails']],
-  ['a tunnel explains a route that failed while it was being probed', [ROUTE_AT_B, ...splitAfter(30)],
-    [SPLIT, 'route/shop.test ~ tunnel-fails']],
+  [
+    'a full disk explains no side issue, late backup or much older problem',
+    [
+      FULL,
+      warning('vm/web', { impact: 'aside' }),
+      warning('app/shop', { adminOnly: true }),
+      warning('vm/cache', { since: NOON })
+    ],
+    []
+  ],
+  [
+    'a tunnel explains nothing that is wholly on one of its ends',
+    [ROUTE_AT_A, FAILING, ...splitAfter(0)],
+    [SPLIT, 'route/shop.test ~ guest-fails']
+  ],
+  [
+    'a tunnel explains a route that failed while it was being probed',
+    [ROUTE_AT_B, ...splitAfter(30)],
+    [SPLIT, 'route/shop.test ~ tunnel-fails']
+  ],
   ['a tunnel explains no route that failed a minute earlier', [ROUTE_AT_B, ...splitAfter(60)], [SPLIT]],
-  ['a guest explains a route that failed before its next check', [ROUTE, impairedAfter(60)],
-    ['route/shop.test ~ guest-impaired']],
-  ['a guest explains no warning that is older than that',
-    [warning('route/shop.test'), impairedAfter(80)], []],
-  ['a dead node explains a route that failed minutes before it was reported',
+  [
+    'a guest explains a route that failed before its next check',
+    [ROUTE, impairedAfter(60)],
+    ['route/shop.test ~ guest-impaired']
+  ],
+  ['a guest explains no warning that is older than that', [warning('route/shop.test'), impairedAfter(80)], []],
+  [
+    'a dead node explains a route that failed minutes before it was reported',
     [ROUTE, critical('node/a', { type: 'unreachable', since: ROUTE.since + 300_000 })],
-    ['route/shop.test ~ unreachable']],
+    ['route/shop.test ~ unreachable']
+  ],
   ['nothing explains a kill for lack of memory', [warning('vm/web', { type: 'out-of-memory' }), FULL], []],
   ['a tunnel does not explain a firewall', [FIREWALL, ...TUNNEL], ['network/lan = tunnel/a/b']],
   ['what is ranked after a problem does not explain it', [ROUTE, warning('node/a'), critical('vm/cache')], []]
@@ -336,7 +423,9 @@ for (const [title, pause, problem, isNamed] of PAUSES) {
     cluster.change('vm/web', { definition: { replica: { ...WEB, revision: 'shop.web.1' } } })
     const { graph } = new CandidateCache().find({ control: cluster.control, topics: new Map() }, [problem])
     const explained = {
-      ...problem, cause: `${pause.cause}, and since then: it fails`, remedy: 'Wait. If it lasts: Repair it.',
+      ...problem,
+      cause: `${pause.cause}, and since then: it fails`,
+      remedy: 'Wait. If it lasts: Repair it.',
       steps: [{ text: 'Wait.' }, { text: 'If it lasts:' }, { text: 'Repair it.' }]
     }
     t.strictSame(new DrainErrors().explain([problem], [pause], graph), [isNamed ? explained : problem])
@@ -355,7 +444,7 @@ t.test('errors go on naming the drain after its pause, and later ones do not', a
 const SCOPE = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
 
 /** A change of the application `bank` has caused one of `shop`. The caller is a deployer of `shop`. */
-async function shopBesideBank (t: Test): Promise<LoggedCluster> {
+async function shopBesideBank(t: Test): Promise<LoggedCluster> {
   const cluster = await shop(t)
   const tags = { 'hivemind-app': 'bank' }
   const cause = cluster.create('hivemind-app/bank', {}, { reason: 'the bank opens' })
@@ -406,10 +495,15 @@ t.test('a deployer sees its problems without their foreign causes, and without t
   const { control } = await shopBesideBank(t)
   const causedBy = { role: '', type: 'unreachable', object: 'node/bank' }
   const visible = new ScopedView(SCOPE, control).problems([
-    critical('app/bank'), critical('app/shopping'), warning('app/shop', { role: 'hivemind-backup', cause: 's3:bank' }),
+    critical('app/bank'),
+    critical('app/shopping'),
+    warning('app/shop', { role: 'hivemind-backup', cause: 's3:bank' }),
     critical('vm/web', { causedBy, dependsOn: ['node/bank'], muted: { by: 'cause', reason: 'the bank moves' } })
   ])
-  t.strictSame(visible.map(({ object }) => object), ['app/shop', 'vm/web'])
+  t.strictSame(
+    visible.map(({ object }) => object),
+    ['app/shop', 'vm/web']
+  )
   t.notMatch(JSON.stringify(visible), /bank/)
 })
 

@@ -4,13 +4,21 @@ import t from 'tap'
 import { finding } from '../../src/monitoring/problem-types/index.ts'
 import { healthNotes } from '../../src/why/instance-health.ts'
 
-const blue: LiteInstance =
-  { service: 'wiki', instance: 'blue', node: 'a', address: '10.0.0.1', port: 80, protocol: 'tcp', health: 'passing' }
+const blue: LiteInstance = {
+  service: 'wiki',
+  instance: 'blue',
+  node: 'a',
+  address: '10.0.0.1',
+  port: 80,
+  protocol: 'tcp',
+  health: 'passing'
+}
 const green: LiteInstance = { ...blue, instance: 'green', health: 'failing' }
 
 t.test('an ID selects the instances of that service with that ID', async t => {
-  t.strictSame(healthNotes({ kind: 'service', name: 'wiki/blue' }, [blue, green, { ...blue, service: 'shop' }]),
-    ['Instance wiki/blue on a (10.0.0.1:80) is passing.'])
+  t.strictSame(healthNotes({ kind: 'service', name: 'wiki/blue' }, [blue, green, { ...blue, service: 'shop' }]), [
+    'Instance wiki/blue on a (10.0.0.1:80) is passing.'
+  ])
   t.strictSame(healthNotes({ kind: 'role', name: 'wiki' }, [blue]), [])
 })
 

@@ -5,7 +5,10 @@ import { claimOf, LoggedCluster } from './logged-cluster.ts'
 const ROLE = { byRole: true } as const
 const LEADER = { actor: 'leader' }
 
-for (const [log, isIndexing] of [['a new log', true], ['the log of an older release', false]] as const) {
+for (const [log, isIndexing] of [
+  ['a new log', true],
+  ['the log of an older release', false]
+] as const) {
   t.test(`a removed resource is followed back to the measurement and to the person, in ${log}`, async t => {
     const cluster = await LoggedCluster.found(t, isIndexing)
     cluster.create('mall/west')
@@ -36,18 +39,23 @@ for (const [log, isIndexing] of [['a new log', true], ['the log of an older rele
     cluster.change('till/t1', { definition: { size: 9 }, from: 1 }, { actor: 'person:eve@a' })
     cluster.create('till/t1', {}, { actor: 'person:eve@a' })
     cluster.change('till/t1', { definition: { size: 3 } }, { actor: 'token:ci@a' })
-    t.strictSame((await cluster.why('t1')).filter(line => line.startsWith('At')), [
-      'At 12:08:00, the token ci changed till/t1 (size from 2 to 3).',
-      'At 12:05:00, ann changed till/t1 (size from 1 to 2).',
-      'At 12:04:00, ann created till/t1.'
-    ])
+    t.strictSame(
+      (await cluster.why('t1')).filter(line => line.startsWith('At')),
+      [
+        'At 12:08:00, the token ci changed till/t1 (size from 2 to 3).',
+        'At 12:05:00, ann changed till/t1 (size from 1 to 2).',
+        'At 12:04:00, ann created till/t1.'
+      ]
+    )
   })
 }
 
 t.test('a change without a reason is described by its fields, without private values', async t => {
   const cluster = await LoggedCluster.found(t)
   cluster.write('kind-defined', {
-    kind: 'till', from: 0, schema: { type: 'object', properties: { size: { type: 'integer', default: 1 } } }
+    kind: 'till',
+    from: 0,
+    schema: { type: 'object', properties: { size: { type: 'integer', default: 1 } } }
   })
   cluster.create(
     'till/t1',
@@ -137,8 +145,10 @@ t.test('a long history is told in a few sentences, and always with the creation'
     /^The causes go on before entry 105/
   ])
   for (let size = 0; size < 60; size++) cluster.change('till/t1', { definition: { size } })
-  t.match((await cluster.why('t1')).filter(line => line.startsWith('At')),
-    Object.assign([/58 to 59/, /57 to 58/, /56 to 57/, /created/], { length: 4 }))
+  t.match(
+    (await cluster.why('t1')).filter(line => line.startsWith('At')),
+    Object.assign([/58 to 59/, /57 to 58/, /56 to 57/, /created/], { length: 4 })
+  )
 })
 
 t.test('a name stands for the latest object of each kind that had it', async t => {
@@ -150,10 +160,16 @@ t.test('a name stands for the latest object of each kind that had it', async t =
   const id = `R${cluster.create('till/a', { keys: ['ip-10.0.0.9'] })}`
   cluster.create('hivemind-app/a')
   const found = async (text: string): Promise<string> =>
-    (await cluster.explain(text)).map(({ object, exists }) => exists ? object : `(${object})`).join(' ')
+    (await cluster.explain(text)).map(({ object, exists }) => (exists ? object : `(${object})`)).join(' ')
   t.equal(await found('a'), 'node/a till/a hivemind-app/a (mall/a)')
-  t.same(await Promise.all(['node/a', 'app/a', 'mall/a', id, 'R6', '10.0.0.9'].map(found)),
-    ['node/a', 'hivemind-app/a', '(mall/a)', 'till/a', '(mall/a)', 'till/a'])
+  t.same(await Promise.all(['node/a', 'app/a', 'mall/a', id, 'R6', '10.0.0.9'].map(found)), [
+    'node/a',
+    'hivemind-app/a',
+    '(mall/a)',
+    'till/a',
+    '(mall/a)',
+    'till/a'
+  ])
   cluster.create('till/entrance')
   await t.rejects(found('entrnace'), { message: /entrance/ })
   await t.rejects(found('shelf/a'), { code: 'HIVE_NOT_FOUND', message: 'with that name there is node/a, till/a' })
@@ -221,17 +237,24 @@ t.test('a reason appears once, and a change of "enabled" becomes the verb', asyn
   const request = { request: 'j1', claim: claimOf('c'), voter: false, token: null, via: claimOf('a').id }
   cluster.write('join-requested', request, LEADER)
   cluster.write('join-denied', { request: 'j1', code: 'HIVE_JOIN_DENIED', message: reason }, { reason })
-  t.strictSame([...await cluster.why('t1'), ...await cluster.why('c')].filter(line => line.startsWith('At')), [
-    'At 12:06:00, ann enabled till/t1 (size set to 2).',
-    'At 12:05:00, ann disabled till/t1: ticket 42.',
-    'At 12:04:00, ann created till/t1.',
-    'At 12:08:00, ann did not let node/c join: ticket 42.'
-  ])
+  t.strictSame(
+    [...(await cluster.why('t1')), ...(await cluster.why('c'))].filter(line => line.startsWith('At')),
+    [
+      'At 12:06:00, ann enabled till/t1 (size set to 2).',
+      'At 12:05:00, ann disabled till/t1: ticket 42.',
+      'At 12:04:00, ann created till/t1.',
+      'At 12:08:00, ann did not let node/c join: ticket 42.'
+    ]
+  )
 })
 
 t.test('without a quorum, a node that does not answer is named as a cause', async t => {
   const cluster = await LoggedCluster.found(t)
-  const cases = [[true, 'suspect', 1], [true, 'alive', 0], [false, 'suspect', 0]] as const
+  const cases = [
+    [true, 'suspect', 1],
+    [true, 'alive', 0],
+    [false, 'suspect', 0]
+  ] as const
   for (const [degraded, condition, count] of cases) {
     cluster.seen = { degraded, members: [{ name: 'a', condition }] }
     t.equal((await cluster.explain('a'))[0]?.causes?.filter(({ type }) => type === 'silent').length, count)

@@ -15,19 +15,19 @@ type Subject = Pick<Resource, 'kind' | 'name' | 'definition'>
 const REMOVALS = { 'access-token': 'access-token revoke', person: 'person remove', process: 'process remove' } as const
 const PARALLEL_READS = 32
 
-function actorOf ({ kind, name, definition: { owner } }: Subject): string {
+function actorOf({ kind, name, definition: { owner } }: Subject): string {
   if (kind === 'person') return `person:${name}`
   return owner ? `person:${String(owner)}` : `token:${name}`
 }
 
-function enteredBy ({ definition }: Subject): readonly string[] {
+function enteredBy({ definition }: Subject): readonly string[] {
   const scope = readScope(definition['scope'])
   if (scope !== null) return scope.grants.includes('exec') ? scope.apps : []
   return definition['permission'] === 'admin' ? ['*'] : []
 }
 
 /** @returns empty if the log no longer has the entry */
-async function authorAt (client: Client, index: number): Promise<string> {
+async function authorAt(client: Client, index: number): Promise<string> {
   try {
     return (await client.call('log-show', { params: { index } })).item.actor ?? ''
   } catch (error) {
@@ -36,28 +36,29 @@ async function authorAt (client: Client, index: number): Promise<string> {
   }
 }
 
-function revokedActor (client: Client, subject: Subject): RevokedActor {
+function revokedActor(client: Client, subject: Subject): RevokedActor {
   const actor = actorOf(subject)
   return {
-    actor, entered: enteredBy(subject),
-    async wrote (items, indexOf) {
+    actor,
+    entered: enteredBy(subject),
+    async wrote(items, indexOf) {
       const authors: string[] = []
       while (authors.length < items.length) {
         const batch = items.slice(authors.length, authors.length + PARALLEL_READS)
-        authors.push(...await Promise.all(batch.map(async item => await authorAt(client, indexOf(item)))))
+        authors.push(...(await Promise.all(batch.map(async item => await authorAt(client, indexOf(item))))))
       }
       return items.filter((_, at) => isActor(authors[at] ?? '', actor))
     }
   }
 }
 
-async function coreLeftovers (client: Client, { actor, wrote }: RevokedActor): Promise<readonly Leftover[]> {
+async function coreLeftovers(client: Client, { actor, wrote }: RevokedActor): Promise<readonly Leftover[]> {
   const found: Leftover[] = []
   for (const [kind, command] of Object.entries(REMOVALS)) {
     const { items } = await client.call('resource-list', { query: { kind } })
     const created = await wrote(items, ({ createdIndex }) => createdIndex)
     const others = items.filter(one => one.changedIndex !== one.createdIndex && !created.includes(one))
-    for (const one of [...created, ...await wrote(others, ({ changedIndex }) => changedIndex)]) {
+    for (const one of [...created, ...(await wrote(others, ({ changedIndex }) => changedIndex))]) {
       const what = `the ${kind} ${one.name}${created.includes(one) ? '' : ', unless you undo what it has changed there'}`
       found.push({ what, command: `hivemind ${command} ${one.name}` })
     }
@@ -71,9 +72,10 @@ async function coreLeftovers (client: Client, { actor, wrote }: RevokedActor): P
 }
 
 /** A token of `setup` is named after an account and a computer, so only the admin can tell whose it is. */
-async function setupTokens (client: Client): Promise<readonly Leftover[]> {
+async function setupTokens(client: Client): Promise<readonly Leftover[]> {
   const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
-  return items.filter(({ name, definition }) => name.startsWith(SETUP_TOKEN_PREFIX) && !definition['owner'])
+  return items
+    .filter(({ name, definition }) => name.startsWith(SETUP_TOKEN_PREFIX) && !definition['owner'])
     .map(({ name }) => ({
       what: 'an admin token from hivemind setup, which belongs to no person, if that computer is theirs',
       command: `hivemind access-token revoke ${name}`
@@ -87,26 +89,27 @@ export interface LeftoverReport {
 }
 
 /** Call this after the revocation, so that nothing delays it, and the token can add nothing to the list. */
-export async function findLeftovers (client: Client, subject: Subject): Promise<LeftoverReport> {
+export async function findLeftovers(client: Client, subject: Subject): Promise<LeftoverReport> {
   const revoked = revokedActor(client, subject)
   const { actor } = revoked
   const search = `all its changes: hivemind log search --actor ${actor}`
   const finders = [
-    ...subject.kind === 'person' ? [setupTokens] : [], coreLeftovers,
-    ...await ROLE_CLIENTS.extensionsOf('access-token revoke')
+    ...(subject.kind === 'person' ? [setupTokens] : []),
+    coreLeftovers,
+    ...(await ROLE_CLIENTS.extensionsOf('access-token revoke'))
   ]
   const leftovers: Leftover[] = []
   try {
-    for (const find of finders) leftovers.push(...await find(client, revoked))
+    for (const find of finders) leftovers.push(...(await find(client, revoked)))
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     return { leftovers: null, notes: [`what ${actor} has left in use cannot be listed: ${error.message}`, search] }
   }
   const heading = `${actor} has left this in use. If you do not trust it, as after a leak, run these in their order:`
   const lines = leftovers.flatMap(({ what, command }) => [`  # ${what}`, `  ${command}`])
-  return { leftovers, notes: [...lines.length === 0 ? [] : [heading], ...lines, search] }
+  return { leftovers, notes: [...(lines.length === 0 ? [] : [heading]), ...lines, search] }
 }
 
-export function printLeftovers ({ progress, output }: Context, { notes }: LeftoverReport): void {
+export function printLeftovers({ progress, output }: Context, { notes }: LeftoverReport): void {
   if (output.form === 'table') for (const note of notes) progress.print(note)
 }

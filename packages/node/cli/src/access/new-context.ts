@@ -5,7 +5,14 @@ import { join } from 'node:path'
 import { SETUP_TOKEN_PREFIX } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import {
-  changeContexts, defaultDataDir, dial, type Environment, forgetVoters, proxyOption, readContexts, type SavedContext
+  changeContexts,
+  defaultDataDir,
+  dial,
+  type Environment,
+  forgetVoters,
+  proxyOption,
+  readContexts,
+  type SavedContext
 } from '@hivemind/command'
 
 /**
@@ -13,7 +20,7 @@ import {
  *
  * @returns whether it is the default
  */
-export function saveContext (env: Environment, name: string, saved: SavedContext): boolean {
+export function saveContext(env: Environment, name: string, saved: SavedContext): boolean {
   const current = readContexts(env).current ?? (existsSync(join(defaultDataDir(env), 'agent.json')) ? null : name)
   forgetVoters(env, name)
   changeContexts(env, ({ contexts }) => ({ current, contexts: { ...contexts, [name]: saved } }))
@@ -27,18 +34,31 @@ export const contextUseText = (name: string, isUsed: boolean): string =>
 const PART_MAX = 20
 
 /** The name of the token that `setup` makes. It tells an admin and the log whose token it is. */
-export function setupTokenName (id: string, env: Environment, computer = hostname()): string {
-  const parts = [env['SUDO_USER'] || env['USER'] || accountName(), computer.split('.')[0] ?? '']
-    .flatMap(text => text.toLowerCase().slice(0, PART_MAX).match(/[a-z0-9]+/g) ?? [])
+export function setupTokenName(id: string, env: Environment, computer = hostname()): string {
+  const parts = [env['SUDO_USER'] || env['USER'] || accountName(), computer.split('.')[0] ?? ''].flatMap(
+    text =>
+      text
+        .toLowerCase()
+        .slice(0, PART_MAX)
+        .match(/[a-z0-9]+/g) ?? []
+  )
   return SETUP_TOKEN_PREFIX + [...parts, id].join('-')
 }
 
 /** An account in a container may have no name. */
-function accountName (): string {
-  try { return userInfo().username } catch { return '' }
+function accountName(): string {
+  try {
+    return userInfo().username
+  } catch {
+    return ''
+  }
 }
 
-interface LinkedAgent { readonly host: string, readonly port: number, readonly pin: string }
+interface LinkedAgent {
+  readonly host: string
+  readonly port: number
+  readonly pin: string
+}
 
 const isUnreachable = (error: unknown): error is HivemindError =>
   error instanceof HivemindError && (error.code === 'HIVE_AGENT_UNREACHABLE' || error.code === 'HIVE_TIMEOUT')
@@ -47,8 +67,10 @@ const isUnreachable = (error: unknown): error is HivemindError =>
  * Find the way to the agent of a link: through the proxy of the environment, or else directly, because a proxy for the
  * internet often refuses a private address or our port. This does not use up the link.
  */
-export async function reachAgent (
-  { host, port, pin }: LinkedAgent, env: Environment, timeoutMs: number
+export async function reachAgent(
+  { host, port, pin }: LinkedAgent,
+  env: Environment,
+  timeoutMs: number
 ): Promise<SavedContext> {
   const { pinnedCertificate, urlOf } = await import('@hivemind/api')
   const addr = urlOf({ host, port })
@@ -63,7 +85,9 @@ export async function reachAgent (
   let proxyError: Error | undefined
   try {
     if (!env['HIVEMIND_PROXY'] && 'proxy' in proxyOption(addr, proxied, env)) return await attempt(proxied)
-  } catch (error) { proxyError = error as Error }
+  } catch (error) {
+    proxyError = error as Error
+  }
   return await attempt({ addr }).catch((error: unknown) => {
     if (!isUnreachable(error)) throw error
     const message = proxyError === undefined ? error.message : `${error.message}; ${proxyError.message}`

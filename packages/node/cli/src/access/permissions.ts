@@ -4,7 +4,13 @@
  */
 import type { Client, RoutePermission } from '@hivemind/api'
 import {
-  formatExactSize, isAppPattern, isHostPattern, parseSize, SCOPE_GRANTS, SCOPE_PATTERNS_MAX, type TokenScope
+  formatExactSize,
+  isAppPattern,
+  isHostPattern,
+  parseSize,
+  SCOPE_GRANTS,
+  SCOPE_PATTERNS_MAX,
+  type TokenScope
 } from '@hivemind/base'
 import { chosen, type OptionTable, usageError, type Values } from '@hivemind/command'
 import { reasonOf } from '@hivemind/command/output'
@@ -12,7 +18,10 @@ import { reasonOf } from '@hivemind/command/output'
 const CHOICES = ['viewer', 'operator', 'admin'] as const satisfies readonly RoutePermission[]
 
 export const permissionOption = {
-  kind: 'text', value: 'PERMISSION', choices: CHOICES, default: 'viewer',
+  kind: 'text',
+  value: 'PERMISSION',
+  choices: CHOICES,
+  default: 'viewer',
   about: 'viewer reads; operator also runs tasks, processes, drains and users; admin does everything.'
 } as const
 
@@ -20,7 +29,8 @@ export const permissionIn = (text: string): (typeof CHOICES)[number] => chosen('
 
 /** Only a token can be a deployer. */
 export const tokenPermissionOption = {
-  ...permissionOption, choices: [...CHOICES, 'deployer'],
+  ...permissionOption,
+  choices: [...CHOICES, 'deployer'],
   about: `${permissionOption.about} deployer sees and changes only the applications of --apps.`
 } as const
 
@@ -29,7 +39,7 @@ export const tokenPermissionOption = {
  *
  * @returns their names
  */
-export async function revokeTokensOf (client: Client, person: string, reason: string | undefined): Promise<string[]> {
+export async function revokeTokensOf(client: Client, person: string, reason: string | undefined): Promise<string[]> {
   const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
   const tokens = items.filter(({ definition }) => definition['owner'] === person)
   const own = tokens.length < 2 ? undefined : (await client.call('access-show')).item.token?.name
@@ -44,20 +54,28 @@ const QUOTA = { memory: '8GiB', disk: '64GiB' } as const
 export const scopeOptions = {
   apps: { kind: 'text', value: 'NAMES', repeats: ',', about: 'For a deployer: its applications, such as shop-pr-*.' },
   hosts: {
-    kind: 'text', value: 'HOSTS', repeats: ',',
+    kind: 'text',
+    value: 'HOSTS',
+    repeats: ',',
     about: 'For a deployer: the hosts of its routes, such as *.pr.example.com. The default is none.'
   },
   grant: {
-    kind: 'text', value: 'GRANTS', repeats: ',',
+    kind: 'text',
+    value: 'GRANTS',
+    repeats: ',',
     about: `For a deployer: what else it may use: ${SCOPE_GRANTS.join(', ')}.`
   },
-  memory: { kind: 'text', value: 'SIZE', about: `For a deployer: memory of all its applications; by default ${QUOTA.memory}.` },
+  memory: {
+    kind: 'text',
+    value: 'SIZE',
+    about: `For a deployer: memory of all its applications; by default ${QUOTA.memory}.`
+  },
   disk: { kind: 'text', value: 'SIZE', about: `For a deployer: their disks and volumes; by default ${QUOTA.disk}.` }
 } as const satisfies OptionTable
 
 const itemsIn = (text: string | undefined): string[] => [...new Set(text?.split(',').map(one => one.trim()))]
 
-function patternsIn (option: string, text: string | undefined, isValid: typeof isAppPattern, like: string): string[] {
+function patternsIn(option: string, text: string | undefined, isValid: typeof isAppPattern, like: string): string[] {
   const patterns = itemsIn(text)
   const wrong = patterns.find(one => !isValid(one))
   if (wrong !== undefined)
@@ -66,29 +84,34 @@ function patternsIn (option: string, text: string | undefined, isValid: typeof i
   return patterns
 }
 
-function mibIn (option: string, text: string): number {
+function mibIn(option: string, text: string): number {
   const mib = Math.floor(parseSize(text) / MIB)
   if (mib === 0) throw usageError(`${option} is "${text}", expected a size with its unit, such as 4GiB`)
   return mib
 }
 
 /** @returns undefined for the other permissions @throws {HivemindError} HIVE_CLI_USAGE */
-export function scopeIn (permission: string, options: Values<typeof scopeOptions>): TokenScope | undefined {
+export function scopeIn(permission: string, options: Values<typeof scopeOptions>): TokenScope | undefined {
   if (permission !== 'deployer') {
     const stray = (Object.keys(scopeOptions) as Array<keyof typeof options>).find(name => options[name] !== undefined)
     if (stray !== undefined) throw usageError(`--${stray} needs --permission deployer: no other token can be limited`)
     return undefined
   }
-  if (options.apps === undefined) throw usageError('a deployer needs --apps, such as --apps \'shop-pr-*\'')
+  if (options.apps === undefined) throw usageError("a deployer needs --apps, such as --apps 'shop-pr-*'")
   return {
     apps: patternsIn('--apps', options.apps, isAppPattern, 'shop-pr-*'),
     hosts: patternsIn('--hosts', options.hosts, isHostPattern, '*.pr.example.com'),
     grants: itemsIn(options.grant).map(grant => chosen('--grant', grant, SCOPE_GRANTS)),
-    memoryMiB: mibIn('--memory', options.memory ?? QUOTA.memory), diskMiB: mibIn('--disk', options.disk ?? QUOTA.disk)
+    memoryMiB: mibIn('--memory', options.memory ?? QUOTA.memory),
+    diskMiB: mibIn('--disk', options.disk ?? QUOTA.disk)
   }
 }
 
-export const scopeText = ({ apps, hosts, grants, memoryMiB, diskMiB }: TokenScope): string => [
-  `apps ${apps.join()}`, `hosts ${hosts.join() || 'none'}`, `grants ${grants.join() || 'none'}`,
-  `memory ${formatExactSize(memoryMiB * MIB)}`, `disk ${formatExactSize(diskMiB * MIB)}`
-].join('; ')
+export const scopeText = ({ apps, hosts, grants, memoryMiB, diskMiB }: TokenScope): string =>
+  [
+    `apps ${apps.join()}`,
+    `hosts ${hosts.join() || 'none'}`,
+    `grants ${grants.join() || 'none'}`,
+    `memory ${formatExactSize(memoryMiB * MIB)}`,
+    `disk ${formatExactSize(diskMiB * MIB)}`
+  ].join('; ')

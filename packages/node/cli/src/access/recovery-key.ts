@@ -10,15 +10,19 @@ const KEY_NOTES = {
 } as const
 
 /** The output of `init` may have gone unread, and a rotation needs no old key. */
-export function recallRecoveryKey ({ progress }: Context): void {
-  progress.hint('To restore secrets from a backup, you need the recovery key that was shown when the cluster was ' +
-    'created. If you do not have it, make a new one: hivemind secret rotate')
+export function recallRecoveryKey({ progress }: Context): void {
+  progress.hint(
+    'To restore secrets from a backup, you need the recovery key that was shown when the cluster was ' +
+      'created. If you do not have it, make a new one: hivemind secret rotate'
+  )
 }
 
 /** A recovery key is shown apart from the result, so that nobody overlooks it. */
-export function showRecoveryKey (context: Context, recoveryKey: string | null, which: keyof typeof KEY_NOTES): void {
+export function showRecoveryKey(context: Context, recoveryKey: string | null, which: keyof typeof KEY_NOTES): void {
   if (recoveryKey === null || context.output.form !== 'table') return
   context.output.write(`\nrecovery key  ${recoveryKey}\n`)
-  context.progress.hint('Keep the recovery key outside of the cluster, such as in a password manager. Without it, ' +
-    `the secrets in a backup cannot be restored. ${KEY_NOTES[which]}`)
+  context.progress.hint(
+    'Keep the recovery key outside of the cluster, such as in a password manager. Without it, ' +
+      `the secrets in a backup cannot be restored. ${KEY_NOTES[which]}`
+  )
 }

@@ -14,20 +14,26 @@ interface SignedIn {
  * @param login - `hml_...`
  * @throws {HivemindError} HIVE_API_UNAUTHENTICATED when it was used or has expired
  */
-export async function signIn (client: Client, login: string): Promise<SignedIn> {
+export async function signIn(client: Client, login: string): Promise<SignedIn> {
   const read = readLogin(login)
   if (read === null) throw usageError('the login is incomplete', 'Copy the whole link again, in quotes.')
   const { text: token, hash } = newAccessToken(read.name)
-  const { item: { name, person, permission, expiresAt } } = await client.call('login', { body: { login, hash } })
+  const {
+    item: { name, person, permission, expiresAt }
+  } = await client.call('login', { body: { login, hash } })
   return { token, name, person, permission, expiresAt }
 }
 
 /** Sign in at the OpenID provider of the cluster: the person opens its page on any machine. */
-export async function signOn (
-  { client: connect, progress, io }: Pick<Context, 'client' | 'progress' | 'io'>
-): Promise<string> {
+export async function signOn({
+  client: connect,
+  progress,
+  io
+}: Pick<Context, 'client' | 'progress' | 'io'>): Promise<string> {
   const client = await connect()
-  const { item: { id, name, url, code } } = await client.call('sign-on-begin', { body: {} })
+  const {
+    item: { id, name, url, code }
+  } = await client.call('sign-on-begin', { body: {} })
   const { text: token, hash } = newAccessToken(name)
   progress.hint(`open ${url} and confirm the code ${code}`)
   for (;;) {

@@ -12,21 +12,30 @@ const LOOPBACK = /^(127\.|\[::1\]:|localhost:)/
 /** Options for the addresses of a new agent. */
 export const addressOptions = {
   listen: {
-    kind: 'text', value: 'ADDR', repeats: ',',
-    about: 'Listen addresses, as host[:port][,host[:port]]. The default is port 7400 at the address of the default route; ' +
+    kind: 'text',
+    value: 'ADDR',
+    repeats: ',',
+    about:
+      'Listen addresses, as host[:port][,host[:port]]. The default is port 7400 at the address of the default route; ' +
       'the agent follows when that changes. 0.0.0.0:7400 listens on all IPv4 interfaces, [::]:7400 on all.'
   },
   advertise: {
-    kind: 'text', value: 'ADDR',
-    about: 'Address at which other nodes reach this one, as host[:port], such as that of a forwarded port. ' +
+    kind: 'text',
+    value: 'ADDR',
+    about:
+      'Address at which other nodes reach this one, as host[:port], such as that of a forwarded port. ' +
       'A host name is allowed.'
   }
 } as const
 
 /** The settings by these options. */
-export function addressSettings (
-  { listen, advertise }: { readonly listen: string | undefined, readonly advertise: string | undefined }
-): Pick<AgentSettings, 'listen' | 'advertise'> {
+export function addressSettings({
+  listen,
+  advertise
+}: {
+  readonly listen: string | undefined
+  readonly advertise: string | undefined
+}): Pick<AgentSettings, 'listen' | 'advertise'> {
   const checked = listen === undefined ? undefined : checkedAddresses(listen, '--listen')
   return {
     ...(checked === undefined ? {} : { listen: checked }),
@@ -40,7 +49,7 @@ export function addressSettings (
  * @returns each as `host:port`
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export function checkedAddresses (text: string, option: string, defaultPort = DEFAULT_PORT): string[] {
+export function checkedAddresses(text: string, option: string, defaultPort = DEFAULT_PORT): string[] {
   const parts = text.split(',').filter(part => part.trim() !== '')
   if (parts.length === 0 || parts.length > LIMITS.addressesMax)
     throw usageError(`${option} must have 1 to ${LIMITS.addressesMax} addresses; found ${parts.length}`)
@@ -51,13 +60,15 @@ export function checkedAddresses (text: string, option: string, defaultPort = DE
 }
 
 /** Parse `--advertise`: a host without a port gets that of the first listen address. */
-function advertisedAddresses (text: string, listen: readonly string[] | undefined): string[] {
+function advertisedAddresses(text: string, listen: readonly string[] | undefined): string[] {
   const port = listen?.[0] === undefined ? DEFAULT_PORT : parseHostPort(listen[0]).port
   const found = checkedAddresses(text, '--advertise', port)
   const wildcard = found.find(address => /^(0\.0\.0\.0|\[::\]):/.test(address))
   if (wildcard === undefined) return found
-  throw usageError(`--advertise must be an address that other nodes can reach; found "${wildcard}"`,
-    'Use --listen for the address to listen on.')
+  throw usageError(
+    `--advertise must be an address that other nodes can reach; found "${wildcard}"`,
+    'Use --listen for the address to listen on.'
+  )
 }
 
 /**
@@ -66,8 +77,9 @@ function advertisedAddresses (text: string, listen: readonly string[] | undefine
  *
  * @throws {HivemindError} HIVE_CLI_USAGE when a peer is on another machine
  */
-export async function assertReachable (
-  { listen = [], advertise = listen }: Pick<AgentSettings, 'listen' | 'advertise'>, peers: readonly string[]
+export async function assertReachable(
+  { listen = [], advertise = listen }: Pick<AgentSettings, 'listen' | 'advertise'>,
+  peers: readonly string[]
 ): Promise<void> {
   if (advertise.length === 0 || !advertise.every(address => LOOPBACK.test(address))) return
   const own = new Set(Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)))
@@ -75,8 +87,10 @@ export async function assertReachable (
     const { host } = parseHostPort(peer)
     const found = await lookup(host).catch(() => null) // The join itself reports an unknown name.
     if (found === null || LOOPBACK.test(withPort(found.address, 0)) || own.has(found.address)) continue
-    throw usageError(`${peer} is on another machine, from where nodes cannot reach ${advertise.join(', ')}`,
-      'Choose an address of this machine with --listen, or leave it out. For a forwarded port, add --advertise.')
+    throw usageError(
+      `${peer} is on another machine, from where nodes cannot reach ${advertise.join(', ')}`,
+      'Choose an address of this machine with --listen, or leave it out. For a forwarded port, add --advertise.'
+    )
   }
 }
 
@@ -88,11 +102,12 @@ export const defaultAddress = (): string => withPort(hostAddress() ?? '127.0.0.1
  *
  * @param own - the address of this machine, which is one of IPv6 only if it has no other
  */
-export function explainIpv6 (error: ErrorDetails, peers: readonly string[], own = defaultAddress()): ErrorDetails {
+export function explainIpv6(error: ErrorDetails, peers: readonly string[], own = defaultAddress()): ErrorDetails {
   const isIpv6 = (address: string): boolean => address.startsWith('[')
   const isUnanswered = error.code === 'HIVE_JOIN_UNREACHABLE' || error.code === 'HIVE_LOOK_CONNECT'
   if (!isUnanswered || !(isIpv6(own) || peers.every(isIpv6))) return error
-  const hint = `${isIpv6(own) ? 'This machine has only IPv6, and an' : 'An'} agent listens only on IPv4 by default. ` +
+  const hint =
+    `${isIpv6(own) ? 'This machine has only IPv6, and an' : 'An'} agent listens only on IPv4 by default. ` +
     `Stop the agent of each voter in turn, and run there: hivemind agent start --listen '[::]:${DEFAULT_PORT}' ` +
     "--advertise 'IPV4,[IPV6]'. Then join through an IPv6 address."
   return { ...error, hint }
@@ -103,15 +118,19 @@ export function explainIpv6 (error: ErrorDetails, peers: readonly string[], own 
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export async function checkFree (listen: readonly string[]): Promise<void> {
+export async function checkFree(listen: readonly string[]): Promise<void> {
   for (const address of listen) {
     const { host, port } = parseHostPort(address)
     const server = createServer()
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     server.once('listening', () => server.close(() => resolve()))
     server.once('error', (cause: NodeJS.ErrnoException) => {
-      reject(usageError(`cannot listen on ${address}: ${cause.code ?? cause.message}`,
-        'Choose another address with --listen.'))
+      reject(
+        usageError(
+          `cannot listen on ${address}: ${cause.code ?? cause.message}`,
+          'Choose another address with --listen.'
+        )
+      )
     })
     server.listen({ host, port })
     await promise

@@ -17,8 +17,10 @@ const POLL_MS = 30
  *
  * @throws {HivemindError} HIVE_CLI_TAKEN, HIVE_CLI_USAGE; nothing was changed
  */
-export async function startNewAgent (
-  dataDir: string, settings: AgentSettings, token: string | null
+export async function startNewAgent(
+  dataDir: string,
+  settings: AgentSettings,
+  token: string | null
 ): Promise<StartedAgent> {
   assertUnused(dataDir) // First, because an agent that runs here uses the port.
   await checkFree(settings.listen ?? [defaultAddress()])
@@ -30,7 +32,7 @@ export async function startNewAgent (
  *
  * @throws {HivemindError} the agent's last error when it exits; HIVE_CLI_WAIT_OVER; HIVE_CLI_INTERRUPTED
  */
-export async function waitUntilAnswering (
+export async function waitUntilAnswering(
   context: Context,
   dataDir: string,
   started: StartedAgent,
@@ -53,16 +55,19 @@ export async function waitUntilAnswering (
 }
 
 /** The settings keep the first name of a node, so only its agent knows of a rename. @returns null without an answer */
-export async function presentName (dataDir: string): Promise<string | null> {
+export async function presentName(dataDir: string): Promise<string | null> {
   const client = await dial(socketAddr(dataDir), 2_000).catch(() => null)
   if (client === null) return null
-  const name = await client.status().then(status => status.name, () => null)
+  const name = await client.status().then(
+    status => status.name,
+    () => null
+  )
   client.close()
   return name
 }
 
 /** Wait until the agent leads its new cluster. */
-export async function waitUntilLeading (
+export async function waitUntilLeading(
   context: Context,
   dataDir: string,
   started: StartedAgent,
@@ -108,7 +113,7 @@ async function pollWhileAlive<Found>(
 }
 
 /** Delete the settings of an agent that failed to start, so that the user can try again; then rethrow the error. */
-export function cleanUpAndThrow (dataDir: string, started: StartedAgent, error: unknown): never {
+export function cleanUpAndThrow(dataDir: string, started: StartedAgent, error: unknown): never {
   if (started.ended() !== null) removeSettings(dataDir)
   throw error
 }
@@ -122,29 +127,31 @@ export const defaultName = (): string =>
     .slice(0, LIMITS.nameBytesMax) || 'node'
 
 /** The name of a node, a DNS label. @throws {HivemindError} HIVE_CLI_USAGE */
-export const checkedName = (name: string): string =>
-  parsedBy('the name of a node', () => parseName('label', name))
+export const checkedName = (name: string): string => parsedBy('the name of a node', () => parseName('label', name))
 
 /** Options that `init` and `join` share. */
 export const newAgentOptions = {
   name: {
-    kind: 'text', value: 'NAME',
+    kind: 'text',
+    value: 'NAME',
     about: 'Name of this node, a DNS label. The default is its host name.'
   },
   ...addressOptions,
   'log-level': {
-    kind: 'text', value: 'LEVEL',
+    kind: 'text',
+    value: 'LEVEL',
     choices: ['trace', 'debug', 'info', 'warn', 'error'],
     about: 'Log level of agent.log: trace, debug, info, warn or error.'
   },
   'retain-entries': {
-    kind: 'count', value: 'N',
+    kind: 'count',
+    value: 'N',
     about: 'Number of log entries to keep on disk before the latest snapshot. The agent chooses by default.'
   }
 } as const
 
 /** The contents of agent.json by these options. */
-export function settingsFrom (
+export function settingsFrom(
   options: {
     name: string | undefined
     listen: string | undefined

@@ -9,7 +9,7 @@ export const needsLinux = ({ name, isLocal }: AnyCommand): boolean =>
   isLocal === true || name.startsWith('lab ') || name === 'role dev'
 
 /** @throws {HivemindError} HIVE_CLI_SYSTEM */
-export function requireLinux (command: string): void {
+export function requireLinux(command: string): void {
   if (isLinux()) return
   const system = process.platform === 'darwin' ? 'macOS' : process.platform
   const message = `"${command}" needs Linux, because it works with an agent on this machine; this is ${system}`

@@ -12,8 +12,11 @@ import { lastEnd, startAdvice } from './last-end.ts'
 const FREE_DISK_MIN = 512 * 1024 * 1024
 
 /** Check the data directory and the agent process. If the agent is down or waits, the first check says why. */
-export async function localChecks (dataDir: string): Promise<Check[]> {
-  const fault = await expectWritable(dataDir, 'boots').then(() => null, (error: NodeJS.ErrnoException) => error)
+export async function localChecks(dataDir: string): Promise<Check[]> {
+  const fault = await expectWritable(dataDir, 'boots').then(
+    () => null,
+    (error: NodeJS.ErrnoException) => error
+  )
   const unusable = fault === null ? [] : [unusableRow(dataDir, fault)]
   if (!existsSync(dataDir)) return unusable.map(row => check('local', row))
   const pid = runningPid(dataDir)
@@ -22,31 +25,47 @@ export async function localChecks (dataDir: string): Promise<Check[]> {
   const [settings, identity, disk] = [settingsCheck(dataDir), identityCheck(dataDir), diskCheck(dataDir)]
   const running = processRow(dataDir, pid)
   const rows = [
-    ...fault === null ? [directoryRow(dataDir)] : unusable, ...settings, ...identity, disk.row, running,
-    ...socketCheck(dataDir), ...ended
+    ...(fault === null ? [directoryRow(dataDir)] : unusable),
+    ...settings,
+    ...identity,
+    disk.row,
+    running,
+    ...socketCheck(dataDir),
+    ...ended
   ]
   // What keeps the agent from starting now comes before what has ended it.
-  const causes = [...unusable, ...disk.isFull ? [disk.row] : [], ...settings, ...identity, ...ended, running]
+  const causes = [...unusable, ...(disk.isFull ? [disk.row] : []), ...settings, ...identity, ...ended, running]
   const cause = pid === null || end !== null ? causes.filter(([, verdict]) => verdict === 'failing') : []
   return [...new Set([...cause, ...rows])].map(row => check('local', row))
 }
 
-function unusableRow (dataDir: string, { code, message }: NodeJS.ErrnoException): CheckRow {
+function unusableRow(dataDir: string, { code, message }: NodeJS.ErrnoException): CheckRow {
   const row = (found: string, remedy: string): CheckRow => ['directory', 'failing', found, remedy]
-  const repair = 'Look for disk errors in dmesg. Repair the file system, or replace the node. When it is mounted for ' +
+  const repair =
+    'Look for disk errors in dmesg. Repair the file system, or replace the node. When it is mounted for ' +
     `writing again: ${startAdvice(dataDir)}`
   switch (code) {
-    case 'ENOENT': return row(`${dataDir} does not exist`,
-      'Mount its disk, use the correct --data-dir, or create a cluster with: hivemind init.')
-    case 'EACCES': case 'EPERM': return row(`the current user cannot read and write ${dataDir}`,
-      'Run doctor as the user of the agent, or correct the owner of the directory.')
-    case 'EROFS': return row(`the file system of ${dataDir} is read-only (EROFS)`, repair)
-    case 'EIO': return row(`the disk of ${dataDir} fails (EIO)`, repair)
-    default: return row(`${dataDir} cannot be used: ${message}`, 'Correct that, or use another --data-dir.')
+    case 'ENOENT':
+      return row(
+        `${dataDir} does not exist`,
+        'Mount its disk, use the correct --data-dir, or create a cluster with: hivemind init.'
+      )
+    case 'EACCES':
+    case 'EPERM':
+      return row(
+        `the current user cannot read and write ${dataDir}`,
+        'Run doctor as the user of the agent, or correct the owner of the directory.'
+      )
+    case 'EROFS':
+      return row(`the file system of ${dataDir} is read-only (EROFS)`, repair)
+    case 'EIO':
+      return row(`the disk of ${dataDir} fails (EIO)`, repair)
+    default:
+      return row(`${dataDir} cannot be used: ${message}`, 'Correct that, or use another --data-dir.')
   }
 }
 
-function directoryRow (dataDir: string): CheckRow {
+function directoryRow(dataDir: string): CheckRow {
   const mode = statSync(dataDir).mode & 0o777
   return [
     'directory',
@@ -56,7 +75,7 @@ function directoryRow (dataDir: string): CheckRow {
   ]
 }
 
-function settingsCheck (dataDir: string): CheckRow[] {
+function settingsCheck(dataDir: string): CheckRow[] {
   try {
     const { name, listen = ['port 7400 of the default address'], advertise } = readSettings(dataDir)
     const advertised = advertise === undefined ? '' : `, advertises ${advertise.join(', ')}`
@@ -67,7 +86,7 @@ function settingsCheck (dataDir: string): CheckRow[] {
   }
 }
 
-function identityCheck (dataDir: string): CheckRow[] {
+function identityCheck(dataDir: string): CheckRow[] {
   const path = join(dataDir, 'identity.key')
   if (!existsSync(path))
     return [
@@ -84,7 +103,7 @@ function identityCheck (dataDir: string): CheckRow[] {
   ]
 }
 
-function diskCheck (dataDir: string): { readonly row: CheckRow, readonly isFull: boolean } {
+function diskCheck(dataDir: string): { readonly row: CheckRow; readonly isFull: boolean } {
   const { bavail, blocks, bsize, files, ffree } = statfsSync(dataDir)
   // A file system without a fixed number of inodes reports none.
   if (files > 0 && ffree === 0) return { row: fullRow('the disk has no inodes left'), isFull: true }
@@ -92,17 +111,24 @@ function diskCheck (dataDir: string): { readonly row: CheckRow, readonly isFull:
 }
 
 /** An agent that waits for space cannot write that down, so the command looks at the disk itself. */
-export function diskShortage (dataDir: string): string | null {
+export function diskShortage(dataDir: string): string | null {
   if (!existsSync(dataDir)) return null
-  const { row: [, verdict, found], isFull } = diskCheck(dataDir)
+  const {
+    row: [, verdict, found],
+    isFull
+  } = diskCheck(dataDir)
   if (isFull) return `the disk of ${dataDir} is full`
   return verdict === 'failing' ? `the disk of ${dataDir} is nearly full (${found})` : null
 }
 
-const fullRow = (shortage: string): CheckRow =>
-  ['disk', 'failing', shortage, sharedProblem('disk-full', 'node', { node: 'this node', shortage }).steps]
+const fullRow = (shortage: string): CheckRow => [
+  'disk',
+  'failing',
+  shortage,
+  sharedProblem('disk-full', 'node', { node: 'this node', shortage }).steps
+]
 
-export function diskRow (freeBytes: number, totalBytes: number): CheckRow {
+export function diskRow(freeBytes: number, totalBytes: number): CheckRow {
   const [node, found] = ['this node', `${formatSize(freeBytes)} free`]
   if (freeBytes < SPACE_MIN_BYTES) return fullRow(`${found}: the disk is full`)
   const { steps } = sharedProblem('running-out', 'node', { node, low: [{ kind: 'space', name: 'space' }] })
@@ -110,11 +136,12 @@ export function diskRow (freeBytes: number, totalBytes: number): CheckRow {
   return ['disk', freeBytes < reserveOf('space', totalBytes) ? 'warning' : 'ok', found, steps]
 }
 
-const processRow = (dataDir: string, pid: number | null): CheckRow => pid === null
-  ? ['process', 'failing', 'the agent is not running', `Start it with: ${startAdvice(dataDir)}`]
-  : ['process', 'ok', `pid ${pid}`]
+const processRow = (dataDir: string, pid: number | null): CheckRow =>
+  pid === null
+    ? ['process', 'failing', 'the agent is not running', `Start it with: ${startAdvice(dataDir)}`]
+    : ['process', 'ok', `pid ${pid}`]
 
-function socketCheck (dataDir: string): CheckRow[] {
+function socketCheck(dataDir: string): CheckRow[] {
   const path = join(dataDir, 'agent.sock')
   if (!existsSync(path)) return []
   const mode = statSync(path).mode & 0o777

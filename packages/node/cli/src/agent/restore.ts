@@ -11,17 +11,18 @@ import { startAgent, watchProcess } from './start.ts'
 export interface Restored {
   readonly id: string
   readonly dataDir: string
-  readonly cluster: { readonly id: string, readonly name: string }
+  readonly cluster: { readonly id: string; readonly name: string }
   readonly index: number
   readonly chain: string
   readonly stateHash: string
   readonly entries: number
   readonly lost: number
   /** Roles and jobs that start with the agent or, if `paused`, would have; and roles whose nodes are all gone. */
-  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode', readonly string[]>> &
-    { readonly namingNodes: ReadonlyArray<{ readonly role: string, readonly namesAll: boolean }> }
+  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode', readonly string[]>> & {
+    readonly namingNodes: ReadonlyArray<{ readonly role: string; readonly namesAll: boolean }>
+  }
   readonly paused: boolean
-  readonly secrets: { readonly readable: number, readonly unreadable: readonly string[], readonly keys: number }
+  readonly secrets: { readonly readable: number; readonly unreadable: readonly string[]; readonly keys: number }
   readonly written: ForcedEntry
   /** Of the agent, if it runs already. */
   readonly pid?: number
@@ -35,7 +36,8 @@ export const restoreOptions = {
     about: 'Keep all roles and scheduled jobs off until you start them. Use it while the old cluster may be running.'
   },
   'recovery-key-file': {
-    kind: 'text', value: 'FILE',
+    kind: 'text',
+    value: 'FILE',
     about: 'File with the recovery key; - for stdin. Without it, secrets are unreadable until hivemind secret unlock.'
   },
   'dry-run': dryRunOption,
@@ -58,7 +60,7 @@ export interface RestoreGiven {
 const START_MS = 300_000
 
 /** Create a data directory from a backup or an exported state. */
-export async function restore (
+export async function restore(
   context: Pick<Context, 'progress' | 'io'>,
   type: 'backup-restore' | 'state-import',
   file: string,
@@ -68,15 +70,25 @@ export async function restore (
   const keyFile = given['recovery-key-file']
   const recoveryKey = given.recoveryKey ?? (keyFile === undefined ? undefined : await readRecoveryKey(context, keyFile))
   return await runOffline<Restored>(context, {
-    type, file, dataDir, name: checkedName(given.name ?? defaultName()),
-    ...addressSettings(given), ...recoveryKey !== undefined && { recoveryKey },
-    paused: given.paused, dryRun: given['dry-run'], reason: given.reason ?? '', actor: localActor()
+    type,
+    file,
+    dataDir,
+    name: checkedName(given.name ?? defaultName()),
+    ...addressSettings(given),
+    ...(recoveryKey !== undefined && { recoveryKey }),
+    paused: given.paused,
+    dryRun: given['dry-run'],
+    reason: given.reason ?? '',
+    actor: localActor()
   })
 }
 
 /** Restore into this node's data directory. An agent that waits there, as the package's service does, takes over. */
-export async function restoreHere (
-  context: Context, type: Parameters<typeof restore>[1], file: string, given: RestoreGiven & { readonly starts?: true }
+export async function restoreHere(
+  context: Context,
+  type: Parameters<typeof restore>[1],
+  file: string,
+  given: RestoreGiven & { readonly starts?: true }
 ): Promise<Restored> {
   const { dataDir } = context.location
   const waiting = waitingPid(dataDir)
@@ -89,7 +101,7 @@ export async function restoreHere (
   return { ...restored, pid: started.pid }
 }
 
-export function showRestored (context: Context, kind: string, restored: Restored, dryRun: boolean): void {
+export function showRestored(context: Context, kind: string, restored: Restored, dryRun: boolean): void {
   const { cluster, index, entries, lost, work, paused, secrets, written, dataDir, id } = restored
   context.output.show({
     kind,
@@ -116,17 +128,23 @@ export function showRestored (context: Context, kind: string, restored: Restored
   if (restored.pid === undefined) context.progress.hint(`next: hivemind agent start --data-dir ${shellWord(dataDir)}`)
   explainRevoked(context, written.revoked, dataDir)
   if (secrets.unreadable.length > 0)
-    context.progress.hint('then make the secrets readable: hivemind secret unlock. Without the recovery key, set them again.')
+    context.progress.hint(
+      'then make the secrets readable: hivemind secret unlock. Without the recovery key, set them again.'
+    )
   if (work.rolesWithoutNode.length > 0)
-    context.progress.hint('then give each role that runs nowhere a node; it keeps its settings: hivemind node add NODE --role ROLE')
+    context.progress.hint(
+      'then give each role that runs nowhere a node; it keeps its settings: hivemind node add NODE --role ROLE'
+    )
   if (work.roles.length + work.jobs.length === 0) return
-  context.progress.hint(paused
-    ? 'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
-    : 'These roles and jobs start with the agent. If the old cluster may still run them, stop the agent, run hivemind agent reset and ' +
-      'restore with --paused.')
+  context.progress.hint(
+    paused
+      ? 'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
+      : 'These roles and jobs start with the agent. If the old cluster may still run them, stop the agent, run hivemind agent reset and ' +
+          'restore with --paused.'
+  )
 }
 
-function secretRows ({ readable, unreadable }: Restored['secrets']): ReadonlyArray<readonly [string, string]> {
+function secretRows({ readable, unreadable }: Restored['secrets']): ReadonlyArray<readonly [string, string]> {
   if (readable + unreadable.length === 0) return []
   return [['secrets', unreadable.length === 0 ? `${readable} readable` : `unreadable: ${unreadable.join(', ')}`]]
 }
@@ -134,22 +152,26 @@ function secretRows ({ readable, unreadable }: Restored['secrets']): ReadonlyArr
 const placelessRows = ({ rolesWithoutNode: roles }: Restored['work']): ReadonlyArray<readonly [string, string]> =>
   roles.length === 0 ? [] : [['nowhere', `roles ${roles.join(', ')}: they were enabled for nodes that are gone`]]
 
-function workText ({ roles, jobs }: Restored['work']): string {
-  const list = (what: string, names: readonly string[]) => names.length === 0 ? [] : [`${what} ${names.join(', ')}`]
+function workText({ roles, jobs }: Restored['work']): string {
+  const list = (what: string, names: readonly string[]) => (names.length === 0 ? [] : [`${what} ${names.join(', ')}`])
   return [...list('roles', roles), ...list('jobs', jobs)].join('; ') || 'no roles or jobs'
 }
 
 /** Say how people get in after a restore or a recovery has ended their tokens. */
-export function explainRevoked ({ progress }: Pick<Context, 'progress'>, tokens: number, dataDir: string): void {
+export function explainRevoked({ progress }: Pick<Context, 'progress'>, tokens: number, dataDir: string): void {
   if (tokens === 0) return
-  progress.hint(`All tokens and login links have ended (${tokens}). Commands on this machine need none: check ` +
-    `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${shellWord(dataDir)}`)
+  progress.hint(
+    `All tokens and login links have ended (${tokens}). Commands on this machine need none: check ` +
+      `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${shellWord(dataDir)}`
+  )
 }
 
-export function warnOfCancelled ({ progress }: Pick<Context, 'progress'>, tasks: readonly string[]): void {
+export function warnOfCancelled({ progress }: Pick<Context, 'progress'>, tasks: readonly string[]): void {
   if (tasks.length === 0) return
-  progress.print(`warning: this cancels the tasks ${tasks.join(', ')}. They may have run in the lost part of the ` +
-    'log, and are not repeatable, or are queued behind such a task. For each that has not run: hivemind task retry ID')
+  progress.print(
+    `warning: this cancels the tasks ${tasks.join(', ')}. They may have run in the lost part of the ` +
+      'log, and are not repeatable, or are queued behind such a task. For each that has not run: hivemind task retry ID'
+  )
 }
 
 /** The entry with which a recovery or a restore begins, and the tokens and tasks that it has ended. */

@@ -12,7 +12,12 @@ import { fileURLToPath } from 'node:url'
 import { type ErrorDetails, EXIT, HivemindError, MALLOC_SETTINGS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import {
-  type AgentSettings, isAgentOf, lastError, runningPid, waitingPid, writeSettings
+  type AgentSettings,
+  isAgentOf,
+  lastError,
+  runningPid,
+  waitingPid,
+  writeSettings
 } from '@hivemind/command/local-agent'
 import { run } from '@hivemind/system'
 
@@ -24,7 +29,7 @@ const PID_FILE_MS = 10_000
 /** An agent that was started, and may have exited. */
 export interface StartedAgent {
   readonly pid: number
-  readonly ended: () => { readonly code: number | null, readonly signal: NodeJS.Signals | null } | null
+  readonly ended: () => { readonly code: number | null; readonly signal: NodeJS.Signals | null } | null
   readonly whenEnded: Promise<void>
 }
 
@@ -39,7 +44,7 @@ export const HEAP_OPTIONS = [
 ] as const
 
 /** Arguments for Node to run the agent, from its sources when this program runs from sources. */
-function agentArguments (dataDir: string): string[] {
+function agentArguments(dataDir: string): string[] {
   const main = fileURLToPath(import.meta.resolve('@hivemind/agent/main'))
   const sources = main.endsWith('.ts') ? ['--conditions=hivemind-src'] : []
   return [...sources, ...HEAP_OPTIONS, main, 'run', '--data-dir', dataDir]
@@ -50,8 +55,10 @@ function agentArguments (dataDir: string): string[] {
  *
  * @throws {HivemindError} as `writeSettings` does
  */
-export async function configureAndStart (
-  dataDir: string, settings: AgentSettings, token: string | null
+export async function configureAndStart(
+  dataDir: string,
+  settings: AgentSettings,
+  token: string | null
 ): Promise<StartedAgent> {
   const waiting = waitingPid(dataDir)
   writeSettings(dataDir, settings, token)
@@ -62,7 +69,7 @@ export async function configureAndStart (
  * An agent on standby that is still loading has no pid file yet. It may then take the new settings before the agent
  * that was started for them. That is no failure, so the command goes on with the agent that has won.
  */
-function orItsRival (dataDir: string, own: StartedAgent): StartedAgent {
+function orItsRival(dataDir: string, own: StartedAgent): StartedAgent {
   let hasEnded = false
   const whenEnded = own.whenEnded.then(async () => {
     // Any other conflict leaves its error in a file.
@@ -71,10 +78,16 @@ function orItsRival (dataDir: string, own: StartedAgent): StartedAgent {
     if (rival !== null) await watchProcess(dataDir, rival).whenEnded
     hasEnded = true
   })
-  return { get pid () { return runningPid(dataDir) ?? own.pid }, ended: () => hasEnded ? own.ended() : null, whenEnded }
+  return {
+    get pid() {
+      return runningPid(dataDir) ?? own.pid
+    },
+    ended: () => (hasEnded ? own.ended() : null),
+    whenEnded
+  }
 }
 
-async function awaitPid (dataDir: string): Promise<number | null> {
+async function awaitPid(dataDir: string): Promise<number | null> {
   const endMs = performance.now() + PID_FILE_MS
   while (runningPid(dataDir) === null && performance.now() < endMs) await setTimeout(CHECK_MS)
   return runningPid(dataDir)
@@ -85,7 +98,7 @@ const spawn = (args: readonly string[], options: SpawnOptions): ChildProcess =>
   process.getBuiltinModule('node:child_process').spawn(process.execPath, args, options)
 
 /** Start the agent by its service, or else in the background, where it writes to agent.log. */
-export async function startAgent (dataDir: string): Promise<StartedAgent> {
+export async function startAgent(dataDir: string): Promise<StartedAgent> {
   rmSync(join(dataDir, 'last-error.json'), { force: true })
   if (await hasService(dataDir)) {
     const pid = await startService(dataDir)
@@ -111,7 +124,7 @@ export async function startAgent (dataDir: string): Promise<StartedAgent> {
  *
  * @param path - the directory of the role
  */
-export function spawnDevAgent (dataDir: string, path: string, inspectorPort: number | null): ChildProcess {
+export function spawnDevAgent(dataDir: string, path: string, inspectorPort: number | null): ChildProcess {
   const inspector = inspectorPort === null ? [] : ['--inspector-port', String(inspectorPort)]
   // These sockets belong to the real agent of this machine.
   const { HIVEMIND_LITE_SOCKET: _lite, NOTIFY_SOCKET: _supervisor, ...env } = agentEnvironment(dataDir)
@@ -128,8 +141,9 @@ export function spawnDevAgent (dataDir: string, path: string, inspectorPort: num
  * Run the agent in the foreground: this process becomes the agent (execve), with the same arguments and options for
  * Node as one in the background. So a supervisor has one process to watch, to signal and to kill.
  */
-export function runAgent (
-  dataDir: string, { trace, standby = false }: { readonly trace?: string | undefined, readonly standby?: boolean } = {}
+export function runAgent(
+  dataDir: string,
+  { trace, standby = false }: { readonly trace?: string | undefined; readonly standby?: boolean } = {}
 ): never {
   const more = ['--foreground', ...(standby ? ['--standby'] : []), ...(trace === undefined ? [] : ['--trace', trace])]
   const agent = [process.execPath, ...agentArguments(dataDir), ...more]
@@ -150,13 +164,13 @@ while wait $agent; code=$?; kill -0 $agent 2>/dev/null; do :; done
 exit $code`
 
 /** Node saves compiled code in the data directory: the next start then takes a quarter less processor time. */
-export function agentEnvironment (dataDir: string): NodeJS.ProcessEnv {
+export function agentEnvironment(dataDir: string): NodeJS.ProcessEnv {
   const { HIVEMIND_ADDR: _addr, HIVEMIND_DATA_DIR: _dir, ...env } = process.env
   return { NODE_COMPILE_CACHE: join(dataDir, 'compile-cache'), ...MALLOC_SETTINGS, ...env }
 }
 
 /** Watch a process that is not a child of this one. Its exit code is unknown. */
-export function watchProcess (dataDir: string, pid: number): StartedAgent {
+export function watchProcess(dataDir: string, pid: number): StartedAgent {
   const end = { code: null, signal: null }
   const whenEnded = new Promise<void>(resolve => {
     const timer = setInterval(() => {
@@ -165,11 +179,11 @@ export function watchProcess (dataDir: string, pid: number): StartedAgent {
       resolve()
     }, CHECK_MS).unref()
   })
-  return { pid, ended: () => isAgentOf(dataDir, pid) ? null : end, whenEnded }
+  return { pid, ended: () => (isAgentOf(dataDir, pid) ? null : end), whenEnded }
 }
 
-function watchChild (child: ChildProcess): StartedAgent {
-  let end: { code: number | null, signal: NodeJS.Signals | null } | null = null
+function watchChild(child: ChildProcess): StartedAgent {
+  let end: { code: number | null; signal: NodeJS.Signals | null } | null = null
   const whenEnded = new Promise<void>(resolve => {
     child.once('exit', (code, signal) => {
       end = { code, signal }
@@ -184,7 +198,7 @@ function watchChild (child: ChildProcess): StartedAgent {
 }
 
 /** The error to show for an agent that exited unexpectedly. */
-export function exitError (dataDir: string, started: StartedAgent): ErrorDetails {
+export function exitError(dataDir: string, started: StartedAgent): ErrorDetails {
   const last = lastError(dataDir)
   if (last !== null) return last
   const end = started.ended()
@@ -195,7 +209,7 @@ export function exitError (dataDir: string, started: StartedAgent): ErrorDetails
 }
 
 /** The last error in agent.log, or its last line. */
-function lastLogLine (dataDir: string): string {
+function lastLogLine(dataDir: string): string {
   try {
     const lines = readFileSync(join(dataDir, 'agent.log'), 'utf8').trimEnd().split('\n').slice(-20)
     const line = lines.findLast(text => /^(error|\w*Error)\b/.test(text)) ?? lines.at(-1) ?? ''
@@ -210,11 +224,12 @@ const SERVICE_POLL_MS = 50
 const SERVICE_START_MS = 60_000
 
 /** Whether this account can start a service that is enabled for the directory. */
-async function hasService (dataDir: string): Promise<boolean> {
+async function hasService(dataDir: string): Promise<boolean> {
   if (process.getuid?.() !== 0 || !existsSync('/run/systemd/system')) return false
   const shown = await run('systemctl', ['show', '--property=ExecStart,UnitFileState', UNIT]).catch(() => null)
-  return shown !== null && /^UnitFileState=enabled$/m.test(shown.stdout) &&
-    shown.stdout.includes(` --data-dir ${dataDir} `)
+  return (
+    shown !== null && /^UnitFileState=enabled$/m.test(shown.stdout) && shown.stdout.includes(` --data-dir ${dataDir} `)
+  )
 }
 
 /**
@@ -223,7 +238,7 @@ async function hasService (dataDir: string): Promise<boolean> {
  * @returns the pid of the agent; null if it has already ended with an error
  * @throws {HivemindError} HIVE_CLI_WAIT_OVER
  */
-async function startService (dataDir: string): Promise<number | null> {
+async function startService(dataDir: string): Promise<number | null> {
   await run('systemctl', ['start', '--no-block', UNIT])
   for (
     const endMs = performance.now() + SERVICE_START_MS;
@@ -239,10 +254,12 @@ async function startService (dataDir: string): Promise<number | null> {
 }
 
 /** The error for an agent that is late. It names what the agent waits for, if that is known. */
-export async function waitOverError (dataDir: string, message: string, hint: string): Promise<HivemindError> {
+export async function waitOverError(dataDir: string, message: string, hint: string): Promise<HivemindError> {
   const shortage = (await import('./local-checks.ts')).diskShortage(dataDir)
   const obstacles = [lastError(dataDir)?.message, shortage].filter(text => text != null).join('; ')
-  return new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', obstacles === '' ? message : `${message}: ${obstacles}`, {
-    hint: shortage === null ? hint : `Free some space. ${hint}`
-  }))
+  return new HivemindError(
+    errorOf('HIVE_CLI_WAIT_OVER', obstacles === '' ? message : `${message}: ${obstacles}`, {
+      hint: shortage === null ? hint : `Free some space. ${hint}`
+    })
+  )
 }

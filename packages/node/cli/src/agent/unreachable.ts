@@ -3,19 +3,20 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { type AgentLocation, errorOf, isLocal } from '@hivemind/command'
 import { isLinux } from './linux.ts'
 
-const PROXY_HINT = 'Check the proxy in HIVEMIND_PROXY or HTTPS_PROXY: its address, its password, and its scheme, ' +
+const PROXY_HINT =
+  'Check the proxy in HIVEMIND_PROXY or HTTPS_PROXY: its address, its password, and its scheme, ' +
   'which is usually http://. It must allow CONNECT to the port of the agent, and the agent must run. For a direct ' +
   'connection, add the host to NO_PROXY.'
 
 /** Whether a connection through a proxy has failed. A timeout after the request was sent is the agent's fault. */
-function mayBeProxyFault ({ code, cause }: HivemindError): boolean {
+function mayBeProxyFault({ code, cause }: HivemindError): boolean {
   if (cause instanceof HivemindError) return mayBeProxyFault(cause)
-  const { proxied, sent } = (cause ?? {}) as { readonly proxied?: boolean, readonly sent?: boolean }
+  const { proxied, sent } = (cause ?? {}) as { readonly proxied?: boolean; readonly sent?: boolean }
   return proxied === true && (code !== 'HIVE_TIMEOUT' || sent === false)
 }
 
 /** Replace HIVE_AGENT_UNREACHABLE when the agent is on standby, waits for its address, was removed, or is remote. */
-export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
+export async function explainUnreachable(error: unknown, location: AgentLocation): Promise<unknown> {
   if (!(error instanceof HivemindError)) return error
   const isUnreachable = error.code === 'HIVE_AGENT_UNREACHABLE'
   // A machine that is off causes a timeout instead of a refused connection. Such a timeout has a `cause`, unlike one
@@ -25,14 +26,16 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
   if ((isUnreachable || isSilent) && mayBeProxyFault(error))
     return new HivemindError({ ...error.details, hint: PROXY_HINT }, { cause: error })
   if (location.context !== undefined && (isUnreachable || isSilent)) {
-    const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
+    const hint =
+      `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
       'and that its HTTPS port can be reached. If it is down, move the context (hivemind setup root@OTHER). ' +
       'The voters that it knows, and other contexts: hivemind context list'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
   if (!isUnreachable || !isLocal(location)) return error
   if (!isLinux()) {
-    const hint = 'An agent needs Linux. Make a cluster elsewhere with: hivemind setup root@HOST; or choose one with: ' +
+    const hint =
+      'An agent needs Linux. Make a cluster elsewhere with: hivemind setup root@HOST; or choose one with: ' +
       'hivemind context add, or hivemind context use.'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }

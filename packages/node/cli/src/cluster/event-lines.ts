@@ -12,17 +12,25 @@ const BATCH_EVENTS = 256
 /** How long the first line of a batch waits for others. */
 const LINGER_MS = 100
 
-interface Line { readonly number: number, readonly event: NewEvent, readonly bytes: number }
+interface Line {
+  readonly number: number
+  readonly event: NewEvent
+  readonly bytes: number
+}
 
 /** Ends with the input, or at Ctrl-C. @param type - of all events; undefined if each line names its own */
-export async function appendLines (
-  context: Context, sender: EventSender, type: string | undefined
-): Promise<{ readonly sent: number, readonly refused: number }> {
+export async function appendLines(
+  context: Context,
+  sender: EventSender,
+  type: string | undefined
+): Promise<{ readonly sent: number; readonly refused: number }> {
   const { stdin, stop } = context.io
   const count = { sent: 0, refused: 0 }
   let unsent = 1
   // A read may be pending, and would keep the process alive until the producer writes again.
-  const close = (): void => { if (stdin instanceof Readable) stdin.destroy() }
+  const close = (): void => {
+    if (stdin instanceof Readable) stdin.destroy()
+  }
   stop.addEventListener('abort', close)
   try {
     for await (const batch of batchesOf(readLines(stdin, type, () => resumeHint(unsent)))) {
@@ -43,15 +51,20 @@ export async function appendLines (
 }
 
 /** @param unsent - number of the first line that has not been appended */
-const resumeHint = (unsent: number): string => unsent === 1
-  ? 'No line was appended. Correct it and send all lines again.'
-  : `The lines before line ${unsent} were appended. Correct it and continue from line ${unsent}.`
+const resumeHint = (unsent: number): string =>
+  unsent === 1
+    ? 'No line was appended. Correct it and send all lines again.'
+    : `The lines before line ${unsent} were appended. Correct it and continue from line ${unsent}.`
 
-const atLine = (error: ErrorDetails, line: number): ErrorDetails =>
-  ({ ...error, message: `line ${line} of stdin: ${error.message}` })
+const atLine = (error: ErrorDetails, line: number): ErrorDetails => ({
+  ...error,
+  message: `line ${line} of stdin: ${error.message}`
+})
 
-async function * readLines (
-  stdin: NodeJS.ReadableStream, type: string | undefined, hint: () => string
+async function* readLines(
+  stdin: NodeJS.ReadableStream,
+  type: string | undefined,
+  hint: () => string
 ): AsyncGenerator<Line, void, void> {
   let number = 0
   for await (const text of textLines(stdin)) {
@@ -62,7 +75,7 @@ async function * readLines (
   }
 }
 
-function eventOf (text: string, type: string | undefined, line: number, hint: () => string): NewEvent {
+function eventOf(text: string, type: string | undefined, line: number, hint: () => string): NewEvent {
   let found: unknown
   try {
     found = parseJson(text, line)
@@ -81,7 +94,7 @@ function eventOf (text: string, type: string | undefined, line: number, hint: ()
 }
 
 /** @throws {HivemindError} if the event is invalid or too large */
-function sizeOf ({ type, payload }: NewEvent, line: number, hint: () => string): number {
+function sizeOf({ type, payload }: NewEvent, line: number, hint: () => string): number {
   try {
     return type.length + Buffer.byteLength(eventJson(type, payload))
   } catch (error) {
@@ -90,7 +103,7 @@ function sizeOf ({ type, payload }: NewEvent, line: number, hint: () => string):
 }
 
 /** A batch ends when it is full, or when its first line has waited long enough. */
-async function * batchesOf (lines: AsyncIterator<Line, void>): AsyncGenerator<readonly Line[], void, void> {
+async function* batchesOf(lines: AsyncIterator<Line, void>): AsyncGenerator<readonly Line[], void, void> {
   let pending: Promise<IteratorResult<Line, void>> | null = null
   for (;;) {
     const batch: Line[] = []
@@ -110,7 +123,7 @@ async function * batchesOf (lines: AsyncIterator<Line, void>): AsyncGenerator<re
 }
 
 /** Send a batch and show its results. @returns the number of refused events */
-async function sendBatch (context: Context, sender: EventSender, batch: readonly Line[]): Promise<number> {
+async function sendBatch(context: Context, sender: EventSender, batch: readonly Line[]): Promise<number> {
   const lineAt = (at: number): number => batch[at]?.number ?? 0
   const results = await sender.send(batch.map(({ event }) => event)).catch((error: unknown): AppendResult[] => {
     if (!(error instanceof HivemindError)) throw error
@@ -122,7 +135,7 @@ async function sendBatch (context: Context, sender: EventSender, batch: readonly
   return results.filter(({ type }) => type === 'refused').length
 }
 
-function showResult ({ output, progress }: Context, result: AppendResult, line: number): void {
+function showResult({ output, progress }: Context, result: AppendResult, line: number): void {
   if (output.form !== 'table') output.write(`${JSON.stringify({ ...result, line })}\n`)
   else if (result.type === 'appended') output.write(`${logPositionText(output.style, result)}\n`)
   else progress.error(atLine(errorFromProblem(result.problem), line))

@@ -19,25 +19,27 @@ export class EventSender {
   #sequence = 1
   #checkedByCluster = true
 
-  constructor (context: Context, options: { readonly reason: string | undefined, readonly dryRun: boolean }) {
+  constructor(context: Context, options: { readonly reason: string | undefined; readonly dryRun: boolean }) {
     this.#context = context
     this.#reason = options.reason
     this.isDryRun = options.dryRun
   }
 
   /** False once a dry run has failed to ask the cluster. */
-  get checkedByCluster (): boolean { return this.#checkedByCluster }
+  get checkedByCluster(): boolean {
+    return this.#checkedByCluster
+  }
 
   /**
    * @returns a result for each event; none if a dry run cannot ask the cluster
    * @throws {HivemindError} if the request fails as a whole, or a declared type refuses its only event
    */
-  async send (events: NewEvent[]): Promise<readonly AppendResult[]> {
+  async send(events: NewEvent[]): Promise<readonly AppendResult[]> {
     return await (this.isDryRun ? this.#check(events) : this.#append(events))
   }
 
   /** Session and sequence make it safe to resend a batch whose response was lost. */
-  async #append (events: NewEvent[]): Promise<readonly AppendResult[]> {
+  async #append(events: NewEvent[]): Promise<readonly AppendResult[]> {
     const body = { events, session: this.#session, sequence: this.#sequence, ...reasonOf(this.#reason) }
     this.#sequence += events.length
     const client = await this.#context.client()
@@ -51,7 +53,7 @@ export class EventSender {
   }
 
   /** Up to 0.1.6, a dry run needed no agent, no quorum and no token, so their lack is only a warning. */
-  async #check (events: NewEvent[]): Promise<readonly AppendResult[]> {
+  async #check(events: NewEvent[]): Promise<readonly AppendResult[]> {
     if (!this.#checkedByCluster) return []
     try {
       const client = await this.#context.client()

@@ -8,8 +8,19 @@ import { join } from 'node:path'
 import { EXPIRY_WARNING_MS, readAccessToken, SETUP_TOKEN_PREFIX } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import {
-  type AgentLocation, type Context, destinationOf, dial, type Environment, errorOf, findAgent, isLocal,
-  ownDestinationOf, readContexts, readPrivate, throwIfInterrupted, writePrivate
+  type AgentLocation,
+  type Context,
+  destinationOf,
+  dial,
+  type Environment,
+  errorOf,
+  findAgent,
+  isLocal,
+  ownDestinationOf,
+  readContexts,
+  readPrivate,
+  throwIfInterrupted,
+  writePrivate
 } from '@hivemind/command'
 import { agrees, canAsk } from '@hivemind/command/input'
 import { type KnownCluster, type Reporter, Ssh } from '@hivemind/installer'
@@ -47,21 +58,30 @@ const UNAUTHORIZED = 401
 const readRecords = (env: Environment): Readonly<Record<string, SetupRecord>> => readPrivate(env, FILE, {})
 
 const recordOf = (env: Environment, name: string): SetupRecord =>
-  new Map(Object.entries(readRecords(env))).get(name) ??
-    { id: randomBytes(6).toString('hex'), owesKey: false, destinations: {} }
+  new Map(Object.entries(readRecords(env))).get(name) ?? {
+    id: randomBytes(6).toString('hex'),
+    owesKey: false,
+    destinations: {}
+  }
 
 export const changeRecord = (env: Environment, name: string, change: Partial<SetupRecord>): void =>
   writePrivate(env, FILE, { ...readRecords(env), [name]: { ...recordOf(env, name), ...change } })
 
 /** The cluster of that name, or without a name the one that other commands use. A lab does not count. */
-export async function findTarget (context: Context, given: string | undefined): Promise<Target> {
-  const { io: { env }, location } = context
+export async function findTarget(context: Context, given: string | undefined): Promise<Target> {
+  const {
+    io: { env },
+    location
+  } = context
   const name = given ?? location.context?.name ?? 'hivemind'
   const record = recordOf(env, name)
   const hasAgent = location.from !== 'lab' && (!isLocal(location) || existsSync(join(location.dataDir, 'member.json')))
-  const agent = given === undefined && hasAgent
-    ? location
-    : Object.hasOwn(readContexts(env).contexts, name) ? locateContext(env, name) : null
+  const agent =
+    given === undefined && hasAgent
+      ? location
+      : Object.hasOwn(readContexts(env).contexts, name)
+        ? locateContext(env, name)
+        : null
   if (agent === null) return { name, record, known: null, needsContext: true, ownsContext: true }
   const { cluster, addr, destinations } = record
   const hasOurToken = readAccessToken(agent.context?.token ?? '')?.name.endsWith(`-${record.id}`) === true
@@ -89,28 +109,35 @@ export const locateContext = (env: Environment, name: string): AgentLocation =>
   findAgent({ 'data-dir': undefined, addr: undefined, context: name }, env)
 
 /** @param ownsContext - whether `setup` has added the context. It must notice if that one needs a new node or token. */
-export async function askCluster (
-  { io: { env }, globals: { timeout } }: Context, agent: AgentLocation, ownsContext: boolean
+export async function askCluster(
+  { io: { env }, globals: { timeout } }: Context,
+  agent: AgentLocation,
+  ownsContext: boolean
 ): Promise<Omit<KnownCluster, 'destinations'> & { readonly tokenEndsSoon: boolean }> {
-  const { addr, ...credentials } =
-    ownsContext ? await ownDestinationOf(agent, env) : await destinationOf(agent, env, timeout)
+  const { addr, ...credentials } = ownsContext
+    ? await ownDestinationOf(agent, env)
+    : await destinationOf(agent, env, timeout)
   const client = await dial(addr, timeout, credentials)
   try {
     const token = ownsContext ? (await client.call('access-show')).item.token : null
-    const tokenEndsSoon = token?.name.startsWith(SETUP_TOKEN_PREFIX) === true &&
+    const tokenEndsSoon =
+      token?.name.startsWith(SETUP_TOKEN_PREFIX) === true &&
       Date.parse(token.expiresAt) - Date.now() < EXPIRY_WARNING_MS
     return { id: (await client.status()).cluster?.id ?? '', members: await client.members(), tokenEndsSoon }
-  } finally { client.close() }
+  } finally {
+    client.close()
+  }
 }
 
 /** The checkout from which this command runs; null if it is installed. */
-export function findCheckout (): { readonly root: string, readonly version: string } | null {
+export function findCheckout(): { readonly root: string; readonly version: string } | null {
   const root = join(PACKAGE_DIRECTORY, '../../..')
   return existsSync(join(root, 'packaging/debian-package.ts')) ? { root, version: VERSION } : null
 }
 
-export async function overSsh (
-  context: Context, work: (tools: { readonly ssh: Ssh, readonly reporter: Reporter }) => Promise<ExitCode>
+export async function overSsh(
+  context: Context,
+  work: (tools: { readonly ssh: Ssh; readonly reporter: Reporter }) => Promise<ExitCode>
 ): Promise<ExitCode> {
   const { io, progress } = context
   io.cleansUp = true
@@ -120,12 +147,16 @@ export async function overSsh (
   } catch (error) {
     throwIfInterrupted(io.stop, 'A step that has begun goes on to its end. Run the command again for the rest.')
     throw error
-  } finally { await ssh.close() }
+  } finally {
+    await ssh.close()
+  }
 }
 
 /** Show a plan. @returns whether to perform it @throws {HivemindError} HIVE_CLI_UNCONFIRMED */
-export async function confirmPlan (
-  context: Context, plan: string, options: { readonly yes: boolean, readonly 'dry-run': boolean }
+export async function confirmPlan(
+  context: Context,
+  plan: string,
+  options: { readonly yes: boolean; readonly 'dry-run': boolean }
 ): Promise<boolean> {
   context.progress.clear()
   context.progress.print(`\n${plan}\n`)

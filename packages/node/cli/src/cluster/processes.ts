@@ -4,8 +4,21 @@ import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, errorOf, pause } from '@hivemind/command'
 import { parsePairs, splitWords } from '@hivemind/command/input'
 import {
-  ageText, dryRunOption, type Envelope, emptyText, fields, formatDuration, logPositionText, type Paint, paint,
-  printable, reasonOf, reasonOption, renderTable, resultOf, type Style
+  ageText,
+  dryRunOption,
+  type Envelope,
+  emptyText,
+  fields,
+  formatDuration,
+  logPositionText,
+  type Paint,
+  paint,
+  printable,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  type Style
 } from '@hivemind/command/output'
 import { SEVERAL_SETTINGS } from '../compat.ts'
 
@@ -29,16 +42,20 @@ export const processOperand = { name: 'NAME', about: 'Name or ID of a process.' 
 const POLL_MS = 150
 
 export const settingsOf = (given: readonly string[] = []): Record<string, string> =>
-  parsePairs('--set', given.flatMap(text =>
-    text === '' || SEVERAL_SETTINGS.test(text) ? splitWords(text) : [text.trimStart()]))
+  parsePairs(
+    '--set',
+    given.flatMap(text => (text === '' || SEVERAL_SETTINGS.test(text) ? splitWords(text) : [text.trimStart()]))
+  )
 
 /** `index 812  term 3 ...`, or a note about the dry run. */
 export const processPositionText = (style: Style, location: Written | null): string =>
   location === null ? '(dry run: nothing was changed)' : logPositionText(style, location)
 
 /** Show the result of a change to a process. */
-export function showProcessWritten (
-  { output }: Context, reply: Envelope & { readonly item: ProcessWritten }, sentence: string
+export function showProcessWritten(
+  { output }: Context,
+  reply: Envelope & { readonly item: ProcessWritten },
+  sentence: string
 ): void {
   output.show(resultOf(reply, style => `${sentence}\n${processPositionText(style, reply.item.place)}`))
 }
@@ -48,13 +65,19 @@ export function showProcessWritten (
  *
  * @param verb - for the output, such as `starting`
  */
-export async function changeProcessState (
-  context: Context, name: string, wanted: 'online' | 'offline' | 'restarted', verb: string, options: StateOptions
+export async function changeProcessState(
+  context: Context,
+  name: string,
+  wanted: 'online' | 'offline' | 'restarted',
+  verb: string,
+  options: StateOptions
 ): Promise<ExitCode> {
   const { wait, detach, reason, 'dry-run': dryRun } = options
   const client = await context.client()
   const reply = await client.call('process-want', { params: { name }, body: { wanted, dryRun, ...reasonOf(reason) } })
-  const { process: { id, name: called } } = reply.item
+  const {
+    process: { id, name: called }
+  } = reply.item
   showProcessWritten(context, reply, `${verb} ${called}`)
   return detach || dryRun ? EXIT.ok : await waitForProcesses(context, [id], wait)
 }
@@ -65,8 +88,11 @@ export async function changeProcessState (
  * @returns 1 when one failed, else 0
  * @throws {HivemindError} HIVE_CLI_WAIT_OVER, HIVE_CLI_INTERRUPTED
  */
-export async function waitForProcesses (context: Context, ids: readonly string[], waitMs: number): Promise<ExitCode> {
-  const { progress, io: { stop } } = context
+export async function waitForProcesses(context: Context, ids: readonly string[], waitMs: number): Promise<ExitCode> {
+  const {
+    progress,
+    io: { stop }
+  } = context
   const client = await context.client()
   const end = performance.now() + waitMs
   let failed = 0
@@ -96,7 +122,7 @@ export const hasSettled = ({ settled, state, managed, wanted }: Process): boolea
   return state === 'FAILED' || state === (wanted === 'online' ? 'ONLINE' : 'OFFLINE')
 }
 
-function throwIfOver (stop: AbortSignal, { name, state }: Process, end: number): void {
+function throwIfOver(stop: AbortSignal, { name, state }: Process, end: number): void {
   const hint = `Check it with: hivemind process show ${name}`
   if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', `stopped waiting for ${name}`, { hint }))
   if (performance.now() >= end)
@@ -104,11 +130,16 @@ function throwIfOver (stop: AbortSignal, { name, state }: Process, end: number):
 }
 
 const COLOURS: Readonly<Record<ProcessState, Paint | null>> = {
-  STARTING: 'yellow', ONLINE: 'green', STOPPING: 'yellow', OFFLINE: 'dim', FAILED: 'red', UNKNOWN: 'dim'
+  STARTING: 'yellow',
+  ONLINE: 'green',
+  STOPPING: 'yellow',
+  OFFLINE: 'dim',
+  FAILED: 'red',
+  UNKNOWN: 'dim'
 }
 
 /** The state; while it is UNKNOWN, with the last known one. */
-export function stateCell ({ state, last }: Pick<Process, 'state' | 'last'>): { text: string, paint: Paint | null } {
+export function stateCell({ state, last }: Pick<Process, 'state' | 'last'>): { text: string; paint: Paint | null } {
   const text = state === 'UNKNOWN' && last !== 'UNKNOWN' ? `UNKNOWN, was ${last}` : state
   return { text, paint: COLOURS[state] }
 }
@@ -117,26 +148,52 @@ const portsText = ({ endpoints }: Process): string =>
   endpoints.map(({ name, port }) => `${name}:${port}`).join(',') || '-'
 
 export const processTable = (
-  processes: readonly Process[], style: Style, filters: Readonly<Record<string, unknown>> = {}
-): string => renderTable({
-  columns: [
-    { title: 'NAME' }, { title: 'NODE' }, { title: 'ROLE' }, { title: 'MANAGED' }, { title: 'DESIRED' },
-    { title: 'STATE' }, { title: 'SINCE' }, { title: 'PID', right: true }, { title: 'PORTS' },
-    { title: 'RESTARTS', right: true }, { title: 'PROBLEM', cut: true }
-  ],
-  rows: processes.map(process => [
-    process.name, process.node || '-', process.role, process.managed ? 'yes' : 'no', process.wanted,
-    stateCell(process), ageText(style, process.since), process.pid ?? '-', portsText(process),
-    process.restarts ?? '-', process.problem || '-'
-  ]),
-  empty: emptyText('no processes', filters, 'add some with: hivemind process add ROLE')
-}, style)
+  processes: readonly Process[],
+  style: Style,
+  filters: Readonly<Record<string, unknown>> = {}
+): string =>
+  renderTable(
+    {
+      columns: [
+        { title: 'NAME' },
+        { title: 'NODE' },
+        { title: 'ROLE' },
+        { title: 'MANAGED' },
+        { title: 'DESIRED' },
+        { title: 'STATE' },
+        { title: 'SINCE' },
+        { title: 'PID', right: true },
+        { title: 'PORTS' },
+        { title: 'RESTARTS', right: true },
+        { title: 'PROBLEM', cut: true }
+      ],
+      rows: processes.map(process => [
+        process.name,
+        process.node || '-',
+        process.role,
+        process.managed ? 'yes' : 'no',
+        process.wanted,
+        stateCell(process),
+        ageText(style, process.since),
+        process.pid ?? '-',
+        portsText(process),
+        process.restarts ?? '-',
+        process.problem || '-'
+      ]),
+      empty: emptyText('no processes', filters, 'add some with: hivemind process add ROLE')
+    },
+    style
+  )
 
-export function processText (style: Style, process: Process): string {
+export function processText(style: Style, process: Process): string {
   const { name, id, node, role, template, instance, managed, wanted, ends, problem, command } = process
   const state = stateCell(process)
   const since = process.since === null ? '' : ` since ${ageText(style, process.since)}`
-  const { stop: { signal, ms, kills }, user, version } = process
+  const {
+    stop: { signal, ms, kills },
+    user,
+    version
+  } = process
   return fields(style, [
     ['name', name],
     ['id', id || '-'],
@@ -145,17 +202,17 @@ export function processText (style: Style, process: Process): string {
     ['desired', managed ? wanted : 'not managed: hivemind only watches it'],
     ['state', paint(style, state.paint, state.text) + since + (process.settled ? '' : ', changing')],
     ['pid', process.pid ?? '-'],
-    ...problem === '' ? [] : [['problem', printable(problem)] as const],
-    ...ends === 0 ? [] : [['exits', `${ends} in a row`] as const],
-    ...process.restarts ? [['restarts', process.restarts] as const] : [],
+    ...(problem === '' ? [] : [['problem', printable(problem)] as const]),
+    ...(ends === 0 ? [] : [['exits', `${ends} in a row`] as const]),
+    ...(process.restarts ? [['restarts', process.restarts] as const] : []),
     ['ports', portsText(process)],
-    ...managed
+    ...(managed
       ? [
           ['command', printable(command.join(' '))] as const,
-          ...user === null ? [] : [['runs as', user] as const],
+          ...(user === null ? [] : [['runs as', user] as const]),
           ['stop signal', `${signal}, ${kills ? 'SIGKILL' : 'FAILED'} after ${formatDuration(ms)}`] as const
         ]
-      : [],
+      : []),
     ['keys', process.keys.join(', ') || '-'],
     ['version', `${version}, ${ageText(style, process.changedAt)}, index ${process.changedIndex}`]
   ])

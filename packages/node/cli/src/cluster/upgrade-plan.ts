@@ -14,11 +14,11 @@ export interface UpgradePlan {
   /** The release that all nodes are to run: the given one, or the newest that a node runs. */
   readonly target: string
   readonly mixed: boolean
-  readonly versions: ReadonlyArray<{ readonly version: string, readonly nodes: readonly string[] }>
+  readonly versions: ReadonlyArray<{ readonly version: string; readonly nodes: readonly string[] }>
   /** Nodes that still run an older release, in the order of the upgrade. */
   readonly remaining: readonly string[]
   /** The node to upgrade now; null when there is none, or when one must wait. */
-  readonly next: { readonly name: string, readonly part: Part } | null
+  readonly next: { readonly name: string; readonly part: Part } | null
   /** Why no node should be upgraded now; empty when one can be. */
   readonly wait: string
 }
@@ -28,36 +28,48 @@ const PARTS: readonly Part[] = ['member', 'voter', 'leader']
 
 type Cluster = Pick<Status, 'degraded' | 'leader'>
 
-export function planUpgrade (
-  { degraded, leader }: Cluster, members: readonly Member[], peers: readonly ControlPlanePeer[], to?: string
+export function planUpgrade(
+  { degraded, leader }: Cluster,
+  members: readonly Member[],
+  peers: readonly ControlPlanePeer[],
+  to?: string
 ): UpgradePlan {
   const versions = groupByVersion(members)
   const target = to ?? versions.at(-1)?.version ?? ''
-  const partOf = ({ id, raft }: Member): Part => id === leader?.id ? 'leader' : raft === 'none' ? 'member' : 'voter'
-  const remaining = members.filter(({ version }) => isOlder(version, target))
+  const partOf = ({ id, raft }: Member): Part => (id === leader?.id ? 'leader' : raft === 'none' ? 'member' : 'voter')
+  const remaining = members
+    .filter(({ version }) => isOlder(version, target))
     .sort((one, other) => PARTS.indexOf(partOf(one)) - PARTS.indexOf(partOf(other)) || compare(one.name, other.name))
   const [next] = remaining.filter(isUp)
-  const wait = remaining.length === 0
-    ? ''
-    : next === undefined
-      ? `no node that is left can be reached: ${listed(remaining)}`
-      : degraded ? 'the control plane has no quorum; start its missing voters first' : reasonToWait(next, members, peers)
+  const wait =
+    remaining.length === 0
+      ? ''
+      : next === undefined
+        ? `no node that is left can be reached: ${listed(remaining)}`
+        : degraded
+          ? 'the control plane has no quorum; start its missing voters first'
+          : reasonToWait(next, members, peers)
   return {
-    target, mixed: versions.length > 1, versions, remaining: remaining.map(({ name }) => name),
-    next: next === undefined || wait !== '' ? null : { name: next.name, part: partOf(next) }, wait
+    target,
+    mixed: versions.length > 1,
+    versions,
+    remaining: remaining.map(({ name }) => name),
+    next: next === undefined || wait !== '' ? null : { name: next.name, part: partOf(next) },
+    wait
   }
 }
 
 /** Oldest release first. */
-export function groupByVersion (members: readonly Member[]): UpgradePlan['versions'] {
+export function groupByVersion(members: readonly Member[]): UpgradePlan['versions'] {
   const names = new Map<string, string[]>()
-  for (const { version, name } of members) names.set(version, [...names.get(version) ?? [], name])
-  return [...names].map(([version, nodes]) => ({ version, nodes: nodes.sort(compare) }))
-    .sort((one, other) => isOlder(one.version, other.version) ? -1 : isOlder(other.version, one.version) ? 1 : 0)
+  for (const { version, name } of members) names.set(version, [...(names.get(version) ?? []), name])
+  return [...names]
+    .map(([version, nodes]) => ({ version, nodes: nodes.sort(compare) }))
+    .sort((one, other) => (isOlder(one.version, other.version) ? -1 : isOlder(other.version, one.version) ? 1 : 0))
 }
 
 /** A voter may only stop while the others have a quorum. One or two voters never have one without it. */
-function reasonToWait (next: Member, members: readonly Member[], peers: readonly ControlPlanePeer[]): string {
+function reasonToWait(next: Member, members: readonly Member[], peers: readonly ControlPlanePeer[]): string {
   if (next.raft === 'none') return ''
   const voters = members.filter(({ raft }) => raft === 'voter')
   const others = voters.filter(({ id }) => id !== next.id)
@@ -65,11 +77,13 @@ function reasonToWait (next: Member, members: readonly Member[], peers: readonly
   const down = others.filter(member => !isUp(member))
   if (down.length > 0 && others.length - down.length < needed)
     return `without ${next.name} there would be no quorum, because ${listed(down)} cannot be reached`
-  const late = peers.filter(({ id, lag, raft, wanted }) =>
-    id !== next.id && (lag ?? 0) > LAG_MAX || (raft === 'learner' && wanted === 'voter'))
+  const late = peers.filter(
+    ({ id, lag, raft, wanted }) =>
+      (id !== next.id && (lag ?? 0) > LAG_MAX) || (raft === 'learner' && wanted === 'voter')
+  )
   return late.length === 0 ? '' : `${listed(late)} must catch up with the log first`
 }
 
 const isUp = ({ condition }: Member): boolean => condition !== 'unreachable' && condition !== 'unknown'
-const compare = (one: string, other: string): number => one < other ? -1 : one > other ? 1 : 0
+const compare = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0)
 const listed = (rows: ReadonlyArray<{ readonly name: string }>): string => rows.map(({ name }) => name).join(', ')

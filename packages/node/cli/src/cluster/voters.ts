@@ -11,10 +11,10 @@ const POLL_MS = 150
  *
  * @throws {HivemindError} HIVE_CLI_WAIT_OVER or HIVE_CLI_INTERRUPTED; the change continues
  */
-export async function waitForVoterChange (
+export async function waitForVoterChange(
   context: Context,
   client: Client,
-  member: { id: string, name: string },
+  member: { id: string; name: string },
   wanted: 'voter' | 'none',
   waitMs: number,
   hint = 'The change continues. Watch it with: hivemind cp peers -w'
@@ -32,20 +32,27 @@ export async function waitForVoterChange (
     await pause(POLL_MS, context.io.stop)
     throwIfInterrupted(context.io.stop, hint)
   }
-  context.progress.done(`${member.name} ${wanted === 'voter' ? 'is a voter' : 'is no longer a voter'}, after ` +
-    `${formatDuration(performance.now() - began)}`)
+  context.progress.done(
+    `${member.name} ${wanted === 'voter' ? 'is a voter' : 'is no longer a voter'}, after ` +
+      `${formatDuration(performance.now() - began)}`
+  )
 }
 
 /** A former voter deletes its keys only if it is running and honest, and a copy of its disk keeps them anyway. */
-export function adviseRotation ({ progress }: Context, formerVoter: string): void {
-  progress.print(`note: ${formerVoter} had the key of the secrets, and may still have it. Make a new one, and keep ` +
-    'its recovery key: hivemind secret rotate')
+export function adviseRotation({ progress }: Context, formerVoter: string): void {
+  progress.print(
+    `note: ${formerVoter} had the key of the secrets, and may still have it. Make a new one, and keep ` +
+      'its recovery key: hivemind secret rotate'
+  )
 }
 
-interface VoterState { readonly raft: 'voter' | 'learner' | 'none', readonly lag: number | null }
+interface VoterState {
+  readonly raft: 'voter' | 'learner' | 'none'
+  readonly lag: number | null
+}
 
 /** Null when the agent has no answer now, such as during an election. */
-async function readVoterState (client: Client, id: string): Promise<VoterState | null> {
+async function readVoterState(client: Client, id: string): Promise<VoterState | null> {
   try {
     const { items } = await client.call('control-plane-list')
     const peer = items.find(each => each.id === id)
@@ -56,7 +63,7 @@ async function readVoterState (client: Client, id: string): Promise<VoterState |
   }
 }
 
-function progressText (part: VoterState | null, wanted: 'voter' | 'none'): string {
+function progressText(part: VoterState | null, wanted: 'voter' | 'none'): string {
   if (part === null) return 'no answer'
   if (wanted === 'none') return `still ${part.raft === 'none' ? 'listed' : `a ${part.raft}`}`
   if (part.raft === 'learner') return `catching up${part.lag === null ? '' : `, ${formatCount(part.lag)} entries left`}`
@@ -64,7 +71,7 @@ function progressText (part: VoterState | null, wanted: 'voter' | 'none'): strin
 }
 
 /** Whether a node votes: `voter`, `learner` or `member`, with its next state. */
-export function membershipText ({ raft, wanted }: Pick<Member, 'raft' | 'wanted'>): string {
+export function membershipText({ raft, wanted }: Pick<Member, 'raft' | 'wanted'>): string {
   if (raft === 'voter') return wanted === 'voter' ? 'voter' : 'voter, leaving'
   if (raft === 'learner') return wanted === 'voter' ? 'learner, becoming voter' : 'learner, leaving'
   return wanted === 'voter' ? 'member, becoming voter' : 'member'

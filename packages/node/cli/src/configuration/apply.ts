@@ -14,14 +14,14 @@ import { actionOf, outcomeLines, planLines, resultOf, type Summary } from './pla
 import { loadSections, readCluster } from './sections/index.ts'
 import { isTeamKind } from './sections/team-kinds.ts'
 
-export async function planConfiguration (context: Context, options: ConfigurationOptions): Promise<ExitCode> {
+export async function planConfiguration(context: Context, options: ConfigurationOptions): Promise<ExitCode> {
   const { plan, summarise } = await makePlan(context, options, true)
   context.output.show(resultOf(summarise(), planLines))
   await announce(context, plan.losses, { dryRun: true })
   return EXIT.ok
 }
 
-export async function applyConfiguration (context: Context, options: ConfigurationOptions): Promise<ExitCode> {
+export async function applyConfiguration(context: Context, options: ConfigurationOptions): Promise<ExitCode> {
   const { output } = context
   const { plan, summarise } = await makePlan(context, options, false)
   const { source = '', steps } = summarise()
@@ -43,7 +43,7 @@ export async function applyConfiguration (context: Context, options: Configurati
   return plan.steps.every(({ state }) => state === 'done') ? EXIT.ok : EXIT.partial
 }
 
-async function makePlan (context: Context, { files, prune, reason }: ConfigurationOptions, isPlanOnly: boolean) {
+async function makePlan(context: Context, { files, prune, reason }: ConfigurationOptions, isPlanOnly: boolean) {
   const texts = files.map(name => ({ name, text: readText(name, FILE_LIMITS.charactersMax) }))
   const sectionsWith = await loadSections()
   const configuration = readConfiguration(texts, sectionsWith)
@@ -53,7 +53,7 @@ async function makePlan (context: Context, { files, prune, reason }: Configurati
   const client = await context.client()
   // Also read the kinds that the file does not name: their last resource may have left it, and must be pruned.
   const defined = (await client.call('kind-list', {})).items.map(({ name }) => name).filter(isTeamKind)
-  const sections = sectionsWith([...configuration.kinds, ...source === undefined ? [] : defined])
+  const sections = sectionsWith([...configuration.kinds, ...(source === undefined ? [] : defined)])
   const cluster = await readCluster(context, client, sections)
   const { changes, prunable } = compare(configuration, sections, cluster, prune)
   const cause = reason ?? `hivemind apply${source === undefined ? '' : ` of the source ${source}`}`

@@ -1,6 +1,12 @@
 /** Compares a configuration with a cluster, and makes the document that describes a cluster. Pure. */
 import {
-  type Change, type Cluster, type Entry, isSame, type Present, type Section, type Spec
+  type Change,
+  type Cluster,
+  type Entry,
+  isSame,
+  type Present,
+  type Section,
+  type Spec
 } from '@hivemind/command/configuration'
 import { isRow } from '@hivemind/command/roles'
 import type { Remark } from '@hivemind/compose'
@@ -16,8 +22,11 @@ export interface Comparison {
 }
 
 /** @throws {RefusedFile} when the configuration would change what is not its own */
-export function compare (
-  { source, entries }: Configuration, sections: readonly Section[], cluster: Cluster, prunes: boolean
+export function compare(
+  { source, entries }: Configuration,
+  sections: readonly Section[],
+  cluster: Cluster,
+  prunes: boolean
 ): Comparison {
   const problems: Remark[] = []
   const all = sections.flatMap(section => {
@@ -30,7 +39,8 @@ export function compare (
       return typeof change === 'string' || change === null ? [] : [change]
     })
     const removals = [...present.values()]
-      .filter(one => source !== undefined && one.source === source && one.owner === undefined).sort(byKey)
+      .filter(one => source !== undefined && one.source === source && one.owner === undefined)
+      .sort(byKey)
     return [...writes, ...removals.map(present => ({ section, key: present.key, wanted: undefined, present }))]
   })
   if (problems.length > 0) throw errorAbout(problems)
@@ -39,8 +49,11 @@ export function compare (
 }
 
 /** @returns the change; null if the cluster has the entry already; or the reason why the file may not change it */
-function changeOf (
-  section: Section, entry: Entry, present: Present | undefined, source: string | undefined
+function changeOf(
+  section: Section,
+  entry: Entry,
+  present: Present | undefined,
+  source: string | undefined
 ): Change | string | null {
   if (present?.owner !== undefined) return `it belongs to ${present.owner}`
   try {
@@ -54,36 +67,49 @@ function changeOf (
   }
 }
 
-const shown = ({ isPublic }: Section, spec: Spec): Spec => isPublic ? spec : hide(spec)
+const shown = ({ isPublic }: Section, spec: Spec): Spec => (isPublic ? spec : hide(spec))
 
 /** `from` or `to` is absent for a default. */
-export interface FieldChange { readonly field: string, readonly from?: unknown, readonly to?: unknown }
+export interface FieldChange {
+  readonly field: string
+  readonly from?: unknown
+  readonly to?: unknown
+}
 
 /** The fields that differ between cluster and file, with passwords hidden. */
-export function fieldsOf ({ section, wanted, present }: Change): readonly FieldChange[] {
+export function fieldsOf({ section, wanted, present }: Change): readonly FieldChange[] {
   if (wanted === undefined || present === undefined) return []
   const [before, after] = [flat(shown(section, present.spec)), flat(shown(section, wanted.spec))]
   const [was, is] = [flat(present.spec), flat(wanted.spec)]
-  return [...new Set([...was.keys(), ...is.keys()])].filter(field => !isSame(was.get(field), is.get(field)))
+  return [...new Set([...was.keys(), ...is.keys()])]
+    .filter(field => !isSame(was.get(field), is.get(field)))
     .map(field => ({ field, from: before.get(field), to: after.get(field) }))
 }
 
-const flat = (spec: Spec, prefix = ''): Map<string, unknown> => new Map(Object.entries(spec).flatMap(([name, value]) =>
-  isRow(value) && Object.keys(value).length > 0 ? [...flat(value, `${prefix}${name}.`)] : [[prefix + name, value]]))
+const flat = (spec: Spec, prefix = ''): Map<string, unknown> =>
+  new Map(
+    Object.entries(spec).flatMap(([name, value]) =>
+      isRow(value) && Object.keys(value).length > 0 ? [...flat(value, `${prefix}${name}.`)] : [[prefix + name, value]]
+    )
+  )
 
 /** Compares code units, so that an export has the same order in every locale. */
-const byKey = (one: { readonly key: string }, other: { readonly key: string }): number => one.key < other.key ? -1 : 1
+const byKey = (one: { readonly key: string }, other: { readonly key: string }): number => (one.key < other.key ? -1 : 1)
 
 /** Sort the keys of free JSON, so that an export does not depend on the order in which they were written. */
-function sorted (value: unknown): unknown {
+function sorted(value: unknown): unknown {
   if (!isRow(value)) return Array.isArray(value) ? value.map(sorted) : value
-  return Object.fromEntries(Object.keys(value).sort().map(name => [name, sorted(value[name])]))
+  return Object.fromEntries(
+    Object.keys(value)
+      .sort()
+      .map(name => [name, sorted(value[name])])
+  )
 }
 
 /** What `hivemind export` writes. */
-export function documentOf (source: string, sections: readonly Section[], cluster: Cluster): Record<string, unknown> {
+export function documentOf(source: string, sections: readonly Section[], cluster: Cluster): Record<string, unknown> {
   const secrets = cluster.secrets.filter(name => !ROLE_CLIENTS.isGeneratedSecret(name)).sort()
-  const document: Record<string, unknown> = { hivemind: FORMAT, source, ...secrets.length > 0 && { secrets } }
+  const document: Record<string, unknown> = { hivemind: FORMAT, source, ...(secrets.length > 0 && { secrets }) }
   for (const section of sections) {
     const [first = '', kind] = section.path
     const own = section.list(cluster).filter(({ owner }) => owner === undefined)
@@ -94,7 +120,7 @@ export function documentOf (source: string, sections: readonly Section[], cluste
     })
     if (entries.length === 0) continue
     const byName = Object.fromEntries(entries)
-    document[first] = kind === undefined ? byName : { ...document[first] as object, [kind]: byName }
+    document[first] = kind === undefined ? byName : { ...(document[first] as object), [kind]: byName }
   }
   return document
 }

@@ -23,12 +23,15 @@ export interface Configuration {
   readonly entries: ReadonlyMap<string, readonly Entry[]>
 }
 
-interface File { readonly name: string, readonly text: string }
+interface File {
+  readonly name: string
+  readonly text: string
+}
 type Path = readonly PropertyKey[]
 type Fields = Readonly<Record<string, unknown>>
 
 /** Several files are parts of one configuration. @throws {RefusedFile} with all that is wrong */
-export function readConfiguration (files: readonly File[], sectionsWith: SectionsWith): Configuration {
+export function readConfiguration(files: readonly File[], sectionsWith: SectionsWith): Configuration {
   const reader = new Reader(sectionsWith)
   for (const { name, text } of files) reader.read(name, text)
   return reader.finish()
@@ -44,9 +47,11 @@ class Reader {
   /** Finds the line of a value in the file that is being read. */
   #placeOf: (path: Path) => Place = () => ({ file: '', line: 0, key: '' })
 
-  constructor (sectionsWith: SectionsWith) { this.#sectionsWith = sectionsWith }
+  constructor(sectionsWith: SectionsWith) {
+    this.#sectionsWith = sectionsWith
+  }
 
-  read (file: string, text: string): void {
+  read(file: string, text: string): void {
     const { value, placeOf } = readYaml(text, file, FILE_LIMITS)
     this.#placeOf = path => ({ ...placeOf(path), key: path.join('.') })
     if (!isRow(value) || value['hivemind'] !== FORMAT) {
@@ -71,24 +76,27 @@ class Reader {
     }
   }
 
-  finish (): Configuration {
+  finish(): Configuration {
     const entries = new Map([...this.#entries].map(([path, byKey]) => [path, [...byKey.values()]]))
-    const clashes = this.#sectionsWith([])
-      .flatMap(({ path, clashes }) => clashes?.(entries.get(path.join('.')) ?? []) ?? [])
+    const clashes = this.#sectionsWith([]).flatMap(
+      ({ path, clashes }) => clashes?.(entries.get(path.join('.')) ?? []) ?? []
+    )
     if (this.#problems.length + clashes.length > 0) throw errorAbout([...this.#problems, ...clashes])
     return { source: this.#source, secrets: [...this.#secrets], kinds: [...this.#kinds], entries }
   }
 
-  #refuse (path: Path, message: string): void { this.#problems.push({ ...this.#placeOf(path), message }) }
+  #refuse(path: Path, message: string): void {
+    this.#problems.push({ ...this.#placeOf(path), message })
+  }
 
   /** Require a YAML mapping. A key without a value counts as an empty mapping. */
-  #mapping (value: unknown, path: Path): Fields {
+  #mapping(value: unknown, path: Path): Fields {
     if (isRow(value)) return value
     if (value != null) this.#refuse(path, 'expected lines of "NAME: VALUE", without dashes')
     return {}
   }
 
-  #readSource (source: unknown): void {
+  #readSource(source: unknown): void {
     if (source === undefined) return
     if (typeof source !== 'string' || !SOURCE_NAME.pattern.test(source))
       this.#refuse(['source'], `expected ${SOURCE_NAME.expected}`)
@@ -97,14 +105,14 @@ class Reader {
     else this.#source = source
   }
 
-  #readSecrets (names: unknown): void {
+  #readSecrets(names: unknown): void {
     // The message has no value, since somebody may have put a password there.
     if (!Array.isArray(names) || !names.every(name => typeof name === 'string' && NAMES.secret.pattern.test(name)))
       this.#refuse(['secrets'], 'expected a list of names; their values are set by hivemind secret set')
     else for (const name of names) this.#secrets.add(name)
   }
 
-  #readEntry (section: Section, text: string, given: unknown): void {
+  #readEntry(section: Section, text: string, given: unknown): void {
     const path = [...section.path, text]
     const entries = this.#entries.get(section.path.join('.')) ?? new Map<string, Entry>()
     this.#entries.set(section.path.join('.'), entries)
@@ -122,7 +130,7 @@ class Reader {
     }
   }
 
-  #refuseIssue ({ schema }: Section, entry: Path, issue: z.core.$ZodIssue): void {
+  #refuseIssue({ schema }: Section, entry: Path, issue: z.core.$ZodIssue): void {
     const path = [...entry, ...issue.path]
     if (issue.code !== 'unrecognized_keys') {
       this.#refuse(path, issue.code === 'invalid_type' ? typeProblem(issue) : issue.message)
@@ -135,8 +143,13 @@ class Reader {
 }
 
 const TYPES: Readonly<Record<string, string>> = {
-  array: 'a list, such as [a, b]', string: 'text; put it in quotes', boolean: 'true or false', number: 'a number',
-  int: 'a whole number', object: 'lines of "FIELD: VALUE"', record: 'lines of "FIELD: VALUE"'
+  array: 'a list, such as [a, b]',
+  string: 'text; put it in quotes',
+  boolean: 'true or false',
+  number: 'a number',
+  int: 'a whole number',
+  object: 'lines of "FIELD: VALUE"',
+  record: 'lines of "FIELD: VALUE"'
 }
 
 const typeProblem = ({ expected, input }: z.core.$ZodIssueInvalidType): string =>

@@ -13,8 +13,9 @@ type Value = Spec[string]
 const PASSWORD = 'password|passwd|passphrase|pwd'
 const WORDS = `${PASSWORD}|secret|token|credential|authorization|hash`
 /** Matches the name of a confidential field, after that was converted to kebab-case. */
-const FIELD = new RegExp(`(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)` +
-  '-?key(-base)?)s?$')
+const FIELD = new RegExp(
+  `(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)` + '-?key(-base)?)s?$'
+)
 /** Fields in which even a number is confidential. Other numbers, such as maxTokens, are counts. */
 const NUMBER_FIELD = new RegExp(`(${PASSWORD}|(^|-)(pass|pin))$`)
 const HEADER = `[\\w-]{0,40}(?:${WORDS}|key)[\\w-]{0,40}|(?:set-)?cookie(?=.*=)`
@@ -38,7 +39,7 @@ const OPTION = new RegExp(`^(${OPTIONS})$`)
 
 const isObject = (value: unknown): value is Spec => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-function hideValue (value: Value, isSecret: boolean): Value {
+function hideValue(value: Value, isSecret: boolean): Value {
   if (isObject(value)) return hide(value, isSecret)
   if (Array.isArray(value)) {
     // Hide the whole list: if a file dropped one of several hidden items, nobody could tell which.
@@ -51,11 +52,13 @@ function hideValue (value: Value, isSecret: boolean): Value {
 
 /** Replace each password by `HIDDEN`. @param isSecret - whether every text in the object is confidential */
 export const hide = (spec: Spec, isSecret = false): Spec =>
-  Object.fromEntries(Object.entries(spec).map(([name, value]) => {
-    const words = name.replace(/(?<=[a-z\d])(?=[A-Z])|[_.]/g, '-').toLowerCase()
-    const isPin = typeof value === 'number' && NUMBER_FIELD.test(words)
-    return [name, isPin ? HIDDEN : hideValue(value, isSecret || FIELD.test(words))]
-  }))
+  Object.fromEntries(
+    Object.entries(spec).map(([name, value]) => {
+      const words = name.replace(/(?<=[a-z\d])(?=[A-Z])|[_.]/g, '-').toLowerCase()
+      const isPin = typeof value === 'number' && NUMBER_FIELD.test(words)
+      return [name, isPin ? HIDDEN : hideValue(value, isSecret || FIELD.test(words))]
+    })
+  )
 
 /**
  * Replace each `HIDDEN` of a file by the value that the cluster has, even if items of a list were reordered.
@@ -64,26 +67,34 @@ export const hide = (spec: Spec, isSecret = false): Spec =>
  */
 export const restore = (wanted: Spec, present: Spec): Spec => restoreValue(wanted, present, hide(present), []) as Spec
 
-function restoreValue (wanted: Value, present: unknown, shown: unknown, path: readonly string[]): Value {
+function restoreValue(wanted: Value, present: unknown, shown: unknown, path: readonly string[]): Value {
   if (!JSON.stringify(wanted).includes(HIDDEN)) return wanted
   if (isSame(wanted, shown)) return present as Value
   if (Array.isArray(wanted)) {
     const [values, all, left] = [listOf(present), listOf(shown), [...listOf(shown)]]
     return wanted.map((one, place) => {
       // A password in a command line belongs to the option before it.
-      const found = left.findIndex((other, at) =>
-        other !== undefined && isSame(one, other) && (one !== HIDDEN || all[at - 1] === wanted[place - 1]))
+      const found = left.findIndex(
+        (other, at) =>
+          other !== undefined && isSame(one, other) && (one !== HIDDEN || all[at - 1] === wanted[place - 1])
+      )
       if (found < 0) return restoreValue(one, values[place], one === HIDDEN ? null : left[place], path)
       left[found] = undefined
       return values[found] as Value
     })
   }
   if (!isObject(wanted))
-    throw new SyntaxError(`${path.join('.')}: export has left out this value, and the cluster does not have it; ` +
-      `write it in place of ${HIDDEN}`)
-  return Object.fromEntries(Object.entries(wanted).map(([name, value]) =>
-    [name, restoreValue(value, fieldOf(present, name), fieldOf(shown, name), [...path, name])]))
+    throw new SyntaxError(
+      `${path.join('.')}: export has left out this value, and the cluster does not have it; ` +
+        `write it in place of ${HIDDEN}`
+    )
+  return Object.fromEntries(
+    Object.entries(wanted).map(([name, value]) => [
+      name,
+      restoreValue(value, fieldOf(present, name), fieldOf(shown, name), [...path, name])
+    ])
+  )
 }
 
-const listOf = (value: unknown): readonly unknown[] => Array.isArray(value) ? value : []
-const fieldOf = (value: unknown, name: string): unknown => isObject(value) ? value[name] : undefined
+const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
+const fieldOf = (value: unknown, name: string): unknown => (isObject(value) ? value[name] : undefined)

@@ -11,7 +11,15 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { errorOf } from '@hivemind/command'
 import {
-  ANY_ROLE, type Change, isSame, isTransient, type Outcome, pickFields, type Report, type Session, type Spec
+  ANY_ROLE,
+  type Change,
+  isSame,
+  isTransient,
+  type Outcome,
+  pickFields,
+  type Report,
+  type Session,
+  type Spec
 } from '@hivemind/command/configuration'
 import type { Remark } from '@hivemind/compose'
 import { errorAbout } from './file.ts'
@@ -31,17 +39,19 @@ export class Plan {
   readonly #steps: Map<Change, Step>
   readonly #roleChanges: readonly Change[]
 
-  constructor (changes: readonly Change[], session: Omit<Session, 'isDryRun'>) {
+  constructor(changes: readonly Change[], session: Omit<Session, 'isDryRun'>) {
     this.#session = session
     this.#steps = new Map(changes.map(change => [change, { change, state: 'planned', notes: [] }]))
     this.#roleChanges = changes.filter(({ section }) => section === roles)
   }
 
-  get steps (): readonly Step[] { return [...this.#steps.values()] }
+  get steps(): readonly Step[] {
+    return [...this.#steps.values()]
+  }
 
   /** What the changes that are ready to be written take away. */
-  get losses (): readonly string[] {
-    return this.steps.flatMap(({ state, losses = [] }) => state === 'planned' ? losses : [])
+  get losses(): readonly string[] {
+    return this.steps.flatMap(({ state, losses = [] }) => (state === 'planned' ? losses : []))
   }
 
   /**
@@ -50,13 +60,14 @@ export class Plan {
    * @param isPlanOnly - set by `plan`, for which a missing permission is only a note
    * @throws {RefusedFile} with all refusals, or {HivemindError}
    */
-  async check (isPlanOnly: boolean): Promise<void> {
+  async check(isPlanOnly: boolean): Promise<void> {
     const problems: Remark[] = []
     const tried = [...this.#steps.keys()].filter(change => {
       const role = this.#roleOf(change)
       if (role === undefined || this.#isEnabled(role)) return true
       if (this.#dependsOnPlan(change)) this.#set(change, 'unchecked', ['it is checked when its role is enabled'])
-      else if (role === ANY_ROLE) return true // Its section says that nothing defines the kind.
+      else if (role === ANY_ROLE)
+        return true // Its section says that nothing defines the kind.
       else if (change.wanted === undefined) return true
       else problems.push(remarkOn(change, `it needs the role ${role}; add that under roles`))
       return change.section.checksWithoutRole === true && this.#dependsOnPlan(change)
@@ -78,30 +89,32 @@ export class Plan {
    * @param announce - gets the losses of the changes that could be checked only after the roles were written
    * @throws {HivemindError} the steps tell what was done
    */
-  async write (announce: (losses: readonly string[]) => Promise<void>): Promise<void> {
+  async write(announce: (losses: readonly string[]) => Promise<void>): Promise<void> {
     const known = new Set(this.losses)
     const session = { ...this.#session, isDryRun: false }
     const changedRoles = this.#roleChanges.filter(change => this.#steps.has(change))
     await this.#write(changedRoles)
-    const unready = await roles.settle?.(changedRoles, session) ?? null
+    const unready = (await roles.settle?.(changedRoles, session)) ?? null
     if (unready !== null) throw new HivemindError(errorOf('HIVE_CLI_PARTLY_APPLIED', unready))
     await this.#dryRun(this.#changesIn('unchecked', 'waiting'), [], () => false)
     await announce(this.losses.filter(loss => !known.has(loss)))
     await this.#write(this.#changesIn('planned'))
   }
 
-  #changesIn (...states: ReadonlyArray<Step['state']>): readonly Change[] {
+  #changesIn(...states: ReadonlyArray<Step['state']>): readonly Change[] {
     return [...this.#steps].filter(([, { state }]) => states.includes(state)).map(([change]) => change)
   }
 
-  #set (change: Change, state: Step['state'], notes: readonly string[] = []): void {
+  #set(change: Change, state: Step['state'], notes: readonly string[] = []): void {
     const step = this.#steps.get(change)
     if (step !== undefined) Object.assign(step, { state, notes })
   }
 
   /** @param handles - deals with an error that should not refuse the file, and then returns true */
-  async #dryRun (
-    changes: readonly Change[], problems: Remark[], handles: (change: Change, error: HivemindError) => boolean
+  async #dryRun(
+    changes: readonly Change[],
+    problems: Remark[],
+    handles: (change: Change, error: HivemindError) => boolean
   ): Promise<void> {
     for (const [change, outcome] of await this.#perform(changes, true)) {
       const { error } = outcome
@@ -117,14 +130,14 @@ export class Plan {
   }
 
   /** Postpone the removals of each section that has a waiting entry, which may be the replacement of a removed one. */
-  #holdRemovals (): void {
+  #holdRemovals(): void {
     const held = new Set(this.#changesIn('waiting').map(({ section }) => section))
     for (const change of this.#changesIn('planned'))
       if (change.wanted === undefined && held.has(change.section))
         this.#set(change, 'waiting', ['it stays until the other changes of its section are made'])
   }
 
-  #accept (change: Change, { notes, losses = [], spec }: Outcome): void {
+  #accept(change: Change, { notes, losses = [], spec }: Outcome): void {
     const { wanted, present } = change
     this.#set(change, 'planned', notes)
     const step = this.#steps.get(change)
@@ -134,16 +147,19 @@ export class Plan {
     else step.change = { ...change, wanted: { ...wanted, spec } }
   }
 
-  async #write (changes: readonly Change[]): Promise<void> {
+  async #write(changes: readonly Change[]): Promise<void> {
     const [change, { error } = {}] =
-      [...await this.#perform(changes, false)].find(([, { error }]) => error !== undefined) ?? []
+      [...(await this.#perform(changes, false))].find(([, { error }]) => error !== undefined) ?? []
     if (change !== undefined && error !== undefined)
       throw new HivemindError({ ...error.details, message: `${titleOf(change)}: ${error.message}` }, { cause: error })
   }
 
   /** Hand the changes to their sections in order, until one section fails. */
-  async #perform (changes: readonly Change[], isDryRun: boolean): Promise<ReadonlyMap<Change, Outcome>> {
-    const { progress, io: { stop } } = this.#session.context
+  async #perform(changes: readonly Change[], isDryRun: boolean): Promise<ReadonlyMap<Change, Outcome>> {
+    const {
+      progress,
+      io: { stop }
+    } = this.#session.context
     const outcomes = new Map<Change, Outcome>()
     let hasFailed = false
     const report: Report = (change, outcome) => {
@@ -162,16 +178,18 @@ export class Plan {
     return outcomes
   }
 
-  #roleOf ({ section, wanted, present }: Change): string | undefined {
+  #roleOf({ section, wanted, present }: Change): string | undefined {
     return section.roleOf?.(wanted?.spec ?? present?.spec ?? {}, this.#session.cluster)
   }
 
-  #isEnabled (role: string): boolean { return this.#session.cluster.roles.some(({ name }) => name === role) }
+  #isEnabled(role: string): boolean {
+    return this.#session.cluster.roles.some(({ name }) => name === role)
+  }
 
   /**
    * Whether this plan enables the role that checks a change, or changes code or settings on which the check depends.
    */
-  #dependsOnPlan (change: Change): boolean {
+  #dependsOnPlan(change: Change): boolean {
     const role = this.#roleOf(change)
     const { dependsOn } = change.section
     return this.#roleChanges.some(one => {
@@ -189,12 +207,18 @@ export class Plan {
 
 const PROGRESS_EVERY = 100
 /** Refusals that may disappear once the role has its new code or settings. */
-const DEPENDS_ON_ROLE: ReadonlySet<string> =
-  new Set(['HIVE_ROLE_DECLINED', 'HIVE_ROLE_UNKNOWN', 'HIVE_TASK_ACTION', 'HIVE_RESOURCE_DEFINITION'])
+const DEPENDS_ON_ROLE: ReadonlySet<string> = new Set([
+  'HIVE_ROLE_DECLINED',
+  'HIVE_ROLE_UNKNOWN',
+  'HIVE_TASK_ACTION',
+  'HIVE_RESOURCE_DEFINITION'
+])
 
 const codeOf = (spec: Spec): Spec => pickFields(spec, CODE_FIELDS)
 
 export const titleOf = ({ section, key }: Change): string => `${section.noun} ${key}`
 
-const remarkOn = (change: Change, message: string): Remark =>
-  ({ ...change.wanted?.place ?? { file: '--prune', line: 0, key: titleOf(change) }, message })
+const remarkOn = (change: Change, message: string): Remark => ({
+  ...(change.wanted?.place ?? { file: '--prune', line: 0, key: titleOf(change) }),
+  message
+})

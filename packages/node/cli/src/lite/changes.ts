@@ -20,10 +20,12 @@ export class Changes {
   readonly #known = new Map<string, WatchedRow>()
   readonly #form: Form
 
-  constructor (form: Form) { this.#form = form }
+  constructor(form: Form) {
+    this.#form = form
+  }
 
   /** All rows of the first list count as added. */
-  * linesFor (list: WatchedList): Generator<string> {
+  *linesFor(list: WatchedList): Generator<string> {
     const missing = new Map(this.#known)
     for (const { key } of list.rows) missing.delete(key)
     const uncertain = [...missing.values()].flatMap(row => row.whenMissing?.(list) ?? [])
@@ -40,7 +42,7 @@ export class Changes {
     }
   }
 
-  #line (change: 'added' | 'changed' | 'removed', { item, text }: WatchedRow): string {
+  #line(change: 'added' | 'changed' | 'removed', { item, text }: WatchedRow): string {
     const at = new Date().toISOString()
     return `${this.#form === 'table' ? `${at} ${change} ${printable(text)}` : JSON.stringify({ at, change, item })}\n`
   }

@@ -11,13 +11,17 @@ import { join } from 'node:path'
 import type { Args, Client, PATHS, Reply } from '@hivemind/api'
 import type { LiteServices, LiteSummary } from '@hivemind/api/health'
 import {
-  HivemindError, LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET, servicesSocketOf
+  HivemindError,
+  LITE_SOCKET_VARIABLE,
+  SYSTEM_DATA_DIRECTORY,
+  SYSTEM_LITE_SOCKET,
+  servicesSocketOf
 } from '@hivemind/base'
 import { type AgentLocation, type Environment, isLocal } from '@hivemind/command'
 
 /** The read-only routes that are used here. */
 const READS = {
-  'status': '/v1/status',
+  status: '/v1/status',
   'member-list': '/v1/members',
   'control-plane-list': '/v1/control-plane',
   'service-list': '/v1/services',
@@ -45,24 +49,21 @@ export interface Reader {
 const nowMs = (): number => process.uptime() * 1_000
 
 /** Nothing is sent until the first read. */
-export function readerOf (location: AgentLocation, deadlineMs: number, env: Environment): Reader {
+export function readerOf(location: AgentLocation, deadlineMs: number, env: Environment): Reader {
   const { addr } = location
   let client: Promise<Client> | null = null
   const wholeClient = (): Promise<Client> => {
     client ??= import('./on-demand.ts').then(async ({ connect, destinationOf }) =>
-      connect({ deadlineMs, ...await destinationOf(location, env, deadlineMs) }))
+      connect({ deadlineMs, ...(await destinationOf(location, env, deadlineMs)) })
+    )
     return client
   }
   const liteSocket = liteSocketFor(location, env)
   return {
     summary: liteSocket === null ? null : summaryReaderOf(liteSocket, deadlineMs),
-    async read (name, args) {
+    async read(name, args) {
       const until = nowMs() + deadlineMs
-      const quick = await readSocket(
-        addr,
-        pathOf(READS[name], args as Parts | undefined),
-        deadlineMs
-      )
+      const quick = await readSocket(addr, pathOf(READS[name], args as Parts | undefined), deadlineMs)
       if (quick !== null) return quick as never
       const call = (await wholeClient()).call as (
         name: Read,
@@ -71,14 +72,26 @@ export function readerOf (location: AgentLocation, deadlineMs: number, env: Envi
       ) => Promise<never>
       return await call(name, args ?? {}, { deadlineMs: Math.max(1, Math.round(until - nowMs())) })
     },
-    async * follow (options) { yield * (await wholeClient()).log.follow(options) },
-    close () { void client?.then(opened => { opened.close() }, () => {}) }
+    async *follow(options) {
+      yield* (await wholeClient()).log.follow(options)
+    },
+    close() {
+      void client?.then(
+        opened => {
+          opened.close()
+        },
+        () => {}
+      )
+    }
   }
 }
 
-interface Parts { readonly params?: Readonly<Record<string, string>>, readonly query?: object }
+interface Parts {
+  readonly params?: Readonly<Record<string, string>>
+  readonly query?: object
+}
 
-function pathOf (template: string, args: Parts | undefined): string {
+function pathOf(template: string, args: Parts | undefined): string {
   const path = template.replace(/\{(\w+)\}/g, (_, part: string) => encodeURIComponent(args?.params?.[part] ?? ''))
   const words = Object.entries(args?.query ?? {}).map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`)
   return words.length === 0 ? path : `${path}?${words.join('&')}`
@@ -90,21 +103,27 @@ function pathOf (template: string, args: Parts | undefined): string {
  * A response to HTTP/1.0 has no chunks and ends with the connection (RFC 1945, section 7.2.2), so node:http, which is
  * slow to load, is not needed. A truncated response is not valid JSON.
  */
-function readSocket (addr: string, path: string, deadlineMs: number): Promise<object | null> {
+function readSocket(addr: string, path: string, deadlineMs: number): Promise<object | null> {
   if (!addr.startsWith('unix://')) return Promise.resolve(null)
   return new Promise(resolve => {
     const chunks: Buffer[] = []
     const socket = connect({ path: addr.slice('unix://'.length) })
     socket.setTimeout(deadlineMs, () => socket.destroy())
     socket.on('data', (chunk: Buffer) => chunks.push(chunk))
-    socket.on('end', () => { resolve(answerIn(Buffer.concat(chunks).toString())) })
-    socket.on('error', () => { resolve(null) })
-    socket.on('close', () => { resolve(null) })
+    socket.on('end', () => {
+      resolve(answerIn(Buffer.concat(chunks).toString()))
+    })
+    socket.on('error', () => {
+      resolve(null)
+    })
+    socket.on('close', () => {
+      resolve(null)
+    })
     socket.write(`GET ${path} HTTP/1.0\r\nhost: localhost\r\naccept: application/json\r\n\r\n`)
   })
 }
 
-function answerIn (response: string): object | null {
+function answerIn(response: string): object | null {
   if (!response.startsWith('HTTP/1.1 200 ')) return null
   try {
     const body = response.slice(response.indexOf('\r\n\r\n'))
@@ -116,7 +135,7 @@ function answerIn (response: string): object | null {
 }
 
 /** @returns the socket for every account; null if this account has an agent of its own, or has chosen another one */
-function liteSocketFor (location: AgentLocation, env: Environment): string | null {
+function liteSocketFor(location: AgentLocation, env: Environment): string | null {
   const { dataDir, from } = location
   if (!isLocal(location) || mayWrite(join(dataDir, 'agent.sock')) || mayWrite(join(dataDir, 'agent.json'))) return null
   const meansSystem = from === 'default' || dataDir === SYSTEM_DATA_DIRECTORY
@@ -124,16 +143,18 @@ function liteSocketFor (location: AgentLocation, env: Environment): string | nul
   return env[LITE_SOCKET_VARIABLE] || (meansSystem && isClosed ? SYSTEM_LITE_SOCKET : null)
 }
 
-function mayWrite (path: string): boolean {
+function mayWrite(path: string): boolean {
   try {
     accessSync(path, constants.W_OK)
     return true
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
 const summaryReaderOf = (liteSocket: string, deadlineMs: number): SummaryReader => ({
   cluster: async () => await readSummary<LiteSummary>(liteSocket, deadlineMs),
-  async services () {
+  async services() {
     const path = servicesSocketOf(liteSocket)
     // Agents before release 0.1.7 do not have this socket.
     return existsSync(path) ? await readSummary<LiteServices>(path, deadlineMs) : { items: [], complete: false }
@@ -141,21 +162,29 @@ const summaryReaderOf = (liteSocket: string, deadlineMs: number): SummaryReader 
 })
 
 /** @throws {HivemindError} HIVE_AGENT_UNREACHABLE, HIVE_API_FORBIDDEN */
-async function readSummary<Summary> (path: string, deadlineMs: number): Promise<Summary> {
+async function readSummary<Summary>(path: string, deadlineMs: number): Promise<Summary> {
   let summary: Summary | null
   try {
     const chunks = await connect({ path, signal: AbortSignal.timeout(Math.ceil(deadlineMs)) }).toArray()
     summary = JSON.parse(Buffer.concat(chunks).toString()) as Summary | null
   } catch {
-    throw await liteError('HIVE_AGENT_UNREACHABLE', `the agent of this machine does not answer at ${path}`,
-      'It is stopped, or has no cluster yet. Root can find out: sudo hivemind doctor.')
+    throw await liteError(
+      'HIVE_AGENT_UNREACHABLE',
+      `the agent of this machine does not answer at ${path}`,
+      'It is stopped, or has no cluster yet. Root can find out: sudo hivemind doctor.'
+    )
   }
   if (summary !== null) return summary
-  throw await liteError('HIVE_API_FORBIDDEN', 'this cluster does not show its state to every account (lite.access)',
-    'An admin can allow it: hivemind config set lite.access everyone.')
+  throw await liteError(
+    'HIVE_API_FORBIDDEN',
+    'this cluster does not show its state to every account (lite.access)',
+    'An admin can allow it: hivemind config set lite.access everyone.'
+  )
 }
 
 /** The package with these codes is slow to load, so only a failure loads it. */
 export const liteError = async (
-  code: 'HIVE_AGENT_UNREACHABLE' | 'HIVE_API_FORBIDDEN', message: string, hint: string
+  code: 'HIVE_AGENT_UNREACHABLE' | 'HIVE_API_FORBIDDEN',
+  message: string,
+  hint: string
 ): Promise<HivemindError> => new HivemindError((await import('./on-demand.ts')).errorOf(code, message, { hint }))

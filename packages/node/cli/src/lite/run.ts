@@ -14,7 +14,7 @@ import { follow, type LiteResult, show } from './show.ts'
 const POLL_MS = 500
 
 /** Run one command line, without the program's own name. Never rejects. */
-export async function runLite (argv: readonly string[], io: CommandIo): Promise<number> {
+export async function runLite(argv: readonly string[], io: CommandIo): Promise<number> {
   let form: Form = 'table'
   try {
     const { options, operands } = readOptions(liteOptions, argv)
@@ -41,8 +41,12 @@ export async function runLite (argv: readonly string[], io: CommandIo): Promise<
 
 type Options = ReturnType<typeof readOptions<typeof liteOptions>>['options']
 
-async function perform (
-  command: LiteCommand, words: readonly string[], options: Options, output: Output, io: CommandIo
+async function perform(
+  command: LiteCommand,
+  words: readonly string[],
+  options: Options,
+  output: Output,
+  io: CommandIo
 ): Promise<number> {
   const { 'data-dir': dataDir, addr = options.peer, context } = options
   const location = findAgent({ 'data-dir': dataDir, addr, context }, io.env)
@@ -65,7 +69,7 @@ async function perform (
 }
 
 /** Run a command once. `health` and `version` have a result even if no agent answers. */
-async function runOnce (
+async function runOnce(
   command: LiteCommand,
   words: readonly string[],
   reader: Reader,
@@ -92,7 +96,7 @@ async function runOnce (
   }
 }
 
-async function watch (
+async function watch(
   command: LiteCommand,
   words: readonly string[],
   reader: Reader,
@@ -118,7 +122,7 @@ async function watch (
   return command === 'health' ? exit : EXIT.ok
 }
 
-function commandOf (operands: readonly string[]): { readonly command: LiteCommand, readonly words: readonly string[] } {
+function commandOf(operands: readonly string[]): { readonly command: LiteCommand; readonly words: readonly string[] } {
   const [word = 'status', ...words] = operands
   const query = LITE_QUERIES.find(({ name }) => name === word)
   const expected = query?.operands ?? []
@@ -126,23 +130,23 @@ function commandOf (operands: readonly string[]): { readonly command: LiteComman
   if (missing !== undefined && !missing.startsWith('['))
     throw usageError(`${missing} is missing`, `Usage: hivemind-lite ${word} ${expected.join(' ')}`)
   const extra = words[expected.length]
-  if (extra !== undefined) throw usageError(`unexpected argument "${extra}"`,
-    'Usage: hivemind-lite [command] [options]')
+  if (extra !== undefined)
+    throw usageError(`unexpected argument "${extra}"`, 'Usage: hivemind-lite [command] [options]')
   const singular = word === 'node' ? 'nodes' : word
   if (!Object.hasOwn(LITE_COMMANDS, singular))
     throw usageError(
       `there is no command "${word}"${didYouMean(word, Object.keys(LITE_COMMANDS))}`,
       `Commands: ${Object.keys(LITE_COMMANDS).join(', ')}. To change something, use hivemind.`
     )
-  return { command: query ?? singular as LiteCommand, words }
+  return { command: query ?? (singular as LiteCommand), words }
 }
 
-function formOf (options: Options, io: CommandIo): Form {
+function formOf(options: Options, io: CommandIo): Form {
   const format = outputFormat(options, io.env)
   return format === 'wide' ? 'table' : format
 }
 
-function write (io: CommandIo, text: string): number {
+function write(io: CommandIo, text: string): number {
   io.stdout.write(text)
   return EXIT.ok
 }

@@ -13,25 +13,40 @@ const nameOf = ({ service, instance }: LiteInstance): string =>
 const keyOf = (one: LiteInstance): string => `${nameOf(one)} ${one.node}`
 const endpointOf = ({ address, port, protocol }: LiteInstance): string => `${withPort(address, port)}/${protocol}`
 
-export const byName = (one: LiteInstance, other: LiteInstance): number => keyOf(one) < keyOf(other) ? -1 : 1
+export const byName = (one: LiteInstance, other: LiteInstance): number => (keyOf(one) < keyOf(other) ? -1 : 1)
 
 const watchedInstance = (item: LiteInstance): WatchedRow => ({
-  key: keyOf(item), item, text: `${keyOf(item)} ${endpointOf(item)} ${item.health}`,
-  whenMissing: ({ mayLack }) => mayLack(item.node) ? watchedInstance({ ...item, health: 'unknown' }) : null
+  key: keyOf(item),
+  item,
+  text: `${keyOf(item)} ${endpointOf(item)} ${item.health}`,
+  whenMissing: ({ mayLack }) => (mayLack(item.node) ? watchedInstance({ ...item, health: 'unknown' }) : null)
 })
 
 /** Voters keep instances only in memory. After their restart, even a complete list lacks those of silent members. */
-export function watchedServices (
-  instances: readonly LiteInstance[], members: LiteSummary['nodes'], isComplete: boolean
+export function watchedServices(
+  instances: readonly LiteInstance[],
+  members: LiteSummary['nodes'],
+  isComplete: boolean
 ): WatchedList {
-  const silent = new Set(members
-    .filter(({ condition, sinceMs }) => condition === 'alive' ? sinceMs < REPORT_MS : condition !== 'self')
-    .map(({ name }) => name))
+  const silent = new Set(
+    members
+      .filter(({ condition, sinceMs }) => (condition === 'alive' ? sinceMs < REPORT_MS : condition !== 'self'))
+      .map(({ name }) => name)
+  )
   return { rows: instances.map(watchedInstance), mayLack: node => !isComplete || silent.has(node) }
 }
 
-export const servicesTable = (instances: readonly LiteInstance[], style: Style): string => renderTable({
-  columns: [{ title: 'SERVICE' }, { title: 'NODE' }, { title: 'ADDRESS' }, { title: 'HEALTH' }],
-  rows: instances.map(one => [nameOf(one), one.node, endpointOf(one), { text: one.health, paint: PAINTS[one.health] }]),
-  empty: 'no services'
-}, style)
+export const servicesTable = (instances: readonly LiteInstance[], style: Style): string =>
+  renderTable(
+    {
+      columns: [{ title: 'SERVICE' }, { title: 'NODE' }, { title: 'ADDRESS' }, { title: 'HEALTH' }],
+      rows: instances.map(one => [
+        nameOf(one),
+        one.node,
+        endpointOf(one),
+        { text: one.health, paint: PAINTS[one.health] }
+      ]),
+      empty: 'no services'
+    },
+    style
+  )

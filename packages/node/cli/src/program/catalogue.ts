@@ -13,7 +13,8 @@ type Entry = readonly [name: string, load: () => Promise<AnyCommand>]
 export const firstWordOf = (name: string): string => name.split(' ')[0] ?? ''
 
 const ofRoles = SHIPPED_ROLES.flatMap(({ name: role, commands }) =>
-  commands.map((command): Entry => [commandName(role, command), async () => commandOf(role, command)]))
+  commands.map((command): Entry => [commandName(role, command), async () => commandOf(role, command)])
+)
 const ENTRIES: readonly Entry[] = [...Object.entries(commands), ...ofRoles]
 
 const sorted = (entries: readonly Entry[]): Entry[] => entries.toSorted(([one], [other]) => byUse(one, other))
@@ -41,9 +42,11 @@ export const commandNames = (): string[] => sorted(ENTRIES).map(([name]) => name
 export const firstWords = (): string[] => [...new Set(commandNames().map(firstWordOf))]
 
 /** What the commands under a word are for. */
-export function aboutWord (word: string, under: readonly AnyCommand[]): string {
+export function aboutWord(word: string, under: readonly AnyCommand[]): string {
   if (Object.hasOwn(NOUNS, word)) return NOUNS[word] ?? ''
   const roles = [...new Set(under.flatMap(({ role }) => role ?? []))]
-  return under.find(({ name }) => name === word)?.about ??
+  return (
+    under.find(({ name }) => name === word)?.about ??
     `Commands of the role${roles.length > 1 ? 's' : ''} ${roles.join(' and ')}.`
+  )
 }

@@ -1,7 +1,12 @@
 /** `hivemind completion`: scripts for bash, zsh and fish, made from the definitions of the commands. */
 import { didYouMean, EXIT } from '@hivemind/base'
-import {type AnyCommand,
-  alternatives, defineCommand, globalOptions, type OptionTable, usageError
+import {
+  type AnyCommand,
+  alternatives,
+  defineCommand,
+  globalOptions,
+  type OptionTable,
+  usageError
 } from '@hivemind/command'
 import { allTeamCommands } from '../role-commands/team-commands.ts'
 import { loadAll } from './catalogue.ts'
@@ -19,12 +24,12 @@ export const completion = defineCommand({
   ],
   operands: [{ name: 'SHELL', about: 'bash, zsh or fish.' }],
   options: {},
-  async run ({ operands: [shell = ''] }, context) {
+  async run({ operands: [shell = ''] }, context) {
     const known = SHELLS.find(each => each === shell)
-    if (known === undefined) throw usageError(`SHELL must be ${alternatives(SHELLS)}; found ` +
-      `"${shell}"${didYouMean(shell, SHELLS)}`)
+    if (known === undefined)
+      throw usageError(`SHELL must be ${alternatives(SHELLS)}; found ` + `"${shell}"${didYouMean(shell, SHELLS)}`)
     const ofRoles = await allTeamCommands(context.globals, context.io)
-    context.output.writeFile(completionScript(known, [...await loadAll(), ...ofRoles]))
+    context.output.writeFile(completionScript(known, [...(await loadAll()), ...ofRoles]))
     return EXIT.ok
   }
 })
@@ -41,7 +46,7 @@ interface Tree {
   readonly flags: ReadonlyMap<string, readonly string[]>
 }
 
-function treeOf (commands: readonly AnyCommand[]): Tree {
+function treeOf(commands: readonly AnyCommand[]): Tree {
   const second = new Map<string, string[]>()
   const flags = new Map<string, string[]>()
   for (const { name, options } of commands) {
@@ -53,15 +58,16 @@ function treeOf (commands: readonly AnyCommand[]): Tree {
   return { first: [...second.keys()], second, flags }
 }
 
-export function completionScript (shell: Shell, commands: readonly AnyCommand[]): string {
+export function completionScript(shell: Shell, commands: readonly AnyCommand[]): string {
   if (shell === 'fish') return fish(commands)
   const body = bash(treeOf(commands))
   return shell === 'bash' ? body : `autoload -U +X bashcompinit && bashcompinit\n${body}`
 }
 
 /** Global options that take a value, as a shell pattern. */
-const VALUED = flagsOf(Object.fromEntries(Object.entries(globalOptions).filter(([, row]) => row.kind !== 'flag')))
-  .join('|')
+const VALUED = flagsOf(Object.fromEntries(Object.entries(globalOptions).filter(([, row]) => row.kind !== 'flag'))).join(
+  '|'
+)
 
 /** Finds the noun and the verb before the word being typed. */
 const BASH_WORDS = `# hivemind completion, made by: hivemind completion
@@ -84,13 +90,14 @@ _hivemind () {
   esac`
 
 /** zsh uses this script as well, through bashcompinit. */
-function bash ({ first, second, flags }: Tree): string {
+function bash({ first, second, flags }: Tree): string {
   const words = [...second]
     .filter(([, verbs]) => verbs.length > 0)
     .map(([noun, verbs]) => `    ${noun}) choices="${verbs.join(' ')}" ;;`)
   // Flags follow the complete name of a command.
-  const options = [...flags].map(([name, list]) =>
-    `    ${name.includes(' ') ? `"${name}"` : `"${name} "*`}) choices="${list.join(' ')}" ;;`)
+  const options = [...flags].map(
+    ([name, list]) => `    ${name.includes(' ') ? `"${name}"` : `"${name} "*`}) choices="${list.join(' ')}" ;;`
+  )
   return `${BASH_WORDS}
   choices=""
   if [ "\${current#-}" != "$current" ]; then
@@ -111,9 +118,9 @@ complete -F _hivemind hivemind
 `
 }
 
-const quoted = (text: string): string => `'${text.replace(/\\/g, '\\\\').replace(/'/g, '\\\'')}'`
+const quoted = (text: string): string => `'${text.replace(/\\/g, '\\\\').replace(/'/g, "\\'")}'`
 
-function fish (commands: readonly AnyCommand[]): string {
+function fish(commands: readonly AnyCommand[]): string {
   const { first, second } = treeOf(commands)
   const lines = ['# hivemind completion, made by: hivemind completion fish', 'complete -c hivemind -f']
   const none = `not __fish_seen_subcommand_from ${first.join(' ')}`
@@ -125,18 +132,22 @@ function fish (commands: readonly AnyCommand[]): string {
     const open = `__fish_seen_subcommand_from ${noun}; and not __fish_seen_subcommand_from ${verbs.join(' ')}`
     for (const verb of verbs) {
       const about = commands.find(({ name }) => name === `${noun} ${verb}`)?.about
-      lines.push(`complete -c hivemind -n ${quoted(open)} -a ` +
-        `${verb}${about === undefined ? '' : ` -d ${quoted(about)}`}`)
+      lines.push(
+        `complete -c hivemind -n ${quoted(open)} -a ` + `${verb}${about === undefined ? '' : ` -d ${quoted(about)}`}`
+      )
     }
   }
   for (const { name, options } of commands) {
-    const condition = name.split(' ').map(word => `__fish_seen_subcommand_from ${word}`).join('; and ')
+    const condition = name
+      .split(' ')
+      .map(word => `__fish_seen_subcommand_from ${word}`)
+      .join('; and ')
     lines.push(...fishOptions(options, ` -n ${quoted(condition)}`))
   }
   return `${[...lines, ...fishOptions(globalOptions, '')].join('\n')}\n`
 }
 
-function fishOptions (table: OptionTable, condition: string): string[] {
+function fishOptions(table: OptionTable, condition: string): string[] {
   return Object.entries(table).map(([name, row]) => {
     const value =
       row.kind === 'flag' ? '' : row.choices === undefined ? ' -r' : ` -x -a ${quoted(row.choices.join(' '))}`

@@ -9,17 +9,22 @@ const SHOWN_MAX = 5
 const CANNOT_WAIT: ReadonlySet<string> = new Set(['HIVE_API_NO_ROUTE', 'HIVE_API_UNAUTHENTICATED'])
 
 const CAUSES: Readonly<Record<LaggingNode['cause'], string>> = {
-  silent: 'does not answer', log: 'is behind the log', services: 'lacks the newest services of other nodes',
-  starting: 'does not run yet', working: 'is still at work', failing: 'fails'
+  silent: 'does not answer',
+  log: 'is behind the log',
+  services: 'lacks the newest services of other nodes',
+  starting: 'does not run yet',
+  working: 'is still at work',
+  failing: 'fails'
 }
 
-const lagText = ({ node, role, cause }: LaggingNode): string => role === undefined
-  ? `${node} has not followed yet: its agent ${CAUSES[cause]}. See: hivemind node show ${node}`
-  : `${node} has not followed yet: its role ${role} ${CAUSES[cause]}. See: hivemind role doctor ${role}`
+const lagText = ({ node, role, cause }: LaggingNode): string =>
+  role === undefined
+    ? `${node} has not followed yet: its agent ${CAUSES[cause]}. See: hivemind node show ${node}`
+    : `${node} has not followed yet: its role ${role} ${CAUSES[cause]}. See: hivemind role doctor ${role}`
 
 /** The change itself is stored, so nothing here changes the command's exit code. */
-export async function awaitConvergence ({ client, io, progress }: Context, changedAtMs: number): Promise<void> {
-  function warn (text: string): void {
+export async function awaitConvergence({ client, io, progress }: Context, changedAtMs: number): Promise<void> {
+  function warn(text: string): void {
     progress.clear()
     io.stderr.write(terminalText(`warning: ${text}\n`))
   }

@@ -8,19 +8,28 @@ import { anchorOf, commonItems, type Item, without, withReferences } from './doc
 import { EXIT_CODES, roleNote } from './help.ts'
 
 /** The whole page: an index by noun, then a section for each noun. */
-export async function cliPage (): Promise<string> {
+export async function cliPage(): Promise<string> {
   const commands = (await loadAll()).filter(isListed)
   const sections = Map.groupBy(commands, ({ name }) => nounOf(name))
-  const shared = commonItems(commands.flatMap(({ options }) => optionItems(options)), SHARED_OPTION_USES_MIN)
-  const optionLists = withReferences(new Map([...sections.values()].flat().map(({ name, options }) =>
-    [name, without(optionItems(options), shared)])))
+  const shared = commonItems(
+    commands.flatMap(({ options }) => optionItems(options)),
+    SHARED_OPTION_USES_MIN
+  )
+  const optionLists = withReferences(
+    new Map([...sections.values()].flat().map(({ name, options }) => [name, without(optionItems(options), shared)]))
+  )
   return `${[
     '# Command line (CLI)',
     '<!-- Made by `npm run docs -- --fix` from packages/node/cli/src/commands and the roles; edit there. -->',
     INTRODUCTION,
-    `## Commands\n\n${table('noun | commands | purpose', [...sections].map(([noun, members]) => [
-      `[${noun}](#${noun})`, members.map(({ name }) => linkTo(name, noun)).join(', '), aboutOf(noun, members)
-    ]))}`,
+    `## Commands\n\n${table(
+      'noun | commands | purpose',
+      [...sections].map(([noun, members]) => [
+        `[${noun}](#${noun})`,
+        members.map(({ name }) => linkTo(name, noun)).join(', '),
+        aboutOf(noun, members)
+      ])
+    )}`,
     inputSection(),
     `## Global options\n\n${list(optionItems(globalOptions))}`,
     '## Shared options',
@@ -32,7 +41,8 @@ export async function cliPage (): Promise<string> {
   ].join('\n\n')}\n`
 }
 
-const inputSection = (): string => `## Input\n\n${table('value | accepted | refused', INPUT_ROWS)}\n\n` +
+const inputSection = (): string =>
+  `## Input\n\n${table('value | accepted | refused', INPUT_ROWS)}\n\n` +
   'To check a whole file without changing anything, add `--dry-run` to `hivemind log append -`, `state import`, ' +
   '`backup restore`, `kind define`, `resource create`, `resource change` or `role enable`.'
 
@@ -59,12 +69,21 @@ of one of ours, yours runs, and ours is \`hivemind hive:pool list\`.
 them.`
 
 const INPUT_ROWS: ReadonlyArray<readonly [string, string, string]> = [
-  ['text in files, stdin and requests', 'UTF-8 and UTF-16, with or without a byte order mark; any line ends',
-    'other encodings, with the position of the first byte'],
-  ['JSON, or `@FILE` where a command says so', 'values that JSON keeps as they are',
-    'equal keys; numbers that would be written with other digits, such as `1234567890123456789`: send them as text'],
-  ['duration', '`30s`, `5 min`, `1h 30m`, `1 day`, `2w`; `--ttl 300` in seconds',
-    '`5M`, which may be minutes or months; other numbers without a unit'],
+  [
+    'text in files, stdin and requests',
+    'UTF-8 and UTF-16, with or without a byte order mark; any line ends',
+    'other encodings, with the position of the first byte'
+  ],
+  [
+    'JSON, or `@FILE` where a command says so',
+    'values that JSON keeps as they are',
+    'equal keys; numbers that would be written with other digits, such as `1234567890123456789`: send them as text'
+  ],
+  [
+    'duration',
+    '`30s`, `5 min`, `1h 30m`, `1 day`, `2w`; `--ttl 300` in seconds',
+    '`5M`, which may be minutes or months; other numbers without a unit'
+  ],
   ['size', '`512 KiB`, `10GB`', '`5M`, which may be MB or MiB'],
   ['list', '`--on a,b`, or `--on a --on b`', ''],
   ['`KEY=VALUE`', 'one for each option; its value may contain commas', 'two values for one key'],
@@ -73,9 +92,12 @@ const INPUT_ROWS: ReadonlyArray<readonly [string, string, string]> = [
 
 /** Commands without a noun are about this node's membership in the cluster, or about the program itself. */
 const SINGLE: Readonly<Record<string, string>> = {
-  completion: 'general', version: 'general', help: 'general', broadcast: 'broadcast'
+  completion: 'general',
+  version: 'general',
+  help: 'general',
+  broadcast: 'broadcast'
 }
-const nounOf = (name: string): string => name.includes(' ') ? name.split(' ')[0] ?? '' : SINGLE[name] ?? 'cluster'
+const nounOf = (name: string): string => (name.includes(' ') ? (name.split(' ')[0] ?? '') : (SINGLE[name] ?? 'cluster'))
 
 const ABOUT: Readonly<Record<string, string>> = {
   cluster: 'Create, join or leave a cluster, and check its health.',
@@ -88,27 +110,30 @@ const aboutOf = (noun: string, members: readonly AnyCommand[]): string => ABOUT[
 /** Help texts are plain text. In the page, mark commands and options as code. */
 const NAMES = [...commandNames(), ...firstWords()].sort((one, other) => other.length - one.length)
 const CODE = new RegExp(
-  `hivemind (${NAMES.join('|')})( [A-Z]{3,})?( -o json)?|(?<![\\w-])(-o (json|wide|env|systemd)|--?[a-z][\\w-]*)`, 'g'
+  `hivemind (${NAMES.join('|')})( [A-Z]{3,})?( -o json)?|(?<![\\w-])(-o (json|wide|env|systemd)|--?[a-z][\\w-]*)`,
+  'g'
 )
 const markCode = (text: string): string => text.replace(CODE, code => `\`${code}\``)
 
 const cell = (text: string): string => text.replace(/\|/g, '\\|')
 
 /** A Markdown table. @param titles - separated by bars */
-const table = (titles: string, rows: ReadonlyArray<readonly string[]>): string => [
-  `| ${titles} |`,
-  `|${'---|'.repeat(titles.split('|').length)}`,
-  ...rows.map(row => `| ${row.map(cell).join(' | ')} |`)
-].join('\n')
+const table = (titles: string, rows: ReadonlyArray<readonly string[]>): string =>
+  [
+    `| ${titles} |`,
+    `|${'---|'.repeat(titles.split('|').length)}`,
+    ...rows.map(row => `| ${row.map(cell).join(' | ')} |`)
+  ].join('\n')
 
-const verbOf = (name: string, noun: string): string => name.startsWith(`${noun} `) ? name.slice(noun.length + 1) : name
+const verbOf = (name: string, noun: string): string =>
+  name.startsWith(`${noun} `) ? name.slice(noun.length + 1) : name
 
 /** `[list](#hivemind-node-list)` for `node list`. */
 const linkTo = (name: string, noun: string): string => `[${verbOf(name, noun)}](${anchorOf(name)})`
 
 type Option = readonly [name: string, row: OptionTable[string]]
 
-function optionItem ([name, row]: Option): Item {
+function optionItem([name, row]: Option): Item {
   const short = row.short === undefined ? '' : `\`-${row.short}\` `
   const value = row.kind === 'flag' ? '' : ` ${row.value ?? 'VALUE'}`
   const byDefault = row.default === undefined ? '' : ` (default \`${row.default}\`)`
@@ -126,7 +151,7 @@ const SHARED_OPTION_USES_MIN = 5
 const SHARED_OPERAND_USES_MIN = 3
 
 /** A table of the roles and permissions that the commands of a noun need, if they need any. */
-function requirements (noun: string, members: readonly AnyCommand[]): string[] {
+function requirements(noun: string, members: readonly AnyCommand[]): string[] {
   const notes = [...new Set(members.flatMap(roleNote))].sort()
   const rows = notes.map(note => {
     const verbs = members.filter(command => roleNote(command).includes(note)).map(({ name }) => verbOf(name, noun))
@@ -143,20 +168,27 @@ interface PageOptions {
   readonly optionLists: ReadonlyMap<string, readonly Item[]>
 }
 
-function nounSection (noun: string, members: readonly AnyCommand[], { shared, optionLists }: PageOptions): string[] {
+function nounSection(noun: string, members: readonly AnyCommand[], { shared, optionLists }: PageOptions): string[] {
   const operands = commonItems(members.flatMap(operandItems), SHARED_OPERAND_USES_MIN)
   return [
-    `## ${noun}`, aboutOf(noun, members), ...requirements(noun, members),
-    ...operands.length === 0 ? [] : ['Arguments, unless a command says otherwise:', list(operands)],
-    ...members.map(command => commandSection(
-      command, shared, [...without(operandItems(command), operands), ...optionLists.get(command.name) ?? []]
-    ))
+    `## ${noun}`,
+    aboutOf(noun, members),
+    ...requirements(noun, members),
+    ...(operands.length === 0 ? [] : ['Arguments, unless a command says otherwise:', list(operands)]),
+    ...members.map(command =>
+      commandSection(command, shared, [
+        ...without(operandItems(command), operands),
+        ...(optionLists.get(command.name) ?? [])
+      ])
+    )
   ]
 }
 
-function commandSection (command: AnyCommand, shared: readonly Item[], items: readonly Item[]): string {
-  const sharedNames = optionItems(command.options).filter(item => shared.some(({ text }) => text === item.text))
-    .map(({ name }) => `\`${name}\``).join(', ')
+function commandSection(command: AnyCommand, shared: readonly Item[], items: readonly Item[]): string {
+  const sharedNames = optionItems(command.options)
+    .filter(item => shared.some(({ text }) => text === item.text))
+    .map(({ name }) => `\`${name}\``)
+    .join(', ')
   return [
     `### hivemind ${command.name}`,
     command.about,
@@ -167,14 +199,15 @@ function commandSection (command: AnyCommand, shared: readonly Item[], items: re
   ].join('\n\n')
 }
 
-const liteSection = (): string => [
-  '## hivemind-lite',
-  'Fast, read-only access for everyone and for monitoring. It cannot change anything, works without a quorum, and ' +
-    'prints the age of its data.',
-  table('command | purpose', Object.entries(LITE_COMMANDS)),
-  list(optionItems(liteOptions)),
-  '`health` exits like a monitoring plugin: 0 ok, 1 warning, 2 critical, 3 unknown. The other commands use the exit ' +
-    'codes above.'
-].join('\n\n')
+const liteSection = (): string =>
+  [
+    '## hivemind-lite',
+    'Fast, read-only access for everyone and for monitoring. It cannot change anything, works without a quorum, and ' +
+      'prints the age of its data.',
+    table('command | purpose', Object.entries(LITE_COMMANDS)),
+    list(optionItems(liteOptions)),
+    '`health` exits like a monitoring plugin: 0 ok, 1 warning, 2 critical, 3 unknown. The other commands use the exit ' +
+      'codes above.'
+  ].join('\n\n')
 
 if (import.meta.main) process.stdout.write(await cliPage())

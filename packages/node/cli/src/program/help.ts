@@ -2,7 +2,13 @@
 import { EXIT } from '@hivemind/base'
 import { enableCommandOf, permissionText } from '@hivemind/catalogue'
 import {
-  type AnyCommand, type CommandIo, defineCommand, globalOptions, type OptionTable, usageError, usageOf
+  type AnyCommand,
+  type CommandIo,
+  defineCommand,
+  globalOptions,
+  type OptionTable,
+  usageError,
+  usageOf
 } from '@hivemind/command'
 import { allTeamCommands, type Location } from '../role-commands/team-commands.ts'
 import { columns, optionRows, WIDTH, wrap } from '../terminal/help-layout.ts'
@@ -17,7 +23,7 @@ export const help = defineCommand({
   examples: ['hivemind help', 'hivemind help --all', 'hivemind help log append', 'hivemind help --json'],
   operands: [{ name: 'COMMAND', about: 'Name of a command.', optional: true, many: true }],
   options: { all: { kind: 'flag', about: 'List every command, the global options and the exit codes.' } },
-  async run ({ operands, options }, context) {
+  async run({ operands, options }, context) {
     const { output, io, globals } = context
     if (output.form !== 'table') {
       output.show({ kind: 'CommandList', items: await reference(), text: () => '' })
@@ -50,13 +56,16 @@ export const EXIT_CODES: Readonly<Record<number, string>> = {
 }
 
 /** Help of one command. */
-function commandHelp (command: AnyCommand): string {
+function commandHelp(command: AnyCommand): string {
   const parts = [
     `${usageOf(command)}\n\n${wrap(command.about, WIDTH).join('\n')}`,
     ...(command.details === undefined ? [] : [wrap(command.details, WIDTH).join('\n')]),
-    ...isListed(command) ? [] : [`The manual uses "hivemind ${successorOf(command)}" for this.`],
+    ...(isListed(command) ? [] : [`The manual uses "hivemind ${successorOf(command)}" for this.`]),
     ...roleNote(command),
-    ...section('Arguments', command.operands.map(({ name, about }) => [name, about])),
+    ...section(
+      'Arguments',
+      command.operands.map(({ name, about }) => [name, about])
+    ),
     ...section('Options', optionRows(command.options)),
     `Examples:\n${command.examples.map(example => `  ${example}`).join('\n')}`,
     `Global options:\n${columns(optionRows(globalOptionsOf(command)))}`
@@ -65,28 +74,29 @@ function commandHelp (command: AnyCommand): string {
 }
 
 /** Which role a command needs, if that is a shipped one. */
-export function roleNote ({ role = '', permission }: AnyCommand): string[] {
+export function roleNote({ role = '', permission }: AnyCommand): string[] {
   const enable = enableCommandOf(role)
   return [
-    ...enable === undefined ? [] : [`It needs the role ${role}: ${enable}`],
-    ...permission === undefined ? [] : [`Permission: ${permissionText(permission)}.`]
+    ...(enable === undefined ? [] : [`It needs the role ${role}: ${enable}`]),
+    ...(permission === undefined ? [] : [`Permission: ${permissionText(permission)}.`])
   ]
 }
 
 const section = (title: string, rows: ReadonlyArray<readonly [string, string]>): string[] =>
   rows.length === 0 ? [] : [`${title}:\n${columns(rows)}`]
 
-function globalOptionsOf (command: AnyCommand): OptionTable {
+function globalOptionsOf(command: AnyCommand): OptionTable {
   const { watch, version: _version, ...others } = globalOptions
   const all: OptionTable = command.watches === true ? { ...others, watch } : others
   return Object.fromEntries(Object.entries(all).filter(([name]) => !(name in command.options)))
 }
 
 /** Help of a noun without a verb. */
-function groupHelp (word: string, commands: readonly AnyCommand[]): string {
+function groupHelp(word: string, commands: readonly AnyCommand[]): string {
   // A shipped command is listed as `hive:NOUN VERB` if a command of the team has taken its name.
-  const rows = commands.map(({ name, about }) =>
-    [name.startsWith(`${word} `) ? name.slice(word.length + 1) : name, about] as const)
+  const rows = commands.map(
+    ({ name, about }) => [name.startsWith(`${word} `) ? name.slice(word.length + 1) : name, about] as const
+  )
   return [
     `hivemind ${word} <command> [options]`,
     wrap(aboutWord(word, commands), WIDTH).join('\n'),
@@ -96,7 +106,7 @@ function groupHelp (word: string, commands: readonly AnyCommand[]): string {
 }
 
 /** @param location - of the agent that knows the commands of a team's roles */
-export async function helpFor (found: Found, io: CommandIo, location: Location | null): Promise<string> {
+export async function helpFor(found: Found, io: CommandIo, location: Location | null): Promise<string> {
   if (found.type === 'command') return commandHelp(found.command)
   if (found.type === 'group') return groupHelp(found.name, found.commands.filter(isListed))
   return await overview(location === null ? [] : await allTeamCommands(location, io))
@@ -108,16 +118,22 @@ const TEAM_TITLE = 'Commands of your own roles'
 const WORD_WIDTH = 8
 
 /** Help of the program, on one screen. */
-async function overview (ofTeam: readonly AnyCommand[]): Promise<string> {
+async function overview(ofTeam: readonly AnyCommand[]): Promise<string> {
   const row = (word: string, text: string): readonly [string, string] => [word.padEnd(WORD_WIDTH), text]
-  const sections = await Promise.all(SECTIONS.map(async ({ title, main, more }) => section(title, [
-    ...await Promise.all(main.map(async word => row(word, aboutWord(word, await commandsUnder(word))))),
-    row('', `Also: ${more.join(', ')}`)
-  ])))
+  const sections = await Promise.all(
+    SECTIONS.map(async ({ title, main, more }) =>
+      section(title, [
+        ...(await Promise.all(main.map(async word => row(word, aboutWord(word, await commandsUnder(word)))))),
+        row('', `Also: ${more.join(', ')}`)
+      ])
+    )
+  )
   const teamWords = [...new Set(ofTeam.map(({ name }) => firstWordOf(name)))]
   return [
-    USAGE, '', ...sections.flat(),
-    ...teamWords.length === 0 ? [] : wrap(`${TEAM_TITLE}: ${teamWords.join(', ')}`, WIDTH),
+    USAGE,
+    '',
+    ...sections.flat(),
+    ...(teamWords.length === 0 ? [] : wrap(`${TEAM_TITLE}: ${teamWords.join(', ')}`, WIDTH)),
     '',
     '"hivemind app" lists the commands of a noun, and "hivemind app logs --help" explains one.',
     '"hivemind help --all" has every command, the global options and the exit codes.',
@@ -126,14 +142,15 @@ async function overview (ofTeam: readonly AnyCommand[]): Promise<string> {
 }
 
 /** Every command, with the global options and the exit codes. */
-async function fullHelp (io: CommandIo, location: Location): Promise<string> {
+async function fullHelp(io: CommandIo, location: Location): Promise<string> {
   const rowsOf = (commands: readonly AnyCommand[]): Array<readonly [string, string]> =>
     commands.map(({ name, about }) => [name, about])
   const listed = (await loadAll()).filter(isListed)
   return [
     USAGE,
     ...SECTIONS.flatMap(({ title, main, more }) =>
-      section(title, rowsOf(listed.filter(({ name }) => [...main, ...more].includes(firstWordOf(name)))))),
+      section(title, rowsOf(listed.filter(({ name }) => [...main, ...more].includes(firstWordOf(name)))))
+    ),
     ...section(TEAM_TITLE, rowsOf(await allTeamCommands(location, io))),
     ...section(
       'Older commands that still work',
@@ -146,17 +163,15 @@ async function fullHelp (io: CommandIo, location: Location): Promise<string> {
 }
 
 /** All commands as data for `help --json`, which calls an option's `default` `standard` and its `minimum` `least`. */
-export async function reference (): Promise<unknown[]> {
+export async function reference(): Promise<unknown[]> {
   return (await loadAll()).map(({ run: _run, unlisted: _unlisted, options, ...command }) => ({
     ...command,
     usage: usageOf(command),
     options: Object.fromEntries(
-      Object.entries(options).map(
-        ([name, { default: standard, minimum: least, isDefaultRemote: _remote, ...row }]) => [
-          name,
-          { ...row, ...(standard === undefined ? {} : { standard }), ...(least === undefined ? {} : { least }) }
-        ]
-      )
+      Object.entries(options).map(([name, { default: standard, minimum: least, isDefaultRemote: _remote, ...row }]) => [
+        name,
+        { ...row, ...(standard === undefined ? {} : { standard }), ...(least === undefined ? {} : { least }) }
+      ])
     )
   }))
 }

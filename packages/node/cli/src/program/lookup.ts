@@ -29,8 +29,8 @@ export const VERBS: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove
 
 /** `rest` holds the other words of the command line, in their order. */
 export type Found = { readonly rest: readonly string[] } & (
-  | { readonly type: 'command', readonly command: AnyCommand }
-  | { readonly type: 'group', readonly name: string, readonly commands: readonly AnyCommand[] }
+  | { readonly type: 'command'; readonly command: AnyCommand }
+  | { readonly type: 'group'; readonly name: string; readonly commands: readonly AnyCommand[] }
   | { readonly type: 'nothing' }
 )
 
@@ -40,7 +40,7 @@ export type Found = { readonly rest: readonly string[] } & (
  * @param location - of the agent; by default where the command line says
  * @throws {HivemindError} HIVE_CLI_USAGE when there is no such command
  */
-export async function findCommand (argv: readonly string[], io: CommandIo, location?: Location): Promise<Found> {
+export async function findCommand(argv: readonly string[], io: CommandIo, location?: Location): Promise<Found> {
   const [first, second] = commandWords(argv)
   if (first === undefined) return { type: 'nothing', rest: argv }
   if (!BUILT_IN_COMMANDS.includes(first.word))
@@ -66,15 +66,17 @@ export async function findCommand (argv: readonly string[], io: CommandIo, locat
   )
 }
 
-const loaderOf = (name: string) => Object.hasOwn(commands, name) ? commands[name] : undefined
+const loaderOf = (name: string) => (Object.hasOwn(commands, name) ? commands[name] : undefined)
 
 /** The verbs of a noun, in the order of the table. */
 const verbsOf = (noun: string): string[] =>
-  Object.keys(commands).filter(name => name.startsWith(`${noun} `)).map(name => name.slice(noun.length + 1))
+  Object.keys(commands)
+    .filter(name => name.startsWith(`${noun} `))
+    .map(name => name.slice(noun.length + 1))
 
 /** The first two words that are neither options nor values of options. */
-export function commandWords (argv: readonly string[]): Array<{ word: string, at: number }> {
-  const found: Array<{ word: string, at: number }> = []
+export function commandWords(argv: readonly string[]): Array<{ word: string; at: number }> {
+  const found: Array<{ word: string; at: number }> = []
   for (let at = 0; at < argv.length && found.length < 2; at++) {
     const word = argv[at] ?? ''
     if (word === '--') break
@@ -85,11 +87,15 @@ export function commandWords (argv: readonly string[]): Array<{ word: string, at
   return found
 }
 
-function takesNext (word: string): boolean {
+function takesNext(word: string): boolean {
   if (word.includes('=')) return false
-  return Object.entries(globalOptions).some(([name, row]) =>
-    row.kind !== 'flag' && (word === `--${name}` || ('short' in row && word === `-${row.short}`)))
+  return Object.entries(globalOptions).some(
+    ([name, row]) => row.kind !== 'flag' && (word === `--${name}` || ('short' in row && word === `-${row.short}`))
+  )
 }
 
-const isGlobal = (word: string): boolean => Object.entries(globalOptions).some(([name, row]) =>
-  word === `--${name}` || ('short' in row && word === `-${row.short}`) || word.startsWith(`--${name}=`))
+const isGlobal = (word: string): boolean =>
+  Object.entries(globalOptions).some(
+    ([name, row]) =>
+      word === `--${name}` || ('short' in row && word === `-${row.short}`) || word.startsWith(`--${name}=`)
+  )

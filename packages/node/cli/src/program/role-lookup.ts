@@ -9,11 +9,23 @@
 import { BUILT_IN_COMMANDS, didYouMean, HivemindError, parseDuration } from '@hivemind/base'
 import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
 import {
-  type AnyCommand, type CommandIo, type Context, type Environment, errorOf, readContexts, usageError
+  type AnyCommand,
+  type CommandIo,
+  type Context,
+  type Environment,
+  errorOf,
+  readContexts,
+  usageError
 } from '@hivemind/command'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import {
-  allTeamCommands, type Enabled, type Location, listTeamCommands, NO_COMMANDS, type TeamCommands, withEnabledRoles
+  allTeamCommands,
+  type Enabled,
+  type Location,
+  listTeamCommands,
+  NO_COMMANDS,
+  type TeamCommands,
+  withEnabledRoles
 } from '../role-commands/team-commands.ts'
 import { commandsUnder, firstCommandOf, firstWords } from './catalogue.ts'
 import { commandWords, type Found, VERBS } from './lookup.ts'
@@ -21,8 +33,10 @@ import { commandWords, type Found, VERBS } from './lookup.ts'
 const SHIPPED_PREFIX = 'hive:'
 
 /** @throws {HivemindError} HIVE_CLI_USAGE when there is no such command; HIVE_CLI_ROLE when that is unknown */
-export async function findRoleCommand (
-  argv: readonly string[], io: CommandIo, location: Location = locationIn(argv, io.env)
+export async function findRoleCommand(
+  argv: readonly string[],
+  io: CommandIo,
+  location: Location = locationIn(argv, io.env)
 ): Promise<Found> {
   const [first = { word: '', at: 0 }, second] = commandWords(argv)
   const hasPrefix = first.word.startsWith(SHIPPED_PREFIX)
@@ -32,10 +46,14 @@ export async function findRoleCommand (
     const isExact = shipped?.name === `${word} ${second?.word}` // Our `rm` may be a command of the team.
     // The team's roles need not be asked if they cannot have this command. For example, their commands always have two
     // words.
-    const isSettled = hasPrefix || (shipped !== undefined && second === undefined) ||
+    const isSettled =
+      hasPrefix ||
+      (shipped !== undefined && second === undefined) ||
       (OLD_WORDS.has(word) && isExact && enabled.shipped.includes(shipped.role ?? '') && !enabled.team.includes(word))
-    const isEnough = ({ commands, silent }: TeamCommands): boolean => second === undefined ||
-      matchIn(commands, word, second.word) !== undefined || !silent.some(({ role }) => role === word)
+    const isEnough = ({ commands, silent }: TeamCommands): boolean =>
+      second === undefined ||
+      matchIn(commands, word, second.word) !== undefined ||
+      !silent.some(({ role }) => role === word)
     return { enabled, team: await listTeamCommands(client, isSettled ? [] : enabled.team, isEnough) }
   })
   const team = known instanceof HivemindError ? NO_COMMANDS : known.team
@@ -49,18 +67,18 @@ export async function findRoleCommand (
   if (command !== undefined) return { type: 'command', command, rest }
   const isTaken = ({ name }: AnyCommand): boolean => ofTeam.some(one => one.name === name)
   const ours = await commandsUnder(word)
-  const commands = [...ofTeam, ...ours.map(one => isTaken(one) ? { ...one, name: SHIPPED_PREFIX + one.name } : one)]
+  const commands = [...ofTeam, ...ours.map(one => (isTaken(one) ? { ...one, name: SHIPPED_PREFIX + one.name } : one))]
   if (commands.length > 0 && second === undefined) return { type: 'group', name: word, commands, rest }
   throw unknownCommand(first.word, second?.word ?? '', commands)
 }
 
 /** The commands of the team that begin with a word, and then the shipped ones. */
-export async function allCommandsUnder (word: string, { globals, io }: Context): Promise<readonly AnyCommand[]> {
+export async function allCommandsUnder(word: string, { globals, io }: Context): Promise<readonly AnyCommand[]> {
   const team = BUILT_IN_COMMANDS.includes(word) ? [] : await allTeamCommands(globals, io)
-  return [...team.filter(({ name }) => name.startsWith(`${word} `)), ...await commandsUnder(word)]
+  return [...team.filter(({ name }) => name.startsWith(`${word} `)), ...(await commandsUnder(word))]
 }
 
-function unknownCommand (word: string, verb: string, under: readonly AnyCommand[]): HivemindError {
+function unknownCommand(word: string, verb: string, under: readonly AnyCommand[]): HivemindError {
   const verbs = [...new Set(under.map(({ name }) => name.split(' ')[1] ?? ''))]
   return verbs.length === 0
     ? usageError(`there is no command "${word}"${didYouMean(word, firstWords())}`, 'Show the commands: hivemind help.')
@@ -77,8 +95,10 @@ const matchIn = (commands: readonly AnyCommand[], word: string, verb = ''): AnyC
   namesFor(word, verb).flatMap(wanted => commands.filter(({ name }) => name === wanted))[0]
 
 /** The error that makes it unknown whether the team has a command of this name; undefined if there is no doubt. */
-function doubtAbout (
-  word: string, verb: string | undefined, shipped: AnyCommand | undefined,
+function doubtAbout(
+  word: string,
+  verb: string | undefined,
+  shipped: AnyCommand | undefined,
   known: { readonly team: TeamCommands } | HivemindError
 ): HivemindError | undefined {
   const isNew = shipped !== undefined && !(OLD_WORDS.has(word) && shipped.name === `${word} ${verb}`)
@@ -87,16 +107,22 @@ function doubtAbout (
   const isPossible = isNew || (shipped === undefined && commands.some(({ name }) => name.startsWith(`${word} `)))
   const silentRole = silent.find(({ role }) => role === word) ?? (isPossible ? silent[0] : undefined)
   if (silentRole === undefined || (verb === undefined && shipped === undefined)) return undefined
-  return new HivemindError(errorOf('HIVE_CLI_ROLE',
-    `"${word} ${verb}" may be a command of the role ${silentRole.role}, which does not answer: ${silentRole.problem}`,
-    shipped === undefined ? {} : { hint: `For the command that hivemind ships, type: hivemind ${SHIPPED_PREFIX}${shipped.name}` }))
+  return new HivemindError(
+    errorOf(
+      'HIVE_CLI_ROLE',
+      `"${word} ${verb}" may be a command of the role ${silentRole.role}, which does not answer: ${silentRole.problem}`,
+      shipped === undefined
+        ? {}
+        : { hint: `For the command that hivemind ships, type: hivemind ${SHIPPED_PREFIX}${shipped.name}` }
+    )
+  )
 }
 
 /**
  * Wrap a shipped command with two checks. If its role is not enabled, the error says how to enable it. If the user may
  * mean a command of the team, the shipped one runs only if it changes nothing.
  */
-function withRoleChecks (command: AnyCommand, enabled: Enabled | null, doubt: HivemindError | undefined): AnyCommand {
+function withRoleChecks(command: AnyCommand, enabled: Enabled | null, doubt: HivemindError | undefined): AnyCommand {
   const { name, role = '', watches: onlyReads = false } = command
   if (command.needsNoAgent === true && enabled === null) return command
   const run: AnyCommand['run'] = async (given, context) => {
@@ -109,15 +135,17 @@ function withRoleChecks (command: AnyCommand, enabled: Enabled | null, doubt: Hi
     return await command.run({ ...given, operands }, context).catch((error: unknown) => {
       const isOff = role !== '' && enabled?.shipped.includes(role) === false
       if (!isOff || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
-      throw usageError(`"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
-        `Enable it with: ${enableCommandOf(role)}`)
+      throw usageError(
+        `"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
+        `Enable it with: ${enableCommandOf(role)}`
+      )
     })
   }
   return { ...command, run }
 }
 
 /** Pick out the options that locate the agent. The parser cannot be used yet, because the command is unknown. */
-function locationIn (words: readonly string[], env: Environment): Location {
+function locationIn(words: readonly string[], env: Environment): Location {
   const argv = words.includes('--') ? words.slice(0, words.indexOf('--')) : words // The rest may be another program's.
   const valueAfter = (name: keyof Location): string | undefined => {
     const at = argv.findLastIndex(word => word === `--${name}` || word.startsWith(`--${name}=`))
@@ -131,6 +159,10 @@ function locationIn (words: readonly string[], env: Environment): Location {
 }
 
 /** The parser of the command explains a wrong value later. */
-function timeoutIn (text = ''): number | undefined {
-  try { return parseDuration(text) } catch { return undefined }
+function timeoutIn(text = ''): number | undefined {
+  try {
+    return parseDuration(text)
+  } catch {
+    return undefined
+  }
 }

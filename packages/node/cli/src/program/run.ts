@@ -1,8 +1,17 @@
 /** Runs one command line of `hivemind`, prints its error and returns its exit code. */
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import {
-  type AnyCommand, type CommandIo, contextOf, errorOf, type GlobalValues, globalOptions, type Program, readOptions,
-  rejectSingleDash, usageError, usageOf
+  type AnyCommand,
+  type CommandIo,
+  contextOf,
+  errorOf,
+  type GlobalValues,
+  globalOptions,
+  type Program,
+  readOptions,
+  rejectSingleDash,
+  usageError,
+  usageOf
 } from '@hivemind/command'
 import { errorJson, errorText, styleOf, terminalText } from '@hivemind/command/output'
 import { needsLinux, requireLinux } from '../agent/linux.ts'
@@ -10,7 +19,7 @@ import { explainUnreachable } from '../agent/unreachable.ts'
 import { type Found, findCommand } from './lookup.ts'
 
 /** Run one command line, without the program's own name. Never rejects. */
-export async function run (argv: readonly string[], io: CommandIo): Promise<ExitCode> {
+export async function run(argv: readonly string[], io: CommandIo): Promise<ExitCode> {
   try {
     return await perform(argv, io)
   } catch (cause) {
@@ -30,15 +39,18 @@ const PROGRAM: Program = {
   commandsUnder: async (word, context) => await (await import('./role-lookup.ts')).allCommandsUnder(word, context)
 }
 
-async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCode> {
+async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode> {
   rejectSingleDash(globalOptions, argv)
   const found = await findCommand(argv, io)
   if (found.type !== 'command') return await showHelp(found, readOptions(globalOptions, found.rest).options, io)
   const { command, rest } = found
   if (asksForHelp(rest)) return await showHelp(found, null, io)
   if (needsLinux(command)) requireLinux(command.name)
-  const { options, operands, overridden } =
-    readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
+  const { options, operands, overridden } = readOptions(
+    { ...globalOptions, ...command.options },
+    rest,
+    command.unlisted
+  )
   checkOperands(command, operands)
   if (options.watch && command.watches !== true)
     throw usageError(`"${command.name}" does not support --watch`, 'Remove -w.')
@@ -70,10 +82,12 @@ async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCod
   }
 }
 
-async function showHelp (found: Found, options: GlobalValues | null, io: CommandIo): Promise<ExitCode> {
-  io.stdout.write(options?.version === true
-    ? `hivemind ${(await import('../version.ts')).VERSION}\n`
-    : terminalText(await (await import('./help.ts')).helpFor(found, io, options)))
+async function showHelp(found: Found, options: GlobalValues | null, io: CommandIo): Promise<ExitCode> {
+  io.stdout.write(
+    options?.version === true
+      ? `hivemind ${(await import('../version.ts')).VERSION}\n`
+      : terminalText(await (await import('./help.ts')).helpFor(found, io, options))
+  )
   return EXIT.ok
 }
 
@@ -84,7 +98,7 @@ const possibleOptions = (words: readonly string[]): readonly string[] =>
 const asksForHelp = (words: readonly string[]): boolean =>
   possibleOptions(words).some(word => word === '--help' || word === '-h')
 
-export function checkOperands (command: AnyCommand, operands: readonly string[]): void {
+export function checkOperands(command: AnyCommand, operands: readonly string[]): void {
   const least = command.operands.filter(({ optional }) => optional !== true).length
   const most = command.operands.some(({ many }) => many === true) ? Number.POSITIVE_INFINITY : command.operands.length
   const missing = command.operands[operands.length]
@@ -96,19 +110,21 @@ export function checkOperands (command: AnyCommand, operands: readonly string[])
   if (operands.length > most) throw usageError(`unexpected argument${shown}`, `Usage: ${usageOf(command)}`)
 }
 
-function detailsOf (error: unknown, io: CommandIo): ErrorDetails {
+function detailsOf(error: unknown, io: CommandIo): ErrorDetails {
   if (error instanceof HivemindError) return error.details
   const failure = error instanceof Error ? error : new Error(String(error))
   const trace = io.env['HIVEMIND_DEBUG'] ? `\n${failure.stack}` : ''
   return errorOf('HIVE_CLI_UNEXPECTED', `${failure.message}${trace}`)
 }
 
-function wantsJson (words: readonly string[], io: CommandIo): boolean {
+function wantsJson(words: readonly string[], io: CommandIo): boolean {
   const argv = possibleOptions(words)
   if (argv.includes('--json')) return true
   const at = argv.findIndex(word => word === '-o' || word === '--output')
   const asked = argv[at + 1]
   if (at !== -1) return /^(nd)?json$/i.test(asked ?? '')
-  return argv.some(word => /^(-o|--output=)(nd)?json$/i.test(word)) ||
+  return (
+    argv.some(word => /^(-o|--output=)(nd)?json$/i.test(word)) ||
     /^\s*(nd)?json\s*$/i.test(io.env['HIVEMIND_OUTPUT'] ?? '')
+  )
 }

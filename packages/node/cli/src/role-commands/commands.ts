@@ -7,8 +7,23 @@ import type { CommandOverride } from '@hivemind/command/clients'
 import { announce, confirm, confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, reasonOption, showOrWatch, yesOption } from '@hivemind/command/output'
 import {
-  answerResult, answerTextOf, fromLogNote, holdersElsewhere, isRow, lossesOfAsk, noTtyOption, onOption, outputLine,
-  type PipeOptions, refusedIn, requestIn,runPipe, runTerminal, type SendOptions, sendCommand, showAnswer
+  answerResult,
+  answerTextOf,
+  fromLogNote,
+  holdersElsewhere,
+  isRow,
+  lossesOfAsk,
+  noTtyOption,
+  onOption,
+  outputLine,
+  type PipeOptions,
+  refusedIn,
+  requestIn,
+  runPipe,
+  runTerminal,
+  type SendOptions,
+  sendCommand,
+  showAnswer
 } from '@hivemind/command/roles'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import { csvOptions, csvText } from './csv.ts'
@@ -24,7 +39,7 @@ export const commandName = (role: string, { name }: RoleCommand): string =>
 /** A declared command with the changes that the client of a shipped role makes to it. */
 type OverriddenCommand = RoleCommand & CommandOverride
 
-export function commandOf (role: string, declared: RoleCommand): AnyCommand {
+export function commandOf(role: string, declared: RoleCommand): AnyCommand {
   const name = commandName(role, declared)
   const command = { ...declared, ...ROLE_CLIENTS.overrideOf(role, declared.ask), name }
   const { about, details, examples, fields } = command
@@ -32,17 +47,19 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
   const named = nameOptions(fields.filter(field => !positional.includes(field)))
   const [listed, unlisted] = [listedOptions(named), unlistedOptions(named)]
   const isFree = (option: string): boolean => !(option in listed || option in unlisted)
-  const standard = Object.fromEntries(
-    Object.entries(standardOptions(command)).filter(([option]) => isFree(option))
-  )
+  const standard = Object.fromEntries(Object.entries(standardOptions(command)).filter(([option]) => isFree(option)))
   return {
-    name, about, role, permission: commandPermission(role, command), ...details !== undefined && { details },
+    name,
+    about,
+    role,
+    permission: commandPermission(role, command),
+    ...(details !== undefined && { details }),
     examples: examples.length > 0 ? examples : [`hivemind ${name}`],
     operands: positional.map((field, at) => operandOf(field, at === positional.length - 1)),
     options: { ...listed, ...standard },
-    unlisted: { ...unlisted, ...isFree('dry-run') && { 'dry-run': checkOption } },
-    ...!writes(command) && !isSession(command) && command.format !== 'lines' && { watches: true },
-    async run ({ options: given, operands }, context) {
+    unlisted: { ...unlisted, ...(isFree('dry-run') && { 'dry-run': checkOption }) },
+    ...(!writes(command) && !isSession(command) && command.format !== 'lines' && { watches: true }),
+    async run({ options: given, operands }, context) {
       const input = inputOf(positional, named, given, operands, context.io.stderr)
       const dryRun = isFree('dry-run') && given['dry-run'] === true
       if (dryRun && command.dryRun !== true)
@@ -60,8 +77,11 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
       if (destroys !== null && given['dry-run'] !== true)
         await (command.needsYes ? confirm : confirmOnTerminal)(context, yes, operands[0] ?? 'yes', destroys)
       const terminal = 'no-tty' in standard && { noTty: given['no-tty'] === true }
-      return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun, ...terminal })
-        .catch((error: unknown) => { throw inTermsOfOptions(error, `${role} ${command.ask}: `, named) })
+      return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun, ...terminal }).catch(
+        (error: unknown) => {
+          throw inTermsOfOptions(error, `${role} ${command.ask}: `, named)
+        }
+      )
     }
   }
 }
@@ -70,29 +90,35 @@ const isSession = ({ terminal, pipe }: RoleCommand): boolean => terminal !== und
 const writes = ({ reads, next }: RoleCommand): boolean => !reads || next?.reads === false
 
 /** What a command destroys, as in "This will ..."; null for nothing. */
-function destructionOf (command: RoleCommand, operands: readonly string[]): string | null {
+function destructionOf(command: RoleCommand, operands: readonly string[]): string | null {
   const [noun, verb] = command.name.split(' ')
   if (command.confirm !== undefined) return [command.confirm, operands.join(' ')].filter(Boolean).join(': ')
   return writes(command) && (verb === 'remove' || verb === 'delete') ? [verb, noun, ...operands].join(' ') : null
 }
 
 const standardOptions = (command: OverriddenCommand): OptionTable => ({
-  ...command.dryRun === true && { 'dry-run': checkOption },
-  ...writes(command) && !isSession(command) && { reason: reasonOption },
-  ...(destructionOf(command, []) !== null || command.riskyFlag !== undefined || command.announces === true) &&
-    { yes: yesOption },
-  ...command.pipe !== undefined && { 'no-tty': noTtyOption },
-  ...command.csvColumns !== undefined && csvOptions,
+  ...(command.dryRun === true && { 'dry-run': checkOption }),
+  ...(writes(command) && !isSession(command) && { reason: reasonOption }),
+  ...((destructionOf(command, []) !== null || command.riskyFlag !== undefined || command.announces === true) && {
+    yes: yesOption
+  }),
+  ...(command.pipe !== undefined && { 'no-tty': noTtyOption }),
+  ...(command.csvColumns !== undefined && csvOptions),
   on: onOption
 })
 
 const operandOf = ({ name, about, required, kind }: Field, isLast: boolean): Operand => ({
-  name: name.toUpperCase(), about: about || name,
-  ...isLast && !required && { optional: true }, ...isLast && kind === 'list' && { many: true }
+  name: name.toUpperCase(),
+  about: about || name,
+  ...(isLast && !required && { optional: true }),
+  ...(isLast && kind === 'list' && { many: true })
 })
 
-async function runCommand (
-  context: Context, role: string, command: OverriddenCommand, input: Readonly<Record<string, unknown>>,
+async function runCommand(
+  context: Context,
+  role: string,
+  command: OverriddenCommand,
+  input: Readonly<Record<string, unknown>>,
   how: SendOptions & PipeOptions
 ): Promise<ExitCode> {
   const { terminal, pipe, explain, send = sendCommand } = command
@@ -135,8 +161,10 @@ const withExplanation = (context: Context, query: ExplainQuery, reply: RoleReply
     ? { type: 'stream', rows: explained(context, query, reply.rows) }
     : reply
 
-async function * explained (
-  context: Context, query: ExplainQuery, rows: AsyncIterable<RoleAnswerRow>
+async function* explained(
+  context: Context,
+  query: ExplainQuery,
+  rows: AsyncIterable<RoleAnswerRow>
 ): AsyncGenerator<RoleAnswerRow, void, void> {
   const failed: Array<Readonly<Record<string, unknown>>> = []
   for await (const row of rows) {
@@ -147,8 +175,10 @@ async function * explained (
   }
 }
 
-async function showLastLines (
-  { client, io }: Context, query: ExplainQuery, { name = 'it', explain }: Readonly<Record<string, unknown>>
+async function showLastLines(
+  { client, io }: Context,
+  query: ExplainQuery,
+  { name = 'it', explain }: Readonly<Record<string, unknown>>
 ): Promise<void> {
   try {
     const reply = await (await client()).askRole({ ...query, ...requestIn(explain), reads: true, signal: io.stop })

@@ -17,23 +17,42 @@ type Given = Readonly<Record<string, unknown>>
 type Warnings = Pick<Sink, 'write'>
 
 /** A unit at the end of a field's name, as in `idleSeconds`. `one` is its size in milliseconds or bytes. */
-interface Unit { readonly word: string, readonly sign: string, readonly value: 'TIME' | 'SIZE', readonly one: number }
-const UNITS: readonly Unit[] = ([
-  ['ms', 'ms', 'TIME', 1], ['seconds', 's', 'TIME', 1e3], ['minutes', 'm', 'TIME', 6e4], ['hours', 'h', 'TIME', 36e5],
-  ['days', 'd', 'TIME', 864e5], ['bytes', 'B', 'SIZE', 1], ['kib', 'KiB', 'SIZE', 2 ** 10],
-  ['mib', 'MiB', 'SIZE', 2 ** 20], ['gib', 'GiB', 'SIZE', 2 ** 30]
-] as const).map(([word, sign, value, one]) => ({ word, sign, value, one }))
+interface Unit {
+  readonly word: string
+  readonly sign: string
+  readonly value: 'TIME' | 'SIZE'
+  readonly one: number
+}
+const UNITS: readonly Unit[] = (
+  [
+    ['ms', 'ms', 'TIME', 1],
+    ['seconds', 's', 'TIME', 1e3],
+    ['minutes', 'm', 'TIME', 6e4],
+    ['hours', 'h', 'TIME', 36e5],
+    ['days', 'd', 'TIME', 864e5],
+    ['bytes', 'B', 'SIZE', 1],
+    ['kib', 'KiB', 'SIZE', 2 ** 10],
+    ['mib', 'MiB', 'SIZE', 2 ** 20],
+    ['gib', 'GiB', 'SIZE', 2 ** 30]
+  ] as const
+).map(([word, sign, value, one]) => ({ word, sign, value, one }))
 
 const kebabCase = (name: string): string =>
-  name.replace(/([KMG])iB/g, '$1ib').replace(/([a-z0-9])([A-Z])/g, '$1-$2').toLowerCase()
+  name
+    .replace(/([KMG])iB/g, '$1ib')
+    .replace(/([a-z0-9])([A-Z])/g, '$1-$2')
+    .toLowerCase()
 
 const unitOf = ({ name, kind }: Pick<Field, 'name' | 'kind'>): Unit | undefined =>
   kind === 'number' ? UNITS.find(({ word }) => kebabCase(name).split('-').at(-1) === word) : undefined
 
 /** A field with the names of its option; the help lists the first. */
-interface FieldOption { readonly field: Field, readonly names: readonly [string, ...string[]] }
+interface FieldOption {
+  readonly field: Field
+  readonly names: readonly [string, ...string[]]
+}
 
-export function nameOptions (fields: readonly Field[]): readonly FieldOption[] {
+export function nameOptions(fields: readonly Field[]): readonly FieldOption[] {
   const taken = new Set(['on', ...Object.keys(globalOptions), ...fields.map(({ name }) => name)])
   return fields.map(field => {
     const whole = kebabCase(field.name)
@@ -44,8 +63,13 @@ export function nameOptions (fields: readonly Field[]): readonly FieldOption[] {
   })
 }
 
-const VALUES: Readonly<Partial<Record<Field['kind'], string>>> =
-  { number: 'N', json: 'JSON', file: 'FILE', path: 'FILE', list: 'LIST' }
+const VALUES: Readonly<Partial<Record<Field['kind'], string>>> = {
+  number: 'N',
+  json: 'JSON',
+  file: 'FILE',
+  path: 'FILE',
+  list: 'LIST'
+}
 
 const repeats = ({ kind, pairs, numbers, join }: Field): boolean =>
   kind === 'list' || pairs === true || numbers === true || join !== undefined
@@ -54,7 +78,7 @@ const repeats = ({ kind, pairs, numbers, join }: Field): boolean =>
 const negationOf = ({ field, names }: FieldOption): string | undefined =>
   field.kind === 'flag' && field.default === 'true' ? `no-${names[0]}` : undefined
 
-function rowOf (field: Field): OptionRow {
+function rowOf(field: Field): OptionRow {
   const { name, about, kind, required, choices, pairs, numbers, split } = field
   if (kind === 'flag') return { kind: 'flag', about: about || name }
   const byDefault = defaultOf(field)
@@ -71,25 +95,32 @@ function rowOf (field: Field): OptionRow {
 }
 
 /** The default of a field as a user would type it; undefined if the default is empty. */
-const defaultOf = (field: Field): string | undefined => ['', '[]', '{}', 'null'].includes(field.default ?? '')
-  ? undefined
-  : `${field.default}${unitOf(field)?.sign ?? ''}`
+const defaultOf = (field: Field): string | undefined =>
+  ['', '[]', '{}', 'null'].includes(field.default ?? '') ? undefined : `${field.default}${unitOf(field)?.sign ?? ''}`
 
 export const listedOptions = (options: readonly FieldOption[]): OptionTable =>
-  Object.fromEntries(options.flatMap(option => {
-    const { field, names: [name] } = option
-    const negation = negationOf(option)
-    const off = { kind: 'flag', about: `Turn off --${name}, which is the default.` } as const
-    const row = { ...rowOf(field), ...field.short !== undefined && { short: field.short } }
-    return [[name, row], ...negation === undefined ? [] : [[negation, off]]]
-  }))
+  Object.fromEntries(
+    options.flatMap(option => {
+      const {
+        field,
+        names: [name]
+      } = option
+      const negation = negationOf(option)
+      const off = { kind: 'flag', about: `Turn off --${name}, which is the default.` } as const
+      const row = { ...rowOf(field), ...(field.short !== undefined && { short: field.short }) }
+      return [[name, row], ...(negation === undefined ? [] : [[negation, off]])]
+    })
+  )
 
 export const unlistedOptions = (options: readonly FieldOption[]): OptionTable =>
   Object.fromEntries(options.flatMap(({ field, names: [, ...others] }) => others.map(name => [name, rowOf(field)])))
 
 /** The input of the ask. Defaults are left to the role, which may be of another release. */
-export function inputOf (
-  positional: readonly Field[], options: readonly FieldOption[], given: Given, operands: readonly string[],
+export function inputOf(
+  positional: readonly Field[],
+  options: readonly FieldOption[],
+  given: Given,
+  operands: readonly string[],
   warnings: Warnings
 ): Given {
   const values = [
@@ -106,7 +137,7 @@ export function inputOf (
   return Object.fromEntries(values.filter(([, value]) => value !== undefined))
 }
 
-function readOption (option: FieldOption, given: Given, warnings: Warnings): unknown {
+function readOption(option: FieldOption, given: Given, warnings: Warnings): unknown {
   const { field, names } = option
   if (given[negationOf(option) ?? ''] === true) return false
   // A flag that is not given is false, and the role may have another default.
@@ -122,7 +153,7 @@ function readOption (option: FieldOption, given: Given, warnings: Warnings): unk
 }
 
 /** @param words - one, or several for a field that repeats */
-function readValue (field: Field, what: string, words: readonly string[], warnings: Warnings): unknown {
+function readValue(field: Field, what: string, words: readonly string[], warnings: Warnings): unknown {
   const { kind, split, pairs, join } = field
   const [word = ''] = words
   if (field.numbers === true && !words.some(one => /^\s*[[@]/.test(one)))
@@ -130,28 +161,43 @@ function readValue (field: Field, what: string, words: readonly string[], warnin
   if (field.numbers === true) return words.flatMap(one => jsonArgument(one, what, '[1]'))
   switch (kind) {
     // As curl has it: --user-data @file. A name can begin with @, too.
-    case 'file': return readFileText(existsSync(word) ? word : word.replace(/^@/, ''))
-    case 'path': return word === '' || /^https?:\/\//i.test(word) ? word : resolve(word)
-    case 'list': return words.flatMap(one => one.startsWith('[') && !/^\[[\da-f]*:/i.test(one)
-      ? jsonArgument(one, what, '["a"]')
-      : split === false ? [one].filter(Boolean) : splitWords(one))
-    case 'json': return pairs !== true || (words.length === 1 && isJson(word))
-      ? jsonArgument(word, what, '{"a":1}')
-      : parsePairs(what, words.flatMap(one => isJson(one) ? pairsIn(one, what) : [one]))
-    case 'number': return parsedBy(what, () => numberOf(word, unitOf(field), what, warnings))
-    default: return words.join(join)
+    case 'file':
+      return readFileText(existsSync(word) ? word : word.replace(/^@/, ''))
+    case 'path':
+      return word === '' || /^https?:\/\//i.test(word) ? word : resolve(word)
+    case 'list':
+      return words.flatMap(one =>
+        one.startsWith('[') && !/^\[[\da-f]*:/i.test(one)
+          ? jsonArgument(one, what, '["a"]')
+          : split === false
+            ? [one].filter(Boolean)
+            : splitWords(one)
+      )
+    case 'json':
+      return pairs !== true || (words.length === 1 && isJson(word))
+        ? jsonArgument(word, what, '{"a":1}')
+        : parsePairs(
+            what,
+            words.flatMap(one => (isJson(one) ? pairsIn(one, what) : [one]))
+          )
+    case 'number':
+      return parsedBy(what, () => numberOf(word, unitOf(field), what, warnings))
+    default:
+      return words.join(join)
   }
 }
 
 /** The size limit of a request to a role. */
 const FILE_BYTES_MAX = 4 * 1_048_576
 
-function readFileText (path: string): string {
+function readFileText(path: string): string {
   const text = readText(path)
   const bytes = Buffer.byteLength(JSON.stringify(text))
   if (bytes <= FILE_BYTES_MAX) return text
-  throw usageError('the file is too large; expected less than 4 MiB',
-    'Split it, and give one part after the other. Each part of a table needs the header.')
+  throw usageError(
+    'the file is too large; expected less than 4 MiB',
+    'Split it, and give one part after the other. Each part of a table needs the header.'
+  )
 }
 
 const isJson = (word: string): boolean => /^\s*[{@]/.test(word)
@@ -163,7 +209,7 @@ export const amountOf = (name: string, text: string): number =>
   numberOf(text, unitOf({ name, kind: 'number' }), name, process.stderr)
 
 /** Parse an amount into the unit of its field. A bare number is accepted if it is 0, or the option names the unit. */
-function numberOf (text: string, unit: Unit | undefined, name: string, warnings: Warnings): number {
+function numberOf(text: string, unit: Unit | undefined, name: string, warnings: Warnings): number {
   const isPlain = text.trim() !== '' && Number.isFinite(Number(text))
   if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text)))
     throw new SyntaxError(`a smaller number: ${text} would lose its last digits`)
@@ -187,14 +233,15 @@ function numberOf (text: string, unit: Unit | undefined, name: string, warnings:
  *
  * @param prefix - how a role of an earlier release begins such a message
  */
-export function inTermsOfOptions (error: unknown, prefix: string, options: readonly FieldOption[]): unknown {
+export function inTermsOfOptions(error: unknown, prefix: string, options: readonly FieldOption[]): unknown {
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ASK') return error
   const issue = error.details.issue ?? issueInMessage(error.message, prefix)
   if (issue === undefined) return error
   const { field, names } = options.find(option => option.field.name === issue.field) ?? {}
   const unit = field === undefined ? undefined : unitOf(field)
-  const message = names === undefined
-    ? error.message
-    : `--${names[0]}: ${issue.text}${unit === undefined ? '' : ` (in ${unit.sign})`}`
+  const message =
+    names === undefined
+      ? error.message
+      : `--${names[0]}: ${issue.text}${unit === undefined ? '' : ` (in ${unit.sign})`}`
   return new HivemindError({ ...error.details, message, hint: 'Add --help to see how to use the command.' })
 }

@@ -19,18 +19,23 @@ const RETRY_MS = 200
 export type Location = Pick<GlobalValues, 'data-dir' | 'addr' | 'context'> & { readonly timeout?: number | undefined }
 
 /** Names of the enabled roles. */
-export interface Enabled { readonly shipped: readonly string[], readonly team: readonly string[] }
+export interface Enabled {
+  readonly shipped: readonly string[]
+  readonly team: readonly string[]
+}
 
 export interface TeamCommands {
   readonly commands: readonly AnyCommand[]
   /** Roles whose commands are unknown, and why. */
-  readonly silent: ReadonlyArray<{ readonly role: string, readonly problem: string }>
+  readonly silent: ReadonlyArray<{ readonly role: string; readonly problem: string }>
 }
 export const NO_COMMANDS: TeamCommands = { commands: [], silent: [] }
 
 /** @returns the error when no agent tells which roles are enabled */
-export async function withEnabledRoles<Result> (
-  location: Location, io: CommandIo, use: (enabled: Enabled, client: Client) => Promise<Result>
+export async function withEnabledRoles<Result>(
+  location: Location,
+  io: CommandIo,
+  use: (enabled: Enabled, client: Client) => Promise<Result>
 ): Promise<Result | HivemindError> {
   const deadlineMs = location.timeout ?? LIST_MS
   let client: Client | undefined
@@ -38,20 +43,23 @@ export async function withEnabledRoles<Result> (
     const { addr, ...credentials } = await destinationOf(findAgent(location, io.env), io.env, deadlineMs, io.stop)
     client = await dial(addr, location.timeout ?? CONNECT_MS, credentials)
     const { items } = await client.call('role-list', {}, { deadlineMs })
-    const { shipped = [], team = [] } =
-      Object.groupBy(items, ({ source }) => shippedRoleAt(source) === undefined ? 'team' : 'shipped')
+    const { shipped = [], team = [] } = Object.groupBy(items, ({ source }) =>
+      shippedRoleAt(source) === undefined ? 'team' : 'shipped'
+    )
     return await use({ shipped: shipped.map(({ name }) => name), team: team.map(({ name }) => name) }, client)
   } catch (error) {
     if (error instanceof HivemindError) return error
     throw error
-  } finally { client?.close() }
+  } finally {
+    client?.close()
+  }
 }
 
 /** Whether a command's name and options are safe for completion scripts, which contain them without quoting. */
 const isPlain = ({ name, options }: AnyCommand): boolean =>
   [name, ...Object.keys(options)].every(word => /^[A-Za-z][\w -]*$/.test(word))
 
-async function commandsOf (client: Client, role: string): Promise<TeamCommands> {
+async function commandsOf(client: Client, role: string): Promise<TeamCommands> {
   try {
     const { items } = await client.call('command-list', { query: { role } }, { deadlineMs: LIST_MS })
     return {
@@ -68,8 +76,10 @@ async function commandsOf (client: Client, role: string): Promise<TeamCommands> 
  * Ask the roles for their commands. A role may be starting or moving to another node, so silent roles are asked again
  * for some seconds, until `isEnough` accepts the result.
  */
-export async function listTeamCommands (
-  client: Client, roles: readonly string[], isEnough: (found: TeamCommands) => boolean = () => true
+export async function listTeamCommands(
+  client: Client,
+  roles: readonly string[],
+  isEnough: (found: TeamCommands) => boolean = () => true
 ): Promise<TeamCommands> {
   const endMs = performance.now() + MOVE_MS
   for (;;) {
@@ -81,7 +91,7 @@ export async function listTeamCommands (
 }
 
 /** All commands of the team's roles, for help and completion. The list is empty if no agent answers. */
-export async function allTeamCommands (location: Location, io: CommandIo): Promise<readonly AnyCommand[]> {
+export async function allTeamCommands(location: Location, io: CommandIo): Promise<readonly AnyCommand[]> {
   const found = await withEnabledRoles(location, io, async ({ team }, client) => await listTeamCommands(client, team))
   return found instanceof HivemindError ? [] : found.commands
 }

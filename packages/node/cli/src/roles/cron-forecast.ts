@@ -14,13 +14,18 @@ export const jobsLosingRole = async (client: Client, role: string): Promise<read
 
 /** @param actions - those of the role's next version */
 export const jobsLosingAction = async (
-  client: Client, role: string, actions: readonly string[]
+  client: Client,
+  role: string,
+  actions: readonly string[]
 ): Promise<readonly string[]> =>
-  (await activeJobs(client, role)).filter(({ task }) => !actions.includes(task.action)).map(({ name, task }) =>
-    `breaks the cron job ${name}, because the new version of ${role} has no action ${task.action}`)
+  (await activeJobs(client, role))
+    .filter(({ task }) => !actions.includes(task.action))
+    .map(
+      ({ name, task }) => `breaks the cron job ${name}, because the new version of ${role} has no action ${task.action}`
+    )
 
 /** Warns of an overlap that the job's schedule would avoid. In a queue, the new run waits for its turn. */
-export async function forecastRun (client: Client, name: string): Promise<readonly string[]> {
+export async function forecastRun(client: Client, name: string): Promise<readonly string[]> {
   const job = (await listJobs(client)).find(one => one.name === name)
   if (job === undefined || job.overlaps || job.task.queue !== '') return []
   const query = { state: 'open', role: job.task.role, limit: LIMITS.tasksMax } as const

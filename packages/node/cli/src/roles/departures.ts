@@ -7,7 +7,10 @@ import { hivemind, parseSelector, selects, shellLine } from '@hivemind/base'
 import { isRow } from '@hivemind/command/roles'
 
 export type Node = Pick<Member, 'id' | 'name' | 'tags' | 'roles' | 'condition'>
-export interface Placement { readonly members: readonly string[], readonly selector: string | null }
+export interface Placement {
+  readonly members: readonly string[]
+  readonly selector: string | null
+}
 
 export interface Departure {
   /** The names of the holders that lose the role. */
@@ -29,7 +32,7 @@ export const isChosen = ({ members, selector }: Placement, node: Node): boolean 
   (members.length === 0 || isNamed(members, node)) && selects(parseSelector(selector ?? ''), node.tags ?? {})
 
 /** @param eligible - the nodes that may run the role afterwards. @returns null if every holder keeps it */
-export function departureOf (role: string, before: readonly Node[], eligible: readonly Node[]): Departure | null {
+export function departureOf(role: string, before: readonly Node[], eligible: readonly Node[]): Departure | null {
   const staying = new Set(eligible.map(({ id }) => id))
   const nodes = before.filter(({ id, roles = [] }) => roles.includes(role) && !staying.has(id)).map(({ name }) => name)
   return nodes.length === 0 ? null : { nodes, isLast: eligible.every(({ condition }) => condition === 'unreachable') }

@@ -44,7 +44,7 @@ export const manifestIn = (directory: string): Manifest | null => {
 }
 
 /** @throws {HivemindError} HIVE_CLI_PACK when a dependency is not installed */
-export function productionDependencies (role: string): readonly PackedPackage[] {
+export function productionDependencies(role: string): readonly PackedPackage[] {
   /** What is at each place below a `node_modules` of the archive. */
   const places = new Map<string, PackedPackage>()
   const open = [{ directory: role, at: '.' }]
@@ -53,7 +53,9 @@ export function productionDependencies (role: string): readonly PackedPackage[] 
       const found = findPackage(name, directory)
       if (found === null && isRequired) throw notInstalled(name, directory, role)
       if (found === null) continue
-      const known = foldersAbove(at).map(folder => placeOf(folder, name)).find(place => places.has(place))
+      const known = foldersAbove(at)
+        .map(folder => placeOf(folder, name))
+        .find(place => places.has(place))
       if (known !== undefined && places.get(known)?.directory === found) continue
       // The topmost place serves most packages; another version goes to the package that needs it.
       const place = placeOf(known === undefined ? '.' : at, name)
@@ -73,17 +75,22 @@ const linkedPlace = (place: string): string =>
 const placeOf = (folder: string, name: string): string => posix.join(folder, 'node_modules', name)
 
 /** Names in order, each with whether the package needs it. */
-export function wantedBy (
-  { dependencies = {}, optionalDependencies = {}, peerDependencies = {}, peerDependenciesMeta = {} }: Manifest
-): ReadonlyArray<readonly [string, boolean]> {
+export function wantedBy({
+  dependencies = {},
+  optionalDependencies = {},
+  peerDependencies = {},
+  peerDependenciesMeta = {}
+}: Manifest): ReadonlyArray<readonly [string, boolean]> {
   const peers = Object.keys(peerDependencies).filter(name => peerDependenciesMeta[name]?.optional !== true)
   const names = new Set([...Object.keys(dependencies), ...Object.keys(optionalDependencies), ...peers])
-  return [...names].filter(name => !PROVIDED.has(name)).sort()
+  return [...names]
+    .filter(name => !PROVIDED.has(name))
+    .sort()
     .map(name => [name, Object.hasOwn(dependencies, name) && !Object.hasOwn(optionalDependencies, name)])
 }
 
 /** Node's own search: `node_modules` of the directory, and of each one above it. */
-function findPackage (name: string, from: string): string | null {
+function findPackage(name: string, from: string): string | null {
   for (let folder = from; ; folder = dirname(folder)) {
     const path = join(folder, 'node_modules', name)
     if (existsSync(join(path, 'package.json'))) return realpathSync(path)
@@ -92,13 +99,15 @@ function findPackage (name: string, from: string): string | null {
 }
 
 /** A folder of the archive and those above it, the nearest first. */
-function foldersAbove (at: string): readonly string[] {
+function foldersAbove(at: string): readonly string[] {
   const folders = [at]
   for (let folder = at; folder !== '.'; folders.push(folder)) folder = posix.dirname(folder)
   return folders.filter(folder => posix.basename(folder) !== 'node_modules')
 }
 
 const notInstalled = (name: string, directory: string, role: string): HivemindError =>
-  new HivemindError(errorOf('HIVE_CLI_PACK', `${directory} needs the package ${name}, which is not installed`, {
-    hint: `Run npm install in ${role}, and try again.`
-  }))
+  new HivemindError(
+    errorOf('HIVE_CLI_PACK', `${directory} needs the package ${name}, which is not installed`, {
+      hint: `Run npm install in ${role}, and try again.`
+    })
+  )

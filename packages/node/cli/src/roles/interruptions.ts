@@ -8,12 +8,15 @@ import { lossesOfRole } from '@hivemind/command/roles'
 /** An agent may be stopped because it hangs. */
 const QUERY = { deadlineMs: 2_000 }
 
-export async function announceAgentStop (context: Context): Promise<void> {
+export async function announceAgentStop(context: Context): Promise<void> {
   try {
     const client = await context.client('this-agent')
     const { items } = await client.call('role-list', {}, QUERY)
     const held = items.filter(({ here }) => here !== null)
-    const moving = held.filter(({ holders }) => holders > 0).map(({ name }) => name).join(', ')
+    const moving = held
+      .filter(({ holders }) => holders > 0)
+      .map(({ name }) => name)
+      .join(', ')
     if (moving !== '')
       await announce(context, [`interrupts these roles until a node runs them again: ${moving}`], { yes: true })
     const ending = held.filter(({ holders, here }) => holders === 0 && here?.state === 'ready')
@@ -24,15 +27,13 @@ export async function announceAgentStop (context: Context): Promise<void> {
 }
 
 /** @param on - undefined for the only holder */
-export async function announceRestart (context: Context, name: string, on: string | undefined): Promise<void> {
+export async function announceRestart(context: Context, name: string, on: string | undefined): Promise<void> {
   const { item: role } = await (await context.client()).call('role-show', { params: { name } })
   const [holder, other] = role.holding.filter(one => on === undefined || one.name === on || one.id === on)
   if (holder !== undefined && other === undefined) await announceStop(context, [role], holder.name, false)
 }
 
-async function announceStop (
-  context: Context, roles: readonly Role[], node: string, withAgent: boolean
-): Promise<void> {
+async function announceStop(context: Context, roles: readonly Role[], node: string, withAgent: boolean): Promise<void> {
   const losses = await Promise.all(roles.map(role => lossesOfRole(context, role, [{ type: 'stop', node, withAgent }])))
   await announce(context, losses.flat(), { yes: true })
 }

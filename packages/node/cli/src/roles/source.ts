@@ -17,10 +17,14 @@ export const inPlaceOption = {
 } as const
 
 export const ignorePermissionsOption = {
-  kind: 'flag', about: 'Accept code that other accounts of this machine can change.'
+  kind: 'flag',
+  about: 'Accept code that other accounts of this machine can change.'
 } as const
 
-export interface SourceOptions { readonly 'in-place': boolean, readonly 'ignore-permissions': boolean }
+export interface SourceOptions {
+  readonly 'in-place': boolean
+  readonly 'ignore-permissions': boolean
+}
 
 /** Bytes of a request, which are a third more in Base64. */
 const PART_BYTES = 2 * 1024 * 1024
@@ -28,7 +32,7 @@ const WAIT_MS = 1_000
 const TARBALL = /\.(tgz|tar|tar\.gz)$/
 
 /** @throws {HivemindError} HIVE_CLI_USAGE if it names a tarball that does not exist */
-export function namesTarball (path: string): boolean {
+export function namesTarball(path: string): boolean {
   if (!TARBALL.test(path)) return false
   if (!existsSync(path)) throw usageError(`there is no file ${path}`, 'Name a tarball on this machine.')
   return !statSync(path).isDirectory()
@@ -39,8 +43,12 @@ export function namesTarball (path: string): boolean {
  *
  * @throws {HivemindError} HIVE_CLI_OPEN_CODE, HIVE_CLI_PACK, HIVE_ROLE_CODE; the role is as it was
  */
-export async function distributeSource (
-  context: Context, client: Client, text: string, options: SourceOptions, dryRun = false
+export async function distributeSource(
+  context: Context,
+  client: Client,
+  text: string,
+  options: SourceOptions,
+  dryRun = false
 ): Promise<RoleSource> {
   const { 'in-place': inPlace, 'ignore-permissions': ignoresPermissions } = options
   const found = existsSync(text) ? statSync(text) : null
@@ -65,10 +73,12 @@ export async function distributeSource (
     const reason = lacksRoute(error) ? 'the agent is of an older release' : error.message
     context.progress.hint(`The code is not distributed, and must be at ${path} on every node: ${reason}.`)
     return inPlaceSource
-  } finally { context.progress.clear() }
+  } finally {
+    context.progress.clear()
+  }
 }
 
-async function refuseOpenCode (path: string): Promise<void> {
+async function refuseOpenCode(path: string): Promise<void> {
   const { openPlaces } = await import('@hivemind/api/open-permissions')
   const open = openPlaces(path)
   if (open.length === 0) return
@@ -77,8 +87,11 @@ async function refuseOpenCode (path: string): Promise<void> {
   throw new HivemindError(errorOf('HIVE_CLI_OPEN_CODE', `${found}; run: ${remedy}`))
 }
 
-async function sendArchive (
-  { progress, io: { stop } }: Context, client: Client, { sha256, archive }: PackedRole, dryRun: boolean
+async function sendArchive(
+  { progress, io: { stop } }: Context,
+  client: Client,
+  { sha256, archive }: PackedRole,
+  dryRun: boolean
 ): Promise<void> {
   const params = { sha256 }
   const bytes = archive.length
@@ -86,14 +99,16 @@ async function sendArchive (
     const body = { bytes, from, data: Buffer.from(part).toString('base64') }
     return (await client.call('role-code-send', { params, body })).item.received
   }
-  for (let received = await send(0, new Uint8Array()); received < bytes;) {
+  for (let received = await send(0, new Uint8Array()); received < bytes; ) {
     throwIfInterrupted(stop, 'The role is as it was.')
     received = await send(received, archive.subarray(received, received + PART_BYTES))
   }
   if (dryRun) return // The agent needs the code to check it; the voters do not.
-  for (let before = -1; ;) {
+  for (let before = -1; ; ) {
     throwIfInterrupted(stop, 'The role is as it was.')
-    const { item: { enough, copies } } = await client.call('role-code-share', { params, body: { waitMs: WAIT_MS } })
+    const {
+      item: { enough, copies }
+    } = await client.call('role-code-share', { params, body: { waitMs: WAIT_MS } })
     const sent = copies.reduce((sum, { received }) => sum + received, 0)
     // Without progress, the agent reports why the role cannot be enabled.
     if (enough || (sent === before && copies.some(({ problem }) => problem !== ''))) return

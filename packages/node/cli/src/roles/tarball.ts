@@ -9,7 +9,9 @@ import { formatSize, LIMITS } from '@hivemind/base'
 import { Parser, type ReadEntry } from 'tar'
 import type { ArchiveEntry } from '../archive.ts'
 
-export interface TarballEntry extends ArchiveEntry { readonly file: Buffer | null }
+export interface TarballEntry extends ArchiveEntry {
+  readonly file: Buffer | null
+}
 
 /** macOS keeps the extended attributes of NAME in a file `._NAME`, also beside the top folder. */
 const APPLE_DOUBLE = /(^|\/)\._[^/]*$/
@@ -24,13 +26,17 @@ const LINKS_MAX = 40
  *
  * @throws {Error} if it is damaged or too large, or has a path that leads out of it, a device or a pipe
  */
-export async function readTarball (path: string): Promise<readonly TarballEntry[]> {
+export async function readTarball(path: string): Promise<readonly TarballEntry[]> {
   const contents = new Contents()
   const source = createReadStream(path)
   const parser: Parser = new Parser({
     strict: true,
-    onReadEntry (entry) {
-      try { contents.add(entry) } catch (error) { parser.abort(error as Error) }
+    onReadEntry(entry) {
+      try {
+        contents.add(entry)
+      } catch (error) {
+        parser.abort(error as Error)
+      }
     }
   })
   try {
@@ -38,7 +44,9 @@ export async function readTarball (path: string): Promise<readonly TarballEntry[
     parser.on('error', () => source.destroy()) // A damaged file can cause several errors. The first one counts.
     source.on('error', error => parser.abort(error)).pipe(parser)
     await once(parser, 'end')
-  } finally { source.destroy() }
+  } finally {
+    source.destroy()
+  }
   const entries = [...contents.entries.values()]
   const misplaced = [...foldersIn(entries)].find(folder => contents.entries.has(folder))
   if (misplaced !== undefined) throw new Error(`it has entries below ${misplaced}, which is no folder`)
@@ -54,7 +62,7 @@ class Contents {
   #count = 0
   #bytes = 0
 
-  add (entry: ReadEntry): void {
+  add(entry: ReadEntry): void {
     const { type, size, mode = 0, linkpath = '' } = entry
     const path = checkedPath(entry.path)
     const original = type === 'Link' ? this.entries.get(checkedPath(linkpath)) : undefined
@@ -65,27 +73,29 @@ class Contents {
     else if (type === 'File' || type === 'OldFile') {
       const file = Buffer.alloc(size)
       let filled = 0
-      entry.on('data', part => { filled += part.copy(file, filled) })
+      entry.on('data', part => {
+        filled += part.copy(file, filled)
+      })
       this.entries.set(path, { path, file, isProgram: (mode & 0o100) !== 0 })
     } else throw new Error(`${path} is neither a file, a folder nor a link to one`)
     entry.resume()
   }
 
-  #reserve (bytes: number): void {
+  #reserve(bytes: number): void {
     this.#bytes += bytes
     if (this.#bytes > LIMITS.codeBytesMax) throw new Error(`it unpacks to more than ${formatSize(LIMITS.codeBytesMax)}`)
     if (++this.#count > ENTRIES_MAX) throw new Error(`it has more than ${ENTRIES_MAX} entries`)
   }
 }
 
-function checkedPath (path: string): string {
+function checkedPath(path: string): string {
   if (path.length > PATH_MAX) throw new Error(`it has a path of more than ${PATH_MAX} characters`)
   if (posix.isAbsolute(path) || path.split('/').includes('..')) throw new Error(`${path} leads out of it`)
   return posix.normalize(path)
 }
 
 /** The folders that have entries, since a tarball need not list them. */
-function foldersIn (entries: readonly TarballEntry[]): ReadonlySet<string> {
+function foldersIn(entries: readonly TarballEntry[]): ReadonlySet<string> {
   const folders = new Set(['.'])
   for (const { path } of entries) {
     for (let folder = posix.dirname(path); !folders.has(folder); folder = posix.dirname(folder)) folders.add(folder)
@@ -95,7 +105,7 @@ function foldersIn (entries: readonly TarballEntry[]): ReadonlySet<string> {
 }
 
 /** @returns `realpath` for the entries of a tarball, with null for what is missing or outside */
-export function realpathIn (entries: readonly TarballEntry[]): (path: string) => string | null {
+export function realpathIn(entries: readonly TarballEntry[]): (path: string) => string | null {
   const targets = new Map(entries.map(({ path, target }) => [path, target]))
   const folders = foldersIn(entries)
   return path => {

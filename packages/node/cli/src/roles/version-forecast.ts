@@ -15,33 +15,43 @@ export interface NextVersion {
   /** What the agent has found about its events. */
   readonly warnings?: readonly string[] | undefined
   readonly actions?: readonly string[] | undefined
-  readonly consumers?: ReadonlyArray<{ readonly name: string, readonly events: readonly string[] }> | undefined
+  readonly consumers?: ReadonlyArray<{ readonly name: string; readonly events: readonly string[] }> | undefined
 }
 
 /** The cron jobs, open tasks and consumers for which the next version has no code. */
 export const workLosingCode = async (
-  client: Client, role: Role, { version, actions, consumers }: NextVersion
+  client: Client,
+  role: Role,
+  { version, actions, consumers }: NextVersion
 ): Promise<readonly string[]> => [
-  ...actions === undefined ? [] : await jobsLosingAction(client, role.name, actions),
-  ...actions === undefined ? [] : await tasksLosingAction(client, role, version, actions),
-  ...consumers === undefined ? [] : consumersLosingCode(role, version, consumers)
+  ...(actions === undefined ? [] : await jobsLosingAction(client, role.name, actions)),
+  ...(actions === undefined ? [] : await tasksLosingAction(client, role, version, actions)),
+  ...(consumers === undefined ? [] : consumersLosingCode(role, version, consumers))
 ]
 
-async function tasksLosingAction (
-  client: Client, role: Role, version: string, actions: readonly string[]
+async function tasksLosingAction(
+  client: Client,
+  role: Role,
+  version: string,
+  actions: readonly string[]
 ): Promise<readonly string[]> {
   if (role.actions.every(({ name }) => actions.includes(name))) return []
   const query = { state: 'open', role: role.name, limit: LIMITS.tasksMax } as const
   const { items } = await client.call('task-list', { query }).catch(asEmpty)
-  const lost = Map.groupBy(items.filter(({ action }) => !actions.includes(action)), ({ action }) => action)
+  const lost = Map.groupBy(
+    items.filter(({ action }) => !actions.includes(action)),
+    ({ action }) => action
+  )
   return [...lost].map(([action, tasks]) => {
     const which = tasks.length === 1 ? `the open task ${tasks[0]?.id}` : `${tasks.length} open tasks`
     return `breaks ${which}, because ${role.name} ${version} has no action ${action}`
   })
 }
 
-function consumersLosingCode (
-  { name: role, consumes = [] }: Role, version: string, next: NonNullable<NextVersion['consumers']>
+function consumersLosingCode(
+  { name: role, consumes = [] }: Role,
+  version: string,
+  next: NonNullable<NextVersion['consumers']>
 ): string[] {
   return consumes.flatMap(({ name, events }) => {
     const successor = next.find(one => one.name === name)
@@ -57,31 +67,40 @@ function consumersLosingCode (
  *
  * @param asked - the settings that the user wants; those that differ from the present ones are changed on purpose
  */
-export function settingsLosingValue (
-  { name, config }: Role, asked: Settings, { version, config: next }: NextVersion
+export function settingsLosingValue(
+  { name, config }: Role,
+  asked: Settings,
+  { version, config: next }: NextVersion
 ): string[] {
   if (next === undefined) return []
-  return lostValues([], config, asked, next).map(({ key, before, after }) => after === undefined
-    ? `drops the setting ${key}=${JSON.stringify(before)}, which ${name} ${version} will not have`
-    : `changes the setting ${key} of ${name} from ${JSON.stringify(before)} to ${JSON.stringify(after)}`)
+  return lostValues([], config, asked, next).map(({ key, before, after }) =>
+    after === undefined
+      ? `drops the setting ${key}=${JSON.stringify(before)}, which ${name} ${version} will not have`
+      : `changes the setting ${key} of ${name} from ${JSON.stringify(before)} to ${JSON.stringify(after)}`
+  )
 }
 
-interface LostValue { readonly key: string, readonly before: unknown, readonly after: unknown }
+interface LostValue {
+  readonly key: string
+  readonly before: unknown
+  readonly after: unknown
+}
 
 const fieldOf = (value: unknown, name: string): unknown =>
   isRow(value) && Object.hasOwn(value, name) ? value[name] : undefined
 
-function lostValues (path: readonly string[], before: unknown, asked: unknown, after: unknown): LostValue[] {
+function lostValues(path: readonly string[], before: unknown, asked: unknown, after: unknown): LostValue[] {
   if (isRow(before) && isRow(after)) {
     return Object.entries(before).flatMap(([name, value]) =>
-      lostValues([...path, name], value, fieldOf(asked, name), fieldOf(after, name)))
+      lostValues([...path, name], value, fieldOf(asked, name), fieldOf(after, name))
+    )
   }
   const isNamed = asked === undefined || canonical(asked) !== canonical(before)
   return isNamed || isKept(before, after) ? [] : [{ key: path.join('.'), before, after }]
 }
 
 /** New defaults take nothing away, also in the items of a list. */
-function isKept (before: unknown, after: unknown): boolean {
+function isKept(before: unknown, after: unknown): boolean {
   if (Array.isArray(before) && Array.isArray(after))
     return before.length === after.length && before.every((item, at) => isKept(item, after[at]))
   if (!isRow(before) || !isRow(after)) return before === after

@@ -18,7 +18,7 @@ export interface LogRange {
 }
 
 /** @returns the pages as one, without entries that were applied after the first page */
-export async function readRange (read: Read, range: LogRange): Promise<Page> {
+export async function readRange(read: Read, range: LogRange): Promise<Page> {
   const { tail, from: _from, limit = tail ?? 0, ...filter } = range
   const first = await read(range)
   const { end } = first.page
@@ -34,8 +34,9 @@ export async function readRange (read: Read, range: LogRange): Promise<Page> {
 }
 
 /** The API filters only the last `tail` entries, so this goes on backwards until it has that many of the type. */
-export async function readLatestOfType (
-  read: Read, range: LogRange & { readonly tail: number, readonly type: string }
+export async function readLatestOfType(
+  read: Read,
+  range: LogRange & { readonly tail: number; readonly type: string }
 ): Promise<Page> {
   const { tail, type } = range
   const latest = await readRange(read, range)
@@ -43,7 +44,7 @@ export async function readLatestOfType (
   let { items } = latest
   for (let through = latest.page.end - tail; through >= oldest && items.length < tail; through -= WINDOW_ENTRIES) {
     let earlier: Page['items'] = []
-    for (let from = Math.max(oldest, through - WINDOW_ENTRIES + 1); from <= through;) {
+    for (let from = Math.max(oldest, through - WINDOW_ENTRIES + 1); from <= through; ) {
       const found = await read({ type, consistency: 'stale', from, limit: through - from + 1 })
       earlier = [...earlier, ...found.items.filter(({ index }) => index <= through)].slice(-tail)
       from = Math.max(found.page.next, from + 1)

@@ -11,7 +11,7 @@ export const typeText = ({ kind, type }: Pick<LogRow, 'kind' | 'type'>): string 
   kind === 'event' && ENTRY_TYPE.test(type) ? `${type} (event)` : type
 
 /** `    812  12:03:04  user.created          {"name":"ada"}`. The payload is truncated on a terminal. */
-export function rowText (row: LogRow, style: Style): string {
+export function rowText(row: LogRow, style: Style): string {
   const at = row.at === null ? '-' : style.width === null ? row.at : row.at.slice(11, 19)
   const head = `${String(row.index).padStart(7)}  ${at.padEnd(style.width === null ? 24 : 8)}  `
   // After an upgrade, the outcome of every old entry is unknown, which would only be noise in a list.
@@ -26,6 +26,7 @@ export function rowText (row: LogRow, style: Style): string {
 }
 
 /** The line for stderr when the node of a follower is cut off, or is back. */
-export const contactText = ({ stale, ageMs }: FollowStatus): string => stale
-  ? `(new entries may be missing: this node's last contact with a leader was ${formatDuration(ageMs)} ago)\n`
-  : '(this node has contact with a leader again)\n'
+export const contactText = ({ stale, ageMs }: FollowStatus): string =>
+  stale
+    ? `(new entries may be missing: this node's last contact with a leader was ${formatDuration(ageMs)} ago)\n`
+    : '(this node has contact with a leader again)\n'

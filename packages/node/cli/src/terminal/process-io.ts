@@ -3,7 +3,7 @@ import { NODE_REMEDY, nodeEndOfLife } from '@hivemind/base'
 import type { CommandIo } from '@hivemind/command'
 
 /** The first Ctrl-C asks the command to stop. Another one, at least a second later, ends the process. */
-export function processIo (): CommandIo {
+export function processIo(): CommandIo {
   const stop = new AbortController()
   let askedAt = 0
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
@@ -18,7 +18,9 @@ export function processIo (): CommandIo {
   const io: CommandIo = {
     stdout,
     stderr,
-    get stdin () { return process.stdin }, // Node creates it on first use, and few commands need it.
+    get stdin() {
+      return process.stdin
+    }, // Node creates it on first use, and few commands need it.
     env,
     stop: stop.signal
   }
@@ -33,13 +35,17 @@ export function processIo (): CommandIo {
 }
 
 /** Only on a terminal, because a script or a cron job may take any text on stderr for a failure. */
-export function warnOfOldNode (): void {
+export function warnOfOldNode(): void {
   const found = process.stderr.isTTY ? nodeEndOfLife(process.versions.node, new Date().toISOString()) : null
   if (found !== null) process.stderr.write(`warning: ${found}. ${NODE_REMEDY}\n`)
 }
 
 /** Exit when all output is written. */
-export function exitWith (code: number): void {
+export function exitWith(code: number): void {
   process.exitCode = code
-  process.stdout.write('', () => { process.stderr.write('', () => { process.exit(code) }) })
+  process.stdout.write('', () => {
+    process.stderr.write('', () => {
+      process.exit(code)
+    })
+  })
 }

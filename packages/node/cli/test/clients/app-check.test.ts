@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { directory } from '../directory.ts'
 import { type Ran, ran } from '../running.ts'
 
-async function check (t: Test, service: string, ...more: string[]): Promise<Ran> {
+async function check(t: Test, service: string, ...more: string[]): Promise<Ran> {
   const folder = directory(t)
   writeFileSync(join(folder, 'compose.yaml'), `name: shop\nservices:\n  web:\n    image: nginx\n${service}`)
   return await ran(['app', 'check', '-f', join(folder, 'compose.yaml'), '--data-dir', folder, ...more])

@@ -12,7 +12,7 @@ const item = (answer: unknown): Answer => ({ item: { role: 'hivemind-deployer', 
 const GONE = { problem: problem({ status: 404, code: 'HIVE_ROLE_DECLINED', exit: 5, retry: 'no' }) }
 
 /** @returns a function that runs `hivemind app` there */
-async function cluster (t: Test, asks: Readonly<Record<string, (input: Input) => Answer>>, more: Answers = {}) {
+async function cluster(t: Test, asks: Readonly<Record<string, (input: Input) => Answer>>, more: Answers = {}) {
   const answer = ({ params: { ask = '' }, query, body }: Asked): Answer =>
     asks[ask]?.((body as { input?: Input } | undefined)?.input ?? JSON.parse(query['input'] ?? '{}')) ?? GONE
   const agent = await answering({ 'role-ask': answer, 'role-look': answer, ...more })
@@ -27,12 +27,29 @@ const inTurn = (...answers: readonly Answer[]) => {
 }
 
 const PLAN: Plan = {
-  app: 'shop', version: 5, release: 2, changed: true, services: [], exposed: [], needsAdmin: [], refusals: [], notes: []
+  app: 'shop',
+  version: 5,
+  release: 2,
+  changed: true,
+  services: [],
+  exposed: [],
+  needsAdmin: [],
+  refusals: [],
+  notes: []
 }
-const shown = (fields: Partial<AppStatus>): Answer => item({
-  app: 'shop', version: 5, state: 'settled', wanted: 2, serving: 2, services: [], replicas: [], exposed: [],
-  releases: [], ...fields
-})
+const shown = (fields: Partial<AppStatus>): Answer =>
+  item({
+    app: 'shop',
+    version: 5,
+    state: 'settled',
+    wanted: 2,
+    serving: 2,
+    services: [],
+    replicas: [],
+    exposed: [],
+    releases: [],
+    ...fields
+  })
 const failed = (release: number) =>
   [
     {
@@ -52,7 +69,13 @@ t.test('scale waits for the new replicas, also after a release that has failed',
   const inputs: Input[] = []
   const after = { wanted: 3, releases: failed(3) }
   const show = t.captureFn(inTurn(shown({ ...after, state: 'incomplete' }), shown(after)))
-  const app = await cluster(t, { 'app-scale': input => { inputs.push(input); return item(PLAN) }, 'app-show': show })
+  const app = await cluster(t, {
+    'app-scale': input => {
+      inputs.push(input)
+      return item(PLAN)
+    },
+    'app-show': show
+  })
   t.match(await app('scale shop web=5 worker=0'), { exit: 0, out: /release 2 of shop serves/ })
   const input = { name: 'shop', replicas: { web: 5, worker: 0 } }
   t.same([inputs, show.calls.length], [[input, input], 2], 'the dry run comes first')
@@ -91,7 +114,7 @@ t.test('logs shows the lines of the nodes of 0.1.2 that answer, as text only, an
   const app = await cluster(t, {
     'app-logs': () => UNKNOWN_ASK,
     'app-replicas': () => item(['one', 'two'].map(replica)),
-    'logs': ({ vm }) => vm === 'one' ? { problem: problem({ retry: 'no' }) } : { lines: [line('up\u001b[2J')] }
+    logs: ({ vm }) => (vm === 'one' ? { problem: problem({ retry: 'no' }) } : { lines: [line('up\u001b[2J')] })
   })
   const { exit, out, err } = await app('logs shop')
   t.match({ exit, out, err }, { exit: 10, out: /^two \| up[ -~]+\n$/, err: /one: 1 of 3 voters/ })
@@ -108,7 +131,7 @@ t.test('logs -f picks up a new replica, and goes on after a break without repeat
   const app = await cluster(t, {
     'app-logs': () => item(null),
     'app-replicas': inTurn(item([replica('one')]), item(['one', 'two'].map(replica))),
-    'logs': ({ vm }) => vm === 'one' ? one() : open(line('new'))
+    logs: ({ vm }) => (vm === 'one' ? one() : open(line('new')))
   })
   const [stop, seen] = [new AbortController(), new Set<string>()]
   const { exit, out } = await app('logs shop -f', {
@@ -119,14 +142,17 @@ t.test('logs -f picks up a new replica, and goes on after a break without repeat
 })
 
 const NODES = item({
-  selection: { app: 'shop', services: [] }, nodes: [{ on: 'b', name: 'b', reachable: true, hasReplicas: true }]
+  selection: { app: 'shop', services: [] },
+  nodes: [{ on: 'b', name: 'b', reachable: true, hasReplicas: true }]
 })
 
 t.test('logs resumes a stream that breaks between lines of the same time, and shows each once', async t => {
   const time = '2027-01-05T08:00:00.000000000Z'
   const lines = ['x', 'x', 'y'].map(text => ({ node: 'b', value: { replica: 'one', time, text } }))
   const broken = { lines: [...lines.slice(0, 2), { node: 'b', problem: problem({ retry: 'no' }) }] }
-  const app = await cluster(t, { 'app-logs': ({ name, since }) => name ? NODES : since === time ? { lines } : broken })
+  const app = await cluster(t, {
+    'app-logs': ({ name, since }) => (name ? NODES : since === time ? { lines } : broken)
+  })
   const { exit, out } = await app('logs shop')
   t.same([exit, out], [0, 'one | x\none | x\none | y\n'])
 })
@@ -135,7 +161,7 @@ t.test('logs selects and orders the lines of nodes of 0.1.2 itself, and refuses 
   const app = await cluster(t, {
     'app-logs': () => UNKNOWN_ASK,
     'app-replicas': () => item(['one', 'two'].map(replica)),
-    'logs': ({ vm }) => ({ lines: (vm === 'one' ? [1, 3] : [2, 4]).map(second => line('up', second)) })
+    logs: ({ vm }) => ({ lines: (vm === 'one' ? [1, 3] : [2, 4]).map(second => line('up', second)) })
   })
   const { out } = await app('logs shop -t --since 2027-01-05T08:00:02Z --until 2027-01-05T09:00:04+01:00')
   t.equal(out, '2027-01-05T08:00:02.000Z two | up\n2027-01-05T08:00:03.000Z one | up\n')
@@ -158,7 +184,14 @@ t.test('the reason of a failure is shown while the cluster still goes back', asy
 
 t.test('the command of a team comes before ours of the same name', async t => {
   const own = {
-    name: 'app restart', about: 'Ours.', examples: [], ask: 'own', reads: false, columns: [], fields: [], arguments: []
+    name: 'app restart',
+    about: 'Ours.',
+    examples: [],
+    ask: 'own',
+    reads: false,
+    columns: [],
+    fields: [],
+    arguments: []
   }
   const app = await cluster(t, { own: () => item('of the team') }, teamRole('shop', [own]))
   t.match(await app('restart'), { exit: 0, out: /of the team/ })

@@ -11,7 +11,15 @@ import { type Answers, type Asked, problem, role, TIME } from '../answering.ts'
 import { withAgent } from '../with-agent.ts'
 
 const PLAN: Plan = {
-  app: 'shop', version: 2, release: 2, changed: true, services: [], exposed: [], needsAdmin: [], refusals: [], notes: []
+  app: 'shop',
+  version: 2,
+  release: 2,
+  changed: true,
+  services: [],
+  exposed: [],
+  needsAdmin: [],
+  refusals: [],
+  notes: []
 }
 const [IN_USE, HASH] = ['app-shop.0000000000000000', 'f'.repeat(64)]
 const WEB = { service: 'web', image: IN_USE, imageSource: 'nginx:1', state: 'serving', ready: 1, wanted: 1, note: '' }
@@ -32,31 +40,51 @@ const IMAGE = {
 }
 const ACCESS = { actor: 'ann', permission: 'operator', token: null, node: 'a', votes: true, decision: null }
 const status = (over: Partial<AppStatus> = {}): AppStatus => ({
-  app: 'shop', version: 2, state: 'settled', wanted: 2, serving: 2, services: [WEB], replicas: [], exposed: [],
-  releases: [], ...over
+  app: 'shop',
+  version: 2,
+  state: 'settled',
+  wanted: 2,
+  serving: 2,
+  services: [WEB],
+  replicas: [],
+  exposed: [],
+  releases: [],
+  ...over
 })
 
-interface Sent { readonly input: ApplyRequest, readonly dryRun?: true }
+interface Sent {
+  readonly input: ApplyRequest
+  readonly dryRun?: true
+}
 const LOST = { problem: problem({ code: 'HIVE_ROLE_ENDED', exit: 1 }) }
 const answer = (value: unknown) => ({ item: { role: DEPLOYER, ask: '', node: 'a', answer: value } })
-const ordersIn = (asked: readonly Asked[]): readonly ApplyRequest[] => asked
-  .filter(({ params, body }) => params['ask'] === 'app-apply' && (body as Sent).dryRun !== true)
-  .map(({ body }) => (body as Sent).input)
+const ordersIn = (asked: readonly Asked[]): readonly ApplyRequest[] =>
+  asked
+    .filter(({ params, body }) => params['ask'] === 'app-apply' && (body as Sent).dryRun !== true)
+    .map(({ body }) => (body as Sent).input)
 
-async function apply (
-  t: Test, answers: Answers, words: readonly string[] = [], io: Parameters<typeof withAgent>[3] = {},
+async function apply(
+  t: Test,
+  answers: Answers,
+  words: readonly string[] = [],
+  io: Parameters<typeof withAgent>[3] = {},
   keys = 'image: "nginx:1"'
 ) {
   const file = join(t.testdir(), 'compose.yaml')
   writeFileSync(file, `name: shop\nservices:\n  web: { ${keys} }\n`)
-  return await withAgent(t, {
-    'role-list': () => ({ items: [{ ...role('hypervisor'), performs: [RUNTIME_OPTIONS] }, role(DEPLOYER)] }),
-    'access-show': () => ({ item: ACCESS }),
-    'resource-list': () => ({ items: [IMAGE] }),
-    'role-look': () => answer(status()),
-    'role-ask': ({ params: { ask } }) => answer(ask === 'app-apply' ? PLAN : { sha256: HASH }),
-    ...answers
-  }, ['apply', '-f', file, ...words], io)
+  return await withAgent(
+    t,
+    {
+      'role-list': () => ({ items: [{ ...role('hypervisor'), performs: [RUNTIME_OPTIONS] }, role(DEPLOYER)] }),
+      'access-show': () => ({ item: ACCESS }),
+      'resource-list': () => ({ items: [IMAGE] }),
+      'role-look': () => answer(status()),
+      'role-ask': ({ params: { ask } }) => answer(ask === 'app-apply' ? PLAN : { sha256: HASH }),
+      ...answers
+    },
+    ['apply', '-f', file, ...words],
+    io
+  )
 }
 
 t.test('an application keeps the image of a tag', async t => {
@@ -73,15 +101,18 @@ t.test('a service with rights gets an imported image only by its content', async
   const imported = { 'resource-list': () => ({ items: [{ ...IMAGE, name: 'tools' }] }) }
   const run = async (image: string) => await apply(t, imported, [], undefined, `image: "${image}", privileged: true`)
   t.match(await run('tools'), { exit: 6, err: /any operator may have imported/ })
-  t.match(ordersIn((await run(`tools@sha256:${HASH}`)).asked),
-    [{ application: { services: [{ spec: { image: 'tools' } }] }, hashes: { tools: HASH } }])
+  t.match(ordersIn((await run(`tools@sha256:${HASH}`)).asked), [
+    { application: { services: [{ spec: { image: 'tools' } }] }, hashes: { tools: HASH } }
+  ])
 })
 
 t.test('an operator chooses no image in an application of which one service has rights', async t => {
   const beside = (image: string): string => `image: "${image}" }\n  helper: { image: "helper:1", privileged: true`
   const imported = { 'resource-list': () => ({ items: [{ ...IMAGE, name: 'redis' }] }) }
-  t.match(await apply(t, imported, [], undefined, beside('redis')),
-    { exit: 6, err: /service helper gets rights.*imported the image redis/ })
+  t.match(await apply(t, imported, [], undefined, beside('redis')), {
+    exit: 6,
+    err: /service helper gets rights.*imported the image redis/
+  })
   const [order] = ordersIn((await apply(t, {}, [], undefined, beside('nginx:1'))).asked)
   t.equal(order?.application.services.find(({ name }) => name === 'web')?.spec.image, 'app-shop.ffffffffffffffff')
 })
@@ -112,8 +143,9 @@ t.test('before data is deleted, a person is asked, and a script is warned', asyn
 t.test('a cluster of 0.1.2 gets no runtime options', async t => {
   const old = { 'role-list': () => ({ items: ['hypervisor', DEPLOYER].map(name => role(name)) }) }
   const sent = async (answers: Answers): Promise<unknown> =>
-    ordersIn((await apply(t, answers, [], {}, 'image: "nginx:1", init: true')).asked)
-      .map(({ application }) => application.services[0]?.spec.runtime)
+    ordersIn((await apply(t, answers, [], {}, 'image: "nginx:1", init: true')).asked).map(
+      ({ application }) => application.services[0]?.spec.runtime
+    )
   t.same([await sent({}), await sent(old)], [[{ init: true }], [undefined]])
   t.match(await apply(t, old, [], {}, 'image: "nginx:1", dns: 192.0.2.1'), { exit: 6, err: /\(dns\).*upgrade finish/ })
 })
@@ -151,7 +183,8 @@ t.test('a refusal ends it before any image is brought', async t => {
 t.test('an operator is told what an admin must type', async t => {
   const access = { ...ACCESS, decision: { allowed: false, reason: 'it needs an admin' } }
   t.match(await apply(t, { 'role-list': () => ({ items: [] }), 'access-show': () => ({ item: access }) }, ['--yes']), {
-    exit: 6, err: /Ask an admin to type: hivemind role enable hypervisor && hivemind role enable hivemind-deployer/
+    exit: 6,
+    err: /Ask an admin to type: hivemind role enable hypervisor && hivemind role enable hivemind-deployer/
   })
 })
 

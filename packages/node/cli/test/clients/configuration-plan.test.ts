@@ -5,12 +5,12 @@ import t from 'tap'
 import { Plan } from '../../src/configuration/plan.ts'
 
 const SESSION = {
-  context: { progress: { step () {}, clear () {} }, io: { stop: new AbortController().signal } },
+  context: { progress: { step() {}, clear() {} }, io: { stop: new AbortController().signal } },
   cluster: { roles: [{ name: 'nginx' }] }
 } as unknown as Session
 
 /** A route gets another name. @param errorOfDryRun - for the new one */
-function renaming (errorOfDryRun: () => object | null) {
+function renaming(errorOfDryRun: () => object | null) {
   const written: string[] = []
   const perform = oneByOne(async ({ key, wanted }, { isDryRun }) => {
     const details = wanted === undefined ? null : errorOfDryRun()
@@ -33,9 +33,12 @@ function renaming (errorOfDryRun: () => object | null) {
 
 t.test('a route is not pruned while its replacement waits for a balancer', async t => {
   let hasBalancer = false
-  const { plan, written } = renaming(() => hasBalancer ? null : { code: 'HIVE_ROLE_ELSEWHERE', retry: 'yes' })
+  const { plan, written } = renaming(() => (hasBalancer ? null : { code: 'HIVE_ROLE_ELSEWHERE', retry: 'yes' }))
   await plan.check(false)
-  t.same(plan.steps.map(({ state }) => state), ['waiting', 'waiting'])
+  t.same(
+    plan.steps.map(({ state }) => state),
+    ['waiting', 'waiting']
+  )
   await plan.write(async () => {})
   t.same(written, [])
   hasBalancer = true
@@ -44,7 +47,10 @@ t.test('a route is not pruned while its replacement waits for a balancer', async
 })
 
 t.test('a caller who may not write gets a plan, and cannot apply it', async t => {
-  for (const [code, exit] of [['HIVE_API_FORBIDDEN', EXIT.permission], ['HIVE_WRITE_DENIED', EXIT.policy]] as const) {
+  for (const [code, exit] of [
+    ['HIVE_API_FORBIDDEN', EXIT.permission],
+    ['HIVE_WRITE_DENIED', EXIT.policy]
+  ] as const) {
     const { plan } = renaming(() => ({ code, exit }))
     await plan.check(true)
     t.match(plan.steps[0], { state: 'planned', notes: [/not checked/] })

@@ -27,16 +27,44 @@ const route = (host: string, fields: object = {}, tags = {}): Resource =>
   row('route', host, ROUTE.schema.parse({ host, to: ['service:web'], ...fields }), tags)
 const role = (name: string, config: object, more: object = {}): Role =>
   ({
-    name, config, source: { type: 'package', at: name }, members: [], selector: null, user: null, kinds: [], ...more
+    name,
+    config,
+    source: { type: 'package', at: name },
+    members: [],
+    selector: null,
+    user: null,
+    kinds: [],
+    ...more
   }) as unknown as Role
-const job = (name: string, addedIndex: number): CronJob => ({
-  name, addedIndex, schedule: '@daily', zone: 'UTC', catchUp: 'last', overlaps: false, jitterMs: 1_500, paused: true,
-  task: {
-    role: 'pages', action: 'trim', input: {}, members: ['b', 'a'], any: false, queue: '', holds: false, triesMax: 1
-  }
-}) as CronJob
+const job = (name: string, addedIndex: number): CronJob =>
+  ({
+    name,
+    addedIndex,
+    schedule: '@daily',
+    zone: 'UTC',
+    catchUp: 'last',
+    overlaps: false,
+    jitterMs: 1_500,
+    paused: true,
+    task: {
+      role: 'pages',
+      action: 'trim',
+      input: {},
+      members: ['b', 'a'],
+      any: false,
+      queue: '',
+      holds: false,
+      triesMax: 1
+    }
+  }) as CronJob
 const clusterOf = (rows: readonly Resource[], more: Partial<Cluster> = {}): Cluster => ({
-  roles: [], jobs: [], kinds: [], nodes: [], secrets: [], resources: Map.groupBy(rows, ({ kind }) => kind), ...more
+  roles: [],
+  jobs: [],
+  kinds: [],
+  nodes: [],
+  secrets: [],
+  resources: Map.groupBy(rows, ({ kind }) => kind),
+  ...more
 })
 
 const exported = (cluster: Cluster): string => writeYaml(documentOf('main', SECTIONS, cluster))
@@ -45,7 +73,7 @@ const changesOf = (text: string, cluster: Cluster, prunes = false) =>
 const planOf = (text: string, cluster: Cluster, prunes = false): readonly string[] =>
   changesOf(text, cluster, prunes).map(change => `${actionOf(change)} ${titleOf(change)}`)
 
-function reasonsOf (run: () => unknown): readonly string[] {
+function reasonsOf(run: () => unknown): readonly string[] {
   try {
     run()
     return []
@@ -60,9 +88,19 @@ const ROWS = [
   route('plain.example.com', { slowPaths: 'off' }),
   route('tcp:5432'),
   route('app.example.com', {}, { 'hivemind-app': 'shop' }),
-  row('pool', 'old', POOL.schema.parse({
-    provider: 'local', region: 'here', size: 'process', image: 'installed', maximum: 3, price: 451, paused: 'by hand'
-  })),
+  row(
+    'pool',
+    'old',
+    POOL.schema.parse({
+      provider: 'local',
+      region: 'here',
+      size: 'process',
+      image: 'installed',
+      maximum: 3,
+      price: 451,
+      paused: 'by hand'
+    })
+  ),
   row('network', 'lan', { subnet: '10.20.0.0/16', gateway: '10.20.0.1', vxlan: 1 }),
   row('network', 'closed', { subnet: '10.21.0.0/24', vxlan: 7 }),
   row('dns-record', 'txt._any.example.com', { name: '*.example.com', type: 'TXT', values: ['"token=1"'] }),
@@ -76,25 +114,32 @@ const CLUSTER: Partial<Cluster> = {
   ],
   jobs: [job('trim', 9)],
   secrets: [
-    'nginx.staff', 'certificates.key.shop', 'certificates.order.shop',
-    'placement.transfer', 'hivemind-deployer.0a'
+    'nginx.staff',
+    'certificates.key.shop',
+    'certificates.order.shop',
+    'placement.transfer',
+    'hivemind-deployer.0a'
   ]
 }
 
 t.test('an export has no defaults, no state, and nothing of applications', t => {
   t.same(documentOf('main', SECTIONS, clusterOf(ROWS, CLUSTER)), {
-    hivemind: 1, source: 'main', secrets: ['nginx.staff'],
+    hivemind: 1,
+    source: 'main',
+    secrets: ['nginx.staff'],
     roles: {
       dns: { settings: { ttlSeconds: { service: 9 }, workers: 2 } },
       pages: { directory: '/src/pages', selector: 'web', settings: { a: 2, b: 1 } }
     },
     networks: {
-      closed: { subnet: '10.21.0.0/24', gateway: 'none', vxlan: 7 }, lan: { subnet: '10.20.0.0/16', vxlan: 1 }
+      closed: { subnet: '10.21.0.0/24', gateway: 'none', vxlan: 7 },
+      lan: { subnet: '10.20.0.0/16', vxlan: 1 }
     },
     pools: { old: { provider: 'local', portCheck: 'off', maximum: 3, price: 4.51 } },
     routes: {
       'plain.example.com': { to: ['service:web'], slowPaths: 'off' },
-      'shop.example.com': { to: ['service:web'], rate: '5/s' }, 'tcp:5432': { to: ['service:web'], timeoutSeconds: 60 }
+      'shop.example.com': { to: ['service:web'], rate: '5/s' },
+      'tcp:5432': { to: ['service:web'], timeoutSeconds: 60 }
     },
     dns: { '*.example.com TXT': { values: ['"token=1"'] } },
     users: { '007': { keys: [KEY] } },
@@ -118,7 +163,9 @@ t.test('an export does not depend on the order of writes, and applying it change
 })
 
 t.test('defaults and other spellings are no change', t => {
-  t.same(planOf(`${HEAD}
+  t.same(
+    planOf(
+      `${HEAD}
 roles:
   pages: { directory: ../elsewhere, selector: web, settings: { a: 2, b: 1 } }
 routes:
@@ -128,7 +175,11 @@ networks:
 users:
   007: { keys: [${KEY}], enabled: true }
 cron:
-`, clusterOf(ROWS, CLUSTER)), [])
+`,
+      clusterOf(ROWS, CLUSTER)
+    ),
+    []
+  )
   t.end()
 })
 
@@ -167,21 +218,42 @@ t.test('a mistake is refused with its file, line and reason', t => {
 
 t.test('several files are parts of one source', t => {
   const read = (text: string) =>
-    readConfiguration([{ name: 'f', text: `${HEAD}users: { ada: }` }, { name: 'g', text }], sectionsWith)
+    readConfiguration(
+      [
+        { name: 'f', text: `${HEAD}users: { ada: }` },
+        { name: 'g', text }
+      ],
+      sectionsWith
+    )
   t.equal(read('hivemind: 1\nusers: { bob: }').entries.get('users')?.length, 2)
-  t.match(reasonsOf(() => read('hivemind: 1\nusers: { ada: }')), [/^g:2: .*f:3 has the same user/])
-  t.match(reasonsOf(() => read('hivemind: 1\nsource: other')), [/^g:2: .*another file has the source main/])
-  t.match(reasonsOf(() => read('services: {}')), [/^g:1: .*hivemind: 1/])
+  t.match(
+    reasonsOf(() => read('hivemind: 1\nusers: { ada: }')),
+    [/^g:2: .*f:3 has the same user/]
+  )
+  t.match(
+    reasonsOf(() => read('hivemind: 1\nsource: other')),
+    [/^g:2: .*another file has the source main/]
+  )
+  t.match(
+    reasonsOf(() => read('services: {}')),
+    [/^g:1: .*hivemind: 1/]
+  )
   t.end()
 })
 
 t.test('only what the source has created is pruned', t => {
-  const cluster = clusterOf([
-    route('ours.example', {}, OURS), route('older.example'), route('other.example', {}, { 'hivemind-source': 'team' }),
-    route('taken.example', {}, { ...OURS, 'hivemind-app': 'shop' }), row('site', 'blog', {}, OURS),
-    row('hivemind-source', 'cron.ours', { addedIndex: 5 }, OURS),
-    row('hivemind-source', 'cron.again', { addedIndex: 6 }, OURS)
-  ], { jobs: [job('ours', 5), job('again', 8)], roles: [role('dns', {})] })
+  const cluster = clusterOf(
+    [
+      route('ours.example', {}, OURS),
+      route('older.example'),
+      route('other.example', {}, { 'hivemind-source': 'team' }),
+      route('taken.example', {}, { ...OURS, 'hivemind-app': 'shop' }),
+      row('site', 'blog', {}, OURS),
+      row('hivemind-source', 'cron.ours', { addedIndex: 5 }, OURS),
+      row('hivemind-source', 'cron.again', { addedIndex: 6 }, OURS)
+    ],
+    { jobs: [job('ours', 5), job('again', 8)], roles: [role('dns', {})] }
+  )
   t.same(planOf(HEAD, cluster), [])
   t.same(planOf(HEAD, cluster, true), ['remove route ours.example', 'remove site blog', 'remove cron job ours'])
   t.same(planOf('hivemind: 1', cluster, true), [])
@@ -204,7 +276,9 @@ t.test('a pool that an application names stays in the file, keeps its service, a
   const client = { call: async (_route: string, request: unknown) => requests.push(request) }
   const session = { client, context: { io: { stop: new AbortController().signal } } } as unknown as Session
   for (const change of [...changesOf(text.replace('3', '4'), cluster), ...changesOf(HEAD, cluster, true)])
-    await change.section.perform([change], session, (_change, outcome) => { outcomes.push(outcome) })
+    await change.section.perform([change], session, (_change, outcome) => {
+      outcomes.push(outcome)
+    })
   t.match(requests, { length: 1, 0: { body: { definition: { maximum: 4, service: 'shop-web' } } } })
   t.match(outcomes[1]?.error?.message, /follows the application shop/)
 })
@@ -212,8 +286,12 @@ t.test('a pool that an application names stays in the file, keeps its service, a
 t.test('passwords reach neither the file nor the plan, and a change keeps them', t => {
   const requestHeaders = ['Authorization: Bearer hunter2', 'X-Api-Key: hunter2', 'X-Team: ops']
   const settings = {
-    smtp: { password: 'hunter2' }, apiKey: 'hunter2', url: 'https://ann:hunter2@db.example/?token=hunter2&a=1',
-    command: ['ipmitool', '-P', 'hunter2', 'off'], keyFile: '/etc/key', targets: ['keycloak:443']
+    smtp: { password: 'hunter2' },
+    apiKey: 'hunter2',
+    url: 'https://ann:hunter2@db.example/?token=hunter2&a=1',
+    command: ['ipmitool', '-P', 'hunter2', 'off'],
+    keyFile: '/etc/key',
+    targets: ['keycloak:443']
   }
   const directives = ['proxy_set_header X-Token hunter2']
   const cluster = clusterOf([route('a.example', { requestHeaders, directives })], { roles: [role('pages', settings)] })
@@ -222,19 +300,31 @@ t.test('passwords reach neither the file nor the plan, and a change keeps them',
   t.match(text, 'keycloak:443')
   t.same(planOf(text, cluster), [])
   const changes = changesOf(text.replace('/etc/key', '/etc/new').replace('X-Team: ops', 'X-Team: dev'), cluster)
-  t.match(changes.map(({ wanted }) => wanted?.spec), [
-    { settings: { ...settings, keyFile: '/etc/new' } },
-    { directives, requestHeaders: requestHeaders.with(2, 'X-Team: dev') }
-  ])
+  t.match(
+    changes.map(({ wanted }) => wanted?.spec),
+    [
+      { settings: { ...settings, keyFile: '/etc/new' } },
+      { directives, requestHeaders: requestHeaders.with(2, 'X-Team: dev') }
+    ]
+  )
   t.notMatch(JSON.stringify(changes.map(fieldsOf)), 'hunter2')
-  t.match(reasonsOf(() => planOf(text, clusterOf([]))), [/^f:4: .*export has left out/, /requestHeaders|directives/])
+  t.match(
+    reasonsOf(() => planOf(text, clusterOf([]))),
+    [/^f:4: .*export has left out/, /requestHeaders|directives/]
+  )
   t.end()
 })
 
 t.test('passwords are found in lists, numbers, commands and JSON', t => {
   const settings = {
-    tokens: ['hunter2'], credentials: { db: 'hunter2' }, password: 7777, DB_PASS: 'hunter2', smtpPass: 'hunter2',
-    SECRET_KEY_BASE: 'hunter2', headers: ['Cookie: id=hunter2'], body: '{"a": 1, "apiKey": "hunter2"}',
+    tokens: ['hunter2'],
+    credentials: { db: 'hunter2' },
+    password: 7777,
+    DB_PASS: 'hunter2',
+    smtpPass: 'hunter2',
+    SECRET_KEY_BASE: 'hunter2',
+    headers: ['Cookie: id=hunter2'],
+    body: '{"a": 1, "apiKey": "hunter2"}',
     command: ['tool', '--api-key', 'hunter2', 'DB_PASS=hunter2', 'password="a hunter2"'],
     shell: ['ipmitool -P hunter2 off', 'curl -H "Authorization: Bearer hunter2"'],
     urls: ['https://hooks.slack.com/services/T0/B0/hunter2', 'https://discord.com/api/webhooks/123456789/hunter2'],

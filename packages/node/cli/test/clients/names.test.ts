@@ -7,31 +7,59 @@ const row = { name: 'web.service.hive.test.', ttl: 5, type: 'A', value: '10.0.0.
 const zone = { name: 'hive.test.', serial: 42, names: 9, records: 20, changesKept: 3 }
 const AT = '2026-01-02T00:00:00.000Z'
 const RECORD = {
-  id: 'R1', kind: 'dns-record', name: 'www', definition: { values: ['10.0.0.4', '10.0.0.5'] }, tags: {}, parent: '',
-  parentName: '', keys: [], version: 1, createdIndex: 1, createdAt: AT, changedIndex: 1, changedAt: AT, observed: []
+  id: 'R1',
+  kind: 'dns-record',
+  name: 'www',
+  definition: { values: ['10.0.0.4', '10.0.0.5'] },
+  tags: {},
+  parent: '',
+  parentName: '',
+  keys: [],
+  version: 1,
+  createdIndex: 1,
+  createdAt: AT,
+  changedIndex: 1,
+  changedAt: AT,
+  observed: []
 }
 const ANSWERS: Readonly<Record<string, unknown>> = {
   list: {
-    services: [{
-      service: {
-        name: 'web', port: 80, protocol: 'tcp', tags: ['blue'],
-        check: { type: 'script', argv: ['/bin/ok', '-q'] }
-      },
-      health: { state: 'failing', reason: 'it ended with 1', since: 0 }
-    }]
+    services: [
+      {
+        service: {
+          name: 'web',
+          port: 80,
+          protocol: 'tcp',
+          tags: ['blue'],
+          check: { type: 'script', argv: ['/bin/ok', '-q'] }
+        },
+        health: { state: 'failing', reason: 'it ended with 1', since: 0 }
+      }
+    ]
   },
   register: { replaced: false },
   deregister: { name: 'web' },
   zones: { zones: [zone], port: 53, workers: 2, degraded: false },
   records: { records: [row], total: 3 },
   query: {
-    name: row.name, type: 'A', rcode: 'NOERROR', authoritative: true, answers: [row], authority: [], additional: [],
+    name: row.name,
+    type: 'A',
+    rcode: 'NOERROR',
+    authoritative: true,
+    answers: [row],
+    authority: [],
+    additional: [],
     degraded: true
   },
   check: {
     hosts: [{ host: 'b', reachable: false, boot: 2, seq: 5, lag: 1, at: 0, services: 1, passing: 0 }],
-    servers: [{ name: 'd', answers: true }, { name: 'e', answers: false }],
-    problems: ['x: bad'], zones: [zone], degraded: false,
+    servers: [
+      { name: 'd', answers: true },
+      { name: 'e', answers: false }
+    ],
+    problems: ['x: bad'],
+    zones: [zone],
+    degraded: false,
     driver: { server: '10.0.0.5:53', zone: 'hive.test.', state: 'behind', serial: 8, problem: 'it says nothing' }
   },
   export: { zones: [{ name: 'hive.test.', serial: 42, text: 'hive.test.\t5\tIN\tSOA\tx\n' }] },
@@ -56,8 +84,15 @@ const EXPECTED: ReadonlyArray<readonly [words: readonly string[], asked: object,
       params: { name: 'host', ask: 'register' },
       body: {
         input: {
-          name: 'web', port: 80, protocol: 'tcp', tags: ['a', 'b'], intervalMs: 1_000, timeoutMs: 2_000, rise: 2,
-          fall: 2, check: { type: 'tcp', host: 'fd00::1', port: 81 }
+          name: 'web',
+          port: 80,
+          protocol: 'tcp',
+          tags: ['a', 'b'],
+          intervalMs: 1_000,
+          timeoutMs: 2_000,
+          rise: 2,
+          fall: 2,
+          check: { type: 'tcp', host: 'fd00::1', port: 81 }
         }
       }
     },
@@ -65,11 +100,13 @@ const EXPECTED: ReadonlyArray<readonly [words: readonly string[], asked: object,
   ],
   [
     ['service', 'register', 'web', '--port', '80', '--check', 'tcp://10.0.0.1:81'],
-    { body: { input: { check: { type: 'tcp', host: '10.0.0.1', port: 81 } } } }, /registered web/
+    { body: { input: { check: { type: 'tcp', host: '10.0.0.1', port: 81 } } } },
+    /registered web/
   ],
   [
     ['service', 'register', 'web', '--port', '80', '--check', '["/bin/ok","-q"]'],
-    { body: { input: { check: { type: 'script', argv: ['/bin/ok', '-q'] } } } }, /registered web/
+    { body: { input: { check: { type: 'script', argv: ['/bin/ok', '-q'] } } } },
+    /registered web/
   ],
   [
     ['role', 'ask', 'host', 'deregister', '{"name":"web"}'],
@@ -81,10 +118,7 @@ const EXPECTED: ReadonlyArray<readonly [words: readonly string[], asked: object,
     { params: { ask: 'deregister' }, body: { input: { name: 'web' } } },
     /deregistered web/
   ],
-  [
-    ['dns', 'zones'], { params: { name: 'dns', ask: 'zones' } },
-    /hive\.test\. +42 +9 +20 +3\nport 53, 2 batch workers/
-  ],
+  [['dns', 'zones'], { params: { name: 'dns', ask: 'zones' } }, /hive\.test\. +42 +9 +20 +3\nport 53, 2 batch workers/],
   [
     ['dns', 'records', 'web.service.hive.test'],
     { query: { input: '{"name":"web.service.hive.test"}' } },
@@ -98,7 +132,8 @@ const EXPECTED: ReadonlyArray<readonly [words: readonly string[], asked: object,
   [
     ['dns', 'check'],
     { params: { ask: 'check' } },
-    /b +no +2 +5 +1 [\s\S]*servers: d, e \(does not answer\)[\s\S]*driver: .* is behind, serial 8: it .*\nprob.*bad/, 1
+    /b +no +2 +5 +1 [\s\S]*servers: d, e \(does not answer\)[\s\S]*driver: .* is behind, serial 8: it .*\nprob.*bad/,
+    1
   ],
   [['dns', 'export'], { params: { ask: 'export' } }, /^hive\.test\.\t5\tIN\tSOA\tx\n$/],
   [['dns', 'resync'], { params: { ask: 'resync' } }, /hive\.test\. serial 42/],
@@ -114,7 +149,7 @@ const EXPECTED: ReadonlyArray<readonly [words: readonly string[], asked: object,
     ['dns', 'delete', '*.hive.test', 'TXT', '--yes'],
     { params: { name: 'dns-record%2Ftxt._any.hive.test' } },
     /deleted \*\.hive\.test TXT/
-  ],
+  ]
 ]
 
 t.test('service and dns commands query their roles', async t => {
@@ -123,7 +158,9 @@ t.test('service and dns commands query their roles', async t => {
     return { item: { role: name, ask, answer: ANSWERS[ask] } }
   }
   const answers = {
-    'role-look': role, 'role-ask': role, 'resource-change': () => ({ item: written }),
+    'role-look': role,
+    'role-ask': role,
+    'resource-change': () => ({ item: written }),
     'resource-show': () => ({ item: RECORD }),
     'resource-remove': () => ({ item: written })
   } as unknown as Answers
@@ -142,7 +179,7 @@ const REFUSED: ReadonlyArray<readonly [words: readonly string[], why: RegExp]> =
   [['dns', 'set', 'a..b', 'A', '10.0.0.1'], /must be a domain name/],
   [['dns', 'set', 'a.b', 'A', '10.0.0.256'], /an IPv4 address/],
   [['dns', 'set', 'a.b', 'SRV', '1 2 x.y'], /PRIORITY WEIGHT PORT NAME/],
-  [['dns', 'set', 'a.b', 'SOA', 'x'], /cannot set records of type "SOA"/],
+  [['dns', 'set', 'a.b', 'SOA', 'x'], /cannot set records of type "SOA"/]
 ]
 for (const [words, why] of REFUSED) {
   t.test(`${words.join(' ')} is rejected without a request`, async t => {

@@ -10,22 +10,36 @@ const item = (answer: unknown): Answer => ({ item: { role: 'any', ask: 'any', an
 const lines = (text: string, replica = 'shop.db.1.1'): Answer => item([{ service: 'db', replica, time: TIME, text }])
 const WAYS = item({ rollback: step('Go back.'), restore: step('Restore.') })
 
-function failing (object: string, type: string, logs: readonly string[], more = {}): ClusterProblem {
+function failing(object: string, type: string, logs: readonly string[], more = {}): ClusterProblem {
   const read = step('Read: ', hivemind`app logs ${logs}`)
   return {
-    role: 'any', type, object, severity: 'critical', cause: 'it fails', remedy: read.text, steps: [read], since: TIME,
-    nodes: ['b'], nodeCount: 1, ...more
+    role: 'any',
+    type,
+    object,
+    severity: 'critical',
+    cause: 'it fails',
+    remedy: read.text,
+    steps: [read],
+    since: TIME,
+    nodes: ['b'],
+    nodeCount: 1,
+    ...more
   }
 }
 const crash = (service: string, number = 1, more = {}): ClusterProblem =>
   failing(`vm/shop.${service}.1.${number}`, 'guest-fails', ['shop', service], more)
 
-async function listed (t: Test, items: readonly ClusterProblem[], answers: Record<string, Answer>, ...words: string[]) {
-  const { asked, ...result } = await withAgent(t, {
-    'problem-list': () => ({ items, complete: true }),
-    'role-look': ({ params: { name, ask } }) => answers[`${name} ${ask}`] ?? { problem: problem() }
-  }, ['problems', ...words])
-  const asks = asked.filter(({ route }) => route === 'role-look')
+async function listed(t: Test, items: readonly ClusterProblem[], answers: Record<string, Answer>, ...words: string[]) {
+  const { asked, ...result } = await withAgent(
+    t,
+    {
+      'problem-list': () => ({ items, complete: true }),
+      'role-look': ({ params: { name, ask } }) => answers[`${name} ${ask}`] ?? { problem: problem() }
+    },
+    ['problems', ...words]
+  )
+  const asks = asked
+    .filter(({ route }) => route === 'role-look')
     .map(({ params, query }) => ({ ask: params['ask'], on: query['on'], ...JSON.parse(query['input'] ?? '') }))
   return { ...result, asks, logAsks: asks.filter(({ on }) => on !== undefined) }
 }
@@ -35,12 +49,20 @@ const ANSWERS = { 'hypervisor app-logs': lines('PANIC: \u001b[2J'), 'hivemind-de
 t.test('the cause quotes the replica, and the remedy stands between a rollback and a restore', async t => {
   const { out, logAsks } = await listed(t, [crash('db')], ANSWERS)
   t.match(out.split('\n').slice(1), [
-    /^ +it fails; it logs: PANIC: {2}\[2J$/, /^ +\S+ Go back\. Read: hivemind app logs shop db\. Restore\.$/
+    /^ +it fails; it logs: PANIC: {2}\[2J$/,
+    /^ +\S+ Go back\. Read: hivemind app logs shop db\. Restore\.$/
   ])
-  t.strictSame(logAsks, [{
-    ask: 'app-logs', on: 'b', app: 'shop', services: ['db'], replica: 'shop.db.1.1', tail: 400,
-    since: '2026-01-02T03:03:05.000Z'
-  }])
+  t.strictSame(logAsks, [
+    {
+      ask: 'app-logs',
+      on: 'b',
+      app: 'shop',
+      services: ['db'],
+      replica: 'shop.db.1.1',
+      tail: 400,
+      since: '2026-01-02T03:03:05.000Z'
+    }
+  ])
   const [shown] = JSON.parse((await listed(t, [crash('db')], ANSWERS, '-o', 'json')).out).items
   t.equal(shown.steps[1].text, 'Read: hivemind app logs shop db.', 'a step ends before the next one begins')
   t.match(shown, { cause: /^it fails$/, logged: [{ replica: 'shop.db.1.1', text: 'PANIC' }] })
@@ -65,7 +87,10 @@ t.test('a reader who may not read logs does not ask for them, and learns who can
   })
   const all = [crash('db'), failing('app/shop/web', 'replicas-missing', ['shop', 'web'])].map(marked)
   const { out, asks } = await listed(t, all, ANSWERS)
-  t.strictSame(asks.map(({ ask }) => ask), ['app-ways-back', 'app-ways-back'])
+  t.strictSame(
+    asks.map(({ ask }) => ask),
+    ['app-ways-back', 'app-ways-back']
+  )
   t.match(out, '[needs an operator] Go back.')
 })
 
@@ -112,7 +137,10 @@ t.test('behind a route, only errors count, from at most three nodes that answer 
 })
 
 t.test('a node that never finishes its answer does not hold the list back', async t => {
-  async function * silence () { yield { value: 1 }; await new Promise(() => {}) }
+  async function* silence() {
+    yield { value: 1 }
+    await new Promise(() => {})
+  }
   const answers = { ...ANSWERS, 'hypervisor app-logs': { lines: silence() } }
   t.match(await listed(t, [crash('db')], answers), { exit: 0, out: /it fails\n.*Go back/ })
 })

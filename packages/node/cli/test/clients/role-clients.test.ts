@@ -10,9 +10,19 @@ t.test('exactly one role extends each command that needs a single implementation
 })
 
 t.test('all overrides match the asks of declared commands', async t => {
-  const overridden = SHIPPED_ROLES.flatMap(({ name: role, commands }) => commands
-    .filter(({ ask }) => ROLE_CLIENTS.overrideOf(role, ask) !== undefined).map(command => commandOf(role, command)))
-  t.same(overridden.map(({ name }) => name).sort(),
-    ['image import', 'image pull', 'scale budget', 'shadow start', 'user import', 'user usage', 'volume discard'])
+  const overridden = SHIPPED_ROLES.flatMap(({ name: role, commands }) =>
+    commands
+      .filter(({ ask }) => ROLE_CLIENTS.overrideOf(role, ask) !== undefined)
+      .map(command => commandOf(role, command))
+  )
+  t.same(overridden.map(({ name }) => name).sort(), [
+    'image import',
+    'image pull',
+    'scale budget',
+    'shadow start',
+    'user import',
+    'user usage',
+    'volume discard'
+  ])
   t.ok(overridden.find(({ name }) => name === 'shadow start')?.options['yes'], 'a risky flag brings --yes')
 })

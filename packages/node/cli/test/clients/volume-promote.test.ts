@@ -5,11 +5,16 @@ import { type Asked, answering, problem, role } from '../answering.ts'
 import { ran } from '../running.ts'
 
 const PLAN: PromotionPlan = {
-  volumes: [{ name: 'data', id: 'R1' }], from: 'a', to: 'b', losesAfter: null, containers: 1, reinstalls: []
+  volumes: [{ name: 'data', id: 'R1' }],
+  from: 'a',
+  to: 'b',
+  losesAfter: null,
+  containers: 1,
+  reinstalls: []
 }
 const LOST = problem({ status: 404, code: 'HIVE_ROLE_ELSEWHERE', exit: 5, changed: 'unknown' })
 
-async function promote (t: Test, phase: PromotionProgress['phase']) {
+async function promote(t: Test, phase: PromotionProgress['phase']) {
   let orders = 0
   const answer = ({ params: { ask }, body }: Asked) => {
     const item = (answer: unknown) => ({ item: { role: 'placement', ask, answer } })
@@ -24,7 +29,7 @@ async function promote (t: Test, phase: PromotionProgress['phase']) {
     'role-list': () => ({ items: [role('placement')] })
   })
   t.teardown(agent.close)
-  return { ...await ran(['volume', 'promote', 'data', '--yes', '--addr', agent.addr]), orders }
+  return { ...(await ran(['volume', 'promote', 'data', '--yes', '--addr', agent.addr])), orders }
 }
 
 t.test('a promotion is followed although the answer to its order is lost', async t => {

@@ -4,7 +4,13 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import {
-  type AgentSettings, isAgentOf, lastError, removeSettings, runningPid, stopAgents, writeSettings
+  type AgentSettings,
+  isAgentOf,
+  lastError,
+  removeSettings,
+  runningPid,
+  stopAgents,
+  writeSettings
 } from '@hivemind/command/local-agent'
 import { Progress } from '@hivemind/command/output'
 import t from 'tap'
@@ -20,7 +26,7 @@ const SETTINGS: AgentSettings = {
 }
 
 /** Start a process with the command line of an agent, and wait until it runs. */
-async function agentLike (
+async function agentLike(
   t: { teardown: (end: () => unknown) => unknown },
   dataDir: string,
   body = ''
@@ -63,7 +69,10 @@ t.test('an agent that left or was removed cannot be started', async t => {
   for (const code of ['HIVE_MEMBER_LEFT', 'HIVE_MEMBER_CUT']) {
     const word = JSON.stringify({ code, message: '"a" is gone', hint: 'none', exit: 79 })
     writeFileSync(join(dir, 'last-error.json'), word)
-    for (const words of [['agent', 'start'], ['agent', 'run']]) {
+    for (const words of [
+      ['agent', 'start'],
+      ['agent', 'run']
+    ]) {
       const { exit, err } = await ran([...words, '--data-dir', dir])
       t.equal(exit, 79, words.join(' '))
       t.match(err, new RegExp(`${code}: "a" is gone[\\s\\S]*hivemind join ADDR`))

@@ -6,8 +6,18 @@ import { TIME } from '../answering.ts'
 
 const STYLE = { colour: false, width: null, ascii: true }
 const NONE: HostFacts = {
-  at: TIME, ageMs: 5, boot: 1, seq: 8, host: null, os: null, cpu: null, memory: null, disks: null, filesystems: null,
-  interfaces: null, agent: null
+  at: TIME,
+  ageMs: 5,
+  boot: 1,
+  seq: 8,
+  host: null,
+  os: null,
+  cpu: null,
+  memory: null,
+  disks: null,
+  filesystems: null,
+  interfaces: null,
+  agent: null
 }
 
 t.test('each known fact has a row', async t => {
@@ -33,10 +43,15 @@ t.test('each known fact has a row', async t => {
     agent: { version: '0.1.0', nodeVersion: '24.0.0', startedAt: TIME }
   })
   t.same(rows, [
-    ['facts', `updated ${TIME}`], ['fqdn', 'b.example.org'], ['platform', 'virtual (kvm), in docker, QEMU Q35'],
-    ['OS', 'Debian 13, kernel 6.1, x86_64'], ['CPU', '8 x EPYC, 4 usable'],
-    ['memory', '8.0 GiB, limited to 1.0 GiB, swap 0 B'], ['disk', 'sda  1.0 GiB  HDD  WD'],
-    ['', 'vda  5 B  SSD'], ['file system', '/  1.0 GiB  ext4  /dev/sda1'],
+    ['facts', `updated ${TIME}`],
+    ['fqdn', 'b.example.org'],
+    ['platform', 'virtual (kvm), in docker, QEMU Q35'],
+    ['OS', 'Debian 13, kernel 6.1, x86_64'],
+    ['CPU', '8 x EPYC, 4 usable'],
+    ['memory', '8.0 GiB, limited to 1.0 GiB, swap 0 B'],
+    ['disk', 'sda  1.0 GiB  HDD  WD'],
+    ['', 'vda  5 B  SSD'],
+    ['file system', '/  1.0 GiB  ext4  /dev/sda1'],
     ['interface', 'eth0  02:00  10.0.0.2/24, fe80::2/64'],
     ['agent', `hivemind 0.1.0, Node 24.0.0, started ${TIME}`]
   ])

@@ -12,7 +12,7 @@ import { ran } from '../running.ts'
 const AGENT = 'https://agent.invalid:7443'
 const skip = findProgram('tinyproxy') === undefined && 'needs tinyproxy'
 
-async function closedPort (): Promise<number> {
+async function closedPort(): Promise<number> {
   const server = createServer()
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
@@ -20,7 +20,7 @@ async function closedPort (): Promise<number> {
   return port
 }
 
-async function startProxy (t: Test): Promise<string> {
+async function startProxy(t: Test): Promise<string> {
   const [port, file] = [await closedPort(), `${directory(t)}/tinyproxy.conf`]
   writeFileSync(file, `Listen 127.0.0.1\nPort ${port}\nTimeout 600\nBasicAuth ann secret\n`)
   const proxy = spawn('tinyproxy', ['-d', '-c', file], { stdio: 'ignore' })

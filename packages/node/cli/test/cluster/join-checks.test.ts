@@ -8,22 +8,37 @@ const error = (code: string, exit: ErrorDetails['exit']): ErrorDetails =>
   ({ code, message: 'because', hint: 'Do this.', exit, status: 409, changed: 'no', retry: 'no' }) as ErrorDetails
 
 const shown: NonNullable<PeerProbe['shown']> = {
-  cluster: 'c-1', clusterName: 'lab', epoch: 2, leader: '12D3a', degraded: '', version: VERSION, error: null
+  cluster: 'c-1',
+  clusterName: 'lab',
+  epoch: 2,
+  leader: '12D3a',
+  degraded: '',
+  version: VERSION,
+  error: null
 }
 
 const seen = (more: Partial<PeerProbe>): PeerProbe => ({
-  address: 'h:7400', resolved: ['10.0.0.5'], connectMs: 0.4, id: '12D3a', roundTripMs: 12, clockAheadMs: 3, shown,
-  trouble: null, listenError: null, ...more
+  address: 'h:7400',
+  resolved: ['10.0.0.5'],
+  connectMs: 0.4,
+  id: '12D3a',
+  roundTripMs: 12,
+  clockAheadMs: 3,
+  shown,
+  trouble: null,
+  listenError: null,
+  ...more
 })
 
 const token: JoinTokenText = { cluster: 'c-1', id: 'tok-1', secret: '00'.repeat(32), voters: [], expiresAt: 0 }
 
 const verdicts = (probe: PeerProbe, asked = { token: token as JoinTokenText | null, voter: false }): string =>
-  peerChecks(probe, asked).map(({ name, verdict }) => `${name} ${verdict}`).join(', ')
+  peerChecks(probe, asked)
+    .map(({ name, verdict }) => `${name} ${verdict}`)
+    .join(', ')
 
 t.test('all checks pass for a good peer', async t => {
-  t.equal(verdicts(seen({})),
-    'name ok, connection ok, agent ok, cluster ok, version ok, clock ok, token ok, join ok')
+  t.equal(verdicts(seen({})), 'name ok, connection ok, agent ok, cluster ok, version ok, clock ok, token ok, join ok')
   t.equal(preflightExitCode([seen({})]), 0)
 })
 

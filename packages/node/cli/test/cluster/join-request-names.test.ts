@@ -12,6 +12,8 @@ t.test('a join request is approved by the name of its node', async t => {
 t.test('a name that two waiting nodes claim approves neither', async t => {
   const twice: Answers = { ...answers, 'join-request-list': () => ({ items: [request, { ...request, id: 'J-2' }] }) }
   t.match(await withAgent(t, twice, ['join-request', 'approve', 'z']), {
-    exit: 2, err: /2 nodes named z wait: J-1, J-2/, asked: { length: 1 }
+    exit: 2,
+    err: /2 nodes named z wait: J-1, J-2/,
+    asked: { length: 1 }
   })
 })

@@ -5,16 +5,27 @@ import { JoinSteps } from '../../src/commands/cluster/join.ts'
 
 const HOUR_MS = 3_600_000
 
-const token = (expiresAt: number): JoinTokenText =>
-  ({ cluster: 'c-1', id: 'tok-1', secret: '00'.repeat(32), voters: [], expiresAt })
+const token = (expiresAt: number): JoinTokenText => ({
+  cluster: 'c-1',
+  id: 'tok-1',
+  secret: '00'.repeat(32),
+  voters: [],
+  expiresAt
+})
 
 const approval: Joining = {
-  step: 'approval', peer: '127.0.0.1:1', clusterName: 'lab', request: 'J-1', appliedIndex: 0, targetIndex: 0,
-  lacks: [], refusal: null
+  step: 'approval',
+  peer: '127.0.0.1:1',
+  clusterName: 'lab',
+  request: 'J-1',
+  appliedIndex: 0,
+  targetIndex: 0,
+  lacks: [],
+  refusal: null
 }
 
 /** The output after the peer has named its cluster. */
-function output (expiresAt: number): string {
+function output(expiresAt: number): string {
   const lines: string[] = []
   const style = { colour: false, width: null, ascii: true }
   const progress = new Progress({ write: text => lines.push(text) }, 'table', style)
@@ -36,7 +47,10 @@ t.test('missing capabilities are shown, and when they become available', async t
   const style = { colour: false, width: 200, ascii: true }
   const progress = new Progress({ write: text => lines.push(text) }, 'table', style)
   const steps = new JoinSteps(progress, null)
-  const lacks = [{ role: 'dns', capability: 'dns.records/1' }, { role: 'lead', capability: 'dns.records/1' }]
+  const lacks = [
+    { role: 'dns', capability: 'dns.records/1' },
+    { role: 'lead', capability: 'dns.records/1' }
+  ]
   steps.update({ ...approval, step: 'requires', targetIndex: 7, lacks }, 'id-1')
   t.same(steps.lacks, lacks)
   t.match(lines.join(''), /caught up to index 7[\s\S]*waiting for dns\.records\/1, which roles dns and lead need/)

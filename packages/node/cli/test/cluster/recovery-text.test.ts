@@ -3,7 +3,11 @@ import t from 'tap'
 import { nextStep, type Plan, surveyLines } from '../../src/commands/recovery/recover.ts'
 
 const plan = {
-  survivor: { id: 'B', name: 'b', lastIndex: 9, lastTerm: 1 }, voters: [{ id: 'A', name: 'a' }, { id: 'B', name: 'b' }]
+  survivor: { id: 'B', name: 'b', lastIndex: 9, lastTerm: 1 },
+  voters: [
+    { id: 'A', name: 'a' },
+    { id: 'B', name: 'b' }
+  ]
 } as unknown as Plan
 const hash = '1f0c8a2b44d09e17ffff'
 

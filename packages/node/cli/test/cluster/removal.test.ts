@@ -9,7 +9,7 @@ const stopped = ours as Process
 const failed: Process = { ...stopped, wanted: 'online', state: 'FAILED', last: 'FAILED' }
 
 /** An agent that keeps a process until its desired state is offline, like the log does. */
-function agentWith (raft: 'none' | 'voter'): Answers {
+function agentWith(raft: 'none' | 'voter'): Answers {
   let process = failed
   return {
     'member-show': () => ({ item: member('b', { facts: null, raft, wanted: 'member' }) }),
@@ -55,7 +55,11 @@ t.test('node remove refuses a voter before it changes anything, also in a dry ru
     const { exit, err, asked } = await withAgent(t, agentWith('voter'), ['node', 'remove', 'b', option])
     t.equal(exit, 6)
     t.match(err, /HIVE_MEMBER_IS_VOTER: "b" is a voter[\s\S]*hivemind cp remove b/)
-    t.same(asked.map(({ route }) => route), ['member-show'], option)
+    t.same(
+      asked.map(({ route }) => route),
+      ['member-show'],
+      option
+    )
   }
 })
 
@@ -68,9 +72,15 @@ t.test('the dry run of node remove says what an unreachable node keeps running',
 
 t.test('the removal and the replacement of a voter ask for a new key of the secrets', async t => {
   const item = { ...PLACE, member: { id: '12D3Koob', name: 'b' }, by: { id: '12D3Kood', name: 'd' } }
-  const answers: Answers =
-    { ...agentWith('voter'), 'control-plane-remove': () => ({ item }), 'control-plane-replace': () => ({ item }) }
-  for (const words of [['remove', 'b'], ['replace', 'b', 'd']]) {
+  const answers: Answers = {
+    ...agentWith('voter'),
+    'control-plane-remove': () => ({ item }),
+    'control-plane-replace': () => ({ item })
+  }
+  for (const words of [
+    ['remove', 'b'],
+    ['replace', 'b', 'd']
+  ]) {
     const { err } = await withAgent(t, answers, ['cp', ...words, '--yes', '--detach'])
     t.match(err, /b had the key of the secrets.*hivemind secret rotate/)
   }

@@ -12,8 +12,13 @@ t.test('selected nodes and resources are shown with their parents', async t => {
   const members = [member('a'), member('b'), member('c')]
   const resources = [resource('web', 'b'), resource('shop', 'web'), resource('db', 'b'), resource('lone', '')]
   const lines = (...chosen: string[]): string[] =>
-    treeText(style, ...withParents(new Set(chosen), members, resources)).split('\n').map(line => line.trimEnd())
-  t.same(lines('shop', 'c').map(line => line.replace(/ {2}up$/, '')), ['b', '  vm/web', '    vm/shop', 'c'])
+    treeText(style, ...withParents(new Set(chosen), members, resources))
+      .split('\n')
+      .map(line => line.trimEnd())
+  t.same(
+    lines('shop', 'c').map(line => line.replace(/ {2}up$/, '')),
+    ['b', '  vm/web', '    vm/shop', 'c']
+  )
   t.same(lines('lone'), ['vm/lone'])
   t.same(lines('a'), ['a  up'])
   t.same(lines(), ['no nodes'])

@@ -24,7 +24,7 @@ t.test('the hint after a timeout names the context, unless a write may have arri
 t.test('the hint names the proxy by the way of the connection, whatever the message says', async t => {
   const hintFor = async (message: string, cause: object): Promise<string> => {
     const error = new HivemindError(errorFactory(sharedErrors)('HIVE_TIMEOUT', message, { changed: 'no' }), { cause })
-    return (await explainUnreachable(error, { context: { name: 'shop' } } as AgentLocation) as HivemindError).hint
+    return ((await explainUnreachable(error, { context: { name: 'shop' } } as AgentLocation)) as HivemindError).hint
   }
   t.match(await hintFor('no response', { proxied: true, sent: false }), /Check the proxy/)
   t.match(await hintFor('no response', { proxied: true, sent: true }), /context shop/)
@@ -35,7 +35,7 @@ t.test('a node that was removed is told to join again, and not to start its agen
   const details = errorOf('HIVE_AGENT_UNREACHABLE', 'no agent answers')
   const last = { ...details, code: 'HIVE_MEMBER_CUT', message: 'd was removed' }
   const location = findAgent({ 'data-dir': t.testdir({ 'last-error.json': JSON.stringify(last) }) } as never, {})
-  const explained = await explainUnreachable(new HivemindError(details), location) as HivemindError
+  const explained = (await explainUnreachable(new HivemindError(details), location)) as HivemindError
   t.match(explained.details, { code: details.code, message: 'd was removed', hint: 'hivemind agent reset' })
 })
 

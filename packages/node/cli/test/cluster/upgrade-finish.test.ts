@@ -7,7 +7,8 @@ import { withAgent } from '../with-agent.ts'
 const { item: pages } = (answers['role-show']?.({} as Asked) ?? {}) as { readonly item: object }
 const ours = (name: string): object => ({ ...pages, name, source: { type: 'package', at: name } })
 const cluster: Answers = {
-  ...answers, 'member-list': () => ({ items: [member('a'), member('b')] }),
+  ...answers,
+  'member-list': () => ({ items: [member('a'), member('b')] }),
   'role-list': () => ({ items: [ours('host'), ours('nginx'), { ...pages, name: 'dns' }, ours('fleet')] }),
   'role-describe': ({ params: { name } }) => ({
     item: { name, version: '1.0.0', enabled: '1.0.0', fits: true, differs: [name === 'host' ? 'config' : 'kinds'] }

@@ -11,11 +11,12 @@ import { withAgent } from '../with-agent.ts'
 const LEADER = { degraded: false, leader: { id: '12D3Kooa', name: 'a' } }
 
 /** `a=0.1.1 d=0.1.0,plain b=0.1.0,down`: a is the leader. */
-const cluster = (text: string): Member[] => text.split(' ').map(word => {
-  const [name = '', version = '', state = ''] = word.split(/[=,]/)
-  const raft = state === 'plain' ? 'none' : state === 'learner' ? 'learner' : 'voter'
-  return member(name, { version, raft, condition: state === 'down' ? 'unreachable' : 'alive' }) as Member
-})
+const cluster = (text: string): Member[] =>
+  text.split(' ').map(word => {
+    const [name = '', version = '', state = ''] = word.split(/[=,]/)
+    const raft = state === 'plain' ? 'none' : state === 'learner' ? 'learner' : 'voter'
+    return member(name, { version, raft, condition: state === 'down' ? 'unreachable' : 'alive' }) as Member
+  })
 
 const CASES: ReadonlyArray<readonly [nodes: string, next: string | null, wait: RegExp, to?: string]> = [
   ['a=0.1.1 b=0.1.1 c=0.1.1', null, /^$/],
@@ -48,7 +49,7 @@ t.test('the command shows who runs what, what is next and what is held back', as
   const heldBack = [{ name: 'moving processes', since: '0.1.1', behind: ['b'] }]
   const answers = {
     'member-list': () => ({ items: cluster('a=0.1.1 b=0.1.0 c=0.1.1') }),
-    'status': () => ({
+    status: () => ({
       item: status({ heldBack, neededReleases: [{ version: '0.1.1', feature: 'secrets', index: 812 }] })
     })
   }
@@ -60,19 +61,29 @@ t.test('the command shows who runs what, what is next and what is held back', as
 
 t.test('the command names the jobs and actions that will prevent a rollback, while one is possible', async t => {
   const { item: role } = (usualAnswers['role-show']?.({} as Asked) ?? {}) as { readonly item: object }
-  const actions = [{ name: 'fill', about: '', repeatable: true }, { name: 'pay', about: '', repeatable: false }]
-  const roles = [{ ...role, name: 'pages', holders: 1, actions: [] }, { ...role, name: 'web', holders: 0, actions }]
+  const actions = [
+    { name: 'fill', about: '', repeatable: true },
+    { name: 'pay', about: '', repeatable: false }
+  ]
+  const roles = [
+    { ...role, name: 'pages', holders: 1, actions: [] },
+    { ...role, name: 'web', holders: 0, actions }
+  ]
   const jobOf = (name: string, task = {}) => ({ ...job, name, task: { ...job.task, any: false, ...task } })
   const jobs = [
-    jobOf('follows'), { ...jobOf('paused'), paused: true }, jobOf('any', { any: true }),
-    jobOf('named', { members: ['a'] }), jobOf('tagged', { selector: 'ssd' }), jobOf('everywhere', { role: 'web' }),
+    jobOf('follows'),
+    { ...jobOf('paused'), paused: true },
+    jobOf('any', { any: true }),
+    jobOf('named', { members: ['a'] }),
+    jobOf('tagged', { selector: 'ssd' }),
+    jobOf('everywhere', { role: 'web' }),
     jobOf('pays', { role: 'web', action: 'pay' })
   ]
-  async function namesFor (target: string, needed: string): Promise<unknown> {
+  async function namesFor(target: string, needed: string): Promise<unknown> {
     const answers = {
       'role-list': () => ({ items: roles }),
       'cron-list': () => ({ items: jobs }),
-      'status': () => ({ item: status({ neededReleases: [{ version: needed, feature: 'secrets', index: 8 }] }) })
+      status: () => ({ item: status({ neededReleases: [{ version: needed, feature: 'secrets', index: 8 }] }) })
     }
     const { exit, out } = await withAgent(t, answers, ['upgrade', 'status', '--to', target])
     t.equal(exit, 0)

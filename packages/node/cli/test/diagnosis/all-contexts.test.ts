@@ -12,14 +12,14 @@ import { ran } from '../running.ts'
 const WORDS = ['status', '--all-contexts', '--timeout', '10m']
 const GONE = 'unix:///nonexistent/agent.sock'
 
-async function cluster (t: Test, over: Partial<Status> = {}): Promise<string> {
+async function cluster(t: Test, over: Partial<Status> = {}): Promise<string> {
   const agent = await answering({ status: () => ({ item: status(over) }) })
   t.teardown(agent.close)
   return agent.addr
 }
 
 /** A machine without an agent that knows these clusters. */
-function laptop (t: Test, addresses: Readonly<Record<string, string>>): Record<string, string> {
+function laptop(t: Test, addresses: Readonly<Record<string, string>>): Record<string, string> {
   const home = directory(t)
   const env = { HOME: home, HIVEMIND_DATA_DIR: home }
   const contexts = Object.fromEntries(Object.entries(addresses).map(([name, addr]) => [name, { addr, token: name }]))
@@ -27,7 +27,7 @@ function laptop (t: Test, addresses: Readonly<Record<string, string>>): Record<s
   return env
 }
 
-async function silentAgent (t: Test, path: string) {
+async function silentAgent(t: Test, path: string) {
   const server = createServer()
   t.teardown(() => server.close().closeAllConnections())
   await once(server.listen(path), 'listening')

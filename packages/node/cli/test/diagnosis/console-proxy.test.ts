@@ -11,26 +11,42 @@ import { directory } from '../directory.ts'
 import { withAgent } from '../with-agent.ts'
 
 type Headers = Readonly<Record<string, string>>
-interface Seen { readonly line: string, readonly headers: IncomingHttpHeaders, readonly body: string }
+interface Seen {
+  readonly line: string
+  readonly headers: IncomingHttpHeaders
+  readonly body: string
+}
 
 /** A proxy before a server that notes what arrives. Its status is in the query. */
-async function start (t: Test, { writes = false, isOld = false } = {}) {
+async function start(t: Test, { writes = false, isOld = false } = {}) {
   const seen: Seen[] = []
-  const agent = createServer((asked, response) => void text(asked).then(body => {
-    const { method, url = '', headers } = asked
-    seen.push({ line: `${method} ${url}`, headers, body })
-    const echo = isOld || headers[READ_ONLY_HEADER] === undefined ? {} : { [READ_ONLY_HEADER]: 'true' }
-    response.writeHead(Number(/status=(\d+)/.exec(url)?.[1] ?? 200), { ...echo, 'set-cookie': 'a=b' }).write('answer')
-    if (url !== '/v1/changes') response.end()
-  }))
+  const agent = createServer(
+    (asked, response) =>
+      void text(asked).then(body => {
+        const { method, url = '', headers } = asked
+        seen.push({ line: `${method} ${url}`, headers, body })
+        const echo = isOld || headers[READ_ONLY_HEADER] === undefined ? {} : { [READ_ONLY_HEADER]: 'true' }
+        response
+          .writeHead(Number(/status=(\d+)/.exec(url)?.[1] ?? 200), { ...echo, 'set-cookie': 'a=b' })
+          .write('answer')
+        if (url !== '/v1/changes') response.end()
+      })
+  )
   const socket = join(directory(t), 'agent.sock')
   await once(agent.listen(socket), 'listening')
   const nextLogins: string[] = []
-  const onLink = (link: string): void => { nextLogins.push(new URL(link).hash.slice(1)) }
+  const onLink = (link: string): void => {
+    nextLogins.push(new URL(link).hash.slice(1))
+  }
   const addr = `unix://${socket}`
   const proxy = await ConsoleProxy.open({ addr, credentials: { token: 'own' }, writes, listen: 0, onLink })
-  const stopAgent = (): void => { agent.close().closeAllConnections() }
-  t.teardown(() => { proxy.close(); stopAgent() })
+  const stopAgent = (): void => {
+    agent.close().closeAllConnections()
+  }
+  t.teardown(() => {
+    proxy.close()
+    stopAgent()
+  })
   const { port, hash } = new URL(proxy.link)
   const send = async (line: string, headers: Headers = {}, body?: string): Promise<IncomingMessage> => {
     const [method, path] = line.split(' ')
@@ -87,8 +103,12 @@ t.test('another host or origin is refused, even with the link or a session', asy
   const { seen, statusOf, signIn, port, nextLogins } = await start(t, { writes: true })
   const { session } = await signIn()
   for (const headers of [
-    { host: `rebound.test:${port}` }, { host: `127.0.0.1.rebound.test:${port}` }, { origin: 'null' },
-    { origin: 'http://127.0.0.1:1' }, { 'sec-fetch-site': 'same-site' }, { 'sec-fetch-site': 'cross-site' }
+    { host: `rebound.test:${port}` },
+    { host: `127.0.0.1.rebound.test:${port}` },
+    { origin: 'null' },
+    { origin: 'http://127.0.0.1:1' },
+    { 'sec-fetch-site': 'same-site' },
+    { 'sec-fetch-site': 'cross-site' }
   ] as readonly Headers[]) {
     t.equal(await statusOf('GET /v1/status', { ...session, ...headers }), 403, JSON.stringify(headers))
     t.equal((await signIn(nextLogins[0], headers)).status, 403)
@@ -104,7 +124,12 @@ t.test('with --write a call arrives with the token of the command, and no cookie
   const { session } = await signIn()
   const answer = await send('POST /v1/members/b/drain', { ...session, cookie: 'other=program' }, '{"draining":true}')
   t.same([await text(answer), answer.headers['set-cookie']], ['answer', undefined])
-  const [{ headers: { authorization, cookie, [READ_ONLY_HEADER]: readOnly }, body }] = seen as [Seen]
+  const [
+    {
+      headers: { authorization, cookie, [READ_ONLY_HEADER]: readOnly },
+      body
+    }
+  ] = seen as [Seen]
   t.same([authorization, cookie, readOnly, body], ['Bearer own', undefined, undefined, '{"draining":true}'])
 })
 
@@ -130,7 +155,10 @@ t.test('a read-only proxy asks for the rights of a viewer, and shows nothing of 
     const { session } = await signIn()
     t.equal(await statusOf('GET /v1/backup', { ...session, [READ_ONLY_HEADER]: 'false' }), isOld ? 404 : 200)
     for (const line of ['POST /v1/roles/a/asks/b', 'DELETE /v1/members/b']) t.equal(await statusOf(line, session), 403)
-    t.same(seen.map(({ headers }) => headers[READ_ONLY_HEADER]), ['true'])
+    t.same(
+      seen.map(({ headers }) => headers[READ_ONLY_HEADER]),
+      ['true']
+    )
   }
 })
 
@@ -142,7 +170,11 @@ t.test('signing out ends that session with its streams, and no other', async t =
   await stream
   t.equal(await statusOf('GET /v1/status', session), 401)
   t.equal(await statusOf('GET /v1/status', other.session), 200)
-  t.same(seen.map(({ line }) => line), ['GET /v1/changes', 'GET /v1/status'], 'the token of the command stays')
+  t.same(
+    seen.map(({ line }) => line),
+    ['GET /v1/changes', 'GET /v1/status'],
+    'the token of the command stays'
+  )
 })
 
 t.test('an error of the agent reaches the page, and does not end its session', async t => {

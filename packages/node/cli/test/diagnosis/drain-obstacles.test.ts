@@ -4,7 +4,15 @@ import t from 'tap'
 import { obstaclesOf } from '../../src/commands/cluster/node/drain.ts'
 
 const problem = (type: string, fields: Partial<ClusterProblem> = {}): ClusterProblem => ({
-  role: '', type, object: 'vm/db', severity: 'warning', cause: type, remedy: '', since: '', nodes: [], nodeCount: 0,
+  role: '',
+  type,
+  object: 'vm/db',
+  severity: 'warning',
+  cause: type,
+  remedy: '',
+  since: '',
+  nodes: [],
+  nodeCount: 0,
   ...fields
 })
 
@@ -17,5 +25,6 @@ t.test('a drain names the worst obstacle, after its root cause', async t => {
     [[problem('stuck'), kept], 'stuck'],
     [[kept], 'kept-disks (hivemind vm disks)'],
     [[problem('stuck', { causedBy: full }), full], 'node/b: full; so stuck']
-  ] as const) t.equal(obstaclesOf(problems).get('vm/db'), expected)
+  ] as const)
+    t.equal(obstaclesOf(problems).get('vm/db'), expected)
 })

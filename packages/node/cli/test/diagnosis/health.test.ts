@@ -6,36 +6,65 @@ import { diskRow } from '../../src/agent/local-checks.ts'
 import { answering, problem, status } from '../answering.ts'
 import { ran, ranLite } from '../running.ts'
 
-const members = (over: object): Status['members'] =>
-  ({ total: 4, alive: 3, suspect: 0, unreachable: 0, unknown: 0, names: [], ...over })
+const members = (over: object): Status['members'] => ({
+  total: 4,
+  alive: 3,
+  suspect: 0,
+  unreachable: 0,
+  unknown: 0,
+  names: [],
+  ...over
+})
 const refused = {
-  step: 'refused' as const, peer: '127.0.0.1:1', clusterName: 'lab', request: 'J-1', appliedIndex: 0, targetIndex: 0,
-  lacks: [], refusal: problem({ code: 'HIVE_JOIN_DENIED', detail: 'unknown machine' })
+  step: 'refused' as const,
+  peer: '127.0.0.1:1',
+  clusterName: 'lab',
+  request: 'J-1',
+  appliedIndex: 0,
+  targetIndex: 0,
+  lacks: [],
+  refusal: problem({ code: 'HIVE_JOIN_DENIED', detail: 'unknown machine' })
 }
 
 const leak = {
-  role: 'pumps', type: 'leak', object: 'pump/a', severity: 'critical' as const, cause: 'it leaks', remedy: 'Close it.',
-  since: '2026-01-01T00:00:00.000Z', nodes: ['b'], nodeCount: 1
+  role: 'pumps',
+  type: 'leak',
+  object: 'pump/a',
+  severity: 'critical' as const,
+  cause: 'it leaks',
+  remedy: 'Close it.',
+  since: '2026-01-01T00:00:00.000Z',
+  nodes: ['b'],
+  nodeCount: 1
 }
 const NO_PROBLEMS = { critical: 0, warning: 0, info: 0, complete: true, worst: [] }
 
-interface Expected { readonly word: string, readonly status: number, readonly health: number, readonly doctor: number }
+interface Expected {
+  readonly word: string
+  readonly status: number
+  readonly health: number
+  readonly doctor: number
+}
 const CASES: ReadonlyArray<readonly [name: string, item: Status, expected: Expected]> = [
   ['a healthy cluster', status(), { word: 'HEALTHY', status: 0, health: 0, doctor: 0 }],
   [
-    'a cluster without a leader, shortly after it was lost', status({ leader: null }),
+    'a cluster without a leader, shortly after it was lost',
+    status({ leader: null }),
     { word: 'DEGRADED', status: 7, health: 2, doctor: 7 }
   ],
   [
-    'a cluster with a voter that is not back', status({ quorum: { voters: 4, needed: 3, reachable: 3, tolerates: 0 } }),
+    'a cluster with a voter that is not back',
+    status({ quorum: { voters: 4, needed: 3, reachable: 3, tolerates: 0 } }),
     { word: 'WARNING', status: 0, health: 1, doctor: 0 }
   ],
   [
-    'a cluster with an unreachable node', status({ members: members({ unreachable: 1, names: ['d'] }) }),
+    'a cluster with an unreachable node',
+    status({ members: members({ unreachable: 1, names: ['d'] }) }),
     { word: 'WARNING', status: 0, health: 1, doctor: 0 }
   ],
   [
-    'a critical problem of a role', status({ problems: { ...NO_PROBLEMS, critical: 1, worst: [leak] } }),
+    'a critical problem of a role',
+    status({ problems: { ...NO_PROBLEMS, critical: 1, worst: [leak] } }),
     { word: 'CRITICAL', status: 0, health: 2, doctor: 0 }
   ],
   [
@@ -49,19 +78,23 @@ const CASES: ReadonlyArray<readonly [name: string, item: Status, expected: Expec
     { word: 'HEALTHY', status: 0, health: 0, doctor: 0 }
   ],
   [
-    'problems that no voter tells', status({ problems: { ...NO_PROBLEMS, complete: false } }),
+    'problems that no voter tells',
+    status({ problems: { ...NO_PROBLEMS, complete: false } }),
     { word: 'WARNING', status: 0, health: 1, doctor: 0 }
   ],
   [
-    'an agent that repairs its log', status({ health: 'repairing', repair: { index: 9, term: 1 } }),
+    'an agent that repairs its log',
+    status({ health: 'repairing', repair: { index: 9, term: 1 } }),
     { word: 'REPAIRING', status: 0, health: 1, doctor: 0 }
   ],
   [
-    'a fenced agent', status({ health: 'fenced', phase: 'fenced' }),
+    'a fenced agent',
+    status({ health: 'fenced', phase: 'fenced' }),
     { word: 'FENCED', status: 1, health: 2, doctor: 1 }
   ],
   [
-    'a refused join', status({ health: 'joining', phase: 'joining', leader: null, joining: refused }),
+    'a refused join',
+    status({ health: 'joining', phase: 'joining', leader: null, joining: refused }),
     { word: 'JOINING', status: 1, health: 2, doctor: 1 }
   ]
 ]
@@ -69,7 +102,7 @@ const CASES: ReadonlyArray<readonly [name: string, item: Status, expected: Expec
 for (const [name, item, expected] of CASES) {
   t.test(`all commands agree about ${name}`, async t => {
     const agent = await answering({
-      'status': () => ({ item }),
+      status: () => ({ item }),
       'problem-list': () => ({ items: item.problems?.worst ?? [], complete: item.problems?.complete ?? true })
     })
     t.teardown(agent.close)
@@ -89,11 +122,9 @@ for (const [name, item, expected] of CASES) {
   })
 }
 
-async function doctorOf (
-  t: { teardown: (close: () => void) => unknown }, over: Partial<Status>
-): Promise<string> {
+async function doctorOf(t: { teardown: (close: () => void) => unknown }, over: Partial<Status>): Promise<string> {
   const agent = await answering({
-    'status': () => ({ item: status(over) }),
+    status: () => ({ item: status(over) }),
     'problem-list': () => ({ items: over.problems?.worst ?? [], complete: true })
   })
   t.teardown(agent.close)
@@ -120,7 +151,13 @@ t.test('doctor does not advise to start voters that are up', async t => {
 
 t.test('doctor asks for no approval of a node that has one', async t => {
   const joining = {
-    step: 'catch-up', peer: 'd', clusterName: 'prod', request: 'J-1', appliedIndex: 0, targetIndex: 59, refusal: null
+    step: 'catch-up',
+    peer: 'd',
+    clusterName: 'prod',
+    request: 'J-1',
+    appliedIndex: 0,
+    targetIndex: 59,
+    refusal: null
   } as const
   const quorum = { voters: 0, needed: 1, reachable: 0, tolerates: 0 }
   const out = await doctorOf(t, { phase: 'joining', leader: null, joining: { ...joining, lacks: [] }, quorum })

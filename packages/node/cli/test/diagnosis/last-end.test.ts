@@ -16,28 +16,40 @@ const CASES: ReadonlyArray<readonly [string, readonly string[], Partial<Traces>,
   ['a fatal error of an earlier run does not count', [fatalAt(500)], {}, UNEXPLAINED],
   ['an error that was printed before the last start does not count', ['error: old', STARTED], {}, UNEXPLAINED],
   [
-    'a full heap is quoted', [STARTED, 'FATAL ERROR: JavaScript heap out of memory', ' 1: 0xe1 node::Abort()'], {},
+    'a full heap is quoted',
+    [STARTED, 'FATAL ERROR: JavaScript heap out of memory', ' 1: 0xe1 node::Abort()'],
+    {},
     'the agent has ended: JavaScript heap out of memory'
   ],
   [
-    'an error before the first entry is quoted', ['error: Error: EACCES: permission denied', '    at y'],
-    { pidFile: null }, 'the agent has ended: Error: EACCES: permission denied'
+    'an error before the first entry is quoted',
+    ['error: Error: EACCES: permission denied', '    at y'],
+    { pidFile: null },
+    'the agent has ended: Error: EACCES: permission denied'
   ],
   [
-    'the output of a role does not count', [STARTED, entry(3_000, 'info', 'agent stops', { stream: 'stdout' })],
-    { pidFile: null }, undefined
+    'the output of a role does not count',
+    [STARTED, entry(3_000, 'info', 'agent stops', { stream: 'stdout' })],
+    { pidFile: null },
+    undefined
   ],
   [
-    'a stop has its time and reason', [STARTED, entry(3_000, 'info', 'agent stops', { reason: 'SIGTERM' })],
-    { pidFile: null }, 'the agent was stopped at 1970-01-01T00:00:03.000Z (SIGTERM)'
+    'a stop has its time and reason',
+    [STARTED, entry(3_000, 'info', 'agent stops', { reason: 'SIGTERM' })],
+    { pidFile: null },
+    'the agent was stopped at 1970-01-01T00:00:03.000Z (SIGTERM)'
   ],
   [
-    'the kernel tells of a kill for memory', [STARTED], { kernelLog: oomOf(70) },
+    'the kernel tells of a kill for memory',
+    [STARTED],
+    { kernelLog: oomOf(70) },
     'the kernel has killed the agent for lack of memory: Memory cgroup out of memory: Killed process 70 (node)'
   ],
   ['the kill of another process does not count', [STARTED], { kernelLog: oomOf(700) }, UNEXPLAINED],
   [
-    'after a reboot, the same pid is that of another process', [STARTED], { kernelLog: oomOf(70), bootedAt: 5_000 },
+    'after a reboot, the same pid is that of another process',
+    [STARTED],
+    { kernelLog: oomOf(70), bootedAt: 5_000 },
     'the machine restarted at 1970-01-01T00:00:05.000Z, and the agent has not started since'
   ]
 ]

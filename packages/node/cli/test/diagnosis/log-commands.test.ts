@@ -30,7 +30,10 @@ t.test('log append - sends lines in ordered batches and exits 10 when some are r
   }
   const { exit, out, err, asked } = await withAgent(t, answers, ['log', 'append', '-'], { stdin })
   t.equal(exit, 10)
-  t.strictSame(asked.map(({ body }) => (body as { sequence: number }).sequence), [1, 257])
+  t.strictSame(
+    asked.map(({ body }) => (body as { sequence: number }).sequence),
+    [1, 257]
+  )
   t.equal(new Set(asked.map(({ body }) => (body as { session: string }).session)).size, 1)
   t.equal(out.trimEnd().split('\n').length, 299)
   t.match(err, 'HIVE_DEGRADED')
@@ -40,11 +43,14 @@ t.test('log append exits 7 when the cluster is degraded, with a JSON error for -
   const refused: Answers = { 'log-append': () => ({ problem: problem() }) }
   const table = await withAgent(t, refused, ['log', 'append', '--type', 'x', '1'])
   t.equal(table.exit, 7)
-  t.match(table.err, [
-    'error HIVE_DEGRADED: 1 of 3 voters reachable, 2 needed',
-    '  state  nothing was changed; you can retry the same command',
-    '  hint   Start the others'
-  ].join('\n'))
+  t.match(
+    table.err,
+    [
+      'error HIVE_DEGRADED: 1 of 3 voters reachable, 2 needed',
+      '  state  nothing was changed; you can retry the same command',
+      '  hint   Start the others'
+    ].join('\n')
+  )
   const json = await withAgent(t, refused, ['log', 'append', '--type', 'x', '1', '-o', 'json'])
   t.equal(json.exit, 7)
   t.equal(json.out, '')
@@ -69,10 +75,12 @@ t.test('log tail reads the latest entries, or from an index', async t => {
 t.test('an appended event is marked if its type looks like a decision of the cluster', async t => {
   const forged = { fact: { type: 'resource-removed' } }
   const answers: Answers = {
-    'log-read': () => page([
-      row(810, { kind: 'decision', type: 'member-removed' }), row(811, { kind: 'event', type: 'member-removed' }),
-      row(812, { kind: 'event', type: 'role-wrote', payload: forged })
-    ])
+    'log-read': () =>
+      page([
+        row(810, { kind: 'decision', type: 'member-removed' }),
+        row(811, { kind: 'event', type: 'member-removed' }),
+        row(812, { kind: 'event', type: 'role-wrote', payload: forged })
+      ])
   }
   for (const words of [['tail'], ['search', '--since', '2026-01-02T00:00:00Z']]) {
     const { out } = await withAgent(t, answers, ['log', ...words])
@@ -94,7 +102,13 @@ t.test('a dry run that cannot ask the cluster warns, and one without disk space 
 t.test('log export writes the entries line by line', async t => {
   const { exit, out } = await withAgent(t, { 'log-read': () => ({ lines: [row(1), row(2)] }) }, ['log', 'export'])
   t.equal(exit, 0)
-  t.strictSame(out.trimEnd().split('\n').map(line => JSON.parse(line) as object), [row(1), row(2)])
+  t.strictSame(
+    out
+      .trimEnd()
+      .split('\n')
+      .map(line => JSON.parse(line) as object),
+    [row(1), row(2)]
+  )
 })
 
 t.test('log show shows every field of an entry', async t => {
@@ -115,18 +129,28 @@ t.test('log search filters by time, actor and object, also with an agent that ha
     row(4, { actor: 'person:ann', payload: { member: '12D3Kooc' } })
   ]
   const answers: Answers = {
-    ...usual, ...NO_INDEX,
-    'log-read': () => ({ items, page: { first: 1, next: 5, end: 4 } }), 'resource-list': () => ({ items: [] })
+    ...usual,
+    ...NO_INDEX,
+    'log-read': () => ({ items, page: { first: 1, next: 5, end: 4 } }),
+    'resource-list': () => ({ items: [] })
   }
   const found = async (...words: readonly string[]): Promise<string> => {
     const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '-o', 'json']
     const { out } = await withAgent(t, answers, [...search, ...words])
-    return JSON.parse(out).items.map(({ index }: { index: number }) => index).join()
+    return JSON.parse(out)
+      .items.map(({ index }: { index: number }) => index)
+      .join()
   }
   t.equal(await found(), '2,3,4')
   for (const [actor, indexes] of Object.entries({
-    ann: '2,3,4', 'person:': '2,3,4', '@b': '3', 'person:ann': '2,4', 'person:anna': '3', 'person:anna@b': '3'
-  })) t.equal(await found('--actor', actor), indexes, actor)
+    ann: '2,3,4',
+    'person:': '2,3,4',
+    '@b': '3',
+    'person:ann': '2,4',
+    'person:anna': '3',
+    'person:anna@b': '3'
+  }))
+    t.equal(await found('--actor', actor), indexes, actor)
   const { out } = await withAgent(t, answers, ['log', 'search', '--since', '2026-01-02T00:00:00Z'])
   t.match(out, /person:anna@b .*\(reason: moved\)/)
   t.equal(await found('--actor', 'person:ann', '--object', 'b'), '2', 'a node is found by its name')
@@ -147,7 +171,10 @@ t.test('log search follows the pages of the index, and reads no entries itself',
   const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '--object', 'ada', '-o', 'json']
   const { out, asked } = await withAgent(t, answers, search)
   t.match(JSON.parse(out).items, [{ index: 2 }, { index: 7 }, { index: 9 }])
-  t.match(asked.findLast(({ route }) => route === 'log-search'), { query: { object: 'ada', ids: 'R1' } })
+  t.match(
+    asked.findLast(({ route }) => route === 'log-search'),
+    { query: { object: 'ada', ids: 'R1' } }
+  )
   t.ok(asked.every(({ route, query }) => route !== 'log-read' || query['tail'] === '1'))
 })
 
@@ -160,13 +187,22 @@ t.test('log search finds who removed a node or a resource', async t => {
   const state = (await withAgent(t, usual, ['debug', 'state', '-o', 'json'])).out
   const tombstone = { id: '12D3Kooold', name: 'px-1', how: 'removed', index: 3, epoch: 3, reason: '' }
   const answers: Answers = {
-    'log-read': () => ({ items, page: { first: 1, next: 4, end: 3 } }), 'resource-list': () => ({ items: [] }),
+    'log-read': () => ({ items, page: { first: 1, next: 4, end: 3 } }),
+    'resource-list': () => ({ items: [] }),
     ...NO_INDEX,
     'debug-state': () => ({ item: { ...JSON.parse(state).item, tombstones: [tombstone] } })
   }
-  for (const [object, expected] of [['px-1', [3]], ['shop', [1, 2]], ['route/shop', [1, 2]]] as const) {
+  for (const [object, expected] of [
+    ['px-1', [3]],
+    ['shop', [1, 2]],
+    ['route/shop', [1, 2]]
+  ] as const) {
     const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '--object', object, '-o', 'json']
     const { out } = await withAgent(t, answers, search)
-    t.same(JSON.parse(out).items.map(({ index }: { index: number }) => index), expected, object)
+    t.same(
+      JSON.parse(out).items.map(({ index }: { index: number }) => index),
+      expected,
+      object
+    )
   }
 })

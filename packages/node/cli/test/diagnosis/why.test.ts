@@ -22,8 +22,14 @@ t.test('why prints the history of each object, and escapes text that users wrote
 })
 
 t.test('an object that fails comes first, with its causes and the remedy of the deepest one', async t => {
-  const cause = (...path: string[]) =>
-    ({ object: path.at(-1), type: 'down', severity: 'critical', cause: 'it is \u001b[2J', remedy: 'Start it.', path })
+  const cause = (...path: string[]) => ({
+    object: path.at(-1),
+    type: 'down',
+    severity: 'critical',
+    cause: 'it is \u001b[2J',
+    remedy: 'Start it.',
+    path
+  })
   const quiet = { exists: true, stories: [], notes: [] }
   const items = [
     { ...quiet, object: 'user/shop' },
@@ -31,8 +37,13 @@ t.test('an object that fails comes first, with its causes and the remedy of the 
   ]
   const { out } = await withAgent(t, { ...noRoles, why: () => ({ items }) }, ['why', 'shop'])
   t.match(out.split('\n'), [
-    'route/shop', 'critical  node/b: it is', 'critical  route/shop: it is', 'It depends on node/b through service/web.',
-    'Start it.', /^$/, 'user/shop'
+    'route/shop',
+    'critical  node/b: it is',
+    'critical  route/shop: it is',
+    'It depends on node/b through service/web.',
+    'Start it.',
+    /^$/,
+    'user/shop'
   ])
   t.notOk(out.includes('\u001b'))
 })
@@ -46,8 +57,14 @@ t.test('a URL is tried as the key and the name of each route that may serve it',
   const why = () => ({ problem: problem({ code: 'HIVE_NOT_FOUND', status: 404, exit: 5 }) })
   const { exit, asked } = await withAgent(t, { ...noRoles, why }, ['why', 'https://shop.test/api?a=1'])
   t.equal(exit, 5)
-  t.match(asked.slice(-5), [
-    'https://shop.test/api?a=1', 'route/route-shop.test/api', 'route/shop.test_api', 'route/route-shop.test',
-    /^route\/shop\.test$/
-  ].map(object => ({ query: { object } })))
+  t.match(
+    asked.slice(-5),
+    [
+      'https://shop.test/api?a=1',
+      'route/route-shop.test/api',
+      'route/shop.test_api',
+      'route/route-shop.test',
+      /^route\/shop\.test$/
+    ].map(object => ({ query: { object } }))
+  )
 })

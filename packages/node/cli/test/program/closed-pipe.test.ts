@@ -15,7 +15,10 @@ const SOURCE = (io: string, cleansUp: boolean, cleaned: string): string => `
   writeFileSync('${cleaned}', '')
   process.exit(0)`
 
-for (const [name, cleansUp] of [['stops what it started', true], ['ends at once', false]] as const) {
+for (const [name, cleansUp] of [
+  ['stops what it started', true],
+  ['ends at once', false]
+] as const) {
   t.test(`a command that ${cleansUp ? 'must clean up' : 'only prints'} ${name}`, t => {
     const directory = t.testdir()
     const [script, cleaned] = [join(directory, 'command.ts'), join(directory, 'cleaned')]

@@ -21,7 +21,7 @@ for (const shell of ['bash', 'zsh', 'fish'] as const) {
 }
 
 /** The completions of bash for the last word of a line. */
-async function offered (line: string): Promise<string[]> {
+async function offered(line: string): Promise<string[]> {
   const { out } = await ran(['completion', 'bash'])
   const words = line.split(' ')
   const script = [

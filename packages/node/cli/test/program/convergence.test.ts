@@ -4,15 +4,31 @@ import { type Answers, answering, problem, teamRole } from '../answering.ts'
 import { ran } from '../running.ts'
 
 const DETACH = { name: 'detach', about: 'Do not wait.', kind: 'flag', required: false }
-const command = (name: string, reads: boolean): object =>
-  ({ name, ask: name, reads, about: name, examples: [], fields: [DETACH], arguments: [], columns: [], dryRun: true })
+const command = (name: string, reads: boolean): object => ({
+  name,
+  ask: name,
+  reads,
+  about: name,
+  examples: [],
+  fields: [DETACH],
+  arguments: [],
+  columns: [],
+  dryRun: true
+})
 const answered = () => ({ item: { role: 'shop', ask: 'open', node: 'a', answer: null } })
-const lagging = () => ({ items: [{ node: 'b', cause: 'silent' }, { node: 'c', role: 'shop', cause: 'failing' }] })
+const lagging = () => ({
+  items: [
+    { node: 'b', cause: 'silent' },
+    { node: 'c', role: 'shop', cause: 'failing' }
+  ]
+})
 
-async function typed (t: Test, line: string, waited: NonNullable<Answers['convergence-wait']>): Promise<unknown> {
+async function typed(t: Test, line: string, waited: NonNullable<Answers['convergence-wait']>): Promise<unknown> {
   const agent = await answering({
     ...teamRole('shop', [command('open', false), command('show', true)]),
-    'role-ask': answered, 'role-look': answered, 'convergence-wait': waited
+    'role-ask': answered,
+    'role-look': answered,
+    'convergence-wait': waited
   })
   t.teardown(() => agent.close())
   const { exit, err } = await ran(line.split(' '), { env: { HIVEMIND_ADDR: agent.addr } })
@@ -21,7 +37,8 @@ async function typed (t: Test, line: string, waited: NonNullable<Answers['conver
 
 t.test('a change names the nodes that have not followed, and keeps its exit code', async t => {
   t.strictSame(await typed(t, 'shop open', lagging), [
-    0, 'warning: b has not followed yet: its agent does not answer. See: hivemind node show b',
+    0,
+    'warning: b has not followed yet: its agent does not answer. See: hivemind node show b',
     'warning: c has not followed yet: its role shop fails. See: hivemind role doctor shop'
   ])
 })
@@ -32,8 +49,10 @@ t.test('a read, a dry run and --detach wait for nothing', async t => {
 })
 
 t.test('a wait that fails is a warning, unless the agent is too old for it', async t => {
-  t.strictSame(await typed(t, 'shop open', () => ({ problem: problem({ detail: 'no quorum' }) })),
-    [0, 'warning: it is unknown whether all nodes have followed: no quorum'])
+  t.strictSame(await typed(t, 'shop open', () => ({ problem: problem({ detail: 'no quorum' }) })), [
+    0,
+    'warning: it is unknown whether all nodes have followed: no quorum'
+  ])
   const noRoute = problem({ code: 'HIVE_API_NO_ROUTE', status: 404, retry: 'no' })
   t.strictSame(await typed(t, 'shop open', () => ({ problem: noRoute })), [0])
 })

@@ -17,12 +17,22 @@ t.test('only the commonest description of a name is shared', async t => {
 
 t.test('repeated options link to the command that describes them, and never to another link', async t => {
   const [a, b, c, otherB] = [item('--a'), item('--b'), item('--c'), item('--b', 'Another meaning.')]
-  const lists = withReferences(new Map([
-    ['vm add', [a, b]], ['vm change', [a, b, c]], ['vm place', [a, b, c]], ['vm show', [a, otherB]]
-  ]))
+  const lists = withReferences(
+    new Map([
+      ['vm add', [a, b]],
+      ['vm change', [a, b, c]],
+      ['vm place', [a, b, c]],
+      ['vm show', [a, otherB]]
+    ])
+  )
   const link = '`--a`, `--b`: As for [`vm add`](#hivemind-vm-add).'
   t.strictSame(
     [...lists.values()].map(items => items.map(({ text }) => text)),
-    [[a.text, b.text], [c.text, link], [c.text, link], [a.text, otherB.text]]
+    [
+      [a.text, b.text],
+      [c.text, link],
+      [c.text, link],
+      [a.text, otherB.text]
+    ]
   )
 })

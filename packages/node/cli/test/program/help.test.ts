@@ -25,19 +25,28 @@ t.test('every command has its own name in the table and in its examples', async 
   for (const [name, load] of Object.entries(commands)) {
     const command = await load()
     t.equal(command.name, name)
-    t.ok(command.examples.every(example => example.includes(`hivemind ${name}`)), name)
+    t.ok(
+      command.examples.every(example => example.includes(`hivemind ${name}`)),
+      name
+    )
   }
 })
 
 t.test('each command in a remedy of a shipped role exists, and can be copied', async t => {
   const all = await loadAll()
   for (const file of globSync(join(import.meta.dirname, '../../../../roles/*/src/**/problems.ts'))) {
-    const source = readFileSync(file, 'utf8').replace(/\$\{[^}]*\}/g, 'x').replace(/^\s*(\/?\*|\/\/).*/gm, '')
+    const source = readFileSync(file, 'utf8')
+      .replace(/\$\{[^}]*\}/g, 'x')
+      .replace(/^\s*(\/?\*|\/\/).*/gm, '')
     for (const [text] of source.matchAll(/(?<=hivemind )[^`')\n]+/g)) {
       const { name = '', options = {}, operands = [] } = all.find(one => `${text} `.startsWith(`${one.name} `)) ?? {}
       const words = text.slice(name.length).split(' ').slice(1)
       t.ok(name !== '' && !/[.,;]( |$)/.test(text), text)
-      t.same(words.filter(word => word.startsWith('--') && !(word.slice(2) in options)), [], `options of ${text}`)
+      t.same(
+        words.filter(word => word.startsWith('--') && !(word.slice(2) in options)),
+        [],
+        `options of ${text}`
+      )
       t.ok(operands.length === 0 || words.length > 0, `operands of ${text}`)
     }
   }
@@ -45,12 +54,15 @@ t.test('each command in a remedy of a shipped role exists, and can be copied', a
 
 t.test('no option shadows a global one, except --output with more formats', async t => {
   const { globalOptions } = await import('@hivemind/command')
-  const letters = Object.values(globalOptions).flatMap(row => 'short' in row ? [row.short as string] : [])
+  const letters = Object.values(globalOptions).flatMap(row => ('short' in row ? [row.short as string] : []))
   for (const { name, options } of await loadAll()) {
     for (const [option, row] of Object.entries(options)) {
       if (option === 'output') {
         const { choices, short } = globalOptions.output
-        t.ok(choices.every(form => row.choices?.includes(form)), `${name} knows every form of output`)
+        t.ok(
+          choices.every(form => row.choices?.includes(form)),
+          `${name} knows every form of output`
+        )
         t.equal(row.short, short)
         continue
       }
@@ -69,8 +81,16 @@ t.test('a noun without a verb shows its commands', async t => {
 })
 
 t.test('every noun has a description, and every first word is in one section', async t => {
-  t.same(Object.keys(NOUNS).sort(), firstWords().filter(word => !Object.hasOwn(commands, word)).sort())
-  t.same(SECTIONS.flatMap(({ main, more }) => [...main, ...more]), firstWords())
+  t.same(
+    Object.keys(NOUNS).sort(),
+    firstWords()
+      .filter(word => !Object.hasOwn(commands, word))
+      .sort()
+  )
+  t.same(
+    SECTIONS.flatMap(({ main, more }) => [...main, ...more]),
+    firstWords()
+  )
 })
 
 t.test('the overview names every first word within 45 lines', async t => {

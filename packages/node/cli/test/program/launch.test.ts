@@ -20,7 +20,7 @@ const oldNode = (process.env['PATH'] ?? '')
 const skip = oldNode === undefined ? 'no Node older than 24 is installed' : false
 
 /** The launchers beside an entry of our own, and perhaps a package `node`. */
-function launcherBeside (
+function launcherBeside(
   t: { teardown: (remove: () => void) => unknown },
   entry: string,
   newer: 'with-node' | 'alone'

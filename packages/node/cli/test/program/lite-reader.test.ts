@@ -7,13 +7,21 @@ import { META, member } from '../answering.ts'
 import { directory } from '../directory.ts'
 import { type Ran, ranLite } from '../running.ts'
 
-const answerWith = (names: readonly string[]): Buffer => Buffer.from(JSON.stringify({
-  apiVersion: 'hivemind/v1', kind: 'MemberList', meta: META, items: names.map(name => member(name))
-}))
+const answerWith = (names: readonly string[]): Buffer =>
+  Buffer.from(
+    JSON.stringify({
+      apiVersion: 'hivemind/v1',
+      kind: 'MemberList',
+      meta: META,
+      items: names.map(name => member(name))
+    })
+  )
 
 /** Runs `nodes`. The HTTP versions show whether the quick request was enough, or the whole client had to ask again. */
-async function nodesFrom (
-  t: Test, serve: RequestListener, timeout = '1m'
+async function nodesFrom(
+  t: Test,
+  serve: RequestListener,
+  timeout = '1m'
 ): Promise<Ran & { readonly versions: readonly string[] }> {
   const path = join(directory(t), 'agent.sock')
   const versions: string[] = []
@@ -24,7 +32,7 @@ async function nodesFrom (
   })
   await once(server.listen(path), 'listening')
   t.teardown(() => server.close().closeAllConnections())
-  return { ...await ranLite(['nodes', '--json', '--timeout', timeout, '--addr', `unix://${path}`]), versions }
+  return { ...(await ranLite(['nodes', '--json', '--timeout', timeout, '--addr', `unix://${path}`])), versions }
 }
 
 const namesIn = (out: string): readonly string[] =>
@@ -51,7 +59,8 @@ const SPOILED: Readonly<Record<string, RequestListener>> = {
 for (const [title, spoil] of Object.entries(SPOILED)) {
   t.test(`after ${title}, the whole client asks again`, async t => {
     const { exit, out, versions } = await nodesFrom(t, (request, response) =>
-      request.httpVersion === '1.0' ? spoil(request, response) : response.end(answerWith(['good'])))
+      request.httpVersion === '1.0' ? spoil(request, response) : response.end(answerWith(['good']))
+    )
     t.same([exit, namesIn(out), versions], [0, ['good'], ['1.0', '1.1']])
   })
 }

@@ -2,7 +2,7 @@ import t from 'tap'
 import { type Answers, answering, META, member, row, status } from '../answering.ts'
 import { ranLite } from '../running.ts'
 
-async function lite (
+async function lite(
   t: { teardown: (close: () => void) => unknown },
   words: readonly string[],
   answers: Answers = {}
@@ -15,7 +15,7 @@ async function lite (
 }
 
 const DEGRADED: Answers = {
-  'status': () =>
+  status: () =>
     ({
       item: status({ degraded: true, health: 'degraded', degradedReason: '1 of 3 voters reachable', leader: null }),
       meta: { ...META, degraded: true, stale: true, ageMs: 43_000, leader: null }
@@ -74,7 +74,9 @@ t.test('--changes prints one line for each change, none for reasons, and unknown
   const agent = await answering({ 'service-list': () => (lists.shift() ?? { items: [], complete: true }) as never })
   t.teardown(agent.close)
   const stop = new AbortController()
-  const onOut = (line: string): void => { if (line.includes('removed')) stop.abort() }
+  const onOut = (line: string): void => {
+    if (line.includes('removed')) stop.abort()
+  }
   const { out } = await ranLite(['services', '--changes', '--addr', agent.addr], { stop: stop.signal, onOut })
   t.strictSame(out.trim().replace(/^\S+ /gm, '').split('\n'), [
     'added wiki a 10.0.0.1:80/tcp failing',
@@ -89,7 +91,9 @@ t.test('--changes keeps the forgotten instance of a silent node as unknown while
   const wiki = { service: 'wiki', address: '10.0.0.1', port: 80, protocol: 'tcp', health: 'passing' }
   const lists = [['dead', 'back', 'up'].map(node => ({ ...wiki, node, tags: [], standby: false, reason: '' }))]
   const members = [
-    member('dead', { condition: 'unreachable' }), member('back', { sinceMs: 0 }), member('up', { sinceMs: 60_000 })
+    member('dead', { condition: 'unreachable' }),
+    member('back', { sinceMs: 0 }),
+    member('up', { sinceMs: 60_000 })
   ]
   const agent = await answering({
     'service-list': () => ({ items: lists.shift() ?? [], complete: true }) as never,
@@ -102,9 +106,14 @@ t.test('--changes keeps the forgotten instance of a silent node as unknown while
     else if (line.includes('removed wiki up')) members.shift()
   }
   const { out } = await ranLite(['services', '--changes', '--addr', agent.addr], { stop: stop.signal, onOut })
-  t.strictSame(out.trim().replace(/^\S+ |\S+\/tcp /gm, '').split('\n').slice(3), [
-    'changed wiki back unknown', 'changed wiki dead unknown', 'removed wiki up passing', 'removed wiki dead unknown'
-  ])
+  t.strictSame(
+    out
+      .trim()
+      .replace(/^\S+ |\S+\/tcp /gm, '')
+      .split('\n')
+      .slice(3),
+    ['changed wiki back unknown', 'changed wiki dead unknown', 'removed wiki up passing', 'removed wiki dead unknown']
+  )
 })
 
 t.test('health exits 0 ok, 1 warning, 2 critical, 3 unknown', async t => {
@@ -112,7 +121,7 @@ t.test('health exits 0 ok, 1 warning, 2 critical, 3 unknown', async t => {
   t.equal(ok.exit, 0)
   t.match(ok.out, /^OK - lab epoch 3, leader a, 4 of 4 up \| members=4/)
   const warning = await lite(t, ['health'], {
-    'status': () => ({ item: status({ quorum: { voters: 3, needed: 2, reachable: 2, tolerates: 0 } }) })
+    status: () => ({ item: status({ quorum: { voters: 3, needed: 2, reachable: 2, tolerates: 0 } }) })
   })
   t.equal(warning.exit, 1)
   t.match(warning.out, /^WARNING - .*2 of 3 voters, tolerates 0/)
@@ -126,7 +135,7 @@ t.test('health exits 0 ok, 1 warning, 2 critical, 3 unknown', async t => {
 
 t.test('a cluster with one voter gives no warning', async t => {
   const { exit } = await lite(t, ['health'], {
-    'status': () => ({ item: status({ quorum: { voters: 1, needed: 1, reachable: 1, tolerates: 0 } }) })
+    status: () => ({ item: status({ quorum: { voters: 1, needed: 1, reachable: 1, tolerates: 0 } }) })
   })
   t.equal(exit, 0)
 })

@@ -11,18 +11,32 @@ import { type Answers, problem, role, teamRole } from '../answering.ts'
 import { withAgent } from '../with-agent.ts'
 
 t.test('aliases are reserved words, and no release reserves another one', async t => {
-  t.same(Object.keys(ALIASES).filter(word => !BUILT_IN_COMMANDS.includes(word)), [])
+  t.same(
+    Object.keys(ALIASES).filter(word => !BUILT_IN_COMMANDS.includes(word)),
+    []
+  )
   t.equal(BUILT_IN_COMMANDS.length, 56, 'a team may have used any other word; program/role-lookup.ts finds new ones')
   // --context is younger than the commands of roles, and gives way to theirs.
-  t.same(Object.keys(globalOptions).filter(name => !GLOBAL_OPTIONS.includes(name)), ['context'])
+  t.same(
+    Object.keys(globalOptions).filter(name => !GLOBAL_OPTIONS.includes(name)),
+    ['context']
+  )
 })
 
 t.test("a team's role named event-type keeps its commands", async t => {
   const list = {
-    name: 'list', about: 'List.', examples: [], ask: 'list', reads: false, arguments: [], columns: [], fields: []
+    name: 'list',
+    about: 'List.',
+    examples: [],
+    ask: 'list',
+    reads: false,
+    arguments: [],
+    columns: [],
+    fields: []
   }
   const answers: Answers = {
-    ...teamRole('event-type', [list]), 'event-type-list': () => ({ items: [] }),
+    ...teamRole('event-type', [list]),
+    'event-type-list': () => ({ items: [] }),
     'role-ask': () => ({ item: { role: 'event-type', ask: 'list', answer: 'of the team' } })
   }
   t.match(await withAgent(t, answers, ['event-type', 'list']), { exit: 0, out: 'of the team' })
@@ -32,19 +46,36 @@ t.test("a team's role named event-type keeps its commands", async t => {
 t.test('a role may have an option --context of its own', async t => {
   const fields = [{ name: 'context', about: 'Lines around.', kind: 'text', required: false }]
   const search = {
-    name: 'search', about: 'Search.', examples: [], ask: 'search', reads: false, arguments: [], columns: [], fields
+    name: 'search',
+    about: 'Search.',
+    examples: [],
+    ask: 'search',
+    reads: false,
+    arguments: [],
+    columns: [],
+    fields
   }
-  const ran = await withAgent(t, {
-    ...teamRole('pages', [search]),
-    'role-ask': () => ({ item: { role: 'pages', ask: 'search', answer: {} } })
-  }, ['pages', 'search', '--context', '3'])
+  const ran = await withAgent(
+    t,
+    {
+      ...teamRole('pages', [search]),
+      'role-ask': () => ({ item: { role: 'pages', ask: 'search', answer: {} } })
+    },
+    ['pages', 'search', '--context', '3']
+  )
   t.equal(ran.exit, 0, ran.err)
   t.match(ran.asked.at(-1), { body: { input: { context: '3' } } })
 })
 
 t.test('fields of the input become arguments and options', async t => {
   const command = commandOf('fleet', {
-    name: 'add', about: 'Add machines.', examples: [], ask: 'add', reads: false, arguments: ['region'], columns: [],
+    name: 'add',
+    about: 'Add machines.',
+    examples: [],
+    ask: 'add',
+    reads: false,
+    arguments: ['region'],
+    columns: [],
     fields: [
       { name: 'region', about: 'Where.', kind: 'text', required: true },
       { name: 'count', about: 'How many.', kind: 'number', required: false, default: '1' },
@@ -52,22 +83,36 @@ t.test('fields of the input become arguments and options', async t => {
     ]
   })
   t.match(command, {
-    name: 'fleet add', operands: [{ name: 'REGION' }], examples: ['hivemind fleet add'],
+    name: 'fleet add',
+    operands: [{ name: 'REGION' }],
+    examples: ['hivemind fleet add'],
     options: { count: { kind: 'text', default: '1' }, force: { kind: 'flag' }, on: {} }
   })
 })
 
 t.test('a command of two words replaces the name of the role', async t => {
   const command = commandOf('ssh-proxy', {
-    name: 'user list', about: 'List users.', examples: [], ask: 'user-list', reads: true, arguments: [], columns: [],
+    name: 'user list',
+    about: 'List users.',
+    examples: [],
+    ask: 'user-list',
+    reads: true,
+    arguments: [],
+    columns: [],
     fields: []
   })
   t.match(command, { name: 'user list', examples: ['hivemind user list'] })
 })
 
 const IMPORT = {
-  name: 'user import', about: 'Import users.', examples: [], ask: 'user-import', reads: false, arguments: ['file'],
-  columns: ['created'], problems: 'problems',
+  name: 'user import',
+  about: 'Import users.',
+  examples: [],
+  ask: 'user-import',
+  reads: false,
+  arguments: ['file'],
+  columns: ['created'],
+  problems: 'problems',
   fields: [{ name: 'file', about: 'A table.', kind: 'file', required: true }]
 }
 
@@ -84,7 +129,10 @@ t.test('a field that is a file is given by its path, and what was refused is lis
   t.match(done.asked.at(-1), { body: { input: { file: 'name\nada' } } })
   const [marked, named] = [`@${path}`, join(dirname(path), '@users.csv')]
   writeFileSync(named, 'name\neve')
-  for (const [given, text] of [[marked, /ada/], [named, /eve/]] as const) {
+  for (const [given, text] of [
+    [marked, /ada/],
+    [named, /eve/]
+  ] as const) {
     const { asked } = await withAgent(t, answer([]), ['user', 'import', given])
     t.match(asked.at(-1), { body: { input: { file: text } } }, given)
   }
@@ -95,15 +143,22 @@ t.test('a field that is a file is given by its path, and what was refused is lis
 
 t.test('a command waits for its role, which was enabled a moment ago', async t => {
   const list = {
-    name: 'list', about: 'List packages.', examples: [], ask: 'package-list', reads: true, arguments: [],
-    columns: ['node'], fields: []
+    name: 'list',
+    about: 'List packages.',
+    examples: [],
+    ask: 'package-list',
+    reads: true,
+    arguments: [],
+    columns: ['node'],
+    fields: []
   }
   let asked = 0
   const answer = {
     ...teamRole('parcel', []),
-    'command-list': () => asked++ < 3
-      ? { problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it is starting' }) }
-      : { items: [{ role: 'parcel', commands: [list] }] },
+    'command-list': () =>
+      asked++ < 3
+        ? { problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it is starting' }) }
+        : { items: [{ role: 'parcel', commands: [list] }] },
     'role-look': () => ({ item: { role: 'package-server', ask: 'package-list', answer: [{ node: 'a' }] } })
   }
   t.match(await withAgent(t, answer, ['parcel', 'list']), { exit: 0, out: 'NODE\na\n' })
@@ -111,7 +166,12 @@ t.test('a command waits for its role, which was enabled a moment ago', async t =
 
 t.test('a command continues at another role, on the node that the first one names', async t => {
   const define = {
-    name: 'image import', about: 'Import an image.', examples: [], ask: 'image-store', reads: false, columns: ['name'],
+    name: 'image import',
+    about: 'Import an image.',
+    examples: [],
+    ask: 'image-store',
+    reads: false,
+    columns: ['name'],
     fields: [
       { name: 'file', about: 'A disk.', kind: 'path', required: true },
       { name: 'initrd', about: 'For a kernel.', kind: 'path', required: false, default: '' }
@@ -119,7 +179,10 @@ t.test('a command continues at another role, on the node that the first one name
     arguments: ['file'],
     next: { role: 'placement', ask: 'image-name', reads: false }
   }
-  const stored = [{ node: 'a', value: 'stored 10 %' }, { node: 'a', value: { on: 'b', sha256: 'ab' } }]
+  const stored = [
+    { node: 'a', value: 'stored 10 %' },
+    { node: 'a', value: { on: 'b', sha256: 'ab' } }
+  ]
   // The second role is just starting on its node.
   let starting = 1
   const absent = problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it does not work here now', status: 404 })
@@ -128,7 +191,9 @@ t.test('a command continues at another role, on the node that the first one name
     'role-ask': ({ params: { name = '', ask = '' } }) =>
       name === 'hypervisor'
         ? { lines }
-        : starting-- > 0 ? { problem: absent } : { item: { role: name, ask, answer: { name: 'debian' } } }
+        : starting-- > 0
+          ? { problem: absent }
+          : { item: { role: name, ask, answer: { name: 'debian' } } }
   })
   const words = ['image', 'import', 'disk.img']
   const done = await withAgent(t, answer(stored), words, { typed: '' })
@@ -147,14 +212,31 @@ t.test('a command continues at another role, on the node that the first one name
   t.match(JSON.parse(json.out), { item: { name: 'debian' } })
 
   const full = { ...problem({ code: 'HIVE_ROLE_DECLINED', detail: 'the disk is full' }) }
-  const failed = await withAgent(t, answer([{ node: 'a', value: 'stored 10 %' }, { node: 'a', problem: full }]), words)
+  const failed = await withAgent(
+    t,
+    answer([
+      { node: 'a', value: 'stored 10 %' },
+      { node: 'a', problem: full }
+    ]),
+    words
+  )
   t.match(failed, { exit: full.exit, out: '', err: /the disk is full/ })
-  t.notOk(failed.asked.some(({ params }) => params['name'] === 'placement'), 'the second role is not asked')
+  t.notOk(
+    failed.asked.some(({ params }) => params['name'] === 'placement'),
+    'the second role is not asked'
+  )
   t.match(await withAgent(t, answer(stored), [...words, '--on', 'all']), { exit: 2, err: /works on one node/ })
 })
 
 const DELETE = {
-  name: 'user delete', about: 'Delete.', examples: [], ask: 'drop', reads: false, arguments: [], columns: [], fields: []
+  name: 'user delete',
+  about: 'Delete.',
+  examples: [],
+  ask: 'drop',
+  reads: false,
+  arguments: [],
+  columns: [],
+  fields: []
 }
 const ldap = role('ldap', { source: { type: 'path', at: '/opt/ldap' } })
 const answered = { 'role-ask': () => ({ item: { role: 'ldap', ask: 'drop', answer: {} } }) }
@@ -170,22 +252,31 @@ t.test('a command of the team wins over the alias of a shipped command', async t
 
 t.test('a team keeps a command that begins with why', async t => {
   const answers = {
-    ...teamRole('ldap', [{ ...DELETE, name: 'why not' }]), ...answered, 'role-list': () => ({ items: [ldap] }),
+    ...teamRole('ldap', [{ ...DELETE, name: 'why not' }]),
+    ...answered,
+    'role-list': () => ({ items: [ldap] }),
     why: () => ({ items: [] })
   }
   t.match((await withAgent(t, answers, ['why', 'not'])).asked.at(-1), { params: { name: 'ldap', ask: 'drop' } })
-  for (const words of [['why', 'b'], ['hive:why', 'not']])
+  for (const words of [
+    ['why', 'b'],
+    ['hive:why', 'not']
+  ])
     t.match((await withAgent(t, answers, words)).asked.at(-1), { route: 'why', query: { object: words[1] } })
 })
 
 t.test('a command of one word asks no role of the team', async t => {
   for (const word of ['problems', 'inventory']) {
-    const { asked, err } = await withAgent(t, {
-      'role-list': () => ({ items: [ldap] }),
-      'member-list': () => ({ items: [] }),
-      'problem-list': () => ({ items: [], complete: true }),
-      'command-list': () => ({ problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it works on no node' }) })
-    }, [word])
+    const { asked, err } = await withAgent(
+      t,
+      {
+        'role-list': () => ({ items: [ldap] }),
+        'member-list': () => ({ items: [] }),
+        'problem-list': () => ({ items: [], complete: true }),
+        'command-list': () => ({ problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it works on no node' }) })
+      },
+      [word]
+    )
     t.notMatch(err, 'may be a command')
     t.notMatch(JSON.stringify(asked), '"role":"ldap"')
   }
@@ -193,7 +284,8 @@ t.test('a command of one word asks no role of the team', async t => {
 
 t.test('a newly shipped command does not write while the commands of the team are unknown', async t => {
   const answers: Answers = {
-    ...answered, 'role-list': () => ({ items: [role('fleet'), ldap] }),
+    ...answered,
+    'role-list': () => ({ items: [role('fleet'), ldap] }),
     'command-list': () => ({ problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it works on no node' }) }),
     'role-look': () => ({ item: { role: 'fleet', ask: 'pool-list', answer: [] } })
   }
@@ -209,6 +301,9 @@ t.test('a script discards the disk of a volume only with --yes', async t => {
   for (const yes of [[], ['--yes']]) {
     const { err, asked } = await withAgent(t, answers, ['volume', 'discard', 'data', ...yes])
     t.equal(err.includes('HIVE_CLI_UNCONFIRMED'), yes.length === 0, err)
-    t.equal(asked.some(({ params }) => params['ask'] === 'volume-discard'), yes.length > 0)
+    t.equal(
+      asked.some(({ params }) => params['ask'] === 'volume-discard'),
+      yes.length > 0
+    )
   }
 })

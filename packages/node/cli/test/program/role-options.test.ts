@@ -6,26 +6,50 @@ import { type Field, inputOf, listedOptions, nameOptions, unlistedOptions } from
 import { teamRole } from '../answering.ts'
 import { withAgent } from '../with-agent.ts'
 
-const field = (name: string, kind: Field['kind'], more: Partial<Field> = {}): Field =>
-  ({ name, kind, about: '', required: false, ...more })
+const field = (name: string, kind: Field['kind'], more: Partial<Field> = {}): Field => ({
+  name,
+  kind,
+  about: '',
+  required: false,
+  ...more
+})
 const FIELDS = [
-  field('rateBy', 'text'), field('idleSeconds', 'number', { default: '60' }), field('timeoutSeconds', 'number'),
-  field('bodyMiB', 'number'), field('minutes', 'number', { option: 'for' }), field('to', 'list'),
-  field('environment', 'list', { split: false }), field('directives', 'text', { join: ';' }),
-  field('labels', 'json', { pairs: true }), field('noCache', 'flag'), field('force', 'flag', { default: 'true' }),
+  field('rateBy', 'text'),
+  field('idleSeconds', 'number', { default: '60' }),
+  field('timeoutSeconds', 'number'),
+  field('bodyMiB', 'number'),
+  field('minutes', 'number', { option: 'for' }),
+  field('to', 'list'),
+  field('environment', 'list', { split: false }),
+  field('directives', 'text', { join: ';' }),
+  field('labels', 'json', { pairs: true }),
+  field('noCache', 'flag'),
+  field('force', 'flag', { default: 'true' }),
   field('ports', 'json', { numbers: true })
 ]
 const named = nameOptions(FIELDS)
 const warnings: string[] = []
-function read (...words: readonly string[]): unknown {
+function read(...words: readonly string[]): unknown {
   const { options, operands } = readOptions(listedOptions(named), words, unlistedOptions(named))
   return inputOf([field('key', 'text')], named, options, operands, { write: text => warnings.push(text) > 0 })
 }
 
 t.test('the help lists options in kebab-case and without their unit, unless that name is taken', async t => {
-  t.same(Object.keys(listedOptions(named)),
-    ['rate-by', 'idle', 'timeout-seconds', 'body', 'for', 'to', 'environment', 'directives', 'labels', 'no-cache',
-      'force', 'no-force', 'ports'])
+  t.same(Object.keys(listedOptions(named)), [
+    'rate-by',
+    'idle',
+    'timeout-seconds',
+    'body',
+    'for',
+    'to',
+    'environment',
+    'directives',
+    'labels',
+    'no-cache',
+    'force',
+    'no-force',
+    'ports'
+  ])
   t.match(listedOptions(named)['idle'], { value: 'TIME', default: '60s' })
 })
 
@@ -54,8 +78,9 @@ t.test('values that could mean two things are refused', async t => {
 
 t.test('options repeat; lists split at commas, and KEY=VALUE does not', async t => {
   t.strictSame(read('--to', 'a,b', '--to', '[::1]:80', '--to', '["c,d"]'), { to: ['a', 'b', '[::1]:80', 'c,d'] })
-  t.strictSame(read('--environment', 'OPTS=a=1,b=2', '--environment', 'LIST=one,two'),
-    { environment: ['OPTS=a=1,b=2', 'LIST=one,two'] })
+  t.strictSame(read('--environment', 'OPTS=a=1,b=2', '--environment', 'LIST=one,two'), {
+    environment: ['OPTS=a=1,b=2', 'LIST=one,two']
+  })
   t.strictSame(read('--directives', 'deny all', '--directives', 'expires 1h'), { directives: 'deny all;expires 1h' })
   t.strictSame(read('--labels', '{"a":"1"}', '--labels', 'b=2,3'), { labels: { a: '1', b: '2,3' } })
 })
@@ -83,11 +108,18 @@ t.test('a pasted key that begins with dashes is a value', async t => {
 })
 
 const REMOVE = {
-  name: 'remove', about: 'Remove a page.', examples: [], ask: 'remove', reads: false, arguments: ['name'],
-  columns: ['name'], fields: [field('name', 'text'), field('keep', 'text')]
+  name: 'remove',
+  about: 'Remove a page.',
+  examples: [],
+  ask: 'remove',
+  reads: false,
+  arguments: ['name'],
+  columns: ['name'],
+  fields: [field('name', 'text'), field('keep', 'text')]
 }
 const pages = {
-  ...teamRole('pages', [REMOVE]), 'role-ask': () => ({ item: { role: 'pages', ask: 'remove', answer: { name: 'x' } } })
+  ...teamRole('pages', [REMOVE]),
+  'role-ask': () => ({ item: { role: 'pages', ask: 'remove', answer: { name: 'x' } } })
 }
 
 t.test('an option that takes one value says when it gets two', async t => {
@@ -108,8 +140,9 @@ t.test('a removal asks on a terminal only', async t => {
 
 t.test('shadow start asks before it sends writes, and only then', async t => {
   const isStarted = async (typed: string, ...flags: readonly string[]): Promise<boolean> =>
-    (await withAgent(t, pages, ['shadow', 'start', 'a.test', '--to', 'service:b', ...flags], { typed }))
-      .asked.some(({ route }) => route === 'role-ask')
+    (await withAgent(t, pages, ['shadow', 'start', 'a.test', '--to', 'service:b', ...flags], { typed })).asked.some(
+      ({ route }) => route === 'role-ask'
+    )
   t.notOk(await isStarted('n\n', '--isolated'))
   t.ok(await isStarted('a.test\n', '--isolated'))
   t.ok(await isStarted('n\n', '--isolated', '--yes'))

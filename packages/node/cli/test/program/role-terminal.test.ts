@@ -6,20 +6,28 @@ import { run } from '../../src/index.ts'
 import { answering, teamRole } from '../answering.ts'
 
 const CONSOLE = {
-  name: 'vm console', about: 'Use a console.', examples: [], ask: 'vm-locate', reads: true, columns: [], fields: [],
-  arguments: [], next: { role: 'hypervisor', ask: 'console', reads: false }, terminal: { input: 'console-input' }
+  name: 'vm console',
+  about: 'Use a console.',
+  examples: [],
+  ask: 'vm-locate',
+  reads: true,
+  columns: [],
+  fields: [],
+  arguments: [],
+  next: { role: 'hypervisor', ask: 'console', reads: false },
+  terminal: { input: 'console-input' }
 }
 
 /** Runs it against an agent whose console shows what is typed, and ends after `exit`. */
-async function attach (t: Test, isTerminal: boolean) {
+async function attach(t: Test, isTerminal: boolean) {
   const echo = new PassThrough({ objectMode: true })
-  const typed: Array<{ readonly id: string, readonly text: string }> = []
+  const typed: Array<{ readonly id: string; readonly text: string }> = []
   const agent = await answering({
     ...teamRole('placement', [CONSOLE]),
     'role-look': () => ({ item: { role: 'placement', ask: 'vm-locate', answer: { on: 'b', vm: 'V1' } } }),
     'role-ask': ({ params: { ask = '' }, body }) => {
       if (ask === 'console') return { lines: echo }
-      const { input } = body as { readonly input: typeof typed[number] }
+      const { input } = body as { readonly input: (typeof typed)[number] }
       typed.push(input)
       echo.write({ node: 'b', value: input.text })
       if (input.text.includes('exit')) echo.end()
@@ -35,8 +43,20 @@ async function attach (t: Test, isTerminal: boolean) {
     isTerminal ? { isTTY: true, setRawMode: (on: boolean) => raw.push(on) } : {}
   )
   const ended = run(['vm', 'console', '--addr', agent.addr], {
-    stdin, env: { HOME: '/nonexistent' }, stop: new AbortController().signal,
-    stdout: { write: text => { out += text }, isTTY: isTerminal }, stderr: { write: text => { err += text } }
+    stdin,
+    env: { HOME: '/nonexistent' },
+    stop: new AbortController().signal,
+    stdout: {
+      write: text => {
+        out += text
+      },
+      isTTY: isTerminal
+    },
+    stderr: {
+      write: text => {
+        err += text
+      }
+    }
   })
   return { stdin, typed, raw, exit: async () => ({ code: await ended, out, err }), asked: agent.asked }
 }

@@ -7,8 +7,17 @@ import { directory } from '../directory.ts'
 import { ran } from '../running.ts'
 
 const LOCAL = [
-  'init', 'join 127.0.0.1:1', 'agent run', 'agent start', 'agent stop --guests', 'agent reset --yes', 'lab status',
-  'recover inspect', 'state import state.json', 'backup restore a.hivebak', 'backup verify a.hivebak'
+  'init',
+  'join 127.0.0.1:1',
+  'agent run',
+  'agent start',
+  'agent stop --guests',
+  'agent reset --yes',
+  'lab status',
+  'recover inspect',
+  'state import state.json',
+  'backup restore a.hivebak',
+  'backup verify a.hivebak'
 ]
 
 t.test('on macOS, commands about an agent of this machine need Linux, and write nothing', async t => {

@@ -45,7 +45,11 @@ for (const [words, message, hint] of LINES) {
 }
 
 t.test('aliases of nouns and verbs work', async t => {
-  for (const words of [['nodes', 'list'], ['node', 'ls'], ['node', 'list']]) {
+  for (const words of [
+    ['nodes', 'list'],
+    ['node', 'ls'],
+    ['node', 'list']
+  ]) {
     t.match((await ran([...words, '--help'])).out, /^hivemind node list \[options\]/)
   }
 })

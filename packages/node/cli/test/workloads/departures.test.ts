@@ -24,10 +24,16 @@ t.test('a holder is the last one if no reachable node can follow it', async t =>
 
 t.test('a selector adds to the named nodes in the log, and narrows them in a request', async t => {
   for (const [members, selector, inLog, inRequest] of [
-    [[], null, 'abc', 'abc'], [['A', 'ID-c'], null, 'ac', 'ac'], [[], 'lb', 'b', 'b'], [['a'], 'lb', 'ab', '']
+    [[], null, 'abc', 'abc'],
+    [['A', 'ID-c'], null, 'ac', 'ac'],
+    [[], 'lb', 'b', 'b'],
+    [['a'], 'lb', 'ab', '']
   ] as const) {
     const names = (allows: typeof mayRunOn): string =>
-      [a, b, c].filter(one => allows({ members, selector }, one)).map(({ name }) => name).join('')
+      [a, b, c]
+        .filter(one => allows({ members, selector }, one))
+        .map(({ name }) => name)
+        .join('')
     t.strictSame([names(mayRunOn), names(isChosen)], [inLog, inRequest])
   }
 })
@@ -42,8 +48,15 @@ t.test('a renamed node loses a setting that has only its old name', async t => {
 t.test('each shipped role says what ends with its last holder, unless it serves nothing', async t => {
   t.strictSame(Object.keys(OUTAGES).sort(), SHIPPED_ROLES.map(({ name }) => name).sort())
   const kinds = SHIPPED_ROLES.flatMap(kindsOf)
-  t.strictSame(Object.values(OUTAGES).flatMap(one => one?.kind ?? []).filter(kind => !kinds.includes(kind)), [])
-  t.strictSame(['', 'ab', 'abcdef'].map(names => outageLines({ kind: 'route', loss: 'ends' }, [...names])),
-    [[], ['ends: a, b'], ['ends: a, b, c, d, e and others']])
+  t.strictSame(
+    Object.values(OUTAGES)
+      .flatMap(one => one?.kind ?? [])
+      .filter(kind => !kinds.includes(kind)),
+    []
+  )
+  t.strictSame(
+    ['', 'ab', 'abcdef'].map(names => outageLines({ kind: 'route', loss: 'ends' }, [...names])),
+    [[], ['ends: a, b'], ['ends: a, b, c, d, e and others']]
+  )
   t.strictSame(outageLines({ loss: 'ends all' }, []), ['ends all'])
 })

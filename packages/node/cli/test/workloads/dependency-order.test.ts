@@ -3,9 +3,12 @@ import t from 'tap'
 import { dependenciesOf, stagesOf } from '../../src/commands/workloads/process/dependency-order.ts'
 
 /** @param needs - for each role, those that it requires */
-function order (needs: Readonly<Record<string, string>>, withProcesses: string): string {
+function order(needs: Readonly<Record<string, string>>, withProcesses: string): string {
   const roles = Object.entries(needs).map(([name, requires]) => ({ name, performs: [name], requires: [...requires] }))
-  const stages = stagesOf([...withProcesses].map(role => ({ role })), dependenciesOf(roles))
+  const stages = stagesOf(
+    [...withProcesses].map(role => ({ role })),
+    dependenciesOf(roles)
+  )
   return stages.map(stage => stage.map(({ role }) => role).join('')).join(' ')
 }
 

@@ -10,7 +10,7 @@ import { packRole } from '../../src/roles/pack-role.ts'
 
 type Files = Readonly<Record<string, string>>
 
-function place (t: Test, files: Files): string {
+function place(t: Test, files: Files): string {
   const root = t.testdir()
   for (const [path, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, path)), { recursive: true })
@@ -25,7 +25,7 @@ const installed = (path: string, says: string, more: object = {}): Files => ({
   [`${path}/main.js`]: says.startsWith('export') ? says : `export const says = '${says}'`
 })
 
-async function unpacked (t: Test, role: string): Promise<string> {
+async function unpacked(t: Test, role: string): Promise<string> {
   const { archive } = await packRole(role)
   const to = join(t.testdirName, 'unpacked')
   mkdirSync(to)
@@ -37,15 +37,20 @@ async function unpacked (t: Test, role: string): Promise<string> {
 t.test('a role of a workspace runs without it, with every dependency in the version that it had', async t => {
   const root = place(t, {
     'packages/pages/package.json': JSON.stringify({
-      type: 'module', dependencies: { '@x/one': '1', 'two': '1', 'shared': '*', '@hivemind/role': '*' },
-      optionalDependencies: { missing: '1' }, devDependencies: { unused: '1' }
+      type: 'module',
+      dependencies: { '@x/one': '1', two: '1', shared: '*', '@hivemind/role': '*' },
+      optionalDependencies: { missing: '1' },
+      devDependencies: { unused: '1' }
     }),
     'packages/pages/index.ts': `import { says as one } from '@x/one'
 import { says as two } from 'two'
 import { says as shared } from 'shared'
 console.log([one, two, shared].join())`,
-    'packages/shared/package.json':
-      JSON.stringify({ type: 'module', exports: './main.ts', dependencies: { two: '2' } }),
+    'packages/shared/package.json': JSON.stringify({
+      type: 'module',
+      exports: './main.ts',
+      dependencies: { two: '2' }
+    }),
     'packages/shared/main.ts': "import { says as two } from 'two'\nexport const says: string = 'shared+' + two",
     ...installed('node_modules/@x/one', "export { says } from 'two'", { dependencies: { two: '2' } }),
     ...installed('node_modules/@x/one/node_modules/two', 'two-2'),
@@ -75,7 +80,12 @@ t.test('the same files give the same archive, wherever and whenever they were wr
 
 t.test('secrets and files for development are left out, and named', async t => {
   const root = place(t, {
-    'index.js': '', '.env': 'A=1', 'keys/tls.key': 'x', 'id_ed25519': 'x', '.git/HEAD': 'x', 'data/.hidden': ''
+    'index.js': '',
+    '.env': 'A=1',
+    'keys/tls.key': 'x',
+    id_ed25519: 'x',
+    '.git/HEAD': 'x',
+    'data/.hidden': ''
   })
   const { notes } = await packRole(root)
   t.match(notes[0], /^left out: /)
@@ -85,9 +95,12 @@ t.test('secrets and files for development are left out, and named', async t => {
 
 t.test('packages whose native code was built here are named', async t => {
   const root = place(t, {
-    'index.js': '', 'package.json': JSON.stringify({ dependencies: { here: '1', everywhere: '1' } }),
-    ...installed('node_modules/here', ''), 'node_modules/here/build/Release/here.node': 'x',
-    ...installed('node_modules/everywhere', ''), 'node_modules/everywhere/prebuilds/linux-x64/x.node': 'x'
+    'index.js': '',
+    'package.json': JSON.stringify({ dependencies: { here: '1', everywhere: '1' } }),
+    ...installed('node_modules/here', ''),
+    'node_modules/here/build/Release/here.node': 'x',
+    ...installed('node_modules/everywhere', ''),
+    'node_modules/everywhere/prebuilds/linux-x64/x.node': 'x'
   })
   t.same((await packRole(root)).notes, [`native code that only runs on ${process.platform}-${process.arch}: here`])
 })

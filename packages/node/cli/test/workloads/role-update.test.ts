@@ -27,7 +27,10 @@ t.test('a script rolls out the same path again without a question', async t => {
 
 t.test('role update --abort says that the old code is not kept', async t => {
   const { err } = await withAgent(t, { ...idle, 'role-update-decide': answers['role-update-decide'] } as Answers, [
-    'role', 'update', 'pages', '--abort'
+    'role',
+    'update',
+    'pages',
+    '--abort'
   ])
   t.match(err, /The old code is not kept/)
 })

@@ -14,8 +14,10 @@ import { packRole, packTarball } from '../../src/roles/pack-role.ts'
 const root = t.testdir({
   pages: {
     'package.json': '{"name":"pages","version":"1.0.0","dependencies":{"one":"1"},"bundleDependencies":true}',
-    'index.js': 'export {}', '.env': 'KEY=1', [`${'long'.repeat(40)}.js`]: '',
-    'node_modules': { one: { 'package.json': '{"name":"one","version":"1.0.0"}', 'test.key': 'public' } }
+    'index.js': 'export {}',
+    '.env': 'KEY=1',
+    [`${'long'.repeat(40)}.js`]: '',
+    node_modules: { one: { 'package.json': '{"name":"one","version":"1.0.0"}', 'test.key': 'public' } }
   }
 })
 const [role, tarball] = [join(root, 'pages'), join(root, 'pages-1.0.0.tgz')]
@@ -24,7 +26,7 @@ type Entry = HeaderData & { readonly text?: string }
 const INDEX: Entry = { path: 'index.js', text: 'export {}' }
 const link = (path: string, linkpath: string): Entry => ({ path, linkpath, type: 'SymbolicLink' })
 
-function written (...entries: readonly Entry[]): string {
+function written(...entries: readonly Entry[]): string {
   const blocks = entries.map(({ text = '', ...fields }) => {
     const block = Buffer.alloc(text === '' ? 512 : 1_024)
     new Header({ type: 'File', mode: 0o644, size: text.length, ...fields }).encode(block)
@@ -35,9 +37,12 @@ function written (...entries: readonly Entry[]): string {
   return tarball
 }
 
-async function listed (path: string): Promise<readonly string[]> {
+async function listed(path: string): Promise<readonly string[]> {
   const rows = execFileSync('tar', ['-tzv'], { input: (await packTarball(path)).archive, encoding: 'utf8' })
-  return rows.trim().split('\n').map(row => row.replace(/^.*? \d\d:\d\d /, ''))
+  return rows
+    .trim()
+    .split('\n')
+    .map(row => row.replace(/^.*? \d\d:\d\d /, ''))
 }
 
 t.test('npm and tar give the archive of the directory, without its secrets', async t => {
@@ -68,8 +73,13 @@ t.test('the files in which macOS keeps attributes are left out', async t => {
 })
 
 t.test('links lead straight to their files, and a hard link becomes a copy', async t => {
-  const path = written(INDEX, { path: 'lib/copy.js', type: 'Link', linkpath: './index.js' }, link('a', 'lib'),
-    link('b', 'a/copy.js'), link('node_modules/tool', root))
+  const path = written(
+    INDEX,
+    { path: 'lib/copy.js', type: 'Link', linkpath: './index.js' },
+    link('a', 'lib'),
+    link('b', 'a/copy.js'),
+    link('node_modules/tool', root)
+  )
   t.strictSame(await listed(path), ['a -> lib', 'b -> lib/copy.js', 'index.js', 'lib/copy.js'])
 })
 
@@ -98,7 +108,12 @@ t.test('a tarball that is cut anywhere is refused', async t => {
   const codes = new Set<string>()
   for (let length = 0; length < whole.length; length++) {
     writeFileSync(tarball, whole.subarray(0, length))
-    codes.add(await packTarball(tarball).then(() => `accepted at ${length}`, error => error.code))
+    codes.add(
+      await packTarball(tarball).then(
+        () => `accepted at ${length}`,
+        error => error.code
+      )
+    )
   }
   t.strictSame([...codes], ['HIVE_CLI_PACK'])
 })

@@ -31,11 +31,15 @@ export interface Guest extends GuestRow {
   readonly memoryLimit?: string
   readonly volumes?: readonly string[]
   readonly tags: Readonly<Record<string, string>>
-  readonly usage?: { readonly cpuPercent?: number, readonly memoryMiB: number }
-  readonly exit?: { readonly code: number, readonly outcome: string }
+  readonly usage?: { readonly cpuPercent?: number; readonly memoryMiB: number }
+  readonly exit?: { readonly code: number; readonly outcome: string }
 }
 
-export interface GuestSample { readonly at: string, readonly cpuPercent: number | null, readonly memoryBytes: number }
+export interface GuestSample {
+  readonly at: string
+  readonly cpuPercent: number | null
+  readonly memoryBytes: number
+}
 
 export interface GuestUsage {
   readonly name: string
@@ -54,7 +58,7 @@ export interface VolumeRow {
   readonly usedPercent: number | null
   readonly containers: readonly string[]
   readonly application?: string
-  readonly standby?: { readonly receivedAt: number | null, readonly isBehind: boolean }
+  readonly standby?: { readonly receivedAt: number | null; readonly isBehind: boolean }
   /** The node and the age of its standby, such as `b, 12 s old`. */
   readonly copy?: string
 }
@@ -82,8 +86,16 @@ export interface RouteRow {
   readonly problem: string
 }
 
-export interface Instance { readonly id: string, readonly node: string, readonly group?: string }
-export interface InstanceTest { readonly instance: string, readonly ms: number | null, readonly problem: string }
+export interface Instance {
+  readonly id: string
+  readonly node: string
+  readonly group?: string
+}
+export interface InstanceTest {
+  readonly instance: string
+  readonly ms: number | null
+  readonly problem: string
+}
 
 export interface Route extends Omit<RouteRow, 'instances'> {
   readonly instances: readonly Instance[] | null
@@ -92,7 +104,7 @@ export interface Route extends Omit<RouteRow, 'instances'> {
   readonly rate?: string
   readonly cache?: string
   readonly maintenance?: string
-  readonly groups?: ReadonlyArray<{ readonly name: string, readonly weight: number }>
+  readonly groups?: ReadonlyArray<{ readonly name: string; readonly weight: number }>
 }
 
 export interface CertificateRow {
@@ -189,4 +201,8 @@ export interface UsageRow {
   readonly until: string
 }
 
-export interface Session { readonly user: string, readonly from: string, readonly since: string }
+export interface Session {
+  readonly user: string
+  readonly from: string
+  readonly since: string
+}

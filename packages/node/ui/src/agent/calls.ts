@@ -20,31 +20,38 @@ interface Parts {
 }
 
 /** @throws {ApiError} */
-export async function call<Name extends RouteName> (route: Name, args: Args<Name>): Promise<Reply<Name>> {
+export async function call<Name extends RouteName>(route: Name, args: Args<Name>): Promise<Reply<Name>> {
   const { method, path } = PATHS[route]
   const { params = {}, query = {}, body } = args as Parts
-  const given = Object.entries(query).flatMap(([name, value]) => value === undefined ? [] : [[name, String(value)]])
+  const given = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]]))
   const address = path.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(params[name] ?? ''))
   const deadlineMs = query['on'] === undefined ? DEADLINE_MS : NODE_DEADLINE_MS
   const response = await agentFetch(given.length === 0 ? address : `${address}?${new URLSearchParams(given)}`, {
-    method, headers: { 'hivemind-deadline-ms': String(deadlineMs) }, signal: AbortSignal.timeout(deadlineMs + GRACE_MS),
-    ...method === 'POST' && { body: JSON.stringify(body ?? {}) }
+    method,
+    headers: { 'hivemind-deadline-ms': String(deadlineMs) },
+    signal: AbortSignal.timeout(deadlineMs + GRACE_MS),
+    ...(method === 'POST' && { body: JSON.stringify(body ?? {}) })
   })
-  return await response.json() as Reply<Name>
+  return (await response.json()) as Reply<Name>
 }
 
 const look = async (role: string, ask: string, input: object, on: string | undefined) =>
   (await call('role-look', { params: { name: role, ask }, query: { input: JSON.stringify(input), on } })).item
 
 /** @param on - the node to ask; by default any holder */
-export async function ask<Value> (role: string, name: string, input: object = {}, on?: string): Promise<Answer<Value>> {
+export async function ask<Value>(role: string, name: string, input: object = {}, on?: string): Promise<Answer<Value>> {
   const { answer, fromLog } = await look(role, name, input, on)
-  return { value: answer as Value, ...fromLog && { caveat: `No node answers for ${role}. This is what the log says.` } }
+  return {
+    value: answer as Value,
+    ...(fromLog && { caveat: `No node answers for ${role}. This is what the log says.` })
+  }
 }
 
 /** The lists of all holders as one, each row with its node. @throws when none answers */
-export async function askAll<Row> (
-  role: string, name: string, input: object = {}
+export async function askAll<Row>(
+  role: string,
+  name: string,
+  input: object = {}
 ): Promise<Answer<ReadonlyArray<Row & { readonly node: string }>>> {
   const { answers = [] } = await look(role, name, input, 'all')
   const failed = answers.filter(({ problem }) => problem !== undefined)
@@ -53,8 +60,8 @@ export async function askAll<Row> (
     throw new Error(`no node answers; ${first.node}: ${first.problem?.detail}`)
   return {
     value: answers.flatMap(({ node, value }) => ((value ?? []) as Row[]).map(row => ({ ...row, node }))),
-    ...first !== undefined && {
+    ...(first !== undefined && {
       caveat: `${failed.length} of ${answers.length} nodes are not counted. ${first.node}: ${first.problem?.detail}`
-    }
+    })
   }
 }

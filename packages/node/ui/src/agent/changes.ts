@@ -22,12 +22,12 @@ export interface ChangeListener {
 }
 
 /** What the reading tab tells all tabs. */
-type News = { readonly topics: readonly string[] | 'all', readonly meta: Meta } | 'lost'
+type News = { readonly topics: readonly string[] | 'all'; readonly meta: Meta } | 'lost'
 /** A new tab asks for the latest news. */
 type Message = News | 'hello'
 
 /** @returns a function that stops listening */
-export function watchChanges (listener: ChangeListener): () => void {
+export function watchChanges(listener: ChangeListener): () => void {
   const tab = new Tab(listener)
   return () => tab.close()
 }
@@ -42,7 +42,7 @@ class Tab {
   #latest: News | null = null
   #wasLost = false
 
-  constructor (listener: ChangeListener) {
+  constructor(listener: ChangeListener) {
     this.#listener = listener
     this.#channel.onmessage = ({ data }: MessageEvent<Message>) => {
       if (data !== 'hello') this.#hear(data)
@@ -53,22 +53,25 @@ class Tab {
     this.#requestLock(false)
   }
 
-  close (): void {
+  close(): void {
     clearTimeout(this.#silence)
     this.#turn.abort()
     this.#channel.close()
   }
 
-  #requestLock (steal: boolean): void {
+  #requestLock(steal: boolean): void {
     this.#turn.abort()
     this.#turn = new AbortController()
     this.#latest = null
     const { signal } = this.#turn
-    navigator.locks.request(NAME, steal ? { steal } : { signal }, () => this.#read(signal))
-      .catch(() => { if (!signal.aborted) this.#requestLock(false) }) // Another tab has taken it.
+    navigator.locks
+      .request(NAME, steal ? { steal } : { signal }, () => this.#read(signal))
+      .catch(() => {
+        if (!signal.aborted) this.#requestLock(false)
+      }) // Another tab has taken it.
   }
 
-  async #read (signal: AbortSignal): Promise<void> {
+  async #read(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       let isFirst = true
       await readEvents(signal, ({ topics, meta }) => {
@@ -77,17 +80,19 @@ class Tab {
       }).catch(() => {}) // Whatever failed, the data is old until the stream is back.
       if (signal.aborted) return
       this.#tell('lost')
-      await new Promise(resolve => { setTimeout(resolve, RETRY_MS) })
+      await new Promise(resolve => {
+        setTimeout(resolve, RETRY_MS)
+      })
     }
   }
 
-  #tell (news: News): void {
+  #tell(news: News): void {
     this.#latest = news === 'lost' ? news : { topics: [], meta: news.meta }
     this.#channel.postMessage(news)
     this.#hear(news)
   }
 
-  #hear (news: News): void {
+  #hear(news: News): void {
     this.#expectNews()
     const missed = this.#wasLost
     this.#wasLost = news === 'lost'
@@ -98,7 +103,7 @@ class Tab {
   }
 
   /** Silence means that the connection is dead, or that the reading tab is suspended. */
-  #expectNews (): void {
+  #expectNews(): void {
     clearTimeout(this.#silence)
     this.#silence = setTimeout(() => {
       this.#hear('lost')
@@ -108,7 +113,7 @@ class Tab {
 }
 
 /** `EventSource` cannot send a token. The agent puts the data of an event on one line. */
-async function readEvents (signal: AbortSignal, onEvent: (changes: Changes) => void): Promise<void> {
+async function readEvents(signal: AbortSignal, onEvent: (changes: Changes) => void): Promise<void> {
   const { body } = await agentFetch('/v1/changes', { signal })
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''

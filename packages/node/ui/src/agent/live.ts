@@ -13,17 +13,17 @@ const cache = new QueryCache(Date.now)
 export const connection = new Cell<Connection>({ state: 'connecting' })
 
 /** A hidden tab reads nothing, and catches up when it is shown. */
-function refresh (): void {
+function refresh(): void {
   if (document.visibilityState === 'visible') cache.refresh()
 }
 
-export function readAgain (topics: readonly string[] | 'all'): void {
+export function readAgain(topics: readonly string[] | 'all'): void {
   cache.outdate(topics)
   refresh()
 }
 
 /** Keep all answers current. @returns a function that ends it, and forgets them */
-export function goLive (): () => void {
+export function goLive(): () => void {
   const timer = setInterval(refresh, TICK_MS)
   let heardAt: number | null = null
   const stop = watchChanges({
@@ -42,9 +42,9 @@ export function goLive (): () => void {
 }
 
 /** The current answer. @param query - false to read nothing */
-export function useQuery<Value> (query: Query<Value> | false): Result<Value> {
+export function useQuery<Value>(query: Query<Value> | false): Result<Value> {
   const render = useRender()
-  useLayoutEffect(() => query === false ? undefined : cache.watch(query, render), [query === false ? '' : query.key])
+  useLayoutEffect(() => (query === false ? undefined : cache.watch(query, render)), [query === false ? '' : query.key])
   return query === false ? {} : cache.resultOf(query)
 }
 

@@ -2,11 +2,28 @@
 import type { Args, Reply, Resource, RouteName } from '@hivemind/api'
 import { verdictOf } from '@hivemind/api/health'
 import type {
-  AppStatus, BackupEntry, JobStatus, LogLine, LogPlaces, RouteHistoryRow, RunStatus, ShadowReport, StoredVariable
+  AppStatus,
+  BackupEntry,
+  JobStatus,
+  LogLine,
+  LogPlaces,
+  RouteHistoryRow,
+  RunStatus,
+  ShadowReport,
+  StoredVariable
 } from '@hivemind/contracts'
 import {
-  blamesProgram, decidingLines, type ErrorRequest, LOG_LEAD_MS, logRequests, placesRequest, type RoleSymptom,
-  roleErrorLine, type Suspect, type WaysBack, waysBackRequest
+  blamesProgram,
+  decidingLines,
+  type ErrorRequest,
+  LOG_LEAD_MS,
+  logRequests,
+  placesRequest,
+  type RoleSymptom,
+  roleErrorLine,
+  type Suspect,
+  type WaysBack,
+  waysBackRequest
 } from '@hivemind/contracts/diagnosis'
 import { mergeRouteHistories } from '@hivemind/contracts/route-history'
 import type { Span } from '../model/series.ts'
@@ -26,11 +43,18 @@ const OUTPUT_NODES = 16
 const SEARCH_ROUNDS = 5
 
 const query = <Value>(
-  identity: readonly unknown[], topics: readonly string[], everyMs: number, read: () => Promise<Answer<Value>>
+  identity: readonly unknown[],
+  topics: readonly string[],
+  everyMs: number,
+  read: () => Promise<Answer<Value>>
 ): Query<Value> => ({ key: JSON.stringify(identity), topics, everyMs, read })
 
 const ofAgent = <Name extends RouteName, Value>(
-  route: Name, args: Args<Name>, topics: readonly string[], pick: (reply: Reply<Name>) => Value, everyMs = SETTLED_MS
+  route: Name,
+  args: Args<Name>,
+  topics: readonly string[],
+  pick: (reply: Reply<Name>) => Value,
+  everyMs = SETTLED_MS
 ): Query<Value> => query([route, args], topics, everyMs, async () => ({ value: pick(await call(route, args)) }))
 
 /** A proxy that removes a path decodes the slash of `KIND/NAME`, which then matches no route. The list still works. */
@@ -47,37 +71,53 @@ const ofResource = <Value>(kind: string, name: string, pick: (resource: Resource
   })
 
 const ofRole = <Value>(
-  role: string, name: string, input: object, kinds: readonly string[], everyMs = MEASURED_MS
+  role: string,
+  name: string,
+  input: object,
+  kinds: readonly string[],
+  everyMs = MEASURED_MS
 ): Query<Value> =>
   query([role, name, input], ['members', 'roles', ...kinds.map(kind => `resources/${kind}`)], everyMs, () =>
-    ask<Value>(role, name, input))
+    ask<Value>(role, name, input)
+  )
 
 export const status = ofAgent(
-  'status', {}, ['status', 'members', 'join-requests', 'problems'],
-  ({ item, meta }) => ({ ...item, verdict: verdictOf(item, meta) }), MEASURED_MS
+  'status',
+  {},
+  ['status', 'members', 'join-requests', 'problems'],
+  ({ item, meta }) => ({ ...item, verdict: verdictOf(item, meta) }),
+  MEASURED_MS
 )
 export const members = ofAgent('member-list', {}, ['members', 'status'], ({ items }) => items)
 export const roles = ofAgent('role-list', {}, ['roles'], ({ items }) => items)
 export const caller = ofAgent('access-show', {}, [], ({ item }) => item)
 export const problems = query(['problems'], ['problems'], SETTLED_MS, async () => {
   const { items, complete } = await call('problem-list', {})
-  return { value: items, ...!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' } }
+  return { value: items, ...(!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' }) }
 })
-export const endedProblems = (hours: number) => query(['ended', hours], ['problems'], SETTLED_MS, async () => {
-  const since = new Date(Date.now() - hours * 3_600_000).toISOString()
-  const { items, complete } = await call('problem-history', { query: { since } })
-  return { value: items, ...!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' } }
-})
+export const endedProblems = (hours: number) =>
+  query(['ended', hours], ['problems'], SETTLED_MS, async () => {
+    const since = new Date(Date.now() - hours * 3_600_000).toISOString()
+    const { items, complete } = await call('problem-history', { query: { since } })
+    return {
+      value: items,
+      ...(!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' })
+    }
+  })
 export const kinds = ofAgent('kind-list', {}, ['roles'], ({ items }) => items)
 export const services = query(['services'], ['members', 'facts/services'], SETTLED_MS, async () => {
   const { items, complete } = await call('service-list', {})
-  return { value: items, ...!complete && { caveat: 'Instances may be missing: only a voter knows them all.' } }
+  return { value: items, ...(!complete && { caveat: 'Instances may be missing: only a voter knows them all.' }) }
 })
 export const nodeUsages = ofAgent('usage-list', {}, [], ({ items }) => items, MEASURED_MS)
 export const nodeUsage = (node: string) =>
   ofAgent('usage-list', { query: { node } }, [], ({ items: [item] }) => item ?? null, MEASURED_MS)
-export const joinRequests =
-  ofAgent('join-request-list', { query: { status: 'waiting' } }, ['join-requests'], ({ items }) => items)
+export const joinRequests = ofAgent(
+  'join-request-list',
+  { query: { status: 'waiting' } },
+  ['join-requests'],
+  ({ items }) => items
+)
 
 export type Right = NonNullable<Args<'access-show'>['query']>
 export const decision = (right: Right) =>
@@ -88,12 +128,16 @@ export const member = (name: string) =>
 export const roleOn = (role: string, node: string) =>
   ofAgent('role-nodes', { params: { name: role }, query: { on: node } }, ['roles'], ({ items }) => items[0] ?? null)
 
-export const roleNodes = (role: string, hasConsumers = false) => ofAgent(
-  'role-nodes', { params: { name: role } }, ['roles', 'problems'], ({ items }) => items,
-  hasConsumers ? MEASURED_MS : SETTLED_MS
-)
+export const roleNodes = (role: string, hasConsumers = false) =>
+  ofAgent(
+    'role-nodes',
+    { params: { name: role } },
+    ['roles', 'problems'],
+    ({ items }) => items,
+    hasConsumers ? MEASURED_MS : SETTLED_MS
+  )
 
-export function why (object: string) {
+export function why(object: string) {
   const { timeZone: zone } = new Intl.DateTimeFormat().resolvedOptions()
   return ofAgent('why', { query: { object, zone } }, ['log', 'members', 'problems'], ({ items }) => items)
 }
@@ -107,16 +151,17 @@ export interface LogSearch {
   readonly limit: number
 }
 
-export const log = (search: LogSearch) => query(['log', search], ['log'], SETTLED_MS, async () => {
-  let { items, page } = await call('log-search', { query: search })
-  for (let round = 1; round < SEARCH_ROUNDS && page.next !== null && items.length < search.limit; round++) {
-    const rest = { ...search, through: page.next, ids: page.ids, limit: search.limit - items.length }
-    const older = await call('log-search', { query: rest })
-    items = [...items, ...older.items]
-    page = older.page
-  }
-  return { value: { entries: items, ...page } }
-})
+export const log = (search: LogSearch) =>
+  query(['log', search], ['log'], SETTLED_MS, async () => {
+    let { items, page } = await call('log-search', { query: search })
+    for (let round = 1; round < SEARCH_ROUNDS && page.next !== null && items.length < search.limit; round++) {
+      const rest = { ...search, through: page.next, ids: page.ids, limit: search.limit - items.length }
+      const older = await call('log-search', { query: rest })
+      items = [...items, ...older.items]
+      page = older.page
+    }
+    return { value: { entries: items, ...page } }
+  })
 
 const APP_KINDS = ['hivemind-app', 'hivemind-release', 'vm']
 export const applications = ofRole<readonly answers.AppRow[]>(DEPLOYER, 'app-list', {}, APP_KINDS, WATCHED_MS)
@@ -137,13 +182,17 @@ export const hypervisors = ofRole<readonly answers.HypervisorRow[]>('placement',
 /** With a name, the last hour of that guest; without one, the present of all guests of the node. */
 export const guestUsage = (node: string, input: { readonly name?: string } = {}) =>
   query(['guest-usage', node, input], [], MEASURED_MS, () =>
-    ask<readonly answers.GuestUsage[]>('hypervisor', 'usage', input, node))
+    ask<readonly answers.GuestUsage[]>('hypervisor', 'usage', input, node)
+  )
 
 /** The output is polled, because a stream would hold a connection for each tab. */
-export const output = (name: string) => query(['output', name], [], MEASURED_MS / 2, async () => {
-  const { value: { on, vm } } = await ask<{ on: string, vm: string }>('placement', 'vm-logs', { name })
-  return await ask<readonly answers.OutputLine[]>('hypervisor', 'logs', { vm, tail: OUTPUT_LINES }, on)
-})
+export const output = (name: string) =>
+  query(['output', name], [], MEASURED_MS / 2, async () => {
+    const {
+      value: { on, vm }
+    } = await ask<{ on: string; vm: string }>('placement', 'vm-logs', { name })
+    return await ask<readonly answers.OutputLine[]>('hypervisor', 'logs', { vm, tail: OUTPUT_LINES }, on)
+  })
 
 /** @param replica - it may have been removed; empty for all. @param count - of the replicas that share the lines */
 export const applicationOutput = (name: string, replica: string, count: number) =>
@@ -151,22 +200,32 @@ export const applicationOutput = (name: string, replica: string, count: number) 
     const { value: places } = await ask<LogPlaces | null>(DEPLOYER, 'app-logs', { name })
     if (places === null && replica !== '') return await output(replica).read()
     if (places === null) throw new Error('Choose one replica. The logs of all need: hivemind upgrade finish')
-    const nodes = places.nodes.filter(({ hasReplicas }) => hasReplicas || replica !== '')
+    const nodes = places.nodes
+      .filter(({ hasReplicas }) => hasReplicas || replica !== '')
       .sort((one, other) => Number(other.hasReplicas) - Number(one.hasReplicas))
-    const which = replica === ''
-      ? { tail: Math.ceil(OUTPUT_LINES / Math.max(1, count)) }
-      : { tail: OUTPUT_LINES, replica, former: true }
-    const outcomes = await Promise.allSettled(nodes.filter(({ reachable }) => reachable).slice(0, OUTPUT_NODES)
-      .map(({ on }) => ask<readonly LogLine[]>('hypervisor', 'app-logs', { ...places.selection, ...which }, on)))
-    const parts = outcomes.flatMap(outcome => outcome.status === 'fulfilled' ? [outcome.value.value] : [])
+    const which =
+      replica === ''
+        ? { tail: Math.ceil(OUTPUT_LINES / Math.max(1, count)) }
+        : { tail: OUTPUT_LINES, replica, former: true }
+    const outcomes = await Promise.allSettled(
+      nodes
+        .filter(({ reachable }) => reachable)
+        .slice(0, OUTPUT_NODES)
+        .map(({ on }) => ask<readonly LogLine[]>('hypervisor', 'app-logs', { ...places.selection, ...which }, on))
+    )
+    const parts = outcomes.flatMap(outcome => (outcome.status === 'fulfilled' ? [outcome.value.value] : []))
     const lines = parts.flat().sort((one, other) => Number(one.time > other.time) - Number(one.time < other.time))
     const caveat = `The lines are from ${parts.length} of ${nodes.length} nodes. For more: hivemind app logs ${name}`
-    return { value: lines.slice(-OUTPUT_LINES), ...parts.length < nodes.length && { caveat } }
+    return { value: lines.slice(-OUTPUT_LINES), ...(parts.length < nodes.length && { caveat }) }
   })
 
 /** A problem is shown without the details that are refused or fail. */
 const askDetail = async <Value>(role: string, name: string, input?: object, on?: string): Promise<Value | undefined> =>
-  input && await ask<Value>(role, name, input, on).then(({ value }) => value, () => undefined)
+  input &&
+  (await ask<Value>(role, name, input, on).then(
+    ({ value }) => value,
+    () => undefined
+  ))
 
 export const decidingLine = (suspect: Suspect) =>
   query(['deciding-line', suspect], [], SETTLED_MS, async () => {
@@ -184,18 +243,28 @@ export const decidingLine = (suspect: Suspect) =>
   })
 
 export const roleError = (problem: RoleSymptom, { route, args }: ErrorRequest) =>
-  query(['role-error', problem.type, problem.object, problem.cause], [], SETTLED_MS, async () =>
-    ({ value: await call(route, args as never).then(reply => roleErrorLine(problem, reply), () => undefined) }))
+  query(['role-error', problem.type, problem.object, problem.cause], [], SETTLED_MS, async () => ({
+    value: await call(route, args as never).then(
+      reply => roleErrorLine(problem, reply),
+      () => undefined
+    )
+  }))
 
 export const waysBack = (suspect: Suspect) =>
-  query(['ways-back', suspect], ['resources/hivemind-app'], SETTLED_MS, async () =>
-    ({ value: await askDetail<WaysBack>(DEPLOYER, 'app-ways-back', waysBackRequest(suspect)) }))
+  query(['ways-back', suspect], ['resources/hivemind-app'], SETTLED_MS, async () => ({
+    value: await askDetail<WaysBack>(DEPLOYER, 'app-ways-back', waysBackRequest(suspect))
+  }))
 
 export const routes = ofRole<readonly answers.RouteRow[]>('nginx', 'route-list', {}, ['route'])
 export const route = (name: string) => ofRole<answers.Route>('nginx', 'route-show', { route: name }, ['route'])
 export const applicationOfRoute = (name: string) => ofResource('route', name, ({ tags }) => tags['hivemind-app'] ?? '')
-export const certificates =
-  ofRole<readonly answers.CertificateRow[]>('certificates', 'certificate-list', {}, ['certificate'], SETTLED_MS)
+export const certificates = ofRole<readonly answers.CertificateRow[]>(
+  'certificates',
+  'certificate-list',
+  {},
+  ['certificate'],
+  SETTLED_MS
+)
 export const shadows = ofRole<readonly answers.ShadowRow[]>('nginx', 'shadow-list', {}, ['hivemind-shadow'])
 export const shadowReport = (shadow: string) =>
   ofRole<ShadowReport>('nginx', 'shadow-report', { shadow }, ['hivemind-shadow'])
@@ -225,5 +294,6 @@ export const usages = ofRole<readonly answers.UsageRow[]>('accounts', 'user-usag
 export const usage = (name: string) => ofRole<answers.UsageRow>('accounts', 'user-usage', { name }, ['user'])
 export const isUserEnabled = (name: string) =>
   ofResource('user', name, ({ definition }) => definition['enabled'] !== false)
-export const sessions =
-  query(['sessions'], ['members'], MEASURED_MS, () => askAll<answers.Session>('ssh-proxy', 'user-sessions'))
+export const sessions = query(['sessions'], ['members'], MEASURED_MS, () =>
+  askAll<answers.Session>('ssh-proxy', 'user-sessions')
+)

@@ -21,7 +21,11 @@ export interface Query<Value> {
   readonly read: () => Promise<Answer<Value>>
 }
 
-export interface Failure { readonly status?: number, readonly message: string, readonly hint?: string }
+export interface Failure {
+  readonly status?: number
+  readonly message: string
+  readonly hint?: string
+}
 
 /** After a failed request, the last answer is kept, unless the object is gone. */
 export interface Result<Value> extends Partial<Answer<Value>> {
@@ -52,16 +56,25 @@ export class QueryCache {
   readonly #entries = new Map<string, Entry>()
   readonly #now: () => number
 
-  constructor (now: () => number) { this.#now = now }
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
-  resultOf<Value> ({ key }: Query<Value>): Result<Value> {
+  resultOf<Value>({ key }: Query<Value>): Result<Value> {
     return (this.#entries.get(key)?.result ?? NOTHING) as Result<Value>
   }
 
   /** @returns a function that ends the subscription */
-  watch (query: Query<unknown>, listener: () => void): () => void {
-    const entry = this.#entries.get(query.key) ??
-      { query, listeners: new Set(), result: NOTHING, isReading: false, isOutdated: true, restsUntil: 0, dueAt: 0 }
+  watch(query: Query<unknown>, listener: () => void): () => void {
+    const entry = this.#entries.get(query.key) ?? {
+      query,
+      listeners: new Set(),
+      result: NOTHING,
+      isReading: false,
+      isOutdated: true,
+      restsUntil: 0,
+      dueAt: 0
+    }
     this.#entries.delete(query.key) // The map is in the order of use.
     this.#entries.set(query.key, entry)
     entry.listeners.add(listener)
@@ -73,31 +86,33 @@ export class QueryCache {
     }
   }
 
-  outdate (topics: readonly string[] | 'all'): void {
+  outdate(topics: readonly string[] | 'all'): void {
     for (const entry of this.#entries.values())
       entry.isOutdated ||= topics === 'all' || entry.query.topics.some(topic => topics.includes(topic))
   }
 
   /** Begin the reads that are due. */
-  refresh (): void {
+  refresh(): void {
     for (const entry of this.#entries.values()) this.#readIfDue(entry)
   }
 
   /** Forget what the last person was allowed to see. */
-  clear (): void { this.#entries.clear() }
+  clear(): void {
+    this.#entries.clear()
+  }
 
-  #readIfDue (entry: Entry): void {
+  #readIfDue(entry: Entry): void {
     const now = this.#now()
     const isDue = entry.isOutdated ? now >= entry.restsUntil : now >= entry.dueAt
     if (isDue && entry.listeners.size > 0 && !entry.isReading) void this.#read(entry, now)
   }
 
-  async #read (entry: Entry, startedAt: number): Promise<void> {
+  async #read(entry: Entry, startedAt: number): Promise<void> {
     entry.isReading = true
     entry.isOutdated = false
     entry.result = await entry.query.read().then(
       answer => ({ ...answer, at: this.#now() }),
-      (failure: Failure) => ({ ...failure.status !== 404 && entry.result, failure })
+      (failure: Failure) => ({ ...(failure.status !== 404 && entry.result), failure })
     )
     const now = this.#now()
     const restMs = REST_FACTOR * (now - startedAt)

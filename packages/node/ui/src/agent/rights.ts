@@ -17,9 +17,10 @@ export const useClusterQuery = <Value>(query: Query<Value> | false): Result<Valu
 export const useMayOpen = (section: Section | null): boolean =>
   useScope() === undefined || section === null || SCOPED_SECTIONS.includes(section)
 
-export function useMayDo ({ right, grant, app }: Action): boolean {
+export function useMayDo({ right, grant, app }: Action): boolean {
   const { permission, scope } = useQuery(queries.caller).value ?? {}
-  const isAllowed = useQuery(queries.decision(right)).value?.allowed === true &&
+  const isAllowed =
+    useQuery(queries.decision(right)).value?.allowed === true &&
     (grant === undefined || scope === undefined || scope.grants.includes(grant))
   const { value } = useQuery(isAllowed && permission !== 'admin' && app !== undefined && queries.application(app))
   return isAllowed && value?.adminOnly !== true

@@ -30,7 +30,7 @@ export class ApiError extends Error {
   readonly hint: string
   readonly issue: Problem['issue']
 
-  constructor (status: number, code: string, message: string, hint = '', issue?: Problem['issue']) {
+  constructor(status: number, code: string, message: string, hint = '', issue?: Problem['issue']) {
     super(message)
     this.status = status
     this.code = code
@@ -49,16 +49,18 @@ export interface SignOn {
 
 const listeners = new Set<() => void>()
 
-function tell (): void {
+function tell(): void {
   if (isSignedIn()) sessionStorage.removeItem(VIEW)
   else if (location.hash.startsWith('#/')) sessionStorage.setItem(VIEW, location.hash)
   for (const listener of [...listeners]) listener()
 }
-addEventListener('storage', ({ key }) => { if (key === KEY || key === null) tell() })
+addEventListener('storage', ({ key }) => {
+  if (key === KEY || key === null) tell()
+})
 
 const stored = (): string | null => localStorage.getItem(KEY)
 
-function store (session: string | null): void {
+function store(session: string | null): void {
   if (session === null) localStorage.removeItem(KEY)
   else localStorage.setItem(KEY, session)
   tell()
@@ -67,13 +69,15 @@ function store (session: string | null): void {
 export const isSignedIn = (): boolean => stored() !== null
 
 /** Hear when a session begins or ends, in any tab. @returns a function that ends it */
-export function onSession (listener: () => void): () => void {
+export function onSession(listener: () => void): () => void {
   listeners.add(listener)
-  return () => { listeners.delete(listener) }
+  return () => {
+    listeners.delete(listener)
+  }
 }
 
 /** Call the API. A token that is no longer valid ends the session. @throws {ApiError} */
-export async function agentFetch (path: string, init: RequestInit = {}): Promise<Response> {
+export async function agentFetch(path: string, init: RequestInit = {}): Promise<Response> {
   const session = stored()
   try {
     return await send(path, init, session)
@@ -83,7 +87,7 @@ export async function agentFetch (path: string, init: RequestInit = {}): Promise
   }
 }
 
-async function send (path: string, init: RequestInit, session: string | null): Promise<Response> {
+async function send(path: string, init: RequestInit, session: string | null): Promise<Response> {
   const headers = new Headers(init.headers)
   if (session !== null) headers.set('authorization', `Bearer ${session.replace(PASTED, '')}`)
   if (init.body !== undefined) headers.set('content-type', 'application/json')
@@ -93,8 +97,13 @@ async function send (path: string, init: RequestInit, session: string | null): P
     throw unreached(init)
   })
   if (response.ok) return response
-  const { code = 'HIVE_API_INTERNAL', detail = `the answer has the status ${response.status}`, hint, exit, issue } =
-    Object(await response.json().catch(() => null)) as Partial<Problem>
+  const {
+    code = 'HIVE_API_INTERNAL',
+    detail = `the answer has the status ${response.status}`,
+    hint,
+    exit,
+    issue
+  } = Object(await response.json().catch(() => null)) as Partial<Problem>
   if (code === UNREACHED) throw unreached(init)
   throw new ApiError(exit === EXIT_NOT_FOUND ? 404 : response.status, code, detail, hint, issue)
 }
@@ -103,12 +112,12 @@ const unreached = ({ method = 'GET' }: RequestInit): ApiError =>
   new ApiError(0, UNREACHED, 'the agent does not answer', method === 'GET' ? '' : 'It may have done it all the same.')
 
 /** A call that needs no token. */
-async function post<Answer> (path: string, body: object, signal: AbortSignal | null = null): Promise<Answer> {
-  return await (await send(path, { method: 'POST', body: JSON.stringify(body), signal }, null)).json() as Answer
+async function post<Answer>(path: string, body: object, signal: AbortSignal | null = null): Promise<Answer> {
+  return (await (await send(path, { method: 'POST', body: JSON.stringify(body), signal }, null)).json()) as Answer
 }
 
 /** Sign in with the login in the address, if it has one, and take it out of the address. @throws {ApiError} */
-export async function takeLoginLink (): Promise<void> {
+export async function takeLoginLink(): Promise<void> {
   const { hash, origin, pathname } = location
   if (hash === '' || hash.startsWith('#/')) return
   history.replaceState(null, '', origin + pathname + (sessionStorage.getItem(VIEW) ?? ''))
@@ -116,7 +125,7 @@ export async function takeLoginLink (): Promise<void> {
 }
 
 /** @param text - a login link or an access token. @throws {ApiError} */
-export async function signIn (text: string): Promise<void> {
+export async function signIn(text: string): Promise<void> {
   const [login, name = ''] = LOGIN.exec(text) ?? []
   if (login === undefined) return await useAccessToken(text.trim())
   const { token, hash } = await newToken(name)
@@ -124,7 +133,7 @@ export async function signIn (text: string): Promise<void> {
   store(token)
 }
 
-async function useAccessToken (token: string): Promise<void> {
+async function useAccessToken(token: string): Promise<void> {
   if (!ACCESS_TOKEN.test(token)) {
     const hint = 'Copy the whole link again. A new one: hivemind person link NAME.'
     throw new ApiError(400, 'HIVE_API_BAD_REQUEST', 'this is neither a login link nor an access token', hint)
@@ -134,8 +143,10 @@ async function useAccessToken (token: string): Promise<void> {
 }
 
 /** Begin to sign in at the OpenID provider of the cluster. @throws {ApiError} */
-export async function beginSignOn (signal: AbortSignal): Promise<SignOn> {
-  const { item: { id, name, url, code } } = await post<Reply<'sign-on-begin'>>('/v1/sign-on', {}, signal)
+export async function beginSignOn(signal: AbortSignal): Promise<SignOn> {
+  const {
+    item: { id, name, url, code }
+  } = await post<Reply<'sign-on-begin'>>('/v1/sign-on', {}, signal)
   if (!/^https?:\/\//i.test(url)) throw new ApiError(502, 'HIVE_SIGN_ON', `the provider names no web page: ${url}`)
   const { token, hash } = await newToken(name)
   const finish = async (): Promise<void> => {
@@ -148,7 +159,7 @@ export async function beginSignOn (signal: AbortSignal): Promise<SignOn> {
 }
 
 /** Forget the token, and revoke it. @throws {ApiError} when it is forgotten, but stays valid until it expires */
-export async function signOut (): Promise<void> {
+export async function signOut(): Promise<void> {
   const session = stored()
   store(null)
   if (session === null || session.startsWith(PASTED)) return
@@ -158,10 +169,13 @@ export async function signOut (): Promise<void> {
 }
 
 /** The format of `access-token.ts` in `@hivemind/api`, which needs the modules of Node. */
-async function newToken (name: string): Promise<{ readonly token: string, readonly hash: string }> {
+async function newToken(name: string): Promise<{ readonly token: string; readonly hash: string }> {
   const secret = crypto.getRandomValues(new Uint8Array(32))
   const digest = await crypto.subtle.digest('SHA-256', await crypto.subtle.digest('SHA-256', secret))
-  const text = btoa(String.fromCharCode(...secret)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+  const text = btoa(String.fromCharCode(...secret))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replaceAll('=', '')
   const hash = [...new Uint8Array(digest)].map(byte => byte.toString(16).padStart(2, '0')).join('')
   return { token: `hma_${name}_${text}`, hash }
 }

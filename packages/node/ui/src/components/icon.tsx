@@ -22,10 +22,22 @@ const PATHS = {
 } as const
 export type IconName = keyof typeof PATHS
 
-export const Icon = ({ name }: { readonly name: IconName }): JSX.Element =>
-  <svg class='icon' viewBox='0 0 24 24' aria-hidden='true'><path d={PATHS[name]} /></svg>
+export const Icon = ({ name }: { readonly name: IconName }): JSX.Element => (
+  <svg class='icon' viewBox='0 0 24 24' aria-hidden='true'>
+    <path d={PATHS[name]} />
+  </svg>
+)
 
-export const IconButton = (
-  { icon, label, onClick }: { readonly icon: IconName, readonly label: string, readonly onClick: () => void }
-): JSX.Element =>
-  <button type='button' class='plain' aria-label={label} title={label} onClick={onClick}><Icon name={icon} /></button>
+export const IconButton = ({
+  icon,
+  label,
+  onClick
+}: {
+  readonly icon: IconName
+  readonly label: string
+  readonly onClick: () => void
+}): JSX.Element => (
+  <button type='button' class='plain' aria-label={label} title={label} onClick={onClick}>
+    <Icon name={icon} />
+  </button>
+)

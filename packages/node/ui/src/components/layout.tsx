@@ -5,7 +5,9 @@ import { hrefOf, type Section } from '../model/address.ts'
 import { capitalised, UNKNOWN } from '../model/format.ts'
 import type { Tone } from '../model/states.ts'
 
-export interface Parent { readonly children?: ComponentChildren }
+export interface Parent {
+  readonly children?: ComponentChildren
+}
 
 interface PageProps extends Parent {
   readonly title: string
@@ -16,32 +18,53 @@ interface PageProps extends Parent {
   readonly actions?: ComponentChildren
 }
 
-export function Page ({ title, within, state, about, actions, children }: PageProps): JSX.Element {
-  useEffect(() => { document.title = `${title} · hivemind` }, [title])
-  return <>
-    <div class='page-head'>
-      <div>
-        {within && <a class='back' href={hrefOf(within)}>{capitalised(within)}</a>}
-        <div class='line'><h1>{title}</h1>{state}</div>
-        {about && <p class='muted'>{about}</p>}
+export function Page({ title, within, state, about, actions, children }: PageProps): JSX.Element {
+  useEffect(() => {
+    document.title = `${title} · hivemind`
+  }, [title])
+  return (
+    <>
+      <div class='page-head'>
+        <div>
+          {within && (
+            <a class='back' href={hrefOf(within)}>
+              {capitalised(within)}
+            </a>
+          )}
+          <div class='line'>
+            <h1>{title}</h1>
+            {state}
+          </div>
+          {about && <p class='muted'>{about}</p>}
+        </div>
+        <div class='line'>{actions}</div>
       </div>
-      <div class='line'>{actions}</div>
-    </div>
-    {children}
-  </>
+      {children}
+    </>
+  )
 }
 
-export const Card = (
-  { title, aside, children }: Parent & { readonly title: string, readonly aside?: ComponentChildren }
-): JSX.Element =>
+export const Card = ({
+  title,
+  aside,
+  children
+}: Parent & { readonly title: string; readonly aside?: ComponentChildren }): JSX.Element => (
   <section class='card'>
-    <div class='card-head'><h2>{title}</h2>{aside}</div>
+    <div class='card-head'>
+      <h2>{title}</h2>
+      {aside}
+    </div>
     {children}
   </section>
+)
 
 /** Two stacks of cards, of which the first is wider. A narrow screen has them one below the other. */
-export const Columns = ({ children, side }: Parent & { readonly side: ComponentChildren }): JSX.Element =>
-  <div class='columns'><div class='stack'>{children}</div><div class='stack'>{side}</div></div>
+export const Columns = ({ children, side }: Parent & { readonly side: ComponentChildren }): JSX.Element => (
+  <div class='columns'>
+    <div class='stack'>{children}</div>
+    <div class='stack'>{side}</div>
+  </div>
+)
 
 export const Stats = ({ children }: Parent): JSX.Element => <div class='stats'>{children}</div>
 
@@ -53,18 +76,33 @@ interface StatProps {
   readonly href?: string
 }
 
-export function Stat ({ label, value = UNKNOWN, note, tone = 'idle', href }: StatProps): JSX.Element {
-  const content = <>
-    <span class='muted'>{label}</span>
-    <strong>{value}</strong>
-    <span class={`stat-note ${tone}`}>{note}</span>
-  </>
-  return href === undefined ? <div class='card stat'>{content}</div> : <a class='card stat' href={href}>{content}</a>
+export function Stat({ label, value = UNKNOWN, note, tone = 'idle', href }: StatProps): JSX.Element {
+  const content = (
+    <>
+      <span class='muted'>{label}</span>
+      <strong>{value}</strong>
+      <span class={`stat-note ${tone}`}>{note}</span>
+    </>
+  )
+  return href === undefined ? (
+    <div class='card stat'>{content}</div>
+  ) : (
+    <a class='card stat' href={href}>
+      {content}
+    </a>
+  )
 }
 
 /** Names and values. Those without a value are left out. */
-export const Facts = ({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }): JSX.Element =>
+export const Facts = ({ facts }: { readonly facts: Readonly<Record<string, ComponentChildren>> }): JSX.Element => (
   <dl class='facts'>
-    {Object.entries(facts).filter(([, value]) => value === 0 || Boolean(value))
-      .map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}
+    {Object.entries(facts)
+      .filter(([, value]) => value === 0 || Boolean(value))
+      .map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
   </dl>
+)

@@ -29,7 +29,7 @@ const TICKS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map(minutes => mi
 const STEPS = Array.from({ length: 8 }, (_, power) => [1, 2, 5].map(step => step * 10 ** power)).flat()
 
 /** Looks up the value of a CSS variable, because a canvas cannot use variables. */
-function resolve (colour: Colour | 'muted' | 'border'): string {
+function resolve(colour: Colour | 'muted' | 'border'): string {
   const probe = document.body.appendChild(document.createElement('span'))
   probe.style.color = `var(--${colour})`
   const { color } = getComputedStyle(probe)
@@ -37,21 +37,27 @@ function resolve (colour: Colour | 'muted' | 'border'): string {
   return color
 }
 
-function seriesOf ({ label, colour, look }: Line): uPlot.Series {
+function seriesOf({ label, colour, look }: Line): uPlot.Series {
   const stroke = resolve(colour)
   const fill = stroke.replace(')', colour === 'red' ? ', 0.5)' : ', 0.14)')
   const steps = uPlot.paths.stepped?.({ align: 1 })
   return {
-    label, stroke, width: look === 'dashed' ? 1.5 : 2, points: { size: 5, space: 40, fill: stroke },
-    ...look === 'area' && { fill },
-    ...look === 'blocks' && { fill, points: { show: false } },
-    ...look === 'dashed' && { dash: [5, 5] },
-    ...(look === 'steps' || look === 'blocks') && steps !== undefined && { paths: steps }
+    label,
+    stroke,
+    width: look === 'dashed' ? 1.5 : 2,
+    points: { size: 5, space: 40, fill: stroke },
+    ...(look === 'area' && { fill }),
+    ...(look === 'blocks' && { fill, points: { show: false } }),
+    ...(look === 'dashed' && { dash: [5, 5] }),
+    ...((look === 'steps' || look === 'blocks') && steps !== undefined && { paths: steps })
   }
 }
 
-function drawMarks (plot: uPlot, times: readonly number[], colour: string): void {
-  const { ctx, bbox: { top, height } } = plot
+function drawMarks(plot: uPlot, times: readonly number[], colour: string): void {
+  const {
+    ctx,
+    bbox: { top, height }
+  } = plot
   const size = 4 * devicePixelRatio
   ctx.save()
   ctx.fillStyle = colour
@@ -64,12 +70,16 @@ function drawMarks (plot: uPlot, times: readonly number[], colour: string): void
   ctx.restore()
 }
 
-export function optionsOf (settings: PlotSettings): uPlot.Options {
+export function optionsOf(settings: PlotSettings): uPlot.Options {
   const { lines, format, width, height, unit, slotMs, marks, onCursor } = settings
   const [muted, border] = [resolve('muted'), resolve('border')]
   const axis = { stroke: muted, font: `12px ${getComputedStyle(document.body).fontFamily}`, ticks: { show: false } }
   return {
-    width, height, ms: 1, padding: [12, 20, 0, 0], legend: { show: false },
+    width,
+    height,
+    ms: 1,
+    padding: [12, 20, 0, 0],
+    legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, sync: { key: 'page' } },
     series: [{}, ...lines.map(seriesOf)],
     scales: {
@@ -78,12 +88,20 @@ export function optionsOf (settings: PlotSettings): uPlot.Options {
     },
     axes: [
       {
-        ...axis, size: 28, space: 80, incrs: TICKS_MS, grid: { show: false },
+        ...axis,
+        size: 28,
+        space: 80,
+        incrs: TICKS_MS,
+        grid: { show: false },
         values: (_plot, times) => times.map(minuteText)
       },
       {
-        ...axis, size: 72, space: 36, grid: { stroke: border, width: 1 }, values: (_plot, values) => values.map(format),
-        ...unit !== undefined && { incrs: STEPS.map(step => step * unit) }
+        ...axis,
+        size: 72,
+        space: 36,
+        grid: { stroke: border, width: 1 },
+        values: (_plot, values) => values.map(format),
+        ...(unit !== undefined && { incrs: STEPS.map(step => step * unit) })
       }
     ],
     hooks: {
@@ -94,5 +112,7 @@ export function optionsOf (settings: PlotSettings): uPlot.Options {
 }
 
 /** At least six slots, and five minutes. */
-const spanOf = (first: number, last: number, slotMs: number): [number, number] =>
-  [Math.min(first, last - Math.max(6 * slotMs, 300_000)), last]
+const spanOf = (first: number, last: number, slotMs: number): [number, number] => [
+  Math.min(first, last - Math.max(6 * slotMs, 300_000)),
+  last
+]

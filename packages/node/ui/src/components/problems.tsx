@@ -23,10 +23,12 @@ import { Age, Link, ObjectLink, State } from './values.tsx'
 const PROBLEMS_STEP = 6
 const NODES_SHOWN = 3
 
-interface ProblemProps { readonly problem: ClusterProblem }
+interface ProblemProps {
+  readonly problem: ClusterProblem
+}
 
 /** Shows the same verdict as `hivemind status`, and none while the data is out of date. */
-export function Verdict (): JSX.Element {
+export function Verdict(): JSX.Element {
   const { value: status, failure } = useClusterQuery(queries.status)
   const scope = useScope()
   if (useCell(connection).state === 'lost') return <State state='offline' tone='warning' />
@@ -37,7 +39,7 @@ export function Verdict (): JSX.Element {
 }
 
 /** A deployer sees only the problems of its applications, which do not tell whether the cluster is healthy. */
-function WorstProblem (): JSX.Element {
+function WorstProblem(): JSX.Element {
   const { value: problems, failure, caveat } = useQuery(queries.problems)
   if (problems === undefined || (failure ?? caveat) !== undefined) return <State state='unknown' tone='idle' />
   const worst = ['critical', 'warning'].find(level => problems.some(({ severity }) => severity === level))
@@ -45,44 +47,70 @@ function WorstProblem (): JSX.Element {
 }
 
 /** All that the verdict rests on. */
-export function ClusterProblems ({ aside }: { readonly aside?: JSX.Element }): JSX.Element {
+export function ClusterProblems({ aside }: { readonly aside?: JSX.Element }): JSX.Element {
   const none = useScope() ? 'No problem is reported for your applications.' : 'No role and no node reports a problem.'
   const unlisted = useClusterQuery(queries.status).value?.verdict.reasons.filter(({ listed }) => !listed) ?? []
-  return <Card title='Present problems' aside={aside}>
-    {unlisted.map(one =>
-      <p key={one.text} class={`note ${toneOf(one.severity)}`}><b>{one.text}</b><br /><Remedy of={one} /></p>)}
-    <Loaded result={useQuery(queries.problems)}>
-      {problems => problems.length + unlisted.length > 0
-        ? <Problems problems={problems} />
-        : <p class='body line well'><Icon name='check' />{none}</p>}
-    </Loaded>
-  </Card>
+  return (
+    <Card title='Present problems' aside={aside}>
+      {unlisted.map(one => (
+        <p key={one.text} class={`note ${toneOf(one.severity)}`}>
+          <b>{one.text}</b>
+          <br />
+          <Remedy of={one} />
+        </p>
+      ))}
+      <Loaded result={useQuery(queries.problems)}>
+        {problems =>
+          problems.length + unlisted.length > 0 ? (
+            <Problems problems={problems} />
+          ) : (
+            <p class='body line well'>
+              <Icon name='check' />
+              {none}
+            </p>
+          )
+        }
+      </Loaded>
+    </Card>
+  )
 }
 
 /** Lists the worst problems first, and the others on request. */
-export function Problems ({ problems }: { readonly problems: readonly ClusterProblem[] }): JSX.Element {
+export function Problems({ problems }: { readonly problems: readonly ClusterProblem[] }): JSX.Element {
   const [count, setCount] = useState(PROBLEMS_STEP)
   const groups = underCauses(problems)
   const suspects = chooseSuspects(problems)
-  return <ul class='items'>
-    {groups.slice(0, count).map(({ problem, effects }) =>
-      <li key={problemKey(problem)}>
-        <Problem problem={problem} suspect={suspects.get(problem)} />
-        {effects.length > 0 && <details class='effects' open={effects.length < PROBLEMS_STEP}>
-          <summary>It causes {countText(effects.length, 'more problem')}</summary>
-          <ul>
-            {effects.map(one =>
-              <li key={problemKey(one)}><Problem problem={one} suspect={suspects.get(one)} under={problem} /></li>)}
-          </ul>
-        </details>}
-      </li>)}
-    {groups.length > count && <li>
-      <div class='line'>
-        <button type='button' onClick={() => setCount(count * 4)}>Show more</button>
-        <span class='muted'>{countText(groups.length - count, 'more problem')}</span>
-      </div>
-    </li>}
-  </ul>
+  return (
+    <ul class='items'>
+      {groups.slice(0, count).map(({ problem, effects }) => (
+        <li key={problemKey(problem)}>
+          <Problem problem={problem} suspect={suspects.get(problem)} />
+          {effects.length > 0 && (
+            <details class='effects' open={effects.length < PROBLEMS_STEP}>
+              <summary>It causes {countText(effects.length, 'more problem')}</summary>
+              <ul>
+                {effects.map(one => (
+                  <li key={problemKey(one)}>
+                    <Problem problem={one} suspect={suspects.get(one)} under={problem} />
+                  </li>
+                ))}
+              </ul>
+            </details>
+          )}
+        </li>
+      ))}
+      {groups.length > count && (
+        <li>
+          <div class='line'>
+            <button type='button' onClick={() => setCount(count * 4)}>
+              Show more
+            </button>
+            <span class='muted'>{countText(groups.length - count, 'more problem')}</span>
+          </div>
+        </li>
+      )}
+    </ul>
+  )
 }
 
 interface ListedProps extends ProblemProps {
@@ -92,7 +120,7 @@ interface ListedProps extends ProblemProps {
   readonly under?: ClusterProblem
 }
 
-function Problem ({ problem: reported, suspect, under }: ListedProps): JSX.Element {
+function Problem({ problem: reported, suspect, under }: ListedProps): JSX.Element {
   const { value: line } = useQuery(suspect !== undefined && queries.decidingLine(suspect))
   const request = roleErrorRequest(reported)
   const { value: error } = useQuery(request !== undefined && queries.roleError(reported, request))
@@ -100,27 +128,60 @@ function Problem ({ problem: reported, suspect, under }: ListedProps): JSX.Eleme
   const problem = withWaysBack(reported, ways)
   const replica = suspect?.replica ?? line?.replica
   const quoted = line ?? error
-  const quote = quoted && <>{quoteLead(problem, quoted)}<samp>{quoted.text}</samp></>
+  const quote = quoted && (
+    <>
+      {quoteLead(problem, quoted)}
+      <samp>{quoted.text}</samp>
+    </>
+  )
   const { type, object, severity, cause, remedy, since, muted, nodes } = problem
-  return <div class='problem'>
-    <div class='line'>
-      <State state={muted === undefined ? severity : 'muted'} />
-      <ObjectLink object={object} type={type} />
-      {object.startsWith('storage/') && nodes.slice(0, NODES_SHOWN).map(node =>
-        <span key={node}>on <Link to='nodes' name={node} /></span>)}
-      <small class='muted'><Age at={since} /></small>
-      <span class='line push'>
-        {repairsOf(problem).map(action => <ActionButton key={action.label} action={action} />)}
-        <MuteButton problem={problem} />
-      </span>
+  return (
+    <div class='problem'>
+      <div class='line'>
+        <State state={muted === undefined ? severity : 'muted'} />
+        <ObjectLink object={object} type={type} />
+        {object.startsWith('storage/') &&
+          nodes.slice(0, NODES_SHOWN).map(node => (
+            <span key={node}>
+              on <Link to='nodes' name={node} />
+            </span>
+          ))}
+        <small class='muted'>
+          <Age at={since} />
+        </small>
+        <span class='line push'>
+          {repairsOf(problem).map(action => (
+            <ActionButton key={action.label} action={action} />
+          ))}
+          <MuteButton problem={problem} />
+        </span>
+      </div>
+      {under ? (
+        <p title={cause}>
+          {withoutQuote(cause, under.cause)}
+          {quote}
+        </p>
+      ) : (
+        <p>
+          {cause}
+          {quote}
+        </p>
+      )}
+      {remedy !== under?.remedy && (
+        <p class='muted'>
+          <Remedy of={problem} replica={replica} />
+        </p>
+      )}
+      {muted && (
+        <p class='muted'>
+          Muted until {dateText(Date.parse(muted.until))} ({muted.severity}): {muted.reason}
+        </p>
+      )}
     </div>
-    {under ? <p title={cause}>{withoutQuote(cause, under.cause)}{quote}</p> : <p>{cause}{quote}</p>}
-    {remedy !== under?.remedy && <p class='muted'><Remedy of={problem} replica={replica} /></p>}
-    {muted && <p class='muted'>Muted until {dateText(Date.parse(muted.until))} ({muted.severity}): {muted.reason}</p>}
-  </div>
+  )
 }
 
-function MuteButton ({ problem }: ProblemProps): JSX.Element | null {
+function MuteButton({ problem }: ProblemProps): JSX.Element | null {
   const { adminOnly, muted, severity } = problem
   const isAdmin = useQuery(queries.caller).value?.permission === 'admin'
   if (adminOnly === true && !isAdmin) return null
@@ -140,12 +201,16 @@ const onPage = new Cell<readonly ClusterProblem[]>([])
 export const useProblemsOnPage = (): readonly ClusterProblem[] => useCell(onPage)
 
 /** Also shows their causes in other objects. Renders nothing while the object has no problem. */
-export function ProblemsOf ({ object, also }: ProblemsOfProps): JSX.Element | null {
+export function ProblemsOf({ object, also }: ProblemsOfProps): JSX.Element | null {
   const { value: all } = useQuery(queries.problems)
   const problems = selectWithCauses(all ?? [], one => one.object === object || also?.(one) === true)
   useLayoutEffect(() => {
     onPage.set(problems)
     return () => onPage.set([])
   }, [all, problems.map(problemKey).join()])
-  return problems.length === 0 ? null : <Card title='Problems'><Problems problems={problems} /></Card>
+  return problems.length === 0 ? null : (
+    <Card title='Problems'>
+      <Problems problems={problems} />
+    </Card>
+  )
 }

@@ -7,24 +7,51 @@ import { clockText } from '../model/format.ts'
 import type { Parent } from './layout.tsx'
 import { Command } from './values.tsx'
 
-export const FailureText = ({ failure: { message, hint } }: { readonly failure: Failure }): JSX.Element =>
-  <p class='note bad'>{message}{hint && <><br />{hint}</>}</p>
+export const FailureText = ({ failure: { message, hint } }: { readonly failure: Failure }): JSX.Element => (
+  <p class='note bad'>
+    {message}
+    {hint && (
+      <>
+        <br />
+        {hint}
+      </>
+    )}
+  </p>
+)
 
 /** Says why an answer is missing, old or incomplete. If the agent is unreachable, the banner says so instead. */
-export function Caveat ({ of: result }: { readonly of: Result<unknown> }): JSX.Element | null {
+export function Caveat({ of: result }: { readonly of: Result<unknown> }): JSX.Element | null {
   const { value, failure, caveat, at = 0 } = result
   if (failure === undefined) return caveat === undefined ? null : <p class='note warning'>{caveat}</p>
   if (failure.status === 404) return <p class='note idle'>This does not exist, or was removed.</p>
   if (value === undefined) return <FailureText failure={failure} />
-  return failure.status === 0 ? null : <p class='note warning'>This is from {clockText(at)}: {failure.message}.</p>
+  return failure.status === 0 ? null : (
+    <p class='note warning'>
+      This is from {clockText(at)}: {failure.message}.
+    </p>
+  )
 }
 
-export function Loaded<Value> (
-  { result, children }: { readonly result: Result<Value>, readonly children: (value: Value) => ComponentChildren }
-): JSX.Element {
+export function Loaded<Value>({
+  result,
+  children
+}: {
+  readonly result: Result<Value>
+  readonly children: (value: Value) => ComponentChildren
+}): JSX.Element {
   const { value, failure } = result
-  if (value === undefined && failure === undefined) return <p class='loading' aria-busy='true'>Loading…</p>
-  return <><Caveat of={result} />{value !== undefined && children(value)}</>
+  if (value === undefined && failure === undefined)
+    return (
+      <p class='loading' aria-busy='true'>
+        Loading…
+      </p>
+    )
+  return (
+    <>
+      <Caveat of={result} />
+      {value !== undefined && children(value)}
+    </>
+  )
 }
 
 interface EmptyProps extends Parent {
@@ -33,12 +60,13 @@ interface EmptyProps extends Parent {
   readonly command?: readonly string[]
 }
 
-export const Empty = ({ title, command, children }: EmptyProps): JSX.Element =>
+export const Empty = ({ title, command, children }: EmptyProps): JSX.Element => (
   <div class='empty'>
     <strong>{title}</strong>
     {children && <p class='muted'>{children}</p>}
     {command && <Command words={command} />}
   </div>
+)
 
 interface RoleProps extends Parent {
   readonly name: string
@@ -46,7 +74,8 @@ interface RoleProps extends Parent {
   readonly otherwise: ComponentChildren
 }
 
-export const WithRole = ({ name, otherwise, children }: RoleProps): JSX.Element =>
+export const WithRole = ({ name, otherwise, children }: RoleProps): JSX.Element => (
   <Loaded result={useQuery(queries.roles)}>
-    {roles => roles.some(role => role.name === name) ? children : <div class='card'>{otherwise}</div>}
+    {roles => (roles.some(role => role.name === name) ? children : <div class='card'>{otherwise}</div>)}
   </Loaded>
+)

@@ -1,12 +1,22 @@
 /** The address of each view, such as `#/nodes/px-1`, `#/applications/shop/logs` or `#/log?object=vm/db`. Pure. */
 
 export const SECTIONS = [
-  '', 'problems', 'nodes', 'applications', 'guests', 'traffic', 'services', 'roles', 'pools', 'users', 'log'
+  '',
+  'problems',
+  'nodes',
+  'applications',
+  'guests',
+  'traffic',
+  'services',
+  'roles',
+  'pools',
+  'users',
+  'log'
 ] as const
-export type Section = typeof SECTIONS[number]
+export type Section = (typeof SECTIONS)[number]
 /** The tabs of an application's page. */
 export const TABS = ['overview', 'logs', 'releases', 'jobs', 'data', 'variables'] as const
-export type Tab = typeof TABS[number]
+export type Tab = (typeof TABS)[number]
 export type Parameters = Readonly<Record<string, string>>
 
 export interface Address {
@@ -19,7 +29,7 @@ export interface Address {
   readonly parameters: Parameters
 }
 
-export function parseAddress (hash: string): Address {
+export function parseAddress(hash: string): Address {
   const [, first = '', name = '', search = ''] = /^#?\/?([^/?]*)\/?([^?]*)\??(.*)$/s.exec(hash) ?? []
   const parameters = Object.fromEntries(new URLSearchParams(search))
   try {
@@ -30,7 +40,7 @@ export function parseAddress (hash: string): Address {
   }
 }
 
-function parseApplication (path: string, parameters: Parameters): Address {
+function parseApplication(path: string, parameters: Parameters): Address {
   const [name = '', ...rest] = path.split('/')
   // Release 0.1.3 had no tabs, and its addresses of logs name only the replica.
   const wanted = rest.join('/') || (parameters['replica'] ? 'logs' : 'overview')
@@ -41,7 +51,7 @@ function parseApplication (path: string, parameters: Parameters): Address {
 }
 
 /** Empty parameters are left out. */
-function searchOf (parameters: Parameters): string {
+function searchOf(parameters: Parameters): string {
   const search = String(new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== '')))
   return search && `?${search}`
 }
@@ -53,12 +63,19 @@ export const hrefOfTab = (app: string, tab: Tab, parameters: Parameters = {}): s
   `${hrefOf('applications', app)}${tab === 'overview' ? '' : `/${tab}`}${searchOf(parameters)}`
 
 const SECTION_OF_KIND: ReadonlyMap<string, Section> = new Map([
-  ['node', 'nodes'], ['app', 'applications'], ['hivemind-app', 'applications'], ['vm', 'guests'], ['route', 'traffic'],
-  ['pool', 'pools'], ['user', 'users'], ['role', 'roles'], ['service', 'services']
+  ['node', 'nodes'],
+  ['app', 'applications'],
+  ['hivemind-app', 'applications'],
+  ['vm', 'guests'],
+  ['route', 'traffic'],
+  ['pool', 'pools'],
+  ['user', 'users'],
+  ['role', 'roles'],
+  ['service', 'services']
 ])
 
 /** The page of an object such as `route/shop`. One without a section has a page with its problems and their history. */
-export function hrefOfObject (object: string): string {
+export function hrefOfObject(object: string): string {
   const [, kind = '', name = ''] = /^([^/]+)\/(.+)$/.exec(object) ?? []
   const section = SECTION_OF_KIND.get(kind)
   // A volume is stored with the same kind as a guest, but has no page among the guests.
@@ -69,5 +86,5 @@ export function hrefOfObject (object: string): string {
 }
 
 /** Some problems are about an object that is gone or unreadable, which its section cannot show. */
-export const hrefOfProblem = ({ type, object }: { readonly type: string, readonly object: string }): string =>
+export const hrefOfProblem = ({ type, object }: { readonly type: string; readonly object: string }): string =>
   type === 'kept-disks' || type.startsWith('invalid-') ? hrefOf('problems', object) : hrefOfObject(object)

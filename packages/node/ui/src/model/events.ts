@@ -29,23 +29,30 @@ const [CHANGED, KEEPS_SIZE] = ['was changed', 'keeps its size']
 const at = (value: unknown, ...path: readonly string[]): unknown =>
   path.reduce((inner, key) => (Object(inner) as Record<string, unknown>)[key], value)
 
-function textAt (value: unknown, ...path: readonly string[]): string {
+function textAt(value: unknown, ...path: readonly string[]): string {
   const found = at(value, ...path)
   return typeof found === 'string' || typeof found === 'number' ? String(found) : ''
 }
 
 /** The decision about a join request names only the request. @returns the names of the nodes by those IDs */
-export const requestersIn = (entries: readonly Entry[]): NodeNames => new Map(entries
-  .filter(({ kind, type }) => kind !== 'event' && type === 'join-requested')
-  .map(({ payload }) => [textAt(payload, 'request'), textAt(payload, 'claim', 'name')]))
+export const requestersIn = (entries: readonly Entry[]): NodeNames =>
+  new Map(
+    entries
+      .filter(({ kind, type }) => kind !== 'event' && type === 'join-requested')
+      .map(({ payload }) => [textAt(payload, 'request'), textAt(payload, 'claim', 'name')])
+  )
 
 /** @param nodes - names by the ID of the node, or of its join request */
-export function eventOf (entry: Entry, nodes: NodeNames): LogEvent {
+export function eventOf(entry: Entry, nodes: NodeNames): LogEvent {
   const isByRole = entry.kind !== 'event' && entry.type === 'role-wrote'
   const type = isByRole ? textAt(entry.payload, 'fact', 'type') : entry.type
   const body = isByRole ? at(entry.payload, 'fact', 'body') : entry.payload
-  const { object = entry.object ?? '', text = type.replaceAll('-', ' '), tone = 'idle', reason = '' } =
-    entry.kind === 'event' ? eventPhrase(entry) : phraseOf(type, body, entry, nodes)
+  const {
+    object = entry.object ?? '',
+    text = type.replaceAll('-', ' '),
+    tone = 'idle',
+    reason = ''
+  } = entry.kind === 'event' ? eventPhrase(entry) : phraseOf(type, body, entry, nodes)
   const actor = /^(?:person:|role:(?:hivemind-)?)?([^@ ]*)/.exec(entry.actor ?? '')?.[1] ?? ''
   // An agent records the first use of a token on each day in this way.
   if (type === 'resource-changed' && object.startsWith('access-token/') && entry.reason === 'used')
@@ -54,47 +61,65 @@ export function eventOf (entry: Entry, nodes: NodeNames): LogEvent {
 }
 
 /** An event may have any type, also that of a decision, so only the role `fleet` is believed. */
-function eventPhrase ({ type, payload, actor }: Entry): Phrase {
+function eventPhrase({ type, payload, actor }: Entry): Phrase {
   if (type !== 'fleet-scaled' || actor?.startsWith('role:fleet@') !== true) return { text: `event ${type}` }
   const reasons = at(payload, 'reasons')
   const count = (...path: readonly string[]): number => Number(textAt(payload, 'change', ...path))
   const [created, drained] = [count('create'), count('drain', 'length')]
   return {
-    object: `pool/${textAt(payload, 'pool')}`, reason: Array.isArray(reasons) ? reasons.join('; ') : '',
+    object: `pool/${textAt(payload, 'pool')}`,
+    reason: Array.isArray(reasons) ? reasons.join('; ') : '',
     text: created > 0 ? `grows by ${created}` : drained > 0 ? `shrinks by ${drained}` : KEEPS_SIZE,
     tone: created + drained > 0 ? 'busy' : 'idle'
   }
 }
 
-function phraseOf (type: string, body: unknown, { object = '', member }: Entry, nodes: NodeNames): Phrase {
+function phraseOf(type: string, body: unknown, { object = '', member }: Entry, nodes: NodeNames): Phrase {
   const id = textAt(body, 'member')
   const name = nodes.get(id) ?? member ?? id
   const [node, role] = [`node/${name}`, `role/${textAt(body, 'role')}`]
   switch (type) {
-    case 'resource-created': return { text: 'was created', ...resourcePhrase(object, at(body, 'definition')) }
-    case 'resource-changed': return { text: CHANGED, ...resourcePhrase(object, at(body, 'definition')) }
-    case 'resource-removed': return object === '' ? {} : { text: 'was removed' }
-    case 'member-failed': return at(body, 'stopped') === true
-      ? { object: node, text: 'was stopped' }
-      : { object: node, text: 'became unreachable', tone: 'bad' }
-    case 'member-returned': return { object: node, text: 'is back', tone: 'good' }
-    case 'member-drained': return at(body, 'draining') === false
-      ? { object: node, text: 'gets work again' }
-      : { object: node, text: 'is draining', tone: 'warning' }
-    case 'member-left': return { object: node, text: 'has left' }
-    case 'member-removed': case 'member-tagged': case 'member-renamed': case 'member-readmitted':
+    case 'resource-created':
+      return { text: 'was created', ...resourcePhrase(object, at(body, 'definition')) }
+    case 'resource-changed':
+      return { text: CHANGED, ...resourcePhrase(object, at(body, 'definition')) }
+    case 'resource-removed':
+      return object === '' ? {} : { text: 'was removed' }
+    case 'member-failed':
+      return at(body, 'stopped') === true
+        ? { object: node, text: 'was stopped' }
+        : { object: node, text: 'became unreachable', tone: 'bad' }
+    case 'member-returned':
+      return { object: node, text: 'is back', tone: 'good' }
+    case 'member-drained':
+      return at(body, 'draining') === false
+        ? { object: node, text: 'gets work again' }
+        : { object: node, text: 'is draining', tone: 'warning' }
+    case 'member-left':
+      return { object: node, text: 'has left' }
+    case 'member-removed':
+    case 'member-tagged':
+    case 'member-renamed':
+    case 'member-readmitted':
       return { object: node, text: `was ${type.slice('member-'.length)}` }
     case 'join-requested':
       return { object: `node/${textAt(body, 'claim', 'name')}`, text: 'asks to join', tone: 'busy' }
-    case 'join-approved': case 'join-denied': return decisionPhrase(type, body, nodes)
-    case 'role-enabled': case 'role-disabled': return { object: role, text: `was ${type.slice('role-'.length)}` }
-    case 'event-type-removed': return { text: `the declaration of ${textAt(body, 'type')} was removed` }
-    case 'role-granted': return { object: role, text: `was given to ${nodeText(name)}` }
-    default: return {}
+    case 'join-approved':
+    case 'join-denied':
+      return decisionPhrase(type, body, nodes)
+    case 'role-enabled':
+    case 'role-disabled':
+      return { object: role, text: `was ${type.slice('role-'.length)}` }
+    case 'event-type-removed':
+      return { text: `the declaration of ${textAt(body, 'type')} was removed` }
+    case 'role-granted':
+      return { object: role, text: `was given to ${nodeText(name)}` }
+    default:
+      return {}
   }
 }
 
-function decisionPhrase (type: string, body: unknown, nodes: NodeNames): Phrase {
+function decisionPhrase(type: string, body: unknown, nodes: NodeNames): Phrase {
   const name = nodes.get(textAt(body, 'request'))
   if (name === undefined) return {}
   return type === 'join-approved'
@@ -102,22 +127,25 @@ function decisionPhrase (type: string, body: unknown, nodes: NodeNames): Phrase 
     : { object: `node/${name}`, text: 'was not let in', reason: textAt(body, 'message') }
 }
 
-function resourcePhrase (object: string, definition: unknown): Phrase {
+function resourcePhrase(object: string, definition: unknown): Phrase {
   const field = (name: string): string => textAt(definition, name)
   const withState = (state: string): Phrase => ({ text: `is ${state}`, tone: toneOf(state), reason: field('reason') })
   switch (object.split('/')[0]) {
-    case 'machine': return field('state') === '' ? {} : withState(field('state'))
+    case 'machine':
+      return field('state') === '' ? {} : withState(field('state'))
     case 'user':
       if (at(definition, 'enabled') === false) return withState('disabled')
       return field('suspended') === '' ? {} : { ...withState('suspended'), reason: field('suspended') }
     case 'hivemind-release':
       return { object: `hivemind-app/${field('app')}`, text: `got release ${field('number')}`, tone: 'busy' }
-    case 'hivemind-app': return applicationPhrase(definition)
-    default: return {}
+    case 'hivemind-app':
+      return applicationPhrase(definition)
+    default:
+      return {}
   }
 }
 
-function applicationPhrase (definition: unknown): Phrase {
+function applicationPhrase(definition: unknown): Phrase {
   const [wanted, serving] = [textAt(definition, 'wanted'), textAt(definition, 'serving')]
   const failure = textAt(definition, 'rollout', 'failure', 'reason')
   if (failure !== '' && textAt(definition, 'rollout', 'release') === wanted)
@@ -134,7 +162,7 @@ const BOOKKEEPING =
   /^(access-token|network-address|ssh-usage|role-schedule|hivemind-load|hivemind-(revision|notice))\/|^image\/app-/
 
 /** Whether an entry is only a step of a larger change, such as the writes of replicas and routes in a rollout. */
-function isDetail ({ entry, object, text, actor }: LogEvent): boolean {
+function isDetail({ entry, object, text, actor }: LogEvent): boolean {
   const isByRole = entry.actor?.startsWith('role:') === true
   if (entry.kind === 'noop' || BOOKKEEPING.test(object) || text === KEEPS_SIZE) return true
   const isPartOfRollout = actor === 'deployer' && !object.startsWith('hivemind-app/')
@@ -142,15 +170,24 @@ function isDetail ({ entry, object, text, actor }: LogEvent): boolean {
 }
 
 /** Each event once, and only the last step of a machine. @param events - the latest first */
-export function headlines (events: readonly LogEvent[]): readonly LogEvent[] {
-  const topicOf = ({ object, text }: LogEvent): string => object.startsWith('machine/') ? object : `${object} ${text}`
-  return [...Map.groupBy(events.filter(event => !isDetail(event)), topicOf).values()].flatMap(same => same.slice(0, 1))
+export function headlines(events: readonly LogEvent[]): readonly LogEvent[] {
+  const topicOf = ({ object, text }: LogEvent): string => (object.startsWith('machine/') ? object : `${object} ${text}`)
+  return [
+    ...Map.groupBy(
+      events.filter(event => !isDetail(event)),
+      topicOf
+    ).values()
+  ].flatMap(same => same.slice(0, 1))
 }
 
-const KIND_NAMES = new Map([['vm', 'guest'], ['hivemind-app', 'application'], ['app', 'application']])
+const KIND_NAMES = new Map([
+  ['vm', 'guest'],
+  ['hivemind-app', 'application'],
+  ['app', 'application']
+])
 
 /** An object such as `vm/db`, in the words of the console. */
-export function partsOfObject (object: string): { readonly kind: string, readonly name: string } {
+export function partsOfObject(object: string): { readonly kind: string; readonly name: string } {
   const [, kind = '', name = object] = /^([^/]+)\/(.+)$/.exec(object) ?? []
   if (kind === 'node') return { kind, name: nodeText(name) }
   if (kind === 'vm' && name.startsWith('volume.')) return { kind: 'volume', name: name.slice('volume.'.length) }

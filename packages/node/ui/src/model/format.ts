@@ -7,7 +7,9 @@ type Measure = number | null | undefined
 
 const whole = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 const precise = new Intl.NumberFormat('en', {
-  maximumSignificantDigits: 3, maximumFractionDigits: 2, roundingPriority: 'lessPrecision'
+  maximumSignificantDigits: 3,
+  maximumFractionDigits: 2,
+  roundingPriority: 'lessPrecision'
 })
 const clock = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' })
 const minute = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' })
@@ -29,28 +31,32 @@ export const latencyText = (ms: Measure): string =>
 const SIZES = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 export const MIB = 2 ** 20
 
-export function bytesText (bytes: Measure): string {
+export function bytesText(bytes: Measure): string {
   if (bytes == null) return UNKNOWN
   const power = Math.min(Math.floor(Math.log2(Math.max(1, bytes)) / 10), SIZES.length - 1)
   return `${numberText(bytes / 1_024 ** power)} ${SIZES[power]}`
 }
 
 /** The number in a text such as `1.5 GiB` or `12%`, to sort by; null if it has none. */
-export function amountIn (text = ''): number | null {
+export function amountIn(text = ''): number | null {
   const [digits = '', unit = ''] = text.split(' ')
   const amount = Number.parseFloat(digits) * 1_024 ** Math.max(0, SIZES.indexOf(unit))
   return Number.isNaN(amount) ? null : amount
 }
 
-const SPANS = [[86_400_000, 'd'], [3_600_000, 'h'], [60_000, 'min']] as const
+const SPANS = [
+  [86_400_000, 'd'],
+  [3_600_000, 'h'],
+  [60_000, 'min']
+] as const
 
-export function durationText (ms: number): string {
+export function durationText(ms: number): string {
   const [size, unit] = SPANS.find(([size]) => ms >= size) ?? [1_000, 's']
   return `${Math.floor(ms / size)} ${unit}`
 }
 
 /** The clocks of a browser and a cluster differ a little, so all times near the present get the same text. */
-export function ageText (time: number, now: number): string {
+export function ageText(time: number, now: number): string {
   if (Math.abs(now - time) < 10_000) return 'just now'
   return time < now ? `${durationText(now - time)} ago` : `in ${durationText(time - now)}`
 }
@@ -63,7 +69,7 @@ export const minuteText = (time: number): string => minute.format(time)
 export const dateText = (time: number): string => `${day.format(time)}, ${clock.format(time)}`
 
 /** Where the cluster has forgotten the name of a removed node, its ID stands in. */
-export const nodeText = (name: string): string => /^12D3Koo\w{45}$/.test(name) ? `…${name.slice(-6)} (removed)` : name
+export const nodeText = (name: string): string => (/^12D3Koo\w{45}$/.test(name) ? `…${name.slice(-6)} (removed)` : name)
 
 /** @param author - such as `person:ann@a` */
 export const authorText = (author: string): string =>
@@ -79,10 +85,10 @@ export const capitalised = (text: string): string => text.charAt(0).toUpperCase(
 export const commandText = (words: readonly string[]): string => shellLine(['hivemind', ...words])
 
 /** The option goes before `--`, behind which it would be an operand. */
-export function withReason (words: readonly string[], reason: string): readonly string[] {
+export function withReason(words: readonly string[], reason: string): readonly string[] {
   const end = words.includes('--') ? words.indexOf('--') : words.length
   return reason === '' ? words : words.toSpliced(end, 0, ...optionWords('--reason', reason))
 }
 
 export const tagTexts = (tags: Readonly<Record<string, string>> = {}): readonly string[] =>
-  Object.entries(tags).map(([key, value]) => value === '' ? key : `${key}=${value}`)
+  Object.entries(tags).map(([key, value]) => (value === '' ? key : `${key}=${value}`))

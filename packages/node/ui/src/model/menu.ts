@@ -11,7 +11,7 @@ interface Content {
   readonly services: number
 }
 
-const SOURCES: Readonly<Partial<Record<Section, { readonly kinds: readonly string[], readonly role: string }>>> = {
+const SOURCES: Readonly<Partial<Record<Section, { readonly kinds: readonly string[]; readonly role: string }>>> = {
   applications: { kinds: ['hivemind-app'], role: 'hivemind-deployer' },
   guests: { kinds: ['vm'], role: 'placement' },
   traffic: { kinds: ['route', 'certificate'], role: 'nginx' },
@@ -19,7 +19,7 @@ const SOURCES: Readonly<Partial<Record<Section, { readonly kinds: readonly strin
   users: { kinds: ['user'], role: 'ssh-proxy' }
 }
 
-function hasContent (section: Section, { kinds, roles, services }: Content): boolean {
+function hasContent(section: Section, { kinds, roles, services }: Content): boolean {
   if (section === 'roles') return roles.length > 0
   if (section === 'services') return services > 0
   const source = SOURCES[section]

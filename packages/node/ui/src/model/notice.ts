@@ -4,16 +4,21 @@ import { clockText, durationText } from './format.ts'
 
 export type Connection =
   | { readonly state: 'connecting' }
-  | { readonly state: 'live', readonly meta: Pick<Meta, 'degraded' | 'stale' | 'ageMs'> }
-  | { readonly state: 'lost', readonly heardAt: number | null }
+  | { readonly state: 'live'; readonly meta: Pick<Meta, 'degraded' | 'stale' | 'ageMs'> }
+  | { readonly state: 'lost'; readonly heardAt: number | null }
 
-export interface Notice { readonly tone: 'bad' | 'warning', readonly title: string, readonly text: string }
+export interface Notice {
+  readonly tone: 'bad' | 'warning'
+  readonly title: string
+  readonly text: string
+}
 
 /** Why the console must disable all actions now; null if they are possible. */
-export const obstacleOf = (notice: Notice | null): string | null => notice?.tone === 'bad' ? notice.title : null
+export const obstacleOf = (notice: Notice | null): string | null => (notice?.tone === 'bad' ? notice.title : null)
 
-export function noticeOf (
-  connection: Connection, status: Pick<Status, 'quorum' | 'degradedReason'> | undefined
+export function noticeOf(
+  connection: Connection,
+  status: Pick<Status, 'quorum' | 'degradedReason'> | undefined
 ): Notice | null {
   if (connection.state === 'connecting') return null
   if (connection.state === 'lost') {

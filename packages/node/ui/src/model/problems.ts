@@ -7,8 +7,9 @@ import { commandsInText } from '../compat.ts'
 import { hrefOf, hrefOfTab } from './address.ts'
 
 /** The selected problems and all that cause them, in the order of the list. */
-export function selectWithCauses (
-  all: readonly ClusterProblem[], isSelected: (problem: ClusterProblem) => boolean
+export function selectWithCauses(
+  all: readonly ClusterProblem[],
+  isSelected: (problem: ClusterProblem) => boolean
 ): readonly ClusterProblem[] {
   const byKey = new Map(all.map(one => [problemKey(one), one]))
   const shown = new Set(all.filter(isSelected))
@@ -22,14 +23,14 @@ export function selectWithCauses (
 export type Advice = Pick<ClusterProblem, 'remedy' | 'steps'>
 
 export const commandsOf = ({ remedy, steps }: Advice): ReadonlyArray<readonly string[]> =>
-  steps?.flatMap(({ command }) => command === undefined ? [] : [command]) ?? commandsInText(remedy)
+  steps?.flatMap(({ command }) => (command === undefined ? [] : [command])) ?? commandsInText(remedy)
 
 /**
  * The page that shows what a command for logs would print.
  *
  * @param failing - the replica that the problem is about, if that is known
  */
-export function logsLinkOf ({ command = [] }: Step, failing = ''): { href: string, text: string } | undefined {
+export function logsLinkOf({ command = [] }: Step, failing = ''): { href: string; text: string } | undefined {
   const [program, noun, verb, guest = ''] = command
   if (`${program} ${noun} ${verb}` === 'hivemind vm logs')
     return { href: hrefOf('guests', guest), text: `logs of ${guest}` }
@@ -40,7 +41,7 @@ export function logsLinkOf ({ command = [] }: Step, failing = ''): { href: strin
 }
 
 /** A command that the text lacks comes after it, so that nobody copies what was not shown. */
-export function splitStep ({ text, command = [] }: Step): readonly [before: string, line: string, after: string] {
+export function splitStep({ text, command = [] }: Step): readonly [before: string, line: string, after: string] {
   const line = shellLine(command)
   const at = text.lastIndexOf(line)
   return at < 0 ? [`${text} `, line, ''] : [text.slice(0, at), line, text.slice(at + line.length)]

@@ -16,15 +16,16 @@ export const RECENT_SLOT_MS = 10_000
 export type Span = { readonly lastHours: number } | { readonly lastSeconds: number }
 /** How far back the figures reach that the console labels "now". */
 export const NOW: Span = { lastSeconds: 20 }
-export const spanOf = (hours: number): Span => hours === 1 ? { lastSeconds: 3_600 } : { lastHours: hours }
-export const slotMsOf = (hours: number): number => hours === 1 ? RECENT_SLOT_MS : HISTORY_SLOT_MS
+export const spanOf = (hours: number): Span => (hours === 1 ? { lastSeconds: 3_600 } : { lastHours: hours })
+export const slotMsOf = (hours: number): number => (hours === 1 ? RECENT_SLOT_MS : HISTORY_SLOT_MS)
 
 /**
  * Fills in every slot from the first to the last. It covers one day at most, because a wrong clock may have left a slot
  * in another year.
  */
-export function timelineOf<Slot extends { readonly at: string }> (
-  rows: readonly Slot[], slotMs = HISTORY_SLOT_MS
+export function timelineOf<Slot extends { readonly at: string }>(
+  rows: readonly Slot[],
+  slotMs = HISTORY_SLOT_MS
 ): Timeline<Slot> {
   const byTime = new Map(rows.map(row => [Date.parse(row.at), row]))
   const last = Math.max(...byTime.keys())
@@ -35,7 +36,7 @@ export function timelineOf<Slot extends { readonly at: string }> (
 
 type Counts = Pick<RouteHistoryRow, 'requests' | 'errors'>
 
-export const errorShare = ({ requests, errors }: Counts): number | null => requests === 0 ? null : errors / requests
+export const errorShare = ({ requests, errors }: Counts): number | null => (requests === 0 ? null : errors / requests)
 
 export const toneOfErrors = (share: number | null): Tone =>
   share === null || share < 0.01 ? 'idle' : share < 0.05 ? 'warning' : 'bad'
@@ -47,16 +48,21 @@ export const slowness = ({ medianMs, baselineMs }: Pick<RouteHistoryRow, 'median
 export const sumOf = <Row>(rows: readonly Row[], numberOf: (row: Row) => number): number =>
   rows.reduce((sum, row) => sum + numberOf(row), 0)
 
-export const totalOf = (rows: readonly Counts[]): Counts =>
-  ({ requests: sumOf(rows, row => row.requests), errors: sumOf(rows, row => row.errors) })
+export const totalOf = (rows: readonly Counts[]): Counts => ({
+  requests: sumOf(rows, row => row.requests),
+  errors: sumOf(rows, row => row.errors)
+})
 
-export interface Outage extends Counts { readonly from: number, readonly to: number }
+export interface Outage extends Counts {
+  readonly from: number
+  readonly to: number
+}
 
 /** Fewer failed requests may be one visitor on one broken page. */
 const OUTAGE_ERRORS_MIN = 3
 
 /** The times in which at least half of the requests failed, the oldest first. A slot without requests ends none. */
-export function outagesIn (slots: ReadonlyArray<Counts & { readonly at: string }>, slotMs: number): readonly Outage[] {
+export function outagesIn(slots: ReadonlyArray<Counts & { readonly at: string }>, slotMs: number): readonly Outage[] {
   const outages: Outage[] = []
   let wasFailing = false
   for (const slot of slots.filter(({ requests }) => requests > 0)) {

@@ -15,7 +15,7 @@ import { Age, Link, Meter, State, Tags } from '../components/values.tsx'
 import { amountIn, bytesText, MIB, numberText, tagTexts } from '../model/format.ts'
 import { GuestCharts, useGuestUsage } from './usage.tsx'
 
-const stateOf = ({ state, health }: GuestRow): string => health === 'unhealthy' ? health : state
+const stateOf = ({ state, health }: GuestRow): string => (health === 'unhealthy' ? health : state)
 
 export const GUEST_COLUMNS: ReadonlyArray<Column<GuestRow>> = [
   { title: 'Name', value: row => row.name, cell: row => <Link to='guests' name={row.name} />, weight: 4 },
@@ -27,85 +27,117 @@ export const GUEST_COLUMNS: ReadonlyArray<Column<GuestRow>> = [
   { title: 'Problem', value: row => row.problem, weight: 3, isMinor: true }
 ]
 
-export const GuestsPage = (): JSX.Element =>
+export const GuestsPage = (): JSX.Element => (
   <Page title='Guests' about='Containers and virtual machines, with the replicas of applications.'>
-    <WithRole name='placement' otherwise={
-      <Empty title='No node runs guests yet' command={['role', 'enable', 'hypervisor']}>
-        The role hypervisor runs containers and virtual machines, and moves them between nodes.
-      </Empty>
-    }>
+    <WithRole
+      name='placement'
+      otherwise={
+        <Empty title='No node runs guests yet' command={['role', 'enable', 'hypervisor']}>
+          The role hypervisor runs containers and virtual machines, and moves them between nodes.
+        </Empty>
+      }
+    >
       <GuestList />
     </WithRole>
   </Page>
+)
 
-const GuestList = (): JSX.Element =>
+const GuestList = (): JSX.Element => (
   <div class='card'>
     <Loaded result={useQuery(queries.guests())}>
-      {rows => rows.length > 0
-        ? <FilteredTable noun='guest' columns={GUEST_COLUMNS} rows={rows} />
-        : <Empty title='No guests yet' command={['vm', 'define', '--help']} />}
+      {rows =>
+        rows.length > 0 ? (
+          <FilteredTable noun='guest' columns={GUEST_COLUMNS} rows={rows} />
+        ) : (
+          <Empty title='No guests yet' command={['vm', 'define', '--help']} />
+        )
+      }
     </Loaded>
   </div>
+)
 
-export function GuestPage ({ name }: { readonly name: string }): JSX.Element {
+export function GuestPage({ name }: { readonly name: string }): JSX.Element {
   const result = useQuery(queries.guest(name))
   const { value: guest } = result
-  return <Page
-    title={name} within='guests' state={guest && <State state={stateOf(guest)} />}
-    actions={guest && <GuestActions guest={guest} />}
-  >
-    <Columns side={<Why object={`vm/${name}`} />}>
-      <ProblemsOf object={`vm/${name}`} />
-      <Loaded result={result}>
-        {guest => <>
-          <Definition guest={guest} />
-          {guest.node !== '' && <Output query={queries.output(name)} command={['vm', 'logs', name]} />}
-          {guest.node !== '' && <GuestCharts node={guest.node} name={name} />}
-        </>}
-      </Loaded>
-    </Columns>
-  </Page>
+  return (
+    <Page
+      title={name}
+      within='guests'
+      state={guest && <State state={stateOf(guest)} />}
+      actions={guest && <GuestActions guest={guest} />}
+    >
+      <Columns side={<Why object={`vm/${name}`} />}>
+        <ProblemsOf object={`vm/${name}`} />
+        <Loaded result={result}>
+          {guest => (
+            <>
+              <Definition guest={guest} />
+              {guest.node !== '' && <Output query={queries.output(name)} command={['vm', 'logs', name]} />}
+              {guest.node !== '' && <GuestCharts node={guest.node} name={name} />}
+            </>
+          )}
+        </Loaded>
+      </Columns>
+    </Page>
+  )
 }
 
-function memoryOf ({ usage, memoryMiB, memoryLimit }: Guest): JSX.Element | string {
+function memoryOf({ usage, memoryMiB, memoryLimit }: Guest): JSX.Element | string {
   const [used, limit] = [usage && bytesText(usage.memoryMiB * MIB), bytesText(memoryMiB * MIB)]
   if (memoryLimit !== undefined) return used ? `${used} used · no limit of its own` : 'No limit of its own'
   return usage ? <Meter share={usage.memoryMiB / memoryMiB} text={`${used} of ${limit}`} /> : limit
 }
 
-function Definition ({ guest }: { readonly guest: Guest }): JSX.Element {
+function Definition({ guest }: { readonly guest: Guest }): JSX.Element {
   const { usage, exit, volumes = [], tags } = guest
   const diskBytes = useGuestUsage(guest.node, guest.name)?.diskBytes
   const ownTags = tagTexts(tags).filter(tag => !tag.startsWith('hivemind-'))
-  return <Card title={guest.driver === 'container' ? 'Container' : 'Virtual machine'}>
-    <Facts facts={{
-      'Problem': guest.problem,
-      'Application': tags['hivemind-app'] && <Link to='applications' name={tags['hivemind-app']} />,
-      'Node': guest.node && <Link to='nodes' name={guest.node} />,
-      'Address': guest.address,
-      'Image': guest.image,
-      'Processors': `${guest.cpus}${usage?.cpuPercent === undefined ? '' : ` · ${numberText(usage.cpuPercent)}% used`}`,
-      'Memory': memoryOf(guest),
-      'Disk': diskBytes != null && `${bytesText(diskBytes)} written`,
-      'Volumes': volumes.join(', '),
-      'Health': guest.health,
-      'Last exit': exit && `${exit.outcome}, code ${exit.code}`,
-      'Last change': guest.since && <Age at={guest.since} />,
-      'Tags': ownTags.length > 0 && <Tags tags={ownTags} />
-    }} />
-  </Card>
+  return (
+    <Card title={guest.driver === 'container' ? 'Container' : 'Virtual machine'}>
+      <Facts
+        facts={{
+          Problem: guest.problem,
+          Application: tags['hivemind-app'] && <Link to='applications' name={tags['hivemind-app']} />,
+          Node: guest.node && <Link to='nodes' name={guest.node} />,
+          Address: guest.address,
+          Image: guest.image,
+          Processors: `${guest.cpus}${usage?.cpuPercent === undefined ? '' : ` · ${numberText(usage.cpuPercent)}% used`}`,
+          Memory: memoryOf(guest),
+          Disk: diskBytes != null && `${bytesText(diskBytes)} written`,
+          Volumes: volumes.join(', '),
+          Health: guest.health,
+          'Last exit': exit && `${exit.outcome}, code ${exit.code}`,
+          'Last change': guest.since && <Age at={guest.since} />,
+          Tags: ownTags.length > 0 && <Tags tags={ownTags} />
+        }}
+      />
+    </Card>
+  )
 }
 
 /** A replica is restarted with its service, and moves only if it has volumes. */
-function GuestActions ({ guest }: { readonly guest: Guest }): JSX.Element {
-  const { name, state, node, tags: { 'hivemind-app': app, 'hivemind-service': service }, volumes = [] } = guest
-  const nodes = (useQuery(queries.hypervisors).value ?? []).filter(one => one.name !== node && one.state === 'ready')
+function GuestActions({ guest }: { readonly guest: Guest }): JSX.Element {
+  const {
+    name,
+    state,
+    node,
+    tags: { 'hivemind-app': app, 'hivemind-service': service },
+    volumes = []
+  } = guest
+  const nodes = (useQuery(queries.hypervisors).value ?? [])
+    .filter(one => one.name !== node && one.state === 'ready')
     .map(({ name, freeMemoryMiB }) => [name, `${name} (${bytesText((freeMemoryMiB ?? 0) * MIB)} free)`] as const)
   const canMove = node !== '' && state !== 'migrating' && nodes.length > 0 && (app === undefined || volumes.length > 0)
   const actions = [
-    ...app !== undefined && service !== undefined && state !== 'stopped' ? [restart(app, service)] : [],
-    ...app !== undefined ? [] : state === 'stopped' ? [startGuest(name)] : [restartGuest(name), stopGuest(name)],
-    ...canMove ? [moveGuest(name, nodes)] : []
+    ...(app !== undefined && service !== undefined && state !== 'stopped' ? [restart(app, service)] : []),
+    ...(app !== undefined ? [] : state === 'stopped' ? [startGuest(name)] : [restartGuest(name), stopGuest(name)]),
+    ...(canMove ? [moveGuest(name, nodes)] : [])
   ]
-  return <>{actions.map(action => <ActionButton key={action.label} action={action} />)}</>
+  return (
+    <>
+      {actions.map(action => (
+        <ActionButton key={action.label} action={action} />
+      ))}
+    </>
+  )
 }

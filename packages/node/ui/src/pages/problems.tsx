@@ -25,28 +25,37 @@ const COLUMNS: ReadonlyArray<Column<EndedProblem>> = [
   { title: 'Cause', value: row => row.cause, weight: 6 }
 ]
 
-export const ProblemsPage = (): JSX.Element =>
+export const ProblemsPage = (): JSX.Element => (
   <Page title='Problems' state={<Verdict />} about='What is wrong now, and what was wrong earlier.'>
     <ClusterProblems />
     <EndedProblems />
   </Page>
+)
 
 /** For an object that has no page in another section, such as a storage or a secret. */
-export function ObjectPage ({ name: object }: { readonly name: string }): JSX.Element {
+export function ObjectPage({ name: object }: { readonly name: string }): JSX.Element {
   const { kind, name } = partsOfObject(object)
-  return <Page title={`${kind} ${name}`.trim()} within='problems'>
-    <Columns side={<Why object={object} />}><ProblemsOf object={object} /><EndedProblems object={object} /></Columns>
-  </Page>
+  return (
+    <Page title={`${kind} ${name}`.trim()} within='problems'>
+      <Columns side={<Why object={object} />}>
+        <ProblemsOf object={object} />
+        <EndedProblems object={object} />
+      </Columns>
+    </Page>
+  )
 }
 
-const EndedProblems = ({ object }: { readonly object?: string }): JSX.Element =>
+const EndedProblems = ({ object }: { readonly object?: string }): JSX.Element => (
   <Card title='Ended in the last week'>
     <Loaded result={useQuery(queries.endedProblems(WEEK_HOURS))}>
       {all => {
         const rows = all.filter(one => object === undefined || one.object === object)
-        return rows.length === 0
-          ? <Empty title='No problem has ended' />
-          : <FilteredTable noun='ended problem' columns={COLUMNS} rows={rows} keyOf={keyOf} isOrdered />
+        return rows.length === 0 ? (
+          <Empty title='No problem has ended' />
+        ) : (
+          <FilteredTable noun='ended problem' columns={COLUMNS} rows={rows} keyOf={keyOf} isOrdered />
+        )
       }}
     </Loaded>
   </Card>
+)

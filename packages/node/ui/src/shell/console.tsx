@@ -31,26 +31,32 @@ import { Sidebar } from './sidebar.tsx'
 /** Each section has a page that lists its objects, and a page for a single object. */
 const PAGES: Readonly<Record<Section, readonly [FunctionComponent, FunctionComponent<{ name: string }>?]>> = {
   '': [OverviewPage],
-  'problems': [ProblemsPage, ObjectPage],
-  'nodes': [NodesPage, NodePage],
-  'applications': [ApplicationsPage, ApplicationPage],
-  'guests': [GuestsPage, GuestPage],
-  'traffic': [TrafficPage, RoutePage],
-  'services': [ServicesPage, ServicePage],
-  'roles': [RolesPage, RolePage],
-  'pools': [PoolsPage, PoolPage],
-  'users': [UsersPage, UserPage],
-  'log': [LogPage]
+  problems: [ProblemsPage, ObjectPage],
+  nodes: [NodesPage, NodePage],
+  applications: [ApplicationsPage, ApplicationPage],
+  guests: [GuestsPage, GuestPage],
+  traffic: [TrafficPage, RoutePage],
+  services: [ServicesPage, ServicePage],
+  roles: [RolesPage, RolePage],
+  pools: [PoolsPage, PoolPage],
+  users: [UsersPage, UserPage],
+  log: [LogPage]
 }
 
 /** It first asks who is signed in, because that decides what the pages may read. */
-export function Console (): JSX.Element {
+export function Console(): JSX.Element {
   useLayoutEffect(goLive, [])
   const { value, failure } = useQuery(queries.caller)
-  return (value ?? failure) === undefined ? <main class='loading' aria-busy='true'>Loading…</main> : <Frame />
+  return (value ?? failure) === undefined ? (
+    <main class='loading' aria-busy='true'>
+      Loading…
+    </main>
+  ) : (
+    <Frame />
+  )
 }
 
-function Frame (): JSX.Element {
+function Frame(): JSX.Element {
   const { section: named, name } = useCell(address)
   const section = useScope() !== undefined && named === '' ? 'applications' : named
   const main = useRef<HTMLElement>(null)
@@ -64,24 +70,32 @@ function Frame (): JSX.Element {
     main.current?.focus({ preventScroll: true })
     scrollTo(0, 0)
   }, [view])
-  return <div class='console'>
-    <Sidebar section={section} onSkip={() => main.current?.focus()} />
-    <main ref={main} tabIndex={-1}>
-      <Banner />
-      <div class='page stack'><View key={view} section={section} name={name} /></div>
-      <Confirmations />
-    </main>
-  </div>
+  return (
+    <div class='console'>
+      <Sidebar section={section} onSkip={() => main.current?.focus()} />
+      <main ref={main} tabIndex={-1}>
+        <Banner />
+        <div class='page stack'>
+          <View key={view} section={section} name={name} />
+        </div>
+        <Confirmations />
+      </main>
+    </div>
+  )
 }
 
-function View ({ section, name }: Pick<Address, 'section' | 'name'>): JSX.Element {
+function View({ section, name }: Pick<Address, 'section' | 'name'>): JSX.Element {
   const [error] = useErrorBoundary(reportError) as [unknown, unknown]
   if (!useMayOpen(section))
     return <Page title='This page is closed to you' about="A deployer's token sees only its own applications." />
   if (error !== undefined) {
-    return <Page title='This page cannot be shown'>
-      <div class='card'><Empty title={String(error)}>After an upgrade, load the page again.</Empty></div>
-    </Page>
+    return (
+      <Page title='This page cannot be shown'>
+        <div class='card'>
+          <Empty title={String(error)}>After an upgrade, load the page again.</Empty>
+        </div>
+      </Page>
+    )
   }
   const [All, One] = section === null ? [] : PAGES[section]
   if (name === '' && All !== undefined) return <All />
@@ -89,15 +103,24 @@ function View ({ section, name }: Pick<Address, 'section' | 'name'>): JSX.Elemen
   return <Page title='No such page' about='The console has nothing at this address.' />
 }
 
-function Banner (): JSX.Element {
+function Banner(): JSX.Element {
   const notice = noticeOf(useCell(connection), useClusterQuery(queries.status).value)
-  return <div class='banner' role='status'>
-    {notice && <p class={notice.tone}><Icon name='alert' /><span><b>{notice.title}</b> {notice.text}</span></p>}
-  </div>
+  return (
+    <div class='banner' role='status'>
+      {notice && (
+        <p class={notice.tone}>
+          <Icon name='alert' />
+          <span>
+            <b>{notice.title}</b> {notice.text}
+          </span>
+        </p>
+      )}
+    </div>
+  )
 }
 
 /** The key `/` goes to the search field of the page. @returns a function that ends it */
-function listenForSlash (): () => void {
+function listenForSlash(): () => void {
   const listener = (event: KeyboardEvent): void => {
     const field = document.querySelector<HTMLInputElement>('input[type=search]')
     const isTyping = event.target instanceof HTMLInputElement || event.target instanceof HTMLTextAreaElement

@@ -11,41 +11,57 @@ import { askBackupRole, followBackup, hasBackupRole, READY_MS } from './requests
 export const backupEnable = defineCommand({
   name: 'backup enable',
   about: 'Choose where backups go, and back up the cluster there.',
-  details: 'From then on the cluster, the images of serving releases, and all volumes and virtual machines with a ' +
+  details:
+    'From then on the cluster, the images of serving releases, and all volumes and virtual machines with a ' +
     'backup schedule are backed up there. Run it again to change the keys or the place, or to let a restored ' +
     'cluster write. It needs an admin.',
   examples: [
     'hivemind backup enable s3:https://s3.example.com/backups --keys-file s3.env --recovery-key-file recovery.key',
     'hivemind backup enable sftp:backup@vault.example.com:/srv/backups --recovery-key-file recovery.key'
   ],
-  operands: [{ name: 'REPOSITORY', about: 's3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a path that all nodes share.' }],
+  operands: [
+    { name: 'REPOSITORY', about: 's3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a path that all nodes share.' }
+  ],
   options: {
     'keys-file': keysFileOption,
     'hypervisor-keys-file': { ...keysFileOption, about: 'Keys with fewer rights, which hypervisors get instead.' },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key; - for stdin.' },
     'read-only': { kind: 'flag', about: 'Only restore from it: make no backups, and delete none.' },
-    'forget-missing': { kind: 'flag', about: 'Take backups that the repository lacks off the list, and accept damage.' },
-    yes: { kind: 'flag', short: 'y', about: 'Confirm that no other cluster writes there, after a restore or --read-only.' },
+    'forget-missing': {
+      kind: 'flag',
+      about: 'Take backups that the repository lacks off the list, and accept damage.'
+    },
+    yes: {
+      kind: 'flag',
+      short: 'y',
+      about: 'Confirm that no other cluster writes there, after a restore or --read-only.'
+    },
     reason: reasonOption
   },
-  async run ({ operands: [given = ''], options }, context) {
+  async run({ operands: [given = ''], options }, context) {
     const { 'hypervisor-keys-file': hypervisorFile, 'read-only': readOnly, yes, reason } = options
     const { location, keys } = readRepository(given, options['keys-file'])
     const input = {
-      location, keys, readOnly, yes, forgetMissing: options['forget-missing'],
+      location,
+      keys,
+      readOnly,
+      yes,
+      forgetMissing: options['forget-missing'],
       recoveryKey: await readExactRecoveryKey(context, options['recovery-key-file']),
-      ...hypervisorFile !== undefined && { hypervisorKeys: readRepository(given, hypervisorFile).keys }
+      ...(hypervisorFile !== undefined && { hypervisorKeys: readRepository(given, hypervisorFile).keys })
     }
-    if (!await hasBackupRole(context)) {
+    if (!(await hasBackupRole(context))) {
       const client = await context.client()
       await requireFinishedUpgrade(client)
       context.progress.hint(`$ hivemind role enable ${BACKUP_ROLE}`)
       const body = { source: { type: 'package', at: BACKUP_ROLE } as const, ...reasonOf(reason) }
-      const { item: { role } } = await client.call('role-enable', { body })
+      const {
+        item: { role }
+      } = await client.call('role-enable', { body })
       const code = await awaitReady(context, role, READY_MS)
       if (code !== EXIT.ok) return code
     }
-    const backup = await followBackup(context, { ask: 'backup-enable', input, ...reasonOf(reason) }) ?? null
+    const backup = (await followBackup(context, { ask: 'backup-enable', input, ...reasonOf(reason) })) ?? null
     context.output.show({
       kind: 'BackupsEnabled',
       item: { repository: location, readOnly, backup },
@@ -63,23 +79,36 @@ export const backupList = defineCommand({
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.', optional: true }],
   options: {},
   watches: true,
-  async run ({ operands: [name] }, context) {
+  async run({ operands: [name] }, context) {
     return await showOrWatch(context, async () => {
       const answer = await askBackupRole(context, { ask: 'backup-list', input: { name }, reads: true })
       const items = (answer.type === 'reply' ? answer.reply.item.answer : []) as unknown as readonly BackupEntry[]
       return {
-        kind: 'BackupList', items,
-        text: style => renderTable({
-          columns: [
-            { title: 'OF' }, { title: 'TIME' }, { title: 'FILES', right: true }, { title: 'SIZE', right: true },
-            { title: 'NEW', right: true }, { title: 'CONTENT', cut: true }
-          ],
-          rows: items.map(backup => [
-            backup.subject, new Date(backup.at).toISOString(), formatCount(backup.files), formatSize(backup.bytes),
-            formatSize(backup.addedBytes), contentOf(backup)
-          ]),
-          empty: name === undefined ? 'no backups' : `no backups of ${name}`
-        }, style)
+        kind: 'BackupList',
+        items,
+        text: style =>
+          renderTable(
+            {
+              columns: [
+                { title: 'OF' },
+                { title: 'TIME' },
+                { title: 'FILES', right: true },
+                { title: 'SIZE', right: true },
+                { title: 'NEW', right: true },
+                { title: 'CONTENT', cut: true }
+              ],
+              rows: items.map(backup => [
+                backup.subject,
+                new Date(backup.at).toISOString(),
+                formatCount(backup.files),
+                formatSize(backup.bytes),
+                formatSize(backup.addedBytes),
+                contentOf(backup)
+              ]),
+              empty: name === undefined ? 'no backups' : `no backups of ${name}`
+            },
+            style
+          )
       }
     })
   }
@@ -89,26 +118,36 @@ export const appBackup = defineCommand({
   name: 'app backup',
   role: BACKUP_ROLE,
   about: 'Back up an application now, while it runs.',
-  details: 'It saves the volumes that have a backup schedule, the images of the serving release, and then the ' +
+  details:
+    'It saves the volumes that have a backup schedule, the images of the serving release, and then the ' +
     'cluster. When it ends, the repository has all that new machines need. It needs an operator.',
   examples: ['hivemind app backup shop', 'hivemind app backup volume/uploads --detach'],
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.' }],
   options: { detach: { kind: 'flag', about: 'Return without waiting.' } },
-  async run ({ operands: [name = ''], options: { detach } }, context) {
+  async run({ operands: [name = ''], options: { detach } }, context) {
     const request = { ask: 'app-backup', input: { name, detach } }
     // A drain moves the role, whose next holder does not know of the order.
-    const backup = await withRetries(context, 'A backup that has begun goes on.',
-      async () => await followBackup(context, request), hasMoved)
-    context.output.show(backup === undefined
-      ? { kind: 'BackupOrdered', item: { name }, text: () => `ordered a backup of ${name}` }
-      : { kind: 'BackupMade', item: backup, text: () => summaryOf(backup) })
+    const backup = await withRetries(
+      context,
+      'A backup that has begun goes on.',
+      async () => await followBackup(context, request),
+      hasMoved
+    )
+    context.output.show(
+      backup === undefined
+        ? { kind: 'BackupOrdered', item: { name }, text: () => `ordered a backup of ${name}` }
+        : { kind: 'BackupMade', item: backup, text: () => summaryOf(backup) }
+    )
     return EXIT.ok
   }
 })
 
-const contentOf = ({ parts, beforeRelease }: BackupEntry): string => parts[0]?.type === 'image'
-  ? `${parts.length} ${parts.length === 1 ? 'image' : 'images'}`
-  : parts.map(({ name }) => name).join(', ') + (beforeRelease === undefined ? '' : `, before release ${beforeRelease}`)
+const contentOf = ({ parts, beforeRelease }: BackupEntry): string =>
+  parts[0]?.type === 'image'
+    ? `${parts.length} ${parts.length === 1 ? 'image' : 'images'}`
+    : parts.map(({ name }) => name).join(', ') +
+      (beforeRelease === undefined ? '' : `, before release ${beforeRelease}`)
 
-export const summaryOf = (backup: BackupEntry): string => `backed up ${contentOf(backup)}: ` +
+export const summaryOf = (backup: BackupEntry): string =>
+  `backed up ${contentOf(backup)}: ` +
   `${formatCount(backup.files)} files, ${formatSize(backup.bytes)}, ${formatSize(backup.addedBytes)} new`

@@ -10,7 +10,7 @@ import { outdatedRoles } from '@hivemind/command/roles'
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export async function requireFinishedUpgrade (client: Client): Promise<void> {
+export async function requireFinishedUpgrade(client: Client): Promise<void> {
   const old = (await client.members()).find(({ version }) => isOlder(version, '0.1.3'))
   if (old !== undefined)
     throw usageError(`${old.name} runs release ${old.version}`, 'Upgrade all nodes, and run hivemind upgrade finish.')

@@ -11,41 +11,54 @@ import { problem } from '../monitoring/problem-types.ts'
 
 const NAMES_SHOWN = 8
 
-interface Volume { readonly name: string, readonly application?: string, readonly backup?: unknown }
-interface Application { readonly app: string, readonly expires: string, readonly state: string }
+interface Volume {
+  readonly name: string
+  readonly application?: string
+  readonly backup?: unknown
+}
+interface Application {
+  readonly app: string
+  readonly expires: string
+  readonly state: string
+}
 
 export const doctor: DoctorExtension = {
-  async productionChecks (enabled, client) {
+  async productionChecks(enabled, client) {
     const roles = enabled.map(({ name }) => name)
     return [
       roles.includes(BACKUP_ROLE) ? ['backups', 'ok', 'enabled'] : notEnabledRow(),
-      ...roles.includes('placement') ? [await volumesRow(client, roles)] : []
+      ...(roles.includes('placement') ? [await volumesRow(client, roles)] : [])
     ]
   }
 }
 
-function notEnabledRow (): CheckRow {
+function notEnabledRow(): CheckRow {
   const { steps } = problem('backups-stopped', `role/${BACKUP_ROLE}`, { lacks: 'repository' })
   return ['backups', 'warning', 'not enabled, so there is no repository', steps]
 }
 
-async function listOf<Item> (client: Client, name: string, ask: string): Promise<readonly Item[]> {
+async function listOf<Item>(client: Client, name: string, ask: string): Promise<readonly Item[]> {
   return (await client.call('role-look', { params: { name, ask }, query: {} })).item.answer as unknown as Item[]
 }
 
 /** A preview cannot have backups, and neither can the copy that `backup verify` is still removing. */
-async function volumesRow (client: Client, roles: readonly string[]): Promise<CheckRow> {
+async function volumesRow(client: Client, roles: readonly string[]): Promise<CheckRow> {
   try {
     const applications = roles.includes(DEPLOYER) ? await listOf<Application>(client, DEPLOYER, 'app-list') : []
-    const exempt = applications.filter(({ expires, state }) => expires !== '' || state === 'removing')
+    const exempt = applications
+      .filter(({ expires, state }) => expires !== '' || state === 'removing')
       .map(({ app }) => app)
     const names = (await listOf<Volume>(client, 'placement', 'volume-list'))
       .filter(({ backup, application = '' }) => backup === undefined && !exempt.includes(application))
       .map(({ name }) => name)
     if (names.length === 0) return ['volumes', 'ok', 'each has a backup schedule']
     const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
-    return ['volumes', 'warning', `without a backup: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`,
-      'Give each one "x-hivemind: { backup: hourly }" in its Compose file, or: hivemind volume define NAME --backup hourly']
+    return [
+      'volumes',
+      'warning',
+      `without a backup: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`,
+      'Give each one "x-hivemind: { backup: hourly }" in its Compose file, or: hivemind volume define NAME --backup hourly'
+    ]
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     return ['volumes', 'warning', `unknown: ${error.message}`, error.hint]

@@ -7,13 +7,14 @@ import type { ReadResult } from '../health/orders.ts'
 import { summaryOf } from './commands.ts'
 import { askBackupRole, followBackup } from './requests.ts'
 
-const lineOf = ({ subject, outcome, cause, remedy }: ReadResult): string => ({
-  whole: `${subject} is whole`,
-  damaged: `${subject} is damaged: ${cause}\n  ${remedy}`,
-  unread: `${subject} could not be read: ${cause}`
-})[outcome]
+const lineOf = ({ subject, outcome, cause, remedy }: ReadResult): string =>
+  ({
+    whole: `${subject} is whole`,
+    damaged: `${subject} is damaged: ${cause}\n  ${remedy}`,
+    unread: `${subject} could not be read: ${cause}`
+  })[outcome]
 
-export async function readBack (context: Context, name: string | undefined): Promise<ExitCode> {
+export async function readBack(context: Context, name: string | undefined): Promise<ExitCode> {
   const answer = await askBackupRole(context, { ask: 'backup-read-back', input: { name } })
   const items: ReadResult[] = []
   for await (const row of answer.type === 'reply' ? [] : answer.rows) {
@@ -29,16 +30,18 @@ export async function readBack (context: Context, name: string | undefined): Pro
 export const backupRepair = defineCommand({
   name: 'backup repair',
   about: 'Create a new repository beside a damaged one, and make a full backup there.',
-  details: 'The damaged repository stays as it is, and its backups restore as far as they can be read. A repository ' +
+  details:
+    'The damaged repository stays as it is, and its backups restore as far as they can be read. A repository ' +
     'without known damage only gets another backup. It needs an admin.',
   examples: ['hivemind backup repair shop', 'hivemind backup repair cluster'],
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.' }],
   options: { reason: reasonOption },
-  async run ({ operands: [name = ''], options: { reason } }, context) {
-    const backup = await followBackup(context, { ask: 'backup-repair', input: { name }, ...reasonOf(reason) }) ?? null
+  async run({ operands: [name = ''], options: { reason } }, context) {
+    const backup = (await followBackup(context, { ask: 'backup-repair', input: { name }, ...reasonOf(reason) })) ?? null
     context.output.show({
-      kind: 'BackupRepaired', item: { name, backup },
-      text: () => backup === null ? `${name} has no data to back up` : summaryOf(backup)
+      kind: 'BackupRepaired',
+      item: { name, backup },
+      text: () => (backup === null ? `${name} has no data to back up` : summaryOf(backup))
     })
     return EXIT.ok
   }

@@ -9,7 +9,7 @@ export const client: RoleClient = {
     'app backup': async () => (await import('./commands.ts')).appBackup
   },
   extends: {
-    'doctor': async () => (await import('./doctor.ts')).doctor,
+    doctor: async () => (await import('./doctor.ts')).doctor,
     'backup restore': async () => (await import('./restore.ts')).openBackupSource,
     'backup verify --read-back': async () => (await import('./health.ts')).readBack,
     'secret rotate': async () => (await import('./requests.ts')).backUpCluster

@@ -7,19 +7,27 @@ import { readRecoveryKey } from '@hivemind/command/input'
 import { backupLocation } from '@hivemind/contracts'
 import { accessProblem, S3_VARIABLES } from '@hivemind/system/restic'
 
-export interface Repository { readonly location: string, readonly keys: Readonly<Record<string, string>> }
+export interface Repository {
+  readonly location: string
+  readonly keys: Readonly<Record<string, string>>
+}
 
 export const keysFileOption = {
-  kind: 'text', value: 'FILE', about: 'For S3: a file with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; - for stdin.'
+  kind: 'text',
+  value: 'FILE',
+  about: 'For S3: a file with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; - for stdin.'
 } as const
 
 const KEYS_HINT = 'Give --keys-file FILE, with the lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=...'
 const ASSIGNMENT = /^(?:export\s+)?(\w+)\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s"']*))(?:\s+#.*)?$/
 
 /** Reads an environment file, or a credentials file of AWS with one profile. No error quotes it, since it is secret. */
-export function parseKeys (text: string): Record<string, string> {
+export function parseKeys(text: string): Record<string, string> {
   const keys: Record<string, string> = {}
-  for (const [index, line] of text.split(/\r\n?|\n/).map(line => line.trim()).entries()) {
+  for (const [index, line] of text
+    .split(/\r\n?|\n/)
+    .map(line => line.trim())
+    .entries()) {
     if (/^($|[#;[])/.test(line)) continue
     const [, given, ...values] = ASSIGNMENT.exec(line) ?? []
     if (given === undefined) throw usageError(`line ${index + 1} of the keys file is not NAME=VALUE`, KEYS_HINT)
@@ -32,7 +40,7 @@ export function parseKeys (text: string): Record<string, string> {
   return keys
 }
 
-function readText (file: string): string {
+function readText(file: string): string {
   try {
     return decodeText(readFileSync(file === '-' ? 0 : file))
   } catch (cause) {
@@ -41,7 +49,7 @@ function readText (file: string): string {
 }
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */
-export function readRepository (given: string, keysFile: string | undefined): Repository {
+export function readRepository(given: string, keysFile: string | undefined): Repository {
   const { data: location, error } = backupLocation.safeParse(given.replace(/\/+$/, ''))
   if (location === undefined) throw usageError(`the repository is invalid: ${error.issues[0]?.message}`)
   if (keysFile !== undefined && !location.startsWith('s3:'))
@@ -57,10 +65,12 @@ export function readRepository (given: string, keysFile: string | undefined): Re
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export async function readExactRecoveryKey (context: Context, file: string | undefined): Promise<string> {
+export async function readExactRecoveryKey(context: Context, file: string | undefined): Promise<string> {
   const text = await readRecoveryKey(context, file)
   const key = parseRecoveryKey(text)
   if (typeof key !== 'string') return encodeRecoveryKey(key)
-  throw usageError(text === '' ? 'no recovery key was given' : `invalid recovery key: ${key}`,
-    'Give --recovery-key-file FILE, with the key that hivemind init or hivemind secret rotate has shown last.')
+  throw usageError(
+    text === '' ? 'no recovery key was given' : `invalid recovery key: ${key}`,
+    'Give --recovery-key-file FILE, with the key that hivemind init or hivemind secret rotate has shown last.'
+  )
 }

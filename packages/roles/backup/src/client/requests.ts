@@ -12,8 +12,11 @@ type Request = Pick<RoleRequest, 'ask' | 'input' | 'reads' | 'reason'>
 export const hasBackupRole = async (context: Context): Promise<boolean> =>
   (await (await context.client()).call('role-list', {})).items.some(({ name }) => name === BACKUP_ROLE)
 
-export async function askBackupRole (context: Context, request: Request): Promise<RoleReply> {
-  const { globals: { timeout: deadlineMs }, io: { stop: signal } } = context
+export async function askBackupRole(context: Context, request: Request): Promise<RoleReply> {
+  const {
+    globals: { timeout: deadlineMs },
+    io: { stop: signal }
+  } = context
   const client = await context.client()
   return await client.askRole({ role: BACKUP_ROLE, signal, deadlineMs, ...request }).catch(async (error: unknown) => {
     if (await hasBackupRole(context)) throw error
@@ -22,7 +25,7 @@ export async function askBackupRole (context: Context, request: Request): Promis
 }
 
 /** Send a request, and show its progress. @returns the backup, if the request has made one */
-export async function followBackup (context: Context, request: Request): Promise<BackupEntry | undefined> {
+export async function followBackup(context: Context, request: Request): Promise<BackupEntry | undefined> {
   const answer = await askBackupRole(context, request)
   if (answer.type === 'reply') return undefined
   let backup: BackupEntry | undefined
@@ -37,10 +40,12 @@ export async function followBackup (context: Context, request: Request): Promise
 }
 
 /** Make a backup that the new recovery key opens, since the admin may discard the old key after `secret rotate`. */
-export async function backUpCluster (context: Context): Promise<void> {
+export async function backUpCluster(context: Context): Promise<void> {
   try {
     if (await hasBackupRole(context)) await followBackup(context, { ask: 'app-backup', input: { name: 'cluster' } })
   } catch (error) {
-    context.progress.print(`warning: keep the old key, since the new one opens no backup yet: ${(error as Error).message}`)
+    context.progress.print(
+      `warning: keep the old key, since the new one opens no backup yet: ${(error as Error).message}`
+    )
   }
 }

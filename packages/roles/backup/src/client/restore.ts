@@ -12,24 +12,30 @@ import { formatDuration } from '@hivemind/command/output'
 import { awaitReady } from '@hivemind/command/roles'
 import { BACKUP_ROLE, CLUSTER_BACKUP_FILE } from '@hivemind/contracts'
 import {
-  clusterAccess, isMissing, listSnapshots, type ResticAccess, resticStream, type Snapshot
+  clusterAccess,
+  isMissing,
+  listSnapshots,
+  type ResticAccess,
+  resticStream,
+  type Snapshot
 } from '@hivemind/system/restic'
 import { newestFirst } from '../cluster-snapshots.ts'
 import { showsDamage } from '../health/damage.ts'
 import { type Repository, readExactRecoveryKey, readRepository } from './repository.ts'
 import { followBackup, READY_MS } from './requests.ts'
 
-export async function openBackupSource (context: Context, options: RepositoryOptions): Promise<BackupSource> {
+export async function openBackupSource(context: Context, options: RepositoryOptions): Promise<BackupSource> {
   const repository = readRepository(options.location, options.keysFile)
   const recoveryKey = await readExactRecoveryKey(context, options.recoveryKeyFile)
   return {
     recoveryKey,
-    async download (directory) {
+    async download(directory) {
       const file = join(directory, CLUSTER_BACKUP_FILE)
       await download(context, repository, recoveryKey, file)
       return file
     },
-    reconnect: async roles => roles.includes(BACKUP_ROLE) ? await reconnect(context, repository, recoveryKey) : EXIT.ok
+    reconnect: async roles =>
+      roles.includes(BACKUP_ROLE) ? await reconnect(context, repository, recoveryKey) : EXIT.ok
   }
 }
 
@@ -39,8 +45,11 @@ const GAP_MAX = 10
 const TRIES_MAX = 10
 
 /** Fetch the newest backup of the cluster that can be read, without writing to the repository. */
-export async function fetchNewest (
-  accessOf: (generation: number) => ResticAccess, file: string, signal: AbortSignal, warn: (text: string) => void
+export async function fetchNewest(
+  accessOf: (generation: number) => ResticAccess,
+  file: string,
+  signal: AbortSignal,
+  warn: (text: string) => void
 ): Promise<Snapshot> {
   let failure = new Error('it has no backup for this recovery key')
   const skip = (error: Error, access: ResticAccess, what: string): void => {
@@ -48,7 +57,7 @@ export async function fetchNewest (
     warn(`${what} is left out: ${error.message}`)
     failure = error
   }
-  const candidates: Array<{ readonly access: ResticAccess, readonly snapshot: Snapshot }> = []
+  const candidates: Array<{ readonly access: ResticAccess; readonly snapshot: Snapshot }> = []
   for (let generation = 1, last = 0; generation <= last + GAP_MAX; generation++) {
     const access = accessOf(generation)
     const onDamage = (error: Error): void => warn(`${access.repository}: ${error.message}`)
@@ -63,21 +72,33 @@ export async function fetchNewest (
   }
   for (const { access, snapshot } of candidates) {
     try {
-      await resticStream(access, ['dump', '--no-lock', snapshot.id, `/${CLUSTER_BACKUP_FILE}`], async output =>
-        await pipeline(output, createWriteStream(file, { mode: 0o600 })), { signal })
+      await resticStream(
+        access,
+        ['dump', '--no-lock', snapshot.id, `/${CLUSTER_BACKUP_FILE}`],
+        async output => await pipeline(output, createWriteStream(file, { mode: 0o600 })),
+        { signal }
+      )
       return snapshot
-    } catch (error) { skip(error as Error, access, `the backup from ${new Date(snapshot.at).toISOString()}`) }
+    } catch (error) {
+      skip(error as Error, access, `the backup from ${new Date(snapshot.at).toISOString()}`)
+    }
   }
   throw failure
 }
 
-async function download (context: Context, repository: Repository, recoveryKey: string, file: string): Promise<void> {
+async function download(context: Context, repository: Repository, recoveryKey: string, file: string): Promise<void> {
   context.progress.step(`reading ${repository.location}`)
   try {
-    const newest = await fetchNewest(generation => clusterAccess(repository, recoveryKey, generation), file,
-      context.io.stop, text => context.progress.print(`warning: ${text}`))
-    context.progress.print(`the newest backup for this recovery key is from ${new Date(newest.at).toISOString()}, ` +
-      `${formatDuration(Math.max(0, Date.now() - newest.at))} ago`)
+    const newest = await fetchNewest(
+      generation => clusterAccess(repository, recoveryKey, generation),
+      file,
+      context.io.stop,
+      text => context.progress.print(`warning: ${text}`)
+    )
+    context.progress.print(
+      `the newest backup for this recovery key is from ${new Date(newest.at).toISOString()}, ` +
+        `${formatDuration(Math.max(0, Date.now() - newest.at))} ago`
+    )
   } catch (cause) {
     throwIfInterrupted(context.io.stop, 'Nothing was changed.')
     const message = `cannot restore from ${repository.location}: ${(cause as Error).message}`
@@ -86,13 +107,15 @@ async function download (context: Context, repository: Repository, recoveryKey: 
 }
 
 /** The old cluster may still write to the repository, so the restored one only reads it at first. */
-async function reconnect (context: Context, repository: Repository, recoveryKey: string): Promise<ExitCode> {
+async function reconnect(context: Context, repository: Repository, recoveryKey: string): Promise<ExitCode> {
   const code = await awaitReady(context, { name: BACKUP_ROLE, revision: 1 }, READY_MS)
   if (code !== EXIT.ok) return code
   // The keys in the backup may have been revoked, and the repository may be a copy in another place.
   await followBackup(context, { ask: 'backup-enable', input: { ...repository, recoveryKey, readOnly: true } })
   context.progress.hint('next: join the other machines, and bring the data back: hivemind app restore APP')
-  context.progress.hint(`then, unless this is a drill, let it make backups: hivemind backup enable ${shellWord(repository.location)} ` +
-    '--yes, with the same keys')
+  context.progress.hint(
+    `then, unless this is a drill, let it make backups: hivemind backup enable ${shellWord(repository.location)} ` +
+      '--yes, with the same keys'
+  )
   return EXIT.ok
 }

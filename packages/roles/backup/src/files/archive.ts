@@ -23,13 +23,16 @@ const LEFT_OUT_MAX = 10_000
 const IN_REST = 'it is a sparse file or an unusual link, which only a restore of the volume brings back, as with --as'
 
 const listedNode = z.object({
-  path: z.string(), type: z.string(), size: z.int().min(0).default(0), mode: z.int().default(0),
+  path: z.string(),
+  type: z.string(),
+  size: z.int().min(0).default(0),
+  mode: z.int().default(0),
   mtime: z.coerce.date().catch(new Date(0))
 })
 type ListedNode = z.output<typeof listedNode>
 
 /** @param names - the path from the top of the volume */
-export async function * archiveOf (source: SnapshotSource, names: readonly string[]): AsyncGenerator<FilesMessage> {
+export async function* archiveOf(source: SnapshotSource, names: readonly string[]): AsyncGenerator<FilesMessage> {
   const inRoot = [VOLUME_BACKUP.content, ...names].join('/')
   const path = `${VOLUME_BACKUP.root}/${inRoot}`
   const shown = JSON.stringify(names.join('/'))
@@ -47,14 +50,14 @@ export async function * archiveOf (source: SnapshotSource, names: readonly strin
   // restic prints the bare content of a file, and for a folder an archive that lacks the folder itself.
   const root = isFile ? 'file' : path
   yield { type: 'archive', root, entries }
-  yield * inParts(await headerOf(root, top))
+  yield* inParts(await headerOf(root, top))
   let bytes = 0
   for await (const chunk of dump(source, path)) {
     bytes += chunk.length
-    yield * inParts(chunk)
+    yield* inParts(chunk)
   }
   if (isFile && bytes !== top.size) throw new Error(`${shown} has ${bytes} bytes, but the backup lists ${top.size}`)
-  if (isFile) yield * inParts(Buffer.alloc((-bytes & BLOCK_BYTES - 1) + 2 * BLOCK_BYTES))
+  if (isFile) yield* inParts(Buffer.alloc((-bytes & (BLOCK_BYTES - 1)) + 2 * BLOCK_BYTES))
   yield { type: 'end' }
 }
 
@@ -62,21 +65,26 @@ export async function * archiveOf (source: SnapshotSource, names: readonly strin
  * `restic dump` reports success even if it could not read a subfolder, and may turn a special file into an empty one.
  * So the client compares the archive with this listing. Neither command takes a path for a pattern.
  */
-async function list ({ access, snapshot, options }: SnapshotSource, path: string) {
-  const found: { top?: ListedNode, entries: number, special: LeftOutFile[] } = { entries: 0, special: [] }
-  await resticMessages(access, ['ls', '--no-lock', '--recursive', snapshot, `/${path}`], message => {
-    const node = listedNode.safeParse(message).data
-    if (node === undefined || !`${node.path}/`.startsWith(`/${path}/`)) return
-    if (node.path === `/${path}`) found.top = node
-    if (['file', 'dir', 'symlink'].includes(node.type)) found.entries++
-    else found.special.push({ path: node.path.slice(`/${path}/`.length), why: 'it is a special file' })
-    if (found.special.length > LEFT_OUT_MAX)
-      throw new Error(`the folder has more than ${LEFT_OUT_MAX} special files; name a part of it`)
-  }, options)
+async function list({ access, snapshot, options }: SnapshotSource, path: string) {
+  const found: { top?: ListedNode; entries: number; special: LeftOutFile[] } = { entries: 0, special: [] }
+  await resticMessages(
+    access,
+    ['ls', '--no-lock', '--recursive', snapshot, `/${path}`],
+    message => {
+      const node = listedNode.safeParse(message).data
+      if (node === undefined || !`${node.path}/`.startsWith(`/${path}/`)) return
+      if (node.path === `/${path}`) found.top = node
+      if (['file', 'dir', 'symlink'].includes(node.type)) found.entries++
+      else found.special.push({ path: node.path.slice(`/${path}/`.length), why: 'it is a special file' })
+      if (found.special.length > LEFT_OUT_MAX)
+        throw new Error(`the folder has more than ${LEFT_OUT_MAX} special files; name a part of it`)
+    },
+    options
+  )
   return found
 }
 
-async function * namesInRest (source: SnapshotSource): AsyncGenerator<string> {
+async function* namesInRest(source: SnapshotSource): AsyncGenerator<string> {
   const [{ Parser }, { refuseCompressed }] = await Promise.all([import('tar'), import('@hivemind/system/copy')])
   const names: string[] = []
   let [header, hasEnded] = ['', false]
@@ -85,22 +93,33 @@ async function * namesInRest (source: SnapshotSource): AsyncGenerator<string> {
     header = ''
     entry.resume()
   }
-  const parser = new Parser({ strict: true }).on('entry', take).on('ignoredEntry', take)
-    .on('meta', (text: string) => { header = text }).on('eof', () => { hasEnded = true })
+  const parser = new Parser({ strict: true })
+    .on('entry', take)
+    .on('ignoredEntry', take)
+    .on('meta', (text: string) => {
+      header = text
+    })
+    .on('eof', () => {
+      hasEnded = true
+    })
   for await (const chunk of refuseCompressed(dump(source, VOLUME_BACKUP.rest))) {
     if (!hasEnded) parser.write(chunk)
-    yield * names.splice(0)
+    yield* names.splice(0)
   }
 }
 
 /** restic runs only as fast as its output is taken, and ends when the caller stops. */
-async function * dump ({ access, snapshot, options }: SnapshotSource, path: string): AsyncGenerator<Buffer> {
+async function* dump({ access, snapshot, options }: SnapshotSource, path: string): AsyncGenerator<Buffer> {
   const content = new PassThrough()
-  const ended = resticStream(access, ['dump', '--no-lock', snapshot, `/${path}`], async output =>
-    await pipeline(output, content), options)
+  const ended = resticStream(
+    access,
+    ['dump', '--no-lock', snapshot, `/${path}`],
+    async output => await pipeline(output, content),
+    options
+  )
   ended.catch(() => content.destroy())
   try {
-    yield * content
+    yield* content
   } catch (error) {
     await ended // The failure of restic says more than that of its pipe.
     throw error
@@ -108,7 +127,7 @@ async function * dump ({ access, snapshot, options }: SnapshotSource, path: stri
   await ended
 }
 
-async function headerOf (path: string, { type, size, mode, mtime }: ListedNode): Promise<Buffer> {
+async function headerOf(path: string, { type, size, mode, mtime }: ListedNode): Promise<Buffer> {
   const { Header, Pax } = await import('tar')
   const header = Buffer.alloc(BLOCK_BYTES)
   const fields = { path, size, mtime, mode: mode & 0o777 }
@@ -116,7 +135,7 @@ async function headerOf (path: string, { type, size, mode, mtime }: ListedNode):
   return needsMore ? Buffer.concat([new Pax(fields).encode(), header]) : header
 }
 
-function * inParts (bytes: Buffer): Generator<FilesMessage> {
+function* inParts(bytes: Buffer): Generator<FilesMessage> {
   for (let at = 0; at < bytes.length; at += PART_BYTES)
     yield { type: 'data', base64: bytes.toString('base64', at, at + PART_BYTES) }
 }

@@ -6,6 +6,7 @@ export const repairStep = (subject: string): Step =>
 
 export const ONLY_DAMAGED = {
   cause: 'all backups of its data are in a damaged folder',
-  remedy: 'Restore one, with --salvage if necessary, and back it up again. If nobody needs them, delete that folder, ' +
+  remedy:
+    'Restore one, with --salvage if necessary, and back it up again. If nobody needs them, delete that folder, ' +
     'and repeat hivemind backup enable with --forget-missing'
 } as const

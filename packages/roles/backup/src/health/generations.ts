@@ -11,7 +11,7 @@ import { type Backup, CLUSTER, hasData, type Subject } from '../view.ts'
 export const firstFolderOf = ({ name }: Subject, recoveryKey: string): string =>
   name === CLUSTER ? clusterFolder(recoveryKey) : name
 
-export function healthOf (subject: Subject, recoveryKey: string): RepositoryHealth | undefined {
+export function healthOf(subject: Subject, recoveryKey: string): RepositoryHealth | undefined {
   const health = subject.repository?.health
   return health?.firstFolder === firstFolderOf(subject, recoveryKey) ? health : undefined
 }
@@ -30,9 +30,11 @@ export const presentAccess = (target: Target, subject: Subject, recoveryKey: str
     : accessTo(target, subject.name, generationOf(subject))
 
 /** The backups that should be in the present repository. */
-export function presentBackups (subject: Subject, recoveryKey = ''): Backup[] {
+export function presentBackups(subject: Subject, recoveryKey = ''): Backup[] {
   const [folder, secret] = [presentFolder(subject, recoveryKey), presentSecret(subject)]
-  return subject.backups.filter(one => subject.name === CLUSTER ? one.parts[0]?.name === folder : one.secret === secret)
+  return subject.backups.filter(one =>
+    subject.name === CLUSTER ? one.parts[0]?.name === folder : one.secret === secret
+  )
 }
 
 /** Whether all backups of a subject's data are in repositories that were given up as damaged. */

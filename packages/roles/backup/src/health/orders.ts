@@ -17,13 +17,16 @@ export interface ReadResult {
   readonly remedy: string
 }
 
-function requireHealth ({ view }: BackupContext): void {
+function requireHealth({ view }: BackupContext): void {
   if (!view.keepsHealth) throw new Error('repositories are read back and repaired only after hivemind upgrade finish')
 }
 
-export async function readWhole (holder: Holder, worker: Worker, context: BackupContext): Promise<ReadResult> {
+export async function readWhole(holder: Holder, worker: Worker, context: BackupContext): Promise<ReadResult> {
   requireHealth(context)
-  const { reader, subject: { name: subject } } = worker
+  const {
+    reader,
+    subject: { name: subject }
+  } = worker
   const request = reader.request()
   while (!request.hasEnded && reader.hasBackups) {
     if (holder.workers.get(subject) !== worker) throw incomplete(`reading ${subject} was interrupted; order it again`)
@@ -32,9 +35,8 @@ export async function readWhole (holder: Holder, worker: Worker, context: Backup
   const { damage } = reader
   if (damage !== undefined) return { subject, outcome: 'damaged', cause: damage, remedy: repairStep(subject).text }
   if (hasOnlyDamagedBackups(worker.subject)) {
-    const remedy = worker.subject.sources.length > 0
-      ? `Make a new one: hivemind app backup ${subject}`
-      : ONLY_DAMAGED.remedy
+    const remedy =
+      worker.subject.sources.length > 0 ? `Make a new one: hivemind app backup ${subject}` : ONLY_DAMAGED.remedy
     return { subject, outcome: 'damaged', cause: ONLY_DAMAGED.cause, remedy }
   }
   const cause = request.hasEnded ? reader.failure?.cause : 'its present repository has no backup yet'
@@ -42,7 +44,7 @@ export async function readWhole (holder: Holder, worker: Worker, context: Backup
 }
 
 /** Begin the next generation, which is one write to the log. @returns its folder; undefined if nothing is wrong */
-export async function repair (holder: Holder, worker: Worker, context: BackupContext): Promise<string | undefined> {
+export async function repair(holder: Holder, worker: Worker, context: BackupContext): Promise<string | undefined> {
   requireHealth(context)
   if (worker.reader.damage === undefined && worker.missing === 0) return undefined
   const { subject } = worker

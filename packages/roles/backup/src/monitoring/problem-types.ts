@@ -6,9 +6,11 @@ import { repairStep } from '../health/advice.ts'
 
 /** What gets backed up. */
 const SUBJECTS = ['app', 'volume', 'vm', 'cluster'] as const
-export type SubjectObject = `${typeof SUBJECTS[number]}${'' | `/${string}`}`
+export type SubjectObject = `${(typeof SUBJECTS)[number]}${'' | `/${string}`}`
 
-interface OfSubject { readonly subject: string }
+interface OfSubject {
+  readonly subject: string
+}
 /** The location itself is left out, because viewers read problems. */
 export interface OfRepository {
   /** Only S3 takes a keys file. */
@@ -23,18 +25,20 @@ interface Overdue extends OfSubject, OfRepository {
   readonly why: string | undefined
 }
 
-type Stop = { readonly lacks: keyof typeof STOPS } | { readonly lacks: 'secrets', readonly why: string }
+type Stop = { readonly lacks: keyof typeof STOPS } | { readonly lacks: 'secrets'; readonly why: string }
 const STOPS = {
-  role: 'the role is not enabled', holder: 'no node runs the role any more', repository: 'there is no repository'
+  role: 'the role is not enabled',
+  holder: 'no node runs the role any more',
+  repository: 'there is no repository'
 } as const
 
-const keysFiles = (isS3: boolean): readonly string[] => isS3 ? ['FILE'] : []
+const keysFiles = (isS3: boolean): readonly string[] => (isS3 ? ['FILE'] : [])
 
 const enableCommand = (isS3 = false): CommandWords =>
   hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE`
 
 /** @returns undefined unless the failure is about the ssh host key of the backup host */
-function hostKeySteps (why = '', { subject, destination }: OfSubject & OfRepository): readonly Step[] | undefined {
+function hostKeySteps(why = '', { subject, destination }: OfSubject & OfRepository): readonly Step[] | undefined {
   if (destination === undefined) return undefined
   const fault = hostKeyFault(why, destination)
   if (fault === undefined) return undefined
@@ -42,7 +46,7 @@ function hostKeySteps (why = '', { subject, destination }: OfSubject & OfReposit
   const forget = fault.known && ['ssh-keygen', '-f', fault.known.file, '-R', fault.known.name]
   return [
     step('Get the fingerprint from the admin of the backup host, since another machine may pose as it.'),
-    ...forget ? [step('As root on each voter and hypervisor, forget the old key: ', forget, '.')] : [],
+    ...(forget ? [step('As root on each voter and hypervisor, forget the old key: ', forget, '.')] : []),
     step('As root on each voter and hypervisor, connect, and answer with that fingerprint: ', login, '.'),
     step('Then: ', hivemind`app backup ${subject}`)
   ]
@@ -54,64 +58,86 @@ function hostKeySteps (why = '', { subject, destination }: OfSubject & OfReposit
  *
  * @returns undefined unless the failure is about a lock
  */
-function lockSteps (why = ''): readonly Step[] | undefined {
+function lockSteps(why = ''): readonly Step[] | undefined {
   if (!why.includes('repository is already locked')) return undefined
   return [
-    step('If that restic still runs, let it end. If it is dead, you can wait: the role keeps trying, and removes a ' +
-      'lock that is 30 minutes old.'),
-    step('To remove a dead lock now, run this on the machine that the lock names, with the -r and the password that ' +
-      'were used there: ', ['restic', '-r', 'FOLDER', 'unlock'])
+    step(
+      'If that restic still runs, let it end. If it is dead, you can wait: the role keeps trying, and removes a ' +
+        'lock that is 30 minutes old.'
+    ),
+    step(
+      'To remove a dead lock now, run this on the machine that the lock names, with the -r and the password that ' +
+        'were used there: ',
+      ['restic', '-r', 'FOLDER', 'unlock']
+    )
   ]
 }
 
 /** The type for an activity that keeps failing. */
-const failure = (meaning: string, predicate: string) => defineProblem({
-  about: SUBJECTS, severity: 'warning', meaning,
-  advice: 'Remove the cause. The role tries again.',
-  cause: ({ subject, why }: OfSubject & OfRepository & { why: string }) => `${subject} ${predicate}: ${why}`,
-  remedy: failed => hostKeySteps(failed.why, failed) ?? lockSteps(failed.why) ?? [
-    step('Remove the cause; it is tried again by itself.'),
-    step('If the place or keys have changed: ', enableCommand(failed.isS3))
-  ]
-})
+const failure = (meaning: string, predicate: string) =>
+  defineProblem({
+    about: SUBJECTS,
+    severity: 'warning',
+    meaning,
+    advice: 'Remove the cause. The role tries again.',
+    cause: ({ subject, why }: OfSubject & OfRepository & { why: string }) => `${subject} ${predicate}: ${why}`,
+    remedy: failed =>
+      hostKeySteps(failed.why, failed) ??
+      lockSteps(failed.why) ?? [
+        step('Remove the cause; it is tried again by itself.'),
+        step('If the place or keys have changed: ', enableCommand(failed.isS3))
+      ]
+  })
 
 export const problemTypes = {
   'backups-stopped': defineProblem({
-    about: ['role'], severity: 'warning',
-    meaning: 'The role is off although the cluster had backups or something has a schedule, there is no repository, ' +
+    about: ['role'],
+    severity: 'warning',
+    meaning:
+      'The role is off although the cluster had backups or something has a schedule, there is no repository, ' +
       'or the role cannot read secrets.',
     advice: "Run `backup enable`, or check the role's node.",
     cause: (stop: Stop) => `no backups are made: ${stop.lacks === 'secrets' ? stop.why : STOPS[stop.lacks]}`,
-    remedy: ({ lacks }) => [{
-      role: step('Remove the schedules, or choose a repository, with --keys-file for S3: ', enableCommand()),
-      holder: step('Mute this problem, or enable backups again, with --keys-file for S3: ', enableCommand()),
-      repository: step('Choose one, with --keys-file for S3: ', enableCommand()),
-      secrets: step('The role needs a voter that can read secrets: ', hivemind`role show ${BACKUP_ROLE}`)
-    }[lacks]]
+    remedy: ({ lacks }) => [
+      {
+        role: step('Remove the schedules, or choose a repository, with --keys-file for S3: ', enableCommand()),
+        holder: step('Mute this problem, or enable backups again, with --keys-file for S3: ', enableCommand()),
+        repository: step('Choose one, with --keys-file for S3: ', enableCommand()),
+        secrets: step('The role needs a voter that can read secrets: ', hivemind`role show ${BACKUP_ROLE}`)
+      }[lacks]
+    ]
   }),
 
   'backups-read-only': defineProblem({
-    about: ['role'], severity: 'warning',
+    about: ['role'],
+    severity: 'warning',
     meaning: 'After a restore, a recovery or `--read-only`, no backups are made.',
     advice: 'If no other cluster writes there, run `backup enable --yes`.',
     cause: (_: OfRepository) =>
       'this cluster makes no backups: after a restore, a recovery or --read-only, it only reads the repository',
-    remedy: ({ isS3 }) => [step(
-      'If no other cluster writes there, confirm it: ',
-      hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE --yes`
-    )]
+    remedy: ({ isS3 }) => [
+      step(
+        'If no other cluster writes there, confirm it: ',
+        hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE --yes`
+      )
+    ]
   }),
 
   'backup-overdue': defineProblem({
-    about: SUBJECTS, severity: 'warning',
+    about: SUBJECTS,
+    severity: 'warning',
     meaning: 'The last backup is older than two intervals and ten minutes.',
     advice: 'Run `app backup`, which shows what fails.',
-    cause: ({ subject, lastAt, why }: Overdue) => (lastAt === undefined
-      ? `${subject} has data that was never backed up`
-      : `the last backup of ${subject} is from ${new Date(lastAt).toISOString()}`) +
+    cause: ({ subject, lastAt, why }: Overdue) =>
+      (lastAt === undefined
+        ? `${subject} has data that was never backed up`
+        : `the last backup of ${subject} is from ${new Date(lastAt).toISOString()}`) +
       (why === undefined ? '' : `: ${why}`),
-    remedy: overdue => hostKeySteps(overdue.why, overdue) ?? lockSteps(overdue.why) ??
-      [step('Make one, which also shows what fails: ', hivemind`app backup ${overdue.subject}`)]
+    remedy: overdue =>
+      hostKeySteps(overdue.why, overdue) ??
+      lockSteps(overdue.why) ?? [
+        step('Make one, which also shows what fails: ', hivemind`app backup ${overdue.subject}`)
+      ]
   }),
 
   'backup-failed': failure('A backup has failed twice in a row.', 'cannot be backed up'),
@@ -124,36 +150,43 @@ export const problemTypes = {
   'backup-prune-failed': failure('Old backups cannot be deleted.', 'has old backups that cannot be deleted'),
 
   'backup-missing': defineProblem({
-    about: SUBJECTS, severity: 'warning',
+    about: SUBJECTS,
+    severity: 'warning',
     meaning: 'The repository lacks backups that the cluster lists.',
     advice: 'Bring its files back, or run `backup enable --forget-missing`.',
     cause: ({ subject, missing }: OfSubject & OfRepository & { missing: number }) =>
       `the repository of ${subject} lacks ${missing} of its backups`,
-    remedy: ({ isS3 }) => [step(
-      'Bring its files back, or take these backups off the list: ',
-      hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE --forget-missing`
-    )]
+    remedy: ({ isS3 }) => [
+      step(
+        'Bring its files back, or take these backups off the list: ',
+        hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE --forget-missing`
+      )
+    ]
   }),
 
   'backup-damaged': defineProblem({
-    about: SUBJECTS, severity: 'warning',
-    meaning: 'Files of the repository are [wrong or gone](../how-to/backups.md#integrity-checks), so even new ' +
+    about: SUBJECTS,
+    severity: 'warning',
+    meaning:
+      'Files of the repository are [wrong or gone](../how-to/backups.md#integrity-checks), so even new ' +
       'backups may be useless.',
     advice: 'Run [`backup repair`](../how-to/backups.md#repair-a-repository).',
-    cause: ({ subject, damage, hasSnapshots }: OfSubject & { damage: string, hasSnapshots: boolean }) =>
+    cause: ({ subject, damage, hasSnapshots }: OfSubject & { damage: string; hasSnapshots: boolean }) =>
       `even new backups of ${subject} may not be restorable: ${damage}` +
       (hasSnapshots ? '; its snapshots before releases are not uploaded meanwhile' : ''),
     remedy: ({ subject }) => [repairStep(subject)]
   }),
 
   'backup-unread': defineProblem({
-    about: SUBJECTS, severity: 'warning',
+    about: SUBJECTS,
+    severity: 'warning',
     meaning: 'Reading the repository back is more than a day late.',
     advice: 'Run `backup verify --read-back`, which shows what fails.',
     cause: ({ subject, why }: OfSubject & { why: string | undefined }) =>
       `reading back ${subject} is more than a day late${why === undefined ? '' : `: ${why}`}`,
-    remedy: ({ subject }) =>
-      [step('Read all of it now, which also shows what fails: ', hivemind`backup verify --read-back --app ${subject}`)]
+    remedy: ({ subject }) => [
+      step('Read all of it now, which also shows what fails: ', hivemind`backup verify --read-back --app ${subject}`)
+    ]
   })
 }
 

@@ -13,19 +13,21 @@ import { type OfRepository, problem, type SubjectObject } from './problem-types.
 const ROLE = `role/${BACKUP_ROLE}` as const
 
 const objectOf = ({ subject }: Worker): SubjectObject => subject.name as SubjectObject
-const repositoryAt = (location = ''): OfRepository =>
-  ({ isS3: location.startsWith('s3:'), destination: sftpDestination(location) })
+const repositoryAt = (location = ''): OfRepository => ({
+  isS3: location.startsWith('s3:'),
+  destination: sftpDestination(location)
+})
 
 export const readOnlyProblem = (location: string): Problem => problem('backups-read-only', ROLE, repositoryAt(location))
 
 /** What the voters report while something has a schedule and this role is not enabled. They word the cause. */
-export function notEnabled (): Pick<RaisedProblem, 'type' | 'severity' | 'remedy' | 'steps'> {
+export function notEnabled(): Pick<RaisedProblem, 'type' | 'severity' | 'remedy' | 'steps'> {
   const { type, severity, remedy, steps } = problem('backups-stopped', ROLE, { lacks: 'role' })
   return { type, severity, remedy, steps }
 }
 
 /** What the voters report if this role has backed up the cluster, and is no longer enabled. */
-export function noLongerEnabled (): Pick<RaisedProblem, 'type' | 'severity' | 'cause' | 'remedy' | 'steps'> {
+export function noLongerEnabled(): Pick<RaisedProblem, 'type' | 'severity' | 'cause' | 'remedy' | 'steps'> {
   const { type, severity, cause, remedy, steps } = problem('backups-stopped', ROLE, { lacks: 'holder' })
   return { type, severity, cause, remedy, steps }
 }
@@ -34,28 +36,28 @@ export function noLongerEnabled (): Pick<RaisedProblem, 'type' | 'severity' | 'c
 const GRACE_MS = 10 * MINUTE_MS
 
 const FAILURES = {
-  'backup': 'backup-failed',
+  backup: 'backup-failed',
   'upload-snapshot': 'snapshot-upload-failed',
   'save-images': 'image-backup-failed',
   'fetch-images': 'image-restore-failed',
-  'prune': 'backup-prune-failed'
+  prune: 'backup-prune-failed'
 } as const satisfies Record<Activity, string>
 
 /** The time of the last backup and the interval, for each source of a subject or for the cluster. */
-function schedulesOf ({ subject }: Worker, now: number): Array<{ at: number | undefined, intervalMs: number }> {
+function schedulesOf({ subject }: Worker, now: number): Array<{ at: number | undefined; intervalMs: number }> {
   return subject.name === CLUSTER
     ? [{ at: subject.backups[0]?.at, intervalMs: CLUSTER_INTERVAL_MS }]
     : subject.sources.map(({ name, intervalMs }) => ({ at: newestAt(subject, name, now), intervalMs }))
 }
 
 /** Why the role makes no backups at all. */
-export function roleProblems ({ session, obstacle }: Holder): Problem[] {
+export function roleProblems({ session, obstacle }: Holder): Problem[] {
   if (obstacle !== null) return [problem('backups-stopped', ROLE, { lacks: 'secrets', why: obstacle })]
   if (session === null) return [problem('backups-stopped', ROLE, { lacks: 'repository' })]
   return session === undefined || mayWrite(session) ? [] : [readOnlyProblem(session.target.location)]
 }
 
-export function problemsOf (holder: Holder): Problem[] {
+export function problemsOf(holder: Holder): Problem[] {
   const { session, obstacle, workers, now } = holder
   if (obstacle !== null) return roleProblems(holder)
   const repository = repositoryAt(session?.target.location)
@@ -63,21 +65,23 @@ export function problemsOf (holder: Holder): Problem[] {
   return [...roleProblems(holder), ...ofSubjects, ...damageProblems(holder), ...unreadProblems(holder)]
 }
 
-export const damageProblems = ({ workers }: Holder): Problem[] => [...workers].flatMap(([subject, worker]) => {
-  const { damage } = worker.reader
-  if (damage === undefined) return []
-  const hasSnapshots = awaitingUpload(worker.subject).length > 0
-  return problem('backup-damaged', objectOf(worker), { subject, damage, hasSnapshots })
-})
+export const damageProblems = ({ workers }: Holder): Problem[] =>
+  [...workers].flatMap(([subject, worker]) => {
+    const { damage } = worker.reader
+    if (damage === undefined) return []
+    const hasSnapshots = awaitingUpload(worker.subject).length > 0
+    return problem('backup-damaged', objectOf(worker), { subject, damage, hasSnapshots })
+  })
 
-function unreadProblems ({ workers, session }: Holder): Problem[] {
+function unreadProblems({ workers, session }: Holder): Problem[] {
   if (session === null || session === undefined || !mayWrite(session)) return []
   const late = [...workers].filter(([, { reader }]) => reader.isOverdue && reader.damage === undefined)
   return late.map(([subject, worker]) =>
-    problem('backup-unread', objectOf(worker), { subject, why: worker.reader.failure?.cause }))
+    problem('backup-unread', objectOf(worker), { subject, why: worker.reader.failure?.cause })
+  )
 }
 
-function * subjectProblems (worker: Worker, now: number, repository: OfRepository): Generator<Problem, void, void> {
+function* subjectProblems(worker: Worker, now: number, repository: OfRepository): Generator<Problem, void, void> {
   const { faults, failures, missing, since } = worker
   const subject = objectOf(worker)
   const late = schedulesOf(worker, now).find(({ at = since, intervalMs }) => now - at > 2 * intervalMs + GRACE_MS)
@@ -89,14 +93,22 @@ function * subjectProblems (worker: Worker, now: number, repository: OfRepositor
     yield problem('backup-missing', subject, { subject, ...repository, missing })
 }
 
-export function backupMetrics ({ workers, now }: Holder): Metric[] {
+export function backupMetrics({ workers, now }: Holder): Metric[] {
   const samples = (read: (worker: Worker) => number): Array<readonly [{ subject: string }, number]> =>
     [...workers].map(([subject, worker]) => [{ subject }, read(worker)])
   // A subject without a schedule gets no finite value, and so no sample.
   return [
-    gauge('age_seconds', 'Age of the last backup, or for how long the first one has been due.', samples(worker =>
-      Math.max(...schedulesOf(worker, now()).map(({ at = worker.since }) => (now() - at) / 1_000)))),
-    gauge('size_bytes', 'Size of the files in the last backup.', samples(({ subject }) =>
-      subject.backups.find(hasData)?.parts.reduce((sum, { bytes }) => sum + bytes, 0) ?? Number.NaN))
+    gauge(
+      'age_seconds',
+      'Age of the last backup, or for how long the first one has been due.',
+      samples(worker => Math.max(...schedulesOf(worker, now()).map(({ at = worker.since }) => (now() - at) / 1_000)))
+    ),
+    gauge(
+      'size_bytes',
+      'Size of the files in the last backup.',
+      samples(
+        ({ subject }) => subject.backups.find(hasData)?.parts.reduce((sum, { bytes }) => sum + bytes, 0) ?? Number.NaN
+      )
+    )
   ]
 }

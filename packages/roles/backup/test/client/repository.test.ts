@@ -6,13 +6,21 @@ import { parseKeys, readRepository } from '../../src/client/repository.ts'
 
 t.test('a key is read alike with any quotes, spaces, comments and line ends', async () => {
   const pick = fc.constantFrom<string[]>
-  fc.assert(fc.property(
-    fc.stringMatching(/^[\w/+=$#]{1,40}$/), pick('', 'export ', '  '), pick('=', ' = '), pick('', '"', '\''),
-    pick('', ' # note'), pick('\n', '\r\n'),
-    (key, prefix, sign, quote, comment, end) => parseKeys(
-      `# keys${end}OTHER=1${end}${prefix}AWS_SECRET_ACCESS_KEY${sign}${quote}${key}${quote}${comment}${end}`
-    )['AWS_SECRET_ACCESS_KEY'] === key
-  ), { seed: 1, numRuns: 500 })
+  fc.assert(
+    fc.property(
+      fc.stringMatching(/^[\w/+=$#]{1,40}$/),
+      pick('', 'export ', '  '),
+      pick('=', ' = '),
+      pick('', '"', "'"),
+      pick('', ' # note'),
+      pick('\n', '\r\n'),
+      (key, prefix, sign, quote, comment, end) =>
+        parseKeys(
+          `# keys${end}OTHER=1${end}${prefix}AWS_SECRET_ACCESS_KEY${sign}${quote}${key}${quote}${comment}${end}`
+        )['AWS_SECRET_ACCESS_KEY'] === key
+    ),
+    { seed: 1, numRuns: 500 }
+  )
 })
 
 t.test('a credentials file of AWS is read, also as Windows saves it', async t => {

@@ -32,7 +32,7 @@ export class AuthorityError extends Error {
   /** The HTTP status of the CA's answer; 0 if there was none. */
   readonly status: number
 
-  constructor (type: string, message: string, { waitMs = 0, status = 0 } = {}) {
+  constructor(type: string, message: string, { waitMs = 0, status = 0 } = {}) {
     super(message)
     this.type = type
     this.waitMs = waitMs
@@ -45,7 +45,7 @@ export class ValidationError extends AuthorityError {
   /** A wildcard has the host of its base name. */
   readonly hosts: readonly string[]
 
-  constructor (type: string, message: string, hosts: readonly string[]) {
+  constructor(type: string, message: string, hosts: readonly string[]) {
     super(type, message)
     this.hosts = hosts
   }
@@ -65,18 +65,25 @@ interface Failure {
   readonly code?: string
   readonly config?: Request
   readonly response?: {
-    readonly status: number, readonly data: unknown, readonly headers: Readonly<Record<string, unknown>>
+    readonly status: number
+    readonly data: unknown
+    readonly headers: Readonly<Record<string, unknown>>
   }
 }
-interface Problem { readonly type?: string, readonly detail?: string }
+interface Problem {
+  readonly type?: string
+  readonly detail?: string
+}
 
-export const newKey = (): string => generateKeyPairSync('ec', {
-  namedCurve: 'P-256', publicKeyEncoding: { type: 'spki', format: 'pem' },
-  privateKeyEncoding: { type: 'pkcs8', format: 'pem' }
-}).privateKey
+export const newKey = (): string =>
+  generateKeyPairSync('ec', {
+    namedCurve: 'P-256',
+    publicKeyEncoding: { type: 'spki', format: 'pem' },
+    privateKeyEncoding: { type: 'pkcs8', format: 'pem' }
+  }).privateKey
 
 /** The thumbprint of a P-256 key (RFC 7638). */
-export function thumbprintOf (key: string): string {
+export function thumbprintOf(key: string): string {
   const { crv, kty, x, y } = createPublicKey(key).export({ format: 'jwk' })
   return createHash('sha256').update(JSON.stringify({ crv, kty, x, y })).digest('base64url')
 }
@@ -86,14 +93,19 @@ export function thumbprintOf (key: string): string {
  *
  * @throws {AuthorityError}
  */
-export async function openAccount (
-  config: Config, accountKey: string, hmacKey: string | null, signal: AbortSignal
+export async function openAccount(
+  config: Config,
+  accountKey: string,
+  hmacKey: string | null,
+  signal: AbortSignal
 ): Promise<Client> {
   const { directory, contact, externalAccount } = config
   const { default: acme } = await loaded
   await openHttp(config, signal)
-  const external = externalAccount === undefined || hmacKey === null
-    ? {} : { externalAccountBinding: { kid: externalAccount, hmacKey: hmacKey.trim() } }
+  const external =
+    externalAccount === undefined || hmacKey === null
+      ? {}
+      : { externalAccountBinding: { kid: externalAccount, hmacKey: hmacKey.trim() } }
   const client = new acme.Client({ directoryUrl: directory, accountKey, ...external })
   // This call also updates an existing account, and some CAs refuse an update without a list of contacts.
   await client.createAccount({
@@ -110,10 +122,13 @@ type Http = typeof import('acme-client')['axios']
  *
  * @param signal - ends the retries when this node loses the role
  */
-export async function openHttp (
-  { directory, caFile }: Pick<Config, 'directory' | 'caFile'>, signal: AbortSignal
+export async function openHttp(
+  { directory, caFile }: Pick<Config, 'directory' | 'caFile'>,
+  signal: AbortSignal
 ): Promise<Pick<Http, 'get'>> {
-  const { default: { axios } } = await loaded
+  const {
+    default: { axios }
+  } = await loaded
   axios.defaults.timeout = TIMEOUT_MS
   const ca = caFile === undefined ? null : [...getCACertificates('default'), readFileSync(caFile, 'utf8')]
   // With `ca`, each connection would parse all root certificates again.
@@ -128,7 +143,7 @@ export async function openHttp (
  *
  * @returns 0 if it is missing or invalid
  */
-export function retryAfterMs (headers: Readonly<Record<string, unknown>>): number {
+export function retryAfterMs(headers: Readonly<Record<string, unknown>>): number {
   const text = String(headers['retry-after'] ?? '')
   return Math.max(0, /^\d{1,9}$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now() || 0)
 }
@@ -137,7 +152,7 @@ export function retryAfterMs (headers: Readonly<Record<string, unknown>>): numbe
  * Replace the library's interceptor, which waits as long as any `Retry-After` says, may perform a write twice, and
  * reduces errors to their text.
  */
-function interceptFailures (http: Http, proxy: string | undefined, signal: AbortSignal): void {
+function interceptFailures(http: Http, proxy: string | undefined, signal: AbortSignal): void {
   http.interceptors.response.clear()
   http.interceptors.response.use(null, async (failure: Failure) => {
     const { config = {}, response, code = '' } = failure
@@ -160,7 +175,7 @@ function interceptFailures (http: Http, proxy: string | undefined, signal: Abort
 }
 
 /** @returns null for a good answer */
-function errorIn ({ config = {}, response, message, code }: Failure, proxy: string | undefined): AuthorityError | null {
+function errorIn({ config = {}, response, message, code }: Failure, proxy: string | undefined): AuthorityError | null {
   // An answer that was cut off has a status, but no data.
   if (response?.data === undefined) {
     const cause = code === 'ERR_CANCELED' ? 'no answer in time' : message.trim() || String(code)

@@ -21,7 +21,7 @@ export interface OpenOrder {
 export interface Answers {
   readonly needsHttp: boolean
   /** Values of TXT records; a wildcard has the host of its base name. */
-  readonly texts: ReadonlyArray<{ readonly host: string, readonly value: string }>
+  readonly texts: ReadonlyArray<{ readonly host: string; readonly value: string }>
 }
 
 export interface OrderContext {
@@ -45,24 +45,26 @@ const MISSING_STATUSES: ReadonlySet<number> = new Set([404, 410])
  * @param replaces - the certificate that it renews (RFC 9773 5), for which a CA may waive its limits
  * @returns the URL of the order
  */
-export async function placeOrder (
-  names: readonly string[], replaces: string | null, context: Pick<OrderContext, 'client' | 'confirm'>
+export async function placeOrder(
+  names: readonly string[],
+  replaces: string | null,
+  context: Pick<OrderContext, 'client' | 'confirm'>
 ): Promise<string> {
   const identifiers = names.map(value => ({ type: 'dns', value }))
   await context.confirm()
   try {
-    return (await context.client.createOrder({ identifiers, ...replaces === null ? {} : { replaces } })).url
+    return (await context.client.createOrder({ identifiers, ...(replaces === null ? {} : { replaces }) })).url
   } catch (error) {
     // Try again without `replaces`, which a CA refuses after a lost order, for another account, or by a fault.
-    const isRefused = error instanceof AuthorityError && error.status !== 0 && error.waitMs === 0 &&
-      error.type !== 'rateLimited'
+    const isRefused =
+      error instanceof AuthorityError && error.status !== 0 && error.waitMs === 0 && error.type !== 'rateLimited'
     if (replaces === null || !isRefused) throw error
     return await placeOrder(names, null, context)
   }
 }
 
 /** @returns the certificate chain in PEM, or null when the CA needs more time */
-export async function completeOrder (open: OpenOrder, context: OrderContext): Promise<string | null> {
+export async function completeOrder(open: OpenOrder, context: OrderContext): Promise<string | null> {
   let waitedMs = 0
   for (let misses = 1; ; misses++) {
     try {
@@ -78,7 +80,7 @@ export async function completeOrder (open: OpenOrder, context: OrderContext): Pr
   }
 }
 
-async function advanceOrder ({ url, names, key }: OpenOrder, context: OrderContext): Promise<string | null> {
+async function advanceOrder({ url, names, key }: OpenOrder, context: OrderContext): Promise<string | null> {
   const { client, signal, confirm } = context
   let endMs = performance.now() + ORDER_TIMEOUT_MS
   let isChallenged = false
@@ -107,8 +109,10 @@ async function advanceOrder ({ url, names, key }: OpenOrder, context: OrderConte
  *
  * @param byDns - base names of wildcards. They are checked by DNS too, so that they need not lead to a balancer
  */
-async function answerChallenges (
-  order: Order, byDns: readonly string[], { client, prepare, confirm }: OrderContext
+async function answerChallenges(
+  order: Order,
+  byDns: readonly string[],
+  { client, prepare, confirm }: OrderContext
 ): Promise<void> {
   const open = (await client.getAuthorizations(order)).filter(({ status }) => status === 'pending')
   if (open.length === 0) return
@@ -119,24 +123,35 @@ async function answerChallenges (
       throw new AuthorityError('unsupported', `the CA offers no challenge ${type} for ${host}`)
     return { host, challenge }
   })
-  const texts = await Promise.all(chosen.filter(({ host }) => byDns.includes(host))
-    .map(async ({ host, challenge }) => ({ host, value: await client.getChallengeKeyAuthorization(challenge) })))
+  const texts = await Promise.all(
+    chosen
+      .filter(({ host }) => byDns.includes(host))
+      .map(async ({ host, challenge }) => ({ host, value: await client.getChallengeKeyAuthorization(challenge) }))
+  )
   await prepare({ needsHttp: texts.length < chosen.length, texts })
   await confirm()
-  await Promise.all(chosen.filter(({ challenge }) => challenge.status === 'pending')
-    .map(async ({ challenge }) => await client.completeChallenge(challenge)))
+  await Promise.all(
+    chosen
+      .filter(({ challenge }) => challenge.status === 'pending')
+      .map(async ({ challenge }) => await client.completeChallenge(challenge))
+  )
 }
 
 /** Why an order is invalid, with the CA's finding for each name. */
-async function failureOf (order: Order, client: Client): Promise<AuthorityError> {
+async function failureOf(order: Order, client: Client): Promise<AuthorityError> {
   const problems = (await client.getAuthorizations(order)).flatMap(({ identifier, challenges }) =>
     challenges.flatMap(({ error }) => {
-      const { type = '', detail = '' } = Object(error) as { readonly type?: string, readonly detail?: string }
+      const { type = '', detail = '' } = Object(error) as { readonly type?: string; readonly detail?: string }
       return detail === '' ? [] : [{ type: type.split(':').at(-1) ?? '', host: identifier.value, detail }]
-    }))
+    })
+  )
   const { detail = 'the CA has ended the order' } = Object(order.error) as { readonly detail?: string }
   const [first] = problems
   if (first === undefined) return new AuthorityError('invalid', detail)
   const findings = problems.map(one => `${one.host}: ${one.detail}`).join('; ')
-  return new ValidationError(first.type, findings, problems.map(({ host }) => host))
+  return new ValidationError(
+    first.type,
+    findings,
+    problems.map(({ host }) => host)
+  )
 }

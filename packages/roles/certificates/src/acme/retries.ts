@@ -26,7 +26,7 @@ export interface FailedRequest {
  * @param attempts - how often the request was sent
  * @returns null if it is not sent again
  */
-export function resendDelayMs ({ type, status, waitMs }: FailedRequest, code: string, attempts: number): number | null {
+export function resendDelayMs({ type, status, waitMs }: FailedRequest, code: string, attempts: number): number | null {
   const isBrief = status === 0 ? BRIEF_CODES.has(code) : BRIEF_STATUSES.has(status)
   const isOverQuota = type === 'rateLimited' && status === 429 && waitMs === 0
   if (!isBrief || isOverQuota || waitMs > WAIT_MS_MAX || attempts >= ATTEMPTS_MAX) return null

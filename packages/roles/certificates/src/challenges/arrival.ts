@@ -18,20 +18,25 @@ const NOWHERE = 'nowhere'
  * @param answers - the addresses of each name
  * @param own - the addresses of the balancers
  */
-export function placeOf (answers: ReadonlyArray<readonly string[]>, own: readonly string[]): string {
+export function placeOf(answers: ReadonlyArray<readonly string[]>, own: readonly string[]): string {
   if (answers.some(({ length }) => length === 0)) return NOWHERE
   const isOwn = answers.every(addresses => addresses.some(address => own.includes(address)))
   return `${isOwn ? 'here' : 'away'}.${digestOf(answers.map(addresses => addresses.toSorted()).join(' '))}`
 }
 
 /** @returns null if nothing changes */
-export function afterLookup (present: Stored | Certificate, place: string, now: number): Change | null {
-  const { ordering, orderedAt, nextAt, tags: { dns: before, 'dns-moves': count } } = present
+export function afterLookup(present: Stored | Certificate, place: string, now: number): Change | null {
+  const {
+    ordering,
+    orderedAt,
+    nextAt,
+    tags: { dns: before, 'dns-moves': count }
+  } = present
   if (place === before || ordering) return null
   if (before === undefined) return { tags: { dns: place } }
   const moves = Number(count) || 0
   if (moves >= MOVES_MAX && isHere(place) === isHere(before)) return null
-  const tags = { 'dns': place, 'dns-moves': `${moves + 1}` }
+  const tags = { dns: place, 'dns-moves': `${moves + 1}` }
   const refusals = refusalTimes(present)
   const hasLeft = place === NOWHERE || (isHere(before) && !isHere(place))
   // If the last order has failed in another way, the CA may have asked us to wait.

@@ -13,9 +13,9 @@ const LOOKUPS_MAX = 32
 
 export class NameWatch {
   /** By the id of the certificate. */
-  readonly #seen = new Map<string, { readonly place: string, readonly times: number }>()
+  readonly #seen = new Map<string, { readonly place: string; readonly times: number }>()
 
-  async check (context: CertificatesContext): Promise<void> {
+  async check(context: CertificatesContext): Promise<void> {
     const waiting = context.config.agreed ? context.view.certificates.filter(awaitsArrival) : []
     const ids = new Set(waiting.map(({ id }) => id))
     for (const id of this.#seen.keys()) if (!ids.has(id)) this.#seen.delete(id)
@@ -26,25 +26,31 @@ export class NameWatch {
     }
   }
 
-  async #follow (certificate: Certificate, resolver: Resolver, context: CertificatesContext): Promise<void> {
+  async #follow(certificate: Certificate, resolver: Resolver, context: CertificatesContext): Promise<void> {
     const { id, name, names, tags } = certificate
     const answers = await Promise.all(names.map(async host => await addressesOf(host, resolver))).catch(() => null)
     if (answers === null) return
-    const place = placeOf(answers, context.view.balancers.flatMap(({ addresses }) => addresses))
+    const place = placeOf(
+      answers,
+      context.view.balancers.flatMap(({ addresses }) => addresses)
+    )
     const last = this.#seen.get(id)
     const times = last?.place === place ? last.times + 1 : 1
     this.#seen.set(id, { place, times })
     const isFirst = tags['dns'] === undefined
     if ((!isFirst && times < STEADY_LOOKUPS) || afterLookup(certificate, place, Date.now()) === null) return
     const reason = `its names lead to ${answers.flat().slice(0, 3).join(', ') || 'no address'}`
-    await change(certificate, context, present =>
-      present.fingerprint === '' ? afterLookup(present, place, Date.now()) ?? {} : {}, { reason })
-      .catch((error: Error) => context.log('warn', `certificate ${name}: ${error.message}`))
+    await change(
+      certificate,
+      context,
+      present => (present.fingerprint === '' ? (afterLookup(present, place, Date.now()) ?? {}) : {}),
+      { reason }
+    ).catch((error: Error) => context.log('warn', `certificate ${name}: ${error.message}`))
   }
 }
 
 /** @throws if the resolver cannot tell */
-async function addressesOf (host: string, resolver: Resolver): Promise<readonly string[]> {
+async function addressesOf(host: string, resolver: Resolver): Promise<readonly string[]> {
   const none = (error: unknown): string[] => {
     if (isMissing(error)) return []
     throw error

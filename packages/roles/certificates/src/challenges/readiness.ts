@@ -15,8 +15,11 @@ const NAME_SERVERS_MS = 120_000
 const RECORDS_MS = 15 * 60_000
 const POLL_MS = 50
 
-export async function prepareAnswers (
-  certificate: Certificate, { needsHttp, texts }: Answers, recordNames: RecordNames, context: CertificatesContext
+export async function prepareAnswers(
+  certificate: Certificate,
+  { needsHttp, texts }: Answers,
+  recordNames: RecordNames,
+  context: CertificatesContext
 ): Promise<void> {
   const records = texts.map(({ host, value }) => ({ name: recordNames.get(host) ?? '', value }))
   if (needsHttp) await balancersReady(certificate, context)
@@ -24,7 +27,7 @@ export async function prepareAnswers (
 }
 
 /** The CA may ask any balancer, so all must know the account that answers. */
-async function balancersReady ({ id }: Certificate, context: CertificatesContext): Promise<void> {
+async function balancersReady({ id }: Certificate, context: CertificatesContext): Promise<void> {
   const { signal, log } = context
   const endMs = performance.now() + BALANCERS_MS
   for (;;) {
@@ -40,8 +43,10 @@ async function balancersReady ({ id }: Certificate, context: CertificatesContext
 }
 
 /** The CA may ask any name server, and one that lacks a record would end the order. */
-async function serveRecords (
-  certificate: Certificate, records: ChallengeRecord[], context: CertificatesContext
+async function serveRecords(
+  certificate: Certificate,
+  records: ChallengeRecord[],
+  context: CertificatesContext
 ): Promise<void> {
   const { id } = certificate
   const challenges = { until: timeText(Date.now() + RECORDS_MS), records }
@@ -52,8 +57,11 @@ async function serveRecords (
     const { nameServers, certificates } = context.view
     if (certificates.find(one => one.id === id)?.challenges === undefined)
       throw new AuthorityError(UNREACHABLE, 'the certificate was changed during its order')
-    const reports = nameServers.map(({ name, challenges: { [id]: report } }) => report === undefined ||
-      report.index < changedIndex ? { name, state: 'waiting', reason: 'it does not have them' } : { name, ...report })
+    const reports = nameServers.map(({ name, challenges: { [id]: report } }) =>
+      report === undefined || report.index < changedIndex
+        ? { name, state: 'waiting', reason: 'it does not have them' }
+        : { name, ...report }
+    )
     const refused = reports.find(({ state }) => state === 'refused')
     if (refused !== undefined) throw new AuthorityError('dns', `the name server on ${refused.name}: ${refused.reason}`)
     const waiting = reports.find(({ state }) => state !== 'served')

@@ -14,39 +14,47 @@ interface Standing {
 export const AGREE = step('agree to the terms of the CA first: ', hivemind`role update certificates --set agreed=true`)
 const IMPORT = hivemind`certificate import FILE`
 
-const ORDER_ADVICE = 'If the CA has refused a name, let it reach port 80 of the balancers, or the role `dns` for a ' +
+const ORDER_ADVICE =
+  'If the CA has refused a name, let it reach port 80 of the balancers, or the role `dns` for a ' +
   'wildcard. If the CA fails or cannot be reached, the order is retried; if that lasts, check the setting ' +
   '`directory` and any proxy. Then run `certificate renew`.'
 
 const BY_NEED = {
   rule: 'critical if a route needs the certificate, otherwise warning',
-  of: ({ isMissed }: Standing): Severity => isMissed ? 'critical' : 'warning'
+  of: ({ isMissed }: Standing): Severity => (isMissed ? 'critical' : 'warning')
 }
 
-const expiryCause = (verb: string) => ({ certificate: { name, expiresAt, problem }, hasFailed }: Standing): string =>
-  `the certificate for ${name} ${verb} at ${expiresAt}${hasFailed ? `, and its renewal fails: ${problem}` : ''}`
+const expiryCause =
+  (verb: string) =>
+  ({ certificate: { name, expiresAt, problem }, hasFailed }: Standing): string =>
+    `the certificate for ${name} ${verb} at ${expiresAt}${hasFailed ? `, and its renewal fails: ${problem}` : ''}`
 
-function renewalRemedy ({ certificate, agreed }: Standing): readonly Step[] {
+function renewalRemedy({ certificate, agreed }: Standing): readonly Step[] {
   if (certificate.source === 'imported') return [step('Import a new one: ', IMPORT)]
   if (!agreed) return [step('Import one (', IMPORT, '), or'), AGREE]
   const { name, names } = certificate
   const hasDeadName = names.length > 1 && refusedNames(certificate).length > 0
-  const removal = step('If you have given up a name, remove the certificate once its other names have their own: ',
-    hivemind`certificate remove ${name}`)
+  const removal = step(
+    'If you have given up a name, remove the certificate once its other names have their own: ',
+    hivemind`certificate remove ${name}`
+  )
   return [
-    step(`${adviceFor(certificate)}.`), step('Then: ', hivemind`certificate renew ${name}`),
-    ...hasDeadName ? [removal] : []
+    step(`${adviceFor(certificate)}.`),
+    step('Then: ', hivemind`certificate renew ${name}`),
+    ...(hasDeadName ? [removal] : [])
   ]
 }
 
 /** Only a refusal says something about the names. After both kinds of failure, we do not know which was the last. */
-function adviceFor (one: Certificate): string {
-  const needed = wildcardBases(one.names).length > 0
-    ? 'the CA must reach the role dns (see its setting "clients"), by the CNAME that certificate show names, if any'
-    : 'its names must lead to port 80 of the nodes with the role nginx'
+function adviceFor(one: Certificate): string {
+  const needed =
+    wildcardBases(one.names).length > 0
+      ? 'the CA must reach the role dns (see its setting "clients"), by the CNAME that certificate show names, if any'
+      : 'its names must lead to port 80 of the nodes with the role nginx'
   const refusals = refusalsOf(one)
   if (refusals === one.failures) return `Unless the cause names another step: ${needed}`
-  const waiting = 'The order is tried again by itself. If the failure lasts, check what the cause names, such as the ' +
+  const waiting =
+    'The order is tried again by itself. If the failure lasts, check what the cause names, such as the ' +
     'CA (the setting "directory") or the way to it'
   return refusals === 0 ? waiting : `${waiting}. The CA has also refused an attempt: ${needed}`
 }
@@ -55,7 +63,9 @@ const NAMES_SHOWN = 3
 
 export const problemTypes = {
   'needs-dns': defineProblem({
-    about: ['role'], severity: 'info', impact: 'aside',
+    about: ['role'],
+    severity: 'info',
+    impact: 'aside',
     meaning: 'Names that never had a certificate wait for their DNS records.',
     advice: 'Create the records. The certificates then follow by themselves.',
     cause: (names: readonly string[]) =>
@@ -68,7 +78,8 @@ export const problemTypes = {
   }),
 
   'order-failed': defineProblem({
-    about: ['certificate'], severity: BY_NEED,
+    about: ['certificate'],
+    severity: BY_NEED,
     meaning: "The first order has failed, or nobody has agreed to the CA's terms.",
     advice: ORDER_ADVICE,
     cause: ({ certificate: { name, problem }, hasFailed }: Standing) =>
@@ -76,8 +87,9 @@ export const problemTypes = {
     remedy: renewalRemedy
   }),
 
-  'expired': defineProblem({
-    about: ['certificate'], severity: BY_NEED,
+  expired: defineProblem({
+    about: ['certificate'],
+    severity: BY_NEED,
     meaning: 'The certificate has expired.',
     advice: 'Renew it, or import a new one.',
     cause: expiryCause('expired'),
@@ -85,7 +97,9 @@ export const problemTypes = {
   }),
 
   'expires-soon': defineProblem({
-    about: ['certificate'], severity: 'warning', impact: 'aside',
+    about: ['certificate'],
+    severity: 'warning',
+    impact: 'aside',
     meaning: 'It expires within 14 days, and is imported or overdue for renewal.',
     advice: 'Renew it, or import a new one.',
     cause: expiryCause('expires'),
@@ -93,7 +107,9 @@ export const problemTypes = {
   }),
 
   'renewal-failed': defineProblem({
-    about: ['certificate'], severity: 'warning', impact: 'aside',
+    about: ['certificate'],
+    severity: 'warning',
+    impact: 'aside',
     meaning: 'It is still valid, but its renewal fails.',
     advice: ORDER_ADVICE,
     cause: expiryCause('expires'),
@@ -101,10 +117,11 @@ export const problemTypes = {
   }),
 
   'invalid-certificate': defineProblem({
-    about: ['certificate'], severity: 'warning',
+    about: ['certificate'],
+    severity: 'warning',
     meaning: 'Its resource cannot be read.',
     advice: 'Remove it.',
-    cause: ({ name, why }: { name: string, why: string }) => `certificate ${name} cannot be used: ${why}`,
+    cause: ({ name, why }: { name: string; why: string }) => `certificate ${name} cannot be used: ${why}`,
     remedy: ({ name }) => [step('Remove it: ', hivemind`resource remove certificate/${name}`)]
   })
 }

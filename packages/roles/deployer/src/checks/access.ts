@@ -1,7 +1,12 @@
 /** Checks who can read the data of an application after a change, and who gets in at its routes. Pure. */
 
 import {
-  type Consequence, hashCostRefusal, listUsers, type PrivatePart, parseUsers, type RouteUser
+  type Consequence,
+  hashCostRefusal,
+  listUsers,
+  type PrivatePart,
+  parseUsers,
+  type RouteUser
 } from '@hivemind/contracts'
 import { supportsRouteAccess } from '../compat.ts'
 import { accessWarnings } from '../releases/admin-only.ts'
@@ -12,12 +17,12 @@ import { adminReasons } from '../state/rights.ts'
 import { type Change, type ChangeWith, isOnlyShadow, writesRelease } from './change.ts'
 import { announce, note, refuse, warn } from './check.ts'
 
-export function volumesChangingHands ({ app, after, snapshot }: Change): Consequence[] {
+export function volumesChangingHands({ app, after, snapshot }: Change): Consequence[] {
   return warn('opens', accessWarnings(app, after.services, snapshot))
 }
 
 /** Backups are found by name, so they may be those of an earlier application with other rights. */
-export function backupWithOtherRights ({ app, application, restore, inventory }: ChangeWith<'restore'>): Consequence[] {
+export function backupWithOtherRights({ app, application, restore, inventory }: ChangeWith<'restore'>): Consequence[] {
   const { backup } = restore.selection
   if (application === undefined || backup?.subject !== `app/${app}`) return []
   const isClosed = adminReasons(application, inventory.running).length > 0
@@ -27,8 +32,11 @@ export function backupWithOtherRights ({ app, application, restore, inventory }:
 }
 
 /** These lines tell of the routes of others. A refused plan may name any host, so its caller must not read them. */
-export function routeRules (change: ChangeWith<'release'>): Consequence[] {
-  const { release: { record, takeover }, snapshot } = change
+export function routeRules(change: ChangeWith<'release'>): Consequence[] {
+  const {
+    release: { record, takeover },
+    snapshot
+  } = change
   const { losses, notes } = forecastAccess(record, takeover.routed, snapshot.view)
   if (!writesRelease(change) || isOnlyShadow(change)) return note(notes)
   return [...announce('opens', losses), ...note(notes)]
@@ -40,41 +48,54 @@ export const usersIn = ({ secrets }: PrivatePart, name: string): string =>
 
 const authSecretsOf = ({ spec }: NamedSpec): string[] => [...new Set(spec.routes.flatMap(({ auth }) => auth ?? []))]
 
-export function invalidUsers ({ release, snapshot }: ChangeWith<'release'>): Consequence[] {
-  return refuse(release.draft.services.flatMap(service => authSecretsOf(service).flatMap(name => {
-    if (!supportsRouteAccess(snapshot.view))
-      return `service ${service.name}: release 0.1.4 knows no auth; upgrade all nodes, and run: hivemind upgrade finish`
-    try {
-      if (name !== '') usersIn(service.private, name)
-      return []
-    } catch (error) {
-      return `service ${service.name}: the secret ${name} of auth: ${(error as Error).message}`
-    }
-  })))
+export function invalidUsers({ release, snapshot }: ChangeWith<'release'>): Consequence[] {
+  return refuse(
+    release.draft.services.flatMap(service =>
+      authSecretsOf(service).flatMap(name => {
+        if (!supportsRouteAccess(snapshot.view))
+          return `service ${service.name}: release 0.1.4 knows no auth; upgrade all nodes, and run: hivemind upgrade finish`
+        try {
+          if (name !== '') usersIn(service.private, name)
+          return []
+        } catch (error) {
+          return `service ${service.name}: the secret ${name} of auth: ${(error as Error).message}`
+        }
+      })
+    )
+  )
 }
 
 /** An invalid secret has no users here, because `invalidUsers` reports it. */
-function validUsersIn (part: PrivatePart | undefined, name: string): readonly RouteUser[] {
+function validUsersIn(part: PrivatePart | undefined, name: string): readonly RouteUser[] {
   try {
     return part === undefined ? [] : listUsers(usersIn(part, name))
-  } catch { return [] }
+  } catch {
+    return []
+  }
 }
 
-export function costlyHashes ({ application, release: { draft, parts } }: ChangeWith<'release'>): Consequence[] {
-  const stored = presentServices(application)
-    .flatMap(one => authSecretsOf(one).flatMap(name => validUsersIn(parts.get(one.secret), name)))
-  return draft.services.flatMap(service => authSecretsOf(service).flatMap(name => {
-    const refusal = hashCostRefusal(validUsersIn(service.private, name), stored)
-    return refusal === null ? [] : refuse(`service ${service.name}: the secret ${name} of auth: ${refusal}`)
-  }))
+export function costlyHashes({ application, release: { draft, parts } }: ChangeWith<'release'>): Consequence[] {
+  const stored = presentServices(application).flatMap(one =>
+    authSecretsOf(one).flatMap(name => validUsersIn(parts.get(one.secret), name))
+  )
+  return draft.services.flatMap(service =>
+    authSecretsOf(service).flatMap(name => {
+      const refusal = hashCostRefusal(validUsersIn(service.private, name), stored)
+      return refusal === null ? [] : refuse(`service ${service.name}: the secret ${name} of auth: ${refusal}`)
+    })
+  )
 }
 
 /** An earlier release comes back with its secrets, and so with the users that were removed since. */
-export function returningUsers ({ application, release: { draft, parts } }: ChangeWith<'release'>): Consequence[] {
+export function returningUsers({ application, release: { draft, parts } }: ChangeWith<'release'>): Consequence[] {
   const present = presentServices(application).flatMap(({ secret }) => parts.get(secret) ?? [])
   const differs = (name: string, { secrets }: PrivatePart): boolean =>
     present.flatMap(part => ownValue(part.secrets, name) ?? []).some(users => users !== ownValue(secrets, name))
   const routes = draft.services.flatMap(one => one.spec.routes.filter(({ auth }) => auth && differs(auth, one.private)))
-  return announce('opens', routes.map(({ host, path }) =>
-    `restores the earlier users and passwords of ${host}${path}, also those removed since`))
+  return announce(
+    'opens',
+    routes.map(
+      ({ host, path }) => `restores the earlier users and passwords of ${host}${path}, also those removed since`
+    )
+  )
 }

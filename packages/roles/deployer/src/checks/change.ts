@@ -19,8 +19,19 @@ import type { ReleaseVariables, VariablesRequest } from '../variables/release-va
 
 /** The command behind an order. `copy` is `app restore --as` with a new name; `cancel` ends a run or a restore. */
 export type Origin =
-  | 'apply' | 'rollback' | 'restart' | 'env' | 'copy'
-  | 'scale' | 'start' | 'stop' | 'promote' | 'remove' | 'restore' | 'run' | 'cancel'
+  | 'apply'
+  | 'rollback'
+  | 'restart'
+  | 'env'
+  | 'copy'
+  | 'scale'
+  | 'start'
+  | 'stop'
+  | 'promote'
+  | 'remove'
+  | 'restore'
+  | 'run'
+  | 'cancel'
 
 export interface Service extends Pick<DraftedService, 'name' | 'spec' | 'images' | 'keeps'> {
   /** The count after `app scale`. A stopped service keeps it, and so its share of a quota. */
@@ -65,7 +76,8 @@ export interface Change {
 }
 
 export interface ReleaseRequest
-  extends Pick<Release, 'restores' | 'at' | 'variables' | 'commit' | 'places'>, VariablesRequest {
+  extends Pick<Release, 'restores' | 'at' | 'variables' | 'commit' | 'places'>,
+    VariablesRequest {
   readonly canaryPercent?: number | undefined
   readonly shadow?: ShadowOrder | undefined
   /** The new lifetime of a preview. */
@@ -131,24 +143,27 @@ export interface ProposedRun {
 /** A change that has one of the optional parts. */
 export type ChangeWith<Part extends keyof Change> = Change & Required<Pick<Change, Part>>
 
-export function wantedOf (application: Application | undefined): Wanted {
+export function wantedOf(application: Application | undefined): Wanted {
   const schedules = presentSchedules(application)
   if (application === undefined) return { services: [], scale: {}, schedules, awaitsFirstStart: false }
   const { app } = application
-  const services = servicesOf(application, currentRelease(app))
-    .map(one => ({ ...one, keeps: one.number, isStopped: isHeldBack(app, one) }))
+  const services = servicesOf(application, currentRelease(app)).map(one => ({
+    ...one,
+    keeps: one.number,
+    isStopped: isHeldBack(app, one)
+  }))
   return { services, scale: app.scale, schedules, awaitsFirstStart: awaitsFirstStart(app) }
 }
 
 /** The services with the numbers of replicas that really run. */
 export const asRunning = ({ services }: Wanted): Service[] =>
-  services.map(one => one.isStopped ? { ...one, replicas: 0 } : one)
+  services.map(one => (one.isStopped ? { ...one, replicas: 0 } : one))
 
 export const runningCounts = (wanted: Wanted): ReadonlyMap<string, number> =>
   new Map(asRunning(wanted).map(({ name, replicas }) => [name, replicas]))
 
 /** The services that run more replicas than before, whether they are added, scaled or started. */
-export function growingServices ({ before, after }: Change): Service[] {
+export function growingServices({ before, after }: Change): Service[] {
   const counts = runningCounts(before)
   return asRunning(after).filter(({ name, replicas }) => replicas > (counts.get(name) ?? 0))
 }
@@ -167,7 +182,7 @@ export const changesScale = ({ before, after }: Change): boolean => !isDeepStric
 export const isRefresh = ({ restore }: Change): boolean => restore?.request.replace === true
 
 /** The services that need something new from the cluster. A change that only takes away has none. */
-export function demandingServices (change: Change): readonly Service[] {
+export function demandingServices(change: Change): readonly Service[] {
   const beginsFirstRollout = change.before.awaitsFirstStart && !change.after.awaitsFirstStart
   return writesRelease(change) || beginsFirstRollout ? change.after.services : growingServices(change)
 }

@@ -3,7 +3,13 @@
 import type { Consequence, WarningKind } from '@hivemind/contracts'
 import { someOf } from '../lists.ts'
 import {
-  type Change, type ChangeWith, changesScale, isFirstStart, isRefresh, type Origin, writesRelease
+  type Change,
+  type ChangeWith,
+  changesScale,
+  isFirstStart,
+  isRefresh,
+  type Origin,
+  writesRelease
 } from './change.ts'
 
 export interface Check {
@@ -52,9 +58,9 @@ const namedLike = ({ name }: { readonly name: string }, run: Check['run']): Chec
   Object.defineProperty(run, 'name', { value: name })
 
 /** A check of a part that only some changes have finds nothing in the others. It keeps the name of its function. */
-function ofPart<Part extends keyof Change> (part: Part, applies: (change: ChangeWith<Part>) => boolean = () => true) {
+function ofPart<Part extends keyof Change>(part: Part, applies: (change: ChangeWith<Part>) => boolean = () => true) {
   return (run: (change: ChangeWith<Part>) => readonly Consequence[]): Check['run'] =>
-    namedLike(run, change => hasPart(change, part) && applies(change) ? run(change) : [])
+    namedLike(run, change => (hasPart(change, part) && applies(change) ? run(change) : []))
 }
 
 export const ofRelease = ofPart('release')
@@ -67,23 +73,28 @@ export const ofVariables = ofPart('variables')
 /** A kind of order, or something that several kinds can do. */
 type Occasion = Origin | 'new release' | 'first start' | 'new scale' | 'refresh'
 
-function isOccasion (occasion: Occasion, change: Change): boolean {
+function isOccasion(occasion: Occasion, change: Change): boolean {
   switch (occasion) {
-    case 'new release': return writesRelease(change)
-    case 'first start': return isFirstStart(change)
-    case 'new scale': return changesScale(change)
-    case 'refresh': return isRefresh(change)
-    default: return change.origin === occasion
+    case 'new release':
+      return writesRelease(change)
+    case 'first start':
+      return isFirstStart(change)
+    case 'new scale':
+      return changesScale(change)
+    case 'refresh':
+      return isRefresh(change)
+    default:
+      return change.origin === occasion
   }
 }
 
 /** The check finds nothing on other occasions. It keeps the name of its function. */
-export function onlyFor (occasions: readonly Occasion[], run: Check['run']): Limited {
-  const limited = namedLike(run, change => occasions.some(one => isOccasion(one, change)) ? run(change) : [])
+export function onlyFor(occasions: readonly Occasion[], run: Check['run']): Limited {
+  const limited = namedLike(run, change => (occasions.some(one => isOccasion(one, change)) ? run(change) : []))
   return Object.assign(limited, { isLimited: true } as const)
 }
 
-function isExcepted ({ except = [], exceptOnceStarted = [] }: Check, change: Change): boolean {
+function isExcepted({ except = [], exceptOnceStarted = [] }: Check, change: Change): boolean {
   if (except.includes(change.origin)) return true
   return exceptOnceStarted.includes(change.origin) && !writesRelease(change) && !change.before.awaitsFirstStart
 }
@@ -100,8 +111,12 @@ export interface Judgement {
   readonly isRefused: boolean
 }
 
-export function judge (change: Change, checks: readonly Check[]): Judgement {
-  const { app, caller: { isAdmin }, changed } = change
+export function judge(change: Change, checks: readonly Check[]): Judgement {
+  const {
+    app,
+    caller: { isAdmin },
+    changed
+  } = change
   const results = checks
     .filter(check => !isExcepted(check, change))
     .map(({ run, shownTo }) => ({ shownTo, found: run(change) }))
@@ -110,7 +125,7 @@ export function judge (change: Change, checks: readonly Check[]): Judgement {
   const reasons = textsIn('needsAdmin', all)
   const mayChange = isAdmin || reasons.length === 0
   const isAccepted = mayChange && !all.some(isRefusal)
-  const mayRead = { 'anybody': true, 'may-change': mayChange, 'accepted': isAccepted, 'admin': isAdmin }
+  const mayRead = { anybody: true, 'may-change': mayChange, accepted: isAccepted, admin: isAdmin }
   const shown = results.filter(({ shownTo }) => mayRead[shownTo]).flatMap(({ found }) => found)
 
   if (changed && !mayChange) shown.unshift(...refuse(`only an admin may change ${app}: ${someOf(reasons)}`))

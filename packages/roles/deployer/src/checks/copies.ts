@@ -4,7 +4,14 @@
  */
 
 import {
-  accessIn, admitsStrangers, type Consequence, GUEST_KINDS, matchText, ROUTE, type RouteEntry, routeEntryOf,
+  accessIn,
+  admitsStrangers,
+  type Consequence,
+  GUEST_KINDS,
+  matchText,
+  ROUTE,
+  type RouteEntry,
+  routeEntryOf,
   volumeResourceName
 } from '@hivemind/contracts'
 import { formatMoment } from '@hivemind/system'
@@ -25,18 +32,12 @@ import type { View } from '../view.ts'
 import { type Change, type ChangeWith, isOnlyShadow } from './change.ts'
 import { announce, announceLoss, note, refuse, warn } from './check.ts'
 
-export function isolation ({ app, origin }: Change): Consequence[] {
+export function isolation({ app, origin }: Change): Consequence[] {
   return origin === 'copy' ? note(`${app} has no routes, no backups and no way out until a file is applied to it`) : []
 }
 
 /** A copy has the data of a backup, and lacks what the visitors of its source have written since. */
-export function routesToOldData ({
-  app,
-  application,
-  after,
-  release,
-  inventory
-}: ChangeWith<'release'>): Consequence[] {
+export function routesToOldData({ app, application, after, release, inventory }: ChangeWith<'release'>): Consequence[] {
   if (application === undefined || ownMountsOf(after.services).length === 0) return []
   const served = hostsOf(withoutRoutes(servicesOf(application, application.app.serving), application.app.ceded))
   const gained = hostsOf(release.takeover.routed).filter(host => !served.includes(host))
@@ -45,35 +46,56 @@ export function routesToOldData ({
 }
 
 /** A copy that has taken the place of its source has the only data that is up to date. */
-export function liveCopy ({ app, application, restore, inventory, snapshot }: ChangeWith<'restore'>): Consequence[] {
+export function liveCopy({ app, application, restore, inventory, snapshot }: ChangeWith<'restore'>): Consequence[] {
   if (application === undefined) return []
   const declared = hostsOf(withoutRoutes(restore.services, application.app.ceded))
   const routed = routesTo(app, restore.services, snapshot.view).map(({ host }) => host)
   const hosts = hostsFromSource([...declared, ...routed], application, inventory)
   if (hosts.length === 0) return []
-  return refuse(`${app} serves ${someOf(hosts)}, which ${restore.request.name} had, so --replace would overwrite ` +
-    'live data. To make another copy, give --as a new name and leave out --replace')
+  return refuse(
+    `${app} serves ${someOf(hosts)}, which ${restore.request.name} had, so --replace would overwrite ` +
+      'live data. To make another copy, give --as a new name and leave out --replace'
+  )
 }
 
-export function sourceWithOtherRights ({ app, restore, snapshot }: ChangeWith<'restore'>): Consequence[] {
-  const { request: { name: source }, services, selection } = restore
+export function sourceWithOtherRights({ app, restore, snapshot }: ChangeWith<'restore'>): Consequence[] {
+  const {
+    request: { name: source },
+    services,
+    selection
+  } = restore
   const isDataClosed = isAdminOnly({ name: source, snapshot }) || backupAdminReasons(selection).length > 0
   // Only its release counts: a copy that is admin-only for a leftover replica opens when that replica ends.
   const isCopyClosed = services.some(isRestricted)
   if (isDataClosed === isCopyClosed) return []
   if (isCopyClosed) return warn('opens', `${app} is admin-only, but operators could write the data of ${source}`)
-  return refuse(`the data of ${source} is admin-only, but operators could read it in ${app}. Apply a file to ` +
-    `${app} that needs an admin too, or make a new copy`)
+  return refuse(
+    `the data of ${source} is admin-only, but operators could read it in ${app}. Apply a file to ` +
+      `${app} that needs an admin too, or make a new copy`
+  )
 }
 
-export function reachOfData (change: ChangeWith<'restore'>): Consequence[] {
-  const { app, restore: { request: { name: source }, services } } = change
+export function reachOfData(change: ChangeWith<'restore'>): Consequence[] {
+  const {
+    app,
+    restore: {
+      request: { name: source },
+      services
+    }
+  } = change
   return warnOfReach(app, source, { routes: openRoutes(change), ...networkReachOf(services) })
 }
 
 /** A release is told only what neither the source nor the copy has allowed so far, so that each line is said once. */
-export function widerReachOfData (change: ChangeWith<'release'>): Consequence[] {
-  const { app, application, after, release: { record, takeover }, inventory, snapshot } = change
+export function widerReachOfData(change: ChangeWith<'release'>): Consequence[] {
+  const {
+    app,
+    application,
+    after,
+    release: { record, takeover },
+    inventory,
+    snapshot
+  } = change
   if (application === undefined || ownMountsOf(after.services).length === 0 || isOnlyShadow(change)) return []
   const [name, source] = [...inventory.applications].find(([, one]) => isCopyOf(one, application)) ?? []
   if (name === undefined || source === undefined) return []
@@ -81,7 +103,7 @@ export function widerReachOfData (change: ChangeWith<'release'>): Consequence[] 
   return warnOfReach(app, name, reachBeyond(siteAfter(record, takeover.routed, snapshot), known))
 }
 
-function warnOfReach (app: string, source: string, { routes, outgoing, joined }: Reach): Consequence[] {
+function warnOfReach(app: string, source: string, { routes, outgoing, joined }: Reach): Consequence[] {
   return warn('opens', [
     ...listed(`everybody reaches the data of ${source} at these open routes`, routes),
     ...listed(`these services have egress, so they can send mail or call APIs with the data of ${source}`, outgoing),
@@ -90,20 +112,21 @@ function warnOfReach (app: string, source: string, { routes, outgoing, joined }:
 }
 
 /** The rules of a route in the cluster override those that its file declares. */
-function openRoutes ({ app, application, restore, snapshot, caller }: ChangeWith<'restore'>): string[] {
+function openRoutes({ app, application, restore, snapshot, caller }: ChangeWith<'restore'>): string[] {
   const declared = withoutRoutes(restore.services, application?.app.ceded)
     .flatMap(one => ingressesOf(app, one))
     .filter(({ key, isPublic, auth, settings }) => {
       const row = snapshot.routeWith(key)
       return row === undefined ? isPublic && !auth && !settings?.allow : admitsStrangers(accessIn(row.definition))
     })
-  const added = routesTo(app, restore.services, withRoutesIn(caller.scope, snapshot.view))
-    .filter(({ access }) => admitsStrangers(access))
+  const added = routesTo(app, restore.services, withRoutesIn(caller.scope, snapshot.view)).filter(({ access }) =>
+    admitsStrangers(access)
+  )
   return [...new Set([...declared.map(({ match }) => match), ...added].map(matchText))]
 }
 
 /** `route add` can lead further routes to the services of an application. */
-function routesTo (app: string, services: readonly NamedSpec[], { resources }: View): RouteEntry[] {
+function routesTo(app: string, services: readonly NamedSpec[], { resources }: View): RouteEntry[] {
   const targets = new Set(services.flatMap(one => ingressesOf(app, one)).map(({ offer }) => `service:${offer}`))
   return resources
     .filter(({ kind }) => kind === ROUTE.name)
@@ -111,9 +134,12 @@ function routesTo (app: string, services: readonly NamedSpec[], { resources }: V
     .map(({ definition }) => routeEntryOf(definition))
 }
 
-export function disposableDisks ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
-  const disks = selection.volumes.flatMap(({ shown, discards = [] }) => discards.map(({ id, sizeMiB, writtenAt }) =>
-    `${shown.name} of ${formatMoment(writtenAt)} (${id}, ${sizeText(sizeMiB)})`))
+export function disposableDisks({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+  const disks = selection.volumes.flatMap(({ shown, discards = [] }) =>
+    discards.map(
+      ({ id, sizeMiB, writtenAt }) => `${shown.name} of ${formatMoment(writtenAt)} (${id}, ${sizeText(sizeMiB)})`
+    )
+  )
   const when = selection.volumes.some(({ draft }) => draft.discards?.services.length !== 0)
     ? 'once this one has succeeded'
     : 'as soon as the new data is in place, since no service runs to try it'
@@ -121,7 +147,7 @@ export function disposableDisks ({ restore: { selection } }: ChangeWith<'restore
 }
 
 /** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */
-export function keptParts ({ app, restore, snapshot, now }: ChangeWith<'restore'>): Consequence[] {
+export function keptParts({ app, restore, snapshot, now }: ChangeWith<'restore'>): Consequence[] {
   const discards = new Set(restore.selection.volumes.flatMap(({ draft }) => draft.discards?.ids ?? []))
   const volumes = restore.volumes.sourcesOf(restore.replaced, now).map(({ name, kept }) => {
     const row = snapshot.find(GUEST_KINDS.guest, volumeResourceName(name))
@@ -132,11 +158,14 @@ export function keptParts ({ app, restore, snapshot, now }: ChangeWith<'restore'
   return [
     ...note(`${app} keeps its release and its variables, and its migrations do not run again`),
     ...note(listed('the present data stays for --undo, and takes its space until the next refresh', sizes)),
-    ...warn('warning', volumes.flatMap(({ name, ids, mib }) => keptDiskLines(name, ids, mib)))
+    ...warn(
+      'warning',
+      volumes.flatMap(({ name, ids, mib }) => keptDiskLines(name, ids, mib))
+    )
   ]
 }
 
-function keptDiskLines (volume: string, ids: readonly string[], eachMiB: number): string[] {
+function keptDiskLines(volume: string, ids: readonly string[], eachMiB: number): string[] {
   const count = `${ids.length} kept ${ids.length === 1 ? 'disk' : 'disks'}`
   const size = eachMiB > 0 ? `, with about ${sizeText(ids.length * eachMiB)}` : ''
   const advice = 'To delete that earlier data, run hivemind volume discard ID for each of these'

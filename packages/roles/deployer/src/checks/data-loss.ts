@@ -17,12 +17,18 @@ import { volumeName, volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { copiesInTheWay, describeCopy, incompleteCopies, isStopped } from '../state/stops.ts'
 import {
-  asRunning, type Change, type ChangeWith, growingServices, isOnlyShadow, runningCounts, type Service,
+  asRunning,
+  type Change,
+  type ChangeWith,
+  growingServices,
+  isOnlyShadow,
+  runningCounts,
+  type Service,
   withCountInSpec
 } from './change.ts'
 import { announce, announceLoss, refuse, warn } from './check.ts'
 
-export function lostVolumes (change: Change): Consequence[] {
+export function lostVolumes(change: Change): Consequence[] {
   const { app, after, release, snapshot, now } = change
   const services = release === undefined ? growingServices(change) : after.services
   const { refusals, warnings } = dataFindings(app, services.map(withCountInSpec), snapshot, now)
@@ -32,7 +38,7 @@ export function lostVolumes (change: Change): Consequence[] {
 }
 
 /** The snapshot comes only with the rollout, and a newer database upgrades the files that it finds at once. */
-export function startBeforeSnapshot (change: Change): Consequence[] {
+export function startBeforeSnapshot(change: Change): Consequence[] {
   const { app, application, after, isForced, snapshot } = change
   if (application === undefined || !after.awaitsFirstStart || isForced) return []
   if (snapshotsProblem(snapshot.view) !== null) return []
@@ -44,46 +50,67 @@ export function startBeforeSnapshot (change: Change): Consequence[] {
   })
   if (unsaved.length === 0) return []
   const names = someOf(unsaved.map(name => volumeName(app, name)))
-  return refuse(`this could change the data in ${names} before the snapshot of release ${wanted}. Add --force if you ` +
-    `have another copy of it, or start all services, which takes the snapshot first: hivemind app start ${app}`)
+  return refuse(
+    `this could change the data in ${names} before the snapshot of release ${wanted}. Add --force if you ` +
+      `have another copy of it, or start all services, which takes the snapshot first: hivemind app start ${app}`
+  )
 }
 
-const writtenVolumesOf = (services: readonly NamedSpec[]): string[] =>
-  [...new Set(ownMountsOf(services).filter(({ readOnly }) => !readOnly).map(({ name }) => name))]
+const writtenVolumesOf = (services: readonly NamedSpec[]): string[] => [
+  ...new Set(
+    ownMountsOf(services)
+      .filter(({ readOnly }) => !readOnly)
+      .map(({ name }) => name)
+  )
+]
 
 /** No service starts on a volume that `app cp` has filled only in part. */
-export function incompleteFileCopies (change: Change): Consequence[] {
+export function incompleteFileCopies(change: Change): Consequence[] {
   const { app, origin, release, isForced, snapshot } = change
   const copies = copiesInTheWay(startingServices(change), snapshot.runsOf(app))
   if (isForced) return warn('warning', copies.map(describeCopy))
-  return refuse(copies.map(run => {
-    const found = describeCopy(run)
-    if (origin !== 'start') return `${found}, and ${release ? 'this release' : 'this'} would start a service on its volume`
-    const source = run.copy?.sourcePath === undefined ? 'the same source' : `"${run.copy.sourcePath}"`
-    const repair = `repeat it from ${source}, replace its folder with app cp --archive --delete`
-    return `${found}: ${isOpenRun(run) ? 'wait for it' : repair}, or add --force to start anyway`
-  }))
+  return refuse(
+    copies.map(run => {
+      const found = describeCopy(run)
+      if (origin !== 'start')
+        return `${found}, and ${release ? 'this release' : 'this'} would start a service on its volume`
+      const source = run.copy?.sourcePath === undefined ? 'the same source' : `"${run.copy.sourcePath}"`
+      const repair = `repeat it from ${source}, replace its folder with app cp --archive --delete`
+      return `${found}: ${isOpenRun(run) ? 'wait for it' : repair}, or add --force to start anyway`
+    })
+  )
 }
 
 /** The node checks this again before it deletes, and there also the containers of others count. */
-export function deletionInUse ({ app, application, run, snapshot }: ChangeWith<'run'>): Consequence[] {
-  const { record: { copy }, service } = run
+export function deletionInUse({ app, application, run, snapshot }: ChangeWith<'run'>): Consequence[] {
+  const {
+    record: { copy },
+    service
+  } = run
   const volume = copy?.deletes ? innermostVolumeAt(copy.path, service.spec) : undefined
   if (application === undefined || volume === undefined) return []
-  const running = new Set(snapshot.replicasOf(app).filter(one => !isDown(one)).map(one => one.service))
-  const users = presentServices(application)
-    .filter(({ name, spec }) => running.has(name) && spec.volumes.some(one => one.name === volume))
+  const running = new Set(
+    snapshot
+      .replicasOf(app)
+      .filter(one => !isDown(one))
+      .map(one => one.service)
+  )
+  const users = presentServices(application).filter(
+    ({ name, spec }) => running.has(name) && spec.volumes.some(one => one.name === volume)
+  )
   if (users.length === 0) return []
   const names = [...new Set(users.map(({ name }) => name))].join(' ')
-  return refuse(`--delete needs a volume that nothing running mounts, but ${volume} is in use. Wait for the end of ` +
-    `any run or copy, and stop its services: hivemind app stop ${app} ${names}`)
+  return refuse(
+    `--delete needs a volume that nothing running mounts, but ${volume} is in use. Wait for the end of ` +
+      `any run or copy, and stop its services: hivemind app stop ${app} ${names}`
+  )
 }
 
 const innermostVolumeAt = (path: string, { volumes }: NamedSpec['spec']): string | undefined =>
   volumes.filter(one => isAtOrBelow(path, one.path)).sort((one, other) => other.path.length - one.path.length)[0]?.name
 
 /** The services that get their first replica, or that a release changes or runs. */
-function startingServices (change: Change): readonly Service[] {
+function startingServices(change: Change): readonly Service[] {
   const { before, after, actions, release } = change
   if (release === undefined) {
     const counts = runningCounts(before)
@@ -97,7 +124,7 @@ function startingServices (change: Change): readonly Service[] {
  * `apply --no-start` is for filling volumes, and a service on a forgotten one looks healthy. This only warns, because
  * a cache, or a database that waits for its dump, is meant to begin empty.
  */
-export function unfilledVolumes (change: Change): Consequence[] {
+export function unfilledVolumes(change: Change): Consequence[] {
   const { app, application, before, snapshot } = change
   const early = before.services.filter(({ name }) => application?.app.startedEarly?.includes(name))
   const filled = new Set([...writtenVolumesOf(early), ...copiedVolumes(change)])
@@ -111,7 +138,7 @@ export function unfilledVolumes (change: Change): Consequence[] {
 }
 
 /** A copy fills the innermost volume at its path. The incomplete ones count too, since they have their own check. */
-function copiedVolumes ({ app, before, snapshot }: Change): string[] {
+function copiedVolumes({ app, before, snapshot }: Change): string[] {
   const runs = snapshot.runsOf(app)
   const copies = [...runs.filter(({ state }) => state === 'succeeded'), ...incompleteCopies(runs)]
   return copies.flatMap(({ service, copy }) => {
@@ -122,7 +149,7 @@ function copiedVolumes ({ app, before, snapshot }: Change): string[] {
 }
 
 /** Two databases on one volume destroy it. Only a file may say that replicas can share one. */
-export function severalWriters (change: Change): Consequence[] {
+export function severalWriters(change: Change): Consequence[] {
   const { application, release, inventory } = change
   if (release?.draft.changed) {
     const present = presentServices(application)
@@ -131,14 +158,17 @@ export function severalWriters (change: Change): Consequence[] {
   const declared = application?.releases.get(currentRelease(application.app))?.services ?? {}
   return growingServices(change).flatMap(({ name, spec, replicas }) => {
     if (replicas <= scaleMaxOf({ spec, replicas: ownValue(declared, name)?.replicas ?? 0 })) return []
-    if (spec.runtime?.global) return refuse(`${name} is global: 1 runs a replica on each eligible node, and 0 stops them all`)
+    if (spec.runtime?.global)
+      return refuse(`${name} is global: 1 runs a replica on each eligible node, and 0 stops them all`)
     if (spec.runtime?.networkOf !== undefined)
       return refuse(`${name} shares a network namespace with another service, so it has one replica`)
-    return refuse(`the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`)
+    return refuse(
+      `the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`
+    )
   })
 }
 
-export function volumesOfRemovedApplication ({ app, snapshot }: Change): Consequence[] {
+export function volumesOfRemovedApplication({ app, snapshot }: Change): Consequence[] {
   const { deleted, kept } = volumesAtRemoval(app, snapshot)
   const copies = kept.length === 0 ? [] : incompleteCopies(snapshot.runsOf(app))
   const forgotten = copies.map(run => `forgets that ${describeCopy(run)}, so the next apply starts on incomplete data`)
@@ -146,20 +176,25 @@ export function volumesOfRemovedApplication ({ app, snapshot }: Change): Consequ
 }
 
 /** What replicas have written outside their volumes ends with them. */
-export function filesOutsideVolumes (change: Change): Consequence[] {
+export function filesOutsideVolumes(change: Change): Consequence[] {
   const { app, inventory, snapshot } = change
-  const live = Map.groupBy(snapshot.replicasOf(app).filter(one => one.isLive), one => one.service)
+  const live = Map.groupBy(
+    snapshot.replicasOf(app).filter(one => one.isLive),
+    one => one.service
+  )
   return servicesLosingReplicas(change).flatMap(({ name, spec }) => {
     const written = new Set(live.get(name)?.flatMap(({ writtenCopies = [] }) => writtenCopies))
-    const possible = unmountedPaths(spec, inventory)
-      .map(path => `what ${name} has written to ${path}, which is in no volume`)
-    const reported = spec.files.filter((_, index) => written.has(index))
+    const possible = unmountedPaths(spec, inventory).map(
+      path => `what ${name} has written to ${path}, which is in no volume`
+    )
+    const reported = spec.files
+      .filter((_, index) => written.has(index))
       .map(({ path }) => `what ${name} has written to ${path}, which is a copy from the project and in no volume`)
-    return [...announceLoss(possible), ...announceLoss(reported).map(loss => ({ ...loss, isReported: true } as const))]
+    return [...announceLoss(possible), ...announceLoss(reported).map(loss => ({ ...loss, isReported: true }) as const)]
   })
 }
 
-function servicesLosingReplicas (change: Change): ServiceVersion[] {
+function servicesLosingReplicas(change: Change): ServiceVersion[] {
   const { application, actions } = change
   if (application === undefined || isOnlyShadow(change)) return []
   const touched = new Map(actions.filter(({ action }) => action !== 'keep').map(one => [one.service, one]))
@@ -170,32 +205,32 @@ function servicesLosingReplicas (change: Change): ServiceVersion[] {
   })
 }
 
-export function endedBackups ({ before, after }: Change): Consequence[] {
+export function endedBackups({ before, after }: Change): Consequence[] {
   return warn('unprotects', endedBackupWarnings(after.services, after.schedules, before.schedules))
 }
 
-export function hiddenVolumes ({ application, after }: Change): Consequence[] {
+export function hiddenVolumes({ application, after }: Change): Consequence[] {
   return refuse(hiddenVolumeRefusals(presentServices(application), after.services))
 }
 
 export const volumeIdentityOf = ({ app, application, snapshot }: Change): VolumeIdentity =>
   new VolumeIdentity(app, presentServices(application), snapshot)
 
-export function emptyReplacements (change: ChangeWith<'release'>): Consequence[] {
+export function emptyReplacements(change: ChangeWith<'release'>): Consequence[] {
   const { after, release } = change
   return refuse(volumeIdentityOf(change).refusals(after.services, release.request.safeguards))
 }
 
-export function movedVolumes (change: ChangeWith<'release'>): Consequence[] {
+export function movedVolumes(change: ChangeWith<'release'>): Consequence[] {
   const { after, release } = change
   return warn('unprotects', volumeIdentityOf(change).warnings(after.services, release.request.safeguards?.empty))
 }
 
-export function otherProject (change: ChangeWith<'release'>): Consequence[] {
+export function otherProject(change: ChangeWith<'release'>): Consequence[] {
   if (isOnlyShadow(change)) return []
   return announce('unprotects', projectChanges(change.release.request.project, change.application))
 }
 
-export function routesWithoutData ({ release }: ChangeWith<'release'>): Consequence[] {
+export function routesWithoutData({ release }: ChangeWith<'release'>): Consequence[] {
   return announce('unprotects', release.takeover.losses)
 }

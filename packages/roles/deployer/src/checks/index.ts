@@ -21,7 +21,15 @@
  */
 import * as access from './access.ts'
 import {
-  type Check, ofNewRelease, ofRefresh, ofRelease, ofRestore, ofRun, ofVariables, onlyFor, type PermissionCheck
+  type Check,
+  ofNewRelease,
+  ofRefresh,
+  ofRelease,
+  ofRestore,
+  ofRun,
+  ofVariables,
+  onlyFor,
+  type PermissionCheck
 } from './check.ts'
 import * as copies from './copies.ts'
 import * as dataLoss from './data-loss.ts'
@@ -46,12 +54,16 @@ export const PERMISSION_CHECKS: readonly PermissionCheck[] = [
   { run: owners.adminOnlyDisposableVolumes, shownTo: 'anybody' }, // If a preview is removed, or is to expire sooner.
   // A token may run what an operator has started. But a variable can choose the code, even if it replaces no service.
   {
-    run: rights.hostsAndGrantsOfToken, shownTo: 'anybody', except: ENDINGS,
+    run: rights.hostsAndGrantsOfToken,
+    shownTo: 'anybody',
+    except: ENDINGS,
     exceptOnceStarted: ['apply', 'rollback', 'restart', 'scale', 'start', 'promote', 'restore', 'run']
   },
   // Once a release has been started, its doubtful parts are reported as problems.
   {
-    run: rights.partsPreparedByOperators, shownTo: 'admin', except: ENDINGS,
+    run: rights.partsPreparedByOperators,
+    shownTo: 'admin',
+    except: ENDINGS,
     exceptOnceStarted: ['apply', 'rollback', 'restart', 'env', 'scale', 'start', 'promote', 'restore', 'run']
   },
   { run: ofRelease(rights.adminOnlyRoutes), shownTo: 'anybody' },

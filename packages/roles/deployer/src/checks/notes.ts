@@ -20,27 +20,37 @@ import { volumeIdentityOf } from './data-loss.ts'
 import { sharedNetworksOf } from './network.ts'
 
 /** What a release gets that its file does not say. */
-export function aboutTerms ({ app, release, inventory, snapshot }: ChangeWith<'release'>): Consequence[] {
-  const { request: { shadow, preview }, draft, completion } = release
+export function aboutTerms({ app, release, inventory, snapshot }: ChangeWith<'release'>): Consequence[] {
+  const {
+    request: { shadow, preview },
+    draft,
+    completion
+  } = release
   const lines = imageVolumeNotes(draft, inventory)
   if (shadow !== undefined && draft.changed) lines.push(...shadowNotes(shadow, draft))
   if (preview !== undefined) lines.push(...previewNotes(app, preview.expiresAt, snapshot))
   return note([...lines, ...completion.addedLimits])
 }
 
-function previewNotes (app: string, expiresAt: number, snapshot: Snapshot): string[] {
+function previewNotes(app: string, expiresAt: number, snapshot: Snapshot): string[] {
   const { kept } = volumesAtRemoval(app, snapshot)
   const variables = namesIn(setsOf(app, undefined, snapshot.view.resources).current)
   return [
     `${app} is a preview, without backups or standbys. Unless it is applied again, it is removed at ` +
-    `${new Date(expiresAt).toISOString()}, and the volumes that it has created are deleted`,
+      `${new Date(expiresAt).toISOString()}, and the volumes that it has created are deleted`,
     ...listed('these volumes will stay, because they are older or others use them', kept),
     ...listed('these stored variables will end with it', variables)
   ]
 }
 
-export function aboutSchedules (change: ChangeWith<'release'>): Consequence[] {
-  const { app, application, before: { schedules }, release: { request, draft }, snapshot: { view } } = change
+export function aboutSchedules(change: ChangeWith<'release'>): Consequence[] {
+  const {
+    app,
+    application,
+    before: { schedules },
+    release: { request, draft },
+    snapshot: { view }
+  } = change
   const isPreview = (request.preview ?? application?.app.preview) !== undefined
   const lines = isPreview ? [] : backupNotes(draft.services, draft.schedules, presentServices(application), schedules)
   lines.push(...standbyNotes(app, draft.services, request.schedules.standbys, schedules.standbys, view))
@@ -48,8 +58,12 @@ export function aboutSchedules (change: ChangeWith<'release'>): Consequence[] {
   return note(lines)
 }
 
-export function aboutServices (change: ChangeWith<'release'>): Consequence[] {
-  const { application, release: { request, draft, takeover, variables }, snapshot } = change
+export function aboutServices(change: ChangeWith<'release'>): Consequence[] {
+  const {
+    application,
+    release: { request, draft, takeover, variables },
+    snapshot
+  } = change
   const { safeguards = { volumeAliases: {}, empty: [] }, canaryPercent, origin } = request
   return note([
     ...takeover.notes,
@@ -61,22 +75,27 @@ export function aboutServices (change: ChangeWith<'release'>): Consequence[] {
 }
 
 /** A program such as NATS takes its limit from the free space at its start, and never sees its volume grow. */
-export function aboutNewVolumes ({ app, release: { draft }, snapshot }: ChangeWith<'release'>): Consequence[] {
+export function aboutNewVolumes({ app, release: { draft }, snapshot }: ChangeWith<'release'>): Consequence[] {
   const mounts = ownMountsOf(draft.services.filter(({ spec }) => !isLegacySpec(spec)))
   const sizes = [...Map.groupBy(mounts, ({ name }) => name)].flatMap(([name, uses]) => {
     const exists = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name })) !== undefined
     if (exists || needsRestore(name, app, snapshot) || uses.some(({ sizeMiB }) => sizeMiB !== undefined)) return []
     return `${name} (${sizeText(firstVolumeMiB({ grows: true, ...protectionOf(name, draft.schedules) }, snapshot))})`
   })
-  return note(listed('these new volumes begin at this size and grow; if a program sets its limit by the free ' +
-    'space at its start, give its volume an x-hivemind.size', sizes))
+  return note(
+    listed(
+      'these new volumes begin at this size and grow; if a program sets its limit by the free ' +
+        'space at its start, give its volume an x-hivemind.size',
+      sizes
+    )
+  )
 }
 
-export function aboutFewerReplicas ({ before, after }: Change): Consequence[] {
+export function aboutFewerReplicas({ before, after }: Change): Consequence[] {
   return note(scaleNotes(before.services, new Map(after.services.map(({ name, replicas }) => [name, replicas]))))
 }
 
-export function aboutLeftovers ({ app, application, snapshot }: Change): Consequence[] {
+export function aboutLeftovers({ app, application, snapshot }: Change): Consequence[] {
   const { deleted, kept } = volumesAtRemoval(app, snapshot)
   const lines = listed('it is a preview, so these volumes are deleted with it', deleted)
   if (kept.length > 0) {

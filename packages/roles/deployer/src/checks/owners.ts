@@ -11,7 +11,7 @@ import type { Change, ChangeWith } from './change.ts'
 import { refuse, requireAdmin, warn } from './check.ts'
 
 /** Names the tokens that cover a copy but not its source. A deployer does not learn the names of other tokens. */
-function newReaderLines (source: string, { app, after, caller, snapshot, now }: Change): string[] {
+function newReaderLines(source: string, { app, after, caller, snapshot, now }: Change): string[] {
   const names = validDeployerTokens(snapshot.view, now)
     .filter(({ scope }) => coversApp(scope, app) && !coversApp(scope, source))
     .map(({ name }) => name)
@@ -22,31 +22,38 @@ function newReaderLines (source: string, { app, after, caller, snapshot, now }: 
 }
 
 /** `backup verify` names its copy so that it is closed like its source. An older or another client may not. */
-export function readersOfNewCopy (change: Change): Consequence[] {
+export function readersOfNewCopy(change: Change): Consequence[] {
   const copy = change.after.services[0]?.spec.copy
   if (change.origin !== 'copy' || copy === undefined) return []
   const lines = newReaderLines(copy.of, change)
   if (!copy.isTemporary) return warn('opens', lines)
-  return refuse(lines.map(line => `${line}. Test the backup under another name: hivemind app restore ${copy.of} --as NAME`))
+  return refuse(
+    lines.map(line => `${line}. Test the backup under another name: hivemind app restore ${copy.of} --as NAME`)
+  )
 }
 
-export function readersOfRefreshedCopy (change: ChangeWith<'restore'>): Consequence[] {
+export function readersOfRefreshedCopy(change: ChangeWith<'restore'>): Consequence[] {
   return warn('opens', newReaderLines(change.restore.request.name, change))
 }
 
-export function adminOnlyKeptDisks ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+export function adminOnlyKeptDisks({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
   const closed = selection.volumes.filter(({ undone }) => undone !== undefined && needsAdminToUndo(undone))
-  return requireAdmin(listed('the earlier data of these volumes is admin-only', closed.map(({ shown }) => shown.name)))
+  return requireAdmin(
+    listed(
+      'the earlier data of these volumes is admin-only',
+      closed.map(({ shown }) => shown.name)
+    )
+  )
 }
 
 /** A preview that was opened to operators keeps its earlier volumes, and deletes them when it ends. */
-export function adminOnlyDisposableVolumes ({ app, application, origin, release, snapshot }: Change): Consequence[] {
+export function adminOnlyDisposableVolumes({ app, application, origin, release, snapshot }: Change): Consequence[] {
   const expiresAt = release?.request.preview?.expiresAt ?? Infinity
   const endsSooner = origin === 'remove' || expiresAt < (application?.app.preview?.expiresAt ?? 0)
   const closed = endsSooner ? disposableVolumes(app, snapshot).filter(isMarked) : []
   return requireAdmin(listed('its end deletes these admin-only volumes', closed.map(labelOf)))
 }
 
-export function keptDisksWithOtherRights ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+export function keptDisksWithOtherRights({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
   return warn('opens', selection.volumes.flatMap(({ undone }) => undone ?? []).flatMap(keptDiskWarnings))
 }

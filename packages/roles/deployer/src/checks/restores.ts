@@ -7,7 +7,7 @@ import { type Change, type ChangeWith, fillingOf } from './change.ts'
 import { note, refuse, warn } from './check.ts'
 
 /** Somebody who wants a removed application back may not know that its volumes have stayed. */
-export function intactVolumes ({ app, application, restore, now }: ChangeWith<'restore'>): Consequence[] {
+export function intactVolumes({ app, application, restore, now }: ChangeWith<'restore'>): Consequence[] {
   const { volumes, at, record, undo } = restore.request
   if (application !== undefined || undo || (volumes ?? at ?? record) !== undefined) return []
   const sources = restore.volumes.sourcesOf(restore.replaced, now)
@@ -15,16 +15,19 @@ export function intactVolumes ({ app, application, restore, now }: ChangeWith<'r
   if (intact.length === 0) return []
   const advice = recoveryAdvice(sources)
   const alternative = advice ? `However, ${adviceText(advice)}` : 'To use it: hivemind apply'
-  return refuse(`${app} was removed, but these volumes still have newer data than their backups: ${someOf(intact)}. ` +
-    `To replace it, add --volume or --at. ${alternative}`)
+  return refuse(
+    `${app} was removed, but these volumes still have newer data than their backups: ${someOf(intact)}. ` +
+      `To replace it, add --volume or --at. ${alternative}`
+  )
 }
 
-export function incompleteSet ({ restore, now }: ChangeWith<'restore'>): Consequence[] {
+export function incompleteSet({ restore, now }: ChangeWith<'restore'>): Consequence[] {
   const { services, volumes, replaced, lost } = restore
   const users = usersOf(replaced, services)
   const needed = lost.filter(volume => usersOf([volume], services).some(user => users.includes(user)))
   if (needed.length === 0) return []
-  const found = `${someOf(usersOf(needed, services))} also needs the volume ${someOf(needed)}, which is lost and not ` +
+  const found =
+    `${someOf(usersOf(needed, services))} also needs the volume ${someOf(needed)}, which is lost and not ` +
     'part of this restore'
   const isRecoverable = volumes.sourcesOf(needed, now).some(hasOtherSource)
   const advice = isRecoverable ? recoveryAdvice(volumes.sourcesOf(volumes.names, now)) : undefined
@@ -33,7 +36,7 @@ export function incompleteSet ({ restore, now }: ChangeWith<'restore'>): Consequ
 }
 
 /** Somebody who has lost one volume may not expect the others to go back in time with it. */
-export function healthyVolumes ({
+export function healthyVolumes({
   restore: { request, selection, volumes },
   now
 }: ChangeWith<'restore'>): Consequence[] {
@@ -41,22 +44,29 @@ export function healthyVolumes ({
   if (named.length > 0 || request.replace) return []
   const restored = selection.volumes.filter(({ backup }) => backup !== undefined).map(({ shown }) => shown.name)
   const { healthy, lost } = Object.groupBy(restored, name =>
-    volumes.sourcesOf([name], now)[0]?.disk.state === 'intact' ? 'healthy' : 'lost')
+    volumes.sourcesOf([name], now)[0]?.disk.state === 'intact' ? 'healthy' : 'lost'
+  )
   if (healthy === undefined || lost === undefined) return []
-  return warn('unprotects',
-    `this also rolls back volumes that are not lost: ${someOf(healthy)}. To keep them, add --volume ${lost.join()}`)
+  return warn(
+    'unprotects',
+    `this also rolls back volumes that are not lost: ${someOf(healthy)}. To keep them, add --volume ${lost.join()}`
+  )
 }
 
 /** `--undo` and `--replace` name the data that they want, whatever else there is. */
-export function newerData ({ application, restore, now }: ChangeWith<'restore'>): Consequence[] {
+export function newerData({ application, restore, now }: ChangeWith<'restore'>): Consequence[] {
   const { request, selection, volumes } = restore
   if (request.undo || request.replace) return []
   const isInUse = application !== undefined
-  return warn('warning', selection.volumes.flatMap(({ shown, backup }) =>
-    volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at, isInUse))))
+  return warn(
+    'warning',
+    selection.volumes.flatMap(({ shown, backup }) =>
+      volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at, isInUse))
+    )
+  )
 }
 
-export function mixedBackups (change: Change): Consequence[] {
+export function mixedBackups(change: Change): Consequence[] {
   const { selection } = fillingOf(change) ?? {}
   if (selection === undefined) return []
   const older = selection.volumes.filter(({ backup }) => backup !== undefined && backup !== selection.backup)
@@ -64,15 +74,16 @@ export function mixedBackups (change: Change): Consequence[] {
   return warn('warning', listed('these volumes come from earlier backups than the others', names))
 }
 
-export function untouchedParts ({
-  restore: { services, restarted, left, lost }
-}: ChangeWith<'restore'>): Consequence[] {
+export function untouchedParts({ restore: { services, restarted, left, lost } }: ChangeWith<'restore'>): Consequence[] {
   const followers = services
     .filter(({ name }) => !restarted.includes(name))
     .filter(({ spec }) => spec.dependsOn.some(one => one.restart && restarted.includes(one.service)))
   return note([
     ...listed('these volumes keep their present data', left),
     ...listed('these volumes are lost and not restored, so their services stay down unless you add --empty', lost),
-    ...listed('these may keep an old address, so restart them afterwards', followers.map(({ name }) => name))
+    ...listed(
+      'these may keep an old address, so restart them afterwards',
+      followers.map(({ name }) => name)
+    )
   ])
 }

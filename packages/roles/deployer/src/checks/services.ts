@@ -11,33 +11,37 @@ import { type Change, type ChangeWith, demandingServices } from './change.ts'
 import { refuse, warn } from './check.ts'
 import { adminOnlyRoutes, adminOnlyServices, adminOnlyVolumes, reservedName } from './rights.ts'
 
-export function missingImages (change: Change): Consequence[] {
+export function missingImages(change: Change): Consequence[] {
   const { app, origin, isDryRun, inventory } = change
   const awaitsUploads = isDryRun && origin === 'apply'
   return refuse(imageRefusals(app, demandingServices(change), inventory, awaitsUploads))
 }
 
-export function lostValues (change: ChangeWith<'release'>): Consequence[] {
-  const { application, release: { request, draft, variables, parts } } = change
-  const isClosed = [adminOnlyServices, reservedName, adminOnlyVolumes, adminOnlyRoutes]
-    .some(check => check(change).length > 0)
+export function lostValues(change: ChangeWith<'release'>): Consequence[] {
+  const {
+    application,
+    release: { request, draft, variables, parts }
+  } = change
+  const isClosed = [adminOnlyServices, reservedName, adminOnlyVolumes, adminOnlyRoutes].some(
+    check => check(change).length > 0
+  )
   return refuse([
     ...variables.refusals(parts, isClosed),
     ...unsetVariableRefusals(request.safeguards?.unset ?? [], draft.services, application, parts)
   ])
 }
 
-export function invalidSchedules ({ after, snapshot: { view } }: Change): Consequence[] {
+export function invalidSchedules({ after, snapshot: { view } }: Change): Consequence[] {
   return refuse([...scheduleRefusals(after.schedules, view), ...jobRefusals(after.services, view)])
 }
 
-export function impossibleShadow ({ application, release, snapshot, caller }: ChangeWith<'release'>): Consequence[] {
+export function impossibleShadow({ application, release, snapshot, caller }: ChangeWith<'release'>): Consequence[] {
   const { shadow } = release.request
   if (shadow === undefined) return []
   return refuse(shadowRefusals(shadow, release.draft, application, { view: snapshot.view, caller }))
 }
 
-export function untestedVersions ({ release: { draft, stops } }: ChangeWith<'release'>): Consequence[] {
+export function untestedVersions({ release: { draft, stops } }: ChangeWith<'release'>): Consequence[] {
   const changed = draft.services.filter(({ change }) => change.action !== 'keep').map(({ name }) => name)
   const stopped = stops.isFirst ? [] : changed.filter(name => stops.stopped.includes(name))
   return warn('warning', [
@@ -46,6 +50,6 @@ export function untestedVersions ({ release: { draft, stops } }: ChangeWith<'rel
   ])
 }
 
-export function ineffectiveSettings ({ release: { completion, variables } }: ChangeWith<'release'>): Consequence[] {
+export function ineffectiveSettings({ release: { completion, variables } }: ChangeWith<'release'>): Consequence[] {
   return warn('warning', [...completion.ignoredOptions, ...variables.warnings])
 }

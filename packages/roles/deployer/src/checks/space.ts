@@ -15,20 +15,36 @@ import type { ScaledService } from '../state/history.ts'
 import { volumeName } from '../state/names.ts'
 import { namesIn, setsIn } from '../state/variable-sets.ts'
 import {
-  asRunning, type Change, type ChangeWith, type Filling, fillingOf, growingServices, isOnlyShadow,
-  runningCounts, type Service, writesRelease
+  asRunning,
+  type Change,
+  type ChangeWith,
+  type Filling,
+  fillingOf,
+  growingServices,
+  isOnlyShadow,
+  runningCounts,
+  type Service,
+  writesRelease
 } from './change.ts'
 import { refuse } from './check.ts'
 
 /** Names with variables that were never applied. A deployer's token counts only those that it covers. */
 const UNDEPLOYED_MAX = { scoped: 32, others: APPLICATIONS_MAX } as const
 
-export function replicaLimits ({ after }: Change): Consequence[] {
+export function replicaLimits({ after }: Change): Consequence[] {
   return refuse(scaleRefusals(after.services, after.scale))
 }
 
-export function quotaOfToken (change: Change): Consequence[] {
-  const { app, origin, after, run, restore, snapshot, caller: { scope } } = change
+export function quotaOfToken(change: Change): Consequence[] {
+  const {
+    app,
+    origin,
+    after,
+    run,
+    restore,
+    snapshot,
+    caller: { scope }
+  } = change
   if (scope === undefined) return []
   if (run !== undefined) return refuse(runRefusals(scope, run.record, run.service, snapshot))
   if (restore?.request.replace)
@@ -47,9 +63,13 @@ export function quotaOfToken (change: Change): Consequence[] {
 }
 
 /** A new volume is at least as large as that of the source, whatever the file of the copy says. */
-function withSizesOfSource (services: readonly ScaledService[], { request, selection }: Filling): ScaledService[] {
-  const sizes = new Map(selection.volumes.map(({ shown: { name }, backup }) =>
-    [name, partIn(backup, volumeName(request.name, name))?.sizeMiB]))
+function withSizesOfSource(services: readonly ScaledService[], { request, selection }: Filling): ScaledService[] {
+  const sizes = new Map(
+    selection.volumes.map(({ shown: { name }, backup }) => [
+      name,
+      partIn(backup, volumeName(request.name, name))?.sizeMiB
+    ])
+  )
   return services.map(one => {
     const volumes = one.spec.volumes.map(mount => {
       const sizeMiB = sizes.get(mount.name) ?? 0
@@ -59,7 +79,7 @@ function withSizesOfSource (services: readonly ScaledService[], { request, selec
   })
 }
 
-export function freeDisk (change: Change): Consequence[] {
+export function freeDisk(change: Change): Consequence[] {
   const { application, after, release, snapshot, caller } = change
   const filling = fillingOf(change)
   if (filling !== undefined) return refuse(newVolumeRefusals(newVolumesOf(filling), snapshot))
@@ -69,32 +89,38 @@ export function freeDisk (change: Change): Consequence[] {
 }
 
 /** A kept disk that returns has its space already. */
-const newVolumesOf = ({ selection }: Filling): DefinedVolume[] => selection.volumes
-  .filter(({ shown }) => shown.from !== 'kept disk')
-  .map(({ shown, draft }) => ({ name: shown.name, definition: draft.definition }))
+const newVolumesOf = ({ selection }: Filling): DefinedVolume[] =>
+  selection.volumes
+    .filter(({ shown }) => shown.from !== 'kept disk')
+    .map(({ shown, draft }) => ({ name: shown.name, definition: draft.definition }))
 
 /** A stopped service has only the disks of the replicas that have not been removed yet. */
-function servicesWithDisks ({ app, before, snapshot }: Change): Service[] {
-  const left = Map.groupBy(snapshot.replicasOf(app).filter(one => !one.isRun), one => one.service)
-  return before.services.map(one => one.isStopped ? { ...one, replicas: left.get(one.name)?.length ?? 0 } : one)
+function servicesWithDisks({ app, before, snapshot }: Change): Service[] {
+  const left = Map.groupBy(
+    snapshot.replicasOf(app).filter(one => !one.isRun),
+    one => one.service
+  )
+  return before.services.map(one => (one.isStopped ? { ...one, replicas: left.get(one.name)?.length ?? 0 } : one))
 }
 
-export function statedMemory (change: Change): Consequence[] {
+export function statedMemory(change: Change): Consequence[] {
   const { app, before, after, snapshot } = change
   const refusals = memoryRefusals(app, asRunning(before), asRunning(after), snapshot)
   return refuse(refusals.length > 0 ? refusals : overlapRefusals(app, overlappingUpdates(change), snapshot))
 }
 
 /** The running services that get a new revision without stopping first. */
-function overlappingUpdates (change: Change): Service[] {
+function overlappingUpdates(change: Change): Service[] {
   const { application, after } = change
   if (application === undefined || isOnlyShadow(change)) return []
   const serving = servicesOf(application, application.app.serving)
-  return asRunning(after).filter(({ name, spec, keeps }) => keeps === undefined && !spec.job &&
-    serving.some(old => old.name === name && !stopsToUpdate(old.spec, spec)))
+  return asRunning(after).filter(
+    ({ name, spec, keeps }) =>
+      keeps === undefined && !spec.job && serving.some(old => old.name === name && !stopsToUpdate(old.spec, spec))
+  )
 }
 
-export function releaseLimits (change: ChangeWith<'release'>): Consequence[] {
+export function releaseLimits(change: ChangeWith<'release'>): Consequence[] {
   const { app, after, release, inventory, snapshot, caller } = change
   return refuse([
     ...networkShareRefusals(app, after.services, release.request.shadow !== undefined, snapshot, caller),
@@ -103,7 +129,7 @@ export function releaseLimits (change: ChangeWith<'release'>): Consequence[] {
   ])
 }
 
-export function variableLimits ({ app, variables, inventory, caller }: ChangeWith<'variables'>): Consequence[] {
+export function variableLimits({ app, variables, inventory, caller }: ChangeWith<'variables'>): Consequence[] {
   const { privateBytesMax } = APPLICATION_LIMITS
   if (variables.secretBytes > privateBytesMax)
     return refuse(`its stored variables would take more than ${privateBytesMax} bytes`)
@@ -111,12 +137,15 @@ export function variableLimits ({ app, variables, inventory, caller }: ChangeWit
   if (!fits || namesIn(variables).length > VARIABLE_LIMITS.countMax)
     return refuse('it would have too many stored variables: unset some')
 
-  const undeployed = [...setsIn(inventory.rows(VARIABLE_SET.name)).keys()]
-    .filter(name => !inventory.applications.has(name) && coversApp(caller.scope, name))
+  const undeployed = [...setsIn(inventory.rows(VARIABLE_SET.name)).keys()].filter(
+    name => !inventory.applications.has(name) && coversApp(caller.scope, name)
+  )
   const isOneMore = !inventory.applications.has(app) && !undeployed.includes(app)
   if (isOneMore && undeployed.length >= UNDEPLOYED_MAX[caller.scope === undefined ? 'others' : 'scoped']) {
-    return refuse(`${undeployed.length} names have variables but no application: apply ${app} first, or unset those ` +
-      `of another, which an operator finds with hivemind resource list ${VARIABLE_SET.name}`)
+    return refuse(
+      `${undeployed.length} names have variables but no application: apply ${app} first, or unset those ` +
+        `of another, which an operator finds with hivemind resource list ${VARIABLE_SET.name}`
+    )
   }
   return refuse(budgetRefusals([], [variables], inventory, caller))
 }

@@ -14,7 +14,7 @@ import { refuse } from './check.ts'
 /** The most commands of `app run` that one application runs at a time. */
 const ONE_OFFS_MAX = 16
 
-export function removalUnderway ({ app, application, snapshot }: Change): Consequence[] {
+export function removalUnderway({ app, application, snapshot }: Change): Consequence[] {
   if (application?.app.removing !== true) return []
   return refuse([
     `${app} is being removed: wait until it has left hivemind app list`,
@@ -22,30 +22,36 @@ export function removalUnderway ({ app, application, snapshot }: Change): Conseq
   ])
 }
 
-export function unreadableApplication ({ app, application, snapshot }: Change): Consequence[] {
+export function unreadableApplication({ app, application, snapshot }: Change): Consequence[] {
   if (application !== undefined || snapshot.find(APP.name, app) === undefined) return []
   return refuse(`the resource ${APP.name}/${app} cannot be read: an admin must correct it`)
 }
 
 /** The switch to the new volumes would make the rollout fail. */
-export function restoreUnderway ({ app, snapshot }: Change): Consequence[] {
-  return refuse(snapshot.restoresOf(app).map(({ promotion }) => promotion !== undefined
-    ? `a standby of ${app} is being promoted: wait for that`
-    : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`))
+export function restoreUnderway({ app, snapshot }: Change): Consequence[] {
+  return refuse(
+    snapshot
+      .restoresOf(app)
+      .map(({ promotion }) =>
+        promotion !== undefined
+          ? `a standby of ${app} is being promoted: wait for that`
+          : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`
+      )
+  )
 }
 
-function stopsAnyService ({ before, after }: Change): boolean {
+function stopsAnyService({ before, after }: Change): boolean {
   const started = new Set(before.services.filter(one => !one.isStopped).map(({ name }) => name))
   return after.services.some(one => one.isStopped && started.has(one.name))
 }
 
-export function stopBeforeUpgrade (change: Change): Consequence[] {
+export function stopBeforeUpgrade(change: Change): Consequence[] {
   const needsStops = stopsAnyService(change) || change.release?.request.noStart === true
   return needsStops ? refuse(stopRefusals(change.snapshot.view)) : []
 }
 
 /** A service without replicas would pass every gate, and a takeover would stay half done until some later start. */
-export function stopDuringRollout (change: Change): Consequence[] {
+export function stopDuringRollout(change: Change): Consequence[] {
   const { app, application, before } = change
   if (application === undefined || before.awaitsFirstStart || !stopsAnyService(change)) return []
   if (isUnderway(application.app)) return refuse(rolloutMessage(application))
@@ -55,22 +61,30 @@ export function stopDuringRollout (change: Change): Consequence[] {
   return refuse(`${app} still takes routes from ${takes.from}: wait, or apply a file without them`)
 }
 
-function rolloutMessage ({ row, app: { wanted, serving } }: Application): string {
+function rolloutMessage({ row, app: { wanted, serving } }: Application): string {
   const advice = serving === 0 ? 'wait for its end' : `wait, or run hivemind app rollback ${row.name}`
   return `release ${wanted} is being rolled out: ${advice}`
 }
 
 /** A database may start ahead of the first rollout, to take a dump. Jobs and visitors need that rollout. */
-export function startAheadOfRollout ({ app, after }: Change): Consequence[] {
+export function startAheadOfRollout({ app, after }: Change): Consequence[] {
   if (!after.awaitsFirstStart) return []
   const early = after.services.filter(one => !one.isStopped && (one.spec.job || one.spec.routes.length > 0))
-  return refuse(early.map(({ name, spec }) =>
-    `${name} ${spec.job ? 'is a job' : 'has a route'}, so it first starts with all others: hivemind app start ${app}`))
+  return refuse(
+    early.map(
+      ({ name, spec }) =>
+        `${name} ${spec.job ? 'is a job' : 'has a route'}, so it first starts with all others: hivemind app start ${app}`
+    )
+  )
 }
 
 /** `apply` says `--no-start` exactly if nothing will run afterwards, so that its exit code misleads nobody. */
-export function stoppedApplication ({ app, origin, release }: ChangeWith<'release'>): Consequence[] {
-  const { request: { noStart, canaryPercent, shadow }, stops, jobs } = release
+export function stoppedApplication({ app, origin, release }: ChangeWith<'release'>): Consequence[] {
+  const {
+    request: { noStart, canaryPercent, shadow },
+    stops,
+    jobs
+  } = release
   if (noStart && !stops.isWhole)
     return refuse(`${app} runs, so leave out --no-start, or begin with: hivemind app stop ${app}`)
   if (noStart && (canaryPercent ?? shadow) !== undefined) return refuse('with --no-start, there is no canary or shadow')
@@ -80,7 +94,7 @@ export function stoppedApplication ({ app, origin, release }: ChangeWith<'releas
 }
 
 /** A migration runs once, during its rollout. Without its database it would fail, and no later start repeats it. */
-export function jobsWithStoppedServices ({
+export function jobsWithStoppedServices({
   app,
   release: { draft, jobs, stops }
 }: ChangeWith<'release'>): Consequence[] {
@@ -97,30 +111,36 @@ export const conflictMessage = (name: string): string =>
   `somebody else has changed ${name} since this was planned: see hivemind app history ${name}, and try again`
 
 /** An order that is repeated because its answer was lost changes nothing, and succeeds. */
-export function concurrentOrder ({ app, application, changed, release }: ChangeWith<'release'>): Consequence[] {
+export function concurrentOrder({ app, application, changed, release }: ChangeWith<'release'>): Consequence[] {
   const present = application?.app.version ?? 0
   const planned = release.request.version ?? present
   return changed && planned !== present ? refuse(conflictMessage(app)) : []
 }
 
 /** A first release cannot be rolled back. If it waits for lost volumes, their switch makes it fail. */
-export function restoreDuringRollout ({ application, before, restore }: ChangeWith<'restore'>): Consequence[] {
+export function restoreDuringRollout({ application, before, restore }: ChangeWith<'restore'>): Consequence[] {
   if (application === undefined || !isUnderway(application.app) || before.awaitsFirstStart) return []
   const isStuck = application.app.serving === 0 && restore.replaced.every(name => restore.volumes.isLost(name))
   return isStuck ? [] : refuse(rolloutMessage(application))
 }
 
-export function stoppedJob ({ app, application, run: { record } }: ChangeWith<'run'>): Consequence[] {
+export function stoppedJob({ app, application, run: { record } }: ChangeWith<'run'>): Consequence[] {
   if (application === undefined || !isJobRun(record) || !isStopped(application.app, record.service)) return []
   return refuse(stoppedMessage(app, record.service))
 }
 
-export function otherRuns ({ app, run: { record }, snapshot }: ChangeWith<'run'>): Consequence[] {
+export function otherRuns({ app, run: { record }, snapshot }: ChangeWith<'run'>): Consequence[] {
   const { service } = record
   const open = snapshot.runsOf(app).filter(isOpenRun)
   if (isJobRun(record)) {
-    return refuse(open.filter(one => one.service === service && isJobRun(one)).map(({ number, state }) =>
-      `run ${number} of ${service} is still ${state}. Wait, or end it: hivemind app cancel ${app} ${service} ${number}`))
+    return refuse(
+      open
+        .filter(one => one.service === service && isJobRun(one))
+        .map(
+          ({ number, state }) =>
+            `run ${number} of ${service} is still ${state}. Wait, or end it: hivemind app cancel ${app} ${service} ${number}`
+        )
+    )
   }
   if (open.filter(one => !isJobRun(one)).length < ONE_OFFS_MAX) return []
   return refuse(`${app} runs ${ONE_OFFS_MAX} commands, and no more are possible: hivemind app runs ${app}`)

@@ -10,7 +10,8 @@ interface FinishedCopy extends Copied, Readonly<Record<'app' | 'replica' | 'sour
   readonly direction: 'in' | 'out'
 }
 
-const LEFT_BEHIND = 'this has overwritten files, but others that the source lacks are still there, and a database ' +
+const LEFT_BEHIND =
+  'this has overwritten files, but others that the source lacks are still there, and a database ' +
   'may read them as its own'
 const UNNEST = 'To fill the destination itself, delete that folder, and end the source with "/."'
 const REMEDIES = {
@@ -19,31 +20,34 @@ const REMEDIES = {
 }
 
 /** One line that ends with the sample, or no line if there is none. */
-function listed (text: string, sample: Sample | undefined): string[] {
+function listed(text: string, sample: Sample | undefined): string[] {
   if (sample === undefined) return []
   const more = sample.count - sample.first.length
   return [printable(`${text}: ${sample.first.join(', ')}${more > 0 ? ` and ${more} more` : ''}`)]
 }
 
-export function showCopied ({ output, progress }: Context, item: FinishedCopy): ExitCode {
+export function showCopied({ output, progress }: Context, item: FinishedCopy): ExitCode {
   const { files, bytes, direction, replica, source, leftOut, leftOutCount, deleted, nestedAt } = item
   const warnings = [
-    ...nestedAt === undefined ? [] : [printable(`the destination exists, so the copy is in ${nestedAt}. ${UNNEST}`)],
+    ...(nestedAt === undefined ? [] : [printable(`the destination exists, so the copy is in ${nestedAt}. ${UNNEST}`)]),
     ...listed('the copy lacks what is named in parentheses', item.dropped),
     ...listed('these links point outside the copy, so whatever you write to them goes there', item.outwardLinks),
     ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, item.leftBehind)
   ]
   for (const warning of warnings) progress.print(`warning: ${warning}`)
-  const sentence = `copied ${files} ${files === 1 ? 'file' : 'files'} with ${formatSize(bytes)} ` +
+  const sentence =
+    `copied ${files} ${files === 1 ? 'file' : 'files'} with ${formatSize(bytes)} ` +
     `${direction === 'in' ? 'to' : 'from'} ${replica}`
   output.show({
-    kind: 'CopiedFiles', item,
-    text: style => [
-      `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
-      ...listed(`deleted ${deleted?.count} that the source lacks`, deleted),
-      ...leftOut.map(({ path, why }) => printable(`left out ${posix.join(source, path)}: ${why}`)),
-      ...leftOutCount > leftOut.length ? [`left out ${leftOutCount - leftOut.length} more`] : []
-    ].join('\n')
+    kind: 'CopiedFiles',
+    item,
+    text: style =>
+      [
+        `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
+        ...listed(`deleted ${deleted?.count} that the source lacks`, deleted),
+        ...leftOut.map(({ path, why }) => printable(`left out ${posix.join(source, path)}: ${why}`)),
+        ...(leftOutCount > leftOut.length ? [`left out ${leftOutCount - leftOut.length} more`] : [])
+      ].join('\n')
   })
   return leftOutCount === 0 ? EXIT.ok : EXIT.partial
 }

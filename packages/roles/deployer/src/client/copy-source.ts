@@ -12,7 +12,9 @@ import { listed } from '../lists.ts'
 /** A writer goes on while the files are listed. A time beyond this margin comes from a wrong clock. */
 const LATER_WRITES_MS = 600_000
 
-export interface LocalFile extends Pick<Stats, 'uid' | 'mtimeMs'> { readonly path: string }
+export interface LocalFile extends Pick<Stats, 'uid' | 'mtimeMs'> {
+  readonly path: string
+}
 
 export interface FinishedCopy {
   readonly beganMs: number
@@ -27,8 +29,9 @@ export interface FinishedCopy {
  *
  * @throws {HivemindError} HIVE_CLI_USAGE unless only the content of the source is copied
  */
-export function expectOneTarget (
-  app: string, { service, source, destination }: Readonly<Record<'service' | 'source' | 'destination', string>>
+export function expectOneTarget(
+  app: string,
+  { service, source, destination }: Readonly<Record<'service' | 'source' | 'destination', string>>
 ): void {
   const name = nameOfCopy(source)
   if (name === '.') return
@@ -37,8 +40,10 @@ export function expectOneTarget (
     shellLine(hivemind`app cp ${app} ${content} ${`${service}:${folder}`} --archive --delete`)
   const namesake = posix.basename(destination) === name ? destination : posix.join(destination, name)
   const whole = `  To make all of ${destination} equal to it: ${commandFor(destination)}`
-  throw usageError('--delete needs a source that ends with "/.", so that a repeated copy goes to the same folder',
-    `To make ${namesake} equal to the source: ${commandFor(namesake)}${namesake === destination ? '' : whole}`)
+  throw usageError(
+    '--delete needs a source that ends with "/.", so that a repeated copy goes to the same folder',
+    `To make ${namesake} equal to the source: ${commandFor(namesake)}${namesake === destination ? '' : whole}`
+  )
 }
 
 /** The path for the message about a broken copy. */
@@ -50,15 +55,17 @@ export const identifySource = (path: string, followsLink: boolean) => ({
   isFolder: (followsLink ? statSync : lstatSync)(path).isDirectory()
 })
 
-export function * filesAt (path: string, followsLink = false): Generator<LocalFile> {
+export function* filesAt(path: string, followsLink = false): Generator<LocalFile> {
   try {
     const found = (followsLink ? statSync : lstatSync)(path)
     yield { path, uid: found.uid, mtimeMs: found.mtimeMs }
-    if (found.isDirectory()) for (const name of readdirSync(path)) yield * filesAt(join(path, name))
-  } catch { /* It was deleted after the copy, which the time of its folder shows. */ }
+    if (found.isDirectory()) for (const name of readdirSync(path)) yield* filesAt(join(path, name))
+  } catch {
+    /* It was deleted after the copy, which the time of its folder shows. */
+  }
 }
 
-export function sourceWarnings (files: Iterable<LocalFile>, { beganMs, endedMs, callerUid }: FinishedCopy): string[] {
+export function sourceWarnings(files: Iterable<LocalFile>, { beganMs, endedMs, callerUid }: FinishedCopy): string[] {
   const changed: string[] = []
   const owners = new Set<string>()
   for (const { path, uid, mtimeMs } of files) {

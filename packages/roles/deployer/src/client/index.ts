@@ -6,8 +6,8 @@ import type { RoleClient } from '@hivemind/command/clients'
 
 export const client: RoleClient = {
   commands: {
-    'plan': async core => (await import('./commands/apply.ts')).planCommand(core),
-    'apply': async core => (await import('./commands/apply.ts')).applyCommand(core),
+    plan: async core => (await import('./commands/apply.ts')).planCommand(core),
+    apply: async core => (await import('./commands/apply.ts')).applyCommand(core),
     'app check': async () => (await import('./commands/compose-files.ts')).appCheck,
     'app forward': async () => (await import('./commands/forward.ts')).appForward,
     'app cp': async () => (await import('./commands/copy.ts')).appCopy,
@@ -24,9 +24,9 @@ export const client: RoleClient = {
     'app remove': async () => (await import('./commands/app.ts')).appRemove
   },
   extends: {
-    'doctor': async () => (await import('./cluster/doctor.ts')).doctor,
-    'problems': async () => (await import('./commands/problems.ts')).diagnose,
-    'why': async () => (await import('./commands/why.ts')).why,
+    doctor: async () => (await import('./cluster/doctor.ts')).doctor,
+    problems: async () => (await import('./commands/problems.ts')).diagnose,
+    why: async () => (await import('./commands/why.ts')).why,
     'backup verify --app': async () => (await import('./commands/restore.ts')).verifyApplication,
     'access-token create --apps': async () => (await import('./cluster/token-warnings.ts')).checkScope,
     'access-token revoke': async () => (await import('./cluster/leftovers.ts')).fetchLeftovers

@@ -8,10 +8,11 @@ import { dockerNameOf, labelOf } from '@hivemind/contracts'
  */
 const WHOLE_NAME = /^[a-z0-9]([^*?]*[a-z0-9])?$/i
 
-export const applicationNameOf = (text: string): string => WHOLE_NAME.test(text) ? labelOf(dockerNameOf(text)) : text
+export const applicationNameOf = (text: string): string => (WHOLE_NAME.test(text) ? labelOf(dockerNameOf(text)) : text)
 
-export function normalizeOperands (
-  { name: command, operands }: Pick<AnyCommand, 'name' | 'operands'>, given: readonly string[]
+export function normalizeOperands(
+  { name: command, operands }: Pick<AnyCommand, 'name' | 'operands'>,
+  given: readonly string[]
 ): string[] {
   return given.map((text, at) => {
     const { name } = operands[at] ?? operands.at(-1) ?? {}

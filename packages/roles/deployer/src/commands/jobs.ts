@@ -22,18 +22,29 @@ const service = applicationName.describe('Name of the service.')
 const target = appInput.extend({ service })
 const word = z.string().regex(/^[^\0]*$/, 'expected no NUL character')
 const runRequest = target.extend({
-  command: z.array(word).max(256).default([]).refine(
-    words => Buffer.byteLength(JSON.stringify(words)) <= COMMAND_BYTES_MAX,
-    `expected at most ${COMMAND_BYTES_MAX} bytes; send a longer script on stdin`),
-  entrypoint: word.max(255).optional(), detach: z.boolean().default(false), writeVolumes: z.boolean().default(false)
+  command: z
+    .array(word)
+    .max(256)
+    .default([])
+    .refine(
+      words => Buffer.byteLength(JSON.stringify(words)) <= COMMAND_BYTES_MAX,
+      `expected at most ${COMMAND_BYTES_MAX} bytes; send a longer script on stdin`
+    ),
+  entrypoint: word.max(255).optional(),
+  detach: z.boolean().default(false),
+  writeVolumes: z.boolean().default(false)
 })
 const copyOrder = target.extend({
-  path: word.min(1).max(1_024), arrivesAs: word.max(255).optional(), source: word.max(64).optional(),
-  isFolder: z.boolean().optional(), deletes: z.boolean().optional(), sourcePath: word.max(SOURCE_PATH_MAX).optional()
+  path: word.min(1).max(1_024),
+  arrivesAs: word.max(255).optional(),
+  source: word.max(64).optional(),
+  isFolder: z.boolean().optional(),
+  deletes: z.boolean().optional(),
+  sourcePath: word.max(SOURCE_PATH_MAX).optional()
 })
 const runsInput = appInput.extend({ service: service.optional().describe('Only the runs of this service.') })
 
-function listRuns ({ name, service }: z.output<typeof runsInput>, { view }: OrderContext) {
+function listRuns({ name, service }: z.output<typeof runsInput>, { view }: OrderContext) {
   const snapshot = new Snapshot(view)
   const application = findApplication(name, snapshot.applications)
   const runs = runStatuses(name, snapshot, steadyNow()).filter(run => run.service === (service ?? run.service))
@@ -42,13 +53,14 @@ function listRuns ({ name, service }: z.output<typeof runsInput>, { view }: Orde
   return runs.slice(0, RUNS_SHOWN)
 }
 
-function listJobs ({ name }: z.output<typeof appInput>, { view }: OrderContext) {
+function listJobs({ name }: z.output<typeof appInput>, { view }: OrderContext) {
   const snapshot = new Snapshot(view)
   return jobStatuses(findApplication(name, snapshot.applications), snapshot, steadyNow())
 }
 
-export function jobAsks (queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {
-  const inTurn = <Input>(answer: (input: Input, context: OrderContext, now: number) => Promise<object>) =>
+export function jobAsks(queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {
+  const inTurn =
+    <Input>(answer: (input: Input, context: OrderContext, now: number) => Promise<object>) =>
     async (input: Input, context: OrderContext) =>
       await queue.run(context, async now => await answer(input, context, now))
   const audit = ({ name, service }: z.output<typeof target>): string => `${name} ${service}`
@@ -57,18 +69,25 @@ export function jobAsks (queue: OrderQueue): Readonly<Record<string, Ask<unknown
     'app-runs': defineAsk(runsInput, listRuns, { fromLog: true, scoped }),
     // A command of one's own can print the secrets of its service.
     'app-run': defineAsk(runRequest, inTurn(orderRun), { needs: 'admin', audit, scoped: { ...scoped, grant: 'run' } }),
-    'app-copy':
-      defineAsk(copyOrder, inTurn(orderCopy), { needs: 'admin', audit, scoped: { ...scoped, grant: 'exec' } }),
+    'app-copy': defineAsk(copyOrder, inTurn(orderCopy), {
+      needs: 'admin',
+      audit,
+      scoped: { ...scoped, grant: 'exec' }
+    }),
     'app-trigger': defineAsk(target, inTurn(triggerJob), { needs: 'operator', audit, scoped }),
-    'app-cancel': defineAsk(target.extend({ run: z.int().min(1).describe('Number of the run.') }), inTurn(cancelRun),
-      { needs: 'operator', audit, scoped })
+    'app-cancel': defineAsk(target.extend({ run: z.int().min(1).describe('Number of the run.') }), inTurn(cancelRun), {
+      needs: 'operator',
+      audit,
+      scoped
+    })
   }
 }
 
 export const jobCommands: Readonly<Record<string, CommandInput>> = {
   'app jobs': {
     about: 'List the scheduled (cron) jobs of an application, each with its next run and its last success.',
-    arguments: ['name'], columns: ['service', 'schedule', 'timeZone', 'next', 'last', 'lastSuccess'],
+    arguments: ['name'],
+    columns: ['service', 'schedule', 'timeZone', 'next', 'last', 'lastSuccess'],
     examples: ['hivemind app jobs shop']
   },
   'app runs': {
@@ -81,13 +100,15 @@ export const jobCommands: Readonly<Record<string, CommandInput>> = {
   'app trigger': {
     about: 'Start a scheduled job now.',
     details: 'It does not wait for the end, which "app runs" shows. It is refused while the job runs.',
-    arguments: ['name', 'service'], columns: ['service', 'run', 'state', 'replica'],
+    arguments: ['name', 'service'],
+    columns: ['service', 'run', 'state', 'replica'],
     examples: ['hivemind app trigger shop report']
   },
   'app cancel': {
     about: 'Cancel a run of a scheduled job or of "app run".',
     details: 'Its program gets the stop signal of its service, and is killed after the grace period.',
-    arguments: ['name', 'service', 'run'], columns: ['service', 'run', 'state', 'note'],
+    arguments: ['name', 'service', 'run'],
+    columns: ['service', 'run', 'state', 'note'],
     examples: ['hivemind app cancel shop report 7']
   }
 }

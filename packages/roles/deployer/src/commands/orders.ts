@@ -23,18 +23,20 @@ import { findWaysBack, waysBackInput } from '../orders/ways-back.ts'
 const { servicesMax, replicasMax } = APPLICATION_LIMITS
 const named = z.strictObject({ name: applicationName })
 const chosen = named.extend({ services: z.array(applicationName).max(servicesMax).default([]) })
-const counts = z.record(applicationName, z.int().min(0).max(replicasMax))
+const counts = z
+  .record(applicationName, z.int().min(0).max(replicasMax))
   .refine(given => Object.keys(given).length <= servicesMax, `expected at most ${servicesMax} services`)
 
 const sourceAndCopy = ({ name, as }: z.output<typeof restoreRequest>): string =>
   as === undefined ? name : `${name} as ${as}`
 
-export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {
+export function orderAsks(queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {
   // Whether an order needs an admin depends on the application, so `state/rights.ts` decides that.
   const order = <Schema extends z.ZodType>(
-    schema: Schema, nameIn: (input: z.output<Schema>) => string,
+    schema: Schema,
+    nameIn: (input: z.output<Schema>) => string,
     answer: (input: z.output<Schema>, context: OrderContext, now: number) => Promise<Plan>,
-    { grant, audit = nameIn }: { readonly grant?: ScopeGrant, readonly audit?: typeof nameIn } = {}
+    { grant, audit = nameIn }: { readonly grant?: ScopeGrant; readonly audit?: typeof nameIn } = {}
   ): Ask<unknown, RoleState> =>
     defineAsk(
       schema,
@@ -43,7 +45,7 @@ export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unkno
         context.announce(...announcementsOf(plan))
         return plan
       },
-      { needs: 'operator', dryRun: true, audit, scoped: { app: nameIn, ...grant && { grant } } }
+      { needs: 'operator', dryRun: true, audit, scoped: { app: nameIn, ...(grant && { grant }) } }
     )
   const name = (input: { readonly name: string }): string => input.name
   return {
@@ -58,9 +60,13 @@ export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unkno
     'app-env-unset': order(envUnsetRequest, name, unsetVariables),
     'app-promote': order(named, name, promote),
     'app-remove': order(named, name, removeApplication),
-    'app-ways-back': defineAsk(waysBackInput, async (request, context: OrderContext) => {
-      const dryRun = { ...context, dryRun: true }
-      return await queue.run(dryRun, async now => await findWaysBack(request, dryRun, now))
-    }, { reads: true, scoped: { app: name } })
+    'app-ways-back': defineAsk(
+      waysBackInput,
+      async (request, context: OrderContext) => {
+        const dryRun = { ...context, dryRun: true }
+        return await queue.run(dryRun, async now => await findWaysBack(request, dryRun, now))
+      },
+      { reads: true, scoped: { app: name } }
+    )
   }
 }

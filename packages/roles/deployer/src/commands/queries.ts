@@ -29,25 +29,36 @@ export const scoped = { app: ({ name }: z.output<typeof appInput>): string => na
 const status = (application: Application, { view, isHolder }: OrderContext) =>
   appStatus(application, isHolder ? progressOf(view, application.row.name) : null, new Snapshot(view))
 
-function details (application: Application, context: OrderContext): AppStatus {
-  const { row: { name }, app: { shadow, wanted, rollout } } = application
+function details(application: Application, context: OrderContext): AppStatus {
+  const {
+    row: { name },
+    app: { shadow, wanted, rollout }
+  } = application
   const restore = restoreOf(name, new Snapshot(context.view))
   const snapshots = snapshotStatuses(name, new Snapshot(context.view))
   return {
-    ...status(application, context), ...shadow && { shadow: shadowStatusOf(context.view, name, wanted) },
-    ...restore && { restore }, ...snapshots.length > 0 && { snapshots },
-    ...adminReasons(application, inventoryOf(context.view).running).length > 0 && { adminOnly: true },
-    ...rollout?.hasRunJob && { failedAfterJob: rollout.release }
+    ...status(application, context),
+    ...(shadow && { shadow: shadowStatusOf(context.view, name, wanted) }),
+    ...(restore && { restore }),
+    ...(snapshots.length > 0 && { snapshots }),
+    ...(adminReasons(application, inventoryOf(context.view).running).length > 0 && { adminOnly: true }),
+    ...(rollout?.hasRunJob && { failedAfterJob: rollout.release })
   }
 }
 
-function summary (application: Application, context: OrderContext) {
+function summary(application: Application, context: OrderContext) {
   const { app, state, serving, wanted, services, exposed, expiresAt = '' } = status(application, context)
   const running = services.filter(({ state }) => state !== 'finished')
   const sum = (field: 'ready' | 'wanted'): number => running.reduce((sum, one) => sum + one[field], 0)
   return {
-    app, state, serving, wanted, services: services.length, expires: expiresAt,
-    replicas: context.isHolder ? `${sum('ready')}/${sum('wanted')}` : null, exposed: someOf(exposed.map(({ at }) => at))
+    app,
+    state,
+    serving,
+    wanted,
+    services: services.length,
+    expires: expiresAt,
+    replicas: context.isHolder ? `${sum('ready')}/${sum('wanted')}` : null,
+    exposed: someOf(exposed.map(({ at }) => at))
   }
 }
 
@@ -55,33 +66,58 @@ function summary (application: Application, context: OrderContext) {
 const NOTE_MAX = 200
 
 /** @param progress - null if no holder answers */
-function appStatus (
-  application: Application, progress: readonly ServiceProgress[] | null, snapshot: Snapshot
+function appStatus(
+  application: Application,
+  progress: readonly ServiceProgress[] | null,
+  snapshot: Snapshot
 ): AppStatus {
   const { row, app } = application
   const current = servicesOf(application, currentRelease(app))
   const specs = new Map([...servicesOf(application, app.wanted), ...current].map(({ name, spec }) => [name, spec]))
-  const services: ReadonlyArray<Omit<ServiceProgress, 'state'> & { state: string }> = progress ??
-    current.map(({ name: service, replicas: wanted }) =>
-      ({ service, state: 'unknown', ready: 0, wanted, note: '', replicas: [] }))
+  const services: ReadonlyArray<Omit<ServiceProgress, 'state'> & { state: string }> =
+    progress ??
+    current.map(({ name: service, replicas: wanted }) => ({
+      service,
+      state: 'unknown',
+      ready: 0,
+      wanted,
+      note: '',
+      replicas: []
+    }))
   return {
-    app: row.name, version: app.version, state: overallState(application, progress),
-    wanted: app.wanted, serving: app.serving,
+    app: row.name,
+    version: app.version,
+    state: overallState(application, progress),
+    wanted: app.wanted,
+    serving: app.serving,
     services: services.map(({ service, state, ready, wanted, note, retest }) => {
       const { image = '', imageSource = '' } = specs.get(service) ?? {}
       return {
-        service, state, ready, wanted, image, imageSource, note: note.slice(0, NOTE_MAX), ...retest && { retest }
+        service,
+        state,
+        ready,
+        wanted,
+        image,
+        imageSource,
+        note: note.slice(0, NOTE_MAX),
+        ...(retest && { retest })
       }
     }),
-    replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, id: _id, note, ...replica }) =>
-      ({ name, service, ...replica, note: note.slice(0, NOTE_MAX) }))),
+    replicas: services.flatMap(({ service, replicas }) =>
+      replicas.map(({ name, id: _id, note, ...replica }) => ({
+        name,
+        service,
+        ...replica,
+        note: note.slice(0, NOTE_MAX)
+      }))
+    ),
     exposed: presentExposures(withoutRoutes(current, application.app.ceded), snapshot.ownedBy(row.name, ROUTE.name)),
     releases: historyOf(application),
-    ...app.preview && { expiresAt: new Date(app.preview.expiresAt).toISOString() }
+    ...(app.preview && { expiresAt: new Date(app.preview.expiresAt).toISOString() })
   }
 }
 
-function overallState (application: Application, progress: readonly ServiceProgress[] | null): AppStatus['state'] {
+function overallState(application: Application, progress: readonly ServiceProgress[] | null): AppStatus['state'] {
   const { app } = application
   const { removing = false, wanted, rollout } = app
   if (removing) return 'removing'
@@ -108,8 +144,9 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
         .sort((one, other) => (one.app < other.app ? -1 : 1)),
     { fromLog: true, scoped: { app: null } }
   ),
-  'app-unchecked': defineAsk(
-    z.strictObject({}), (_input, { view }) => uncheckedServices(new Snapshot(view)), { reads: true }),
+  'app-unchecked': defineAsk(z.strictObject({}), (_input, { view }) => uncheckedServices(new Snapshot(view)), {
+    reads: true
+  }),
   'app-architectures': defineAsk(
     architecturesRequest,
     ({ name, services }, { view }) => chooseArchitectures(name, services, new Snapshot(view)),
@@ -137,10 +174,11 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   ),
   'app-unlimited': defineAsk(
     scopeInput,
-    (scope, { view }: OrderContext) => [...readApplications(view.resources)]
-      .filter(([app]) => coversApp(scope, app))
-      .map(([app, one]) => ({ app, unlimited: unlimitedParts(app, presentServices(one), new Snapshot(view)) }))
-      .filter(({ unlimited }) => unlimited.length > 0),
+    (scope, { view }: OrderContext) =>
+      [...readApplications(view.resources)]
+        .filter(([app]) => coversApp(scope, app))
+        .map(([app, one]) => ({ app, unlimited: unlimitedParts(app, presentServices(one), new Snapshot(view)) }))
+        .filter(({ unlimited }) => unlimited.length > 0),
     { fromLog: true }
   ),
   'app-closed': defineAsk(
@@ -150,8 +188,9 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   ),
   'app-release-backup': defineAsk(
     appInput.extend({ release: z.int().min(1) }),
-    ({ name: app, release }, { view }: OrderContext) =>
-      ({ record: findBackupBefore({ app, release }, new Snapshot(view)) }),
+    ({ name: app, release }, { view }: OrderContext) => ({
+      record: findBackupBefore({ app, release }, new Snapshot(view))
+    }),
     { fromLog: true, scoped }
   ),
   'app-env-list': defineAsk(
@@ -174,7 +213,8 @@ export const queryCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind app list']
   },
   'app show': {
-    about: 'Show an application with its services, replicas and releases.', arguments: ['name'],
+    about: 'Show an application with its services, replicas and releases.',
+    arguments: ['name'],
     examples: ['hivemind app show shop', 'hivemind app show shop -w']
   },
   'app history': {

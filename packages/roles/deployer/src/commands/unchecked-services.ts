@@ -7,10 +7,18 @@ import type { Snapshot } from '../state/snapshot.ts'
  *
  * @returns names such as `shop/web`
  */
-export const uncheckedServices = (snapshot: Snapshot): readonly string[] => [...snapshot.applications]
-  .filter(([, { app }]) => app.preview === undefined)
-  .flatMap(([name]) => [...new Set(snapshot.replicasOf(name)
-    .filter(({ isLive, isJob, isRun, phase, health }) =>
-      isLive && !isJob && !isRun && phase === 'running' && health === undefined)
-    .map(({ service }) => `${name}/${service}`))])
-  .sort()
+export const uncheckedServices = (snapshot: Snapshot): readonly string[] =>
+  [...snapshot.applications]
+    .filter(([, { app }]) => app.preview === undefined)
+    .flatMap(([name]) => [
+      ...new Set(
+        snapshot
+          .replicasOf(name)
+          .filter(
+            ({ isLive, isJob, isRun, phase, health }) =>
+              isLive && !isJob && !isRun && phase === 'running' && health === undefined
+          )
+          .map(({ service }) => `${name}/${service}`)
+      )
+    ])
+    .sort()

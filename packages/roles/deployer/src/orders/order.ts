@@ -22,24 +22,43 @@ export type OrderContext = AskContext<unknown, RoleState>
 const REFUSALS_IN_ERROR = 3
 
 /** A change that leaves all services as they are. Each order begins with it, and overrides what it changes. */
-export function baseChange (origin: Origin, app: string, { view, caller, dryRun }: OrderContext, now: number): Change {
+export function baseChange(origin: Origin, app: string, { view, caller, dryRun }: OrderContext, now: number): Change {
   const inventory = inventoryOf(view)
   const application = inventory.applications.get(app)
   const before = wantedOf(application)
   return {
-    origin, app, application, before, after: before, actions: before.services.map(keepAction), changed: true,
-    caller, isDryRun: dryRun, isForced: false, snapshot: new Snapshot(view), inventory, now
+    origin,
+    app,
+    application,
+    before,
+    after: before,
+    actions: before.services.map(keepAction),
+    changed: true,
+    caller,
+    isDryRun: dryRun,
+    isForced: false,
+    snapshot: new Snapshot(view),
+    inventory,
+    now
   }
 }
 
-export const keepAction = ({ name, replicas }: ScaledService): ServiceChange =>
-  ({ service: name, action: 'keep', replicas, changes: [] })
+export const keepAction = ({ name, replicas }: ScaledService): ServiceChange => ({
+  service: name,
+  action: 'keep',
+  replicas,
+  changes: []
+})
 
-export const removeAction = ({ name }: NamedSpec): ServiceChange =>
-  ({ service: name, action: 'remove', replicas: 0, changes: [] })
+export const removeAction = ({ name }: NamedSpec): ServiceChange => ({
+  service: name,
+  action: 'remove',
+  replicas: 0,
+  changes: []
+})
 
 /** Run all checks. A dry run lists the refusals in its plan; a real order throws them. */
-export function checkOrder (change: Change): Plan {
+export function checkOrder(change: Change): Plan {
   const judgement = judge(change, CHECKS)
   if (change.isDryRun || !judgement.isRefused) return planOf(change, judgement)
   const refusals = textsIn('refusals', judgement.consequences)
@@ -49,7 +68,7 @@ export function checkOrder (change: Change): Plan {
 }
 
 /** Write a change, unless a check refuses it. */
-export async function commitOrder (change: Change, write: () => Promise<unknown>): Promise<Plan> {
+export async function commitOrder(change: Change, write: () => Promise<unknown>): Promise<Plan> {
   const plan = checkOrder(change)
   if (change.isDryRun || !change.changed) return plan
   await write()
@@ -60,15 +79,21 @@ export async function commitOrder (change: Change, write: () => Promise<unknown>
  * Change an application, unless another order has come first. The rollout writes the same resource, so the version of
  * the row says nothing about that. Orders count themselves in the definition's own `version`.
  */
-export async function changeApp (
-  { row, app: { version } }: Application, revise: (app: App) => App,
-  { resources, caller }: Pick<OrderContext, 'resources'> & Partial<Pick<OrderContext, 'caller'>>, grounds?: WriteOptions
+export async function changeApp(
+  { row, app: { version } }: Application,
+  revise: (app: App) => App,
+  { resources, caller }: Pick<OrderContext, 'resources'> & Partial<Pick<OrderContext, 'caller'>>,
+  grounds?: WriteOptions
 ): Promise<void> {
-  await resources.change(row, ({ definition, tags }) => {
-    const app = APP.schema.parse(definition)
-    if (app.version !== version) throw new Error(conflictMessage(row.name))
-    return { definition: revise(app), tags: { ...tags, ...scopeTags(caller?.scope) } }
-  }, grounds)
+  await resources.change(
+    row,
+    ({ definition, tags }) => {
+      const app = APP.schema.parse(definition)
+      if (app.version !== version) throw new Error(conflictMessage(row.name))
+      return { definition: revise(app), tags: { ...tags, ...scopeTags(caller?.scope) } }
+    },
+    grounds
+  )
 }
 
 export const withNextVersion = (app: App): App => ({ ...app, version: app.version + 1 })

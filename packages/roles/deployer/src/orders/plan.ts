@@ -10,7 +10,7 @@ import { currentRelease } from '../state/history.ts'
 /** The most lines in each list, so that the answer stays small. */
 const LINES_MAX = 50
 
-export function planOf (change: Change, { consequences, mayChange, isRefused }: Judgement): Plan {
+export function planOf(change: Change, { consequences, mayChange, isRefused }: Judgement): Plan {
   const linesIn = (field: Consequence['field']): string[] => textsIn(field, consequences).slice(0, LINES_MAX)
   const optionalLists = (['losses', 'announcements', 'warnings'] as const)
     .map(field => [field, linesIn(field)] as const)
@@ -28,18 +28,18 @@ export function planOf (change: Change, { consequences, mayChange, isRefused }: 
     refusals: linesIn('refusals'),
     notes: textsIn('notes', consequences),
     ...Object.fromEntries(optionalLists),
-    ...weighed.length > 0 && { consequences: weighed },
-    ...diskMiB > 0 && { diskMiB }
+    ...(weighed.length > 0 && { consequences: weighed }),
+    ...(diskMiB > 0 && { diskMiB })
   }
 }
 
-function releaseAfter ({ application, release, endedRollout }: Change): number {
+function releaseAfter({ application, release, endedRollout }: Change): number {
   if (release !== undefined) return release.record.number
   if (application === undefined) return 0
   return endedRollout === undefined ? currentRelease(application.app) : application.app.serving
 }
 
-function exposuresAfter (change: Change, isRefused: boolean): readonly Exposure[] {
+function exposuresAfter(change: Change, isRefused: boolean): readonly Exposure[] {
   const { application, after, release, inventory, snapshot, caller } = change
   if (release === undefined)
     return presentExposures(withoutRoutes(after.services, application?.app.ceded), inventory.rows(ROUTE.name))
@@ -48,7 +48,7 @@ function exposuresAfter (change: Change, isRefused: boolean): readonly Exposure[
 }
 
 /** Only the dry run of a file tells this, because a line in every `apply` would teach people to skip its output. */
-function diskMiBOf ({ origin, release, isDryRun, caller, snapshot }: Change): number {
+function diskMiBOf({ origin, release, isDryRun, caller, snapshot }: Change): number {
   if (!isDryRun || origin !== 'apply' || release === undefined) return 0
   return plannedDiskMiB(release.request, release.draft, caller.scope, snapshot)
 }

@@ -11,19 +11,23 @@ import { newSecret, readSecret, type SecretStore } from '../secrets.ts'
 /** An empty private part is not stored. */
 export const EMPTY_PART: PrivatePart = { environment: {}, secrets: {} }
 
-export async function readPrivateParts (
-  context: SecretStore, services: ReadonlyArray<{ readonly secret: string }>
+export async function readPrivateParts(
+  context: SecretStore,
+  services: ReadonlyArray<{ readonly secret: string }>
 ): Promise<PrivateParts> {
   const parts = new Map([['', EMPTY_PART]])
-  await inBatches([...new Set(services.map(one => one.secret))].filter(name => name !== ''), async name => {
-    const part = await readSecret(context, name, text => privatePart.parse(JSON.parse(text)))
-    if (part !== undefined) parts.set(name, part)
-  })
+  await inBatches(
+    [...new Set(services.map(one => one.secret))].filter(name => name !== ''),
+    async name => {
+      const part = await readSecret(context, name, text => privatePart.parse(JSON.parse(text)))
+      if (part !== undefined) parts.set(name, part)
+    }
+  )
   return parts
 }
 
 const sorted = (values: Readonly<Record<string, string>>): Record<string, string> =>
-  Object.fromEntries(Object.entries(values).sort(([one], [other]) => one < other ? -1 : 1))
+  Object.fromEntries(Object.entries(values).sort(([one], [other]) => (one < other ? -1 : 1)))
 const textOf = ({ environment, secrets }: PrivatePart): string =>
   JSON.stringify({ environment: sorted(environment), secrets: sorted(secrets) })
 
@@ -33,9 +37,11 @@ export class SecretNames {
   /** The texts of the secrets that have yet to be written, by name. */
   readonly added = new Map<string, string>()
 
-  constructor (known: PrivateParts) { this.#byText = new Map([...known].map(([name, part]) => [textOf(part), name])) }
+  constructor(known: PrivateParts) {
+    this.#byText = new Map([...known].map(([name, part]) => [textOf(part), name]))
+  }
 
-  of (part: PrivatePart): SecretUse {
+  of(part: PrivatePart): SecretUse {
     const text = textOf(part)
     let secret = this.#byText.get(text)
     if (secret === undefined) {

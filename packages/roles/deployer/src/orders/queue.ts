@@ -14,7 +14,7 @@ export class OrderQueue {
   /** The end of each queue that has work. */
   readonly #last = new Map<string, Promise<unknown>>()
 
-  constructor (now: () => number, monotonicMs = now) {
+  constructor(now: () => number, monotonicMs = now) {
     this.#now = now
     this.#pruner = new Pruner(monotonicMs)
   }
@@ -25,7 +25,7 @@ export class OrderQueue {
    *
    * @param order - gets the time
    */
-  async run<Answer> (context: OrderContext, order: (now: number) => Promise<Answer>): Promise<Answer> {
+  async run<Answer>(context: OrderContext, order: (now: number) => Promise<Answer>): Promise<Answer> {
     const work = async (): Promise<Answer> => {
       await context.refresh() // An image may have been added on another node a moment ago.
       return await order(this.#now())
@@ -36,21 +36,25 @@ export class OrderQueue {
     return await this.#inTurn(`${context.dryRun ? 'plans' : 'orders'} of ${actor}`, queued)
   }
 
-  async prune (context: Context<unknown, RoleState>): Promise<void> {
+  async prune(context: Context<unknown, RoleState>): Promise<void> {
     await this.#inTurn(WRITES, async () => await this.#pruner.run(context))
   }
 
-  async expire (context: Context<unknown, RoleState>): Promise<void> {
+  async expire(context: Context<unknown, RoleState>): Promise<void> {
     await this.#inTurn(WRITES, async () => await removeExpired(context, this.#now()))
   }
 
   /** Until when there is nothing to prune and no preview to remove. */
-  idleUntil (view: RoleState): number { return this.#pruner.isWaiting ? 0 : nextExpiry(view) }
+  idleUntil(view: RoleState): number {
+    return this.#pruner.isWaiting ? 0 : nextExpiry(view)
+  }
 
-  async #inTurn<Answer> (queue: string, work: () => Promise<Answer>): Promise<Answer> {
+  async #inTurn<Answer>(queue: string, work: () => Promise<Answer>): Promise<Answer> {
     const result = Promise.resolve(this.#last.get(queue)).then(work)
     const last = result.catch(() => {})
     this.#last.set(queue, last)
-    return await result.finally(() => { if (this.#last.get(queue) === last) this.#last.delete(queue) })
+    return await result.finally(() => {
+      if (this.#last.get(queue) === last) this.#last.delete(queue)
+    })
   }
 }

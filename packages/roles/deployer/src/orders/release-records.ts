@@ -25,30 +25,36 @@ const SOURCE_HOSTS_MAX = 4
 type Records = Pick<ProposedRelease, 'record' | 'revisions' | 'secrets' | 'sourceHosts'>
 type Drafted = Omit<ProposedRelease, keyof Records>
 
-export function recordsOf (drafted: Drafted, { app, application, inventory, caller }: Change): Records {
+export function recordsOf(drafted: Drafted, { app, application, inventory, caller }: Change): Records {
   const { draft, parts } = drafted
   const number = draft.changed || application === undefined ? nextNumber(app, inventory) : application.app.wanted
   const names = new SecretNames(parts)
   const revisions = draft.services
     .filter(({ keeps }) => keeps === undefined)
     .map(one => ({
-      app, service: one.name, number, spec: withoutUpdateOrder(one.spec), images: one.images, ...names.of(one.private)
+      app,
+      service: one.name,
+      number,
+      spec: withoutUpdateOrder(one.spec),
+      images: one.images,
+      ...names.of(one.private)
     }))
   const sourceHosts = application === undefined ? [] : sourceHostsOf(application, draft, inventory)
   return { record: releaseRecord(drafted, number, caller), revisions, secrets: names.added, sourceHosts }
 }
 
 /** The earlier revisions count too, because a rollback brings their hosts back. */
-function sourceHostsOf (copy: Application, draft: Draft, inventory: Inventory): string[] {
+function sourceHostsOf(copy: Application, draft: Draft, inventory: Inventory): string[] {
   const hosts = hostsOf([...draft.services, ...copy.revisions.values()])
   return hostsFromSource(hosts, copy, inventory).slice(0, SOURCE_HOSTS_MAX)
 }
 
-function releaseRecord ({ request, draft, variables, takeover }: Drafted, number: number, caller: Caller): Release {
+function releaseRecord({ request, draft, variables, takeover }: Drafted, number: number, caller: Caller): Release {
   const { app, origin, at, restores, commit, places } = request
   const { backups, standbys } = draft.schedules
-  const services = Object.fromEntries(draft.services.map(({ name, keeps = number, replicas }) =>
-    [name, { revision: keeps, replicas }]))
+  const services = Object.fromEntries(
+    draft.services.map(({ name, keeps = number, replicas }) => [name, { revision: keeps, replicas }])
+  )
   const record: Release = { app, number, origin, at, author: caller.author, services, variables: request.variables }
   if (restores !== undefined) record.restores = restores
   if (commit !== undefined) record.commit = commit
@@ -62,7 +68,7 @@ function releaseRecord ({ request, draft, variables, takeover }: Drafted, number
 }
 
 /** What an application keeps beyond the release that has brought it. */
-function marksOf ({ request: { preview, copyOf }, completion, sourceHosts }: ProposedRelease): Partial<App> {
+function marksOf({ request: { preview, copyOf }, completion, sourceHosts }: ProposedRelease): Partial<App> {
   const marks: Partial<App> = {}
   if (preview !== undefined) marks.preview = preview
   if (copyOf !== undefined) marks.copyOf = copyOf
@@ -72,15 +78,20 @@ function marksOf ({ request: { preview, copyOf }, completion, sourceHosts }: Pro
 }
 
 /** The application once it wants this release. @param before - undefined for a new application */
-export function appWith (release: ProposedRelease, before: App | undefined): App {
-  const { record, draft: { scale }, stops } = release
-  const app = before === undefined
-    ? { version: 1, wanted: record.number, serving: 0, scale, past: [] }
-    : succeededBy(release, before)
+export function appWith(release: ProposedRelease, before: App | undefined): App {
+  const {
+    record,
+    draft: { scale },
+    stops
+  } = release
+  const app =
+    before === undefined
+      ? { version: 1, wanted: record.number, serving: 0, scale, past: [] }
+      : succeededBy(release, before)
   return withStops({ ...app, ...marksOf(release) }, stops)
 }
 
-function succeededBy ({ request: { canaryPercent, shadow }, record, draft }: ProposedRelease, before: App): App {
+function succeededBy({ request: { canaryPercent, shadow }, record, draft }: ProposedRelease, before: App): App {
   const { canaryPercent: _ended, shadow: _over, startedEarly, ...kept } = before
   const app: App = { ...kept, version: before.version + 1, wanted: record.number, past: pastAfter(before) }
   if (canaryPercent !== undefined && before.serving > 0) app.canaryPercent = canaryPercent
@@ -102,12 +113,15 @@ const created = (kind: string, name: string, definition: Revision | Release): Ro
  * revision is written before its secret, because a role cannot list secrets and would not find an orphan. The release
  * comes after both, so that it is always complete, and before the secret of its templates.
  */
-export async function writeRelease (change: ChangeWith<'release'>, context: OrderContext): Promise<void> {
+export async function writeRelease(change: ChangeWith<'release'>, context: OrderContext): Promise<void> {
   const { application, release } = change
   const { draft, record, revisions, secrets, variables } = release
   if (application !== undefined && !draft.changed) return await moveCanary(release, application, context)
 
-  await writeAll(context, revisions.map(revision => created(REVISION.name, revisionName(revision), revision)))
+  await writeAll(
+    context,
+    revisions.map(revision => created(REVISION.name, revisionName(revision), revision))
+  )
   await inBatches([...secrets], async ([name, text]) => await context.writeSecret(name, text))
   const cause = await context.propose(created(RELEASE.name, releaseName(record), record))
   await variables.write(record.number, context)
@@ -118,7 +132,7 @@ export async function writeRelease (change: ChangeWith<'release'>, context: Orde
   await context.resources.create(APP.name, record.app, { definition: appWith(release, undefined), tags }, grounds)
 }
 
-async function moveCanary (release: ProposedRelease, application: Application, context: OrderContext): Promise<void> {
+async function moveCanary(release: ProposedRelease, application: Application, context: OrderContext): Promise<void> {
   const { canaryPercent } = release.request
   await changeApp(application, app => ({ ...withNextVersion(app), ...marksOf(release), canaryPercent }), context)
 }

@@ -2,8 +2,15 @@
 
 import { randomBytes } from 'node:crypto'
 import {
-  cancelledReplacement, checkRestore, GUEST_KINDS, type Plan, partIn, type RestorePlan,replacementRows,
-  type ServiceChange, type ServiceSpec
+  cancelledReplacement,
+  checkRestore,
+  GUEST_KINDS,
+  type Plan,
+  partIn,
+  type RestorePlan,
+  replacementRows,
+  type ServiceChange,
+  type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound, requireApp } from '@hivemind/role'
 import type { ProposedRestore } from '../checks/change.ts'
@@ -13,7 +20,12 @@ import { nextNumber } from '../releases/checks.ts'
 import { findCopy, isCopyOf } from '../restores/copies.ts'
 import { withDiscards } from '../restores/disposal.ts'
 import {
-  AppVolumes, backupAdminReasons, type Request, recordedVolumes, type Selection, usersOf
+  AppVolumes,
+  backupAdminReasons,
+  type Request,
+  recordedVolumes,
+  type Selection,
+  usersOf
 } from '../restores/volumes.ts'
 import { cloneSpec } from '../rollout/shadows/clone.ts'
 import { type Application, findApplication, ownValue, type ServiceVersion, servicesOf } from '../state/applications.ts'
@@ -40,7 +52,7 @@ interface Order {
   readonly now: number
 }
 
-export async function restore (request: Request, context: OrderContext, now: number): Promise<RestorePlan> {
+export async function restore(request: Request, context: OrderContext, now: number): Promise<RestorePlan> {
   requireApp(context.caller, request.as ?? request.name)
   checkCopyOptions(request)
   checkRestore(request, context.view.capabilities)
@@ -56,7 +68,7 @@ export async function restore (request: Request, context: OrderContext, now: num
   return withWarningsField(plan)
 }
 
-function checkCopyOptions ({ as, replace, temporary, undo, cancel }: Request): void {
+function checkCopyOptions({ as, replace, temporary, undo, cancel }: Request): void {
   if (replace && (as === undefined || temporary))
     throw new Error('--replace needs --as with the name of a copy that stays. Nothing was changed')
   if (as === undefined || undo === cancel) return
@@ -66,7 +78,7 @@ function checkCopyOptions ({ as, replace, temporary, undo, cancel }: Request): v
 }
 
 /** @returns undefined for an application that was removed, and has left volumes or backups */
-function findRestorable (name: string, inventory: Inventory, snapshot: Snapshot): Application | undefined {
+function findRestorable(name: string, inventory: Inventory, snapshot: Snapshot): Application | undefined {
   const isRemoved = snapshot.find(APP.name, name) === undefined && recordedVolumes(name, snapshot).length > 0
   return isRemoved ? undefined : findApplication(name, inventory.applications)
 }
@@ -76,7 +88,7 @@ const restoredServices = (application: Application | undefined): readonly Servic
   application === undefined ? [] : servicesOf(application, application.app.serving || application.app.wanted)
 
 /** The backup that a restore would choose. `app restore --path` takes its files from there. */
-export function restoreSource (request: Request, { view }: OrderContext, now: number): RestorePlan['restore'] {
+export function restoreSource(request: Request, { view }: OrderContext, now: number): RestorePlan['restore'] {
   const snapshot = new Snapshot(view)
   const services = restoredServices(findRestorable(request.name, inventoryOf(view), snapshot))
   return describeRestore(new AppVolumes(request.name, services, snapshot).fromBackup(request, now), '')
@@ -89,29 +101,37 @@ const answer = (
   more: Partial<RestorePlan['restore']> = {}
 ): RestorePlan => ({ ...plan, restore: { ...describeRestore(selection, id), ...more } })
 
-function describeRestore ({ backup, volumes }: Selection, id: string): RestorePlan['restore'] {
+function describeRestore({ backup, volumes }: Selection, id: string): RestorePlan['restore'] {
   const source = backup && { record: backup.name, at: new Date(backup.at).toISOString() }
   const shown = volumes.map(({ shown, backup: own }) =>
-    own === undefined || own === backup ? shown : { ...shown, at: new Date(own.at).toISOString() })
+    own === undefined || own === backup ? shown : { ...shown, at: new Date(own.at).toISOString() }
+  )
   return { id, ...source, volumes: shown, stranded: [] }
 }
 
 /** The volumes are written one after the other, because the head of a set must come first. */
-async function writeVolumes ({ volumes }: Selection, { context, set, now }: Order): Promise<void> {
-  for (const body of replacementRows(volumes.map(({ draft }) => draft), set, now, context.view.resources))
+async function writeVolumes({ volumes }: Selection, { context, set, now }: Order): Promise<void> {
+  for (const body of replacementRows(
+    volumes.map(({ draft }) => draft),
+    set,
+    now,
+    context.view.resources
+  ))
     await context.propose({ type: 'resource-created', body }, { reason: 'a restore needs it' })
 }
 
-async function cancel (order: Order): Promise<RestorePlan> {
+async function cancel(order: Order): Promise<RestorePlan> {
   const { name, application, snapshot, context, now } = order
   const { id, head } = snapshot.restoresOf(name).at(-1) ?? {}
   if (id === undefined || head === undefined) throw notFound(`no restore of ${name} is underway`)
-  const plan = await commitOrder(baseChange('cancel', name, context, now), async () =>
-    await context.resources.change(head.row, row => ({ definition: cancelledReplacement(row) })))
+  const plan = await commitOrder(
+    baseChange('cancel', name, context, now),
+    async () => await context.resources.change(head.row, row => ({ definition: cancelledReplacement(row) }))
+  )
   return answer({ ...plan, version: application?.app.version ?? 0 }, { volumes: [] }, id)
 }
 
-function proposeRestore ({ request, name, application, snapshot, context, set, now }: Order): ProposedRestore {
+function proposeRestore({ request, name, application, snapshot, context, set, now }: Order): ProposedRestore {
   const services = restoredServices(application)
   const volumes = new AppVolumes(name, services, snapshot)
   const { isAdmin } = context.caller
@@ -122,17 +142,18 @@ function proposeRestore ({ request, name, application, snapshot, context, set, n
   const selection = request.replace ? withDiscards(chosen, terms, snapshot) : chosen
   const replaced = selection.volumes.map(({ shown }) => shown.name)
   const others = volumes.names.filter(one => !replaced.includes(one))
-  const { lost = [], left = [] } = Object.groupBy(others, one => volumes.isLost(one) ? 'lost' : 'left')
+  const { lost = [], left = [] } = Object.groupBy(others, one => (volumes.isLost(one) ? 'lost' : 'left'))
   return { request, services, volumes, selection, replaced, left, lost, restarted: usersOf(replaced, running) }
 }
 
-async function restoreInPlace (order: Order): Promise<RestorePlan> {
+async function restoreInPlace(order: Order): Promise<RestorePlan> {
   const { name, application, context, set, now } = order
   const base = baseChange('restore', name, context, now)
   const proposed = proposeRestore(order)
   const { services, selection, replaced, lost, restarted } = proposed
-  const actions = base.actions.map((one): ServiceChange =>
-    restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one)
+  const actions = base.actions.map(
+    (one): ServiceChange => (restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one)
+  )
   const change = { ...base, actions, restore: proposed }
   const plan = await commitOrder(change, async () => await writeVolumes(selection, order))
 
@@ -140,35 +161,45 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   const { serving = 0, version = 0 } = application?.app ?? {}
   const isUnmounted = serving === 0 || usersOf(replaced, services).length === 0
   const discards = order.request.replace && selection.volumes.flatMap(({ draft }) => draft.discards?.ids ?? [])
-  const disks = proposed.volumes.sourcesOf(replaced, now).map(({ disk }) => disk.state)
+  const disks = proposed.volumes
+    .sourcesOf(replaced, now)
+    .map(({ disk }) => disk.state)
     .filter(state => state !== 'blank' && state !== 'removed')
   const isFinal = disks.length === 0 || disks.some(state => state !== 'intact')
   const more = {
-    stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted }, ...discards && { discards },
-    ...isFinal && { isFinal }
+    stranded: usersOf(lost, services),
+    ...(isUnmounted && { isUnmounted }),
+    ...(discards && { discards }),
+    ...(isFinal && { isFinal })
   }
   return answer({ ...plan, version }, selection, set, more)
 }
 
 /** A copy is isolated like the clone of a shadow, and has no routes. An external volume becomes an empty own one. */
-function copySpec (spec: ServiceSpec): ServiceSpec {
+function copySpec(spec: ServiceSpec): ServiceSpec {
   const clone = cloneSpec(spec)
-  const volumes = spec.volumes.map((volume, index) => volume.external ? clone.volumes[index] as typeof volume : volume)
+  const volumes = spec.volumes.map((volume, index) =>
+    volume.external ? (clone.volumes[index] as typeof volume) : volume
+  )
   return { ...clone, routes: [], volumes }
 }
 
 /** The application is written first, so that removing it clears up after an order that was interrupted. */
-async function restoreCopy (app: string, order: Order): Promise<RestorePlan> {
+async function restoreCopy(app: string, order: Order): Promise<RestorePlan> {
   const { request, application, inventory, snapshot, context, set, now } = order
   const release = application?.releases.get(application.app.serving)
   if (application === undefined || release === undefined) {
-    throw new Error(`${request.name} has no release that serves, and a copy needs one. To see what its own volumes ` +
-      `would get: hivemind app restore ${request.name} --dry-run`)
+    throw new Error(
+      `${request.name} has no release that serves, and a copy needs one. To see what its own volumes ` +
+        `would get: hivemind app restore ${request.name} --dry-run`
+    )
   }
   if (isCopyOf(application, inventory.applications.get(app)))
     throw new Error(`the copy ${app} exists already: to refresh its data, add --replace. Nothing was changed`)
   if (snapshot.find(APP.name, app) !== undefined || snapshot.ownedBy(app, GUEST_KINDS.guest).length > 0)
-    throw new Error(`the application ${app} exists already, or its volumes do: choose another name. Nothing was changed`)
+    throw new Error(
+      `the application ${app} exists already, or its volumes do: choose another name. Nothing was changed`
+    )
   const content = (await readServices(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
   const volumes = new AppVolumes(request.name, content, snapshot)
   const selection = volumes.fromBackup(request, now)
@@ -181,7 +212,10 @@ async function restoreCopy (app: string, order: Order): Promise<RestorePlan> {
   const schedules = { backups: {}, standbys: {} }
   const plan = await orderRelease({ ...head, services, schedules, filling: { request, selection } }, context)
   if (!context.dryRun) await writeVolumes(selection, order)
-  const lacking = volumes.names.filter(name => partIn(selection.backup, volumeName(request.name, name)) === undefined &&
-    (ownValue(release.backups ?? {}, name) ?? volumes.sourcesOf([name], now)[0]?.backup) !== undefined)
+  const lacking = volumes.names.filter(
+    name =>
+      partIn(selection.backup, volumeName(request.name, name)) === undefined &&
+      (ownValue(release.backups ?? {}, name) ?? volumes.sourcesOf([name], now)[0]?.backup) !== undefined
+  )
   return answer(plan, selection, set, { lacking })
 }

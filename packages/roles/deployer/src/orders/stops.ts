@@ -9,22 +9,25 @@ import { copiesInTheWay, isReleaseJob, stoppableNames } from '../state/stops.ts'
 import { baseChange, changeApp, commitOrder, keepAction, type OrderContext, withNextVersion } from './order.ts'
 
 /** Without services, it means all of them. */
-interface Choice { readonly name: string, readonly services: readonly string[] }
+interface Choice {
+  readonly name: string
+  readonly services: readonly string[]
+}
 
-function chosenServices ({ name, services: names }: Choice, { services }: Wanted): readonly Service[] {
+function chosenServices({ name, services: names }: Choice, { services }: Wanted): readonly Service[] {
   if (services.length === 0)
     throw new Error(`the first release of ${name} has failed: run hivemind apply, or hivemind apply --no-start`)
   return names.length === 0 ? services : [...new Set(names)].map(one => findService(one, services, name))
 }
 
-function actionsOf ({ services }: Wanted, changed: readonly string[], verb: 'stop' | 'start'): ServiceChange[] {
+function actionsOf({ services }: Wanted, changed: readonly string[], verb: 'stop' | 'start'): ServiceChange[] {
   return services.map(one => {
     const kept = keepAction(one.isStopped && !isReleaseJob(one) ? { ...one, replicas: 0 } : one)
     return changed.includes(one.name) ? { ...kept, action: 'scale', changes: [verb] } : kept
   })
 }
 
-function revised (before: App, stopped: string[], starting: string[]): App {
+function revised(before: App, stopped: string[], starting: string[]): App {
   const { stopped: _stopped, starting: _starting, ...others } = before
   const app = withNextVersion(others)
   if (stopped.length > 0) app.stopped = stopped
@@ -32,19 +35,24 @@ function revised (before: App, stopped: string[], starting: string[]): App {
   return app
 }
 
-export async function stop (choice: Choice, context: OrderContext, now: number): Promise<Plan> {
+export async function stop(choice: Choice, context: OrderContext, now: number): Promise<Plan> {
   const base = baseChange('stop', choice.name, context, now)
   const application = findApplication(choice.name, base.inventory.applications)
   const chosen = chosenServices(choice, base.before)
   const added = stoppableNames(chosen.filter(one => !one.isStopped))
-  const jobs = base.snapshot.replicasOf(choice.name)
+  const jobs = base.snapshot
+    .replicasOf(choice.name)
     .filter(({ isJob, isRun, isStarted, phase }) => isJob && !isRun && isStarted && phase !== 'ended')
     .filter(({ service }) => chosen.some(({ name }) => name === service))
   const names = [...added, ...jobs.map(({ service }) => service)]
 
-  function revise (app: App): App {
+  function revise(app: App): App {
     const { stopped = [], starting = [] } = app
-    return revised(app, [...stopped, ...added], starting.filter(name => !added.includes(name)))
+    return revised(
+      app,
+      [...stopped, ...added],
+      starting.filter(name => !added.includes(name))
+    )
   }
   const after = wantedOf({ ...application, app: revise(application.app) })
   const change = { ...base, after, actions: actionsOf(after, names, 'stop'), changed: names.length > 0 }
@@ -55,15 +63,21 @@ export async function stop (choice: Choice, context: OrderContext, now: number):
   })
 }
 
-export async function start (
-  request: Choice & { readonly force: boolean }, context: OrderContext, now: number
+export async function start(
+  request: Choice & { readonly force: boolean },
+  context: OrderContext,
+  now: number
 ): Promise<Plan> {
   const base = baseChange('start', request.name, context, now)
   const { before, inventory } = base
   const application = findApplication(request.name, inventory.applications)
   const after = withStarted(before, chosenServices(request, before))
   const started = before.services.filter((one, index) => one.isStopped && !after.services[index]?.isStopped)
-  const actions = actionsOf(after, started.map(({ name }) => name), 'start')
+  const actions = actionsOf(
+    after,
+    started.map(({ name }) => name),
+    'start'
+  )
 
   const change = { ...base, after, actions, changed: started.length > 0, isForced: request.force }
   const plan = await commitOrder(change, async () => {
@@ -74,7 +88,7 @@ export async function start (
 }
 
 /** The chosen services start with all that they depend on. The first rollout begins once none is left stopped. */
-function withStarted (before: Wanted, chosen: readonly Service[]): Wanted {
+function withStarted(before: Wanted, chosen: readonly Service[]): Wanted {
   const needed = withDependencies(inStartOrder(before.services), one => chosen.includes(one))
   const staysStopped = (one: Service): boolean => one.isStopped && !needed.has(one.name)
   const isPartial = stoppableNames(before.services.filter(staysStopped)).length > 0
@@ -85,7 +99,7 @@ function withStarted (before: Wanted, chosen: readonly Service[]): Wanted {
   }
 }
 
-function appAfterStart (present: App, started: readonly Service[], { before, after, now }: Change): App {
+function appAfterStart(present: App, started: readonly Service[], { before, after, now }: Change): App {
   const { starting = [], startedEarly = [] } = present
   const names = started.map(({ name }) => name)
   const stopped = stoppableNames(after.services.filter(one => one.isStopped))
@@ -99,7 +113,7 @@ function appAfterStart (present: App, started: readonly Service[], { before, aft
 }
 
 /** An incomplete copy needs `--force` only once. */
-async function acceptCopies (started: readonly Service[], change: Change, { resources }: OrderContext): Promise<void> {
+async function acceptCopies(started: readonly Service[], change: Change, { resources }: OrderContext): Promise<void> {
   for (const { row, copy } of copiesInTheWay(started, change.snapshot.runsOf(change.app))) {
     const accepted = { ...copy, isAccepted: true }
     await resources.change(row, ({ definition }) => ({ definition: { ...definition, copy: accepted } }))

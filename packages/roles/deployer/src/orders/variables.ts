@@ -22,19 +22,23 @@ interface Edit {
   readonly removed: readonly string[]
 }
 
-export async function setVariables ({ name: app, variables }: EnvSetRequest, context: OrderContext, now: number) {
+export async function setVariables({ name: app, variables }: EnvSetRequest, context: OrderContext, now: number) {
   const assigned = new Map(variables.map(({ name, value }) => [name, value]))
   return await editVariables({ app, assigned, removed: [] }, context, now)
 }
 
-export async function unsetVariables ({ name: app, variables }: EnvUnsetRequest, context: OrderContext, now: number) {
+export async function unsetVariables({ name: app, variables }: EnvUnsetRequest, context: OrderContext, now: number) {
   return await editVariables({ app, assigned: new Map(), removed: [...new Set(variables)] }, context, now)
 }
 
 /** All variables of an application after an edit, and what is written for them. */
-interface Edited { readonly variables: Variables, readonly set: VariableSet, readonly text: string }
+interface Edited {
+  readonly variables: Variables
+  readonly set: VariableSet
+  readonly text: string
+}
 
-async function editVariables (edit: Edit, context: OrderContext, now: number): Promise<VariablesPlan> {
+async function editVariables(edit: Edit, context: OrderContext, now: number): Promise<VariablesPlan> {
   if (!supportsVariables(context.view)) throw new Error(NO_STORED_VARIABLES)
   const base = baseChange('env', edit.app, context, now)
   const { app, application, before } = base
@@ -50,14 +54,15 @@ async function editVariables (edit: Edit, context: OrderContext, now: number): P
   if (checked.refusals.length > 0) return { ...checked, changed: false, variables: names }
 
   const request = await releaseRequestFor(edit, result, base, context)
-  const plan = request === undefined
-    ? { ...checked, changed: false, notes: [applyNote(app, application)] }
-    : await orderRelease(request, context)
+  const plan =
+    request === undefined
+      ? { ...checked, changed: false, notes: [applyNote(app, application)] }
+      : await orderRelease(request, context)
   if (!plan.changed && !context.dryRun) await storeSet(result, context)
   return { ...plan, variables: names }
 }
 
-async function applyEdit (edit: Edit, change: Change, context: OrderContext): Promise<Edited> {
+async function applyEdit(edit: Edit, change: Change, context: OrderContext): Promise<Edited> {
   const { app, application, inventory, now } = change
   const { all, current } = setsOf(app, application?.app, inventory.rows(VARIABLE_SET.name))
   const known = new Set(namesIn(current))
@@ -79,8 +84,11 @@ async function applyEdit (edit: Edit, change: Change, context: OrderContext): Pr
 }
 
 /** @returns undefined if no release records where its variables go */
-async function releaseRequestFor (
-  { assigned, removed }: Edit, result: Edited, { application, now }: Change, context: OrderContext
+async function releaseRequestFor(
+  { assigned, removed }: Edit,
+  result: Edited,
+  { application, now }: Change,
+  context: OrderContext
 ): Promise<ReleaseRequest | undefined> {
   const release = application?.releases.get(presentRelease(application.app))
   const templates = await readTemplates(release, context)
@@ -94,8 +102,10 @@ async function releaseRequestFor (
     at: now,
     // What a shell once gave to a variable must not come back when it is unset, nor be missed by the next apply.
     templating: { templates: withoutGiven(templates, new Set(removed)) },
-    variables: release.variables &&
-      { ...release.variables, filled: release.variables.filled.filter(name => !removed.includes(name)) },
+    variables: release.variables && {
+      ...release.variables,
+      filled: release.variables.filled.filter(name => !removed.includes(name))
+    },
     change
   }
   if (!awaitsFirstStart(application.app)) return request
@@ -105,7 +115,7 @@ async function releaseRequestFor (
   return { ...request, restores: undefined, change: { ...change, write: store } }
 }
 
-function edited (before: Variables, { assigned, removed }: Edit, { caller }: OrderContext, at: number): Variables {
+function edited(before: Variables, { assigned, removed }: Edit, { caller }: OrderContext, at: number): Variables {
   const stays = (name: string): boolean => !assigned.has(name) && !removed.includes(name)
   return {
     values: new Map([...[...before.values].filter(([name]) => stays(name)), ...assigned]),
@@ -116,7 +126,7 @@ function edited (before: Variables, { assigned, removed }: Edit, { caller }: Ord
   }
 }
 
-function applyNote (app: string, application: Application | undefined): string {
+function applyNote(app: string, application: Application | undefined): string {
   if (application === undefined) return `there is no application ${app}; its next apply gets the stored variables`
   if (awaitsFirstStart(application.app))
     return `${app} would start with its old values; before app start, run hivemind apply --no-start again`
@@ -126,14 +136,14 @@ function applyNote (app: string, application: Application | undefined): string {
 }
 
 /** The set comes before its secret, because a role cannot list secrets, and the pruner would not find an orphan. */
-async function writeSet (set: VariableSet, text: string, context: OrderContext): Promise<ResourceRow> {
+async function writeSet(set: VariableSet, text: string, context: OrderContext): Promise<ResourceRow> {
   const row = await context.resources.create(VARIABLE_SET.name, `${set.app}.${set.number}`, { definition: set })
   if (text !== '') await context.writeSecret(set.secret, text)
   return row
 }
 
 /** Write a set that holds at once, without waiting for a release to pass. */
-async function storeSet ({ set, text }: Edited, context: OrderContext): Promise<void> {
+async function storeSet({ set, text }: Edited, context: OrderContext): Promise<void> {
   const row = await writeSet(set, text, context)
   await context.resources.change(row, () => ({ definition: { ...set, state: 'stored' } }))
 }

@@ -22,23 +22,31 @@ export interface Garbage {
   readonly images: readonly ResourceRow[]
 }
 
-export function garbageOf (inventory: Inventory): Garbage {
+export function garbageOf(inventory: Inventory): Garbage {
   const { rows, applications, images, running, guestImages } = inventory
   const kept = new Set([...keptOf(inventory), ...revisionsWithUsers(inventory)])
   // An unreadable row, of a later version or damaged by hand, may need anything of its application.
-  const unreadable = new Set(KINDS.flatMap(kind => rows(kind.name).filter(row => readRow(kind, row) === undefined))
-    .map(({ name }) => name.split('.')[0]))
+  const unreadable = new Set(
+    KINDS.flatMap(kind => rows(kind.name).filter(row => readRow(kind, row) === undefined)).map(
+      ({ name }) => name.split('.')[0]
+    )
+  )
   const isNeeded = ({ name }: ResourceRow): boolean =>
     kept.has(name) || running.has(name) || unreadable.has(name.split('.')[0])
-  const used = new Set(rows(REVISION.name).filter(isNeeded)
-    .flatMap(row => Object.keys(readRow(REVISION, row)?.images ?? {})))
+  const used = new Set(
+    rows(REVISION.name)
+      .filter(isNeeded)
+      .flatMap(row => Object.keys(readRow(REVISION, row)?.images ?? {}))
+  )
   const sets = rows(VARIABLE_SET.name)
   return {
     accessRecords: surplusRecords(inventory),
     releases: rows(RELEASE.name).filter(row => !isNeeded(row)),
     revisions: rows(REVISION.name).filter(row => !isNeeded(row)),
-    variables: [...setsIn(sets).keys()].filter(app => !unreadable.has(app))
-      .flatMap(app => obsoleteSets(setsOf(app, applications.get(app)?.app, sets))).map(({ row }) => row),
+    variables: [...setsIn(sets).keys()]
+      .filter(app => !unreadable.has(app))
+      .flatMap(app => obsoleteSets(setsOf(app, applications.get(app)?.app, sets)))
+      .map(({ row }) => row),
     images: [...images.values()].filter(({ name }) => {
       const app = appOfImage(name)
       return app !== undefined && !unreadable.has(app) && !used.has(name) && !guestImages.has(name)
@@ -47,10 +55,13 @@ export function garbageOf (inventory: Inventory): Garbage {
 }
 
 /** A secret is pruned with the last revision that names it. So one such revision stays while a route has the secret. */
-function revisionsWithUsers ({ rows, applications }: Inventory): string[] {
-  const newest = new Map<unknown, string>([...applications.values()].flatMap(({ revisions }) => [...revisions])
-    .sort(([, one], [, other]) => one.number - other.number)
-    .flatMap(([name, { app, spec }]) => usersSecretsOf(app, spec).map(secret => [secret, name] as const)))
+function revisionsWithUsers({ rows, applications }: Inventory): string[] {
+  const newest = new Map<unknown, string>(
+    [...applications.values()]
+      .flatMap(({ revisions }) => [...revisions])
+      .sort(([, one], [, other]) => one.number - other.number)
+      .flatMap(([name, { app, spec }]) => usersSecretsOf(app, spec).map(secret => [secret, name] as const))
+  )
   return rows(ROUTE.name).flatMap(({ definition }) => newest.get(definition['auth']) ?? [])
 }
 
@@ -61,7 +72,7 @@ const servedFirst = ({ app: { past } }: Application) =>
  * The names of the releases and revisions that stay. Over the budget, each application first loses those that have
  * never served, and then its oldest.
  */
-function keptOf ({ applications, rows }: Inventory): ReadonlySet<string> {
+function keptOf({ applications, rows }: Inventory): ReadonlySet<string> {
   const [kept, usage] = [new Set<string>(), new Usage().addSecrets(secretsOf(rows(VARIABLE_SET.name)))]
   const count = (application: Application, number: number): Usage =>
     usage.add(revisionsOf(application, number)).addSecrets([application.releases.get(number)?.templates ?? []].flat())

@@ -25,13 +25,17 @@ export class Pruner {
   /** Since when a row has been garbage. */
   #sinceMs: ReadonlyMap<string, number> = new Map()
 
-  constructor (now: () => number) { this.#now = now }
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
   /** Whether garbage waits for the end of its grace period. */
-  get isWaiting (): boolean { return this.#sinceMs.size > 0 }
+  get isWaiting(): boolean {
+    return this.#sinceMs.size > 0
+  }
 
   /** This must not run during an order, whose new rows look like garbage until its last write. */
-  async run (context: PrunerContext): Promise<void> {
+  async run(context: PrunerContext): Promise<void> {
     if (Object.values(this.#due(inventoryOf(context.view))).every(rows => rows.length === 0)) return
     await context.refresh()
     const inventory = inventoryOf(context.view)
@@ -46,16 +50,23 @@ export class Pruner {
     await removeAll([...images, ...revisions, ...accessRecords], inventory, context)
   }
 
-  #due (inventory: Inventory): Garbage {
+  #due(inventory: Inventory): Garbage {
     const [garbage, nowMs] = [garbageOf(inventory), this.#now()]
     const before = this.#sinceMs
-    this.#sinceMs = new Map(Object.values(garbage).flat().map(row => [keyOf(row), before.get(keyOf(row)) ?? nowMs]))
-    const hasWaited = (ms: number) => (row: ResourceRow): boolean =>
-      nowMs - (this.#sinceMs.get(keyOf(row)) ?? nowMs) >= ms
+    this.#sinceMs = new Map(
+      Object.values(garbage)
+        .flat()
+        .map(row => [keyOf(row), before.get(keyOf(row)) ?? nowMs])
+    )
+    const hasWaited =
+      (ms: number) =>
+      (row: ResourceRow): boolean =>
+        nowMs - (this.#sinceMs.get(keyOf(row)) ?? nowMs) >= ms
     const revisions = garbage.revisions.filter(hasWaited(GRACE_MS))
     const released = new Set(revisionsIn(revisions).flatMap(({ images }) => Object.keys(images)))
     return {
-      releases: garbage.releases.filter(hasWaited(GRACE_MS)), revisions,
+      releases: garbage.releases.filter(hasWaited(GRACE_MS)),
+      revisions,
       accessRecords: garbage.accessRecords,
       variables: garbage.variables.filter(hasWaited(GRACE_MS)),
       images: garbage.images.filter(row => hasWaited(released.has(row.name) ? GRACE_MS : UPLOAD_GRACE_MS)(row))
@@ -64,7 +75,7 @@ export class Pruner {
 }
 
 /** The cause is the write that has put the rows out of use, if that is known. */
-async function removeAll (rows: readonly ResourceRow[], { applications }: Inventory, context: PrunerContext) {
+async function removeAll(rows: readonly ResourceRow[], { applications }: Inventory, context: PrunerContext) {
   for (const [app, some] of Map.groupBy(rows, ({ definition }) => definition['app'])) {
     const facts = some.map(({ id, version: from }) => ({ type: 'resource-removed', body: { id, from } }) as const)
     const cause = applications.get(String(app))?.row.changedIndex

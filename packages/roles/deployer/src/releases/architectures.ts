@@ -3,7 +3,12 @@
  * cluster it runs on one kind of node. Pure.
  */
 import {
-  applicationName, architectureName, fitsArchitecture, GUEST_KINDS, serviceSpec, UNKNOWN_IMAGE
+  applicationName,
+  architectureName,
+  fitsArchitecture,
+  GUEST_KINDS,
+  serviceSpec,
+  UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -13,7 +18,8 @@ import { volumeResource } from '../state/names.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 
 const service = z.strictObject({
-  name: z.string().max(63), spec: serviceSpec,
+  name: z.string().max(63),
+  spec: serviceSpec,
   /** What its file or its imported image allows; empty for all. */
   allowed: z.array(architectureName).max(64),
   /** Whether another processor will do if no node has an allowed one. */
@@ -29,11 +35,7 @@ export interface ArchitectureChoices {
   readonly refusals: readonly string[]
 }
 
-export function chooseArchitectures (
-  app: string,
-  services: readonly Service[],
-  cluster: Snapshot
-): ArchitectureChoices {
+export function chooseArchitectures(app: string, services: readonly Service[], cluster: Snapshot): ArchitectureChoices {
   const chosen: Array<[string, string]> = []
   const refusals: string[] = []
   for (const group of colocatedGroups(services)) {
@@ -44,8 +46,9 @@ export function chooseArchitectures (
     const required = group.filter(({ isOptional }) => !isOptional)
     const known = byCount(nodes, cluster)
     const wished = (known.length === 0 ? group : required).flatMap(({ allowed }) => allowed)
-    const candidates = [...inUse(app, group, cluster), ...known, ...wished]
-      .filter(name => isOpen || offered.some(one => fitsArchitecture(one, name)))
+    const candidates = [...inUse(app, group, cluster), ...known, ...wished].filter(
+      name => isOpen || offered.some(one => fitsArchitecture(one, name))
+    )
     const best = firstAllowed(candidates, group) ?? firstAllowed(candidates, required)
     if (best !== undefined) for (const { name } of group) chosen.push([name, best])
     else if (candidates.length > 0) refusals.push(refusalOf(required, known))
@@ -57,19 +60,21 @@ const firstAllowed = (candidates: readonly string[], services: readonly Service[
   candidates.find(name => services.every(({ allowed }) => allowed.length === 0 || allowed.includes(name)))
 
 /** The nodes that the constraints and pools of all these services allow. */
-const nodesOf = (group: readonly Service[], cluster: Snapshot): readonly MemberRow[] => group
-  .map(({ spec }) => {
-    const machines = spec.pool === undefined ? [] : cluster.machinesOf(spec.pool).map(({ node }) => node)
-    return machines.length > 0 ? machines : cluster.eligibleNodes({ ...spec, image: UNKNOWN_IMAGE })
-  })
-  .reduce((fitting, nodes) => fitting.filter(node => nodes.includes(node)))
+const nodesOf = (group: readonly Service[], cluster: Snapshot): readonly MemberRow[] =>
+  group
+    .map(({ spec }) => {
+      const machines = spec.pool === undefined ? [] : cluster.machinesOf(spec.pool).map(({ node }) => node)
+      return machines.length > 0 ? machines : cluster.eligibleNodes({ ...spec, image: UNKNOWN_IMAGE })
+    })
+    .reduce((fitting, nodes) => fitting.filter(node => nodes.includes(node)))
 
 /** The processors of their volumes' nodes, of their serving images, and of their replicas' nodes, in that order. */
-function inUse (app: string, group: readonly Service[], cluster: Snapshot): readonly string[] {
+function inUse(app: string, group: readonly Service[], cluster: Snapshot): readonly string[] {
   const names = new Set(group.map(({ name }) => name))
   const application = cluster.applications.get(app)
   const serving = application === undefined ? [] : servicesOf(application, application.app.serving)
-  const volumes = group.flatMap(({ spec }) => spec.volumes)
+  const volumes = group
+    .flatMap(({ spec }) => spec.volumes)
     .flatMap(volume => cluster.find(GUEST_KINDS.guest, volumeResource(app, volume)) ?? [])
   const replicas = cluster.replicasOf(app).filter(one => names.has(one.service) && one.isLive)
   return [
@@ -80,15 +85,17 @@ function inUse (app: string, group: readonly Service[], cluster: Snapshot): read
 }
 
 /** The processors of these nodes. The one with the most nodes that take guests comes first, and amd64 before arm64. */
-function byCount (nodes: readonly MemberRow[], cluster: Snapshot): readonly string[] {
+function byCount(nodes: readonly MemberRow[], cluster: Snapshot): readonly string[] {
   const usable = nodes.filter(node => cluster.takesGuests(node) && !cluster.isLeaving(node))
   const count = (name: string): number => usable.filter(({ id }) => cluster.nodeArchitecture(id) === name).length
-  return [...new Set(nodes.flatMap(({ id }) => cluster.nodeArchitecture(id) ?? []))]
-    .sort((one, other) => count(other) - count(one) || one.localeCompare(other))
+  return [...new Set(nodes.flatMap(({ id }) => cluster.nodeArchitecture(id) ?? []))].sort(
+    (one, other) => count(other) - count(one) || one.localeCompare(other)
+  )
 }
 
-function refusalOf (services: readonly Service[], offered: readonly string[]): string {
-  const needs = services.filter(({ allowed }) => allowed.length > 0)
+function refusalOf(services: readonly Service[], offered: readonly string[]): string {
+  const needs = services
+    .filter(({ allowed }) => allowed.length > 0)
     .map(({ name, allowed }) => `service ${name} is for ${allowed.join(' or ')}`)
   return needs.length > 1
     ? `${needs.join(', and ')}, but they must share a node, and none fits`

@@ -38,20 +38,24 @@ const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(val
 
 /** The SHA-256 of the images of a service, by name: those that the order expects, or else those that they have now. */
 export const hashesOf = (spec: ServiceSpec, expected: Content['images'], { images }: Inventory): Content['images'] =>
-  Object.fromEntries(imagesIn(spec).flatMap(name => {
-    const row = images.get(name)
-    return row === undefined ? [] : [[name, ownValue(expected, name) ?? String(row.definition['sha256'])]]
-  }))
+  Object.fromEntries(
+    imagesIn(spec).flatMap(name => {
+      const row = images.get(name)
+      return row === undefined ? [] : [[name, ownValue(expected, name) ?? String(row.definition['sha256'])]]
+    })
+  )
 
 /** @param isPlan - whether `apply` has yet to upload images */
-export function imageRefusals (
-  app: string, services: ReadonlyArray<Pick<Content, 'spec' | 'images'> & { readonly name: string }>,
-  inventory: Inventory, isPlan: boolean
+export function imageRefusals(
+  app: string,
+  services: ReadonlyArray<Pick<Content, 'spec' | 'images'> & { readonly name: string }>,
+  inventory: Inventory,
+  isPlan: boolean
 ): string[] {
   // A copy runs the images of its source, and may keep them when a file is applied to it.
-  const revisions = [...inventory.applications.get(app)?.revisions.values() ?? []]
+  const revisions = [...(inventory.applications.get(app)?.revisions.values() ?? [])]
   const held = new Set(revisions.flatMap(one => imagesIn(one.spec)))
-  function problemOf (image: string, sha256: string | undefined, { copy }: ServiceSpec): string | null {
+  function problemOf(image: string, sha256: string | undefined, { copy }: ServiceSpec): string | null {
     const { definition } = inventory.images.get(image) ?? {}
     const owner = appOfImage(image)
     if (owner !== undefined && owner !== app && copy === undefined && !held.has(image))
@@ -61,33 +65,41 @@ export function imageRefusals (
     if (definition['format'] !== 'rootfs') return 'is for virtual machines'
     return definition['sha256'] === sha256 ? null : 'has been replaced by another one: apply the file again'
   }
-  return services.flatMap(({ name, spec, images }) => imagesIn(spec).flatMap(image => {
-    const problem = problemOf(image, new Map(Object.entries(images)).get(image), spec)
-    return problem === null ? [] : [`service ${name}: the image ${image} ${problem}`]
-  }))
+  return services.flatMap(({ name, spec, images }) =>
+    imagesIn(spec).flatMap(image => {
+      const problem = problemOf(image, new Map(Object.entries(images)).get(image), spec)
+      return problem === null ? [] : [`service ${name}: the image ${image} ${problem}`]
+    })
+  )
 }
 
 /**
  * Refuse to hide a volume behind files. A mounted folder of the project becomes a volume while it is empty, and a copy
  * once it has files, so one stray file would take the data away from a service.
  */
-export function hiddenVolumeRefusals (present: readonly NamedSpec[], wanted: readonly NamedSpec[]): string[] {
+export function hiddenVolumeRefusals(present: readonly NamedSpec[], wanted: readonly NamedSpec[]): string[] {
   return wanted.flatMap(({ name, spec }) => {
     const volumes = predecessorsOf(name, present, wanted).flatMap(one => one.spec.volumes)
     return spec.files.flatMap(({ path }) => {
       const volume = volumes.find(one => one.path === path)?.name
-      return volume === undefined ? [] : [`service ${name}: ${path} has the volume ${volume}, and would become a ` +
-        `copy of files of the project, without that data. To keep it, mount it by name (${volume}:${path}, and ` +
-        `${volume} under "volumes:"). To use the files, first apply once without a mount there`]
+      return volume === undefined
+        ? []
+        : [
+            `service ${name}: ${path} has the volume ${volume}, and would become a ` +
+              `copy of files of the project, without that data. To keep it, mount it by name (${volume}:${path}, and ` +
+              `${volume} under "volumes:"). To use the files, first apply once without a mount there`
+          ]
     })
   })
 }
 
-export function scaleRefusals (services: ReadonlyArray<{ readonly replicas: number }>, scale: App['scale']): string[] {
+export function scaleRefusals(services: ReadonlyArray<{ readonly replicas: number }>, scale: App['scale']): string[] {
   const sum = services.reduce((sum, { replicas }) => sum + replicas, 0)
   return [
-    ...sum > REPLICAS_MAX ? [`it would have ${sum} replicas, and at most ${REPLICAS_MAX} are possible`] : [],
-    ...bytesOf(scale) > SCALE_BYTES_MAX ? ['too many services are scaled by hand: put their numbers into the file'] : []
+    ...(sum > REPLICAS_MAX ? [`it would have ${sum} replicas, and at most ${REPLICAS_MAX} are possible`] : []),
+    ...(bytesOf(scale) > SCALE_BYTES_MAX
+      ? ['too many services are scaled by hand: put their numbers into the file']
+      : [])
   ]
 }
 
@@ -95,22 +107,27 @@ export const exposureRefusals = ({ length }: readonly Exposure[]): string[] =>
   length > EXPOSURES_MAX ? [`it has ${length} routes and ports, and at most ${EXPOSURES_MAX} are possible`] : []
 
 /** The names of its variables only make a later check more exact, so a release at its size limit omits them. */
-export function fittedRelease (release: Release): Release {
+export function fittedRelease(release: Release): Release {
   const { variables, ...bare } = release
   return variables === undefined || bytesOf(release) > DEFINITION_BYTES_MAX ? bare : release
 }
 
 export const fitsDefinition = (definition: object): boolean => bytesOf(definition) <= DEFINITION_BYTES_MAX
 
-export function sizeRefusals (
-  release: Release, revisions: readonly Revision[], inventory: Inventory, caller: Caller
+export function sizeRefusals(
+  release: Release,
+  revisions: readonly Revision[],
+  inventory: Inventory,
+  caller: Caller
 ): string[] {
   return [
     ...applicationShareRefusals(release.app, inventory, caller),
-    ...bytesOf(release) > DEFINITION_BYTES_MAX
-      ? [`the list of its services has ${bytesOf(release)} bytes, and at most ${DEFINITION_BYTES_MAX} are possible: ` +
-        'shorten their names, or split the application']
-      : [],
+    ...(bytesOf(release) > DEFINITION_BYTES_MAX
+      ? [
+          `the list of its services has ${bytesOf(release)} bytes, and at most ${DEFINITION_BYTES_MAX} are possible: ` +
+            'shorten their names, or split the application'
+        ]
+      : []),
     ...budgetRefusals(revisions, release.templates === undefined ? [] : [release.templates], inventory, caller)
   ]
 }
@@ -119,34 +136,52 @@ export function sizeRefusals (
  * The number of the next release. It skips what interrupted orders have written, so nothing must be pruned first. It
  * also skips the snapshots of a removed application of that name, so that `--before-release` has only one meaning.
  */
-export function nextNumber (app: string, { rows, applications }: Inventory): number {
-  const numbers = [...rows(RELEASE.name), ...rows(REVISION.name)]
-    .flatMap(({ definition }) => definition['app'] === app ? [Number(definition['number'])] : [])
+export function nextNumber(app: string, { rows, applications }: Inventory): number {
+  const numbers = [...rows(RELEASE.name), ...rows(REVISION.name)].flatMap(({ definition }) =>
+    definition['app'] === app ? [Number(definition['number'])] : []
+  )
   const saved = [...rows(RELEASE_SNAPSHOT.name), ...rows(BACKUP_RECORD.name)]
     .filter(({ definition }) => definition['app'] === app || definition['subject'] === `app/${app}`)
     .map(({ definition }) => Number(definition['release'] ?? definition['beforeRelease'] ?? 0))
-  const tried = setsIn(rows(VARIABLE_SET.name)).get(app)?.map(({ release = 0 }) => release) ?? []
+  const tried =
+    setsIn(rows(VARIABLE_SET.name))
+      .get(app)
+      ?.map(({ release = 0 }) => release) ?? []
   return 1 + Math.max(applications.get(app)?.app.wanted ?? 0, ...numbers, ...saved, ...tried)
 }
 
 /** The answer of `app show` must have room for all their reports. */
 const SHADOWED_ROUTES_MAX = 16
 
-export function shadowRefusals (
-  { routes: chosen }: ShadowOrder, { services }: Draft, application: Application | undefined,
-  { view, caller }: { readonly view: View, readonly caller: Caller }
+export function shadowRefusals(
+  { routes: chosen }: ShadowOrder,
+  { services }: Draft,
+  application: Application | undefined,
+  { view, caller }: { readonly view: View; readonly caller: Caller }
 ): string[] {
   if (application === undefined || application.app.serving === 0) return [NOTHING_TO_SHADOW]
-  const { row: { name }, app } = application
+  const {
+    row: { name },
+    app
+  } = application
   if (isUnderway(app) && releaseState(app, app.wanted) !== 'shadow')
-    return [`release ${app.wanted} is being rolled out: wait for that, promote it, or run hivemind app rollback ${name}`]
-  const routes = routesToShadow(view, name, services.map(one => ({ ...one, replicas: one.change.replicas })))
+    return [
+      `release ${app.wanted} is being rolled out: wait for that, promote it, or run hivemind app rollback ${name}`
+    ]
+  const routes = routesToShadow(
+    view,
+    name,
+    services.map(one => ({ ...one, replicas: one.change.replicas }))
+  )
   if (routes.length === 0)
     return ['a shadow gets the requests of HTTP routes, and this release has none in common with the one that serves']
   return [
-    ...chosen.filter(route => !routes.includes(route))
+    ...chosen
+      .filter(route => !routes.includes(route))
       .map(route => `no shadow is possible for the route ${route}; it is for: ${someOf(routes)}`),
-    ...routes.length > SHADOWED_ROUTES_MAX ? [`it has ${routes.length} routes, and a shadow can have ${SHADOWED_ROUTES_MAX}`] : [],
+    ...(routes.length > SHADOWED_ROUTES_MAX
+      ? [`it has ${routes.length} routes, and a shadow can have ${SHADOWED_ROUTES_MAX}`]
+      : []),
     ...shadowShareRefusals(name, routes, view, caller)
   ]
 }

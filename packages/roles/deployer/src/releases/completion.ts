@@ -28,8 +28,11 @@ export interface Completion {
   readonly ignoredOptions: readonly string[]
 }
 
-export function completeServices (
-  declared: Declared, { scope, isAdmin }: Caller, inventory: Inventory, snapshot: Snapshot
+export function completeServices(
+  declared: Declared,
+  { scope, isAdmin }: Caller,
+  inventory: Inventory,
+  snapshot: Snapshot
 ): Completion {
   const { app, origin, preview } = declared
   const application = inventory.applications.get(app)

@@ -8,7 +8,12 @@ import { comparableRuntimes, isLegacySpec } from '../compat.ts'
 import type { App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import {
-  type Application, needsConversion, ownValue, type ServiceVersion, scaleMaxOf, servicesOf
+  type Application,
+  needsConversion,
+  ownValue,
+  type ServiceVersion,
+  scaleMaxOf,
+  servicesOf
 } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'
 import { type Schedules, schedulesOf } from './protection.ts'
@@ -53,30 +58,39 @@ export type PrivateParts = ReadonlyMap<string, PrivatePart>
 type Known = ServiceVersion & Content
 
 /** @param number - the release with which the wanted services are compared */
-export function draftOf (
+export function draftOf(
   application: Application | undefined,
-  { services: wanted, schedules }: { readonly services: readonly WantedService[], readonly schedules: Schedules },
+  { services: wanted, schedules }: { readonly services: readonly WantedService[]; readonly schedules: Schedules },
   parts: PrivateParts,
   number = application === undefined ? 0 : currentRelease(application.app)
 ): Draft {
   const knownIn = (release: number): ReadonlyMap<string, Known> =>
-    new Map((application === undefined ? [] : servicesOf(application, release))
-      .map(one => [one.name, { ...one, private: parts.get(one.secret) ?? null }]))
+    new Map(
+      (application === undefined ? [] : servicesOf(application, release)).map(one => [
+        one.name,
+        { ...one, private: parts.get(one.secret) ?? null }
+      ])
+    )
   const { app, releases } = application ?? {}
   const [current, serving] = [knownIn(number), knownIn(app?.serving ?? 0)]
   const filed = releases?.get(number)?.services ?? {}
   const hasSameCount = ({ name, replicas }: WantedService): boolean => ownValue(filed, name)?.replicas === replicas
   const byName = new Map(wanted.map(one => [one.name, one]))
-  const scale = Object.fromEntries(Object.entries(app?.scale ?? {}).filter(([name, count]) => {
-    const one = byName.get(name)
-    // A service that is being removed keeps its number until the release has passed.
-    return one === undefined ? serving.has(name) : hasSameCount(one) && !one.spec.job && count <= scaleMaxOf(one)
-  }))
+  const scale = Object.fromEntries(
+    Object.entries(app?.scale ?? {}).filter(([name, count]) => {
+      const one = byName.get(name)
+      // A service that is being removed keeps its number until the release has passed.
+      return one === undefined ? serving.has(name) : hasSameCount(one) && !one.spec.job && count <= scaleMaxOf(one)
+    })
+  )
   const services = withRestarts(wanted, one =>
-    drafted(one, ownValue(scale, one.name) ?? one.replicas, current.get(one.name), serving.get(one.name)))
+    drafted(one, ownValue(scale, one.name) ?? one.replicas, current.get(one.name), serving.get(one.name))
+  )
   const removed = [...current.values()].filter(({ name }) => !byName.has(name))
   // After a failure or during a shadow, even unchanged services make a new release, which ends that state.
-  const changed = app?.wanted !== number || removed.length > 0 ||
+  const changed =
+    app?.wanted !== number ||
+    removed.length > 0 ||
     !isDeepStrictEqual(schedules, schedulesOf(releases?.get(number))) ||
     services.some(({ name, spec }) => spec.stopsFirst !== current.get(name)?.spec.stopsFirst) ||
     services.some(one => one.change.action !== 'keep' || !hasSameCount(one))
@@ -84,44 +98,51 @@ export function draftOf (
 }
 
 /** Draft each service. One that depends on a changed service with `restart: true` is restarted too, and so on. */
-function withRestarts (
-  wanted: readonly WantedService[], draft: (service: WantedService) => DraftedService
+function withRestarts(
+  wanted: readonly WantedService[],
+  draft: (service: WantedService) => DraftedService
 ): DraftedService[] {
   const services = new Map(wanted.map(one => [one.name, draft(one)]))
   for (const name of startOrder(wanted)) {
     const one = services.get(name)
-    const follows = one?.spec.dependsOn
-      .some(({ service, restart }) => restart === true && services.get(service)?.change.action === 'change')
+    const follows = one?.spec.dependsOn.some(
+      ({ service, restart }) => restart === true && services.get(service)?.change.action === 'change'
+    )
     if (follows && one?.keeps !== undefined && !one.spec.job) services.set(name, draft({ ...one, restarts: true }))
   }
   return [...services.values()]
 }
 
 /** During a rollout two releases have replicas, and the service can keep its revision from either of them. */
-function drafted (wanted: WantedService, replicas: number, current?: Known, serving?: Known): DraftedService {
-  const changesFrom = (known: Known): string[] => wanted.restarts === true ? ['restart'] : changesOf(known, wanted)
+function drafted(wanted: WantedService, replicas: number, current?: Known, serving?: Known): DraftedService {
+  const changesFrom = (known: Known): string[] => (wanted.restarts === true ? ['restart'] : changesOf(known, wanted))
   const changes = current === undefined ? [] : changesFrom(current)
   const isSame = current !== undefined && changes.length === 0
   const kept = isSame ? current : serving !== undefined && changesFrom(serving).length === 0 ? serving : undefined
   const isScaled = current !== undefined && current.replicas !== replicas
   const action = current === undefined ? 'add' : !isSame ? 'change' : isScaled ? 'scale' : 'keep'
   const change: ServiceChange = {
-    service: wanted.name, action, replicas, ...wanted.spec.image === UNKNOWN_IMAGE && { isImageUnknown: true },
+    service: wanted.name,
+    action,
+    replicas,
+    ...(wanted.spec.image === UNKNOWN_IMAGE && { isImageUnknown: true }),
     changes: isScaled ? [...changes, `replicas (${current.replicas} before)`] : changes
   }
   return { ...wanted, keeps: kept?.number, change }
 }
 
 /** The names of what differs between two versions of a service; none if its replicas can stay. */
-function changesOf (before: Content, after: Content): string[] {
-  const changes = [...new Set([
-    ...imageDiffers(before, after, 'image') || hasNewSource(before.spec, after.spec) ? ['image'] : [],
-    ...imageDiffers(before, after, 'filesImage') ? ['files'] : [],
-    ...differing(comparedFields(before.spec), comparedFields(after.spec)),
-    ...needsConversion(before.spec, after.spec) ? ['volumes'] : [],
-    ...differing(...comparableRuntimes(before.spec, after.spec)),
-    ...privateChanges(before.private, after.private)
-  ])]
+function changesOf(before: Content, after: Content): string[] {
+  const changes = [
+    ...new Set([
+      ...(imageDiffers(before, after, 'image') || hasNewSource(before.spec, after.spec) ? ['image'] : []),
+      ...(imageDiffers(before, after, 'filesImage') ? ['files'] : []),
+      ...differing(comparedFields(before.spec), comparedFields(after.spec)),
+      ...(needsConversion(before.spec, after.spec) ? ['volumes'] : []),
+      ...differing(...comparableRuntimes(before.spec, after.spec)),
+      ...privateChanges(before.private, after.private)
+    ])
+  ]
   const goesBack = changes.length > 0 && !isLegacySpec(before.spec) && isLegacySpec(after.spec)
   return goesBack ? [...changes, 'behaviour and limits (as in release 0.1.2)'] : changes
 }
@@ -132,16 +153,23 @@ const differing = (one: Readonly<Record<string, unknown>>, other: Readonly<Recor
     .sort()
 
 /** The fields that are compared as they are: not images and runtime options, nor what replaces no replica. */
-function comparedFields (spec: ServiceSpec): Readonly<Record<string, unknown>> {
+function comparedFields(spec: ServiceSpec): Readonly<Record<string, unknown>> {
   const {
-    container, image: _image, filesImage: _files, imageSource: _source, replicas: _replicas, runtime: _runtime,
-    appArmor: _appArmor, stopsFirst: _order, ...fields
+    container,
+    image: _image,
+    filesImage: _files,
+    imageSource: _source,
+    replicas: _replicas,
+    runtime: _runtime,
+    appArmor: _appArmor,
+    stopsFirst: _order,
+    ...fields
   } = spec
   const volumes = spec.volumes.map(({ backup: _backup, standbySeconds: _seconds, ...volume }) => volume)
   return { ...fields, ...container, volumes }
 }
 
-function imageDiffers (before: Content, after: Content, field: 'image' | 'filesImage'): boolean {
+function imageDiffers(before: Content, after: Content, field: 'image' | 'filesImage'): boolean {
   const [old = '', name = ''] = [before.spec[field], after.spec[field]]
   return name !== UNKNOWN_IMAGE && (name !== old || ownValue(after.images, name) !== ownValue(before.images, old))
 }
@@ -150,7 +178,7 @@ function imageDiffers (before: Content, after: Content, field: 'image' | 'filesI
 const hasNewSource = (before: ServiceSpec, after: ServiceSpec): boolean =>
   after.image === UNKNOWN_IMAGE && after.imageSource !== before.imageSource
 
-function privateChanges (before: PrivatePart | null, after: PrivatePart | null): string[] {
+function privateChanges(before: PrivatePart | null, after: PrivatePart | null): string[] {
   if (before === null || after === null) return ['environment and secrets (unreadable)']
   return (['environment', 'secrets'] as const).flatMap(part => {
     const names = differing(before[part], after[part])

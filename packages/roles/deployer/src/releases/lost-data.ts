@@ -10,7 +10,10 @@ import { sourcesOf } from '../state/data-sources.ts'
 import { volumeName } from '../state/names.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 
-export interface DataFindings { readonly refusals: readonly string[], readonly warnings: readonly string[] }
+export interface DataFindings {
+  readonly refusals: readonly string[]
+  readonly warnings: readonly string[]
+}
 
 const mountsOf = (services: readonly NamedSpec[]) => services.flatMap(({ spec }) => spec.volumes)
 
@@ -20,28 +23,34 @@ const mountsOf = (services: readonly NamedSpec[]) => services.flatMap(({ spec })
  *
  * @param services - with the numbers of replicas that they are to have
  */
-export function dataFindings (
-  app: string, services: readonly NamedSpec[], snapshot: Snapshot, now: number
+export function dataFindings(
+  app: string,
+  services: readonly NamedSpec[],
+  snapshot: Snapshot,
+  now: number
 ): DataFindings {
   const application = snapshot.applications.get(app)
   if (application?.app.removing === true) return { refusals: [], warnings: [] }
   if (!supportsProtectedVolumes(snapshot.view)) return { refusals: [], warnings: [] }
   const mounts = mountsOf(services.filter(({ spec }) => spec.replicas > 0))
-  const served = mountsOf(application === undefined ? [] : servicesOf(application, application.app.serving))
-    .map(({ name, external }) => external ? name : volumeName(app, name))
+  const served = mountsOf(application === undefined ? [] : servicesOf(application, application.app.serving)).map(
+    ({ name, external }) => (external ? name : volumeName(app, name))
+  )
   const owed = mounts.filter(({ name }) => needsRestore(name, app, snapshot)).map(({ name }) => volumeName(app, name))
   const { added = [], awaited = [] } = Object.groupBy(sourcesOf(app, mounts, snapshot, now), ({ name, disk }) =>
-    disk.state === 'blank' || (disk.state === 'removed' && !owed.includes(name)) ? 'added' : 'awaited')
+    disk.state === 'blank' || (disk.state === 'removed' && !owed.includes(name)) ? 'added' : 'awaited'
+  )
   const advice = recoveryAdvice(awaited)
   const texts = advice === undefined ? [] : [adviceText(advice)]
-  const isRefused =
-    awaited.some(({ name, disk }) => disk.state === 'removed' || (disk.state !== 'intact' && !served.includes(name)))
+  const isRefused = awaited.some(
+    ({ name, disk }) => disk.state === 'removed' || (disk.state !== 'intact' && !served.includes(name))
+  )
   const warnings = added.filter(one => one.app === app).flatMap(emptyStartWarnings)
   return isRefused ? { refusals: texts, warnings } : { refusals: [], warnings: [...texts, ...warnings] }
 }
 
 /** The command names the backup, because the empty volume may be backed up at once. */
-function emptyStartWarnings (volume: DataSources): readonly string[] {
+function emptyStartWarnings(volume: DataSources): readonly string[] {
   const { name, backup, kept } = volume
   const advice = kept.length === 0 ? undefined : recoveryAdvice([volume])
   const found = `the volume ${name} begins empty, although it has`
@@ -51,7 +60,7 @@ function emptyStartWarnings (volume: DataSources): readonly string[] {
 }
 
 /** A replica with volumes is removed only when it has certainly stopped, so waiting does not end such a removal. */
-export function removalObstacles (app: string, snapshot: Snapshot): readonly string[] {
+export function removalObstacles(app: string, snapshot: Snapshot): readonly string[] {
   if (snapshot.applications.get(app)?.app.removing !== true) return []
   const node = snapshot.replicasOf(app).find(one => one.isPinned && one.node?.reachable === false)?.node?.name
   return node === undefined ? [] : [`its removal waits for ${node}. ${remedyText(removalSteps(app, node))}`]

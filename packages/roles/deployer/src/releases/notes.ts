@@ -1,14 +1,23 @@
 /** What a plan tells besides its changes: consequences that its reader may not expect. Pure. */
 
 import {
-  GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
+  GUEST_TOPICS,
+  publishersOf,
+  ROUTES,
+  type ServiceSpec,
+  type ShadowOrder,
+  UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import { isLegacySpec } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed } from '../lists.ts'
 import { stopsForVolumes } from '../rollout/services/volumes.ts'
 import {
-  type Application, type NamedSpec, type ServiceVersion, servicesOf, sharesNetwork
+  type Application,
+  type NamedSpec,
+  type ServiceVersion,
+  servicesOf,
+  sharesNetwork
 } from '../state/applications.ts'
 import { currentRelease, isUnderway, type ScaledService } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
@@ -28,16 +37,22 @@ const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolea
 const keptScaleNotes = (services: readonly DraftedService[], origin: Release['origin']): string[] =>
   origin !== 'apply' && origin !== 'rollback'
     ? []
-    : listed('these keep the replicas of "app scale" until the file has another number',
-      services.filter(({ change, replicas }) => change.replicas !== replicas).map(({ name }) => name))
+    : listed(
+        'these keep the replicas of "app scale" until the file has another number',
+        services.filter(({ change, replicas }) => change.replicas !== replicas).map(({ name }) => name)
+      )
 
 /** The advice comes when a service gets its first such volume, and not with each update. */
-function stopNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
+function stopNotes(services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
   const pauses = ({ spec }: NamedSpec): boolean => spec.routes.length > 0 && stopsForVolumes(spec, spec)
   const known = new Set(serving.filter(pauses).map(({ name }) => name))
-  const text = 'these pause for each update; a volume with files such as uploads may say "concurrent: true", but ' +
+  const text =
+    'these pause for each update; a volume with files such as uploads may say "concurrent: true", but ' +
     'never one with a database, even SQLite'
-  return listed(text, services.filter(one => pauses(one) && !known.has(one.name)).map(({ name }) => name))
+  return listed(
+    text,
+    services.filter(one => pauses(one) && !known.has(one.name)).map(({ name }) => name)
+  )
 }
 
 const volumesOf = (services: ReadonlyArray<Pick<DraftedService, 'spec'>>): Set<string> =>
@@ -48,42 +63,73 @@ const keepsAddress = (spec: ServiceSpec): boolean => stopsForVolumes(spec, spec)
 const STALE_ADDRESS = 'one that looks a name up only once fails until its test or health check restarts it'
 
 /** Replicas have new addresses, which a program that has looked up the name once never learns. */
-function addressNotes (services: readonly DraftedService[]): string[] {
-  const moving = new Set(services.filter(({ change, spec }) => change.action === 'change' && !spec.job)
-    .filter(({ spec }) => !keepsAddress(spec)).map(({ name }) => name))
-  const staying = services.filter(({ keeps, spec }) =>
-    keeps !== undefined && !spec.job &&
-    spec.dependsOn.some(({ service }) => moving.has(service) && service !== spec.runtime?.networkOf))
-  const text = 'these keep running while what they depend on gets new addresses; ' +
+function addressNotes(services: readonly DraftedService[]): string[] {
+  const moving = new Set(
+    services
+      .filter(({ change, spec }) => change.action === 'change' && !spec.job)
+      .filter(({ spec }) => !keepsAddress(spec))
+      .map(({ name }) => name)
+  )
+  const staying = services.filter(
+    ({ keeps, spec }) =>
+      keeps !== undefined &&
+      !spec.job &&
+      spec.dependsOn.some(({ service }) => moving.has(service) && service !== spec.runtime?.networkOf)
+  )
+  const text =
+    'these keep running while what they depend on gets new addresses; ' +
     `${STALE_ADDRESS}, unless it has "restart: true" in depends_on`
-  return listed(text, staying.map(({ name }) => name))
+  return listed(
+    text,
+    staying.map(({ name }) => name)
+  )
 }
 
 /** The same holds for the addresses that `app scale` takes away. @param counts - the new numbers of replicas */
-export function scaleNotes (services: readonly ScaledService[], counts: ReadonlyMap<string, number>): string[] {
-  const shrinking = new Set(services.filter(({ name, replicas }) => (counts.get(name) ?? replicas) < replicas)
-    .filter(({ name, spec }) => counts.get(name) !== 0 || !keepsAddress(spec)).map(({ name }) => name))
+export function scaleNotes(services: readonly ScaledService[], counts: ReadonlyMap<string, number>): string[] {
+  const shrinking = new Set(
+    services
+      .filter(({ name, replicas }) => (counts.get(name) ?? replicas) < replicas)
+      .filter(({ name, spec }) => counts.get(name) !== 0 || !keepsAddress(spec))
+      .map(({ name }) => name)
+  )
   const callers = services.filter(({ spec }) => !spec.job && spec.dependsOn.some(one => shrinking.has(one.service)))
   const text = `these depend on a service that loses replicas; ${STALE_ADDRESS}`
-  return listed(text, callers.map(({ name }) => name))
+  return listed(
+    text,
+    callers.map(({ name }) => name)
+  )
 }
 
 export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): string[] => [
-  ...listed('these get a volume for a VOLUME of their image', services.flatMap(({ name, spec, change }) =>
-    spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`))),
-  ...listed('these images keep data at a path that is not under "volumes", so an update or restart deletes it',
-    services.flatMap(({ name, spec }) => unmountedPaths(spec, inventory).map(path => `${name} (${path})`)))
+  ...listed(
+    'these get a volume for a VOLUME of their image',
+    services.flatMap(({ name, spec, change }) =>
+      spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`)
+    )
+  ),
+  ...listed(
+    'these images keep data at a path that is not under "volumes", so an update or restart deletes it',
+    services.flatMap(({ name, spec }) => unmountedPaths(spec, inventory).map(path => `${name} (${path})`))
+  )
 ]
 
-function earlierRevisionNotes (services: readonly DraftedService[], present: readonly ServiceVersion[]): string[] {
+function earlierRevisionNotes(services: readonly DraftedService[], present: readonly ServiceVersion[]): string[] {
   const earlier = new Map(present.filter(({ spec }) => isLegacySpec(spec)).map(one => [one.name, one.number]))
   const kept = services.filter(({ name, spec, keeps = 0 }) => !isLegacySpec(spec) && earlier.get(name) === keeps)
-  const text = 'these keep the limits of release 0.1.2, and ignore the keys that it ignored, until they change otherwise'
-  return listed(text, kept.map(({ name }) => name))
+  const text =
+    'these keep the limits of release 0.1.2, and ignore the keys that it ignored, until they change otherwise'
+  return listed(
+    text,
+    kept.map(({ name }) => name)
+  )
 }
 
-export function notesOf (
-  { services, changed }: Draft, application: Application | undefined, snapshot: Snapshot, isCanary: boolean,
+export function notesOf(
+  { services, changed }: Draft,
+  application: Application | undefined,
+  snapshot: Snapshot,
+  isCanary: boolean,
   origin: Release['origin']
 ): string[] {
   const { app } = application ?? {}
@@ -96,15 +142,23 @@ export function notesOf (
   const apart = publishersOf(ROUTES, members).filter(({ publishes }) => !publishes?.includes(GUEST_TOPICS.hypervisors))
   const isReplacing = changed && app !== undefined && isUnderway(app) && !awaitsFirstStart(app)
   return [
-    ...isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : [],
-    ...changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : [],
-    ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) => listed(text, services.filter(has).map(one => one.name))),
+    ...(isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : []),
+    ...(changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : []),
+    ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) =>
+      listed(
+        text,
+        services.filter(has).map(one => one.name)
+      )
+    ),
     ...keptScaleNotes(services, origin),
     ...stopNotes(services, serving),
     ...addressNotes(services),
     ...tunnelNotes(services, snapshot),
     ...earlierRevisionNotes(services, present),
-    ...listed('these volumes are no longer used, and keep their data', [...before].filter(name => !mounted.has(name))),
+    ...listed(
+      'these volumes are no longer used, and keep their data',
+      [...before].filter(name => !mounted.has(name))
+    ),
     ...listed('these balancers are no hypervisors, so they answer 503', isExposed ? apart.map(one => one.name) : [])
   ]
 }
@@ -115,13 +169,18 @@ const CLONE_NOTES: Readonly<Record<string, (spec: ServiceSpec) => boolean>> = {
     rights.privileged === true || (rights.capAdd?.length ?? 0) + (rights.devices?.length ?? 0) > 0,
   'in the clone these have no network, instead of that of their node': ({ runtime }) => runtime?.hostNetwork === true,
   'in the clone these reach no other application': ({ networks }) => networks.some(({ external }) => external),
-  'in the clone these see the paths of their node as they change, and what they write there stays their own':
-    ({ rights }) => (rights?.hostPaths?.length ?? 0) > 0
+  'in the clone these see the paths of their node as they change, and what they write there stays their own': ({
+    rights
+  }) => (rights?.hostPaths?.length ?? 0) > 0
 }
 
 /** How the clone of a shadow differs from the release. */
 export const shadowNotes = ({ freezeSeconds }: ShadowOrder, { services }: Draft): string[] => [
   ...listed(`writes wait for up to ${freezeSeconds} s while these volumes are copied`, [...volumesOf(services)]),
-  ...Object.entries(CLONE_NOTES)
-    .flatMap(([text, has]) => listed(text, services.filter(({ spec }) => has(spec)).map(({ name }) => name)))
+  ...Object.entries(CLONE_NOTES).flatMap(([text, has]) =>
+    listed(
+      text,
+      services.filter(({ spec }) => has(spec)).map(({ name }) => name)
+    )
+  )
 ]

@@ -24,16 +24,18 @@ export interface Schedules {
 export const ownMountsOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
   services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
 
-export function schedulesIn (services: readonly NamedSpec[]): Schedules {
+export function schedulesIn(services: readonly NamedSpec[]): Schedules {
   const volumes = ownMountsOf(services)
   return {
-    backups: Object.fromEntries(volumes.flatMap(({ name, backup }) => backup ? [[name, backup]] : [])),
-    standbys: Object.fromEntries(volumes.flatMap(one => one.standbySeconds ? [[one.name, one.standbySeconds]] : []))
+    backups: Object.fromEntries(volumes.flatMap(({ name, backup }) => (backup ? [[name, backup]] : []))),
+    standbys: Object.fromEntries(volumes.flatMap(one => (one.standbySeconds ? [[one.name, one.standbySeconds]] : [])))
   }
 }
 
-export const schedulesOf = (release?: Release): Schedules =>
-  ({ backups: release?.backups ?? {}, standbys: release?.standbys ?? {} })
+export const schedulesOf = (release?: Release): Schedules => ({
+  backups: release?.backups ?? {},
+  standbys: release?.standbys ?? {}
+})
 
 export const presentSchedules = (application: Application | undefined): Schedules =>
   schedulesOf(application?.releases.get(currentRelease(application.app)))
@@ -43,7 +45,7 @@ export const presentSchedules = (application: Application | undefined): Schedule
  *
  * @param present - the services of the current release
  */
-export function repeatedSchedules (earlier: Schedules, today: Schedules, present: readonly NamedSpec[]): Schedules {
+export function repeatedSchedules(earlier: Schedules, today: Schedules, present: readonly NamedSpec[]): Schedules {
   const mounted = new Set(ownMountsOf(present).map(({ name }) => name))
   const unmounted = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => !mounted.has(name)))
@@ -56,7 +58,8 @@ export function repeatedSchedules (earlier: Schedules, today: Schedules, present
 export const withSchedules = (spec: ServiceSpec, schedules: Schedules): ServiceSpec => ({
   ...spec,
   volumes: spec.volumes.map(({ backup: _backup, standbySeconds: _seconds, ...volume }) =>
-    volume.external ? volume : { ...volume, ...protectionOf(volume.name, schedules) })
+    volume.external ? volume : { ...volume, ...protectionOf(volume.name, schedules) }
+  )
 })
 
 export const scheduleRefusals = ({ backups, standbys }: Schedules, view: View): string[] =>
@@ -64,16 +67,25 @@ export const scheduleRefusals = ({ backups, standbys }: Schedules, view: View): 
     ? []
     : ['no hypervisor can protect volumes yet; enable that role, or after an upgrade run: hivemind upgrade finish']
 
-export function backupNotes (
-  services: readonly NamedSpec[], schedules: Schedules, present: readonly NamedSpec[], before: Schedules
+export function backupNotes(
+  services: readonly NamedSpec[],
+  schedules: Schedules,
+  present: readonly NamedSpec[],
+  before: Schedules
 ): string[] {
   const { backups } = schedules
   const names = [...new Set(ownMountsOf(services).map(({ name }) => name))]
-  const unconverted = new Set(ownMountsOf(present).filter(volume => !isProtected(volume)).map(({ name }) => name))
-  const { saved = [], unsaved = [] } = Object.groupBy(names, name => ownValue(backups, name) ? 'saved' : 'unsaved')
+  const unconverted = new Set(
+    ownMountsOf(present)
+      .filter(volume => !isProtected(volume))
+      .map(({ name }) => name)
+  )
+  const { saved = [], unsaved = [] } = Object.groupBy(names, name => (ownValue(backups, name) ? 'saved' : 'unsaved'))
   const changed = saved.filter(name => backups[name] !== ownValue(before.backups, name))
-  const converted = names.filter(name =>
-    unconverted.has(name) && isProtected(protectionOf(name, schedules)) && !isProtected(protectionOf(name, before)))
+  const converted = names.filter(
+    name =>
+      unconverted.has(name) && isProtected(protectionOf(name, schedules)) && !isProtected(protectionOf(name, before))
+  )
   const halved = services.filter(service => {
     const own = ownMountsOf([service]).map(({ name }) => name)
     return own.some(name => saved.includes(name)) && own.some(name => unsaved.includes(name))
@@ -83,18 +95,15 @@ export function backupNotes (
     'these volumes get a new backup schedule': someOf(changed.map(name => `${name} (${backups[name]})`)),
     'these volumes are converted for snapshots, and their services stay stopped while the data is copied':
       someOf(converted),
-    'only some volumes of these services are backed up, which may be too few to start from':
-      someOf(halved.map(({ name }) => name))
+    'only some volumes of these services are backed up, which may be too few to start from': someOf(
+      halved.map(({ name }) => name)
+    )
   }
-  return Object.entries(notes).flatMap(([text, list]) => list === '' ? [] : [`${text}: ${list}`])
+  return Object.entries(notes).flatMap(([text, list]) => (list === '' ? [] : [`${text}: ${list}`]))
 }
 
 /** A volume that leaves the file keeps its schedule, so only those that stay are concerned. */
-export function endedBackupWarnings (
-  services: readonly NamedSpec[],
-  schedules: Schedules,
-  before: Schedules
-): string[] {
+export function endedBackupWarnings(services: readonly NamedSpec[], schedules: Schedules, before: Schedules): string[] {
   const ended = [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
     name => ownValue(before.backups, name) !== undefined && ownValue(schedules.backups, name) === undefined
   )
@@ -103,44 +112,80 @@ export function endedBackupWarnings (
 
 type Standbys = Schedules['standbys']
 
-const volumeNamesOf = (group: readonly ScaledService[]): readonly string[] =>
-  [...new Set(group.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external).map(({ name }) => name))]
+const volumeNamesOf = (group: readonly ScaledService[]): readonly string[] => [
+  ...new Set(
+    group
+      .flatMap(({ spec }) => spec.volumes)
+      .filter(({ external }) => !external)
+      .map(({ name }) => name)
+  )
+]
 
 /** A service cannot fail over with a part of its volumes, so all that run together get their shortest interval. */
 export const spreadStandbys = (standbys: Standbys, services: readonly ScaledService[]): Standbys => ({
   ...standbys,
-  ...Object.fromEntries(colocatedGroups(services).map(volumeNamesOf).flatMap(names => {
-    const intervals = names.flatMap(name => ownValue(standbys, name) ?? [])
-    return intervals.length === 0 ? [] : names.map(name => [name, Math.min(...intervals)])
-  }))
+  ...Object.fromEntries(
+    colocatedGroups(services)
+      .map(volumeNamesOf)
+      .flatMap(names => {
+        const intervals = names.flatMap(name => ownValue(standbys, name) ?? [])
+        return intervals.length === 0 ? [] : names.map(name => [name, Math.min(...intervals)])
+      })
+  )
 })
 
 /** How many nodes have the memory and the tags for a group. `placement` checks the rest, and reports it in `status`. */
-function countFittingNodes (app: string, group: readonly ScaledService[], snapshot: Snapshot): number {
-  const needed = group.filter(({ spec }) => !spec.job).flatMap(({ name, spec, replicas }) =>
-    new Array(replicas).fill(memoryOfSpec(spec, expectedUseMiB(snapshot, app, name)))).reduce(addMemory, NO_MEMORY)
-  const own = snapshot.ownedBy(app, GUEST_KINDS.guest)
+function countFittingNodes(app: string, group: readonly ScaledService[], snapshot: Snapshot): number {
+  const needed = group
+    .filter(({ spec }) => !spec.job)
+    .flatMap(({ name, spec, replicas }) =>
+      new Array(replicas).fill(memoryOfSpec(spec, expectedUseMiB(snapshot, app, name)))
+    )
+    .reduce(addMemory, NO_MEMORY)
+  const own = snapshot
+    .ownedBy(app, GUEST_KINDS.guest)
     .filter(({ tags }) => group.some(({ name }) => name === tags[TAGS.service]))
-  return nodesFor(snapshot, group.map(({ spec }) => spec), needed, own).length
+  return nodesFor(
+    snapshot,
+    group.map(({ spec }) => spec),
+    needed,
+    own
+  ).length
 }
 
 /** @param asked - the standbys that the file names */
-export function standbyNotes (
-  app: string, services: readonly ScaledService[], asked: Standbys, before: Standbys, view: View
+export function standbyNotes(
+  app: string,
+  services: readonly ScaledService[],
+  asked: Standbys,
+  before: Standbys,
+  view: View
 ): string[] {
   const standbys = spreadStandbys(asked, services)
   const { kept = [], none = [] } = Object.groupBy(volumeNamesOf(services), name =>
     ownValue(standbys, name) ? 'kept' : 'none'
   )
   const changed = kept.filter(name => standbys[name] !== ownValue(before, name))
-  const crowded = colocatedGroups(services).filter(group =>
-    volumeNamesOf(group).some(name => kept.includes(name)) && countFittingNodes(app, group, new Snapshot(view)) < 2)
+  const crowded = colocatedGroups(services).filter(
+    group =>
+      volumeNamesOf(group).some(name => kept.includes(name)) && countFittingNodes(app, group, new Snapshot(view)) < 2
+  )
   return [
-    ...listed('these volumes get a standby on another node', changed.map(name => `${name} (every ${standbys[name]}s)`)),
-    ...listed('these volumes need one because they run together with such a volume',
-      changed.filter(name => ownValue(asked, name) === undefined)),
-    ...listed('these volumes lose their standby', none.filter(name => ownValue(before, name) !== undefined)),
-    ...listed('no second node has room for these services, so they could not run with their standbys',
-      crowded.flat().map(({ name }) => name))
+    ...listed(
+      'these volumes get a standby on another node',
+      changed.map(name => `${name} (every ${standbys[name]}s)`)
+    ),
+    ...listed(
+      'these volumes need one because they run together with such a volume',
+      changed.filter(name => ownValue(asked, name) === undefined)
+    ),
+    ...listed(
+      'these volumes lose their standby',
+      none.filter(name => ownValue(before, name) !== undefined)
+    ),
+    ...listed(
+      'no second node has room for these services, so they could not run with their standbys',
+      crowded.flat().map(({ name }) => name)
+    )
   ]
 }

@@ -23,7 +23,7 @@ interface Membership {
   readonly isOwner: boolean
 }
 
-function membershipsOf (app: string, services: readonly NamedSpec[]): Membership[] {
+function membershipsOf(app: string, services: readonly NamedSpec[]): Membership[] {
   const all = services.flatMap(({ spec }) =>
     spec.networks.flatMap(network => {
       const { external, internal } = network
@@ -53,11 +53,16 @@ export class SharedNetworks {
   readonly #offers: Membership[] = []
 
   /** @param scope - undefined for a caller who is not limited by one */
-  constructor (app: string, snapshot: Snapshot, scope: TokenScope | undefined) {
+  constructor(app: string, snapshot: Snapshot, scope: TokenScope | undefined) {
     this.#app = app
     this.#cluster = snapshot
     this.#scope = scope
-    for (const [name, { app: { preview, removing } }] of snapshot.applications) {
+    for (const [
+      name,
+      {
+        app: { preview, removing }
+      }
+    ] of snapshot.applications) {
       const [serving = [], onTrial = serving] = runningReleases(name, snapshot).map(one => membershipsOf(name, one))
       const list = name === app ? this.#own : this.#others
       list.push(...serving, ...onTrial.filter(one => !includes(serving, one)))
@@ -66,21 +71,23 @@ export class SharedNetworks {
     }
   }
 
-  #covers (app: string): boolean { return this.#scope === undefined || coversApp(this.#scope, app) }
+  #covers(app: string): boolean {
+    return this.#scope === undefined || coversApp(this.#scope, app)
+  }
 
   /** Two owners may use one name, as when they come from one file. An application stays with the one it has joined. */
-  #offersOf (name: string): readonly Membership[] {
+  #offersOf(name: string): readonly Membership[] {
     const offers = this.#offers.filter(one => one.name === name)
     const joined = offers.filter(one => includes(this.#own, one))
     return joined.length > 0 ? joined : offers
   }
 
-  #peersOf ({ resource }: Membership): string[] {
+  #peersOf({ resource }: Membership): string[] {
     return [...new Set(this.#others.filter(one => one.resource === resource).map(({ app }) => app))]
   }
 
   /** Look up the resource of each external network. A resource that the caller has sent is not trusted. */
-  resolve<Wanted extends NamedSpec> (service: Wanted): Wanted {
+  resolve<Wanted extends NamedSpec>(service: Wanted): Wanted {
     const networks = service.spec.networks.map((network): Network => {
       if (network.external === undefined) return network
       const { name } = network.external
@@ -96,19 +103,27 @@ export class SharedNetworks {
    * @param services - those that the application has after the order, resolved; none if it is removed
    * @param running - names of the revisions that still have a guest
    */
-  refusals (services: readonly NamedSpec[], running: ReadonlySet<string>): string[] {
+  refusals(services: readonly NamedSpec[], running: ReadonlySet<string>): string[] {
     const wanted = membershipsOf(this.#app, services)
     const given = this.#own.filter(one => one.isOwner && !includes(wanted, one))
-    return [...new Set([
-      ...wanted.flatMap(({ name, isOwner }) => isOwner ? [] : this.#lookupRefusals(name)),
-      ...wanted.flatMap(one => this.#peersOf(one).flatMap(peer => this.#accessRefusals(one, peer, services, running))),
-      ...given.flatMap(one => listed(`the network ${one.name} must stay as it is until these applications have left it`,
-        this.#peersOf(one).map(peer => this.#covers(peer) ? peer : 'one outside this token')))
-    ])]
+    return [
+      ...new Set([
+        ...wanted.flatMap(({ name, isOwner }) => (isOwner ? [] : this.#lookupRefusals(name))),
+        ...wanted.flatMap(one =>
+          this.#peersOf(one).flatMap(peer => this.#accessRefusals(one, peer, services, running))
+        ),
+        ...given.flatMap(one =>
+          listed(
+            `the network ${one.name} must stay as it is until these applications have left it`,
+            this.#peersOf(one).map(peer => (this.#covers(peer) ? peer : 'one outside this token'))
+          )
+        )
+      ])
+    ]
   }
 
   /** Why the caller may not run a program of its own choice in the application as it is. */
-  entryRefusals (): string[] {
+  entryRefusals(): string[] {
     return this.#own.filter(one => this.#peersOf(one).some(peer => !this.#covers(peer))).map(outsiderRefusal)
   }
 
@@ -117,35 +132,44 @@ export class SharedNetworks {
    *
    * @param services - those that the application has after an order, resolved; by default the present ones
    */
-  closedTo (token: Pick<TokenScope, 'apps'>, services?: readonly NamedSpec[]): ReadonlySet<string> {
-    const all = [...services === undefined ? this.#own : membershipsOf(this.#app, services), ...this.#others]
+  closedTo(token: Pick<TokenScope, 'apps'>, services?: readonly NamedSpec[]): ReadonlySet<string> {
+    const all = [...(services === undefined ? this.#own : membershipsOf(this.#app, services)), ...this.#others]
     const mixed = new Set(all.filter(({ app }) => !coversApp(token, app)).map(({ resource }) => resource))
     return new Set(all.filter(({ app, resource }) => coversApp(token, app) && mixed.has(resource)).map(one => one.app))
   }
 
   /** The tokens that an order locks out, in lines that complete "this ...". A deployer does not learn their names. */
-  lockouts (services: readonly NamedSpec[], now: number): string[] {
+  lockouts(services: readonly NamedSpec[], now: number): string[] {
     const lost = validDeployerTokens(this.#cluster.view, now).flatMap(({ name, scope }) => {
       const before = this.closedTo(scope)
       return [...this.closedTo(scope, services)].filter(app => !before.has(app)).map(app => ({ app, name }))
     })
-    return [...Map.groupBy(lost, ({ app }) => app)].filter(([app]) => this.#covers(app)).map(([app, tokens]) =>
-      `closes ${app} to the deployer tokens that do not cover every application in its networks` +
-      (this.#scope === undefined ? `: ${someOf(tokens.map(({ name }) => name))}` : ''))
+    return [...Map.groupBy(lost, ({ app }) => app)]
+      .filter(([app]) => this.#covers(app))
+      .map(
+        ([app, tokens]) =>
+          `closes ${app} to the deployer tokens that do not cover every application in its networks` +
+          (this.#scope === undefined ? `: ${someOf(tokens.map(({ name }) => name))}` : '')
+      )
   }
 
-  #lookupRefusals (name: string): string[] {
+  #lookupRefusals(name: string): string[] {
     const owners = this.#offersOf(name).map(({ app }) => app)
     if (owners.length === 1) return []
     if (owners.length > 1) return [`several networks have the name ${name}; rename all but one: ${someOf(owners)}`]
-    return [`the network ${name} is external, and no other application${this.#scope ? ' of this token' : ''} has it. ` +
-      `First apply one that is no preview and gives a network "name: ${name}". Instead of the network of a proxy, ` +
-      'give a service a route under x-hivemind']
+    return [
+      `the network ${name} is external, and no other application${this.#scope ? ' of this token' : ''} has it. ` +
+        `First apply one that is no preview and gives a network "name: ${name}". Instead of the network of a proxy, ` +
+        'give a service a route under x-hivemind'
+    ]
   }
 
   /** A person who may change one application of a network reaches all others there, so all need the same rights. */
-  #accessRefusals (
-    { name }: Membership, peer: string, services: readonly NamedSpec[], running: ReadonlySet<string>
+  #accessRefusals(
+    { name }: Membership,
+    peer: string,
+    services: readonly NamedSpec[],
+    running: ReadonlySet<string>
   ): string[] {
     if (!this.#covers(peer)) return [outsiderRefusal({ name })]
     const needAdmin = (some: readonly NamedSpec[]): boolean => adminReasons(undefined, running, some).length > 0
@@ -157,8 +181,12 @@ export class SharedNetworks {
     return isAlike ? [] : [`${closed} is admin-only and ${open} is not, so they cannot share the network ${name}`]
   }
 
-  notes (services: readonly NamedSpec[]): string[] {
+  notes(services: readonly NamedSpec[]): string[] {
     return membershipsOf(this.#app, services).flatMap(one =>
-      listed(`it shares the network ${one.name} with`, this.#peersOf(one).filter(peer => this.#covers(peer))))
+      listed(
+        `it shares the network ${one.name} with`,
+        this.#peersOf(one).filter(peer => this.#covers(peer))
+      )
+    )
   }
 }

@@ -4,7 +4,14 @@
  */
 
 import {
-  accessIn, GUEST_KINDS, isAddressRule, matchText, ROUTE, routeEntryOf, routeTableOf, servingRoute
+  accessIn,
+  GUEST_KINDS,
+  isAddressRule,
+  matchText,
+  ROUTE,
+  routeEntryOf,
+  routeTableOf,
+  servingRoute
 } from '@hivemind/contracts'
 import { type Caller, coversApp, type ResourceRow } from '@hivemind/role'
 import { supportsRouteAccess } from '../compat.ts'
@@ -43,8 +50,10 @@ export class Takeover {
   readonly #offered: readonly ResourceRow[]
   readonly #taken: readonly Ingress[]
 
-  constructor (
-    request: TakeoverRequest, services: readonly NamedSpec[], snapshot: Snapshot,
+  constructor(
+    request: TakeoverRequest,
+    services: readonly NamedSpec[],
+    snapshot: Snapshot,
     caller: Pick<Caller, 'isAdmin' | 'scope'>
   ) {
     const { app, takeFrom: from = app } = request
@@ -55,41 +64,51 @@ export class Takeover {
     this.#offered = from !== app && coversApp(caller.scope, from) ? snapshot.ownedBy(from, ROUTE.name) : []
     const table = routeTableOf(this.#offered.map(({ definition }) => routeEntryOf(definition)))
     // A new path below one of its routes takes requests away too, and so waits for the same moment.
-    this.#taken = services.flatMap(one => ingressesOf(app, one)).filter(({ isHttp, key, match }) => {
-      const row = snapshot.routeWith(key)
-      const isOffered = servingRoute(table, match)?.host === match.host
-      return isHttp && isOffered && (row === undefined || row.tags[TAGS.app] === from)
-    })
+    this.#taken = services
+      .flatMap(one => ingressesOf(app, one))
+      .filter(({ isHttp, key, match }) => {
+        const row = snapshot.routeWith(key)
+        const isOffered = servingRoute(table, match)?.host === match.host
+        return isHttp && isOffered && (row === undefined || row.tags[TAGS.app] === from)
+      })
   }
 
   /** The field of the release. */
-  get fields (): Pick<Release, 'takes'> {
+  get fields(): Pick<Release, 'takes'> {
     const [{ takeFrom: from }, routes] = [this.#request, this.routes]
     return from === undefined || routes.length === 0 ? {} : { takes: { from, routes, isByAdmin: this.#caller.isAdmin } }
   }
 
-  get routes (): string[] { return this.#taken.map(({ route }) => route) }
+  get routes(): string[] {
+    return this.#taken.map(({ route }) => route)
+  }
 
   /** The routes that a repeated release names and leaves to their new owner. An applied file claims all its routes. */
-  get ceded (): string[] { return this.#request.origin === 'apply' ? [] : cededBy(this.#request.app, this.#snapshot) }
+  get ceded(): string[] {
+    return this.#request.origin === 'apply' ? [] : cededBy(this.#request.app, this.#snapshot)
+  }
 
   /** The services that get a route back without having changed. They are restarted, so that a rollout tests them. */
-  restartsIn ({ services }: Draft): ReadonlySet<string> {
+  restartsIn({ services }: Draft): ReadonlySet<string> {
     const { app, origin } = this.#request
     const application = this.#snapshot.applications.get(app)
     const serving = application?.releases.get(application.app.serving)?.services ?? {}
     const gained = new Set(origin === 'apply' ? [...this.routes, ...cededBy(app, this.#snapshot)] : [])
-    return new Set(services.filter(({ name, keeps = 0 }) => keeps === ownValue(serving, name)?.revision)
-      .filter(one => ingressesOf(app, one).some(({ route }) => gained.has(route))).map(({ name }) => name))
+    return new Set(
+      services
+        .filter(({ name, keeps = 0 }) => keeps === ownValue(serving, name)?.revision)
+        .filter(one => ingressesOf(app, one).some(({ route }) => gained.has(route)))
+        .map(({ name }) => name)
+    )
   }
 
-  get needsAdmin (): string[] {
+  get needsAdmin(): string[] {
     const { takeFrom: name = '' } = this.#request
     const isClosed = this.#taken.length > 0 && isAdminOnly({ name, snapshot: this.#snapshot })
     return isClosed ? [`it takes routes from ${name}, which is admin-only`] : []
   }
 
-  refusals ({ services }: Draft): string[] {
+  refusals({ services }: Draft): string[] {
     const { app, takeFrom: from, canaryPercent, shadow, preview, noStart } = this.#request
     if (from === undefined) return []
     if (!coversApp(this.#caller.scope, from)) return [`--take-from needs a token for both ${app} and ${from}`]
@@ -106,41 +125,50 @@ export class Takeover {
       return [`at most ${CEDED_MAX} routes can leave ${from} before its file is applied without them`]
     const routes = new Set(this.routes)
     const taker = this.#snapshot.applications.get(app)?.app
-    return services.flatMap(one => ingressesOf(app, one).filter(({ route }) => routes.has(route)).flatMap(ingress => {
-      const isIdle = noStart || one.change.replicas === 0 || (taker !== undefined && isStopped(taker, one.name))
-      const problem = isIdle
-        ? `no replica would serve it; start ${one.name} without this route first, and then add it with --take-from`
-        : this.#problemOf(ingress, from)
-      return problem === null ? [] : `service ${one.name}: ${matchText(ingress.match)}: ${problem}`
-    }))
+    return services.flatMap(one =>
+      ingressesOf(app, one)
+        .filter(({ route }) => routes.has(route))
+        .flatMap(ingress => {
+          const isIdle = noStart || one.change.replicas === 0 || (taker !== undefined && isStopped(taker, one.name))
+          const problem = isIdle
+            ? `no replica would serve it; start ${one.name} without this route first, and then add it with --take-from`
+            : this.#problemOf(ingress, from)
+          return problem === null ? [] : `service ${one.name}: ${matchText(ingress.match)}: ${problem}`
+        })
+    )
   }
 
-  #problemOf (ingress: Ingress, from: string): string | null {
+  #problemOf(ingress: Ingress, from: string): string | null {
     const row = this.#snapshot.routeWith(ingress.key)
     if (row === undefined) return null
     const { auth, directives } = accessIn(row.definition)
     if (auth.startsWith(usersPrefix(from)) && !ingress.auth)
-      return `its users come from the file of ${from}, and would end with that application; name them with "auth" ` +
+      return (
+        `its users come from the file of ${from}, and would end with that application; name them with "auth" ` +
         'in this file too, or with hivemind route change --auth'
+      )
     if (directives.some(isAddressRule) && (!ingress.isPublic || ingress.settings?.allow !== undefined))
       return 'it has directives about addresses, which do not go with "allow" or "public: false"'
     return settingsClash(ingress, takenOver(row, ingress))
   }
 
   /** Somebody who renames an application in this way expects its data to come along. The lines complete "this ...". */
-  get losses (): string[] {
+  get losses(): string[] {
     const { app, takeFrom: from = app } = this.#request
     const owner = this.#snapshot.applications.get(from)
     if (owner === undefined || this.#taken.length === 0) return []
-    const former =
-      new Set(servicesOf(owner, owner.app.serving).flatMap(({ spec }) => spec.volumes.map(one => one.name)))
-    const empty = this.routed.flatMap(({ spec }) => spec.volumes)
+    const former = new Set(
+      servicesOf(owner, owner.app.serving).flatMap(({ spec }) => spec.volumes.map(one => one.name))
+    )
+    const empty = this.routed
+      .flatMap(({ spec }) => spec.volumes)
       .filter(one => former.has(one.name) && !this.#snapshot.find(GUEST_KINDS.guest, volumeResource(app, one)))
-    return listed(`moves the routes of ${from} without its data, so these volumes begin empty`,
-      [...new Set(empty.map(({ name }) => name))])
+    return listed(`moves the routes of ${from} without its data, so these volumes begin empty`, [
+      ...new Set(empty.map(({ name }) => name))
+    ])
   }
 
-  get notes (): string[] {
+  get notes(): string[] {
     const { takeFrom: from } = this.#request
     if (from === undefined) return []
     if (this.#taken.length === 0) return [`the file names no route that ${from} has, so none moves`]
@@ -148,7 +176,10 @@ export class Takeover {
     const staying = this.#offered.map(({ definition }) => matchText(routeEntryOf(definition)))
     return [
       ...listed(`these move here from ${from}, with their access rules and what "route change" has set`, taken),
-      ...listed(`these stay with ${from}`, staying.filter(text => !taken.includes(text)))
+      ...listed(
+        `these stay with ${from}`,
+        staying.filter(text => !taken.includes(text))
+      )
     ]
   }
 }

@@ -14,7 +14,7 @@ import { presentRelease } from '../state/stops.ts'
 import type { PrivateParts, WantedService } from './draft.ts'
 
 /** The number of characters in all texts at a path, without the padding of Base64. */
-function lengthAt (value: unknown, [key, ...rest]: readonly string[]): number {
+function lengthAt(value: unknown, [key, ...rest]: readonly string[]): number {
   if (typeof value === 'string') return value.replace(/==?$/, '').length
   if (typeof value !== 'object' || value === null) return 0
   return key === undefined
@@ -22,25 +22,34 @@ function lengthAt (value: unknown, [key, ...rest]: readonly string[]): number {
     : lengthAt(ownValue(value as Record<string, unknown>, key), rest)
 }
 
-export function unsetVariableRefusals (
-  unset: readonly UnsetVariable[], wanted: readonly WantedService[], application: Application | undefined,
+export function unsetVariableRefusals(
+  unset: readonly UnsetVariable[],
+  wanted: readonly WantedService[],
+  application: Application | undefined,
   parts: PrivateParts
 ): string[] {
   const release = application?.releases.get(presentRelease(application.app))
   if (application === undefined || release === undefined) return []
-  const serving = servicesOf(application, release.number)
-    .map(({ name, spec, secret }) => ({ name, spec, private: parts.get(secret) }))
+  const serving = servicesOf(application, release.number).map(({ name, spec, secret }) => ({
+    name,
+    spec,
+    private: parts.get(secret)
+  }))
   const successions = wanted.map(after => ({ after, before: predecessorsOf(after.name, serving, wanted)[0] }))
-  const shrinks = ({ service, field }: UnsetVariable): boolean => field !== undefined &&
-    successions.some(({ before, after }) =>
-      after.name === (service ?? after.name) && lengthAt(after, field) < lengthAt(before, field))
+  const shrinks = ({ service, field }: UnsetVariable): boolean =>
+    field !== undefined &&
+    successions.some(
+      ({ before, after }) => after.name === (service ?? after.name) && lengthAt(after, field) < lengthAt(before, field)
+    )
   const [filled, blank] = [new Set(release.variables?.filled), new Set(release.variables?.blank)]
   const lost = unset.filter(one => filled.has(one.name) || (!blank.has(one.name) && shrinks(one)))
   const names = [...new Set(lost.map(({ name }) => name))].sort()
   const store = shellLine(hivemind`app env set ${release.app} ${names.slice(0, 1)}`)
-  return names.length === 0 ? [] : [
-    `release ${release.number} has values that would be lost, because these variables are not set: ${someOf(names)}. ` +
-    `Store them with ${store}, or set them in your shell, in .env or with ` +
-    `--env-file. To empty one on purpose, set it to nothing: ${names[0]}=`
-  ]
+  return names.length === 0
+    ? []
+    : [
+        `release ${release.number} has values that would be lost, because these variables are not set: ${someOf(names)}. ` +
+          `Store them with ${store}, or set them in your shell, in .env or with ` +
+          `--env-file. To empty one on purpose, set it to nothing: ${names[0]}=`
+      ]
 }

@@ -23,7 +23,7 @@ export class VolumeIdentity {
   readonly #snapshot: Snapshot
 
   /** @param present - the services of the releases that run */
-  constructor (app: string, present: readonly NamedSpec[], snapshot: Snapshot) {
+  constructor(app: string, present: readonly NamedSpec[], snapshot: Snapshot) {
     this.#app = app
     this.#present = present
     this.#mounted = new Set(ownMountsOf(present).map(({ name }) => name))
@@ -31,102 +31,135 @@ export class VolumeIdentity {
   }
 
   /** A volume that a release mounts counts also before it is created, and after it was lost. */
-  #exists (name: string): boolean {
+  #exists(name: string): boolean {
     const row = this.#snapshot.find(GUEST_KINDS.guest, volumeResource(this.#app, { name }))
     return this.#mounted.has(name) || row?.tags[TAGS.app] === this.#app
   }
 
   /** A key that has a volume keeps it, because releases up to 0.1.3 ignored `name`, and the data is there now. */
-  #volumeOf (key: string, aliases: Aliases): string {
+  #volumeOf(key: string, aliases: Aliases): string {
     const other = ownValue(aliases, key)
     return other !== undefined && !this.#exists(key) && this.#exists(other) ? other : key
   }
 
   /** Replace the keys in the mounts of a service by the volumes that they mean. */
-  resolve<Service extends NamedSpec> (service: Service, aliases: Aliases): Service {
-    const volumes = service.spec.volumes
-      .map(one => one.external ? one : { ...one, name: this.#volumeOf(one.name, aliases) })
+  resolve<Service extends NamedSpec>(service: Service, aliases: Aliases): Service {
+    const volumes = service.spec.volumes.map(one =>
+      one.external ? one : { ...one, name: this.#volumeOf(one.name, aliases) }
+    )
     return { ...service, spec: { ...service.spec, volumes } }
   }
 
-  refusals (wanted: readonly NamedSpec[], choices: Choices = { volumeAliases: {}, empty: [] }): string[] {
+  refusals(wanted: readonly NamedSpec[], choices: Choices = { volumeAliases: {}, empty: [] }): string[] {
     const staying = new Set(wanted.flatMap(({ spec }) => spec.volumes).map(one => volumeResource(this.#app, one)))
     return wanted.flatMap(service => {
       // If the volume of a removed service stays in use, then its data has not been forgotten.
       const before = predecessorsOf(service.name, this.#present, wanted).flatMap(({ name, spec }) =>
-        spec.volumes.filter(one => name === service.name || !staying.has(volumeResource(this.#app, one))))
-      return ownMountsOf([service]).filter(({ name }) => !this.#mounted.has(name)).flatMap(({ name, path }) => {
-        const old = before.find(one => one.path === path)
-        const problem = old === undefined ? null : this.#replacementProblem(old, name, choices)
-        return problem === null ? [] : `service ${service.name}: ${path} has the volume ${problem}`
-      })
+        spec.volumes.filter(one => name === service.name || !staying.has(volumeResource(this.#app, one)))
+      )
+      return ownMountsOf([service])
+        .filter(({ name }) => !this.#mounted.has(name))
+        .flatMap(({ name, path }) => {
+          const old = before.find(one => one.path === path)
+          const problem = old === undefined ? null : this.#replacementProblem(old, name, choices)
+          return problem === null ? [] : `service ${service.name}: ${path} has the volume ${problem}`
+        })
     })
   }
 
-  #replacementProblem (old: Mount, key: string, { volumeAliases, empty }: Choices): string | null {
+  #replacementProblem(old: Mount, key: string, { volumeAliases, empty }: Choices): string | null {
     const [used, next] = [this.#nameOf(old), volumeName(this.#app, key)]
     if (this.#exists(key)) {
       // The file asks to keep the data, but an earlier release, since undone, has given the key a volume.
       if (ownValue(volumeAliases, key) !== old.name) return null
-      return `${used}, and would get ${next}, which the key ${key} has had before. ` +
+      return (
+        `${used}, and would get ${next}, which the key ${key} has had before. ` +
         `To keep ${used}, choose a new key. To change to ${next}, remove "name"`
+      )
     }
     if (empty.some(one => this.#means(one, key))) return null
     const keys = `"name: ${used}"${old.external ? ' and "external: true"' : ''}`
-    return `${used}, and would get the new, empty volume ${next}. To keep the data, mount a volume there that has ` +
+    return (
+      `${used}, and would get the new, empty volume ${next}. To keep the data, mount a volume there that has ` +
       `${keys} under "volumes:". To begin without it: ${shellLine(hivemind`apply --empty ${key}`)}`
+    )
   }
 
   /** These changes are often meant, so they are not refused. */
-  warnings (wanted: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
-    const added = new Set(ownMountsOf(wanted).map(({ name }) => name)
-      .filter(key => !this.#exists(key) && !empty.some(one => this.#means(one, key))))
-    const ofPaths = wanted.flatMap(({ name, spec }) => predecessorsOf(name, this.#present, wanted)
-      .flatMap(one => one.spec.volumes).flatMap(old => this.#pathWarnings(old, spec.volumes, added))
-      .map(warning => `service ${name}: ${warning}`))
+  warnings(wanted: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
+    const added = new Set(
+      ownMountsOf(wanted)
+        .map(({ name }) => name)
+        .filter(key => !this.#exists(key) && !empty.some(one => this.#means(one, key)))
+    )
+    const ofPaths = wanted.flatMap(({ name, spec }) =>
+      predecessorsOf(name, this.#present, wanted)
+        .flatMap(one => one.spec.volumes)
+        .flatMap(old => this.#pathWarnings(old, spec.volumes, added))
+        .map(warning => `service ${name}: ${warning}`)
+    )
     return [...this.#unusedWarnings(wanted, [...added]), ...new Set(ofPaths)]
   }
 
   /** The paths of a removed application or service are not on record, so any new key may be a renamed one. */
-  #unusedWarnings (wanted: readonly NamedSpec[], added: readonly string[]): string[] {
+  #unusedWarnings(wanted: readonly NamedSpec[], added: readonly string[]): string[] {
     const prefix = volumeResource(this.#app, { name: '' })
-    const used = new Set([...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes)
-      .map(one => volumeResource(this.#app, one)))
-    const unused = volumesOf(this.#app, this.#snapshot)
-      .flatMap(({ name }) => name.startsWith(prefix) && !used.has(name) ? name.slice(prefix.length) : [])
+    const used = new Set(
+      [...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes).map(one => volumeResource(this.#app, one))
+    )
+    const unused = volumesOf(this.#app, this.#snapshot).flatMap(({ name }) =>
+      name.startsWith(prefix) && !used.has(name) ? name.slice(prefix.length) : []
+    )
     if (added.length === 0 || unused.length === 0) return []
-    return [`new volumes begin empty (${someOf(added)}), while earlier volumes of ${this.#app} keep their data and ` +
-      `are not used. To use that data, apply the file with the earlier key: ${someOf(unused)}`]
+    return [
+      `new volumes begin empty (${someOf(added)}), while earlier volumes of ${this.#app} keep their data and ` +
+        `are not used. To use that data, apply the file with the earlier key: ${someOf(unused)}`
+    ]
   }
 
-  #pathWarnings (old: Mount, mounts: readonly Mount[], added: ReadonlySet<string>): string[] {
+  #pathWarnings(old: Mount, mounts: readonly Mount[], added: ReadonlySet<string>): string[] {
     const paths = mounts.filter(one => this.#nameOf(one) === this.#nameOf(old)).map(({ path }) => path)
     if (paths.length === 0) return []
     if (!paths.includes(old.path)) {
-      return [`the volume ${this.#nameOf(old)} is now at ${someOf(paths)}, so ${old.path} no longer has its data. ` +
-        `If the service still uses ${old.path}, mount the volume there again`]
+      return [
+        `the volume ${this.#nameOf(old)} is now at ${someOf(paths)}, so ${old.path} no longer has its data. ` +
+          `If the service still uses ${old.path}, mount the volume there again`
+      ]
     }
-    return mounts.filter(one => !one.external && added.has(one.name) && one.path.startsWith(`${old.path}/`))
-      .map(one => `the new, empty volume ${this.#nameOf(one)} hides what ${this.#nameOf(old)} has at ${one.path}. ` +
-        'To see those files again, remove the new mount')
+    return mounts
+      .filter(one => !one.external && added.has(one.name) && one.path.startsWith(`${old.path}/`))
+      .map(
+        one =>
+          `the new, empty volume ${this.#nameOf(one)} hides what ${this.#nameOf(old)} has at ${one.path}. ` +
+          'To see those files again, remove the new mount'
+      )
   }
 
-  #nameOf ({ name, external }: Mount): string { return external ? name : volumeName(this.#app, name) }
+  #nameOf({ name, external }: Mount): string {
+    return external ? name : volumeName(this.#app, name)
+  }
 
-  notes (wanted: readonly NamedSpec[], { volumeAliases: aliases, empty }: Choices): string[] {
-    const { kept = [], ignored = [] } =
-      Object.groupBy(Object.keys(aliases), key => this.#volumeOf(key, aliases) === key ? 'ignored' : 'kept')
+  notes(wanted: readonly NamedSpec[], { volumeAliases: aliases, empty }: Choices): string[] {
+    const { kept = [], ignored = [] } = Object.groupBy(Object.keys(aliases), key =>
+      this.#volumeOf(key, aliases) === key ? 'ignored' : 'kept'
+    )
     const described = (key: string): string => `${key} (${volumeName(this.#app, this.#volumeOf(key, aliases))})`
     const added = ownMountsOf(wanted).filter(({ name }) => !this.#exists(name))
     return [
       ...listed('these keys keep the volume that their "name" says', kept.map(described)),
-      ...listed('"name" is not used for these keys, which have a volume already or name none that exists',
-        ignored.map(described)),
-      ...listed('--empty does nothing for these, which are no new volumes',
-        empty.filter(one => !added.some(({ name }) => this.#means(one, name))))
+      ...listed(
+        '"name" is not used for these keys, which have a volume already or name none that exists',
+        ignored.map(described)
+      ),
+      ...listed(
+        '--empty does nothing for these, which are no new volumes',
+        empty.filter(one => !added.some(({ name }) => this.#means(one, name)))
+      )
     ]
   }
 
   /** `--empty` takes a volume as the file names it, or as `volume list` does. */
-  #means (typed: string, key: string): boolean { return typed === key || typed === volumeName(this.#app, key) }
+  #means(typed: string, key: string): boolean {
+    return typed === key || typed === volumeName(this.#app, key)
+  }
 }

@@ -9,12 +9,14 @@ export const isCopyOf = (source: Application, copy: Application | undefined): bo
   copy?.app.copyOf === source.row.id
 
 /** @throws unless `app restore SOURCE --as NAME` has made that application */
-export function findCopy (name: string, source: string, { applications }: Inventory): Application {
+export function findCopy(name: string, source: string, { applications }: Inventory): Application {
   const [original, copy] = [findApplication(source, applications), applications.get(name)]
   if (copy === undefined) throw notFound(`there is no application "${name}"; to make that copy, leave out --replace`)
   if (isCopyOf(original, copy)) return copy
-  throw new Error(`${name} is not recorded as a copy of ${source}, so --replace does not overwrite it. To make a ` +
-    'copy, give --as a new name and leave out --replace. Nothing was changed')
+  throw new Error(
+    `${name} is not recorded as a copy of ${source}, so --replace does not overwrite it. To make a ` +
+      'copy, give --as a new name and leave out --replace. Nothing was changed'
+  )
 }
 
 export const hostsOf = (services: ReadonlyArray<Pick<NamedSpec, 'spec'>>): string[] =>
@@ -24,9 +26,9 @@ export const hostsOf = (services: ReadonlyArray<Pick<NamedSpec, 'spec'>>): strin
  * Those of these hosts that the source of a copy has, or had. The source forgets a host when its old releases are
  * pruned, so the copy records the answer with each of its own releases.
  */
-export function hostsFromSource (hosts: readonly string[], copy: Application, { applications }: Inventory): string[] {
+export function hostsFromSource(hosts: readonly string[], copy: Application, { applications }: Inventory): string[] {
   const source = [...applications.values()].find(one => isCopyOf(one, copy))
   if (source === undefined) return []
-  const known = new Set([...hostsOf([...source.revisions.values()]), ...copy.app.sourceHosts ?? []])
+  const known = new Set([...hostsOf([...source.revisions.values()]), ...(copy.app.sourceHosts ?? [])])
   return [...new Set(hosts)].filter(host => known.has(host))
 }

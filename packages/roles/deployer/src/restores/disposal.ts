@@ -14,14 +14,17 @@ interface RefreshTerms {
 }
 
 /** Make the volumes of a restore those of a refresh, which name the disks that go when it has succeeded. */
-export function withDiscards (
-  selection: Selection, { shown, isAdmin, services }: RefreshTerms, snapshot: Snapshot
+export function withDiscards(
+  selection: Selection,
+  { shown, isAdmin, services }: RefreshTerms,
+  snapshot: Snapshot
 ): Selection {
   const volumes = selection.volumes.map(volume => {
     const row = snapshot.find(GUEST_KINDS.guest, volume.draft.name)
     const { adminOnly = [] } = (row && replacedIn(row)) ?? {}
-    const discards = disposableDisksOf(row, snapshot)
-      .filter(({ id }) => (shown?.includes(id) ?? true) && (isAdmin || !adminOnly.includes(id)))
+    const discards = disposableDisksOf(row, snapshot).filter(
+      ({ id }) => (shown?.includes(id) ?? true) && (isAdmin || !adminOnly.includes(id))
+    )
     const ids = discards.map(({ id }) => id)
     return { ...volume, discards, draft: { ...volume.draft, discards: { ids, services } } }
   })

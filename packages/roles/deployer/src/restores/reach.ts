@@ -1,7 +1,14 @@
 /** How far the data of an application reaches, so that a copy can be compared with its source. Pure. */
 
 import {
-  admitsStrangers, matchText, ROUTE, type RouteEntry, type RouteTable, routeEntryOf, routeTableOf, servingRoute
+  admitsStrangers,
+  matchText,
+  ROUTE,
+  type RouteEntry,
+  type RouteTable,
+  routeEntryOf,
+  routeTableOf,
+  servingRoute
 } from '@hivemind/contracts'
 import type { Release } from '../kinds.ts'
 import { routesAfter, withoutRoutes } from '../releases/consequences/access.ts'
@@ -19,7 +26,7 @@ export interface Reach {
   readonly joined: readonly string[]
 }
 
-export function networkReachOf (services: readonly NamedSpec[]): Omit<Reach, 'routes'> {
+export function networkReachOf(services: readonly NamedSpec[]): Omit<Reach, 'routes'> {
   const outgoing = services.filter(({ spec }) => spec.runtime?.hostNetwork || spec.networks.some(one => !one.internal))
   const joined = services.flatMap(({ spec }) => spec.networks).flatMap(({ external }) => external?.name ?? [])
   return { outgoing: outgoing.map(({ name }) => name), joined: [...new Set(joined)] }
@@ -32,8 +39,10 @@ export interface Site {
   readonly table: RouteTable
 }
 
-export function siteAfter (
-  order: Pick<Release, 'app' | 'origin' | 'takes'>, services: readonly NamedSpec[], snapshot: Snapshot
+export function siteAfter(
+  order: Pick<Release, 'app' | 'origin' | 'takes'>,
+  services: readonly NamedSpec[],
+  snapshot: Snapshot
 ): Site {
   const declared = routesAfter(order, services, snapshot).filter(({ ingress }) => ingress.redirect === undefined)
   const targets = new Map(declared.map(({ entry, service, ingress }) => [entry.target, `${service}:${ingress.port}`]))
@@ -47,19 +56,20 @@ export function siteAfter (
   return { services, byTarget: Map.groupBy(entries, ({ target }) => target), table: routeTableOf(entries) }
 }
 
-export function presentSite (name: string, application: Application, snapshot: Snapshot): Site {
+export function presentSite(name: string, application: Application, snapshot: Snapshot): Site {
   const { app } = application
   const services = withoutRoutes(servicesOf(application, currentRelease(app)), app.ceded)
   return siteAfter({ app: name, origin: 'restart' }, services, snapshot)
 }
 
-function openRoutesAt ({ byTarget, table }: Site, { target, path }: RouteEntry): RouteEntry[] {
-  return (byTarget.get(target) ?? [])
-    .filter(route => admitsStrangers(route.access) && servingRoute(table, { host: route.host, path }) === route)
+function openRoutesAt({ byTarget, table }: Site, { target, path }: RouteEntry): RouteEntry[] {
+  return (byTarget.get(target) ?? []).filter(
+    route => admitsStrangers(route.access) && servingRoute(table, { host: route.host, path }) === route
+  )
 }
 
 /** What a site reaches and none of the others does. Routes are compared by service, port and path, on any host. */
-export function reachBeyond (site: Site, others: readonly Site[]): Reach {
+export function reachBeyond(site: Site, others: readonly Site[]): Reach {
   const places = [site, ...others].flatMap(({ byTarget }) => [...byTarget.values()].flat())
   const closed = places.filter(place => others.every(other => openRoutesAt(other, place).length === 0))
   const own = networkReachOf(site.services)

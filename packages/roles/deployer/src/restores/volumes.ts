@@ -56,7 +56,10 @@ export interface NewVolume {
   readonly shown: RestorePlan['restore']['volumes'][number]
 }
 
-export interface Selection { readonly backup?: Backup | undefined, readonly volumes: readonly NewVolume[] }
+export interface Selection {
+  readonly backup?: Backup | undefined
+  readonly volumes: readonly NewVolume[]
+}
 
 const ownVolumes = ({ spec }: Service): readonly string[] =>
   spec.volumes.filter(({ external }) => !external).map(({ name }) => name)
@@ -64,23 +67,34 @@ const ownVolumes = ({ spec }: Service): readonly string[] =>
 export const usersOf = (volumes: readonly string[], services: readonly ServiceVersion[]): string[] =>
   services.filter(one => ownVolumes(one).some(volume => volumes.includes(volume))).map(one => one.name)
 
-export function backupAdminReasons ({ volumes }: Selection): readonly string[] {
-  const subjects = volumes.flatMap(({ backup }) => backup?.isAdminOnly === true ? backup.subject : [])
-  return [...new Set(subjects.map(subject => subject.startsWith('app/')
-    ? 'it was admin-only at that backup'
-    : 'that backup was made while no release mounted the volume'))]
+export function backupAdminReasons({ volumes }: Selection): readonly string[] {
+  const subjects = volumes.flatMap(({ backup }) => (backup?.isAdminOnly === true ? backup.subject : []))
+  return [
+    ...new Set(
+      subjects.map(subject =>
+        subject.startsWith('app/')
+          ? 'it was admin-only at that backup'
+          : 'that backup was made while no release mounted the volume'
+      )
+    )
+  ]
 }
 
-const newCopyIn = ({ as, replace }: Request): string | undefined => replace ? undefined : as
+const newCopyIn = ({ as, replace }: Request): string | undefined => (replace ? undefined : as)
 
 /** The volumes that an application has in the log, in backups or as kept disks, even if no release mounts them. */
-export function recordedVolumes (app: string, snapshot: Snapshot): readonly string[] {
+export function recordedVolumes(app: string, snapshot: Snapshot): readonly string[] {
   const { resources, feeds } = snapshot.view
-  const present = volumesOf(app, snapshot).filter(row => permits(lifeOf(row), 'restore')).map(({ name }) => name)
-  const saved = readRows(BACKUP_RECORD, resources.filter(row => row.definition['subject'] === `app/${app}`))
+  const present = volumesOf(app, snapshot)
+    .filter(row => permits(lifeOf(row), 'restore'))
+    .map(({ name }) => name)
+  const saved = readRows(
+    BACKUP_RECORD,
+    resources.filter(row => row.definition['subject'] === `app/${app}`)
+  )
     .flatMap(({ definition }) => definition.parts)
-    .flatMap(({ type, name }) => type === 'volume' ? volumeResourceName(name) : [])
-  const kept = feeds.flatMap(({ topic, facts }) => topic === GUEST_TOPICS.guests ? keptNamesIn(facts) : [])
+    .flatMap(({ type, name }) => (type === 'volume' ? volumeResourceName(name) : []))
+  const kept = feeds.flatMap(({ topic, facts }) => (topic === GUEST_TOPICS.guests ? keptNamesIn(facts) : []))
   const removed = [...saved, ...kept].filter(name => snapshot.find(GUEST_KINDS.guest, name) === undefined)
   const prefix = volumeResource(app, { name: '' })
   return [...new Set([...present, ...removed])].flatMap(name =>
@@ -98,7 +112,7 @@ export class AppVolumes {
   readonly #services: readonly Service[]
   readonly #cluster: Snapshot
 
-  constructor (app: string, services: readonly Service[], snapshot: Snapshot) {
+  constructor(app: string, services: readonly Service[], snapshot: Snapshot) {
     const mounted = new Set(services.flatMap(ownVolumes))
     this.#known = [...new Set([...mounted, ...recordedVolumes(app, snapshot)])]
     this.names = snapshot.applications.has(app) ? [...mounted] : this.#known
@@ -108,13 +122,13 @@ export class AppVolumes {
   }
 
   /** @throws for a volume that an admin has taken out of the application */
-  #rowOf (name: string): ResourceRow | undefined {
+  #rowOf(name: string): ResourceRow | undefined {
     const row = this.#cluster.find(GUEST_KINDS.guest, volumeResource(this.#app, { name }))
     if (row === undefined || row.tags[TAGS.app] === this.#app) return row
     throw new Error(`${row.name} exists, and is not part of ${this.#app}. Nothing was changed`)
   }
 
-  #find (given: readonly string[] = [], among = this.#known): readonly string[] {
+  #find(given: readonly string[] = [], among = this.#known): readonly string[] {
     return given.map(text => {
       const found = among.includes(text) ? text : among.find(name => volumeName(this.#app, name) === text)
       if (found !== undefined) return found
@@ -123,20 +137,25 @@ export class AppVolumes {
   }
 
   /** Whether a volume is gone, or is on a node that does not answer. */
-  isLost (name: string): boolean {
+  isLost(name: string): boolean {
     const row = this.#rowOf(name)
     return row === undefined || isStranded(row, node => this.#cluster.isReachable(node))
   }
 
-  sourcesOf (names: readonly string[], now: number): readonly DataSources[] {
-    return sourcesOf(this.#app, names.map(name => ({ name })), this.#cluster, now)
+  sourcesOf(names: readonly string[], now: number): readonly DataSources[] {
+    return sourcesOf(
+      this.#app,
+      names.map(name => ({ name })),
+      this.#cluster,
+      now
+    )
   }
 
   /**
    * The backups are those of the application in the request, which with `--replace` is the source of this one. A new
    * copy gets all volumes of its services, and those that are not restored are empty.
    */
-  fromBackup (request: Request, now: number): Selection {
+  fromBackup(request: Request, now: number): Selection {
     const { name: source, volumes, empty, as } = request
     const among = as === undefined ? this.#known : this.names
     const [named, emptied] = [this.#find(volumes, among), this.#find(empty, among)]
@@ -146,7 +165,8 @@ export class AppVolumes {
     const backupOf = (name: string): Backup | undefined =>
       wanted.includes(name) ? backups.find(one => partIn(one, volumeName(source, name))) : undefined
     const absent = named.find(name => wanted.includes(name) && backupOf(name) === undefined)
-    if (absent !== undefined) throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that by itself`)
+    if (absent !== undefined)
+      throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that by itself`)
     const isNew = newCopyIn(request) !== undefined
     const chosen = among.filter(name => isNew || backupOf(name) !== undefined || emptied.includes(name))
     return { backup, volumes: chosen.map(name => this.#newVolume(name, backupOf(name), request)) }
@@ -156,7 +176,7 @@ export class AppVolumes {
    * The chosen backup, and after it those that may supply the volumes which it lacks. That is needed for volumes that
    * were named, and for those that were backed up one by one, while no release mounted them.
    */
-  #backupsFor (wanted: readonly string[], request: Request, now: number): Backup[] {
+  #backupsFor(wanted: readonly string[], request: Request, now: number): Backup[] {
     const { name: source, volumes = [], record, at = record, as } = request
     const { resources } = this.#cluster.view
     const names = wanted.map(name => volumeName(source, name))
@@ -172,36 +192,38 @@ export class AppVolumes {
     return [chosen, ...all.slice(all.findIndex(({ name }) => name === chosen.name) + 1)]
   }
 
-  #newVolume (name: string, backup: Backup | undefined, request: Request): NewVolume {
+  #newVolume(name: string, backup: Backup | undefined, request: Request): NewVolume {
     const [copy, part] = [newCopyIn(request), partIn(backup, volumeName(request.name, name))]
     const specs = this.#services.filter(one => ownVolumes(one).includes(name)).map(({ spec }) => spec)
-    const sizes = specs.flatMap(({ volumes }) => volumes).map(one => one.name === name ? one.sizeMiB ?? 0 : 0)
+    const sizes = specs.flatMap(({ volumes }) => volumes).map(one => (one.name === name ? (one.sizeMiB ?? 0) : 0))
     const old = this.#rowOf(name)
     // A removed volume that no service mounts grows, until the next file that names it states a size.
     const mayGrow = specs.length === 0 || !specs.every(isLegacySpec)
     const grows = old === undefined ? mayGrow : old.definition['grows'] === true
     const definition = {
       ...volumeToRestore(old, part, Math.max(0, ...sizes), grows),
-      ...backup && part && restoredFields(backup, part, request.salvage),
-      ...copy !== undefined && { backup: undefined, standbySeconds: undefined },
+      ...(backup && part && restoredFields(backup, part, request.salvage)),
+      ...(copy !== undefined && { backup: undefined, standbySeconds: undefined }),
       // The volume must get a node on which its replicas, which may not exist yet, can run.
       nodeTags: specs.map(({ container }) => container.nodeTags).find(Boolean),
       architecture: specs.map(({ image }) => this.#cluster.imageArchitecture(image)).find(Boolean)
     }
     const app = copy ?? this.#app
     // An application that is open to operators stays so, even if an admin gives it data of its admin-only past.
-    const isClosed = isAdminOnly({ name: this.#app, snapshot: this.#cluster }) ||
+    const isClosed =
+      isAdminOnly({ name: this.#app, snapshot: this.#cluster }) ||
       (backup?.isAdminOnly === true && (copy !== undefined || specs.length === 0))
-    const tags = { [TAGS.app]: app, ...isClosed && ADMIN_ONLY_MARK, ...copy === undefined && markOf(old) }
+    const tags = { [TAGS.app]: app, ...(isClosed && ADMIN_ONLY_MARK), ...(copy === undefined && markOf(old)) }
     return {
-      draft: { name: volumeResource(app, { name }), tags, definition }, backup,
+      draft: { name: volumeResource(app, { name }), tags, definition },
+      backup,
       shown:
         part === undefined ? { name, from: 'nothing' } : { name, from: 'backup', files: part.files, bytes: part.bytes }
     }
   }
 
   /** For `--undo`: go back to the disks that a restore has replaced, by default those of the last restore. */
-  fromKeptDisks ({ volumes }: Request, terms: Omit<UndoTerms, 'keepersOf'>): Selection {
+  fromKeptDisks({ volumes }: Request, terms: Omit<UndoTerms, 'keepersOf'>): Selection {
     const named = this.#find(volumes)
     const all = this.#known.flatMap(name => {
       const row = this.#cluster.find(GUEST_KINDS.guest, volumeResource(this.#app, { name }))
@@ -209,13 +231,18 @@ export class AppVolumes {
     })
     const lastAt = Math.max(...all.map(({ replaced }) => replaced?.at ?? 0))
     const chosen = all.filter(({ name, replaced }) =>
-      named.length > 0 ? named.includes(name) : replaced?.at === lastAt && replaced.last !== undefined)
+      named.length > 0 ? named.includes(name) : replaced?.at === lastAt && replaced.last !== undefined
+    )
     if (chosen.length === 0) throw notFound(`no restore has replaced data of ${this.#app}`)
-    const keepersOf = (id: string): string[] => this.#cluster.view.members.map(member => member.id)
-      .filter(parent => diskReportOf({ id, parent }, this.#cluster)?.kept !== undefined)
+    const keepersOf = (id: string): string[] =>
+      this.#cluster.view.members
+        .map(member => member.id)
+        .filter(parent => diskReportOf({ id, parent }, this.#cluster)?.kept !== undefined)
     return {
       volumes: chosen.map(({ name, row }) => ({
-        draft: undoDraft(row, volumeLike(row), { ...terms, keepersOf }), undone: row, shown: { name, from: 'kept disk' }
+        draft: undoDraft(row, volumeLike(row), { ...terms, keepersOf }),
+        undone: row,
+        shown: { name, from: 'kept disk' }
       }))
     }
   }

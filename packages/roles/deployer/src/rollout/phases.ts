@@ -47,18 +47,24 @@ export interface Transition {
 type NextPhase = Pick<RolloutRecord, 'phase'> & Partial<RolloutRecord> & Partial<Pick<App, 'serving' | 'scale'>>
 
 /** @returns null if the rollout stays in its phase */
-export function planTransition (
-  { row, app }: Application, findings: Findings, rollout: RolloutState
+export function planTransition(
+  { row, app }: Application,
+  findings: Findings,
+  rollout: RolloutState
 ): Transition | null {
-  const { fallback, target, clock: { now } } = rollout
+  const {
+    fallback,
+    target,
+    clock: { now }
+  } = rollout
   const isNew = app.rollout?.release !== app.wanted
   const next = isNew ? firstPhase(app) : nextPhase(app, findings, rollout)
   if (next === null) return null
   const { serving = app.serving, scale = app.scale, ...state } = next
-  const record = { ...!isNew && app.rollout, ...state, release: app.wanted, since: now }
+  const record = { ...(!isNew && app.rollout), ...state, release: app.wanted, since: now }
   const { scheduledSince: _before, ...kept } = row.definition
   const scheduledSince = serving === app.serving ? app.scheduledSince : scheduledSinceAfter(app, fallback, target, now)
-  const definition = { ...kept, serving, scale, rollout: record, ...scheduledSince && { scheduledSince } }
+  const definition = { ...kept, serving, scale, rollout: record, ...(scheduledSince && { scheduledSince }) }
   const detail = (state.failure ?? state.shadow)?.reason
   const reason = RELEASE_REASONS.phase.write(app.wanted, record.phase, detail)
   return {
@@ -69,19 +75,23 @@ export function planTransition (
 
 const firstPhase = ({ shadow }: App): NextPhase => ({ phase: shadow === undefined ? 'starting' : 'cloning' })
 
-function nextPhase (app: App, findings: Findings, rollout: RolloutState): NextPhase | null {
+function nextPhase(app: App, findings: Findings, rollout: RolloutState): NextPhase | null {
   if (isShadowPhase(rollout.phase)) return findings.shadow.next ?? null
   if (rollout.isTrial) return nextTrialPhase(app, findings, rollout)
   return rollout.phase !== 'done' && hasEnded(app, findings, rollout) ? { phase: 'done' } : null
 }
 
-function nextTrialPhase (app: App, findings: Findings, rollout: RolloutState): NextPhase | null {
+function nextTrialPhase(app: App, findings: Findings, rollout: RolloutState): NextPhase | null {
   const { services, dependents, routes, refusal } = findings
   const verdicts = services.flatMap(plan => routeVerdicts(plan, rollout))
-  const failure = failureBySwitch(rollout) ??
-    [...services, ...verdicts, dependents].find(one => one.failure !== undefined)?.failure
+  const failure =
+    failureBySwitch(rollout) ?? [...services, ...verdicts, dependents].find(one => one.failure !== undefined)?.failure
   if (failure !== undefined) {
-    const advice = turnAdvice(failure, services.map(({ service }) => service), rollout)
+    const advice = turnAdvice(
+      failure,
+      services.map(({ service }) => service),
+      rollout
+    )
     const reason = shortReason([failure.reason, refusal ?? [], advice].flat().join('; '))
     const outcome = app.serving === 0 ? 'failed' : 'rolled-back'
     const job = hasRunJob(rollout) && { hasRunJob: true }
@@ -104,8 +114,9 @@ function nextTrialPhase (app: App, findings: Findings, rollout: RolloutState): N
   return hasChange ? { phase: 'watching' } : passed
 }
 
-function awaitsDependents (dependents: DependentsPlan, { clock, name, release }: RolloutState): boolean {
-  const awaitsEnd = hasRetest(dependents, 'provisional') &&
+function awaitsDependents(dependents: DependentsPlan, { clock, name, release }: RolloutState): boolean {
+  const awaitsEnd =
+    hasRetest(dependents, 'provisional') &&
     !clock.hasLasted(`former peers ${name} ${release}`, LIMITS_MS.retest.formerPeers)
   return awaitsEnd || hasRetest(dependents, 'testing')
 }
@@ -113,30 +124,33 @@ function awaitsDependents (dependents: DependentsPlan, { clock, name, release }:
 type RouteVerdict = Pick<Verdict, 'is'> & { readonly failure: Failure | undefined }
 
 /** Compare the new revision of a service with the old one, on each HTTP route that sends it requests. */
-function routeVerdicts ({ service, current, next }: ServicePlan, rollout: RolloutState): readonly RouteVerdict[] {
+function routeVerdicts({ service, current, next }: ServicePlan, rollout: RolloutState): readonly RouteVerdict[] {
   const { name, target, fallback } = service
   const replica = next?.members[0]?.row.name ?? ''
   const getsRequests = current === target || rollout.phase === 'canary'
   if (target === undefined || !rollout.isChanged(target) || !getsRequests) return []
-  return ingressesOf(rollout.name, target).filter(({ isHttp }) => isHttp).flatMap(ingress => {
-    const [route, before] = [routeOf(ingress, rollout), rollout.formerOwnerOf(ingress.key)?.version ?? fallback]
-    if (route === undefined || before === undefined) return []
-    const { group, behind, instance } = rollout.snapshot.routeStatus(route)
-    const open = next?.members.reduce((sum, one) => sum + instance(instanceName(one)).open, 0)
-    const { is, reason } = judge(group(groupName(target)), group(groupName(before)), open)
-    const hasFailed = is === 'failing' ||
-      (is === 'slow' && rollout.clock.hasLasted(`slow ${route.id} ${rollout.release}`, LIMITS_MS.slow))
-    const failure = { service: name, replica, reason: `route ${route.name}: ${reason}` }
-    // A balancer that does not report may be the one with the errors.
-    return { is: behind.length > 0 && is !== 'slow' ? 'open' : is, failure: hasFailed ? failure : undefined }
-  })
+  return ingressesOf(rollout.name, target)
+    .filter(({ isHttp }) => isHttp)
+    .flatMap(ingress => {
+      const [route, before] = [routeOf(ingress, rollout), rollout.formerOwnerOf(ingress.key)?.version ?? fallback]
+      if (route === undefined || before === undefined) return []
+      const { group, behind, instance } = rollout.snapshot.routeStatus(route)
+      const open = next?.members.reduce((sum, one) => sum + instance(instanceName(one)).open, 0)
+      const { is, reason } = judge(group(groupName(target)), group(groupName(before)), open)
+      const hasFailed =
+        is === 'failing' ||
+        (is === 'slow' && rollout.clock.hasLasted(`slow ${route.id} ${rollout.release}`, LIMITS_MS.slow))
+      const failure = { service: name, replica, reason: `route ${route.name}: ${reason}` }
+      // A balancer that does not report may be the one with the errors.
+      return { is: behind.length > 0 && is !== 'slow' ? 'open' : is, failure: hasFailed ? failure : undefined }
+    })
 }
 
 /**
  * A release is watched for longer while a route has had too few requests for a verdict. A slow release never passes: it
  * either gets faster or fails.
  */
-function isWatchOver (verdicts: readonly RouteVerdict[], { clock, name, release }: RolloutState): boolean {
+function isWatchOver(verdicts: readonly RouteVerdict[], { clock, name, release }: RolloutState): boolean {
   const has = (kind: Verdict['is']): boolean => verdicts.some(({ is }) => is === kind)
   const limit = has('open') || has('slow') ? 'watchMost' : has('quiet') ? 'watchQuiet' : 'watchLeast'
   return clock.hasLasted(`watch ${name} ${release}`, LIMITS_MS[limit]) && !has('slow')
@@ -146,12 +160,15 @@ function isWatchOver (verdicts: readonly RouteVerdict[], { clock, name, release 
  * Whether `finishing` or `returning` is over. The planner keeps working after that: `done` only tells a waiting client
  * that there is nothing more to learn.
  */
-function hasEnded (app: App, { services, dependents, routes }: Findings, rollout: RolloutState): boolean {
+function hasEnded(app: App, { services, dependents, routes }: Findings, rollout: RolloutState): boolean {
   const { name, phase, clock } = rollout
   const isLate = clock.hasLasted(`ending ${name} ${app.wanted}`, LIMITS_MS.ending)
   const retiring = services.flatMap(plan => plan.retiring)
   const isTargetUp = phase === 'finishing' || services.every(({ isDone }) => isDone)
-  const isSettled = isTargetUp && routes.isSettled && retiring.every(({ isStarted }) => !isStarted) &&
+  const isSettled =
+    isTargetUp &&
+    routes.isSettled &&
+    retiring.every(({ isStarted }) => !isStarted) &&
     (retiring.length === 0 || clock.hasLasted(`stopping ${name} ${app.wanted}`, LIMITS_MS.stopping))
   return (!awaitsDependents(dependents, rollout) && isSettled) || (isLate && !routes.awaitsTakeover)
 }

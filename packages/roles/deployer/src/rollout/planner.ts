@@ -18,7 +18,11 @@ import { RolloutState } from './model/rollout-state.ts'
 import { planTransition } from './phases.ts'
 import { type MarksPlan, planMarks } from './resources/marks.ts'
 import {
-  type NetworkDefinition, networksCreatedBy, planNetworks, planPools, planVolumes
+  type NetworkDefinition,
+  networksCreatedBy,
+  planNetworks,
+  planPools,
+  planVolumes
 } from './resources/provisions.ts'
 import { awaitsData, deleteVolume, planDiscards, planRestores } from './resources/restores.ts'
 import { planRoutes } from './resources/routes.ts'
@@ -43,8 +47,10 @@ export interface ApplicationPlan extends Planned {
 }
 
 /** @param refusals - by application, why the log has refused one of its operations in the previous pass */
-export function planApplications (
-  snapshot: Snapshot, clock: Clock, refusals: ReadonlyMap<string, string>
+export function planApplications(
+  snapshot: Snapshot,
+  clock: Clock,
+  refusals: ReadonlyMap<string, string>
 ): readonly ApplicationPlan[] {
   const plans: ApplicationPlan[] = []
   const reserved: NetworkDefinition[] = []
@@ -52,14 +58,16 @@ export function planApplications (
   for (const name of snapshot.names) {
     const plan = planApplication(new RolloutState(name, snapshot, clock), reserved, refusals.get(name))
     plans.push(plan)
-    reserved.push(...plan.newNetworks ?? [])
+    reserved.push(...(plan.newNetworks ?? []))
   }
   return plans
 }
 
 /** @param reserved - the networks that other plans of this pass create, so that no two get the same subnet */
-export function planApplication (
-  rollout: RolloutState, reserved: readonly NetworkDefinition[] = [], refusal?: string
+export function planApplication(
+  rollout: RolloutState,
+  reserved: readonly NetworkDefinition[] = [],
+  refusal?: string
 ): ApplicationPlan {
   if (!isReadable(rollout)) return { rollout, services: null, operations: [] }
   if (awaitsData(rollout)) return { rollout, services: [], operations: [] }
@@ -84,11 +92,31 @@ export function planApplication (
   const snapshots = planSnapshots(services, rollout)
   const variables = planVariables(rollout)
   const operations = operationsOf([
-    networks, marks, volumes, workload, dependents, runs, routes, pools, shadow, restores, snapshots, variables, starts,
+    networks,
+    marks,
+    volumes,
+    workload,
+    dependents,
+    runs,
+    routes,
+    pools,
+    shadow,
+    restores,
+    snapshots,
+    variables,
+    starts,
     discards
   ])
-  const plan =
-    { rollout, services, dependents, shadow, runs, marks, operations, newNetworks: networksCreatedBy(operations) }
+  const plan = {
+    rollout,
+    services,
+    dependents,
+    shadow,
+    runs,
+    marks,
+    operations,
+    newNetworks: networksCreatedBy(operations)
+  }
   if (application === undefined || rollout.awaitsFirstStart) return plan
 
   if (rollout.isRemoving) {
@@ -107,7 +135,7 @@ export function planApplication (
  * Whether the target and the fallback are complete. A service whose revision cannot be read would look like one that
  * the release does not have, and its replicas would be removed.
  */
-function isReadable ({ application, snapshot, name, release, target, fallback, isTrial }: RolloutState): boolean {
+function isReadable({ application, snapshot, name, release, target, fallback, isTrial }: RolloutState): boolean {
   if (application === undefined) return snapshot.find(APP.name, name) === undefined
   const isWhole = (number: number, { size }: ReadonlyMap<string, unknown>): boolean => {
     const services = application.releases.get(number)?.services
@@ -118,7 +146,7 @@ function isReadable ({ application, snapshot, name, release, target, fallback, i
 }
 
 /** Remove the application itself once nothing but volumes is left of it. A preview deletes its own volumes first. */
-function finishRemoval ({ row }: Application, snapshot: Snapshot): readonly Operation[] {
+function finishRemoval({ row }: Application, snapshot: Snapshot): readonly Operation[] {
   const ownsMore = [ROUTE.name, POOL.name].some(kind => snapshot.ownedBy(row.name, kind).length > 0)
   if (ownsMore || snapshot.clonesOf(row.name).length > 0) return []
   const volumes = disposableVolumes(row.name, snapshot)

@@ -1,7 +1,13 @@
 /** Finds the problems of an application, which follow from its plan. Pure. */
 
 import {
-  fitsArchitecture, GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice
+  fitsArchitecture,
+  GUEST_KINDS,
+  GUEST_TOPICS,
+  hasOtherSource,
+  isMoving,
+  lifeOf,
+  recoveryAdvice
 } from '@hivemind/contracts'
 import type { Problem, Step } from '@hivemind/role'
 import { problem, type ReplicaObstacle } from '../problem-types.ts'
@@ -22,13 +28,14 @@ import type { ServicePlan } from './services/service-plan.ts'
 import { snapshotProblems } from './snapshots/status.ts'
 
 /** @param refusal - why the log has refused one of the application's operations */
-export function problemsOf (
-  { rollout, services: plans }: ApplicationPlan, refusal: string | undefined
+export function problemsOf(
+  { rollout, services: plans }: ApplicationPlan,
+  refusal: string | undefined
 ): readonly Problem[] {
   const app = rollout.name
   if (plans === null) return [problem('app-unreadable', `app/${app}`, { app })]
   return [
-    ...refusal === undefined ? [] : [problem('app-write-refused', `app/${app}`, refusal)],
+    ...(refusal === undefined ? [] : [problem('app-write-refused', `app/${app}`, refusal)]),
     ...releaseFailed(rollout),
     ...releaseStopped(rollout),
     ...stoppedServices(rollout),
@@ -39,26 +46,39 @@ export function problemsOf (
 }
 
 /** The way back for the lost volumes of a first release. Once a release serves, `replicas-missing` tells that. */
-function firstReleaseRecovery ({ name, application, snapshot, clock }: RolloutState): readonly Step[] | undefined {
+function firstReleaseRecovery({ name, application, snapshot, clock }: RolloutState): readonly Step[] | undefined {
   if (application?.app.serving !== 0) return undefined
   const mounts = servicesOf(application, application.app.wanted).flatMap(({ spec }) => spec.volumes)
   const sources = sourcesOf(name, mounts, snapshot, clock.now)
   return recoveryAdvice(sources.filter(one => one.disk.state !== 'removed' || hasOtherSource(one)))?.steps
 }
 
-function releaseFailed (rolloutState: RolloutState): readonly Problem[] {
+function releaseFailed(rolloutState: RolloutState): readonly Problem[] {
   const { name, application, isRemoving } = rolloutState
   const { rollout, serving = 0 } = application?.app ?? {}
   if (rollout?.failure === undefined || isRemoving) return []
   const { service, reason, replica } = rollout.failure
-  return [problem('release-failed', `app/${name}`, {
-    app: name, release: rollout.release, serving, service, reason, hasRunJob: rollout.hasRunJob === true,
-    hasOutput: replica !== '', recovery: firstReleaseRecovery(rolloutState)
-  }, { since: rollout.since })]
+  return [
+    problem(
+      'release-failed',
+      `app/${name}`,
+      {
+        app: name,
+        release: rollout.release,
+        serving,
+        service,
+        reason,
+        hasRunJob: rollout.hasRunJob === true,
+        hasOutput: replica !== '',
+        recovery: firstReleaseRecovery(rolloutState)
+      },
+      { since: rollout.since }
+    )
+  ]
 }
 
 /** A shadow has kept a release from being promoted. The person who ordered it may believe that it serves. */
-function releaseStopped ({ name, application, isRemoving }: RolloutState): readonly Problem[] {
+function releaseStopped({ name, application, isRemoving }: RolloutState): readonly Problem[] {
   const { rollout, serving = 0, wanted, shadow } = application?.app ?? {}
   if (rollout?.outcome !== 'shadowed' || rollout.release !== wanted || shadow?.promote !== true || isRemoving) return []
   const stop = { app: name, release: rollout.release, serving, reason: rollout.shadow?.reason ?? '' }
@@ -66,16 +86,18 @@ function releaseStopped ({ name, application, isRemoving }: RolloutState): reado
 }
 
 /** Nobody misses an application that has never started. */
-function stoppedServices (rollout: RolloutState): readonly Problem[] {
+function stoppedServices(rollout: RolloutState): readonly Problem[] {
   const { name: app, target, stopped, awaitsFirstStart } = rollout
-  return [...awaitsFirstStart ? [] : stopped].flatMap(service => target.get(service) ?? []).map(version => {
-    const routes = ingressesOf(app, version).flatMap(one => routeOf(one, rollout) ?? [])
-    const isExposed = routes.some(({ definition }) => !definition['maintenance'])
-    return problem('service-stopped', `app/${app}/${version.name}`, { app, service: version.name, isExposed })
-  })
+  return [...(awaitsFirstStart ? [] : stopped)]
+    .flatMap(service => target.get(service) ?? [])
+    .map(version => {
+      const routes = ingressesOf(app, version).flatMap(one => routeOf(one, rollout) ?? [])
+      const isExposed = routes.some(({ definition }) => !definition['maintenance'])
+      return problem('service-stopped', `app/${app}/${version.name}`, { app, service: version.name, isExposed })
+    })
 }
 
-function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): readonly Problem[] {
+function rolloutStalls(plans: readonly ServicePlan[], rollout: RolloutState): readonly Problem[] {
   const { application, name, phase, isRemoving } = rollout
   // A removed application is still planned, because its volumes stay.
   if (application === undefined && plans.length === 0) return []
@@ -84,68 +106,111 @@ function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): r
 }
 
 /** The log says since when a release has been starting, so a new holder does not hide its stall for the whole limit. */
-function hasStalled ({ record, name, release, isRemoving, clock }: RolloutState): boolean {
+function hasStalled({ record, name, release, isRemoving, clock }: RolloutState): boolean {
   const since = record?.since ?? clock.now
   const limit = isRemoving ? 'ending' : clock.hasReached(since + LIMITS_MS.stalled) ? 'stalledBefore' : 'stalled'
   return clock.hasLasted(`stalled ${name} ${release}`, LIMITS_MS[limit])
 }
 
-function stalledRemoval (plans: readonly ServicePlan[], app: string): Problem {
+function stalledRemoval(plans: readonly ServicePlan[], app: string): Problem {
   const [left] = plans.flatMap(({ retiring }) => retiring)
-  return problem('rollout-stalls', `app/${app}`, {
-    phase: 'removing', app, left: left && { replica: left.row.name, node: left.node?.name },
-    absentNode: left?.node?.reachable === false ? left.node.name : undefined
-  }, { dependsOn: absentNodeOf(left) })
+  return problem(
+    'rollout-stalls',
+    `app/${app}`,
+    {
+      phase: 'removing',
+      app,
+      left: left && { replica: left.row.name, node: left.node?.name },
+      absentNode: left?.node?.reachable === false ? left.node.name : undefined
+    },
+    { dependsOn: absentNodeOf(left) }
+  )
 }
 
-function stalledStart (plans: readonly ServicePlan[], rollout: RolloutState): Problem {
+function stalledStart(plans: readonly ServicePlan[], rollout: RolloutState): Problem {
   const { name: app, release, application } = rollout
   const late = plans.find(({ isDone }) => !isDone)
   const job = plans.flatMap(({ replicas }) => replicas).find(one => one.isJob && mayBeRunning(one, rollout))
-  return problem('rollout-stalls', `app/${app}`, {
-    phase: 'starting', app, release, isFirst: (application?.app.serving ?? 0) === 0, runningJob: job?.service,
-    late: late && { service: late.service.name, note: noteOf(late) }, recovery: firstReleaseRecovery(rollout)
-  }, { dependsOn: absentNodeOf(late?.replicas.find(({ node }) => node?.reachable === false)) })
+  return problem(
+    'rollout-stalls',
+    `app/${app}`,
+    {
+      phase: 'starting',
+      app,
+      release,
+      isFirst: (application?.app.serving ?? 0) === 0,
+      runningJob: job?.service,
+      late: late && { service: late.service.name, note: noteOf(late) },
+      recovery: firstReleaseRecovery(rollout)
+    },
+    { dependsOn: absentNodeOf(late?.replicas.find(({ node }) => node?.reachable === false)) }
+  )
 }
 
 const absentNodeOf = (replica: Replica | undefined): readonly string[] =>
   replica?.node?.reachable === false ? [`node/${replica.node.name}`] : []
 
 /** A service has fewer working replicas than it needs. A revision on trial makes its release fail instead. */
-function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Problem[] {
-  const { service: { name, target }, next, passed, gates } = plan
+function replicasMissing(plan: ServicePlan, rollout: RolloutState): readonly Problem[] {
+  const {
+    service: { name, target },
+    next,
+    passed,
+    gates
+  } = plan
   if (target === undefined || next === undefined || rollout.isChanged(target) || passed >= next.wanted) return []
   // A node reports a replica that crashes. Nothing else tells that the last replica hangs, so that has no delay.
   const hangs = passed === 0 && plan.replicas.some(one => one.health === 'unhealthy' || healingRestartsOf(one) > 0)
   if (!rollout.clock.hasLasted(`missing ${rollout.name} ${name}`, LIMITS_MS.missing) && !hangs) return []
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
   const moves = replica !== undefined && replica.phase !== 'unknown' && isMoving(lifeOf(replica.row))
-  const isDown = passed === 0 && !moves &&
+  const isDown =
+    passed === 0 &&
+    !moves &&
     !next.leaving.some(({ phase, health = 'healthy' }) => phase === 'running' && health === 'healthy')
-  return [problem('replicas-missing', `app/${rollout.name}/${name}`, {
-    app: rollout.name, service: name, passed, wanted: next.wanted, isDown, replica: replica?.row.name ?? name,
-    note: noteOf(plan), replaced: next.leaving.find(({ health }) => health === 'unhealthy')?.row.name,
-    obstacle: obstacleOf(target, replica, rollout), followsRefresh: hasUnprovenRefresh(rollout)
-  }, { dependsOn: dependenciesOf(target, replica, rollout) })]
+  return [
+    problem(
+      'replicas-missing',
+      `app/${rollout.name}/${name}`,
+      {
+        app: rollout.name,
+        service: name,
+        passed,
+        wanted: next.wanted,
+        isDown,
+        replica: replica?.row.name ?? name,
+        note: noteOf(plan),
+        replaced: next.leaving.find(({ health }) => health === 'unhealthy')?.row.name,
+        obstacle: obstacleOf(target, replica, rollout),
+        followsRefresh: hasUnprovenRefresh(rollout)
+      },
+      { dependsOn: dependenciesOf(target, replica, rollout) }
+    )
+  ]
 }
 
 /** A replica keeps failing its health check. A single restart may be an accident, and is not reported. */
-function replicaRestarts (
-  { service: { name, replicas } }: ServicePlan, { name: app, clock }: RolloutState
+function replicaRestarts(
+  { service: { name, replicas } }: ServicePlan,
+  { name: app, clock }: RolloutState
 ): readonly Problem[] {
-  const restarted = replicas.filter(replica => replica.isLive && healingRestartsOf(replica) > 1)
+  const restarted = replicas
+    .filter(replica => replica.isLive && healingRestartsOf(replica) > 1)
     .sort((one, other) => healingRestartsOf(other) - healingRestartsOf(one))
   const [worst] = restarted
   if (worst === undefined) return []
-  const isOver = restarted.every(({ health }) => health === 'healthy') &&
+  const isOver =
+    restarted.every(({ health }) => health === 'healthy') &&
     clock.hasLasted(`recovered ${app} ${name}`, LIMITS_MS.recovered)
   const found = { app, service: name, replica: worst.row.name, restarts: healingRestartsOf(worst), isOver }
   return [problem('replica-restarts', `app/${app}/${name}`, found)]
 }
 
 /** The objects whose problem would explain why a replica does not work. */
-function dependenciesOf (
-  { spec }: ServiceVersion, replica: Replica | undefined, { name, snapshot }: RolloutState
+function dependenciesOf(
+  { spec }: ServiceVersion,
+  replica: Replica | undefined,
+  { name, snapshot }: RolloutState
 ): readonly string[] {
   // A volume explains only why a replica cannot start. Its late standby, for example, makes no program fail.
   const hasStarted = replica?.phase === 'running' || (replica?.exit?.outcome ?? 'asked') !== 'asked'
@@ -155,18 +220,29 @@ function dependenciesOf (
 }
 
 /** Whether a node keeps disks that a volume had before. Their problem has the volume's name, and explains nothing. */
-function hasFormerCopy (volume: string, snapshot: RolloutState['snapshot']): boolean {
+function hasFormerCopy(volume: string, snapshot: RolloutState['snapshot']): boolean {
   const present = snapshot.find(GUEST_KINDS.guest, volume)?.id
-  return present !== undefined && snapshot.view.feeds.filter(({ topic }) => topic === GUEST_TOPICS.guests)
-    .flatMap(({ facts }) => Object.values(facts) as ReadonlyArray<{ kept?: { id?: unknown, name?: unknown } } | null>)
-    .some(fact => fact?.kept?.name === volume && fact.kept.id !== present)
+  return (
+    present !== undefined &&
+    snapshot.view.feeds
+      .filter(({ topic }) => topic === GUEST_TOPICS.guests)
+      .flatMap(({ facts }) => Object.values(facts) as ReadonlyArray<{ kept?: { id?: unknown; name?: unknown } } | null>)
+      .some(fact => fact?.kept?.name === volume && fact.kept.id !== present)
+  )
 }
 
-function obstacleOf (
-  { name, spec }: ServiceVersion, replica: Replica | undefined, { name: app, snapshot, target, clock }: RolloutState
+function obstacleOf(
+  { name, spec }: ServiceVersion,
+  replica: Replica | undefined,
+  { name: app, snapshot, target, clock }: RolloutState
 ): ReplicaObstacle {
   const group = colocatedGroups([...target.values()]).find(services => services.some(one => one.name === name)) ?? []
-  const sources = sourcesOf(app, group.flatMap(one => one.spec.volumes), snapshot, clock.now)
+  const sources = sourcesOf(
+    app,
+    group.flatMap(one => one.spec.volumes),
+    snapshot,
+    clock.now
+  )
   const recovery = recoveryAdvice(sources)?.steps
   const node = replica?.phase === 'unknown' && replica.isPinned ? replica.node?.name : undefined
   if (node !== undefined) return { type: 'absent-node', node, recovery }
@@ -177,7 +253,10 @@ function obstacleOf (
   const found = snapshot.nodeArchitecture(snapshot.view.members.find(one => one.name === home.disk.node)?.id ?? '')
   const standby = snapshot.eligibleNodes(spec).find(({ id, reachable }) => reachable && id === home.standby?.node.id)
   return {
-    type: 'unfit-node', node: home.disk.node, volume: home.name, standbyNode: standby?.name,
+    type: 'unfit-node',
+    node: home.disk.node,
+    volume: home.name,
+    standbyNode: standby?.name,
     architecture: fitsArchitecture(snapshot.imageArchitecture(spec.image), found) ? undefined : found
   }
 }

@@ -40,8 +40,18 @@ export interface ServiceProgress extends Pick<ServiceStatus, 'retest'> {
    * `waiting`: the service waits for another service. `finished`: a job has run, or need not run. `failed`: the
    * service has made a release fail, and the release that serves does not have it.
    */
-  readonly state: 'unchanged' | 'waiting' | 'starting' | 'canary' | 'serving' | 'finished' | 'scheduled' | 'failed' |
-    'removing' | 'stopping' | 'stopped'
+  readonly state:
+    | 'unchanged'
+    | 'waiting'
+    | 'starting'
+    | 'canary'
+    | 'serving'
+    | 'finished'
+    | 'scheduled'
+    | 'failed'
+    | 'removing'
+    | 'stopping'
+    | 'stopped'
   /** How many replicas of the target have passed their gates, and how many are wanted. */
   readonly ready: number
   readonly wanted: number
@@ -56,18 +66,20 @@ const dryRun = (view: View, app: string): ApplicationPlan =>
   planApplication(new RolloutState(app, new Snapshot(view), new Clock(0)))
 
 /** @returns the services of the target in their start order, and then those that are being removed */
-export function progressOf (view: View, app: string): ServiceProgress[] {
+export function progressOf(view: View, app: string): ServiceProgress[] {
   const { services, dependents, rollout } = dryRun(view, app)
-  return (services ?? [])
-    .map(plan => ({ ...serviceProgress(plan, rollout), ...retestProgress(dependents?.retests.get(plan.service.name)) }))
+  return (services ?? []).map(plan => ({
+    ...serviceProgress(plan, rollout),
+    ...retestProgress(dependents?.retests.get(plan.service.name))
+  }))
 }
 
-function retestProgress (retest: Retest | undefined): Partial<ServiceProgress> {
+function retestProgress(retest: Retest | undefined): Partial<ServiceProgress> {
   if (retest?.state !== 'testing' && retest?.state !== 'failed') return {}
   return { retest: retest.state, note: retest.problem || 'its tests are repeated' }
 }
 
-export function shadowStatusOf (view: View, app: string, release: number): ShadowStatus {
+export function shadowStatusOf(view: View, app: string, release: number): ShadowStatus {
   const { shadow, rollout } = dryRun(view, app)
   const { clone, note = '' } = shadow ?? {}
   const services = clone?.services.map(plan => serviceProgress(plan, clone.rollout)) ?? []
@@ -76,27 +88,43 @@ export function shadowStatusOf (view: View, app: string, release: number): Shado
     release,
     note: (note || (late === undefined ? '' : `${late.service}: ${late.note || 'it starts'}`)).slice(0, NOTE_MAX),
     services: services.map(({ service, ready, wanted }) => ({ service, ready, wanted })),
-    reports: comparisonsOf(app, release, rollout.snapshot).filter(isJudged)
+    reports: comparisonsOf(app, release, rollout.snapshot)
+      .filter(isJudged)
       .map(({ row: { name }, shadow: { route }, report }) => ({ name, route, ...report }))
   }
 }
 
-function serviceProgress (plan: ServicePlan, rollout: RolloutState): ServiceProgress {
-  const { service: { name, target }, job, next, passed, replicas } = plan
+function serviceProgress(plan: ServicePlan, rollout: RolloutState): ServiceProgress {
+  const {
+    service: { name, target },
+    job,
+    next,
+    passed,
+    replicas
+  } = plan
   const ready = job === undefined ? passed : Number(job.isFinished)
-  const wanted = job === undefined ? next?.wanted ?? target?.replicas ?? 0 : 1
+  const wanted = job === undefined ? (next?.wanted ?? target?.replicas ?? 0) : 1
   const isScheduled = rollout.target.get(name)?.spec.schedule !== undefined
   return {
-    service: name, state: serviceState(plan, rollout), ready, wanted, note: noteOf(plan) || watchNote(plan, rollout),
-    ...isScheduled && { state: 'scheduled', ready: 0, wanted: 0 },
-    ...rollout.awaitsFirstStart && job && { ready: 0, wanted: 0 }, ...stopProgress(plan, rollout),
+    service: name,
+    state: serviceState(plan, rollout),
+    ready,
+    wanted,
+    note: noteOf(plan) || watchNote(plan, rollout),
+    ...(isScheduled && { state: 'scheduled', ready: 0, wanted: 0 }),
+    ...(rollout.awaitsFirstStart && job && { ready: 0, wanted: 0 }),
+    ...stopProgress(plan, rollout),
     replicas: replicas.map(replica => replicaProgress(replica, plan, rollout))
   }
 }
 
 /** @returns undefined for a service that no stop or start concerns */
-function stopProgress (plan: ServicePlan, rollout: RolloutState): Partial<ServiceProgress> | undefined {
-  const { service: { name }, replicas, job } = plan
+function stopProgress(plan: ServicePlan, rollout: RolloutState): Partial<ServiceProgress> | undefined {
+  const {
+    service: { name },
+    replicas,
+    job
+  } = plan
   const version = rollout.target.get(name)
   if (version === undefined) return undefined
   if (rollout.starting.has(name)) return { state: 'starting' }
@@ -111,8 +139,14 @@ function stopProgress (plan: ServicePlan, rollout: RolloutState): Partial<Servic
   return { state: 'stopped', note: copiesInTheWay([version], runs).map(describeCopy).join('; ') }
 }
 
-function serviceState (plan: ServicePlan, rollout: RolloutState): ServiceProgress['state'] {
-  const { service: { name, target, mayBegin, turnAfter, isCanary }, job, isDone, next, passed } = plan
+function serviceState(plan: ServicePlan, rollout: RolloutState): ServiceProgress['state'] {
+  const {
+    service: { name, target, mayBegin, turnAfter, isCanary },
+    job,
+    isDone,
+    next,
+    passed
+  } = plan
   const hasFailed = !rollout.isRemoving && rollout.record?.failure?.service === name
   if (job === undefined && target === undefined) return hasFailed ? 'failed' : 'removing'
   if (!isDone) return mayBegin && turnAfter === undefined ? 'starting' : 'waiting'
@@ -123,8 +157,17 @@ function serviceState (plan: ServicePlan, rollout: RolloutState): ServiceProgres
 }
 
 /** What a service waits for; empty for nothing. */
-export function noteOf (plan: ServicePlan): string {
-  const { service: { turnAfter }, isDone, awaitsPromotion, awaitsSnapshot, blocker, job, next, gates } = plan
+export function noteOf(plan: ServicePlan): string {
+  const {
+    service: { turnAfter },
+    isDone,
+    awaitsPromotion,
+    awaitsSnapshot,
+    blocker,
+    job,
+    next,
+    gates
+  } = plan
   if (awaitsSnapshot) return 'it waits for a snapshot of the volumes'
   if (!isDone && awaitsPromotion) return 'it waits for the promotion of the canary'
   if (!isDone && blocker !== undefined && next === undefined && !job?.note) return `it waits for ${blocker.service}`
@@ -132,24 +175,39 @@ export function noteOf (plan: ServicePlan): string {
   return job?.note ?? (next?.blockedBy || (next?.members.map(one => gates.get(one)?.note).find(Boolean) ?? ''))
 }
 
-function watchNote ({ service: { target } }: ServicePlan, rollout: RolloutState): string {
+function watchNote({ service: { target } }: ServicePlan, rollout: RolloutState): string {
   const isWatched = rollout.phase === 'watching' && target !== undefined && rollout.isChanged(target)
   if (!isWatched || target.spec.routes.length === 0) return ''
   return `its errors and times are watched, with few requests for up to ${LIMITS_MS.watchMost / 1_000} s`
 }
 
-function replicaProgress (replica: Replica, plan: ServicePlan, rollout: RolloutState): ReplicaProgress {
-  const { row: { id, name }, revision, node, phase, exit, allRestarts: restarts = 0, memoryKills = 0 } = replica
+function replicaProgress(replica: Replica, plan: ServicePlan, rollout: RolloutState): ReplicaProgress {
+  const {
+    row: { id, name },
+    revision,
+    node,
+    phase,
+    exit,
+    allRestarts: restarts = 0,
+    memoryKills = 0
+  } = replica
   const end = phase === 'ended' && exit?.outcome !== 'finished' ? describeExit(exit) : ''
   const note = plan.gates.get(replica)?.note ?? end
-  const { memoryMiB, replica: fields } = replica.row.definition as { memoryMiB: number, replica: ReplicaFields }
+  const { memoryMiB, replica: fields } = replica.row.definition as { memoryMiB: number; replica: ReplicaFields }
   return {
-    name, id, revision, node: node?.name ?? '', state: replicaState(replica, plan, rollout), restarts, memoryKills,
-    memoryLimit: fields.sharesMemory === true ? '' : formatSize(memoryMiB * 2 ** 20), note
+    name,
+    id,
+    revision,
+    node: node?.name ?? '',
+    state: replicaState(replica, plan, rollout),
+    restarts,
+    memoryKills,
+    memoryLimit: fields.sharesMemory === true ? '' : formatSize(memoryMiB * 2 ** 20),
+    note
   }
 }
 
-function replicaState (replica: Replica, plan: ServicePlan, rollout: RolloutState): ReplicaProgress['state'] {
+function replicaState(replica: Replica, plan: ServicePlan, rollout: RolloutState): ReplicaProgress['state'] {
   const { gates, retiring, service } = plan
   const { phase, exit, isLive, isJob, row } = replica
   const gate = gates.get(replica)

@@ -27,32 +27,40 @@ export class Reconciler {
   #problems: readonly Problem[] = []
   #isSettled = false
 
-  constructor (monotonicMs = (): number => performance.now(), wallMs = steadyNow) {
+  constructor(monotonicMs = (): number => performance.now(), wallMs = steadyNow) {
     this.#monotonicMs = monotonicMs
     this.#wallMs = wallMs
   }
 
-  get problems (): readonly Problem[] { return this.#problems }
+  get problems(): readonly Problem[] {
+    return this.#problems
+  }
 
   /** Whether all applications are as they should be and no timer runs, so that the role may sleep. */
-  get isSettled (): boolean { return this.#isSettled }
+  get isSettled(): boolean {
+    return this.#isSettled
+  }
 
   /** Forget the timers. A holder keeps its fence without a quorum, but that time must not count against a release. */
-  pause (): void { this.#clock = undefined }
+  pause(): void {
+    this.#clock = undefined
+  }
 
-  async reconcile (context: RolloutContext): Promise<void> {
+  async reconcile(context: RolloutContext): Promise<void> {
     const { view, fence, again, report } = context
     // With a new fence the timers start again, because their conditions may have ended under another holder.
     const clock = new Clock(this.#wallMs(), this.#monotonicMs(), fence === this.#fence ? this.#clock : undefined)
     const plans = planApplications(new Snapshot(view), clock, this.#refusals)
     this.#problems = plans.flatMap(plan => [
-      ...problemsOf(plan, this.#refusals.get(plan.rollout.name)), ...plan.runs?.problems ?? [],
-      ...plan.marks?.problems ?? [], ...plan.dependents?.problems ?? []
+      ...problemsOf(plan, this.#refusals.get(plan.rollout.name)),
+      ...(plan.runs?.problems ?? []),
+      ...(plan.marks?.problems ?? []),
+      ...(plan.dependents?.problems ?? [])
     ])
     this.#fence = fence
     this.#clock = clock
     if (Number.isFinite(clock.waitMs)) again(Date.now() + Math.ceil(clock.waitMs))
-    const phases = plans.flatMap(({ rollout: { application, phase } }) => application === undefined ? [] : phase)
+    const phases = plans.flatMap(({ rollout: { application, phase } }) => (application === undefined ? [] : phase))
     report(`${phases.length} applications, ${phases.filter(phase => phase !== 'done').length} in a rollout`)
     this.#isSettled = operationsOf(plans).length === 0 && !clock.hasTimers && phases.every(phase => phase === 'done')
     this.#refusals = await applyPlans(plans, context)
@@ -60,7 +68,7 @@ export class Reconciler {
 }
 
 /** @returns by application, the first operation that the log has refused for a reason that may last */
-async function applyPlans (plans: readonly ApplicationPlan[], context: RolloutContext): Promise<Map<string, string>> {
+async function applyPlans(plans: readonly ApplicationPlan[], context: RolloutContext): Promise<Map<string, string>> {
   const writes = plans.flatMap(({ operations, rollout }) => operations.map(operation => ({ operation, rollout })))
   const facts = writes.map(({ operation, rollout }) => {
     const { reason, cause = rollout.application?.row.changedIndex } = operation
@@ -68,7 +76,13 @@ async function applyPlans (plans: readonly ApplicationPlan[], context: RolloutCo
   })
   const results = facts.length === 0 ? [] : await context.proposeAll(facts)
   const refusals = new Map<string, string>()
-  for (const [index, { operation, rollout: { name: app } }] of writes.entries()) {
+  for (const [
+    index,
+    {
+      operation,
+      rollout: { name: app }
+    }
+  ] of writes.entries()) {
     const { kind, name } = operation.type === 'create' ? operation : operation.row
     const error = results[index]?.error
     if (error === undefined) context.log('info', `${kind}/${name}: ${operation.reason}`)
@@ -79,7 +93,7 @@ async function applyPlans (plans: readonly ApplicationPlan[], context: RolloutCo
   return refusals
 }
 
-function factOf (operation: Operation): RoleFact {
+function factOf(operation: Operation): RoleFact {
   if (operation.type === 'create') {
     const { kind, name, fields } = operation
     const empty = { id: `R${randomBytes(8).toString('hex')}`, definition: {}, tags: {}, parent: '', keys: [] }

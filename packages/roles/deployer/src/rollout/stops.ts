@@ -11,15 +11,21 @@ import type { ServicePlan } from './services/service-plan.ts'
 type Plans = ReadonlyMap<string, ServicePlan>
 
 /** @returns a function that holds the plan of a service back until it is its turn, given the plans before it */
-export function stopOrderOf (
-  order: readonly ServiceVersion[], replicas: readonly Replica[], rollout: RolloutState
+export function stopOrderOf(
+  order: readonly ServiceVersion[],
+  replicas: readonly Replica[],
+  rollout: RolloutState
 ): (plan: ServicePlan, earlier: Plans) => ServicePlan {
   const { stopped, starting } = rollout
   if (stopped.size + starting.size === 0) return plan => plan
-  const running =
-    new Set(replicas.filter(({ phase }) => ['running', 'stopping'].includes(phase)).map(one => one.service))
-  const used = new Set(order.filter(({ name }) => stopped.has(name) && running.has(name))
-    .flatMap(({ spec }) => spec.dependsOn.map(({ service }) => service)))
+  const running = new Set(
+    replicas.filter(({ phase }) => ['running', 'stopping'].includes(phase)).map(one => one.service)
+  )
+  const used = new Set(
+    order
+      .filter(({ name }) => stopped.has(name) && running.has(name))
+      .flatMap(({ spec }) => spec.dependsOn.map(({ service }) => service))
+  )
   const needed = withDependencies(order, ({ name }) => used.has(name))
   return (plan, earlier) => {
     const { name } = plan.service
@@ -32,7 +38,7 @@ export function stopOrderOf (
 }
 
 /** A job does not run again, so its dependencies take its place. */
-function awaitedBy (name: string, plans: Plans, { target }: RolloutState): string | undefined {
+function awaitedBy(name: string, plans: Plans, { target }: RolloutState): string | undefined {
   const waiting = new Set([name])
   for (const one of waiting) {
     for (const { service, condition } of target.get(one)?.spec.dependsOn ?? []) {
@@ -46,7 +52,7 @@ function awaitedBy (name: string, plans: Plans, { target }: RolloutState): strin
 }
 
 /** Record which starts are over. A client waits for that, so the balancers must know the replicas first. */
-export function planStarts (plans: readonly ServicePlan[], areRoutesSettled: boolean, rollout: RolloutState): Planned {
+export function planStarts(plans: readonly ServicePlan[], areRoutesSettled: boolean, rollout: RolloutState): Planned {
   const { application, starting } = rollout
   const left = plans.filter(({ service, isDone }) => starting.has(service.name) && !isDone).map(one => one.service.name)
   if (application === undefined || !areRoutesSettled || left.length === starting.size) return { operations: [] }

@@ -32,14 +32,14 @@ export interface Verdict {
 const divergence = (q: number, p: number): number =>
   (q === 0 ? 0 : q * Math.log(q / p)) + (q === 1 ? 0 : (1 - q) * Math.log((1 - q) / (1 - p)))
 
-const shareOf = ({ requests, errors }: GroupFigures): number => requests === 0 ? 0 : Math.min(1, errors / requests)
+const shareOf = ({ requests, errors }: GroupFigures): number => (requests === 0 ? 0 : Math.min(1, errors / requests))
 const answersOf = ({ requests, errors }: GroupFigures): number => requests - errors
 
 /** @param open - requests of the new revision that have not ended, and so are in no figure yet */
-export function judge (now: GroupFigures, before: GroupFigures, open = 0): Verdict {
+export function judge(now: GroupFigures, before: GroupFigures, open = 0): Verdict {
   const [share, usual] = [shareOf(now), shareOf(before)]
   // The old error rate is itself only a sample, so two standard errors are added.
-  const allowed = usual + NOISE + 2 * Math.sqrt(usual * (1 - usual) / Math.max(1, before.requests))
+  const allowed = usual + NOISE + 2 * Math.sqrt((usual * (1 - usual)) / Math.max(1, before.requests))
   const isWorse = now.errors >= ERRORS_MIN && share >= usual + WORSE && share > allowed
   if (isWorse && now.requests * divergence(share, allowed) >= EVIDENCE) {
     const earlier = before.requests === 0 ? '' : `, and ${before.errors} of ${before.requests} before`

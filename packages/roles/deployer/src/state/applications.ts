@@ -6,7 +6,10 @@ import { notFound, type ResourceRow } from '@hivemind/role'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, revisionName } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 
-export interface NamedSpec { readonly name: string, readonly spec: ServiceSpec }
+export interface NamedSpec {
+  readonly name: string
+  readonly spec: ServiceSpec
+}
 
 export interface Application {
   readonly row: ResourceRow
@@ -32,7 +35,7 @@ export interface ServiceVersion extends Pick<Revision, 'number' | 'images' | 'se
 const cache = new WeakMap<ResourceRow, object | undefined>()
 
 /** @returns undefined for a row of another kind, or one that cannot be read */
-export function readRow<Of extends Kind> ({ name, schema }: Of, row: ResourceRow): DefinitionOf<Of> | undefined {
+export function readRow<Of extends Kind>({ name, schema }: Of, row: ResourceRow): DefinitionOf<Of> | undefined {
   if (row.kind !== name) return undefined
   if (!cache.has(row)) cache.set(row, schema.safeParse(row.definition).data)
   return cache.get(row) as DefinitionOf<Of> | undefined
@@ -43,13 +46,15 @@ const lists = ({ wanted, past }: App, { number }: Release): boolean =>
   number === wanted || past.some(({ release }) => release === number)
 
 /** @returns the applications by name */
-export function readApplications (rows: readonly ResourceRow[]): ReadonlyMap<string, Application> {
-  const found = new Map(rows.flatMap(row => {
-    const app = readRow(APP, row)
-    if (app === undefined) return []
-    const application = { row, app, releases: new Map<number, Release>(), revisions: new Map<string, Revision>() }
-    return [[row.name, application] as const]
-  }))
+export function readApplications(rows: readonly ResourceRow[]): ReadonlyMap<string, Application> {
+  const found = new Map(
+    rows.flatMap(row => {
+      const app = readRow(APP, row)
+      if (app === undefined) return []
+      const application = { row, app, releases: new Map<number, Release>(), revisions: new Map<string, Revision>() }
+      return [[row.name, application] as const]
+    })
+  )
   for (const row of rows) {
     const [release, revision] = [readRow(RELEASE, row), readRow(REVISION, row)]
     const application = found.get((release ?? revision)?.app ?? '')
@@ -61,7 +66,7 @@ export function readApplications (rows: readonly ResourceRow[]): ReadonlyMap<str
 }
 
 /** The services of a release; none if the release does not exist, as for the number 0. */
-export function servicesOf ({ row, app, releases, revisions }: Application, release: number): ServiceVersion[] {
+export function servicesOf({ row, app, releases, revisions }: Application, release: number): ServiceVersion[] {
   const { services = {}, stopFirst = [] } = releases.get(release) ?? {}
   return Object.entries(services).flatMap(([name, { revision: number, replicas }]) => {
     const revision = revisionName({ app: row.name, service: name, number })
@@ -74,23 +79,29 @@ export function servicesOf ({ row, app, releases, revisions }: Application, rele
   })
 }
 
-export function findApplication (name: string, applications: ReadonlyMap<string, Application>): Application {
+export function findApplication(name: string, applications: ReadonlyMap<string, Application>): Application {
   const found = applications.get(name)
   if (found === undefined) throw notFound(`there is no application "${name}"; hivemind app list shows all`)
   return found
 }
 
-export function findService<Service extends { readonly name: string }> (
-  name: string, services: readonly Service[], app: string
+export function findService<Service extends { readonly name: string }>(
+  name: string,
+  services: readonly Service[],
+  app: string
 ): Service {
   const found = services.find(one => one.name === name)
   if (found !== undefined) return found
-  throw notFound(`${app} has no service "${name}"; its services are: ${someOf(services.map(one => one.name)) || 'none'}`)
+  throw notFound(
+    `${app} has no service "${name}"; its services are: ${someOf(services.map(one => one.name)) || 'none'}`
+  )
 }
 
 /** The present versions of a wanted service. A new service may be a renamed one, and so follows the removed ones. */
-export function predecessorsOf<Named extends NamedSpec> (
-  name: string, present: readonly Named[], wanted: readonly NamedSpec[]
+export function predecessorsOf<Named extends NamedSpec>(
+  name: string,
+  present: readonly Named[],
+  wanted: readonly NamedSpec[]
 ): readonly Named[] {
   const same = present.filter(one => one.name === name)
   if (same.length > 0) return same
@@ -99,7 +110,7 @@ export function predecessorsOf<Named extends NamedSpec> (
 }
 
 /** Sort services so that each comes after its dependencies. */
-export function inStartOrder<Named extends NamedSpec> (services: readonly Named[]): readonly Named[] {
+export function inStartOrder<Named extends NamedSpec>(services: readonly Named[]): readonly Named[] {
   const byName = new Map(services.map(one => [one.name, one]))
   return startOrder(services).flatMap(name => byName.get(name) ?? [])
 }
@@ -109,8 +120,9 @@ export function inStartOrder<Named extends NamedSpec> (services: readonly Named[
  *
  * @param order - a result of `inStartOrder`
  */
-export function withDependencies<Named extends NamedSpec> (
-  order: readonly Named[], isChosen: (version: Named) => boolean
+export function withDependencies<Named extends NamedSpec>(
+  order: readonly Named[],
+  isChosen: (version: Named) => boolean
 ): ReadonlySet<string> {
   const names = new Set<string>()
   for (const version of order.toReversed()) {
@@ -128,7 +140,8 @@ export function withDependencies<Named extends NamedSpec> (
  * @param service - with the number of replicas that its file names
  */
 export const scaleMaxOf = ({ spec, replicas }: Pick<ServiceVersion, 'spec' | 'replicas'>): number =>
-  spec.runtime?.networkOf !== undefined || spec.runtime?.global === true ||
+  spec.runtime?.networkOf !== undefined ||
+  spec.runtime?.global === true ||
   (replicas <= 1 && spec.volumes.some(({ readOnly }) => !readOnly))
     ? 1
     : Infinity
@@ -144,15 +157,18 @@ export const ownValue = <Value>(record: Readonly<Record<string, Value>>, name: s
 export type Protection = Pick<ServiceSpec['volumes'][number], 'backup' | 'standbySeconds'>
 
 /** The schedules that a release has for one of its volumes. */
-export function protectionOf (
-  volume: string, { backups = {}, standbys = {} }: Pick<Release, 'backups' | 'standbys'> = {}
+export function protectionOf(
+  volume: string,
+  { backups = {}, standbys = {} }: Pick<Release, 'backups' | 'standbys'> = {}
 ): Protection {
   const [backup, standbySeconds] = [ownValue(backups, volume), ownValue(standbys, volume)]
-  return { ...backup !== undefined && { backup }, ...standbySeconds !== undefined && { standbySeconds } }
+  return { ...(backup !== undefined && { backup }), ...(standbySeconds !== undefined && { standbySeconds }) }
 }
 
 export const isProtected = ({ backup, standbySeconds }: Protection): boolean => (backup ?? standbySeconds) !== undefined
 
 /** A volume is converted for its first backup or standby, which its node can do only while nothing mounts it. */
-export const needsConversion = (before: ServiceSpec, after: ServiceSpec): boolean => after.volumes.some(volume =>
-  isProtected(volume) && before.volumes.some(one => one.name === volume.name && !isProtected(one)))
+export const needsConversion = (before: ServiceSpec, after: ServiceSpec): boolean =>
+  after.volumes.some(
+    volume => isProtected(volume) && before.volumes.some(one => one.name === volume.name && !isProtected(one))
+  )

@@ -4,11 +4,11 @@ import type { ScaledService } from './history.ts'
 
 const tiesOf = ({ volumes, runtime }: ServiceSpec): readonly string[] => [
   ...volumes.map(({ name, external }) => `${external ? 'external' : 'volume'} ${name}`),
-  ...runtime?.networkOf === undefined ? [] : [`namespace ${runtime.networkOf}`]
+  ...(runtime?.networkOf === undefined ? [] : [`namespace ${runtime.networkOf}`])
 ]
 
 /** Services that share volumes or a network namespace run on one node. */
-export function colocatedGroups<Service extends Pick<ScaledService, 'spec'>> (
+export function colocatedGroups<Service extends Pick<ScaledService, 'spec'>>(
   services: readonly Service[]
 ): ReadonlyArray<readonly Service[]> {
   let groups: Service[][] = []

@@ -1,7 +1,14 @@
 /** What exists of the data of an application's volumes, as the advice of `@hivemind/contracts` needs it. Pure. */
 import {
-  applicationOfVolume, BACKUP_RECORD, type DataSources, dataSourcesOf, GUEST_KINDS, GUEST_TOPICS, readRows,
-  type ServiceSpec, volumeResourceName
+  applicationOfVolume,
+  BACKUP_RECORD,
+  type DataSources,
+  dataSourcesOf,
+  GUEST_KINDS,
+  GUEST_TOPICS,
+  readRows,
+  type ServiceSpec,
+  volumeResourceName
 } from '@hivemind/contracts'
 import { formatMoment } from '@hivemind/system'
 import { someOf } from '../lists.ts'
@@ -12,7 +19,7 @@ import type { Snapshot } from './snapshot.ts'
 type Mount = Pick<ServiceSpec['volumes'][number], 'name' | 'external'>
 
 /** @returns one entry for each volume, however often it is mounted */
-export function sourcesOf (app: string, mounts: readonly Mount[], snapshot: Snapshot, now: number): DataSources[] {
+export function sourcesOf(app: string, mounts: readonly Mount[], snapshot: Snapshot, now: number): DataSources[] {
   const { resources, members, feeds } = snapshot.view
   const reports = new Map(
     feeds.filter(({ topic }) => topic === GUEST_TOPICS.guests).map(row => [row.origin, row.facts])
@@ -32,13 +39,19 @@ export function sourcesOf (app: string, mounts: readonly Mount[], snapshot: Snap
  *
  * @returns the end of a sentence about that backup; undefined if the serving release mounts one of its volumes
  */
-export function unmountedBackupAdvice (app: string, record: string, snapshot: Snapshot): string | undefined {
+export function unmountedBackupAdvice(app: string, record: string, snapshot: Snapshot): string | undefined {
   const application = snapshot.applications.get(app)
-  const saved = readRows(BACKUP_RECORD, snapshot.backupRecordsOf(app).filter(({ name }) => name === record))
-    .flatMap(({ definition }) => definition.parts).flatMap(({ type, name }) => type === 'volume' ? name : [])
+  const saved = readRows(
+    BACKUP_RECORD,
+    snapshot.backupRecordsOf(app).filter(({ name }) => name === record)
+  )
+    .flatMap(({ definition }) => definition.parts)
+    .flatMap(({ type, name }) => (type === 'volume' ? name : []))
   if (application === undefined || application.app.serving === 0 || saved.length === 0) return undefined
-  const mountsIn = (release: number): Mount[] => servicesOf(application, release).flatMap(({ spec }) => spec.volumes)
-    .filter(({ name, external }) => !external && saved.includes(volumeName(app, name)))
+  const mountsIn = (release: number): Mount[] =>
+    servicesOf(application, release)
+      .flatMap(({ spec }) => spec.volumes)
+      .filter(({ name, external }) => !external && saved.includes(volumeName(app, name)))
   if (mountsIn(application.app.serving).length > 0) return undefined
   const last = application.app.past.find(({ release, outcome }) => outcome === 'served' && mountsIn(release).length > 0)
   const remount =

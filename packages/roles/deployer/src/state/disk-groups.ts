@@ -18,14 +18,16 @@ export const scopeTags = (scope: TokenScope | undefined): ResourceRow['tags'] =>
  * disk at present keeps it, so that an unchanged file restarts nothing.
  */
 export const withSharedDisks = <Wanted extends NamedSpec>(
-  wanted: readonly Wanted[], present: readonly NamedSpec[]
-): Wanted[] => wanted.map(one => {
-  const before = present.find(({ name }) => name === one.name)?.spec
-  const isReserved = before?.container.diskMiB !== undefined && before.sharesDisk !== true
-  return isReserved || one.spec.container.diskMiB !== undefined
-    ? one
-    : { ...one, spec: { ...one.spec, sharesDisk: true } }
-})
+  wanted: readonly Wanted[],
+  present: readonly NamedSpec[]
+): Wanted[] =>
+  wanted.map(one => {
+    const before = present.find(({ name }) => name === one.name)?.spec
+    const isReserved = before?.container.diskMiB !== undefined && before.sharesDisk !== true
+    return isReserved || one.spec.container.diskMiB !== undefined
+      ? one
+      : { ...one, spec: { ...one.spec, sharesDisk: true } }
+  })
 
 export interface DiskOwner {
   readonly app: Pick<Application['app'], 'preview'>
@@ -41,8 +43,14 @@ export interface DiskOwner {
  *
  * @returns undefined for a disk of its own
  */
-export function diskGroupOf (app: string, spec: ServiceSpec, application: DiskOwner | undefined): string | undefined {
-  const { container: { diskMiB }, sharesDisk, job, volumes, runtime } = spec
+export function diskGroupOf(app: string, spec: ServiceSpec, application: DiskOwner | undefined): string | undefined {
+  const {
+    container: { diskMiB },
+    sharesDisk,
+    job,
+    volumes,
+    runtime
+  } = spec
   if (application?.app.preview !== undefined && sharesDisk === true && diskMiB === REPLICA_DEFAULTS.diskMiB)
     return `previews/${application.row.tags[TAGS.scope] ?? `app/${app}`}`
   const isReplaceable = !job && volumes.length === 0 && runtime?.networkOf === undefined

@@ -11,8 +11,9 @@ export const RELEASES_KEPT = 10
 /** The reasons of all past releases must fit into the application's definition. */
 const PAST_REASON_MAX = 200
 
-export function releaseState (
-  { wanted, serving, canaryPercent, shadow, past, rollout }: App, release: number
+export function releaseState(
+  { wanted, serving, canaryPercent, shadow, past, rollout }: App,
+  release: number
 ): ReleaseState {
   if (release === serving) return 'serving'
   if (release !== wanted) {
@@ -34,22 +35,23 @@ export const currentRelease = (app: App): number =>
   ['failed', 'shadow', 'shadowed'].includes(releaseState(app, app.wanted)) ? app.serving : app.wanted
 
 /** The services of the release that is being rolled out, and of the one that serves. */
-export function presentServices (application: Application | undefined): ServiceVersion[] {
+export function presentServices(application: Application | undefined): ServiceVersion[] {
   if (application === undefined) return []
   return [currentRelease(application.app), application.app.serving].flatMap(number => servicesOf(application, number))
 }
 
 /** The field `past` once another release is ordered. A release that has never served pushes out none that has. */
-export function pastAfter (app: App): PastRelease[] {
+export function pastAfter(app: App): PastRelease[] {
   const { wanted: release, serving, past, rollout } = app
   const [state, { failure, shadow }] = [releaseState(app, release), rollout?.release === release ? rollout : {}]
   const reason = (failure ?? shadow)?.reason.slice(0, PAST_REASON_MAX).toWellFormed()
   const last: PastRelease = {
-    release, outcome: state === 'failed' || state === 'shadowed' ? state : 'replaced',
-    ...reason !== undefined && { reason }, ...shadow && { verdict: shadow.verdict }
+    release,
+    outcome: state === 'failed' || state === 'shadowed' ? state : 'replaced',
+    ...(reason !== undefined && { reason }),
+    ...(shadow && { verdict: shadow.verdict })
   }
-  const all = [last, ...past]
-    .map((one): PastRelease => one.release === serving ? { ...one, outcome: 'served' } : one)
+  const all = [last, ...past].map((one): PastRelease => (one.release === serving ? { ...one, outcome: 'served' } : one))
   const good = all.filter(({ outcome }) => outcome === 'served').slice(0, RELEASES_KEPT - 1)
   return all.filter((one, index) => index < RELEASES_KEPT - 1 || good.includes(one))
 }
@@ -64,15 +66,16 @@ const newestFirst = ({ releases }: Application): Release[] =>
  * The release that a rollback without a number means. Repeated rollbacks go further back, and never to what was
  * rolled back before.
  */
-export function rollbackTarget (application: Application): Release | undefined {
+export function rollbackTarget(application: Application): Release | undefined {
   const { app, releases } = application
   const serving = releases.get(app.serving)
   if (serving === undefined || isUnderway(app)) return serving
-  return newestFirst(application).find(release =>
-    releaseState(app, release.number) === 'retired' && originalRelease(release) < originalRelease(serving))
+  return newestFirst(application).find(
+    release => releaseState(app, release.number) === 'retired' && originalRelease(release) < originalRelease(serving)
+  )
 }
 
-export function historyOf (application: Application): ReleaseStatus[] {
+export function historyOf(application: Application): ReleaseStatus[] {
   const { app } = application
   return newestFirst(application).map((release, index, all) => {
     const { number, origin, restores, author, commit = '', message = '' } = release
@@ -81,9 +84,16 @@ export function historyOf (application: Application): ReleaseStatus[] {
     const { failure, shadow } = app.rollout?.release === number ? app.rollout : {}
     const past = app.past.find(one => one.release === number)
     return {
-      release: number, state, origin: origin === 'rollback' ? `rollback to ${restores}` : origin, author,
-      at: new Date(release.at).toISOString(), commit, message, changed: changedIn(release, before),
-      replica: (failure ?? shadow)?.replica ?? '', verdict: (shadow ?? past)?.verdict ?? '',
+      release: number,
+      state,
+      origin: origin === 'rollback' ? `rollback to ${restores}` : origin,
+      author,
+      at: new Date(release.at).toISOString(),
+      commit,
+      message,
+      changed: changedIn(release, before),
+      replica: (failure ?? shadow)?.replica ?? '',
+      verdict: (shadow ?? past)?.verdict ?? '',
       reason: (failure ?? shadow ?? past)?.reason ?? ''
     }
   })
@@ -94,7 +104,7 @@ export function historyOf (application: Application): ReleaseStatus[] {
  *
  * @param before - the last release that served before it, if that is still kept
  */
-function changedIn ({ number, services }: Release, before: Release | undefined): string[] {
+function changedIn({ number, services }: Release, before: Release | undefined): string[] {
   const earlier = before?.services ?? {}
   const differs = (name: string): boolean => {
     const [now, then] = [ownValue(services, name), ownValue(earlier, name)]
@@ -102,10 +112,14 @@ function changedIn ({ number, services }: Release, before: Release | undefined):
       ? now?.revision === number
       : now?.revision !== then?.revision || now?.replicas !== then?.replicas
   }
-  return Object.keys({ ...services, ...earlier }).filter(differs).sort()
+  return Object.keys({ ...services, ...earlier })
+    .filter(differs)
+    .sort()
 }
 
-export interface ScaledService extends NamedSpec { readonly replicas: number }
+export interface ScaledService extends NamedSpec {
+  readonly replicas: number
+}
 
 /** The services of the releases of which one will serve in the end. */
 export type Releases = ReadonlyArray<readonly ScaledService[]>
@@ -115,10 +129,10 @@ export type Releases = ReadonlyArray<readonly ScaledService[]>
  *
  * @param scale - numbers of replicas to assume instead of those of `app scale`
  */
-export function runningReleases (app: string, snapshot: Snapshot, scale?: App['scale']): Releases {
+export function runningReleases(app: string, snapshot: Snapshot, scale?: App['scale']): Releases {
   const application = snapshot.applications.get(app)
   if (application === undefined) return []
-  const scaled = { ...application, app: { ...application.app, ...scale && { scale } } }
+  const scaled = { ...application, app: { ...application.app, ...(scale && { scale }) } }
   const { serving, wanted } = scaled.app
   return (isUnderway(scaled.app) ? [serving, wanted] : [serving]).map(number => servicesOf(scaled, number))
 }

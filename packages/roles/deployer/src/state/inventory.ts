@@ -20,12 +20,13 @@ export interface Inventory {
   readonly guestImages: ReadonlySet<unknown>
 }
 
-export function inventoryOf ({ resources }: Pick<RoleState, 'resources'>): Inventory {
+export function inventoryOf({ resources }: Pick<RoleState, 'resources'>): Inventory {
   const byKind = Map.groupBy(resources, ({ kind }) => kind)
   const rows = (kind: string): readonly ResourceRow[] => byKind.get(kind) ?? []
   const guests = rows(GUEST_KINDS.guest).map(({ definition }) => definition)
   return {
-    rows, applications: readApplications(resources),
+    rows,
+    applications: readApplications(resources),
     images: new Map(rows(GUEST_KINDS.image).map(row => [row.name, row])),
     running: new Set(guests.flatMap(({ replica }) => (replica as { revision?: string } | undefined)?.revision ?? [])),
     guestImages: new Set(guests.map(({ image }) => image))
@@ -37,10 +38,13 @@ const secretsOfRevision = ({ app, spec, secret, secretBytes }: Revision): Secret
   [secret, ...usersSecretsOf(app, spec)].map(name => ({ secret: name, secretBytes }))
 
 /** The secrets that these revisions, releases and sets of variables name. */
-export const secretsOf = (rows: readonly ResourceRow[]): SecretUse[] => rows.flatMap(row => {
-  const revision = readRow(REVISION, row)
-  return revision ? secretsOfRevision(revision) : readRow(RELEASE, row)?.templates ?? readRow(VARIABLE_SET, row) ?? []
-})
+export const secretsOf = (rows: readonly ResourceRow[]): SecretUse[] =>
+  rows.flatMap(row => {
+    const revision = readRow(REVISION, row)
+    return revision
+      ? secretsOfRevision(revision)
+      : (readRow(RELEASE, row)?.templates ?? readRow(VARIABLE_SET, row) ?? [])
+  })
 
 /** All rows that may name a secret. */
 export const secretOwners = ({ rows }: Inventory): ResourceRow[] =>
@@ -60,8 +64,11 @@ export const BUDGET: Omit<Budget, 'images'> = { revisions: 5_000, secrets: 800, 
 /** Earlier releases are kept only up to this, so that they leave room for the next. */
 export const HISTORY_BUDGET: Budget = { revisions: 2_500, secrets: 500, secretBytes: 5 * MIB, images: 160 }
 
-export const UNITS: Readonly<Record<keyof typeof BUDGET, string>> =
-  { revisions: 'revisions of services', secrets: 'secrets of applications', secretBytes: 'bytes of secrets' }
+export const UNITS: Readonly<Record<keyof typeof BUDGET, string>> = {
+  revisions: 'revisions of services',
+  secrets: 'secrets of applications',
+  secretBytes: 'bytes of secrets'
+}
 
 /** Adds up what revisions, releases and variables use. A secret or an image that several share counts once. */
 export class Usage {
@@ -70,7 +77,7 @@ export class Usage {
   readonly #images = new Set<string>()
   #secretBytes = 0
 
-  add (revisions: readonly Revision[]): this {
+  add(revisions: readonly Revision[]): this {
     for (const revision of revisions) {
       this.#revisions.add(revisionName(revision))
       for (const name of Object.keys(revision.images)) if (appOfImage(name) !== undefined) this.#images.add(name)
@@ -78,7 +85,7 @@ export class Usage {
     return this.addSecrets(revisions.flatMap(secretsOfRevision))
   }
 
-  addSecrets (uses: readonly SecretUse[]): this {
+  addSecrets(uses: readonly SecretUse[]): this {
     for (const { secret, secretBytes } of uses) {
       if (secret === '' || this.#secrets.has(secret)) continue
       this.#secrets.add(secret)
@@ -87,13 +94,13 @@ export class Usage {
     return this
   }
 
-  get amounts (): Budget {
+  get amounts(): Budget {
     const [revisions, secrets, images] = [this.#revisions.size, this.#secrets.size, this.#images.size]
     return { revisions, secrets, secretBytes: this.#secretBytes, images }
   }
 
   /** @param before - the earlier amounts; an amount over the budget is tolerated unless it has grown */
-  exceeds (budget: Budget, before: Budget): boolean {
+  exceeds(budget: Budget, before: Budget): boolean {
     const { amounts } = this
     const names = Object.keys(budget) as Array<keyof Budget>
     return names.some(name => amounts[name] > Math.max(budget[name], before[name]))

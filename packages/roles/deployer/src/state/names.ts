@@ -1,9 +1,17 @@
 /** The names and tags of an application's resources. They are stored in the log, so they must never change. Pure. */
 import { hash } from 'node:crypto'
 import {
-  APPLICATION_TAG, APPLICATION_USERS_PREFIX,
-  type ApplicationSettings, LOG_TAGS, type Match, portHostOf, routeKey, routeName,
-  SERVICE_TAG, type ServiceSpec,volumeResourceName
+  APPLICATION_TAG,
+  APPLICATION_USERS_PREFIX,
+  type ApplicationSettings,
+  LOG_TAGS,
+  type Match,
+  portHostOf,
+  routeKey,
+  routeName,
+  SERVICE_TAG,
+  type ServiceSpec,
+  volumeResourceName
 } from '@hivemind/contracts'
 
 export const TAGS = {
@@ -65,8 +73,10 @@ export const copyName = ({ name, external }: Volume): string =>
  * The name of a network's resource. Running guests would break if their gateway came or went. So a network that becomes
  * internal gets another name, and so does the sealed network of a restored copy.
  */
-export function networkName (
-  app: string, { name, internal, external }: ServiceSpec['networks'][number], { copy }: Pick<ServiceSpec, 'copy'>
+export function networkName(
+  app: string,
+  { name, internal, external }: ServiceSpec['networks'][number],
+  { copy }: Pick<ServiceSpec, 'copy'>
 ): string {
   if (external?.resource !== undefined) return external.resource
   const full = `${app}.${name}${copy !== undefined ? '.sealed' : internal ? '.internal' : ''}`
@@ -82,7 +92,7 @@ export const usersPrefix = (app: string): string => `${APPLICATION_USERS_PREFIX}
 export const usersSecretName = (app: string, secret: string): string => usersPrefix(app) + sha256(secret).slice(0, 12)
 
 export const usersSecretsOf = (app: string, { routes }: ServiceSpec): string[] =>
-  routes.flatMap(({ auth }) => auth ? usersSecretName(app, auth) : [])
+  routes.flatMap(({ auth }) => (auth ? usersSecretName(app, auth) : []))
 
 /** A way in which traffic reaches a service: an HTTP route, or a published port. Each has a route resource. */
 export interface Ingress {
@@ -104,19 +114,20 @@ export interface Ingress {
 }
 
 /** The field `to` of its route. */
-export const targetsOf = ({ offer, redirect }: Ingress): string[] =>
-  [redirect === undefined ? `service:${offer}` : `redirect:${redirect}`]
+export const targetsOf = ({ offer, redirect }: Ingress): string[] => [
+  redirect === undefined ? `service:${offer}` : `redirect:${redirect}`
+]
 
 export const PROBE_PATH = '/hivemind-takeover'
 
 /** The route at which balancers test the replicas for an ingress, while another application has the real route. */
-export function probeOf ({ match: { host, path } }: Ingress): Pick<Ingress, 'match' | 'route' | 'key'> {
+export function probeOf({ match: { host, path } }: Ingress): Pick<Ingress, 'match' | 'route' | 'key'> {
   const match = { host, path: path.replace(/\/$/, '') + PROBE_PATH }
   return { match, route: routeName(match, sha256), key: routeKey(match, sha256) }
 }
 
 /** Without a digest, the service `c` of `a-b` and the service `b-c` of `a` would share their traffic. */
-function offerName (app: string, service: string, suffix: string): string {
+function offerName(app: string, service: string, suffix: string): string {
   const name = `${app.replace('.', '-')}-${service}${suffix}`
   const isPlain = !app.includes('-') && suffix === '' && name.length <= LABEL_MAX
   return isPlain ? name : withDigest(name, `${app}/${service}/${suffix}`)
@@ -125,20 +136,33 @@ function offerName (app: string, service: string, suffix: string): string {
 const cache = new WeakMap<ServiceSpec, readonly Ingress[]>()
 
 /** The HTTP routes come first. No name depends on a port of the container, so that a release can change that port. */
-export function ingressesOf (app: string, { name, spec }: { name: string, spec: ServiceSpec }): readonly Ingress[] {
+export function ingressesOf(app: string, { name, spec }: { name: string; spec: ServiceSpec }): readonly Ingress[] {
   const present = cache.get(spec)
   if (present !== undefined) return present
   const httpPorts = [...new Set(spec.routes.map(({ port }) => port))]
-  const ingress = (match: Match, suffix: string) =>
-    ({ match, route: routeName(match, sha256), key: routeKey(match, sha256), offer: offerName(app, name, suffix) })
+  const ingress = (match: Match, suffix: string) => ({
+    match,
+    route: routeName(match, sha256),
+    key: routeKey(match, sha256),
+    offer: offerName(app, name, suffix)
+  })
   const ingresses = [
     ...spec.routes.map(({ host, path, port, test, settings, auth, redirect, public: isPublic }) => ({
       ...ingress({ host, path }, port === httpPorts[0] ? '' : `-${httpPorts.indexOf(port) + 1}`),
-      port, test, settings, redirect, isHttp: true, isPublic, auth: auth && usersSecretName(app, auth)
+      port,
+      test,
+      settings,
+      redirect,
+      isHttp: true,
+      isPublic,
+      auth: auth && usersSecretName(app, auth)
     })),
     ...spec.ports.map(one => ({
       ...ingress({ host: portHostOf(one), path: '/' }, `-${one.published}${one.protocol ?? ''}`),
-      port: one.target, test: '', isHttp: false, isPublic: one.public
+      port: one.target,
+      test: '',
+      isHttp: false,
+      isPublic: one.public
     }))
   ]
   cache.set(spec, ingresses)

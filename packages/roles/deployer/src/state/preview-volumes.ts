@@ -17,18 +17,19 @@ export const previewTags = (application: Application | undefined): ResourceRow['
   application?.app.preview === undefined ? {} : { [PREVIEW_TAG]: application.row.id }
 
 /** Resources of the volumes that other guests mount, or that other applications would mount when they start. */
-function borrowedFrom (app: string, { view, applications }: Snapshot): ReadonlySet<string> {
+function borrowedFrom(app: string, { view, applications }: Snapshot): ReadonlySet<string> {
   const mounted = view.resources
     .filter(({ kind, tags }) => kind === GUEST_KINDS.guest && originalOf(tags[TAGS.app] ?? '') !== app)
     .flatMap(({ definition }) => listOf<{ readonly name: string }>(definition['volumes']))
-  const named = [...applications.values()].filter(({ row }) => row.name !== app)
+  const named = [...applications.values()]
+    .filter(({ row }) => row.name !== app)
     .flatMap(other => [other.app.wanted, other.app.serving].flatMap(release => servicesOf(other, release)))
     .flatMap(({ spec }) => spec.volumes.filter(({ external }) => external))
   return new Set([...mounted, ...named].map(({ name }) => volumeResourceName(name)))
 }
 
 /** The volumes that a preview has created, except those that somebody else uses. Other applications have none. */
-export function disposableVolumes (app: string, snapshot: Snapshot): readonly ResourceRow[] {
+export function disposableVolumes(app: string, snapshot: Snapshot): readonly ResourceRow[] {
   const application = snapshot.applications.get(app)
   if (application?.app.preview === undefined) return []
   const borrowed = borrowedFrom(app, snapshot)
@@ -39,7 +40,7 @@ export const volumesOf = (app: string, snapshot: Snapshot): readonly ResourceRow
   snapshot.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['driver'] === VOLUME_DRIVER)
 
 /** What the removal of an application does to its volumes, by their names in `volume list`. */
-export function volumesAtRemoval (app: string, snapshot: Snapshot): Readonly<Record<'deleted' | 'kept', string[]>> {
+export function volumesAtRemoval(app: string, snapshot: Snapshot): Readonly<Record<'deleted' | 'kept', string[]>> {
   const disposable = disposableVolumes(app, snapshot)
   const nameOf = ({ name }: ResourceRow): string => name.slice(volumeResourceName('').length)
   const kept = volumesOf(app, snapshot).filter(row => !disposable.includes(row))

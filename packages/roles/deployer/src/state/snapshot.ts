@@ -75,16 +75,26 @@ export interface Replica extends ObservedReplica {
 }
 
 /** The replicas in a network, without jobs and runs. */
-interface NetworkReplicas { readonly replicas: readonly Replica[], readonly areLive: boolean }
+interface NetworkReplicas {
+  readonly replicas: readonly Replica[]
+  readonly areLive: boolean
+}
 
 /** The new volumes of a restore that is underway. */
 export type Restore = ReplacementSet<ResourceRow>
 
-export interface RecordedSnapshot extends ReleaseSnapshot { readonly row: ResourceRow }
-export interface RecordedRun extends Run { readonly row: ResourceRow }
+export interface RecordedSnapshot extends ReleaseSnapshot {
+  readonly row: ResourceRow
+}
+export interface RecordedRun extends Run {
+  readonly row: ResourceRow
+}
 
 /** A machine of a pool, and the node that it has become. */
-export interface Machine { readonly row: ResourceRow, readonly node: MemberRow }
+export interface Machine {
+  readonly row: ResourceRow
+  readonly node: MemberRow
+}
 
 /** The indexes over the resources. Snapshots share them for as long as only facts change. */
 class Resources {
@@ -111,34 +121,48 @@ class Resources {
   /** The guests that take memory, by the ID of their node. */
   readonly memoryHolders: ReadonlyMap<string, readonly ResourceRow[]>
 
-  constructor (rows: readonly ResourceRow[]) {
+  constructor(rows: readonly ResourceRow[]) {
     const machines = readRows(MACHINES, rows)
     const owned = rows.filter(({ kind, tags }) => WRITTEN_KINDS.includes(kind) && tags[TAGS.app] !== undefined)
     this.applications = readApplications(rows)
     this.owned = Map.groupBy(owned.sort(byName), ({ tags }) => tags[TAGS.app] ?? '')
     const clones = [...this.owned].filter(([name, parts]) => originalOf(name) !== name && parts.some(isManaged))
-    this.clones = Map.groupBy(clones.map(([name]) => name), originalOf)
+    this.clones = Map.groupBy(
+      clones.map(([name]) => name),
+      originalOf
+    )
     this.runs = Map.groupBy(readRuns(rows), ({ app }) => app)
     this.releaseSnapshots = Map.groupBy(readReleaseSnapshots(rows), ({ app }) => app)
-    this.backupRecords =
-      Map.groupBy(rows.filter(({ kind }) => kind === BACKUP_RECORD.name), ({ definition }) => definition['subject'])
+    this.backupRecords = Map.groupBy(
+      rows.filter(({ kind }) => kind === BACKUP_RECORD.name),
+      ({ definition }) => definition['subject']
+    )
     this.byName = new Map(rows.map(row => [`${row.kind}/${row.name}`, row]))
     this.byKey = new Map(rows.filter(({ kind }) => kind === ROUTE.name).flatMap(row => row.keys.map(key => [key, row])))
     this.machines = Map.groupBy(machines.map(({ row }) => row).sort(byName), row => String(row.definition['pool']))
     this.leaving = new Set(machines.filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name))
     this.restores = replacementSets(rows).filter(({ phase }) => phase !== 'cancelled')
     this.networks = rows.filter(({ kind }) => kind === GUEST_KINDS.network)
-    const cards = rows.filter(({ kind }) => kind === GUEST_KINDS.guest).flatMap(row =>
-      listOf<{ network?: unknown, address?: unknown } | null>(row.definition['networks']).map(card => ({ card, row })))
+    const cards = rows
+      .filter(({ kind }) => kind === GUEST_KINDS.guest)
+      .flatMap(row =>
+        listOf<{ network?: unknown; address?: unknown } | null>(row.definition['networks']).map(card => ({ card, row }))
+      )
     this.usedNetworks = new Set(cards.map(({ card }) => card?.network))
     this.guestsByAddress = new Map(cards.map(({ card, row }) => [card?.address, row]))
-    const reservations = this.networks
-      .flatMap(({ name, definition }) => reservationsIn(definition).map(one => ({ ...one, network: name })))
+    const reservations = this.networks.flatMap(({ name, definition }) =>
+      reservationsIn(definition).map(one => ({ ...one, network: name }))
+    )
     this.reservations = Map.groupBy(reservations, ({ application }) => application)
-    this.fenced = new Set(rows.filter(row => row.kind === GUEST_KINDS.fence && row.definition['isOff'] === true)
-      .map(({ definition }) => definition['node']))
-    this.memoryHolders =
-      Map.groupBy(rows.filter(row => row.kind === GUEST_KINDS.guest && holdsMemory(row.definition)), row => row.parent)
+    this.fenced = new Set(
+      rows
+        .filter(row => row.kind === GUEST_KINDS.fence && row.definition['isOff'] === true)
+        .map(({ definition }) => definition['node'])
+    )
+    this.memoryHolders = Map.groupBy(
+      rows.filter(row => row.kind === GUEST_KINDS.guest && holdsMemory(row.definition)),
+      row => row.parent
+    )
   }
 }
 
@@ -146,20 +170,26 @@ class Resources {
 const isManaged = ({ definition }: ResourceRow): boolean =>
   ['replica', 'copy', 'isolated'].some(field => Boolean(definition[field]))
 
-const readRuns = (rows: readonly ResourceRow[]): RecordedRun[] => rows.flatMap(row => {
-  const run = readRow(RUN, row)
-  return run === undefined ? [] : { ...run, row }
-}).sort((one, other) => other.number - one.number)
+const readRuns = (rows: readonly ResourceRow[]): RecordedRun[] =>
+  rows
+    .flatMap(row => {
+      const run = readRow(RUN, row)
+      return run === undefined ? [] : { ...run, row }
+    })
+    .sort((one, other) => other.number - one.number)
 
-const readReleaseSnapshots = (rows: readonly ResourceRow[]): RecordedSnapshot[] => rows.flatMap(row => {
-  const snapshot = readRow(RELEASE_SNAPSHOT, row)
-  return snapshot === undefined ? [] : { ...snapshot, row }
-}).sort((one, other) => one.release - other.release)
+const readReleaseSnapshots = (rows: readonly ResourceRow[]): RecordedSnapshot[] =>
+  rows
+    .flatMap(row => {
+      const snapshot = readRow(RELEASE_SNAPSHOT, row)
+      return snapshot === undefined ? [] : { ...snapshot, row }
+    })
+    .sort((one, other) => one.release - other.release)
 
-const byName = (one: ResourceRow, other: ResourceRow): number => one.name < other.name ? -1 : 1
+const byName = (one: ResourceRow, other: ResourceRow): number => (one.name < other.name ? -1 : 1)
 
 /** Read a field of an unparsed definition as a list. */
-export const listOf = <Item>(value: unknown): readonly Item[] => Array.isArray(value) ? value : []
+export const listOf = <Item>(value: unknown): readonly Item[] => (Array.isArray(value) ? value : [])
 
 const readOffers = (feeds: View['feeds']) => readFacts(HYPERVISOR_OFFERS, feeds)
 
@@ -178,191 +208,249 @@ export class Snapshot {
   readonly balancers: Pick<View, 'members' | 'feeds'>
   readonly #routeStatuses = new Map<string, RouteStatus>()
 
-  constructor (view: View) {
+  constructor(view: View) {
     const { members, feeds, resources } = view
     this.view = view
     this.#resources = indexed.get(resources) ?? new Resources(resources)
     indexed.set(resources, this.#resources)
     this.#members = new Map(members.map(member => [member.id, member]))
     this.#nodes = new Map(members.map(member => [member.name, member]))
-    this.#guests = new Map(feeds.flatMap(row => row.topic === GUEST_TOPICS.guests ? [[row.origin, row.facts]] : []))
+    this.#guests = new Map(feeds.flatMap(row => (row.topic === GUEST_TOPICS.guests ? [[row.origin, row.facts]] : [])))
     this.#offers = readOffers(feeds)
     this.balancers = {
-      members: members.filter(({ publishes = [] }) =>
-        publishes.includes(GUEST_TOPICS.hypervisors) && publishes.includes(ROUTE_GROUPS.name)),
+      members: members.filter(
+        ({ publishes = [] }) => publishes.includes(GUEST_TOPICS.hypervisors) && publishes.includes(ROUTE_GROUPS.name)
+      ),
       feeds: feeds.filter(({ topic }) => topic === ROUTE_GROUPS.name || topic === SHADOW_TALLIES.name)
     }
   }
 
-  get applications (): ReadonlyMap<string, Application> { return this.#resources.applications }
-  get networks (): readonly ResourceRow[] { return this.#resources.networks }
+  get applications(): ReadonlyMap<string, Application> {
+    return this.#resources.applications
+  }
+  get networks(): readonly ResourceRow[] {
+    return this.#resources.networks
+  }
 
-  get tunnels (): Tunnels {
-    this.#tunnels ??= new Tunnels(this.view.members.filter(node => this.takesGuests(node))
-      .map(node => ({ ...node, tunnels: this.#offers.get(node.id)?.facts.tunnels })))
+  get tunnels(): Tunnels {
+    this.#tunnels ??= new Tunnels(
+      this.view.members
+        .filter(node => this.takesGuests(node))
+        .map(node => ({ ...node, tunnels: this.#offers.get(node.id)?.facts.tunnels }))
+    )
     return this.#tunnels
   }
 
   /** A network that does not exist yet will usually be encrypted. */
-  isEncrypted (network: string): boolean {
+  isEncrypted(network: string): boolean {
     const row = this.find(GUEST_KINDS.network, network)
     return row === undefined || row.definition['encrypted'] === true
   }
 
   /** The balancers whose agent does not answer, and which may still have clients. */
-  get absentBalancers (): readonly MemberRow[] {
+  get absentBalancers(): readonly MemberRow[] {
     return this.balancers.members.filter(node => !node.reachable && !this.isLeaving(node))
   }
 
   /** Names of all applications, also of those that are gone and have left something behind. */
-  get names (): readonly string[] {
+  get names(): readonly string[] {
     const { owned, runs, releaseSnapshots } = this.#resources
     const owners = [...Array.from(owned.keys(), originalOf), ...runs.keys(), ...releaseSnapshots.keys()]
     return [...new Set([...this.applications.keys(), ...owners])]
   }
 
   /** The names of an application's clones of which any resource still exists. */
-  clonesOf (app: string): readonly string[] { return this.#resources.clones.get(app) ?? [] }
+  clonesOf(app: string): readonly string[] {
+    return this.#resources.clones.get(app) ?? []
+  }
 
-  find (kind: string, name: string): ResourceRow | undefined { return this.#resources.byName.get(`${kind}/${name}`) }
-  routeWith (key: string): ResourceRow | undefined { return this.#resources.byKey.get(key) }
-  isNetworkUsed (name: string): boolean { return this.#resources.usedNetworks.has(name) }
-  guestAt (address: string): ResourceRow | undefined { return this.#resources.guestsByAddress.get(address) }
+  find(kind: string, name: string): ResourceRow | undefined {
+    return this.#resources.byName.get(`${kind}/${name}`)
+  }
+  routeWith(key: string): ResourceRow | undefined {
+    return this.#resources.byKey.get(key)
+  }
+  isNetworkUsed(name: string): boolean {
+    return this.#resources.usedNetworks.has(name)
+  }
+  guestAt(address: string): ResourceRow | undefined {
+    return this.#resources.guestsByAddress.get(address)
+  }
 
-  networksReservedBy (app: string): readonly string[] {
+  networksReservedBy(app: string): readonly string[] {
     return this.#resources.reservations.get(app)?.map(({ network }) => network) ?? []
   }
 
-  isRestoring (volume: string): boolean { return this.#resources.restores.some(({ names }) => names.has(volume)) }
+  isRestoring(volume: string): boolean {
+    return this.#resources.restores.some(({ names }) => names.has(volume))
+  }
 
   /** Whether no container may run with a volume, because it is being exchanged. */
-  isSwitching (volume: string): boolean {
+  isSwitching(volume: string): boolean {
     return this.#resources.restores.some(set => set.names.has(volume) && rulesDuring(set).start === 'waits')
   }
 
   /** Whether the standby of a volume still waits for its last changes. */
-  awaitsLastTransfer (volume: string): boolean {
+  awaitsLastTransfer(volume: string): boolean {
     return this.#resources.restores.some(({ names, isTentative }) => isTentative && names.has(volume))
   }
 
-  restoresOf (app: string): readonly Restore[] {
+  restoresOf(app: string): readonly Restore[] {
     return this.#resources.restores.filter(({ members }) => members.some(({ row }) => row.tags[TAGS.app] === app))
   }
 
-  isReachable (node: string): boolean { return this.#members.get(node)?.reachable === true }
+  isReachable(node: string): boolean {
+    return this.#members.get(node)?.reachable === true
+  }
 
-  ownedBy (app: string, kind: string): readonly ResourceRow[] {
+  ownedBy(app: string, kind: string): readonly ResourceRow[] {
     return this.#resources.owned.get(app)?.filter(row => row.kind === kind) ?? []
   }
 
-  replicasOf (app: string): readonly Replica[] {
-    return this.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['replica'] !== undefined)
+  replicasOf(app: string): readonly Replica[] {
+    return this.ownedBy(app, GUEST_KINDS.guest)
+      .filter(({ definition }) => definition['replica'] !== undefined)
       .map(row => this.#replica(row))
   }
 
-  replicasIn (network: string): NetworkReplicas {
+  replicasIn(network: string): NetworkReplicas {
     this.#byNetwork ??= this.#groupByNetwork()
     return this.#byNetwork.get(network) ?? { replicas: [], areLive: true }
   }
 
-  #groupByNetwork (): ReadonlyMap<unknown, NetworkReplicas> {
-    const cards = [...this.applications.keys()].flatMap(app => this.replicasOf(app))
+  #groupByNetwork(): ReadonlyMap<unknown, NetworkReplicas> {
+    const cards = [...this.applications.keys()]
+      .flatMap(app => this.replicasOf(app))
       .filter(({ isJob, isRun }) => !isJob && !isRun)
-      .flatMap(replica => listOf<{ network?: unknown } | null>(replica.row.definition['networks'])
-        .map(card => ({ network: card?.network, replica })))
-    return new Map([...Map.groupBy(cards, ({ network }) => network)].map(([network, own]) => {
-      const replicas = own.map(({ replica }) => replica)
-      return [network, { replicas, areLive: replicas.every(({ isLive }) => isLive) }]
-    }))
+      .flatMap(replica =>
+        listOf<{ network?: unknown } | null>(replica.row.definition['networks']).map(card => ({
+          network: card?.network,
+          replica
+        }))
+      )
+    return new Map(
+      [...Map.groupBy(cards, ({ network }) => network)].map(([network, own]) => {
+        const replicas = own.map(({ replica }) => replica)
+        return [network, { replicas, areLive: replicas.every(({ isLive }) => isLive) }]
+      })
+    )
   }
 
   /** The runs of each service come with the newest first. */
-  runsOf (app: string): readonly RecordedRun[] { return this.#resources.runs.get(app) ?? [] }
+  runsOf(app: string): readonly RecordedRun[] {
+    return this.#resources.runs.get(app) ?? []
+  }
 
   /** The snapshots of an application's volumes before its releases, the oldest first. */
-  releaseSnapshotsOf (app: string): readonly RecordedSnapshot[] {
+  releaseSnapshotsOf(app: string): readonly RecordedSnapshot[] {
     return this.#resources.releaseSnapshots.get(app) ?? []
   }
 
-  backupRecordsOf (app: string): readonly ResourceRow[] { return this.#resources.backupRecords.get(`app/${app}`) ?? [] }
+  backupRecordsOf(app: string): readonly ResourceRow[] {
+    return this.#resources.backupRecords.get(`app/${app}`) ?? []
+  }
 
   /** What the node of a guest has last reported about it. */
-  factOf ({ id, parent }: Pick<ResourceRow, 'id' | 'parent'>): unknown {
+  factOf({ id, parent }: Pick<ResourceRow, 'id' | 'parent'>): unknown {
     return this.#guests.get(parent)?.[id.toLowerCase()]
   }
 
-  #replica (row: ResourceRow): Replica {
+  #replica(row: ResourceRow): Replica {
     const { tags, definition, parent } = row
     const node = this.#members.get(parent)
     const fields = definition['replica'] as Partial<ReplicaFields> | null
     // A hypervisor without guests publishes no facts about guests, so its offer tells whether it reports.
     const isReporting = node?.reachable === true && this.#offers.has(parent)
     return {
-      ...replicaStatus(row, isReporting ? this.#guests.get(parent) ?? {} : undefined),
-      row, node, service: tags[TAGS.service] ?? '', revision: tags[TAGS.revision] ?? '',
+      ...replicaStatus(row, isReporting ? (this.#guests.get(parent) ?? {}) : undefined),
+      row,
+      node,
+      service: tags[TAGS.service] ?? '',
+      revision: tags[TAGS.revision] ?? '',
       release: Number(tags[TAGS.release]),
-      isJob: fields?.job === true, isRun: tags[TAGS.run] !== undefined,
+      isJob: fields?.job === true,
+      isRun: tags[TAGS.run] !== undefined,
       isPinned: listOf(definition['volumes']).length > 0 || fields?.runtime?.networkOf !== undefined,
-      isStarted: definition['wanted'] === 'running', hasRun: Number(definition['run']) > 0,
+      isStarted: definition['wanted'] === 'running',
+      hasRun: Number(definition['run']) > 0,
       isLive: definition['ready'] === true
     }
   }
 
   /** Whether a node is drained, or its machine is about to be deleted. */
-  isLeaving (node: MemberRow): boolean { return node.isDraining === true || this.#resources.leaving.has(node.name) }
+  isLeaving(node: MemberRow): boolean {
+    return node.isDraining === true || this.#resources.leaving.has(node.name)
+  }
 
   /** Whether a node is certainly off. */
-  isFenced ({ id, reachable }: MemberRow): boolean { return !reachable && this.#resources.fenced.has(id) }
+  isFenced({ id, reachable }: MemberRow): boolean {
+    return !reachable && this.#resources.fenced.has(id)
+  }
 
-  takesGuests ({ id, reachable }: MemberRow): boolean { return reachable && this.#offers.has(id) }
+  takesGuests({ id, reachable }: MemberRow): boolean {
+    return reachable && this.#offers.has(id)
+  }
 
-  isOfPool ({ name }: MemberRow): boolean { return this.find(MACHINE.name, name) !== undefined }
+  isOfPool({ name }: MemberRow): boolean {
+    return this.find(MACHINE.name, name) !== undefined
+  }
 
-  nodeArchitecture (id: string): string | undefined {
+  nodeArchitecture(id: string): string | undefined {
     return this.#offers.get(id)?.facts.node.architecture
   }
 
-  storageOf (node: string, name: string) { return this.#offers.get(node)?.facts.node.storages?.[name] }
+  storageOf(node: string, name: string) {
+    return this.#offers.get(node)?.facts.node.storages?.[name]
+  }
 
   /** Whether every hypervisor has a feature. One that has not reported has none. */
-  isOfferedByAll (feature: string): boolean {
-    const nodes = this.view.members
-      .filter(({ id, publishes }) => this.#offers.has(id) || publishes?.includes(GUEST_TOPICS.hypervisors))
+  isOfferedByAll(feature: string): boolean {
+    const nodes = this.view.members.filter(
+      ({ id, publishes }) => this.#offers.has(id) || publishes?.includes(GUEST_TOPICS.hypervisors)
+    )
     return nodes.length > 0 && nodes.every(({ id }) => this.#offers.get(id)?.facts.node.features.includes(feature))
   }
 
-  imageArchitecture (name: string): string | undefined {
+  imageArchitecture(name: string): string | undefined {
     const { architecture } = this.find(GUEST_KINDS.image, name)?.definition ?? {}
     return typeof architecture === 'string' ? architecture : undefined
   }
 
-  runsImage ({ id }: MemberRow, image: string): boolean {
+  runsImage({ id }: MemberRow, image: string): boolean {
     return fitsArchitecture(this.imageArchitecture(image), this.nodeArchitecture(id))
   }
 
   /** What a node offers to guests; undefined if it has not reported. */
-  offeredMemoryMiB (node: string): number | undefined { return this.#offers.get(node)?.facts.node.memoryMiB }
+  offeredMemoryMiB(node: string): number | undefined {
+    return this.#offers.get(node)?.facts.node.memoryMiB
+  }
 
-  memoryHoldersOn (node: string): readonly ResourceRow[] { return this.#resources.memoryHolders.get(node) ?? [] }
+  memoryHoldersOn(node: string): readonly ResourceRow[] {
+    return this.#resources.memoryHolders.get(node) ?? []
+  }
 
   /**
    * The nodes on which a global service belongs, even if they are drained or unreachable at the moment. The machines of
    * pools are left out, because a guest would keep its pool from deleting them.
    */
-  eligibleNodes ({ image, networks, container: { nodeTags } }: ServiceSpec): MemberRow[] {
+  eligibleNodes({ image, networks, container: { nodeTags } }: ServiceSpec): MemberRow[] {
     const selector = nodeTags ? parseSelector(nodeTags) : undefined
-    return this.view.members.filter(node => !this.isOfPool(node) && this.runsImage(node, image) &&
-      (this.#offers.has(node.id) || node.publishes?.includes(GUEST_TOPICS.guests) === true) &&
-      (networks.length === 0 || !this.tunnels.isLeftOut(node)) &&
-      (selector === undefined || selects(selector, node.tags ?? {})))
+    return this.view.members.filter(
+      node =>
+        !this.isOfPool(node) &&
+        this.runsImage(node, image) &&
+        (this.#offers.has(node.id) || node.publishes?.includes(GUEST_TOPICS.guests) === true) &&
+        (networks.length === 0 || !this.tunnels.isLeftOut(node)) &&
+        (selector === undefined || selects(selector, node.tags ?? {}))
+    )
   }
 
-  runsContainers ({ id, reachable }: MemberRow): boolean {
+  runsContainers({ id, reachable }: MemberRow): boolean {
     return reachable && this.#offers.get(id)?.facts.node.drivers.includes('container') === true
   }
 
   /** The machines of a pool that have joined the cluster, and are not leaving. */
-  machinesOf (pool: string): readonly Machine[] {
+  machinesOf(pool: string): readonly Machine[] {
     return (this.#resources.machines.get(pool) ?? []).flatMap(row => {
       const node = this.#nodes.get(row.name)
       return node === undefined || this.isLeaving(node) ? [] : [{ row, node }]
@@ -370,7 +458,7 @@ export class Snapshot {
   }
 
   /** The balancers that can judge a replica. If none reaches it, all of them say so. */
-  #balancersOf ({ row: { parent, definition } }: Pick<Replica, 'row'>): readonly MemberRow[] {
+  #balancersOf({ row: { parent, definition } }: Pick<Replica, 'row'>): readonly MemberRow[] {
     const { members } = this.balancers
     const isEncrypted = this.isEncrypted(listOf<{ network: string }>(definition['networks'])[0]?.network ?? '')
     const judges = members.filter(({ id }) => !this.tunnels.isExcused(id, parent, isEncrypted))
@@ -378,7 +466,7 @@ export class Snapshot {
   }
 
   /** @param replica - leaves out the balancers that NAT or IPv6 keeps from it */
-  routeStatus (route: ResourceRow, replica?: Pick<Replica, 'row'>): RouteStatus {
+  routeStatus(route: ResourceRow, replica?: Pick<Replica, 'row'>): RouteStatus {
     const members = replica === undefined ? this.balancers.members : this.#balancersOf(replica)
     if (members.length < this.balancers.members.length) return routeStatusOf(route, { ...this.balancers, members })
     const status = this.#routeStatuses.get(route.id) ?? routeStatusOf(route, this.balancers)

@@ -15,7 +15,7 @@ export const awaitsFirstStart = ({ serving, stopped, removing }: App): boolean =
   serving === 0 && stopped !== undefined && removing !== true
 
 /** The release that runs, stops and starts refer to; 0 for none. */
-export const presentRelease = (app: App): number => awaitsFirstStart(app) ? app.wanted : app.serving
+export const presentRelease = (app: App): number => (awaitsFirstStart(app) ? app.wanted : app.serving)
 
 /** Such a job runs only during a rollout, so there is nothing to keep stopped. */
 export const isReleaseJob = ({ spec }: NamedSpec): boolean => spec.job && spec.schedule === undefined
@@ -29,7 +29,7 @@ export const isStopped = ({ stopped = [] }: App, service: string): boolean => st
 export const isHeldBack = (app: App, service: NamedSpec): boolean =>
   isReleaseJob(service) ? awaitsFirstStart(app) : isStopped(app, service.name)
 
-export function isWhollyStopped (application: Application): boolean {
+export function isWhollyStopped(application: Application): boolean {
   const { app } = application
   if (app.stopped === undefined) return false
   const names = stoppableNames(servicesOf(application, app.serving))
@@ -43,7 +43,7 @@ export const stoppedMessage = (app: string, service: string): string =>
  * Other files complete a copy only if they replace all of it, by `--delete`. Another service with the same volumes
  * counts too, as after a change of its name.
  */
-function repeats (later: Run, { service, number, at, copy }: Run): boolean {
+function repeats(later: Run, { service, number, at, copy }: Run): boolean {
   if (copy === undefined || later.copy === undefined) return false
   const { path, source, deletes, volumes } = later.copy
   if (!(deletes ? isAtOrBelow(copy.path, path) : path === copy.path && source === copy.source)) return false
@@ -55,7 +55,7 @@ function repeats (later: Run, { service, number, at, copy }: Run): boolean {
  * The copies that are underway, or have broken off and were neither repeated nor accepted. A copy whose end nobody has
  * seen counts as broken.
  */
-export function incompleteCopies<Kept extends Run> (runs: readonly Kept[]): readonly Kept[] {
+export function incompleteCopies<Kept extends Run>(runs: readonly Kept[]): readonly Kept[] {
   const copies = runs.filter(({ copy }) => copy !== undefined && copy.volumes.length > 0 && copy.isAccepted !== true)
   const isRepeated = (run: Run): boolean => copies.some(one => one.state === 'succeeded' && repeats(one, run))
   const mayHaveWritten = ({ startedAt, exitCode }: Run): boolean =>
@@ -64,8 +64,9 @@ export function incompleteCopies<Kept extends Run> (runs: readonly Kept[]): read
 }
 
 /** The incomplete copies into the volumes of these services. */
-export function copiesInTheWay<Kept extends Run> (
-  services: readonly NamedSpec[], runs: readonly Kept[]
+export function copiesInTheWay<Kept extends Run>(
+  services: readonly NamedSpec[],
+  runs: readonly Kept[]
 ): readonly Kept[] {
   const mounted = new Set(services.flatMap(({ spec }) => spec.volumes.map(({ name }) => name)))
   return incompleteCopies(runs).filter(({ copy }) => copy?.volumes.some(name => mounted.has(name)))

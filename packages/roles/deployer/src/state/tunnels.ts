@@ -6,18 +6,22 @@ export class Tunnels {
   readonly #ends: ReadonlyMap<string, TunnelEnd>
   readonly #hasIpv4: boolean
 
-  constructor (hypervisors: readonly TunnelEnd[]) {
+  constructor(hypervisors: readonly TunnelEnd[]) {
     this.#ends = new Map(hypervisors.some(mayLackTunnels) ? hypervisors.map(end => [end.id, end]) : [])
     this.#hasIpv4 = !hypervisors.every(hasOnlyIpv6)
   }
 
-  get ends (): readonly TunnelEnd[] { return [...this.#ends.values()] }
+  get ends(): readonly TunnelEnd[] {
+    return [...this.#ends.values()]
+  }
 
   /** Whether `placement` gives a node no guest with a network, because it alone lacks IPv4. */
-  isLeftOut (node: TunnelEnd): boolean { return this.#hasIpv4 && hasOnlyIpv6(node) }
+  isLeftOut(node: TunnelEnd): boolean {
+    return this.#hasIpv4 && hasOnlyIpv6(node)
+  }
 
   /** Why two nodes have no tunnel. One that is still being tried counts as working. */
-  lastingObstacle (one: string, other: string, isEncrypted: boolean): string | null {
+  lastingObstacle(one: string, other: string, isEncrypted: boolean): string | null {
     const [first, second] = [this.#ends.get(one), this.#ends.get(other)]
     if (first === undefined || second === undefined) return null
     const tunnels = { working: [other], failing: first.tunnels?.failing ?? [] }
@@ -25,7 +29,7 @@ export class Tunnels {
   }
 
   /** Whether its own place in the network keeps a balancer from the replicas on a node. A public one has no excuse. */
-  isExcused (balancer: string, node: string, isEncrypted: boolean): boolean {
+  isExcused(balancer: string, node: string, isEncrypted: boolean): boolean {
     const [from, to] = [this.#ends.get(balancer), this.#ends.get(node)]
     if (from === undefined || to === undefined) return false
     return mayLackTunnels(from) && tunnelObstacle(from, to, isEncrypted) !== null

@@ -11,16 +11,25 @@ import { type App, VARIABLE_SET, type VariableSet } from '../kinds.ts'
 import { readRow } from './applications.ts'
 import { isUnderway, releaseState } from './history.ts'
 
-export interface RecordedSet extends VariableSet { readonly row: ResourceRow }
+export interface RecordedSet extends VariableSet {
+  readonly row: ResourceRow
+}
 
 const cache = new WeakMap<readonly ResourceRow[], ReadonlyMap<string, readonly RecordedSet[]>>()
 
 /** By application, the newest first. */
-export function setsIn (rows: readonly ResourceRow[]): ReadonlyMap<string, readonly RecordedSet[]> {
-  const sets = cache.get(rows) ?? Map.groupBy(rows.flatMap(row => {
-    const set = readRow(VARIABLE_SET, row)
-    return set === undefined ? [] : { ...set, row }
-  }).sort((one, other) => other.number - one.number), ({ app }) => app)
+export function setsIn(rows: readonly ResourceRow[]): ReadonlyMap<string, readonly RecordedSet[]> {
+  const sets =
+    cache.get(rows) ??
+    Map.groupBy(
+      rows
+        .flatMap(row => {
+          const set = readRow(VARIABLE_SET, row)
+          return set === undefined ? [] : { ...set, row }
+        })
+        .sort((one, other) => other.number - one.number),
+      ({ app }) => app
+    )
   cache.set(rows, sets)
   return sets
 }
@@ -33,10 +42,13 @@ export interface Sets {
 }
 
 /** @param app - undefined before its first `apply`, and after its removal */
-export function setsOf (name: string, app: App | undefined, rows: readonly ResourceRow[]): Sets {
+export function setsOf(name: string, app: App | undefined, rows: readonly ResourceRow[]): Sets {
   const all = setsIn(rows).get(name) ?? []
-  const hasPassed = ({ state, release }: VariableSet): boolean => state === 'pending' && app !== undefined &&
-    release !== undefined && ['serving', 'retired'].includes(releaseState(app, release))
+  const hasPassed = ({ state, release }: VariableSet): boolean =>
+    state === 'pending' &&
+    app !== undefined &&
+    release !== undefined &&
+    ['serving', 'retired'].includes(releaseState(app, release))
   const isRolling = app !== undefined && isUnderway(app) && app.removing !== true
   return {
     all,
@@ -52,6 +64,7 @@ export const namesIn = (set: Pick<VariableSet, 'changes'> | undefined): string[]
 export const obsoleteSets = ({ all, current, onTrial }: Sets): RecordedSet[] =>
   all.filter(set => set !== onTrial && (set !== current || (all.length === 1 && set.changes.length === 0)))
 
-export const listVariables = ({ current, onTrial = current }: Sets): StoredVariable[] => (onTrial?.changes ?? [])
-  .flatMap(({ names, author, at }) => names.map(name => ({ name, author, at: new Date(at).toISOString() })))
-  .sort((one, other) => one.name < other.name ? -1 : 1)
+export const listVariables = ({ current, onTrial = current }: Sets): StoredVariable[] =>
+  (onTrial?.changes ?? [])
+    .flatMap(({ names, author, at }) => names.map(name => ({ name, author, at: new Date(at).toISOString() })))
+    .sort((one, other) => (one.name < other.name ? -1 : 1))

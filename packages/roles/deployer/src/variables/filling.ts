@@ -1,6 +1,11 @@
 /** Makes the environment and the secrets of services from their templates and the stored variables. Pure. */
 import {
-  APPLICATION_LIMITS, type Filling, fillTemplate, type PrivatePart, privatePart, type ReleaseTemplates,
+  APPLICATION_LIMITS,
+  type Filling,
+  fillTemplate,
+  type PrivatePart,
+  privatePart,
+  type ReleaseTemplates,
   type ServiceTemplates
 } from '@hivemind/contracts'
 import type { WantedService } from '../releases/draft.ts'
@@ -21,9 +26,11 @@ export class Filler {
   readonly #values: ReadonlyMap<string, string>
   readonly #filled = { values: 0, characters: 0 }
 
-  constructor (values: ReadonlyMap<string, string>) { this.#values = values }
+  constructor(values: ReadonlyMap<string, string>) {
+    this.#values = values
+  }
 
-  fill (service: WantedService, templates: ReleaseTemplates): WantedService {
+  fill(service: WantedService, templates: ReleaseTemplates): WantedService {
     const own = ownValue(templates, service.name)
     if (own === undefined) return service
     const { data, error } = privatePart.safeParse(this.#partOf(service, own))
@@ -32,7 +39,7 @@ export class Filler {
     return service
   }
 
-  #partOf (service: WantedService, templates: ServiceTemplates): PrivatePart {
+  #partOf(service: WantedService, templates: ServiceTemplates): PrivatePart {
     const filling = this.#fillingFor(service.name)
     const environment = new Map<string, string>()
     // If `.env` is named several times, its last layer overrides the stored variables of the others.
@@ -44,22 +51,25 @@ export class Filler {
         if (value !== undefined) environment.set(key, value)
       }
     }
-    const secrets = Object.entries(templates.secrets)
-      .map(([name, template]) => [name, Buffer.from(fillTemplate(template, filling) ?? '').toString('base64')] as const)
+    const secrets = Object.entries(templates.secrets).map(
+      ([name, template]) => [name, Buffer.from(fillTemplate(template, filling) ?? '').toString('base64')] as const
+    )
     return {
       environment: Object.fromEntries(environment),
       secrets: { ...service.private.secrets, ...Object.fromEntries(secrets) }
     }
   }
 
-  #count (unit: keyof typeof RELEASE_MAX, amount: number): void {
+  #count(unit: keyof typeof RELEASE_MAX, amount: number): void {
     this.#filled[unit] += amount
     if (this.#filled[unit] <= RELEASE_MAX[unit]) return
-    throw new Error(`its services would get more than ${RELEASE_MAX[unit]} ${unit} of stored variables together: ` +
-      'name the variables that a service needs under "environment", instead of giving it all with "env_file"')
+    throw new Error(
+      `its services would get more than ${RELEASE_MAX[unit]} ${unit} of stored variables together: ` +
+        'name the variables that a service needs under "environment", instead of giving it all with "env_file"'
+    )
   }
 
-  #fillingFor (service: string): Filling {
+  #fillingFor(service: string): Filling {
     let characters = 0
     return {
       stored: name => {
@@ -70,7 +80,9 @@ export class Filler {
         this.#count('characters', name.length + value.length)
         characters += name.length + value.length
         if (characters <= FILLED_CHARACTERS_MAX) return value
-        throw new Error(`service ${service}: its stored variables expand to more than ${FILLED_CHARACTERS_MAX} characters`)
+        throw new Error(
+          `service ${service}: its stored variables expand to more than ${FILLED_CHARACTERS_MAX} characters`
+        )
       },
       onUnset: (name, isRequired) => (isRequired ? this.required : this.unset).add(name)
     }

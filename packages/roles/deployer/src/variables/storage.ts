@@ -12,9 +12,9 @@ export interface Variables extends Pick<VariableSet, 'changes'> {
 
 const pairs = z.array(z.tuple([z.string(), z.string()]))
 
-export const encodeValues = ({ values }: Variables): string => values.size === 0 ? '' : JSON.stringify([...values])
+export const encodeValues = ({ values }: Variables): string => (values.size === 0 ? '' : JSON.stringify([...values]))
 
-export async function readVariables (set: VariableSet | undefined, context: SecretStore): Promise<Variables> {
+export async function readVariables(set: VariableSet | undefined, context: SecretStore): Promise<Variables> {
   const { secret = '', changes = [] } = set ?? {}
   const values = secret === '' ? [] : await readSecret(context, secret, text => pairs.parse(JSON.parse(text)))
   return { changes, values: new Map(values) }
@@ -30,11 +30,13 @@ export const encodeTemplates = (templates: ReleaseTemplates): string =>
     : brotliCompressSync(JSON.stringify(templates), COMPRESSION).toString('base64')
 
 /** @returns undefined if the release has none, or if they cannot be read */
-export async function readTemplates (
-  release: Release | undefined, context: SecretStore
+export async function readTemplates(
+  release: Release | undefined,
+  context: SecretStore
 ): Promise<ReleaseTemplates | undefined> {
   if (release?.templates === undefined) return undefined
   if (release.templates.secret === '') return {}
   return await readSecret(context, release.templates.secret, text =>
-    releaseTemplates.parse(JSON.parse(brotliDecompressSync(Buffer.from(text, 'base64')).toString())))
+    releaseTemplates.parse(JSON.parse(brotliDecompressSync(Buffer.from(text, 'base64')).toString()))
+  )
 }

@@ -1,6 +1,13 @@
 /** Goal: no write of a rollout opens a restricted route, and the plan has said who gets in. */
 import {
-  ALLOW_OWNER_TAG, accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch, RULE_OWNERS, serviceSpec
+  ALLOW_OWNER_TAG,
+  accessIn,
+  audienceOf,
+  FILED_USERS_TAG,
+  PRIVATE_NETWORKS,
+  parseMatch,
+  RULE_OWNERS,
+  serviceSpec
 } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { forecastAccess, presentExposures } from '../../src/releases/consequences/access.ts'
@@ -19,9 +26,11 @@ const audiences = ({ log }: Model) =>
   Object.fromEntries(log.ofKind('route').map(({ name, definition }) => [name, audienceOf(accessIn(definition))]))
 
 /** Roll a release out, and compare the result with its plan. */
-async function apply (t: Test, model: Model, drafts: Drafts) {
-  const services =
-    Object.entries(drafts).map(([name, one]) => ({ name, spec: serviceSpec.parse({ image: 'x', ...one }) }))
+async function apply(t: Test, model: Model, drafts: Drafts) {
+  const services = Object.entries(drafts).map(([name, one]) => ({
+    name,
+    spec: serviceSpec.parse({ image: 'x', ...one })
+  }))
   const forecast = forecastAccess({ app: 'shop', origin: 'apply' }, services, model.view)
   await rollOut(model, drafts)
   t.equal(model.client.app.rollout?.outcome, 'succeeded')
@@ -30,7 +39,7 @@ async function apply (t: Test, model: Model, drafts: Drafts) {
 }
 
 /** A site whose route `a.test` has got its rules from a command. */
-async function restricted (drafts = site(at('a.test'))): Promise<Model> {
+async function restricted(drafts = site(at('a.test'))): Promise<Model> {
   const model = new Model()
   await rollOut(model, drafts)
   for (const row of model.log.ofKind('route')) if (row.name === 'a.test') model.log.change(row, RULES)
@@ -38,7 +47,7 @@ async function restricted (drafts = site(at('a.test'))): Promise<Model> {
 }
 
 /** Collects the passwords in all writes of routes from now on. */
-function writtenPasswords (model: Model): ReadonlySet<unknown> {
+function writtenPasswords(model: Model): ReadonlySet<unknown> {
   const passwords = new Set<unknown>()
   model.fault = ({ body }) => {
     if ('definition' in body && 'host' in body.definition) passwords.add(body.definition['auth'])
@@ -97,7 +106,7 @@ t.test('the plan names the options that leave with a route, and a port that othe
   t.match(notes, [/^other applications reach these too.*: tcp:5432$/])
 })
 
-t.test('a path below somebody else\'s route gets its rules, whatever the file says about users', async t => {
+t.test("a path below somebody else's route gets its rules, whatever the file says about users", async t => {
   const model = new Model()
   model.log.create('route', 'a.test', { host: 'a.test', to: ['service:x'], ...RULES, allow: PRIVATE_NETWORKS })
   const { losses } = await apply(t, model, site(at('a.test/x', { auth: '' }), at('a.test/y', { auth: 'staff' })))
@@ -119,13 +128,21 @@ t.test('the users of another application never take the place of those that a fi
 t.test('the users that another application has left at a path yield to the password above it', async t => {
   const model = await restricted()
   new ModelClient(model.log, 'blog').apply(site(at('b.test', { auth: 'staff' })))
-  model.log.create('hivemind-route-access', 'a.test_x',
-    { app: 'blog', auth: usersSecretName('blog', 'staff'), allow: [], directives: [] })
+  model.log.create('hivemind-route-access', 'a.test_x', {
+    app: 'blog',
+    auth: usersSecretName('blog', 'staff'),
+    allow: [],
+    directives: []
+  })
   await apply(t, model, site(at('a.test'), at('a.test/x')))
   t.has(routeOf(model, 'a.test_x'), RULES)
 })
 
-for (const [app, auth, expected] of [['blog', 'staff', STAFF], ['blog', ''], ['shop', '']] as const) {
+for (const [app, auth, expected] of [
+  ['blog', 'staff', STAFF],
+  ['blog', ''],
+  ['shop', '']
+] as const) {
   t.test(`a route with the deleted users of ${app} returns closed, until its file has auth "${auth}"`, async t => {
     const [model, ended] = [new Model(), usersSecretName(app, 'staff')]
     model.log.create('hivemind-route-access', 'a.test', { app, auth: ended, allow: [], directives: [] })
@@ -140,8 +157,9 @@ for (const [app, auth, expected] of [['blog', 'staff', STAFF], ['blog', ''], ['s
 t.test('the plan names a new route whose own list admits more than the one above it', async t => {
   const below = (path: string, network: string) => at(`a.test/${path}`, { settings: { allow: [network] } })
   const drafts = site(at('a.test'), below('x', '192.0.2.0/25'), below('y', '192.0.0.0/16'))
-  t.strictSame((await apply(t, await restricted(), drafts)).losses,
-    ['opens a.test/y to 192.0.0.0/16, beyond the allow list of a.test/'])
+  t.strictSame((await apply(t, await restricted(), drafts)).losses, [
+    'opens a.test/y to 192.0.0.0/16, beyond the allow list of a.test/'
+  ])
 })
 
 t.test('a site with auth is never public, also not at the path of another service', async t => {
@@ -160,8 +178,9 @@ t.test('auth outlasts a rollback, and ends when an applied file drops or decline
   t.equal(routeOf(model, 'a.test')?.['auth'], STAFF)
   await apply(t, model, site(at('a.test', { auth: 'staff' }), at('a.test/hook', { auth: '' })))
   t.strictSame(audiences(model), { 'a.test': 'users with a password', 'a.test_hook': 'everybody' })
-  t.strictSame((await apply(t, model, site(at('a.test')))).losses,
-    ['removes the password of a.test/, which opens it to everybody'])
+  t.strictSame((await apply(t, model, site(at('a.test')))).losses, [
+    'removes the password of a.test/, which opens it to everybody'
+  ])
   t.strictSame([audiences(model), model.log.ofKind('hivemind-route-access')], [{ 'a.test': 'everybody' }, []])
 })
 
@@ -180,7 +199,10 @@ t.test('an application with too many unused records loses its own oldest', async
   const { log } = new Model()
   for (let index = 0; index <= UNUSED_RECORDS_MAX; index++)
     log.create('hivemind-route-access', `r${index}`, { app: index === 0 ? 'shop' : 'blog' })
-  t.strictSame(surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name), ['r1'])
+  t.strictSame(
+    surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name),
+    ['r1']
+  )
 })
 
 t.test('the users of many removed applications push out no rules of a command', async t => {
@@ -188,7 +210,10 @@ t.test('the users of many removed applications push out no rules of a command', 
   for (const name of ['a', 'b']) log.create('hivemind-route-access', name, { app: 'shop', ...RULES })
   for (let index = 1; index < UNUSED_RECORDS_MAX; index++)
     log.create('hivemind-route-access', `r${index}`, { app: `pr-${index}`, auth: usersSecretName(`pr-${index}`, 'x') })
-  t.strictSame(surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name), ['r1'])
+  t.strictSame(
+    surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name),
+    ['r1']
+  )
 })
 
 t.test('the private networks stay if somebody has set them by hand, also when their route returns', async t => {
@@ -203,7 +228,7 @@ t.test('the private networks stay if somebody has set them by hand, also when th
 t.test('the lists of release 0.1.5 keep their meaning, and get their owners only with their next change', async t => {
   let lacking = RULE_OWNERS
   const model = new (class extends Model {
-    override get view () {
+    override get view() {
       return { ...super.view, capabilities: super.view.capabilities?.filter(one => one !== lacking) ?? [] }
     }
   })()
@@ -225,9 +250,11 @@ t.test('the lists of release 0.1.5 keep their meaning, and get their owners only
 
 t.test('a new private route inherits no public network, unless it renames a private host', async t => {
   for (const [isPublic, allow, name, expected] of [
-    [true, RULES.allow, 'a.test_x', PRIVATE_NETWORKS], [false, RULES.allow, 'a.test_x', PRIVATE_NETWORKS],
+    [true, RULES.allow, 'a.test_x', PRIVATE_NETWORKS],
+    [false, RULES.allow, 'a.test_x', PRIVATE_NETWORKS],
     [true, ['192.0.0.0/8', '10.1.0.0/16'], 'a.test_x', ['10.1.0.0/16', '192.168.0.0/16']],
-    [true, RULES.allow, 'b.test', PRIVATE_NETWORKS], [false, RULES.allow, 'b.test', RULES.allow]
+    [true, RULES.allow, 'b.test', PRIVATE_NETWORKS],
+    [false, RULES.allow, 'b.test', RULES.allow]
   ] as const) {
     const host = at('a.test', { public: isPublic })
     const model = await restricted(site(host))
@@ -239,8 +266,10 @@ t.test('a new private route inherits no public network, unless it renames a priv
 
 t.test('a preview ends its own records, and leaves those of a removed application', async t => {
   for (const [owner, stays] of [
-    [{ app: 'blog' }, true], [{ app: 'shop', isOfPreview: false }, true],
-    [{ app: 'shop' }, false], [{ app: 'shop', isOfPreview: true }, false]
+    [{ app: 'blog' }, true],
+    [{ app: 'shop', isOfPreview: false }, true],
+    [{ app: 'shop' }, false],
+    [{ app: 'shop', isOfPreview: true }, false]
   ] as const) {
     const model = new Model()
     const record = { ...owner, ...RULES, directives: [] }
@@ -251,6 +280,9 @@ t.test('a preview ends its own records, and leaves those of a removed applicatio
     t.has(routeOf(model, 'a.test'), RULES)
     model.client.order({ removing: true })
     await model.until(() => model.client.row === undefined)
-    t.strictSame(model.log.ofKind('hivemind-route-access').map(row => row.definition), stays ? [record] : [])
+    t.strictSame(
+      model.log.ofKind('hivemind-route-access').map(row => row.definition),
+      stays ? [record] : []
+    )
   }
 })

@@ -12,7 +12,7 @@ const at = (match: string, fields: object = {}) => ({ ...parseMatch(match), port
 const SITE = { web: { routes: [at('a.test')] } }
 
 /** The application `old` serves a.test. The model's own client is that of `shop`. */
-async function oldSite (fields: object = {}, seed = 1) {
+async function oldSite(fields: object = {}, seed = 1) {
   const model = new Model(seed)
   const old = new ModelClient(model.log, 'old')
   old.apply({ web: { routes: [at('a.test', fields)] } })
@@ -21,7 +21,7 @@ async function oldSite (fields: object = {}, seed = 1) {
 }
 
 /** @returns the states in which the balancer has had a.test */
-async function take (model: Model, web: Draft, client = model.client, from = 'old'): Promise<string[]> {
+async function take(model: Model, web: Draft, client = model.client, from = 'old'): Promise<string[]> {
   const states = new Set<string>()
   client.apply({ web }, { takes: { from, routes: ['a.test', 'a.test_api'], isByAdmin: false } })
   await model.until(() => {
@@ -33,14 +33,19 @@ async function take (model: Model, web: Draft, client = model.client, from = 'ol
   return [...states]
 }
 
-const routeNames = ({ log }: Model): string[] => log.ofKind('route').map(({ name }) => name).sort()
+const routeNames = ({ log }: Model): string[] =>
+  log
+    .ofKind('route')
+    .map(({ name }) => name)
+    .sort()
 
 t.test('a route keeps its networks, and has its new password before its new replicas, despite crashes', async t => {
   for (let seed = 1; seed <= 5; seed++) {
     const { model } = await oldSite({ public: false, settings: { bodyMiB: 7, cache: '1m' } }, seed)
-    model.fault = () => model.random() < 0.2 ? 'holder' : model.random() < 0.1 ? 'leader' : null
+    model.fault = () => (model.random() < 0.2 ? 'holder' : model.random() < 0.1 ? 'leader' : null)
     t.strictSame(await take(model, { routes: [at('a.test', { auth: 'staff', settings: { cache: '1m' } })] }), [
-      'service:old-web for private networks', 'service:old-web for users with a password in private networks',
+      'service:old-web for private networks',
+      'service:old-web for users with a password in private networks',
       'service:shop-web for users with a password in private networks'
     ])
     const { bodyMiB, purges } = routeOf(model, 'a.test') ?? {}
@@ -67,8 +72,10 @@ t.test('the former owner goes on without the route, and gets it back only by an 
   await take(model, SITE.web)
   old.order({ scale: { web: 2 } })
   await model.until(() => model.replicas.filter(({ definition }) => definition['ready']).length === 3)
-  t.strictSame(await take(model, { ...SITE.web, ...version(2) }, old, 'shop'),
-    ['service:shop-web for the networks of allow', 'service:old-web for the networks of allow'])
+  t.strictSame(await take(model, { ...SITE.web, ...version(2) }, old, 'shop'), [
+    'service:shop-web for the networks of allow',
+    'service:old-web for the networks of allow'
+  ])
   old.order({ removing: true })
   await model.wait(60_000)
   t.strictSame([routeNames(model), model.client.app.ceded, model.problems], [[], ['a.test'], []])
@@ -76,23 +83,31 @@ t.test('the former owner goes on without the route, and gets it back only by an 
 
 t.test('a host and its redirect change places, and the site keeps its password', async t => {
   const model = new Model()
-  const site = (main: string, other: string) =>
-    ({ web: { routes: [at(main), at(other, { test: '', redirect: `https://${main}` })] } })
+  const site = (main: string, other: string) => ({
+    web: { routes: [at(main), at(other, { test: '', redirect: `https://${main}` })] }
+  })
   await rollOut(model, site('a.test', 'b.test'))
   for (const row of model.log.ofKind('route')) if (row.name === 'a.test') model.log.change(row, { auth: 'nginx.staff' })
   await rollOut(model, site('b.test', 'a.test'))
   t.has(routeOf(model, 'b.test'), { to: ['service:shop-web'], auth: 'nginx.staff' })
-  t.strictSame(routeOf(model, 'a.test'),
-    { host: 'a.test', path: '/', test: '', to: ['redirect:https://b.test'], auth: 'nginx.staff' })
+  t.strictSame(routeOf(model, 'a.test'), {
+    host: 'a.test',
+    path: '/',
+    test: '',
+    to: ['redirect:https://b.test'],
+    auth: 'nginx.staff'
+  })
 })
 
-function giveRoute (deployer: Deployer, app: string, fields: object = {}): void {
+function giveRoute(deployer: Deployer, app: string, fields: object = {}): void {
   deployer.put('route', 'a.test', { host: 'a.test', to: [`service:${app}-web`], ...fields }, { [TAGS.app]: app })
   const keys = [routeKey(parseMatch('a.test'), sha256)]
-  deployer.role.apply({ resources: deployer.role.resources.map(row => row.kind === 'route' ? { ...row, keys } : row) })
+  deployer.role.apply({
+    resources: deployer.role.resources.map(row => (row.kind === 'route' ? { ...row, keys } : row))
+  })
 }
 
-async function withOld (service: object = {}, route: object = {}): Promise<Deployer> {
+async function withOld(service: object = {}, route: object = {}): Promise<Deployer> {
   const deployer = new Deployer()
   deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, ROUTE_ACCESS] })
   await deployer.deploy({ web: { ...SITE.web, ...service } }, ADMIN, 'old')
@@ -101,9 +116,10 @@ async function withOld (service: object = {}, route: object = {}): Promise<Deplo
 }
 
 const TAKE = { takeFrom: 'old' }
-const token = (...apps: string[]) => ({
-  asker: { permission: 'deployer', scope: { apps, hosts: ['a.test'], grants: [], memoryMiB: 8_192, diskMiB: 99_999 } }
-} as const)
+const token = (...apps: string[]) =>
+  ({
+    asker: { permission: 'deployer', scope: { apps, hosts: ['a.test'], grants: [], memoryMiB: 8_192, diskMiB: 99_999 } }
+  }) as const
 
 t.test('an order must name the owner, and have the rights to both applications', async t => {
   const [open, closed] = [await withOld(), await withOld({ rights: { privileged: true } })]
@@ -114,8 +130,10 @@ t.test('an order must name the owner, and have the rights to both applications',
   await t.rejects(closed.apply(SITE, TAKE, OPERATOR), /only an admin.*takes routes from old/)
   await open.apply(SITE, TAKE, token('shop', 'old'))
   await closed.apply(SITE, TAKE, ADMIN)
-  t.same([open, closed].map(one => one.rows(RELEASE.name).find(({ name }) => name === 'shop.1')?.definition['takes']),
-    [false, true].map(isByAdmin => ({ from: 'old', routes: ['a.test'], isByAdmin })))
+  t.same(
+    [open, closed].map(one => one.rows(RELEASE.name).find(({ name }) => name === 'shop.1')?.definition['takes']),
+    [false, true].map(isByAdmin => ({ from: 'old', routes: ['a.test'], isByAdmin }))
+  )
 })
 
 t.test('an order is refused if the route would not go on serving', async t => {
@@ -148,8 +166,9 @@ t.test('the former owner can restart, but its unchanged file needs an order to t
 t.test('a redirect with networks from its file gets the password when it becomes the site', async t => {
   for (const networks of [{ public: false }, { settings: { allow: ['192.0.2.0/24'] } }]) {
     const model = new Model()
-    const site = (main: string, other: string) =>
-      ({ web: { routes: [at(main, networks), at(other, { ...networks, test: '', redirect: `https://${main}` })] } })
+    const site = (main: string, other: string) => ({
+      web: { routes: [at(main, networks), at(other, { ...networks, test: '', redirect: `https://${main}` })] }
+    })
     await rollOut(model, site('a.test', 'b.test'))
     const { allow } = routeOf(model, 'a.test') ?? {}
     for (const row of model.log.ofKind('route')) if (row.name === 'a.test') model.log.change(row, { auth: 'nginx.all' })
@@ -180,7 +199,10 @@ t.test('an application cannot stop while routes move to it', async t => {
 
 t.test('a takeover says first that the data does not come along', async t => {
   const mounting = (name: string) => ({ ...SITE.web, replicas: 1, volumes: [{ name, path: '/data' }] })
-  for (const [name, isTold] of [['files', true], ['cache', false]] as const) {
+  for (const [name, isTold] of [
+    ['files', true],
+    ['cache', false]
+  ] as const) {
     const deployer = await withOld(mounting('files'))
     const { announcements } = await deployer.apply({ web: mounting(name) }, TAKE)
     t.equal(/routes of old without its data.*files/.test(String(announcements)), isTold, name)

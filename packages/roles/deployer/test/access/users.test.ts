@@ -11,16 +11,16 @@ import { ADMIN, compiled, Deployer, imageOf, OPERATOR } from '../deployer.ts'
 
 const lineOf = (user: string): string => `${user}:$6$salt$${'x'.repeat(86)}\n`
 
-async function apply (deployer: Deployer, users: string): Promise<Plan> {
+async function apply(deployer: Deployer, users: string): Promise<Plan> {
   const { name, services } = compiled({ web: { routes: [{ host: 'a.test', port: 80, auth: 'staff' }] } })
   const part = { environment: { KEY: 'private' }, secrets: { staff: btoa(users) } }
   const application = { name, services: services.map(one => ({ ...one, private: part })) }
   deployer.upload(imageOf('v1'))
   const { version } = await deployer.plan({ web: {} })
-  return await deployer.role.ask('app-apply', { application, version }, OPERATOR) as Plan
+  return (await deployer.role.ask('app-apply', { application, version }, OPERATOR)) as Plan
 }
 
-function upgraded (deployer = new Deployer()): Deployer {
+function upgraded(deployer = new Deployer()): Deployer {
   deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, ROUTE_ACCESS] })
   return deployer
 }
@@ -37,7 +37,7 @@ t.test('the copy follows the users of the release, also after a failed one or it
   const copy = defineAsk(z.object({}), async (_, context: OrderContext) => {
     await users.write({
       ...context,
-      async writeSecret (...input) {
+      async writeSecret(...input) {
         written.push(input)
         await context.writeSecret(...input)
       }
@@ -46,7 +46,10 @@ t.test('the copy follows the users of the release, also after a failed one or it
   })
   const deployer = upgraded(new Deployer(role => ({ ...role, asks: { ...role.asks, copy } }) as Role))
   const pass = async () => await deployer.role.ask('copy', {}, ADMIN)
-  for (const [user, outcome] of [['ann', 'succeeded'], ['bob', 'rolled-back']] as const) {
+  for (const [user, outcome] of [
+    ['ann', 'succeeded'],
+    ['bob', 'rolled-back']
+  ] as const) {
     await apply(deployer, `# a comment\n${lineOf(user)}`)
     await pass()
     deployer.end(outcome)
@@ -55,7 +58,10 @@ t.test('the copy follows the users of the release, also after a failed one or it
   const name = usersSecretName('shop', 'staff')
   deployer.role.setSecret(name, null)
   await pass()
-  t.strictSame(written, ['ann', 'bob', 'ann', 'ann'].map(user => [name, lineOf(user), ['nginx']]))
+  t.strictSame(
+    written,
+    ['ann', 'bob', 'ann', 'ann'].map(user => [name, lineOf(user), ['nginx']])
+  )
 })
 
 t.test('a rollback says that it brings earlier users back', async t => {

@@ -3,7 +3,7 @@ import t from 'tap'
 import type { Change } from '../../src/checks/change.ts'
 import { type Check, judge, note, refuse, requireAdmin } from '../../src/checks/check.ts'
 
-function textsFor (isAdmin: boolean, ...checks: readonly Check[]): string[] {
+function textsFor(isAdmin: boolean, ...checks: readonly Check[]): string[] {
   const change = { app: 'shop', origin: 'start', changed: true, caller: { isAdmin } } as Change
   return judge(change, checks).consequences.map(({ text }) => text)
 }

@@ -9,10 +9,11 @@ const REFRESH = { as: 'store', replace: true }
 const DRY = { ...ADMIN, dryRun: true }
 const LIVE = /store serves shop.test, which shop had, so --replace would overwrite live data/
 
-const site = (host: string): Services =>
-  ({ web: { volumes: [{ name: 'data', path: '/data' }], routes: [{ host, port: 80 }] } })
+const site = (host: string): Services => ({
+  web: { volumes: [{ name: 'data', path: '/data' }], routes: [{ host, port: 80 }] }
+})
 
-async function copied (): Promise<Deployer> {
+async function copied(): Promise<Deployer> {
   const deployer = upgraded()
   await deployer.deploy(site('shop.test'))
   addBackedUpVolume(deployer)

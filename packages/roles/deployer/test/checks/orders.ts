@@ -23,33 +23,48 @@ export interface Scene {
   readonly options?: Readonly<Record<string, object>>
 }
 
-export const USES_KEY: ServiceTemplates =
-  { environment: [{ entries: { KEY: [{ name: 'KEY', operator: '-' }] } }], secrets: {} }
+export const USES_KEY: ServiceTemplates = {
+  environment: [{ entries: { KEY: [{ name: 'KEY', operator: '-' }] } }],
+  secrets: {}
+}
 
 const presentFile = ({ web, others, dropped }: Scene): Services => ({ web: { ...web }, ...others, ...dropped })
-const nextFile = ({ web, next, others }: Scene): Services =>
-  ({ web: { ...web, content: 'v2', environment: { VERSION: '2' }, ...next }, ...others })
+const nextFile = ({ web, next, others }: Scene): Services => ({
+  web: { ...web, content: 'v2', environment: { VERSION: '2' }, ...next },
+  ...others
+})
 
 const templatingOf = ({ templates: web }: Scene) =>
   web === undefined ? {} : { templating: { templates: { web }, stored: [], lackingDotEnv: [] } }
 
 type Preparation = (deployer: Deployer, scene: Scene) => Promise<unknown>
 
-async function deploy (deployer: Deployer, file: Services, scene: Scene): Promise<void> {
+async function deploy(deployer: Deployer, file: Services, scene: Scene): Promise<void> {
   await deployer.apply(file, templatingOf(scene), ADMIN)
   deployer.end('succeeded')
 }
 
-const inTurn = (...steps: readonly Preparation[]): Preparation => async (deployer, scene) => {
-  for (const step of steps) await step(deployer, scene)
-}
-const ordering = (verb: string, input = {}): Preparation => async deployer => await deployer.order(verb, input, ADMIN)
-const withJob = (step: Preparation): Preparation => async (deployer, scene) =>
-  await step(deployer, { ...scene, others: { report: JOB, ...scene.others } })
-const withVariables = (step: Preparation): Preparation => async (deployer, scene) =>
-  await step(deployer, { templates: USES_KEY, ...scene })
-const creating = (fileOf: typeof nextFile): Preparation => async (deployer, scene) =>
-  await deployer.apply(fileOf(scene), { noStart: true, ...templatingOf(scene) }, ADMIN)
+const inTurn =
+  (...steps: readonly Preparation[]): Preparation =>
+  async (deployer, scene) => {
+    for (const step of steps) await step(deployer, scene)
+  }
+const ordering =
+  (verb: string, input = {}): Preparation =>
+  async deployer =>
+    await deployer.order(verb, input, ADMIN)
+const withJob =
+  (step: Preparation): Preparation =>
+  async (deployer, scene) =>
+    await step(deployer, { ...scene, others: { report: JOB, ...scene.others } })
+const withVariables =
+  (step: Preparation): Preparation =>
+  async (deployer, scene) =>
+    await step(deployer, { templates: USES_KEY, ...scene })
+const creating =
+  (fileOf: typeof nextFile): Preparation =>
+  async (deployer, scene) =>
+    await deployer.apply(fileOf(scene), { noStart: true, ...templatingOf(scene) }, ADMIN)
 
 const serve: Preparation = async (deployer, scene) => await deploy(deployer, presentFile(scene), scene)
 const serveNext: Preparation = async (deployer, scene) => await deploy(deployer, nextFile(scene), scene)
@@ -70,38 +85,34 @@ const NEW_VALUE = { variables: [{ name: 'KEY', value: 'new' }] }
 
 /** For each order: what comes before it, the verb of its ask, and its input. */
 const ORDERS = {
-  'apply': [serve, 'apply', {}],
+  apply: [serve, 'apply', {}],
   'apply --no-start': [creating(presentFile), 'apply', { noStart: true }],
-  'rollback': [serveAfterNext, 'rollback', { release: 1 }],
-  'restart': [serve, 'restart', {}],
-  'env': [withVariables(serve), 'env-set', NEW_VALUE],
+  rollback: [serveAfterNext, 'rollback', { release: 1 }],
+  restart: [serve, 'restart', {}],
+  env: [withVariables(serve), 'env-set', NEW_VALUE],
   'env before start': [withVariables(creating(presentFile)), 'env-set', NEW_VALUE],
   'scale up': [serve, 'scale', { replicas: { web: 2 } }],
   'scale from 0': [inTurn(serve, ordering('scale', { replicas: { web: 0 } })), 'scale', { replicas: { web: 1 } }],
   'scale to 0': [serve, 'scale', { replicas: { web: 0 } }],
-  'start': [inTurn(serve, ordering('stop')), 'start', {}],
+  start: [inTurn(serve, ordering('stop')), 'start', {}],
   'first start': [creating(nextFile), 'start', {}],
   'early start': [withJob(creating(nextFile)), 'start', { services: ['web'] }],
-  'stop': [serve, 'stop', { services: ['web'] }],
-  'promote': [inTurn(serve, tryCanary), 'promote', {}],
-  'remove': [serve, 'remove', {}],
-  'restore': [serve, 'restore', {}],
-  'undo': [serve, 'restore', { undo: true }],
+  stop: [serve, 'stop', { services: ['web'] }],
+  promote: [inTurn(serve, tryCanary), 'promote', {}],
+  remove: [serve, 'remove', {}],
+  restore: [serve, 'restore', {}],
+  undo: [serve, 'restore', { undo: true }],
   'restore --cancel': [inTurn(serve, backUp, ordering('restore')), 'restore', { cancel: true }],
-  'refresh': [inTurn(serve, addSource), 'restore', { name: 'origin', as: 'shop', replace: true }],
-  'copy': [serve, 'restore', { as: 'staging' }],
-  'verify': [serve, 'restore', { as: 'staging', temporary: true }],
-  'run': [withJob(serve), 'run', { service: 'web', command: ['sh'] }],
+  refresh: [inTurn(serve, addSource), 'restore', { name: 'origin', as: 'shop', replace: true }],
+  copy: [serve, 'restore', { as: 'staging' }],
+  verify: [serve, 'restore', { as: 'staging', temporary: true }],
+  run: [withJob(serve), 'run', { service: 'web', command: ['sh'] }],
   'run before start': [creating(nextFile), 'run', { service: 'web', command: ['sh'] }],
   'cp before start': [creating(nextFile), 'copy', { service: 'web', path: '/data', arrivesAs: '.' }],
   'run job': [withJob(serve), 'run', { service: 'report' }],
-  'trigger': [withJob(serve), 'trigger', { service: 'report' }],
-  'cp': [inTurn(serve, ordering('stop')), 'copy', { service: 'web', path: '/data', arrivesAs: '.' }],
-  'cancel': [
-    inTurn(withJob(serve), ordering('trigger', { service: 'report' })),
-    'cancel',
-    { service: 'report', run: 1 }
-  ]
+  trigger: [withJob(serve), 'trigger', { service: 'report' }],
+  cp: [inTurn(serve, ordering('stop')), 'copy', { service: 'web', path: '/data', arrivesAs: '.' }],
+  cancel: [inTurn(withJob(serve), ordering('trigger', { service: 'report' })), 'cancel', { service: 'report', run: 1 }]
 } as const
 
 export type Order = keyof typeof ORDERS
@@ -116,7 +127,7 @@ const linesOf = ({ refusals, consequences = [], notes }: Plan): string[] => [
 ]
 
 /** Bring a new cluster to where the order makes sense. @returns a function that gives the order */
-export async function prepareOrder (order: Order, scene: Scene): Promise<() => Promise<string[]>> {
+export async function prepareOrder(order: Order, scene: Scene): Promise<() => Promise<string[]>> {
   const [prepare, verb, fixed] = ORDERS[order]
   const deployer = upgraded()
   deployer.upload(imageOf('v2'))

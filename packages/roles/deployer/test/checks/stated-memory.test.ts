@@ -6,7 +6,7 @@ import { MOUNT, OWN, offerMemory, upgraded } from './states.ts'
 
 const limited = (memoryMiB: number, replicas = 1, more = {}) => ({ container: { memoryMiB }, replicas, ...more })
 const neighbour = (fields: object = {}) => ({ wanted: 'running', ready: true, memoryMiB: 600, replica: {}, ...fields })
-const onFirstNode = (row: ResourceRow): ResourceRow => row.kind === 'vm' ? { ...row, parent: 'a' } : row
+const onFirstNode = (row: ResourceRow): ResourceRow => (row.kind === 'vm' ? { ...row, parent: 'a' } : row)
 const THREE = { web: limited(500, 3) }
 
 /** The guest is on the first node. */

@@ -46,20 +46,24 @@ for (const check of CHECKS) {
       const give = await prepareOrder(order, one)
       calls()
       const lines = await give()
-      const found = calls().flatMap(call => 'returned' in call ? call.returned as Consequence[] : [])
+      const found = calls().flatMap(call => ('returned' in call ? (call.returned as Consequence[]) : []))
       const isShown = lines.some(shown => line.test(shown) && found.some(({ text }) => shown.includes(text)))
       t.ok(isShown, order, { lines, found })
     }
     for (const order of spared) {
       const lines = await tryOrder(order, one)
-      t.strictSame(lines.filter(text => line.test(text) || text.startsWith('refusal')), [], `${order} is spared`)
+      t.strictSame(
+        lines.filter(text => line.test(text) || text.startsWith('refusal')),
+        [],
+        `${order} is spared`
+      )
     }
     const unproven = (check.except ?? []).filter(origin => !spared.some(order => order === origin))
     t.strictSame(unproven, [], 'its case spares the orders that it excepts')
   })
 }
 
-async function tryOrder (order: Order, scene: Scene): Promise<string[]> {
+async function tryOrder(order: Order, scene: Scene): Promise<string[]> {
   const give = await prepareOrder(order, scene)
   return await give()
 }
@@ -74,7 +78,7 @@ t.test('a start and a restore may use the floor of a disk', async t => {
 })
 
 t.test('a start needs no space for a replica that is still there', async t => {
-  function disturb (deployer: Deployer): void {
+  function disturb(deployer: Deployer): void {
     addReplica(deployer)
     placeGuests(deployer, {}, 0)
   }

@@ -11,34 +11,48 @@ const DOUBT: Consequence = { kind: 'warning', field: 'warnings', text: 'KEY has 
 const LOSS: Consequence = { kind: 'deletes', field: 'losses', text: 'the uploads' }
 
 /** @returns what is printed, and then how it ends. The user at the terminal answers no. */
-async function announced (verb: string, consequences: Consequence[], isTTY: boolean, yes = false): Promise<string[]> {
+async function announced(verb: string, consequences: Consequence[], isTTY: boolean, yes = false): Promise<string[]> {
   const lines: string[] = []
   const print = (line: string): number => lines.push(line.trim())
   const [stdin, stderr] = [Object.assign(new PassThrough(), { isTTY }), Object.assign(new PassThrough(), { isTTY })]
   stdin.write('n\n')
   const context = {
-    io: { stdin, stderr }, output: { form: 'table', style: {}, write: print }, progress: { print, clear () {} }
+    io: { stdin, stderr },
+    output: { form: 'table', style: {}, write: print },
+    progress: { print, clear() {} }
   } as unknown as Context
-  const lists = ['losses', 'announcements', 'warnings']
-    .map(field => [field, consequences.filter(one => one.field === field).map(({ text }) => text)])
+  const lists = ['losses', 'announcements', 'warnings'].map(field => [
+    field,
+    consequences.filter(one => one.field === field).map(({ text }) => text)
+  ])
   const plan: Plan = { app: 'shop', refusals: [], consequences, ...Object.fromEntries(lists) }
-  const end = await announcePlan(context, plan, consentFor(`app-${verb}`, plan, yes))
-    .then(() => 'goes on', error => error.details.code)
+  const end = await announcePlan(context, plan, consentFor(`app-${verb}`, plan, yes)).then(
+    () => 'goes on',
+    error => error.details.code
+  )
   return [...lines, end]
 }
 
 t.test('the heaviest warning comes first, and the one question last', async t => {
   t.strictSame(await announced('apply', [DOUBT, PAUSE, OPENING, LOSS], true), [
-    'warning: this deletes the uploads', 'warning: operators will be able to read', 'warning: this interrupts shop/db',
-    'warning: KEY has no value', 'This will delete that data of shop.', 'HIVE_CLI_UNCONFIRMED'
+    'warning: this deletes the uploads',
+    'warning: operators will be able to read',
+    'warning: this interrupts shop/db',
+    'warning: KEY has no value',
+    'This will delete that data of shop.',
+    'HIVE_CLI_UNCONFIRMED'
   ])
 })
 
 t.test('a user is asked about what the command takes away, except for the pause of a restart', async t => {
   for (const [verb, consequence, isAsked] of [
-    ['apply', OPENING, true], ['apply', PAUSE, true], ['apply', DOUBT, false],
-    ['restart', PAUSE, false], ['restart', OPENING, true]
-  ] as const) t.equal((await announced(verb, [consequence], true)).includes('Go on?'), isAsked, verb)
+    ['apply', OPENING, true],
+    ['apply', PAUSE, true],
+    ['apply', DOUBT, false],
+    ['restart', PAUSE, false],
+    ['restart', OPENING, true]
+  ] as const)
+    t.equal((await announced(verb, [consequence], true)).includes('Go on?'), isAsked, verb)
 })
 
 t.test('a script needs --yes only to stop a replica that has reported files', async t => {

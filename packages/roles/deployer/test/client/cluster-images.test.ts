@@ -37,8 +37,14 @@ t.test('the note about an unused platform names the processor that is used, if t
 t.test('an image may be lost only if a service waits for it, and none runs with it', async t => {
   const service = (image: string, ready: number, wanted: number, state = 'starting') =>
     ({ image, ready, wanted, state }) as Parameters<typeof unservedImages>[0][number]
-  t.strictSame(unservedImages([
-    service('down', 0, 1), service('down', 1, 1, 'finished'), service('stopped', 0, 0),
-    service('shared', 0, 1), service('shared', 1, 2)
-  ]), ['down'])
+  t.strictSame(
+    unservedImages([
+      service('down', 0, 1),
+      service('down', 1, 1, 'finished'),
+      service('stopped', 0, 0),
+      service('shared', 0, 1),
+      service('shared', 1, 2)
+    ]),
+    ['down']
+  )
 })

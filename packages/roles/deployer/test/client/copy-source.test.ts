@@ -24,21 +24,29 @@ t.test('--delete takes only a source whose copy goes to the same folder each tim
   for (const source of ['pg/.', '.', '/srv/pg/./']) t.doesNotThrow(check(source, '/data/pg'), source)
   for (const source of ['pg', 'pg/']) {
     t.throws(check(source, '/data/pg'), {
-      code: 'HIVE_CLI_USAGE', hint: `To make /data/pg equal to the source: ${command('pg/. db:/data/pg')}`
+      code: 'HIVE_CLI_USAGE',
+      hint: `To make /data/pg equal to the source: ${command('pg/. db:/data/pg')}`
     })
   }
   t.throws(check('my pg', '/data'), {
     code: 'HIVE_CLI_USAGE',
-    hint: `To make /data/my pg equal to the source: ${command("'my pg/.' 'db:/data/my pg'")}  ` +
+    hint:
+      `To make /data/my pg equal to the source: ${command("'my pg/.' 'db:/data/my pg'")}  ` +
       `To make all of /data equal to it: ${command("'my pg/.' db:/data")}`
   })
 })
 
 t.test('a source is known under any spelling, and no link in it is followed', async t => {
   const home = t.testdir({ data: { file: '', up: t.fixture('symlink', '..') } })
-  t.strictSame([...filesAt(`${home}/data`)].map(({ path }) => relative(home, path)).sort(),
-    ['data', 'data/file', 'data/up'])
+  t.strictSame([...filesAt(`${home}/data`)].map(({ path }) => relative(home, path)).sort(), [
+    'data',
+    'data/file',
+    'data/up'
+  ])
   t.strictSame(identifySource(`${relative('.', home)}/data/.`, false), identifySource(`${home}/data`, false))
   t.not(identifySource(home, false).source, identifySource(`${home}/data`, false).source)
-  t.strictSame([false, true].map(follows => identifySource(`${home}/data/up`, follows).isFolder), [false, true])
+  t.strictSame(
+    [false, true].map(follows => identifySource(`${home}/data/up`, follows).isFolder),
+    [false, true]
+  )
 })

@@ -25,17 +25,37 @@ t.test('a rollout of the token is ended first', async t => {
 
 t.test('variables count before the first apply, until somebody else sets them', async t => {
   const deployer = new Deployer().finishUpgrade()
-  await deployer.order('env-set', { variables: [{ name: 'A', value: '1' }, { name: 'B', value: '1' }] }, CI)
+  await deployer.order(
+    'env-set',
+    {
+      variables: [
+        { name: 'A', value: '1' },
+        { name: 'B', value: '1' }
+      ]
+    },
+    CI
+  )
   await deployer.order('env-set', { variables: [{ name: 'A', value: '2' }] }, ADMIN)
   t.strictSame(commandsFor(deployer, 'token:ci'), ['hivemind app env unset shop B'])
 })
 
 t.test('a variable that a file may require gets a new value if it cannot be unset', async t => {
   const deployer = new Deployer().finishUpgrade()
-  await deployer.order('env-set', { variables: [{ name: 'A', value: '1' }, { name: 'B', value: '1' }] }, CI)
+  await deployer.order(
+    'env-set',
+    {
+      variables: [
+        { name: 'A', value: '1' },
+        { name: 'B', value: '1' }
+      ]
+    },
+    CI
+  )
   await deployer.apply({ web: {} }, { templating: { templates: {}, stored: ['A', 'B'], lackingDotEnv: [] } }, ADMIN)
-  t.strictSame(commandsFor(deployer, 'token:ci'),
-    ['A', 'B'].map(name => `hivemind app env unset shop ${name} || hivemind app env set shop ${name}`))
+  t.strictSame(
+    commandsFor(deployer, 'token:ci'),
+    ['A', 'B'].map(name => `hivemind app env unset shop ${name} || hivemind app env set shop ${name}`)
+  )
 })
 
 t.test('only the applications that the token could enter need a restart', async t => {

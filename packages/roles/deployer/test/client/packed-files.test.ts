@@ -1,6 +1,13 @@
 /** The files of a project give an image that depends on their contents alone, and that GNU tar unpacks. */
 import {
-  chmodSync, mkdirSync, readFileSync, readlinkSync, statSync, symlinkSync, utimesSync, writeFileSync
+  chmodSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { runSync } from '@hivemind/system'
@@ -10,7 +17,7 @@ import { listFiles, type PackedFiles, writeLayout } from '../../src/client/image
 const base = t.testdir()
 let made = 0
 
-function folderWith (files: Readonly<Record<string, string>> = {}): string {
+function folderWith(files: Readonly<Record<string, string>> = {}): string {
   const folder = join(base, String(made++))
   mkdirSync(folder)
   for (const [name, text] of Object.entries(files)) {
@@ -23,7 +30,7 @@ function folderWith (files: Readonly<Record<string, string>> = {}): string {
 const pack = (from: string, secret: readonly string[] = []): PackedFiles =>
   listFiles([{ from, source: 'a/site' }], secret)
 
-function layerOf (files: PackedFiles): string {
+function layerOf(files: PackedFiles): string {
   const layout = folderWith()
   writeLayout(files, layout)
   const pathOf = ({ digest }: { digest: string }): string => join(layout, 'blobs', digest.replace(':', '/'))
@@ -31,7 +38,7 @@ function layerOf (files: PackedFiles): string {
   return pathOf(read(pathOf(read(join(layout, 'index.json')).manifests[0])).layers[0])
 }
 
-function unpack (files: PackedFiles): string {
+function unpack(files: PackedFiles): string {
   const into = folderWith()
   runSync('tar', ['--extract', '--same-permissions', '--file', layerOf(files), '--directory', into])
   return join(into, 'a/site')
@@ -70,7 +77,10 @@ t.test('a folder is packed without .git and secret files, but such a file can be
   const secret = join(folder, '.env')
   symlinkSync(folder, `${folder}-link`)
   const { entries, leftOut } = pack(folder, [join(`${folder}-link`, '.env')])
-  t.same(entries.map(({ path }) => path), ['a', 'a/site', 'a/site/index.html'])
+  t.same(
+    entries.map(({ path }) => path),
+    ['a', 'a/site', 'a/site/index.html']
+  )
   t.same(leftOut.toSorted(), [secret, join(folder, '.git')])
   t.equal(readFileSync(unpack(pack(secret, [secret])), 'utf8'), 'KEY=1')
 })

@@ -4,26 +4,51 @@ import t from 'tap'
 import { planText, resultOf } from '../../src/client/rollout/result.ts'
 
 const PLAN: Plan = {
-  app: 'shop', version: 2, release: 2, changed: true, services: [], exposed: [], needsAdmin: [], refusals: [], notes: []
+  app: 'shop',
+  version: 2,
+  release: 2,
+  changed: true,
+  services: [],
+  exposed: [],
+  needsAdmin: [],
+  refusals: [],
+  notes: []
 }
 const PLAIN = { colour: false, width: null, ascii: true }
 const IN_USE = 'app-shop.0000000000000000'
 const WEB = { service: 'web', image: IN_USE, imageSource: 'nginx:1', state: 'serving', ready: 1, wanted: 1, note: '' }
 const FAILED = {
-  release: 2, state: 'failed', origin: 'apply', author: '', at: '', changed: [], reason: 'it crashed', replica: '',
+  release: 2,
+  state: 'failed',
+  origin: 'apply',
+  author: '',
+  at: '',
+  changed: [],
+  reason: 'it crashed',
+  replica: '',
   verdict: ''
 } as const
 const status = (over: Partial<AppStatus> = {}): AppStatus => ({
-  app: 'shop', version: 2, state: 'settled', wanted: 2, serving: 2, services: [WEB], replicas: [], exposed: [],
-  releases: [], ...over
+  app: 'shop',
+  version: 2,
+  state: 'settled',
+  wanted: 2,
+  serving: 2,
+  services: [WEB],
+  replicas: [],
+  exposed: [],
+  releases: [],
+  ...over
 })
 
 t.test('a plan does not promise that an image stays which has yet to be built', async t => {
   const web = { service: 'web', action: 'keep', replicas: 1, changes: [] } as const
   const titleOf = (services: Plan['services']) => planText({ ...PLAN, changed: false, services }, PLAIN).split('\n')[0]
   t.equal(titleOf([web]), 'shop, release 2: nothing changes')
-  t.equal(titleOf([{ ...web, isImageUnknown: true }]),
-    'shop, release 2: nothing changes, unless apply gets a new image')
+  t.equal(
+    titleOf([{ ...web, isImageUnknown: true }]),
+    'shop, release 2: nothing changes, unless apply gets a new image'
+  )
 })
 
 t.test('a rollout has ended only when its own release serves, has failed or was replaced', async t => {
@@ -92,11 +117,21 @@ t.test('scaling down has ended when the other replicas have stopped', async t =>
 t.test('a start ends when one of its replicas has failed', async t => {
   const plan: Plan = { ...PLAN, services: [{ service: 'web', action: 'scale', replicas: 1, changes: ['start'] }] }
   const replica = {
-    name: 'shop.web.2.1', service: 'web', revision: '', node: '', state: 'failed', restarts: 3, memoryKills: 0,
-    memoryLimit: '', note: 'it has ended with exit code 1'
+    name: 'shop.web.2.1',
+    service: 'web',
+    revision: '',
+    node: '',
+    state: 'failed',
+    restarts: 3,
+    memoryKills: 0,
+    memoryLimit: '',
+    note: 'it has ended with exit code 1'
   }
-  const resultWith = (over: Partial<AppStatus>) => resultOf(plan,
-    status({ state: 'incomplete', services: [{ ...WEB, state: 'starting', ready: 0 }], replicas: [replica], ...over }))
+  const resultWith = (over: Partial<AppStatus>) =>
+    resultOf(
+      plan,
+      status({ state: 'incomplete', services: [{ ...WEB, state: 'starting', ready: 0 }], replicas: [replica], ...over })
+    )
   t.match(resultWith({}), { outcome: 'failed', replica: replica.name, reason: /web does not start.*exit code 1/ })
   t.equal(resultWith({ state: 'stopped', serving: 0 })?.outcome, 'failed', 'ahead of the first rollout')
   t.equal(resultWith({ state: 'rolling', serving: 0 }), null, 'a first rollout decides by itself')

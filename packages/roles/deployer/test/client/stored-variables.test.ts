@@ -7,7 +7,12 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openProject, type Project } from '@hivemind/compose'
 import {
-  type Plan, privatePart, ROUTE_ACCESS, RUNTIME_OPTIONS, STORED_VARIABLES, type StoredVariable
+  type Plan,
+  privatePart,
+  ROUTE_ACCESS,
+  RUNTIME_OPTIONS,
+  STORED_VARIABLES,
+  type StoredVariable
 } from '@hivemind/contracts'
 import { defineAsk, type Role } from '@hivemind/role'
 import t from 'tap'
@@ -24,7 +29,7 @@ type Terms = Parameters<Deployer['order']>[2]
 const parent = t.testdir()
 
 /** One text is the `compose.yaml`. */
-function read (files: Values | string, { environment = {}, stored = [] as string[] } = {}): Project {
+function read(files: Values | string, { environment = {}, stored = [] as string[] } = {}): Project {
   const directory = mkdtempSync(join(parent, 'shop-'))
   for (const [name, text] of Object.entries(typeof files === 'string' ? { 'compose.yaml': files } : files))
     writeFileSync(join(directory, name), text)
@@ -44,39 +49,46 @@ const withPeek = (role: Role): Role => ({
 })
 
 class Shop extends Deployer {
-  constructor (adapt = (role: Role): Role => role) { super(role => withPeek(adapt(role))) }
-
-  async stored (): Promise<string[]> {
-    return (await this.role.ask('app-env-list', { name: 'shop' }, true) as StoredVariable[]).map(({ name }) => name)
+  constructor(adapt = (role: Role): Role => role) {
+    super(role => withPeek(adapt(role)))
   }
 
-  async request (files: Values | string, environment: Values = {}) {
-    const { project: { services, unset, variables }, templating } =
-      templated(read(files, { environment, stored: await this.stored() }))
-    const sent = services.map(({ name, spec, private: part }) =>
-      ({ name, spec: { ...spec, runtime: {}, image: imageOf('v1') }, private: part }))
+  async stored(): Promise<string[]> {
+    return ((await this.role.ask('app-env-list', { name: 'shop' }, true)) as StoredVariable[]).map(({ name }) => name)
+  }
+
+  async request(files: Values | string, environment: Values = {}) {
+    const {
+      project: { services, unset, variables },
+      templating
+    } = templated(read(files, { environment, stored: await this.stored() }))
+    const sent = services.map(({ name, spec, private: part }) => ({
+      name,
+      spec: { ...spec, runtime: {}, image: imageOf('v1') },
+      private: part
+    }))
     return { application: { name: 'shop', services: sent }, templating, safeguards: { unset, variables } }
   }
 
-  async ship (files: Values | string, environment: Values = {}, terms: Terms = OPERATOR): Promise<Plan> {
+  async ship(files: Values | string, environment: Values = {}, terms: Terms = OPERATOR): Promise<Plan> {
     this.upload(imageOf('v1'))
     const request = await this.request(files, environment)
-    const { version } = await this.role.ask('app-apply', request, { ...terms, dryRun: true }) as Plan
-    return this.pass(await this.role.ask('app-apply', { ...request, version }, terms) as Plan)
+    const { version } = (await this.role.ask('app-apply', request, { ...terms, dryRun: true })) as Plan
+    return this.pass((await this.role.ask('app-apply', { ...request, version }, terms)) as Plan)
   }
 
-  async set (values: Values, terms?: Terms): Promise<Plan> {
+  async set(values: Values, terms?: Terms): Promise<Plan> {
     const variables = Object.entries(values).map(([name, value]) => ({ name, value }))
     return await this.order('env-set', { variables }, terms)
   }
 
-  pass (plan: Plan): Plan {
+  pass(plan: Plan): Plan {
     if (plan.changed) this.end('succeeded')
     return plan
   }
 
   /** The environment and the secrets of the first service that serves. */
-  async seen (): Promise<Values> {
+  async seen(): Promise<Values> {
     const [service] = servicesOf(findApplication('shop', readApplications(this.role.resources)), this.app().serving)
     const value = await this.role.ask('peek', { name: service?.secret })
     const { environment, secrets } = privatePart.parse(JSON.parse(String(value)))
@@ -124,8 +136,11 @@ t.test('a value that the command line needs must come from the shell', async t =
   ]) {
     const files = withFiles(keys, { Dockerfile: '' })
     t.throws(() => read(files, { stored: ['KEY'] }), /compose\.yaml:4: .*set KEY in your shell or in \.env/)
-    t.ok(read(files, { stored: ['KEY'], environment: { KEY: 'a' } }).notes
-      .some(({ message }) => message.startsWith('this does not get the stored value of KEY')))
+    t.ok(
+      read(files, { stored: ['KEY'], environment: { KEY: 'a' } }).notes.some(({ message }) =>
+        message.startsWith('this does not get the stored value of KEY')
+      )
+    )
   }
 })
 
@@ -141,7 +156,10 @@ t.test('a change replaces only the services that use it, and storing their prese
   await shop.ship(FILE, { KEY: 'old' })
   await t.rejects(shop.ship(FILE), /hivemind app env set shop KEY/)
   const { changed, warnings } = await shop.set({ KEY: 'old', KYE: 'x' })
-  t.strictSame([changed, warnings], [false, ['no environment or secret of the serving release uses these variables: KYE']])
+  t.strictSame(
+    [changed, warnings],
+    [false, ['no environment or secret of the serving release uses these variables: KYE']]
+  )
   t.equal((await shop.ship(FILE)).changed, false)
   t.strictSame(changesIn(await shop.set({ KEY: 'new' })), ['web change: environment (KEY)', 'db keep'])
 })
@@ -198,7 +216,12 @@ t.test('a change that is interrupted at any write keeps the previous value, and 
       await shop.set({ KEY: 'good' })
       await shop.ship(FILE)
       fuse.left = writes
-      if (await shop.set(values).then(() => true, () => false)) {
+      if (
+        await shop.set(values).then(
+          () => true,
+          () => false
+        )
+      ) {
         t.ok(writes >= 3, 'it has died at each of its steps')
         break
       }
@@ -287,11 +310,18 @@ t.test('a set that has passed stays after a removal but ends with a preview, whe
     const [model, isPreview] = [new Model(seed), seed % 2 === 0]
     const { client, log } = model
     model.fault = () => (['holder', 'leader'] as const)[Math.floor(8 * model.random())] ?? null
-    log.create(VARIABLE_SET.name, 'shop.1',
-      { app: 'shop', number: 1, state: 'pending', release: 1, changes: [], secret: '', secretBytes: 0 })
+    log.create(VARIABLE_SET.name, 'shop.1', {
+      app: 'shop',
+      number: 1,
+      state: 'pending',
+      release: 1,
+      changes: [],
+      secret: '',
+      secretBytes: 0
+    })
     client.apply({ web: {} })
     await model.until(() => client.app.serving === 1)
-    client.order({ removing: true, ...isPreview && { preview: { seconds: 1, expiresAt: 0 } } })
+    client.order({ removing: true, ...(isPreview && { preview: { seconds: 1, expiresAt: 0 } }) })
     await model.until(() => client.row === undefined)
     t.equal(log.find(VARIABLE_SET.name, 'shop.1')?.definition['state'], isPreview ? 'ended' : 'stored', `seed ${seed}`)
   }
@@ -301,8 +331,14 @@ t.test('a set is marked while its application is admin-only, and keeps the mark 
   const model = new Model(1)
   const { client, log } = model
   const isMarked = (): boolean => log.find(VARIABLE_SET.name, 'shop.1')?.definition['isAdminOnly'] === true
-  log.create(VARIABLE_SET.name, 'shop.1',
-    { app: 'shop', number: 1, state: 'stored', changes: [], secret: '', secretBytes: 0 })
+  log.create(VARIABLE_SET.name, 'shop.1', {
+    app: 'shop',
+    number: 1,
+    state: 'stored',
+    changes: [],
+    secret: '',
+    secretBytes: 0
+  })
   for (const [index, privileged] of [true, false, true].entries()) {
     client.apply({ web: privileged ? { rights: { privileged } } : {} })
     await model.until(() => client.app.serving === index + 1 && isMarked() === privileged)

@@ -15,7 +15,7 @@ class Site extends Model {
   looksUpOnce = true
   readonly #known = new Map<string, readonly Container[]>()
 
-  override async tick (): Promise<void> {
+  override async tick(): Promise<void> {
     await super.tick()
     const running = (service: string) =>
       this.containers.filter(one => one.revision.startsWith(`shop.${service}.`) && one.startedAt !== null)
@@ -28,13 +28,13 @@ class Site extends Model {
     }
   }
 
-  get outcome () {
+  get outcome() {
     const restarts = startsOf(this).filter(event => event === RESTART).length
     return { serving: this.client.app.serving, restarts, works: this.containers.every(one => !one.lacksPeers) }
   }
 }
 
-async function site (drafts: Drafts = { php: {}, front }): Promise<Site> {
+async function site(drafts: Drafts = { php: {}, front }): Promise<Site> {
   const model = new Site()
   await rollOut(model, drafts)
   model.events.length = 0
@@ -85,7 +85,7 @@ t.test('a dependent that follows its peer by itself is not restarted', async t =
 t.test('a dependent is restarted once although every write is the last one of its holder', async t => {
   const model = await site()
   let writes = 0
-  model.fault = () => writes++ % 2 === 0 ? null : 'holder'
+  model.fault = () => (writes++ % 2 === 0 ? null : 'holder')
   await rollOut(model, { php: version(2), front })
   t.same(model.outcome, { serving: 2, restarts: 1, works: true })
 })
@@ -94,8 +94,10 @@ t.test('a stopped peer is reported, and its return restarts the dependent', asyn
   const model = await site()
   model.client.order({ scale: { php: 0 } })
   await model.wait(15_000)
-  t.same([model.outcome.restarts, model.problems.map(({ type }) => type).sort()],
-    [0, ['dependency-stopped', 'dependent-fails']])
+  t.same(
+    [model.outcome.restarts, model.problems.map(({ type }) => type).sort()],
+    [0, ['dependency-stopped', 'dependent-fails']]
+  )
   t.equal(progressOf(model.view, 'shop')[1]?.retest, 'failed')
   model.client.order({ scale: { php: 1 } })
   await model.wait(20_000)
@@ -110,8 +112,11 @@ t.test('a stopped peer stays reported while healing restarts and replaces its de
   for (let round = 0; round < 12; round++) {
     await model.wait(10_000)
     const critical = model.problems.filter(one => one.severity === 'critical')
-    t.strictSame(critical.map(one => `${one.type} ${one.object}`).sort(),
-      ['dependency-stopped app/shop/php', 'dependent-fails app/shop/front', 'replicas-missing app/shop/front'])
+    t.strictSame(critical.map(one => `${one.type} ${one.object}`).sort(), [
+      'dependency-stopped app/shop/php',
+      'dependent-fails app/shop/front',
+      'replicas-missing app/shop/front'
+    ])
   }
 })
 
@@ -153,7 +158,10 @@ const LOOSE: Drafts = { php: {}, front: { routes: [ROUTE] } }
 t.test('a neighbour is not restarted while it works, and only once if that does not help', async t => {
   const model = await site(LOOSE)
   model.looksUpOnce = false
-  for (const [php, restarts] of [[version(2), 0], [{ image: 'errors' }, 1]] as const) {
+  for (const [php, restarts] of [
+    [version(2), 0],
+    [{ image: 'errors' }, 1]
+  ] as const) {
     await rollOut(model, { ...LOOSE, php })
     await model.wait(60_000)
     t.equal(model.outcome.restarts, restarts)
@@ -171,7 +179,10 @@ t.test('a neighbour is neither tested nor restarted for a service that keeps its
 })
 
 t.test('a neighbour is tested and restarted for a new address, unless it has restart: "no"', async t => {
-  for (const [restartPolicy, restarts] of [['always', 1], ['no', 0]] as const) {
+  for (const [restartPolicy, restarts] of [
+    ['always', 1],
+    ['no', 0]
+  ] as const) {
     const drafts: Drafts = { php: {}, front: { routes: [ROUTE], container: { restartPolicy } } }
     const model = await site(drafts)
     await rollOut(model, { ...drafts, php: version(2) })

@@ -7,8 +7,10 @@ import type { Container } from './node.ts'
 const groupsOf = ({ definition }: ResourceRow): readonly RouteGroup[] => listOf(definition['groups'])
 const nameOf = ({ row }: Container): string => row.id.toLowerCase()
 
-const offers = ({ row }: Container, route: ResourceRow): boolean => listOf<{ name: string }>(row.definition['services'])
-  .some(({ name }) => listOf(route.definition['to'])[0] === `service:${name}`)
+const offers = ({ row }: Container, route: ResourceRow): boolean =>
+  listOf<{ name: string }>(row.definition['services']).some(
+    ({ name }) => listOf(route.definition['to'])[0] === `service:${name}`
+  )
 
 /** Longer than the shortest watch. */
 const VERY_SLOW_MS = 10_000
@@ -28,10 +30,10 @@ export class ModelBalancer {
   refusalOf: (route: ResourceRow) => string = () => ''
   readonly #figures = new Map<string, GroupFigures>()
   /** Requests at very slow instances. They are counted when they end. */
-  #pending: Array<{ readonly key: string, readonly one: Container, readonly at: number }> = []
+  #pending: Array<{ readonly key: string; readonly one: Container; readonly at: number }> = []
   readonly #busyUntil = new Map<Container, number>()
 
-  #stateOf (one: Container, route: ResourceRow, now: number): InstanceReport['state'] {
+  #stateOf(one: Container, route: ResourceRow, now: number): InstanceReport['state'] {
     if (!one.answers(now) || one.behaviour === 'unhealthy') return 'waiting'
     if (this.spares.has(one.row.parent)) return 'draining'
     if (one.behaviour === 'fails-test' && route.definition['test'] !== '') return 'failed'
@@ -39,7 +41,7 @@ export class ModelBalancer {
     return isListed ? 'serving' : 'ready'
   }
 
-  send (requests: number, containers: readonly Container[], now: number, random: () => number): void {
+  send(requests: number, containers: readonly Container[], now: number, random: () => number): void {
     for (const [one, until] of this.#busyUntil) {
       if (until > now && one.signalledAt !== null) this.failed++
       if (until <= now || one.signalledAt !== null) this.#busyUntil.delete(one)
@@ -66,7 +68,7 @@ export class ModelBalancer {
     }
   }
 
-  #count (key: string, one: Container, now: number, isUnlucky: boolean): void {
+  #count(key: string, one: Container, now: number, isUnlucky: boolean): void {
     const { requests = 0, errors = 0 } = this.#figures.get(key) ?? {}
     const [medianMs, isError] = [one.behaviour.endsWith('slow') ? 400 : 20, one.behaviour === 'errors' && isUnlucky]
     this.#figures.set(key, { requests: requests + 1, errors: errors + Number(isError), medianMs, p90Ms: medianMs })
@@ -74,19 +76,35 @@ export class ModelBalancer {
     this.#busyUntil.set(one, now + this.requestMs)
   }
 
-  report (containers: readonly Container[], now: number): void {
-    this.facts = Object.fromEntries(this.routes.flatMap(route => groupsFacts({
-      id: route.id, version: route.version, refusal: this.refusalOf(route),
-      groups: Object.fromEntries(groupsOf(route).flatMap(({ name }) => {
-        const figures = this.#figures.get(`${route.id} ${name}`)
-        return figures === undefined ? [] : [[name, figures]]
-      })),
-      instances: Object.fromEntries(containers.filter(one => one.startedAt !== null && offers(one, route)).map(one => {
-        const state = this.#stateOf(one, route, now)
-        const open = Number(state !== 'serving' && this.#busyUntil.has(one)) +
-          this.#pending.filter(request => request.one === one).length
-        return [nameOf(one), { state, open, problem: state === 'failed' ? 'status 500' : '', lastTest: one.lastTest }]
-      }))
-    })))
+  report(containers: readonly Container[], now: number): void {
+    this.facts = Object.fromEntries(
+      this.routes.flatMap(route =>
+        groupsFacts({
+          id: route.id,
+          version: route.version,
+          refusal: this.refusalOf(route),
+          groups: Object.fromEntries(
+            groupsOf(route).flatMap(({ name }) => {
+              const figures = this.#figures.get(`${route.id} ${name}`)
+              return figures === undefined ? [] : [[name, figures]]
+            })
+          ),
+          instances: Object.fromEntries(
+            containers
+              .filter(one => one.startedAt !== null && offers(one, route))
+              .map(one => {
+                const state = this.#stateOf(one, route, now)
+                const open =
+                  Number(state !== 'serving' && this.#busyUntil.has(one)) +
+                  this.#pending.filter(request => request.one === one).length
+                return [
+                  nameOf(one),
+                  { state, open, problem: state === 'failed' ? 'status 500' : '', lastTest: one.lastTest }
+                ]
+              })
+          )
+        })
+      )
+    )
   }
 }

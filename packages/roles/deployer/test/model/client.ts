@@ -27,50 +27,64 @@ export class ModelClient {
   backups: Release['backups']
   readonly #log: ModelLog
 
-  constructor (log: ModelLog, name = 'shop') {
+  constructor(log: ModelLog, name = 'shop') {
     this.#log = log
     this.name = name
   }
 
-  get row (): ResourceRow | undefined { return this.#log.find(APP.name, this.name) }
-  get app (): App { return APP.schema.parse(this.row?.definition ?? NO_APP) }
+  get row(): ResourceRow | undefined {
+    return this.#log.find(APP.name, this.name)
+  }
+  get app(): App {
+    return APP.schema.parse(this.row?.definition ?? NO_APP)
+  }
 
-  servicesOf (number: number): Release['services'] {
+  servicesOf(number: number): Release['services'] {
     const row = this.#log.find(RELEASE.name, releaseName({ app: this.name, number }))
     return row === undefined ? {} : RELEASE.schema.parse(row.definition).services
   }
 
-  #replace (kind: string, name: string, definition: ResourceRow['definition']): void {
+  #replace(kind: string, name: string, definition: ResourceRow['definition']): void {
     const left = this.#log.find(kind, name)
     if (left !== undefined) this.#log.remove(left)
     this.#log.create(kind, name, definition)
   }
 
-  apply (drafts: Drafts, { canaryPercent, isKilled = false, shadow: terms, takes }: Terms = {}): void {
-    const { name: app, app: { wanted, serving } } = this
+  apply(drafts: Drafts, { canaryPercent, isKilled = false, shadow: terms, takes }: Terms = {}): void {
+    const {
+      name: app,
+      app: { wanted, serving }
+    } = this
     const shadow = terms && { ...shadowOrder.parse({ answers: 50, seconds: 20, ...terms }), unscaled: [] }
     const known = [this.servicesOf(serving), this.servicesOf(wanted)]
-    const services = Object.fromEntries(Object.entries(drafts).map(([service, draft]) => {
-      const given = serviceSpec.parse({ image: 'good', ...draft })
-      const spec = { ...withoutUpdateOrder(given), replicas: 1 }
-      const isSame = (number = 0): boolean => isDeepStrictEqual(
-        this.#log.find(REVISION.name, revisionName({ app, service, number }))?.definition['spec'], spec)
-      const number = known.map(release => release[service]?.revision).find(isSame) ?? wanted + 1
-      const images = { [spec.image]: 'a'.repeat(64) }
-      const revision = { app, service, number, spec, images, secret: '', secretBytes: 0 }
-      if (number > wanted) this.#replace(REVISION.name, revisionName(revision), revision)
-      return [service, { revision: number, replicas: given.replicas }]
-    }))
+    const services = Object.fromEntries(
+      Object.entries(drafts).map(([service, draft]) => {
+        const given = serviceSpec.parse({ image: 'good', ...draft })
+        const spec = { ...withoutUpdateOrder(given), replicas: 1 }
+        const isSame = (number = 0): boolean =>
+          isDeepStrictEqual(
+            this.#log.find(REVISION.name, revisionName({ app, service, number }))?.definition['spec'],
+            spec
+          )
+        const number = known.map(release => release[service]?.revision).find(isSame) ?? wanted + 1
+        const images = { [spec.image]: 'a'.repeat(64) }
+        const revision = { app, service, number, spec, images, secret: '', secretBytes: 0 }
+        if (number > wanted) this.#replace(REVISION.name, revisionName(revision), revision)
+        return [service, { revision: number, replicas: given.replicas }]
+      })
+    )
     const stopFirst = Object.keys(drafts).filter(name => drafts[name]?.stopsFirst)
-    this.#release({ origin: 'apply', services, stopFirst, ...takes && { takes } },
-      isKilled ? null : { canaryPercent, shadow })
+    this.#release(
+      { origin: 'apply', services, stopFirst, ...(takes && { takes }) },
+      isKilled ? null : { canaryPercent, shadow }
+    )
   }
 
-  rollback (restores: number): void {
+  rollback(restores: number): void {
     this.#release({ origin: 'rollback', restores, services: this.servicesOf(restores) }, { canaryPercent: undefined })
   }
 
-  #release (content: Partial<Release>, order: Partial<App> | null): void {
+  #release(content: Partial<Release>, order: Partial<App> | null): void {
     const { wanted } = this.app
     const release = { app: this.name, number: wanted + 1, author: 'test', at: 0, backups: this.backups, ...content }
     this.#replace(RELEASE.name, releaseName(release), release)
@@ -83,7 +97,7 @@ export class ModelClient {
     })
   }
 
-  order (fields: Partial<App>): void {
+  order(fields: Partial<App>): void {
     const { row, app } = this
     const definition = { ...app, ...fields, version: app.version + 1 }
     if (row === undefined) this.#log.create(APP.name, this.name, definition)

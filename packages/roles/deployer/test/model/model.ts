@@ -29,10 +29,10 @@ import { ModelSnapshots } from './snapshots.ts'
 const TICK_MS = 250
 
 /** Mulberry32. */
-export function randomFrom (seed: number): () => number {
+export function randomFrom(seed: number): () => number {
   let state = seed
   return () => {
-    state = (state + 0x6D2B79F5) | 0
+    state = (state + 0x6d2b79f5) | 0
     let mixed = Math.imul(state ^ (state >>> 15), 1 | state)
     mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296
@@ -80,65 +80,93 @@ export class Model {
   readonly violations: string[] = []
   /** What the holder has written, and why. */
   readonly trace: string[] = []
-  #holder = new Reconciler(() => this.now, () => this.now)
+  #holder = new Reconciler(
+    () => this.now,
+    () => this.now
+  )
   #fence = 1
   #lastAddress = 0
   #seen = ''
   #stepAt = 0
   #absentUntil = 0
-  #delayed: Array<{ readonly at: number, readonly fence: number, readonly fact: RoleFact }> = []
+  #delayed: Array<{ readonly at: number; readonly fence: number; readonly fact: RoleFact }> = []
 
-  constructor (seed = 1) {
+  constructor(seed = 1) {
     this.random = randomFrom(seed)
     for (const name of ['a', 'b', 'c']) this.addNode(name)
   }
 
-  get problems (): readonly Problem[] { return this.#holder.problems }
-  get maySleep (): boolean { return this.#holder.isSettled }
-  get containers (): readonly Container[] { return this.nodes.flatMap(({ containers }) => [...containers.values()]) }
-  get replicas (): readonly ResourceRow[] { return this.log.ofKind('vm').filter(row => 'replica' in row.definition) }
-
-  /** `REVISION on NODE` of each program that runs, sorted. */
-  get running (): readonly string[] {
-    return this.containers.filter(one => one.startedAt !== null)
-      .map(one => `${one.revision} on ${one.row.parent}`).sort()
+  get problems(): readonly Problem[] {
+    return this.#holder.problems
+  }
+  get maySleep(): boolean {
+    return this.#holder.isSettled
+  }
+  get containers(): readonly Container[] {
+    return this.nodes.flatMap(({ containers }) => [...containers.values()])
+  }
+  get replicas(): readonly ResourceRow[] {
+    return this.log.ofKind('vm').filter(row => 'replica' in row.definition)
   }
 
-  get view (): View {
-    const row = (topic: string, origin: string, facts: Record<string, unknown>) =>
-      ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })
+  /** `REVISION on NODE` of each program that runs, sorted. */
+  get running(): readonly string[] {
+    return this.containers
+      .filter(one => one.startedAt !== null)
+      .map(one => `${one.revision} on ${one.row.parent}`)
+      .sort()
+  }
+
+  get view(): View {
+    const row = (topic: string, origin: string, facts: Record<string, unknown>) => ({
+      topic,
+      origin,
+      facts,
+      boot: 1,
+      seq: 1,
+      at: 0
+    })
     return {
-      self: { id: 'a', name: 'a' }, degraded: false, resources: this.log.rows,
+      self: { id: 'a', name: 'a' },
+      degraded: false,
+      resources: this.log.rows,
       capabilities: this.isUpgraded ? [...this.snapshots.capabilities, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS] : [],
       members: [
-        BALANCER, ...this.hasStuckBalancer ? [{ ...STUCK, reachable: !this.isStuckBalancerAway }] : [],
+        BALANCER,
+        ...(this.hasStuckBalancer ? [{ ...STUCK, reachable: !this.isStuckBalancerAway }] : []),
         ...this.nodes.map(node => node.member(this.now))
       ],
       feeds: [
         row(ROUTE_GROUPS.name, BALANCER.id, this.balancer.facts),
         row(SHADOW_TALLIES.name, BALANCER.id, this.shadows.facts),
         ...Object.entries(this.snapshots.facts).map(([node, facts]) => row(RELEASE_SNAPSHOTS, node, facts)),
-        ...this.nodes.flatMap(({ name, facts, architecture }) =>
-          [row('guests', name, facts), row('hypervisors', name, { node: { ...OFFER.node, architecture } })])
+        ...this.nodes.flatMap(({ name, facts, architecture }) => [
+          row('guests', name, facts),
+          row('hypervisors', name, { node: { ...OFFER.node, architecture } })
+        ])
       ]
     }
   }
 
-  addNode (name: string): ModelNode {
+  addNode(name: string): ModelNode {
     const node = new ModelNode(name, {
-      started: (one, node) => this.#noteStart(one, node), ended: ({ row }) => this.events.push(`end ${row.name}`),
+      started: (one, node) => this.#noteStart(one, node),
+      ended: ({ row }) => this.events.push(`end ${row.name}`),
       copied: row => this.events.push(`copy ${row.name}${this.shadows.isHolding ? '' : ', and no writes are kept'}`)
     })
     this.nodes.push(node)
     return node
   }
 
-  node (name: string): ModelNode { return this.nodes.find(node => node.name === name) ?? this.addNode(name) }
+  node(name: string): ModelNode {
+    return this.nodes.find(node => node.name === name) ?? this.addNode(name)
+  }
 
-  #noteStart (one: Container, node: ModelNode): void {
+  #noteStart(one: Container, node: ModelNode): void {
     const { name } = one.row
     const sharesIt = (volume: string): boolean => one.volumes.includes(volume)
-    const neighbours = [...node.containers.values()].filter(other => other !== one && other.startedAt !== null)
+    const neighbours = [...node.containers.values()]
+      .filter(other => other !== one && other.startedAt !== null)
       .filter(other => !(one.isConcurrent && other.isConcurrent))
     if (one.isJob && this.events.includes(`start ${name}`)) this.violations.push(`${name} runs twice`)
     if (neighbours.some(other => other.revision !== one.revision && other.volumes.some(sharesIt)))
@@ -152,30 +180,37 @@ export class Model {
   }
 
   /** Whether a container of a clone uses only copied volumes and sealed networks. Removed ones do not count. */
-  #isApart ({ row, volumes }: Container): boolean {
+  #isApart({ row, volumes }: Container): boolean {
     const parts = [
       ...volumes.map(name => this.log.find('vm', `volume.${name}`)),
       ...listOf<{ network: string }>(row.definition['networks']).map(({ network }) => this.log.find('network', network))
     ]
-    return parts.every(part => part === undefined || copyIn(part) !== undefined ||
-      (part.definition['sealed'] === true && part.definition['gateway'] === undefined))
+    return parts.every(
+      part =>
+        part === undefined ||
+        copyIn(part) !== undefined ||
+        (part.definition['sealed'] === true && part.definition['gateway'] === undefined)
+    )
   }
 
   /** The next holder has a larger fence, and none of the memory. */
-  killHolder (): void {
-    this.#holder = new Reconciler(() => this.now, () => this.now)
+  killHolder(): void {
+    this.#holder = new Reconciler(
+      () => this.now,
+      () => this.now
+    )
     this.#fence++
     this.#seen = ''
     this.#absentUntil = this.now + 3_000 * this.random()
   }
 
   /** The holder keeps its fence and its memory, and nothing is written. */
-  loseQuorum (ms: number): void {
+  loseQuorum(ms: number): void {
     this.#holder.pause()
     this.now += ms
   }
 
-  #assignAddresses (row: ResourceRow): void {
+  #assignAddresses(row: ResourceRow): void {
     const cards = listOf<{ address?: string }>(row.definition['networks'])
     if (cards.every(({ address }) => address !== undefined)) return
     const networks = cards.map(card => {
@@ -187,7 +222,7 @@ export class Model {
   }
 
   /** A model that has the real `placement` overrides this. */
-  protected place (): void {
+  protected place(): void {
     for (const row of this.replicas) this.#assignAddresses(row)
     for (const { id } of this.replicas) {
       const row = this.log.get(id) as ResourceRow
@@ -195,8 +230,9 @@ export class Model {
       const hasEnded = exit !== undefined && exit.outcome !== 'asked' && row.definition['wanted'] === 'running'
       if (hasEnded && this.node(row.parent).downSince === null) this.log.change(row, { wanted: 'stopped', exit })
       if (row.parent !== '' || row.definition['image'] === 'huge') continue
-      const volumes = listOf<{ name: string }>(row.definition['volumes'])
-        .flatMap(({ name }) => this.log.find('vm', `volume.${name}`) ?? [])
+      const volumes = listOf<{ name: string }>(row.definition['volumes']).flatMap(
+        ({ name }) => this.log.find('vm', `volume.${name}`) ?? []
+      )
       const isGlobal = (row.definition['replica'] as ReplicaFields).runtime?.global === true
       const home = isGlobal ? row.definition['hint'] : volumes.find(({ parent }) => parent !== '')?.parent
       const crowd = ({ name }: ModelNode): number =>
@@ -213,7 +249,7 @@ export class Model {
     }
   }
 
-  #write (fact: RoleFact, fence: number): string | null {
+  #write(fact: RoleFact, fence: number): string | null {
     if (fence !== this.#fence) return 'HIVE_ROLE_FENCED'
     const row = fact.type === 'resource-removed' ? this.log.get(fact.body.id) : undefined
     if (row?.name.startsWith('volume.') === true && !row.name.includes('.shadow-'))
@@ -221,7 +257,7 @@ export class Model {
     return this.log.apply(fact)
   }
 
-  #propose (fact: RoleFact, fence: number): WriteResult {
+  #propose(fact: RoleFact, fence: number): WriteResult {
     const fault = fence === this.#fence ? this.fault(fact) : null
     if (fault === 'holder') this.killHolder()
     if (fault === 'leader' && this.random() < 0.7)
@@ -231,13 +267,16 @@ export class Model {
     return (code === null ? { position } : { error: { code, message: code } }) as WriteResult
   }
 
-  async #step (): Promise<void> {
+  async #step(): Promise<void> {
     const [view, fence] = [this.view, this.#fence]
     const seen = JSON.stringify([this.log.index, view.members, view.feeds])
     if (this.now < this.#absentUntil || (seen === this.#seen && this.now < this.#stepAt)) return
     ;[this.#seen, this.#stepAt] = [seen, Number.POSITIVE_INFINITY]
     await this.#holder.reconcile({
-      view, fence, report: () => {}, log: (_, text) => this.trace.push(`${this.now} ${text}`),
+      view,
+      fence,
+      report: () => {},
+      log: (_, text) => this.trace.push(`${this.now} ${text}`),
       // Real time passes during the call, which must not change the run.
       again: at => {
         const ticks = Math.ceil((Number(at) - Date.now()) / TICK_MS)
@@ -247,7 +286,7 @@ export class Model {
     })
   }
 
-  async tick (): Promise<void> {
+  async tick(): Promise<void> {
     const { log, balancer, random } = this
     const isOnTime = (): boolean => random() < 0.7
     this.now += TICK_MS
@@ -267,19 +306,19 @@ export class Model {
       balancer.routes = log.ofKind('route')
       this.shadows.rows = log.ofKind(SHADOW.name)
     }
-    const requests = Math.floor(this.load * TICK_MS / 1_000 + random())
+    const requests = Math.floor((this.load * TICK_MS) / 1_000 + random())
     balancer.send(requests, this.containers, this.now, random)
     this.shadows.send(requests, this.containers, this.now)
     if (isOnTime()) balancer.report(this.containers, this.now)
   }
 
-  async wait (ms: number): Promise<void> {
+  async wait(ms: number): Promise<void> {
     const end = this.now + ms
     await this.until(() => this.now >= end, ms)
   }
 
   /** @returns how long it took */
-  async until (isSo: () => boolean, limitMs = 600_000): Promise<number> {
+  async until(isSo: () => boolean, limitMs = 600_000): Promise<number> {
     const begin = this.now
     while (!isSo()) {
       if (this.now > begin + limitMs) throw new Error(`not within ${limitMs} ms:\n${this.trace.slice(-30).join('\n')}`)
@@ -289,7 +328,7 @@ export class Model {
   }
 
   /** Until the rollout of the wanted release is in a phase. @returns how long it took */
-  async reach (phase: string): Promise<number> {
+  async reach(phase: string): Promise<number> {
     return await this.until(() => {
       const { wanted, rollout } = this.client.app
       return rollout?.release === wanted && rollout.phase === phase

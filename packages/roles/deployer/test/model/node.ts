@@ -7,8 +7,19 @@ import { listOf } from '../../src/state/snapshot.ts'
 import type { ModelLog } from './log.ts'
 
 export type Behaviour =
-  'good' | 'crashes' | 'unhealthy' | 'fails-test' | 'errors' | 'slow' | 'very-slow' | 'huge' | 'unstartable' |
-  'differs' | 'lags' | 'endless' | 'stops-slowly'
+  | 'good'
+  | 'crashes'
+  | 'unhealthy'
+  | 'fails-test'
+  | 'errors'
+  | 'slow'
+  | 'very-slow'
+  | 'huge'
+  | 'unstartable'
+  | 'differs'
+  | 'lags'
+  | 'endless'
+  | 'stops-slowly'
 
 const TIMES_MS = { prepare: 500, young: 1_000, crash: 300, job: 2_000, stop: 500, pause: 1_000, notice: 5_000 } as const
 
@@ -28,41 +39,56 @@ export class Container {
   health: 'starting' | 'healthy' | 'unhealthy' | undefined
   wasHealthy = false
   /** The addresses, MACs and host name with which its program has started. */
-  identity: { readonly cards: readonly string[], readonly hostname?: string | undefined } = { cards: [] }
+  identity: { readonly cards: readonly string[]; readonly hostname?: string | undefined } = { cards: [] }
   /** Whether it answers its tests wrongly, because it does not reach its peers. */
   lacksPeers = false
   readonly madeAt: number
 
-  constructor (row: ResourceRow, now: number) {
+  constructor(row: ResourceRow, now: number) {
     this.row = row
     this.madeAt = now
   }
 
-  get behaviour (): Behaviour { return this.row.definition['image'] as Behaviour }
-  get revision (): string { return this.row.tags[TAGS.revision] ?? '' }
-  get isClone (): boolean { return (this.row.definition['replica'] as { isClone?: true }).isClone === true }
-  get isConcurrent (): boolean { return (this.row.definition['replica'] as { concurrent?: true }).concurrent === true }
-  get isJob (): boolean { return (this.row.definition['replica'] as { job: boolean }).job }
+  get behaviour(): Behaviour {
+    return this.row.definition['image'] as Behaviour
+  }
+  get revision(): string {
+    return this.row.tags[TAGS.revision] ?? ''
+  }
+  get isClone(): boolean {
+    return (this.row.definition['replica'] as { isClone?: true }).isClone === true
+  }
+  get isConcurrent(): boolean {
+    return (this.row.definition['replica'] as { concurrent?: true }).concurrent === true
+  }
+  get isJob(): boolean {
+    return (this.row.definition['replica'] as { job: boolean }).job
+  }
 
-  get volumes (): readonly string[] {
+  get volumes(): readonly string[] {
     return listOf<{ name: string }>(this.row.definition['volumes']).map(one => one.name)
   }
 
-  get lastTest (): TestResult {
+  get lastTest(): TestResult {
     return { round: this.row.tags[RETEST_TAG] ?? '', problem: this.lacksPeers ? 'status 502' : '' }
   }
 
-  answers (now: number): boolean {
-    return this.startedAt !== null && this.signalledAt === null && now >= this.startedAt + TIMES_MS.young &&
-      !this.hangs && this.health !== 'unhealthy'
+  answers(now: number): boolean {
+    return (
+      this.startedAt !== null &&
+      this.signalledAt === null &&
+      now >= this.startedAt + TIMES_MS.young &&
+      !this.hangs &&
+      this.health !== 'unhealthy'
+    )
   }
 
-  end (outcome: ProgramExit['outcome'], now: number): void {
+  end(outcome: ProgramExit['outcome'], now: number): void {
     this.exit = { run: this.run, code: outcome === 'finished' ? 0 : 1, outcome }
     ;[this.startedAt, this.signalledAt, this.endedAt] = [null, null, now]
   }
 
-  fact (now: number): object {
+  fact(now: number): object {
     const { run, exit, restarts, calledOff, startedAt } = this
     const fact = { install: Number(now >= this.madeAt + TIMES_MS.prepare), run, exit, restarts, calledOff, problem: '' }
     if (this.behaviour === 'unstartable' && calledOff === undefined)
@@ -98,7 +124,7 @@ export class ModelNode {
   /** The facts about its copies of volumes, by id. */
   readonly copies = new Map<
     string,
-    { readonly install: number, readonly problem: string, readonly copiedAt?: number }
+    { readonly install: number; readonly problem: string; readonly copiedAt?: number }
   >()
   /** Why the node cannot copy volumes; empty if it can. */
   copyProblem = ''
@@ -113,25 +139,25 @@ export class ModelNode {
   #backedUp: readonly ResourceRow[] = []
   readonly #events: NodeEvents
 
-  constructor (name: string, events: NodeEvents) {
+  constructor(name: string, events: NodeEvents) {
     this.name = name
     this.#events = events
   }
 
-  member (now: number): MemberRow {
+  member(now: number): MemberRow {
     const { name, isDraining, tags, downSince } = this
     const reachable = downSince === null || now < downSince + TIMES_MS.notice
     return { id: name, name, reachable, isDraining, tags, addresses: [], publishes: ['guests', 'hypervisors'] }
   }
 
-  cutPower (now: number): void {
+  cutPower(now: number): void {
     this.downSince ??= now
     for (const one of this.containers.values())
       if (one.startedAt !== null) one.end(one.isJob ? 'interrupted' : 'asked', now)
   }
 
   /** What programs do by themselves. */
-  runPrograms (now: number): void {
+  runPrograms(now: number): void {
     for (const one of this.containers.values()) {
       if (one.startedAt === null) continue
       const hasResult = now >= one.startedAt + TIMES_MS.young && (one.health !== 'starting' || this.isFormed())
@@ -147,7 +173,7 @@ export class ModelNode {
     }
   }
 
-  #copyVolumes (log: ModelLog, now: number): void {
+  #copyVolumes(log: ModelLog, now: number): void {
     for (const id of this.copies.keys()) if (log.get(id) === undefined) this.copies.delete(id)
     const all = log.ofKind('vm').filter(row => copyIn(row) !== undefined)
     for (const row of all.filter(({ id, parent }) => parent === this.name && !this.copies.has(id))) {
@@ -157,7 +183,7 @@ export class ModelNode {
     }
   }
 
-  follow (log: ModelLog, now: number): void {
+  follow(log: ModelLog, now: number): void {
     this.#copyVolumes(log, now)
     this.#backedUp = log.ofKind('vm').filter(row => row.parent === this.name && row.definition['backup'] !== undefined)
     for (const row of log.ofKind('vm')) {
@@ -167,7 +193,7 @@ export class ModelNode {
     for (const [id, one] of this.containers) {
       const row = log.get(id)
       one.row = row ?? one.row
-      const { wanted, run } = one.row.definition as { wanted: string, run: number }
+      const { wanted, run } = one.row.definition as { wanted: string; run: number }
       const isWanted = row !== undefined && wanted === 'running'
       if (one.startedAt !== null && (!isWanted || run !== one.run)) one.signalledAt ??= now
       if (one.startedAt !== null) continue
@@ -177,7 +203,7 @@ export class ModelNode {
     }
   }
 
-  #start (one: Container, run: number, now: number): void {
+  #start(one: Container, run: number, now: number): void {
     if (one.behaviour === 'unstartable') return
     const isAgain = run === one.run
     if (isAgain && (one.isJob || now < one.endedAt + TIMES_MS.pause * 2 ** one.restarts)) return
@@ -187,10 +213,11 @@ export class ModelNode {
     this.#events.started(one, this)
   }
 
-  report (now: number): void {
+  report(now: number): void {
     const containers = [...this.containers].map(([id, one]) => [id, one.fact(now)] as const)
     const volumes = this.#backedUp.map(({ id }) => [id, { isProtected: true }] as const)
-    this.facts =
-      Object.fromEntries([...volumes, ...this.copies, ...containers].map(([id, fact]) => [id.toLowerCase(), fact]))
+    this.facts = Object.fromEntries(
+      [...volumes, ...this.copies, ...containers].map(([id, fact]) => [id.toLowerCase(), fact])
+    )
   }
 }

@@ -1,6 +1,10 @@
 /** What hypervisors and the backup role do with the snapshots before releases. */
 import {
-  BACKUP_RECORD, RELEASE_SNAPSHOT, RELEASE_SNAPSHOT_SUPPORT, type ReleaseSnapshotFact, readRows
+  BACKUP_RECORD,
+  RELEASE_SNAPSHOT,
+  RELEASE_SNAPSHOT_SUPPORT,
+  type ReleaseSnapshotFact,
+  readRows
 } from '@hivemind/contracts'
 import { TAGS } from '../../src/state/names.ts'
 import type { ModelLog } from './log.ts'
@@ -17,20 +21,25 @@ export class ModelSnapshots {
   readonly #jobStarts = new Map<number, number>()
   readonly #log: ModelLog
 
-  constructor (log: ModelLog) { this.#log = log }
+  constructor(log: ModelLog) {
+    this.#log = log
+  }
 
-  get all () {
+  get all() {
     return readRows(RELEASE_SNAPSHOT, this.#log.rows).map(({ row, definition }) => ({ ...definition, row }))
   }
 
   /** The releases whose recorded snapshot is not older than their jobs. */
-  get tooLate (): readonly number[] {
-    return this.all.filter(({ release, volumes }) =>
-      volumes.some(({ takenAt }) => takenAt >= (this.#jobStarts.get(release) ?? Infinity))).map(one => one.release)
+  get tooLate(): readonly number[] {
+    return this.all
+      .filter(({ release, volumes }) =>
+        volumes.some(({ takenAt }) => takenAt >= (this.#jobStarts.get(release) ?? Infinity))
+      )
+      .map(one => one.release)
   }
 
   /** @returns whether it is a job that has not waited for the snapshot of its release */
-  noteStart ({ row, isJob, isClone }: Container, now: number): boolean {
+  noteStart({ row, isJob, isClone }: Container, now: number): boolean {
     const release = Number(row.tags[TAGS.release])
     if (!isJob || isClone || row.tags[TAGS.run] !== undefined) return false
     if (!this.#jobStarts.has(release)) this.#jobStarts.set(release, now)
@@ -38,19 +47,19 @@ export class ModelSnapshots {
   }
 
   /** A node that has forgotten its facts takes even a recorded snapshot again, as it does with an outdated log. */
-  follow (node: string, now: number): void {
+  follow(node: string, now: number): void {
     const facts = this.facts[node] ?? {}
     this.facts[node] = facts
     for (const { row, volumes } of this.hanging.has(node) ? [] : this.all)
       if (volumes.some(one => one.node === node)) facts[row.id.toLowerCase()] ??= { state: 'taken', takenAt: now }
   }
 
-  upload (): void {
+  upload(): void {
     for (const { row, state, at, release } of this.isBucketUp ? this.all : [])
       if (state === 'taken' && !this.#log.find(BACKUP_RECORD.name, row.name)) this.record(row.name, at, release)
   }
 
-  record (name: string, at: number, beforeRelease?: number): void {
+  record(name: string, at: number, beforeRelease?: number): void {
     const parts = [{ type: 'volume', name: 'shop_data', snapshot: 'a'.repeat(64), files: 1, bytes: 1, addedBytes: 1 }]
     this.#log.create(BACKUP_RECORD.name, name, { subject: 'app/shop', secret: '', at, parts, beforeRelease })
   }

@@ -12,7 +12,7 @@ const SHOP = { db, api: after('db'), web: { ...after('api'), routes: [ROUTE] }, 
 const NEW_DB = { ...SHOP, db: { ...db, content: 'v2' } }
 const INTERRUPTION = 'interrupts shop/db, which stops before it starts again, and what depends on it: api, web'
 
-async function deployed (services: Services = SHOP): Promise<Deployer> {
+async function deployed(services: Services = SHOP): Promise<Deployer> {
   const deployer = new Deployer().finishUpgrade()
   await deployer.deploy(services)
   deployer.put('vm', 'volume.shop_data', volumeDefinition(), { [APPLICATION_TAG]: 'shop' })
@@ -25,8 +25,9 @@ t.test('every order names the service that it interrupts, and its dependents', a
     await deployer.role.lossesOfAsk(`app-${verb}`, { name: 'shop', ...input })
   t.same(await linesOf('restart'), [INTERRUPTION])
   t.same(await linesOf('restart', { services: ['web'] }), [])
-  t.same(await linesOf('scale', { replicas: { db: 0, web: 0 } }),
-    ['stops shop/db, and so interrupts what depends on it: api'])
+  t.same(await linesOf('scale', { replicas: { db: 0, web: 0 } }), [
+    'stops shop/db, and so interrupts what depends on it: api'
+  ])
   t.equal((await deployer.plan(SHOP)).announcements, undefined)
   t.same((await deployer.apply(NEW_DB)).announcements, [INTERRUPTION])
   t.same(await linesOf('rollback'), [INTERRUPTION], 'during the rollout')
@@ -39,7 +40,10 @@ t.test('a promotion names the services that have waited for it, and stop first',
   await deployer.apply(NEW_DB, { canaryPercent: 10 })
   deployer.end('canary')
   const tags = { [TAGS.app]: 'shop', [TAGS.revision]: 'shop.db.1' }
-  for (const [wanted, lines] of [['running', [INTERRUPTION]], ['stopped', []]] as const) {
+  for (const [wanted, lines] of [
+    ['running', [INTERRUPTION]],
+    ['stopped', []]
+  ] as const) {
     deployer.put('vm', 'shop.db.1.1', { replica: {}, wanted }, tags)
     t.same(await deployer.role.lossesOfAsk('app-promote', { name: 'shop' }), lines)
   }
@@ -49,8 +53,9 @@ t.test('an order names the balancers that cannot learn of its replicas', async t
   const deployer = await deployed()
   const publishes = [GUEST_TOPICS.hypervisors, ROUTE_GROUPS.name]
   deployer.role.apply({ members: [{ id: 'lb', name: 'lb', addresses: [], reachable: false, publishes }] })
-  t.same((await deployer.order('restart', { services: ['web', 'mail'] })).announcements,
-    ['interrupts shop/web on these balancers, until their agents are back: lb'])
+  t.same((await deployer.order('restart', { services: ['web', 'mail'] })).announcements, [
+    'interrupts shop/web on these balancers, until their agents are back: lb'
+  ])
 })
 
 t.test('stopping a service by which a release is judged ends its rollout', async t => {
@@ -58,10 +63,17 @@ t.test('stopping a service by which a release is judged ends its rollout', async
     const deployer = await deployed()
     await deployer.apply(NEW_DB)
     const { release, announcements = [] } = await deployer.order('scale', { replicas: { [service]: 0 } })
-    t.same((await deployer.show()).releases.map(one => one.state), [state, 'serving'], service)
-    t.same([release, announcements[0]], state === 'rolling'
-      ? [2, undefined]
-      : [1, 'ends the rollout of release 2 of shop, so that release 1 serves again'])
+    t.same(
+      (await deployer.show()).releases.map(one => one.state),
+      [state, 'serving'],
+      service
+    )
+    t.same(
+      [release, announcements[0]],
+      state === 'rolling'
+        ? [2, undefined]
+        : [1, 'ends the rollout of release 2 of shop, so that release 1 serves again']
+    )
   }
 })
 
@@ -72,8 +84,9 @@ t.test('a release warns that it cannot test a stopped service', async t => {
 })
 
 t.test('several replicas on the files of one database are refused', async t => {
-  const refusalsOf = async (volume: object) => (await new Deployer().finishUpgrade()
-    .plan({ db: { replicas: 2, volumes: [{ ...db.volumes[0], ...volume }] } })).refusals
+  const refusalsOf = async (volume: object) =>
+    (await new Deployer().finishUpgrade().plan({ db: { replicas: 2, volumes: [{ ...db.volumes[0], ...volume }] } }))
+      .refusals
   t.match(await refusalsOf({}), [/would all write to the database in the volume data/])
   for (const volume of [{ readOnly: true }, { concurrent: true }, { path: '/uploads' }])
     t.same(await refusalsOf(volume), [])
@@ -92,9 +105,15 @@ t.test('replicas that share the files of a database already can be restarted and
 })
 
 t.test('a project that only shares the name of its folder is told what it replaces', async t => {
-  const cases = [['cd', true, 1], ['cb', true, 0], ['a', true, 0], ['cd', false, 0]] as const
-  const from = (places: string, isNamedByFolder = true) =>
-    ({ project: { places: [...places].map(digit => digit.repeat(12)), isNamedByFolder } })
+  const cases = [
+    ['cd', true, 1],
+    ['cb', true, 0],
+    ['a', true, 0],
+    ['cd', false, 0]
+  ] as const
+  const from = (places: string, isNamedByFolder = true) => ({
+    project: { places: [...places].map(digit => digit.repeat(12)), isNamedByFolder }
+  })
   for (const [places, isNamedByFolder, count] of cases) {
     const deployer = new Deployer()
     await deployer.apply({ web: {} }, from('ab'))

@@ -13,7 +13,7 @@ const DRY = { ...ADMIN, dryRun: true }
 const file = (more: object = {}, name = 'data'): Services => ({ db: { volumes: [{ name, path: '/data' }], ...more } })
 const newVolumes = (deployer: Deployer) => deployer.rows('vm').filter(({ name }) => name.includes('.new-'))
 
-function record (deployer: Deployer, isAdminOnly = false): void {
+function record(deployer: Deployer, isAdminOnly = false): void {
   const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 40_960 }
   const parts = [{ type: 'volume', name: 'shop_data', snapshot: 'a'.repeat(64), ...counts }]
   const at = deployer.nowMs - 1_000
@@ -21,7 +21,7 @@ function record (deployer: Deployer, isAdminOnly = false): void {
 }
 
 /** @param applied - the file that the copy gets afterwards */
-async function copied (source = file(), applied?: Services): Promise<Deployer> {
+async function copied(source = file(), applied?: Services): Promise<Deployer> {
   const deployer = new Deployer().finishUpgrade()
   await deployer.deploy(source, ADMIN)
   deployer.put('vm', 'volume.shop_data', volumeDefinition(), { 'hivemind-app': 'shop' })
@@ -40,12 +40,18 @@ t.test('a copy keeps the images of its source when it gets a file, but gains no 
   const deployer = await copied()
   await deployer.deploy(file({ content: 'v2' }))
   await deployer.deploy(file({ image: imageOf('v1') }), OPERATOR, 'staging')
-  for (const [app, content] of [['staging', 'v2'], ['other', 'v1']] as const)
+  for (const [app, content] of [
+    ['staging', 'v2'],
+    ['other', 'v1']
+  ] as const)
     await t.rejects(deployer.apply(file({ image: imageOf(content) }), { app }), /belongs to the application shop/)
 })
 
 t.test('a refresh replaces only the volumes that the backup has, and makes no release', async t => {
-  const volumes = [{ name: 'data', path: '/data' }, { name: 'cache', path: '/cache' }]
+  const volumes = [
+    { name: 'data', path: '/data' },
+    { name: 'cache', path: '/cache' }
+  ]
   const deployer = await copied(file(), file({ volumes }))
   deployer.put('vm', 'volume.staging_cache', volumeDefinition(), { 'hivemind-app': 'staging' })
   const before = deployer.role.resources
@@ -55,19 +61,26 @@ t.test('a refresh replaces only the volumes that the backup has, and makes no re
   const [added, ...others] = newVolumes(deployer)
   t.same([added?.tags, others], [{ 'hivemind-app': 'staging' }, []])
   t.match(added?.definition, { restored: { subject: 'app/shop' }, replaces: { name: 'volume.staging_data' } })
-  t.same(deployer.role.resources.filter(({ id }) => id !== added?.id), before)
+  t.same(
+    deployer.role.resources.filter(({ id }) => id !== added?.id),
+    before
+  )
 })
 
 t.test('a refresh is refused for everything but a copy of that very source', async t => {
   const deployer = await copied()
   await deployer.deploy(file(), OPERATOR, 'other')
   for (const [input, error] of [
-    [{ replace: true }, /--replace needs --as/], [{ as: 'staging' }, /exists already: .* add --replace/],
-    [{ ...REFRESH, as: 'new' }, /leave out --replace/], [{ ...REFRESH, as: 'other' }, /not recorded as a copy/],
-    [{ ...REFRESH, as: 'shop' }, /not recorded as a copy/], [{ ...REFRESH, name: 'other' }, /not recorded as a copy/],
+    [{ replace: true }, /--replace needs --as/],
+    [{ as: 'staging' }, /exists already: .* add --replace/],
+    [{ ...REFRESH, as: 'new' }, /leave out --replace/],
+    [{ ...REFRESH, as: 'other' }, /not recorded as a copy/],
+    [{ ...REFRESH, as: 'shop' }, /not recorded as a copy/],
+    [{ ...REFRESH, name: 'other' }, /not recorded as a copy/],
     [{ ...REFRESH, name: 'staging', as: 'shop' }, /shop is not recorded as a copy of staging/],
     [{ ...REFRESH, undo: true }, /run: hivemind app restore staging --undo/]
-  ] as const) await t.rejects(deployer.order('restore', input), error)
+  ] as const)
+    await t.rejects(deployer.order('restore', input), error)
   deployer.put(APP.name, 'staging', { ...deployer.app('staging'), copyOf: 'R-of-an-earlier-shop' })
   await t.rejects(deployer.order('restore', REFRESH), /not recorded as a copy/)
   t.same(newVolumes(deployer), [])
@@ -84,14 +97,19 @@ t.test('admin-only data goes only into an admin-only copy, and only by the order
   for (const deployer of [await copied(file(CLOSED)), await copied(file(), file(CLOSED))]) {
     await t.rejects(deployer.order('restore', REFRESH), /only an admin/)
     await deployer.order('restore', REFRESH, ADMIN)
-    t.same(newVolumes(deployer).map(({ tags }) => tags['hivemind-admin-only']), ['true'])
+    t.same(
+      newVolumes(deployer).map(({ tags }) => tags['hivemind-admin-only']),
+      ['true']
+    )
   }
 })
 
 t.test('a token needs both applications, and a quota for the volumes of the source', async t => {
   const deployer = await copied()
-  const refresh = async (apps: string[], diskMiB = 100_000) => await deployer.order('restore', REFRESH,
-    { asker: { permission: 'deployer', scope: { apps, hosts: [], grants: ['restores'], memoryMiB: 8_192, diskMiB } } })
+  const refresh = async (apps: string[], diskMiB = 100_000) =>
+    await deployer.order('restore', REFRESH, {
+      asker: { permission: 'deployer', scope: { apps, hosts: [], grants: ['restores'], memoryMiB: 8_192, diskMiB } }
+    })
   for (const app of ['shop', 'staging']) await t.rejects(refresh([app]), /token/)
   await t.rejects(refresh(['shop', 'staging'], 30_000), /staging needs .* of disk/)
   t.same(newVolumes(deployer), [])
@@ -115,7 +133,10 @@ t.test('a refresh names the open routes and the egress of the copy', async t => 
   const warnings = async (deployer: Deployer) =>
     (await deployer.order('restore', REFRESH, DRY)).warnings?.filter(text => text.includes('the data of shop'))
   t.same(await warnings(await copied()), [])
-  const routes = [{ host: 'open.test', port: 80, public: true }, { host: 'private.test', port: 80, public: false }]
+  const routes = [
+    { host: 'open.test', port: 80, public: true },
+    { host: 'private.test', port: 80, public: false }
+  ]
   const deployer = await copied(file(), file({ routes }))
   deployer.put(ROUTE.name, 'added', { host: 'added.test', path: '/', to: ['service:staging-db'] })
   t.same(await warnings(deployer), [
@@ -129,7 +150,7 @@ const STAFF = { secretTexts: { staff: btoa(`ann:$6$salt$${'x'.repeat(86)}\n`) } 
 const OPEN_COPY = file({ routes: [site('staging.test')] })
 const OPENED = 'everybody reaches the data of shop at these open routes: staging.test/'
 
-async function reachWarnings (deployer: Deployer, services: Services): Promise<string[]> {
+async function reachWarnings(deployer: Deployer, services: Services): Promise<string[]> {
   const { warnings = [] } = await deployer.plan(services, ADMIN, 'staging')
   return warnings.filter(text => /the data of shop|reaches other applications/.test(text))
 }
@@ -157,8 +178,9 @@ t.test('a copy is compared with its source at each port and path', async t => {
 
 t.test('a copy is told of egress that its source lacks', async t => {
   const deployer = await copied(file({ networks: [{ name: 'default', internal: true }] }))
-  t.strictSame(await reachWarnings(deployer, file()),
-    ['these services have egress, so they can send mail or call APIs with the data of shop: db'])
+  t.strictSame(await reachWarnings(deployer, file()), [
+    'these services have egress, so they can send mail or call APIs with the data of shop: db'
+  ])
   await deployer.deploy(file(), ADMIN, 'staging')
   t.strictSame(await reachWarnings(deployer, file({ environment: { VERSION: '2' } })), [])
 })
@@ -217,12 +239,16 @@ t.test('a refresh announces the disposable disks of reachable nodes, and orders 
 })
 
 t.test('only the refresh of an admin deletes a disk that was admin-only', async t => {
-  for (const [caller, ids] of [[OPERATOR, ['V2']], [ADMIN, ['V1', 'V2']]] as const) {
+  for (const [caller, ids] of [
+    [OPERATOR, ['V2']],
+    [ADMIN, ['V1', 'V2']]
+  ] as const) {
     const deployer = await copied()
     const replaced = { set: 'last', at: 1, ids: ['V1', 'V2'], disposable: ['V1', 'V2'], adminOnly: ['V1'] }
     deployer.put('vm', 'volume.staging_data', { ...volumeDefinition(), replaced }, { 'hivemind-app': 'staging' })
     deployer.role.apply({
-      members: [{ id: 'a', name: 'a', addresses: [], reachable: true }], feeds: [keeping('a', 'V1', 'V2')]
+      members: [{ id: 'a', name: 'a', addresses: [], reachable: true }],
+      feeds: [keeping('a', 'V1', 'V2')]
     })
     await deployer.order('restore', { ...REFRESH, discards: ['V1', 'V2'] }, caller)
     t.strictSame(discardsIn(deployer).ids, ids)
@@ -266,7 +292,7 @@ t.test('the audit record of a restore names the copy', async t => {
 
 t.test('a restore offers no undo for a disk that is lost or has never existed', async t => {
   const deployer = await copied()
-  const isFinal = async () => (await deployer.order('restore', {}, DRY) as RestorePlan).restore.isFinal
+  const isFinal = async () => ((await deployer.order('restore', {}, DRY)) as RestorePlan).restore.isFinal
   t.equal(await isFinal(), true)
   placeGuests(deployer)
   t.equal(await isFinal(), undefined)
@@ -275,8 +301,11 @@ t.test('a restore offers no undo for a disk that is lost or has never existed', 
 })
 
 t.test('a plan tells the first size of a volume that is new, and has none in its file', async t => {
-  const volumes =
-    [{ name: 'data', path: '/data' }, { name: 'new', path: '/a' }, { name: 'set', path: '/b', sizeMiB: 64 }]
+  const volumes = [
+    { name: 'data', path: '/data' },
+    { name: 'new', path: '/a' },
+    { name: 'set', path: '/b', sizeMiB: 64 }
+  ]
   const { notes } = await (await copied(file({ runtime: {} }))).plan(file({ runtime: {}, volumes }))
   t.match(notes.join('\n'), /^these new volumes begin .* x-hivemind.size: new \(2.0 GiB\)$/m)
 })

@@ -9,7 +9,7 @@ const web = { environment: { DEBUG: 'off', URL: 'db://hunter2' }, replicas: 3 }
 const SHOP = { web, db }
 const withWeb = (fields: Services[string]): Services => ({ db, web: { ...web, ...fields } })
 
-async function serving (...contents: readonly string[]): Promise<Deployer> {
+async function serving(...contents: readonly string[]): Promise<Deployer> {
   const deployer = new Deployer()
   for (const content of ['v1', ...contents]) await deployer.deploy(withWeb({ content }))
   return deployer
@@ -18,7 +18,8 @@ async function serving (...contents: readonly string[]): Promise<Deployer> {
 t.test('a plan lists what is new and what is exposed, and writes nothing', async t => {
   const deployer = new Deployer()
   const plan = await deployer.plan({
-    web: { routes: [{ host: 'shop.test', port: 8000 }] }, db: { ports: [{ published: 5432, target: 5433 }] }
+    web: { routes: [{ host: 'shop.test', port: 8000 }] },
+    db: { ports: [{ published: 5432, target: 5433 }] }
   })
   t.same(changesIn(plan), ['web add', 'db add'])
   t.same(plan.exposed, [
@@ -40,7 +41,8 @@ t.test('a plan names what differs', async t => {
     [{ environment: { DEBUG: 'on', constructor: '1' } }, 'web change: environment (DEBUG, URL, constructor)'],
     [{ container: { command: ['serve'], memoryMiB: 64 } }, 'web change: command, memoryMiB'],
     [{ replicas: 5 }, 'web scale: replicas (3 before)']
-  ] as const) t.same(changesIn(await deployer.plan(withWeb(fields))), ['db keep', wanted])
+  ] as const)
+    t.same(changesIn(await deployer.plan(withWeb(fields))), ['db keep', wanted])
   const plan = await deployer.plan({ web })
   t.same(changesIn(plan), ['web keep', 'db remove'])
   t.same(plan.notes, ['these volumes are no longer used, and keep their data: data'])
@@ -49,7 +51,10 @@ t.test('a plan names what differs', async t => {
 t.test('files cannot replace a volume until one release has mounted nothing at that path', async t => {
   const deployer = await serving()
   const copy = { files: [{ source: 'mount-1', path: '/data' }], filesImage: imageOf('v1') }
-  for (const services of [{ web, db: copy }, { web, renamed: copy }])
+  for (const services of [
+    { web, db: copy },
+    { web, renamed: copy }
+  ])
     t.match((await deployer.plan(services)).refusals, [/\/data has the volume data, .*mount it by name/])
   t.same((await deployer.plan(withWeb(copy))).refusals, [], 'another service')
   await deployer.deploy({ web, db: {} })
@@ -67,11 +72,17 @@ t.test('an external volume must exist, and needs an admin', async t => {
 
 t.test('a plan warns of balancers that cannot reach replicas', async t => {
   const deployer = new Deployer()
-  const member = (name: string, ...publishes: string[]) =>
-    ({ id: name, name, addresses: [], reachable: true, publishes })
+  const member = (name: string, ...publishes: string[]) => ({
+    id: name,
+    name,
+    addresses: [],
+    reachable: true,
+    publishes
+  })
   deployer.role.apply({ members: [member('a', 'routes', 'hypervisors'), member('b', 'routes')] })
-  t.same((await deployer.plan({ web: { routes: [{ host: 'shop.test', port: 80 }] } })).notes,
-    ['these balancers are no hypervisors, so they answer 503: b'])
+  t.same((await deployer.plan({ web: { routes: [{ host: 'shop.test', port: 80 }] } })).notes, [
+    'these balancers are no hypervisors, so they answer 503: b'
+  ])
 })
 
 t.test('no value of a variable is in the log, or in an answer', async t => {
@@ -96,8 +107,9 @@ t.test('a repeated apply changes nothing and succeeds, even with an outdated ver
 
 t.test('of two orders that were planned against the same version, the second is refused', async t => {
   const deployer = await serving()
-  const results = await Promise.allSettled(['v2', 'v3'].map(async content =>
-    await deployer.apply(withWeb({ content }), { version: 1 })))
+  const results = await Promise.allSettled(
+    ['v2', 'v3'].map(async content => await deployer.apply(withWeb({ content }), { version: 1 }))
+  )
   t.match(results, [{ status: 'fulfilled' }, { reason: { message: /somebody else has changed shop/ } }])
   t.same(deployer.names('hivemind-release'), ['shop.1', 'shop.2'])
   await t.rejects(deployer.apply(withWeb({ content: 'v4' }), { version: undefined }), /version: expected/)
@@ -117,7 +129,8 @@ t.test('a release that has failed can be applied again', async t => {
   t.same(changesIn(await deployer.apply(withWeb({ content: 'v2' }))), ['db keep', 'web change: image'])
   t.match((await deployer.show()).releases, [
     { release: 3, state: 'rolling', author: 'person:otto@a', changed: ['web'] },
-    { release: 2, state: 'failed', reason: 'it has crashed' }, { release: 1, state: 'serving' }
+    { release: 2, state: 'failed', reason: 'it has crashed' },
+    { release: 1, state: 'serving' }
   ])
 })
 
@@ -127,7 +140,10 @@ t.test('each rollback goes further back, and leaves out what has failed', async 
   deployer.end('rolled-back')
   await t.rejects(deployer.order('rollback'), /release 3 has failed, and 2 serves again/)
   await deployer.deploy(withWeb({ content: 'v4' }))
-  for (const [content, origin] of [['v2', 'rollback to 2'], ['v1', 'rollback to 1']] as const) {
+  for (const [content, origin] of [
+    ['v2', 'rollback to 2'],
+    ['v1', 'rollback to 1']
+  ] as const) {
     t.same(changesIn(await deployer.order('rollback')), ['db keep', 'web change: image'])
     deployer.end('succeeded')
     t.equal((await deployer.show()).releases[0]?.origin, origin)
@@ -198,7 +214,7 @@ t.test('app scale does not start a second database on one volume', async t => {
   for (const db of [0, 1]) t.match(await deployer.order('scale', { replicas: { db } }), { changed: true })
 })
 
-function replicasIn ({ role }: Deployer, release: number): Record<string, number> {
+function replicasIn({ role }: Deployer, release: number): Record<string, number> {
   const services = [...readApplications(role.resources).values()].flatMap(one => servicesOf(one, release))
   return Object.fromEntries(services.map(({ name, replicas }) => [name, replicas]))
 }
@@ -269,7 +285,8 @@ const ports = (service: number) =>
 t.test('an order that is too large is refused, and writes nothing', async t => {
   const deployer = new Deployer()
   for (const [services, message] of [
-    [many(257, () => ({})), /<=256 items/], [many(3, () => ({ replicas: 400 })), /1200 replicas/],
+    [many(257, () => ({})), /<=256 items/],
+    [many(3, () => ({ replicas: 400 })), /1200 replicas/],
     [many(20, at => ({ ports: ports(at) })), /640 routes and ports/],
     [many(256, () => ({}), 'x'.repeat(37)), /shorten their names/],
     [many(200, at => ({ environment: { A: String(at).repeat(21_000) } })), /bytes of secrets/]
@@ -282,9 +299,10 @@ t.test('an order that is too large is refused, and writes nothing', async t => {
 
 t.test('nothing is ordered before the upgrade of the hypervisors is finished', async t => {
   const deployer = new Deployer()
-  const offer = (features: readonly string[]) => deployer.role.apply({
-    feeds: [{ topic: 'hypervisors', origin: 'a', boot: 1, seq: 1, at: 0, facts: { node: { drivers: [], features } } }]
-  })
+  const offer = (features: readonly string[]) =>
+    deployer.role.apply({
+      feeds: [{ topic: 'hypervisors', origin: 'a', boot: 1, seq: 1, at: 0, facts: { node: { drivers: [], features } } }]
+    })
   offer([])
   await t.rejects(deployer.apply(SHOP), /hivemind upgrade finish/)
   offer([REPLICAS_FEATURE])

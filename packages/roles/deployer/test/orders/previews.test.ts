@@ -48,7 +48,10 @@ t.test('a preview gets no backups and no standbys', async t => {
   await deployer.apply({ db: { volumes } }, HOUR)
   const { notes } = await deployer.apply({ db: { volumes, content: 'v2' } })
   t.notMatch(JSON.stringify(deployer.role.resources), /backup|standby/)
-  t.match(notes.filter(note => note.includes('backup')), { length: 1, 0: /is a preview/ })
+  t.match(
+    notes.filter(note => note.includes('backup')),
+    { length: 1, 0: /is a preview/ }
+  )
 })
 
 t.test('only the volumes that a preview has created are deleted, whenever the holder or the leader dies', async t => {
@@ -72,7 +75,10 @@ t.test('only the volumes that a preview has created are deleted, whenever the ho
     log.create('vm', 'guest', { volumes: [{ name: 'shop_lent' }] })
     await remove()
     const left = log.ofKind('vm').filter(({ name }) => name.startsWith('volume.'))
-    t.same(left.map(({ name, definition }) => [name, definition['installed']]).sort(),
-      ['lent', 'older'].map(name => [`volume.shop_${name}`, true]), `seed ${seed}`)
+    t.same(
+      left.map(({ name, definition }) => [name, definition['installed']]).sort(),
+      ['lent', 'older'].map(name => [`volume.shop_${name}`, true]),
+      `seed ${seed}`
+    )
   }
 })

@@ -20,15 +20,15 @@ const shop = (backup?: string, more: object = {}): Services => ({
   }
 })
 
-function record (deployer: Deployer, name: string, hoursAgo: number, isAdminOnly = false, more = {}): void {
-  const { subject = 'app/shop', volume = 'shop_data', ...part }: { subject?: string, volume?: string } = more
+function record(deployer: Deployer, name: string, hoursAgo: number, isAdminOnly = false, more = {}): void {
+  const { subject = 'app/shop', volume = 'shop_data', ...part }: { subject?: string; volume?: string } = more
   const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 4_096 }
   const parts = [{ type: 'volume', name: volume, snapshot: 'a'.repeat(64), ...counts, ...part }]
   const at = deployer.nowMs - hoursAgo * HOUR_MS
   deployer.put(BACKUP_RECORD.name, name, { subject, at, secret: 'hivemind-backup.a', parts, isAdminOnly })
 }
 
-async function deployed (services = shop('hourly')): Promise<Deployer> {
+async function deployed(services = shop('hourly')): Promise<Deployer> {
   const deployer = new Deployer().finishUpgrade()
   await deployer.deploy(services, ADMIN)
   for (const name of ['data', 'logs']) deployer.put('vm', `volume.shop_${name}`, volumeDefinition(), OWNED)
@@ -61,14 +61,22 @@ t.test('only the first backup of a volume restarts its service, and a rollback k
 })
 
 t.test('volumes that run together all get a standby, and the plan says if no second node has room', async t => {
-  const followed = (standbySeconds: number): Services =>
-    ({ db: { volumes: [{ name: 'data', path: '/data', standbySeconds }, { name: 'logs', path: '/logs' }] } })
+  const followed = (standbySeconds: number): Services => ({
+    db: {
+      volumes: [
+        { name: 'data', path: '/data', standbySeconds },
+        { name: 'logs', path: '/logs' }
+      ]
+    }
+  })
   t.match((await new Deployer().plan(followed(60))).refusals, [/upgrade finish/])
   const deployer = await deployed(shop())
   const first = await deployer.apply(followed(60))
   t.same(changesIn(first), ['db change: volumes'])
   t.match(first.notes.slice(1), [
-    /are converted.*: data, logs$/, /: data \(every 60s\), logs \(every 60s\)$/, /run together.*: logs$/,
+    /are converted.*: data, logs$/,
+    /: data \(every 60s\), logs \(every 60s\)$/,
+    /run together.*: logs$/,
     /no second node has room.*: db$/
   ])
   deployer.end('succeeded')
@@ -89,11 +97,16 @@ t.test('a restore takes the newest backup up to its time, and bad input changes 
     ['new', 'old', 'old']
   )
   for (const [input, error] of [
-    [{ at: '1 week ago' }, /no backup .* from before/], [{ at: 'noon' }, /expected a time/],
-    [{ volumes: ['date'] }, /has no volume "date"/], [{ volumes: ['data', 'logs'] }, /lacks the volume logs/],
-    [{ undo: true }, /no restore has replaced/], [{ undo: true, at: '1h ago' }, /cannot be combined/],
-    [{ cancel: true }, /no restore of shop is underway/], [{ as: 'shop' }, /exists already/]
-  ] as const) await t.rejects(deployer.order('restore', input), error)
+    [{ at: '1 week ago' }, /no backup .* from before/],
+    [{ at: 'noon' }, /expected a time/],
+    [{ volumes: ['date'] }, /has no volume "date"/],
+    [{ volumes: ['data', 'logs'] }, /lacks the volume logs/],
+    [{ undo: true }, /no restore has replaced/],
+    [{ undo: true, at: '1h ago' }, /cannot be combined/],
+    [{ cancel: true }, /no restore of shop is underway/],
+    [{ as: 'shop' }, /exists already/]
+  ] as const)
+    await t.rejects(deployer.order('restore', input), error)
   t.same(deployer.names('vm'), ['volume.shop_data', 'volume.shop_logs'])
 })
 
@@ -106,7 +119,7 @@ t.test('only an admin restores a removed application, or a volume that has left 
   for (const deployer of [removed, changed]) {
     for (const more of [{}, { empty: ['data'] }])
       await t.rejects(deployer.order('restore', { volumes: ['data'], ...more }), /only an admin .*no release mounts/)
-    const { restore } = await deployer.order('restore', { volumes: ['data'] }, ADMIN) as RestorePlan
+    const { restore } = (await deployer.order('restore', { volumes: ['data'] }, ADMIN)) as RestorePlan
     t.same([restore.record, restore.isUnmounted], ['new', true])
     t.has(await deployer.role.ask('app-restore-status', { name: 'shop' }, true), { restore: { id: restore.id } })
   }
@@ -122,7 +135,10 @@ t.test('the volume of a removed application is restored at the size of its data,
 
 t.test('a restored volume gets the host names of its backup, or else keeps the present ones', async t => {
   const [present, saved] = ['present', 'saved'].map(name => [{ service: 'db', name }])
-  for (const [hostNames, expected] of [[saved, saved], [undefined, present]]) {
+  for (const [hostNames, expected] of [
+    [saved, saved],
+    [undefined, present]
+  ]) {
     const deployer = await deployed()
     deployer.put('vm', 'volume.shop_data', { ...volumeDefinition(), hostNames: present }, OWNED)
     record(deployer, 'newest', 0.5, false, { hostNames })
@@ -135,21 +151,26 @@ t.test('volumes that were backed up one by one come back together, but no namesa
   const deployer = await deployed()
   record(deployer, 'unmounted', 0.5, true, { subject: 'volume/shop_logs', volume: 'shop_logs' })
   record(deployer, 'namesake', 0.25, false, { subject: 'volume/shop_data' })
-  const { restore, warnings } = await deployer.order('restore', {}, DRY) as RestorePlan
-  t.same([restore.record, ...restore.volumes.map(({ name, at }) => [name, at])],
-    ['unmounted', ['data', '2027-01-04T23:00:00.000Z'], ['logs', undefined]])
+  const { restore, warnings } = (await deployer.order('restore', {}, DRY)) as RestorePlan
+  t.same(
+    [restore.record, ...restore.volumes.map(({ name, at }) => [name, at])],
+    ['unmounted', ['data', '2027-01-04T23:00:00.000Z'], ['logs', undefined]]
+  )
   t.same(warnings, ['these volumes come from earlier backups than the others: data'])
 })
 
 t.test('apply warns when backups end, and a backup that lacks a volume is not said to work', async t => {
   const deployer = await deployed()
   const verdict = async (): Promise<string> => {
-    const plan = await deployer.order('restore', { as: 'copy' }, DRY) as RestorePlan
+    const plan = (await deployer.order('restore', { as: 'copy' }, DRY)) as RestorePlan
     const { end, verdict } = verdictOf(plan, { outcome: 'restored', reason: '', lastLines: [] })
     return `${end.outcome}: ${verdict}`
   }
   t.match(await verdict(), /^restored: is partial: .* were empty: logs$/)
-  const volumes = [{ name: 'data', path: '/data' }, { name: 'logs', path: '/logs', backup: 'daily' }]
+  const volumes = [
+    { name: 'data', path: '/data' },
+    { name: 'logs', path: '/logs', backup: 'daily' }
+  ]
   t.match((await deployer.apply({ db: { volumes } })).warnings?.at(-1), /^the backups of these volumes end.*: data$/)
   deployer.end('succeeded')
   t.match(await verdict(), /^failed: has not passed: it lacks the volume logs,/)
@@ -176,8 +197,14 @@ t.test('a volume that is gone begins empty only if somebody says so', async t =>
   deployer.put('vm', 'volume.shop_logs', null)
   await t.rejects(deployer.order('scale', { replicas: { db: 1 } }), /the volume shop_logs is gone/)
   await t.rejects(deployer.order('restore'), /add --empty logs/)
-  t.match(await deployer.order('restore', { empty: ['logs'] }),
-    { restore: { volumes: [{ name: 'data', from: 'backup' }, { name: 'logs', from: 'nothing' }] } })
+  t.match(await deployer.order('restore', { empty: ['logs'] }), {
+    restore: {
+      volumes: [
+        { name: 'data', from: 'backup' },
+        { name: 'logs', from: 'nothing' }
+      ]
+    }
+  })
 })
 
 t.test('a copy has no routes, schedules or way out until a file is applied to it', async t => {
@@ -203,7 +230,10 @@ t.test('a restore keeps data admin-only if its application is so, or was at the 
 
 t.test('the volumes that come from an admin-only backup are marked from their creation', async t => {
   const [removed, open] = [new Deployer().finishUpgrade(), await deployed()]
-  for (const [deployer, input] of [[removed, {}], [open, { as: 'copy' }]] as const) {
+  for (const [deployer, input] of [
+    [removed, {}],
+    [open, { as: 'copy' }]
+  ] as const) {
     record(deployer, 'new', 1, true)
     await deployer.order('restore', input, ADMIN)
     t.equal(deployer.rows('vm').find(({ name }) => name.includes('_data.new-'))?.tags['hivemind-admin-only'], 'true')

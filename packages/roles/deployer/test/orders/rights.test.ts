@@ -89,8 +89,5 @@ t.test('an order cannot choose the secret that its replicas read', async t => {
     { ...service, secret: 'fleet.token' },
     { ...service, spec: { ...service?.spec, secret: 'fleet.token' } }
   ])
-    await t.rejects(
-      role.ask('app-apply', { application: { name, services: [named] }, version: 0 }),
-      /Unrecognized key/
-    )
+    await t.rejects(role.ask('app-apply', { application: { name, services: [named] }, version: 0 }), /Unrecognized key/)
 })

@@ -11,16 +11,20 @@ const CI = { asker: { permission: 'deployer', scope }, author: 'token:ci@a' } as
 const VOLUME = { name: 'data', path: '/data' }
 const job = (cron = '0 3 * * *', more = {}) => ({ job: true, schedule: { cron }, ...more })
 
-async function start (services: Services, terms: Terms = ADMIN) {
+async function start(services: Services, terms: Terms = ADMIN) {
   const deployer = new Deployer().finishUpgrade()
   await deployer.deploy(services, terms)
   const run = async (service: string, input: object = { command: ['sh'] }, by: Terms = terms): Promise<OrderedRun> =>
-    await deployer.role.ask('app-run', { name: 'shop', service, ...input }, by) as OrderedRun
+    (await deployer.role.ask('app-run', { name: 'shop', service, ...input }, by)) as OrderedRun
   return { deployer, run }
 }
 
 t.test('a schedule that is invalid or never due is refused', async t => {
-  for (const [cron, reason] of [['61 * * * *', /is invalid/], ['0 0 31 2 *', /never due/], ['* * * * * *', /five/]])
+  for (const [cron, reason] of [
+    ['61 * * * *', /is invalid/],
+    ['0 0 31 2 *', /never due/],
+    ['* * * * * *', /five/]
+  ])
     await t.rejects(start({ report: job(String(cron)) }), reason as RegExp)
 })
 
@@ -37,7 +41,10 @@ t.test('only the volumes that a replica writes are protected from a command', as
   const { run } = await start({ db: { volumes: [VOLUME] }, dump })
   await t.rejects(run('db', { writeVolumes: true }), /its own command must not run twice/)
   const runs = [await run('db'), await run('dump'), await run('dump', {})]
-  t.same(runs.map(({ readOnly }) => readOnly), [['/data'], ['/data'], []])
+  t.same(
+    runs.map(({ readOnly }) => readOnly),
+    [['/data'], ['/data'], []]
+  )
 })
 
 t.test('a job is not started by hand while it runs', async t => {

@@ -8,7 +8,7 @@ import { changesIn, Deployer } from '../deployer.ts'
 const routes = [{ host: 'shop.example.com', port: 80 }]
 const web = (content: string, more = {}) => ({ web: { routes, content, ...more } })
 
-async function serving (): Promise<Deployer> {
+async function serving(): Promise<Deployer> {
   const deployer = new Deployer()
   await deployer.deploy(web('v1'))
   deployer.put('route', 'shop.example.com', {}, { 'hivemind-app': 'shop' })
@@ -66,6 +66,6 @@ t.test('the history keeps the verdict of a shadow, and the same files then make 
   deployer.put(APP.name, 'shop', { ...deployer.app(), rollout })
   await t.rejects(deployer.order('rollback'), /was only a shadow/)
   t.same(changesIn(await deployer.apply(web('v2'))), ['web change: image'])
-  const history = await deployer.role.ask('app-history', { name: 'shop' }, true) as ReleaseStatus[]
+  const history = (await deployer.role.ask('app-history', { name: 'shop' }, true)) as ReleaseStatus[]
   t.match(history, [{ state: 'rolling', verdict: /^$/ }, { state: 'shadowed', ...shadow }, { state: 'serving' }])
 })

@@ -9,14 +9,20 @@ const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000]
 const OWNED = { [TAGS.app]: 'shop' }
 
 const shop = ({ db, web, ...more }: Services = {}): Services => ({
-  db: { volumes: [{ name: 'data', path: '/data', backup: 'hourly' }, { name: 'logs', path: '/logs' }], ...db },
+  db: {
+    volumes: [
+      { name: 'data', path: '/data', backup: 'hourly' },
+      { name: 'logs', path: '/logs' }
+    ],
+    ...db
+  },
   web: { dependsOn: [{ service: 'db', condition: 'started' }], ...web },
   ...more
 })
 const NEW = { content: 'v2' }
 
 /** Each release is five minutes old when the next thing happens. */
-async function deployed (...releases: readonly Services[]): Promise<Deployer> {
+async function deployed(...releases: readonly Services[]): Promise<Deployer> {
   const deployer = new Deployer().finishUpgrade()
   for (const services of releases) {
     await deployer.deploy(services, ADMIN)
@@ -26,9 +32,9 @@ async function deployed (...releases: readonly Services[]): Promise<Deployer> {
   return deployer
 }
 
-async function waysOf (deployer: Deployer, service?: string, agoMs = 0, terms: object = OPERATOR): Promise<WaysBack> {
+async function waysOf(deployer: Deployer, service?: string, agoMs = 0, terms: object = OPERATOR): Promise<WaysBack> {
   const input = { name: 'shop', service, since: new Date(deployer.nowMs - agoMs).toISOString() }
-  return await deployer.role.ask('app-ways-back', input, terms) as WaysBack
+  return (await deployer.role.ask('app-ways-back', input, terms)) as WaysBack
 }
 
 t.test('a rollback is advised for what the release has changed, and for what depends on that', async t => {
@@ -80,14 +86,14 @@ t.test('a rollback says that it does not undo a migration', async t => {
   t.match((await waysOf(deployer, 'web')).rollback?.text, 'Go back, which does not undo its jobs: ')
 })
 
-function backUp (deployer: Deployer, minutesAgo: number): void {
+function backUp(deployer: Deployer, minutesAgo: number): void {
   const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 4_096 }
   const parts = [{ type: 'volume', name: 'shop_data', snapshot: 'a'.repeat(64), ...counts }]
   const at = deployer.nowMs - minutesAgo * MINUTE_MS
   deployer.put(BACKUP_RECORD.name, `b${minutesAgo}`, { subject: 'app/shop', at, secret: 'hivemind-backup.a', parts })
 }
 
-async function withEndedDatabase (outcome: string): Promise<Deployer> {
+async function withEndedDatabase(outcome: string): Promise<Deployer> {
   const deployer = await deployed(shop())
   const replica = { replica: {}, wanted: 'running', run: 1, exit: { run: 1, code: 1, outcome } }
   deployer.put('vm', 'shop.db.1.1', replica, { ...OWNED, [TAGS.service]: 'db' })

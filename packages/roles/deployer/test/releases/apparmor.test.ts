@@ -6,8 +6,11 @@ import { ADMIN, changesIn, Deployer } from '../deployer.ts'
 
 const UNCONFINED = { runtime: { noAppArmor: true } }
 const upgrade = ({ role }: Deployer): void => void role.apply({ capabilities: [RUNTIME_OPTIONS, APPARMOR] })
-const specsOf = (deployer: Deployer) => deployer.rows(REVISION.name)
-  .map(({ definition }) => REVISION.schema.parse(definition).spec).map(({ appArmor, runtime }) => [appArmor, runtime])
+const specsOf = (deployer: Deployer) =>
+  deployer
+    .rows(REVISION.name)
+    .map(({ definition }) => REVISION.schema.parse(definition).spec)
+    .map(({ appArmor, runtime }) => [appArmor, runtime])
 
 t.test('a service of release 0.1.3 gets the profile with its next change, and not before', async t => {
   const deployer = new Deployer().finishUpgrade()
@@ -16,7 +19,11 @@ t.test('a service of release 0.1.3 gets the profile with its next change, and no
   upgrade(deployer)
   t.same(changesIn(await deployer.plan(services, ADMIN)).sort(), ['vpn keep', 'web keep'])
   await deployer.deploy({ ...services, web: { runtime: {}, content: 'v2' } }, ADMIN)
-  t.strictSame(specsOf(deployer), [[undefined, {}], [undefined, {}], [true, {}]])
+  t.strictSame(specsOf(deployer), [
+    [undefined, {}],
+    [undefined, {}],
+    [true, {}]
+  ])
 })
 
 t.test('only an admin turns the profile off', async t => {
@@ -37,5 +44,8 @@ t.test('an operator goes on applying a file with apparmor:unconfined, which is i
   t.strictSame([changed, needsAdmin, refusals], [false, [], []])
   t.match(warnings?.join(), /^service vpn: apparmor:unconfined is ignored/)
   await deployer.deploy({ vpn: { ...UNCONFINED, content: 'v2' } })
-  t.strictSame(specsOf(deployer), [[undefined, {}], [true, {}]])
+  t.strictSame(specsOf(deployer), [
+    [undefined, {}],
+    [true, {}]
+  ])
 })

@@ -7,21 +7,28 @@ import type { Draft } from '../model/client.ts'
 import { Model } from '../model/model.ts'
 import { rollOut } from '../model/shop.ts'
 
-type Wish = Draft & { readonly allowed?: string[], readonly isOptional?: boolean }
+type Wish = Draft & { readonly allowed?: string[]; readonly isOptional?: boolean }
 
 const MOUNTS = { volumes: [{ name: 'data', path: '/data' }] }
-const [ARM, MIXED] = [['arm64', 'arm64', 'arm64'], ['amd64', 'arm64', 'arm64']]
+const [ARM, MIXED] = [
+  ['arm64', 'arm64', 'arm64'],
+  ['amd64', 'arm64', 'arm64']
+]
 
-function cluster (architectures: readonly string[]): Model {
+function cluster(architectures: readonly string[]): Model {
   const model = new Model()
   for (const [index, node] of model.nodes.entries())
     Object.assign(node, { architecture: architectures[index], tags: { rack: node.name } })
   return model
 }
 
-function choose ({ view }: Model, wishes: Readonly<Record<string, Wish>>): string {
-  const services = Object.entries(wishes).map(([name, { allowed = [], isOptional = false, ...draft }]) =>
-    ({ name, allowed, isOptional, spec: serviceSpec.parse({ image: 'good', ...draft }) }))
+function choose({ view }: Model, wishes: Readonly<Record<string, Wish>>): string {
+  const services = Object.entries(wishes).map(([name, { allowed = [], isOptional = false, ...draft }]) => ({
+    name,
+    allowed,
+    isOptional,
+    spec: serviceSpec.parse({ image: 'good', ...draft })
+  }))
   const { chosen, refusals } = chooseArchitectures('shop', services, new Snapshot(view))
   return [...chosen.map(pair => pair.join(' ')), ...refusals].join(', ')
 }
@@ -39,8 +46,11 @@ t.test('a new service gets the processor of most nodes that its file allows', as
     [['arm64'], { web: { allowed: ['amd64'], isOptional: true } }, 'web arm64'],
     [['arm64'], { web: { allowed: ['amd64'] } }, 'web amd64'],
     [ARM, { web: { allowed: ['amd64'] } }, 'service web is for amd64, but its nodes have arm64 processors'],
-    [MIXED, { web: { ...MOUNTS, allowed: ['amd64'] }, db: { ...MOUNTS, allowed: ['arm64'] } },
-      'service web is for amd64, and service db is for arm64, but they must share a node, and none fits']
+    [
+      MIXED,
+      { web: { ...MOUNTS, allowed: ['amd64'] }, db: { ...MOUNTS, allowed: ['arm64'] } },
+      'service web is for amd64, and service db is for arm64, but they must share a node, and none fits'
+    ]
   ]
   for (const [nodes, wishes, expected] of table) t.equal(choose(cluster(nodes), wishes), expected)
 })

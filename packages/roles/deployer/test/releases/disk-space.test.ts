@@ -1,6 +1,12 @@
 /** Goal: what has no stated size begins small where it can grow, and a plan counts its disk and refuses too much. */
 import {
-  GROWTH_FEATURES, GUEST_TOPICS, PROTECTED_VOLUMES, REPLICAS_FEATURE, RUNTIME_OPTIONS, SHARED_DISKS, volumeDefinition
+  GROWTH_FEATURES,
+  GUEST_TOPICS,
+  PROTECTED_VOLUMES,
+  REPLICAS_FEATURE,
+  RUNTIME_OPTIONS,
+  SHARED_DISKS,
+  volumeDefinition
 } from '@hivemind/contracts'
 import t from 'tap'
 import { initialConfig } from '../../src/config.ts'
@@ -12,16 +18,25 @@ import { Deployer, OPERATOR, type Services } from '../deployer.ts'
 const GIB = 1_024
 const { ext4, btrfs } = GROWTH_FEATURES
 
-interface Node { readonly freeGiB?: number, readonly features?: readonly string[] }
+interface Node {
+  readonly freeGiB?: number
+  readonly features?: readonly string[]
+}
 
-function offer (deployer: Deployer, nodes: readonly Node[]): Deployer {
-  const members = nodes.map((_, index) => 'abc'.charAt(index))
+function offer(deployer: Deployer, nodes: readonly Node[]): Deployer {
+  const members = nodes
+    .map((_, index) => 'abc'.charAt(index))
     .map(id => ({ id, name: id, addresses: [], reachable: true, tags: { rack: id } }))
   const feeds = nodes.map(({ freeGiB, features = [ext4, btrfs] }, index) => ({
-    topic: GUEST_TOPICS.hypervisors, origin: 'abc'.charAt(index), boot: 1, seq: 1, at: 0,
+    topic: GUEST_TOPICS.hypervisors,
+    origin: 'abc'.charAt(index),
+    boot: 1,
+    seq: 1,
+    at: 0,
     facts: {
       node: {
-        drivers: ['container'], features: [REPLICAS_FEATURE, ...features],
+        drivers: ['container'],
+        features: [REPLICAS_FEATURE, ...features],
         storages: freeGiB === undefined ? {} : { local: { freeMiB: freeGiB * GIB, floorMiB: 3_800 } }
       }
     }
@@ -63,7 +78,10 @@ const FITS: ReadonlyArray<readonly [string, readonly Node[], Services, RegExp]> 
 for (const [title, nodes, services, refusal] of FITS)
   t.test(title, async t => t.match((await cluster(nodes).plan(services)).refusals.join(), refusal))
 
-for (const [features, count] of [[[btrfs], 10], [[ext4, btrfs], 20]] as const) {
+for (const [features, count] of [
+  [[btrfs], 10],
+  [[ext4, btrfs], 20]
+] as const) {
   t.test(`the 35 GiB that a disk of 38 GiB has free take ${count} sites with ${features.join(' and ')}`, async t => {
     const deployer = cluster([{ freeGiB: 35, features }])
     for (let site = 0; site < count; site++) await deployer.apply(SITE, { app: `site-${site}` })
@@ -76,7 +94,7 @@ t.test('an update may use the floor, but no more than the node of its volume has
   const deployer = cluster([HALF, HALF])
   await deployer.deploy({ store: store() })
   deployer.put('vm', 'volume.shop_data', volumeDefinition(2 * GIB), { 'hivemind-app': 'shop' })
-  const resources = deployer.role.resources.map(row => row.kind === 'vm' ? { ...row, parent: 'a' } : row)
+  const resources = deployer.role.resources.map(row => (row.kind === 'vm' ? { ...row, parent: 'a' } : row))
   deployer.role.apply({ resources })
   offer(deployer, [{ freeGiB: 2 }, HALF])
   const planned = async (volume: object) => {
@@ -111,14 +129,16 @@ t.test('app scale may use the floor, refuses more, and shrinks on a full node', 
 const LARGE = { container: { diskMiB: 4 * GIB } }
 
 /** Give the application a replica of `web` with a large disk. @param parent - its node; empty if it has none yet */
-function addReplica (deployer: Deployer, release: number, parent: string): void {
+function addReplica(deployer: Deployer, release: number, parent: string): void {
   const tags = { 'hivemind-app': 'shop', [TAGS.service]: 'web', [TAGS.release]: String(release) }
   deployer.put('vm', `shop.web.${release}.1`, { replica: {}, disks: [{ name: 'root', sizeMiB: 4 * GIB }] }, tags)
-  deployer.role.apply({ resources: deployer.role.resources.map(row => row.kind === 'vm' ? { ...row, parent } : row) })
+  deployer.role.apply({ resources: deployer.role.resources.map(row => (row.kind === 'vm' ? { ...row, parent } : row)) })
 }
 
 for (const [what, release, node, isFreed] of [
-  ['of a failed release', 2, 'a', true], ['that serves', 1, 'a', false], ['that has no node', 2, '', false]
+  ['of a failed release', 2, 'a', true],
+  ['that serves', 1, 'a', false],
+  ['that has no node', 2, '', false]
 ] as const) {
   t.test(`an update ${isFreed ? 'may' : 'cannot'} count on the disk of a replica ${what}`, async t => {
     const deployer = cluster([HALF])

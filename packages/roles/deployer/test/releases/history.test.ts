@@ -10,8 +10,14 @@ t.test('a release has its commit and reason, and a rollback the commit that it r
   await deployer.apply({ web: { content: 'v2' } }, { commit: 'ccccccc-dirty' })
   deployer.end('succeeded')
   await deployer.order('rollback', {}, { ...OPERATOR, reason: 'too slow' })
-  t.strictSame((await deployer.show()).releases.map(({ commit, message }) => [commit, message]),
-    [['aaaaaaa', 'too slow'], ['ccccccc-dirty', ''], ['aaaaaaa', 'launch']])
+  t.strictSame(
+    (await deployer.show()).releases.map(({ commit, message }) => [commit, message]),
+    [
+      ['aaaaaaa', 'too slow'],
+      ['ccccccc-dirty', ''],
+      ['aaaaaaa', 'launch']
+    ]
+  )
 })
 
 t.test('a plan names the hosts and ports that no service has any more', async t => {

@@ -13,14 +13,16 @@ t.test('a plan names each VOLUME of an image that has no volume', async t => {
 
 const redis = { imageSource: 'docker.io/library/redis:7', runtime: {} }
 
-function deployerWithVolumeAt (path: string): Deployer {
+function deployerWithVolumeAt(path: string): Deployer {
   const deployer = new Deployer().finishUpgrade()
   deployer.put('image', imageOf('v1'), { sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs', volumes: [path] })
   return deployer
 }
 
-const volumesOfRevisions = (deployer: Deployer): string[][] => deployer.rows(REVISION.name)
-  .map(({ definition }) => REVISION.schema.parse(definition).spec.volumes.map(({ name }) => name))
+const volumesOfRevisions = (deployer: Deployer): string[][] =>
+  deployer
+    .rows(REVISION.name)
+    .map(({ definition }) => REVISION.schema.parse(definition).spec.volumes.map(({ name }) => name))
 
 t.test('a new database gets a volume, and keeps it whatever its next image declares', async t => {
   const deployer = deployerWithVolumeAt('/data')

@@ -23,7 +23,9 @@ t.test('options that reach beyond the container need an admin', async t => {
   const deployer = new Deployer().finishUpgrade()
   const limit = { soft: 1, hard: 1 }
   for (const runtime of [
-    { hostNetwork: true }, { pidsLimit: 16_385 }, { pidsLimit: -1 },
+    { hostNetwork: true },
+    { pidsLimit: 16_385 },
+    { pidsLimit: -1 },
     ...['memlock', 'nice', 'rtprio'].map(name => ({ ulimits: { [name]: limit } }))
   ]) {
     t.match((await deployer.plan({ web: { runtime, networks: [] } })).refusals, [/only an admin/])

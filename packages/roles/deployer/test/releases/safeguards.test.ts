@@ -3,7 +3,7 @@ import t from 'tap'
 import { ADMIN, changesIn, Deployer, type Services } from '../deployer.ts'
 
 /** A deployer whose first release serves. Without safeguards, that release is like one of 0.1.3. */
-async function serving (services: Services, safeguards?: object): Promise<Deployer> {
+async function serving(services: Services, safeguards?: object): Promise<Deployer> {
   const deployer = new Deployer().finishUpgrade()
   await deployer.apply(services, { safeguards }, ADMIN)
   deployer.end('succeeded')
@@ -35,7 +35,10 @@ t.test('an unused volume of a key does not silently replace the one that the key
 })
 
 t.test('a name reaches a volume that a removed application has left, but no volume of another one', async t => {
-  for (const [owner, expected] of [['shop', 'dbdata'], ['bank', 'mysql']] as const) {
+  for (const [owner, expected] of [
+    ['shop', 'dbdata'],
+    ['bank', 'mysql']
+  ] as const) {
     const deployer = new Deployer().finishUpgrade()
     leaveVolume(deployer, 'dbdata', owner)
     await deployer.apply({ db: mounting('mysql', { backup: 'daily' }) }, NAMED)
@@ -44,7 +47,10 @@ t.test('a name reaches a volume that a removed application has left, but no volu
 })
 
 t.test('a new volume replaces a used one only if the order names it, also in a renamed service', async t => {
-  for (const [service, name] of [['db', 'mysql'], ['maria', 'shop_mysql']] as const) {
+  for (const [service, name] of [
+    ['db', 'mysql'],
+    ['maria', 'shop_mysql']
+  ] as const) {
     const [deployer, file] = [await serving({ db: mounting('dbdata') }), { [service]: mounting('mysql') }]
     await t.rejects(deployer.apply(file), REPLACES)
     await t.rejects(deployer.apply(file, { safeguards: { empty: ['dbdata'] } }), REPLACES)
@@ -88,8 +94,10 @@ t.test('a volume that moves, or is partly covered by a new one, gets a warning',
   const adding = (path: string) => ({ volumes: [...mounting('dbdata').volumes, { name: 'new', path }] })
   for (const [db, expected] of [
     [adding('/data/pg'), ['service db: the new, empty volume shop_new hides what shop_dbdata has at /data/pg']],
-    [mounting('dbdata', { path: '/data2' }),
-      ['service db: the volume shop_dbdata is now at /data2, so /data no longer has its data']],
+    [
+      mounting('dbdata', { path: '/data2' }),
+      ['service db: the volume shop_dbdata is now at /data2, so /data no longer has its data']
+    ],
     [adding('/data2'), []]
   ] as const) {
     const { warnings = [], refusals } = await deployer.plan({ db })
@@ -98,7 +106,10 @@ t.test('a volume that moves, or is partly covered by a new one, gets a warning',
 })
 
 const withUrl = (URL: string, fields = {}) => ({ web: { environment: { URL }, ...fields } })
-const [FILLED, BLANK] = [{ filled: ['KEY'], blank: [] }, { filled: [], blank: ['KEY'] }]
+const [FILLED, BLANK] = [
+  { filled: ['KEY'], blank: [] },
+  { filled: [], blank: ['KEY'] }
+]
 const UNSET = { variables: BLANK, unset: [{ name: 'KEY', service: 'web', field: ['private', 'environment', 'URL'] }] }
 const LOSES = /these variables are not set: KEY\./
 

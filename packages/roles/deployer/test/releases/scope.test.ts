@@ -4,7 +4,7 @@ import type { TokenScope } from '@hivemind/role'
 import t from 'tap'
 import { ADMIN, changesIn, Deployer, imageOf, OPERATOR } from '../deployer.ts'
 
-function token (fields: Partial<TokenScope> = {}) {
+function token(fields: Partial<TokenScope> = {}) {
   const scope = { apps: ['shop*'], hosts: ['*.pr.test'], grants: [], memoryMiB: 1_024, diskMiB: 8_192, ...fields }
   return { asker: { permission: 'deployer', scope }, author: 'token:ci@a' } as const
 }
@@ -72,11 +72,15 @@ t.test('only an admin adds a journald tag that imitates the system, and anybody 
 
 t.test('ports, pools, imported images and shadows need their grants', async t => {
   for (const [grant, fields, terms] of [
-    ['ports', { ports: [{ published: 5_432, target: 5_432 }] }, {}], ['pools', { pool: 'big' }, {}],
-    ['images', { image: 'tools' }, {}], ['shadows', {}, { shadow: {} }]
+    ['ports', { ports: [{ published: 5_432, target: 5_432 }] }, {}],
+    ['pools', { pool: 'big' }, {}],
+    ['images', { image: 'tools' }, {}],
+    ['shadows', {}, { shadow: {} }]
   ] as const) {
     const errorWith = async (grants: readonly string[]): Promise<string> =>
-      await start().apply(web(fields), terms, token({ grants })).then(() => '', String)
+      await start()
+        .apply(web(fields), terms, token({ grants }))
+        .then(() => '', String)
     t.match(await errorWith(['run']), `--grant ${grant}`)
     t.notMatch(await errorWith([grant]), '--grant')
   }
@@ -139,7 +143,10 @@ t.test('only the new services of a preview share a disk, and only if their file 
   const file = { old: usual, sized: { ...usual, container: { diskMiB: 1_024 } }, web: usual }
   await deployer.deploy(file, ci)
   const sharing = deployer.rows('hivemind-revision').filter(row => serviceSpec.parse(row.definition['spec']).sharesDisk)
-  t.strictSame(sharing.map(({ name }) => name), ['shop.web.2'])
+  t.strictSame(
+    sharing.map(({ name }) => name),
+    ['shop.web.2']
+  )
   t.strictSame(changesIn(await deployer.plan(file)), ['old keep', 'sized keep', 'web keep'])
 })
 
@@ -158,8 +165,14 @@ t.test('a token orders nothing until the upgrade is finished', async t => {
 
 t.test('a global service counts against the quota once for each eligible node', async t => {
   const deployer = start()
-  const members = ['ams', 'ams', 'fra'].map((zone, at) =>
-    ({ id: `n${at}`, name: `n${at}`, addresses: [], reachable: true, publishes: ['guests'], tags: { zone } }))
+  const members = ['ams', 'ams', 'fra'].map((zone, at) => ({
+    id: `n${at}`,
+    name: `n${at}`,
+    addresses: [],
+    reachable: true,
+    publishes: ['guests'],
+    tags: { zone }
+  }))
   deployer.role.apply({ members })
   const global = (container = {}) => web({ runtime: { global: true }, container: { memoryMiB: 512, ...container } })
   await t.rejects(deployer.apply(global(), {}, CI), /needs 1.50? GiB of memory/)

@@ -5,17 +5,19 @@ import { cloneSpec } from '../../src/rollout/shadows/clone.ts'
 import { ADMIN, Deployer, OPERATOR } from '../deployer.ts'
 
 const PRIVILEGED = { rights: { privileged: true } }
-const owner = (fields = {}) =>
-  ({ db: { networks: [{ name: 'back', internal: true }], runtime: { networkNames: { back: 'backend' } }, ...fields } })
-const visitor = (fields = {}, external = {}) =>
-  ({ web: { networks: [{ name: 'other', external: { name: 'backend', ...external } }], runtime: {}, ...fields } })
+const owner = (fields = {}) => ({
+  db: { networks: [{ name: 'back', internal: true }], runtime: { networkNames: { back: 'backend' } }, ...fields }
+})
+const visitor = (fields = {}, external = {}) => ({
+  web: { networks: [{ name: 'other', external: { name: 'backend', ...external } }], runtime: {}, ...fields }
+})
 
-function token (...apps: string[]) {
+function token(...apps: string[]) {
   const scope = { apps, hosts: [], grants: ['run'], memoryMiB: 4_096, diskMiB: 8_192 }
   return { asker: { permission: 'deployer', scope }, author: 'token:ci@a' } as const
 }
 
-async function withOwner (fields = {}): Promise<Deployer> {
+async function withOwner(fields = {}): Promise<Deployer> {
   const deployer = new Deployer().finishUpgrade()
   await deployer.deploy(owner({ container: { memoryMiB: 64 }, ...fields }), ADMIN, 'data')
   return deployer
@@ -27,8 +29,9 @@ const specOf = (deployer: Deployer, revision: string) =>
 t.test('an external network is the one with that name, whatever resource the caller asks for', async t => {
   const deployer = await withOwner()
   await deployer.deploy(visitor({}, { resource: 'bank.default' }))
-  t.same(specOf(deployer, 'shop.web.1').networks,
-    [{ name: 'other', internal: true, external: { name: 'backend', resource: 'data.back.internal' } }])
+  t.same(specOf(deployer, 'shop.web.1').networks, [
+    { name: 'other', internal: true, external: { name: 'backend', resource: 'data.back.internal' } }
+  ])
   t.match(await deployer.plan(visitor()), { changed: false, notes: ['it shares the network backend with: data'] })
 })
 

@@ -6,7 +6,7 @@ import { Filler } from '../../src/variables/filling.ts'
 import { ADMIN, Deployer, OPERATOR, type Services } from '../deployer.ts'
 import { Model } from '../model/model.ts'
 
-function token (name: string) {
+function token(name: string) {
   const scope = { apps: [`${name}*`], hosts: [], grants: [], memoryMiB: 1e9, diskMiB: 1e9 }
   return { asker: { permission: 'deployer', scope }, author: `token:${name}@a` } as const
 }
@@ -24,14 +24,20 @@ t.test('a token leaves secrets to other tokens, those to operators, and operator
   const refusal = async (count: number, terms: Parameters<Deployer['plan']>[1], app = 'blog'): Promise<string> =>
     (await deployer.plan(withSecrets(count), terms, app)).refusals.join()
   await deployer.deploy(withSecrets(2), SHOP, 'shop-1')
-  const copies = deployer.rows('hivemind-revision').flatMap(row => times(299, at => {
-    const name = `${row.name}${at}`
-    return { ...row, id: name, name, definition: { ...row.definition, app: 'shop-2', number: at, secret: name } }
-  }))
+  const copies = deployer.rows('hivemind-revision').flatMap(row =>
+    times(299, at => {
+      const name = `${row.name}${at}`
+      return { ...row, id: name, name, definition: { ...row.definition, app: 'shop-2', number: at, secret: name } }
+    })
+  )
   deployer.role.apply({ resources: [...deployer.role.resources, ...copies] })
   t.match(await refusal(1, SHOP, 'shop-4'), /601 secrets.* the last 200 of 800 are kept for others/)
   t.equal(await refusal(1, SHOP, 'shop-1'), '', 'it can still change what it has')
-  for (const [terms, most] of [[BLOG, 100], [OPERATOR, 150], [ADMIN, 200]] as const) {
+  for (const [terms, most] of [
+    [BLOG, 100],
+    [OPERATOR, 150],
+    [ADMIN, 200]
+  ] as const) {
     t.equal(await refusal(most, terms), '')
     t.match(await refusal(most + 1, terms), `${601 + most} secrets`)
   }
@@ -72,8 +78,9 @@ t.test('only the previews of one token share a disk', async t => {
   for (const { kind, name, definition, tags } of deployer.role.resources)
     model.log.create(kind, name, definition, { tags })
   await model.wait(5_000)
-  const [first, second, foreign] = Object.keys(previews)
-    .map(app => replicaFields.parse(model.log.find('vm', `${app}.s0.1.1`)?.definition['replica']).diskGroup)
+  const [first, second, foreign] = Object.keys(previews).map(
+    app => replicaFields.parse(model.log.find('vm', `${app}.s0.1.1`)?.definition['replica']).diskGroup
+  )
   t.equal(first, second)
   t.not(first, foreign)
 })
@@ -81,13 +88,13 @@ t.test('only the previews of one token share a disk', async t => {
 t.test('the work of filling in stored variables has a limit, and does not grow with each env_file', async t => {
   let reads = 0
   class Values extends Map<string, string> {
-    override get (name: string): string | undefined {
+    override get(name: string): string | undefined {
       reads++
       return super.get(name)
     }
   }
   const filler = new Filler(new Values(times(1_500, at => [`V${at}`, 'x'])))
-  const web = { environment: times(60, () => ({ entries: {}, isDotEnv: true } as const)), secrets: {} }
+  const web = { environment: times(60, () => ({ entries: {}, isDotEnv: true }) as const), secrets: {} }
   const fill = (): unknown => filler.fill({ name: 'web', private: { secrets: {} } } as never, { web })
   times(60, fill)
   t.equal(reads, 60 * 1_500)
@@ -97,8 +104,12 @@ t.test('the work of filling in stored variables has a limit, and does not grow w
 t.test('the orders and plans of a token take turns with those of others', async t => {
   for (const dryRun of [false, true]) {
     const [queue, ran] = [new OrderQueue(() => 0), [] as string[]]
-    await Promise.all([SHOP, SHOP, SHOP, BLOG].map(async ({ author }) =>
-      await queue.run({ dryRun, caller: { author }, async refresh () {} } as never, async () => ran.push(author))))
+    await Promise.all(
+      [SHOP, SHOP, SHOP, BLOG].map(
+        async ({ author }) =>
+          await queue.run({ dryRun, caller: { author }, async refresh() {} } as never, async () => ran.push(author))
+      )
+    )
     t.equal(ran.indexOf(BLOG.author), 1)
   }
 })

@@ -5,20 +5,32 @@ import t from 'tap'
 import { scaleTunnelRefusals, tunnelNotes, tunnelRefusals } from '../../src/releases/consequences/missing-tunnels.ts'
 import { Snapshot } from '../../src/state/snapshot.ts'
 
-function cluster (ofB: NodeTunnels, c: Partial<MemberRow> = {}): Snapshot {
+function cluster(ofB: NodeTunnels, c: Partial<MemberRow> = {}): Snapshot {
   const members = ['a', 'b', 'c'].map(id => ({
-    id, name: id, addresses: [], reachable: true, tags: { rack: id }, observedAddress: id === 'a' ? undefined : id,
-    publishes: [GUEST_TOPICS.hypervisors, ROUTE_GROUPS.name], ...id === 'c' && c
+    id,
+    name: id,
+    addresses: [],
+    reachable: true,
+    tags: { rack: id },
+    observedAddress: id === 'a' ? undefined : id,
+    publishes: [GUEST_TOPICS.hypervisors, ROUTE_GROUPS.name],
+    ...(id === 'c' && c)
   }))
   const feeds = members.map(({ id }) => ({
-    topic: GUEST_TOPICS.hypervisors, origin: id, boot: 1, seq: 1, at: 0,
-    facts: { node: { drivers: ['container'] }, ...id === 'b' && { tunnels: ofB } }
+    topic: GUEST_TOPICS.hypervisors,
+    origin: id,
+    boot: 1,
+    seq: 1,
+    at: 0,
+    facts: { node: { drivers: ['container'] }, ...(id === 'b' && { tunnels: ofB }) }
   }))
   return new Snapshot({ self: { id: 'a', name: 'a' }, degraded: false, resources: [], members, feeds })
 }
 
 const service = (name: string, more: object = {}) => ({
-  name, replicas: 1, keeps: undefined,
+  name,
+  replicas: 1,
+  keeps: undefined,
   spec: serviceSpec.parse({ image: 'good', networks: [{ name: 'default' }], ...more })
 })
 const on = (node: string) => ({ container: { nodeTags: `rack=${node}` } })
@@ -40,9 +52,13 @@ t.test('a release is refused if its constraints need a tunnel that is known to b
     [apart, SPLIT, /^service web on b would not reach db on c: b and c are behind NAT/],
     [apart, IPV6, /^service db has no node: c advertises only IPv6/],
     [global, SPLIT, /^service web on b would not reach web on c/],
-    [apart, JOINED, /^$/], [apart, cluster(undefined), /^$/], [global, IPV6, /^$/],
-    [apart.map(one => ({ ...one, keeps: 1 })), SPLIT, /^$/], [[service('web'), service('db', on('c'))], SPLIT, /^$/]
-  ] as const) t.match(tunnelRefusals('shop', services, snapshot).join(), expected)
+    [apart, JOINED, /^$/],
+    [apart, cluster(undefined), /^$/],
+    [global, IPV6, /^$/],
+    [apart.map(one => ({ ...one, keeps: 1 })), SPLIT, /^$/],
+    [[service('web'), service('db', on('c'))], SPLIT, /^$/]
+  ] as const)
+    t.match(tunnelRefusals('shop', services, snapshot).join(), expected)
 })
 
 t.test('a replica is judged by the balancers that can reach it, and by every public one', async t => {

@@ -6,7 +6,7 @@ import { Model } from '../model/model.ts'
 import { ROUTE, rollOut, serving, version } from '../model/shop.ts'
 
 /** From now on, the cause of the first write with each reason. */
-function causesIn (model: Model): ReadonlyMap<string | undefined, WriteOptions['cause']> {
+function causesIn(model: Model): ReadonlyMap<string | undefined, WriteOptions['cause']> {
   const causes = new Map<string | undefined, WriteOptions['cause']>()
   model.fault = ({ reason, cause }: RoleFact & WriteOptions) => {
     if (!causes.has(reason)) causes.set(reason, cause)
@@ -48,7 +48,10 @@ t.test('writes for a silent node or a failed release name no log entry as their 
   model.node('a').cutPower(model.now)
   await model.wait(40_000)
   await rollOut(model, { web: { image: 'huge' } })
-  const measured = [...causes].filter(([, cause]) => cause === undefined).map(([reason]) => reason).join('\n')
+  const measured = [...causes]
+    .filter(([, cause]) => cause === undefined)
+    .map(([reason]) => reason)
+    .join('\n')
   t.match(measured, /^it replaces shop.web.1.1: a does not report$/m)
   t.match(measured, /^release 2: returning: /m)
 })
@@ -89,12 +92,15 @@ t.test('missing replicas are not blamed on a volume of which a former copy is ke
 
 t.test('a route names its service, so that balancers blame no other part of the application', async t => {
   const { log } = await serving()
-  t.strictSame(log.find('route', ROUTE.host)?.tags,
-    { 'hivemind-app': 'shop', 'hivemind-service': 'web', 'hivemind-allow-owner': 'route' })
+  t.strictSame(log.find('route', ROUTE.host)?.tags, {
+    'hivemind-app': 'shop',
+    'hivemind-service': 'web',
+    'hivemind-allow-owner': 'route'
+  })
 })
 
 t.test('the listeners of a replica are named only if they explain a refused connection', async t => {
-  const noteFor = (...listeners: Array<{ host: string, port: number }>): string =>
+  const noteFor = (...listeners: Array<{ host: string; port: number }>): string =>
     wrongListener({ listeners }, { port: 80, match: { host: 'shop.test', path: '/' } })
   t.equal(noteFor(), '')
   t.equal(noteFor({ host: '::1', port: 80 }, { host: '0.0.0.0', port: 80 }), '')

@@ -25,7 +25,7 @@ const pick = <Item>({ random }: Model, items: readonly Item[]): Item =>
   items[Math.floor(random() * items.length)] as Item
 
 /** A hypervisor loses its agent, or its power, for up to half a minute. */
-function disturb (model: Model, hitsNodes: boolean): () => void {
+function disturb(model: Model, hitsNodes: boolean): () => void {
   const returns = new Map<string, number>()
   model.fault = () => {
     const chance = model.random()
@@ -43,10 +43,14 @@ function disturb (model: Model, hitsNodes: boolean): () => void {
 }
 
 /** The database and the web server get other names. */
-function renamed (drafts: Drafts): Drafts {
+function renamed(drafts: Drafts): Drafts {
   const nameOf = (name: string): string => ({ db: 'postgres', web: 'site' })[name] ?? name
-  return Object.fromEntries(Object.entries(drafts).map(([name, { dependsOn = [], ...draft }]) =>
-    [nameOf(name), { ...draft, dependsOn: dependsOn.map(one => ({ ...one, service: nameOf(one.service) })) }]))
+  return Object.fromEntries(
+    Object.entries(drafts).map(([name, { dependsOn = [], ...draft }]) => [
+      nameOf(name),
+      { ...draft, dependsOn: dependsOn.map(one => ({ ...one, service: nameOf(one.service) })) }
+    ])
+  )
 }
 
 interface Variant {
@@ -56,7 +60,7 @@ interface Variant {
   readonly hasUploads: boolean
 }
 
-function order (model: Model, drafts: Record<string, Draft>, number: number, variant: Variant): void {
+function order(model: Model, drafts: Record<string, Draft>, number: number, variant: Variant): void {
   const { hasShadows, hasUploads } = variant
   const { client, random } = model
   const { serving, canaryPercent } = client.app
@@ -78,7 +82,7 @@ function order (model: Model, drafts: Record<string, Draft>, number: number, var
   client.apply(services, { isKilled: random() < 0.15, canaryPercent: random() < 0.2 ? 10 : undefined })
 }
 
-function expectOneRelease (model: Model, { hasUploads }: Variant): void {
+function expectOneRelease(model: Model, { hasUploads }: Variant): void {
   const { client, replicas, log } = model
   const { serving, scale, rollout } = client.app
   const wanted = Object.entries(client.servicesOf(serving))
@@ -89,16 +93,25 @@ function expectOneRelease (model: Model, { hasUploads }: Variant): void {
     name === (rollout?.failure ?? rollout?.shadow)?.replica || name.endsWith(`.for-${serving}`)
   const needed = replicas.filter(row => !isForOutput(row.name) || row.definition['wanted'] === 'running')
   assert.deepEqual(needed.map(({ tags }) => tags[TAGS.revision]).sort(), wanted, 'the log has one release')
-  assert.deepEqual(model.running.map(text => text.split(' ')[0]), wanted, 'the nodes run it, and nothing else')
-  const web = needed.filter(({ tags }) => ['web', 'site'].includes(tags[TAGS.service] ?? ''))
-    .map(({ id }) => id.toLowerCase()).sort()
+  assert.deepEqual(
+    model.running.map(text => text.split(' ')[0]),
+    wanted,
+    'the nodes run it, and nothing else'
+  )
+  const web = needed
+    .filter(({ tags }) => ['web', 'site'].includes(tags[TAGS.service] ?? ''))
+    .map(({ id }) => id.toLowerCase())
+    .sort()
   const groups = log.ofKind('route').flatMap(({ definition }) => listOf<{ instances: string[] }>(definition['groups']))
   assert.deepEqual(
     groups.map(({ instances }) => instances),
     [web],
     'the route has its replicas'
   )
-  assert.ok(log.ofKind('route').every(({ definition }) => !definition['hold']), 'no request waits any more')
+  assert.ok(
+    log.ofKind('route').every(({ definition }) => !definition['hold']),
+    'no request waits any more'
+  )
   assert.deepEqual(
     log.ofKind('network').map(({ name }) => name),
     ['shop.default']
@@ -108,7 +121,7 @@ function expectOneRelease (model: Model, { hasUploads }: Variant): void {
       .ofKind('vm')
       .filter(row => !replicas.includes(row))
       .map(({ name }) => name),
-    ['volume.shop_data', ...hasUploads ? ['volume.shop_uploads'] : []]
+    ['volume.shop_data', ...(hasUploads ? ['volume.shop_uploads'] : [])]
   )
   assert.deepEqual(
     log.ofKind(SHADOW.name).filter(({ definition }) => !definition['report']),
@@ -117,7 +130,7 @@ function expectOneRelease (model: Model, { hasUploads }: Variant): void {
   )
 }
 
-function expectNoHarm (model: Model, hitsNodes: boolean): void {
+function expectNoHarm(model: Model, hitsNodes: boolean): void {
   assert.deepEqual([model.violations, model.snapshots.tooLate], [[], []])
   const migrated = model.events.flatMap(text => /^start shop\.migrate\.\d+\.for-(\d+)$/.exec(text)?.[1] ?? []).slice(1)
   for (const release of migrated) {
@@ -131,7 +144,7 @@ function expectNoHarm (model: Model, hitsNodes: boolean): void {
   if (!hitsNodes) assert.equal(model.balancer.failed, 0, 'no request fails')
 }
 
-async function run (model: Model, variant: Variant): Promise<void> {
+async function run(model: Model, variant: Variant): Promise<void> {
   const { hitsNodes, hasUploads } = variant
   const { client } = model
   const drafts: Record<string, Draft> = {}
@@ -139,8 +152,10 @@ async function run (model: Model, variant: Variant): Promise<void> {
   client.apply(shop(hasUploads ? { web: uploads(true) } : {}))
   await model.reach('done')
   const volume = model.log.find('vm', 'volume.shop_data')
-  const identities = () => model.containers.filter(one => one.startedAt !== null && one.volumes.includes('shop_data'))
-    .map(({ identity }) => identity)
+  const identities = () =>
+    model.containers
+      .filter(one => one.startedAt !== null && one.volumes.includes('shop_data'))
+      .map(({ identity }) => identity)
   const [identity] = identities()
   model.load = 12
   // Shorter than the time that a replica gets for its requests, and if possible longer than the shortest watch.

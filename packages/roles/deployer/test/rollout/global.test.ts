@@ -31,7 +31,11 @@ t.test('the last replica of a global service stays on a drained node', async t =
 
 t.test('a service becomes global, is updated and becomes replicated again, and no request fails', async t => {
   const model = await serving({ web: { routes: [ROUTE] } })
-  const releases = [[WEB, on('abc', 2)], [{ ...WEB, ...version(3) }, on('abc', 3)], [{ routes: [ROUTE] }, on('a', 4)]]
+  const releases = [
+    [WEB, on('abc', 2)],
+    [{ ...WEB, ...version(3) }, on('abc', 3)],
+    [{ routes: [ROUTE] }, on('a', 4)]
+  ]
   for (const [web, running] of releases as Array<[Draft, string[]]>) {
     await rollOut(model, { web })
     await model.wait(10_000)

@@ -17,18 +17,18 @@ const areHealthy = (model: Model): boolean =>
   model.containers.every(({ health, hangs }) => health === 'healthy' && !hangs)
 
 /** @returns how long it took until it was healthy again */
-async function hang (model: Model, container: Container): Promise<number> {
+async function hang(model: Model, container: Container): Promise<number> {
   container.hangs = true
   return await model.until(() => areHealthy(model))
 }
 
-function failChecks (model: Model, failsChecks: boolean): void {
+function failChecks(model: Model, failsChecks: boolean): void {
   for (const node of model.nodes) node.failsChecks = failsChecks
 }
 
 t.test('a replica that hangs is restarted where it is, once', async t => {
   const model = await serving({ web: WEB })
-  t.ok(await hang(model, first(model)) < 5_000)
+  t.ok((await hang(model, first(model))) < 5_000)
   await model.wait(30_000)
   t.same([model.events, model.running, model.problems], [['end shop.web.1.1', 'start shop.web.1.1'], SPREAD, []])
 })
@@ -37,13 +37,19 @@ t.test('replicas that hang together are restarted one after the other', async t 
   const model = await serving({ web: WEB })
   for (const container of model.containers) container.hangs = true
   await model.until(() => areHealthy(model), 20_000)
-  t.same(model.events, [1, 2, 3].flatMap(number => [`end shop.web.1.${number}`, `start shop.web.1.${number}`]))
+  t.same(
+    model.events,
+    [1, 2, 3].flatMap(number => [`end shop.web.1.${number}`, `start shop.web.1.${number}`])
+  )
 })
 
 t.test('a replica that keeps hanging waits longer each time, is a problem, and is replaced elsewhere', async t => {
   const model = await serving({ web: { ...WEB, replicas: 1 } })
   const tookMs = [await hang(model, first(model)), await hang(model, first(model)), await hang(model, first(model))]
-  t.same(tookMs.map(ms => Math.floor(ms / 10_000)), [0, 1, 2])
+  t.same(
+    tookMs.map(ms => Math.floor(ms / 10_000)),
+    [0, 1, 2]
+  )
   await model.wait(2_000)
   t.match(model.problems, [{ type: 'replica-restarts', cause: /shop.web.1.1 was restarted 3 times/ }])
   await hang(model, first(model))
@@ -77,7 +83,7 @@ t.test('the restarts of a replica are forgotten after ten healthy minutes', asyn
   await hang(model, first(model))
   await model.wait(605_000)
   t.notOk(TAGS.healed in first(model).row.tags)
-  t.ok(await hang(model, first(model)) < 5_000)
+  t.ok((await hang(model, first(model))) < 5_000)
 })
 
 t.test('a replica that a restart has not helped gets a successor on another node, and ends after it', async t => {
@@ -117,7 +123,7 @@ t.test('while a shared cause lasts, restarts back off, and all is well soon afte
   await model.wait(300_000)
   t.equal(ends(), 4, 'after 0, 30, 90 and 210 s')
   failChecks(model, false)
-  t.ok(await model.until(() => areHealthy(model) && model.replicas.length === 12) < 30_000)
+  t.ok((await model.until(() => areHealthy(model) && model.replicas.length === 12)) < 30_000)
 })
 
 t.test('a new holder repeats no restart', async t => {
@@ -131,14 +137,15 @@ t.test('a new holder repeats no restart', async t => {
 
 t.test('a revision of 0.1.2 and a service with "restart: no" are not healed', async t => {
   const model = await serving({
-    old: { container: { healthCheck } }, once: { runtime: {}, container: { healthCheck, restartPolicy: 'no' } }
+    old: { container: { healthCheck } },
+    once: { runtime: {}, container: { healthCheck, restartPolicy: 'no' } }
   })
   failChecks(model, true)
   await model.wait(120_000)
   t.same(model.events, [])
 })
 
-async function pileUp (model: Model): Promise<void> {
+async function pileUp(model: Model): Promise<void> {
   for (const name of ['b', 'c']) model.node(name).isDraining = true
   await model.until(() => model.replicas.every(({ parent }) => parent === 'a'))
   for (const node of model.nodes) node.isDraining = false
@@ -150,7 +157,10 @@ t.test('replicas that have piled up are spread again, each new one before an old
   await pileUp(model)
   await model.wait(300_000)
   t.same([model.running, model.balancer.failed], [SPREAD, 0])
-  t.same(model.events.map(event => event.split(' ')[0]), ['start', 'end', 'start', 'end'])
+  t.same(
+    model.events.map(event => event.split(' ')[0]),
+    ['start', 'end', 'start', 'end']
+  )
 })
 
 t.test('a node that does not take a replica is not tried again and again', async t => {
@@ -163,7 +173,9 @@ t.test('a node that does not take a replica is not tried again and again', async
 
 t.test('replicas stay where they are if other nodes lack the tags or the memory, or they are of 0.1.2', async t => {
   const others: readonly Draft[] = [
-    { ...WEB, container: { nodeTags: 'disk=ssd' } }, { ...WEB, container: { memoryMiB: 8_192 } }, { replicas: 3 }
+    { ...WEB, container: { nodeTags: 'disk=ssd' } },
+    { ...WEB, container: { memoryMiB: 8_192 } },
+    { replicas: 3 }
   ]
   for (const web of others) {
     const model = await serving({ web }, 0)
@@ -176,7 +188,9 @@ t.test('replicas stay where they are if other nodes lack the tags or the memory,
 t.test('a replica knows the services that it waits for after a reboot, also those behind a job', async t => {
   const model = await serving({ db: DB })
   await rollOut(model, {
-    db: DB, cache: {}, migrate: { job: true, dependsOn: [{ service: 'db', condition: 'healthy' }] },
+    db: DB,
+    cache: {},
+    migrate: { job: true, dependsOn: [{ service: 'db', condition: 'healthy' }] },
     web: {
       runtime: {},
       dependsOn: [
@@ -185,8 +199,12 @@ t.test('a replica knows the services that it waits for after a reboot, also thos
       ]
     }
   })
-  t.match(model.replicas.find(({ name }) => name.startsWith('shop.web'))?.definition['replica'],
-    { after: [{ service: 'cache', mustBeHealthy: false }, { service: 'db', mustBeHealthy: true }] })
+  t.match(model.replicas.find(({ name }) => name.startsWith('shop.web'))?.definition['replica'], {
+    after: [
+      { service: 'cache', mustBeHealthy: false },
+      { service: 'db', mustBeHealthy: true }
+    ]
+  })
 })
 
 t.test('restarts are no longer a warning after a healthy minute', async t => {
@@ -195,6 +213,9 @@ t.test('restarts are no longer a warning after a healthy minute', async t => {
   await hang(model, first(model))
   for (const expected of ['warning', 'info']) {
     await model.wait(40_000)
-    t.same(model.problems.map(({ severity }) => severity), [expected])
+    t.same(
+      model.problems.map(({ severity }) => severity),
+      [expected]
+    )
   }
 })

@@ -35,7 +35,13 @@ t.test('a schedule follows its time zone', async t => {
 t.test('a scheduled run is missed while the previous run goes on, until that times out', async t => {
   const model = await scheduled({ image: 'endless', timeoutSeconds: 100 })
   await waitUntil(model, 3.5)
-  t.same([statesOf(model), problemsOf(model)], [['1 failed', '2 missed', '3 running'], ['job-failed', 'job-missed']])
+  t.same(
+    [statesOf(model), problemsOf(model)],
+    [
+      ['1 failed', '2 missed', '3 running'],
+      ['job-failed', 'job-missed']
+    ]
+  )
   t.same(model.events, ['start shop.report.run-1', 'end shop.report.run-1', 'start shop.report.run-3'])
 })
 
@@ -65,7 +71,14 @@ t.test('a run has the release that serves, also during a canary and after a roll
   await waitUntil(model, 2.5)
   model.client.rollback(1)
   await waitUntil(model, 3.5)
-  t.same(runsOf(model).map(({ release, exitCode }) => [release, exitCode]), [[1, 0], [2, 1], [3, 0]])
+  t.same(
+    runsOf(model).map(({ release, exitCode }) => [release, exitCode]),
+    [
+      [1, 0],
+      [2, 1],
+      [3, 0]
+    ]
+  )
 })
 
 t.test('a run outlasts a rollout with a migration and a drain, and ends with its application', async t => {
@@ -92,7 +105,10 @@ t.test('a run waits for the services that it depends on', async t => {
 
 t.test('a run waits while its volume moves', async t => {
   const model = await scheduled({ volumes: [{ name: 'dumps', path: '/dumps' }] })
-  for (const [moveTo, minute, state] of [['b', 1.5, '1 waiting'], ['', 1.9, '1 succeeded']] as const) {
+  for (const [moveTo, minute, state] of [
+    ['b', 1.5, '1 waiting'],
+    ['', 1.9, '1 succeeded']
+  ] as const) {
     for (const volume of model.log.ofKind('vm')) model.log.change(volume, { moveTo })
     await waitUntil(model, minute)
     t.same(statesOf(model), [state])
@@ -119,7 +135,7 @@ t.test('a migration that exceeds its timeout is stopped, and fails its release',
 t.test('a release that a migration holds up stalls after 30 minutes, whenever the role moves', async t => {
   const model = new Model()
   model.client.apply({ migrate: { job: true, image: 'endless' } })
-  async function problemsAfterMove (ms: number): Promise<readonly string[]> {
+  async function problemsAfterMove(ms: number): Promise<readonly string[]> {
     model.killHolder()
     await model.wait(ms)
     return problemsOf(model)
@@ -134,10 +150,13 @@ t.test('each scheduled time runs exactly once while holders and leaders are kill
   for (let seed = 1; seed <= 20; seed++) {
     const model = new Model(seed)
     await rollOut(model, { report: job() })
-    model.fault = () => model.random() < 0.6 ? null : model.random() < 0.5 ? 'holder' : 'leader'
+    model.fault = () => (model.random() < 0.6 ? null : model.random() < 0.5 ? 'holder' : 'leader')
     await waitUntil(model, 5.9)
-    t.same([statesOf(model), startsOf(model).length, model.violations],
-      [[1, 2, 3, 4, 5].map(minute => `${minute} succeeded`), 5, []], `seed ${seed}`)
+    t.same(
+      [statesOf(model), startsOf(model).length, model.violations],
+      [[1, 2, 3, 4, 5].map(minute => `${minute} succeeded`), 5, []],
+      `seed ${seed}`
+    )
   }
 })
 

@@ -12,25 +12,27 @@ const COPY: Drafts = { db: DB, web: { ...CHECKED, dependsOn: [{ service: 'db', c
 
 const volumeOf = ({ log }: Model) => log.find('vm', 'volume.shop_data') as ResourceRow
 
-async function copy (): Promise<Model> {
+async function copy(): Promise<Model> {
   const model = await serving(COPY, 0)
   model.client.order({ copyOf: 'source' })
   return model
 }
 
 /** The end of a switch: the volume has its history, and its replica is made anew. */
-function refresh (model: Model, services: readonly string[]): void {
+function refresh(model: Model, services: readonly string[]): void {
   const discards = { ids: ['V1'], services, isDue: false }
   model.log.change(volumeOf(model), { replaced: { set: 'last', at: 1, ids: ['V2', 'V1'], discards } })
   for (const row of model.replicas.filter(({ name }) => name.startsWith('shop.db.'))) model.log.remove(row)
 }
 
-async function isDue (model: Model): Promise<boolean | undefined> {
+async function isDue(model: Model): Promise<boolean | undefined> {
   await model.wait(120_000)
   return replacedIn(volumeOf(model))?.discards?.isDue
 }
 
-function failChecks (model: Model, fails: boolean): void { for (const node of model.nodes) node.failsChecks = fails }
+function failChecks(model: Model, fails: boolean): void {
+  for (const node of model.nodes) node.failsChecks = fails
+}
 
 t.test('nothing is due while a service fails with the new data', async t => {
   const model = await copy()
@@ -42,9 +44,9 @@ t.test('nothing is due while a service fails with the new data', async t => {
 })
 
 const WAYS_OUT: Readonly<Record<string, (model: Model) => unknown>> = {
-  'stopped': ({ client }) => client.order({ stopped: ['db', 'web'] }),
+  stopped: ({ client }) => client.order({ stopped: ['db', 'web'] }),
   'scaled to zero': ({ client }) => client.order({ scale: { db: 0, web: 0 } }),
-  'removed': async model => await rollOut(model, { other: {} })
+  removed: async model => await rollOut(model, { other: {} })
 }
 
 for (const [way, leave] of Object.entries(WAYS_OUT)) {

@@ -49,7 +49,10 @@ t.test('a renamed service takes over its route, and open requests finish', async
   t.same([revisionsOf(model), model.balancer.failed], [['shop.next.2'], 0])
 })
 
-for (const [image, served] of [['fails-test', ['shop.old.1']], ['errors', ['shop.old.1', 'shop.next.2']]] as const) {
+for (const [image, served] of [
+  ['fails-test', ['shop.old.1']],
+  ['errors', ['shop.old.1', 'shop.next.2']]
+] as const) {
   t.test(`a renamed service with "${image}" is rolled back`, async t => {
     const model = await serving({ old: { routes: [ROUTE] } })
     await rollOut(model, { next: { routes: [ROUTE], image } })

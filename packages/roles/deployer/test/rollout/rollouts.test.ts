@@ -34,13 +34,17 @@ t.test('a migration runs neither for a service that does not depend on it, nor f
   await rollOut(model, shop({ worker: version(2), web: version(3) }))
   model.client.rollback(1)
   await model.reach('done')
-  t.same(startsOf(model).filter(text => text.includes('migrate')), ['start shop.migrate.1.for-3'])
+  t.same(
+    startsOf(model).filter(text => text.includes('migrate')),
+    ['start shop.migrate.1.for-3']
+  )
   t.same(model.running, FIRST)
 })
 
 t.test('an old replica is stopped after its open requests, and at the latest after the grace period', async t => {
-  const web = (number: number) =>
-    ({ web: { routes: [ROUTE], container: { command: [String(number)], stopSeconds: 30 } } })
+  const web = (number: number) => ({
+    web: { routes: [ROUTE], container: { command: [String(number)], stopSeconds: 30 } }
+  })
   const model = await serving(web(1))
   model.balancer.requestMs = 20_000
   await rollOut(model, web(2))
@@ -53,14 +57,21 @@ t.test('an old replica is stopped after its open requests, and at the latest aft
 t.test('the worker of a failed release stops although the old worker is still in its grace period', async t => {
   const model = await serving(shop({ worker: { image: 'stops-slowly', container: { stopSeconds: 300 } } }))
   await rollOut(model, shop({ web: { image: 'errors' }, worker: version(2) }))
-  t.same(model.events.filter(text => text.includes('worker')),
-    ['start shop.worker.2.1', 'start shop.worker.1.2', 'end shop.worker.2.1'])
+  t.same(
+    model.events.filter(text => text.includes('worker')),
+    ['start shop.worker.2.1', 'start shop.worker.1.2', 'end shop.worker.2.1']
+  )
   await model.wait(300_000)
-  t.match(model.running.filter(text => text.includes('worker')), { length: 1, 0: /^shop.worker.1 / })
+  t.match(
+    model.running.filter(text => text.includes('worker')),
+    { length: 1, 0: /^shop.worker.1 / }
+  )
 })
 
 for (const [image, reason] of [
-  ['crashes', /exit code 1/], ['unhealthy', /health check/], ['unstartable', /no such program/],
+  ['crashes', /exit code 1/],
+  ['unhealthy', /health check/],
+  ['unstartable', /no such program/],
   ['fails-test', /test of its route: balancer lb: status 500/]
 ] as const) {
   t.test(`a version that is "${image}" gets no request, and all services go back`, async t => {
@@ -78,10 +89,14 @@ for (const [image, reason] of [
   })
 }
 
-for (const [image, load] of [['errors', 2], ['errors', 200], ['slow', 20]] as const) {
+for (const [image, load] of [
+  ['errors', 2],
+  ['errors', 200],
+  ['slow', 20]
+] as const) {
   t.test(`a version with "${image}" at ${load} requests a second is rolled back within a minute`, async t => {
     const model = await serving(shop(), load)
-    t.ok(await rollOut(model, shop({ web: { image } })) < 60_000)
+    t.ok((await rollOut(model, shop({ web: { image } }))) < 60_000)
     t.match(model.client.app.rollout, { outcome: 'rolled-back', failure: { reason: /^route shop.example.com: / } })
     t.same([model.running, model.balancer.failed], [FIRST, 0])
     t.notMatch(model.events.join(), /start shop\.web\.1/, 'the old replicas have never stopped')
@@ -91,7 +106,7 @@ for (const [image, load] of [['errors', 2], ['errors', 200], ['slow', 20]] as co
 t.test('a version whose requests all hang is not mistaken for one that gets no requests', async t => {
   const model = await serving()
   model.client.apply(shop({ web: { image: 'very-slow' } }))
-  t.ok(await model.reach('returning') < 60_000)
+  t.ok((await model.reach('returning')) < 60_000)
 })
 
 t.test('a failed migration ends the release before anything that follows it starts', async t => {
@@ -116,8 +131,11 @@ t.test('a release that is ordered during a migration lets that end before it beg
   model.client.apply(shop({ web: version(2) }))
   await model.until(() => model.events.length > 0)
   await rollOut(model, shop({ web: version(3) }))
-  t.same(model.events.slice(0, 3),
-    ['start shop.migrate.1.for-2', 'end shop.migrate.1.for-2', 'start shop.migrate.1.for-3'])
+  t.same(model.events.slice(0, 3), [
+    'start shop.migrate.1.for-2',
+    'end shop.migrate.1.for-2',
+    'start shop.migrate.1.for-3'
+  ])
   t.same(revisionsOf(model), ['shop.db.1', 'shop.web.3', 'shop.worker.1'])
 })
 
@@ -137,7 +155,10 @@ t.test('a first release that fails leaves its volume and the output, and no rout
   t.match(model.client.app, { serving: 0, rollout: { outcome: 'failed' } })
   t.same([model.running, model.log.ofKind('route')], [[], []])
   const kept = model.client.app.rollout?.failure?.replica
-  t.same(model.log.ofKind('vm').map(({ name }) => name), ['volume.shop_data', kept])
+  t.same(
+    model.log.ofKind('vm').map(({ name }) => name),
+    ['volume.shop_data', kept]
+  )
   t.match(progressOf(model.view, 'shop'), [{ service: 'web', state: 'failed' }])
 })
 
@@ -147,8 +168,12 @@ t.test('a canary gets its share until it is promoted, and a worker waits for tha
   await model.reach('canary')
   await model.wait(60_000)
   t.equal(Math.round((model.balancer.served.get('shop.web.2') ?? 0) / 600), 1, 'a tenth of 6,000 requests')
-  t.same(progressOf(model.view, 'shop').map(({ service, state }) => `${service} ${state}`).sort(),
-    ['db unchanged', 'migrate finished', 'web canary', 'worker waiting'])
+  t.same(
+    progressOf(model.view, 'shop')
+      .map(({ service, state }) => `${service} ${state}`)
+      .sort(),
+    ['db unchanged', 'migrate finished', 'web canary', 'worker waiting']
+  )
   model.client.order({ canaryPercent: undefined })
   await model.reach('done')
   t.same([revisionsOf(model), model.balancer.failed], [['shop.db.1', 'shop.web.2', 'shop.worker.2'], 0])
@@ -162,8 +187,9 @@ t.test('a canary with errors goes back by itself', async t => {
 })
 
 t.test('ports are open to private networks only, and what people set on a route stays', async t => {
-  const drafts = (isPublic: boolean) =>
-    ({ web: { routes: [ROUTE], ports: [{ published: 5432, target: 1, public: isPublic }] } })
+  const drafts = (isPublic: boolean) => ({
+    web: { routes: [ROUTE], ports: [{ published: 5432, target: 1, public: isPublic }] }
+  })
   const model = await serving(drafts(false))
   t.match(routeOf(model, 'tcp-5432'), { host: 'tcp:5432', allow: ['10.0.0.0/8'] })
   for (const row of model.log.ofKind('route').filter(({ name }) => name === ROUTE.host))
@@ -178,7 +204,13 @@ t.test('a port of UDP gets a route and a service of its own', async t => {
   const model = await serving({ web: { ports: [port, { ...port, protocol: 'udp' }] } })
   const [replica] = model.log.ofKind('vm').filter(({ definition }) => definition['replica'] !== undefined)
   const [tcp, udp] = listOf<{ name: string }>(replica?.definition['services'])
-  t.same([tcp, udp], [{ name: tcp?.name, port: 53 }, { name: udp?.name, port: 53, protocol: 'udp' }])
+  t.same(
+    [tcp, udp],
+    [
+      { name: tcp?.name, port: 53 },
+      { name: udp?.name, port: 53, protocol: 'udp' }
+    ]
+  )
   t.match(routeOf(model, 'udp-5353'), { host: 'udp:5353', to: [`service:${udp?.name}`], allow: ['10.0.0.0/8'] })
 })
 
@@ -203,8 +235,10 @@ t.test('an external volume is mounted and marked, and never created, resized or 
   t.match(model.log.find('vm', 'shop.db.1.1')?.definition, { volumes: [{ name: /^old$/ }] })
   model.client.order({ removing: true })
   await model.until(() => model.client.row === undefined)
-  t.same(volumes().map(({ name, definition, tags }) => [name, definition['disks'], tags]),
-    [['volume.old', volumeDefinition().disks, { 'hivemind-admin-only': 'true' }]])
+  t.same(
+    volumes().map(({ name, definition, tags }) => [name, definition['disks'], tags]),
+    [['volume.old', volumeDefinition().disks, { 'hivemind-admin-only': 'true' }]]
+  )
 })
 
 t.test('a removed application leaves only its volumes, and another application as it is', async t => {
@@ -230,10 +264,15 @@ t.test('resources of other owners are reported before a rollout, and are never t
   model.log.create('vm', 'volume.shop_data', { driver: 'hivemind-volume' })
   model.log.create('route', ROUTE.host, {}, { keys: [`route-${ROUTE.host}/`] })
   const drafts = shop({ worker: { pool: 'none' } })
-  const services = Object.entries(drafts)
-    .map(([name, one]) => ({ name, spec: serviceSpec.parse({ image: 'good', ...one }) }))
-  t.match(clashesOf(model.view, 'shop', services),
-    [/db: vm\/volume.shop_data exists/, /web: route\/shop.example.com exists/, /worker: there is no pool none/])
+  const services = Object.entries(drafts).map(([name, one]) => ({
+    name,
+    spec: serviceSpec.parse({ image: 'good', ...one })
+  }))
+  t.match(clashesOf(model.view, 'shop', services), [
+    /db: vm\/volume.shop_data exists/,
+    /web: route\/shop.example.com exists/,
+    /worker: there is no pool none/
+  ])
   model.log.create('pool', 'web', { service: '' })
   const web = { name: 'web', spec: serviceSpec.parse({ image: 'good', routes: [ROUTE], pool: 'web' }) }
   t.match(clashesOf(model.view, 'shop', [web]).join(), /pool change web --minimum 1/)
@@ -243,21 +282,30 @@ t.test('resources of other owners are reported before a rollout, and are never t
 })
 
 t.test('planning ten times as many services reads about ten times as much', async t => {
-  const [few = 0, many = 0] = await Promise.all([20, 200].map(async count => {
-    const model = new Model()
-    model.client.apply(Object.fromEntries(Array.from({ length: count }, (_, at) => [`s${at}`, {
-      routes: [{ ...ROUTE, host: `s${at}.example.com` }],
-      dependsOn: at === 0 ? [] : [{ service: 's0', condition: 'started' }]
-    }])))
-    await model.reach('watching')
-    let reads = 0
-    const get = (row: ResourceRow, field: string | symbol): unknown => {
-      reads++
-      return Reflect.get(row, field)
-    }
-    progressOf({ ...model.view, resources: model.log.rows.map(row => new Proxy(row, { get })) }, 'shop')
-    return reads
-  }))
+  const [few = 0, many = 0] = await Promise.all(
+    [20, 200].map(async count => {
+      const model = new Model()
+      model.client.apply(
+        Object.fromEntries(
+          Array.from({ length: count }, (_, at) => [
+            `s${at}`,
+            {
+              routes: [{ ...ROUTE, host: `s${at}.example.com` }],
+              dependsOn: at === 0 ? [] : [{ service: 's0', condition: 'started' }]
+            }
+          ])
+        )
+      )
+      await model.reach('watching')
+      let reads = 0
+      const get = (row: ResourceRow, field: string | symbol): unknown => {
+        reads++
+        return Reflect.get(row, field)
+      }
+      progressOf({ ...model.view, resources: model.log.rows.map(row => new Proxy(row, { get })) }, 'shop')
+      return reads
+    })
+  )
   t.ok(many < 12 * few, `${few} and ${many} reads`)
 })
 

@@ -6,8 +6,9 @@ import { Deployer } from '../deployer.ts'
 import type { Drafts } from '../model/client.ts'
 import { ROUTE, rollOut, routeOf, serving, uploads } from '../model/shop.ts'
 
-const having = (settings?: ApplicationSettings, isPublic = true): Drafts =>
-  ({ web: { routes: [{ ...ROUTE, public: isPublic, ...settings && { settings } }] } })
+const having = (settings?: ApplicationSettings, isPublic = true): Drafts => ({
+  web: { routes: [{ ...ROUTE, public: isPublic, ...(settings && { settings }) }] }
+})
 
 t.test('a setting that was made by hand returns when the file no longer overrides it', async t => {
   const model = await serving(having())
@@ -29,7 +30,7 @@ t.test('a private route is private again without its allow', async t => {
 
 t.test('a release is rolled back if the balancers refuse its settings', async t => {
   const model = await serving(having())
-  model.balancer.refusalOf = ({ definition }) => 'allow' in definition ? 'a directive would override it' : ''
+  model.balancer.refusalOf = ({ definition }) => ('allow' in definition ? 'a directive would override it' : '')
   await rollOut(model, having({ allow: ['192.0.2.1'] }))
   t.match(model.client.app.rollout, { outcome: 'rolled-back', failure: { reason: /a directive would override it/ } })
   t.equal(routeOf(model)?.['allow'], undefined)

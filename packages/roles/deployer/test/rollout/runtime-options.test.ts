@@ -25,8 +25,9 @@ t.test('after the upgrade, new replicas share a disk unless they have a size or 
     { ...web, volumes: [{ name: 'data', path: '/data' }] }
   ]
   await rollOut(model, { old: web, web, sized, db })
-  const groups = ['old.1', 'web.2', 'sized.2', 'db.2']
-    .map(name => replicaFields.parse(model.log.find('vm', `shop.${name}.1`)?.definition['replica']).diskGroup)
+  const groups = ['old.1', 'web.2', 'sized.2', 'db.2'].map(
+    name => replicaFields.parse(model.log.find('vm', `shop.${name}.1`)?.definition['replica']).diskGroup
+  )
   t.strictSame(groups, [undefined, 'app/shop', undefined, undefined])
 })
 

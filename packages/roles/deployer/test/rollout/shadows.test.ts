@@ -58,29 +58,40 @@ t.test('a route without requests keeps the verdict open, unless the order names 
   t.match(model.client.app.rollout?.shadow, { verdict: 'too little traffic', reason: /^shop.example.com: 0 of 50/ })
   model.client.apply(shop({ web: { routes, ...version(2) } }), { shadow: { routes: [ROUTE.host] } })
   await model.reach('shadowing')
-  t.same(['shop.3', 'shop.3.2'].map(name => model.log.find(SHADOW.name, name)?.definition['ignorePaths']), [[], ['/']])
+  t.same(
+    ['shop.3', 'shop.3.2'].map(name => model.log.find(SHADOW.name, name)?.definition['ignorePaths']),
+    [[], ['/']]
+  )
 })
 
-t.test('a clone has no port and no way out, copies external volumes, and runs only the jobs of the rollout', async t => {
-  const volumes = [{ name: 'data', path: '/data' }, { name: 'data', path: '/old', external: true as const }]
-  const drafts = (web = {}) =>
-    ({ ...shop({ db: { volumes, ports: [{ published: 5_432, target: 5_432 }] }, web }), seed: { job: true } })
-  const model = await serving({ web: { routes: [ROUTE] } })
-  model.log.create('vm', 'volume.data', { ...volumeDefinition(64), installed: true }, { parent: 'c' })
-  model.client.apply(drafts())
-  await model.reach('done')
-  model.client.apply(drafts(version(2)), PROMOTE)
-  await model.reach('shadowing')
-  t.match(model.log.ofKind('vm').filter(copyIn), [
-    { parent: 'c', definition: { copy: { of: 'shop_data', count: 2 } } },
-    { parent: 'c', definition: { copy: { of: 'data' }, disks: [{ sizeMiB: 64 }] } }
-  ])
-  const db = model.log.find('vm', 'shop.shadow-3.db.2.1')?.definition
-  const networks = listOf<{ network: string }>(db?.['networks']).map(({ network }) => network)
-  t.same([db?.['services'], networks], [[], ['shop.shadow-3.default.internal']])
-  t.match(db, { replica: { names: ['db'], isClone: true } })
-  t.same([leftOf(model).filter(name => name.includes('seed')), model.violations], [[], []])
-})
+t.test(
+  'a clone has no port and no way out, copies external volumes, and runs only the jobs of the rollout',
+  async t => {
+    const volumes = [
+      { name: 'data', path: '/data' },
+      { name: 'data', path: '/old', external: true as const }
+    ]
+    const drafts = (web = {}) => ({
+      ...shop({ db: { volumes, ports: [{ published: 5_432, target: 5_432 }] }, web }),
+      seed: { job: true }
+    })
+    const model = await serving({ web: { routes: [ROUTE] } })
+    model.log.create('vm', 'volume.data', { ...volumeDefinition(64), installed: true }, { parent: 'c' })
+    model.client.apply(drafts())
+    await model.reach('done')
+    model.client.apply(drafts(version(2)), PROMOTE)
+    await model.reach('shadowing')
+    t.match(model.log.ofKind('vm').filter(copyIn), [
+      { parent: 'c', definition: { copy: { of: 'shop_data', count: 2 } } },
+      { parent: 'c', definition: { copy: { of: 'data' }, disks: [{ sizeMiB: 64 }] } }
+    ])
+    const db = model.log.find('vm', 'shop.shadow-3.db.2.1')?.definition
+    const networks = listOf<{ network: string }>(db?.['networks']).map(({ network }) => network)
+    t.same([db?.['services'], networks], [[], ['shop.shadow-3.default.internal']])
+    t.match(db, { replica: { names: ['db'], isClone: true } })
+    t.same([leftOf(model).filter(name => name.includes('seed')), model.violations], [[], []])
+  }
+)
 
 t.test('a clone whose migration fails leaves only its output, until the next release', async t => {
   const model = await serving()
@@ -124,7 +135,9 @@ t.test('another release, a rollback and a removal each end a shadow, and delete 
   const model = await serving(shop(), 0)
   const { client } = model
   const orders = [
-    () => client.apply(shop({ worker: version(3) })), () => client.rollback(3), () => client.order({ removing: true })
+    () => client.apply(shop({ worker: version(3) })),
+    () => client.rollback(3),
+    () => client.order({ removing: true })
   ]
   for (const order of orders) {
     client.apply(shop({ web: version(2) }), PROMOTE)

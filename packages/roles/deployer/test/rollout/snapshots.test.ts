@@ -8,8 +8,11 @@ import { Snapshot } from '../../src/state/snapshot.ts'
 import { Model } from '../model/model.ts'
 import { backedUp, dropSnapshot, rollOut, shop, startsOf, uploads, version } from '../model/shop.ts'
 
-const statesOf = ({ snapshots }: Model): string[] => snapshots.all.map(({ release, state, reason, isPinned }) =>
-  `${release} ${state}${isPinned ? ', pinned' : ''}${reason && `: ${reason}`}`)
+const statesOf = ({ snapshots }: Model): string[] =>
+  snapshots.all.map(
+    ({ release, state, reason, isPinned }) =>
+      `${release} ${state}${isPinned ? ', pinned' : ''}${reason && `: ${reason}`}`
+  )
 const backupBefore = ({ view }: Model, release: number): string | null =>
   findBackupBefore({ app: 'shop', release }, new Snapshot(view))
 const failing = (number: number) => shop({ migrate: { ...version(number), image: 'crashes' } })
@@ -22,7 +25,10 @@ t.test('a first release, and one without a job or a new image on a volume, get n
   t.throws(() => backupBefore(model, 9), /no such release/)
 })
 
-const CHANGES = [['a job', { migrate: version(2) }], ['a new image', { db: { image: 'differs' } }]] as const
+const CHANGES = [
+  ['a job', { migrate: version(2) }],
+  ['a new image', { db: { image: 'differs' } }]
+] as const
 for (const [what, change] of CHANGES) {
   t.test(`${what} waits for the snapshot, and not for its upload`, async t => {
     const model = await backedUp()
@@ -84,7 +90,10 @@ t.test('a dropped snapshot is a problem until the next backup, and the refusal n
   const model = await backedUp()
   model.snapshots.record('earlier', 1)
   await dropSnapshot(model)
-  t.strictSame(model.problems.map(({ type }) => type), ['snapshot-dropped'])
+  t.strictSame(
+    model.problems.map(({ type }) => type),
+    ['snapshot-dropped']
+  )
   model.snapshots.record('later', model.now)
   await model.wait(1_000)
   t.strictSame(model.problems, [])

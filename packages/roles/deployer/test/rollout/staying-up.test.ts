@@ -11,9 +11,11 @@ const DISK = { volumes: [{ name: 'data', path: '/data' }] }
 t.test('the replica of a lost node serves elsewhere within 30 s, and ends when its node returns', async t => {
   const model = await serving()
   model.node('b').downSince = model.now
-  const serves = (): number => progressOf(model.view, 'shop').find(({ service }) => service === 'web')?.replicas
-    .filter(({ state, node }) => state === 'serving' && node !== 'b').length ?? 0
-  t.ok(await model.until(() => serves() === 3) < 30_000)
+  const serves = (): number =>
+    progressOf(model.view, 'shop')
+      .find(({ service }) => service === 'web')
+      ?.replicas.filter(({ state, node }) => state === 'serving' && node !== 'b').length ?? 0
+  t.ok((await model.until(() => serves() === 3)) < 30_000)
   await model.wait(10_000)
   model.node('b').downSince = null
   await model.wait(5_000)
@@ -24,9 +26,13 @@ t.test('a service whose volume is on a lost node waits for it, and is a problem'
   const model = await serving()
   model.node('a').cutPower(model.now)
   await model.wait(60_000)
-  t.same(model.replicas.filter(({ tags }) => tags[TAGS.service] === 'db').map(({ name }) => name), ['shop.db.1.1'])
-  t.match(model.problems,
-    [{ type: 'replicas-missing', object: 'app/shop/db', severity: 'critical', remedy: /volumes are on a/ }])
+  t.same(
+    model.replicas.filter(({ tags }) => tags[TAGS.service] === 'db').map(({ name }) => name),
+    ['shop.db.1.1']
+  )
+  t.match(model.problems, [
+    { type: 'replicas-missing', object: 'app/shop/db', severity: 'critical', remedy: /volumes are on a/ }
+  ])
   t.notMatch(model.problems[0]?.remedy, /--empty/, 'the node still has the data')
 })
 

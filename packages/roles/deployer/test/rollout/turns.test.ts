@@ -11,11 +11,17 @@ import { ROUTE, revisionsOf, rollOut, uploads, version } from '../model/shop.ts'
 
 const NAMES = ['m1', 'm2', 'm3']
 
-const members = (number: number, more: Drafts = {}, names = NAMES): Drafts => Object.fromEntries(names.map(name =>
-  [name, {
-    container: { command: [String(number)], healthCheck: { command: ['check'] } },
-    volumes: [{ name, path: '/data' }], ...more[name]
-  }]))
+const members = (number: number, more: Drafts = {}, names = NAMES): Drafts =>
+  Object.fromEntries(
+    names.map(name => [
+      name,
+      {
+        container: { command: [String(number)], healthCheck: { command: ['check'] } },
+        volumes: [{ name, path: '/data' }],
+        ...more[name]
+      }
+    ])
+  )
 
 const all = (draft: Draft): Drafts => Object.fromEntries(NAMES.map(name => [name, draft]))
 const after = (service: string): Draft => ({ dependsOn: [{ service, condition: 'started' }] })
@@ -25,29 +31,31 @@ class Members extends Model {
   fewest = Number.POSITIVE_INFINITY
 
   /** The outcome of the last rollout, and the number of each revision that runs. */
-  get result (): string {
-    return `${this.client.app.rollout?.outcome} ${revisionsOf(this).map(name => name.split('.').at(-1)).join('')}`
+  get result(): string {
+    return `${this.client.app.rollout?.outcome} ${revisionsOf(this)
+      .map(name => name.split('.').at(-1))
+      .join('')}`
   }
 
-  override async tick (): Promise<void> {
+  override async tick(): Promise<void> {
     await super.tick()
     this.fewest = Math.min(this.fewest, this.containers.filter(one => one.answers(this.now)).length)
   }
 
   /** From now on, a health check passes only while so many programs run that do not hang. */
-  needQuorum (size: number): void {
+  needQuorum(size: number): void {
     for (const node of this.nodes)
       node.isFormed = () => this.containers.filter(one => one.startedAt !== null && !one.hangs).length >= size
   }
 
-  async hang (...names: readonly string[]): Promise<void> {
+  async hang(...names: readonly string[]): Promise<void> {
     for (const one of this.containers) one.hangs = names.some(name => one.revision.includes(name))
     for (const one of this.containers) one.wasHealthy &&= !one.hangs // Healing leaves such a replica alone.
     await this.wait(3_000)
   }
 }
 
-async function formed (drafts = members(1)): Promise<Members> {
+async function formed(drafts = members(1)): Promise<Members> {
   const model = new Members()
   model.needQuorum(2)
   await rollOut(model, drafts)
@@ -62,7 +70,10 @@ t.test('members start together, and are updated one after another', async t => {
   await model.until(() => model.events.length > 0)
   t.match(progressOf(model.view, 'shop')[2], { state: 'waiting', note: 'it waits for its turn, after m1' })
   await model.reach('done')
-  t.same(model.events, NAMES.flatMap(name => [`end shop.${name}.1.1`, `start shop.${name}.2.1`]))
+  t.same(
+    model.events,
+    NAMES.flatMap(name => [`end shop.${name}.1.1`, `start shop.${name}.2.1`])
+  )
   t.same([model.result, model.fewest], ['succeeded 222', 2])
 })
 
@@ -75,14 +86,17 @@ const UPDATES: ReadonlyArray<readonly [string, Drafts, string]> = [
 for (const [title, more, result] of UPDATES) {
   t.test(`the quorum holds if ${title}, also while holders die`, async t => {
     const model = await formed()
-    model.fault = () => model.random() < 0.1 ? 'holder' : null
+    model.fault = () => (model.random() < 0.1 ? 'holder' : null)
     await rollOut(model, members(2, more))
     t.same([model.result, model.fewest, model.violations], [result, 2, []])
   })
 }
 
 t.test('the quorum holds if another order replaces the release', async t => {
-  for (const [number, result] of [[1, 'succeeded 111'], [3, 'succeeded 333']] as const) {
+  for (const [number, result] of [
+    [1, 'succeeded 111'],
+    [3, 'succeeded 333']
+  ] as const) {
     const model = await formed()
     model.client.apply(members(2))
     await model.until(() => model.events.includes('start shop.m2.2.1'))
@@ -103,7 +117,7 @@ t.test('a member without a health check gets time to rejoin', async t => {
   const model = await formed(members(1, all(version(1))))
   model.client.apply(members(2, all(version(2))))
   await model.until(() => model.events.includes('start shop.m1.2.1'))
-  t.ok(await model.until(() => model.events.includes('end shop.m2.1.1')) > LIMITS_MS.rejoin)
+  t.ok((await model.until(() => model.events.includes('end shop.m2.1.1'))) > LIMITS_MS.rejoin)
 })
 
 t.test('a member that is down goes first', async t => {
@@ -154,12 +168,14 @@ t.test('a rollback goes on without a member that does not come back', async t =>
   model.client.apply(members(2, { m2: { image: 'crashes' } }))
   await model.reach('returning')
   model.needQuorum(4)
-  t.ok(await model.until(() => model.result === 'rolled-back 111') > LIMITS_MS.gate)
+  t.ok((await model.until(() => model.result === 'rolled-back 111')) > LIMITS_MS.gate)
 })
 
 t.test('a canary may need a member that comes after those that wait for its promotion', async t => {
-  const site = (number: number): Drafts =>
-    ({ ...members(number), web: { routes: [ROUTE], ...after('m3'), ...version(number) } })
+  const site = (number: number): Drafts => ({
+    ...members(number),
+    web: { routes: [ROUTE], ...after('m3'), ...version(number) }
+  })
   const model = await formed(site(1))
   model.client.apply(site(2), { canaryPercent: 10 })
   await model.reach('canary')
@@ -176,12 +192,19 @@ t.test('services with different images, or with one volume for all, stop togethe
 })
 
 t.test('an order that replaces one member says first that another one is down', async t => {
-  for (const [down, named] of [[[], []], [['m1'], []], [['m3'], ['m3']]] as const) {
+  for (const [down, named] of [
+    [[], []],
+    [['m1'], []],
+    [['m3'], ['m3']]
+  ] as const) {
     const model = await formed()
     await model.hang(...down)
     model.client.apply({ ...members(1), ...members(2, {}, ['m1']) })
     const snapshot = new Snapshot(model.view)
     const lines = switchInterruptions(findApplication('shop', snapshot.applications), 1, 2, snapshot).outages
-    t.strictSame(lines.flatMap(line => /quorum.*: (.*)/.exec(line)?.[1] ?? []), named)
+    t.strictSame(
+      lines.flatMap(line => /quorum.*: (.*)/.exec(line)?.[1] ?? []),
+      named
+    )
   }
 })

@@ -26,7 +26,7 @@ t.test('a websocket does not keep the service away for its whole grace period', 
   const model = await serving({ web: { ...alone(1), container: { stopSeconds: 300 } } })
   model.balancer.requestMs = 3_600_000
   model.client.apply({ web: alone(2) })
-  t.ok(await model.until(() => model.events.length > 0) < 15_000)
+  t.ok((await model.until(() => model.events.length > 0)) < 15_000)
 })
 
 t.test('no request waits for a lost node, or before the upgrade is finished', async t => {
@@ -70,8 +70,10 @@ t.test('the plan names the services that stop first', async t => {
     deployer.put('vm', `volume.shop_${name}`, volumeDefinition(), { [APPLICATION_TAG]: 'shop' })
   for (const web of [alone(2), concurrent(2)])
     t.equal(await linesFor(web), 'interrupts shop/web, which stops before it starts again')
-  t.same((await deployer.plan({ site: alone(2), reader })).announcements,
-    ['interrupts shop/site, which stops before it starts again', 'stops and removes these services of shop: web'])
+  t.same((await deployer.plan({ site: alone(2), reader })).announcements, [
+    'interrupts shop/site, which stops before it starts again',
+    'stops and removes these services of shop: web'
+  ])
   await deployer.deploy({ web: concurrent(2), reader })
   t.equal(await linesFor(concurrent(3)), '')
 })

@@ -1,6 +1,11 @@
 /** Goal: a mistake while volumes are filled lets no service start on the wrong files. */
 import {
-  GUEST_TOPICS, JOBS, RELEASE_SNAPSHOT_SUPPORT, ROUTE_ACCESS, RUNTIME_OPTIONS, volumeDefinition
+  GUEST_TOPICS,
+  JOBS,
+  RELEASE_SNAPSHOT_SUPPORT,
+  ROUTE_ACCESS,
+  RUNTIME_OPTIONS,
+  volumeDefinition
 } from '@hivemind/contracts'
 import t from 'tap'
 import { RUN } from '../../src/kinds.ts'
@@ -9,7 +14,7 @@ import { ADMIN, Deployer } from '../deployer.ts'
 const mounting = (name: string) => ({ volumes: [{ name, path: '/data' }] })
 const COPY = { service: 'db', path: '/data', arrivesAs: '.', source: 'first', isFolder: true }
 
-async function created (): Promise<Deployer> {
+async function created(): Promise<Deployer> {
   const deployer = new Deployer()
   deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, JOBS, ROUTE_ACCESS] })
   await deployer.apply({ db: mounting('data'), twin: mounting('data'), other: mounting('other') }, { noStart: true })
@@ -37,7 +42,10 @@ for (const [title, second, isRepeated] of [
 ] as const) {
   t.test(`${title} ${isRepeated ? 'completes' : 'does not complete'} a broken copy`, async t => {
     const deployer = await created()
-    for (const [fields, state] of [[{}, 'failed'], [second, 'succeeded']] as const) {
+    for (const [fields, state] of [
+      [{}, 'failed'],
+      [second, 'succeeded']
+    ] as const) {
       deployer.nowMs += 1_000
       await deployer.order('copy', { ...COPY, path: '/data/db', ...fields }, ADMIN)
       for (const { name, definition } of deployer.rows(RUN.name))
@@ -48,7 +56,8 @@ for (const [title, second, isRepeated] of [
 }
 
 for (const [sourcePath, advice] of [
-  ['/srv/old db', /repeat it from "\/srv\/old db", replace .* --delete/], [undefined, /repeat it from the same source/]
+  ['/srv/old db', /repeat it from "\/srv\/old db", replace .* --delete/],
+  [undefined, /repeat it from the same source/]
 ] as const) {
   t.test(`a start says how to complete a broken copy from ${sourcePath ?? 'an unknown path'}`, async t => {
     const deployer = await created()
@@ -66,7 +75,7 @@ t.test('an early start on backed-up data needs --force once for each release', a
   const facts = Object.fromEntries(deployer.rows('vm').map(({ id }) => [id.toLowerCase(), { isProtected: true }]))
   deployer.role.apply({
     capabilities: [RUNTIME_OPTIONS, JOBS, ROUTE_ACCESS, ...Object.values(RELEASE_SNAPSHOT_SUPPORT)],
-    resources: deployer.role.resources.map(row => row.kind === 'vm' ? { ...row, parent: 'a' } : row),
+    resources: deployer.role.resources.map(row => (row.kind === 'vm' ? { ...row, parent: 'a' } : row)),
     members: [{ id: 'a', name: 'a', addresses: [], reachable: true }],
     feeds: [{ topic: GUEST_TOPICS.guests, origin: 'a', boot: 1, seq: 1, at: 0, facts }]
   })
@@ -97,7 +106,10 @@ for (const [title, copy, result, unfilled] of [
 ] as const) {
   t.test(`after ${title}, the first start warns once of ${unfilled}`, async t => {
     const deployer = await created()
-    const volumes = [{ name: 'data', path: '/data' }, { name: 'uploads', path: '/data/uploads' }]
+    const volumes = [
+      { name: 'data', path: '/data' },
+      { name: 'uploads', path: '/data/uploads' }
+    ]
     await deployer.apply({ db: { volumes }, twin: mounting('data') }, { noStart: true })
     await deployer.order('copy', copy, ADMIN)
     for (const { name, definition } of deployer.rows(RUN.name))

@@ -11,13 +11,13 @@ const SHOP = {
   report: { job: true, schedule: { cron: '@daily' } }
 }
 
-function upgraded (): Deployer {
+function upgraded(): Deployer {
   const deployer = new Deployer()
   deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, JOBS, ROUTE_ACCESS] })
   return deployer
 }
 
-async function stopped (services: readonly string[] = []): Promise<Deployer> {
+async function stopped(services: readonly string[] = []): Promise<Deployer> {
   const deployer = upgraded()
   await deployer.deploy(SHOP)
   await deployer.order('scale', { replicas: { web: 4 } })
@@ -101,11 +101,38 @@ const COMPLETE = { state: 'succeeded', startedAt: 1 } as const
 const COPIES: ReadonlyArray<readonly [string, ReadonlyArray<readonly [string, Partial<Run>]>, RegExp?]> = [
   ['is underway', [['/data', {}]], /db:\/data is still underway/],
   ['has broken off', [['/data', BROKEN]], /has broken off: repeat it/],
-  ['has broken off before another one', [['/data/a', BROKEN], ['/data/b', COMPLETE]], /\/data\/a has broken off/],
-  ['has broken off after a rehearsal', [['/data', COMPLETE], ['/data', BROKEN]], /has broken off/],
+  [
+    'has broken off before another one',
+    [
+      ['/data/a', BROKEN],
+      ['/data/b', COMPLETE]
+    ],
+    /\/data\/a has broken off/
+  ],
+  [
+    'has broken off after a rehearsal',
+    [
+      ['/data', COMPLETE],
+      ['/data', BROKEN]
+    ],
+    /has broken off/
+  ],
   ['has ended as broken', [['/data', { ...BROKEN, exitCode: COPY_EXIT.broken }]], /has broken off/],
-  ['was repeated in vain', [['/data', BROKEN], ['/data', { state: 'missed' }]], /has broken off/],
-  ['was repeated', [['/data', BROKEN], ['data/', COMPLETE]]],
+  [
+    'was repeated in vain',
+    [
+      ['/data', BROKEN],
+      ['/data', { state: 'missed' }]
+    ],
+    /has broken off/
+  ],
+  [
+    'was repeated',
+    [
+      ['/data', BROKEN],
+      ['data/', COMPLETE]
+    ]
+  ],
   ['has written nothing', [['/data', { ...BROKEN, exitCode: COPY_EXIT.untouched }]]],
   ['never had a container', [['/data', { state: 'missed' }]]]
 ]
@@ -157,8 +184,8 @@ t.test('an application that awaits its first start is guarded against lost varia
 t.test('the advice for a migration of a stopped application leads to its release', async t => {
   const deployer = await stopped()
   const next = { ...SHOP, web: { ...SHOP.web, content: 'v2' } }
-  const advice = 'this release must run migrate, so begin with: hivemind app start shop db, and then apply without ' +
-    '--no-start'
+  const advice =
+    'this release must run migrate, so begin with: hivemind app start shop db, and then apply without ' + '--no-start'
   t.strictSame((await deployer.plan(next)).refusals, [advice])
   await t.rejects(deployer.apply(next, { noStart: true }), new RegExp(advice))
   await deployer.order('start', { services: ['db'] })

@@ -14,8 +14,10 @@ t.test('the database stops last and starts first, and the migration does not run
   t.equal(servicesIn(model.events).indexOf('db'), 4)
   model.killHolder()
   await model.wait(60_000)
-  t.strictSame(model.problems.map(({ type, severity }) => `${type} ${severity}`),
-    ['service-stopped info', 'service-stopped critical', 'service-stopped info'])
+  t.strictSame(
+    model.problems.map(({ type, severity }) => `${type} ${severity}`),
+    ['service-stopped info', 'service-stopped critical', 'service-stopped info']
+  )
   t.strictSame([model.running, routeOf(model) !== undefined, model.maySleep], [[], true, true])
 
   model.client.order({ stopped: undefined, starting: ALL })
@@ -30,7 +32,10 @@ t.test('an application that has never started has only its volumes, and later ge
   model.client.apply(shop())
   model.client.order({ stopped: ALL })
   await model.wait(60_000)
-  t.strictSame(model.log.ofKind('vm').map(({ name }) => name), ['volume.shop_data'])
+  t.strictSame(
+    model.log.ofKind('vm').map(({ name }) => name),
+    ['volume.shop_data']
+  )
   t.strictSame([routeOf(model), model.problems, model.maySleep], [undefined, [], true])
 
   model.client.order({ stopped: ['web', 'worker'], starting: ['db'] })

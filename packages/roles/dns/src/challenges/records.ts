@@ -35,17 +35,21 @@ export class ChallengeRecords {
   /** What has changed since `place`, by the id of the certificate. */
   readonly #changed = new Map<string, Challenge | null>()
 
-  constructor (builder: ZoneBuilder) { this.#builder = builder }
+  constructor(builder: ZoneBuilder) {
+    this.#builder = builder
+  }
 
   /** By the id of the certificate. */
-  get placed (): ReadonlyMap<string, PlacedChallenge> { return this.#placed }
+  get placed(): ReadonlyMap<string, PlacedChallenge> {
+    return this.#placed
+  }
 
   /** When `place` must run again; null for never. */
-  get firstEnd (): number | null {
+  get firstEnd(): number | null {
     return this.#placed.size === 0 ? null : Math.min(...Array.from(this.#placed.values(), ({ untilMs }) => untilMs))
   }
 
-  put (row: ResourceRow): void {
+  put(row: ResourceRow): void {
     const found = readRows(CHALLENGES, [row])[0]?.definition.challenges
     if (found === undefined) return this.drop(row.id)
     this.#changed.set(row.id, {
@@ -55,7 +59,7 @@ export class ChallengeRecords {
     })
   }
 
-  drop (id: string): void {
+  drop(id: string): void {
     if (this.#placed.has(id)) this.#changed.set(id, null)
     else this.#changed.delete(id)
   }
@@ -66,7 +70,7 @@ export class ChallengeRecords {
    *
    * @returns whether there were any
    */
-  place (now: number): boolean {
+  place(now: number): boolean {
     for (const [id, { untilMs }] of this.#placed) if (untilMs <= now && !this.#changed.has(id)) this.drop(id)
     const changes = [...this.#changed]
     this.#changed.clear()
@@ -82,7 +86,7 @@ export class ChallengeRecords {
     return changes.length > 0
   }
 
-  #refusalOf ({ name }: RecordSet): string | null {
+  #refusalOf({ name }: RecordSet): string | null {
     const [key, text] = [keyOf(name), nameText(name)]
     const zone = closestZone(this.#builder.zones, key)?.zone
     if (zone === undefined) return `${text} is not in any of the zones`
@@ -92,7 +96,9 @@ export class ChallengeRecords {
     // RFC 4592 2.2.2: a record makes its parents exist, and a wildcard above them no longer applies to them.
     const host = text.slice(text.lastIndexOf(`${CHALLENGE_LABEL}.`) + CHALLENGE_LABEL.length + 1)
     const parent = parseName(host) as Name
-    const isMatched = key !== zone.key && !zone.nodes.has(keyOf(parent)) &&
+    const isMatched =
+      key !== zone.key &&
+      !zone.nodes.has(keyOf(parent)) &&
       lookUp(zone, parent, keyOf(parent), TYPE.A).type !== 'no-name'
     return isMatched ? `${text} would hide ${host} from a wildcard record; set records for ${host} and *.${host}` : null
   }
@@ -100,7 +106,12 @@ export class ChallengeRecords {
 
 /** A wildcard and its base name have their values in one set. */
 const setsOf = (records: readonly ChallengeRecord[]): readonly RecordSet[] =>
-  Array.from(Map.groupBy(records, ({ name }) => name), ([name, own]) => ({
-    name: parseName(name) as Name, type: TYPE.TXT, ttl: TTL_SECONDS,
-    rdatas: [...new Set(own.map(({ value }) => txtRdata([value])))]
-  }))
+  Array.from(
+    Map.groupBy(records, ({ name }) => name),
+    ([name, own]) => ({
+      name: parseName(name) as Name,
+      type: TYPE.TXT,
+      ttl: TTL_SECONDS,
+      rdatas: [...new Set(own.map(({ value }) => txtRdata([value])))]
+    })
+  )

@@ -34,33 +34,35 @@ export class ChallengeReports {
   readonly #lacking = new WeakMap<PlacedChallenge, readonly ExternalServer[]>()
   #isClosed = false
 
-  constructor (config: Config, records: Pick<ChallengeRecords, 'placed'>, onChange: () => void) {
+  constructor(config: Config, records: Pick<ChallengeRecords, 'placed'>, onChange: () => void) {
     const { transfer, driver, zone, zones } = config
     this.#zones = [zone, ...zones].map(plainName).sort((one, other) => other.length - one.length)
     this.#servers = [
       ...transfer.notify.map(address => ({ address, isPrimary: false })),
-      ...driver.kind === 'update' ? [{ address: driver.server, isPrimary: true }] : []
+      ...(driver.kind === 'update' ? [{ address: driver.server, isPrimary: true }] : [])
     ]
     this.#records = records
     this.#onChange = onChange
   }
 
   /** The reports on the newest challenges, by the ID of their certificate. */
-  get all (): Record<string, ChallengeReport> {
+  get all(): Record<string, ChallengeReport> {
     const newest = [...this.#records.placed].sort(([, one], [, other]) => other.index - one.index).slice(0, REPORTS_MAX)
     return Object.fromEntries(newest.map(([id, challenge]) => [id, this.#reportOf(challenge)]))
   }
 
   /** Call it when challenges have changed. */
-  update (): void {
+  update(): void {
     for (const [id, challenge] of this.#records.placed)
       if (challenge.refusal === null && !this.#lacking.has(challenge)) void this.#follow(id, challenge)
     this.#onChange()
   }
 
-  close (): void { this.#isClosed = true }
+  close(): void {
+    this.#isClosed = true
+  }
 
-  #reportOf (challenge: PlacedChallenge): ChallengeReport {
+  #reportOf(challenge: PlacedChallenge): ChallengeReport {
     const { index, refusal } = challenge
     if (refusal !== null) return { index, state: 'refused', reason: refusal.slice(0, REASON_LENGTH_MAX) }
     const addresses = (this.#lacking.get(challenge) ?? this.#servers).map(({ address }) => address).join(', ')
@@ -68,7 +70,7 @@ export class ChallengeReports {
     return { index, state: 'waiting', reason: `they have not reached ${addresses}`.slice(0, REASON_LENGTH_MAX) }
   }
 
-  async #follow (id: string, challenge: PlacedChallenge): Promise<void> {
+  async #follow(id: string, challenge: PlacedChallenge): Promise<void> {
     let lacking = this.#servers
     this.#lacking.set(challenge, lacking)
     while (lacking.length > 0) {
@@ -82,19 +84,23 @@ export class ChallengeReports {
   }
 }
 
-async function lacksAny (
-  { address, isPrimary }: ExternalServer, records: readonly ChallengeRecord[], zones: readonly string[]
+async function lacksAny(
+  { address, isPrimary }: ExternalServer,
+  records: readonly ChallengeRecord[],
+  zones: readonly string[]
 ): Promise<boolean> {
   const resolver = resolverAt(address)
-  const lacks = await Promise.all(records.map(async ({ name, value }) => {
-    const zone = zones.find(one => `.${name}`.endsWith(`.${one}`)) ?? name
-    if (await serialAt(resolver, zone) === 'not-served') return false
-    try {
-      return !(await resolver.resolveTxt(name)).some(texts => texts.join('') === value)
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException
-      return isPrimary || (code !== 'ETIMEOUT' && code !== 'ECONNREFUSED')
-    }
-  }))
+  const lacks = await Promise.all(
+    records.map(async ({ name, value }) => {
+      const zone = zones.find(one => `.${name}`.endsWith(`.${one}`)) ?? name
+      if ((await serialAt(resolver, zone)) === 'not-served') return false
+      try {
+        return !(await resolver.resolveTxt(name)).some(texts => texts.join('') === value)
+      } catch (error) {
+        const { code } = error as NodeJS.ErrnoException
+        return isPrimary || (code !== 'ETIMEOUT' && code !== 'ECONNREFUSED')
+      }
+    })
+  )
   return lacks.includes(true)
 }

@@ -14,7 +14,7 @@ export const client: RoleClient = {
     'dns import': async () => (await import('./record-commands.ts')).dnsImport
   },
   extends: {
-    'configuration': async () => (await import('./section.ts')).section,
-    'doctor': async () => (await import('./doctor.ts')).doctor
+    configuration: async () => (await import('./section.ts')).section,
+    doctor: async () => (await import('./doctor.ts')).doctor
   }
 }

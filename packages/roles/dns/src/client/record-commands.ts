@@ -4,7 +4,15 @@ import { EXIT, type ExitCode, HivemindError, parseDomainName } from '@hivemind/b
 import { alternatives, type Context, defineCommand, parsedBy, usageError } from '@hivemind/command'
 import { confirm, readText } from '@hivemind/command/input'
 import {
-  checkOption, dryRunOf, paint, printable, reasonOf, reasonOption, type Style, showWritten, yesOption
+  checkOption,
+  dryRunOf,
+  paint,
+  printable,
+  reasonOf,
+  reasonOption,
+  type Style,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 import { DNS_RECORD } from '@hivemind/contracts'
 import { definitionOf, RECORD_TYPES, recordFrom, resourceName } from './record.ts'
@@ -13,7 +21,8 @@ import { FILE_FORMATS, type RecordFile, type RecordSet, readRecordFile } from '.
 export const dnsSet = defineCommand({
   name: 'dns set',
   about: 'Set the static records of a name.',
-  details: 'The values replace all existing ones of this name and type. The name must be fully qualified and in a ' +
+  details:
+    'The values replace all existing ones of this name and type. The name must be fully qualified and in a ' +
     'zone that the dns role serves; *.NAME is a wildcard. Records that the name servers could not serve are refused ' +
     'with the reason. Text can be copied from a zone file, with its quotation marks. Records are stored as resources ' +
     'of kind dns-record.',
@@ -37,7 +46,7 @@ export const dnsSet = defineCommand({
     'dry-run': checkOption,
     reason: reasonOption
   },
-  async run ({ operands: [nameText = '', typeText = '', ...given], options }, context) {
+  async run({ operands: [nameText = '', typeText = '', ...given], options }, context) {
     const { ttl, reason, 'dry-run': dryRun } = options
     const record = recordFrom(nameText, typeText, given)
     const name = resourceName(record)
@@ -52,7 +61,10 @@ export const dnsSet = defineCommand({
         body: { definition, ...dryRunOf(dryRun), ...reasonOf(reason) }
       })
       showWritten(context, reply, `updated ${record.name} ${record.type}`)
-      const lost = [before.definition['values'] ?? []].flat().map(String).filter(one => !record.values.includes(one))
+      const lost = [before.definition['values'] ?? []]
+        .flat()
+        .map(String)
+        .filter(one => !record.values.includes(one))
       if (lost.length > 0) context.progress.hint(`(${dryRun ? 'it would replace' : 'it replaced'} ${lost.join(', ')})`)
     } catch (error) {
       if (!(error instanceof HivemindError) || !['HIVE_NOT_FOUND', 'HIVE_RESOURCE_UNKNOWN'].includes(error.code))
@@ -71,9 +83,12 @@ export const dnsDelete = defineCommand({
   about: 'Delete the static records of a name.',
   details: 'Records of nodes and services are generated and cannot be deleted; use hivemind service deregister.',
   examples: ['hivemind dns delete www.hive.internal A', 'hivemind dns delete www.hive.internal A --yes'],
-  operands: [{ name: 'NAME', about: 'Fully qualified domain name.' }, { name: 'TYPE', about: 'Record type.' }],
+  operands: [
+    { name: 'NAME', about: 'Fully qualified domain name.' },
+    { name: 'TYPE', about: 'Record type.' }
+  ],
   options: { reason: reasonOption, yes: yesOption },
-  async run ({ operands: [nameText = '', typeText = ''], options: { reason, yes } }, context) {
+  async run({ operands: [nameText = '', typeText = ''], options: { reason, yes } }, context) {
     const record = recordFrom(nameText, typeText, [])
     const name = `${DNS_RECORD.name}/${resourceName(record)}`
     await confirm(context, yes, record.name, `delete the ${record.type} records of ${record.name}`)
@@ -96,7 +111,8 @@ const SHOWN_MAX = 20
 export const dnsImport = defineCommand({
   name: 'dns import',
   about: 'Import static records from a zone file, a hosts file or a CSV file.',
-  details: 'The records of a name and type replace existing ones; records that are not in the file stay. A repeated ' +
+  details:
+    'The records of a name and type replace existing ones; records that are not in the file stay. A repeated ' +
     'import changes nothing. SOA, name servers of the zone and signatures are ignored, since the name servers make ' +
     'their own. A CSV file has the columns name, type, value and, optionally, ttl. Exit code 10 means that some ' +
     'records were refused or have an unsupported type.',
@@ -118,7 +134,7 @@ export const dnsImport = defineCommand({
     'dry-run': checkOption,
     reason: reasonOption
   },
-  async run ({ operands: [path = ''], options: { zone, format, reason, 'dry-run': dryRun } }, context) {
+  async run({ operands: [path = ''], options: { zone, format, reason, 'dry-run': dryRun } }, context) {
     const origin = zone === undefined ? null : parsedBy('--zone', () => parseDomainName(zone))
     const file = readRecords(path, FILE_FORMATS.find(one => one === format) ?? null, origin)
     const outcomes = await writeSets(context, file.sets, { ...dryRunOf(dryRun), ...reasonOf(reason) })
@@ -126,7 +142,7 @@ export const dnsImport = defineCommand({
   }
 })
 
-function readRecords (path: string, ...options: [typeof FILE_FORMATS[number] | null, string | null]): RecordFile {
+function readRecords(path: string, ...options: [(typeof FILE_FORMATS)[number] | null, string | null]): RecordFile {
   const text = readText(path)
   try {
     const file = readRecordFile(text, ...options)
@@ -139,8 +155,10 @@ function readRecords (path: string, ...options: [typeof FILE_FORMATS[number] | n
 }
 
 /** Write all sets in batches. @returns their outcomes, in the same order */
-async function writeSets (
-  context: Context, sets: readonly RecordSet[], options: { readonly dryRun?: true, readonly reason?: string }
+async function writeSets(
+  context: Context,
+  sets: readonly RecordSet[],
+  options: { readonly dryRun?: true; readonly reason?: string }
 ): Promise<readonly ResourceOutcome[]> {
   const client: Client = await context.client()
   const outcomes: ResourceOutcome[] = []
@@ -149,8 +167,9 @@ async function writeSets (
     while (next < sets.length && !context.io.stop.aborted) {
       const from = next
       next += SETS_PER_REQUEST
-      const resources = sets.slice(from, next).map(set =>
-        ({ kind: DNS_RECORD.name, name: resourceName(set), definition: definitionOf(set, set.ttlSeconds) }))
+      const resources = sets
+        .slice(from, next)
+        .map(set => ({ kind: DNS_RECORD.name, name: resourceName(set), definition: definitionOf(set, set.ttlSeconds) }))
       const { items } = await client.call('resource-batch', { body: { resources, ...options } })
       for (const [at, item] of items.entries()) outcomes[from + at] = item
       done += items.length
@@ -165,8 +184,11 @@ async function writeSets (
   throw new HivemindError({ ...reason.details, changed: 'unknown' }, { cause: reason }) // Other batches were written.
 }
 
-function showImport (
-  context: Context, { sets, ignored, unsupported }: RecordFile, outcomes: readonly ResourceOutcome[], dryRun: boolean
+function showImport(
+  context: Context,
+  { sets, ignored, unsupported }: RecordFile,
+  outcomes: readonly ResourceOutcome[],
+  dryRun: boolean
 ): ExitCode {
   const count = { created: 0, changed: 0, unchanged: 0, refused: 0 }
   for (const { outcome } of outcomes) count[outcome]++
@@ -174,20 +196,27 @@ function showImport (
     const { line = 0, name = '', type = '' } = sets[at] ?? {}
     return one.outcome === 'refused' ? [{ line, name, type, reason: one.problem.detail }] : []
   })
-  const leftOut = [...refused, ...unsupported.map(one => ({ ...one, reason: 'this type is not supported' }))]
-    .sort((one, other) => one.line - other.line)
+  const leftOut = [...refused, ...unsupported.map(one => ({ ...one, reason: 'this type is not supported' }))].sort(
+    (one, other) => one.line - other.line
+  )
   const replaced = sets.filter((_, at) => outcomes[at]?.outcome === 'changed').map(({ name, type }) => ({ name, type }))
   const item = { ...count, ignored, unsupported: unsupported.length, dryRun, leftOut, replaced }
   context.output.show({
-    kind: 'DnsImport', item, text: style => [
-      `${count.created} created, ${count.changed} changed, ${count.unchanged} unchanged` +
-        `${ignored === 0 ? '' : `; ${ignored} records ignored`}`,
-      ...problemLines(leftOut, style),
-      ...dryRun ? ['(dry run: nothing was changed)'] : []
-    ].join('\n')
+    kind: 'DnsImport',
+    item,
+    text: style =>
+      [
+        `${count.created} created, ${count.changed} changed, ${count.unchanged} unchanged` +
+          `${ignored === 0 ? '' : `; ${ignored} records ignored`}`,
+        ...problemLines(leftOut, style),
+        ...(dryRun ? ['(dry run: nothing was changed)'] : [])
+      ].join('\n')
   })
   if (replaced.length > 0 && context.output.form === 'table') {
-    const names = replaced.slice(0, SHOWN_MAX).map(({ name, type }) => `${name} ${type}`).join(', ')
+    const names = replaced
+      .slice(0, SHOWN_MAX)
+      .map(({ name, type }) => `${name} ${type}`)
+      .join(', ')
     const more = replaced.length > SHOWN_MAX ? ` and ${replaced.length - SHOWN_MAX} more` : ''
     context.progress.hint(`(${dryRun ? 'it would replace' : 'it replaced'} the records of ${names}${more})`)
   }
@@ -195,7 +224,7 @@ function showImport (
   return leftOut.length === 0 ? EXIT.ok : EXIT.partial
 }
 
-function problemLines (
+function problemLines(
   leftOut: ReadonlyArray<{
     readonly line: number
     readonly name: string
@@ -204,7 +233,10 @@ function problemLines (
   }>,
   style: Style
 ): readonly string[] {
-  const lines = leftOut.slice(0, SHOWN_MAX).map(({ line, name, type, reason }) =>
-    paint(style, 'yellow', printable(`line ${line}: ${name} ${type}: ${reason}`)))
+  const lines = leftOut
+    .slice(0, SHOWN_MAX)
+    .map(({ line, name, type, reason }) =>
+      paint(style, 'yellow', printable(`line ${line}: ${name} ${type}: ${reason}`))
+    )
   return leftOut.length > SHOWN_MAX ? [...lines, `(${leftOut.length - SHOWN_MAX} more; use -o json)`] : lines
 }

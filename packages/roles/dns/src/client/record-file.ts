@@ -7,7 +7,7 @@ import { RECORD_TYPES, recordFrom } from './record.ts'
 import { type FileRecord, parseZoneFile, ttlOf } from './zone-file.ts'
 
 export const FILE_FORMATS = ['zone', 'hosts', 'csv'] as const
-type FileFormat = typeof FILE_FORMATS[number]
+type FileFormat = (typeof FILE_FORMATS)[number]
 
 /** All records of a name and type. */
 export interface RecordSet {
@@ -34,19 +34,23 @@ const GENERATED = new Set(['SOA', 'DNSKEY', 'RRSIG', 'NSEC', 'NSEC3', 'NSEC3PARA
  * @param zone - what relative names belong to; null when it is unknown
  * @throws {SyntaxError} with the line of an invalid record
  */
-export function readRecordFile (text: string, given: FileFormat | null, zone: string | null): RecordFile {
+export function readRecordFile(text: string, given: FileFormat | null, zone: string | null): RecordFile {
   const plain = text.replace(/\r\n?/g, '\n')
   const format = given ?? formatOf(plain)
-  const records = format === 'zone'
-    ? parseZoneFile(plain, zone)
-    : format === 'hosts' ? hostsRecords(plain, zone) : tableRecords(plain, zone)
+  const records =
+    format === 'zone'
+      ? parseZoneFile(plain, zone)
+      : format === 'hosts'
+        ? hostsRecords(plain, zone)
+        : tableRecords(plain, zone)
   const apexes = new Set(records.filter(({ type }) => type === 'SOA').map(({ name }) => name.toLowerCase()))
   const isGenerated = ({ name, type }: FileRecord): boolean =>
     GENERATED.has(type) || (type === 'NS' && apexes.has(name.toLowerCase())) || type === LOCAL
   const own = records.filter(record => !isGenerated(record))
   const isSupported = ({ type }: FileRecord): boolean => RECORD_TYPES.includes(type)
   return {
-    sets: grouped(own.filter(isSupported)), ignored: records.length - own.length,
+    sets: grouped(own.filter(isSupported)),
+    ignored: records.length - own.length,
     unsupported: own.filter(record => !isSupported(record)).map(({ line, name, type }) => ({ line, name, type }))
   }
 }
@@ -54,8 +58,11 @@ export function readRecordFile (text: string, given: FileFormat | null, zone: st
 /** How many lines, not counting comments, are examined to guess the format. */
 const LINES_LOOKED_AT = 10
 
-function formatOf (text: string): FileFormat {
-  const lines = text.split('\n', 200).filter(line => !/^\s*(?:[#;].*)?$/.test(line)).slice(0, LINES_LOOKED_AT)
+function formatOf(text: string): FileFormat {
+  const lines = text
+    .split('\n', 200)
+    .filter(line => !/^\s*(?:[#;].*)?$/.test(line))
+    .slice(0, LINES_LOOKED_AT)
   if (lines.some(line => ipFamily(/^\s*(\S+)\s+[A-Za-z]/.exec(line)?.[1] ?? '') !== 0)) return 'hosts'
   const isTable =
     lines.some(line => TABLE_ROW.test(line)) || parseTable(lines.join('\n'), COLUMNS, REQUIRED).header !== null
@@ -67,7 +74,7 @@ const TABLE_ROW = new RegExp(`^[^,;]+[,;]\\s*"?(?:${RECORD_TYPES.join('|')})"?\\
 /** Marks the record of a hosts file that only means something on its machine. */
 const LOCAL = 'local'
 
-function hostsRecords (text: string, zone: string | null): readonly FileRecord[] {
+function hostsRecords(text: string, zone: string | null): readonly FileRecord[] {
   return text.split('\n').flatMap((row, at) => {
     const [address = '', ...names] = row.replace(/#.*/, '').trim().split(/\s+/)
     const line = at + 1
@@ -76,13 +83,18 @@ function hostsRecords (text: string, zone: string | null): readonly FileRecord[]
     if (family === 0) throw new SyntaxError(`line ${line}: expected an IP address, found "${address.slice(0, 80)}"`)
     const isLocal = /^(?:127\.|0\.0\.0\.0$|255\.255\.255\.255$|::1?$|f[ef]\w\w:)/i.test(address)
     const type = isLocal ? LOCAL : family === 4 ? 'A' : 'AAAA'
-    return names.map(name =>
-      ({ line, name: isLocal ? name : fullName(name, zone, line), type, ttlSeconds: null, value: address }))
+    return names.map(name => ({
+      line,
+      name: isLocal ? name : fullName(name, zone, line),
+      type,
+      ttlSeconds: null,
+      value: address
+    }))
   })
 }
 
 /** A name without a dot belongs to the zone. */
-function fullName (name: string, zone: string | null, line: number): string {
+function fullName(name: string, zone: string | null, line: number): string {
   if (name === '@' && zone !== null) return zone
   if (name.replace(/\.$/, '').includes('.')) return name
   if (zone !== null) return `${name}.${zone}`
@@ -90,8 +102,10 @@ function fullName (name: string, zone: string | null, line: number): string {
 }
 
 const COLUMNS = {
-  name: /^(?:name|host ?name|host|record|fqdn)$/i, type: /^(?:record )?type$/i,
-  value: /^(?:value|content|data|address|target|rdata)$/i, ttl: /^ttl/i
+  name: /^(?:name|host ?name|host|record|fqdn)$/i,
+  type: /^(?:record )?type$/i,
+  value: /^(?:value|content|data|address|target|rdata)$/i,
+  ttl: /^ttl/i
 }
 const REQUIRED = ['name', 'type', 'value'] as const
 
@@ -99,7 +113,9 @@ const tableRecords = (text: string, zone: string | null): readonly FileRecord[] 
   parseTable(text, COLUMNS, REQUIRED).rows.map(({ line, fields }) => {
     const missing = REQUIRED.find(column => fields[column] === '')
     if (missing !== undefined) {
-      const found = Object.values(fields).filter(value => value !== '').join()
+      const found = Object.values(fields)
+        .filter(value => value !== '')
+        .join()
       throw new SyntaxError(`line ${line}: expected name, type and value, found "${found.slice(0, 80)}"`)
     }
     const { name, type, value, ttl } = fields
@@ -113,14 +129,13 @@ const tableRecords = (text: string, zone: string | null): readonly FileRecord[] 
   })
 
 /** One set for each name and type, with the lowest of its TTLs (RFC 2181 5.2). */
-function grouped (records: readonly FileRecord[]): readonly RecordSet[] {
+function grouped(records: readonly FileRecord[]): readonly RecordSet[] {
   const sets = new Map<
     string,
-    { line: number, name: string, type: string, ttlSeconds: number | null, values: string[] }
+    { line: number; name: string; type: string; ttlSeconds: number | null; values: string[] }
   >()
   for (const { line, name: nameText, type: typeText, ttlSeconds, value } of records) {
-    const { name, type, values } = checked(line, () =>
-      recordFrom(nameText, typeText, [value]))
+    const { name, type, values } = checked(line, () => recordFrom(nameText, typeText, [value]))
     const key = `${name} ${type}`
     const set = sets.get(key) ?? { line, name, type, ttlSeconds, values: [] }
     sets.set(key, set)
@@ -136,7 +151,7 @@ function grouped (records: readonly FileRecord[]): readonly RecordSet[] {
   return [...sets.values()]
 }
 
-function checked<Value> (line: number, read: () => Value): Value {
+function checked<Value>(line: number, read: () => Value): Value {
   try {
     return read()
   } catch (error) {

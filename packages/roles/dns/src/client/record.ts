@@ -6,7 +6,7 @@ import { alternatives, parsedBy, usageError } from '@hivemind/command'
 import type { DNS_RECORD, InputOf } from '@hivemind/contracts'
 
 /** The value format of each record type. */
-const FORMS: Readonly<Record<string, { readonly form: string, readonly fits: (text: string) => boolean }>> = {
+const FORMS: Readonly<Record<string, { readonly form: string; readonly fits: (text: string) => boolean }>> = {
   A: { form: 'an IPv4 address', fits: isIPv4 },
   AAAA: { form: 'an IPv6 address', fits: isIPv6 },
   CNAME: { form: 'a name', fits: isName },
@@ -19,7 +19,7 @@ const FORMS: Readonly<Record<string, { readonly form: string, readonly fits: (te
 export const RECORD_TYPES = Object.keys(FORMS)
 
 /** The root "." is allowed, and means that a record has no target (RFC 7505, RFC 2782). */
-function isName (text: string): boolean {
+function isName(text: string): boolean {
   try {
     return text === '.' || parseDomainName(text) !== ''
   } catch {
@@ -27,15 +27,21 @@ function isName (text: string): boolean {
   }
 }
 
-function fitsWords (text: string, numbers: number): boolean {
+function fitsWords(text: string, numbers: number): boolean {
   const words = text.trim().split(/\s+/)
   const fit = words.slice(0, -1).every(word => /^\d{1,5}$/.test(word) && Number(word) <= 65_535)
   return words.length === numbers + 1 && fit && isName(words.at(-1) ?? '')
 }
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */
-export function recordFrom (nameText: string, typeText: string, values: readonly string[]): {
-  readonly name: string, readonly type: string, readonly values: readonly string[]
+export function recordFrom(
+  nameText: string,
+  typeText: string,
+  values: readonly string[]
+): {
+  readonly name: string
+  readonly type: string
+  readonly values: readonly string[]
 } {
   const type = typeText.toUpperCase()
   const form = FORMS[type]
@@ -57,12 +63,13 @@ const ESCAPE_OR_TEXT = /\\(\d{3})|\\(\D)|[^\\]+/gu
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export function unquotedText (value: string): string {
+export function unquotedText(value: string): string {
   const text = value.trim()
   if (text === '' || text.replace(STRING, '') !== '') return value
   const inner = [...text.matchAll(STRING)].map(([, string = '']) => string).join('')
   const bytes = [...inner.matchAll(ESCAPE_OR_TEXT)].map(([plain, code, escaped]) =>
-    code === undefined ? Buffer.from(escaped ?? plain) : Buffer.of(Math.min(Number(code), NO_UTF8)))
+    code === undefined ? Buffer.from(escaped ?? plain) : Buffer.of(Math.min(Number(code), NO_UTF8))
+  )
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.concat(bytes))
   } catch {
@@ -73,7 +80,7 @@ export function unquotedText (value: string): string {
 const NO_UTF8 = 255
 
 /** The resource name of a record set: its type and name, shortened and with a hash if that would be invalid. */
-export function resourceName ({ name, type }: { readonly name: string, readonly type: string }): string {
+export function resourceName({ name, type }: { readonly name: string; readonly type: string }): string {
   const plain = `${type.toLowerCase()}.${name.replace('*', '_any')}`
   if (NAMES.resource.pattern.test(plain)) return plain
   return `${plain.slice(0, 100).replaceAll('/', '-')}.${hash('sha256', name, 'hex').slice(0, 16)}`
@@ -81,8 +88,12 @@ export function resourceName ({ name, type }: { readonly name: string, readonly 
 
 /** The definition of the resource that holds a record set. */
 export const definitionOf = (
-  { name, type, values }: { readonly name: string, readonly type: string, readonly values: readonly string[] },
+  { name, type, values }: { readonly name: string; readonly type: string; readonly values: readonly string[] },
   ttlSeconds: number | null
-) => ({
-  name, type, values: [...values], ...ttlSeconds === null ? {} : { ttlSeconds }
-}) satisfies InputOf<typeof DNS_RECORD>
+) =>
+  ({
+    name,
+    type,
+    values: [...values],
+    ...(ttlSeconds === null ? {} : { ttlSeconds })
+  }) satisfies InputOf<typeof DNS_RECORD>

@@ -1,7 +1,15 @@
 /** The section `dns` of a configuration file: static records, by name and type. */
 import { HivemindError } from '@hivemind/base'
 import {
-  type Entry, oneByOne, pickFields, presentOf, type Remark, type RoleSection, removeResource, shippedRows, writeResource
+  type Entry,
+  oneByOne,
+  pickFields,
+  presentOf,
+  type Remark,
+  type RoleSection,
+  removeResource,
+  shippedRows,
+  writeResource
 } from '@hivemind/command/configuration'
 import { DNS_RECORD } from '@hivemind/contracts'
 import * as z from 'zod'
@@ -13,27 +21,34 @@ const FIELDS = ['values', 'ttlSeconds']
 const CONCURRENCY = 16
 
 /** @throws {SyntaxError} */
-function recordOf (key: string, values: readonly string[] = []): { name: string, type: string } {
+function recordOf(key: string, values: readonly string[] = []): { name: string; type: string } {
   const words = key.trim().split(/\s+/)
   const [nameText = '', typeText = ''] = words
   if (words.length !== 2) throw new SyntaxError('expected a name and a type, such as "www.example.com A"')
   try {
     const { name, type } = recordFrom(nameText, typeText, values)
     return { name, type }
-  } catch (error) { throw error instanceof HivemindError ? new SyntaxError(error.message) : error }
+  } catch (error) {
+    throw error instanceof HivemindError ? new SyntaxError(error.message) : error
+  }
 }
 
 export const section: RoleSection = {
   order: 40,
-  path: ['dns'], noun: 'dns', kind: DNS_RECORD.name, isPublic: true,
+  path: ['dns'],
+  noun: 'dns',
+  kind: DNS_RECORD.name,
+  isPublic: true,
   schema: z.strictObject({ values, ttlSeconds }),
   keyOf: text => Object.values(recordOf(text)).join(' '),
-  specOf (fields, key) {
+  specOf(fields, key) {
     recordOf(key, fields['values'] as readonly string[])
     return pickFields(fields, FIELDS)
   },
-  list: cluster => shippedRows(cluster, DNS_RECORD.name).map(row =>
-    presentOf(row, `${row.definition['name']} ${row.definition['type']}`, pickFields(row.definition, FIELDS))),
+  list: cluster =>
+    shippedRows(cluster, DNS_RECORD.name).map(row =>
+      presentOf(row, `${row.definition['name']} ${row.definition['type']}`, pickFields(row.definition, FIELDS))
+    ),
   clashes: aliasClashes,
   roleOf: () => 'dns',
   dependsOn: ['zone', 'zones', 'reverse'],
@@ -46,8 +61,9 @@ export const section: RoleSection = {
 }
 
 /** A name with a CNAME has no other records (RFC 1034 3.6.2). */
-function aliasClashes (entries: readonly Entry[]): readonly Remark[] {
+function aliasClashes(entries: readonly Entry[]): readonly Remark[] {
   const aliases = new Set(entries.map(({ key }) => key).filter(key => key.endsWith(' CNAME')))
-  return entries.filter(({ key }) => !aliases.has(key) && aliases.has(key.replace(/\S+$/, 'CNAME')))
+  return entries
+    .filter(({ key }) => !aliases.has(key) && aliases.has(key.replace(/\S+$/, 'CNAME')))
     .map(({ place }) => ({ ...place, message: 'a name with a CNAME can have no other records' }))
 }

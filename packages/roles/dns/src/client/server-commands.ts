@@ -3,24 +3,39 @@ import { EXIT } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { defineCommand } from '@hivemind/command'
 import {
-  ageText, paint, printable, renderTable, resultOf, type Style, showOrWatch, showReply
+  ageText,
+  paint,
+  printable,
+  renderTable,
+  resultOf,
+  type Style,
+  showOrWatch,
+  showReply
 } from '@hivemind/command/output'
 import { askRole, queryRole } from '@hivemind/command/roles'
 import {
-  type DnsAnswer, type DnsCheck, type DnsDriver, type DnsExport, type DnsRecords, type DnsZones, dnsAnswerText,
-  exitCodeOf, recordTable
+  type DnsAnswer,
+  type DnsCheck,
+  type DnsDriver,
+  type DnsExport,
+  type DnsRecords,
+  type DnsZones,
+  dnsAnswerText,
+  exitCodeOf,
+  recordTable
 } from './answers.ts'
 
 export const dnsZones = defineCommand({
   name: 'dns zones',
   about: 'List the zones of the name server on this node.',
-  details: 'CHANGES KEPT is the number of changes available for incremental zone transfers (IXFR). On Linux (x64 and ' +
+  details:
+    'CHANGES KEPT is the number of changes available for incremental zone transfers (IXFR). On Linux (x64 and ' +
     'arm64), worker threads receive queries in batches; their number is a setting of the dns role.',
   examples: ['hivemind dns zones', 'hivemind dns zones --json'],
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await queryRole<DnsZones>(client, 'dns', 'zones')
@@ -29,7 +44,7 @@ export const dnsZones = defineCommand({
   }
 })
 
-function zonesText ({ zones, port, workers }: DnsZones, style: Style): string {
+function zonesText({ zones, port, workers }: DnsZones, style: Style): string {
   const table = renderTable(
     {
       columns: [
@@ -60,10 +75,10 @@ export const dnsRecords = defineCommand({
   operands: [{ name: 'NAME', about: 'Show only this name and its subdomains.', optional: true }],
   options: { zone: { kind: 'text', value: 'ZONE', about: 'Show only this zone.' } },
   watches: true,
-  async run ({ operands: [name], options: { zone } }, context) {
+  async run({ operands: [name], options: { zone } }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
-      const input = { ...name === undefined ? {} : { name }, ...zone === undefined ? {} : { zone } }
+      const input = { ...(name === undefined ? {} : { name }), ...(zone === undefined ? {} : { zone }) }
       const reply = await queryRole<DnsRecords>(client, 'dns', 'records', input)
       const { records, total } = reply.item
       const hidden = total - records.length
@@ -76,8 +91,7 @@ export const dnsRecords = defineCommand({
 export const dnsQuery = defineCommand({
   name: 'dns query',
   about: 'Query the name server of this node.',
-  details:
-    'The zone may be omitted, as in web.service. Exit code 5 means that the name does not exist.',
+  details: 'The zone may be omitted, as in web.service. Exit code 5 means that the name does not exist.',
   examples: [
     'hivemind dns query web.service',
     'hivemind dns query _web._tcp.service SRV',
@@ -88,7 +102,7 @@ export const dnsQuery = defineCommand({
     { name: 'TYPE', about: 'Record type. The default is A.', optional: true }
   ],
   options: {},
-  async run ({ operands: [name = '', type = 'A'] }, context) {
+  async run({ operands: [name = '', type = 'A'] }, context) {
     const reply = await queryRole<DnsAnswer>(await context.client(), 'dns', 'query', { name, type })
     showReply(context, reply, style => dnsAnswerText(reply.item, style))
     return exitCodeOf(reply.item)
@@ -98,13 +112,14 @@ export const dnsQuery = defineCommand({
 export const dnsCheck = defineCommand({
   name: 'dns check',
   about: 'Check that the name servers are in sync and all records are valid.',
-  details: 'For each node, BOOT counts its starts, SEQ is the last update received from it, and LAG is how many ' +
+  details:
+    'For each node, BOOT counts its starts, SEQ is the last update received from it, and LAG is how many ' +
     'updates another name server is ahead. With the "update" driver, the zone of the external server is compared as ' +
     'well. Exit code 1 means a lag, a problem or a name server that does not answer; 7 means no quorum.',
   examples: ['hivemind dns check', 'hivemind dns check --json'],
   operands: [],
   options: {},
-  async run (_given, context) {
+  async run(_given, context) {
     const reply = await queryRole<DnsCheck>(await context.client(), 'dns', 'check')
     const { item } = reply
     showReply(context, reply, style => checkText(item, style))
@@ -118,7 +133,7 @@ export const dnsCheck = defineCommand({
   }
 })
 
-function checkText ({ hosts, servers, problems, zones, degraded, driver, waitsFor }: DnsCheck, style: Style): string {
+function checkText({ hosts, servers, problems, zones, degraded, driver, waitsFor }: DnsCheck, style: Style): string {
   const table = renderTable(
     {
       columns: [
@@ -150,9 +165,9 @@ function checkText ({ hosts, servers, problems, zones, degraded, driver, waitsFo
     table,
     `servers: ${printable(names)}`,
     `zones: ${printable(zones.map(({ name, serial }) => `${name} serial ${serial}`).join(', '))}`,
-    ...driver == null ? [] : [driverText(driver, style)],
-    ...degraded ? [paint(style, 'red', 'no quorum: nodes and static records may be out of date')] : [],
-    ...waitsFor === undefined ? [] : [paint(style, 'yellow', withheldText(waitsFor))],
+    ...(driver == null ? [] : [driverText(driver, style)]),
+    ...(degraded ? [paint(style, 'red', 'no quorum: nodes and static records may be out of date')] : []),
+    ...(waitsFor === undefined ? [] : [paint(style, 'yellow', withheldText(waitsFor))]),
     ...problems.map(problem => paint(style, 'yellow', `problem: ${printable(problem)}`))
   ].join('\n')
 }
@@ -161,10 +176,12 @@ const withheldText = (awaited: string): string =>
   `waiting for ${printable(awaited)}: this server withholds zone transfers, NOTIFY and dynamic updates`
 
 const STATES: Readonly<Record<DnsDriver['state'], string>> = {
-  equal: 'is in sync', behind: 'is behind', elsewhere: 'is updated by another name server'
+  equal: 'is in sync',
+  behind: 'is behind',
+  elsewhere: 'is updated by another name server'
 }
 
-function driverText ({ server, zone, state, serial, problem }: DnsDriver, style: Style): string {
+function driverText({ server, zone, state, serial, problem }: DnsDriver, style: Style): string {
   const what = `${zone} at ${server} ${STATES[state]}${serial === null ? '' : `, serial ${serial}`}`
   return problem === null
     ? printable(`driver: ${what}`)
@@ -174,13 +191,14 @@ function driverText ({ server, zone, state, serial, problem }: DnsDriver, style:
 export const dnsResync = defineCommand({
   name: 'dns resync',
   about: 'Rebuild all zones and make the secondaries transfer them completely.',
-  details: 'The name servers sync with each other every few seconds without this command. Use it when a secondary ' +
+  details:
+    'The name servers sync with each other every few seconds without this command. Use it when a secondary ' +
     'has a wrong copy.',
   examples: ['hivemind dns resync'],
   permission: shippedPermission('dns', 'resync'),
   operands: [],
   options: {},
-  async run (_given, context) {
+  async run(_given, context) {
     const reply = await askRole<DnsZones>(await context.client('this-agent'), 'dns', 'resync', {})
     showReply(context, reply, () => reply.item.zones.map(({ name, serial }) => `${name} serial ${serial}`).join('\n'))
     return EXIT.ok
@@ -196,7 +214,7 @@ export const dnsExport = defineCommand({
   ],
   operands: [],
   options: { zone: { kind: 'text', value: 'ZONE', about: 'Export only this zone.' } },
-  async run ({ options: { zone } }, context) {
+  async run({ options: { zone } }, context) {
     const input = zone === undefined ? {} : { zone }
     const reply = await queryRole<DnsExport>(await context.client(), 'dns', 'export', input)
     showReply(context, reply, () => reply.item.zones.map(({ text }) => text.trimEnd()).join('\n'))

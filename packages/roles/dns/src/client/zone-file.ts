@@ -16,9 +16,16 @@ export interface FileRecord {
   readonly value: string
 }
 
-interface Token { readonly text: string, readonly isQuoted: boolean }
+interface Token {
+  readonly text: string
+  readonly isQuoted: boolean
+}
 /** The words of a record, which parentheses may spread over several lines. */
-interface Entry { readonly line: number, readonly hasOwner: boolean, readonly tokens: readonly Token[] }
+interface Entry {
+  readonly line: number
+  readonly hasOwner: boolean
+  readonly tokens: readonly Token[]
+}
 
 const TOKEN = /[^\S\n]+|(\n)|;.*|([()])|"((?:[^"\\]|\\[\s\S])*)"|((?:[^\s;()"\\]|\\[\s\S])+)/y
 const TYPE = /^[A-Z][A-Z0-9-]*$/i
@@ -33,7 +40,7 @@ const problem = (line: number, message: string): SyntaxError => new SyntaxError(
  * @param zone - what relative names belong to until the first `$ORIGIN`; null when it is unknown
  * @throws {SyntaxError} with the line of what is invalid or not supported
  */
-export function parseZoneFile (text: string, zone: string | null): readonly FileRecord[] {
+export function parseZoneFile(text: string, zone: string | null): readonly FileRecord[] {
   const records: FileRecord[] = []
   let origin = zone
   let owner: string | null = null
@@ -58,7 +65,7 @@ export function parseZoneFile (text: string, zone: string | null): readonly File
 }
 
 /** Take the TTL and the class, in any order, and the type. */
-function headOf (words: Token[], line: number): Pick<FileRecord, 'type' | 'ttlSeconds'> {
+function headOf(words: Token[], line: number): Pick<FileRecord, 'type' | 'ttlSeconds'> {
   let ttlSeconds: number | null = null
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const { text } = word
@@ -71,15 +78,15 @@ function headOf (words: Token[], line: number): Pick<FileRecord, 'type' | 'ttlSe
   throw problem(line, 'the record has no type')
 }
 
-function valueText (type: string, words: readonly Token[], origin: string | null, line: number): string {
+function valueText(type: string, words: readonly Token[], origin: string | null, line: number): string {
   if (words.length === 0) throw problem(line, `the ${type} record has no value`)
   if (type === 'TXT') return words.map(({ text }) => `"${text}"`).join(' ')
   const nameAt = NAME_AT[type]
-  return words.map(({ text }, at) => at === nameAt ? absolute(text, origin, line) : text).join(' ')
+  return words.map(({ text }, at) => (at === nameAt ? absolute(text, origin, line) : text)).join(' ')
 }
 
 /** A name without its final dot. */
-function absolute (name: string, origin: string | null, line: number): string {
+function absolute(name: string, origin: string | null, line: number): string {
   if (name === '.') return name
   if (name.endsWith('.')) return name.slice(0, -1)
   if (name === '') throw problem(line, 'a name is missing')
@@ -89,7 +96,7 @@ function absolute (name: string, origin: string | null, line: number): string {
 }
 
 /** Parse `3600` or `1h30m`. */
-export function ttlOf (text: string, line: number): number {
+export function ttlOf(text: string, line: number): number {
   try {
     return Math.round(parseDuration(text.toLowerCase(), 's') / 1_000)
   } catch (error) {
@@ -97,9 +104,9 @@ export function ttlOf (text: string, line: number): number {
   }
 }
 
-function * entriesIn (text: string): Generator<Entry> {
+function* entriesIn(text: string): Generator<Entry> {
   let [line, depth, isStart] = [1, 0, true]
-  let entry: { line: number, hasOwner: boolean, tokens: Token[] } | null = null
+  let entry: { line: number; hasOwner: boolean; tokens: Token[] } | null = null
   TOKEN.lastIndex = 0
   while (TOKEN.lastIndex < text.length) {
     const at = TOKEN.lastIndex

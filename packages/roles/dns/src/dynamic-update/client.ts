@@ -20,7 +20,13 @@ import type { Response, ResponseRecord } from '../wire/response-reader.ts'
 import type { RecordSet } from '../wire/response-writer.ts'
 import type { Node, RecordChanges, Zone } from '../zone/zone.ts'
 import {
-  belongsToServer, changesByName, encodeQuestion, encodeUpdate, type NameChange, nextSoa, splitChanges
+  belongsToServer,
+  changesByName,
+  encodeQuestion,
+  encodeUpdate,
+  type NameChange,
+  nextSoa,
+  splitChanges
 } from './messages.ts'
 import { exchange } from './signed-exchange.ts'
 
@@ -48,7 +54,11 @@ const BACKOFF_MS = { min: 500, max: 30_000 } as const
 /** How often to check that the remote zone did not change. */
 const CHECK_INTERVAL_MS = 60_000
 
-interface RemoteZone { readonly soa: Rdata, readonly ttl: number, readonly nodes: Map<NameKey, Node> }
+interface RemoteZone {
+  readonly soa: Rdata
+  readonly ttl: number
+  readonly nodes: Map<NameKey, Node>
+}
 
 export class DynamicUpdateClient {
   readonly #options: DynamicUpdateOptions
@@ -66,18 +76,22 @@ export class DynamicUpdateClient {
   #problem: string | null = null
   #wake: () => void = () => {}
 
-  constructor (apex: Name, options: DynamicUpdateOptions) {
+  constructor(apex: Name, options: DynamicUpdateOptions) {
     this.#apex = apex
     this.#options = options
     void this.#run()
   }
 
-  get status (): DynamicUpdateStatus {
+  get status(): DynamicUpdateStatus {
     const state = this.#desired === null ? 'elsewhere' : this.#sent === this.#desired.soa ? 'equal' : 'behind'
     return {
-      server: this.#options.server, zone: nameText(this.#apex), state,
+      server: this.#options.server,
+      zone: nameText(this.#apex),
+      state,
       serial: this.#remote === null ? null : serialIn(this.#remote.soa),
-      updates: this.#updates, copies: this.#transfers, problem: this.#problem
+      updates: this.#updates,
+      copies: this.#transfers,
+      problem: this.#problem
     }
   }
 
@@ -85,22 +99,23 @@ export class DynamicUpdateClient {
    * @param zone - desired contents of the remote zone; null while another node sends the updates
    * @param difference - how the zone has changed; null if it has not
    */
-  setZone (zone: Zone | null, difference: RecordChanges | null): void {
+  setZone(zone: Zone | null, difference: RecordChanges | null): void {
     if (zone === this.#desired && difference === null) return
     if (zone === null) this.#remote = null // The other node changes it.
-    for (const { name } of [...difference?.removed ?? [], ...difference?.added ?? []]) this.#outdated?.add(keyOf(name))
+    for (const { name } of [...(difference?.removed ?? []), ...(difference?.added ?? [])])
+      this.#outdated?.add(keyOf(name))
     this.#desired = zone
     this.#wake()
   }
 
-  close (): void {
+  close(): void {
     this.#abort.abort()
     this.#wake()
   }
 
-  async #run (): Promise<void> {
+  async #run(): Promise<void> {
     const { signal } = this.#abort
-    for (let failures = 0; !signal.aborted;) {
+    for (let failures = 0; !signal.aborted; ) {
       const zone = this.#desired
       const soa = zone?.soa
       try {
@@ -122,7 +137,7 @@ export class DynamicUpdateClient {
   }
 
   /** Wait until the zone changes or the time is over. */
-  #sleep (ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     return new Promise(resolve => {
       const end = (): void => {
         clearTimeout(timer)
@@ -135,8 +150,9 @@ export class DynamicUpdateClient {
     })
   }
 
-  async #synchronise (zone: Zone): Promise<void> {
-    if (this.#remote !== null && this.#sent === zone.soa && !await this.#isUnchanged(this.#remote)) this.#remote = null
+  async #synchronise(zone: Zone): Promise<void> {
+    if (this.#remote !== null && this.#sent === zone.soa && !(await this.#isUnchanged(this.#remote)))
+      this.#remote = null
     // Try again once if somebody else changed the zone meanwhile; after that, with backoff.
     for (let tries = 0; tries < 2; tries++) {
       this.#remote ??= await this.#transferZone(zone)
@@ -147,7 +163,7 @@ export class DynamicUpdateClient {
   }
 
   /** @returns false when somebody else changed the remote zone */
-  async #sendChanges (remote: RemoteZone, zone: Zone): Promise<boolean> {
+  async #sendChanges(remote: RemoteZone, zone: Zone): Promise<boolean> {
     const { soa } = zone
     const keys = this.#outdated ?? new Set([...remote.nodes.keys(), ...zone.nodes.keys()])
     const present = Array.from(keys, key => [key, zone.nodes.get(key)] as const) // The zone may change meanwhile.
@@ -155,7 +171,7 @@ export class DynamicUpdateClient {
     for (const changes of splitChanges(changesByName(remote.nodes, zone.nodes, keys, zone.key))) {
       const before = this.#remote?.soa ?? remote.soa
       const after = nextSoa(before)
-      if (!await this.#update({ before, after, ttl: remote.ttl }, changes)) return false
+      if (!(await this.#update({ before, after, ttl: remote.ttl }, changes))) return false
       this.#remote = { ...remote, soa: after }
       this.#updates++
     }
@@ -167,7 +183,7 @@ export class DynamicUpdateClient {
     return true
   }
 
-  async #update (soa: Parameters<typeof encodeUpdate>[2], changes: readonly NameChange[]): Promise<boolean> {
+  async #update(soa: Parameters<typeof encodeUpdate>[2], changes: readonly NameChange[]): Promise<boolean> {
     let rcode = -1
     await this.#exchange(encodeUpdate(this.#apex, randomInt(0x1_0000), soa, changes), answer => {
       rcode = answer.rcode
@@ -178,7 +194,7 @@ export class DynamicUpdateClient {
     return true
   }
 
-  async #isUnchanged ({ soa }: RemoteZone): Promise<boolean> {
+  async #isUnchanged({ soa }: RemoteZone): Promise<boolean> {
     let same = false
     await this.#exchange(encodeQuestion(this.#apex, TYPE.SOA, randomInt(0x1_0000)), ({ records: [record] }) => {
       same = record?.type === TYPE.SOA && record.rdata === soa
@@ -188,7 +204,7 @@ export class DynamicUpdateClient {
   }
 
   /** Transfer the zone, which is between two copies of its SOA. RFC 5936 2.2. */
-  async #transferZone (zone: Zone): Promise<RemoteZone> {
+  async #transferZone(zone: Zone): Promise<RemoteZone> {
     const records: ResponseRecord[] = []
     await this.#exchange(encodeQuestion(this.#apex, TYPE.AXFR, randomInt(0x1_0000)), answer => {
       if (answer.rcode !== RCODE.noError)
@@ -204,13 +220,13 @@ export class DynamicUpdateClient {
     return { soa: soa?.rdata ?? '', ttl: soa?.ttl ?? 0, nodes: nodesOf(records.filter(one => !isServerRecord(one))) }
   }
 
-  async #exchange (packet: Buffer, isLast: (answer: Response) => boolean): Promise<void> {
+  async #exchange(packet: Buffer, isLast: (answer: Response) => boolean): Promise<void> {
     await exchange(this.#options, packet, this.#abort.signal, isLast)
   }
 }
 
 /** Names with their record sets. */
-function nodesOf (records: readonly ResponseRecord[]): Map<NameKey, Node> {
+function nodesOf(records: readonly ResponseRecord[]): Map<NameKey, Node> {
   const sets = new Map<string, RecordSet & { readonly rdatas: Rdata[] }>()
   for (const { rdata, ...record } of records) {
     const id = `${record.type} ${keyOf(record.name)}`
@@ -218,7 +234,7 @@ function nodesOf (records: readonly ResponseRecord[]): Map<NameKey, Node> {
     if (set === undefined) sets.set(id, { ...record, rdatas: [rdata] })
     else if (!set.rdatas.includes(rdata)) set.rdatas.push(rdata)
   }
-  const nodes = new Map<NameKey, { readonly name: Name, readonly sets: RecordSet[] }>()
+  const nodes = new Map<NameKey, { readonly name: Name; readonly sets: RecordSet[] }>()
   for (const set of sets.values()) {
     const node = nodes.get(keyOf(set.name))
     if (node === undefined) nodes.set(keyOf(set.name), { name: set.name, sets: [set] })
@@ -231,11 +247,16 @@ function nodesOf (records: readonly ResponseRecord[]): Map<NameKey, Node> {
  * Selects records that belong to the server: see `belongsToServer`, and the addresses of name servers that we do not
  * know.
  */
-function serverRecords (
-  records: readonly ResponseRecord[], { key: apex, nodes }: Zone
+function serverRecords(
+  records: readonly ResponseRecord[],
+  { key: apex, nodes }: Zone
 ): (record: ResponseRecord) => boolean {
-  const servers = new Set(records.filter(({ name, type }) => type === TYPE.NS && keyOf(name) === apex)
-    .map(({ rdata }) => keyOf(rdata as string as Name)).filter(name => !nodes.has(name)))
-  return ({ name, type }) => belongsToServer(name, type, apex) ||
-    ((type === TYPE.A || type === TYPE.AAAA) && servers.has(keyOf(name)))
+  const servers = new Set(
+    records
+      .filter(({ name, type }) => type === TYPE.NS && keyOf(name) === apex)
+      .map(({ rdata }) => keyOf(rdata as string as Name))
+      .filter(name => !nodes.has(name))
+  )
+  return ({ name, type }) =>
+    belongsToServer(name, type, apex) || ((type === TYPE.A || type === TYPE.AAAA) && servers.has(keyOf(name)))
 }

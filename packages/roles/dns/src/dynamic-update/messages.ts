@@ -9,7 +9,10 @@ import type { Node } from '../zone/zone.ts'
 type Nodes = ReadonlyMap<NameKey, Node>
 
 /** Changes of one name. They are in one message, removals first, so that a CNAME can be replaced by other records. */
-export interface NameChange { readonly removed: readonly RecordSet[], readonly added: readonly RecordSet[] }
+export interface NameChange {
+  readonly removed: readonly RecordSet[]
+  readonly added: readonly RecordSet[]
+}
 
 /** Types that a signing server creates: RRSIG, NSEC, DNSKEY, NSEC3, NSEC3PARAM, CDS, CDNSKEY, and a private one. */
 const SIGNING: ReadonlySet<number> = new Set([46, 47, 48, 50, 51, 59, 60, 65_534])
@@ -19,12 +22,18 @@ export const belongsToServer = (name: Name | NameKey, type: number, apex: NameKe
   type === TYPE.SOA || SIGNING.has(type) || (type === TYPE.NS && keyOf(name as Name) === apex)
 
 /** The changes that turn one zone into the other, by name. @param keys - the names to compare */
-export function changesByName (
-  before: Nodes, after: Nodes, keys: Iterable<NameKey>, apex: NameKey
+export function changesByName(
+  before: Nodes,
+  after: Nodes,
+  keys: Iterable<NameKey>,
+  apex: NameKey
 ): readonly NameChange[] {
   const { removed, added } = diffNodes(before, after, keys)
-  const names = new Map<NameKey, { removed: RecordSet[], added: RecordSet[] }>()
-  for (const [list, which] of [[removed, 'removed'], [added, 'added']] as const) {
+  const names = new Map<NameKey, { removed: RecordSet[]; added: RecordSet[] }>()
+  for (const [list, which] of [
+    [removed, 'removed'],
+    [added, 'added']
+  ] as const) {
     for (const set of list) {
       if (belongsToServer(set.name, set.type, apex)) continue
       const change = names.get(keyOf(set.name)) ?? { removed: [], added: [] }
@@ -42,7 +51,7 @@ const bytesOf = (sets: readonly RecordSet[]): number =>
   sets.reduce((sum, { name, rdatas }) => rdatas.reduce((all, { length }) => all + name.length + 10 + length, sum), 0)
 
 /** Split changes into parts that fit into one message each. */
-export function * splitChanges (changes: readonly NameChange[]): Generator<readonly NameChange[]> {
+export function* splitChanges(changes: readonly NameChange[]): Generator<readonly NameChange[]> {
   let batch: NameChange[] = []
   let bytes = 0
   for (const change of changes) {
@@ -59,35 +68,44 @@ export function * splitChanges (changes: readonly NameChange[]): Generator<reado
 }
 
 /** The SOA with the next serial, RFC 1982 3.1. It is never 0, which some servers treat as unset. */
-export function nextSoa (soa: Rdata): Rdata {
+export function nextSoa(soa: Rdata): Rdata {
   const next = Buffer.from(soa, 'latin1')
   next.writeUInt32BE(((serialIn(soa) ?? 0) + 1) >>> 0 || 1, soa.length - 20)
   return next.toString('latin1')
 }
 
 /** @param soa - `before` is the prerequisite: if the remote SOA differs, nothing changes */
-export function encodeUpdate (
-  apex: Name, id: number, soa: { readonly before: Rdata, readonly after: Rdata, readonly ttl: number },
+export function encodeUpdate(
+  apex: Name,
+  id: number,
+  soa: { readonly before: Rdata; readonly after: Rdata; readonly ttl: number },
   changes: readonly NameChange[]
 ): Buffer {
-  const rows = (sets: readonly RecordSet[], of: number): Buffer[] => sets.flatMap(({ name, type, ttl, rdatas }) =>
-    rdatas.map(rdata => row(name, type, of, of === CLASS.NONE ? 0 : ttl, rdata)))
+  const rows = (sets: readonly RecordSet[], of: number): Buffer[] =>
+    sets.flatMap(({ name, type, ttl, rdatas }) =>
+      rdatas.map(rdata => row(name, type, of, of === CLASS.NONE ? 0 : ttl, rdata))
+    )
   const updates = [
     ...changes.flatMap(({ removed, added }) => [...rows(removed, CLASS.NONE), ...rows(added, CLASS.IN)]),
     row(apex, TYPE.SOA, CLASS.IN, soa.ttl, soa.after)
   ]
   return Buffer.concat([
     words(id, OPCODE.update << 11, 1, 1, updates.length, 0),
-    Buffer.from(apex, 'latin1'), words(TYPE.SOA, CLASS.IN),
-    row(apex, TYPE.SOA, CLASS.IN, 0, soa.before), ...updates
+    Buffer.from(apex, 'latin1'),
+    words(TYPE.SOA, CLASS.IN),
+    row(apex, TYPE.SOA, CLASS.IN, 0, soa.before),
+    ...updates
   ])
 }
 
 export const encodeQuestion = (apex: Name, type: number, id: number): Buffer =>
   Buffer.concat([words(id, 0, 1, 0, 0, 0), Buffer.from(apex, 'latin1'), words(type, CLASS.IN)])
 
-const row = (name: Name, type: number, of: number, ttl: number, rdata: Rdata): Buffer => Buffer.concat([
-  Buffer.from(name, 'latin1'), words(type, of, ttl >>> 16, ttl & 0xffff, rdata.length), Buffer.from(rdata, 'latin1')
-])
+const row = (name: Name, type: number, of: number, ttl: number, rdata: Rdata): Buffer =>
+  Buffer.concat([
+    Buffer.from(name, 'latin1'),
+    words(type, of, ttl >>> 16, ttl & 0xffff, rdata.length),
+    Buffer.from(rdata, 'latin1')
+  ])
 
 const words = (...all: readonly number[]): Buffer => Buffer.from(all.flatMap(word => [word >> 8, word & 0xff]))

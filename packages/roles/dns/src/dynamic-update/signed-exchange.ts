@@ -5,7 +5,10 @@ import { type Key, ResponseVerifier, Signer } from '../tsig.ts'
 import { RCODE, rcodeText } from '../wire/constants.ts'
 import { type Response, readResponse } from '../wire/response-reader.ts'
 
-export interface Peer { readonly server: string, readonly key: Key }
+export interface Peer {
+  readonly server: string
+  readonly key: Key
+}
 
 const IDLE_TIMEOUT_MS = 5_000
 /** Limit for a zone transfer, which is held in memory. */
@@ -15,8 +18,11 @@ const ANSWER_BYTES_MAX = 64 * 1024 * 1024
  * @param isLastMessage - gets each message of the answer, and returns whether it was the last one
  * @throws {Error} when there is no connection or no answer in time, or the answer is malformed or not signed
  */
-export async function exchange (
-  { server, key }: Peer, packet: Buffer, signal: AbortSignal, isLastMessage: (answer: Response) => boolean
+export async function exchange(
+  { server, key }: Peer,
+  packet: Buffer,
+  signal: AbortSignal,
+  isLastMessage: (answer: Response) => boolean
 ): Promise<void> {
   const { host, port } = parseHostPort(server)
   const signer = new Signer(key, null)
@@ -42,7 +48,7 @@ export async function exchange (
   }
   throw new Error(`${server} closed the connection before its answer was complete`)
 
-  function isLast (message: Buffer): boolean {
+  function isLast(message: Buffer): boolean {
     const answer = readResponse(message)
     if (answer === null || answer.id !== packet.readUInt16BE(0)) throw new Error(`${server} sent a malformed answer`)
     const { rcode, tsig } = answer

@@ -4,6 +4,9 @@ import type { Counters } from '../queries/counters.ts'
 
 export const queryMetrics = ({ queries, rcodes }: Pick<Counters, 'queries' | 'rcodes'>): readonly Metric[] => [
   counter('queries', 'Queries that this node has received.', queries),
-  counter('responses', 'Responses by response code.',
-    Object.entries({ NOERROR: 0, ...rcodes }).map(([rcode, count]) => [{ rcode }, count]))
+  counter(
+    'responses',
+    'Responses by response code.',
+    Object.entries({ NOERROR: 0, ...rcodes }).map(([rcode, count]) => [{ rcode }, count])
+  )
 ]

@@ -14,7 +14,7 @@ export interface ServerHealth {
   readonly update: Pick<DynamicUpdateStatus, 'server' | 'zone' | 'state' | 'problem'> | null
 }
 
-export function serverProblems ({ zone, leftOut: [first, ...others], update }: ServerHealth): readonly Problem[] {
+export function serverProblems({ zone, leftOut: [first, ...others], update }: ServerHealth): readonly Problem[] {
   const problems: Problem[] = []
   if (first !== undefined) problems.push(problem('records-left-out', `zone/${zone}`, { first, more: others.length }))
   if (update?.state === 'behind' && update.problem !== null)
@@ -30,4 +30,5 @@ export const refusalProblems = (clients: readonly string[] | undefined): readonl
 
 export const secondaryProblems = (stale: readonly StaleCopy[]): readonly Problem[] =>
   [...Map.groupBy(stale, ({ zone }) => zone)].map(([zone, copies]) =>
-    problem('secondary-stale', `zone/${zone}`, copies.map(({ secondary }) => secondary).sort()))
+    problem('secondary-stale', `zone/${zone}`, copies.map(({ secondary }) => secondary).sort())
+  )

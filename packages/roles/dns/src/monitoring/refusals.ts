@@ -13,7 +13,7 @@ export class Refusals {
   #lastMs = -Infinity
 
   /** Whether the setting has refused most queries, and has refused one recently. */
-  arePrevailing ({ queries, strangers }: Pick<Counters, 'queries' | 'strangers'>, nowMs: number): boolean {
+  arePrevailing({ queries, strangers }: Pick<Counters, 'queries' | 'strangers'>, nowMs: number): boolean {
     if (strangers > this.#count) this.#lastMs = nowMs
     this.#count = strangers
     return strangers >= REFUSALS_MIN && strangers > queries / 2 && nowMs - this.#lastMs < RECENT_MS

@@ -26,7 +26,7 @@ const nothing = { answers: [], authority: [], additional: () => [] } as const
 
 export const errorAnswer = (rcode: number): Answer => ({ rcode, authoritative: false, ...nothing })
 
-export function answer (zones: Zones, query: Query, lookUpStatus: StatusLookup): Answer {
+export function answer(zones: Zones, query: Query, lookUpStatus: StatusLookup): Answer {
   if (query.edns !== null && query.edns.version > 0) return errorAnswer(RCODE.badVersion)
   if (query.class !== CLASS.IN) return errorAnswer(RCODE.refused)
   const key = keyOf(query.name)
@@ -40,7 +40,7 @@ export function answer (zones: Zones, query: Query, lookUpStatus: StatusLookup):
 }
 
 /** RFC 8482 4.2: one HINFO record if the name exists, instead of all its records. */
-function answerAny (zones: Zones, zone: Zone, name: Name, lookUpStatus: StatusLookup): Answer {
+function answerAny(zones: Zones, zone: Zone, name: Name, lookUpStatus: StatusLookup): Answer {
   const existing = answerType(zones, zone, name, TYPE.HINFO, lookUpStatus)
   if (existing.rcode !== RCODE.noError || !existing.authoritative || existing.answers.length > 0) return existing
   const node = zone.nodes.get(keyOf(name))
@@ -50,8 +50,12 @@ function answerAny (zones: Zones, zone: Zone, name: Name, lookUpStatus: StatusLo
 }
 
 /** Look up a name, and follow its aliases as long as they lead to one of our zones. */
-function answerType (
-  zones: Zones, queriedZone: Zone, queriedName: Name, type: number, lookUpStatus: StatusLookup
+function answerType(
+  zones: Zones,
+  queriedZone: Zone,
+  queriedName: Name,
+  type: number,
+  lookUpStatus: StatusLookup
 ): Answer {
   const answers: RecordSet[] = []
   let zone: Zone | null = queriedZone
@@ -61,9 +65,12 @@ function answerType (
     const key = keyOf(name)
     const statusSet = lookUpStatus(current, key)
     if (statusSet === 'unknown') return errorAnswer(RCODE.serverFailure)
-    const result = statusSet === null
-      ? lookUp(current, name, key, type)
-      : statusSet.type === type ? { type: 'answer', sets: [statusSet] } as const : { type: 'no-data' } as const
+    const result =
+      statusSet === null
+        ? lookUp(current, name, key, type)
+        : statusSet.type === type
+          ? ({ type: 'answer', sets: [statusSet] } as const)
+          : ({ type: 'no-data' } as const)
     const additional: Answer['additional'] = sets => additionalSets(current, sets)
     switch (result.type) {
       case 'answer':
@@ -71,11 +78,16 @@ function answerType (
         return { rcode: RCODE.noError, authoritative: true, answers, authority: [], additional }
       case 'referral':
         return {
-          rcode: RCODE.noError, authoritative: answers.length > 0, answers, authority: [result.set],
+          rcode: RCODE.noError,
+          authoritative: answers.length > 0,
+          answers,
+          authority: [result.set],
           additional: () => additionalSets(current, [result.set])
         }
-      case 'no-data': return negative(current, answers, RCODE.noError)
-      case 'no-name': return negative(current, answers, RCODE.nameError)
+      case 'no-data':
+        return negative(current, answers, RCODE.noError)
+      case 'no-name':
+        return negative(current, answers, RCODE.nameError)
       case 'alias':
         answers.push(result.set)
         name = result.set.rdatas[0] as string as Name
@@ -88,11 +100,16 @@ function answerType (
 /**
  * RFC 2308 3: the SOA limits how long resolvers cache it. RFC 6604 3: the code is that of the last name of the chain.
  */
-const negative = (zone: Zone, answers: readonly RecordSet[], rcode: number): Answer =>
-  ({ rcode, authoritative: true, answers, authority: [zone.soa], additional: () => [] })
+const negative = (zone: Zone, answers: readonly RecordSet[], rcode: number): Answer => ({
+  rcode,
+  authoritative: true,
+  answers,
+  authority: [zone.soa],
+  additional: () => []
+})
 
 /** Addresses of the names that records point to, if they are in the zone. */
-function * additionalSets (zone: Zone, sets: readonly RecordSet[]): Generator<RecordSet> {
+function* additionalSets(zone: Zone, sets: readonly RecordSet[]): Generator<RecordSet> {
   for (const { type, rdatas } of sets) {
     if (type !== TYPE.SRV && type !== TYPE.MX && type !== TYPE.NS) continue
     for (const rdata of rdatas) {

@@ -22,21 +22,25 @@ const RCODES = 24
 
 export type CounterArray = Float64Array
 
-
 export const createCounters = (): CounterArray => new Float64Array(new SharedArrayBuffer((COUNTER.rcodes + RCODES) * 8))
 
-export function increment (of: CounterArray, at: number): void { of[at] = (of[at] as number) + 1 }
+export function increment(of: CounterArray, at: number): void {
+  of[at] = (of[at] as number) + 1
+}
 
-export function incrementRcode (of: CounterArray, rcode: number): void {
+export function incrementRcode(of: CounterArray, rcode: number): void {
   increment(of, COUNTER.rcodes + Math.min(rcode, RCODES - 1))
 }
 
-
-export function sumCounters (all: readonly CounterArray[]): Counters {
+export function sumCounters(all: readonly CounterArray[]): Counters {
   const sum = (at: number): number => all.reduce((total, one) => total + (one[at] as number), 0)
   const rcodes = Array.from({ length: RCODES }, (_, rcode) => [rcodeText(rcode), sum(COUNTER.rcodes + rcode)] as const)
   return {
-    queries: sum(COUNTER.queries), rcodes: Object.fromEntries(rcodes.filter(([, times]) => times > 0)),
-    cut: sum(COUNTER.cut), dropped: sum(COUNTER.dropped), copies: sum(COUNTER.copies), strangers: sum(COUNTER.strangers)
+    queries: sum(COUNTER.queries),
+    rcodes: Object.fromEntries(rcodes.filter(([, times]) => times > 0)),
+    cut: sum(COUNTER.cut),
+    dropped: sum(COUNTER.dropped),
+    copies: sum(COUNTER.copies),
+    strangers: sum(COUNTER.strangers)
   }
 }

@@ -20,7 +20,10 @@ import { MESSAGE_OFFSET, MESSAGE_PADDING, type MessageMemory, ORDERS_MAX, Respon
 import { hashOf, networkOf, ResponseRateLimiter } from './response-rate-limit.ts'
 import { transferPackets } from './zone-transfer.ts'
 
-export interface Transfers { readonly allow: readonly string[], readonly key: Key | null }
+export interface Transfers {
+  readonly allow: readonly string[]
+  readonly key: Key | null
+}
 
 export interface ResponderOptions {
   readonly transfers: Transfers
@@ -41,7 +44,6 @@ export interface ResponderOptions {
 
 export type Transport = 'udp' | 'tcp'
 
-
 const DATAGRAM_MAX = 65_536
 
 export class Responder {
@@ -61,7 +63,7 @@ export class Responder {
    * @param zones - call `clearCache` after a change
    * @param histories - for zone transfers
    */
-  constructor (
+  constructor(
     options: ResponderOptions,
     zones: ReadonlyMap<NameKey, Zone>,
     histories: ReadonlyMap<NameKey, ZoneHistory> = new Map()
@@ -83,11 +85,13 @@ export class Responder {
     }
   }
 
-  clearCache (): void { this.#cache.clear() }
+  clearCache(): void {
+    this.#cache.clear()
+  }
 
   /** @returns the messages of the answer, in order; none for packets that get no answer */
-  * respond (packet: Buffer, address: string, transport: Transport, now: number): Generator<Buffer> {
-    if (transport === 'tcp') return yield * this.#answerTcp(packet, address, now)
+  *respond(packet: Buffer, address: string, transport: Transport, now: number): Generator<Buffer> {
+    if (transport === 'tcp') return yield* this.#answerTcp(packet, address, now)
     this.#buffer ??= allocateMessage(DATAGRAM_MAX)
     const memory = this.#buffer
     const length = packet.copy(memory.bytes, MESSAGE_OFFSET)
@@ -104,9 +108,7 @@ export class Responder {
    * @param isClient - whether the sender may query
    * @returns length of the answer; 0 for none
    */
-  datagram (
-    memory: MessageMemory, at: number, length: number, network: number, now: number, isClient: boolean
-  ): number {
+  datagram(memory: MessageMemory, at: number, length: number, network: number, now: number, isClient: boolean): number {
     if (isProbe(memory.bytes, at, length)) return PROBE_ANSWER.copy(memory.bytes, at)
     increment(this.counts, COUNTER.queries)
     const entry = isClient ? this.#cache.find(memory, at, length) : 0
@@ -127,7 +129,7 @@ export class Responder {
   }
 
   /** The answer to somebody who may not query; empty above the rate limit. */
-  #refuse (query: Query, network: number, now: number): Buffer {
+  #refuse(query: Query, network: number, now: number): Buffer {
     incrementRcode(this.counts, RCODE.refused)
     increment(this.counts, COUNTER.strangers)
     const isOverLimit = this.#checkRate(network, REFUSED_KEY, now) !== 'send'
@@ -135,8 +137,13 @@ export class Responder {
   }
 
   /** Answer a query that is not in the cache, and add the answer. */
-  #answerAndCache (
-    query: Query, memory: MessageMemory, at: number, length: number, network: number, now: number
+  #answerAndCache(
+    query: Query,
+    memory: MessageMemory,
+    at: number,
+    length: number,
+    network: number,
+    now: number
   ): number {
     const answered = this.#answer(query, 'udp')
     const rateKey = hashOf(this.#rateKey(query, answered))
@@ -145,7 +152,8 @@ export class Responder {
     // Records with a TTL of 0, such as `_age`, are created for each query, and so is a random choice of many records.
     if (count <= ORDERS_MAX && query.edns?.hasOptions !== true && answered.answers.every(({ ttl }) => ttl > 0)) {
       const orders = Array.from({ length: count }, (_, first) =>
-        this.#encode(query, answered, 'udp', 0, this.#order.from(first)))
+        this.#encode(query, answered, 'udp', 0, this.#order.from(first))
+      )
       const entry = this.#cache.add(memory, at, length, { rcode: answered.rcode, rateKey, truncated, orders })
       if (entry > 0) return this.#answerFromCache(entry, memory, at, network, now)
     }
@@ -155,7 +163,7 @@ export class Responder {
     return (verdict === 'cut' ? truncated : this.#encode(query, answered, 'udp')).copy(memory.bytes, at)
   }
 
-  #answerFromCache (entry: number, memory: MessageMemory, at: number, network: number, now: number): number {
+  #answerFromCache(entry: number, memory: MessageMemory, at: number, network: number, now: number): number {
     incrementRcode(this.counts, this.#cache.rcodeOf(entry))
     const verdict = this.#checkRate(network, this.#cache.rateKeyOf(entry), now)
     if (verdict === 'drop') return 0
@@ -163,7 +171,7 @@ export class Responder {
     return this.#cache.write(entry, this.#cache.drawOrder(entry, this.#order), memory, at)
   }
 
-  #checkRate (network: number, rateKey: number, now: number): ReturnType<ResponseRateLimiter['check']> {
+  #checkRate(network: number, rateKey: number, now: number): ReturnType<ResponseRateLimiter['check']> {
     const verdict = this.#limiter.check(network, rateKey, now)
     if (verdict === 'cut') increment(this.counts, COUNTER.cut)
     else if (verdict === 'drop') increment(this.counts, COUNTER.dropped)
@@ -171,7 +179,7 @@ export class Responder {
   }
 
   /** TCP needs no rate limit, since the client's address cannot be forged, and allows zone transfers. */
-  * #answerTcp (packet: Buffer, address: string, now: number): Generator<Buffer> {
+  *#answerTcp(packet: Buffer, address: string, now: number): Generator<Buffer> {
     if (isProbe(packet, 0, packet.length)) return yield PROBE_ANSWER
     increment(this.counts, COUNTER.queries)
     const read = readQuery(packet)
@@ -181,8 +189,8 @@ export class Responder {
       return yield writeError(read)
     }
     const { query } = read
-    if (query.tsig !== null) return yield * this.#answerSigned(packet, query, query.tsig, address, 'tcp', now)
-    if (isTransfer(query)) return yield * this.#transfer(query, address, null)
+    if (query.tsig !== null) return yield* this.#answerSigned(packet, query, query.tsig, address, 'tcp', now)
+    if (isTransfer(query)) return yield* this.#transfer(query, address, null)
     const isClient = this.clients.allows(address)
     if (!isClient) increment(this.counts, COUNTER.strangers)
     const answered = isClient ? this.#answer(query, 'tcp') : errorAnswer(RCODE.refused)
@@ -190,39 +198,43 @@ export class Responder {
     yield this.#encode(query, answered, 'tcp')
   }
 
-  #answer (query: Query, transport: Transport): Answer {
+  #answer(query: Query, transport: Transport): Answer {
     return query.opcode === OPCODE.query ? this.#lookUp(query, transport) : errorAnswer(RCODE.notAuth)
   }
 
   /** RFC 1995 2: the answer to IXFR over UDP is the SOA only; a client with an older serial then uses TCP. */
-  #lookUp (query: Query, transport: Transport): Answer {
+  #lookUp(query: Query, transport: Transport): Answer {
     const zone = query.type === TYPE.IXFR && transport === 'udp' ? this.#zones.get(keyOf(query.name)) : undefined
     if (zone === undefined) return answer(this.#zones, query, this.#options.lookUpStatus)
     return { rcode: RCODE.noError, authoritative: true, answers: [zone.soa], authority: [], additional: () => [] }
   }
 
-  #encode (query: Query, answered: Answer, transport: Transport, reserve = 0, order = this.#order.shuffle): Buffer {
-    const udp = query.edns === null
-      ? UDP_BYTES_PLAIN
-      : Math.min(Math.max(query.edns.udpBytes, UDP_BYTES_PLAIN), UDP_BYTES_EDNS)
+  #encode(query: Query, answered: Answer, transport: Transport, reserve = 0, order = this.#order.shuffle): Buffer {
+    const udp =
+      query.edns === null ? UDP_BYTES_PLAIN : Math.min(Math.max(query.edns.udpBytes, UDP_BYTES_PLAIN), UDP_BYTES_EDNS)
     return writeAnswer(query, answered, (transport === 'tcp' ? TCP_BYTES_MAX : udp) - reserve, order)
   }
 
   /** An answer that leaves space for a signature. */
-  #answerUnsigned (query: Query, transport: Transport): Buffer {
+  #answerUnsigned(query: Query, transport: Transport): Buffer {
     const answered = this.#answer(query, transport)
     incrementRcode(this.counts, answered.rcode)
     return this.#encode(query, answered, transport, SIGNATURE_BYTES)
   }
 
   /** Answers that count together for the rate limit: those for one existing name, or all errors of one zone. */
-  #rateKey (query: Query, { rcode, authority: [first] }: Answer): string {
+  #rateKey(query: Query, { rcode, authority: [first] }: Answer): string {
     if (rcode === RCODE.noError) return keyOf(query.name)
     return `${rcode} ${first === undefined ? '' : keyOf(first.name)}`
   }
 
-  * #answerSigned (
-    packet: Buffer, query: Query, tsig: NonNullable<Query['tsig']>, address: string, transport: Transport, now: number
+  *#answerSigned(
+    packet: Buffer,
+    query: Query,
+    tsig: NonNullable<Query['tsig']>,
+    address: string,
+    transport: Transport,
+    now: number
   ): Generator<Buffer> {
     const { key } = this.#options.transfers
     const seconds = Math.floor(now / 1_000)
@@ -236,14 +248,15 @@ export class Responder {
         : timeError(refused, tsig, key, verified.mac, seconds)
     }
     const signing = new Signer(key, verified.mac)
-    const packets = isTransfer(query) && transport === 'tcp'
-      ? this.#transfer(query, address, key)
-      : [this.#answerUnsigned(query, transport)]
+    const packets =
+      isTransfer(query) && transport === 'tcp'
+        ? this.#transfer(query, address, key)
+        : [this.#answerUnsigned(query, transport)]
     for (const one of packets) yield signing.sign(one, seconds)
   }
 
   /** A zone transfer needs an allowed address or the key; if both are configured, it needs both. */
-  * #transfer (query: Query, address: string, key: Key | null): Generator<Buffer> {
+  *#transfer(query: Query, address: string, key: Key | null): Generator<Buffer> {
     const { transfers } = this.#options
     const byAddress = transfers.allow.length === 0 || this.#allowed.check(address, isIPv4(address) ? 'ipv4' : 'ipv6')
     const byKey = transfers.key === null || key !== null
@@ -255,10 +268,10 @@ export class Responder {
     if (this.#options.isLoading?.() === true) return yield this.#denyTransfer(query, RCODE.serverFailure)
     incrementRcode(this.counts, RCODE.noError)
     increment(this.counts, COUNTER.copies)
-    yield * transferPackets(query, histories)
+    yield* transferPackets(query, histories)
   }
 
-  #denyTransfer (query: Query, rcode: number): Buffer {
+  #denyTransfer(query: Query, rcode: number): Buffer {
     incrementRcode(this.counts, rcode)
     return writeAnswer(query, errorAnswer(rcode), TCP_BYTES_MAX)
   }
@@ -273,7 +286,7 @@ const isTransfer = ({ type, opcode, class: of }: Query): boolean =>
   (type === TYPE.AXFR || type === TYPE.IXFR) && opcode === OPCODE.query && of === CLASS.IN
 
 /** Allocate memory for one message. */
-function allocateMessage (maxBytes: number): MessageMemory {
+function allocateMessage(maxBytes: number): MessageMemory {
   const words = new Int32Array((MESSAGE_OFFSET + maxBytes + MESSAGE_PADDING + 3) >> 2)
   return { words, bytes: Buffer.from(words.buffer) }
 }

@@ -8,7 +8,10 @@
 import { HEADER_BYTES } from '../wire/constants.ts'
 
 /** Memory of messages, as bytes and as 32-bit words. */
-export interface MessageMemory { readonly bytes: Buffer, readonly words: Int32Array }
+export interface MessageMemory {
+  readonly bytes: Buffer
+  readonly words: Int32Array
+}
 
 /**
  * A message starts two bytes before a multiple of four, so that the part after its id can be read and written as words.
@@ -16,7 +19,6 @@ export interface MessageMemory { readonly bytes: Buffer, readonly words: Int32Ar
 export const MESSAGE_OFFSET = 2
 /** Unused bytes after each message, which complete its last word. */
 export const MESSAGE_PADDING = 3
-
 
 export interface CachedResponse {
   readonly rcode: number
@@ -57,10 +59,12 @@ export class ResponseCache {
   #count = 0
 
   /** @param seed - secret, so that a client cannot cause collisions */
-  constructor (seed = 0) { this.#seed = seed }
+  constructor(seed = 0) {
+    this.#seed = seed
+  }
 
   /** @returns the entry for a query, or 0 */
-  find ({ bytes, words }: MessageMemory, at: number, length: number): number {
+  find({ bytes, words }: MessageMemory, at: number, length: number): number {
     if (length > QUERY_BYTES_MAX || length < HEADER_BYTES) return 0
     for (let spare = at + length; spare < at + length + MESSAGE_PADDING; spare++) bytes[spare] = 0
     const from = (at + 2) >> 2
@@ -74,7 +78,7 @@ export class ResponseCache {
     return 0
   }
 
-  #slotOf (words: Int32Array, from: number, count: number, length: number): number {
+  #slotOf(words: Int32Array, from: number, count: number, length: number): number {
     let hash = this.#seed ^ length
     for (let nth = from; nth < from + count; nth++) {
       hash = Math.imul(hash ^ (words[nth] as number), 0x9e37_79b1)
@@ -83,7 +87,7 @@ export class ResponseCache {
     return hash & (SLOTS - 1)
   }
 
-  #matches (entry: number, words: Int32Array, from: number, count: number, length: number): boolean {
+  #matches(entry: number, words: Int32Array, from: number, count: number, length: number): boolean {
     const own = this.#words
     if (own[entry + FIELD.bytes] !== length) return false
     const query = entry + ENTRY_WORDS
@@ -91,30 +95,34 @@ export class ResponseCache {
     return true
   }
 
-  rateKeyOf (entry: number): number { return this.#words[entry + FIELD.rateKey] as number }
-  rcodeOf (entry: number): number { return this.#words[entry + FIELD.rcode] as number }
+  rateKeyOf(entry: number): number {
+    return this.#words[entry + FIELD.rateKey] as number
+  }
+  rcodeOf(entry: number): number {
+    return this.#words[entry + FIELD.rcode] as number
+  }
 
   /** One of the orders of an answer. Each is sent once before any is sent again. */
-  drawOrder (entry: number, random: { readonly below: (limit: number) => number }): number {
+  drawOrder(entry: number, random: { readonly below: (limit: number) => number }): number {
     const orders = this.#words[entry + FIELD.orders] as number
     const drawn = this.#words[entry + FIELD.drawn] as number
     let order = random.below(orders)
-    while ((drawn >> order & 1) === 1) order = (order + 1) % orders
+    while (((drawn >> order) & 1) === 1) order = (order + 1) % orders
     // A full round is all bits, and becomes none.
-    this.#words[entry + FIELD.drawn] = (drawn | 1 << order) % ((1 << orders) - 1)
+    this.#words[entry + FIELD.drawn] = (drawn | (1 << order)) % ((1 << orders) - 1)
     return order
   }
 
   /** Overwrite the query with its answer; the id stays. @returns length of the answer */
-  write (entry: number, order: number, memory: MessageMemory, at: number): number {
+  write(entry: number, order: number, memory: MessageMemory, at: number): number {
     return this.#copyTo(entry, 1 + order, memory, at)
   }
 
-  writeTruncated (entry: number, memory: MessageMemory, at: number): number {
+  writeTruncated(entry: number, memory: MessageMemory, at: number): number {
     return this.#copyTo(entry, 0, memory, at)
   }
 
-  #copyTo (entry: number, packet: number, { words: target }: MessageMemory, at: number): number {
+  #copyTo(entry: number, packet: number, { words: target }: MessageMemory, at: number): number {
     const words = this.#words
     const from = words[entry + FIELD.packets + 2 * packet] as number
     const length = words[entry + FIELD.packets + 2 * packet + 1] as number
@@ -128,7 +136,7 @@ export class ResponseCache {
    *
    * @returns its entry, or 0 when the query is too long to be cached
    */
-  add (memory: MessageMemory, at: number, length: number, response: CachedResponse): number {
+  add(memory: MessageMemory, at: number, length: number, response: CachedResponse): number {
     if (length > QUERY_BYTES_MAX || length < HEADER_BYTES) return 0
     const packets = [response.truncated, ...response.orders]
     const count = wordCount(length)
@@ -152,13 +160,13 @@ export class ResponseCache {
   }
 
   /** The first empty slot for a query; if there is none, the last one is replaced. */
-  #freeSlot (slot: number): number {
+  #freeSlot(slot: number): number {
     let at = slot
     for (let probes = 1; probes < PROBES_MAX && this.#slots[at] !== 0; probes++) at = (at + 1) & (SLOTS - 1)
     return at
   }
 
-  clear (): void {
+  clear(): void {
     if (this.#count === 0) return
     this.#slots.fill(0)
     this.#end = 1

@@ -30,7 +30,7 @@ export class ResponseRateLimiter {
    * @param limit - equal answers per second to one network, at most 1,000,000; 0 for no limit
    * @param seed - secret; the same for all threads that share the counts
    */
-  constructor (limit: number, counts = createRateCounts(), seed = 0) {
+  constructor(limit: number, counts = createRateCounts(), seed = 0) {
     this.#limit = limit
     this.#counts = counts
     this.#seed = seed
@@ -41,7 +41,7 @@ export class ResponseRateLimiter {
    * @param rateKey - hash of the name, or of the zone for names that do not exist
    * @param now - milliseconds
    */
-  check (network: number, rateKey: number, now: number): Verdict {
+  check(network: number, rateKey: number, now: number): Verdict {
     if (this.#limit === 0) return 'send'
     const second = Math.floor(now / 1_000) & SECONDS
     const place = mix(mix(this.#seed, network), rateKey) & (SLOTS - 1)
@@ -55,13 +55,12 @@ export class ResponseRateLimiter {
   }
 }
 
-function mix (hash: number, value: number): number {
+function mix(hash: number, value: number): number {
   const product = Math.imul(hash ^ value, 0x9e37_79b1)
   return product ^ (product >>> 15)
 }
 
-
-export function hashOf (text: string): number {
+export function hashOf(text: string): number {
   let hash = text.length
   for (let at = 0; at < text.length; at++) hash = mix(hash, text.charCodeAt(at))
   return hash
@@ -70,15 +69,13 @@ export function hashOf (text: string): number {
 const FOUR_IN_SIX = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i
 
 /** Hash of the /24 network of an IPv4 address, or the /56 of an IPv6 address: what one customer usually has. */
-export function networkOf (address: string): number {
+export function networkOf(address: string): number {
   const four = address.includes(':') ? FOUR_IN_SIX.exec(address)?.[1] : address
   if (four !== undefined) return hashOf(four.slice(0, four.lastIndexOf('.')))
   const [head = '', tail] = address.split('::')
   const groups = head === '' ? [] : head.split(':')
   const zeros =
-    tail === undefined
-      ? []
-      : Array.from({ length: Math.max(0, 8 - groups.length - tail.split(':').length) }, () => '0')
+    tail === undefined ? [] : Array.from({ length: Math.max(0, 8 - groups.length - tail.split(':').length) }, () => '0')
   const [a = '0', b = '0', c = '0', d = '0'] = [...groups, ...zeros, ...(tail?.split(':') ?? [])]
   return hashOf([a, b, c, d.padStart(4, '0').slice(0, 2)].join(':'))
 }
@@ -89,7 +86,7 @@ const IN_ADDRESS = 4
 const IN6_ADDRESS = 8
 
 /** The same for a `sockaddr`. The hashes differ from those of `networkOf`. */
-export function networkOfSockaddr (bytes: Uint8Array, at: number): number {
+export function networkOfSockaddr(bytes: Uint8Array, at: number): number {
   const four = bytes[at] === INET ? at + IN_ADDRESS : mappedAt(bytes, at + IN6_ADDRESS)
   const from = four ?? at + IN6_ADDRESS
   const end = from + (four === null ? 7 : 3)
@@ -99,7 +96,7 @@ export function networkOfSockaddr (bytes: Uint8Array, at: number): number {
 }
 
 /** Offset of the IPv4 address in an IPv4-mapped IPv6 address (RFC 4291 2.5.5.2); null for others. */
-function mappedAt (bytes: Uint8Array, at: number): number | null {
+function mappedAt(bytes: Uint8Array, at: number): number | null {
   for (let one = at; one < at + 10; one++) if (bytes[one] !== 0) return null
   return bytes[at + 10] === 0xff && bytes[at + 11] === 0xff ? at + 12 : null
 }

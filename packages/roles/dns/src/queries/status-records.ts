@@ -46,12 +46,12 @@ export class StatusTable implements ServerStatus {
   #nodes: ReadonlySet<string> | null = null
 
   /** Whether a node has this address, given as in an A or AAAA record. */
-  isNode (address: string): boolean {
+  isNode(address: string): boolean {
     this.#nodes ??= new Set([...this.hosts.values()].flatMap(({ addresses }) => addresses.map(addressRdata)))
     return this.#nodes.has(address)
   }
 
-  apply ({ degradedSince, changedAt, isLoading, awaitsLeader, versions }: StatusChange): void {
+  apply({ degradedSince, changedAt, isLoading, awaitsLeader, versions }: StatusChange): void {
     this.degradedSince = degradedSince
     this.changedAt = changedAt
     this.isLoading = isLoading
@@ -65,7 +65,7 @@ export class StatusTable implements ServerStatus {
 }
 
 /** `_age.ZONE`: whether there is a quorum, and when the zone last changed. */
-function ageTexts ({ degradedSince, changedAt }: ServerStatus, serial: number, now: number): readonly string[] {
+function ageTexts({ degradedSince, changedAt }: ServerStatus, serial: number, now: number): readonly string[] {
   const seconds = (since: number): number => Math.max(0, Math.round((now - since) / 1_000))
   return [
     degradedSince === null
@@ -76,7 +76,7 @@ function ageTexts ({ degradedSince, changedAt }: ServerStatus, serial: number, n
 }
 
 /** `_seq.NODE.node.ZONE`: the version of the node's services that this server has. */
-function seqText ({ hosts }: ServerStatus, host: string, now: number): string | null {
+function seqText({ hosts }: ServerStatus, host: string, now: number): string | null {
   const seq = hosts.get(host)?.seq
   if (seq === undefined) return null
   if (seq === null) return 'boot 0 seq 0'
@@ -84,15 +84,20 @@ function seqText ({ hosts }: ServerStatus, host: string, now: number): string | 
 }
 
 /** Whether a name has no records, and a report that is still missing could give it some, or create it. */
-function awaitsReport ({ nodes }: Zone, key: NameKey, main: Name): boolean {
+function awaitsReport({ nodes }: Zone, key: NameKey, main: Name): boolean {
   const node = nodes.get(key)
-  return reportedDomains(main).map(keyOf).some(domain =>
-    key === domain ? node === undefined : isBelow(key, domain) && (node?.sets.length ?? 0) === 0)
+  return reportedDomains(main)
+    .map(keyOf)
+    .some(domain => (key === domain ? node === undefined : isBelow(key, domain) && (node?.sets.length ?? 0) === 0))
 }
 
 /** The status record with this name; `unknown` for a name that is not loaded yet; null for other names. */
-export function statusRecord (
-  zone: Zone, key: NameKey, main: Name, status: ServerStatus, now: number
+export function statusRecord(
+  zone: Zone,
+  key: NameKey,
+  main: Name,
+  status: ServerStatus,
+  now: number
 ): ReturnType<StatusLookup> {
   if (status.isLoading && awaitsReport(zone, key, main)) return 'unknown'
   const name = key as string as Name
@@ -103,12 +108,12 @@ export function statusRecord (
 
 const UNDERSCORE = '_'.charCodeAt(0)
 
-function textsFor (zone: Zone, key: NameKey, status: ServerStatus, now: number): readonly string[] | null {
+function textsFor(zone: Zone, key: NameKey, status: ServerStatus, now: number): readonly string[] | null {
   const rest = parentOf(key)
   if (key.startsWith(AGE)) return rest === zone.key ? ageTexts(status, zone.serial, now) : null
   if (!key.startsWith(SEQ)) return null
   const host = rest.slice(1, 1 + rest.charCodeAt(0))
-  if (rest !== joined(label(host) + label('node'), zone.key as string as Name) as string) return null
+  if (rest !== (joined(label(host) + label('node'), zone.key as string as Name) as string)) return null
   const text = seqText(status, host, now)
   return text === null ? null : [text]
 }

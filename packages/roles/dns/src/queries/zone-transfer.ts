@@ -11,7 +11,7 @@ const PACKET_BYTES = 16 * 1024
 const RESERVE = 512
 
 /** The messages of a transfer, in order. */
-export function * transferPackets (query: Query, history: ZoneHistory): Generator<Buffer> {
+export function* transferPackets(query: Query, history: ZoneHistory): Generator<Buffer> {
   const sets = query.type === TYPE.IXFR ? incrementalTransfer(history, query.from) : fullTransfer(history)
   let packet = new Packet(PACKET_BYTES, query.question)
   const flags = FLAG.response | FLAG.authoritative | (query.recursionDesired ? FLAG.recursionDesired : 0)
@@ -33,7 +33,7 @@ export function * transferPackets (query: Query, history: ZoneHistory): Generato
   if (records > 0) yield packet.finish(query.id, flags)
 }
 
-function * fullTransfer ({ zone }: ZoneHistory): Generator<RecordSet> {
+function* fullTransfer({ zone }: ZoneHistory): Generator<RecordSet> {
   const { soa, nodes } = zone
   const present = [...nodes.values()] // A copy, since the zone may change before the client has read everything.
   yield soa
@@ -42,8 +42,11 @@ function * fullTransfer ({ zone }: ZoneHistory): Generator<RecordSet> {
 }
 
 /** RFC 1995 4: the new SOA; for each version the old SOA, removed records, its SOA, added records; the new SOA. */
-function * incrementalTransfer (history: ZoneHistory, from: number | null): Generator<RecordSet> {
-  const { zone: { soa, serial, nodes }, differences } = history
+function* incrementalTransfer(history: ZoneHistory, from: number | null): Generator<RecordSet> {
+  const {
+    zone: { soa, serial, nodes },
+    differences
+  } = history
   if (from !== null && !isLater(serial, from)) {
     yield soa // RFC 1995 2: the client is up to date.
     return
@@ -51,13 +54,13 @@ function * incrementalTransfer (history: ZoneHistory, from: number | null): Gene
   const first = differences.findIndex(one => serialIn(one.from.rdatas[0] ?? '') === from)
   const steps = first < 0 ? [] : differences.slice(first)
   const count = steps.reduce((sum, { removed, added }) => sum + removed.length + added.length, 0)
-  if (steps.length === 0 || count > nodes.size) return yield * fullTransfer(history)
+  if (steps.length === 0 || count > nodes.size) return yield* fullTransfer(history)
   yield soa
   for (const step of steps) {
     yield step.from
-    yield * step.removed
+    yield* step.removed
     yield step.to
-    yield * step.added
+    yield* step.added
   }
   yield soa
 }

@@ -9,7 +9,6 @@ import { MESSAGE_OFFSET, MESSAGE_PADDING, type MessageMemory } from '../queries/
 import { networkOfSockaddr } from '../queries/response-rate-limit.ts'
 import { ADDRESS_BYTES_MAX, type Libc, socketAddress } from './libc.ts'
 
-
 export const BATCH_SIZE = 64
 /** A longer query is cut off by the kernel and so malformed. Answers have at most 1,232 bytes and a signature. */
 const SLOT_BYTES = 2_048
@@ -17,7 +16,14 @@ const MESSAGE_BYTES_MAX = SLOT_BYTES - MESSAGE_OFFSET - MESSAGE_PADDING - 1
 
 /** Sizes and field offsets of `mmsghdr` and `iovec`, in bytes. */
 const HEADER = {
-  bytes: 64, name: 0, nameBytes: 8, vector: 16, vectors: 24, control: 32, controlBytes: 40, length: 56
+  bytes: 64,
+  name: 0,
+  nameBytes: 8,
+  vector: 16,
+  vectors: 24,
+  control: 32,
+  controlBytes: 40,
+  length: 56
 } as const
 const VECTOR = { bytes: 16, base: 0, length: 8 } as const
 const NAME_BYTES = 32
@@ -31,7 +37,7 @@ const LEVEL_IP = 0
 const WORD = 4
 
 /** Offset of each array of structures. */
-function layout () {
+function layout() {
   const received = BATCH_SIZE * SLOT_BYTES
   const sent = received + BATCH_SIZE * HEADER.bytes
   const receivedVectors = sent + BATCH_SIZE * HEADER.bytes
@@ -39,7 +45,13 @@ function layout () {
   const names = sentVectors + BATCH_SIZE * VECTOR.bytes
   const controls = names + BATCH_SIZE * NAME_BYTES
   return {
-    received, sent, receivedVectors, sentVectors, names, controls, end: controls + BATCH_SIZE * CONTROL.bytes
+    received,
+    sent,
+    receivedVectors,
+    sentVectors,
+    names,
+    controls,
+    end: controls + BATCH_SIZE * CONTROL.bytes
   } as const
 }
 
@@ -53,7 +65,7 @@ export class DatagramBatch {
   readonly #anyAddress: boolean
 
   /** @param anyAddress - whether the socket listens on all addresses, so that answers have to choose one */
-  constructor (libc: Libc, anyAddress = false) {
+  constructor(libc: Libc, anyAddress = false) {
     this.#libc = libc
     this.#anyAddress = anyAddress
     const memory = new ArrayBuffer(this.#offsets.end)
@@ -64,10 +76,13 @@ export class DatagramBatch {
     for (let nth = 0; nth < BATCH_SIZE; nth++) this.#initHeaders(nth, base)
   }
 
-  #initHeaders (nth: number, base: number): void {
+  #initHeaders(nth: number, base: number): void {
     const { received, sent, receivedVectors, sentVectors, names } = this.#offsets
     const name = base + names + nth * NAME_BYTES
-    for (const [header, vector] of [[received, receivedVectors], [sent, sentVectors]] as const) {
+    for (const [header, vector] of [
+      [received, receivedVectors],
+      [sent, sentVectors]
+    ] as const) {
       const at = header + nth * HEADER.bytes
       this.#address(at + HEADER.name, name)
       this.#word(at + HEADER.nameBytes, ADDRESS_BYTES_MAX)
@@ -79,17 +94,20 @@ export class DatagramBatch {
     }
   }
 
-  #word (at: number, value: number): void { this.memory.words[at / WORD] = value }
-  #address (at: number, value: number): void {
+  #word(at: number, value: number): void {
+    this.memory.words[at / WORD] = value
+  }
+  #address(at: number, value: number): void {
     this.#word(at, value | 0)
     this.#word(at + WORD, Math.floor(value / 2 ** 32))
   }
 
   /** Receive datagrams. @returns how many, or a negative error number */
-  receive (socket: number): number {
+  receive(socket: number): number {
     const { words } = this.memory
     const { received } = this.#offsets
-    for (let nth = 0; nth < BATCH_SIZE; nth++) { // The kernel overwrites them with the actual lengths.
+    for (let nth = 0; nth < BATCH_SIZE; nth++) {
+      // The kernel overwrites them with the actual lengths.
       words[(received + nth * HEADER.bytes + HEADER.nameBytes) / WORD] = ADDRESS_BYTES_MAX
       if (this.#anyAddress) words[(received + nth * HEADER.bytes + HEADER.controlBytes) / WORD] = CONTROL.bytes
     }
@@ -97,22 +115,30 @@ export class DatagramBatch {
   }
 
   /** Offset of a datagram in the memory. */
-  offsetOf (nth: number): number { return nth * SLOT_BYTES + MESSAGE_OFFSET }
-  bytesOf (nth: number): number {
+  offsetOf(nth: number): number {
+    return nth * SLOT_BYTES + MESSAGE_OFFSET
+  }
+  bytesOf(nth: number): number {
     return this.memory.words[(this.#offsets.received + nth * HEADER.bytes + HEADER.length) / WORD] as number
   }
 
   /** Hash of the sender's network. */
-  networkOf (nth: number): number { return networkOfSockaddr(this.memory.bytes, this.senderOf(nth)) }
+  networkOf(nth: number): number {
+    return networkOfSockaddr(this.memory.bytes, this.senderOf(nth))
+  }
 
   /** Offset of the sender's `sockaddr` in the memory. */
-  senderOf (nth: number): number { return this.#offsets.names + nth * NAME_BYTES }
+  senderOf(nth: number): number {
+    return this.#offsets.names + nth * NAME_BYTES
+  }
 
   /** Port of the sender. */
-  portOf (nth: number): number { return this.memory.bytes.readUInt16BE(this.#offsets.names + nth * NAME_BYTES + 2) }
+  portOf(nth: number): number {
+    return this.memory.bytes.readUInt16BE(this.#offsets.names + nth * NAME_BYTES + 2)
+  }
 
   /** Send everything to this port of 127.0.0.1, until the next `receive`. */
-  setDestination (port: number): void {
+  setDestination(port: number): void {
     const address = socketAddress('127.0.0.1', port)
     for (let nth = 0; nth < BATCH_SIZE; nth++) {
       address.copy(this.memory.bytes, this.#offsets.names + nth * NAME_BYTES)
@@ -121,7 +147,7 @@ export class DatagramBatch {
   }
 
   /** Make the answer to datagram `nth` number `place` of those to send. */
-  addAnswer (place: number, nth: number, bytes: number): void {
+  addAnswer(place: number, nth: number, bytes: number): void {
     const { words } = this.memory
     const from = (this.#offsets.received + nth * HEADER.bytes) / WORD
     const to = (this.#offsets.sent + place * HEADER.bytes) / WORD
@@ -137,7 +163,7 @@ export class DatagramBatch {
   }
 
   /** Send from the address that was asked, over the interface that the routing table chooses. */
-  #answerFromAsked (from: number, to: number, nth: number): void {
+  #answerFromAsked(from: number, to: number, nth: number): void {
     const { words } = this.memory
     const control = this.#offsets.controls + nth * CONTROL.bytes
     const isFour = words[(control + CONTROL.level) / WORD] === LEVEL_IP
@@ -147,9 +173,9 @@ export class DatagramBatch {
   }
 
   /** Send the first answers. Those that cannot be sent are dropped. @returns how many were dropped */
-  send (socket: number, count: number): number {
+  send(socket: number, count: number): number {
     let lost = 0
-    for (let at = 0; at < count;) {
+    for (let at = 0; at < count; ) {
       const sent = this.#libc.send(socket, this.#sentHeaders + at * HEADER.bytes, count - at)
       if (sent > 0) at += sent
       else {

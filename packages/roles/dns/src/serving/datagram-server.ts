@@ -14,7 +14,12 @@ export interface DatagramServerOptions {
   readonly beforeAnswers: () => void
   /** Answer a datagram in place. @returns length of the answer; 0 for none */
   readonly answer: (
-    memory: MessageMemory, at: number, length: number, network: number, now: number, isClient: boolean
+    memory: MessageMemory,
+    at: number,
+    length: number,
+    network: number,
+    now: number,
+    isClient: boolean
   ) => number
   readonly clients: ClientFilter
   /** Called when answering one datagram throws; the others are still answered. */
@@ -34,13 +39,13 @@ export class DatagramServer {
   readonly #stop: () => void
   #closed = false
 
-  constructor (options: DatagramServerOptions) {
+  constructor(options: DatagramServerOptions) {
     this.#options = options
     this.#batch = new DatagramBatch(options.libc, options.anyAddress)
     this.#stop = options.libc.onReadable(options.socket, status => this.#onReadable(status))
   }
 
-  #onReadable (status: number): void {
+  #onReadable(status: number): void {
     // This is called by native code, so it must not throw.
     if (status < 0) return this.#options.onSocketError(new Error(`cannot poll the socket: error ${-status}`))
     for (let batches = 0; batches < BATCHES_MAX; batches++) {
@@ -57,7 +62,7 @@ export class DatagramServer {
     }
   }
 
-  #answer (count: number, now: number): void {
+  #answer(count: number, now: number): void {
     let answers = 0
     for (let nth = 0; nth < count; nth++) {
       const bytes = this.#answerOne(nth, now)
@@ -66,19 +71,25 @@ export class DatagramServer {
     if (answers > 0) this.#batch.send(this.#options.socket, answers)
   }
 
-  #answerOne (nth: number, now: number): number {
+  #answerOne(nth: number, now: number): number {
     const batch = this.#batch
     try {
       const isClient = this.#options.clients.allowsSockaddr(batch.memory.bytes, batch.senderOf(nth))
       return this.#options.answer(
-        batch.memory, batch.offsetOf(nth), batch.bytesOf(nth), batch.networkOf(nth), now, isClient)
+        batch.memory,
+        batch.offsetOf(nth),
+        batch.bytesOf(nth),
+        batch.networkOf(nth),
+        now,
+        isClient
+      )
     } catch (error) {
       this.#options.onError(error)
       return 0
     }
   }
 
-  close (): void {
+  close(): void {
     this.#closed = true
     this.#stop()
     this.#options.libc.close(this.#options.socket)
@@ -90,7 +101,7 @@ export class DatagramServer {
  *
  * @returns what is wrong, or null
  */
-export function selfTest (libc: Libc): string | null {
+export function selfTest(libc: Libc): string | null {
   const [one, other] = [libc.open('127.0.0.1', 0, false), libc.open('127.0.0.1', 0, false)]
   try {
     const [from, to] = [new DatagramBatch(libc), new DatagramBatch(libc)]

@@ -11,7 +11,10 @@ import { addressRdata } from '../wire/rdata.ts'
 const NET = { inet: 2, inet6: 10, datagram: 2, nonBlocking: 0x800, closeOnExec: 0x8_0000 } as const
 /** Level and name of socket options. */
 const OPTION = {
-  receiveBytes: [1, 8], reusePort: [1, 15], receivedAddress4: [0, 8], receivedAddress6: [41, 49]
+  receiveBytes: [1, 8],
+  reusePort: [1, 15],
+  receivedAddress4: [0, 8],
+  receivedAddress6: [41, 49]
 } as const
 /** MSG_DONTWAIT, and MSG_NOSIGNAL for sending. */
 const FLAGS = { receive: 0x40, send: 0x4040 } as const
@@ -43,7 +46,7 @@ export interface Libc {
 }
 
 /** @returns the functions, or why they are not available on this computer */
-export async function loadLibc (): Promise<Libc | string> {
+export async function loadLibc(): Promise<Libc | string> {
   const { platform, arch } = process
   if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64'))
     return `batches need Linux on x64 or arm64, this is ${platform} on ${arch}`
@@ -56,32 +59,36 @@ export async function loadLibc (): Promise<Libc | string> {
 
 type Koffi = typeof import('koffi').default
 
-function bindLibc (koffi: Koffi): Libc {
+function bindLibc(koffi: Koffi): Libc {
   const library = koffi.load(null)
-  const receive =
-    library.func('int recvmmsg(int socket, uintptr_t headers, unsigned int count, int flags, uintptr_t wait)')
+  const receive = library.func(
+    'int recvmmsg(int socket, uintptr_t headers, unsigned int count, int flags, uintptr_t wait)'
+  )
   const yieldProcessor = library.func('int sched_yield()')
   const send = library.func('int sendmmsg(int socket, uintptr_t headers, unsigned int count, int flags)')
-  const orError = (result: number): number => result < 0 ? -koffi.errno() : result
+  const orError = (result: number): number => (result < 0 ? -koffi.errno() : result)
   return {
     addressOf: memory => Number(koffi.address(memory)),
     receive: (socket, headers, count) => orError(receive(socket, headers, count, FLAGS.receive, 0)),
     send: (socket, headers, count) => orError(send(socket, headers, count, FLAGS.send)),
-    yieldProcessor: () => { yieldProcessor() },
+    yieldProcessor: () => {
+      yieldProcessor()
+    },
     ...sockets(koffi, library),
-    onReadable (socket, call) {
+    onReadable(socket, call) {
       const polling = koffi.node.poll(socket, { readable: true }, call as (status: unknown) => void)
       return () => polling.close()
     }
   }
 }
 
-function sockets (koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 'open' | 'close' | 'portOf'> {
+function sockets(koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 'open' | 'close' | 'portOf'> {
   const socket = library.func('int socket(int family, int type, int protocol)')
   const bind = library.func('int bind(int socket, const void *address, unsigned int bytes)')
   const getsockname = library.func('int getsockname(int socket, _Out_ void *address, _Inout_ unsigned int *bytes)')
-  const setsockopt =
-    library.func('int setsockopt(int socket, int level, int name, const void *value, unsigned int bytes)')
+  const setsockopt = library.func(
+    'int setsockopt(int socket, int level, int name, const void *value, unsigned int bytes)'
+  )
   const close = library.func('int close(int socket)')
   const checked = (call: string, result: number): number => {
     if (result >= 0) return result
@@ -91,7 +98,7 @@ function sockets (koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 
   const set = (of: number, [level, name]: readonly [level: number, name: number], value: number): number =>
     setsockopt(of, level, name, new Int32Array([value]), 4)
   return {
-    open (host, port, shared) {
+    open(host, port, shared) {
       const type = NET.datagram | NET.nonBlocking | NET.closeOnExec
       const opened = checked('socket', socket(host.includes(':') ? NET.inet6 : NET.inet, type, 0))
       try {
@@ -107,8 +114,10 @@ function sockets (koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 
         throw error
       }
     },
-    close (of) { close(of) },
-    portOf (of) {
+    close(of) {
+      close(of)
+    },
+    portOf(of) {
       const address = Buffer.alloc(ADDRESS_BYTES_MAX)
       checked('getsockname', getsockname(of, address, [address.length]))
       return address.readUInt16BE(2)
@@ -117,7 +126,7 @@ function sockets (koffi: Koffi, library: ReturnType<Koffi['load']>): Pick<Libc, 
 }
 
 /** `struct sockaddr_in` or `sockaddr_in6`. */
-export function socketAddress (host: string, port: number): Buffer {
+export function socketAddress(host: string, port: number): Buffer {
   const six = host.includes(':')
   const bytes = Buffer.alloc(six ? ADDRESS_BYTES_MAX : IN_BYTES)
   bytes.writeUInt16LE(six ? NET.inet6 : NET.inet, 0)

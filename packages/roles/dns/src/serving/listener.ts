@@ -34,11 +34,12 @@ export class Listener {
   readonly #connections = new Map<string, number>()
   readonly #sockets = new Set<Socket>()
 
-  private constructor (options: ListenerOptions) {
+  private constructor(options: ListenerOptions) {
     this.#options = options
-    const [type, family] = options.host.includes(':') ? ['udp6', 6] as const : ['udp4', 4] as const
+    const [type, family] = options.host.includes(':') ? (['udp6', 6] as const) : (['udp4', 4] as const)
     this.#udp = createSocket({
-      type, recvBufferSize: RECEIVE_BYTES,
+      type,
+      recvBufferSize: RECEIVE_BYTES,
       // Clients are IP addresses. The default lookup for each `send` would cost as much as the answer.
       lookup: (address, _options, found) => found(null, address, family)
     })
@@ -47,7 +48,7 @@ export class Listener {
   }
 
   /** Open both sockets. @throws {Error} when the address is in use or not available */
-  static async open (options: ListenerOptions): Promise<Listener> {
+  static async open(options: ListenerOptions): Promise<Listener> {
     for (let tries = 1; ; tries++) {
       const listener = new Listener(options)
       try {
@@ -61,25 +62,30 @@ export class Listener {
     }
   }
 
-  get port (): number {
+  get port(): number {
     const bound = this.#tcp.address()
-    return typeof bound === 'object' ? bound?.port ?? 0 : 0
+    return typeof bound === 'object' ? (bound?.port ?? 0) : 0
   }
 
   /** Why datagrams are received one at a time; null while workers receive them in batches. */
-  get fallbackReason (): string | null { return this.#fallbackReason }
+  get fallbackReason(): string | null {
+    return this.#fallbackReason
+  }
   /** Counters of each worker. */
-  get counts (): readonly CounterArray[] { return this.#workers?.counts ?? [] }
-  send (request: WorkerRequest): void { this.#workers?.send(request) }
+  get counts(): readonly CounterArray[] {
+    return this.#workers?.counts ?? []
+  }
+  send(request: WorkerRequest): void {
+    this.#workers?.send(request)
+  }
 
-  async #listen (): Promise<void> {
+  async #listen(): Promise<void> {
     const { host: address, port, config, onError: failed } = this.#options
     this.#tcp.listen(port, address)
     await once(this.#tcp, 'listening')
     this.#tcp.on('error', failed)
-    const workers = config.workers > 0
-      ? await WorkerPool.open({ ...this.#options, port: this.port })
-      : 'the setting "workers" is 0'
+    const workers =
+      config.workers > 0 ? await WorkerPool.open({ ...this.#options, port: this.port }) : 'the setting "workers" is 0'
     if (typeof workers !== 'string') this.#workers = workers
     else {
       this.#fallbackReason = workers
@@ -87,7 +93,7 @@ export class Listener {
     }
   }
 
-  async #listenWithoutWorkers (): Promise<void> {
+  async #listenWithoutWorkers(): Promise<void> {
     const { host: address, respond, onError: failed } = this.#options
     const listening = once(this.#udp, 'listening')
     this.#udp.bind({ address, port: this.port })
@@ -102,7 +108,7 @@ export class Listener {
     })
   }
 
-  #onConnection (socket: Socket): void {
+  #onConnection(socket: Socket): void {
     const address = socket.remoteAddress ?? ''
     const count = (this.#connections.get(address) ?? 0) + 1
     socket.on('error', () => {}) // 'close' follows.
@@ -123,7 +129,7 @@ export class Listener {
   }
 
   /** Answer the queries of a connection in order, as fast as the client reads the answers. */
-  async #answerQueries (socket: Socket, address: string): Promise<void> {
+  async #answerQueries(socket: Socket, address: string): Promise<void> {
     const closed = new AbortController()
     socket.once('close', () => closed.abort())
     let rest: Buffer = Buffer.alloc(0)
@@ -144,9 +150,13 @@ export class Listener {
     socket.end() // The client sends no more, and has its answers.
   }
 
-  close (): void {
+  close(): void {
     this.#workers?.close()
-    try { this.#udp.close() } catch { /* It is not open. */ }
+    try {
+      this.#udp.close()
+    } catch {
+      /* It is not open. */
+    }
     this.#tcp.close()
     for (const socket of this.#sockets) socket.destroy()
   }

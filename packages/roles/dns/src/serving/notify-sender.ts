@@ -12,7 +12,7 @@ import type { Zone } from '../zone/zone.ts'
 const RETRY_DELAYS_MS = [500, 1_000, 2_000, 4_000, 8_000] as const
 
 /** Encode a NOTIFY message; it includes the new SOA as a hint. */
-export function encodeNotify (zone: Zone, id: number, key: Key | null, seconds: number): Buffer {
+export function encodeNotify(zone: Zone, id: number, key: Key | null, seconds: number): Buffer {
   const question = Buffer.concat([Buffer.from(zone.apex, 'latin1'), Buffer.from([0, TYPE.SOA, 0, 1])])
   const packet = new Packet(1_232, question)
   packet.add(1, zone.soa, 0)
@@ -32,10 +32,12 @@ export class NotifySender {
   readonly #pending = new Map<string, Zone>()
   readonly #abort = new AbortController()
 
-  constructor (options: NotifyOptions) { this.#options = options }
+  constructor(options: NotifyOptions) {
+    this.#options = options
+  }
 
   /** Notify all targets. If a zone changes again before a target answers, only the newest version follows. */
-  notify (zone: Zone): void {
+  notify(zone: Zone): void {
     for (const target of this.#options.targets) {
       const key = `${target} ${zone.key}`
       const isPending = this.#pending.has(key)
@@ -44,11 +46,13 @@ export class NotifySender {
     }
   }
 
-  close (): void { this.#abort.abort() }
+  close(): void {
+    this.#abort.abort()
+  }
 
-  async #notifyTarget (key: string, target: string): Promise<void> {
+  async #notifyTarget(key: string, target: string): Promise<void> {
     const { signal } = this.#abort
-    for (let sentSerial: number | undefined; ;) {
+    for (let sentSerial: number | undefined; ; ) {
       const zone = this.#pending.get(key)
       if (zone === undefined || zone.serial === sentSerial || signal.aborted) break
       sentSerial = zone.serial // A zone changes in place, so only its serial tells versions apart.
@@ -60,7 +64,7 @@ export class NotifySender {
   }
 
   /** @returns whether the target acknowledged it */
-  #sendNotify (target: string, zone: Zone, signal: AbortSignal): Promise<boolean> {
+  #sendNotify(target: string, zone: Zone, signal: AbortSignal): Promise<boolean> {
     const { host, port } = parseHostPort(target)
     const id = randomInt(0x10000)
     const packet = encodeNotify(zone, id, this.#options.key, Math.floor(Date.now() / 1_000))
@@ -85,7 +89,9 @@ export class NotifySender {
       }
       socket.on('error', () => {})
       socket.on('message', answer => {
-        const answers = answer.length >= HEADER_BYTES && answer.readUInt16BE(0) === id &&
+        const answers =
+          answer.length >= HEADER_BYTES &&
+          answer.readUInt16BE(0) === id &&
           (answer.readUInt16BE(2) & FLAG.response) !== 0
         if (answers) end(true)
       })

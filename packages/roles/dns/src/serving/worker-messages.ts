@@ -8,7 +8,9 @@ import type { ZoneChange } from '../zone/builder.ts'
 import type { RecordChanges, Zone } from '../zone/zone.ts'
 
 /** The change of one zone to its next version. Each worker has zones of its own, since threads share no objects. */
-export interface ZoneUpdate extends RecordChanges { readonly soa: RecordSet }
+export interface ZoneUpdate extends RecordChanges {
+  readonly soa: RecordSet
+}
 
 export const updateOf = ({ difference: { removed, added, to } }: ZoneChange): ZoneUpdate => ({
   removed,
@@ -18,7 +20,7 @@ export const updateOf = ({ difference: { removed, added, to } }: ZoneChange): Zo
 
 /** Sent to a worker. */
 export type WorkerRequest =
-  | { readonly type: 'change', readonly zones: readonly ZoneUpdate[], readonly status: StatusChange }
+  | { readonly type: 'change'; readonly zones: readonly ZoneUpdate[]; readonly status: StatusChange }
   /** The zones are complete: listen. */
   | { readonly type: 'open' }
   | { readonly type: 'close' }
@@ -27,7 +29,7 @@ export type WorkerRequest =
 const SETS_MAX = 5_000
 
 /** The requests that give a new worker all zones. */
-export function * wholeZones (zones: Iterable<Zone>, status: StatusTable): Generator<WorkerRequest> {
+export function* wholeZones(zones: Iterable<Zone>, status: StatusTable): Generator<WorkerRequest> {
   const { degradedSince, changedAt, isLoading, awaitsLeader } = status
   const none = { degradedSince, changedAt, isLoading, awaitsLeader, versions: [] }
   yield { type: 'change', zones: [], status: { ...none, versions: [...status.hosts] } }
@@ -47,10 +49,9 @@ export function * wholeZones (zones: Iterable<Zone>, status: StatusTable): Gener
 export type WorkerReport =
   | { readonly type: 'open' }
   /** Batches do not work on this computer. */
-  | { readonly type: 'unsupported', readonly reason: string }
-  | { readonly type: 'listen-failed', readonly error: Error }
-  | { readonly type: 'failed', readonly error: Error }
-
+  | { readonly type: 'unsupported'; readonly reason: string }
+  | { readonly type: 'listen-failed'; readonly error: Error }
+  | { readonly type: 'failed'; readonly error: Error }
 
 export interface WorkerOptions {
   readonly host: string

@@ -27,7 +27,6 @@ export interface WorkerPoolOptions {
   readonly onError: (error: unknown) => void
 }
 
-
 const PROGRAM = new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './worker.js', import.meta.url)
 /** Heap limit of a worker, in MiB. 100,000 static records need about 60. */
 const HEAP_MB = 256
@@ -36,7 +35,11 @@ const YOUNG_MB = 16
 /** How long to wait for workers to close their sockets. They usually need a millisecond. */
 const CLOSING_MS = 500
 
-interface PoolWorker { readonly thread: Worker, readonly signals: Int32Array, readonly counts: CounterArray }
+interface PoolWorker {
+  readonly thread: Worker
+  readonly signals: Int32Array
+  readonly counts: CounterArray
+}
 
 export class WorkerPool {
   readonly #workers: readonly PoolWorker[]
@@ -45,24 +48,29 @@ export class WorkerPool {
    * Node would terminate the workers when the process exits, and terminating a thread that polls a socket through koffi
    * can crash or hang the process. So the workers close their sockets first; if one does not, kill the process.
    */
-  readonly #onExit = (): void => { if (!this.#closeSockets()) process.kill(process.pid, 'SIGKILL') }
+  readonly #onExit = (): void => {
+    if (!this.#closeSockets()) process.kill(process.pid, 'SIGKILL')
+  }
 
-  private constructor (all: readonly PoolWorker[]) { this.#workers = all }
+  private constructor(all: readonly PoolWorker[]) {
+    this.#workers = all
+  }
 
   /**
    * @returns the workers, or why batches are not available on this computer
    * @throws {Error} when the address is in use or not available
    */
-  static async open (options: WorkerPoolOptions): Promise<WorkerPool | string> {
+  static async open(options: WorkerPoolOptions): Promise<WorkerPool | string> {
     const { host, port, config, key } = options
     const shared = { host, port, config, key, limits: createRateCounts(), seed: randomInt(2 ** 31) }
-    const workers = new WorkerPool(Array.from({ length: config.workers }, () => {
-      const one = { signals: new Int32Array(new SharedArrayBuffer(8)), counts: createCounters() }
-      const workerData: WorkerOptions =
-        { ...shared, ...one, sharesAddress: config.workers > 1 }
-      const resourceLimits = { maxOldGenerationSizeMb: HEAP_MB, maxYoungGenerationSizeMb: YOUNG_MB }
-      return { ...one, thread: new Worker(PROGRAM, { workerData, resourceLimits, name: 'dns datagrams' }) }
-    }))
+    const workers = new WorkerPool(
+      Array.from({ length: config.workers }, () => {
+        const one = { signals: new Int32Array(new SharedArrayBuffer(8)), counts: createCounters() }
+        const workerData: WorkerOptions = { ...shared, ...one, sharesAddress: config.workers > 1 }
+        const resourceLimits = { maxOldGenerationSizeMb: HEAP_MB, maxYoungGenerationSizeMb: YOUNG_MB }
+        return { ...one, thread: new Worker(PROGRAM, { workerData, resourceLimits, name: 'dns datagrams' }) }
+      })
+    )
     process.on('exit', workers.#onExit)
     const zones = [...options.zones.values()].map(({ zone }) => zone)
     for (const request of wholeZones(zones, options.status)) workers.send(request)
@@ -76,17 +84,21 @@ export class WorkerPool {
     throw 'error' in first ? first.error : new Error('a worker did not start')
   }
 
-  get counts (): readonly CounterArray[] { return this.#workers.map(({ counts }) => counts) }
+  get counts(): readonly CounterArray[] {
+    return this.#workers.map(({ counts }) => counts)
+  }
 
-  #watch (thread: Worker, onError: (error: unknown) => void): void {
-    thread.on('message', (report: WorkerReport) => { if (report.type === 'failed') onError(report.error) })
+  #watch(thread: Worker, onError: (error: unknown) => void): void {
+    thread.on('message', (report: WorkerReport) => {
+      if (report.type === 'failed') onError(report.error)
+    })
     // There is no 'error' listener, so an error of a worker ends this process.
     thread.on('exit', code => {
       if (!this.#closed) throw new Error(`a worker of the name server exited unexpectedly with code ${code}`)
     })
   }
 
-  send (request: WorkerRequest): void {
+  send(request: WorkerRequest): void {
     for (const { thread, signals } of this.#workers) {
       thread.postMessage(request)
       Atomics.add(signals, SIGNAL.requests, 1)
@@ -94,7 +106,7 @@ export class WorkerPool {
   }
 
   /** Stop all workers. Their sockets are closed when this returns, so that the address can be used again. */
-  close (): void {
+  close(): void {
     if (this.#closed) return
     this.#closed = true
     process.off('exit', this.#onExit)
@@ -102,14 +114,14 @@ export class WorkerPool {
   }
 
   /** @returns whether all workers closed their sockets in time */
-  #closeSockets (): boolean {
+  #closeSockets(): boolean {
     this.send({ type: 'close' })
     return this.#workers.every(({ signals }) => Atomics.wait(signals, SIGNAL.closed, 0, CLOSING_MS) !== 'timed-out')
   }
 }
 
 /** The first message of a worker, or the reason why it sent none. */
-function firstReport (thread: Worker): Promise<WorkerReport> {
+function firstReport(thread: Worker): Promise<WorkerReport> {
   return new Promise(resolve => {
     const end = (report: WorkerReport): void => {
       thread.off('message', end).off('error', onError).off('exit', onExit)

@@ -32,24 +32,29 @@ class DatagramWorker {
   #errors = 0
   #server: DatagramServer | null = null
 
-  constructor (options: WorkerOptions, libc: Libc, port: MessagePort) {
+  constructor(options: WorkerOptions, libc: Libc, port: MessagePort) {
     this.#options = options
     this.#libc = libc
     this.#port = port
     const { config, key, counts, limits, seed } = options
     const main = parseName(config.zone) as Name
-    this.#responder = new Responder({
-      responsesPerSecond: config.responsesPerSecond,
-      clients: config.clients && rangesOf(config.clients),
-      isNode: nodeAddressTest(config.clients, this.#status),
-      transfers: { allow: config.transfer.allow, key },
-      lookUpStatus: (zone, name) => statusRecord(zone, name, main, this.#status, Date.now()),
-      counts, limits, seed
-    }, this.#zones)
+    this.#responder = new Responder(
+      {
+        responsesPerSecond: config.responsesPerSecond,
+        clients: config.clients && rangesOf(config.clients),
+        isNode: nodeAddressTest(config.clients, this.#status),
+        transfers: { allow: config.transfer.allow, key },
+        lookUpStatus: (zone, name) => statusRecord(zone, name, main, this.#status, Date.now()),
+        counts,
+        limits,
+        seed
+      },
+      this.#zones
+    )
     port.on('message', (request: WorkerRequest) => this.#handle(request))
   }
 
-  #open (): WorkerReport {
+  #open(): WorkerReport {
     const { host, port, sharesAddress } = this.#options
     try {
       this.#server = new DatagramServer({
@@ -60,7 +65,11 @@ class DatagramWorker {
         answer: (...query) => this.#responder.datagram(...query),
         clients: this.#responder.clients,
         onError: error => this.#reportError(error),
-        onSocketError: error => { setImmediate(() => { throw error }) } // Uncaught, so that it ends the process.
+        onSocketError: error => {
+          setImmediate(() => {
+            throw error
+          })
+        } // Uncaught, so that it ends the process.
       })
       return { type: 'open' }
     } catch (error) {
@@ -70,12 +79,12 @@ class DatagramWorker {
   }
 
   /** Report only the first error, so that a repeated packet cannot flood the log. */
-  #reportError (error: unknown): void {
+  #reportError(error: unknown): void {
     if (this.#errors++ === 0) report({ type: 'failed', error: asError(error) })
   }
 
   /** Handle all messages that were already sent, before the event loop would deliver them. */
-  #readRequests (): void {
+  #readRequests(): void {
     const requests = Atomics.load(this.#options.signals, SIGNAL.requests)
     if (requests === this.#requestsSeen) return
     this.#requestsSeen = requests
@@ -83,26 +92,28 @@ class DatagramWorker {
       this.#handle(found.message as WorkerRequest)
   }
 
-  #handle (request: WorkerRequest): void {
+  #handle(request: WorkerRequest): void {
     switch (request.type) {
       case 'change':
         this.#status.apply(request.status)
         for (const zone of request.zones) this.#update(zone)
         if (request.zones.length > 0) this.#responder.clearCache()
         return
-      case 'open': return report(this.#open())
-      case 'close': return this.#close()
+      case 'open':
+        return report(this.#open())
+      case 'close':
+        return this.#close()
     }
   }
 
-  #update ({ soa, ...changes }: ZoneUpdate): void {
+  #update({ soa, ...changes }: ZoneUpdate): void {
     const key = keyOf(soa.name)
     const zone = this.#zones.get(key) ?? new Zone(soa)
     this.#zones.set(key, zone)
     zone.apply(changes, soa)
   }
 
-  #close (): void {
+  #close(): void {
     this.#server?.close()
     this.#port.close()
     // In the next turn of the event loop koffi has ended its poll. Before that, the end of the process would crash it.
@@ -113,16 +124,16 @@ class DatagramWorker {
 const options = workerData as WorkerOptions
 
 /** Tell the main thread that the socket is closed. */
-function signalClosed (): void {
+function signalClosed(): void {
   Atomics.store(options.signals, SIGNAL.closed, 1)
   Atomics.notify(options.signals, SIGNAL.closed)
 }
 
-const asError = (error: unknown): Error => error instanceof Error ? error : new Error(String(error))
+const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 const report = (message: WorkerReport): void => parentPort?.postMessage(message)
 
 /** @returns why batches do not work on this computer; null when the worker has started, and waits for its zones */
-async function start (port: MessagePort): Promise<string | null> {
+async function start(port: MessagePort): Promise<string | null> {
   const libc = await loadLibc()
   if (typeof libc === 'string') return libc
   const problem = selfTest(libc)

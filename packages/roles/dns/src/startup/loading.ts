@@ -25,15 +25,17 @@ export class Loading {
   #endMs: number | null = null
   #isClosed = false
 
-  constructor (directory: Directory, context: RoleContext) {
+  constructor(directory: Directory, context: RoleContext) {
     this.#directory = directory
     this.#context = context
   }
 
-  get awaitsLeader (): boolean { return this.#endMs === null }
+  get awaitsLeader(): boolean {
+    return this.#endMs === null
+  }
 
   /** Ask for a leader. If none answers at once, this returns and goes on asking. */
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     // The agent keeps the reports, so the time of an earlier process counts, as after an update of the role.
     const waitedMs = Math.max(0, steadyNow() - (this.#directory.announcedAt ?? Infinity))
     const contact = this.#reachLeader()
@@ -49,18 +51,20 @@ export class Loading {
   }
 
   /** @returns false if the server was closed first */
-  async #reachLeader (): Promise<boolean> {
+  async #reachLeader(): Promise<boolean> {
     while (!this.#isClosed) {
       try {
         await this.#context.refresh()
         return true
-      } catch { await delay(RETRY_MS, undefined, { ref: false }) }
+      } catch {
+        await delay(RETRY_MS, undefined, { ref: false })
+      }
     }
     return false
   }
 
   /** Whether the server must still wait. If so, the role is reconciled again when the time is up. */
-  continues (): boolean {
+  continues(): boolean {
     if (this.#endMs === null) return true
     if (this.#directory.hasAllReports) return false
     // The missing reports cannot arrive at a node that was cut off again, so its wait begins anew.
@@ -70,5 +74,7 @@ export class Loading {
     return leftMs > 0
   }
 
-  close (): void { this.#isClosed = true }
+  close(): void {
+    this.#isClosed = true
+  }
 }

@@ -18,10 +18,16 @@ export const RENEW_MS = 30_000
 
 const saved = z.object({
   bootId: z.string(),
-  rows: z.array(z.object({
-    topic: z.string(), origin: z.string(), boot: z.number(), seq: z.number(), at: z.number(),
-    facts: z.record(z.string(), z.unknown())
-  }))
+  rows: z.array(
+    z.object({
+      topic: z.string(),
+      origin: z.string(),
+      boot: z.number(),
+      seq: z.number(),
+      at: z.number(),
+      facts: z.record(z.string(), z.unknown())
+    })
+  )
 })
 
 /**
@@ -30,13 +36,15 @@ const saved = z.object({
  *
  * @returns nothing if the file is missing, damaged or too old
  */
-export function readReports (self: string): readonly FeedRow[] {
+export function readReports(self: string): readonly FeedRow[] {
   try {
     if (Math.abs(Date.now() - statSync(FILE).mtimeMs) > DOWNTIME_MS_MAX) return []
     const file = saved.parse(JSON.parse(readFileSync(FILE, 'utf8')))
     const isSameBoot = file.bootId === bootId()
     return file.rows.filter(({ origin, topic }) => origin !== self || (isSameBoot && topic === GUEST_NETWORKS.name))
-  } catch { return [] }
+  } catch {
+    return []
+  }
 }
 
 export class ReportsFile {
@@ -46,13 +54,13 @@ export class ReportsFile {
   #hasFailed = false
   #pause: NodeJS.Timeout | undefined
 
-  constructor (reports: Reports, log: Context<unknown>['log']) {
+  constructor(reports: Reports, log: Context<unknown>['log']) {
     this.#reports = reports
     this.#log = log
   }
 
   /** Save the reports if they have changed. A write that fails is repeated. */
-  save (): void {
+  save(): void {
     if (this.#pause !== undefined || this.#savedVersion === this.#reports.version) return
     this.#pause = setTimeout(() => {
       this.#pause = undefined
@@ -62,19 +70,21 @@ export class ReportsFile {
   }
 
   /** Record that the server still runs. A file that lacks changes is left to grow old. */
-  renew (): void {
+  renew(): void {
     if (this.#savedVersion !== this.#reports.version) return
     try {
       utimesSync(FILE, new Date(), new Date())
-    } catch { this.#write() }
+    } catch {
+      this.#write()
+    }
   }
 
-  close (): void {
+  close(): void {
     clearTimeout(this.#pause)
     if (this.#savedVersion !== this.#reports.version) this.#write()
   }
 
-  #write (): void {
+  #write(): void {
     try {
       replaceFileSync(FILE, JSON.stringify({ bootId: bootId(), rows: this.#reports.all }), { durable: false })
       this.#savedVersion = this.#reports.version

@@ -13,11 +13,15 @@ export class Reports {
   readonly #received = new Map<string, FeedRow>()
   readonly #restored = new Map<string, FeedRow>()
 
-  get all (): readonly FeedRow[] { return [...this.#received.values(), ...this.#restored.values()] }
+  get all(): readonly FeedRow[] {
+    return [...this.#received.values(), ...this.#restored.values()]
+  }
 
-  hasReceived (source: Source): boolean { return this.#received.has(keyOf(source)) }
+  hasReceived(source: Source): boolean {
+    return this.#received.has(keyOf(source))
+  }
 
-  receive ({ put, drop }: StateChanges['feeds']): void {
+  receive({ put, drop }: StateChanges['feeds']): void {
     for (const source of drop) this.#received.delete(keyOf(source))
     for (const row of put) {
       this.#received.set(keyOf(row), row)
@@ -27,14 +31,14 @@ export class Reports {
   }
 
   /** @returns the saved rows that are needed */
-  restore (saved: readonly FeedRow[]): readonly FeedRow[] {
+  restore(saved: readonly FeedRow[]): readonly FeedRow[] {
     const needed = saved.filter(row => !this.hasReceived(row))
     for (const row of needed) this.#restored.set(keyOf(row), row)
     return needed
   }
 
   /** Forget saved rows for good, so that they do not count again when their node returns. @returns these rows */
-  dropRestored (isOutdated: (row: FeedRow) => boolean): readonly FeedRow[] {
+  dropRestored(isOutdated: (row: FeedRow) => boolean): readonly FeedRow[] {
     const outdated = [...this.#restored.values()].filter(isOutdated)
     for (const row of outdated) this.#restored.delete(keyOf(row))
     this.version += outdated.length

@@ -26,7 +26,7 @@ export const keyOf = (name: Name): NameKey =>
 export const parentOf = <One extends Name | NameKey>(name: One): One => name.slice(1 + name.charCodeAt(0)) as One
 
 /** Whether a name is equal to an apex or below it. */
-export function isBelow (key: NameKey, apex: NameKey): boolean {
+export function isBelow(key: NameKey, apex: NameKey): boolean {
   for (let one = key; one.length >= apex.length; one = parentOf(one)) {
     if (one === apex) return true
     if (one.length === 1) return false
@@ -42,7 +42,7 @@ export const label = (bytes: string): string => String.fromCharCode(bytes.length
 export const flat = <Text extends string>(text: Text): Text => Buffer.from(text, 'latin1').toString('latin1') as Text
 
 /** Which limit a name exceeds that was joined from labels; null for none. RFC 1035 2.3.4. */
-export function nameProblem (name: Name): string | null {
+export function nameProblem(name: Name): string | null {
   for (let at = 0; name.charCodeAt(at) > 0; at += 1 + name.charCodeAt(at)) {
     const length = name.charCodeAt(at)
     if (length > LABEL_BYTES_MAX)
@@ -58,7 +58,7 @@ export function nameProblem (name: Name): string | null {
  *
  * @returns null when it is invalid: an empty or too long label, more than 255 bytes, or an incomplete escape
  */
-export function parseName (text: string): Name | null {
+export function parseName(text: string): Name | null {
   if (text === '.' || text === '') return text === '.' ? ROOT : null
   let name = ''
   let part = ''
@@ -79,13 +79,12 @@ export function parseName (text: string): Name | null {
   }
   if (part.length > LABEL_BYTES_MAX) return null
   name += part === '' ? '\0' : `${label(part)}\0`
-  return name.length > NAME_BYTES_MAX ? null : name as Name
+  return name.length > NAME_BYTES_MAX ? null : (name as Name)
 }
 
-
-export function labelsOf (name: Name | NameKey): readonly string[] {
+export function labelsOf(name: Name | NameKey): readonly string[] {
   const labels: string[] = []
-  for (let at = 0; name.charCodeAt(at) > 0;) {
+  for (let at = 0; name.charCodeAt(at) > 0; ) {
     const length = name.charCodeAt(at)
     labels.push(name.slice(at + 1, at + 1 + length))
     at += 1 + length
@@ -94,24 +93,28 @@ export function labelsOf (name: Name | NameKey): readonly string[] {
 }
 
 /** A name as text, with its final dot. */
-export function nameText (name: Name | NameKey): string {
+export function nameText(name: Name | NameKey): string {
   if (name.length <= 1) return '.'
-  return labelsOf(name).map(part => `${escaped(part)}.`).join('')
+  return labelsOf(name)
+    .map(part => `${escaped(part)}.`)
+    .join('')
 }
 
-const escaped = (part: string): string => part.replace(/[^!#-'*+,\-/0-9:<-?A-Z[\]^-z{|}~]/g, one =>
-  /["$().;@\\]/.test(one) ? `\\${one}` : `\\${String(one.charCodeAt(0)).padStart(3, '0')}`)
+const escaped = (part: string): string =>
+  part.replace(/[^!#-'*+,\-/0-9:<-?A-Z[\]^-z{|}~]/g, one =>
+    /["$().;@\\]/.test(one) ? `\\${one}` : `\\${String(one.charCodeAt(0)).padStart(3, '0')}`
+  )
 
 /**
  * Read a name from a message. Each compression pointer must go further back, so that a message cannot cause a loop.
  *
  * @returns the name and the offset after it; null when it is malformed
  */
-export function readName (packet: Buffer, offset: number): { readonly name: Name, readonly next: number } | null {
+export function readName(packet: Buffer, offset: number): { readonly name: Name; readonly next: number } | null {
   let name = ''
   let next = -1
   let lastPointer = offset
-  for (let at = offset; ;) {
+  for (let at = offset; ; ) {
     const length = packet[at]
     if (length === undefined) return null
     if (length === 0) {

@@ -56,20 +56,26 @@ export type QueryResult =
       /** Null when it could not be read. */
       readonly question: Buffer | null
     }
-  | { readonly type: 'query', readonly query: Query }
+  | { readonly type: 'query'; readonly query: Query }
 
 export const IGNORED: QueryResult = { type: 'ignored' }
 /** Limit for records after the question. Valid queries have at most three. */
 const RECORDS_MAX = 16
 
-export function readQuery (packet: Buffer): QueryResult {
+export function readQuery(packet: Buffer): QueryResult {
   if (packet.length < HEADER_BYTES) return IGNORED
   const id = packet.readUInt16BE(0)
   const flags = packet.readUInt16BE(2)
   if ((flags & FLAG.response) !== 0) return IGNORED // Answering answers could cause a loop between two servers.
   const opcode = (flags >> 11) & 0xf
-  const malformed = (rcode: number, question: Buffer | null = null): QueryResult =>
-    ({ type: 'malformed', rcode, id, opcode, flags, question })
+  const malformed = (rcode: number, question: Buffer | null = null): QueryResult => ({
+    type: 'malformed',
+    rcode,
+    id,
+    opcode,
+    flags,
+    question
+  })
   if (opcode !== OPCODE.query && opcode !== OPCODE.notify) return malformed(RCODE.notImplemented)
   if (packet.readUInt16BE(4) !== 1) return malformed(RCODE.formatError)
   const read = readName(packet, HEADER_BYTES)
@@ -80,15 +86,21 @@ export function readQuery (packet: Buffer): QueryResult {
   if (rest === null) return malformed(RCODE.formatError, question)
   const recursionDesired = (flags & FLAG.recursionDesired) !== 0
   const query: Query = {
-    id, opcode, recursionDesired, name: read.name, type: packet.readUInt16BE(read.next),
-    class: packet.readUInt16BE(read.next + 2), question, ...rest
+    id,
+    opcode,
+    recursionDesired,
+    name: read.name,
+    type: packet.readUInt16BE(read.next),
+    class: packet.readUInt16BE(read.next + 2),
+    question,
+    ...rest
   }
   return { type: 'query', query }
 }
 
 type Rest = Pick<Query, 'edns' | 'from' | 'tsig'>
 
-function readRecords (packet: Buffer, start: number, zone: Name): Rest | null {
+function readRecords(packet: Buffer, start: number, zone: Name): Rest | null {
   const counts = [packet.readUInt16BE(6), packet.readUInt16BE(8), packet.readUInt16BE(10)] as const
   const total = counts[0] + counts[1] + counts[2]
   if (total > RECORDS_MAX) return null
@@ -122,7 +134,7 @@ interface RecordContext {
 }
 
 /** Add one more record; null when it is not allowed there. */
-function withRecord (packet: Buffer, { rest, at, owner, fields, body, end, additional }: RecordContext): Rest | null {
+function withRecord(packet: Buffer, { rest, at, owner, fields, body, end, additional }: RecordContext): Rest | null {
   const type = packet.readUInt16BE(fields)
   if (type === TYPE.OPT) {
     if (!additional || rest.edns !== null || owner.length !== 1) return null // RFC 6891 6.1.1: one, at the root.
@@ -140,7 +152,7 @@ function withRecord (packet: Buffer, { rest, at, owner, fields, body, end, addit
   return rest
 }
 
-export function readTsig (packet: Buffer, at: number, key: Name, body: number, end: number): Tsig | null {
+export function readTsig(packet: Buffer, at: number, key: Name, body: number, end: number): Tsig | null {
   const algorithm = readName(packet, body)
   if (algorithm === null || algorithm.next + 16 > end) return null
   const fixed = algorithm.next
@@ -150,9 +162,14 @@ export function readTsig (packet: Buffer, at: number, key: Name, body: number, e
   const otherBytes = packet.readUInt16BE(tail + 4)
   if (tail + 6 + otherBytes !== end) return null
   return {
-    at, key, algorithm: algorithm.name,
-    signedAt: packet.readUIntBE(fixed, 6), fudge: packet.readUInt16BE(fixed + 6),
-    mac: packet.subarray(fixed + 10, tail), originalId: packet.readUInt16BE(tail),
-    error: packet.readUInt16BE(tail + 2), other: packet.subarray(tail + 6, end)
+    at,
+    key,
+    algorithm: algorithm.name,
+    signedAt: packet.readUIntBE(fixed, 6),
+    fudge: packet.readUInt16BE(fixed + 6),
+    mac: packet.subarray(fixed + 10, tail),
+    originalId: packet.readUInt16BE(tail),
+    error: packet.readUInt16BE(tail + 2),
+    other: packet.subarray(tail + 6, end)
   }
 }

@@ -24,7 +24,7 @@ export interface Response {
 }
 
 /** @returns null when the packet is malformed or not a response */
-export function readResponse (packet: Buffer): Response | null {
+export function readResponse(packet: Buffer): Response | null {
   if (packet.length < HEADER_BYTES || (packet.readUInt16BE(2) & FLAG.response) === 0) return null
   let at = HEADER_BYTES
   for (let left = packet.readUInt16BE(4); left > 0; left--) {
@@ -58,10 +58,15 @@ export function readResponse (packet: Buffer): Response | null {
 
 /** Types whose data has names: bytes before the first one, and number of names. */
 const NAMES: ReadonlyMap<number, readonly [before: number, names: number]> = new Map([
-  [TYPE.NS, [0, 1]], [TYPE.CNAME, [0, 1]], [TYPE.PTR, [0, 1]], [TYPE.SOA, [0, 2]], [TYPE.MX, [2, 1]], [TYPE.SRV, [6, 1]]
+  [TYPE.NS, [0, 1]],
+  [TYPE.CNAME, [0, 1]],
+  [TYPE.PTR, [0, 1]],
+  [TYPE.SOA, [0, 2]],
+  [TYPE.MX, [2, 1]],
+  [TYPE.SRV, [6, 1]]
 ])
 
-function decompressRdata (packet: Buffer, type: number, body: number, end: number): Rdata | null {
+function decompressRdata(packet: Buffer, type: number, body: number, end: number): Rdata | null {
   const [before, names] = NAMES.get(type) ?? [0, 0]
   if (body + before > end) return null
   let rdata = packet.toString('latin1', body, body + before)

@@ -43,7 +43,7 @@ export class Packet {
   readonly #counts = [0, 0, 0, 0]
 
   /** @param maxBytes - size limit in bytes */
-  constructor (maxBytes: number, question: Buffer | null) {
+  constructor(maxBytes: number, question: Buffer | null) {
     this.#bytes = Buffer.allocUnsafe(Math.min(maxBytes, 2_048))
     this.#maxBytes = maxBytes
     this.#bytes.fill(0, 0, HEADER_BYTES)
@@ -55,10 +55,12 @@ export class Packet {
     this.#counts[0] = 1
   }
 
-  get length (): number { return this.#at }
+  get length(): number {
+    return this.#at
+  }
 
   /** Add a record set, or nothing if it does not fit. @param reserve - bytes to leave free @returns whether it fits */
-  add (section: 1 | 2 | 3, set: RecordSet, reserve: number): boolean {
+  add(section: 1 | 2 | 3, set: RecordSet, reserve: number): boolean {
     const start = this.#at
     if (this.#writeRecords(set, reserve) < set.rdatas.length) {
       this.#at = start
@@ -69,21 +71,20 @@ export class Packet {
   }
 
   /** Add as many records of a set as fit. @returns whether these are all */
-  addSome (section: 1 | 2 | 3, set: RecordSet, reserve: number): boolean {
+  addSome(section: 1 | 2 | 3, set: RecordSet, reserve: number): boolean {
     const count = this.#writeRecords(set, reserve)
     this.#counts[section] = (this.#counts[section] ?? 0) + count
     return count === set.rdatas.length
   }
 
   /** @returns how many fit */
-  #writeRecords ({ name, type, ttl, rdatas }: RecordSet, reserve: number): number {
-    for (const [nth, rdata] of rdatas.entries())
-      if (!this.#writeRecord(name, type, ttl, rdata, reserve)) return nth
+  #writeRecords({ name, type, ttl, rdatas }: RecordSet, reserve: number): number {
+    for (const [nth, rdata] of rdatas.entries()) if (!this.#writeRecord(name, type, ttl, rdata, reserve)) return nth
     return rdatas.length
   }
 
-  #writeRecord (name: Name, type: number, ttl: number, rdata: Rdata, reserve: number): boolean {
-    const target = NAMED.has(type) ? rdata as string as Name : null
+  #writeRecord(name: Name, type: number, ttl: number, rdata: Rdata, reserve: number): boolean {
+    const target = NAMED.has(type) ? (rdata as string as Name) : null
     const body = target === null ? rdata.length : this.#nameBytes(target)
     if (this.#at + this.#nameBytes(name) + 10 + body + reserve > this.#maxBytes) return false
     this.#ensureCapacity(name.length + 10 + rdata.length)
@@ -103,20 +104,20 @@ export class Packet {
     return true
   }
 
-  #nameBytes (name: Name): number {
+  #nameBytes(name: Name): number {
     const key = keyOf(name)
     for (let from = 0; from < key.length - 1; from += 1 + key.charCodeAt(from))
-      if (this.#names.has(from === 0 ? key : key.slice(from) as NameKey)) return from + 2
+      if (this.#names.has(from === 0 ? key : (key.slice(from) as NameKey))) return from + 2
     return name.length
   }
 
   /** Write a name, with a pointer if the message already has its end, in any case. */
-  #writeName (name: Name): void {
+  #writeName(name: Name): void {
     const key = keyOf(name)
     let from = 0
     let known: number | undefined
     for (; from < key.length - 1; from += 1 + key.charCodeAt(from)) {
-      known = this.#names.get(from === 0 ? key : key.slice(from) as NameKey)
+      known = this.#names.get(from === 0 ? key : (key.slice(from) as NameKey))
       if (known !== undefined) break
     }
     this.#rememberName(key, this.#at, from)
@@ -128,12 +129,12 @@ export class Packet {
   }
 
   /** Remember the labels before `end` as targets of pointers. */
-  #rememberName (key: NameKey, at: number, end = key.length - 1): void {
+  #rememberName(key: NameKey, at: number, end = key.length - 1): void {
     for (let from = 0; from < end && at + from <= POINTER_MAX; from += 1 + key.charCodeAt(from))
       this.#names.set(key.slice(from) as NameKey, at + from)
   }
 
-  #ensureCapacity (more: number): void {
+  #ensureCapacity(more: number): void {
     if (this.#at + more <= this.#bytes.length) return
     const larger = Buffer.allocUnsafe(Math.min(this.#maxBytes + 512, Math.max(this.#bytes.length * 2, this.#at + more)))
     this.#bytes.copy(larger, 0, 0, this.#at)
@@ -141,7 +142,7 @@ export class Packet {
   }
 
   /** Add the OPT record: our UDP size limit, and the upper bits of the response code. RFC 6891 6.1.2. */
-  edns (rcode: number, dnssecOk: boolean): void {
+  edns(rcode: number, dnssecOk: boolean): void {
     this.#ensureCapacity(OPT_BYTES)
     const bytes = this.#bytes
     bytes[this.#at] = 0
@@ -156,7 +157,7 @@ export class Packet {
   }
 
   /** Write the header. @returns the message, to which nothing can be added */
-  finish (id: number, flags: number): Buffer {
+  finish(id: number, flags: number): Buffer {
     const bytes = this.#bytes
     bytes.writeUInt16BE(id, 0)
     bytes.writeUInt16BE(flags, 2)
@@ -166,8 +167,11 @@ export class Packet {
 }
 
 const flagsOf = (opcode: number, recursionDesired: boolean, authoritative: boolean, rcode: number): number =>
-  FLAG.response | (opcode << 11) | (authoritative ? FLAG.authoritative : 0) |
-  (recursionDesired ? FLAG.recursionDesired : 0) | (rcode & 0xf)
+  FLAG.response |
+  (opcode << 11) |
+  (authoritative ? FLAG.authoritative : 0) |
+  (recursionDesired ? FLAG.recursionDesired : 0) |
+  (rcode & 0xf)
 
 /**
  * Encode an answer.
@@ -179,24 +183,24 @@ const flagsOf = (opcode: number, recursionDesired: boolean, authoritative: boole
  * @param maxBytes - size limit in bytes
  * @param order - the order of the records in each set of the answer section
  */
-export function writeAnswer (query: Query, answer: Answer, maxBytes: number, order = inOrder): Buffer {
+export function writeAnswer(query: Query, answer: Answer, maxBytes: number, order = inOrder): Buffer {
   const packet = new Packet(maxBytes, query.question)
   const reserve = query.edns === null ? 0 : OPT_BYTES
   const needed = Math.ceil(maxBytes / RECORD_BYTES_MIN)
   const answers = answer.answers.map(set =>
-    set.rdatas.length === 1 ? set : { ...set, rdatas: order(set.rdatas, needed) })
-  const isComplete = answers.every(set => packet.addSome(1, set, reserve)) &&
-    answer.authority.every(set => packet.add(2, set, reserve))
+    set.rdatas.length === 1 ? set : { ...set, rdatas: order(set.rdatas, needed) }
+  )
+  const isComplete =
+    answers.every(set => packet.addSome(1, set, reserve)) && answer.authority.every(set => packet.add(2, set, reserve))
   if (isComplete) {
-    for (const set of answer.additional(answers))
-      if (!packet.add(3, set, reserve)) break
+    for (const set of answer.additional(answers)) if (!packet.add(3, set, reserve)) break
   }
   if (query.edns !== null) packet.edns(answer.rcode, query.edns.dnssecOk)
   const flags = flagsOf(query.opcode, query.recursionDesired, answer.authoritative, answer.rcode)
   return packet.finish(query.id, isComplete || maxBytes > UDP_BYTES_EDNS ? flags : flags | FLAG.truncated)
 }
 
-function truncatedAnswer (query: Query, flags: number): Buffer {
+function truncatedAnswer(query: Query, flags: number): Buffer {
   const packet = new Packet(UDP_BYTES_EDNS, query.question)
   if (query.edns !== null) packet.edns(flags & 0xf, query.edns.dnssecOk)
   return packet.finish(query.id, flags | FLAG.truncated)
@@ -207,7 +211,13 @@ export const writeTruncated = (query: Query, authoritative: boolean): Buffer =>
   truncatedAnswer(query, flagsOf(query.opcode, query.recursionDesired, authoritative, 0))
 
 /** The answer to a malformed query: a header, and the question if it could be read. */
-export function writeError ({ id, opcode, flags, rcode, question }: {
+export function writeError({
+  id,
+  opcode,
+  flags,
+  rcode,
+  question
+}: {
   readonly id: number
   readonly opcode: number
   readonly flags: number

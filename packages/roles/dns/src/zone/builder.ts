@@ -10,7 +10,10 @@ import { type Difference, diffSets, type MutableChanges, type SoaFields, ZoneHis
 import type { Records } from './records.ts'
 import { closestZone, type RecordChanges, type Zone } from './zone.ts'
 
-export interface ZoneChange { readonly zone: Zone, readonly difference: Difference }
+export interface ZoneChange {
+  readonly zone: Zone
+  readonly difference: Difference
+}
 
 /** Contributed record sets of a name that changed since the last commit. */
 type TouchedName = MutableChanges
@@ -33,21 +36,25 @@ export class ZoneBuilder {
   readonly #sourceProblems = new Map<string, readonly string[]>()
   readonly #nameProblems = new Map<NameKey, string>()
 
-  constructor (apexes: readonly Name[]) {
+  constructor(apexes: readonly Name[]) {
     this.zones = new Map(apexes.map(apex => [keyOf(apex), new ZoneHistory(keyOf(apex) as string as Name)]))
   }
 
-  get problems (): readonly string[] {
+  get problems(): readonly string[] {
     return [...[...this.#sourceProblems.values()].flat(), ...this.#nameProblems.values()]
   }
 
-  get problemCount (): number { return this.#sourceProblems.size + this.#nameProblems.size }
+  get problemCount(): number {
+    return this.#sourceProblems.size + this.#nameProblems.size
+  }
 
   /** Whether a name is in one of the zones. Other names may be contributed, and are left out. */
-  hasZoneOf (name: Name): boolean { return closestZone(this.zones, keyOf(name)) !== null }
+  hasZoneOf(name: Name): boolean {
+    return closestZone(this.zones, keyOf(name)) !== null
+  }
 
   /** Which records of other sources a new record set would conflict with; null for none. RFC 1034 3.6.2. */
-  conflictOf (source: string, { name, type, rdatas }: RecordSet): string | null {
+  conflictOf(source: string, { name, type, rdatas }: RecordSet): string | null {
     const key = keyOf(name)
     const own = (this.#sources.get(source) ?? []).filter(set => keyOf(set.name) === key)
     const others = (closestZone(this.zones, key)?.zone.nodes.get(key)?.sets ?? []).filter(set => {
@@ -64,7 +71,7 @@ export class ZoneBuilder {
   }
 
   /** Replace what a source contributes; null when it is gone. The zones follow with the next `commit`. */
-  set (source: string, records: Records | null): void {
+  set(source: string, records: Records | null): void {
     const before = this.#sources.get(source) ?? []
     const after = records === null ? [] : keepEqual(before, records.sets)
     if (after.length === 0) this.#sources.delete(source)
@@ -72,7 +79,8 @@ export class ZoneBuilder {
     for (const set of before) {
       if (after.includes(set)) continue
       const { removed, added } = this.#touch(set)
-      if (added.includes(set)) added.splice(added.indexOf(set), 1) // It was never in the zone.
+      if (added.includes(set))
+        added.splice(added.indexOf(set), 1) // It was never in the zone.
       else removed.push(set)
     }
     for (const set of after) if (!before.includes(set)) this.#touch(set).added.push(set)
@@ -81,7 +89,7 @@ export class ZoneBuilder {
     else this.#sourceProblems.set(source, problems)
   }
 
-  #touch ({ name }: RecordSet): TouchedName {
+  #touch({ name }: RecordSet): TouchedName {
     const key = keyOf(name)
     const found = this.#touched.get(key)
     if (found !== undefined) return found
@@ -91,7 +99,7 @@ export class ZoneBuilder {
   }
 
   /** Bring the zones up to date. @returns the changes, one for each changed zone */
-  commit ({ soa, minSerial, force = false }: CommitOptions): readonly ZoneChange[] {
+  commit({ soa, minSerial, force = false }: CommitOptions): readonly ZoneChange[] {
     const changes = new Map<ZoneHistory, MutableChanges>()
     for (const history of this.zones.values()) changes.set(history, { removed: [], added: [] })
     for (const [key, touched] of this.#touched) {
@@ -105,22 +113,38 @@ export class ZoneBuilder {
     })
   }
 
-  #update (zone: Zone, key: NameKey, touched: TouchedName, changes: MutableChanges): void {
+  #update(zone: Zone, key: NameKey, touched: TouchedName, changes: MutableChanges): void {
     const sets = zone.nodes.get(key)?.sets ?? []
     const others = new Set(sets.map(({ type }) => type))
     for (const type of new Set([...touched.removed, ...touched.added].map(one => one.type))) {
       if (type === TYPE.CNAME) continue
-      const exists = this.#updateSet(key, type, sets.find(set => set.type === type), touched, changes)
+      const exists = this.#updateSet(
+        key,
+        type,
+        sets.find(set => set.type === type),
+        touched,
+        changes
+      )
       if (exists) others.add(type)
       else others.delete(type)
     }
     others.delete(TYPE.CNAME)
-    this.#updateAlias(key, sets.find(({ type }) => type === TYPE.CNAME), others, touched, changes)
+    this.#updateAlias(
+      key,
+      sets.find(({ type }) => type === TYPE.CNAME),
+      others,
+      touched,
+      changes
+    )
   }
 
   /** Collect the changes of one record set. @returns whether it exists now */
-  #updateSet (
-    key: NameKey, type: number, before: RecordSet | undefined, touched: TouchedName, changes: MutableChanges
+  #updateSet(
+    key: NameKey,
+    type: number,
+    before: RecordSet | undefined,
+    touched: TouchedName,
+    changes: MutableChanges
   ): boolean {
     const own = { removed: touched.removed.filter(ofType(type)), added: touched.added.filter(ofType(type)) }
     const id = `${type} ${key}`
@@ -145,8 +169,11 @@ export class ZoneBuilder {
   }
 
   /** RFC 1034 3.6.2: a name with a CNAME has no other records, so the CNAME is left out beside others. */
-  #updateAlias (
-    key: NameKey, before: RecordSet | undefined, others: ReadonlySet<number>, touched: TouchedName,
+  #updateAlias(
+    key: NameKey,
+    before: RecordSet | undefined,
+    others: ReadonlySet<number>,
+    touched: TouchedName,
     changes: MutableChanges
   ): void {
     const id = `${TYPE.CNAME} ${key}`
@@ -172,15 +199,21 @@ export class ZoneBuilder {
   }
 }
 
-const ofType = (type: number) => (set: RecordSet): boolean => set.type === type
+const ofType =
+  (type: number) =>
+  (set: RecordSet): boolean =>
+    set.type === type
 
 /** The new sets, with the same objects as before where they are equal. */
-function keepEqual (before: readonly RecordSet[], after: readonly RecordSet[]): readonly RecordSet[] {
+function keepEqual(before: readonly RecordSet[], after: readonly RecordSet[]): readonly RecordSet[] {
   if (before.length === 0) return after
   const known = new Map(before.map(set => [`${set.type} ${set.name}`, set]))
   return after.map(set => {
     const same = known.get(`${set.type} ${set.name}`)
-    const isEqual = same !== undefined && same.ttl === set.ttl && same.rdatas.length === set.rdatas.length &&
+    const isEqual =
+      same !== undefined &&
+      same.ttl === set.ttl &&
+      same.rdatas.length === set.rdatas.length &&
       same.rdatas.every((rdata, index) => rdata === set.rdatas[index])
     return isEqual ? same : set
   })
@@ -196,26 +229,30 @@ class SharedSet {
   readonly #ttls = new Map<number, number>()
   #contributors = 0
 
-  constructor (first: RecordSet) {
+  constructor(first: RecordSet) {
     this.#first = first
     this.#add(first)
   }
 
-  get contributors (): number { return this.#contributors }
+  get contributors(): number {
+    return this.#contributors
+  }
 
   /** RFC 2181 5.2: a record set has one TTL; the shortest one is safe. */
-  get present (): RecordSet | undefined {
+  get present(): RecordSet | undefined {
     if (this.#contributors === 0) return undefined
     return { ...this.#first, ttl: Math.min(...this.#ttls.keys()), rdatas: [...this.#rdatas.keys()] }
   }
 
-  get #ttl (): number { return Math.min(...this.#ttls.keys()) }
+  get #ttl(): number {
+    return Math.min(...this.#ttls.keys())
+  }
 
   /** @returns the records that appear and disappear; null when all do, since the TTL changes */
-  change ({
+  change({
     removed,
     added
-  }: RecordChanges): { readonly removed: readonly Rdata[], readonly added: readonly Rdata[] } | null {
+  }: RecordChanges): { readonly removed: readonly Rdata[]; readonly added: readonly Rdata[] } | null {
     const ttl = this.#ttl
     const touched = new Map<Rdata, boolean>()
     for (const set of [...removed, ...added])
@@ -224,25 +261,25 @@ class SharedSet {
     for (const set of removed) this.#remove(set)
     if (ttl !== this.#ttl) return null
     return {
-      removed: [...touched].flatMap(([rdata, existed]) => existed && !this.#rdatas.has(rdata) ? [rdata] : []),
-      added: [...touched].flatMap(([rdata, existed]) => !existed && this.#rdatas.has(rdata) ? [rdata] : [])
+      removed: [...touched].flatMap(([rdata, existed]) => (existed && !this.#rdatas.has(rdata) ? [rdata] : [])),
+      added: [...touched].flatMap(([rdata, existed]) => (!existed && this.#rdatas.has(rdata) ? [rdata] : []))
     }
   }
 
-  #add ({ rdatas, ttl }: RecordSet): void {
+  #add({ rdatas, ttl }: RecordSet): void {
     this.#contributors++
     this.#ttls.set(ttl, (this.#ttls.get(ttl) ?? 0) + 1)
     for (const rdata of rdatas) this.#rdatas.set(rdata, (this.#rdatas.get(rdata) ?? 0) + 1)
   }
 
-  #remove ({ rdatas, ttl }: RecordSet): void {
+  #remove({ rdatas, ttl }: RecordSet): void {
     this.#contributors--
     decrement(this.#ttls, ttl)
     for (const rdata of rdatas) decrement(this.#rdatas, rdata)
   }
 }
 
-function decrement<Key> (counts: Map<Key, number>, key: Key): void {
+function decrement<Key>(counts: Map<Key, number>, key: Key): void {
   const left = (counts.get(key) ?? 0) - 1
   if (left > 0) counts.set(key, left)
   else counts.delete(key)

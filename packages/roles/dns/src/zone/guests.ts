@@ -1,6 +1,12 @@
 /** The guests that have records. The log decides their nodes and names, and each node reports which of its own run. */
 import {
-  GUEST_KINDS, guestNames, isCredibleAddress, type LoggedGuest, loggedGuest, type NamedGuest, type NamedSubnet
+  GUEST_KINDS,
+  guestNames,
+  isCredibleAddress,
+  type LoggedGuest,
+  loggedGuest,
+  type NamedGuest,
+  type NamedSubnet
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 
@@ -11,7 +17,7 @@ export class LoggedGuests {
   readonly #networks = new Map<string, NamedSubnet>()
 
   /** @param row - null if the resource is removed @returns the IDs of the nodes whose reports must be judged again */
-  set (id: string, row: ResourceRow | null): readonly string[] {
+  set(id: string, row: ResourceRow | null): readonly string[] {
     if (this.#networks.delete(id) || row?.kind === GUEST_KINDS.network) {
       if (row !== null) this.#networks.set(id, { name: row.name, subnet: String(row.definition['subnet']) })
       return [...this.#guests.values()].map(({ parent }) => parent)
@@ -24,7 +30,7 @@ export class LoggedGuests {
   }
 
   /** The part of a node's report that the log supports. */
-  credible (node: string, reported: readonly NamedGuest[]): readonly NamedGuest[] {
+  credible(node: string, reported: readonly NamedGuest[]): readonly NamedGuest[] {
     const networks = [...this.#networks.values()]
     return reported.flatMap(report => {
       const guest = this.#guests.get(report.id)

@@ -11,7 +11,10 @@ import type { RecordSet } from '../wire/response-writer.ts'
 import { type Node, type RecordChanges, setOf, Zone } from './zone.ts'
 
 /** One change of a zone, from one SOA to the next. */
-export interface Difference extends RecordChanges { readonly from: RecordSet, readonly to: RecordSet }
+export interface Difference extends RecordChanges {
+  readonly from: RecordSet
+  readonly to: RecordSet
+}
 
 /** Values of the SOA that can change. */
 export type SoaFields = Pick<Soa, 'primary' | 'minimum'>
@@ -25,9 +28,13 @@ export class ZoneHistory {
   /** The newest last. */
   #differences: readonly Difference[] = []
 
-  constructor (apex: Name) { this.zone = new Zone(soaOf(apex, 0, { primary: apex, minimum: 0 })) }
+  constructor(apex: Name) {
+    this.zone = new Zone(soaOf(apex, 0, { primary: apex, minimum: 0 }))
+  }
 
-  get differences (): readonly Difference[] { return this.#differences }
+  get differences(): readonly Difference[] {
+    return this.#differences
+  }
 
   /**
    * Make the next version of the zone. The first one has no difference.
@@ -36,11 +43,13 @@ export class ZoneHistory {
    * @param force - make a new version even if nothing changed, which secondaries then transfer as a whole
    * @returns the change, or null when there is none
    */
-  change (changes: RecordChanges, fields: SoaFields, minSerial: number, force = false): Difference | null {
+  change(changes: RecordChanges, fields: SoaFields, minSerial: number, force = false): Difference | null {
     const { zone } = this
     const isFirst = zone.serial === 0
     const from = zone.soa
-    const isSame = changes.removed.length === 0 && changes.added.length === 0 &&
+    const isSame =
+      changes.removed.length === 0 &&
+      changes.added.length === 0 &&
       from.rdatas[0] === soaOf(zone.apex, zone.serial, fields).rdatas[0]
     if (isSame && !isFirst && !force) return null
     const serial = isFirst ? minSerial : Math.max(minSerial, zone.serial + 1)
@@ -52,7 +61,7 @@ export class ZoneHistory {
 }
 
 /** The last differences that together have no more record sets than the zone: else a whole transfer is shorter. */
-function newest (differences: readonly Difference[], setsMax: number): readonly Difference[] {
+function newest(differences: readonly Difference[], setsMax: number): readonly Difference[] {
   let [sets, first] = [0, differences.length]
   for (const { removed, added } of differences.toReversed()) {
     sets += removed.length + added.length
@@ -63,14 +72,19 @@ function newest (differences: readonly Difference[], setsMax: number): readonly 
 }
 
 const soaOf = (apex: Name, serial: number, { primary, minimum }: SoaFields): RecordSet => ({
-  name: apex, type: TYPE.SOA, ttl: minimum,
+  name: apex,
+  type: TYPE.SOA,
+  ttl: minimum,
   rdatas: [soaRdata({ primary, mailbox: joined(label('hostmaster'), apex), serial, ...SOA_TIMES, minimum })]
 })
 
-export interface MutableChanges { readonly removed: RecordSet[], readonly added: RecordSet[] }
+export interface MutableChanges {
+  readonly removed: RecordSet[]
+  readonly added: RecordSet[]
+}
 
 /** Collect removed and added records. A record set with a new TTL is removed and added as a whole. */
-export function diffSets (before: RecordSet | undefined, after: RecordSet | undefined, changes: MutableChanges): void {
+export function diffSets(before: RecordSet | undefined, after: RecordSet | undefined, changes: MutableChanges): void {
   if (before === after) return
   if (before === undefined || after === undefined || before.ttl !== after.ttl) {
     if (before !== undefined) changes.removed.push(before)
@@ -87,14 +101,16 @@ export function diffSets (before: RecordSet | undefined, after: RecordSet | unde
 }
 
 /** Collect the changes from one list of nodes to another, except SOA records. @param keys - the names to compare */
-export function diffNodes (
-  before: ReadonlyMap<NameKey, Node>, after: ReadonlyMap<NameKey, Node>, keys: Iterable<NameKey>
+export function diffNodes(
+  before: ReadonlyMap<NameKey, Node>,
+  after: ReadonlyMap<NameKey, Node>,
+  keys: Iterable<NameKey>
 ): MutableChanges {
   const changes: MutableChanges = { removed: [], added: [] }
   for (const key of keys) {
     const [old, present] = [before.get(key), after.get(key)]
     if (old === present) continue
-    const types = new Set([...old?.sets ?? [], ...present?.sets ?? []].map(({ type }) => type))
+    const types = new Set([...(old?.sets ?? []), ...(present?.sets ?? [])].map(({ type }) => type))
     types.delete(TYPE.SOA)
     for (const type of types) diffSets(old && setOf(old, type), present && setOf(present, type), changes)
   }
@@ -102,5 +118,4 @@ export function diffNodes (
 }
 
 /** Compare serials, which wrap around. RFC 1982 3.2. */
-export const isLater = (serial: number, than: number): boolean =>
-  serial !== than && ((serial - than) >>> 0) < 0x8000_0000
+export const isLater = (serial: number, than: number): boolean => serial !== than && (serial - than) >>> 0 < 0x8000_0000

@@ -4,8 +4,10 @@ import type { ProposedChange } from '@hivemind/role'
 import { ClientFilter, LOCAL } from '../addresses.ts'
 import type { Config } from '../config.ts'
 
-export function lossesOf (
-  change: ProposedChange<Config>, before: Config, nodeAddresses: readonly string[] = []
+export function lossesOf(
+  change: ProposedChange<Config>,
+  before: Config,
+  nodeAddresses: readonly string[] = []
 ): readonly string[] {
   if (change.type === 'stop') {
     const time = change.withAgent ? 'until its agent is back' : 'for a moment'
@@ -14,7 +16,8 @@ export function lossesOf (
   if (change.type !== 'settings') return []
   return [
     'restarts the name servers of dns one at a time, and each answers no query for a moment',
-    ...lostNames(before, change.config), ...lostAccess(before, change.config),
+    ...lostNames(before, change.config),
+    ...lostAccess(before, change.config),
     ...lostClients(before, change.config, nodeAddresses)
   ]
 }
@@ -24,7 +27,7 @@ const zonesOf = ({ zone, zones, reverse }: Config): Set<string> => new Set([zone
 const copyOf = ({ driver, zone }: Config): string | null =>
   driver.kind === 'update' ? `${plain(driver.zone ?? zone)} on ${driver.server}` : null
 
-function * lostNames (before: Config, after: Config): Generator<string> {
+function* lostNames(before: Config, after: Config): Generator<string> {
   const [main, kept, copy] = [plain(before.zone), zonesOf(after), copyOf(after)]
   if (main !== plain(after.zone)) yield `ends the names of nodes and services under ${main} at once`
   for (const zone of zonesOf(before))
@@ -33,7 +36,7 @@ function * lostNames (before: Config, after: Config): Generator<string> {
     yield `deletes all records of ${copy} that hivemind does not have, except its SOA, name servers and signatures`
 }
 
-function * lostAccess (before: Config, after: Config): Generator<string> {
+function* lostAccess(before: Config, after: Config): Generator<string> {
   const isMoved = !isDeepStrictEqual(before.listen, after.listen)
   if (after.clients === undefined && (before.clients !== undefined || isMoved))
     yield 'lets everybody who reaches the name servers query them; the setting "clients" limits that'
@@ -44,7 +47,7 @@ function * lostAccess (before: Config, after: Config): Generator<string> {
 }
 
 /** A list that admits not even one node often has a typo. */
-function * lostClients (before: Config, { clients }: Config, nodeAddresses: readonly string[]): Generator<string> {
+function* lostClients(before: Config, { clients }: Config, nodeAddresses: readonly string[]): Generator<string> {
   if (clients === undefined || clients.includes(LOCAL) || isDeepStrictEqual(clients, before.clients)) return
   const filter = new ClientFilter(clients)
   if (!nodeAddresses.some(address => filter.allows(address)))

@@ -22,7 +22,7 @@ export class Machines {
   readonly #effects = new Map<string, Effects>()
 
   /** @param row - null for one that is gone @returns the name of the node whose services change, or null */
-  set (id: string, row: ResourceRow | null): string | null {
+  set(id: string, row: ResourceRow | null): string | null {
     const name = row?.name ?? this.#names.get(id)
     if (name === undefined) return null
     const before = this.#effects.get(name)
@@ -37,21 +37,23 @@ export class Machines {
     return isDeepStrictEqual(before, after) ? null : name
   }
 
-  servicesOf (node: string, services: readonly PublishedService[]): readonly PublishedService[] {
+  servicesOf(node: string, services: readonly PublishedService[]): readonly PublishedService[] {
     const effects = this.#effects.get(node)
     if (effects === undefined) return services
     const { isStandby, isUnreached, publicAddress, publicPorts } = effects
     return services.map(service => {
       const isPublic = ipFamily(publicAddress) !== 0 && includesPort(publicPorts, service.port, service.protocol)
       return {
-        ...service, standby: service.standby || isStandby, health: isUnreached ? 'unknown' : service.health,
+        ...service,
+        standby: service.standby || isStandby,
+        health: isUnreached ? 'unknown' : service.health,
         address: service.address ?? (isPublic ? publicAddress : null)
       }
     })
   }
 }
 
-function effectsOf (row: ResourceRow): Effects | undefined {
+function effectsOf(row: ResourceRow): Effects | undefined {
   const machine = readRows(STATE, [row])[0]?.definition
   if (machine === undefined) return undefined
   const { spare = false, publicAddress = '', publicPorts = [] } = machine

@@ -6,7 +6,10 @@
 import { rankOf } from '@hivemind/role'
 import type { Host } from '../view.ts'
 
-interface Offer { readonly name: string, readonly rank: number }
+interface Offer {
+  readonly name: string
+  readonly rank: number
+}
 
 export class ServiceAvailability {
   /** By service and rank, the ids of the hosts with such an instance. */
@@ -16,25 +19,32 @@ export class ServiceAvailability {
   readonly #affected = new Set<string>()
 
   /** Infinite for a service without an instance that can get traffic. */
-  bestRankOf (service: string): number { return Math.min(...this.#services.get(service)?.keys() ?? []) }
-
-  set (host: Host): void {
-    this.#change(host.id, host.services.flatMap(service => {
-      const rank = rankOf(host, service)
-      return rank === null ? [] : [{ name: service.name, rank }]
-    }))
+  bestRankOf(service: string): number {
+    return Math.min(...(this.#services.get(service)?.keys() ?? []))
   }
 
-  remove (id: string): void { this.#change(id, []) }
+  set(host: Host): void {
+    this.#change(
+      host.id,
+      host.services.flatMap(service => {
+        const rank = rankOf(host, service)
+        return rank === null ? [] : [{ name: service.name, rank }]
+      })
+    )
+  }
+
+  remove(id: string): void {
+    this.#change(id, [])
+  }
 
   /** Hosts whose instances begin or cease to get traffic because of others, since the last call. */
-  takeAffected (): readonly string[] {
+  takeAffected(): readonly string[] {
     const affected = [...this.#affected]
     this.#affected.clear()
     return affected
   }
 
-  #change (id: string, offers: readonly Offer[]): void {
+  #change(id: string, offers: readonly Offer[]): void {
     const former = this.#offers.get(id) ?? []
     const before = new Map([...former, ...offers].map(({ name }) => [name, this.bestRankOf(name)]))
     for (const { name, rank } of former) {

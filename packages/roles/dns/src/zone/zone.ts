@@ -12,17 +12,23 @@ import type { RecordSet } from '../wire/response-writer.ts'
  * A domain name with its record sets. One without record sets is an empty non-terminal: there are names below it. Nodes
  * are replaced, never changed, so a list of them is a copy of the zone.
  */
-export interface Node { readonly name: Name, readonly sets: readonly RecordSet[] }
+export interface Node {
+  readonly name: Name
+  readonly sets: readonly RecordSet[]
+}
 
 export const setOf = ({ sets }: Node, type: number): RecordSet | undefined => sets.find(set => set.type === type)
 
 /** Records that a change removes and adds. One of a record set with another TTL is removed and added as a whole. */
-export interface RecordChanges { readonly removed: readonly RecordSet[], readonly added: readonly RecordSet[] }
+export interface RecordChanges {
+  readonly removed: readonly RecordSet[]
+  readonly added: readonly RecordSet[]
+}
 
 export type LookupResult =
-  | { readonly type: 'answer', readonly sets: readonly RecordSet[] }
-  | { readonly type: 'alias', readonly set: RecordSet }
-  | { readonly type: 'referral', readonly set: RecordSet }
+  | { readonly type: 'answer'; readonly sets: readonly RecordSet[] }
+  | { readonly type: 'alias'; readonly set: RecordSet }
+  | { readonly type: 'referral'; readonly set: RecordSet }
   /** The name exists, without records of this type. */
   | { readonly type: 'no-data' }
   | { readonly type: 'no-name' }
@@ -40,22 +46,32 @@ export class Zone {
   #delegations = 0
   #soa: RecordSet
 
-  constructor (soa: RecordSet) {
+  constructor(soa: RecordSet) {
     this.apex = soa.name
     this.key = keyOf(soa.name)
     this.#soa = soa
     this.#nodes.set(this.key, { name: this.apex, sets: [soa] })
   }
 
-  get nodes (): ReadonlyMap<NameKey, Node> { return this.#nodes }
-  get soa (): RecordSet { return this.#soa }
-  get serial (): number { return serialIn(this.#soa.rdatas[0] ?? '') ?? 0 }
+  get nodes(): ReadonlyMap<NameKey, Node> {
+    return this.#nodes
+  }
+  get soa(): RecordSet {
+    return this.#soa
+  }
+  get serial(): number {
+    return serialIn(this.#soa.rdatas[0] ?? '') ?? 0
+  }
   /** Whether lookups have to consider wildcards, and delegations. */
-  get hasWildcards (): boolean { return this.#wildcards > 0 }
-  get hasDelegations (): boolean { return this.#delegations > 0 }
+  get hasWildcards(): boolean {
+    return this.#wildcards > 0
+  }
+  get hasDelegations(): boolean {
+    return this.#delegations > 0
+  }
 
   /** Replace the SOA, and change other records. */
-  apply ({ removed, added }: RecordChanges, soa: RecordSet): void {
+  apply({ removed, added }: RecordChanges, soa: RecordSet): void {
     for (const set of removed) this.#remove(set)
     for (const set of added) this.#add(set)
     for (const { name } of removed) this.#removeIfEmpty(keyOf(name))
@@ -64,20 +80,21 @@ export class Zone {
     this.#soa = soa
   }
 
-  #remove ({ name, type, rdatas }: RecordSet): void {
+  #remove({ name, type, rdatas }: RecordSet): void {
     const key = keyOf(name)
     const before = this.#nodes.get(key)
     const set = before === undefined ? undefined : setOf(before, type)
     if (before === undefined || set === undefined) return
     const left = without(set.rdatas, rdatas)
     if (left.length === 0 && type === TYPE.NS && key !== this.key) this.#delegations--
-    const sets = left.length === 0
-      ? before.sets.filter(one => one !== set)
-      : before.sets.map(one => one === set ? { ...set, rdatas: left } : one)
+    const sets =
+      left.length === 0
+        ? before.sets.filter(one => one !== set)
+        : before.sets.map(one => (one === set ? { ...set, rdatas: left } : one))
     this.#nodes.set(key, { name: before.name, sets })
   }
 
-  #add (set: RecordSet): void {
+  #add(set: RecordSet): void {
     const key = keyOf(set.name)
     const before = this.#nodes.get(key)
     if (before === undefined) this.#addParents(key)
@@ -85,15 +102,17 @@ export class Zone {
     const present = sets.find(({ type }) => type === set.type)
     if (present === undefined && set.type === TYPE.NS && key !== this.key) this.#delegations++
     this.#nodes.set(key, {
-      name, sets: present === undefined
-        ? [...sets, set]
-        : sets.map(one => one === present ? { ...set, rdatas: [...present.rdatas, ...set.rdatas] } : one)
+      name,
+      sets:
+        present === undefined
+          ? [...sets, set]
+          : sets.map(one => (one === present ? { ...set, rdatas: [...present.rdatas, ...set.rdatas] } : one))
     })
   }
 
   /** Count a new name at its parents, and add those that do not exist as empty non-terminals. */
-  #addParents (key: NameKey): void {
-    for (let ancestor = key; ancestor !== this.key;) {
+  #addParents(key: NameKey): void {
+    for (let ancestor = key; ancestor !== this.key; ) {
       if (ancestor.startsWith(STAR)) this.#wildcards++
       ancestor = parentOf(ancestor)
       this.#children.set(ancestor, (this.#children.get(ancestor) ?? 0) + 1)
@@ -103,7 +122,7 @@ export class Zone {
   }
 
   /** Remove a name without records, and parents that only existed because of it. */
-  #removeIfEmpty (key: NameKey): void {
+  #removeIfEmpty(key: NameKey): void {
     for (let ancestor = key; ancestor !== this.key; ancestor = parentOf(ancestor)) {
       if (this.#nodes.get(ancestor)?.sets.length !== 0 || this.#children.has(ancestor)) return
       this.#nodes.delete(ancestor)
@@ -116,13 +135,13 @@ export class Zone {
   }
 }
 
-function without (rdatas: readonly Rdata[], removed: readonly Rdata[]): readonly Rdata[] {
+function without(rdatas: readonly Rdata[], removed: readonly Rdata[]): readonly Rdata[] {
   if (removed.length === 1) return rdatas.filter(rdata => rdata !== removed[0])
   const gone = new Set(removed)
   return rdatas.filter(rdata => !gone.has(rdata))
 }
 
-export function lookUp (zone: Zone, name: Name, key: NameKey, type: number): LookupResult {
+export function lookUp(zone: Zone, name: Name, key: NameKey, type: number): LookupResult {
   if (zone.hasDelegations) {
     const cut = delegationOf(zone, key)
     if (cut !== null) return { type: 'referral', set: cut }
@@ -132,7 +151,7 @@ export function lookUp (zone: Zone, name: Name, key: NameKey, type: number): Loo
   return zone.hasWildcards ? lookUpWildcard(zone, name, key, type) : { type: 'no-name' }
 }
 
-function inNode (node: Node, type: number, named: (set: RecordSet) => RecordSet): LookupResult {
+function inNode(node: Node, type: number, named: (set: RecordSet) => RecordSet): LookupResult {
   const set = setOf(node, type)
   if (set !== undefined) return { type: 'answer', sets: [named(set)] }
   const alias = setOf(node, TYPE.CNAME)
@@ -140,7 +159,7 @@ function inNode (node: Node, type: number, named: (set: RecordSet) => RecordSet)
 }
 
 /** RFC 1034 4.2.1: NS records below the apex delegate their name, and all names below it. */
-function delegationOf (zone: Zone, key: NameKey): RecordSet | null {
+function delegationOf(zone: Zone, key: NameKey): RecordSet | null {
   let found: RecordSet | null = null
   for (let ancestor = key; ancestor !== zone.key && ancestor.length > zone.key.length; ancestor = parentOf(ancestor))
     found = recordSetAt(zone, ancestor, TYPE.NS) ?? found // The last one found is closest to the apex.
@@ -148,8 +167,8 @@ function delegationOf (zone: Zone, key: NameKey): RecordSet | null {
 }
 
 /** RFC 4592 3.3.1: only the wildcard directly below the closest existing name matches. */
-function lookUpWildcard (zone: Zone, name: Name, key: NameKey, type: number): LookupResult {
-  for (let ancestor = key; ancestor !== zone.key && ancestor.length > zone.key.length;) {
+function lookUpWildcard(zone: Zone, name: Name, key: NameKey, type: number): LookupResult {
+  for (let ancestor = key; ancestor !== zone.key && ancestor.length > zone.key.length; ) {
     ancestor = parentOf(ancestor)
     if (!zone.nodes.has(ancestor)) continue
     const star = zone.nodes.get((STAR + ancestor) as NameKey)
@@ -159,7 +178,7 @@ function lookUpWildcard (zone: Zone, name: Name, key: NameKey, type: number): Lo
 }
 
 /** The value for the closest zone that contains a name. @param zones - by apex */
-export function closestZone<Value> (zones: ReadonlyMap<NameKey, Value>, key: NameKey): Value | null {
+export function closestZone<Value>(zones: ReadonlyMap<NameKey, Value>, key: NameKey): Value | null {
   for (let ancestor = key; ; ancestor = parentOf(ancestor)) {
     const zone = zones.get(ancestor)
     if (zone !== undefined) return zone
@@ -168,7 +187,7 @@ export function closestZone<Value> (zones: ReadonlyMap<NameKey, Value>, key: Nam
 }
 
 /** A record set for the additional section; null if it does not exist or the name is outside of the zone. */
-export function recordSetAt (zone: Zone, key: NameKey, type: number): RecordSet | null {
+export function recordSetAt(zone: Zone, key: NameKey, type: number): RecordSet | null {
   const node = zone.nodes.get(key)
-  return node === undefined || !isBelow(key, zone.key) ? null : setOf(node, type) ?? null
+  return node === undefined || !isBelow(key, zone.key) ? null : (setOf(node, type) ?? null)
 }

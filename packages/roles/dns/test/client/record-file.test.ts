@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { type RecordFile, readRecordFile } from '../../src/client/record-file.ts'
 
-const rowsOf = ({ sets }: RecordFile): string[] => sets.map(({ name, type, ttlSeconds, values }) =>
-  `${name} ${ttlSeconds ?? '-'} ${type} ${values.join(' | ')}`)
+const rowsOf = ({ sets }: RecordFile): string[] =>
+  sets.map(({ name, type, ttlSeconds, values }) => `${name} ${ttlSeconds ?? '-'} ${type} ${values.join(' | ')}`)
 const read = (text: string, zone: string | null = null): string[] => rowsOf(readRecordFile(text, null, zone))
 
 const ZONE = `$TTL 1h ; default
@@ -47,9 +47,12 @@ t.test('a zone file is read as name servers read it', async t => {
 })
 
 t.test('a hosts file gives the addresses of other machines', async t => {
-  const text = '127.0.0.1 localhost\n127.0.1.1 me\n10.0.0.5\tweb.example.org web # old\n\n::1 ip6-localhost\nfd00::7 web\n'
+  const text =
+    '127.0.0.1 localhost\n127.0.1.1 me\n10.0.0.5\tweb.example.org web # old\n\n::1 ip6-localhost\nfd00::7 web\n'
   t.same(read(text, 'hive.test'), [
-    'web.example.org - A 10.0.0.5', 'web.hive.test - A 10.0.0.5', 'web.hive.test - AAAA fd00::7'
+    'web.example.org - A 10.0.0.5',
+    'web.hive.test - A 10.0.0.5',
+    'web.hive.test - AAAA fd00::7'
   ])
 })
 
@@ -59,7 +62,8 @@ t.test('a table is read with and without a header', async t => {
     'www.a.b,A,10.0.0.1,60\nwww.a.b,A,10.0.0.2,90\nt.a.b,TXT,"x;""y"""\n',
     'Records of May\n\nType;Host name;TTL;Value\nA;www.a.b;60;10.0.0.1\na;WWW.a.b.;90;10.0.0.2\nTXT;t.a.b;;"x;""y"""\n;;;\n',
     'name\ttype\tvalue\tttl\nwww.a.b\tA\t10.0.0.1\t60\nwww.a.b\tA\t10.0.0.2\t\nt.a.b\tTXT\t"x;""y"""\t\n'
-  ]) t.same(read(text), rows, text)
+  ])
+    t.same(read(text), rows, text)
 })
 
 t.test('what is invalid or unclear is an error with its line', async t => {
@@ -74,23 +78,33 @@ t.test('what is invalid or unclear is an error with its line', async t => {
     [' A 10.0.0.1', 'line 1: the first record has no name'],
     ['a.b,A\na.b,A,1.2.3.4', 'line 1: expected name, type and value, found "a.b,A"'],
     ['10.0.0.5 web', 'line 1: "web" has no domain; name it with --zone']
-  ] as const) t.throws(() => read(text), { name: 'SyntaxError', message }, text)
+  ] as const)
+    t.throws(() => read(text), { name: 'SyntaxError', message }, text)
 })
 
 t.test('any records are read again from a zone file; any other text is an error', async () => {
   const runs = { seed: 1, numRuns: Number(process.env['RUNS'] ?? 2_000) }
   const record = fc.tuple(fc.domain(), fc.ipV4(), fc.nat(86_400))
   const blank = fc.constantFrom(' ', '\t', ' ( ', ' ) ', ' ; x\n ')
-  fc.assert(fc.property(fc.uniqueArray(record, { selector: ([name]) => name.toLowerCase() }), records => {
-    const text = records.map(([name, address, ttl]) => `${name}. (\n${ttl} ; A\n) IN A ${address}\n`).join('')
-    t.same(read(text, 'x'), records.map(([name, address, ttl]) => `${name.toLowerCase()} ${ttl} A ${address}`))
-  }), runs)
+  fc.assert(
+    fc.property(fc.uniqueArray(record, { selector: ([name]) => name.toLowerCase() }), records => {
+      const text = records.map(([name, address, ttl]) => `${name}. (\n${ttl} ; A\n) IN A ${address}\n`).join('')
+      t.same(
+        read(text, 'x'),
+        records.map(([name, address, ttl]) => `${name.toLowerCase()} ${ttl} A ${address}`)
+      )
+    }),
+    runs
+  )
   const word = fc.constantFrom('a.b.', 'A', 'TXT', 'IN', '60', '10.0.0.1', '"', '\\', '$TTL', '$ORIGIN', ',', '\n', '@')
-  fc.assert(fc.property(fc.array(fc.oneof(word, blank, fc.string())), fc.constantFrom(null, 'x.y'), (words, zone) => {
-    try {
-      read(words.join(''), zone)
-    } catch (error) {
-      t.type(error, SyntaxError)
-    }
-  }), runs)
+  fc.assert(
+    fc.property(fc.array(fc.oneof(word, blank, fc.string())), fc.constantFrom(null, 'x.y'), (words, zone) => {
+      try {
+        read(words.join(''), zone)
+      } catch (error) {
+        t.type(error, SyntaxError)
+      }
+    }),
+    runs
+  )
 })

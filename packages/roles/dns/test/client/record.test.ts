@@ -5,9 +5,15 @@ import { recordFrom, unquotedText } from '../../src/client/record.ts'
 
 t.test('text of a zone file loses its quotation marks and escapes; all other text stays', async t => {
   const texts = [
-    ['"v=spf1 -all"', 'v=spf1 -all'], ['"v=DKIM1; p=MIIB" "IjAN"', 'v=DKIM1; p=MIIBIjAN'], ['" a "', ' a '],
-    ['"a \\"b\\" \\\\ \\195\\169"', 'a "b" \\ é'], ['""', ''], ['v=spf1 "quoted"', 'v=spf1 "quoted"'],
-    ['"open', '"open'], ['a\\b', 'a\\b'], ['', '']
+    ['"v=spf1 -all"', 'v=spf1 -all'],
+    ['"v=DKIM1; p=MIIB" "IjAN"', 'v=DKIM1; p=MIIBIjAN'],
+    ['" a "', ' a '],
+    ['"a \\"b\\" \\\\ \\195\\169"', 'a "b" \\ é'],
+    ['""', ''],
+    ['v=spf1 "quoted"', 'v=spf1 "quoted"'],
+    ['"open', '"open'],
+    ['a\\b', 'a\\b'],
+    ['', '']
   ] as const
   for (const [typed, stored] of texts) t.equal(unquotedText(typed), stored, typed)
   t.same(recordFrom('a.test', 'txt', ['"x"']).values, ['x'])
@@ -15,12 +21,19 @@ t.test('text of a zone file loses its quotation marks and escapes; all other tex
 })
 
 t.test('any text survives quoting', async () => {
-  const quoted = (text: string): string => `"${[...Buffer.from(text)].map(byte =>
-    byte >= 32 && byte < 127 && byte !== 34 && byte !== 92
-      ? String.fromCharCode(byte)
-      : `\\${String(byte).padStart(3, '0')}`).join('')}"`
+  const quoted = (text: string): string =>
+    `"${[...Buffer.from(text)]
+      .map(byte =>
+        byte >= 32 && byte < 127 && byte !== 34 && byte !== 92
+          ? String.fromCharCode(byte)
+          : `\\${String(byte).padStart(3, '0')}`
+      )
+      .join('')}"`
   const text = fc.string({ unit: 'grapheme' })
-  fc.assert(fc.property(text, text, (one, other) => unquotedText(`${quoted(one)} ${quoted(other)}`) === one + other), {
-    seed: 1
-  })
+  fc.assert(
+    fc.property(text, text, (one, other) => unquotedText(`${quoted(one)} ${quoted(other)}`) === one + other),
+    {
+      seed: 1
+    }
+  )
 })

@@ -25,18 +25,30 @@ h1.node.hive.test. 60 A 10.9.9.9
 `
 const self = { id: '12D3KooWa', name: 'a' }
 const members: MemberRow[] = Array.from({ length: 400 }, (_, at) => ({
-  id: at === 0 ? self.id : `M${at}`, name: at === 0 ? 'a' : `h${at}`, reachable: true,
+  id: at === 0 ? self.id : `M${at}`,
+  name: at === 0 ? 'a' : `h${at}`,
+  reachable: true,
   addresses: [`10.0.${at >> 8}.${at & 255}:7`]
 }))
 const report = (seq: number, health: string): FeedRow => ({
-  topic: 'services', origin: 'M1', boot: 1, seq, at: 0,
+  topic: 'services',
+  origin: 'M1',
+  boot: 1,
+  seq,
+  at: 0,
   facts: { 'service/web': { port: 80, protocol: 'tcp', tags: ['x'], health } }
 })
-const server = (origin: string): FeedRow =>
-  ({ topic: 'dns', origin, boot: 1, seq: 1, at: 0, facts: { server: { host: '127.0.0.1', port: 53 } } })
+const server = (origin: string): FeedRow => ({
+  topic: 'dns',
+  origin,
+  boot: 1,
+  seq: 1,
+  at: 0,
+  facts: { server: { host: '127.0.0.1', port: 53 } }
+})
 
 const pushed = async (cluster: Harness): Promise<DynamicUpdateStatus> =>
-  (await cluster.ask('check') as { readonly driver: DynamicUpdateStatus }).driver
+  ((await cluster.ask('check')) as { readonly driver: DynamicUpdateStatus }).driver
 
 t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))
@@ -49,7 +61,8 @@ t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, as
   const client = await UdpClient.to(port)
   const driver = { kind: 'update', server: `127.0.0.1:${port}`, keyFile: join(directory, 'key.conf') }
   const cluster = harness(role, { config: { zone: 'hive.test', listen: '127.0.0.1:0', driver }, self })
-    .apply({ members, feeds: [report(1, 'passing')] }).grant()
+    .apply({ members, feeds: [report(1, 'passing')] })
+    .grant()
   t.teardown(async () => {
     client.close()
     await cluster.stop()
@@ -62,11 +75,12 @@ t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, as
     const { state, problem } = await pushed(cluster)
     return problem === null ? state : problem
   }
-  const comes = async (to: string): Promise<boolean> => await until(`the state ${to}`, async () => {
-    const found = await state()
-    if (found !== to) throw new Error(`${found}; knot: ${knot.output.slice(-400)}`)
-    return true
-  })
+  const comes = async (to: string): Promise<boolean> =>
+    await until(`the state ${to}`, async () => {
+      const found = await state()
+      if (found !== to) throw new Error(`${found}; knot: ${knot.output.slice(-400)}`)
+      return true
+    })
   const answers = async (question: string): Promise<readonly string[] | null> => {
     const answer = await client.query(encodeQuery(question), 1_000)
     return answer === null ? null : decode(answer).answers
@@ -122,7 +136,8 @@ t.test('a server that does not know the key is reported as a problem', skip === 
   const knot = new Knot({ port, zone: 'hive.test', file: ZONE, key: SECRET })
   const driver = { kind: 'update', server: `127.0.0.1:${port}`, keyFile: join(directory, 'key.conf') }
   const cluster = harness(role, { config: { zone: 'hive.test', listen: '127.0.0.1:0', driver }, self })
-    .apply({ members }).grant()
+    .apply({ members })
+    .grant()
   t.teardown(async () => {
     await cluster.stop()
     await knot.stop()

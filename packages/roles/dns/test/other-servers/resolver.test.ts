@@ -36,7 +36,9 @@ t.test('unbound resolves names of our zone', skip === null ? {} : { skip }, asyn
     })
     .grant()
   await cluster.settled()
-  writeFileSync('unbound.conf', `server:
+  writeFileSync(
+    'unbound.conf',
+    `server:
   interface: 127.0.0.1
   port: ${theirs}
   directory: "${directory}"
@@ -55,12 +57,15 @@ remote-control:
 stub-zone:
   name: "hive.example"
   stub-addr: 127.0.0.1@${ours}
-`)
+`
+  )
   const env = { ...process.env, PATH: `${process.env['PATH']}:/usr/sbin:/sbin` }
   const words = ['-d', '-c', join(directory, 'unbound.conf')]
   const child = spawn('unbound', words, { stdio: ['ignore', 'ignore', 'pipe'], env })
   let report = ''
-  child.stderr.on('data', chunk => { report = (report + String(chunk)).slice(-4_000) })
+  child.stderr.on('data', chunk => {
+    report = (report + String(chunk)).slice(-4_000)
+  })
   const client = await UdpClient.to(theirs)
   t.teardown(async () => {
     client.close()
@@ -71,7 +76,8 @@ stub-zone:
     rmSync(directory, { recursive: true, force: true })
   })
   const resolved = async (question: string) => {
-    for (let tries = 0; tries < 60; tries++) { // It may still be starting.
+    for (let tries = 0; tries < 60; tries++) {
+      // It may still be starting.
       const answer = await client.query(encodeQuery(question, { edns: 4_096 }), 1_000)
       if (answer !== null && decode(answer).head !== 'SERVFAIL') return decode(answer)
     }

@@ -35,10 +35,10 @@ t.test('a secondary is reported once the name server that it has copied is dead'
   const config = { zone: 'shop.test', listen: '127.0.0.1:0', workers: 0, transfer: { notify: [secondary] } }
   const cluster = harness(role, { config })
   t.teardown(async () => await Promise.all([knot.stop(), cluster.stop()]))
-  await until(async () => await serialAt(resolverAt(secondary), 'shop.test') === 1_700_000_000)
+  await until(async () => (await serialAt(resolverAt(secondary), 'shop.test')) === 1_700_000_000)
   const facts = { server: { host: '127.0.0.2', port }, serials: [1_700_000_000] }
   cluster.apply({ feeds: [{ topic: 'dns', origin: 'B', boot: 1, seq: 1, at: 0, facts }] }).grant()
-  async function problemsIf (reachable: boolean): Promise<readonly string[]> {
+  async function problemsIf(reachable: boolean): Promise<readonly string[]> {
     await cluster.apply({ members: [{ id: 'B', name: 'b', addresses: ['127.0.0.2:7'], reachable }] }).settled()
     for (let checks = 0; checks < 5; checks++) await cluster.run('every.secondaries')
     return (await cluster.problems()).map(({ type, object }) => `${type} ${object}`)

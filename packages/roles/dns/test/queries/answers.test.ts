@@ -70,8 +70,11 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['2.0.0.10.in-addr.arpa PTR', 'NOERROR aa', ['2.0.0.10.in-addr.arpa. 30 PTR b.node.hive.test.']],
     ['3.0.0.10.in-addr.arpa PTR', 'NXDOMAIN aa', [], [SOA('10.in-addr.arpa')]],
     ['0.0.10.in-addr.arpa PTR', 'NOERROR aa', [], [SOA('10.in-addr.arpa')]],
-    ['1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa PTR', 'NOERROR aa',
-      ['1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa. 30 PTR a.node.hive.test.']]
+    [
+      '1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa PTR',
+      'NOERROR aa',
+      ['1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa. 30 PTR a.node.hive.test.']
+    ]
   ],
   'an apex has SOA, NS and static records': [
     ['hive.test SOA', 'NOERROR aa', [SOA('hive.test')]],
@@ -127,7 +130,11 @@ const TABLE: Readonly<Record<string, readonly Row[]>> = {
     ['hive.test ANY', 'NOERROR aa', ['hive.test. 3600 HINFO "RFC8482" ""']],
     ['nothing.hive.test ANY', 'NXDOMAIN aa', [], [SOA('hive.test')]]
   ],
-  'a query for another zone is refused': [['example.com A', 'REFUSED'], ['test A', 'REFUSED'], ['. NS', 'REFUSED']],
+  'a query for another zone is refused': [
+    ['example.com A', 'REFUSED'],
+    ['test A', 'REFUSED'],
+    ['. NS', 'REFUSED']
+  ],
   'a zone transfer over UDP is refused': [['hive.test AXFR', 'REFUSED']]
 }
 
@@ -167,12 +174,16 @@ t.test('the answer repeats the question byte for byte, and names match in any ca
 })
 
 /** Hosts of one service, with an IPv4 and an IPv6 address each. */
-const fleet = (count: number): Zones => new Zones({
-  hosts: Array.from({ length: count }, (_, at) => host(`h${at}`, {
-    addresses: [`10.0.${at >> 8}.${at & 255}`, `fd00::${at.toString(16)}`], services: [service('web')]
-  })),
-  records: []
-})
+const fleet = (count: number): Zones =>
+  new Zones({
+    hosts: Array.from({ length: count }, (_, at) =>
+      host(`h${at}`, {
+        addresses: [`10.0.${at >> 8}.${at & 255}`, `fd00::${at.toString(16)}`],
+        services: [service('web')]
+      })
+    ),
+    records: []
+  })
 const ask = (one: Responder, question: string, transport: Transport = 'udp', edns = 1_232): Decoded => {
   const [packet = Buffer.alloc(0)] = one.respond(encodeQuery(question, { edns }), '127.0.0.1', transport, 0)
   return decode(packet)
@@ -189,7 +200,10 @@ for (const hosts of [2, 5, 40]) {
         firsts.set(first, (firsts.get(first) ?? 0) + 1)
       }
       t.equal(firsts.size, hosts)
-      t.ok([...firsts.values()].every(times => times > 50 && times < 150), 'each about 100 times')
+      t.ok(
+        [...firsts.values()].every(times => times > 50 && times < 150),
+        'each about 100 times'
+      )
     })
   }
 }
@@ -218,7 +232,8 @@ t.test('of more records than fit, a datagram has a random part, and TCP all', as
 t.test('a name that breaks a rule of DNS affects no other', async t => {
   const name = 's'.repeat(63)
   const zones = new Zones({
-    hosts: [host('a', { addresses: ['10.0.0.1'], services: [service(name), service('web')] })], records: []
+    hosts: [host('a', { addresses: ['10.0.0.1'], services: [service(name), service('web')] })],
+    records: []
   })
   const one = responder({ transfers: { allow: ['127.0.0.1'], key: null } }, zones)
   t.equal(ask(one, `${name}.service.hive.test A`).answers.length, 1)
@@ -229,7 +244,8 @@ t.test('a name that breaks a rule of DNS affects no other', async t => {
 t.test('an alias is followed into another of our zones', async t => {
   const records = [record('www.shop.test|CNAME|a.hive.test'), record('a.hive.test|A|10.0.0.1')]
   t.same(ask(responder({}, new Zones({ hosts: [], records })), 'www.shop.test A').answers, [
-    'www.shop.test. 300 CNAME a.hive.test.', 'a.hive.test. 300 A 10.0.0.1'
+    'www.shop.test. 300 CNAME a.hive.test.',
+    'a.hive.test. 300 A 10.0.0.1'
   ])
 })
 
@@ -238,20 +254,31 @@ t.test('the explanation of a name does not publish what a check printed', async 
   const services = reasons.map((reason, at) => service(`s${at}`, { health: 'failing', reason }))
   const one = responder({}, new Zones({ hosts: [host('a', { addresses: ['10.0.0.1'], services })], records: [] }))
   const texts = reasons.map((_, at) => ask(one, `_why.s${at}.service.hive.test TXT`).answers.join())
-  t.same(texts.map(text => /failing.*(?=")/.exec(text)?.[0]),
-    ['failing: it exited with 1', 'failing: HTTP 503', 'failing'])
+  t.same(
+    texts.map(text => /failing.*(?=")/.exec(text)?.[0]),
+    ['failing: it exited with 1', 'failing: HTTP 503', 'failing']
+  )
 })
 
 t.test('guests that run have names, and a node can have several instances of a service', async t => {
-  const guest = (at: number, isConfirmed = true) =>
-    ({ id: `V${at}`, names: [`web-${at}`, 'pool'], addresses: [`10.20.0.${at}`], isConfirmed })
-  const hosts = (...numbers: number[]) => [host('a', {
-    addresses: ['10.0.0.1'], guests: [...numbers.map(at => guest(at)), guest(9, false)],
-    services: numbers.map(at => service('shop', { instance: `v${at}`, address: `10.20.0.${at}` }))
-  })]
+  const guest = (at: number, isConfirmed = true) => ({
+    id: `V${at}`,
+    names: [`web-${at}`, 'pool'],
+    addresses: [`10.20.0.${at}`],
+    isConfirmed
+  })
+  const hosts = (...numbers: number[]) => [
+    host('a', {
+      addresses: ['10.0.0.1'],
+      guests: [...numbers.map(at => guest(at)), guest(9, false)],
+      services: numbers.map(at => service('shop', { instance: `v${at}`, address: `10.20.0.${at}` }))
+    })
+  ]
   const zones = new Zones({ hosts: hosts(1, 2), records: [] })
   const values = (question: string) =>
-    ask(responder({}, zones), question).answers.map(answer => answer.split(' ').at(-1)).sort()
+    ask(responder({}, zones), question)
+      .answers.map(answer => answer.split(' ').at(-1))
+      .sort()
   for (const name of ['pool.guest', 'shop.service']) t.same(values(`${name}.hive.test A`), ['10.20.0.1', '10.20.0.2'])
   t.same(values('shop.service.hive.test SRV'), ['v1.a.shop.service.hive.test.', 'v2.a.shop.service.hive.test.'])
   zones.follow({ hosts: hosts(2), records: [] })

@@ -7,7 +7,7 @@ import { decode, encodeQuery } from '../dns-messages.ts'
 import { responder } from '../fixture.ts'
 
 /** Addresses that may query, as text and as the bytes of a datagram's sender. */
-function allowed (ranges: readonly string[] | undefined, addresses: readonly string[]): readonly string[] {
+function allowed(ranges: readonly string[] | undefined, addresses: readonly string[]): readonly string[] {
   const filter = new ClientFilter(ranges)
   const byText = addresses.filter(address => filter.allows(address))
   const byBytes = addresses.filter(address => filter.allowsSockaddr(socketAddress(address, 53), 0))
@@ -60,6 +60,8 @@ t.test('other clients are refused over UDP and TCP, but a secondary may query', 
     return decode(packet).head.split(' ')[0] ?? ''
   }
   for (const transport of ['udp', 'tcp'] as const)
-    t.same(['10.0.0.9', '203.0.113.9', '10.0.0.9', '192.0.2.1'].map(address => rcode(address, transport)),
-      ['NOERROR', 'REFUSED', 'NOERROR', 'NOERROR'])
+    t.same(
+      ['10.0.0.9', '203.0.113.9', '10.0.0.9', '192.0.2.1'].map(address => rcode(address, transport)),
+      ['NOERROR', 'REFUSED', 'NOERROR', 'NOERROR']
+    )
 })

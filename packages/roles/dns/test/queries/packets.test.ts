@@ -16,7 +16,12 @@ const answered = (packet: Buffer, transport: 'udp' | 'tcp' = 'udp'): Buffer[] =>
 ]
 
 t.test('an answer that does not fit is truncated without records, and complete over TCP', async t => {
-  for (const [edns, cut] of [[undefined, true], [512, true], [700, false], [4_096, false]] as const) {
+  for (const [edns, cut] of [
+    [undefined, true],
+    [512, true],
+    [700, false],
+    [4_096, false]
+  ] as const) {
     const [packet = Buffer.alloc(0)] = answered(encodeQuery('long.hive.test TXT', edns === undefined ? {} : { edns }))
     const { head, answers } = decode(packet)
     t.equal(head, cut ? 'NOERROR aa tc' : 'NOERROR aa', `with ${edns ?? 'no'} EDNS`)
@@ -113,10 +118,18 @@ t.test('a name with any bytes survives conversion to text and back', async () =>
 })
 
 for (const [type, text, shown = text] of [
-  [TYPE.A, '10.0.0.1'], [TYPE.AAAA, 'fd00::1'], [TYPE.AAAA, '::'], [TYPE.AAAA, '::1'], [TYPE.AAAA, '1::'],
-  [TYPE.AAAA, '2001:db8:0:1:1:1:1:1'], [TYPE.AAAA, '2001:db8:0:0:1:0:0:1', '2001:db8::1:0:0:1'],
-  [TYPE.AAAA, '::ffff:10.0.0.1', '::ffff:a00:1'], [TYPE.CNAME, 'a.b', 'a.b.'], [TYPE.SRV, '1 2 3 a.b', '1 2 3 a.b.'],
-  [TYPE.MX, '5 a.b.', '5 a.b.'], [TYPE.TXT, 'a "b"', '"a \\"b\\""']
+  [TYPE.A, '10.0.0.1'],
+  [TYPE.AAAA, 'fd00::1'],
+  [TYPE.AAAA, '::'],
+  [TYPE.AAAA, '::1'],
+  [TYPE.AAAA, '1::'],
+  [TYPE.AAAA, '2001:db8:0:1:1:1:1:1'],
+  [TYPE.AAAA, '2001:db8:0:0:1:0:0:1', '2001:db8::1:0:0:1'],
+  [TYPE.AAAA, '::ffff:10.0.0.1', '::ffff:a00:1'],
+  [TYPE.CNAME, 'a.b', 'a.b.'],
+  [TYPE.SRV, '1 2 3 a.b', '1 2 3 a.b.'],
+  [TYPE.MX, '5 a.b.', '5 a.b.'],
+  [TYPE.TXT, 'a "b"', '"a \\"b\\""']
 ] as ReadonlyArray<readonly [number, string, string?]>) {
   t.test(`${text} is parsed and formatted`, async t => {
     const parsed = parseRdata(type, text)
@@ -124,6 +137,13 @@ for (const [type, text, shown = text] of [
   })
 }
 for (const [type, text] of [
-  [TYPE.A, '10.0.0.256'], [TYPE.AAAA, '10.0.0.1'], [TYPE.SRV, '1 2 70000 a.b'], [TYPE.CNAME, 'a..b'], [TYPE.SOA, 'a'],
+  [TYPE.A, '10.0.0.256'],
+  [TYPE.AAAA, '10.0.0.1'],
+  [TYPE.SRV, '1 2 70000 a.b'],
+  [TYPE.CNAME, 'a..b'],
+  [TYPE.SOA, 'a'],
   [TYPE.NS, `${'x'.repeat(64)}.a`]
-] as const) t.test(`${text.slice(0, 20)} is rejected`, async t => { t.match(parseRdata(type, text), { problem: /./ }) })
+] as const)
+  t.test(`${text.slice(0, 20)} is rejected`, async t => {
+    t.match(parseRdata(type, text), { problem: /./ })
+  })

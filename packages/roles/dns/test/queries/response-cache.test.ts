@@ -35,9 +35,8 @@ t.test('a changed zone clears the cache', async t => {
 t.test('a status record is created for each query', async t => {
   let made = 0
   const one = responder({
-    lookUpStatus: (_zone, key) => key.startsWith('\x04_age')
-      ? { name: key as never, type: 16, ttl: 0, rdatas: [`\x01${made++}`] }
-      : null
+    lookUpStatus: (_zone, key) =>
+      key.startsWith('\x04_age') ? { name: key as never, type: 16, ttl: 0, rdatas: [`\x01${made++}`] } : null
   })
   const text = (): string | undefined => {
     const [packet = Buffer.alloc(0)] = one.respond(encodeQuery('_age.hive.test TXT'), '127.0.0.1', 'udp', 0)

@@ -4,7 +4,11 @@
 import t from 'tap'
 import { sumCounters } from '../../src/queries/counters.ts'
 import {
-  createRateCounts, hashOf, networkOf, networkOfSockaddr, ResponseRateLimiter
+  createRateCounts,
+  hashOf,
+  networkOf,
+  networkOfSockaddr,
+  ResponseRateLimiter
 } from '../../src/queries/response-rate-limit.ts'
 import { decode, encodeQuery } from '../dns-messages.ts'
 import { responder } from '../fixture.ts'
@@ -12,7 +16,10 @@ import { responder } from '../fixture.ts'
 t.test('each network has its own limit per second', async t => {
   const limiter = new ResponseRateLimiter(2)
   const judged = (address: string, now: number): string => limiter.check(networkOf(address), hashOf('web'), now)
-  t.same([1, 2, 3, 4, 5].map(at => judged(`10.0.0.${at}`, 5_000)), ['send', 'send', 'drop', 'cut', 'drop'])
+  t.same(
+    [1, 2, 3, 4, 5].map(at => judged(`10.0.0.${at}`, 5_000)),
+    ['send', 'send', 'drop', 'cut', 'drop']
+  )
   t.equal(judged('10.0.1.1', 5_000), 'send')
   t.equal(judged('10.0.0.9', 6_000), 'send')
   t.equal(new ResponseRateLimiter(0).check(networkOf('10.0.0.1'), hashOf('web'), 0), 'send')
@@ -52,8 +59,17 @@ t.test('the limit is per name, all missing names of a zone count as one, and TCP
     const cut = packets.filter(packet => decode(packet).head.includes('tc')).length
     return [packets.length - cut, cut]
   }
-  t.same(count(() => 'web.service.hive.test A', 'udp'), [10, 45])
-  t.same(count(at => `r${at}.hive.test A`, 'udp'), [10, 45])
-  t.same(count(() => 'web.service.hive.test A', 'tcp'), [100, 0])
+  t.same(
+    count(() => 'web.service.hive.test A', 'udp'),
+    [10, 45]
+  )
+  t.same(
+    count(at => `r${at}.hive.test A`, 'udp'),
+    [10, 45]
+  )
+  t.same(
+    count(() => 'web.service.hive.test A', 'tcp'),
+    [100, 0]
+  )
   t.equal(sumCounters([one.counts]).dropped, 90)
 })

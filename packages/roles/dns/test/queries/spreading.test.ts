@@ -7,10 +7,15 @@ import { CONFIG, host, responder, service, Zones } from '../fixture.ts'
 t.test('each address is first once in each round of answers, from the cache or not', async t => {
   for (const count of [3, 8, 20]) {
     const hosts = Array.from({ length: count }, (_, at) =>
-      host(`n${at}`, { addresses: [`10.0.0.${at + 1}`], services: [service('web')] }))
+      host(`n${at}`, { addresses: [`10.0.0.${at + 1}`], services: [service('web')] })
+    )
     const one = responder({ seed: 3 }, new Zones({ hosts, records: [] }))
-    const round = (): readonly unknown[] => hosts.map(() =>
-      decode([...one.respond(encodeQuery('web.service.hive.test A'), '127.0.0.1', 'udp', 0)][0] as Buffer).answers[0])
+    const round = (): readonly unknown[] =>
+      hosts.map(
+        () =>
+          decode([...one.respond(encodeQuery('web.service.hive.test A'), '127.0.0.1', 'udp', 0)][0] as Buffer)
+            .answers[0]
+      )
     const rounds = Array.from({ length: 10 }, round)
     t.same(new Set(rounds.map(firsts => new Set(firsts).size)), new Set([count]))
     t.ok(new Set(rounds.map(String)).size > 1, 'the order differs between rounds')
@@ -35,16 +40,20 @@ t.test('the services of a spare, and of a machine that is being drained, are sta
   const none = { put: [], drop: [] }
   const facts = { 'service/web': { port: 80, protocol: 'tcp', tags: [], health: 'passing' } }
   directory.apply({
-    members: { ...none, put: [{ id: 'M', name: 'm', addresses: ['10.0.0.1:7400'], reachable: true }] }, resources: none,
+    members: { ...none, put: [{ id: 'M', name: 'm', addresses: ['10.0.0.1:7400'], reachable: true }] },
+    resources: none,
     feeds: { ...none, put: [{ topic: 'services', origin: 'M', boot: 1, seq: 1, at: 1, facts }] }
   })
   const definitions = [{ state: 'ready', spare: true }, { state: 'ready', spare: false }, { state: 'draining' }, null]
-  t.same(definitions.map(definition => {
-    const row = { id: 'R', kind: 'machine', name: 'm', tags: {}, parent: '', keys: [], version: 1 }
-    const resources = definition === null ? { ...none, drop: ['R'] } : { ...none, put: [{ ...row, definition }] }
-    directory.apply({ members: none, feeds: none, resources })
-    directory.commit(() => 1)
-    return directory.hosts[0]?.services[0]?.standby
-  }), [true, false, true, false])
+  t.same(
+    definitions.map(definition => {
+      const row = { id: 'R', kind: 'machine', name: 'm', tags: {}, parent: '', keys: [], version: 1 }
+      const resources = definition === null ? { ...none, drop: ['R'] } : { ...none, put: [{ ...row, definition }] }
+      directory.apply({ members: none, feeds: none, resources })
+      directory.commit(() => 1)
+      return directory.hosts[0]?.services[0]?.standby
+    }),
+    [true, false, true, false]
+  )
   t.same(directory.problems, [])
 })

@@ -59,7 +59,7 @@ t.test('IXFR sends each change since the serial of the client, and the serial ne
     zones.follow(view, minSerial)
     return history.zone.serial
   }
-  const without = { ...VIEW, hosts: VIEW.hosts.map(one => one.name === 'b' ? { ...one, reachable: false } : one) }
+  const without = { ...VIEW, hosts: VIEW.hosts.map(one => (one.name === 'b' ? { ...one, reachable: false } : one)) }
   t.same([history.zone.serial, serialAfter(without, 50), serialAfter(VIEW, 200)], [100, 101, 200])
   t.equal(serialAfter(VIEW, 300), 200, 'equal contents are no change')
   const steps = rows(history, 'hive.test IXFR', 101)
@@ -80,7 +80,7 @@ t.test('IXFR sends each change since the serial of the client, and the serial ne
 
 t.test('a zone transfer needs an allowed address, the key, or both', async t => {
   const heads = (
-    transfers: { readonly allow: readonly string[], readonly key: typeof KEY | null },
+    transfers: { readonly allow: readonly string[]; readonly key: typeof KEY | null },
     address: string,
     signed = false
   ): string => {
@@ -128,13 +128,18 @@ t.test('the answer to a signature with a wrong time is signed, and has the time 
   const plain = Buffer.from(answer.subarray(0, tsig?.at))
   plain.writeUInt16BE(0, 10)
   const fields = Buffer.concat([
-    Buffer.from('00ff00000000', 'hex'), Buffer.from('\x0bhmac-sha256\0', 'latin1'), // Class, TTL, algorithm.
+    Buffer.from('00ff00000000', 'hex'),
+    Buffer.from('\x0bhmac-sha256\0', 'latin1'), // Class, TTL, algorithm.
     Buffer.from('0000000003e8012c00120006000000002328', 'hex') // Time, fudge, error, and the time of the server.
   ])
   const request = signer.mac as Buffer
   const mac = createHmac('sha256', KEY.secret)
-    .update(Buffer.from([0, request.length])).update(request).update(plain)
-    .update('\x04copy\0', 'latin1').update(fields).digest()
+    .update(Buffer.from([0, request.length]))
+    .update(request)
+    .update(plain)
+    .update('\x04copy\0', 'latin1')
+    .update(fields)
+    .digest()
   t.same(tsig?.mac, mac)
 })
 

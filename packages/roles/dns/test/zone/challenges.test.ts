@@ -20,15 +20,25 @@ const VALUES = ['a'.repeat(43), 'b'.repeat(43)]
 const SECRET = 'c2VjcmV0LW9mLXRoZS10ZXN0cw=='
 const FILE = 'shop.test. 60 SOA ns.shop.test. admin.shop.test. 7 60 10 604800 5\nshop.test. 60 NS ns.other.test.\n'
 
-const row = (kind: string, id: string, definition: object): ResourceRow =>
-  ({ id, kind, name: id, definition: { ...definition }, tags: {}, parent: '', keys: [], version: 1, changedIndex: 9 })
+const row = (kind: string, id: string, definition: object): ResourceRow => ({
+  id,
+  kind,
+  name: id,
+  definition: { ...definition },
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex: 9
+})
 const record = (name: string, type: string, value: string): ResourceRow =>
   row('dns-record', `${type}.${name}`, { name, type, values: [value] })
-const certificate = (name = NAME, values = VALUES, ms = 600_000): ResourceRow => row('certificate', 'C', {
-  challenges: { until: new Date(Date.now() + ms).toISOString(), records: values.map(value => ({ name, value })) }
-})
+const certificate = (name = NAME, values = VALUES, ms = 600_000): ResourceRow =>
+  row('certificate', 'C', {
+    challenges: { until: new Date(Date.now() + ms).toISOString(), records: values.map(value => ({ name, value })) }
+  })
 
-async function start (t: Test, resources: readonly ResourceRow[], settings: object = {}): Promise<Harness> {
+async function start(t: Test, resources: readonly ResourceRow[], settings: object = {}): Promise<Harness> {
   const cluster = harness(role, { config: { zone: 'shop.test', listen: '127.0.0.1:0', workers: 0, ...settings } })
   t.teardown(async () => await cluster.stop())
   const members = [{ id: '12D3KooWa', name: 'a', addresses: ['127.0.0.1:7'], reachable: true }]
@@ -39,7 +49,7 @@ async function start (t: Test, resources: readonly ResourceRow[], settings: obje
 const factsOf = (cluster: Harness) => NAME_SERVERS.schema.parse(cluster.published.get('dns'))
 const reportOf = (cluster: Harness): ChallengeReport | undefined => factsOf(cluster).challenges?.['C']
 
-async function texts (port: number, name = NAME): Promise<readonly string[]> {
+async function texts(port: number, name = NAME): Promise<readonly string[]> {
   const resolver = new Resolver()
   resolver.setServers([`127.0.0.1:${port}`])
   return (await resolver.resolveTxt(name).catch(() => [])).flat().sort()
@@ -66,9 +76,14 @@ t.test('records that would stay for more than 20 minutes are ignored', async t =
 })
 
 t.test('a certificate cannot put anything else into DNS', async t => {
-  for (const [name, value] of [['shop.test', VALUES[0]], [NAME, 'v=spf1 +all'], [`*.${NAME}`, VALUES[0]]] as const) {
+  for (const [name, value] of [
+    ['shop.test', VALUES[0]],
+    [NAME, 'v=spf1 +all'],
+    [`*.${NAME}`, VALUES[0]]
+  ] as const) {
     await t.test(`${name} ${value}`, async t =>
-      t.same(await ownTexts(await start(t, [certificate(name, [value ?? ''])]), name.replace('*', 'x')), []))
+      t.same(await ownTexts(await start(t, [certificate(name, [value ?? ''])]), name.replace('*', 'x')), [])
+    )
   }
 })
 

@@ -6,19 +6,31 @@ import { Directory } from '../../src/directory.ts'
 import { role } from '../../src/index.ts'
 import { CONFIG } from '../fixture.ts'
 
-const row = (kind: string, name: string, definition: ResourceRow['definition'], parent = ''): ResourceRow =>
-  ({ id: `R${name}`, kind, name, definition, tags: {}, parent, keys: [], version: 1 })
+const row = (kind: string, name: string, definition: ResourceRow['definition'], parent = ''): ResourceRow => ({
+  id: `R${name}`,
+  kind,
+  name,
+  definition,
+  tags: {},
+  parent,
+  keys: [],
+  version: 1
+})
 const MACHINE = row('vm', 'Web_1', { aliases: ['pool'], networks: [{ network: 'lan', address: '10.1.0.5' }] }, 'a')
 const REPLICA = row('vm', 'db', { replica: {}, networks: [{ network: 'shop.back', address: '10.2.0.5' }] }, 'a')
 const LAN = row('network', 'lan', { subnet: '10.1.0.0/24' })
 const LOG = [MACHINE, REPLICA, LAN, row('network', 'shop.back', { subnet: '10.2.0.0/24' })]
 const NONE = { put: [], drop: [] }
 
-const guest = ({ id }: Pick<ResourceRow, 'id'>, ...addresses: string[]): NamedGuest =>
-  ({ id, names: ['claimed'], addresses, isConfirmed: true })
+const guest = ({ id }: Pick<ResourceRow, 'id'>, ...addresses: string[]): NamedGuest => ({
+  id,
+  names: ['claimed'],
+  addresses,
+  isConfirmed: true
+})
 
 /** @returns a function that applies further changes, and lists the guests that have records */
-function reported (origin: string, ...guests: NamedGuest[]): (changes?: Partial<StateChanges>) => string[] {
+function reported(origin: string, ...guests: NamedGuest[]): (changes?: Partial<StateChanges>) => string[] {
   const directory = new Directory(CONFIG)
   const facts = GUEST_NETWORKS.encode({ guests })
   directory.apply({

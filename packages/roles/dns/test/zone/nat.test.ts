@@ -19,8 +19,10 @@ t.test('a name server behind NAT has an NS record only while no other one is rea
   const serversAfter = (...put: MemberRow[]): unknown => {
     directory.apply({ members: { put, drop: [] }, resources: NONE, feeds: NONE })
     const zone = directory.commit(() => 1).zones[0]?.zone
-    return zone?.nodes.get(zone.key)?.sets.find(({ type }) => type === TYPE.NS)?.rdatas
-      .map(rdata => rdataText(TYPE.NS, rdata).split('.')[0])
+    return zone?.nodes
+      .get(zone.key)
+      ?.sets.find(({ type }) => type === TYPE.NS)
+      ?.rdatas.map(rdata => rdataText(TYPE.NS, rdata).split('.')[0])
   }
   t.strictSame(serversAfter(CLOUD, HOME), ['cloud'])
   t.strictSame(serversAfter({ ...CLOUD, reachable: false }), ['home'])

@@ -2,7 +2,7 @@
 import { amountText, type Ledger } from '../spending.ts'
 
 export const CHANNELS = ['webhook', 'mail'] as const
-export type Channel = typeof CHANNELS[number]
+export type Channel = (typeof CHANNELS)[number]
 
 export interface BudgetUse {
   /** Name of the pool; null for all together. */
@@ -27,11 +27,13 @@ export interface BudgetNotice {
 
 const PERCENTS = [100, 80, 50]
 
-const keyOf = (channel: Channel, pool: string | null): string => pool === null ? channel : `${channel}/${pool}`
+const keyOf = (channel: Channel, pool: string | null): string => (pool === null ? channel : `${channel}/${pool}`)
 
 /** For each budget, the notice of the highest threshold that was reached, unless it has been sent this month. */
-export function dueNotices (
-  channel: Channel, cluster: { readonly id: string, readonly name: string }, uses: readonly BudgetUse[],
+export function dueNotices(
+  channel: Channel,
+  cluster: { readonly id: string; readonly name: string },
+  uses: readonly BudgetUse[],
   { month, notified }: Ledger
 ): readonly BudgetNotice[] {
   return uses.flatMap(({ pool, spent, budget, isExhausted }) => {
@@ -39,12 +41,15 @@ export function dueNotices (
     if (percent === undefined || percent <= (notified[keyOf(channel, pool)] ?? 0)) return []
     const what = pool === null ? 'all pools' : `pool ${pool}`
     const found = `${amountText(spent)} of ${amountText(budget)} spent in ${month}`
-    const text = `${cluster.name}: the budget for ${what} has reached ${percent} %: ${found}` +
+    const text =
+      `${cluster.name}: the budget for ${what} has reached ${percent} %: ${found}` +
       (isExhausted ? '; another machine is needed, and not created' : '')
     const id = `${cluster.id}.${month}.${pool ?? ''}.${percent}`
     return [{ id, cluster: cluster.name, month, pool, percent, spent, budget, text }]
   })
 }
 
-export const withNotified = (known: Ledger, channel: Channel, { pool, percent }: BudgetNotice): Ledger =>
-  ({ ...known, notified: { ...known.notified, [keyOf(channel, pool)]: percent } })
+export const withNotified = (known: Ledger, channel: Channel, { pool, percent }: BudgetNotice): Ledger => ({
+  ...known,
+  notified: { ...known.notified, [keyOf(channel, pool)]: percent }
+})

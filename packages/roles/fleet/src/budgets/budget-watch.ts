@@ -9,7 +9,12 @@ import { changeLedger } from '../machines/machine-records.ts'
 import { budgetsOf, presentLedger, spendingOf } from '../spending.ts'
 import type { FleetContext } from '../view.ts'
 import {
-  type BudgetNotice, type BudgetUse, CHANNELS, type Channel, dueNotices, withNotified
+  type BudgetNotice,
+  type BudgetUse,
+  CHANNELS,
+  type Channel,
+  dueNotices,
+  withNotified
 } from './budget-notices.ts'
 
 /** The delay after a notice could not be sent. */
@@ -21,7 +26,7 @@ export class BudgetWatch {
   #retryAt = 0
   #problem: string | null = null
 
-  constructor (environment: { readonly now: () => number, readonly notify: Notifier }) {
+  constructor(environment: { readonly now: () => number; readonly notify: Notifier }) {
     this.#now = environment.now
     this.#notify = environment.notify
   }
@@ -33,7 +38,7 @@ export class BudgetWatch {
    * @param exhausted - the budgets that forbid a machine which is needed
    * @returns why a notice could not be sent, or null
    */
-  async notify (exhausted: ReadonlySet<string | null>, context: FleetContext): Promise<string | null> {
+  async notify(exhausted: ReadonlySet<string | null>, context: FleetContext): Promise<string | null> {
     const now = this.#now()
     if (now < this.#retryAt) return this.#problem
     this.#problem = null
@@ -41,7 +46,7 @@ export class BudgetWatch {
     for (const channel of CHANNELS) {
       for (const notice of dueNotices(channel, context.cluster, uses, presentLedger(context.view.ledger, now))) {
         try {
-          if (!await this.#notify(channel, notice, context)) break // The channel is not set up.
+          if (!(await this.#notify(channel, notice, context))) break // The channel is not set up.
           await changeLedger(known => withNotified(presentLedger(known, now), channel, notice), now, context, {
             reason: `a notice was sent: ${notice.text}`
           })
@@ -60,13 +65,16 @@ export class BudgetWatch {
 }
 
 /** Every budget, and what is spent of it. */
-export function budgetUsesOf (
+export function budgetUsesOf(
   { view: { pools, machines, ledger }, config: { budget: total } }: Pick<FleetContext, 'view' | 'config'>,
-  exhausted: ReadonlySet<string | null>, now: number
+  exhausted: ReadonlySet<string | null>,
+  now: number
 ): readonly BudgetUse[] {
-  const budgets = [...pools.flatMap(pool => budgetsOf(pool, 0)), ...total > 0 ? [{ cents: total, pool: null }] : []]
+  const budgets = [...pools.flatMap(pool => budgetsOf(pool, 0)), ...(total > 0 ? [{ cents: total, pool: null }] : [])]
   return budgets.map(({ cents: budget, pool }) => ({
-    pool, budget, spent: spendingOf(pool, machines, ledger, now).spent,
+    pool,
+    budget,
+    spent: spendingOf(pool, machines, ledger, now).spent,
     isExhausted: exhausted.has(pool)
   }))
 }

@@ -4,10 +4,10 @@ import type { RoleClient } from '@hivemind/command/clients'
 export const client: RoleClient = {
   overrides: {
     'fleet scale-budget': {
-      csvColumns: ({ month }) => ['pool', 'month', 'spent', ...month === undefined ? ['budget', 'forecast'] : []]
+      csvColumns: ({ month }) => ['pool', 'month', 'spent', ...(month === undefined ? ['budget', 'forecast'] : [])]
     }
   },
   extends: {
-    'configuration': async () => (await import('./section.ts')).section
+    configuration: async () => (await import('./section.ts')).section
   }
 }

@@ -9,14 +9,22 @@ import { spendingHistory } from '../spending-history.ts'
 import type { CommandContext, FleetAsks } from './shared.ts'
 
 const input = z.strictObject({
-  month: z.string().regex(MONTH_PATTERN, 'expected a month such as 2030-01').optional()
+  month: z
+    .string()
+    .regex(MONTH_PATTERN, 'expected a month such as 2030-01')
+    .optional()
     .describe(`Show one of the last ${MONTHS_KEPT} months, such as 2030-01.`)
 })
 
-export const budgetAsk = ({ environment }: FleetHolder): FleetAsks[string] => defineAsk(input, ({ month }, context) => {
-  const now = environment.now()
-  return month === undefined || month === monthOf(now) ? presentRows(context, now) : pastRows(month, context, now)
-}, { fromLog: true })
+export const budgetAsk = ({ environment }: FleetHolder): FleetAsks[string] =>
+  defineAsk(
+    input,
+    ({ month }, context) => {
+      const now = environment.now()
+      return month === undefined || month === monthOf(now) ? presentRows(context, now) : pastRows(month, context, now)
+    },
+    { fromLog: true }
+  )
 
 export const budgetCommand: CommandInput = {
   about: 'Show what each pool has spent in a month, and the budgets.',
@@ -26,11 +34,15 @@ export const budgetCommand: CommandInput = {
 }
 
 /** @param pool - null for all together */
-const rowOf = (pool: string | null, month: string, cents: number) =>
-  ({ pool: pool ?? 'all', month, spent: amountText(cents), cents })
+const rowOf = (pool: string | null, month: string, cents: number) => ({
+  pool: pool ?? 'all',
+  month,
+  spent: amountText(cents),
+  cents
+})
 
 /** The budgets come first, and then whatever has none. */
-function presentRows (context: CommandContext, now: number): readonly object[] {
+function presentRows(context: CommandContext, now: number): readonly object[] {
   const { machines, ledger, pools } = context.view
   const month = monthOf(now)
   const budgets = new Map(budgetUsesOf(context, new Set(), now).map(({ pool, budget }) => [pool, budget]))
@@ -39,21 +51,31 @@ function presentRows (context: CommandContext, now: number): readonly object[] {
     const { spent, committed } = spendingOf(pool, machines, ledger, now)
     const budget = budgets.get(pool)
     return {
-      ...rowOf(pool, month, spent), forecast: amountText(committed),
+      ...rowOf(pool, month, spent),
+      forecast: amountText(committed),
       budget: budget === undefined ? '' : amountText(budget),
-      percent: budget === undefined ? null : Math.floor(spent * 100 / budget)
+      percent: budget === undefined ? null : Math.floor((spent * 100) / budget)
     }
   })
 }
 
 /** Budgets are left out, since they may have been others then. */
-function pastRows (month: string, { view }: CommandContext, now: number): readonly object[] {
+function pastRows(month: string, { view }: CommandContext, now: number): readonly object[] {
   const history = spendingHistory(view, now)
   const costs = history.get(month)
   if (costs === undefined) {
     const [first = monthOf(now)] = [...history.keys()].sort()
     throw notFound(`spending is known from ${first} to ${monthOf(now)}, and not for ${month}`)
   }
-  const rows = Object.entries(costs).sort().map(([pool, cents]) => rowOf(pool, month, cents))
-  return [...rows, rowOf(null, month, rows.reduce((sum, { cents }) => sum + cents, 0))]
+  const rows = Object.entries(costs)
+    .sort()
+    .map(([pool, cents]) => rowOf(pool, month, cents))
+  return [
+    ...rows,
+    rowOf(
+      null,
+      month,
+      rows.reduce((sum, { cents }) => sum + cents, 0)
+    )
+  ]
 }

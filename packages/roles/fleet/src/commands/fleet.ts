@@ -21,7 +21,10 @@ const deleteInput = z.strictObject({
 })
 const simulateInput = z.strictObject({
   pool: poolName,
-  connections: z.array(z.string().regex(/^\d{1,9}$/)).min(1).max(100)
+  connections: z
+    .array(z.string().regex(/^\d{1,9}$/))
+    .min(1)
+    .max(100)
     .describe('Numbers of connections, one after another.')
 })
 
@@ -44,93 +47,132 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
     },
     { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }
   ),
-  delete: defineAsk(
-    deleteInput,
-    async (input, context) => await retireMachine(input, holder, context),
-    { needs: 'operator', dryRun: true, announces: true, audit: ({ machine }) => machine }
-  )
+  delete: defineAsk(deleteInput, async (input, context) => await retireMachine(input, holder, context), {
+    needs: 'operator',
+    dryRun: true,
+    announces: true,
+    audit: ({ machine }) => machine
+  })
 })
 
 export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   create: {
     about: 'Create a machine in addition to those from autoscaling.',
     details: 'The maximum and the budget of the pool apply. If nobody needs it, it is drained like the others.',
-    examples: ['hivemind fleet create web'], arguments: ['pool'], columns: ['name', 'state', 'reason']
+    examples: ['hivemind fleet create web'],
+    arguments: ['pool'],
+    columns: ['name', 'state', 'reason']
   },
   delete: {
     about: 'Drain a machine, and delete it when nobody is connected.',
-    details: 'It gets no new clients from now on. If its pool needs it, another one is created; to have that one ' +
+    details:
+      'It gets no new clients from now on. If its pool needs it, another one is created; to have that one ' +
       'ready first, use hivemind pool refresh. --force also ends a drain that has begun. ' +
       'A machine with disks or volumes of guests is never deleted.',
-    examples: ['hivemind fleet delete web-1f2e3d4c'], arguments: ['machine'], columns: ['name', 'state', 'reason'],
-    notes: 'notes', confirm: 'drain and delete the machine'
+    examples: ['hivemind fleet delete web-1f2e3d4c'],
+    arguments: ['machine'],
+    columns: ['name', 'state', 'reason'],
+    notes: 'notes',
+    confirm: 'drain and delete the machine'
   },
   list: {
-    about: 'List the machines of the fleet.', examples: ['hivemind fleet list', 'hivemind fleet list --pool web'],
+    about: 'List the machines of the fleet.',
+    examples: ['hivemind fleet list', 'hivemind fleet list --pool web'],
     columns: ['name', 'state', 'connections', 'capacity', 'since', 'reason', 'problem']
   },
   pool: {
-    about: 'List the pools, and what their policy decides now.', examples: ['hivemind fleet pool'],
+    about: 'List the pools, and what their policy decides now.',
+    examples: ['hivemind fleet pool'],
     columns: ['name', 'provider', 'machines', 'limit', 'price', 'change', 'reason', 'problem']
   },
   orphans: {
     about: 'List machines at the providers that have the label of this cluster, and that the log does not contain.',
     details: 'They cost money, and may have users. The role leaves them alone; delete them at the provider.',
-    examples: ['hivemind fleet orphans'], columns: ['provider', 'id', 'machine']
+    examples: ['hivemind fleet orphans'],
+    columns: ['provider', 'id', 'machine']
   },
   simulate: {
     about: 'Show how a pool would follow a number of connections. Nothing is changed.',
     details: 'New connections go to the machine with the most free ones. It starts with no machines.',
-    examples: ['hivemind fleet simulate web 10,60,200,20'], arguments: ['pool', 'connections'],
+    examples: ['hivemind fleet simulate web 10,60,200,20'],
+    arguments: ['pool', 'connections'],
     columns: ['connections', 'machines', 'free', 'reason']
   }
 }
 
 /** The rows of `fleet list`. While the holder is down they come from the log, without connections and reachability. */
-export function listMachines (holder: FleetHolder, context: CommandContext, pool?: string) {
+export function listMachines(holder: FleetHolder, context: CommandContext, pool?: string) {
   const { view } = context
   const fleet = holder.find(context)
   const problems = new Map(view.pools.map(one => [one.name, fleet?.problemOf(one, view) ?? '']))
-  return view.machines.filter(machine => pool === undefined || machine.pool === pool).map(machine => {
-    const { name, provider, instance } = machine
-    const { state, since, reason } = fleet?.conditionOf(machine, view) ?? machine
-    const statistic = fleet?.statistic(name) ?? 'unknown'
-    const { active = null, capacity = 0 } = typeof statistic === 'string' ? {} : statistic
-    return {
-      name, pool: machine.pool, provider, instance, state, connections: active,
-      capacity: capacity === 0 ? null : capacity, since: new Date(since).toISOString(), reason,
-      problem: state === 'ready' || state === 'spare' ? '' : problems.get(machine.pool) ?? ''
-    }
-  })
+  return view.machines
+    .filter(machine => pool === undefined || machine.pool === pool)
+    .map(machine => {
+      const { name, provider, instance } = machine
+      const { state, since, reason } = fleet?.conditionOf(machine, view) ?? machine
+      const statistic = fleet?.statistic(name) ?? 'unknown'
+      const { active = null, capacity = 0 } = typeof statistic === 'string' ? {} : statistic
+      return {
+        name,
+        pool: machine.pool,
+        provider,
+        instance,
+        state,
+        connections: active,
+        capacity: capacity === 0 ? null : capacity,
+        since: new Date(since).toISOString(),
+        reason,
+        problem: state === 'ready' || state === 'spare' ? '' : (problems.get(machine.pool) ?? '')
+      }
+    })
 }
 
-const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.pools.map(pool => {
-  const { inputs: { policy, machines, at }, decision: { change, reasons } } = fleet.scaler.decide(pool, view)
-  const living = machines.filter(machine => !isLost(machine, machine.statistic, at))
-  return {
-    name: pool.name, provider: pool.provider, machines: view.machines.filter(one => one.pool === pool.name).length,
-    limit: machineLimitOf(policy, living), price: fleet.scaler.priceOf(pool), change: changeText(change),
-    reason: reasons.join('; '), problem: fleet.problemOf(pool, view)
-  }
-})
+const listPools = (fleet: Fleet, view: FleetView): readonly object[] =>
+  view.pools.map(pool => {
+    const {
+      inputs: { policy, machines, at },
+      decision: { change, reasons }
+    } = fleet.scaler.decide(pool, view)
+    const living = machines.filter(machine => !isLost(machine, machine.statistic, at))
+    return {
+      name: pool.name,
+      provider: pool.provider,
+      machines: view.machines.filter(one => one.pool === pool.name).length,
+      limit: machineLimitOf(policy, living),
+      price: fleet.scaler.priceOf(pool),
+      change: changeText(change),
+      reason: reasons.join('; '),
+      problem: fleet.problemOf(pool, view)
+    }
+  })
 
-async function listOrphans ({ environment }: FleetHolder, context: CommandContext): Promise<readonly object[]> {
+async function listOrphans({ environment }: FleetHolder, context: CommandContext): Promise<readonly object[]> {
   const used = Object.keys(context.config.providers).sort()
-  const found = await Promise.all(used.map(async provider => {
-    const instances = await (await environment.openProvider(provider, context)).list(context.cluster.id)
-    return orphansOf(instances, context.view.machines).map(({ id, machine }) => ({ provider, id, machine }))
-  }))
+  const found = await Promise.all(
+    used.map(async provider => {
+      const instances = await (await environment.openProvider(provider, context)).list(context.cluster.id)
+      return orphansOf(instances, context.view.machines).map(({ id, machine }) => ({ provider, id, machine }))
+    })
+  )
   return found.flat()
 }
 
 /** The context for writes. In a dry run it logs nothing, because the lines would claim changes that did not happen. */
-const writerOf = ({ resources, log, dryRun }: CommandContext): Pick<CommandContext, 'resources' | 'log'> =>
-  ({ resources, log: dryRun ? () => {} : log })
+const writerOf = ({ resources, log, dryRun }: CommandContext): Pick<CommandContext, 'resources' | 'log'> => ({
+  resources,
+  log: dryRun ? () => {} : log
+})
 
-async function createMachine (fleet: Fleet, name: string, context: CommandContext): Promise<object> {
+async function createMachine(fleet: Fleet, name: string, context: CommandContext): Promise<object> {
   const { view } = context
   const pool = findPool(view, name)
-  const { inputs: { policy: { affordable = Infinity, maximum }, machines, at } } = fleet.scaler.decide(pool, view)
+  const {
+    inputs: {
+      policy: { affordable = Infinity, maximum },
+      machines,
+      at
+    }
+  } = fleet.scaler.decide(pool, view)
   const living = machines.filter(machine => !isLost(machine, machine.statistic, at)).length
   if (roomOf(maximum, { all: machines.length, living }) < 1)
     throw new Error(`pool ${name} has ${machines.length} machines, its maximum`)
@@ -143,15 +185,19 @@ async function createMachine (fleet: Fleet, name: string, context: CommandContex
   }
 }
 
-async function retireMachine (
-  { machine: name, force }: z.output<typeof deleteInput>, holder: FleetHolder, context: CommandContext
+async function retireMachine(
+  { machine: name, force }: z.output<typeof deleteInput>,
+  holder: FleetHolder,
+  context: CommandContext
 ): Promise<object> {
   const machine = context.view.machines.find(machine => machine.name === name)
   if (machine === undefined) throw notFound(`there is no machine "${name}"; list them: hivemind fleet list`)
   const contents = context.view.nodes.find(node => node.name === name)?.contents ?? ''
   // Even --force deletes no data of users. Only a command that names the data may do that.
   if (force && contents !== '')
-    throw new Error(`machine ${name} holds ${contents}, which would be lost; move or delete that first: hivemind node drain ${name}`)
+    throw new Error(
+      `machine ${name} holds ${contents}, which would be lost; move or delete that first: hivemind node drain ${name}`
+    )
   const fleet = holder.find(context)
   const isHidden = fleet?.isHidden(machine) === true
   if (force ? machine.forced === true && !isHidden : machine.retired)
@@ -160,7 +206,11 @@ async function retireMachine (
   const isLast = ready.length === 1 && ready[0]?.name === name
   const state = deletionStateOf(machine)
   const change = force
-    ? { state: state === 'draining' ? 'deleting' : state, reason: 'an operator deletes it now', forced: true } as const
+    ? ({
+        state: state === 'draining' ? 'deleting' : state,
+        reason: 'an operator deletes it now',
+        forced: true
+      } as const)
     : { state, reason: `an operator deletes it${contents === '' ? '' : ' when it holds no data'}` }
   if (force) context.announce(...forcedLosses(name, fleet?.statistic(name) ?? 'unknown', isHidden))
   const marks = force && isHidden ? { account: undefined } : {}

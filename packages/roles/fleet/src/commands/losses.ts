@@ -7,8 +7,10 @@ import { MACHINES, type MachineRow, POOLS, type Pool, wasCreated } from '../pool
 import { amountText } from '../spending.ts'
 import type { FleetView } from '../view.ts'
 
-export function fleetLosses (
-  change: ProposedChange<Config>, { machines }: FleetView, config: Config
+export function fleetLosses(
+  change: ProposedChange<Config>,
+  { machines }: FleetView,
+  config: Config
 ): readonly string[] {
   switch (change.type) {
     case 'resource': {
@@ -17,37 +19,48 @@ export function fleetLosses (
       const isRemoved = before?.kind === MACHINES.name && after === null
       return isRemoved ? unattended(machines.filter(({ name }) => name === before.name)) : []
     }
-    case 'settings': return [
-      ...unattended(machines.filter(({ provider }) =>
-        hasProvider(config, provider) && !hasProvider(change.config, provider))),
-      ...change.config.budget === config.budget ? [] : budgetLosses(change.config.budget, machines)
-    ]
+    case 'settings':
+      return [
+        ...unattended(
+          machines.filter(({ provider }) => hasProvider(config, provider) && !hasProvider(change.config, provider))
+        ),
+        ...(change.config.budget === config.budget ? [] : budgetLosses(change.config.budget, machines))
+      ]
     case 'stop':
-    case 'secret': return []
-    case 'disabled': return change.isLast ? unattended(machines) : []
-    case 'node': return machines.filter(one => change.tags === null && one.name === change.name && !isLeaving(one))
-      .map(({ name }) => `leaves machine ${name} running at its provider; to delete it: hivemind fleet delete ${name}`)
+    case 'secret':
+      return []
+    case 'disabled':
+      return change.isLast ? unattended(machines) : []
+    case 'node':
+      return machines
+        .filter(one => change.tags === null && one.name === change.name && !isLeaving(one))
+        .map(
+          ({ name }) => `leaves machine ${name} running at its provider; to delete it: hivemind fleet delete ${name}`
+        )
   }
 }
 
 const unattended = (machines: readonly MachineRow[]): readonly string[] =>
-  [...Map.groupBy(machines.filter(wasCreated), ({ pool }) => pool)].map(([pool, some]) =>
-    `leaves ${countText(some.length)} of pool ${pool} running unmanaged, and costing money`)
+  [...Map.groupBy(machines.filter(wasCreated), ({ pool }) => pool)].map(
+    ([pool, some]) => `leaves ${countText(some.length)} of pool ${pool} running unmanaged, and costing money`
+  )
 
-const countText = (count: number): string => count === 1 ? '1 machine' : `${count} machines`
+const countText = (count: number): string => (count === 1 ? '1 machine' : `${count} machines`)
 
 /** The machines of a pool, also if it was renamed. */
 export const machinesOfRow = ({ id, name }: ResourceRow, machines: readonly MachineRow[]): readonly MachineRow[] =>
   machines.filter(({ pool, poolId }) => pool === name || poolId === id)
 
 /** How many of its staying machines the maximum and the budget of a pool do not allow. */
-export function surplusOf (pool: Pool, machines: readonly MachineRow[]): number {
-  const limit = pool.price > 0 ? machineLimitOf(pool)
-    : machineLimitOf({ ...pool, price: Math.max(0, ...machines.map(({ price }) => price)) }, machines)
+export function surplusOf(pool: Pool, machines: readonly MachineRow[]): number {
+  const limit =
+    pool.price > 0
+      ? machineLimitOf(pool)
+      : machineLimitOf({ ...pool, price: Math.max(0, ...machines.map(({ price }) => price)) }, machines)
   return Math.max(0, machines.length - limit)
 }
 
-function poolLosses (before: ResourceRow, after: ResourceRow | null, all: readonly MachineRow[]): readonly string[] {
+function poolLosses(before: ResourceRow, after: ResourceRow | null, all: readonly MachineRow[]): readonly string[] {
   const machines = machinesOfRow(before, all).filter(machine => wasCreated(machine) && !isLeaving(machine))
   const surplusIn = ({ definition }: ResourceRow): number => {
     const { data } = POOLS.schema.safeParse(definition)
@@ -58,16 +71,18 @@ function poolLosses (before: ResourceRow, after: ResourceRow | null, all: readon
 }
 
 /** The option `--budget` of a pool is not in cents, so a budget that is far too low is likely a mistaken unit. */
-function budgetLosses (budget: number, machines: readonly MachineRow[]): readonly string[] {
+function budgetLosses(budget: number, machines: readonly MachineRow[]): readonly string[] {
   const monthly = machines.reduce((sum, { price }) => sum + price, 0)
-  return budget === 0 || budget >= monthly ? [] : [
-    `stops all pools from growing and from replacing machines: the budget of ${budget} cents is ` +
-      `${amountText(budget)} a month, and the present machines cost ${amountText(monthly)}`
-  ]
+  return budget === 0 || budget >= monthly
+    ? []
+    : [
+        `stops all pools from growing and from replacing machines: the budget of ${budget} cents is ` +
+          `${amountText(budget)} a month, and the present machines cost ${amountText(monthly)}`
+      ]
 }
 
 /** What `fleet delete --force` does beyond deleting a machine. */
-export function forcedLosses (name: string, statistic: Statistic, isHidden: boolean): readonly string[] {
+export function forcedLosses(name: string, statistic: Statistic, isHidden: boolean): readonly string[] {
   if (isHidden) return [`forgets machine ${name} without deleting it, because the present token does not show it`]
   const active = typeof statistic === 'string' ? 0 : statistic.active
   return active === 0 ? [] : [`ends ${active} ${active === 1 ? 'connection' : 'connections'} on machine ${name}`]

@@ -20,15 +20,21 @@ interface Additions {
   readonly image: boolean
   readonly attachments: readonly Attached[]
 }
-interface Attached { readonly kind: Attachment, readonly id: string }
+interface Attached {
+  readonly kind: Attachment
+  readonly id: string
+}
 
 /**
  * @param before - the pool that is changed. What it has already is not checked: it may be sold out or retired by now.
  * @returns notes for the user, if the provider could not be asked
  * @throws when it lacks something
  */
-export async function checkOrder (
-  pool: Pool, { openProvider }: FleetEnvironment, context: CommandContext, before?: Pool
+export async function checkOrder(
+  pool: Pool,
+  { openProvider }: FleetEnvironment,
+  context: CommandContext,
+  before?: Pool
 ): Promise<readonly string[]> {
   const added = additionsOf(pool, before?.provider === pool.provider ? before : undefined)
   if (!added.image && !hasOffers(added) && added.attachments.length === 0) return []
@@ -36,10 +42,11 @@ export async function checkOrder (
   const check = async (provider: Provider): Promise<string | null> => {
     if (added.image && attachmentsOf(pool).sshKeys === undefined && provider.withoutKey !== undefined)
       notes.push(`the pool has no --ssh-keys; for such machines at ${pool.provider}, ${provider.withoutKey}`)
-    return await orderProblem(pool, added, provider) ?? await attachmentProblem(added.attachments, provider)
+    return (await orderProblem(pool, added, provider)) ?? (await attachmentProblem(added.attachments, provider))
   }
   const problem = await Promise.race([
-    openProvider(pool.provider, context).then(check), setTimeout(TIMEOUT_MS, new Error('no answer'), { ref: false })
+    openProvider(pool.provider, context).then(check),
+    setTimeout(TIMEOUT_MS, new Error('no answer'), { ref: false })
   ]).catch((error: Error) => error)
   if (typeof problem === 'string') throw new Error(`${pool.provider} ${problem}`)
   if (problem === null) return notes
@@ -47,8 +54,10 @@ export async function checkOrder (
 }
 
 /** The price of a machine that budgets assume; null if the provider does not answer in time. */
-export async function askPrice (
-  pool: Pool, environment: FleetEnvironment, context: CommandContext
+export async function askPrice(
+  pool: Pool,
+  environment: FleetEnvironment,
+  context: CommandContext
 ): Promise<number | null> {
   if (pool.price > 0) return pool.price
   const prices = new PriceList(environment.now)
@@ -59,22 +68,29 @@ export async function askPrice (
   return prices.highest(pool)
 }
 
-function additionsOf (pool: Pool, before: Pool | undefined): Additions {
+function additionsOf(pool: Pool, before: Pool | undefined): Additions {
   const known = before === undefined ? [] : allOffersOf(before)
   const added = (field: keyof Offer): readonly string[] =>
-    allOffersOf(pool).map(offer => offer[field]).filter(name => !known.some(offer => offer[field] === name))
+    allOffersOf(pool)
+      .map(offer => offer[field])
+      .filter(name => !known.some(offer => offer[field] === name))
   const had = before === undefined ? [] : attachedTo(before)
   const attachments = attachedTo(pool).filter(({ kind, id }) => !had.some(one => one.kind === kind && one.id === id))
   return { sizes: added('size'), regions: added('region'), image: pool.image !== before?.image, attachments }
 }
 
-function attachedTo (pool: Pool): readonly Attached[] {
+function attachedTo(pool: Pool): readonly Attached[] {
   const { sshKeys = [], firewall, network } = attachmentsOf(pool)
-  return ([['ssh key', sshKeys], ['firewall', [firewall]], ['network', [network]]] as const)
-    .flatMap(([kind, ids]) => ids.flatMap(id => id === undefined ? [] : [{ kind, id }]))
+  return (
+    [
+      ['ssh key', sshKeys],
+      ['firewall', [firewall]],
+      ['network', [network]]
+    ] as const
+  ).flatMap(([kind, ids]) => ids.flatMap(id => (id === undefined ? [] : [{ kind, id }])))
 }
 
-async function attachmentProblem (added: readonly Attached[], { attachments }: Provider): Promise<string | null> {
+async function attachmentProblem(added: readonly Attached[], { attachments }: Provider): Promise<string | null> {
   if (attachments === undefined) return null
   for (const [kind, wanted] of Map.groupBy(added, ({ kind }) => kind)) {
     const known = await attachments(kind)
@@ -87,18 +103,21 @@ async function attachmentProblem (added: readonly Attached[], { attachments }: P
 
 const hasOffers = ({ sizes, regions }: Additions): boolean => sizes.length + regions.length > 0
 
-async function orderProblem (pool: Pool, added: Additions, provider: Provider): Promise<string | null> {
+async function orderProblem(pool: Pool, added: Additions, provider: Provider): Promise<string | null> {
   const [sizes, hasImage] = await Promise.all([
-    hasOffers(added) ? provider.sizes?.() : undefined, added.image ? provider.hasImage?.(pool.image) : undefined
+    hasOffers(added) ? provider.sizes?.() : undefined,
+    added.image ? provider.hasImage?.(pool.image) : undefined
   ])
-  return (sizes === undefined ? null : offerProblem(pool, added, sizes)) ??
+  return (
+    (sizes === undefined ? null : offerProblem(pool, added, sizes)) ??
     (hasImage === false ? `has no image "${pool.image}"` : null)
+  )
 }
 
 /**
  * Why the sizes and regions cannot be ordered, or null. One available combination is enough, as others may be sold out.
  */
-function offerProblem (pool: Pool, added: Additions, sizes: readonly Size[]): string | null {
+function offerProblem(pool: Pool, added: Additions, sizes: readonly Size[]): string | null {
   const offers = offersOf(pool)
   const regions = sizes.flatMap(({ regions }) => regions)
   const soldHere = sizes.filter(({ regions }) => regions.includes(pool.region)).map(({ name }) => name)
@@ -110,7 +129,7 @@ function offerProblem (pool: Pool, added: Additions, sizes: readonly Size[]): st
   return isSold ? null : `does not sell ${pool.size} in ${pool.region}; there it has: ${listOf(soldHere)}`
 }
 
-function listOf (names: readonly string[]): string {
+function listOf(names: readonly string[]): string {
   const unique = [...new Set(names)]
   return `${unique.slice(0, NAMES_MAX).join(', ')}${unique.length > NAMES_MAX ? ', and more' : ''}`
 }

@@ -15,7 +15,7 @@ export const poolName = z.string().describe('Name of the pool.')
 export const unknownPool = ({ poolNames }: FleetView, name: string): Error =>
   notFound(`there is no pool "${name.slice(0, 80)}"; the pools are: ${poolNames.join(', ') || 'none'}`)
 
-export function findPool (view: FleetView, name: string): PoolRow {
+export function findPool(view: FleetView, name: string): PoolRow {
   const pool = view.pools.find(pool => pool.name === name)
   if (pool !== undefined) return pool
   const invalid = view.invalid.find(pool => pool.name === name)
@@ -24,7 +24,7 @@ export function findPool (view: FleetView, name: string): PoolRow {
 }
 
 /** The pool of a simulation, which begins without machines and has no spares. */
-export function simulatedPool (view: FleetView, name: string): PoolRow {
+export function simulatedPool(view: FleetView, name: string): PoolRow {
   const pool = findPool(view, name)
   if (!hasService(pool) && !followsConnections(pool))
     throw new Error(`pool ${name} follows neither connections nor a service, so there is nothing to simulate`)
@@ -34,7 +34,7 @@ export function simulatedPool (view: FleetView, name: string): PoolRow {
 export const HISTORY_MAX = 1_000
 export type HistoryRow = RecordedDecision & { readonly index: number }
 
-export async function readHistory ({ history }: CommandContext, pool?: string): Promise<readonly HistoryRow[]> {
+export async function readHistory({ history }: CommandContext, pool?: string): Promise<readonly HistoryRow[]> {
   return (await history(DECISION_EVENT, HISTORY_MAX)).flatMap(({ index, payload }) => {
     const record = readDecision(payload)
     return record === null || (pool !== undefined && record.pool !== pool) ? [] : [{ ...record, index }]
@@ -42,7 +42,7 @@ export async function readHistory ({ history }: CommandContext, pool?: string): 
 }
 
 /** The longest baseline among the routes to the service of a pool; null while none is known. */
-export function longestBaselineMs (pool: Pool, { balancers }: FleetView): number | null {
+export function longestBaselineMs(pool: Pool, { balancers }: FleetView): number | null {
   const load = serviceLoad(pool, balancers)
   const baselines = typeof load === 'string' ? [] : load.routes.flatMap(({ baselineMs }) => baselineMs ?? [])
   return baselines.length === 0 ? null : Math.max(...baselines)

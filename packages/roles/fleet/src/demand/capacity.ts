@@ -42,7 +42,10 @@ export interface Mix {
   readonly calibrated: number | null
 }
 
-export interface Capacity { readonly perSecond: number, readonly origin: 'measured' | 'calibrated' }
+export interface Capacity {
+  readonly perSecond: number
+  readonly origin: 'measured' | 'calibrated'
+}
 
 export const isDoubted = ({ doubtedAt }: LearnedCapacity, now: number): boolean =>
   doubtedAt !== null && now - doubtedAt < DOUBT_MS
@@ -52,7 +55,7 @@ const recentOf = ({ carried }: LearnedCapacity, now: number): LearnedCapacity['c
   carried.filter(({ day }) => day > dayOf(now) - VALID_DAYS && day <= dayOf(now))
 
 /** @returns null while it is not known */
-export function capacityOf (learned: LearnedCapacity, { baselineMs, calibrated }: Mix, now: number): Capacity | null {
+export function capacityOf(learned: LearnedCapacity, { baselineMs, calibrated }: Mix, now: number): Capacity | null {
   const measured = workLimitOf(learned, now) / baselineMs
   const perSecond = Math.min(measured, calibrated ?? Infinity)
   if (perSecond === Infinity || isDoubted(learned, now)) return null
@@ -63,7 +66,7 @@ export const doubt = (learned: LearnedCapacity, now: number): LearnedCapacity =>
   isDoubted(learned, now) ? learned : { ...learned, limit: null, doubtedAt: now }
 
 /** Learn from a service that has been slow for a while. @param perSecond - the answers of each machine meanwhile */
-export function learnSlow (learned: LearnedCapacity, perSecond: number, mix: Mix, now: number): LearnedCapacity {
+export function learnSlow(learned: LearnedCapacity, perSecond: number, mix: Mix, now: number): LearnedCapacity {
   const work = perSecond * mix.baselineMs
   const carried = Math.max(0, ...recentOf(learned, now).map(({ work }) => work))
   if (work <= carried * OF_CARRIED || perSecond < (mix.calibrated ?? 0) * OF_CALIBRATED) return doubt(learned, now)
@@ -73,7 +76,7 @@ export function learnSlow (learned: LearnedCapacity, perSecond: number, mix: Mix
 }
 
 /** Learn from a minute in which the service was not slow. The limit is at least the `work` that each machine did. */
-export function learnFast (learned: LearnedCapacity, work: number, now: number): LearnedCapacity {
+export function learnFast(learned: LearnedCapacity, work: number, now: number): LearnedCapacity {
   const [recent, day] = [recentOf(learned, now), dayOf(now)]
   const today = { day, work: Math.max(work, recent.find(one => one.day === day)?.work ?? 0) }
   const limit = learned.limit && { ...learned.limit, work: Math.max(work, learned.limit.work) }
@@ -82,34 +85,41 @@ export function learnFast (learned: LearnedCapacity, work: number, now: number):
 
 /** Weighs the routes of a service by their frequency. A route of which nothing is known counts as the average. */
 export class RouteMix {
-  #baselines = new Map<string, { readonly ms: number, readonly at: number }>()
+  #baselines = new Map<string, { readonly ms: number; readonly at: number }>()
 
   /** @param capacities - of an instance, by route @returns null while no route has a baseline */
-  of (reports: readonly RouteReport[], capacities: ReadonlyMap<string, number>, now: number): Mix | null {
-    this.#baselines = new Map(reports.flatMap(({ route, baselineMs: ms }) => {
-      const known = this.#baselines.get(route)
-      if (ms === null || ms === 0) return []
-      return [[route, known !== undefined && known.ms < ms && now - known.at < BASELINE_MS ? known : { ms, at: now }]]
+  of(reports: readonly RouteReport[], capacities: ReadonlyMap<string, number>, now: number): Mix | null {
+    this.#baselines = new Map(
+      reports.flatMap(({ route, baselineMs: ms }) => {
+        const known = this.#baselines.get(route)
+        if (ms === null || ms === 0) return []
+        return [[route, known !== undefined && known.ms < ms && now - known.at < BASELINE_MS ? known : { ms, at: now }]]
+      })
+    )
+    const routes = reports.map(({ route, requests }) => ({
+      requests,
+      ms: this.#baselines.get(route)?.ms ?? null,
+      capacity: capacities.get(route) ?? null
     }))
-    const routes = reports.map(({ route, requests }) =>
-      ({ requests, ms: this.#baselines.get(route)?.ms ?? null, capacity: capacities.get(route) ?? null }))
     const baselineMs = weightedMean(routes, ({ ms }) => ms)
     // The capacity of an uncalibrated route is estimated from its baseline, and the work that calibrated routes allow.
     const work = Math.min(
       ...routes.map(({ ms, capacity }) => (ms === null || capacity === null ? Infinity : ms * capacity))
     )
     const share = weightedMean(routes, ({ ms, capacity }) =>
-      capacity !== null ? 1 / capacity : ms === null || work === Infinity ? null : ms / work)
+      capacity !== null ? 1 / capacity : ms === null || work === Infinity ? null : ms / work
+    )
     return baselineMs === null ? null : { baselineMs, calibrated: share === null ? null : 1 / share }
   }
 }
 
 /** The mean of a figure, weighted by the requests of each route. Without any requests, all routes count equally. */
-function weightedMean<Route extends { readonly requests: number }> (
-  routes: readonly Route[], figureOf: (route: Route) => number | null
+function weightedMean<Route extends { readonly requests: number }>(
+  routes: readonly Route[],
+  figureOf: (route: Route) => number | null
 ): number | null {
   const known = routes.filter(route => figureOf(route) !== null)
   const all = known.reduce((sum, { requests }) => sum + requests, 0)
-  const shareOf = ({ requests }: Route): number => all === 0 ? 1 / known.length : requests / all
+  const shareOf = ({ requests }: Route): number => (all === 0 ? 1 / known.length : requests / all)
   return known.length === 0 ? null : known.reduce((sum, route) => sum + (figureOf(route) ?? 0) * shareOf(route), 0)
 }

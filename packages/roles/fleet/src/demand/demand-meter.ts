@@ -5,7 +5,15 @@ import type { RouteReport } from '@hivemind/contracts'
 import * as z from 'zod'
 import { type Demand, hasHelped, REPORTED_MS, type Target, targetMsOf, type Waits } from '../policy/wait-policy.ts'
 import {
-  capacityOf, doubt, type LearnedCapacity, learnedCapacity, learnFast, learnSlow, type Mix, RouteMix, UNLEARNED
+  capacityOf,
+  doubt,
+  type LearnedCapacity,
+  learnedCapacity,
+  learnFast,
+  learnSlow,
+  type Mix,
+  RouteMix,
+  UNLEARNED
 } from './capacity.ts'
 import { type Forecast, Forecaster, highestOf, scores } from './forecast.ts'
 import { type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'
@@ -30,7 +38,10 @@ export interface Reading {
   readonly startMs: number
 }
 
-interface Times extends Target { readonly slowSeconds: number, readonly idleSeconds: number }
+interface Times extends Target {
+  readonly slowSeconds: number
+  readonly idleSeconds: number
+}
 
 interface Sample extends Mix {
   readonly at: number
@@ -57,28 +68,38 @@ export class DemandMeter {
   #samples: readonly Sample[] = []
   #minute: Sample[] = []
   /** A sliding maximum of the load over the pool's idle time. The loads descend, so the first is the peak. */
-  readonly #peaks: Array<{ readonly at: number, readonly load: number }> = []
+  readonly #peaks: Array<{ readonly at: number; readonly load: number }> = []
   #serving = { machines: 0, since: 0 }
   #perSecond = 0
   #demand: Demand | undefined
 
-  constructor (history: LoadHistory, known?: Learned) {
+  constructor(history: LoadHistory, known?: Learned) {
     this.#history = history
     this.#forecaster = new Forecaster(history, known?.scores)
     this.#capacity = known?.capacity ?? UNLEARNED
   }
 
   /** Undefined while the capacity of a machine is not known. */
-  get demand (): Demand | undefined { return this.#demand }
+  get demand(): Demand | undefined {
+    return this.#demand
+  }
   /** Requests that arrive a second. */
-  get perSecond (): number { return this.#perSecond }
-  get learned (): Learned { return { capacity: this.#capacity, scores: { ...this.#forecaster.scores } } }
-  forecasts (now: number): readonly Forecast[] { return this.#forecaster.forecasts(now) }
+  get perSecond(): number {
+    return this.#perSecond
+  }
+  get learned(): Learned {
+    return { capacity: this.#capacity, scores: { ...this.#forecaster.scores } }
+  }
+  forecasts(now: number): readonly Forecast[] {
+    return this.#forecaster.forecasts(now)
+  }
 
   /** Call it when the pool gets another size of machines, for which the learned capacity does not hold. */
-  forgetCapacity (): void { this.#capacity = UNLEARNED }
+  forgetCapacity(): void {
+    this.#capacity = UNLEARNED
+  }
 
-  observe (reading: Reading, times: Times, now: number): void {
+  observe(reading: Reading, times: Times, now: number): void {
     const { waits, machines, outside } = reading
     if (Math.abs(now - (this.#samples.at(-1)?.at ?? 0)) < SAMPLE_MS) return
     const mix = this.#mix.of(reading.routes, reading.capacities, now)
@@ -93,12 +114,17 @@ export class DemandMeter {
     if (isLasting && now - this.#serving.since >= slowMs + REPORTED_MS) {
       const each = medianOf(window.map(({ each }) => each))
       const isBusy = each * targetMsOf(usual.baselineMs, times) >= BUSY_MS_MIN
-      this.#capacity = isBusy && hasHelped(waits, machines, this.#serving.since)
-        ? learnSlow(this.#capacity, each, usual, now) : doubt(this.#capacity, now)
+      this.#capacity =
+        isBusy && hasHelped(waits, machines, this.#serving.since)
+          ? learnSlow(this.#capacity, each, usual, now)
+          : doubt(this.#capacity, now)
     }
     // Clients that give up are in no report, so the demand on a slow service shows only while its queue grows.
-    this.#perSecond = rounded(isLasting
-      ? Math.max(...this.#samples.map(({ arriving }) => arriving)) : medianOf(window.map(({ arriving }) => arriving)))
+    this.#perSecond = rounded(
+      isLasting
+        ? Math.max(...this.#samples.map(({ arriving }) => arriving))
+        : medianOf(window.map(({ arriving }) => arriving))
+    )
     this.#conclude(reading, usual, this.#peak(times.idleSeconds * 1_000, now), now)
     const capacity = this.#demand === undefined ? null : this.#demand.capacity * (machines + outside)
     this.#history.add({ load: sample.arriving, capacity, forecast: this.#forecaster.expected(now), machines }, now)
@@ -108,7 +134,7 @@ export class DemandMeter {
    * Take a sample. The arrival rate is the sum of answers, requests sent to other clusters, and the growth of the
    * queue.
    */
-  #sample (
+  #sample(
     { waits: { perSecond, open, slowSince }, sentAway = 0 }: Reading,
     mix: Mix,
     slowMs: number,
@@ -116,17 +142,22 @@ export class DemandMeter {
   ): Sample {
     const kept = this.#samples.filter(({ at }) => at < now && now - at <= slowMs + 2 * REPORTED_MS)
     const before = kept.findLast(({ at }) => now - at >= REPORTED_MS)
-    const queued = before === undefined ? 0 : (open - before.open) * 1_000 / (now - before.at)
+    const queued = before === undefined ? 0 : ((open - before.open) * 1_000) / (now - before.at)
     const { baselineMs, calibrated } = mix
     const sample = {
-      at: now, open, baselineMs, calibrated, arriving: Math.max(0, perSecond + sentAway + queued),
-      each: perSecond / this.#serving.machines, isSlow: slowSince !== null
+      at: now,
+      open,
+      baselineMs,
+      calibrated,
+      arriving: Math.max(0, perSecond + sentAway + queued),
+      each: perSecond / this.#serving.machines,
+      isSlow: slowSince !== null
     }
     this.#samples = [...kept, sample]
     return sample
   }
 
-  #addToMinute (sample: Sample, startMs: number, slowMs: number): void {
+  #addToMinute(sample: Sample, startMs: number, slowMs: number): void {
     const ended = this.#minute
     const minute = Math.floor((ended[0] ?? sample).at / MINUTE_MS)
     if (minute !== Math.floor(sample.at / MINUTE_MS)) {
@@ -143,7 +174,7 @@ export class DemandMeter {
     this.#minute.push(sample)
   }
 
-  #peak (idleMs: number, now: number): number {
+  #peak(idleMs: number, now: number): number {
     const peaks = this.#peaks
     while ((peaks.at(-1)?.load ?? Infinity) <= this.#perSecond) peaks.pop()
     peaks.push({ at: now, load: this.#perSecond })
@@ -151,17 +182,24 @@ export class DemandMeter {
     return peaks[0]?.load ?? 0
   }
 
-  #conclude ({ outside }: Reading, mix: Mix, peak: number, now: number): void {
+  #conclude({ outside }: Reading, mix: Mix, peak: number, now: number): void {
     const capacity = capacityOf(this.#capacity, mix, now)
     const forecast = highestOf(this.forecasts(now))
-    this.#demand = capacity === null ? undefined : {
-      perSecond: this.#perSecond, peak, capacity: Math.max(0.01, rounded(capacity.perSecond)), origin: capacity.origin,
-      outside, ...forecast && { forecast }
-    }
+    this.#demand =
+      capacity === null
+        ? undefined
+        : {
+            perSecond: this.#perSecond,
+            peak,
+            capacity: Math.max(0.01, rounded(capacity.perSecond)),
+            origin: capacity.origin,
+            outside,
+            ...(forecast && { forecast })
+          }
   }
 }
 
-function usualMix (samples: readonly Sample[]): Mix {
+function usualMix(samples: readonly Sample[]): Mix {
   const calibrated = samples.flatMap(({ calibrated }) => calibrated ?? [])
   return {
     baselineMs: medianOf(samples.map(({ baselineMs }) => baselineMs)),

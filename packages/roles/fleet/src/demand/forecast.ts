@@ -11,7 +11,7 @@ import * as z from 'zod'
 import { METHODS } from '../policy/wait-policy.ts'
 import { DAY_MS, type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'
 
-export type Method = typeof METHODS[number]
+export type Method = (typeof METHODS)[number]
 
 /** Moving means of the squared errors of a method and of the naive forecast, and how many forecasts are in them. */
 const score = z.object({ own: z.number().min(0), naive: z.number().min(0), count: z.int().min(0) })
@@ -54,15 +54,15 @@ export class Forecaster {
   readonly #predictions = new Map<number, Prediction>()
   #forecasts: readonly Forecast[] = []
 
-  constructor (history: LoadHistory, known: Scores = {}) {
+  constructor(history: LoadHistory, known: Scores = {}) {
     this.#history = history
     this.scores = { ...known }
   }
 
   /** Take the mean load of a minute that has ended, and forecast so many minutes ahead. */
-  add (minute: number, load: number, minutes: number): void {
+  add(minute: number, load: number, minutes: number): void {
     this.#score(minute, load)
-    this.#recent = [...minute === this.#minute + 1 ? this.#recent : [], load].slice(-TREND_MINUTES)
+    this.#recent = [...(minute === this.#minute + 1 ? this.#recent : []), load].slice(-TREND_MINUTES)
     this.#minute = minute
     const values = METHODS.flatMap(method => {
       const value = method === 'trend' ? trendOf(this.#recent, minutes) : this.#seasonal(method, load, minutes)
@@ -81,26 +81,31 @@ export class Forecaster {
   }
 
   /** The current forecasts of the methods that have a score; none after a gap in the reports. */
-  forecasts (now: number): readonly Forecast[] {
+  forecasts(now: number): readonly Forecast[] {
     return Math.floor(now / MINUTE_MS) > this.#minute + 2 ? [] : this.#forecasts
   }
 
   /** The load that was forecast for the present minute; null if no forecast was used. */
-  expected (now: number): number | null { return this.#predictions.get(Math.floor(now / MINUTE_MS))?.used ?? null }
+  expected(now: number): number | null {
+    return this.#predictions.get(Math.floor(now / MINUTE_MS))?.used ?? null
+  }
 
-  #score (minute: number, load: number): void {
+  #score(minute: number, load: number): void {
     const { naive: same = 0, values = [] } = this.#predictions.get(minute) ?? {}
     for (const [method, value] of values) {
       const { own = 0, naive = 0, count: before = 0 } = this.scores[method] ?? {}
       const count = Math.min(before + 1, MEMORY[method])
-      this.scores[method] =
-        { own: own + ((value - load) ** 2 - own) / count, naive: naive + ((same - load) ** 2 - naive) / count, count }
+      this.scores[method] = {
+        own: own + ((value - load) ** 2 - own) / count,
+        naive: naive + ((same - load) ** 2 - naive) / count,
+        count
+      }
     }
     for (const due of this.#predictions.keys()) if (due <= minute) this.#predictions.delete(due)
   }
 
   /** The present load, plus the median of its change at this time on earlier days. */
-  #seasonal (method: keyof typeof DAYS_BACK, load: number, minutes: number): number | null {
+  #seasonal(method: keyof typeof DAYS_BACK, load: number, minutes: number): number | null {
     const changes = DAYS_BACK[method].flatMap(days => {
       const then = this.#minute * MINUTE_MS - days * DAY_MS
       const [from, to] = [this.#history.loadAt(then), this.#history.loadAt(then + minutes * MINUTE_MS)]
@@ -115,10 +120,10 @@ export const highestOf = (forecasts: readonly Forecast[]): Forecast | undefined 
   forecasts.filter(isBetter).sort((one, other) => other.perSecond - one.perSecond)[0]
 
 /** The line of least squares through the loads, so many minutes after the last. */
-function trendOf (loads: readonly number[], minutes: number): number | null {
+function trendOf(loads: readonly number[], minutes: number): number | null {
   if (loads.length < TREND_MINUTES_MIN) return null
   const middle = (loads.length - 1) / 2
-  const slope = meanOf(loads.map((load, index) => (index - middle) * load)) /
-    meanOf(loads.map((_, index) => (index - middle) ** 2))
+  const slope =
+    meanOf(loads.map((load, index) => (index - middle) * load)) / meanOf(loads.map((_, index) => (index - middle) ** 2))
   return meanOf(loads) + slope * (middle + minutes)
 }

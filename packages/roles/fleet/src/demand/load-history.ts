@@ -16,7 +16,7 @@ export type LoadDay = z.output<typeof loadDay>
 
 const SERIES = ['load', 'capacity', 'forecast', 'machines'] as const
 /** `capacity` is that of the whole pool, and `forecast` the load that was expected. */
-export type LoadPoint = Readonly<Record<typeof SERIES[number], number | null>>
+export type LoadPoint = Readonly<Record<(typeof SERIES)[number], number | null>>
 
 export const dayOf = (time: number): number => Math.floor(time / DAY_MS)
 const slotOf = (time: number): number => Math.floor(time / SLOT_MS)
@@ -25,7 +25,7 @@ export const meanOf = (numbers: readonly number[]): number =>
 export const medianOf = (numbers: readonly number[]): number =>
   numbers.toSorted((one, other) => one - other)[Math.floor((numbers.length - 1) / 2)] ?? 0
 /** Round to two decimals, or from 100 on to an integer, so that a day stays small in the log. */
-export const rounded = (value: number): number => value >= 100 ? Math.round(value) : Number(value.toFixed(2))
+export const rounded = (value: number): number => (value >= 100 ? Math.round(value) : Number(value.toFixed(2)))
 
 export class LoadHistory {
   readonly #days: Map<number, LoadDay>
@@ -33,15 +33,17 @@ export class LoadHistory {
   /** The points of the current slot, which are averaged when it ends. */
   #points: LoadPoint[] = []
 
-  constructor (days: readonly LoadDay[] = []) { this.#days = new Map(days.map(one => [one.day, structuredClone(one)])) }
+  constructor(days: readonly LoadDay[] = []) {
+    this.#days = new Map(days.map(one => [one.day, structuredClone(one)]))
+  }
 
-  add (point: LoadPoint, now: number): void {
+  add(point: LoadPoint, now: number): void {
     if (slotOf(now) !== this.#slot) this.#close()
     this.#slot = slotOf(now)
     this.#points.push(point)
   }
 
-  #close (): void {
+  #close(): void {
     if (this.#points.length === 0) return
     const day = dayOf(this.#slot * SLOT_MS)
     const own = this.#days.get(day) ?? { day, load: [], capacity: [], forecast: [], machines: [] }
@@ -55,16 +57,27 @@ export class LoadHistory {
     this.#points = []
   }
 
-  get days (): readonly LoadDay[] { return [...this.#days.values()].sort((one, other) => one.day - other.day) }
+  get days(): readonly LoadDay[] {
+    return [...this.#days.values()].sort((one, other) => one.day - other.day)
+  }
 
   /** @returns null for a time without reports */
-  loadAt (time: number): number | null { return this.#days.get(dayOf(time))?.load[slotOf(time) % SLOTS] ?? null }
+  loadAt(time: number): number | null {
+    return this.#days.get(dayOf(time))?.load[slotOf(time) % SLOTS] ?? null
+  }
 
   /** The slots with reports that have begun since a time, the oldest first. */
-  since (time: number): ReadonlyArray<LoadPoint & { readonly at: number }> {
-    return this.days.flatMap(({ day, load, capacity, forecast, machines }) => load.map((one, slot) => ({
-      at: day * DAY_MS + slot * SLOT_MS, load: one, capacity: capacity[slot] ?? null, forecast: forecast[slot] ?? null,
-      machines: machines[slot] ?? null
-    }))).filter(({ at, load }) => at >= time && load !== null)
+  since(time: number): ReadonlyArray<LoadPoint & { readonly at: number }> {
+    return this.days
+      .flatMap(({ day, load, capacity, forecast, machines }) =>
+        load.map((one, slot) => ({
+          at: day * DAY_MS + slot * SLOT_MS,
+          load: one,
+          capacity: capacity[slot] ?? null,
+          forecast: forecast[slot] ?? null,
+          machines: machines[slot] ?? null
+        }))
+      )
+      .filter(({ at, load }) => at >= time && load !== null)
   }
 }

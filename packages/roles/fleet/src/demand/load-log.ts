@@ -31,8 +31,10 @@ const capacityVersionOf = ({ learned: { capacity } }: DemandMeter): string =>
 
 /** The history of a pool as the log has it, the oldest day first. */
 export const storedDays = ({ name, service }: PoolRow, { loadRows }: FleetView): readonly StoredDay[] =>
-  loadRows.filter(({ definition }) => definition['pool'] === name && definition['service'] === service)
-    .flatMap(({ definition }) => storedDay.safeParse(definition).data ?? []).sort((one, other) => one.day - other.day)
+  loadRows
+    .filter(({ definition }) => definition['pool'] === name && definition['service'] === service)
+    .flatMap(({ definition }) => storedDay.safeParse(definition).data ?? [])
+    .sort((one, other) => one.day - other.day)
 
 export class LoadLog {
   readonly #now: () => number
@@ -41,9 +43,11 @@ export class LoadLog {
   /** After a removal has failed, the next one waits until then. */
   #removeAt = 0
 
-  constructor (now: () => number) { this.#now = now }
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
-  of (pool: PoolRow, view: FleetView): Pick<PoolLoad, 'history' | 'meter'> {
+  of(pool: PoolRow, view: FleetView): Pick<PoolLoad, 'history' | 'meter'> {
     const known = this.#pools.get(pool.id)
     const load = known?.service === pool.service ? known : this.#restore(pool, view)
     if (load.size !== pool.size) load.meter.forgetCapacity()
@@ -52,7 +56,7 @@ export class LoadLog {
     return load
   }
 
-  #restore (pool: PoolRow, view: FleetView): PoolLoad {
+  #restore(pool: PoolRow, view: FleetView): PoolLoad {
     const days = storedDays(pool, view)
     const history = new LoadHistory(days)
     const meter = new DemandMeter(history, days.at(-1)?.learned)
@@ -64,23 +68,25 @@ export class LoadLog {
    * Save the days that are due. A failure is only logged, because scaling must go on, also while an upgrade forbids the
    * write.
    */
-  async save (context: FleetContext): Promise<void> {
+  async save(context: FleetContext): Promise<void> {
     const { view, log } = context
     const now = this.#now()
     for (const [id, load] of this.#pools) {
       const pool = view.pools.find(one => one.id === id)
       if (pool?.service !== load.service) this.#pools.delete(id)
       else if (now - load.savedAt >= (capacityVersionOf(load.meter) === load.savedVersion ? SAVE_MS : SLOT_MS)) {
-        await saveDays(pool, load, now, context)
-          .catch((error: Error) => log('warn', `the load of pool ${pool.name} is not saved: ${error.message}`))
+        await saveDays(pool, load, now, context).catch((error: Error) =>
+          log('warn', `the load of pool ${pool.name} is not saved: ${error.message}`)
+        )
       }
     }
     if (now >= this.#removeAt) await this.#removeOld(context, now)
   }
 
-  async #removeOld ({ view, resources, log }: FleetContext, now: number): Promise<void> {
+  async #removeOld({ view, resources, log }: FleetContext, now: number): Promise<void> {
     const isOver = ({ definition: { pool, service, day } }: ResourceRow): boolean =>
-      !view.poolNames.includes(String(pool)) || !(Number(day) > dayOf(now) - DAYS_KEPT) ||
+      !view.poolNames.includes(String(pool)) ||
+      !(Number(day) > dayOf(now) - DAYS_KEPT) ||
       view.pools.some(one => one.name === pool && one.service !== service)
     for (const row of view.loadRows.filter(isOver)) {
       await resources.remove(row, { reason: 'it is too old, or its pool has changed' }).catch((error: Error) => {
@@ -93,7 +99,7 @@ export class LoadLog {
 
 const MEASURED = { reason: 'the balancers have reported this load' }
 
-async function saveDays (pool: PoolRow, load: PoolLoad, now: number, { resources }: FleetContext): Promise<void> {
+async function saveDays(pool: PoolRow, load: PoolLoad, now: number, { resources }: FleetContext): Promise<void> {
   const changed = load.history.days.filter(({ day }) => day >= dayOf(load.savedAt - SLOT_MS))
   load.savedAt = now
   load.savedVersion = capacityVersionOf(load.meter)

@@ -21,7 +21,7 @@ export interface Isolation {
 export const NAMESPACES = ['--net', '--mount', '--uts', '--propagation', 'slave'] as const
 
 /** @throws when the machines shall have namespaces, and cannot */
-export function chooseIsolation (setting: IsolationSetting, { peers }: Pick<JoinCommand, 'peers'>): Isolation {
+export function chooseIsolation(setting: IsolationSetting, { peers }: Pick<JoinCommand, 'peers'>): Isolation {
   if (setting === 'processes') return { kind: 'processes', reason: 'created as processes, as the settings say' }
   const problem = namespaceProblem(peers)
   if (problem === null) return { kind: 'namespaces', reason: 'created with namespaces of its own' }
@@ -29,12 +29,14 @@ export function chooseIsolation (setting: IsolationSetting, { peers }: Pick<Join
   return { kind: 'processes', reason: `created as processes, without namespaces: ${problem}` }
 }
 
-function namespaceProblem (peers: readonly string[]): string | null {
+function namespaceProblem(peers: readonly string[]): string | null {
   if (process.getuid?.() !== 0) return 'that needs root'
   const hidden = peers.find(isLocalhost)
   if (hidden !== undefined) return `they would not reach the voter at ${hidden}`
   try {
     runSync('unshare', [...NAMESPACES, 'ip', 'link', 'set', 'lo', 'up'], { env: { PATH: SYSTEM_PATH } })
     return null
-  } catch (error) { return (error as Error).message }
+  } catch (error) {
+    return (error as Error).message
+  }
 }

@@ -4,7 +4,10 @@
  */
 import { parseHostPort } from '@hivemind/role'
 
-export interface JoinCommand { readonly peers: readonly string[], readonly token: string }
+export interface JoinCommand {
+  readonly peers: readonly string[]
+  readonly token: string
+}
 
 const COMMAND = /^[^#\n]*\bhivemind join ((?:[^\s-]\S* )+)--token (\S+)/m
 const LOCALHOST = /^(127\.\d+\.\d+\.\d+|::1)$/
@@ -13,7 +16,7 @@ const LOCALHOST = /^(127\.\d+\.\d+\.\d+|::1)$/
  * @param loopback - other addresses at which only this computer reaches itself
  * @returns why there is none that this provider can use, as text
  */
-export function joinIn (userData: string, loopback: ReadonlySet<string>): JoinCommand | string {
+export function joinIn(userData: string, loopback: ReadonlySet<string>): JoinCommand | string {
   const [, operands, token] = COMMAND.exec(userData) ?? []
   if (operands === undefined || token === undefined)
     return 'the user data has no line "hivemind join PEER... --token TOKEN"'
@@ -29,8 +32,10 @@ export function joinIn (userData: string, loopback: ReadonlySet<string>): JoinCo
  */
 export const isLocalhost = (peer: string): boolean => LOCALHOST.test(hostOf(peer))
 
-function hostOf (peer: string): string {
+function hostOf(peer: string): string {
   try {
     return parseHostPort(peer).host
-  } catch { return '' }
+  } catch {
+    return ''
+  }
 }

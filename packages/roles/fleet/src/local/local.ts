@@ -32,7 +32,7 @@ const instanceOf = ({ machine }: MachineRecord): Instance => ({ id: machine, mac
 
 export const local = (options: LocalOptions): Provider => withFaults(machinesIn(options), options.directory, options)
 
-function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalOptions): Provider {
+function machinesIn({ directory, command, isolation: setting = 'auto' }: LocalOptions): Provider {
   const machines = new MachineDirectory(directory)
   /**
    * Remove a machine's record, and its bridge if that is unused. This is synchronous, so no new machine can come in
@@ -44,8 +44,12 @@ function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalO
     machines.remove(machine)
   }
   return {
-    list: async cluster => machines.read().filter(record => record.cluster === cluster).map(instanceOf),
-    async create ({ cluster, machine, userData }: Order) {
+    list: async cluster =>
+      machines
+        .read()
+        .filter(record => record.cluster === cluster)
+        .map(instanceOf),
+    async create({ cluster, machine, userData }: Order) {
       const join = joinIn(userData, loopbackAddresses())
       if (typeof join === 'string') throw refuse(join)
       const present = machines.read()
@@ -54,7 +58,12 @@ function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalO
       try {
         const { kind, reason } = chooseIsolation(setting, join)
         const network = kind === 'namespaces' ? planBridge(directory) : null
-        record = { cluster, machine, address: freeAddress(present, network), ...network && { bridge: network.bridge } }
+        record = {
+          cluster,
+          machine,
+          address: freeAddress(present, network),
+          ...(network && { bridge: network.bridge })
+        }
         machines.add(record)
         if (network !== null) makeBridge(network)
         await startMachine({ command, join, machine, address: record.address, home: machines.homeOf(machine), network })
@@ -64,7 +73,7 @@ function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalO
         throw refuse((error as Error).message)
       }
     },
-    async delete (id) {
+    async delete(id) {
       const record = machines.read().find(({ machine }) => machine === id)
       if (record === undefined) return
       await killProcesses(machines.homeOf(id))
@@ -74,10 +83,11 @@ function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalO
 }
 
 /** Choose an unused address. It is random, so that it rarely collides with another fleet on this computer. */
-function freeAddress (present: readonly MachineRecord[], network: Bridge | null): string {
-  const address = network === null
-    ? `127.${randomInt(64, 128)}.${randomInt(256)}.${randomInt(1, 255)}`
-    : `${networkOf(network.gateway)}.${randomInt(2, 255)}`
+function freeAddress(present: readonly MachineRecord[], network: Bridge | null): string {
+  const address =
+    network === null
+      ? `127.${randomInt(64, 128)}.${randomInt(256)}.${randomInt(1, 255)}`
+      : `${networkOf(network.gateway)}.${randomInt(2, 255)}`
   return present.some(record => record.address === address) ? freeAddress(present, network) : address
 }
 
@@ -92,8 +102,8 @@ const RETRY_MS = 1_000
  * Add the configured faults to a provider. Calls fail with 429 and 500 in turn, and every second call that fails with
  * 500 has been carried out all the same.
  */
-export function withFaults (provider: Provider, directory: string, { soldOut = [], failEvery }: Faults): Provider {
-  async function call<Value> (request: () => Promise<Value>): Promise<Value> {
+export function withFaults(provider: Provider, directory: string, { soldOut = [], failEvery }: Faults): Provider {
+  async function call<Value>(request: () => Promise<Value>): Promise<Value> {
     const failure = failEvery === undefined ? 0 : countCall(directory) / failEvery
     if (failure === 0 || !Number.isInteger(failure)) return await request()
     if (failure % 2 === 1)
@@ -105,15 +115,16 @@ export function withFaults (provider: Provider, directory: string, { soldOut = [
     ...provider,
     list: async cluster => await call(async () => await provider.list(cluster)),
     delete: async id => await call(async () => await provider.delete(id)),
-    create: async order => await call(async () => {
-      if (!soldOut.includes(order.size)) return await provider.create(order)
-      throw new ProviderError(`local: size ${order.size} is sold out`, { refused: true })
-    })
+    create: async order =>
+      await call(async () => {
+        if (!soldOut.includes(order.size)) return await provider.create(order)
+        throw new ProviderError(`local: size ${order.size} is sold out`, { refused: true })
+      })
   }
 }
 
 /** Calls are counted in a file, because the provider is opened again in each round, and by each holder. */
-function countCall (directory: string): number {
+function countCall(directory: string): number {
   const file = join(directory, 'calls')
   const calls = (Number(readIfAny(file)) || 0) + 1
   mkdirSync(directory, { recursive: true, mode: 0o700 })
@@ -123,7 +134,9 @@ function countCall (directory: string): number {
 
 /** A machine is recorded before it is started, until nothing is left of it. */
 const machineRecord = z.object({
-  cluster: z.string(), machine: z.string(), address: z.string(),
+  cluster: z.string(),
+  machine: z.string(),
+  address: z.string(),
   /** The bridge that connects it, if it has namespaces of its own. */
   bridge: z.string().optional()
 })
@@ -137,26 +150,33 @@ const SUFFIX = '.machine.json'
 export class MachineDirectory {
   readonly #directory: string
 
-  constructor (directory: string) { this.#directory = directory }
-
-  /** The data directory of its agent. */
-  homeOf (machine: string): string { return join(this.#directory, machine) }
-
-  read (): readonly MachineRecord[] {
-    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-    return readdirSync(this.#directory).filter(name => name.endsWith(SUFFIX)).map(name =>
-      machineRecord.parse(JSON.parse(readFileSync(join(this.#directory, name), 'utf8'))))
+  constructor(directory: string) {
+    this.#directory = directory
   }
 
-  add (record: MachineRecord): void {
+  /** The data directory of its agent. */
+  homeOf(machine: string): string {
+    return join(this.#directory, machine)
+  }
+
+  read(): readonly MachineRecord[] {
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    return readdirSync(this.#directory)
+      .filter(name => name.endsWith(SUFFIX))
+      .map(name => machineRecord.parse(JSON.parse(readFileSync(join(this.#directory, name), 'utf8'))))
+  }
+
+  add(record: MachineRecord): void {
     if (!NAME.test(record.machine)) throw new Error(`"${record.machine}" is no name of a machine`)
     replaceFileSync(this.#fileOf(record.machine), JSON.stringify(record))
   }
 
-  remove (machine: string): void {
+  remove(machine: string): void {
     rmSync(this.homeOf(machine), { recursive: true, force: true })
     rmSync(this.#fileOf(machine), { force: true })
   }
 
-  #fileOf (machine: string): string { return `${this.homeOf(machine)}${SUFFIX}` }
+  #fileOf(machine: string): string {
+    return `${this.homeOf(machine)}${SUFFIX}`
+  }
 }

@@ -62,27 +62,40 @@ read -r _ <> "$home/on"
 `
 
 /** Resolves when `hivemind join` has been started. Its output is in `join.log`. */
-export async function startMachine (machine: NewMachine): Promise<void> {
-  const { join: { token }, home, network } = machine
+export async function startMachine(machine: NewMachine): Promise<void> {
+  const {
+    join: { token },
+    home,
+    network
+  } = machine
   mkdirSync(home, { recursive: true, mode: 0o700 })
   const [program = '', ...words] = await commandOf(machine)
   const log = openSync(join(home, 'join.log'), 'a', 0o600)
   const outside = network === null ? null : openSync(OWN_NETWORK, 'r')
   try {
     const child = spawn(program, words, {
-      cwd: home, env: machineVariables(machine), detached: true,
-      stdio: ['pipe', log, log, ...outside === null ? [] : [outside]]
+      cwd: home,
+      env: machineVariables(machine),
+      detached: true,
+      stdio: ['pipe', log, log, ...(outside === null ? [] : [outside])]
     })
     child.unref()
     child.stdin?.on('error', () => {}) // It ended early; its log says why.
     child.stdin?.end(token)
     await once(child, 'spawn')
-  } finally { for (const file of [log, outside]) if (file !== null) closeSync(file) }
+  } finally {
+    for (const file of [log, outside]) if (file !== null) closeSync(file)
+  }
 }
 
-async function commandOf (
-  { command, join: { peers }, machine, address, home, network }: NewMachine
-): Promise<readonly string[]> {
+async function commandOf({
+  command,
+  join: { peers },
+  machine,
+  address,
+  home,
+  network
+}: NewMachine): Promise<readonly string[]> {
   const port = network === null ? await freePort(address) : PORT
   const place = ['--name', machine, '--data-dir', home, '--listen', `${address}:${port}`]
   const joining = [...resolveProgram(command), 'join', ...peers, ...place, '--token-file', '-', '--detach']
@@ -96,7 +109,7 @@ async function commandOf (
  * Roles have a plain PATH, on which a checkout or a user's npm prefix is not. Then `hivemind` is the installation that
  * runs this role, from its sources if the role is.
  */
-function resolveProgram (command: readonly string[]): readonly string[] {
+function resolveProgram(command: readonly string[]): readonly string[] {
   const [program, ...words] = command
   if (program !== 'hivemind' || findProgram(program) !== undefined) return command
   const launcher = fileURLToPath(new URL('../bin/hivemind.js', import.meta.resolve('@hivemind/cli')))
@@ -104,12 +117,14 @@ function resolveProgram (command: readonly string[]): readonly string[] {
 }
 
 const machineVariables = ({ home, network }: NewMachine): NodeJS.ProcessEnv => ({
-  PATH: network === null ? process.env['PATH'] : SYSTEM_PATH, HOME: home, [MACHINE_VARIABLE]: home,
+  PATH: network === null ? process.env['PATH'] : SYSTEM_PATH,
+  HOME: home,
+  [MACHINE_VARIABLE]: home,
   // Machines of the same program start faster when they share compiled code.
   NODE_COMPILE_CACHE: join(dirname(home), 'compile-cache')
 })
 
-async function freePort (address: string): Promise<number> {
+async function freePort(address: string): Promise<number> {
   const server = createServer().listen(0, address)
   await once(server, 'listening')
   const { port } = server.address() as { readonly port: number }
@@ -119,7 +134,7 @@ async function freePort (address: string): Promise<number> {
 }
 
 /** Kill all processes of a machine, like a power failure. Resolves when none is left. */
-export async function killProcesses (home: string): Promise<void> {
+export async function killProcesses(home: string): Promise<void> {
   const endMs = performance.now() + KILL_MS
   const killed = new Set<number>() // A process that is about to end has no variables any more.
   /** The network namespaces of the machine. Their files stay open, so that the kernel cannot reuse their numbers. */
@@ -136,14 +151,16 @@ export async function killProcesses (home: string): Promise<void> {
       if (performance.now() > endMs) throw new Error(`processes of ${home} cannot be killed: ${left.join(', ')}`)
       await delay(POLL_MS)
     }
-  } finally { for (const file of networks.values()) closeSync(file) }
+  } finally {
+    for (const file of networks.values()) closeSync(file)
+  }
 }
 
 /**
  * The processes of a machine: those with its variables, those in its network namespace, and their descendants, which
  * may hide their variables as sshd does.
  */
-function processesOf (home: string, networks: Map<string, number>): readonly number[] {
+function processesOf(home: string, networks: Map<string, number>): readonly number[] {
   const children = new Map<number, number[]>()
   const living = processIds().filter(pid => pid > 1 && statOf(pid) !== null)
   const marked = living.filter(pid => isMarked(pid, home))
@@ -151,26 +168,32 @@ function processesOf (home: string, networks: Map<string, number>): readonly num
   for (const pid of marked) if (networkIdOf(pid) === own) openNetwork(pid, own, networks)
   for (const pid of living) {
     const parent = statOf(pid)?.parent ?? 0
-    children.set(parent, [...children.get(parent) ?? [], pid])
+    children.set(parent, [...(children.get(parent) ?? []), pid])
   }
   const all = new Set([...marked, ...living.filter(pid => networks.has(networkIdOf(pid)))])
   for (const pid of all) for (const child of children.get(pid) ?? []) all.add(child) // Sets also visit what is added.
   return [...all]
 }
 
-function openNetwork (pid: number, id: string, networks: Map<string, number>): void {
+function openNetwork(pid: number, id: string, networks: Map<string, number>): void {
   if (id === '' || networks.has(id)) return
   try {
     networks.set(id, openSync(`/proc/${pid}/ns/net`, 'r'))
-  } catch { /* It has ended. */ }
+  } catch {
+    /* It has ended. */
+  }
 }
 
 /** Names the network namespace of a process; empty when it has ended. */
-function networkIdOf (pid: number): string {
+function networkIdOf(pid: number): string {
   try {
     return readlinkSync(`/proc/${pid}/ns/net`)
-  } catch { return '' }
+  } catch {
+    return ''
+  }
 }
 
-const isMarked = (pid: number, home: string): boolean => environmentOf(pid).some(text =>
-  text === `${MACHINE_VARIABLE}=${home}` || text.startsWith(`${PROGRAM_VARIABLE}=${home}/`))
+const isMarked = (pid: number, home: string): boolean =>
+  environmentOf(pid).some(
+    text => text === `${MACHINE_VARIABLE}=${home}` || text.startsWith(`${PROGRAM_VARIABLE}=${home}/`)
+  )

@@ -18,13 +18,17 @@ const ACTION_MS = 5_000
 const OPTIONAL_CHECK_MS = 90_000
 
 /** The work that a provider does for an order after it has accepted it. */
-interface Creation { readonly action: number, readonly offer: Offer, askedAt: number }
+interface Creation {
+  readonly action: number
+  readonly offer: Offer
+  askedAt: number
+}
 type Checks = Pick<MachineDefinition, 'bootKey' | 'reached'>
 
 export const newBootKey = (): string => randomBytes(24).toString('base64url')
 
 /** Call `write` with the hash of the boot key, and with `reached: false`, which demands a check of the ports. */
-export async function withChecks<Written> (key: string, write: (checks: Checks) => Promise<Written>): Promise<Written> {
+export async function withChecks<Written>(key: string, write: (checks: Checks) => Promise<Written>): Promise<Written> {
   return await withNewFields({ bootKey: createHash('sha256').update(key).digest('hex'), reached: false }, write)
 }
 
@@ -38,22 +42,26 @@ export class FirstBoot {
   readonly #notedAt = new Map<string, number>()
   readonly #creations = new Map<string, Creation>()
 
-  constructor (now: () => number) { this.#now = now }
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
-  keepOnly (machines: readonly MachineRow[]): void {
+  keepOnly(machines: readonly MachineRow[]): void {
     this.#ports.keepOnly(machines)
     for (const known of [this.#notedAt, this.#creations])
       for (const name of known.keys()) if (!machines.some(one => one.name === name)) known.delete(name)
   }
 
-  follow (machine: string, action: number, offer: Offer): void {
+  follow(machine: string, action: number, offer: Offer): void {
     this.#creations.set(machine, { action, offer, askedAt: -Infinity })
   }
 
   /** The offer of a machine that the provider could not create after all, and why; null if that is not known. */
-  async findFailure (
-    { name, state }: MachineRow, { readAction }: Provider, access: ProviderAccess
-  ): Promise<{ readonly offer: Offer, readonly error: string } | null> {
+  async findFailure(
+    { name, state }: MachineRow,
+    { readAction }: Provider,
+    access: ProviderAccess
+  ): Promise<{ readonly offer: Offer; readonly error: string } | null> {
     const creation = state === 'booting' ? this.#creations.get(name) : undefined
     if (creation === undefined || readAction === undefined || this.#now() < creation.askedAt + ACTION_MS) return null
     creation.askedAt = this.#now()
@@ -69,8 +77,10 @@ export class FirstBoot {
    *
    * @returns why they do not; null if they need no check; undefined if the next turn will know more
    */
-  async reach (
-    machine: MachineRow, instance: Instance | undefined, context: FleetContext
+  async reach(
+    machine: MachineRow,
+    instance: Instance | undefined,
+    context: FleetContext
   ): Promise<Delay | null | undefined> {
     if (!isUnreached(machine) || !['joined', 'ready', 'draining'].includes(machine.state)) return null
     const bootMs = bootMsOf(context.view.pools.find(({ name }) => name === machine.pool))
@@ -84,7 +94,7 @@ export class FirstBoot {
   }
 
   /** Write what a machine is waiting for into its `reason`. */
-  async note (machine: MachineRow, delay: Delay | null, context: FleetContext): Promise<void> {
+  async note(machine: MachineRow, delay: Delay | null, context: FleetContext): Promise<void> {
     const { name, state, since, reason: before } = machine
     const report = context.view.bootReports.find(({ machine }) => machine === name)
     const reported: Delay | undefined = report && { reason: REASON_PREFIXES.boot + report.text, obstacle: 'boot' }
@@ -101,7 +111,7 @@ export class FirstBoot {
 const isAlike = (one: string, other: string): boolean => one.replaceAll(/\d+/g, '') === other.replaceAll(/\d+/g, '')
 
 /** Change fields of a machine, which stays in its state. */
-async function amend (
+async function amend(
   { row }: MachineRow,
   { obstacle, ...change }: Partial<MachineDefinition> & { readonly obstacle?: Obstacle | undefined },
   { resources }: FleetContext

@@ -7,7 +7,10 @@
 import type { MachineState } from '@hivemind/contracts'
 import { type MachineDefinition, PROVISION_MS, wasCreated } from '../pool.ts'
 
-export interface OrderError { readonly message: string, readonly at: number }
+export interface OrderError {
+  readonly message: string
+  readonly at: number
+}
 
 export interface Observation {
   /** The provider's id of the machine with its label; null when there is none; undefined while that is not known. */
@@ -15,7 +18,7 @@ export interface Observation {
   /** The node of the cluster with its name; null for none. */
   readonly node: 'reachable' | 'unreachable' | null
   /** Connections in its newest report, and when that arrived; null without a current report. */
-  readonly report: { readonly active: number, readonly at: number } | null
+  readonly report: { readonly active: number; readonly at: number } | null
   /** Why its node is not ready: roles that are not. Null when all are, undefined while it was not asked. */
   readonly unready?: string | null
   /**
@@ -41,12 +44,15 @@ export interface Observation {
 export type Step =
   | { readonly type: 'wait' }
   | {
-    readonly type: 'enter', readonly state: MachineState, readonly reason: string, readonly instance?: string,
-    readonly forced?: true
-  }
+      readonly type: 'enter'
+      readonly state: MachineState
+      readonly reason: string
+      readonly instance?: string
+      readonly forced?: true
+    }
   /** Write `requested`, then ask the provider for the machine. */
   | { readonly type: 'request' }
-  | { readonly type: 'delete', readonly instance: string }
+  | { readonly type: 'delete'; readonly instance: string }
   /** The machine is gone, and its node must leave the cluster. */
   | { readonly type: 'remove-node' }
   /** Nothing is left of the machine, so its resource is removed. */
@@ -59,19 +65,25 @@ const ANSWERED_MS = 15_000
 /** How long a machine that did not appear stays in the log, so that it is deleted if it appears after all. */
 export const FORGET_MS = 900_000
 
-const enter = (state: MachineState, reason: string, instance?: string): Step =>
-  ({ type: 'enter', state, reason, ...instance === undefined ? {} : { instance } })
+const enter = (state: MachineState, reason: string, instance?: string): Step => ({
+  type: 'enter',
+  state,
+  reason,
+  ...(instance === undefined ? {} : { instance })
+})
 
 type Machine = Pick<MachineDefinition, 'state' | 'since' | 'instance' | 'forced'>
 
-export function nextStep (machine: Machine, seen: Observation, now: number): Step {
+export function nextStep(machine: Machine, seen: Observation, now: number): Step {
   const { state, since } = machine
   const { instance, node, report, unready, drainMs, drainLimitMs = 0, bootMs = PROVISION_MS } = seen
   const joined = node === 'reachable'
   const vanished = instance === null && !joined
   switch (state) {
-    case 'wanted': return { type: 'request' }
-    case 'requested': return requestStep(machine, seen, now)
+    case 'wanted':
+      return { type: 'request' }
+    case 'requested':
+      return requestStep(machine, seen, now)
     case 'booting':
     case 'joined':
       // A provider may list a new machine late.
@@ -96,23 +108,23 @@ export function nextStep (machine: Machine, seen: Observation, now: number): Ste
       if (isGivenUp(seen) && now >= since + PROVISION_MS) return enter('deleting', 'it does not report its connections')
       return { type: 'wait' }
     case 'failed':
-    case 'deleting': return deletionStep(machine, seen, now)
+    case 'deleting':
+      return deletionStep(machine, seen, now)
   }
 }
 
-function requestStep ({ since }: Machine, { instance, orderError }: Observation, now: number): Step {
+function requestStep({ since }: Machine, { instance, orderError }: Observation, now: number): Step {
   if (typeof instance === 'string') return enter('booting', 'the provider has created it', instance)
   const deadline = orderError === undefined ? since + REQUEST_MS : orderError.at + ANSWERED_MS
   if (instance === undefined || now < deadline) return { type: 'wait' }
   return enter('failed', `the provider did not create it${orderError === undefined ? '' : `: ${orderError.message}`}`)
 }
 
-function deletionStep (machine: Machine, seen: Observation, now: number): Step {
+function deletionStep(machine: Machine, seen: Observation, now: number): Step {
   const { state, since, forced = false } = machine
   const { instance, node, report } = seen
   const joined = node === 'reachable'
-  if (!forced && report !== null && report.active > 0)
-    return enter('draining', `${report.active} connections are open`)
+  if (!forced && report !== null && report.active > 0) return enter('draining', `${report.active} connections are open`)
   // A missing report does not show that nobody is connected.
   if (!forced && joined && report === null && !isGivenUp(seen)) return { type: 'wait' }
   // Only a machine whose instance is in the log counts for the budgets.

@@ -21,13 +21,15 @@ export type Cause = WriteOptions['cause']
  * @param cause - the log entry that led to it, or null. By default it is the machine's last change; a failure has none,
  *   because it was observed.
  */
-export async function enterState (
-  { name, row }: Pick<MachineRow, 'name' | 'row'>, change: StateChange,
-  since: number, { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
+export async function enterState(
+  { name, row }: Pick<MachineRow, 'name' | 'row'>,
+  change: StateChange,
+  since: number,
+  { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
   cause: Cause | null = change.state === 'failed' && row.definition['state'] !== 'failed' ? null : row.changedIndex
 ): Promise<ResourceRow> {
   const { state, reason } = change
-  const marks = { ...reason !== row.definition['reason'] && { obstacle: undefined }, ...change.marks }
+  const marks = { ...(reason !== row.definition['reason'] && { obstacle: undefined }), ...change.marks }
   const definition = MACHINES.schema.parse({ ...row.definition, ...change, since }) // The log refuses other fields.
   const written = await resources.change(
     row,
@@ -39,7 +41,7 @@ export async function enterState (
 }
 
 /** Write the marks of a machine, unless it has them. @returns the machine as it is now */
-export async function mark (machine: MachineRow, marks: Marks, { resources }: FleetContext): Promise<MachineRow> {
+export async function mark(machine: MachineRow, marks: Marks, { resources }: FleetContext): Promise<MachineRow> {
   const { row } = machine
   const tags = withMarks(row.tags, marks)
   if (isDeepStrictEqual(tags, { ...row.tags })) return machine
@@ -48,20 +50,25 @@ export async function mark (machine: MachineRow, marks: Marks, { resources }: Fl
 }
 
 /** Keep the marks of all machines in step with their pools and nodes. */
-export async function updateMarks (context: FleetContext): Promise<void> {
+export async function updateMarks(context: FleetContext): Promise<void> {
   const { pools, machines, nodes } = context.view
   const ofPools = new Map(pools.map(pool => [pool.name, poolMarks(pool)]))
   const disks = new Map(nodes.map(({ name, keptDisks }) => [name, keptDisks]))
-  await Promise.all(machines.map(async machine => {
-    const count = disks.get(machine.name)
-    const ofNode = count === undefined ? {} : { keptDisks: count > 0 ? 'yes' : undefined }
-    await mark(machine, { ...ofPools.get(machine.pool), ...ofNode }, context)
-  }))
+  await Promise.all(
+    machines.map(async machine => {
+      const count = disks.get(machine.name)
+      const ofNode = count === undefined ? {} : { keptDisks: count > 0 ? 'yes' : undefined }
+      await mark(machine, { ...ofPools.get(machine.pool), ...ofNode }, context)
+    })
+  )
 }
 
 /** Record that the role may work in this lineage, since the machines that prove it may all be lost later. */
-export async function recordLineage (context: FleetContext): Promise<void> {
-  const { view: { lineage, confirmedLineage = FIRST_LINEAGE }, resources } = context
+export async function recordLineage(context: FleetContext): Promise<void> {
+  const {
+    view: { lineage, confirmedLineage = FIRST_LINEAGE },
+    resources
+  } = context
   if (lineage === confirmedLineage) return
   const grounds = { reason: 'the machines belong to this cluster' }
   const row = await ledgerRow(context, grounds)
@@ -69,10 +76,13 @@ export async function recordLineage (context: FleetContext): Promise<void> {
 }
 
 /** The provider has seen the token of a machine, so it must end with that machine. */
-export async function revokeJoinToken ({ joinToken, row }: MachineRow, context: FleetContext): Promise<void> {
+export async function revokeJoinToken({ joinToken, row }: MachineRow, context: FleetContext): Promise<void> {
   if (joinToken === undefined) return
-  await context.membership.revokeToken(joinToken, { cause: row.changedIndex }).catch((error: Error) =>
-    context.log('warn', `the join token of machine ${row.name} stays valid until it expires: ${error.message}`))
+  await context.membership
+    .revokeToken(joinToken, { cause: row.changedIndex })
+    .catch((error: Error) =>
+      context.log('warn', `the join token of machine ${row.name} stays valid until it expires: ${error.message}`)
+    )
 }
 
 /** The state in which the deletion of a machine begins. One that nobody can use yet is deleted at once. */
@@ -80,10 +90,11 @@ export const deletionStateOf = ({ state }: Pick<MachineRow, 'state'>): 'draining
   ['joined', 'ready', 'draining'].includes(state) ? 'draining' : 'failed'
 
 /** The roles of a machine that are not ready, and why; null when all are. */
-export async function unreadyRoles ({ name }: MachineRow, { view, membership }: FleetContext): Promise<string | null> {
+export async function unreadyRoles({ name }: MachineRow, { view, membership }: FleetContext): Promise<string | null> {
   const node = view.nodes.find(node => node.name === name)
   const roles = node === undefined ? [] : await membership.rolesOf(node)
-  const unready = roles.filter(({ state }) => state !== 'ready')
+  const unready = roles
+    .filter(({ state }) => state !== 'ready')
     .map(({ role, state, problem }) => `${role} is ${state ?? 'unknown'}${problem === '' ? '' : ` (${problem})`}`)
   return unready.length === 0 ? null : unready.join('; ').slice(0, 400)
 }
@@ -91,7 +102,7 @@ export async function unreadyRoles ({ name }: MachineRow, { view, membership }: 
 /** Errors with which a dead node stays in the cluster, because an operator wants that, or must decide. */
 const KEPT = ['HIVE_MEMBER_KEPT', 'HIVE_MEMBER_IS_VOTER', 'HIVE_MEMBER_DATA']
 
-export async function removeNode (machine: MachineRow, now: number, context: FleetContext): Promise<void> {
+export async function removeNode(machine: MachineRow, now: number, context: FleetContext): Promise<void> {
   const { name, row } = machine
   const { view, membership, log } = context
   const node = view.nodes.find(node => node.name === name)
@@ -108,8 +119,11 @@ export async function removeNode (machine: MachineRow, now: number, context: Fle
 }
 
 /** Remove the resource of a machine that is gone. Its costs stay; after a crash between the two they count once. */
-export async function removeMachine (
-  machine: MachineRow, now: number, context: FleetContext, grounds: WriteOptions = { cause: machine.row.changedIndex }
+export async function removeMachine(
+  machine: MachineRow,
+  now: number,
+  context: FleetContext,
+  grounds: WriteOptions = { cause: machine.row.changedIndex }
 ): Promise<void> {
   const { name, row, price } = machine
   const present = context.view.machines.map(({ name }) => name)
@@ -121,17 +135,24 @@ export async function removeMachine (
 }
 
 const ledgerRow = async ({ resources }: Pick<FleetContext, 'resources'>, grounds: WriteOptions): Promise<ResourceRow> =>
-  await resources.find(SPENDING_KIND, SPENDING_NAME) ??
-    await resources.create(SPENDING_KIND, SPENDING_NAME, { definition: ledger.parse({}) }, grounds)
+  (await resources.find(SPENDING_KIND, SPENDING_NAME)) ??
+  (await resources.create(SPENDING_KIND, SPENDING_NAME, { definition: ledger.parse({}) }, grounds))
 
 /** @param change - returns null for no change */
-export async function changeLedger (
-  change: (known: Ledger) => Ledger | null, now: number, { view, resources }: FleetContext, grounds: WriteOptions
+export async function changeLedger(
+  change: (known: Ledger) => Ledger | null,
+  now: number,
+  { view, resources }: FleetContext,
+  grounds: WriteOptions
 ): Promise<void> {
   const row = await ledgerRow({ resources }, grounds)
   await closeMonths({ ...view, ledger: ledger.parse(row.definition) }, now, resources)
-  await resources.change({ id: row.id }, ({ definition }) => {
-    const changed = change(ledger.parse(definition))
-    return changed === null ? null : { definition: changed }
-  }, grounds)
+  await resources.change(
+    { id: row.id },
+    ({ definition }) => {
+      const changed = change(ledger.parse(definition))
+      return changed === null ? null : { definition: changed }
+    },
+    grounds
+  )
 }

@@ -9,8 +9,10 @@ const UNUSED_MS = { soon: 60_000, seldom: 3_600_000 } as const
 
 /** Machines at the provider with the label of the cluster that no resource describes. The role leaves them alone. */
 export const orphansOf = (instances: readonly Instance[], machines: readonly MachineRow[]): readonly Instance[] =>
-  instances.filter(({ id, machine }) =>
-    !machines.some(({ name, instance }) => name === machine && (instance === '' || instance === id)))
+  instances.filter(
+    ({ id, machine }) =>
+      !machines.some(({ name, instance }) => name === machine && (instance === '' || instance === id))
+  )
 
 /** The orphans at one provider. */
 export class OrphanWatch {
@@ -18,21 +20,23 @@ export class OrphanWatch {
   #dueAt: number | null = null
 
   /** Take the listing that provisioning has made anyway. */
-  observe (instances: readonly Instance[], machines: readonly MachineRow[]): void {
+  observe(instances: readonly Instance[], machines: readonly MachineRow[]): void {
     this.#orphans = orphansOf(instances, machines)
     this.#dueAt = null
   }
 
   /** Ask a provider at which the log has nothing, if that is due. @throws what `list` throws */
-  async searchUnused (list: () => Promise<readonly Instance[]>, machines: readonly MachineRow[], now: number) {
+  async searchUnused(list: () => Promise<readonly Instance[]>, machines: readonly MachineRow[], now: number) {
     this.#dueAt ??= now + UNUSED_MS.soon
     if (now < this.#dueAt) return
     try {
       this.#orphans = orphansOf(await list(), machines)
-    } finally { this.#dueAt = now + (this.#orphans.length > 0 ? UNUSED_MS.soon : UNUSED_MS.seldom) }
+    } finally {
+      this.#dueAt = now + (this.#orphans.length > 0 ? UNUSED_MS.soon : UNUSED_MS.seldom)
+    }
   }
 
-  problems (provider: string): readonly Problem[] {
+  problems(provider: string): readonly Problem[] {
     const [machine, ...others] = this.#orphans.map(({ id, machine }) => machine || id).sort()
     if (machine === undefined) return []
     return [problem('machine-orphaned', `provider/${provider}`, { provider, machine, others: others.length })]

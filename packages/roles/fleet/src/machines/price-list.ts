@@ -13,26 +13,28 @@ export class PriceList {
   #askedAt = -Infinity
   #readAt = -Infinity
 
-  constructor (now: () => number) { this.#now = now }
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
   /** Cents a month; null while it is not known. */
-  find (pool: Pool, { size, region }: Offer): number | null {
+  find(pool: Pool, { size, region }: Offer): number | null {
     if (pool.price > 0) return pool.price
-    return this.#sizes === 'free' ? 0 : this.#sizes.find(({ name }) => name === size)?.priceIn(region) ?? null
+    return this.#sizes === 'free' ? 0 : (this.#sizes.find(({ name }) => name === size)?.priceIn(region) ?? null)
   }
 
   /** The highest price among the offers of a pool. Budgets assume it, because an order may fall back to any offer. */
-  highest (pool: Pool, size?: string): number | null {
-    return this.#highestOf(pool, [...size === undefined ? [] : offersIn(pool, size), ...offersOf(pool)])
+  highest(pool: Pool, size?: string): number | null {
+    return this.#highestOf(pool, [...(size === undefined ? [] : offersIn(pool, size)), ...offersOf(pool)])
   }
 
-  #highestOf (pool: Pool, offers: readonly Offer[]): number | null {
+  #highestOf(pool: Pool, offers: readonly Offer[]): number | null {
     const prices = offers.flatMap(offer => this.find(pool, offer) ?? [])
     return prices.length === 0 ? null : Math.max(...prices)
   }
 
   /** The sizes with a price that a pool chooses among, its own first; undefined if there is no choice. */
-  choices (pool: Pool): readonly PricedSize[] | undefined {
+  choices(pool: Pool): readonly PricedSize[] | undefined {
     const priced = [[pool.size, 1] as const, ...weightsOf(pool)].flatMap(([size, weight]) => {
       const price = this.#highestOf(pool, offersIn(pool, size))
       return price === null ? [] : [{ size, weight, price }]
@@ -41,13 +43,14 @@ export class PriceList {
   }
 
   /** Read the list, if the pools need that. @throws what the provider answers; the next call waits for a minute */
-  async read (provider: Provider, pools: readonly Pool[]): Promise<void> {
+  async read(provider: Provider, pools: readonly Pool[]): Promise<void> {
     const now = this.#now()
-    const isDue = (pool: Pool): boolean => pool.price === 0 &&
+    const isDue = (pool: Pool): boolean =>
+      pool.price === 0 &&
       (now >= this.#readAt + KNOWN_MS || allOffersOf(pool).some(offer => this.find(pool, offer) === null))
     if (now < this.#askedAt + RETRY_MS || !pools.some(isDue)) return
     this.#askedAt = now
-    this.#sizes = await provider.sizes?.() ?? 'free'
+    this.#sizes = (await provider.sizes?.()) ?? 'free'
     this.#readAt = now
   }
 }

@@ -19,19 +19,27 @@ export class ProviderAccess {
   #pausedUntil = 0
   #refusal: string | null = null
 
-  constructor (now: () => number) { this.#now = now }
+  constructor(now: () => number) {
+    this.#now = now
+  }
 
   /** Whether the provider takes no requests for now. */
-  get isPaused (): boolean { return this.#now() < this.#pausedUntil }
+  get isPaused(): boolean {
+    return this.#now() < this.#pausedUntil
+  }
 
   /** The answer with which the provider has asked for a pause; null once it has taken a request again. */
-  get refusal (): string | null { return this.#refusal }
+  get refusal(): string | null {
+    return this.#refusal
+  }
 
   /** The latest listing; null if there is none. */
-  get listing (): Listing | null { return this.#listing }
+  get listing(): Listing | null {
+    return this.#listing
+  }
 
   /** @returns null while the provider takes no requests */
-  async list (provider: Provider, cluster: string, isBusy: boolean): Promise<Listing | null> {
+  async list(provider: Provider, cluster: string, isBusy: boolean): Promise<Listing | null> {
     const at = this.#now()
     const { account } = provider
     if (this.#listing?.account !== account) this.#listing = null
@@ -44,18 +52,19 @@ export class ProviderAccess {
   }
 
   /** Delete a machine. @returns whether it is gone */
-  async delete (provider: Provider, id: string): Promise<boolean> {
-    const deleted = await this.call(async () => {
-      await provider.delete(id)
-      return true
-    }) ?? false
+  async delete(provider: Provider, id: string): Promise<boolean> {
+    const deleted =
+      (await this.call(async () => {
+        await provider.delete(id)
+        return true
+      })) ?? false
     if (deleted && this.#listing !== null)
       this.#listing = { ...this.#listing, instances: this.#listing.instances.filter(instance => instance.id !== id) }
     return deleted
   }
 
   /** Send a request. @returns null if the provider takes none for now, so that it was not carried out */
-  async call<Value> (request: () => Promise<Value>): Promise<Value | null> {
+  async call<Value>(request: () => Promise<Value>): Promise<Value | null> {
     if (this.isPaused) return null
     try {
       const value = await request()

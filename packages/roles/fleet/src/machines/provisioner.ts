@@ -10,7 +10,15 @@ import { isUnreached, type MachineState } from '@hivemind/contracts'
 import { REASON_PREFIXES } from '../compat.ts'
 import type { Obstacle } from '../marks.ts'
 import {
-  attachmentsOf, bootMsOf, type MachineRow, type Offer, offersIn, offersOf, POOLS, type PoolRow, weightsOf
+  attachmentsOf,
+  bootMsOf,
+  type MachineRow,
+  type Offer,
+  offersIn,
+  offersOf,
+  POOLS,
+  type PoolRow,
+  weightsOf
 } from '../pool.ts'
 import type { ReportLog } from '../reports/connection-reports.ts'
 import { serviceProblem } from '../reports/service-load.ts'
@@ -33,8 +41,8 @@ const STARTING: ReadonlySet<MachineState> = new Set(['booting', 'joined'])
 /** The drain time of machines whose pool was removed before they had marks. */
 const DRAIN_SECONDS = 15
 
-type Outcome = Pick<MachineRow, 'state' | 'reason'> & Partial<Pick<MachineRow, 'instance'>> &
-  { readonly marks?: { readonly obstacle: Obstacle } }
+type Outcome = Pick<MachineRow, 'state' | 'reason'> &
+  Partial<Pick<MachineRow, 'instance'>> & { readonly marks?: { readonly obstacle: Obstacle } }
 
 export class Provisioner {
   readonly #now: () => number
@@ -49,7 +57,7 @@ export class Provisioner {
   readonly #firstBoot: FirstBoot
   #hidden: ReadonlySet<string> = new Set()
 
-  constructor (now: () => number, reports: ReportLog, prices: PriceList) {
+  constructor(now: () => number, reports: ReportLog, prices: PriceList) {
     this.#prices = prices
     this.#now = now
     this.#reports = reports
@@ -58,15 +66,21 @@ export class Provisioner {
   }
 
   /** Why the provider takes no requests for now; null if it does. */
-  get refusal (): string | null { return this.#access.refusal }
+  get refusal(): string | null {
+    return this.#access.refusal
+  }
 
-  get listing (): Listing | null { return this.#access.listing }
+  get listing(): Listing | null {
+    return this.#access.listing
+  }
 
   /** The machines that the token does not show. While there are any, an order might go to the wrong project. */
-  get hidden (): ReadonlySet<string> { return this.#hidden }
+  get hidden(): ReadonlySet<string> {
+    return this.#hidden
+  }
 
   /** @throws the first error, when each machine has had its turn */
-  async advance (machines: readonly MachineRow[], provider: Provider, context: FleetContext): Promise<void> {
+  async advance(machines: readonly MachineRow[], provider: Provider, context: FleetContext): Promise<void> {
     for (const name of this.#orderErrors.keys())
       if (!machines.some(one => one.name === name && one.state === 'requested')) this.#orderErrors.delete(name)
     this.#firstBoot.keepOnly(machines)
@@ -84,16 +98,14 @@ export class Provisioner {
     const steps = machines.map(async before => {
       const isVisible = before.state !== 'wanted' && !this.#hidden.has(before.name)
       const failedStart = this.startFailures.marksOf(before, context.view.pools)
-      const machine = await mark(before, { ...isVisible && { account: listing.account }, ...failedStart }, context)
+      const machine = await mark(before, { ...(isVisible && { account: listing.account }), ...failedStart }, context)
       await this.#advanceOne(machine, listing, provider, context).finally(context.progress)
     })
     const failed = (await Promise.allSettled(steps)).find(({ status }) => status === 'rejected')
     if (failed?.status === 'rejected') throw failed.reason
   }
 
-  async #advanceOne (
-    machine: MachineRow, listing: Listing, provider: Provider, context: FleetContext
-  ): Promise<void> {
+  async #advanceOne(machine: MachineRow, listing: Listing, provider: Provider, context: FleetContext): Promise<void> {
     if (await this.#hasFailedLate(machine, provider, context)) return
     const now = this.#now()
     const seen = this.#observe(machine, listing, context.view)
@@ -101,34 +113,39 @@ export class Provisioner {
     const closed = seen.node === 'reachable' ? await this.#firstBoot.reach(machine, instance, context) : null
     if (closed === undefined) return
     const isAsked = machine.state === 'joined' && seen.node === 'reachable' && seen.report !== null
-    const delay = !isAsked ? closed
-      : delayFor(await unreadyRoles(machine, context)) ?? closed ?? delayFor(serviceProblem(machine, context.view))
-    const step = nextStep(machine, { ...seen, ...isAsked && { unready: delay?.reason ?? null } }, now)
+    const delay = !isAsked
+      ? closed
+      : (delayFor(await unreadyRoles(machine, context)) ?? closed ?? delayFor(serviceProblem(machine, context.view)))
+    const step = nextStep(machine, { ...seen, ...(isAsked && { unready: delay?.reason ?? null }) }, now)
     if (step.type !== 'delete') this.#dataGuard.reset(machine.name)
     switch (step.type) {
-      case 'wait': return await this.#firstBoot.note(machine, delay, context)
+      case 'wait':
+        return await this.#firstBoot.note(machine, delay, context)
       case 'enter': {
         const { type: _type, ...change } = step // The definition of a machine has no other fields.
         if (change.state === 'failed') change.reason = withReport(change.reason, machine)
         await enterState(machine, change, now, context)
         return this.#learn(machine, change, context)
       }
-      case 'request': return await this.#request(machine, provider, context)
+      case 'request':
+        return await this.#request(machine, provider, context)
       case 'delete':
-        if (!await this.#dataGuard.allows(machine.name, context, now)) return
+        if (!(await this.#dataGuard.allows(machine.name, context, now))) return
         await revokeJoinToken(machine, context)
         // The provider cannot tell a former holder of the role from the present one, so the lease is checked first.
         await context.confirm()
         if (await this.#access.delete(provider, step.instance))
           context.log('info', `the provider has deleted machine ${machine.name}`)
         return
-      case 'remove-node': return await removeNode(machine, now, context)
-      case 'remove': return await removeMachine(machine, this.#now(), context)
+      case 'remove-node':
+        return await removeNode(machine, now, context)
+      case 'remove':
+        return await removeMachine(machine, this.#now(), context)
     }
   }
 
   /** A provider may find a size sold out only after it has accepted the order. Then the next offer is tried at once. */
-  async #hasFailedLate (machine: MachineRow, provider: Provider, context: FleetContext): Promise<boolean> {
+  async #hasFailedLate(machine: MachineRow, provider: Provider, context: FleetContext): Promise<boolean> {
     const failure = await this.#firstBoot.findFailure(machine, provider, this.#access)
     if (failure === null) return false
     const { offer, error } = failure
@@ -141,7 +158,7 @@ export class Provisioner {
     return true
   }
 
-  #observe (machine: MachineRow, { at, instances }: Listing, view: FleetView): Observation {
+  #observe(machine: MachineRow, { at, instances }: Listing, view: FleetView): Observation {
     const { name, since, pool, retired, drainSeconds = DRAIN_SECONDS, drainLimitSeconds = 0 } = machine
     const instance = instances.find(({ machine }) => machine === name)?.id
     const node = view.nodes.find(node => node.name === name)
@@ -163,9 +180,10 @@ export class Provisioner {
   }
 
   /** Remember whether the machines of a pool start. */
-  #learn (
+  #learn(
     { name, pool: poolName, state: before, ordered }: MachineRow,
-    { state, reason }: Pick<MachineRow, 'state' | 'reason'>, context: FleetContext
+    { state, reason }: Pick<MachineRow, 'state' | 'reason'>,
+    context: FleetContext
   ): void {
     const pool = context.view.pools.find(({ name }) => name === poolName)
     if (pool === undefined || state === before) return
@@ -180,7 +198,7 @@ export class Provisioner {
   }
 
   /** Ask the provider for a machine, once: if the answer is lost, the machine is found by its label. */
-  async #request (machine: MachineRow, provider: Provider, context: FleetContext): Promise<void> {
+  async #request(machine: MachineRow, provider: Provider, context: FleetContext): Promise<void> {
     const pool = context.view.pools.find(({ name }) => name === machine.pool)
     if (pool === undefined) {
       const cause = { removed: `${POOLS.name}/${machine.pool}` }
@@ -192,8 +210,15 @@ export class Provisioner {
       context.log('info', `machine ${machine.name} is not ordered, as the price of pool ${pool.name} has risen`)
       return await removeMachine(machine, this.#now(), context, { reason: 'its price has risen before it was ordered' })
     }
-    const offer = this.#access.isPaused || this.#hidden.size > 0 ? null
-      : this.#backoff.begin(backoffKeyOf(pool), this.#offersOf(pool, machine, context), 2 * bootMsOf(pool), this.#now())
+    const offer =
+      this.#access.isPaused || this.#hidden.size > 0
+        ? null
+        : this.#backoff.begin(
+            backoffKeyOf(pool),
+            this.#offersOf(pool, machine, context),
+            2 * bootMsOf(pool),
+            this.#now()
+          )
     if (offer === null) return
     const bootKey = newBootKey()
     await revokeJoinToken(machine, context) // That of an order which was refused.
@@ -203,12 +228,19 @@ export class Provisioner {
     const price = this.#prices.find(pool, offer) ?? machine.price
     const weight = weightsOf(pool).get(offer.size) ?? 1
     const sized = weight === (machine.weight ?? 1) ? {} : { weight }
-    const row = await withChecks(bootKey, async checks =>
-      await enterState(machine, { ...asked, ...checks, ...sized, price, marks }, this.#now(), context))
+    const row = await withChecks(
+      bootKey,
+      async checks => await enterState(machine, { ...asked, ...checks, ...sized, price, marks }, this.#now(), context)
+    )
     await context.confirm()
     const { name, price: highest } = machine
     const order = {
-      ...offer, ...attachmentsOf(pool), cluster: context.cluster.id, machine: name, image: pool.image, userData
+      ...offer,
+      ...attachmentsOf(pool),
+      cluster: context.cluster.id,
+      machine: name,
+      image: pool.image,
+      userData
     }
     const outcome = await this.#order(order, pool, provider, context)
     // A refused machine gets back the price that the budget has allowed, because the next offer may cost that much.
@@ -220,13 +252,14 @@ export class Provisioner {
    * The offers to try for a machine: its larger size, and then the pool's usual ones. With a budget, each needs a
    * price.
    */
-  #offersOf (pool: PoolRow, { size }: MachineRow, context: FleetContext): readonly Offer[] {
-    return [...size !== undefined && weightsOf(pool).has(size) ? offersIn(pool, size) : [], ...offersOf(pool)]
-      .filter(offer => !hasBudget(pool, context) || this.#prices.find(pool, offer) !== null)
+  #offersOf(pool: PoolRow, { size }: MachineRow, context: FleetContext): readonly Offer[] {
+    return [...(size !== undefined && weightsOf(pool).has(size) ? offersIn(pool, size) : []), ...offersOf(pool)].filter(
+      offer => !hasBudget(pool, context) || this.#prices.find(pool, offer) !== null
+    )
   }
 
   /** @returns the next state of the machine @throws when it is not known whether it was created */
-  async #order (order: Order, pool: PoolRow, provider: Provider, { log }: FleetContext): Promise<Outcome> {
+  async #order(order: Order, pool: PoolRow, provider: Provider, { log }: FleetContext): Promise<Outcome> {
     try {
       const created = await this.#access.call(async () => await provider.create(order))
       if (created === null) {
@@ -252,12 +285,15 @@ export class Provisioner {
   }
 }
 
-const delayFor = (reason: string | null): Delay | null => reason === null ? null : { reason }
+const delayFor = (reason: string | null): Delay | null => (reason === null ? null : { reason })
 const hasBudget = (pool: PoolRow, { config }: FleetContext): boolean => pool.budget > 0 || config.budget > 0
 
 const EMPTY_MS = 30_000
 
-interface Cluster { readonly view: Pick<FleetView, 'nodes'>, readonly refresh: () => Promise<unknown> }
+interface Cluster {
+  readonly view: Pick<FleetView, 'nodes'>
+  readonly refresh: () => Promise<unknown>
+}
 
 /**
  * The last check for data of users before a machine is deleted. The role `placement` may have chosen the machine for a
@@ -269,9 +305,11 @@ export class DataGuard {
   readonly #emptySince = new Map<string, number>()
 
   /** Start the waiting time again, because something else keeps the machine from being deleted. */
-  reset (machine: string): void { this.#emptySince.delete(machine) }
+  reset(machine: string): void {
+    this.#emptySince.delete(machine)
+  }
 
-  async allows (machine: string, cluster: Cluster, now: number): Promise<boolean> {
+  async allows(machine: string, cluster: Cluster, now: number): Promise<boolean> {
     const find = (): NodeRow | undefined => cluster.view.nodes.find(({ name }) => name === machine)
     const node = find()
     if (node === undefined) return true

@@ -34,7 +34,7 @@ export class StartBackoff {
    *
    * @param startMs - after which a machine is ready, or has failed
    */
-  begin (pool: string, offers: readonly Offer[], startMs: number, now: number): Offer | null {
+  begin(pool: string, offers: readonly Offer[], startMs: number, now: number): Offer | null {
     const delay = this.#delays.get(pool) ?? NONE
     const offer = offers.find(offer => now >= (this.#refusals.get(keyOf(pool, offer)) ?? NONE).until)
     if (now < delay.until || offer === undefined) return null
@@ -43,13 +43,13 @@ export class StartBackoff {
   }
 
   /** The order that `begin` allowed has created no machine, so another one may be tried. */
-  cancel (pool: string): void {
+  cancel(pool: string): void {
     const delay = this.#delays.get(pool)
     if (delay !== undefined) this.#delays.set(pool, { ...delay, until: 0 })
   }
 
   /** The provider has refused an offer. Several orders that were sent together count as one refusal. */
-  refused (pool: string, offer: Offer, now: number): void {
+  refused(pool: string, offer: Offer, now: number): void {
     this.cancel(pool)
     const before = this.#refusals.get(keyOf(pool, offer)) ?? NONE
     if (now < before.until) return
@@ -62,19 +62,21 @@ export class StartBackoff {
    * The provider accepted an order, and failed later. That takes time, so the offer is skipped long enough to try all
    * others.
    */
-  refusedLate (pool: string, offer: Offer, now: number): void {
+  refusedLate(pool: string, offer: Offer, now: number): void {
     this.cancel(pool)
     this.#refusals.set(keyOf(pool, offer), { until: now + REFUSED_MS_MAX, failures: 1, failedAt: now })
   }
 
-  accepted (pool: string, offer: Offer): void { this.#refusals.delete(keyOf(pool, offer)) }
+  accepted(pool: string, offer: Offer): void {
+    this.#refusals.delete(keyOf(pool, offer))
+  }
 
   /**
    * A machine did not start. Several that were ordered together count once.
    *
    * @returns how long the pool waits
    */
-  failed (pool: string, ordered: number, now: number): number {
+  failed(pool: string, ordered: number, now: number): number {
     const before = this.#delays.get(pool) ?? NONE
     const failures = ordered < before.failedAt ? before.failures : before.failures + 1
     const delayMs = backoffMs(failures, FAILED_MS, FAILED_MS_MAX)
@@ -82,13 +84,21 @@ export class StartBackoff {
     return delayMs
   }
 
-  delayOf (pool: string): Delay { return this.#delays.get(pool) ?? NONE }
+  delayOf(pool: string): Delay {
+    return this.#delays.get(pool) ?? NONE
+  }
 
   /** @param delay - as `delayOf` gave it to an earlier holder */
-  resume (pool: string, delay: Delay): void { this.#delays.set(pool, delay) }
+  resume(pool: string, delay: Delay): void {
+    this.#delays.set(pool, delay)
+  }
 
   /** The cause of refusals may be gone. Pools whose machines did not start go on waiting. */
-  forgetRefusals (): void { this.#refusals.clear() }
+  forgetRefusals(): void {
+    this.#refusals.clear()
+  }
 
-  ready (pool: string): void { this.#delays.delete(pool) }
+  ready(pool: string): void {
+    this.#delays.delete(pool)
+  }
 }

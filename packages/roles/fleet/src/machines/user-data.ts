@@ -46,24 +46,30 @@ export const fillIn = (template: string, values: Readonly<Record<string, string>
  *
  * @param bootKey - with which it reports on its first boot
  */
-export async function userDataOf (
-  { name, pool, provider, row: { changedIndex: cause } }: MachineRow, context: FleetContext, bootKey: string
-): Promise<{ readonly userData: string, readonly joinToken?: string | undefined }> {
+export async function userDataOf(
+  { name, pool, provider, row: { changedIndex: cause } }: MachineRow,
+  context: FleetContext,
+  bootKey: string
+): Promise<{ readonly userData: string; readonly joinToken?: string | undefined }> {
   const { cluster, config, membership, view } = context
   const template = provider === 'local' ? LOCAL_USER_DATA : await readTemplate(context)
   const sha256 = config.package?.sha256 ?? view.packageHash
-  const urls = config.package?.url === undefined
-    ? view.packages.filter(url => url.endsWith(`/${sha256}`))
-    : [config.package.url]
+  const urls =
+    config.package?.url === undefined ? view.packages.filter(url => url.endsWith(`/${sha256}`)) : [config.package.url]
   if (urls.length === 0 && /\{\{package\}\}/.test(template))
-    throw new Error('new machines do not know where to get hivemind: add its package on a node with the role ' +
-      'package-server (hivemind package add FILE), or set "package" in the settings of the role fleet')
+    throw new Error(
+      'new machines do not know where to get hivemind: add its package on a node with the role ' +
+        'package-server (hivemind package add FILE), or set "package" in the settings of the role fleet'
+    )
   const settings = view.pools.find(({ name }) => name === pool)
   const booturls = [...new Set(view.packages.map(url => new URL(`/boot/${name}`, url).href))].slice(0, REPORT_URLS_MAX)
   const values = {
-    name, cluster: cluster.name, bootkey: bootKey, booturls: booturls.join(' '),
-    .../\{\{(ports|rolepackages)\}\}/.test(template) ? await needsOf(pool, settings, context) : {},
-    ...sha256 === null ? {} : { package: urls.join(' '), sha256 }
+    name,
+    cluster: cluster.name,
+    bootkey: bootKey,
+    booturls: booturls.join(' '),
+    ...(/\{\{(ports|rolepackages)\}\}/.test(template) ? await needsOf(pool, settings, context) : {}),
+    ...(sha256 === null ? {} : { package: urls.join(' '), sha256 })
   }
   if (!/\{\{(token|peers|privatepeer)\}\}/.test(template)) return { userData: fillIn(template, values) }
   // The token expires with the boot time, after which a machine that has not joined is deleted anyway.
@@ -76,8 +82,10 @@ export async function userDataOf (
 }
 
 /** The values of the placeholders for the ports and Debian packages that the roles of a new machine need. */
-async function needsOf (
-  pool: string, settings: PoolRow | undefined, { membership, log }: FleetContext
+async function needsOf(
+  pool: string,
+  settings: PoolRow | undefined,
+  { membership, log }: FleetContext
 ): Promise<Readonly<Record<'ports' | 'rolepackages', string>>> {
   const { packages, ports, problems } = await membership.needsOf({ pool })
   const invalid = packages.filter(name => !PACKAGE_NAME.test(name)).map(name => `"${name}" is no name of a package`)
@@ -90,7 +98,7 @@ async function needsOf (
   }
 }
 
-async function readTemplate ({ secret }: Pick<FleetContext, 'secret'>): Promise<string> {
+async function readTemplate({ secret }: Pick<FleetContext, 'secret'>): Promise<string> {
   try {
     return await secret(USER_DATA_SECRET)
   } catch (error) {

@@ -11,8 +11,8 @@ import { nextStart, PROVISION_MS } from '../pool.ts'
 export type Announced = Readonly<Pick<Announcement, 'machines' | 'name'>>
 
 /** How long the machines of a pool take from their order until they are ready: the slowest of the present ones. */
-export function slowestStartMs (
-  machines: ReadonlyArray<{ readonly state: string, readonly since: number, readonly ordered: number }>
+export function slowestStartMs(
+  machines: ReadonlyArray<{ readonly state: string; readonly since: number; readonly ordered: number }>
 ): number {
   const times = machines
     .filter(({ state, ordered }) => state === 'ready' && ordered > 0)
@@ -21,13 +21,17 @@ export function slowestStartMs (
 }
 
 /** The largest of the announcements whose machines are needed, or must be started now; null for none. */
-export function announcedAt (announcements: readonly Announcement[], startMs: number, now: number): Announced | null {
+export function announcedAt(announcements: readonly Announcement[], startMs: number, now: number): Announced | null {
   const due = announcements.filter(one => {
     try {
       const start = nextStart(one, now)
       return start !== null && start - startMs <= now
-    } catch { return false } // It was written by hand: `poolProblem` names it.
+    } catch {
+      return false
+    } // It was written by hand: `poolProblem` names it.
   })
-  return due.toSorted((one, other) => other.machines - one.machines)
-    .map(({ machines, name }) => ({ machines, name }))[0] ?? null
+  return (
+    due.toSorted((one, other) => other.machines - one.machines).map(({ machines, name }) => ({ machines, name }))[0] ??
+    null
+  )
 }

@@ -43,12 +43,18 @@ export interface Decision {
 
 export const NO_CHANGE: Change = { create: 0, drain: [], keep: [] }
 
-export function changeText ({ create, drain, keep, promote = [], spare, failure }: Change): string {
-  const verbs = [[create, 'create'], [drain.length, 'drain'], [keep.length, 'keep'], [promote.length, 'use']] as const
+export function changeText({ create, drain, keep, promote = [], spare, failure }: Change): string {
+  const verbs = [
+    [create, 'create'],
+    [drain.length, 'drain'],
+    [keep.length, 'keep'],
+    [promote.length, 'use']
+  ] as const
   return [
-    ...verbs.filter(([times]) => times > 0)
+    ...verbs
+      .filter(([times]) => times > 0)
       .map(([times, verb]) => `${verb} ${times}${verb === 'use' || spare ? ' spare' : ''}`),
-    ...failure === undefined ? [] : ['stop the refresh']
+    ...(failure === undefined ? [] : ['stop the refresh'])
   ].join(', ')
 }
 

@@ -10,11 +10,17 @@ const SETTLE_MS = 60_000
 /** A pool shrinks if the load of the other machines stays below this part of the limit. */
 const SHRINK_AT = 0.7
 
-export interface CpuLoad { readonly name: string, readonly percent: number | undefined }
+export interface CpuLoad {
+  readonly name: string
+  readonly percent: number | undefined
+}
 
 /** @param ageMs - since the newest machine got ready */
-export function proposeByCpu (
-  loads: readonly CpuLoad[], arriving: number, ageMs: number, limit = CPU_PERCENT
+export function proposeByCpu(
+  loads: readonly CpuLoad[],
+  arriving: number,
+  ageMs: number,
+  limit = CPU_PERCENT
 ): Proposal {
   const unknown = loads.filter(({ percent }) => percent === undefined).map(({ name }) => name)
   if (unknown.length > 0) return { more: 0, why: `no CPU load from ${unknown.join(', ')}; the role nginx reports it` }

@@ -8,7 +8,10 @@ import type { Decision } from './change.ts'
 type Limits = Pick<Pool, 'maximum' | 'price' | 'budget'> & { readonly affordable?: number | undefined }
 
 /** The number of machines in a pool: `all` includes those whose node is lost, and `living` does not. */
-export interface Present { readonly all: number, readonly living: number }
+export interface Present {
+  readonly all: number
+  readonly living: number
+}
 
 /**
  * How many more machines the maximum allows. Lost machines may be replaced, but only up to twice the maximum in all.
@@ -17,17 +20,27 @@ export const roomOf = (maximum: number, { all, living }: Present): number =>
   Math.max(0, Math.min(maximum - living, 2 * maximum - all))
 
 /** Machines that are being drained are kept before new ones are bought. */
-export function growOrKeep (
-  policy: Limits, present: Present, wanted: number, draining: ReadonlyArray<Pick<MachineRow, 'name' | 'weight'>>,
+export function growOrKeep(
+  policy: Limits,
+  present: Present,
+  wanted: number,
+  draining: ReadonlyArray<Pick<MachineRow, 'name' | 'weight'>>,
   why: string
 ): Decision {
   const keep = draining.filter((_, index) => weightOf(draining.slice(0, index)) < wanted)
-  return growBy(policy, present, Math.max(0, wanted - weightOf(keep)), keep.map(({ name }) => name), why)
+  return growBy(
+    policy,
+    present,
+    Math.max(0, wanted - weightOf(keep)),
+    keep.map(({ name }) => name),
+    why
+  )
 }
 
 /** Replace the new machines by the cheapest mix of sizes. It keeps the limits, as it is no larger and costs no more. */
-export function inSizes (
-  { choices }: { readonly choices?: readonly PricedSize[] | undefined }, decision: Decision
+export function inSizes(
+  { choices }: { readonly choices?: readonly PricedSize[] | undefined },
+  decision: Decision
 ): Decision {
   const sizes = choices === undefined ? [] : cheapestMix(choices, decision.change.create)
   if (sizes.every(size => size === choices?.[0]?.size)) return decision
@@ -36,8 +49,12 @@ export function inSizes (
   return { ...decision, change, reasons: [...decision.reasons, `${mix} cost least`] }
 }
 
-export function growBy (
-  policy: Limits, present: Present, wanted: number, keep: readonly string[], why: string
+export function growBy(
+  policy: Limits,
+  present: Present,
+  wanted: number,
+  keep: readonly string[],
+  why: string
 ): Decision {
   const { affordable = Infinity, maximum, price, budget } = policy
   const room = budget > 0 && price > 0 ? Math.floor(budget / price) - present.all : Infinity
@@ -50,9 +67,16 @@ export function growBy (
 }
 
 /** A size, how many machines of the pool's own size it stands for, and its price a month in cents. */
-export interface PricedSize { readonly size: string, readonly weight: number, readonly price: number }
+export interface PricedSize {
+  readonly size: string
+  readonly weight: number
+  readonly price: number
+}
 
-interface Choice { readonly price: number, readonly sizes: readonly string[] }
+interface Choice {
+  readonly price: number
+  readonly sizes: readonly string[]
+}
 const NOTHING: Choice = { price: 0, sizes: [] }
 
 /**
@@ -61,14 +85,14 @@ const NOTHING: Choice = { price: 0, sizes: [] }
  * @param offers - the pool's own size first: it wins at the same price, as small machines follow a load more closely
  * @returns a size for each machine. They are never more, and never cost more, than `wanted` of the first size.
  */
-export function cheapestMix (offers: readonly PricedSize[], wanted: number): readonly string[] {
+export function cheapestMix(offers: readonly PricedSize[], wanted: number): readonly string[] {
   const best: Choice[] = [NOTHING]
   for (let load = 1; load <= wanted; load++) {
     const choices = offers.map(({ size, weight, price }) => {
       const rest = best[load - weight] ?? NOTHING
       return { price: rest.price + price, sizes: [size, ...rest.sizes] }
     })
-    best.push(choices.reduce((one, other) => other.price < one.price ? other : one))
+    best.push(choices.reduce((one, other) => (other.price < one.price ? other : one)))
   }
   return best[wanted]?.sizes ?? []
 }

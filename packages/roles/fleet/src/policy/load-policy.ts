@@ -15,19 +15,22 @@ import { growBy, growOrKeep, inSizes, type Present, type PricedSize } from './gr
 import { type Proposal, proposeByWaits, type WaitPolicy, type Waits } from './wait-policy.ts'
 
 export type Policy = Pick<
-  Pool, 'minimum' | 'maximum' | 'connections' | 'freeLow' | 'freeHigh' | 'idleSeconds' | 'price' | 'budget'
-> & Pick<Pool, 'spares' | 'scaleBy' | 'cpuPercent' | 'refresh'> & WaitPolicy & {
-  /** Machines that are needed at a known time, which has come or comes soon. */
-  readonly announced?: Announced | undefined
-  /** How many more machines all budgets allow; absent for any number. */
-  readonly affordable?: number | undefined
-  /** Free connections on nodes that are no machines; null while a report is late. */
-  readonly outside?: number | null | undefined
-  /** The sizes that it chooses among, its own first; absent if it has one. */
-  readonly choices?: readonly PricedSize[] | undefined
-  /** Why nothing is decided; absent or empty while something is. */
-  readonly paused?: string | undefined
-}
+  Pool,
+  'minimum' | 'maximum' | 'connections' | 'freeLow' | 'freeHigh' | 'idleSeconds' | 'price' | 'budget'
+> &
+  Pick<Pool, 'spares' | 'scaleBy' | 'cpuPercent' | 'refresh'> &
+  WaitPolicy & {
+    /** Machines that are needed at a known time, which has come or comes soon. */
+    readonly announced?: Announced | undefined
+    /** How many more machines all budgets allow; absent for any number. */
+    readonly affordable?: number | undefined
+    /** Free connections on nodes that are no machines; null while a report is late. */
+    readonly outside?: number | null | undefined
+    /** The sizes that it chooses among, its own first; absent if it has one. */
+    readonly choices?: readonly PricedSize[] | undefined
+    /** Why nothing is decided; absent or empty while something is. */
+    readonly paused?: string | undefined
+  }
 
 interface Usage {
   readonly active: number
@@ -76,7 +79,9 @@ export const livingIn = ({ machines, statistics, now }: Omit<PoolState, 'policy'
   machines.filter(machine => !isLost(machine, statistics.get(machine.name), now))
 export const presentIn = (pool: PoolState): Present => ({ all: pool.machines.length, living: livingIn(pool).length })
 
-interface Load extends Usage { readonly machine: ScaledMachine }
+interface Load extends Usage {
+  readonly machine: ScaledMachine
+}
 export const freeOf = ({ active, capacity, accepting = true }: Usage): number =>
   accepting ? Math.max(0, capacity - active) : 0
 const sumFree = (loads: readonly Load[]): number => loads.reduce((sum, load) => sum + freeOf(load), 0)
@@ -85,8 +90,9 @@ const sumFree = (loads: readonly Load[]): number => loads.reduce((sum, load) => 
  * The most machines that the maximum and the budget allow. Those that exist may stay while the budget covers their own
  * prices, even if new ones cost more.
  */
-export function machineLimitOf (
-  { maximum, price, budget }: Pick<Policy, 'maximum' | 'price' | 'budget'>, living: readonly ScaledMachine[] = []
+export function machineLimitOf(
+  { maximum, price, budget }: Pick<Policy, 'maximum' | 'price' | 'budget'>,
+  living: readonly ScaledMachine[] = []
 ): number {
   if (budget === 0 || price === 0) return maximum
   const pricesOf = (some: readonly ScaledMachine[]): number[] => some.map(one => one.price || price)
@@ -111,8 +117,11 @@ const canBeKept = ({ state, retired }: ScaledMachine): boolean => state === 'dra
  * @param machines - all of the pool, as each may cost money until it is gone
  * @param waits - for a pool with a service; why they are not known, as text
  */
-export function decide (
-  policy: Policy, statistics: ReadonlyMap<string, Statistic>, machines: readonly ScaledMachine[], now: number,
+export function decide(
+  policy: Policy,
+  statistics: ReadonlyMap<string, Statistic>,
+  machines: readonly ScaledMachine[],
+  now: number,
   waits?: Waits | string
 ): Decision {
   const decision = decideOnLoads({ policy, statistics, machines, now, waits })
@@ -123,17 +132,21 @@ export function decide (
  * A machine that works must not go in favour of one that may never come. So whatever makes a pool shrink, machines that
  * are not ready go first, and the next decision tells whether that was enough.
  */
-function cancelOrdersFirst (decision: Decision, living: readonly ScaledMachine[]): Decision {
+function cancelOrdersFirst(decision: Decision, living: readonly ScaledMachine[]): Decision {
   const { change, reasons } = decision
-  const cancelled = leastAdvanced(living).slice(0, change.drain.length).map(({ name }) => name)
+  const cancelled = leastAdvanced(living)
+    .slice(0, change.drain.length)
+    .map(({ name }) => name)
   return cancelled.length === 0 ? decision : { change: { ...NO_CHANGE, drain: cancelled, retire: true }, reasons }
 }
 
 /** The machines that are not ready and may go, orders before those that boot. */
-const leastAdvanced = (machines: readonly ScaledMachine[]): readonly ScaledMachine[] => [...ARRIVING].flatMap(state =>
-  machines.filter(machine => machine.state === state && !machine.holdsData).sort((a, b) => b.since - a.since))
+const leastAdvanced = (machines: readonly ScaledMachine[]): readonly ScaledMachine[] =>
+  [...ARRIVING].flatMap(state =>
+    machines.filter(machine => machine.state === state && !machine.holdsData).sort((a, b) => b.since - a.since)
+  )
 
-function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState): Decision {
+function decideOnLoads({ policy, statistics, machines, now, waits }: PoolState): Decision {
   if (isPaused(policy)) return nothing(`paused: ${policy.paused}`)
   const living = livingIn({ machines, statistics, now })
   const limit = machineLimitOf(policy, living)
@@ -142,13 +155,21 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
   const arriving = living.filter(isArriving)
   const ready = living.filter(({ state }) => state === 'ready')
   const staying = arriving.length + ready.length
-  const loadsOf = (some: readonly ScaledMachine[]): readonly Load[] => some.flatMap(machine => {
-    const statistic = statistics.get(machine.name) ?? 'unknown'
-    return typeof statistic === 'string' ? [] : [{ machine, ...statistic }]
-  })
+  const loadsOf = (some: readonly ScaledMachine[]): readonly Load[] =>
+    some.flatMap(machine => {
+      const statistic = statistics.get(machine.name) ?? 'unknown'
+      return typeof statistic === 'string' ? [] : [{ machine, ...statistic }]
+    })
   const { least, why } = leastOf(policy, staying)
   const missing = Math.min(least, limit) - staying
-  if (missing > 0) return growOrKeep(policy, present, missing, draining.map(({ name }) => ({ name })), why)
+  if (missing > 0)
+    return growOrKeep(
+      policy,
+      present,
+      missing,
+      draining.map(({ name }) => ({ name })),
+      why
+    )
   const unsure = typeof waits === 'string' ? waits : whyIncomplete(ready, statistics)
   if (unsure !== null) return nothing(unsure)
   const loads = loadsOf(ready)
@@ -166,9 +187,15 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
     return { change, reasons: [`the budget does not pay for the large machine ${large.name}`] }
   }
   const snapshot: PoolSnapshot = {
-    present, least, draining: loadsOf(draining), room: limit - staying, loads, now,
+    present,
+    least,
+    draining: loadsOf(draining),
+    room: limit - staying,
+    loads,
+    now,
     refused: arriving.filter(machine => machine.refused === true && !isOverdue(machine, now)).length,
-    expected: weightOf(arriving.filter(machine => !isOverdue(machine, now))), isStable: isStable(policy, machines, now)
+    expected: weightOf(arriving.filter(machine => !isOverdue(machine, now))),
+    isStable: isStable(policy, machines, now)
   }
   const proposal = proposalOf(policy, waits, snapshot)
   return proposal === null ? followConnections(policy, snapshot) : follow(policy, proposal, snapshot)
@@ -178,8 +205,10 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
  * A large machine to drain for the budget. `machineLimitOf` assumes the pool's own size, so large machines can exceed a
  * lowered budget although their number is allowed.
  */
-function unaffordableMachine (
-  { budget }: Policy, staying: readonly ScaledMachine[], loads: readonly Load[]
+function unaffordableMachine(
+  { budget }: Policy,
+  staying: readonly ScaledMachine[],
+  loads: readonly Load[]
 ): ScaledMachine | undefined {
   if (budget === 0 || staying.reduce((sum, { price = 0 }) => sum + price, 0) <= budget) return undefined
   return byWeight(loads).find(({ machine }) => weightOf([machine]) > 1)?.machine
@@ -206,8 +235,9 @@ interface PoolSnapshot {
   readonly now: number
 }
 
-function followConnections (
-  policy: Policy, { present, least, loads, draining, expected, refused, room, isStable }: PoolSnapshot
+function followConnections(
+  policy: Policy,
+  { present, least, loads, draining, expected, refused, room, isStable }: PoolSnapshot
 ): Decision {
   const { outside = 0 } = policy
   if (outside === null) return nothing('no current report from a node outside the pool')
@@ -229,8 +259,10 @@ function followConnections (
 }
 
 /** @returns null for a pool that follows connections */
-function proposalOf (
-  policy: Policy, waits: PoolState['waits'], { loads, expected, now }: PoolSnapshot
+function proposalOf(
+  policy: Policy,
+  waits: PoolState['waits'],
+  { loads, expected, now }: PoolSnapshot
 ): Proposal | null {
   const changedAt = Math.max(0, ...loads.map(({ machine }) => machine.since))
   const ready = weightOf(loads.map(({ machine }) => machine))
@@ -240,7 +272,7 @@ function proposalOf (
   return policy.scaleBy === 'cpu' ? proposeByCpu(percents, expected, now - changedAt, policy.cpuPercent) : null
 }
 
-function follow (
+function follow(
   policy: Policy,
   { more, why, surplus = Infinity }: Proposal,
   { present, least, loads, draining, room, isStable }: PoolSnapshot
@@ -256,14 +288,14 @@ function follow (
  * Whether the cluster has lost contact with a machine. Users may still be connected, so it is not deleted. But it gets
  * no new users, and another machine may take its place.
  */
-export function isLost (machine: ScaledMachine, statistic: Statistic | undefined, now: number): boolean {
+export function isLost(machine: ScaledMachine, statistic: Statistic | undefined, now: number): boolean {
   const { state, reachable = true } = machine
   if (reachable) return false
   return state === 'joined' ? isOverdue(machine, now) : WITH_NODE.has(state) && statistic === 'silent'
 }
 
 /** The least machines that the pool must have now, and why there must be more than those. */
-function leastOf ({ minimum, announced }: Policy, staying: number): { readonly least: number, readonly why: string } {
+function leastOf({ minimum, announced }: Policy, staying: number): { readonly least: number; readonly why: string } {
   if (announced === undefined || announced.machines <= minimum)
     return { least: minimum, why: `${staying} machines, below the minimum` }
   const { machines, name } = announced
@@ -276,28 +308,34 @@ export const isOverdue = (machine: ScaledMachine, now: number): boolean =>
 
 /** Whether nothing has changed for a while. Machines that may never arrive do not keep a pool from shrinking. */
 const isStable = ({ idleSeconds }: Policy, machines: readonly ScaledMachine[], now: number): boolean =>
-  machines.filter(({ state }) => state !== 'wanted').every(machine =>
-    now - machine.since >= idleSeconds * 1_000 && (!ARRIVING.has(machine.state) || isOverdue(machine, now)))
+  machines
+    .filter(({ state }) => state !== 'wanted')
+    .every(
+      machine => now - machine.since >= idleSeconds * 1_000 && (!ARRIVING.has(machine.state) || isOverdue(machine, now))
+    )
 
 /** Why the statistics do not suffice for a decision, or null. */
-function whyIncomplete (ready: readonly ScaledMachine[], statistics: ReadonlyMap<string, Statistic>): string | null {
+function whyIncomplete(ready: readonly ScaledMachine[], statistics: ReadonlyMap<string, Statistic>): string | null {
   const named = (wanted: Statistic, some = ready): readonly string[] =>
     some.filter(({ name }) => (statistics.get(name) ?? 'unknown') === wanted).map(({ name }) => name)
   const unknown = named('unknown')
   if (unknown.length > 0) return `no current report from ${unknown.join(', ')}`
   // If most are silent, the fault is probably on this side, unless the cluster says that their nodes are dead.
-  const silent = named('silent', ready.filter(({ reachable = true }) => reachable))
+  const silent = named(
+    'silent',
+    ready.filter(({ reachable = true }) => reachable)
+  )
   return silent.length * 2 > ready.length ? `most machines are silent: ${silent.join(', ')}` : null
 }
 
 /** Machines to keep instead of buying new ones, until so many connections are free. A full one would not help. */
-function worthKeeping (draining: readonly Load[], wanted: number): readonly Load[] {
+function worthKeeping(draining: readonly Load[], wanted: number): readonly Load[] {
   const [most, ...others] = draining.filter(load => freeOf(load) > 0).sort((a, b) => freeOf(b) - freeOf(a))
   return most === undefined || wanted <= 0 ? [] : [most, ...worthKeeping(others, wanted - freeOf(most))]
 }
 
 /** Machines without which enough stays free, even if their users connect to the others again. */
-function surplusOf (loads: readonly Load[], excess: number): readonly Load[] {
+function surplusOf(loads: readonly Load[], excess: number): readonly Load[] {
   const surplus: Load[] = []
   let left = excess
   for (const load of byUse(loads)) {
@@ -310,12 +348,16 @@ function surplusOf (loads: readonly Load[], excess: number): readonly Load[] {
 
 const nothing = (why: string): Decision => ({ change: NO_CHANGE, reasons: [why] })
 /** The machines that may be drained, the least used one first. */
-const byUse = (loads: readonly Load[]): readonly Load[] => loads.filter(({ machine }) => !machine.holdsData)
-  .sort((a, b) => a.active - b.active || b.machine.since - a.machine.since)
+const byUse = (loads: readonly Load[]): readonly Load[] =>
+  loads
+    .filter(({ machine }) => !machine.holdsData)
+    .sort((a, b) => a.active - b.active || b.machine.since - a.machine.since)
 /** The same, with large machines first: the last machine of a pool stays, whatever it costs. */
 const byWeight = (loads: readonly Load[]): readonly Load[] =>
   byUse(loads).toSorted((a, b) => weightOf([b.machine]) - weightOf([a.machine]))
 const namesOf = (loads: ReadonlyArray<Pick<Load, 'machine'>>): readonly string[] =>
   loads.map(({ machine }) => machine.name)
-const drain = (loads: ReadonlyArray<Pick<Load, 'machine'>>, why: string): Decision =>
-  ({ change: { ...NO_CHANGE, drain: namesOf(loads) }, reasons: [why] })
+const drain = (loads: ReadonlyArray<Pick<Load, 'machine'>>, why: string): Decision => ({
+  change: { ...NO_CHANGE, drain: namesOf(loads) },
+  reasons: [why]
+})

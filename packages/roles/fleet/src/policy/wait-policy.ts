@@ -81,7 +81,7 @@ export interface Supply {
 }
 
 /** For growing, the larger of what response times and the demand ask for wins. A slow pool never shrinks. */
-export function proposeByWaits (policy: WaitPolicy, waits: Waits, supply: Supply, now: number): Proposal {
+export function proposeByWaits(policy: WaitPolicy, waits: Waits, supply: Supply, now: number): Proposal {
   const { route, medianMs, baselineMs, open, demand } = waits
   if (baselineMs === null) return { more: 0, why: `route ${route} has no baseline` }
   if (medianMs === null && open > 0) return { more: 0, why: `route ${route} has too few answers` }
@@ -98,8 +98,12 @@ export function proposeByWaits (policy: WaitPolicy, waits: Waits, supply: Supply
   return more > Math.max(0, proposal.more) ? { more, why: `${why}; ${need.why}` } : proposal
 }
 
-function grow (
-  { slowSeconds }: WaitPolicy, waits: Waits, { ready, arriving, changedAt }: Supply, slow: string, now: number
+function grow(
+  { slowSeconds }: WaitPolicy,
+  waits: Waits,
+  { ready, arriving, changedAt }: Supply,
+  slow: string,
+  now: number
 ): Proposal {
   if (arriving > 0) return { more: 0, why: `${slow}; ${arriving} machines are on their way` }
   if (now - Math.max(waits.slowSince ?? now, changedAt + REPORTED_MS) < slowSeconds * 1_000)
@@ -109,22 +113,26 @@ function grow (
   return { more: Math.max(1, Math.floor(ready * STEP)), why: slow }
 }
 
-export function hasHelped (
-  { growth, medianMs, perSecond, slowSince }: Waits, ready: number, changedAt: number
+export function hasHelped(
+  { growth, medianMs, perSecond, slowSince }: Waits,
+  ready: number,
+  changedAt: number
 ): boolean {
   if (growth === null || ready <= growth.machines || (slowSince ?? 0) > changedAt + JUDGED_MS) return true
   return (medianMs ?? 0) <= growth.medianMs * (1 - HELPED) || perSecond >= growth.perSecond * (1 + HELPED)
 }
 
 /** Shrink by one machine at a time, so that an overestimated capacity shows before many machines are gone. */
-function shrink ({ growth, perSecond, demand, outage }: Waits, ready: number, why: string): Proposal {
+function shrink({ growth, perSecond, demand, outage }: Waits, ready: number, why: string): Proposal {
   if (outage !== undefined) return { more: 0, why: `${why}; it keeps its machines, because ${outage}` }
   const each = growth === null ? Infinity : growth.perSecond / growth.machines
   // Another order of the operations rounds differently, and recorded decisions would not replay.
   let machines = ready
   while (machines > 1 && perSecond / (machines - 1) <= each * SHRINK_AT_OF_SLOW_LOAD) machines--
-  const need = demand !== undefined
-    ? maximumFor(demand) : { machines, why: `${perSecond} requests a second need fewer than ${ready} machines` }
+  const need =
+    demand !== undefined
+      ? maximumFor(demand)
+      : { machines, why: `${perSecond} requests a second need fewer than ${ready} machines` }
   return ready > need.machines
     ? { more: -1, surplus: ready - need.machines, why: `${why}; ${need.why}` }
     : { more: 0, why }
@@ -145,7 +153,8 @@ export const demand = z.object({
   /** Nodes outside the pool that serve as well; each counts as a machine. */
   outside: z.int().min(0),
   /** Present only if the forecast has been more accurate than assuming a constant load. */
-  forecast: z.object({ method: z.enum(METHODS), perSecond: amount, minutes: amount, error: amount, naiveError: amount })
+  forecast: z
+    .object({ method: z.enum(METHODS), perSecond: amount, minutes: amount, error: amount, naiveError: amount })
     .optional()
 })
 export type Demand = z.output<typeof demand>
@@ -158,12 +167,16 @@ export const SHRINK_AT = 0.8
 export const METHOD_TEXTS = { trend: 'the trend', days: 'earlier days', weeks: 'earlier weeks' }
 
 /** A number of machines, and the measurements that it follows from. */
-export interface Need { readonly machines: number, readonly why: string }
+export interface Need {
+  readonly machines: number
+  readonly why: string
+}
 
-function needOf ({ capacity, origin, outside, forecast }: Demand, load: number, part: number): Need {
+function needOf({ capacity, origin, outside, forecast }: Demand, load: number, part: number): Need {
   const isAhead = forecast !== undefined && forecast.perSecond > load
   const machines = Math.max(1, Math.ceil((isAhead ? forecast.perSecond : load) / (capacity * part)) - outside)
-  const ahead = !isAhead ? ''
+  const ahead = !isAhead
+    ? ''
     : `, and ${forecast.perSecond} ± ${forecast.error} in ${forecast.minutes} minutes by ${METHOD_TEXTS[forecast.method]},`
   const others = outside === 0 ? '' : ` beside ${outside} other nodes`
   return {

@@ -24,13 +24,13 @@ const ABSENT_MS_MAX = 180 * MINUTE_MS
 
 export class OutageWatch {
   /** The present run of requests, with their moving mean and the time of the last ones. */
-  #run: { readonly since: number, readonly mean: number, readonly at: number } | null = null
+  #run: { readonly since: number; readonly mean: number; readonly at: number } | null = null
   #unseenSince: number | null = null
-  #last: { readonly sign: string, readonly at: number } | null = null
+  #last: { readonly sign: string; readonly at: number } | null = null
 
-  observe ({ answered, failed, unseen }: Traffic, now: number): void {
+  observe({ answered, failed, unseen }: Traffic, now: number): void {
     const matters = (rate: number): boolean => rate >= Math.max(PER_SECOND_MIN, OUTAGE_PART * (answered + rate))
-    this.#unseenSince = matters(unseen) ? this.#unseenSince ?? now : null
+    this.#unseenSince = matters(unseen) ? (this.#unseenSince ?? now) : null
     if (this.#followRun(answered + failed, now)) this.#last = { sign: 'requests have suddenly ceased', at: now }
     if (this.#unseenSince !== null && now - this.#unseenSince < ABSENT_MS_MAX)
       this.#last = { sign: 'a busy balancer has been unreachable', at: now }
@@ -38,12 +38,12 @@ export class OutageWatch {
   }
 
   /** The latest sign of an outage, or undefined. It counts for the pool's idle time, in which clients may come back. */
-  sign ({ idleSeconds }: { readonly idleSeconds: number }, now: number): string | undefined {
+  sign({ idleSeconds }: { readonly idleSeconds: number }, now: number): string | undefined {
     return this.#last !== null && now - this.#last.at <= Math.max(1, idleSeconds) * 1_000 ? this.#last.sign : undefined
   }
 
   /** @returns whether requests have ceased */
-  #followRun (perSecond: number, now: number): boolean {
+  #followRun(perSecond: number, now: number): boolean {
     const { since, mean, at } = this.#run ?? { since: now, mean: perSecond, at: now }
     if (perSecond > mean * CEASED_PART) {
       this.#run = { since, at: now, mean: mean + (perSecond - mean) * Math.min(1, (now - at) / RECENT_MS) }

@@ -17,20 +17,29 @@ export interface ServiceLoad {
 }
 
 /** @returns why it is not known, as text */
-export function serviceLoad (
-  pool: Pick<Pool, 'service' | 'waitMultiplier' | 'ceilingMs'>, balancers: readonly Balancer[]
+export function serviceLoad(
+  pool: Pick<Pool, 'service' | 'waitMultiplier' | 'ceilingMs'>,
+  balancers: readonly Balancer[]
 ): ServiceLoad | string {
   const { service } = pool
   const reports = balancers.flatMap(({ services }) => services[service] ?? [])
   if (reports.length === 0) return `no balancer has service ${service}`
-  const routes = [...Map.groupBy(reports.flatMap(({ routes }) => routes), ({ route }) => route).values()].map(combine)
+  const routes = [
+    ...Map.groupBy(
+      reports.flatMap(({ routes }) => routes),
+      ({ route }) => route
+    ).values()
+  ].map(combine)
   const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
     baselineMs === null ? -1 : (medianMs ?? 0) / targetMsOf(baselineMs, pool)
   const [slowest] = routes.toSorted((one, other) => slowness(other) - slowness(one))
   if (slowest === undefined) return `no route sends requests to service ${service}`
   const { route, medianMs, baselineMs } = slowest
   const times = {
-    route, medianMs, baselineMs, perSecond: sum(reports.map(({ perSecond }) => perSecond)),
+    route,
+    medianMs,
+    baselineMs,
+    perSecond: sum(reports.map(({ perSecond }) => perSecond)),
     open: sum(reports.flatMap(({ open }) => Object.values(open)))
   }
   const sentAway = sum(reports.map(({ sentAway = 0 }) => sentAway))
@@ -38,10 +47,13 @@ export function serviceLoad (
 }
 
 /** @param balancers - all, also unreachable ones */
-export function trafficOf (service: string, balancers: readonly Balancer[]): Traffic {
-  const total = (rate: 'perSecond' | 'failed', isReachable: boolean): number => sum(
-    balancers.filter(({ reachable }) => reachable === isReachable).map(({ services }) => services[service]?.[rate] ?? 0)
-  )
+export function trafficOf(service: string, balancers: readonly Balancer[]): Traffic {
+  const total = (rate: 'perSecond' | 'failed', isReachable: boolean): number =>
+    sum(
+      balancers
+        .filter(({ reachable }) => reachable === isReachable)
+        .map(({ services }) => services[service]?.[rate] ?? 0)
+    )
   return { answered: total('perSecond', true), failed: total('failed', true), unseen: total('perSecond', false) }
 }
 
@@ -49,15 +61,17 @@ export function trafficOf (service: string, balancers: readonly Balancer[]): Tra
 export const START_MS = 120_000
 
 /** How long the machines of a pool usually took from their order until they were ready; null if none says. */
-export function usualStartMs (pool: Pool & { readonly name: string }, machines: readonly MachineRow[]): number | null {
+export function usualStartMs(pool: Pool & { readonly name: string }, machines: readonly MachineRow[]): number | null {
   // One that was a spare, or was kept from a drain, has become ready a second time, much later.
-  const times = machines.filter(one => one.pool === pool.name && one.state === 'ready' && one.ordered > 0)
-    .map(({ since, ordered }) => since - ordered).filter(ms => ms >= 0 && ms <= bootMsOf(pool))
+  const times = machines
+    .filter(one => one.pool === pool.name && one.state === 'ready' && one.ordered > 0)
+    .map(({ since, ordered }) => since - ordered)
+    .filter(ms => ms >= 0 && ms <= bootMsOf(pool))
   return times.length === 0 ? null : medianOf(times)
 }
 
 /** Why a new machine is not ready although its roles are: its service gets no requests. Null when it does. */
-export function serviceProblem (
+export function serviceProblem(
   { name, pool: poolName }: Pick<MachineRow, 'name' | 'pool'>,
   { pools, balancers }: Pick<FleetView, 'pools' | 'balancers'>
 ): string | null {
@@ -70,26 +84,30 @@ export function serviceProblem (
  * Merge the reports of all balancers on a route. The lowest baseline counts, as the others may have been measured under
  * load.
  */
-function combine (reports: readonly RouteReport[]): RouteReport {
+function combine(reports: readonly RouteReport[]): RouteReport {
   const baselines = reports.flatMap(({ baselineMs }) => baselineMs ?? [])
   const requests = sum(reports.map(({ requests }) => requests))
   return {
-    route: reports[0]?.route ?? '', requests, medianMs: weightedMedian(reports),
+    route: reports[0]?.route ?? '',
+    requests,
+    medianMs: weightedMedian(reports),
     baselineMs: baselines.length === 0 ? null : Math.min(...baselines)
   }
 }
 
 /** The median of the balancers' medians, weighted by their numbers of requests. */
-function weightedMedian (reports: readonly RouteReport[]): number | null {
-  const known = reports.flatMap(({ medianMs, requests }) => medianMs === null ? [] : [{ medianMs, requests }])
+function weightedMedian(reports: readonly RouteReport[]): number | null {
+  const known = reports
+    .flatMap(({ medianMs, requests }) => (medianMs === null ? [] : [{ medianMs, requests }]))
     .sort((one, other) => one.medianMs - other.medianMs)
   const half = sum(known.map(({ requests }) => requests)) / 2
   let seen = 0
-  return known.find(({ requests }) => {
-    seen += requests
-    return seen >= half
-  })?.medianMs ?? null
+  return (
+    known.find(({ requests }) => {
+      seen += requests
+      return seen >= half
+    })?.medianMs ?? null
+  )
 }
 
-const sum = (numbers: readonly number[]): number =>
-  Math.round(numbers.reduce((all, one) => all + one, 0) * 10) / 10
+const sum = (numbers: readonly number[]): number => Math.round(numbers.reduce((all, one) => all + one, 0) * 10) / 10

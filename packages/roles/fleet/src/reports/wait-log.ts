@@ -21,15 +21,16 @@ export class WaitLog {
   readonly #growth = new Map<string, Growth>()
   readonly #outages = new Map<string, OutageWatch>()
 
-  constructor (periodMs: number, loads: LoadLog) {
+  constructor(periodMs: number, loads: LoadLog) {
     this.#reports = new ReportLog(periodMs)
     this.#loads = loads
   }
 
-  update (view: FleetView, now: number): void {
+  update(view: FleetView, now: number): void {
     const { balancers, pools, nodes } = view
     const reports = balancers.flatMap(({ node, version }) =>
-      version === null ? [] : [{ node, version, active: 0, capacity: 0 }])
+      version === null ? [] : [{ node, version, active: 0, capacity: 0 }]
+    )
     this.#reports.update({ reports, nodes }, now)
     for (const pool of pools.filter(hasService)) {
       const load = this.#loadOf(pool, balancers, now)
@@ -43,31 +44,39 @@ export class WaitLog {
     }
   }
 
-  #measure (pool: PoolRow, load: ServiceLoad, view: FleetView, now: number): void {
+  #measure(pool: PoolRow, load: ServiceLoad, view: FleetView, now: number): void {
     const own = view.machines.filter(one => one.pool === pool.name && load.nodes.includes(one.name))
-    this.#loads.of(pool, view).meter.observe({
-      waits: this.#waitsOf(pool, load), routes: load.routes, capacities: view.capacities, sentAway: load.sentAway,
-      machines: weightOf(own.filter(one => !isLeaving(one) && one.spare !== true)),
-      outside: load.nodes.length - own.length, startMs: usualStartMs(pool, view.machines) ?? START_MS
-    }, pool, now)
+    this.#loads.of(pool, view).meter.observe(
+      {
+        waits: this.#waitsOf(pool, load),
+        routes: load.routes,
+        capacities: view.capacities,
+        sentAway: load.sentAway,
+        machines: weightOf(own.filter(one => !isLeaving(one) && one.spare !== true)),
+        outside: load.nodes.length - own.length,
+        startMs: usualStartMs(pool, view.machines) ?? START_MS
+      },
+      pool,
+      now
+    )
   }
 
-  #waitsOf ({ name }: PoolRow, { times }: ServiceLoad): Waits {
+  #waitsOf({ name }: PoolRow, { times }: ServiceLoad): Waits {
     return { ...times, slowSince: this.#slowSince.get(name) ?? null, growth: this.#growth.get(name) ?? null }
   }
 
   /** The load of the service of a pool; why it is not known, as text; undefined for a pool without a service. */
-  waits (pool: PoolRow, view: FleetView, now: number): Waits | string | undefined {
+  waits(pool: PoolRow, view: FleetView, now: number): Waits | string | undefined {
     if (!hasService(pool)) return undefined
     const load = this.#loadOf(pool, view.balancers, now)
     if (typeof load === 'string') return load
     const { demand } = this.#loads.of(pool, view).meter
     const outage = this.#outages.get(pool.name)?.sign(pool, now)
-    return { ...this.#waitsOf(pool, load), ...demand && { demand }, ...outage && { outage } }
+    return { ...this.#waitsOf(pool, load), ...(demand && { demand }), ...(outage && { outage }) }
   }
 
   /** Remember the load at which a pool has grown. */
-  learn (record: RecordedDecision): void {
+  learn(record: RecordedDecision): void {
     const growth = growthIn(record)
     if (growth !== null) this.#growth.set(record.pool, growth)
   }
@@ -76,7 +85,7 @@ export class WaitLog {
    * The connection reports of all nodes. A machine behind a service need not report itself: its connections are the
    * open requests that the balancers count. A ready machine that no balancer lists gets no report.
    */
-  addRequests (view: FleetView, now: number): readonly Report[] {
+  addRequests(view: FleetView, now: number): readonly Report[] {
     const { balancers, pools, machines, reports } = view
     const services = new Map(pools.map(({ name, service }) => [name, service]))
     const isKnown = this.#problem(balancers, now) === null
@@ -103,12 +112,18 @@ export class WaitLog {
     ]
   }
 
-  #loadOf (pool: PoolRow, balancers: readonly Balancer[], now: number): ServiceLoad | string {
-    return this.#problem(balancers, now) ?? serviceLoad(pool, balancers.filter(({ reachable }) => reachable))
+  #loadOf(pool: PoolRow, balancers: readonly Balancer[], now: number): ServiceLoad | string {
+    return (
+      this.#problem(balancers, now) ??
+      serviceLoad(
+        pool,
+        balancers.filter(({ reachable }) => reachable)
+      )
+    )
   }
 
   /** Why nothing can be decided. Balancers that the cluster does not reach are left out. */
-  #problem (balancers: readonly Balancer[], now: number): string | null {
+  #problem(balancers: readonly Balancer[], now: number): string | null {
     const used = balancers.filter(({ reachable }) => reachable).map(({ node }) => node)
     const late = used.filter(node => this.#reports.current(node, now) === null)
     if (used.length === 0) return 'no node reports response times: hivemind role enable nginx'
@@ -121,5 +136,6 @@ export class WaitLog {
  * while the machine owes a report of its own connections.
  */
 const isLeftOver = ({ name, pool }: MachineRow, { poolNames, nodes, reports }: FleetView): boolean =>
-  !poolNames.includes(pool) && (reports.some(({ node }) => node === name) ||
+  !poolNames.includes(pool) &&
+  (reports.some(({ node }) => node === name) ||
     nodes.some(node => node.name === name && node.reachable && !node.hasConnections))

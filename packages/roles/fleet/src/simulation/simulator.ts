@@ -11,10 +11,22 @@ import { decideOn, growthIn, type Inputs } from '../policy/decision-log.ts'
 import { decide, type Policy, type ScaledMachine } from '../policy/load-policy.ts'
 import type { Growth } from '../policy/wait-policy.ts'
 import {
-  affordable, type BilledMachine, countMachine, type Ledger, ledger, monthStart, type Spending, spendingOf
+  affordable,
+  type BilledMachine,
+  countMachine,
+  type Ledger,
+  ledger,
+  monthStart,
+  type Spending,
+  spendingOf
 } from '../spending.ts'
 import {
-  connectionWorkload, type PoolUsage, QueueWorkload, type SimulatedService, TICK_SECONDS, thresholdWorkload,
+  connectionWorkload,
+  type PoolUsage,
+  QueueWorkload,
+  type SimulatedService,
+  TICK_SECONDS,
+  thresholdWorkload,
   type Workload
 } from './workloads.ts'
 
@@ -27,10 +39,11 @@ export interface SimulatedStep {
   readonly reason: string
 }
 
-type Machine = ScaledMachine & BilledMachine & {
-  readonly statistic: { readonly active: number, readonly capacity: number }
-  readonly ageMs: number
-}
+type Machine = ScaledMachine &
+  BilledMachine & {
+    readonly statistic: { readonly active: number; readonly capacity: number }
+    readonly ageMs: number
+  }
 
 class SimulatedPool implements PoolUsage {
   machines: readonly Machine[] = []
@@ -39,39 +52,52 @@ class SimulatedPool implements PoolUsage {
   readonly #workload: Workload
   #created = 0
 
-  constructor (policy: Policy, workload: Workload) {
+  constructor(policy: Policy, workload: Workload) {
     this.#policy = policy
     this.#workload = workload
   }
 
-  get ready (): number { return this.machines.filter(({ state }) => state === 'ready').length }
+  get ready(): number {
+    return this.machines.filter(({ state }) => state === 'ready').length
+  }
 
-  get connections (): number { return this.machines.reduce((sum, { statistic }) => sum + statistic.active, 0) }
+  get connections(): number {
+    return this.machines.reduce((sum, { statistic }) => sum + statistic.active, 0)
+  }
 
   /** Put a load on the pool. @returns the inputs of the policy's next decision */
-  observe (load: number, now: number): Omit<Inputs, 'pool'> {
+  observe(load: number, now: number): Omit<Inputs, 'pool'> {
     const { usageOf, waits } = this.#workload.report(load, this, now)
     if (usageOf !== undefined)
       this.machines = this.machines.map((one, index) => ({ ...one, statistic: usageOf(index) }))
     return { at: now, policy: this.#policy, machines: this.machines, waits }
   }
 
-  apply ({ create, drain, keep }: Change, now: number): void {
+  apply({ create, drain, keep }: Change, now: number): void {
     const drained = new Set(drain)
     this.#enter('ready', now, ({ name }) => keep.includes(name))
     this.#enter('draining', now, ({ name }) => drained.has(name))
     this.add(create, 'booting', now)
   }
 
-  add (count: number, state: Machine['state'], now: number): void {
-    this.machines = [...this.machines, ...Array.from({ length: count }, () => ({
-      name: `m${this.#created++}`, pool: 'simulated', state, since: now, ordered: now, price: this.#policy.price,
-      statistic: { active: 0, capacity: 0 }, ageMs: 0
-    }))]
+  add(count: number, state: Machine['state'], now: number): void {
+    this.machines = [
+      ...this.machines,
+      ...Array.from({ length: count }, () => ({
+        name: `m${this.#created++}`,
+        pool: 'simulated',
+        state,
+        since: now,
+        ordered: now,
+        price: this.#policy.price,
+        statistic: { active: 0, capacity: 0 },
+        ageMs: 0
+      }))
+    ]
   }
 
   /** Finish the starts and drains that have lasted for the given times. @returns the deleted machines */
-  advance (now: number, startMs = 0, drainMs = 0): readonly Machine[] {
+  advance(now: number, startMs = 0, drainMs = 0): readonly Machine[] {
     const isDrained = ({ state, since }: Machine): boolean => state === 'draining' && now - since >= drainMs
     const deleted = this.machines.filter(isDrained)
     this.machines = this.machines.filter(machine => !isDrained(machine))
@@ -79,8 +105,8 @@ class SimulatedPool implements PoolUsage {
     return deleted
   }
 
-  #enter (state: Machine['state'], since: number, isChosen: (machine: Machine) => boolean): void {
-    this.machines = this.machines.map(machine => isChosen(machine) ? { ...machine, state, since } : machine)
+  #enter(state: Machine['state'], since: number, isChosen: (machine: Machine) => boolean): void {
+    this.machines = this.machines.map(machine => (isChosen(machine) ? { ...machine, state, since } : machine))
   }
 }
 
@@ -92,7 +118,7 @@ const ROUNDS_MAX = { connections: 10, service: 100 }
  *
  * @param service - absent for a pool that follows connections
  */
-export function simulate (policy: Policy, loads: readonly number[], service?: SimulatedService): SimulatedStep[] {
+export function simulate(policy: Policy, loads: readonly number[], service?: SimulatedService): SimulatedStep[] {
   const workload = service === undefined ? connectionWorkload(policy) : thresholdWorkload(policy, service)
   const roundsMax = service === undefined ? ROUNDS_MAX.connections : ROUNDS_MAX.service
   // A round lasts longer than any delay of the policy, so that the policy never decides to wait.
@@ -137,7 +163,10 @@ export interface ReplayedStep extends SimulatedStep, Spending {
 }
 
 /** The functions that decide. A benchmark passes those of another release, to compare the two. */
-export interface Decider { readonly decideOn: typeof decideOn, readonly growthIn: typeof growthIn }
+export interface Decider {
+  readonly decideOn: typeof decideOn
+  readonly growthIn: typeof growthIn
+}
 
 /** The forecast needs a reading in each minute. */
 const COARSE_TICK_SECONDS = 60
@@ -145,7 +174,7 @@ const COARSE_TICK_SECONDS = 60
 const START = Date.UTC(2030, 0, 1)
 
 /** Replay the requests to a service in ticks of a few seconds. The pool begins with its minimum of machines. */
-export function * replayTrace (replay: Replay, decider: Decider = { decideOn, growthIn }): Generator<ReplayedStep> {
+export function* replayTrace(replay: Replay, decider: Decider = { decideOn, growthIn }): Generator<ReplayedStep> {
   const { policy, service, loads, everySeconds, startSeconds, isCoarse = false } = replay
   const workload = new QueueWorkload(policy, service, startSeconds * 1_000)
   const pool = new SimulatedPool(policy, workload)
@@ -154,7 +183,7 @@ export function * replayTrace (replay: Replay, decider: Decider = { decideOn, gr
   pool.add(policy.minimum, 'ready', now)
 
   /** @returns the reasons for a change of the pool; none if it stays as it is */
-  function tick (load: number): readonly string[] {
+  function tick(load: number): readonly string[] {
     bill.closeMonth(now)
     bill.addDeleted(pool.advance(now, startSeconds * 1_000, policy.drainSeconds * 1_000), now)
     const inputs = pool.observe(load, now)
@@ -168,7 +197,7 @@ export function * replayTrace (replay: Replay, decider: Decider = { decideOn, gr
   }
 
   for (const [index, load] of loads.entries()) {
-    const end = START + 1_000 * Math.ceil((index + 1) * everySeconds / TICK_SECONDS) * TICK_SECONDS
+    const end = START + 1_000 * Math.ceil(((index + 1) * everySeconds) / TICK_SECONDS) * TICK_SECONDS
     const reasons = new Set<string>()
     let slowSeconds = 0
     while (now < end) {
@@ -178,8 +207,12 @@ export function * replayTrace (replay: Replay, decider: Decider = { decideOn, gr
       now = Math.min(end, now + 1_000 * (maySkip ? COARSE_TICK_SECONDS : TICK_SECONDS))
     }
     yield {
-      connections: load, machines: pool.machines.length, ...bill.total(now), free: workload.free(load, pool),
-      slowSeconds, reason: [...reasons].join('; ')
+      connections: load,
+      machines: pool.machines.length,
+      ...bill.total(now),
+      free: workload.free(load, pool),
+      slowSeconds,
+      reason: [...reasons].join('; ')
     }
   }
 }
@@ -191,25 +224,27 @@ class Bill {
   #earlierCents = 0
   #monthEnd = monthStart(START, 1)
 
-  constructor (pool: SimulatedPool) { this.#pool = pool }
+  constructor(pool: SimulatedPool) {
+    this.#pool = pool
+  }
 
-  closeMonth (now: number): void {
+  closeMonth(now: number): void {
     if (now < this.#monthEnd) return
     this.#earlierCents += spendingOf(null, this.#pool.machines, this.#ledger, this.#monthEnd - 1).spent
     this.#monthEnd = monthStart(now, 1)
   }
 
-  addDeleted (machines: readonly Machine[], now: number): void {
+  addDeleted(machines: readonly Machine[], now: number): void {
     for (const machine of machines) this.#ledger = countMachine(this.#ledger, machine, [], now) ?? this.#ledger
   }
 
   /** How many more machines the budget of the pool allows. */
-  affordable ({ price, budget }: Policy, now: number): number {
+  affordable({ price, budget }: Policy, now: number): number {
     const budgets = budget === 0 ? [] : [{ cents: budget, pool: null }]
     return affordable(price, budgets, this.#pool.machines, this.#ledger, now)
   }
 
-  total (now: number): Spending {
+  total(now: number): Spending {
     this.closeMonth(now)
     const { spent, committed } = spendingOf(null, this.#pool.machines, this.#ledger, now)
     return { spent: this.#earlierCents + spent, committed: this.#earlierCents + committed }

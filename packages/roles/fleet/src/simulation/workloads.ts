@@ -26,15 +26,15 @@ export interface PoolUsage {
 
 export interface Reports {
   /** The report of the machine with this index, for a pool that follows connections. */
-  readonly usageOf?: (index: number) => { readonly active: number, readonly capacity: number }
+  readonly usageOf?: (index: number) => { readonly active: number; readonly capacity: number }
   /** The report of the balancers, for a pool that follows a service. */
   readonly waits?: Waits
 }
 
 export interface Workload {
-  report (load: number, pool: PoolUsage, now: number): Reports
+  report(load: number, pool: PoolUsage, now: number): Reports
   /** How much more load the pool could carry. */
-  free (load: number, pool: PoolUsage): number
+  free(load: number, pool: PoolUsage): number
 }
 
 /** Connections are spread evenly over the machines, as far as they fit. */
@@ -50,10 +50,13 @@ const OVERLOAD_FACTOR = 2
 
 /** Each machine answers a known number of requests a second. If more arrive, all requests are slow. */
 export const thresholdWorkload = (policy: Policy, { route, baselineMs, perMachine }: SimulatedService): Workload => ({
-  report (load, { ready, growth }) {
+  report(load, { ready, growth }) {
     const isOverloaded = load > ready * perMachine
     const waits: Waits = {
-      route, baselineMs, growth, open: 0,
+      route,
+      baselineMs,
+      growth,
+      open: 0,
       medianMs: isOverloaded ? baselineMs * policy.waitMultiplier * OVERLOAD_FACTOR : baselineMs,
       perSecond: Math.min(load, ready * perMachine),
       slowSince: isOverloaded ? 0 : null,
@@ -87,33 +90,45 @@ export class QueueWorkload implements Workload {
   #slowSince: number | null = null
 
   /** @param startMs - the time that a machine takes to start, which is how far the forecast must look ahead */
-  constructor (policy: Policy, service: SimulatedService, startMs: number) {
+  constructor(policy: Policy, service: SimulatedService, startMs: number) {
     this.#policy = policy
     this.#service = service
     this.#startMs = startMs
   }
 
-  get isSlow (): boolean { return this.#slowSince !== null }
+  get isSlow(): boolean {
+    return this.#slowSince !== null
+  }
 
-  get keepsUp (): boolean { return !this.isSlow && this.#backlog === 0 }
+  get keepsUp(): boolean {
+    return !this.isSlow && this.#backlog === 0
+  }
 
-  report (load: number, pool: PoolUsage, now: number): Reports {
+  report(load: number, pool: PoolUsage, now: number): Reports {
     const waits = this.#answer(load, pool, now)
     const { route, medianMs, baselineMs, perSecond } = waits
-    this.#meter.observe({
-      waits, routes: [{ route, medianMs, baselineMs, requests: perSecond }], capacities: NO_CAPACITIES,
-      machines: pool.ready, outside: 0, startMs: this.#startMs
-    }, this.#policy, now)
+    this.#meter.observe(
+      {
+        waits,
+        routes: [{ route, medianMs, baselineMs, requests: perSecond }],
+        capacities: NO_CAPACITIES,
+        machines: pool.ready,
+        outside: 0,
+        startMs: this.#startMs
+      },
+      this.#policy,
+      now
+    )
     this.#outages.observe({ answered: perSecond, failed: 0, unseen: 0 }, now)
     return { waits: { ...waits, demand: this.#meter.demand, outage: this.#outages.sign(this.#policy, now) } }
   }
 
-  free (load: number, { ready }: PoolUsage): number {
+  free(load: number, { ready }: PoolUsage): number {
     return Math.max(0, Math.round(ready * this.#service.perMachine - load))
   }
 
   /** Answer the requests of one tick. Requests whose clients have given up are in no report. */
-  #answer (load: number, { ready, growth }: PoolUsage, now: number): Waits {
+  #answer(load: number, { ready, growth }: PoolUsage, now: number): Waits {
     const { route, baselineMs, perMachine } = this.#service
     const capacity = Math.max(1, ready) * perMachine
     const answered = Math.min(capacity, load + this.#backlog / TICK_SECONDS)
@@ -124,10 +139,15 @@ export class QueueWorkload implements Workload {
     const handlingMs = baselineMs * (1 + busy ** (Math.sqrt(2 * (SERVERS + 1)) - 1) / (SERVERS * (1 - busy)))
     const backlogMs = 1_000 * Math.min(CLIENT_TIMEOUT_SECONDS, this.#backlog / capacity)
     const medianMs = Math.round(10 * (handlingMs + backlogMs)) / 10
-    this.#slowSince = isSlow({ medianMs, baselineMs }, this.#policy) ? this.#slowSince ?? now : null
+    this.#slowSince = isSlow({ medianMs, baselineMs }, this.#policy) ? (this.#slowSince ?? now) : null
     return {
-      route, baselineMs, medianMs, perSecond: Math.round(10 * answered) / 10, slowSince: this.#slowSince,
-      open: Math.round(this.#backlog + answered * handlingMs / 1_000), growth
+      route,
+      baselineMs,
+      medianMs,
+      perSecond: Math.round(10 * answered) / 10,
+      slowSince: this.#slowSince,
+      open: Math.round(this.#backlog + (answered * handlingMs) / 1_000),
+      growth
     }
   }
 }

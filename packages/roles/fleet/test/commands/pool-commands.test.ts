@@ -12,12 +12,21 @@ const NOW = Date.UTC(2090, 5, 1)
 const ORDER = { provider: 'hetzner', region: 'fsn1', size: 'cx23', image: 'debian-12' }
 const POOL = { ...ORDER, minimum: 1, maximum: 4, budget: 20_000, service: 'shop', paused: 'for the test' }
 
-const rowOf = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow =>
-  ({ id: `${kind}-${name}`, kind, name, definition, tags: {}, parent: '', keys: [], version: 1, changedIndex: 1 })
+const rowOf = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow => ({
+  id: `${kind}-${name}`,
+  kind,
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex: 1
+})
 const machine = (name: string): ResourceRow =>
   rowOf('machine', name, { pool: 'web', provider: 'hetzner', state: 'booting', since: NOW, instance: name, price: 400 })
 
-function open (...resources: readonly ResourceRow[]) {
+function open(...resources: readonly ResourceRow[]) {
   const provider = new ProviderDouble()
   for (const { name } of resources.filter(({ kind }) => kind === 'machine'))
     provider.instances.set(name, { id: name, machine: name, cluster: '' })
@@ -28,7 +37,7 @@ function open (...resources: readonly ResourceRow[]) {
   return cluster.apply({ resources })
 }
 
-async function start (...resources: readonly ResourceRow[]) {
+async function start(...resources: readonly ResourceRow[]) {
   const cluster = open(...resources).grant()
   await cluster.settled()
   return cluster
@@ -73,8 +82,11 @@ t.test('a change keeps all other settings, and says what it replaces', async t =
   const { notes, consequences } = answer as Required<PoolAnswer>
   t.strictSame([consequences, consequencesIn({ notes })], [notes.slice(4), notes.slice(4)], 'a plan gets no values')
   t.strictSame(notes, [
-    '--size was cx23, and is cx33', '--maximum was 4, and is 1', '--budget was 200.00, and is none',
-    '--service was shop, and is none', 'machines to drain and delete: 1 of 2',
+    '--size was cx23, and is cx33',
+    '--maximum was 4, and is 1',
+    '--budget was 200.00, and is none',
+    '--service was shop, and is none',
+    'machines to drain and delete: 1 of 2',
     'existing machines stay as they are; replace them with hivemind pool refresh NAME',
     'the announcement "sale" gets only 1 of its 3 machines'
   ])
@@ -92,7 +104,8 @@ t.test('a pool that cannot be used is listed, and can be corrected', async t => 
 t.test('a removal names the machines that are drained', async t => {
   const cluster = await start(rowOf('pool', 'web', POOL), machine('web-1'), machine('web-2'))
   t.match(await cluster.ask('pool-remove', { name: 'web' }), {
-    machines: 2, notes: ['these machines are drained, and deleted when nobody is connected: web-1, web-2']
+    machines: 2,
+    notes: ['these machines are drained, and deleted when nobody is connected: web-1, web-2']
   })
 })
 
@@ -101,19 +114,29 @@ t.test('a dry run writes and logs nothing', async t => {
   const cluster = await start(rowOf('pool', 'web', { ...POOL, announcements }), machine('web-1'))
   const before = [cluster.written.length, cluster.said.length]
   for (const [ask, input] of Object.entries({
-    'pool-add': { name: 'px', provider: 'local', maximum: 1 }, 'pool-change': { name: 'web', maximum: 5 },
-    'pool-remove': { name: 'web' }, 'create': { pool: 'web' }, 'delete': { machine: 'web-1' },
-    'scale-pause': { pool: 'web' }, 'scale-resume': { pool: 'web' }, 'scale-withdraw': { pool: 'web', name: 'sale' },
+    'pool-add': { name: 'px', provider: 'local', maximum: 1 },
+    'pool-change': { name: 'web', maximum: 5 },
+    'pool-remove': { name: 'web' },
+    create: { pool: 'web' },
+    delete: { machine: 'web-1' },
+    'scale-pause': { pool: 'web' },
+    'scale-resume': { pool: 'web' },
+    'scale-withdraw': { pool: 'web', name: 'sale' },
     'scale-announce': { pool: 'web', name: 'x', at: '0 6 * * *', machines: 2 }
-  })) await cluster.ask(ask, input, { dryRun: true })
+  }))
+    await cluster.ask(ask, input, { dryRun: true })
   t.strictSame([cluster.written.length, cluster.said.length], before)
 })
 
 t.test('commands report an unknown name as not found', async t => {
   const cluster = await start(rowOf('pool', 'web', POOL))
   for (const [ask, input] of Object.entries({
-    'pool-show': { name: 'x' }, 'pool-change': { name: 'x', maximum: 1 }, 'pool-remove': { name: 'x' },
-    'create': { pool: 'x' }, 'delete': { machine: 'x' }, 'scale-pause': { pool: 'x' },
+    'pool-show': { name: 'x' },
+    'pool-change': { name: 'x', maximum: 1 },
+    'pool-remove': { name: 'x' },
+    create: { pool: 'x' },
+    delete: { machine: 'x' },
+    'scale-pause': { pool: 'x' },
     'scale-withdraw': { pool: 'web', name: 'x' }
   }))
     t.match(

@@ -28,11 +28,16 @@ t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
 const open = (): Provider => local({ directory, command: [process.execPath, '-e', PROGRAM, '--'] })
 const order = (machine: string, over: Partial<Order> = {}): Order => ({
-  cluster: 'C1', machine, region: '-', size: '-', image: '-',
-  userData: '#!/bin/sh\ntouch "$HOME/was-run"\nhivemind join 127.0.0.1:7400 --token hmj_x\n', ...over
+  cluster: 'C1',
+  machine,
+  region: '-',
+  size: '-',
+  image: '-',
+  userData: '#!/bin/sh\ntouch "$HOME/was-run"\nhivemind join 127.0.0.1:7400 --token hmj_x\n',
+  ...over
 })
 
-async function fileOf (machine: string, name: string): Promise<string> {
+async function fileOf(machine: string, name: string): Promise<string> {
   const path = join(directory, machine, name)
   await until(() => existsSync(path))
   return readFileSync(path, 'utf8')
@@ -57,18 +62,30 @@ t.test('machines are found again after a restart, and leave no process behind', 
   await open().delete('px-1')
   await open().delete('px-2')
   t.notOk(others.some(isRunning))
-  t.same(readdirSync(directory).filter(name => name !== 'compile-cache'), [])
+  t.same(
+    readdirSync(directory).filter(name => name !== 'compile-cache'),
+    []
+  )
 })
 
 t.test('a cluster with other computers gets no local machines', async t => {
   const refused = async (userData: string): Promise<unknown> =>
-    await open().create(order('px-3', { userData })).catch((error: unknown) => error)
+    await open()
+      .create(order('px-3', { userData }))
+      .catch((error: unknown) => error)
   t.match(await refused('hivemind join 127.0.0.1:7400 10.0.0.5:7400 --token hmj_x'), {
-    refused: true, message: /on one computer, .* found 10\.0\.0\.5:7400/
+    refused: true,
+    message: /on one computer, .* found 10\.0\.0\.5:7400/
   })
   t.match(await refused('#!/bin/sh\nshutdown now'), { refused: true, message: /no line "hivemind join/ })
-  t.match(await local({ directory, command: ['/no/program'] }).create(order('px-3')).catch(error => error), {
-    refused: true, message: /ENOENT/
-  })
+  t.match(
+    await local({ directory, command: ['/no/program'] })
+      .create(order('px-3'))
+      .catch(error => error),
+    {
+      refused: true,
+      message: /ENOENT/
+    }
+  )
   t.same(await open().list('C1'), [])
 })

@@ -38,7 +38,8 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
   t.test('the tests pass in a network namespace', { skip: process.getuid?.() !== 0 && 'needs root' }, t => {
     const own = [process.execPath, ...process.execArgv, fileURLToPath(import.meta.url)]
     const { status, stdout, stderr } = spawnSync('unshare', ['--net', 'sh', '-c', OWN_NETWORK, VOTER, ...own], {
-      encoding: 'utf8', env: { ...process.env, HIVEMIND_TEST_NETWORK: '1' }
+      encoding: 'utf8',
+      env: { ...process.env, HIVEMIND_TEST_NETWORK: '1' }
     })
     t.equal(status, 0, `${stdout}${stderr}`)
     t.end()
@@ -47,9 +48,15 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))
   const calls: Array<readonly [host: string, address: string]> = []
   const voter = createServer(socket => {
-    socket.on('data', text => { calls.push(JSON.parse(String(text))) }).on('error', () => {})
+    socket
+      .on('data', text => {
+        calls.push(JSON.parse(String(text)))
+      })
+      .on('error', () => {})
   })
-  t.before(async () => { await new Promise<void>(resolve => voter.listen(0, VOTER, resolve)) })
+  t.before(async () => {
+    await new Promise<void>(resolve => voter.listen(0, VOTER, resolve))
+  })
   t.teardown(() => {
     voter.close()
     rmSync(directory, { recursive: true, force: true })
@@ -75,7 +82,8 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     t.notOk(existsSync('/etc/hivemind-test'))
     t.ok(existsSync(join(directory, 'px-1', 'system', 'etc', 'hivemind-test')), 'the agent does not close this /etc')
     const [first = '', second = ''] = ['px-1', 'px-2'].map(name =>
-      readFileSync(join(directory, name, 'pid'), 'utf8').trim())
+      readFileSync(join(directory, name, 'pid'), 'utf8').trim()
+    )
     t.ok(isRunning(first) && isRunning(second))
     await open().delete('px-1')
     t.notOk(isRunning(first))
@@ -84,7 +92,10 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     await open().delete('px-2')
     t.notOk(isRunning(second))
     t.equal(bridges(), '')
-    t.same(readdirSync(directory).filter(name => name !== 'compile-cache'), [])
+    t.same(
+      readdirSync(directory).filter(name => name !== 'compile-cache'),
+      []
+    )
   })
 
   t.test('the bridge keeps its MAC address when a port with a lower address is added', async t => {

@@ -9,7 +9,14 @@ import { ProviderDouble } from '../provider-double.ts'
 import { rowOf, START } from '../web-fleet.ts'
 
 const POOL = {
-  provider: 'hetzner', region: 'fsn1', size: 'cx22', image: 'debian-12', minimum: 1, maximum: 3, freeLow: 1, price: 400
+  provider: 'hetzner',
+  region: 'fsn1',
+  size: 'cx22',
+  image: 'debian-12',
+  minimum: 1,
+  maximum: 3,
+  freeLow: 1,
+  price: 400
 }
 const MACHINE = { pool: 'px', provider: 'hetzner', state: 'ready', since: START, instance: '7', price: 400 }
 const CONFIG = { providers: { hetzner: { url: 'http://127.0.0.1:1' } } }
@@ -25,23 +32,32 @@ class World {
   readonly pool: ResourceRow
   readonly cluster: ReturnType<typeof harness>
 
-  constructor ({ pool = {}, config = {}, lineage = '0', name = 'px', tags = {} } = {}) {
+  constructor({ pool = {}, config = {}, lineage = '0', name = 'px', tags = {} } = {}) {
     this.pool = { ...rowOf('pool', 'px', { ...POOL, ...pool }), name }
     this.provider.instances.set('7', { id: '7', machine: 'px-1', cluster: 'C1' })
-    const holder =
-      new FleetHolder({ now: () => this.#now, openProvider: async () => this.provider, notify: async () => false })
+    const holder = new FleetHolder({
+      now: () => this.#now,
+      openProvider: async () => this.provider,
+      notify: async () => false
+    })
     const secrets = { 'fleet-user-data': '{{token}}' }
     this.cluster = harness(fleetRole(holder), { config: { ...CONFIG, ...config }, secrets })
     t.teardown(() => this.cluster.stop())
     this.cluster.apply({ lineage, resources: [this.pool, { ...rowOf('machine', 'px-1', MACHINE), tags }] }).grant()
   }
 
-  async pass (seconds: number, stepSeconds = 5): Promise<this> {
+  async pass(seconds: number, stepSeconds = 5): Promise<this> {
     for (let left = seconds; left > 0; left -= stepSeconds) {
       this.#now += stepSeconds * 1_000
       const { node, keptDisks } = this
-      const feed = (topic: string, facts: FeedRow['facts']): FeedRow =>
-        ({ topic, origin: 'M1', boot: 1, seq: this.#now, at: 0, facts })
+      const feed = (topic: string, facts: FeedRow['facts']): FeedRow => ({
+        topic,
+        origin: 'M1',
+        boot: 1,
+        seq: this.#now,
+        at: 0,
+        facts
+      })
       const disks = keptDisks === null ? [] : [feed(KEPT_DISKS.name, { node: { keptDisks } })]
       const publishes = disks.map(({ topic }) => topic)
       this.cluster.apply({
@@ -54,11 +70,13 @@ class World {
     return this
   }
 
-  async states (): Promise<readonly string[]> {
-    return (await this.cluster.ask('list') as Array<{ state: string }>).map(({ state }) => state).sort()
+  async states(): Promise<readonly string[]> {
+    return ((await this.cluster.ask('list')) as Array<{ state: string }>).map(({ state }) => state).sort()
   }
 
-  async problems (): Promise<readonly string[]> { return (await this.cluster.problems()).map(({ type }) => type) }
+  async problems(): Promise<readonly string[]> {
+    return (await this.cluster.problems()).map(({ type }) => type)
+  }
 }
 
 t.test('the token of another project expels no machine and buys none, also under a new holder', async t => {
@@ -104,8 +122,10 @@ t.test('an agent that has stopped in order has three minutes to return', async t
 t.test('a pool that was renamed while the role was off keeps its machines', async t => {
   const world = await new World({ name: 'edge', tags: { 'hivemind-pool': 'pool-px' } }).pass(30)
   t.same(await world.states(), ['ready'])
-  t.same((await world.cluster.problems()).map(({ remedy }) => remedy),
-    ['Give it its name back: hivemind resource change pool/edge --name px'])
+  t.same(
+    (await world.cluster.problems()).map(({ remedy }) => remedy),
+    ['Give it its name back: hivemind resource change pool/edge --name px']
+  )
 })
 
 t.test('the drain limit of a removed pool still applies', async t => {
@@ -159,7 +179,8 @@ t.test('changes say first what becomes of machines and their users', async t => 
     [await cluster.losses({ type: 'settings', config: {} }), /^leaves 1 machine of pool px/],
     [await cluster.losses({ type: 'disabled', nodes: ['a'], isLast: true }), /^leaves 1 machine of pool px/],
     [await cluster.losses({ type: 'node', id: 'M1', name: 'px-1', tags: null }), /^leaves machine px-1 running/]
-  ] as const) t.match(losses.join('\n'), expected)
+  ] as const)
+    t.match(losses.join('\n'), expected)
 })
 
 for (const hasPool of [true, false]) {

@@ -19,23 +19,33 @@ const definition = { pool: 'px', provider: 'hetzner', state: 'joined', since: 0,
 const MACHINE = { ...definition, name: 'px-1', row: { definition, tags: {} } } as unknown as MachineRow
 const NODES = [{ name: 'px-1', reachable: true, addresses: ['127.0.0.1'] }]
 
-interface Case { readonly pool?: object, readonly role?: string, readonly needs?: object }
+interface Case {
+  readonly pool?: object
+  readonly role?: string
+  readonly needs?: object
+}
 
 /** Why the machine waits after so many seconds, or what is written about it. */
-async function resultAt (seconds: number, { pool, role = 'ready', needs }: Case): Promise<unknown> {
+async function resultAt(seconds: number, { pool, role = 'ready', needs }: Case): Promise<unknown> {
   let written: MachineDefinition | undefined
   const context = {
-    self: { name: 'a' }, signal: new AbortController().signal, again () {},
+    self: { name: 'a' },
+    signal: new AbortController().signal,
+    again() {},
     view: { pools: [{ name: 'px', ...pool }], nodes: NODES },
     membership: {
       needsOf: async () => ({ ports: [CLOSED], problems: [], ...needs }),
       rolesOf: async () => [{ role: 'shop', state: role, problem: '' }]
     },
-    resources: { change (_row: unknown, change: { definition: MachineDefinition }) { written = change.definition } }
+    resources: {
+      change(_row: unknown, change: { definition: MachineDefinition }) {
+        written = change.definition
+      }
+    }
   } as unknown as FleetContext
   const firstBoot = new FirstBoot(() => seconds * 1_000)
   for (;;) {
-    const result = await firstBoot.reach(MACHINE, undefined, context) ?? written
+    const result = (await firstBoot.reach(MACHINE, undefined, context)) ?? written
     if (result !== undefined) return result
   }
 }
@@ -66,8 +76,16 @@ t.test('a machine that has clients without a check is a problem, until the check
 
 t.test('an unreached machine adds no capacity, and subtracts none when it is overdue', async t => {
   const policy = {
-    minimum: 1, maximum: 3, connections: 10, freeLow: 5, freeHigh: 8, idleSeconds: 60, price: 0, budget: 0,
-    waitMultiplier: 2, slowSeconds: 10
+    minimum: 1,
+    maximum: 3,
+    connections: 10,
+    freeLow: 5,
+    freeHigh: 8,
+    idleSeconds: 60,
+    price: 0,
+    budget: 0,
+    waitMultiplier: 2,
+    slowSeconds: 10
   }
   const view = { nodes: NODES, pools: [] } as unknown as FleetView
   const ready = scaledMachine({ ...MACHINE, name: 'px-2', state: 'ready' }, view)

@@ -8,8 +8,8 @@ type WebFleet = ReturnType<typeof makeFleet>
 const MINUTE_MS = 60_000
 
 /** Let time pass in which no machine joins. */
-async function wait ({ cluster, world }: WebFleet, minutes: number): Promise<void> {
-  for (const end = world.now + minutes * MINUTE_MS; world.now < end;) {
+async function wait({ cluster, world }: WebFleet, minutes: number): Promise<void> {
+  for (const end = world.now + minutes * MINUTE_MS; world.now < end; ) {
     world.now += MINUTE_MS / 4
     await cluster.setSecret('fleet-user-data', '{{token}}').settled() // It reconciles, as with its timer.
   }
@@ -19,24 +19,28 @@ const causesOf = async ({ cluster }: WebFleet): Promise<string[]> =>
   (await cluster.problems()).filter(({ type }) => type === 'machine-not-joined').map(({ cause }) => cause)
 
 /** Two machines have failed in turn, so the pool has just begun to wait for ten minutes. */
-async function afterTwoFailures (): Promise<WebFleet> {
+async function afterTwoFailures(): Promise<WebFleet> {
   const fleet = makeFleet({ budget: 0 })
   for (let minutes = 0; minutes < 120 && fleet.provider.deleted.length < 2; minutes += 0.25) await wait(fleet, 0.25)
   await wait(fleet, 1)
   return fleet
 }
 
-async function move ({ cluster }: WebFleet, revise = (rows: readonly ResourceRow[]) => rows): Promise<void> {
+async function move({ cluster }: WebFleet, revise = (rows: readonly ResourceRow[]) => rows): Promise<void> {
   await cluster.revoke()
-  await cluster.apply({ resources: revise(cluster.resources) }).grant().settled()
+  await cluster
+    .apply({ resources: revise(cluster.resources) })
+    .grant()
+    .settled()
 }
 
 t.test('the next holder reports the failed start, and orders only when the backoff has passed', async t => {
   const fleet = await afterTwoFailures()
   const [, last] = fleet.provider.created
   await move(fleet)
-  t.strictSame(await causesOf(fleet),
-    [`machine ${last} did not start: hivemind log search --object ${last} --since 7d says why`])
+  t.strictSame(await causesOf(fleet), [
+    `machine ${last} did not start: hivemind log search --object ${last} --since 7d says why`
+  ])
   await wait(fleet, 7)
   t.equal(fleet.provider.created.length, 2)
   await wait(fleet, 3)
@@ -55,7 +59,7 @@ t.test('a pool that waits writes nothing about its machines', async t => {
 
 t.test('a change of the pool ends the failure for the next holder', async t => {
   const fleet = await afterTwoFailures()
-  await move(fleet, rows => rows.map(row => row.id === pool.id ? { ...row, version: 9, changedIndex: 9_000 } : row))
+  await move(fleet, rows => rows.map(row => (row.id === pool.id ? { ...row, version: 9, changedIndex: 9_000 } : row)))
   await wait(fleet, 1)
   t.strictSame([await causesOf(fleet), fleet.provider.created.length], [[], 3])
 })

@@ -11,25 +11,32 @@ import type { FleetContext } from '../../src/view.ts'
 
 const PACKAGE = { url: 'https://example.org/hivemind_0.1.1_amd64.deb', sha256: 'a'.repeat(64) }
 
-const SERVED = ['http://10.0.0.1:7455/', 'http://[2001:db8::1]:7455/'].flatMap(url =>
-  [`${url}${'a'.repeat(64)}`, `${url}${'b'.repeat(64)}`])
+const SERVED = ['http://10.0.0.1:7455/', 'http://[2001:db8::1]:7455/'].flatMap(url => [
+  `${url}${'a'.repeat(64)}`,
+  `${url}${'b'.repeat(64)}`
+])
 
-function contextOf (secret: string | null, settings: object = { package: PACKAGE }, added: string | null = null) {
+function contextOf(secret: string | null, settings: object = { package: PACKAGE }, added: string | null = null) {
   const created: unknown[] = []
   const context = {
-    cluster: { id: 'C1', name: 'prod' }, config: config.parse(settings),
+    cluster: { id: 'C1', name: 'prod' },
+    config: config.parse(settings),
     view: { pools: [{ name: 'px', ports: ['2222', '53/udp', '8000-8099'] }], packages: SERVED, packageHash: added },
-    async secret () {
+    async secret() {
       if (secret !== null) return secret
       throw Object.assign(new Error('there is none'), { code: 'HIVE_SECRET_UNKNOWN' })
     },
-    log () {},
+    log() {},
     membership: {
       needsOf: async () => ({
-        packages: ['nginx', 'systemd-', 'a;b'], problems: [],
-        ports: [{ port: 80, protocol: 'tcp' }, { port: 53, protocol: 'udp' }]
+        packages: ['nginx', 'systemd-', 'a;b'],
+        problems: [],
+        ports: [
+          { port: 80, protocol: 'tcp' },
+          { port: 53, protocol: 'udp' }
+        ]
       }),
-      async createToken (options: unknown) {
+      async createToken(options: unknown) {
         created.push(options)
         return { token: 'hmj_abc-_', peers: ['10.0.0.1:7400', '[2001:db8::1]:7400'], expiresAt: 0 }
       }
@@ -64,17 +71,17 @@ const PROGRAMS = {
     case "$*" in *"$UNKNOWN") echo 'E: Unable to locate package'; exit 100;; esac
     case "$*" in *curl*) cp "$HOME/uninstalled-curl" "$HOME/curl";; *nginx) cp "$HOME/ufw" "$HOME/nginx";; esac`,
   'uninstalled-curl': `case "$*" in *'Bearer the-key'*) python3;; *) printf package > hivemind.deb;; esac`,
-  'python3': 'echo "$(cat)" >> "$HOME/reports"',
-  'chage': 'case $1 in --list) echo "password must be changed";; *) echo "chage $2" >> "$HOME/calls";; esac',
-  'dpkg': 'case $1 in --field) echo amd64;; --print-architecture) echo "$PROCESSOR";; esac',
-  'date': 'echo today',
-  'ip': '[ -e "$HOME/up" ] && echo "$5 dev eth1 src 10.0.0.9 uid 0" || echo "$5 src 203.0.113.9"; : > "$HOME/up"',
-  'systemctl': 'echo "systemctl $*" >> "$HOME/calls"',
-  'ufw': 'echo "ufw $*" >> "$HOME/calls"',
+  python3: 'echo "$(cat)" >> "$HOME/reports"',
+  chage: 'case $1 in --list) echo "password must be changed";; *) echo "chage $2" >> "$HOME/calls";; esac',
+  dpkg: 'case $1 in --field) echo amd64;; --print-architecture) echo "$PROCESSOR";; esac',
+  date: 'echo today',
+  ip: '[ -e "$HOME/up" ] && echo "$5 dev eth1 src 10.0.0.9 uid 0" || echo "$5 src 203.0.113.9"; : > "$HOME/up"',
+  systemctl: 'echo "systemctl $*" >> "$HOME/calls"',
+  ufw: 'echo "ufw $*" >> "$HOME/calls"',
   // It joins when its wait has been reported.
-  'hivemind': `echo "hivemind $*" >> "$HOME/calls"; echo waits
+  hivemind: `echo "hivemind $*" >> "$HOME/calls"; echo waits
     [ "$PAUSE" = 3 ] || until grep -qs 'takes long: waits' "$HOME/reports"; do /bin/sleep 0.05; done`,
-  'sleep': '[ "$1" = 5 ] || exec /bin/sleep "$PAUSE"'
+  sleep: '[ "$1" = 5 ] || exec /bin/sleep "$PAUSE"'
 }
 
 interface Boot {
@@ -87,7 +94,7 @@ interface Boot {
 }
 
 /** Run the default script with only those programs and some harmless ones. */
-async function boot (t: Test, { locked = 0, network, processor = 'amd64', isSlow = false, unknown = 'none' }: Boot) {
+async function boot(t: Test, { locked = 0, network, processor = 'amd64', isSlow = false, unknown = 'none' }: Boot) {
   const home = t.testdir({ calls: '', reports: '' })
   for (const [name, text] of Object.entries(PROGRAMS))
     writeFileSync(join(home, name), `#!/bin/sh\n${text}`, { mode: 0o755 })
@@ -97,7 +104,12 @@ async function boot (t: Test, { locked = 0, network, processor = 'amd64', isSlow
   const { context } = contextOf(null, { package: { ...PACKAGE, sha256 } })
   Object.assign(context.view.pools[0] ?? {}, { network })
   const env = {
-    PATH: home, HOME: home, TMPDIR: home, LOCKED: String(locked), UNKNOWN: unknown, PAUSE: isSlow ? '0.05' : '3',
+    PATH: home,
+    HOME: home,
+    TMPDIR: home,
+    LOCKED: String(locked),
+    UNKNOWN: unknown,
+    PAUSE: isSlow ? '0.05' : '3',
     PROCESSOR: processor
   }
   const { status } = spawnSync('/bin/sh', { input: await scriptOf(machineOf(), context), env })
@@ -110,17 +122,34 @@ const JOIN = 'hivemind join 10.0.0.1:7400 [2001:db8::1]:7400 --name px-1 --token
 t.test('the default script outlasts a busy apt, and prepares the machine for its roles before it joins', async t => {
   const { status, calls, reports } = await boot(t, { locked: 4 })
   const install = 'apt-get -o DPkg::Lock::Timeout=60 install --yes --no-remove'
-  t.same([status, calls[0], ...calls.slice(5)], [
-    0, 'chage today', `${install} curl ca-certificates`,
-    `${install} --no-install-recommends --no-upgrade nginx`,
-    'systemctl disable --now nginx', `${install} ./hivemind.deb`, 'ufw allow 7400/tcp', 'ufw allow 80/tcp',
-    'ufw allow 53/udp', 'ufw allow 2222/tcp', 'ufw allow 8000:8099/tcp', 'ufw allow in on hn+',
-    'ufw route allow in on hn+', 'ufw route allow out on hn+', JOIN, 'chage 0'
-  ])
-  t.same(reports.filter(line => !line.includes('takes long')), [
-    ...[1, 2].map(attempt => `install curl: attempt ${attempt} of 120 has failed: E: Could not get lock`),
-    'install curl: done'
-  ])
+  t.same(
+    [status, calls[0], ...calls.slice(5)],
+    [
+      0,
+      'chage today',
+      `${install} curl ca-certificates`,
+      `${install} --no-install-recommends --no-upgrade nginx`,
+      'systemctl disable --now nginx',
+      `${install} ./hivemind.deb`,
+      'ufw allow 7400/tcp',
+      'ufw allow 80/tcp',
+      'ufw allow 53/udp',
+      'ufw allow 2222/tcp',
+      'ufw allow 8000:8099/tcp',
+      'ufw allow in on hn+',
+      'ufw route allow in on hn+',
+      'ufw route allow out on hn+',
+      JOIN,
+      'chage 0'
+    ]
+  )
+  t.same(
+    reports.filter(line => !line.includes('takes long')),
+    [
+      ...[1, 2].map(attempt => `install curl: attempt ${attempt} of 120 has failed: E: Could not get lock`),
+      'install curl: done'
+    ]
+  )
 })
 
 t.test('the default script reports the step that it gives up', async t => {
@@ -131,8 +160,10 @@ t.test('the default script reports the step that it gives up', async t => {
 
 t.test('a machine with another processor than that of the package says so, and gives up', async t => {
   const { status, reports } = await boot(t, { processor: 'arm64' })
-  t.strictSame([status, reports.at(-1)],
-    [1, 'check the processor: attempt 1 of 1 has failed: this machine is arm64, but the package is for amd64'])
+  t.strictSame(
+    [status, reports.at(-1)],
+    [1, 'check the processor: attempt 1 of 1 has failed: this machine is arm64, but the package is for amd64']
+  )
 })
 
 t.test('a machine joins although a package of its roles cannot be installed', async t => {
@@ -174,8 +205,10 @@ t.test('custom user data gets the same values, and a token only if it uses one',
 
 t.test('the provider local gets no script that is meant for a new machine', async t => {
   const { context } = contextOf('#!/bin/sh\nrm -rf /var/lib/app\nhivemind join {{peers}} --token {{token}}')
-  t.equal(await scriptOf(machineOf('local'), context),
-    'hivemind join 10.0.0.1:7400 [2001:db8::1]:7400 --token hmj_abc-_')
+  t.equal(
+    await scriptOf(machineOf('local'), context),
+    'hivemind join 10.0.0.1:7400 [2001:db8::1]:7400 --token hmj_abc-_'
+  )
 })
 
 t.test('a value that a shell could read as more than a word is refused', async t => {

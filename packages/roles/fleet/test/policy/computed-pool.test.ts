@@ -15,11 +15,17 @@ t.test('the capacity of a route gets the cheapest mix of sizes in one step, befo
   await follow(50, 6)
   await follow(600, 10)
   t.same(ordered.toSorted(), ['cx22', 'cx32', 'cx42'])
-  const history = await cluster.ask('scale-history', {}) as Rows
-  t.match(history.find(({ change }) => change === 'create 2'), {
-    reason: /600 requests a second need 7 machines, as each carries 100 \(calibrated\); 1 cx32 and 1 cx42 cost least/
-  })
-  t.same(history.filter(({ replay }) => replay !== 'same'), [])
+  const history = (await cluster.ask('scale-history', {})) as Rows
+  t.match(
+    history.find(({ change }) => change === 'create 2'),
+    {
+      reason: /600 requests a second need 7 machines, as each carries 100 \(calibrated\); 1 cx32 and 1 cx42 cost least/
+    }
+  )
+  t.same(
+    history.filter(({ replay }) => replay !== 'same'),
+    []
+  )
   t.equal(await follow(300, 20), 1, 'the large machine is enough')
   t.equal(ordered.length, 3)
 })
@@ -91,18 +97,27 @@ t.test('the next holder has the history and the capacity, from two small writes 
   t.equal(await follow(500, 8), 6)
   await cluster.ask('pool-remove', { name: 'web' })
   await follow(0, 1)
-  t.ok(cluster.written.some(({ fact }) => fact.type === 'resource-removed'), 'the history ends with its pool')
+  t.ok(
+    cluster.written.some(({ fact }) => fact.type === 'resource-removed'),
+    'the history ends with its pool'
+  )
 })
 
 t.test('the status says where each number comes from', async t => {
   const { cluster, follow } = makeFleet({ waitMultiplier: 50 }, calibrated)
   await follow(50, 8)
   const [{ numbers, notes }] = (await cluster.ask('scale-status', { explain: true })) as [
-    { numbers: Rows, notes: string[] }
+    { numbers: Rows; notes: string[] }
   ]
   t.match(Object.fromEntries(numbers.map(({ name, value, origin }) => [name, `${value} ${origin}`])), {
-    load: '50 measured', capacity: '100 set', start: /measured/, 'wait-multiplier': '50 set', ceiling: 'null default',
-    baseline: '50 measured', price: '4 set', 'grow at': /default/
+    load: '50 measured',
+    capacity: '100 set',
+    start: /measured/,
+    'wait-multiplier': '50 set',
+    ceiling: 'null default',
+    baseline: '50 measured',
+    price: '4 set',
+    'grow at': /default/
   })
   t.match(notes.at(-1), /^warning: requests may take 50 times as long \(2500 ms\)/)
 })
@@ -111,7 +126,7 @@ t.test('settings that make no sense get a warning, and sizes that cannot work an
   const { cluster, follow } = makeFleet({ price: 0 })
   await follow(50, 6)
   const change = async (input: object): Promise<string> =>
-    (await cluster.ask('pool-change', { name: 'web', ...input }) as { notes: string[] }).notes.join('; ')
+    ((await cluster.ask('pool-change', { name: 'web', ...input })) as { notes: string[] }).notes.join('; ')
   t.match(await change({ waitMultiplier: 1.1 }), /warning: --wait-multiplier is only 1.1/)
   t.match(
     await change({ waitMultiplier: 2, ceilingMs: 40 }),

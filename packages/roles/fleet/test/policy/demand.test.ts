@@ -18,10 +18,18 @@ const EMPTY = { capacity: null, forecast: null, machines: null }
 
 const times = (count: number, load: number): number[] => Array.from({ length: count }, () => load)
 /** One load for each minute, at machines that answer 100 requests a second. */
-const replay = (loads: readonly number[], settings = {}, decider?: Decider) => [...replayTrace({
-  policy: POOL.schema.parse({ ...ORDER, price: 672, ...settings }), loads, everySeconds: 60, startSeconds: 90,
-  service: { route: 'shop', baselineMs: 50, perMachine: 100 }
-}, decider)]
+const replay = (loads: readonly number[], settings = {}, decider?: Decider) => [
+  ...replayTrace(
+    {
+      policy: POOL.schema.parse({ ...ORDER, price: 672, ...settings }),
+      loads,
+      everySeconds: 60,
+      startSeconds: 90,
+      service: { route: 'shop', baselineMs: 50, perMachine: 100 }
+    },
+    decider
+  )
+]
 const WITHOUT_DEMAND: Decider = {
   growthIn,
   decideOn: ({ waits, ...inputs }) =>
@@ -31,7 +39,10 @@ const WITHOUT_DEMAND: Decider = {
 t.test('a burst gets all its machines at once, also the first one, and they go when it is over', async t => {
   const steps = replay([...times(5, 50), ...times(15, 800), ...times(20, 50)])
   t.match(steps[5], { machines: 9, reason: /80\d requests a second need 9 machines, as each carries 100 \(m/ })
-  t.same(steps.slice(12, 20).filter(({ slowSeconds }) => slowSeconds > 0), [])
+  t.same(
+    steps.slice(12, 20).filter(({ slowSeconds }) => slowSeconds > 0),
+    []
+  )
   t.equal(steps.at(-1)?.machines, 1)
 })
 
@@ -41,7 +52,12 @@ t.test('on a ramp the machines are ordered before they are needed, by the trend'
     steps.slice(15).reduce((sum, { slowSeconds }) => sum + slowSeconds, 0)
   t.equal(slow(replay(loads)), 0)
   t.ok(slow(replay(loads, {}, WITHOUT_DEMAND)) > 300)
-  t.match(replay(loads).map(({ reason }) => reason).join(), /in 3 minutes by the trend, need/)
+  t.match(
+    replay(loads)
+      .map(({ reason }) => reason)
+      .join(),
+    /in 3 minutes by the trend, need/
+  )
 })
 
 t.test('a computed size stays within the budget', async t => {
@@ -76,8 +92,12 @@ t.test('a service that is slow under a load that it has carried has no capacity 
 })
 
 t.test('routes count by their frequency, their time and their capacity', async t => {
-  const route = (name: string, requests: number, baselineMs: number | null): RouteReport =>
-    ({ route: name, requests, baselineMs, medianMs: null })
+  const route = (name: string, requests: number, baselineMs: number | null): RouteReport => ({
+    route: name,
+    requests,
+    baselineMs,
+    medianMs: null
+  })
   const routes = [route('page', 90, 10), route('search', 10, 110), route('untested', 50, null)]
   const mix = (capacities: Record<string, number>) =>
     new RouteMix().of(routes, new Map(Object.entries(capacities)), NOW)
@@ -87,7 +107,7 @@ t.test('routes count by their frequency, their time and their capacity', async t
 })
 
 /** The forecast that counts after so many minutes of a load. */
-function forecastAfter (minutes: number, loadAt: (minute: number) => number) {
+function forecastAfter(minutes: number, loadAt: (minute: number) => number) {
   const history = new LoadHistory()
   const forecaster = new Forecaster(history)
   for (let minute = 0; minute < minutes; minute++) {
@@ -101,16 +121,22 @@ function forecastAfter (minutes: number, loadAt: (minute: number) => number) {
 
 t.test('a load that comes at the same time each day, or each week, is forecast', async t => {
   const isOpen = (minute: number): boolean => minute % 1_440 >= 540 && minute % 1_440 < 600
-  t.match(forecastAfter(2 * 1_440 + 538, minute => isOpen(minute) ? 500 : 100).used, { method: 'days', perSecond: 500 })
-  const mondays = (minute: number): number => isOpen(minute) && minute % (7 * 1_440) < 1_440 ? 500 : 100
+  t.match(forecastAfter(2 * 1_440 + 538, minute => (isOpen(minute) ? 500 : 100)).used, {
+    method: 'days',
+    perSecond: 500
+  })
+  const mondays = (minute: number): number => (isOpen(minute) && minute % (7 * 1_440) < 1_440 ? 500 : 100)
   t.match(forecastAfter(14 * 1_440 + 538, mondays).used, { method: 'weeks', perSecond: 500 })
 })
 
 t.test('a forecast is ignored while it is worse than none, and after a gap in the reports', async t => {
-  const { all, used } = forecastAfter(60, minute => minute % 3 === 0 ? 200 : 100)
+  const { all, used } = forecastAfter(60, minute => (minute % 3 === 0 ? 200 : 100))
   t.match(all, [{ method: 'trend', naiveError: 0 }])
   t.equal(used, undefined)
-  t.match(forecastAfter(60, minute => 10 * minute), { used: { perSecond: 620 }, stale: { length: 0 } })
+  t.match(
+    forecastAfter(60, minute => 10 * minute),
+    { used: { perSecond: 620 }, stale: { length: 0 } }
+  )
 })
 
 t.test('the history keeps fifteen days, each of which fits into a resource', async t => {
@@ -133,8 +159,9 @@ t.test('no mix of sizes that carries a load is cheaper than the chosen one', asy
     const wanted = 1 + (at % 12)
     const chosen = cheapestMix(offers, wanted).flatMap(size => offers.filter(one => one.size === size))
     const sum = (field: 'weight' | 'price'): number => chosen.reduce((all, one) => all + one[field], 0)
-    const prices = [0, 1, 2, 3, 4].flatMap(m => [0, 1, 2, 3].map(l =>
-      m * medium + l * large + Math.max(0, wanted - 3 * m - 5 * l) * small))
+    const prices = [0, 1, 2, 3, 4].flatMap(m =>
+      [0, 1, 2, 3].map(l => m * medium + l * large + Math.max(0, wanted - 3 * m - 5 * l) * small)
+    )
     return sum('weight') >= wanted && sum('price') === Math.min(...prices) ? [] : [{ offers, wanted }]
   })
   t.same(wrong, [])

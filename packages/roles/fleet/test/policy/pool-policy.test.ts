@@ -7,23 +7,40 @@ import { decide, type Policy, type PoolState, type Statistic } from '../../src/p
 import { decidePool } from '../../src/policy/pool-policy.ts'
 
 const POLICY: Policy = {
-  minimum: 1, maximum: 3, connections: 10, freeLow: 5, freeHigh: 8, idleSeconds: 60, price: 0, budget: 0,
-  waitMultiplier: 2, slowSeconds: 10
+  minimum: 1,
+  maximum: 3,
+  connections: 10,
+  freeLow: 5,
+  freeHigh: 8,
+  idleSeconds: 60,
+  price: 0,
+  budget: 0,
+  waitMultiplier: 2,
+  slowSeconds: 10
 }
 
 /**
  * Machines are a, b, c. `ready 7` has 7 of 10 connections, and `80%` is its CPU load. The node of one that is `away` is
  * unreachable, and one that is `dead` is silent too. One that is `new`, or is there `for:a`, has the generation 1.
  */
-function poolOf (text: string, policy: Partial<Policy>): PoolState {
+function poolOf(text: string, policy: Partial<Policy>): PoolState {
   const rows = text.split(', ').map((row, at) => {
     const [state, ...words] = row.split(' ') as [MachineState, ...string[]]
     const [active, cpu, replaces] = [/ (\d+)(?: |$)/, /(\d+)%/, /for:(\w)/].map(form => form.exec(row)?.[1])
-    const statistic: Statistic = words.includes('dead') ? 'silent' : active === undefined ? 'unknown'
-      : { active: Number(active), capacity: 10, cpuPercent: cpu === undefined ? undefined : Number(cpu) }
+    const statistic: Statistic = words.includes('dead')
+      ? 'silent'
+      : active === undefined
+        ? 'unknown'
+        : { active: Number(active), capacity: 10, cpuPercent: cpu === undefined ? undefined : Number(cpu) }
     return {
-      name: 'abcdef'.charAt(at), state, statistic, replaces, since: words.includes('overdue') ? -900_000 : 0,
-      reachable: !/away|dead/.test(row), spare: words.includes('spare'), holdsData: words.includes('data'),
+      name: 'abcdef'.charAt(at),
+      state,
+      statistic,
+      replaces,
+      since: words.includes('overdue') ? -900_000 : 0,
+      reachable: !/away|dead/.test(row),
+      spare: words.includes('spare'),
+      holdsData: words.includes('data'),
       generation: /new|for:/.test(row) ? 1 : undefined
     }
   })
@@ -31,11 +48,12 @@ function poolOf (text: string, policy: Partial<Policy>): PoolState {
   return { policy: { ...POLICY, ...policy }, statistics, machines: rows, now: 500_000 }
 }
 
-function decideOn (text: string, policy: Partial<Policy>): string {
+function decideOn(text: string, policy: Partial<Policy>): string {
   const { change, obstacles = {} } = decidePool(poolOf(text, policy))
   return [...Object.entries(change), ...Object.entries(obstacles).map(([key, value]) => [`! ${key}`, value])]
     .filter(([, value]) => value !== 0 && String(value) !== '')
-    .map(([key, value]) => value === true ? key : `${key} ${value}`).join(', ')
+    .map(([key, value]) => (value === true ? key : `${key} ${value}`))
+    .join(', ')
 }
 
 const SPARE = { spares: 1 }
@@ -44,16 +62,24 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, policy: Pa
   ['a missing spare is ordered', 'ready 0', SPARE, 'create 1, spare'],
   ['a spare is no surplus', 'ready 0, ready 0 spare', SPARE, ''],
   ['a spare takes over from a full machine', 'ready 9, ready 0 spare', SPARE, 'promote b'],
-  ['it does so at the maximum and without money', 'ready 9, ready 0 spare',
-    { ...SPARE, maximum: 2, affordable: 0, price: 5, budget: 10 }, 'promote b'],
+  [
+    'it does so at the maximum and without money',
+    'ready 9, ready 0 spare',
+    { ...SPARE, maximum: 2, affordable: 0, price: 5, budget: 10 },
+    'promote b'
+  ],
   ['it does not wait for the reports of a lost machine', 'ready 3 away, ready 0 spare', SPARE, 'promote b, demote a'],
   ['a lost machine uses up one spare', 'ready 3 away spare, ready 0, ready 0 spare', { spares: 2 }, ''],
   ['a machine that is only on its way becomes the spare', 'wanted, ready 0 spare', SPARE, 'promote b, demote a'],
   ['a lost spare is not used', 'ready 9, ready dead spare', SPARE, 'create 1'],
   ['a lost spare is replaced', 'ready 0, ready dead spare', SPARE, 'create 1, spare'],
   ['a spare that boots counts for the maximum', 'ready 9, booting spare', { ...SPARE, maximum: 2 }, ''],
-  ['a budget forbids a spare', 'ready 0', { ...SPARE, affordable: 0 },
-    '! spares 0 of 1 spares; the budget allows 0 more machines'],
+  [
+    'a budget forbids a spare',
+    'ready 0',
+    { ...SPARE, affordable: 0 },
+    '! spares 0 of 1 spares; the budget allows 0 more machines'
+  ],
   ['a lower budget takes the spare first', 'ready 1, ready 0 spare', { ...SPARE, price: 5, budget: 5 }, 'drain b'],
   ['of two spares the unused one goes', 'ready 0, ready 2 spare, ready 0 spare', SPARE, 'drain c'],
   ['a paused pool orders no spare', 'ready 0', { ...SPARE, paused: 'night' }, ''],
@@ -65,12 +91,24 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, policy: Pa
   ['the next one waits for its place', 'draining 1, ready 1, ready 0 for:a', REFRESH, ''],
   ['the next one follows', 'ready 1, ready 0 for:f', REFRESH, 'create 1, replaces a'],
   ['a refresh ends', 'ready 1 new, ready 0 new', REFRESH, ''],
-  ['a spare is replaced first, by a spare', 'ready 1, ready 0 spare', { ...REFRESH, ...SPARE, minimum: 1 },
-    'create 1, replaces b, spare'],
-  ['a spare that was used meanwhile is replaced by one in use', 'ready 1, ready 1, ready 0 spare for:a', REFRESH,
-    'promote c'],
-  ['a refresh keeps the budget', 'ready 1, ready 1', { ...REFRESH, affordable: 0 },
-    '! refresh the budget allows no further machine'],
+  [
+    'a spare is replaced first, by a spare',
+    'ready 1, ready 0 spare',
+    { ...REFRESH, ...SPARE, minimum: 1 },
+    'create 1, replaces b, spare'
+  ],
+  [
+    'a spare that was used meanwhile is replaced by one in use',
+    'ready 1, ready 1, ready 0 spare for:a',
+    REFRESH,
+    'promote c'
+  ],
+  [
+    'a refresh keeps the budget',
+    'ready 1, ready 1',
+    { ...REFRESH, affordable: 0 },
+    '! refresh the budget allows no further machine'
+  ],
   ['a failed machine stops it', 'ready 1, ready 1, failed for:a', REFRESH, 'failure machine c did not start'],
   [
     'so does one that never gets ready',
@@ -101,16 +139,21 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, policy: Pa
   ['a refresh leaves out a machine with data', 'ready 1 data, ready 1 new', REFRESH, '! outdated a']
 ]
 for (const [title, machines, policy, expected] of TABLE)
-  t.test(title, async t => { t.equal(decideOn(machines, policy), expected) })
+  t.test(title, async t => {
+    t.equal(decideOn(machines, policy), expected)
+  })
 
 t.test('a pool without spares or a refresh follows only its load, so old decisions replay', async t => {
   const load = fc.constantFrom('', ' 0', ' 6', ' 10', ' 3 away', ' dead', ' overdue')
   const machines = fc.array(fc.tuple(fc.constantFrom(...MACHINE_STATES), load), { minLength: 1, maxLength: 6 })
-  fc.assert(fc.property(machines, fc.nat(4), fc.nat(2), (rows, maximum, affordable) => {
-    const pool = poolOf(rows.map(row => row.join('')).join(', '), { maximum, affordable })
-    const [whole, byLoad] = [decidePool(pool), decide(pool.policy, pool.statistics, pool.machines, pool.now)]
-    return JSON.stringify([whole.change, whole.reasons]) === JSON.stringify([byLoad.change, byLoad.reasons])
-  }), { seed: 1, numRuns: 500 })
+  fc.assert(
+    fc.property(machines, fc.nat(4), fc.nat(2), (rows, maximum, affordable) => {
+      const pool = poolOf(rows.map(row => row.join('')).join(', '), { maximum, affordable })
+      const [whole, byLoad] = [decidePool(pool), decide(pool.policy, pool.statistics, pool.machines, pool.now)]
+      return JSON.stringify([whole.change, whole.reasons]) === JSON.stringify([byLoad.change, byLoad.reasons])
+    }),
+    { seed: 1, numRuns: 500 }
+  )
   t.pass()
 })
 
@@ -134,8 +177,10 @@ t.test('a decision names what has led to it', async t => {
     const machines = pool.machines.map(one => ({ ...one, pool: 'px', row: { changedIndex: 7 }, ageMs: 0 }))
     const nodes = machines.filter(({ reachable }) => !reachable).map(({ name }) => ({ name, failedIndex: 8 }))
     const inputs = { pool: 'px', at: pool.now, policy: pool.policy, machines } as never
-    const grounds =
-      causeOfDecision({ name: 'px', changedIndex: 5 }, inputs, decidePool(pool), { machines, nodes } as never)
+    const grounds = causeOfDecision({ name: 'px', changedIndex: 5 }, inputs, decidePool(pool), {
+      machines,
+      nodes
+    } as never)
     t.match(grounds.reason, /; so pool px will (create|drain|use) 1/, title)
     t.equal(grounds.cause, cause, title)
   }

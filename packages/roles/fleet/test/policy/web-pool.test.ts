@@ -11,9 +11,12 @@ t.test('machines follow the load up to the budget, and each decision can be repl
   t.equal(await follow(50, 6), 1)
   t.equal(await follow(150, 15), 2, 'a second one is enough')
   t.equal(await follow(900, 15), 3, 'the budget allows three')
-  t.match(await cluster.ask('scale-status'), [{
-    change: 'nothing', reason: /median 500 ms, baseline 50 ms, above 2 times that; .*(budget allows 0|helped by less)/
-  }])
+  t.match(await cluster.ask('scale-status'), [
+    {
+      change: 'nothing',
+      reason: /median 500 ms, baseline 50 ms, above 2 times that; .*(budget allows 0|helped by less)/
+    }
+  ])
   t.equal(await follow(130, 12), 2, 'the load has fallen')
   t.equal(await follow(0, 12), 1)
   const history = (await cluster.ask('scale-history', { count: 1_000 })) as Rows
@@ -36,10 +39,16 @@ t.test('machines follow the load up to the budget, and each decision can be repl
 t.test('a pool that makes no sense is refused, also if it leaves out fields with defaults', async t => {
   const { role } = makeFleet()
   const view = { machines: [], pools: [{ name: 'web', service: 'shop' }] }
-  const check = (definition: object): unknown => role.checkResource?.({
-    ...pool, name: 'other',
-    definition: { provider: 'local', region: 'r', size: 's', image: 'i', maximum: 2, minimum: 1, ...definition }
-  }, view, {})
+  const check = (definition: object): unknown =>
+    role.checkResource?.(
+      {
+        ...pool,
+        name: 'other',
+        definition: { provider: 'local', region: 'r', size: 's', image: 'i', maximum: 2, minimum: 1, ...definition }
+      },
+      view,
+      {}
+    )
   t.equal(check({}), null)
   t.equal(check({ service: 'api' }), null)
   t.match(check({ service: 'shop' }), /pool web is for service shop already/)
@@ -76,7 +85,8 @@ t.test('a machine whose service does not pass its test is deleted after a quarte
   await follow(50, 6)
   t.equal(provider.deleted.length, 1)
   const reasons = cluster.written.flatMap(({ fact }) =>
-    fact.type === 'resource-changed' ? [fact.body.definition['reason']] : [])
+    fact.type === 'resource-changed' ? [fact.body.definition['reason']] : []
+  )
   t.match(reasons.join('; '), /no balancer sends requests to its service shop/)
 })
 
@@ -96,8 +106,9 @@ t.test('announced machines are created in time, and their names identify them', 
   await t.rejects(cluster.ask('scale-announce', { ...input, at: '0 8 * * *', machines: 10 }), /a maximum of 9 machines/)
   await cluster.ask('scale-withdraw', { pool: 'web', name: 'sale' })
   await t.rejects(cluster.ask('scale-withdraw', { pool: 'web', name: 'sale' }), /no announcement "sale"/)
-  await Promise.all(['x', 'y'].map(async name =>
-    await cluster.ask('scale-announce', { ...input, name, at: '0 8 * * *' })))
+  await Promise.all(
+    ['x', 'y'].map(async name => await cluster.ask('scale-announce', { ...input, name, at: '0 8 * * *' }))
+  )
   t.match(await cluster.ask('scale-announcements'), [{ name: 'x' }, { name: 'y' }], 'none is lost')
 })
 
@@ -112,13 +123,16 @@ t.test('a pool keeps its machines while requests fail, or a balancer is unreacha
   t.equal(await follow(100, 20), 2)
   Object.assign(world, { failed: 1, lostBalancer: '' })
   t.equal(await follow(50, 12), 1, 'a few errors are no outage')
-  t.same((await cluster.ask('scale-history', { count: 1_000 }) as Rows).filter(({ replay }) => replay !== 'same'), [])
+  t.same(
+    ((await cluster.ask('scale-history', { count: 1_000 })) as Rows).filter(({ replay }) => replay !== 'same'),
+    []
+  )
 })
 
 t.test('a pool keeps its machines for three hours after steady requests have suddenly ceased', async t => {
   const { cluster } = makeFleet({ budget: 0 })
   const input = { pool: 'web', connections: '400 0 0 400 0 0 0 0'.split(' '), capacity: 100, everySeconds: 3_600 }
-  const rows = await cluster.ask('scale-simulate', input) as Rows
+  const rows = (await cluster.ask('scale-simulate', input)) as Rows
   t.match(rows[3], { slowSeconds: 0 })
   t.same([Number(rows[6]?.['machines']) > 4, rows[7]?.['machines']], [true, 1])
 })
@@ -146,6 +160,9 @@ t.test('six weeks of load are replayed, with their forecasts and the cost of bot
   t.match(rows.at(-1), { notes: [/of 3628800 s/] })
   t.ok(rows.some(({ reason }) => /by earlier (days|weeks)/.test(String(reason))))
   const spent = rows.map(row => Number(row['spent']))
-  t.same(spent, spent.toSorted((one, other) => one - other))
+  t.same(
+    spent,
+    spent.toSorted((one, other) => one - other)
+  )
   await t.rejects(cluster.ask('scale-simulate', { pool: 'web', connections }), /need --every/)
 })

@@ -9,8 +9,13 @@ export const addressProblems = ({ addresses, invalid }: View, isMissing: (one: A
   ...invalid.map(({ name, problem: why }) => problem('invalid-address', `address/${name}`, { name, why }))
 ]
 
-export function problemOf (one: AddressView, isMissing: boolean): Problem | null {
-  const { address: { name, holder }, candidates, holderName, isHolderPresent } = one
+export function problemOf(one: AddressView, isMissing: boolean): Problem | null {
+  const {
+    address: { name, holder },
+    candidates,
+    holderName,
+    isHolderPresent
+  } = one
   const object = `address/${name}` as const
   const held = candidates.find(({ id }) => id === holder)
   const next = candidates.find(({ ready }) => ready)?.name

@@ -29,7 +29,10 @@ interface LocalImage {
 type Content = 'archive' | 'layout' | 'any'
 
 const UPLOAD = {
-  name: 'image import', ask: 'image-upload', reads: false, fields: [],
+  name: 'image import',
+  ask: 'image-upload',
+  reads: false,
+  fields: [],
   next: { role: 'placement', ask: 'image-add', reads: false }
 } as const
 const TAR_HEADER_BYTES = 512
@@ -43,10 +46,10 @@ export const sendPull: typeof sendCommand = async (context, role, command, input
   await sendCommand(context, role, command, input, { ...options, crossCheck: true })
 
 export const sendImport: typeof sendCommand = async (context, role, command, input, options) =>
-  await importByUpload(context, input, options) ?? await sendCommand(context, role, command, input, options)
+  (await importByUpload(context, input, options)) ?? (await sendCommand(context, role, command, input, options))
 
 /** Upload an image, and give it its name in the cluster. @returns the answer of `placement`, as `image show` has it */
-async function uploadImage (context: Context, image: LocalImage, options: SendOptions): Promise<RoleReply> {
+async function uploadImage(context: Context, image: LocalImage, options: SendOptions): Promise<RoleReply> {
   const { file, initrd = '', sha256 = '', ...rest } = image
   const content = await contentOf(image)
   // The node may read every file of an offered directory, so a wrong path must not be offered.
@@ -68,8 +71,10 @@ async function uploadImage (context: Context, image: LocalImage, options: SendOp
  * @returns null if the hypervisor should read the source itself: a URL, the demo, a disk or kernel on its own node, or
  * an archive on its own node that cannot be split into layers
  */
-export async function importByUpload (
-  context: Context, input: unknown, options: SendOptions
+export async function importByUpload(
+  context: Context,
+  input: unknown,
+  options: SendOptions
 ): Promise<RoleReply | null> {
   const { demo, ...image } = input as LocalImage & { readonly demo?: boolean }
   const { file = '' } = image
@@ -81,22 +86,24 @@ export async function importByUpload (
   if (found instanceof Error) throw usageError(`cannot read ${file}: ${found.message}`)
   if (isOwnNode && found === 'any') return null
   const canBeWhole = isOnNode(context) && found !== 'layout' && image.tag === undefined
-  try { return await uploadImage(context, image, options) } catch (error) {
+  try {
+    return await uploadImage(context, image, options)
+  } catch (error) {
     if (!(error instanceof HivemindError) || !canBeWhole) throw error
-    if (error instanceof DecompressionError || await needsWholeArchive(context, image.name, error)) return null
+    if (error instanceof DecompressionError || (await needsWholeArchive(context, image.name, error))) return null
     throw error
   }
 }
 
-async function contentOf ({ file, initrd = '', parameters = '' }: LocalImage): Promise<Content> {
+async function contentOf({ file, initrd = '', parameters = '' }: LocalImage): Promise<Content> {
   const found = statSync(file)
   if (found.isDirectory()) return 'layout'
   if (!found.isFile()) throw new Error('it is neither a file nor a directory')
-  const head = await headOf(await compressionOf(file) === null ? createReadStream(file) : decompress(file))
+  const head = await headOf((await compressionOf(file)) === null ? createReadStream(file) : decompress(file))
   return head.toString('latin1', 257, 262) === 'ustar' && initrd + parameters === '' ? 'archive' : 'any'
 }
 
-async function headOf (chunks: AsyncIterable<Buffer>): Promise<Buffer> {
+async function headOf(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
   let head = Buffer.alloc(0)
   for await (const chunk of chunks) {
     head = Buffer.concat([head, chunk])
@@ -105,25 +112,25 @@ async function headOf (chunks: AsyncIterable<Buffer>): Promise<Buffer> {
   return head
 }
 
-async function compressionOf (file: string): Promise<'gzip' | 'zstd' | null> {
+async function compressionOf(file: string): Promise<'gzip' | 'zstd' | null> {
   const magic = (await headOf(createReadStream(file))).toString('hex', 0, 4)
   return magic.startsWith('1f8b') ? 'gzip' : magic === '28b52ffd' ? 'zstd' : null
 }
 
-async function * decompress (file: string): AsyncGenerator<Buffer, void, void> {
+async function* decompress(file: string): AsyncGenerator<Buffer, void, void> {
   // The callbacks ignore errors, because iterating over the stream throws them.
-  if (await compressionOf(file) === 'gzip') return yield * connect(createReadStream(file), createGunzip(), () => {})
+  if ((await compressionOf(file)) === 'gzip') return yield* connect(createReadStream(file), createGunzip(), () => {})
   // Programs that compress in parallel write many frames of zstd, and Node ends after each one.
-  for (let [start, { size }] = [0, statSync(file)]; start < size;) {
+  for (let [start, { size }] = [0, statSync(file)]; start < size; ) {
     const unzip = createZstdDecompress()
-    yield * connect(createReadStream(file, { start }), unzip, () => {})
+    yield* connect(createReadStream(file, { start }), unzip, () => {})
     start += unzip.bytesWritten || size
   }
 }
 
 /** A node can only pick layers out of an archive that is not compressed. */
-async function decompressed ({ closing, progress, io }: Context, file: string): Promise<string> {
-  if (await compressionOf(file) === null) return file
+async function decompressed({ closing, progress, io }: Context, file: string): Promise<string> {
+  if ((await compressionOf(file)) === null) return file
   const directory = temporaryDirectory('image', dirname(file))
   closing.push(() => rmSync(directory, { recursive: true, force: true }))
   progress.step('decompressing it')
@@ -136,7 +143,7 @@ async function decompressed ({ closing, progress, io }: Context, file: string): 
   return plain
 }
 
-async function checkHash (file: string, expected: string): Promise<void> {
+async function checkHash(file: string, expected: string): Promise<void> {
   if (statSync(file).isDirectory()) throw usageError('--sha256 is for a file, and this is a directory')
   const hash = createHash('sha256')
   await pipeline(createReadStream(file), hash)

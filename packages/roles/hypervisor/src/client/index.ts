@@ -11,8 +11,8 @@ export const client: RoleClient = {
     'volume promote': async () => (await import('./volume.ts')).volumePromote
   },
   extends: {
-    'configuration': async () => (await import('./section.ts')).section,
-    'doctor': async () => (await import('./node.ts')).doctor,
+    configuration: async () => (await import('./section.ts')).section,
+    doctor: async () => (await import('./node.ts')).doctor,
     'node drain': async () => (await import('./node.ts')).forecastDrain,
     'node remove': async () => (await import('./node.ts')).removalNotes,
     'agent stop --guests': async () => (await import('./shutdown.ts')).shutDownGuests

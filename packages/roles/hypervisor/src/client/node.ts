@@ -8,20 +8,22 @@ import { askWarnings } from '@hivemind/command/roles'
 const hasPlacement = (roles: readonly Role[]): boolean => roles.some(({ name }) => name === 'placement')
 
 export const doctor: DoctorExtension = {
-  warnings: async (roles, client) => hasPlacement(roles) ? await askWarnings(client, 'placement') : []
+  warnings: async (roles, client) => (hasPlacement(roles) ? await askWarnings(client, 'placement') : [])
 }
 
 /** @returns undefined if `placement` cannot tell */
-export async function forecastDrain (
-  context: Context, node: string, awaited?: DrainForecast['awaited']
+export async function forecastDrain(
+  context: Context,
+  node: string,
+  awaited?: DrainForecast['awaited']
 ): Promise<DrainForecast | undefined> {
   const client = await context.client()
   if (!hasPlacement((await client.call('role-list')).items)) return { stranded: [], interrupted: [] }
   try {
-    const input = { node, ...awaited && { awaited: [...awaited] } }
+    const input = { node, ...(awaited && { awaited: [...awaited] }) }
     const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input, reads: true })
     // The other type of reply is a stream, which this ask never returns.
-    return reply.type === 'reply' ? reply.reply.item.answer as unknown as DrainForecast : undefined
+    return reply.type === 'reply' ? (reply.reply.item.answer as unknown as DrainForecast) : undefined
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     context.progress.hint(`note: it is not known whether its guests fit elsewhere: ${error.message}`)
@@ -29,11 +31,11 @@ export async function forecastDrain (
   }
 }
 
-export function removalNotes ({ name, roles = [], data = [], draining }: MemberShown): readonly string[] {
+export function removalNotes({ name, roles = [], data = [], draining }: MemberShown): readonly string[] {
   if (!roles.includes('hypervisor')) return []
   const advice = draining === true ? '' : `; hivemind node drain ${name} would move them first`
   return [
     `any replicas on ${name} shut down now${advice}`,
-    ...data.length === 0 ? [] : ['its other guests go on until you run there: hivemind agent stop --guests']
+    ...(data.length === 0 ? [] : ['its other guests go on until you run there: hivemind agent stop --guests'])
   ]
 }

@@ -1,8 +1,24 @@
 /** The section `networks` of a configuration file: networks of guests, with the defaults of `network add`. */
 import { NAMES } from '@hivemind/base'
 import {
-  ask, type Change, type Cluster, duplicates, type Entry, nameOf, type Outcome, oneByOne, pickFields, presentOf,
-  type Remark, type RoleSection, removeResource, type Section, type Session, type Spec, shippedRows, stateOf,
+  ask,
+  type Change,
+  type Cluster,
+  duplicates,
+  type Entry,
+  nameOf,
+  type Outcome,
+  oneByOne,
+  pickFields,
+  presentOf,
+  type Remark,
+  type RoleSection,
+  removeResource,
+  type Section,
+  type Session,
+  type Spec,
+  shippedRows,
+  stateOf,
   writeResource
 } from '@hivemind/command/configuration'
 import { defaultGateway, freeVxlan, GUEST_KINDS } from '@hivemind/contracts'
@@ -12,20 +28,23 @@ import { NETWORK_DEFAULTS } from '../network-defaults.ts'
 const ROLE = 'placement'
 const KIND = GUEST_KINDS.network
 
-const schema = z.strictObject({
-  subnet: z.cidrv4('expected an IPv4 network, such as 10.20.0.0/16'),
-  gateway: z.union([z.ipv4(), z.literal('none')], 'expected an IPv4 address, or none'),
-  nameServers: z.array(z.ipv4()).max(4),
-  range: z.string().max(31),
-  bridge: z.string().max(15),
-  vxlan: z.int().min(1).max(16_777_215),
-  encrypted: z.boolean()
-}).partial().required({ subnet: true })
+const schema = z
+  .strictObject({
+    subnet: z.cidrv4('expected an IPv4 network, such as 10.20.0.0/16'),
+    gateway: z.union([z.ipv4(), z.literal('none')], 'expected an IPv4 address, or none'),
+    nameServers: z.array(z.ipv4()).max(4),
+    range: z.string().max(31),
+    bridge: z.string().max(15),
+    vxlan: z.int().min(1).max(16_777_215),
+    encrypted: z.boolean()
+  })
+  .partial()
+  .required({ subnet: true })
 const FIELDS = Object.keys(schema.shape)
 /** A spec keeps even the default number of a VXLAN, because in a file a missing number means any free one. */
 const { vxlan: DEFAULT_VXLAN, ...DEFAULTS } = NETWORK_DEFAULTS
 
-function boundsOf ({ subnet }: Spec): readonly [first: number, last: number] {
+function boundsOf({ subnet }: Spec): readonly [first: number, last: number] {
   const [address = '', prefix] = String(subnet).split('/')
   const first = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
   return [first, first + 2 ** (32 - Number(prefix)) - 1]
@@ -35,21 +54,35 @@ const isBridged = ({ bridge = '' }: Spec): boolean => bridge !== ''
 
 const gatewayOf = (fields: Spec): string => defaultGateway(String(fields['subnet']), isBridged(fields))
 
-const specOf = (fields: Spec): Spec => pickFields(
-  fields, FIELDS.filter(name => name !== 'vxlan' || !isBridged(fields)),
-  { ...DEFAULTS, gateway: gatewayOf(fields), encrypted: false })
+const specOf = (fields: Spec): Spec =>
+  pickFields(
+    fields,
+    FIELDS.filter(name => name !== 'vxlan' || !isBridged(fields)),
+    { ...DEFAULTS, gateway: gatewayOf(fields), encrypted: false }
+  )
 
-const list: Section['list'] = cluster => shippedRows(cluster, KIND).map(row => {
-  const fields = { vxlan: DEFAULT_VXLAN, ...row.definition, gateway: row.definition['gateway'] || 'none' }
-  return presentOf(row, row.name, specOf(fields))
-})
+const list: Section['list'] = cluster =>
+  shippedRows(cluster, KIND).map(row => {
+    const fields = { vxlan: DEFAULT_VXLAN, ...row.definition, gateway: row.definition['gateway'] || 'none' }
+    return presentOf(row, row.name, specOf(fields))
+  })
 
 export const section: RoleSection = {
   order: 10,
-  path: ['networks'], noun: 'network', kind: KIND, schema, keyOf: nameOf(NAMES.resource), specOf, list, complete,
+  path: ['networks'],
+  noun: 'network',
+  kind: KIND,
+  schema,
+  keyOf: nameOf(NAMES.resource),
+  specOf,
+  list,
+  complete,
   clashes: entries => [
-    ...duplicates(entries, ({ spec: { vxlan } }) => vxlan === undefined ? [] : [String(vxlan)],
-      ({ key }) => `vxlan: the network ${key} has the same number`),
+    ...duplicates(
+      entries,
+      ({ spec: { vxlan } }) => (vxlan === undefined ? [] : [String(vxlan)]),
+      ({ key }) => `vxlan: the network ${key} has the same number`
+    ),
     ...overlaps(entries)
   ],
   roleOf: () => ROLE,
@@ -58,7 +91,7 @@ export const section: RoleSection = {
 }
 
 /** If the file gives no VXLAN, an existing network keeps its number, and a new one gets the smallest free number. */
-function complete (entries: readonly Entry[], cluster: Cluster): readonly Entry[] {
+function complete(entries: readonly Entry[], cluster: Cluster): readonly Entry[] {
   const numbers = new Map(list(cluster).map(({ key, spec }) => [key, spec['vxlan']]))
   const used = new Set([...numbers.values(), ...entries.map(({ spec }) => spec['vxlan'])])
   return entries.map(entry => {
@@ -69,7 +102,7 @@ function complete (entries: readonly Entry[], cluster: Cluster): readonly Entry[
   })
 }
 
-function overlaps (entries: readonly Entry[]): readonly Remark[] {
+function overlaps(entries: readonly Entry[]): readonly Remark[] {
   const sorted = entries.toSorted((one, other) => boundsOf(one.spec)[0] - boundsOf(other.spec)[0])
   return sorted.flatMap(({ spec, place }, at) => {
     const before = sorted[at - 1]
@@ -79,7 +112,7 @@ function overlaps (entries: readonly Entry[]): readonly Remark[] {
   })
 }
 
-async function send (change: Change, session: Session): Promise<Outcome> {
+async function send(change: Change, session: Session): Promise<Outcome> {
   const { key: name, wanted, present } = change
   if (wanted === undefined) {
     // The role refuses to remove a network that has guests.
@@ -91,6 +124,6 @@ async function send (change: Change, session: Session): Promise<Outcome> {
     await ask(session, ROLE, 'network-add', { name, dns, ...options })
   }
   const { gateway = gatewayOf(wanted.spec), ...rest } = wanted.spec
-  const definition = { ...stateOf(present, FIELDS), ...rest, ...gateway !== 'none' && { gateway } }
+  const definition = { ...stateOf(present, FIELDS), ...rest, ...(gateway !== 'none' && { gateway }) }
   return await writeResource(change, { kind: KIND, name, definition }, session)
 }

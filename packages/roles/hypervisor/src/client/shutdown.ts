@@ -9,7 +9,7 @@ import type { StoppedGuest } from '@hivemind/command/clients'
 import { run } from '@hivemind/system'
 
 /** @returns the guests that ran */
-export async function shutDownGuests (dataDir: string): Promise<readonly StoppedGuest[]> {
+export async function shutDownGuests(dataDir: string): Promise<readonly StoppedGuest[]> {
   const cwd = join(dataDir, 'roles', 'hypervisor')
   if (statSync(cwd, { throwIfNoEntry: false }) === undefined) return []
   const main = fileURLToPath(import.meta.resolve('@hivemind/role-hypervisor/shut-down'))

@@ -11,7 +11,12 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { commandPermission, shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
 import {
-  errorFromProblem, reasonOption, STDOUT, showFileResult, standardOutput, type WriteContent
+  errorFromProblem,
+  reasonOption,
+  STDOUT,
+  showFileResult,
+  standardOutput,
+  type WriteContent
 } from '@hivemind/command/output'
 import { answerTextOf, isRow, sendCommand, showAnswer } from '@hivemind/command/roles'
 import { formatSize, syncDirectory } from '@hivemind/system'
@@ -29,7 +34,8 @@ export const vmExport = defineCommand({
   role: 'placement',
   permission: commandPermission('placement', { permission: { needs: 'viewer' }, next: EXPORT.next }),
   about: 'Write a guest with its definition, disks and volumes to a local file.',
-  details: 'The export is a point-in-time copy. A virtual machine keeps running; a container pauses while its node ' +
+  details:
+    'The export is a point-in-time copy. A virtual machine keeps running; a container pauses while its node ' +
     'copies its files. The file needs no image of the cluster.',
   examples: ['hivemind vm export db db.tar.gz'],
   operands: [
@@ -37,9 +43,9 @@ export const vmExport = defineCommand({
     { name: 'FILE', about: 'File to write, which must not exist; or - for stdout.' }
   ],
   options: {},
-  async run ({ operands: [name = '', path = ''] }, context) {
-    const exportTo = async (write: WriteContent): Promise<Received> => await receive(
-      await sendCommand(context, 'placement', EXPORT, { guest: name }, { on: undefined }), write, context)
+  async run({ operands: [name = '', path = ''] }, context) {
+    const exportTo = async (write: WriteContent): Promise<Received> =>
+      await receive(await sendCommand(context, 'placement', EXPORT, { guest: name }, { on: undefined }), write, context)
     const received = path === STDOUT ? await exportTo(standardOutput(context, 'binary')) : await toFile(path, exportTo)
     showFileResult(context, path, {
       kind: 'GuestExport',
@@ -50,10 +56,13 @@ export const vmExport = defineCommand({
   }
 })
 
-interface Received { readonly bytes: number, readonly sha256: string }
+interface Received {
+  readonly bytes: number
+  readonly sha256: string
+}
 
 /** The file gets its name only when it is complete. */
-async function toFile (path: string, exportTo: (write: WriteContent) => Promise<Received>): Promise<Received> {
+async function toFile(path: string, exportTo: (write: WriteContent) => Promise<Received>): Promise<Received> {
   if (existsSync(path)) throw usageError(`${path} exists already`, 'Remove it, or choose another name.')
   const begun = `${path}.part`
   const file = await open(begun, 'w', 0o600).catch((error: Error) => {
@@ -72,7 +81,7 @@ async function toFile (path: string, exportTo: (write: WriteContent) => Promise<
 }
 
 /** Write the streamed archive, and compare it with the hash that the last value of the stream has. */
-async function receive (reply: RoleReply, write: WriteContent, { progress, io }: Context): Promise<Received> {
+async function receive(reply: RoleReply, write: WriteContent, { progress, io }: Context): Promise<Received> {
   const hash = createHash('sha256')
   let bytes = 0
   let wanted: unknown
@@ -106,12 +115,14 @@ export const vmImport = defineCommand({
   role: 'placement',
   permission: shippedPermission('hypervisor', IMPORT.ask),
   about: 'Make a stopped guest, with its disks and volumes, from a file that vm export has written.',
-  details: 'Under another name it is a clone: it gets new addresses, and its volumes get that name as a prefix. ' +
+  details:
+    'Under another name it is a clone: it gets new addresses, and its volumes get that name as a prefix. ' +
     'A clone has no aliases, services or published ports. Under its old name, the guest keeps its addresses if they ' +
     'are free. An imported virtual machine has complete disks and no image, unless that is a kernel. With --replace, ' +
     'what runs is restarted on the imported data, even if its node is lost, and the data that this replaces is kept.',
   examples: [
-    'hivemind vm import db.tar.gz', 'hivemind vm import db.tar.gz db-test --on b --network test',
+    'hivemind vm import db.tar.gz',
+    'hivemind vm import db.tar.gz db-test --on b --network test',
     'hivemind vm import db.tar.gz --replace'
   ],
   operands: [
@@ -128,16 +139,17 @@ export const vmImport = defineCommand({
     },
     storage: { kind: 'text', value: 'STORAGE', about: 'Storage instead of the one that it had.' },
     replace: {
-      kind: 'flag', about: 'Take the place of the guest and volumes that exist, or return volumes to their application.'
+      kind: 'flag',
+      about: 'Take the place of the guest and volumes that exist, or return volumes to their application.'
     },
     reason: reasonOption
   },
-  async run ({ operands: [archive = '', name], options: { on, network, storage, replace, reason } }, context) {
+  async run({ operands: [archive = '', name], options: { on, network, storage, replace, reason } }, context) {
     if (statSync(archive, { throwIfNoEntry: false })?.isFile() !== true)
       throw usageError(`there is no file ${archive}`, 'Name a file that hivemind vm export has written.')
     if (replace && name !== undefined)
       throw usageError('with --replace, the guest has the name that is in the archive', 'Leave out the name.')
-    const input = { name, storage, network: network?.split(',').filter(one => one !== ''), ...replace && { replace } }
+    const input = { name, storage, network: network?.split(',').filter(one => one !== ''), ...(replace && { replace }) }
     const reply = await sendCommand(context, 'hypervisor', IMPORT, input, { on, reason, files: { archive } })
     return await showAnswer(context, reply, { reason }, answerTextOf({ name: IMPORT.name, columns: ['message'] }))
   }

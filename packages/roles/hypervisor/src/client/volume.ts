@@ -22,28 +22,45 @@ const MAY_GO_ON = 'The cluster may have the order: hivemind volume list.'
 
 const namesIn = ({ volumes }: PromotionPlan): string => volumes.map(({ name }) => name).join(', ')
 
-function planText (plan: PromotionPlan): string {
+function planText(plan: PromotionPlan): string {
   const { from, to, losesAfter, reinstalls, warning } = plan
-  const loss = losesAfter === null
-    ? `Nothing is lost: the containers stop, and ${from} sends the last changes.`
-    : `What was written after ${transferText(losesAfter)} is lost. The old copy is kept on ${from || 'its node'}.`
+  const loss =
+    losesAfter === null
+      ? `Nothing is lost: the containers stop, and ${from} sends the last changes.`
+      : `What was written after ${transferText(losesAfter)} is lost. The old copy is kept on ${from || 'its node'}.`
   return [
-    `The standby on ${to} takes the place of ${namesIn(plan)}.`, loss,
-    ...reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`],
-    ...warning === undefined ? [] : [`warning: ${warning}`]
-  ].map(printable).join('\n')
+    `The standby on ${to} takes the place of ${namesIn(plan)}.`,
+    loss,
+    ...(reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`]),
+    ...(warning === undefined ? [] : [`warning: ${warning}`])
+  ]
+    .map(printable)
+    .join('\n')
 }
 
 const progressOf = async (context: Context, { volumes, containers }: PromotionPlan, abortHint: string) =>
-  await withRetries(context, abortHint, async () => await askHolder<PromotionProgress>(
-    context, ROLE, 'volume-promotion', { id: volumes[0]?.id, containers }, { reads: true }))
+  await withRetries(
+    context,
+    abortHint,
+    async () =>
+      await askHolder<PromotionProgress>(
+        context,
+        ROLE,
+        'volume-promotion',
+        { id: volumes[0]?.id, containers },
+        { reads: true }
+      )
+  )
 
 /**
  * Order the promotion. The order is never repeated, because a second one could promote the next standby. If its answer
  * is lost, the progress tells whether it has arrived.
  */
-async function sendOrder (
-  context: Context, planned: PromotionPlan, order: object, reason: string | undefined
+async function sendOrder(
+  context: Context,
+  planned: PromotionPlan,
+  order: object,
+  reason: string | undefined
 ): Promise<PromotionPlan> {
   try {
     return await askHolder<PromotionPlan>(context, ROLE, ASK, order, reasonOf(reason))
@@ -55,7 +72,7 @@ async function sendOrder (
 }
 
 /** Poll until the promotion ends or the time is up. @returns its last progress */
-async function awaitPromotion (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
+async function awaitPromotion(context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
   const startMs = plan.warning === undefined ? START_MS : UNFIT_START_MS
   let endMs = performance.now() + waitMs
   for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {
@@ -69,7 +86,7 @@ async function awaitPromotion (context: Context, plan: PromotionPlan, waitMs: nu
   }
 }
 
-function endText (plan: PromotionPlan, { phase, problem }: PromotionProgress): string {
+function endText(plan: PromotionPlan, { phase, problem }: PromotionProgress): string {
   const promoted = `promoted ${namesIn(plan)} on ${plan.to}`
   if (phase === 'done') return promoted
   const why = plan.warning ?? (problem || 'see hivemind status')
@@ -82,7 +99,8 @@ export const volumePromote = defineCommand({
   role: ROLE,
   permission: shippedPermission(ROLE, ASK),
   about: 'Fail over to the standby of a volume, so that its containers run on that node.',
-  details: 'If the node of the volume is unreachable, what was written since the last transfer is lost. Otherwise ' +
+  details:
+    'If the node of the volume is unreachable, what was written since the last transfer is lost. Otherwise ' +
     'nothing is. Volumes that run together are promoted together. Exit code 10 means that the promotion was aborted, ' +
     'or that the containers did not work in time.',
   examples: ['hivemind volume promote shop_data --dry-run', 'hivemind volume promote shop_data'],
@@ -90,16 +108,22 @@ export const volumePromote = defineCommand({
   options: {
     force: {
       kind: 'flag',
-      about: 'Take the standby as it is, although the old node is reachable or the new one lacks room for the containers.'
+      about:
+        'Take the standby as it is, although the old node is reachable or the new one lacks room for the containers.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '15m', about: 'Maximum time to wait for the promotion.' },
-    yes: yesOption, 'dry-run': checkOption, reason: reasonOption
+    yes: yesOption,
+    'dry-run': checkOption,
+    reason: reasonOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const { force, wait, yes } = options
     const { output } = context
-    const planned = await withRetries(context, 'No promotion was ordered.', async () =>
-      await askHolder<PromotionPlan>(context, ROLE, ASK, { name, force }, { dryRun: true }))
+    const planned = await withRetries(
+      context,
+      'No promotion was ordered.',
+      async () => await askHolder<PromotionPlan>(context, ROLE, ASK, { name, force }, { dryRun: true })
+    )
     const losses = await lossesOfAsk(context, { role: ROLE, ask: ASK, input: { name, force } })
     context.progress.clear()
     await announce(context, losses, { yes: true })
@@ -122,6 +146,7 @@ export const volumePromote = defineCommand({
 const transferText = (at: number): string =>
   at === 0 ? MISDATED_TRANSFER : `${new Date(at).toISOString()} (${ageText(at)})`
 
-const ageText = (at: number): string => isMisdated(at, Date.now())
-  ? 'or earlier: that is in the future, so a clock is wrong'
-  : `${formatDuration(Math.max(0, Date.now() - at))} ago`
+const ageText = (at: number): string =>
+  isMisdated(at, Date.now())
+    ? 'or earlier: that is in the future, so a clock is wrong'
+    : `${formatDuration(Math.max(0, Date.now() - at))} ago`

@@ -118,7 +118,10 @@ export interface Process {
 }
 
 /** `cpuSeconds` counts from the start of the guest. */
-export interface Usage { readonly cpuSeconds: number, readonly memoryBytes: number }
+export interface Usage {
+  readonly cpuSeconds: number
+  readonly memoryBytes: number
+}
 
 /** The target of a live migration. */
 export interface Peer {
@@ -143,7 +146,7 @@ export class WaitingError extends Error {}
 export class CodedError extends Error {
   readonly problemCode: ProblemCode
 
-  constructor (problemCode: ProblemCode, message: string, options?: ErrorOptions) {
+  constructor(problemCode: ProblemCode, message: string, options?: ErrorOptions) {
     super(message, options)
     this.problemCode = problemCode
   }
@@ -190,7 +193,7 @@ export interface Driver<V = PublishedVm> {
    * The file among the disks that may contain a file system which this node mounts, and its mount point during a move.
    * A move sends the files in it, and never the file system itself.
    */
-  readonly fileSystem?: { readonly name: string, readonly pointOf: (place: GuestPlace<V>) => string }
+  readonly fileSystem?: { readonly name: string; readonly pointOf: (place: GuestPlace<V>) => string }
   /** Look at disks that have arrived from another node. @throws when they could lead to other files of this one */
   readonly checkDisks?: (place: GuestPlace<V>) => void
   /** Do slow preparations on the target of a move, while the guest still runs elsewhere and has no disks here. */
@@ -231,7 +234,11 @@ export interface Driver<V = PublishedVm> {
   readonly snapshots?: Snapshots<V>
 }
 
-export interface Snapshot { readonly name: string, readonly createdAt: string, readonly bytes: number }
+export interface Snapshot {
+  readonly name: string
+  readonly createdAt: string
+  readonly bytes: number
+}
 
 /**
  * Copies of all disks at one moment. They are in directories in `disks`, so they move with the guest. Only one snapshot
@@ -246,7 +253,10 @@ export interface Snapshots<V = PublishedVm> {
   readonly list: (place: GuestPlace<V>) => Promise<readonly Snapshot[]>
 }
 
-export interface TerminalSize { readonly rows: number, readonly columns: number }
+export interface TerminalSize {
+  readonly rows: number
+  readonly columns: number
+}
 
 export interface GuestConsole extends Duplex {
   readonly resize?: (size: TerminalSize) => Promise<void>
@@ -266,12 +276,16 @@ export interface OutputFiles {
 }
 
 /** A line that a guest has printed, or a part of one. */
-export interface OutputPiece { readonly time?: string, readonly text: string, readonly isComplete: boolean }
+export interface OutputPiece {
+  readonly time?: string
+  readonly text: string
+  readonly isComplete: boolean
+}
 
 export interface ProgramRequest {
   /** By default, the guest's own command runs. */
   readonly command?: readonly string[]
-  readonly user?: { readonly uid: number, readonly gid: number } | undefined
+  readonly user?: { readonly uid: number; readonly gid: number } | undefined
   /** Variables as NAME=VALUE, which replace those of the guest. */
   readonly env?: readonly string[] | undefined
   /** With a terminal, all output is in `stdout`. */

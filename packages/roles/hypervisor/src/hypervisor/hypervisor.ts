@@ -44,7 +44,7 @@ interface Run {
   readonly volumes: NodeVolumes
 }
 
-function expectStarted<Part> (part: Part | null): Part {
+function expectStarted<Part>(part: Part | null): Part {
   if (part === null) throw new Error('the role has not started yet')
   return part
 }
@@ -72,17 +72,21 @@ export class Hypervisor {
     self: () => this.#context.self.id,
     secret: async () => await this.#context.secretBytes(TRANSFER_SECRET),
     imageFile: sha256 => this.images.fileOf(sha256),
-    imageSources: sha256 => this.#context.view.others
-      .filter(({ reachable, images }) => reachable && images.includes(sha256))
-      .flatMap(other => this.#sourceOf(other) ?? []),
+    imageSources: sha256 =>
+      this.#context.view.others
+        .filter(({ reachable, images }) => reachable && images.includes(sha256))
+        .flatMap(other => this.#sourceOf(other) ?? []),
     disksOf: copy => this.lookup.disksOf(copy),
     answerStandby: async (...request) => await this.#run?.volumes.answerStandby(...request),
     log: (level, message) => this.#context.log(level, message),
     changed: () => this.#facts.schedule()
   })
   readonly #networks = new GuestNetworks({
-    context: () => this.#context, guests: () => this.#guests, changed: () => this.#facts.schedule(),
-    firstCluster: id => this.#storages.firstCluster(id), transferPort: (): number => this.#transfer.port
+    context: () => this.#context,
+    guests: () => this.#guests,
+    changed: () => this.#facts.schedule(),
+    firstCluster: id => this.#storages.firstCluster(id),
+    transferPort: (): number => this.#transfer.port
   })
   readonly lookup: GuestLookup = new GuestLookup({
     context: () => this.#context,
@@ -93,37 +97,57 @@ export class Hypervisor {
     changed: () => this.#facts.schedule()
   })
   readonly #access: NodeAccess = {
-    directory: () => this.#storages.directory, view: () => this.#context.view, worker: id => this.#guests?.get(id),
-    services: () => this.#services(), lookup: this.lookup, images: this.images,
+    directory: () => this.#storages.directory,
+    view: () => this.#context.view,
+    worker: id => this.#guests?.get(id),
+    services: () => this.#services(),
+    lookup: this.lookup,
+    images: this.images,
     volume: name => expectStarted(this.#run).volumes.find(name)
   }
   readonly archives = new Archives(this.#access)
   readonly logs = new NodeLogs(() => this.#storages.directory)
   readonly #memory = new SharedMemory({
-    directory: () => this.#guestsDirectory, offeredMiB: () => offeredMiB(this.#context.config),
+    directory: () => this.#guestsDirectory,
+    offeredMiB: () => offeredMiB(this.#context.config),
     measures: () => this.#context.view.measuresMemory === true,
     countsPresentUse: () => this.#context.view.countsPresentMemory === true,
-    vms: () => this.#vms, workers: () => this.#guests?.all ?? [], warn: message => this.#context.log('warn', message)
+    vms: () => this.#vms,
+    workers: () => this.#guests?.all ?? [],
+    warn: message => this.#context.log('warn', message)
   })
   readonly #containerWatch = new ContainerWatch()
   readonly #confinement = new Confinement(message => this.#context.log('warn', message))
   readonly #catchUp = new CatchUp()
   readonly confirmations = new VolumeConfirmations({
-    view: () => this.#context.view, storages: () => this.#context.config.storages,
+    view: () => this.#context.view,
+    storages: () => this.#context.config.storages,
     hasCaughtUp: () => this.#catchUp.isDone
   })
   readonly #offer: Offer = new Offer({
-    view: () => this.#context.view, workers: () => this.#guests?.all ?? [],
-    storages: this.#storages, drivers: this.#drivers, runc: this.#runc, images: this.images, networks: this.#networks
+    view: () => this.#context.view,
+    workers: () => this.#guests?.all ?? [],
+    storages: this.#storages,
+    drivers: this.#drivers,
+    runc: this.#runc,
+    images: this.images,
+    networks: this.#networks
   })
   readonly #facts: FactPublisher = new FactPublisher({
-    context: () => this.#context, run: () => this.#run, vms: () => this.#vms, memory: this.#memory,
-    transfer: this.#transfer, images: this.images, networks: this.#networks, lookup: this.lookup, offer: this.#offer
+    context: () => this.#context,
+    run: () => this.#run,
+    vms: () => this.#vms,
+    memory: this.#memory,
+    transfer: this.#transfer,
+    images: this.images,
+    networks: this.#networks,
+    lookup: this.lookup,
+    offer: this.#offer
   })
   #run: Run | null = null
   #lastContext: HypervisorContext | null = null
 
-  async reconcile (view: View, context: HypervisorContext): Promise<void> {
+  async reconcile(view: View, context: HypervisorContext): Promise<void> {
     this.#lastContext = context
     const isNew = this.#run?.signal !== context.signal
     if (isNew) await this.#begin(view, context)
@@ -144,7 +168,7 @@ export class Hypervisor {
   }
 
   /** Find the guests of this node again. If something fails, all of it is repeated. */
-  async #begin (view: View, context: HypervisorContext): Promise<void> {
+  async #begin(view: View, context: HypervisorContext): Promise<void> {
     const { config, signal } = context
     // The previous run must end before a new one uses the same files.
     await Promise.all([this.#run?.guests.ended(), this.#run?.volumes.ended()])
@@ -164,79 +188,113 @@ export class Hypervisor {
   }
 
   /** Nothing waits for this, because a storage may hang. */
-  #keepReservations (): void {
-    keepReservations(this.#guestsDirectory)
-      .catch((error: Error) => this.#context.log('warn', `a mounted disk is not fully reserved: ${error.message}`))
+  #keepReservations(): void {
+    keepReservations(this.#guestsDirectory).catch((error: Error) =>
+      this.#context.log('warn', `a mounted disk is not fully reserved: ${error.message}`)
+    )
   }
 
   /** Guests and volumes refer to each other, so the workers begin only when all parts exist. */
-  #startRun (view: View, journal: Journal, signal: AbortSignal): Run {
+  #startRun(view: View, journal: Journal, signal: AbortSignal): Run {
     const services: NodeServices = {
-      ...this.#services(), get volumes () { return volumes }, mayStart: vm => gate.mayStart(vm),
+      ...this.#services(),
+      get volumes() {
+        return volumes
+      },
+      mayStart: vm => gate.mayStart(vm),
       noteRunning: vm => this.confirmations.noteRunning(vm)
     }
     const guests = new Guests(this.#guestsDirectory, services, signal)
-    const volumes = new NodeVolumes({
-      access: this.#access, guests, journal, transfer: this.#transfer,
-      publishSnapshots: facts => this.#context.publish(RELEASE_SNAPSHOTS, facts),
-      publishBackups: facts => this.#context.publish(BACKUP_JOBS, facts)
-    }, signal, this.#run?.volumes)
-    const gate = new StartGate({
-      context: () => this.#context, catchUp: this.#catchUp, guests, volumes, memory: this.#memory,
-      networks: this.#networks, confirmations: this.confirmations
-    }, view)
+    const volumes = new NodeVolumes(
+      {
+        access: this.#access,
+        guests,
+        journal,
+        transfer: this.#transfer,
+        publishSnapshots: facts => this.#context.publish(RELEASE_SNAPSHOTS, facts),
+        publishBackups: facts => this.#context.publish(BACKUP_JOBS, facts)
+      },
+      signal,
+      this.#run?.volumes
+    )
+    const gate = new StartGate(
+      {
+        context: () => this.#context,
+        catchUp: this.#catchUp,
+        guests,
+        volumes,
+        memory: this.#memory,
+        networks: this.#networks,
+        confirmations: this.confirmations
+      },
+      view
+    )
     guests.begin()
     return { signal, guests, volumes }
   }
 
   /** Collect the problems of all parts. */
-  problems ({ self }: HypervisorContext): readonly Problem[] {
+  problems({ self }: HypervisorContext): readonly Problem[] {
     const vms = new Map(this.#vms.map(vm => [vm.id, vm]))
-    const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure, fact } }) => ({
-      name, failure, code: fact?.problemCode, vm: vms.get(id),
+    const guests = [...(this.#guests?.all ?? [])].map(({ id, report: { name, failure, fact } }) => ({
+      name,
+      failure,
+      code: fact?.problemCode,
+      vm: vms.get(id),
       shouldRun: this.#context.view.vms.get(id)?.definition['wanted'] === 'running'
     }))
     const { full } = this.#storages.measure()
     const { running } = this.#networks
     return [
-      ...running.length === 0
+      ...(running.length === 0
         ? []
-        : this.#containerWatch.problems(running, [...vms.values()], this.#guestsDirectory, self.name),
-      ...driverProblems(running, this.#drivers.problems, self.name), ...this.#storages.problems(self.name),
-      ...hypervisorProblems(guests, this.#offer.storageProblems, self.name), ...this.#memory.problems(self.name),
-      ...this.#run?.volumes.problems(self.name) ?? [], ...this.confirmations.problems(self.name),
-      ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)
+        : this.#containerWatch.problems(running, [...vms.values()], this.#guestsDirectory, self.name)),
+      ...driverProblems(running, this.#drivers.problems, self.name),
+      ...this.#storages.problems(self.name),
+      ...hypervisorProblems(guests, this.#offer.storageProblems, self.name),
+      ...this.#memory.problems(self.name),
+      ...(this.#run?.volumes.problems(self.name) ?? []),
+      ...this.confirmations.problems(self.name),
+      ...fullStorageProblems(full, self.name),
+      ...this.#networks.problems(),
+      ...this.#runc.problems(self.name)
     ]
   }
 
-  async pruneLogs (): Promise<void> { if (this.#guests !== null) await this.logs.prune() }
-  async watchNetworks (): Promise<void> { if (this.#guests !== null) await this.#networks.watch.round() }
-  async retryNetworks (): Promise<void> { await this.#networks.retry() }
+  async pruneLogs(): Promise<void> {
+    if (this.#guests !== null) await this.logs.prune()
+  }
+  async watchNetworks(): Promise<void> {
+    if (this.#guests !== null) await this.#networks.watch.round()
+  }
+  async retryNetworks(): Promise<void> {
+    await this.#networks.retry()
+  }
 
-  async adjustMemory (): Promise<void> {
+  async adjustMemory(): Promise<void> {
     if (this.#guests === null) return
     await this.#memory.adjust()
     this.#memory.watchPressure()
   }
 
-  measure (): void {
+  measure(): void {
     if (this.#guests === null) return
     this.#guests.measure()
     if (this.#memory.measure()) this.#facts.schedule()
     this.#offer.followSpace(this.#context)
   }
 
-  async confine (): Promise<void> {
+  async confine(): Promise<void> {
     if (this.#guests === null) return
     await this.#confinement.restore(this.#networks.running, this.#guestsDirectory)
   }
 
-  metrics (): readonly Metric[] {
+  metrics(): readonly Metric[] {
     const replicas = this.#networks.known.filter(({ vm }) => isReplica(vm))
     return [...guestMetrics(this.#guests?.usage() ?? []), ...replicaMetrics(replicas)]
   }
 
-  async checkDrivers (context: HypervisorContext): Promise<void> {
+  async checkDrivers(context: HypervisorContext): Promise<void> {
     await this.#runc.check(context.config.runc)
     await this.#drivers.check()
     this.#offer.publish(context)
@@ -250,7 +308,7 @@ export class Hypervisor {
    * The role is removed from this node. Running guests continue, and keep their networks. But if the node is out of the
    * cluster, its replicas shut down: others take their place, and nobody could ever update or stop them.
    */
-  async leave (context: HypervisorContext, isNodeRemoved: boolean): Promise<void> {
+  async leave(context: HypervisorContext, isNodeRemoved: boolean): Promise<void> {
     this.#lastContext = context
     if (!isNodeRemoved) return await this.#networks.leave()
     await this.#guests?.ended() // A worker may still be starting its guest.
@@ -259,38 +317,54 @@ export class Hypervisor {
     await this.#networks.leave(await remainingGuests())
   }
 
-  #serveFiles ({ view: { addresses: [address] }, config }: HypervisorContext): void {
+  #serveFiles({
+    view: {
+      addresses: [address]
+    },
+    config
+  }: HypervisorContext): void {
     if (address !== undefined) void this.#transfer.serve(address, config.port).then(() => this.#serveInTunnel())
   }
 
-  #serveInTunnel (): void {
+  #serveInTunnel(): void {
     const { self, view } = this.#context
     const isBehindNat = view.observedAddress !== undefined
     this.#transfer.serveInTunnel(isBehindNat ? this.#networks.node.tunnelAddressOf(self.id) : undefined)
     void this.#networks.node.admitTransfers()
   }
 
-  #sourceOf (other: OtherNode): Source | undefined {
+  #sourceOf(other: OtherNode): Source | undefined {
     return sourceOf(other, this.#context.view, this.#networks.node.tunnelAddressOf(other.id))
   }
 
-  get #context (): HypervisorContext { return expectStarted(this.#lastContext) }
-  get #guests (): Guests | null { return this.#run?.guests ?? null }
-  get #guestsDirectory (): string { return join(this.#storages.directory, 'guests') }
-
-  /** The guests that are on this node, or move to it. */
-  get #vms (): readonly Vm[] {
-    return [...this.#lastContext?.view.here.values() ?? []].map(readVm).filter(vm => typeof vm !== 'string')
+  get #context(): HypervisorContext {
+    return expectStarted(this.#lastContext)
+  }
+  get #guests(): Guests | null {
+    return this.#run?.guests ?? null
+  }
+  get #guestsDirectory(): string {
+    return join(this.#storages.directory, 'guests')
   }
 
-  #services (): BaseServices {
+  /** The guests that are on this node, or move to it. */
+  get #vms(): readonly Vm[] {
+    return [...(this.#lastContext?.view.here.values() ?? [])].map(readVm).filter(vm => typeof vm !== 'string')
+  }
+
+  #services(): BaseServices {
     return {
       self: this.#context.self.id,
-      images: this.images, networks: this.#networks.node, transfer: this.#transfer,
+      images: this.images,
+      networks: this.#networks.node,
+      transfer: this.#transfer,
       driver: name => this.#drivers.get(name),
       storage: name => this.#storages.open(name),
       find: id => this.lookup.find(id),
-      clusterLog: logAccess(() => this.#context, () => this.#catchUp.isDone),
+      clusterLog: logAccess(
+        () => this.#context,
+        () => this.#catchUp.isDone
+      ),
       orders: () => [this.#context.view, this.#context.config, this.#catchUp.isDone],
       sourceOf: other => this.#sourceOf(other),
       peerOf: vm => this.lookup.peerOf(vm),

@@ -64,8 +64,17 @@ export const role = defineRole({
   endsChildren: true,
   stallMs: 600_000,
   performs: [
-    FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT.takes, SALVAGE, IMAGE_ARCHITECTURES,
-    APPARMOR, SHARED_DISKS, EXACT_COPIES, MEASURED_MEMORY, PRESENT_MEMORY
+    FILE_MOVES,
+    RUNTIME_OPTIONS,
+    PROTECTED_VOLUMES,
+    RELEASE_SNAPSHOT_SUPPORT.takes,
+    SALVAGE,
+    IMAGE_ARCHITECTURES,
+    APPARMOR,
+    SHARED_DISKS,
+    EXACT_COPIES,
+    MEASURED_MEMORY,
+    PRESENT_MEMORY
   ],
   watches: {
     members: true,
@@ -82,21 +91,27 @@ export const role = defineRole({
   },
   observes: [VM_KIND, BACKUP_JOB.name],
   publishes: {
-    [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 }, [GUEST_NETWORKS.name]: { kiB: 1_024 },
+    [GUESTS]: { kiB: 1_024 },
+    [HYPERVISORS]: {},
+    [MOVES]: { kiB: 1_024 },
+    [GUEST_NETWORKS.name]: { kiB: 1_024 },
     [RELEASE_SNAPSHOTS]: { kiB: 256 },
-    [DAMAGE_SIGHTINGS.name]: {}, [SERVICES]: { kiB: 256 }, [BACKUP_JOBS]: { kiB: 256 }
+    [DAMAGE_SIGHTINGS.name]: {},
+    [SERVICES]: { kiB: 256 },
+    [BACKUP_JOBS]: { kiB: 256 }
   },
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`, `${BACKUP_ROLE}.*`],
   config,
   systemPackages: SYSTEM_PACKAGES,
   // The port of the VXLAN is left out, because it must be open only between the nodes.
   ports: ({ port }) => [
-    { port, from: 'nodes', onDemand: true }, { port: WIREGUARD_PORT, protocol: 'udp', from: 'nodes', onDemand: true }
+    { port, from: 'nodes', onDemand: true },
+    { port: WIREGUARD_PORT, protocol: 'udp', from: 'nodes', onDemand: true }
   ],
   track: trackView,
   losses: (change, view, config) => [...interruptionsOf(change, view, config), ...abandonedGuests(change, view)],
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
-  async release (reason, context, { isNodeRemoved }) {
+  async release(reason, context, { isNodeRemoved }) {
     if (reason === 'removed') await hypervisor.leave(context, isNodeRemoved)
   },
   releaseMs: 20_000,
@@ -113,7 +128,8 @@ export const role = defineRole({
     forward: forwardAsk(async (...target) => await hypervisor.lookup.dial(...target)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
     ...archiveAsks(hypervisor.archives, uploads),
-    ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads),
+    ...imageAsks(hypervisor.images, uploads),
+    'upload-part': uploadPartAsk(uploads),
     usage: usageAsk(() => hypervisor.lookup.listMeasured())
   },
   actions: { export: exportAction(hypervisor.archives) },

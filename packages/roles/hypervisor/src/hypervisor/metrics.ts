@@ -6,10 +6,16 @@ import type { Usage } from './driver.ts'
 import { MIB } from './os/files.ts'
 
 export const guestMetrics = (guests: ReadonlyArray<readonly [name: string, Usage]>): readonly Metric[] => [
-  counter('guest_cpu_seconds', 'CPU time of a guest since it has started on this node.',
-    guests.map(([guest, { cpuSeconds }]) => [{ guest }, cpuSeconds])),
-  gauge('guest_memory_bytes', 'Memory of this node that a guest uses.',
-    guests.map(([guest, { memoryBytes }]) => [{ guest }, memoryBytes]))
+  counter(
+    'guest_cpu_seconds',
+    'CPU time of a guest since it has started on this node.',
+    guests.map(([guest, { cpuSeconds }]) => [{ guest }, cpuSeconds])
+  ),
+  gauge(
+    'guest_memory_bytes',
+    'Memory of this node that a guest uses.',
+    guests.map(([guest, { memoryBytes }]) => [{ guest }, memoryBytes])
+  )
 ]
 
 export interface CountedReplica {
@@ -18,11 +24,21 @@ export interface CountedReplica {
 }
 
 export const replicaMetrics = (replicas: readonly CountedReplica[]): readonly Metric[] => [
-  counter('guest_restarts', 'Restarts of a replica on this node, for any reason.',
-    replicas.map(({ vm, fact }) => [{ guest: vm.name }, fact?.allRestarts ?? 0])),
-  counter('guest_memory_kills', 'Processes of a replica that were killed for lack of memory on this node.',
-    replicas.map(({ vm, fact }) => [{ guest: vm.name }, fact?.memoryKills ?? 0])),
-  gauge('guest_memory_limit_bytes', 'The memory limit of a replica that has one.',
-    replicas.filter(({ vm }) => vm.replica?.sharesMemory !== true)
-      .map(({ vm }) => [{ guest: vm.name }, vm.memoryMiB * MIB]))
+  counter(
+    'guest_restarts',
+    'Restarts of a replica on this node, for any reason.',
+    replicas.map(({ vm, fact }) => [{ guest: vm.name }, fact?.allRestarts ?? 0])
+  ),
+  counter(
+    'guest_memory_kills',
+    'Processes of a replica that were killed for lack of memory on this node.',
+    replicas.map(({ vm, fact }) => [{ guest: vm.name }, fact?.memoryKills ?? 0])
+  ),
+  gauge(
+    'guest_memory_limit_bytes',
+    'The memory limit of a replica that has one.',
+    replicas
+      .filter(({ vm }) => vm.replica?.sharesMemory !== true)
+      .map(({ vm }) => [{ guest: vm.name }, vm.memoryMiB * MIB])
+  )
 ]

@@ -10,7 +10,9 @@ import type { MemoryShortage, Suspect } from './problem-types/node.ts'
 
 /** @param storages - the problem of each unusable storage, by name */
 export const hypervisorProblems = (
-  guests: readonly GuestStatus[], storages: ReadonlyMap<string, string>, node: string
+  guests: readonly GuestStatus[],
+  storages: ReadonlyMap<string, string>,
+  node: string
 ): readonly Problem[] => [
   ...guests
     // One failed transfer is harmless. `placement` reports the standby when it is behind.
@@ -21,16 +23,24 @@ export const hypervisorProblems = (
 
 /** A node need not have every driver, so only those of running guests count. @param failures - by driver */
 export const driverProblems = (
-  running: ReadonlyArray<Pick<Vm, 'driver'>>, failures: Readonly<Record<string, string>>, node: string
-): readonly Problem[] => Object.entries(failures).filter(([name]) => running.some(({ driver }) => driver === name))
-  .map(([driver, why]) => problem('driver-fails', `node/${node}`, { node, driver, why }))
+  running: ReadonlyArray<Pick<Vm, 'driver'>>,
+  failures: Readonly<Record<string, string>>,
+  node: string
+): readonly Problem[] =>
+  Object.entries(failures)
+    .filter(([name]) => running.some(({ driver }) => driver === name))
+    .map(([driver, why]) => problem('driver-fails', `node/${node}`, { node, driver, why }))
 
 export const fullStorageProblems = (names: readonly string[], node: string): readonly Problem[] =>
   names.map(name => problem('storage-full', `storage/${name}`, { name, node }))
 
 /** @param sharedMiB - what the node's replicas without a limit have together */
 export const memoryKillProblem = (
-  vm: Replica, node: string, kills: number, sharedMiB: number, suspect?: Suspect
+  vm: Replica,
+  node: string,
+  kills: number,
+  sharedMiB: number,
+  suspect?: Suspect
 ): Problem => problem('out-of-memory', `vm/${vm.name}`, { vm, node, kills, sharedMiB, suspect })
 
 export const memoryPressureProblem = (shortage: MemoryShortage): Problem =>
@@ -69,8 +79,7 @@ export const unusableRuncProblem = (node: string, why: string): Problem =>
 export const sharedMemoryProblem = (node: string, why: string): Problem =>
   problem('shared-memory-fails', `node/${node}`, { node, why })
 
-export const forwardingProblem = (node: string): Problem =>
-  problem('forwarding-unfiltered', `node/${node}`, node)
+export const forwardingProblem = (node: string): Problem => problem('forwarding-unfiltered', `node/${node}`, node)
 
 export const networkProblem = (network: string, node: string, why: string): Problem =>
   problem('network-fails', `network/${network}`, { network, node, why })

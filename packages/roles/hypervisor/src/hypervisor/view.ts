@@ -6,19 +6,38 @@
  * networks, so it has a tracker of its own.
  */
 import {
-  BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport,
-  IMAGE_ARCHITECTURES, MEASURED_MEMORY, movesTo, PRESENT_MEMORY, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
+  BACKUP_JOB,
+  GUEST_NETWORKS,
+  type GuestNetworksReport,
+  IMAGE_ARCHITECTURES,
+  MEASURED_MEMORY,
+  movesTo,
+  PRESENT_MEMORY,
+  RELEASE_SNAPSHOT,
+  type ReleaseSnapshot,
+  readRows,
   SALVAGE
 } from '@hivemind/contracts'
 import {
-  addressesOf, type FeedRow, type MemberRow, type ResourceRow, SERVICES, type StateChanges, type StateTracker
+  addressesOf,
+  type FeedRow,
+  type MemberRow,
+  type ResourceRow,
+  SERVICES,
+  type StateChanges,
+  type StateTracker
 } from '@hivemind/role'
 import { FILE_MOVES, hasNetworkTopics } from '../compat.ts'
 import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
-import {NETWORK_KIND,
-  type Network, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
+import {
+  NETWORK_KIND,
+  type Network,
+  NODE_ADDRESS_KIND,
+  type NodeAddress,
+  readNetwork,
+  readNodeAddress
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
 import { declared, readVm, VM_KIND, type Vm } from '../shared/vm.ts'
@@ -46,7 +65,9 @@ export interface NetworkNode extends NodeAddress, Pick<MemberRow, 'observedAddre
   readonly hosts: readonly string[]
 }
 
-export interface OrderedSnapshot extends ReleaseSnapshot { readonly id: string }
+export interface OrderedSnapshot extends ReleaseSnapshot {
+  readonly id: string
+}
 
 export interface View {
   /** The addresses of this node; empty until it is in the log. */
@@ -111,7 +132,7 @@ class ViewTracker implements StateTracker<View> {
     mayReportDamage: false
   }
 
-  apply ({ members, resources, feeds, lineage, capabilities }: StateChanges): void {
+  apply({ members, resources, feeds, lineage, capabilities }: StateChanges): void {
     this.#net.apply({ members, resources, feeds })
     this.#view.tracked.apply({ resources, lineage })
     this.#capabilities = capabilities ?? this.#capabilities
@@ -120,8 +141,8 @@ class ViewTracker implements StateTracker<View> {
     for (const id of members.drop) this.#members.delete(id)
     for (const { topic, origin, facts } of feeds.put) if (topic === MOVES) this.#facts.set(origin, facts)
     for (const { topic, origin } of feeds.drop) if (topic === MOVES) this.#facts.delete(origin)
-    this.#isStale ||= members.put.length + members.drop.length > 0 ||
-      [...feeds.put, ...feeds.drop].some(({ topic }) => topic === MOVES)
+    this.#isStale ||=
+      members.put.length + members.drop.length > 0 || [...feeds.put, ...feeds.drop].some(({ topic }) => topic === MOVES)
     for (const row of resources.put) {
       if (row.kind === VM_KIND) {
         this.#vms.set(row.id, row)
@@ -137,17 +158,19 @@ class ViewTracker implements StateTracker<View> {
     }
   }
 
-  view ({ self }: { readonly self: { readonly id: string } }): View {
+  view({ self }: { readonly self: { readonly id: string } }): View {
     const here = this.#updateHere(self.id)
     const net = this.#net.view(this.#members, self.id)
     if (net !== this.#view.net) this.#view = { ...this.#view, net }
     if (here === this.#view.here && !this.#isStale) return this.#view
     this.#isStale = false
-    const rest = [...this.#rest.values()].sort((one, other) => one.name < other.name ? -1 : 1)
+    const rest = [...this.#rest.values()].sort((one, other) => (one.name < other.name ? -1 : 1))
     const own = this.#members.get(self.id)
     this.#view = {
-      addresses: own === undefined ? [] : addressesOf(own), observedAddress: own?.observedAddress,
-      vms: this.#vms, tracked: this.#view.tracked,
+      addresses: own === undefined ? [] : addressesOf(own),
+      observedAddress: own?.observedAddress,
+      vms: this.#vms,
+      tracked: this.#view.tracked,
       here,
       net,
       networks: validRows(rest, NETWORK_KIND, readNetwork),
@@ -171,7 +194,7 @@ class ViewTracker implements StateTracker<View> {
   }
 
   /** @returns the same map as before when nothing has changed in it */
-  #updateHere (self: string): View['here'] {
+  #updateHere(self: string): View['here'] {
     const { here } = this.#view
     let next: Map<string, ResourceRow> | null = null
     for (const id of this.#changed) {
@@ -187,12 +210,12 @@ class ViewTracker implements StateTracker<View> {
   }
 }
 
-function networkNode (address: NodeAddress, member: MemberRow | undefined): NetworkNode {
+function networkNode(address: NodeAddress, member: MemberRow | undefined): NetworkNode {
   const { addresses = [], observedAddress } = member ?? {}
-  return { ...address, hosts: addressesOf({ addresses }), ...observedAddress !== undefined && { observedAddress } }
+  return { ...address, hosts: addressesOf({ addresses }), ...(observedAddress !== undefined && { observedAddress }) }
 }
 
-function isHereOrIncoming (row: ResourceRow, self: string): boolean {
+function isHereOrIncoming(row: ResourceRow, self: string): boolean {
   if (row.parent === self) return true
   const vm = readVm(row)
   return typeof vm !== 'string' && movesTo(vm, self)
@@ -207,26 +230,36 @@ const HASHES_MAX = 100
 type HashList = 'images' | 'tickets'
 
 export const hashFacts = (list: HashList, hashes: readonly string[]): Readonly<Record<string, readonly string[]>> =>
-  Object.fromEntries(Array.from({ length: Math.ceil(hashes.length / HASHES_MAX) }, (_, index) =>
-    [`${list}-${index}`, hashes.slice(index * HASHES_MAX, (index + 1) * HASHES_MAX)]))
+  Object.fromEntries(
+    Array.from({ length: Math.ceil(hashes.length / HASHES_MAX) }, (_, index) => [
+      `${list}-${index}`,
+      hashes.slice(index * HASHES_MAX, (index + 1) * HASHES_MAX)
+    ])
+  )
 
-function otherNode (
-  member: MemberRow, { [PORT_FACT]: port, [PROBES_FACT]: answering, ...facts }: Readonly<Record<string, unknown>>
+function otherNode(
+  member: MemberRow,
+  { [PORT_FACT]: port, [PROBES_FACT]: answering, ...facts }: Readonly<Record<string, unknown>>
 ): OtherNode {
   const all = Object.entries(facts)
   const hashesOf = (list: HashList): readonly string[] =>
-    all.flatMap(([name, hashes]) => name.startsWith(`${list}-`) ? hashes : []).filter(one => typeof one === 'string')
+    all.flatMap(([name, hashes]) => (name.startsWith(`${list}-`) ? hashes : [])).filter(one => typeof one === 'string')
   const read = all.flatMap(([id, fact]) => {
     const { data } = moveFact.safeParse(fact)
     return data === undefined ? [] : [[id, data] as const]
   })
   return {
-    id: member.id, name: member.name, reachable: member.reachable, addresses: addressesOf(member),
-    moves: Object.fromEntries(read), port: Number.isInteger(port) ? Number(port) : 0,
-    ...member.observedAddress !== undefined && { observedAddress: member.observedAddress },
-    ...Array.isArray(answering) && { answering },
+    id: member.id,
+    name: member.name,
+    reachable: member.reachable,
+    addresses: addressesOf(member),
+    moves: Object.fromEntries(read),
+    port: Number.isInteger(port) ? Number(port) : 0,
+    ...(member.observedAddress !== undefined && { observedAddress: member.observedAddress }),
+    ...(Array.isArray(answering) && { answering }),
     // With its last tickets, a node that is shut out would go on copying volumes to its standbys.
-    images: hashesOf('images'), tickets: member.isShutOut === true ? [] : hashesOf('tickets')
+    images: hashesOf('images'),
+    tickets: member.isShutOut === true ? [] : hashesOf('tickets')
   }
 }
 
@@ -249,7 +282,7 @@ class NetworkTracker {
   readonly #services = new Map<string, FeedRow>()
   #view: NetworkView | null = null
 
-  apply ({ members, feeds }: StateChanges): void {
+  apply({ members, feeds }: StateChanges): void {
     const isOurs = ({ topic }: Pick<FeedRow, 'topic'>): boolean => topic === SERVICES || topic === GUEST_NETWORKS.name
     const [put, drop] = [feeds.put.filter(isOurs), feeds.drop.filter(isOurs)]
     if (members.put.length + members.drop.length + put.length + drop.length > 0) this.#view = null
@@ -263,10 +296,12 @@ class NetworkTracker {
   }
 
   /** @returns the same object while nothing has changed */
-  view (members: ReadonlyMap<string, MemberRow>, self: string): NetworkView {
+  view(members: ReadonlyMap<string, MemberRow>, self: string): NetworkView {
     this.#view ??= {
       isUpgraded: hasNetworkTopics(members.get(self)),
-      members: [...members.values()], reports: new Map(this.#reports), services: [...this.#services.values()]
+      members: [...members.values()],
+      reports: new Map(this.#reports),
+      services: [...this.#services.values()]
     }
     return this.#view
   }
@@ -278,7 +313,7 @@ class TrackedLog {
   readonly #byId = new Map<string, ResourceRow>()
   readonly #byName = new Map<string, ResourceRow>()
 
-  apply ({ resources, lineage = this.lineage }: Pick<StateChanges, 'resources' | 'lineage'>): void {
+  apply({ resources, lineage = this.lineage }: Pick<StateChanges, 'resources' | 'lineage'>): void {
     this.lineage = lineage
     const rows = resources.put.filter(({ kind }) => kind === IMAGE_KIND || kind === NETWORK_KIND)
     for (const id of [...resources.drop, ...rows.map(row => row.id)]) this.#drop(id)
@@ -288,12 +323,16 @@ class TrackedLog {
     }
   }
 
-  networks (): readonly ResourceRow[] { return [...this.#byId.values()].filter(({ kind }) => kind === NETWORK_KIND) }
+  networks(): readonly ResourceRow[] {
+    return [...this.#byId.values()].filter(({ kind }) => kind === NETWORK_KIND)
+  }
 
   /** The image and the networks of a guest, as far as the log has them. */
-  needsOf (vm: Vm): readonly ResourceRow[] { return neededNames(vm).flatMap(name => this.#byName.get(name) ?? []) }
+  needsOf(vm: Vm): readonly ResourceRow[] {
+    return neededNames(vm).flatMap(name => this.#byName.get(name) ?? [])
+  }
 
-  #drop (id: string): void {
+  #drop(id: string): void {
     const row = this.#byId.get(id)
     if (row === undefined) return
     this.#byId.delete(id)
@@ -302,9 +341,12 @@ class TrackedLog {
 }
 
 /** The resources that a guest needs, in the form `image/debian`. */
-export const neededNames = (vm: Vm): readonly string[] => [...new Set([
-  `${IMAGE_KIND}/${declared(vm).image}`, ...declared(vm).networks.map(({ network }) => `${NETWORK_KIND}/${network}`)
-])]
+export const neededNames = (vm: Vm): readonly string[] => [
+  ...new Set([
+    `${IMAGE_KIND}/${declared(vm).image}`,
+    ...declared(vm).networks.map(({ network }) => `${NETWORK_KIND}/${network}`)
+  ])
+]
 
 const snapshotsFor = (self: string, rows: readonly ResourceRow[]): OrderedSnapshot[] =>
   readRows(RELEASE_SNAPSHOT, rows).flatMap(({ row: { id }, definition }) => {

@@ -17,9 +17,12 @@ const guest = z.object({ name: z.string().min(1).max(128) })
 const move = guest.extend({ to: z.string().min(1).max(128).optional() })
 
 /** Make an order idempotent: a retry of the task does not give it again, and only waits for its result. */
-const once = (order: Order, task: string): Order => vm => vm.task === task ? {} : { ...order(vm), task }
+const once =
+  (order: Order, task: string): Order =>
+  vm =>
+    vm.task === task ? {} : { ...order(vm), task }
 
-async function executeOrder (order: Order, vm: Vm, context: ActionContext<unknown, PlacementView>) {
+async function executeOrder(order: Order, vm: Vm, context: ActionContext<unknown, PlacementView>) {
   const ordered = await giveOrder(once(order, context.task), rowsOf([vm], context.view), context)
   for await (const { message } of awaitGuests(ordered, WAIT_MS, context)) context.log('info', message)
   const { state, node } = guestState(context.view.vms.get(vm.id) ?? vm, context.view)
@@ -27,8 +30,10 @@ async function executeOrder (order: Order, vm: Vm, context: ActionContext<unknow
 }
 
 const action = (about: string, prepare: (view: PlacementView) => Order) => ({
-  about, input: guest, needs: 'operator' as const,
-  async run ({ name }: z.output<typeof guest>, context: ActionContext<unknown, PlacementView>) {
+  about,
+  input: guest,
+  needs: 'operator' as const,
+  async run({ name }: z.output<typeof guest>, context: ActionContext<unknown, PlacementView>) {
     await context.refresh()
     const { view } = context
     return await executeOrder(withProcessor(prepare(view), view), findVm(name, view), context)
@@ -41,8 +46,10 @@ export const actions = {
   stop: action('Stop a guest at once.', () => stop),
   reboot: action('Shut a guest down, and start it again.', () => reboot),
   migrate: {
-    about: 'Move a guest to another node.', input: move, needs: 'operator',
-    async run ({ name, to }: z.output<typeof move>, context: ActionContext<unknown, PlacementView>) {
+    about: 'Move a guest to another node.',
+    input: move,
+    needs: 'operator',
+    async run({ name, to }: z.output<typeof move>, context: ActionContext<unknown, PlacementView>) {
       await context.refresh()
       const { view } = context
       return await executeOrder(migrate(to, view, capacityOf(view)), findVm(name, view), context)

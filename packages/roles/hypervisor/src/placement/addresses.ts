@@ -36,15 +36,20 @@ export class AddressAssigner {
   readonly #last: Map<string, number>
 
   /** @param last - the state that the role has saved before it went to sleep */
-  constructor (last: LastAddresses = []) { this.#last = new Map(last) }
+  constructor(last: LastAddresses = []) {
+    this.#last = new Map(last)
+  }
 
-  get last (): LastAddresses { return [...this.#last] }
+  get last(): LastAddresses {
+    return [...this.#last]
+  }
 
-  assign (view: AddressView): Assignment {
+  assign(view: AddressView): Assignment {
     const incomplete = [...view.vms.values()].map(declared).filter(vm => vm.networks.some(isIncomplete))
     const missing = missingNodes(view)
-    const removed = view.nodeAddresses.filter(({ network, node }) =>
-      !view.members.has(node) || !view.networks.some(({ id }) => id === network))
+    const removed = view.nodeAddresses.filter(
+      ({ network, node }) => !view.members.has(node) || !view.networks.some(({ id }) => id === network)
+    )
     if (incomplete.length + missing.length + removed.length === 0) return NOTHING
     const used = new UsedAddresses(view)
     const networks = new Map(view.networks.map(network => [network.name, network]))
@@ -71,11 +76,11 @@ export class AddressAssigner {
   }
 
   /** @returns undefined when the network is full */
-  #next ({ id, range: [first, last] }: Network, used: UsedAddresses): string | undefined {
+  #next({ id, range: [first, last] }: Network, used: UsedAddresses): string | undefined {
     const size = last - first + 1
     const begin = (this.#last.get(id) ?? used.highest(first, last)) + 1 - first
     for (let step = 0; step < size; step++) {
-      const number = first + (begin + step) % size
+      const number = first + ((begin + step) % size)
       if (!used.take(number)) continue
       this.#last.set(id, number)
       return addressOf(number)
@@ -94,16 +99,23 @@ const isNew = (vm: Vm | undefined, cards: readonly Card[]): boolean =>
   })
 
 /** The hypervisors that lack an address in a VXLAN with guests. Each needs one to reach those guests. */
-function missingNodes (
-  { vms, hosts, networks, nodeAddresses }: AddressView
-): ReadonlyArray<{ readonly network: Network, readonly node: string }> {
+function missingNodes({
+  vms,
+  hosts,
+  networks,
+  nodeAddresses
+}: AddressView): ReadonlyArray<{ readonly network: Network; readonly node: string }> {
   const inUse = new Set<string>()
   for (const vm of vms.values()) for (const { network } of declared(vm).networks) inUse.add(network)
   const present = new Set(nodeAddresses.map(({ network, node }) => `${network} ${node}`))
-  return networks.filter(({ name, bridge }) => bridge === '' && inUse.has(name)).flatMap(network =>
-    [...hosts]
-      .filter(([, host]) => network.encrypted !== true || supportsGuestNetworks(host.offer))
-      .filter(([node]) => !present.has(`${network.id} ${node}`)).map(([node]) => ({ network, node })))
+  return networks
+    .filter(({ name, bridge }) => bridge === '' && inUse.has(name))
+    .flatMap(network =>
+      [...hosts]
+        .filter(([, host]) => network.encrypted !== true || supportsGuestNetworks(host.offer))
+        .filter(([node]) => !present.has(`${network.id} ${node}`))
+        .map(([node]) => ({ network, node }))
+    )
 }
 
 /** The addresses that a network keeps for services of applications, while these have no replica that runs. */
@@ -115,7 +127,7 @@ class UsedAddresses {
   readonly #numbers = new Set<number>()
   readonly #macs = new Set<string>()
 
-  constructor ({ vms, networks, nodeAddresses, hosts, rows }: AddressView) {
+  constructor({ vms, networks, nodeAddresses, hosts, rows }: AddressView) {
     for (const { guests } of hosts.values())
       for (const { kept } of guests.values()) for (const address of kept?.addresses ?? []) this.#add(address)
     const cards = [...vms.values()].flatMap(vm => declared(vm).networks)
@@ -127,7 +139,7 @@ class UsedAddresses {
     for (const { address } of nodeAddresses) this.#add(address)
   }
 
-  #add (address: string): void {
+  #add(address: string): void {
     const number = numberOf(address)
     if (number !== null) this.#numbers.add(number)
   }
@@ -137,21 +149,21 @@ class UsedAddresses {
    *
    * @returns false if it was in use already
    */
-  take (number: number): boolean {
+  take(number: number): boolean {
     if (this.#numbers.has(number)) return false
     this.#numbers.add(number)
     return true
   }
 
   /** The highest address in use within a range; `first - 1` if there is none. */
-  highest (first: number, last: number): number {
+  highest(first: number, last: number): number {
     let highest = first - 1
     for (const number of this.#numbers) if (number > highest && number <= last) highest = number
     return highest
   }
 
   /** A locally administered MAC. It is derived from the guest's id, so a repeated assignment gives the same MAC. */
-  newMac ({ id }: Vm, card: number): string {
+  newMac({ id }: Vm, card: number): string {
     for (let attempt = 0; ; attempt++) {
       const hash = createHash('sha256').update(`${id} ${card} ${attempt}`).digest('hex').slice(0, 10)
       const mac = `02${hash.replace(/../g, ':$&')}`

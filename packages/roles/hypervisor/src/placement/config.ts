@@ -4,15 +4,19 @@ import { CLOUD_NAMES, type CloudName, powerSettings } from '@hivemind/clouds'
 import * as z from 'zod'
 
 const path = z.string().refine(isAbsolute, 'expected an absolute path')
-const machine = z.string().regex(
-  new RegExp(`^(${CLOUD_NAMES.join('|')}):[A-Za-z0-9-]{1,64}$`),
-  `expected PROVIDER:ID, where the provider is one of ${CLOUD_NAMES.join(', ')}`
-)
+const machine = z
+  .string()
+  .regex(
+    new RegExp(`^(${CLOUD_NAMES.join('|')}):[A-Za-z0-9-]{1,64}$`),
+    `expected PROVIDER:ID, where the provider is one of ${CLOUD_NAMES.join(', ')}`
+  )
 /** `fence.machines` takes the IDs of nodes, because a name can pass to a new node on another machine. */
 const NODE_ID = /^12D3KooW\w+$/
 
 export const config = z.strictObject({
-  scorer: path.or(z.literal('')).default('')
+  scorer: path
+    .or(z.literal(''))
+    .default('')
     .describe('Module of your own that scores nodes: it exports `score(guest, capacity)`. It must be on all voters.'),
   fence: z
     .strictObject({
@@ -29,15 +33,26 @@ export const config = z.strictObject({
         .max(86_400)
         .default(60)
         .describe('How long a node is unreachable before it is switched off.'),
-      timeoutSeconds: z.int().min(1).max(600).default(30)
+      timeoutSeconds: z
+        .int()
+        .min(1)
+        .max(600)
+        .default(30)
         .describe('How long the command or the provider may take, before it is tried again.'),
       // Release 0.1.2 refuses settings that it does not know. A default would reach the log, so these have none.
-      promote: z.boolean().optional()
+      promote: z
+        .boolean()
+        .optional()
         .describe('Whether a lost node is switched off so that the standbys of its volumes are promoted.'),
       providers: z.strictObject(powerSettings).optional().describe('Providers that switch machines off.'),
-      machines: z.record(z.string(), machine).optional()
+      machines: z
+        .record(z.string(), machine)
+        .optional()
         .describe('The machine of each node as PROVIDER:ID, by the ID of the node. Those of pools are known.'),
-      lineage: z.int().min(0).optional()
+      lineage: z
+        .int()
+        .min(0)
+        .optional()
         .describe('Lets a restored or recovered cluster fence again. The problem `fence-unconfirmed` has the value.')
     })
     .prefault({})
@@ -47,12 +62,12 @@ export type Config = z.output<typeof config>
 export type FenceSettings = Config['fence']
 
 /** @param text - a value of `fence.machines` */
-export function parseMachine (text: string): { readonly provider: CloudName, readonly id: string } {
+export function parseMachine(text: string): { readonly provider: CloudName; readonly id: string } {
   const [provider, id] = text.split(':') as [CloudName, string]
   return { provider, id }
 }
 
-export function checkConfig ({ fence: { command, promote, providers = {}, machines = {} } }: Config): string | null {
+export function checkConfig({ fence: { command, promote, providers = {}, machines = {} } }: Config): string | null {
   if (promote === true && command.length === 0 && Object.keys(providers).length === 0)
     return 'fence.promote needs a way to switch nodes off: set fence.providers or fence.command'
   const seen = new Set<string>()

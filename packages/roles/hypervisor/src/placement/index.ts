@@ -4,14 +4,24 @@
  */
 import { POWER_SECRETS } from '@hivemind/clouds'
 import {
-  BACKUP_RECORD, BACKUP_REPOSITORY, MACHINE, RELEASE_KINDS, RELEASE_SNAPSHOT, REPLICA_SECRET_FIELD
+  BACKUP_RECORD,
+  BACKUP_REPOSITORY,
+  MACHINE,
+  RELEASE_KINDS,
+  RELEASE_SNAPSHOT,
+  REPLICA_SECRET_FIELD
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
 import { IMAGE, IMAGE_KIND, imageSchema } from '../shared/image.ts'
 import {
-  NETWORK, NETWORK_KIND, NODE_ADDRESS, NODE_ADDRESS_KIND, networkSchema, nodeAddressSchema
+  NETWORK,
+  NETWORK_KIND,
+  NODE_ADDRESS,
+  NODE_ADDRESS_KIND,
+  networkSchema,
+  nodeAddressSchema
 } from '../shared/network.ts'
 import { VM, VM_KIND, vmSchema } from '../shared/vm.ts'
 import { actions } from './actions.ts'
@@ -41,7 +51,6 @@ import { ACCESS_KINDS, transferKeyProblems } from './security-warnings.ts'
 import { standbyAges } from './standbys/status.ts'
 import { trackPlacement } from './view.ts'
 
-
 /** The kinds that this role writes. The reference manual is generated from the descriptions of their fields. */
 export const kinds = [VM, NETWORK, NODE_ADDRESS, IMAGE, FENCE]
 const KINDS = kinds.map(({ name }) => name)
@@ -60,7 +69,12 @@ export const role = defineRole({
   watches: {
     members: true,
     resources: [
-      ...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, RELEASE_SNAPSHOT.name, ...ACCESS_KINDS,
+      ...KINDS,
+      MACHINE.name,
+      BACKUP_RECORD.name,
+      BACKUP_REPOSITORY.name,
+      RELEASE_SNAPSHOT.name,
+      ...ACCESS_KINDS,
       ...Object.values(RELEASE_KINDS)
     ],
     feeds: [GUESTS, HYPERVISORS]
@@ -82,13 +96,24 @@ export const role = defineRole({
     ],
     admin: [
       'fence.verified',
-      'vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters',
-      'vm.imported', 'vm.restored', 'vm.replaced', ...ADMIN_FIELDS.map(name => `vm.${name}`)
+      'vm.command',
+      'vm.environment',
+      'vm.userData',
+      'image.sha256',
+      'image.format',
+      'image.parameters',
+      'vm.imported',
+      'vm.restored',
+      'vm.replaced',
+      ...ADMIN_FIELDS.map(name => `vm.${name}`)
     ]
   },
   kinds: {
-    [VM_KIND]: vmSchema, [NETWORK_KIND]: networkSchema, [NODE_ADDRESS_KIND]: nodeAddressSchema,
-    [IMAGE_KIND]: imageSchema, [FENCE_KIND]: fenceSchema
+    [VM_KIND]: vmSchema,
+    [NETWORK_KIND]: networkSchema,
+    [NODE_ADDRESS_KIND]: nodeAddressSchema,
+    [IMAGE_KIND]: imageSchema,
+    [FENCE_KIND]: fenceSchema
   },
   config,
   checkConfig,
@@ -99,7 +124,8 @@ export const role = defineRole({
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),
   problems: async context => [
-    ...placementProblems(context.view, steadyNow(), await readListed(context)), ...placement.fencing.problems(context),
+    ...placementProblems(context.view, steadyNow(), await readListed(context)),
+    ...placement.fencing.problems(context),
     ...transferKeyProblems(placement.transferSecret.failure),
     ...placement.drainPauses.problems(context.view, steadyNow())
   ],
@@ -107,15 +133,36 @@ export const role = defineRole({
   sleep: placement.sleep,
   actions,
   asks: {
-    ...programAsks, ...hypervisorAsks,
+    ...programAsks,
+    ...hypervisorAsks,
     ...keptAsks,
-    ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
-    ...snapshotAsks, ...volumeAsks, ...archiveAsks, ...restoreAsks, ...promotionAsks
+    ...definitionAsks,
+    ...queryAsks,
+    ...orderAsks,
+    ...fenceAsks,
+    ...networkAsks,
+    ...imageAsks,
+    ...consoleAsks,
+    ...snapshotAsks,
+    ...volumeAsks,
+    ...archiveAsks,
+    ...restoreAsks,
+    ...promotionAsks
   },
   commands: {
-    ...programCommands, ...hypervisorCommands,
-    ...definitionCommands, ...queryCommands, ...orderCommands, ...fenceCommands, ...networkCommands, ...imageCommands,
-    ...consoleCommands, ...snapshotCommands, ...keptCommands, ...volumeCommands, ...restoreCommands
+    ...programCommands,
+    ...hypervisorCommands,
+    ...definitionCommands,
+    ...queryCommands,
+    ...orderCommands,
+    ...fenceCommands,
+    ...networkCommands,
+    ...imageCommands,
+    ...consoleCommands,
+    ...snapshotCommands,
+    ...keptCommands,
+    ...volumeCommands,
+    ...restoreCommands
   }
 })
 

@@ -33,7 +33,6 @@ import { StandbyUpkeep } from './standbys/upkeep.ts'
 import type { PlacementContext, PlacementView } from './view.ts'
 import type { Write } from './writes.ts'
 
-
 /** The number of concurrent writes. */
 const WRITES_MAX = 32
 /** The pause after a refused write. An operator may have taken the address, so an immediate retry could fail again. */
@@ -54,10 +53,12 @@ export class Placement {
     until: context =>
       hasTimers(context) || this.transferSecret.failure !== null || !this.drainPauses.isEmpty ? 0 : Infinity,
     save: () => this.#addresses.last,
-    restore: last => { this.#addresses = new AddressAssigner(last as LastAddresses) }
+    restore: last => {
+      this.#addresses = new AddressAssigner(last as LastAddresses)
+    }
   }
 
-  async reconcile (view: PlacementView, context: PlacementContext): Promise<void> {
+  async reconcile(view: PlacementView, context: PlacementContext): Promise<void> {
     this.transferSecret.ensure(view, context)
     this.drainPauses.observe(view, steadyNow())
     if (context.degraded) return
@@ -68,7 +69,10 @@ export class Placement {
     await this.fencing.update(context)
     await replace(view, context)
     const now = steadyNow()
-    await writeStep(this.#standbys.step(view, now, at => context.again(Date.now() + at - now)), context)
+    await writeStep(
+      this.#standbys.step(view, now, at => context.again(Date.now() + at - now)),
+      context
+    )
     const capacity = new ClusterCapacity(view, scorers.present)
     const decisions: Decision[] = []
     for (const vm of runningFirst(view.vms.values())) {
@@ -96,13 +100,17 @@ export class Placement {
  * Whether the role must stay awake: orders, failed moves and restores have deadlines, standbys age, and power switches
  * are tested regularly.
  */
-function hasTimers ({ view, config }: PlacementContext): boolean {
-  const isTimed = (vm: Vm): boolean => !guestState(vm, view).isSettled || vm.problem !== '' ||
-    membershipOf(vm) !== undefined || vm.standbySeconds !== undefined || isStandby(vm)
+function hasTimers({ view, config }: PlacementContext): boolean {
+  const isTimed = (vm: Vm): boolean =>
+    !guestState(vm, view).isSettled ||
+    vm.problem !== '' ||
+    membershipOf(vm) !== undefined ||
+    vm.standbySeconds !== undefined ||
+    isStandby(vm)
   return view.fences.length > 0 || guardedHosts(view, config.fence).length > 0 || [...view.vms.values()].some(isTimed)
 }
 
-async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext): Promise<void> {
+async function adopt(view: PlacementView, { proposeAll, log }: PlacementContext): Promise<void> {
   const created = automaticAdoptions(view)
   if (created.length === 0) return
   const results = await proposeAll(
@@ -116,13 +124,13 @@ async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext
   }
 }
 
-async function replace (view: PlacementView, context: PlacementContext): Promise<void> {
+async function replace(view: PlacementView, context: PlacementContext): Promise<void> {
   if (setsIn(view).some(({ phase, promotion }) => phase === 'switching' || promotion !== undefined))
     context.again(Date.now() + SWITCH_POLL_MS)
   await writeStep(stepReplacements(view, steadyNow(), scorers.present), context)
 }
 
-async function writeStep (writes: readonly Write[], context: PlacementContext): Promise<void> {
+async function writeStep(writes: readonly Write[], context: PlacementContext): Promise<void> {
   if (writes.length === 0) return
   const results = await context.proposeAll(writes.map(({ fact }) => fact))
   for (const [index, { name, fact }] of writes.entries()) {
@@ -137,20 +145,23 @@ async function writeStep (writes: readonly Write[], context: PlacementContext): 
 }
 
 /** Running guests leave a drained node first, then the disks of the others. */
-function * runningFirst (vms: Iterable<Vm>): Generator<Vm, void, void> {
+function* runningFirst(vms: Iterable<Vm>): Generator<Vm, void, void> {
   const stopped: Vm[] = []
   for (const vm of vms) {
     if (vm.wanted === 'running') yield vm
     else stopped.push(vm)
   }
-  yield * stopped
+  yield* stopped
 }
 
 const NO_REVISION: Revision = { type: 'note', change: {}, reason: 'it has its addresses' }
 
 /** This comes before the guests are placed, so that a node has joined a network when its first guest starts. */
-async function writeNodeAddresses ({ added, removed }: Assignment, context: PlacementContext): Promise<void> {
-  const { resources, view: { rows, members } } = context
+async function writeNodeAddresses({ added, removed }: Assignment, context: PlacementContext): Promise<void> {
+  const {
+    resources,
+    view: { rows, members }
+  } = context
   const writes = [
     ...removed.map(({ id }) => async () => {
       const row = rows.get(id)
@@ -165,19 +176,24 @@ async function writeNodeAddresses ({ added, removed }: Assignment, context: Plac
       await resources.create(NODE_ADDRESS_KIND, name, { definition }, { cause: cause || undefined })
     })
   ].values()
-  await Promise.all(Array.from({ length: WRITES_MAX }, async () => {
-    for (const write of writes) await write().catch(error => decideAgain(error, context))
-  }))
+  await Promise.all(
+    Array.from({ length: WRITES_MAX }, async () => {
+      for (const write of writes) await write().catch(error => decideAgain(error, context))
+    })
+  )
 }
 
 /** Errors for a resource that is gone, whose kind the log does not know any more, or that somebody has changed. */
-const OUTDATED: ReadonlySet<string> =
-  new Set(['HIVE_RESOURCE_CHANGED', 'HIVE_RESOURCE_UNKNOWN', 'HIVE_ROLE_UNDECLARED'])
+const OUTDATED: ReadonlySet<string> = new Set([
+  'HIVE_RESOURCE_CHANGED',
+  'HIVE_RESOURCE_UNKNOWN',
+  'HIVE_ROLE_UNDECLARED'
+])
 
 /**
  * Leave a conflict to a later pass, and throw any other error. An outdated write needs no timer: a new view follows.
  */
-function decideAgain (error: unknown, { again }: PlacementContext): void {
+function decideAgain(error: unknown, { again }: PlacementContext): void {
   const { code = '' } = error as { readonly code?: string }
   if (code === 'HIVE_KEY_TAKEN') again(Date.now() + TAKEN_RETRY_MS)
   else if (!OUTDATED.has(code)) throw error
@@ -191,7 +207,7 @@ interface Decision {
   readonly explanation: WriteOptions
 }
 
-function resourceChangeOf ({ row, revision: { change, parent = row.parent }, networks }: Decision): RoleFact {
+function resourceChangeOf({ row, revision: { change, parent = row.parent }, networks }: Decision): RoleFact {
   const { id, version: from, name, tags } = row
   const [cards, keys] = networks === undefined ? [{}, row.keys] : [{ networks }, vmKeys(row, { networks })]
   const definition = { ...row.definition, ...change, ...cards }
@@ -199,7 +215,7 @@ function resourceChangeOf ({ row, revision: { change, parent = row.parent }, net
 }
 
 /** Write the revisions of all guests in one batch. */
-async function write (decisions: readonly Decision[], context: PlacementContext): Promise<void> {
+async function write(decisions: readonly Decision[], context: PlacementContext): Promise<void> {
   if (decisions.length === 0) return
   const facts = decisions.map(decision => ({ ...resourceChangeOf(decision), ...decision.explanation }))
   const errors: unknown[] = []

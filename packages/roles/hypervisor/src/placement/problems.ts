@@ -20,7 +20,6 @@ import { lostWritesProblems, standbyProblems } from './standbys/status.ts'
 import { strandedRemedy } from './standbys/unfit-nodes.ts'
 import type { PlacementView } from './view.ts'
 
-
 /** An order that takes longer is a problem. States in which disks are copied or wiped have no such limit. */
 const SLOW_MINUTES = 10
 const COPYING: ReadonlySet<string> = new Set(['installing', 'migrating', 'wiping'])
@@ -39,17 +38,21 @@ export const placementProblems = (view: PlacementView, now: number, listed: List
 const restoreProblem = ({ name, head }: Membership, kind: 'restore' | 'promotion', why: string): Problem =>
   problem('restore-waits', `vm/${name}`, { name, kind, why, isSwitching: head?.phase === 'switching' })
 
-export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | null {
+export function problemOf(vm: Vm, view: PlacementView, now: number): Problem | null {
   const state = volumeStateOf(vm)
   switch (state.name) {
-    case 'replacement': return vm.problem === '' ? null : restoreProblem(state.set, 'restore', vm.problem)
-    case 'promoting': return vm.problem === '' ? null : restoreProblem(state.set, 'promotion', vm.problem)
-    case 'standby': return null
-    default: return orderProblem(vm, view, now)
+    case 'replacement':
+      return vm.problem === '' ? null : restoreProblem(state.set, 'restore', vm.problem)
+    case 'promoting':
+      return vm.problem === '' ? null : restoreProblem(state.set, 'promotion', vm.problem)
+    case 'standby':
+      return null
+    default:
+      return orderProblem(vm, view, now)
   }
 }
 
-function orderProblem (vm: Vm, view: PlacementView, now: number): Problem | null {
+function orderProblem(vm: Vm, view: PlacementView, now: number): Problem | null {
   if (setsOf([vm], view).some(({ promotion }) => promotion === 'switchover')) return null
   const { name, wanted } = vm
   const { state, node, problem: reason, code, isSettled } = guestState(vm, view)
@@ -61,8 +64,10 @@ function orderProblem (vm: Vm, view: PlacementView, now: number): Problem | null
   // `standbyProblems` reports this as `volume-lost`.
   if (vm.type === 'volume' && vm.standbySeconds !== undefined && isLost) return null
   const order = {
-    vm, isDown: wanted === 'running' && state !== 'running' && !isSuccessor,
-    absentNode: isAbsent ? host.name : undefined, recovery: recoveryOf(vm, code, view, now)
+    vm,
+    isDown: wanted === 'running' && state !== 'running' && !isSuccessor,
+    absentNode: isAbsent ? host.name : undefined,
+    recovery: recoveryOf(vm, code, view, now)
   }
   if (state === 'placing') return reason === '' ? null : problem('no-node', `vm/${name}`, { ...order, why: reason })
   const fact = currentFact(vm, view)
@@ -76,7 +81,7 @@ function orderProblem (vm: Vm, view: PlacementView, now: number): Problem | null
   return problem('not-as-ordered', `vm/${name}`, { ...order, why, state, node, isSettled, isPast }, { dependsOn })
 }
 
-function recoveryOf (vm: Vm, code: Reason['code'], view: PlacementView, now: number): readonly Step[] | undefined {
+function recoveryOf(vm: Vm, code: Reason['code'], view: PlacementView, now: number): readonly Step[] | undefined {
   const host = view.hosts.get(vm.parent)
   const isOutOfReach =
     code === 'disks-lost' || (host?.reachable === false && host.offer?.storages[vm.storage]?.shared !== true)

@@ -12,23 +12,36 @@ import type { PlacementView } from './view.ts'
 
 /** Ranges that the internet does not route: RFC 1918, 6598, 1122, 3927 and 2544. */
 const PRIVATE = [
-  '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', '127.0.0.0/8', '169.254.0.0/16', '198.18.0.0/15'
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  '198.18.0.0/15'
 ].flatMap(text => parseSubnet(text) ?? [])
 
-export function clearNetworkProblems (
-  { networks, nodeAddresses, members }: Pick<PlacementView, 'networks' | 'nodeAddresses' | 'members'>
-): readonly Problem[] {
-  return networks.filter(({ encrypted }) => encrypted !== true).flatMap(({ id, name, isolated }): Problem[] => {
-    const nodes = nodeAddresses.filter(({ network }) => network === id).flatMap(({ node }) => members.get(node) ?? [])
-    const exposed = nodes.filter(member => {
-      // The VXLAN uses the first IPv4 address.
-      const host = addressesOf(member).find(address => numberOf(address) !== null)
-      return host !== undefined && !PRIVATE.some(subnet => contains({ subnet }, host))
-    }).map(member => member.name).sort()
-    return nodes.length < 2 || exposed.length === 0
-      ? []
-      : [problem('network-unencrypted', `network/${name}`, { name, nodes: exposed, isIsolated: isolated === true })]
-  })
+export function clearNetworkProblems({
+  networks,
+  nodeAddresses,
+  members
+}: Pick<PlacementView, 'networks' | 'nodeAddresses' | 'members'>): readonly Problem[] {
+  return networks
+    .filter(({ encrypted }) => encrypted !== true)
+    .flatMap(({ id, name, isolated }): Problem[] => {
+      const nodes = nodeAddresses.filter(({ network }) => network === id).flatMap(({ node }) => members.get(node) ?? [])
+      const exposed = nodes
+        .filter(member => {
+          // The VXLAN uses the first IPv4 address.
+          const host = addressesOf(member).find(address => numberOf(address) !== null)
+          return host !== undefined && !PRIVATE.some(subnet => contains({ subnet }, host))
+        })
+        .map(member => member.name)
+        .sort()
+      return nodes.length < 2 || exposed.length === 0
+        ? []
+        : [problem('network-unencrypted', `network/${name}`, { name, nodes: exposed, isIsolated: isolated === true })]
+    })
 }
 
 export const transferKeyProblems = (failure: string | null): readonly Problem[] =>
@@ -38,9 +51,9 @@ export const transferKeyProblems = (failure: string | null): readonly Problem[] 
 export const ACCESS_KINDS = ['person', 'access-token']
 
 /** A warning for each vulnerable version of runc. `doctor` and `plan` always show these, unlike `runcProblems`. */
-export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly Problem[] {
+export function runcWarnings({ hosts }: Pick<PlacementView, 'hosts'>): readonly Problem[] {
   const exposed = [...hosts.values()]
-    .flatMap(({ name, offer }) => offer?.runc === undefined ? [] : [{ name, ...offer.runc }])
+    .flatMap(({ name, offer }) => (offer?.runc === undefined ? [] : [{ name, ...offer.runc }]))
     .filter(({ version, escapes }) => escapes.length > 0 || version === UNKNOWN_RUNC)
   return [...Map.groupBy(exposed, ({ version }) => version)].map(([version, nodes]) => {
     const escapes = [...new Set(nodes.flatMap(({ escapes }) => escapes))]
@@ -49,11 +62,13 @@ export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly
 }
 
 /** Whether a resource lets somebody who is no admin choose images, directly or through a group of single sign-on. */
-function admitsImages ({ kind, definition }: ResourceRow, now: number): boolean {
+function admitsImages({ kind, definition }: ResourceRow, now: number): boolean {
   if (!ACCESS_KINDS.includes(kind)) return false
   const { permission, expiresAt = Infinity, groups = {} } = definition
-  return Number(expiresAt) > now && [permission, ...Object.values(Object(groups) as object)]
-    .some(one => one === 'operator' || one === 'deployer')
+  return (
+    Number(expiresAt) > now &&
+    [permission, ...Object.values(Object(groups) as object)].some(one => one === 'operator' || one === 'deployer')
+  )
 }
 
 /** Admins are root on every node anyway, so an escape is a problem only in a cluster with operators or deployers. */

@@ -4,14 +4,25 @@
  * Pure. Only what has changed is read again, because there may be thousands of guests.
  */
 import {
-  isLeaving, MACHINE, type NodeTunnels, nodeRoutes, nodeTunnels, pickFields, readRows
+  isLeaving,
+  MACHINE,
+  type NodeTunnels,
+  nodeRoutes,
+  nodeTunnels,
+  pickFields,
+  readRows
 } from '@hivemind/contracts'
 import type { AskContext, Context, FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
 import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../shared/facts.ts'
 import { FENCE_KIND, type Fence, readFence } from '../shared/fence.ts'
 import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
-import {NETWORK_KIND,
-  type Network, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
+import {
+  NETWORK_KIND,
+  type Network,
+  NODE_ADDRESS_KIND,
+  type NodeAddress,
+  readNetwork,
+  readNodeAddress
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
 import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
@@ -50,7 +61,7 @@ export interface PlacementView {
   readonly vms: ReadonlyMap<string, Vm>
   readonly rows: ReadonlyMap<string, ResourceRow>
   /** Resources that cannot be used, and why. */
-  readonly invalid: ReadonlyArray<{ readonly id: string, readonly name: string, readonly problem: string }>
+  readonly invalid: ReadonlyArray<{ readonly id: string; readonly name: string; readonly problem: string }>
   readonly hosts: ReadonlyMap<string, Host>
   /** All nodes of the cluster. */
   readonly members: ReadonlyMap<string, MemberRow>
@@ -74,7 +85,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
   #capabilities: readonly string[] = []
   #view: PlacementView | null = null
 
-  apply ({ members, resources, feeds, capabilities, lineage = this.#lineage }: StateChanges): void {
+  apply({ members, resources, feeds, capabilities, lineage = this.#lineage }: StateChanges): void {
     this.#capabilities = capabilities ?? this.#capabilities
     this.#view = null
     if (lineage !== this.#lineage) {
@@ -89,7 +100,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
     for (const { topic, origin } of feeds.drop) (topic === GUESTS ? this.#guests : this.#offers).delete(origin)
   }
 
-  #takeFacts ({ topic, origin, facts }: Pick<FeedRow, 'topic' | 'origin' | 'facts'>): void {
+  #takeFacts({ topic, origin, facts }: Pick<FeedRow, 'topic' | 'origin' | 'facts'>): void {
     if (topic === GUESTS) this.#guests.set(origin, { guests: readGuests(facts, this.#lineage), facts })
     const offer = topic === HYPERVISORS ? hypervisorFact.safeParse(facts['node']).data : undefined
     if (offer === undefined) return
@@ -97,12 +108,12 @@ class PlacementTracker implements StateTracker<PlacementView> {
     this.#offers.set(origin, { offer, routes, tunnels })
   }
 
-  view (): PlacementView {
+  view(): PlacementView {
     this.#view ??= this.#select()
     return this.#view
   }
 
-  #select (): PlacementView {
+  #select(): PlacementView {
     const rows = [...this.#rows.values()]
     const fences = validRows(rows, FENCE_KIND, readFence)
     const machines = readRows(MACHINE_STATE, rows)
@@ -111,7 +122,9 @@ class PlacementTracker implements StateTracker<PlacementView> {
     return {
       // A copy, because changes arrive while `reconcile` runs, and its writes must name the versions that it has seen.
       rows: new Map(this.#rows),
-      fences, lineage: this.#lineage, capabilities: this.#capabilities,
+      fences,
+      lineage: this.#lineage,
+      capabilities: this.#capabilities,
       vms: new Map(vms.flatMap(({ vm }) => (typeof vm === 'string' ? [] : [[vm.id, vm]]))),
       invalid: vms.flatMap(({ row: { id, name }, vm }) => (typeof vm === 'string' ? [{ id, name, problem: vm }] : [])),
       hosts: new Map(
@@ -126,13 +139,19 @@ class PlacementTracker implements StateTracker<PlacementView> {
     }
   }
 
-  #hostOf (member: MemberRow, fences: readonly Fence[]): Host {
+  #hostOf(member: MemberRow, fences: readonly Fence[]): Host {
     const { id, name, addresses, observedAddress, reachable, isDraining = false, tags = {} } = member
     return {
-      id, name, addresses, observedAddress, reachable, isDraining, tags,
+      id,
+      name,
+      addresses,
+      observedAddress,
+      reachable,
+      isDraining,
+      tags,
       fence: fences.find(({ node }) => node === id) ?? null,
-      ...this.#offers.get(id) ?? { offer: null },
-      ...this.#guests.get(id) ?? { guests: new Map() }
+      ...(this.#offers.get(id) ?? { offer: null }),
+      ...(this.#guests.get(id) ?? { guests: new Map() })
     }
   }
 }
@@ -141,7 +160,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
 const cache = new WeakMap<object, GuestFact | null>()
 
 /** Parse a node's facts about guests. Those of another lineage refer to other orders, and are left out. */
-function readGuests (facts: Readonly<Record<string, unknown>>, lineage: string): ReadonlyMap<string, GuestFact> {
+function readGuests(facts: Readonly<Record<string, unknown>>, lineage: string): ReadonlyMap<string, GuestFact> {
   const guests = new Map<string, GuestFact>()
   for (const [id, fact] of Object.entries(facts)) {
     if (typeof fact !== 'object' || fact === null) continue

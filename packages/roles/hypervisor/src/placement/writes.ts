@@ -11,15 +11,19 @@ import { mountedBy, setsIn } from './cluster/replacement-sets.ts'
 import type { PlacementView } from './view.ts'
 
 /** A change as the log stores it: a field that is undefined is removed, and a card may lack its addresses. */
-export type RowChange = { readonly [Field in Exclude<keyof VmChange, 'networks'>]?: VmChange[Field] | undefined } &
-  { readonly networks?: readonly Card[] | undefined }
+export type RowChange = { readonly [Field in Exclude<keyof VmChange, 'networks'>]?: VmChange[Field] | undefined } & {
+  readonly networks?: readonly Card[] | undefined
+}
 
 /** What a write may change besides the definition. */
 type Envelope = Partial<Pick<ResourceRow, 'name' | 'parent' | 'tags' | 'keys'>>
 
-export interface Write { readonly name: string, readonly fact: RoleFact & WriteOptions }
+export interface Write {
+  readonly name: string
+  readonly fact: RoleFact & WriteOptions
+}
 
-export function changeOf (row: ResourceRow, change: RowChange): RoleFact {
+export function changeOf(row: ResourceRow, change: RowChange): RoleFact {
   const { id, version: from, name, tags, parent, keys } = row
   const fields = Object.entries({ ...row.definition, ...change }).filter(([, value]) => value !== undefined)
   const body = { id, from, name, tags, parent, keys, definition: Object.fromEntries(fields) }
@@ -30,30 +34,34 @@ export class Writes {
   readonly #byId = new Map<string, Write>()
   readonly #view: PlacementView
 
-  constructor (view: PlacementView) { this.#view = view }
+  constructor(view: PlacementView) {
+    this.#view = view
+  }
 
-  get all (): readonly Write[] { return [...this.#byId.values()] }
+  get all(): readonly Write[] {
+    return [...this.#byId.values()]
+  }
 
   /** @param origin - the resource whose last change is the cause */
-  create (row: GuestRow, reason: string, origin: Pick<Vm, 'id'>): void {
+  create(row: GuestRow, reason: string, origin: Pick<Vm, 'id'>): void {
     const cause = this.#view.rows.get(origin.id)?.changedIndex
     const body = { ...row, keys: [] }
     this.#byId.set(row.id, { name: row.name, fact: { type: 'resource-created', body, reason, cause } })
   }
 
-  change (vm: Pick<Vm, 'id'>, change: RowChange, reason: string, more: Envelope = {}): void {
+  change(vm: Pick<Vm, 'id'>, change: RowChange, reason: string, more: Envelope = {}): void {
     this.add(vm, reason, row => changeOf({ ...row, ...more }, change))
   }
 
   /** Remove a resource. Its node keeps the disks. */
-  remove (vm: Pick<Vm, 'id'>, reason: string): void {
+  remove(vm: Pick<Vm, 'id'>, reason: string): void {
     this.add(vm, reason, ({ id, version: from }) => ({ type: 'resource-removed', body: { id, from } }))
   }
 
   /**
    * Order the node to delete the disks. A later call removes the resource, once they are gone or the node is silent.
    */
-  wipe (vm: LifeRecord, reason: string): void {
+  wipe(vm: LifeRecord, reason: string): void {
     const fact = currentFact(vm, this.#view)
     const isEmpty = fact === undefined || fact.kept !== undefined || (fact.install === 0 && fact.state === 'stopped')
     if (hasDisks(vm)) this.change(vm, { ...wipeDisks(), problem: '' }, reason)
@@ -61,11 +69,11 @@ export class Writes {
   }
 
   /** The first write for a resource counts, because the log would refuse a second one for the same version. */
-  add ({ id }: Pick<Vm, 'id'>, reason: string, factOf: (row: ResourceRow) => RoleFact): void {
+  add({ id }: Pick<Vm, 'id'>, reason: string, factOf: (row: ResourceRow) => RoleFact): void {
     const row = this.#view.rows.get(id)
     if (row === undefined || this.#byId.has(id)) return
     const vm = this.#view.vms.get(id)
-    const names = [row.name, ...vm === undefined ? [] : [membershipOf(vm)?.name ?? '', ...mountedBy(vm)]]
+    const names = [row.name, ...(vm === undefined ? [] : [membershipOf(vm)?.name ?? '', ...mountedBy(vm)])]
     const { head } = setsIn(this.#view).find(set => names.some(name => set.names.has(name))) ?? {}
     this.#byId.set(id, { name: row.name, fact: { cause: (head?.row ?? row).changedIndex, ...factOf(row), reason } })
   }

@@ -22,7 +22,8 @@ export const archivedGuest = z.object({
   name: z.string().max(127),
   tags: z.record(z.string(), z.string()),
   definition: z.record(z.string(), z.unknown()),
-  volumes: z.array(z.object({ name: volumeName, sizeMiB: z.int().min(SIZE_MIN_MIB), hostNames: hostNames.optional() }))
+  volumes: z
+    .array(z.object({ name: volumeName, sizeMiB: z.int().min(SIZE_MIN_MIB), hostNames: hostNames.optional() }))
     .max(16),
   /** Absent in archives of release 0.1.2. */
   instance: instanceId.optional()
@@ -32,9 +33,16 @@ export type ArchivedGuest = z.output<typeof archivedGuest>
 /** What a driver adds to the description. */
 const content = z.object({
   /** For a machine: the names of its disks. */
-  disks: z.array(z.string().regex(/^[a-z0-9][a-z0-9_-]{0,30}$/)).max(17).default([]),
+  disks: z
+    .array(z.string().regex(/^[a-z0-9][a-z0-9_-]{0,30}$/))
+    .max(17)
+    .default([]),
   /** For a machine that boots a kernel directly: the kernel's command line. */
-  parameters: z.string().max(1_024).regex(/^[\x20-\x7e]*$/).optional(),
+  parameters: z
+    .string()
+    .max(1_024)
+    .regex(/^[\x20-\x7e]*$/)
+    .optional(),
   /** For a container: what its image says, as in the configuration of an OCI image. */
   config: z.record(z.string(), z.unknown()).optional()
 })
@@ -45,16 +53,22 @@ export type Description = z.output<typeof description>
 
 /** The names of the files that follow the description. */
 export const entriesOf = ({ disks, volumes, parameters, config }: Description): readonly string[] => [
-  ...disks.map(diskEntry), ...volumes.map(({ name }) => volumeEntry(name)),
-  ...parameters === undefined ? [] : [ARCHIVE_FILES.kernel, ARCHIVE_FILES.initrd],
-  ...config === undefined ? [] : [ARCHIVE_FILES.root]
+  ...disks.map(diskEntry),
+  ...volumes.map(({ name }) => volumeEntry(name)),
+  ...(parameters === undefined ? [] : [ARCHIVE_FILES.kernel, ARCHIVE_FILES.initrd]),
+  ...(config === undefined ? [] : [ARCHIVE_FILES.root])
 ]
 
 /** The field `imported` of a `vm` resource, which names the archive that its first installation comes from. */
 export const importedFrom = z.object({
   id: z.uuid().describe('Of the unpacked archive on its node.'),
   volume: volumeName.optional().describe('For a volume: its name in the archive.'),
-  image: z.string().regex(/^[0-9a-f]{64}$/).optional().describe('For a container: SHA-256 of its files.'),
-  instance: instanceId.optional()
+  image: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .optional()
+    .describe('For a container: SHA-256 of its files.'),
+  instance: instanceId
+    .optional()
     .describe('For a machine that is no clone: its instance ID for cloud-init; empty if the archive does not say.')
 })

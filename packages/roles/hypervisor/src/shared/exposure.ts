@@ -15,8 +15,11 @@ const label = z.string().regex(NAMES.label.pattern, `expected ${NAMES.label.expe
 const port = z.int().min(1).max(65_535)
 
 const publishedPort = z.object({
-  address: z.ipv4().refine(text => !/^(127|0)\./.test(text), 'expected an address that other machines reach')
-    .optional().describe('Address of the node; by default all of them.'),
+  address: z
+    .ipv4()
+    .refine(text => !/^(127|0)\./.test(text), 'expected an address that other machines reach')
+    .optional()
+    .describe('Address of the node; by default all of them.'),
   port: port.describe('Port of the node.'),
   target: port.describe('Port of the guest.'),
   protocol: z.enum(['tcp', 'udp']).describe('Its protocol.')
@@ -26,11 +29,13 @@ export type PublishedPort = z.output<typeof publishedPort>
 export const exposureFields = {
   aliases: z.array(label).max(16).optional().describe('More names in its networks. Several guests can share one.'),
   services: z
-    .array(z.object({
-      name: label.describe('Name of the service.'),
-      port: port.describe('Port of the guest.'),
-      protocol: z.enum(['tcp', 'udp']).optional().describe('Its protocol; by default tcp.')
-    }))
+    .array(
+      z.object({
+        name: label.describe('Name of the service.'),
+        port: port.describe('Port of the guest.'),
+        protocol: z.enum(['tcp', 'udp']).optional().describe('Its protocol; by default tcp.')
+      })
+    )
     .max(40)
     .optional()
     .describe('Services of which it is an instance while it runs.'),
@@ -51,7 +56,8 @@ export const portText = ({ address, port, protocol }: NodePort): string =>
   `${address === undefined ? '' : `${address}:`}${port}/${protocol}`
 
 export const collides = (one: NodePort, other: NodePort): boolean =>
-  one.port === other.port && one.protocol === other.protocol &&
+  one.port === other.port &&
+  one.protocol === other.protocol &&
   (one.address === undefined || other.address === undefined || one.address === other.address)
 
 /** What a node reports so that `placement` knows which ports guests can publish there. */
@@ -69,7 +75,7 @@ const RESERVED = [[VXLAN_PORT, VXLAN_PORT], [7_400, 7_499], MIGRATION_PORTS] as 
 const FIRST_UNPRIVILEGED_PORT = 1_024
 
 /** Why no guest can publish this port on any node; null if the port is allowed. */
-export function reservedProblem (wanted: NodePort, permitted: readonly number[]): string | null {
+export function reservedProblem(wanted: NodePort, permitted: readonly number[]): string | null {
   const { port } = wanted
   if (RESERVED.some(([first, last]) => port >= first && port <= last)) return `port ${port} is reserved for hivemind`
   return port >= FIRST_UNPRIVILEGED_PORT || permitted.includes(port)

@@ -5,7 +5,13 @@
  * `vm` resource (`install`, `run`, `move`), so that a reader can tell which order a report is about.
  */
 import {
-  copiedAt, GUEST_TOPICS, memoryReport, problemCode, receivedFact, replicaListeners, unreadableFact
+  copiedAt,
+  GUEST_TOPICS,
+  memoryReport,
+  problemCode,
+  receivedFact,
+  replicaListeners,
+  unreadableFact
 } from '@hivemind/contracts'
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
@@ -21,7 +27,15 @@ export const factName = (vm: string): string => vm.toLowerCase()
 export const guestFact = z.object({
   /** The state of the guest on this node. With `unknown`, the node cannot find out, and `problem` says why. */
   state: z.enum([
-    'stopped', 'installing', 'starting', 'running', 'restarting', 'stopping', 'migrating', 'wiping', 'unknown'
+    'stopped',
+    'installing',
+    'starting',
+    'running',
+    'restarting',
+    'stopping',
+    'migrating',
+    'wiping',
+    'unknown'
   ]),
   /** Number of the installation whose disks are complete on the node; 0 for none. */
   install: z.int().default(0),
@@ -77,11 +91,15 @@ export const guestFact = z.object({
   /** Set if the log does not describe the disks on this node. The node then ignores all orders for the guest. */
   kept: keptFact.optional(),
   /** A guest that runs here and that no resource describes, and how it was started. */
-  unknown: z.object({
-    id: z.string(), name: z.string(), definition: z.record(z.string(), z.unknown()),
-    /** Whether `placement` makes a resource for it. */
-    adopt: z.boolean()
-  }).optional()
+  unknown: z
+    .object({
+      id: z.string(),
+      name: z.string(),
+      definition: z.record(z.string(), z.unknown()),
+      /** Whether `placement` makes a resource for it. */
+      adopt: z.boolean()
+    })
+    .optional()
 })
 export type GuestFact = z.output<typeof guestFact>
 
@@ -97,9 +115,14 @@ export const hypervisorFact = z.object({
   /** That reserve. Absent up to release 0.1.5. */
   reservedMiB: z.int().min(0).optional(),
   /** Free space by storage, and the floor that growth leaves of it. The floor is absent up to release 0.1.4. */
-  storages: z.record(z.string(), z.object({
-    freeMiB: z.int().min(0), floorMiB: z.int().min(0).optional(), shared: z.boolean().default(false)
-  })),
+  storages: z.record(
+    z.string(),
+    z.object({
+      freeMiB: z.int().min(0),
+      floorMiB: z.int().min(0).optional(),
+      shared: z.boolean().default(false)
+    })
+  ),
   /** The drivers that work on the node. */
   drivers: z.array(z.string()),
   /** Optional capabilities, which depend on the node's release, hardware and installed programs. */
@@ -151,11 +174,15 @@ export const moveFact = z.object({
    * From the source node of a running guest: the number of its start, the definition that it was started with (the log
    * may have a newer one), and the SHA-256 of the image that its disks need.
    */
-  started: z.object({
-    run: z.int(), definition: z.record(z.string(), z.unknown()), image: z.string().optional(),
-    /** What the driver on the target node needs to know. */
-    machine: z.record(z.string(), z.int()).optional()
-  }).optional(),
+  started: z
+    .object({
+      run: z.int(),
+      definition: z.record(z.string(), z.unknown()),
+      image: z.string().optional(),
+      /** What the driver on the target node needs to know. */
+      machine: z.record(z.string(), z.int()).optional()
+    })
+    .optional(),
   /** From the source node: the space that the disks take, and the SHA-256 of the image that they need. */
   needs: z.object({ bytes: z.int(), image: z.string().optional() }).optional(),
   /** From the target node: whether it has that space, that image, and the guest's networks. */

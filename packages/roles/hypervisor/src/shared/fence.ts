@@ -14,25 +14,31 @@ export const FENCE_KIND = GUEST_KINDS.fence
 const fields = z.object({
   node: z.string().min(1).describe('Id of the node.'),
   isOff: z.boolean().default(false).describe('Whether the node is certainly off.'),
-  verified: z.int().optional().catch(undefined)
+  verified: z
+    .int()
+    .optional()
+    .catch(undefined)
     .describe('Log index of the failure during which a provider or the fence command has confirmed that it is off.'),
   reason: z.string().max(500).default('').describe('Why it is switched off, or how somebody knows that it is.')
 })
 
-export interface Fence extends z.output<typeof fields> { readonly id: string }
+export interface Fence extends z.output<typeof fields> {
+  readonly id: string
+}
 
 export const FENCE = { name: FENCE_KIND, schema: fields }
 
 /** The JSON Schema that the log enforces. */
 export const fenceSchema = {
-  type: 'object', required: ['node'],
+  type: 'object',
+  required: ['node'],
   properties: { node: { type: 'string' }, isOff: { type: 'boolean' }, reason: { type: 'string', maxLength: 500 } }
 }
 
 /** @returns the fence, or the reason why the resource is invalid */
-export function readFence ({ id, definition }: ResourceRow): Fence | string {
+export function readFence({ id, definition }: ResourceRow): Fence | string {
   const read = fields.safeParse(definition)
-  return read.success ? { ...read.data, id } : read.error.issues[0]?.message ?? 'invalid'
+  return read.success ? { ...read.data, id } : (read.error.issues[0]?.message ?? 'invalid')
 }
 
 /** Whether a guest starts on another node when its node is lost. */

@@ -18,32 +18,53 @@ export const LAYERS_FEATURE = 'image-layers'
 export const layerId = (sha256: string): string => sha256.slice(0, 12)
 
 export const imageFields = {
-  sha256: z.string().regex(/^[0-9a-f]{64}$/).describe('SHA-256 of its file.'),
+  sha256: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .describe('SHA-256 of its file.'),
   bytes: z.int().min(1).describe('Size of its file, with its layers.'),
   format: z.enum(['qcow2', 'raw', 'rootfs', 'kernel']).describe('`rootfs` is an archive of files for containers.'),
   sizeMiB: z.int().min(0).default(0).describe('Size of the disk that it becomes.'),
   parameters: z.string().max(1_024).default('').describe('Kernel parameters, for the format `kernel`.'),
-  layers: z.array(z.string().max(64)).max(LAYERS_MAX).optional()
+  layers: z
+    .array(z.string().max(64))
+    .max(LAYERS_MAX)
+    .optional()
     .describe('How the SHA-256 of each layer begins, if these are kept apart from its file.'),
-  volumes: z.array(z.string().max(VOLUME.characters)).max(VOLUME.count).optional()
+  volumes: z
+    .array(z.string().max(VOLUME.characters))
+    .max(VOLUME.count)
+    .optional()
     .describe('Directories in which its containers keep data, as the image says.'),
-  architecture: architectureName.optional().catch(undefined)
+  architecture: architectureName
+    .optional()
+    .catch(undefined)
     .describe('The processor that its containers need. Without it, they may get any node.'),
-  source: z.string().max(512).optional().describe('From where it was pulled, with the digest; or the fingerprint of its build.')
+  source: z
+    .string()
+    .max(512)
+    .optional()
+    .describe('From where it was pulled, with the digest; or the fingerprint of its build.')
 } as const
 const fields = z.object(imageFields)
 
-export interface Image extends z.output<typeof fields> { readonly id: string, readonly name: string }
+export interface Image extends z.output<typeof fields> {
+  readonly id: string
+  readonly name: string
+}
 
 export const IMAGE = { name: IMAGE_KIND, schema: fields }
 
 /** The JSON Schema that the log enforces. */
 export const imageSchema = {
-  type: 'object', required: ['sha256', 'bytes', 'format'],
+  type: 'object',
+  required: ['sha256', 'bytes', 'format'],
   properties: {
-    sha256: { type: 'string', minLength: 64, maxLength: 64 }, bytes: { type: 'integer', minimum: 1 },
+    sha256: { type: 'string', minLength: 64, maxLength: 64 },
+    bytes: { type: 'integer', minimum: 1 },
     format: { type: 'string', enum: ['qcow2', 'raw', 'rootfs', 'kernel'] },
-    sizeMiB: { type: 'integer', minimum: 0 }, parameters: { type: 'string', maxLength: 1_024 },
+    sizeMiB: { type: 'integer', minimum: 0 },
+    parameters: { type: 'string', maxLength: 1_024 },
     layers: { type: 'array', maxItems: LAYERS_MAX, items: { type: 'string', maxLength: 64 } },
     volumes: { type: 'array', maxItems: VOLUME.count, items: { type: 'string', maxLength: VOLUME.characters } },
     source: { type: 'string', maxLength: 512 }
@@ -51,13 +72,13 @@ export const imageSchema = {
 }
 
 /** @returns the image, or the reason why the resource is invalid */
-export function readImage ({ id, name, definition }: Pick<ResourceRow, 'id' | 'name' | 'definition'>): Image | string {
+export function readImage({ id, name, definition }: Pick<ResourceRow, 'id' | 'name' | 'definition'>): Image | string {
   const read = fields.safeParse(definition)
-  return read.success ? { ...read.data, id, name } : read.error.issues[0]?.message ?? 'invalid'
+  return read.success ? { ...read.data, id, name } : (read.error.issues[0]?.message ?? 'invalid')
 }
 
 /** Whether a deployer may see and use an image. @param scope - undefined for a caller who is not limited by one */
-export function coversImage (scope: TokenScope | undefined, { name }: Pick<Image, 'name'>): boolean {
+export function coversImage(scope: TokenScope | undefined, { name }: Pick<Image, 'name'>): boolean {
   const app = appOfImage(name)
   return app === undefined ? isGranted(scope, 'images') : coversApp(scope, app)
 }

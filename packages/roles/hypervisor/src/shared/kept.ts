@@ -46,8 +46,11 @@ export const neverExpires = ({ deleteAt }: Pick<KeptFact, 'deleteAt'>): boolean 
 export const isInUse = ({ run, isMounted }: KeptFact): boolean => run !== null || isMounted === true
 
 const savedRow = z.object({
-  id: z.string(), kind: z.string(), name: z.string(),
-  definition: z.record(z.string(), z.unknown()), tags: z.record(z.string(), z.string())
+  id: z.string(),
+  kind: z.string(),
+  name: z.string(),
+  definition: z.record(z.string(), z.unknown()),
+  tags: z.record(z.string(), z.string())
 })
 export type SavedRow = z.output<typeof savedRow>
 
@@ -62,10 +65,12 @@ const SAVED_BYTES_MAX = 1_048_576
 const partName = (id: string, at: number): string => `${id.toLowerCase()}-saved-${at}`
 
 /** Compress a saved guest, and split it into facts for the topic `GUESTS`. */
-export function savedFacts (saved: SavedGuest): ReadonlyArray<readonly [string, string]> {
+export function savedFacts(saved: SavedGuest): ReadonlyArray<readonly [string, string]> {
   const text = deflateSync(JSON.stringify(saved)).toString('base64')
-  return Array.from({ length: Math.ceil(text.length / PART_LENGTH) }, (_, at) =>
-    [partName(saved.row.id, at), text.slice(at * PART_LENGTH, (at + 1) * PART_LENGTH)])
+  return Array.from({ length: Math.ceil(text.length / PART_LENGTH) }, (_, at) => [
+    partName(saved.row.id, at),
+    text.slice(at * PART_LENGTH, (at + 1) * PART_LENGTH)
+  ])
 }
 
 /**
@@ -73,11 +78,13 @@ export function savedFacts (saved: SavedGuest): ReadonlyArray<readonly [string, 
  *
  * @returns null if the parts are missing or invalid
  */
-export function readSaved (id: string, facts: Readonly<Record<string, unknown>>): SavedGuest | null {
+export function readSaved(id: string, facts: Readonly<Record<string, unknown>>): SavedGuest | null {
   const parts: unknown[] = []
   while (typeof facts[partName(id, parts.length)] === 'string') parts.push(facts[partName(id, parts.length)])
   try {
     const json = inflateSync(Buffer.from(parts.join(''), 'base64'), { maxOutputLength: SAVED_BYTES_MAX })
     return savedGuest.parse(JSON.parse(json.toString()))
-  } catch { return null }
+  } catch {
+    return null
+  }
 }

@@ -17,18 +17,29 @@ export const LINK_LOCAL = '169.254.0.0/16'
 const address = z.string().refine(text => numberOf(text) !== null, 'expected an IPv4 address')
 
 const fields = z.object({
-  subnet: z.string().transform((text, context): Subnet => {
-    const subnet = parseSubnet(text)
-    if (subnet !== null) return subnet
-    context.addIssue('expected the first address of an IPv4 network and its prefix of 8 to 30, such as 10.20.0.0/16')
-    return z.NEVER
-  }).describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
-  vxlan: z.int().min(1).max(16_777_215).default(NETWORK_DEFAULTS.vxlan)
+  subnet: z
+    .string()
+    .transform((text, context): Subnet => {
+      const subnet = parseSubnet(text)
+      if (subnet !== null) return subnet
+      context.addIssue('expected the first address of an IPv4 network and its prefix of 8 to 30, such as 10.20.0.0/16')
+      return z.NEVER
+    })
+    .describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
+  vxlan: z
+    .int()
+    .min(1)
+    .max(16_777_215)
+    .default(NETWORK_DEFAULTS.vxlan)
     .describe('Number of the VXLAN between the hypervisors.'),
-  bridge: z.string().regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge')
+  bridge: z
+    .string()
+    .regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge')
     .default(NETWORK_DEFAULTS.bridge)
     .describe('An existing bridge of each node that is used instead of a VXLAN; empty for none.'),
-  gateway: address.or(z.literal('')).default('')
+  gateway: address
+    .or(z.literal(''))
+    .default('')
     .describe('Address of its gateway; empty for none. In a VXLAN, each hypervisor has it, for its own guests.'),
   nameServers: z
     .array(address)
@@ -38,7 +49,9 @@ const fields = z.object({
   encrypted: z.boolean().optional().describe('Whether its VXLAN goes through WireGuard.'),
   isolated: z.boolean().optional().describe('Of an application: it is kept apart, also without encryption.'),
   sealed: z.boolean().optional().describe('Of a clone: its guests reach no program of a node but their resolver.'),
-  range: z.string().default(NETWORK_DEFAULTS.range)
+  range: z
+    .string()
+    .default(NETWORK_DEFAULTS.range)
     .describe('Addresses that guests get by themselves: `10.20.1.0-10.20.1.255`; empty for all.')
 })
 
@@ -62,17 +75,21 @@ export const NETWORK = {
 
 /** The JSON Schema that the log enforces. The gateway is a unique key, so no other resource can have its address. */
 export const networkSchema = {
-  type: 'object', required: ['subnet'],
+  type: 'object',
+  required: ['subnet'],
   properties: {
-    subnet: { type: 'string', maxLength: 18 }, vxlan: { type: 'integer', minimum: 1, maximum: 16_777_215 },
-    bridge: { type: 'string', maxLength: 15 }, gateway: { type: 'string', key: 'ip' },
-    nameServers: { type: 'array', maxItems: 4, items: { type: 'string' } }, range: { type: 'string', maxLength: 31 },
+    subnet: { type: 'string', maxLength: 18 },
+    vxlan: { type: 'integer', minimum: 1, maximum: 16_777_215 },
+    bridge: { type: 'string', maxLength: 15 },
+    gateway: { type: 'string', key: 'ip' },
+    nameServers: { type: 'array', maxItems: 4, items: { type: 'string' } },
+    range: { type: 'string', maxLength: 31 },
     encrypted: { type: 'boolean' }
   }
 }
 
 /** @returns the network, or the reason why the resource is invalid */
-export function readNetwork ({
+export function readNetwork({
   id,
   name,
   definition
@@ -97,13 +114,14 @@ export function readNetwork ({
 export const isNetworkDevice = (name: string): boolean => /^hn[0-9a-z]{4}[bxgp][0-9a-z]{7}$/.test(name)
 
 /** Refuse a bridge that hivemind has made: its network may be isolated, and the new guests would be inside it. */
-export const ownBridgeProblem = ({ bridge }: Pick<Network, 'bridge'>): string | null => isNetworkDevice(bridge)
-  ? `bridge: ${bridge} belongs to another network of hivemind; expected a bridge that you have made on the nodes`
-  : null
+export const ownBridgeProblem = ({ bridge }: Pick<Network, 'bridge'>): string | null =>
+  isNetworkDevice(bridge)
+    ? `bridge: ${bridge} belongs to another network of hivemind; expected a bridge that you have made on the nodes`
+    : null
 
 export const subnetText = ({ subnet: { first, prefix } }: Network): string => `${addressOf(first)}/${prefix}`
 
-export function contains ({ subnet: { first, last } }: Pick<Network, 'subnet'>, address: string): boolean {
+export function contains({ subnet: { first, last } }: Pick<Network, 'subnet'>, address: string): boolean {
   const number = numberOf(address)
   return number !== null && number >= first && number <= last
 }
@@ -119,7 +137,7 @@ export const resolverAddress = ({ gateway, subnet }: Network): string => gateway
  *
  * @returns undefined unless that route leads through the guest's node
  */
-export function routedCard (vm: Vm, networks: readonly Network[]): NetworkCard | undefined {
+export function routedCard(vm: Vm, networks: readonly Network[]): NetworkCard | undefined {
   const { networks: cards } = declared(vm)
   const networkOf = (card: NetworkCard): Network | undefined => networks.find(({ name }) => name === card.network)
   const card = cards.find(one => (networkOf(one)?.gateway ?? '') !== '')
@@ -136,7 +154,7 @@ const outside = ({ first, last }: Subnet): string =>
   `cannot be used in the network; expected ${addressOf(first + 1)} to ${addressOf(last - 1)}`
 
 /** Why no guest can have an address in a network; null if one can. */
-export function addressProblem ({ name, subnet, gateway }: Network, address: string): string | null {
+export function addressProblem({ name, subnet, gateway }: Network, address: string): string | null {
   const number = numberOf(address)
   if (number === null) return `"${address.slice(0, 40)}" is no IPv4 address`
   if (!isUsable(subnet, number)) return `${address} ${outside(subnet)} (network ${name})`
@@ -150,16 +168,19 @@ const nodeAddress = z.object({
   node: z.string().describe('Id of the node.'),
   address: address.describe('Address of the node in the network.')
 })
-export interface NodeAddress extends z.output<typeof nodeAddress> { readonly id: string }
+export interface NodeAddress extends z.output<typeof nodeAddress> {
+  readonly id: string
+}
 
 export const NODE_ADDRESS = { name: NODE_ADDRESS_KIND, schema: nodeAddress }
 
 export const nodeAddressSchema = {
-  type: 'object', required: ['network', 'node', 'address'],
+  type: 'object',
+  required: ['network', 'node', 'address'],
   properties: { network: { type: 'string' }, node: { type: 'string' }, address: { type: 'string', key: 'ip' } }
 }
 
-export function readNodeAddress ({ id, definition }: Pick<ResourceRow, 'id' | 'definition'>): NodeAddress | string {
+export function readNodeAddress({ id, definition }: Pick<ResourceRow, 'id' | 'definition'>): NodeAddress | string {
   const { data } = nodeAddress.safeParse(definition)
   return data === undefined ? 'expected the ids of a network and a node, and an address' : { ...data, id }
 }

@@ -25,7 +25,8 @@ export const PROCESSORS = {
   // What Intel, AMD and the emulation have in common: level 3 of the x86-64 psABI.
   // Only with `xsaveopt` does QEMU raise the last leaf of CPUID to 13, without which guests turn AVX off.
   'x86-64-v3': {
-    model: 'Westmere-v1', flags: ['abm', 'avx', 'avx2', 'bmi1', 'bmi2', 'f16c', 'fma', 'movbe', 'xsave', 'xsaveopt']
+    model: 'Westmere-v1',
+    flags: ['abm', 'avx', 'avx2', 'bmi1', 'bmi2', 'f16c', 'fma', 'movbe', 'xsave', 'xsaveopt']
   },
   ivybridge: intel('IvyBridge-v2'),
   sandybridge: intel('SandyBridge-v2'),
@@ -38,9 +39,10 @@ export const PROCESSOR_NAMES = Object.keys(PROCESSORS) as ReadonlyArray<keyof ty
 export const BEST = 'best'
 
 /** The processor that a machine starts with. Empty means that of release 0.1.1, which every hypervisor has. */
-export const processorOf = (
-  { processor = BEST, commonProcessor = '' }: Pick<Machine, 'processor' | 'commonProcessor'>
-): string => processor === BEST ? commonProcessor : processor
+export const processorOf = ({
+  processor = BEST,
+  commonProcessor = ''
+}: Pick<Machine, 'processor' | 'commonProcessor'>): string => (processor === BEST ? commonProcessor : processor)
 
 /** The features by which a node offers a processor, and UEFI firmware. */
 export const processorFeature = (name: string): string => `processor ${name}`

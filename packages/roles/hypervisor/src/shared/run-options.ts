@@ -10,17 +10,23 @@ export const RUN_OPTIONS = 'run-options'
 const [SIGRTMIN, SIGRTMAX] = [34, 64]
 
 /** @param text - such as `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. @returns null if it is no signal */
-export function signalNumber (text: string): number | null {
+export function signalNumber(text: string): number | null {
   const name = text.toUpperCase().replace(/^SIG/, '')
   const [, realTime, offset = '0'] = /^(RTMIN|RTMAX)([+-]\d{1,2})?$/.exec(name) ?? []
-  const number = realTime !== undefined
-    ? (realTime === 'RTMIN' ? SIGRTMIN : SIGRTMAX) + Number(offset)
-    : /^\d{1,2}$/.test(name) ? Number(name) : constants.signals[`SIG${name}` as NodeJS.Signals]
+  const number =
+    realTime !== undefined
+      ? (realTime === 'RTMIN' ? SIGRTMIN : SIGRTMAX) + Number(offset)
+      : /^\d{1,2}$/.test(name)
+        ? Number(name)
+        : constants.signals[`SIG${name}` as NodeJS.Signals]
   return number >= 1 && number <= SIGRTMAX ? number : null
 }
 
 /** An argument of a program. A NUL character would cut it short. */
-export const argument = z.string().max(4_096).regex(/^[^\0]*$/, 'expected no NUL character')
+export const argument = z
+  .string()
+  .max(4_096)
+  .regex(/^[^\0]*$/, 'expected no NUL character')
 
 const DAY_SECONDS = 86_400
 
@@ -37,15 +43,29 @@ export const RESTART_POLICIES = ['no', 'on-failure', 'always'] as const
 
 /** The options that take effect when a container starts. */
 const containerFields = {
-  entrypoint: z.array(argument).max(256).optional()
+  entrypoint: z
+    .array(argument)
+    .max(256)
+    .optional()
     .describe('For containers: replaces the entry point of the image, whose command is then not used.'),
-  runAs: z.string().regex(/^[\w.$@-]{1,64}(:[\w.$@-]{1,64})?$/, 'expected USER or USER:GROUP, as names or numbers')
-    .optional().describe('For containers: USER or USER:GROUP, instead of that of the image.'),
-  workdir: argument.startsWith('/', 'expected an absolute path').optional()
+  runAs: z
+    .string()
+    .regex(/^[\w.$@-]{1,64}(:[\w.$@-]{1,64})?$/, 'expected USER or USER:GROUP, as names or numbers')
+    .optional()
+    .describe('For containers: USER or USER:GROUP, instead of that of the image.'),
+  workdir: argument
+    .startsWith('/', 'expected an absolute path')
+    .optional()
     .describe('For containers: the working directory, instead of that of the image.'),
-  stopSignal: z.string().max(16).refine(text => signalNumber(text) !== null, 'expected a signal such as SIGQUIT')
-    .optional().describe('For containers: the signal of a shutdown, instead of that of the image.'),
-  restartPolicy: z.enum(RESTART_POLICIES).optional()
+  stopSignal: z
+    .string()
+    .max(16)
+    .refine(text => signalNumber(text) !== null, 'expected a signal such as SIGQUIT')
+    .optional()
+    .describe('For containers: the signal of a shutdown, instead of that of the image.'),
+  restartPolicy: z
+    .enum(RESTART_POLICIES)
+    .optional()
     .describe('For containers: when it is started again after its program has ended; by default `on-failure`.'),
   healthCheck: healthCheck.optional().describe('For containers: each field replaces that of the check of the image.'),
   shmMiB: z.int().min(1).max(67_108_864).optional().describe('For containers: size of /dev/shm; by default 64.')
@@ -61,15 +81,20 @@ export const RUN_FIELDS = Object.keys(runFields) as ReadonlyArray<keyof RunField
 
 /** The run options that are set for a guest. */
 export const runFieldsOf = (vm: RunFields): RunFields =>
-  Object.fromEntries(RUN_FIELDS.flatMap(name => vm[name] === undefined ? [] : [[name, vm[name]]]))
+  Object.fromEntries(RUN_FIELDS.flatMap(name => (vm[name] === undefined ? [] : [[name, vm[name]]])))
 
 const text = { type: 'string' } as const
 
 /** The same fields as JSON Schema, which the log enforces. */
 export const runSchema = {
-  entrypoint: { type: 'array', maxItems: 256, items: text }, runAs: text, workdir: text, stopSignal: text,
-  restartPolicy: { type: 'string', enum: [...RESTART_POLICIES] }, healthCheck: { type: 'object' },
-  shmMiB: { type: 'integer', minimum: 1 }, stopSeconds: { type: 'integer', minimum: 1 }
+  entrypoint: { type: 'array', maxItems: 256, items: text },
+  runAs: text,
+  workdir: text,
+  stopSignal: text,
+  restartPolicy: { type: 'string', enum: [...RESTART_POLICIES] },
+  healthCheck: { type: 'object' },
+  shmMiB: { type: 'integer', minimum: 1 },
+  stopSeconds: { type: 'integer', minimum: 1 }
 }
 
 /** What a driver finds out about the program of a guest. */
@@ -92,7 +117,7 @@ export const programFacts = z.object({
 export type ProgramFacts = z.output<typeof programFacts>
 export type ExitFact = NonNullable<ProgramFacts['exit']>
 
-export function describeExit ({ code, outcome }: Omit<ExitFact, 'run'>): string {
+export function describeExit({ code, outcome }: Omit<ExitFact, 'run'>): string {
   if (outcome === 'interrupted') return 'its program was interrupted, and is not started again'
   return outcome === 'out-of-memory'
     ? 'its program was killed, because it needed more memory than the container may use'

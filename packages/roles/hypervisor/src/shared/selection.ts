@@ -2,7 +2,7 @@
 import type { ResourceRow } from '@hivemind/role'
 
 /** Whether a name matches a pattern, in which * stands for any characters. */
-export function matcherOf (pattern: string): (name: string) => boolean {
+export function matcherOf(pattern: string): (name: string) => boolean {
   if (!pattern.includes('*')) return name => name === pattern
   const parts = pattern.split('*')
   const [first = '', last = ''] = [parts[0], parts.at(-1)]
@@ -24,5 +24,11 @@ export function matcherOf (pattern: string): (name: string) => boolean {
  * @param read - returns what is wrong with such a resource
  */
 export const validRows = <One extends object>(
-  rows: readonly ResourceRow[], kind: string, read: (row: ResourceRow) => One | string
-): readonly One[] => rows.filter(row => row.kind === kind).map(read).filter(one => typeof one !== 'string')
+  rows: readonly ResourceRow[],
+  kind: string,
+  read: (row: ResourceRow) => One | string
+): readonly One[] =>
+  rows
+    .filter(row => row.kind === kind)
+    .map(read)
+    .filter(one => typeof one !== 'string')

@@ -14,7 +14,7 @@ const parsed = new Map<string, number>()
 const PARSED_MAX = 8_192
 
 /** @returns null when it is no IPv4 address in the usual spelling */
-export function numberOf (address: string): number | null {
+export function numberOf(address: string): number | null {
   const known = parsed.get(address)
   if (known !== undefined || ipFamily(address) !== 4) return known ?? null
   const number = address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0)
@@ -27,7 +27,7 @@ export const addressOf = (number: number): string =>
   [24, 16, 8, 0].map(bits => Math.floor(number / 2 ** bits) % 256).join('.')
 
 /** Parse `10.20.0.0/16`. @returns null when it is no network, or too small or large for guests */
-export function parseSubnet (text: string): Subnet | null {
+export function parseSubnet(text: string): Subnet | null {
   const [, address = '', length = ''] = /^([\d.]+)\/(\d{1,2})$/.exec(text) ?? []
   const [first, prefix] = [numberOf(address), Number(length)]
   if (first === null || prefix < 8 || prefix > 30 || first % 2 ** (32 - prefix) !== 0) return null
@@ -36,13 +36,13 @@ export function parseSubnet (text: string): Subnet | null {
 
 export const overlaps = (one: Subnet, other: Subnet): boolean => one.first <= other.last && other.first <= one.last
 
-export function contains ({ first, last }: Subnet, address: string): boolean {
+export function contains({ first, last }: Subnet, address: string): boolean {
   const number = numberOf(address)
   return number !== null && number >= first && number <= last
 }
 
 /** Whether two IPv4 addresses have the same prefix of that length. */
-export function areNeighbours (one: string, other: string, prefix: number): boolean {
+export function areNeighbours(one: string, other: string, prefix: number): boolean {
   const [first = null, second = null] = [one, other].map(numberOf)
   const size = 2 ** (32 - prefix)
   return first !== null && second !== null && Math.floor(first / size) === Math.floor(second / size)

@@ -14,7 +14,8 @@ const BYTES = 32
 const RETRY_MS = 10_000
 
 type SecretContext = Pick<
-  Context<unknown>, 'secretBytes' | 'writeSecret' | 'refresh' | 'degraded' | 'log' | 'again' | 'signal'
+  Context<unknown>,
+  'secretBytes' | 'writeSecret' | 'refresh' | 'degraded' | 'log' | 'again' | 'signal'
 >
 
 interface Nodes {
@@ -24,13 +25,16 @@ interface Nodes {
 }
 
 /** The short ids of the members that are not shut out, and of the hypervisors among them. */
-interface Admitted { readonly members: readonly string[], readonly hosts: readonly string[] }
+interface Admitted {
+  readonly members: readonly string[]
+  readonly hosts: readonly string[]
+}
 
 /** With only the ends of their ids, the nodes of the largest cluster fit into a secret. */
 const shortIds = (ids: readonly string[]): string[] => ids.map(id => id.slice(-12)).sort()
 
-function admittedIn ({ hosts, members }: Nodes): Admitted {
-  const ids = [...members].flatMap(([id, { isShutOut }]) => isShutOut === true ? [] : id)
+function admittedIn({ hosts, members }: Nodes): Admitted {
+  const ids = [...members].flatMap(([id, { isShutOut }]) => (isShutOut === true ? [] : id))
   return { members: shortIds(ids), hosts: shortIds(ids.filter(id => hosts.has(id))) }
 }
 
@@ -41,10 +45,12 @@ export class TransferSecret {
   #written: Admitted | null = null
   #failure: string | null = null
 
-  get failure (): string | null { return this.#failure }
+  get failure(): string | null {
+    return this.#failure
+  }
 
   /** Bring the secret up to date, without waiting for that: nothing else depends on it. */
-  ensure (nodes: Nodes, context: SecretContext): void {
+  ensure(nodes: Nodes, context: SecretContext): void {
     this.#admitted = admittedIn(nodes)
     if (context.degraded || performance.now() < this.#nextAtMs) return
     this.#nextAtMs = Number.POSITIVE_INFINITY
@@ -57,7 +63,7 @@ export class TransferSecret {
     })
   }
 
-  async #catchUp (context: SecretContext): Promise<void> {
+  async #catchUp(context: SecretContext): Promise<void> {
     while (!isDeepStrictEqual(this.#written, this.#admitted)) {
       await context.refresh() // An earlier holder may have written the secrets just now.
       const admitted = this.#admitted
@@ -70,18 +76,20 @@ export class TransferSecret {
 }
 
 /** The key is written before its holders, so that a crash between the two only replaces it once more. */
-async function update ({ members, hosts }: Admitted, { secretBytes, writeSecret }: SecretContext): Promise<void> {
+async function update({ members, hosts }: Admitted, { secretBytes, writeSecret }: SecretContext): Promise<void> {
   const key = await secretBytes(TRANSFER_SECRET).catch(nullFor('HIVE_SECRET_UNKNOWN'))
   // After a restore without the recovery key, an admin has set a new key, and the old holders cannot be read.
   const record = await secretBytes(HOLDERS_SECRET).catch(nullFor('HIVE_SECRET_UNKNOWN', 'HIVE_SECRET_LOCKED'))
   const before = record?.toString().match(/\S+/g) ?? []
   const isReplaced = key === null || before.some(id => !members.includes(id))
   if (isReplaced) await writeSecret(TRANSFER_SECRET, randomBytes(BYTES), ['hypervisor'])
-  const holders = `${[...new Set([...isReplaced ? [] : before, ...hosts])].join(' ')}\n`
+  const holders = `${[...new Set([...(isReplaced ? [] : before), ...hosts])].join(' ')}\n`
   if (holders !== record?.toString()) await writeSecret(HOLDERS_SECRET, holders)
 }
 
-const nullFor = (...codes: readonly string[]) => (error: { readonly code?: string }): null => {
-  if (codes.includes(error.code ?? '')) return null
-  throw error
-}
+const nullFor =
+  (...codes: readonly string[]) =>
+  (error: { readonly code?: string }): null => {
+    if (codes.includes(error.code ?? '')) return null
+    throw error
+  }

@@ -7,9 +7,25 @@
  * shows only those of its variant, and hides the life cycle, which `life-cycle/` of the contracts interprets.
  */
 import {
-  addedField, backupSchedule, diskFields, diskProperties, GUEST_KINDS, hostNames, keepingFields, type LifeRecord,
-  linkOf, programExit, type ReplicaFields, relationFields, replicaFields, restoredFrom, type StandbyRecord,
-  type StateChange, type StateFields, standbySeconds,volumeCopy
+  addedField,
+  backupSchedule,
+  diskFields,
+  diskProperties,
+  GUEST_KINDS,
+  hostNames,
+  keepingFields,
+  type LifeRecord,
+  linkOf,
+  programExit,
+  type ReplicaFields,
+  relationFields,
+  replicaFields,
+  restoredFrom,
+  type StandbyRecord,
+  type StateChange,
+  type StateFields,
+  standbySeconds,
+  volumeCopy
 } from '@hivemind/contracts'
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -25,13 +41,21 @@ export const VM_KIND = GUEST_KINDS.guest
  */
 const word = z.string().regex(/^[a-z0-9][a-z0-9-]{0,30}$/, 'expected lower-case letters, digits and dashes')
 
-function isSelector (text: string): boolean {
-  try { return parseSelector(text).length >= 0 } catch { return false }
+function isSelector(text: string): boolean {
+  try {
+    return parseSelector(text).length >= 0
+  } catch {
+    return false
+  }
 }
 
 const disk = z.object({
   name: word.describe('Name of the disk.'),
-  sizeMiB: z.int().min(0).max(67_108_864).default(0)
+  sizeMiB: z
+    .int()
+    .min(0)
+    .max(67_108_864)
+    .default(0)
     .describe('0 for the size of the image. The first disk begins as a copy of the image, all others are empty.')
 })
 export type Disk = z.output<typeof disk>
@@ -41,9 +65,15 @@ export const markName = (name: string): string => `disk-${name}.made`
 
 const networkCard = z.object({
   network: z.string().min(1).max(63).describe('Name of a `network` resource.'),
-  address: z.ipv4().or(z.literal('')).default('')
+  address: z
+    .ipv4()
+    .or(z.literal(''))
+    .default('')
     .describe('Empty until `placement` has assigned it. It is a unique key.'),
-  mac: z.string().regex(/^([0-9a-f]{2}(:[0-9a-f]{2}){5})?$/i, 'expected a MAC such as 02:00:0a:14:00:05').default('')
+  mac: z
+    .string()
+    .regex(/^([0-9a-f]{2}(:[0-9a-f]{2}){5})?$/i, 'expected a MAC such as 02:00:0a:14:00:05')
+    .default('')
     .describe('Empty until `placement` has assigned it. It is a unique key.')
 })
 export type NetworkCard = z.output<typeof networkCard>
@@ -56,13 +86,22 @@ const settings = z.object({
   memoryMiB: z.int().min(8).max(67_108_864).default(512).describe('Its memory.'),
   processor: word.optional().describe('Processor of a virtual machine; by default `best`, for `commonProcessor`.'),
   firmware: z.enum(['bios', 'uefi']).optional().describe('What boots a virtual machine on x86; by default `bios`.'),
-  disks: z.array(disk).max(16).default([{ name: 'root', sizeMiB: 0 }]).describe('Its disks.'),
+  disks: z
+    .array(disk)
+    .max(16)
+    .default([{ name: 'root', sizeMiB: 0 }])
+    .describe('Its disks.'),
   networks: z.array(networkCard).max(8).default([]).describe('Its network cards.'),
   ...exposureFields,
   userData: z.string().max(12_000).default('').describe('User data for cloud-init.'),
-  command: z.array(argument).max(256).default([])
+  command: z
+    .array(argument)
+    .max(256)
+    .default([])
     .describe('For containers: what runs instead of the command of the image, as in `docker run IMAGE COMMAND`.'),
-  environment: z.record(z.string().regex(/^[A-Za-z_][\w.-]{0,127}$/), argument).default({})
+  environment: z
+    .record(z.string().regex(/^[A-Za-z_][\w.-]{0,127}$/), argument)
+    .default({})
     .describe('For containers: variables besides those of the image.'),
   volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
   ...runFields,
@@ -72,9 +111,15 @@ const settings = z.object({
   ),
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
-  nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
+  nodeTags: z
+    .string()
+    .max(500)
+    .refine(isSelector, 'expected a selector such as zone=ams')
+    .default('')
     .describe('Selector: only nodes with these tags can have it.'),
-  whenLost: z.enum(['wait', 'restart']).default('wait')
+  whenLost: z
+    .enum(['wait', 'restart'])
+    .default('wait')
     .describe('What happens when its node is lost. `restart` needs a shared storage, and a node that is certainly off.')
 })
 export type VmSettings = z.output<typeof settings>
@@ -84,9 +129,15 @@ const fields = z.object({
 
   // The desired state. Orders are counters instead of commands, so a node that sees an order twice carries it out once.
   wanted: z.enum(['running', 'stopped']).default('stopped').describe('Whether it should run.'),
-  run: z.int().min(0).default(0)
+  run: z
+    .int()
+    .min(0)
+    .default(0)
     .describe('Number of the wanted start. A guest that runs for an earlier one is restarted.'),
-  commonProcessor: z.string().max(31).optional()
+  commonProcessor: z
+    .string()
+    .max(31)
+    .optional()
     .describe('The best processor that all hypervisors had when that start was ordered; by default a Westmere.'),
   force: z.boolean().default(false).describe('Whether it is stopped without asking it to shut down.'),
   ...diskFields,
@@ -95,20 +146,26 @@ const fields = z.object({
   hostNames: addedField(hostNames).describe('For a volume: the host names of the services that write to it.'),
   ...relationFields,
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
-  task: z.string().default('')
+  task: z
+    .string()
+    .default('')
     .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.'),
   ...keepingFields,
 
   // Fields for applications. They are not part of the definition that a node records at a start or in an archive, so
   // neither a node nor an archive can bring them into the log.
   replica: replicaFields.optional().describe('Makes it a replica of an application, which only the deployer changes.'),
-  secret: z.string().max(63).optional()
+  secret: z
+    .string()
+    .max(63)
+    .optional()
     .describe('The secret with the environment and secret files of a replica, or with the keys of a backup.'),
   ready: z.boolean().optional().describe('For a replica: whether the names of its service lead to it.'),
   exit: programExit.optional().describe('For a replica: how its program has ended for good.'),
   grows: z.boolean().optional().describe('For a replica or volume: whether its disk grows before it is full.'),
-  architecture: addedField(z.string().max(16))
-    .describe('For a volume that is being restored: the processor that its replicas need.'),
+  architecture: addedField(z.string().max(16)).describe(
+    'For a volume that is being restored: the processor that its replicas need.'
+  ),
   copy: volumeCopy.optional().describe('Makes a volume a copy for the clone of an application, which ends with that.')
 })
 type VmFields = Omit<z.output<typeof fields>, keyof StateFields>
@@ -118,21 +175,39 @@ export type VmChange = Partial<VmFields> & StateChange
 
 /** A node runs the same loop for all variants, so a volume has `wanted` and `run` too, and stays stopped. */
 type CommonField =
-  | 'driver' | 'disks' | 'storage' | 'hint' | 'nodeTags' | 'wanted' | 'run' | 'force' | 'problem' | 'task'
-  | 'imported' | 'restored' | 'replaced' | 'secret'
+  | 'driver'
+  | 'disks'
+  | 'storage'
+  | 'hint'
+  | 'nodeTags'
+  | 'wanted'
+  | 'run'
+  | 'force'
+  | 'problem'
+  | 'task'
+  | 'imported'
+  | 'restored'
+  | 'replaced'
+  | 'secret'
 type GuestField = 'image' | 'cpus' | 'memoryMiB' | 'networks' | 'whenLost' | 'stopSeconds' | keyof typeof exposureFields
 type MachineField = GuestField | 'processor' | 'commonProcessor' | 'firmware' | 'userData' | 'backup'
 type ContainerField = GuestField | 'command' | 'environment' | 'volumes' | keyof typeof runFields
 /** Any `Vm` can be asked whether it has one of these. In the other variants, their type is undefined. */
 type Feature = 'replica' | 'volumes' | 'copy' | 'grows' | 'backup' | 'standbySeconds' | 'hostNames'
 
-type Variant<Own extends keyof VmFields> = LifeRecord & Pick<ResourceRow, 'tags'> &
-  Pick<VmFields, CommonField | Own> & Partial<Record<Exclude<Feature, Own>, undefined>>
+type Variant<Own extends keyof VmFields> = LifeRecord &
+  Pick<ResourceRow, 'tags'> &
+  Pick<VmFields, CommonField | Own> &
+  Partial<Record<Exclude<Feature, Own>, undefined>>
 
 /** A guest of QEMU, or of a team's own driver. */
-export interface Machine extends Variant<MachineField> { readonly type: 'machine' }
+export interface Machine extends Variant<MachineField> {
+  readonly type: 'machine'
+}
 /** A container that a person has defined. */
-export interface Container extends Variant<ContainerField> { readonly type: 'container' }
+export interface Container extends Variant<ContainerField> {
+  readonly type: 'container'
+}
 /** A container of an application, which only the deployer changes. */
 export interface Replica extends Variant<ContainerField | 'replica' | 'ready' | 'exit' | 'grows'> {
   readonly type: 'replica'
@@ -159,7 +234,7 @@ export const declared = (vm: Vm): Declared => vm as Declared
 export type PublishedVm = Declared & StateFields
 
 /** Derive the type of a record. */
-function classify (record: Pick<ResourceRow, 'id' | 'name' | 'parent' | 'tags'> & VmFields): Declared {
+function classify(record: Pick<ResourceRow, 'id' | 'name' | 'parent' | 'tags'> & VmFields): Declared {
   const { driver, replica } = record
   if (driver === VOLUME_DRIVER) return { ...record, type: 'volume', volumeName: volumeNameOf(record) } as Declared
   if (replica !== undefined) return { ...record, type: 'replica' } as Declared
@@ -214,15 +289,21 @@ export const VM = { name: VM_KIND, schema: fields }
 export const vmSchema = {
   type: 'object',
   properties: {
-    driver: text, image: text, cpus: { type: 'integer', minimum: 1 }, memoryMiB: { type: 'integer', minimum: 8 },
+    driver: text,
+    image: text,
+    cpus: { type: 'integer', minimum: 1 },
+    memoryMiB: { type: 'integer', minimum: 8 },
     disks: {
-      type: 'array', maxItems: 16,
+      type: 'array',
+      maxItems: 16,
       items: { type: 'object', required: ['name'], properties: { name: text, sizeMiB: count } }
     },
     networks: {
-      type: 'array', maxItems: 8,
+      type: 'array',
+      maxItems: 8,
       items: {
-        type: 'object', required: ['network'],
+        type: 'object',
+        required: ['network'],
         properties: { network: text, address: text, mac: text }
       }
     },
@@ -234,9 +315,11 @@ export const vmSchema = {
     command: { type: 'array', maxItems: 256, items: text },
     environment: { type: 'object' },
     volumes: {
-      type: 'array', maxItems: 16,
+      type: 'array',
+      maxItems: 16,
       items: {
-        type: 'object', required: ['name', 'path'],
+        type: 'object',
+        required: ['name', 'path'],
         properties: { name: text, path: text, readOnly: { type: 'boolean' } }
       }
     },
@@ -259,7 +342,7 @@ export const vmSchema = {
 const cache = new WeakMap<ResourceRow, Vm | string>()
 
 /** @returns the machine, container, replica or volume, or the reason why the resource is invalid */
-export function readVm (row: ResourceRow): Vm | string {
+export function readVm(row: ResourceRow): Vm | string {
   const present = cache.get(row)
   if (present !== undefined) return present
   const read = fields.safeParse(row.definition)
@@ -270,15 +353,26 @@ export function readVm (row: ResourceRow): Vm | string {
   return vm
 }
 
-function firstIssueText ({ issues: [issue] }: z.ZodError): string {
+function firstIssueText({ issues: [issue] }: z.ZodError): string {
   return `${issue?.path.join('.') ?? 'definition'}: ${issue?.message ?? 'invalid'}`
 }
 
 /** The fields that a guest is started with. A change of them waits for its next start. */
 const STARTED_WITH = [
   ...CONTAINER_FIELDS,
-  'processor', 'commonProcessor', 'firmware',
-  'driver', 'image', 'cpus', 'memoryMiB', 'disks', 'volumes', 'networks', 'userData', 'command', 'environment',
+  'processor',
+  'commonProcessor',
+  'firmware',
+  'driver',
+  'image',
+  'cpus',
+  'memoryMiB',
+  'disks',
+  'volumes',
+  'networks',
+  'userData',
+  'command',
+  'environment',
   'storage'
 ] as const satisfies ReadonlyArray<keyof VmFields>
 
@@ -291,22 +385,26 @@ export const definedFields = (vm: Vm): Readonly<Record<string, unknown>> =>
 export const startDefinition = (vm: Vm): Readonly<Record<string, unknown>> => ({
   ...Object.fromEntries(STARTED_WITH.map(field => [field, declared(vm)[field]])),
   // A change of this field applies at once. It is recorded only for a node that shuts down, and cannot read the log.
-  ...declared(vm).stopSeconds === undefined ? {} : { stopSeconds: declared(vm).stopSeconds }
+  ...(declared(vm).stopSeconds === undefined ? {} : { stopSeconds: declared(vm).stopSeconds })
 })
 
 /** A guest as it was started. Fields that the definition lacks are as they are now. */
-export function withDefinition (vm: Vm, definition: Readonly<Record<string, unknown>>): Declared {
+export function withDefinition(vm: Vm, definition: Readonly<Record<string, unknown>>): Declared {
   const started = fields.parse(definition)
   // An optional field that the record lacks was unset at the start. An empty record, however, tells nothing.
   const isKnown = Object.keys(definition).length > 0
-  const known = STARTED_WITH
-    .filter(field => definition[field] !== undefined || (isKnown && started[field] === undefined))
+  const known = STARTED_WITH.filter(
+    field => definition[field] !== undefined || (isKnown && started[field] === undefined)
+  )
   return withChange(vm, Object.fromEntries(known.map(field => [field, started[field]])))
 }
 
 export const isChangedSince = (definition: Readonly<Record<string, unknown>>, vm: Vm): boolean =>
-  STARTED_WITH.some(field => definition[field] !== declared(vm)[field] &&
-    JSON.stringify(definition[field]) !== JSON.stringify(declared(vm)[field]))
+  STARTED_WITH.some(
+    field =>
+      definition[field] !== declared(vm)[field] &&
+      JSON.stringify(definition[field]) !== JSON.stringify(declared(vm)[field])
+  )
 
 /** Rebuild a guest from a saved definition, without a resource. */
 export const restoreVm = (id: string, name: string, definition: Readonly<Record<string, unknown>>): Declared =>

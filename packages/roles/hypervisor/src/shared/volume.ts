@@ -16,7 +16,8 @@ const PREFIX = volumeResourceName('')
 export const SIZE_MIN_MIB = 16
 export const SIZE_DEFAULT_MIB = REPLICA_DEFAULTS.volumeMiB
 
-export const volumeName = z.string()
+export const volumeName = z
+  .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/, 'expected a name of up to 100 letters, digits, ".", "-" and "_"')
 
 const isMountPath = (path: string): boolean =>
@@ -24,7 +25,10 @@ const isMountPath = (path: string): boolean =>
 
 export const volumeMount = z.object({
   name: volumeName.describe('Name of the volume.'),
-  path: z.string().max(255).refine(isMountPath, 'expected an absolute path such as /data, outside /dev, /proc and /sys')
+  path: z
+    .string()
+    .max(255)
+    .refine(isMountPath, 'expected an absolute path such as /data, outside /dev, /proc and /sys')
     .describe('Where the container has it.'),
   readOnly: z.boolean().default(false).describe('Whether the container can only read it.')
 })
@@ -40,10 +44,12 @@ export const sizeOf = ({ disks }: { readonly disks: ReadonlyArray<{ readonly siz
   disks[0]?.sizeMiB ?? 0
 
 /** Read `NAME:PATH[:ro]`, as for `docker run --volume`. */
-export function parseMount (text: string): VolumeMount {
+export function parseMount(text: string): VolumeMount {
   const [name = '', path, mode = 'rw', ...rest] = text.split(':')
   if (/^[./~]/.test(name))
-    throw new Error(`"${text}": a container cannot mount files of a node; expected the name of a volume, as in data:/srv`)
+    throw new Error(
+      `"${text}": a container cannot mount files of a node; expected the name of a volume, as in data:/srv`
+    )
   if (path === undefined || rest.length > 0 || (mode !== 'ro' && mode !== 'rw'))
     throw new Error(`"${text}": expected NAME:PATH or NAME:PATH:ro, such as data:/srv`)
   const { data, error } = volumeMount.safeParse({ name, path: path.replace(/(?<=.)\/$/, ''), readOnly: mode === 'ro' })

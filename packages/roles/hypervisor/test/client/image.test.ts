@@ -16,9 +16,13 @@ archive.write('ustar', 257)
 writeFileSync(file, archive)
 writeFileSync(cut, gzipSync(archive).subarray(0, -8))
 
-interface Cluster { readonly code?: string, readonly present?: object, readonly asked?: RoleRequest[] }
+interface Cluster {
+  readonly code?: string
+  readonly present?: object
+  readonly asked?: RoleRequest[]
+}
 
-async function importAt (addr: string, input: object, { code, present = {}, asked = [] }: Cluster) {
+async function importAt(addr: string, input: object, { code, present = {}, asked = [] }: Cluster) {
   const askRole = async (request: RoleRequest): Promise<object> => {
     asked.push(request)
     if (request.ask === 'image-add' && code !== undefined)
@@ -28,12 +32,18 @@ async function importAt (addr: string, input: object, { code, present = {}, aske
   const call = async (): Promise<object> => ({ items: [] })
   const closing: Array<() => void> = []
   const context = {
-    location: { addr }, client: async () => ({ askRole, call }), globals: { timeout: 1_000 }, closing,
-    io: { stop: new AbortController().signal }, progress: { step: () => {} }
+    location: { addr },
+    client: async () => ({ askRole, call }),
+    globals: { timeout: 1_000 },
+    closing,
+    io: { stop: new AbortController().signal },
+    progress: { step: () => {} }
   } as unknown as Context
   try {
     return await importByUpload(context, { name: 'app', file, ...input }, { on: undefined })
-  } finally { for (const close of closing) close() }
+  } finally {
+    for (const close of closing) close()
+  }
 }
 
 t.test('before an upgrade is finished, only a node imports an archive, and only without --tag', async t => {
@@ -48,7 +58,10 @@ t.test('before an upgrade is finished, only a node imports an archive, and only 
 t.test('an archive that guests use as one file can be imported again', async t => {
   const code = 'HIVE_ROLE_DECLINED'
   t.equal(await importAt(NODE, {}, { code, present: { layers: [], guests: ['web'] } }), null)
-  for (const present of [{ layers: ['a'], guests: ['web'] }, { layers: [], guests: [] }])
+  for (const present of [
+    { layers: ['a'], guests: ['web'] },
+    { layers: [], guests: [] }
+  ])
     await t.rejects(importAt(NODE, {}, { code, present }), { code })
 })
 

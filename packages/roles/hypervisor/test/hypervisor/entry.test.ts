@@ -9,10 +9,11 @@ const scope = { apps: ['shop', 'blog'], hosts: [], grants: ['exec'], memoryMiB: 
 
 const row = (kind: string, name: string, definition: object, tags = {}) =>
   ({ id: name, kind, name, definition, tags, parent: '' }) as ResourceRow
-const replica = (name: string, fields = {}, networks = ['lan']) => row('vm', name, {
-  replica: { application: 'shop', service: name, revision: '1', image: 'a'.repeat(64), ...fields },
-  networks: networks.map(network => ({ network }))
-})
+const replica = (name: string, fields = {}, networks = ['lan']) =>
+  row('vm', name, {
+    replica: { application: 'shop', service: name, revision: '1', image: 'a'.repeat(64), ...fields },
+    networks: networks.map(network => ({ network }))
+  })
 const network = (app: string, tags = {}) => row('network', 'lan', {}, { [APPLICATION_TAG]: app, ...tags })
 
 const [WEB, LAN, MARK] = [replica('web'), network('shop'), { [ADMIN_ONLY_TAG]: 'true' }]

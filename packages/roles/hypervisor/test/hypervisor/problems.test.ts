@@ -1,6 +1,11 @@
 /** Remedies keep their commands whole, and follow the code of a failure whatever its words are. */
 import {
-  type DataSources, hasDamagedBackup, type ProblemCode, recoveryAdvice, replacementRows, restoreStatus
+  type DataSources,
+  hasDamagedBackup,
+  type ProblemCode,
+  recoveryAdvice,
+  replacementRows,
+  restoreStatus
 } from '@hivemind/contracts'
 import { parseProblems } from '@hivemind/role/protocol'
 import t from 'tap'
@@ -15,19 +20,26 @@ import { storedVm } from '../support/records.ts'
 t.test('the advice for two lost volumes reaches the agent with all its commands', async t => {
   const node = { id: 'N2', name: 'frankfurt-2', reachable: true, facts: {} }
   const lost = (key: string): DataSources => ({
-    name: `shop_${key}`, app: 'shop', disk: { state: 'lost' }, standby: undefined, replacement: undefined,
+    name: `shop_${key}`,
+    app: 'shop',
+    disk: { state: 'lost' },
+    standby: undefined,
+    replacement: undefined,
     kept: [{ id: `R${key}`, node, wasStandby: true, returnsBy: 'adopt' }],
     backup: { name: 'b1', at: 1, atText: '2026-01-01 03:00' }
   })
   const advice = recoveryAdvice([lost('data'), lost('uploads')])
   const [sent] = parseProblems([{ type: 'no-node', object: 'vm/volume.shop_data', severity: 'critical', ...advice }])
   t.match(sent?.remedy, /^.{400,} shop_uploads --app shop$/)
-  t.strictSame(sent?.steps?.map(({ command }) => command?.join(' ')), [
-    'hivemind volume adopt Rdata --node frankfurt-2 --as shop_data',
-    'hivemind volume define shop_data --app shop',
-    'hivemind volume adopt Ruploads --node frankfurt-2 --as shop_uploads',
-    'hivemind volume define shop_uploads --app shop'
-  ])
+  t.strictSame(
+    sent?.steps?.map(({ command }) => command?.join(' ')),
+    [
+      'hivemind volume adopt Rdata --node frankfurt-2 --as shop_data',
+      'hivemind volume define shop_data --app shop',
+      'hivemind volume adopt Ruploads --node frankfurt-2 --as shop_uploads',
+      'hivemind volume define shop_uploads --app shop'
+    ]
+  )
 })
 
 t.test('the remedy of a replica follows the code of its failure', async t => {
@@ -44,7 +56,8 @@ t.test('the remedy of a machine saves a deleted disk before it stops, and knows 
   const verbsOf = (code: ProblemCode, definition = {}): string | undefined => {
     const vm = storedVm(newVm('web'), definition)
     return hypervisorProblems([{ name: 'web', vm, shouldRun: true, failure: 'why', code }], new Map(), 'a')[0]
-      ?.steps?.flatMap(({ command }) => command?.[2] ?? []).join(' ')
+      ?.steps?.flatMap(({ command }) => command?.[2] ?? [])
+      .join(' ')
   }
   t.equal(verbsOf('halted'), 'logs stop start show')
   t.equal(verbsOf('deleted-disk'), 'snapshot stop restore start show')
@@ -57,12 +70,15 @@ t.test('a replica without a node is told what it asks for, and where to change t
   const vm = { type: 'replica', nodeTags: 'zone=x', replica: { application: 'shop', service: 'web' } } as Replica
   t.match(
     guestProblemTypes['no-node'].remedy({ vm, why: '', isDown: false, absentNode: undefined, recovery: undefined }),
-    [{ text: 'tags that match zone=x' }, { text: 'the service web', command: ['hivemind', 'apply'] }])
+    [{ text: 'tags that match zone=x' }, { text: 'the service web', command: ['hivemind', 'apply'] }]
+  )
 })
 
 t.test('the exit code of a health check whose program is missing is explained', async t => {
-  t.strictSame([1, 127].map(failureOf),
-    ['it has ended with exit code 1', 'it has ended with exit code 127 (command not found)'])
+  t.strictSame([1, 127].map(failureOf), [
+    'it has ended with exit code 1',
+    'it has ended with exit code 127 (command not found)'
+  ])
 })
 
 t.test('a fact has the code of a failure for as long as it has its text', async t => {

@@ -5,7 +5,7 @@ import { snapshotAsks } from '../../src/hypervisor/commands/disks.ts'
 import { restoreVm } from '../../src/shared/vm.ts'
 
 /** The guest has no snapshots, so a caller who is admitted is told that. */
-async function change (ask: string, tags: object, isAdmin: boolean): Promise<unknown> {
+async function change(ask: string, tags: object, isAdmin: boolean): Promise<unknown> {
   const guest = { place: { vm: { ...restoreVm('V1', 'web', {}), tags } }, snapshots: { list: async () => [] } }
   const asks = snapshotAsks(() => guest as never)
   const messages = asks[ask]?.answer({ vm: 'V1', snapshot: 'old' } as never, { caller: { isAdmin } } as never)

@@ -5,7 +5,9 @@ import { attachAsks, execAsks } from '../../src/hypervisor/commands/exec.ts'
 import { forwardAsk } from '../../src/hypervisor/commands/forward.ts'
 import { offerTunnel } from '../../src/hypervisor/commands/tunnels.ts'
 
-const unused = (): never => { throw new Error('no client comes') }
+const unused = (): never => {
+  throw new Error('no client comes')
+}
 
 t.test('a caller has 20 tunnels on a node, and the last 8 are for admins', async t => {
   const { signal } = new AbortController()

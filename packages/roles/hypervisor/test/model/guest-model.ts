@@ -35,7 +35,7 @@ export class Model {
    * @param isLive - whether guests move while they run
    * @param isShared - whether all nodes have the same disks
    */
-  constructor (random: Random, isLive: boolean, isShared: boolean) {
+  constructor(random: Random, isLive: boolean, isShared: boolean) {
     this.#random = random
     this.#isLive = isLive
     this.#isShared = isShared
@@ -45,48 +45,68 @@ export class Model {
   }
 
   /** The node that has it. */
-  get parent (): Node | undefined { return this.nodes.find(({ id }) => id === this.vm.parent) }
+  get parent(): Node | undefined {
+    return this.nodes.find(({ id }) => id === this.vm.parent)
+  }
 
   /** The lineage of the log that contains this state. */
-  lineageOf (_vm: PublishedVm): string { return '' }
+  lineageOf(_vm: PublishedVm): string {
+    return ''
+  }
   /** Whether a node carries out what its log says. */
-  follows (_node: Node): boolean { return true }
+  follows(_node: Node): boolean {
+    return true
+  }
 
   /** @returns the content of new disks */
-  blank (node: Node, vm: PublishedVm): number {
+  blank(node: Node, vm: PublishedVm): number {
     if (vm.install <= this.#used) this.problems.push(`${node.id} installs it again`)
     this.data = 0
     return 0
   }
 
-  forgetFacts ({ id }: Node): void { this.#heard.delete(id) }
+  forgetFacts({ id }: Node): void {
+    this.#heard.delete(id)
+  }
 
-  say (text: string): void { this.trace.push(text) }
+  say(text: string): void {
+    this.trace.push(text)
+  }
 
-  order (change: StoredChange): void {
+  order(change: StoredChange): void {
     this.say(`order ${JSON.stringify(change)}`)
     this.vm = storedVm(this.vm, change)
     expectOneState(this.vm)
   }
 
-  #hosts (): ReadonlyMap<string, Host> {
-    return new Map(this.nodes.map(({ id, isReachable }): [string, Host] => {
-      const fact = this.#heard.get(id)
-      return [id, {
-        id, name: id, reachable: isReachable, isDraining: false, tags: {}, fence: this.#fenceOf(id),
-        offer: this.#isShared ? SHARED_OFFER : EMPTY_OFFER,
-        guests: new Map(fact?.lineage === this.lineageOf(this.vm) ? [['v', fact]] : [])
-      }]
-    }))
+  #hosts(): ReadonlyMap<string, Host> {
+    return new Map(
+      this.nodes.map(({ id, isReachable }): [string, Host] => {
+        const fact = this.#heard.get(id)
+        return [
+          id,
+          {
+            id,
+            name: id,
+            reachable: isReachable,
+            isDraining: false,
+            tags: {},
+            fence: this.#fenceOf(id),
+            offer: this.#isShared ? SHARED_OFFER : EMPTY_OFFER,
+            guests: new Map(fact?.lineage === this.lineageOf(this.vm) ? [['v', fact]] : [])
+          }
+        ]
+      })
+    )
   }
 
-  #fenceOf (node: string): Host['fence'] {
+  #fenceOf(node: string): Host['fence'] {
     const isOff = this.#fences.get(node)
     return isOff === undefined ? null : { id: node, node, isOff, reason: '' }
   }
 
   /** The fence is written before an unreachable node is switched off, and again when it is certainly off. */
-  fence (node: Node): void {
+  fence(node: Node): void {
     if (!this.#isShared || node.isReachable || this.#fences.get(node.id) === true) return
     const isOrdered = this.#fences.has(node.id)
     this.say(`${node.id}: ${isOrdered ? 'is off' : 'is to be switched off'}`)
@@ -97,7 +117,7 @@ export class Model {
   }
 
   /** Run `placement` once. It always sees the newest log, because the log would refuse its write otherwise. */
-  place (): void {
+  place(): void {
     const { vm } = this
     const hosts = this.#hosts()
     const view = { vms: new Map([['v', vm]]), hosts } as unknown as PlacementView
@@ -115,7 +135,7 @@ export class Model {
   }
 
   /** A node does one small step. */
-  advance (node: Node): void {
+  advance(node: Node): void {
     if (node.isOff) return
     if (node.isReachable && this.#random() < 0.5)
       Object.assign(node, { vm: this.vm, hasCaughtUp: true, isFenced: this.#fences.has(node.id) })
@@ -128,7 +148,7 @@ export class Model {
     if (node.work.next().done === true) node.work = null
   }
 
-  write (node: Node, running: Running): void {
+  write(node: Node, running: Running): void {
     const others = this.nodes.filter(one => one !== node && one.running?.process === 'running')
     if (others.length > 0) this.problems.push(`it runs on ${node.id} and ${others.map(({ id }) => id).join()}`)
     if (running.data !== this.data) this.problems.push(`${node.id} goes on with old data`)
@@ -138,7 +158,7 @@ export class Model {
   }
 
   /** As guest-worker.ts does it. */
-  * #work (node: Node): Generator<void, void, void> {
+  *#work(node: Node): Generator<void, void, void> {
     if (!this.follows(node)) return
     const { vm, record } = node
     const peer = this.#peerOf(node)
@@ -146,14 +166,19 @@ export class Model {
     const isReceived = vm.moveTo === node.id && own.copy === 'live' && own.origin === vm.move
     const local: LocalGuest =
       this.#isShared && !isReceived ? { ...own, install: node.storage.install, origin: vm.moved } : own
-    const heard = peer === null ? null : node.heard.get(peer.id) ?? null
+    const heard = peer === null ? null : (node.heard.get(peer.id) ?? null)
     const { ports, ...withoutPorts } = heard ?? {}
     const context: StepContext = {
-      self: node.id, isLive: this.#isLive, isShared: this.#isShared,
+      self: node.id,
+      isLive: this.#isLive,
+      isShared: this.#isShared,
       isCurrent: !this.#isShared || (node.hasCaughtUp && !node.isFenced),
-      peer: heard?.move !== vm.move || heard.lineage !== this.lineageOf(vm)
-        ? null
-        : ports?.['attempt'] === node.sentTo ? withoutPorts as MoveFact : heard,
+      peer:
+        heard?.move !== vm.move || heard.lineage !== this.lineageOf(vm)
+          ? null
+          : ports?.['attempt'] === node.sentTo
+            ? (withoutPorts as MoveFact)
+            : heard,
       refused: node.refused
     }
     const { action, state } = nextStep(vm, local, context)
@@ -199,20 +224,23 @@ export class Model {
         yield
         this.#goOn(node.running)
         break
-      case 'stop': case 'shutdown': case 'reboot':
+      case 'stop':
+      case 'shutdown':
+      case 'reboot':
         record.asked = local.run
         yield
         if (node.running !== null) node.ended = node.running.run
         node.running = null
         break
       case 'send':
-        if (peer !== null) yield * this.#send(node, vm, peer, ports?.['attempt'] ?? 0)
+        if (peer !== null) yield* this.#send(node, vm, peer, ports?.['attempt'] ?? 0)
         break
-      default: if (peer !== null) yield * this.#copy(action, node, vm, peer)
+      default:
+        if (peer !== null) yield* this.#copy(action, node, vm, peer)
     }
   }
 
-  * #send (node: Node, vm: PublishedVm, peer: Node, attempt: number): Generator<void, void, void> {
+  *#send(node: Node, vm: PublishedVm, peer: Node, attempt: number): Generator<void, void, void> {
     const { running } = node
     if (running === null) return
     // What was interrupted begins again, and the guest runs meanwhile.
@@ -228,13 +256,13 @@ export class Model {
   }
 
   /** What was interrupted may be complete at the other node nevertheless. */
-  #goOn (running: Running | null): void {
+  #goOn(running: Running | null): void {
     if (running?.process === 'sending' && this.#random() < 0.5) this.#complete(running)
     if (running !== null) Object.assign(running, { process: 'running', move: 0 })
   }
 
   /** The last part arrives, or the guest goes on. */
-  #complete (running: Running): Running['process'] {
+  #complete(running: Running): Running['process'] {
     if (running.process !== 'sending') return running.process
     const there = this.nodes.find(one => one.running !== null && one.running === running.to)
     const received = there?.running?.process === 'incoming' ? there : null
@@ -245,7 +273,7 @@ export class Model {
     return running.process
   }
 
-  * #copy (action: 'receive' | 'fetch', node: Node, vm: PublishedVm, peer: Node): Generator<void, void, void> {
+  *#copy(action: 'receive' | 'fetch', node: Node, vm: PublishedVm, peer: Node): Generator<void, void, void> {
     const { record } = node
     if (this.#isShared && action === 'fetch') {
       // It has ended while it was received, or its disks are not here.
@@ -265,8 +293,12 @@ export class Model {
       if (!isOver(vm, node)) record.ports = { attempt: ++this.#attempts }
       return
     }
-    const isServed = (): boolean => peer.isReachable && node.isReachable && peer.vm.moveTo === node.id &&
-      peer.vm.install === vm.install && peer.fact?.exchanged === `files-${vm.move}`
+    const isServed = (): boolean =>
+      peer.isReachable &&
+      node.isReachable &&
+      peer.vm.moveTo === node.id &&
+      peer.vm.install === vm.install &&
+      peer.fact?.exchanged === `files-${vm.move}`
     if (!isServed()) return
     const copied = peer.disk?.data ?? -1
     node.disk = { install: vm.install, data: -1 }
@@ -276,19 +308,19 @@ export class Model {
     record.install = vm.install
   }
 
-  #peerOf (node: Node): Node | null {
+  #peerOf(node: Node): Node | null {
     const other = node.vm.parent === node.id ? node.vm.moveTo : node.vm.parent
     return this.nodes.find(({ id }) => id === other) ?? null
   }
 
   /** The process of the role dies. */
-  crash (node: Node): void {
+  crash(node: Node): void {
     this.say(`${node.id}: crash`)
     Object.assign(node, { work: null, hasCaughtUp: false, refused: 0, sentTo: 0 })
   }
 
   /** The guest shuts itself down, or its process is killed. */
-  end (node: Node): void {
+  end(node: Node): void {
     if (node.running?.process !== 'running') return
     this.say(`${node.id}: its guest ends`)
     if (this.#random() < 0.5) node.ended = node.running.run
@@ -296,7 +328,7 @@ export class Model {
   }
 
   /** The whole node restarts. */
-  reboot (node: Node): void {
+  reboot(node: Node): void {
     this.say(`${node.id}: power cut`)
     Object.assign(node, { work: null, hasCaughtUp: false, refused: 0, sentTo: 0, running: null })
   }

@@ -12,8 +12,15 @@ import { Model, type Random } from './guest-model.ts'
 import type { Node, Running, Storage } from './model-node.ts'
 
 /** What the log has besides the definition. */
-interface Entry { readonly lineage: string, readonly version: number, readonly isAbsent: boolean }
-interface Write { stamp: string | undefined, isCondemned: boolean }
+interface Entry {
+  readonly lineage: string
+  readonly version: number
+  readonly isAbsent: boolean
+}
+interface Write {
+  stamp: string | undefined
+  isCondemned: boolean
+}
 
 export class HistoryModel extends Model {
   readonly counts = { back: 0, adopted: 0 }
@@ -27,21 +34,21 @@ export class HistoryModel extends Model {
   readonly #writes: Write[] = []
   readonly #tips = new Set<number>()
   readonly #condemnedStamps = new Set<string | undefined>()
-  readonly #bound = new Map<Storage, { readonly binding: Binding, readonly saved: PublishedVm }>()
+  readonly #bound = new Map<Storage, { readonly binding: Binding; readonly saved: PublishedVm }>()
   readonly #followed = new Map<Node, string>()
   /** How often each node has joined. */
   readonly #joins = new Map<Node, number>()
   /** The node that has used shared disks last. */
   #holder: Node | null = null
 
-  constructor (random: Random, isLive: boolean, isShared: boolean) {
+  constructor(random: Random, isLive: boolean, isShared: boolean) {
     super(random, isLive, isShared)
     this.#random = random
     this.#isShared = isShared
     this.#note()
   }
 
-  #note (change: Partial<Entry> = {}): void {
+  #note(change: Partial<Entry> = {}): void {
     if (this.#entries.has(this.vm)) return
     this.#entry = { ...this.#entry, version: this.#entry.version + 1, ...change }
     this.#entries.set(this.vm, this.#entry)
@@ -49,9 +56,11 @@ export class HistoryModel extends Model {
     expectOneState(this.vm)
   }
 
-  override lineageOf (vm: PublishedVm): string { return this.#entries.get(vm)?.lineage ?? '' }
+  override lineageOf(vm: PublishedVm): string {
+    return this.#entries.get(vm)?.lineage ?? ''
+  }
 
-  override place (): void {
+  override place(): void {
     const before = this.vm
     super.place()
     if (this.#entry.isAbsent) this.vm = before
@@ -59,7 +68,7 @@ export class HistoryModel extends Model {
   }
 
   /** An installation or a wipe is an order for the disks that the log describes. */
-  override order (change: StoredChange): void {
+  override order(change: StoredChange): void {
     if (this.#entry.isAbsent) return
     const { installed, stamp } = this.vm
     if (installed && (change.installed === false || change.install !== undefined)) {
@@ -71,11 +80,11 @@ export class HistoryModel extends Model {
     this.#note()
   }
 
-  override blank (_node: Node, { stamp }: PublishedVm): number {
+  override blank(_node: Node, { stamp }: PublishedVm): number {
     return this.#writes.push({ stamp, isCondemned: this.#condemnedStamps.has(stamp) }) - 1
   }
 
-  override write (node: Node, running: Running): void {
+  override write(node: Node, running: Running): void {
     const last = this.#writes[running.data]
     if (last === undefined || node.disk?.data !== running.data)
       return void this.problems.push(`${node.id} writes to a disk that is not that of its process`)
@@ -84,7 +93,7 @@ export class HistoryModel extends Model {
     this.#tips.add(running.data)
   }
 
-  check (): void {
+  check(): void {
     for (const tip of this.#tips) {
       if (this.nodes.some(({ disk }) => disk?.data === tip)) continue
       this.#tips.delete(tip)
@@ -92,17 +101,20 @@ export class HistoryModel extends Model {
     }
   }
 
-  #disksOf (node: Node): Disks {
+  #disksOf(node: Node): Disks {
     const { record, storage, vm } = node
     return {
-      driver: vm.driver, storage: vm.storage, isShared: this.#isShared, origin: record.origin,
+      driver: vm.driver,
+      storage: vm.storage,
+      isShared: this.#isShared,
+      origin: record.origin,
       install: this.#isShared ? storage.install : record.install,
       isHolder: !this.#isShared || this.#holder === null || this.#holder === node
     }
   }
 
   /** As keeper.ts does it. */
-  override follows (node: Node): boolean {
+  override follows(node: Node): boolean {
     const { vm, storage, hasCaughtUp } = node
     const { lineage, version, isAbsent } = this.#entries.get(vm) ?? this.#entry
     const disks = this.#disksOf(node)
@@ -125,7 +137,7 @@ export class HistoryModel extends Model {
     return true
   }
 
-  #dropPaused (node: Node, log: string): void {
+  #dropPaused(node: Node, log: string): void {
     if (this.#followed.get(node) !== log && node.running?.process !== 'running') {
       node.running = null
       Object.assign(node.record, { copy: '', ports: {} })
@@ -133,7 +145,7 @@ export class HistoryModel extends Model {
     this.#followed.set(node, log)
   }
 
-  #keep (node: Node, { install, origin, isShared, isHolder }: Disks, lineage: string): false {
+  #keep(node: Node, { install, origin, isShared, isHolder }: Disks, lineage: string): false {
     const { vm, running, id } = node
     const run = running?.process === 'running' ? running.run : null
     const kept = { id: 'v', name: 'web', why: '', install, origin, run, isShared, addresses: [], deleteAt: 0 }
@@ -145,7 +157,7 @@ export class HistoryModel extends Model {
   }
 
   /** The log continues from an earlier state. After a restore the guest has no node, and all nodes join again. */
-  goBack (how: 'recover' | 'restore' | 'lose'): void {
+  goBack(how: 'recover' | 'restore' | 'lose'): void {
     const at = Math.max(0, this.#past.length - 1 - Math.floor(this.#random() ** 2 * 12))
     const old = this.#past.splice(at)[0] ?? this.vm
     const { version, isAbsent } = this.#entries.get(old) ?? this.#entry
@@ -156,14 +168,14 @@ export class HistoryModel extends Model {
   }
 
   /** A node is removed with all that it has, and comes back as another one. */
-  rejoin (node: Node): void {
+  rejoin(node: Node): void {
     const { parent, moveTo } = this.vm
     if (parent === node.id) this.order({ parent: '', moveTo: '' })
     else if (moveTo === node.id) this.order({ moveTo: '' })
     this.#join(node)
   }
 
-  #join (node: Node): void {
+  #join(node: Node): void {
     this.say(`${node.id}: joins again`)
     this.#joins.set(node, (this.#joins.get(node) ?? 0) + 1)
     this.crash(node)
@@ -172,14 +184,18 @@ export class HistoryModel extends Model {
   }
 
   /** `hivemind vm adopt`, with its checks. @returns whether it was done */
-  adopt (node: Node): boolean {
+  adopt(node: Node): boolean {
     const { kept, lineage } = node.fact ?? {}
     const known = this.#bound.get(node.storage)
     if (kept === undefined || lineage !== this.#entry.lineage || !node.isReachable || known === undefined) return false
     const isInWay = (other: Node): boolean => other !== node && (other.running !== null || other.work !== null)
     const { parent, vm, nodes } = this
-    const isParentBusy = parent !== undefined && parent !== node && parent.fact?.kept === undefined &&
-      (vm.wanted === 'running' || !parent.isReachable) && parent.storage.install > 0
+    const isParentBusy =
+      parent !== undefined &&
+      parent !== node &&
+      parent.fact?.kept === undefined &&
+      (vm.wanted === 'running' || !parent.isReachable) &&
+      parent.storage.install > 0
     if (isParentBusy || (this.#isShared && nodes.some(isInWay))) return false
     const order = adoptionOrder(kept, known.saved, this.#entry.isAbsent ? undefined : vm, lineage)
     this.vm = storedVm(known.saved, { ...order, stamp: known.binding.stamp, parent: node.id })

@@ -13,7 +13,7 @@ import { randomFrom } from './random.ts'
 const SEEDS = Number(process.env['GUEST_SEEDS'] ?? 100)
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 1)
 
-function run (seed: number, isGuarded: boolean): HistoryModel {
+function run(seed: number, isGuarded: boolean): HistoryModel {
   const random = randomFrom(seed)
   const model = Object.assign(new HistoryModel(random, seed % 2 === 0, seed % 4 > 1), { isGuarded })
   for (let at = 0; at < 3_000 && model.problems.length === 0; at++) {
@@ -34,7 +34,7 @@ function run (seed: number, isGuarded: boolean): HistoryModel {
 }
 
 /** Without faults: each copy that is kept can be adopted, and then runs. */
-function useCopies (model: HistoryModel, random: () => number): void {
+function useCopies(model: HistoryModel, random: () => number): void {
   const settle = (): void => {
     for (let at = 0; at < 400; at++) turn(model, random)
     model.check()

@@ -1,7 +1,13 @@
 /** The life cycle of a volume: what the compiler refuses, how states combine, and that the manual shows the tables. */
 import { readFileSync } from 'node:fs'
 import {
-  BY_STAGE, BY_STATE, lifeOf, type PermissionTable, reasonsAgainst, volumeDefinition, volumeStateOf
+  BY_STAGE,
+  BY_STATE,
+  lifeOf,
+  type PermissionTable,
+  reasonsAgainst,
+  volumeDefinition,
+  volumeStateOf
 } from '@hivemind/contracts'
 import t from 'tap'
 import type { GuestPlace } from '../../src/hypervisor/driver.ts'
@@ -45,9 +51,13 @@ t.test('an invalid field leaves the rest of a record readable', async t => {
 
 t.test('the manual has the tables of the code', async t => {
   const page = readFileSync(new URL('../../../../sdk/contracts/src/life-cycle/README.md', import.meta.url), 'utf8')
-  const linesOf = (table: Record<string, object>): string[] => [
-    ['', ...Object.keys(Object.values(table)[0] ?? {})],
-    ...Object.entries(table).map(([name, row]) => [name, ...Object.values(row)])
-  ].map(cells => `| ${cells.join(' | ')} |`)
-  t.strictSame(page.split('\n').filter(line => line.startsWith('| ')), [BY_STATE, BY_STAGE].flatMap(linesOf))
+  const linesOf = (table: Record<string, object>): string[] =>
+    [
+      ['', ...Object.keys(Object.values(table)[0] ?? {})],
+      ...Object.entries(table).map(([name, row]) => [name, ...Object.values(row)])
+    ].map(cells => `| ${cells.join(' | ')} |`)
+  t.strictSame(
+    page.split('\n').filter(line => line.startsWith('| ')),
+    [BY_STATE, BY_STAGE].flatMap(linesOf)
+  )
 })

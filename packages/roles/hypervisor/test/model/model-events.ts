@@ -5,7 +5,7 @@ import type { Model, Random } from './guest-model.ts'
 
 const ROOMS = new ClusterCapacity({ hosts: new Map(), vms: new Map() })
 
-function order (model: Model, random: () => number): void {
+function order(model: Model, random: () => number): void {
   const { vm } = model
   const choice = random()
   if (choice < 0.3) model.order(start(ROOMS)(vm))
@@ -21,21 +21,21 @@ function order (model: Model, random: () => number): void {
 }
 
 /** Its node is removed from the cluster, and is back. */
-function removeParent (model: Model): void {
+function removeParent(model: Model): void {
   const { whenLost, installed, install } = model.vm
   if (whenLost === 'wait' && installed && model.parent?.record.install === install)
     model.order({ parent: '', moveTo: '' })
 }
 
 /** `placement` or one node does a step. */
-export function turn (model: Model, random: Random): void {
+export function turn(model: Model, random: Random): void {
   if (random() < 0.3) return model.place()
   const node = model.nodes[Math.floor(random() * 3)]
   if (node !== undefined) model.advance(node)
 }
 
 /** Inject a random order or fault. Most calls do nothing. */
-export function disturb (model: Model, random: Random): void {
+export function disturb(model: Model, random: Random): void {
   const node = model.nodes[Math.floor(random() * 3)]
   const chance = random()
   if (node === undefined || chance > 0.06) return

@@ -17,7 +17,7 @@ import { randomFrom } from './random.ts'
 const SEEDS = Number(process.env['GUEST_SEEDS'] ?? 300)
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 1)
 
-function run (seed: number): Model {
+function run(seed: number): Model {
   const random = randomFrom(seed)
   const model = new Model(random, seed % 2 === 0, seed % 4 > 1)
   for (let at = 0; at < 1_500 && model.problems.length === 0; at++) {
@@ -27,7 +27,10 @@ function run (seed: number): Model {
   for (const node of model.nodes) Object.assign(node, { isReachable: true, isOff: false })
   for (let at = 0; at < 2_000 && model.problems.length === 0; at++) turn(model, random)
   const { vm, nodes, problems } = model
-  const running = nodes.filter(node => node.running?.process === 'running').map(({ id }) => id).join()
+  const running = nodes
+    .filter(node => node.running?.process === 'running')
+    .map(({ id }) => id)
+    .join()
   const expected = vm.wanted === 'running' && vm.parent !== '' ? vm.parent : ''
   if (problems.length === 0 && running !== expected) problems.push(`it runs on "${running}", expected "${expected}"`)
   if (problems.length === 0 && vm.moveTo !== '') problems.push('its move does not end')

@@ -10,7 +10,14 @@ t.test('a revision names the order or drain that has caused it, and no cause for
   const cluster = new Cluster()
   t.teardown(() => cluster.role.stop())
   const guest = (name: string, changedIndex: number) => ({
-    id: `R${name}`, kind: 'vm', name, tags: {}, parent: '', keys: [], version: 1, changedIndex,
+    id: `R${name}`,
+    kind: 'vm',
+    name,
+    tags: {},
+    parent: '',
+    keys: [],
+    version: 1,
+    changedIndex,
     definition: { cpus: 1, memoryMiB: 128, wanted: 'running', run: 1, installed: true, install: 1 }
   })
   await cluster.role.apply({ resources: [guest('one', 11), guest('two', 12)] }).settled()

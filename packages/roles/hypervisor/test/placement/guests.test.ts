@@ -28,7 +28,14 @@ t.teardown(async () => {
 })
 
 const row = {
-  id: 'V1', kind: 'vm', name: 'web', parent: 'A', tags: {}, keys: [], version: 1, changedIndex: 1,
+  id: 'V1',
+  kind: 'vm',
+  name: 'web',
+  parent: 'A',
+  tags: {},
+  keys: [],
+  version: 1,
+  changedIndex: 1,
   definition: { driver: 'sleeper', installed: true, install: 1 } as Record<string, unknown>
 }
 
@@ -40,7 +47,7 @@ mkdirSync(join(directory, 'images'))
 writeFileSync(join(directory, 'images', sha256), archive)
 const image = { ...row, id: 'I1', kind: 'image', name: 'tools', definition: { sha256, bytes: 512, format: 'rootfs' } }
 
-function ordered (change: object, images = [image]): void {
+function ordered(change: object, images = [image]): void {
   row.definition = { ...row.definition, ...change }
   node.apply({ resources: [{ ...row }, ...images] })
 }
@@ -93,7 +100,11 @@ t.test('a guest is not installed afresh when it is unknown whether it has disks'
   t.match(await reports(() => true), { state: 'unknown', problem: /guest.json/ })
   writeFileSync(path, '')
   const problems = (await node.problems()).filter(({ object }) => object === 'vm/web')
-  t.strictSame(problems.map(({ type }) => type), ['guest-fails'], 'the role goes on, and names the guest')
+  t.strictSame(
+    problems.map(({ type }) => type),
+    ['guest-fails'],
+    'the role goes on, and names the guest'
+  )
   t.ok(readdirSync(join(directory, 'disks', 'V1')).includes('root'))
   writeFileSync(path, before)
   t.equal((await reports(({ state, problem }) => state === 'stopped' && problem === '')).install, 1)
@@ -147,7 +158,7 @@ t.test('a node offers no replicas before its upgrade is finished, and tells whet
 t.test('several people use the console of a guest, and each gets what belongs to them', async t => {
   ordered({ run: 5 })
   await reports(({ state, run }) => state === 'running' && run === 5)
-  const watch = async () => await node.ask('console', { vm: 'V1' }) as AsyncGenerator<unknown, void, void>
+  const watch = async () => (await node.ask('console', { vm: 'V1' })) as AsyncGenerator<unknown, void, void>
   const [first, second] = [await watch(), await watch()]
   const [one, other] = [await first.next(), await second.next()].map(({ value }) => value as { readonly id: string })
   t.match(one, { title: 'web' })

@@ -8,11 +8,16 @@ import { factName, GUESTS, type GuestFact, HYPERVISORS, type HypervisorFact } fr
 import { type PublishedVm, readVm, VM_KIND } from '../../src/shared/vm.ts'
 
 const OFFER: HypervisorFact = {
-  cpus: 128, memoryMiB: 4_194_304, storages: { local: { freeMiB: 67_108_864, shared: false } }, drivers: ['qemu'],
-  problems: {}, keepRemovedDays: 7, images: []
+  cpus: 128,
+  memoryMiB: 4_194_304,
+  storages: { local: { freeMiB: 67_108_864, shared: false } },
+  drivers: ['qemu'],
+  problems: {},
+  keepRemovedDays: 7,
+  images: []
 }
 
-function factOf (row: ResourceRow, self: string): Partial<GuestFact> | null {
+function factOf(row: ResourceRow, self: string): Partial<GuestFact> | null {
   const vm = readVm(row) as PublishedVm | string
   if (typeof vm === 'string' || vm.parent !== self) return null
   const install = vm.installed ? vm.install : 0
@@ -29,7 +34,7 @@ export const role = defineRole({
   publishes: { [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {} },
   config: z.object({}),
   track: trackResources,
-  reconcile (vms, { before, publish, self }) {
+  reconcile(vms, { before, publish, self }) {
     for (const { id, now } of vms.changedSince(before)) {
       const fact = now === null ? null : factOf(now, self.id)
       if (fact === null) facts.delete(factName(id))

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { Cluster } from './placement-cluster.ts'
 
-function setMachine ({ role }: Cluster, name: string, state: string): void {
+function setMachine({ role }: Cluster, name: string, state: string): void {
   const definition = { pool: 'px', provider: 'local', state }
   const machine = { id: `M-${name}`, kind: 'machine', name, definition, tags: {}, parent: '', keys: [], version: 1 }
   role.apply({ resources: [...role.resources, machine] })
@@ -25,8 +25,11 @@ t.test('a move to a machine that is being deleted is given up, even after a comp
   await cluster.run('define', { name: 'db', hint: 'a' })
   await cluster.run('start', { names: ['db'] })
   cluster.role.apply({
-    resources: cluster.role.resources.map(row => row.kind !== 'vm' ? row
-      : { ...row, version: row.version + 1, definition: { ...row.definition, moveTo: 'b', move: 1 } })
+    resources: cluster.role.resources.map(row =>
+      row.kind !== 'vm'
+        ? row
+        : { ...row, version: row.version + 1, definition: { ...row.definition, moveTo: 'b', move: 1 } }
+    )
   })
   setMachine(cluster, 'b', 'deleting')
   cluster.update()

@@ -13,7 +13,7 @@ const web = { names: ['web'] }
  *
  * @param said - what `b` reports about it
  */
-async function moving (said: object): Promise<Cluster> {
+async function moving(said: object): Promise<Cluster> {
   const cluster = new Cluster()
   await cluster.run('define', { name: 'web', hint: 'a' })
   await cluster.run('start', web)
@@ -28,7 +28,7 @@ t.test('a move shows how far the next node is, and can be cancelled', async t =>
   while (cluster.vm('web').moveTo === '') await new Promise(setImmediate)
   t.same(await cluster.run('migrate', { ...web, detach: true }), ['web: migrating on a: fetching the image: 40 %'])
   await t.rejects(cluster.run('migrate', { ...web, cancel: true, to: 'c' }), { message: /either --to or --cancel/ })
-  t.match((await cluster.run('migrate', { ...web, cancel: true }) as string[]).at(-1), /^web: running on a$/)
+  t.match(((await cluster.run('migrate', { ...web, cancel: true })) as string[]).at(-1), /^web: running on a$/)
   await waiting
 })
 

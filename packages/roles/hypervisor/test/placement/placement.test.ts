@@ -5,9 +5,9 @@ import { reviseVm } from '../../src/placement/guests/revisions.ts'
 import { ClusterCapacity } from '../../src/placement/scheduler/rank.ts'
 import { scorers } from '../../src/placement/scheduler/scorers.ts'
 import type { Host } from '../../src/placement/view.ts'
-import { factName, guestFact, } from '../../src/shared/facts.ts'
+import { factName, guestFact } from '../../src/shared/facts.ts'
 import { restoreVm } from '../../src/shared/vm.ts'
-import { Cluster, } from './placement-cluster.ts'
+import { Cluster } from './placement-cluster.ts'
 
 const cluster = new Cluster()
 t.teardown(async () => await cluster.role.stop())
@@ -16,12 +16,12 @@ t.test('a guest is defined, started on the best node, moved, and removed', async
   const defined = await cluster.run('define', { name: 'web', memory: '2G', cpus: 2, tags: ['service=web'] })
   t.match(defined, { state: 'defined' })
   t.equal(cluster.vm('web').memoryMiB, 2_048)
-  const lines = await cluster.run('start', { names: ['web'] }) as string[]
+  const lines = (await cluster.run('start', { names: ['web'] })) as string[]
   t.match(lines.at(-1), /^web: running on [abc]$/)
   t.notMatch(lines.join(), 'no node can run it')
   t.match(await cluster.run('define', { name: 'web', memory: '4G' }), { note: /next start/ })
   const from = cluster.vm('web').parent
-  t.match((await cluster.run('migrate', { names: ['web'] }) as string[]).at(-1), /^web: running on/)
+  t.match(((await cluster.run('migrate', { names: ['web'] })) as string[]).at(-1), /^web: running on/)
   t.not(cluster.vm('web').parent, from)
   await t.rejects(cluster.run('undefine', { names: ['web'] }), /web is running; shut it down first/)
   await cluster.run('shutdown', { names: ['web'] })
@@ -47,7 +47,9 @@ t.test('guests with the same tag are on different nodes, and only where they can
   cluster.nodes[2]!.tags = { zone: 'ams' }
   cluster.update()
   t.match(await cluster.run('place', { name: 'new', explain: true, 'node-tags': 'zone=ams', memory: '4G' }), [
-    { node: 'c', reasons: /of its memory/ }, { node: 'a', score: null, reasons: 'it does not match zone=ams' }, {}
+    { node: 'c', reasons: /of its memory/ },
+    { node: 'a', score: null, reasons: 'it does not match zone=ams' },
+    {}
   ])
   await t.rejects(cluster.run('place', { name: 'new', memory: '64G' }), /no node can run new/)
 })
@@ -84,7 +86,10 @@ t.test('a guest only starts if its node has the memory', async t => {
     await cluster.run('start', { names: [name] })
     await cluster.run('shutdown', { names: [name] })
   }
-  t.same(['large-1', 'large-2'].map(name => cluster.vm(name).parent), ['a', 'a'])
+  t.same(
+    ['large-1', 'large-2'].map(name => cluster.vm(name).parent),
+    ['a', 'a']
+  )
   await t.rejects(cluster.run('start', { names: ['large-*'] }), /large-2 has \d+ MiB .* vm migrate large-2/)
   t.match(cluster.vm('large-1'), { wanted: 'stopped' })
   await cluster.run('migrate', { names: ['large-2'] })
@@ -102,7 +107,9 @@ t.test('an order that is given while placement decides is not lost', async t => 
   cluster.update()
   const definition = { ...row.definition, run: run + 1 }
   cluster.role.apply({
-    resources: cluster.role.resources.map(one => one.id === id ? { ...row, definition, version: row.version + 1 } : one)
+    resources: cluster.role.resources.map(one =>
+      one.id === id ? { ...row, definition, version: row.version + 1 } : one
+    )
   })
   await cluster.role.settled()
   delete cluster.more[parent]
@@ -134,9 +141,21 @@ t.test('a scorer that fails does not keep guests from their nodes', async t => {
 })
 
 t.test('nodes that refuse a guest for the same reason are named together', async t => {
-  const hosts = new Map([...'abcdefg'].map((id): [string, Host] => [id, {
-    id, name: id, reachable: id !== 'g', isDraining: true, tags: {}, fence: null, offer: null, guests: new Map()
-  }]))
+  const hosts = new Map(
+    [...'abcdefg'].map((id): [string, Host] => [
+      id,
+      {
+        id,
+        name: id,
+        reachable: id !== 'g',
+        isDraining: true,
+        tags: {},
+        fence: null,
+        offer: null,
+        guests: new Map()
+      }
+    ])
+  )
   const refusal = new ClusterCapacity({ hosts, vms: new Map() }).explainRefusal(restoreVm('V', 'web', {}))
   t.match(refusal, /^a, b, c, d and 2 more: [^;]+; g: [^;]*unreachable[^;]*$/)
 })
@@ -144,10 +163,25 @@ t.test('nodes that refuse a guest for the same reason are named together', async
 t.test('a guest does not move to a node that is lost at the last moment', t => {
   const guests = new Map([['v', guestFact.parse({ state: 'migrating', install: 1, exchanged: 'live-1' })]])
   const revised = (reachable: boolean, parent = 'a') => {
-    const [a, b] = ['a', 'b'].map((id): Host => ({
-      id, name: id, reachable: id === 'a' || reachable, isDraining: false, tags: {}, fence: null, offer: null, guests
-    })) as [Host, Host]
-    const view = { hosts: new Map([['a', a], ['b', b]]), vms: new Map() }
+    const [a, b] = ['a', 'b'].map(
+      (id): Host => ({
+        id,
+        name: id,
+        reachable: id === 'a' || reachable,
+        isDraining: false,
+        tags: {},
+        fence: null,
+        offer: null,
+        guests
+      })
+    ) as [Host, Host]
+    const view = {
+      hosts: new Map([
+        ['a', a],
+        ['b', b]
+      ]),
+      vms: new Map()
+    }
     return reviseVm({ ...restoreVm('V', 'web', { moveTo: 'b', move: 1 }), parent }, view, new ClusterCapacity(view))
   }
   t.match(revised(true), { parent: 'b', change: { moveTo: '', moved: 1 } })
@@ -174,7 +208,14 @@ t.test('a running guest without a resource is adopted', async t => {
   await cluster.role.settled()
   delete cluster.more['a']
   t.match(cluster.vm('db-r77'), {
-    id: 'R77', parent: 'a', wanted: 'running', run: 5, install: 3, memoryMiB: 128, moveTo: '', hint: ''
+    id: 'R77',
+    parent: 'a',
+    wanted: 'running',
+    run: 5,
+    install: 3,
+    memoryMiB: 128,
+    moveTo: '',
+    hint: ''
   })
   t.same(cluster.rows.find(({ id }) => id === 'R77')?.keys, ['ip-10.0.0.9', 'mac-02:00:00:00:00:09'])
 })
@@ -203,8 +244,11 @@ t.test('guests of a lost node start elsewhere when it is certainly off, and thei
 
 t.test('thousands of guests are listed, all or some', async t => {
   const row = { kind: 'vm', definition: {}, tags: {}, parent: '', keys: [], version: 1 }
-  const many = Array.from({ length: 6_000 }, (_, at) =>
-    ({ ...row, id: `L${at}`, name: `many-${'x'.repeat(50)}-${at}` }))
+  const many = Array.from({ length: 6_000 }, (_, at) => ({
+    ...row,
+    id: `L${at}`,
+    name: `many-${'x'.repeat(50)}-${at}`
+  }))
   cluster.role.apply({ resources: [...cluster.role.resources, ...many] })
   t.match(await cluster.run('list', { name: 'many-*' }), { length: 6_000 })
   t.match(await cluster.run('list', { name: 'many-*-17' }), [{ state: 'stopped' }])

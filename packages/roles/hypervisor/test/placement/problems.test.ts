@@ -17,15 +17,28 @@ import { Cluster, OFFER } from './placement-cluster.ts'
 const NOW = 3_600_000
 const VM = storedVm(newVm('web'), { id: 'R1', parent: 'a', wanted: 'running', installed: true, install: 1, run: 1 })
 
-function viewOf (vm: Partial<PublishedVm>, fact: Partial<GuestFact>, over: Partial<Host>): PlacementView {
+function viewOf(vm: Partial<PublishedVm>, fact: Partial<GuestFact>, over: Partial<Host>): PlacementView {
   const host: Host = {
-    id: 'a', name: 'a', reachable: true, isDraining: false, tags: {}, fence: null, offer: hypervisorFact.parse(OFFER),
-    guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]), ...over
+    id: 'a',
+    name: 'a',
+    reachable: true,
+    isDraining: false,
+    tags: {},
+    fence: null,
+    offer: hypervisorFact.parse(OFFER),
+    guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]),
+    ...over
   }
   return {
     vms: new Map([[VM.id, storedVm(VM, vm)]]),
-    hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
-    invalid: [], networks: [], nodeAddresses: [], images: [], fences: []
+    hosts: new Map([['a', host]]),
+    rows: new Map(),
+    members: new Map(),
+    invalid: [],
+    networks: [],
+    nodeAddresses: [],
+    images: [],
+    fences: []
   }
 }
 
@@ -44,7 +57,12 @@ const CASES: ReadonlyArray<readonly [string, Partial<PublishedVm>, Partial<Guest
 for (const [what, vm, fact, over, expected] of CASES) {
   t.test(what, async t => {
     const view = viewOf(vm, fact, over)
-    t.match(placementProblems(view, NOW).map(one => `${one.severity} ${one.type}: ${one.cause}`).join('\n'), expected)
+    t.match(
+      placementProblems(view, NOW)
+        .map(one => `${one.severity} ${one.type}: ${one.cause}`)
+        .join('\n'),
+      expected
+    )
   })
 }
 
@@ -52,7 +70,14 @@ t.test('the remedy for a machine whose node is away or has left names its backup
   const remedyOf = (vm: Partial<PublishedVm>, saved: string): string | undefined => {
     const part = { type: 'machine', name: saved, snapshot: 'a'.repeat(64), files: 1, bytes: 1, addedBytes: 1 }
     const record = {
-      id: 'B1', kind: BACKUP_RECORD.name, name: 'b1', parent: '', tags: {}, keys: [], version: 1, changedIndex: 1,
+      id: 'B1',
+      kind: BACKUP_RECORD.name,
+      name: 'b1',
+      parent: '',
+      tags: {},
+      keys: [],
+      version: 1,
+      changedIndex: 1,
       definition: { subject: `vm/${saved}`, at: 60_000, secret: 'key', parts: [part] }
     }
     const view = { ...viewOf(vm, {}, { reachable: false }), rows: new Map([[record.id, record]]) }
@@ -65,14 +90,24 @@ t.test('the remedy for a machine whose node is away or has left names its backup
 
 t.test('discarding kept disks is advised only while their application has no other problem', async t => {
   const kept = {
-    id: 'R0', name: 'web', why: 'it was replaced', install: 1, origin: 0, run: null, isShared: false, addresses: [],
+    id: 'R0',
+    name: 'web',
+    why: 'it was replaced',
+    install: 1,
+    origin: 0,
+    run: null,
+    isShared: false,
+    addresses: [],
     deleteAt: 0
   }
   const advisesDiscard = (listed: Listed, state: GuestFact['state'] = 'running'): boolean | undefined => {
-    const guests =
-      new Map<string, GuestFact>([['r0', { ...NO_FACT, kept }], ['r1', { ...NO_FACT, state, install: 1, run: 1 }]])
+    const guests = new Map<string, GuestFact>([
+      ['r0', { ...NO_FACT, kept }],
+      ['r1', { ...NO_FACT, state, install: 1, run: 1 }]
+    ])
     return placementProblems(viewOf({ tags: { 'hivemind-app': 'shop' } }, {}, { guests }), NOW, listed)
-      .find(({ type }) => type === 'kept-disks')?.remedy.includes('vm discard')
+      .find(({ type }) => type === 'kept-disks')
+      ?.remedy.includes('vm discard')
   }
   t.equal(advisesDiscard([{ type: 'kept-disks', object: 'vm/web' }]), true)
   t.equal(advisesDiscard([{ type: 'no-instance', object: 'route/blog', dependsOn: ['app/blog/web'] }]), true)
@@ -86,13 +121,25 @@ t.test('discarding kept disks is advised only while their application has no oth
 t.test('kept disks that were written after their replacement name the period, and how to save them', async t => {
   const textOf = (writtenAt: number, abandonedAt: Record<string, number>): string => {
     const kept = {
-      id: 'R0', name: 'web', why: 'replaced', install: 1, origin: 0, run: null, isShared: false, addresses: [],
-      deleteAt: 0, writtenAt
+      id: 'R0',
+      name: 'web',
+      why: 'replaced',
+      install: 1,
+      origin: 0,
+      run: null,
+      isShared: false,
+      addresses: [],
+      deleteAt: 0,
+      writtenAt
     }
-    const guests = new Map<string, GuestFact>(
-      [['r0', { ...NO_FACT, kept }], ['r1', { ...NO_FACT, state: 'running', install: 1, run: 1 }]])
+    const guests = new Map<string, GuestFact>([
+      ['r0', { ...NO_FACT, kept }],
+      ['r1', { ...NO_FACT, state: 'running', install: 1, run: 1 }]
+    ])
     const view = viewOf({ replaced: { set: '', at: 1, ids: ['R0'], abandonedAt } }, {}, { guests })
-    return placementProblems(view, NOW, []).map(({ cause, remedy }) => `${cause}. ${remedy}`).join()
+    return placementProblems(view, NOW, [])
+      .map(({ cause, remedy }) => `${cause}. ${remedy}`)
+      .join()
   }
   t.match(
     textOf(9_000, { R0: 5_000 }),
@@ -109,7 +156,10 @@ t.test('disks that a restore has replaced are only info, unless they may have wr
       return [factName(kept.id), { ...NO_FACT, kept: { ...kept, isShared: false, addresses: [] as string[] } }] as const
     })
     const view = viewOf({ replaced: { set: '', at: 1, ids: ['K0'], ...history } }, {}, { guests: new Map(facts) })
-    return placementProblems(view, NOW, []).filter(({ type }) => type === 'kept-disks').map(one => one.severity).join()
+    return placementProblems(view, NOW, [])
+      .filter(({ type }) => type === 'kept-disks')
+      .map(one => one.severity)
+      .join()
   }
   t.equal(severityOf({}, {}), 'info')
   t.equal(severityOf({ abandonedAt: { K0: 5_000 } }, { writtenAt: 9_000 }), 'warning', 'late writes')
@@ -128,11 +178,17 @@ t.test('a guest that keeps crashing has a problem until it is stable, or gets an
   t.same(found, [false, false, true])
   t.match(restarts.problemOf(VM, 120_000, { run: 1, code: 3, outcome: 'failed' }), /keeps crashing.*exit code 3$/)
   t.equal(restarts.problemOf({ ...VM, run: 2 }, 120_000), '')
-  t.same([239_000, 240_000].map(atMs => restarts.problemOf(VM, atMs) !== ''), [true, false])
+  t.same(
+    [239_000, 240_000].map(atMs => restarts.problemOf(VM, atMs) !== ''),
+    [true, false]
+  )
 })
 
 t.test('a container does not wait for a time that a wrong clock has left', async t => {
-  t.same([0, 60_000, 3_600_000].map(leftMs => mustWait(NOW + leftMs, NOW)), [false, true, false])
+  t.same(
+    [0, 60_000, 3_600_000].map(leftMs => mustWait(NOW + leftMs, NOW)),
+    [false, true, false]
+  )
 })
 
 t.test('a report of progress does not count as a failure', async t => {
@@ -146,10 +202,14 @@ t.test('a report of progress does not count as a failure', async t => {
 
 t.test('errors about a replica name its application, and those about a guest a vm command', async t => {
   const replica = storedVm(VM, { driver: 'container', replica: { application: 'shop', service: 'web' } as never })
-  t.same([startAdvice(replica), whereAdvice(replica)],
-    ['see why: hivemind app show shop', 'hivemind app show shop shows where it is'])
-  t.same([startAdvice(VM), whereAdvice(VM)],
-    ['start it with: hivemind vm start web', 'hivemind vm list shows where it is'])
+  t.same(
+    [startAdvice(replica), whereAdvice(replica)],
+    ['see why: hivemind app show shop', 'hivemind app show shop shows where it is']
+  )
+  t.same(
+    [startAdvice(VM), whereAdvice(VM)],
+    ['start it with: hivemind vm start web', 'hivemind vm list shows where it is']
+  )
 })
 
 t.test('vm nodes and vm show say where virtual machines are emulated', async t => {
@@ -159,6 +219,9 @@ t.test('vm nodes and vm show say where virtual machines are emulated', async t =
   cluster.update()
   await cluster.run('define', { name: 'web', hint: 'b' })
   await cluster.run('start', { names: ['web'] })
-  t.match(await cluster.role.ask('vm-nodes', {}), ['kvm', 'emulated', null].map(virtualization => ({ virtualization })))
+  t.match(
+    await cluster.role.ask('vm-nodes', {}),
+    ['kvm', 'emulated', null].map(virtualization => ({ virtualization }))
+  )
   t.match(await cluster.role.ask('vm-show', { name: 'web' }), { node: 'b', virtualization: 'emulated' })
 })

@@ -8,7 +8,7 @@ const OLD = ['processor westmere']
 const NEW = [...OLD, 'processor x86-64-v3']
 const NEWEST = [...NEW, 'processor icelake', 'uefi']
 
-async function clusterWith (features: Record<string, string[] | undefined>, options: object = {}): Promise<Cluster> {
+async function clusterWith(features: Record<string, string[] | undefined>, options: object = {}): Promise<Cluster> {
   const cluster = new Cluster()
   for (const [node, some] of Object.entries(features)) cluster.offers[node] = { features: some }
   cluster.update()
@@ -66,9 +66,16 @@ t.test('disks are added and grown by name, and only removed while they have no d
   await define('logs=none')
   await cluster.run('start', web)
   await define('data=3G', 'more=1G')
-  const disks = [{ name: 'root', sizeMiB: 1_024 }, { name: 'data', sizeMiB: 3_072 }, { name: 'more', sizeMiB: 1_024 }]
+  const disks = [
+    { name: 'root', sizeMiB: 1_024 },
+    { name: 'data', sizeMiB: 3_072 },
+    { name: 'more', sizeMiB: 1_024 }
+  ]
   const refusals = {
-    'data=none': /may have data/, 'data=1G': /cannot shrink/, data: /expected NAME=SIZE/, 'root=9G': /first disk/,
+    'data=none': /may have data/,
+    'data=1G': /cannot shrink/,
+    data: /expected NAME=SIZE/,
+    'root=9G': /first disk/,
     '../x=1G': /expected lower-case letters/
   }
   for (const [text, message] of Object.entries(refusals)) await t.rejects(define(text), { message })

@@ -8,31 +8,33 @@ import { Cluster } from './placement-cluster.ts'
 import { replicaOf } from './replica-order.ts'
 
 class Replicas extends Cluster {
-  constructor (offer = {}) {
+  constructor(offer = {}) {
     super()
     for (const { id } of this.nodes) this.offers[id] = { features: [REPLICAS_FEATURE, RUN_OPTIONS], ...offer }
     this.update()
   }
 
-  async settle (): Promise<void> {
+  async settle(): Promise<void> {
     for (let round = 0; round < 4; round++) {
       this.update()
       await this.role.settled()
     }
   }
 
-  async add (name: string, definition: Readonly<Record<string, unknown>>, parent = ''): Promise<void> {
+  async add(name: string, definition: Readonly<Record<string, unknown>>, parent = ''): Promise<void> {
     const row = { id: name, kind: 'vm', name, parent, tags: {}, keys: [], version: 1, definition }
     this.role.apply({ resources: [...this.role.resources, row] })
     await this.settle()
   }
 
-  async drain (node: string): Promise<void> {
+  async drain(node: string): Promise<void> {
     for (const one of this.nodes) one.isDraining = one.id === node
     await this.settle()
   }
 
-  status (name: string) { return replicaStatus(this.rows.find(row => row.name === name) as never, {}) }
+  status(name: string) {
+    return replicaStatus(this.rows.find(row => row.name === name) as never, {})
+  }
 }
 
 const WEB = startedReplica(replicaOf({}, { secret: 'hivemind-deployer.one' }))
@@ -42,7 +44,13 @@ t.test('the replicas of a revision are spread evenly, however full the nodes are
   const cluster = new Replicas()
   cluster.offers['a'] = { ...cluster.offers['a'], memoryMiB: 100_000, cpus: 64 }
   for (let number = 0; number < 12; number++) await cluster.add(`web-${number}`, WEB)
-  t.same(cluster.rows.map(({ parent }) => parent).sort().join(''), 'aaaabbbbcccc')
+  t.same(
+    cluster.rows
+      .map(({ parent }) => parent)
+      .sort()
+      .join(''),
+    'aaaabbbbcccc'
+  )
 })
 
 t.test('services with one application, one image and volumes of their own prefer different nodes', async t => {
@@ -69,7 +77,13 @@ t.test('a new service avoids the floor of a disk, and one that serves may use it
   await cluster.add('web-1', WEB)
   await cluster.add('web-2', { ...WEB, ready: true })
   await cluster.add('web-3', WEB)
-  t.equal(cluster.rows.map(({ parent }) => parent).sort().join(''), 'acc')
+  t.equal(
+    cluster.rows
+      .map(({ parent }) => parent)
+      .sort()
+      .join(''),
+    'acc'
+  )
 })
 
 t.test('the log says why a replica gets no node, until it has one', async t => {
@@ -91,8 +105,10 @@ t.test('a replica waits with the numbers and the setting, until its neighbours a
   const refusal = (free: string, counted: string, largest: string): string =>
     `a: ${free} of memory are free, 128.0 MiB needed ` +
     `(guests count as ${counted}, and the hypervisor's setting reservedMiB keeps 632.0 MiB; largest: ${largest})`
-  t.match(cluster.status('three').problem,
-    refusal('72.0 MiB', '256.0 MiB until all are measured', 'shop/one 128.0 MiB, shop/two 128.0 MiB'))
+  t.match(
+    cluster.status('three').problem,
+    refusal('72.0 MiB', '256.0 MiB until all are measured', 'shop/one 128.0 MiB, shop/two 128.0 MiB')
+  )
   cluster.more['a'] = { one: measuredAt(4), two: measuredAt(160) }
   await cluster.settle()
   t.match(cluster.status('three').problem, refusal('91.0 MiB', '237.0 MiB', 'shop/two 216.0 MiB, shop/one 21.0 MiB'))
@@ -131,21 +147,29 @@ t.test('a drain moves a replica only with its volumes, and after their job', asy
   await cluster.add('db', { ...startedReplica(replicaOf(STATEFUL)), hint: 'a' })
   await cluster.add('job', startedReplica(replicaOf({ ...STATEFUL, job: true })))
   await cluster.drain('a')
-  t.same(cluster.rows.map(({ parent }) => parent), ['a', 'a', 'a', 'a'])
+  t.same(
+    cluster.rows.map(({ parent }) => parent),
+    ['a', 'a', 'a', 'a']
+  )
   const exit = { run: 1, code: 0, outcome: 'finished' }
   cluster.more['a'] = { job: { state: 'stopped', install: 1, ended: 1, exit } }
   cluster.update()
   await cluster.role.settled()
   cluster.more['a'] = {}
   for (let round = 0; round < 3; round++) await cluster.settle()
-  t.same(cluster.rows.filter(({ parent }) => parent === 'a').map(({ name }) => name), ['web'])
+  t.same(
+    cluster.rows.filter(({ parent }) => parent === 'a').map(({ name }) => name),
+    ['web']
+  )
   t.match(cluster.status('job'), { phase: 'ended', exit }, 'the log has its result')
 })
 
 t.test('replicas that share a network namespace get one node, and leave it together', async t => {
   const cluster = new Replicas()
-  const member = (service: string, hint: string, application = 'shop') =>
-    ({ ...startedReplica(replicaOf({ runtime: { networkOf: 'vpn' } }, { service, application })), hint })
+  const member = (service: string, hint: string, application = 'shop') => ({
+    ...startedReplica(replicaOf({ runtime: { networkOf: 'vpn' } }, { service, application })),
+    hint
+  })
   await cluster.add('vpn', member('vpn', 'a'))
   await cluster.add('client', member('client', 'b'))
   await cluster.add('stranger', member('vpn', 'c', 'other'))
@@ -168,10 +192,16 @@ t.test('a volume that has grown counts with its real size', async t => {
 })
 
 t.test('replicas that arrive together need one disk for every 16 of a group, and otherwise one each', async t => {
-  async function countPlaced (groupOf: (number: number) => string | undefined): Promise<number> {
+  async function countPlaced(groupOf: (number: number) => string | undefined): Promise<number> {
     const cluster = new Replicas({ memoryMiB: 100_000, storages: { local: { freeMiB: 1_536, shared: false } } })
     const resources = Array.from({ length: 50 }, (_, number) => ({
-      id: `web-${number}`, kind: 'vm', name: `web-${number}`, parent: '', tags: {}, keys: [], version: 1,
+      id: `web-${number}`,
+      kind: 'vm',
+      name: `web-${number}`,
+      parent: '',
+      tags: {},
+      keys: [],
+      version: 1,
       definition: replicaOf({}, { diskGroup: groupOf(number) })
     }))
     for (const { id } of cluster.nodes)
@@ -186,11 +216,17 @@ t.test('replicas that arrive together need one disk for every 16 of a group, and
 })
 
 t.test('a node without space for a new disk gets as many replicas as the open disk of their group takes', async t => {
-  async function countPlaced (diskGroup: string, isOpen: boolean): Promise<number> {
+  async function countPlaced(diskGroup: string, isOpen: boolean): Promise<number> {
     const cluster = new Replicas({ memoryMiB: 100_000, storages: { local: { freeMiB: 768, shared: false } } })
     const resources = Array.from({ length: 20 }, (_, number) => ({
-      id: `web-${number}`, kind: 'vm', name: `web-${number}`, parent: number < 2 ? 'a' : '', tags: {}, keys: [],
-      version: 1, definition: replicaOf({}, { diskGroup: number < 2 ? 'previews' : diskGroup })
+      id: `web-${number}`,
+      kind: 'vm',
+      name: `web-${number}`,
+      parent: number < 2 ? 'a' : '',
+      tags: {},
+      keys: [],
+      version: 1,
+      definition: replicaOf({}, { diskGroup: number < 2 ? 'previews' : diskGroup })
     }))
     cluster.more['a'] = {
       ...Object.fromEntries(resources.map(row => [row.id, { state: 'installing', install: 0 }])),
@@ -238,7 +274,15 @@ t.test('a job that hangs can be stopped, and not started again', async t => {
 t.test('a node cannot get a replica or its secret by reporting that it has the replica', async t => {
   const cluster = new Replicas()
   const kept = {
-    id: 'x', name: 'x', why: '', install: 1, origin: 0, run: null, isShared: false, addresses: [], deleteAt: 0
+    id: 'x',
+    name: 'x',
+    why: '',
+    install: 1,
+    origin: 0,
+    run: null,
+    isShared: false,
+    addresses: [],
+    deleteAt: 0
   }
   const saved = savedFacts({ row: { id: 'x', kind: 'vm', name: 'x', definition: WEB, tags: {} }, needs: [] })
   cluster.more['c'] = {
@@ -367,8 +411,10 @@ t.test('the forecast of a drain names the guests for which the others have left 
   const cluster = new Replicas({ memoryMiB: 600 })
   for (const name of ['one', 'two', 'three']) await cluster.add(name, WEB, 'a')
   await cluster.add('global', startedReplica(replicaOf({ runtime: { global: true } })), 'a')
-  t.match(await cluster.role.ask('drain-forecast', { node: 'a' }, true),
-    { stranded: { length: 1, 0: { reason: /^b, c: 88.* of memory are free/ } }, interrupted: { length: 0 } })
+  t.match(await cluster.role.ask('drain-forecast', { node: 'a' }, true), {
+    stranded: { length: 1, 0: { reason: /^b, c: 88.* of memory are free/ } },
+    interrupted: { length: 0 }
+  })
 })
 
 t.test('the forecast of a drain names the replicas that stop while their volumes move', async t => {
@@ -377,7 +423,10 @@ t.test('the forecast of a drain names the replicas that stop while their volumes
   await cluster.add('db', startedReplica(replicaOf(STATEFUL)), 'a')
   await cluster.add('web', WEB, 'a')
   t.same(await cluster.role.ask('drain-forecast', { node: 'a' }, true), {
-    stranded: [], delayed: [], interrupted: ['db'], losses: ['interrupts the service web of shop while it moves'],
+    stranded: [],
+    delayed: [],
+    interrupted: ['db'],
+    losses: ['interrupts the service web of shop while it moves'],
     awaited: [{ title: 'the service web of shop', guests: 1 }]
   })
 })

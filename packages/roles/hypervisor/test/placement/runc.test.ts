@@ -7,16 +7,33 @@ import type { PlacementView } from '../../src/placement/view.ts'
 
 t.test('each release line of runc is safe from its own fixed version on', async t => {
   const counts = {
-    '1.0.0~rc93+ds1': 5, '1.1.5+ds1': 5, '1.1.12': 4, '1.1.15+ds1': 4, '1.2.7': 4, '1.2.8': 1, '1.2.10': 1, '1.3.0': 4,
-    '1.3.3-0ubuntu1~24.04.2': 1, '1.3.6': 0, '1.4.0-rc.2': 4, '1.4.0-rc.3': 1, '1.4.2': 1, '1.4.3': 0, '1.5.0-rc.2': 1,
-    '1.5.0-rc.3': 0, '1.10.0': 0, '2.0.0': 0
+    '1.0.0~rc93+ds1': 5,
+    '1.1.5+ds1': 5,
+    '1.1.12': 4,
+    '1.1.15+ds1': 4,
+    '1.2.7': 4,
+    '1.2.8': 1,
+    '1.2.10': 1,
+    '1.3.0': 4,
+    '1.3.3-0ubuntu1~24.04.2': 1,
+    '1.3.6': 0,
+    '1.4.0-rc.2': 4,
+    '1.4.0-rc.3': 1,
+    '1.4.2': 1,
+    '1.4.3': 0,
+    '1.5.0-rc.2': 1,
+    '1.5.0-rc.3': 0,
+    '1.10.0': 0,
+    '2.0.0': 0
   }
   t.same(Object.fromEntries(Object.keys(counts).map(version => [version, escapesOf(version).length])), counts)
 })
 
 t.test('a fix that a distribution has backported counts', async t => {
-  t.same(escapesOf('1.1.5+ds1', '* Fixes CVE-2024-21626, CVE-2025-31133 and CVE-2025-52565.'),
-    ['CVE-2025-52881', 'CVE-2026-41579'])
+  t.same(escapesOf('1.1.5+ds1', '* Fixes CVE-2024-21626, CVE-2025-31133 and CVE-2025-52565.'), [
+    'CVE-2025-52881',
+    'CVE-2026-41579'
+  ])
 })
 
 t.test('a vulnerable runc is a problem while somebody who is no admin may choose an image', async t => {

@@ -20,25 +20,33 @@ export class ContainerNode {
   readonly #volumes = new Map<string, VolumeFile>()
   readonly #image: ImageFile
 
-  constructor (archive: Buffer) { this.#image = imageFile(join(this.#directory, 'image.tar'), archive) }
+  constructor(archive: Buffer) {
+    this.#image = imageFile(join(this.#directory, 'image.tar'), archive)
+  }
 
-  #guestOf (id: string, definition: Record<string, unknown>): Guest {
+  #guestOf(id: string, definition: Record<string, unknown>): Guest {
     const [disks, directory] = [join(this.#directory, 'disks', id), join(this.#directory, 'guests', id)]
     for (const path of [disks, directory]) mkdirSync(path, { recursive: true })
     const { signal } = new AbortController()
     return {
-      vm: restoreVm(id, id, definition), image: this.#image, links: [], disks, directory, signal, log: () => {},
+      vm: restoreVm(id, id, definition),
+      image: this.#image,
+      links: [],
+      disks,
+      directory,
+      signal,
+      log: () => {},
       volume: name => this.#volumes.get(name)!
     }
   }
 
-  async addVolume (name: string, sizeMiB = 16): Promise<void> {
+  async addVolume(name: string, sizeMiB = 16): Promise<void> {
     const made = this.#guestOf(`volume.${name}`, volumeDefinition(sizeMiB, 'local'))
     await volume.provision(made)
     this.#volumes.set(name, { file: volumeFile(made), directory: made.directory, sizeMiB })
   }
 
-  async start (id: string, definition: object = {}): Promise<Guest> {
+  async start(id: string, definition: object = {}): Promise<Guest> {
     const guest = this.#guestOf(id, { driver: 'container', memoryMiB: 128, install: 1, run: 1, ...definition })
     this.#guests.push(guest)
     await container.provision(guest)
@@ -46,25 +54,25 @@ export class ContainerNode {
     return guest
   }
 
-  async remove (): Promise<void> {
+  async remove(): Promise<void> {
     for (const guest of this.#guests) await container.undefine(guest)
     rmSync(this.#directory, { recursive: true })
   }
 }
 
-export async function begin (guest: Guest, run = guest.vm.run): Promise<void> {
+export async function begin(guest: Guest, run = guest.vm.run): Promise<void> {
   await container.define(guest)
   await container.start({ ...guest, vm: { ...guest.vm, run } })
 }
 
 export { until }
 
-export async function ended (guest: Guest) {
+export async function ended(guest: Guest) {
   await until(async () => (await container.status(guest)).process === 'none')
   return await container.status(guest)
 }
 
-export async function shell (guest: Guest, line: string, more: Partial<ProgramRequest> = {}) {
+export async function shell(guest: Guest, line: string, more: Partial<ProgramRequest> = {}) {
   const program = execute(guest, { command: ['/bin/sh', '-c', line], ...more })
   program.stdin.end()
   const [stdout, stderr, code] = await Promise.all([text(program.stdout), text(program.stderr), program.exit])

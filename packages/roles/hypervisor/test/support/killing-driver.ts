@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 import type { Driver, GuestPlace } from '../../src/hypervisor/driver.ts'
 import { driver as sleeper } from './sleeper-driver.ts'
 
-function strike ({ disks }: GuestPlace, moment: string): void {
+function strike({ disks }: GuestPlace, moment: string): void {
   const path = join(dirname(disks), 'kill')
   try {
     const [when, step, victim] = readFileSync(path, 'utf8').trim().split(' ')
@@ -15,16 +15,23 @@ function strike ({ disks }: GuestPlace, moment: string): void {
     rmSync(path)
     if (victim === 'agent') process.kill(process.ppid, 'SIGKILL')
     process.kill(process.pid, 'SIGKILL')
-  } catch { /* Nothing is to be killed. */ }
+  } catch {
+    /* Nothing is to be killed. */
+  }
 }
 
 const steps = ['provision', 'deprovision', 'define', 'undefine', 'start', 'stop', 'shutdown'] as const
 
 export const driver: Driver = {
   ...sleeper,
-  ...Object.fromEntries(steps.map(step => [step, async (guest: never) => {
-    strike(guest, `before ${step}`)
-    await sleeper[step](guest)
-    strike(guest, `after ${step}`)
-  }]))
+  ...Object.fromEntries(
+    steps.map(step => [
+      step,
+      async (guest: never) => {
+        strike(guest, `before ${step}`)
+        await sleeper[step](guest)
+        strike(guest, `after ${step}`)
+      }
+    ])
+  )
 }

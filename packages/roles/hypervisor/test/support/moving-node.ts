@@ -21,15 +21,22 @@ interface MoveOptions {
 export class MovingNode {
   offered: OfferedDisks | null = null
   readonly transfer = new PeerTransfer({
-    self: () => 'B', secret: async () => Buffer.from('secret'), imageFile: () => null, imageSources: () => [],
-    disksOf: () => this.offered, log: () => {}, changed: () => {}
+    self: () => 'B',
+    secret: async () => Buffer.from('secret'),
+    imageFile: () => null,
+    imageSources: () => [],
+    disksOf: () => this.offered,
+    log: () => {},
+    changed: () => {}
   })
   readonly #directory: string
 
-  constructor (directory: string) { this.#directory = directory }
+  constructor(directory: string) {
+    this.#directory = directory
+  }
 
   /** One without disks, in a directory of its own. */
-  guest (definition: Readonly<Record<string, unknown>>, more: Partial<Guest> = {}): Guest {
+  guest(definition: Readonly<Record<string, unknown>>, more: Partial<Guest> = {}): Guest {
     const node = mkdtempSync(join(this.#directory, 'node-'))
     const [disks, directory] = [join(node, 'disks'), join(node, 'guests', 'V')]
     for (const path of [disks, directory]) mkdirSync(path, { recursive: true })
@@ -47,10 +54,15 @@ export class MovingNode {
   }
 
   /** A place for the same guest on another node. */
-  next (guest: Guest): Guest { return this.guest({}, guest) }
+  next(guest: Guest): Guest {
+    return this.guest({}, guest)
+  }
 
-  async move (
-    from: Guest, to: Guest, driver: Driver, { isOldSender = false, isUpgradeFinished = true }: MoveOptions = {}
+  async move(
+    from: Guest,
+    to: Guest,
+    driver: Driver,
+    { isOldSender = false, isUpgradeFinished = true }: MoveOptions = {}
   ): Promise<void> {
     await this.transfer.serve(HOST, 0)
     this.offered = {
@@ -65,10 +77,15 @@ export class MovingNode {
 }
 
 /** Work with the files of a volume, as root on its node can. */
-export async function inVolume<Result> (
-  volume: Pick<Guest, 'disks' | 'directory'>, work: (root: string) => Result | Promise<Result>
+export async function inVolume<Result>(
+  volume: Pick<Guest, 'disks' | 'directory'>,
+  work: (root: string) => Result | Promise<Result>
 ): Promise<Result> {
   const point = join(volume.directory, 'by-hand')
   await mountAt(volumeFile(volume), point)
-  try { return await work(point) } finally { await unmountAt(point) }
+  try {
+    return await work(point)
+  } finally {
+    await unmountAt(point)
+  }
 }

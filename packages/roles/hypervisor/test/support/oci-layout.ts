@@ -15,19 +15,23 @@ export const digestOf = (bytes: Buffer): string => `sha256:${createHash('sha256'
 export const randomLayer = (name: string, bytes: number): Buffer =>
   tarArchive([{ type: 'file', name, text: randomBytes(bytes) }])
 
-interface Descriptor { readonly mediaType: string, readonly digest: string, readonly size: number }
+interface Descriptor {
+  readonly mediaType: string
+  readonly digest: string
+  readonly size: number
+}
 
 export class OciLayout {
   readonly path: string
   readonly #tags: object[] = []
 
-  constructor (path: string) {
+  constructor(path: string) {
     this.path = path
     mkdirSync(join(path, 'blobs/sha256'), { recursive: true })
     writeFileSync(join(path, 'oci-layout'), '{"imageLayoutVersion":"1.0.0"}')
   }
 
-  image (layers: readonly Buffer[], config: object = {}, architecture = goArchitecture(process.arch)): Descriptor {
+  image(layers: readonly Buffer[], config: object = {}, architecture = goArchitecture(process.arch)): Descriptor {
     const platform = { os: 'linux', architecture }
     const rootfs = { type: 'layers', diff_ids: layers.map(digestOf) }
     const manifest = this.#json('manifest', {
@@ -37,20 +41,22 @@ export class OciLayout {
     return { ...manifest, ...{ platform } }
   }
 
-  index (manifests: readonly Descriptor[]): Descriptor { return this.#json('index', { manifests }) }
+  index(manifests: readonly Descriptor[]): Descriptor {
+    return this.#json('index', { manifests })
+  }
 
-  tag (tag: string, descriptor: Descriptor): Descriptor {
+  tag(tag: string, descriptor: Descriptor): Descriptor {
     this.#tags.push({ ...descriptor, annotations: { 'org.opencontainers.image.ref.name': tag } })
     writeFileSync(join(this.path, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests: this.#tags }))
     return descriptor
   }
 
-  #json (kind: string, fields: object): Descriptor {
+  #json(kind: string, fields: object): Descriptor {
     const mediaType = `application/vnd.oci.image.${kind}.v1+json`
     return this.#blob(`${kind}.v1+json`, Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, ...fields })))
   }
 
-  #blob (type: string, bytes: Buffer): Descriptor {
+  #blob(type: string, bytes: Buffer): Descriptor {
     const digest = digestOf(bytes)
     writeFileSync(join(this.path, 'blobs', digest.replace(':', '/')), bytes)
     return { mediaType: `application/vnd.oci.image.${type}`, digest, size: bytes.length }

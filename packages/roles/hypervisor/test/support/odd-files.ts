@@ -9,9 +9,12 @@ type Place = Pick<GuestPlace, 'disks' | 'directory'>
 
 export const shell = (script: string, cwd: string): string =>
   execFileSync('sh', ['-ec', script], { cwd, encoding: 'latin1' })
-export const debugfs = (guest: Place, ...commands: readonly string[]): string => execFileSync(
-  'debugfs', ['-w', '-f', '-', volumeFile(guest)], { input: commands.join('\n'), encoding: 'latin1', stdio: 'pipe' }
-)
+export const debugfs = (guest: Place, ...commands: readonly string[]): string =>
+  execFileSync('debugfs', ['-w', '-f', '-', volumeFile(guest)], {
+    input: commands.join('\n'),
+    encoding: 'latin1',
+    stdio: 'pipe'
+  })
 
 const LONG = 'n'.repeat(200)
 export const FILES = `mkdir -m 2770 db shared; chown 70:71 db; mkdir -m 1777 tmp; mkdir opaque
@@ -30,22 +33,31 @@ export const LISTING = `find . -printf '%p %y %m %U:%G %n %T@ %l\\n' | sort
 const ACL =
   '02000000' + '01000700ffffffff' + '0200060001000000' + '04000500ffffffff' + '10000700ffffffff' + '20000000ffffffff'
 export const ATTRIBUTES = [
-  ['db/table', 'user.checksum', '00ff0a3d'], ['db/table', 'security.capability', '0100000200040000'.padEnd(40, '0')],
-  ['opaque', 'trusted.overlay.opaque', '79'], ['shared', 'system.posix_acl_default', ACL],
+  ['db/table', 'user.checksum', '00ff0a3d'],
+  ['db/table', 'security.capability', '0100000200040000'.padEnd(40, '0')],
+  ['opaque', 'trusted.overlay.opaque', '79'],
+  ['shared', 'system.posix_acl_default', ACL],
   ['shared', 'system.posix_acl_access', ACL]
 ] as const
 
 /** The volume has ext4 with `FILES`, and is not mounted. */
-export function addAttributes (place: Place): void {
-  debugfs(place, ...ATTRIBUTES.map(([path, name, hex]) => {
-    writeFileSync(join(place.directory, name), Buffer.from(hex, 'hex'))
-    return `ea_set -f ${join(place.directory, name)} data/${path} ${name}`
-  }))
+export function addAttributes(place: Place): void {
+  debugfs(
+    place,
+    ...ATTRIBUTES.map(([path, name, hex]) => {
+      writeFileSync(join(place.directory, name), Buffer.from(hex, 'hex'))
+      return `ea_set -f ${join(place.directory, name)} data/${path} ${name}`
+    })
+  )
 }
 
 /** All that must stay of `FILES` in a directory, with their attributes and holes, in any file system. */
-export const describeFiles = (directory: string): string => shell(`export LC_ALL=C; ${LISTING}
+export const describeFiles = (directory: string): string =>
+  shell(
+    `export LC_ALL=C; ${LISTING}
   find . -type f -size +1000 -printf '%p %b\\n' | awk '{ print $1, $2 < 100 ? "sparse" : "dense" }' | sort
   for path in db/table opaque shared shared/older shared/huge; do
     tar -cS --xattrs --xattrs-include='*' --no-recursion $path | grep -ao 'SCHILY.xattr.*' | sort
-  done`, directory).replace(/ d (\d+ \S+) \d+ /g, ' d $1 ') // btrfs does not count the links of directories.
+  done`,
+    directory
+  ).replace(/ d (\d+ \S+) \d+ /g, ' d $1 ') // btrfs does not count the links of directories.

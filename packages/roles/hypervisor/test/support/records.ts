@@ -27,8 +27,11 @@ const PROMISES: Record<VolumeState['name'], (vm: PublishedVm) => unknown> = {
 }
 
 /** @throws unless the record keeps the promise of exactly one state, which is the derived one */
-export function expectOneState (vm: Vm): void {
-  const found = Object.entries(PROMISES).filter(([, holds]) => holds(vm as PublishedVm)).map(([name]) => name).join()
+export function expectOneState(vm: Vm): void {
+  const found = Object.entries(PROMISES)
+    .filter(([, holds]) => holds(vm as PublishedVm))
+    .map(([name]) => name)
+    .join()
   const { name } = volumeStateOf(vm)
   if (found !== name) assert.fail(`a record is ${name}, and fits [${found}]: ${JSON.stringify(vm)}`)
 }

@@ -12,17 +12,27 @@ export const lacksForRegistry = (): string | false =>
 /** The user `ann` with the password `secret`. */
 export const HTPASSWD = 'ann:$2y$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW\n'
 
-export interface Registry { readonly port: number, readonly stop: () => void }
+export interface Registry {
+  readonly port: number
+  readonly stop: () => void
+}
 
 /** All registries with the same directory have the same images, in `storage`. */
-export async function startRegistry (
-  directory: string, { http = {}, ...more }: Readonly<Record<string, object>> = {}
+export async function startRegistry(
+  directory: string,
+  { http = {}, ...more }: Readonly<Record<string, object>> = {}
 ): Promise<Registry> {
   const file = join(directory, `${randomUUID()}.yml`)
-  writeFileSync(file, JSON.stringify({
-    version: '0.1', log: { accesslog: { disabled: true } }, http: { addr: '127.0.0.1:0', ...http },
-    storage: { filesystem: { rootdirectory: join(directory, 'storage') } }, ...more
-  }))
+  writeFileSync(
+    file,
+    JSON.stringify({
+      version: '0.1',
+      log: { accesslog: { disabled: true } },
+      http: { addr: '127.0.0.1:0', ...http },
+      storage: { filesystem: { rootdirectory: join(directory, 'storage') } },
+      ...more
+    })
+  )
   const child = spawn('docker-registry', ['serve', file], { stdio: ['ignore', 'ignore', 'pipe'] })
   let said = ''
   return await new Promise((resolve, reject) => {
@@ -36,7 +46,7 @@ export async function startRegistry (
 }
 
 /** @param from - as skopeo names it: `oci:DIRECTORY:TAG` */
-export async function push (from: string, { port }: Registry, name: string, ...options: string[]): Promise<void> {
+export async function push(from: string, { port }: Registry, name: string, ...options: string[]): Promise<void> {
   const to = `docker://127.0.0.1:${port}/${name}`
   await run('skopeo', ['--insecure-policy', 'copy', '--quiet', '--dest-tls-verify=false', ...options, from, to])
 }

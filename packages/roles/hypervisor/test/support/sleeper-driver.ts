@@ -14,18 +14,24 @@ const pidFile = ({ directory }: GuestPlace) => join(directory, 'pid')
 const isGuest = (pid: number, { vm }: GuestPlace): boolean =>
   readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`guest-${vm.id}`)
 
-function running (place: GuestPlace): { pid: number, run: number } | null {
+function running(place: GuestPlace): { pid: number; run: number } | null {
   try {
     const [pid = 0, run = 0] = readFileSync(pidFile(place), 'utf8').split(' ').map(Number)
     return isGuest(pid, place) ? { pid, run } : null
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 const lastRun = (place: GuestPlace): number => {
-  try { return Number(readFileSync(pidFile(place), 'utf8').split(' ')[1]) } catch { return 0 }
+  try {
+    return Number(readFileSync(pidFile(place), 'utf8').split(' ')[1])
+  } catch {
+    return 0
+  }
 }
 
-async function end (place: GuestPlace): Promise<void> {
+async function end(place: GuestPlace): Promise<void> {
   const { pid } = running(place) ?? {}
   if (pid === undefined) return
   process.kill(-pid, 'SIGKILL')
@@ -35,13 +41,13 @@ async function end (place: GuestPlace): Promise<void> {
 export const driver: Driver = {
   device: 'veth',
   problem: async () => null,
-  async provision ({ vm, disks, image }) {
+  async provision({ vm, disks, image }) {
     if (vm.userData === 'broken') throw new Error('its user data is broken')
     while (vm.userData !== '' && existsSync(vm.userData)) await delay(5) // It takes as long as that file exists.
     writeFileSync(join(disks, 'root'), `${vm.id} ${vm.install}`)
     if (image !== null) writeFileSync(join(disks, 'image'), image.sha256)
   },
-  imageOf ({ disks }) {
+  imageOf({ disks }) {
     const path = join(disks, 'image')
     return existsSync(path) ? readFileSync(path, 'utf8') : null
   },
@@ -50,10 +56,11 @@ export const driver: Driver = {
   },
   define: async () => {},
   undefine: async () => {},
-  async start (guest) {
+  async start(guest) {
     if (running(guest) !== null) return
     const child = spawn('/bin/sh', ['-c', `sleep 1000000 & wait # guest-${guest.vm.id}`], {
-      detached: true, stdio: 'ignore'
+      detached: true,
+      stdio: 'ignore'
     })
     child.unref()
     // For a moment after `spawn` returns, the kernel shows no command line: the guest would seem to have ended.
@@ -66,7 +73,7 @@ export const driver: Driver = {
   stop: end,
   shutdown: end,
   resume: async () => {},
-  async status (place) {
+  async status(place) {
     const present = running(place)
     return present === null
       ? { process: 'none', run: 0, ended: lastRun(place), move: 0 }

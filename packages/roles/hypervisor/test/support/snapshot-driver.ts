@@ -10,10 +10,12 @@ export const driver: Driver = {
   ...sleeper,
   migration: { receive: async () => ({}), send: async () => {} },
   snapshots: {
-    async create ({ vm }) {
+    async create({ vm }) {
       begun.push(vm.disks)
       await snapshot.promise
     },
-    restore: async () => {}, remove: async () => {}, list: async () => []
+    restore: async () => {},
+    remove: async () => {},
+    list: async () => []
   }
 }

@@ -17,11 +17,11 @@ export interface TarEntry {
   readonly numbers?: readonly [number, number]
 }
 
-export function tarArchive (entries: readonly TarEntry[]): Buffer {
+export function tarArchive(entries: readonly TarEntry[]): Buffer {
   return Buffer.concat([...entries.map(tarEntry), Buffer.alloc(2 * BLOCK)])
 }
 
-function tarEntry ({ type, name, text = '', mode = 0o755, uid = 0, numbers }: TarEntry): Buffer {
+function tarEntry({ type, name, text = '', mode = 0o755, uid = 0, numbers }: TarEntry): Buffer {
   const content = type === 'file' ? Buffer.from(text) : Buffer.alloc(0)
   const header = Buffer.alloc(BLOCK)
   const number = (value: number, length: number): string => `${value.toString(8).padStart(length - 1, '0')}\0`
@@ -31,23 +31,32 @@ function tarEntry ({ type, name, text = '', mode = 0o755, uid = 0, numbers }: Ta
   if (type !== 'file') header.write(String(text), 157, 100)
   header.write('ustar\0' + '00', 257)
   if (numbers !== undefined) header.write(numbers.map(one => number(one, 8)).join(''), 329)
-  header.write(number(header.reduce((sum, byte) => sum + byte, 0), 7), 148)
-  return Buffer.concat([header, content, Buffer.alloc(-content.length & BLOCK - 1)])
+  header.write(
+    number(
+      header.reduce((sum, byte) => sum + byte, 0),
+      7
+    ),
+    148
+  )
+  return Buffer.concat([header, content, Buffer.alloc(-content.length & (BLOCK - 1))])
 }
 
 /** What `docker save` writes. @param more - further fields of the image's configuration */
-export function dockerArchive (config: object, layers: ReadonlyArray<readonly TarEntry[] | Buffer>, more = {}): Buffer {
+export function dockerArchive(config: object, layers: ReadonlyArray<readonly TarEntry[] | Buffer>, more = {}): Buffer {
   const names = layers.map((_, at) => `layer-${at}/layer.tar`)
   return tarArchive([
     { type: 'file', name: 'manifest.json', text: JSON.stringify([{ Config: 'config.json', Layers: names }]) },
     { type: 'file', name: 'config.json', text: JSON.stringify({ config, ...more }) },
-    ...layers.map((layer, at) =>
-      ({ type: 'file' as const, name: names[at] ?? '', text: Buffer.isBuffer(layer) ? layer : tarArchive(layer) }))
+    ...layers.map((layer, at) => ({
+      type: 'file' as const,
+      name: names[at] ?? '',
+      text: Buffer.isBuffer(layer) ? layer : tarArchive(layer)
+    }))
   ])
 }
 
 /** As the driver gets an image. */
-export function imageFile (path: string, archive: Buffer): ImageFile {
+export function imageFile(path: string, archive: Buffer): ImageFile {
   writeFileSync(path, archive)
   return { sha256: createHash('sha256').update(archive).digest('hex'), format: 'rootfs', path, parameters: '' }
 }

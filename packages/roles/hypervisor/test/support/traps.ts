@@ -12,7 +12,7 @@ import type { TarEntry } from './tar-archive.ts'
 export const SECRET = 'a secret of the node'
 export const TRAPS = ['link to a file', 'link to a directory', 'relative link', 'device'] as const
 export const DISK_TRAPS = ['backing file', 'data file'] as const
-export type Trap = typeof TRAPS[number] | typeof DISK_TRAPS[number]
+export type Trap = (typeof TRAPS)[number] | (typeof DISK_TRAPS)[number]
 
 /** Names that a hypervisor or runc would look for in a directory. */
 const NAMES = ['marker', 'passwd', 'hosts', 'ptmx', 'root.qcow2', 'snapshot.json', 'one/root.qcow2', 'upper/marker']
@@ -26,7 +26,7 @@ export class Traps {
   readonly #device: string
   readonly #random: () => number
 
-  constructor (seed: number) {
+  constructor(seed: number) {
     this.#random = randomFrom(seed)
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4g,strictatime,mode=700', 'tmpfs', this.root])
     for (const path of [...NAMES.map(name => join(this.outside, name)), this.#disk]) {
@@ -37,20 +37,26 @@ export class Traps {
   }
 
   /** Changes when one of the files is read or changed. udev reads devices, so only writes to that one count. */
-  get state (): string {
+  get state(): string {
     const paths = ['', 'one', 'upper', ...NAMES].map(name => join(this.outside, name))
-    return [...paths, this.#disk].map(path => {
-      const { atimeNs, ctimeNs } = lstatSync(path, { bigint: true })
-      return `${path} changed ${ctimeNs}${path === this.#disk ? '' : `, read ${atimeNs}`}`
-    }).join('\n')
+    return [...paths, this.#disk]
+      .map(path => {
+        const { atimeNs, ctimeNs } = lstatSync(path, { bigint: true })
+        return `${path} changed ${ctimeNs}${path === this.#disk ? '' : `, read ${atimeNs}`}`
+      })
+      .join('\n')
   }
 
-  pick<Item> (items: readonly Item[]): Item { return items[Math.floor(this.#random() * items.length)] as Item }
+  pick<Item>(items: readonly Item[]): Item {
+    return items[Math.floor(this.#random() * items.length)] as Item
+  }
 
-  some<Item> (items: readonly Item[]): readonly Item[] { return items.filter(() => this.#random() < 0.4) }
+  some<Item>(items: readonly Item[]): readonly Item[] {
+    return items.filter(() => this.#random() < 0.4)
+  }
 
   /** Replace what is at a path. */
-  plant (path: string, trap: Trap): void {
+  plant(path: string, trap: Trap): void {
     rmSync(path, { recursive: true, force: true })
     mkdirSync(dirname(path), { recursive: true })
     if (trap === 'device') execFileSync('mknod', [path, 'b', ...this.#numbers.map(String)])
@@ -58,31 +64,32 @@ export class Traps {
     else symlinkSync(this.#targetOf(trap), path)
   }
 
-  entry (name: string, trap: typeof TRAPS[number]): TarEntry {
+  entry(name: string, trap: (typeof TRAPS)[number]): TarEntry {
     return trap === 'device'
       ? { type: 'blockDevice', name, numbers: this.#numbers }
       : { type: 'link', name, text: this.#targetOf(trap) }
   }
 
-  remove (): void {
+  remove(): void {
     execFileSync('losetup', ['--detach', this.#device])
     execFileSync('umount', ['--lazy', this.root])
     rmdirSync(this.root)
   }
 
-  get #numbers (): readonly [number, number] { return [LOOP_MAJOR, Number(/\d+$/.exec(this.#device)?.[0])] }
+  get #numbers(): readonly [number, number] {
+    return [LOOP_MAJOR, Number(/\d+$/.exec(this.#device)?.[0])]
+  }
 
   /** A link in an archive has 100 characters. */
-  #targetOf (trap: Trap): string {
+  #targetOf(trap: Trap): string {
     return trap === 'link to a file' ? this.file : `${trap === 'relative link' ? '../'.repeat(12) : ''}${this.outside}`
   }
 
   /** qemu-img would empty a data file, so it gets a name of the same length, which is replaced afterwards. */
-  #plantDisk (path: string, trap: Trap): void {
+  #plantDisk(path: string, trap: Trap): void {
     const standIn = this.file.replace('outside/', 'standin-')
-    const options = trap === 'data file'
-      ? ['-o', `data_file=${standIn},data_file_raw=on`]
-      : ['-u', '-b', standIn, '-F', 'raw']
+    const options =
+      trap === 'data file' ? ['-o', `data_file=${standIn},data_file_raw=on`] : ['-u', '-b', standIn, '-F', 'raw']
     execFileSync('qemu-img', ['create', '-q', '-f', 'qcow2', ...options, path, '4096'])
     execFileSync('sed', ['-i', `s|${standIn}|${this.file}|`, path], { env: { ...process.env, LC_ALL: 'C' } })
   }

@@ -17,7 +17,8 @@ const DISK_BYTES = 65_540 * SECTOR
  *   print the eight digits of n as letters, and a line end, to the serial port 0x3f8; jmp next
  * fail: print '!'; hlt; jmp fail
  */
-const PROGRAM = '31c08ed88816007066c70600800000000066ff060080660fb7060080664066a3777c8d366f7c8a160070b80043cd137225f6' +
+const PROGRAM =
+  '31c08ed88816007066c70600800000000066ff060080660fb7060080664066a3777c8d366f7c8a160070b80043cd137225f6' +
   '0600800f75d9668b1e0080b9080066c1c30488d8240f0461e81100e2f1b00ae80a00ebbbb021e80300f4ebf888c4bafd03ec' +
   'a82074fbbaf80388e0eec3100001000080'
 
@@ -30,17 +31,17 @@ export const CHECKS_MEMORY =
   'ff0781c70010040081ff0000e00172ec436685db75e1b02eeeebdcb021eeb900000001e2feebf40000000000000000ffff00' +
   '00009acf00ffff00000092cf001700597c0000'
 
-export function writingGuest (directory: string, program = PROGRAM): ImageFile {
+export function writingGuest(directory: string, program = PROGRAM): ImageFile {
   const content = Buffer.alloc(DISK_BYTES)
   content.write(program, 'hex')
-  content.writeUInt16LE(0xAA55, SECTOR - 2)
+  content.writeUInt16LE(0xaa55, SECTOR - 2)
   const path = join(directory, 'image')
   writeFileSync(path, content)
   return { sha256: createHash('sha256').update(content).digest('hex'), format: 'raw', path, parameters: '' }
 }
 
 /** @returns the last number that the guest has told; 0 for none */
-export function lastNumber (output: string): number {
+export function lastNumber(output: string): number {
   const letters = [...output.matchAll(/([a-p]{8})\n/g)].at(-1)?.[1] ?? 'a'
   return [...letters].reduce((sum, letter) => sum * 16 + letter.charCodeAt(0) - 97, 0)
 }

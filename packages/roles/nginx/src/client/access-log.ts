@@ -18,12 +18,12 @@ const LINE_BYTES_MAX = 524_288
 const HEAD_BYTES = 4
 const GZIP = '1f8b'
 /** Compression formats that cannot be read, by their magic numbers. */
-const OTHER_PACKERS = { '28b52ffd': 'zstd', '425a68': 'bzip2', 'fd377a58': 'xz', '504b0304': 'zip' }
+const OTHER_PACKERS = { '28b52ffd': 'zstd', '425a68': 'bzip2', fd377a58: 'xz', '504b0304': 'zip' }
 /** Removed from every line, because concatenated files have it in their middle. */
 const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
 /** The lines, without their ends. @throws when the file cannot be read or unpacked */
-export async function * linesOf (source: AsyncIterable<string | Uint8Array>): AsyncGenerator<string> {
+export async function* linesOf(source: AsyncIterable<string | Uint8Array>): AsyncGenerator<string> {
   let [rest, endedWithReturn] = ['', false]
   for await (const chunk of asUtf8(unpacked(source))) {
     if (chunk.length === 0) continue
@@ -39,7 +39,7 @@ export async function * linesOf (source: AsyncIterable<string | Uint8Array>): As
 
 const cleaned = (line: string): string => line.slice(0, LINE_BYTES_MAX).replace(BYTE_ORDER_MARK, '')
 
-async function withHead (source: AsyncIterable<string | Uint8Array>): Promise<{ head: Buffer, all: Chunks }> {
+async function withHead(source: AsyncIterable<string | Uint8Array>): Promise<{ head: Buffer; all: Chunks }> {
   const chunks = source[Symbol.asyncIterator]()
   let head = Buffer.alloc(0)
   while (head.length < HEAD_BYTES) {
@@ -47,28 +47,30 @@ async function withHead (source: AsyncIterable<string | Uint8Array>): Promise<{ 
     if (done === true) break
     head = Buffer.concat([head, Buffer.from(value as Uint8Array)])
   }
-  async function * all (): Chunks {
+  async function* all(): Chunks {
     try {
       yield head
       for await (const chunk of { [Symbol.asyncIterator]: () => chunks }) yield Buffer.from(chunk as Uint8Array)
-    } finally { await chunks.return?.() }
+    } finally {
+      await chunks.return?.()
+    }
   }
   return { head, all: all() }
 }
 
-async function * unpacked (source: AsyncIterable<string | Uint8Array>): Chunks {
+async function* unpacked(source: AsyncIterable<string | Uint8Array>): Chunks {
   const { head, all } = await withHead(source)
   const magic = head.toString('hex', 0, HEAD_BYTES)
   const [, packer] = Object.entries(OTHER_PACKERS).find(([start]) => magic.startsWith(start)) ?? []
   if (packer !== undefined) throw new Error(`it is packed with ${packer}; unpack it, for example into a pipe`)
   // Reading the result throws its errors.
-  yield * magic.startsWith(GZIP) ? pipeline(Readable.from(all), createGunzip(), () => {}) : all
+  yield* magic.startsWith(GZIP) ? pipeline(Readable.from(all), createGunzip(), () => {}) : all
 }
 
-async function * asUtf8 (source: Chunks): Chunks {
+async function* asUtf8(source: Chunks): Chunks {
   const { head, all } = await withHead(source)
   const encoding = encodingOf(head)
-  if (encoding === 'utf-8') return yield * all
+  if (encoding === 'utf-8') return yield* all
   const decoder = new TextDecoder(encoding)
   for await (const chunk of all) yield Buffer.from(decoder.decode(chunk, { stream: true }))
 }
@@ -91,7 +93,8 @@ const EARLIER_SECONDS_MAX = 60
 const QUOTED = String.raw`"((?:[^"\\]|\\.)*)"`
 /** Before the time are the client and the user, and perhaps a host, or what syslog or Docker has added. */
 const LINE = new RegExp(
-  String.raw`^(.{0,512}?)\[(\d[^\]]{15,40})\]\s+${QUOTED}\s+(\d{3}|-)(?:\s+\S+(?:\s+${QUOTED}\s+${QUOTED})?(.*))?$`, 's'
+  String.raw`^(.{0,512}?)\[(\d[^\]]{15,40})\]\s+${QUOTED}\s+(\d{3}|-)(?:\s+\S+(?:\s+${QUOTED}\s+${QUOTED})?(.*))?$`,
+  's'
 )
 const VIRTUAL_HOST = /^([\w.-]*[a-z][\w.-]*):\d+ \S+ \S+ \S+ $/i
 /** What our balancers append to a line: the ID of the request, its route, the instances, and its duration. */
@@ -103,29 +106,31 @@ const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', '
 const ESCAPED: Readonly<Record<string, string>> = { b: '\b', n: '\n', r: '\r', t: '\t', v: '\v' }
 
 /** @returns the entry, or the reason why the line cannot be read */
-export function parseEntry (line: string): LogEntry | string {
+export function parseEntry(line: string): LogEntry | string {
   const text = line.replace(/^[\0 \t]+/, '')
   return text.startsWith('{') ? parseRecorded(text) : parseLogged(text)
 }
 
-function parseRecorded (line: string): LogEntry | string {
+function parseRecorded(line: string): LogEntry | string {
   let value: unknown
   try {
     value = JSON.parse(Buffer.from(line, 'latin1').toString())
-  } catch { return 'it is no complete JSON object' }
+  } catch {
+    return 'it is no complete JSON object'
+  }
   const request = checked(value)
   return typeof request === 'string' ? request : { request, isRounded: false }
 }
 
-function checked (value: unknown): RecordedRequest | string {
+function checked(value: unknown): RecordedRequest | string {
   const { data, error } = recordedRequest.safeParse(value)
   const [issue] = error?.issues ?? []
   return data ?? `${issue?.path.join('.').slice(0, 80)}: ${issue?.message}`
 }
 
-function parseLogged (line: string): LogEntry | string {
+function parseLogged(line: string): LogEntry | string {
   const [, before, time = '', asked = '', status, referer, agent, after = ''] =
-    line.length > LOG_LINE_MAX ? [] : LINE.exec(line) ?? []
+    line.length > LOG_LINE_MAX ? [] : (LINE.exec(line) ?? [])
   if (before === undefined) return 'expected ADDRESS - - [TIME] "REQUEST" STATUS BYTES, or a line of route record'
   const loggedAt = parseTime(time)
   if (Number.isNaN(loggedAt)) return `expected a time such as 05/Jan/2027:08:00:00 +0100, found ${time}`
@@ -135,13 +140,17 @@ function parseLogged (line: string): LogEntry | string {
   const host = VIRTUAL_HOST.exec(before)?.[1]?.toLowerCase()
   const request = checked({
     // nginx writes when a request has ended.
-    at: loggedAt - Math.min(Math.round(Number(seconds)), EARLIER_SECONDS_MAX) * 1_000, method, path,
+    at: loggedAt - Math.min(Math.round(Number(seconds)), EARLIER_SECONDS_MAX) * 1_000,
+    method,
+    path,
     headers: { ...header('referer', referer), ...header('user-agent', agent) },
-    ...host !== undefined && { host }, ...status !== '-' && { status: Number(status) }
+    ...(host !== undefined && { host }),
+    ...(status !== '-' && { status: Number(status) })
   })
   const site = route ?? host
-  return typeof request === 'string' ? request
-    : { request, isRounded: !time.includes('.'), ...site !== undefined && { site } }
+  return typeof request === 'string'
+    ? request
+    : { request, isRounded: !time.includes('.'), ...(site !== undefined && { site }) }
 }
 
 const header = (name: string, value = '-'): Readonly<Record<string, string>> =>
@@ -154,7 +163,7 @@ const unescaped = (text: string): string =>
   )
 
 /** @returns milliseconds since 1970, or NaN */
-function parseTime (text: string): number {
+function parseTime(text: string): number {
   if (ISO_TIME.test(text)) return Date.parse(text)
   const [, day = '', name = '', year, time, zoneHours, zoneMinutes] = LOCAL_TIME.exec(text) ?? []
   const month = String(MONTHS.indexOf(name.toLowerCase()) + 1).padStart(2, '0')

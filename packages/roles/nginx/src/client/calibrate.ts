@@ -16,7 +16,8 @@ export const routeCalibrate = defineCommand({
   role: 'nginx',
   permission: shippedPermission('nginx', REQUEST.ask),
   about: 'Load-test one instance until it is slow, and save its throughput as the capacity of the route.',
-  details: 'It measures the median without load, which counts as at least 5 ms. It then doubles the load until the ' +
+  details:
+    'It measures the median without load, which counts as at least 5 ms. It then doubles the load until the ' +
     'median exceeds --multiplier times that, requests pile up, or more than 1 % fail or get status 429. Further ' +
     'steps narrow the result down to a tenth. The balancers first send users to the other instances, and wait up to ' +
     '30 seconds for open requests. The instance gets users again at the end, or ten seconds after a crash or Ctrl-C. ' +
@@ -30,28 +31,31 @@ export const routeCalibrate = defineCommand({
   operands: [
     { name: 'ROUTE', about: 'Name of the route, or its host and path.' },
     {
-      name: 'FILE', optional: true,
+      name: 'FILE',
+      optional: true,
       about: 'Recording or access log on this machine, or - for stdin; by default the test of the route is sent.'
     }
   ],
   options: {
-    'instance': {
+    instance: {
       kind: 'text',
       value: 'INSTANCE',
       about: 'Its node, or ADDRESS:PORT; by default one on another node.'
     },
-    'multiplier': {
-      kind: 'text', value: 'FACTOR', default: '2',
+    multiplier: {
+      kind: 'text',
+      value: 'FACTOR',
+      default: '2',
       about: 'The instance counts as slow above this multiple of its idle median latency.'
     },
-    'step': { kind: 'duration', minimum: 200, default: '10s', about: 'How long each load lasts.' },
+    step: { kind: 'duration', minimum: 200, default: '10s', about: 'How long each load lasts.' },
     'max-rate': { kind: 'count', minimum: 1, default: '10000', about: 'Maximum requests per second.' },
     ...fileOptions,
-    'on': { kind: 'text', value: 'NODE', about: 'The balancer that sends them; by default the one that answers.' },
+    on: { kind: 'text', value: 'NODE', about: 'The balancer that sends them; by default the one that answers.' },
     'dry-run': { kind: 'flag', about: 'Name the instance, and send nothing to it.' },
-    'reason': reasonOption
+    reason: reasonOption
   },
-  async run ({ operands: [route = '', path], options }, context) {
+  async run({ operands: [route = '', path], options }, context) {
     const { on, reason, instance, step: stepMs, 'max-rate': maxRate, 'dry-run': dryRun } = options
     const multiplier = numberOption('multiplier', options.multiplier, 1.1, 1_000)
     if (on === 'all') throw usageError('one balancer sends the load', 'Name the node, or remove --on.')
@@ -61,8 +65,11 @@ export const routeCalibrate = defineCommand({
     const requests = path === undefined ? [] : await sampleOf(files.read(path))
     const input = { route, instance, requests, multiplier, stepMs: Math.round(stepMs), maxRate }
     const ask = async (dryRun: boolean): Promise<Calibration> =>
-      await lastValue(await sendCommand(context, 'nginx', REQUEST, input, { on, reason, dryRun }), 'nginx', context) as
-        Calibration
+      (await lastValue(
+        await sendCommand(context, 'nginx', REQUEST, input, { on, reason, dryRun }),
+        'nginx',
+        context
+      )) as Calibration
     // The dry run shows at once whether the log would take the result.
     const planned = await ask(true)
     const result = dryRun ? planned : await ask(false)
@@ -73,7 +80,7 @@ export const routeCalibrate = defineCommand({
 })
 
 /** Draw a uniform sample of the requests that change no data, by reservoir sampling (Vitter 1985, algorithm R). */
-async function sampleOf (requests: AsyncIterable<RecordedRequest>): Promise<readonly RecordedRequest[]> {
+async function sampleOf(requests: AsyncIterable<RecordedRequest>): Promise<readonly RecordedRequest[]> {
   const sample: RecordedRequest[] = []
   let count = 0
   for await (const request of requests) {
@@ -91,18 +98,22 @@ async function sampleOf (requests: AsyncIterable<RecordedRequest>): Promise<read
   })
 }
 
-function calibrationText (result: Calibration, style: Style): string {
+function calibrationText(result: Calibration, style: Style): string {
   const { route, instance, node, baselineMs, carried, isSaved, previous, steps, notes } = result
-  const table = renderTable({
-    columns: ['PER-SECOND', 'SENT', 'FAILED', 'MEDIAN-MS', 'VERDICT'].map(title => ({ title })),
-    rows: steps.map(step => [step.perSecond, step.sent, step.failed, step.medianMs ?? '-', step.verdict].map(String)),
-    empty: ''
-  }, style)
+  const table = renderTable(
+    {
+      columns: ['PER-SECOND', 'SENT', 'FAILED', 'MEDIAN-MS', 'VERDICT'].map(title => ({ title })),
+      rows: steps.map(step => [step.perSecond, step.sent, step.failed, step.medianMs ?? '-', step.verdict].map(String)),
+      empty: ''
+    },
+    style
+  )
   const before = previous === null ? '' : `; it was ${previous}`
   const summary = fields(style, [
-    ['route', printable(route)], ['instance', printable(`${instance} on ${node}`)],
-    ...baselineMs === null ? [] : [['baseline', `${baselineMs} ms`] as const],
+    ['route', printable(route)],
+    ['instance', printable(`${instance} on ${node}`)],
+    ...(baselineMs === null ? [] : [['baseline', `${baselineMs} ms`] as const]),
     ['capacity', isSaved ? `${carried} requests a second${before}` : `${previous ?? 'none'}, as before`]
   ])
-  return [...steps.length === 0 ? [] : [table, ''], summary, ...notes.map(printable)].join('\n')
+  return [...(steps.length === 0 ? [] : [table, '']), summary, ...notes.map(printable)].join('\n')
 }

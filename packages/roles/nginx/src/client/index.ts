@@ -12,15 +12,16 @@ export const client: RoleClient = {
     'shadow report': async () => (await import('./shadow.ts')).shadowReport
   },
   extends: {
-    'configuration': async () => (await import('./section.ts')).section,
-    'why': async () => (await import('./why.ts')).why,
+    configuration: async () => (await import('./section.ts')).section,
+    why: async () => (await import('./why.ts')).why,
     'node drain --undo': async () => (await import('./readiness.ts')).waitForBalancer
   },
   overrides: {
     'nginx shadow-start': {
       riskyFlag: {
         flag: 'isolated',
-        action: 'send every write of the route to a target that hivemind has not isolated. If the target reaches a ' +
+        action:
+          'send every write of the route to a target that hivemind has not isolated. If the target reaches a ' +
           'real database, payment service or mail server, each order, payment or mail happens twice'
       }
     }

@@ -6,8 +6,11 @@ import { type Context, errorOf, pause } from '@hivemind/command'
 const BALANCER_MS = { poll: 500, answer: 10_000, wait: 60_000 }
 
 /** The end of a drain brings clients back to a balancer, which takes some seconds after a boot to serve them. */
-export async function waitForBalancer (context: Context, node: string): Promise<void> {
-  const { progress, io: { stop } } = context
+export async function waitForBalancer(context: Context, node: string): Promise<void> {
+  const {
+    progress,
+    io: { stop }
+  } = context
   const client = await context.client()
   const { items } = await client.call('role-list')
   const holder = items.find(({ name }) => name === 'nginx')?.holding.find(({ id, name }) => [id, name].includes(node))
@@ -24,7 +27,7 @@ export async function waitForBalancer (context: Context, node: string): Promise<
 }
 
 /** @returns why the balancer is not ready; empty if it is ready */
-async function askReadiness (client: Client, on: string): Promise<string> {
+async function askReadiness(client: Client, on: string): Promise<string> {
   try {
     const deadlineMs = BALANCER_MS.answer
     const reply = await client.askRole({ role: 'nginx', ask: 'readiness', on, reads: true, deadlineMs })

@@ -9,15 +9,25 @@ import type { RecordingValue } from '@hivemind/contracts'
 const [ROLE, ASK] = ['nginx', 'route-record']
 const LONGEST_MS = 7 * 86_400_000
 
-interface Recording { readonly input: object, readonly forMs: number, readonly requestsMax: number }
-interface Outcome { requests: number, lackingBodies: number, dropped: number, readonly failed: HivemindError[] }
+interface Recording {
+  readonly input: object
+  readonly forMs: number
+  readonly requestsMax: number
+}
+interface Outcome {
+  requests: number
+  lackingBodies: number
+  dropped: number
+  readonly failed: HivemindError[]
+}
 
 export const routeRecord = defineCommand({
   name: 'route record',
   role: ROLE,
   permission: shippedPermission(ROLE, ASK),
   about: 'Write the requests of a route, from all balancers, to a local file.',
-  details: 'Without --credentials, the file has no cookies, no bodies, only headers that are known to be harmless, ' +
+  details:
+    'Without --credentials, the file has no cookies, no bodies, only headers that are known to be harmless, ' +
     'and no values of queries. --keep-query keeps those that you name, except for names such as "token". Paths are ' +
     'recorded as they are. Ctrl-C ends the recording early, and keeps it.',
   examples: [
@@ -35,7 +45,7 @@ export const routeRecord = defineCommand({
     'keep-query': { kind: 'text', value: 'NAME', repeats: true, about: 'Keep the value of this parameter; * for all.' },
     credentials: { kind: 'flag', about: 'Keep cookies, passwords, queries, all headers and bodies.' }
   },
-  async run ({ operands: [route, path = ''], options }, context) {
+  async run({ operands: [route, path = ''], options }, context) {
     const { for: forMs, requests, percent, credentials, 'keep-query': keepQuery } = options
     if (forMs > LONGEST_MS) throw usageError('--for must be at most 7d')
     if (percent > 100) throw usageError(`--percent must be at most 100; found ${percent}`)
@@ -43,18 +53,22 @@ export const routeRecord = defineCommand({
     const append: WriteContent =
       file === null ? standardOutput(context, 'text') : async line => await file.appendFile(line)
     const outcome: Outcome = { requests: 0, lackingBodies: 0, dropped: 0, failed: [] }
-    const input = { route, percent, credentials, ...keepQuery !== undefined && { keepQuery } }
+    const input = { route, percent, credentials, ...(keepQuery !== undefined && { keepQuery }) }
     const recording = { input, forMs, requestsMax: requests ?? Number.POSITIVE_INFINITY }
     try {
       await record(recording, append, outcome, context)
     } catch (error) {
       if (file !== null && outcome.requests === 0) await rm(path, { force: true })
       throw error
-    } finally { await file?.close() }
+    } finally {
+      await file?.close()
+    }
     const { failed, ...counts } = outcome
     context.progress.clear()
     showFileResult(context, path, {
-      kind: 'Recording', item: { file: path, ...counts }, text: () => outcomeText(path, outcome)
+      kind: 'Recording',
+      item: { file: path, ...counts },
+      text: () => outcomeText(path, outcome)
     })
     return failed.length === 0 ? EXIT.ok : EXIT.partial
   }
@@ -62,7 +76,8 @@ export const routeRecord = defineCommand({
 
 const create = async (path: string): Promise<FileHandle> =>
   await open(path, 'ax', 0o600).catch((error: NodeJS.ErrnoException) => {
-    throw error.code === 'EEXIST' ? usageError(`${path} exists already`, 'Remove it, or choose another name.')
+    throw error.code === 'EEXIST'
+      ? usageError(`${path} exists already`, 'Remove it, or choose another name.')
       : usageError(`cannot write ${path}: ${error.message}`, 'Choose another place.')
   })
 
@@ -72,10 +87,17 @@ const outcomeText = (path: string, { requests, lackingBodies, dropped }: Outcome
   (dropped === 0 ? '' : `; ${dropped} more were dropped`)
 
 /** A balancer that fails does not end the recording of the others. @throws if none has begun */
-async function record (
-  { input, forMs, requestsMax }: Recording, append: WriteContent, outcome: Outcome, context: Context
+async function record(
+  { input, forMs, requestsMax }: Recording,
+  append: WriteContent,
+  outcome: Outcome,
+  context: Context
 ): Promise<void> {
-  const { progress, io, globals: { timeout: deadlineMs } } = context
+  const {
+    progress,
+    io,
+    globals: { timeout: deadlineMs }
+  } = context
   const ended = new AbortController()
   const signal = AbortSignal.any([io.stop, ended.signal])
   const reply = await (await context.client()).askRole({ role: ROLE, ask: ASK, input, on: 'all', signal, deadlineMs })
@@ -98,7 +120,7 @@ async function record (
   if (begun.size === 0 && outcome.failed[0] !== undefined) throw outcome.failed[0]
 }
 
-async function write (value: RecordingValue, append: WriteContent, outcome: Outcome): Promise<void> {
+async function write(value: RecordingValue, append: WriteContent, outcome: Outcome): Promise<void> {
   if ('dropped' in value) outcome.dropped += value.dropped
   else {
     await append(`${JSON.stringify(value.request)}\n`)

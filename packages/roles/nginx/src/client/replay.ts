@@ -6,7 +6,10 @@ import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } 
 import { fields, formatDuration, printable, type Style } from '@hivemind/command/output'
 import { valueIn } from '@hivemind/command/roles'
 import {
-  REPLAY_PART_REQUESTS_MAX, type RecordedRequest, type ReplayProgress, type ReplaySummary
+  REPLAY_PART_REQUESTS_MAX,
+  type RecordedRequest,
+  type ReplayProgress,
+  type ReplaySummary
 } from '@hivemind/contracts'
 import { countsText, fileOptions, filesFor, numberOption } from './request-files.ts'
 import { overlay } from './timeline.ts'
@@ -22,7 +25,8 @@ export const routeReplay = defineCommand({
   role: 'nginx',
   permission: shippedPermission('nginx', ASK),
   about: 'Send the requests of recordings or access logs to a route, and summarize statuses and latency.',
-  details: 'Each request is sent at its time, whether or not earlier ones are answered. Several files are replayed ' +
+  details:
+    'Each request is sent at its time, whether or not earlier ones are answered. Several files are replayed ' +
     'concurrently; to send them in sequence, pipe them to -. Times are those to the first byte, and a request times ' +
     'out after 60 seconds. "changed" counts answers with another status than in the file. It skips and counts lines ' +
     'that it cannot read or that are more than a minute out of order, requests of other sites or routes, those that ' +
@@ -40,28 +44,32 @@ export const routeReplay = defineCommand({
     { name: 'FILE', many: true, about: 'File on this machine, or - for stdin. FILE@10m begins ten minutes later.' }
   ],
   options: {
-    'speed': { kind: 'text', value: 'FACTOR', default: '1', about: 'How many times faster than in the files.' },
-    'for': { kind: 'duration', minimum: 1, about: 'End after this time; by default with the files.' },
+    speed: { kind: 'text', value: 'FACTOR', default: '1', about: 'How many times faster than in the files.' },
+    for: { kind: 'duration', minimum: 1, about: 'End after this time; by default with the files.' },
     'all-methods': { kind: 'flag', about: 'Also send POST, DELETE and the like, which change data.' },
     'max-open': { kind: 'count', minimum: 1, default: '1000', about: 'Drop requests while this many are in flight.' },
     ...fileOptions,
-    'on': { kind: 'text', value: 'NODE', about: 'The balancer that sends them; by default the one that answers.' },
+    on: { kind: 'text', value: 'NODE', about: 'The balancer that sends them; by default the one that answers.' },
     'dry-run': { kind: 'flag', about: 'Read the files and count, and send nothing to the route.' }
   },
-  async run ({ operands: [route = '', ...operands], options }, context) {
+  async run({ operands: [route = '', ...operands], options }, context) {
     const { on, 'dry-run': dryRun } = options
     const speed = numberOption('speed', options.speed, 0.001, 1_000_000)
     const named = operands.map(parseOperand)
     if (named.filter(({ path }) => path === '-').length > 1) throw usageError('stdin can be read only once')
     if (on === 'all') throw usageError('one balancer sends a replay', 'Name the node, or remove --on.')
     const files = await filesFor(route, options, context)
-    const requests = overlay(named.map(({ path, startMs }) => ({ requests: files.read(path), startMs })), speed)
+    const requests = overlay(
+      named.map(({ path, startMs }) => ({ requests: files.read(path), startMs })),
+      speed
+    )
     const input = { route, allMethods: options['all-methods'], maxOpen: options['max-open'] }
     const sent = await sendParts(context, { input, on, dryRun }, partsOf(requests, options.for ?? Infinity))
     const summary = { ...sent, skipped: { ...files.skipped, ...sent.skipped } }
     const notes = [...files.notes, ...notesOn(summary, dryRun)]
     context.output.show({
-      kind: 'Replay', item: { ...summary, notes },
+      kind: 'Replay',
+      item: { ...summary, notes },
       text: style => [summaryText(summary, dryRun, style), ...notes.map(printable)].join('\n')
     })
     throwIfInterrupted(context.io.stop, 'No more requests are sent.')
@@ -71,17 +79,22 @@ export const routeReplay = defineCommand({
   }
 })
 
-function parseOperand (text: string): { readonly path: string, readonly startMs: number } {
+function parseOperand(text: string): { readonly path: string; readonly startMs: number } {
   const [, path, start] = /^(.+)@([^@/]+)$/s.exec(text) ?? []
   if (path === undefined || start === undefined || existsSync(text)) return { path: text, startMs: 0 }
   try {
     return { path, startMs: parseDuration(start) }
-  } catch (error) { throw usageError(`there is no file ${text}, and no time after its @: ${(error as Error).message}`) }
+  } catch (error) {
+    throw usageError(`there is no file ${text}, and no time after its @: ${(error as Error).message}`)
+  }
 }
 
-interface Part { readonly requests: readonly RecordedRequest[], readonly isLast: boolean }
+interface Part {
+  readonly requests: readonly RecordedRequest[]
+  readonly isLast: boolean
+}
 
-async function * partsOf (all: AsyncIterable<RecordedRequest>, endMs: number): AsyncGenerator<Part, undefined> {
+async function* partsOf(all: AsyncIterable<RecordedRequest>, endMs: number): AsyncGenerator<Part, undefined> {
   let [requests, characters] = [[] as RecordedRequest[], 0]
   for await (const request of all) {
     if (request.at >= endMs) break
@@ -95,15 +108,21 @@ async function * partsOf (all: AsyncIterable<RecordedRequest>, endMs: number): A
   yield { requests, isLast: true }
 }
 
-interface ReplayRequest { readonly input: object, readonly on: string | undefined, readonly dryRun: boolean }
+interface ReplayRequest {
+  readonly input: object
+  readonly on: string | undefined
+  readonly dryRun: boolean
+}
 
 /**
  * Start the replay, and send the next part whenever the balancer's progress asks for one.
  *
  * @returns the last summary, also after Ctrl-C
  */
-async function sendParts (
-  context: Context, request: ReplayRequest, parts: AsyncGenerator<Part, undefined>
+async function sendParts(
+  context: Context,
+  request: ReplayRequest,
+  parts: AsyncGenerator<Part, undefined>
 ): Promise<ReplaySummary> {
   const client = await context.client()
   const failed = new AbortController()
@@ -131,12 +150,21 @@ async function sendParts (
       if (last.wantsPart) send(row.node, last.id).catch((error: unknown) => failed.abort(error))
       if (context.output.form === 'table') context.progress.step(progressText(last.summary))
     }
-  } catch (error) { if (!signal.aborted) throw error } finally { context.progress.clear() }
+  } catch (error) {
+    if (!signal.aborted) throw error
+  } finally {
+    context.progress.clear()
+  }
   if (last !== undefined && (last.isDone || context.io.stop.aborted)) return last.summary
   throwIfInterrupted(context.io.stop, 'No request was sent.')
-  throw failed.signal.reason ?? new HivemindError(errorOf('HIVE_CLI_ROLE', 'the replay has broken off', {
-    changed: 'unknown'
-  }))
+  throw (
+    failed.signal.reason ??
+    new HivemindError(
+      errorOf('HIVE_CLI_ROLE', 'the replay has broken off', {
+        changed: 'unknown'
+      })
+    )
+  )
 }
 
 const progressText = ({ sent, failed, medianMs }: ReplaySummary): string =>
@@ -144,14 +172,16 @@ const progressText = ({ sent, failed, medianMs }: ReplaySummary): string =>
 
 const isBehind = ({ behindSeconds, seconds }: ReplaySummary): boolean => behindSeconds > seconds / 20
 
-function notesOn (summary: ReplaySummary, dryRun: boolean): readonly string[] {
+function notesOn(summary: ReplaySummary, dryRun: boolean): readonly string[] {
   const { dropped, refused, behindSeconds, statuses, skipped } = summary
   return [
-    isBehind(summary) && `The sender fell ${behindSeconds} s behind, so the route got less load than the files have. ` +
-      'Lower --speed, or send with --on from a node that has more time.',
+    isBehind(summary) &&
+      `The sender fell ${behindSeconds} s behind, so the route got less load than the files have. ` +
+        'Lower --speed, or send with --on from a node that has more time.',
     dropped > 0 && `${dropped} requests were dropped, since --max-open others, or 32 MiB, waited for answers.`,
-    refused > 0 && `${refused} requests that succeeded in the file were refused or redirected. They may lack a session, ` +
-      'a token, or values of their queries.',
+    refused > 0 &&
+      `${refused} requests that succeeded in the file were refused or redirected. They may lack a session, ` +
+        'a token, or values of their queries.',
     NO_BODY in skipped && 'Bodies are recorded only with: hivemind route record --credentials',
     '429' in statuses && 'Status 429 may be the rate limit of the route: see hivemind route lift-limits.',
     'changes data' in skipped && 'Only GET, HEAD and OPTIONS are sent without --all-methods.',
@@ -159,7 +189,7 @@ function notesOn (summary: ReplaySummary, dryRun: boolean): readonly string[] {
   ].filter(note => note !== false)
 }
 
-function summaryText (summary: ReplaySummary, dryRun: boolean, style: Style): string {
+function summaryText(summary: ReplaySummary, dryRun: boolean, style: Style): string {
   const { route, sent, seconds, perSecond, statuses, changed, medianMs, p90Ms, p99Ms, maxMs, skipped } = summary
   const rows: ReadonlyArray<readonly [string, string]> = [
     ['route', route],
@@ -169,5 +199,8 @@ function summaryText (summary: ReplaySummary, dryRun: boolean, style: Style): st
     ['times', medianMs === null ? '' : `median ${medianMs} ms, p90 ${p90Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`],
     ['skipped', countsText(skipped)]
   ]
-  return fields(style, rows.filter(([, text]) => text !== '').map(([name, text]) => [name, printable(text)]))
+  return fields(
+    style,
+    rows.filter(([, text]) => text !== '').map(([name, text]) => [name, printable(text)])
+  )
 }

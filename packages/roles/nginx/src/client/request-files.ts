@@ -9,11 +9,14 @@ import { TimeSorter } from './timeline.ts'
 
 export const fileOptions = {
   from: {
-    kind: 'text', value: 'SITE',
+    kind: 'text',
+    value: 'SITE',
     about: 'In a log that names routes or hosts, take the lines of this one; by default those of ROUTE.'
   },
   header: {
-    kind: 'text', value: '"NAME: VALUE"', repeats: true,
+    kind: 'text',
+    value: '"NAME: VALUE"',
+    repeats: true,
     about: 'Header for all requests of the files, such as credentials; without a value it is removed.'
   }
 } as const
@@ -34,14 +37,14 @@ export class RequestFiles {
   readonly #io: Input
 
   /** @param sites - the lines of other routes and hosts are left out */
-  constructor (sites: readonly string[], headers: readonly string[], io: Input) {
+  constructor(sites: readonly string[], headers: readonly string[], io: Input) {
     this.#sites = sites
     this.#headers = Object.fromEntries(headers.map(parseHeader))
     this.#io = io
   }
 
   /** The requests of a file, ordered by time. @throws {HivemindError} HIVE_CLI_USAGE if the file has no request */
-  async * read (path: string): AsyncGenerator<RecordedRequest> {
+  async *read(path: string): AsyncGenerator<RecordedRequest> {
     const name = path === '-' ? 'stdin' : path
     const sorter = new TimeSorter()
     const [problems, others] = [[] as string[], new Set<string>()]
@@ -77,24 +80,26 @@ export class RequestFiles {
     for (const request of sorter.rest()) yield this.#withHeaders(request)
   }
 
-  #open (path: string): Readable {
-    return addAbortSignal(this.#io.stop, path === '-' ? this.#io.stdin as Readable : createReadStream(path))
+  #open(path: string): Readable {
+    return addAbortSignal(this.#io.stop, path === '-' ? (this.#io.stdin as Readable) : createReadStream(path))
   }
 
-  #withHeaders (request: RecordedRequest): RecordedRequest {
+  #withHeaders(request: RecordedRequest): RecordedRequest {
     const headers = Object.entries({ ...request.headers, ...this.#headers })
     return { ...request, headers: Object.fromEntries(headers.filter(([name]) => this.#headers[name] !== '')) }
   }
 }
 
-function withoutRequests (name: string, [problem]: readonly string[], others: readonly string[]): Error {
+function withoutRequests(name: string, [problem]: readonly string[], others: readonly string[]): Error {
   if (others.length > 0)
     return usageError(`${name} has only requests of other sites: ${others.join(', ')}`, 'Choose one with --from.')
-  return usageError(`${name} has no request${problem === undefined ? '' : `; ${problem}`}`,
-    'Name a file of hivemind route record, or an access log in the common or the combined format.')
+  return usageError(
+    `${name} has no request${problem === undefined ? '' : `; ${problem}`}`,
+    'Name a file of hivemind route record, or an access log in the common or the combined format.'
+  )
 }
 
-function parseHeader (text: string): readonly [string, string] {
+function parseHeader(text: string): readonly [string, string] {
   const colon = text.indexOf(':')
   const name = text.slice(0, Math.max(0, colon)).trim().toLowerCase()
   const value = Buffer.from(text.slice(colon + 1).trim()).toString('latin1')
@@ -104,22 +109,26 @@ function parseHeader (text: string): readonly [string, string] {
 }
 
 /** Make a reader for the lines of one route. @throws {HivemindError} when there is no such route */
-export async function filesFor (
-  route: string, { from, header = [] }: { from: string | undefined, header: readonly string[] | undefined },
+export async function filesFor(
+  route: string,
+  { from, header = [] }: { from: string | undefined; header: readonly string[] | undefined },
   context: Context
 ): Promise<RequestFiles> {
-  const { item: { name, match } } =
-    await queryRole<{ name: string, match: string }>(await context.client(), 'nginx', 'route-show', { route })
+  const {
+    item: { name, match }
+  } = await queryRole<{ name: string; match: string }>(await context.client(), 'nginx', 'route-show', { route })
   const sites = from === undefined ? [name, match.replace(/\/.*/s, '')] : [from.toLowerCase()]
   return new RequestFiles(sites, header, context.io)
 }
 
 /** Such as `bad line: 12, other site: 3`. */
 export const countsText = (counts: Readonly<Record<string, number>>): string =>
-  Object.entries(counts).map(([name, count]) => `${name}: ${count}`).join(', ')
+  Object.entries(counts)
+    .map(([name, count]) => `${name}: ${count}`)
+    .join(', ')
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */
-export function numberOption (name: string, text: string, least: number, most: number): number {
+export function numberOption(name: string, text: string, least: number, most: number): number {
   const number = /^\d*\.?\d+x?$/.test(text) ? Number.parseFloat(text) : Number.NaN
   if (number >= least && number <= most) return number
   throw usageError(`--${name} ${text.slice(0, 40)}: expected a number from ${least} to ${most}, such as 2.5`)

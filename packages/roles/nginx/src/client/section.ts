@@ -1,11 +1,29 @@
 /** The section `routes` of a configuration file: routes by host and path. */
 import { hash } from 'node:crypto'
 import {
-  ask, type Change, type Outcome, oneByOne, pickFields, presentOf, type RoleSection, removeResource, type Session,
-  type Spec, shippedRows, stateOf, writeResource
+  ask,
+  type Change,
+  type Outcome,
+  oneByOne,
+  pickFields,
+  presentOf,
+  type RoleSection,
+  removeResource,
+  type Session,
+  type Spec,
+  shippedRows,
+  stateOf,
+  writeResource
 } from '@hivemind/command/configuration'
 import {
-  accessIn, isRestricted, parseMatch, ROUTE, routeKey, routeName, routeSettings, TCP_IDLE_SECONDS
+  accessIn,
+  isRestricted,
+  parseMatch,
+  ROUTE,
+  routeKey,
+  routeName,
+  routeSettings,
+  TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import * as z from 'zod'
 import { TURNED_OFF } from '../routes/defaults.ts'
@@ -14,7 +32,7 @@ const ROLE = 'nginx'
 const FIELDS = Object.keys(routeSettings)
 /** The defaults of the schema, and for each optional field the value that turns its feature off. */
 const DEFAULTS: Spec = {
-  ...z.object(routeSettings).omit({ to: true }).parse({}) as Spec,
+  ...(z.object(routeSettings).omit({ to: true }).parse({}) as Spec),
   ...pickFields(TURNED_OFF as Spec, FIELDS)
 }
 
@@ -25,23 +43,31 @@ const keyOf = ({ host, path }: Spec): string => `${host}${path === '/' ? '' : pa
 
 export const section: RoleSection = {
   order: 30,
-  path: ['routes'], noun: 'route', kind: ROUTE.name,
+  path: ['routes'],
+  noun: 'route',
+  kind: ROUTE.name,
   schema: z.strictObject({ ...routeSettings, timeoutSeconds: routeSettings.timeoutSeconds.unwrap().optional() }),
   keyOf: text => keyOf({ ...parseMatch(text) }),
   specOf,
-  list: cluster => shippedRows(cluster, ROUTE.name)
-    .map(row => presentOf(row, keyOf(row.definition), specOf(row.definition, keyOf(row.definition)))),
+  list: cluster =>
+    shippedRows(cluster, ROUTE.name).map(row =>
+      presentOf(row, keyOf(row.definition), specOf(row.definition, keyOf(row.definition)))
+    ),
   roleOf: () => ROLE,
   dependsOn: ['port', 'httpsPort', 'grpcPort', 'directories', 'sockets', 'tcpPermitted'],
   perform: async (changes, session, report) =>
-    await oneByOne(send)(changes.toSorted((one, other) => turnOf(one) - turnOf(other)), session, report)
+    await oneByOne(send)(
+      changes.toSorted((one, other) => turnOf(one) - turnOf(other)),
+      session,
+      report
+    )
 }
 
 /** A restricted route comes first and leaves last, so that no open route serves its paths in between. */
 const turnOf = ({ wanted, present }: Change): number =>
   isRestricted(accessIn(wanted?.spec ?? {})) ? -1 : Number(isRestricted(accessIn(present?.spec ?? {})))
 
-async function send (change: Change, session: Session): Promise<Outcome> {
+async function send(change: Change, session: Session): Promise<Outcome> {
   const { key, wanted, present } = change
   if (wanted === undefined) return await removeResource(change, session)
   const fields = { ...defaultsOf(key), ...wanted.spec }
@@ -50,7 +76,7 @@ async function send (change: Change, session: Session): Promise<Outcome> {
   // Only an admin may write `adminTargets`, so it is changed only if the dry run has added a target for an admin.
   const isChosen = adminTargets.some(text => !(state['adminTargets'] as string[] | undefined)?.includes(text))
   const match = parseMatch(key)
-  const definition = { ...state, ...isChosen && { adminTargets }, ...match, ...pickFields(fields, FIELDS, DEFAULTS) }
+  const definition = { ...state, ...(isChosen && { adminTargets }), ...match, ...pickFields(fields, FIELDS, DEFAULTS) }
   const [name, keys] = [routeName(match, sha256), [routeKey(match, sha256)]]
   return await writeResource(change, { kind: ROUTE.name, name, definition, keys }, session)
 }
@@ -59,8 +85,10 @@ const hasUrl = ({ to, clusters }: Spec): boolean =>
   [to, clusters].flat().some(text => /^(bucket:)?http/.test(`${text}`))
 
 /** Do a dry run of `route add` or `route change`. @returns the targets that are allowed because an admin chose them */
-async function dryRunCommand (
-  { key, present }: Change, fields: Spec, session: Session
+async function dryRunCommand(
+  { key, present }: Change,
+  fields: Spec,
+  session: Session
 ): Promise<{ readonly adminTargets?: string[] }> {
   const [dryRun, options] = [{ ...session, isDryRun: true }, optionsOf(fields)]
   return present?.row === undefined
@@ -72,7 +100,9 @@ const sha256 = (text: string): string => hash('sha256', text, 'hex')
 
 /** Convert the fields of a route into the input of the role's commands. */
 const optionsOf = ({ streaming, spread, compress, directives, ...rest }: Spec): Spec => ({
-  ...rest, streaming: streaming === true ? 'on' : 'off', spread: spread === true ? 'on' : 'off',
-  ...compress === true && { compress: 'on' },
+  ...rest,
+  streaming: streaming === true ? 'on' : 'off',
+  spread: spread === true ? 'on' : 'off',
+  ...(compress === true && { compress: 'on' }),
   directives: (directives as readonly string[]).join(';')
 })

@@ -14,7 +14,8 @@ export const shadowReport = defineCommand({
   role: ROLE,
   permission: shippedPermission(ROLE, 'shadow-report'),
   about: 'Show where the responses of a candidate differ, which paths were compared, and the verdict.',
-  details: 'It exits with 0 only if the verdict is "same". ' +
+  details:
+    'It exits with 0 only if the verdict is "same". ' +
     'If the status differs, nothing else is compared. Bodies are decompressed, and compared as JSON by path, as text ' +
     'word by word, or otherwise and above 512 KiB as a whole. The order of a list counts, but not that of keys. ' +
     'White space is ignored, but for the lines of CSV and plain text. Timestamps may differ by 5 seconds. ' +
@@ -33,14 +34,19 @@ export const shadowReport = defineCommand({
   examples: ['hivemind shadow report shop.example.com', 'hivemind shadow report shop.example.com --examples'],
   operands: [{ name: 'SHADOW', about: 'Name of the shadow, or its route.' }],
   options: { examples: { kind: 'flag', about: 'Show a request and both values for each difference; for operators.' } },
-  async run ({ operands: [shadow], options }, context) {
-    const { output, io: { stop: signal }, globals: { timeout: deadlineMs } } = context
+  async run({ operands: [shadow], options }, context) {
+    const {
+      output,
+      io: { stop: signal },
+      globals: { timeout: deadlineMs }
+    } = context
     const request = { role: ROLE, ask: 'shadow-report', input: { shadow }, reads: true, signal, deadlineMs }
     const reply = await (await context.client()).askRole(request)
-    const report = await lastValue(reply, ROLE, context) as ShadowSummary & ShadowReport
+    const report = (await lastValue(reply, ROLE, context)) as ShadowSummary & ShadowReport
     const examples = options.examples ? await examplesOf(report, context) : []
     output.show({
-      kind: 'ShadowReport', item: { ...report, ...options.examples && { examples } },
+      kind: 'ShadowReport',
+      item: { ...report, ...(options.examples && { examples }) },
       text: () => [...examples.map(exampleText), shadowReportText(report, output.style)].join('\n\n')
     })
     return report.verdict === 'same' ? EXIT.ok : EXIT.failure
@@ -48,19 +54,29 @@ export const shadowReport = defineCommand({
 })
 
 /** Fetch one example for each difference of the report, from the balancers that answer. */
-async function examplesOf (
-  { name, differences }: ShadowSummary & ShadowReport, context: Context
+async function examplesOf(
+  { name, differences }: ShadowSummary & ShadowReport,
+  context: Context
 ): Promise<readonly ShadowExample[]> {
-  const { progress, io: { stop: signal }, globals: { timeout: deadlineMs } } = context
+  const {
+    progress,
+    io: { stop: signal },
+    globals: { timeout: deadlineMs }
+  } = context
   const request = { role: ROLE, ask: 'shadow-examples', input: { shadow: name }, on: 'all', signal, deadlineMs }
   const reply = await (await context.client()).askRole(request)
   const all: ShadowExample[] = []
   for await (const { node, value, problem } of reply.type === 'stream' ? reply.rows : []) {
-    if (problem === undefined) all.push(...value as unknown as ShadowExample[])
+    if (problem === undefined) all.push(...(value as unknown as ShadowExample[]))
     else progress.failed(`${node}: ${errorFromProblem(problem).message}`)
   }
-  return [...new Set(differences.flatMap(({ path, field }) =>
-    all.find(one => one.field === field && (one.path === path || path === '*')) ?? []))]
+  return [
+    ...new Set(
+      differences.flatMap(
+        ({ path, field }) => all.find(one => one.field === field && (one.path === path || path === '*')) ?? []
+      )
+    )
+  ]
 }
 
 const exampleText = ({ field, request, old, candidate }: ShadowExample): string =>

@@ -7,7 +7,10 @@ const WINDOW_SECONDS = 60
 /** Limits the memory for lines that are held back because earlier requests may still follow. */
 const WAITING_BYTES_MAX = 32 * 1_024 * 1_024
 
-interface Second { readonly entries: LogEntry[], bytes: number }
+interface Second {
+  readonly entries: LogEntry[]
+  bytes: number
+}
 
 export class TimeSorter {
   readonly #seconds = new Map<number, Second>()
@@ -21,7 +24,7 @@ export class TimeSorter {
    * @param bytes - the length of the entry's line
    * @returns the requests that can now be passed on in order; null if requests after this entry were passed on already
    */
-  add (entry: LogEntry, bytes: number): readonly RecordedRequest[] | null {
+  add(entry: LogEntry, bytes: number): readonly RecordedRequest[] | null {
     const number = Math.floor(entry.request.at / 1_000)
     if (number < this.#passed) return null
     const second = this.#seconds.get(number) ?? { entries: [], bytes: 0 }
@@ -34,9 +37,11 @@ export class TimeSorter {
   }
 
   /** The requests that still wait at the end of the file. */
-  rest (): readonly RecordedRequest[] { return this.#takeBefore(Infinity) }
+  rest(): readonly RecordedRequest[] {
+    return this.#takeBefore(Infinity)
+  }
 
-  #takeBefore (end: number): readonly RecordedRequest[] {
+  #takeBefore(end: number): readonly RecordedRequest[] {
     const taken: Array<readonly RecordedRequest[]> = []
     if (this.#first >= end && this.#bytes <= WAITING_BYTES_MAX) return []
     for (const [number, second] of [...this.#seconds].sort(([one], [other]) => one - other)) {
@@ -67,7 +72,7 @@ export interface Track {
 }
 
 /** Merge all tracks by time. In the result, `at` is the milliseconds since the start, at the given speed. */
-export async function * overlay (tracks: readonly Track[], speed: number): AsyncGenerator<RecordedRequest> {
+export async function* overlay(tracks: readonly Track[], speed: number): AsyncGenerator<RecordedRequest> {
   const sources = tracks.map(track => fromStart(track, speed))
   try {
     const heads: Array<RecordedRequest | undefined> = []
@@ -80,10 +85,12 @@ export async function * overlay (tracks: readonly Track[], speed: number): Async
       yield head
       heads[first] = (await sources[first]?.next())?.value
     }
-  } finally { for (const source of sources) await source.return(undefined) }
+  } finally {
+    for (const source of sources) await source.return(undefined)
+  }
 }
 
-async function * fromStart ({ requests, startMs }: Track, speed: number): AsyncGenerator<RecordedRequest, undefined> {
+async function* fromStart({ requests, startMs }: Track, speed: number): AsyncGenerator<RecordedRequest, undefined> {
   let [firstAt, latestAt] = [Number.NaN, 0]
   for await (const request of requests) {
     if (Number.isNaN(firstAt)) firstAt = request.at

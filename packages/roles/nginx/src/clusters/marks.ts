@@ -14,11 +14,16 @@ const KEYS_MAX = 4
  *
  * @throws when the secret is malformed; the message never contains a key
  */
-export async function readKeys ({ secret }: Pick<ProxyContext, 'secret'>): Promise<readonly string[]> {
-  const keys = (await secret(CLUSTERS_SECRET)).split('\n').map(line => line.trim()).filter(line => line !== '')
+export async function readKeys({ secret }: Pick<ProxyContext, 'secret'>): Promise<readonly string[]> {
+  const keys = (await secret(CLUSTERS_SECRET))
+    .split('\n')
+    .map(line => line.trim())
+    .filter(line => line !== '')
   if (keys.length > 0 && keys.length <= KEYS_MAX && keys.every(key => KEY.test(key))) return keys
-  throw new Error(`secret ${CLUSTERS_SECRET}: expected 1 to ${KEYS_MAX} lines, each of 32 to 256 characters without ` +
-    'spaces, as from "openssl rand -hex 32"')
+  throw new Error(
+    `secret ${CLUSTERS_SECRET}: expected 1 to ${KEYS_MAX} lines, each of 32 to 256 characters without ` +
+      'spaces, as from "openssl rand -hex 32"'
+  )
 }
 
 export interface MarkedRequest {
@@ -31,7 +36,7 @@ export interface MarkedRequest {
 }
 
 /** The value of the header: an HMAC of the request, followed by the signed fields. Pure. */
-export function markOf (
+export function markOf(
   key: string,
   { kind, scheme, client, method, host, path }: MarkedRequest,
   nowMs: number

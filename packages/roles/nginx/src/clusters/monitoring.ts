@@ -15,15 +15,18 @@ interface Exchanging {
 
 /** The clusters that get the requests of a route without an instance, as text; empty for none. */
 export const substitutesOf = ({ exchange }: Pick<Exchanging, 'exchange'>): string =>
-  exchange?.clusters.filter(takesRequests).map(({ url }) => url).join(', ') ?? ''
+  exchange?.clusters
+    .filter(takesRequests)
+    .map(({ url }) => url)
+    .join(', ') ?? ''
 
 /** @param secret - why the shared secret cannot be read; empty if it can */
 export const clusterProblems = (routes: readonly Exchanging[], secret: string): readonly Problem[] => [
-  ...secret === '' ? [] : [problem('clusters-secret', `secret/${CLUSTERS_SECRET}`, secret)],
+  ...(secret === '' ? [] : [problem('clusters-secret', `secret/${CLUSTERS_SECRET}`, secret)]),
   ...routes.flatMap(one => [...unusable(one), ...overloaded(one)])
 ]
 
-function unusable ({ route: { name }, exchange }: Exchanging): readonly Problem[] {
+function unusable({ route: { name }, exchange }: Exchanging): readonly Problem[] {
   const clusters = exchange?.clusters.filter(({ state }) => state === 'unusable' || state === 'no instance') ?? []
   return clusters.length === 0 ? [] : [problem('cluster-unusable', `route/${name}`, clusters)]
 }
@@ -31,7 +34,7 @@ function unusable ({ route: { name }, exchange }: Exchanging): readonly Problem[
 const overloaded = ({ route: { name }, instances, exchange }: Exchanging): readonly Problem[] =>
   exchange?.isSending !== true || instances.length === 0 ? [] : [problem('requests-sent-away', `route/${name}`, {})]
 
-export function clusterMetrics (
+export function clusterMetrics(
   exchanges: ReadonlyMap<string, Exchange>,
   { routes: counts }: Statistics
 ): readonly Metric[] {

@@ -36,14 +36,20 @@ export class OtherClusters {
   /** Why the secret cannot be read; empty if it can. */
   problem = ''
 
-  constructor (prober = new Prober()) { this.#prober = prober }
+  constructor(prober = new Prober()) {
+    this.#prober = prober
+  }
 
   /** By the names of routes. */
-  get exchanges (): ReadonlyMap<string, Exchange> { return this.#exchanges }
-  exchangeOf ({ name }: Pick<Route, 'name'>): Exchange | undefined { return this.#exchanges.get(name) }
+  get exchanges(): ReadonlyMap<string, Exchange> {
+    return this.#exchanges
+  }
+  exchangeOf({ name }: Pick<Route, 'name'>): Exchange | undefined {
+    return this.#exchanges.get(name)
+  }
 
   /** Read the keys. After a temporary failure, the previous keys stay in use. */
-  async readSecret (routes: readonly Route[], context: Pick<ProxyContext, 'secret' | 'again'>): Promise<void> {
+  async readSecret(routes: readonly Route[], context: Pick<ProxyContext, 'secret' | 'again'>): Promise<void> {
     try {
       this.#keys = routes.some(takesClusterRequests) ? await readKeys(context) : []
       this.problem = ''
@@ -61,7 +67,7 @@ export class OtherClusters {
    * @param readPools - gives the addresses of the clusters
    * @param own - the id of this cluster
    */
-  async check (all: readonly Route[], readPools: () => Pools, own: string): Promise<void> {
+  async check(all: readonly Route[], readPools: () => Pools, own: string): Promise<void> {
     const keys = this.#keys
     if (keys === null || (keys.length === 0 && this.#isClear)) return
     const [[key], pools] = [keys, readPools()]
@@ -69,26 +75,34 @@ export class OtherClusters {
     const probe = async (route: Route, cluster: Cluster, instance: Instance) => {
       const name = `${route.id} ${route.host} ${route.path} ${cluster.id} ${instance.id}`
       const latest = await this.#prober.probe(route, cluster, endpointOf(instance), key ?? '')
-      probes.set(name, [...this.#probes.get(name) ?? [], latest].slice(-PROBES_KEPT))
+      probes.set(name, [...(this.#probes.get(name) ?? []), latest].slice(-PROBES_KEPT))
       return peerOf(instance, probes.get(name) ?? [], own)
     }
-    const routes = await Promise.all((key === undefined ? [] : all.filter(takesClusterRequests)).map(async route => ({
-      name: route.name,
-      found: await Promise.all(clustersOf(route).map(async cluster => {
-        const addresses = pools[poolNameOf([cluster])] ?? []
-        return [cluster, await Promise.all(addresses.map(one => probe(route, cluster, one)))] as const
+    const routes = await Promise.all(
+      (key === undefined ? [] : all.filter(takesClusterRequests)).map(async route => ({
+        name: route.name,
+        found: await Promise.all(
+          clustersOf(route).map(async cluster => {
+            const addresses = pools[poolNameOf([cluster])] ?? []
+            return [cluster, await Promise.all(addresses.map(one => probe(route, cluster, one)))] as const
+          })
+        )
       }))
-    })))
+    )
     this.#probes = probes
     const peers = Object.fromEntries(routes.map(({ name, found }) => [name, found.flatMap(one => usablePeers(...one))]))
     const sending = await this.#send({ cluster: own, keys, peers })
     this.#isClear = sending !== null && keys.length === 0
-    this.#exchanges = new Map(routes.map(({ name, found }) =>
-      [name, { clusters: found.map(one => clusterState(...one)), isSending: sending?.includes(name) === true }]))
+    this.#exchanges = new Map(
+      routes.map(({ name, found }) => [
+        name,
+        { clusters: found.map(one => clusterState(...one)), isSending: sending?.includes(name) === true }
+      ])
+    )
   }
 
   /** @returns the routes that have sent requests lately; null if nginx does not run, which the agent reports */
-  async #send (update: object): Promise<readonly string[] | null> {
+  async #send(update: object): Promise<readonly string[] | null> {
     const answer = await askNginx('PUT', '/clusters', JSON.stringify(update)).catch(() => null)
     return answer?.status === 200 ? Object.keys(JSON.parse(answer.text) as object) : null
   }

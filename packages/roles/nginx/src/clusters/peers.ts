@@ -14,7 +14,7 @@ export const PROBES_KEPT = 5
 const STATES = ['ready', 'overloaded', 'silent', 'this cluster', 'no instance', 'unknown', 'unusable'] as const
 
 export interface Peer extends Instance {
-  readonly state: typeof STATES[number]
+  readonly state: (typeof STATES)[number]
   /** `wayMs` is the round-trip time to the peer, and `ms` the response time of the route in its cluster. */
   readonly wayMs: number
   readonly ms: number
@@ -28,15 +28,23 @@ export interface Peer extends Instance {
  * @param probes - the oldest first
  * @param own - the ID of this cluster, which may be in the list, so that all clusters can have the same route
  */
-export function peerOf (instance: Instance, probes: readonly Probe[], own: string): Peer {
+export function peerOf(instance: Instance, probes: readonly Probe[], own: string): Peer {
   const [last, said] = [probes.at(-1), probes.findLast(one => !('failure' in one && one.isSilent))]
   const peer = { ...instance, wayMs: 0, ms: 0, failure: last !== undefined && 'failure' in last ? last.failure : '' }
   if (said === undefined) return { ...peer, state: probes.length < PROBES_KEPT ? 'unknown' : 'unusable' }
   if ('failure' in said) return { ...peer, state: 'unusable' }
   // The first probe of a connection includes its handshakes.
-  const wayMs = Math.min(...probes.flatMap(one => 'wayMs' in one ? one.wayMs : []))
-  const state = said.cluster === own ? 'this cluster' : said.instances === 0 ? 'no instance'
-    : said !== last ? 'silent' : said.isOverloaded ? 'overloaded' : 'ready'
+  const wayMs = Math.min(...probes.flatMap(one => ('wayMs' in one ? one.wayMs : [])))
+  const state =
+    said.cluster === own
+      ? 'this cluster'
+      : said.instances === 0
+        ? 'no instance'
+        : said !== last
+          ? 'silent'
+          : said.isOverloaded
+            ? 'overloaded'
+            : 'ready'
   return { ...peer, state, wayMs, ms: said.ms }
 }
 
@@ -45,14 +53,23 @@ export const takesRequests = ({ state }: Pick<Peer, 'state'>): boolean =>
 
 /** The peers that take requests, in the format of `lua/clusters.lua`. */
 export const usablePeers = ({ id: cluster }: Cluster, peers: readonly Peer[]): readonly object[] =>
-  peers.filter(takesRequests).map(({ id, address, port, wayMs, ms, state }) =>
-    ({ id, cluster, address, port, wayMs, ms, isBusy: state !== 'ready' }))
+  peers.filter(takesRequests).map(({ id, address, port, wayMs, ms, state }) => ({
+    id,
+    cluster,
+    address,
+    port,
+    wayMs,
+    ms,
+    isBusy: state !== 'ready'
+  }))
 
 /** Another cluster, as `route show` prints it. */
-export interface ClusterState extends Pick<Peer, 'state' | 'wayMs' | 'ms' | 'failure'> { readonly url: string }
+export interface ClusterState extends Pick<Peer, 'state' | 'wayMs' | 'ms' | 'failure'> {
+  readonly url: string
+}
 
 /** A cluster has the state of its best peer. */
-export function clusterState ({ url, host }: Cluster, peers: readonly Peer[]): ClusterState {
+export function clusterState({ url, host }: Cluster, peers: readonly Peer[]): ClusterState {
   const [best] = peers.toSorted((one, other) => STATES.indexOf(one.state) - STATES.indexOf(other.state))
   if (best === undefined) return { url, state: 'unusable', wayMs: 0, ms: 0, failure: `no address is known for ${host}` }
   return { url, state: best.state, wayMs: Math.round(best.wayMs), ms: Math.round(best.ms), failure: best.failure }

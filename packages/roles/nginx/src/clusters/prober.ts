@@ -20,9 +20,9 @@ const CLIENT = '192.0.2.1'
 const report = z.object({ cluster: z.string(), instances: z.int(), ms: z.number().min(0), isOverloaded: z.boolean() })
 
 export type Probe =
-  | z.output<typeof report> & { readonly wayMs: number }
+  | (z.output<typeof report> & { readonly wayMs: number })
   /** `isSilent` means that no answer came. Unlike a refusal, that may be temporary. */
-  | { readonly failure: string, readonly isSilent: boolean }
+  | { readonly failure: string; readonly isSilent: boolean }
 
 const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['secret', `it does not accept the secret ${CLUSTERS_SECRET} of this cluster`],
@@ -34,10 +34,12 @@ export class Prober {
   readonly #pool: ConnectionPool
 
   /** @param authorities - the file with the certificates that nginx trusts */
-  constructor (authorities?: string) { this.#pool = new ConnectionPool({ authorities }) }
+  constructor(authorities?: string) {
+    this.#pool = new ConnectionPool({ authorities })
+  }
 
   /** Send one probe. A failure is part of the result, so this never rejects. */
-  async probe (route: Pick<Route, 'host' | 'path'>, cluster: Cluster, peer: Endpoint, key: string): Promise<Probe> {
+  async probe(route: Pick<Route, 'host' | 'path'>, cluster: Cluster, peer: Endpoint, key: string): Promise<Probe> {
     if (!cluster.secure && !isPrivate(peer.host))
       return { failure: `its address ${peer.host} is not private, so it needs https://`, isSilent: false }
     const host = route.host === '*' ? 'hivemind.invalid' : route.host.replace('*', 'hivemind-probe')
@@ -55,15 +57,20 @@ export class Prober {
     }
   }
 
-  close (): void { this.#pool.close() }
+  close(): void {
+    this.#pool.close()
+  }
 }
 
-const refusalOf = ({ headers, statusCode }: IncomingMessage): string => REFUSALS.get(headers['x-hivemind-refused']) ??
+const refusalOf = ({ headers, statusCode }: IncomingMessage): string =>
+  REFUSALS.get(headers['x-hivemind-refused']) ??
   `it answers with status ${statusCode}: it has no such route with --clusters, or that is in maintenance`
 
 /** @returns null if the body is not a report, as when an application has answered in place of nginx */
-function parseReport (body: Buffer | null): z.output<typeof report> | null {
+function parseReport(body: Buffer | null): z.output<typeof report> | null {
   try {
     return report.parse(JSON.parse(String(body)))
-  } catch { return null }
+  } catch {
+    return null
+  }
 }

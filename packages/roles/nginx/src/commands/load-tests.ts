@@ -30,36 +30,50 @@ const CAPACITY_MIN = 0.01
 
 const NOT_MEASURED: Measured = { baselineMs: null, carried: null, limit: null, steps: [] }
 
-export function loadTestAsks (proxy: WebProxy, reservations: Reservations): RouteAsks {
+export function loadTestAsks(proxy: WebProxy, reservations: Reservations): RouteAsks {
   let replay: Replay | null = null
   let isBusy = false
   /** Run one load test at a time, because two would distort each other's measurements. */
-  async function * alone<Value> ({ self }: Context, run: () => AsyncIterable<Value>): AsyncGenerator<Value> {
+  async function* alone<Value>({ self }: Context, run: () => AsyncIterable<Value>): AsyncGenerator<Value> {
     if (isBusy) throw new Error(`${self.name} is sending another load test; wait for it, or choose a node with --on`)
     isBusy = true
-    try { yield * run() } finally {
+    try {
+      yield* run()
+    } finally {
       isBusy = false
       replay = null
     }
   }
   const options = { needs: 'operator', dryRun: true, audit: ({ route }: { route: string }) => route } as const
   return {
-    'route-replay': defineAsk(replayInput, (input, context: Context) => alone(context, async function * () {
-      replay = await prepareReplay(input, proxy, context)
-      yield * replay.run(context.signal)
-    }), options),
-    'route-replay-part': defineAsk(replayPart, ({ id, requests, isLast }) => {
-      if (replay?.id !== id) throw new Error('the replay has ended')
-      replay.add(requests, isLast)
-      return {}
-    }, { needs: 'operator', local: true, audit: false }),
-    'route-calibrate': defineAsk(calibrationInput, (input, context: Context) =>
-      alone(context, () => calibrateRoute(input, proxy, reservations, context)), options)
+    'route-replay': defineAsk(
+      replayInput,
+      (input, context: Context) =>
+        alone(context, async function* () {
+          replay = await prepareReplay(input, proxy, context)
+          yield* replay.run(context.signal)
+        }),
+      options
+    ),
+    'route-replay-part': defineAsk(
+      replayPart,
+      ({ id, requests, isLast }) => {
+        if (replay?.id !== id) throw new Error('the replay has ended')
+        replay.add(requests, isLast)
+        return {}
+      },
+      { needs: 'operator', local: true, audit: false }
+    ),
+    'route-calibrate': defineAsk(
+      calibrationInput,
+      (input, context: Context) => alone(context, () => calibrateRoute(input, proxy, reservations, context)),
+      options
+    )
   }
 }
 
 /** @throws when this node does not serve the route, or the route cannot be load-tested */
-async function servedRoute (text: string, proxy: WebProxy, context: ProxyContext): Promise<Route> {
+async function servedRoute(text: string, proxy: WebProxy, context: ProxyContext): Promise<Route> {
   const { id, name } = await findRow(text, context)
   const route = context.view.routes.find(one => one.id === id)
   const refusal = proxy.invalidRoutes(context.view).find(one => one.id === id)?.reason
@@ -70,33 +84,45 @@ async function servedRoute (text: string, proxy: WebProxy, context: ProxyContext
   return route
 }
 
-async function prepareReplay (
-  { route: text, allMethods, maxOpen }: z.output<typeof replayInput>, proxy: WebProxy, context: Context
+async function prepareReplay(
+  { route: text, allMethods, maxOpen }: z.output<typeof replayInput>,
+  proxy: WebProxy,
+  context: Context
 ): Promise<Replay> {
   const route = await servedRoute(text, proxy, context)
   const requests = new RouteRequests(route, context.view.routes, allMethods)
-  const sender =
-    context.dryRun ? null : new LoadGenerator(localListenerOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
+  const sender = context.dryRun
+    ? null
+    : new LoadGenerator(localListenerOf(route, requests.host, context), REPLAY_TIMEOUT_MS)
   return new Replay({ route: route.name, requests, sender, maxOpen })
 }
 
 /** Where clients reach the nginx of this node: with HTTPS if the host has a certificate, since HTTP may redirect. */
-function localListenerOf (
-  { https, host: pattern }: Route, name: string, { config, self, view }: Pick<ProxyContext, 'config' | 'self' | 'view'>
+function localListenerOf(
+  { https, host: pattern }: Route,
+  name: string,
+  { config, self, view }: Pick<ProxyContext, 'config' | 'self' | 'view'>
 ): Destination {
   const address = addressOf(config, self.name) ?? '0.0.0.0'
   const host = !isWildcard(address) ? address : ipFamily(address) === 6 ? '::1' : '127.0.0.1'
   const { proxyProtocol } = config
-  const isSecure = https !== 'off' && view.certificates.some(({ names, fingerprint }) =>
-    fingerprint !== '' && names.some(one => one === pattern || one === name.replace(/^[^.]+/, '*')))
+  const isSecure =
+    https !== 'off' &&
+    view.certificates.some(
+      ({ names, fingerprint }) =>
+        fingerprint !== '' && names.some(one => one === pattern || one === name.replace(/^[^.]+/, '*'))
+    )
   // The certificate is our own, and may be of a CA that only the clients know.
   return isSecure
     ? { host, port: httpsPortOf(config), tls: { servername: name, rejectUnauthorized: false }, proxyProtocol }
     : { host, port: portOf(config), tls: null, proxyProtocol }
 }
 
-async function * calibrateRoute (
-  input: z.output<typeof calibrationInput>, proxy: WebProxy, reservations: Reservations, context: Context
+async function* calibrateRoute(
+  input: z.output<typeof calibrationInput>,
+  proxy: WebProxy,
+  reservations: Reservations,
+  context: Context
 ): AsyncGenerator<string | Calibration> {
   const { self, dryRun, resources } = context
   const route = await servedRoute(input.route, proxy, context)
@@ -105,7 +131,7 @@ async function * calibrateRoute (
   const plan = planCalibration(route, input, proxy.poolsOf(context.view), context)
   let measured = NOT_MEASURED
   try {
-    if (!dryRun) measured = yield * calibrate(plan, input, reservations, context)
+    if (!dryRun) measured = yield* calibrate(plan, input, reservations, context)
   } catch (error) {
     throw new Error(`the calibration has stopped: ${(error as Error).message}`)
   }
@@ -119,7 +145,8 @@ async function * calibrateRoute (
   }
   const { id: instance, node } = plan.instance
   const notes = [
-    doubt, measured.limit === 'errors' && 'Above that, requests fail.',
+    doubt,
+    measured.limit === 'errors' && 'Above that, requests fail.',
     node === self.name && 'The instance shares its node with the sender, so it may carry more than it shows.',
     dryRun && 'Dry run: nothing was sent.'
   ].filter(note => typeof note === 'string')
@@ -135,14 +162,20 @@ const recordInput = z.strictObject({
 })
 
 export const recordingAsks = (queue: TapQueue): RouteAsks => ({
-  'route-record': defineAsk(recordInput, async function * ({ route: text, ...options }, context) {
-    const { id, name } = await findRow(text, context)
-    const route = context.view.routes.find(route => route.id === id)
-    if (route === undefined || !canBeTapped(route))
-      throw new Error(`route ${name} passes no requests of HTTP to instances, so it cannot be recorded`)
-    yield * recordRequests(queue, route, options, context.signal)
-  }, {
-    needs: 'operator', local: true, audit: ({ route }) => route,
-    stricter: { needs: 'admin', about: 'with credentials', when: ({ credentials }) => credentials }
-  })
+  'route-record': defineAsk(
+    recordInput,
+    async function* ({ route: text, ...options }, context) {
+      const { id, name } = await findRow(text, context)
+      const route = context.view.routes.find(route => route.id === id)
+      if (route === undefined || !canBeTapped(route))
+        throw new Error(`route ${name} passes no requests of HTTP to instances, so it cannot be recorded`)
+      yield* recordRequests(queue, route, options, context.signal)
+    },
+    {
+      needs: 'operator',
+      local: true,
+      audit: ({ route }) => route,
+      stricter: { needs: 'admin', about: 'with credentials', when: ({ credentials }) => credentials }
+    }
+  )
 })

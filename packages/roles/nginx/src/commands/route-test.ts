@@ -17,7 +17,11 @@ interface Choice {
   /** If slow paths have instances of their own: the side from which the instance was chosen. */
   readonly side?: keyof typeof SIDES
   readonly instances: ReadonlyArray<{
-    readonly id: string, readonly node: string, readonly cost: number, readonly ejected?: true, readonly group?: string
+    readonly id: string
+    readonly node: string
+    readonly cost: number
+    readonly ejected?: true
+    readonly group?: string
   }>
 }
 
@@ -26,24 +30,30 @@ interface Choice {
  *
  * @param host - such as `tcp:5432`
  */
-export function explainConnection (host: string, { view, self: { name: node } }: ProxyContext, tcp: TcpRoutes) {
+export function explainConnection(host: string, { view, self: { name: node } }: ProxyContext, tcp: TcpRoutes) {
   const route = view.routes.filter(isStream).find(one => one.host === host)
   if (route === undefined) return { node, route: null, reason: `no route matches ${host.slice(0, 80)}`, instance: null }
   const found = { node, route: route.name, instance: null }
   const refusal = tcp.refusal(route)
   if (refusal !== null) return { ...found, reason: `it is left out: ${refusal}` }
   const instances = tcp.instancesOf(route).map(({ id, node }) => ({ id, node }))
-  const rule = route.sticky === 'address' ? 'the address of the client chooses the instance'
-    : tcpWeights(route, tcp.instancesOf(route)) !== undefined ? 'instances take turns by the weights of their groups'
-    : 'the instance with the fewest connections gets it'
+  const rule =
+    route.sticky === 'address'
+      ? 'the address of the client chooses the instance'
+      : tcpWeights(route, tcp.instancesOf(route)) !== undefined
+        ? 'instances take turns by the weights of their groups'
+        : 'the instance with the fewest connections gets it'
   return {
-    ...found, reason: instances.length === 0 ? 'there is no instance' : rule,
-    instance: instances.length === 1 ? instances[0]?.id : null, sticky: route.sticky, instances
+    ...found,
+    reason: instances.length === 0 ? 'there is no instance' : rule,
+    instance: instances.length === 1 ? instances[0]?.id : null,
+    sticky: route.sticky,
+    instances
   }
 }
 
 /** @throws when the text is no address */
-export async function explainRequest (text: string, { view, self }: ProxyContext) {
+export async function explainRequest(text: string, { view, self }: ProxyContext) {
   const address = /^https?:\/\//i.test(text) ? text : `http://${text}`
   if (!URL.canParse(address)) throw new Error(`"${text.slice(0, 80)}" is no address; expected http://HOST/PATH`)
   const { hostname, pathname } = new URL(address)
@@ -63,11 +73,19 @@ export async function explainRequest (text: string, { view, self }: ProxyContext
   query.set('path', pathname.slice(0, 1_024))
   const { chosen, side, instances } = JSON.parse((await askNginx('GET', `/choice?${query}`)).text) as Choice
   // Lua has no order of fields, and gives an empty list as an object.
-  const costs = Object.values(instances)
-    .map(({ id, node, group, cost, ejected = false }) =>
-      ({ id, node, ...group !== undefined && { group }, cost: Math.round(cost * 100) / 100, ejected }))
-  const among = side !== undefined ? SIDES[side]
-    : route.groups === undefined ? costs.length : 'its group, which was drawn by weight'
+  const costs = Object.values(instances).map(({ id, node, group, cost, ejected = false }) => ({
+    id,
+    node,
+    ...(group !== undefined && { group }),
+    cost: Math.round(cost * 100) / 100,
+    ejected
+  }))
+  const among =
+    side !== undefined
+      ? SIDES[side]
+      : route.groups === undefined
+        ? costs.length
+        : 'its group, which was drawn by weight'
   const reason = chosen === null ? 'there is no instance' : `${chosen} has the lowest cost of ${among}`
   return { ...found, reason: `${found.reason}; ${reason}`, instance: chosen, sticky: route.sticky, instances: costs }
 }

@@ -1,7 +1,15 @@
 /** `hivemind route`: commands that read and change routes, and purge their caches. */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  accessIn, audienceOf, isStream, isUdp, type Purge, parseMatch, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS
+  accessIn,
+  audienceOf,
+  isStream,
+  isUdp,
+  type Purge,
+  parseMatch,
+  ROUTE,
+  ROUTE_KEY_PREFIX,
+  TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import { type AskContext, type CommandInput, coversApp, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -20,8 +28,16 @@ import { instancesOf, parseWeights } from '../routes/groups.ts'
 import { hostsOverlap, routeNameOf, uniqueKeyOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
 import {
-  entryOf, laxerRouteNotes, resetDefinition, returningLine, withAdminRules, withAllowOwner, withFiledRules,
-  withInheritedAccess, withKeptRules, withOperatorRules
+  entryOf,
+  laxerRouteNotes,
+  resetDefinition,
+  returningLine,
+  withAdminRules,
+  withAllowOwner,
+  withFiledRules,
+  withInheritedAccess,
+  withKeptRules,
+  withOperatorRules
 } from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings, validRoute } from '../routes/route.ts'
 import { addedServers, guardedChanges, isApprovable, serviceProblem, withChosenTargets } from '../routes/target-rule.ts'
@@ -41,16 +57,37 @@ const match = z.string().min(1).max(1_024).describe('Host and path, such as shop
  */
 const options = z.strictObject({
   ...settings.omit({ to: true }).partial().shape,
-  streaming: z.enum(['on', 'off']).optional().describe(settings.shape.streaming.description ?? ''),
-  compress: z.enum(['on', 'off']).optional().describe(settings.shape.compress.description ?? ''),
-  spread: z.enum(['on', 'off']).optional().describe(settings.shape.spread.description ?? ''),
-  weights: z.string().max(600).optional()
+  streaming: z
+    .enum(['on', 'off'])
+    .optional()
+    .describe(settings.shape.streaming.description ?? ''),
+  compress: z
+    .enum(['on', 'off'])
+    .optional()
+    .describe(settings.shape.compress.description ?? ''),
+  spread: z
+    .enum(['on', 'off'])
+    .optional()
+    .describe(settings.shape.spread.description ?? ''),
+  weights: z
+    .string()
+    .max(600)
+    .optional()
     .describe('Shares of the requests by tags of instances, such as "canary=10,*=90"; "" for none.'),
-  capacity: z.number().min(0).max(1_000_000).optional()
+  capacity: z
+    .number()
+    .min(0)
+    .max(1_000_000)
+    .optional()
     .describe('Requests a second that one instance carries, as route calibrate measures it; 0 for unknown.'),
-  directives: z.string().max(32_768).optional()
-    .describe('Directives of nginx, separated by semicolons. They replace those that the route has, but allow and ' +
-      'deny stay unless you name one; "" removes all.')
+  directives: z
+    .string()
+    .max(32_768)
+    .optional()
+    .describe(
+      'Directives of nginx, separated by semicolons. They replace those that the route has, but allow and ' +
+        'deny stay unless you name one; "" removes all.'
+    )
 })
 const to = settings.shape.to
 
@@ -58,16 +95,21 @@ type RouteContext = AskContext<Config, View>
 
 type Definition = ResourceRow['definition']
 
-function fieldsFrom (
-  { streaming, spread, compress, weights, directives, ...rest }: z.output<typeof options>
-): Definition {
+function fieldsFrom({
+  streaming,
+  spread,
+  compress,
+  weights,
+  directives,
+  ...rest
+}: z.output<typeof options>): Definition {
   return {
-    ...rest as Definition,
-    ...streaming === undefined ? {} : { streaming: streaming === 'on' },
-    ...compress === undefined ? {} : { compress: compress === 'on' },
-    ...spread === undefined ? {} : { spread: spread === 'on' },
-    ...weights === undefined ? {} : { groups: readInput(() => parseWeights(weights)) },
-    ...directives === undefined ? {} : { directives: splitDirectives(directives) }
+    ...(rest as Definition),
+    ...(streaming === undefined ? {} : { streaming: streaming === 'on' }),
+    ...(compress === undefined ? {} : { compress: compress === 'on' }),
+    ...(spread === undefined ? {} : { spread: spread === 'on' }),
+    ...(weights === undefined ? {} : { groups: readInput(() => parseWeights(weights)) }),
+    ...(directives === undefined ? {} : { directives: splitDirectives(directives) })
   }
 }
 
@@ -75,14 +117,15 @@ const withoutTurnedOff = (definition: Definition): Definition =>
   Object.fromEntries(Object.entries(definition).filter(([name, value]) => !isDeepStrictEqual(value, TURNED_OFF[name])))
 
 /** The definition of a route with the fields of a command. It records the targets and rules that an admin names. */
-function revised (
-  { definition: before, tags }: Pick<ResourceRow, 'definition' | 'tags'>, fields: Definition,
+function revised(
+  { definition: before, tags }: Pick<ResourceRow, 'definition' | 'tags'>,
+  fields: Definition,
   { caller, view }: RouteContext
 ): Definition {
   const definition = withoutTurnedOff({ ...before, ...fields })
   const route = readRoute({ id: '', name: '', definition })
   if (typeof route === 'string') throw new Error(route)
-  const named = [...'to' in fields ? route.to : [], ...'clusters' in fields ? route.clusters ?? [] : []]
+  const named = [...('to' in fields ? route.to : []), ...('clusters' in fields ? (route.clusters ?? []) : [])]
   const mayChoose = caller.isAdmin && supportsAdminTargets(view.targetRule) && isApprovable(route)
   const chosen = withChosenTargets(definition, route, mayChoose ? named : [], view.targetRule)
   const mayMark = caller.isAdmin && view.canMarkRules
@@ -90,7 +133,7 @@ function revised (
 }
 
 /** The same for a route that exists. @throws if the change needs an admin */
-function changedBy (row: ResourceRow, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
+function changedBy(row: ResourceRow, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
   const before = row.definition
   const definition = revised(row, withKeptRules(fields, before), context)
   const [after, present] = [definition, withoutTurnedOff(before)].map(one => validRoute({ ...row, definition: one }))
@@ -103,8 +146,10 @@ function changedBy (row: ResourceRow, fields: Definition, { guard }: WebProxy, c
 }
 
 /** @throws when no node could use the route, the caller may not have its targets, or nginx refuses it on this node */
-async function checkRoute (
-  row: Pick<ResourceRow, 'id' | 'name' | 'definition'>, proxy: WebProxy, context: RouteContext
+async function checkRoute(
+  row: Pick<ResourceRow, 'id' | 'name' | 'definition'>,
+  proxy: WebProxy,
+  context: RouteContext
 ): Promise<void> {
   const route = readRoute(row)
   if (typeof route === 'string') throw new Error(route)
@@ -113,44 +158,65 @@ async function checkRoute (
   const refusal = caller.isAdmin ? null : serviceProblem(route, present, view.targetRule)
   if (refusal !== null) throw new Error(refusal)
   // Whether the port of a TCP route is free differs between nodes, so that is not checked here.
-  const problem = formatProblem(route, view) ?? pathProblem(route, config) ?? permissionProblem(route, config) ??
+  const problem =
+    formatProblem(route, view) ??
+    pathProblem(route, config) ??
+    permissionProblem(route, config) ??
     (isStream(route) ? ownPortProblem(route, config) : await proxy.testRoute(route, context))
   if (problem !== null) throw new Error(problem)
   if (!caller.isAdmin || isStream(route))
-    await checkServers(addedServers(route, view.routes.find(({ id }) => id === row.id)), view.targetRule)
+    await checkServers(
+      addedServers(
+        route,
+        view.routes.find(({ id }) => id === row.id)
+      ),
+      view.targetRule
+    )
   if (route.auth !== undefined) await checkUsers(route.auth, context)
   if (route.clusters !== undefined) await readKeys(context)
 }
 
 const LISTS = {
-  to: 'target', directives: 'directive', allow: 'network', clusters: 'cluster', requestHeaders: 'request header',
+  to: 'target',
+  directives: 'directive',
+  allow: 'network',
+  clusters: 'cluster',
+  requestHeaders: 'request header',
   responseHeaders: 'response header'
 }
 
 /** An option replaces a whole list. This gives the user one note for each entry that is lost by that. */
-function removedBy (fields: ResourceRow['definition'], before: ResourceRow['definition']): readonly string[] {
-  const listOf = (value: unknown): readonly unknown[] => Array.isArray(value) ? value : []
-  return Object.entries(LISTS).flatMap(([name, noun]) => listOf(before[name])
-    .filter(item => name in fields && !listOf(fields[name]).includes(item))
-    .map(item => `removes the ${noun}: ${item}`))
+function removedBy(fields: ResourceRow['definition'], before: ResourceRow['definition']): readonly string[] {
+  const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
+  return Object.entries(LISTS).flatMap(([name, noun]) =>
+    listOf(before[name])
+      .filter(item => name in fields && !listOf(fields[name]).includes(item))
+      .map(item => `removes the ${noun}: ${item}`)
+  )
 }
 
 /** What the commands answer about one route. Only a balancer knows its instances. */
-function describe (
-  { name, definition }: Pick<ResourceRow, 'name' | 'definition'>, proxy: WebProxy, { view, isHolder }: RouteContext
+function describe(
+  { name, definition }: Pick<ResourceRow, 'name' | 'definition'>,
+  proxy: WebProxy,
+  { view, isHolder }: RouteContext
 ) {
   const route = readRoute({ id: '', name, definition })
   const problem = proxy.invalidRoutes(view).find(one => one.name === name)?.reason ?? ''
   const instances = !isHolder ? null : typeof route === 'string' ? [] : instancesOf(route, proxy.poolsOf(view))
   const { adminTargets } = definition
   return {
-    name, ...definitionText(definition), access: audienceOf(accessIn(definition)), problem, instances,
-    ...adminTargets !== undefined && { adminTargets }
+    name,
+    ...definitionText(definition),
+    access: audienceOf(accessIn(definition)),
+    problem,
+    instances,
+    ...(adminTargets !== undefined && { adminTargets })
   }
 }
 
 /** The baseline of a route in milliseconds, and the tests of its instances. */
-function testsOf (name: string, proxy: WebProxy, { view, isHolder }: RouteContext): object {
+function testsOf(name: string, proxy: WebProxy, { view, isHolder }: RouteContext): object {
   const route = view.routes.find(route => route.name === name)
   if (route === undefined || route.test === '') return {}
   if (!isHolder) return { baseline: null, tests: null }
@@ -158,20 +224,23 @@ function testsOf (name: string, proxy: WebProxy, { view, isHolder }: RouteContex
   return { baseline: proxy.tests.baselineOf(route, candidates), tests: proxy.tests.resultsOf(route, candidates) }
 }
 
-function listRoutes (proxy: WebProxy, { view, isHolder, caller }: RouteContext) {
+function listRoutes(proxy: WebProxy, { view, isHolder, caller }: RouteContext) {
   const { routes, invalid } = proxy.status(view)
   const isVisible = ({ id }: { readonly id: string }): boolean =>
     coversApp(caller.scope, view.applications[id]?.application)
-  const served = routes.filter(({ route }) => isVisible(route)).map(status => ({
-    name: status.route.name,
-    ...definitionText({ ...status.route }),
-    access: audienceOf(entryOf(status.route).access),
-    instances: isHolder ? status.instances.length : null,
-    problem: isHolder ? (routeProblem(status)?.cause ?? '') : ''
-  }))
-  const others = invalid.filter(isVisible)
+  const served = routes
+    .filter(({ route }) => isVisible(route))
+    .map(status => ({
+      name: status.route.name,
+      ...definitionText({ ...status.route }),
+      access: audienceOf(entryOf(status.route).access),
+      instances: isHolder ? status.instances.length : null,
+      problem: isHolder ? (routeProblem(status)?.cause ?? '') : ''
+    }))
+  const others = invalid
+    .filter(isVisible)
     .map(({ name, match, to, reason }) => ({ name, match, to, access: '', instances: 0, problem: reason }))
-  return [...served, ...others].sort((one, other) => one.match < other.match ? -1 : 1)
+  return [...served, ...others].sort((one, other) => (one.match < other.match ? -1 : 1))
 }
 
 export const routeAsks = (proxy: WebProxy): RouteAsks => ({
@@ -182,57 +251,80 @@ export const routeAsks = (proxy: WebProxy): RouteAsks => ({
   ...liftAsks
 })
 
-function writes (proxy: WebProxy): RouteAsks {
+function writes(proxy: WebProxy): RouteAsks {
   return {
-    'route-add': defineAsk(z.strictObject({
-      match, to, ...options.shape
-    }), async ({ match: text, to, ...rest }, context) => {
-      const match = readInput(() => parseMatch(text))
-      const name = routeNameOf(match)
-      const defaults = isStream(match) && !isUdp(match) ? { timeoutSeconds: TCP_IDLE_SECONDS } : {}
-      await context.refresh() // Another node may have set a password a moment ago.
-      const { fields, notes } =
-        withInheritedAccess({ ...match, to, ...defaults, ...fieldsFrom(rest) }, context.view.routes)
-      const definition = revised({ definition: {}, tags: {} }, fields, context)
-      await checkRoute({ id: '', name, definition }, proxy, context)
-      const row = await context.resources.create(ROUTE.name, name, { definition, keys: [uniqueKeyOf(match)] })
-      return { ...describe(row, proxy, context), notes: [...notes, ...targetNotes(to, context)] }
-    }, { needs: 'operator', dryRun: true, announces: true, audit: ({ match }) => match }),
-    'route-change': defineAsk(z.strictObject({
-      route, to: to.optional(), ...options.shape
-    }), async ({ route: text, to, ...rest }, context) => {
-      const row = await findRow(text, context)
-      const { fields, notes: kept } = withFiledRules({ ...fieldsFrom(rest), ...to === undefined ? {} : { to } }, row)
-      await checkRoute({ ...row, definition: changedBy(row, fields, proxy, context) }, proxy, context)
-      let removed: readonly string[] = []
-      const changed = await context.resources.change({ id: row.id }, now => {
-        removed = removedBy(withKeptRules(fields, now.definition), now.definition)
-        return { definition: changedBy(now, fields, proxy, context), tags: withAllowOwner(fieldsFrom(rest), now) }
-      })
-      const notes = [
-        ...removed, ...kept, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes),
-        ...targetNotes(to ?? [], context)
-      ]
-      return { ...describe(changed, proxy, context), removed, notes }
-    }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }),
-    'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
-      const row = await findRow(text, context)
-      await context.refresh()
-      const removal = { row, before: validRoute(row), after: undefined }
-      const problem = context.caller.isAdmin ? null : proxy.guard.shieldProblem(removal, context.view)
-      if (problem !== null) throw new Error(problem)
-      if (resetDefinition(row) === undefined) {
-        await context.resources.remove(row)
-        return { name: row.name, state: 'removed' }
-      }
-      context.announce(returningLine(row))
-      await context.resources.change({ id: row.id }, now => ({ definition: resetDefinition(now) ?? now.definition }))
-      return { name: row.name, state: 'reset' }
-    }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route })
+    'route-add': defineAsk(
+      z.strictObject({
+        match,
+        to,
+        ...options.shape
+      }),
+      async ({ match: text, to, ...rest }, context) => {
+        const match = readInput(() => parseMatch(text))
+        const name = routeNameOf(match)
+        const defaults = isStream(match) && !isUdp(match) ? { timeoutSeconds: TCP_IDLE_SECONDS } : {}
+        await context.refresh() // Another node may have set a password a moment ago.
+        const { fields, notes } = withInheritedAccess(
+          { ...match, to, ...defaults, ...fieldsFrom(rest) },
+          context.view.routes
+        )
+        const definition = revised({ definition: {}, tags: {} }, fields, context)
+        await checkRoute({ id: '', name, definition }, proxy, context)
+        const row = await context.resources.create(ROUTE.name, name, { definition, keys: [uniqueKeyOf(match)] })
+        return { ...describe(row, proxy, context), notes: [...notes, ...targetNotes(to, context)] }
+      },
+      { needs: 'operator', dryRun: true, announces: true, audit: ({ match }) => match }
+    ),
+    'route-change': defineAsk(
+      z.strictObject({
+        route,
+        to: to.optional(),
+        ...options.shape
+      }),
+      async ({ route: text, to, ...rest }, context) => {
+        const row = await findRow(text, context)
+        const { fields, notes: kept } = withFiledRules(
+          { ...fieldsFrom(rest), ...(to === undefined ? {} : { to }) },
+          row
+        )
+        await checkRoute({ ...row, definition: changedBy(row, fields, proxy, context) }, proxy, context)
+        let removed: readonly string[] = []
+        const changed = await context.resources.change({ id: row.id }, now => {
+          removed = removedBy(withKeptRules(fields, now.definition), now.definition)
+          return { definition: changedBy(now, fields, proxy, context), tags: withAllowOwner(fieldsFrom(rest), now) }
+        })
+        const notes = [
+          ...removed,
+          ...kept,
+          ...laxerRouteNotes(row.definition, changed.definition, context.view.routes),
+          ...targetNotes(to ?? [], context)
+        ]
+        return { ...describe(changed, proxy, context), removed, notes }
+      },
+      { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }
+    ),
+    'route-remove': defineAsk(
+      z.strictObject({ route }),
+      async ({ route: text }, context) => {
+        const row = await findRow(text, context)
+        await context.refresh()
+        const removal = { row, before: validRoute(row), after: undefined }
+        const problem = context.caller.isAdmin ? null : proxy.guard.shieldProblem(removal, context.view)
+        if (problem !== null) throw new Error(problem)
+        if (resetDefinition(row) === undefined) {
+          await context.resources.remove(row)
+          return { name: row.name, state: 'removed' }
+        }
+        context.announce(returningLine(row))
+        await context.resources.change({ id: row.id }, now => ({ definition: resetDefinition(now) ?? now.definition }))
+        return { name: row.name, state: 'reset' }
+      },
+      { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }
+    )
   }
 }
 
-async function showRoute (text: string, proxy: WebProxy, context: RouteContext) {
+async function showRoute(text: string, proxy: WebProxy, context: RouteContext) {
   const row = await findRow(text, context)
   const { host: _host, path: _path, to: _to, ...rest } = row.definition
   const key = row.keys.find(key => key.startsWith(ROUTE_KEY_PREFIX)) ?? ''
@@ -241,44 +333,70 @@ async function showRoute (text: string, proxy: WebProxy, context: RouteContext) 
   return { ...describe(row, proxy, context), problem, ...rest, ...others, key, ...testsOf(row.name, proxy, context) }
 }
 
-function reads (proxy: WebProxy): RouteAsks {
+function reads(proxy: WebProxy): RouteAsks {
   return {
-    'route-list': defineAsk(z.strictObject({}), (_, context) => listRoutes(proxy, context),
-      { fromLog: true, scoped: { app: null } }),
-    'route-show': defineAsk(z.strictObject({ route }),
-      async ({ route }, context) => await showRoute(route, proxy, context), { fromLog: true }),
-    'route-test': defineAsk(z.strictObject({
-      url: z.string().min(1).max(8_192).describe('An address, such as http://shop.example.com/api/orders, or tcp:PORT.')
-    }), async ({ url }, context) => isStream({ host: url })
-      ? explainConnection(url, context, proxy.tcpRoutes(context.view))
-      : await explainRequest(url, context), { reads: true, local: true }),
-    'route-stats': defineAsk(z.strictObject({
-      lastHours: lastHours.optional().describe('Time range, up to a day; by default since nginx started.')
-    }), async ({ lastHours }, context) => lastHours === undefined
-      ? await readStatistics(context.view.routes)
-      : await recentStatistics(lastHours, proxy, context), { reads: true, local: true })
+    'route-list': defineAsk(z.strictObject({}), (_, context) => listRoutes(proxy, context), {
+      fromLog: true,
+      scoped: { app: null }
+    }),
+    'route-show': defineAsk(
+      z.strictObject({ route }),
+      async ({ route }, context) => await showRoute(route, proxy, context),
+      { fromLog: true }
+    ),
+    'route-test': defineAsk(
+      z.strictObject({
+        url: z
+          .string()
+          .min(1)
+          .max(8_192)
+          .describe('An address, such as http://shop.example.com/api/orders, or tcp:PORT.')
+      }),
+      async ({ url }, context) =>
+        isStream({ host: url })
+          ? explainConnection(url, context, proxy.tcpRoutes(context.view))
+          : await explainRequest(url, context),
+      { reads: true, local: true }
+    ),
+    'route-stats': defineAsk(
+      z.strictObject({
+        lastHours: lastHours.optional().describe('Time range, up to a day; by default since nginx started.')
+      }),
+      async ({ lastHours }, context) =>
+        lastHours === undefined
+          ? await readStatistics(context.view.routes)
+          : await recentStatistics(lastHours, proxy, context),
+      { reads: true, local: true }
+    )
   }
 }
 
 /** `route purge` invalidates a path, and everything below it, in the caches of all balancers. */
 const purgeAsks = (proxy: WebProxy): RouteAsks => ({
-  'route-purge': defineAsk(z.strictObject({
-    match: z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/img, with all below it.')
-  }), async ({ match: text }, context) => {
-    const { host, path } = readInput(() => parseMatch(text.replace(/(?<=\/)\*$/, '')))
-    const routes = context.view.routes.filter(route => hasPath(route, host, path))
-    if (routes.length === 0) throw notFound(`no route with a cache has ${host}${path}; nothing was purged`)
-    for (const { id } of routes) await context.resources.change({ id }, ({ definition }) =>
-      ({ definition: { ...definition, purges: addPurge((definition['purges'] ?? []) as Purge[], path) } }))
-    const purged = { purged: `${host}${path}`, routes: routes.map(({ name }) => name) }
-    if (context.dryRun) return { ...purged, balancers: [], missing: [] }
-    const answered = await proxy.purges.askAll(context)
-    const missing = context.view.balancers.filter(({ name }) => !answered.has(name)).map(({ name }) => name)
-    return {
-      ...purged, balancers: [...answered].sort(),
-      missing: missing.map(node => ({ node, state: 'did not answer; it purges when it is back' }))
-    }
-  }, { needs: 'operator', dryRun: true, audit: ({ match }) => match })
+  'route-purge': defineAsk(
+    z.strictObject({
+      match: z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/img, with all below it.')
+    }),
+    async ({ match: text }, context) => {
+      const { host, path } = readInput(() => parseMatch(text.replace(/(?<=\/)\*$/, '')))
+      const routes = context.view.routes.filter(route => hasPath(route, host, path))
+      if (routes.length === 0) throw notFound(`no route with a cache has ${host}${path}; nothing was purged`)
+      for (const { id } of routes)
+        await context.resources.change({ id }, ({ definition }) => ({
+          definition: { ...definition, purges: addPurge((definition['purges'] ?? []) as Purge[], path) }
+        }))
+      const purged = { purged: `${host}${path}`, routes: routes.map(({ name }) => name) }
+      if (context.dryRun) return { ...purged, balancers: [], missing: [] }
+      const answered = await proxy.purges.askAll(context)
+      const missing = context.view.balancers.filter(({ name }) => !answered.has(name)).map(({ name }) => name)
+      return {
+        ...purged,
+        balancers: [...answered].sort(),
+        missing: missing.map(node => ({ node, state: 'did not answer; it purges when it is back' }))
+      }
+    },
+    { needs: 'operator', dryRun: true, audit: ({ match }) => match }
+  )
 })
 
 const hasPath = (route: Route, host: string, path: string): boolean =>
@@ -288,24 +406,33 @@ const EXAMPLE = 'shop.example.com/api'
 const row = ['name', 'match', 'to', 'problem']
 /** Options whose names differ from their fields. `--timeout` cannot be used, because every command has it. */
 const SPELLING = {
-  timeoutSeconds: { name: 'response-timeout' }, bodyMiB: { name: 'max-body' }, directives: { join: ';' },
-  requestHeaders: { name: 'request-header', split: false }, responseHeaders: { name: 'response-header', split: false }
+  timeoutSeconds: { name: 'response-timeout' },
+  bodyMiB: { name: 'max-body' },
+  directives: { join: ';' },
+  requestHeaders: { name: 'request-header', split: false },
+  responseHeaders: { name: 'response-header', split: false }
 } as const
 
 export const commands: Readonly<Record<string, CommandInput>> = {
   ...liftCommands,
   'route purge': {
-    about: 'Purge a path and all below it from the caches of all balancers.', arguments: ['match'],
-    columns: ['purged', 'routes', 'balancers'], problems: 'missing',
+    about: 'Purge a path and all below it from the caches of all balancers.',
+    arguments: ['match'],
+    columns: ['purged', 'routes', 'balancers'],
+    problems: 'missing',
     examples: ['hivemind route purge shop.example.com/img', 'hivemind route purge shop.example.com']
   },
   'route add': {
     about: 'Send requests for a host and path to a service, to servers, to a bucket, to files, or elsewhere.',
-    details: 'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +
+    details:
+      'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +
       'specific one is used. The host can be *.example.com, or * for all others. With tcp:PORT, the route passes on the ' +
       'connections to that port, and with udp:PORT the datagrams. Unless options name them, it inherits the ' +
       'password and the networks of the route that has served its path, or of the other routes to its target.',
-    arguments: ['match'], columns: row, options: SPELLING, notes: 'notes',
+    arguments: ['match'],
+    columns: row,
+    options: SPELLING,
+    notes: 'notes',
     examples: [
       `hivemind route add ${EXAMPLE} --to service:api --sticky cookie`,
       'hivemind route add shop.example.com --to http://10.0.0.5:8080,http://10.0.0.6:8080',
@@ -318,8 +445,13 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     ]
   },
   'route change': {
-    about: 'Change a route.', arguments: ['route'], columns: row, options: SPELLING, notes: 'notes',
-    details: 'Settings that you omit are unchanged. An option for a list replaces the whole list; what it removes is ' +
+    about: 'Change a route.',
+    arguments: ['route'],
+    columns: row,
+    options: SPELLING,
+    notes: 'notes',
+    details:
+      'Settings that you omit are unchanged. An option for a list replaces the whole list; what it removes is ' +
       'printed, also with --dry-run.',
     examples: [
       `hivemind route change ${EXAMPLE} --to service:api-next`,
@@ -331,7 +463,9 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     ]
   },
   'route remove': {
-    about: 'Remove a route.', arguments: ['route'], columns: ['name', 'state'],
+    about: 'Remove a route.',
+    arguments: ['route'],
+    columns: ['name', 'state'],
     examples: [`hivemind route remove ${EXAMPLE}`]
   },
   'route list': {
@@ -340,10 +474,14 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind route list']
   },
   'route show': {
-    about: 'Show a route and its instances.', arguments: ['route'], examples: [`hivemind route show ${EXAMPLE}`]
+    about: 'Show a route and its instances.',
+    arguments: ['route'],
+    examples: [`hivemind route show ${EXAMPLE}`]
   },
   'route test': {
-    about: 'Show which route and instance a request would get, and why.', arguments: ['url'], format: 'fields',
+    about: 'Show which route and instance a request would get, and why.',
+    arguments: ['url'],
+    format: 'fields',
     examples: [`hivemind route test http://${EXAMPLE}/orders`, `hivemind route test http://${EXAMPLE} --on px-1`]
   },
   'route stats': {
@@ -375,6 +513,6 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   }
 }
 
-function targetNotes (to: Route['to'], { view }: { readonly view: View }): readonly string[] {
+function targetNotes(to: Route['to'], { view }: { readonly view: View }): readonly string[] {
   return [...unknownServiceNotes(to, view.serviceNames), ...natNotes(to, view.separatedOffers)]
 }

@@ -6,20 +6,24 @@ import { supportsAdminTargets } from '../compat.ts'
 import { checkServers } from '../instances/server-addresses.ts'
 import { targetPool } from '../routes/groups.ts'
 import { serversOf, serviceProblem } from '../routes/target-rule.ts'
-import {copyProblem,
-  hasEnded, readShadow, type SelectedShadow, type Shadow, targetsOf
-} from '../selection/shadows.ts'
+import { copyProblem, hasEnded, readShadow, type SelectedShadow, type Shadow, targetsOf } from '../selection/shadows.ts'
 import type { Shadows } from '../shadow/shadows.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { findRow, type RouteAsks, routeOption } from './lookup.ts'
 
 const shadowOption = z.string().min(1).max(1_024).describe('Name of the shadow, or its route.')
 const start = z.strictObject({
-  route: routeOption, ...shadowSettings,
-  forSeconds: z.int().min(1).max(7 * 86_400).default(3_600).describe('Time after which copying ends.')
+  route: routeOption,
+  ...shadowSettings,
+  forSeconds: z
+    .int()
+    .min(1)
+    .max(7 * 86_400)
+    .default(3_600)
+    .describe('Time after which copying ends.')
 })
 
-function summaryOf ({ name, definition, report }: SelectedShadow): ShadowSummary {
+function summaryOf({ name, definition, report }: SelectedShadow): ShadowSummary {
   const { route, to, isolated, until, held } = definition
   const { verdict, reason, compared, differing } = report
   const state = hasEnded(definition, Date.now()) ? 'ended' : held ? 'held' : 'copying'
@@ -31,12 +35,13 @@ function summaryOf ({ name, definition, report }: SelectedShadow): ShadowSummary
  *
  * @throws when there is none
  */
-async function findShadow (text: string, context: ProxyContext): Promise<SelectedShadow> {
+async function findShadow(text: string, context: ProxyContext): Promise<SelectedShadow> {
   const { shadows } = context.view
   const named = shadows.find(({ name }) => name === text)
   const route = named === undefined ? await findRow(text, context).catch(() => null) : null
   const endOf = ({ definition }: Shadow): number => Date.parse(definition.until)
-  const [found = named] = shadows.filter(({ definition }) => definition.route === route?.name)
+  const [found = named] = shadows
+    .filter(({ definition }) => definition.route === route?.name)
     .sort((one, other) => endOf(other) - endOf(one))
   if (found === undefined) throw notFound(`there is no shadow "${text.slice(0, 80)}"; hivemind shadow list shows all`)
   return found
@@ -47,7 +52,7 @@ const poolKeyOf = ({ targets }: Pick<Shadow, 'targets'>): string =>
   targetPool({ targets: targets.map(target => ({ ...target, isExempt: false })) })
 
 /** Why a new shadow would copy nothing; null when it would. */
-function startProblem ({ name, definition, targets }: Shadow, { routes, shadows, canShadow }: View): string | null {
+function startProblem({ name, definition, targets }: Shadow, { routes, shadows, canShadow }: View): string | null {
   if (!canShadow) return 'shadows are new in this release; when every node is upgraded, run: hivemind upgrade finish'
   const route = routes.find(route => route.name === definition.route)
   if (route === undefined) return `route ${definition.route} is not served; hivemind route list says why`
@@ -55,21 +60,28 @@ function startProblem ({ name, definition, targets }: Shadow, { routes, shadows,
     return `route ${name} has a shadow already; end it with: hivemind shadow stop ${name}`
   if (shadows.filter(({ definition }) => definition.report === undefined).length >= SHADOWS_MAX)
     return `there are ${SHADOWS_MAX} shadows, the maximum; end one with: hivemind shadow stop NAME`
-  const real = (definition.isolated ? routes : [route])
-    .find(one => one.groups === undefined && poolKeyOf(one) === poolKeyOf({ targets }))
-  return copyProblem(route) ??
+  const real = (definition.isolated ? routes : [route]).find(
+    one => one.groups === undefined && poolKeyOf(one) === poolKeyOf({ targets })
+  )
+  return (
+    copyProblem(route) ??
     (real === undefined ? null : `to: the target gets the requests of real clients, by route ${real.name}`)
+  )
 }
 
 /** What a change or the removal of a route does to its running shadows. Each line completes "this ...". */
-export function shadowLosses (
-  { before, after }: Readonly<Record<'before' | 'after', ResourceRow | null>>, { shadows }: View
+export function shadowLosses(
+  { before, after }: Readonly<Record<'before' | 'after', ResourceRow | null>>,
+  { shadows }: View
 ): string[] {
   if (before?.kind !== ROUTE.name || String(before.definition['to']) === String(after?.definition['to'])) return []
-  return shadows.filter(({ definition }) => definition.route === before.name && !hasEnded(definition, Date.now()))
-    .map(({ name }) => after === null
-      ? `ends the copies for the shadow ${name}`
-      : `mixes the answers of two targets in the verdict of the shadow ${name}; stop it, and start it again`)
+  return shadows
+    .filter(({ definition }) => definition.route === before.name && !hasEnded(definition, Date.now()))
+    .map(({ name }) =>
+      after === null
+        ? `ends the copies for the shadow ${name}`
+        : `mixes the answers of two targets in the verdict of the shadow ${name}; stop it, and start it again`
+    )
 }
 
 const writes: RouteAsks = {
@@ -81,7 +93,10 @@ const writes: RouteAsks = {
       const definition = { route: name, ...settings, ...(credentials === true && { credentials }), until }
       const shadow = readShadow({ id: '', name, version: 0, definition })
       if (typeof shadow === 'string') throw new Error(shadow)
-      const { caller: { isAdmin }, view } = context
+      const {
+        caller: { isAdmin },
+        view
+      } = context
       const problem =
         startProblem(shadow, view) ?? (isAdmin ? null : serviceProblem(targetsOf(shadow), undefined, view.targetRule))
       if (problem !== null) throw new Error(problem)
@@ -89,7 +104,7 @@ const writes: RouteAsks = {
       if (!isAdmin) await checkServers(servers, view.targetRule)
       const isChosen = isAdmin && servers.length > 0 && supportsAdminTargets(view.targetRule)
       await context.resources.create(SHADOW.name, name, {
-        definition: { ...definition, ...isChosen && { adminTargets: settings.to } }
+        definition: { ...definition, ...(isChosen && { adminTargets: settings.to }) }
       })
       const copies = settings.isolated ? 'all methods' : 'GET and HEAD'
       return {
@@ -121,28 +136,38 @@ const writes: RouteAsks = {
 export const shadowAsks = (shadows: Shadows): RouteAsks => ({
   ...writes,
   'shadow-list': defineAsk(z.strictObject({}), (_, { view }) => view.shadows.map(summaryOf), { reads: true }),
-  'shadow-report': defineAsk(z.strictObject({ shadow: shadowOption }), async ({ shadow: text }, context) => {
-    const shadow = await findShadow(text, context)
-    return { ...summaryOf(shadow), ...shadow.report }
-  }, { reads: true }),
+  'shadow-report': defineAsk(
+    z.strictObject({ shadow: shadowOption }),
+    async ({ shadow: text }, context) => {
+      const shadow = await findShadow(text, context)
+      return { ...summaryOf(shadow), ...shadow.report }
+    },
+    { reads: true }
+  ),
   // Examples contain data of users. Operators may see it, because they could route the requests to their own server
   // anyway.
-  'shadow-examples': defineAsk(z.strictObject({ shadow: shadowOption }), async ({ shadow: text }, context) =>
-    shadows.examplesOf((await findShadow(text, context)).id),
-  { needs: 'operator', local: true, audit: ({ shadow }) => shadow })
+  'shadow-examples': defineAsk(
+    z.strictObject({ shadow: shadowOption }),
+    async ({ shadow: text }, context) => shadows.examplesOf((await findShadow(text, context)).id),
+    { needs: 'operator', local: true, audit: ({ shadow }) => shadow }
+  )
 })
 
 export const shadowCommands: Readonly<Record<string, CommandInput>> = {
   'shadow start': {
     about: 'Mirror the traffic of a route to a candidate, and compare its responses.',
-    details: 'Clients get only the old answers, and never wait for a copy. GET and HEAD go to the candidate and once ' +
+    details:
+      'Clients get only the old answers, and never wait for a copy. GET and HEAD go to the candidate and once ' +
       'more to an old instance. Other methods go only to a target that is isolated, and never again to an old ' +
       'instance. Reads lose conditions such as If-None-Match. Copies wait in a queue; those that do not fit are ' +
       'dropped and counted. A copy that comes back to a balancer is not copied again, and is refused if it writes. ' +
       'On a terminal, --isolated asks first, because hivemind cannot check that the target is isolated.',
-    arguments: ['route'], columns: ['name', 'to', 'copies', 'until'], notes: 'next',
+    arguments: ['route'],
+    columns: ['name', 'to', 'copies', 'until'],
+    notes: 'next',
     options: {
-      ignorePaths: { name: 'ignore-path' }, ignoreFields: { name: 'ignore-field', split: false },
+      ignorePaths: { name: 'ignore-path' },
+      ignoreFields: { name: 'ignore-field', split: false },
       headers: { name: 'header' }
     },
     examples: [
@@ -152,11 +177,14 @@ export const shadowCommands: Readonly<Record<string, CommandInput>> = {
     ]
   },
   'shadow stop': {
-    about: 'End a shadow, print its verdict, and delete its report.', arguments: ['shadow'],
-    columns: ['name', 'state', 'verdict', 'reason'], examples: ['hivemind shadow stop shop.example.com']
+    about: 'End a shadow, print its verdict, and delete its report.',
+    arguments: ['shadow'],
+    columns: ['name', 'state', 'verdict', 'reason'],
+    examples: ['hivemind shadow stop shop.example.com']
   },
   'shadow list': {
-    about: 'List shadows with their verdicts so far.', examples: ['hivemind shadow list'],
+    about: 'List shadows with their verdicts so far.',
+    examples: ['hivemind shadow list'],
     columns: ['name', 'route', 'to', 'state', 'compared', 'verdict']
   }
 }

@@ -20,7 +20,7 @@ const covers = (path: string, other: string): boolean => new RegExp(purgePattern
 /**
  * Add a purge, and drop the earlier ones that it covers. If the list gets too long, the whole route is purged instead.
  */
-export function addPurge (purges: readonly Purge[], path: string): Purge[] {
+export function addPurge(purges: readonly Purge[], path: string): Purge[] {
   const number = Math.max(0, ...purges.map(purge => purge.number)) + 1
   const others = purges.filter(purge => !covers(path, purge.path))
   return others.length < PURGES_MAX ? [...others, { path, number }] : [{ path: '/', number }]
@@ -30,17 +30,27 @@ export function addPurge (purges: readonly Purge[], path: string): Purge[] {
 export const purgePattern = (path: string): string => `^${prefixPattern(path)}(?:/|$)`
 
 /** Purges as nginx gets them, by the id of their route. */
-export type PurgePatterns = Readonly<Record<string, ReadonlyArray<{
-  readonly pattern: string, readonly number: number
-}>>>
+export type PurgePatterns = Readonly<
+  Record<
+    string,
+    ReadonlyArray<{
+      readonly pattern: string
+      readonly number: number
+    }>
+  >
+>
 
 export const purgePatterns = (
-  routes: ReadonlyArray<{ readonly id: string, readonly purges: readonly Purge[] }>
-): PurgePatterns => Object.fromEntries(routes.filter(({ purges }) => purges.length > 0).map(({ id, purges }) =>
-  [id, purges.map(({ path, number }) => ({ pattern: purgePattern(path), number }))]))
+  routes: ReadonlyArray<{ readonly id: string; readonly purges: readonly Purge[] }>
+): PurgePatterns =>
+  Object.fromEntries(
+    routes
+      .filter(({ purges }) => purges.length > 0)
+      .map(({ id, purges }) => [id, purges.map(({ path, number }) => ({ pattern: purgePattern(path), number }))])
+  )
 
 /** Whether some request lies below both paths. A `*` matches any segment. */
-export function pathsOverlap (one: string, other: string): boolean {
+export function pathsOverlap(one: string, other: string): boolean {
   const [ones, others] = [one, other].map(path => path.split('/').filter(segment => segment !== ''))
   return (ones ?? []).every((segment, index) => {
     const second = others?.[index] ?? '*'
@@ -67,7 +77,9 @@ export class CachePurge {
   readonly #answers: Answers = new Map()
   readonly #apply: Apply
 
-  constructor (apply: Apply) { this.#apply = apply }
+  constructor(apply: Apply) {
+    this.#apply = apply
+  }
 
   readonly receives: Readonly<Record<string, Receive<Config, View>>> = {
     [ASKED]: async (value, _from, context) => {
@@ -76,11 +88,13 @@ export class CachePurge {
       await this.#apply(context)
       await context.broadcast(ANSWERED, { id })
     },
-    [ANSWERED]: (value, { name }) => { this.#answers.get(question.parse(value).id)?.add(name) }
+    [ANSWERED]: (value, { name }) => {
+      this.#answers.get(question.parse(value).id)?.add(name)
+    }
   }
 
   /** @returns the balancers that have answered */
-  async askAll ({ view, broadcast, signal }: ProxyContext): Promise<ReadonlySet<string>> {
+  async askAll({ view, broadcast, signal }: ProxyContext): Promise<ReadonlySet<string>> {
     const id = randomUUID()
     const answers = new Set<string>()
     this.#answers.set(id, answers)
@@ -89,7 +103,9 @@ export class CachePurge {
       const endMs = performance.now() + ANSWER_MS
       const isWaiting = (): boolean => view.balancers.some(({ name, reachable }) => reachable && !answers.has(name))
       while (isWaiting() && performance.now() < endMs) await delay(20, undefined, { signal })
-    } finally { this.#answers.delete(id) }
+    } finally {
+      this.#answers.delete(id)
+    }
     return answers
   }
 }

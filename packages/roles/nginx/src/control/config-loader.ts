@@ -33,22 +33,28 @@ export class ConfigLoader {
   #isReloadDue = false
   #replacedWorkers: readonly number[] = []
   /** What nginx has loaded last. Comparing with it is much faster than rendering thousands of routes again. */
-  #last: { readonly routes: readonly Route[], readonly settings: string, readonly generation: string } | null = null
+  #last: { readonly routes: readonly Route[]; readonly settings: string; readonly generation: string } | null = null
   readonly #isCrashing: () => boolean
 
-  constructor (isCrashing: () => boolean) { this.#isCrashing = isCrashing }
+  constructor(isCrashing: () => boolean) {
+    this.#isCrashing = isCrashing
+  }
 
   /** Whether a new connection can still get older routes than those of the last `load`. */
-  get isPending (): boolean {
+  get isPending(): boolean {
     this.#replacedWorkers = this.#replacedWorkers.filter(isAccepting)
     return this.#isReloadDue || this.#replacedWorkers.length > 0
   }
 
   /** Why nginx refuses a route; null when it does not. */
-  refusal (route: Route): string | null { return this.#refused.reason(route) }
+  refusal(route: Route): string | null {
+    return this.#refused.reason(route)
+  }
 
   /** Milliseconds until `load` must test refused routes again; null when there are none. */
-  retestMs (): number | null { return this.#refused.waitMs(performance.now()) }
+  retestMs(): number | null {
+    return this.#refused.waitMs(performance.now())
+  }
 
   /**
    * Load the routes that nginx accepts.
@@ -57,8 +63,11 @@ export class ConfigLoader {
    * @returns null, or the milliseconds until it may be reloaded again
    * @throws when nginx does not load them; then it goes on with what it had
    */
-  async load (
-    routes: readonly Route[], settings: Settings, program: ProcessControl, context: LoadContext,
+  async load(
+    routes: readonly Route[],
+    settings: Settings,
+    program: ProcessControl,
+    context: LoadContext,
     inTheWay: readonly ListeningSocket[] = []
   ): Promise<number | null> {
     const waitMs = await this.#load(routes, settings, program, context, inTheWay)
@@ -66,15 +75,22 @@ export class ConfigLoader {
     return waitMs
   }
 
-  async #load (
-    routes: readonly Route[], settings: Settings, program: ProcessControl, { signal, progress }: LoadContext,
+  async #load(
+    routes: readonly Route[],
+    settings: Settings,
+    program: ProcessControl,
+    { signal, progress }: LoadContext,
     inTheWay: readonly ListeningSocket[]
   ): Promise<number | null> {
     // A deleted file is written again, because nginx needs it for its next start.
     const present = existsSync(FILES.config) ? await askGeneration() : null
     const last = this.#last
-    const isSame = last !== null && last.generation === present && last.settings === JSON.stringify(settings) &&
-      last.routes.length === routes.length && routes.every((route, index) => route === last.routes[index])
+    const isSame =
+      last !== null &&
+      last.generation === present &&
+      last.settings === JSON.stringify(settings) &&
+      last.routes.length === routes.length &&
+      routes.every((route, index) => route === last.routes[index])
     const mustRetest = this.retestMs() === 0
     if (isSame && !mustRetest) return null
     if (mustRetest || this.#render(routes, settings).generation !== present) {
@@ -98,13 +114,13 @@ export class ConfigLoader {
   }
 
   /** The configuration without the routes that nginx refuses. */
-  #render (routes: readonly Route[], settings: Settings): ConfigText {
-    const accepted = routes.flatMap(route => this.refusal(route) === null ? route : placeholderForRefused(route))
+  #render(routes: readonly Route[], settings: Settings): ConfigText {
+    const accepted = routes.flatMap(route => (this.refusal(route) === null ? route : placeholderForRefused(route)))
     return renderConfig(accepted, settings)
   }
 
   /** Find the routes that nginx refuses. Among thousands, that takes many tests. */
-  async #refuseInvalid (routes: readonly Route[], settings: Settings, progress: () => void): Promise<void> {
+  async #refuseInvalid(routes: readonly Route[], settings: Settings, progress: () => void): Promise<void> {
     const test = async (some: readonly Route[]): Promise<string | null> =>
       await testConfig(renderConfig(some, settings).text).finally(progress)
     const hasRefused = await this.#refused.test(routes, test, performance.now())
@@ -112,7 +128,7 @@ export class ConfigLoader {
     if (problem !== null) throw new Error(`nginx refuses its configuration: ${problem}`)
   }
 
-  async #replace ({ text, generation }: ConfigText, program: ProcessControl, signal: AbortSignal): Promise<void> {
+  async #replace({ text, generation }: ConfigText, program: ProcessControl, signal: AbortSignal): Promise<void> {
     // The old file is restored only for an nginx that runs. Otherwise that file may be the reason why it cannot start.
     const before =
       existsSync(FILES.config) && (await askGeneration()) !== null ? readFileSync(FILES.config, 'utf8') : null
@@ -122,7 +138,7 @@ export class ConfigLoader {
       const { pid } = await program.status()
       // Waiting for such workers would only delay the change to a repaired package.
       if (before === null && pid !== null && this.#isCrashing()) throw new Error('the workers of nginx keep crashing')
-      if (await startProgram(program) === pid) {
+      if ((await startProgram(program)) === pid) {
         await announceReload(signal)
         this.#replacedWorkers = acceptingWorkers()
         await program.signal('SIGHUP')
@@ -138,14 +154,14 @@ export class ConfigLoader {
 }
 
 /** Let busy clients give up the connections that the reload will close: see `reload.lua`. */
-export async function announceReload (signal?: AbortSignal): Promise<void> {
+export async function announceReload(signal?: AbortSignal): Promise<void> {
   const answer = await askNginx('PUT', '/reload').catch(() => null)
   if (answer?.status === 200) await delay(ANNOUNCED_MS, undefined, { signal })
 }
 
-async function waitUntilLoaded (generation: string, signal: AbortSignal): Promise<void> {
+async function waitUntilLoaded(generation: string, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + LOADED_MS
-  while (await askGeneration() !== generation) {
+  while ((await askGeneration()) !== generation) {
     // No reload brings the socket back, and waiting would only delay its repair.
     const problem = readErrors() || (existsSync(FILES.control) ? '' : 'its control socket is gone')
     if (problem !== '') throw new Error(`nginx did not load the configuration: ${problem}`)
@@ -155,7 +171,7 @@ async function waitUntilLoaded (generation: string, signal: AbortSignal): Promis
 }
 
 /** What nginx has written about its last start or reload, when that failed. */
-export function readErrors (): string {
+export function readErrors(): string {
   if (!existsSync(FILES.errorLog) || statSync(FILES.errorLog).size === 0) return ''
   const [first = ''] = readFileSync(FILES.errorLog, 'utf8').split('\n')
   return first.replace(/^.*\[emerg\] (\d+#\d+: )?/, '').slice(0, 300)

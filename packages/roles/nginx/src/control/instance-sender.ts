@@ -22,11 +22,12 @@ const WRITER = Math.round(Number(process.hrtime.bigint() / 1_000_000n))
  * After a restart of this agent, the services of other nodes arrive one by one. A node that has not reported yet has
  * not lost its instances, so they are kept from before. Pure.
  */
-export function keepUnknown (pools: Pools, before: Pools, unknownNodes: readonly string[]): Pools {
+export function keepUnknown(pools: Pools, before: Pools, unknownNodes: readonly string[]): Pools {
   if (unknownNodes.length === 0) return pools
   const isUnknown = ({ node }: Instance): boolean => unknownNodes.includes(node)
-  return Object.fromEntries(Object.entries(pools).map(([name, instances]) =>
-    [name, [...instances, ...(before[name] ?? []).filter(isUnknown)]]))
+  return Object.fromEntries(
+    Object.entries(pools).map(([name, instances]) => [name, [...instances, ...(before[name] ?? []).filter(isUnknown)]])
+  )
 }
 
 /** After a reload, the old workers may still accept requests, so their pools are kept for this time. */
@@ -38,7 +39,7 @@ export class UnusedPools {
   readonly #endMs = new Map<string, number>()
 
   /** @returns the pools, and those from before that are still needed */
-  keep (pools: Pools, before: Pools, nowMs: number): Pools {
+  keep(pools: Pools, before: Pools, nowMs: number): Pools {
     const isNeeded = (name: string): boolean => (this.#endMs.get(name) ?? Number.POSITIVE_INFINITY) > nowMs
     const unused = Object.entries(before).filter(([name]) => !(name in pools) && isNeeded(name))
     for (const name of this.#endMs.keys()) if (name in pools || !isNeeded(name)) this.#endMs.delete(name)
@@ -46,7 +47,7 @@ export class UnusedPools {
   }
 
   /** Call it when nginx has loaded a configuration with the pools `used`. All other pools then begin to expire. */
-  loaded (used: Pools, before: Pools, nowMs: number): void {
+  loaded(used: Pools, before: Pools, nowMs: number): void {
     for (const name of Object.keys(before))
       if (!(name in used) && !this.#endMs.has(name)) this.#endMs.set(name, nowMs + UNUSED_MS)
   }
@@ -72,8 +73,11 @@ export class InstanceSender {
    *
    * @param routes - those with groups get pools of their own
    */
-  async send (
-    pools: Pools, unknownNodes: readonly string[], purges: PurgePatterns, routes: readonly Route[] = []
+  async send(
+    pools: Pools,
+    unknownNodes: readonly string[],
+    purges: PurgePatterns,
+    routes: readonly Route[] = []
   ): Promise<void> {
     if (this.#next === null) this.#sending = this.#sending.catch(() => {}).then(async () => await this.#next?.())
     this.#next = async () => {
@@ -86,27 +90,37 @@ export class InstanceSender {
   }
 
   /** Whether instances are on their way to nginx, or have not reached it. */
-  get isPending (): boolean { return this.#unsent > 0 || !this.isConfirmed }
+  get isPending(): boolean {
+    return this.#unsent > 0 || !this.isConfirmed
+  }
 
   /** Whether nginx has confirmed the latest instances. */
-  get isConfirmed (): boolean { return this.#sent !== '' }
+  get isConfirmed(): boolean {
+    return this.#sent !== ''
+  }
 
   /** The instances that nginx has, or will read when it starts. */
-  get sent (): Pools { return this.#saved }
+  get sent(): Pools {
+    return this.#saved
+  }
 
   /** nginx has loaded a configuration with these pools. */
-  loaded (pools: Pools): void { this.#unused.loaded(pools, this.#saved, performance.now()) }
+  loaded(pools: Pools): void {
+    this.#unused.loaded(pools, this.#saved, performance.now())
+  }
 
   /** Make the next `send` repeat everything. That is needed after a restart of nginx. */
-  forget (): void { this.#sent = '' }
+  forget(): void {
+    this.#sent = ''
+  }
 
   /** Write the latest update to the file, if that is still due. On a full disk nginx gets its updates all the same. */
-  save (): void {
+  save(): void {
     if (this.#unwritten === null) return
     if (replaceIfSpace(FILES.instances, this.#unwritten, { mode: 0o644 })) this.#unwritten = null
   }
 
-  async #send (pools: Pools, purges: PurgePatterns, held: readonly string[]): Promise<void> {
+  async #send(pools: Pools, purges: PurgePatterns, held: readonly string[]): Promise<void> {
     const fields = `"pools":${JSON.stringify(pools)},"purges":${JSON.stringify(purges)},"held":${JSON.stringify(held)}`
     if (fields === this.#sent) return
     const origin = `"node":${JSON.stringify(this.node)},"boot":${JSON.stringify(bootId())}`
@@ -123,14 +137,24 @@ export class InstanceSender {
 }
 
 /** Release 0.1.6 saved neither the node nor the boot. */
-interface SavedUpdate { readonly pools: Pools, readonly node?: string, readonly boot?: string }
+interface SavedUpdate {
+  readonly pools: Pools
+  readonly node?: string
+  readonly boot?: string
+}
 
 /** The instances that were sent last, also by an earlier process of the role. `instances.lua` reads the same ones. */
-export function readSavedInstances (): Pools {
+export function readSavedInstances(): Pools {
   try {
     const { pools, node, boot } = JSON.parse(readFileSync(FILES.instances, 'utf8')) as SavedUpdate
     if (boot === bootId()) return pools
-    return Object.fromEntries(Object.entries(pools).map(([name, instances]) =>
-      [name, instances.filter(one => one.node !== node || isSocket(one))]))
-  } catch { return {} }
+    return Object.fromEntries(
+      Object.entries(pools).map(([name, instances]) => [
+        name,
+        instances.filter(one => one.node !== node || isSocket(one))
+      ])
+    )
+  } catch {
+    return {}
+  }
 }

@@ -24,7 +24,7 @@ const report = z.record(z.string().regex(/^[0-9a-f]{16}$/), z.number().min(0))
 type Report = z.output<typeof report>
 
 /** Broadcast the requests since the last report. A lost report is not repeated; the others then admit a little more. */
-export async function reportAdmitted ({ view, broadcast }: Context<unknown, View>): Promise<void> {
+export async function reportAdmitted({ view, broadcast }: Context<unknown, View>): Promise<void> {
   if (!view.routes.some(({ rate }) => rate !== '')) return
   const { text } = await askNginx('GET', '/admitted')
   if (text !== '{}') await broadcast(ADMITTED, JSON.parse(text)).catch(() => {})
@@ -32,16 +32,18 @@ export async function reportAdmitted ({ view, broadcast }: Context<unknown, View
 
 /** The seconds in which the slowest token bucket of any route refills; 0 if no route has a rate limit. Pure. */
 export const longestRefillSeconds = (routes: ReadonlyArray<Pick<Route, 'rate' | 'burst'>>): number =>
-  routes.filter(({ rate }) => rate !== '').reduce((longest, { rate, burst }) => {
-    const { count, seconds } = parseRate(rate)
-    return Math.max(longest, (burst || count) * seconds / count)
-  }, 0)
+  routes
+    .filter(({ rate }) => rate !== '')
+    .reduce((longest, { rate, burst }) => {
+      const { count, seconds } = parseRate(rate)
+      return Math.max(longest, ((burst || count) * seconds) / count)
+    }, 0)
 
 /**
  * Whether an honest balancer could have sent a report. A forged one could lock clients out. Each worker may admit one
  * last request beyond the limit, so twice the limit is accepted. Pure.
  */
-export function isPlausibleReport (admitted: Report, bucketSeconds: number): boolean {
+export function isPlausibleReport(admitted: Report, bucketSeconds: number): boolean {
   const used = Object.values(admitted)
   return used.length <= CLIENTS_MAX && used.every(seconds => seconds <= 2 * (bucketSeconds + REPORTED_WITHIN_SECONDS))
 }
@@ -52,13 +54,13 @@ export class AdmittedElsewhere {
   readonly #exaggeratedMs = new Map<string, number>()
   readonly #buckets = new WeakMap<View['routes'], number>()
 
-  get exaggerating (): readonly string[] {
+  get exaggerating(): readonly string[] {
     for (const [node, atMs] of this.#exaggeratedMs)
       if (performance.now() - atMs > NAMED_MS) this.#exaggeratedMs.delete(node)
     return [...this.#exaggeratedMs.keys()]
   }
 
-  async receive (
+  async receive(
     value: unknown,
     from: Self,
     { self, view: { routes, balancers } }: Context<unknown, View>

@@ -30,7 +30,7 @@ export interface Statistics {
 }
 
 /** A quantile of the response times, rounded up to the end of its class. Pure. */
-export function quantile ({ requests, times }: Counts, classes: readonly number[], part: number): number {
+export function quantile({ requests, times }: Counts, classes: readonly number[], part: number): number {
   let count = 0
   for (const [index, ms] of classes.entries()) {
     count += times[String(index + 1)] ?? 0
@@ -43,15 +43,23 @@ export const readCounts = async (): Promise<Statistics> =>
   JSON.parse((await askNginx('GET', '/statistics')).text) as Statistics
 
 /** Requests of each route since nginx has started. */
-export async function readStatistics (served: readonly Route[]) {
+export async function readStatistics(served: readonly Route[]) {
   const [{ classes, routes }, slowPaths] = await Promise.all([readCounts(), readSlowPaths(served)])
-  return Object.entries(routes).map(([route, counts]) => ({
-    route, requests: counts.requests, errors: counts.errors, limited: counts.limited,
-    'mean-ms': Math.round(counts.ms / Math.max(1, counts.requests)),
-    'p50-ms': quantile(counts, classes, 0.5), 'p99-ms': quantile(counts, classes, 0.99),
-    'sent-away': counts.away ?? 0, received: counts.received ?? 0,
-    'limited-by': counts.reporters ?? '', ...slowPathFields(slowPaths.get(route))
-  })).sort((one, other) => other.requests - one.requests)
+  return Object.entries(routes)
+    .map(([route, counts]) => ({
+      route,
+      requests: counts.requests,
+      errors: counts.errors,
+      limited: counts.limited,
+      'mean-ms': Math.round(counts.ms / Math.max(1, counts.requests)),
+      'p50-ms': quantile(counts, classes, 0.5),
+      'p99-ms': quantile(counts, classes, 0.99),
+      'sent-away': counts.away ?? 0,
+      received: counts.received ?? 0,
+      'limited-by': counts.reporters ?? '',
+      ...slowPathFields(slowPaths.get(route))
+    }))
+    .sort((one, other) => other.requests - one.requests)
 }
 
 export type RequestCounts = Pick<Counts, 'requests' | 'errors' | 'limited' | 'ms' | 'times'>
@@ -59,21 +67,27 @@ export type RequestCounts = Pick<Counts, 'requests' | 'errors' | 'limited' | 'ms
 export const NO_COUNTS: RequestCounts = { requests: 0, errors: 0, limited: 0, ms: 0, times: {} }
 
 /** The difference between two readings. It is never negative, although nginx forgets counts when its memory is full. */
-export function countsSince (before: RequestCounts, now: RequestCounts): RequestCounts {
+export function countsSince(before: RequestCounts, now: RequestCounts): RequestCounts {
   const more = (name: Exclude<keyof RequestCounts, 'times'>): number => Math.max(0, now[name] - before[name])
   const times = Object.entries(now.times).map(
     ([number, count]) => [number, count - (before.times[number] ?? 0)] as const
   )
   return {
-    requests: more('requests'), errors: more('errors'), limited: more('limited'), ms: more('ms'),
+    requests: more('requests'),
+    errors: more('errors'),
+    limited: more('limited'),
+    ms: more('ms'),
     times: Object.fromEntries(times.filter(([, count]) => count > 0))
   }
 }
 
-export function sumOfCounts (all: readonly RequestCounts[]): RequestCounts {
+export function sumOfCounts(all: readonly RequestCounts[]): RequestCounts {
   const sum = (name: Exclude<keyof RequestCounts, 'times'>): number => all.reduce((sum, one) => sum + one[name], 0)
   return {
-    requests: sum('requests'), errors: sum('errors'), limited: sum('limited'), ms: sum('ms'),
+    requests: sum('requests'),
+    errors: sum('errors'),
+    limited: sum('limited'),
+    ms: sum('ms'),
     times: addTimes(all.map(({ times }) => times))
   }
 }
@@ -103,27 +117,31 @@ export interface SlowPaths {
 /**
  * The slow paths by the name of their route. There are none while nginx has the configuration of an earlier release.
  */
-async function readSlowPaths (routes: readonly Route[]): Promise<ReadonlyMap<string, SlowPaths>> {
+async function readSlowPaths(routes: readonly Route[]): Promise<ReadonlyMap<string, SlowPaths>> {
   const plans = routes.filter(route => !isStream(route) && detectsSlowPaths(route)).map(balancingJsonOf)
   const { status, text } = await askNginx('PUT', '/slow-paths', `[${plans.join(',')}]`)
   return new Map(status === 200 ? Object.entries(JSON.parse(text) as Record<string, SlowPaths>) : [])
 }
 
 /** The columns of `route stats` about slow paths: as text for the table, and as lists for JSON. Pure. */
-function slowPathFields (found: SlowPaths | undefined) {
-  const slow = Object.entries(found?.paths ?? {}).map(([path, ms]) => ({ path, ms: Math.round(ms) }))
+function slowPathFields(found: SlowPaths | undefined) {
+  const slow = Object.entries(found?.paths ?? {})
+    .map(([path, ms]) => ({ path, ms: Math.round(ms) }))
     .sort((one, other) => other.ms - one.ms)
   const named = slow.slice(0, NAMED_MAX).map(({ path, ms }) => `${path} (${ms} ms)`)
   const more = slow.length > NAMED_MAX ? ` and ${slow.length - NAMED_MAX} more` : ''
   return {
-    'slow-paths': `${named.join(', ')}${more}`, 'kept-apart': found === undefined ? '' : separationText(found),
-    slow, 'slow-instances': Object.values(found?.apart ?? [])
+    'slow-paths': `${named.join(', ')}${more}`,
+    'kept-apart': found === undefined ? '' : separationText(found),
+    slow,
+    'slow-instances': Object.values(found?.apart ?? [])
   }
 }
 
-const separationText = ({ share, apart, instances, obstacle }: SlowPaths): string => obstacle === undefined
-  ? `on ${Object.keys(apart).length} of ${instances} instances, for ${Math.round(share * 100)} % of the work`
-  : `no: ${OBSTACLES[obstacle]}`
+const separationText = ({ share, apart, instances, obstacle }: SlowPaths): string =>
+  obstacle === undefined
+    ? `on ${Object.keys(apart).length} of ${instances} instances, for ${Math.round(share * 100)} % of the work`
+    : `no: ${OBSTACLES[obstacle]}`
 
 /** What has happened on all routes between two readings of their counts. */
 export interface Activity {

@@ -40,44 +40,55 @@ export class KeptInstances {
    *
    * @param present - those that get traffic
    */
-  pools (view: Reports, present: Pools, nowMs = performance.now()): Pools {
+  pools(view: Reports, present: Pools, nowMs = performance.now()): Pools {
     const before = this.#known
     const known = new Map<string, ReadonlyMap<string, KnownInstance>>()
     const pools = Object.entries(view.reports).map(([pool, report]) => {
       const { isStandby } = report
       const listed = view.services[pool] ?? []
-      const all = new Map(listed.map((instance): [string, KnownInstance] =>
-        [instance.id, { instance, boot: view.agents[instance.node]?.boot, isStandby }]))
-      const absent = (present[pool] ?? []).filter(({ id, node }) => !all.has(id) && !view.unknownNodes.includes(node))
+      const all = new Map(
+        listed.map((instance): [string, KnownInstance] => [
+          instance.id,
+          { instance, boot: view.agents[instance.node]?.boot, isStandby }
+        ])
+      )
+      const absent = (present[pool] ?? [])
+        .filter(({ id, node }) => !all.has(id) && !view.unknownNodes.includes(node))
         .map(instance => before.get(pool)?.get(instance.id) ?? { instance, boot: undefined, isStandby: false })
       for (const one of absent) all.set(one.instance.id, one)
       known.set(pool, all)
       const kept = absent.filter(one => shouldKeep(one, report, view.agents[one.instance.node], nowMs))
       const replacesStandbys = isStandby && kept.some(one => !one.isStandby)
-      return [pool, inOrder([...replacesStandbys ? [] : listed, ...kept.map(({ instance }) => instance)])]
+      return [pool, inOrder([...(replacesStandbys ? [] : listed), ...kept.map(({ instance }) => instance)])]
     })
     this.#known = known
     return { ...view.services, ...Object.fromEntries(pools) }
   }
 
   /** Connect to each kept instance. One that takes no connection is not kept any more. */
-  async probe (answers = takesConnections): Promise<void> {
-    await Promise.all(this.#kept.map(async kept => { kept.isSilent ||= !await answers(kept.instance) }))
+  async probe(answers = takesConnections): Promise<void> {
+    await Promise.all(
+      this.#kept.map(async kept => {
+        kept.isSilent ||= !(await answers(kept.instance))
+      })
+    )
   }
 
-  get isEmpty (): boolean { return this.#kept.length === 0 }
+  get isEmpty(): boolean {
+    return this.#kept.length === 0
+  }
 
-  get #kept (): readonly KnownInstance[] {
+  get #kept(): readonly KnownInstance[] {
     return [...this.#known.values()].flatMap(all => [...all.values()]).filter(one => one.keptSinceMs !== undefined)
   }
 }
 
 /** Sort as the view does, so that nginx sees no change when an instance becomes a kept one. */
 const inOrder = (instances: readonly Instance[]): readonly Instance[] =>
-  instances.toSorted((one, other) => one.node < other.node ? -1 : 1)
+  instances.toSorted((one, other) => (one.node < other.node ? -1 : 1))
 
 /** Whether to keep an instance that the view no longer lists. This also starts the timers in `known`. */
-function shouldKeep (known: KnownInstance, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
+function shouldKeep(known: KnownInstance, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
   known.keptSinceMs ??= nowMs
   const isReplaced = known.isStandby && !report.isStandby
   if (agent === undefined || isReplaced || known.isSilent || nowMs - known.keptSinceMs >= AWAY_MS) return false
@@ -93,7 +104,7 @@ function shouldKeep (known: KnownInstance, report: ServiceReport, agent: Agent |
  * The instances of a TCP route. A kept one counts only while there is no other: it may be the former primary of a
  * database, which no agent can withdraw.
  */
-export function preferListed (route: Route, pools: Pools, { services }: Pick<View, 'services'>): readonly Instance[] {
+export function preferListed(route: Route, pools: Pools, { services }: Pick<View, 'services'>): readonly Instance[] {
   const listed = instancesOf(route, services)
   return listed.length > 0 ? listed : instancesOf(route, pools)
 }

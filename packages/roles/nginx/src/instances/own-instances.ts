@@ -13,7 +13,7 @@ import type { View } from '../view.ts'
 
 export interface LocalSockets {
   readonly addresses: () => readonly string[]
-  readonly listeners: (protocol: Protocol) => ReadonlyArray<{ readonly host: string, readonly port: number }>
+  readonly listeners: (protocol: Protocol) => ReadonlyArray<{ readonly host: string; readonly port: number }>
 }
 
 /** The loopback is never a substitute, because only an admin may open the servers there to a route. */
@@ -25,20 +25,23 @@ export class OwnInstances {
   #addresses: ReadonlyMap<string, string> = new Map()
   #isWaiting = false
 
-  constructor (sockets: LocalSockets = { addresses: ownAddresses, listeners: readListeners }) {
+  constructor(sockets: LocalSockets = { addresses: ownAddresses, listeners: readListeners }) {
     this.#sockets = sockets
   }
 
   /** Whether an instance may yet begin to listen, which need not change the view. */
-  get isWaiting (): boolean { return this.#isWaiting }
+  get isWaiting(): boolean {
+    return this.#isWaiting
+  }
 
   /**
    * An instance gets the private address once it is seen to listen there. In a container, the advertised address may
    * lead to another port or to a program of the host, and then stays in use.
    */
-  update ({ ownServices, agents }: Pick<View, 'ownServices' | 'agents'>): void {
-    const advertised = ownServices
-      .filter(({ address, node }) => agents[node]?.addresses.includes(address) === true && isOutward(address))
+  update({ ownServices, agents }: Pick<View, 'ownServices' | 'agents'>): void {
+    const advertised = ownServices.filter(
+      ({ address, node }) => agents[node]?.addresses.includes(address) === true && isOutward(address)
+    )
     const present = advertised.length === 0 ? [] : this.#sockets.addresses()
     const translated = advertised.filter(({ address }) => !present.includes(address))
     const own = present.find(isOutward) ?? ''
@@ -47,14 +50,19 @@ export class OwnInstances {
     this.#isWaiting = found.length < translated.length
   }
 
-  redirect (pools: Pools): Pools {
+  redirect(pools: Pools): Pools {
     if (this.#addresses.size === 0) return pools
-    return Object.fromEntries(Object.entries(pools).map(([pool, instances]) =>
-      [pool, instances.map(one => ({ ...one, address: this.#addresses.get(one.id) ?? one.address }))]))
+    return Object.fromEntries(
+      Object.entries(pools).map(([pool, instances]) => [
+        pool,
+        instances.map(one => ({ ...one, address: this.#addresses.get(one.id) ?? one.address }))
+      ])
+    )
   }
 
-  #listensAt (address: string, { port, udp }: Instance): boolean {
-    return this.#sockets.listeners(udp ? 'udp' : 'tcp')
+  #listensAt(address: string, { port, udp }: Instance): boolean {
+    return this.#sockets
+      .listeners(udp ? 'udp' : 'tcp')
       .some(one => one.port === port && (one.host === address || isWildcard(one.host)))
   }
 }

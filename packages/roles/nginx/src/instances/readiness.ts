@@ -21,24 +21,27 @@ import { isWrongAnswer, testInstance } from './test-request.ts'
 const EJECTED_MS_MAX = 35_000
 
 /** @param served - the routes that nginx has */
-export async function admissionOf (
-  { service, node, port, waitedMs }: AdmissionInput, served: readonly Route[], view: Pick<View, 'services' | 'draining'>
+export async function admissionOf(
+  { service, node, port, waitedMs }: AdmissionInput,
+  served: readonly Route[],
+  view: Pick<View, 'services' | 'draining'>
 ): Promise<Admission> {
   const pool = poolNameOf([{ type: 'service', service, base: null }])
-  const routes = served.filter(({ test, targets: [target] }) =>
-    test !== '' && target?.type === 'service' && target.service === service)
+  const routes = served.filter(
+    ({ test, targets: [target] }) => test !== '' && target?.type === 'service' && target.service === service
+  )
   const isLeaving = view.draining[pool]?.some(one => one.node === node) === true
   if (routes.length === 0 || isLeaving) return { state: 'untested', reason: '' }
   const instance = view.services[pool]?.find(one => one.node === node && one.port === port)
   if (instance === undefined) return { state: 'waiting', reason: `${node} does not offer it at port ${port}` }
   for (const route of routes) {
-    const obstacle = await testObstacle(route, instance) ?? await trafficObstacle(route, pool, instance, waitedMs)
+    const obstacle = (await testObstacle(route, instance)) ?? (await trafficObstacle(route, pool, instance, waitedMs))
     if (obstacle !== null) return obstacle
   }
   return { state: 'admitted', reason: '' }
 }
 
-async function testObstacle (route: Route, instance: Instance): Promise<Admission | null> {
+async function testObstacle(route: Route, instance: Instance): Promise<Admission | null> {
   try {
     await testInstance(instance, route)
     return null
@@ -48,11 +51,16 @@ async function testObstacle (route: Route, instance: Instance): Promise<Admissio
   }
 }
 
-interface Choice { readonly instances: Readonly<Record<string, { readonly id: string, readonly ejected?: true }>> }
+interface Choice {
+  readonly instances: Readonly<Record<string, { readonly id: string; readonly ejected?: true }>>
+}
 
 /** Whether nginx still sends no traffic to the instance. A restart under load gets an instance ejected for a while. */
-async function trafficObstacle (
-  { name }: Route, pool: string, { id }: Instance, waitedMs: number
+async function trafficObstacle(
+  { name }: Route,
+  pool: string,
+  { id }: Instance,
+  waitedMs: number
 ): Promise<Admission | null> {
   const { text } = await askNginx('GET', `/choice?${new URLSearchParams({ route: name, pool })}`)
   // Lua writes an empty list as an object.
@@ -74,19 +82,29 @@ const isAwaited = ({ nat }: Instance): boolean => nat !== 'tunnelled' && nat !==
  * @param sent - the instances that nginx has
  * @returns what it still waits for; empty if it is ready
  */
-export async function readinessObstacle (
-  routes: readonly Route[], { services, unknownNodes }: Pick<View, 'services' | 'unknownNodes'>, sent: Pools
+export async function readinessObstacle(
+  routes: readonly Route[],
+  { services, unknownNodes }: Pick<View, 'services' | 'unknownNodes'>,
+  sent: Pools
 ): Promise<string> {
   if (unknownNodes.length > 0) return `it does not know the services of ${unknownNodes[0]} yet`
-  const offered = routes
-    .filter(route => route.targets[0]?.type === 'service' && instancesOf(route, services).some(isAwaited))
+  const offered = routes.filter(
+    route => route.targets[0]?.type === 'service' && instancesOf(route, services).some(isAwaited)
+  )
   const untested = offered.find(route => instancesOf(route, sent).length === 0)
   if (untested !== undefined) return `no instance of route ${untested.name} has passed its test there`
-  const samples = new Map(offered.flatMap(route => instancesOf(route, sent).filter(isAwaited)
-    .map(instance => [`route ${route.name} on ${instance.node}`, instance] as const)))
-  const obstacles = await Promise.all([...samples].slice(0, PROBES_MAX).map(async ([name, instance]) => {
-    const { ok } = await runProbe({ type: 'tcp', ...endpointOf(instance) }, { timeoutMs: PROBE_MS })
-    return ok ? '' : `it cannot reach the instance of ${name}`
-  }))
+  const samples = new Map(
+    offered.flatMap(route =>
+      instancesOf(route, sent)
+        .filter(isAwaited)
+        .map(instance => [`route ${route.name} on ${instance.node}`, instance] as const)
+    )
+  )
+  const obstacles = await Promise.all(
+    [...samples].slice(0, PROBES_MAX).map(async ([name, instance]) => {
+      const { ok } = await runProbe({ type: 'tcp', ...endpointOf(instance) }, { timeoutMs: PROBE_MS })
+      return ok ? '' : `it cannot reach the instance of ${name}`
+    })
+  )
   return obstacles.find(Boolean) ?? ''
 }

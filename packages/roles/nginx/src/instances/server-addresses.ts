@@ -28,58 +28,77 @@ export class ServerAddresses {
   readonly #lookUp: Lookup
 
   /** @param saved - instances of an earlier process, for names that cannot be found now */
-  constructor (saved: Pools, lookup = lookUp) {
+  constructor(saved: Pools, lookup = lookUp) {
     this.#known = savedAddresses(saved)
     this.#lookUp = lookup
   }
 
   /** Look up the names that were not found yet, or all of them. A name that cannot be found keeps its addresses. */
-  async refresh ({ servers }: Pick<View, 'servers'>, all: boolean): Promise<void> {
-    const names = new Set(Object.values(servers).flat().map(({ host }) => host).filter(host => ipFamily(host) === 0))
-    for (const name of this.#found) if (!names.has(name)) {
-      this.#found.delete(name)
-      this.#known.delete(name)
-    }
+  async refresh({ servers }: Pick<View, 'servers'>, all: boolean): Promise<void> {
+    const names = new Set(
+      Object.values(servers)
+        .flat()
+        .map(({ host }) => host)
+        .filter(host => ipFamily(host) === 0)
+    )
+    for (const name of this.#found)
+      if (!names.has(name)) {
+        this.#found.delete(name)
+        this.#known.delete(name)
+      }
     for (const name of this.#errors.keys()) if (!names.has(name)) this.#errors.delete(name)
-    await Promise.all([...names].filter(name => all || !this.#found.has(name)).map(async name => {
-      const found = await this.#lookUp(name).catch(({ code }: NodeJS.ErrnoException) => {
-        if (code !== undefined) this.#errors.set(name, code)
-        return []
-      })
-      if (found.length === 0) return
-      this.#errors.delete(name)
-      this.#found.add(name)
-      this.#known.set(name, usedAddresses(found))
-    }))
+    await Promise.all(
+      [...names]
+        .filter(name => all || !this.#found.has(name))
+        .map(async name => {
+          const found = await this.#lookUp(name).catch(({ code }: NodeJS.ErrnoException) => {
+            if (code !== undefined) this.#errors.set(name, code)
+            return []
+          })
+          if (found.length === 0) return
+          this.#errors.delete(name)
+          this.#found.add(name)
+          this.#known.set(name, usedAddresses(found))
+        })
+    )
   }
 
   /** The first name among the targets of a route whose last lookup has failed. */
-  failureOf ({ targets }: Route): FailedLookup | undefined {
-    const name = targets.flatMap(target => 'host' in target ? target.host : []).find(host => this.#errors.has(host))
+  failureOf({ targets }: Route): FailedLookup | undefined {
+    const name = targets.flatMap(target => ('host' in target ? target.host : [])).find(host => this.#errors.has(host))
     return name === undefined ? undefined : { name, error: this.#errors.get(name) ?? '' }
   }
 
-  addressesOf (host: string): readonly string[] { return ipFamily(host) === 0 ? this.#known.get(host) ?? [] : [host] }
+  addressesOf(host: string): readonly string[] {
+    return ipFamily(host) === 0 ? (this.#known.get(host) ?? []) : [host]
+  }
 
   /** @param isOpen - whether a server that is not exempt may have an address */
-  pools ({ servers }: Pick<View, 'servers'>, isOpen: (endpoint: Endpoint) => boolean): Pools {
-    const instancesOf = ({ host, port, isExempt }: Server): readonly Instance[] => this.addressesOf(host)
-      .filter(address => isExempt === true || isOpen({ host: address, port }))
-      .map(address => instanceAt(address, port, host))
+  pools({ servers }: Pick<View, 'servers'>, isOpen: (endpoint: Endpoint) => boolean): Pools {
+    const instancesOf = ({ host, port, isExempt }: Server): readonly Instance[] =>
+      this.addressesOf(host)
+        .filter(address => isExempt === true || isOpen({ host: address, port }))
+        .map(address => instanceAt(address, port, host))
     return Object.fromEntries(Object.entries(servers).map(([pool, found]) => [pool, found.flatMap(instancesOf)]))
   }
 }
 
 /** Not every node can reach IPv6. So, as for services, IPv6 addresses are used only if there is no IPv4 address. */
-function usedAddresses (found: readonly string[]): readonly string[] {
+function usedAddresses(found: readonly string[]): readonly string[] {
   const ipv4 = found.filter(address => ipFamily(address) === 4)
   return [...new Set(ipv4.length > 0 ? ipv4 : found)].sort().slice(0, ADDRESSES_MAX)
 }
 
-function savedAddresses (saved: Pools): Map<string, readonly string[]> {
-  const servers = Object.entries(saved).filter(([pool]) => pool.startsWith(SERVERS_PREFIX)).flatMap(([, all]) => all)
-  return new Map([...Map.groupBy(servers, ({ node }) => node)].map(([host, instances]) =>
-    [host, [...new Set(instances.map(({ address }) => address.replace(/^\[(.*)\]$/, '$1')))]]))
+function savedAddresses(saved: Pools): Map<string, readonly string[]> {
+  const servers = Object.entries(saved)
+    .filter(([pool]) => pool.startsWith(SERVERS_PREFIX))
+    .flatMap(([, all]) => all)
+  return new Map(
+    [...Map.groupBy(servers, ({ node }) => node)].map(([host, instances]) => [
+      host,
+      [...new Set(instances.map(({ address }) => address.replace(/^\[(.*)\]$/, '$1')))]
+    ])
+  )
 }
 
 /**
@@ -88,11 +107,13 @@ function savedAddresses (saved: Pools): Map<string, readonly string[]> {
  *
  * @throws for a closed address
  */
-export async function checkServers (servers: readonly NamedServer[], rule: TargetRule): Promise<void> {
-  await Promise.all(servers.map(async ({ host: name, port, text }) => {
-    for (const host of await lookUp(name).catch(() => [])) {
-      const problem = closedProblem({ host, port }, rule)
-      if (problem !== null) throw new Error(`${text} is closed, since ${refusalText(problem, { host, port })}`)
-    }
-  }))
+export async function checkServers(servers: readonly NamedServer[], rule: TargetRule): Promise<void> {
+  await Promise.all(
+    servers.map(async ({ host: name, port, text }) => {
+      for (const host of await lookUp(name).catch(() => [])) {
+        const problem = closedProblem({ host, port }, rule)
+        if (problem !== null) throw new Error(`${text} is closed, since ${refusalText(problem, { host, port })}`)
+      }
+    })
+  )
 }

@@ -20,7 +20,7 @@ const TIMEOUT_MS = 10_000
 /** This equals the connect timeout of nginx. */
 const CONNECT_MS = 3_000
 
-export function medianOf (values: readonly number[]): number | null {
+export function medianOf(values: readonly number[]): number | null {
   const sorted = values.toSorted((one, other) => one - other)
   const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]]
   return low === undefined || high === undefined ? null : (low + high) / 2
@@ -30,7 +30,7 @@ export function medianOf (values: readonly number[]): number | null {
 class WrongStatus extends Error {
   readonly status: number
 
-  constructor ({ statusCode = 0, headers }: IncomingMessage, expected: number, host: string) {
+  constructor({ statusCode = 0, headers }: IncomingMessage, expected: number, host: string) {
     const cause = likelyCause(statusCode, headers.location, host)
     super(`status ${statusCode}, expected ${expected}${cause === '' ? '' : `; ${cause}`}`)
     this.status = statusCode
@@ -50,7 +50,7 @@ export const isWrongAnswer = (error: unknown): boolean => error instanceof Wrong
  * @returns the median of the times in milliseconds
  * @throws when one fails
  */
-export async function measureInstance (instance: Instance, route: Route): Promise<number> {
+export async function measureInstance(instance: Instance, route: Route): Promise<number> {
   if (instance.nat === 'unusable') throw new Error(`${instance.node} is behind NAT`)
   if (route.test === '') {
     const { ok, reason } = await runProbe({ type: 'tcp', ...endpointOf(instance) }, { timeoutMs: CONNECT_MS })
@@ -68,7 +68,7 @@ export async function measureInstance (instance: Instance, route: Route): Promis
  * @returns its time in milliseconds
  * @throws {WrongStatus} or the error of the connection, for the first set
  */
-export async function testInstance (instance: Instance, route: Route): Promise<number> {
+export async function testInstance(instance: Instance, route: Route): Promise<number> {
   const test = parseTestRequest(route.test)
   const transport = { address: endpointOf(instance), tls: tlsOptionsOf(encryptionOf(route)) }
   const [likely, plain] = testHeaders(route, instance)
@@ -77,18 +77,24 @@ export async function testInstance (instance: Instance, route: Route): Promise<n
   } catch (error) {
     const mayRejectHeaders = error instanceof WrongStatus && error.status < 500
     if (plain === undefined || !mayRejectHeaders) throw error
-    return await timeRequest(instance, test, plain, transport).catch(() => { throw error })
+    return await timeRequest(instance, test, plain, transport).catch(() => {
+      throw error
+    })
   }
 }
 
 /** Milliseconds from the established connection to the first byte of the answer, as nginx counts them. */
-async function timeRequest (
-  { address }: Instance, { method, path, status }: TestRequest, headers: Headers, transport: Transport
+async function timeRequest(
+  { address }: Instance,
+  { method, path, status }: TestRequest,
+  headers: Headers,
+  transport: Transport
 ): Promise<number> {
-  const response = await sendRequest(transport, { method, path, headers }, { idleTimeoutMs: TIMEOUT_MS })
-    .catch((error: unknown) => {
+  const response = await sendRequest(transport, { method, path, headers }, { idleTimeoutMs: TIMEOUT_MS }).catch(
+    (error: unknown) => {
       throw error instanceof RequestTimeout ? new Error(`no answer in ${TIMEOUT_MS / 1_000} s`) : error
-    })
+    }
+  )
   response.abort() // The body does not matter.
   if (response.status !== status) throw new WrongStatus(response.message, status, headers['host'] ?? address)
   return response.responseMs
@@ -104,7 +110,7 @@ const FRAMING = /^(content-length|transfer-encoding|connection|upgrade|expect)$/
  * The sets of headers to try. The first set guesses the scheme of clients, and the name that they use for a wildcard.
  * The second set has plain HTTP and the instance's address (see `legacyTestOrigin`).
  */
-export function testHeaders (route: Route, { id }: Pick<Instance, 'id'>): readonly [Headers, ...Headers[]] {
+export function testHeaders(route: Route, { id }: Pick<Instance, 'id'>): readonly [Headers, ...Headers[]] {
   const { host, https } = route
   const likely = headersOf(route, host === '*' ? id : host.replace('*', 'www'), https === 'off' ? 'http' : 'https')
   const legacy = legacyTestOrigin(route, id)
@@ -113,19 +119,23 @@ export function testHeaders (route: Route, { id }: Pick<Instance, 'id'>): readon
 }
 
 /** Later headers replace earlier ones, as in `nginx/location.ts`. Directives with variables of nginx are skipped. */
-function headersOf (
+function headersOf(
   { targets: [target], requestHeaders = [], directives }: Route,
   host: string,
   scheme: string
 ): Headers {
   const set = [
     ...requestHeaders.map(text => [text.slice(0, text.indexOf(':')), text.slice(text.indexOf(':') + 1)]),
-    ...directives.filter(([name, , value]) => name === 'proxy_set_header' && value?.includes('$') === false)
+    ...directives
+      .filter(([name, , value]) => name === 'proxy_set_header' && value?.includes('$') === false)
       .map(([, ...header]) => header)
   ].map(([name = '', value = '']) => [name.trim().toLowerCase(), asBytes(value.trim())] as const)
   const all = new Map([
-    ['host', hasCertificate(target) ? hostHeader(target) : host], ['user-agent', 'hivemind-route-test'],
-    ['x-forwarded-host', host], ['x-forwarded-proto', scheme], ...set
+    ['host', hasCertificate(target) ? hostHeader(target) : host],
+    ['user-agent', 'hivemind-route-test'],
+    ['x-forwarded-host', host],
+    ['x-forwarded-proto', scheme],
+    ...set
   ])
   return Object.fromEntries([...all].filter(([name, value]) => value !== '' && !FRAMING.test(name)))
 }

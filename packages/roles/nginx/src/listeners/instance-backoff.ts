@@ -21,18 +21,18 @@ export class InstanceBackoff {
    *
    * @param wanted - ids by the name of their route
    */
-  choose (wanted: ReadonlyMap<string, readonly string[]>, nowMs: number): ReadonlyMap<string, readonly string[]> {
+  choose(wanted: ReadonlyMap<string, readonly string[]>, nowMs: number): ReadonlyMap<string, readonly string[]> {
     this.#routes = new Map([...wanted].map(([name, ids]) => [name, advance(this.#routes.get(name), ids, nowMs)]))
     return new Map([...this.#routes].map(([name, { ids }]) => [name, ids]))
   }
 
   /** Whether an instance has waited long enough. */
-  isDue (nowMs: number): boolean {
+  isDue(nowMs: number): boolean {
     return [...this.#routes.values()].some(({ isWaiting, nextMs }) => isWaiting && nowMs >= nextMs)
   }
 }
 
-function advance (before: State | undefined, ids: readonly string[], nowMs: number): State {
+function advance(before: State | undefined, ids: readonly string[], nowMs: number): State {
   if (before === undefined) return { ids, pauseMs: 0, nextMs: Number.NEGATIVE_INFINITY, isWaiting: false }
   const left = ids.filter(id => before.ids.includes(id))
   const isWaiting = left.length < ids.length

@@ -49,23 +49,27 @@ export class Listeners {
   failure = ''
 
   /** Why no client reaches the address of nginx; empty if all is well. */
-  get problem (): string { return this.#floating.problem }
+  get problem(): string {
+    return this.#floating.problem
+  }
 
   /** The instances that a TCP route may use on this node. */
-  usable (route: Route, instances: readonly Instance[]): readonly Instance[] {
+  usable(route: Route, instances: readonly Instance[]): readonly Instance[] {
     return instances.filter(instance => this.#isUsable(route, instance))
   }
 
-  refusal ({ name }: Route): string | null { return this.#refusals.get(name) ?? null }
+  refusal({ name }: Route): string | null {
+    return this.#refusals.get(name) ?? null
+  }
 
   /** Whether instances of TCP routes have changed since the last plan. They are part of the configuration. */
-  isOutdated ({ routes }: View, instancesOf: InstancesOf): boolean {
+  isOutdated({ routes }: View, instancesOf: InstancesOf): boolean {
     const present = routes.filter(isStream).map(route => this.usable(route, instancesOf(route)))
     return !isDeepStrictEqual(present, this.#planned) || this.#backoff.isDue(performance.now())
   }
 
   /** @throws when nginx could not listen for HTTP or gRPC; then it should keep the configuration that it has */
-  async plan (view: View, context: Context, instancesOf: InstancesOf): Promise<ListenerPlan> {
+  async plan(view: View, context: Context, instancesOf: InstancesOf): Promise<ListenerPlan> {
     const { config, self } = context
     const address = addressOf(config, self.name)
     const isFloating = this.#floating.isFloating(address, portOf(config), view.floating)
@@ -76,7 +80,7 @@ export class Listeners {
     const https = view.certificates.length === 0 ? null : await ports.open(httpsPortOf(config))
     const tcp = await this.#planStreams(view, context, { tcp: ports, udp }, instancesOf)
     if (this.#refusals.size > 0) context.again(Date.now() + RETRY_MS)
-    const closed = [http, grpc, https ?? NONE].flatMap(one => 'reason' in one ? [] : one.closed)
+    const closed = [http, grpc, https ?? NONE].flatMap(one => ('reason' in one ? [] : one.closed))
     return {
       settings: { listen: http.listen, grpcListen: grpc.listen, closed, tcp },
       https: https && ('reason' in https ? withOwner(https, httpsPortOf(config)) : https.listen),
@@ -84,7 +88,7 @@ export class Listeners {
     }
   }
 
-  async #require (ports: Ports, port: number, isChecked = false): Promise<Listener> {
+  async #require(ports: Ports, port: number, isChecked = false): Promise<Listener> {
     const opened = await ports.open(port, isChecked)
     if (!('reason' in opened)) return opened
     const advice = opened.isAbsent ? ', and it is no floating address; correct the setting "address"' : ''
@@ -92,16 +96,23 @@ export class Listeners {
     throw new Error(`${opened.reason}${advice}`)
   }
 
-  async #planStreams (
-    view: View, context: Context, all: Readonly<Record<Protocol, Ports>>, instancesOf: InstancesOf
+  async #planStreams(
+    view: View,
+    context: Context,
+    all: Readonly<Record<Protocol, Ports>>,
+    instancesOf: InstancesOf
   ): Promise<readonly TcpServer[]> {
     const routes = view.routes.filter(isStream)
     const { config, self } = context
-    const guests = guestAddresses(self.name, routes.flatMap(route => instancesOf(route)), view)
+    const guests = guestAddresses(
+      self.name,
+      routes.flatMap(route => instancesOf(route)),
+      view
+    )
     const place = { name: self.name, hosts: all.tcp.hosts, floating: view.floating, guests }
     this.#isUsable = (route, instance) => isUsable(route, instance, config, place, view)
     const planned = routes.map(route => this.usable(route, instancesOf(route)))
-    const targets = Object.groupBy([...view.ownServices, ...planned.flat()], ({ udp }) => udp ? 'udp' : 'tcp')
+    const targets = Object.groupBy([...view.ownServices, ...planned.flat()], ({ udp }) => (udp ? 'udp' : 'tcp'))
     // A rollout waits for a change of the groups, and that is no flapping. The new key resets the backoff.
     const keyOf = ({ name, groups }: Route): string => JSON.stringify([name, groups])
     const wanted = new Map(routes.map((route, index) => [keyOf(route), (planned[index] ?? []).map(streamServerOf)]))
@@ -112,8 +123,8 @@ export class Listeners {
       const protocol = isUdp(route) ? 'udp' : 'tcp'
       const [port, ports] = [streamPortOf(route) ?? 0, all[protocol]]
       const node = { ...place, targets: targets[protocol] ?? [] }
-      const reason = permissionProblem(route, config, planned[index]?.map(endpointOf)) ??
-        localProblem(route, config, node)
+      const reason =
+        permissionProblem(route, config, planned[index]?.map(endpointOf)) ?? localProblem(route, config, node)
       const opened =
         reason === null ? await (isSharedPort(port, node) ? ports.openExactly(port) : ports.open(port)) : { reason }
       const instances = chosen.get(keyOf(route)) ?? []
@@ -128,7 +139,7 @@ export class Listeners {
 }
 
 /** The reason, with the program that has the port. */
-function withOwner ({ reason, isAbsent }: PortProblem, port: number): string {
+function withOwner({ reason, isAbsent }: PortProblem, port: number): string {
   const [owner] = isAbsent ? [] : programsAt(port, ['tcp'])
   return owner === undefined ? reason : `${reason}; ${owner} has that port`
 }
@@ -138,12 +149,16 @@ const NONE: Listener = { listen: [], closed: [] }
 /**
  * The settings without any listener on the ports of these sockets. Loading them makes nginx close the sockets. Pure.
  */
-export function withoutPorts (settings: Settings, sockets: readonly ListeningSocket[]): Settings {
+export function withoutPorts(settings: Settings, sockets: readonly ListeningSocket[]): Settings {
   const stays = (endpoint: string): boolean => !sockets.some(({ port }) => endpoint.endsWith(`:${port}`))
   const { listen, grpcListen, closed = [], tls = null, tcp = [] } = settings
   return {
-    ...settings, listen: listen.filter(stays), grpcListen: grpcListen.filter(stays), closed: closed.filter(stays),
-    tls: tls && { ...tls, listen: tls.listen.filter(stays) }, tcp: tcp.filter(({ listen }) => listen.every(stays))
+    ...settings,
+    listen: listen.filter(stays),
+    grpcListen: grpcListen.filter(stays),
+    closed: closed.filter(stays),
+    tls: tls && { ...tls, listen: tls.listen.filter(stays) },
+    tcp: tcp.filter(({ listen }) => listen.every(stays))
   }
 }
 
@@ -159,21 +174,25 @@ export class FloatingAddress {
    *
    * @param port - the port for HTTP
    */
-  isFloating (address: string | undefined, port: number, floating: readonly string[]): boolean {
+  isFloating(address: string | undefined, port: number, floating: readonly string[]): boolean {
     const host = singleAddress(address)
     const isListed = floating.some(one => canonicalAddress(one) === host)
-    const isRemoved = host !== null && !isListed &&
-      (this.#known === undefined ? wasLoadedAsFloating(host, port) : this.#known === host)
+    const isRemoved =
+      host !== null && !isListed && (this.#known === undefined ? wasLoadedAsFloating(host, port) : this.#known === host)
     this.#known = isListed || isRemoved ? host : null
-    this.problem = isRemoved && !ownAddresses().includes(host)
-      ? `the setting "address" is ${host}, which is no floating address any more` : ''
+    this.problem =
+      isRemoved && !ownAddresses().includes(host)
+        ? `the setting "address" is ${host}, which is no floating address any more`
+        : ''
     return isListed || isRemoved
   }
 }
 
 /** Whether an earlier process treated the address as floating: its configuration serves it through a wildcard. */
-function wasLoadedAsFloating (host: string, port: number): boolean {
+function wasLoadedAsFloating(host: string, port: number): boolean {
   const text = existsSync(FILES.config) ? readFileSync(FILES.config, 'utf8') : ''
-  return text.includes(`listen ${serverId({ host, port })} default_server`) &&
+  return (
+    text.includes(`listen ${serverId({ host, port })} default_server`) &&
     ['0.0.0.0', '[::]'].some(wildcard => text.includes(`listen ${wildcard}:${port};`))
+  )
 }

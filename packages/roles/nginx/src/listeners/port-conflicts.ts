@@ -26,19 +26,22 @@ export interface LocalNode {
   readonly targets: readonly Instance[]
 }
 
-const ownPorts = (config: Config): Readonly<Record<string, number | undefined>> =>
-  ({ port: portOf(config), httpsPort: httpsPortOf(config), grpcPort: config.grpcPort })
+const ownPorts = (config: Config): Readonly<Record<string, number | undefined>> => ({
+  port: portOf(config),
+  httpsPort: httpsPortOf(config),
+  grpcPort: config.grpcPort
+})
 
 /**
  * The ports that the role uses and permits. They are published for roles that write routes and cannot read our
  * settings.
  */
-export const portFacts = (config: Config): { own: number[], permitted: string[] } => ({
+export const portFacts = (config: Config): { own: number[]; permitted: string[] } => ({
   own: Object.values(ownPorts(config)).filter(port => port !== undefined),
   permitted: config.tcpPermitted.filter(entry => !entry.includes('/'))
 })
 
-export function ownPortProblem (match: Pick<Match, 'host'>, config: Config): string | null {
+export function ownPortProblem(match: Pick<Match, 'host'>, config: Config): string | null {
   const port = isUdp(match) ? null : streamPortOf(match)
   const [setting] = Object.entries(ownPorts(config)).find(([, one]) => one === port) ?? []
   return setting === undefined ? null : `port ${port} is the role's own, by its setting "${setting}"`
@@ -48,13 +51,18 @@ export function ownPortProblem (match: Pick<Match, 'host'>, config: Config): str
  * Why this node must not listen on the port of a route; null if it may. nginx never takes the port of a local target.
  * It would connect to itself, or two balancers to each other, and a restarting database would find its port taken.
  */
-export function localProblem (
-  match: Pick<Match, 'host'>, config: Config, node: LocalNode, module = STREAM_MODULE
+export function localProblem(
+  match: Pick<Match, 'host'>,
+  config: Config,
+  node: LocalNode,
+  module = STREAM_MODULE
 ): string | null {
   if (!existsSync(module)) return 'nginx lacks its module for TCP and UDP: apt-get install libnginx-mod-stream'
   const target = node.targets.find(one => one.port === streamPortOf(match) && leadsHere(one, node))
-  return ownPortProblem(match, config) ??
+  return (
+    ownPortProblem(match, config) ??
     (target === undefined ? null : `${target.id} on this node belongs to a service, or to the target of a TCP route`)
+  )
 }
 
 /** Whether a target uses the port at any address of this node. A wildcard would take it while the target restarts. */
@@ -65,10 +73,13 @@ export const isSharedPort = (port: number, node: LocalNode): boolean =>
  * The addresses of this node's guests. After the agent has restarted, routes keep instances that nothing offers yet.
  * Such an instance is a guest's unless it has an address of the node.
  */
-export function guestAddresses (
-  name: string, used: readonly Instance[], view: Pick<View, 'ownGuests' | 'ownServices' | 'agents'>
+export function guestAddresses(
+  name: string,
+  used: readonly Instance[],
+  view: Pick<View, 'ownGuests' | 'ownServices' | 'agents'>
 ): readonly string[] {
-  const kept = used.filter(({ node, id }) => node === name && !view.ownServices.some(one => one.id === id))
+  const kept = used
+    .filter(({ node, id }) => node === name && !view.ownServices.some(one => one.id === id))
     .map(instance => endpointOf(instance).host)
   return [...view.ownGuests, ...kept.filter(host => view.agents[name]?.addresses.includes(host) === false)]
 }
@@ -79,8 +90,12 @@ type Place = Omit<LocalNode, 'targets'>
  * Whether a TCP route may use an instance. By registering an instance, another node must not be able to reach this
  * node's local addresses, nor make the route lead back to this balancer.
  */
-export function isUsable (
-  route: Route, instance: Instance, config: Config, node: Place, view: Pick<View, 'routes' | 'agents'>
+export function isUsable(
+  route: Route,
+  instance: Instance,
+  config: Config,
+  node: Place,
+  view: Pick<View, 'routes' | 'agents'>
 ): boolean {
   const { host, port } = endpointOf(instance)
   // nginx cannot read the zone of an IPv6 address.
@@ -92,7 +107,7 @@ export function isUsable (
   return !isServed || !leadsHere(instance, node)
 }
 
-function leadsHere (instance: Instance, { name, hosts, floating, guests = [] }: Place): boolean {
+function leadsHere(instance: Instance, { name, hosts, floating, guests = [] }: Place): boolean {
   const host = canonicalAddress(endpointOf(instance).host)
   if (hosts.includes(host) || isWildcard(host)) return true
   if (!hosts.some(isWildcard)) return false

@@ -10,11 +10,14 @@ import { ownPortProblem } from './port-conflicts.ts'
 const refusalOf = (route: Route, config: Config): string | null =>
   pathProblem(route, config) ?? permissionProblem(route, config) ?? ownPortProblem(route, config)
 
-export function * lostBySettings (
-  before: Config, after: Config, { routes, certificates }: Pick<View, 'routes' | 'certificates'>
+export function* lostBySettings(
+  before: Config,
+  after: Config,
+  { routes, certificates }: Pick<View, 'routes' | 'certificates'>
 ): Generator<string> {
   const ports = [
-    ['HTTP', portOf(before), portOf(after)], ['gRPC', before.grpcPort, after.grpcPort],
+    ['HTTP', portOf(before), portOf(after)],
+    ['gRPC', before.grpcPort, after.grpcPort],
     ['HTTPS', certificates.length === 0 ? undefined : httpsPortOf(before), httpsPortOf(after)]
   ] as const
   for (const [protocol, old, next] of ports)

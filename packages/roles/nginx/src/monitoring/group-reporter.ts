@@ -46,7 +46,7 @@ export class GroupReporter {
   #nextFiguresMs = 0
   #published = '{}'
   /** The routes of the last report, if nothing happened at them. */
-  #idle: { readonly text: string, readonly untilMs: number } | null = null
+  #idle: { readonly text: string; readonly untilMs: number } | null = null
   #inputs: readonly unknown[] = []
 
   /**
@@ -54,20 +54,20 @@ export class GroupReporter {
    *
    * @param inputs - what the report is made from. They are compared with those of the last call, by `===`
    */
-  maySkip (inputs: readonly unknown[]): boolean {
+  maySkip(inputs: readonly unknown[]): boolean {
     const before = this.#inputs
     this.#inputs = inputs
     return performance.now() < (this.#idle?.untilMs ?? 0) && inputs.every((input, index) => input === before[index])
   }
 
   /** Withdraw all reports, so that no rollout relies on old ones while nginx does not answer. */
-  withdraw (context: Pick<ProxyContext, 'publish'>): void {
+  withdraw(context: Pick<ProxyContext, 'publish'>): void {
     this.#idle = null
     this.#publish(context, {})
   }
 
   /** @param routes - nginx must have them already, so that a withdrawn instance gets no new request after the count */
-  async report (context: Pick<ProxyContext, 'publish'>, routes: readonly GroupedRoute[]): Promise<void> {
+  async report(context: Pick<ProxyContext, 'publish'>, routes: readonly GroupedRoute[]): Promise<void> {
     const text = JSON.stringify(routes.map(({ route, ...rest }) => [route?.groups, rest]))
     if (text === this.#idle?.text && performance.now() < this.#idle.untilMs) return
     const settled = new Map(this.#settled.map(({ id, version }) => [id, version]))
@@ -87,7 +87,7 @@ export class GroupReporter {
     const keys = routes.flatMap(({ route }) => route?.groups?.map(({ name }) => `${route.name}|${name}`) ?? [])
     this.#windows.add(keys, counts, performance.now())
     const overTcp = idle(routes.filter(({ route }) => route !== null && isStream(route) && !isUdp(route)))
-    const all = new Map([...Object.entries(open), ...await this.#connectionsOf(overTcp)])
+    const all = new Map([...Object.entries(open), ...(await this.#connectionsOf(overTcp))])
     this.#renewFigures(routes)
     this.#publish(context, limitedFacts(routes.map(one => reportOf(one, this.#figures.get(one.id) ?? {}, all))))
   }
@@ -96,32 +96,39 @@ export class GroupReporter {
    * Count the TCP connections to instances that get no new ones, which nginx tells only for HTTP. That reads all
    * sockets of the node, so an instance is not counted again once it has none.
    */
-  async #connectionsOf (idle: readonly Instance[]): Promise<ReadonlyMap<string, number>> {
+  async #connectionsOf(idle: readonly Instance[]): Promise<ReadonlyMap<string, number>> {
     const doubtful = idle.filter(({ id }) => !this.#unconnected.has(id))
     const counts = await countConnections(doubtful.map(endpointOf))
-    const open = new Map(doubtful.map(({ id }, index) => [id, counts[index] ?? 0] as const)
-      .filter(([, count]) => count > 0))
+    const open = new Map(
+      doubtful.map(({ id }, index) => [id, counts[index] ?? 0] as const).filter(([, count]) => count > 0)
+    )
     this.#unconnected = new Set(idle.map(({ id }) => id).filter(id => !open.has(id)))
     return open
   }
 
-  #renewFigures (routes: readonly GroupedRoute[]): void {
+  #renewFigures(routes: readonly GroupedRoute[]): void {
     const isDue = performance.now() >= this.#nextFiguresMs
     if (isDue) {
       this.#nextFiguresMs = performance.now() + STEADY_REPORT_MS
       this.#published = '' // The agent forgets the facts of a role that it has paused.
     }
-    this.#figures = new Map(routes.map(({ id, route }) => {
-      const names = route?.groups?.map(({ name }) => name) ?? []
-      const known = this.#figures.get(id)
-      const isReusable = known !== undefined && !isDue && names.length === 1 && Object.keys(known).join() === names[0]
-      return [id, isReusable ? known
-        : Object.fromEntries(names.map(name => [name, this.#windows.figuresOf(route?.name ?? '', name)]))]
-    }))
+    this.#figures = new Map(
+      routes.map(({ id, route }) => {
+        const names = route?.groups?.map(({ name }) => name) ?? []
+        const known = this.#figures.get(id)
+        const isReusable = known !== undefined && !isDue && names.length === 1 && Object.keys(known).join() === names[0]
+        return [
+          id,
+          isReusable
+            ? known
+            : Object.fromEntries(names.map(name => [name, this.#windows.figuresOf(route?.name ?? '', name)]))
+        ]
+      })
+    )
   }
 
   /** Publish only changes. A cluster with the manifest of 0.1.1 lacks the topic, but it has no groups either. */
-  #publish ({ publish }: Pick<ProxyContext, 'publish'>, facts: Readonly<Record<string, unknown>>): void {
+  #publish({ publish }: Pick<ProxyContext, 'publish'>, facts: Readonly<Record<string, unknown>>): void {
     const text = JSON.stringify(facts)
     if (text !== this.#published) publish(ROUTE_GROUPS.name, facts)
     this.#published = text
@@ -135,20 +142,27 @@ export class GroupReporter {
 const isCounted = ({ route }: GroupedRoute, { state }: InstanceState): boolean =>
   state !== 'serving' || (route?.groups?.length ?? 0) > 1
 
-function reportOf (
-  route: GroupedRoute, groups: GroupsReport['groups'], open: ReadonlyMap<string, number>
+function reportOf(
+  route: GroupedRoute,
+  groups: GroupsReport['groups'],
+  open: ReadonlyMap<string, number>
 ): GroupsReport {
   const instances = route.instances.map(one => {
-    const { instance: { id, node, name = node }, state, problem, lastTest } = one
-    const count = isCounted(route, one) ? open.get(id) ?? 0 : 0
-    return [name, { state, problem: problem.slice(0, TEXT_MAX), open: count, ...lastTest && { lastTest } }]
+    const {
+      instance: { id, node, name = node },
+      state,
+      problem,
+      lastTest
+    } = one
+    const count = isCounted(route, one) ? (open.get(id) ?? 0) : 0
+    return [name, { state, problem: problem.slice(0, TEXT_MAX), open: count, ...(lastTest && { lastTest }) }]
   })
   const { id, version, refusal } = route
   return { id, version, refusal: refusal.slice(0, TEXT_MAX), groups, instances: Object.fromEntries(instances) }
 }
 
 /** The reports as facts of the feed. If not all fit, routes in the middle of a rollout come first. */
-export function limitedFacts (reports: readonly GroupsReport[]): Readonly<Record<string, unknown>> {
+export function limitedFacts(reports: readonly GroupsReport[]): Readonly<Record<string, unknown>> {
   const isSteady = ({ groups, instances }: GroupsReport): number =>
     Number(Object.keys(groups).length < 2 && Object.values(instances).every(({ state }) => state === 'serving'))
   const facts: Array<readonly [string, unknown]> = []

@@ -11,7 +11,9 @@ import type { Route } from '../routes/route.ts'
 import type { View } from '../view.ts'
 import { quantileOfCounts } from './wait-reports.ts'
 
-export interface InstanceState extends Omit<InstanceReport, 'open'> { readonly instance: Instance }
+export interface InstanceState extends Omit<InstanceReport, 'open'> {
+  readonly instance: Instance
+}
 
 export interface Balancing {
   /** The instances of services that have passed their checks and tests. */
@@ -23,8 +25,10 @@ export interface Balancing {
   readonly tests: Pick<InstanceTests, 'verdictOf' | 'lastTestOf'>
 }
 
-export function instanceStates (
-  route: Route, view: Pick<View, 'offered' | 'services' | 'draining'>, balancing: Balancing
+export function instanceStates(
+  route: Route,
+  view: Pick<View, 'offered' | 'services' | 'draining'>,
+  balancing: Balancing
 ): readonly InstanceState[] {
   const pool = targetPool(route)
   const keysOf = (instances: readonly Instance[] = []): ReadonlySet<string> => new Set(instances.map(instanceKey))
@@ -36,13 +40,15 @@ export function instanceStates (
     if (draining.has(key)) return { state: 'draining', problem: '' }
     if (!healthy.has(key) && !passed.has(key)) return waiting('it has not passed its check, or its node is away')
     if (!balancing.isUsable(route, instance)) return waiting(`the route may not use the address ${instance.id}`)
-    return balancing.tests.verdictOf(route, instance) ??
+    return (
+      balancing.tests.verdictOf(route, instance) ??
       (passed.has(key) ? { state: 'ready', problem: '' } : waiting('it has not passed the test of another route'))
+    )
   }
-  const all = [...balancing.passed[pool] ?? [], ...view.offered[pool] ?? []]
+  const all = [...(balancing.passed[pool] ?? []), ...(view.offered[pool] ?? [])]
   return [...new Map(all.map(one => [instanceKey(one), one])).values()].map(instance => {
     const lastTest = balancing.tests.lastTestOf(route, instance)
-    return { instance, ...stateOf(instance), ...lastTest && { lastTest } }
+    return { instance, ...stateOf(instance), ...(lastTest && { lastTest }) }
   })
 }
 
@@ -57,9 +63,12 @@ const ERRORS = 'errors'
 
 /** The number of attempts in each class of response times, and of failed attempts under the key `errors`. */
 type Counts = Map<string, number>
-interface Window { readonly seconds: Array<{ readonly at: number, readonly counts: Counts }>, readonly total: Counts }
+interface Window {
+  readonly seconds: Array<{ readonly at: number; readonly counts: Counts }>
+  readonly total: Counts
+}
 
-function addTo (counts: Counts, what: string, count: number): void {
+function addTo(counts: Counts, what: string, count: number): void {
   const sum = (counts.get(what) ?? 0) + count
   if (sum === 0) counts.delete(what)
   else counts.set(what, sum)
@@ -73,7 +82,7 @@ export class GroupWindows {
    * @param groups - those that exist, as `ROUTE|GROUP`; all others are forgotten
    * @param counts - since the last call, by `ROUTE|GROUP|CLASS`
    */
-  add (groups: readonly string[], counts: Readonly<Record<string, number>>, nowMs: number): void {
+  add(groups: readonly string[], counts: Readonly<Record<string, number>>, nowMs: number): void {
     this.#windows = new Map(groups.map(key => [key, this.#windows.get(key) ?? { seconds: [], total: new Map() }]))
     const at = Math.floor(nowMs / 1_000)
     for (const [key, count] of Object.entries(counts)) {
@@ -84,19 +93,20 @@ export class GroupWindows {
     }
   }
 
-  figuresOf (route: string, group: string): GroupFigures {
-    const total = [...this.#windows.get(`${route}|${group}`)?.total ?? []]
+  figuresOf(route: string, group: string): GroupFigures {
+    const total = [...(this.#windows.get(`${route}|${group}`)?.total ?? [])]
     const times = new Map(total.filter(([what]) => what !== ERRORS).map(([what, count]) => [Number(what), count]))
     return {
       requests: total.reduce((sum, [, count]) => sum + count, 0),
       errors: total.find(([what]) => what === ERRORS)?.[1] ?? 0,
-      medianMs: quantileOfCounts(times, 0.5), p90Ms: quantileOfCounts(times, 0.9)
+      medianMs: quantileOfCounts(times, 0.5),
+      p90Ms: quantileOfCounts(times, 0.9)
     }
   }
 }
 
 /** The counts of the present second. A new one takes the place of the oldest. */
-function secondOf ({ seconds, total }: Window, at: number): Counts {
+function secondOf({ seconds, total }: Window, at: number): Counts {
   const last = seconds.at(-1)
   if (last?.at === at) return last.counts
   const counts: Counts = new Map()

@@ -16,7 +16,11 @@ const READ_MS_MIN = 1_000
 /** The baseline of a route by its name; null for none. */
 export type Baselines = (route: string) => number | null
 
-interface Reading { readonly atMs: number, readonly pid: string, readonly routes: Statistics['routes'] }
+interface Reading {
+  readonly atMs: number
+  readonly pid: string
+  readonly routes: Statistics['routes']
+}
 
 /** Slots that are saved in a folder, each in a file of its own. */
 class SavedSlots {
@@ -25,24 +29,24 @@ class SavedSlots {
   readonly #unsaved = new Map<number, Slot | null>()
   #slots: Slots | undefined
 
-  constructor (folder: string, resolution: Resolution) {
+  constructor(folder: string, resolution: Resolution) {
     this.#folder = folder
     this.#resolution = resolution
   }
 
-  get slots (): Slots {
+  get slots(): Slots {
     this.#slots ??= new Slots(readSaved(this.#folder), this.#resolution)
     return this.#slots
   }
 
-  add (routes: readonly RouteSlot[], seconds: number): void {
+  add(routes: readonly RouteSlot[], seconds: number): void {
     const { changed, gone } = this.slots.add(routes, seconds, Date.now())
     // An idle balancer should not write a file every ten seconds.
     if (this.#resolution === DAY || changed.routes.length > 0) this.#unsaved.set(changed.number, changed)
     for (const number of gone) this.#unsaved.set(number, null)
   }
 
-  save (): void {
+  save(): void {
     const unsaved = [...this.#unsaved].map(([number, one]) => [fileOf(this.#folder, number), one] as const)
     this.#unsaved.clear()
     for (const [file] of unsaved.filter(([, one]) => one === null)) rmSync(file, { force: true })
@@ -62,22 +66,30 @@ export class RouteHistory {
   #updating: Promise<void> | null = null
 
   /** The last day, in slots of five minutes. */
-  get slots (): Slots { return this.#day.slots }
+  get slots(): Slots {
+    return this.#day.slots
+  }
 
   /** The last hour, in slots of ten seconds. */
-  get recentSlots (): Slots { return this.#hour.slots }
+  get recentSlots(): Slots {
+    return this.#hour.slots
+  }
 
   /** Take the first reading as soon as nginx runs. */
-  async begin (): Promise<void> { this.#last ??= await read() }
+  async begin(): Promise<void> {
+    this.#last ??= await read()
+  }
 
   /** Add the requests since the last reading. */
-  async update (baselineOf: Baselines): Promise<void> {
+  async update(baselineOf: Baselines): Promise<void> {
     if (performance.now() - (this.#last?.atMs ?? -Infinity) < READ_MS_MIN) return
-    this.#updating ??= this.#add(baselineOf).finally(() => { this.#updating = null })
+    this.#updating ??= this.#add(baselineOf).finally(() => {
+      this.#updating = null
+    })
     await this.#updating
   }
 
-  async #add (baselineOf: Baselines): Promise<void> {
+  async #add(baselineOf: Baselines): Promise<void> {
     const now = await read()
     if (now === null) return
     const last = this.#last
@@ -93,8 +105,12 @@ export class RouteHistory {
   }
 
   /** @throws when the disk is full; the history goes on in memory */
-  save (): void {
-    try { this.#day.save() } finally { this.#hour.save() }
+  save(): void {
+    try {
+      this.#day.save()
+    } finally {
+      this.#hour.save()
+    }
   }
 }
 
@@ -103,22 +119,28 @@ export class RouteHistory {
  *
  * @returns null while nginx is down
  */
-async function read (): Promise<Reading | null> {
+async function read(): Promise<Reading | null> {
   try {
     const { routes } = await readCounts()
     return { atMs: performance.now(), pid: readFileSync(FILES.pid, 'utf8'), routes }
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 /** Read the saved slots, and remove damaged files, such as one that a power cut left empty. */
-function readSaved (folder: string): readonly Slot[] {
+function readSaved(folder: string): readonly Slot[] {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
-  return readdirSync(folder).map(name => join(folder, name)).flatMap(path => {
-    try {
-      const saved = slot.parse(JSON.parse(readFileSync(path, 'utf8')))
-      if (fileOf(folder, saved.number) === path) return [saved]
-    } catch { /* It is removed. */ }
-    rmSync(path, { force: true, recursive: true })
-    return []
-  })
+  return readdirSync(folder)
+    .map(name => join(folder, name))
+    .flatMap(path => {
+      try {
+        const saved = slot.parse(JSON.parse(readFileSync(path, 'utf8')))
+        if (fileOf(folder, saved.number) === path) return [saved]
+      } catch {
+        /* It is removed. */
+      }
+      rmSync(path, { force: true, recursive: true })
+      return []
+    })
 }

@@ -12,12 +12,12 @@ import type { Route } from '../routes/route.ts'
 import { TlsProbes } from './tls-probes.ts'
 
 /** The ejected instances, by route and by the ID of the instance. */
-type Ejections = Readonly<Record<string, Readonly<Record<string, { status: number, ejections: number }>>>>
+type Ejections = Readonly<Record<string, Readonly<Record<string, { status: number; ejections: number }>>>>
 
 /** `bytes` had arrived of the last request that nginx itself has failed. */
 type Counts = Readonly<Record<string, Errors & { readonly bytes?: number }>>
 
-function activityBetween (before: Counts, now: Counts): Activity {
+function activityBetween(before: Counts, now: Counts): Activity {
   const risen = (what: 'requests' | 'own') =>
     Object.entries(now).filter(([route, counts]) => (counts[what] ?? 0) > (before[route]?.[what] ?? Infinity))
   const failed = risen('own').map(([, { bytes = 0 }]) => bytes)
@@ -34,7 +34,7 @@ export class RouteMonitor {
   #held = new Set<string>()
 
   /** @param pools - the instances that nginx has */
-  async update (routes: readonly Route[], pools: Pools): Promise<Activity> {
+  async update(routes: readonly Route[], pools: Pools): Promise<Activity> {
     const names = JSON.stringify(routes.map(({ name }) => name))
     // An error is ignored here, because the agent itself reports an nginx that does not run.
     const answer = await askNginx('PUT', '/errors', names).catch(() => null)
@@ -60,11 +60,13 @@ export class RouteMonitor {
    * The probes find instances that pass their health check and yet cannot be reached. Only services have such a check.
    * Other servers are probed from when nginx gets no connection to them until they take one again.
    */
-  async #probe (routes: readonly Route[], pools: Pools): Promise<void> {
+  async #probe(routes: readonly Route[], pools: Pools): Promise<void> {
     const isUnconnected = ({ name }: Route): boolean => (this.#errors.of(name)?.unconnected ?? 0) > 0
     const endpointsOf = (route: Route): readonly Endpoint[] => {
       const [target] = route.targets
-      const all = instancesOf(route, pools).filter(one => !isSocket(one)).map(endpointOf)
+      const all = instancesOf(route, pools)
+        .filter(one => !isSocket(one))
+        .map(endpointOf)
       if (target?.type === 'service') return target.udp ? [] : all
       return isUnconnected(route) ? all : all.filter(one => this.#probes.failureOf(one) !== '')
     }
@@ -78,7 +80,7 @@ export class RouteMonitor {
     ])
   }
 
-  statusOf (route: Route, pools: Pools, untested: string): RouteStatus {
+  statusOf(route: Route, pools: Pools, untested: string): RouteStatus {
     const instances = instancesOf(route, pools).map(one => ({
       ...one,
       failure: one.udp ? '' : this.#probes.failureOf(endpointOf(one))
@@ -92,7 +94,7 @@ export class RouteMonitor {
     return { route, instances, untested, ejected, errors, handshake: this.#tls.failureOf(route) }
   }
 
-  async #readEjections (routes: readonly Route[]): Promise<void> {
+  async #readEjections(routes: readonly Route[]): Promise<void> {
     const pools = Object.fromEntries(routes.map(route => [route.name, balancedPool(route)]))
     const answer = await askNginx('PUT', '/ejections', JSON.stringify(pools)).catch(() => null)
     this.#ejections = new Map(answer?.status === 200 ? Object.entries(JSON.parse(answer.text) as Ejections) : [])
@@ -107,10 +109,12 @@ const REQUESTS_MIN = 20
 const WINDOW_MS = 300_000
 const PARTS = ['abandoned', 'impatient', 'own', 'unconnected', 'oversized', 'malformed'] as const
 
-interface Reading extends Errors { readonly atMs: number }
+interface Reading extends Errors {
+  readonly atMs: number
+}
 
 /** The reading since which every request has failed. Earlier successes must not make an outage look partial. */
-function outageStart (readings: readonly Reading[]): Reading | undefined {
+function outageStart(readings: readonly Reading[]): Reading | undefined {
   const { requests = 0, errors = 0 } = readings.at(-1) ?? {}
   return readings.find(one => errors - one.errors >= Math.max(ERRORS_MIN, requests - one.requests))
 }
@@ -121,26 +125,31 @@ export class ErrorWindow {
   #readings = new Map<string, readonly Reading[]>()
 
   /** @param counts - since nginx has started, by route; other routes are forgotten */
-  add (counts: Readonly<Record<string, Errors>>, atMs: number): void {
-    this.#readings = new Map(Object.entries(counts).map(([route, now]) => {
-      const before = (this.#readings.get(route) ?? [])
-        .filter(one => one.requests < now.requests && atMs - one.atMs <= WINDOW_MS)
-      const first = before.findLastIndex(({ requests }) => now.requests - requests >= REQUESTS_MIN)
-      const hasRestarted = now.requests < (this.#readings.get(route)?.at(-1)?.requests ?? 0)
-      return [route, [...hasRestarted ? [] : before.slice(Math.max(0, first)), { ...now, atMs }]]
-    }))
+  add(counts: Readonly<Record<string, Errors>>, atMs: number): void {
+    this.#readings = new Map(
+      Object.entries(counts).map(([route, now]) => {
+        const before = (this.#readings.get(route) ?? []).filter(
+          one => one.requests < now.requests && atMs - one.atMs <= WINDOW_MS
+        )
+        const first = before.findLastIndex(({ requests }) => now.requests - requests >= REQUESTS_MIN)
+        const hasRestarted = now.requests < (this.#readings.get(route)?.at(-1)?.requests ?? 0)
+        return [route, [...(hasRestarted ? [] : before.slice(Math.max(0, first))), { ...now, atMs }]]
+      })
+    )
   }
 
   /** @returns null when the route had no requests in the window */
-  of (route: string): Errors | null {
+  of(route: string): Errors | null {
     const readings = this.#readings.get(route) ?? []
     const [first, last] = [outageStart(readings) ?? readings[0], readings.at(-1)]
     if (first === undefined || last === undefined || first === last) return null
     const parts = PARTS.map(part => [part, (last[part] ?? 0) - (first[part] ?? 0)] as const)
     return {
-      requests: last.requests - first.requests, errors: last.errors - first.errors, status: last.status,
+      requests: last.requests - first.requests,
+      errors: last.errors - first.errors,
+      status: last.status,
       ...Object.fromEntries(parts.filter(([, count]) => count > 0)),
-      ...last.oversized !== first.oversized && { headBytes: last.headBytes ?? 0 }
+      ...(last.oversized !== first.oversized && { headBytes: last.headBytes ?? 0 })
     }
   }
 
@@ -148,7 +157,7 @@ export class ErrorWindow {
    * Whether the failures were a single burst, after which requests have succeeded. A quiet route has them in its window
    * for minutes, and their problem must not begin after their end. Failures that come and go have not ended.
    */
-  hasRecovered (route: string): boolean {
+  hasRecovered(route: string): boolean {
     const totals = (this.#readings.get(route) ?? []).map(({ errors, abandoned = 0 }) => errors + abandoned)
     const failed = totals.slice(1).map((total, index) => total !== totals[index])
     const bursts = failed.filter((hasFailed, index) => hasFailed && !failed[index - 1]).length
@@ -156,5 +165,7 @@ export class ErrorWindow {
   }
 
   /** Forget errors that have a known cause, such as maintenance, so that they are not reported after it has ended. */
-  forget (route: string): void { this.#readings.delete(route) }
+  forget(route: string): void {
+    this.#readings.delete(route)
+  }
 }

@@ -17,31 +17,44 @@ export class TlsProbes {
   /** By the name of the route. */
   #failures = new Map<string, FailedHandshake | undefined>()
 
-  failureOf ({ name }: Route): FailedHandshake | undefined { return this.#failures.get(name) }
+  failureOf({ name }: Route): FailedHandshake | undefined {
+    return this.#failures.get(name)
+  }
 
   /** Probe those of these routes that use TLS, and forget all others. */
-  async update (routes: readonly Route[], pools: Pools): Promise<void> {
+  async update(routes: readonly Route[], pools: Pools): Promise<void> {
     const encrypted = routes.filter(route => encryptionOf(route) !== null).slice(0, ROUTES_MAX)
-    this.#failures = new Map(await Promise.all(encrypted.map(async route => {
-      const name = encryptionOf(route)?.name ?? null
-      const instances = instancesOf(route, pools).filter(one => !isSocket(one)).slice(0, INSTANCES_MAX)
-      const all = await Promise.all(instances.map(async instance =>
-        ({ instance, name, error: await shakeHands(instance, name) })))
-      return [route.name, all.find(({ error }) => error !== '')] as const
-    })))
+    this.#failures = new Map(
+      await Promise.all(
+        encrypted.map(async route => {
+          const name = encryptionOf(route)?.name ?? null
+          const instances = instancesOf(route, pools)
+            .filter(one => !isSocket(one))
+            .slice(0, INSTANCES_MAX)
+          const all = await Promise.all(
+            instances.map(async instance => ({ instance, name, error: await shakeHands(instance, name) }))
+          )
+          return [route.name, all.find(({ error }) => error !== '')] as const
+        })
+      )
+    )
   }
 }
 
 /** @returns why the handshake fails; empty if it does not, or if there is not even a connection */
-async function shakeHands (instance: Instance, name: string | null): Promise<string> {
+async function shakeHands(instance: Instance, name: string | null): Promise<string> {
   const tls = process.getBuiltinModule('node:tls')
   const isAddress = name === null || process.getBuiltinModule('node:net').isIP(name) !== 0
   const socket = tls.connect({
-    ...endpointOf(instance), ...!isAddress && { servername: name }, rejectUnauthorized: name !== null,
-    ca: name === null ? [] : readIfAny(CERTIFICATES) ?? []
+    ...endpointOf(instance),
+    ...(!isAddress && { servername: name }),
+    rejectUnauthorized: name !== null,
+    ca: name === null ? [] : (readIfAny(CERTIFICATES) ?? [])
   })
   let isConnected = false
-  socket.once('connect', () => { isConnected = true })
+  socket.once('connect', () => {
+    isConnected = true
+  })
   const timer = setTimeout(() => socket.destroy(new Error(`no answer in ${TIMEOUT_MS} ms`)), TIMEOUT_MS)
   try {
     await once(socket, 'secureConnect')

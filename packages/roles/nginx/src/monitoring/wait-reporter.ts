@@ -19,14 +19,17 @@ interface WaitCounts {
 }
 
 /** The routes and instances of a service. An instance outside all groups takes no load, so it is left out. Pure. */
-export function scaledService (
-  name: string, view: Pick<View, 'routes' | 'draining'>, pools: Pools, tests: Pick<InstanceTests, 'baselineOf'>
+export function scaledService(
+  name: string,
+  view: Pick<View, 'routes' | 'draining'>,
+  pools: Pools,
+  tests: Pick<InstanceTests, 'baselineOf'>
 ): ScaledService {
   const pool = poolNameOf([{ type: 'service', service: name, base: null }])
   const own = view.routes.filter(route => targetPool(route) === pool)
   const routes = own.map(route => ({ name: route.name, baselineMs: tests.baselineOf(route, pools) }))
   const serving = new Map(own.flatMap(route => instancesOf(route, pools)).map(one => [one.id, one]))
-  return { name, routes, instances: [...serving.values(), ...view.draining[pool] ?? []] }
+  return { name, routes, instances: [...serving.values(), ...(view.draining[pool] ?? [])] }
 }
 
 export class WaitReporter {
@@ -35,7 +38,7 @@ export class WaitReporter {
   #isWithdrawn = false
 
   /** @param pools - the instances that get traffic */
-  async report ({ view, publish }: ProxyContext, pools: Pools, tests: InstanceTests): Promise<void> {
+  async report({ view, publish }: ProxyContext, pools: Pools, tests: InstanceTests): Promise<void> {
     const isUnneeded = view.scaled === null && !view.isCpuWatched
     if (isUnneeded && !this.#isWithdrawn) publishFacts({ publish }, WAITS, null)
     this.#isWithdrawn = isUnneeded
@@ -55,9 +58,12 @@ export class WaitReporter {
 
 const WINDOW_MS = 30_000
 
-export interface CpuTimes { readonly idle: number, readonly all: number }
+export interface CpuTimes {
+  readonly idle: number
+  readonly all: number
+}
 
-function readTimes (): CpuTimes {
+function readTimes(): CpuTimes {
   const times = cpus().map(({ times }) => times)
   const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0)
   return { idle: sum(times.map(({ idle }) => idle)), all: sum(times.flatMap(one => Object.values(one))) }
@@ -67,10 +73,10 @@ export class CpuLoad {
   #readings: ReadonlyArray<CpuTimes & { readonly ms: number }> = []
 
   /** @returns the average CPU load over the last half minute; null at the first call */
-  percent (times = readTimes(), ms = performance.now()): number | null {
+  percent(times = readTimes(), ms = performance.now()): number | null {
     this.#readings = [...this.#readings.filter(reading => ms - reading.ms <= WINDOW_MS), { ...times, ms }]
     const [first = times] = this.#readings
     const all = times.all - first.all
-    return all > 0 ? Math.min(100, Math.max(0, Math.round(100 - 100 * (times.idle - first.idle) / all))) : null
+    return all > 0 ? Math.min(100, Math.max(0, Math.round(100 - (100 * (times.idle - first.idle)) / all))) : null
   }
 }

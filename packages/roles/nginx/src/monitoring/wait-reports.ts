@@ -21,7 +21,7 @@ type Counts = ReadonlyMap<number, number>
 const msOf = (answerClass: number): number => 1.05 ** (answerClass - 0.5)
 
 /** A quantile of the response times in milliseconds; null if there are too few answers. */
-export function quantileOfCounts (counts: Counts, part: number): number | null {
+export function quantileOfCounts(counts: Counts, part: number): number | null {
   const total = sumOf(counts)
   let seen = 0
   for (const [answerClass, count] of [...counts].sort(([one], [other]) => one - other)) {
@@ -34,21 +34,22 @@ const sumOf = (counts: Counts): number => [...counts.values()].reduce((sum, coun
 
 /** A sliding window over the histograms that were read from nginx in the last seconds. */
 export class AnswerWindow {
-  #readings: ReadonlyArray<{ readonly atMs: number, readonly counts: Readonly<Record<string, number>> }> = []
+  #readings: ReadonlyArray<{ readonly atMs: number; readonly counts: Readonly<Record<string, number>> }> = []
 
   /** @param counts - answers by `ROUTE|CLASS` since the last call */
-  add (counts: Readonly<Record<string, number>>, nowMs: number): void {
+  add(counts: Readonly<Record<string, number>>, nowMs: number): void {
     const recent = this.#readings.filter(({ atMs }) => nowMs - atMs < WINDOW_SECONDS * 1_000)
     this.#readings = [...recent, { atMs: nowMs, counts }]
   }
 
-  countsOf (route: string): Counts {
+  countsOf(route: string): Counts {
     const counts = new Map<number, number>()
-    for (const { counts: reading } of this.#readings) for (const [key, count] of Object.entries(reading)) {
-      const index = key.lastIndexOf('|')
-      const answerClass = Number(key.slice(index + 1))
-      if (key.slice(0, index) === route) counts.set(answerClass, (counts.get(answerClass) ?? 0) + count)
-    }
+    for (const { counts: reading } of this.#readings)
+      for (const [key, count] of Object.entries(reading)) {
+        const index = key.lastIndexOf('|')
+        const answerClass = Number(key.slice(index + 1))
+        if (key.slice(0, index) === route) counts.set(answerClass, (counts.get(answerClass) ?? 0) + count)
+      }
     return counts
   }
 }
@@ -57,30 +58,49 @@ export interface ScaledService {
   readonly name: string
   /** The instances that get traffic, and those that are being drained. */
   readonly instances: readonly Instance[]
-  readonly routes: ReadonlyArray<{ readonly name: string, readonly baselineMs: number | null }>
+  readonly routes: ReadonlyArray<{ readonly name: string; readonly baselineMs: number | null }>
 }
 
 /** What this node publishes. Pure. */
-export function serviceReports (
-  services: readonly ScaledService[], answers: AnswerWindow, open: Readonly<Record<string, number>>
+export function serviceReports(
+  services: readonly ScaledService[],
+  answers: AnswerWindow,
+  open: Readonly<Record<string, number>>
 ): WaitReport['services'] {
-  return Object.fromEntries(services.map(({ name, instances, routes }) => {
-    const counts = routes.map(route => ({ ...route, counts: answers.countsOf(route.name) }))
-    const perSecond = counts.reduce((sum, { counts }) => sum + sumOf(counts), 0) / WINDOW_SECONDS
-    // `clusters.lua` and `proxy.lua` count forwarded and failed requests under the key ROUTE#OUTCOME.
-    const rateOf = (outcome: string): number =>
-      routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#${outcome}`)), 0) / WINDOW_SECONDS
-    const [away, failed] = [rateOf('away'), rateOf('failed')]
-    const reports = counts.map(({ name, baselineMs, counts }): RouteReport => ({
-      route: name, requests: sumOf(counts), medianMs: quantileOfCounts(counts, 0.5),
-      baselineMs: baselineMs === null ? null : Math.max(BASELINE_MIN_MS, Math.round(baselineMs * 10) / 10)
-    })).sort((one, other) => slowness(other) - slowness(one)).slice(0, ROUTES_MAX)
-    return [name, {
-      perSecond: Math.round(perSecond * 10) / 10, routes: reports,
-      ...away > 0 && { sentAway: Math.round(away * 10) / 10 },
-      ...failed > 0 && { failed: Math.round(failed * 10) / 10 },
-      open: Object.fromEntries([...Map.groupBy(instances, ({ node }) => node)]
-        .map(([node, own]) => [node, own.reduce((sum, { id }) => sum + (open[id] ?? 0), 0)]))
-    }]
-  }))
+  return Object.fromEntries(
+    services.map(({ name, instances, routes }) => {
+      const counts = routes.map(route => ({ ...route, counts: answers.countsOf(route.name) }))
+      const perSecond = counts.reduce((sum, { counts }) => sum + sumOf(counts), 0) / WINDOW_SECONDS
+      // `clusters.lua` and `proxy.lua` count forwarded and failed requests under the key ROUTE#OUTCOME.
+      const rateOf = (outcome: string): number =>
+        routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#${outcome}`)), 0) / WINDOW_SECONDS
+      const [away, failed] = [rateOf('away'), rateOf('failed')]
+      const reports = counts
+        .map(
+          ({ name, baselineMs, counts }): RouteReport => ({
+            route: name,
+            requests: sumOf(counts),
+            medianMs: quantileOfCounts(counts, 0.5),
+            baselineMs: baselineMs === null ? null : Math.max(BASELINE_MIN_MS, Math.round(baselineMs * 10) / 10)
+          })
+        )
+        .sort((one, other) => slowness(other) - slowness(one))
+        .slice(0, ROUTES_MAX)
+      return [
+        name,
+        {
+          perSecond: Math.round(perSecond * 10) / 10,
+          routes: reports,
+          ...(away > 0 && { sentAway: Math.round(away * 10) / 10 }),
+          ...(failed > 0 && { failed: Math.round(failed * 10) / 10 }),
+          open: Object.fromEntries(
+            [...Map.groupBy(instances, ({ node }) => node)].map(([node, own]) => [
+              node,
+              own.reduce((sum, { id }) => sum + (open[id] ?? 0), 0)
+            ])
+          )
+        }
+      ]
+    })
+  )
 }

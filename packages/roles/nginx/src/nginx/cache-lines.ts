@@ -15,19 +15,20 @@ interface CachedRoute extends Readonly<Pick<RouteDefinition, CacheField>> {
 const RULES_VERSION = 2
 
 /** It covers every setting that changes the request or the lifetime, so such a change invalidates the cache. */
-function digestOf ({ id, path, to, cache, requestHeaders = [], directives }: CachedRoute): string {
+function digestOf({ id, path, to, cache, requestHeaders = [], directives }: CachedRoute): string {
   const settings = [RULES_VERSION, id, path, to, cacheSeconds(cache), requestHeaders, directives]
   return createHash('sha256').update(JSON.stringify(settings)).digest('hex').slice(0, 16)
 }
 
 /** The Lua call that looks a request up in the cache; empty for a route without a cache. */
-export function cacheCheck (route: CachedRoute): string {
+export function cacheCheck(route: CachedRoute): string {
   const { id, to, cache, requestHeaders = [], directives } = route
   const seconds = cacheSeconds(cache)
   if (seconds === 0) return ''
   const digest = digestOf(route)
   // Headers that the route replaces cannot affect the answer, unless a variable in a directive passes them on.
-  const replaced = directives.flat().some(word => word.includes('$')) ? []
+  const replaced = directives.flat().some(word => word.includes('$'))
+    ? []
     : requestHeaders.flatMap(header => /^\s*([\w-]+)/.exec(header)?.[1]?.toLowerCase() ?? [])
   const isBucket = to[0]?.startsWith('bucket:') === true
   return `require('cache').look_up('${id}', '${digest}', ${seconds}, ${isBucket}, '${replaced.join(' ')}')`
@@ -38,25 +39,35 @@ export const cacheFilter = (route: CachedRoute): string =>
   cacheSeconds(route.cache) === 0 ? '' : `require('cache').filter('${hiddenControls(route).join(' ')}')`
 
 /** Lua cannot list the headers that a route hides, so it gets the names of those that may be meant for caches. */
-const hiddenControls = (route: CachedRoute): readonly string[] => [...headerLines(route), ...route.directives]
-  .filter(([directive, name = '']) => directive === 'proxy_hide_header' && /^[\w-]+-control$/i.test(name))
-  .map(([, name = '']) => name.toLowerCase())
+const hiddenControls = (route: CachedRoute): readonly string[] =>
+  [...headerLines(route), ...route.directives]
+    .filter(([directive, name = '']) => directive === 'proxy_hide_header' && /^[\w-]+-control$/i.test(name))
+    .map(([, name = '']) => name.toLowerCase())
 
 /** Directives for the location of a route. nginx reads and writes no file unless `lua/cache.lua` lets it. */
-export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): ReadonlyArray<Directive | string> {
+export function cacheDirectives({ cache }: Pick<CachedRoute, 'cache'>): ReadonlyArray<Directive | string> {
   const seconds = cacheSeconds(cache)
-  return seconds === 0 ? [] : [
-    ['set', '$hive_path', '$uri'], ['set', '$hive_cache_file', ''], ['set', '$hive_cache_status', ''],
-    ['set', '$hive_cache_bypass', '1'], ['set', '$hive_cache_unkept', '1'],
-    "log_by_lua_block { require('cache').log() require('proxy').log() }",
-    ['proxy_cache', 'hive'], ['proxy_cache_key', '$hive_cache_file'],
-    ['proxy_cache_valid', '200', '203', '301', '308', `${seconds}s`],
-    ['proxy_cache_bypass', '$hive_cache_bypass'], ['proxy_no_cache', '$hive_cache_unkept'],
-    ['proxy_cache_lock', 'on'], ['proxy_cache_lock_timeout', '2s'],
-    ['proxy_cache_revalidate', 'on'],
-    ['proxy_cache_use_stale', 'error', 'timeout', 'updating', 'http_502', 'http_503', 'http_504'],
-    ['proxy_hide_header', 'X-Cache'], ['add_header', 'X-Cache', '$hive_cache_status', 'always']
-  ]
+  return seconds === 0
+    ? []
+    : [
+        ['set', '$hive_path', '$uri'],
+        ['set', '$hive_cache_file', ''],
+        ['set', '$hive_cache_status', ''],
+        ['set', '$hive_cache_bypass', '1'],
+        ['set', '$hive_cache_unkept', '1'],
+        "log_by_lua_block { require('cache').log() require('proxy').log() }",
+        ['proxy_cache', 'hive'],
+        ['proxy_cache_key', '$hive_cache_file'],
+        ['proxy_cache_valid', '200', '203', '301', '308', `${seconds}s`],
+        ['proxy_cache_bypass', '$hive_cache_bypass'],
+        ['proxy_no_cache', '$hive_cache_unkept'],
+        ['proxy_cache_lock', 'on'],
+        ['proxy_cache_lock_timeout', '2s'],
+        ['proxy_cache_revalidate', 'on'],
+        ['proxy_cache_use_stale', 'error', 'timeout', 'updating', 'http_502', 'http_503', 'http_504'],
+        ['proxy_hide_header', 'X-Cache'],
+        ['add_header', 'X-Cache', '$hive_cache_status', 'always']
+      ]
 }
 
 /** The Lua call that may send a stale answer instead of the error page; empty for a host without a cache. */
@@ -78,6 +89,7 @@ export const staleLocation = (route: CachedRoute, own: readonly Line[]): readonl
 
 /** The cache of all routes, for the `http` block. Both indexes have room for about 250,000 answers. */
 export const cacheStorage = (mib: number): string => `  proxy_cache_path cache levels=1:2 keys_zone=hive:32m max_size=${
-  mib}m min_free=1g inactive=7d use_temp_path=off;
+  mib
+}m min_free=1g inactive=7d use_temp_path=off;
   lua_shared_dict hive_cache 64m;
 `

@@ -11,20 +11,22 @@ import type { Route } from '../routes/route.ts'
 const TEST_MS = 60_000
 
 /** What `nginx -v` prints; empty while nginx is not installed, or is broken. */
-export function installedVersion (): string {
+export function installedVersion(): string {
   try {
     return runSync(NGINX, ['-v'], { timeoutMs: TEST_MS }).stderr
-  } catch { return '' }
+  } catch {
+    return ''
+  }
 }
 
 /** The directive came with nginx 1.25.1. */
-export function hasHttp2Directive (versionText: string): boolean {
+export function hasHttp2Directive(versionText: string): boolean {
   const [major = 0, minor = 0, patch = 0] = versionText.match(/\d+/g)?.map(Number) ?? []
   return (major - 1 || minor - 25 || patch - 1) >= 0
 }
 
 /** @returns why nginx refuses a configuration, or null */
-export async function testConfig (text: string, file: string = FILES.next): Promise<string | null> {
+export async function testConfig(text: string, file: string = FILES.next): Promise<string | null> {
   writeFileSync(file, text, { mode: 0o600 })
   try {
     await run(NGINX, ['-t', '-q', '-p', '.', '-c', file, '-e', 'stderr'], { timeoutMs: TEST_MS })
@@ -33,11 +35,13 @@ export async function testConfig (text: string, file: string = FILES.next): Prom
     const { stderr = '', message } = error as Error & { readonly stderr?: string }
     const [, reason] = /\[emerg\] (?:\d+#\d+: )?(.*?)(?: in \.?\/?\S+:\d+)?$/m.exec(stderr) ?? []
     return (reason ?? (stderr.trim() || message)).slice(0, 300)
-  } finally { rmSync(file, { force: true }) }
+  } finally {
+    rmSync(file, { force: true })
+  }
 }
 
 /** @returns why the installed program cannot even load the modules of the configuration, or null */
-export async function testModules (file: string): Promise<string | null> {
+export async function testModules(file: string): Promise<string | null> {
   const head = readIfAny(FILES.config)?.match(/^load_module .*;$/gm) ?? []
   return await testConfig([...head, `pid ${FILES.pid};`, 'events {}'].join('\n'), file)
 }
@@ -48,8 +52,9 @@ export async function testModules (file: string): Promise<string | null> {
  * @returns the reasons by item
  * @throws when the test fails even without any item
  */
-export async function findRefused<Item> (
-  items: readonly Item[], test: (items: readonly Item[]) => Promise<string | null>
+export async function findRefused<Item>(
+  items: readonly Item[],
+  test: (items: readonly Item[]) => Promise<string | null>
 ): Promise<ReadonlyMap<Item, string>> {
   const refused = new Map<Item, string>()
   const problem = await test(items)
@@ -59,7 +64,7 @@ export async function findRefused<Item> (
   await halve(items, problem)
   return refused
 
-  async function halve (some: readonly Item[], reason: string): Promise<void> {
+  async function halve(some: readonly Item[], reason: string): Promise<void> {
     const [only] = some
     if (only !== undefined && some.length === 1) return void refused.set(only, reason)
     const middle = some.length >> 1
@@ -79,12 +84,12 @@ export class RefusedRoutes {
   #retestMs = 0
 
   /** Why nginx refuses a route; null when it does not. */
-  reason (route: Route): string | null {
-    return this.#reasons.size === 0 ? null : this.#reasons.get(JSON.stringify(route)) ?? null
+  reason(route: Route): string | null {
+    return this.#reasons.size === 0 ? null : (this.#reasons.get(JSON.stringify(route)) ?? null)
   }
 
   /** Milliseconds until refused routes must be tested again; null when there are none. */
-  waitMs (nowMs: number): number | null {
+  waitMs(nowMs: number): number | null {
     return this.#reasons.size === 0 ? null : Math.max(0, this.#retestMs - nowMs)
   }
 
@@ -94,8 +99,10 @@ export class RefusedRoutes {
    * @param test - returns why nginx refuses a configuration with some routes
    * @returns whether it refuses any that were tested
    */
-  async test (
-    routes: readonly Route[], test: (routes: readonly Route[]) => Promise<string | null>, nowMs: number
+  async test(
+    routes: readonly Route[],
+    test: (routes: readonly Route[]) => Promise<string | null>,
+    nowMs: number
   ): Promise<boolean> {
     const left = nowMs >= this.#retestMs ? [] : routes.filter(route => this.reason(route) !== null)
     const tested = left.length === 0 ? routes : routes.filter(route => this.reason(route) === null)

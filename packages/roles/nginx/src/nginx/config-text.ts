@@ -51,9 +51,12 @@ const GENERATION = '@generation@'
 const LOG_FORMAT = `'$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" '
     '"$http_user_agent" $hive_id $hive_route "$upstream_addr" $request_time'`
 
-export interface ConfigText { readonly text: string, readonly generation: string }
+export interface ConfigText {
+  readonly text: string
+  readonly generation: string
+}
 
-export function renderConfig (all: readonly Route[], settings: Settings): ConfigText {
+export function renderConfig(all: readonly Route[], settings: Settings): ConfigText {
   const routes = all.filter(route => !isStream(route))
   const stream = streamPart(all.filter(isStream), settings.tcp ?? [])
   const text = `${stream === '' ? '' : `load_module ${STREAM_MODULE};\n`}${mainPart(settings)}
@@ -200,10 +203,10 @@ const RELAY_SERVER = `  server {
   }`
 
 /** Options of a port are given once, by its default server. */
-function listenLines (settings: Settings, isDefault: boolean): string {
+function listenLines(settings: Settings, isDefault: boolean): string {
   const { listen, grpcListen, tls, proxyProtocol, hasHttp2Directive = false } = settings
-  const withHttp2 = [...grpcListen, ...tls?.listen.map(one => `${one} ssl`) ?? []]
-  const ports = [...listen, ...withHttp2.map(one => hasHttp2Directive ? one : `${one} http2`)]
+  const withHttp2 = [...grpcListen, ...(tls?.listen.map(one => `${one} ssl`) ?? [])]
+  const ports = [...listen, ...withHttp2.map(one => (hasHttp2Directive ? one : `${one} http2`))]
   const directive = hasHttp2Directive && withHttp2.length > 0 ? '    http2 on;\n' : ''
   const options = isDefault ? ` default_server${proxyProtocol ? ' proxy_protocol' : ''}` : ''
   return ports.map(port => `    listen ${port}${options};\n`).join('') + directive
@@ -221,25 +224,28 @@ ${listenLines(settings, false)}    server_name ${PROBE.host};
   }
 `
 
-function servers (routes: readonly Route[], settings: Settings): string {
+function servers(routes: readonly Route[], settings: Settings): string {
   // A server without a port would get port 80.
   if (listenLines(settings, false) === '') return ''
   const hosts = Map.groupBy(routes, ({ host }) => host)
   return [
-    ...(settings.closed ?? []).map(one => `  server { listen ${one}; access_log off; set $hive_route ""; return 444; }\n`),
+    ...(settings.closed ?? []).map(
+      one => `  server { listen ${one}; access_log off; set $hive_route ""; return 444; }\n`
+    ),
     probeServer(settings),
-    ...hosts.has('*') ? [] : [server('*', [], settings)],
+    ...(hosts.has('*') ? [] : [server('*', [], settings)]),
     ...[...hosts].map(([host, routes]) => server(host, routes, settings))
   ].join('')
 }
 
-function server (host: string, routes: readonly Route[], settings: Settings): string {
+function server(host: string, routes: readonly Route[], settings: Settings): string {
   const isDefault = host === '*'
   const https = httpsLines(routes, settings.tls ?? null)
   const usesPatterns = routes.some(({ path }) => path.includes('*'))
   const refusal = ambiguousPathLines(routes)
   const first = (route: Route): string => refusal(route) + https.redirect(route)
-  const locations = routes.toSorted(bySpecificity)
+  const locations = routes
+    .toSorted(bySpecificity)
     .map(route => locationsOf(route, usesPatterns, first(route), settings.withBodies?.includes(route.name)))
     .concat(routes.map(clusterLocationsOf), routes.map(staleLocationOf))
   const root = routes.some(({ path }) => path === '/') ? '' : '    location / { return 404; }\n'
@@ -262,7 +268,10 @@ export interface TlsSettings {
  * Lua chooses the certificate of each connection, and the files are the fallback. The protocols follow Mozilla's
  * advice.
  */
-export const tlsHttpPart = (tls: TlsSettings | null): string => tls === null || tls.listen.length === 0 ? '' : `
+export const tlsHttpPart = (tls: TlsSettings | null): string =>
+  tls === null || tls.listen.length === 0
+    ? ''
+    : `
   ssl_certificate ${FILES.defaultCertificate};
   ssl_certificate_key ${FILES.defaultKey};
   ssl_certificate_by_lua_block { require('certificates').choose() }
@@ -282,13 +291,16 @@ type HttpsRoute = Pick<Route, 'https' | 'protocol'>
 const redirects = ({ https, protocol }: HttpsRoute): boolean => https === 'redirect' && protocol !== 'grpc'
 
 /** Lines of a server, and of the locations of a route. */
-export interface HttpsLines { readonly server: string, readonly redirect: (route: HttpsRoute) => string }
+export interface HttpsLines {
+  readonly server: string
+  readonly redirect: (route: HttpsRoute) => string
+}
 
 /**
  * The lines that answer ACME challenges and redirect to HTTPS. An `if` in each location would slow down reloads, so
  * there is one for the whole host when its routes agree.
  */
-export function httpsLines (routes: readonly HttpsRoute[], tls: TlsSettings | null): HttpsLines {
+export function httpsLines(routes: readonly HttpsRoute[], tls: TlsSettings | null): HttpsLines {
   if (tls === null) return { server: '', redirect: () => '' }
   const port = tls.port === 443 ? '' : `:${tls.port}`
   const hasListener = tls.listen.length > 0
@@ -297,10 +309,11 @@ export function httpsLines (routes: readonly HttpsRoute[], tls: TlsSettings | nu
   const lines = [
     'set $hive_challenge "";',
     `set_by_lua_block $hive_secure { return require('certificates').secure_origin('${port}') }`,
-    'if ($hive_challenge) { return 200 $hive_challenge; }', ...redirectsAll ? [REDIRECT] : []
+    'if ($hive_challenge) { return 200 $hive_challenge; }',
+    ...(redirectsAll ? [REDIRECT] : [])
   ]
   return {
     server: lines.map(line => `    ${line}\n`).join(''),
-    redirect: route => hasListener && isMixed && redirects(route) ? `      ${REDIRECT}\n` : ''
+    redirect: route => (hasListener && isMixed && redirects(route) ? `      ${REDIRECT}\n` : '')
   }
 }

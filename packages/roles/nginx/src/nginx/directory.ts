@@ -19,7 +19,7 @@ const LUA = fileURLToPath(new URL('../../lua/', import.meta.url))
 const WORKERS = 'www-data'
 
 /** @returns settings with which nginx can test routes on any node; `listeners/` chooses where it really listens */
-export function prepareDirectory (config: Config, node: string, version = installedVersion()): Settings {
+export function prepareDirectory(config: Config, node: string, version = installedVersion()): Settings {
   const isRoot = process.getuid?.() === 0
   restoreDirectory()
   mkdirSync('temp', { recursive: true })
@@ -28,8 +28,14 @@ export function prepareDirectory (config: Config, node: string, version = instal
   if (isRoot) for (const directory of ['.', 'temp']) letWorkersEnter(directory)
   const { cacheMiB, trustedProxies, proxyProtocol } = config
   return {
-    listen: [`127.0.0.1:${portOf(config)}`], grpcListen: [], user: isRoot ? WORKERS : null,
-    lua: copyLua(), cacheMiB, trustedProxies, proxyProtocol, loopName: loopNameOf(node),
+    listen: [`127.0.0.1:${portOf(config)}`],
+    grpcListen: [],
+    user: isRoot ? WORKERS : null,
+    lua: copyLua(),
+    cacheMiB,
+    trustedProxies,
+    proxyProtocol,
+    loopName: loopNameOf(node),
     // While the installed program is broken, the running one keeps the syntax that it has.
     hasHttp2Directive:
       version === '' ? /^ +http2 on;$/m.test(readIfAny(FILES.config) ?? '') : hasHttp2Directive(version)
@@ -37,7 +43,7 @@ export function prepareDirectory (config: Config, node: string, version = instal
 }
 
 /** Make the working directory again if it was deleted. Node remembers its path. */
-function restoreDirectory (): void {
+function restoreDirectory(): void {
   const path = process.cwd()
   if (statSync(path, { throwIfNoEntry: false })?.ino === statSync('.').ino) return
   mkdirSync(path, { recursive: true, mode: 0o700 })
@@ -52,7 +58,7 @@ const loopNameOf = (node: string): string =>
  * Let the workers of nginx enter a directory. That needs their group, because the agent closes it to all other
  * accounts.
  */
-export function letWorkersEnter (directory: string): void {
+export function letWorkersEnter(directory: string): void {
   const { gid, mode } = statSync(directory)
   if (gid !== 0 && (mode & 0o777) === 0o710) return
   runSync('chgrp', [WORKERS, directory])
@@ -64,8 +70,10 @@ export function letWorkersEnter (directory: string): void {
  * upgrade of the package must not change it underneath. Each file is compared, because a power cut can leave a copy
  * incomplete.
  */
-function copyLua (): string {
-  const files = readdirSync(LUA).sort().map(name => ({ name, code: readFileSync(join(LUA, name), 'utf8') }))
+function copyLua(): string {
+  const files = readdirSync(LUA)
+    .sort()
+    .map(name => ({ name, code: readFileSync(join(LUA, name), 'utf8') }))
   const digest = createHash('sha256')
   for (const { name, code } of files) digest.update(`${name}\0`).update(code)
   const directory = `lua-${digest.digest('hex').slice(0, 12)}`
@@ -78,26 +86,35 @@ function copyLua (): string {
 }
 
 /** Remove the code of earlier versions, which nginx does not need any more when it has loaded its configuration. */
-export function removeOldLua ({ lua }: Pick<Settings, 'lua'>): void {
+export function removeOldLua({ lua }: Pick<Settings, 'lua'>): void {
   for (const name of readdirSync('.'))
     if (name.startsWith('lua-') && name !== lua) rmSync(name, { recursive: true, force: true })
 }
 
 /** Rename the access log if it is too large. @returns whether nginx must open a new one */
-export function renameLargeLog ({ accessLogMiB }: Pick<Config, 'accessLogMiB'>): boolean {
+export function renameLargeLog({ accessLogMiB }: Pick<Config, 'accessLogMiB'>): boolean {
   if (!existsSync(FILES.accessLog) || statSync(FILES.accessLog).size < accessLogMiB * 1024 * 1024) return false
   renameSync(FILES.accessLog, `${FILES.accessLog}.1`)
   return true
 }
 
 /** Remove the files of nginx when the role is removed. The logs and the history of routes stay. */
-export function cleanUp (): void {
+export function cleanUp(): void {
   const made = readdirSync('.').filter(name => /^(temp$|cache|lua-)|\.conf$/.test(name))
   const { instances, baselines, certificates, defaultCertificate, defaultKey } = FILES
   const written = [
-    dirname(FILES.control), FILES.users, instances, baselines, certificates, defaultCertificate, defaultKey,
-    FILES.shadows, FILES.targetRule, FILES.handover, FILES.trial, FILES.masterLog
+    dirname(FILES.control),
+    FILES.users,
+    instances,
+    baselines,
+    certificates,
+    defaultCertificate,
+    defaultKey,
+    FILES.shadows,
+    FILES.targetRule,
+    FILES.handover,
+    FILES.trial,
+    FILES.masterLog
   ]
-  for (const name of [...made, ...written])
-    rmSync(name, { recursive: true, force: true })
+  for (const name of [...made, ...written]) rmSync(name, { recursive: true, force: true })
 }

@@ -17,7 +17,7 @@ export const quoteLine = (line: string): string => quoteError(line.replace(LOG_P
  * nginx exits with an error code only when it cannot start, and says why at the end. That line is kept, unless the
  * workers of an earlier master may have written after it. Those may have ended since, so the line's form counts too.
  */
-export function withoutRequests (text: string, mayOthersWrite = hasWorkers): string {
+export function withoutRequests(text: string, mayOthersWrite = hasWorkers): string {
   const at = text.indexOf(OUTPUT)
   if (at < 0) return text
   const reason = text.slice(0, at).replace(/ \(\d+ in a row\)$/, '')
@@ -27,7 +27,7 @@ export function withoutRequests (text: string, mayOthersWrite = hasWorkers): str
 }
 
 /** Start nginx unless it runs. @returns its pid */
-export async function startProgram (program: ProcessControl): Promise<number | null> {
+export async function startProgram(program: ProcessControl): Promise<number | null> {
   try {
     return (await program.start()).pid
   } catch (error) {

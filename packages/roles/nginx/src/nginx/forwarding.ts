@@ -39,7 +39,7 @@ export const forwardingPart = (settings: ForwardingSettings): string => String.r
   map "" $hive_id { default $request_id; }`
 
 /** Sets the address of the client, and the scheme that it has used: the first one, if several proxies name one. */
-function clientPart ({ trustedProxies, proxyProtocol }: ForwardingSettings): string {
+function clientPart({ trustedProxies, proxyProtocol }: ForwardingSettings): string {
   if (trustedProxies.length === 0) return '  map "" $hive_scheme { default $scheme; }'
   const networks = [...new Set(trustedProxies)]
   return String.raw`${networks.map(network => `  set_real_ip_from ${network};\n`).join('')}  real_ip_recursive on;
@@ -56,11 +56,18 @@ const namesOf = (names: readonly string[]): Names =>
  * What `lua/forwarding.lua` must know about a route. Forwarding headers that custom directives read, as `$http_NAME`,
  * come from a proxy that the route trusts, and are kept.
  */
-export function headersOfRoute (
-  custom: readonly Directive[], options: readonly Directive[]
-): { readonly kept?: Names, readonly written?: Names } {
-  const kept = [...custom.flat().join(' ').matchAll(/\$\{?http_(\w+)/g)].map(([, name = '']) => name)
-  const written = [...custom, ...options]
-    .flatMap(([directive, name = '']) => directive === 'proxy_set_header' && /^[\w-]+$/.test(name) ? [name] : [])
-  return { ...kept.length > 0 && { kept: namesOf(kept) }, ...written.length > 0 && { written: namesOf(written) } }
+export function headersOfRoute(
+  custom: readonly Directive[],
+  options: readonly Directive[]
+): { readonly kept?: Names; readonly written?: Names } {
+  const kept = [
+    ...custom
+      .flat()
+      .join(' ')
+      .matchAll(/\$\{?http_(\w+)/g)
+  ].map(([, name = '']) => name)
+  const written = [...custom, ...options].flatMap(([directive, name = '']) =>
+    directive === 'proxy_set_header' && /^[\w-]+$/.test(name) ? [name] : []
+  )
+  return { ...(kept.length > 0 && { kept: namesOf(kept) }), ...(written.length > 0 && { written: namesOf(written) }) }
 }

@@ -14,14 +14,14 @@ const CACHE = 'cache'
 const OLD_CACHE = 'cache.old-'
 
 /** Removing many files takes long, so that is left to another process. */
-function emptyCache (): void {
+function emptyCache(): void {
   if (existsSync(CACHE)) renameSync(CACHE, `${OLD_CACHE}${Date.now()}`)
   const old = readdirSync('.').filter(name => name.startsWith(OLD_CACHE))
   if (old.length > 0) spawn('rm', ['-rf', ...old], { stdio: 'ignore' }).on('error', () => {})
 }
 
 /** Workers serve without their master, so they stay if the installed program cannot even load its modules. */
-async function requireWorkingProgram (): Promise<void> {
+async function requireWorkingProgram(): Promise<void> {
   const refusal = await testModules('launcher.conf')
   if (refusal === null) return
   process.stderr.write(`${refusal}\n`)

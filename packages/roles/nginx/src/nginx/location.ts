@@ -15,7 +15,12 @@ import { type BucketTarget, hostHeader, isProxied, type ProxiedTarget, type Redi
 import type { View } from '../view.ts'
 import { cacheCheck, cacheDirectives, cacheFilter, fallbackCall, staleLocation } from './cache-lines.ts'
 import {
-  clusterChoice, exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck
+  clusterChoice,
+  exchangeLines,
+  namedLocations,
+  recoveryCall,
+  refusalLines,
+  visitorCheck
 } from './cluster-lines.ts'
 import { REQUEST_HEADERS } from './forwarding.ts'
 import { prefixFilter, prefixLines, targetVariable } from './prefix-lines.ts'
@@ -29,7 +34,7 @@ import { bufferLines, entryLine, STREAMING_SECONDS, upstreamOf } from './upstrea
  * @param first - constant lines that each location begins with
  * @param keepsBodies - whether taps can capture the bodies of requests and answers
  */
-export function locationsOf (route: Route, usesPatterns: boolean, first = '', keepsBodies = true): string {
+export function locationsOf(route: Route, usesPatterns: boolean, first = '', keepsBodies = true): string {
   const { path } = route
   const locationFor = (where: string, rest: string): string => location(where, route, rest, first, keepsBodies)
   if (path === '/') return locationFor('/', '/')
@@ -38,24 +43,28 @@ export function locationsOf (route: Route, usesPatterns: boolean, first = '', ke
 }
 
 /** The locations by which requests of a route go to other clusters, and come back. */
-export const clusterLocationsOf = (route: Route): string => route.clusters === undefined ? ''
-  : namedLocations(route, ownLines(route, '/', false)).map(([name, lines]) => locationText(name, lines)).join('')
+export const clusterLocationsOf = (route: Route): string =>
+  route.clusters === undefined
+    ? ''
+    : namedLocations(route, ownLines(route, '/', false))
+        .map(([name, lines]) => locationText(name, lines))
+        .join('')
 
 /** The location by which a route with a cache answers in an outage. */
-export function staleLocationOf (route: Route): string {
+export function staleLocationOf(route: Route): string {
   const isCached = cacheSeconds(route.cache) > 0 && route.maintenance === '' && route.targets.every(isProxied)
   return isCached ? locationText(...staleLocation(route, ownLines(route, '/', false))) : ''
 }
 
 /** The locations that answer errors. Routes with the same headers share one. @param routes - those of a host */
-export function errorLocationsOf (routes: readonly Route[]): string {
+export function errorLocationsOf(routes: readonly Route[]): string {
   const remedies = recoveryCall(routes) + fallbackCall(routes)
   const answer = `content_by_lua_block { ${remedies}require('error_page').answer() }`
   const byName = new Map([[], ...routes.map(errorHeaders)].map(headers => [errorLocation(headers), headers]))
   return [...byName].map(([name, headers]) => locationText(name, withCustom([[answer], headers]))).join('')
 }
 
-function ownLines (route: Route, rest: string, keepsBodies: boolean): readonly Line[] {
+function ownLines(route: Route, rest: string, keepsBodies: boolean): readonly Line[] {
   const gzip: Directive[] = route.compress === true ? [['gzip', 'on']] : []
   const target = [...accessLines(route), ...gzip, ...targetLines(route, rest, keepsBodies)]
   // The first page for a status counts, so ours follows those of custom directives.
@@ -63,20 +72,29 @@ function ownLines (route: Route, rest: string, keepsBodies: boolean): readonly L
 }
 
 /** @param rest - for a route to files: what is appended to the directory */
-function location (where: string, route: Route, rest: string, first: string, keepsBodies: boolean): string {
+function location(where: string, route: Route, rest: string, first: string, keepsBodies: boolean): string {
   const all = ownLines(route, rest, keepsBodies)
-  return locationText(where, [
-    ...refusalLines(route), ['set', '$hive_route', route.name], ...hstsLines(route), ...checks(route),
-    ...exchangeLines(route), ...afterAccess(route), ...route.protocol === 'grpc' ? forGrpc(all) : all
-  ], first)
+  return locationText(
+    where,
+    [
+      ...refusalLines(route),
+      ['set', '$hive_route', route.name],
+      ...hstsLines(route),
+      ...checks(route),
+      ...exchangeLines(route),
+      ...afterAccess(route),
+      ...(route.protocol === 'grpc' ? forGrpc(all) : all)
+    ],
+    first
+  )
 }
 
-function locationText (where: string, lines: readonly Line[], first = ''): string {
+function locationText(where: string, lines: readonly Line[], first = ''): string {
   const text = lines.map(line => `      ${typeof line === 'string' ? line : directiveText(line)}\n`).join('')
   return `    location ${where} {\n${first}${text}    }\n`
 }
 
-function targetLines (route: Route, rest: string, keepsBodies: boolean): readonly Line[] {
+function targetLines(route: Route, rest: string, keepsBodies: boolean): readonly Line[] {
   const [target] = route.targets
   if (route.maintenance !== '') return maintenance(route)
   if (target?.type === 'files') return files(`${target.directory}${rest}`)
@@ -90,18 +108,19 @@ function targetLines (route: Route, rest: string, keepsBodies: boolean): readonl
  *
  * @param tap - a further call for tapped requests
  */
-function checkCalls (route: Route, tap = ''): string {
+function checkCalls(route: Route, tap = ''): string {
   const visitor = visitorCheck(route)
   const limit = limitCheck(route, visitor && 'client')
   return [visitor, limit, cacheCheck(route), bucketCheck(route), tap, loginPacing(route)]
-    .filter(call => call !== '').join(' ')
+    .filter(call => call !== '')
+    .join(' ')
 }
 
 const checks = (route: Route): readonly Line[] =>
   checkCalls(route) === '' ? [] : [`rewrite_by_lua_block { ${checkCalls(route)} }`]
 
 /** The Lua calls after the checks of networks and passwords. Another cluster is tried before a request is held. */
-function afterAccess (route: Route): readonly Line[] {
+function afterAccess(route: Route): readonly Line[] {
   const calls = [loginMemory(route), clusterChoice(route), holdCheck(route)].filter(call => call !== '').join(' ')
   return calls === '' ? [] : [`access_by_lua_block { ${calls} }`]
 }
@@ -109,18 +128,25 @@ function afterAccess (route: Route): readonly Line[] {
 const INTERIM_FILTER = "if ngx.status < 200 then require('interim').notice(require('proxy').request()) end"
 
 /** What Lua does with the head of an answer. A location can have only one such block. */
-function filters (route: Route): readonly Line[] {
+function filters(route: Route): readonly Line[] {
   const lasts = route.spread === true || route.streaming
   const calls = [
-    INTERIM_FILTER, prefixFilter(route), lasts ? "require('proxy').note_head()" : '', cacheFilter(route),
+    INTERIM_FILTER,
+    prefixFilter(route),
+    lasts ? "require('proxy').note_head()" : '',
+    cacheFilter(route),
     route.sticky === 'cookie' ? "require('sticky').set_cookie()" : ''
-  ].filter(call => call !== '').join(' ')
+  ]
+    .filter(call => call !== '')
+    .join(' ')
   return [`header_filter_by_lua_block { ${calls} }`]
 }
 
 /** The Lua call that signs a request to a bucket. With a cache, nginx turns HEAD into GET, so GET must be signed. */
-const bucketCheck = ({ targets: [target], cache }: Route): string => target?.type !== 'bucket' ? ''
-  : `require('bucket').prepare('${hostHeader(target)}'${cacheSeconds(cache) === 0 ? '' : ", 'GET'"})`
+const bucketCheck = ({ targets: [target], cache }: Route): string =>
+  target?.type !== 'bucket'
+    ? ''
+    : `require('bucket').prepare('${hostHeader(target)}'${cacheSeconds(cache) === 0 ? '' : ", 'GET'"})`
 
 /** nginx would expand variables in the text of the maintenance page, so the text is passed as base64. */
 const maintenance = ({ maintenance }: Route): readonly Line[] => [
@@ -129,37 +155,50 @@ const maintenance = ({ maintenance }: Route): readonly Line[] => [
 ]
 
 const files = (path: string): readonly Line[] => [
-  ['alias', path], ['index', 'index.html'],
+  ['alias', path],
+  ['index', 'index.html'],
   'if ($uri ~ "/\\.(?!well-known/)") { return 404; }' // Such as .git and .env.
 ]
 
-function redirect (route: Route, { status, origin, base }: RedirectTarget): readonly Line[] {
+function redirect(route: Route, { status, origin, base }: RedirectTarget): readonly Line[] {
   const replaced = base === null ? '' : `, '${base}', ${depthOf(route)}`
   return [`content_by_lua_block { require('redirect').answer(${status}, '${origin}'${replaced}) }`]
 }
 
-function proxied (route: Route, targets: readonly ProxiedTarget[]): readonly Line[] {
+function proxied(route: Route, targets: readonly ProxiedTarget[]): readonly Line[] {
   const { streaming, timeoutSeconds, bodyMiB } = route
   const seconds = `${streaming ? STREAMING_SECONDS : timeoutSeconds}s`
   const tls = encryptionOf(route)
   const [target] = targets
   const named = target?.type === 'bucket' || hasCertificate(target) ? target : null
   return [
-    ...filters(route), ...cacheDirectives(route), ...bufferLines(route),
-    ['client_max_body_size', `${bodyMiB}m`], ['proxy_read_timeout', seconds], ['proxy_send_timeout', seconds],
-    ...route.protocol === 'grpc' ? [['client_body_timeout', seconds] as const] : [],
-    ...streaming ? STREAMING : [], ...tls === null ? [] : secureConnection(tls),
-    ...named === null ? [] : [['proxy_set_header', 'Host', hostHeader(named)] as const],
-    ...target?.type === 'bucket' ? bucket(route, target) : prefixLines(route),
-    ['proxy_pass', `${tls === null ? 'http' : 'https'}://${upstreamOf(route)}${
-      target?.type === 'bucket' ? '$hive_object' : targetVariable(route)}`]
+    ...filters(route),
+    ...cacheDirectives(route),
+    ...bufferLines(route),
+    ['client_max_body_size', `${bodyMiB}m`],
+    ['proxy_read_timeout', seconds],
+    ['proxy_send_timeout', seconds],
+    ...(route.protocol === 'grpc' ? [['client_body_timeout', seconds] as const] : []),
+    ...(streaming ? STREAMING : []),
+    ...(tls === null ? [] : secureConnection(tls)),
+    ...(named === null ? [] : [['proxy_set_header', 'Host', hostHeader(named)] as const]),
+    ...(target?.type === 'bucket' ? bucket(route, target) : prefixLines(route)),
+    [
+      'proxy_pass',
+      `${tls === null ? 'http' : 'https'}://${upstreamOf(route)}${
+        target?.type === 'bucket' ? '$hive_object' : targetVariable(route)
+      }`
+    ]
   ]
 }
 
-const STREAMING: readonly Directive[] = [['proxy_buffering', 'off'], ['proxy_request_buffering', 'off']]
+const STREAMING: readonly Directive[] = [
+  ['proxy_buffering', 'off'],
+  ['proxy_request_buffering', 'off']
+]
 
 /** The lines for a bucket. Only reads are allowed, and the credentials of clients are never passed on. */
-function bucket ({ path }: Route, target: BucketTarget): readonly Line[] {
+function bucket({ path }: Route, target: BucketTarget): readonly Line[] {
   const [from, to] = [prefixPattern(path), target.base.replace(/\/$/, '')]
   return [
     'if ($request_method !~ "^(GET|HEAD)$") { return 405; }',
@@ -168,12 +207,15 @@ function bucket ({ path }: Route, target: BucketTarget): readonly Line[] {
     ['rewrite', `^${from}/([\\s\\S]*)$`, `${to}/$1`, 'break'],
     ...['', '_time', '_digest', '_signature'].map(part => ['set', `$hive_object${part}`, ''] as const),
     // Some stores take the forwarded host for the one that was signed.
-    ...['Cookie', 'X-Forwarded-Host', 'X-Forwarded-Proto', 'X-Forwarded-For', 'X-Real-IP'].map(name =>
-      ['proxy_set_header', name, ''] as const),
+    ...['Cookie', 'X-Forwarded-Host', 'X-Forwarded-Proto', 'X-Forwarded-For', 'X-Real-IP'].map(
+      name => ['proxy_set_header', name, ''] as const
+    ),
     ['proxy_set_header', 'Authorization', '$hive_object_signature'],
     ['proxy_set_header', 'X-Amz-Date', '$hive_object_time'],
     ['proxy_set_header', 'X-Amz-Content-Sha256', '$hive_object_digest'],
-    ['proxy_hide_header', 'Set-Cookie'], ['proxy_hide_header', 'x-amz-request-id'], ['proxy_hide_header', 'x-amz-id-2']
+    ['proxy_hide_header', 'Set-Cookie'],
+    ['proxy_hide_header', 'x-amz-request-id'],
+    ['proxy_hide_header', 'x-amz-id-2']
   ]
 }
 
@@ -191,13 +233,16 @@ const subjectOf = ([name, first = '']: Directive): string =>
  *
  * @param layers - those of the target, those of options, and custom ones
  */
-function withCustom (layers: ReadonlyArray<readonly Line[]>): readonly Line[] {
+function withCustom(layers: ReadonlyArray<readonly Line[]>): readonly Line[] {
   const sets = (name: string): boolean => layers.flat().some(line => typeof line !== 'string' && line[0] === name)
   const inherited = [
-    ...sets('proxy_set_header') ? REQUEST_HEADERS : [], ...sets('add_header') ? ANSWER_HEADERS : []
+    ...(sets('proxy_set_header') ? REQUEST_HEADERS : []),
+    ...(sets('add_header') ? ANSWER_HEADERS : [])
   ]
-  const isReplaced = (line: Line, later: readonly Line[]): boolean => typeof line !== 'string' &&
-    subjectOf(line) !== '' && later.some(one => typeof one !== 'string' && subjectOf(one) === subjectOf(line))
+  const isReplaced = (line: Line, later: readonly Line[]): boolean =>
+    typeof line !== 'string' &&
+    subjectOf(line) !== '' &&
+    later.some(one => typeof one !== 'string' && subjectOf(one) === subjectOf(line))
   return [inherited, ...layers].flatMap((layer, index) => {
     const later = layers.slice(index).flat()
     return layer.filter(line => !isReplaced(line, later))
@@ -211,7 +256,7 @@ const HOLD_SECONDS_MAX = 60
  * The Lua call that lets requests wait while the instances of a route are being replaced (`lua/hold.lua`). It is there
  * whether or not `hold` is set, so that a hold begins and ends without a reload.
  */
-function holdCheck (route: Route): string {
+function holdCheck(route: Route): string {
   if (!canHold(route)) return ''
   const seconds = Math.min(route.timeoutSeconds, HOLD_SECONDS_MAX)
   const call = `require('hold').admit(require('proxy').request(), ${seconds}, ${buffersBodies(route)})`
@@ -228,8 +273,11 @@ const PREPARED_ROUTES_MAX = 200
  * @returns their names; undefined for all
  */
 export const routesWithBodies = ({ routes, shadows }: Pick<View, 'routes' | 'shadows'>): string[] | undefined =>
-  routes.length <= PREPARED_ROUTES_MAX ? undefined
-    : shadows.flatMap(({ definition: { route, isolated, report } }) => isolated && report === undefined ? [route] : [])
+  routes.length <= PREPARED_ROUTES_MAX
+    ? undefined
+    : shadows.flatMap(({ definition: { route, isolated, report } }) =>
+        isolated && report === undefined ? [route] : []
+      )
 
 /**
  * The line that captures bodies for taps. A filter costs time for every answer of its location. An `if` is a location
@@ -252,9 +300,9 @@ const isConnectionHeader = ([name, header = '']: Directive): boolean =>
  *
  * @param lines - of the same location for HTTP
  */
-function forGrpc (lines: readonly Line[]): readonly Line[] {
+function forGrpc(lines: readonly Line[]): readonly Line[] {
   const hasHeaders = lines.some(line => typeof line !== 'string' && line[0] === 'proxy_set_header')
-  return [...hasHeaders ? [] : REQUEST_HEADERS, ...lines].flatMap((line): Line[] => {
+  return [...(hasHeaders ? [] : REQUEST_HEADERS), ...lines].flatMap((line): Line[] => {
     if (typeof line === 'string') return [line]
     const [name, ...values] = line
     if (name === 'proxy_pass') return [['grpc_pass', ...values.map(url => url.replace(/^http/, 'grpc'))]]

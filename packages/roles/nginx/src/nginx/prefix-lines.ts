@@ -16,22 +16,28 @@ const baseOf = ({ targets: [target] }: Route): string | null =>
  * Whether the path can keep the client's percent-encoding. That needs a variable in `proxy_pass`, which nginx does not
  * allow with gRPC, or beside `proxy_redirect default`.
  */
-const keepsEncoding = (route: Route): boolean => baseOf(route) !== null && route.protocol !== 'grpc' &&
+const keepsEncoding = (route: Route): boolean =>
+  baseOf(route) !== null &&
+  route.protocol !== 'grpc' &&
   !route.directives.some(([name, value]) => name === 'proxy_redirect' && value === 'default')
 
 /** What follows the upstream in `proxy_pass`. Without it, nginx would send the decoded path, encoded anew. */
-export const targetVariable = (route: Route): string => keepsEncoding(route) ? '$hive_target' : ''
+export const targetVariable = (route: Route): string => (keepsEncoding(route) ? '$hive_target' : '')
 
 const SET_TARGET = 'set $hive_prefix ""; set_by_lua_block $hive_target'
 
 /** The path of the route itself becomes the base without a further slash. Directives find the new path in `$uri`. */
-export function prefixLines (route: Route): readonly Line[] {
+export function prefixLines(route: Route): readonly Line[] {
   const [base, pattern] = [baseOf(route), prefixPattern(route.path)]
-  return base === null ? [] : [
-    ...keepsEncoding(route) ? [`${SET_TARGET} { return require('prefix').target('${base}', ${depthOf(route)}) }`] : [],
-    ['rewrite', `^${pattern}$`, base, 'break'],
-    ['rewrite', `^${pattern}/([\\s\\S]*)$`, `${base.replace(/\/$/, '')}/$1`, 'break']
-  ]
+  return base === null
+    ? []
+    : [
+        ...(keepsEncoding(route)
+          ? [`${SET_TARGET} { return require('prefix').target('${base}', ${depthOf(route)}) }`]
+          : []),
+        ['rewrite', `^${pattern}$`, base, 'break'],
+        ['rewrite', `^${pattern}/([\\s\\S]*)$`, `${base.replace(/\/$/, '')}/$1`, 'break']
+      ]
 }
 
 export const replacesPath = (line: Line): boolean =>
@@ -39,5 +45,6 @@ export const replacesPath = (line: Line): boolean =>
 
 /** The Lua call that maps an instance's redirects back to the route's path; empty if the route has `proxy_redirect`. */
 export const prefixFilter = (route: Route): string =>
-  !keepsEncoding(route) || route.directives.some(([name]) => name === 'proxy_redirect') ? ''
+  !keepsEncoding(route) || route.directives.some(([name]) => name === 'proxy_redirect')
+    ? ''
     : `require('prefix').restore('${baseOf(route)?.replace(/\/$/, '')}')`

@@ -42,10 +42,13 @@ const LOG_FORMAT = `'$remote_addr - - [$time_local] "$protocol $server_port" $st
  * The `stream` block; empty if this node serves none of these routes. The path of the log begins with `./`, so that
  * nginx does not share the buffer of the same file with HTTP.
  */
-export function streamPart (routes: readonly Route[], servers: readonly TcpServer[]): string {
+export function streamPart(routes: readonly Route[], servers: readonly TcpServer[]): string {
   const parts = servers.flatMap(server =>
-    routes.filter(({ name }) => name === server.route).map(route => routePart(route, server)))
-  return parts.length === 0 ? '' : `stream {
+    routes.filter(({ name }) => name === server.route).map(route => routePart(route, server))
+  )
+  return parts.length === 0
+    ? ''
+    : `stream {
   error_log stderr warn;
   log_format hive ${LOG_FORMAT};
   access_log ./${FILES.accessLog} hive;
@@ -57,14 +60,16 @@ ${parts.join('')}}
 `
 }
 
-function routePart (route: Route, { listen, closed, instances, weights }: TcpServer): string {
+function routePart(route: Route, { listen, closed, instances, weights }: TcpServer): string {
   const upstream = `hive_${route.host.replace(':', '_')}`
   // Without reuseport, the datagrams of one client would be spread over the workers, each with a session of its own.
   const [protocol, option] = isUdp(route) ? [' udp', 'reuseport'] : ['', KEEP_ALIVE]
   const limits = `fail_timeout=2s${isUdp(route) ? ` max_conns=${Math.ceil(UDP_SESSIONS_MAX / instances.length)}` : ''}`
   // nginx refuses an empty upstream, so a route without instances gets a server that is never used.
-  const servers = instances.length === 0 ? ['0.0.0.1:1 down']
-    : instances.map(id => `${id} ${limits}${weights === undefined ? '' : ` weight=${weights[id] ?? 1}`}`)
+  const servers =
+    instances.length === 0
+      ? ['0.0.0.1:1 down']
+      : instances.map(id => `${id} ${limits}${weights === undefined ? '' : ` weight=${weights[id] ?? 1}`}`)
   // With least_conn, an instance without connections would get the next one, however small its weight.
   const method =
     route.sticky === 'address' ? 'hash $remote_addr consistent;' : weights === undefined ? 'least_conn;' : ''
@@ -72,7 +77,8 @@ function routePart (route: Route, { listen, closed, instances, weights }: TcpSer
     // With an option, nginx would bind an address itself, and not only the wildcard.
     ...listen.map(one => `listen ${one}${protocol}${closed.length === 0 ? ` ${option}` : ''};`),
     ...[['set', '$hive_route', route.name] as const, ...accessLines(route)].map(directiveText),
-    `proxy_timeout ${route.timeoutSeconds}s;`, `proxy_pass ${upstream};`
+    `proxy_timeout ${route.timeoutSeconds}s;`,
+    `proxy_pass ${upstream};`
   ]
   return `  upstream ${upstream} {
     zone hive_tcp 8m;

@@ -33,17 +33,22 @@ export const UPSTREAM_DEFAULTS: readonly Directive[] = [
  * that sets any size gets those defaults back.
  */
 export const bufferLines = ({ directives }: Route): readonly Directive[] =>
-  directives.some(isBufferSize) ? [['proxy_buffer_size', '4k'], ['proxy_buffers', '8', '4k']] : []
+  directives.some(isBufferSize)
+    ? [
+        ['proxy_buffer_size', '4k'],
+        ['proxy_buffers', '8', '4k']
+      ]
+    : []
 
 /** The bytes that the status line and the headers of an answer may have. */
-function headBytesOf (route: Route): number {
+function headBytesOf(route: Route): number {
   const [, size = HEAD_SIZE] =
     [...route.directives, ...bufferLines(route)].find(([name]) => name === 'proxy_buffer_size') ?? []
   return Number.parseInt(size, 10) * (/k$/i.test(size) ? 1_024 : /m$/i.test(size) ? 1_024 ** 2 : 1) || 0
 }
 
 /** Connections are reused within an upstream. So there is one for each protocol, and each name in certificates. */
-export function upstreamOf (route: Route): string {
+export function upstreamOf(route: Route): string {
   const tls = encryptionOf(route)
   const name = tls?.name == null ? 'unchecked' : createHash('sha256').update(tls.name).digest('hex').slice(0, 16)
   return `hive${route.protocol === 'grpc' ? '_grpc' : ''}${tls === null ? '' : `_tls_${name}`}`
@@ -81,7 +86,7 @@ export const detectsSlowPaths = ({ slowPaths, targets }: Route): boolean =>
  * whose slow paths are learned. A `direct` route cannot use the relay of `lua/interim.lua`, which speaks no TLS and
  * needs a header. `head` is the limit of response headers in bytes.
  */
-export function balancingJsonOf (route: Route): string {
+export function balancingJsonOf(route: Route): string {
   const { name, groups, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
   const hasTimeout = timeoutSeconds > STREAMING_SECONDS || directives.some(([name]) => name === 'proxy_read_timeout')
   const isDirect = encryptionOf(route) !== null || directives.some(([name]) => name === 'proxy_pass_request_headers')
@@ -89,15 +94,15 @@ export function balancingJsonOf (route: Route): string {
     route: name,
     pool: balancedPool(route),
     head: headBytesOf(route),
-    ...groups !== undefined && { grouped: targetPool(route) },
-    ...slots > 0 && { slots },
-    ...sticky !== 'none' && { sticky },
-    ...spread === true && { spread },
-    ...detectsSlowPaths(route) && { learns: timeoutSeconds },
-    ...protocol === 'grpc' && { grpc: true },
-    ...isDirect && { direct: true },
-    ...!hasTimeout && { idle: STREAMING_SECONDS },
-    ...takesClusterRequests(route) && { clusters: clustersPlan(route) },
+    ...(groups !== undefined && { grouped: targetPool(route) }),
+    ...(slots > 0 && { slots }),
+    ...(sticky !== 'none' && { sticky }),
+    ...(spread === true && { spread }),
+    ...(detectsSlowPaths(route) && { learns: timeoutSeconds }),
+    ...(protocol === 'grpc' && { grpc: true }),
+    ...(isDirect && { direct: true }),
+    ...(!hasTimeout && { idle: STREAMING_SECONDS }),
+    ...(takesClusterRequests(route) && { clusters: clustersPlan(route) }),
     ...headersOfRoute(directives, headerLines(route))
   })
 }
@@ -106,7 +111,7 @@ export function balancingJsonOf (route: Route): string {
  * The line that hands a request and its plan to Lua; `set_by_lua` is the cheapest hook for that. The call also returns
  * an ID for the request. That ID is not used if a custom directive reads `$request_id`, because both must be equal.
  */
-export function entryLine (route: Route): string {
+export function entryLine(route: Route): string {
   const variable = route.directives.flat().some(word => /request_id/i.test(word)) ? '$hive_unused_id' : '$hive_id'
   return `set_by_lua_block ${variable} { return (require('proxy').enter('${balancingJsonOf(route)}')) }`
 }

@@ -14,14 +14,18 @@ const DRAINING_MAX = 32 * cpus().length
 const SPARED = DRAINING_MAX / 2
 
 /** Pids of workers, the oldest first. @param title - how their titles begin */
-function findWorkers (title: string): readonly number[] {
+function findWorkers(title: string): readonly number[] {
   const isOurs = (pid: number): boolean => {
     try {
       return commandLineOf(pid)[0]?.startsWith(title) === true && readlinkSync(`/proc/${pid}/cwd`) === process.cwd()
-    } catch { return false } // It has ended, or belongs to another account.
+    } catch {
+      return false
+    } // It has ended, or belongs to another account.
   }
   const startOf = (pid: number): number => Number(statOf(pid)?.start ?? 0)
-  return processIds().filter(isOurs).sort((one, other) => startOf(one) - startOf(other))
+  return processIds()
+    .filter(isOurs)
+    .sort((one, other) => startOf(one) - startOf(other))
 }
 
 /** Whether a worker takes new connections. For a moment after a reload, those with the old routes still do. */
@@ -35,25 +39,31 @@ export const hasWorkers = (): boolean => findWorkers('nginx: worker process').le
 export const cacheProcesses = (): readonly number[] => findWorkers('nginx: cache ')
 
 /** Let workers finish their requests and end. The manager of the cache would otherwise go on deleting its files. */
-export function quitWorkers (): void {
+export function quitWorkers(): void {
   for (const pid of [...findWorkers('nginx: worker process'), ...cacheProcesses()]) {
     sendSignal(pid, 'SIGQUIT')
     sendSignal(pid, 'SIGCONT') // A stopped worker would keep the port.
   }
 }
 
-export function openFiles (pid: number): number {
+export function openFiles(pid: number): number {
   try {
     return readdirSync(`/proc/${pid}/fd`).length
-  } catch { return 0 } // It has ended.
+  } catch {
+    return 0
+  } // It has ended.
 }
 
 /** After many reloads, end the old workers that have the fewest connections. @returns their pids */
-export function endOldWorkers (): readonly number[] {
+export function endOldWorkers(): readonly number[] {
   const draining = findWorkers('nginx: worker process is shutting down')
   if (draining.length <= DRAINING_MAX) return []
-  const ended = draining.slice(0, -SPARED).map(pid => ({ pid, files: openFiles(pid) }))
-    .sort((one, other) => one.files - other.files).slice(0, draining.length - DRAINING_MAX).map(({ pid }) => pid)
+  const ended = draining
+    .slice(0, -SPARED)
+    .map(pid => ({ pid, files: openFiles(pid) }))
+    .sort((one, other) => one.files - other.files)
+    .slice(0, draining.length - DRAINING_MAX)
+    .map(({ pid }) => pid)
   for (const pid of ended) sendSignal(pid, 'SIGTERM')
   return ended
 }

@@ -9,14 +9,28 @@ import { HANG_ADVICE } from './connect-advice.ts'
 import { criticalIf, NGINX_OUTPUT, PORT_ADVICE, PROGRAM_TYPES, type Relief } from './program.ts'
 import { type LargeHeaders, raisingSteps } from './response-headers.ts'
 import {
-  type ClosedTarget, closedServiceRemedy, closedTargetRemedy, connectionCause, connectionRemedy, type FailedConnection,
-  type FailedHandshake, noInstanceCause, noInstanceRemedy, othersText, type Vacancy
+  type ClosedTarget,
+  closedServiceRemedy,
+  closedTargetRemedy,
+  connectionCause,
+  connectionRemedy,
+  type FailedConnection,
+  type FailedHandshake,
+  noInstanceCause,
+  noInstanceRemedy,
+  othersText,
+  type Vacancy
 } from './route-explanations.ts'
 
 /** `status` is that of the last error. */
-interface Failures { readonly application: string | undefined, readonly status: number }
+interface Failures {
+  readonly application: string | undefined
+  readonly status: number
+}
 
-export interface Share { readonly extent: 'some' | 'most' | 'unanswered' }
+export interface Share {
+  readonly extent: 'some' | 'most' | 'unanswered'
+}
 
 const BY_SHARE = {
   rule: 'critical from half of the requests, or while all fail; otherwise warning',
@@ -26,18 +40,22 @@ const BY_SHARE = {
 const shareText = ({ extent }: Share): string => `${extent === 'some' ? 'more than a tenth of the' : 'most'} requests`
 
 const LOOP_DETECTED = 508
-const NO_TUNNEL_ADVICE = step('The balancers that report this are behind another router, and have no tunnel to that ' +
-  'node. Repair the tunnel, or run the role nginx only on the nodes that visitors reach.')
+const NO_TUNNEL_ADVICE = step(
+  'The balancers that report this are behind another router, and have no tunnel to that ' +
+    'node. Repair the tunnel, or run the role nginx only on the nodes that visitors reach.'
+)
 
-const logAdvice = (application: string | undefined, after: string): Step => application === undefined
-  ? step(`See the log of the application${after}`)
-  : step('See the log of the application (', hivemind`app logs ${application}`, `)${after}`)
+const logAdvice = (application: string | undefined, after: string): Step =>
+  application === undefined
+    ? step(`See the log of the application${after}`)
+    : step('See the log of the application (', hivemind`app logs ${application}`, `)${after}`)
 
 export const problemTypes = {
   'no-instance': defineProblem({
     about: ['route'],
     severity: {
-      rule: 'critical, or warning on a drained node, while another cluster takes the requests, or while they are ' +
+      rule:
+        'critical, or warning on a drained node, while another cluster takes the requests, or while they are ' +
         'held and most clients wait',
       of: ({ isRelieved, substitutes, isHeld, doMostFail }) =>
         criticalIf(!isRelieved && substitutes === '' && (!isHeld || doMostFail))
@@ -56,7 +74,8 @@ export const problemTypes = {
       of: ({ isRelieved, isAll, doMostFail }) => criticalIf(!isRelieved && (isAll || doMostFail))
     },
     meaning: 'The balancer cannot connect to an instance that passes its check, or to a server that a route names.',
-    advice: "If it refuses, let it listen on the node's address, and open the port. Otherwise the problem names " +
+    advice:
+      "If it refuses, let it listen on the node's address, and open the port. Otherwise the problem names " +
       'what the balancer lacks, or the part of the network to check.',
     cause: (connection: FailedConnection & Relief) => connectionCause(connection),
     remedy: connectionRemedy
@@ -71,25 +90,33 @@ export const problemTypes = {
     },
     meaning: 'An instance is on a node behind NAT, where a balancer cannot reach it.',
     advice: 'Run a registered service as an application, or forward its port. For a replica, see `tunnel-fails`.',
-    cause: ({ instance: { id, node }, more }: Relief & { instance: Instance, more: number, isAll: boolean }) =>
+    cause: ({ instance: { id, node }, more }: Relief & { instance: Instance; more: number; isAll: boolean }) =>
       `instance ${id} cannot be reached, because ${node} is behind NAT${othersText(more, 'fails', 'fail')}`,
-    remedy: ({ instance: { node, port, nat } }) => nat === 'tunnelled' ? [NO_TUNNEL_ADVICE] : [
-      step('Run the service as an application, whose replicas the balancers reach through a tunnel.'),
-      step(`Or forward port ${port} on the router of ${node}, and register the service with the router's --address.`)
-    ]
+    remedy: ({ instance: { node, port, nat } }) =>
+      nat === 'tunnelled'
+        ? [NO_TUNNEL_ADVICE]
+        : [
+            step('Run the service as an application, whose replicas the balancers reach through a tunnel.'),
+            step(
+              `Or forward port ${port} on the router of ${node}, and register the service with the router's --address.`
+            )
+          ]
   }),
 
   'server-errors': defineProblem({
-    about: ['route'], severity: BY_SHARE,
-    meaning: 'At least three requests fail, and at least a tenth of all, unless a single burst of failures is over. ' +
+    about: ['route'],
+    severity: BY_SHARE,
+    meaning:
+      'At least three requests fail, and at least a tenth of all, unless a single burst of failures is over. ' +
       'Or nine of ten clients give up: at least three after four seconds, or at least 15 after about one ' +
       'second, since a few also leave a page that is only slow. Those who give up also count towards the ' +
       'half.',
     advice: 'Read the logs of the application and of nginx.',
-    cause: ({ extent, status }: Failures & Share) => extent === 'unanswered'
-      ? 'its instances do not answer, and clients give up waiting'
-      : `${shareText({ extent })} fail, the last one with status ${status}`,
-    remedy ({ extent, status, application }) {
+    cause: ({ extent, status }: Failures & Share) =>
+      extent === 'unanswered'
+        ? 'its instances do not answer, and clients give up waiting'
+        : `${shareText({ extent })} fail, the last one with status ${status}`,
+    remedy({ extent, status, application }) {
       if (extent === 'unanswered') return [logAdvice(application, '.'), HANG_ADVICE]
       if (status !== LOOP_DETECTED)
         return [logAdvice(application, ','), step('and that of nginx: ', hivemind`role logs nginx`)]
@@ -100,7 +127,8 @@ export const problemTypes = {
   }),
 
   'balancer-errors': defineProblem({
-    about: ['route'], severity: BY_SHARE,
+    about: ['route'],
+    severity: BY_SHARE,
     meaning: 'As many requests fail as for `server-errors`, but nginx itself fails most of them.',
     advice: 'Repair the problem of the role nginx, if there is one. Otherwise read `role logs nginx`.',
     cause: (share: Share) => `nginx itself fails ${shareText(share)} with status 500, without an answer of an instance`,
@@ -108,24 +136,37 @@ export const problemTypes = {
   }),
 
   'tls-fails': defineProblem({
-    about: ['route'], severity: BY_SHARE,
+    about: ['route'],
+    severity: BY_SHARE,
     meaning: 'Requests fail because the TLS handshake with an instance or server fails.',
     advice: 'Give it a valid certificate for the name that the route expects, from a CA that the balancers trust.',
     cause: ({ instance, name, error, extent }: FailedHandshake & Share) =>
       `TLS to ${instance.id}${name === null ? '' : ` as ${name}`} fails, and so do ${shareText({ extent })}: ${error}`,
     remedy: ({ instance, name }) => [
-      step(name === null ? 'Let it speak TLS 1.2 or 1.3 on that port, or correct the route.'
-        : `Let it speak TLS there, with a valid certificate for ${name} from a CA that the balancers trust.`),
-      step('To see what it offers: ',
-        ['openssl', 's_client', '-brief', '-connect', instance.id, ...name === null ? [] : ['-servername', name]])
+      step(
+        name === null
+          ? 'Let it speak TLS 1.2 or 1.3 on that port, or correct the route.'
+          : `Let it speak TLS there, with a valid certificate for ${name} from a CA that the balancers trust.`
+      ),
+      step('To see what it offers: ', [
+        'openssl',
+        's_client',
+        '-brief',
+        '-connect',
+        instance.id,
+        ...(name === null ? [] : ['-servername', name])
+      ])
     ]
   }),
 
   'headers-too-large': defineProblem({
-    about: ['route'], severity: BY_SHARE,
-    meaning: 'Requests fail because the response headers exceed [the limit of the route](routes.md#limits-of-http-routes).',
+    about: ['route'],
+    severity: BY_SHARE,
+    meaning:
+      'Requests fail because the response headers exceed [the limit of the route](routes.md#limits-of-http-routes).',
     advice: 'Send smaller headers, or raise `proxy_buffer_size` with the command that the problem prints.',
-    cause: ({ limitBytes, extent }: LargeHeaders & Share) => "the response headers are too large for the route's " +
+    cause: ({ limitBytes, extent }: LargeHeaders & Share) =>
+      "the response headers are too large for the route's " +
       `limit of ${Math.round(limitBytes / 1_024)} KiB, so ${shareText({ extent })} fail with status 502`,
     remedy: large => [
       ...raisingSteps(large),
@@ -134,7 +175,8 @@ export const problemTypes = {
   }),
 
   'headers-invalid': defineProblem({
-    about: ['route'], severity: BY_SHARE,
+    about: ['route'],
+    severity: BY_SHARE,
     meaning: 'Requests fail because the response headers are invalid, or break off.',
     advice: 'Correct the header that `role logs nginx` names. If it names none, read the log of the application.',
     cause: (share: Pick<Failures, 'application'> & Share) =>
@@ -146,64 +188,79 @@ export const problemTypes = {
   }),
 
   'instance-ejected': defineProblem({
-    about: ['route'], severity: 'warning',
+    about: ['route'],
+    severity: 'warning',
     meaning: 'An instance fails far more than the others.',
     advice: 'Read its log.',
-    cause: ({ id, node, status, more }: Failures & { id: string, node: string, more: number }) =>
+    cause: ({ id, node, status, more }: Failures & { id: string; node: string; more: number }) =>
       `instance ${id} on ${node} is ejected: it fails far more than the others, last with status ` +
       `${status}${othersText(more, 'is ejected', 'are ejected')}`,
-    remedy: ({ application, node }) =>
-      [logAdvice(application, ` on ${node}. It gets requests again when it answers a probe.`)]
+    remedy: ({ application, node }) => [
+      logAdvice(application, ` on ${node}. It gets requests again when it answers a probe.`)
+    ]
   }),
 
   'test-fails': defineProblem({
-    about: ['route'], severity: 'warning',
+    about: ['route'],
+    severity: 'warning',
     meaning: "An instance fails the route's test.",
     advice: 'Read `route show`.',
-    cause: ({ why }: { name: string, why: string }) => why,
+    cause: ({ why }: { name: string; why: string }) => why,
     remedy: ({ name }) => [step('See ', hivemind`route show ${name}`)]
   }),
 
   'route-refused': defineProblem({
-    about: ['route'], severity: 'critical', followsSettings: true,
+    about: ['route'],
+    severity: 'critical',
+    followsSettings: true,
     meaning: 'The route is invalid, or cannot have its port.',
     advice: 'Correct or remove it.',
-    cause: ({ reason }: { name: string, match: string, reason: string }) => `the route is left out: ${reason}`,
-    remedy: ({ name, match }) => isStream({ host: match })
-      ? [step('Remove the cause, or the route, and add one on another port: ', hivemind`route remove ${name}`)]
-      : [step('Remove it, or correct it: ', hivemind`route change ${name} OPTIONS`)]
+    cause: ({ reason }: { name: string; match: string; reason: string }) => `the route is left out: ${reason}`,
+    remedy: ({ name, match }) =>
+      isStream({ host: match })
+        ? [step('Remove the cause, or the route, and add one on another port: ', hivemind`route remove ${name}`)]
+        : [step('Remove it, or correct it: ', hivemind`route change ${name} OPTIONS`)]
   }),
 
   'target-refused': defineProblem({
-    about: ['route', 'service'], adminOnly: true,
+    about: ['route', 'service'],
+    adminOnly: true,
     severity: { rule: 'critical for a route, otherwise warning', of: closed => criticalIf('route' in closed) },
     meaning: 'A target is at a closed address, such as loopback.',
     advice: 'An admin names the target again, or adds it to `tcpPermitted`.',
-    cause: (closed: ClosedTarget | { offer: Offer, isUpgrading: boolean }) => 'route' in closed
-      ? `${closed.target} is closed, since ${closed.why}`
-      : `the instance on ${closed.offer.node} gets no requests${closed.isUpgrading ? ' after upgrade finish' : ''}, ` +
-        `since ${closed.offer.refusal}`,
-    remedy: closed => 'route' in closed
-      ? closedTargetRemedy(closed)
-      : [step(`Register it at an address of its node. Otherwise ${permissionAdvice(permitFor(closed.offer))}.`)]
+    cause: (closed: ClosedTarget | { offer: Offer; isUpgrading: boolean }) =>
+      'route' in closed
+        ? `${closed.target} is closed, since ${closed.why}`
+        : `the instance on ${closed.offer.node} gets no requests${closed.isUpgrading ? ' after upgrade finish' : ''}, ` +
+          `since ${closed.offer.refusal}`,
+    remedy: closed =>
+      'route' in closed
+        ? closedTargetRemedy(closed)
+        : [step(`Register it at an address of its node. Otherwise ${permissionAdvice(permitFor(closed.offer))}.`)]
   }),
 
   'target-unconfirmed': defineProblem({
-    about: ['route'], severity: 'info', adminOnly: true,
-    meaning: 'A route leads to a closed address or to a service of an admin-only application, and no admin has ' +
+    about: ['route'],
+    severity: 'info',
+    adminOnly: true,
+    meaning:
+      'A route leads to a closed address or to a service of an admin-only application, and no admin has ' +
       'confirmed it.',
     advice: 'An admin names the target again, or adds its address to `tcpPermitted`.',
     cause: ({ target, why }: ClosedTarget | Pick<ClosedTarget, 'route' | 'target' | 'why'>) =>
       `no admin has confirmed ${target}, and ${why}`,
-    remedy: closed => 'permit' in closed ? closedTargetRemedy(closed) : closedServiceRemedy(closed)
+    remedy: closed => ('permit' in closed ? closedTargetRemedy(closed) : closedServiceRemedy(closed))
   }),
 
   'cluster-unusable': defineProblem({
-    about: ['route'], severity: 'warning',
+    about: ['route'],
+    severity: 'warning',
     meaning: "Another cluster cannot take the route's requests.",
     advice: 'See the problems of that cluster.',
-    cause: (clusters: ReadonlyArray<{ url: string, failure: string }>) => clusters
-      .map(({ url, failure }) => `${url} cannot take its requests: ${failure || 'it has no instance'}`).join('; '),
+    cause: (clusters: ReadonlyArray<{ url: string; failure: string }>) =>
+      clusters
+        .map(({ url, failure }) => `${url} cannot take its requests: ${failure || 'it has no instance'}`)
+        .join('; '),
     remedy: () => [
       step('See the problems of that cluster: ', hivemind`status --all-contexts`, '.'),
       step(`It needs the same route with --clusters, and the same secret ${CLUSTERS_SECRET}.`)
@@ -211,7 +268,8 @@ export const problemTypes = {
   }),
 
   'requests-sent-away': defineProblem({
-    about: ['route'], severity: 'info',
+    about: ['route'],
+    severity: 'info',
     meaning: 'Other clusters answer some requests.',
     advice: 'Add instances if that lasts.',
     cause: () => 'its instances are overloaded or cannot be reached, so other clusters answer some of its requests',
@@ -221,36 +279,44 @@ export const problemTypes = {
   ...PROGRAM_TYPES,
 
   'https-fails': defineProblem({
-    about: ['role'], severity: 'critical',
+    about: ['role'],
+    severity: 'critical',
     meaning: 'nginx cannot serve HTTPS.',
     advice: 'Free the port or change `httpsPort`, if the problem names it. Otherwise check the certificates.',
     cause: (why: string) => why,
-    remedy: why => why.includes('cannot listen')
-      ? PORT_ADVICE
-      : [step('See the certificates: ', hivemind`certificate list`, '.'), NGINX_OUTPUT]
+    remedy: why =>
+      why.includes('cannot listen')
+        ? PORT_ADVICE
+        : [step('See the certificates: ', hivemind`certificate list`, '.'), NGINX_OUTPUT]
   }),
 
   'handshake-fails': defineProblem({
-    about: ['certificate'], severity: 'critical',
+    about: ['certificate'],
+    severity: 'critical',
     meaning: 'A balancer does not show the certificate in a TLS handshake.',
     advice: 'Read the output of nginx. Replace a certificate that it refuses, as it does if the key is too weak.',
-    cause: ({ host, why }: { host: string, why: string }) => `a TLS handshake for ${host} fails: ${why}`,
+    cause: ({ host, why }: { host: string; why: string }) => `a TLS handshake for ${host} fails: ${why}`,
     remedy: () => [step('Replace the certificate if nginx refuses it, as it does for a weak key.'), NGINX_OUTPUT]
   }),
 
   'certificate-rejected': defineProblem({
-    about: ['certificate'], severity: 'warning', impact: 'aside',
+    about: ['certificate'],
+    severity: 'warning',
+    impact: 'aside',
     meaning: 'An imported certificate has no chain or an expired one, or is not meant for servers.',
     advice: 'Import it together with the certificates of its CA.',
-    cause: ({ name, why }: { name: string, why: string }) => `clients may reject the certificate ${name}: ${why}`,
+    cause: ({ name, why }: { name: string; why: string }) => `clients may reject the certificate ${name}: ${why}`,
     remedy: () => [
-      step('Import a server certificate together with those of its CA, as in fullchain.pem: ',
-        hivemind`certificate import FILE`)
+      step(
+        'Import a server certificate together with those of its CA, as in fullchain.pem: ',
+        hivemind`certificate import FILE`
+      )
     ]
   }),
 
   'address-removed': defineProblem({
-    about: ['role'], severity: 'critical',
+    about: ['role'],
+    severity: 'critical',
     meaning: 'The setting `address` names a floating address that was removed.',
     advice: 'Add it again, or set another.',
     cause: (why: string) => why,
@@ -259,17 +325,24 @@ export const problemTypes = {
 
   // Any client can claim to be a proxy, so this is no more than a warning, and its command names no address.
   'redirect-loop': defineProblem({
-    about: ['role'], severity: 'warning',
+    about: ['role'],
+    severity: 'warning',
     meaning: 'Visitors behind a CDN or another proxy are redirected to HTTPS without end.',
     advice: 'If the proxy is yours, add its networks to `trustedProxies`.',
-    cause: ({ host, proxy }: { host: string, proxy: string }) => `visitors of ${host} are redirected without end: ` +
+    cause: ({ host, proxy }: { host: string; proxy: string }) =>
+      `visitors of ${host} are redirected without end: ` +
       `${proxy} says that they use HTTPS already, but it is not among the trusted proxies`,
-    remedy: () => [step('If that address belongs to your CDN or proxy, list the networks of all your proxies: ',
-      hivemind`role update nginx --set trustedProxies=NETWORKS`)]
+    remedy: () => [
+      step(
+        'If that address belongs to your CDN or proxy, list the networks of all your proxies: ',
+        hivemind`role update nginx --set trustedProxies=NETWORKS`
+      )
+    ]
   }),
 
   'bucket-keys': defineProblem({
-    about: ['role'], severity: 'critical',
+    about: ['role'],
+    severity: 'critical',
     meaning: 'The keys for private buckets cannot be used.',
     advice: 'Set the [secret `bucket-keys`](routes.md#private-buckets).',
     cause: (why: string) => why,
@@ -277,14 +350,17 @@ export const problemTypes = {
   }),
 
   'auth-secret': defineProblem({
-    about: ['secret'], severity: 'critical',
+    about: ['secret'],
+    severity: 'critical',
     meaning: 'The users of a route with `--auth` cannot be read.',
     advice: 'Set that secret.',
-    cause: ({ why }: { name: string, why: string }) => why,
+    cause: ({ why }: { name: string; why: string }) => why,
     remedy: ({ name }) => [
       name.startsWith(APPLICATION_USERS_PREFIX)
-        ? step('Apply the Compose file with these users again, or name others: ',
-          hivemind`route change ROUTE --auth SECRET`)
+        ? step(
+            'Apply the Compose file with these users again, or name others: ',
+            hivemind`route change ROUTE --auth SECRET`
+          )
         : step('Set the users: ', hivemind`secret set ${name} --roles nginx --file FILE`)
     ]
   }),
@@ -297,31 +373,38 @@ export const problemTypes = {
     },
     meaning: 'Users of a route have password hashes so costly that their logins are slow, or always fail.',
     advice: 'Replace them with [cheaper hashes](../how-to/route-access.md#the-cost-of-password-hashes).',
-    cause ({ costly, locked }: { secret: string, costly: number, locked: number }) {
+    cause({ costly, locked }: { secret: string; costly: number; locked: number }) {
       const effects = [
-        ...locked > 0 ? [`${locked} cannot log in`] : [], ...costly > 0 ? [`${costly} can log in only slowly`] : []
+        ...(locked > 0 ? [`${locked} cannot log in`] : []),
+        ...(costly > 0 ? [`${costly} can log in only slowly`] : [])
       ]
       return `its users have too costly password hashes, so ${effects.join(' and ')}; expected ${ACCEPTABLE_HASHES}`
     },
     remedy: ({ secret }) => [
       secret.startsWith(APPLICATION_USERS_PREFIX)
         ? step('Make new hashes with "htpasswd -nB NAME", and apply the Compose file again: ', hivemind`apply`)
-        : step('Make new hashes with "htpasswd -nB NAME", and set them: ',
-          hivemind`secret set ${secret} --roles nginx --file FILE`)
+        : step(
+            'Make new hashes with "htpasswd -nB NAME", and set them: ',
+            hivemind`secret set ${secret} --roles nginx --file FILE`
+          )
     ]
   }),
 
   'clusters-secret': defineProblem({
-    about: ['secret'], severity: 'warning',
+    about: ['secret'],
+    severity: 'warning',
     meaning: 'The secret that clusters share cannot be read.',
     advice: 'Give it the same value in all clusters.',
     cause: (why: string) => why,
-    remedy: () =>
-      [step('Give it the same value in all clusters: ', hivemind`secret set ${CLUSTERS_SECRET} --roles nginx`)]
+    remedy: () => [
+      step('Give it the same value in all clusters: ', hivemind`secret set ${CLUSTERS_SECRET} --roles nginx`)
+    ]
   }),
 
   'false-report': defineProblem({
-    about: ['node'], severity: 'warning', adminOnly: true,
+    about: ['node'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'A balancer reports more requests than any rate limit admits.',
     advice: 'Examine the node, which may have been broken into.',
     cause: (node: string) => `node ${node} reports more requests of a client than any rate limit admits`,
@@ -329,10 +412,11 @@ export const problemTypes = {
   }),
 
   'shadow-idle': defineProblem({
-    about: ['shadow'], severity: 'info',
+    about: ['shadow'],
+    severity: 'info',
     meaning: 'A shadow sends no copies.',
     advice: 'Remove the cause, or stop the shadow.',
-    cause: ({ why }: { name: string, why: string }) => `no copies are sent: ${why}`,
+    cause: ({ why }: { name: string; why: string }) => `no copies are sent: ${why}`,
     remedy: ({ name }) => [step('Repair that, or end the shadow: ', hivemind`shadow stop ${name}`)]
   })
 }

@@ -2,7 +2,9 @@
 import { defineProblem, hivemind, type Severity, type Step, step } from '@hivemind/role'
 
 /** After its boot, a drained balancer reaches nothing for some seconds. Others have its clients then. */
-export interface Relief { readonly isRelieved?: boolean | undefined }
+export interface Relief {
+  readonly isRelieved?: boolean | undefined
+}
 
 export interface Crashes {
   /** In the words of the master, such as `exited on signal 11`. */
@@ -11,19 +13,28 @@ export interface Crashes {
   readonly changed: string | null
 }
 
-const CONTENTS = { 'temp/body': 'uploads', 'temp/proxy': 'large answers', 'cache': 'its cache' } as const
+const CONTENTS = { 'temp/body': 'uploads', 'temp/proxy': 'large answers', cache: 'its cache' } as const
 export type Folder = keyof typeof CONTENTS
 
 /** `error` is the text of strerror(3). */
-export interface WriteFailure { readonly folder: Folder, readonly path: string, readonly error: string }
+export interface WriteFailure {
+  readonly folder: Folder
+  readonly path: string
+  readonly error: string
+}
 
 /** The limit that a worker has reached. */
-export interface Exhaustion { readonly what: 'open files' | 'connections', readonly limit: number }
+export interface Exhaustion {
+  readonly what: 'open files' | 'connections'
+  readonly limit: number
+}
 
 /** Problems of several nodes are shown as one, with the paths and the pid of one of them. */
-export interface Place { readonly node: string }
+export interface Place {
+  readonly node: string
+}
 
-export const criticalIf = (condition: boolean): Severity => condition ? 'critical' : 'warning'
+export const criticalIf = (condition: boolean): Severity => (condition ? 'critical' : 'warning')
 
 const UNLESS_RELIEVED = {
   rule: 'critical, or warning on a drained node',
@@ -42,8 +53,11 @@ const FILTER_ADVICE: readonly Step[] = [
   step('and what filters it (', ['nft', 'list', 'ruleset'], ').')
 ]
 
-const REPAIR_ADVICE =
-  step('Repair the packages of that node (', ['apt-get', 'install', '--fix-broken'], ', or --reinstall).')
+const REPAIR_ADVICE = step(
+  'Repair the packages of that node (',
+  ['apt-get', 'install', '--fix-broken'],
+  ', or --reinstall).'
+)
 
 /** What nginx, its Lua and the dynamic linker say about a file that is missing or does not fit. */
 const BROKEN_PACKAGE = /dlopen\(\)|shared libraries|\bmodule ["']|\bENOENT\b/
@@ -52,12 +66,15 @@ const KILLED = /\bsignal 9$/
 
 /** Installing the same version again would bring the same crash. */
 const DOWNGRADE_ADVICE: readonly Step[] = [
-  step('On that node, find the update and the version before it (', ['tail', '-n', '30', '/var/log/apt/history.log'],
-    '),'),
+  step(
+    'On that node, find the update and the version before it (',
+    ['tail', '-n', '30', '/var/log/apt/history.log'],
+    '),'
+  ),
   step('and go back to that version: ', ['apt-get', 'install', '--allow-downgrades', 'PACKAGE=VERSION'], '.')
 ]
 
-function crashAdvice ({ how, changed }: Crashes): readonly Step[] {
+function crashAdvice({ how, changed }: Crashes): readonly Step[] {
   if (KILLED.test(how)) return [step('The kernel does that when memory runs out. On that node, see ', ['dmesg'], '.')]
   return changed === null
     ? [step('On that node, see in which library they crash (', ['dmesg'], '), and install another version of it.')]
@@ -65,13 +82,19 @@ function crashAdvice ({ how, changed }: Crashes): readonly Step[] {
 }
 
 /** @param owner - the account of the workers; null if it is that of the agent */
-function writeAdvice ({ path, error }: WriteFailure, node: string, owner: string | null): Step {
+function writeAdvice({ path, error }: WriteFailure, node: string, owner: string | null): Step {
   if (/^(No space|Disk quota)/.test(error))
     return step(`On ${node}, make room on that disk (`, ['df', '-h', path], ').')
   if (!/^(Permission denied|No such file)/.test(error))
     return step(`On ${node}, repair that file system (`, ['findmnt', '--target', path], ').')
-  return step(`On ${node}, give the folder back to the workers: `,
-    ['install', '-d', '-m', '700', ...owner === null ? [] : ['-o', owner], path])
+  return step(`On ${node}, give the folder back to the workers: `, [
+    'install',
+    '-d',
+    '-m',
+    '700',
+    ...(owner === null ? [] : ['-o', owner]),
+    path
+  ])
 }
 
 /** Twice `worker_connections`, since each connection may also have a file. */
@@ -85,7 +108,9 @@ const fileAdvice = (node: string, master: number): readonly Step[] => [
 
 export const PROGRAM_TYPES = {
   'not-listening': defineProblem({
-    about: ['role'], severity: UNLESS_RELIEVED, impact: 'outage',
+    about: ['role'],
+    severity: UNLESS_RELIEVED,
+    impact: 'outage',
     meaning: 'There are routes, and nginx cannot start because it cannot have its port or address.',
     advice: 'Stop the program that has the port, or correct the settings.',
     cause: ({ why }: Relief & { why: string }) => `the balancer serves no route, because nginx does not run: ${why}`,
@@ -93,51 +118,63 @@ export const PROGRAM_TYPES = {
   }),
 
   'not-answering': defineProblem({
-    about: ['role'], severity: UNLESS_RELIEVED,
-    meaning: 'There are routes, and nginx [does not answer](routes.md#how-a-balancer-checks-itself) on one of its ' +
-      'ports.',
+    about: ['role'],
+    severity: UNLESS_RELIEVED,
+    meaning:
+      'There are routes, and nginx [does not answer](routes.md#how-a-balancer-checks-itself) on one of its ' + 'ports.',
     advice: "Check the node's firewall and addresses, and read `role logs`.",
     cause: ({ why }: Relief & { why: string }) => why,
-    remedy: ({ why }) => [...BROKEN_PACKAGE.test(why) ? [REPAIR_ADVICE] : FILTER_ADVICE, NGINX_OUTPUT]
+    remedy: ({ why }) => [...(BROKEN_PACKAGE.test(why) ? [REPAIR_ADVICE] : FILTER_ADVICE), NGINX_OUTPUT]
   }),
 
   'nginx-outdated': defineProblem({
-    about: ['role'], severity: 'warning', impact: 'aside',
+    about: ['role'],
+    severity: 'warning',
+    impact: 'aside',
     meaning: 'The installed nginx does not work, so [the old one](routes.md#updates-of-nginx) still serves.',
     advice: 'Before the node reboots, repair its packages, or go back to the previous version of one that crashes.',
     cause: (why: string) => `the old nginx still serves: ${why}`,
     remedy: why => [
-      ...CRASH.test(why) ? DOWNGRADE_ADVICE : [REPAIR_ADVICE],
+      ...(CRASH.test(why) ? DOWNGRADE_ADVICE : [REPAIR_ADVICE]),
       step('Do so before the node reboots. The balancer tries again within a minute.'),
       NGINX_OUTPUT
     ]
   }),
 
   'workers-crash': defineProblem({
-    about: ['role'], severity: UNLESS_RELIEVED, impact: 'outage',
+    about: ['role'],
+    severity: UNLESS_RELIEVED,
+    impact: 'outage',
     meaning: 'Workers of nginx have crashed three times within a minute, or cannot start.',
     advice: 'If a package was updated, go back to its previous version.',
     afterMs: 0, // It must be listed before the failures that follow from it.
-    cause: ({ how, changed }: Crashes & Relief) => 'the workers of nginx keep crashing' +
+    cause: ({ how, changed }: Crashes & Relief) =>
+      'the workers of nginx keep crashing' +
       `${changed === null || KILLED.test(how) ? '' : ` after an update of ${changed}`}: worker process ${how}`,
     remedy: crashes => [...crashAdvice(crashes), NGINX_OUTPUT]
   }),
 
   'workers-full': defineProblem({
-    about: ['role'], severity: UNLESS_RELIEVED, impact: 'outage',
+    about: ['role'],
+    severity: UNLESS_RELIEVED,
+    impact: 'outage',
     meaning: 'Requests fail while a worker of nginx is at its limit of open files or of connections.',
     advice: 'Raise the limit of open files. For more connections, add balancers or cores.',
     afterMs: 0, // It must be listed before the failures that follow from it.
     cause: ({ what, limit }: Exhaustion & Place & Relief & { master: number }) =>
       `nginx fails requests, because a worker has reached its limit of ${limit} ${what}`,
-    remedy: ({ what, node, master }) => what === 'open files' ? fileAdvice(node, master) : [
-      step(`On ${node}, see who holds the connections (`, ['ss', '-tn'], ').'),
-      step('Each core has a worker, so add cores, or another balancer: ', hivemind`node add NODE --role nginx`)
-    ]
+    remedy: ({ what, node, master }) =>
+      what === 'open files'
+        ? fileAdvice(node, master)
+        : [
+            step(`On ${node}, see who holds the connections (`, ['ss', '-tn'], ').'),
+            step('Each core has a worker, so add cores, or another balancer: ', hivemind`node add NODE --role nginx`)
+          ]
   }),
 
   'cannot-write': defineProblem({
-    about: ['role'], severity: UNLESS_RELIEVED,
+    about: ['role'],
+    severity: UNLESS_RELIEVED,
     meaning: 'The workers of nginx cannot write uploads, large answers or the cache to the disk.',
     advice: 'Make room on the disk, or restore the folder that the problem names.',
     cause: ({ folder, path, error }: WriteFailure & Place & Relief & { owner: string | null }) =>

@@ -19,14 +19,14 @@ const EXIT = /\[alert\] \d+#\d+: worker process \d+ (exited (?:on signal \d+|wit
 const CODE = /^\S+ ..x. \S+ \S+ \d+ +(\/(?:usr|lib|opt).*?)(?: \(deleted\))?$/gm
 
 export class WorkerCrashes {
-  #recent: ReadonlyArray<{ readonly atMs: number, readonly how: string }> = []
+  #recent: ReadonlyArray<{ readonly atMs: number; readonly how: string }> = []
   /** The last exit after which the master has started no other worker; empty if workers have run since. */
   #fatal = ''
   /** Null unless they are frequent. */
   found: Crashes | null = null
 
   /** @param hasWorkers - whether any worker takes connections */
-  update (master: number | null, hasWorkers: () => boolean, nowMs = Date.now()): void {
+  update(master: number | null, hasWorkers: () => boolean, nowMs = Date.now()): void {
     const { text, atMs } = takeLog()
     const added = [...text.matchAll(EXIT)].map(([, how = '']) => ({ atMs, how }))
     this.#recent = [...this.#recent, ...added].filter(one => Math.abs(nowMs - one.atMs) < WINDOW_MS).slice(-CRASHES_MIN)
@@ -37,7 +37,7 @@ export class WorkerCrashes {
   }
 
   /** The crashes of an earlier program say nothing about the next one. */
-  forget (): void {
+  forget(): void {
     takeLog()
     this.#recent = []
     this.found = null
@@ -45,23 +45,27 @@ export class WorkerCrashes {
 }
 
 /** Read the end of the master's log, and empty it. */
-function takeLog (): { readonly text: string, readonly atMs: number } {
+function takeLog(): { readonly text: string; readonly atMs: number } {
   if (!statSync(FILES.masterLog, { throwIfNoEntry: false })?.size) return { text: '', atMs: 0 }
   let file: number
   try {
     file = openSync(FILES.masterLog, 'r+')
-  } catch { return { text: '', atMs: 0 } } // On a read-only disk it gets no new lines, and other problems say more.
+  } catch {
+    return { text: '', atMs: 0 }
+  } // On a read-only disk it gets no new lines, and other problems say more.
   try {
     const { size, mtimeMs } = fstatSync(file)
     const bytes = Buffer.alloc(TAIL_BYTES)
     const length = readSync(file, bytes, 0, TAIL_BYTES, Math.max(0, size - TAIL_BYTES))
     ftruncateSync(file)
     return { text: bytes.toString('latin1', 0, length), atMs: mtimeMs }
-  } finally { closeSync(file) }
+  } finally {
+    closeSync(file)
+  }
 }
 
 /** The program or library of a process whose file was installed last, if that was recently. dpkg keeps the mtime. */
-function lastChangedCode (pid: number, nowMs: number): string | null {
+function lastChangedCode(pid: number, nowMs: number): string | null {
   const [last] = [...mappingsOf(pid).matchAll(CODE)]
     .map(([, path = '']) => ({ path, atMs: statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0 }))
     .sort((one, other) => other.atMs - one.atMs)

@@ -29,7 +29,7 @@ const HANDOVER_MS = 30_000
 const POLL_MS = 20
 
 /** @throws with the reason why the installed program would not work */
-export async function tryInstalledProgram (settings: Settings): Promise<void> {
+export async function tryInstalledProgram(settings: Settings): Promise<void> {
   const config = readIfAny(FILES.config)
   const refusal = config ? await testConfig(config) : null
   if (refusal !== null) throw new Error(refusal)
@@ -40,16 +40,20 @@ export async function tryInstalledProgram (settings: Settings): Promise<void> {
   writeFileSync(join(FILES.trial, FILES.config), text)
   try {
     await runTrial()
-  } finally { rmSync(FILES.trial, { recursive: true, force: true }) }
+  } finally {
+    rmSync(FILES.trial, { recursive: true, force: true })
+  }
 }
 
 /** `nginx -t` runs no Lua and no worker, so only a real start shows that they work. */
-async function runTrial (): Promise<void> {
+async function runTrial(): Promise<void> {
   // timeout(1) ends the trial even if the role is killed.
   const words = ['-k', '2', String(TRIAL_SECONDS), ...NGINX_COMMAND]
   const child = spawn('timeout', words, { cwd: FILES.trial, stdio: ['ignore', 'ignore', 'pipe'] })
   let output = ''
-  child.stderr.on('data', part => { output ||= String(part) })
+  child.stderr.on('data', part => {
+    output ||= String(part)
+  })
   await once(child, 'spawn')
   const exited = once(child, 'exit')
   const socket = { path: join(FILES.trial, FILES.control) }
@@ -57,11 +61,18 @@ async function runTrial (): Promise<void> {
     const answer = await firstAnswer(socket, 'GET /statistics HTTP/1.0\r\n\r\n').catch(() => '')
     if (String(answer).startsWith('HTTP/1.1 200')) {
       child.kill()
-      return void await exited
+      return void (await exited)
     }
     await delay(POLL_MS)
   }
-  throw new Error(quoteLine(output.split('\n', 1).join().replace(/(?<=process) \d+/, '')) || 'it answers no request')
+  throw new Error(
+    quoteLine(
+      output
+        .split('\n', 1)
+        .join()
+        .replace(/(?<=process) \d+/, '')
+    ) || 'it answers no request'
+  )
 }
 
 /** The inodes of the shared memory of a process. A reload keeps them, and a handover keeps none. */
@@ -74,7 +85,7 @@ export const canHandOver = (): boolean =>
   readIfAny(FILES.config)?.includes("require('handover')") === true && acceptingWorkers().length > 0
 
 /** @throws if no new workers answer; the old ones then go on */
-export async function handOver (master: number, signal: AbortSignal): Promise<void> {
+export async function handOver(master: number, signal: AbortSignal): Promise<void> {
   const before = zonesOf(master)
   const endMs = performance.now() + HANDOVER_MS
   const order = { pid: master, command: NGINX_COMMAND, ...socketFilesOf(master) }
@@ -82,7 +93,7 @@ export async function handOver (master: number, signal: AbortSignal): Promise<vo
   replaceFileSync(FILES.handover, JSON.stringify(order), { durable: false })
   try {
     sendSignal(master, 'SIGHUP')
-    while (hasAny(master, before) || await retireOldWorkers(master) === null) {
+    while (hasAny(master, before) || (await retireOldWorkers(master)) === null) {
       const problem = readErrors()
       if (problem !== '') throw new Error(problem)
       if (!existsSync(FILES.config)) throw new Error('its configuration was deleted')
@@ -90,7 +101,9 @@ export async function handOver (master: number, signal: AbortSignal): Promise<vo
       if (performance.now() > endMs) throw new Error(`it has not taken over in ${HANDOVER_MS / 1_000} s`)
       await delay(POLL_MS, undefined, { signal })
     }
-  } finally { rmSync(FILES.handover, { force: true }) }
+  } finally {
+    rmSync(FILES.handover, { force: true })
+  }
 }
 
 /**
@@ -98,11 +111,11 @@ export async function handOver (master: number, signal: AbortSignal): Promise<vo
  *
  * @returns their number; null while the master has no workers of its own that answer
  */
-export async function retireOldWorkers (master: number): Promise<number | null> {
+export async function retireOldWorkers(master: number): Promise<number | null> {
   const zones = zonesOf(master)
   const isOld = (pid: number): boolean => !hasAny(pid, zones)
   const workers = acceptingWorkers()
-  if (workers.every(isOld) || await askGeneration() === null) return null
+  if (workers.every(isOld) || (await askGeneration()) === null) return null
   const old = [...workers, ...cacheProcesses()].filter(isOld)
   for (const pid of old) sendSignal(pid, 'SIGQUIT')
   return old.length

@@ -23,11 +23,17 @@ const FLAWS: Readonly<Record<string, string>> = {
 }
 
 /** A certificate that nginx should show for `host`. `pem` has its key and its chain. */
-export interface Expected { readonly certificate: Certificate, readonly host: string, readonly pem: string }
+export interface Expected {
+  readonly certificate: Certificate
+  readonly host: string
+  readonly pem: string
+}
 
 /** One host for each certificate that clients get. The role `certificates` reports those that have expired. */
-export function expectedOf (
-  certificates: readonly Certificate[], { names, pems }: NamedCertificates, nowMs: number
+export function expectedOf(
+  certificates: readonly Certificate[],
+  { names, pems }: NamedCertificates,
+  nowMs: number
 ): readonly Expected[] {
   return certificates.flatMap(certificate => {
     const { fingerprint, expiresAt } = certificate
@@ -50,24 +56,34 @@ export class Handshakes {
   /** By the name of the certificate. */
   readonly #results = new Map<string, Result>()
 
-  get problems (): readonly Problem[] { return [...this.#results.values()].flatMap(one => one.problem ?? []) }
+  get problems(): readonly Problem[] {
+    return [...this.#results.values()].flatMap(one => one.problem ?? [])
+  }
 
-  forget (): void { this.#results.clear() }
+  forget(): void {
+    this.#results.clear()
+  }
 
   /** Try the certificates that have changed, have failed, or are due, and forget those that are gone. */
-  async check (expected: readonly Expected[], listener: Listener): Promise<void> {
+  async check(expected: readonly Expected[], listener: Listener): Promise<void> {
     const pems = new Map(expected.map(({ certificate, pem }) => [certificate.name, pem]))
     for (const [name, { pem }] of this.#results) if (pems.get(name) !== pem) this.#results.delete(name)
     const nowMs = performance.now()
     const dueOf = ({ certificate }: Expected): number => this.#results.get(certificate.name)?.dueMs ?? 0
     const due = expected.filter(one => dueOf(one) <= nowMs).sort((one, other) => dueOf(one) - dueOf(other))
-    await Promise.all(due.slice(0, HANDSHAKES_MAX).map(async one => {
-      this.#results.set(one.certificate.name, await this.#try(one, listener, nowMs))
-    }))
+    await Promise.all(
+      due.slice(0, HANDSHAKES_MAX).map(async one => {
+        this.#results.set(one.certificate.name, await this.#try(one, listener, nowMs))
+      })
+    )
   }
 
-  async #try (expected: Expected, listener: Listener, nowMs: number): Promise<Result> {
-    const { certificate: { name, imported }, host, pem } = expected
+  async #try(expected: Expected, listener: Listener, nowMs: number): Promise<Result> {
+    const {
+      certificate: { name, imported },
+      host,
+      pem
+    } = expected
     const object = `certificate/${name}` as const
     try {
       const why = FLAWS[await verify(expected, listener)]
@@ -85,23 +101,26 @@ export class Handshakes {
 }
 
 /** Use the first address that this node has, because a floating one may be elsewhere. */
-async function verify (expected: Expected, { tls, proxyProtocol }: Listener): Promise<string> {
+async function verify(expected: Expected, { tls, proxyProtocol }: Listener): Promise<string> {
   for (const endpoint of tls?.listen ?? []) {
     try {
       return await shakeHands(expected, localEndpoint(endpoint), proxyProtocol === true)
-    } catch (error) { if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error }
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL') throw error
+    }
   }
   return ''
 }
 
 /** @returns the code of OpenSSL's last objection to the chain */
-async function shakeHands ({ certificate, host }: Expected, to: Endpoint, proxyProtocol: boolean): Promise<string> {
+async function shakeHands({ certificate, host }: Expected, to: Endpoint, proxyProtocol: boolean): Promise<string> {
   let socket = connect({ ...to, localAddress: to.host })
   const timer = setTimeout(() => socket.destroy(new Error('timeout')), ANSWER_MS)
   try {
     await once(socket, 'connect')
     if (proxyProtocol) socket.write('PROXY UNKNOWN\r\n')
-    const secure = process.getBuiltinModule('node:tls')
+    const secure = process
+      .getBuiltinModule('node:tls')
       .connect({ socket, servername: host, ca: [], rejectUnauthorized: false })
     socket = secure
     await once(secure, 'secureConnect')

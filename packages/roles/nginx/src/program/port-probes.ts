@@ -7,18 +7,22 @@ import { type Endpoint, firstAnswer, localAddressFor } from '@hivemind/system'
 import { askGeneration } from '../control/client.ts'
 import { PROBE, type Settings } from '../nginx/config-text.ts'
 
-interface Exchange { readonly request: string, readonly isRight: (answer: Buffer) => boolean }
+interface Exchange {
+  readonly request: string
+  readonly isRight: (answer: Buffer) => boolean
+}
 
 /** nginx also answers this on its port for HTTPS, which saves the time of a handshake. */
 const HTTP: Exchange = {
-  request: `HEAD / HTTP/1.0\r\nHost: ${PROBE.host}\r\n\r\n`, isRight: answer => answer.includes(PROBE.header)
+  request: `HEAD / HTTP/1.0\r\nHost: ${PROBE.host}\r\n\r\n`,
+  isRight: answer => answer.includes(PROBE.header)
 }
 const SETTINGS_FRAME = 4
 /** The preface of a connection, which a server answers with its settings (RFC 9113 3.4). */
 const HTTP2: Exchange = { request: 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', isRight: answer => answer[3] === SETTINGS_FRAME }
 
 /** Where this node reaches one of the listeners of nginx. */
-export function localEndpoint (listen: string): Endpoint {
+export function localEndpoint(listen: string): Endpoint {
   const [, address = '', digits] = /^\[?(.*?)\]?:(\d+)$/.exec(listen) ?? []
   return { host: localAddressFor(address), port: Number(digits) }
 }
@@ -28,8 +32,9 @@ export function localEndpoint (listen: string): Endpoint {
  * @param floating - addresses that this node need not have
  * @returns why a port does not serve; empty if all do
  */
-export async function probePorts (
-  settings: Pick<Settings, 'listen' | 'tls' | 'grpcListen' | 'proxyProtocol'>, floating: readonly string[]
+export async function probePorts(
+  settings: Pick<Settings, 'listen' | 'tls' | 'grpcListen' | 'proxyProtocol'>,
+  floating: readonly string[]
 ): Promise<string> {
   const { listen, tls, grpcListen, proxyProtocol } = settings
   const probe = async (endpoints: readonly string[], { request, isRight }: Exchange): Promise<string> => {
@@ -42,8 +47,10 @@ export async function probePorts (
       return isRight(answer) ? '' : `another program answers on port ${port}`
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
-      if (code !== 'EADDRNOTAVAIL') return `nginx does not answer on port ${port} (${code ?? message}): ${await guessCause()}`
-      return floating.includes(host) ? await probe(others, { request, isRight })
+      if (code !== 'EADDRNOTAVAIL')
+        return `nginx does not answer on port ${port} (${code ?? message}): ${await guessCause()}`
+      return floating.includes(host)
+        ? await probe(others, { request, isRight })
         : `this node has lost the address ${host}, on which nginx listens`
     }
   }
@@ -52,6 +59,7 @@ export async function probePorts (
 }
 
 /** The same workers serve the control socket, which no firewall filters. */
-const guessCause = async (): Promise<string> => await askGeneration() === null
-  ? 'its workers hang, are overloaded or have ended'
-  : 'its workers run, so a firewall rule of the node may block the port'
+const guessCause = async (): Promise<string> =>
+  (await askGeneration()) === null
+    ? 'its workers hang, are overloaded or have ended'
+    : 'its workers run, so a firewall rule of the node may block the port'

@@ -30,14 +30,20 @@ export class ProgramWatch {
   #upload = { bytes: 0, untilMs: 0 }
 
   /** Why nginx does not answer on its ports; empty if it does. */
-  get failure (): string { return this.#check.failure }
+  get failure(): string {
+    return this.#check.failure
+  }
 
-  get isCrashing (): boolean { return this.#crashes.found !== null }
+  get isCrashing(): boolean {
+    return this.#crashes.found !== null
+  }
 
-  forgetCrashes (): void { this.#crashes.forget() }
+  forgetCrashes(): void {
+    this.#crashes.forget()
+  }
 
   /** The agent shows a failed reconcile only as a warning, below the problem that nginx has not started. */
-  async noteObstacle (reconcile: Promise<void>): Promise<void> {
+  async noteObstacle(reconcile: Promise<void>): Promise<void> {
     try {
       await reconcile
       this.#obstacle = ''
@@ -52,24 +58,29 @@ export class ProgramWatch {
    * @param floating - addresses that this node need not have
    * @param tend - looks after the processes before they are probed
    */
-  async check (
-    program: ProcessControl, settings: Settings | null, floating: readonly string[],
+  async check(
+    program: ProcessControl,
+    settings: Settings | null,
+    floating: readonly string[],
     tend: (status: ProcessStatus) => Promise<void>
   ): Promise<void> {
     await this.#check.run(async () => {
       const status = await program.status()
       this.#master = status.pid
       await tend(status)
-      const failure = settings !== null
-        ? await probePorts(settings, floating.map(canonicalAddress))
-        : await askGeneration() === null ? `nginx has not started${this.#obstacle}` : ''
+      const failure =
+        settings !== null
+          ? await probePorts(settings, floating.map(canonicalAddress))
+          : (await askGeneration()) === null
+            ? `nginx has not started${this.#obstacle}`
+            : ''
       const hasExited = status.state !== 'ONLINE' && status.lastExit !== ''
       return failure !== '' && hasExited ? `nginx does not run: ${withoutRequests(status.lastExit)}` : failure
     })
   }
 
   /** An idle balancer is left alone, and a worker near its limits is no problem while nothing fails. */
-  async measure ({ hasRequests, failedBytes }: Activity): Promise<void> {
+  async measure({ hasRequests, failedBytes }: Activity): Promise<void> {
     this.#crashes.update(this.#master, () => acceptingWorkers().length > 0)
     const nowMs = performance.now()
     if (this.failure !== '' || failedBytes !== null) this.#suspectUntilMs = nowMs + SUSPECT_MS
@@ -83,7 +94,7 @@ export class ProgramWatch {
   }
 
   /** @param place - `owner` is the account of the workers, unless it is that of the agent */
-  problems (place: Relief & { readonly node: string, readonly owner: string | null }): readonly Problem[] {
+  problems(place: Relief & { readonly node: string; readonly owner: string | null }): readonly Problem[] {
     const [crashes, exhaustion, write, master] = [this.#crashes.found, this.#exhaustion, this.#write, this.#master]
     return [
       crashes && problem('workers-crash', 'role/nginx', { ...place, ...crashes }),

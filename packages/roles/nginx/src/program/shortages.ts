@@ -21,7 +21,7 @@ const FULL_SHARE = 0.9
  * @param uploadBytes - how much had arrived of a request that nginx itself has failed; nginx has deleted that file
  * @returns undefined if nginx does not answer
  */
-export async function testWrites (uploadBytes: number): Promise<WriteFailure | null | undefined> {
+export async function testWrites(uploadBytes: number): Promise<WriteFailure | null | undefined> {
   const answer = await askNginx('PUT', '/write-test').catch(() => null)
   if (answer?.status !== 200) return undefined
   const errors = JSON.parse(answer.text) as Partial<Record<Folder, string>>
@@ -35,7 +35,7 @@ export async function testWrites (uploadBytes: number): Promise<WriteFailure | n
 }
 
 /** The limit that one of these workers has reached. Nearly all files of a busy worker are connections. */
-export function findExhaustion (workers: readonly number[], connectionsMax = WORKER_CONNECTIONS): Exhaustion | null {
+export function findExhaustion(workers: readonly number[], connectionsMax = WORKER_CONNECTIONS): Exhaustion | null {
   for (const pid of workers) {
     const filesMax = fileLimitOf(pid)
     const limit = Math.min(filesMax, connectionsMax)
@@ -44,8 +44,10 @@ export function findExhaustion (workers: readonly number[], connectionsMax = WOR
   return null
 }
 
-function fileLimitOf (pid: number): number {
+function fileLimitOf(pid: number): number {
   try {
     return Number(/^Max open files +(\d+)/m.exec(readFileSync(`/proc/${pid}/limits`, 'utf8'))?.[1] ?? Infinity)
-  } catch { return Infinity } // It has ended.
+  } catch {
+    return Infinity
+  } // It has ended.
 }

@@ -6,7 +6,13 @@ import { existsSync, rmSync, statSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessControl, ProcessStatus } from '@hivemind/role'
 import {
-  backoffMs, childrenOf, commandLineOf, isStopped, readIfAny, replacedFilesOf, sendSignal
+  backoffMs,
+  childrenOf,
+  commandLineOf,
+  isStopped,
+  readIfAny,
+  replacedFilesOf,
+  sendSignal
 } from '@hivemind/system'
 import { announceReload } from '../control/config-loader.ts'
 import { FILES } from '../files.ts'
@@ -30,19 +36,21 @@ const SETTLED_MS = 60_000
 
 export class Upkeep {
   /** The version of the installed files that nginx does not run yet; null if it is up to date. */
-  #update: { readonly stamp: string, failures: number, dueMs: number } | null = null
+  #update: { readonly stamp: string; failures: number; dueMs: number } | null = null
   /** Until when the workers of an earlier program may be left over. */
   #unsettledUntilMs = performance.now() + SETTLED_MS
   /** Why nginx does not run the installed program; empty if it does, or has not tried yet. */
   problem = ''
 
-  get isCurrent (): boolean { return this.#update === null }
+  get isCurrent(): boolean {
+    return this.#update === null
+  }
 
   /** Continue stopped processes, and ask for a reconcile if there is more to do. */
-  async check (status: ProcessStatus, context: Context): Promise<void> {
+  async check(status: ProcessStatus, context: Context): Promise<void> {
     const master = masterOf(status)
     if (master === null && status.exits > 1 && acceptingWorkers().length > 0) {
-      const why = await testModules('upkeep.conf') ?? withoutRequests(status.lastExit)
+      const why = (await testModules('upkeep.conf')) ?? withoutRequests(status.lastExit)
       this.problem = `its workers have lost their master, and a new one fails: ${why}`
     }
     if (master === null) return
@@ -53,18 +61,18 @@ export class Upkeep {
     this.#noteUpdate(master)
     if (this.#update !== null) context.again(Date.now() + Math.ceil(this.#update.dueMs - performance.now()) + 1)
     if (missingFiles().length > 0 || !existsSync(FILES.config)) context.again(Date.now())
-    if (performance.now() < this.#unsettledUntilMs && await retireOldWorkers(master) === null)
+    if (performance.now() < this.#unsettledUntilMs && (await retireOldWorkers(master)) === null)
       this.#unsettledUntilMs = performance.now() + SETTLED_MS
   }
 
-  #noteUpdate (master: number): void {
+  #noteUpdate(master: number): void {
     const stamp = stampOf(master)
     if (stamp === '') [this.#update, this.problem] = [null, '']
     else if (stamp !== this.#update?.stamp) this.#update = { stamp, failures: 0, dueMs: performance.now() + QUIET_MS }
   }
 
   /** Look for replaced files now, and wait until the first try of them is due. */
-  async awaitUpdate (program: ProcessControl, { signal }: Context): Promise<void> {
+  async awaitUpdate(program: ProcessControl, { signal }: Context): Promise<void> {
     const master = masterOf(await program.status())
     if (master !== null) this.#noteUpdate(master)
     const dueMs = this.#update?.failures === 0 ? this.#update.dueMs : 0
@@ -72,7 +80,7 @@ export class Upkeep {
   }
 
   /** Complete or cancel the handover of a killed process of the role. */
-  async resume (program: ProcessControl): Promise<void> {
+  async resume(program: ProcessControl): Promise<void> {
     rmSync(FILES.handover, { force: true })
     const master = masterOf(await program.status())
     if (master !== null) await retireOldWorkers(master)
@@ -84,7 +92,7 @@ export class Upkeep {
    * @returns whether there was anything to repair
    * @throws if the installed program does not work; then the running one stays
    */
-  async repair (program: ProcessControl, settings: Settings, context: Context): Promise<boolean> {
+  async repair(program: ProcessControl, settings: Settings, context: Context): Promise<boolean> {
     const master = missingFiles().length === 0 ? null : masterOf(await program.status())
     if (master === null || missingFiles().length === 0) return false
     context.log('warn', `nginx is started anew, because it has lost ${missingFiles().join(', ')}`)
@@ -95,7 +103,7 @@ export class Upkeep {
   }
 
   /** Change to the installed program, if that is due. @returns whether that was tried */
-  async renew (program: ProcessControl, settings: Settings, context: Context): Promise<boolean> {
+  async renew(program: ProcessControl, settings: Settings, context: Context): Promise<boolean> {
     const update = this.#update
     const master = update === null || performance.now() < update.dueMs ? null : masterOf(await program.status())
     if (update === null || master === null || stampOf(master) !== update.stamp) return false
@@ -118,21 +126,25 @@ export class Upkeep {
     return true
   }
 
-  async #handOver (master: number, { signal }: Context): Promise<void> {
+  async #handOver(master: number, { signal }: Context): Promise<void> {
     this.#unsettledUntilMs = performance.now() + SETTLED_MS
     await handOver(master, signal)
   }
 }
 
 /** The master takes its title when it has made all its files. @returns null before that, and while it is stopping */
-function masterOf ({ state, pid }: ProcessStatus): number | null {
+function masterOf({ state, pid }: ProcessStatus): number | null {
   return state === 'ONLINE' && pid !== null && commandLineOf(pid)[0]?.startsWith('nginx: master') === true ? pid : null
 }
 
 /** nginx makes these files only when it starts. One that an earlier release has configured may have no relay. */
-export const missingFiles = (): readonly string[] => [FILES.control, FILES.relay, FILES.pid]
-  .filter(path => !existsSync(path) && (path !== FILES.relay || readIfAny(FILES.config)?.includes(`unix:${path};`)))
+export const missingFiles = (): readonly string[] =>
+  [FILES.control, FILES.relay, FILES.pid].filter(
+    path => !existsSync(path) && (path !== FILES.relay || readIfAny(FILES.config)?.includes(`unix:${path};`))
+  )
 
 /** A text that changes whenever one of the master's files is replaced; empty if none was. */
 const stampOf = (master: number): string =>
-  replacedFilesOf(master).map(path => `${path} ${statSync(path, { throwIfNoEntry: false })?.ctimeMs}`).join()
+  replacedFilesOf(master)
+    .map(path => `${path} ${statSync(path, { throwIfNoEntry: false })?.ctimeMs}`)
+    .join()

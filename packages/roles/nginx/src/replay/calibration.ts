@@ -3,7 +3,11 @@
  * the instance, keeps users away from it, and raises its load until it gets slow.
  */
 import {
-  type Calibration, type CalibrationStep, type calibrationInput, isStream, parseTestRequest
+  type Calibration,
+  type CalibrationStep,
+  type calibrationInput,
+  isStream,
+  parseTestRequest
 } from '@hivemind/contracts'
 import type * as z from 'zod'
 import { tlsOptionsOf } from '../http-sender.ts'
@@ -32,8 +36,11 @@ export interface CalibrationPlan extends Pick<StepSettings, 'requests' | 'isExpe
 const FIRST_LOAD = 0.25
 
 /** @throws when the route has nothing to calibrate */
-export function planCalibration (
-  route: Route, input: Input, pools: Pools, { view, self }: Pick<ProxyContext, 'view' | 'self'>
+export function planCalibration(
+  route: Route,
+  input: Input,
+  pools: Pools,
+  { view, self }: Pick<ProxyContext, 'view' | 'self'>
 ): CalibrationPlan {
   if (!route.targets.every(({ type }) => type === 'service' || type === 'server'))
     throw new Error(`route ${route.name} leads neither to a service nor to servers`)
@@ -56,13 +63,15 @@ export function planCalibration (
  * Prefer an instance on another node, which shares no CPU with the sender. The user may also name one outside all
  * groups.
  */
-function chooseInstance (route: Route, wanted: string | undefined, pools: Pools, self: string): Instance {
-  const all = wanted === undefined ? instancesOf(route, pools) : pools[targetPool(route)] ?? []
+function chooseInstance(route: Route, wanted: string | undefined, pools: Pools, self: string): Instance {
+  const all = wanted === undefined ? instancesOf(route, pools) : (pools[targetPool(route)] ?? [])
   const fitting = all.filter(({ id, node, name }) => wanted === undefined || [id, node, name].includes(wanted))
   const chosen = fitting.find(({ node }) => node !== self) ?? fitting[0]
   if (chosen !== undefined) return chosen
-  throw new Error(`route ${route.name} has no instance${wanted === undefined ? '' : ` "${wanted.slice(0, 80)}"`}; ` +
-    'hivemind route show lists them')
+  throw new Error(
+    `route ${route.name} has no instance${wanted === undefined ? '' : ` "${wanted.slice(0, 80)}"`}; ` +
+      'hivemind route show lists them'
+  )
 }
 
 /**
@@ -70,8 +79,10 @@ function chooseInstance (route: Route, wanted: string | undefined, pools: Pools,
  *
  * @throws when users would be harmed, or the instance answers no request
  */
-export async function * calibrate (
-  { route, instance, requests, isExpected }: CalibrationPlan, input: Input, reservations: Reservations,
+export async function* calibrate(
+  { route, instance, requests, isExpected }: CalibrationPlan,
+  input: Input,
+  reservations: Reservations,
   context: ProxyContext
 ): AsyncGenerator<string, Measured> {
   const tls = tlsOptionsOf(encryptionOf(route))
@@ -86,7 +97,7 @@ export async function * calibrate (
   const { drained, ended } = reservations.reserve(instance.id, context, stop)
   try {
     await drained
-    return yield * measure(new LoadSteps({ ...input, sender, requests, isExpected, signal }), input)
+    return yield* measure(new LoadSteps({ ...input, sender, requests, isExpected, signal }), input)
   } catch (error) {
     throw signal.aborted ? signal.reason : error
   } finally {
@@ -95,14 +106,14 @@ export async function * calibrate (
   }
 }
 
-async function * measure (load: LoadSteps, { multiplier, maxRate }: Input): AsyncGenerator<string, Measured> {
+async function* measure(load: LoadSteps, { multiplier, maxRate }: Input): AsyncGenerator<string, Measured> {
   yield 'measuring the instance without load'
   const { medianMs, meanMs } = await load.baseline()
   // The baseline is rounded as in the reports to the role `fleet`, so that both agree on what is slow.
   const baselineMs = Math.max(BASELINE_MIN_MS, Math.round(medianMs * 10) / 10)
-  const search = searchCapacity(FIRST_LOAD * 1_000 / Math.max(baselineMs, meanMs), maxRate)
+  const search = searchCapacity((FIRST_LOAD * 1_000) / Math.max(baselineMs, meanMs), maxRate)
   const steps: CalibrationStep[] = []
-  for (let next = search.next(); ;) {
+  for (let next = search.next(); ; ) {
     if (next.done === true) return { baselineMs, ...next.value, steps }
     yield `sending ${next.value} requests a second`
     const figures = await load.step(next.value, Math.max(baselineMs, meanMs) * multiplier)
@@ -114,14 +125,19 @@ async function * measure (load: LoadSteps, { multiplier, maxRate }: Input): Asyn
 }
 
 /** Why a result is not kept; null when it is the capacity of the instance. Pure. */
-export function whyInconclusive (
-  { carried, limit }: Pick<Measured, 'carried' | 'limit'>, sender: string
+export function whyInconclusive(
+  { carried, limit }: Pick<Measured, 'carried' | 'limit'>,
+  sender: string
 ): string | null {
   const atLeast = carried === null ? '' : `, which carries at least ${carried} requests a second`
   if (limit === 'sender') {
-    return `The limit was the sender on ${sender}, and not the instance${atLeast}. Send with --on from a node that ` +
+    return (
+      `The limit was the sender on ${sender}, and not the instance${atLeast}. Send with --on from a node that ` +
       'has more time, or send a file with costlier requests.'
+    )
   }
   if (limit === 'max-rate') return `The limit was --max-rate, and not the instance${atLeast}.`
-  return carried === null ? `The instance has carried none of the loads: it ${limit === 'slow' ? 'is slow' : 'fails'}.` : null
+  return carried === null
+    ? `The instance has carried none of the loads: it ${limit === 'slow' ? 'is slow' : 'fails'}.`
+    : null
 }

@@ -24,7 +24,7 @@ const FAILED_MAX = 0.01
  *
  * @param slowMs - the median above which the instance is slow
  */
-export function verdictOf (figures: StepFigures, baselineMs: number, slowMs: number): StepVerdict {
+export function verdictOf(figures: StepFigures, baselineMs: number, slowMs: number): StepVerdict {
   const { sent, failed, medianMs, hasPiledUp, lateMs, busy, isExhausted } = figures
   if (isExhausted || busy > BUSY_MAX || lateMs > (slowMs - baselineMs) / 2) return 'sender'
   if (failed > Math.max(1, sent * FAILED_MAX)) return 'errors'
@@ -41,10 +41,10 @@ type Found = Pick<Calibration, 'carried' | 'limit'>
 const rounded = (rate: number): number => Number(rate.toPrecision(3))
 
 /** Yields each load in requests a second, and gets its verdict. */
-export function * searchCapacity (first: number, maxRate: number): Generator<number, Found, StepVerdict> {
+export function* searchCapacity(first: number, maxRate: number): Generator<number, Found, StepVerdict> {
   let carried: number | null = null
-  let tooMuch: Pick<CalibrationStep, 'perSecond'> & { readonly limit: Found['limit'] } | null = null
-  for (let rate = Math.min(rounded(first), maxRate); ;) {
+  let tooMuch: (Pick<CalibrationStep, 'perSecond'> & { readonly limit: Found['limit'] }) | null = null
+  for (let rate = Math.min(rounded(first), maxRate); ; ) {
     let verdict = yield rate
     // A failed load is tried again, because the cause may have been a garbage collection or a cold cache.
     if (verdict !== 'carried') verdict = yield rate

@@ -9,7 +9,7 @@ import { quantileOfCounts } from '../monitoring/wait-reports.ts'
 export type Outgoing = Pick<RecordedRequest, 'method' | 'path' | 'headers' | 'body'>
 
 /** A status and the time until the first byte of the answer, or why there is none. */
-export type Outcome = { readonly status: number, readonly ms: number } | { readonly cause: string }
+export type Outcome = { readonly status: number; readonly ms: number } | { readonly cause: string }
 
 /** By this header, instances can tell a load test from the requests of users. */
 const REPLAY_HEADERS = { 'x-hivemind-replay': '1' }
@@ -31,17 +31,21 @@ export class LoadGenerator {
   #openCharacters = 0
   #isClosed = false
 
-  constructor (to: Destination, timeoutMs: number) {
+  constructor(to: Destination, timeoutMs: number) {
     this.#agent = new LoadTestAgent(to)
     this.#timeoutMs = timeoutMs
   }
 
-  get open (): number { return this.#open }
+  get open(): number {
+    return this.#open
+  }
   /** Whether the open requests take all the memory that they may. */
-  get isFull (): boolean { return this.#openCharacters >= OPEN_CHARACTERS_MAX }
+  get isFull(): boolean {
+    return this.#openCharacters >= OPEN_CHARACTERS_MAX
+  }
 
   /** Resolves when the answer has ended. It never rejects. */
-  async send (outgoing: Outgoing): Promise<Outcome> {
+  async send(outgoing: Outgoing): Promise<Outcome> {
     const characters = charactersOf(outgoing)
     this.#open++
     this.#openCharacters += characters
@@ -49,29 +53,34 @@ export class LoadGenerator {
       return await this.#exchange(outgoing)
     } catch (error) {
       const { code = 'error' } = error as NodeJS.ErrnoException
-      return { cause: error instanceof RequestTimeout ? 'timeout' : CAUSES[code] ?? code }
+      return { cause: error instanceof RequestTimeout ? 'timeout' : (CAUSES[code] ?? code) }
     } finally {
       this.#open--
       this.#openCharacters -= characters
     }
   }
 
-  async #exchange ({ method, path, headers: recorded, body: base64 }: Outgoing): Promise<Outcome> {
+  async #exchange({ method, path, headers: recorded, body: base64 }: Outgoing): Promise<Outcome> {
     const body = base64 === undefined ? undefined : Buffer.from(base64, 'base64')
-    const headers = { ...recorded, ...REPLAY_HEADERS, ...body !== undefined && { 'content-length': body.length } }
+    const headers = { ...recorded, ...REPLAY_HEADERS, ...(body !== undefined && { 'content-length': body.length }) }
     const transport = { agent: this.#agent }
-    const { status, totalMs, message, ended } = await sendRequest(transport, { method, path, headers, body }, {
-      timeoutMs: this.#timeoutMs,
-      headerBytesMax: HEADER_BYTES_MAX,
-      retry: ({ code }) => code === 'ECONNRESET' && SAFE_METHODS.includes(method) && !this.#isClosed ? transport : null
-    })
+    const { status, totalMs, message, ended } = await sendRequest(
+      transport,
+      { method, path, headers, body },
+      {
+        timeoutMs: this.#timeoutMs,
+        headerBytesMax: HEADER_BYTES_MAX,
+        retry: ({ code }) =>
+          code === 'ECONNRESET' && SAFE_METHODS.includes(method) && !this.#isClosed ? transport : null
+      }
+    )
     message.resume()
     // An answer may be a stream without an end, so a timeout during its body is no failure.
-    return await ended === 'broken off' ? { cause: 'broken off' } : { status, ms: totalMs }
+    return (await ended) === 'broken off' ? { cause: 'broken off' } : { status, ms: totalMs }
   }
 
   /** Ends the open requests too. */
-  close (): void {
+  close(): void {
     this.#isClosed = true
     this.#agent.destroy()
   }
@@ -85,20 +94,20 @@ export class LoadTally {
   readonly #times = new Map<number, number>()
   #maxMs = 0
 
-  add (outcome: Outcome): void {
+  add(outcome: Outcome): void {
     const name = 'cause' in outcome ? outcome.cause : outcome.status
     this.statuses[name] = (this.statuses[name] ?? 0) + 1
     if ('ms' in outcome) this.addTime(outcome.ms)
   }
 
-  addTime (ms: number): void {
+  addTime(ms: number): void {
     const number = Math.ceil(Math.log(Math.max(0.1, ms)) / Math.log(1.05))
     this.#times.set(number, (this.#times.get(number) ?? 0) + 1)
     this.#maxMs = Math.max(this.#maxMs, Math.round(ms * 10) / 10)
   }
 
   /** @param part - 0.5 for the median, and 1 for the longest time @returns null for fewer than three answers */
-  quantile (part: number): number | null {
+  quantile(part: number): number | null {
     const ms = quantileOfCounts(this.#times, part)
     return ms === null ? null : part === 1 ? this.#maxMs : Math.min(ms, this.#maxMs)
   }

@@ -18,7 +18,10 @@ const BASELINE_REQUESTS_MAX = 300
 const [OPEN_MIN, OPEN_MAX] = [20, 5_000]
 const BURST = 20
 
-export interface Baseline { readonly medianMs: number, readonly meanMs: number }
+export interface Baseline {
+  readonly medianMs: number
+  readonly meanMs: number
+}
 
 const isFailure = (outcome: Outcome): boolean => 'cause' in outcome || outcome.status >= 500 || outcome.status === 429
 
@@ -36,9 +39,11 @@ export class LoadSteps {
   readonly #settings: StepSettings
   #count = 0
 
-  constructor (settings: StepSettings) { this.#settings = settings }
+  constructor(settings: StepSettings) {
+    this.#settings = settings
+  }
 
-  async #send (): Promise<Outcome> {
+  async #send(): Promise<Outcome> {
     const { sender, requests } = this.#settings
     return await sender.send(requests[this.#count++ % requests.length] as Outgoing)
   }
@@ -48,7 +53,7 @@ export class LoadSteps {
    *
    * @throws when most of them are refused or fail
    */
-  async baseline (): Promise<Baseline> {
+  async baseline(): Promise<Baseline> {
     const { stepMs, maxRate, signal, isExpected } = this.#settings
     const [tally, times, startMs] = [new LoadTally(), [] as number[], performance.now()]
     const isOver = (sent: number, ms: number): boolean =>
@@ -62,7 +67,9 @@ export class LoadSteps {
     }
     if (times.length > sent / 2)
       return { medianMs: medianOf(times) ?? 0, meanMs: times.reduce((sum, ms) => sum + ms, 0) / times.length }
-    const statuses = Object.entries(tally.statuses).map(([status, count]) => `${status}: ${count}`).join(', ')
+    const statuses = Object.entries(tally.statuses)
+      .map(([status, count]) => `${status}: ${count}`)
+      .join(', ')
     throw new Error(`without any load, the instance refuses or fails most requests (${statuses})`)
   }
 
@@ -72,11 +79,11 @@ export class LoadSteps {
    * @param slowMeanMs - the mean response time of an instance that is just slow. The step ends early with four times as
    *   many open requests as such an instance would have.
    */
-  async step (rate: number, slowMeanMs: number): Promise<StepFigures> {
+  async step(rate: number, slowMeanMs: number): Promise<StepFigures> {
     const { sender, stepMs, signal } = this.#settings
-    const usual = rate * stepMs / 1_000
+    const usual = (rate * stepMs) / 1_000
     const count = Math.max(5, Math.round(Math.min(Math.max(usual, REQUESTS_MIN), usual * LONGER_MAX)))
-    const pile = OPEN_MIN + 4 * rate * slowMeanMs / 1_000
+    const pile = OPEN_MIN + (4 * rate * slowMeanMs) / 1_000
     const [tally, lateness] = [new LoadTally(), new LoadTally()]
     const [startMs, before] = [performance.now(), performance.eventLoopUtilization()]
     let [sent, failed, hasPiledUp, isFull] = [0, 0, false, false]
@@ -104,10 +111,10 @@ export class LoadSteps {
 }
 
 /** Yield `count` random times in milliseconds, in ascending order, with `rate` of them in an average second. */
-function * randomTimes (count: number, rate: number): Generator<number> {
+function* randomTimes(count: number, rate: number): Generator<number> {
   // Drawing the minimum of the remaining times needs no sorting (Bentley and Saxe 1980).
   for (let [left, rest] = [count, 1]; left > 0; left--) {
     rest *= Math.random() ** (1 / left)
-    yield (1 - rest) * count / rate * 1_000
+    yield (((1 - rest) * count) / rate) * 1_000
   }
 }

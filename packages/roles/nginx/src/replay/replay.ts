@@ -52,10 +52,12 @@ export class Replay {
   #firstDueMs: number | null = null
   #lastDueMs = 0
 
-  constructor (options: ReplayOptions) { this.#options = options }
+  constructor(options: ReplayOptions) {
+    this.#options = options
+  }
 
   /** Add the next part of the requests. @throws when the replay has not asked for a part */
-  add (requests: readonly RecordedRequest[], isLast: boolean): void {
+  add(requests: readonly RecordedRequest[], isLast: boolean): void {
     if (!this.#isPartAwaited) throw new Error('the replay has not asked for more requests')
     this.#parts.push(requests)
     this.#isPartAwaited = false
@@ -63,7 +65,7 @@ export class Replay {
   }
 
   /** Send all requests, and yield the progress. If the caller stops early, the open requests are aborted. */
-  async * run (signal: AbortSignal): AsyncGenerator<ReplayProgress> {
+  async *run(signal: AbortSignal): AsyncGenerator<ReplayProgress> {
     const ended = new AbortController()
     const sent = this.#sendAll(AbortSignal.any([signal, ended.signal]))
     sent.catch(() => {}).finally(() => ended.abort())
@@ -83,7 +85,7 @@ export class Replay {
     }
   }
 
-  async #sendAll (signal: AbortSignal): Promise<void> {
+  async #sendAll(signal: AbortSignal): Promise<void> {
     const { requests, sender } = this.#options
     while (this.#parts.length > 0 || !this.#hasAll) {
       const part = this.#parts.shift()
@@ -106,7 +108,7 @@ export class Replay {
     while (sender !== null && sender.open > 0) await delay(POLL_MS, undefined, { signal })
   }
 
-  async #waitUntil (dueMs: number, signal: AbortSignal): Promise<void> {
+  async #waitUntil(dueMs: number, signal: AbortSignal): Promise<void> {
     this.#startMs ??= performance.now() - dueMs
     for (;;) {
       signal.throwIfAborted()
@@ -120,7 +122,7 @@ export class Replay {
     }
   }
 
-  #count (outcome: Outcome, recorded: number | undefined): void {
+  #count(outcome: Outcome, recorded: number | undefined): void {
     this.#tally.add(outcome)
     if ('cause' in outcome || outcome.status >= 500) this.#counts.failed++
     if (!('status' in outcome) || recorded === undefined) return
@@ -128,14 +130,21 @@ export class Replay {
     if (isRefusal(recorded, outcome.status)) this.#counts.refused++
   }
 
-  #progress (wantsPart: boolean, isDone: boolean): ReplayProgress {
+  #progress(wantsPart: boolean, isDone: boolean): ReplayProgress {
     const [tally, tenths] = [this.#tally, (value: number): number => Math.round(value * 10) / 10]
     const seconds = (this.#lastDueMs - (this.#firstDueMs ?? 0) + this.#behindMs) / 1_000
     const summary = {
-      route: this.#options.route, seconds: tenths(seconds), ...this.#counts,
-      perSecond: tenths(this.#counts.sent / Math.max(1, seconds)), statuses: { ...tally.statuses },
-      medianMs: tally.quantile(0.5), p90Ms: tally.quantile(0.9), p99Ms: tally.quantile(0.99), maxMs: tally.quantile(1),
-      skipped: { ...this.#skipped }, behindSeconds: tenths(this.#behindMs / 1_000)
+      route: this.#options.route,
+      seconds: tenths(seconds),
+      ...this.#counts,
+      perSecond: tenths(this.#counts.sent / Math.max(1, seconds)),
+      statuses: { ...tally.statuses },
+      medianMs: tally.quantile(0.5),
+      p90Ms: tally.quantile(0.9),
+      p99Ms: tally.quantile(0.99),
+      maxMs: tally.quantile(1),
+      skipped: { ...this.#skipped },
+      behindSeconds: tenths(this.#behindMs / 1_000)
     }
     return { id: this.id, wantsPart, isDone, summary }
   }

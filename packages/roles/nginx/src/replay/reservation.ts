@@ -35,7 +35,11 @@ const question = z.object({ id: z.uuid(), instance: z.string().max(300), isOver:
 const answer = z.object({ id: z.uuid(), open: z.number(), harm: z.string().max(500) })
 
 /** What a balancer has reported last. */
-interface Report { readonly atMs: number, readonly quiet: number, readonly harm: string }
+interface Report {
+  readonly atMs: number
+  readonly quiet: number
+  readonly harm: string
+}
 
 export const routesUsing = (instance: string, routes: readonly Route[], pools: Pools): readonly Route[] =>
   routes.filter(route => instancesOf(route, pools).some(({ id }) => id === instance))
@@ -43,11 +47,13 @@ export const routesUsing = (instance: string, routes: readonly Route[], pools: P
 export class Reservations {
   readonly #poolsOf: (view: View) => Pools
   /** The reservation that this balancer obeys, whichever node has made it. */
-  #followed: { readonly id: string, readonly watch: UserWatch, untilMs: number } | null = null
+  #followed: { readonly id: string; readonly watch: UserWatch; untilMs: number } | null = null
   /** The reservation that this node has made, with the latest report of each balancer. */
-  #own: { readonly id: string, readonly reports: Map<string, Report> } | null = null
+  #own: { readonly id: string; readonly reports: Map<string, Report> } | null = null
 
-  constructor (poolsOf: (view: View) => Pools) { this.#poolsOf = poolsOf }
+  constructor(poolsOf: (view: View) => Pools) {
+    this.#poolsOf = poolsOf
+  }
 
   readonly receives: Readonly<Record<string, Receive<Config, View>>> = {
     [ASKED]: async (value, from, { view, broadcast }) => {
@@ -64,9 +70,10 @@ export class Reservations {
     }
   }
 
-  async #follow (
-    { id, instance, isOver }: z.output<typeof question>, view: View
-  ): Promise<{ readonly open: number, readonly harm: string } | null> {
+  async #follow(
+    { id, instance, isOver }: z.output<typeof question>,
+    view: View
+  ): Promise<{ readonly open: number; readonly harm: string } | null> {
     const nowMs = performance.now()
     if (this.#followed?.id !== id) {
       if (isOver) return null
@@ -90,11 +97,11 @@ export class Reservations {
    *
    * @returns `drained` resolves when the load may begin, and `ended` when the balancers have been told of the end
    */
-  reserve (instance: string, context: ProxyContext, stop: AbortController) {
+  reserve(instance: string, context: ProxyContext, stop: AbortController) {
     const own = { id: randomUUID(), reports: new Map<string, Report>() }
     const [startMs, { signal }] = [performance.now(), stop]
-    const busy = (): readonly string[] => context.view.balancers.map(({ name }) => name)
-      .filter(name => (own.reports.get(name)?.quiet ?? 0) < QUIET_REPORTS)
+    const busy = (): readonly string[] =>
+      context.view.balancers.map(({ name }) => name).filter(name => (own.reports.get(name)?.quiet ?? 0) < QUIET_REPORTS)
     const renew = async (): Promise<void> => {
       while (!signal.aborted) {
         await context.broadcast(ASKED, { id: own.id, instance, isOver: false })
@@ -114,15 +121,17 @@ export class Reservations {
       if (problem !== null) throw new Error(problem)
     }
     this.#own = own
-    const ended = renew().catch((error: unknown) => stop.abort(error)).then(async () => {
-      // If this message is lost, the reservation expires a little later.
-      await context.broadcast(ASKED, { id: own.id, instance, isOver: true }).catch(() => {})
-    })
+    const ended = renew()
+      .catch((error: unknown) => stop.abort(error))
+      .then(async () => {
+        // If this message is lost, the reservation expires a little later.
+        await context.broadcast(ASKED, { id: own.id, instance, isOver: true }).catch(() => {})
+      })
     return { drained: drain(), ended }
   }
 
   /** Why the load must end; null while it may go on. */
-  #danger (instance: string, reports: ReadonlyMap<string, Report>, startMs: number, view: View): string | null {
+  #danger(instance: string, reports: ReadonlyMap<string, Report>, startMs: number, view: View): string | null {
     const [node, report] = [...reports].find(([, { harm }]) => harm !== '') ?? []
     if (report !== undefined) return `${report.harm}, says ${node}`
     const silent = view.balancers.find(

@@ -29,13 +29,17 @@ export class UserWatch {
   #started = Infinity
 
   /** @returns what has happened to users; empty for nothing */
-  harmIn ({ started, routes }: Reading): string {
+  harmIn({ started, routes }: Reading): string {
     if (++this.#readings === 2) this.#started = started
     if (started > this.#started) return 'users reach the instance, since no other can take them or a route is sticky'
-    return Object.entries(routes).map(([route, counts]) => this.#harmTo(route, counts)).find(harm => harm !== '') ?? ''
+    return (
+      Object.entries(routes)
+        .map(([route, counts]) => this.#harmTo(route, counts))
+        .find(harm => harm !== '') ?? ''
+    )
   }
 
-  #harmTo (route: string, counts: RequestCounts): string {
+  #harmTo(route: string, counts: RequestCounts): string {
     const [usual, from] = [this.#usual.get(route), this.#from.get(route)]
     if (usual === undefined || usual.requests < WINDOW) this.#usual.set(route, counts)
     const latest = countsSince(from ?? counts, counts)

@@ -12,7 +12,7 @@ type Access = Pick<RouteDefinition, 'allow' | 'auth'> & { readonly directives: r
 /** @throws {SyntaxError} */
 export const accessLines = (route: Access): readonly Directive[] => [...networkLines(route), ...authLines(route)]
 
-function networkLines ({ allow = [], directives }: Access): readonly Directive[] {
+function networkLines({ allow = [], directives }: Access): readonly Directive[] {
   if (allow.length === 0) return []
   expectNetworks(allow)
   // nginx obeys `return` before it looks at the client.
@@ -21,14 +21,20 @@ function networkLines ({ allow = [], directives }: Access): readonly Directive[]
   return [...allow.map((one): Directive => ['allow', one]), ['deny', 'all']]
 }
 
-function authLines ({ auth = '', directives }: Access): readonly Directive[] {
+function authLines({ auth = '', directives }: Access): readonly Directive[] {
   if (auth === '') return []
   if (!SECRET.test(auth))
-    throw new SyntaxError(`auth "${auth}": expected the name of a secret that begins with "nginx.", such as nginx.staff`)
+    throw new SyntaxError(
+      `auth "${auth}": expected the name of a secret that begins with "nginx.", such as nginx.staff`
+    )
   if (directives.some(([name]) => name === 'return'))
     throw new SyntaxError('auth: the directive "return" would override it; remove that')
   // Lua turns the realm off for a login that it remembers. Each location resets it, as a request may pass several.
-  return [['set', '$hive_realm', 'Restricted'], ['auth_basic', '$hive_realm'], ['auth_basic_user_file', userFile(auth)]]
+  return [
+    ['set', '$hive_realm', 'Restricted'],
+    ['auth_basic', '$hive_realm'],
+    ['auth_basic_user_file', userFile(auth)]
+  ]
 }
 
 const userFile = (auth: string): string => `${FILES.users}/${auth}`
@@ -37,7 +43,7 @@ const userFile = (auth: string): string => `${FILES.users}/${auth}`
 const needsAllChecks = ({ directives }: Access): boolean => !directives.some(([name]) => name === 'satisfy')
 
 /** The Lua call that limits the time spent on passwords; empty for a route without `auth`. */
-export function loginPacing (route: Access): string {
+export function loginPacing(route: Access): string {
   if (!route.auth) return ''
   const file = needsAllChecks(route) ? `, '${userFile(route.auth)}'` : ''
   return `require('logins').pace('${route.auth}'${file})`
@@ -59,8 +65,7 @@ const DOT_SEGMENT = String.raw`^[^?]*([/\x5c]|%2f|%5c)(\.|%2e){2}([/\x5c;?#]|%2f
  * @param routes - those of its host
  */
 export const dotSegmentLines = (routes: readonly Access[]): string =>
-  routes.length > 1 && routes.some(isProtected)
-    ? `    if ($request_uri ~* "${DOT_SEGMENT}") { return 400; }\n` : ''
+  routes.length > 1 && routes.some(isProtected) ? `    if ($request_uri ~* "${DOT_SEGMENT}") { return 400; }\n` : ''
 
 /** A segment with an encoded slash, which nginx counts as two, or an empty one or a dot, which it does not count. */
 const AMBIGUOUS_SEGMENT = String.raw`/([^/?]*%2f|(\.|%2e)?/)`
@@ -72,14 +77,19 @@ const AMBIGUOUS_SEGMENT = String.raw`/([^/?]*%2f|(\.|%2e)?/)`
  *
  * @param routes - those of its host
  */
-export function ambiguousPathLines<Route extends Access & Pick<RouteDefinition, 'path'>> (
+export function ambiguousPathLines<Route extends Access & Pick<RouteDefinition, 'path'>>(
   routes: readonly Route[]
 ): (route: Route) => string {
   const guarded = routes.filter(isProtected)
   return route => {
-    const depth = Math.max(0, ...guarded.filter(other => other !== route)
-      .flatMap(({ path }) => [depthOf(route), path.split('/').lastIndexOf('*')]))
-    return depth === 0 ? ''
+    const depth = Math.max(
+      0,
+      ...guarded
+        .filter(other => other !== route)
+        .flatMap(({ path }) => [depthOf(route), path.split('/').lastIndexOf('*')])
+    )
+    return depth === 0
+      ? ''
       : `      if ($request_uri ~* "^(/[^/?]*){0,${depth - 1}}${AMBIGUOUS_SEGMENT}") { return 400; }\n`
   }
 }

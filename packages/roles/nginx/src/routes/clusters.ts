@@ -37,8 +37,10 @@ export const isPrivate = (address: string): boolean => PRIVATE.check(address, ip
 export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12)
 
 /** @throws {SyntaxError} */
-function parseCluster (url: string, route: Clusters): Cluster {
-  const fail = (expected: string): never => { throw new SyntaxError(`clusters "${url.slice(0, 80)}": ${expected}`) }
+function parseCluster(url: string, route: Clusters): Cluster {
+  const fail = (expected: string): never => {
+    throw new SyntaxError(`clusters "${url.slice(0, 80)}": ${expected}`)
+  }
   const target = /^https?:\/\/[^/?#@\\]+\/?$/.test(url) && URL.canParse(url) ? parseTargetOf(url, route) : null
   if (target?.type !== 'server') return fail(`expected https://HOST, http://ADDRESS:PORT, or only ${RECEIVE_ONLY}`)
   const { secure, host, port } = target
@@ -50,7 +52,7 @@ function parseCluster (url: string, route: Clusters): Cluster {
 type Clusters = Pick<Route, 'clusters' | 'adminTargets' | 'inheritedTargets'>
 
 /** The other clusters of a route, without duplicates. @throws {SyntaxError} */
-export function clustersOf (route: Clusters): readonly Cluster[] {
+export function clustersOf(route: Clusters): readonly Cluster[] {
   const { clusters = [] } = route
   if (clusters.length === 0 || clusters.join() === RECEIVE_ONLY) return []
   return [...new Map(clusters.map(url => parseCluster(url, route)).map(one => [one.id, one])).values()]
@@ -61,7 +63,7 @@ export const takesClusterRequests = ({ clusters = [], maintenance }: Clusters & 
   clusters.length > 0 && maintenance === ''
 
 /** Why a route cannot have other clusters; null when it can. @throws {SyntaxError} for an invalid address */
-export function clustersProblem (route: Route): string | null {
+export function clustersProblem(route: Route): string | null {
   const { clusters = [], targets, protocol, directives } = route
   if (clusters.length === 0) return null
   clustersOf(route)

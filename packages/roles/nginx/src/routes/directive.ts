@@ -6,17 +6,63 @@ import type { RouteDefinition } from '@hivemind/contracts'
 
 /** Directives that concern only the requests of the route, and neither run code nor choose files of the node. */
 export const ALLOWED_DIRECTIVES: ReadonlySet<string> = new Set([
-  'add_header', 'add_trailer', 'allow', 'charset', 'client_body_buffer_size', 'client_body_timeout',
-  'client_max_body_size', 'default_type', 'deny', 'error_page', 'etag', 'expires', 'gzip', 'gzip_comp_level',
-  'gzip_min_length', 'gzip_proxied', 'gzip_types', 'gzip_vary', 'if_modified_since', 'index', 'keepalive_timeout',
-  'limit_rate', 'limit_rate_after', 'proxy_buffer_size', 'proxy_buffering', 'proxy_buffers',
-  'proxy_busy_buffers_size', 'proxy_connect_timeout', 'proxy_cookie_domain', 'proxy_cookie_flags', 'proxy_cookie_path',
-  'proxy_hide_header', 'proxy_http_version', 'proxy_ignore_client_abort', 'proxy_intercept_errors',
-  'proxy_max_temp_file_size', 'proxy_method', 'proxy_next_upstream', 'proxy_next_upstream_timeout',
-  'proxy_next_upstream_tries', 'proxy_pass_header', 'proxy_pass_request_body', 'proxy_pass_request_headers',
-  'proxy_read_timeout', 'proxy_redirect', 'proxy_request_buffering', 'proxy_send_timeout', 'proxy_set_header',
-  'proxy_ssl_name', 'proxy_ssl_verify', 'return', 'rewrite', 'satisfy', 'send_timeout', 'sub_filter',
-  'sub_filter_once', 'sub_filter_types'
+  'add_header',
+  'add_trailer',
+  'allow',
+  'charset',
+  'client_body_buffer_size',
+  'client_body_timeout',
+  'client_max_body_size',
+  'default_type',
+  'deny',
+  'error_page',
+  'etag',
+  'expires',
+  'gzip',
+  'gzip_comp_level',
+  'gzip_min_length',
+  'gzip_proxied',
+  'gzip_types',
+  'gzip_vary',
+  'if_modified_since',
+  'index',
+  'keepalive_timeout',
+  'limit_rate',
+  'limit_rate_after',
+  'proxy_buffer_size',
+  'proxy_buffering',
+  'proxy_buffers',
+  'proxy_busy_buffers_size',
+  'proxy_connect_timeout',
+  'proxy_cookie_domain',
+  'proxy_cookie_flags',
+  'proxy_cookie_path',
+  'proxy_hide_header',
+  'proxy_http_version',
+  'proxy_ignore_client_abort',
+  'proxy_intercept_errors',
+  'proxy_max_temp_file_size',
+  'proxy_method',
+  'proxy_next_upstream',
+  'proxy_next_upstream_timeout',
+  'proxy_next_upstream_tries',
+  'proxy_pass_header',
+  'proxy_pass_request_body',
+  'proxy_pass_request_headers',
+  'proxy_read_timeout',
+  'proxy_redirect',
+  'proxy_request_buffering',
+  'proxy_send_timeout',
+  'proxy_set_header',
+  'proxy_ssl_name',
+  'proxy_ssl_verify',
+  'return',
+  'rewrite',
+  'satisfy',
+  'send_timeout',
+  'sub_filter',
+  'sub_filter_once',
+  'sub_filter_types'
 ])
 
 const LENGTH_MAX = 1_024
@@ -48,15 +94,18 @@ export const isBufferSize = ([name, size]: Directive): boolean =>
  *
  * @throws {SyntaxError}
  */
-export function parseDirective (text: string): Directive {
-  const fail = (problem: string): never => { throw new SyntaxError(`directive "${text.slice(0, 80)}": ${problem}`) }
+export function parseDirective(text: string): Directive {
+  const fail = (problem: string): never => {
+    throw new SyntaxError(`directive "${text.slice(0, 80)}": ${problem}`)
+  }
   if (text.length > LENGTH_MAX) fail(`it has more than ${LENGTH_MAX} characters`)
   if (/[\p{Cc}\p{Cs}]/u.test(text)) fail('it has control characters')
   const words = splitWords(text.trim().replace(/;$/, ''))
   if (/^\s*if\b/.test(text)) fail('"if" is not allowed; docs/reference/routes.md lists the directives that are')
   if (typeof words === 'string') return fail(words)
   const [name = '', ...values] = words
-  if (!ALLOWED_DIRECTIVES.has(name)) fail(`"${name.slice(0, 40)}" is not allowed; docs/reference/routes.md lists those that are`)
+  if (!ALLOWED_DIRECTIVES.has(name))
+    fail(`"${name.slice(0, 40)}" is not allowed; docs/reference/routes.md lists those that are`)
   const [, group] = RESERVED_GROUP.exec(values.join(' ')) ?? []
   if (group !== undefined) fail(`the group "${group}" would replace a variable of the balancer; choose another name`)
   return [name, ...values]
@@ -66,7 +115,7 @@ export function parseDirective (text: string): Directive {
 const WORD = / *(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|((?:[^ "'{};\\]|\\.)(?:[^ {};\\]|\\.)*))(?= |$)/y
 
 /** @returns the words, or what is wrong */
-function splitWords (text: string): readonly string[] | string {
+function splitWords(text: string): readonly string[] | string {
   const words: string[] = []
   WORD.lastIndex = 0
   while (WORD.lastIndex < text.trimEnd().length) {
@@ -80,7 +129,7 @@ function splitWords (text: string): readonly string[] | string {
 }
 
 /** Separate directives at semicolons that are not in quotes. */
-export function splitDirectives (text: string): readonly string[] {
+export function splitDirectives(text: string): readonly string[] {
   const parts = text.match(/(?:"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|\\.|[^;])+/gs) ?? []
   return parts.map(part => part.trim()).filter(part => part !== '')
 }

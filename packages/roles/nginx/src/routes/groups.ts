@@ -10,7 +10,10 @@ import { isProxied, poolNameOf } from './target.ts'
 type Grouped = Pick<Route, 'groups'>
 
 /** An instance as `groups.lua` takes it. */
-export interface Member extends Instance { readonly group: string, readonly weight: number }
+export interface Member extends Instance {
+  readonly group: string
+  readonly weight: number
+}
 
 /** The pool with all instances that the targets of a route have. */
 export const targetPool = ({ targets }: Pick<Route, 'targets'>): string => poolNameOf(targets.filter(isProxied))
@@ -23,11 +26,13 @@ export const balancedPool = (route: Route): string =>
 export const admitsByName = ({ groups }: Grouped): boolean =>
   groups?.every(({ instances }) => instances !== undefined) === true
 
-function groupOf (groups: readonly RouteGroup[], { node, name = node, tags = [] }: Instance): RouteGroup | undefined {
+function groupOf(groups: readonly RouteGroup[], { node, name = node, tags = [] }: Instance): RouteGroup | undefined {
   // The name of a node also stands for its registered instances with an ID, which are named `ID.NODE`.
   const listedAs = name.includes('.') ? node : name
-  return groups.find(group => group.instances?.includes(listedAs) ?? tags.includes(group.name)) ??
+  return (
+    groups.find(group => group.instances?.includes(listedAs) ?? tags.includes(group.name)) ??
     groups.find(group => group.name === OTHERS && group.instances === undefined)
+  )
 }
 
 /** The instances that get requests, each with its group. */
@@ -38,8 +43,9 @@ export const membersOf = ({ groups = [] }: Grouped, instances: readonly Instance
   })
 
 /** Add the pools of routes with groups to those of their services. */
-export function withGroups (pools: Pools, routes: readonly Route[]): Pools {
-  const grouped = routes.filter(({ groups }) => groups !== undefined)
+export function withGroups(pools: Pools, routes: readonly Route[]): Pools {
+  const grouped = routes
+    .filter(({ groups }) => groups !== undefined)
     .map(route => [balancedPool(route), membersOf(route, pools[targetPool(route)] ?? [])])
   return { ...pools, ...Object.fromEntries(grouped) }
 }
@@ -48,12 +54,14 @@ export function withGroups (pools: Pools, routes: readonly Route[]): Pools {
  * An instance that the deployer has not admitted must get no requests through another route either. So a route without
  * groups inherits those of a route that admits the same service's instances by name.
  */
-export function inheritGroups (routes: readonly Route[]): readonly Route[] {
+export function inheritGroups(routes: readonly Route[]): readonly Route[] {
   const named = new Map(routes.filter(admitsByName).map(route => [targetPool(route), route]))
-  return named.size === 0 ? routes : routes.map(route => {
-    const other = route.groups === undefined ? named.get(targetPool(route)) : undefined
-    return other === undefined ? route : { ...route, groups: other.groups, ...other.hold && { hold: true } }
-  })
+  return named.size === 0
+    ? routes
+    : routes.map(route => {
+        const other = route.groups === undefined ? named.get(targetPool(route)) : undefined
+        return other === undefined ? route : { ...route, groups: other.groups, ...(other.hold && { hold: true }) }
+      })
 }
 
 /**
@@ -62,15 +70,23 @@ export function inheritGroups (routes: readonly Route[]): readonly Route[] {
 const TCP_WEIGHTS = 1_000
 
 /** The weights of the instances of a TCP route by their ids; undefined while they are all in one group. */
-export function tcpWeights (route: Grouped, instances: readonly Instance[]): Record<string, number> | undefined {
+export function tcpWeights(route: Grouped, instances: readonly Instance[]): Record<string, number> | undefined {
   const groups = [...Map.groupBy(membersOf(route, instances), ({ group }) => group).values()]
   const total = groups.reduce((sum, [first]) => sum + (first?.weight ?? 0), 0)
-  return groups.length < 2 ? undefined : Object.fromEntries(groups.flatMap(members => members.map(one =>
-    [streamServerOf(one), Math.max(1, Math.round(TCP_WEIGHTS * one.weight / total / members.length))])))
+  return groups.length < 2
+    ? undefined
+    : Object.fromEntries(
+        groups.flatMap(members =>
+          members.map(one => [
+            streamServerOf(one),
+            Math.max(1, Math.round((TCP_WEIGHTS * one.weight) / total / members.length))
+          ])
+        )
+      )
 }
 
 /** Why the groups of a route cannot be used; null when they can. */
-export function groupsProblem ({ groups, targets }: Pick<Route, 'groups' | 'targets'>): string | null {
+export function groupsProblem({ groups, targets }: Pick<Route, 'groups' | 'targets'>): string | null {
   if (groups === undefined) return null
   if (targets[0]?.type !== 'service') return 'weights: expected a route to a service'
   const twice = groups.find(({ name }, index) => groups.findIndex(other => other.name === name) < index)
@@ -83,7 +99,7 @@ export function groupsProblem ({ groups, targets }: Pick<Route, 'groups' | 'targ
  * @returns undefined for an empty text
  * @throws {SyntaxError}
  */
-export function parseWeights (text: string): RouteGroup[] | undefined {
+export function parseWeights(text: string): RouteGroup[] | undefined {
   if (text === '') return undefined
   const groups = text.split(',').map(part => {
     const [, name, weight] = /^\s*([a-z0-9-]+|\*)=(\d{1,4})\s*$/.exec(part) ?? []
@@ -97,8 +113,8 @@ export function parseWeights (text: string): RouteGroup[] | undefined {
 }
 
 /** The instances that a route sends requests to. */
-export function instancesOf (route: Pick<Route, 'targets' | 'groups'>, pools: Pools): readonly Instance[] {
-  const all = route.targets.some(isProxied) ? pools[targetPool(route)] ?? [] : []
+export function instancesOf(route: Pick<Route, 'targets' | 'groups'>, pools: Pools): readonly Instance[] {
+  const all = route.targets.some(isProxied) ? (pools[targetPool(route)] ?? []) : []
   return route.groups === undefined ? all : membersOf(route, all)
 }
 

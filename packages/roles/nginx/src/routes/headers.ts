@@ -18,7 +18,7 @@ const HEADER = /^\s*([A-Za-z0-9][A-Za-z0-9_-]{0,127})\s*:([^\p{Cc}\p{Cs}]*)$/u
 const FRAMING = /^(content-length|transfer-encoding|connection|upgrade)$/i
 
 /** @returns its name, and its value as nginx must get it @throws {SyntaxError} */
-function parseHeader (option: string, text: string): readonly [name: string, value: string] {
+function parseHeader(option: string, text: string): readonly [name: string, value: string] {
   const [, name, value = ''] = HEADER.exec(text) ?? []
   if (name === undefined)
     throw new SyntaxError(`${option} ${JSON.stringify(text.slice(0, 80))}: expected "NAME: VALUE" on one line`)
@@ -31,17 +31,22 @@ function parseHeader (option: string, text: string): readonly [name: string, val
 const RELAY_TICKET = /^\s*x[-_]hivemind[-_]relay\b/i
 
 /** Why a route must not set one of its request headers; null if it may set them all. @throws {SyntaxError} */
-export function ownHeaderProblem (route: Headers & { readonly directives: readonly Directive[] }): string | null {
-  const setsTicket = [...headerLines(route), ...route.directives]
-    .some(([directive, name = '']) => directive === 'proxy_set_header' && RELAY_TICKET.test(name))
+export function ownHeaderProblem(route: Headers & { readonly directives: readonly Directive[] }): string | null {
+  const setsTicket = [...headerLines(route), ...route.directives].some(
+    ([directive, name = '']) => directive === 'proxy_set_header' && RELAY_TICKET.test(name)
+  )
   return setsTicket ? 'the balancer writes the header X-Hivemind-Relay itself; choose another name' : null
 }
 
 const HSTS_FLAGS = ['includeSubDomains', 'preload']
 
 /** @param text - such as `365d includeSubDomains` @throws {SyntaxError} */
-function hstsPolicy (text: string): string {
-  const [time = '', ...words] = text.trim().toLowerCase().split(/[\s,;]+/).filter(word => word !== '')
+function hstsPolicy(text: string): string {
+  const [time = '', ...words] = text
+    .trim()
+    .toLowerCase()
+    .split(/[\s,;]+/)
+    .filter(word => word !== '')
   const flags = HSTS_FLAGS.filter(flag => words.includes(flag.toLowerCase()))
   try {
     const seconds = time === '0' ? 0 : Math.round(parseDuration(time) / 1_000)
@@ -61,13 +66,15 @@ export const hstsLines = ({ hsts = '' }: Headers): readonly Directive[] =>
   hsts === '' ? [] : [['set', '$hive_hsts_policy', hstsPolicy(hsts)]]
 
 /** @throws {SyntaxError} */
-export function headerLines ({ requestHeaders = [], responseHeaders = [], hsts = '' }: Headers): readonly Directive[] {
+export function headerLines({ requestHeaders = [], responseHeaders = [], hsts = '' }: Headers): readonly Directive[] {
   const responses = responseHeaders.map(text => parseHeader('response-header', text))
   if (hsts !== '') responses.push(['Strict-Transport-Security', '$hive_hsts'])
   return [
     ...requestHeaders.map((text): Directive => ['proxy_set_header', ...parseHeader('request-header', text)]),
-    ...responses.flatMap(([name, value]): Directive[] =>
-      [['proxy_hide_header', name], ['add_header', name, value, 'always']])
+    ...responses.flatMap(([name, value]): Directive[] => [
+      ['proxy_hide_header', name],
+      ['add_header', name, value, 'always']
+    ])
   ]
 }
 
@@ -78,7 +85,7 @@ const NOT_ON_ERRORS =
   /^((.+-)?cache-control|(surrogate|edge)-control|expires|etag|retry-after|content-(type|encoding|disposition))$/i
 
 /** The headers of a route that the balancer's own errors have too, so that a front end can read these (CORS). */
-export function errorHeaders (route: Headers & { readonly directives: readonly Directive[] }): readonly Directive[] {
+export function errorHeaders(route: Headers & { readonly directives: readonly Directive[] }): readonly Directive[] {
   const added = (lines: readonly Directive[]): readonly Directive[] =>
     lines.filter(([directive, name = '']) => directive === 'add_header' && !NOT_ON_ERRORS.test(name))
   const custom = added(route.directives)
@@ -87,8 +94,16 @@ export function errorHeaders (route: Headers & { readonly directives: readonly D
 }
 
 /** The named location that answers errors with these headers. */
-export const errorLocation = (headers: readonly Directive[]): string => headers.length === 0 ? '@hive_error'
-  : `@hive_error_${createHash('sha256').update(JSON.stringify(headers)).digest('hex').slice(0, 16)}`
+export const errorLocation = (headers: readonly Directive[]): string =>
+  headers.length === 0
+    ? '@hive_error'
+    : `@hive_error_${createHash('sha256').update(JSON.stringify(headers)).digest('hex').slice(0, 16)}`
 
-export const errorPage = (headers: readonly Directive[]): Directive =>
-  ['error_page', '500', '502', '503', '504', errorLocation(headers)]
+export const errorPage = (headers: readonly Directive[]): Directive => [
+  'error_page',
+  '500',
+  '502',
+  '503',
+  '504',
+  errorLocation(headers)
+]

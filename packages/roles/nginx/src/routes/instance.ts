@@ -31,13 +31,17 @@ export interface Instance {
 /** Instances by the name of their pool. */
 export type Pools = Readonly<Record<string, readonly Instance[]>>
 
-export function instanceAt (host: string, port: number, node: string): Instance {
+export function instanceAt(host: string, port: number, node: string): Instance {
   const address = hostText(host)
   return { id: `${address}:${port}`, address, port, node }
 }
 
-export const socketAt = (path: string, node: string): Instance =>
-  ({ id: `unix:${path}`, address: `unix:${path}`, port: 0, node })
+export const socketAt = (path: string, node: string): Instance => ({
+  id: `unix:${path}`,
+  address: `unix:${path}`,
+  port: 0,
+  node
+})
 
 export const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
 

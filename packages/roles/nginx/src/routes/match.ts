@@ -8,7 +8,7 @@ export const uniqueKeyOf = (match: Match): string => routeKey(match, digestOf)
 export const routeNameOf = (match: Match): string => routeName(match, digestOf)
 
 /** The number of segments in the path. */
-export const depthOf = ({ path }: Pick<Match, 'path'>): number => path === '/' ? 0 : path.split('/').length - 1
+export const depthOf = ({ path }: Pick<Match, 'path'>): number => (path === '/' ? 0 : path.split('/').length - 1)
 
 /** A regular expression for what begins with a path, for nginx and for JavaScript; empty for `/`. */
 export const prefixPattern = (path: string): string =>
@@ -29,10 +29,14 @@ export const hostsOverlap = (one: string, other: string): boolean =>
  *
  * @param path - decoded, without a query
  */
-export function findRoute<Route extends Match> (routes: readonly Route[], host: string, path: string): Route | null {
+export function findRoute<Route extends Match>(routes: readonly Route[], host: string, path: string): Route | null {
   const ranks = routes.map(route => hostRank(route.host, host))
   const best = ranks.reduce((one, other) => Math.max(one, other), -1)
   if (best < 0) return null
-  return routes.filter((_, index) => ranks[index] === best).sort(bySpecificity)
-    .find(route => new RegExp(pathPattern(route.path)).test(path)) ?? null
+  return (
+    routes
+      .filter((_, index) => ranks[index] === best)
+      .sort(bySpecificity)
+      .find(route => new RegExp(pathPattern(route.path)).test(path)) ?? null
+  )
 }

@@ -15,7 +15,7 @@ const isIn = (path: string, allowed: readonly string[]): boolean =>
   allowed.some(one => path === one || path.startsWith(`${one}/`))
 
 /** Why a route must not use its directory or socket, by the settings of the role; null when it may. */
-export function pathProblem ({ targets: [target] }: Pick<Route, 'targets'>, paths: LocalPaths): string | null {
+export function pathProblem({ targets: [target] }: Pick<Route, 'targets'>, paths: LocalPaths): string | null {
   const setting = (name: keyof LocalPaths): string =>
     `the setting "${name}" of the role has ${paths[name].join(', ') || 'none'}`
   if (target?.type === 'files' && !isIn(target.directory, paths.directories))
@@ -35,13 +35,16 @@ export const isLocalAddress = (host: string): boolean => closedRangeOf(host)?.ki
  *
  * @param found - what the names of its servers lead to
  */
-export function permissionProblem (
-  route: Route, { tcpPermitted }: Pick<Config, 'tcpPermitted'>, found: readonly Endpoint[] = []
+export function permissionProblem(
+  route: Route,
+  { tcpPermitted }: Pick<Config, 'tcpPermitted'>,
+  found: readonly Endpoint[] = []
 ): string | null {
   if (!isStream(route)) return null
   const problem = streamPortProblem(route, tcpPermitted)
   if (problem !== null) return problem
-  const missing = route.targets.flatMap(target => target.type === 'server' ? [target, ...found] : [])
+  const missing = route.targets
+    .flatMap(target => (target.type === 'server' ? [target, ...found] : []))
     .filter(({ host }) => isLocalAddress(host))
     .map(permitFor)
     .find(entry => !tcpPermitted.includes(entry))

@@ -1,9 +1,33 @@
 /** Keeps the access rules that a command does not name, and tells what a write of a route opens. Pure. */
 import {
-  type Access, ALLOW_OWNER_TAG, APPLICATION_TAG, accessFields, accessIn, audienceOf, FILED_USERS_TAG, fallsBackTo,
-  inheritanceIn, isAccessRule, isAddressRule, isDeclaredPrivate, isRestricted, isSameAccess, isStream, lostRules,
-  matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE, type RouteEntry, routeEntryOf, routeTableOf, SERVICE_TAG,
-  servingRoute, widerListLines, withInherited
+  type Access,
+  ALLOW_OWNER_TAG,
+  APPLICATION_TAG,
+  accessFields,
+  accessIn,
+  audienceOf,
+  FILED_USERS_TAG,
+  fallsBackTo,
+  inheritanceIn,
+  isAccessRule,
+  isAddressRule,
+  isDeclaredPrivate,
+  isRestricted,
+  isSameAccess,
+  isStream,
+  lostRules,
+  matchText,
+  OPEN_ACCESS,
+  openingsOf,
+  openSiblingLine,
+  ROUTE,
+  type RouteEntry,
+  routeEntryOf,
+  routeTableOf,
+  SERVICE_TAG,
+  servingRoute,
+  widerListLines,
+  withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { type Route, readRoute } from './route.ts'
@@ -13,32 +37,41 @@ type Definition = ResourceRow['definition']
 export const entryOf = (route: Route): RouteEntry =>
   routeEntryOf({ ...route, directives: route.directives.map(words => words.join(' ')) })
 
-const directivesIn = ({ directives }: Definition): readonly string[] => Array.isArray(directives) ? directives : []
+const directivesIn = ({ directives }: Definition): readonly string[] => (Array.isArray(directives) ? directives : [])
 
 const inheritanceOf = (entry: RouteEntry, others: readonly RouteEntry[]) =>
-  inheritanceIn(routeTableOf(others), entry, others.filter(({ target }) => target === entry.target))
+  inheritanceIn(
+    routeTableOf(others),
+    entry,
+    others.filter(({ target }) => target === entry.target)
+  )
 
 /** The fields of `route add` with the rules that they inherit, and a note if there are any. */
-export function withInheritedAccess (
-  fields: Definition, routes: readonly Route[]
-): { readonly fields: Definition, readonly notes: readonly string[] } {
+export function withInheritedAccess(
+  fields: Definition,
+  routes: readonly Route[]
+): { readonly fields: Definition; readonly notes: readonly string[] } {
   const entry = routeEntryOf(fields)
   const { access: inherited, from } = inheritanceOf(entry, routes.map(entryOf))
   // A route with `return` can have no rules, and passes no request on.
   if (from === undefined || directivesIn(fields).some(text => /^\W?return\b/.test(text))) return { fields, notes: [] }
   const { auth, allow, directives } = entry.access
-  const named: Partial<Access> = { directives, ...'auth' in fields && { auth }, ...'allow' in fields && { allow } }
+  const named: Partial<Access> = { directives, ...('auth' in fields && { auth }), ...('allow' in fields && { allow }) }
   const access = withInherited(named, inherited)
   const gained = lostRules(access, entry.access).join(' and ')
   const all = [...access.directives, ...directivesIn(fields).filter(text => !isAccessRule(text))]
-  return gained === '' ? { fields, notes: [] } : {
-    fields: { ...fields, ...accessFields({ ...access, directives: all }) },
-    notes: [`inherits ${gained} of ${matchText(from)}; route change with --auth "" --allow "" --directives "" opens it`]
-  }
+  return gained === ''
+    ? { fields, notes: [] }
+    : {
+        fields: { ...fields, ...accessFields({ ...access, directives: all }) },
+        notes: [
+          `inherits ${gained} of ${matchText(from)}; route change with --auth "" --allow "" --directives "" opens it`
+        ]
+      }
 }
 
 /** New directives leave those about addresses in place, unless the command names addresses or removes all. */
-export function withKeptRules (fields: Definition, before: Definition): Definition {
+export function withKeptRules(fields: Definition, before: Definition): Definition {
   const given = directivesIn(fields)
   if (given.length === 0 || given.some(isAddressRule) || accessIn(fields).allow.length > 0) return fields
   const isKept = given.some(isAccessRule) ? isAddressRule : isAccessRule
@@ -54,7 +87,7 @@ export const isDeployed = ({ tags }: Pick<ResourceRow, 'tags'>): boolean => tags
 /**
  * The tags after `route change`. A list that it names outlasts `public: false`, even if both have the same networks.
  */
-export function withAllowOwner (named: Definition, row: ResourceRow): ResourceRow['tags'] {
+export function withAllowOwner(named: Definition, row: ResourceRow): ResourceRow['tags'] {
   const setsList = accessIn(named).allow.length > 0 && !filedSettings(row.definition).includes('allow')
   return setsList && isDeployed(row) ? { ...row.tags, [ALLOW_OWNER_TAG]: 'route' } : row.tags
 }
@@ -77,7 +110,7 @@ const answersItself = ({ directives }: Route): boolean => directives.some(([name
  *
  * @param written - the names of the fields that the admin has set
  */
-export function withAdminRules (row: Pick<ResourceRow, 'tags' | 'definition'>, written: readonly string[]): Definition {
+export function withAdminRules(row: Pick<ResourceRow, 'tags' | 'definition'>, written: readonly string[]): Definition {
   const route = readRoute({ id: '', name: '', definition: row.definition })
   if (typeof route === 'string' || isDeployed(row)) return row.definition
   if (!setsRules(written)) return row.definition
@@ -91,7 +124,7 @@ export const withOperatorRules = (definition: Definition, changed: readonly stri
   setsRules(changed) ? withoutMark(definition) : definition
 
 /** Whether a route keeps clients from a path of a more general one, with access rules of its own or with `return`. */
-export function shields (route: Route, general: Route): boolean {
+export function shields(route: Route, general: Route): boolean {
   const [own, other] = [entryOf(route), entryOf(general)]
   const hasOwnRules = isRestricted(own.access) && !isSameAccess(own.access, other.access)
   return fallsBackTo(own, other) && (hasOwnRules || answersItself(route))
@@ -109,31 +142,35 @@ export const filedUsersProblem = ({ tags, definition }: Pick<ResourceRow, 'tags'
  *
  * @throws if the password that the command removes is that of the file
  */
-export function withFiledRules (
-  fields: Definition, { tags, definition }: ResourceRow
-): { readonly fields: Definition, readonly notes: readonly string[] } {
+export function withFiledRules(
+  fields: Definition,
+  { tags, definition }: ResourceRow
+): { readonly fields: Definition; readonly notes: readonly string[] } {
   const problem = 'auth' in fields ? filedUsersProblem({ tags, definition: fields }) : null
   if (problem !== null && definition['auth'] === tags[FILED_USERS_TAG]) throw new Error(problem)
   const emptiesList = 'allow' in fields && accessIn(fields).allow.length === 0
-  const isListDeclared = filedSettings(definition).includes('allow') ||
+  const isListDeclared =
+    filedSettings(definition).includes('allow') ||
     (isDeployed({ tags }) && isDeclaredPrivate(definition['allow'], tags))
   const filed = {
-    ...problem !== null && { auth: tags[FILED_USERS_TAG] },
-    ...emptiesList && isListDeclared && { allow: accessIn(definition).allow }
+    ...(problem !== null && { auth: tags[FILED_USERS_TAG] }),
+    ...(emptiesList && isListDeclared && { allow: accessIn(definition).allow })
   }
   const keyOf = (name: string): string =>
     name === 'allow' && !filedSettings(definition).includes(name) ? 'public: false' : name
-  const notes =
-    Object.keys(filed).map(name => `"${keyOf(name)}" in the Compose file of ${tags[APPLICATION_TAG]} still applies`)
+  const notes = Object.keys(filed).map(
+    name => `"${keyOf(name)}" in the Compose file of ${tags[APPLICATION_TAG]} still applies`
+  )
   return { fields: { ...fields, ...filed }, notes }
 }
 
 /** Notes for a route that has become stricter than those below it, which keep their own rules. */
-export function laxerRouteNotes (before: Definition, after: Definition, routes: readonly Route[]): string[] {
+export function laxerRouteNotes(before: Definition, after: Definition, routes: readonly Route[]): string[] {
   const entry = routeEntryOf(after)
   if (lostRules(entry.access, accessIn(before)).length === 0) return []
   const table = routeTableOf([entry])
-  return routes.map(entryOf)
+  return routes
+    .map(entryOf)
     .filter(one => one.target === entry.target || (one.host === entry.host && servingRoute(table, one) !== undefined))
     .filter(one => matchText(one) !== matchText(entry) && lostRules(entry.access, one.access).length > 0)
     .map(one => `${matchText(one)} has its own route, and stays open to ${audienceOf(one.access)}`)
@@ -148,10 +185,10 @@ const DEPLOYED_FIELDS = ['host', 'path', 'to', 'test', 'groups', 'hold', 'overri
  *
  * @returns undefined for a route that is really removed
  */
-export function resetDefinition ({ tags, definition }: ResourceRow): Definition | undefined {
+export function resetDefinition({ tags, definition }: ResourceRow): Definition | undefined {
   const entry = routeEntryOf(definition)
   if (tags[APPLICATION_TAG] === undefined || !isRestricted(entry.access)) return undefined
-  const names = [...DEPLOYED_FIELDS, ...filedSettings(definition), ...isStream(entry) ? ['timeoutSeconds'] : []]
+  const names = [...DEPLOYED_FIELDS, ...filedSettings(definition), ...(isStream(entry) ? ['timeoutSeconds'] : [])]
   const kept = Object.entries(definition).filter(([name]) => names.includes(name))
   return { ...Object.fromEntries(kept), ...accessFields(entry.access) }
 }
@@ -161,27 +198,26 @@ export const returningLine = ({ tags, definition }: ResourceRow): string =>
   `stays until it leaves the Compose file of ${tags[APPLICATION_TAG]}`
 
 /** @returns lines that complete "this ..." */
-export function routeLosses (
+export function routeLosses(
   { before, after }: Readonly<Record<'before' | 'after', ResourceRow | null>>,
   view: { readonly routes: readonly Route[] }
 ): readonly string[] {
   if ((before ?? after)?.kind !== ROUTE.name) return []
   const others = view.routes.filter(({ id }) => id !== before?.id).map(entryOf)
-  const entriesOf = (row: ResourceRow | null): RouteEntry[] => row === null ? [] : [routeEntryOf(row.definition)]
+  const entriesOf = (row: ResourceRow | null): RouteEntry[] => (row === null ? [] : [routeEntryOf(row.definition)])
   const [old, next] = [entriesOf(before), entriesOf(after)]
-  const openings =
-    openingsOf(routeTableOf([...old, ...others]), routeTableOf([...next, ...others]), [...old, ...next])
+  const openings = openingsOf(routeTableOf([...old, ...others]), routeTableOf([...next, ...others]), [...old, ...next])
   if (after === null && before?.tags[APPLICATION_TAG] !== undefined) return [...openings, returningLine(before)]
   if (openings.length > 0 || (before !== null && after !== null)) return openings
   return [...old.flatMap(forgottenRules), ...next.flatMap(entry => newRouteLosses(entry, others))]
 }
 
-function forgottenRules (entry: RouteEntry): readonly string[] {
+function forgottenRules(entry: RouteEntry): readonly string[] {
   const lost = lostRules(entry.access, OPEN_ACCESS).join(' and ')
   return lost === '' ? [] : [`forgets ${lost} of ${matchText(entry)}, also for a route that is added there later`]
 }
 
-function newRouteLosses (entry: RouteEntry, others: readonly RouteEntry[]): readonly string[] {
+function newRouteLosses(entry: RouteEntry, others: readonly RouteEntry[]): readonly string[] {
   const { from, unlike = from } = inheritanceOf(entry, others)
   if (isRestricted(entry.access)) return from === undefined ? [] : widerListLines(entry, from)
   if (isStream(entry))

@@ -9,13 +9,13 @@ type LimitFields = Pick<RouteDefinition, 'rate' | 'rateBy' | 'burst' | 'limitsLi
  * @param client - the variable of Lua that has its address, if nginx does not know that yet
  * @throws {SyntaxError} when the rate or `rateBy` is invalid
  */
-export function limitCheck ({ rate, rateBy, burst, limitsLiftedUntil }: LimitFields, client = ''): string {
+export function limitCheck({ rate, rateBy, burst, limitsLiftedUntil }: LimitFields, client = ''): string {
   const variable = clientVariable(rateBy)
   if (rate === '') return ''
   const { count, seconds } = parseRate(rate)
   const liftedUntil = limitsLiftedUntil === '' ? 0 : Math.ceil(Date.parse(limitsLiftedUntil) / 1_000)
   const values = [variable === null ? 'nil' : `'${variable}'`, seconds / count, burst || count, liftedUntil]
-  return `require('rate_limit').check(${[...values, ...client === '' ? [] : [client]].join(', ')})`
+  return `require('rate_limit').check(${[...values, ...(client === '' ? [] : [client])].join(', ')})`
 }
 
 /**
@@ -23,5 +23,6 @@ export function limitCheck ({ rate, rateBy, burst, limitsLiftedUntil }: LimitFie
  * recognised here, before any rewrite, because nginx calls every rewritten request internal.
  */
 export const limitLines = (routes: ReadonlyArray<Pick<LimitFields, 'rate'>>): string =>
-  routes.every(({ rate }) => rate === '') ? ''
+  routes.every(({ rate }) => rate === '')
+    ? ''
     : '    set_by_lua_block $hive_internal { return ngx.req.is_internal() and 1 or 0 }\n'

@@ -8,8 +8,18 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import {
-  cacheSeconds, isStream, isUdp, matchProblem, matchText, parseTestRequest, ROUTE, type RouteDefinition,readDefinition,
-  routeSettings, settingsConflict, withoutDefaults
+  cacheSeconds,
+  isStream,
+  isUdp,
+  matchProblem,
+  matchText,
+  parseTestRequest,
+  ROUTE,
+  type RouteDefinition,
+  readDefinition,
+  routeSettings,
+  settingsConflict,
+  withoutDefaults
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -36,25 +46,39 @@ export interface Route extends Readonly<Omit<RouteDefinition, 'directives'>> {
 }
 
 /** @returns the route, or why it cannot be used */
-export function readRoute (
-  { id, name, definition: raw }: Pick<ResourceRow, 'id' | 'name' | 'definition'>
-): Route | string {
+export function readRoute({
+  id,
+  name,
+  definition: raw
+}: Pick<ResourceRow, 'id' | 'name' | 'definition'>): Route | string {
   const read = readDefinition(KNOWN_FIELDS, raw)
   if (typeof read === 'string') return read
   const { directives, ...rest } = read
   const problem = matchProblem(rest)
   if (problem !== null) return problem
   try {
-    const targets = rest.to.map(text => parseTargetOf(text, rest))
-      .map((target): Target => isUdp(rest) && target.type === 'service' ? { ...target, udp: true } : target)
+    const targets = rest.to
+      .map(text => parseTargetOf(text, rest))
+      .map((target): Target => (isUdp(rest) && target.type === 'service' ? { ...target, udp: true } : target))
     const route = { ...rest, id, name, targets, directives: directives.map(parseDirective) }
     for (const read of [limitCheck, accessLines, headerLines, hstsLines]) read(route)
-    return tcpProblem(route) ?? targetsProblem(targets) ?? groupsProblem(route) ?? protocolProblem(route) ??
-      settingsConflict(route) ?? settingsProblem(route) ?? clustersProblem(route) ?? ownHeaderProblem(route) ?? route
-  } catch (error) { return (error as Error).message }
+    return (
+      tcpProblem(route) ??
+      targetsProblem(targets) ??
+      groupsProblem(route) ??
+      protocolProblem(route) ??
+      settingsConflict(route) ??
+      settingsProblem(route) ??
+      clustersProblem(route) ??
+      ownHeaderProblem(route) ??
+      route
+    )
+  } catch (error) {
+    return (error as Error).message
+  }
 }
 
-function protocolProblem ({ protocol, targets, spread, sticky, requestHeaders }: Route): string | null {
+function protocolProblem({ protocol, targets, spread, sticky, requestHeaders }: Route): string | null {
   const hasInstances = targets.every(target => isProxied(target) && target.type !== 'bucket')
   if (spread === true && !hasInstances) return 'spread: expected a route to a service or to servers'
   if (spread === true && sticky !== 'none') return 'spread: clients cannot move while "sticky" binds them'
@@ -63,7 +87,7 @@ function protocolProblem ({ protocol, targets, spread, sticky, requestHeaders }:
 }
 
 /** @throws {SyntaxError} when the test is invalid */
-function settingsProblem ({ sticky, targets, test, cache, tls }: Route): string | null {
+function settingsProblem({ sticky, targets, test, cache, tls }: Route): string | null {
   if (targets[0]?.type === 'redirect' && (cache !== '' || sticky !== 'none'))
     return 'a redirect has no instances, so it takes neither "cache" nor "sticky"'
   if (cacheSeconds(cache) > 0 && !targets.every(isProxied)) return 'cache: files are on every node already'
@@ -76,9 +100,10 @@ function settingsProblem ({ sticky, targets, test, cache, tls }: Route): string 
 }
 
 /** Match and targets as text, also of a definition that cannot be used. */
-export function definitionText (
-  { host, path, to }: ResourceRow['definition']
-): { readonly match: string, readonly to: string } {
+export function definitionText({ host, path, to }: ResourceRow['definition']): {
+  readonly match: string
+  readonly to: string
+} {
   const match = matchText({ host: String(host), path: String(path ?? '/') })
   return { match, to: Array.isArray(to) ? to.join(', ').slice(0, 200) : '' }
 }
@@ -86,8 +111,8 @@ export function definitionText (
 /**
  * Whether requests can be copied for a shadow or a recording. That needs a route that passes plain HTTP to instances.
  */
-export const canBeTapped = ({ host, targets, protocol }: Route): boolean => !isStream({ host }) &&
-  protocol !== 'grpc' && targets.every(target => isProxied(target) && target.type !== 'bucket')
+export const canBeTapped = ({ host, targets, protocol }: Route): boolean =>
+  !isStream({ host }) && protocol !== 'grpc' && targets.every(target => isProxied(target) && target.type !== 'bucket')
 
 const DEFAULTS: Readonly<Record<string, unknown>> = ROUTE.schema.parse({ host: '*', to: [''] })
 /** The fields that a TCP or UDP route may have. Any other field counts as one for HTTP. */
@@ -109,15 +134,18 @@ const isTcpServer = (target: Target): boolean => target.type === 'server' && tar
 const isService = (target: Target): boolean => target.type === 'service' && target.base === null
 
 /** Why targets or options do not fit to what the route matches; null when they do. */
-function tcpProblem (route: Route): string | null {
+function tcpProblem(route: Route): string | null {
   if (!isStream(route)) return route.targets.some(isTcpServer) ? 'a target tcp:// needs a route such as tcp:5432' : null
   if (isUdp(route) && !route.targets.every(isService)) return 'a UDP route needs the target service:NAME without a path'
   if (!route.targets.every(target => isTcpServer(target) || isService(target)))
     return 'a TCP route needs the target service:NAME without a path, or tcp://HOST:PORT'
   if (route.sticky === 'cookie') return 'sticky: this route sees no cookies; use "address"'
-  const [field] = Object.entries(route)
-    .find(([name, value]) => !FOR_TCP.includes(name) && !isDeepStrictEqual(value, DEFAULTS[name])) ?? []
-  return field === undefined ? null
+  const [field] =
+    Object.entries(route).find(
+      ([name, value]) => !FOR_TCP.includes(name) && !isDeepStrictEqual(value, DEFAULTS[name])
+    ) ?? []
+  return field === undefined
+    ? null
     : `${field}: this is for HTTP, and this route only passes bytes; it takes --allow, --sticky, --weights and --response-timeout`
 }
 
@@ -131,7 +159,7 @@ const isProtected = (definition: Definition): boolean =>
   /\bdeny\b/.test(String(definition['directives']))
 
 /** @returns undefined for a row that is no valid route */
-export function validRoute (row: Parameters<typeof readRoute>[0]): Route | undefined {
+export function validRoute(row: Parameters<typeof readRoute>[0]): Route | undefined {
   const route = readRoute(row)
   return typeof route === 'string' ? undefined : route
 }
@@ -139,7 +167,7 @@ export function validRoute (row: Parameters<typeof readRoute>[0]): Route | undef
 /**
  * @returns the route that answers 503 in place of an invalid one; none if that is public, or its match cannot be read
  */
-export function placeholderForInvalid (id: string, name: string, definition: Definition): readonly Route[] {
+export function placeholderForInvalid(id: string, name: string, definition: Definition): readonly Route[] {
   if (!isProtected(definition)) return []
   const [host, path] = [String(definition['host']), String(definition['path'] ?? '/')]
   const route = readRoute({ id, name, definition: { host, path, to: ['service:none'], maintenance: PLACEHOLDER_TEXT } })

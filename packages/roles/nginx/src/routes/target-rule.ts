@@ -23,7 +23,10 @@ export const TARGET_RULE = 'nginx.target-rule/1'
 export const CLOSED_SERVICES = 'nginx.closed-services/1'
 
 /** A service of an admin-only application. */
-export interface ClosedService { readonly service: string, readonly application: string }
+export interface ClosedService {
+  readonly service: string
+  readonly application: string
+}
 
 export interface TargetRule {
   /** The setting `tcpPermitted`. */
@@ -35,13 +38,16 @@ export interface TargetRule {
 }
 
 /** A server with the entry of `to` or `clusters` that names it. */
-export interface NamedServer extends Endpoint { readonly text: string, readonly isExempt?: boolean }
+export interface NamedServer extends Endpoint {
+  readonly text: string
+  readonly isExempt?: boolean
+}
 
 export const permitFor = ({ host, port }: Endpoint): string =>
   `tcp://${serverId({ host: canonicalAddress(host), port })}`
 
 /** Why an operator must not have a balancer connect to an address; null if anybody may, and for a name. */
-export function closedProblem (endpoint: Endpoint, { permitted, networks }: TargetRule): string | null {
+export function closedProblem(endpoint: Endpoint, { permitted, networks }: TargetRule): string | null {
   const closed = closedRangeOf(endpoint.host, networks)
   return closed === undefined || permitted.includes(permitFor(endpoint)) ? null : `${endpoint.host} is ${closed.what}`
 }
@@ -53,13 +59,14 @@ export type Targets = Pick<Route, 'to' | 'targets' | 'clusters' | 'adminTargets'
 
 /** The servers, buckets and other clusters of a route, or the servers of a shadow. */
 export const serversOf = (one: Targets): readonly NamedServer[] => [
-  ...one.targets.flatMap((target, index) => 'host' in target ? [{ ...target, text: one.to[index] ?? '' }] : []),
+  ...one.targets.flatMap((target, index) => ('host' in target ? [{ ...target, text: one.to[index] ?? '' }] : [])),
   ...clustersOf(one).map(cluster => ({ ...cluster, text: cluster.url }))
 ]
 
 /** The closed service of a route or shadow, with its entry of `to`. A service is always the only target. */
-export function closedServiceOf (
-  { to: [text = ''], targets: [target] }: Targets, { services }: TargetRule
+export function closedServiceOf(
+  { to: [text = ''], targets: [target] }: Targets,
+  { services }: TargetRule
 ): (ClosedService & { readonly text: string }) | undefined {
   const closed = services.find(({ service }) => target?.type === 'service' && target.service === service)
   return closed && { ...closed, text }
@@ -69,20 +76,20 @@ export const closedServiceText = ({ service, application }: ClosedService): stri
   `${service} is a service of the admin-only application ${application}`
 
 /** Why an operator must not lead a route or shadow to its service; null if that is open, or was its target before. */
-export function serviceProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
+export function serviceProblem(after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
   const closed = closedServiceOf(after, rule)
   if (closed === undefined || before?.to.includes(closed.text) === true) return null
   return `${closedServiceText(closed)}, so only an admin may send requests there`
 }
 
 /** The servers that a write adds, and that no admin has chosen. Existing servers must not block unrelated changes. */
-export function addedServers (after: Targets, before: Targets | undefined): readonly NamedServer[] {
+export function addedServers(after: Targets, before: Targets | undefined): readonly NamedServer[] {
   const present = before === undefined ? [] : serversOf(before).map(({ text }) => text)
   return serversOf(after).filter(({ text, isExempt }) => isExempt !== true && !present.includes(text))
 }
 
 /** Why a write needs a permit, unless an admin chooses its targets. Names are checked when they are used. */
-export function writeProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
+export function writeProblem(after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
   for (const server of rule.behind === null ? addedServers(after, before) : []) {
     const problem = closedProblem(server, rule)
     if (problem !== null) return refusalText(problem, server)
@@ -92,13 +99,29 @@ export function writeProblem (after: Targets, before: Targets | undefined, rule:
 
 /** The fields of routes and shadows that decide neither who reaches a target, nor with which requests. */
 const TUNING_FIELDS: ReadonlySet<string> = new Set([
-  'sticky', 'slots', 'timeoutSeconds', 'streaming', 'bodyMiB', 'maintenance', 'rate', 'rateBy', 'burst', 'spread',
-  'slowPaths', 'limitsLiftedUntil', 'limitsLiftedFor', 'capacity', 'purges', 'hsts', 'compress', 'percent',
+  'sticky',
+  'slots',
+  'timeoutSeconds',
+  'streaming',
+  'bodyMiB',
+  'maintenance',
+  'rate',
+  'rateBy',
+  'burst',
+  'spread',
+  'slowPaths',
+  'limitsLiftedUntil',
+  'limitsLiftedFor',
+  'capacity',
+  'purges',
+  'hsts',
+  'compress',
+  'percent',
   'ignoreFields'
 ])
 
 /** The changed fields that need an admin if a target is closed. A new field needs one until it is listed above. */
-export function guardedChanges (after: Targets, before: Targets | undefined): readonly string[] {
+export function guardedChanges(after: Targets, before: Targets | undefined): readonly string[] {
   const fieldsOf = (one: object = {}): ReadonlyMap<string, unknown> => new Map(Object.entries(one))
   const [next, present] = [fieldsOf(after), fieldsOf(before)]
   return [...new Set([...next.keys(), ...present.keys()])]
@@ -116,8 +139,11 @@ export const isApprovable = ({ targets }: Targets): boolean => !targets.some(tar
  *
  * @param chosen - entries that an admin has just named
  */
-export function withChosenTargets (
-  definition: Definition, route: Targets, chosen: readonly string[], rule: TargetRule
+export function withChosenTargets(
+  definition: Definition,
+  route: Targets,
+  chosen: readonly string[],
+  rule: TargetRule
 ): Definition {
   const { adminTargets: _admin, inheritedTargets: _inherited, ...rest } = definition
   const texts = [...new Set([closedServiceOf(route, rule) ?? [], serversOf(route)].flat().map(({ text }) => text))]

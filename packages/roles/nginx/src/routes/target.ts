@@ -6,7 +6,9 @@ import { createHash } from 'node:crypto'
 import { ipFamily, NAMES } from '@hivemind/role'
 
 /** What follows the path of the route is appended to `base`; null to send the whole path as it is. */
-interface Proxied { readonly base: string | null }
+interface Proxied {
+  readonly base: string | null
+}
 
 /** Instances of a service of the cluster. */
 export interface ServiceTarget extends Proxied {
@@ -33,9 +35,15 @@ export interface BucketTarget extends Omit<ServerTarget, 'type' | 'base'> {
   readonly base: string
 }
 /** A unix socket on each node. */
-export interface SocketTarget extends Proxied { readonly type: 'socket', readonly path: string }
+export interface SocketTarget extends Proxied {
+  readonly type: 'socket'
+  readonly path: string
+}
 /** A directory on each node. */
-export interface FilesTarget { readonly type: 'files', readonly directory: string }
+export interface FilesTarget {
+  readonly type: 'files'
+  readonly directory: string
+}
 /** Another address that clients are sent to. */
 export interface RedirectTarget extends Proxied {
   readonly type: 'redirect'
@@ -45,7 +53,8 @@ export interface RedirectTarget extends Proxied {
 export type ProxiedTarget = ServiceTarget | ServerTarget | BucketTarget | SocketTarget
 export type Target = ProxiedTarget | FilesTarget | RedirectTarget
 
-const TARGET_FORMS = 'service:NAME, http://HOST:PORT, https://HOST, tcp://HOST:PORT, unix:/SOCKET, ' +
+const TARGET_FORMS =
+  'service:NAME, http://HOST:PORT, https://HOST, tcp://HOST:PORT, unix:/SOCKET, ' +
   'bucket:https://HOST/PREFIX, files:/DIRECTORY, redirect:URL or temporary-redirect:URL'
 
 /** Paths are written into `nginx.conf`, so they may have only characters without a meaning there. */
@@ -56,7 +65,7 @@ const SOCKET = /^(?=.{0,107}$)(\/[A-Za-z0-9._~@+-]+)+$/
 const hasDots = (path: string): boolean => path.split('/').some(segment => segment === '.' || segment === '..')
 
 /** @throws {SyntaxError} with what is expected */
-export function parseTarget (text: string): Target {
+export function parseTarget(text: string): Target {
   const target = readTarget(text)
   if (target !== null) return target
   throw new SyntaxError(`"${text.slice(0, 80)}" is no target; expected ${TARGET_FORMS}`)
@@ -68,13 +77,13 @@ interface Exemptions {
 }
 
 /** Parse a target of a route or shadow, and mark it if it is exempt from the target rule. @throws {SyntaxError} */
-export function parseTargetOf (text: string, { adminTargets = [], inheritedTargets = [] }: Exemptions): Target {
+export function parseTargetOf(text: string, { adminTargets = [], inheritedTargets = [] }: Exemptions): Target {
   const target = parseTarget(text)
   const isExempt = 'host' in target && [...adminTargets, ...inheritedTargets].includes(text)
   return isExempt ? { ...target, isExempt } : target
 }
 
-function readTarget (text: string): Target | null {
+function readTarget(text: string): Target | null {
   const [, scheme = '', rest = ''] = /^([a-z-]+):(.*)$/s.exec(text) ?? []
   if (scheme === 'service') {
     const [, service = '', base = ''] = /^([^/]*)(\/.*)?$/s.exec(rest) ?? []
@@ -97,19 +106,19 @@ function readTarget (text: string): Target | null {
 }
 
 /** As nginx has it, a base follows a colon: `unix:/run/shop.sock:/api`. */
-function readSocket (text: string): SocketTarget | null {
+function readSocket(text: string): SocketTarget | null {
   const [, path = '', base = ''] = /^([^:]*)(?::(\/.*))?$/s.exec(text) ?? []
   return SOCKET.test(path) && !hasDots(path) && isBase(base) ? { type: 'socket', path, base: base || null } : null
 }
 
-function readTcpServer (text: string): ServerTarget | null {
+function readTcpServer(text: string): ServerTarget | null {
   const server = /^\/\/[^/]+:[1-9]\d*$/.test(text) ? readServer(`http:${text}`) : null
   return server === null ? null : { ...server, tcp: true }
 }
 
 const isBase = (path: string): boolean => BASE.test(path) && !hasDots(path)
 
-function readServer (text: string): ServerTarget | null {
+function readServer(text: string): ServerTarget | null {
   const [, scheme, , path = ''] = /^(https?):\/\/([^/?#@\\]+)(\/.*)?$/s.exec(text) ?? []
   if (scheme === undefined || !isBase(path) || !URL.canParse(text)) return null
   const { hostname, port } = new URL(text)
@@ -120,7 +129,7 @@ function readServer (text: string): ServerTarget | null {
 }
 
 /** A name or an address as in a URL: an IPv6 address in brackets. */
-export const hostText = (host: string): string => ipFamily(host) === 6 ? `[${host}]` : host
+export const hostText = (host: string): string => (ipFamily(host) === 6 ? `[${host}]` : host)
 
 /** Address of a server as text, which is unique among servers. */
 export const serverId = ({ host, port }: Pick<ServerTarget, 'host' | 'port'>): string => `${hostText(host)}:${port}`
@@ -132,17 +141,17 @@ export const isProxied = (target: Target): target is ProxiedTarget =>
 export const SERVERS_PREFIX = 'servers:'
 
 /** The name of the pool that holds the instances of these targets in the shared memory of nginx. */
-export function poolNameOf (targets: readonly ProxiedTarget[]): string {
+export function poolNameOf(targets: readonly ProxiedTarget[]): string {
   const [first] = targets
   if (first?.type === 'service') return `service:${first.service}${first.udp ? '/udp' : ''}`
   if (first?.type === 'socket') return `unix:${first.path}`
   // An exempt server gets a pool of its own, so that an operator's route to the same name gets no closed addresses.
-  const ids = targets.map(target => 'host' in target ? `${serverId(target)}${target.isExempt ? '!' : ''}` : '').sort()
+  const ids = targets.map(target => ('host' in target ? `${serverId(target)}${target.isExempt ? '!' : ''}` : '')).sort()
   return `${SERVERS_PREFIX}${createHash('sha256').update(ids.join()).digest('hex').slice(0, 16)}`
 }
 
 /** Why targets cannot be used together; null when they can. */
-export function targetsProblem (targets: readonly Target[]): string | null {
+export function targetsProblem(targets: readonly Target[]): string | null {
   const [first, ...others] = targets
   if (first === undefined) return `expected a target: ${TARGET_FORMS}`
   if (others.length === 0) return null

@@ -7,18 +7,26 @@ import type { View } from '../view.ts'
 export const BUCKET_KEYS = 'bucket-keys'
 
 /** By the host of the bucket, with a port if it is not the default one. */
-const bucketKeys = z.record(z.string().max(300), z.strictObject({
-  accessKeyId: z.string().regex(/^[\w-]{1,128}$/),
-  secretAccessKey: z.string().min(1).max(256),
-  region: z.string().regex(/^[a-z0-9-]{1,64}$/).default('us-east-1')
-}))
+const bucketKeys = z.record(
+  z.string().max(300),
+  z.strictObject({
+    accessKeyId: z.string().regex(/^[\w-]{1,128}$/),
+    secretAccessKey: z.string().min(1).max(256),
+    region: z
+      .string()
+      .regex(/^[a-z0-9-]{1,64}$/)
+      .default('us-east-1')
+  })
+)
 
 /** Parse the secret. @throws with what is wrong, never with a key */
-export function parseBucketKeys (text: string): z.output<typeof bucketKeys> {
+export function parseBucketKeys(text: string): z.output<typeof bucketKeys> {
   let value: unknown
   try {
     value = JSON.parse(text)
-  } catch { throw new Error(`secret ${BUCKET_KEYS}: expected JSON`) }
+  } catch {
+    throw new Error(`secret ${BUCKET_KEYS}: expected JSON`)
+  }
   const read = bucketKeys.safeParse(value)
   if (read.success) return read.data
   const [issue] = read.error.issues
@@ -39,7 +47,7 @@ export class BucketKeySender {
    *
    * @returns why that is not possible; empty when it is
    */
-  async send ({ view, secret, again }: Context<unknown, View>, nginxPid: number | null): Promise<string> {
+  async send({ view, secret, again }: Context<unknown, View>, nginxPid: number | null): Promise<string> {
     if (!view.routes.some(({ targets }) => targets.some(({ type }) => type === 'bucket'))) return ''
     try {
       const text = await secret(BUCKET_KEYS).catch((error: Error & { readonly code?: string }) => {

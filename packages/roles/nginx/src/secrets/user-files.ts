@@ -30,15 +30,17 @@ export interface CostlyHashes {
 }
 
 /** @throws with what is wrong, never with a password */
-async function readUsers (name: string, { secret }: Pick<ProxyContext, 'secret'>): Promise<readonly RouteUser[]> {
+async function readUsers(name: string, { secret }: Pick<ProxyContext, 'secret'>): Promise<readonly RouteUser[]> {
   const text = await secret(name)
   try {
     return listUsers(parseUsers(text))
-  } catch (error) { throw new Error(`secret ${name}: ${(error as Error).message}`) }
+  } catch (error) {
+    throw new Error(`secret ${name}: ${(error as Error).message}`)
+  }
 }
 
 /** @throws if a command must not give these users to a route. Costly hashes pass if a route has them already. */
-export async function checkUsers (name: string, context: Omit<UsersContext, 'again'>): Promise<void> {
+export async function checkUsers(name: string, context: Omit<UsersContext, 'again'>): Promise<void> {
   const refusal = hashCostRefusal(await readUsers(name, context))
   const isInUse = context.view.routes.some(({ auth }) => auth === name)
   if (refusal !== null && !isInUse) throw new Error(`secret ${name}: ${refusal}`)
@@ -49,29 +51,31 @@ export async function checkUsers (name: string, context: Omit<UsersContext, 'aga
  *
  * @returns why secrets cannot be read, by their names
  */
-export async function writeUserFiles (context: UsersContext): Promise<ReadonlyMap<string, string>> {
+export async function writeUserFiles(context: UsersContext): Promise<ReadonlyMap<string, string>> {
   const names = new Set(context.view.routes.flatMap(({ auth }) => auth || []))
   const problems = new Map<string, string>()
   for (const name of existsSync(FILES.users) ? readdirSync(FILES.users) : [])
     if (!names.has(name)) rmSync(join(FILES.users, name), { force: true })
-  await Promise.all([...names].map(async name => {
-    try {
-      writeUsers(name, await readUsers(name, context))
-    } catch (error) {
-      const { code = '', message } = error as Error & { readonly code?: string }
-      if (WITHDRAWN.includes(code)) removeDurably(join(FILES.users, name))
-      else lockKeptUsers(name)
-      const effect = existsSync(join(FILES.users, name)) ? 'keep the users from before' : 'admit nobody'
-      problems.set(name, `routes with --auth ${name} ${effect}: ${message}`)
-      context.again(Date.now() + RETRY_MS)
-    }
-  }))
+  await Promise.all(
+    [...names].map(async name => {
+      try {
+        writeUsers(name, await readUsers(name, context))
+      } catch (error) {
+        const { code = '', message } = error as Error & { readonly code?: string }
+        if (WITHDRAWN.includes(code)) removeDurably(join(FILES.users, name))
+        else lockKeptUsers(name)
+        const effect = existsSync(join(FILES.users, name)) ? 'keep the users from before' : 'admit nobody'
+        problems.set(name, `routes with --auth ${name} ${effect}: ${message}`)
+        context.again(Date.now() + RETRY_MS)
+      }
+    })
+  )
   return problems
 }
 
 /** The secrets whose files have costly or locked hashes. */
-export function findCostlyHashes ({ routes }: UsersContext['view']): readonly CostlyHashes[] {
-  const routeBySecret = new Map(routes.flatMap(({ auth, name }) => auth ? [[auth, name] as const] : []))
+export function findCostlyHashes({ routes }: UsersContext['view']): readonly CostlyHashes[] {
+  const routeBySecret = new Map(routes.flatMap(({ auth, name }) => (auth ? [[auth, name] as const] : [])))
   return [...routeBySecret].flatMap(([secret, route]) => {
     const users = writtenUsers(secret)
     const costly = users.filter(({ cost }) => cost === 'costly').length
@@ -83,7 +87,7 @@ export function findCostlyHashes ({ routes }: UsersContext['view']): readonly Co
 const writtenUsers = (name: string): readonly RouteUser[] => listUsers(readIfAny(join(FILES.users, name)) ?? '')
 
 /** A file that stays may come from a release that wrote hashes of any cost. */
-function lockKeptUsers (name: string): void {
+function lockKeptUsers(name: string): void {
   const users = writtenUsers(name)
   if (users.some(({ cost }) => cost === 'excessive')) writeUsers(name, users)
 }
@@ -91,7 +95,7 @@ function lockKeptUsers (name: string): void {
 /** The workers of nginx read the file through their group. */
 const MODE = 0o640
 
-function writeUsers (name: string, users: readonly RouteUser[]): void {
+function writeUsers(name: string, users: readonly RouteUser[]): void {
   const lines = users.map(user => `${user.name}:${user.cost === 'excessive' ? LOCKED : user.hash}\n`).join('')
   const path = join(FILES.users, name)
   // Up to release 0.1.5, the umask of the agent could close the file to the workers.

@@ -2,8 +2,17 @@
 import { CERTIFICATE, type DefinitionOf, pickFields, readRows } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 
-const SERVED =
-  pickFields(CERTIFICATE, 'names', 'fingerprint', 'secret', 'issuer', 'issuedAt', 'expiresAt', 'account', 'source')
+const SERVED = pickFields(
+  CERTIFICATE,
+  'names',
+  'fingerprint',
+  'secret',
+  'issuer',
+  'issuedAt',
+  'expiresAt',
+  'account',
+  'source'
+)
 
 export interface Certificate extends Readonly<Omit<DefinitionOf<typeof SERVED>, 'source'>> {
   readonly name: string
@@ -18,12 +27,17 @@ export interface Certificates {
   readonly certificatesIndex: number
 }
 
-export function selectCertificates (resources: readonly ResourceRow[]): Certificates {
-  const certificates = readRows(SERVED, resources).map(({ row, definition: { source, ...fields } }) =>
-    ({ name: row.name, version: row.version, ...fields, imported: source === 'imported' }))
+export function selectCertificates(resources: readonly ResourceRow[]): Certificates {
+  const certificates = readRows(SERVED, resources).map(({ row, definition: { source, ...fields } }) => ({
+    name: row.name,
+    version: row.version,
+    ...fields,
+    imported: source === 'imported'
+  }))
   return {
-    certificates: certificates.sort((one, other) => one.name < other.name ? -1 : 1),
-    certificatesIndex: resources.filter(({ kind }) => kind === CERTIFICATE.name)
+    certificates: certificates.sort((one, other) => (one.name < other.name ? -1 : 1)),
+    certificatesIndex: resources
+      .filter(({ kind }) => kind === CERTIFICATE.name)
       .reduce((most, { changedIndex = 0 }) => Math.max(most, changedIndex), 0)
   }
 }
@@ -63,7 +77,7 @@ const SECONDS_MAX = 2 ** 31 - 1
 const ENDING_SHARE = 1 / 6
 const ENDING_MS_MAX = 14 * 86_400_000
 
-function datesOf ({ issuedAt, expiresAt }: Certificate): Readonly<Record<'start' | 'ending' | 'end', number>> {
+function datesOf({ issuedAt, expiresAt }: Certificate): Readonly<Record<'start' | 'ending' | 'end', number>> {
   const [start, end] = [Date.parse(issuedAt) || 0, Date.parse(expiresAt) || 0]
   return { start, ending: end - Math.min(ENDING_MS_MAX, Math.round((end - start) * ENDING_SHARE)), end }
 }
@@ -71,7 +85,7 @@ function datesOf ({ issuedAt, expiresAt }: Certificate): Readonly<Record<'start'
 /** From the worst to the best. No client trusts the certificate of a staging CA. */
 const RANK = { invalid: 0, staging: 1, ending: 2, ordered: 3, imported: 4 } as const
 
-function rankOf (certificate: Certificate, nowMs: number): number {
+function rankOf(certificate: Certificate, nowMs: number): number {
   const { start, ending, end } = datesOf(certificate)
   if (nowMs < start || nowMs >= end) return RANK.invalid
   if (!certificate.imported && /\bstaging\b/i.test(certificate.issuer)) return RANK.staging
@@ -81,10 +95,15 @@ function rankOf (certificate: Certificate, nowMs: number): number {
 
 /** When the time alone may next change the result of `chooseCertificates`; Infinity for never. */
 export const nextChoiceTime = (certificates: readonly Certificate[], nowMs: number): number =>
-  certificates.flatMap(one => Object.values(datesOf(one)))
-    .reduce((next, at) => at > nowMs && at < next ? at : next, Infinity)
+  certificates
+    .flatMap(one => Object.values(datesOf(one)))
+    .reduce((next, at) => (at > nowMs && at < next ? at : next), Infinity)
 
-interface Candidate { readonly rank: number, readonly end: number, readonly fingerprint: string }
+interface Candidate {
+  readonly rank: number
+  readonly end: number
+  readonly fingerprint: string
+}
 
 /** Imported certificates in good standing are equal, so their order by name decides. */
 const compare = (one: Candidate, other: Candidate): number =>
@@ -94,8 +113,10 @@ const compare = (one: Candidate, other: Candidate): number =>
  * Choose for each name the certificate of the best rank, and of those the one that expires last. A wildcard competes
  * for a name only if the name's own certificate is about to end, or worse.
  */
-export function chooseCertificates (
-  certificates: readonly Certificate[], keys: ReadonlyMap<string, KeyPair>, nowMs: number
+export function chooseCertificates(
+  certificates: readonly Certificate[],
+  keys: ReadonlyMap<string, KeyPair>,
+  nowMs: number
 ): NamedCertificates {
   const pems: Record<string, string> = {}
   const accounts: Record<string, string> = {}

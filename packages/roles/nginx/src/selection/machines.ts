@@ -10,9 +10,12 @@ const POOL_SERVICE = pickFields(POOL, 'service', 'scaleBy')
 const MACHINE_POOL = pickFields(MACHINE, 'pool')
 
 /** Nodes that get no new requests, because their machines are being drained or deleted. */
-export const leavingNodes = ({ resources }: RoleState): ReadonlySet<string> => new Set(
-  readRows(MACHINE_STATE, resources).filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name)
-)
+export const leavingNodes = ({ resources }: RoleState): ReadonlySet<string> =>
+  new Set(
+    readRows(MACHINE_STATE, resources)
+      .filter(({ definition }) => isLeaving(definition))
+      .map(({ row }) => row.name)
+  )
 
 /**
  * The services whose requests the role `fleet` must know: those of pools, and those on the machines of a removed pool,
@@ -20,24 +23,32 @@ export const leavingNodes = ({ resources }: RoleState): ReadonlySet<string> => n
  *
  * @returns null if it needs no report, not even an empty one
  */
-export function scaledServices (
-  { resources }: Pick<RoleState, 'resources'>, offers: ReadonlyArray<Readonly<Record<'node' | 'service', string>>>
+export function scaledServices(
+  { resources }: Pick<RoleState, 'resources'>,
+  offers: ReadonlyArray<Readonly<Record<'node' | 'service', string>>>
 ): readonly string[] | null {
   const pools = new Map(readRows(POOL_SERVICE, resources).map(({ row, definition }) => [row.name, definition.service]))
   const left = new Set(
-    readRows(MACHINE_POOL, resources).filter(({ definition }) => !pools.has(definition.pool)).map(({ row }) => row.name)
+    readRows(MACHINE_POOL, resources)
+      .filter(({ definition }) => !pools.has(definition.pool))
+      .map(({ row }) => row.name)
   )
-  const services = [...pools.values(), ...offers.filter(({ node }) => left.has(node)).map(({ service }) => service)]
-    .filter(service => service !== '')
+  const services = [
+    ...pools.values(),
+    ...offers.filter(({ node }) => left.has(node)).map(({ service }) => service)
+  ].filter(service => service !== '')
   return services.length + left.size === 0 ? null : [...new Set(services)].sort()
 }
 
 /** Nodes that get requests only while no other one can. */
-export const spareNodes = ({ resources }: RoleState): ReadonlySet<string> => new Set(
-  readRows(MACHINE_STATE, resources).filter(({ definition }) => definition.spare).map(({ row }) => row.name)
-)
+export const spareNodes = ({ resources }: RoleState): ReadonlySet<string> =>
+  new Set(
+    readRows(MACHINE_STATE, resources)
+      .filter(({ definition }) => definition.spare)
+      .map(({ row }) => row.name)
+  )
 
-export function isCpuWatched ({ resources, self }: RoleState): boolean {
+export function isCpuWatched({ resources, self }: RoleState): boolean {
   const pool = readRows(MACHINE_POOL, resources).find(({ row }) => row.name === self.name)?.definition.pool
   return readRows(POOL_SERVICE, resources).some(
     ({ row, definition }) => row.name === pool && definition.scaleBy === 'cpu'

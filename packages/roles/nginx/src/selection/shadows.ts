@@ -3,8 +3,15 @@
  * route's requests. Pure.
  */
 import {
-  isStream, readDefinition, SHADOW, SHADOW_TALLIES, type ShadowDefinition, type ShadowReport, shadowFactName,
-  shadowReport, shadowTally
+  isStream,
+  readDefinition,
+  SHADOW,
+  SHADOW_TALLIES,
+  type ShadowDefinition,
+  type ShadowReport,
+  shadowFactName,
+  shadowReport,
+  shadowTally
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import type { Instance } from '../routes/instance.ts'
@@ -31,7 +38,7 @@ export interface SelectedShadow extends Shadow {
 }
 
 /** @returns the shadow, or why it cannot be used */
-export function readShadow (row: Pick<ResourceRow, 'id' | 'name' | 'version' | 'definition'>): Shadow | string {
+export function readShadow(row: Pick<ResourceRow, 'id' | 'name' | 'version' | 'definition'>): Shadow | string {
   const definition = readDefinition(SHADOW, row.definition)
   if (typeof definition === 'string') return definition
   try {
@@ -47,8 +54,9 @@ export function readShadow (row: Pick<ResourceRow, 'id' | 'name' | 'version' | '
 
 export const targetsOf = ({ definition: { to }, targets }: Shadow): Pick<Route, 'to' | 'targets'> => ({ to, targets })
 
-function candidateProblem (
-  { isolated, credentials, instances }: ShadowDefinition, [target]: readonly Target[]
+function candidateProblem(
+  { isolated, credentials, instances }: ShadowDefinition,
+  [target]: readonly Target[]
 ): string | null {
   if (target?.type !== 'service' && (target?.type !== 'server' || target.tcp === true))
     return 'to: expected service:NAME, http://HOST:PORT or https://HOST'
@@ -56,7 +64,8 @@ function candidateProblem (
   if (target.type === 'service') return null
   if (instances !== undefined) return 'instances: expected the target service:NAME'
   return isolated && credentials !== true
-    ? 'isolated: writes have the cookies and passwords of users, so a URL gets them only with --credentials' : null
+    ? 'isolated: writes have the cookies and passwords of users, so a URL gets them only with --credentials'
+    : null
 }
 
 /**
@@ -65,7 +74,7 @@ function candidateProblem (
 const ALTERING = ['proxy_method', 'proxy_pass_request_body', 'proxy_pass_request_headers']
 
 /** Why the requests of a route cannot be copied; null when they can. */
-export function copyProblem (route: Route): string | null {
+export function copyProblem(route: Route): string | null {
   if (!canBeTapped(route)) {
     const kind = isStream(route) ? 'connections' : route.protocol === 'grpc' ? 'calls of gRPC' : 'requests'
     return `the ${kind} of route ${route.name} cannot be copied; expected a route of HTTP to a service or to servers`
@@ -74,25 +83,35 @@ export function copyProblem (route: Route): string | null {
   return name === undefined ? null : `route ${route.name} has the directive ${name}, which copies would not follow`
 }
 
-function candidatesOf ({ targets, definition: { instances } }: Shadow, offers: readonly Offer[]): readonly Place[] {
-  const usable = offers.filter(({ udp, state, name }) =>
-    !udp && (state === 'active' || state === 'standby') && (instances?.includes(name) ?? true))
-  return targets.flatMap((target): readonly Place[] => target.type === 'server' ? [{ ...target, node: target.host }]
-    : usable.filter(({ service }) => target.type === 'service' && service === target.service))
+function candidatesOf({ targets, definition: { instances } }: Shadow, offers: readonly Offer[]): readonly Place[] {
+  const usable = offers.filter(
+    ({ udp, state, name }) => !udp && (state === 'active' || state === 'standby') && (instances?.includes(name) ?? true)
+  )
+  return targets.flatMap((target): readonly Place[] =>
+    target.type === 'server'
+      ? [{ ...target, node: target.host }]
+      : usable.filter(({ service }) => target.type === 'service' && service === target.service)
+  )
 }
 
-export function selectShadows (
-  state: RoleState, offers: readonly Offer[], instanceOf: (place: Place) => Instance
+export function selectShadows(
+  state: RoleState,
+  offers: readonly Offer[],
+  instanceOf: (place: Place) => Instance
 ): readonly SelectedShadow[] {
   const others = state.feeds.filter(({ topic, origin }) => topic === SHADOW_TALLIES.name && origin !== state.self.id)
-  return state.resources.filter(({ kind }) => kind === SHADOW.name).flatMap(row => {
-    const shadow = readShadow(row)
-    if (typeof shadow === 'string') return []
-    const hasOtherWriters = others
-      .some(({ facts }) => (shadowTally.safeParse(facts[shadowFactName(row.id)]).data?.writes ?? 0) > 0)
-    const offered = candidatesOf(shadow, offers).map(instanceOf)
-    return [{ ...shadow, offered, hasOtherWriters, report: shadowReport(shadow, state) }]
-  }).sort((one, other) => one.name < other.name ? -1 : 1)
+  return state.resources
+    .filter(({ kind }) => kind === SHADOW.name)
+    .flatMap(row => {
+      const shadow = readShadow(row)
+      if (typeof shadow === 'string') return []
+      const hasOtherWriters = others.some(
+        ({ facts }) => (shadowTally.safeParse(facts[shadowFactName(row.id)]).data?.writes ?? 0) > 0
+      )
+      const offered = candidatesOf(shadow, offers).map(instanceOf)
+      return [{ ...shadow, offered, hasOtherWriters, report: shadowReport(shadow, state) }]
+    })
+    .sort((one, other) => (one.name < other.name ? -1 : 1))
 }
 
 export const hasEnded = ({ until, report }: ShadowDefinition, nowMs: number): boolean =>

@@ -25,15 +25,21 @@ export class Candidates {
    * @param real - instances that must get no copies
    * @param refusal - why a server that no admin has chosen must not have an address
    */
-  update (
-    offered: readonly Instance[], route: Route, real: readonly Instance[],
+  update(
+    offered: readonly Instance[],
+    route: Route,
+    real: readonly Instance[],
     refusal: (endpoint: Endpoint) => string | null
   ): void {
     this.#refusalOf = found => {
       const endpoint = endpointOf(found)
-      const isChecked = route.targets.some(target =>
-        target.type === 'server' && target.isExempt !== true && target.host === found.node &&
-        target.port === endpoint.port)
+      const isChecked = route.targets.some(
+        target =>
+          target.type === 'server' &&
+          target.isExempt !== true &&
+          target.host === found.node &&
+          target.port === endpoint.port
+      )
       const problem = isChecked ? refusal(endpoint) : null
       return problem === null ? null : refusalText(problem, endpoint)
     }
@@ -49,23 +55,26 @@ export class Candidates {
     }
   }
 
-  get usable (): readonly Instance[] {
-    return this.#offered.map(({ id }) => this.#results.get(id))
-      .filter(result => typeof result === 'object').filter(({ id }) => !this.#real.has(id))
+  get usable(): readonly Instance[] {
+    return this.#offered
+      .map(({ id }) => this.#results.get(id))
+      .filter(result => typeof result === 'object')
+      .filter(({ id }) => !this.#real.has(id))
   }
 
   /** Why none is usable; empty if one is. */
-  get problem (): string {
+  get problem(): string {
     if (this.usable.length > 0) return ''
     const [first] = this.#offered.filter(({ id }) => !this.#real.has(id))
     if (this.#offered.length === 0) return 'the target has no instance that passes its check'
-    const result = first === undefined ? null : this.#results.get(first.id) ?? 'it is being tested'
-    return typeof result === 'string' ? `the candidate ${first?.id} is not ready: ${result}`
+    const result = first === undefined ? null : (this.#results.get(first.id) ?? 'it is being tested')
+    return typeof result === 'string'
+      ? `the candidate ${first?.id} is not ready: ${result}`
       : 'the instances of the target get the requests of real clients'
   }
 
   /** Test an instance. Its name is resolved only here, so that it cannot later lead to a real instance unnoticed. */
-  async #test (instance: Instance, route: Route): Promise<void> {
+  async #test(instance: Instance, route: Route): Promise<void> {
     this.#testing.add(instance.id)
     try {
       const addresses = await lookup(endpointOf(instance).host, { all: true, order: 'ipv4first' })
@@ -76,6 +85,8 @@ export class Candidates {
       this.#results.set(instance.id, refusal ?? found)
     } catch (error) {
       this.#results.set(instance.id, (error as Error).message)
-    } finally { this.#testing.delete(instance.id) }
+    } finally {
+      this.#testing.delete(instance.id)
+    }
   }
 }

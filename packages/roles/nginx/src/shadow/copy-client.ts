@@ -29,10 +29,16 @@ export interface TimedAnswer extends Answer {
  * Measures how long an answer may have waited for this process, which is also busy with comparisons. Node polls its
  * sockets between any two ticks of a timer, so an answer that is read now was not there at the last tick but one.
  */
-async function withReadDelay<Result> (pending: Promise<Result>): Promise<readonly [Result, delayMs: number]> {
+async function withReadDelay<Result>(pending: Promise<Result>): Promise<readonly [Result, delayMs: number]> {
   let [earlierMs, lastMs] = [performance.now(), performance.now()]
-  const timer = setInterval(() => { [earlierMs, lastMs] = [lastMs, performance.now()] }, 1)
-  try { return [await pending, performance.now() - earlierMs] } finally { clearInterval(timer) }
+  const timer = setInterval(() => {
+    ;[earlierMs, lastMs] = [lastMs, performance.now()]
+  }, 1)
+  try {
+    return [await pending, performance.now() - earlierMs]
+  } finally {
+    clearInterval(timer)
+  }
 }
 
 export class CopyClient {
@@ -40,7 +46,7 @@ export class CopyClient {
   readonly #closed = new AbortController()
 
   /** @returns the answer, or why there is none @throws {TypeError} for a request that nginx takes, and Node does not */
-  async send (delivery: Delivery): Promise<TimedAnswer | string> {
+  async send(delivery: Delivery): Promise<TimedAnswer | string> {
     const timeout = new AbortController()
     const timer = setTimeout(() => timeout.abort(), delivery.timeoutMs)
     try {
@@ -48,30 +54,40 @@ export class CopyClient {
     } catch (error) {
       if (error instanceof TypeError) throw error
       const { code, message } = error as NodeJS.ErrnoException
-      return timeout.signal.aborted ? `no answer in ${Math.round(delivery.timeoutMs / 1_000)} s` : code ?? message
-    } finally { clearTimeout(timer) }
+      return timeout.signal.aborted ? `no answer in ${Math.round(delivery.timeoutMs / 1_000)} s` : (code ?? message)
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
-  close (): void {
+  close(): void {
     this.#closed.abort()
     this.#pool.close()
   }
 
-  async #exchange ({ instance, encryption, copy, isRead }: Delivery, signal: AbortSignal): Promise<TimedAnswer> {
+  async #exchange({ instance, encryption, copy, isRead }: Delivery, signal: AbortSignal): Promise<TimedAnswer> {
     const address = isSocket(instance) ? { socketPath: instance.address.slice('unix:'.length) } : endpointOf(instance)
     const pooled = this.#pool.transportTo(address, encryption)
     const fresh = { ...pooled, agent: undefined }
     const body = Buffer.from(copy.body, 'latin1')
     const headers = isRead && body.length === 0 ? copy.headers : { ...copy.headers, 'content-length': body.length }
-    const [response, delayMs] = await withReadDelay(sendRequest(isRead ? pooled : fresh, { ...copy, headers, body }, {
-      signal, headerBytesMax: HEAD_BYTES_MAX, retry: () => signal.aborted ? null : fresh
-    }))
+    const [response, delayMs] = await withReadDelay(
+      sendRequest(
+        isRead ? pooled : fresh,
+        { ...copy, headers, body },
+        {
+          signal,
+          headerBytesMax: HEAD_BYTES_MAX,
+          retry: () => (signal.aborted ? null : fresh)
+        }
+      )
+    )
     const received = response.message.headersDistinct
     const answer = readAnswer({
       status: response.status,
       headers: Object.fromEntries(Object.entries(received).map(([name, values]) => [name, values?.[0]])),
       cookies: received['set-cookie'] ?? [],
-      body: await readBody(response, BODY_BYTES_MAX) ?? TOO_LARGE
+      body: (await readBody(response, BODY_BYTES_MAX)) ?? TOO_LARGE
     })
     return { ...answer, ms: response.totalMs, instanceMs: Math.max(0, response.responseMs - delayMs) }
   }

@@ -33,17 +33,20 @@ interface Suspect {
   readonly isNew: boolean
 }
 
-function sizeOf ({ body = '', answer, headers, target, variables }: TappedRequest): number {
+function sizeOf({ body = '', answer, headers, target, variables }: TappedRequest): number {
   const texts = [body, answer?.body ?? '', target, ...Object.entries(headers).flat(2), ...Object.values(variables)]
   return texts.reduce((sum, { length }) => sum + length, 1_024)
 }
 
 /** Whether a client sent a request after the answer to another, which may have changed its session or its cookies. */
-function follows (later: TappedRequest, { headers, answer, endMs }: TappedRequest): boolean {
+function follows(later: TappedRequest, { headers, answer, endMs }: TappedRequest): boolean {
   const sent = String(later.headers['cookie'] ?? '')
   const isSent = (line: string): boolean => sent.includes(line.replace(/;.*/s, ''))
-  return sent !== '' && later.endMs >= endMs &&
+  return (
+    sent !== '' &&
+    later.endMs >= endMs &&
     ((sent === String(headers['cookie']) && later.startMs >= endMs) || [answer?.cookies ?? []].flat().some(isSent))
+  )
 }
 
 export class CopyQueue {
@@ -59,15 +62,17 @@ export class CopyQueue {
   /** Whether the candidate has its own data. */
   isIsolated = false
 
-  constructor (examiner: Examiner, tally: Tally) {
+  constructor(examiner: Examiner, tally: Tally) {
     this.#examiner = examiner
     this.#tally = tally
   }
 
   /** Copies that have not been sent yet. */
-  get length (): number { return this.#waiting.length }
+  get length(): number {
+    return this.#waiting.length
+  }
 
-  add (request: TappedRequest): void {
+  add(request: TappedRequest): void {
     const { isRead, body } = request
     const factor = isRead ? 1 : WRITES_FACTOR
     const hasRoom = this.#bytes < factor * WAITING_BYTES_MAX && (!isRead || this.#waiting.length < WAITING_MAX)
@@ -79,13 +84,13 @@ export class CopyQueue {
   }
 
   /** Forget the requests that do not pass a test. */
-  keep (isKept: (request: TappedRequest) => boolean): void {
+  keep(isKept: (request: TappedRequest) => boolean): void {
     this.#waiting = this.#waiting.filter(isKept)
     this.#bytes = this.#waiting.reduce((sum, request) => sum + sizeOf(request), 0)
   }
 
   /** Start the copies that are due. While `isOpen` is false, requests only wait in the queue. */
-  run (isOpen: boolean): void {
+  run(isOpen: boolean): void {
     this.#isOpen = isOpen
     while (this.#isOpen && !this.#isWriting && this.#reading < READS_AT_ONCE) {
       const [next] = this.#waiting
@@ -105,37 +110,42 @@ export class CopyQueue {
    * A suspect waits for the writes that overlapped its request. It cannot wait for later ones: a busy clone always has
    * some.
    */
-  #isDue ({ dueMs, endMs }: Suspect): boolean {
+  #isDue({ dueMs, endMs }: Suspect): boolean {
     return dueMs <= Date.now() && this.#waiting.every(({ isRead, startMs }) => isRead || startMs > endMs)
   }
 
-  #mustWait (next: TappedRequest): boolean {
+  #mustWait(next: TappedRequest): boolean {
     return next.isRead ? this.isIsolated && [...this.#reads].some(read => follows(next, read)) : this.#reading > 0
   }
 
-  async #whileReading (work: Promise<void>): Promise<void> {
+  async #whileReading(work: Promise<void>): Promise<void> {
     this.#reading++
-    await work.catch(() => { this.#tally.counts.dropped++ })
+    await work.catch(() => {
+      this.#tally.counts.dropped++
+    })
     this.#reading--
     this.run(this.#isOpen)
   }
 
-  async #write (request: TappedRequest): Promise<void> {
+  async #write(request: TappedRequest): Promise<void> {
     this.#isWriting = true
-    const finding = await this.#examiner.write(request).catch(() => { this.#tally.counts.lostWrites++ })
+    const finding = await this.#examiner.write(request).catch(() => {
+      this.#tally.counts.lostWrites++
+    })
     if (finding != null) this.#conclude(finding, finding.confirmed)
     this.#isWriting = false
     this.run(this.#isOpen)
   }
 
-  async #read (request: TappedRequest): Promise<void> {
+  async #read(request: TappedRequest): Promise<void> {
     this.#reads.add(request)
     const finding = await this.#examiner.read(request).finally(() => this.#reads.delete(request))
     if (finding === 'dropped') this.#tally.counts.dropped++
     if (finding === 'skipped') this.#examiner.hasSkippedReads = true
     if (typeof finding === 'string') return
-    const lasting = [...finding.odd.keys()]
-      .filter(field => field !== NO_ANSWER_FIELD && !this.#tally.isNoisy(field, finding.path))
+    const lasting = [...finding.odd.keys()].filter(
+      field => field !== NO_ANSWER_FIELD && !this.#tally.isNoisy(field, finding.path)
+    )
     if (lasting.length === 0 || this.#suspects.length >= SUSPECTS_MAX) return this.#conclude(finding, [])
     const isNew = lasting.some(field => !this.#tally.isNoisy(field))
     if (isNew) this.#tally.counts.checking++
@@ -146,25 +156,26 @@ export class CopyQueue {
    * Repeat a read at a clone at once, before the next write changes its data, unless the clone may lack that very
    * write.
    */
-  async #schedule (suspect: Omit<Suspect, 'dueMs'>): Promise<void> {
+  async #schedule(suspect: Omit<Suspect, 'dueMs'>): Promise<void> {
     if (this.isIsolated && !suspect.finding.mayHaveRaced) await this.#repeat(suspect)
     else this.#suspects.push({ ...suspect, dueMs: Date.now() + REPEAT_MS })
   }
 
-  async #repeat (suspect: Omit<Suspect, 'dueMs'>): Promise<void> {
+  async #repeat(suspect: Omit<Suspect, 'dueMs'>): Promise<void> {
     const { finding, isNew } = suspect
     const again = await finding.repeat().catch(() => null)
     // A value that chance or a later write has changed confirms nothing.
     const isSteady = (field: string): boolean => again?.get(field)?.candidate === finding.odd.get(field)?.candidate
     const lasting = suspect.lasting.filter(field =>
-      finding.mayHaveRaced || this.#tally.isNoisy(field) ? isSteady(field) : again?.has(field))
+      finding.mayHaveRaced || this.#tally.isNoisy(field) ? isSteady(field) : again?.has(field)
+    )
     const repeats = suspect.repeats + 1
     if (lasting.length > 0 && repeats < REPEATS) return await this.#schedule({ ...suspect, lasting, repeats })
     if (isNew) this.#tally.counts.checking--
     this.#conclude(finding, lasting)
   }
 
-  #conclude (finding: Finding, confirmed: readonly string[]): void {
-    this.#tally.add({ ...finding.mayHaveRaced ? excuseRaces(finding, confirmed) : finding, confirmed })
+  #conclude(finding: Finding, confirmed: readonly string[]): void {
+    this.#tally.add({ ...(finding.mayHaveRaced ? excuseRaces(finding, confirmed) : finding), confirmed })
   }
 }

@@ -49,12 +49,16 @@ export const variablesFor = (route: Route, headers: readonly string[]): readonly
 ]
 
 /** @param target - of the route for an old instance, and of the shadow for the candidate */
-export function copyOf (tapped: TappedRequest, route: Route, target: Target | undefined, shadowId: string): Copy {
-  const set = templatesOf(route).map(([name, value]) =>
-    [name, value.replace(VARIABLE, (_, one?: string, other?: string) => tapped.variables[one ?? other ?? ''] ?? '')])
+export function copyOf(tapped: TappedRequest, route: Route, target: Target | undefined, shadowId: string): Copy {
+  const set = templatesOf(route).map(([name, value]) => [
+    name,
+    value.replace(VARIABLE, (_, one?: string, other?: string) => tapped.variables[one ?? other ?? ''] ?? '')
+  ])
   const all = {
-    ...headersOfClient(tapped), ...Object.fromEntries(set) as Copy['headers'],
-    ...hasCertificate(target) && { host: hostHeader(target) }, [SHADOW_HEADER]: shadowId
+    ...headersOfClient(tapped),
+    ...(Object.fromEntries(set) as Copy['headers']),
+    ...(hasCertificate(target) && { host: hostHeader(target) }),
+    [SHADOW_HEADER]: shadowId
   }
   const headers = Object.fromEntries(
     Object.entries(all).filter(([name, value]) => value !== '' && !(tapped.isRead && CONDITION.test(name)))
@@ -63,7 +67,7 @@ export function copyOf (tapped: TappedRequest, route: Route, target: Target | un
 }
 
 /** The copy for an isolated clone, with the client's IDs and cookies replaced by those that the clone has issued. */
-export function translated ({ method, path, headers, body }: Copy, ids: OwnIds): Copy {
+export function translated({ method, path, headers, body }: Copy, ids: OwnIds): Copy {
   const ownValue = (name: string, value: string): string =>
     name === 'cookie'
       ? ids.translateCookies(value)
@@ -78,23 +82,27 @@ export function translated ({ method, path, headers, body }: Copy, ids: OwnIds):
 const STICKY_COOKIE = /^hive_[0-9a-f]{8}=/
 
 /** Whether clients get other cookies than the instance has set. A tap sees only those of the clients. */
-export const editsCookies = (route: Route): boolean => [...headerLines(route), ...route.directives]
-  .some(([directive = '', name = '']) => directive.startsWith('proxy_cookie_') || name.toLowerCase() === 'set-cookie')
+export const editsCookies = (route: Route): boolean =>
+  [...headerLines(route), ...route.directives].some(
+    ([directive = '', name = '']) => directive.startsWith('proxy_cookie_') || name.toLowerCase() === 'set-cookie'
+  )
 
 /** Whether the answer may contain a session or token that the client needs for a later write. */
 export const givesToken = ({ answer }: TappedRequest): boolean =>
   answer?.cookies !== undefined || /csrf|token/i.test(answer?.body ?? '')
 
 /** @returns null if the client has not got the answer of an instance */
-export function answerOf (
-  { answer, method, status, variables }: TappedRequest, headers: readonly string[]
+export function answerOf(
+  { answer, method, status, variables }: TappedRequest,
+  headers: readonly string[]
 ): Answer | null {
   if (answer === undefined) return null
   const { body: sent = method === 'HEAD' || status === 204 ? '' : null, cookies = [] } = answer
   // Copies have no conditions, so the answer to a conditional request cannot be compared with theirs.
   const body = status === 304 || status === 412 ? null : sent
   return readAnswer({
-    status, cookies: [cookies].flat().filter(line => !STICKY_COOKIE.test(line)),
+    status,
+    cookies: [cookies].flat().filter(line => !STICKY_COOKIE.test(line)),
     body: body === null ? null : Buffer.from(body, 'latin1'),
     headers: Object.fromEntries([...READ_HEADERS, ...headers].map(name => [name, variables[variableOfHeader(name)]]))
   })

@@ -14,7 +14,12 @@ import type { TappedRequest } from '../taps/tap-queue.ts'
 import { lookGenerated, OwnIds } from './clone/own-ids.ts'
 import { Races } from './clone/races.ts'
 import {
-  type Answer, compareAnswers, isIgnoredField, STATUS_FIELD, TOO_LARGE, USUAL_HEADERS
+  type Answer,
+  compareAnswers,
+  isIgnoredField,
+  STATUS_FIELD,
+  TOO_LARGE,
+  USUAL_HEADERS
 } from './comparison/answers.ts'
 import { Constants } from './comparison/constants.ts'
 import { type Differences, reshapedPlaces, type Weighed, weigh, withoutPlaces } from './comparison/differences.ts'
@@ -46,12 +51,19 @@ export interface Sides {
 }
 
 /** The finding of a read. `repeat` asks the candidate again, and compares its answer with the same old answers. */
-export interface Reading extends Finding { readonly repeat: () => Promise<Differences> }
+export interface Reading extends Finding {
+  readonly repeat: () => Promise<Differences>
+}
 
-interface Answers { readonly before: Answer, readonly candidate: Answer, readonly after: Answer }
+interface Answers {
+  readonly before: Answer
+  readonly candidate: Answer
+  readonly after: Answer
+}
 
-export const comparedHeaders = ({ headers }: ShadowDefinition): readonly string[] =>
-  [...new Set([...USUAL_HEADERS, ...headers.map(name => name.toLowerCase())])]
+export const comparedHeaders = ({ headers }: ShadowDefinition): readonly string[] => [
+  ...new Set([...USUAL_HEADERS, ...headers.map(name => name.toLowerCase())])
+]
 
 export class Examiner {
   readonly #sides: Sides
@@ -68,7 +80,7 @@ export class Examiner {
   /** Whether clients may have tokens from pages for which the clone was not asked. */
   hasSkippedReads = false
 
-  constructor (sides: Sides, tally: Tally) {
+  constructor(sides: Sides, tally: Tally) {
     this.#sides = sides
     this.#tally = tally
   }
@@ -77,7 +89,7 @@ export class Examiner {
    * @returns `dropped` if no old instance has answered, or only with a refusal that the client has not got; `skipped`
    *   if the old instances would get too many requests
    */
-  async read (request: TappedRequest): Promise<Reading | 'dropped' | 'skipped'> {
+  async read(request: TappedRequest): Promise<Reading | 'dropped' | 'skipped'> {
     const definition = this.#sides.definition()
     const original = answerOf(request, comparedHeaders(definition))
     this.#budget += EXTRA_PER_READ
@@ -97,12 +109,16 @@ export class Examiner {
     if (this.#ids.endsWithPair(request.target))
       this.#ids.serials.learn(this.#compare(before, candidate, 'read'), request.target, request.name, true)
     const answers = { before, candidate, after }
-    const weighed = definition.isolated && before === original
-      ? await this.#weighClone(request, answers) : this.#weigh(request, answers, true)
+    const weighed =
+      definition.isolated && before === original
+        ? await this.#weighClone(request, answers)
+        : this.#weigh(request, answers, true)
     const finding = {
-      ...plain, ...weighed, ...before.body === TOO_LARGE && { noise: [...weighed.noise, '(body) (too large)'] },
-      isSlower: after.status === candidate.status
-        ? isSlower(after.ms, candidate.ms) : isSlowerThanOriginal(request, candidate),
+      ...plain,
+      ...weighed,
+      ...(before.body === TOO_LARGE && { noise: [...weighed.noise, '(body) (too large)'] }),
+      isSlower:
+        after.status === candidate.status ? isSlower(after.ms, candidate.ms) : isSlowerThanOriginal(request, candidate),
       // An answer that is taken now may have writes that the clone has yet to get.
       mayHaveRaced: plain.mayHaveRaced || (definition.isolated && before !== original)
     }
@@ -115,7 +131,7 @@ export class Examiner {
    *
    * @returns null for no verdict
    */
-  async write (request: TappedRequest): Promise<Finding | null> {
+  async write(request: TappedRequest): Promise<Finding | null> {
     const { counts } = this.#tally
     const definition = this.#sides.definition()
     const candidate = await this.#sides.askCandidate(request, this.#ids)
@@ -144,24 +160,24 @@ export class Examiner {
    * Whether the two sides may have different data after a write. That is so if either gave no answer, or if the clone
    * may have refused a token that could not be translated.
    */
-  #isLost ({ answer, status }: TappedRequest, candidate: Answer | string): boolean {
+  #isLost({ answer, status }: TappedRequest, candidate: Answer | string): boolean {
     if (typeof candidate === 'string' || (answer === undefined && status >= BAD_GATEWAY)) return true
     const mayLackToken = this.hasSkippedReads || this.#tally.counts.dropped > 0
     return mayLackToken && status < 400 && TOKEN_REFUSALS.includes(candidate.status)
   }
 
-  #spend (requests: number): boolean {
+  #spend(requests: number): boolean {
     if (this.#budget < requests) return false
     this.#budget -= requests
     return true
   }
 
-  async #askOld (request: TappedRequest, turn: number): Promise<TimedAnswer | string> {
+  async #askOld(request: TappedRequest, turn: number): Promise<TimedAnswer | string> {
     this.#tally.counts.extraRequests++
     return await this.#sides.askOld(request, turn)
   }
 
-  async #repeat (request: TappedRequest, answers: Answers): Promise<Differences> {
+  async #repeat(request: TappedRequest, answers: Answers): Promise<Differences> {
     const candidate = await this.#sides.askCandidate(request, this.#ids)
     if (typeof candidate === 'string') return new Map()
     const { odd } = this.#weigh(request, { ...answers, candidate })
@@ -169,7 +185,7 @@ export class Examiner {
   }
 
   /** @param isNew - whether these old answers are weighed for the first time */
-  #weigh (request: TappedRequest, { before, candidate, after }: Answers, isNew = false): Weighed {
+  #weigh(request: TappedRequest, { before, candidate, after }: Answers, isNew = false): Weighed {
     const from = (old: Answer): Differences => this.#differences(request, old, candidate)
     const [between, fromBefore] = [this.#compare(before, after, 'old'), from(before)]
     if (isNew) this.#constants.observe(between, fromBefore)
@@ -178,7 +194,7 @@ export class Examiner {
   }
 
   /** Where the clone agrees with neither old answer, both sides are asked again to tell noise from a change of data. */
-  async #weighClone (request: TappedRequest, answers: Answers): Promise<Weighed & Pick<Finding, 'unjudged'>> {
+  async #weighClone(request: TappedRequest, answers: Answers): Promise<Weighed & Pick<Finding, 'unjudged'>> {
     const { before, candidate, after } = answers
     const found = this.#differences(request, before, candidate)
     const { odd, noise: changed } = this.#weigh(request, answers)
@@ -211,22 +227,24 @@ export class Examiner {
    * Ask one more old instance, because a field may be steady in one instance and differ in the next, as a host name
    * does.
    */
-  async #probeOld (request: TappedRequest, after: Answer, fields: readonly string[]): Promise<void> {
+  async #probeOld(request: TappedRequest, after: Answer, fields: readonly string[]): Promise<void> {
     const next = this.#spend(1) ? await this.#askOld(request, 2) : ''
     if (typeof next === 'string') return
     const varying = this.#compare(after, next, 'old')
     for (const field of fields) this.#noteVariation(field, varying.has(field))
   }
 
-  #noteVariation (field: string, hasVaried: boolean): void {
+  #noteVariation(field: string, hasVaried: boolean): void {
     if (this.#variations.has(field) || this.#variations.size < FIELDS_MAX)
       this.#variations.set(field, (this.#variations.get(field) ?? 0) + (hasVaried ? 1 : -1))
   }
 
-  #varies (field: string): boolean { return (this.#variations.get(field) ?? 0) > 0 }
+  #varies(field: string): boolean {
+    return (this.#variations.get(field) ?? 0) > 0
+  }
 
   /** Drop the fields that reads have shown to be noise, unless their shape has changed. */
-  #withoutKnownNoise (found: Differences): Differences {
+  #withoutKnownNoise(found: Differences): Differences {
     const odd: Differences = new Map()
     const hasEditedCookies = editsCookies(this.#sides.route())
     for (const [field, values] of found) {
@@ -239,7 +257,7 @@ export class Examiner {
   }
 
   /** The data of a clone may differ through no fault of its release: by the order of writes, and by serial IDs. */
-  #withoutOwnData (finding: Finding, { target }: TappedRequest, old: Answer, candidate: Answer): Finding {
+  #withoutOwnData(finding: Finding, { target }: TappedRequest, old: Answer, candidate: Answer): Finding {
     if (finding.odd.size === 0 || this.#tally.counts.writes === 0) return finding
     if (this.#races.showIn(old.text ?? '', candidate.text ?? '')) return excuseRaces(finding, [])
     const odd = withoutPlaces(finding.odd, (field, place) => this.#ids.serials.mayBeNew(field, place, target))
@@ -247,11 +265,11 @@ export class Examiner {
     return { ...finding, odd, unjudged: [...finding.unjudged, ...unpaired] }
   }
 
-  #differences (request: TappedRequest, old: Answer, candidate: Answer): Differences {
+  #differences(request: TappedRequest, old: Answer, candidate: Answer): Differences {
     return this.#withoutPairs(this.#compare(old, candidate, 'read'), request)
   }
 
-  #compare (
+  #compare(
     old: Answer,
     other: Answer,
     kind: 'old' | 'read' | 'write',
@@ -271,15 +289,15 @@ export class Examiner {
     return this.#withoutIgnored(found)
   }
 
-  #withoutIgnored (found: Differences): Differences {
+  #withoutIgnored(found: Differences): Differences {
     return new Map([...found].filter(([field]) => !isIgnoredField(field, this.#sides.definition().ignoreFields)))
   }
 
-  #withoutPairs (found: Differences, { target }: TappedRequest): Differences {
+  #withoutPairs(found: Differences, { target }: TappedRequest): Differences {
     return withoutPlaces(found, (field, place) => this.#ids.serials.explains(field, place, target))
   }
 
-  #learn (original: Answer, candidate: Answer, isWrite: boolean): void {
+  #learn(original: Answer, candidate: Answer, isWrite: boolean): void {
     if (!this.#sides.definition().isolated) return
     this.#ids.addCookies(original, candidate)
     this.#ids.addTag(original, candidate)

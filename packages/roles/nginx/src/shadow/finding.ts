@@ -42,15 +42,17 @@ const SETTING =
   /^\(header (content-(type|security)|strict-|x-frame-|x-content-|[a-z-]+-policy)|^\(cookie .* \(attributes\)$/
 
 /** Whether no order of writes explains a difference: it is a failure, or a setting such as a security header. */
-export const isIndependentOfOrder = (field: string, odd: Differences): boolean => field === NO_ANSWER_FIELD ||
-  (field === STATUS_FIELD && Number(odd.get(field)?.candidate) >= 500) || SETTING.test(field)
+export const isIndependentOfOrder = (field: string, odd: Differences): boolean =>
+  field === NO_ANSWER_FIELD ||
+  (field === STATUS_FIELD && Number(odd.get(field)?.candidate) >= 500) ||
+  SETTING.test(field)
 
 /**
  * Move the differences that a race of writes may explain from `odd` to `unjudged`.
  *
  * @param lasting - fields that stay odd
  */
-export function excuseRaces (finding: Finding, lasting: readonly string[]): Finding {
+export function excuseRaces(finding: Finding, lasting: readonly string[]): Finding {
   const { odd, unjudged } = finding
   const excused = [...odd.keys()].filter(field => !lasting.includes(field) && !isIndependentOfOrder(field, odd))
   const rest = new Map([...odd].filter(([field]) => !excused.includes(field)))
@@ -60,23 +62,31 @@ export function excuseRaces (finding: Finding, lasting: readonly string[]): Find
 /** The segment after one of these names a part of the application, as the first segment does. */
 const PREFIX = /^(api|admin|rest|v\d\d?)$/
 /** Words that applications choose, with or without a plural's s. Any other word may be the name of a user. */
-const COMMON_WORDS: ReadonlySet<string> = new Set(`
+const COMMON_WORDS: ReadonlySet<string> = new Set(
+  `
   account add address admin api archive auth callback cancel cart categories change checkout close comment confirm
   create dashboard delete detail download edit event export feed file history image import index invoice item list
   login logout me member message new notification order page password pay payment post preview product profile project
   register remove report reset review search session setting signin signup stat status summary tag task update
   upload user
-`.trim().split(/\s+/))
+`
+    .trim()
+    .split(/\s+/)
+)
 const HEALTH_CHECK =
   /(^|\/)_*(health([_-]?check|y|z)?|livez|readyz|liveness|readiness)(\/(live|ready))?$|^(ping|up|ready)$/i
 
-const segmentsOf = (path: string): readonly string[] => path.replace(/\?.*/s, '').split('/').filter(one => one !== '')
+const segmentsOf = (path: string): readonly string[] =>
+  path
+    .replace(/\?.*/s, '')
+    .split('/')
+    .filter(one => one !== '')
 
 /**
  * The path as the report shows it, such as `GET /people/*`. Every viewer sees it, so words that may name a user are
  * masked. nginx has already masked the segments that are no words.
  */
-export function templateOf ({ name }: RequestHead, route: Pick<Route, 'path'>): string {
+export function templateOf({ name }: RequestHead, route: Pick<Route, 'path'>): string {
   const [method, path = ''] = name.split(' ')
   const first = segmentsOf(route.path).length
   const shown = segmentsOf(path).map((segment, index, all) => {
@@ -87,14 +97,14 @@ export function templateOf ({ name }: RequestHead, route: Pick<Route, 'path'>): 
 }
 
 /** Whether a request is a health check, by its name or by the route's test. The home page never counts as one. */
-export function isHealthCheck ({ target, isRead }: RequestHead, route: Pick<Route, 'path' | 'test'>): boolean {
+export function isHealthCheck({ target, isRead }: RequestHead, route: Pick<Route, 'path' | 'test'>): boolean {
   const segments = segmentsOf(target)
   const below = segments.slice(segmentsOf(route.path).length).join('/')
   const tested = route.test === '' ? '' : segmentsOf(parseTestRequest(route.test).path).join('/')
   return isRead && below !== '' && (HEALTH_CHECK.test(below) || [below, segments.join('/')].includes(tested))
 }
 
-export function isIgnoredPath ({ target }: RequestHead, { ignorePaths }: ShadowDefinition): boolean {
+export function isIgnoredPath({ target }: RequestHead, { ignorePaths }: ShadowDefinition): boolean {
   const own = segmentsOf(target)
   return ignorePaths.some(path =>
     segmentsOf(path).every((segment, index) => segment === own[index] || (segment === '*' && index < own.length))

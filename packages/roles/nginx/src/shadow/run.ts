@@ -57,27 +57,35 @@ export class ShadowRun {
   #candidateTurn = 0
 
   /** @param saved - the tally of an earlier process of the role, whose waiting writes are lost */
-  constructor (taps: TapQueue, plan: ShadowPlan, saved?: ShadowTally) {
+  constructor(taps: TapQueue, plan: ShadowPlan, saved?: ShadowTally) {
     this.#taps = taps
     this.#plan = plan
     this.#tally = new Tally(saved)
     this.#order = new EndOrder(plan.shadow.id)
     const { definition } = plan.shadow
     if (saved !== undefined && definition.isolated && !hasEnded(definition, Date.now())) this.#tally.counts.lostWrites++
-    this.#examiner = new Examiner({
-      definition: () => this.#plan.shadow.definition,
-      route: () => this.#route,
-      askOld: async (request, turn) => await this.#ask(request, 'old', this.#oldFor(request, turn), copy => copy),
-      askCandidate: async (request, ids) =>
-        await this.#ask(request, 'candidate', this.#candidateFor(request), copy => translated(copy, ids))
-    }, this.#tally)
+    this.#examiner = new Examiner(
+      {
+        definition: () => this.#plan.shadow.definition,
+        route: () => this.#route,
+        askOld: async (request, turn) => await this.#ask(request, 'old', this.#oldFor(request, turn), copy => copy),
+        askCandidate: async (request, ids) =>
+          await this.#ask(request, 'candidate', this.#candidateFor(request), copy => translated(copy, ids))
+      },
+      this.#tally
+    )
     this.#queue = new CopyQueue(this.#examiner, this.#tally)
     this.update(plan)
   }
 
-  update (plan: ShadowPlan): void {
+  update(plan: ShadowPlan): void {
     this.#plan = plan
-    const { shadow: { id, version, definition, targets, offered }, route, old, serving } = plan
+    const {
+      shadow: { id, version, definition, targets, offered },
+      route,
+      old,
+      serving
+    } = plan
     if (route === undefined || copyProblem(route) !== null || hasEnded(definition, Date.now())) {
       // Clients may go on writing while the route cannot be copied, so the clone may miss writes.
       if (this.#isTapping && definition.isolated && !hasEnded(definition, Date.now())) this.#tally.counts.lostWrites++
@@ -96,50 +104,72 @@ export class ShadowRun {
     this.#queue.keep(request => this.#isAfterCopy(request))
     const variables = variablesFor(route, comparedHeaders(definition))
     const tap = {
-      id, route, percent, perSecond, writes: isolated, ordered: isolated, unsent: false, skipped: true, variables
+      id,
+      route,
+      percent,
+      perSecond,
+      writes: isolated,
+      ordered: isolated,
+      unsent: false,
+      skipped: true,
+      variables
     }
     this.#versions.set(tap, version)
     this.#isTapping = true
     this.#taps.open(tap, batch => this.#receive(batch))
   }
 
-  stop (): void {
+  stop(): void {
     this.#taps.close(this.#plan.shadow.id)
     this.#queue.run(false)
     this.#sender.close()
   }
 
-  get fact (): ShadowTally {
+  get fact(): ShadowTally {
     this.#tally.counts.waiting = this.#queue.length
     return this.#tally.fact({ version: this.#version, problem: this.problem.slice(0, PROBLEM_MAX) })
   }
 
-  get examples (): readonly ShadowExample[] { return this.#tally.examples }
+  get examples(): readonly ShadowExample[] {
+    return this.#tally.examples
+  }
 
   /** Why no copies are sent; empty if they are, or should not be. */
-  get problem (): string {
-    const { shadow: { definition }, route } = this.#plan
+  get problem(): string {
+    const {
+      shadow: { definition },
+      route
+    } = this.#plan
     if (hasEnded(definition, Date.now())) return ''
     if (route === undefined) return `there is no route ${definition.route}`
     return copyProblem(route) ?? (definition.held ? '' : this.#candidates.problem)
   }
 
   /** @throws if the route was removed while a copy was on its way; the copy then counts as dropped */
-  get #route (): Route {
+  get #route(): Route {
     if (this.#plan.route === undefined) throw new Error(this.problem)
     return this.#plan.route
   }
 
-  get #isReady (): boolean { return !this.#plan.shadow.definition.held && this.#candidates.usable.length > 0 }
+  get #isReady(): boolean {
+    return !this.#plan.shadow.definition.held && this.#candidates.usable.length > 0
+  }
 
   /** Whether a request ended after the clone's data was copied. Earlier writes are in that data already. */
-  #isAfterCopy ({ endMs }: TappedRequest): boolean {
+  #isAfterCopy({ endMs }: TappedRequest): boolean {
     const { since } = this.#plan.shadow.definition
     return since === undefined || endMs >= Date.parse(since)
   }
 
-  #receive ({ tap, requests, skipped, dropped, hasGap }: TapBatch): void {
-    const { shadow: { definition, targets: [target], hasOtherWriters }, route } = this.#plan
+  #receive({ tap, requests, skipped, dropped, hasGap }: TapBatch): void {
+    const {
+      shadow: {
+        definition,
+        targets: [target],
+        hasOtherWriters
+      },
+      route
+    } = this.#plan
     const { counts } = this.#tally
     const isReady = this.#isReady
     this.#version = this.#versions.get(tap) ?? this.#version
@@ -166,20 +196,28 @@ export class ShadowRun {
   }
 
   /** Add a request to the real traffic, which the compared answers must cover. */
-  #count (head: RequestHead): void {
-    const { shadow: { definition }, route } = this.#plan
+  #count(head: RequestHead): void {
+    const {
+      shadow: { definition },
+      route
+    } = this.#plan
     if (route === undefined || isIgnoredPath(head, definition) || isHealthCheck(head, route)) return
     this.#tally.addRequest(templateOf(head, route), !head.isRead && !definition.isolated)
   }
 
-  async #ask (
-    request: TappedRequest, side: 'old' | 'candidate', instance: Instance | undefined, adapt: (copy: Copy) => Copy
+  async #ask(
+    request: TappedRequest,
+    side: 'old' | 'candidate',
+    instance: Instance | undefined,
+    adapt: (copy: Copy) => Copy
   ): Promise<TimedAnswer | string> {
     const { shadow, route } = this.#plan
     if (route === undefined || instance === undefined) return 'no instance'
     const { targets } = side === 'old' ? route : shadow
     return await this.#sender.send({
-      instance, encryption: encryptionOf({ tls: route.tls, targets }), isRead: request.isRead,
+      instance,
+      encryption: encryptionOf({ tls: route.tls, targets }),
+      isRead: request.isRead,
       copy: adapt(copyOf(request, route, targets[0], shadow.id)),
       timeoutMs: TIMEOUT_MS + TIMEOUT_FACTOR * Math.min(request.endMs - request.startMs, TIMEOUT_MS)
     })
@@ -189,13 +227,13 @@ export class ShadowRun {
    * Old instances take turns, so that differences between them count as noise. A sticky client must stay at its
    * instance.
    */
-  #oldFor ({ instance }: TappedRequest, turn: number): Instance | undefined {
+  #oldFor({ instance }: TappedRequest, turn: number): Instance | undefined {
     const { route, old } = this.#plan
     const index = old.findIndex(({ id }) => id === instance)
     return route?.sticky === 'none' ? old.at((index + turn) % old.length) : old[index]
   }
 
-  #candidateFor ({ instance = '' }: TappedRequest): Instance | undefined {
+  #candidateFor({ instance = '' }: TappedRequest): Instance | undefined {
     const { usable } = this.#candidates
     return usable[(this.#plan.route?.sticky === 'none' ? this.#candidateTurn++ : crc32(instance)) % usable.length]
   }

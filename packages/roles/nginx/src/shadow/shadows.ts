@@ -2,7 +2,12 @@
 
 import { readFileSync, rmSync } from 'node:fs'
 import {
-  SHADOW_TALLIES, SHADOWS_MAX, type ShadowExample, type ShadowTally, shadowFactName, shadowTally
+  SHADOW_TALLIES,
+  SHADOWS_MAX,
+  type ShadowExample,
+  type ShadowTally,
+  shadowFactName,
+  shadowTally
 } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { type Endpoint, replaceIfSpace } from '@hivemind/system'
@@ -28,7 +33,9 @@ export class Shadows {
   #saved: Readonly<Record<string, ShadowTally>> | null = null
   #published = { text: '{}', atMs: 0 }
 
-  constructor (taps: TapQueue) { this.#taps = taps }
+  constructor(taps: TapQueue) {
+    this.#taps = taps
+  }
 
   /**
    * Start, update and stop runs, so that there is one for each unfinished shadow.
@@ -36,7 +43,7 @@ export class Shadows {
    * @param poolsOf - the instances that get traffic
    * @param refusal - why a server that no admin has chosen must not have an address
    */
-  follow (
+  follow(
     { routes, shadows }: Pick<View, 'routes' | 'shadows'>,
     poolsOf: () => Pools,
     refusal: (endpoint: Endpoint) => string | null
@@ -65,7 +72,7 @@ export class Shadows {
   /**
    * Publish and save the tallies. Without shadows nothing is published, because the manifest of 0.1.1 lacks the topic.
    */
-  publish ({ publish }: Pick<ProxyContext, 'publish'>): void {
+  publish({ publish }: Pick<ProxyContext, 'publish'>): void {
     const facts = Object.fromEntries([...this.#runs].map(([id, { fact }]) => [shadowFactName(id), fact]))
     const text = JSON.stringify(facts)
     const isDue = this.#runs.size > 0 && performance.now() > this.#published.atMs + REPUBLISH_MS
@@ -77,16 +84,20 @@ export class Shadows {
   }
 
   /** Stop all runs. When the role starts again, they continue with the saved tallies. */
-  stop (): void {
-    this.follow({ routes: [], shadows: [] }, () => ({}), () => null)
+  stop(): void {
+    this.follow(
+      { routes: [], shadows: [] },
+      () => ({}),
+      () => null
+    )
     this.#saved = null
   }
 
-  examplesOf (id: string): readonly ShadowExample[] {
+  examplesOf(id: string): readonly ShadowExample[] {
     return this.#runs.get(id)?.examples ?? this.#lastExamples.get(id) ?? []
   }
 
-  problems ({ shadows }: Pick<View, 'shadows'>): readonly Problem[] {
+  problems({ shadows }: Pick<View, 'shadows'>): readonly Problem[] {
     return shadows.flatMap(({ id, name }) => {
       const cause = this.#runs.get(id)?.problem ?? ''
       return cause === '' ? [] : [idleShadowProblem(name, cause)]
@@ -94,8 +105,10 @@ export class Shadows {
   }
 }
 
-function readSaved (): Readonly<Record<string, ShadowTally>> {
+function readSaved(): Readonly<Record<string, ShadowTally>> {
   try {
     return z.record(z.string(), shadowTally).parse(JSON.parse(readFileSync(FILES.shadows, 'utf8')))
-  } catch { return {} }
+  } catch {
+    return {}
+  }
 }

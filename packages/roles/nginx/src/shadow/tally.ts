@@ -3,8 +3,19 @@
  * contain data of users, and are given only to operators. Pure.
  */
 import {
-  evidenceOf, type FieldTally, firstWithin, fittingPaths, jsonBytesOf, mergeFieldTallies, OTHER_PATHS, type PathTally,
-  SHADOW_COUNTS, type ShadowCounts, type ShadowExample, type ShadowTally, timeClassOf
+  evidenceOf,
+  type FieldTally,
+  firstWithin,
+  fittingPaths,
+  jsonBytesOf,
+  mergeFieldTallies,
+  OTHER_PATHS,
+  type PathTally,
+  SHADOW_COUNTS,
+  type ShadowCounts,
+  type ShadowExample,
+  type ShadowTally,
+  timeClassOf
 } from '@hivemind/contracts'
 import type { Finding } from './finding.ts'
 
@@ -23,7 +34,7 @@ export class Tally {
   readonly #examples = new Map<string, ShadowExample>()
 
   /** @param saved - by an earlier process of the role */
-  constructor (saved?: ShadowTally) {
+  constructor(saved?: ShadowTally) {
     this.counts = Object.fromEntries(SHADOW_COUNTS.map(name => [name, saved?.[name] ?? 0])) as ShadowCounts
     this.counts.checking = 0
     this.#times = { oldTimes: { ...saved?.oldTimes }, candidateTimes: { ...saved?.candidateTimes } }
@@ -33,18 +44,21 @@ export class Tally {
   }
 
   /** Times are added only in pairs, so that both sides are measured on the same requests. */
-  addTimes (oldMs: number, candidateMs: number): void {
-    for (const [times, ms] of [[this.#times.oldTimes, oldMs], [this.#times.candidateTimes, candidateMs]] as const)
+  addTimes(oldMs: number, candidateMs: number): void {
+    for (const [times, ms] of [
+      [this.#times.oldTimes, oldMs],
+      [this.#times.candidateTimes, candidateMs]
+    ] as const)
       times[timeClassOf(ms)] = (times[timeClassOf(ms)] ?? 0) + 1
   }
 
   /** Count a request of a client, whether or not it is copied. */
-  addRequest (path: string, isSkippedWrite: boolean): void {
+  addRequest(path: string, isSkippedWrite: boolean): void {
     this.#pathOf(path).requests++
     if (isSkippedWrite) this.counts.skippedWrites++
   }
 
-  add ({ path, request, odd, confirmed, noise, unjudged, isUnsteady, isHealthCheck, isSlower }: Finding): void {
+  add({ path, request, odd, confirmed, noise, unjudged, isUnsteady, isHealthCheck, isSlower }: Finding): void {
     if (odd.size === 0 && isHealthCheck) this.counts.healthChecks++
     else if (odd.size === 0 && unjudged.length > 0) this.counts.unjudged++
     else {
@@ -73,21 +87,23 @@ export class Tally {
    * Whether old answers have ever differed in a field. With a path: whether they did so there more often than the
    * candidate.
    */
-  isNoisy (field: string, path?: string): boolean {
+  isNoisy(field: string, path?: string): boolean {
     if (path === undefined) return this.#noisy.has(field)
     const { noise = 0, differing = 0 } = this.#rows.get(`${path}\n${field}`) ?? {}
     return noise > differing
   }
 
-  get examples (): readonly ShadowExample[] { return [...this.#examples.values()] }
+  get examples(): readonly ShadowExample[] {
+    return [...this.#examples.values()]
+  }
 
-  fact (state: Pick<ShadowTally, 'version' | 'problem'>): ShadowTally {
+  fact(state: Pick<ShadowTally, 'version' | 'problem'>): ShadowTally {
     const paths = fittingPaths([...this.#paths.values()])
     const rest = { ...state, ...this.counts, ...structuredClone(this.#times), paths, fields: [] }
     return { ...rest, fields: fitting([...this.#rows.values()], FACT_BYTES_MAX - jsonBytesOf(rest)) }
   }
 
-  #pathOf (own: string): PathTally {
+  #pathOf(own: string): PathTally {
     const path = this.#paths.has(own) || this.#paths.size < ROWS_MAX ? own : OTHER_PATHS
     const row = this.#paths.get(path) ?? { path, requests: 0, compared: 0, slower: 0 }
     this.#paths.set(path, row)
@@ -98,7 +114,7 @@ export class Tally {
    * Find or add a row. When the table is large, new paths share one row for each field; when it is full, nothing is
    * added.
    */
-  #rowOf (path: string, field: string, rowsMax = NOISY_ROWS_MAX): FieldTally {
+  #rowOf(path: string, field: string, rowsMax = NOISY_ROWS_MAX): FieldTally {
     const known = this.#rows.get(`${path}\n${field}`)
     if (known !== undefined) return known
     const { size } = this.#rows
@@ -114,11 +130,11 @@ export class Tally {
  * other rows are added up by field. A field stays or goes with all its rows, since its differences mean nothing without
  * its noise.
  */
-function fitting (rows: readonly FieldTally[], bytes: number): FieldTally[] {
+function fitting(rows: readonly FieldTally[], bytes: number): FieldTally[] {
   const byEvidence = (one: FieldTally, other: FieldTally): number =>
     Math.sign(other.differing) - Math.sign(one.differing) ||
     evidenceOf(other) + other.unjudged - evidenceOf(one) - one.unjudged
   const named = new Set(firstWithin(rows.toSorted(byEvidence), bytes / 2))
-  const merged = mergeFieldTallies(rows, row => named.has(row) ? row.path : OTHER_PATHS).sort(byEvidence)
+  const merged = mergeFieldTallies(rows, row => (named.has(row) ? row.path : OTHER_PATHS)).sort(byEvidence)
   return firstWithin([...Map.groupBy(merged, ({ field }) => field).values()], bytes).flat()
 }

@@ -28,7 +28,7 @@ const masked = (tapped: TappedRequest, keepQuery: readonly string[]): TappedRequ
   withoutCredentials({ ...tapped, target: withMaskedQuery(tapped.target, keepQuery) })
 
 /** @returns null for a request that the format cannot express */
-function recordedOf (tapped: TappedRequest): RecordedRequest | null {
+function recordedOf(tapped: TappedRequest): RecordedRequest | null {
   const { startMs, endMs, method, host, target: path, status, body } = tapped
   const { host: _host, ...headers } = headersOfClient(tapped)
   const head = { at: startMs, method, host, path, headers, status, ms: endMs - startMs }
@@ -39,8 +39,11 @@ function recordedOf (tapped: TappedRequest): RecordedRequest | null {
   return data !== undefined && JSON.stringify(data).length <= REQUEST_CHARACTERS_MAX ? data : null
 }
 
-export async function * recordRequests (
-  queue: TapQueue, route: Route, { percent, credentials, keepQuery }: RecordingOptions, signal: AbortSignal
+export async function* recordRequests(
+  queue: TapQueue,
+  route: Route,
+  { percent, credentials, keepQuery }: RecordingOptions,
+  signal: AbortSignal
 ): AsyncGenerator<RecordingValue, void, void> {
   let [waiting, characters, isOpen]: [RecordingValue[], number, boolean] = [[], 0, false]
   const receive = ({ requests, dropped: { reads, writes } }: TapBatch): void => {
@@ -63,8 +66,10 @@ export async function * recordRequests (
       const ready = waiting
       waiting = []
       characters = 0
-      yield * ready
+      yield* ready
       await delay(WAIT_MS)
     }
-  } finally { queue.close(id) }
+  } finally {
+    queue.close(id)
+  }
 }

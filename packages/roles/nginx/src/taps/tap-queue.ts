@@ -52,14 +52,20 @@ export interface TappedRequest {
   readonly startMs: number
   readonly endMs: number
   /** Present if the client got the answer of an instance. A large or incomplete body is left out. */
-  readonly answer?: { readonly body?: string, readonly cookies?: string | readonly string[] }
+  readonly answer?: { readonly body?: string; readonly cookies?: string | readonly string[] }
 }
 
 export type RequestHead = Pick<TappedRequest, 'isRead' | 'name' | 'target'>
 /** A line of the queue. One without taps has only its head. */
-interface Line extends TappedRequest { readonly taps?: readonly string[], readonly skippedBy?: readonly string[] }
+interface Line extends TappedRequest {
+  readonly taps?: readonly string[]
+  readonly skippedBy?: readonly string[]
+}
 
-export interface Dropped { readonly reads: number, readonly writes: number }
+export interface Dropped {
+  readonly reads: number
+  readonly writes: number
+}
 
 export interface TapBatch {
   /** The version of the tap that nginx has just confirmed. */
@@ -78,7 +84,10 @@ interface Head {
   readonly dropped: Readonly<Record<string, Dropped>>
 }
 
-interface OpenTap { readonly tap: Tap, readonly receive: (batch: TapBatch) => void }
+interface OpenTap {
+  readonly tap: Tap
+  readonly receive: (batch: TapBatch) => void
+}
 
 export class TapQueue {
   readonly #open = new Map<string, OpenTap>()
@@ -88,16 +97,18 @@ export class TapQueue {
   #isPolling = false
 
   /** Open a tap, or replace the one with its id. */
-  open (tap: Tap, receive: OpenTap['receive']): void {
+  open(tap: Tap, receive: OpenTap['receive']): void {
     this.#open.set(tap.id, { tap, receive })
     if (!this.#isPolling) void this.#poll()
   }
 
-  close (id: string): void { this.#open.delete(id) }
+  close(id: string): void {
+    this.#open.delete(id)
+  }
 
-  async #poll (): Promise<void> {
+  async #poll(): Promise<void> {
     this.#isPolling = true
-    for (let isLast = false; !isLast || this.#open.size > 0;) {
+    for (let isLast = false; !isLast || this.#open.size > 0; ) {
       isLast = this.#open.size === 0
       const hasMore = await this.#exchange([...this.#open.values()].map(({ tap }) => tap))
       if (!hasMore && !isLast) await delay(POLL_MS, undefined, { ref: false })
@@ -106,16 +117,19 @@ export class TapQueue {
   }
 
   /** @returns whether more requests wait */
-  async #exchange (taps: readonly Tap[]): Promise<boolean> {
+  async #exchange(taps: readonly Tap[]): Promise<boolean> {
     const taken = await takeRequests(taps).catch(() => null)
     const hasGap = this.#hasFailed || taken?.head.hadTaps === false
     this.#hasFailed = taken === null
     if (taken === null) return false
-    for (const tap of taps) this.#open.get(tap.id)?.receive({
-      tap, requests: taken.requests.filter(request => request.taps?.includes(tap.id)),
-      skipped: taken.requests.filter(request => request.skippedBy?.includes(tap.id)),
-      dropped: taken.head.dropped[tap.id] ?? { reads: 0, writes: 0 }, hasGap: hasGap && this.#confirmed.has(tap.id)
-    })
+    for (const tap of taps)
+      this.#open.get(tap.id)?.receive({
+        tap,
+        requests: taken.requests.filter(request => request.taps?.includes(tap.id)),
+        skipped: taken.requests.filter(request => request.skippedBy?.includes(tap.id)),
+        dropped: taken.head.dropped[tap.id] ?? { reads: 0, writes: 0 },
+        hasGap: hasGap && this.#confirmed.has(tap.id)
+      })
     this.#confirmed = new Set(taps.map(({ id }) => id))
     return taken.head.hasMore
   }
@@ -125,7 +139,7 @@ export class TapQueue {
 const buffers = ({ streaming, directives }: Route): boolean =>
   !streaming && !directives.some(([name]) => name === 'proxy_request_buffering')
 
-async function takeRequests (taps: readonly Tap[]): Promise<{ head: Head, requests: readonly Line[] }> {
+async function takeRequests(taps: readonly Tap[]): Promise<{ head: Head; requests: readonly Line[] }> {
   const sent = taps.map(({ route, ...rest }) => ({ ...rest, route: route.name, buffers: buffers(route) }))
   const { status, text } = await askNginx('PUT', '/taps', JSON.stringify(sent), 'latin1')
   if (status !== 200) throw new Error(`nginx answers with status ${status}`)

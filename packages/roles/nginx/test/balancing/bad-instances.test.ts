@@ -25,7 +25,10 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
   const some = async (host: string, count: number): Promise<readonly number[]> =>
     (await Promise.all(Array.from({ length: count }, async () => await nginx.ask(host, '/')))).map(one => one.status)
 
-  for (const [name, status] of [['errors', 500], ['missing', 404]] as const) {
+  for (const [name, status] of [
+    ['errors', 500],
+    ['missing', 404]
+  ] as const) {
     await t.test(`one of three that answers ${status} at once is ejected, and returns when it works`, async t => {
       let [isBroken, answered] = [true, 0]
       const broken = await nginx.serve('broken', (_, answer) => {
@@ -44,8 +47,11 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
   }
 
   await t.test('a sticky client does not get its instance ejected by a page that fails everywhere', async t => {
-    const all = await Promise.all([1, 2, 3].map(async () =>
-      await nginx.serve('shop', ({ url }, answer) => answer.writeHead(url === '/bug' ? 500 : 200).end())))
+    const all = await Promise.all(
+      [1, 2, 3].map(
+        async () => await nginx.serve('shop', ({ url }, answer) => answer.writeHead(url === '/bug' ? 500 : 200).end())
+      )
+    )
     await nginx.putInstances({ 'service:sticky': all })
     const cookie = (await nginx.ask('sticky', '/')).headers['set-cookie']?.[0]?.split(';')[0] ?? ''
     for (let at = 0; at < 20; at++) {
@@ -58,7 +64,9 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
 
   await t.test('a GET that an instance does not answer in time goes to another one', async t => {
     let asked = 0
-    const hanging = await nginx.serve('hanging', () => { asked++ })
+    const hanging = await nginx.serve('hanging', () => {
+      asked++
+    })
     await nginx.putInstances({ 'service:hanging': [hanging, one, two] })
     while (asked === 0) t.same(await some('hanging', 3), [200, 200, 200])
   })
@@ -79,17 +87,22 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
 
   await t.test('retries add little load when all instances are overloaded', async t => {
     let asked = 0
-    const all = await Promise.all([1, 2, 3].map(async () => await nginx.serve('busy', (_, answer) => {
-      asked++
-      answer.writeHead(503).end()
-    })))
+    const all = await Promise.all(
+      [1, 2, 3].map(
+        async () =>
+          await nginx.serve('busy', (_, answer) => {
+            asked++
+            answer.writeHead(503).end()
+          })
+      )
+    )
     await nginx.putInstances({ 'service:overloaded': all })
     const startMs = performance.now()
     for (let at = 0; at < 50; at++) t.same(new Set(await some('overloaded', 20)), new Set([503]))
-    const reserve = nginx.workers.length * (20 + 2 * (performance.now() - startMs) / 1_000)
+    const reserve = nginx.workers.length * (20 + (2 * (performance.now() - startMs)) / 1_000)
     t.ok(asked > 1_000 && asked <= 1_200 + reserve, `${asked} for 1,000`)
     t.same(await ejected('overloaded'), [])
-    const counted = async (): Promise<{ readonly requests: number, readonly errors: number }> =>
+    const counted = async (): Promise<{ readonly requests: number; readonly errors: number }> =>
       JSON.parse(
         (await nginx.ask('', '/errors', { socket: FILES.control, method: 'PUT', body: '["overloaded-"]' })).text
       )['overloaded-']

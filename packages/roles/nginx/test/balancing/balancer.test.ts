@@ -3,9 +3,15 @@ import t from 'tap'
 import { runLua } from '../lua.ts'
 import { skip } from '../nginx.ts'
 
-interface Ratios { readonly p50: number, readonly p99: number }
+interface Ratios {
+  readonly p50: number
+  readonly p99: number
+}
 
-for (const [slots, p99Max] of [[1, 0.75], [8, 0.85]] as const) {
+for (const [slots, p99Max] of [
+  [1, 0.75],
+  [8, 0.85]
+] as const) {
   t.test(`requests wait less than by open requests, with ${slots} at once on each node`, { skip }, async t => {
     const runs = runLua(`
       local simulate, runs = require('simulation'), {}
@@ -28,16 +34,22 @@ const PRELUDE = `
   local function cost(route, id) return (balancer.cost({ now = 1, route = route }, { id = id })) end`
 
 t.test('an instance without answers is expected to be like the others', { skip }, async t => {
-  t.same(runLua(`${PRELUDE}
+  t.same(
+    runLua(`${PRELUDE}
     answer('slow', 'a', 500)
-    return { cost('slow', 'new'), cost('other', 'a') }`), [500, 20])
+    return { cost('slow', 'new'), cost('other', 'a') }`),
+    [500, 20]
+  )
 })
 
 t.test('the time that an instance reports counts instead of the measured one', { skip }, async t => {
-  t.same(runLua(`${PRELUDE}
+  t.same(
+    runLua(`${PRELUDE}
     answer('reported', 'a', 500, 100)
     answer('too long', 'a', 500, 1e9)
-    return { cost('reported', 'a'), cost('too long', 'a') }`), [100, 500])
+    return { cost('reported', 'a'), cost('too long', 'a') }`),
+    [100, 500]
+  )
 })
 
 t.test('a slow request keeps others away from its instance if that handles one at a time', { skip }, async t => {
@@ -52,17 +64,21 @@ t.test('a slow request keeps others away from its instance if that handles one a
 })
 
 t.test('the only instance that has not failed is found among many', { skip }, async t => {
-  t.equal(runLua(`${PRELUDE}
+  t.equal(
+    runLua(`${PRELUDE}
     local request, instances = { now = 1, route = 'many', tried = {} }, {}
     for at = 1, 100 do
       instances[at] = { id = 'many' .. at }
       request.tried['many' .. at] = at ~= 50
     end
-    return balancer.pick(request, instances).id`), 'many50')
+    return balancer.pick(request, instances).id`),
+    'many50'
+  )
 })
 
 t.test('answers that are read out of order do not make an instance look more concurrent', { skip }, async t => {
-  t.same(runLua(`
+  t.same(
+    runLua(`
     local workload = require('workload')
     --- Sends pairs of requests, of which one in so many is answered in reverse.
     local function slots_after(reversed)
@@ -74,5 +90,7 @@ t.test('answers that are read out of order do not make an instance look more con
       end
       return workload.slots(reversed, 1)
     end
-    return { slots_after(10), slots_after(2) }`), [1, 2])
+    return { slots_after(10), slots_after(2) }`),
+    [1, 2]
+  )
 })

@@ -11,10 +11,15 @@ interface Result {
 }
 
 /** @param status - an expression of the number of an instance, `at`, and of the time, `s` */
-const simulate = (instances: number, perSecond: number, seconds: number, status: string): Result => runLua(`
+const simulate = (instances: number, perSecond: number, seconds: number, status: string): Result =>
+  runLua(`
   return require('ejections')(${instances}, ${perSecond}, ${seconds}, function(at, s) return ${status} end)`) as Result
 
-for (const [status, perSecond, most] of [[500, 10, 7], [500, 1_000, 7], [404, 1_000, 12]] as const) {
+for (const [status, perSecond, most] of [
+  [500, 10, 7],
+  [500, 1_000, 7],
+  [404, 1_000, 12]
+] as const) {
   t.test(`one of three that answers ${status} fails few of ${perSecond} requests a second`, { skip }, async t => {
     const { failed, most_ejected } = simulate(3, perSecond, 60, `at == 1 and ${status} or 200`)
     t.ok(failed <= most, `${failed} in a minute`)

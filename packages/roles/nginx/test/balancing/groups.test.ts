@@ -29,7 +29,7 @@ const routeOf = (host: Host, groups: readonly RouteGroup[] = []) =>
   route(host, '/', 'service:shop', { ...OPTIONS[host], groups })
 
 /** No other test takes ports of this address. */
-const ADDRESS = `127.49.${process.pid >> 8 & 255}.${process.pid & 255}`
+const ADDRESS = `127.49.${(process.pid >> 8) & 255}.${process.pid & 255}`
 const nginx = new Nginx({ trustedProxies: ['127.0.0.0/8'], listen: ['unix:web.sock', `${ADDRESS}:7080`] })
 t.teardown(async () => await nginx.stop())
 const serve = async (name: string, handler: RequestListener = (_, answer) => answer.end(name)): Promise<Instance> =>
@@ -38,12 +38,13 @@ const instances = await Promise.all(['old-1', 'old-2', 'old-3', 'new-1', 'other'
 await nginx.start(Object.keys(OPTIONS).map(host => routeOf(host as Host)))
 
 const split = (old: number, next: number, names = ['new-1']): readonly RouteGroup[] => [
-  { name: 'old', weight: old, instances: ['old-1', 'old-2', 'old-3'] }, { name: 'new', weight: next, instances: names }
+  { name: 'old', weight: old, instances: ['old-1', 'old-2', 'old-3'] },
+  { name: 'new', weight: next, instances: names }
 ]
 const admit = async (host: Host, groups: readonly RouteGroup[], more: readonly Instance[] = []): Promise<number> =>
   await nginx.putInstances(withGroups({ 'service:shop': [...instances, ...more] }, [routeOf(host, groups)]))
 
-async function repeat<Result> (count: number, send: (at: number) => Promise<Result>): Promise<readonly Result[]> {
+async function repeat<Result>(count: number, send: (at: number) => Promise<Result>): Promise<readonly Result[]> {
   const results: Result[] = []
   while (results.length < count) results.push(await send(results.length))
   return results
@@ -55,13 +56,13 @@ const answers = async (host: Host, count: number): Promise<readonly string[]> =>
   )
 const countOf = (texts: readonly string[], start: string): number => texts.filter(one => one.startsWith(start)).length
 
-async function take (ids: readonly string[] = []) {
+async function take(ids: readonly string[] = []) {
   const { text } = await nginx.ask('', '/groups', { socket: FILES.control, method: 'PUT', body: JSON.stringify(ids) })
-  return JSON.parse(text) as { readonly counts: Record<string, number>, readonly open: Record<string, number> }
+  return JSON.parse(text) as { readonly counts: Record<string, number>; readonly open: Record<string, number> }
 }
 
 /** Workers write their counts a moment later when they are busy. */
-async function figuresOf (host: Host, attempts: number): Promise<readonly [GroupFigures, GroupFigures]> {
+async function figuresOf(host: Host, attempts: number): Promise<readonly [GroupFigures, GroupFigures]> {
   const [windows, { name }] = [new GroupWindows(), routeOf(host)]
   for (;;) {
     windows.add([`${name}|old`, `${name}|new`], (await take()).counts, 0)
@@ -103,12 +104,17 @@ await t.test('a cookie keeps its instance whatever the weights, until that is wi
 })
 
 await t.test('addresses are divided by weight, and move only to a group that grows', async t => {
-  const byClient = async (): Promise<readonly string[]> => await repeat(200, async at => {
-    const headers = { host: 'address', 'x-forwarded-for': `198.51.100.${at}` }
-    const socket = connect(7_080, ADDRESS)
-    socket.write(`GET / HTTP/1.0\r\n${Object.entries(headers).map(one => `${one.join(': ')}\r\n`).join('')}\r\n`)
-    return (await text(socket)).slice(-5)
-  })
+  const byClient = async (): Promise<readonly string[]> =>
+    await repeat(200, async at => {
+      const headers = { host: 'address', 'x-forwarded-for': `198.51.100.${at}` }
+      const socket = connect(7_080, ADDRESS)
+      socket.write(
+        `GET / HTTP/1.0\r\n${Object.entries(headers)
+          .map(one => `${one.join(': ')}\r\n`)
+          .join('')}\r\n`
+      )
+      return (await text(socket)).slice(-5)
+    })
   await admit('address', split(90, 10))
   const before = await byClient()
   await admit('address', split(50, 50))
@@ -158,7 +164,7 @@ await t.test('a withdrawn instance finishes its open request, and can then stop'
 })
 
 await t.test('reports are skipped only for a while, if nginx is idle and their inputs stay the same', async t => {
-  const [reporter, context] = [new GroupReporter(), { publish () {} }]
+  const [reporter, context] = [new GroupReporter(), { publish() {} }]
   let nowMs = performance.now()
   t.capture(performance, 'now', () => nowMs)
   t.notOk(reporter.maySkip(['view']))
@@ -178,7 +184,7 @@ await t.test('clients are asked to close their connections before a reload, and 
   t.notOk(await keepsConnection())
   await nginx.reload([routeOf('plain')])
   const endMs = Date.now() + 50_000 // The announcement itself ends after a minute.
-  while (!await keepsConnection() && Date.now() < endMs);
+  while (!(await keepsConnection()) && Date.now() < endMs);
   t.ok(Date.now() < endMs)
 })
 
@@ -186,10 +192,15 @@ await t.test('connections over TCP are divided by weight, and counted while they
   const tcp = route('tcp:7081', '/', 'service:shop', { groups: split(90, 10) })
   const own = instances.filter(({ node }) => node !== 'other')
   const other = new Nginx({
-    tcp: [{
-      route: tcp.name, listen: [`${ADDRESS}:7081`], closed: [], instances: own.map(({ id }) => id),
-      weights: tcpWeights(tcp, own)
-    }]
+    tcp: [
+      {
+        route: tcp.name,
+        listen: [`${ADDRESS}:7081`],
+        closed: [],
+        instances: own.map(({ id }) => id),
+        weights: tcpWeights(tcp, own)
+      }
+    ]
   })
   t.teardown(async () => await other.stop())
   await other.start([tcp])
@@ -198,9 +209,15 @@ await t.test('connections over TCP are divided by weight, and counted while they
     socket.write('GET / HTTP/1.1\r\nHost: x\r\n\r\n')
     return { socket, name: String(await once(socket, 'data')).slice(-5) }
   })
-  t.equal(countOf(sockets.map(({ name }) => name), 'new'), 4)
+  t.equal(
+    countOf(
+      sockets.map(({ name }) => name),
+      'new'
+    ),
+    4
+  )
   const count = async (): Promise<number> => (await countConnections(own.slice(-1).map(endpointOf)))[0] ?? 0
-  t.ok(await count() >= 4)
+  t.ok((await count()) >= 4)
   for (const { socket } of sockets) socket.destroy()
-  while (await count() > 0);
+  while ((await count()) > 0);
 })

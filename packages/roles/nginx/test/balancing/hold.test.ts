@@ -27,10 +27,11 @@ const OPTIONS = {
 }
 
 /** The other routes to the service follow the first. */
-const routesWith = (instances: readonly string[], hold: boolean): readonly Route[] => inheritGroups([
-  route('shop', '/', 'service:shop', { groups: [{ name: 'all', weight: 1, instances }], ...hold && { hold } }),
-  ...Object.entries(OPTIONS).map(([host, options]) => route(host, '/', 'service:shop', options))
-])
+const routesWith = (instances: readonly string[], hold: boolean): readonly Route[] =>
+  inheritGroups([
+    route('shop', '/', 'service:shop', { groups: [{ name: 'all', weight: 1, instances }], ...(hold && { hold }) }),
+    ...Object.entries(OPTIONS).map(([host, options]) => route(host, '/', 'service:shop', options))
+  ])
 
 const nginx = new Nginx({}, config => config.replace('worker_processes auto', 'worker_processes 1'))
 t.teardown(async () => await nginx.stop())
@@ -64,8 +65,8 @@ t.test('an upload that began before the hold waits, too', async t => {
   upload.end(body)
   t.equal(await statusOf('impatient'), 503)
   await change(['web'], true)
-  const [answer] = await answered as [IncomingMessage]
-  t.ok(await text(answer) === `got ${body}`)
+  const [answer] = (await answered) as [IncomingMessage]
+  t.ok((await text(answer)) === `got ${body}`)
 })
 
 t.test('the cache answers during a hold, and clients without access are refused', async t => {

@@ -6,14 +6,19 @@ const nginx = new Nginx()
 t.teardown(async () => await nginx.stop())
 
 t.test('requests reach an instance that answers', { skip }, async t => {
-  await nginx.start([
-    route('busy.test', '/', 'service:busy'), route('closed.test', '/', 'service:closed'),
-    route('posts.test', '/', 'service:busy'),
-    route('idle.test', '/', 'service:idle'), route('sticky.test', '/', 'service:sticky', { sticky: 'address' }),
-    route('page.test', '/', 'service:broken', { directives: ['error_page 502 /page', 'error_page 404 /none'] }),
-    route('page.test', '/page', 'service:good'),
-    route('own.test', '/', 'service:broken', { directives: ['error_page 404 /none'] })
-  ], 'set_real_ip_from unix:; real_ip_header X-Client;')
+  await nginx.start(
+    [
+      route('busy.test', '/', 'service:busy'),
+      route('closed.test', '/', 'service:closed'),
+      route('posts.test', '/', 'service:busy'),
+      route('idle.test', '/', 'service:idle'),
+      route('sticky.test', '/', 'service:sticky', { sticky: 'address' }),
+      route('page.test', '/', 'service:broken', { directives: ['error_page 502 /page', 'error_page 404 /none'] }),
+      route('page.test', '/page', 'service:good'),
+      route('own.test', '/', 'service:broken', { directives: ['error_page 404 /none'] })
+    ],
+    'set_real_ip_from unix:; real_ip_header X-Client;'
+  )
   const good = await nginx.serve('good')
   const status = async (host: string, method = 'GET'): Promise<number> =>
     (await nginx.ask(host, '/', { method })).status
@@ -29,7 +34,10 @@ t.test('requests reach an instance that answers', { skip }, async t => {
 
   await t.test('an instance that closes connections is tried once a second', async t => {
     let tries = 0
-    const closed = await nginx.serve('closed', asked => { tries++; asked.socket.destroy() })
+    const closed = await nginx.serve('closed', asked => {
+      tries++
+      asked.socket.destroy()
+    })
     await nginx.putInstances({ 'service:closed': [closed, good] })
     const startMs = performance.now()
     for (let at = 0; at < 40; at++) t.equal(await status('closed.test'), 200)
@@ -50,7 +58,7 @@ t.test('requests reach an instance that answers', { skip }, async t => {
 
   await t.test('sticky clients are spread evenly over the instances', async t => {
     const ids = ['10.0.0.1:80', '10.0.0.2:80', '10.0.0.3:80']
-    const servers = await Promise.all(ids.map(async id => ({ ...await nginx.serve(id), id })))
+    const servers = await Promise.all(ids.map(async id => ({ ...(await nginx.serve(id)), id })))
     await nginx.putInstances({ 'service:sticky': servers })
     const counts = new Map<string, number>()
     for (let at = 0; at < 120; at++) {

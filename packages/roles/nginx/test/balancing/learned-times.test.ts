@@ -6,8 +6,11 @@ import { Nginx, route, skip } from '../nginx.ts'
 
 /** Forms of one header or several (W3C Server Timing), which all say 5 ms. */
 const REPORTS: Readonly<Record<string, string | readonly string[]>> = {
-  plain: 'total;dur=5', later: 'db;dur=3, total;dur=5.0', quoted: 'total;desc="all";dur="5"',
-  spaces: 'Total ; dur = 5', several: ['db;dur=3', 'total;dur=5']
+  plain: 'total;dur=5',
+  later: 'db;dur=3, total;dur=5.0',
+  quoted: 'total;desc="all";dur="5"',
+  spaces: 'Total ; dur = 5',
+  several: ['db;dur=3', 'total;dur=5']
 }
 const ANSWER_MS = 50
 
@@ -22,19 +25,26 @@ t.test('the balancer learns from answers', { skip }, async t => {
 
   await t.test('the time that an instance reports counts, without the wait before', async t => {
     const reports = { ...REPORTS, other: 'subtotal;dur=5' }
-    const instances = await Promise.all(names.map(async name => await nginx.serve(name, (_, answer) => {
-      const report = reports[name as keyof typeof reports]
-      if (report !== undefined) answer.setHeader('Server-Timing', report)
-      setTimeout(() => answer.end(name), ANSWER_MS)
-    })))
+    const instances = await Promise.all(
+      names.map(
+        async name =>
+          await nginx.serve(name, (_, answer) => {
+            const report = reports[name as keyof typeof reports]
+            if (report !== undefined) answer.setHeader('Server-Timing', report)
+            setTimeout(() => answer.end(name), ANSWER_MS)
+          })
+      )
+    )
     await nginx.putInstances(Object.fromEntries(instances.map(one => [`service:${one.node}`, [one]])))
-    const times = await Promise.all(names.map(async name => {
-      await nginx.ask(`${name}.test`, '/')
-      const path = `/choice?route=${name}.test-&pool=service:${name}`
-      const { text } = await nginx.ask('', path, { socket: FILES.control })
-      const { instances } = JSON.parse(text) as { readonly instances: ReadonlyArray<{ readonly cost: number }> }
-      return [name, instances[0]?.cost ?? 0] as const
-    }))
+    const times = await Promise.all(
+      names.map(async name => {
+        await nginx.ask(`${name}.test`, '/')
+        const path = `/choice?route=${name}.test-&pool=service:${name}`
+        const { text } = await nginx.ask('', path, { socket: FILES.control })
+        const { instances } = JSON.parse(text) as { readonly instances: ReadonlyArray<{ readonly cost: number }> }
+        return [name, instances[0]?.cost ?? 0] as const
+      })
+    )
     for (const [name, ms] of times) {
       if (name in REPORTS) t.equal(ms, 5, name)
       else t.ok(ms >= ANSWER_MS - 1, name)
@@ -43,13 +53,21 @@ t.test('the balancer learns from answers', { skip }, async t => {
 
   await t.test('an instance gets as many requests at once as the route says', async t => {
     const held: Array<() => void> = []
-    const [quick, slow] = await Promise.all([0, 150].map(async ms => await nginx.serve(String(ms), (asked, answer) => {
-      const end = (): void => void answer.end(String(ms))
-      if (asked.url !== '/held') return void setTimeout(end, ms)
-      held.push(end)
-      if (held.length === 4) for (const end of held.splice(0)) end()
-    }))) as [Instance, Instance]
-    for (const [slots, expected] of [[4, ['0']], [1, ['0', '150']]] as const) {
+    const [quick, slow] = (await Promise.all(
+      [0, 150].map(
+        async ms =>
+          await nginx.serve(String(ms), (asked, answer) => {
+            const end = (): void => void answer.end(String(ms))
+            if (asked.url !== '/held') return void setTimeout(end, ms)
+            held.push(end)
+            if (held.length === 4) for (const end of held.splice(0)) end()
+          })
+      )
+    )) as [Instance, Instance]
+    for (const [slots, expected] of [
+      [4, ['0']],
+      [1, ['0', '150']]
+    ] as const) {
       const ask = async (path: string): Promise<string> => (await nginx.ask(`slots-${slots}.test`, path)).text
       await nginx.putInstances({ 'service:slots': [slow] })
       await ask('/')

@@ -39,7 +39,7 @@ const broken = new Set<string>()
 const cuts: string[] = []
 
 /** Downloads begin at once, and take long. */
-function handler (name: string, hasQueue: boolean): RequestListener {
+function handler(name: string, hasQueue: boolean): RequestListener {
   let queue = Promise.resolve()
   return ({ url = '', headers, socket }, answer) => {
     if (headers.upgrade !== undefined) return void answer.writeHead(101, { connection: 'upgrade', upgrade: name }).end()
@@ -61,15 +61,18 @@ const statsOf = async ({ name }: Route) => (await readStatistics(all)).find(row 
 const ask = async ({ host }: Route, path: string, client = 0): Promise<string> =>
   (await nginx.ask(host, path, { headers: { 'x-forwarded-for': `192.0.2.${client % 256}` } })).text
 
-async function askMany (one: Route, path: string, count: number): Promise<readonly string[]> {
+async function askMany(one: Route, path: string, count: number): Promise<readonly string[]> {
   const names: string[] = []
   while (names.length < count) names.push(await ask(one, path))
   return names
 }
 
-interface Websocket { readonly socket: Socket, readonly name: string }
+interface Websocket {
+  readonly socket: Socket
+  readonly name: string
+}
 
-async function openWebsocket ({ host }: Route, path: string): Promise<Websocket> {
+async function openWebsocket({ host }: Route, path: string): Promise<Websocket> {
   const headers = { host, connection: 'upgrade', upgrade: 'websocket' }
   const asked = request({ socketPath: join(nginx.directory, 'web.sock'), path, headers, agent: false }).end()
   const [answer, socket] = await once(asked, 'upgrade')
@@ -77,7 +80,7 @@ async function openWebsocket ({ host }: Route, path: string): Promise<Websocket>
 }
 
 /** Workers of nginx learn of a decision one after the other. @returns the expected result, or the last one */
-async function settled (expected: unknown, attempt: () => Promise<unknown>): Promise<unknown> {
+async function settled(expected: unknown, attempt: () => Promise<unknown>): Promise<unknown> {
   for (let left = 20; ; left--) {
     const result = await attempt()
     if (left === 0 || isDeepStrictEqual(result, expected)) return result
@@ -86,12 +89,13 @@ async function settled (expected: unknown, attempt: () => Promise<unknown>): Pro
 }
 
 /** Sends more fast requests than there are instances while slow ones are open, until `route stats` says so. */
-async function loadUntil (one: Route, decision: RegExp): Promise<void> {
+async function loadUntil(one: Route, decision: RegExp): Promise<void> {
   for (let id = 0; ; id++) {
     const stats = await statsOf(one)
     if (decision.test(stats?.['kept-apart'] ?? '') && !stats?.['slow-paths'].includes('[rare path]')) return
-    const slow = [`/reports/${id}?key=secret`, `/reports/${id}/`, '/download']
-      .map(async path => await ask(one, path, id))
+    const slow = [`/reports/${id}?key=secret`, `/reports/${id}/`, '/download'].map(
+      async path => await ask(one, path, id)
+    )
     await delay(SLOW_MS / 8)
     await Promise.all([...slow, ...Array.from({ length: 16 }, async () => await ask(one, `/items/${id}`))])
   }
@@ -119,8 +123,10 @@ t.test('slow paths are found and kept apart', { skip }, async t => {
     return (pools[balancedPool(one)] ?? []).filter(({ id }) => ids.includes(id)).map(({ node }) => node)
   }
   await Promise.all([
-    loadUntil(routes.queue, /^on 3 of 4 instances, for \d+ % of the work$/), loadUntil(routes.canary, /^on 2 of 4/),
-    loadUntil(routes.sticky, /^no: clients stay/), loadUntil(routes.parallel, /^no: instances answer requests side/),
+    loadUntil(routes.queue, /^on 3 of 4 instances, for \d+ % of the work$/),
+    loadUntil(routes.canary, /^on 2 of 4/),
+    loadUntil(routes.sticky, /^no: clients stay/),
+    loadUntil(routes.parallel, /^no: instances answer requests side/),
     ...Array.from({ length: 8 }, async (_, id) => await ask(routes.off, `/reports/${id}`))
   ])
 
@@ -134,12 +140,18 @@ t.test('slow paths are found and kept apart', { skip }, async t => {
     const side = await slowSideOf(routes.queue)
     const context = { view: { routes: all }, self: { name: 'a' } } as unknown as ProxyContext
     const expected = { slow: 3, others: 0, reasons: ['for slow paths', 'that get no slow paths'] }
-    t.same(await settled(expected, async () => ({
-      slow: (await askMany(routes.queue, '/reports/1', 3)).filter(name => side.includes(name)).length,
-      others: (await askMany(routes.queue, '/items/1', 10)).filter(name => side.includes(name)).length,
-      reasons: await Promise.all(['reports', 'items'].map(async path =>
-        (await explainRequest(`queue.test/${path}/1`, context)).reason.split('of the instances ')[1]))
-    })), expected)
+    t.same(
+      await settled(expected, async () => ({
+        slow: (await askMany(routes.queue, '/reports/1', 3)).filter(name => side.includes(name)).length,
+        others: (await askMany(routes.queue, '/items/1', 10)).filter(name => side.includes(name)).length,
+        reasons: await Promise.all(
+          ['reports', 'items'].map(
+            async path => (await explainRequest(`queue.test/${path}/1`, context)).reason.split('of the instances ')[1]
+          )
+        )
+      })),
+      expected
+    )
   })
 
   await t.test('each group is divided by itself, and a small one gets all kinds of requests', async t => {

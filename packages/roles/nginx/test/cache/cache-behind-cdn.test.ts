@@ -7,7 +7,8 @@ t.test('request IDs, and headers that the route replaces, do not make a request 
   t.teardown(async () => await nginx.stop())
   const settings = { cache: '10m', requestHeaders: ['CF-IPCountry:'] }
   await nginx.start([
-    route('plain', '/', 'service:app', { cache: '10m' }), route('removed', '/', 'service:app', settings),
+    route('plain', '/', 'service:app', { cache: '10m' }),
+    route('removed', '/', 'service:app', settings),
     route('read', '/', 'service:app', { ...settings, directives: ['proxy_set_header X-Country $http_cf_ipcountry'] })
   ])
   await nginx.putInstances({ 'service:app': [await nginx.serve('app')] })

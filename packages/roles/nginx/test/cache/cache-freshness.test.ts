@@ -7,9 +7,13 @@ import t from 'tap'
 import { Nginx, route, skip } from '../nginx.ts'
 
 const STRICT = [
-  'cache-control=max-age=1,must-revalidate', 'cache-control=max-age=1,Proxy-Revalidate', 'cache-control=s-maxage=1',
-  'cache-control=max-age=1&cache-control=must-revalidate', 'cache-control=s-maxage=1,stale-if-error=60',
-  'cache-control=s-maxage=1&cache-control=max-age=600', 'cache-control=max-age=1,stale-if-error=0',
+  'cache-control=max-age=1,must-revalidate',
+  'cache-control=max-age=1,Proxy-Revalidate',
+  'cache-control=s-maxage=1',
+  'cache-control=max-age=1&cache-control=must-revalidate',
+  'cache-control=s-maxage=1,stale-if-error=60',
+  'cache-control=s-maxage=1&cache-control=max-age=600',
+  'cache-control=max-age=1,stale-if-error=0',
   'cache-control=max-age=1&cdn-cache-control=stale-if-error=0'
 ]
 const LENIENT = 'cache-control=max-age=1'
@@ -54,7 +58,13 @@ t.test('cached answers expire and are renewed', { skip }, async t => {
   const refused = '/gone?cache-control=s-maxage=1&etag="a"&x-old=1&content-type=text/old'
   const paths = [
     ...['/gone', '/failing', '/slow'].flatMap(path => [...STRICT, LENIENT].map(query => `${path}?${query}`)),
-    '/young', '/young?age=100', `/aged?${AGED}`, `/slow?${AGED}`, unchanged, `/now-private?${LENIENT}`, refused
+    '/young',
+    '/young?age=100',
+    `/aged?${AGED}`,
+    `/slow?${AGED}`,
+    unchanged,
+    `/now-private?${LENIENT}`,
+    refused
   ]
   await Promise.all(paths.map(ask))
   await nginx.putInstances({ 'service:api': [instance], 'service:gone': [] })
@@ -78,7 +88,7 @@ t.test('cached answers expire and are renewed', { skip }, async t => {
       t.equal(await ask(`${path}?${LENIENT}`), 'STALE 1')
       for (const query of STRICT) t.match(await ask(`${path}?${query}`), /^50[34]$/, `${path}?${query}`)
     }
-    t.ok(await ageOf(`/gone?${LENIENT}`) >= 3)
+    t.ok((await ageOf(`/gone?${LENIENT}`)) >= 3)
     for (const query of STRICT) t.match(await ask(`/failing?${query}`), / 3$/, 'the instance is back')
   })
 
@@ -133,8 +143,10 @@ t.test('cached answers expire and are renewed', { skip }, async t => {
   await t.test('a request that changes a URL removes its answers, unless it fails', async t => {
     const after = async (method: string): Promise<string> =>
       await nginx.ask('x.test', '/edited', { method }).then(async () => await ask('/edited'))
-    t.same([await after('GET'), await after('OPTIONS'), await after('DELETE'), await after('POST')],
-      ['HIT 1', 'HIT 1', 'HIT 1', 'MISS 5'])
+    t.same(
+      [await after('GET'), await after('OPTIONS'), await after('DELETE'), await after('POST')],
+      ['HIT 1', 'HIT 1', 'HIT 1', 'MISS 5']
+    )
   })
 
   await t.test('only the client that reaches an instance gets the cookie of a sticky route', async t => {

@@ -12,7 +12,7 @@ import { writeUserFiles } from '../../src/secrets/user-files.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 /** No other test takes ports of this address. */
-const ADDRESS = `127.48.${process.pid >> 8 & 255}.${process.pid & 255}`
+const ADDRESS = `127.48.${(process.pid >> 8) & 255}.${process.pid & 255}`
 const PUBLIC = 'cache-control=public,max-age=600'
 
 const cached = (host: string, settings: object = {}): Route =>
@@ -26,9 +26,12 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
   const nginx = new Nginx({ listen: [`${ADDRESS}:${port}`], trustedProxies: ['127.0.0.0/8'] })
   t.teardown(async () => await nginx.stop())
   const routes = [
-    cached('x.test'), cached('staff.test', { auth: 'nginx.staff' }), cached('office.test', { allow: ['192.0.2.1'] }),
+    cached('x.test'),
+    cached('staff.test', { auth: 'nginx.staff' }),
+    cached('office.test', { allow: ['192.0.2.1'] }),
     cached('hidden.test', { responseHeaders: ['Vary: Origin', 'Cache-Control: public'] }),
-    route('x.test', '/download', 'service:app'), route('x.test', '/held', 'service:held', { cache: '10m' })
+    route('x.test', '/download', 'service:app'),
+    route('x.test', '/held', 'service:held', { cache: '10m' })
   ]
   await nginx.start([...routes, cached('tenant.test', { requestHeaders: ['X-User: ann'] })])
   /** It answers with the path and the header that it names, with the query as headers. */
@@ -55,7 +58,8 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
   const ask = async (host: string, path: string, headers: object = {}): Promise<string> => {
     const answer = await send(host, path, headers)
     const body = await text(answer)
-    return (answer.statusCode ?? 0) >= 400 ? `${answer.statusCode}`
+    return (answer.statusCode ?? 0) >= 400
+      ? `${answer.statusCode}`
       : `${answer.headers['x-cache'] === 'HIT' ? 'kept ' : ''}${body}`
   }
   /** @returns the answers to one request for each value; the path says in which header the value is sent */
@@ -70,7 +74,7 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
   /** @returns when the request has reached the instance */
   const hold = async (path: string, headers: object = {}) => {
     const head = send('x.test', path, headers)
-    const [answer] = await once(events, 'asked') as [ServerResponse]
+    const [answer] = (await once(events, 'asked')) as [ServerResponse]
     return { answer, head }
   }
   const finish = async ({ answer, head }: Awaited<ReturnType<typeof hold>>, body: string, headers = {}) => {
@@ -93,8 +97,10 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
 
   await t.test('a kept answer goes only to the allowed networks', async t => {
     const from = async (client: string): Promise<string> => await ask('office.test', '/', { 'x-forwarded-for': client })
-    t.same([await from('192.0.2.1'), await from('192.0.2.1'), await from('192.0.2.2')],
-      ['nobody', 'kept nobody', '403'])
+    t.same(
+      [await from('192.0.2.1'), await from('192.0.2.1'), await from('192.0.2.2')],
+      ['nobody', 'kept nobody', '403']
+    )
   })
 
   await t.test('a header with an underscore may name a person', async t => {
@@ -102,8 +108,12 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
   })
 
   await t.test('an answer for HTTP is not one for HTTPS', async t => {
-    t.same(await askAs(['http', 'https', 'http', 'https'], '/x-forwarded-proto'),
-      ['http', 'https', 'kept http', 'kept https'])
+    t.same(await askAs(['http', 'https', 'http', 'https'], '/x-forwarded-proto'), [
+      'http',
+      'https',
+      'kept http',
+      'kept https'
+    ])
   })
 
   await t.test('an answer that varies by the address is not kept', async t => {
@@ -114,8 +124,11 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
 
   await t.test('each line of Cache-Control and Vary counts for the answer to a person', async t => {
     const queries = [
-      `${PUBLIC}&cache-control=private`, `cache-control=no-store&${PUBLIC}`, 'cache-control=a="b,public,c"',
-      `${PUBLIC}&vary=origin&vary=cookie&vary=accept`, `${PUBLIC}&vary=origin&vary=cookie`
+      `${PUBLIC}&cache-control=private`,
+      `cache-control=no-store&${PUBLIC}`,
+      'cache-control=a="b,public,c"',
+      `${PUBLIC}&vary=origin&vary=cookie&vary=accept`,
+      `${PUBLIC}&vary=origin&vary=cookie`
     ]
     for (const host of ['x.test', 'hidden.test'])
       for (const query of queries)
@@ -124,10 +137,19 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
   })
 
   await t.test('each line of Vary tells answers apart', async t => {
-    t.same(await askAs(['en', 'en', 'de', 'en', 'de'], '/accept-language?vary=accept-language&vary=origin'),
-      ['en', 'en', 'de', 'kept en', 'kept de'])
-    t.same(await askAs(['en', 'de', 'en', 'de'], '/accept-language?vary=accept-language'),
-      ['en', 'de', 'kept en', 'kept de'])
+    t.same(await askAs(['en', 'en', 'de', 'en', 'de'], '/accept-language?vary=accept-language&vary=origin'), [
+      'en',
+      'en',
+      'de',
+      'kept en',
+      'kept de'
+    ])
+    t.same(await askAs(['en', 'de', 'en', 'de'], '/accept-language?vary=accept-language'), [
+      'en',
+      'de',
+      'kept en',
+      'kept de'
+    ])
     t.same(await askAs(['en', 'en', 'en'], '/accept-language?vary=*&vary=origin'), ['en', 'en', 'en'])
   })
 
@@ -146,7 +168,11 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
     const languages = ['en', 'de', 'en', 'de']
     for (const query of ['vary=accept-language&a=1', 'vary=accept-language&vary=accept']) {
       const answers = await Promise.all(languages.map(async one => await askAs([one], `/accept-language?${query}`)))
-      t.same(answers.flat().map(answer => answer.slice(-2)), languages, query)
+      t.same(
+        answers.flat().map(answer => answer.slice(-2)),
+        languages,
+        query
+      )
     }
   })
 
@@ -155,8 +181,10 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
     t.same([await ask('x.test', '/a/whole', range), await ask('x.test', '/a/whole')], ['wh', 'kept whole'])
     await ask('x.test', '/cookie?range', { ...range, cookie: 'ann' })
     t.equal(await ask('x.test', '/cookie?range', { ...range, cookie: 'bob' }), 'bo')
-    t.same([...await askAs(['part'], `/x-part?${PUBLIC}`), await ask('x.test', `/x-part?${PUBLIC}`)],
-      ['part', 'nobody'])
+    t.same(
+      [...(await askAs(['part'], `/x-part?${PUBLIC}`)), await ask('x.test', `/x-part?${PUBLIC}`)],
+      ['part', 'nobody']
+    )
   })
 
   await t.test('a file that an instance chooses for a person is kept under its own path', async t => {

@@ -18,8 +18,11 @@ t.test('the cache obeys the restrictions in headers for CDNs', { skip }, async t
     replaced: { responseHeaders: NAMES.map(name => `${name}: max-age=600`) },
     hidden: { directives: NAMES.map(name => `proxy_hide_header ${name}`) }
   }
-  await nginx.start(Object.entries({ ...hosts, bucket: { to: ['bucket:http://store.test/shop'] } })
-    .map(([host, own]) => route(host, '/', 'service:app', { cache: '10m', ...own })))
+  await nginx.start(
+    Object.entries({ ...hosts, bucket: { to: ['bucket:http://store.test/shop'] } }).map(([host, own]) =>
+      route(host, '/', 'service:app', { cache: '10m', ...own })
+    )
+  )
   /** It answers with the client's name, and with the query as headers. */
   const app = await nginx.serve('app', ({ url = '', headers }, answer) => {
     if (headers['user-agent'] === 'unlucky') return void answer.writeHead(503).end()
@@ -32,7 +35,7 @@ t.test('the cache obeys the restrictions in headers for CDNs', { skip }, async t
     (await nginx.ask(host, `/?${query}`, { headers: { 'user-agent': client, ...headers } })).text
   const isShared = async (query: string, host = 'plain', headers: object = { cookie: 'ann' }): Promise<boolean> => {
     await pageOf('ann', query, host, headers)
-    return await pageOf('stranger', query, host) === 'ann'
+    return (await pageOf('stranger', query, host)) === 'ann'
   }
 
   await t.test('each header can forbid caching, also in its second line or if the route hides it', async t => {

@@ -8,14 +8,19 @@ import { Nginx, route, skip } from '../nginx.ts'
 t.test('the last purge of a path counts, and few are remembered', async t => {
   const paths = ['/img/a', '/img/b', '/img', '/x/*/y', '/x/1/y']
   const purges = paths.reduce<readonly Purge[]>((before, path) => addPurge(before, path), [])
-  t.same(purges, [{ path: '/img', number: 3 }, { path: '/x/*/y', number: 4 }, { path: '/x/1/y', number: 5 }])
+  t.same(purges, [
+    { path: '/img', number: 3 },
+    { path: '/x/*/y', number: 4 },
+    { path: '/x/1/y', number: 5 }
+  ])
   const many = Array.from({ length: 33 }, (_, at) => `/${at}`).reduce<readonly Purge[]>(addPurge, [])
   t.same(many, [{ path: '/', number: 33 }])
   t.ok(['/img', '/img/a'].every(path => new RegExp(purgePattern('/img')).test(path)))
   t.notOk(new RegExp(purgePattern('/img')).test('/imgs'))
   t.same(
     [pathsOverlap('/img', '/img/a'), pathsOverlap('/', '/a'), pathsOverlap('/*/a', '/b'), pathsOverlap('/a', '/b')],
-    [true, true, true, false])
+    [true, true, true, false]
+  )
 })
 
 t.test('answers are kept and purged', { skip }, async t => {
@@ -44,8 +49,11 @@ t.test('answers are kept and purged', { skip }, async t => {
 
   await t.test('personal and uncacheable answers are not cached', async t => {
     const personal: ReadonlyArray<readonly [path: string, headers?: Readonly<Record<string, string>>]> = [
-      ['/cookie?set-cookie=a'], ['/private?cache-control=private'], ['/no-store?cache-control=no-store'],
-      ['/authorization', { authorization: 'x' }], ['/session', { cookie: 'session=1' }]
+      ['/cookie?set-cookie=a'],
+      ['/private?cache-control=private'],
+      ['/no-store?cache-control=no-store'],
+      ['/authorization', { authorization: 'x' }],
+      ['/session', { cookie: 'session=1' }]
     ]
     for (const [path, headers] of personal) {
       const texts = [await ask(path, headers), await ask(path, headers), await ask(path, headers)]
@@ -60,8 +68,12 @@ t.test('answers are kept and purged', { skip }, async t => {
 
   await t.test('the answer to a request with a personal header is shared only if it says "public"', async t => {
     const answers = [
-      '', 'cache-control=must-revalidate', 'cache-control=max-age%3D60', 'cache-control=max-age%3D60,x-public',
-      'expires=Fri,+01+Jan+2100+00:00:00+GMT', 'cache-control=public&vary=cookie,x-api-key,remote-user&vary=origin'
+      '',
+      'cache-control=must-revalidate',
+      'cache-control=max-age%3D60',
+      'cache-control=max-age%3D60,x-public',
+      'expires=Fri,+01+Jan+2100+00:00:00+GMT',
+      'cache-control=public&vary=cookie,x-api-key,remote-user&vary=origin'
     ]
     for (const name of ['cookie', 'x-api-key', 'remote-user']) {
       for (const query of answers) {
@@ -76,8 +88,14 @@ t.test('answers are kept and purged', { skip }, async t => {
 
   await t.test('the answer to a browser without cookies is kept, also after one with cookies', async t => {
     const browser = {
-      'user-agent': 'Mozilla/5.0', accept: '*/*', 'accept-encoding': 'gzip', 'accept-language': 'en',
-      referer: 'http://x.test/', 'sec-fetch-mode': 'no-cors', 'sec-ch-ua-mobile': '?0', priority: 'u=2'
+      'user-agent': 'Mozilla/5.0',
+      accept: '*/*',
+      'accept-encoding': 'gzip',
+      'accept-language': 'en',
+      referer: 'http://x.test/',
+      'sec-fetch-mode': 'no-cors',
+      'sec-ch-ua-mobile': '?0',
+      priority: 'u=2'
     }
     await ask('/logo', { ...browser, cookie: 'session=1' })
     const [, text] = (await ask('/logo', browser)).split(' ')

@@ -16,7 +16,7 @@ const line = (second: number, path: string, rest = ''): string =>
 const own = (route: string, seconds = '0.002'): string => ` "-" "curl" 0a1b ${route} "10.0.0.5:80" ${seconds}`
 
 /** @param size - of the chunks in which the file is read */
-function filesOf (content: Buffer | string, size = 65_536, headers: readonly string[] = []): RequestFiles {
+function filesOf(content: Buffer | string, size = 65_536, headers: readonly string[] = []): RequestFiles {
   const bytes = Buffer.from(content)
   const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
     bytes.subarray(at * size, (at + 1) * size)
@@ -36,7 +36,7 @@ t.test('a line of each known format is parsed into its request', async t => {
     ],
     [
       line(0, '/', String.raw` "http://a.test/" "b \x22c\x22"`),
-      { headers: { 'referer': 'http://a.test/', 'user-agent': 'b "c"' } }
+      { headers: { referer: 'http://a.test/', 'user-agent': 'b "c"' } }
     ],
     [line(0, '/', String.raw` "-" "b \"c\" \\" "198.51.100.7"`), { headers: { 'user-agent': 'b "c" \\' } }],
     [line(0, String.raw`/caf\xC3\xA9`), { path: '/caf\xc3\xa9' }],
@@ -67,7 +67,7 @@ t.test('a line that cannot be parsed is refused with the reason', async t => {
 t.test('a damaged line is refused, or gives a valid request', async t => {
   let seed = 1
   const random = (end: number): number => {
-    seed = seed * 48_271 % 2_147_483_647
+    seed = (seed * 48_271) % 2_147_483_647
     return seed % end
   }
   const samples = [
@@ -75,27 +75,36 @@ t.test('a damaged line is refused, or gives a valid request', async t => {
     JSON.stringify({ at: 1, method: 'GET', path: '/', headers: { a: 'b' } })
   ]
   const results = Array.from({ length: 3_000 }, (_, round) => {
-    const characters = [...samples[round % 2] ?? '']
+    const characters = [...(samples[round % 2] ?? '')]
     for (let left = 1 + random(3); left > 0; left--)
       characters.splice(random(characters.length), random(3), String.fromCharCode(random(256)))
     return parseEntry(characters.join(''))
   }).filter(entry => typeof entry !== 'string')
   t.ok(results.length > 100)
-  t.same(results.filter(({ request }) => !recordedRequest.safeParse(request).success), [])
+  t.same(
+    results.filter(({ request }) => !recordedRequest.safeParse(request).success),
+    []
+  )
 })
 
 t.test('line ends, encodings and gzip make no difference, however the bytes come', async t => {
   const text = [line(0, '/a'), line(1, '/b'), '', 'broken', line(2, '/c')].join('\n')
   const windows = `\ufeff${text.replaceAll('\n', '\r\n')}\r\n`
   const forms = {
-    text, windows, mac: text.replaceAll('\n', '\r'), utf16: Buffer.from(windows, 'utf16le'), gzip: gzipSync(windows),
-    joined: Buffer.concat([gzipSync(text.slice(0, 30)), gzipSync(text.slice(30))]), emptied: `\0\0\0\0\0${text}`
+    text,
+    windows,
+    mac: text.replaceAll('\n', '\r'),
+    utf16: Buffer.from(windows, 'utf16le'),
+    gzip: gzipSync(windows),
+    joined: Buffer.concat([gzipSync(text.slice(0, 30)), gzipSync(text.slice(30))]),
+    emptied: `\0\0\0\0\0${text}`
   }
-  for (const [name, content] of Object.entries(forms)) for (const size of [1, 65_536]) {
-    const files = filesOf(content, size)
-    t.equal(await timeline(files.read('-')), '0 /a, 1000 /b, 2000 /c', name)
-    t.match(files.notes, [/^stdin, line 4: expected/])
-  }
+  for (const [name, content] of Object.entries(forms))
+    for (const size of [1, 65_536]) {
+      const files = filesOf(content, size)
+      t.equal(await timeline(files.read('-')), '0 /a, 1000 /b, 2000 /c', name)
+      t.match(files.notes, [/^stdin, line 4: expected/])
+    }
 })
 
 t.test('requests are sorted, and spread over their second; one that is far too late is left out', async t => {
@@ -105,7 +114,9 @@ t.test('requests are sorted, and spread over their second; one that is far too l
 })
 
 t.test('requests come before the end of a long file is read', async t => {
-  function * endless (): Generator<string> { for (let second = 0; ; second++) yield `${line(second, '/')}\n` }
+  function* endless(): Generator<string> {
+    for (let second = 0; ; second++) yield `${line(second, '/')}\n`
+  }
   const requests = new RequestFiles([], [], { stdin: Readable.from(endless()), stop }).read('-')
   t.has((await requests.next()).value, { at: START })
   await requests.return(undefined)
@@ -135,7 +146,7 @@ t.test('a file without requests is refused, and one that breaks off is used', as
 
 t.test('--header sets and removes headers', async t => {
   const files = filesOf(line(0, '/', ' "http://a.test/" "curl"'), 99, ['Authorization: Bearer a:b', 'Referer:'])
-  t.same((await listOf(files.read('-')))[0]?.headers, { 'user-agent': 'curl', 'authorization': 'Bearer a:b' })
+  t.same((await listOf(files.read('-')))[0]?.headers, { 'user-agent': 'curl', authorization: 'Bearer a:b' })
   t.throws(() => filesOf('', 1, ['secret']), /^--header: expected "NAME: VALUE" on one line$/)
 })
 

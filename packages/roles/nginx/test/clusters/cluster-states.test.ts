@@ -18,10 +18,14 @@ t.test('a cluster has a certificate or a private address', async t => {
   for (const url of [US, `${US}:8443/`, 'http://10.1.0.5', 'http://[fd00::1]:81', 'http://lb.internal', 'receive-only'])
     t.doesNotThrow(() => shop([url]), url)
   const refusals: ReadonlyArray<readonly [() => unknown, RegExp]> = [
-    [() => shop(['http://203.0.113.5']), /not private/], [() => shop(['http://[2001:db8::1]']), /not private/],
-    [() => shop(['https://10.1.0.5']), /expected a name/], [() => shop([`${US}/api`]), /expected https/],
-    [() => shop([US, 'receive-only']), /only receive-only/], [() => shop(["https://a';b"]), /expected/],
-    [() => shop([US], { protocol: 'grpc' }), /gRPC/], [() => shop([US], {}, 'files:/srv'), /route to a service/],
+    [() => shop(['http://203.0.113.5']), /not private/],
+    [() => shop(['http://[2001:db8::1]']), /not private/],
+    [() => shop(['https://10.1.0.5']), /expected a name/],
+    [() => shop([`${US}/api`]), /expected https/],
+    [() => shop([US, 'receive-only']), /only receive-only/],
+    [() => shop(["https://a';b"]), /expected/],
+    [() => shop([US], { protocol: 'grpc' }), /gRPC/],
+    [() => shop([US], {}, 'files:/srv'), /route to a service/],
     [() => shop([US], { directives: ['satisfy any'] }), /would skip/],
     [() => route('tcp:5432', '/', 'service:db', { clusters: [US] }), /this is for HTTP/]
   ]
@@ -44,7 +48,10 @@ t.test('the secret has long lines, and its errors show none', async t => {
 
 t.test('a silent peer is a last resort for five probes, and a refusing peer is never used', async t => {
   const ready: Probe = { cluster: 'us', instances: 1, ms: 20, isOverloaded: false, wayMs: 30 }
-  const [silent, refusal] = [{ failure: 'x', isSilent: true }, { failure: 'x', isSilent: false }]
+  const [silent, refusal] = [
+    { failure: 'x', isSilent: true },
+    { failure: 'x', isSilent: false }
+  ]
   const cases: ReadonlyArray<readonly [readonly Probe[], string]> = [
     [[ready], 'ready'],
     [[{ ...ready, isOverloaded: true }], 'overloaded'],
@@ -58,13 +65,18 @@ t.test('a silent peer is a last resort for five probes, and a refusing peer is n
     [[silent, ready], 'ready']
   ]
   const peer = (probes: readonly Probe[]) => peerOf(instanceAt('10.1.0.5', 80, 'us'), probes, 'eu')
-  t.same(cases.map(([probes]) => peer(probes).state), cases.map(([, state]) => state))
+  t.same(
+    cases.map(([probes]) => peer(probes).state),
+    cases.map(([, state]) => state)
+  )
   t.equal(peer([{ ...ready, wayMs: 90 }, ready]).wayMs, 30)
 })
 
 t.test('problems and metrics say where requests go, and which cluster cannot take them', async t => {
-  const exchange = (state: ClusterState['state'], isSending = false) =>
-    ({ clusters: [{ url: US, state, wayMs: 1, ms: 1, failure: '' }], isSending })
+  const exchange = (state: ClusterState['state'], isSending = false) => ({
+    clusters: [{ url: US, state, wayMs: 1, ms: 1, failure: '' }],
+    isSending
+  })
   const situation = { route: shop([US]), instances: [], untested: '', errors: null, ejected: [] }
   t.match(routeProblem({ ...situation, exchange: exchange('ready') }), {
     severity: 'warning',

@@ -12,10 +12,25 @@ import { route, skip } from '../nginx.ts'
 t.test('another cluster gets requests only if it has a certificate for its name', { skip }, async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-ca-'))
   const [key, certificate] = [join(directory, 'key'), join(directory, 'certificate')]
-  execFileSync('openssl', [
-    'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-subj', '/CN=us.test',
-    '-keyout', key, '-out', certificate
-  ], { stdio: 'ignore' })
+  execFileSync(
+    'openssl',
+    [
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:prime256v1',
+      '-nodes',
+      '-subj',
+      '/CN=us.test',
+      '-keyout',
+      key,
+      '-out',
+      certificate
+    ],
+    { stdio: 'ignore' }
+  )
   const eu = new TestCluster('eu', await unusedPort(), { trustedProxies: ['127.52.0.9'] }, certificate)
   // It also trusts the balancer of the other as a proxy, so nginx has replaced the address before it sees the mark.
   const us = new TestCluster('us', await unusedPort(), { trustedProxies: ['127.0.0.1', ADDRESS] })
@@ -47,6 +62,6 @@ t.test('another cluster gets requests only if it has a certificate for its name'
   const peer = { id: 'x', cluster: cluster?.id, address: ADDRESS, port, wayMs: 1, ms: 1 }
   const body = JSON.stringify({ cluster: 'eu', keys: [KEY], peers: { 'other.test-': [peer] } })
   await eu.nginx.ask('', '/clusters', { socket: FILES.control, method: 'PUT', body })
-  await until(async () => await eu.answerer('other.test') === '502')
+  await until(async () => (await eu.answerer('other.test')) === '502')
   await until(() => eu.nginx.output.includes('does not match "asia.test"'))
 })

@@ -23,52 +23,71 @@ const routeOf = (name: string, settings: object = {}, base = '') =>
   route(`${name}.test`, '/', `service:${name}${base}`, { clusters, ...settings })
 const ROUTES = [
   ...['plain', 'circle', 'dead', 'lost', 'busy', 'keys', 'socket'].map(name => routeOf(name)),
-  routeOf('based', {}, '/v2'), routeOf('cached', { cache: '1h' }), routeOf('stream', { streaming: true }),
-  routeOf('grouped', { groups: [{ name: '*', weight: 1 }] }), routeOf('sticky', { sticky: 'cookie' })
+  routeOf('based', {}, '/v2'),
+  routeOf('cached', { cache: '1h' }),
+  routeOf('stream', { streaming: true }),
+  routeOf('grouped', { groups: [{ name: '*', weight: 1 }] }),
+  routeOf('sticky', { sticky: 'cookie' })
 ]
 const LOCKED = { auth: 'nginx.staff' }
 const GUARDED = { allow: [CLIENT, '127.52.0.2', '127.0.0.1'], rate: '2/h', rateBy: 'address' }
 
-t.teardown(async () => { for (const one of [eu, us, asia]) await one.stop() })
+t.teardown(async () => {
+  for (const one of [eu, us, asia]) await one.stop()
+})
 if (!skip) {
   await eu.start([...ROUTES, routeOf('guarded'), routeOf('closed', { allow: [CLIENT] }), routeOf('locked', LOCKED)])
   await us.start([
-    ...ROUTES, routeOf('guarded', GUARDED), routeOf('closed'), routeOf('locked'),
+    ...ROUTES,
+    routeOf('guarded', GUARDED),
+    routeOf('closed'),
+    routeOf('locked'),
     route('plain.test', '/admin', 'service:plain', { allow: ['127.0.0.1', ADDRESS] }),
-    route('plain.test', '/inner', 'files:/etc'), route('plain.test', '/kept', 'service:plain', { cache: '1h' }),
+    route('plain.test', '/inner', 'files:/etc'),
+    route('plain.test', '/kept', 'service:plain', { cache: '1h' }),
     route('plain.test', '/files', 'files:/etc', { allow: ['127.0.0.1', ADDRESS] })
   ])
   await asia.start(ROUTES)
 }
 
 /** Only `us` has an instance, and `eu` knows it. */
-async function onlyUs (name: string): Promise<void> {
+async function onlyUs(name: string): Promise<void> {
   await us.serve(name)
   const isInAsia = ROUTES.some(({ host }) => host === `${name}.test`)
   await eu.sees(`${name}.test`, 'this cluster', 'ready', isInAsia ? 'no instance' : 'unusable')
 }
 
-t.test('without an instance a request goes to another cluster as it came, and the next comes back', { skip }, async t => {
-  t.equal(await eu.answerer('plain.test'), '503')
-  await onlyUs('plain')
-  const body = 'x'.repeat(300_000)
-  const forged = { 'x-forwarded-for': '192.0.2.9', 'x-forwarded-proto': 'https', 'x-real-ip': '192.0.2.9' }
-  const answer = await eu.ask('plain.test:81', '/a%2Fb//c?d=%20e', { method: 'POST', body, headers: forged })
-  const seen = JSON.parse(answer.text)
-  t.has(seen, {
-    cluster: 'us', method: 'POST', url: '/a%2Fb//c?d=%20e', body,
-    headers: {
-      host: 'plain.test:81', 'x-forwarded-for': CLIENT, 'x-real-ip': CLIENT, 'x-forwarded-proto': 'http',
-      'x-request-id': answer.headers['x-request-id']
-    }
-  })
-  t.notOk(CLUSTER_HEADER.toLowerCase() in seen.headers)
-  t.has(await eu.counts('plain.test'), { requests: 2, away: 1 })
-  t.has(await us.counts('plain.test'), { requests: 1, received: 1 }, 'probes are no requests')
-  await eu.serve('plain')
-  t.equal(await eu.answerer('plain.test'), 'eu')
-  await eu.offer('plain')
-})
+t.test(
+  'without an instance a request goes to another cluster as it came, and the next comes back',
+  { skip },
+  async t => {
+    t.equal(await eu.answerer('plain.test'), '503')
+    await onlyUs('plain')
+    const body = 'x'.repeat(300_000)
+    const forged = { 'x-forwarded-for': '192.0.2.9', 'x-forwarded-proto': 'https', 'x-real-ip': '192.0.2.9' }
+    const answer = await eu.ask('plain.test:81', '/a%2Fb//c?d=%20e', { method: 'POST', body, headers: forged })
+    const seen = JSON.parse(answer.text)
+    t.has(seen, {
+      cluster: 'us',
+      method: 'POST',
+      url: '/a%2Fb//c?d=%20e',
+      body,
+      headers: {
+        host: 'plain.test:81',
+        'x-forwarded-for': CLIENT,
+        'x-real-ip': CLIENT,
+        'x-forwarded-proto': 'http',
+        'x-request-id': answer.headers['x-request-id']
+      }
+    })
+    t.notOk(CLUSTER_HEADER.toLowerCase() in seen.headers)
+    t.has(await eu.counts('plain.test'), { requests: 2, away: 1 })
+    t.has(await us.counts('plain.test'), { requests: 1, received: 1 }, 'probes are no requests')
+    await eu.serve('plain')
+    t.equal(await eu.answerer('plain.test'), 'eu')
+    await eu.offer('plain')
+  }
+)
 
 t.test('a route that takes no requests of other clusters never judges them by their sender', { skip }, async t => {
   t.equal((await eu.ask('plain.test', '/admin')).status, 503)
@@ -88,21 +107,42 @@ t.test('an instance may answer a request of another cluster with a file of such 
 })
 
 t.test('a client can neither make up a mark nor use one for another request', { skip }, async t => {
-  const real: MarkedRequest =
-    { kind: 'outage', scheme: 'https', client: '2001:db8::1', method: 'GET', host: 'plain.test', path: '/' }
+  const real: MarkedRequest = {
+    kind: 'outage',
+    scheme: 'https',
+    client: '2001:db8::1',
+    method: 'GET',
+    host: 'plain.test',
+    path: '/'
+  }
   const mark = markOf(KEY, real, Date.now())
-  t.has(JSON.parse((await us.ask('plain.test', '/', { headers: { [CLUSTER_HEADER]: mark } })).text).headers,
-    { 'x-forwarded-for': '2001:db8::1', 'x-forwarded-proto': 'https' })
+  t.has(JSON.parse((await us.ask('plain.test', '/', { headers: { [CLUSTER_HEADER]: mark } })).text).headers, {
+    'x-forwarded-for': '2001:db8::1',
+    'x-forwarded-proto': 'https'
+  })
   const others = [{ method: 'POST' }, { host: 'busy.test' }, { path: '/other' }]
   for (const wrong of [
-    '', '192.0.2.1', mark.replace(/1$/, '2'), `${mark} 192.0.2.1`, mark.replace('https', 'http'), mark.slice(1),
-    markOf('x'.repeat(32), real, Date.now()), markOf('', real, Date.now()), markOf(KEY, real, Date.now() - 400_000),
+    '',
+    '192.0.2.1',
+    mark.replace(/1$/, '2'),
+    `${mark} 192.0.2.1`,
+    mark.replace('https', 'http'),
+    mark.slice(1),
+    markOf('x'.repeat(32), real, Date.now()),
+    markOf('', real, Date.now()),
+    markOf(KEY, real, Date.now() - 400_000),
     ...others.map(other => markOf(KEY, { ...real, ...other }, Date.now()))
-  ]) for (const cluster of [eu, us])
-    t.equal(await cluster.answerer('plain.test', { headers: { [CLUSTER_HEADER]: wrong } }), '421',
-      `${cluster.name}: ${wrong}`)
-  t.equal(await us.answerer('plain.test', { headers: { x_hivemind_cluster: mark, [CLUSTER_HEADER]: '192.0.2.1' } }),
-    '421')
+  ])
+    for (const cluster of [eu, us])
+      t.equal(
+        await cluster.answerer('plain.test', { headers: { [CLUSTER_HEADER]: wrong } }),
+        '421',
+        `${cluster.name}: ${wrong}`
+      )
+  t.equal(
+    await us.answerer('plain.test', { headers: { x_hivemind_cluster: mark, [CLUSTER_HEADER]: '192.0.2.1' } }),
+    '421'
+  )
 })
 
 t.test('a mark with any character changed or added is refused', { skip }, async t => {
@@ -132,7 +172,7 @@ t.test('both clusters apply their networks, passwords and limits to the real cli
 t.test('no request goes in a circle, although each of three clusters takes the others for ready', { skip }, async t => {
   const all = [eu, us, asia]
   for (const one of all) await one.serve('circle')
-  for (const one of all) await one.sees('circle.test', ...all.map(other => other === one ? 'this cluster' : 'ready'))
+  for (const one of all) await one.sees('circle.test', ...all.map(other => (other === one ? 'this cluster' : 'ready')))
   const last = await asia.serve('circle')
   for (const one of all) await one.offer('circle')
   t.equal(await eu.answerer('circle.test', POST), '503')
@@ -197,7 +237,7 @@ t.test('requests that were sent away count as load here, but not as answers of a
 })
 
 /** Gives a cluster an instance that answers nothing, and waits until it has enough requests to be overloaded. */
-async function overload (cluster: TestCluster, name: string) {
+async function overload(cluster: TestCluster, name: string) {
   const held: ServerResponse[] = []
   const open: Array<Promise<unknown>> = []
   let holds = true
@@ -223,8 +263,9 @@ async function overload (cluster: TestCluster, name: string) {
       host: `${name}.test`,
       path: '/'
     } as const
-    const { text } =
-      await cluster.ask(probe.host, '/', { headers: { [CLUSTER_HEADER]: markOf(KEY, probe, Date.now()) } })
+    const { text } = await cluster.ask(probe.host, '/', {
+      headers: { [CLUSTER_HEADER]: markOf(KEY, probe, Date.now()) }
+    })
     return JSON.parse(text).isOverloaded
   })
   return async (): Promise<void> => {

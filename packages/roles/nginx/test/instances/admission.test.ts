@@ -13,7 +13,8 @@ t.teardown(async () => await nginx.stop())
 
 const tested = (host: string, settings: object = {}): Route => route(host, '/', POOL, { test: 'GET /', ...settings })
 const shop = tested('shop.test', {
-  https: 'off', requestHeaders: ['X-Tenant: für $1, "a": \\b', 'X-Forwarded-Host:', 'X-Layer: option'],
+  https: 'off',
+  requestHeaders: ['X-Tenant: für $1, "a": \\b', 'X-Forwarded-Host:', 'X-Layer: option'],
   directives: ['proxy_set_header X-Layer "a directive"', 'proxy_set_header Host inside.test']
 })
 if (skip === false) await nginx.start([shop])
@@ -25,7 +26,8 @@ t.test('a test has the headers that nginx sends for its route', { skip }, async 
   await nginx.ask('shop.test', '/')
   await testInstance(instance, shop)
   const [real, test] = seen.map(headers =>
-    ['host', 'x-forwarded-host', 'x-forwarded-proto', 'x-tenant', 'x-layer'].map(name => headers[name]))
+    ['host', 'x-forwarded-host', 'x-forwarded-proto', 'x-tenant', 'x-layer'].map(name => headers[name])
+  )
   t.strictSame(test, real)
   t.equal(test?.[0], 'inside.test')
 })
@@ -63,7 +65,8 @@ t.test('a test guesses HTTPS and a name for a wildcard first', async t => {
 t.test('a test that expects the redirect of plain HTTP passes, and an error with HTTPS is not excused', async t => {
   let status = 200
   const instance = await nginx.serve('a', ({ headers }, answer) =>
-    answer.writeHead(headers['x-forwarded-proto'] === 'https' ? status : 301).end())
+    answer.writeHead(headers['x-forwarded-proto'] === 'https' ? status : 301).end()
+  )
   const old = tested('shop.test', { test: 'GET / 301' })
   await t.resolves(testInstance(instance, old))
   status = 500

@@ -22,7 +22,7 @@ process.chdir(nginx.directory)
 const shop = route('shop.test', '/', 'service:shop', { test: 'GET /healthz 204' })
 const idsIn = (pools: Pools): readonly string[] => (pools[POOL] ?? []).map(({ node }) => node)
 /** Repeat the tests until there is a result. */
-async function runTests (tests: InstanceTests, pools: Pools, isDone: () => boolean): Promise<void> {
+async function runTests(tests: InstanceTests, pools: Pools, isDone: () => boolean): Promise<void> {
   while (!isDone()) {
     tests.run([shop], pools, true, () => {})
     await delay(10)
@@ -31,7 +31,9 @@ async function runTests (tests: InstanceTests, pools: Pools, isDone: () => boole
 
 t.test('a new instance gets no traffic before it has passed, and its times stay known', async t => {
   let status = 500
-  const bad = await nginx.serve('bad', (_, answer) => { answer.writeHead(status).end() })
+  const bad = await nginx.serve('bad', (_, answer) => {
+    answer.writeHead(status).end()
+  })
   const good = await nginx.serve('good', (asked, answer) => {
     setTimeout(() => answer.writeHead(asked.headers.host === 'shop.test' ? 204 : 400).end(), HANDLING_MS)
   })
@@ -110,9 +112,13 @@ t.test('the report has the median of requests, and those that are open', { skip 
   })
   const medianMs = facts['shop']?.routes[0]?.medianMs ?? 0
   t.ok(medianMs >= HANDLING_MS * 0.95 && medianMs < 1_000, `${medianMs} ms`)
-  t.match(serviceReports([{ name: 'x', instances: [], routes: [{ name: 'x', baselineMs: null }] }], answers, {}), {
-    x: { routes: [{ medianMs: null, baselineMs: null }] }
-  }, 'unknown is not zero')
+  t.match(
+    serviceReports([{ name: 'x', instances: [], routes: [{ name: 'x', baselineMs: null }] }], answers, {}),
+    {
+      x: { routes: [{ medianMs: null, baselineMs: null }] }
+    },
+    'unknown is not zero'
+  )
 })
 
 t.test('a test only reads, and cannot carry other headers', async t => {

@@ -16,25 +16,40 @@ interface Node extends Partial<MemberRow> {
 }
 type Nodes = Readonly<Record<string, Node>>
 
-const row = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow =>
-  ({ id: name, kind, name, definition, tags: {}, parent: '', keys: [], version: 1 })
+const row = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow => ({
+  id: name,
+  kind,
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
+})
 
-function viewOf (nodes: Nodes, resources: readonly ResourceRow[] = [], more: object = {}): View {
+function viewOf(nodes: Nodes, resources: readonly ResourceRow[] = [], more: object = {}): View {
   const all = Object.entries(nodes)
   const state: RoleState = {
-    self: { id: 'self', name: 'self' }, degraded: false,
+    self: { id: 'self', name: 'self' },
+    degraded: false,
     resources: [row('route', 'r', { host: 'x.test', to: ['service:web'], ...more }), ...resources],
     members: all.map(([name, node]) => ({
-      id: name, name, addresses: [`10.0.0.${name.charCodeAt(0)}:7946`], reachable: true,
-      publishes: ['services', ...node.balancer === undefined ? [] : [ROUTES.name]], ...node
+      id: name,
+      name,
+      addresses: [`10.0.0.${name.charCodeAt(0)}:7946`],
+      reachable: true,
+      publishes: ['services', ...(node.balancer === undefined ? [] : [ROUTES.name])],
+      ...node
     })),
     feeds: all.flatMap(([origin, { service = {}, boot = 1, balancer }]) => {
       const web = { port: 80, protocol: 'tcp', tags: [], health: 'passing', ...service }
       const routes = { routes: { served: 1, invalid: 0, ...balancer }, certificates: { index: 0 } }
-      return boot === null ? [] : [
-        { topic: 'services', origin, boot, seq: 1, at: 1, facts: service === null ? {} : { 'service/web': web } },
-        ...balancer === undefined ? [] : [{ topic: ROUTES.name, origin, boot, seq: 1, at: 1, facts: routes }]
-      ]
+      return boot === null
+        ? []
+        : [
+            { topic: 'services', origin, boot, seq: 1, at: 1, facts: service === null ? {} : { 'service/web': web } },
+            ...(balancer === undefined ? [] : [{ topic: ROUTES.name, origin, boot, seq: 1, at: 1, facts: routes }])
+          ]
     })
   }
   return selectView(state, { directories: [], sockets: [], tcpPermitted: [], service: 'web', port: 80 })
@@ -43,7 +58,7 @@ function viewOf (nodes: Nodes, resources: readonly ResourceRow[] = [], more: obj
 const nodesIn = (pools: Pools): string => (pools['service:web'] ?? []).map(({ node }) => node).join()
 
 /** @returns a function that applies a change at a given time, and returns the nodes that get traffic */
-function follow (kept = new KeptInstances()) {
+function follow(kept = new KeptInstances()) {
   let present: Pools = {}
   return (seconds: number, nodes: Nodes, resources?: readonly ResourceRow[]): string => {
     present = kept.pools(viewOf(nodes, resources), present, seconds * 1_000)
@@ -60,35 +75,58 @@ const STANDBY = { service: { standby: true } }
 type Step = readonly [seconds: number, nodes: Nodes, expected: string]
 const STORIES: Readonly<Record<string, readonly Step[]>> = {
   'an instance stays while its agent restarts': [
-    [1, { a: AWAY }, 'a'], [100, { a: STARTING }, 'a'], [110, { a: UNCHECKED }, 'a'], [111, { a: { boot: 2 } }, 'a']
+    [1, { a: AWAY }, 'a'],
+    [100, { a: STARTING }, 'a'],
+    [110, { a: UNCHECKED }, 'a'],
+    [111, { a: { boot: 2 } }, 'a']
   ],
-  'an instance goes when its node is shut out': [[1, { a: AWAY }, 'a'], [2, { a: { ...AWAY, isShutOut: true } }, '']],
+  'an instance goes when its node is shut out': [
+    [1, { a: AWAY }, 'a'],
+    [2, { a: { ...AWAY, isShutOut: true } }, '']
+  ],
   'an instance without an agent goes after 15 minutes': [
-    [1, { a: AWAY }, 'a'], [900, { a: AWAY }, 'a'], [901, { a: AWAY }, '']
+    [1, { a: AWAY }, 'a'],
+    [900, { a: AWAY }, 'a'],
+    [901, { a: AWAY }, '']
   ],
   'so does one whose facts are lost too': [
-    [1, { a: { ...AWAY, boot: null } }, 'a'], [901, { a: { ...AWAY, boot: null } }, '']
+    [1, { a: { ...AWAY, boot: null } }, 'a'],
+    [901, { a: { ...AWAY, boot: null } }, '']
   ],
   'an instance that a new agent does not name goes after 30 seconds': [
-    [1, { a: STARTING }, 'a'], [31, { a: STARTING }, '']
+    [1, { a: STARTING }, 'a'],
+    [31, { a: STARTING }, '']
   ],
   'a failing check takes an instance away': [
-    [1, { a: AWAY }, 'a'], [2, { a: { boot: 2, service: { health: 'failing' } } }, '']
+    [1, { a: AWAY }, 'a'],
+    [2, { a: { boot: 2, service: { health: 'failing' } } }, '']
   ],
-  'a deregistration takes it away, for good': [[1, { a: { service: null } }, ''], [2, { a: STARTING }, '']],
-  'the removal of its node takes it away': [[1, { a: AWAY }, 'a'], [2, {}, '']],
+  'a deregistration takes it away, for good': [
+    [1, { a: { service: null } }, ''],
+    [2, { a: STARTING }, '']
+  ],
+  'the removal of its node takes it away': [
+    [1, { a: AWAY }, 'a'],
+    [2, {}, '']
+  ],
   'the end of its role takes it away': [[1, { a: { ...STARTING, publishes: [] } }, '']],
   'a drain withdraws an instance, unless it is the last': [
-    [1, { a: DRAINED, b: {} }, 'b'], [2, { a: DRAINED, b: STANDBY }, 'b'], [3, { a: DRAINED, b: DRAINED }, 'a,b'],
-    [4, { a: DRAINED, b: { service: { health: 'failing' } } }, 'a'], [5, { a: {}, b: {} }, 'a,b']
+    [1, { a: DRAINED, b: {} }, 'b'],
+    [2, { a: DRAINED, b: STANDBY }, 'b'],
+    [3, { a: DRAINED, b: DRAINED }, 'a,b'],
+    [4, { a: DRAINED, b: { service: { health: 'failing' } } }, 'a'],
+    [5, { a: {}, b: {} }, 'a,b']
   ],
   'an instance on a drained node goes with its agent': [[1, { a: { ...AWAY, isDraining: true } }, '']],
   'an instance that was never confirmed gets no traffic': [[1, { a: {}, b: UNCHECKED, c: AWAY }, 'a']],
   'a standby waits while the active instance is kept': [
-    [1, { a: AWAY, b: STANDBY }, 'a'], [901, { a: AWAY, b: STANDBY }, 'b']
+    [1, { a: AWAY, b: STANDBY }, 'a'],
+    [901, { a: AWAY, b: STANDBY }, 'b']
   ],
   'a kept standby gives way to an active instance': [
-    [1, { a: STANDBY }, 'a'], [2, { a: { ...STANDBY, ...AWAY } }, 'a'], [3, { a: { ...STANDBY, ...AWAY }, b: {} }, 'b']
+    [1, { a: STANDBY }, 'a'],
+    [2, { a: { ...STANDBY, ...AWAY } }, 'a'],
+    [3, { a: { ...STANDBY, ...AWAY }, b: {} }, 'b']
   ]
 }
 for (const [title, steps] of Object.entries(STORIES)) {
@@ -124,15 +162,20 @@ t.test('a TCP route uses a kept instance only while it has no other', async t =>
 
 t.test('a drain leaves each group of a route its last instance', async t => {
   const [blue, green] = ['blue', 'green'].map(tag => ({ service: { tags: [tag] } }))
-  const groups = [{ name: 'blue', weight: 90 }, { name: 'green', weight: 10 }]
+  const groups = [
+    { name: 'blue', weight: 90 },
+    { name: 'green', weight: 10 }
+  ]
   const view = viewOf({ a: { ...blue, ...DRAINED }, b: { ...green, ...DRAINED }, c: { ...green } }, [], { groups })
   t.same([view.services, view.draining].map(nodesIn), ['a,c', 'b'])
 })
 
 t.test('a drained balancer is relieved only while another one can take its clients', async t => {
   const self = { ...DRAINED, balancer: {} }
-  t.same([{}, DRAINED, AWAY].map(other => viewOf({ self, b: { ...other, balancer: {} } }).isRelieved === true),
-    [true, false, false])
+  t.same(
+    [{}, DRAINED, AWAY].map(other => viewOf({ self, b: { ...other, balancer: {} } }).isRelieved === true),
+    [true, false, false]
+  )
 })
 
 t.test('a TCP route prefers a live standby to a kept primary', async t => {
@@ -144,11 +187,17 @@ t.test('a TCP route prefers a live standby to a kept primary', async t => {
 
 t.test('balancers are no instances, also those of release 0.1.1, and do not outrank a standby', async t => {
   const { services, balancers } = viewOf({
-    a: { balancer: { format: 2 }, service: { tags: [BALANCER_TAG] } }, b: { balancer: {} }, c: STANDBY,
-    d: { balancer: { format: 2 }, ...STANDBY }, e: { balancer: {}, service: { port: 3_000, standby: true } }
+    a: { balancer: { format: 2 }, service: { tags: [BALANCER_TAG] } },
+    b: { balancer: {} },
+    c: STANDBY,
+    d: { balancer: { format: 2 }, ...STANDBY },
+    e: { balancer: {}, service: { port: 3_000, standby: true } }
   })
   t.equal(nodesIn(services), 'c,d,e')
-  t.same(balancers.filter(({ isOld }) => isOld).map(({ name }) => name), ['b', 'e'])
+  t.same(
+    balancers.filter(({ isOld }) => isOld).map(({ name }) => name),
+    ['b', 'e']
+  )
 })
 
 t.test('a balancer sends nothing to a promoted database while its own node still runs the old one', async t => {

@@ -13,13 +13,24 @@ import { route } from '../nginx.ts'
 process.chdir(t.testdir())
 
 const member = (name: string, observedAddress?: string): MemberRow => ({
-  id: name, name, addresses: ['192.168.1.1:7400'], reachable: true,
-  ...observedAddress !== undefined && { isBehindNat: true, observedAddress }
+  id: name,
+  name,
+  addresses: ['192.168.1.1:7400'],
+  reachable: true,
+  ...(observedAddress !== undefined && { isBehindNat: true, observedAddress })
 })
 const [CLOUD, HOME] = [member('cloud'), member('home', '198.18.0.1')]
 const [NEIGHBOUR, OFFICE] = [member('neighbour', '198.18.0.1'), member('office', '198.18.0.2')]
-const WIKI: PublishedService =
-  { name: 'wiki', port: 80, protocol: 'tcp', tags: [], address: null, health: 'passing', reason: '', standby: false }
+const WIKI: PublishedService = {
+  name: 'wiki',
+  port: 80,
+  protocol: 'tcp',
+  tags: [],
+  address: null,
+  health: 'passing',
+  reason: '',
+  standby: false
+}
 
 const PAIRS: ReadonlyArray<readonly [string, Partial<PublishedService>, MemberRow, MemberRow, Instance['nat']]> = [
   ['a public service needs no test', {}, CLOUD, HOME, undefined],
@@ -46,25 +57,33 @@ t.test('the note of a route names the balancers that do not share the router of 
   const offers = ['192.168.1.1', '10.208.0.5'].map(host => ({ service: 'wiki', node: 'home', host }))
   const separated = separatedOffers(offers, members, members)
   t.strictSame(separated, [{ service: 'wiki', node: 'home', balancers: ['cloud', 'office'] }])
-  t.strictSame(['wiki', 'wiki/docs', 'wiki2'].map(name => natNotes([`service:${name}`], separated).length), [1, 1, 0])
+  t.strictSame(
+    ['wiki', 'wiki/docs', 'wiki2'].map(name => natNotes([`service:${name}`], separated).length),
+    [1, 1, 0]
+  )
 })
 
 t.test('an instance behind NAT gets traffic only if it answers, and is a problem otherwise', async t => {
   const wiki = route('wiki.test', '/', 'service:wiki')
   const open = instanceAt('127.0.0.1', 1, 'cloud')
-  const [routed, hidden] = (['unproven', 'unusable'] as const)
-    .map((nat, at) => ({ ...instanceAt('127.0.0.1', 2 + at, nat), nat })) as [Instance, Instance]
+  const [routed, hidden] = (['unproven', 'unusable'] as const).map((nat, at) => ({
+    ...instanceAt('127.0.0.1', 2 + at, nat),
+    nat
+  })) as [Instance, Instance]
   const pools = { 'service:wiki': [open, routed, hidden] }
-  const tests = new InstanceTests(async (one, route) => one === routed ? 0 : await measureInstance(one, route))
+  const tests = new InstanceTests(async (one, route) => (one === routed ? 0 : await measureInstance(one, route)))
   t.strictSame(tests.admit([wiki], pools, {}), { 'service:wiki': [open] })
   tests.run([wiki], pools, true, () => {})
   await until(() => !tests.isPending)
   t.strictSame(tests.admit([wiki], pools, {}), { 'service:wiki': [open, routed] })
   const status = { route: wiki, untested: tests.problemOf(wiki, pools), errors: null, ejected: [] }
-  const problems = [[], [{ ...open, failure: '' }]]
-    .map(instances => routeProblem({ ...status, instances, behindNat: tests.unreachedBehindNat(wiki, pools) }))
-  t.strictSame(problems.map(one => `${one?.severity} ${one?.type}`),
-    ['critical instance-behind-nat', 'warning instance-behind-nat'])
+  const problems = [[], [{ ...open, failure: '' }]].map(instances =>
+    routeProblem({ ...status, instances, behindNat: tests.unreachedBehindNat(wiki, pools) })
+  )
+  t.strictSame(
+    problems.map(one => `${one?.severity} ${one?.type}`),
+    ['critical instance-behind-nat', 'warning instance-behind-nat']
+  )
 })
 
 const [ADVERTISED, PRIVATE] = ['198.18.0.1', '10.0.0.5']
@@ -81,8 +100,10 @@ for (const [title, devices, updates, address] of OWN) {
   t.test(title, async t => {
     const instance = instanceAt(ADVERTISED, 80, 'a')
     let hosts: readonly string[] = []
-    const own = new OwnInstances(
-      { addresses: () => ['127.0.0.1', ...devices], listeners: () => hosts.map(host => ({ host, port: 80 })) })
+    const own = new OwnInstances({
+      addresses: () => ['127.0.0.1', ...devices],
+      listeners: () => hosts.map(host => ({ host, port: 80 }))
+    })
     for (hosts of updates)
       own.update({ ownServices: [instance], agents: { a: { isReachable: true, boot: 1, addresses: [ADVERTISED] } } })
     t.strictSame(own.redirect({ pool: [instance] }), { pool: [{ ...instance, address }] })

@@ -9,7 +9,9 @@ import { selectView } from '../../src/view.ts'
 
 const fact = { port: 80, protocol: 'tcp', tags: [], health: 'passing', registered: true }
 const state: RoleState = {
-  self: { id: 'a', name: 'a' }, resources: [], degraded: false,
+  self: { id: 'a', name: 'a' },
+  resources: [],
+  degraded: false,
   members: [{ id: 'a', name: 'a', addresses: ['10.0.0.1:7400'], reachable: true }],
   feeds: [{ topic: 'services', origin: 'a', boot: 1, seq: 1, at: 0, facts: { 'service/shop/replica1': fact } }]
 }
@@ -17,8 +19,11 @@ const state: RoleState = {
 t.test('a group that lists a guest does not admit a registered instance with the same ID', async t => {
   const settings = config.parse({})
   const { targetRule, ownGuests } = selectView(state, settings)
-  const instances = selectOffers(state, settings, targetRule)
-    .map(({ host, port, node, name, tags }) => ({ ...instanceAt(host, port, node), name, tags }))
+  const instances = selectOffers(state, settings, targetRule).map(({ host, port, node, name, tags }) => ({
+    ...instanceAt(host, port, node),
+    name,
+    tags
+  }))
   const admitted = (listed: string) =>
     membersOf({ groups: [{ name: 'new', weight: 1, instances: [listed] }] }, instances).map(({ name }) => name)
   t.strictSame([admitted('replica1'), admitted('a'), ownGuests], [[], ['replica1.a'], []])

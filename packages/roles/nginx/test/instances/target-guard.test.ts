@@ -5,7 +5,8 @@ import { route } from '../nginx.ts'
 
 const [FIRST, SECOND] = ['http://127.0.0.1:3000', 'http://127.0.0.2:2375']
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
-  'open.test': ['192.0.2.1'], 'twice.test': ['127.0.0.1', '127.0.0.2']
+  'open.test': ['192.0.2.1'],
+  'twice.test': ['127.0.0.1', '127.0.0.2']
 }
 const guard = new TargetGuard({ addressesOf: host => ADDRESSES[host] ?? [host], sent: () => ({}) })
 

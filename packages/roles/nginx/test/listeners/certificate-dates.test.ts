@@ -22,16 +22,24 @@ const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nod
 const HOST = 'www.x.test'
 const pems = new Map<string, string>()
 
-function certificate (name: string, issuedAt: string, expiresAt: string, more: Partial<Certificate> = {}): Certificate {
+function certificate(name: string, issuedAt: string, expiresAt: string, more: Partial<Certificate> = {}): Certificate {
   const pem = execFileSync('openssl', [...REQUEST, `/CN=${name}`], { encoding: 'utf8', stdio: 'pipe' })
   pems.set(name, pem)
   return {
-    name, names: [HOST], secret: name, issuer: 'R11', issuedAt, expiresAt, account: '', imported: name === 'imported',
-    fingerprint: new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase(), ...more
+    name,
+    names: [HOST],
+    secret: name,
+    issuer: 'R11',
+    issuedAt,
+    expiresAt,
+    account: '',
+    imported: name === 'imported',
+    fingerprint: new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase(),
+    ...more
   }
 }
 
-async function served (): Promise<string> {
+async function served(): Promise<string> {
   const socket = connect({ path: join(nginx.directory, 'tls.sock'), servername: HOST, rejectUnauthorized: false })
   await once(socket, 'secureConnect')
   const { subject } = socket.getPeerCertificate()
@@ -40,7 +48,7 @@ async function served (): Promise<string> {
 }
 
 /** The days from 2030 on at which clients get another certificate, if the role runs only when it has asked for that. */
-async function changes (t: Test, ...certificates: readonly Certificate[]): Promise<readonly string[]> {
+async function changes(t: Test, ...certificates: readonly Certificate[]): Promise<readonly string[]> {
   const sender = new CertificateSender()
   const found: string[] = []
   let now = Date.parse('2030-01-01')
@@ -48,8 +56,12 @@ async function changes (t: Test, ...certificates: readonly Certificate[]): Promi
   while (now !== Infinity) {
     const alarms: number[] = []
     await sender.send({
-      view: { certificates } as never, config: config.parse({}), secret: async name => pems.get(name) ?? '',
-      again: at => { alarms.push(Number(at)) }
+      view: { certificates } as never,
+      config: config.parse({}),
+      secret: async name => pems.get(name) ?? '',
+      again: at => {
+        alarms.push(Number(at))
+      }
     })
     const name = await served()
     if (!found.at(-1)?.endsWith(name)) found.push(`${new Date(now).toISOString().slice(5, 10)} ${name}`)

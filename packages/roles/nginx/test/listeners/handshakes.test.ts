@@ -11,7 +11,7 @@ import { Nginx, route, skip } from '../nginx.ts'
 const CURVE = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1'
 
 /** @returns the certificate; its key is in `NAME.key` */
-function issue (name: string, options: string): string {
+function issue(name: string, options: string): string {
   const words = `req -x509 -nodes -subj /CN=${name} -keyout ${name}.key -out ${name}.crt ${options}`
   execFileSync('openssl', words.split(' '), { stdio: 'pipe' })
   return readFileSync(`${name}.crt`, 'utf8')
@@ -30,14 +30,22 @@ for (const proxyProtocol of [false, true]) {
     const [sender, handshakes] = [new CertificateSender(), new Handshakes()]
     let version = 0
 
-    async function problemsWith (name: string, chain: string): Promise<string> {
+    async function problemsWith(name: string, chain: string): Promise<string> {
       const certificate = {
-        name: 'shop', names: ['*.x.test'], secret: 'key', imported: true, version: ++version, account: '',
-        issuedAt: '2020-01-01', expiresAt: '2100-01-01',
+        name: 'shop',
+        names: ['*.x.test'],
+        secret: 'key',
+        imported: true,
+        version: ++version,
+        account: '',
+        issuedAt: '2020-01-01',
+        expiresAt: '2100-01-01',
         fingerprint: new X509Certificate(chain).fingerprint256.replaceAll(':', '').toLowerCase()
       }
       await sender.send({
-        view: { certificates: [certificate] } as never, config: config.parse({}), again: () => {},
+        view: { certificates: [certificate] } as never,
+        config: config.parse({}),
+        again: () => {},
         secret: async () => readFileSync(`${name}.key`, 'utf8') + chain
       })
       for (let round = 0; round < 2; round++) await handshakes.check(sender.expected, { tls, proxyProtocol })

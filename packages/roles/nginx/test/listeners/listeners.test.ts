@@ -26,8 +26,11 @@ const [port = 0, tcpPort = 0] = servers.map(server => (server.address() as Addre
 await Promise.all(servers.map(async server => await once(server.close(), 'close')))
 const database = route(`tcp:${tcpPort}`, '/', 'service:db')
 
-async function plan (
-  listeners: Listeners, over: Partial<View>, address = '127.0.0.1', instances: readonly Instance[] = []
+async function plan(
+  listeners: Listeners,
+  over: Partial<View>,
+  address = '127.0.0.1',
+  instances: readonly Instance[] = []
 ) {
   const settings = config.parse({ port, address })
   const view = selectView({ self, degraded: false, resources: [], members: [], feeds: [] }, settings)
@@ -56,8 +59,17 @@ t.test('a resource has a closed address only with a permit, or by the choice of 
   const problem = (to: string, more = {}): string | null =>
     writeProblem(route('x.test', '/', to, more), undefined, rule)
   for (const host of [
-    '127.1', '0.0.0.0', '[::1]', '[::ffff:127.0.0.1]', '169.254.169.254', '[fe80::7]', '[64:ff9b::a9fe:a9fe]',
-    '100.100.100.200', '168.63.129.16', '[fd00:ec2::254]', '10.208.3.4'
+    '127.1',
+    '0.0.0.0',
+    '[::1]',
+    '[::ffff:127.0.0.1]',
+    '169.254.169.254',
+    '[fe80::7]',
+    '[64:ff9b::a9fe:a9fe]',
+    '100.100.100.200',
+    '168.63.129.16',
+    '[fd00:ec2::254]',
+    '10.208.3.4'
   ]) {
     for (const to of [`http://${host}`, `bucket:http://${host}/x`]) {
       t.match(problem(to), /"tcpPermitted"/, to)
@@ -79,18 +91,25 @@ t.test('instances that lead into this node, or have a zone, are dropped, and the
   const agents = { b: { isReachable: true, boot: 1, addresses: ['127.0.0.1'] } }
   const good = [instanceAt('127.0.0.1', 1, 'b'), instanceAt('127.0.0.9', 2, 'a'), instanceAt('10.0.0.5', tcpPort, 'c')]
   const bad = [
-    instanceAt('127.0.0.1', 3, 'c'), instanceAt('0.0.0.0', 4, 'b'), instanceAt('127.0.0.1', tcpPort, 'b'),
-    instanceAt('127.0.0.1', port, 'b'), instanceAt('fd00::5%eth0', 5, 'a')
+    instanceAt('127.0.0.1', 3, 'c'),
+    instanceAt('0.0.0.0', 4, 'b'),
+    instanceAt('127.0.0.1', tcpPort, 'b'),
+    instanceAt('127.0.0.1', port, 'b'),
+    instanceAt('fd00::5%eth0', 5, 'a')
   ]
   const { tcp } = await plan(new Listeners(), { routes: [database], agents }, '127.0.0.1', [...bad, ...good])
-  t.same(tcp?.map(({ instances }) => instances), [good.map(({ id }) => id)])
+  t.same(
+    tcp?.map(({ instances }) => instances),
+    [good.map(({ id }) => id)]
+  )
 })
 
 t.test('a flapping instance is added ever later, unless there is no other', async t => {
   const backoff = new InstanceBackoff()
   const at = (seconds: number, ...ids: string[]) => backoff.choose(new Map([['db', ids]]), seconds * 1_000).get('db')
-  const added = Array.from({ length: 200 }, (_, seconds) => seconds)
-    .filter(seconds => at(seconds, 'a')?.length === 1 && at(seconds, 'a', 'b')?.length === 2)
+  const added = Array.from({ length: 200 }, (_, seconds) => seconds).filter(
+    seconds => at(seconds, 'a')?.length === 1 && at(seconds, 'a', 'b')?.length === 2
+  )
   t.same(added, [0, 1, 3, 7, 15, 31, 63, 123, 183])
   t.same([backoff.isDue(242_000), backoff.isDue(243_000)], [false, true])
   t.same(at(200, 'b'), ['b'])

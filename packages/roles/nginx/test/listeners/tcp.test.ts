@@ -17,11 +17,16 @@ t.test('options and targets for HTTP are refused on a TCP route, with the reason
   const cases: ReadonlyArray<readonly [object, RegExp]> = [
     [{ allow: ['10.0.0.0/8'], sticky: 'address', timeoutSeconds: 5 }, /^$/],
     [{ to: ['tcp://db.test:80', 'tcp://[::1]:5432'] }, /^$/],
-    [{ host: 'tcp:65536' }, /a port up to/], [{ host: 'tcp:05432' }, /a port up to/], [{ path: '/x' }, /a port up to/],
-    [{ to: ['tcp://db.test'] }, /is no target/], [{ to: ['tcp://db.test:1/x'] }, /is no target/],
-    [{ to: ['tcp://db.test:1', 'http://db.test'] }, /needs the target/], [{ to: ['service:db/x'] }, /without a path/],
+    [{ host: 'tcp:65536' }, /a port up to/],
+    [{ host: 'tcp:05432' }, /a port up to/],
+    [{ path: '/x' }, /a port up to/],
+    [{ to: ['tcp://db.test'] }, /is no target/],
+    [{ to: ['tcp://db.test:1/x'] }, /is no target/],
+    [{ to: ['tcp://db.test:1', 'http://db.test'] }, /needs the target/],
+    [{ to: ['service:db/x'] }, /without a path/],
     [{ host: 'x.test', to: ['tcp://db.test:1'] }, /needs a route such as tcp:5432/],
-    [{ host: 'udp:5353' }, /^$/], [{ host: 'udp:5353', to: ['tcp://db.test:1'] }, /a UDP route needs/],
+    [{ host: 'udp:5353' }, /^$/],
+    [{ host: 'udp:5353', to: ['tcp://db.test:1'] }, /a UDP route needs/],
     [{ sticky: 'cookie' }, /sees no cookies/],
     [{ auth: 'nginx.staff' }, /^auth: this is for HTTP/],
     [{ directives: ['deny all'] }, /^directives: this/],
@@ -36,13 +41,19 @@ t.test('options and targets for HTTP are refused on a TCP route, with the reason
 
 t.test('the match of a TCP route has only a port after "tcp:"', async t => {
   const part = fc.constantFrom('0', '5', '54', '65535', '-', ';', ' x', '.', 'e1', '/x', '\n1')
-  fc.assert(fc.property(fc.array(part, { maxLength: 3 }), parts => {
-    const given = parts.join('')
-    const isPort = String(Number(given)) === given && /^\d+$/.test(given) && Number(given) > 0 && Number(given) < 65_536
-    try {
-      return matchText(parseMatch(`tcp:${given}`)) === `tcp:${given}` && isPort
-    } catch (error) { return error instanceof SyntaxError && !isPort }
-  }), { seed: 1, numRuns: 1_000 })
+  fc.assert(
+    fc.property(fc.array(part, { maxLength: 3 }), parts => {
+      const given = parts.join('')
+      const isPort =
+        String(Number(given)) === given && /^\d+$/.test(given) && Number(given) > 0 && Number(given) < 65_536
+      try {
+        return matchText(parseMatch(`tcp:${given}`)) === `tcp:${given}` && isPort
+      } catch (error) {
+        return error instanceof SyntaxError && !isPort
+      }
+    }),
+    { seed: 1, numRuns: 1_000 }
+  )
   t.pass()
 })
 
@@ -54,8 +65,12 @@ t.test('a guest is still known as one while the restarted agent offers nothing y
 })
 
 t.test('nginx never takes the port of a local target, or a port of the role', async t => {
-  const node = (host: string, name = 'b', hosts = ['0.0.0.0']): LocalNode =>
-    ({ name: 'a', hosts, floating: ['192.0.2.9'], targets: [instanceAt(host, 5_432, name)] })
+  const node = (host: string, name = 'b', hosts = ['0.0.0.0']): LocalNode => ({
+    name: 'a',
+    hosts,
+    floating: ['192.0.2.9'],
+    targets: [instanceAt(host, 5_432, name)]
+  })
   const settings = config.parse({ port: 80, httpsPort: 443 })
   const problem = (port: number, node: LocalNode): string =>
     localProblem({ host: `tcp:${port}` }, settings, node, '/') ?? ''
@@ -75,9 +90,13 @@ t.test('nginx never takes the port of a local target, or a port of the role', as
 t.test('a route that release 0.1.1 cannot read is refused while a balancer runs that release', async t => {
   const balancers = (isOld: boolean) => ({ balancers: [{ name: 'px', reachable: true, isOld }] })
   for (const one of [
-    route('tcp:5432', '/', 'service:db'), route('x.test', '/über', 'service:db'), route('x.test', '/', 'unix:/run/x'),
-    route('x.test', '/', 'redirect:https://y.test'), route('x.test', '/', 'service:db', { allow: ['::1'] }),
-    route('udp:5353', '/', 'service:db'), route('x.test', '/', 'service:db', { capacity: 80 })
+    route('tcp:5432', '/', 'service:db'),
+    route('x.test', '/über', 'service:db'),
+    route('x.test', '/', 'unix:/run/x'),
+    route('x.test', '/', 'redirect:https://y.test'),
+    route('x.test', '/', 'service:db', { allow: ['::1'] }),
+    route('udp:5353', '/', 'service:db'),
+    route('x.test', '/', 'service:db', { capacity: 80 })
   ]) {
     t.match(formatProblem(one, balancers(true)), /needs release 0.1.2 .* upgrade px first/)
     t.equal(formatProblem(one, balancers(false)), null)
@@ -87,25 +106,35 @@ t.test('a route that release 0.1.1 cannot read is refused while a balancer runs 
 
 t.test('nginx passes connections on as their route says', { skip }, async t => {
   /** No other test takes ports of this address. */
-  const host = `127.48.${process.pid >> 8 & 255}.${process.pid & 255}`
+  const host = `127.48.${(process.pid >> 8) & 255}.${process.pid & 255}`
   /** A server that sends its name at once, and echoes what it has received when the client ends. */
   const serve = async (name: string): Promise<string> => {
     const server = createServer({ allowHalfOpen: true }, socket => {
       socket.on('error', () => {}).write(name)
       socket.pipe(socket)
-    }).listen(0, host).unref()
+    })
+      .listen(0, host)
+      .unref()
     await once(server, 'listening')
     return `${host}:${(server.address() as AddressInfo).port}`
   }
   const [one, two] = [await serve('one'), await serve('two')]
   const cases = [
-    [{}, [one, two]], [{}, [`${host}:1`, one]], [{ sticky: 'address' }, [one, two]], [{ allow: ['127.46.0.1'] }, [one]],
-    [{}, []], [{ timeoutSeconds: 1 }, [one]]
+    [{}, [one, two]],
+    [{}, [`${host}:1`, one]],
+    [{ sticky: 'address' }, [one, two]],
+    [{ allow: ['127.46.0.1'] }, [one]],
+    [{}, []],
+    [{ timeoutSeconds: 1 }, [one]]
   ] as const
   const routes = cases.map(([options], at) => route(`tcp:${7_000 + at}`, '/', 'service:db', options))
   const nginx = new Nginx({
-    tcp: routes.map(({ name }, at) =>
-      ({ route: name, listen: [`${host}:${7_000 + at}`], closed: [], instances: cases[at]?.[1] ?? [] }))
+    tcp: routes.map(({ name }, at) => ({
+      route: name,
+      listen: [`${host}:${7_000 + at}`],
+      closed: [],
+      instances: cases[at]?.[1] ?? []
+    }))
   })
   t.teardown(async () => await nginx.stop())
   await nginx.start(routes)

@@ -40,7 +40,7 @@ t.test('instances get encrypted requests, and their certificate is checked by na
   t.match(await nginx.ask('any.test', '/'), { status: 200, text: 'any.test http' })
   t.equal((await nginx.ask('named.test', '/')).status, 502, 'no CA has signed it')
   const tested = (tls: string) => route('any.test', '/', 'service:api', { tls, test: 'GET /' })
-  t.ok(await measureInstance(instance, tested('unchecked')) > 0, 'its test is encrypted, too')
+  t.ok((await measureInstance(instance, tested('unchecked'))) > 0, 'its test is encrypted, too')
   await t.rejects(measureInstance(instance, tested('api.test')), /self-signed/)
   t.throws(() => route('x.test', '/', 'http://127.0.0.1:1', { tls: 'unchecked' }), { message: /write https:\/\// })
   t.throws(() => route('x.test', '/', 'service:api', { tls: 'a;b' }), { message: /expected a name/ })
@@ -49,8 +49,15 @@ t.test('instances get encrypted requests, and their certificate is checked by na
 t.test('clients are redirected to HTTPS, and ACME challenges are answered without it', { skip }, async t => {
   const expiresAt = '2045-01-01' // Some private CAs give certificates for 15 years.
   const certificate: Certificate = {
-    name: 'x.test', names: ['x.test'], fingerprint: 'f', secret: 's', expiresAt, account: 'thumbprint', imported: true,
-    issuer: '', issuedAt: ''
+    name: 'x.test',
+    names: ['x.test'],
+    fingerprint: 'f',
+    secret: 's',
+    expiresAt,
+    account: 'thumbprint',
+    imported: true,
+    issuer: '',
+    issuedAt: ''
   }
   const keys = new Map([['s', { fingerprint: 'f', pem: 'PEM' }]])
   const body = JSON.stringify(chooseCertificates([certificate], keys, Date.now()))
@@ -62,9 +69,15 @@ t.test('clients are redirected to HTTPS, and ACME challenges are answered withou
     await nginx.start([route('x.test', '/', 'service:api')], '', { listen, port: 443 })
     const { status } = await nginx.ask('', '/certificates', { socket: FILES.control, method: 'PUT', body })
     t.equal(status, 200)
-    t.match(await nginx.ask('x.test', '/a?b=c'), listen.length === 0 ? { status: 503 } : {
-      status: 308, headers: { location: 'https://x.test/a?b=c' }
-    })
+    t.match(
+      await nginx.ask('x.test', '/a?b=c'),
+      listen.length === 0
+        ? { status: 503 }
+        : {
+            status: 308,
+            headers: { location: 'https://x.test/a?b=c' }
+          }
+    )
     t.match(await nginx.ask('x.test', '/.well-known/acme-challenge/token'), { status: 200, text: 'token.thumbprint' })
     t.equal((await nginx.ask('not a host', '/')).status, 400)
     await nginx.stop()
@@ -73,7 +86,7 @@ t.test('clients are redirected to HTTPS, and ACME challenges are answered withou
 })
 
 /** What the role has to send one certificate for a name. */
-function contextWith (name: string, settings: object = {}): Parameters<CertificateSender['send']>[0] {
+function contextWith(name: string, settings: object = {}): Parameters<CertificateSender['send']>[0] {
   const words = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', '-']
   const pem = execFileSync('openssl', [...words, '-subj', `/CN=${name}`], { encoding: 'utf8', stdio: 'pipe' })
   const fingerprint = new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase()
@@ -105,7 +118,7 @@ t.test('clients without SNI and names without a certificate get the default one'
 })
 
 t.test('a request that a trusted proxy has got by HTTPS is not redirected', { skip }, async t => {
-  const address = `127.48.${process.pid >> 8 & 255}.${process.pid & 255}` // No other test takes its ports.
+  const address = `127.48.${(process.pid >> 8) & 255}.${process.pid & 255}` // No other test takes its ports.
   const probe = createTcpServer().listen(0, address)
   await once(probe, 'listening')
   const { port } = probe.address() as AddressInfo
@@ -130,8 +143,15 @@ t.test('a request that a trusted proxy has got by HTTPS is not redirected', { sk
 t.test('of several certificates for a name, a valid imported one counts, then the one that lasts longest', async t => {
   const now = Date.parse('2030-01-01')
   const certificate = (fingerprint: string, expiresAt: string, imported = false): Certificate => ({
-    name: fingerprint, names: ['x.test'], fingerprint, secret: fingerprint, expiresAt, account: '', imported,
-    issuer: '', issuedAt: ''
+    name: fingerprint,
+    names: ['x.test'],
+    fingerprint,
+    secret: fingerprint,
+    expiresAt,
+    account: '',
+    imported,
+    issuer: '',
+    issuedAt: ''
   })
   const chosen = (...all: readonly Certificate[]): string | undefined => {
     const keys = new Map(all.map(({ secret, fingerprint }) => [secret, { fingerprint, pem: '' }]))

@@ -12,34 +12,48 @@ import { selectView, type View } from '../../src/view.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 /** No other test takes ports of this address. */
-const host = `127.49.${process.pid >> 8 & 255}.${process.pid & 255}`
+const host = `127.49.${(process.pid >> 8) & 255}.${process.pid & 255}`
 const settings = config.parse({ port: 7_000, address: host })
 const self = { id: 'a', name: 'a' }
 const directory = t.testdir()
 process.chdir(directory)
 
-async function bound (address: string, port = 0): Promise<Socket> {
+async function bound(address: string, port = 0): Promise<Socket> {
   const socket = createSocket('udp4').bind(port, address).unref()
   await once(socket, 'listening')
   return socket
 }
 
 /** @param instances - of the service `dns`, by their names */
-function viewOf (routes: readonly object[], instances: Readonly<Record<string, object>>): View {
-  const facts = Object.fromEntries(Object.entries(instances).map(([name, fields]) =>
-    [`service/dns/${name}`, { address: host, protocol: 'udp', tags: [], health: 'passing', ...fields }]))
-  return selectView({
-    self, degraded: false,
-    members: [{ ...self, addresses: [`${host}:7946`], reachable: true, publishes: ['services', ROUTES.name] }],
-    feeds: [{ topic: 'services', origin: 'a', boot: 1, seq: 1, at: 1, facts }],
-    resources: routes.map((fields, at) => ({
-      id: `R${at}`, kind: 'route', name: `r${at}`, tags: {}, parent: '', keys: [], version: 1,
-      definition: { to: ['service:dns'], ...fields }
-    }))
-  }, settings)
+function viewOf(routes: readonly object[], instances: Readonly<Record<string, object>>): View {
+  const facts = Object.fromEntries(
+    Object.entries(instances).map(([name, fields]) => [
+      `service/dns/${name}`,
+      { address: host, protocol: 'udp', tags: [], health: 'passing', ...fields }
+    ])
+  )
+  return selectView(
+    {
+      self,
+      degraded: false,
+      members: [{ ...self, addresses: [`${host}:7946`], reachable: true, publishes: ['services', ROUTES.name] }],
+      feeds: [{ topic: 'services', origin: 'a', boot: 1, seq: 1, at: 1, facts }],
+      resources: routes.map((fields, at) => ({
+        id: `R${at}`,
+        kind: 'route',
+        name: `r${at}`,
+        tags: {},
+        parent: '',
+        keys: [],
+        version: 1,
+        definition: { to: ['service:dns'], ...fields }
+      }))
+    },
+    settings
+  )
 }
 
-async function plan (view: View, listeners = new Listeners()) {
+async function plan(view: View, listeners = new Listeners()) {
   const context = { config: settings, self, again: () => {} } as unknown as Parameters<Listeners['plan']>[1]
   const pools = new InstanceTests().admit(view.routes, view.services, {})
   return (await listeners.plan(view, context, one => instancesOf(one, pools))).settings.tcp ?? []
@@ -55,12 +69,16 @@ t.test('a low UDP port needs a permit, and the ports of guest networks are never
 
 t.test('a UDP route conflicts only with other uses of its port for UDP', { skip }, async t => {
   const [other, listeners] = [await bound(host, 7_101), new Listeners()]
-  const view = viewOf([7_000, 7_101, 7_102, 7_103].map(port => ({ host: `udp:${port}` })),
-    { one: { port: 7_102 }, two: { port: 7_103, protocol: 'tcp' } })
+  const view = viewOf(
+    [7_000, 7_101, 7_102, 7_103].map(port => ({ host: `udp:${port}` })),
+    { one: { port: 7_102 }, two: { port: 7_103, protocol: 'tcp' } }
+  )
   await plan(view, listeners)
   other.close()
-  t.match(view.routes.map(one => listeners.refusal(one) ?? 'served'),
-    ['served', /another program listens/, /belongs to a service/, 'served'])
+  t.match(
+    view.routes.map(one => listeners.refusal(one) ?? 'served'),
+    ['served', /another program listens/, /belongs to a service/, 'served']
+  )
 })
 
 t.test('nginx passes datagrams to the admitted and healthy instances for UDP', { skip }, async t => {
@@ -74,16 +92,23 @@ t.test('nginx passes datagrams to the admitted and healthy instances for UDP', {
     })
     return socket.address().port
   }
-  const view = viewOf([
+  const view = viewOf(
+    [
+      {
+        host: 'udp:7001',
+        allow: ['127.46.0.1'],
+        timeoutSeconds: 5,
+        groups: [{ name: 'all', weight: 1, instances: ['good', 'sick', 'tcp'] }]
+      },
+      { host: 'tcp:7001', to: ['service:db'] }
+    ],
     {
-      host: 'udp:7001', allow: ['127.46.0.1'], timeoutSeconds: 5,
-      groups: [{ name: 'all', weight: 1, instances: ['good', 'sick', 'tcp'] }]
-    },
-    { host: 'tcp:7001', to: ['service:db'] }
-  ], {
-    good: { port: await serve('good') }, sick: { port: await serve('sick'), health: 'failing' },
-    tcp: { port: await serve('tcp'), protocol: 'tcp' }, waiting: { port: await serve('waiting') }
-  })
+      good: { port: await serve('good') },
+      sick: { port: await serve('sick'), health: 'failing' },
+      tcp: { port: await serve('tcp'), protocol: 'tcp' },
+      waiting: { port: await serve('waiting') }
+    }
+  )
   const tcp = await plan(view)
   const nginx = new Nginx({ tcp })
   t.teardown(async () => await nginx.stop())

@@ -47,7 +47,11 @@ t.test('the history keeps one day, and the busiest routes', async t => {
   for (let at = START; at <= START + 2 * DAY_MS; at += HISTORY_SLOT_MS) slots.add([], 300, at)
   t.equal(slots.rowsOf('shop', 0, Infinity).length, 289)
   const now = START + 2 * DAY_MS
-  const { changed } = slots.add(Array.from({ length: 5_000 }, (_, at) => counts(`r${at}`, at + 1)), 30, now)
+  const { changed } = slots.add(
+    Array.from({ length: 5_000 }, (_, at) => counts(`r${at}`, at + 1)),
+    30,
+    now
+  )
   t.equal(changed.routes.length, ROUTES_KEPT)
   t.has(slots.rowsOf('r4999', now, now), [{ requests: 5_000 }])
   t.same(slots.rowsOf('r0', now, now), [], 'what was left out is unknown, and not 0')
@@ -61,7 +65,10 @@ t.test('the last hour shows an outage of a minute as six slots in which all requ
     slots.add([counts('shop', 50, { errors: second >= 7_000 && second < 7_060 ? 50 : 0 })], 5, START + second * 1_000)
   const rows = slots.rowsOf('shop', 0, Infinity)
   t.equal(rows.length, 361)
-  t.same(rows.filter(({ errors }) => errors > 0).map(row => row.errors / row.requests), [1, 1, 1, 1, 1, 1])
+  t.same(
+    rows.filter(({ errors }) => errors > 0).map(row => row.errors / row.requests),
+    [1, 1, 1, 1, 1, 1]
+  )
 })
 
 t.test('balancers add their rates, and the median is that of all requests', async t => {

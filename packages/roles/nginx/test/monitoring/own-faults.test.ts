@@ -14,9 +14,11 @@ import { Nginx, route, skip } from '../nginx.ts'
 
 const exitLine = (how: string): string => `2027/01/01 00:00:00 [alert] 1#1: worker process 7 exited ${how}\n`
 
-async function eventually (holds: () => boolean): Promise<void> { while (!holds()) await delay(20) }
+async function eventually(holds: () => boolean): Promise<void> {
+  while (!holds()) await delay(20)
+}
 
-function nginxFor (t: Test): Nginx {
+function nginxFor(t: Test): Nginx {
   const nginx = new Nginx()
   t.teardown(async () => await nginx.stop())
   return nginx
@@ -25,8 +27,11 @@ function nginxFor (t: Test): Nginx {
 t.test('workers that are killed count as crashes, and lines that a visitor has forged do not', { skip }, async t => {
   const nginx = nginxFor(t)
   // Some errors of requests have the level of the master's lines, such as that of a regular expression with its path.
-  await nginx.start([], `server { listen unix:alert.sock; set $hive_route "";
-    location / { content_by_lua_block { ngx.log(ngx.ALERT, ngx.var.uri) } } }`)
+  await nginx.start(
+    [],
+    `server { listen unix:alert.sock; set $hive_route "";
+    location / { content_by_lua_block { ngx.log(ngx.ALERT, ngx.var.uri) } } }`
+  )
   const forged = exitLine('on signal 11')
   await nginx.ask('a.test', `/${encodeURIComponent(`\n${forged.repeat(3)}`)}`, { socket: 'alert.sock' })
   await eventually(() => nginx.output.includes(`\n${forged}`))
@@ -97,17 +102,31 @@ t.test('the last output of nginx is quoted only if no request can have written i
     ['it exited with code 1', true, 'it exited with code 1'],
     ['it exited with code 0', false, 'it exited with code 0'],
     ['it was ended by SIGKILL', false, 'it was ended by SIGKILL']
-  ] as const) t.equal(withoutRequests(reason + output, () => mayOthersWrite), expected)
+  ] as const)
+    t.equal(
+      withoutRequests(reason + output, () => mayOthersWrite),
+      expected
+    )
   const exited = 'it exited with code 1'
   for (const line of ['2027/01/02 03:04:05 [error] 7#7: *1 open() "/a', 'a" failed, client: 192.0.2.1, server: x'])
-    t.equal(withoutRequests(`${exited}; its last output: ${line}`, () => false), exited, 'its worker has ended')
+    t.equal(
+      withoutRequests(`${exited}; its last output: ${line}`, () => false),
+      exited,
+      'its worker has ended'
+    )
   const disguised = 'it was ended by SIGKILL; its last output: exited with code 1; its last output: x'
-  t.equal(withoutRequests(disguised, () => false), 'it was ended by SIGKILL')
+  t.equal(
+    withoutRequests(disguised, () => false),
+    'it was ended by SIGKILL'
+  )
 })
 
 t.test('symptoms depend on the role only while its workers are down', async t => {
   const others = [notAnsweringProblem('it hangs'), problem('bucket-keys', 'role/nginx', 'they are not set')]
   const crash = problem('workers-crash', 'role/nginx', { how: 'exited on signal 11', changed: null })
-  t.strictSame(withCauses([crash], others).map(one => one.dependsOn), [undefined, ['role/nginx'], undefined])
+  t.strictSame(
+    withCauses([crash], others).map(one => one.dependsOn),
+    [undefined, ['role/nginx'], undefined]
+  )
   t.strictSame(withCauses([], others), others)
 })

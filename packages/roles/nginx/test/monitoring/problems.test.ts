@@ -6,21 +6,29 @@ import { FloatingAddress } from '../../src/listeners/listeners.ts'
 import { proxyMetrics } from '../../src/metrics.ts'
 import { ErrorWindow } from '../../src/monitoring/route-monitor.ts'
 import {
-  notAnsweringProblem, notListeningProblem, proxyProblems, type RouteStatus, routeProblem
+  notAnsweringProblem,
+  notListeningProblem,
+  proxyProblems,
+  type RouteStatus,
+  routeProblem
 } from '../../src/problems.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { route } from '../nginx.ts'
 
 const instance = (failure = '') => ({ ...instanceAt('10.0.0.5', 8_000, 'b'), failure })
 const WELL: RouteStatus = {
-  route: route('shop.test', '/', 'service:shop'), instances: [instance()], untested: '', errors: null,
+  route: route('shop.test', '/', 'service:shop'),
+  instances: [instance()],
+  untested: '',
+  errors: null,
   ejected: []
 }
 const refused = instance('connect ECONNREFUSED 10.0.0.5:8000')
 const errors = (errors: number, requests: number) => ({ errors: { errors, requests, status: 502 } })
 const timeouts = (abandoned: number, errors = 0) => ({ errors: { requests: 20, errors, abandoned, status: 504 } })
-const allLeft = (requests: number, impatient: number) =>
-  ({ errors: { requests, errors: 0, abandoned: requests, impatient, status: 0 } })
+const allLeft = (requests: number, impatient: number) => ({
+  errors: { requests, errors: 0, abandoned: requests, impatient, status: 0 }
+})
 const HELD = {
   route: route('shop.test', '/', 'service:shop', { hold: true, groups: [{ name: 'v1', weight: 1, instances: [] }] }),
   instances: []
@@ -31,11 +39,7 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteStatus>, RegExp]> = [
   ['a route to files', { route: route('shop.test', '/', 'files:/srv'), instances: [] }, /^$/],
   ['maintenance', { route: route('shop.test', '/', 'service:shop', { maintenance: 'x' }), ...errors(9, 9) }, /^$/],
   ['no instance', { instances: [], ...errors(9, 9) }, /^critical no-instance: .*service shop that passes/],
-  [
-    'a service that moves',
-    HELD,
-    /^warning no-instance: .*holds its requests/
-  ],
+  ['a service that moves', HELD, /^warning no-instance: .*holds its requests/],
   ['an unknown server', { route: route('shop.test', '/', 'http://db.test'), instances: [] }, /no address .*db.test/],
   ['no instance that passes the test', { instances: [], untested: 'b answers 500' }, /no-instance: .*b answers 500/],
   ['one instance that fails the test', { untested: 'c answers 500' }, /^warning test-fails: c answers 500/],
@@ -84,24 +88,36 @@ t.test('the remedy for a failed connection names only what can explain it', asyn
     ['connect ENOBUFS', [], ['dmesg']]
   ] as const) {
     const found = routeProblem({ ...WELL, application: 'shop', instances: [instance(failure)], local })
-    t.strictSame(hints.filter(hint => found?.remedy.includes(hint)), expected, failure)
+    t.strictSame(
+      hints.filter(hint => found?.remedy.includes(hint)),
+      expected,
+      failure
+    )
   }
 })
 
 t.test('a balancer whose clients have gone to others only warns, unless requests fail', async t => {
-  const severities = (isRelieved: boolean) => [
-    notListeningProblem('its port is in use', isRelieved), notAnsweringProblem('it hangs', isRelieved),
-    ...[{ instances: [] }, { instances: [refused] }, errors(9, 9)]
-      .map(fault => routeProblem({ ...WELL, ...fault, isRelieved }))
-  ].map(found => found?.severity)
+  const severities = (isRelieved: boolean) =>
+    [
+      notListeningProblem('its port is in use', isRelieved),
+      notAnsweringProblem('it hangs', isRelieved),
+      ...[{ instances: [] }, { instances: [refused] }, errors(9, 9)].map(fault =>
+        routeProblem({ ...WELL, ...fault, isRelieved })
+      )
+    ].map(found => found?.severity)
   t.strictSame(severities(false), ['critical', 'critical', 'critical', 'critical', 'critical'])
   t.strictSame(severities(true), ['warning', 'warning', 'warning', 'warning', 'critical'])
 })
 
 t.test('each command of a remedy is a step of its own', async t => {
   const found = routeProblem({ ...WELL, ...errors(9, 9), application: 'shop' })
-  t.strictSame(found?.steps?.map(({ command }) => command),
-    [['hivemind', 'app', 'logs', 'shop'], ['hivemind', 'role', 'logs', 'nginx']])
+  t.strictSame(
+    found?.steps?.map(({ command }) => command),
+    [
+      ['hivemind', 'app', 'logs', 'shop'],
+      ['hivemind', 'role', 'logs', 'nginx']
+    ]
+  )
 })
 
 t.test('a shortage on the balancer is not blamed on the instance or its node', async t => {
@@ -118,7 +134,13 @@ t.test('faults that do not concern instances are reported as problems too', asyn
   const auth = new Map([['nginx.staff', 'line 2']])
   t.match(
     proxyProblems({
-      routes: [], invalid, https: 'port 443 is in use', buckets: '', address: '', auth, exaggerating: ['px']
+      routes: [],
+      invalid,
+      https: 'port 443 is in use',
+      buckets: '',
+      address: '',
+      auth,
+      exaggerating: ['px']
     }),
     [
       { type: 'route-refused', object: 'route/shop', cause: /"soon"/ },
@@ -132,8 +154,14 @@ t.test('faults that do not concern instances are reported as problems too', asyn
 t.test('the window has the latest 20 requests, or those of five minutes', async t => {
   const window = new ErrorWindow()
   const steps: ReadonlyArray<readonly [seconds: number, requests: number, errors: number, expected: string]> = [
-    [0, 1_000, 500, 'none'], [5, 1_003, 503, '3/3'], [200, 1_003, 503, '3/3'], [400, 1_003, 503, 'none'],
-    [405, 1_100, 600, '97/97'], [410, 1_110, 600, '97/107'], [415, 1_120, 600, '0/20'], [420, 2, 2, 'none']
+    [0, 1_000, 500, 'none'],
+    [5, 1_003, 503, '3/3'],
+    [200, 1_003, 503, '3/3'],
+    [400, 1_003, 503, 'none'],
+    [405, 1_100, 600, '97/97'],
+    [410, 1_110, 600, '97/107'],
+    [415, 1_120, 600, '0/20'],
+    [420, 2, 2, 'none']
   ]
   for (const [seconds, requests, errors, expected] of steps) {
     window.add({ shop: { requests, errors, status: 500 } }, seconds * 1_000)
@@ -177,7 +205,16 @@ t.test('a new process does not take address=0.0.0.0 for a floating address that 
 
 t.test('a burst of errors ends with the first good requests, but errors that return do not', async t => {
   const window = new ErrorWindow()
-  const readings = [[0, 0], [4, 4], [6, 6], [6, 6], [7, 6], [7, 6], [8, 7], [9, 7]] as const
+  const readings = [
+    [0, 0],
+    [4, 4],
+    [6, 6],
+    [6, 6],
+    [7, 6],
+    [7, 6],
+    [8, 7],
+    [9, 7]
+  ] as const
   const found = readings.map(([requests, errors], at) => {
     window.add({ shop: { requests, errors, status: 500 } }, at * 5_000)
     return window.hasRecovered('shop')
@@ -187,7 +224,15 @@ t.test('a burst of errors ends with the first good requests, but errors that ret
 
 t.test('earlier successes do not count once every request fails', async t => {
   const window = new ErrorWindow()
-  const found = ([[0, 0], [18, 0], [20, 2], [22, 4], [24, 5]] as const).map(([requests, errors], at) => {
+  const found = (
+    [
+      [0, 0],
+      [18, 0],
+      [20, 2],
+      [22, 4],
+      [24, 5]
+    ] as const
+  ).map(([requests, errors], at) => {
     window.add({ shop: { requests, errors, status: 502 } }, at * 5_000)
     return `${window.of('shop')?.errors}/${window.of('shop')?.requests}`
   })

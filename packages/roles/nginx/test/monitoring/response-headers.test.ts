@@ -13,13 +13,19 @@ import { Nginx, route, skip } from '../nginx.ts'
 const cookies = (kB: number): string => `Set-Cookie: a=${'.'.repeat(984)}\r\n`.repeat(kB)
 const whole = (headers: string): string => `HTTP/1.1 200 OK\r\n${headers}Connection: close\r\n\r\nshop`
 const ANSWERS: Readonly<Record<string, string>> = {
-  '/large': whole(cookies(70)), '/medium': whole(cookies(10)), '/invalid': whole('A name: 1\r\n'),
-  '/cut': `HTTP/1.1 200 OK\r\n${cookies(10)}`, '/silent': '', '/error': 'HTTP/1.1 502 Bad Gateway\r\n\r\n'
+  '/large': whole(cookies(70)),
+  '/medium': whole(cookies(10)),
+  '/invalid': whole('A name: 1\r\n'),
+  '/cut': `HTTP/1.1 200 OK\r\n${cookies(10)}`,
+  '/silent': '',
+  '/error': 'HTTP/1.1 502 Bad Gateway\r\n\r\n'
 }
 
 const shop = (name: string, settings: object = {}): Route => route(`${name}.test`, '/', 'service:shop', settings)
 const [plain, cached, small, own] = [
-  shop('plain'), shop('cached', { cache: '1m' }), shop('small', { directives: ['proxy_buffers 4 4k'] }),
+  shop('plain'),
+  shop('cached', { cache: '1m' }),
+  shop('small', { directives: ['proxy_buffers 4 4k'] }),
   shop('own', { directives: ['expires 1h', 'proxy_buffer_size 8k', 'proxy_busy_buffers_size 16k'] })
 ]
 
@@ -31,7 +37,7 @@ t.test('nginx tells large headers from invalid ones, and the advice lets them pa
   const pools = { [balancedPool(plain)]: [instance] }
   await nginx.putInstances(pools)
 
-  async function problemAfter (asked: Route, path: string): Promise<Problem | null> {
+  async function problemAfter(asked: Route, path: string): Promise<Problem | null> {
     const monitor = new RouteMonitor()
     await monitor.update([asked], pools)
     for (let count = 0; count < 3; count++) await nginx.ask(asked.host, path)
@@ -42,13 +48,19 @@ t.test('nginx tells large headers from invalid ones, and the advice lets them pa
   }
 
   for (const [path, type] of [
-    ['/invalid', 'headers-invalid'], ['/cut', 'headers-invalid'],
-    ['/silent', 'server-errors'], ['/error', 'server-errors']
-  ] as const) t.equal((await problemAfter(plain, path))?.type, type, path)
+    ['/invalid', 'headers-invalid'],
+    ['/cut', 'headers-invalid'],
+    ['/silent', 'server-errors'],
+    ['/error', 'server-errors']
+  ] as const)
+    t.equal((await problemAfter(plain, path))?.type, type, path)
 
   const raised: Route[] = []
   for (const [asked, path, kiB] of [
-    [plain, '/large', 32], [cached, '/large', 32], [small, '/medium', 4], [own, '/medium', 8]
+    [plain, '/large', 32],
+    [cached, '/large', 32],
+    [small, '/medium', 4],
+    [own, '/medium', 8]
   ] as const) {
     const found = await problemAfter(asked, path)
     t.match(found, { type: 'headers-too-large', cause: new RegExp(`too large .* of ${kiB} KiB`) }, asked.host)

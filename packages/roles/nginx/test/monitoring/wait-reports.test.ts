@@ -12,11 +12,23 @@ t.test('failed requests are reported apart from answers', async t => {
 })
 
 t.test('reports go on until the last machine of a removed pool is gone', async t => {
-  const resources: readonly ResourceRow[] = [{
-    id: 'R1', kind: 'machine', name: 'web-1', definition: { pool: 'web' }, tags: {}, parent: '', keys: [], version: 1,
-    changedIndex: 1
-  }]
-  const offers = [{ node: 'web-1', service: 'shop' }, { node: 'a', service: 'blog' }]
+  const resources: readonly ResourceRow[] = [
+    {
+      id: 'R1',
+      kind: 'machine',
+      name: 'web-1',
+      definition: { pool: 'web' },
+      tags: {},
+      parent: '',
+      keys: [],
+      version: 1,
+      changedIndex: 1
+    }
+  ]
+  const offers = [
+    { node: 'web-1', service: 'shop' },
+    { node: 'a', service: 'blog' }
+  ]
   t.same(scaledServices({ resources }, offers), ['shop'])
   t.same(scaledServices({ resources }, []), [])
   t.equal(scaledServices({ resources: [] }, offers), null)

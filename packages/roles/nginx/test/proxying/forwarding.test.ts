@@ -8,14 +8,17 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
   t.teardown(async () => await nginx.stop())
   const instance = await nginx.serve('one', ({ headers }, answer) => answer.end(JSON.stringify(headers)))
   const behindProxy = [
-    'proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for', 'proxy_set_header X-Client $http_cf_connecting_ip'
+    'proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for',
+    'proxy_set_header X-Client $http_cf_connecting_ip'
   ]
   await nginx.start([
-    route('shop.test', '/', 'service:web'), route('admin.test', '/', 'service:web', { directives: ['deny all'] }),
+    route('shop.test', '/', 'service:web'),
+    route('admin.test', '/', 'service:web', { directives: ['deny all'] }),
     route('cached.test', '/', 'service:web', { cache: '10m', rate: '1000/s', directives: ['proxy_set_header A b'] }),
     route('id.test', '/', 'service:web', { directives: ['proxy_set_header X-Trace $request_id'] }),
     route('user.test', '/', 'service:web', { requestHeaders: ['X-User: ann'] }),
-    route('cdn.test', '/', 'service:web', { directives: behindProxy }), route('*', '/', 'service:web')
+    route('cdn.test', '/', 'service:web', { directives: behindProxy }),
+    route('*', '/', 'service:web')
   ])
   await nginx.putInstances({ 'service:web': [instance] })
   const seen = async (host: string, path: string, headers = {}): Promise<IncomingHttpHeaders> =>
@@ -23,9 +26,13 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
 
   await t.test('the instance gets the host by which the route was chosen', async t => {
     const cases: ReadonlyArray<readonly [header: string, target: string, expected: string]> = [
-      ['shop.test:8080', '/', 'shop.test:8080'], ['[::1]:8080', '/', '[::1]:8080'], ['SHOP.test.', '/', 'shop.test'],
-      ['admin.test', 'http://shop.test/', 'shop.test'], ['admin.test:1', 'http://shop.test:81/', 'shop.test:81'],
-      ['admin.test:1', 'http://shop.test/a:2', 'shop.test'], ['shop.test:80@admin.test', '/', 'shop.test'],
+      ['shop.test:8080', '/', 'shop.test:8080'],
+      ['[::1]:8080', '/', '[::1]:8080'],
+      ['SHOP.test.', '/', 'shop.test'],
+      ['admin.test', 'http://shop.test/', 'shop.test'],
+      ['admin.test:1', 'http://shop.test:81/', 'shop.test:81'],
+      ['admin.test:1', 'http://shop.test/a:2', 'shop.test'],
+      ['shop.test:80@admin.test', '/', 'shop.test'],
       ['admin.test', 'http://cached.test/', 'cached.test']
     ]
     for (const [header, target, expected] of cases) {
@@ -36,14 +43,33 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
 
   await t.test('the instance gets no forwarding header that a client has set', async t => {
     const names = [
-      'Forwarded', 'X-Forwarded-For', 'X-Forwarded-Host', 'X-Forwarded-Proto', 'X-Forwarded-Port', 'X-FORWARDED-User',
-      'X-Real-IP', 'X-Original-URL', 'X-Rewrite-URL', 'X-Host', 'True-Client-IP', 'CF-Connecting-IP', 'Client-IP',
-      'X_Forwarded_For', 'X_Real_IP', 'X-Forwarded_Proto', 'X_Request_Id', 'Proxy'
+      'Forwarded',
+      'X-Forwarded-For',
+      'X-Forwarded-Host',
+      'X-Forwarded-Proto',
+      'X-Forwarded-Port',
+      'X-FORWARDED-User',
+      'X-Real-IP',
+      'X-Original-URL',
+      'X-Rewrite-URL',
+      'X-Host',
+      'True-Client-IP',
+      'CF-Connecting-IP',
+      'Client-IP',
+      'X_Forwarded_For',
+      'X_Real_IP',
+      'X-Forwarded_Proto',
+      'X_Request_Id',
+      'Proxy'
     ]
     const madeUp = { ...Object.fromEntries(names.map(name => [name, ['made-up', 'made-up']])), 'X-Api-Key': 'kept' }
     for (const host of ['shop.test', 'cached.test']) {
       const headers = await seen(host, '/headers', madeUp)
-      t.same(Object.keys(headers).filter(name => headers[name]?.includes('made-up')), [], host)
+      t.same(
+        Object.keys(headers).filter(name => headers[name]?.includes('made-up')),
+        [],
+        host
+      )
       t.match(headers, { 'x-forwarded-for': 'unix:', 'x-forwarded-proto': 'http', 'x-api-key': 'kept' })
     }
   })

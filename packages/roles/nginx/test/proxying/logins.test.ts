@@ -23,19 +23,24 @@ t.test('nginx limits the work for passwords', { skip }, async t => {
   t.teardown(async () => await nginx.stop())
   const preview = route('preview', '/', 'service:app', { auth: 'nginx.preview' })
   const routes = [
-    route('staff', '/', 'service:app', { auth: 'nginx.staff' }), route('shop', '/', 'service:app'),
+    route('staff', '/', 'service:app', { auth: 'nginx.staff' }),
+    route('shop', '/', 'service:app'),
     route('either', '/', 'service:app', { auth: 'nginx.preview', directives: ['satisfy any', 'deny all'] }),
     route('closed', '/', 'service:app', { auth: 'nginx.preview', allow: ['192.0.2.0/24'] }),
     route('preview', '/staff', 'service:app', { auth: 'nginx.staff' }),
-    route('preview', '/detour', 'service:detour', { auth: 'nginx.preview' }), preview
+    route('preview', '/detour', 'service:detour', { auth: 'nginx.preview' }),
+    preview
   ]
   await nginx.start(routes)
   const detour = await nginx.serve('detour', (_, answer) => answer.setHeader('x-accel-redirect', '/staff').end())
   await nginx.putInstances({ 'service:app': [await nginx.serve('app')], 'service:detour': [detour] })
   const staff = `bob:${execFileSync('openssl', ['passwd', '-6', 'right'])}`
-  const setUsers = async (...lines: readonly string[]): Promise<unknown> => await writeUserFiles({
-    view: { routes }, again: () => {}, secret: async name => name === preview.auth ? lines.join('\n') : staff
-  })
+  const setUsers = async (...lines: readonly string[]): Promise<unknown> =>
+    await writeUserFiles({
+      view: { routes },
+      again: () => {},
+      secret: async name => (name === preview.auth ? lines.join('\n') : staff)
+    })
   const logIn = async (login: string, host = 'preview', path = '/'): Promise<Answer> =>
     await nginx.ask(host, path, { headers: { authorization: `Basic ${btoa(login)}` } })
   const statusOf = async (login: string, host?: string): Promise<number> => (await logIn(login, host)).status
@@ -47,7 +52,10 @@ t.test('nginx limits the work for passwords', { skip }, async t => {
 
   await t.test('a password may have 256 bytes', async t => {
     for (const name of ['a', 'an', 'ann'])
-      for (const [bytes, status] of [[256, 200], [257, 401]] as const) {
+      for (const [bytes, status] of [
+        [256, 200],
+        [257, 401]
+      ] as const) {
         const password = 'x'.repeat(bytes)
         await setUsers(`${name}:${sha1(password)}`)
         t.equal(await statusOf(`${name}:${password}`), status)

@@ -20,21 +20,29 @@ t.test('requests reach files and instances as their route says', { skip }, async
   const saved = JSON.stringify({ writer: 1e12, index: 1e6, pools: { 'service:api': [two] } })
   writeFileSync(join(nginx.directory, FILES.instances), saved)
   await nginx.start([
-    route('x.test', '/docs', `files:${files}`), route('y.test', '/*/docs', `files:${files}`), bucket,
-    route('x.test', '/api', 'service:api'), route('x.test', '/v1', 'service:api/v2'),
-    route('x.test', '/none', 'service:none'), route('y.test', '/', 'service:api', { sticky: 'address' })
+    route('x.test', '/docs', `files:${files}`),
+    route('y.test', '/*/docs', `files:${files}`),
+    bucket,
+    route('x.test', '/api', 'service:api'),
+    route('x.test', '/v1', 'service:api/v2'),
+    route('x.test', '/none', 'service:none'),
+    route('y.test', '/', 'service:api', { sticky: 'address' })
   ])
   const text = async (host: string, path: string): Promise<string> => (await nginx.ask(host, path)).text
   const status = async (host: string, path: string, method = 'GET'): Promise<number> =>
     (await nginx.ask(host, path, { method })).status
   const pools = {
-    'service:api': [one], [poolNameOf(bucket.targets.filter(isProxied))]: [store]
+    'service:api': [one],
+    [poolNameOf(bucket.targets.filter(isProxied))]: [store]
   }
   t.match(await text('x.test', '/api'), /^two/, 'instances of the file')
   t.equal(await nginx.putInstances(pools), 200)
 
   await t.test('files are served, except those whose names begin with a dot', async t => {
-    for (const [host, path] of [['x.test', '/docs'], ['y.test', '/any/docs']] as const) {
+    for (const [host, path] of [
+      ['x.test', '/docs'],
+      ['y.test', '/any/docs']
+    ] as const) {
       t.equal(await text(host, `${path}/`), 'index.html')
       t.equal(await text(host, `${path}/index.html`), 'index.html')
       t.equal(await status(host, path), 301)
@@ -52,19 +60,23 @@ t.test('requests reach files and instances as their route says', { skip }, async
     t.equal(await status('x.test', '/none'), 503)
   })
 
-  await t.test('other accounts reach neither the control socket nor the log, and workers reach their files', {
-    skip: process.getuid?.() !== 0 && 'needs root'
-  }, async t => {
-    // As the agent does to what is beside the directory of a role with an account of its own.
-    chmodSync(nginx.directory, statSync(nginx.directory).mode & 0o770)
-    t.equal((await nginx.ask('x.test', '/api', { method: 'POST', body: 'x'.repeat(100_000) })).status, 200)
-    const canSee = (file: string, user: string): boolean =>
-      spawnSync('setpriv', ['--reuid', user, '--regid', user, '--clear-groups', 'ls', join(nginx.directory, file)])
-        .status === 0
-    t.equal(canSee('temp/body', 'www-data'), true)
-    t.equal(canSee(FILES.control, 'www-data'), false)
-    t.equal(canSee(FILES.accessLog, 'daemon'), false)
-  })
+  await t.test(
+    'other accounts reach neither the control socket nor the log, and workers reach their files',
+    {
+      skip: process.getuid?.() !== 0 && 'needs root'
+    },
+    async t => {
+      // As the agent does to what is beside the directory of a role with an account of its own.
+      chmodSync(nginx.directory, statSync(nginx.directory).mode & 0o770)
+      t.equal((await nginx.ask('x.test', '/api', { method: 'POST', body: 'x'.repeat(100_000) })).status, 200)
+      const canSee = (file: string, user: string): boolean =>
+        spawnSync('setpriv', ['--reuid', user, '--regid', user, '--clear-groups', 'ls', join(nginx.directory, file)])
+          .status === 0
+      t.equal(canSee('temp/body', 'www-data'), true)
+      t.equal(canSee(FILES.control, 'www-data'), false)
+      t.equal(canSee(FILES.accessLog, 'daemon'), false)
+    }
+  )
 
   await t.test('a bucket is only read, and gets no cookies', async t => {
     const { text: answer } = await nginx.ask('x.test', '/assets/a/', { headers: { cookie: 'secret=1' } })
@@ -84,10 +96,10 @@ t.test('requests reach files and instances as their route says', { skip }, async
     const idle = await cost()
     const cut = t.rejects(nginx.ask('x.test', '/api'))
     await asked.promise
-    t.ok(await cost() > idle)
+    t.ok((await cost()) > idle)
     for (const pid of nginx.workers) process.kill(pid, 'SIGKILL')
     await cut
-    while (await cost() !== idle); // The worker that answers may be there before the one that takes them off.
+    while ((await cost()) !== idle); // The worker that answers may be there before the one that takes them off.
   })
 
   await t.test('an older list of instances never replaces a newer one', async t => {

@@ -19,14 +19,21 @@ if (skip) {
 const LUA = join(import.meta.dirname, '../../lua')
 const SOURCES = new Map(readdirSync(LUA).map(file => [file, readFileSync(join(LUA, file), 'utf8')]))
 /** Taken from the code, so that a new header is tried too. */
-const WORDS = new Set([...SOURCES.values()].join().toLowerCase().match(/(?<=x.hivemind.)[a-z]+/g)).add('future')
+const WORDS = new Set(
+  [...SOURCES.values()]
+    .join()
+    .toLowerCase()
+    .match(/(?<=x.hivemind.)[a-z]+/g)
+).add('future')
 const SPELLINGS = [...WORDS]
   .flatMap(word => ['x-hivemind-', 'x_hivemind-', 'x-hivemind_', 'x_hivemind_'].map(prefix => prefix + word))
   .flatMap((name, seed) => [name, ...fc.sample(fc.mixedCase(fc.constant(name)), { seed, numRuns: 2, unbiased: true })])
 
-const nginx = new Nginx({ grpcListen: ['unix:http2.sock'] }, config => config
-  .replace('worker_processes auto', 'worker_processes 1')
-  .replace("require('interim').relay()", "ngx.log(ngx.WARN, 'ticket ', ngx.var.http_x_hivemind_relay) $&"))
+const nginx = new Nginx({ grpcListen: ['unix:http2.sock'] }, config =>
+  config
+    .replace('worker_processes auto', 'worker_processes 1')
+    .replace("require('interim').relay()", "ngx.log(ngx.WARN, 'ticket ', ngx.var.http_x_hivemind_relay) $&")
+)
 const strayRequests: unknown[] = []
 const bystander = await nginx.serve('bystander', ({ rawHeaders }, answer) => {
   strayRequests.push(rawHeaders)
@@ -36,17 +43,25 @@ const TARGET = `127.0.0.1 ${bystander.port} x`
 
 const application: RequestListener = ({ url, headers }, answer) => {
   if (url === '/hints') answer.writeEarlyHints({ link: '</a.css>; rel=preload' })
-  answer.setHeader('x-seen', Object.keys(headers).filter(name => name.includes('hivemind')).join()).end()
+  answer
+    .setHeader(
+      'x-seen',
+      Object.keys(headers)
+        .filter(name => name.includes('hivemind'))
+        .join()
+    )
+    .end()
 }
 
 const written = SPELLINGS.flatMap(name => [
-  { requestHeaders: [`${name}: ${TARGET}`] }, { directives: [`proxy_set_header ${name} "${TARGET}"`] },
+  { requestHeaders: [`${name}: ${TARGET}`] },
+  { directives: [`proxy_set_header ${name} "${TARGET}"`] },
   { directives: [`proxy_set_header "${name}: ${TARGET}" x`] }
 ]).map((settings, at) => ({
   text: JSON.stringify(settings),
   read: readRoute({ id: '', name: `r${at}`, definition: { host: `r${at}.test`, to: ['service:app'], ...settings } })
 }))
-const accepted = written.flatMap(({ read }) => typeof read === 'string' ? [] : [read])
+const accepted = written.flatMap(({ read }) => (typeof read === 'string' ? [] : [read]))
 const relayed = [route('relayed.test', '/', 'service:app'), ...accepted]
 await nginx.start([route('direct.test', '/', 'service:app'), ...relayed])
 await nginx.putInstances({ 'service:app': [await nginx.serve('app', application)] })
@@ -60,21 +75,31 @@ for (const { host } of relayed) await nginx.ask(host, '/hints')
 
 await t.test('a client reaches only the instance, which gets no header of ours but the mark of load tests', async t => {
   const [found, expected]: [string[], string[]] = [[], []]
-  const EXCEPTIONS: Record<string, string> =
-    { 'x-hivemind-cluster': '421 ', 'x-hivemind-replay': '200 x-hivemind-replay' }
-  for (const [host, path] of [['direct.test', '/'], ['relayed.test', '/hints']] as const) {
-    for (const send of CLIENTS) for (const name of SPELLINGS) for (const value of [TARGET, [TARGET, TARGET]]) {
-      const { status, headers } = await send(host, { path, headers: { [name]: value } })
-      found.push(`${host} ${name}: ${status} ${headers['x-seen'] ?? ''}`)
-      expected.push(`${host} ${name}: ${EXCEPTIONS[name.toLowerCase()] ?? '200 '}`)
-    }
+  const EXCEPTIONS: Record<string, string> = {
+    'x-hivemind-cluster': '421 ',
+    'x-hivemind-replay': '200 x-hivemind-replay'
+  }
+  for (const [host, path] of [
+    ['direct.test', '/'],
+    ['relayed.test', '/hints']
+  ] as const) {
+    for (const send of CLIENTS)
+      for (const name of SPELLINGS)
+        for (const value of [TARGET, [TARGET, TARGET]]) {
+          const { status, headers } = await send(host, { path, headers: { [name]: value } })
+          found.push(`${host} ${name}: ${status} ${headers['x-seen'] ?? ''}`)
+          expected.push(`${host} ${name}: ${EXCEPTIONS[name.toLowerCase()] ?? '200 '}`)
+        }
   }
   t.strictSame(found, expected)
   t.strictSame(strayRequests.splice(0), [])
 })
 
 await t.test('a route cannot set the ticket of the relay, and our other headers lead nowhere else', async t => {
-  t.strictSame(written.filter(({ text, read }) => /relay/i.test(text) !== (typeof read === 'string')), [])
+  t.strictSame(
+    written.filter(({ text, read }) => /relay/i.test(text) !== (typeof read === 'string')),
+    []
+  )
   const statuses = new Set<number>()
   for (const { host } of accepted) statuses.add((await nginx.ask(host, '/hints')).status)
   t.strictSame([...statuses], [200])
@@ -101,5 +126,8 @@ await t.test('a directive cannot replace a variable of the balancer by a named g
 
 await t.test('one file opens all connections', async t => {
   const opening = [...SOURCES].filter(([, code]) => /set_current_peer|ngx\.socket|location\.capture/.test(code))
-  t.strictSame(opening.map(([file]) => file), ['connections.lua'])
+  t.strictSame(
+    opening.map(([file]) => file),
+    ['connections.lua']
+  )
 })

@@ -9,8 +9,7 @@ import { Nginx, route, skip } from '../nginx.ts'
 
 t.test('rates and times are read as people write them', async t => {
   t.same(parseRate('100/s'), { count: 100, seconds: 1 })
-  for (const text of ['5/m', '5/min', '5 per minute', '5 / m'])
-    t.same(parseRate(text), { count: 5, seconds: 60 }, text)
+  for (const text of ['5/m', '5/min', '5 per minute', '5 / m']) t.same(parseRate(text), { count: 5, seconds: 60 }, text)
   for (const text of ['', '5', '0/s', '5/w', '-1/s', '5/s;', '1e3/s', '5/ms'])
     t.throws(() => parseRate(text), SyntaxError, text)
   t.equal(clientVariable('header:X-Api-Key'), 'http_x_api_key')
@@ -34,7 +33,9 @@ t.test('requests over the limit get 429 with the time of a retry', { skip }, asy
     route('bucket.test', '/', 'bucket:http://store.test/shop', { rate: '2/h' })
   ]
   const balancers = [new Nginx(), new Nginx()]
-  t.teardown(async () => { for (const one of balancers) await one.stop() })
+  t.teardown(async () => {
+    for (const one of balancers) await one.stop()
+  })
   for (const one of balancers) await one.start(routes)
   const [first, second] = balancers as [Nginx, Nginx]
   const statuses = async (nginx: Nginx, host: string, count: number, key = ''): Promise<readonly number[]> => {
@@ -75,8 +76,11 @@ t.test('requests over the limit get 429 with the time of a retry', { skip }, asy
 })
 
 t.test('a report is false if no limit admits so much', async t => {
-  const seconds =
-    longestRefillSeconds([{ rate: '', burst: 0 }, { rate: '100/s', burst: 0 }, { rate: '10/m', burst: 5 }])
+  const seconds = longestRefillSeconds([
+    { rate: '', burst: 0 },
+    { rate: '100/s', burst: 0 },
+    { rate: '10/m', burst: 5 }
+  ])
   t.equal(seconds, 30)
   t.ok(isPlausibleReport({ a: 30, b: 0.1 }, seconds))
   t.notOk(isPlausibleReport({ a: 65 }, seconds))

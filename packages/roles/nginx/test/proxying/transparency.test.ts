@@ -16,21 +16,29 @@ if (skip) {
   process.exit()
 }
 
-const nginx = new Nginx({ grpcListen: ['unix:http2.sock'] }, config => config
-  .replace('worker_processes auto', 'worker_processes 1').replace('default $scheme;', 'default https;'))
+const nginx = new Nginx({ grpcListen: ['unix:http2.sock'] }, config =>
+  config.replace('worker_processes auto', 'worker_processes 1').replace('default $scheme;', 'default https;')
+)
 const CORS = {
-  responseHeaders: ['Access-Control-Allow-Origin: *', 'Cache-Control: max-age=600'], hsts: '1d', timeoutSeconds: 1,
+  responseHeaders: ['Access-Control-Allow-Origin: *', 'Cache-Control: max-age=600'],
+  hsts: '1d',
+  timeoutSeconds: 1,
   directives: ['add_header X-Own own always']
 }
 const GUARDS = { allow: { allow: ['192.0.2.1'] }, auth: { auth: 'nginx.staff' } }
 const HINTING = { first: {}, second: {}, cached: { cache: '1m' }, streaming: { streaming: true } }
 await nginx.start([
-  route('app.test', '/', 'service:app'), route('app.test', '/app', 'service:app/'),
-  route('app.test', '/hints', 'service:app/'), route('app.test', '/t/*', 'service:app/v2'),
-  route('base.test', '/', 'service:app/v2'), route('write.test', '/', 'service:app'),
+  route('app.test', '/', 'service:app'),
+  route('app.test', '/app', 'service:app/'),
+  route('app.test', '/hints', 'service:app/'),
+  route('app.test', '/t/*', 'service:app/v2'),
+  route('base.test', '/', 'service:app/v2'),
+  route('write.test', '/', 'service:app'),
   route('app.test', '/own', 'service:app/', { directives: ['proxy_redirect off'] }),
-  route('cors.test', '/', 'service:broken', CORS), route('cors.test', '/none', 'service:none', CORS),
-  route('retry.test', '/', 'service:many'), route('events.test', '/', 'service:events', { streaming: true }),
+  route('cors.test', '/', 'service:broken', CORS),
+  route('cors.test', '/none', 'service:none', CORS),
+  route('retry.test', '/', 'service:many'),
+  route('events.test', '/', 'service:events', { streaming: true }),
   ...Object.entries(HINTING).map(([name, settings]) => route(`${name}.test`, '/', 'service:app', settings)),
   ...Object.entries(GUARDS).flatMap(([name, guard]) => [
     route(`${name}.test`, '/', 'service:app'),
@@ -58,11 +66,17 @@ const INTERIM = { 'x-interim': 'yes' }
 const manual = readFileSync(new URL('../../../../../docs/reference/routes.md', import.meta.url), 'utf8')
 const section = /^## Headers\n(.*?)^#/ms.exec(manual)?.[1] ?? ''
 /** The headers in the first column of the manual's table. */
-const LISTED = new Set(section.toLowerCase().match(/^\| `[^|]+/gm)?.join().match(/[\w-]+/g))
+const LISTED = new Set(
+  section
+    .toLowerCase()
+    .match(/^\| `[^|]+/gm)
+    ?.join()
+    .match(/[\w-]+/g)
+)
 const unlisted = (headers: object): object =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !LISTED.has(name)))
 
-function comparable ({ headers: { 'x-seen': text = '{}', ...headers }, ...answer }: Answered): object {
+function comparable({ headers: { 'x-seen': text = '{}', ...headers }, ...answer }: Answered): object {
   const seen = JSON.parse(String(text))
   return { ...answer, headers: unlisted(headers), seen: { ...seen, headers: unlisted(seen.headers ?? {}) } }
 }
@@ -73,7 +87,7 @@ await t.test('200 odd requests and their answers differ only in the headers that
   for (const prefix of ['', '/app', '/hints']) {
     const differences = []
     for (const odd of oddRequests(200)) {
-      const asked = { ...odd, headers: { ...odd.headers, ...prefix === '/hints' && INTERIM } }
+      const asked = { ...odd, headers: { ...odd.headers, ...(prefix === '/hints' && INTERIM) } }
       const expected = comparable(await direct('app.test', asked))
       for (const [version, send] of CLIENTS) {
         const found = comparable(await send('app.test', { ...asked, path: prefix + asked.path }))
@@ -120,40 +134,61 @@ await t.test('no spelling of a path gets past allow or auth', async t => {
     'all.': String.raw`/open%2Fx //open/x /%2Fopen /./open /x/..%2Fopen /open/..;/x /open/..\x /app/..%2Fapp/x
       /app/.%2e`
   }
-  for (const [version, send] of CLIENTS) for (const guard of Object.keys(GUARDS)) {
-    const passed = []
-    for (const [host, list] of Object.entries(paths)) for (const path of list.split(/\s+/))
-      if (![400, 401, 403].includes((await send(`${host}${guard}.test`, { path })).status)) passed.push(path)
-    t.same(passed, [], `${guard}, ${version}`)
-    t.equal(urlSeen(await send(`all.${guard}.test`, { path: '/app/a%2Fb//c' })), '/open/a%2Fb//c')
-  }
+  for (const [version, send] of CLIENTS)
+    for (const guard of Object.keys(GUARDS)) {
+      const passed = []
+      for (const [host, list] of Object.entries(paths))
+        for (const path of list.split(/\s+/))
+          if (![400, 401, 403].includes((await send(`${host}${guard}.test`, { path })).status)) passed.push(path)
+      t.same(passed, [], `${guard}, ${version}`)
+      t.equal(urlSeen(await send(`all.${guard}.test`, { path: '/app/a%2Fb//c' })), '/open/a%2Fb//c')
+    }
 })
 
 await t.test('a path that could leave the base of its target is normalised', async t => {
   for (const [path, url] of Object.entries({
-    '/t/a': '/v2', '/%74/a+b/%2F': '/v2/%2F', '/t/a/..%2Fa/x?%2F': '/v2/x?%2F', '/t/a/../../t/a/%3F%0A': '/v2/%3F%0A',
-    '/t/a/..\\x': '/v2/..%5Cx', '/t%2Fa/x/y': '/v2/x/y', '//t/a/x': '/v2/x', '/app//x.y/z': '/x.y/z'
-  })) t.equal(urlSeen(await first('app.test', { path })), url, path)
+    '/t/a': '/v2',
+    '/%74/a+b/%2F': '/v2/%2F',
+    '/t/a/..%2Fa/x?%2F': '/v2/x?%2F',
+    '/t/a/../../t/a/%3F%0A': '/v2/%3F%0A',
+    '/t/a/..\\x': '/v2/..%5Cx',
+    '/t%2Fa/x/y': '/v2/x/y',
+    '//t/a/x': '/v2/x',
+    '/app//x.y/z': '/x.y/z'
+  }))
+    t.equal(urlSeen(await first('app.test', { path })), url, path)
 })
 
 await t.test('a redirect of the application stays below the prefix', async t => {
   for (const [host, path, location, expected = location] of [
-    ['app.test', '/app/x', '/login?next=%2F', '/app/login?next=%2F'], ['app.test', '/app', '/apple', '/app/apple'],
-    ['app.test', '/app', 'https://app.test/', 'https://app.test/app/'], ['app.test', '/app', '/app/login'],
-    ['app.test', '/app', '//other.test/a'], ['app.test', '/app', 'http://app.test:81/a'], ['app.test', '/app', '?a'],
-    ['app.test', '/t/%C3%BC/x', '/v2/y', '/t/%C3%BC/y'], ['app.test', '/t/a', '/v22'], ['app.test', '/own', '/login'],
+    ['app.test', '/app/x', '/login?next=%2F', '/app/login?next=%2F'],
+    ['app.test', '/app', '/apple', '/app/apple'],
+    ['app.test', '/app', 'https://app.test/', 'https://app.test/app/'],
+    ['app.test', '/app', '/app/login'],
+    ['app.test', '/app', '//other.test/a'],
+    ['app.test', '/app', 'http://app.test:81/a'],
+    ['app.test', '/app', '?a'],
+    ['app.test', '/t/%C3%BC/x', '/v2/y', '/t/%C3%BC/y'],
+    ['app.test', '/t/a', '/v22'],
+    ['app.test', '/own', '/login'],
     ['app.test', '/app', 'https://app.test?a', 'https://app.test/app/?a'],
-    ['base.test', '/', '/v2?a', '/?a'], ['base.test', '/', '/v2//other.test', '/other.test']
+    ['base.test', '/', '/v2?a', '/?a'],
+    ['base.test', '/', '/v2//other.test', '/other.test']
   ] as ReadonlyArray<readonly [string, string, string, string?]>)
     t.equal((await first(host, { path, headers: { 'x-location': location } })).headers.location, expected)
 })
 
 await t.test('errors of the balancer have the headers of their route, and count as failed requests', async t => {
-  const broken = await nginx.serve('broken', ({ url, socket }) => { if (url === '/reset') socket.destroy() })
+  const broken = await nginx.serve('broken', ({ url, socket }) => {
+    if (url === '/reset') socket.destroy()
+  })
   await nginx.putInstances({ 'service:broken': [broken] })
   const headers = {
-    'access-control-allow-origin': '*', 'strict-transport-security': 'max-age=86400', 'x-own': 'own',
-    'cache-control': /^no-store$/, 'x-request-id': /^\w+$/
+    'access-control-allow-origin': '*',
+    'strict-transport-security': 'max-age=86400',
+    'x-own': 'own',
+    'cache-control': /^no-store$/,
+    'x-request-id': /^\w+$/
   }
   for (const [path, status] of Object.entries({ '/reset': 502, '/none': 503, '/hang': 504 }))
     t.match(await first('cors.test', { path }), { status, headers })
@@ -164,11 +199,16 @@ await t.test('errors of the balancer have the headers of their route, and count 
 
 await t.test('a request gets three attempts, also on reused connections', async t => {
   let attempts = 0
-  const many = await Promise.all([...'abcde'].map(async name => await nginx.serve(name, ({ url, socket }, answer) => {
-    if (url === '/') return void answer.end()
-    attempts++
-    socket.destroy()
-  })))
+  const many = await Promise.all(
+    [...'abcde'].map(
+      async name =>
+        await nginx.serve(name, ({ url, socket }, answer) => {
+          if (url === '/') return void answer.end()
+          attempts++
+          socket.destroy()
+        })
+    )
+  )
   await nginx.putInstances({ 'service:many': many })
   await Promise.all(Array.from({ length: 60 }, async () => await first('retry.test', { path: '/' })))
   t.same([(await first('retry.test', { path: '/reset' })).status, attempts], [502, 3])

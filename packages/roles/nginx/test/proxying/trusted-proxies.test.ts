@@ -6,11 +6,11 @@ import t, { type Test } from 'tap'
 import { Nginx, route, skip } from '../nginx.ts'
 
 /** No other test takes ports of this address. */
-const ADDRESS = `127.47.${process.pid >> 8 & 255}.${process.pid & 255}`
+const ADDRESS = `127.47.${(process.pid >> 8) & 255}.${process.pid & 255}`
 const [PROXY, STRANGER] = ['127.46.0.1', '127.46.0.2']
 
 /** @returns a function that sends a request from an address, and returns the status and what the instance has seen */
-async function start (t: Test, proxyProtocol: boolean) {
+async function start(t: Test, proxyProtocol: boolean) {
   const probe = createServer().listen(0, ADDRESS)
   await once(probe, 'listening')
   const { port } = probe.address() as AddressInfo
@@ -23,8 +23,11 @@ async function start (t: Test, proxyProtocol: boolean) {
     route('limited.test', '/', 'service:app', { rate: '1/h', rateBy: 'address' })
   ])
   await nginx.putInstances({
-    'service:app': [await nginx.serve('app', ({ headers }, answer) =>
-      answer.end(`${headers['x-forwarded-for']} ${headers['x-real-ip']} ${headers['x-forwarded-proto']}`))]
+    'service:app': [
+      await nginx.serve('app', ({ headers }, answer) =>
+        answer.end(`${headers['x-forwarded-for']} ${headers['x-real-ip']} ${headers['x-forwarded-proto']}`)
+      )
+    ]
   })
   return async (localAddress: string, host: string, headers: readonly string[], first = ''): Promise<string> => {
     const socket = connect({ host: ADDRESS, port, localAddress })

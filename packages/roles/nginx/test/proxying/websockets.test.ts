@@ -25,25 +25,31 @@ t.test('websockets are balanced, and survive reloads', { skip }, async t => {
     route('spread.test', '/', 'service:chat', { spread: true })
   ]
   await nginx.start(routes)
-  async function echoServer (name: string): Promise<Instance> {
+  async function echoServer(name: string): Promise<Instance> {
     const instance = await nginx.serve(name)
     nginx.lastServer.on('upgrade', (_, socket) => {
-      socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: websocket\r\nName: ${name}\r\n\r\n`)
+      socket.write(
+        `HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: websocket\r\nName: ${name}\r\n\r\n`
+      )
       socket.on('error', () => {}).pipe(socket)
     })
     return instance
   }
-  async function open (host: string): Promise<{ readonly socket: Socket, readonly name: string }> {
+  async function open(host: string): Promise<{ readonly socket: Socket; readonly name: string }> {
     const headers = { host, connection: 'upgrade', upgrade: 'websocket' }
     const asked = request({ socketPath: join(nginx.directory, 'web.sock'), headers, agent: false }).end()
     const [answer, socket] = await Promise.race([once(asked, 'upgrade'), once(asked, 'response')])
     sockets.add((socket ?? answer.socket).on('error', () => {}))
     return { socket, name: answer.headers.name }
   }
-  const echo = async (socket: Socket): Promise<string> => await new Promise(resolve => {
-    if (socket.destroyed) resolve('closed')
-    socket.once('data', echoed => resolve(String(echoed))).once('close', () => resolve('closed')).write('ping')
-  })
+  const echo = async (socket: Socket): Promise<string> =>
+    await new Promise(resolve => {
+      if (socket.destroyed) resolve('closed')
+      socket
+        .once('data', echoed => resolve(String(echoed)))
+        .once('close', () => resolve('closed'))
+        .write('ping')
+    })
   const [one, two] = [await echoServer('one'), await echoServer('two')]
   await nginx.putInstances({ 'service:chat': [one] })
 
@@ -69,7 +75,7 @@ t.test('websockets are balanced, and survive reloads', { skip }, async t => {
   await t.test('after a pool has grown, a few websockets move at a time, also from old workers', async t => {
     const counts: Record<string, number> = { one: 0, two: 0 }
     let moves = 0
-    async function stayConnected (): Promise<void> {
+    async function stayConnected(): Promise<void> {
       const { socket, name } = await open('spread.test')
       counts[name] = (counts[name] ?? 0) + 1
       socket.resume().once('close', () => {

@@ -18,7 +18,7 @@ import { Nginx, route, skip } from '../nginx.ts'
 const nginx = new Nginx()
 t.teardown(async () => await nginx.stop())
 
-function search (judge: (rate: number) => StepVerdict, maxRate = 10_000) {
+function search(judge: (rate: number) => StepVerdict, maxRate = 10_000) {
   const rates: number[] = []
   const steps = searchCapacity(5, maxRate)
   for (let next = steps.next(); ; next = steps.next(judge(next.value))) {
@@ -29,7 +29,7 @@ function search (judge: (rate: number) => StepVerdict, maxRate = 10_000) {
 
 t.test('the search ends within a tenth below the capacity, and never sends more than twice that', async t => {
   for (const capacity of [2, 5, 7, 83, 640, 4_321]) {
-    const { carried, limit, rates } = search(rate => rate > capacity ? 'slow' : 'carried')
+    const { carried, limit, rates } = search(rate => (rate > capacity ? 'slow' : 'carried'))
     t.ok(carried !== null && carried <= capacity && carried >= capacity / 1.1, `${carried} for ${capacity}`)
     t.equal(limit, 'slow')
     t.ok(Math.max(...rates) <= Math.max(5, 2 * capacity))
@@ -38,7 +38,7 @@ t.test('the search ends within a tenth below the capacity, and never sends more 
 
 t.test('a single failed step does not end the search', async t => {
   let count = 0
-  t.ok((search(rate => ++count === 2 || rate > 100 ? 'slow' : 'carried').carried ?? 0) > 90)
+  t.ok((search(rate => (++count === 2 || rate > 100 ? 'slow' : 'carried')).carried ?? 0) > 90)
 })
 
 t.test('a result is kept only if the instance was the limit', async t => {
@@ -82,14 +82,19 @@ t.test('a result is kept only if the instance was the limit', async t => {
 t.test('the figures of a step decide whether the instance has carried its load', async t => {
   const good = { sent: 500, failed: 1, medianMs: 39, hasPiledUp: false, lateMs: 1, busy: 0.3, isExhausted: false }
   const rows: ReadonlyArray<readonly [Partial<StepFigures>, StepVerdict]> = [
-    [{}, 'carried'], [{ medianMs: 41 }, 'slow'], [{ hasPiledUp: true }, 'slow'], [{ failed: 6 }, 'errors'],
-    [{ medianMs: 90, busy: 0.9 }, 'sender'], [{ lateMs: 11 }, 'sender'], [{ failed: 99, isExhausted: true }, 'sender']
+    [{}, 'carried'],
+    [{ medianMs: 41 }, 'slow'],
+    [{ hasPiledUp: true }, 'slow'],
+    [{ failed: 6 }, 'errors'],
+    [{ medianMs: 90, busy: 0.9 }, 'sender'],
+    [{ lateMs: 11 }, 'sender'],
+    [{ failed: 99, isExhausted: true }, 'sender']
   ]
   for (const [change, verdict] of rows)
     t.equal(verdictOf({ ...good, ...change }, 20, 40), verdict, JSON.stringify(change))
 })
 
-async function loadOn (handler: Parameters<Nginx['serve']>[1]): Promise<LoadSteps> {
+async function loadOn(handler: Parameters<Nginx['serve']>[1]): Promise<LoadSteps> {
   const sender = new LoadGenerator({ ...endpointOf(await nginx.serve('a', handler)), tls: null }, 600_000)
   return new LoadSteps({
     sender,
@@ -105,7 +110,10 @@ t.test('a step ends when requests pile up', async t => {
   const held: ServerResponse[] = []
   const load = await loadOn((_, answer) => {
     // The sender counts them only when its next request is due. Timers fire in order, and its last is within 200 ms.
-    if (held.push(answer) === 24) setTimeout(() => { for (const one of held) one.end() }, 250)
+    if (held.push(answer) === 24)
+      setTimeout(() => {
+        for (const one of held) one.end()
+      }, 250)
   })
   t.has(await load.step(1_000, 1), { sent: 24, hasPiledUp: true })
 })
@@ -120,11 +128,19 @@ t.test('an instance that refuses the requests is not calibrated', async t => {
 })
 
 /** @param changes - what each reading has more than the one before; class 8 is about 20 ms, and 11 about 70 ms */
-function harmAfter (...changes: ReadonlyArray<Partial<RequestCounts & Reading>>): string {
+function harmAfter(...changes: ReadonlyArray<Partial<RequestCounts & Reading>>): string {
   const watch = new UserWatch()
-  return changes.map(({ started = 0 }, at) => watch.harmIn({
-    open: 0, started, routes: { shop: sumOfCounts(changes.slice(0, at + 1).map(one => ({ ...NO_COUNTS, ...one }))) }
-  })).find(harm => harm !== '') ?? ''
+  return (
+    changes
+      .map(({ started = 0 }, at) =>
+        watch.harmIn({
+          open: 0,
+          started,
+          routes: { shop: sumOfCounts(changes.slice(0, at + 1).map(one => ({ ...NO_COUNTS, ...one }))) }
+        })
+      )
+      .find(harm => harm !== '') ?? ''
+  )
 }
 
 t.test('users are harmed when they reach the instance, wait twice as long, or get more errors', async t => {

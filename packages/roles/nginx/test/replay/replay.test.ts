@@ -31,8 +31,10 @@ const get = (path: string, more: Partial<RecordedRequest> = {}): RecordedRequest
   ...more
 })
 
-async function replay (
-  to: Destination, requests: readonly RecordedRequest[], { allMethods = false, maxOpen = 1_000 } = {},
+async function replay(
+  to: Destination,
+  requests: readonly RecordedRequest[],
+  { allMethods = false, maxOpen = 1_000 } = {},
   seen: (summary: ReplaySummary) => void = () => {}
 ): Promise<ReplaySummary | undefined> {
   const sender = new LoadGenerator(to, 600_000)
@@ -61,7 +63,8 @@ t.test('an instance gets the path and the headers that the balancer would give i
   const requests = new RouteRequests(api, all, false)
   const instance = instanceAt('127.0.0.1', 1, 'a')
   t.has(requests.toInstance(get('/api/orders?a=/b', { headers: { 'x-team': 'b', 'user-agent': 'c' } }), instance), {
-    path: '/v2/orders?a=/b', headers: { 'host': 'shop.test', 'x-team': 'a', 'user-agent': 'c' }
+    path: '/v2/orders?a=/b',
+    headers: { host: 'shop.test', 'x-team': 'a', 'user-agent': 'c' }
   })
   t.has(requests.toInstance(get('/api?a'), instance), { path: '/v2?a' })
 })
@@ -72,8 +75,11 @@ t.test('a replayed request gets no access that the original request lacked', asy
   const write = get('/api', { headers: { 'X-HTTP-Method-Override': 'DELETE' } })
   t.equal(requests.toBalancer(write), 'changes data')
   t.has(new RouteRequests(api, all, true).toBalancer(write), { headers: { 'x-http-method-override': 'DELETE' } })
-  t.same(requests.toBalancer(get('/api', { headers: { 'x-hivemind-cluster': 'a', 'x-hivemind-shadow': 'b' } })),
-    { method: 'GET', path: '/api', headers: { host: 'shop.test' } })
+  t.same(requests.toBalancer(get('/api', { headers: { 'x-hivemind-cluster': 'a', 'x-hivemind-shadow': 'b' } })), {
+    method: 'GET',
+    path: '/api',
+    headers: { host: 'shop.test' }
+  })
   for (const path of ['/x/../api/y', '/admin/..%2fapi', '/api/%2E%2E/api'])
     t.equal(requests.toInstance(get(path), instanceAt('127.0.0.1', 1, 'a')), 'other route', path)
 })
@@ -87,7 +93,9 @@ t.test('only safe methods are sent unless all are wanted, and never a request wi
   })
   const headers = { 'Content-Length': '99', 'x-forwarded-for': '10.0.0.1' }
   const requests = [
-    get('/a'), get('/b', { method: 'delete', body: 'YQ==', headers }), get('/c', { method: 'PUT', lacksBody: true })
+    get('/a'),
+    get('/b', { method: 'delete', body: 'YQ==', headers }),
+    get('/c', { method: 'PUT', lacksBody: true })
   ]
   const to = { ...endpointOf(instance), tls: null }
   t.has(await replay(to, requests), { sent: 1, skipped: { 'changes data': 2 } })
@@ -98,7 +106,9 @@ t.test('only safe methods are sent unless all are wanted, and never a request wi
 
 t.test('requests do not wait for answers, and beyond the limit they are dropped', async t => {
   const held: ServerResponse[] = []
-  const instance = await nginx.serve('a', (_, answer) => { held.push(answer) })
+  const instance = await nginx.serve('a', (_, answer) => {
+    held.push(answer)
+  })
   const requests = Array.from({ length: 45 }, (_, at) => get('/', { at }))
   const summary = await replay({ ...endpointOf(instance), tls: null }, requests, { maxOpen: 40 }, ({ dropped }) => {
     if (dropped === 5 && held.length === 40) for (const answer of held.splice(0)) answer.end()
@@ -108,7 +118,9 @@ t.test('requests do not wait for answers, and beyond the limit they are dropped'
 
 t.test('requests are dropped while the open ones fill their memory', async t => {
   const held: ServerResponse[] = []
-  const instance = await nginx.serve('a', (asked, answer) => { asked.resume().on('end', () => held.push(answer)) })
+  const instance = await nginx.serve('a', (asked, answer) => {
+    asked.resume().on('end', () => held.push(answer))
+  })
   const requests = Array(130).fill(get('/', { method: 'PUT', body: 'a'.repeat(262_144) }))
   const summary = await replay({ ...endpointOf(instance), tls: null }, requests, { allMethods: true }, now => {
     if (now.sent + now.dropped === 130) for (const answer of held.splice(0)) answer.end()
@@ -126,11 +138,18 @@ t.test('no request is sent early, and the summary tells how each has ended', asy
     else answer.writeHead(Number(url.slice(1))).end()
   })
   const requests = [
-    get('/200', { status: 304 }), get('/404', { status: 200 }), get('/503'), get('/half'), get('/none', { at: 300 })
+    get('/200', { status: 304 }),
+    get('/404', { status: 200 }),
+    get('/503'),
+    get('/half'),
+    get('/none', { at: 300 })
   ]
   t.has(await replay({ ...endpointOf(instance), tls: null }, requests), {
-    sent: 5, failed: 3, refused: 1, changed: 1,
-    statuses: { '200': 1, '404': 1, '503': 1, 'broken off': 1, 'reset': 1 }
+    sent: 5,
+    failed: 3,
+    refused: 1,
+    changed: 1,
+    statuses: { '200': 1, '404': 1, '503': 1, 'broken off': 1, reset: 1 }
   })
   t.ok(lastMs - startMs >= 299)
 })
@@ -141,10 +160,12 @@ t.test('HTTPS follows the header of the PROXY protocol', async t => {
   execFileSync('openssl', [...words, '-keyout', key, '-out', cert], { stdio: 'ignore' })
   const secure = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, (_, answer) => answer.end())
   let header = ''
-  const entrance = createTcpServer(socket => socket.once('readable', () => {
-    header = String(socket.read(15))
-    secure.emit('connection', socket)
-  }))
+  const entrance = createTcpServer(socket =>
+    socket.once('readable', () => {
+      header = String(socket.read(15))
+      secure.emit('connection', socket)
+    })
+  )
   await new Promise<void>(resolve => entrance.listen(0, '127.0.0.1', resolve))
   t.teardown(() => void entrance.close())
   const { port } = entrance.address() as AddressInfo

@@ -12,14 +12,20 @@ type Definition = ResourceRow['definition']
 
 const LOCAL = 'http://127.0.0.1:9000'
 const VIEW = {
-  routes: [], unserved: [],
+  routes: [],
+  unserved: [],
   targetRule: { permitted: ['tcp://127.0.0.1:9001'], networks: [], services: [], behind: null }
 }
 const chosen = (target: string): Definition => ({ to: [target], adminTargets: [target] })
-const routeTo = (target: string): Definition =>
-  ({ host: 'x.test', path: '/status', auth: 'nginx.staff', allow: ['10.0.0.0/8'], ...chosen(target) })
+const routeTo = (target: string): Definition => ({
+  host: 'x.test',
+  path: '/status',
+  auth: 'nginx.staff',
+  allow: ['10.0.0.0/8'],
+  ...chosen(target)
+})
 
-function verdictOn (before: Definition, change: object, { kind = 'route', isAdmin = false } = {}): string {
+function verdictOn(before: Definition, change: object, { kind = 'route', isAdmin = false } = {}): string {
   const definition = JSON.parse(JSON.stringify({ ...before, ...change }))
   const row = { id: 'R1', kind, name: 'x', definition, tags: {}, parent: '', keys: [], version: 2 }
   const verdict = role.checkResource?.(row, VIEW, config.parse({}), { isAdmin, before })
@@ -28,9 +34,17 @@ function verdictOn (before: Definition, change: object, { kind = 'route', isAdmi
 
 t.test('only an admin changes who reaches a closed address, and with which requests', async t => {
   for (const change of [
-    { auth: undefined }, { auth: 'nginx.other' }, { allow: undefined }, { host: 'y.test' }, { path: '/' },
-    { directives: ['satisfy any'] }, { requestHeaders: ['X-User: root'] }, { test: 'GET /quit' }, { cache: '1m' },
-    { https: 'off' }, { to: [LOCAL, 'http://127.0.0.1:9001'] }
+    { auth: undefined },
+    { auth: 'nginx.other' },
+    { allow: undefined },
+    { host: 'y.test' },
+    { path: '/' },
+    { directives: ['satisfy any'] },
+    { requestHeaders: ['X-User: root'] },
+    { test: 'GET /quit' },
+    { cache: '1m' },
+    { https: 'off' },
+    { to: [LOCAL, 'http://127.0.0.1:9001'] }
   ]) {
     t.match(verdictOn(routeTo(LOCAL), change), `only an admin may change ${Object.keys(change)},`)
     t.equal(verdictOn(routeTo(LOCAL), change, { isAdmin: true }), 'accepted')
@@ -60,12 +74,20 @@ t.test('an operator cannot feed the shadow of an admin from another route', asyn
 })
 
 const keyOf = ({ host, path }: Definition): string => `route-${host}${path}`
-const rowOf = (name: string, definition: Definition, keys = [keyOf(definition)]): ResourceRow =>
-  ({ id: name, kind: 'route', name, definition, tags: {}, parent: '', keys, version: 1 })
+const rowOf = (name: string, definition: Definition, keys = [keyOf(definition)]): ResourceRow => ({
+  id: name,
+  kind: 'route',
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys,
+  version: 1
+})
 const SITE = { host: 'x.test', path: '/', ...chosen(LOCAL) }
 const SHIELD = { host: 'x.test', path: '/admin', to: ['service:web'], auth: 'nginx.staff', adminRules: true }
 
-function isRefused (site: object, shield: object, change: Partial<ResourceRow> | 'removal'): boolean {
+function isRefused(site: object, shield: object, change: Partial<ResourceRow> | 'removal'): boolean {
   const row = rowOf('shield', { ...SHIELD, ...shield })
   const view = { ...VIEW, routes: [rowOf('site', { ...SITE, ...site }), row].map(one => readRoute(one)) }
   const write = { isAdmin: false, isRemoval: change === 'removal', before: row.definition }
@@ -80,12 +102,20 @@ function isRefused (site: object, shield: object, change: Partial<ResourceRow> |
 
 t.test('an operator removes a route unless an admin protects a path of a closed target with it', async t => {
   for (const [site, shield, expected] of [
-    [{}, {}, true], [{ auth: 'nginx.all' }, {}, true], [{}, { auth: undefined, directives: ['return 403'] }, true],
-    [{ host: '*' }, chosen(LOCAL), true], [{ host: '*' }, {}, false], [{ auth: SHIELD.auth }, {}, false],
-    [{ auth: SHIELD.auth }, { auth: undefined }, false], [{ path: '/admin/x' }, {}, false], [{ path: '/b' }, {}, false],
+    [{}, {}, true],
+    [{ auth: 'nginx.all' }, {}, true],
+    [{}, { auth: undefined, directives: ['return 403'] }, true],
+    [{ host: '*' }, chosen(LOCAL), true],
+    [{ host: '*' }, {}, false],
+    [{ auth: SHIELD.auth }, {}, false],
+    [{ auth: SHIELD.auth }, { auth: undefined }, false],
+    [{ path: '/admin/x' }, {}, false],
+    [{ path: '/b' }, {}, false],
     [chosen('http://127.0.0.1:9001'), {}, false],
-    [{}, { adminRules: undefined }, false], [{}, { adminRules: undefined, ...chosen(LOCAL) }, true]
-  ] as const) t.equal(isRefused(site, shield, 'removal'), expected, JSON.stringify([site, shield]))
+    [{}, { adminRules: undefined }, false],
+    [{}, { adminRules: undefined, ...chosen(LOCAL) }, true]
+  ] as const)
+    t.equal(isRefused(site, shield, 'removal'), expected, JSON.stringify([site, shield]))
 })
 
 t.test('an operator tunes a protecting route, but does not move it, open it or hand it over', async t => {
@@ -103,7 +133,7 @@ t.test('an operator tunes a protecting route, but does not move it, open it or h
 
 const TWIN = { host: 'x.test', path: '/admin', to: ['service:none'] }
 
-function isRefusedAmong (resources: readonly ResourceRow[], row: ResourceRow, write: object = {}): boolean {
+function isRefusedAmong(resources: readonly ResourceRow[], row: ResourceRow, write: object = {}): boolean {
   const state = { self: { id: 'a', name: 'a' }, members: [], resources, feeds: [], degraded: false }
   const settings = config.parse({})
   const before = resources.find(({ id }) => id === row.id)?.definition
@@ -117,7 +147,8 @@ t.test('a protecting route stays while a twin serves in its place, or in that of
     'a twin of it': [site, { ...shield, keys: [] }, rowOf('a', TWIN)],
     'a twin of the closed route': [{ ...site, keys: [] }, shield, rowOf('a', { ...TWIN, path: '/' })],
     'the view lacks it': [site]
-  })) t.ok(isRefusedAmong(rows, shield, { isRemoval: true, before: SHIELD }), what)
+  }))
+    t.ok(isRefusedAmong(rows, shield, { isRemoval: true, before: SHIELD }), what)
 })
 
 t.test('an operator gives no other route the host and path of a protecting one', async t => {
@@ -145,7 +176,7 @@ t.test('the commands leave a protecting route to admins too', async t => {
 const OFFICE = { host: 'x.test', path: '/admin', to: ['service:web'], allow: ['10.0.0.0/8'] }
 
 t.test('a direct write marks the rules of a path only if an admin sets them, after the upgrade', async t => {
-  function markAfter (before: Definition | undefined, change: object, terms = {}): unknown {
+  function markAfter(before: Definition | undefined, change: object, terms = {}): unknown {
     const { isAdmin, canMarkRules, tags } = { isAdmin: true, canMarkRules: true, tags: {}, ...terms }
     const row = { ...rowOf('office', JSON.parse(JSON.stringify({ ...OFFICE, ...change }))), tags }
     const verdict = role.checkResource?.(row, { ...VIEW, canMarkRules }, config.parse({}), { isAdmin, before })
@@ -169,7 +200,7 @@ t.test('rules that an operator changes before they protect anything are no longe
   const cluster = harness({ ...role, reconcile: async () => {} }, { config: {} }).grant()
   t.teardown(async () => await cluster.stop())
   cluster.apply({ resources: [rowOf('office', { ...OFFICE, adminRules: true })] })
-  async function markAfter (change: object): Promise<unknown> {
+  async function markAfter(change: object): Promise<unknown> {
     await cluster.ask('route-change', { route: 'office', ...change }, { asker: { permission: 'operator' } })
     return Object(await cluster.ask('route-show', { route: 'office' })).adminRules
   }

@@ -12,23 +12,33 @@ const SETTINGS = config.parse({})
 const TO = ['service:bank-web']
 const OF_BANK = { 'hivemind-app': 'bank' }
 
-const rowOf = (kind: string, name: string, definition: ResourceRow['definition'], tags = {}): ResourceRow =>
-  ({ id: name, kind, name, definition, tags, parent: '', keys: [], version: 1 })
+const rowOf = (kind: string, name: string, definition: ResourceRow['definition'], tags = {}): ResourceRow => ({
+  id: name,
+  kind,
+  name,
+  definition,
+  tags,
+  parent: '',
+  keys: [],
+  version: 1
+})
 const NETWORK = rowOf(GUEST_KINDS.network, 'bank.default', {}, { ...OF_BANK, ...ADMIN_ONLY_MARK })
 const OWN = rowOf('route', 'own', { host: 'bank.test', to: TO }, { ...OF_BANK, 'hivemind-service': 'web' })
 const EARLIER = rowOf('route', 'earlier', { host: 'x.test', to: TO, auth: 'nginx.staff' })
 
-function viewOf (resources: readonly ResourceRow[], capabilities = [CLOSED_SERVICES]): View {
+function viewOf(resources: readonly ResourceRow[], capabilities = [CLOSED_SERVICES]): View {
   const state = { self: { id: 'a', name: 'a' }, members: [], resources, feeds: [], degraded: false, capabilities }
   return selectView(state, SETTINGS)
 }
 
-const reportedIn = (view: View): string[] =>
-  view.routes.flatMap(route => unconfirmedService(route, view)?.object ?? [])
+const reportedIn = (view: View): string[] => view.routes.flatMap(route => unconfirmedService(route, view)?.object ?? [])
 
 t.test('an earlier route serves, and is reported once every balancer can record a confirmation', async t => {
   const view = viewOf([NETWORK, OWN, EARLIER])
-  t.strictSame(view.routes.map(({ name }) => name), ['own', 'earlier'])
+  t.strictSame(
+    view.routes.map(({ name }) => name),
+    ['own', 'earlier']
+  )
   t.strictSame(reportedIn(view), ['route/earlier'])
   t.strictSame(reportedIn(viewOf([NETWORK, OWN, EARLIER], [])), [], 'not before the upgrade is finished')
   t.strictSame(reportedIn(viewOf([OWN, EARLIER])), [], 'not for an open application')

@@ -14,22 +14,30 @@ const user = fc
   .map(([name, form, hash]) => `${name}:${form}${hash}`)
 
 t.test('line ends, a byte order mark, comments and blank lines change nothing', async t => {
-  fc.assert(fc.property(
-    fc.array(user, { minLength: 1 }), fc.constantFrom('\n', '\r\n', '\r', ' \n\n# x\n'), fc.constantFrom('', '\uFEFF'),
-    (users, end, start) => parseUsers(start + users.join(end)) === `${users.join('\n')}\n`
-  ), OPTIONS)
+  fc.assert(
+    fc.property(
+      fc.array(user, { minLength: 1 }),
+      fc.constantFrom('\n', '\r\n', '\r', ' \n\n# x\n'),
+      fc.constantFrom('', '\uFEFF'),
+      (users, end, start) => parseUsers(start + users.join(end)) === `${users.join('\n')}\n`
+    ),
+    OPTIONS
+  )
   t.pass()
 })
 
 t.test('a password in place of a hash is refused, and not shown', async t => {
-  fc.assert(fc.property(fc.array(user), fc.stringMatching(/^[A-Z0-9]{6,40}$/), (users, password) => {
-    try {
-      return parseUsers([...users, `ann:${password}`].join('\n')) === ''
-    } catch (error) {
-      const { message } = error as Error
-      return message.startsWith(`line ${users.length + 1}:`) && !message.includes(password)
-    }
-  }), OPTIONS)
+  fc.assert(
+    fc.property(fc.array(user), fc.stringMatching(/^[A-Z0-9]{6,40}$/), (users, password) => {
+      try {
+        return parseUsers([...users, `ann:${password}`].join('\n')) === ''
+      } catch (error) {
+        const { message } = error as Error
+        return message.startsWith(`line ${users.length + 1}:`) && !message.includes(password)
+      }
+    }),
+    OPTIONS
+  )
   t.throws(() => parseUsers('\n'), /no users/)
 })
 
@@ -39,7 +47,11 @@ t.test('the parameters of a hash decide its cost, whatever its salt is', async t
     costly: ['$2a$11$', '$2b$14$', '$5$rounds=50001$', '$6$rounds=700000$', '$y$jAU$', '$y$jDT$'],
     excessive: ['$2y$15$', '$2y$$', '$5$rounds=700001$', '$6$rounds=1e3$', '$y$jET$', '$y$j9T/j$', '$y$j9z$']
   }
-  fc.assert(fc.property(fc.stringMatching(/^[\w./$]{20,60}$/), rest =>
-    Object.entries(prefixes).every(([cost, all]) => all.every(prefix => hashCost(prefix + rest) === cost))), OPTIONS)
+  fc.assert(
+    fc.property(fc.stringMatching(/^[\w./$]{20,60}$/), rest =>
+      Object.entries(prefixes).every(([cost, all]) => all.every(prefix => hashCost(prefix + rest) === cost))
+    ),
+    OPTIONS
+  )
   t.pass()
 })

@@ -6,7 +6,7 @@ import t from 'tap'
 import { locationsOf } from '../../src/nginx/location.ts'
 import { readRoute } from '../../src/routes/route.ts'
 
-function hostsOf (to: string): readonly string[] {
+function hostsOf(to: string): readonly string[] {
   const route = readRoute({ id: 'R1', name: 'r', definition: { host: 'x.test', to: [to] } })
   if (typeof route === 'string') throw new Error(route)
   return [...locationsOf(route, false).matchAll(/proxy_set_header "?Host"? "?(.*?)"?;/g)].map(([, host = '']) => host)

@@ -14,14 +14,36 @@ t.test('a match is parsed as people write it', async t => {
 
 t.test('text with a meaning for nginx is refused', async t => {
   const texts = [
-    'a.b/x;', 'a.b/{x}', 'a.b/$host', 'a.b/"', 'a b/x', 'a.b/x y', 'a.b/x\ny', 'a.b/..', 'a.b/x*', 'a..b/', '-/', ''
+    'a.b/x;',
+    'a.b/{x}',
+    'a.b/$host',
+    'a.b/"',
+    'a b/x',
+    'a.b/x y',
+    'a.b/x\ny',
+    'a.b/..',
+    'a.b/x*',
+    'a..b/',
+    '-/',
+    ''
   ]
   for (const text of texts) t.throws(() => parseMatch(text), SyntaxError, JSON.stringify(text))
 })
 
 t.test('different matches have different keys and names', async t => {
   const matches = [
-    'a.b/', 'a.b/x', 'a.b/x/y', 'a.b/x_y', 'a.b/x-y', '*.a.b/', '*/', '*/x', 'a.b/*', 'a.b/+', 'a.b/++', 'a.b/~',
+    'a.b/',
+    'a.b/x',
+    'a.b/x/y',
+    'a.b/x_y',
+    'a.b/x-y',
+    '*.a.b/',
+    '*/',
+    '*/x',
+    'a.b/*',
+    'a.b/+',
+    'a.b/++',
+    'a.b/~',
     'any.a.b/'
   ].map(parseMatch)
   t.equal(new Set(matches.map(uniqueKeyOf)).size, matches.length)
@@ -32,7 +54,14 @@ t.test('different matches have different keys and names', async t => {
 
 t.test('more specific paths come first', async t => {
   const sorted = ['/api/x', '/api/*/y', '/api/*', '/api', '/*', '/']
-  t.same(sorted.toReversed().map(path => ({ path })).toSorted(bySpecificity).map(({ path }) => path), sorted)
+  t.same(
+    sorted
+      .toReversed()
+      .map(path => ({ path }))
+      .toSorted(bySpecificity)
+      .map(({ path }) => path),
+    sorted
+  )
 })
 
 t.test('a path matches whole segments only', async t => {

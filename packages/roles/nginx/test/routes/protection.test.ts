@@ -1,10 +1,23 @@
 /** A write of a route keeps the access rules that it does not name, or says what it opens. */
 import {
-  ALLOW_OWNER_TAG, APPLICATION_TAG, accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch, SERVICE_TAG
+  ALLOW_OWNER_TAG,
+  APPLICATION_TAG,
+  accessIn,
+  audienceOf,
+  FILED_USERS_TAG,
+  PRIVATE_NETWORKS,
+  parseMatch,
+  SERVICE_TAG
 } from '@hivemind/contracts'
 import t from 'tap'
 import {
-  laxerRouteNotes, resetDefinition, routeLosses, withAllowOwner, withFiledRules, withInheritedAccess, withKeptRules
+  laxerRouteNotes,
+  resetDefinition,
+  routeLosses,
+  withAllowOwner,
+  withFiledRules,
+  withInheritedAccess,
+  withKeptRules
 } from '../../src/routes/protection.ts'
 import { type Route, readRoute } from '../../src/routes/route.ts'
 
@@ -15,7 +28,13 @@ const [auth, allow] = ['nginx.staff', ['10.0.0.0/8']]
 const OTHER = { to: ['service:other'] }
 
 const rowOf = (match: string, fields: Fields = {}) => ({
-  id: match, kind: 'route', name: match, tags: {}, parent: '', keys: [], version: 1,
+  id: match,
+  kind: 'route',
+  name: match,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
   definition: { ...parseMatch(match), to: ['service:web'], ...fields }
 })
 const routesOf = (site: Site): Route[] => Object.entries(site).map(entry => readRoute(rowOf(...entry)) as Route)
@@ -25,8 +44,12 @@ t.test('a new route inherits the rules that it does not name', async t => {
     [{ 'a.test': { auth, allow } }, 'a.test/api', OTHER, { auth, allow }],
     [{ 'a.test': { auth, allow } }, 'a.test/api', { auth: '' }, { allow }],
     [{ 'a.test': { auth, allow, directives: ['satisfy any'] } }, 'a.test/x', { allow }, { auth, allow }],
-    [{ 'a.test': { allow } }, 'a.test/x', { directives: ['deny 10.0.0.1'] },
-      { directives: ['deny 10.0.0.1', 'allow 10.0.0.0/8', 'deny all'] }],
+    [
+      { 'a.test': { allow } },
+      'a.test/x',
+      { directives: ['deny 10.0.0.1'] },
+      { directives: ['deny 10.0.0.1', 'allow 10.0.0.0/8', 'deny all'] }
+    ],
     [{ 'a.test': { auth } }, 'a.test/x', { directives: ['return 204'] }, {}],
     [{ 'a.test': { auth }, 'a.test/open': {} }, 'a.test/open/x', {}, {}],
     [{ 'a.test/*/admin': { auth } }, 'a.test/x/admin/y', OTHER, { auth }],
@@ -51,16 +74,32 @@ t.test('new directives keep a deny unless they name addresses or are empty', asy
 
 t.test('a write names what it opens', async t => {
   const cases: ReadonlyArray<readonly [Site, string, Fields | null, RegExp]> = [
-    [{ 'a.test': { auth, allow } }, 'a.test', {},
-      /^removes the password and the allow list of a.test\/, .* everybody$/],
+    [
+      { 'a.test': { auth, allow } },
+      'a.test',
+      {},
+      /^removes the password and the allow list of a.test\/, .* everybody$/
+    ],
     [{ 'a.test': { auth } }, 'a.test', { auth: 'nginx.others' }, /^$/],
-    [{ 'a.test': { auth, allow } }, 'a.test', { auth, allow, directives: ['satisfy any'] },
-      /^makes either the password or an allowed address enough for a.test\/, which opens it to users with a/],
+    [
+      { 'a.test': { auth, allow } },
+      'a.test',
+      { auth, allow, directives: ['satisfy any'] },
+      /^makes either the password or an allowed address enough for a.test\/, which opens it to users with a/
+    ],
     [{ 'a.test': { auth } }, 'a.test', { auth, allow, directives: ['satisfy any'] }, /^makes either the password or/],
-    [{ 'a.test': { auth, allow } }, 'a.test', { auth, directives: ['satisfy any'] },
-      /^removes the allow list of a.test\/, which/],
-    [{ 'a.test': { auth, allow } }, 'a.test', { auth, directives: ['satisfy any', 'allow ::1'] },
-      /^removes the allow list of a.test\/ and makes either the password or an allowed address enough for/],
+    [
+      { 'a.test': { auth, allow } },
+      'a.test',
+      { auth, directives: ['satisfy any'] },
+      /^removes the allow list of a.test\/, which/
+    ],
+    [
+      { 'a.test': { auth, allow } },
+      'a.test',
+      { auth, directives: ['satisfy any', 'allow ::1'] },
+      /^removes the allow list of a.test\/ and makes either the password or an allowed address enough for/
+    ],
     [{ 'a.test': { directives: ['deny ::1'] } }, 'a.test', {}, /^removes "deny ::1" of a.test/],
     [{ 'a.test': { auth } }, 'a.test/api', {}, /^removes the password of a.test\/api,/],
     [{ 'a.test': {}, 'a.test/admin': { auth } }, 'a.test/admin', null, /^removes the password of a.test\/admin,/],
@@ -68,8 +107,12 @@ t.test('a write names what it opens', async t => {
     [{ '*.a.test/admin': { auth } }, 'x.a.test', {}, /^removes the password of x.a.test\/admin,/],
     [{ 'a.test': { auth } }, 'a.test', null, /^forgets the password of a.test/],
     [{ 'a.test': { auth } }, 'b.test', {}, /^opens b.test\/ to everybody, while a.test\/ of the same service/],
-    [{ 'a.test': { allow } }, 'a.test/x', { allow: ['10.1.0.0/16', '10.0.0.0/7'] },
-      /^opens a.test\/x to 10.0.0.0\/7, beyond the allow list of a.test\/$/],
+    [
+      { 'a.test': { allow } },
+      'a.test/x',
+      { allow: ['10.1.0.0/16', '10.0.0.0/7'] },
+      /^opens a.test\/x to 10.0.0.0\/7, beyond the allow list of a.test\/$/
+    ],
     [{ 'a.test': { allow } }, 'b.test', { directives: ['allow ::1', 'deny all'] }, /^opens b.test\/ to ::1,/],
     [{ 'a.test': { allow: [...allow, 'fd00::/8'] } }, 'a.test/x', { allow: ['10.0.0.1', 'fd12::/16'] }, /^$/],
     [{ 'a.test': { auth } }, 'a.test/x', { auth, allow }, /^$/],
@@ -85,14 +128,17 @@ t.test('a write names what it opens', async t => {
 
 t.test('a new password names the routes that it does not cover', async t => {
   const routes = routesOf({ 'a.test': {}, 'a.test/api': OTHER, 'b.test': OTHER })
-  t.strictSame(laxerRouteNotes({}, rowOf('a.test', { auth }).definition, routes),
-    ['a.test/api has its own route, and stays open to everybody'])
+  t.strictSame(laxerRouteNotes({}, rowOf('a.test', { auth }).definition, routes), [
+    'a.test/api has its own route, and stays open to everybody'
+  ])
 })
 
-t.test('the removal of an application\'s restricted route resets only its other options', async t => {
+t.test("the removal of an application's restricted route resets only its other options", async t => {
   const row = rowOf('a.test', { auth, rate: '5/s', directives: ['gzip on', 'deny ::1'] })
-  t.strictSame(resetDefinition({ ...row, tags: { [APPLICATION_TAG]: 'shop' } }),
-    rowOf('a.test', { auth, directives: ['deny ::1'] }).definition)
+  t.strictSame(
+    resetDefinition({ ...row, tags: { [APPLICATION_TAG]: 'shop' } }),
+    rowOf('a.test', { auth, directives: ['deny ::1'] }).definition
+  )
   t.equal(resetDefinition(row), undefined)
 })
 
@@ -113,8 +159,10 @@ t.test('a command cannot take the rules of a Compose file from a route', async t
   const tags = { [APPLICATION_TAG]: 'shop', [FILED_USERS_TAG]: 'filed' }
   const emptied = (fields: Fields) => withFiledRules({ auth: '', allow: [] }, { ...rowOf('a.test', fields), tags })
   t.throws(() => emptied({ auth: 'filed' }), /comes from the Compose file of shop/)
-  t.strictSame(emptied({ auth, allow }),
-    { fields: { auth: 'filed', allow: [] }, notes: ['"auth" in the Compose file of shop still applies'] })
+  t.strictSame(emptied({ auth, allow }), {
+    fields: { auth: 'filed', allow: [] },
+    notes: ['"auth" in the Compose file of shop still applies']
+  })
   t.strictSame(emptied({ auth, allow, overridden: { names: ['allow'], values: {} } }).fields, { auth: 'filed', allow })
   t.strictSame(withFiledRules({ auth: '' }, rowOf('a.test', { auth })), { fields: { auth: '' }, notes: [] })
 })
@@ -131,7 +179,10 @@ t.test('a wider allow list is announced, and a narrower one is not', async t => 
 t.test('a command owns the list that it names, and cannot empty that of "public: false"', async t => {
   const named = { allow: PRIVATE_NETWORKS }
   const row = { ...rowOf('a.test', named), tags: { [SERVICE_TAG]: 'web', [ALLOW_OWNER_TAG]: 'file' } }
-  t.strictSame([named, { allow: [] }].map(fields => withAllowOwner(fields, row)[ALLOW_OWNER_TAG]), ['route', 'file'])
+  t.strictSame(
+    [named, { allow: [] }].map(fields => withAllowOwner(fields, row)[ALLOW_OWNER_TAG]),
+    ['route', 'file']
+  )
   t.strictSame(withAllowOwner(named, rowOf('a.test')), {})
   t.strictSame(withFiledRules({ allow: [] }, row).fields, named)
   for (const tags of [withAllowOwner(named, row), {}])

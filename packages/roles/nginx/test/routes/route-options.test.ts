@@ -22,10 +22,13 @@ t.test('nginx applies the options and targets of routes', { skip }, async t => {
   const socket = join(nginx.directory, 'temp', 'app.sock')
   const guarded = route('staff.test', '/', 'service:app', { auth: 'nginx.staff' })
   await nginx.start([
-    route('app.test', '/', 'service:app'), guarded, route('app.test', '/über', 'service:app/about'),
+    route('app.test', '/', 'service:app'),
+    guarded,
+    route('app.test', '/über', 'service:app/about'),
     route('headers.test', '/', 'service:app', {
       requestHeaders: [`X-Odd: ${ODD}`, 'Cookie:', 'Host: inner.test'],
-      responseHeaders: [`X-Odd: ${ODD}`, 'X-Powered-By:', 'Link: <a>', 'Link: <b>'], hsts: '365d'
+      responseHeaders: [`X-Odd: ${ODD}`, 'X-Powered-By:', 'Link: <a>', 'Link: <b>'],
+      hsts: '365d'
     }),
     route('staff.test', '/open', 'service:app'),
     route('buffers.test', '/', 'service:app', { directives: ['proxy_buffers 4 4k'] }),
@@ -63,7 +66,10 @@ t.test('nginx applies the options and targets of routes', { skip }, async t => {
       await Promise.all(Array.from({ length: 8 }, async () => (await seen('app.test', '/'))['port']))
     const before = await ports()
     await delay(1_900)
-    t.same((await ports()).filter(port => before.includes(port)), [])
+    t.same(
+      (await ports()).filter(port => before.includes(port)),
+      []
+    )
   })
 
   await t.test('a path may have letters of any alphabet', async t => {
@@ -76,9 +82,11 @@ t.test('nginx applies the options and targets of routes', { skip }, async t => {
 
   await t.test('a redirect keeps the rest of the path, and the query', async t => {
     const cases = [
-      ['www.test', '/a%2Fb?c=d', '308 https://app.test/a%2Fb?c=d'], ['www.test', '/old', '307 http://b.test:81/new'],
+      ['www.test', '/a%2Fb?c=d', '308 https://app.test/a%2Fb?c=d'],
+      ['www.test', '/old', '307 http://b.test:81/new'],
       ['www.test', '/old/a%0D%0Ab/?c', '307 http://b.test:81/new/a%0D%0Ab/?c'],
-      ['blog.test', '/', '308 https://app.test/blog/'], ['blog.test', '/a', '308 https://app.test/blog/a']
+      ['blog.test', '/', '308 https://app.test/blog/'],
+      ['blog.test', '/a', '308 https://app.test/blog/a']
     ] as const
     for (const [host, path, expected] of cases) {
       const { status, headers } = await nginx.ask(host, path)
@@ -133,9 +141,11 @@ t.test('nginx applies the options and targets of routes', { skip }, async t => {
 
 t.test('options that cannot work are refused with the cause', async t => {
   const cases: ReadonlyArray<readonly [to: string, settings: object, cause: RegExp]> = [
-    ['service:a', { allow: ['10.0.0.0/33'] }, /^allow "10.0.0.0\/33"/], ['service:a', { allow: ['all; x'] }, /^allow/],
+    ['service:a', { allow: ['10.0.0.0/33'] }, /^allow "10.0.0.0\/33"/],
+    ['service:a', { allow: ['all; x'] }, /^allow/],
     ['service:a', { allow: ['::1'], directives: ['deny 10.0.0.1'] }, /"deny" would override/],
-    ['service:a', { auth: 'staff' }, /begins with "nginx."/], ['service:a', { auth: 'nginx./../x' }, /^auth/],
+    ['service:a', { auth: 'staff' }, /begins with "nginx."/],
+    ['service:a', { auth: 'nginx./../x' }, /^auth/],
     ['service:a', { auth: 'nginx.a', directives: ['return 200'] }, /"return" would override/],
     ['service:a', { hsts: 'on' }, /such as 365d/],
     ['service:a', { hsts: '1d always' }, /includeSubDomains/],

@@ -10,12 +10,23 @@ import { placeholderForRefused, type Route, readRoute } from '../../src/routes/r
 import { TARGET_RULE } from '../../src/routes/target-rule.ts'
 import { selectView } from '../../src/view.ts'
 
-const route = (name: string, definition: object, keys: readonly string[] = []): ResourceRow =>
-  ({ id: `R${name}`, kind: 'route', name, definition: { ...definition }, tags: {}, parent: '', keys, version: 1 })
+const route = (name: string, definition: object, keys: readonly string[] = []): ResourceRow => ({
+  id: `R${name}`,
+  kind: 'route',
+  name,
+  definition: { ...definition },
+  tags: {},
+  parent: '',
+  keys,
+  version: 1
+})
 
-function stateWith (resources: readonly ResourceRow[], over: Partial<RoleState> = {}): RoleState {
+function stateWith(resources: readonly ResourceRow[], over: Partial<RoleState> = {}): RoleState {
   const members = ['a', 'b', 'c'].map((name, at) => ({
-    id: name, name, addresses: [`10.0.0.${at + 1}:7946`], reachable: true,
+    id: name,
+    name,
+    addresses: [`10.0.0.${at + 1}:7946`],
+    reachable: true,
     publishes: name === 'c' ? ['services'] : ['services', ROUTES.name]
   }))
   const facts = { 'service/api': { port: 80, protocol: 'tcp', tags: [], health: 'passing' } }
@@ -62,11 +73,16 @@ t.test('a replica is offered only by its node, and only as the log defines it', 
 
 t.test('a machine that is being drained gets no new requests', async t => {
   const fleet = (kind: string, name: string, definition: object): ResourceRow => ({ ...route(name, definition), kind })
-  const { services, draining, scaled } = selectView(stateWith([
-    route('r', { host: 'x.test', to: ['service:api'] }), fleet('pool', 'web', { service: 'api' }),
-    fleet('pool', 'px', { service: '' }), fleet('machine', 'a', { state: 'draining' }),
-    fleet('machine', 'b', { state: 'ready' })
-  ]), settings)
+  const { services, draining, scaled } = selectView(
+    stateWith([
+      route('r', { host: 'x.test', to: ['service:api'] }),
+      fleet('pool', 'web', { service: 'api' }),
+      fleet('pool', 'px', { service: '' }),
+      fleet('machine', 'a', { state: 'draining' }),
+      fleet('machine', 'b', { state: 'ready' })
+    ]),
+    settings
+  )
   t.same(services, { 'service:api': [instanceAt('10.0.0.2', 80, 'b')] })
   t.same(draining, { 'service:api': [instanceAt('10.0.0.1', 80, 'a')] })
   t.same(scaled, ['api'])
@@ -75,20 +91,33 @@ t.test('a machine that is being drained gets no new requests', async t => {
 t.test('a spare gets requests only while no other machine can', async t => {
   const nodesWith = (state: string): readonly unknown[] => {
     const machine = (name: string, definition: object): ResourceRow => ({ ...route(name, definition), kind: 'machine' })
-    const { services, draining } = selectView(stateWith([
-      route('r', { host: 'x.test', to: ['service:api'] }), machine('a', { state }),
-      machine('b', { state: 'ready', spare: true })
-    ]), settings)
+    const { services, draining } = selectView(
+      stateWith([
+        route('r', { host: 'x.test', to: ['service:api'] }),
+        machine('a', { state }),
+        machine('b', { state: 'ready', spare: true })
+      ]),
+      settings
+    )
     return [services, draining].map(pools => pools['service:api']?.map(({ node }) => node).join())
   }
-  t.same([nodesWith('ready'), nodesWith('draining')], [['a', 'b'], ['b', 'a']])
+  t.same(
+    [nodesWith('ready'), nodesWith('draining')],
+    [
+      ['a', 'b'],
+      ['b', 'a']
+    ]
+  )
 })
 
 t.test('of two routes for the same requests, the one with the unique key is used', async t => {
   const definition = { host: 'x.test', to: ['service:api'] }
   const state = stateWith([route('a', definition), route('b', definition, ['route-x.test/'])])
   const { routes, invalid, unclaimed } = selectView(state, settings)
-  t.same(routes.map(({ name }) => name), ['b'])
+  t.same(
+    routes.map(({ name }) => name),
+    ['b']
+  )
   t.match(invalid, [{ name: 'a', reason: 'route b has x.test/ already' }])
   t.same(unclaimed, [])
 })
@@ -96,7 +125,10 @@ t.test('of two routes for the same requests, the one with the unique key is used
 t.test('the key of another host and path gives a route no precedence', async t => {
   const definition = { host: 'x.test', to: ['service:api'] }
   const state = stateWith([route('a', definition, ['route-a']), route('b', definition, ['route-x.test/'])])
-  t.strictSame(selectView(state, settings).routes.map(({ name }) => name), ['b'])
+  t.strictSame(
+    selectView(state, settings).routes.map(({ name }) => name),
+    ['b']
+  )
 })
 
 t.test('one node claims missing keys, while there is a quorum', async t => {
@@ -110,16 +142,25 @@ t.test('one node claims missing keys, while there is a quorum', async t => {
 
 t.test('files are only served from the directories of the settings', async t => {
   const rows = ['/srv/x', '/srvx', '/etc'].map((directory, at) =>
-    route(`r${at}`, { host: `${at}`, to: [`files:${directory}`] }))
+    route(`r${at}`, { host: `${at}`, to: [`files:${directory}`] })
+  )
   const { routes, invalid } = selectView(stateWith(rows), settings)
   t.same([routes.length, invalid.length], [1, 2])
 })
 
 t.test('a protected route that is left out is closed, so that no other route serves its path', async t => {
-  const rows = [{ auth: 'nginx.staff' }, { directives: ['deny all'] }, { later: true }, {}]
-    .map((fields, at) => route(`r${at}`, { host: 'a.test', path: `/${at}`, to: ['files:/etc'], ...fields }))
+  const rows = [{ auth: 'nginx.staff' }, { directives: ['deny all'] }, { later: true }, {}].map((fields, at) =>
+    route(`r${at}`, { host: 'a.test', path: `/${at}`, to: ['files:/etc'], ...fields })
+  )
   const { closed } = selectView(stateWith(rows), settings)
-  t.same(closed.map(({ path, maintenance }) => [path, maintenance !== '']), [['/0', true], ['/1', true], ['/2', true]])
+  t.same(
+    closed.map(({ path, maintenance }) => [path, maintenance !== '']),
+    [
+      ['/0', true],
+      ['/1', true],
+      ['/2', true]
+    ]
+  )
   const refused = (fields: object) =>
     placeholderForRefused(readRoute(route('r', { host: 'a.test', to: ['service:api'], ...fields })) as Route).length
   t.same([refused({ allow: ['::1'] }), refused({ directives: ['deny all'] }), refused({})], [1, 1, 0])
@@ -127,7 +168,8 @@ t.test('a protected route that is left out is closed, so that no other route ser
 
 t.test('only the unix sockets of the settings get requests', async t => {
   const rows = ['/run/shop/web.sock', '/run/api.sock', '/run/api.sock2', '/run/docker.sock'].map((path, at) =>
-    route(`r${at}`, { host: `${at}`, to: [`unix:${path}`] }))
+    route(`r${at}`, { host: `${at}`, to: [`unix:${path}`] })
+  )
   const { services, invalid } = selectView(stateWith(rows), settings)
   t.same(
     Object.values(services)
@@ -169,34 +211,57 @@ t.test('a server that cannot be found keeps its addresses, also those of an earl
   const saved = { 'servers:1': [instanceAt('::1', 80, 'x.test')], 'service:a': [instanceAt('10.0.0.9', 80, 'x.test')] }
   const servers = new ServerAddresses(saved, lookUp)
   await servers.refresh(view, false)
-  t.same(servers.pools(view, () => true), { 'servers:1': saved['servers:1'] })
+  t.same(
+    servers.pools(view, () => true),
+    { 'servers:1': saved['servers:1'] }
+  )
   found = ['::1', '10.0.0.2', '10.0.0.1']
   await servers.refresh(view, false)
   const used = { 'servers:1': ['10.0.0.1', '10.0.0.2'].map(address => instanceAt(address, 80, 'x.test')) }
-  t.same(servers.pools(view, () => true), used, 'IPv4 only')
+  t.same(
+    servers.pools(view, () => true),
+    used,
+    'IPv4 only'
+  )
   found = []
   await servers.refresh(view, true)
-  t.same(servers.pools(view, () => true), used)
+  t.same(
+    servers.pools(view, () => true),
+    used
+  )
 })
 
 t.test('refused routes are found by bisection', async t => {
   let tests = 0
-  const refused = await findRefused(Array.from({ length: 1_000 }, (_, at) => at), async some => {
-    tests++
-    return some.includes(7) ? 'seven' : some.includes(900) ? 'much' : null
-  })
-  t.same([...refused], [[7, 'seven'], [900, 'much']])
+  const refused = await findRefused(
+    Array.from({ length: 1_000 }, (_, at) => at),
+    async some => {
+      tests++
+      return some.includes(7) ? 'seven' : some.includes(900) ? 'much' : null
+    }
+  )
+  t.same(
+    [...refused],
+    [
+      [7, 'seven'],
+      [900, 'much']
+    ]
+  )
   t.ok(tests < 50, `${tests} tests`)
-  await t.rejects(findRefused([1], async () => 'no user'), /without any routes: no user/)
+  await t.rejects(
+    findRefused([1], async () => 'no user'),
+    /without any routes: no user/
+  )
 })
 
 t.test('a refused route is tested again after some minutes', async t => {
-  const routes = ['a', 'b'].map(name => readRoute(route(name, { host: `${name}.test`, to: ['service:api'] })))
+  const routes = ['a', 'b']
+    .map(name => readRoute(route(name, { host: `${name}.test`, to: ['service:api'] })))
     .filter(read => typeof read !== 'string')
   const reasons = (): ReadonlyArray<string | null> => routes.map(one => refused.reason(one))
   const refused = new RefusedRoutes()
   t.equal(refused.waitMs(0), null)
-  t.equal(await refused.test(routes, async some => some.some(({ name }) => name === 'a') ? 'no file' : null, 0), true)
+  t.equal(await refused.test(routes, async some => (some.some(({ name }) => name === 'a') ? 'no file' : null), 0), true)
   t.same(reasons(), ['no file', null])
   const accept = async (): Promise<null> => null
   await refused.test(routes, accept, 1_000)

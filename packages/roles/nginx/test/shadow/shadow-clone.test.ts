@@ -6,7 +6,11 @@ import { Tally } from '../../src/shadow/tally.ts'
 import type { TappedRequest } from '../../src/taps/tap-queue.ts'
 import { route } from '../nginx.ts'
 
-interface Reply { readonly status?: number, readonly location?: string, readonly body?: unknown }
+interface Reply {
+  readonly status?: number
+  readonly location?: string
+  readonly body?: unknown
+}
 /** A request, and the answers of an old instance and of the clone. */
 type Step = readonly [line: string, old: Reply, own: Reply, more?: More]
 interface More extends Partial<TappedRequest> {
@@ -15,37 +19,53 @@ interface More extends Partial<TappedRequest> {
 }
 
 const DEFINITION = readDefinition(SHADOW, {
-  route: 'shop', to: ['service:next'], until: '2999-01-01T00:00:00Z', isolated: true
+  route: 'shop',
+  to: ['service:next'],
+  until: '2999-01-01T00:00:00Z',
+  isolated: true
 }) as ShadowDefinition
 
-const textOf = ({ body = '' }: Reply): string => typeof body === 'string' ? body : JSON.stringify(body)
+const textOf = ({ body = '' }: Reply): string => (typeof body === 'string' ? body : JSON.stringify(body))
 const answerOf = (reply: Reply) => ({
-  ms: 1, instanceMs: 1,
+  ms: 1,
+  instanceMs: 1,
   ...readAnswer({
-    status: reply.status ?? 200, headers: { location: reply.location }, cookies: [], body: Buffer.from(textOf(reply))
+    status: reply.status ?? 200,
+    headers: { location: reply.location },
+    cookies: [],
+    body: Buffer.from(textOf(reply))
   })
 })
 
 /** @returns the fields that have differed or were not judged, and what the clone was asked for last */
-async function examine (...steps: readonly Step[]) {
+async function examine(...steps: readonly Step[]) {
   const tally = new Tally()
   const result = { fields: [] as string[], unjudged: [] as string[], asked: '', counts: tally.counts }
   let replies: readonly [old: readonly Reply[], own: Reply] = [[], {}]
-  const examiner = new Examiner({
-    definition: () => DEFINITION,
-    route: () => route('shop', '/', 'service:shop'),
-    askOld: async (_, turn) => answerOf(replies[0][(turn - 1) % replies[0].length] ?? {}),
-    askCandidate: async ({ target }, ids) => {
-      result.asked = ids.translate(target)
-      return answerOf(replies[1])
-    }
-  }, tally)
+  const examiner = new Examiner(
+    {
+      definition: () => DEFINITION,
+      route: () => route('shop', '/', 'service:shop'),
+      askOld: async (_, turn) => answerOf(replies[0][(turn - 1) % replies[0].length] ?? {}),
+      askCandidate: async ({ target }, ids) => {
+        result.asked = ids.translate(target)
+        return answerOf(replies[1])
+      }
+    },
+    tally
+  )
   for (const [line, old, own, more] of steps) {
     replies = [more?.later ?? [old], own]
     const [method, target] = line.split(' ')
     const request = {
-      name: line, method, target, status: old.status ?? 200, startMs: Date.now(), answer: { body: textOf(old) },
-      variables: { upstream_http_location: old.location }, ...more
+      name: line,
+      method,
+      target,
+      status: old.status ?? 200,
+      startMs: Date.now(),
+      answer: { body: textOf(old) },
+      variables: { upstream_http_location: old.location },
+      ...more
     } as unknown as TappedRequest
     const finding = await (method === 'GET' ? examiner.read(request) : examiner.write(request))
     if (finding === null || typeof finding === 'string') throw new Error(`${line} was not compared`)
@@ -56,10 +76,16 @@ async function examine (...steps: readonly Step[]) {
 }
 
 const get = (path: string, old: unknown, own: unknown): Step => [`GET ${path}`, { body: old }, { body: own }]
-const create = (old: object, own: object): Step =>
-  ['POST /orders', { status: 201, body: old }, { status: 201, body: own }]
-const redirect = (old: string, own: string): Step =>
-  ['POST /order', { status: 302, location: old }, { status: 302, location: own }]
+const create = (old: object, own: object): Step => [
+  'POST /orders',
+  { status: 201, body: old },
+  { status: 201, body: own }
+]
+const redirect = (old: string, own: string): Step => [
+  'POST /order',
+  { status: 302, location: old },
+  { status: 302, location: own }
+]
 const JUMP = create({ id: 5 }, { id: 35 })
 const [UUID, OWN_UUID] = ['7c9863c9-1696-4fca-bc90-06a05e5ca93e', 'e3b8a08b-126d-42e4-bbfb-26965d00da39']
 
@@ -67,10 +93,14 @@ t.test('the ids of new rows are paired with those of the clone', async t => {
   const both = (id: number): Reply => ({ status: 201, location: `/orders/${id}`, body: { id } })
   const cases: Readonly<Record<string, readonly Step[]>> = {
     'behind a random id': [
-      redirect(`/orders/${UUID}`, `/orders/${OWN_UUID}`), get(`/orders/${UUID}`, { id: 5 }, { id: 35 })
+      redirect(`/orders/${UUID}`, `/orders/${OWN_UUID}`),
+      get(`/orders/${UUID}`, { id: 5 }, { id: 35 })
     ],
     'in redirects': [redirect('/orders/5', '/orders/35'), redirect('/orders/6', '/orders/36')],
-    'in a header and the body': [['POST /orders', both(5), both(35)], ['POST /orders', both(6), both(36)]],
+    'in a header and the body': [
+      ['POST /orders', both(5), both(35)],
+      ['POST /orders', both(6), both(36)]
+    ],
     'in a list with old rows': [JUMP, get('/orders', [{ id: 4 }, { id: 5 }], [{ id: 4 }, { id: 35 }])],
     'in other rows': [JUMP, get('/bills/1', { order_id: 5, url: '/orders/5' }, { order_id: 35, url: '/orders/35' })],
     'in a page': [JUMP, get('/', '<a href="/orders/5">Order 5</a>', '<a href="/orders/35">Order 35</a>')]
@@ -115,14 +145,30 @@ t.test('a clone is asked for its own ids of new rows, and for all other numbers 
   t.equal(asked, '/orders/35/items/5?order_id=35&orderId=6&page=5')
 })
 
-const overlapping = ([line, old, own]: Step, body = ''): Step =>
-  [line, old, own, { overlapsWrite: true, endMs: Infinity, body }]
+const overlapping = ([line, old, own]: Step, body = ''): Step => [
+  line,
+  old,
+  own,
+  { overlapsWrite: true, endMs: Infinity, body }
+]
 
 t.test('two orders that are swapped touch only the answers that show both', async t => {
   const { fields, unjudged, asked } = await examine(
-    overlapping(create({ id: 6 }, { id: 5 })), overlapping(create({ id: 5 }, { id: 6 })),
-    get('/orders', [{ id: 5, paid: 10 }, { id: 6, paid: 20 }], [{ id: 5, paid: 20 }, { id: 6, paid: 10 }]),
-    create({ id: 7 }, { id: 7 }), get('/orders/7', { id: 7 }, { id: 7 })
+    overlapping(create({ id: 6 }, { id: 5 })),
+    overlapping(create({ id: 5 }, { id: 6 })),
+    get(
+      '/orders',
+      [
+        { id: 5, paid: 10 },
+        { id: 6, paid: 20 }
+      ],
+      [
+        { id: 5, paid: 20 },
+        { id: 6, paid: 10 }
+      ]
+    ),
+    create({ id: 7 }, { id: 7 }),
+    get('/orders/7', { id: 7 }, { id: 7 })
   )
   t.strictSame([fields, unjudged, asked], [[], ['[].paid'], '/orders/7'])
 })

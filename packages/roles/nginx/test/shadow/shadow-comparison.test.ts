@@ -5,7 +5,12 @@ import { copyProblem, readShadow } from '../../src/selection/shadows.ts'
 import { EndOrder } from '../../src/shadow/clone/end-order.ts'
 import { lookGenerated, OwnIds } from '../../src/shadow/clone/own-ids.ts'
 import {
-  type Answer, compareAnswers, isIgnoredField, readAnswer, TOO_LARGE, USUAL_HEADERS
+  type Answer,
+  compareAnswers,
+  isIgnoredField,
+  readAnswer,
+  TOO_LARGE,
+  USUAL_HEADERS
 } from '../../src/shadow/comparison/answers.ts'
 import { Constants } from '../../src/shadow/comparison/constants.ts'
 import { weigh } from '../../src/shadow/comparison/differences.ts'
@@ -34,9 +39,15 @@ const fieldsOf = (old: Answer, candidate: Answer): readonly string[] => [
 const between = (old: unknown, candidate: unknown): readonly string[] => fieldsOf(answer(old), answer(candidate))
 
 t.test('differences of JSON are named by their paths', async t => {
-  const [a, b] = [{ id: 1, price: 5 }, { id: 2, price: 6 }]
+  const [a, b] = [
+    { id: 1, price: 5 },
+    { id: 2, price: 6 }
+  ]
   const cases: ReadonlyArray<readonly [unknown, unknown, ...string[]]> = [
-    [{ a: 1, b: 2 }, { b: 2, a: 1 }],
+    [
+      { a: 1, b: 2 },
+      { b: 2, a: 1 }
+    ],
     [{ items: [a, b] }, { items: [a, { ...b, price: 7 }] }, 'items[].price'],
     [{ items: [a, b] }, { items: [b, a] }, 'items (order)'],
     [{ items: [a, b] }, { items: [{ ...b, price: 7 }, a] }, 'items (order)', 'items[].price'],
@@ -46,7 +57,10 @@ t.test('differences of JSON are named by their paths', async t => {
     [{ name: 'a b' }, { name: 'a  b' }, 'name'],
     [{ by: { 'ann@example.com': 1 } }, { by: { 'ann@example.com': 2 } }, 'by.*'],
     ['{"id":9007199254740993}', '{"id":9007199254740992}', 'id'],
-    [{ at: '2027-01-05T08:00:00.120Z', s: NOW_MS / 1_000 }, { at: '2027-01-05T08:00:01.5Z', s: NOW_MS / 1_000 + 1 }],
+    [
+      { at: '2027-01-05T08:00:00.120Z', s: NOW_MS / 1_000 },
+      { at: '2027-01-05T08:00:01.5Z', s: NOW_MS / 1_000 + 1 }
+    ],
     [{ at: '2027-01-05T08:00:00Z', id: 1_500_000_000 }, { at: '2027-01-05T09:00:00Z', id: 1_500_000_001 }, 'at', 'id']
   ]
   for (const [old, candidate, ...fields] of cases)
@@ -92,8 +106,8 @@ t.test('a token that only the candidate repeats is a difference, unlike the name
     const constants = new Constants()
     const body = (number: number) => ({ token: `token-${String(number).padStart(16, 'x')}` })
     const rounds = Array.from({ length: 25 }, (_, at) => {
-      const found = differ(body(2 * at % oldValues), body(1_000 + at % candidateValues))
-      constants.observe(differ(body(2 * at % oldValues), body((2 * at + 1) % oldValues)), found)
+      const found = differ(body((2 * at) % oldValues), body(1_000 + (at % candidateValues)))
+      constants.observe(differ(body((2 * at) % oldValues), body((2 * at + 1) % oldValues)), found)
       return [...constants.among(found).keys()]
     })
     return rounds.flat()
@@ -133,8 +147,15 @@ t.test('bodies are compared after decompression, and other bytes as a whole', as
 
 t.test('texts differ exactly if more than their white space does', async () => {
   const words = fc.array(fc.constantFrom('a', 'b', '<', '>', 'p', '12', 'ü', '.'), { maxLength: 30 })
-  fc.assert(fc.property(words, words, (one, other) =>
-    (between(`x ${one.join(' ')}`, `x\n${other.join('  ')}`).length === 0) === (one.join() === other.join())), OPTIONS)
+  fc.assert(
+    fc.property(
+      words,
+      words,
+      (one, other) =>
+        (between(`x ${one.join(' ')}`, `x\n${other.join('  ')}`).length === 0) === (one.join() === other.join())
+    ),
+    OPTIONS
+  )
 })
 
 t.test('any bytes and any JSON can be compared, and equal themselves', async () => {
@@ -151,7 +172,7 @@ t.test('any bytes and any JSON can be compared, and equal themselves', async () 
 
 t.test('noise hides no difference that begins at it, or shares its field', async t => {
   const words = (word: string): string => Array.from({ length: 300 }, (_, at) => `${word}${at}`).join(' ')
-  const keys = Array.from({ length: 150 }, (_, at) => `${'k'.repeat(1 + at % 30)}${at % 7}`)
+  const keys = Array.from({ length: 150 }, (_, at) => `${'k'.repeat(1 + (at % 30))}${at % 7}`)
   const cases: Readonly<Record<string, (id: string, isBroken: boolean) => Answer>> = {
     'a page that is cut off': (id, isBroken) => answer(`<p>for ${id} ${isBroken ? '' : words('a')}`),
     'another page': (id, isBroken) => answer(`<p>for ${id} ${words(isBroken ? 'b' : 'a')}`),
@@ -187,7 +208,8 @@ t.test('names and attributes of cookies count, but not the value of a session', 
     ['state_9f3a=en', 'state_77b1=de', '(cookie state_*)'],
     [expiring('08:00:59'), expiring('08:01:01')],
     [expiring('08:00:00'), expiring('09:00:00'), '(cookie a) (attributes)']
-  ] as const) t.strictSame(fieldsOf(answer('', {}, [old]), answer('', {}, [own])), fields, own)
+  ] as const)
+    t.strictSame(fieldsOf(answer('', {}, [old]), answer('', {}, [own])), fields, own)
 })
 
 t.test('any cookies can be compared, and equal themselves', async () => {
@@ -222,12 +244,15 @@ t.test('the template of a path has no name of a user', async t => {
     ['/', '/api/v2/people/bobsmith/orders', '/api/v2/people/*/orders'],
     ['/', '/repos/api/plans', '/repos/api/*'],
     ['/wiki', '/wiki/people/bobsmith', '/wiki/people/*']
-  ] as const) t.equal(templateOf(get(target), { path }), `GET ${template}`)
+  ] as const)
+    t.equal(templateOf(get(target), { path }), `GET ${template}`)
 })
 
 t.test('a health check has a usual name, or is the test of the route', async t => {
-  const checks = (test: string): readonly string[] => ['/', '/healthz?full', '/api/health', '/alive', '/health/tips']
-    .filter(target => isHealthCheck(get(target), { path: '/', test }))
+  const checks = (test: string): readonly string[] =>
+    ['/', '/healthz?full', '/api/health', '/alive', '/health/tips'].filter(target =>
+      isHealthCheck(get(target), { path: '/', test })
+    )
   t.strictSame(checks('GET /'), ['/healthz?full', '/api/health'])
   t.strictSame(checks('GET /alive 204'), ['/healthz?full', '/api/health', '/alive'])
 })
@@ -274,7 +299,11 @@ t.test('ids and cookies of the clone replace whole words of a request', async t 
 t.test('a request waits for those that went to an instance before it, but not for long', async t => {
   const order = new EndOrder('tap')
   const add = (nowMs: number, ...some: ReadonlyArray<readonly [turn: number, endMs: number]>) =>
-    order.add(some.map(([tap, endMs]) => ({ turns: { tap }, endMs }) as unknown as TappedRequest), nowMs)
+    order
+      .add(
+        some.map(([tap, endMs]) => ({ turns: { tap }, endMs }) as unknown as TappedRequest),
+        nowMs
+      )
       .map(({ turns }) => turns['tap'])
   t.strictSame([add(0, [2, 5]), add(100, [1, 5])], [[], [1, 2]], 'a later one was queued first')
   t.strictSame(add(200, [3, 9], [4, 8]), [4, 3], 'of two that overlap, the one that ended first')

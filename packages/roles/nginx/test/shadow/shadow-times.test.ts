@@ -11,4 +11,5 @@ for (const [one, other, areClose] of [
   ['2026-12-30T12:00:00Z', '2026-12-31T12:00:00Z', false],
   ['2026-12-31T12:00:00Z', '2026-12-31T12:00:00+01:00', false],
   ['1970-01-01T12:00:00', '12:00:00', false]
-] as const) t.equal(areCloseTimes(one, other, 5, 0), areClose, `${one} and ${other}`)
+] as const)
+  t.equal(areCloseTimes(one, other, 5, 0), areClose, `${one} and ${other}`)

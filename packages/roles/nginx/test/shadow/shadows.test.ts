@@ -13,15 +13,34 @@ const rig = new ShadowRig()
 const { nginx } = rig
 const plain = (name: string, settings: object = {}): Route => route(name, '/', `service:${name}`, settings)
 const ROUTES = {
-  same: plain('same'), differs: plain('differs'), reads: plain('reads'), clone: plain('clone'), held: plain('held'),
-  forged: plain('forged'), outside: plain('outside'), hangs: plain('hangs'), broken: plain('broken'),
-  real: plain('real'), large: plain('large'), recorded: plain('recorded'), cached: plain('cached', { cache: '1h' }),
-  tagged: plain('tagged'), edited: plain('edited'), locked: plain('locked'), cells: plain('cells'),
-  clonedCells: plain('cloned-cells'), small: plain('small'), huge: plain('huge'), covered: plain('covered'),
-  raced: plain('raced'), sticky: plain('sticky', { sticky: 'cookie' }),
-  closed: plain('closed', { allow: ['10.0.0.1'] }), limited: plain('limited', { rate: '1/h' }),
+  same: plain('same'),
+  differs: plain('differs'),
+  reads: plain('reads'),
+  clone: plain('clone'),
+  held: plain('held'),
+  forged: plain('forged'),
+  outside: plain('outside'),
+  hangs: plain('hangs'),
+  broken: plain('broken'),
+  real: plain('real'),
+  large: plain('large'),
+  recorded: plain('recorded'),
+  cached: plain('cached', { cache: '1h' }),
+  tagged: plain('tagged'),
+  edited: plain('edited'),
+  locked: plain('locked'),
+  cells: plain('cells'),
+  clonedCells: plain('cloned-cells'),
+  small: plain('small'),
+  huge: plain('huge'),
+  covered: plain('covered'),
+  raced: plain('raced'),
+  sticky: plain('sticky', { sticky: 'cookie' }),
+  closed: plain('closed', { allow: ['10.0.0.1'] }),
+  limited: plain('limited', { rate: '1/h' }),
   moved: route('moved', '/api', 'service:moved/v2', {
-    requestHeaders: ['X-Price: 5$', 'X-Gone:'], directives: ['proxy_set_header X-Language $cookie_language']
+    requestHeaders: ['X-Price: 5$', 'X-Gone:'],
+    directives: ['proxy_set_header X-Language $cookie_language']
   })
 }
 if (skip === false) {
@@ -29,19 +48,28 @@ if (skip === false) {
   t.teardown(async () => await rig.stop())
 }
 
-interface Seen { readonly line: string, readonly headers: IncomingHttpHeaders, readonly body: Buffer }
+interface Seen {
+  readonly line: string
+  readonly headers: IncomingHttpHeaders
+  readonly body: Buffer
+}
 type Handler = (asked: IncomingMessage, answer: ServerResponse, body: Buffer) => void
 const empty: Handler = (_, answer) => answer.end()
 
 /** Start a shadow between two servers. @returns what each of them gets */
-async function between (shadowed: Route, [ofOld, ofCandidate]: readonly [Handler, Handler], settings: object = {}) {
+async function between(shadowed: Route, [ofOld, ofCandidate]: readonly [Handler, Handler], settings: object = {}) {
   const [old, candidate]: [Seen[], Seen[]] = [[], []]
-  const noting = (seen: Seen[], handler: Handler): RequestListener => (asked, answer) => {
-    buffer(asked).then(body => {
-      seen.push({ line: `${asked.method} ${asked.url}`, headers: asked.headers, body })
-      handler(asked, answer, body)
-    }, () => {})
-  }
+  const noting =
+    (seen: Seen[], handler: Handler): RequestListener =>
+    (asked, answer) => {
+      buffer(asked).then(
+        body => {
+          seen.push({ line: `${asked.method} ${asked.url}`, headers: asked.headers, body })
+          handler(asked, answer, body)
+        },
+        () => {}
+      )
+    }
   await rig.setOld(shadowed, [await nginx.serve('old', noting(old, ofOld))])
   const offered = [await nginx.serve('candidate', noting(candidate, ofCandidate))]
   await rig.shadow(shadowed, offered, { perSecond: 1_000, ...settings })
@@ -50,11 +78,13 @@ async function between (shadowed: Route, [ofOld, ofCandidate]: readonly [Handler
 const linesOf = (seen: readonly Seen[]): readonly string[] => seen.map(({ line }) => line)
 const compared = async (shadowed: Route, count: number) => await rig.until(shadowed, one => one.compared >= count)
 
-const shop = (price: number, isPacked: boolean): Handler => ({ url }, answer) => {
-  const [at, id] = [new Date().toISOString(), randomUUID()]
-  const text = url === '/page' ? `<p>At ${at}, request ${id}: <b>${price}</b></p>` : JSON.stringify({ at, id, price })
-  answer.writeHead(200, isPacked ? { 'content-encoding': 'gzip' } : {}).end(isPacked ? gzipSync(text) : text)
-}
+const shop =
+  (price: number, isPacked: boolean): Handler =>
+  ({ url }, answer) => {
+    const [at, id] = [new Date().toISOString(), randomUUID()]
+    const text = url === '/page' ? `<p>At ${at}, request ${id}: <b>${price}</b></p>` : JSON.stringify({ at, id, price })
+    answer.writeHead(200, isPacked ? { 'content-encoding': 'gzip' } : {}).end(isPacked ? gzipSync(text) : text)
+  }
 
 t.test('a candidate that differs only in a time, an ID and compression gets the verdict "same"', { skip }, async t => {
   await between(ROUTES.same, [shop(5, true), shop(5, false)], { answers: 6 })
@@ -67,12 +97,15 @@ t.test('a candidate that differs only in a time, an ID and compression gets the 
 
 t.test('a difference beside noise is named by path and field, and its values only in examples', { skip }, async t => {
   const { offered } = await between(ROUTES.differs, [shop(5, false), shop(7_654, false)])
-  for (const id of [1, 2, 3]) for (const path of ['/page', `/items/${id}?secret=1`])
-    t.notMatch((await nginx.ask('differs', path)).text, /[:>]7654[<}]/)
+  for (const id of [1, 2, 3])
+    for (const path of ['/page', `/items/${id}?secret=1`])
+      t.notMatch((await nginx.ask('differs', path)).text, /[:>]7654[<}]/)
   const report = await compared(ROUTES.differs, 6)
   t.equal(report.verdict, 'different')
-  t.match(report.differences.map(({ path, field, confirmed }) => `${path} ${field} ${confirmed}`).sort(),
-    ['GET /items/* price 3', /^GET \/page \(text in <b> #\w{4}\) 3$/])
+  t.match(report.differences.map(({ path, field, confirmed }) => `${path} ${field} ${confirmed}`).sort(), [
+    'GET /items/* price 3',
+    /^GET \/page \(text in <b> #\w{4}\) 3$/
+  ])
   t.notMatch(JSON.stringify(report), /secret|"7654"/)
   const example = () => rig.shadows.examplesOf('R-differs-').find(({ field }) => field === 'price')
   t.match(example(), { old: '5', candidate: '7654' })
@@ -84,7 +117,10 @@ t.test('a difference beside noise is named by path and field, and its values onl
 
 for (const isolated of [false, true])
   t.test(`an id in one cell hides no price in another${isolated ? ', also of a clone' : ''}`, { skip }, async t => {
-    const table = (price: number): Handler => (_, answer) => answer.end(`<tr><td>${randomUUID()}</td><td>${price}</td>`)
+    const table =
+      (price: number): Handler =>
+      (_, answer) =>
+        answer.end(`<tr><td>${randomUUID()}</td><td>${price}</td>`)
     const shadowed = isolated ? ROUTES.clonedCells : ROUTES.cells
     await between(shadowed, [table(5), table(6)], { isolated, answers: 3 })
     for (let sent = 0; sent < 3; sent++) await nginx.ask(isolated ? 'cloned-cells' : 'cells', '/')
@@ -92,13 +128,22 @@ for (const isolated of [false, true])
     t.match(rig.shadows.examplesOf(`R-${shadowed.name}`), [{ old: /5$/, candidate: /6$/ }])
   })
 
-for (const [host, bytes] of [['small', 10], ['huge', 140_000]] as const)
+for (const [host, bytes] of [
+  ['small', 10],
+  ['huge', 140_000]
+] as const)
   t.test(`old instances get at most 2.2 times their GETs, although every ${host} page differs`, { skip }, async t => {
-    const page = (sign: number): Handler => (_, answer) => answer.end(Buffer.alloc(bytes).fill(sign, 1))
+    const page =
+      (sign: number): Handler =>
+      (_, answer) =>
+        answer.end(Buffer.alloc(bytes).fill(sign, 1))
     const { old } = await between(ROUTES[host], [page(1), page(2)])
     for (let sent = 0; sent < 100; sent++) await nginx.ask(host, `/${sent}`)
-    const report = await rig.until(ROUTES[host], ({ paths, waiting, compared, extraRequests }) =>
-      paths[0]?.requests === 100 && waiting === 0 && compared * (host === 'huge' ? 2 : 1) === extraRequests)
+    const report = await rig.until(
+      ROUTES[host],
+      ({ paths, waiting, compared, extraRequests }) =>
+        paths[0]?.requests === 100 && waiting === 0 && compared * (host === 'huge' ? 2 : 1) === extraRequests
+    )
     t.has(report, { verdict: 'different', extraRequests: old.length - 100 })
     t.ok(old.length <= 220, `${old.length} requests`)
   })
@@ -109,8 +154,12 @@ t.test('health checks and skipped writes give no verdict, and the report has the
   t.match(await rig.until(ROUTES.covered, ({ healthChecks }) => healthChecks === 1), { reason: /^0 of 1 answers/ })
   for (const method of ['POST', 'POST', 'GET']) await nginx.ask('covered', '/people/bobsmith', { method })
   t.match(await rig.until(ROUTES.covered, ({ compared, skippedWrites }) => compared + skippedWrites === 3), {
-    verdict: 'too little traffic', reason: /only 33 % of the requests/,
-    paths: [{ path: 'POST /people/*', requests: 2, compared: 0 }, { path: 'GET /people/*', requests: 1, compared: 1 }]
+    verdict: 'too little traffic',
+    reason: /only 33 % of the requests/,
+    paths: [
+      { path: 'POST /people/*', requests: 2, compared: 0 },
+      { path: 'GET /people/*', requests: 1, compared: 1 }
+    ]
   })
 })
 
@@ -121,8 +170,11 @@ t.test('differences in the answers to writes that overlapped are not judged', { 
   }
   await between(ROUTES.raced, [together, (_, answer) => answer.end('{"left":1}')], { isolated: true })
   await Promise.all([1, 2].map(async () => await nginx.ask('raced', '/buy', { method: 'POST' })))
-  t.has(await rig.until(ROUTES.raced, ({ writes }) => writes === 2),
-    { compared: 0, differing: 0, unjudgedFields: [{ path: 'POST /buy', field: 'left', unjudged: 2 }] })
+  t.has(await rig.until(ROUTES.raced, ({ writes }) => writes === 2), {
+    compared: 0,
+    differing: 0,
+    unjudgedFields: [{ path: 'POST /buy', field: 'left', unjudged: 2 }]
+  })
 })
 
 t.test('the cookie of a sticky route is not expected of the candidate', { skip }, async t => {
@@ -131,10 +183,12 @@ t.test('the cookie of a sticky route is not expected of the candidate', { skip }
   t.has(await compared(ROUTES.sticky, 1), { differing: 0 })
 })
 
-const tagged = (etag: string): Handler => ({ headers }, answer) => {
-  const status = headers['if-none-match'] === etag ? 304 : (headers['if-match'] ?? etag) === etag ? 200 : 412
-  answer.writeHead(status, { etag }).end('text')
-}
+const tagged =
+  (etag: string): Handler =>
+  ({ headers }, answer) => {
+    const status = headers['if-none-match'] === etag ? 304 : (headers['if-match'] ?? etag) === etag ? 200 : 412
+    answer.writeHead(status, { etag }).end('text')
+  }
 
 t.test('a candidate with other ETags is the same, and is asked for the whole answer', { skip }, async t => {
   await between(ROUTES.tagged, [tagged('"a"'), tagged('"b"')], { answers: 1 })
@@ -171,23 +225,27 @@ t.test('only reads are copied to a target that is not isolated, and no ignored p
 
 t.test('a copy is the request that the instance has got, with one more header', { skip }, async t => {
   const { old, candidate } = await between(ROUTES.moved, [empty, empty])
-  const headers = { 'cookie': 'language=nl', 'x-gone': '1', 'x-forwarded-for': '10.9.9.9', 'x-name': 'Zoë' }
+  const headers = { cookie: 'language=nl', 'x-gone': '1', 'x-forwarded-for': '10.9.9.9', 'x-name': 'Zoë' }
   await nginx.ask('moved', '/api/a%20b/%C3%BC?q=%26', { headers })
   await compared(ROUTES.moved, 1)
-  const [real, copy] = [old[0], candidate[0]]
-    .map(seen => ({ ...seen, headers: { ...seen?.headers, 'connection': '', 'x-hivemind-shadow': '' } }))
+  const [real, copy] = [old[0], candidate[0]].map(seen => ({
+    ...seen,
+    headers: { ...seen?.headers, connection: '', 'x-hivemind-shadow': '' }
+  }))
   t.strictSame(copy, real)
-  t.match(candidate, [{
-    line: 'GET /v2/a%20b/%C3%BC?q=%26',
-    headers: { 'x-price': '5$', 'x-language': 'nl', 'x-name': 'Zoë', 'x-hivemind-shadow': 'R-moved-api' }
-  }])
+  t.match(candidate, [
+    {
+      line: 'GET /v2/a%20b/%C3%BC?q=%26',
+      headers: { 'x-price': '5$', 'x-language': 'nl', 'x-name': 'Zoë', 'x-hivemind-shadow': 'R-moved-api' }
+    }
+  ])
 })
 
 /** A clock that never passes midnight: times of two days are not close. */
 const afternoon = (): Date => new Date(Date.UTC(2027, 0, 5, 12) + performance.now())
 
 /** An application that makes its own sessions and IDs. It writes orders slowly, so that a read could overtake them. */
-function orders (): Handler {
+function orders(): Handler {
   const [sessions, stored] = [new Set<string>(), new Map<string, object>()]
   return ({ method, url = '', headers }, answer, body) => {
     const id = randomUUID()
@@ -195,10 +253,11 @@ function orders (): Handler {
       sessions.add(`session=${id}`)
       answer.writeHead(204, { 'set-cookie': `session=${id}; HttpOnly` }).end()
     } else if (!sessions.has(headers.cookie ?? '')) answer.writeHead(401).end()
-    else if (method === 'POST') setTimeout(() => {
-      stored.set(`/orders/${id}`, { id, number: stored.size, bytes: body.length, at: afternoon() })
-      answer.writeHead(201).end(JSON.stringify({ id }))
-    }, 10)
+    else if (method === 'POST')
+      setTimeout(() => {
+        stored.set(`/orders/${id}`, { id, number: stored.size, bytes: body.length, at: afternoon() })
+        answer.writeHead(201).end(JSON.stringify({ id }))
+      }, 10)
     else answer.writeHead(stored.has(url) ? 200 : 404).end(JSON.stringify(stored.get(url)))
   }
 }
@@ -248,11 +307,16 @@ t.test('clients lose the header of copies, and a copy that returns is not copied
   const real = { 'x-hivemind-shadow': 'R-forged-' }
   t.equal((await nginx.ask('forged', '/write', { method: 'POST', headers: real })).status, 508)
   await nginx.ask('forged', '/read', { headers: real })
-  await nginx.ask('forged', '/', { method: 'POST', headers: { 'x-hivemind-shadow': '1', 'x_hivemind_shadow': '1' } })
+  await nginx.ask('forged', '/', { method: 'POST', headers: { 'x-hivemind-shadow': '1', x_hivemind_shadow: '1' } })
   await compared(ROUTES.forged, 1)
   t.strictSame(linesOf(candidate), ['POST /'])
-  t.strictSame(old.map(({ line, headers }) => [line, Object.keys(headers).filter(name => name.includes('shadow'))]),
-    [['GET /read', ['x-hivemind-shadow']], ['POST /', []]])
+  t.strictSame(
+    old.map(({ line, headers }) => [line, Object.keys(headers).filter(name => name.includes('shadow'))]),
+    [
+      ['GET /read', ['x-hivemind-shadow']],
+      ['POST /', []]
+    ]
+  )
   rig.remove(ROUTES.forged)
   // The second shadow is followed only after nginx has lost the tap of the first.
   await rig.shadow(ROUTES.reads, offered)
@@ -262,7 +326,7 @@ t.test('clients lose the header of copies, and a copy that returns is not copied
 t.test('a URL gets no credentials of users unless that is asked for', { skip }, async t => {
   const to = ['http://next.example:80']
   const { candidate, offered } = await between(ROUTES.outside, [empty, empty], { to })
-  const headers = { 'cookie': 'a=hush', 'authorization': 'Basic hush', 'x-api-key': 'hush', 'accept': 'text/html' }
+  const headers = { cookie: 'a=hush', authorization: 'Basic hush', 'x-api-key': 'hush', accept: 'text/html' }
   await nginx.ask('outside', '/?page=2&access_token=hush&next=%2Fa%3Ftoken%3Dhush', { headers })
   await compared(ROUTES.outside, 1)
   t.match(candidate, [{ line: 'GET /?page=2&access_token=', headers: { accept: 'text/html' } }])

@@ -6,22 +6,29 @@ import { problem } from '../problem-types.ts'
 
 const ROLE = 'hivemind-notifier'
 
-interface Secret { readonly name: string, readonly roles: readonly string[] }
+interface Secret {
+  readonly name: string
+  readonly roles: readonly string[]
+}
 
 export const doctor: DoctorExtension = {
-  async productionChecks (roles, client) {
+  async productionChecks(roles, client) {
     const role = roles.find(({ name }) => name === ROLE)
     return [
       role === undefined
-        ? ['notices', 'warning', 'nobody is told of problems, unless Prometheus watches the cluster',
-            `Send mails or webhooks: hivemind role enable ${ROLE}`]
+        ? [
+            'notices',
+            'warning',
+            'nobody is told of problems, unless Prometheus watches the cluster',
+            `Send mails or webhooks: hivemind role enable ${ROLE}`
+          ]
         : noticesRow(role.config, (await client.call('secret-list')).items)
     ]
   }
 }
 
 /** The row of an enabled notifier. A channel that is set up and fails is a problem, which `doctor` always lists. */
-export function noticesRow (config: unknown, secrets: readonly Secret[]): CheckRow {
+export function noticesRow(config: unknown, secrets: readonly Secret[]): CheckRow {
   const hasSecret = (channel: Channel): boolean =>
     secrets.some(({ name, roles }) => name === SECRETS[channel] && roles.includes(ROLE))
   if (hasSecret('webhook') || (hasSecret('mail') && 'mail' in Object(config))) return ['notices', 'ok', 'enabled']

@@ -3,6 +3,6 @@ import type { RoleClient } from '@hivemind/command/clients'
 
 export const client: RoleClient = {
   extends: {
-    'doctor': async () => (await import('./doctor.ts')).doctor
+    doctor: async () => (await import('./doctor.ts')).doctor
   }
 }

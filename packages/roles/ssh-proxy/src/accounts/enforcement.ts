@@ -18,19 +18,23 @@ const WRITES_MAX = 16
 /** The loop yields after this many users, so that the agent's messages do not wait for thousands of checks. */
 const CHECKED_AT_ONCE = 200
 
-export async function checkAll (context: AccountsContext): Promise<void> {
+export async function checkAll(context: AccountsContext): Promise<void> {
   context.view.usage.admitHeld()
   await checkUsers(context.view.users, context)
 }
 
 /** Check only the users that have changed since the last view. Adding up the usage of all would take too long. */
-export async function checkChanged ({ users }: AccountsView, context: AccountsContext): Promise<void> {
+export async function checkChanged({ users }: AccountsView, context: AccountsContext): Promise<void> {
   const known = new Set(context.before?.users)
-  await checkUsers(users.filter(user => !known.has(user)), context, Boolean(context.before))
+  await checkUsers(
+    users.filter(user => !known.has(user)),
+    context,
+    Boolean(context.before)
+  )
 }
 
 /** Check the users whose usage has just been reported, and tell the proxies when to report it next. */
-export async function checkReported (context: AccountsContext): Promise<void> {
+export async function checkReported(context: AccountsContext): Promise<void> {
   const { usage, allowances, proxies, rows } = context.view
   const users = usage.takeReported()
   if (users.length > 0) await checkUsers(users, context)
@@ -45,12 +49,13 @@ export async function checkReported (context: AccountsContext): Promise<void> {
   }
   const due = allowances.take(now)
   if (due.length === 0) return
-  await context.broadcast(ALLOWANCES, due)
+  await context
+    .broadcast(ALLOWANCES, due)
     .catch((error: Error) => context.log('debug', `proxies get no allowances: ${error.message}`))
 }
 
 /** @param areChanged - whether the users were just edited, in which case that edit is recorded as the cause */
-async function checkUsers (users: readonly User[], context: AccountsContext, areChanged = false): Promise<void> {
+async function checkUsers(users: readonly User[], context: AccountsContext, areChanged = false): Promise<void> {
   const { view } = context
   const isComplete = view.usage.missing().length === 0
   const found: User[] = []
@@ -59,25 +64,28 @@ async function checkUsers (users: readonly User[], context: AccountsContext, are
     if (dueSuspension(user, view, isComplete) !== null) found.push(user)
   }
   const left = found.values()
-  await Promise.all(Array.from({ length: WRITES_MAX }, async () => {
-    for (const user of left) await updateSuspension(user, { isComplete, isChanged: areChanged }, context)
-  }))
+  await Promise.all(
+    Array.from({ length: WRITES_MAX }, async () => {
+      for (const user of left) await updateSuspension(user, { isComplete, isChanged: areChanged }, context)
+    })
+  )
   const suspended = view.users.filter(user => user.suspended !== '').length
   context.report(`${suspended} of ${view.users.length} users suspended`)
 }
 
 /** @returns the fields that suspend a user or lift the suspension; null if neither is due */
-export function dueSuspension (user: User, { usage }: AccountsView, isComplete: boolean): Suspension | null {
+export function dueSuspension(user: User, { usage }: AccountsView, isComplete: boolean): Suspension | null {
   const now = steadyNow()
   // Adding up usage is costly, so it is skipped for users without a quota.
   if (user.quota === '') return suspensionChange(user, {}, isComplete, now)
   return suspensionChange(user, usage.usageOf(user), isComplete, now, {
-    reportersIn: (period, time) => usage.reportersOf(user, period, time), clocks: usage.clocks(now)
+    reportersIn: (period, time) => usage.reportersOf(user, period, time),
+    clocks: usage.clocks(now)
   })
 }
 
 /** Suspend a user or lift the suspension. A new suspension is also broadcast, so that the sessions end at once. */
-async function updateSuspension (
+async function updateSuspension(
   known: User,
   { isComplete, isChanged }: Readonly<Record<'isComplete' | 'isChanged', boolean>>,
   context: AccountsContext
@@ -91,31 +99,35 @@ async function updateSuspension (
     cause: isChanged ? view.rows.get(id)?.changedIndex : undefined,
     reason: expected.suspended === '' ? 'the suspension has ended' : `the user is suspended (${expected.suspended})`
   }
-  const row = await resources.change({ id }, present => {
-    const fields = fieldsFor(userOf(present))
-    // After a concurrent edit, the opposite change may be due. It needs another reason, so the next check makes it.
-    const isExpected = fields !== null && (fields.suspended === '') === (expected.suspended === '')
-    return isExpected ? { definition: { ...present.definition, ...fields } } : null
-  }, explanation)
+  const row = await resources.change(
+    { id },
+    present => {
+      const fields = fieldsFor(userOf(present))
+      // After a concurrent edit, the opposite change may be due. It needs another reason, so the next check makes it.
+      const isExpected = fields !== null && (fields.suspended === '') === (expected.suspended === '')
+      return isExpected ? { definition: { ...present.definition, ...fields } } : null
+    },
+    explanation
+  )
   const { name, suspended } = userOf(row)
   context.log('info', suspended === '' ? `${name} has access again` : `suspended ${name}: ${suspended}`)
   if (suspended !== '') await announceWithdrawn([row], context)
 }
 
 /** Save the usage that the proxies have reported in the log, so that it outlives them. */
-export async function saveUsage (context: AccountsContext): Promise<void> {
+export async function saveUsage(context: AccountsContext): Promise<void> {
   const { writer } = context.view
   for (const _node of writer.compare(steadyNow())) await nextTurn()
   await writeAll(writer.saves(steadyNow()), context, 'the proxies have counted it')
 }
 
 /** Record the proxies, and the months that have ended or have lost one. Remove those that are no longer kept. */
-export async function recordMonths ({ view, propose }: AccountsContext): Promise<void> {
+export async function recordMonths({ view, propose }: AccountsContext): Promise<void> {
   for (const fact of view.writer.records(steadyNow())) await propose(fact, { reason: 'a month is recorded' })
 }
 
 /** Set the usage under these names to zero. New users get this too, so that they inherit none from a namesake. */
-export async function resetUsage (names: readonly string[], context: WriteContext): Promise<void> {
+export async function resetUsage(names: readonly string[], context: WriteContext): Promise<void> {
   if (!context.dryRun)
     await writeAll(
       names.flatMap(name => context.view.usage.reset(name, steadyNow())),
@@ -123,7 +135,7 @@ export async function resetUsage (names: readonly string[], context: WriteContex
     )
 }
 
-export async function compactUsage (context: AccountsContext): Promise<void> {
+export async function compactUsage(context: AccountsContext): Promise<void> {
   const { sums, removals } = context.view.writer.compaction(steadyNow())
   for (const facts of [sums, removals]) await writeAll(facts, context, 'old counts are summed up')
 }
@@ -133,7 +145,7 @@ export async function compactUsage (context: AccountsContext): Promise<void> {
  *
  * @throws the error of the first write that has failed
  */
-async function writeAll (facts: readonly RoleFact[], { proposeAll }: AccountsContext, reason?: string): Promise<void> {
+async function writeAll(facts: readonly RoleFact[], { proposeAll }: AccountsContext, reason?: string): Promise<void> {
   if (facts.length === 0) return
   const failed = (await proposeAll(facts, { reason })).find(({ error }) => error !== undefined)
   if (failed !== undefined) throw new Error(`cannot save what users have moved: ${failed.error?.message}`)

@@ -20,7 +20,6 @@ import { usageProblems } from './problems.ts'
 import { USAGE_KIND } from './usage/usage-log.ts'
 import { trackAccounts } from './view.ts'
 
-
 export const role = defineRole({
   name: 'accounts',
   version: '1.0.0',

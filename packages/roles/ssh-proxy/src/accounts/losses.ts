@@ -5,12 +5,16 @@ import { monthOf } from '@hivemind/system'
 import { expiryTime } from '../shared/expiry.ts'
 
 /** @param mayOweCounts - whether a node may have counted more than it has reported */
-export function lossesOf (
-  change: ProposedChange, now: number, mayOweCounts: (node: string) => boolean
+export function lossesOf(
+  change: ProposedChange,
+  now: number,
+  mayOweCounts: (node: string) => boolean
 ): readonly string[] {
   if (change.type === 'node' && change.tags === null && mayOweCounts(change.id)) {
-    return [`loses the ssh traffic that ${change.name} has counted but not delivered, ` +
-      `so the usage of ${monthOf(now)} stays incomplete`]
+    return [
+      `loses the ssh traffic that ${change.name} has counted but not delivered, ` +
+        `so the usage of ${monthOf(now)} stays incomplete`
+    ]
   }
   return change.type === 'resource' && change.before?.kind === USER.name
     ? [...lostByUser(change.before.name, change.before.definition, change.after?.definition, now)]
@@ -18,7 +22,7 @@ export function lossesOf (
 }
 
 /** @param wanted - undefined if the user is removed */
-export function * lostByUser (name: string, present: unknown, wanted: unknown, now: number): Generator<string> {
+export function* lostByUser(name: string, present: unknown, wanted: unknown, now: number): Generator<string> {
   const [before, after] = [present, wanted].map(one => USER.schema.safeParse(one).data)
   if (before?.enabled && (wanted === undefined || after?.enabled === false))
     yield `ends the sessions of the user ${name}`
@@ -29,5 +33,6 @@ export function * lostByUser (name: string, present: unknown, wanted: unknown, n
   else if (before.expires !== '' && after.expires === '') yield `removes the expiry date of the user ${name}`
   if (before.quota !== '' && after.quota === '') yield `removes the quota of the user ${name}`
   const groups = before.groups.filter(group => !after.groups.includes(group))
-  if (groups.length > 0) yield `takes the user ${name} out of ${groups.join(', ')}, and ends sessions that lose a target`
+  if (groups.length > 0)
+    yield `takes the user ${name} out of ${groups.join(', ')}, and ends sessions that lose a target`
 }

@@ -3,7 +3,8 @@ import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
 
 export const problemTypes = {
   'usage-unknown': defineProblem({
-    about: ['node'], severity: 'warning',
+    about: ['node'],
+    severity: 'warning',
     meaning: 'A proxy reports no usage, so users can exceed their quotas there.',
     advice: 'Start it, or read `role logs`.',
     cause: (node: string) => `node ${node} does not report what users move, so they can exceed their quotas there`,
@@ -11,10 +12,12 @@ export const problemTypes = {
   }),
 
   'false-report': defineProblem({
-    about: ['node'], severity: 'warning', adminOnly: true,
+    about: ['node'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'A proxy reports more traffic than it can carry.',
     advice: 'Raise `megabitsMax`, or examine the node.',
-    cause: ({ node, megabits }: { node: string, megabits: number }) =>
+    cause: ({ node, megabits }: { node: string; megabits: number }) =>
       `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report does not count yet`,
     remedy: ({ node }) => [
       step('If it is that fast, raise the setting "megabitsMax" of the role accounts.'),

@@ -29,8 +29,11 @@ interface Evidence {
  * @param isComplete - whether all nodes have reported. Partial usage can justify a suspension, but not its end
  * @returns the fields to write, or null if nothing changes
  */
-export function suspensionChange (
-  user: User, usage: DailyBytes, isComplete: boolean, now: number,
+export function suspensionChange(
+  user: User,
+  usage: DailyBytes,
+  isComplete: boolean,
+  now: number,
   { reportersIn = () => [], clocks = [] }: Evidence = {}
 ): Suspension | null {
   const { admission, time } = strictestAdmission(user, usage, now, clocks)
@@ -53,17 +56,20 @@ export function suspensionChange (
 }
 
 /** Of the periods that are running on some proxy, the last one that is used up decides. */
-function strictestAdmission (user: User, usage: DailyBytes, now: number, clocks: readonly number[]) {
+function strictestAdmission(user: User, usage: DailyBytes, now: number, clocks: readonly number[]) {
   const own = { admission: decideAdmission(user, usage, now), time: now }
   if (!own.admission.admitted && own.admission.cause !== 'quota') return own
-  const others = clocks.filter(time => time !== now)
+  const others = clocks
+    .filter(time => time !== now)
     .map(time => ({ admission: decideAdmission({ ...user, expires: '' }, usage, time), time }))
   const latestFirst = [own, ...others].sort((one, other) => other.time - one.time)
   return latestFirst.find(({ admission }) => !admission.admitted) ?? own
 }
 
 /** Such as `b (900MB), a (100MB)`. */
-export function reportersText (reporters: readonly Reporter[]): string {
+export function reportersText(reporters: readonly Reporter[]): string {
   const named = reporters.slice(0, REPORTERS_MAX).map(({ node, bytes }) => `${node} (${formatDecimalSize(bytes)})`)
-  return [...named, ...reporters.length > REPORTERS_MAX ? [`${reporters.length - REPORTERS_MAX} more`] : []].join(', ')
+  return [...named, ...(reporters.length > REPORTERS_MAX ? [`${reporters.length - REPORTERS_MAX} more`] : [])].join(
+    ', '
+  )
 }

@@ -40,12 +40,12 @@ class AccountsTracker implements StateTracker<AccountsView> {
   #capabilities: readonly string[] = []
   #view: AccountsView | null = null
 
-  constructor (megabits: number) {
+  constructor(megabits: number) {
     this.#usage = new UsageTable(this.#users, megabits)
     this.#writer = new UsageWriter(this.#usage)
   }
 
-  apply (changes: StateChanges): void {
+  apply(changes: StateChanges): void {
     this.#capabilities = changes.capabilities ?? this.#capabilities
     const { put, drop } = changes.resources
     for (const { id, name } of [...drop.map(id => ({ id, name: '' })), ...put]) {
@@ -67,7 +67,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
     if (problem !== null) throw new Error(problem)
   }
 
-  view (): AccountsView {
+  view(): AccountsView {
     this.#usage.checkRoster(steadyNow())
     this.#view ??= {
       users: [...this.#users.values()],

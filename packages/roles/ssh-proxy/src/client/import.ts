@@ -23,8 +23,11 @@ export const sendImport: typeof sendCommand = async (context, ...request) => {
       if (!(error instanceof HivemindError) || (attempt === 1 && error.details.changed === 'no')) throw error
       if (!isFailover(error) || attempt === ATTEMPTS_MAX || performance.now() > endMs)
         throw new HivemindError({ ...error.details, changed: 'unknown' })
-      if (attempt === 1) io.stderr.write(`warning: the import was interrupted: ${error.message}\n` +
-        'It continues, and counts the users that it has already written as unchanged.\n')
+      if (attempt === 1)
+        io.stderr.write(
+          `warning: the import was interrupted: ${error.message}\n` +
+            'It continues, and counts the users that it has already written as unchanged.\n'
+        )
     }
     await pause(RETRY_MS, io.stop)
   }

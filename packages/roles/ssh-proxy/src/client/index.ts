@@ -7,12 +7,13 @@ export const client: RoleClient = {
       send: async (...request) => await (await import('./import.ts')).sendImport(...request)
     },
     'accounts user-usage': {
-      csvColumns: ({ month }) => month === undefined
-        ? ['name', 'bytes', 'quotaBytes', 'period', 'until']
-        : ['name', 'month', 'bytes', 'complete']
+      csvColumns: ({ month }) =>
+        month === undefined
+          ? ['name', 'bytes', 'quotaBytes', 'period', 'until']
+          : ['name', 'month', 'bytes', 'complete']
     }
   },
   extends: {
-    'configuration': async () => (await import('./section.ts')).section
+    configuration: async () => (await import('./section.ts')).section
   }
 }

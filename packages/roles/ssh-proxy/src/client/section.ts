@@ -5,8 +5,19 @@
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import {
-  ask, type Change, duplicates, nameOf, outcomeOf, pickFields, presentOf, type Report, type RoleSection, type Session,
-  type Spec, shippedRows, sourceTags
+  ask,
+  type Change,
+  duplicates,
+  nameOf,
+  outcomeOf,
+  pickFields,
+  presentOf,
+  type Report,
+  type RoleSection,
+  type Session,
+  type Spec,
+  shippedRows,
+  sourceTags
 } from '@hivemind/command/configuration'
 import { USER, USER_BATCH_MAX, type UserBatchAnswer, userSettings } from '@hivemind/contracts'
 import { lostByUser } from '../accounts/losses.ts'
@@ -23,27 +34,35 @@ const keysOf = ({ keys = [] }: Spec): readonly string[] => keys as readonly stri
 
 export const section: RoleSection = {
   order: 50,
-  path: ['users'], noun: 'user', kind: USER.name, isPublic: true, schema: userSettings,
+  path: ['users'],
+  noun: 'user',
+  kind: USER.name,
+  isPublic: true,
+  schema: userSettings,
   keyOf: nameOf({ pattern: /^[a-z0-9][a-z0-9._-]{0,62}$/, expected: 'up to 63 lower-case letters, digits and ._-' }),
-  specOf (fields) {
+  specOf(fields) {
     if (keysOf(fields).every(key => KEY.test(key))) return pickFields(fields, FIELDS, DEFAULTS)
     throw new SyntaxError('keys: expected public keys, each as the line of its .pub file')
   },
-  list: cluster => shippedRows(cluster, USER.name)
-    .map(row => presentOf(row, row.name, pickFields(row.definition, FIELDS, DEFAULTS))),
-  clashes: entries => duplicates(entries, ({ spec }) => keysOf(spec).map(key => KEY.exec(key)?.[0].trim() ?? key),
-    ({ key }) => `keys: the user ${key} has the same key`),
+  list: cluster =>
+    shippedRows(cluster, USER.name).map(row => presentOf(row, row.name, pickFields(row.definition, FIELDS, DEFAULTS))),
+  clashes: entries =>
+    duplicates(
+      entries,
+      ({ spec }) => keysOf(spec).map(key => KEY.exec(key)?.[0].trim() ?? key),
+      ({ key }) => `keys: the user ${key} has the same key`
+    ),
   roleOf: () => ROLE,
   dependsOn: [],
-  async perform (changes, session, report) {
+  async perform(changes, session, report) {
     // A key may move from one user to another, so removals come first, then changes, and new users last.
-    const rank = ({ wanted, present }: Change): number => wanted === undefined ? 0 : present === undefined ? 2 : 1
+    const rank = ({ wanted, present }: Change): number => (wanted === undefined ? 0 : present === undefined ? 2 : 1)
     for (const batch of batchesOf(changes.toSorted((one, other) => rank(one) - rank(other))))
-      if (session.context.io.stop.aborted || !await send(batch, session, report)) return
+      if (session.context.io.stop.aborted || !(await send(batch, session, report))) return
   }
 }
 
-function * batchesOf (changes: readonly Change[]): Generator<readonly Change[]> {
+function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {
   let [from, bytes] = [0, 0]
   for (const [at, { wanted }] of changes.entries()) {
     bytes += Buffer.byteLength(JSON.stringify(wanted?.spec ?? {}))
@@ -53,16 +72,23 @@ function * batchesOf (changes: readonly Change[]): Generator<readonly Change[]> 
   }
 }
 
-const lossesOf = ({ key, present, wanted }: Change): readonly string[] =>
-  [...lostByUser(key, present?.spec, wanted?.spec, Date.now())]
+const lossesOf = ({ key, present, wanted }: Change): readonly string[] => [
+  ...lostByUser(key, present?.spec, wanted?.spec, Date.now())
+]
 
 /** Send one batch, and report its outcomes. @returns whether the next batch should be sent */
-async function send (batch: readonly Change[], session: Session, report: Report): Promise<boolean> {
-  const users = batch.map(({ key, wanted, present }) =>
-    ({ name: key, version: present?.version ?? 0, settings: wanted?.spec ?? null }))
+async function send(batch: readonly Change[], session: Session, report: Report): Promise<boolean> {
+  const users = batch.map(({ key, wanted, present }) => ({
+    name: key,
+    version: present?.version ?? 0,
+    settings: wanted?.spec ?? null
+  }))
   try {
-    const { refused, isWritten, notes = [] } =
-      await ask<UserBatchAnswer>(session, ROLE, 'user-apply', { users, tags: sourceTags(session) })
+    const {
+      refused,
+      isWritten,
+      notes = []
+    } = await ask<UserBatchAnswer>(session, ROLE, 'user-apply', { users, tags: sourceTags(session) })
     for (const note of notes) session.context.progress.hint(note)
     const problems = new Map(refused.map(({ name, problem }) => [name, problem]))
     for (const change of batch) {

@@ -32,19 +32,18 @@ export interface TargetSettings {
 const NAME = /^[a-z0-9_][a-z0-9._-]{0,62}$/
 
 /** @returns what the proxies allow each user at that time, sorted by name */
-export function decideAccess (
-  users: readonly User[], settings: TargetSettings, now: number
-): readonly Access[] {
+export function decideAccess(users: readonly User[], settings: TargetSettings, now: number): readonly Access[] {
   const changed = updateLastResult(users, settings, now)
   if (changed !== null) return changed
   const owners = new Map<string, string>()
-  const access = users.toSorted((one, other) => one.name < other.name ? -1 : 1)
+  const access = users
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
     .map(user => decideOne(user, claimKeys(user, owners), settings, now))
   lastResults.set(settings, { users, access, from: now, until: nextChange(users, now) })
   return access
 }
 
-function decideOne (user: User, own: ReadKeys, settings: TargetSettings, now: number): Access {
+function decideOne(user: User, own: ReadKeys, settings: TargetSettings, now: number): Access {
   const before = decisions.get(user)
   if (before?.own === own && before.settings === settings && before.from <= now && now < before.until)
     return before.access
@@ -57,16 +56,22 @@ function decideOne (user: User, own: ReadKeys, settings: TargetSettings, now: nu
 }
 
 /** The last result for each settings object. Usually only one of thousands of users has changed since. */
-const lastResults = new WeakMap<TargetSettings, {
-  readonly users: readonly User[], readonly access: readonly Access[], readonly from: number, readonly until: number
-}>()
+const lastResults = new WeakMap<
+  TargetSettings,
+  {
+    readonly users: readonly User[]
+    readonly access: readonly Access[]
+    readonly from: number
+    readonly until: number
+  }
+>()
 
 /**
  * The fast path: decide again only about changed users.
  *
  * @returns null if users were added or removed, a name or key has changed, or the last result has expired
  */
-function updateLastResult (users: readonly User[], settings: TargetSettings, now: number): readonly Access[] | null {
+function updateLastResult(users: readonly User[], settings: TargetSettings, now: number): readonly Access[] | null {
   const last = lastResults.get(settings)
   if (last === undefined || last.users.length !== users.length || now < last.from || now >= last.until) return null
   const access = [...last.access]
@@ -84,7 +89,10 @@ function updateLastResult (users: readonly User[], settings: TargetSettings, now
   return access
 }
 
-interface ReadKeys { readonly keys: readonly PublicKey[], readonly problems: readonly string[] }
+interface ReadKeys {
+  readonly keys: readonly PublicKey[]
+  readonly problems: readonly string[]
+}
 interface Decision {
   readonly own: ReadKeys
   readonly settings: TargetSettings
@@ -98,7 +106,7 @@ const parsedKeys = new WeakMap<User, ReadKeys>()
 const decisions = new WeakMap<User, Decision>()
 
 /** All keys of a user, also those that belong to another one. */
-export function keysOf (user: User): ReadKeys {
+export function keysOf(user: User): ReadKeys {
   const before = parsedKeys.get(user)
   if (before !== undefined) return before
   const problems: string[] = []
@@ -106,7 +114,9 @@ export function keysOf (user: User): ReadKeys {
   for (const text of user.keys) {
     try {
       for (const key of parsePublicKeys(text)) keys.set(key.blob, key)
-    } catch (error) { problems.push((error as Error).message) }
+    } catch (error) {
+      problems.push((error as Error).message)
+    }
   }
   const read = { keys: [...keys.values()], problems }
   parsedKeys.set(user, read)
@@ -119,7 +129,7 @@ export function keysOf (user: User): ReadKeys {
  *
  * @param owners - the owner of each key so far; the keys of this user are added
  */
-export function claimKeys (user: User, owners: Map<string, string>): ReadKeys {
+export function claimKeys(user: User, owners: Map<string, string>): ReadKeys {
   const { keys, problems } = keysOf(user)
   const taken = keys.filter(({ blob }) => (owners.get(blob) ?? user.name) !== user.name)
   for (const { blob } of keys) if (!owners.has(blob)) owners.set(blob, user.name)
@@ -133,11 +143,16 @@ export function claimKeys (user: User, owners: Map<string, string>): ReadKeys {
   }
 }
 
-export const targetsOf = ({ groups }: User, { targets, groups: byGroup }: TargetSettings): string[] =>
-  [...new Set([...targets, ...groups.flatMap(group => Object.hasOwn(byGroup, group) ? byGroup[group] ?? [] : [])])]
+export const targetsOf = ({ groups }: User, { targets, groups: byGroup }: TargetSettings): string[] => [
+  ...new Set([...targets, ...groups.flatMap(group => (Object.hasOwn(byGroup, group) ? (byGroup[group] ?? []) : []))])
+]
 
-function refusalOf (
-  user: User, keys: readonly PublicKey[], targets: readonly string[], problems: readonly string[], now: number
+function refusalOf(
+  user: User,
+  keys: readonly PublicKey[],
+  targets: readonly string[],
+  problems: readonly string[],
+  now: number
 ): string | null {
   const nameProblem = problemOfName(user)
   if (nameProblem !== null) return nameProblem
@@ -157,8 +172,7 @@ export const problemOfName = ({ name }: Pick<User, 'name'>): string | null =>
 const suspensionEnd = ({ suspendedUntil }: User): number => expiryTime(suspendedUntil)
 
 /** Whether the role `accounts` refuses the user now. */
-export const isSuspended = (user: User, now: number): boolean =>
-  user.suspended !== '' && !(suspensionEnd(user) <= now)
+export const isSuspended = (user: User, now: number): boolean => user.suspended !== '' && !(suspensionEnd(user) <= now)
 
 /** The next time at which somebody's access ends or returns by itself; Infinity for never. */
 export const nextChange = (users: readonly User[], now: number): number => {
@@ -171,24 +185,37 @@ export const nextChange = (users: readonly User[], now: number): number => {
 }
 
 /** What commands answer about one user. */
-export function describeUser (
-  user: User, users: readonly User[], settings: TargetSettings, now: number
-) {
+export function describeUser(user: User, users: readonly User[], settings: TargetSettings, now: number) {
   const isNew = !users.some(({ id }) => id === user.id)
-  const all = isNew ? [...users, user] : users.map(one => one.id === user.id ? user : one)
+  const all = isNew ? [...users, user] : users.map(one => (one.id === user.id ? user : one))
   const access = decideAccess(all, settings, now).find(({ id }) => id === user.id)
-  const keys = access?.keys.map(({ fingerprint, comment, from }) =>
-    `${fingerprint} ${comment}`.trim() + (from === undefined ? '' : ` (from ${from})`)) ?? []
+  const keys =
+    access?.keys.map(
+      ({ fingerprint, comment, from }) =>
+        `${fingerprint} ${comment}`.trim() + (from === undefined ? '' : ` (from ${from})`)
+    ) ?? []
   const { refusal = null, targets = [], problems = [] } = access ?? {}
   return {
-    name: user.name, access: refusal ?? 'allowed', groups: user.groups, expires: user.expires,
-    quota: user.quota, keys, targets, problems
+    name: user.name,
+    access: refusal ?? 'allowed',
+    groups: user.groups,
+    expires: user.expires,
+    quota: user.quota,
+    keys,
+    targets,
+    problems
   }
 }
 
 /** @returns why a user cannot be written like this; null when that is possible */
-export function userProblem (user: User, others: readonly User[]): string | null {
-  if (onlyDisables(user, others.find(({ id }) => id === user.id))) return null
+export function userProblem(user: User, others: readonly User[]): string | null {
+  if (
+    onlyDisables(
+      user,
+      others.find(({ id }) => id === user.id)
+    )
+  )
+    return null
   const owners = new Map<string, string>()
   for (const other of others) if (other.id !== user.id) claimKeys(other, owners)
   return problemOfName(user) ?? fieldProblem(user) ?? claimKeys(user, owners).problems[0] ?? null
@@ -196,11 +223,12 @@ export function userProblem (user: User, others: readonly User[]): string | null
 
 /** Whether a change takes access away and does nothing else. That must be possible whatever is wrong with the user. */
 export const onlyDisables = (user: User, present: User | undefined): boolean =>
-  !user.enabled && present !== undefined &&
+  !user.enabled &&
+  present !== undefined &&
   isDeepStrictEqual(user, { ...present, enabled: user.enabled, reason: user.reason })
 
 /** @returns what is wrong with the groups, the expiry or the quota of a user; null for nothing */
-export function fieldProblem (user: User): string | null {
+export function fieldProblem(user: User): string | null {
   const group = user.groups.find(group => !GROUP.test(group))
   if (group !== undefined) return `"${group}" is no group; expected a name such as dba`
   // At time 0 and without usage, no valid limit has been reached. So a refusal means that a field is malformed.

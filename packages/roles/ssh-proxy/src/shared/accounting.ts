@@ -19,7 +19,7 @@ export const WHOLE_MONTHS = 'node/months'
 export const IS_FINAL = 'node/final'
 
 /** The name of the fact about a user. It gets a prefix where needed, because a fact cannot begin with an underscore. */
-export const usageFact = (user: string): string => user.startsWith('_') ? `user/${user}` : user
+export const usageFact = (user: string): string => (user.startsWith('_') ? `user/${user}` : user)
 
 /** The traffic of a user through one node, in both directions, as measured on the client's connections. */
 export interface UserUsage {
@@ -64,7 +64,7 @@ export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0,
 /** The first day whose traffic a node still knows by itself, and not as part of its month. */
 export const oldestSingleDay = (now: number): string => dayOf(now - (DAYS_KEPT - 1) * DAY_MS)
 
-export function bytesInMonth (month: string, days: DailyBytes): number {
+export function bytesInMonth(month: string, days: DailyBytes): number {
   let bytes = 0
   for (const day of Object.keys(days)) if (day.startsWith(month)) bytes += days[day] ?? 0
   return bytes
@@ -75,7 +75,7 @@ export function bytesInMonth (month: string, days: DailyBytes): number {
  *
  * @param measurements - one for each connection that may be measured again; others are forgotten
  */
-export function countUsage (ledger: Ledger, measurements: readonly Measurement[], now: number): Ledger {
+export function countUsage(ledger: Ledger, measurements: readonly Measurement[], now: number): Ledger {
   const today = dayOf(now)
   const users = new Map(Object.entries(ledger.users))
   const before = new Map(Object.entries(ledger.counted))
@@ -83,11 +83,12 @@ export function countUsage (ledger: Ledger, measurements: readonly Measurement[]
     const earlier = before.get(id)
     const added = Math.max(0, bytes - (earlier ?? 0))
     const usage = users.get(user) ?? NOTHING
-    if (earlier === undefined || added > 0) users.set(user, {
-      days: added === 0 ? usage.days : { ...usage.days, [day]: (usage.days[day] ?? 0) + added },
-      sessions: usage.sessions + (earlier === undefined ? 1 : 0),
-      bytes: usage.bytes + added
-    })
+    if (earlier === undefined || added > 0)
+      users.set(user, {
+        days: added === 0 ? usage.days : { ...usage.days, [day]: (usage.days[day] ?? 0) + added },
+        sessions: usage.sessions + (earlier === undefined ? 1 : 0),
+        bytes: usage.bytes + added
+      })
     return [id, Math.max(bytes, earlier ?? 0)]
   })
   const [month, day] = [firstKeptMonth(users.values(), now), oldestSingleDay(now)]
@@ -97,15 +98,20 @@ export function countUsage (ledger: Ledger, measurements: readonly Measurement[]
   }
 }
 
-function firstKeptMonth (users: Iterable<UserUsage>, now: number): string {
+function firstKeptMonth(users: Iterable<UserUsage>, now: number): string {
   const months = new Set<string>()
   for (const { days } of users) for (const day of Object.keys(days)) months.add(day.slice(0, 7))
   const [oldest, present] = [oldestKeptMonth(now), monthOf(now)]
-  return [...months].filter(month => month >= oldest && month <= present).sort().at(-ACTIVE_MONTHS_KEPT) ?? oldest
+  return (
+    [...months]
+      .filter(month => month >= oldest && month <= present)
+      .sort()
+      .at(-ACTIVE_MONTHS_KEPT) ?? oldest
+  )
 }
 
-function withOldDaysSummed (usage: UserUsage, firstMonth: string, firstDay: string): UserUsage {
-  const days = regroup(usage.days, day => day >= firstDay ? day : monthStartOf(day, firstMonth))
+function withOldDaysSummed(usage: UserUsage, firstMonth: string, firstDay: string): UserUsage {
+  const days = regroup(usage.days, day => (day >= firstDay ? day : monthStartOf(day, firstMonth)))
   return { ...usage, days }
 }
 
@@ -113,7 +119,7 @@ const monthStartOf = (day: string, firstMonth: string): string | undefined =>
   day >= firstMonth ? `${day.slice(0, 8)}01` : undefined
 
 /** The facts of a node. */
-export function usageFacts (ledger: Ledger, now: number, periods?: OwnPeriods): Readonly<Record<string, unknown>> {
+export function usageFacts(ledger: Ledger, now: number, periods?: OwnPeriods): Readonly<Record<string, unknown>> {
   const { users, firstMonth } = publishedUsage(ledger.users, now, PUBLISHED_BYTES_MAX, periods)
   return Object.fromEntries<unknown>([
     [TOTAL, totalOf(ledger.users)],
@@ -130,15 +136,20 @@ export const totalOf = (users: Ledger['users']): number =>
  *
  * @returns it with the first month of which nothing was left out
  */
-export function publishedUsage (
-  all: Ledger['users'], now: number, bytesMax: number = PUBLISHED_BYTES_MAX, periods?: OwnPeriods
-): { readonly users: Ledger['users'], readonly firstMonth: string } {
+export function publishedUsage(
+  all: Ledger['users'],
+  now: number,
+  bytesMax: number = PUBLISHED_BYTES_MAX,
+  periods?: OwnPeriods
+): { readonly users: Ledger['users']; readonly firstMonth: string } {
   let form = { users: all, firstMonth: firstKeptMonth(Object.values(all), now) }
   for (const firstMonth of [form.firstMonth, previousMonth(now), monthOf(now)]) {
     if (Buffer.byteLength(JSON.stringify(form.users)) <= bytesMax) break
     const sumsOf = sumsSince(firstMonth, now)
-    const users = Object.entries(form.users)
-      .map(([user, usage]) => [user, { ...usage, days: sumsOf(usage.days, periods?.get(user)) }])
+    const users = Object.entries(form.users).map(([user, usage]) => [
+      user,
+      { ...usage, days: sumsOf(usage.days, periods?.get(user)) }
+    ])
     form = { users: Object.fromEntries(users), firstMonth }
   }
   return form
@@ -158,21 +169,26 @@ export const sumsByPeriod = (days: DailyBytes, now: number, own?: Period): Daily
  * @param lastMonth - gets the traffic of all months after it
  * @returns the function that does it for one user
  */
-export function sumsSince (
-  firstMonth: string, now: number, lastMonth?: string
+export function sumsSince(
+  firstMonth: string,
+  now: number,
+  lastMonth?: string
 ): (days: DailyBytes, own?: Period) => DailyBytes {
   const [usualStarts, month] = [periodStarts(now), monthOf(now)]
   return (days, own) => {
     const starts = own === undefined ? usualStarts : periodStarts(now, own)
     const periodStartOf = (day: string): string | undefined =>
       day.slice(0, 7) > month ? undefined : starts.findLast(start => start <= day)
-    return regroup(days, day => lastMonth !== undefined && day >= lastMonth ? `${lastMonth}-01`
-      : periodStartOf(day) ?? monthStartOf(day, firstMonth))
+    return regroup(days, day =>
+      lastMonth !== undefined && day >= lastMonth
+        ? `${lastMonth}-01`
+        : (periodStartOf(day) ?? monthStartOf(day, firstMonth))
+    )
   }
 }
 
 /** @param startOf - the day that gets the bytes of a day; undefined drops them */
-function regroup (days: DailyBytes, startOf: (day: string) => string | undefined): DailyBytes {
+function regroup(days: DailyBytes, startOf: (day: string) => string | undefined): DailyBytes {
   const sums = new Map<string, number>()
   for (const [day, bytes] of Object.entries(days)) {
     const start = startOf(day)
@@ -182,7 +198,7 @@ function regroup (days: DailyBytes, startOf: (day: string) => string | undefined
 }
 
 /** First days of the present month, week (from Monday), day and period of the user, in order. */
-export function periodStarts (now: number, own?: Period): readonly string[] {
+export function periodStarts(now: number, own?: Period): readonly string[] {
   const today = dayOf(now)
   const sinceMonday = (new Date(now).getUTCDay() + 6) % 7
   const ownStart = own === undefined ? [] : [dayOf(periodAt(own, now).start)]
@@ -190,14 +206,15 @@ export function periodStarts (now: number, own?: Period): readonly string[] {
 }
 
 /** Whether a period may still contain one of the days, on whichever day it begins. */
-export function mayAffectQuota (days: DailyBytes, now: number): boolean {
+export function mayAffectQuota(days: DailyBytes, now: number): boolean {
   const oldest = dayOf(now - 30 * DAY_MS)
   return Object.keys(days).some(day => day >= oldest)
 }
 
 /** Forget removed users when none of their traffic is kept any more. */
-export function forgetUsers (ledger: Ledger, names: ReadonlySet<string>): Ledger {
-  const kept = Object.entries(ledger.users).filter(([name, { days }]) =>
-    names.has(name) || Object.keys(days).length > 0)
+export function forgetUsers(ledger: Ledger, names: ReadonlySet<string>): Ledger {
+  const kept = Object.entries(ledger.users).filter(
+    ([name, { days }]) => names.has(name) || Object.keys(days).length > 0
+  )
   return { ...ledger, users: Object.fromEntries(kept) }
 }

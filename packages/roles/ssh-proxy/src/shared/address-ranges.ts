@@ -2,7 +2,7 @@
 import { containsRange, parseRange } from '@hivemind/contracts'
 
 /** Names the source of a client: its IPv4 address, or its /64 of IPv6, since one host has all of that. */
-export function sourceOf (address: string): string {
+export function sourceOf(address: string): string {
   const first = parseRange(address)?.first ?? 0n
   return first >> 32n === 0xffffn ? `4/${first}` : `6/${first >> 64n}`
 }
@@ -15,16 +15,17 @@ export const siteOf = (source: string): string =>
 const WILDCARD = /^(?=.*[*?])(?!(?:[^*]*\*){5})(?:[\d.*?]+|[0-9A-Fa-f*?]*:[0-9A-Fa-f:.*?]*)$/
 
 /** @returns the first entry of a `from=` that is no address, range or wildcard for addresses */
-export const invalidOrigin = (from: string): string | undefined => from.split(',').find(entry => {
-  const pattern = entry.replace(/^!/, '')
-  return !WILDCARD.test(pattern) && (pattern.includes('%') || parseRange(pattern) === null)
-})
+export const invalidOrigin = (from: string): string | undefined =>
+  from.split(',').find(entry => {
+    const pattern = entry.replace(/^!/, '')
+    return !WILDCARD.test(pattern) && (pattern.includes('%') || parseRange(pattern) === null)
+  })
 
 /** A socket that takes both versions of IP tells an IPv4 address as `::ffff:10.0.0.1`. */
 export const plainAddress = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/, '')
 
 /** Whether a `from=` admits a client: an entry matches its address, and none that begins with `!`. */
-export function matchesFromOption (from: string, address: string): boolean {
+export function matchesFromOption(from: string, address: string): boolean {
   const plain = plainAddress(address)
   const matching = from.split(',').filter(entry => {
     const pattern = entry.replace(/^!/, '')

@@ -19,7 +19,8 @@ const PAUSE_MS = 400
 const REPEAT_MS = 30_000
 
 /** An allowance holds for one `version` of the user's resource, because the next version may have another quota. */
-const schema = z.array(z.object({ id: z.string().max(64), version: z.int().min(1), bytes: z.number().min(0) }))
+const schema = z
+  .array(z.object({ id: z.string().max(64), version: z.int().min(1), bytes: z.number().min(0) }))
   .max(USERS_MAX)
 export type Allowance = z.output<typeof schema>[number]
 
@@ -33,7 +34,7 @@ export class AllowanceQueue {
   readonly #waiting = new Map<string, Allowance>()
   #sentAt = -Infinity
 
-  offer (allowance: Allowance, now: number): void {
+  offer(allowance: Allowance, now: number): void {
     const { id, version, bytes } = allowance
     const last = this.#sent.get(id)
     const holds = last?.version === version && bytes >= last.bytes * 0.75 && Math.abs(now - last.at) < REPEAT_MS
@@ -41,7 +42,7 @@ export class AllowanceQueue {
   }
 
   /** @returns those to send now */
-  take (now: number): readonly Allowance[] {
+  take(now: number): readonly Allowance[] {
     if (this.#waiting.size === 0 || Math.abs(now - this.#sentAt) < PAUSE_MS) return []
     this.#sentAt = now
     for (const [id, { at }] of this.#sent) if (Math.abs(now - at) >= REPEAT_MS) this.#sent.delete(id)
@@ -59,12 +60,12 @@ export class Allowances {
   readonly #heard = new Map<string, Allowance>()
 
   /** @throws {ZodError} for an invalid value */
-  receive (value: unknown, rows: ReadonlyMap<string, ResourceRow>): void {
+  receive(value: unknown, rows: ReadonlyMap<string, ResourceRow>): void {
     for (const allowance of schema.parse(value)) this.#heard.set(allowance.id, allowance)
     for (const id of this.#heard.keys()) if (!rows.has(id)) this.#heard.delete(id)
   }
 
-  bytesOf (row: Pick<ResourceRow, 'id' | 'version'> | undefined): number {
+  bytesOf(row: Pick<ResourceRow, 'id' | 'version'> | undefined): number {
     const heard = this.#heard.get(row?.id ?? '')
     return heard !== undefined && heard.version === row?.version ? heard.bytes : 0
   }

@@ -9,12 +9,12 @@ const NEVER = /^(?:|-|never|none|no)$/i
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 
 /** Time in milliseconds of a stored date: a day begins at midnight UTC. Infinity for never, NaN when it is invalid. */
-export function expiryTime (text: string): number {
+export function expiryTime(text: string): number {
   if (text === '') return Infinity
   if (!ISO.test(text)) return NaN
   const ms = Date.parse(text)
   // `Date.parse` takes the 31st of February for the 3rd of March.
-  return isDay(...text.slice(0, 10).split('-').map(Number) as [number, number, number]) ? ms : NaN
+  return isDay(...(text.slice(0, 10).split('-').map(Number) as [number, number, number])) ? ms : NaN
 }
 
 /**
@@ -23,7 +23,7 @@ export function expiryTime (text: string): number {
  * @returns a date or a time in UTC as ISO 8601 has it; empty for never
  * @throws {SyntaxError} whose message completes "expected"
  */
-export function parseExpiry (text: string): string {
+export function parseExpiry(text: string): string {
   const given = text.trim()
   if (NEVER.test(given)) return ''
   const [, date = given, time] = /^(.+?)(?:T|\s+)(\d{1,2}:\d\d.*)$/.exec(given) ?? []
@@ -37,13 +37,14 @@ export function parseExpiry (text: string): string {
 }
 
 /** People who type a day often mean its end. @returns a sentence for them, if the stored expiry is a day */
-export const expiryNotes = (stored: string): readonly string[] => stored.length === 10
-  ? [`access ends when ${stored} begins, at 00:00 UTC; to include that day, give "${stored} 24:00"`]
-  : []
+export const expiryNotes = (stored: string): readonly string[] =>
+  stored.length === 10
+    ? [`access ends when ${stored} begins, at 00:00 UTC; to include that day, give "${stored} 24:00"`]
+    : []
 
 type Parts = readonly [year: number, month: number, day: number]
 
-function parseDateParts (date: string): Parts {
+function parseDateParts(date: string): Parts {
   const [, year, month, day] = /^(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})$/.exec(date) ?? []
   if (year !== undefined) return [Number(year), Number(month), Number(day)]
   const dotted = /^(\d{1,2})\.\s?(\d{1,2})\.\s?(\d{4})$/.exec(date)
@@ -63,15 +64,18 @@ function parseDateParts (date: string): Parts {
 }
 
 /** Countries differ in whether the day or the month comes first. So accept a date only if it has a single reading. */
-function unambiguousDate (text: string, first: number, second: number, year: number): Parts {
-  const [asDay, asMonth]: readonly Parts[] = [[year, second, first], [year, first, second]]
+function unambiguousDate(text: string, first: number, second: number, year: number): Parts {
+  const [asDay, asMonth]: readonly Parts[] = [
+    [year, second, first],
+    [year, first, second]
+  ]
   if (asDay === undefined || asMonth === undefined || first === second || !isDay(...asMonth)) return asDay ?? [0, 0, 0]
   if (!isDay(...asDay)) return asMonth
   const [one, other] = [asDay, asMonth].map(parts => parts.map(part => String(part).padStart(2, '0')).join('-'))
   throw new SyntaxError(`a date with one meaning: "${text}" may be ${one} or ${other}`)
 }
 
-function timeOf (text: string): string {
+function timeOf(text: string): string {
   const [, hour = '', minute = '', second = '00', zone = 'Z'] =
     /^(\d{1,2}):(\d\d)(?::(\d\d))?(?:\.\d+)?\s*(Z|UTC|GMT|[+-]\d\d:?\d\d)?$/i.exec(text) ?? []
   const offset = /\d/.test(zone) ? `${zone.slice(0, 3)}:${zone.slice(-2)}` : 'Z'
@@ -82,5 +86,7 @@ const isDay = (year: number, month: number, day: number): boolean =>
   new Date(Date.UTC(year, month - 1, day)).getUTCMonth() === month - 1 && day >= 1
 
 const noDate = (text: string): SyntaxError =>
-  new SyntaxError('a date such as 2030-01-31, with four digits for the year, or a time such as 2030-01-31T18:00:00Z; ' +
-    `found "${text.slice(0, 80)}"`)
+  new SyntaxError(
+    'a date such as 2030-01-31, with four digits for the year, or a time such as 2030-01-31T18:00:00Z; ' +
+      `found "${text.slice(0, 80)}"`
+  )

@@ -26,15 +26,18 @@ type FieldCheck = (fields: readonly Buffer[]) => string | null
 
 /** For each key type: its number of fields, including the type itself, and a check that returns a problem or null. */
 const TYPES: Readonly<Record<string, readonly [fields: number, problem: FieldCheck]>> = {
-  'ssh-ed25519': [2, ([, point]) => point?.length === 32 ? null : 'it has an invalid length'],
-  'ssh-rsa': [3, ([, , modulus]) => {
-    const bits = BigInt(`0x0${modulus?.toString('hex') ?? ''}`).toString(2).length
-    return bits >= RSA_BITS_MIN ? null : `it has ${bits} bits, expected at least ${RSA_BITS_MIN}`
-  }],
+  'ssh-ed25519': [2, ([, point]) => (point?.length === 32 ? null : 'it has an invalid length')],
+  'ssh-rsa': [
+    3,
+    ([, , modulus]) => {
+      const bits = BigInt(`0x0${modulus?.toString('hex') ?? ''}`).toString(2).length
+      return bits >= RSA_BITS_MIN ? null : `it has ${bits} bits, expected at least ${RSA_BITS_MIN}`
+    }
+  ],
   'ecdsa-sha2-nistp256': [3, fields => curveProblem(fields, 'nistp256', 65)],
   'ecdsa-sha2-nistp384': [3, fields => curveProblem(fields, 'nistp384', 97)],
   'ecdsa-sha2-nistp521': [3, fields => curveProblem(fields, 'nistp521', 133)],
-  'sk-ssh-ed25519@openssh.com': [3, ([, point]) => point?.length === 32 ? null : 'it has an invalid length'],
+  'sk-ssh-ed25519@openssh.com': [3, ([, point]) => (point?.length === 32 ? null : 'it has an invalid length')],
   'sk-ecdsa-sha2-nistp256@openssh.com': [4, fields => curveProblem(fields, 'nistp256', 65)]
 }
 
@@ -43,9 +46,14 @@ const curveProblem = ([, curve, point]: readonly Buffer[], name: string, length:
 
 /** What people paste instead of a public key. */
 const OTHERS: ReadonlyArray<readonly [RegExp, string]> = [
-  [/PRIVATE KEY-----|PuTTY-User-Key-File/,
-    'this is a private key, which nobody else may see: replace it, and give the public one, from the file that ends in .pub'],
-  [/BEGIN SSH2 PUBLIC KEY/, 'this key of RFC 4716 is incomplete; copy all its lines, or convert it: ssh-keygen -i -f FILE'],
+  [
+    /PRIVATE KEY-----|PuTTY-User-Key-File/,
+    'this is a private key, which nobody else may see: replace it, and give the public one, from the file that ends in .pub'
+  ],
+  [
+    /BEGIN SSH2 PUBLIC KEY/,
+    'this key of RFC 4716 is incomplete; copy all its lines, or convert it: ssh-keygen -i -f FILE'
+  ],
   [/BEGIN (RSA )?PUBLIC KEY/, 'this is a key in PEM format; convert it: ssh-keygen -i -m PKCS8 -f FILE'],
   [/(^|\s)ssh-dss\s/, 'OpenSSH accepts no DSA keys any more; make another one: ssh-keygen -t ed25519'],
   [/-cert-v01@openssh\.com/, 'this is a certificate, expected the public key alone']
@@ -54,12 +62,20 @@ const OTHERS: ReadonlyArray<readonly [RegExp, string]> = [
 const RFC_4716 = /-{4} BEGIN SSH2 PUBLIC KEY -{4}((?:(?!-{4} )[\s\S])*)-{4} END SSH2 PUBLIC KEY -{4}/g
 
 /** Write each key of RFC 4716 on one line. Empty lines replace the others, so that the numbers of lines stay. */
-export const withoutRfc4716 = (text: string): string => text.replace(RFC_4716, (block, inner: string) => {
-  const lines = inner.replace(/\\(?:\r\n?|\n)/g, '').split(/[\r\n]+/).map(line => line.trim())
-  const comment = lines.map(line => /^Comment:\s*"?(.*?)"?$/i.exec(line)?.[1]).find(found => found !== undefined) ?? ''
-  const blob = lines.filter(line => !line.includes(':')).join('').replaceAll(' ', '')
-  return `${blob} ${comment}${'\n'.repeat(block.split(/\r\n?|\n/).length - 1)}`
-})
+export const withoutRfc4716 = (text: string): string =>
+  text.replace(RFC_4716, (block, inner: string) => {
+    const lines = inner
+      .replace(/\\(?:\r\n?|\n)/g, '')
+      .split(/[\r\n]+/)
+      .map(line => line.trim())
+    const comment =
+      lines.map(line => /^Comment:\s*"?(.*?)"?$/i.exec(line)?.[1]).find(found => found !== undefined) ?? ''
+    const blob = lines
+      .filter(line => !line.includes(':'))
+      .join('')
+      .replaceAll(' ', '')
+    return `${blob} ${comment}${'\n'.repeat(block.split(/\r\n?|\n/).length - 1)}`
+  })
 
 /** A key as the line that is stored in the log. */
 export const lineOf = ({ from, type, blob, comment }: PublicKey): string =>
@@ -70,12 +86,19 @@ export const lineOf = ({ from, type, blob, comment }: PublicKey): string =>
  *
  * @throws {Error} why it contains none, or which one is invalid
  */
-export function parsePublicKeys (given: string): readonly PublicKey[] {
+export function parsePublicKeys(given: string): readonly PublicKey[] {
   const text = withoutRfc4716(given)
   const other = OTHERS.find(([form]) => form.test(text))
   if (other !== undefined) throw new Error(other[1])
-  const lines = text.replace(/^\uFEFF/, '').split(/[\r\n]+/)
-    .map(line => line.trim().replace(/^(["'])(.*)\1$/, '$2').trim())
+  const lines = text
+    .replace(/^\uFEFF/, '')
+    .split(/[\r\n]+/)
+    .map(line =>
+      line
+        .trim()
+        .replace(/^(["'])(.*)\1$/, '$2')
+        .trim()
+    )
     .filter(line => line !== '' && !line.startsWith('#'))
   const keys: PublicKey[] = []
   while (lines.length > 0) keys.push(takeKey(lines))
@@ -83,7 +106,7 @@ export function parsePublicKeys (given: string): readonly PublicKey[] {
   return keys
 }
 
-function takeKey (lines: string[]): PublicKey {
+function takeKey(lines: string[]): PublicKey {
   const { line, ...options } = takeOptions(lines.shift() ?? '')
   const words = line.split(/\s+/)
   if (words.length === 1 && Object.hasOwn(TYPES, line) && lines[0] !== undefined) {
@@ -102,14 +125,17 @@ function takeKey (lines: string[]): PublicKey {
   if (type !== undefined && type !== found) throw new Error(`the key says that it is ${type}, but contains ${found}`)
   const problem = TYPES[found]?.[1](fields) ?? null
   if (problem !== null) throw new Error(`the key ${shown} cannot be used: ${problem}`)
-  const comment = words.join(' ').replace(/[^\x20-\x7e]/g, '?').slice(0, COMMENT_MAX)
+  const comment = words
+    .join(' ')
+    .replace(/[^\x20-\x7e]/g, '?')
+    .slice(0, COMMENT_MAX)
   return { type: found, blob: bytes.toString('base64'), comment, fingerprint: fingerprintOf(bytes), ...options }
 }
 
 /** `from=`, and options that forbid what a proxy never permits. Dropping any other would give the key more rights. */
 const OPTION = /^(?:from="([^"]*)"|no-(?:pty|agent-forwarding|x11-forwarding|user-rc))(?:,|\s+)/i
 
-function takeOptions (whole: string): { readonly line: string, readonly from?: string } {
+function takeOptions(whole: string): { readonly line: string; readonly from?: string } {
   let line = whole
   const origins: string[] = []
   for (let found = OPTION.exec(line); found !== null; found = OPTION.exec(line)) {
@@ -121,15 +147,17 @@ function takeOptions (whole: string): { readonly line: string, readonly from?: s
   if (origins.length > 1) throw new Error('the key has from= twice; expected one list, with commas')
   const invalid = invalidOrigin(from)
   if (invalid === undefined) return { line, from }
-  throw new Error(`from= has ${JSON.stringify(invalid.slice(0, 60))}; expected an address, a range such as ` +
-    '192.0.2.0/24, or 192.0.2.*, since proxies do not look up the names of clients')
+  throw new Error(
+    `from= has ${JSON.stringify(invalid.slice(0, 60))}; expected an address, a range such as ` +
+      '192.0.2.0/24, or 192.0.2.*, since proxies do not look up the names of clients'
+  )
 }
 
 /** Take words from the line, and from the following ones, until the key is complete. */
-function takeBlob (words: string[], lines: string[]): Buffer {
+function takeBlob(words: string[], lines: string[]): Buffer {
   let text = ''
   while (true) {
-    if (words.length === 0) words.push(...lines.shift()?.split(/\s+/) ?? [])
+    if (words.length === 0) words.push(...(lines.shift()?.split(/\s+/) ?? []))
     const word = words.shift()
     if (word === undefined || !/^[A-Za-z0-9+/]+={0,2}$/.test(word))
       throw new Error('the key is incomplete; copy the whole line')
@@ -152,7 +180,7 @@ function takeBlob (words: string[], lines: string[]): Buffer {
 const lengthOf = (fields: readonly Buffer[]): number => fields.reduce((sum, { length }) => sum + 4 + length, 0)
 
 /** Split a key into its length-prefixed fields. An incomplete last field is left out. */
-function fieldsOf (bytes: Buffer): readonly Buffer[] {
+function fieldsOf(bytes: Buffer): readonly Buffer[] {
   const fields: Buffer[] = []
   let at = 0
   while (at + 4 <= bytes.length) {

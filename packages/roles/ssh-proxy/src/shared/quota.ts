@@ -5,10 +5,15 @@ import { formatExactSize } from '@hivemind/system'
 type CalendarPeriod = 'day' | 'week' | 'month'
 /** `month from 15` begins on the 15th of each month. */
 export type Period = CalendarPeriod | `month from ${number}`
-export interface Quota { readonly bytes: number, readonly period: Period }
+export interface Quota {
+  readonly bytes: number
+  readonly period: Period
+}
 
 const PERIODS: Readonly<Record<CalendarPeriod, RegExp>> = {
-  day: /^(?:d|days?|daily)$/i, week: /^(?:w|weeks?|weekly)$/i, month: /^(?:mo|months?|monthly)$/i
+  day: /^(?:d|days?|daily)$/i,
+  week: /^(?:w|weeks?|weekly)$/i,
+  month: /^(?:mo|months?|monthly)$/i
 }
 const QUOTA = /^(.*?\d\s*[a-z]*)\s*(?:\/|,|\bper\b|\ba\b|\s)\s*([a-z]+)$/i
 const FIRST_DAY = /\sfrom (?:the )?(\d+)(?:st|nd|rd|th)?$/i
@@ -21,7 +26,7 @@ const DAY_MS = 86_400_000
  * @returns null for no limit
  * @throws {SyntaxError} whose message completes "expected"
  */
-export function parseQuota (text: string): Quota | null {
+export function parseQuota(text: string): Quota | null {
   const given = text.trim()
   if (NONE.test(given)) return null
   const [, size = '', word = ''] = QUOTA.exec(given.replace(FIRST_DAY, '').trimEnd()) ?? []
@@ -33,7 +38,7 @@ export function parseQuota (text: string): Quota | null {
   const day = firstDayOf(given)
   if (FIRST_DAY.test(given) && (period !== 'month' || day < 1 || day > 31))
     throw new SyntaxError(`a month from a day up to 31, such as "50GB/month from 15"; found "${given.slice(0, 80)}"`)
-  return { bytes, period: day === 1 ? period as CalendarPeriod : `month from ${day}` }
+  return { bytes, period: day === 1 ? (period as CalendarPeriod) : `month from ${day}` }
 }
 
 const firstDayOf = (text: string): number => Number(FIRST_DAY.exec(text)?.[1] ?? 1)
@@ -41,13 +46,13 @@ const firstDayOf = (text: string): number => Number(FIRST_DAY.exec(text)?.[1] ??
 export const namesFirstDay = (quota: string): boolean => FIRST_DAY.test(quota.trim())
 
 /** As it is stored: `50GB/month`; empty for no limit. */
-export function quotaText (quota: Quota | null): string {
+export function quotaText(quota: Quota | null): string {
   if (quota === null) return ''
   return `${formatExactSize(quota.bytes)}/${quota.period}`
 }
 
 /** The period that contains a time: its first day, and the first one after it. In milliseconds. */
-export function periodAt (period: Period, now: number): { readonly start: number, readonly end: number } {
+export function periodAt(period: Period, now: number): { readonly start: number; readonly end: number } {
   const date = new Date(now)
   const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()]
   if (period.startsWith('month')) {
@@ -69,7 +74,7 @@ export type OwnPeriods = ReadonlyMap<string, Period>
 export type DailyBytes = Readonly<Record<string, number>>
 
 /** The bytes of the days in the present period. */
-export function bytesIn (period: Period, days: DailyBytes, now: number): number {
+export function bytesIn(period: Period, days: DailyBytes, now: number): number {
   const { start, end } = periodAt(period, now)
   const [first, next] = [dayText(start), dayText(end)]
   let bytes = 0

@@ -12,10 +12,16 @@ export const unknownUser = (name: string): Error => notFound(`there is no user "
 /** What commands show of users in a table. */
 export const USER_COLUMNS = ['name', 'access', 'groups', 'keys', 'expires', 'quota']
 
-export interface User extends UserDefinition { readonly id: string, readonly name: string }
+export interface User extends UserDefinition {
+  readonly id: string
+  readonly name: string
+}
 
-export const userOf = ({ id, name, definition: given }: Pick<ResourceRow, 'id' | 'name' | 'definition'>): User =>
-  ({ ...USER.schema.parse(given), id, name })
+export const userOf = ({ id, name, definition: given }: Pick<ResourceRow, 'id' | 'name' | 'definition'>): User => ({
+  ...USER.schema.parse(given),
+  id,
+  name
+})
 
 /** A new user without anything. */
 export const NEW_USER: UserDefinition = USER.schema.parse({})

@@ -17,12 +17,16 @@ const HINT_MS = 60_000
 const hints = z.array(z.object({ id: z.string().max(64), version: z.int().min(1) })).max(USERS_MAX)
 
 /** Tell all nodes about users who were disabled or removed. It may be lost, and the log follows. */
-export async function announceWithdrawn (
-  users: readonly Pick<ResourceRow, 'id' | 'version'>[], { broadcast, log }: Pick<Context<unknown>, 'broadcast' | 'log'>
+export async function announceWithdrawn(
+  users: readonly Pick<ResourceRow, 'id' | 'version'>[],
+  { broadcast, log }: Pick<Context<unknown>, 'broadcast' | 'log'>
 ): Promise<void> {
   for (let from = 0; from < users.length; from += USERS_MAX) {
     try {
-      await broadcast(WITHDRAWN, users.slice(from, from + USERS_MAX).map(({ id, version }) => ({ id, version })))
+      await broadcast(
+        WITHDRAWN,
+        users.slice(from, from + USERS_MAX).map(({ id, version }) => ({ id, version }))
+      )
     } catch (error) {
       return log('debug', `the log alone tells other nodes who is disabled: ${(error as Error).message}`)
     }
@@ -31,24 +35,26 @@ export async function announceWithdrawn (
 
 export class Withdrawals {
   /** By the id of the user: the version of the resource that withdraws the access, and when this was heard. */
-  readonly #heard = new Map<string, { readonly version: number, readonly at: number }>()
+  readonly #heard = new Map<string, { readonly version: number; readonly at: number }>()
 
   /** @returns names of users that must lose access now. @throws {ZodError} for an invalid value */
-  receive (value: unknown, rows: ReadonlyMap<string, ResourceRow>, now: number): ReadonlySet<string> {
+  receive(value: unknown, rows: ReadonlyMap<string, ResourceRow>, now: number): ReadonlySet<string> {
     const news = hints.parse(value).filter(({ id, version }) => (rows.get(id)?.version ?? Infinity) < version)
     for (const { id, version } of news) this.#heard.set(id, { version, at: now })
     return new Set(news.flatMap(({ id }) => rows.get(id)?.name ?? []))
   }
 
   /** The users as they are with the changes that the log does not contain yet. */
-  apply (
-    users: readonly User[], rows: ReadonlyMap<string, ResourceRow>, { degraded }: { readonly degraded: boolean },
+  apply(
+    users: readonly User[],
+    rows: ReadonlyMap<string, ResourceRow>,
+    { degraded }: { readonly degraded: boolean },
     now: number
   ): readonly User[] {
     for (const [id, { version, at }] of this.#heard)
       if ((rows.get(id)?.version ?? Infinity) >= version || (!degraded && Math.abs(now - at) > HINT_MS))
         this.#heard.delete(id)
     if (this.#heard.size === 0) return users
-    return users.map(user => this.#heard.has(user.id) ? { ...user, enabled: false, reason: 'a moment ago' } : user)
+    return users.map(user => (this.#heard.has(user.id) ? { ...user, enabled: false, reason: 'a moment ago' } : user))
   }
 }

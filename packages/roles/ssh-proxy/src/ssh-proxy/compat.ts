@@ -5,8 +5,12 @@ import { SESSIONS } from './discovery/candidates.ts'
 
 /** Proxies of 0.1.5 would take the facts of a name server for those of a proxy, so they must not be sent any. */
 export const compat = {
-  manifests: [{
-    releases: ['0.1.5'], resources: [USER.name, MACHINE.name, POOL.name, GUEST_KINDS.network], performs: [],
-    feeds: [USERS, SESSIONS]
-  }]
+  manifests: [
+    {
+      releases: ['0.1.5'],
+      resources: [USER.name, MACHINE.name, POOL.name, GUEST_KINDS.network],
+      performs: [],
+      feeds: [USERS, SESSIONS]
+    }
+  ]
 }

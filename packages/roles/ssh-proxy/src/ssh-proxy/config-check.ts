@@ -14,7 +14,11 @@ export const GREP = '/usr/bin/grep'
 
 /** Debian's packages, with a program of each. */
 export const systemPackages = {
-  'openssh-server': SSHD, 'openssh-client': SSH_KEYGEN, grep: GREP, iproute2: SS, 'perl-base': PERL
+  'openssh-server': SSHD,
+  'openssh-client': SSH_KEYGEN,
+  grep: GREP,
+  iproute2: SS,
+  'perl-base': PERL
 }
 
 /** The account that everybody logs in as. Only root can let users log in as another one. */
@@ -23,8 +27,9 @@ export const loginOf = ({ login }: Pick<Config, 'login'>): string => {
   return login ?? (uid === 0 ? 'nobody' : username)
 }
 
-export async function checkConfig (
-  config: Config, { self, runsHere, present }: ConfigCheck<Config>
+export async function checkConfig(
+  config: Config,
+  { self, runsHere, present }: ConfigCheck<Config>
 ): Promise<string | null> {
   if (!runsHere) return null
   const missing = Object.values(systemPackages).find(path => !isExecutable(path))
@@ -33,25 +38,33 @@ export async function checkConfig (
   if (guardProblem !== '') return `deny and forwardLogDays do not work on this node: ${guardProblem}`
   const isOurs = present?.port === config.port
   const address = addressOf(config, self.name, null) // The address of the node may still change.
-  return await loginProblem(config) ?? (address === null ? null : await portProblem(config.port, address, isOurs))
+  return (await loginProblem(config)) ?? (address === null ? null : await portProblem(config.port, address, isOurs))
 }
 
-function isExecutable (path: string): boolean {
+function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK)
     return true
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
-async function loginProblem (config: Config): Promise<string | null> {
+async function loginProblem(config: Config): Promise<string | null> {
   const { uid, username } = userInfo()
-  if (config.accounts === 'system') return uid !== 0
-    ? `accounts is "system", but the role runs as ${username}, and only root can create accounts`
-    : isExecutable(VIPW) ? null : `${VIPW} is missing on this node; install the package passwd`
+  if (config.accounts === 'system')
+    return uid !== 0
+      ? `accounts is "system", but the role runs as ${username}, and only root can create accounts`
+      : isExecutable(VIPW)
+        ? null
+        : `${VIPW} is missing on this node; install the package passwd`
   const login = loginOf(config)
   if (uid !== 0 && login !== username)
     return `login is ${login}, but the role runs as ${username}, and only root can let users log in as another account`
-  const found = await run('id', ['-u', login]).then(({ stdout }) => Number(stdout), () => null)
+  const found = await run('id', ['-u', login]).then(
+    ({ stdout }) => Number(stdout),
+    () => null
+  )
   if (found === null) return `login: there is no account "${login}" on this node`
   return found === 0 ? 'login: users must not log in as root; choose another account' : null
 }

@@ -17,9 +17,9 @@ const targets = z.array(target).max(256).default([])
 
 /** In settings, the first IP address that the node advertises. */
 const OWN_ADDRESS = 'node'
-const address = z.string().refine(
-  text => text === OWN_ADDRESS || ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address, or "node"'
-)
+const address = z
+  .string()
+  .refine(text => text === OWN_ADDRESS || ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address, or "node"')
 /** The default number of sessions with which a node is full. */
 const CAPACITY = 50
 /** The default is the fixed value of release 0.1.1, because the setting cannot be changed during an upgrade. */
@@ -29,57 +29,115 @@ const megabits = z.number().min(0.001).max(1_000_000)
 
 export const config = z.strictObject({
   port: z.int().min(1).max(65_535).default(2_222).describe('Port to listen on.'),
-  address: z.union([address, z.record(z.string(), address)]).optional()
-    .describe('Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
-      'of a node. With `node`, it is the first one that the node advertises.'),
-  targets: targets.describe('`HOST:PORT` that every user may connect to. The host may be a range such as ' +
-    '`10.0.0.0/8`, and the port one such as `8000-8099`. `*` stands for any public address, or any port.'),
-  groups: z.record(z.string().regex(GROUP, 'expected a name such as dba'), targets).default({})
+  address: z
+    .union([address, z.record(z.string(), address)])
+    .optional()
+    .describe(
+      'Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
+        'of a node. With `node`, it is the first one that the node advertises.'
+    ),
+  targets: targets.describe(
+    '`HOST:PORT` that every user may connect to. The host may be a range such as ' +
+      '`10.0.0.0/8`, and the port one such as `8000-8099`. `*` stands for any public address, or any port.'
+  ),
+  groups: z
+    .record(z.string().regex(GROUP, 'expected a name such as dba'), targets)
+    .default({})
     .describe('Where the users of a group may connect to as well.'),
-  admitUnconfirmed: z.boolean().default(false)
-    .describe('Whether a node that starts without a quorum admits the users that it knew, until the quorum is ' +
-      'back.'),
-  login: z.string().regex(NAMES.account.pattern, 'expected the name of an account').optional()
-    .describe('System account with which all users log in; by default that of the role, or `nobody` instead of ' +
-      'root.'),
-  accounts: z.enum(['shared', 'system']).default('shared')
+  admitUnconfirmed: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Whether a node that starts without a quorum admits the users that it knew, until the quorum is ' + 'back.'
+    ),
+  login: z
+    .string()
+    .regex(NAMES.account.pattern, 'expected the name of an account')
+    .optional()
+    .describe(
+      'System account with which all users log in; by default that of the role, or `nobody` instead of ' + 'root.'
+    ),
+  accounts: z
+    .enum(['shared', 'system'])
+    .default('shared')
     .describe('Whether all users log in as `login`, or each as a system account that the role creates.'),
-  capacity: z.union([connections, z.record(z.string(), connections)]).optional()
-    .describe('Sessions with which a node is full; or a number for each node by name, `*` for the others. By ' +
-      'default, a machine of the role `fleet` has what its pool says.'),
-  hysteresis: z.int().min(0).max(100_000).default(5)
+  capacity: z
+    .union([connections, z.record(z.string(), connections)])
+    .optional()
+    .describe(
+      'Sessions with which a node is full; or a number for each node by name, `*` for the others. By ' +
+        'default, a machine of the role `fleet` has what its pool says.'
+    ),
+  hysteresis: z
+    .int()
+    .min(0)
+    .max(100_000)
+    .default(5)
     .describe('A full node takes new clients again when it is this many sessions below its capacity.'),
-  bandwidth: z.union([megabits, z.record(z.string(), megabits)]).optional()
-    .describe('Megabits a second with which a node is full, in both directions together, or an object like that ' +
-      'of `capacity`; by default any number.'),
-  order: z.enum(['any', 'newest-first', 'least-used', 'fill-first']).default('any')
-    .describe('Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new ' +
-      'clients need.'),
-  room: connections.default(10).describe('New clients that the nodes in DNS must have room for; in a pool, at least its freeLow.'),
-  connectionsMax: connections.default(1_000)
-    .describe('Most connections of a node; further ones are closed at once.'),
+  bandwidth: z
+    .union([megabits, z.record(z.string(), megabits)])
+    .optional()
+    .describe(
+      'Megabits a second with which a node is full, in both directions together, or an object like that ' +
+        'of `capacity`; by default any number.'
+    ),
+  order: z
+    .enum(['any', 'newest-first', 'least-used', 'fill-first'])
+    .default('any')
+    .describe(
+      'Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new ' + 'clients need.'
+    ),
+  room: connections
+    .default(10)
+    .describe('New clients that the nodes in DNS must have room for; in a pool, at least its freeLow.'),
+  connectionsMax: connections.default(1_000).describe('Most connections of a node; further ones are closed at once.'),
   // These have no defaults here, because nodes of earlier releases refuse settings that they do not know.
-  deny: z.array(denied).max(256).optional()
+  deny: z
+    .array(denied)
+    .max(256)
+    .optional()
     .describe('`ADDRESS:PORT` that nobody may connect to, whatever the targets say. Both may be a range or `*`.'),
-  forwardLogDays: z.int().min(1).max(3_650).optional()
-    .describe('Log the time, user and target of each forward, and keep that for so many days; by default there is no log.'),
-  sessionsPerUser: connections.optional()
-    .describe('Most sessions of one user on a node; by default any number.'),
-  sessionsPerSource: connections.optional()
-    .describe('Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default ' +
-      `${DEFAULT_LIMITS.sessionsPerSource}.`),
-  pendingPerSource: z.int().min(1).max(PENDING_MAX).optional()
-    .describe(`Most connections of such a source that have not logged in yet; by default ${DEFAULT_LIMITS.pendingPerSource}.`),
-  loginSeconds: z.int().min(1).max(600).optional()
+  forwardLogDays: z
+    .int()
+    .min(1)
+    .max(3_650)
+    .optional()
+    .describe(
+      'Log the time, user and target of each forward, and keep that for so many days; by default there is no log.'
+    ),
+  sessionsPerUser: connections.optional().describe('Most sessions of one user on a node; by default any number.'),
+  sessionsPerSource: connections
+    .optional()
+    .describe(
+      'Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default ' +
+        `${DEFAULT_LIMITS.sessionsPerSource}.`
+    ),
+  pendingPerSource: z
+    .int()
+    .min(1)
+    .max(PENDING_MAX)
+    .optional()
+    .describe(
+      `Most connections of such a source that have not logged in yet; by default ${DEFAULT_LIMITS.pendingPerSource}.`
+    ),
+  loginSeconds: z
+    .int()
+    .min(1)
+    .max(600)
+    .optional()
     .describe(`Time that a client has to log in; by default ${LOGIN_SECONDS}.`),
-  service: z.string().regex(NAMES.label.pattern, 'expected a name such as ssh-proxy').default('ssh-proxy')
+  service: z
+    .string()
+    .regex(NAMES.label.pattern, 'expected a name such as ssh-proxy')
+    .default('ssh-proxy')
     .describe('Name of the service in DNS.')
 })
 export type Config = z.output<typeof config>
 
 /** The targets of all users. */
-export const allTargets = ({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] =>
-  [...new Set([...targets, ...Object.values(groups).flat()])]
+export const allTargets = ({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] => [
+  ...new Set([...targets, ...Object.values(groups).flat()])
+]
 
 /** Whether each session needs a guard, whatever its targets are. */
 export const guardsAll = ({ deny = [], forwardLogDays }: Config): boolean =>
@@ -93,7 +151,7 @@ const GROUPS_PUBLISHED_MAX = 100
  *
  * @returns the groups that have targets, or null if all users have some
  */
-export function groupsWithTargets ({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] | null {
+export function groupsWithTargets({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] | null {
   const found = Object.keys(groups).filter(group => groups[group]?.length !== 0)
   return targets.length > 0 || found.length > GROUPS_PUBLISHED_MAX ? null : found
 }
@@ -113,7 +171,9 @@ export const bandwidthOf = ({ bandwidth }: Pick<Config, 'bandwidth'>, node: stri
  * @param own - what to return if the setting is `node`
  */
 export const addressOf = <Own>(
-  { address }: Pick<Config, 'address'>, node: string, own: Own
+  { address }: Pick<Config, 'address'>,
+  node: string,
+  own: Own
 ): string | undefined | Own => {
   const wanted = typeof address === 'object' ? valueFor(address, node) : address
   return wanted === OWN_ADDRESS ? own : wanted

@@ -23,7 +23,6 @@ import { readState } from './sessions.ts'
 import { PROGRAM } from './statistics.ts'
 import { trackView } from './view.ts'
 
-
 const proxy = new SshProxy()
 
 export const role = defineRole({
@@ -34,27 +33,36 @@ export const role = defineRole({
   degraded: 'continue',
   stallMs: 300_000,
   watches: {
-    members: true, resources: [USER.name, MACHINE.name, POOL.name, GUEST_KINDS.network],
+    members: true,
+    resources: [USER.name, MACHINE.name, POOL.name, GUEST_KINDS.network],
     feeds: [USERS, SESSIONS, NAME_SERVERS.name]
   },
   publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS.name]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
   receives: {
-    [WITHDRAWN]: (value, from, context) => { proxy.onWithdrawn(value, from, context) },
-    [ALLOWANCES]: (value, from, context) => { proxy.onAllowances(value, from, context) }
+    [WITHDRAWN]: (value, from, context) => {
+      proxy.onWithdrawn(value, from, context)
+    },
+    [ALLOWANCES]: (value, from, context) => {
+      proxy.onAllowances(value, from, context)
+    }
   },
   secrets: [HOST_KEY_SECRET],
   config,
   checkConfig,
   systemPackages,
-  ports ({ port, ...settings }) {
+  ports({ port, ...settings }) {
     const address = addressOf(settings, '*', null)
     return [address === null ? { port, from: 'nodes' } : { port, onDemand: address !== undefined }]
   },
   track: trackView,
-  checkResource: (row, { users, capabilities }) => row.kind !== USER.name ? null
-    : userProblem(userOf(row), users) ?? upgradeProblem([userOf(row)], capabilities()),
-  losses: (change, view, config) => change.type === 'settings' ? [...lostBySettings(config, change.config, view)]
-    : change.type === 'secret' ? lostBySecret(change.name, view) : [],
+  checkResource: (row, { users, capabilities }) =>
+    row.kind !== USER.name ? null : (userProblem(userOf(row), users) ?? upgradeProblem([userOf(row)], capabilities())),
+  losses: (change, view, config) =>
+    change.type === 'settings'
+      ? [...lostBySettings(config, change.config, view)]
+      : change.type === 'secret'
+        ? lostBySecret(change.name, view)
+        : [],
   processes: {
     [PROGRAM]: {
       lifetime: 'role',
@@ -64,12 +72,24 @@ export const role = defineRole({
     }
   },
   reconcile: async (view, context) => await proxy.reconcile(view, context),
-  release: async (reason, context) => { if (reason === 'removed') await proxy.cleanUp(context) },
+  release: async (reason, context) => {
+    if (reason === 'removed') await proxy.cleanUp(context)
+  },
   every: {
     sessions: { ms: 250, run: async context => await proxy.publishSessions(context) },
-    connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
+    connections: {
+      ms: 5_000,
+      run: context => {
+        proxy.reportConnections(context)
+      }
+    },
     probe: { ms: SelfCheck.EVERY_MS, run: async () => await proxy.probe() },
-    forwards: { ms: 60_000, run: ({ config }) => { expireForwards(config.forwardLogDays, steadyNow()) } },
+    forwards: {
+      ms: 60_000,
+      run: ({ config }) => {
+        expireForwards(config.forwardLogDays, steadyNow())
+      }
+    },
     usage: { ms: 250, run: async context => await proxy.publishUsage(context) }
   },
   problems: context => proxy.problems(context),

@@ -15,15 +15,19 @@ export interface Limits {
 export const DEFAULT_LIMITS = { pendingPerSource: 50, sessionsPerSource: 250, sessionsPerUser: Infinity } as const
 
 /** Whether settings replace a default limit on sessions. */
-export const limitsSessions = (
-  settings: { readonly sessionsPerUser?: number | undefined, readonly sessionsPerSource?: number | undefined }
-): boolean => settings.sessionsPerUser !== undefined || settings.sessionsPerSource !== undefined
+export const limitsSessions = (settings: {
+  readonly sessionsPerUser?: number | undefined
+  readonly sessionsPerSource?: number | undefined
+}): boolean => settings.sessionsPerUser !== undefined || settings.sessionsPerSource !== undefined
 
 /** Clients that have not logged in yet; sshd limits them to the same number by default. */
 export const PENDING_MAX = 100
 
 /** A connection: `source` is that of `sourceOf`, and `user` is empty until the login. */
-export interface Client { readonly source: string, readonly user: string }
+export interface Client {
+  readonly source: string
+  readonly user: string
+}
 
 export const isLoggedIn = ({ user }: Pick<Client, 'user'>): boolean => user !== ''
 
@@ -36,23 +40,25 @@ export type ConnectionDecision<One> = { readonly refusal: string } | { readonly 
  *
  * @param clients - all connections, the oldest first
  */
-export function decideConnection<One extends Client> (
-  source: string, clients: readonly One[], limits: Limits
+export function decideConnection<One extends Client>(
+  source: string,
+  clients: readonly One[],
+  limits: Limits
 ): ConnectionDecision<One> {
   const pending = clients.filter(client => !isLoggedIn(client))
   const own = pending.filter(client => client.source === source).length
   if (own >= limits.pendingPerSource) return { refusal: `it has ${own} connections without a login` }
   if (clients.length < limits.connectionsMax && pending.length < PENDING_MAX) return { displaces: null }
   const bySite = Map.groupBy(pending, client => siteOf(client.source))
-  const most = [...bySite.values()].reduce((one, other) => other.length > one.length ? other : one, [])
+  const most = [...bySite.values()].reduce((one, other) => (other.length > one.length ? other : one), [])
   if (most[0] !== undefined && most.length > (bySite.get(siteOf(source))?.length ?? 0)) return { displaces: most[0] }
   return { refusal: `the proxy has ${clients.length} connections, ${pending.length} of them without a login` }
 }
 
-const sessionsText = (count: number): string => count === 1 ? '1 session' : `${count} sessions`
+const sessionsText = (count: number): string => (count === 1 ? '1 session' : `${count} sessions`)
 
 /** @returns why a user gets no further session, or null if the limits allow one */
-export function sessionRefusal ({ source, user }: Client, clients: readonly Client[], limits: Limits): string | null {
+export function sessionRefusal({ source, user }: Client, clients: readonly Client[], limits: Limits): string | null {
   const sessions = clients.filter(isLoggedIn)
   if (sessions.filter(client => client.user === user).length >= limits.sessionsPerUser)
     return `a user may have ${sessionsText(limits.sessionsPerUser)} on this proxy`

@@ -13,21 +13,26 @@ const someOf = (all: readonly string[]): string =>
 
 /** The hook never sees the value of a secret, so it cannot tell whether the key stays the same. */
 export const lostBySecret = (name: string, { users }: Pick<View, 'users'>): readonly string[] =>
-  name !== HOST_KEY_SECRET || users.length === 0 ? [] : [
-    'replaces the host key of the running ssh proxies, unless they have this key already; clients that know the ' +
-    'old key refuse to connect until they get the new knownHosts from "hivemind user show"'
-  ]
+  name !== HOST_KEY_SECRET || users.length === 0
+    ? []
+    : [
+        'replaces the host key of the running ssh proxies, unless they have this key already; clients that know the ' +
+          'old key refuse to connect until they get the new knownHosts from "hivemind user show"'
+      ]
 
-export function * lostBySettings (
-  before: Config, after: Config, { users, adminNetworks }: Pick<View, 'users' | 'adminNetworks'>
+export function* lostBySettings(
+  before: Config,
+  after: Config,
+  { users, adminNetworks }: Pick<View, 'users' | 'adminNetworks'>
 ): Generator<string> {
   const active = users.filter(({ enabled }) => enabled)
   if (active.length === 0) return
   for (const alike of Map.groupBy(active, ({ groups }) => groups.join()).values()) {
     const user = alike[0] as User
     const kept = targetsOf(user, after).map(parseTarget)
-    const lost = targetsOf(user, before)
-      .filter(one => lostTargets(kept, [parseTarget(one)], [], adminNetworks).length > 0)
+    const lost = targetsOf(user, before).filter(
+      one => lostTargets(kept, [parseTarget(one)], [], adminNetworks).length > 0
+    )
     if (lost.length > 0)
       yield `ends all ssh-proxy sessions of ${someOf(alike.map(({ name }) => name))}, who can no longer reach ${someOf(lost)}`
   }

@@ -2,7 +2,10 @@
 import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
 
-interface Failure { readonly node: string, readonly why: string }
+interface Failure {
+  readonly node: string
+  readonly why: string
+}
 
 export interface HiddenProxy {
   readonly address: string
@@ -15,7 +18,8 @@ export interface HiddenProxy {
 
 export const problemTypes = {
   'users-not-applied': defineProblem({
-    about: ['node'], severity: 'critical',
+    about: ['node'],
+    severity: 'critical',
     meaning: 'A proxy does not have the present users.',
     advice: 'Read `role logs`.',
     cause: ({ node, why }: Failure) =>
@@ -24,31 +28,39 @@ export const problemTypes = {
   }),
 
   'not-answering': defineProblem({
-    about: ['role'], severity: 'critical',
+    about: ['role'],
+    severity: 'critical',
     meaning: "A proxy's listener does not answer, or its sshd cannot start.",
     advice: 'Kill the listener, or repair sshd and run `role restart`.',
     cause: ({ node, why }: Failure) => `the proxy on ${node} cannot take logins: ${why}`,
     remedy: ({ node }) => [
       step('End a listener that hangs with kill -KILL, which keeps its sessions.'),
-      step('If sshd cannot start, repair its package, and have its files written again: ',
-        hivemind`role restart ssh-proxy --on ${node}`)
+      step(
+        'If sshd cannot start, repair its package, and have its files written again: ',
+        hivemind`role restart ssh-proxy --on ${node}`
+      )
     ]
   }),
 
   'host-key-unusable': defineProblem({
-    about: ['node'], severity: 'warning',
+    about: ['node'],
+    severity: 'warning',
     meaning: 'The secret with the host key cannot be used.',
     advice: 'Set a private key without a passphrase.',
     cause: ({ node, why }: Failure) =>
       `the proxy on ${node} keeps its host key, and does not use the secret ${HOST_KEY_SECRET}: ${why}`,
     remedy: () => [
-      step('Set a private key without a passphrase: ',
-        hivemind`secret set ${HOST_KEY_SECRET} --file FILE --roles ssh-proxy`)
+      step(
+        'Set a private key without a passphrase: ',
+        hivemind`secret set ${HOST_KEY_SECRET} --file FILE --roles ssh-proxy`
+      )
     ]
   }),
 
   'targets-unchecked': defineProblem({
-    about: ['node'], severity: 'critical', adminOnly: true,
+    about: ['node'],
+    severity: 'critical',
+    adminOnly: true,
     meaning: 'The proxy cannot check targets with patterns, so it keeps them closed.',
     advice: 'Name single targets, or use Linux 5.6 or later.',
     cause: ({ node, why }: Failure) =>
@@ -64,26 +76,35 @@ export const problemTypes = {
     about: ['node'],
     severity: {
       rule: 'warning if no other proxy works and `address` does not name its address; otherwise info',
-      of: ({ isOffered, isChosen }) => isOffered && !isChosen ? 'warning' : 'info'
+      of: ({ isOffered, isChosen }) => (isOffered && !isChosen ? 'warning' : 'info')
     },
     meaning: 'A proxy is behind NAT, so only clients in its network reach it.',
     advice: 'Run a proxy on a public node, or forward its ports and advertise the address of its router.',
-    cause: ({ node, address, isOffered }: HiddenProxy & { node: string }) => isOffered
-      ? `clients outside the network of ${node} reach no proxy: it is behind NAT at ${address}, and no public one works`
-      : `DNS sends no clients to the proxy on ${node}, because it is behind NAT at ${address}`,
+    cause: ({ node, address, isOffered }: HiddenProxy & { node: string }) =>
+      isOffered
+        ? `clients outside the network of ${node} reach no proxy: it is behind NAT at ${address}, and no public one works`
+        : `DNS sends no clients to the proxy on ${node}, because it is behind NAT at ${address}`,
     remedy: ({ node, address, port, isOffered, isChosen }) => [
-      ...isOffered ? [step('Run a proxy on a public node (', hivemind`node add NODE --role ssh-proxy`, ').')] : [],
-      step(`To make ${node} public, forward port ${port} and its agent's port on its router, and start that agent ` +
-        "with the router's address as --advertise."),
-      ...isOffered && !isChosen
-        ? [step('If all clients are in its network, say so: ',
-            hivemind`role update ssh-proxy --set ${`address.${node}=${address}`}`)]
-        : []
+      ...(isOffered ? [step('Run a proxy on a public node (', hivemind`node add NODE --role ssh-proxy`, ').')] : []),
+      step(
+        `To make ${node} public, forward port ${port} and its agent's port on its router, and start that agent ` +
+          "with the router's address as --advertise."
+      ),
+      ...(isOffered && !isChosen
+        ? [
+            step(
+              'If all clients are in its network, say so: ',
+              hivemind`role update ssh-proxy --set ${`address.${node}=${address}`}`
+            )
+          ]
+        : [])
     ]
   }),
 
   'no-targets': defineProblem({
-    about: ['role'], severity: 'critical', followsSettings: true,
+    about: ['role'],
+    severity: 'critical',
+    followsSettings: true,
     meaning: 'There are users, but no targets.',
     advice: 'Set `targets`.',
     cause: () => 'the proxies have users and no targets, so nobody can connect to anything',
@@ -94,7 +115,8 @@ export const problemTypes = {
   }),
 
   'targets-partly-closed': defineProblem({
-    about: ['role'], severity: 'info',
+    about: ['role'],
+    severity: 'info',
     meaning: 'A range of targets includes closed addresses.',
     advice: 'If users need one, name it as a target of its own.',
     cause: (targets: readonly string[]) =>
@@ -104,18 +126,19 @@ export const problemTypes = {
   }),
 
   'no-room': defineProblem({
-    about: ['role'], severity: 'warning',
+    about: ['role'],
+    severity: 'warning',
     meaning: 'Every proxy that DNS may offer is full or drained.',
     advice: 'Add a proxy or let their pool grow, end the drain, or raise `capacity` or `bandwidth`.',
-    cause: (_: { node: string, isDraining: boolean, pool: string | undefined }) =>
+    cause: (_: { node: string; isDraining: boolean; pool: string | undefined }) =>
       'no proxy has room for new clients: each is full or drained',
     remedy: ({ node, isDraining, pool }) => [
-      ...pool === undefined
+      ...(pool === undefined
         ? [step('Add a proxy (', hivemind`node add NODE --role ssh-proxy`, '),')]
         : [
             step(`See whether the pool ${pool} grows (`, hivemind`scale status`, ').'),
             step('If it is at its maximum, raise that (', hivemind`pool change ${pool} --maximum NUMBER`, '),')
-          ],
+          ]),
       isDraining
         ? step('or end the drain: ', hivemind`node drain ${node} --undo`)
         : step('or raise the setting "capacity" or "bandwidth".')

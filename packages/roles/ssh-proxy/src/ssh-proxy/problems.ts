@@ -27,7 +27,7 @@ export interface ProxyHealth {
   readonly partlyClosed: readonly string[]
 }
 
-export function proxyProblems ({
+export function proxyProblems({
   node,
   isWaiting,
   failure,

@@ -24,7 +24,6 @@ import { PROGRAM, Statistics } from './statistics.ts'
 import { removePamService } from './system-accounts/pam.ts'
 import type { SyncFacts, View } from './view.ts'
 
-
 const APPLY_MS = 5_000
 const POLL_MS = 10
 /** When accounts that could not be created are tried again. */
@@ -34,7 +33,7 @@ type ProxyContext = Context<Config, View>
 
 const digests = new WeakMap<Access, string>()
 
-export function digestOfAccess (access: readonly Access[]): string {
+export function digestOfAccess(access: readonly Access[]): string {
   const all = createHash('sha256')
   for (const one of access) {
     const digest = digests.get(one) ?? createHash('sha256').update(JSON.stringify(one)).digest('base64')
@@ -45,7 +44,10 @@ export function digestOfAccess (access: readonly Access[]): string {
 }
 
 /** authorized_keys, as a whole and by user. */
-interface KeysFile { readonly text: string, readonly lines: readonly string[] }
+interface KeysFile {
+  readonly text: string
+  readonly lines: readonly string[]
+}
 
 export class SshProxy {
   /** Whether a quorum has confirmed the users since this process started. */
@@ -67,7 +69,7 @@ export class SshProxy {
    * Users that were read from this node's disk may be out of date: somebody may have been disabled since then. Until a
    * quorum confirms them, a running sshd keeps those that it has, and none is started.
    */
-  async reconcile ({ degraded }: View, context: ProxyContext): Promise<void> {
+  async reconcile({ degraded }: View, context: ProxyContext): Promise<void> {
     if (!this.#isConfirmed && !degraded) {
       await context.refresh()
       this.#isConfirmed = true
@@ -85,7 +87,10 @@ export class SshProxy {
     try {
       await replaceOldListener(context)
       await this.#applyWithdrawals(this.#keyLinesFor(access), context)
-      const accounts = await prepareAccounts(users.map(({ name }) => name), context.config)
+      const accounts = await prepareAccounts(
+        users.map(({ name }) => name),
+        context.config
+      )
       context.progress()
       if (accounts.problem !== '') context.again(Date.now() + ACCOUNTS_RETRY_MS)
       const { names } = accounts
@@ -114,7 +119,7 @@ export class SshProxy {
    * Handle the broadcast that users were disabled, by ending their sessions before the log arrives. Only a voter is
    * trusted, because a compromised proxy could otherwise lock users out.
    */
-  onWithdrawn (value: unknown, from: Self, { view, again }: ProxyContext): void {
+  onWithdrawn(value: unknown, from: Self, { view, again }: ProxyContext): void {
     if (!view.isVoter(from.id)) return
     const names = this.#withdrawals.receive(value, view.rows, steadyNow())
     if (names.size === 0) return
@@ -123,51 +128,67 @@ export class SshProxy {
   }
 
   /** Handle a broadcast of allowances. Only a voter is trusted, because a compromised proxy could delay reports. */
-  onAllowances (value: unknown, from: Self, { view }: ProxyContext): void {
+  onAllowances(value: unknown, from: Self, { view }: ProxyContext): void {
     if (view.isVoter(from.id)) this.#statistics.allowances.receive(value, view.rows)
   }
 
   /** Publish how full the node is, once it serves its users. */
-  async publishSessions (context: ProxyContext): Promise<void> {
+  async publishSessions(context: ProxyContext): Promise<void> {
     const { allowed, users } = this.#facts
     // After a restart on a full disk, the offer of the last process must be withdrawn.
     if (!this.#isServing && !this.#hasUnwrittenChange) return
     await this.#statistics.publishSessions(context, `${allowed} of ${users} users may log in`)
   }
 
-  reportConnections (context: ProxyContext): void { if (this.#isServing) this.#statistics.reportConnections(context) }
+  reportConnections(context: ProxyContext): void {
+    if (this.#isServing) this.#statistics.reportConnections(context)
+  }
 
-  async publishUsage (context: ProxyContext): Promise<void> {
+  async publishUsage(context: ProxyContext): Promise<void> {
     await this.#statistics.publishUsage(context, this.#isConfirmed && !context.degraded)
   }
 
-  async probe (): Promise<void> {
+  async probe(): Promise<void> {
     if (!this.#isServing) return
     this.#checkSpace()
     await this.#check.run(async () => await this.#probe.run())
   }
 
-  #checkSpace (): void { this.#statistics.lacksSpace = this.#hasUnwrittenChange || !hasSpaceForLogins() }
+  #checkSpace(): void {
+    this.#statistics.lacksSpace = this.#hasUnwrittenChange || !hasSpaceForLogins()
+  }
 
-  problems ({ self, view, config }: ProxyContext): readonly Problem[] {
+  problems({ self, view, config }: ProxyContext): readonly Problem[] {
     const { load, lacksSpace } = this.#statistics
     const areAllFull = load !== null && !lacksSpace && view.candidates(load).length === 0
     return proxyProblems({
-      node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
-      ...this.#sshd.problems, areAllFull, pool: areAllFull ? view.proxyPool() : undefined,
-      probe: this.#check.failure, lacksTargets: view.users.length > 0 && allTargets(config).length === 0,
-      partlyClosed: partlyClosed(allTargets(config), view.adminNetworks), isDraining: view.isDraining,
-      hidden: !isHidden(config, self.name, view) ? undefined : {
-        address: onlyAddressOf(config, self.name, view) ?? view.host ?? '', port: config.port,
-        isOffered: !view.hasOpenProxy(), isChosen: onlyAddressOf(config, self.name, {}) !== undefined
-      }
+      node: self.name,
+      isWaiting: !this.#isConfirmed && !config.admitUnconfirmed,
+      failure: this.#facts.problem,
+      ...this.#sshd.problems,
+      areAllFull,
+      pool: areAllFull ? view.proxyPool() : undefined,
+      probe: this.#check.failure,
+      lacksTargets: view.users.length > 0 && allTargets(config).length === 0,
+      partlyClosed: partlyClosed(allTargets(config), view.adminNetworks),
+      isDraining: view.isDraining,
+      hidden: !isHidden(config, self.name, view)
+        ? undefined
+        : {
+            address: onlyAddressOf(config, self.name, view) ?? view.host ?? '',
+            port: config.port,
+            isOffered: !view.hasOpenProxy(),
+            isChosen: onlyAddressOf(config, self.name, {}) !== undefined
+          }
     })
   }
 
-  metrics (): readonly Metric[] { return proxyMetrics(this.#statistics.load, this.#statistics.bytes) }
+  metrics(): readonly Metric[] {
+    return proxyMetrics(this.#statistics.load, this.#statistics.bytes)
+  }
 
   /** The host key stays, so that clients see no warning when the role is enabled again. */
-  async cleanUp (context: ProxyContext): Promise<void> {
+  async cleanUp(context: ProxyContext): Promise<void> {
     for (const file of [FILES.authorizedKeys, FILES.refusedKeys, FILES.settings, FILES.sshdConfig, FILES.socket])
       await rm(file, { force: true })
     await removePamService(FILES.sharedSshd)
@@ -175,18 +196,22 @@ export class SshProxy {
     await this.#statistics.countUnreported(context)
   }
 
-  #endpoint ({ config, self, view }: ProxyContext): Endpoint | null {
-    return this.#sshd.identity && {
-      ...this.#sshd.identity, host: onlyAddressOf(config, self.name, view) ?? view.host ?? null,
-      isHidden: isHidden(config, self.name, view), isDraining: view.isDraining
-    }
+  #endpoint({ config, self, view }: ProxyContext): Endpoint | null {
+    return (
+      this.#sshd.identity && {
+        ...this.#sshd.identity,
+        host: onlyAddressOf(config, self.name, view) ?? view.host ?? null,
+        isHidden: isHidden(config, self.name, view),
+        isDraining: view.isDraining
+      }
+    )
   }
 
   /**
    * End what is not permitted any more, before accounts and sshd are prepared, which may take long or fail. Nobody gets
    * access here.
    */
-  async #applyWithdrawals (lines: readonly string[], context: ProxyContext): Promise<void> {
+  async #applyWithdrawals(lines: readonly string[], context: ProxyContext): Promise<void> {
     const [present, settings] = [readIfAny(FILES.authorizedKeys), readIfAny(FILES.settings)]
     if (present === null || settings === null) return
     const left = linesOfPresentKeys(lines, present === this.#written.text ? this.#written.lines : splitLines(present))
@@ -194,37 +219,47 @@ export class SshProxy {
     await this.#applyFiles(left, settings, context)
   }
 
-  async #apply (access: readonly Access[], context: ProxyContext): Promise<void> {
+  async #apply(access: readonly Access[], context: ProxyContext): Promise<void> {
     const { config, self, view } = context
     const address = addressOf(config, self.name, view.address ?? null)
     if (address === null)
       throw new Error('address is "node", but this node advertises no IP address; set one with "address" of the role')
-    const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser, deny, forwardLogDays } =
-      config
+    const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser, deny, forwardLogDays } = config
     const sshd = await this.#sshd.write(refusedKeys(access), context)
-    const settings: ListenerSettings =
-      { port, address, connectionsMax, deny, forwardLogDays, ...sshd, adminNetworks: view.adminNetworks }
+    const settings: ListenerSettings = {
+      port,
+      address,
+      connectionsMax,
+      deny,
+      forwardLogDays,
+      ...sshd,
+      adminNetworks: view.adminNetworks
+    }
     const text = JSON.stringify({ ...settings, pendingPerSource, sessionsPerSource, sessionsPerUser })
     await this.#applyFiles(this.#keyLinesFor(access), text, context)
     const problem = readState()?.problem ?? ''
     if (problem !== '') throw new Error(problem)
   }
 
-  #keyLinesFor (access: readonly Access[]): readonly string[] {
+  #keyLinesFor(access: readonly Access[]): readonly string[] {
     return authorizedKeys(this.#sshd.problems.guard === '' ? access : withoutPatterns(access))
   }
 
-  #textOf (lines: readonly string[]): string {
+  #textOf(lines: readonly string[]): string {
     if (this.#joined.lines !== lines) this.#joined = { text: lines.join(''), lines }
     return this.#joined.text
   }
 
   /** Resolves when the listener has the new files, and has ended the sessions that they do not permit any more. */
-  async #applyFiles (lines: readonly string[], settings: string, context: ProxyContext): Promise<void> {
+  async #applyFiles(lines: readonly string[], settings: string, context: ProxyContext): Promise<void> {
     const text = this.#textOf(lines)
     this.#written = { text, lines }
-    const changed = ([[FILES.authorizedKeys, text], [FILES.settings, settings]] as const)
-      .filter(([path, content]) => readIfAny(path) !== content)
+    const changed = (
+      [
+        [FILES.authorizedKeys, text],
+        [FILES.settings, settings]
+      ] as const
+    ).filter(([path, content]) => readIfAny(path) !== content)
     for (const [path, content] of changed) replaceFileSync(path, content, { durable: false })
     const program = context.process(PROGRAM)
     const { pid } = await program.status()
@@ -246,7 +281,7 @@ export class SshProxy {
 /**
  * Replace a listener of another version. SIGTERM would end its sessions, while SIGKILL leaves them to its successor.
  */
-async function replaceOldListener ({ process, signal }: ProxyContext): Promise<void> {
+async function replaceOldListener({ process, signal }: ProxyContext): Promise<void> {
   const state = readState()
   if (state === null || state.version === LISTENER_VERSION) return
   const program = process(PROGRAM)

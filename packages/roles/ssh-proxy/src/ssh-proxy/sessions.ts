@@ -46,9 +46,18 @@ export interface ListenerState {
 }
 
 export const FILES = {
-  authorizedKeys: 'authorized_keys', hostKey: 'host_key', settings: 'listener.json', sshdConfig: 'sshd_config',
-  state: 'connections.json', sshd: 'hm-sshd', sharedSshd: 'hm-sshd-shared', notice: 'notice',
-  refusedKeys: 'refused_keys', socket: 'listener.sock', log: 'logins.log', forwards: 'forwards'
+  authorizedKeys: 'authorized_keys',
+  hostKey: 'host_key',
+  settings: 'listener.json',
+  sshdConfig: 'sshd_config',
+  state: 'connections.json',
+  sshd: 'hm-sshd',
+  sharedSshd: 'hm-sshd-shared',
+  notice: 'notice',
+  refusedKeys: 'refused_keys',
+  socket: 'listener.sock',
+  log: 'logins.log',
+  forwards: 'forwards'
 } as const
 
 /** Identifies what the listener has read. */
@@ -70,27 +79,29 @@ export interface ListenerSettings extends Partial<Limits> {
 }
 
 /** sshd needs /run/sshd when it runs as root. systemd removes that whenever the machine's own sshd stops. */
-export function makeRuntimeDirectory (): void {
+export function makeRuntimeDirectory(): void {
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
 }
 
 export const THIS_BOOT: string = bootId()
 
 /** @returns null before the first listener of this boot has started */
-export function readState (): ListenerState | null {
+export function readState(): ListenerState | null {
   const text = readIfAny(FILES.state)
   if (text === null) return null
   try {
     const state = JSON.parse(text) as ListenerState
     return (state.boot ?? THIS_BOOT) === THIS_BOOT ? state : null
-  } catch { return null } // The file is not synced, so a power cut can leave it empty.
+  } catch {
+    return null
+  } // The file is not synced, so a power cut can leave it empty.
 }
 
 /** Start time of a process; null when it does not run. */
 export const startTimeOf = (pid: number): string | null => statOf(pid)?.start ?? null
 
 /** End the sshd of a connection. @returns whether it was still running */
-export function endSession ({ pid, start }: Pick<Connection, 'pid' | 'start'>): boolean {
+export function endSession({ pid, start }: Pick<Connection, 'pid' | 'start'>): boolean {
   if (startTimeOf(pid) !== start) return false
   const problem = sendSignal(-pid, 'SIGTERM')
   if (problem !== '') throw new Error(`session ${pid}: ${problem}`)

@@ -49,19 +49,25 @@ export class Statistics {
   #publishedUsage = ''
   #status = ''
   /** Bytes that were counted at several times, the oldest first. */
-  #totals: ReadonlyArray<{ readonly ms: number, readonly bytes: number }> = []
+  #totals: ReadonlyArray<{ readonly ms: number; readonly bytes: number }> = []
   #load: Load | null = null
 
   /** How full the node was last; null before it has served. */
-  get load (): Load | null { return this.#load }
+  get load(): Load | null {
+    return this.#load
+  }
   /** The total traffic of all users; null before the first count. */
-  get bytes (): number | null { return this.#totals.at(-1)?.bytes ?? null }
+  get bytes(): number | null {
+    return this.#totals.at(-1)?.bytes ?? null
+  }
 
   /** Publish everything again: facts are withdrawn when the role stops. */
-  renew (): void { this.#published = this.#publishedUsage = this.#status = '' }
+  renew(): void {
+    this.#published = this.#publishedUsage = this.#status = ''
+  }
 
   /** Publish how full the node is. A full one gets new clients from DNS only while all are full. */
-  async publishSessions (context: ProxyContext, users: string): Promise<void> {
+  async publishSessions(context: ProxyContext, users: string): Promise<void> {
     const { config, self, publish, report, serve, view } = context
     const used = countSessions()
     if (used === undefined) return
@@ -71,7 +77,7 @@ export class Statistics {
     this.#status = status
     const megabits = this.#megabits()
     this.#hasRoom = isAccepting(used, capacity, config.hysteresis, this.#hasRoom)
-    const percent = megabits / bandwidthOf(config, self.name) * 100
+    const percent = (megabits / bandwidthOf(config, self.name)) * 100
     this.#hasBandwidth = isAccepting(percent, 100, BANDWIDTH_HYSTERESIS, this.#hasBandwidth)
     const isClosed = view.isDraining || this.lacksSpace
     const accepting = this.#hasRoom && this.#hasBandwidth && !isClosed && view.isSpare !== true
@@ -93,7 +99,11 @@ export class Statistics {
     this.reportConnections(context)
     const { port, service } = config
     await serve(service, {
-      port, accepting: isOffered, standby, process: PROGRAM, ...address === undefined ? {} : { address }
+      port,
+      accepting: isOffered,
+      standby,
+      process: PROGRAM,
+      ...(address === undefined ? {} : { address })
     })
     this.#published = text
     this.#offer = offer
@@ -101,13 +111,14 @@ export class Statistics {
   }
 
   /** Report how many sessions there are, also when that has not changed. */
-  reportConnections ({ config, self, publish, view }: ProxyContext): void {
+  reportConnections({ config, self, publish, view }: ProxyContext): void {
     const active = countSessions()
     if (active === undefined) return
     publishFacts({ publish }, CONNECTIONS, {
       active,
       capacity: capacityOf(config, self.name, view.poolCapacity),
-      at: Date.now(), accepting: this.#hasRoom && this.#hasBandwidth
+      at: Date.now(),
+      accepting: this.#hasRoom && this.#hasBandwidth
     })
   }
 
@@ -116,15 +127,15 @@ export class Statistics {
    *
    * @param isHeard - whether the node is in contact with its cluster
    */
-  async publishUsage (context: ProxyContext, isHeard: boolean): Promise<void> {
-    if (!await this.#isReportDue(context)) return
+  async publishUsage(context: ProxyContext, isHeard: boolean): Promise<void> {
+    if (!(await this.#isReportDue(context))) return
     this.#countedMs = performance.now()
     const { view, publish } = context
     const now = steadyNow()
     const isFinal = view.isDraining && countSessions() === 0
     const ledger = await this.#count(context, isHeard, now)
     this.#addTotal(totalOf(ledger.users))
-    const facts = { ...usageFacts(ledger, now, ownPeriodsOf(view.users)), ...isFinal && { [IS_FINAL]: true } }
+    const facts = { ...usageFacts(ledger, now, ownPeriodsOf(view.users)), ...(isFinal && { [IS_FINAL]: true }) }
     const text = JSON.stringify(facts)
     if (text !== this.#publishedUsage) publish(USAGE, facts)
     this.#publishedUsage = text
@@ -132,12 +143,12 @@ export class Statistics {
   }
 
   /** A role that was removed cannot publish. Its last traffic waits in the ledger, under its day, until it returns. */
-  async countUnreported (context: ProxyContext): Promise<void> {
+  async countUnreported(context: ProxyContext): Promise<void> {
     await this.#count(context, false, steadyNow())
     await this.#accounting.save()
   }
 
-  async #count ({ self, view, log }: ProxyContext, isHeard: boolean, now: number): Promise<Ledger> {
+  async #count({ self, view, log }: ProxyContext, isHeard: boolean, now: number): Promise<Ledger> {
     const names = new Set(view.users.map(({ name }) => name))
     return await this.#accounting.count({ node: self.id, isHeard }, names, now, log)
   }
@@ -146,30 +157,30 @@ export class Statistics {
    * People remove a proxy as soon as a transfer is over, so its end does not wait for the interval. That adds at most
    * one report to each interval, because sessions end all the time on a busy proxy.
    */
-  async #isReportDue (context: ProxyContext): Promise<boolean> {
+  async #isReportDue(context: ProxyContext): Promise<boolean> {
     const ms = performance.now()
-    if (ms - this.#countedMs >= USAGE_MS || await this.#isAllowanceUsed(context)) return true
-    if (ms - this.#endReportedMs < USAGE_MS || !await this.#accounting.hasEndedSession(context.log)) return false
+    if (ms - this.#countedMs >= USAGE_MS || (await this.#isAllowanceUsed(context))) return true
+    if (ms - this.#endReportedMs < USAGE_MS || !(await this.#accounting.hasEndedSession(context.log))) return false
     this.#endReportedMs = ms
     return true
   }
 
-  async #isAllowanceUsed ({ view: { users, rows }, log }: ProxyContext): Promise<boolean> {
+  async #isAllowanceUsed({ view: { users, rows }, log }: ProxyContext): Promise<boolean> {
     const limited = new Map(users.filter(({ quota }) => quota !== '').map(({ name, id }) => [name, id]))
     if (limited.size === 0) return false
     const moved = await this.#accounting.uncounted(name => limited.has(name), log)
     return [...moved].some(([name, bytes]) => bytes > this.allowances.bytesOf(rows.get(limited.get(name) ?? '')))
   }
 
-  #addTotal (bytes: number): void {
+  #addTotal(bytes: number): void {
     const ms = performance.now()
     this.#totals = [...this.#totals.filter(total => total.ms > ms - BANDWIDTH_MS), { ms, bytes }]
   }
 
   /** The recent megabits a second, in both directions together. The total can drop when users are removed. */
-  #megabits (): number {
+  #megabits(): number {
     const [first, last] = [this.#totals[0], this.#totals.at(-1)]
     if (first === undefined || last === undefined || first === last) return 0
-    return Math.max(0, last.bytes - first.bytes) * 8 / 1_000 / (last.ms - first.ms)
+    return (Math.max(0, last.bytes - first.bytes) * 8) / 1_000 / (last.ms - first.ms)
   }
 }

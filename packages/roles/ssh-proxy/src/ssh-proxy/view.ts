@@ -1,11 +1,27 @@
 /** What the role needs from the state of the cluster: users, what other nodes have applied, and this machine. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type AdminNetwork, adminNetworksIn, type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, NAME_SERVERS,
-  POOL, pickFields, readRows, USER
+  type AdminNetwork,
+  adminNetworksIn,
+  type DefinitionOf,
+  isLeaving,
+  isUnreached,
+  type Kind,
+  MACHINE,
+  NAME_SERVERS,
+  POOL,
+  pickFields,
+  readRows,
+  USER
 } from '@hivemind/contracts'
 import {
-  addressesOf, type FeedRow, type MemberRow, missing, type ResourceRow, type RoleState, type StateChanges,
+  addressesOf,
+  type FeedRow,
+  type MemberRow,
+  missing,
+  type ResourceRow,
+  type RoleState,
+  type StateChanges,
   type StateTracker
 } from '@hivemind/role'
 import { USERS, type User, userOf } from '../shared/user.ts'
@@ -28,7 +44,11 @@ export interface SyncFacts {
 }
 
 /** What a node has applied; null when that is unknown. */
-export interface NodeRow { readonly name: string, readonly reachable: boolean, readonly facts: SyncFacts | null }
+export interface NodeRow {
+  readonly name: string
+  readonly reachable: boolean
+  readonly facts: SyncFacts | null
+}
 
 export interface View extends Place {
   readonly users: readonly User[]
@@ -80,7 +100,7 @@ class ViewTracker implements StateTracker<View> {
   #capabilities: readonly string[] = []
   #view: View | null = null
 
-  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
+  apply({ members, resources, feeds, capabilities }: StateChanges): void {
     this.#capabilities = capabilities ?? this.#capabilities
     for (const { topic, origin } of feeds.drop) this.#rowsOf(topic).delete(origin)
     for (const row of feeds.put) this.#rowsOf(row.topic).set(row.origin, row)
@@ -100,12 +120,12 @@ class ViewTracker implements StateTracker<View> {
     }
   }
 
-  view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
+  view({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
     const own = this.#members.get(self.id)
     const machine = this.#definition(MACHINE_STATE, self.name)
     const pool = this.#definition(POOL_CAPACITY, machine?.pool)
-    const isDraining = own?.isDraining === true ||
-      (machine !== undefined && (isLeaving(machine) || isUnreached(machine)))
+    const isDraining =
+      own?.isDraining === true || (machine !== undefined && (isLeaving(machine) || isUnreached(machine)))
     const [address] = own?.addresses.flatMap(one => addressesOf({ addresses: [one] })) ?? [] // In the node's own order.
     const host = own && bestHostOf(own)
     const before = this.#view
@@ -119,27 +139,39 @@ class ViewTracker implements StateTracker<View> {
       ...(pool && { poolCapacity: pool.connections, poolRoom: pool.freeLow }),
       ...(machine?.spare && { isSpare: true as const })
     }
-    const isSame = before?.degraded === degraded && before.isDraining === isDraining && before.address === address &&
-      before.host === host && before.isBehindNat === fields.isBehindNat &&
-      before.poolCapacity === fields.poolCapacity && before.poolRoom === fields.poolRoom &&
-      before.isSpare === fields.isSpare && isDeepStrictEqual(before.adminNetworks, fields.adminNetworks)
+    const isSame =
+      before?.degraded === degraded &&
+      before.isDraining === isDraining &&
+      before.address === address &&
+      before.host === host &&
+      before.isBehindNat === fields.isBehindNat &&
+      before.poolCapacity === fields.poolCapacity &&
+      before.poolRoom === fields.poolRoom &&
+      before.isSpare === fields.isSpare &&
+      isDeepStrictEqual(before.adminNetworks, fields.adminNetworks)
     if (isSame) return before
     const users = before?.users ?? [...this.#users.values()]
     this.#view = {
-      ...fields, users, rows: this.#rows, nodes: () => this.#nodes(), capabilities: () => this.#capabilities,
+      ...fields,
+      users,
+      rows: this.#rows,
+      nodes: () => this.#nodes(),
+      capabilities: () => this.#capabilities,
       isVoter: node => this.#members.get(node)?.isVoter === true,
       proxyPool: () => this.#proxyPool(),
-      proxies: () => this.#proxies(self.id), hasOpenProxy: () => this.#proxies(self.id).some(isOpenToAll),
-      zone: () => this.#zone(), candidates: load => this.#candidates(self.id, load)
+      proxies: () => this.#proxies(self.id),
+      hasOpenProxy: () => this.#proxies(self.id).some(isOpenToAll),
+      zone: () => this.#zone(),
+      candidates: load => this.#candidates(self.id, load)
     }
     return this.#view
   }
 
-  #rowsOf (topic: string): Map<string, FeedRow> {
+  #rowsOf(topic: string): Map<string, FeedRow> {
     return topic === SESSIONS ? this.#loads : topic === NAME_SERVERS.name ? this.#nameServers : this.#feeds
   }
 
-  #proxies (self: string): readonly RunningProxy[] {
+  #proxies(self: string): readonly RunningProxy[] {
     return [...this.#loads.values()].flatMap(row => {
       const [member, load] = [this.#members.get(row.origin), loadOf(row)] // A role that stops leaves an empty row.
       if (member === undefined || load === undefined || !(member.reachable || member.id === self)) return []
@@ -147,7 +179,7 @@ class ViewTracker implements StateTracker<View> {
     })
   }
 
-  #candidates (self: string, own: Load): readonly Candidate[] {
+  #candidates(self: string, own: Load): readonly Candidate[] {
     const members = [...this.#members.values()]
     const all = candidatesOf(members, this.#loads, self, own)
     if (!members.some(({ isBehindNat }) => isBehindNat)) return all
@@ -157,26 +189,40 @@ class ViewTracker implements StateTracker<View> {
   }
 
   /** A name server names its main zone first. All must agree, because this role cannot read their settings. */
-  #zone (): string | undefined {
-    const zones = [...this.#nameServers.values()].filter(({ origin }) => this.#members.get(origin)?.reachable)
+  #zone(): string | undefined {
+    const zones = [...this.#nameServers.values()]
+      .filter(({ origin }) => this.#members.get(origin)?.reachable)
       .flatMap(({ facts }) => NAME_SERVERS.schema.safeParse(facts).data?.zones?.[0] ?? [])
     return new Set(zones).size === 1 ? zones.find(zone => /^[\w.-]{1,253}$/.test(zone)) : undefined
   }
 
-  #definition<Of extends Kind> (kind: Of, name: string | undefined): DefinitionOf<Of> | undefined {
-    return readRows(kind, [...this.#others.values()].filter(row => row.name === name))[0]?.definition
+  #definition<Of extends Kind>(kind: Of, name: string | undefined): DefinitionOf<Of> | undefined {
+    return readRows(
+      kind,
+      [...this.#others.values()].filter(row => row.name === name)
+    )[0]?.definition
   }
 
-  #proxyPool (): string | undefined {
+  #proxyPool(): string | undefined {
     const proxies = new Set(this.#nodes().map(({ name }) => name))
-    return readRows(MACHINE_STATE, [...this.#others.values()].filter(({ name }) => proxies.has(name)))
-      .map(({ definition }) => definition.pool).sort().find(pool => pool !== '')
+    return readRows(
+      MACHINE_STATE,
+      [...this.#others.values()].filter(({ name }) => proxies.has(name))
+    )
+      .map(({ definition }) => definition.pool)
+      .sort()
+      .find(pool => pool !== '')
   }
 
-  #nodes (): readonly NodeRow[] {
+  #nodes(): readonly NodeRow[] {
     const members = [...this.#members.values()]
     const unknown = new Set(missing({ members, feeds: [...this.#feeds.values()] }, USERS).map(({ id }) => id))
-    return members.filter(({ id }) => this.#feeds.has(id) || unknown.has(id)).map(({ id, name, reachable }) =>
-      ({ name, reachable, facts: (this.#feeds.get(id)?.facts['users'] ?? null) as SyncFacts | null }))
+    return members
+      .filter(({ id }) => this.#feeds.has(id) || unknown.has(id))
+      .map(({ id, name, reachable }) => ({
+        name,
+        reachable,
+        facts: (this.#feeds.get(id)?.facts['users'] ?? null) as SyncFacts | null
+      }))
   }
 }

@@ -22,7 +22,10 @@ t.test('a user is admitted unless disabled, expired or over the quota', t => {
   const used = { '2030-01-01': GB }
   t.same(decide({}, { '2030-01-01': GB - 1, '2029-12-31': GB }), { admitted: true })
   t.same(decide({}, used), {
-    admitted: false, cause: 'quota', reason: 'quota of 1GB/month used up: 1GB', until: Date.parse('2030-02-01')
+    admitted: false,
+    cause: 'quota',
+    reason: 'quota of 1GB/month used up: 1GB',
+    until: Date.parse('2030-02-01')
   })
   t.match(decide({ quota: '1GB/day' }, used), { admitted: true })
   t.match(decide({ quota: '' }, used), { admitted: true })
@@ -52,14 +55,25 @@ t.test('a new period ends a suspension, and unknown usage does not', t => {
 })
 
 const row = (name: string, definition: object): ResourceRow => ({
-  id: `R${name}`, kind: USER.name, name, definition: { ...NEW_USER, ...definition }, tags: {}, parent: '', keys: [],
-  version: 1, changedIndex: 7
+  id: `R${name}`,
+  kind: USER.name,
+  name,
+  definition: { ...NEW_USER, ...definition },
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex: 7
 })
 const member = (id: string): MemberRow => ({ id, name: id, addresses: [], reachable: true, publishes: [USAGE] })
 const feed = (origin: string, bytes: number): FeedRow => {
   const days = { [dayOf(NOW)]: bytes }
   return {
-    topic: USAGE, origin, boot: 1, seq: bytes, at: 0,
+    topic: USAGE,
+    origin,
+    boot: 1,
+    seq: bytes,
+    at: 0,
     facts: { ada: { days, sessions: 1, bytes }, bob: { days, sessions: 1, bytes } }
   }
 }
@@ -69,30 +83,45 @@ t.test('the holder adds up what all nodes report, and suspends with the measurem
   const cluster = harness(role)
   t.teardown(() => cluster.stop())
   const resources = [
-    row('ada', { quota: '1GB/day' }), row('bob', { quota: '1GB/day', enabled: false, reason: 'left' }),
-    row('cyd', { expires: '2020-01-01' }), row('dan', {})
+    row('ada', { quota: '1GB/day' }),
+    row('bob', { quota: '1GB/day', enabled: false, reason: 'left' }),
+    row('cyd', { expires: '2020-01-01' }),
+    row('dan', {})
   ]
   cluster.apply({ resources, members: [member('a'), member('b')], feeds: [feed('a', GB / 2)] }).grant()
   await cluster.settled()
-  t.match(cluster.written.map(({ fact }) => fact.body), [
-    { name: 'cyd', definition: { enabled: true, suspended: 'expired on 2020-01-01' } }
-  ])
+  t.match(
+    cluster.written.map(({ fact }) => fact.body),
+    [{ name: 'cyd', definition: { enabled: true, suspended: 'expired on 2020-01-01' } }]
+  )
   cluster.apply({ feeds: [feed('a', GB / 2), feed('b', GB / 2)] })
   await cluster.run('every.usage')
-  t.match(cluster.written.slice(1).map(({ fact }) => fact.body), [
-    { name: 'ada', definition: { suspended: 'quota of 1GB/day used up: 1GB, reported by a (500MB), b (500MB)' } }
-  ])
-  t.same(cluster.written.map(({ cause, reason }) => [cause, reason]), [
-    [undefined, 'the user is suspended (expired on 2020-01-01)'],
-    [undefined, 'the user is suspended (quota of 1GB/day used up: 1GB, reported by a (500MB), b (500MB))']
-  ], 'their last change may have been about something else')
-  t.same(cluster.broadcasts.map(({ topic, value }) => [topic, value]), [
-    [WITHDRAWN, [{ id: 'Rcyd', version: 2 }]], [WITHDRAWN, [{ id: 'Rada', version: 2 }]]
-  ])
+  t.match(
+    cluster.written.slice(1).map(({ fact }) => fact.body),
+    [{ name: 'ada', definition: { suspended: 'quota of 1GB/day used up: 1GB, reported by a (500MB), b (500MB)' } }]
+  )
+  t.same(
+    cluster.written.map(({ cause, reason }) => [cause, reason]),
+    [
+      [undefined, 'the user is suspended (expired on 2020-01-01)'],
+      [undefined, 'the user is suspended (quota of 1GB/day used up: 1GB, reported by a (500MB), b (500MB))']
+    ],
+    'their last change may have been about something else'
+  )
+  t.same(
+    cluster.broadcasts.map(({ topic, value }) => [topic, value]),
+    [
+      [WITHDRAWN, [{ id: 'Rcyd', version: 2 }]],
+      [WITHDRAWN, [{ id: 'Rada', version: 2 }]]
+    ]
+  )
   await cluster.run('schedules.noon')
   t.equal(cluster.written.length, 2, 'and not again')
   t.match(await cluster.ask('user-usage', { name: 'ada' }), { used: '1GB', bytes: GB, quota: '1GB/day', left: '0B' })
-  t.match(await cluster.ask('user-usage'), ['ada', 'bob', 'cyd', 'dan'].map(name => ({ name })))
+  t.match(
+    await cluster.ask('user-usage'),
+    ['ada', 'bob', 'cyd', 'dan'].map(name => ({ name }))
+  )
 })
 
 t.test('proxies report sooner as a quota runs out, and each report is checked at once', async t => {
@@ -101,7 +130,10 @@ t.test('proxies report sooner as a quota runs out, and each report is checked at
   const cluster = harness(role)
   t.teardown(() => cluster.stop())
   const ada = row('ada', { quota: '1GB/day' })
-  await cluster.apply({ resources: [ada], members: [member('a')] }).grant().settled()
+  await cluster
+    .apply({ resources: [ada], members: [member('a')] })
+    .grant()
+    .settled()
   const allowances = new Allowances()
   const allowanceAfter = async (bytes: number): Promise<number> => {
     now += 500
@@ -123,8 +155,10 @@ t.test('a reset and a new user begin at zero, also after the node and the holder
   t.intercept(Date, 'now', { value: () => NOW })
   const cluster = harness(role)
   t.teardown(() => cluster.stop())
-  await cluster.apply({ resources: [row('ada', { quota: '1GB/day' })], members: [member('a')], feeds: [feed('a', GB)] })
-    .grant().settled()
+  await cluster
+    .apply({ resources: [row('ada', { quota: '1GB/day' })], members: [member('a')], feeds: [feed('a', GB)] })
+    .grant()
+    .settled()
   t.notMatch(await cluster.ask('user-reset', { name: 'ada' }), { access: /used up/ })
   await cluster.ask('user-import', { file: 'name,quota\nbob,1GB/day' })
   await cluster.apply({ feeds: [feed('a', GB + 5)] }).settled()
@@ -136,7 +170,10 @@ t.test('a reset and a new user begin at zero, also after the node and the holder
   await cluster.run('every.usage')
   for (const name of ['ada', 'bob'])
     t.match(await cluster.ask('user-usage', { name }), { bytes: 5, 'reported-by': 'a (5B)' }, name)
-  t.same(cluster.resources.filter(({ definition }) => definition['suspended']), [])
+  t.same(
+    cluster.resources.filter(({ definition }) => definition['suspended']),
+    []
+  )
 })
 
 t.test('an implausibly high report is held back, and its node is named in a problem', async t => {
@@ -161,7 +198,14 @@ t.test('an implausibly high report is held back, and its node is named in a prob
   t.match(await suspendedAfter(100), /used up: .*, reported by b \(1GB\), a \(1MB\)$/)
   t.same(await cluster.problems(), [])
   t.match(await cluster.ask('user-usage', { name: 'ada' }), { 'reported-by': 'b (1GB), a (1MB)' })
-  t.match(await cluster.metrics(), [{ samples: [[{ state: 'allowed' }, 0], [{ state: 'suspended' }, 1]] }])
+  t.match(await cluster.metrics(), [
+    {
+      samples: [
+        [{ state: 'allowed' }, 0],
+        [{ state: 'suspended' }, 1]
+      ]
+    }
+  ])
 })
 
 t.test('what a node has counted outlives the node, and its holder', async t => {
@@ -198,11 +242,13 @@ t.test('usage that has not changed is compared with the log once, and not every 
   const tracker = trackAccounts()
   const apply = (resources: readonly ResourceRow[], members: readonly MemberRow[], feeds: readonly FeedRow[]): void =>
     tracker.apply({
-      resources: { put: resources, drop: [] }, members: { put: members, drop: [] }, feeds: { put: feeds, drop: [] }
+      resources: { put: resources, drop: [] },
+      members: { put: members, drop: [] },
+      feeds: { put: feeds, drop: [] }
     })
   const { usage, writer } = tracker.view({ self: { id: 'a', name: 'a' }, degraded: false })
   apply([row('ada', {})], [member('a')], [feed('a', 5)])
-  apply([{ ...writer.saves(NOW)[0]?.body as unknown as ResourceRow, version: 1 }], [], [])
+  apply([{ ...(writer.saves(NOW)[0]?.body as unknown as ResourceRow), version: 1 }], [], [])
   const comparisons = t.capture(usage, 'usageIn', usage.usageIn)
   t.same([writer.saves(NOW + 3_600_000), writer.saves(NOW + 3_605_000), comparisons().length], [[], [], 1])
   apply([], [], [feed('a', 6)])

@@ -7,16 +7,20 @@ import { NEW_USER, type User } from '../../src/shared/user.ts'
 import { ADA, BOB } from '../keys.ts'
 
 const USERS: readonly User[] = [
-  { ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA] }, { ...NEW_USER, id: 'R2', name: 'bob', keys: [BOB] }
+  { ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA] },
+  { ...NEW_USER, id: 'R2', name: 'bob', keys: [BOB] }
 ]
 
 /** Existing users are at version 1. */
-function refusalsOf (...orders: ReadonlyArray<readonly [name: string, version: number, keys: string[] | null]>) {
-  return problemsOf(orders.map(([name, version, keys]) => {
-    const user = USERS.find(one => one.name === name)
-    const row = user && { version: 1 } as ResourceRow
-    return { name, version, settings: keys && userSettings.parse({ keys }), user, row }
-  }), USERS).map(({ name, problem }) => `${name}: ${problem}`)
+function refusalsOf(...orders: ReadonlyArray<readonly [name: string, version: number, keys: string[] | null]>) {
+  return problemsOf(
+    orders.map(([name, version, keys]) => {
+      const user = USERS.find(one => one.name === name)
+      const row = user && ({ version: 1 } as ResourceRow)
+      return { name, version, settings: keys && userSettings.parse({ keys }), user, row }
+    }),
+    USERS
+  ).map(({ name, problem }) => `${name}: ${problem}`)
 }
 
 t.test('a key can change hands, and has one user in the end', t => {

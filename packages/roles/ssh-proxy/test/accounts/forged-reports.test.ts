@@ -13,22 +13,30 @@ import type { DailyBytes } from '../../src/shared/quota.ts'
 import { NEW_USER } from '../../src/shared/user.ts'
 
 const [NOW, TODAY] = [Date.parse('2030-01-16T12:00Z'), '2030-01-16']
-const resource = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow =>
-  ({ id: `R${name}`, kind, name, definition, tags: {}, parent: '', keys: [], version: 1 })
+const resource = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow => ({
+  id: `R${name}`,
+  kind,
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
+})
 
 /** The role, with the proxy a and the user ada. */
 class Site {
   readonly holder = harness(role)
   #now = NOW
 
-  constructor (t: Test, isDraining: boolean, ...resources: readonly ResourceRow[]) {
+  constructor(t: Test, isDraining: boolean, ...resources: readonly ResourceRow[]) {
     t.intercept(Date, 'now', { value: () => this.#now })
     t.teardown(async () => await this.holder.stop())
     const members = [{ id: 'Na', name: 'a', addresses: [], reachable: true, publishes: [USAGE], isDraining }]
     this.holder.apply({ members, resources: [resource(USER.name, 'ada', { ...NEW_USER }), ...resources] }).grant()
   }
 
-  async reportAfter (minutes: number, days: DailyBytes, isFinal = false): Promise<void> {
+  async reportAfter(minutes: number, days: DailyBytes, isFinal = false): Promise<void> {
     this.#now += minutes * 60_000
     const at = this.#now
     const ada = { bytes: Object.values(days).reduce((sum, bytes) => sum + bytes), days }
@@ -37,10 +45,14 @@ class Site {
     for (const work of ['months', 'saved', 'months']) await this.holder.run(`every.${work}`)
   }
 
-  get isFinal (): unknown { return this.#definitionOf('proxy.Na')?.['isFinal'] }
-  get saved (): unknown { return this.#definitionOf('Na.0')?.['users'] }
+  get isFinal(): unknown {
+    return this.#definitionOf('proxy.Na')?.['isFinal']
+  }
+  get saved(): unknown {
+    return this.#definitionOf('Na.0')?.['users']
+  }
 
-  #definitionOf (name: string): ResourceRow['definition'] | undefined {
+  #definitionOf(name: string): ResourceRow['definition'] | undefined {
     return this.holder.resources.find(row => row.name === name)?.definition
   }
 }
@@ -60,7 +72,14 @@ for (const [what, isDraining, state, expected] of [
 t.test('a drained proxy that takes back its final report changes the roster again only after an hour', async t => {
   const site = new Site(t, true)
   const roster = []
-  for (const [minutes, isFinal] of [[0, true], [1, false], [1, true], [1, false], [1, true], [57, true]] as const) {
+  for (const [minutes, isFinal] of [
+    [0, true],
+    [1, false],
+    [1, true],
+    [1, false],
+    [1, true],
+    [57, true]
+  ] as const) {
     await site.reportAfter(minutes, { [TODAY]: 1 }, isFinal)
     roster.push(site.isFinal)
   }
@@ -79,18 +98,28 @@ t.test('a report has only dates as its days', async t => {
     t.equal(publishedBy({ facts: { ada: { bytes: 1, days: { [day]: 1 } } } }, 'ada'), undefined, day)
 })
 
-t.test('traffic of the far future is saved in the next month, and moves on as long as its proxy reports it', async t => {
-  const site = new Site(t, false)
-  const days = { [TODAY]: 1, '2030-02-03': 2, '2030-03-01': 4, '2095-07-09': 8 }
-  await site.reportAfter(0, days)
-  t.same(site.saved, [['ada', 15, { [TODAY]: 1, '2030-02-01': 14 }]])
-  await site.reportAfter(17 * 24 * 60, days)
-  t.same(site.saved, [['ada', 15, { '2030-01-01': 1, '2030-02-02': 2, '2030-03-01': 12 }]])
-})
+t.test(
+  'traffic of the far future is saved in the next month, and moves on as long as its proxy reports it',
+  async t => {
+    const site = new Site(t, false)
+    const days = { [TODAY]: 1, '2030-02-03': 2, '2030-03-01': 4, '2095-07-09': 8 }
+    await site.reportAfter(0, days)
+    t.same(site.saved, [['ada', 15, { [TODAY]: 1, '2030-02-01': 14 }]])
+    await site.reportAfter(17 * 24 * 60, days)
+    t.same(site.saved, [['ada', 15, { '2030-01-01': 1, '2030-02-02': 2, '2030-03-01': 12 }]])
+  }
+)
 
 const writing = (fact: RoleFact): Candidate => ({
-  names: [], bytes: 1, hasPreviousMonth: false, isNew: true, since: 0, write: () => fact, state: 'staying',
-  isUrgent: false, endsMonth: false
+  names: [],
+  bytes: 1,
+  hasPreviousMonth: false,
+  isNew: true,
+  since: 0,
+  write: () => fact,
+  state: 'staying',
+  isUrgent: false,
+  endsMonth: false
 })
 
 t.test('a write is charged unless the log will refuse its definition', async t => {
@@ -105,5 +134,8 @@ t.test('a write is charged unless the log will refuse its definition', async t =
 
 t.test('the unsaved amount is that of the days, whatever total a proxy claims', async t => {
   const usage = new Map([['ada', { bytes: 1e18, days: { '2029-01-01': 1e15, '2029-12-01': 2, [TODAY]: 5 } }]])
-  t.same(unsavedParts({ node: 'Na' }, usage, [], NOW).map(({ bytes }) => bytes), [7])
+  t.same(
+    unsavedParts({ node: 'Na' }, usage, [], NOW).map(({ bytes }) => bytes),
+    [7]
+  )
 })

@@ -15,7 +15,8 @@ t.test('headings may have a zone, a unit, a period, or the opposite sense', t =>
     'name,Expires (UTC),Monthly quota,Disabled\nada,2020-01-31,50GB,yes',
     'name,expires_at_utc,Quota (GB/month),is_locked\nada,2020-01-31,50,TRUE',
     'name,Valid until,Daily limit,Active,Disabled?\nada,2020-01-31,50GB/month,yes,x'
-  ]) t.strictSame(plan(text).steps[0]?.fields, { expires: '2020-01-31', quota: '50GB/month', enabled: false }, text)
+  ])
+    t.strictSame(plan(text).steps[0]?.fields, { expires: '2020-01-31', quota: '50GB/month', enabled: false }, text)
   t.strictSame(plan('name,Disabled\nada,no').steps[0]?.fields, { enabled: true })
   t.end()
 })
@@ -33,20 +34,25 @@ t.test('an unknown column is named, and stops the import if it may be about acce
 })
 
 t.test('comments that may name different people make no user', t => {
-  for (const [one, other] of [['john@acme.example', 'john@globex.example'], ['John Schmidt', 'John Meier']] as const) {
+  for (const [one, other] of [
+    ['john@acme.example', 'john@globex.example'],
+    ['John Schmidt', 'John Meier']
+  ] as const) {
     const refused = { steps: { length: 0 }, refused: [{ name: 'john', problem: /may be different people/ }] }
     t.match(plan(`${named(ADA, one)}\n${named(BOB, other)}`), refused)
     t.match(plan(named(BOB, other), user('john', named(ADA, one))), refused, 'also in two imports')
   }
-  t.same(plan(`${named(ADA, 'ada@air.local')}\n${named(BOB, 'ada@pro.local')}`).notes,
-    ['joins as ada: ada@air.local, ada@pro.local'])
+  t.same(plan(`${named(ADA, 'ada@air.local')}\n${named(BOB, 'ada@pro.local')}`).notes, [
+    'joins as ada: ada@air.local, ada@pro.local'
+  ])
   t.end()
 })
 
 t.test('a bad row takes no key away, and a key that is removed is named', t => {
   const ada = user('ada', ADA, BOB)
   t.match(plan(`name,key,expires\nada,${ADA},\nada,${BOB},soon`, ada), {
-    steps: { length: 0 }, refused: [{ line: 2, problem: /because line 3/ }, { line: 3 }]
+    steps: { length: 0 },
+    refused: [{ line: 2, problem: /because line 3/ }, { line: 3 }]
   })
   t.match(plan(`name,key\nada,${ADA}\n,${BOB}`, ada), { unchanged: 1, notes: [/removes no keys, because line 3/] })
   t.strictSame(plan('name,groups\nada,dba\nada,dba', ada).steps[0]?.fields, { groups: ['dba'] })
@@ -64,8 +70,9 @@ t.test('keys of RFC 4716 are read in files and in cells', t => {
 })
 
 t.test('from= stays with its key, and replaces the line without it', t => {
-  t.same(plan(`no-pty,from="10.0.0.0/8, !10.0.0.1" ${ADA}`, user('ada', ADA)).steps[0]?.fields.keys,
-    [`from="10.0.0.0/8,!10.0.0.1" ${ADA}`])
+  t.same(plan(`no-pty,from="10.0.0.0/8, !10.0.0.1" ${ADA}`, user('ada', ADA)).steps[0]?.fields.keys, [
+    `from="10.0.0.0/8,!10.0.0.1" ${ADA}`
+  ])
   t.end()
 })
 
@@ -78,7 +85,8 @@ t.test('a date without a time gets a note that access ends as it begins, and 24:
 
 t.test('the key of a bad row goes to nobody else', async t => {
   t.match(plan(`name,key,expires\nada,${ADA},soon\nfay,${ADA},`), {
-    steps: { length: 0 }, refused: [{ line: 2 }, { line: 3, problem: /line 2 has the same key/ }]
+    steps: { length: 0 },
+    refused: [{ line: 2 }, { line: 3, problem: /line 2 has the same key/ }]
   })
 })
 
@@ -89,8 +97,14 @@ t.test('an unknown column of ticks stops the import, in any language', async t =
 
 t.test('an unknown column of dates or amounts stops the import until it is ignored', async t => {
   for (const [heading, cell] of [
-    ['Paid through', '2027-01-31'], ['Bezahlt bis', '31.01.2027'], ['Renews', '1/31/27 0:00'], ['Due', 'Jan 31, 2027'],
-    ['Due', '31-Jan-27'], ['Data cap (GB)', '50'], ['Plan', '1,5 TB'], ['Plan', '50GB/month']
+    ['Paid through', '2027-01-31'],
+    ['Bezahlt bis', '31.01.2027'],
+    ['Renews', '1/31/27 0:00'],
+    ['Due', 'Jan 31, 2027'],
+    ['Due', '31-Jan-27'],
+    ['Data cap (GB)', '50'],
+    ['Plan', '1,5 TB'],
+    ['Plan', '50GB/month']
   ] as const) {
     const text = `name;${heading}\nada;n/a\nbob;${cell}`
     t.throws(() => plan(text), { message: `the column "${heading}" may be about access` }, cell)

@@ -6,19 +6,27 @@ import { MonthLog } from '../../src/accounts/usage/month-log.ts'
 /** A history in which every user moves the same through the proxies `a` and `b` in each month. */
 class History {
   readonly rows = new Map<string, ResourceRow>()
-  readonly bytes = new Map([['a', 4e12], ['b', 5e12]])
+  readonly bytes = new Map([
+    ['a', 4e12],
+    ['b', 5e12]
+  ])
   readonly away = new Set<string>()
   readonly log: MonthLog
 
-  constructor (users: number) {
+  constructor(users: number) {
     const names = Array.from({ length: users }, (_, index) => String(index).padStart(63, 'u'))
     this.log = new MonthLog({
-      isEmpty: () => false, names: () => names, bytesByNode: () => this.bytes, counters: () => ['a', 'b'],
-      hasDelivered: node => !this.away.has(node), isSaved: () => true, nameOf: node => node
+      isEmpty: () => false,
+      names: () => names,
+      bytesByNode: () => this.bytes,
+      counters: () => ['a', 'b'],
+      hasDelivered: node => !this.away.has(node),
+      isSaved: () => true,
+      nameOf: node => node
     })
   }
 
-  write ({ type, body }: RoleFact): void {
+  write({ type, body }: RoleFact): void {
     const { id } = body as ResourceRow
     if (type === 'resource-created' && this.rows.has(id)) throw new Error(`${id} exists`)
     const row = { ...this.rows.get(id), ...body } as ResourceRow

@@ -6,12 +6,24 @@ import t, { type Test } from 'tap'
 import { role } from '../../src/accounts/index.ts'
 import { USAGE_KIND } from '../../src/accounts/usage/usage-log.ts'
 import {
-  countUsage, EMPTY_LEDGER, type Ledger, publishedUsage, USAGE, usageFacts
+  countUsage,
+  EMPTY_LEDGER,
+  type Ledger,
+  publishedUsage,
+  USAGE,
+  usageFacts
 } from '../../src/shared/accounting.ts'
 import { NEW_USER } from '../../src/shared/user.ts'
 
 const ADA: ResourceRow = {
-  id: 'Rada', kind: USER.name, name: 'ada', definition: { ...NEW_USER }, tags: {}, parent: '', keys: [], version: 1
+  id: 'Rada',
+  kind: USER.name,
+  name: 'ada',
+  definition: { ...NEW_USER },
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
 }
 
 /** The role, and the ledgers of its proxies. */
@@ -23,17 +35,19 @@ class Site {
   readonly drained = new Set<string>()
   #now = Date.parse('2030-01-01')
 
-  constructor (t: Test) {
+  constructor(t: Test) {
     t.intercept(Date, 'now', { value: () => this.#now })
     t.teardown(async () => await this.holder.stop())
     this.holder.apply({ resources: [ADA] }).grant()
   }
 
   /** @param time - by default in 2030 */
-  setClock (time: string): void { this.#now = Date.parse(/^\d{4}/.test(time) ? time : `2030-${time}`) }
+  setClock(time: string): void {
+    this.#now = Date.parse(/^\d{4}/.test(time) ? time : `2030-${time}`)
+  }
 
   /** Go to a time at which ada moves bytes through some proxies. */
-  async on (time: string, moved: Readonly<Record<string, number>> = {}): Promise<void> {
+  async on(time: string, moved: Readonly<Record<string, number>> = {}): Promise<void> {
     this.setClock(time)
     const now = this.#now
     for (const [id, bytes] of Object.entries(moved))
@@ -48,14 +62,16 @@ class Site {
           isDraining: this.drained.has(id),
           publishes: [USAGE]
         })),
-        feeds: [...this.proxies].filter(([id]) => !this.away.has(id)).map(([origin, ledger]) => ({
-          topic: USAGE,
-          origin: `N${origin}`,
-          boot: 1,
-          seq: now,
-          at: now,
-          facts: { ...usageFacts(countUsage(ledger, [], now), now), 'node/final': this.drained.has(origin) }
-        }))
+        feeds: [...this.proxies]
+          .filter(([id]) => !this.away.has(id))
+          .map(([origin, ledger]) => ({
+            topic: USAGE,
+            origin: `N${origin}`,
+            boot: 1,
+            seq: now,
+            at: now,
+            facts: { ...usageFacts(countUsage(ledger, [], now), now), 'node/final': this.drained.has(origin) }
+          }))
       })
       .settled()
     // Saving comes first, because it must not drop a month that is not closed yet.
@@ -63,19 +79,21 @@ class Site {
       for (const work of ['saved', 'compaction', 'months']) await this.holder.run(`every.${work}`)
   }
 
-  async bytes (month?: string): Promise<number> {
-    return (await this.holder.ask('user-usage', { name: 'ada', ...month && { month } }) as { bytes: number }).bytes
+  async bytes(month?: string): Promise<number> {
+    return ((await this.holder.ask('user-usage', { name: 'ada', ...(month && { month }) })) as { bytes: number }).bytes
   }
 
-  async report (month: string): Promise<unknown> { return await this.holder.ask('user-usage', { name: 'ada', month }) }
-
-  async notes (): Promise<readonly string[]> {
-    return (await this.holder.ask('user-usage', { name: 'ada' }) as { notes?: string[] }).notes ?? []
+  async report(month: string): Promise<unknown> {
+    return await this.holder.ask('user-usage', { name: 'ada', month })
   }
 
-  get saved (): number {
-    return this.holder.resources
-      .filter(({ kind, name }) => kind === USAGE_KIND && !/^(month|proxy)\./.test(name)).length
+  async notes(): Promise<readonly string[]> {
+    return ((await this.holder.ask('user-usage', { name: 'ada' })) as { notes?: string[] }).notes ?? []
+  }
+
+  get saved(): number {
+    return this.holder.resources.filter(({ kind, name }) => kind === USAGE_KIND && !/^(month|proxy)\./.test(name))
+      .length
   }
 }
 
@@ -149,11 +167,17 @@ t.test('a proxy with too many users for single days publishes the previous month
 
 t.test('a report counts at once with a whole previous month, unless no proxy can move that much', async t => {
   const site = new Site(t)
-  for (const [id, bytes] of [['a', 1e15], ['b', 1e16]] as const)
+  for (const [id, bytes] of [
+    ['a', 1e15],
+    ['b', 1e16]
+  ] as const)
     site.proxies.set(id, countUsage(EMPTY_LEDGER, [{ id, user: 'ada', bytes }], Date.parse('2030-01-20')))
   await site.on('02-10')
   t.equal(await site.bytes('2030-01'), 1e15)
-  t.same((await site.holder.problems()).map(({ type, object }) => [type, object]), [['false-report', 'node/b']])
+  t.same(
+    (await site.holder.problems()).map(({ type, object }) => [type, object]),
+    [['false-report', 'node/b']]
+  )
 })
 
 for (const day of ['02-02', '03-02', '11-20']) {
@@ -203,7 +227,7 @@ t.test('a proxy that dies and is removed within a month leaves it incomplete, un
   for (const day of ['01-13', '02-01', '06-01']) {
     await site.on(day)
     await site.holder.restart().settled()
-    const { bytes, complete, missing } = await site.report('2030-01') as Record<string, unknown>
+    const { bytes, complete, missing } = (await site.report('2030-01')) as Record<string, unknown>
     t.same([bytes, complete, missing], [4_123, false, ['dead']], day)
   }
   t.has(await site.report('2030-02'), { complete: true })
@@ -216,8 +240,9 @@ t.test('the removal of a proxy says first that counts are lost, also if it was n
   const site = new Site(t)
   site.away.add('b')
   await site.on('01-10', { a: 100, b: 20 })
-  t.same(await site.holder.losses(removalOf('b')),
-    ['loses the ssh traffic that b has counted but not delivered, so the usage of 2030-01 stays incomplete'])
+  t.same(await site.holder.losses(removalOf('b')), [
+    'loses the ssh traffic that b has counted but not delivered, so the usage of 2030-01 stays incomplete'
+  ])
   for (const harmless of [removalOf('a'), { ...removalOf('b'), tags: {} }])
     t.same(await site.holder.losses(harmless), [])
   site.proxies.delete('b')
@@ -253,9 +278,12 @@ for (const day of ['01-11', '02-01']) {
     await site.on(day)
     await site.on('02-02')
     await site.holder.restart().settled()
-    const { bytes, complete, missing } = await site.report('2030-01') as Record<string, unknown>
+    const { bytes, complete, missing } = (await site.report('2030-01')) as Record<string, unknown>
     t.same([bytes, complete, missing], [123, false, ['b']])
-    t.same(site.holder.resources.map(({ name }) => name).filter(name => name.startsWith('proxy.')), ['proxy.Na'])
+    t.same(
+      site.holder.resources.map(({ name }) => name).filter(name => name.startsWith('proxy.')),
+      ['proxy.Na']
+    )
   })
 }
 
@@ -331,10 +359,12 @@ t.test('the saved usage of release 0.1.4 enters the history, which marks the mon
 t.test('a proxy that is disabled between two saves keeps all that it has reported', async t => {
   const site = new Site(t)
   for (const time of ['01-10', '01-10T00:30Z']) await site.on(time, { a: 100 })
-  await site.holder.apply({
-    members: [{ id: 'Na', name: 'a', addresses: [], reachable: true, publishes: [] }],
-    feeds: [{ topic: USAGE, origin: 'Na', boot: 1, seq: Date.now() + 1, at: Date.now(), facts: {} }]
-  }).settled()
+  await site.holder
+    .apply({
+      members: [{ id: 'Na', name: 'a', addresses: [], reachable: true, publishes: [] }],
+      feeds: [{ topic: USAGE, origin: 'Na', boot: 1, seq: Date.now() + 1, at: Date.now(), facts: {} }]
+    })
+    .settled()
   t.equal(await site.bytes('2030-01'), 200)
   await site.holder.run('every.saved')
   await site.holder.restart().settled()

@@ -4,7 +4,12 @@ import type { ResourceRow, RoleFact } from '@hivemind/role'
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  addUp, planCompaction, readUsage, type SavedUsage, type UserBytes, unsavedParts
+  addUp,
+  planCompaction,
+  readUsage,
+  type SavedUsage,
+  type UserBytes,
+  unsavedParts
 } from '../../src/accounts/usage/usage-log.ts'
 
 const NOW = Date.parse('2030-01-16T12:00:00Z') // A Wednesday.
@@ -14,10 +19,12 @@ const moved = (bytes: number, day = TODAY): UserBytes => ({ bytes, days: { [day]
 /** The resources in the log. */
 class Log {
   readonly rows = new Map<string, ResourceRow>()
-  get saved (): readonly SavedUsage[] { return [...this.rows.values()].map(row => readUsage(row) as SavedUsage) }
+  get saved(): readonly SavedUsage[] {
+    return [...this.rows.values()].map(row => readUsage(row) as SavedUsage)
+  }
   of = (node: string): readonly SavedUsage[] => this.saved.filter(one => one.node === node)
 
-  write (facts: readonly RoleFact[]): void {
+  write(facts: readonly RoleFact[]): void {
     for (const { type, body } of facts) {
       if (type === 'resource-created') {
         const isTaken = [...this.rows.values()].some(({ id, name }) => id === body.id || name === body.name)
@@ -33,7 +40,7 @@ class Log {
       if (JSON.stringify(definition).length > 16_384) throw new Error(`${name} is too large`)
   }
 
-  save (node: string, usage: ReadonlyMap<string, UserBytes>): number {
+  save(node: string, usage: ReadonlyMap<string, UserBytes>): number {
     const facts = unsavedParts({ node }, usage, this.of(node), NOW).map(({ write }) => write(NOW))
     this.write(facts)
     return facts.length
@@ -42,7 +49,10 @@ class Log {
 
 t.test('only usage that has grown is written', t => {
   const log = new Log()
-  t.same([2, 2, 1, 3].map(bytes => log.save('n', new Map([['ada', moved(bytes)]]))), [1, 0, 0, 1])
+  t.same(
+    [2, 2, 1, 3].map(bytes => log.save('n', new Map([['ada', moved(bytes)]]))),
+    [1, 0, 0, 1]
+  )
   t.equal(log.save('m', new Map([['ada', moved(5, '2029-11-30')]])), 0, 'that month is no longer kept')
   t.end()
 })
@@ -70,21 +80,25 @@ class GoneNodes {
   readonly log = new Log()
   readonly #bytes = new Map(USERS.map(user => [user, 0]))
 
-  add (node: string, moves: Moves): void {
+  add(node: string, moves: Moves): void {
     this.log.save(node, new Map(moves.map(([user, bytes]) => [user, moved(bytes)])))
     for (const [user, bytes] of moves) this.#bytes.set(user, (this.#bytes.get(user) ?? 0) + bytes)
   }
 
-  check (): void {
+  check(): void {
     for (const [user, bytes] of this.#bytes) {
-      const days = addUp(user, this.log.saved.filter(({ users }) => users.has(user)), [])
+      const days = addUp(
+        user,
+        this.log.saved.filter(({ users }) => users.has(user)),
+        []
+      )
       assert.equal(days[TODAY] ?? 0, bytes, user)
     }
   }
 }
 
 /** @param isWritten - whether the next write reaches the log */
-function compactOften (all: readonly Moves[], isWritten: () => boolean): void {
+function compactOften(all: readonly Moves[], isWritten: () => boolean): void {
   const nodes = new GoneNodes()
   for (const [at, moves] of all.entries()) nodes.add(`n${at}`, moves)
   for (let round = 0; round < 8; round++) {
@@ -106,7 +120,8 @@ t.test('many nodes that are gone are added up, and an interruption changes no su
   const moves = fc.uniqueArray(user, { selector: ([name]) => name, minLength: 1 })
   const all = fc.array(moves, { minLength: 65, maxLength: 90 })
   const compaction = fc.property(all, fc.infiniteStream(fc.boolean()), (all, fate) =>
-    compactOften(all, () => fate.next().value))
+    compactOften(all, () => fate.next().value)
+  )
   fc.assert(compaction, { seed: 34, numRuns: 10 })
   t.end()
 })
@@ -119,14 +134,24 @@ t.test('a user whom a late write has left in two parts of a node is added up onc
   log.rows.set('Rlate', { ...first.row, id: 'Rlate', name: 'twice.1' })
   const { sums, removals } = planCompaction(log.saved, () => true, NOW)
   log.write([...sums, ...removals])
-  t.same(addUp('ada', log.saved.filter(({ users }) => users.has('ada')), []), { [TODAY]: 5 })
+  t.same(
+    addUp(
+      'ada',
+      log.saved.filter(({ users }) => users.has('ada')),
+      []
+    ),
+    { [TODAY]: 5 }
+  )
   t.end()
 })
 
 t.test('usage from before the previous month is removed', t => {
   const log = new Log()
   log.save('n', new Map([['ada', moved(5)]]))
-  t.same(planCompaction(log.saved, () => true, NOW), { sums: [], removals: [] })
+  t.same(
+    planCompaction(log.saved, () => true, NOW),
+    { sums: [], removals: [] }
+  )
   t.equal(planCompaction(log.saved, () => true, Date.parse('2030-03-01')).removals.length, 1)
   t.same(planCompaction(log.saved, () => false, Date.parse('2030-03-01')).removals, [], 'a node that works keeps it')
   t.end()

@@ -22,8 +22,14 @@ t.test('usage is reported as soon as an allowance is used, and otherwise after f
   let reports = 0
   const eve = { id: 'R1', version: 1, name: 'eve', quota: '20MB/month' }
   const view = { users: [eve], rows: new Map([[eve.id, eve]]) }
-  const context =
-    { self: { id: 'N1' }, view, publish: () => { reports++ }, log: () => {} } as unknown as Context<Config, View>
+  const context = {
+    self: { id: 'N1' },
+    view,
+    publish: () => {
+      reports++
+    },
+    log: () => {}
+  } as unknown as Context<Config, View>
   const statistics = new Statistics()
   const move = async (session: string, bytes: number): Promise<readonly unknown[]> => {
     writeFileSync(sessionFile(session), `${JSON.stringify({ user: 'eve', bytes })}\n`)
@@ -34,7 +40,9 @@ t.test('usage is reported as soon as an allowance is used, and otherwise after f
   // The sessions stay open, because the end of one is a reason of its own to report.
   const connections = [...'abcd'].map(id => ({ id, user: 'eve', local: '::1 1' }))
   writeFileSync(FILES.state, JSON.stringify({ connections }))
-  t.teardown(() => { for (const file of [FILES.state, ...connections.map(({ id }) => sessionFile(id))]) rmSync(file) })
+  t.teardown(() => {
+    for (const file of [FILES.state, ...connections.map(({ id }) => sessionFile(id))]) rmSync(file)
+  })
   await statistics.publishUsage(context, true)
   statistics.allowances.receive([{ id: 'R1', version: 1, bytes: 10_000_000 }], context.view.rows)
   t.same(await move('a', 10_000_000), [1, 0])
@@ -85,6 +93,9 @@ t.test('the status follows the users, also while the sessions stay the same', as
 
 t.test('a clock that is set back holds no honest report back', async t => {
   const limit = new ReportLimit(1)
-  t.same([2031, 2030, 2030].map(year => limit.admits('a', 1_000, null, Date.UTC(year, 0))), [true, true, true])
+  t.same(
+    [2031, 2030, 2030].map(year => limit.admits('a', 1_000, null, Date.UTC(year, 0))),
+    [true, true, true]
+  )
   t.notOk(limit.admits('a', 1e9, null, Date.UTC(2030, 0)))
 })

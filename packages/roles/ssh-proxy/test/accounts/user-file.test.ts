@@ -19,19 +19,31 @@ t.test('a table is read under the names that people give its columns', t => {
     `Users of May\n\nUser name;Active;Public key;Expiry date;Quota;Groups\r\nAda;TRUE;${ADA};31.01.2030;50 GB per month;dba ops\r\n`,
     `${['login', 'ssh key', 'team', 'valid until', 'limit', 'status'].join('\t')}\nada\t${ADA}\tdba; ops\t31 Jan 2030\t50 GB monthly\tactive`,
     `ada,${ADA},dba|ops,2030/1/31,50GB/month,1`
-  ]) t.same(readUserFile(text).users.map(({ name, fields }) => [name, fields]), [['ada', fields]], text)
-  t.same(readUserFile('name,expires,groups\nada,,\nbob,never,none').users.map(({ fields }) => fields),
-    [{}, { expires: '', groups: [] }], 'empty cells change nothing')
+  ])
+    t.same(
+      readUserFile(text).users.map(({ name, fields }) => [name, fields]),
+      [['ada', fields]],
+      text
+    )
+  t.same(
+    readUserFile('name,expires,groups\nada,,\nbob,never,none').users.map(({ fields }) => fields),
+    [{}, { expires: '', groups: [] }],
+    'empty cells change nothing'
+  )
   t.end()
 })
 
 t.test('authorized_keys name their users in comments', t => {
-  t.same(namesOf(`# team\n${ADA}\r\n\n${plain(BOB)} ada@desk\n${RSA} \n`), [['ada', 2], ['rsa', 1]])
+  t.same(namesOf(`# team\n${ADA}\r\n\n${plain(BOB)} ada@desk\n${RSA} \n`), [
+    ['ada', 2],
+    ['rsa', 1]
+  ])
   t.same(namesOf(`${ADA}\n${BOB}`, 'deploy'), [['deploy', 2]])
   t.match(readUserFile(`${plain(ADA)}\n${plain(BOB)} root@x\ncommand="ls -l, -a" ${RSA}`), {
     users: { length: 0 },
     problems: [
-      { line: 1, problem: /no comment/ }, { line: 2, name: 'root', problem: /several people/ },
+      { line: 1, problem: /no comment/ },
+      { line: 2, name: 'root', problem: /several people/ },
       { line: 3, name: 'rsa', problem: /begins with options/ }
     ]
   })
@@ -39,7 +51,8 @@ t.test('authorized_keys name their users in comments', t => {
 })
 
 t.test('what cannot be read is an error with its line, and changes nobody else', t => {
-  t.match(readUserFile(`name,key,expires,quota,enabled,groups
+  t.match(
+    readUserFile(`name,key,expires,quota,enabled,groups
 ada,${ADA},01/02/2030,,,
 bob,,,50,,
 cyd,,,50G/month,,
@@ -79,7 +92,8 @@ const user = (name: string, over: Partial<User> = {}): User => ({ ...NEW_USER, i
 
 t.test('an import writes what differs, and a repeated one nothing', t => {
   const present = [
-    user('ada', { keys: [ADA], groups: ['dba'], reason: 'left', enabled: false }), user('bob', { keys: [BOB] }),
+    user('ada', { keys: [ADA], groups: ['dba'], reason: 'left', enabled: false }),
+    user('bob', { keys: [BOB] }),
     user('cyd', { suspended: 'quota used up', suspendedUntil: '2030-02-01' })
   ]
   const plan = (text: string) => planImport(readUserFile(text), present)
@@ -89,10 +103,14 @@ t.test('an import writes what differs, and a repeated one nothing', t => {
     refused: { length: 0 }
   })
   t.match(plan('name,quota\ncyd,100GB/month').steps, [{ fields: { quota: '100GB/month', suspended: '' } }])
-  t.strictSame(plan('name,quota,expires\ncyd,none,2031-01-01').steps[0]?.fields, { expires: '2031-01-01' },
-    'a new expiry does not end the suspension of a quota')
+  t.strictSame(
+    plan('name,quota,expires\ncyd,none,2031-01-01').steps[0]?.fields,
+    { expires: '2031-01-01' },
+    'a new expiry does not end the suspension of a quota'
+  )
   t.match(plan(`name,key\neve,${ADA}\nx y,${RSA}`).refused, [
-    { line: 2, name: 'eve', problem: /belongs to ada/ }, { line: 3, name: 'x y', problem: /the name "x y" is invalid/ }
+    { line: 2, name: 'eve', problem: /belongs to ada/ },
+    { line: 3, name: 'x y', problem: /the name "x y" is invalid/ }
   ])
   t.equal(plan(`name,key\nada,${BOB}\nbob,${ADA}`).steps.length, 2, 'two users swap their keys')
   t.end()
@@ -102,11 +120,21 @@ t.test('no import gives a key to two users', t => {
   const present = [user('bob', { keys: [BOB] }), user('zoe', { keys: [ADA] })]
   const plan = (text: string) => planImport(readUserFile(text), present)
   t.match(plan(`name,key\nbob,${ADA}\nzoe,${ADA}`), {
-    steps: { length: 0 }, unchanged: 1, refused: [{ line: 2, name: 'bob', problem: /belongs to zoe/ }]
+    steps: { length: 0 },
+    unchanged: 1,
+    refused: [{ line: 2, name: 'bob', problem: /belongs to zoe/ }]
   })
-  t.match(plan(`name,key,groups\nbob,${ADA},\nzoe,${RSA},"a!"`), {
-    steps: { length: 0 }, refused: [{ name: 'bob', problem: /belongs to zoe/ }, { name: 'zoe', problem: /is no group/ }]
-  }, 'a user whose line is refused keeps his keys')
+  t.match(
+    plan(`name,key,groups\nbob,${ADA},\nzoe,${RSA},"a!"`),
+    {
+      steps: { length: 0 },
+      refused: [
+        { name: 'bob', problem: /belongs to zoe/ },
+        { name: 'zoe', problem: /is no group/ }
+      ]
+    },
+    'a user whose line is refused keeps his keys'
+  )
   t.end()
 })
 
@@ -122,7 +150,10 @@ t.test('authorized_keys add keys, and a table replaces them', t => {
 
 t.test('a quota is for a period that begins at midnight UTC', t => {
   for (const [text, stored] of [
-    ['50 GB / month', '50GB/month'], ['1.5TiB per week', '1536GiB/week'], ['100MB daily', '100MB/day'], ['none', '']
+    ['50 GB / month', '50GB/month'],
+    ['1.5TiB per week', '1536GiB/week'],
+    ['100MB daily', '100MB/day'],
+    ['none', '']
   ] as const) {
     t.equal(quotaText(parseQuota(text)), stored)
     t.equal(quotaText(parseQuota(stored)), stored)

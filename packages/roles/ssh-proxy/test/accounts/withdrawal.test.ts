@@ -16,23 +16,44 @@ import { ADA as KEY, BOB as OTHER_KEY } from '../keys.ts'
 const NOW = Date.parse('2030-01-15T23:55Z')
 const MINUTE_MS = 60_000
 const ada = (fields: object = {}): ResourceRow => ({
-  id: 'Rada', kind: USER.name, name: 'ada', tags: {}, parent: '', keys: [], version: 1, changedIndex: 1,
+  id: 'Rada',
+  kind: USER.name,
+  name: 'ada',
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1,
+  changedIndex: 1,
   definition: { ...NEW_USER, keys: [KEY], groups: ['dba'], expires: '2031-01-01', ...fields }
 })
-const proxy = (id: string, reachable = true): MemberRow =>
-  ({ id, name: id, addresses: [], reachable, publishes: [USAGE, USERS] })
-const applied = (origin: string, index: number): FeedRow =>
-  ({ topic: USERS, origin, boot: 1, seq: index, at: NOW, facts: { users: { index } } })
+const proxy = (id: string, reachable = true): MemberRow => ({
+  id,
+  name: id,
+  addresses: [],
+  reachable,
+  publishes: [USAGE, USERS]
+})
+const applied = (origin: string, index: number): FeedRow => ({
+  topic: USERS,
+  origin,
+  boot: 1,
+  seq: index,
+  at: NOW,
+  facts: { users: { index } }
+})
 const report = (at: number, days: DailyBytes): FeedRow => {
   const bytes = Object.values(days).reduce((sum, one) => sum + one, 0)
   return { topic: USAGE, origin: 'a', boot: 1, seq: bytes, at, facts: { ada: { bytes, days } } }
 }
 
-async function start (t: Test, state: Parameters<Harness['apply']>[0], now = NOW): Promise<Harness> {
+async function start(t: Test, state: Parameters<Harness['apply']>[0], now = NOW): Promise<Harness> {
   t.intercept(Date, 'now', { value: () => now })
   const holder = harness(role)
   t.teardown(async () => await holder.stop())
-  await holder.apply({ resources: [ada()], members: [proxy('a')], ...state }).grant().settled()
+  await holder
+    .apply({ resources: [ada()], members: [proxy('a')], ...state })
+    .grant()
+    .settled()
   return holder
 }
 
@@ -88,7 +109,9 @@ t.test('a reset and its dry run name the proxies whose counts are missing', asyn
 t.test('disabling a user again keeps the reason, unless another is given', async t => {
   const holder = await start(t, {})
   for (const [input, access] of [
-    [{ reason: 'unpaid' }, 'disabled: unpaid'], [{}, 'disabled: unpaid'], [{ reason: 'left' }, 'disabled: left'],
+    [{ reason: 'unpaid' }, 'disabled: unpaid'],
+    [{}, 'disabled: unpaid'],
+    [{ reason: 'left' }, 'disabled: left'],
     [{ reason: '' }, 'disabled']
   ] as const)
     t.has(await holder.ask('user-disable', { name: 'ada', ...input }), { access })
@@ -99,10 +122,13 @@ t.test('a proxy lags until it has published the index of the change, whether it 
   const members = [proxy('behind'), proxy('synced'), proxy('left-synced', false), proxy('starting')]
   const feeds = [applied('behind', 6), applied('synced', 7), applied('left-synced', 7)]
   proxies.apply({
-    members: { put: members, drop: [] }, feeds: { put: feeds, drop: [] }, resources: { put: [], drop: [] }
+    members: { put: members, drop: [] },
+    feeds: { put: feeds, drop: [] },
+    resources: { put: [], drop: [] }
   })
   t.same(proxies.lagging(7), [
-    { name: 'behind', isReachable: true, isAwaited: true }, { name: 'starting', isReachable: true, isAwaited: false }
+    { name: 'behind', isReachable: true, isAwaited: true },
+    { name: 'starting', isReachable: true, isAwaited: false }
   ])
   t.end()
 })
@@ -124,7 +150,7 @@ t.test('enabling a user who is over her quota does not call her allowed', async 
 })
 
 /** @returns the end of ada's suspension after each report of a proxy whose clock differs */
-async function suspensionsAfter (t: Test, now: number, aheadMs: number, reports: readonly DailyBytes[]) {
+async function suspensionsAfter(t: Test, now: number, aheadMs: number, reports: readonly DailyBytes[]) {
   const holder = await start(t, { resources: [ada({ quota: '5KB/day' })], feeds: [report(now, {})] }, now)
   const ends: unknown[] = []
   for (const days of reports) {
@@ -137,7 +163,9 @@ async function suspensionsAfter (t: Test, now: number, aheadMs: number, reports:
 
 t.test('a quota holds on a proxy whose clock has passed midnight before that of the holder', async t => {
   const { ends } = await suspensionsAfter(t, NOW, 11 * MINUTE_MS, [
-    { '2030-01-15': 5_000 }, { '2030-01-15': 5_000, '2030-01-16': 4_999 }, { '2030-01-15': 5_000, '2030-01-16': 5_000 }
+    { '2030-01-15': 5_000 },
+    { '2030-01-15': 5_000, '2030-01-16': 4_999 },
+    { '2030-01-15': 5_000, '2030-01-16': 5_000 }
   ])
   t.same(ends, ['2030-01-16', '2030-01-16', '2030-01-17'])
 })
@@ -148,8 +176,10 @@ t.test('the allowance of such a proxy follows its own day', async t => {
 })
 
 t.test('a quota holds on a proxy whose clock has not reached midnight yet', async t => {
-  const { ends, holder } =
-    await suspensionsAfter(t, NOW + 11 * MINUTE_MS, -11 * MINUTE_MS, [{ '2030-01-15': 5_000 }, { '2030-01-15': 5_001 }])
+  const { ends, holder } = await suspensionsAfter(t, NOW + 11 * MINUTE_MS, -11 * MINUTE_MS, [
+    { '2030-01-15': 5_000 },
+    { '2030-01-15': 5_001 }
+  ])
   t.same([ends, holder.written.length], [['2030-01-16', '2030-01-16'], 1])
 })
 

@@ -8,8 +8,7 @@ import { ADA, BOB } from '../keys.ts'
 
 const NOW = Date.parse('2030-01-01T12:00:00Z')
 const SETTINGS = { targets: ['git:22'], groups: { dba: ['db:5432', 'git:22'] } }
-const user = (over: Partial<User> = {}): User =>
-  ({ ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA], ...over })
+const user = (over: Partial<User> = {}): User => ({ ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA], ...over })
 const refusal = (over: Partial<User>, settings = SETTINGS): string | null | undefined =>
   decideAccess([user(over)], settings, NOW)[0]?.refusal
 
@@ -39,16 +38,23 @@ t.test('a user may log in unless there is a reason against it', t => {
 
 t.test('each key has a line with the targets of its user, and belongs to one user', t => {
   const users = [
-    user({ id: 'R2', name: 'bob', keys: [BOB, ADA], groups: ['dba', 'toString'] }), user(),
+    user({ id: 'R2', name: 'bob', keys: [BOB, ADA], groups: ['dba', 'toString'] }),
+    user(),
     user({ id: 'R3', name: 'eve', enabled: false, keys: [] })
   ]
   const access = decideAccess(users, SETTINGS, NOW)
-  t.same(access.map(({ name }) => name), ['ada', 'bob', 'eve'])
+  t.same(
+    access.map(({ name }) => name),
+    ['ada', 'bob', 'eve']
+  )
   t.match(access[1]?.problems, [/^key SHA256:\S+ belongs to ada$/])
   const [adaKey, bobKey] = [ADA, BOB].map(key => key.split(' ').slice(0, 2).join(' '))
-  t.equal(authorizedKeys(access).join(''), `restrict,port-forwarding,permitopen="git:22" ${adaKey} ada 
+  t.equal(
+    authorizedKeys(access).join(''),
+    `restrict,port-forwarding,permitopen="git:22" ${adaKey} ada 
 restrict,port-forwarding,permitopen="git:22",permitopen="db:5432" ${bobKey} bob 
-`)
+`
+  )
   t.match(userProblem(user({ id: 'R4', name: 'joe' }), users), /belongs to (ada|bob)/)
   t.equal(userProblem(user(), [user()]), null)
   t.end()
@@ -57,15 +63,23 @@ restrict,port-forwarding,permitopen="git:22",permitopen="db:5432" ${bobKey} bob
 t.test('an incremental update gives the same access as a full computation', t => {
   const expires = '2030-01-02'
   const changes: ReadonlyArray<readonly [at: number, over: Partial<User>, now?: number]> = [
-    [0, { groups: ['dba'] }], [1, { enabled: false }], [1, { enabled: true }], [2, { expires }],
-    [0, { groups: [] }, Date.parse(expires)], [1, { keys: [ADA, BOB] }], [0, { keys: [] }], [2, { name: 'aaa' }]
+    [0, { groups: ['dba'] }],
+    [1, { enabled: false }],
+    [1, { enabled: true }],
+    [2, { expires }],
+    [0, { groups: [] }, Date.parse(expires)],
+    [1, { keys: [ADA, BOB] }],
+    [0, { keys: [] }],
+    [2, { name: 'aaa' }]
   ]
   const users = [
-    user(), user({ id: 'R2', name: 'bob', keys: [BOB, ADA] }), user({ id: 'R3', name: 'zoe', keys: [ADA] })
+    user(),
+    user({ id: 'R2', name: 'bob', keys: [BOB, ADA] }),
+    user({ id: 'R3', name: 'zoe', keys: [ADA] })
   ]
   decideAccess([...users], SETTINGS, NOW)
   for (const [at, over, now = NOW] of changes) {
-    users[at] = { ...users[at] as User, ...over }
+    users[at] = { ...(users[at] as User), ...over }
     t.same(decideAccess([...users], SETTINGS, now), decideAccess(structuredClone(users), { ...SETTINGS }, now))
     decideAccess([...users], SETTINGS, now)
   }
@@ -74,8 +88,7 @@ t.test('an incremental update gives the same access as a full computation', t =>
 
 t.test('access is taken away before it is given', t => {
   const ada = 'restrict k1 A ada \nrestrict k1 B ada \n'
-  const lines = (...next: readonly string[]): string =>
-    linesOfPresentKeys(next, [ada, 'restrict k1 C bob \n']).join('')
+  const lines = (...next: readonly string[]): string => linesOfPresentKeys(next, [ada, 'restrict k1 C bob \n']).join('')
   t.equal(lines(ada, 'restrict k1 C bob \n'), `${ada}restrict k1 C bob \n`)
   t.equal(lines('less k1 B ada \nless k1 D ada \n', 'restrict k1 E eve \n'), 'less k1 B ada \n')
   t.equal(lines('restrict k1 C ada \n'), '', 'a key that changes its user is a new one')
@@ -106,8 +119,11 @@ t.test('a full node takes new clients again when it is well below its capacity',
   })
   t.same(seen, [true, true, false, false, false, true, true, false])
   t.equal(isAccepting(0, 1, 5, false), true, 'an empty node accepts')
-  const { capacity } = config.parse({ capacity: { 'a': 5, '*': 7 } })
-  t.same(['a', 'b'].map(node => capacityOf({ capacity }, node, 9)), [5, 7])
+  const { capacity } = config.parse({ capacity: { a: 5, '*': 7 } })
+  t.same(
+    ['a', 'b'].map(node => capacityOf({ capacity }, node, 9)),
+    [5, 7]
+  )
   t.same([capacityOf({}, 'a', 9), capacityOf({}, 'a')], [9, 50], 'a machine has the capacity of its pool')
   t.end()
 })

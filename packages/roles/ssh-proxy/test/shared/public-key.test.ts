@@ -10,12 +10,20 @@ t.test('a key is read in every form that people paste', t => {
   const [key] = parsePublicKeys(ADA)
   t.same(key, { type, blob, comment: 'ada@laptop', fingerprint: 'SHA256:jHq31hTA1ZVu5ebTpIVBVF6YC4yXeuiAN1Tx2oxeaII' })
   const forms = [
-    `${ADA}\n`, `\ufeff  ${ADA}\r\n`, `"${ADA}"`, `# ada\n\n${ADA}`, `${type}\n${blob} ada@laptop`,
-    `${type} ${blob.slice(0, 30)}\n${blob.slice(30)} ada@laptop`, `${type}\t${blob}  ada@laptop`, `${blob} ada@laptop`
+    `${ADA}\n`,
+    `\ufeff  ${ADA}\r\n`,
+    `"${ADA}"`,
+    `# ada\n\n${ADA}`,
+    `${type}\n${blob} ada@laptop`,
+    `${type} ${blob.slice(0, 30)}\n${blob.slice(30)} ada@laptop`,
+    `${type}\t${blob}  ada@laptop`,
+    `${blob} ada@laptop`
   ]
   for (const text of forms) t.same(parsePublicKeys(text), [key], text)
-  t.same(parsePublicKeys([ADA, ECDSA, RSA, FIDO].join('\n')).map(one => one.type),
-    ['ssh-ed25519', 'ecdsa-sha2-nistp256', 'ssh-rsa', 'sk-ssh-ed25519@openssh.com'])
+  t.same(
+    parsePublicKeys([ADA, ECDSA, RSA, FIDO].join('\n')).map(one => one.type),
+    ['ssh-ed25519', 'ecdsa-sha2-nistp256', 'ssh-rsa', 'sk-ssh-ed25519@openssh.com']
+  )
   t.end()
 })
 
@@ -37,18 +45,29 @@ t.test('text that is not a public key is refused with the reason', t => {
 })
 
 t.test('any damage to a key gives a reason or another valid key, and no text is too strange', t => {
-  const damaged = fc.tuple(fc.constantFrom(ADA, ECDSA, RSA, FIDO), fc.nat(800), fc.string({ maxLength: 3 }))
+  const damaged = fc
+    .tuple(fc.constantFrom(ADA, ECDSA, RSA, FIDO), fc.nat(800), fc.string({ maxLength: 3 }))
     .map(([key, at, text]) => key.slice(0, at) + text + key.slice(at + text.length))
-  fc.assert(fc.property(fc.oneof(damaged, fc.string(), fc.string().map(text => `AAAA${text}`)), text => {
-    try {
-      for (const key of parsePublicKeys(text)) {
-        const { type, blob, comment } = key
-        t.same(parsePublicKeys(`${type} ${blob} ${comment}`), [{ ...key, comment: comment.trim() }])
+  fc.assert(
+    fc.property(
+      fc.oneof(
+        damaged,
+        fc.string(),
+        fc.string().map(text => `AAAA${text}`)
+      ),
+      text => {
+        try {
+          for (const key of parsePublicKeys(text)) {
+            const { type, blob, comment } = key
+            t.same(parsePublicKeys(`${type} ${blob} ${comment}`), [{ ...key, comment: comment.trim() }])
+          }
+        } catch (error) {
+          if (error instanceof Error && error.constructor === Error && error.message.length > 10) return
+          throw error
+        }
       }
-    } catch (error) {
-      if (error instanceof Error && error.constructor === Error && error.message.length > 10) return
-      throw error
-    }
-  }), { seed: 34, numRuns: 500 })
+    ),
+    { seed: 34, numRuns: 500 }
+  )
   t.end()
 })

@@ -3,10 +3,11 @@ import t from 'tap'
 import { type Candidate, chooseCandidates } from '../../src/ssh-proxy/discovery/candidates.ts'
 
 /** `name used/capacity`, in the order in which the nodes have joined; voters have capital letters. */
-const nodesOf = (text: string): Candidate[] => text.split(', ').map((node, joinedIndex) => {
-  const [id = '', used = 0, capacity = 0] = node.split(/[ /]/)
-  return { id, used: Number(used), capacity: Number(capacity), isVoter: id === id.toUpperCase(), joinedIndex }
-})
+const nodesOf = (text: string): Candidate[] =>
+  text.split(', ').map((node, joinedIndex) => {
+    const [id = '', used = 0, capacity = 0] = node.split(/[ /]/)
+    return { id, used: Number(used), capacity: Number(capacity), isVoter: id === id.toUpperCase(), joinedIndex }
+  })
 
 t.test('nodes are chosen in order until they have room for the next clients', t => {
   const nodes = 'V 0/50, a 45/50, b 10/50, c 13/50, d 0/50'

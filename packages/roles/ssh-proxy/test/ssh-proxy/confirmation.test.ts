@@ -20,17 +20,31 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
       candidates: () => [],
       isVoter: () => false,
       degraded,
-      isDraining: false, adminNetworks: [], capabilities: () => [], proxyPool: () => undefined,
+      isDraining: false,
+      adminNetworks: [],
+      capabilities: () => [],
+      proxyPool: () => undefined,
       proxies: () => [],
       hasOpenProxy: () => false,
       zone: () => undefined
     }
     const context = {
-      view, config: config.parse(settings), signal: new AbortController().signal, self: { id: 'a', name: 'a' },
-      report: (text: string) => { calls.push(text) }, publish: () => {}, progress: () => {},
-      refresh: async () => { throw new Error('no quorum to ask') },
+      view,
+      config: config.parse(settings),
+      signal: new AbortController().signal,
+      self: { id: 'a', name: 'a' },
+      report: (text: string) => {
+        calls.push(text)
+      },
+      publish: () => {},
+      progress: () => {},
+      refresh: async () => {
+        throw new Error('no quorum to ask')
+      },
       // The first thing that it does to start sshd.
-      secret: async () => { throw new Error('sshd starts') }
+      secret: async () => {
+        throw new Error('sshd starts')
+      }
     } as unknown as Context<Config, View>
     return await new SshProxy().reconcile(view, context).catch((error: Error) => error.message)
   }
@@ -38,12 +52,23 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
   t.equal(await start(true), undefined)
   t.same(calls, ['waits for a quorum to confirm the users'])
   t.equal(await start(true, { admitUnconfirmed: true }), 'sshd starts')
-  t.match(await start(true, { admitUnconfirmed: true, address: 'node' }), /this node advertises no IP address/,
-    'it does not listen on all addresses instead')
+  t.match(
+    await start(true, { admitUnconfirmed: true, address: 'node' }),
+    /this node advertises no IP address/,
+    'it does not listen on all addresses instead'
+  )
 })
 
-const row = (version: number): ResourceRow =>
-  ({ id: 'R1', kind: USER.name, name: 'ada', definition: {}, tags: {}, parent: '', keys: [], version })
+const row = (version: number): ResourceRow => ({
+  id: 'R1',
+  kind: USER.name,
+  name: 'ada',
+  definition: {},
+  tags: {},
+  parent: '',
+  keys: [],
+  version
+})
 const ada: User = { ...NEW_USER, id: 'R1', name: 'ada' }
 
 t.test('a broadcast takes access away until the log contains the change', t => {
@@ -51,7 +76,16 @@ t.test('a broadcast takes access away until the log contains the change', t => {
   const enabled = (version: number, now = NOW, degraded = false) =>
     withdrawals.apply([ada], new Map([['R1', row(version)]]), { degraded }, now)[0]?.enabled
   const hear = (value: unknown) => withdrawals.receive(value, new Map([['R1', row(3)]]), NOW)
-  t.same([...hear([{ id: 'R1', version: 3 }, { id: 'R9', version: 3 }])], [], 'what is known already, or nobody')
+  t.same(
+    [
+      ...hear([
+        { id: 'R1', version: 3 },
+        { id: 'R9', version: 3 }
+      ])
+    ],
+    [],
+    'what is known already, or nobody'
+  )
   t.ok(enabled(3))
   t.same([...hear([{ id: 'R1', version: 4 }])], ['ada'])
   t.notOk(enabled(3))

@@ -12,9 +12,15 @@ import {
 
 const KEY = 'ssh-ed25519 AAAA'
 
-function proxy (name: string, over: Partial<Endpoint> = {}, { isVoter = false, hasRoom = true } = {}): RunningProxy {
+function proxy(name: string, over: Partial<Endpoint> = {}, { isVoter = false, hasRoom = true } = {}): RunningProxy {
   const endpoint = {
-    host: name, hostKey: KEY, isKeyShared: true, account: 'nobody', isHidden: false, isDraining: false, ...over
+    host: name,
+    hostKey: KEY,
+    isKeyShared: true,
+    account: 'nobody',
+    isHidden: false,
+    isDraining: false,
+    ...over
   }
   const addresses = [`${name}:7400`]
   const member = { id: name, name, addresses, reachable: true, isVoter, isBehindNat: endpoint.isHidden }
@@ -22,12 +28,16 @@ function proxy (name: string, over: Partial<Endpoint> = {}, { isVoter = false, h
 }
 
 const told = (
-  proxies: readonly RunningProxy[], service: ServiceName | null = null, targets = ['db:5432'], port = 2_222
+  proxies: readonly RunningProxy[],
+  service: ServiceName | null = null,
+  targets = ['db:5432'],
+  port = 2_222
 ) => instructionsFor({ name: 'ada', targets }, { port }, proxies, service)
 
 t.test('the command forwards a free port to the first single target, or offers SOCKS', async t => {
   for (const [targets, forward] of [
-    [['*:443', 'git:*', 'git:22'], '-L 10022:git:22'], [['[fd00::5]:60000'], "-L '50000:[fd00::5]:60000'"],
+    [['*:443', 'git:*', 'git:22'], '-L 10022:git:22'],
+    [['[fd00::5]:60000'], "-L '50000:[fd00::5]:60000'"],
     [['10.0.0.0/8:22', 'ci:80-90'], '-D 1080']
   ] as const)
     t.equal(told([proxy('a')], null, [...targets]).connection?.command, `ssh -p 2222 -N ${forward} nobody@a`)
@@ -48,10 +58,16 @@ t.test('known_hosts names every port but 22, and a user with her own account log
 
 t.test('without a name, the customer gets the proxy that DNS would prefer', async t => {
   const worstFirst = [
-    proxy('a', { isDraining: true }), proxy('b', { isHidden: true }), proxy('c', {}, { hasRoom: false }),
-    proxy('d', {}, { isVoter: true }), proxy('e')
+    proxy('a', { isDraining: true }),
+    proxy('b', { isHidden: true }),
+    proxy('c', {}, { hasRoom: false }),
+    proxy('d', {}, { isVoter: true }),
+    proxy('e')
   ]
-  t.strictSame(worstFirst.map((_, at) => told(worstFirst.slice(0, at + 1)).connection?.host), ['a', 'b', 'c', 'd', 'e'])
+  t.strictSame(
+    worstFirst.map((_, at) => told(worstFirst.slice(0, at + 1)).connection?.host),
+    ['a', 'b', 'c', 'd', 'e']
+  )
   t.match(told(worstFirst).notes.at(-1), 'only e, one of 5 proxies')
 })
 
@@ -59,8 +75,10 @@ t.test('the name is given only if it leads to a proxy, and all keys behind it ar
   const [a, old] = [proxy('a', { host: '192.0.2.1' }), { ...proxy('b'), endpoint: null }]
   const hostFor = (proxies: readonly RunningProxy[], address: string): unknown =>
     told(proxies, { name: 'name', addresses: [address] }).connection?.host
-  t.strictSame([hostFor([a], '192.0.2.1'), hostFor([a], '192.0.2.9'), hostFor([a, old], '192.0.2.1')],
-    ['name', '192.0.2.1', '192.0.2.1'])
+  t.strictSame(
+    [hostFor([a], '192.0.2.1'), hostFor([a], '192.0.2.9'), hostFor([a, old], '192.0.2.1')],
+    ['name', '192.0.2.1', '192.0.2.1']
+  )
   t.equal(await resolveService('ssh-proxy', undefined), null)
 })
 

@@ -45,7 +45,10 @@ t.test('no sshd starts while the state of the listener cannot be saved', async t
 
 t.test('a login is refused if the disk has filled since the client connected', async t => {
   let hasRoom = true
-  const { claim } = await visit(t, makeGate(() => hasRoom))
+  const { claim } = await visit(
+    t,
+    makeGate(() => hasRoom)
+  )
   hasRoom = false
   t.match(await claim('ada'), /refused .*no room to record the session/)
 })
@@ -80,10 +83,12 @@ print STDERR scalar <STDIN>;
 IO::Socket::INET->new('127.0.0.1:' . int <STDIN>) and open FILE, '>', 'forwarded-' . getpgrp;
 `
 
-const skip = await probeGuard() || false
+const skip = (await probeGuard()) || false
 for (const limit of ['sessionsPerUser', 'sessionsPerSource']) {
   t.test(`without PAM, a login above ${limit} forwards nothing`, { skip }, async t => {
-    const target = createServer(socket => socket.destroy()).listen(0, '127.0.0.1').unref()
+    const target = createServer(socket => socket.destroy())
+      .listen(0, '127.0.0.1')
+      .unref()
     await once(target, 'listening')
     const gate = makeGate()
     writeFileSync(FILES.sshd, FORWARDING_SSHD)

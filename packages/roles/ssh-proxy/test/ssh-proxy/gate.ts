@@ -17,7 +17,7 @@ type Name = keyof typeof KEYS
 const lineOf = (name: Name, target: string): string =>
   `restrict,permitopen="${target}" ${KEYS[name].split(' ').slice(0, 2).join(' ')} ${name} \n`
 
-export function writeKeys (target: string): string {
+export function writeKeys(target: string): string {
   const keys = lineOf('ada', target) + lineOf('bob', target)
   writeFileSync(FILES.authorizedKeys, keys)
   return keys
@@ -26,7 +26,7 @@ export function writeKeys (target: string): string {
 export const applyKeys = (gate: Gate, target: string, settings: Partial<ListenerSettings> = {}): void =>
   gate.apply(writeKeys(target), { port: 0, connectionsMax: 10, canGuard: false, ...settings })
 
-export function makeGate (save = (): boolean => true): Gate {
+export function makeGate(save = (): boolean => true): Gate {
   writeFileSync(FILES.sshd, '#!/bin/sh\nexec cat >&2\n', { mode: 0o755 })
   makeSessionDirectory()
   const gate = new Gate(save)
@@ -41,10 +41,12 @@ export interface Visitor {
   readonly client: Socket
 }
 
-export async function visit (t: Test, gate: Gate): Promise<Visitor> {
+export async function visit(t: Test, gate: Gate): Promise<Visitor> {
   const server = createServer({ pauseOnConnect: true }, socket => gate.accept(socket)).listen(0, '127.0.0.1')
   await once(server, 'listening')
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1').on('error', () => {}).resume()
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
+    .on('error', () => {})
+    .resume()
   await once(server, 'connection')
   server.close()
   const pid = gate.connections.at(-1)?.pid ?? 0

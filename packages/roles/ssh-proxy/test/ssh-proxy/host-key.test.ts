@@ -5,7 +5,7 @@ import t from 'tap'
 import { FILES, makeRuntimeDirectory } from '../../src/ssh-proxy/sessions.ts'
 import { HostKey } from '../../src/ssh-proxy/sshd/host-key.ts'
 
-function makeKey (name: string, passphrase = ''): string {
+function makeKey(name: string, passphrase = ''): string {
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', passphrase, '-f', name])
   return readFileSync(name, 'utf8')
 }
@@ -25,14 +25,22 @@ t.test('a file that is no host key never replaces one', { skip }, async t => {
   t.match(await give(publicKey), /PRIVATE KEY/, 'a node without a key that works makes its own')
   t.equal(await give(`\ufeff${good.replaceAll('\n', '\r\n  ')}`), good)
   for (const [text, problem] of [
-    [publicKey, /public key/], [locked, /passphrase/], [good.slice(0, 200), /damaged/], ['', /no private key/],
-    ['PuTTY-User-Key-File-3: ssh-ed25519\nAAAA', /PuTTY/], [good, /^$/]
+    [publicKey, /public key/],
+    [locked, /passphrase/],
+    [good.slice(0, 200), /damaged/],
+    ['', /no private key/],
+    ['PuTTY-User-Key-File-3: ssh-ed25519\nAAAA', /PuTTY/],
+    [good, /^$/]
   ] as const) {
     t.equal(await give(text), good)
     t.match(hostKey.problem, problem)
     t.equal(hostKey.isShared, text === good)
   }
   const unknown = Object.assign(new Error('no such secret'), { code: 'HIVE_SECRET_UNKNOWN' })
-  await hostKey.write({ secret: async () => { throw unknown } })
+  await hostKey.write({
+    secret: async () => {
+      throw unknown
+    }
+  })
   t.equal(hostKey.isShared, false, 'a new proxy would not get the key of a removed secret')
 })

@@ -20,8 +20,9 @@ t.test('a source is an IPv4 address, or a /64', t => {
 })
 
 t.test('an office logs in at once, and its sessions do not count against further logins', t => {
-  t.same(decideConnection('office', [...many(200, 'office', 'ada'), ...many(49, 'office')], LIMITS),
-    { displaces: null })
+  t.same(decideConnection('office', [...many(200, 'office', 'ada'), ...many(49, 'office')], LIMITS), {
+    displaces: null
+  })
   t.match(decideConnection('office', many(50, 'office'), LIMITS), { refusal: /50 connections without a login/ })
   t.end()
 })
@@ -50,18 +51,22 @@ t.test('by default, a user has any number of sessions', t => {
 })
 
 t.test('without a guard, a user keeps his named targets', t => {
-  const permitted = (...targets: string[]): unknown => authorizedKeys(withoutPatterns(
-    decideAccess([{ ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA] }], { targets, groups: {} }, 0)
-  )).join().match(/permitopen="[^"]+"/g)
+  const permitted = (...targets: string[]): unknown =>
+    authorizedKeys(
+      withoutPatterns(decideAccess([{ ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA] }], { targets, groups: {} }, 0))
+    )
+      .join()
+      .match(/permitopen="[^"]+"/g)
   t.same(permitted('*:443', '10.0.0.0/8:22', 'git:22'), ['permitopen="git:22"'])
   t.same(permitted('*:443'), ['permitopen="*:443"'], 'the listener refuses one who has none')
   t.end()
 })
 
 t.test('a refused key permits nothing, and its reason has no text of admins or of other nodes', t => {
-  const linesFor = (over: Partial<User>): string => refusedKeys(
-    decideAccess([{ ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA], ...over }], { targets: ['db:1'], groups: {} }, 0)
-  ).replace(/^restrict ssh-ed25519 \S+ ada /, '')
+  const linesFor = (over: Partial<User>): string =>
+    refusedKeys(
+      decideAccess([{ ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA], ...over }], { targets: ['db:1'], groups: {} }, 0)
+    ).replace(/^restrict ssh-ed25519 \S+ ada /, '')
   t.equal(linesFor({}), '')
   t.equal(linesFor({ enabled: false, reason: `fraud\n${ADA}` }), 'user ada: disabled\n')
   t.equal(

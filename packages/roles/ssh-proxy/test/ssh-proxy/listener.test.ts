@@ -15,7 +15,7 @@ const LISTENER = fileURLToPath(new URL('../../src/listener.ts', import.meta.url)
 
 const APPLY_MS = 20_000
 
-async function freePort (): Promise<number> {
+async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as { readonly port: number }
@@ -23,10 +23,11 @@ async function freePort (): Promise<number> {
   return port
 }
 
-const isOpen = async (host: string, port: number): Promise<boolean> => await new Promise(resolve => {
-  const socket = connect({ host, port }, () => resolve(true)).on('error', () => resolve(false))
-  socket.on('connect', () => socket.destroy())
-})
+const isOpen = async (host: string, port: number): Promise<boolean> =>
+  await new Promise(resolve => {
+    const socket = connect({ host, port }, () => resolve(true)).on('error', () => resolve(false))
+    socket.on('connect', () => socket.destroy())
+  })
 
 t.test('the address changes on the same port, also when both cannot be open at once', async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hivemind-listener-'))
@@ -49,7 +50,7 @@ t.test('the address changes on the same port, also when both cannot be open at o
     const endMs = performance.now() + APPLY_MS
     while (true) {
       const text = readIfAny(join(directory, 'connections.json'))
-      const state = text === null ? null : JSON.parse(text) as ListenerState
+      const state = text === null ? null : (JSON.parse(text) as ListenerState)
       if (state?.applied === digest && problem.test(state.problem)) return
       if (performance.now() > endMs) throw new Error(`expected a problem like ${problem}; found ${text}`)
       await delay(10)

@@ -16,7 +16,9 @@ const CASES = [
 
 t.test('a client is dead only if it is silent although it was asked repeatedly', async t => {
   for (const [what, samples, expected] of CASES) {
-    const lines = samples.split('; ').map(sample => sample.split(' '))
+    const lines = samples
+      .split('; ')
+      .map(sample => sample.split(' '))
       .map(([segments, timer]) => `ESTAB 0 0 [::1]:1 [::1]:2 timer:(${timer}) segs_in:${segments} data_segs_in:3`)
     t.equal(judge(lines.map(trafficOf)), expected, what)
   }

@@ -17,7 +17,8 @@ import { ADA, BOB } from '../keys.ts'
 import { makeGate, visit } from './gate.ts'
 
 const PAM_FILE = '/etc/pam.d/hm-sshd'
-const OWN_ETC = 'mkdir "$0/etc" && cd /etc && cp -a passwd group shadow nsswitch.conf pam.d "$0/etc" && ' +
+const OWN_ETC =
+  'mkdir "$0/etc" && cd /etc && cp -a passwd group shadow nsswitch.conf pam.d "$0/etc" && ' +
   'mount --bind "$0/etc" /etc && exec "$@"'
 const { HIVEMIND_TEST_ETC: directory } = process.env
 
@@ -26,9 +27,22 @@ if (directory === undefined) {
     const directory = mkdtempSync(join(tmpdir(), 'hivemind-etc-'))
     t.teardown(() => rmSync(directory, { recursive: true }))
     const file = fileURLToPath(import.meta.url)
-    const { status, stdout, stderr } = spawnSync('unshare', [
-      '--mount', '--propagation', 'slave', 'sh', '-c', OWN_ETC, directory, process.execPath, ...process.execArgv, file
-    ], { encoding: 'utf8', env: { ...process.env, HIVEMIND_TEST_ETC: directory } })
+    const { status, stdout, stderr } = spawnSync(
+      'unshare',
+      [
+        '--mount',
+        '--propagation',
+        'slave',
+        'sh',
+        '-c',
+        OWN_ETC,
+        directory,
+        process.execPath,
+        ...process.execArgv,
+        file
+      ],
+      { encoding: 'utf8', env: { ...process.env, HIVEMIND_TEST_ETC: directory } }
+    )
     t.equal(status, 0, `${stdout}${stderr}`)
     t.end()
   })
@@ -42,7 +56,8 @@ if (directory === undefined) {
     work('a')
     const { ino, mtimeMs } = statSync('/etc/passwd')
     t.match(await syncAccounts(['7up', 'a'.repeat(33)]), {
-      names: new Set(), problem: /^there is no account for 7up and 1 others: the name .* is none of an account$/
+      names: new Set(),
+      problem: /^there is no account for 7up and 1 others: the name .* is none of an account$/
     })
     t.match(statSync('/etc/passwd'), { ino, mtimeMs })
   })
@@ -88,7 +103,9 @@ if (directory === undefined) {
 
   t.test('access ends before accounts are managed', async t => {
     work('c')
-    const lines = [ADA, BOB].map((key, at) => `restrict ${key.split(' ').slice(0, 2).join(' ')} ${['ada', 'bob'][at]} \n`)
+    const lines = [ADA, BOB].map(
+      (key, at) => `restrict ${key.split(' ').slice(0, 2).join(' ')} ${['ada', 'bob'][at]} \n`
+    )
     writeFileSync(FILES.authorizedKeys, lines.join(''))
     writeFileSync(FILES.settings, '{}')
     // It keeps what the role has written until then.
@@ -96,21 +113,36 @@ if (directory === undefined) {
     chmodSync('getent', 0o755)
     const { PATH } = process.env
     process.env['PATH'] = process.cwd()
-    t.teardown(() => { process.env['PATH'] = PATH })
+    t.teardown(() => {
+      process.env['PATH'] = PATH
+    })
     const program = {
-      status: async () => ({ pid: 1 }), start: async () => ({ pid: 1 }),
+      status: async () => ({ pid: 1 }),
+      start: async () => ({ pid: 1 }),
       signal: async () => {
         const applied = digestOf(readFileSync(FILES.authorizedKeys, 'utf8'), readFileSync(FILES.settings, 'utf8'))
         writeFileSync(FILES.state, JSON.stringify({ pid: 1, applied, problem: '', connections: [] }))
       }
     }
-    const users = [['ada', ADA], ['bob', BOB], ['new', '']].map(([name = '', key = '']) =>
-      ({ ...NEW_USER, id: name, name, keys: [key], enabled: name !== 'ada' }))
+    const users = [
+      ['ada', ADA],
+      ['bob', BOB],
+      ['new', '']
+    ].map(([name = '', key = '']) => ({ ...NEW_USER, id: name, name, keys: [key], enabled: name !== 'ada' }))
     const view = { users, rows: new Map(), degraded: false, isDraining: false } as unknown as View
     const context = {
-      view, config: config.parse({ accounts: 'system', targets: ['db:1'] }), self: { id: 'a', name: 'a' },
-      process: () => program, publish: () => {}, again: () => {}, refresh: async () => {}, progress: () => {},
-      signal: new AbortController().signal, secret: async () => { throw new Error('the end of the test') }
+      view,
+      config: config.parse({ accounts: 'system', targets: ['db:1'] }),
+      self: { id: 'a', name: 'a' },
+      process: () => program,
+      publish: () => {},
+      again: () => {},
+      refresh: async () => {},
+      progress: () => {},
+      signal: new AbortController().signal,
+      secret: async () => {
+        throw new Error('the end of the test')
+      }
     } as unknown as Context<Config, View>
     await t.rejects(new SshProxy().reconcile(view, context), { message: 'the end of the test' })
     t.match(readFileSync('seen', 'utf8'), /^restrict,\S+ ssh-ed25519 \S+ bob \n$/)

@@ -33,16 +33,32 @@ for (const [what, over, expected] of CASES) {
 
 t.test('the last proxy advises to end its drain', async t => {
   const [problem] = proxyProblems({
-    node: 'a', isWaiting: false, failure: '', hostKey: '', guard: '', lacksTargets: false, partlyClosed: [],
-    probe: '', areAllFull: true, isDraining: true
+    node: 'a',
+    isWaiting: false,
+    failure: '',
+    hostKey: '',
+    guard: '',
+    lacksTargets: false,
+    partlyClosed: [],
+    probe: '',
+    areAllFull: true,
+    isDraining: true
   })
   t.match(problem?.remedy, /hivemind node drain a --undo$/)
 })
 
 t.test('full proxies of a pool point at its maximum, and not at adding a node', async t => {
   const [problem] = proxyProblems({
-    node: 'a', isWaiting: false, failure: '', hostKey: '', guard: '', lacksTargets: false, partlyClosed: [],
-    probe: '', areAllFull: true, pool: 'px'
+    node: 'a',
+    isWaiting: false,
+    failure: '',
+    hostKey: '',
+    guard: '',
+    lacksTargets: false,
+    partlyClosed: [],
+    probe: '',
+    areAllFull: true,
+    pool: 'px'
   })
   t.match(problem?.remedy, /^(?!.*node add).*hivemind pool change px --maximum NUMBER/)
   t.strictSame(problem?.dependsOn, ['pool/px', 'budget/px', 'budget/*'])

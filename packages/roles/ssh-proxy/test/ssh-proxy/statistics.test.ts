@@ -14,8 +14,13 @@ t.test('an empty proxy that begins to drain publishes its usage without waiting 
   const publishesUsage = async (isDraining: boolean): Promise<boolean> => {
     const topics: string[] = []
     const context = {
-      config: config.parse({}), self: { id: 'a', name: 'a' }, view: { isDraining, users: [], candidates: () => [] },
-      publish: (topic: string) => topics.push(topic), report: () => {}, serve: async () => {}, log: () => {}
+      config: config.parse({}),
+      self: { id: 'a', name: 'a' },
+      view: { isDraining, users: [], candidates: () => [] },
+      publish: (topic: string) => topics.push(topic),
+      report: () => {},
+      serve: async () => {},
+      log: () => {}
     } as never
     statistics.renew()
     await statistics.publishSessions(context, '0 users')
@@ -26,7 +31,7 @@ t.test('an empty proxy that begins to drain publishes its usage without waiting 
 })
 
 /** A proxy without open sessions, whose interval never passes. */
-function idleProxy (t: Test) {
+function idleProxy(t: Test) {
   t.chdir(t.testdir({ [FILES.state]: JSON.stringify({ connections: [] }), accounting: {} }))
   t.capture(performance, 'now', () => 0)
   const reports: Array<Record<string, unknown>> = []
@@ -43,7 +48,10 @@ t.test('the end of a session is reported at once, but only once in an interval, 
     writeFileSync(sessionFile(String(id)), `${JSON.stringify(record)}\n`)
     await statistics.publishUsage(context, true)
   }
-  t.same(reports.map(facts => facts['node/bytes']), [0, 20])
+  t.same(
+    reports.map(facts => facts['node/bytes']),
+    [0, 20]
+  )
 })
 
 t.test('traffic just before the role is disabled keeps its month, whatever the time of its file', async t => {
@@ -62,10 +70,17 @@ t.test('traffic just before the role is disabled keeps its month, whatever the t
 t.test('a drained proxy without sessions says that its report is final', async t => {
   const { reports, view, context } = idleProxy(t)
   const session = { user: 'ada', local: '::1 1' }
-  for (const [isDraining, connections] of [[false, []], [true, [session]], [true, []]] as const) {
+  for (const [isDraining, connections] of [
+    [false, []],
+    [true, [session]],
+    [true, []]
+  ] as const) {
     view.isDraining = isDraining
     writeFileSync(FILES.state, JSON.stringify({ connections }))
     await new Statistics().publishUsage(context, true)
   }
-  t.same(reports.map(facts => facts['node/final']), [undefined, undefined, true])
+  t.same(
+    reports.map(facts => facts['node/final']),
+    [undefined, undefined, true]
+  )
 })

@@ -5,7 +5,13 @@ import fc from 'fast-check'
 import t from 'tap'
 import { invalidOrigin, matchesFromOption } from '../../src/shared/address-ranges.ts'
 import {
-  denies, isDeniable, isTarget, lostTargets, parseTarget, partlyClosed, permits
+  denies,
+  isDeniable,
+  isTarget,
+  lostTargets,
+  parseTarget,
+  partlyClosed,
+  permits
 } from '../../src/ssh-proxy/gate/targets.ts'
 
 const OWN = ['198.51.100.1']
@@ -23,11 +29,31 @@ t.test('* permits public addresses only', t => {
   ])
     t.ok(isOpen('*:*', host), host)
   for (const host of [
-    '127.0.0.1', '127.255.0.1', '0.0.0.0', '10.0.0.1', '172.31.255.255', '192.168.0.1', '169.254.169.254',
-    '100.100.100.200', '168.63.129.16', '192.0.0.192', '255.255.255.255', '198.51.100.1', '::', '::1', 'fe80::1',
-    'fe80::1%eth0', 'fd00:ec2::254', '::ffff:169.254.169.254', '::ffff:7f00:1', '64:ff9b::a9fe:a9fe', '2002:a00:1::',
-    'localhost', ''
-  ]) t.notOk(isOpen('*:*', host), host)
+    '127.0.0.1',
+    '127.255.0.1',
+    '0.0.0.0',
+    '10.0.0.1',
+    '172.31.255.255',
+    '192.168.0.1',
+    '169.254.169.254',
+    '100.100.100.200',
+    '168.63.129.16',
+    '192.0.0.192',
+    '255.255.255.255',
+    '198.51.100.1',
+    '::',
+    '::1',
+    'fe80::1',
+    'fe80::1%eth0',
+    'fd00:ec2::254',
+    '::ffff:169.254.169.254',
+    '::ffff:7f00:1',
+    '64:ff9b::a9fe:a9fe',
+    '2002:a00:1::',
+    'localhost',
+    ''
+  ])
+    t.notOk(isOpen('*:*', host), host)
   t.notOk(isOpen('*:443', '203.0.113.5'))
   t.end()
 })
@@ -46,12 +72,22 @@ t.test('an address or a range opens what it names, on its port', t => {
 t.test('a range opens a closed address only if it lies within the closed range', t => {
   const networks = [{ subnet: '10.208.0.0/22', application: 'ci' }]
   for (const [target, host, isPermitted] of [
-    ['0.0.0.0/0', '127.0.0.1', false], ['0.0.0.0/0', '0.0.0.0', false], ['0.0.0.0/0', '169.254.169.254', false],
-    ['0.0.0.0/0', '10.208.0.4', false], ['0.0.0.0/1', '::ffff:127.0.0.1', false], ['[::]/0', '::1', false],
-    ['[::]/0', '127.0.0.1', false], ['[::]/0', 'fe80::1%eth0', false], ['[fd00::]/8', 'fd00:ec2::254', false],
-    ['10.0.0.0/8', '10.208.3.254', false], ['100.64.0.0/10', '100.100.100.200', false],
-    ['0.0.0.0/0', '10.0.0.5', true], ['10.0.0.0/8', '10.208.4.1', true], ['10.208.0.0/22', '10.208.0.4', true],
-    ['127.0.0.0/8', '127.0.0.1', true], ['[::1]', '::1', true]
+    ['0.0.0.0/0', '127.0.0.1', false],
+    ['0.0.0.0/0', '0.0.0.0', false],
+    ['0.0.0.0/0', '169.254.169.254', false],
+    ['0.0.0.0/0', '10.208.0.4', false],
+    ['0.0.0.0/1', '::ffff:127.0.0.1', false],
+    ['[::]/0', '::1', false],
+    ['[::]/0', '127.0.0.1', false],
+    ['[::]/0', 'fe80::1%eth0', false],
+    ['[fd00::]/8', 'fd00:ec2::254', false],
+    ['10.0.0.0/8', '10.208.3.254', false],
+    ['100.64.0.0/10', '100.100.100.200', false],
+    ['0.0.0.0/0', '10.0.0.5', true],
+    ['10.0.0.0/8', '10.208.4.1', true],
+    ['10.208.0.0/22', '10.208.0.4', true],
+    ['127.0.0.0/8', '127.0.0.1', true],
+    ['[::1]', '::1', true]
   ] as const)
     t.equal(permits(targetsOf(`${target}:*`), { host, port: '80' }, OWN, networks), isPermitted, `${target} ${host}`)
   t.end()
@@ -117,13 +153,21 @@ t.test('a range with closed addresses is reported, until a target names one of t
 
 t.test('a range of ports permits and denies exactly the ports between its ends', t => {
   const port = fc.integer({ min: 0, max: 65_540 })
-  fc.assert(fc.property(port, port, port, (first, last, other) => {
-    const text = `*:${first}-${last}`
-    if (first < 1 || first > last || last > 65_535) return !isTarget(text)
-    return isTarget(text) && [first - 1, first, last, last + 1, other].every(one =>
-      [isOpen(text, '203.0.113.5', `${one}`), denies(targetsOf(text), { host: '::1', port: `${one}` })]
-        .every(found => found === (one >= first && one <= last)))
-  }), { seed: 1 })
+  fc.assert(
+    fc.property(port, port, port, (first, last, other) => {
+      const text = `*:${first}-${last}`
+      if (first < 1 || first > last || last > 65_535) return !isTarget(text)
+      return (
+        isTarget(text) &&
+        [first - 1, first, last, last + 1, other].every(one =>
+          [isOpen(text, '203.0.113.5', `${one}`), denies(targetsOf(text), { host: '::1', port: `${one}` })].every(
+            found => found === (one >= first && one <= last)
+          )
+        )
+      )
+    }),
+    { seed: 1 }
+  )
   t.same(['db:1-', 'db:-2', 'db:1-2-3', 'db:1-*'].filter(isTarget), [])
   t.same(lostTargets(targetsOf('db:10-20'), targetsOf('db:10 db:11-20 db:9-12 db:*'), OWN), targetsOf('db:9-12 db:*'))
   t.end()
@@ -132,7 +176,10 @@ t.test('a range of ports permits and denies exactly the ports between its ends',
 t.test('an address is denied in each of its spellings, and a name cannot be denied', t => {
   const hosts = ['203.0.113.5', '::ffff:203.0.113.5', '64:ff9b::cb00:7105', '203.0.114.5']
   for (const text of ['203.0.113.5:*', '203.0.113.0/24:25'])
-    t.same(hosts.map(host => denies(targetsOf(text), { host, port: '25' })), [true, true, true, false])
+    t.same(
+      hosts.map(host => denies(targetsOf(text), { host, port: '25' })),
+      [true, true, true, false]
+    )
   t.same(['*:25', '[2001:db8::]/32:*', 'mail.test:25', '25'].map(isDeniable), [true, true, false, false])
   t.end()
 })

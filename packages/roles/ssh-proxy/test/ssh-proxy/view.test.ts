@@ -6,12 +6,31 @@ import { trackView } from '../../src/ssh-proxy/view.ts'
 
 const none = { put: [], drop: [] }
 const NOTHING: StateChanges = { members: none, resources: none, feeds: none }
-const member = (id: string, isVoter: boolean, isDraining = false): StateChanges['members']['put'][number] =>
-  ({ id, name: `px-${id}`, addresses: [], reachable: true, isVoter, isDraining, joinedIndex: 1 })
-const resource = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow =>
-  ({ id: `${kind}/${name}`, kind, name, definition, tags: {}, parent: '', keys: [], version: 1 })
+const member = (id: string, isVoter: boolean, isDraining = false): StateChanges['members']['put'][number] => ({
+  id,
+  name: `px-${id}`,
+  addresses: [],
+  reachable: true,
+  isVoter,
+  isDraining,
+  joinedIndex: 1
+})
+const resource = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow => ({
+  id: `${kind}/${name}`,
+  kind,
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
+})
 const sessions = (origin: string, used: number): StateChanges['feeds']['put'][number] => ({
-  topic: 'ssh-sessions', origin, boot: 1, seq: 1, at: 0,
+  topic: 'ssh-sessions',
+  origin,
+  boot: 1,
+  seq: 1,
+  at: 0,
   facts: { sessions: { used, capacity: 10, accepting: used < 10 } }
 })
 
@@ -87,8 +106,11 @@ t.test('a node behind NAT gets new clients only while no public proxy runs that 
 t.test('a zone counts only if all name servers name it', async t => {
   const zoneOf = (...zones: readonly string[]): string | undefined => {
     const tracker = trackView()
-    const put = zones.map((zone, index) =>
-      ({ ...sessions(String(index), 0), topic: 'dns', facts: { server: { host: '::', port: 53 }, zones: [zone] } }))
+    const put = zones.map((zone, index) => ({
+      ...sessions(String(index), 0),
+      topic: 'dns',
+      facts: { server: { host: '::', port: 53 }, zones: [zone] }
+    }))
     const members = { put: put.map(({ origin }) => member(origin, false)), drop: [] }
     tracker.apply({ ...NOTHING, members, feeds: { put, drop: [] } })
     return tracker.view({ self: { id: '0', name: 'px-0' }, degraded: false }).zone()

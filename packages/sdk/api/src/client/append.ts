@@ -64,7 +64,7 @@ export class Appender {
   /** Batches in flight, oldest first. */
   readonly #batches = new Set<readonly PendingEvent[]>()
 
-  constructor (transport: Transport, closing: AbortSignal) {
+  constructor(transport: Transport, closing: AbortSignal) {
     this.#transport = transport
     this.#closing = closing
     closing.addEventListener('abort', () => {
@@ -74,8 +74,8 @@ export class Appender {
     })
   }
 
-  async append (
-    { type, payload }: { readonly type: string, readonly payload: unknown },
+  async append(
+    { type, payload }: { readonly type: string; readonly payload: unknown },
     options: AppendOptions & { readonly deadlineMs: number }
   ): Promise<Appended> {
     const { promise, resolve, reject } = Promise.withResolvers<Appended>()
@@ -90,8 +90,16 @@ export class Appender {
       else resolve(outcome)
     }
     const event: PendingEvent = {
-      json, deadlineMs, deadlineAt: performance.now() + deadlineMs, waitsForQuorum: options.whileDegraded === 'wait',
-      sequence: 0, inFlight: false, ambiguous: false, last: null, settled: false, settle
+      json,
+      deadlineMs,
+      deadlineAt: performance.now() + deadlineMs,
+      waitsForQuorum: options.whileDegraded === 'wait',
+      sequence: 0,
+      inFlight: false,
+      ambiguous: false,
+      last: null,
+      settled: false,
+      settle
     }
     if (signal?.aborted || this.#closing.aborted) cancel()
     else signal?.addEventListener('abort', cancel)
@@ -102,24 +110,27 @@ export class Appender {
   }
 
   /** A single timer covers all deadlines. It is only reset for an earlier one, which is rare. */
-  #watch (giveUpAt: number): void {
+  #watch(giveUpAt: number): void {
     if (giveUpAt >= this.#watchedAt) return
     if (this.#watching !== null) clearTimeout(this.#watching)
     this.#watchedAt = giveUpAt
-    this.#watching = setTimeout(() => {
-      this.#watchedAt = Number.POSITIVE_INFINITY
-      this.#watching = null
-      for (const event of [...this.#queue, ...[...this.#batches].flat()].filter(({ settled }) => !settled)) {
-        const at = event.deadlineAt + API_TIMES.graceMs
-        if (at <= performance.now()) this.#giveUp(event, 'deadline')
-        else this.#watch(at)
-      }
-    }, Math.ceil(Math.max(0, giveUpAt - performance.now())))
+    this.#watching = setTimeout(
+      () => {
+        this.#watchedAt = Number.POSITIVE_INFINITY
+        this.#watching = null
+        for (const event of [...this.#queue, ...[...this.#batches].flat()].filter(({ settled }) => !settled)) {
+          const at = event.deadlineAt + API_TIMES.graceMs
+          if (at <= performance.now()) this.#giveUp(event, 'deadline')
+          else this.#watch(at)
+        }
+      },
+      Math.ceil(Math.max(0, giveUpAt - performance.now()))
+    )
     this.#watching.unref() // A pending event keeps the process alive through its connection.
   }
 
   /** Dispatch after the current turn of the event loop, so that its calls share a batch. */
-  #schedule (): void {
+  #schedule(): void {
     if (this.#scheduled) return
     this.#scheduled = true
     setImmediate(() => {
@@ -132,7 +143,7 @@ export class Appender {
    * Send immediately if nothing is in flight. Otherwise, wait until the batch is full or a short time has passed, as in
    * Nagle's algorithm (RFC 896). The cost of a batch hardly depends on its size, so this is faster under load.
    */
-  #mayDispatch (): boolean {
+  #mayDispatch(): boolean {
     if (this.#batches.size >= API_LIMITS.appendsInFlightMax) return false
     this.#queue = this.#queue.filter(event => !event.settled)
     if (this.#queue.length === 0) return false
@@ -143,7 +154,7 @@ export class Appender {
   }
 
   /** Whether to keep collecting events, because the last batch was sent a moment ago. Schedules the next check. */
-  #isCollecting (): boolean {
+  #isCollecting(): boolean {
     const leftMs = this.#sentAt + API_TIMES.gatherMs - performance.now()
     if (leftMs <= 0) return false
     this.#gathering ??= setTimeout(() => {
@@ -154,7 +165,7 @@ export class Appender {
   }
 
   /** Take a batch from the queue and number its events. */
-  #take (): readonly PendingEvent[] {
+  #take(): readonly PendingEvent[] {
     this.#sentAt = performance.now()
     let bytes = 0
     let count = 0
@@ -170,7 +181,7 @@ export class Appender {
   }
 
   /** Send a batch until all of its events have an outcome. */
-  async #deliver (batch: readonly PendingEvent[]): Promise<void> {
+  async #deliver(batch: readonly PendingEvent[]): Promise<void> {
     for (let attempt = 0; ; attempt++) {
       for (const run of contiguous(batch.filter(event => !event.settled))) await this.#attempt(run)
       if (batch.every(event => event.settled)) break
@@ -180,7 +191,7 @@ export class Appender {
     this.#schedule()
   }
 
-  async #attempt (run: Run): Promise<void> {
+  async #attempt(run: Run): Promise<void> {
     for (const event of run) event.inFlight = true
     try {
       const results = await this.#send(run)
@@ -191,9 +202,9 @@ export class Appender {
     for (const event of run) event.inFlight = false
   }
 
-  async #send (run: Run): Promise<readonly AppendResult[]> {
+  async #send(run: Run): Promise<readonly AppendResult[]> {
     const head = `"session":"${this.#session}","sequence":${run[0].sequence}`
-    const body = [`{${head},"events":[`, ...run.map(({ json }, at) => at === 0 ? json : `,${json}`), ']}']
+    const body = [`{${head},"events":[`, ...run.map(({ json }, at) => (at === 0 ? json : `,${json}`)), ']}']
     const leftMs = Math.max(1, Math.ceil(Math.max(...run.map(event => event.deadlineAt)) - performance.now()))
     const deadline = new Deadline(leftMs, API_TIMES.graceMs, this.#closing)
     const answer = await this.#ask(body, leftMs, deadline.signal).finally(() => deadline.clear())
@@ -204,7 +215,7 @@ export class Appender {
     return results as AppendResult[]
   }
 
-  #ask (body: readonly string[], deadlineMs: number, signal: AbortSignal): Promise<unknown> {
+  #ask(body: readonly string[], deadlineMs: number, signal: AbortSignal): Promise<unknown> {
     const answer = this.#transport.callRpc({ name: 'log-append', body, deadlineMs }, signal)
     if (answer !== null) return answer
     const { method, path } = PATHS['log-append']
@@ -212,14 +223,14 @@ export class Appender {
     return this.#transport.request({ method, path, body: body.join(''), headers }, signal)
   }
 
-  #resolve (event: PendingEvent, result: AppendResult | undefined): void {
+  #resolve(event: PendingEvent, result: AppendResult | undefined): void {
     if (result === undefined) return
     if (result.type === 'refused') return this.#rejected(event, errorIn(result.problem), true)
     const { index, term, epoch, txid } = result
     event.settle({ index, term, epoch, txid })
   }
 
-  #failed (event: PendingEvent, fault: unknown): void {
+  #failed(event: PendingEvent, fault: unknown): void {
     if (fault instanceof HivemindError) return this.#rejected(event, fault.details, false)
     if (!(fault instanceof ConnectionFailed)) {
       const error = errorOf('HIVE_UNKNOWN_OUTCOME', `the client failed: ${String(fault)}`)
@@ -238,7 +249,7 @@ export class Appender {
    * @param applied - whether the error is about this event and not about the whole request. A final `no` then also
    *   resolves an ambiguous earlier attempt: if that had been appended, the session would have returned its result.
    */
-  #rejected (event: PendingEvent, error: ErrorDetails, applied: boolean): void {
+  #rejected(event: PendingEvent, error: ErrorDetails, applied: boolean): void {
     event.last = error
     if (error.changed === 'unknown') event.ambiguous = true
     const degraded = error.code === 'HIVE_DEGRADED'
@@ -249,7 +260,7 @@ export class Appender {
   }
 
   /** Fail an event whose caller no longer waits. The error says whether the event may have been appended. */
-  #giveUp (event: PendingEvent, why: 'deadline' | 'cancelled'): void {
+  #giveUp(event: PendingEvent, why: 'deadline' | 'cancelled'): void {
     const unsure = event.ambiguous || event.inFlight
     const { last, deadlineMs } = event
     const told = last === null ? '' : `; last error: ${last.message}`
@@ -260,8 +271,10 @@ export class Appender {
     }
     if (event.ambiguous) {
       return end(
-        errorOf('HIVE_UNKNOWN_OUTCOME', `a response was lost, and no retry within ${deadlineMs} ms could determine ` +
-          `the outcome${told}`)
+        errorOf(
+          'HIVE_UNKNOWN_OUTCOME',
+          `a response was lost, and no retry within ${deadlineMs} ms could determine ` + `the outcome${told}`
+        )
       )
     }
     if (!unsure && last !== null) return end(last)
@@ -270,7 +283,7 @@ export class Appender {
 }
 
 /** Split events into runs with consecutive sequence numbers. */
-function contiguous (events: readonly PendingEvent[]): readonly Run[] {
+function contiguous(events: readonly PendingEvent[]): readonly Run[] {
   const runs: Array<[PendingEvent, ...PendingEvent[]]> = []
   for (const event of events) {
     const run = runs.at(-1)

@@ -21,7 +21,7 @@ export interface AnyArgs {
 }
 
 /** The HTTP request for a route. */
-export function requestFor (name: RouteName, args: AnyArgs): Outgoing {
+export function requestFor(name: RouteName, args: AnyArgs): Outgoing {
   const { method, path } = PATHS[name]
   const filled = path.replace(/\{(\w+)\}/g, (_, key: string) => encodeURIComponent(String(args.params?.[key] ?? '')))
   const query = new URLSearchParams()
@@ -31,19 +31,19 @@ export function requestFor (name: RouteName, args: AnyArgs): Outgoing {
 }
 
 /** @throws {HivemindError} HIVE_API_BAD_REQUEST naming a value that would change silently */
-function bodyJson (body: unknown = {}): string {
+function bodyJson(body: unknown = {}): string {
   const flaw = valueFlaw(body, 'body', BODY_LEVELS_MAX)
   if (flaw !== null) throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', flaw))
   return JSON.stringify(body)
 }
 
-function rpcCall (name: RouteName, { params, query, body }: AnyArgs, deadlineMs: number): RpcCall {
+function rpcCall(name: RouteName, { params, query, body }: AnyArgs, deadlineMs: number): RpcCall {
   const pieces = PATHS[name].method === 'POST' ? [bodyJson(body)] : undefined
   return { name, params: texts(params), query: texts(query), body: pieces, deadlineMs }
 }
 
 /** Convert values to text, as in a URL. */
-function texts (values: AnyArgs['params']): Record<string, string> | undefined {
+function texts(values: AnyArgs['params']): Record<string, string> | undefined {
   if (values === undefined) return undefined
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   return Object.fromEntries(given.map(([key, value]) => [key, String(value)]))
@@ -56,7 +56,7 @@ function texts (values: AnyArgs['params']): Record<string, string> | undefined {
  * @throws {HivemindError} HIVE_AGENT_UNREACHABLE, HIVE_TIMEOUT, HIVE_UNKNOWN_OUTCOME, HIVE_CANCELLED, or the error of
  *   the agent
  */
-export async function callRoute (
+export async function callRoute(
   transport: Transport,
   name: RouteName,
   args: AnyArgs,
@@ -67,10 +67,13 @@ export async function callRoute (
   const ask = (): Promise<unknown> => {
     const deadlineMs = deadline.leftMs
     const viaRpc = TEXT_ROUTES.has(name) ? null : transport.callRpc(rpcCall(name, args, deadlineMs), deadline.signal)
-    return viaRpc ??
+    return (
+      viaRpc ??
       transport.request(
-        { ...requestFor(name, args), headers: { [DEADLINE_HEADER]: String(deadlineMs) } }, deadline.signal
+        { ...requestFor(name, args), headers: { [DEADLINE_HEADER]: String(deadlineMs) } },
+        deadline.signal
       )
+    )
   }
   const writes = PATHS[name].access === 'write'
   try {
@@ -87,8 +90,11 @@ export async function callRoute (
 }
 
 /** The error for a failed connection. */
-export function callError (
-  name: RouteName, fault: ConnectionFailed, deadline: Deadline, deadlineMs: number
+export function callError(
+  name: RouteName,
+  fault: ConnectionFailed,
+  deadline: Deadline,
+  deadlineMs: number
 ): HivemindError {
   const changed = PATHS[name].access === 'write' && fault.sent ? 'unknown' : 'no'
   const ended = (error: ErrorDetails): HivemindError => new HivemindError(error, { cause: fault })
@@ -107,7 +113,7 @@ export function callError (
 }
 
 /** The error when no connection could be made. */
-export function unreachable (fault: ConnectionFailed): HivemindError {
+export function unreachable(fault: ConnectionFailed): HivemindError {
   if (fault.untrusted) return new HivemindError(errorOf('HIVE_API_UNTRUSTED', fault.message), { cause: fault })
   const error = fault.denied
     ? errorOf('HIVE_API_FORBIDDEN', `permission denied for the socket of the agent: ${fault.message}`, {

@@ -67,50 +67,50 @@ export interface TypedEvent<Payload> {
 
 export interface LogClient {
   /** Append one event of a type from `defineEvent`, exactly once. The compiler checks the payload. */
-  append<Payload> (type: TypedEvent<Payload>, payload: NoInfer<Payload>, options?: AppendOptions): Promise<Appended>
+  append<Payload>(type: TypedEvent<Payload>, payload: NoInfer<Payload>, options?: AppendOptions): Promise<Appended>
   /**
    * Append one event, exactly once. Concurrent calls share requests; await each call to guarantee the order.
    *
    * @throws {HivemindError} with `changed`: `no` if the event was not appended, `unknown` if it may have been
    */
-  append (event: { readonly type: string, readonly payload: unknown }, options?: AppendOptions): Promise<Appended>
+  append(event: { readonly type: string; readonly payload: unknown }, options?: AppendOptions): Promise<Appended>
   /** A page of the log, in index order. */
-  read (options?: ReadOptions): Promise<LogPage>
+  read(options?: ReadOptions): Promise<LogPage>
   /** One entry. */
-  show (index: number, options?: CallOptions & { readonly consistency?: Consistency }): Promise<LogRow>
+  show(index: number, options?: CallOptions & { readonly consistency?: Consistency }): Promise<LogRow>
   /**
    * New entries without gaps or duplicates, even if the agent restarts. Ends when `signal` aborts. An entry with an
    * `outcome` has not, or not surely, taken effect.
    *
    * @throws {HivemindError} HIVE_LOG_HISTORY_LOST if a restore has dropped what was read; HIVE_LOG_COMPACTED
    */
-  follow (options?: FollowOptions): AsyncIterableIterator<LogRow>
+  follow(options?: FollowOptions): AsyncIterableIterator<LogRow>
   /** All entries from an index to the last applied one. Throws when the stream ends early. */
-  export (options?: ExportOptions): AsyncIterableIterator<LogRow>
+  export(options?: ExportOptions): AsyncIterableIterator<LogRow>
 }
 
 export interface Client {
   readonly addr: string
   /** Call any route of the contract; returns the whole envelope. */
-  call<Name extends RouteName> (name: Name, ...args: CallArguments<Name>): Promise<Reply<Name>>
-  status (options?: CallOptions): Promise<Status>
-  members (options?: CallOptions): Promise<readonly Member[]>
-  controlPlane (options?: CallOptions): Promise<readonly ControlPlanePeer[]>
+  call<Name extends RouteName>(name: Name, ...args: CallArguments<Name>): Promise<Reply<Name>>
+  status(options?: CallOptions): Promise<Status>
+  members(options?: CallOptions): Promise<readonly Member[]>
+  controlPlane(options?: CallOptions): Promise<readonly ControlPlanePeer[]>
   /** Progress of a join; ends when the node is ready or rejected, or when `signal` aborts. */
-  joining (options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<Joining>
+  joining(options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<Joining>
   /** Broadcasts of a topic that reach this agent from now on, until `signal` aborts. Some may be lost. */
-  broadcasts (topic: string, options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<Broadcast>
+  broadcasts(topic: string, options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<Broadcast>
   readonly log: LogClient
   /** Send a request to a role. Its answer may be a stream, which ends when `signal` aborts. */
-  askRole (request: RoleRequest): Promise<RoleReply>
+  askRole(request: RoleRequest): Promise<RoleReply>
   /** Send a request that a role answers with a stream in both directions. It is closed when `signal` aborts. */
-  openTunnel (request: TunnelRequest): Promise<OpenedTunnel>
+  openTunnel(request: TunnelRequest): Promise<OpenedTunnel>
   /** Virtual machines and containers. */
   readonly vms: Vms
   /** The bytes of a backup of this agent. Throws when the stream ends early. */
-  backup (options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<Uint8Array>
+  backup(options?: { readonly signal?: AbortSignal }): AsyncIterableIterator<Uint8Array>
   /** Cancel pending calls and close all connections. */
-  close (): void
+  close(): void
 }
 
 /**
@@ -118,7 +118,7 @@ export interface Client {
  *
  * @throws {HivemindError} HIVE_API_ADDRESS when the address is missing or invalid
  */
-export function connect (options: ConnectOptions = {}): Client {
+export function connect(options: ConnectOptions = {}): Client {
   const addr = resolveAddress(options)
   const endpoint = endpointOf(addr, options.certificate, options.proxy)
   const transport = new Transport(endpoint, options.token ?? process.env['HIVEMIND_TOKEN'])
@@ -129,7 +129,7 @@ export function connect (options: ConnectOptions = {}): Client {
   const call = async <Name extends RouteName>(name: Name, ...given: CallArguments<Name>): Promise<Reply<Name>> => {
     const [args, overrides] = given as [args?: AnyArgs, options?: CallOptions]
     const callOptions = { deadlineMs: defaultDeadlineMs, ...overrides }
-    return await callRoute(transport, name, args ?? {}, callOptions, closed) as Reply<Name>
+    return (await callRoute(transport, name, args ?? {}, callOptions, closed)) as Reply<Name>
   }
 
   const ask = async (request: RoleRequest): Promise<RoleReply> => {
@@ -147,13 +147,13 @@ export function connect (options: ConnectOptions = {}): Client {
     joining: overrides => followJoining(transport, overrides?.signal, closed),
     broadcasts: (topic, overrides) => watchBroadcasts(transport, topic, overrides?.signal, closed),
     askRole: ask,
-    async openTunnel (request) {
+    async openTunnel(request) {
       const { openTunnel } = await import('./tunnel-handshake.ts')
       return await openTunnel(transport, { deadlineMs: defaultDeadlineMs, ...request }, closed)
     },
     log: logClient(transport, call, defaultDeadlineMs, closed),
     backup: overrides => readBackup(transport, overrides?.signal, closed),
-    close () {
+    close() {
       closing.abort()
       transport.close()
     }
@@ -166,12 +166,15 @@ type PlainAppend = Parameters<LogClient['append']>
 const isTyped = (given: TypedAppend | PlainAppend): given is TypedAppend =>
   'schema' in given[0] && !('payload' in given[0])
 
-function logClient (
-  transport: Transport, call: Client['call'], defaultDeadlineMs: number, closed: AbortSignal
+function logClient(
+  transport: Transport,
+  call: Client['call'],
+  defaultDeadlineMs: number,
+  closed: AbortSignal
 ): LogClient {
   let appender: Appender | null = null
   return {
-    append (...given: TypedAppend | PlainAppend) {
+    append(...given: TypedAppend | PlainAppend) {
       const [event, options] = isTyped(given) ? [{ type: given[0].type, payload: given[1] }, given[2]] : given
       appender ??= new Appender(transport, closed)
       return appender.append(event, { deadlineMs: defaultDeadlineMs, ...options })

@@ -14,7 +14,7 @@ export class Deadline {
    * @param deadlineMs - from now
    * @param graceMs - time after the deadline until the signal aborts
    */
-  constructor (deadlineMs: number, graceMs: number, ...given: ReadonlyArray<AbortSignal | undefined>) {
+  constructor(deadlineMs: number, graceMs: number, ...given: ReadonlyArray<AbortSignal | undefined>) {
     this.#at = performance.now() + deadlineMs
     this.#given = given.filter(signal => signal !== undefined)
     this.#timer = setTimeout(() => this.#end('deadline'), deadlineMs + graceMs)
@@ -24,20 +24,24 @@ export class Deadline {
     }
   }
 
-  get signal (): AbortSignal { return this.#controller.signal }
+  get signal(): AbortSignal {
+    return this.#controller.signal
+  }
 
   /** Milliseconds that are left, at least 1. */
-  get leftMs (): number { return Math.max(1, Math.ceil(this.#at - performance.now())) }
+  get leftMs(): number {
+    return Math.max(1, Math.ceil(this.#at - performance.now()))
+  }
 
   /** Remove the timer and the listeners. */
-  clear (): void {
+  clear(): void {
     clearTimeout(this.#timer)
     for (const signal of this.#given) signal.removeEventListener('abort', this.#cancel)
   }
 
   readonly #cancel = (): void => this.#end('cancelled')
 
-  #end (why: 'deadline' | 'cancelled'): void {
+  #end(why: 'deadline' | 'cancelled'): void {
     if (this.ended !== 'no') return
     this.ended = why
     this.#controller.abort()

@@ -31,7 +31,7 @@ const NO_TLS = { servername: '' }
  * @param proxy - URL of an HTTP proxy. Only HTTPS uses it, so that it never sees a token.
  * @throws {HivemindError} HIVE_API_ADDRESS
  */
-export function endpointOf (addr: string, certificate: string | undefined, proxy?: string): Endpoint {
+export function endpointOf(addr: string, certificate: string | undefined, proxy?: string): Endpoint {
   const address = parseAddress(addr)
   if (address.type === 'https') return httpsEndpoint(address.host, address.port, certificate, proxy)
   // Not imported: that would evaluate all exports of node:http, including a WebSocket client (14 MB).
@@ -39,9 +39,10 @@ export function endpointOf (addr: string, certificate: string | undefined, proxy
   return {
     name: address.type === 'unix' ? address.path : `${address.host}:${address.port}`,
     hostHeader: address.type === 'unix' ? 'agent' : withPort(address.host, address.port),
-    options: address.type === 'unix'
-      ? { ...NO_TLS, socketPath: address.path }
-      : { ...NO_TLS, host: address.host, port: address.port },
+    options:
+      address.type === 'unix'
+        ? { ...NO_TLS, socketPath: address.path }
+        : { ...NO_TLS, host: address.host, port: address.port },
     request: http.request,
     agent: options => new http.Agent(options),
     connect: () => process.getBuiltinModule('node:net').connect(address),
@@ -49,9 +50,9 @@ export function endpointOf (addr: string, certificate: string | undefined, proxy
   }
 }
 
-function httpsEndpoint (host: string, port: number, certificate: string | undefined, proxy?: string): Endpoint {
+function httpsEndpoint(host: string, port: number, certificate: string | undefined, proxy?: string): Endpoint {
   const https = process.getBuiltinModule('node:https')
-  const options = { ...tlsTo(host, port), ...certificate === undefined ? {} : pinnedTo(certificate) }
+  const options = { ...tlsTo(host, port), ...(certificate === undefined ? {} : pinnedTo(certificate)) }
   return {
     name: `https://${host}:${port}${viaText(proxy)}`,
     proxied: proxy !== undefined,
@@ -66,13 +67,17 @@ function httpsEndpoint (host: string, port: number, certificate: string | undefi
 
 /** The name for SNI must not be an address (RFC 6066 3). */
 export const tlsTo = (host: string, port: number) => ({
-  host, port, servername: process.getBuiltinModule('node:net').isIP(host) === 0 ? host : '',
+  host,
+  port,
+  servername: process.getBuiltinModule('node:net').isIP(host) === 0 ? host : '',
   autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS
 })
 
 /** @returns a direct connection at once. One through a proxy is passed to `done` after its handshake. */
-export function connectTls (
-  options: Endpoint['options'], proxy: string | undefined, done: Tunneled
+export function connectTls(
+  options: Endpoint['options'],
+  proxy: string | undefined,
+  done: Tunneled
 ): TLSSocket | undefined {
   if (proxy === undefined) return process.getBuiltinModule('node:tls').connect(options)
   const { Agent } = process.getBuiltinModule('node:https')
@@ -100,20 +105,25 @@ export const pinFor = ({ fingerprint256 }: { readonly fingerprint256: string }):
   Buffer.from(fingerprint256.replaceAll(':', ''), 'hex').toString('base64url')
 
 /** Accept the first certificate of a chain, and no other one that the same authority has signed. */
-function pinnedTo (pem: string): ConnectionOptions {
+function pinnedTo(pem: string): ConnectionOptions {
   const pin = firstPinIn(pem)
   return {
-    ...askingFor(pin), ca: pem, allowPartialTrustChain: true,
-    checkServerIdentity: (_host, shown) => pinFor(shown) === pin
-      ? undefined
-      : Object.assign(new Error('it is not the pinned certificate'), { code: 'CERT_REJECTED' })
+    ...askingFor(pin),
+    ca: pem,
+    allowPartialTrustChain: true,
+    checkServerIdentity: (_host, shown) =>
+      pinFor(shown) === pin
+        ? undefined
+        : Object.assign(new Error('it is not the pinned certificate'), { code: 'CERT_REJECTED' })
   }
 }
 
 /** A damaged certificate has the empty pin, which no agent matches. */
-function firstPinIn (pem: string): string {
+function firstPinIn(pem: string): string {
   const { X509Certificate } = process.getBuiltinModule('node:crypto')
   try {
     return pinFor(new X509Certificate(pem))
-  } catch { return '' }
+  } catch {
+    return ''
+  }
 }

@@ -3,7 +3,7 @@ import { API_LIMITS } from '../limits.ts'
 import { malformed } from './response-errors.ts'
 
 /** The lines of a stream, without an unfinished last line. */
-export async function * readLines (stream: AsyncIterable<Buffer>): AsyncGenerator<string, void, void> {
+export async function* readLines(stream: AsyncIterable<Buffer>): AsyncGenerator<string, void, void> {
   const decoder = new TextDecoder()
   let rest = ''
   for await (const chunk of stream) {
@@ -16,10 +16,14 @@ export async function * readLines (stream: AsyncIterable<Buffer>): AsyncGenerato
   }
 }
 
-export interface ServerEvent { readonly event: string, readonly id: string, readonly data: string }
+export interface ServerEvent {
+  readonly event: string
+  readonly id: string
+  readonly data: string
+}
 
 /** The events of a stream, without comments or an unfinished last event. */
-export async function * serverEvents (stream: AsyncIterable<Buffer>): AsyncGenerator<ServerEvent, void, void> {
+export async function* serverEvents(stream: AsyncIterable<Buffer>): AsyncGenerator<ServerEvent, void, void> {
   let fields: Record<string, string> = {}
   for await (const line of readLines(stream)) {
     if (line === '') {

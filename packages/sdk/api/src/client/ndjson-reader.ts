@@ -5,17 +5,21 @@ export class NdjsonReader {
   #bytes = 0
 
   /** @param bytesMax - limit for a line */
-  constructor (bytesMax: number) { this.#bytesMax = bytesMax }
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
 
   /**
    * Add a chunk.
    *
    * @returns the lines that it completes, or null when a line is too long and reading must stop
    */
-  take (chunk: Buffer): readonly string[] | null { return this.takeBytes(chunk)?.map(line => line.toString()) ?? null }
+  take(chunk: Buffer): readonly string[] | null {
+    return this.takeBytes(chunk)?.map(line => line.toString()) ?? null
+  }
 
   /** Like `take`, for text whose encoding must be checked. */
-  takeBytes (chunk: Buffer): readonly Buffer[] | null {
+  takeBytes(chunk: Buffer): readonly Buffer[] | null {
     const lines: Buffer[] = []
     let from = 0
     for (let end = chunk.indexOf(10); end !== -1; end = chunk.indexOf(10, from)) {

@@ -47,7 +47,7 @@ export class RpcConnection {
   #nextId = 1
   #unsent = ''
 
-  constructor (endpoint: Endpoint, headers: Readonly<Record<string, string>>) {
+  constructor(endpoint: Endpoint, headers: Readonly<Record<string, string>>) {
     this.#endpoint = endpoint
     this.#headers = headers
   }
@@ -59,7 +59,7 @@ export class RpcConnection {
    * @throws {ConnectionFailed} when the connection failed, or `signal` aborted the call
    * @throws {HivemindError} the error of the agent
    */
-  call (call: RpcCall, signal: AbortSignal): Promise<unknown> | null {
+  call(call: RpcCall, signal: AbortSignal): Promise<unknown> | null {
     const socket = this.#socket
     if (socket === null) {
       if (++this.#calls > API_LIMITS.callsBeforeLines) this.#open()
@@ -71,8 +71,14 @@ export class RpcConnection {
     if (this.#pending.size === 0) socket.ref()
     const stopListening = (): void => signal.removeEventListener('abort', aborted)
     this.#pending.set(id, {
-      resolve: answer => { stopListening(); resolve(answer) },
-      reject: error => { stopListening(); reject(error) }
+      resolve: answer => {
+        stopListening()
+        resolve(answer)
+      },
+      reject: error => {
+        stopListening()
+        reject(error)
+      }
     })
     if (signal.aborted) aborted()
     else {
@@ -82,12 +88,12 @@ export class RpcConnection {
     return promise
   }
 
-  close (): void {
+  close(): void {
     this.#state = 'disabled'
     this.#socket?.destroy()
   }
 
-  #sendCall (socket: Socket, id: number, { name, params, query, body, deadlineMs }: RpcCall): void {
+  #sendCall(socket: Socket, id: number, { name, params, query, body, deadlineMs }: RpcCall): void {
     const part = (key: string, value: RpcCall['query']): string =>
       value === undefined ? '' : `,"${key}":${JSON.stringify(value)}`
     const parts = part('params', params) + part('query', query)
@@ -98,18 +104,18 @@ export class RpcConnection {
   }
 
   /** Calls of one turn of the event loop share a write. */
-  #send (socket: Socket, text: string): void {
+  #send(socket: Socket, text: string): void {
     if (this.#unsent === '') queueMicrotask(() => this.#flush(socket))
     else if (this.#unsent.length + text.length > WRITE_CHARACTERS_MAX) this.#flush(socket)
     this.#unsent += text
   }
 
-  #flush (socket: Socket): void {
+  #flush(socket: Socket): void {
     if (this.#unsent !== '') socket.write(this.#unsent)
     this.#unsent = ''
   }
 
-  #open (): void {
+  #open(): void {
     if (this.#state !== 'closed' || performance.now() < this.#notBefore) return
     this.#state = 'opening'
     const headers = { ...this.#headers, connection: 'Upgrade', upgrade: CALLS_PROTOCOL }
@@ -125,7 +131,7 @@ export class RpcConnection {
     request.end()
   }
 
-  #opened (socket: Socket, head: Buffer): void {
+  #opened(socket: Socket, head: Buffer): void {
     if (this.#state !== 'opening') return void socket.destroy()
     this.#state = 'open'
     this.#socket = socket
@@ -136,7 +142,9 @@ export class RpcConnection {
       for (const line of lines) this.#answered(line, socket)
     }
     let why: Error | null = null
-    socket.on('error', error => { why = error })
+    socket.on('error', error => {
+      why = error
+    })
     socket.once('close', () => {
       this.#closed()
       const broke = failed('the agent closed the connection', why)
@@ -146,14 +154,14 @@ export class RpcConnection {
     take(head)
   }
 
-  #closed (): void {
+  #closed(): void {
     if (this.#state !== 'disabled') this.#state = 'closed'
     this.#notBefore = performance.now() + RETRY_MS
     this.#socket = null
   }
 
-  #answered (line: string, socket: Socket): void {
-    let answer: { readonly id?: unknown, readonly answer?: unknown, readonly problem?: unknown }
+  #answered(line: string, socket: Socket): void {
+    let answer: { readonly id?: unknown; readonly answer?: unknown; readonly problem?: unknown }
     try {
       answer = JSON.parse(line) as typeof answer
     } catch (cause) {
@@ -169,7 +177,7 @@ export class RpcConnection {
   }
 
   /** Remove a pending call. Without pending calls, the connection does not keep the process alive. */
-  #end (id: number): Pending | undefined {
+  #end(id: number): Pending | undefined {
     const pending = this.#pending.get(id)
     this.#pending.delete(id)
     if (this.#pending.size === 0) this.#socket?.unref()

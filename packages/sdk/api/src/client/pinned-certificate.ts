@@ -13,7 +13,7 @@ const TIMEOUT_MS = 10_000
  * @returns the certificate in PEM, for the option `certificate` of `connect`
  * @throws {HivemindError} HIVE_AGENT_UNREACHABLE, HIVE_API_UNTRUSTED
  */
-export async function pinnedCertificate (host: string, port: number, pin: string, proxy?: string): Promise<string> {
+export async function pinnedCertificate(host: string, port: number, pin: string, proxy?: string): Promise<string> {
   const socket = await handshake(host, port, pin, proxy).catch((cause: Error) => {
     const message = `${host}:${port}${viaText(proxy)}: ${cause.message}`
     const fault = new ConnectionFailed(message, false, false, cause, proxy !== undefined)
@@ -27,11 +27,11 @@ export async function pinnedCertificate (host: string, port: number, pin: string
   throw new HivemindError(errorOf('HIVE_API_UNTRUSTED', message))
 }
 
-async function handshake (host: string, port: number, pin: string, proxy: string | undefined): Promise<TLSSocket> {
+async function handshake(host: string, port: number, pin: string, proxy: string | undefined): Promise<TLSSocket> {
   const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>()
   // No certificate authority has signed the certificate, so the comparison with the pin replaces the usual check.
   const options = { ...tlsTo(host, port), ...askingFor(pin), rejectUnauthorized: false, timeout: TIMEOUT_MS }
-  const direct = connectTls(options, proxy, (error, socket) => error ? reject(error) : resolve(socket))
+  const direct = connectTls(options, proxy, (error, socket) => (error ? reject(error) : resolve(socket)))
   direct?.once('secureConnect', () => resolve(direct)).once('error', reject)
   const timer = setTimeout(() => {
     reject(new Error(`no answer within ${TIMEOUT_MS} ms`))

@@ -15,7 +15,7 @@ export class ConnectionFailed extends Error {
   /** Whether the connection led through a proxy. The command line chooses its hint by this. */
   readonly proxied: boolean
 
-  constructor (message: string, sent: boolean, reused: boolean, cause: unknown, proxied = false) {
+  constructor(message: string, sent: boolean, reused: boolean, cause: unknown, proxied = false) {
     super(message, { cause })
     this.sent = sent
     this.reused = reused
@@ -26,7 +26,7 @@ export class ConnectionFailed extends Error {
 }
 
 /** The error in a problem document (RFC 9457), with defaults for missing fields. */
-export function errorIn (problem: unknown): ErrorDetails {
+export function errorIn(problem: unknown): ErrorDetails {
   const { code, detail, hint, exit, status, changed, retry, issue } = (problem ?? {}) as Record<string, unknown>
   const { field, text } = (issue ?? {}) as Record<string, unknown>
   if (typeof code !== 'string' || !code.startsWith('HIVE_') || typeof detail !== 'string' || typeof exit !== 'number') {
@@ -40,11 +40,11 @@ export function errorIn (problem: unknown): ErrorDetails {
     status: typeof status === 'number' ? status : 500,
     changed: changed === 'no' ? 'no' : 'unknown',
     retry: retry === 'yes' ? 'yes' : 'no',
-    ...typeof field === 'string' && typeof text === 'string' && { issue: { field, text } }
+    ...(typeof field === 'string' && typeof text === 'string' && { issue: { field, text } })
   }
 }
 
 export const malformed = (what: string, cause?: unknown): HivemindError =>
   new HivemindError(errorOf('HIVE_API_ANSWER_MALFORMED', `invalid response: ${what}`), { cause })
 
-const codeOf = (fault: unknown): unknown => fault instanceof Error && 'code' in fault ? fault.code : undefined
+const codeOf = (fault: unknown): unknown => (fault instanceof Error && 'code' in fault ? fault.code : undefined)

@@ -38,8 +38,8 @@ export const fitsInQuery = (addr: string, { input = {} }: RoleRequest): boolean 
 
 /** A single reply, or a stream of rows. With `on: 'all'`, the stream has the rows of every holder. */
 export type RoleReply =
-  | { readonly type: 'reply', readonly reply: Reply<'role-ask'> }
-  | { readonly type: 'stream', readonly rows: AsyncGenerator<RoleAnswerRow, void, void> }
+  | { readonly type: 'reply'; readonly reply: Reply<'role-ask'> }
+  | { readonly type: 'stream'; readonly rows: AsyncGenerator<RoleAnswerRow, void, void> }
 
 /**
  * Send a request to a role.
@@ -47,18 +47,23 @@ export type RoleReply =
  * @param closing - aborted when the client closes
  * @throws {HivemindError} as `Client.call`; the deadline is that of the first part of the answer
  */
-export async function askRole (
-  transport: Transport, request: RoleRequest & { readonly deadlineMs: number }, closing: AbortSignal
+export async function askRole(
+  transport: Transport,
+  request: RoleRequest & { readonly deadlineMs: number },
+  closing: AbortSignal
 ): Promise<RoleReply> {
   const { role: name, ask, input = {}, on, reads = false, reason, dryRun = false, deadlineMs, signal } = request
   const route = reads && !dryRun ? 'role-look' : 'role-ask'
   const where = on === undefined ? {} : { on } // Agents of 0.1.0 refuse the field.
   const params = { name, ask }
-  const { method, path, body } = requestFor(route, route === 'role-look'
-    ? { params, query: { input: JSON.stringify(input), ...where } }
-    : { params, body: { input, ...where, ...reason !== undefined && { reason }, ...dryRun && { dryRun } } })
+  const { method, path, body } = requestFor(
+    route,
+    route === 'role-look'
+      ? { params, query: { input: JSON.stringify(input), ...where } }
+      : { params, body: { input, ...where, ...(reason !== undefined && { reason }), ...(dryRun && { dryRun }) } }
+  )
   const deadline = new Deadline(deadlineMs, API_TIMES.graceMs, signal, closing)
-  const ended = AbortSignal.any([closing, ...signal === undefined ? [] : [signal]])
+  const ended = AbortSignal.any([closing, ...(signal === undefined ? [] : [signal])])
   const headers = { accept: `application/json, ${NDJSON}`, [DEADLINE_HEADER]: String(deadlineMs) }
   const late = new AbortController()
   const giveUp = (): void => late.abort()
@@ -67,7 +72,7 @@ export async function askRole (
     const response = await transport.open({ method, path, headers, body }, AbortSignal.any([late.signal, ended]))
     if (response.statusCode === 200 && mediaOf(response) === NDJSON)
       return { type: 'stream', rows: rowsOf(readLines(response as AsyncIterable<Buffer>), ended) }
-    return { type: 'reply', reply: await transport.answerIn(response) as Reply<'role-ask'> }
+    return { type: 'reply', reply: (await transport.answerIn(response)) as Reply<'role-ask'> }
   } catch (fault) {
     throw fault instanceof ConnectionFailed ? callError(route, fault, deadline, deadlineMs) : fault
   } finally {
@@ -77,14 +82,17 @@ export async function askRole (
 }
 
 /** @throws {HivemindError} HIVE_AGENT_UNREACHABLE when the stream breaks off. It ends when `ended` aborts */
-async function * rowsOf (lines: AsyncIterable<string>, ended: AbortSignal): AsyncGenerator<RoleAnswerRow, void, void> {
+async function* rowsOf(lines: AsyncIterable<string>, ended: AbortSignal): AsyncGenerator<RoleAnswerRow, void, void> {
   try {
     for await (const line of lines) if (line !== '') yield JSON.parse(line) as RoleAnswerRow
   } catch (cause) {
     if (ended.aborted) return
     if (cause instanceof HivemindError) throw cause
-    throw new HivemindError(errorOf('HIVE_AGENT_UNREACHABLE', 'the agent closed the connection within the answer', {
-      changed: 'unknown'
-    }), { cause })
+    throw new HivemindError(
+      errorOf('HIVE_AGENT_UNREACHABLE', 'the agent closed the connection within the answer', {
+        changed: 'unknown'
+      }),
+      { cause }
+    )
   }
 }

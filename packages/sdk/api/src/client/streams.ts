@@ -39,7 +39,7 @@ export interface FollowOptions {
  *
  * @throws {HivemindError} when a retry cannot help, or when the agent has never been reachable
  */
-export async function * followLog (
+export async function* followLog(
   transport: Transport,
   options: FollowOptions,
   closing: AbortSignal
@@ -67,7 +67,7 @@ export async function * followLog (
 }
 
 /** An agent before 0.1.6 refuses the query as a whole, and is then followed by index. */
-async function openLog (transport: Transport, cursor: LogCursor, stop: AbortSignal): Promise<IncomingMessage> {
+async function openLog(transport: Transport, cursor: LogCursor, stop: AbortSignal): Promise<IncomingMessage> {
   try {
     return await open(transport, cursor.path(), 'text/event-stream', stop)
   } catch (fault) {
@@ -87,25 +87,25 @@ class LogCursor {
   #hasStarted = false
   #isStale = false
 
-  constructor (options: FollowOptions) {
+  constructor(options: FollowOptions) {
     this.#options = options
     this.#next = options.from
     this.#position = options.after
   }
 
-  path (): string {
+  path(): string {
     const from = this.#hasStarted && this.#position !== undefined ? undefined : this.#next
     const query = { from, after: this.#position, positions: 'true', type: this.#options.types?.join() }
     return requestFor('log-follow', { query }).path
   }
 
   /** The request for an agent that knows no positions; null if the caller relies on one. */
-  plainPath (): string | null {
+  plainPath(): string | null {
     return this.#options.after === undefined ? requestFor('log-follow', { query: { from: this.#next } }).path : null
   }
 
   /** @returns the entry for the caller, if the event has one; `gap` if the connection has left entries out */
-  take ({ event, data }: ServerEvent): LogRow | 'gap' | null {
+  take({ event, data }: ServerEvent): LogRow | 'gap' | null {
     if (event === 'entry') return this.#takeEntry(JSON.parse(data) as LogRow)
     if (event === 'start') this.#takeStart(JSON.parse(data))
     if (event === 'progress') this.#takeProgress(JSON.parse(data) as FollowProgress)
@@ -113,7 +113,7 @@ class LogCursor {
     return null
   }
 
-  #takeEntry (row: LogRow): LogRow | 'gap' | null {
+  #takeEntry(row: LogRow): LogRow | 'gap' | null {
     const { types } = this.#options
     const expected = this.#next ?? row.index
     if (row.index < expected) return null
@@ -123,19 +123,19 @@ class LogCursor {
     return types === undefined || types.includes(row.type) ? row : null
   }
 
-  #takeStart ({ next, position }: { readonly next: number, readonly position?: string }): void {
+  #takeStart({ next, position }: { readonly next: number; readonly position?: string }): void {
     this.#hasStarted = true
     this.#next ??= next
     this.#position ??= position
   }
 
-  #takeProgress (progress: FollowProgress): void {
+  #takeProgress(progress: FollowProgress): void {
     this.#next = progress.index + 1
     this.#position = progress.position
     this.#options.onProgress?.(progress)
   }
 
-  #takeStatus (status: FollowStatus): void {
+  #takeStatus(status: FollowStatus): void {
     if (status.stale === this.#isStale) return
     this.#isStale = status.stale
     this.#options.onStatus?.(status)
@@ -143,7 +143,7 @@ class LogCursor {
 }
 
 /** Progress of a join; ends when the node is ready or rejected, or a signal aborts. */
-export async function * followJoining (
+export async function* followJoining(
   transport: Transport,
   signal: AbortSignal | undefined,
   closing: AbortSignal
@@ -166,8 +166,11 @@ export async function * followJoining (
 }
 
 /** Broadcasts that reach the agent. Those that come while the client reconnects are lost. Ends when a signal aborts. */
-export async function * watchBroadcasts (
-  transport: Transport, topic: string, signal: AbortSignal | undefined, closing: AbortSignal
+export async function* watchBroadcasts(
+  transport: Transport,
+  topic: string,
+  signal: AbortSignal | undefined,
+  closing: AbortSignal
 ): AsyncGenerator<Broadcast, void, void> {
   const stop = joined(signal, closing)
   const { path } = requestFor('broadcast-watch', { params: { topic } })
@@ -189,7 +192,7 @@ export async function * watchBroadcasts (
  *
  * @throws {HivemindError} HIVE_AGENT_UNREACHABLE with the last index when the stream ends early
  */
-export async function * exportLog (
+export async function* exportLog(
   transport: Transport,
   options: StreamOptions & { readonly consistency?: Consistency | undefined },
   closing: AbortSignal
@@ -226,13 +229,15 @@ export async function * exportLog (
  *
  * @throws {HivemindError} HIVE_AGENT_UNREACHABLE when the stream ended early; HIVE_CANCELLED
  */
-export async function * readBackup (
-  transport: Transport, signal: AbortSignal | undefined, closing: AbortSignal
+export async function* readBackup(
+  transport: Transport,
+  signal: AbortSignal | undefined,
+  closing: AbortSignal
 ): AsyncGenerator<Uint8Array, void, void> {
   const stop = joined(signal, closing)
   try {
     const response = await open(transport, PATHS['backup-save'].path, 'application/octet-stream', stop)
-    yield * response as AsyncIterable<Buffer>
+    yield* response as AsyncIterable<Buffer>
   } catch (fault) {
     if (stop.aborted)
       throw new HivemindError(errorOf('HIVE_CANCELLED', 'backup cancelled', { changed: 'no' }), { cause: fault })
@@ -243,15 +248,11 @@ export async function * readBackup (
 }
 
 /** Server-sent events of a route, until the stream ends or is idle for too long. */
-async function * events (
-  transport: Transport,
-  path: string,
-  stop: AbortSignal
-): AsyncGenerator<ServerEvent, void, void> {
-  yield * eventsIn(await open(transport, path, 'text/event-stream', stop))
+async function* events(transport: Transport, path: string, stop: AbortSignal): AsyncGenerator<ServerEvent, void, void> {
+  yield* eventsIn(await open(transport, path, 'text/event-stream', stop))
 }
 
-async function * eventsIn (response: IncomingMessage): AsyncGenerator<ServerEvent, void, void> {
+async function* eventsIn(response: IncomingMessage): AsyncGenerator<ServerEvent, void, void> {
   const silence = setTimeout(
     () => response.destroy(new Error(`no data for ${API_TIMES.silenceMs} ms`)),
     API_TIMES.silenceMs
@@ -260,20 +261,20 @@ async function * eventsIn (response: IncomingMessage): AsyncGenerator<ServerEven
   // Not in `finally`, which is never reached if the caller only closes the client.
   response.once('close', () => clearTimeout(silence))
   try {
-    yield * serverEvents(response as AsyncIterable<Buffer>)
+    yield* serverEvents(response as AsyncIterable<Buffer>)
   } finally {
     response.destroy()
   }
 }
 
-async function open (transport: Transport, path: string, accept: string, stop: AbortSignal): Promise<IncomingMessage> {
+async function open(transport: Transport, path: string, accept: string, stop: AbortSignal): Promise<IncomingMessage> {
   const response = await transport.open({ method: 'GET', path, headers: { accept } }, stop)
   if (response.statusCode === 200 && mediaOf(response) === accept) return response
   throw await transport.errorIn(response)
 }
 
 /** Rethrow an error unless a retry may help. */
-async function throwIfFinal (transport: Transport, fault: unknown, stop: AbortSignal): Promise<void> {
+async function throwIfFinal(transport: Transport, fault: unknown, stop: AbortSignal): Promise<void> {
   if (stop.aborted) return
   if (fault instanceof SyntaxError) throw malformed('an event is not JSON', fault)
   if (fault instanceof HivemindError && fault.details.retry === 'no') throw fault

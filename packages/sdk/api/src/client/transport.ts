@@ -22,7 +22,7 @@ export class Transport {
   /** Whether the agent has ever responded. Only then may an unreachable agent be restarting. */
   reached = false
 
-  constructor (endpoint: Endpoint, token: string | undefined) {
+  constructor(endpoint: Endpoint, token: string | undefined) {
     this.#endpoint = endpoint
     this.#agent = endpoint.agent({ keepAlive: true, maxFreeSockets: 8, scheduling: 'lifo' })
     this.#headers = { host: endpoint.hostHeader, ...(token === undefined ? {} : { authorization: `Bearer ${token}` }) }
@@ -30,7 +30,7 @@ export class Transport {
   }
 
   /** Make a call by NDJSON RPC. @returns null when it must use HTTP */
-  callRpc (call: RpcCall, signal: AbortSignal): Promise<unknown> | null {
+  callRpc(call: RpcCall, signal: AbortSignal): Promise<unknown> | null {
     const answer = this.#rpc.call(call, signal)
     if (answer !== null) this.reached = true // The agent accepted the connection.
     return answer
@@ -41,7 +41,7 @@ export class Transport {
    *
    * @throws {ConnectionFailed} when the connection failed or `signal` aborted it
    */
-  open (outgoing: Outgoing, signal: AbortSignal): Promise<IncomingMessage> {
+  open(outgoing: Outgoing, signal: AbortSignal): Promise<IncomingMessage> {
     const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
     const body = outgoing.body === undefined ? undefined : Buffer.from(outgoing.body)
     const headers = {
@@ -54,14 +54,19 @@ export class Transport {
     const request = send({ ...options, agent: this.#agent, method, path, headers, signal })
     let sent = false
     request.once('socket', socket => {
-      if (socket.connecting) socket.once(connected, () => { sent = true })
+      if (socket.connecting)
+        socket.once(connected, () => {
+          sent = true
+        })
       else sent = true
     })
     const fail = (cause: Error): void =>
       reject(new ConnectionFailed(`${name}: ${cause.message}`, sent, request.reusedSocket, cause, proxied))
     request.on('error', fail)
     // A request that waits for the tunnel of a proxy has no socket yet, and would report the signal only with one.
-    const abandon = (): void => { if (!request.socket) fail(new Error('no connection was made')) }
+    const abandon = (): void => {
+      if (!request.socket) fail(new Error('no connection was made'))
+    }
     signal.addEventListener('abort', abandon)
     request.once('response', response => {
       this.reached = true
@@ -77,26 +82,26 @@ export class Transport {
    * @throws {ConnectionFailed} as `open`, and when the response is incomplete
    * @throws {HivemindError} the error of the agent
    */
-  async request (outgoing: Outgoing, signal: AbortSignal): Promise<unknown> {
+  async request(outgoing: Outgoing, signal: AbortSignal): Promise<unknown> {
     return await this.answerIn(await this.open(outgoing, signal))
   }
 
   /** Read a whole response. @throws as `request` */
-  async answerIn (response: IncomingMessage): Promise<unknown> {
+  async answerIn(response: IncomingMessage): Promise<unknown> {
     return answerOf(response, await this.#readWhole(response))
   }
 
   /** What a WebSocket needs to reach the agent, with the same token and the same check of its certificate. */
-  upgradeOptions (): Pick<ClientRequestArgs, 'createConnection'> & { readonly headers: Record<string, string> } {
+  upgradeOptions(): Pick<ClientRequestArgs, 'createConnection'> & { readonly headers: Record<string, string> } {
     return { headers: this.#headers, createConnection: (_options, done) => this.#endpoint.connect(done) }
   }
 
-  close (): void {
+  close(): void {
     this.#rpc.close()
     this.#agent.destroy()
   }
 
-  async #readWhole (response: IncomingMessage): Promise<string> {
+  async #readWhole(response: IncomingMessage): Promise<string> {
     const chunks: Buffer[] = []
     let bytes = 0
     try {
@@ -116,16 +121,14 @@ export class Transport {
   }
 
   /** The error in an unexpected response. */
-  async errorIn (response: IncomingMessage): Promise<HivemindError> {
+  async errorIn(response: IncomingMessage): Promise<HivemindError> {
     try {
       answerOf(response, await this.#readWhole(response))
     } catch (fault) {
       if (fault instanceof HivemindError) return fault
       throw fault
     }
-    return malformed(
-      `status ${response.statusCode}, type ${response.headers['content-type']}`
-    )
+    return malformed(`status ${response.statusCode}, type ${response.headers['content-type']}`)
   }
 }
 
@@ -133,7 +136,7 @@ export class Transport {
 export const mediaOf = (response: IncomingMessage): string =>
   (response.headers['content-type'] ?? '').split(';', 1)[0]?.trim() ?? ''
 
-function answerOf (response: IncomingMessage, text: string): unknown {
+function answerOf(response: IncomingMessage, text: string): unknown {
   const media = mediaOf(response)
   if (media === 'application/problem+json') throw new HivemindError(errorIn(parse(text)))
   if (media === 'application/json') return parse(text)
@@ -141,7 +144,7 @@ function answerOf (response: IncomingMessage, text: string): unknown {
   return text
 }
 
-function parse (text: string): unknown {
+function parse(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (cause) {

@@ -14,19 +14,27 @@ import { mediaOf, type Transport } from './transport.ts'
 export type TunnelRequest = Pick<RoleRequest, 'role' | 'ask' | 'input' | 'on' | 'signal' | 'deadlineMs'>
 
 /** The node of the role, and a paused stream that carries the frames of the tunnel. */
-export interface OpenedTunnel { readonly node: string, readonly connection: Duplex }
+export interface OpenedTunnel {
+  readonly node: string
+  readonly connection: Duplex
+}
 
 /** @throws {HivemindError} the error of the ask; HIVE_TUNNEL_UNSUPPORTED, HIVE_AGENT_UNREACHABLE, HIVE_TIMEOUT */
-export async function openTunnel (
-  transport: Transport, { signal: given, ...request }: TunnelRequest & { readonly deadlineMs: number },
+export async function openTunnel(
+  transport: Transport,
+  { signal: given, ...request }: TunnelRequest & { readonly deadlineMs: number },
   closing: AbortSignal
 ): Promise<OpenedTunnel> {
-  const signal = AbortSignal.any([closing, ...given === undefined ? [] : [given]])
+  const signal = AbortSignal.any([closing, ...(given === undefined ? [] : [given])])
   const socket = new WebSocket(`ws://agent${TUNNEL_PATH}`, {
-    ...transport.upgradeOptions(), perMessageDeflate: false, maxPayload: API_LIMITS.bodyBytesMax,
+    ...transport.upgradeOptions(),
+    perMessageDeflate: false,
+    maxPayload: API_LIMITS.bodyBytesMax,
     // A mask protects caches that see a connection in the clear (RFC 6455, 10.3), but this one is encrypted or local.
     // With zeros, neither end spends a pass over each byte.
-    generateMask: mask => { mask.fill(0) }
+    generateMask: mask => {
+      mask.fill(0)
+    }
   })
   const connection = createWebSocketStream(socket, { readableObjectMode: true })
   const cancel = (): void => socket.terminate()
@@ -42,8 +50,11 @@ export async function openTunnel (
   }
 }
 
-async function readVerdict (
-  transport: Transport, socket: WebSocket, connection: Duplex, deadlineMs: number
+async function readVerdict(
+  transport: Transport,
+  socket: WebSocket,
+  connection: Duplex,
+  deadlineMs: number
 ): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>()
   const fail = (...error: Parameters<typeof errorOf>): void => reject(new HivemindError(errorOf(...error)))
@@ -65,7 +76,7 @@ async function readVerdict (
   return await promise.finally(() => clearTimeout(timer))
 }
 
-function nodeIn (verdict: string): string {
+function nodeIn(verdict: string): string {
   try {
     const { node, problem } = JSON.parse(verdict) as Partial<Record<string, unknown>>
     if (typeof node === 'string') return node

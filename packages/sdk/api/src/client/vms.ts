@@ -33,9 +33,9 @@ export interface VmMetadata extends Omit<VmStatus, 'name'> {
   /** Absent without a health check. */
   readonly health?: 'starting' | 'healthy' | 'unhealthy'
   /** 100 percent are one CPU. */
-  readonly usage?: { readonly cpuPercent?: number, readonly memoryMiB: number }
+  readonly usage?: { readonly cpuPercent?: number; readonly memoryMiB: number }
   /** How the main process of a container last exited. */
-  readonly exit?: { readonly code: number, readonly outcome: 'finished' | 'failed' | 'out-of-memory' | 'asked' }
+  readonly exit?: { readonly code: number; readonly outcome: 'finished' | 'failed' | 'out-of-memory' | 'asked' }
 }
 
 /** The desired configuration of a guest. docs/reference/kinds.md describes all fields. */
@@ -44,8 +44,8 @@ export interface VmDefinition {
   readonly image: string
   readonly cpus: number
   readonly memoryMiB: number
-  readonly disks: ReadonlyArray<{ readonly name: string, readonly sizeMiB: number }>
-  readonly networks: ReadonlyArray<{ readonly network: string, readonly address: string, readonly mac: string }>
+  readonly disks: ReadonlyArray<{ readonly name: string; readonly sizeMiB: number }>
+  readonly networks: ReadonlyArray<{ readonly network: string; readonly address: string; readonly mac: string }>
   readonly command: readonly string[]
   readonly environment: Readonly<Record<string, string>>
   readonly [field: string]: unknown
@@ -88,7 +88,11 @@ export interface Hypervisor {
   readonly virtualization?: 'kvm' | 'emulated' | null
 }
 
-export interface VmSnapshot { readonly name: string, readonly createdAt: string, readonly sizeMiB: number }
+export interface VmSnapshot {
+  readonly name: string
+  readonly createdAt: string
+  readonly sizeMiB: number
+}
 
 export interface VmFilter {
   /** A name, in which * stands for any characters. */
@@ -119,42 +123,57 @@ const ROLE = 'placement'
 const WAIT_MS = 600_000
 
 /** Fields of `vm show` that are no part of a definition. */
-const OBSERVED =
-  ['state', 'node', 'address', 'problem', 'since', 'changed', 'health', 'usage', 'exit', 'virtualization']
+const OBSERVED = [
+  'state',
+  'node',
+  'address',
+  'problem',
+  'since',
+  'changed',
+  'health',
+  'usage',
+  'exit',
+  'virtualization'
+]
 const IDENTITY = ['id', 'name', 'nodeId', 'tags']
 
 export interface Vms {
   /** @throws {HivemindError} HIVE_ROLE_DECLINED when there is none of that name or id */
-  get (name: string): Promise<Vm>
+  get(name: string): Promise<Vm>
   /** All guests, or some, by name. */
-  list (filter?: VmFilter): Promise<readonly VmStatus[]>
+  list(filter?: VmFilter): Promise<readonly VmStatus[]>
   /** Define a guest, or change its definition. That does not start it. */
-  define (name: string, options?: VmOptions): Promise<Vm>
+  define(name: string, options?: VmOptions): Promise<Vm>
   /** The nodes that run guests, by name. */
-  hypervisors (): Promise<readonly Hypervisor[]>
+  hypervisors(): Promise<readonly Hypervisor[]>
 }
 
 type Ask = (request: RoleRequest) => Promise<RoleReply>
 
-export function vmsOf (ask: Ask): Vms {
-  const get = async (name: string): Promise<Vm> => new Vm(ask, await query(ask, 'vm-show', { name }) as ShownVm)
+export function vmsOf(ask: Ask): Vms {
+  const get = async (name: string): Promise<Vm> => new Vm(ask, (await query(ask, 'vm-show', { name })) as ShownVm)
   return {
     get,
-    list: async (filter = {}) => await query(ask, 'vm-list', filter) as readonly VmStatus[],
-    async define (name, options = {}) {
+    list: async (filter = {}) => (await query(ask, 'vm-list', filter)) as readonly VmStatus[],
+    async define(name, options = {}) {
       await ask({ role: ROLE, ask: 'vm-define', input: { ...inputOf(options), name } })
       return await get(name)
     },
-    hypervisors: async () => await query(ask, 'vm-nodes', {}) as readonly Hypervisor[]
+    hypervisors: async () => (await query(ask, 'vm-nodes', {})) as readonly Hypervisor[]
   }
 }
 
 /** Convert options to the input that `hivemind vm define` sends. Undefined fields disappear in JSON. */
-function inputOf ({ environment, tags, userData, nodeTags, whenLost, dataDisk, ...rest }: VmOptions): object {
+function inputOf({ environment, tags, userData, nodeTags, whenLost, dataDisk, ...rest }: VmOptions): object {
   const words = (pairs: VmOptions['tags']) => pairs && Object.entries(pairs).map(pair => pair.join('='))
   return {
-    environment: words(environment), tags: words(tags), 'user-data': userData, 'node-tags': nodeTags,
-    'when-lost': whenLost, 'data-disk': dataDisk, ...rest
+    environment: words(environment),
+    tags: words(tags),
+    'user-data': userData,
+    'node-tags': nodeTags,
+    'when-lost': whenLost,
+    'data-disk': dataDisk,
+    ...rest
   }
 }
 
@@ -172,79 +191,120 @@ export class Vm implements VmStatus {
   readonly #ask: Ask
   #shown: ShownVm
 
-  constructor (ask: Ask, shown: ShownVm) {
+  constructor(ask: Ask, shown: ShownVm) {
     this.#ask = ask
     this.#shown = shown
   }
 
-  get id (): string { return this.#shown.id }
-  get name (): string { return this.#shown.name }
-  get state (): string { return this.#shown.state }
-  get node (): string { return this.#shown.node }
-  get address (): string { return this.#shown.address }
-  get problem (): string { return this.#shown.problem }
-  get tags (): Readonly<Record<string, string>> { return this.#shown.tags }
+  get id(): string {
+    return this.#shown.id
+  }
+  get name(): string {
+    return this.#shown.name
+  }
+  get state(): string {
+    return this.#shown.state
+  }
+  get node(): string {
+    return this.#shown.node
+  }
+  get address(): string {
+    return this.#shown.address
+  }
+  get problem(): string {
+    return this.#shown.problem
+  }
+  get tags(): Readonly<Record<string, string>> {
+    return this.#shown.tags
+  }
   /** Its node; null for none. */
-  get parent (): { readonly id: string, readonly name: string } | null {
+  get parent(): { readonly id: string; readonly name: string } | null {
     const { nodeId: id = '', node: name } = this.#shown
     return id === '' && name === '' ? null : { id, name }
   }
 
-  get definition (): VmDefinition {
+  get definition(): VmDefinition {
     return this.#select(name => !OBSERVED.includes(name) && !IDENTITY.includes(name)) as VmDefinition
   }
 
-  get metadata (): VmMetadata { return this.#select(name => OBSERVED.includes(name)) as VmMetadata }
+  get metadata(): VmMetadata {
+    return this.#select(name => OBSERVED.includes(name)) as VmMetadata
+  }
   /** Its definition and everything else that is known. */
-  get details (): Readonly<Record<string, unknown>> { return { ...this.#shown } }
+  get details(): Readonly<Record<string, unknown>> {
+    return { ...this.#shown }
+  }
 
   /** Start the guest. If it has no node, it is placed on the best one; if it has no disks, it is installed first. */
-  async start (options?: OrderOptions): Promise<void> { await this.#order('vm-start', {}, options) }
+  async start(options?: OrderOptions): Promise<void> {
+    await this.#order('vm-start', {}, options)
+  }
   /** Stop it at once, as if its power was cut. */
-  async stop (options?: OrderOptions): Promise<void> { await this.#order('vm-stop', {}, options) }
+  async stop(options?: OrderOptions): Promise<void> {
+    await this.#order('vm-stop', {}, options)
+  }
   /** Ask it to shut down. */
-  async shutdown (options?: OrderOptions): Promise<void> { await this.#order('vm-shutdown', {}, options) }
-  async reboot (options?: OrderOptions): Promise<void> { await this.#order('vm-reboot', {}, options) }
+  async shutdown(options?: OrderOptions): Promise<void> {
+    await this.#order('vm-shutdown', {}, options)
+  }
+  async reboot(options?: OrderOptions): Promise<void> {
+    await this.#order('vm-reboot', {}, options)
+  }
   /** @param to - name or id of the next node; by default the best one */
-  async migrate (to?: string, options?: OrderOptions): Promise<void> {
+  async migrate(to?: string, options?: OrderOptions): Promise<void> {
     await this.#order('vm-migrate', to === undefined ? {} : { to }, options)
   }
 
   /** Take a snapshot of all its disks, also while it runs. */
-  async snapshot (name: string): Promise<void> { await this.#changeSnapshot('snapshot', name) }
+  async snapshot(name: string): Promise<void> {
+    await this.#changeSnapshot('snapshot', name)
+  }
   /** Make the disks of a stopped guest as they were in a snapshot. */
-  async restore (name: string): Promise<void> { await this.#changeSnapshot('restore', name) }
-  async removeSnapshot (name: string): Promise<void> { await this.#changeSnapshot('snapshot-remove', name) }
-  async snapshots (): Promise<readonly VmSnapshot[]> {
+  async restore(name: string): Promise<void> {
+    await this.#changeSnapshot('restore', name)
+  }
+  async removeSnapshot(name: string): Promise<void> {
+    await this.#changeSnapshot('snapshot-remove', name)
+  }
+  async snapshots(): Promise<readonly VmSnapshot[]> {
     const request = await this.#locate('vm-snapshots', { guest: this.id })
     return answerIn(await this.#ask({ ...request, ask: 'snapshots', reads: true })) as readonly VmSnapshot[]
   }
 
   /** The lines that it has printed on its node. */
-  async * logs ({ signal, ...options }: VmLogOptions = {}): AsyncGenerator<string, void, void> {
+  async *logs({ signal, ...options }: VmLogOptions = {}): AsyncGenerator<string, void, void> {
     const request = await this.#locate('vm-logs', { name: this.id, ...options })
-    const reply = await this.#ask({ ...request, ask: 'logs', reads: true, ...signal && { signal } })
+    const reply = await this.#ask({ ...request, ask: 'logs', reads: true, ...(signal && { signal }) })
     for await (const line of valuesIn(reply)) yield (line as { readonly text: string }).text
   }
 
   /** For `JSON.stringify`. */
-  toJSON (): Readonly<Record<string, unknown>> { return this.details }
+  toJSON(): Readonly<Record<string, unknown>> {
+    return this.details
+  }
 
   /** For `console.log`, which shows neither private fields nor getters. */
-  [Symbol.for('nodejs.util.inspect.custom')] (
-    _depth: number, options: object, inspect: (value: unknown, options: object) => string
+  [Symbol.for('nodejs.util.inspect.custom')](
+    _depth: number,
+    options: object,
+    inspect: (value: unknown, options: object) => string
   ): string {
     const { name, state, node, address, problem } = this
     return `Vm ${inspect({ name, state, node, address, problem }, options)}`
   }
 
   /** Read its state again. */
-  async refresh (): Promise<void> { this.#shown = await query(this.#ask, 'vm-show', { name: this.id }) as ShownVm }
+  async refresh(): Promise<void> {
+    this.#shown = (await query(this.#ask, 'vm-show', { name: this.id })) as ShownVm
+  }
 
-  async #order (ask: string, input: object, { waitMs = WAIT_MS, signal }: OrderOptions = {}): Promise<void> {
+  async #order(ask: string, input: object, { waitMs = WAIT_MS, signal }: OrderOptions = {}): Promise<void> {
     const wait = `${Math.max(1, Math.ceil(waitMs / 1_000))}s`
     const reply = await this.#ask({
-      role: ROLE, ask, input: { ...input, names: [this.id], wait }, ...signal === undefined ? {} : { signal }
+      role: ROLE,
+      ask,
+      input: { ...input, names: [this.id], wait },
+      ...(signal === undefined ? {} : { signal })
     })
     try {
       await drain(reply)
@@ -256,17 +316,17 @@ export class Vm implements VmStatus {
     await this.refresh()
   }
 
-  #select (isWanted: (name: string) => boolean): object {
+  #select(isWanted: (name: string) => boolean): object {
     return Object.fromEntries(Object.entries(this.#shown).filter(([name]) => isWanted(name)))
   }
 
   /** `placement` says what to ask the role `hypervisor`, and on which node. */
-  async #locate (ask: string, given: object): Promise<Pick<RoleRequest, 'role' | 'on' | 'input'>> {
-    const { on, ...input } = await query(this.#ask, ask, given) as { readonly on: string }
+  async #locate(ask: string, given: object): Promise<Pick<RoleRequest, 'role' | 'on' | 'input'>> {
+    const { on, ...input } = (await query(this.#ask, ask, given)) as { readonly on: string }
     return { role: 'hypervisor', on, input }
   }
 
-  async #changeSnapshot (ask: string, snapshot: string): Promise<void> {
+  async #changeSnapshot(ask: string, snapshot: string): Promise<void> {
     const request = await this.#locate('vm-snapshot', { guest: this.id, snapshot })
     await drain(await this.#ask({ ...request, ask }))
   }
@@ -275,20 +335,22 @@ export class Vm implements VmStatus {
 const query = async (ask: Ask, name: string, input: object): Promise<unknown> =>
   answerIn(await ask({ role: ROLE, ask: name, input, reads: true }))
 
-function answerIn (reply: RoleReply): unknown {
+function answerIn(reply: RoleReply): unknown {
   if (reply.type === 'reply') return reply.reply.item.answer
   throw new TypeError('a query was answered with a stream')
 }
 
 /** The values of a streamed answer. A voter of release 0.1.1 that forwards a stream collects it into one list. */
-async function * valuesIn (reply: RoleReply): AsyncGenerator<unknown, void, void> {
-  if (reply.type === 'reply') return yield * [reply.reply.item.answer].flat()
+async function* valuesIn(reply: RoleReply): AsyncGenerator<unknown, void, void> {
+  if (reply.type === 'reply') return yield* [reply.reply.item.answer].flat()
   for await (const { value, problem } of reply.rows) {
     if (problem !== undefined) throw new HivemindError(errorIn(problem))
     yield value
   }
 }
 
-async function drain (reply: RoleReply): Promise<void> {
-  for await (const _step of valuesIn(reply)) { /* Only its end matters. */ }
+async function drain(reply: RoleReply): Promise<void> {
+  for await (const _step of valuesIn(reply)) {
+    /* Only its end matters. */
+  }
 }

@@ -21,9 +21,12 @@ export const newAccessToken = (name: string): NewSecret => newSecret('hma', name
 export const newLogin = (name: string): NewSecret => newSecret('hml', name)
 
 /** A secret, which is shown once, and the hash that the cluster stores. */
-export interface NewSecret { readonly text: string, readonly hash: string }
+export interface NewSecret {
+  readonly text: string
+  readonly hash: string
+}
 
-function newSecret (prefix: string, name: string): NewSecret {
+function newSecret(prefix: string, name: string): NewSecret {
   const secret = randomBytes(32)
   const text = `${prefix}_${name}_${secret.toString('base64url')}`
   return { text, hash: proofHash(tokenProof(secret.toString('hex'))) }
@@ -35,9 +38,12 @@ export const readAccessToken = (text: string): ReadSecret | null => readSecret('
 /** @returns the name of the token to get, and the hash that the cluster stores; null for any other text */
 export const readLogin = (text: string): ReadSecret | null => readSecret('l', text)
 
-export interface ReadSecret { readonly name: string, readonly hash: string }
+export interface ReadSecret {
+  readonly name: string
+  readonly hash: string
+}
 
-function readSecret (expected: 'a' | 'l', text: string): ReadSecret | null {
+function readSecret(expected: 'a' | 'l', text: string): ReadSecret | null {
   const [, type, name = '', secret = ''] = TOKEN.exec(text.trim()) ?? []
   if (type !== expected) return null
   return { name, hash: proofHash(tokenProof(Buffer.from(secret, 'base64url').toString('hex'))) }

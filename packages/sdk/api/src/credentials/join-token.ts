@@ -36,7 +36,7 @@ export const proofHash = (proof: string): string => sha256OfHex(proof)
 
 const sha256OfHex = (hex: string): string => sha256(Buffer.from(hex, 'hex')).toString('hex')
 
-export function encodeJoinToken (token: JoinTokenText): string {
+export function encodeJoinToken(token: JoinTokenText): string {
   const { cluster, id, secret, voters, expiresAt, tags } = token
   const more = tags === undefined ? [] : [tags]
   const json = Buffer.from(
@@ -50,7 +50,7 @@ export function encodeJoinToken (token: JoinTokenText): string {
  *
  * @throws {HivemindError} HIVE_JOIN_TOKEN_MALFORMED; the message never contains the token
  */
-export function decodeJoinToken (text: string): JoinTokenText {
+export function decodeJoinToken(text: string): JoinTokenText {
   const dense = text.replace(/\s+/g, '')
   if (!dense.startsWith(PREFIX)) throw malformed(`it does not start with ${PREFIX}`)
   if (dense.length > TEXT_CHARACTERS_MAX) {
@@ -64,7 +64,7 @@ export function decodeJoinToken (text: string): JoinTokenText {
   return parseFields(json.toString())
 }
 
-function parseFields (json: string): JoinTokenText {
+function parseFields(json: string): JoinTokenText {
   let row: unknown
   try {
     row = JSON.parse(json)
@@ -80,7 +80,8 @@ function parseFields (json: string): JoinTokenText {
     typeof id === 'string' &&
     secretBytes.length === 32 &&
     Number.isSafeInteger(expiresAt) &&
-    Array.isArray(voters) && voters.every(voter => typeof voter === 'string') &&
+    Array.isArray(voters) &&
+    voters.every(voter => typeof voter === 'string') &&
     (tags === undefined || areTags(tags))
   if (!isValid) throw malformed('a field is missing')
   return {
@@ -89,11 +90,13 @@ function parseFields (json: string): JoinTokenText {
     secret: secretBytes.toString('hex'),
     voters: voters as string[],
     expiresAt: expiresAt as number,
-    ...tags === undefined ? {} : { tags: tags as Tags }
+    ...(tags === undefined ? {} : { tags: tags as Tags })
   }
 }
 
-const areTags = (value: unknown): boolean => typeof value === 'object' && value !== null &&
+const areTags = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
   Object.entries(value).every(([key, text]) => typeof text === 'string' && tagProblem(key, text) === null)
 
 const checksum = (json: Uint8Array): Buffer => sha256(json).subarray(0, CHECKSUM_BYTES)

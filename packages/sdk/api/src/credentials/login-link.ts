@@ -24,16 +24,16 @@ export const loginLink = (url: string, login: string, pin: string): string =>
   login === '' && pin === '' ? url : `${url}/#${[login, pin].filter(part => part !== '').join('.')}`
 
 /** @throws {HivemindError} HIVE_API_ADDRESS; the message does not contain the link */
-export function parseLoginLink (text: string): LoginLink {
+export function parseLoginLink(text: string): LoginLink {
   const [, address = '', login = '', pin = ''] = LINK.exec(text.trim()) ?? []
   try {
     if (address === '') throw new SyntaxError('https://HOST:PORT/#..., whole and without a line break')
     return { ...parseHostPort(address, 443), login, pin }
   } catch (cause) {
     const hint = 'Copy the whole link, in quotes. A new one: hivemind person link NAME.'
-    throw new HivemindError(
-      errorOf('HIVE_API_ADDRESS', `the link must be ${(cause as Error).message}`, { hint }), { cause }
-    )
+    throw new HivemindError(errorOf('HIVE_API_ADDRESS', `the link must be ${(cause as Error).message}`, { hint }), {
+      cause
+    })
   }
 }
 

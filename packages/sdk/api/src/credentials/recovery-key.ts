@@ -19,7 +19,7 @@ export const newRecoveryKey = (): string => encodeRecoveryKey(randomBytes(KEY_BY
  *
  * @returns the key, or a message that says why the text is invalid; the message never contains the key
  */
-export function parseRecoveryKey (text: string): Buffer | string {
+export function parseRecoveryKey(text: string): Buffer | string {
   const dense = text.replace(/\s+/g, '')
   if (!dense.startsWith(PREFIX)) return `it does not start with ${PREFIX}`
   const bytes = Buffer.from(dense.slice(PREFIX.length), 'base64url')

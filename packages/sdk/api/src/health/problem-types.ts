@@ -32,25 +32,31 @@ export interface AbsentNode {
   readonly shutOutEpoch?: number | undefined
 }
 /** All that a status tells of absent nodes. */
-export interface AbsentNodes { readonly count: number, readonly names: readonly string[], readonly hasQuorum: boolean }
+export interface AbsentNodes {
+  readonly count: number
+  readonly names: readonly string[]
+  readonly hasQuorum: boolean
+}
 
-function absenceText ({ node, isVoter, wasStopped, lastWords, shutOutEpoch }: AbsentNode): string {
+function absenceText({ node, isVoter, wasStopped, lastWords, shutOutEpoch }: AbsentNode): string {
   const who = `${isVoter ? 'voter' : 'node'} ${node}`
   if (shutOutEpoch !== undefined) return `${who} is shut out, because it was absent when epoch ${shutOutEpoch} began`
   if (wasStopped) return `${who} was stopped`
   return `${who} is unreachable${lastWords === undefined ? '' : `, because its agent has ended: ${lastWords}`}`
 }
 
-function absenceSteps ({ node, isVoter, hasData, wasStopped, shutOutEpoch }: AbsentNode): readonly Step[] {
+function absenceSteps({ node, isVoter, hasData, wasStopped, shutOutEpoch }: AbsentNode): readonly Step[] {
   const removal = hasData ? hivemind`node remove ${node} --force --reason TEXT` : hivemind`node remove ${node}`
   const forGood = isVoter ? hivemind`cp replace ${node} NEW` : removal
   if (shutOutEpoch !== undefined)
     return [step('If you trust it: ', hivemind`join-request approve ${node}`, '.'), step('Otherwise: ', forGood)]
   const evidence = hivemind`member why ${node}`
-  const first = wasStopped ? [step('Start its agent, or see who misses it (', evidence, ').')] : [
-    step(`On ${node}, find out what keeps its agent from running: `, hivemind`doctor`, '.'),
-    step('If it runs, see who misses it (', evidence, ').')
-  ]
+  const first = wasStopped
+    ? [step('Start its agent, or see who misses it (', evidence, ').')]
+    : [
+        step(`On ${node}, find out what keeps its agent from running: `, hivemind`doctor`, '.'),
+        step('If it runs, see who misses it (', evidence, ').')
+      ]
   return [...first, step('If it is lost for good: ', forGood)]
 }
 
@@ -65,9 +71,12 @@ export interface LostQuorum {
 
 export const SHARED_TYPES = {
   'no-quorum': defineProblem({
-    about: ['cluster'], reporter: 'voter', severity: 'critical',
+    about: ['cluster'],
+    reporter: 'voter',
+    severity: 'critical',
     meaning: 'Too few voters answer, or this node is shut out, so nothing can be changed.',
-    advice: 'Start the voters, or approve the node. If the voters are lost for good, ' +
+    advice:
+      'Start the voters, or approve the node. If the voters are lost for good, ' +
       '[recover the cluster](../how-to/recovery.md) from a survivor.',
     cause: ({ reason }: LostQuorum) => reason,
     remedy: ({ node, isShutOut, isElection, reachesNoVoter }) => {
@@ -76,58 +85,73 @@ export const SHARED_TYPES = {
       return [
         step('See which voters this agent does not reach: ', hivemind`cp peers`, '.'),
         step('Start them, or repair the network if they are up.'),
-        ...reachesNoVoter
+        ...(reachesNoVoter
           ? [step('If other nodes have replaced them, name one of these: ', hivemind`agent start --peer ADDRESS`, '.')]
-          : [],
+          : []),
         step('If they are lost for good, stop the agent of a survivor (', hivemind`agent stop`, '),'),
         step('and run there: ', hivemind`recover plan DATA_DIRECTORY`)
       ]
     }
   }),
 
-  'unreachable': defineProblem({
-    about: ['node'], reporter: 'voter', impact: 'outage',
+  unreachable: defineProblem({
+    about: ['node'],
+    reporter: 'voter',
+    impact: 'outage',
     severity: {
       rule: 'critical for a voter, otherwise warning',
-      of: absent => 'node' in absent && absent.isVoter ? 'critical' : 'warning'
+      of: absent => ('node' in absent && absent.isVoter ? 'critical' : 'warning')
     },
     meaning: 'The node was stopped, does not answer, or is [shut out](../how-to/nodes.md#keep-absent-nodes-out).',
-    advice: 'Run `doctor` on it, which says why its agent is down, or approve it. ' +
+    advice:
+      'Run `doctor` on it, which says why its agent is down, or approve it. ' +
       '[Replace](../how-to/nodes.md#replace-a-dead-node) a lost voter, and ' +
       '[remove](../how-to/nodes.md#remove-a-node) another lost node.',
     cause: (absent: AbsentNode | AbsentNodes) =>
       'node' in absent ? absenceText(absent) : `${absent.count} unreachable: ${absent.names.join(', ')}`,
-    remedy: absent => 'node' in absent ? absenceSteps(absent) : [
-      step('Start the nodes that are down: ', hivemind`node list`, '.'),
-      ...absent.hasQuorum ? [step('Remove nodes that will not return: ', hivemind`node remove NODE`)] : []
-    ]
+    remedy: absent =>
+      'node' in absent
+        ? absenceSteps(absent)
+        : [
+            step('Start the nodes that are down: ', hivemind`node list`, '.'),
+            ...(absent.hasQuorum ? [step('Remove nodes that will not return: ', hivemind`node remove NODE`)] : [])
+          ]
   }),
 
   'disk-full': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'critical',
-    meaning: 'The disk with the data directory has no space or no inodes left. The agent keeps running, and starts ' +
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'critical',
+    meaning:
+      'The disk with the data directory has no space or no inodes left. The agent keeps running, and starts ' +
       'the roles that could not start when there is space.',
     advice: '[Free some space](../how-to/disk-space.md#a-node-is-full).',
-    cause: ({ shortage }: { node: string, shortage: string }) => shortage,
+    cause: ({ shortage }: { node: string; shortage: string }) => shortage,
     remedy: ({ node }) => [step(`Free some space on ${node}.`), step('The agent goes on by itself.')]
   }),
 
   'running-out': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning',
-    meaning: 'Space, inodes, memory, processes, open files or conntrack entries are ' +
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
+    meaning:
+      'Space, inodes, memory, processes, open files or conntrack entries are ' +
       '[nearly used up](evidence.md#what-runs-out).',
     advice: 'Free some, or raise the named limit.',
-    cause: ({ node, low }: { node: string, low: ReadonlyArray<{ kind: SupplyKind, name: string }> }) =>
+    cause: ({ node, low }: { node: string; low: ReadonlyArray<{ kind: SupplyKind; name: string }> }) =>
       `${node} is running out of ${low.map(({ name }) => name).join(', ')}`,
-    remedy: ({ node, low }) =>
-      [step(`On ${node}, ${[...new Set(low.map(({ kind }) => SUPPLIES[kind].advice))].join('; ')}`)]
+    remedy: ({ node, low }) => [
+      step(`On ${node}, ${[...new Set(low.map(({ kind }) => SUPPLIES[kind].advice))].join('; ')}`)
+    ]
   }),
 
   'capability-missing': defineProblem({
-    about: ['role'], reporter: 'voter', severity: 'warning',
+    about: ['role'],
+    reporter: 'voter',
+    severity: 'warning',
     meaning: 'No node provides a capability that the role requires.',
     advice: 'Enable a role that has it.',
-    cause: ({ role, missing }: { role: string, missing: readonly string[] }) =>
+    cause: ({ role, missing }: { role: string; missing: readonly string[] }) =>
       `role ${role} requires ${missing.join(', ')}, which no node provides`,
     remedy: () => [step('Enable a role with that capability, or start the nodes that hold one: ', hivemind`role list`)]
   })

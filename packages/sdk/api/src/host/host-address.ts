@@ -31,13 +31,12 @@ const ROUTE_UP = 0x1
 const ROUTE_REJECT = 0x200
 
 /** Whether hivemind has made a device, for a network of guests or for the local machines of a pool. */
-export const isOwnDevice = (device: string): boolean =>
-  /^(hn[0-9a-z]{4}[a-z][0-9a-z]{7}|hm-[0-9a-f]{12})$/.test(device)
+export const isOwnDevice = (device: string): boolean => /^(hn[0-9a-z]{4}[a-z][0-9a-z]{7}|hm-[0-9a-f]{12})$/.test(device)
 
 /** The bridges of Docker, Podman, CNI, libvirt, LXC, LXD and Incus, which stay up while the machine has no link. */
 const LOCAL_BRIDGE = /^((docker|(cni-)?podman|cni|virbr|lxcbr|lxdbr|incusbr)\d+|docker_gwbridge|br-[0-9a-f]{12})$/
 
-export function readHostNetwork (): HostNetwork {
+export function readHostNetwork(): HostNetwork {
   const routes = parseRoutes(readRoutes('/proc/net/route'), readRoutes('/proc/net/ipv6_route'))
   return { interfaces: networkInterfaces(), defaultRoutes: defaultDevices(routes), routes }
 }
@@ -45,24 +44,31 @@ export function readHostNetwork (): HostNetwork {
 /** @returns the interfaces with a default route, IPv4 before IPv6, and by metric */
 export const defaultRoutes = (ipv4: string, ipv6: string): readonly string[] => defaultDevices(parseRoutes(ipv4, ipv6))
 
-const defaultDevices = (routes: readonly HostRoute[]): readonly string[] =>
-  [...new Set(routes.filter(({ prefix }) => prefix === 0).map(({ device }) => device))]
+const defaultDevices = (routes: readonly HostRoute[]): readonly string[] => [
+  ...new Set(routes.filter(({ prefix }) => prefix === 0).map(({ device }) => device))
+]
 
 /** @returns the usable routes of both tables, IPv4 before IPv6, and by metric */
-export function parseRoutes (ipv4: string, ipv6: string): readonly HostRoute[] {
+export function parseRoutes(ipv4: string, ipv6: string): readonly HostRoute[] {
   const tables = [ipv4.split('\n').flatMap(parseIpv4Row), ipv6.split('\n').flatMap(parseIpv6Row)]
-  return tables.flatMap(rows => rows
-    .filter(({ flags }) => (flags & (ROUTE_UP | ROUTE_REJECT)) === ROUTE_UP)
-    .sort((one, other) => one.metric - other.metric)
-    .map(({ route }) => route))
+  return tables.flatMap(rows =>
+    rows
+      .filter(({ flags }) => (flags & (ROUTE_UP | ROUTE_REJECT)) === ROUTE_UP)
+      .sort((one, other) => one.metric - other.metric)
+      .map(({ route }) => route)
+  )
 }
 
-interface RouteRow { readonly route: HostRoute, readonly flags: number, readonly metric: number }
+interface RouteRow {
+  readonly route: HostRoute
+  readonly flags: number
+  readonly metric: number
+}
 
 const fromHex = (text: string): number => Number.parseInt(text, 16)
 
 /** Addresses have the byte order of the CPU, which is little-endian on all supported ones. */
-function parseIpv4Row (line: string): readonly RouteRow[] {
+function parseIpv4Row(line: string): readonly RouteRow[] {
   const [device = '', network = '', , flags = '', , , metric, mask = ''] = line.split(/\s+/)
   if (![network, mask].every(field => /^[0-9A-F]{8}$/.test(field))) return []
   const destination = Buffer.from(network, 'hex').reverse().join('.')
@@ -70,7 +76,7 @@ function parseIpv4Row (line: string): readonly RouteRow[] {
   return [{ route: { device, destination, prefix }, flags: fromHex(flags), metric: Number(metric) }]
 }
 
-function parseIpv6Row (line: string): readonly RouteRow[] {
+function parseIpv6Row(line: string): readonly RouteRow[] {
   const [network = '', length = '', , , , metric = '', , , flags = '', device = ''] = line.trim().split(/\s+/)
   if (!/^[0-9a-f]{32}$/.test(network)) return []
   const destination = network.replace(/.{4}(?!$)/g, '$&:')
@@ -83,7 +89,7 @@ function parseIpv6Row (line: string): readonly RouteRow[] {
  *
  * @returns null when the machine has addresses only on loopback, on hivemind's own devices and on local bridges
  */
-export function hostAddress (
+export function hostAddress(
   { interfaces, defaultRoutes: routes }: HostNetwork = readHostNetwork(),
   families: readonly string[] = ['IPv4', 'IPv6']
 ): string | null {
@@ -103,7 +109,7 @@ export function hostAddress (
 }
 
 /** @returns an empty text where there is no such table */
-function readRoutes (path: string): string {
+function readRoutes(path: string): string {
   let file: number
   try {
     file = openSync(path, 'r')

@@ -10,7 +10,7 @@ export type Definitions<Field extends keyof Route> = {
   readonly [Name in RouteName]: Pick<All[Name], Field & keyof All[Name]>
 }
 
-export function selectFields<Field extends keyof Route> (fields: readonly Field[]): Definitions<Field> {
+export function selectFields<Field extends keyof Route>(fields: readonly Field[]): Definitions<Field> {
   const select = (route: Route): object =>
     Object.fromEntries(fields.filter(field => field in route).map(field => [field, route[field]]))
   return Object.fromEntries(Object.entries(ROUTES).map(([name, route]) => [name, select(route)])) as Definitions<Field>

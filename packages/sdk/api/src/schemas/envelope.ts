@@ -3,20 +3,22 @@ import * as z from 'zod'
 import { API_VERSION } from '../paths.ts'
 import { count, epoch, index, milliseconds, term, txid } from './primitive.ts'
 
-export const meta = z.object({
-  epoch,
-  index: index.meta({ description: 'Applied index of the agent at the time of the response.' }),
-  consistency: z.enum(['linearizable', 'stale']).meta({
-    description: 'Linearizable if the agent waited for a read index of the leader.'
-  }),
-  stale: z.boolean().meta({
-    description: 'Whether the data may be out of date, because the agent has had no recent contact with a leader.'
-  }),
-  ageMs: milliseconds.meta({ description: 'Time since the last contact with a leader.' }),
-  leader: z.string().nullable().meta({ description: 'Name of the leader, if known.' }),
-  degraded: z.boolean(),
-  shutOut: z.boolean().optional().meta({ description: 'True if this node is shut out, and waits for an approval.' })
-}).meta({ id: 'Meta' })
+export const meta = z
+  .object({
+    epoch,
+    index: index.meta({ description: 'Applied index of the agent at the time of the response.' }),
+    consistency: z.enum(['linearizable', 'stale']).meta({
+      description: 'Linearizable if the agent waited for a read index of the leader.'
+    }),
+    stale: z.boolean().meta({
+      description: 'Whether the data may be out of date, because the agent has had no recent contact with a leader.'
+    }),
+    ageMs: milliseconds.meta({ description: 'Time since the last contact with a leader.' }),
+    leader: z.string().nullable().meta({ description: 'Name of the leader, if known.' }),
+    degraded: z.boolean(),
+    shutOut: z.boolean().optional().meta({ description: 'True if this node is shut out, and waits for an approval.' })
+  })
+  .meta({ id: 'Meta' })
 export type Meta = z.output<typeof meta>
 
 /** Envelope of an item. */
@@ -28,34 +30,51 @@ export const list = <Kind extends string, Item extends z.ZodType>(kind: Kind, it
   z.object({ apiVersion: z.literal(API_VERSION), kind: z.literal(kind), items: z.array(item), meta })
 
 /** A problem document (RFC 9457) with the fields of `ErrorDetails`. */
-export const problem = z.object({
-  type: z.string().meta({ description: 'Link to the description of the code.' }),
-  title: z.string().meta({ description: 'Meaning of the code.' }),
-  status: z.int(),
-  code: z.templateLiteral(['HIVE_', z.string()]),
-  detail: z.string().meta({ description: 'What was found and expected.' }),
-  hint: z.string().meta({ description: 'What to do next.' }),
-  exit: z.int().meta({ description: 'Exit code of a command with this error.' }),
-  changed: z.enum(['no', 'unknown']),
-  retry: z.enum(['yes', 'no']),
-  issue: z.object({ field: z.string(), text: z.string() }).optional()
-    .meta({ description: 'If a role finds its input invalid: the outermost field, and what is wrong there.' }),
-  requestId: z.string()
-}).meta({ id: 'Problem' })
+export const problem = z
+  .object({
+    type: z.string().meta({ description: 'Link to the description of the code.' }),
+    title: z.string().meta({ description: 'Meaning of the code.' }),
+    status: z.int(),
+    code: z.templateLiteral(['HIVE_', z.string()]),
+    detail: z.string().meta({ description: 'What was found and expected.' }),
+    hint: z.string().meta({ description: 'What to do next.' }),
+    exit: z.int().meta({ description: 'Exit code of a command with this error.' }),
+    changed: z.enum(['no', 'unknown']),
+    retry: z.enum(['yes', 'no']),
+    issue: z
+      .object({ field: z.string(), text: z.string() })
+      .optional()
+      .meta({ description: 'If a role finds its input invalid: the outermost field, and what is wrong there.' }),
+    requestId: z.string()
+  })
+  .meta({ id: 'Problem' })
 export type Problem = z.output<typeof problem>
 
 /** The log position of a write. */
-export const written = z.object({
-  index, term, epoch, txid,
-  unchanged: z.boolean().optional().meta({
-    description: 'True if the request repeats an earlier one and changed nothing. The position is that of the ' +
-      'earlier entry; term, epoch and txid are 0 or empty when the log no longer has it.'
-  }),
-  dryRun: z.boolean().optional().meta({
-    description: 'True if the request was only checked. The index is the latest that was considered, and the rest of ' +
-      'the position is 0 or empty.'
+export const written = z
+  .object({
+    index,
+    term,
+    epoch,
+    txid,
+    unchanged: z
+      .boolean()
+      .optional()
+      .meta({
+        description:
+          'True if the request repeats an earlier one and changed nothing. The position is that of the ' +
+          'earlier entry; term, epoch and txid are 0 or empty when the log no longer has it.'
+      }),
+    dryRun: z
+      .boolean()
+      .optional()
+      .meta({
+        description:
+          'True if the request was only checked. The index is the latest that was considered, and the rest of ' +
+          'the position is 0 or empty.'
+      })
   })
-}).meta({ id: 'Written' })
+  .meta({ id: 'Written' })
 export type Written = z.output<typeof written>
 
 /** The log position of a write; null for a dry run. */

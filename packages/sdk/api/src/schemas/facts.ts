@@ -17,12 +17,15 @@ export const factShapes = {
   }),
   os: z.object({ name: word, id: word, version: word, kernel: word, architecture: word }),
   cpu: z.object({
-    model: word, threads: count, usable: count.meta({ description: 'Threads that the agent may run on.' })
+    model: word,
+    threads: count,
+    usable: count.meta({ description: 'Threads that the agent may run on.' })
   }),
   memory: z.object({
-    totalBytes: bytes, swapBytes: bytes,
+    totalBytes: bytes,
+    swapBytes: bytes,
     limitBytes: bytes.nullable().meta({
-      description: 'Memory limit of the agent\'s control group; null if there is none.'
+      description: "Memory limit of the agent's control group; null if there is none."
     })
   }),
   disks: z.array(z.object({ name: word, bytes, rotational: z.boolean(), model: word })),
@@ -32,20 +35,22 @@ export const factShapes = {
 } as const
 
 /** A missing or invalid fact is null. */
-export const hostFacts = z.object({
-  at: time.meta({ description: 'Time of the last change, by the clock of the node.' }),
-  ageMs: milliseconds,
-  boot: count.meta({ description: 'Number of starts of the agent.' }),
-  seq: count.meta({ description: 'Number of updates since that start.' }),
-  host: factShapes.host.nullable(),
-  os: factShapes.os.nullable(),
-  cpu: factShapes.cpu.nullable(),
-  memory: factShapes.memory.nullable(),
-  disks: factShapes.disks.nullable(),
-  filesystems: factShapes.filesystems.nullable(),
-  interfaces: factShapes.interfaces.nullable(),
-  agent: factShapes.agent.nullable()
-}).meta({ id: 'HostFacts' })
+export const hostFacts = z
+  .object({
+    at: time.meta({ description: 'Time of the last change, by the clock of the node.' }),
+    ageMs: milliseconds,
+    boot: count.meta({ description: 'Number of starts of the agent.' }),
+    seq: count.meta({ description: 'Number of updates since that start.' }),
+    host: factShapes.host.nullable(),
+    os: factShapes.os.nullable(),
+    cpu: factShapes.cpu.nullable(),
+    memory: factShapes.memory.nullable(),
+    disks: factShapes.disks.nullable(),
+    filesystems: factShapes.filesystems.nullable(),
+    interfaces: factShapes.interfaces.nullable(),
+    agent: factShapes.agent.nullable()
+  })
+  .meta({ id: 'HostFacts' })
 export type HostFacts = z.output<typeof hostFacts>
 export type FactKey = keyof typeof factShapes
 /** The published value of a fact. */

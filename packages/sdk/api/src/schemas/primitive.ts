@@ -19,8 +19,10 @@ export const milliseconds = z.number().min(0)
 export const dryRun = z.boolean().meta({ description: 'Check the request and change nothing.' })
 
 /** The reason for a change, as free text. */
-export const reason = z.string().refine(text => Buffer.byteLength(text) <= LIMITS.reasonBytesMax,
-  `has more than ${LIMITS.reasonBytesMax} bytes`).meta({ maxLength: LIMITS.reasonBytesMax })
+export const reason = z
+  .string()
+  .refine(text => Buffer.byteLength(text) <= LIMITS.reasonBytesMax, `has more than ${LIMITS.reasonBytesMax} bytes`)
+  .meta({ maxLength: LIMITS.reasonBytesMax })
 
 export const tags = z.record(z.string(), z.string()).superRefine((given, context) => {
   for (const [key, value] of Object.entries(given)) {
@@ -48,8 +50,12 @@ const JSON_LEVELS_MAX = 1_000
 type JsonValue = z.output<ReturnType<typeof z.json>>
 
 /** Any JSON value in a request. `z.json()` would try six schemas on each value in it, which can take seconds. */
-export const jsonValue = z.unknown().refine(value => valueFlaw(value, '', JSON_LEVELS_MAX) === null,
-  `expected JSON of at most ${JSON_LEVELS_MAX} levels`) as z.ZodType<JsonValue, JsonValue>
+export const jsonValue = z
+  .unknown()
+  .refine(
+    value => valueFlaw(value, '', JSON_LEVELS_MAX) === null,
+    `expected JSON of at most ${JSON_LEVELS_MAX} levels`
+  ) as z.ZodType<JsonValue, JsonValue>
 
 export const strings = z.array(z.string())
 

@@ -14,14 +14,16 @@ import type { Style } from '../terminal/style.ts'
 
 export interface Extensions {
   /** A section of the file that `plan`, `apply` and `export` work with. */
-  readonly 'configuration': RoleSection
-  readonly 'doctor': DoctorExtension
+  readonly configuration: RoleSection
+  readonly doctor: DoctorExtension
   /** Add what only this reader may see, or what changes by the minute. It must be quick, and leave out what fails. */
-  readonly 'problems': (context: Context, problems: readonly ClusterProblem[]) => Promise<readonly DiagnosedProblem[]>
-  readonly 'why': WhyExtension
+  readonly problems: (context: Context, problems: readonly ClusterProblem[]) => Promise<readonly DiagnosedProblem[]>
+  readonly why: WhyExtension
   /** Tell what a drain would do to the guests of a node. Resolves with undefined if that is not known. */
   readonly 'node drain': (
-    context: Context, nodeId: string, awaited?: DrainForecast['awaited']
+    context: Context,
+    nodeId: string,
+    awaited?: DrainForecast['awaited']
   ) => Promise<DrainForecast | undefined>
   /** Wait until a drained node is ready to get work again. */
   readonly 'node drain --undo': (context: Context, nameOrId: string) => Promise<void>
@@ -71,27 +73,33 @@ export interface RevokedActor {
 }
 
 /** Something that outlasts the access of its author, and the command that removes it. */
-export interface Leftover { readonly what: string, readonly command: string }
+export interface Leftover {
+  readonly what: string
+  readonly command: string
+}
 
 export interface DrainForecast {
   /** The guests that fit nowhere else. */
-  readonly stranded: ReadonlyArray<{ readonly name: string, readonly reason: string }>
+  readonly stranded: ReadonlyArray<{ readonly name: string; readonly reason: string }>
   /** The guests that fit elsewhere, but cannot leave now. Absent up to release 0.1.4, like `losses`. */
   readonly delayed?: DrainForecast['stranded']
   /** The guests that stop while they move. */
   readonly interrupted: readonly string[]
   /** Their services, and how many guests each has. Absent if there are none. */
-  readonly awaited?: ReadonlyArray<{ readonly title: string, readonly guests: number }>
+  readonly awaited?: ReadonlyArray<{ readonly title: string; readonly guests: number }>
   /** If the caller passes `awaited` of an earlier forecast: those services that do not work again yet. */
   readonly starting?: readonly string[]
   /** The interrupted services that would go to a node which has not been drained within the last day. */
-  readonly undrained?: ReadonlyArray<{ readonly title: string, readonly node: string }>
+  readonly undrained?: ReadonlyArray<{ readonly title: string; readonly node: string }>
   /** What the drain takes away, in lines for `announce`. */
   readonly losses?: readonly string[]
 }
 
 /** `problem` is empty for a guest that has shut down. */
-export interface StoppedGuest { readonly name: string, readonly problem: string }
+export interface StoppedGuest {
+  readonly name: string
+  readonly problem: string
+}
 
 export interface RepositoryOptions {
   readonly location: string
@@ -113,7 +121,7 @@ export interface LiteQuery {
   readonly about: string
   /** As the usage shows them, with optional operands in brackets. */
   readonly operands: readonly string[]
-  readonly request: (operands: readonly string[]) => { role: string, ask: string, input: object }
+  readonly request: (operands: readonly string[]) => { role: string; ask: string; input: object }
   readonly text: (answer: unknown, style: Style) => string
   readonly exitCode: (answer: unknown) => ExitCode
 }

@@ -35,7 +35,7 @@ export interface RoleClient {
 
 export interface CommandOverride {
   /** A flag that makes a harmless command dangerous, so that the user must confirm: "This will ACTION". */
-  readonly riskyFlag?: { readonly flag: string, readonly action: string }
+  readonly riskyFlag?: { readonly flag: string; readonly action: string }
   /** Whether a script must confirm the command with `--yes`. Otherwise only a terminal is asked. */
   readonly needsYes?: boolean
   /** Replaces the way in which the command is sent to its role. */
@@ -47,9 +47,12 @@ export interface CommandOverride {
 /** What the command line offers to the commands of a client. */
 export interface CoreServices {
   /** Plans and applies the configuration of a cluster, with the sections of all roles. */
-  readonly configuration: Lazy<Record<
-    'planConfiguration' | 'applyConfiguration', (context: Context, options: ConfigurationOptions) => Promise<ExitCode>
-  >>
+  readonly configuration: Lazy<
+    Record<
+      'planConfiguration' | 'applyConfiguration',
+      (context: Context, options: ConfigurationOptions) => Promise<ExitCode>
+    >
+  >
 }
 
 export interface ConfigurationOptions {
@@ -63,26 +66,31 @@ export interface ConfigurationOptions {
 export class RoleClients {
   readonly #clients: readonly RoleClient[]
 
-  constructor (clients: readonly RoleClient[]) { this.#clients = clients }
-
-  /** A loader for each command. The parser passes a command only the options of its own table, so the cast is safe. */
-  commands (core: CoreServices): Readonly<Record<string, Lazy<AnyCommand>>> {
-    return Object.fromEntries(this.#clients.flatMap(({ commands = {} }) => Object.entries(commands))
-      .map(([name, load]) => [name, async () => await load(core) as AnyCommand]))
+  constructor(clients: readonly RoleClient[]) {
+    this.#clients = clients
   }
 
-  overrideOf (role: string, ask: string): CommandOverride | undefined {
+  /** A loader for each command. The parser passes a command only the options of its own table, so the cast is safe. */
+  commands(core: CoreServices): Readonly<Record<string, Lazy<AnyCommand>>> {
+    return Object.fromEntries(
+      this.#clients
+        .flatMap(({ commands = {} }) => Object.entries(commands))
+        .map(([name, load]) => [name, async () => (await load(core)) as AnyCommand])
+    )
+  }
+
+  overrideOf(role: string, ask: string): CommandOverride | undefined {
     return this.#clients.flatMap(({ overrides }) => overrides?.[`${role} ${ask}`] ?? [])[0]
   }
 
-  async operandsFor (command: AnyCommand, given: readonly string[]): Promise<readonly string[]> {
+  async operandsFor(command: AnyCommand, given: readonly string[]): Promise<readonly string[]> {
     const [word = ''] = command.name.split(' ')
     const [load] = this.#clients.flatMap(({ operands }) => operands?.[word] ?? [])
     return load === undefined ? given : (await load())(command, given)
   }
 
   /** Load what all roles add at one point, in the order of the list. */
-  async extensionsOf<Point extends keyof Extensions> (point: Point): Promise<ReadonlyArray<Extensions[Point]>> {
+  async extensionsOf<Point extends keyof Extensions>(point: Point): Promise<ReadonlyArray<Extensions[Point]>> {
     const extensions: Array<Extensions[Point]> = []
     for (const { extends: loaders = {} } of this.#clients) {
       const load = loaders[point]
@@ -92,13 +100,13 @@ export class RoleClients {
   }
 
   /** Load the extension of a point that exactly one role implements. */
-  async soleExtensionOf<Point extends keyof Extensions> (point: Point): Promise<Extensions[Point]> {
+  async soleExtensionOf<Point extends keyof Extensions>(point: Point): Promise<Extensions[Point]> {
     const [extension, ...others] = await this.extensionsOf(point)
     invariant(extension !== undefined && others.length === 0, `exactly one role must extend "${point}"`)
     return extension
   }
 
-  isGeneratedSecret (name: string): boolean {
+  isGeneratedSecret(name: string): boolean {
     return this.#clients.some(({ generatedSecrets }) => generatedSecrets?.test(name))
   }
 }

@@ -19,14 +19,19 @@ export const sourceTags = ({ source }: Pick<Session, 'source'>): Record<string, 
   source === undefined ? {} : { [SOURCE_TAG]: source }
 
 /** The resources of a kind of a shipped role; none if a team's role has a kind of that name. */
-export function shippedRows ({ roles, resources }: Cluster, kind: string): readonly Resource[] {
-  const isOfTeam = roles.some(({ name, source, kinds }) =>
-    kinds.some(one => one.name === kind) && shippedRoleOf(name, source) === undefined)
-  return isOfTeam ? [] : resources.get(kind) ?? []
+export function shippedRows({ roles, resources }: Cluster, kind: string): readonly Resource[] {
+  const isOfTeam = roles.some(
+    ({ name, source, kinds }) => kinds.some(one => one.name === kind) && shippedRoleOf(name, source) === undefined
+  )
+  return isOfTeam ? [] : (resources.get(kind) ?? [])
 }
 
-export function presentOf (row: Resource, key: string, spec: Spec): Present {
-  const { version, tags: { [SOURCE_TAG]: source, [APP_TAG]: app }, parentName } = row
+export function presentOf(row: Resource, key: string, spec: Spec): Present {
+  const {
+    version,
+    tags: { [SOURCE_TAG]: source, [APP_TAG]: app },
+    parentName
+  } = row
   const owner = app === undefined ? parentName || undefined : `the application ${app}`
   return { key, spec, version, source, owner, row }
 }
@@ -36,8 +41,11 @@ export const stateOf = (present: Present | undefined, fields: readonly string[])
   Object.fromEntries(Object.entries(present?.row?.definition ?? {}).filter(([name]) => !fields.includes(name)))
 
 /** Send a request to a role, as a dry run if the session is one. */
-export async function ask<Answer> (
-  { client, context, reason, isDryRun }: Session, role: string, name: string, input: object
+export async function ask<Answer>(
+  { client, context, reason, isDryRun }: Session,
+  role: string,
+  name: string,
+  input: object
 ): Promise<Answer> {
   const body = { input: input as Spec, reason, ...dryRunOf(isDryRun) }
   const deadlineMs = Math.max(context.globals.timeout, ASK_MS)
@@ -53,7 +61,7 @@ interface Written {
 }
 
 /** Create or change a resource. */
-export async function writeResource ({ present }: Change, written: Written, session: Session): Promise<Outcome> {
+export async function writeResource({ present }: Change, written: Written, session: Session): Promise<Outcome> {
   const { context, client, cluster, reason, isDryRun } = session
   const terms = { reason, ...dryRunOf(isDryRun) }
   if (present?.row === undefined)
@@ -65,7 +73,7 @@ export async function writeResource ({ present }: Change, written: Written, sess
   return isDryRun ? { losses: await lossesOfWrite(context, cluster.roles, present?.row ?? null, written) } : {}
 }
 
-export async function removeResource ({ present }: Change, session: Session): Promise<Outcome> {
+export async function removeResource({ present }: Change, session: Session): Promise<Outcome> {
   const { context, client, cluster, reason, isDryRun } = session
   if (present?.row === undefined) return {}
   if (isDryRun) return { losses: await lossesOfWrite(context, cluster.roles, present.row, null) }

@@ -44,10 +44,16 @@ export interface Entry {
 }
 
 /** Where a file has an entry. `key` is its path, such as `users.ada`. */
-export interface Place { readonly file: string, readonly line: number, readonly key: string }
+export interface Place {
+  readonly file: string
+  readonly line: number
+  readonly key: string
+}
 
 /** A reason to refuse a file. */
-export interface Remark extends Place { readonly message: string }
+export interface Remark extends Place {
+  readonly message: string
+}
 
 /** A difference between file and cluster: a removal if `wanted` is missing, and a creation if `present` is. */
 export interface Change {
@@ -121,21 +127,24 @@ export const ANY_ROLE = '*'
  * Make a `perform` that sends one request for each change. Writing stops at the first error, while a dry run goes on,
  * so that the user sees all refusals at once.
  */
-export const oneByOne = (send: Send, concurrency = 1): Section['perform'] =>
+export const oneByOne =
+  (send: Send, concurrency = 1): Section['perform'] =>
   async (changes, session, report) => {
     const left = changes.values()
     let hasFailed = false
-    await Promise.all(Array.from({ length: concurrency }, async () => {
-      for (const change of left) {
-        if (hasFailed || session.context.io.stop.aborted) return
-        const outcome = await send(change, session).catch(outcomeOf)
-        hasFailed ||= outcome.error !== undefined && (!session.isDryRun || isTransient(outcome.error))
-        report(change, outcome)
-      }
-    }))
+    await Promise.all(
+      Array.from({ length: concurrency }, async () => {
+        for (const change of left) {
+          if (hasFailed || session.context.io.stop.aborted) return
+          const outcome = await send(change, session).catch(outcomeOf)
+          hasFailed ||= outcome.error !== undefined && (!session.isDryRun || isTransient(outcome.error))
+          report(change, outcome)
+        }
+      })
+    )
   }
 
-export function outcomeOf (error: unknown): Outcome {
+export function outcomeOf(error: unknown): Outcome {
   if (error instanceof HivemindError) return { error }
   throw error
 }
@@ -148,14 +157,18 @@ export const isSame = (one: unknown, other: unknown): boolean => canonical(one) 
 
 /** The named fields that differ from their defaults, in the order of the names. */
 export const pickFields = (fields: Spec, names: readonly string[], defaults: Spec = {}): Spec =>
-  Object.fromEntries(names.flatMap(name => {
-    const value = fields[name]
-    return value === undefined || (name in defaults && isSame(value, defaults[name])) ? [] : [[name, value]]
-  }))
+  Object.fromEntries(
+    names.flatMap(name => {
+      const value = fields[name]
+      return value === undefined || (name in defaults && isSame(value, defaults[name])) ? [] : [[name, value]]
+    })
+  )
 
 /** Report each entry that shares a value with an earlier entry. */
-export function duplicates (
-  entries: readonly Entry[], valuesOf: (entry: Entry) => readonly string[], message: (earlier: Entry) => string
+export function duplicates(
+  entries: readonly Entry[],
+  valuesOf: (entry: Entry) => readonly string[],
+  message: (earlier: Entry) => string
 ): readonly Remark[] {
   const first = new Map<string, Entry>()
   return entries.flatMap(entry => {
@@ -167,7 +180,8 @@ export function duplicates (
 }
 
 /** Make a `keyOf` for names that must match a pattern. */
-export const nameOf = ({ pattern, expected }: { readonly pattern: RegExp, readonly expected: string }) =>
+export const nameOf =
+  ({ pattern, expected }: { readonly pattern: RegExp; readonly expected: string }) =>
   (text: string): string => {
     if (pattern.test(text)) return text
     throw new SyntaxError(`expected as its name ${expected}`)

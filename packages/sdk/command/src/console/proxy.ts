@@ -39,7 +39,7 @@ export class ConsoleProxy {
   readonly #onLink: ProxyOptions['onLink']
   readonly #server: Server
 
-  private constructor ({ addr, credentials, writes, onLink }: ProxyOptions) {
+  private constructor({ addr, credentials, writes, onLink }: ProxyOptions) {
     this.#upstream = new Upstream(addr, credentials)
     this.#writes = writes
     this.#onLink = onLink
@@ -51,7 +51,7 @@ export class ConsoleProxy {
   }
 
   /** @throws {HivemindError} HIVE_API_LISTEN, HIVE_API_ADDRESS */
-  static async open (choices: ProxyOptions): Promise<ConsoleProxy> {
+  static async open(choices: ProxyOptions): Promise<ConsoleProxy> {
     const proxy = new ConsoleProxy(choices)
     const { listen } = choices
     proxy.#server.listen(typeof listen === 'number' ? { host: '127.0.0.1', port: listen } : listen)
@@ -63,17 +63,17 @@ export class ConsoleProxy {
   }
 
   /** The link to the console. Its secret is in the fragment, which a browser never sends. */
-  get link (): string {
+  get link(): string {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/#${this.#sessions.login}`
   }
 
-  close (): void {
+  close(): void {
     this.#server.close()
     this.#server.closeAllConnections()
     this.#upstream.close()
   }
 
-  async #answer (request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method, url = '', headers } = request
     const [path = ''] = url.split('?', 1)
     response.setHeader('x-content-type-options', 'nosniff')
@@ -97,7 +97,7 @@ export class ConsoleProxy {
     await this.#upstream.forward(request, response, this.#writes ? 'write' : 'read', session)
   }
 
-  async #signIn (request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #signIn(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const isSmall = Number(request.headers['content-length']) <= LOGIN_BYTES_MAX
     const { login, hash } = Object(isSmall ? await json(request).catch(() => null) : null) as Record<string, unknown>
     const isWhole = typeof login === 'string' && typeof hash === 'string' && /^[0-9a-f]{64}$/.test(hash)
@@ -114,7 +114,7 @@ export class ConsoleProxy {
 }
 
 /** Whether a page of another origin, even another local port, has sent the request. Only browsers say so. */
-function isFromOtherSite ({ headers: { host, origin, 'sec-fetch-site': site } }: IncomingMessage): boolean {
+function isFromOtherSite({ headers: { host, origin, 'sec-fetch-site': site } }: IncomingMessage): boolean {
   return (origin !== undefined && origin !== `http://${host}`) || site === 'cross-site' || site === 'same-site'
 }
 
@@ -127,14 +127,20 @@ const unauthenticated = (message: string): HivemindError =>
   new HivemindError(errorOf('HIVE_API_UNAUTHENTICATED', message, { hint: USE_LINK }))
 
 /** The page expects JSON, as from an agent, and needs none of its fields. */
-function sendDone (response: ServerResponse): void {
+function sendDone(response: ServerResponse): void {
   response.writeHead(200, { 'content-type': 'application/json' }).end('{}')
 }
 
-function sendError (response: ServerResponse, error: unknown): void {
+function sendError(response: ServerResponse, error: unknown): void {
   if (response.headersSent) return void response.destroy()
-  const { status, code, message: detail, hint }: ErrorDetails =
-    error instanceof HivemindError ? error.details : errorOf('HIVE_API_BAD_REQUEST', (error as Error).message)
-  response.writeHead(status, { 'content-type': 'application/problem+json', 'connection': 'close' })
+  const {
+    status,
+    code,
+    message: detail,
+    hint
+  }: ErrorDetails = error instanceof HivemindError
+    ? error.details
+    : errorOf('HIVE_API_BAD_REQUEST', (error as Error).message)
+  response.writeHead(status, { 'content-type': 'application/problem+json', connection: 'close' })
   response.end(JSON.stringify({ status, code, detail, hint }))
 }

@@ -15,13 +15,17 @@ export class Sessions {
   readonly #sessions = new Map<string, AbortController>()
 
   /** The secret of the link. */
-  get login (): string { return this.#login.text }
+  get login(): string {
+    return this.#login.text
+  }
 
   /** Make the current link invalid. Sessions that have begun with it continue. */
-  renewLogin (): void { this.#login = newLogin('ui') }
+  renewLogin(): void {
+    this.#login = newLogin('ui')
+  }
 
   /** Begin a session for the token that the page has made. @returns false if the login is wrong */
-  begin (login: string, hash: string): boolean {
+  begin(login: string, hash: string): boolean {
     if (readLogin(login)?.hash !== this.#login.hash) return false
     if (this.#sessions.has(hash)) return true
     const [oldest = ''] = this.#sessions.keys()
@@ -34,11 +38,15 @@ export class Sessions {
   }
 
   /** @returns a signal that aborts when the session ends; undefined if the token has none */
-  find (token: string): AbortSignal | undefined { return this.#sessions.get(hashOf(token))?.signal }
+  find(token: string): AbortSignal | undefined {
+    return this.#sessions.get(hashOf(token))?.signal
+  }
 
-  end (token: string): void { this.#end(hashOf(token)) }
+  end(token: string): void {
+    this.#end(hashOf(token))
+  }
 
-  #end (hash: string): void {
+  #end(hash: string): void {
     this.#sessions.get(hash)?.abort()
     this.#sessions.delete(hash)
   }

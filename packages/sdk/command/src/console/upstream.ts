@@ -8,7 +8,13 @@ import type { Credentials } from '../discovery/credentials.ts'
 
 /** The only headers that are forwarded. Cookies, upgrades and the token of the page never reach the agent. */
 const REQUEST_HEADERS = [
-  'accept', 'accept-encoding', 'content-length', 'content-type', 'if-none-match', 'last-event-id', DEADLINE_HEADER
+  'accept',
+  'accept-encoding',
+  'content-length',
+  'content-type',
+  'if-none-match',
+  'last-event-id',
+  DEADLINE_HEADER
 ]
 /**
  * A response loses its hop-by-hop headers (RFC 9110, 7.6.1), and its cookies, which the browser would send to every
@@ -27,7 +33,7 @@ export class Upstream {
   readonly #token: string | undefined
 
   /** @throws {HivemindError} HIVE_API_ADDRESS */
-  constructor (addr: string, { token, certificate, proxy }: Credentials) {
+  constructor(addr: string, { token, certificate, proxy }: Credentials) {
     this.#endpoint = endpointOf(addr, certificate, proxy)
     this.#agent = this.#endpoint.agent({ keepAlive: true, timeout: IDLE_MS })
     this.#token = token
@@ -37,7 +43,7 @@ export class Upstream {
    * @param ended - cuts the answer off
    * @throws {HivemindError} before anything was sent to the browser
    */
-  async forward (
+  async forward(
     request: IncomingMessage,
     response: ServerResponse,
     rights: Rights,
@@ -55,38 +61,49 @@ export class Upstream {
     await pipeline(answer, response).catch(() => {}) // Either side may leave, which ends the other.
   }
 
-  close (): void { this.#agent.destroy() }
+  close(): void {
+    this.#agent.destroy()
+  }
 
-  #send (
-    request: IncomingMessage, response: ServerResponse, rights: Rights, signal: AbortSignal | undefined
+  #send(
+    request: IncomingMessage,
+    response: ServerResponse,
+    rights: Rights,
+    signal: AbortSignal | undefined
   ): Promise<IncomingMessage> {
     const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
     const { method, url: path } = request
     const { options, request: send, name } = this.#endpoint
     const headers = this.#headersFor(request.headers, rights)
     const sent = send({ ...options, agent: this.#agent, method, path, headers, signal }, resolve)
-    sent.on('error', cause => reject(new HivemindError(
-      errorOf('HIVE_AGENT_UNREACHABLE', `no agent answers: ${name}: ${cause.message}`), { cause })))
-    response.once('close', () => { if (!response.writableFinished) sent.destroy() })
+    sent.on('error', cause =>
+      reject(
+        new HivemindError(errorOf('HIVE_AGENT_UNREACHABLE', `no agent answers: ${name}: ${cause.message}`), { cause })
+      )
+    )
+    response.once('close', () => {
+      if (!response.writableFinished) sent.destroy()
+    })
     if (headers['content-length'] === undefined) sent.end()
     else request.pipe(sent)
     return promise
   }
 
-  #headersFor (given: IncomingHttpHeaders, rights: Rights): OutgoingHttpHeaders {
+  #headersFor(given: IncomingHttpHeaders, rights: Rights): OutgoingHttpHeaders {
     return {
       ...Object.fromEntries(Object.entries(given).filter(([name]) => REQUEST_HEADERS.includes(name))),
       host: this.#endpoint.hostHeader,
-      ...rights === 'write' ? {} : { [READ_ONLY_HEADER]: 'true' },
-      ...rights === 'files' || this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }
+      ...(rights === 'write' ? {} : { [READ_ONLY_HEADER]: 'true' }),
+      ...(rights === 'files' || this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` })
     }
   }
 }
 
-function errorIn (status: number, headers: IncomingHttpHeaders, rights: Rights): HivemindError | null {
-  const isOld = rights === 'files'
-    ? status === 401 || headers['content-type']?.startsWith('application/problem+json') === true
-    : rights === 'read' && status < 400 && headers[READ_ONLY_HEADER] === undefined
+function errorIn(status: number, headers: IncomingHttpHeaders, rights: Rights): HivemindError | null {
+  const isOld =
+    rights === 'files'
+      ? status === 401 || headers['content-type']?.startsWith('application/problem+json') === true
+      : rights === 'read' && status < 400 && headers[READ_ONLY_HEADER] === undefined
   if (isOld) return noConsole()
   // The page would take a 401 for the end of its own session.
   return status !== 401
@@ -98,5 +115,7 @@ function errorIn (status: number, headers: IncomingHttpHeaders, rights: Rights):
       )
 }
 
-export const noConsole = (): HivemindError => new HivemindError(
-  errorOf('HIVE_API_NO_ROUTE', 'this agent has no console', { hint: 'Upgrade it to release 0.1.2 or later.' }))
+export const noConsole = (): HivemindError =>
+  new HivemindError(
+    errorOf('HIVE_API_NO_ROUTE', 'this agent has no console', { hint: 'Upgrade it to release 0.1.2 or later.' })
+  )

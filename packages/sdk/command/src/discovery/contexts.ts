@@ -29,11 +29,13 @@ export interface Contexts {
   readonly contexts: Readonly<Record<string, SavedContext>>
 }
 
-export interface NamedContext extends SavedContext { readonly name: string }
+export interface NamedContext extends SavedContext {
+  readonly name: string
+}
 
 const FILE = 'contexts.json'
 
-export function readContexts (env: Environment): Contexts {
+export function readContexts(env: Environment): Contexts {
   const { current = null, contexts = {} } = readPrivate<Partial<Contexts>>(env, FILE, {})
   return { current, contexts }
 }
@@ -42,7 +44,7 @@ export const changeContexts = (env: Environment, change: (before: Contexts) => C
   writePrivate(env, FILE, change(readContexts(env)))
 
 /** @throws {HivemindError} HIVE_CLI_USAGE when there is none of that name */
-export function contextNamed (env: Environment, name: string): NamedContext {
+export function contextNamed(env: Environment, name: string): NamedContext {
   const { contexts } = readContexts(env)
   const found = Object.hasOwn(contexts, name) ? contexts[name] : undefined
   if (found !== undefined) return { ...found, name }

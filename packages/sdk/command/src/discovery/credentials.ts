@@ -21,24 +21,30 @@ export interface Credentials {
   readonly proxy?: string
 }
 
-function credentialsFor ({ addr, context }: AgentLocation, env: Environment): Credentials {
+function credentialsFor({ addr, context }: AgentLocation, env: Environment): Credentials {
   const token = env['HIVEMIND_TOKEN'] ?? context?.token ?? readPrivate<Tokens>(env, FILE, {})[addr]
   const certificate = context?.certificate
   return {
-    ...token === undefined ? {} : { token }, ...certificate === undefined ? {} : { certificate },
+    ...(token === undefined ? {} : { token }),
+    ...(certificate === undefined ? {} : { certificate }),
     ...proxyOption(addr, context, env)
   }
 }
 
-export interface Destination extends Credentials { readonly addr: string }
+export interface Destination extends Credentials {
+  readonly addr: string
+}
 
 /**
  * Where to connect, and with which credentials. In a context, that is a voter which answers.
  *
  * @throws {HivemindError} HIVE_AGENT_UNREACHABLE, HIVE_TIMEOUT, HIVE_API_UNTRUSTED if none does
  */
-export async function destinationOf (
-  location: AgentLocation, env: Environment, deadlineMs: number, signal?: AbortSignal
+export async function destinationOf(
+  location: AgentLocation,
+  env: Environment,
+  deadlineMs: number,
+  signal?: AbortSignal
 ): Promise<Destination> {
   const { addr, context } = location
   const credentials = credentialsFor(location, env)
@@ -46,7 +52,7 @@ export async function destinationOf (
   const { chooseGateway } = await import('./failover.ts')
   const { token = '' } = credentials
   const gateway = await chooseGateway(context, { env, token, deadlineMs, signal })
-  return { ...gateway, ...token && { token }, ...proxyOption(gateway.addr, context, env) }
+  return { ...gateway, ...(token && { token }), ...proxyOption(gateway.addr, context, env) }
 }
 
 /**
@@ -54,7 +60,7 @@ export async function destinationOf (
  *
  * @throws {HivemindError} HIVE_API_UNTRUSTED if the context has learned that its node was shut out or removed
  */
-export async function ownDestinationOf (location: AgentLocation, env: Environment): Promise<Destination> {
+export async function ownDestinationOf(location: AgentLocation, env: Environment): Promise<Destination> {
   const { addr, context } = location
   if (context !== undefined && knownVoters(env, context).own?.isExcluded === true)
     throw (await import('./failover.ts')).excludedError(context)
@@ -62,12 +68,16 @@ export async function ownDestinationOf (location: AgentLocation, env: Environmen
 }
 
 /** Keep a token for an agent, or forget it with null. @returns whether there was one before */
-export function keepToken ({ addr, context }: AgentLocation, token: string | null, env: Environment): boolean {
+export function keepToken({ addr, context }: AgentLocation, token: string | null, env: Environment): boolean {
   if (context !== undefined) {
     const { token: before, name, ...rest } = context
-    changeContexts(env, ({ contexts, ...others }): Contexts => ({
-      ...others, contexts: { ...contexts, [name]: token === null ? rest : { ...rest, token } }
-    }))
+    changeContexts(
+      env,
+      ({ contexts, ...others }): Contexts => ({
+        ...others,
+        contexts: { ...contexts, [name]: token === null ? rest : { ...rest, token } }
+      })
+    )
     return before !== undefined
   }
   const { [addr]: before, ...others } = readPrivate<Tokens>(env, FILE, {})

@@ -39,7 +39,7 @@ export interface GivenLocation {
  *
  * @throws {HivemindError} HIVE_CLI_USAGE for an unknown context, or one together with an address
  */
-export function findAgent (given: GivenLocation, env: Environment): AgentLocation {
+export function findAgent(given: GivenLocation, env: Environment): AgentLocation {
   const byDefault = defaultDataDir(env)
   const named = given['data-dir'] ?? (env['HIVEMIND_DATA_DIR']?.replace(/[\r\n]+$/, '') || undefined)
   const dataDir = resolve(named ?? byDefault)
@@ -60,8 +60,12 @@ export function findAgent (given: GivenLocation, env: Environment): AgentLocatio
   return { dataDir, addr: socketAddr(dataDir), from: 'default' }
 }
 
-const inContext = (dataDir: string, context: NamedContext): AgentLocation =>
-  ({ dataDir, addr: context.addr, from: 'context', context })
+const inContext = (dataDir: string, context: NamedContext): AgentLocation => ({
+  dataDir,
+  addr: context.addr,
+  from: 'context',
+  context
+})
 
 const usage = (message: string): HivemindError =>
   new HivemindError(errorOf('HIVE_CLI_USAGE', message, { hint: 'Use one of them.' }))

@@ -28,7 +28,10 @@ interface Search {
   readonly signal?: AbortSignal | undefined
 }
 
-interface Candidate { readonly gateway: Gateway, readonly client: Client }
+interface Candidate {
+  readonly gateway: Gateway
+  readonly client: Client
+}
 interface Answer extends Candidate {
   /** Whether it accepts the token, votes, and has a leader. */
   readonly isWorking: boolean
@@ -37,7 +40,7 @@ interface Answer extends Candidate {
 }
 
 /** @throws {HivemindError} the error of the first address, if no agent answers */
-export async function chooseGateway (context: NamedContext, search: Search): Promise<Gateway> {
+export async function chooseGateway(context: NamedContext, search: Search): Promise<Gateway> {
   const { env, token, deadlineMs, signal } = search
   const known = knownVoters(env, context)
   const gateways = gatewaysOf(context, known)
@@ -45,54 +48,70 @@ export async function chooseGateway (context: NamedContext, search: Search): Pro
   const [first] = gateways
   if (first === undefined) throw excludedError(context)
   if (gateways.length === 1 && !isDue) return first
-  const candidates = gateways.map(gateway =>
-    ({ gateway, client: connect({ ...gateway, ...proxyOption(gateway.addr, context, env), token, deadlineMs }) }))
+  const candidates = gateways.map(gateway => ({
+    gateway,
+    client: connect({ ...gateway, ...proxyOption(gateway.addr, context, env), token, deadlineMs })
+  }))
   try {
     const answer = await bestAnswer(candidates, signal)
     const { gateway, isWorking } = answer
     if (isWorking && (isDue || gateway.addr !== first.addr))
-      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(answer, context, known) })
+      remember(env, context, { lastAddr: gateway.addr, ...(await learnVoters(answer, context, known)) })
     return gateway
   } finally {
     for (const { client } of candidates) client.close()
   }
 }
 
-export const excludedError = ({ name, addr }: NamedContext): HivemindError => new HivemindError(errorOf(
-  'HIVE_API_UNTRUSTED', `the node at ${addr} was shut out or removed, so it does not get the token of ${name}`,
-  { hint: `Run this on that node, or take a link from a trusted voter: hivemind context add ${name} LINK --replace` }
-))
+export const excludedError = ({ name, addr }: NamedContext): HivemindError =>
+  new HivemindError(
+    errorOf(
+      'HIVE_API_UNTRUSTED',
+      `the node at ${addr} was shut out or removed, so it does not get the token of ${name}`,
+      {
+        hint: `Run this on that node, or take a link from a trusted voter: hivemind context add ${name} LINK --replace`
+      }
+    )
+  )
 
-const gatewayOf = ({ addr, certificate }: Gateway): Gateway => ({ addr, ...certificate && { certificate } })
+const gatewayOf = ({ addr, certificate }: Gateway): Gateway => ({ addr, ...(certificate && { certificate }) })
 
 /** The one that has answered last comes first, so only one command waits for a dead voter. */
-function gatewaysOf (context: NamedContext, { voters, lastAddr, own }: KnownVoters): readonly Gateway[] {
+function gatewaysOf(context: NamedContext, { voters, lastAddr, own }: KnownVoters): readonly Gateway[] {
   const { addr, certificate } = context
   const others = voters.filter(one => one.addr !== addr || one.certificate !== certificate)
-  return (own?.isExcluded === true ? others : [context, ...others]).map(gatewayOf)
+  return (own?.isExcluded === true ? others : [context, ...others])
+    .map(gatewayOf)
     .sort((one, other) => Number(other.addr === lastAddr) - Number(one.addr === lastAddr))
 }
 
 /** The first working voter; without one, the first agent that has answered at all. */
-async function bestAnswer (candidates: readonly Candidate[], signal: AbortSignal | undefined): Promise<Answer> {
+async function bestAnswer(candidates: readonly Candidate[], signal: AbortSignal | undefined): Promise<Answer> {
   const answers: Array<Promise<Answer>> = []
   const working = Promise.withResolvers<Answer>()
   const after = (ms: number): Promise<void> => delay(ms, undefined, { ref: false })
   for (const candidate of candidates) {
     const answer = probe(candidate, signal)
     answers.push(answer)
-    const ended = answer.then(one => { if (one.isWorking) working.resolve(one) }, () => {})
+    const ended = answer.then(
+      one => {
+        if (one.isWorking) working.resolve(one)
+      },
+      () => {}
+    )
     const found = await Promise.race([working.promise, ended, after(STAGGER_MS)])
     if (found) return found
   }
-  const fallback = await Promise.any(answers).catch(({ errors }: AggregateError) => { throw errors[0] })
+  const fallback = await Promise.any(answers).catch(({ errors }: AggregateError) => {
+    throw errors[0]
+  })
   const givenUp = Promise.race([Promise.allSettled(answers), after(FALLBACK_MS)])
   return await Promise.race([working.promise, givenUp.then(() => fallback)])
 }
 
-async function probe (candidate: Candidate, signal: AbortSignal | undefined): Promise<Answer> {
+async function probe(candidate: Candidate, signal: AbortSignal | undefined): Promise<Answer> {
   try {
-    const { item, meta } = await candidate.client.call('access-show', {}, { ...signal && { signal } })
+    const { item, meta } = await candidate.client.call('access-show', {}, { ...(signal && { signal }) })
     return { ...candidate, node: item.node, isWorking: item.votes && meta.leader !== null && !meta.degraded }
   } catch (error) {
     // Only the errors of a connection have a cause. An agent that refuses this call may still accept a login.
@@ -101,7 +120,7 @@ async function probe (candidate: Candidate, signal: AbortSignal | undefined): Pr
   }
 }
 
-async function learnVoters (answer: Answer, context: Gateway, known: KnownVoters): Promise<Partial<KnownVoters>> {
+async function learnVoters(answer: Answer, context: Gateway, known: KnownVoters): Promise<Partial<KnownVoters>> {
   const { client, gateway, node } = answer
   try {
     const { items } = await client.call('https-list', {}, { deadlineMs: LEARN_MS })
@@ -110,7 +129,7 @@ async function learnVoters (answer: Answer, context: Gateway, known: KnownVoters
     const answering = gateway.addr === context.addr ? items.find(({ name }) => name === node) : undefined
     const { id } = answering ?? [...voters, ...known.voters].find(one => leadsTo(context, one)) ?? known.own ?? {}
     if (id === undefined) return { voters, learnedAt: Date.now() }
-    const isExcluded = !voters.some(one => one.id === id) && !await isAdmitted(client, id)
+    const isExcluded = !voters.some(one => one.id === id) && !(await isAdmitted(client, id))
     return { voters, learnedAt: Date.now(), own: { id, isExcluded } }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
@@ -122,7 +141,7 @@ const leadsTo = ({ addr, certificate }: Gateway, voter: KnownVoter): boolean =>
   certificate === undefined ? [voter.addr, voter.url].includes(addr) : certificate === voter.certificate
 
 /** A node that has only stopped voting, or closed its port, is still trusted. */
-async function isAdmitted (client: Client, id: string): Promise<boolean> {
+async function isAdmitted(client: Client, id: string): Promise<boolean> {
   const { items } = await client.call('member-list', {}, { deadlineMs: LEARN_MS })
   return items.some(member => member.id === id && member.shutOut !== true)
 }
@@ -136,8 +155,10 @@ export const updatedVoters = (known: readonly KnownVoter[], listed: readonly Vot
     return { id, url, addr: before?.url === url ? before.addr : url, certificate: ownCertificate ?? certificate }
   })
 
-function remember (env: Environment, context: NamedContext, learned: Partial<KnownVoters>): void {
+function remember(env: Environment, context: NamedContext, learned: Partial<KnownVoters>): void {
   try {
     keepVoters(env, context, learned)
-  } catch { /* The command also works in a home that is read-only or full. */ }
+  } catch {
+    /* The command also works in a home that is read-only or full. */
+  }
 }

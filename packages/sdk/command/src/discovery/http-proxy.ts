@@ -12,8 +12,10 @@ import type { Environment } from './discovery.ts'
  * @returns the option of `connect`
  * @throws {HivemindError} HIVE_CLI_USAGE if the URL of the proxy is invalid
  */
-export function proxyOption (
-  addr: string, context: SavedContext | undefined, env: Environment
+export function proxyOption(
+  addr: string,
+  context: SavedContext | undefined,
+  env: Environment
 ): { readonly proxy?: string } {
   const target = addr.startsWith('https://') ? URL.parse(addr) : null
   if (target === null) return {}

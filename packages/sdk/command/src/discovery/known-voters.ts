@@ -19,7 +19,7 @@ export interface KnownVoters {
   /** The address that has answered last. */
   readonly lastAddr?: string
   /** The node at the context's own address, and whether the cluster has shut it out or removed it. */
-  readonly own?: { readonly id: string, readonly isExcluded: boolean }
+  readonly own?: { readonly id: string; readonly isExcluded: boolean }
 }
 
 type Entries = Readonly<Record<string, KnownVoters & { readonly origin: string }>>
@@ -31,17 +31,17 @@ const readEntries = (env: Environment): Entries => readPrivate(env, FILE, {})
 /** A name may be used again for another cluster, whose token must not go to the voters of the first. */
 const originOf = ({ certificate, addr }: Gateway): string => certificate ?? addr
 
-export function knownVoters (env: Environment, context: NamedContext): KnownVoters {
+export function knownVoters(env: Environment, context: NamedContext): KnownVoters {
   const entry = readEntries(env)[context.name]
   return entry?.origin === originOf(context) ? entry : { voters: [] }
 }
 
-export function keepVoters (env: Environment, context: NamedContext, fields: Partial<KnownVoters>): void {
+export function keepVoters(env: Environment, context: NamedContext, fields: Partial<KnownVoters>): void {
   const entry = { ...knownVoters(env, context), ...fields, origin: originOf(context) }
   writePrivate(env, FILE, { ...readEntries(env), [context.name]: entry })
 }
 
-export function forgetVoters (env: Environment, name: string): void {
+export function forgetVoters(env: Environment, name: string): void {
   const { [name]: entry, ...others } = readEntries(env)
   if (entry !== undefined) writePrivate(env, FILE, others)
 }

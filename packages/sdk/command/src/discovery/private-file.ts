@@ -11,7 +11,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 const pathOf = (env: Environment, name: string): string => join(env['HOME'] || homedir(), '.hivemind', name)
 
 /** @returns `missing` when there is no file. @throws {HivemindError} HIVE_CLI_USAGE when it cannot be read */
-export function readPrivate<Content extends object> (env: Environment, name: string, missing: Content): Content {
+export function readPrivate<Content extends object>(env: Environment, name: string, missing: Content): Content {
   const path = pathOf(env, name)
   try {
     const found: unknown = JSON.parse(readFileSync(path, 'utf8'))
@@ -24,7 +24,7 @@ export function readPrivate<Content extends object> (env: Environment, name: str
   }
 }
 
-export function writePrivate (env: Environment, name: string, content: object): void {
+export function writePrivate(env: Environment, name: string, content: object): void {
   const path = pathOf(env, name)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   replaceFileSync(path, `${JSON.stringify(content, null, 2)}\n`)

@@ -8,8 +8,18 @@
  * Writes are synchronous, so the archive is read no faster than the disk takes it.
  */
 import {
-  closeSync, futimesSync, linkSync, lstatSync, mkdirSync, mkdtempSync, openSync, renameSync, rmSync, statSync,
-  symlinkSync, writeFileSync
+  closeSync,
+  futimesSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
@@ -31,7 +41,7 @@ export interface Unpacked {
   files: number
   bytes: number
   /** The entries that are not safe or not possible here, by their paths below the root. */
-  readonly leftOut: Array<{ readonly path: string, readonly why: string }>
+  readonly leftOut: Array<{ readonly path: string; readonly why: string }>
 }
 
 const NAME_PROBLEMS: Readonly<Record<string, string>> = {
@@ -41,7 +51,7 @@ const NAME_PROBLEMS: Readonly<Record<string, string>> = {
 }
 
 /** @throws {HivemindError} unless the folder of a target exists, and has nothing of that name */
-export function expectFreeTarget (target: string): void {
+export function expectFreeTarget(target: string): void {
   if (!isFolder(dirname(target)))
     throw usageError(`${dirname(target)} is no folder`, 'Create it, or name a folder that exists.')
   if (lstatSync(target, { throwIfNoEntry: false }) === undefined) return
@@ -49,12 +59,16 @@ export function expectFreeTarget (target: string): void {
   throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `${target} exists already`, { hint }))
 }
 
-function isFolder (path: string): boolean {
-  try { return statSync(path).isDirectory() } catch { return false }
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory()
+  } catch {
+    return false
+  }
 }
 
 /** @throws {HivemindError} and leaves nothing behind, also if `archive` throws after its last byte */
-export async function unpackArchive (archive: AsyncIterable<Buffer>, options: UnpackOptions): Promise<Unpacked> {
+export async function unpackArchive(archive: AsyncIterable<Buffer>, options: UnpackOptions): Promise<Unpacked> {
   const { target } = options
   let work: string | undefined
   try {
@@ -81,32 +95,34 @@ class Unpacker {
   readonly #content: string
   readonly #options: UnpackOptions
   readonly #result: Unpacked = { files: 0, bytes: 0, leftOut: [] }
-  readonly #links: Array<{ readonly path: string, readonly destination: string }> = []
+  readonly #links: Array<{ readonly path: string; readonly destination: string }> = []
   #openFile: number | undefined
 
-  constructor (content: string, options: UnpackOptions) {
+  constructor(content: string, options: UnpackOptions) {
     this.#content = content
     this.#options = options
   }
 
-  async read (archive: AsyncIterable<Buffer>): Promise<Unpacked> {
+  async read(archive: AsyncIterable<Buffer>): Promise<Unpacked> {
     try {
       await readArchive(archive, this.#options.root, (path, entry, isMisread) => {
         if (this.#options.select?.(path) === false) return
         if (isMisread) this.#leaveOut(path, LEFT_OUT.misread)
         else this.#write(path, entry)
       })
-    } finally { this.#closeFile() }
+    } finally {
+      this.#closeFile()
+    }
     for (const { path, destination } of this.#links) this.#create(path, place => symlinkSync(destination, place))
     return this.#result
   }
 
-  #write (path: string, entry: ReadEntry): void {
+  #write(path: string, entry: ReadEntry): void {
     const { type, mode = 0o600, linkpath: destination = '' } = entry
     if (FILE_TYPES.includes(type))
       this.#create(path, place => this.#fill(openSync(place, 'wx', mode & PERMISSIONS), entry))
     else if (type === 'Directory')
-      this.#create(path, place => mkdirSync(place, { recursive: true, mode: mode & PERMISSIONS | 0o700 }))
+      this.#create(path, place => mkdirSync(place, { recursive: true, mode: (mode & PERMISSIONS) | 0o700 }))
     else if (type === 'Link')
       this.#create(path, place => linkSync(join(this.#content, pathBelow(this.#options.root, destination)), place))
     else if (type !== 'SymbolicLink') this.#leaveOut(path, LEFT_OUT.special)
@@ -115,7 +131,7 @@ class Unpacker {
     else this.#create(path, () => this.#links.push({ path, destination }))
   }
 
-  #create (path: string, make: (place: string) => unknown): void {
+  #create(path: string, make: (place: string) => unknown): void {
     const place = join(this.#content, path)
     try {
       mkdirSync(dirname(place), { recursive: true })
@@ -127,7 +143,7 @@ class Unpacker {
     }
   }
 
-  #fill (file: number, entry: ReadEntry): void {
+  #fill(file: number, entry: ReadEntry): void {
     this.#openFile = file
     this.#result.files++
     this.#result.bytes += entry.size
@@ -138,11 +154,13 @@ class Unpacker {
     entry.on('data', bytes => writeFileSync(file, bytes))
   }
 
-  #closeFile (): void {
+  #closeFile(): void {
     const file = this.#openFile
     this.#openFile = undefined
     if (file !== undefined) closeSync(file)
   }
 
-  #leaveOut (path: string, why: string): void { this.#result.leftOut.push({ path, why }) }
+  #leaveOut(path: string, why: string): void {
+    this.#result.leftOut.push({ path, why })
+  }
 }

@@ -17,9 +17,9 @@ export interface Check {
 
 export type CheckRow = readonly [name: string, verdict: Verdict, found: string, remedy?: string | readonly Step[]]
 
-export function check (scope: Check['scope'], [name, verdict, found, remedy = '']: CheckRow): Check {
+export function check(scope: Check['scope'], [name, verdict, found, remedy = '']: CheckRow): Check {
   const advice = typeof remedy === 'string' ? { remedy } : { remedy: remedyText(remedy), steps: remedy }
-  return { scope, name, verdict, found, ...verdict === 'ok' ? { remedy: '' } : advice }
+  return { scope, name, verdict, found, ...(verdict === 'ok' ? { remedy: '' } : advice) }
 }
 
 const VERDICTS: Readonly<Record<Check['verdict'], readonly [Paint, 'done' | 'warning' | 'failed']>> = {
@@ -28,7 +28,7 @@ const VERDICTS: Readonly<Record<Check['verdict'], readonly [Paint, 'done' | 'war
   failing: ['red', 'failed']
 }
 
-export function checksText (checks: readonly Check[], style: Style): string {
+export function checksText(checks: readonly Check[], style: Style): string {
   const width = Math.max(...checks.map(({ name }) => name.length)) + 2
   const lines = checks.flatMap(({ name, verdict, found, remedy, steps }) => {
     const [colour, mark] = VERDICTS[verdict]

@@ -3,13 +3,13 @@ import type { ShadowReport, ShadowTimes } from '@hivemind/contracts'
 import { paint, printable, type Style } from '../terminal/style.ts'
 import { renderTable } from '../terminal/table.ts'
 
-const COLOURS = { 'same': 'green', 'different': 'red', 'too little traffic': 'yellow' } as const
+const COLOURS = { same: 'green', different: 'red', 'too little traffic': 'yellow' } as const
 const NOISE_SHOWN = 8
 
 const timesRow = (side: string, times: ShadowTimes | undefined): ReadonlyArray<readonly string[]> =>
   times === undefined ? [] : [[side, ...[times.medianMs, times.p90Ms, times.p99Ms].map(ms => `${ms} ms`)]]
 
-function countLines (report: ShadowReport): readonly string[] {
+function countLines(report: ShadowReport): readonly string[] {
   const { compared, dropped, waiting, writes, lostWrites, skippedWrites, healthChecks, unjudged, extraRequests } =
     report
   const by = report.balancers.length === 0 ? '' : ` by ${report.balancers.join(', ')}`
@@ -25,7 +25,7 @@ function countLines (report: ShadowReport): readonly string[] {
 }
 
 /** The text ends with the verdict, without a newline. */
-export function shadowReportText (report: ShadowReport, style: Style): string {
+export function shadowReportText(report: ShadowReport, style: Style): string {
   const { verdict, reason, differences, noise, times, behind, problems } = report
   // A balancer of 0.1.2 answers without these.
   const { paths = [], unjudgedFields = [], slowerPaths = [] } = report
@@ -33,17 +33,30 @@ export function shadowReportText (report: ShadowReport, style: Style): string {
     rows.length === 0 ? '' : renderTable({ columns: titles.map(title => ({ title })), rows, empty: '' }, style)
   const notes = [
     ...countLines(report),
-    ...noise.length === 0 ? [] : [`noise: ${noise.slice(0, NOISE_SHOWN).join(', ')}${noise.length > NOISE_SHOWN ? ', ...' : ''}`],
-    ...behind.length === 0 ? [] : [`not following yet: ${behind.join(', ')}`], ...problems,
+    ...(noise.length === 0
+      ? []
+      : [`noise: ${noise.slice(0, NOISE_SHOWN).join(', ')}${noise.length > NOISE_SHOWN ? ', ...' : ''}`]),
+    ...(behind.length === 0 ? [] : [`not following yet: ${behind.join(', ')}`]),
+    ...problems,
     ...slowerPaths.map(path => `warning: the candidate takes more than twice as long for ${path}`)
   ]
   return [
-    table(['PATH', 'FIELD', 'ANSWERS', 'REPEATABLE', 'NOISE', 'JUDGED'], differences.map(row =>
-      [row.path, row.field, row.differing, row.confirmed, row.noise, row.judgement])),
-    table(['PATH', 'NOT JUDGED', 'ANSWERS'], unjudgedFields.map(row => [row.path, row.field, row.unjudged])),
-    table(['PATH', 'REQUESTS', 'COMPARED'], paths.map(row => [row.path, row.requests, row.compared])),
+    table(
+      ['PATH', 'FIELD', 'ANSWERS', 'REPEATABLE', 'NOISE', 'JUDGED'],
+      differences.map(row => [row.path, row.field, row.differing, row.confirmed, row.noise, row.judgement])
+    ),
+    table(
+      ['PATH', 'NOT JUDGED', 'ANSWERS'],
+      unjudgedFields.map(row => [row.path, row.field, row.unjudged])
+    ),
+    table(
+      ['PATH', 'REQUESTS', 'COMPARED'],
+      paths.map(row => [row.path, row.requests, row.compared])
+    ),
     table(['TIME', 'MEDIAN', 'P90', 'P99'], [...timesRow('old', times.old), ...timesRow('candidate', times.candidate)]),
     notes.map(printable).join('\n'),
     `verdict: ${paint(style, COLOURS[verdict], verdict)}: ${printable(reason)}`
-  ].filter(part => part !== '').join('\n\n')
+  ]
+    .filter(part => part !== '')
+    .join('\n\n')
 }

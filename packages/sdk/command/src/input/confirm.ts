@@ -23,12 +23,13 @@ export const confirmOnTerminal = async (context: Context, yes: boolean, name: st
  * @param action - what the command will do, such as "remove node a"
  * @throws {HivemindError} HIVE_CLI_UNCONFIRMED otherwise
  */
-export async function confirm (context: Context, yes: boolean, name: string, action: string): Promise<void> {
+export async function confirm(context: Context, yes: boolean, name: string, action: string): Promise<void> {
   if (yes) return
   const { io, progress } = context
   if (!canAsk(context)) {
-    throw new HivemindError(errorOf('HIVE_CLI_UNCONFIRMED', 'cannot ask for confirmation without a terminal: use ' +
-      `--yes to ${action}`))
+    throw new HivemindError(
+      errorOf('HIVE_CLI_UNCONFIRMED', 'cannot ask for confirmation without a terminal: use ' + `--yes to ${action}`)
+    )
   }
   progress.print(`This will ${action}.`)
   const keyboard = openPrompt({ input: io.stdin, output: io.stderr as NodeJS.WritableStream })
@@ -42,7 +43,7 @@ export async function confirm (context: Context, yes: boolean, name: string, act
 }
 
 /** Ask a question. @returns false unless the user types "y" or "yes" on a terminal */
-export async function agrees (context: Context, question: string): Promise<boolean> {
+export async function agrees(context: Context, question: string): Promise<boolean> {
   if (!canAsk(context)) return false
   const { io, progress } = context
   const keyboard = openPrompt({ input: io.stdin, output: io.stderr as NodeJS.WritableStream })
@@ -60,17 +61,18 @@ export async function agrees (context: Context, question: string): Promise<boole
  * @param losses - each completes "this ...", such as "ends 2 sessions of ada"
  * @throws {HivemindError} HIVE_CLI_UNCONFIRMED if the user does not agree
  */
-export async function announce (
-  context: Context, losses: readonly string[],
-  { yes, dryRun }: { readonly yes?: boolean | undefined, readonly dryRun?: boolean | undefined }
+export async function announce(
+  context: Context,
+  losses: readonly string[],
+  { yes, dryRun }: { readonly yes?: boolean | undefined; readonly dryRun?: boolean | undefined }
 ): Promise<void> {
   for (const loss of new Set(losses)) context.progress.print(`warning: this ${printable(loss)}`)
   if (losses.length > 0 && yes !== true && dryRun !== true) await askToGoOn(context)
 }
 
 /** @throws {HivemindError} HIVE_CLI_UNCONFIRMED if a user at a terminal does not agree */
-export async function askToGoOn (context: Context): Promise<void> {
-  if (!canAsk(context) || await agrees(context, 'Go on?')) return
+export async function askToGoOn(context: Context): Promise<void> {
+  if (!canAsk(context) || (await agrees(context, 'Go on?'))) return
   throw new HivemindError(
     errorOf('HIVE_CLI_UNCONFIRMED', 'the answer was not yes', { hint: 'Add --yes, or answer y.' })
   )

@@ -18,15 +18,18 @@ type Terminal = Pick<Context, 'io' | 'progress'>
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export async function readSecretValue (context: Terminal, file: string | undefined, name: string): Promise<Buffer> {
-  const value = file !== undefined
-    ? readBytes(file)
-    : context.io.stdin.isTTY === true
-      ? Buffer.from(await askHidden(context, `Value of ${name} (it is not shown): `))
-      : withoutLineEnd(await readStdin(context))
+export async function readSecretValue(context: Terminal, file: string | undefined, name: string): Promise<Buffer> {
+  const value =
+    file !== undefined
+      ? readBytes(file)
+      : context.io.stdin.isTTY === true
+        ? Buffer.from(await askHidden(context, `Value of ${name} (it is not shown): `))
+        : withoutLineEnd(await readStdin(context))
   if (value.length === 0) {
-    throw usageError(`the value of ${name} is empty`,
-      "Give it with --file FILE, or on stdin. In a shell, quote a value that contains &, as in: echo 'VALUE'")
+    throw usageError(
+      `the value of ${name} is empty`,
+      "Give it with --file FILE, or on stdin. In a shell, quote a value that contains &, as in: echo 'VALUE'"
+    )
   }
   if (value.length > LIMITS.secretBytesMax)
     throw usageError(`the value of ${name} has ${value.length} bytes, at most ${LIMITS.secretBytesMax} are allowed`)
@@ -34,14 +37,15 @@ export async function readSecretValue (context: Terminal, file: string | undefin
 }
 
 /** Read a recovery key, with or without the label that was printed before it. @throws {HivemindError} HIVE_CLI_USAGE */
-export async function readRecoveryKey (context: Terminal, file: string | undefined): Promise<string> {
-  const text = file === undefined && context.io.stdin.isTTY === true
-    ? await askHidden(context, 'Recovery key (it is not shown): ')
-    : (file === undefined ? await readStdin(context) : readBytes(file)).toString()
+export async function readRecoveryKey(context: Terminal, file: string | undefined): Promise<string> {
+  const text =
+    file === undefined && context.io.stdin.isTTY === true
+      ? await askHidden(context, 'Recovery key (it is not shown): ')
+      : (file === undefined ? await readStdin(context) : readBytes(file)).toString()
   return text.trim().replace(/^recovery key +/gm, '')
 }
 
-function readBytes (file: string): Buffer {
+function readBytes(file: string): Buffer {
   try {
     return readFileSync(file === '-' ? 0 : file)
   } catch (cause) {
@@ -49,7 +53,7 @@ function readBytes (file: string): Buffer {
   }
 }
 
-async function readStdin ({ io }: Pick<Terminal, 'io'>): Promise<Buffer> {
+async function readStdin({ io }: Pick<Terminal, 'io'>): Promise<Buffer> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of io.stdin) {
@@ -61,14 +65,14 @@ async function readStdin ({ io }: Pick<Terminal, 'io'>): Promise<Buffer> {
 }
 
 /** Text of several lines, such as a PEM file, keeps its last line end. */
-function withoutLineEnd (value: Buffer): Buffer {
+function withoutLineEnd(value: Buffer): Buffer {
   const end = value.indexOf('\n')
   if (end < 0 || end !== value.length - 1) return value
   return value.subarray(0, value[end - 1] === 0x0d ? end - 1 : end)
 }
 
 /** Ask on the terminal without showing what is typed. */
-export async function askHidden ({ io, progress }: Terminal, question: string): Promise<string> {
+export async function askHidden({ io, progress }: Terminal, question: string): Promise<string> {
   const output = new Writable({ write: (_chunk, _encoding, done) => done() })
   const keyboard = openPrompt({ input: io.stdin, output, terminal: true, historySize: 0 })
   const interrupted = Promise.withResolvers<never>()
@@ -76,7 +80,9 @@ export async function askHidden ({ io, progress }: Terminal, question: string): 
     interrupted.reject(new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', 'nothing was changed')))
   })
   let isLonger = false
-  keyboard.on('line', () => { isLonger = true })
+  keyboard.on('line', () => {
+    isLonger = true
+  })
   io.stderr.write(question)
   try {
     const text = await Promise.race([keyboard.question('', { signal: io.stop }), interrupted.promise])

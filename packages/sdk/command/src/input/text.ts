@@ -13,7 +13,7 @@ const LINE_BYTES_MAX = 8 * 1024 * 1024
 const LF = 10
 
 /** Read a text file, or stdin for `-`. @throws {HivemindError} HIVE_CLI_USAGE */
-export function readText (path: string): string {
+export function readText(path: string): string {
   try {
     const size = path === '-' ? 0 : statSync(path).size
     if (size > FILE_BYTES_MAX) throw new RangeError(`it has ${size} bytes, at most ${FILE_BYTES_MAX} expected`)
@@ -29,7 +29,7 @@ export function readText (path: string): string {
  * @param what - its name in errors
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export function jsonArgument (text: string, what: string, example: string): unknown {
+export function jsonArgument(text: string, what: string, example: string): unknown {
   try {
     return parseJson(text)
   } catch (cause) {
@@ -38,7 +38,7 @@ export function jsonArgument (text: string, what: string, example: string): unkn
 }
 
 /** Parse a JSON object from the command line or, after an @, from a file. */
-export function parseJsonObject (text: string): JsonObject {
+export function parseJsonObject(text: string): JsonObject {
   const isFile = text.startsWith('@')
   const what = isFile ? text.slice(1) : 'the text'
   const value = jsonArgument(isFile ? readText(text.slice(1)) : text, what, '{"cpus":2}')
@@ -48,13 +48,15 @@ export function parseJsonObject (text: string): JsonObject {
 }
 
 /** The lines of a stream. @throws {SyntaxError} with the position of a byte that is no text */
-export async function * textLines (stream: AsyncIterable<string | Uint8Array>): AsyncGenerator<string> {
+export async function* textLines(stream: AsyncIterable<string | Uint8Array>): AsyncGenerator<string> {
   let line = 1
   let pieces: Buffer[] = []
   let bytes = 0
   const take = (last: Buffer): readonly string[] => {
     // Without its end in CR LF. Lines may also end in CR only.
-    const lines = decodeText(Buffer.concat([...pieces, last]), line).replace(/\r$/, '').split('\r')
+    const lines = decodeText(Buffer.concat([...pieces, last]), line)
+      .replace(/\r$/, '')
+      .split('\r')
     pieces = []
     bytes = 0
     line += lines.length
@@ -63,18 +65,18 @@ export async function * textLines (stream: AsyncIterable<string | Uint8Array>): 
   for await (const chunk of utf8Chunks(stream)) {
     let from = 0
     for (let end = chunk.indexOf(LF); end >= 0; end = chunk.indexOf(LF, from)) {
-      yield * take(chunk.subarray(from, end))
+      yield* take(chunk.subarray(from, end))
       from = end + 1
     }
     pieces.push(chunk.subarray(from))
     bytes += chunk.length - from
     if (bytes > LINE_BYTES_MAX) throw new SyntaxError(`line ${line} has more than ${LINE_BYTES_MAX} bytes`)
   }
-  if (bytes > 0) yield * take(Buffer.alloc(0))
+  if (bytes > 0) yield* take(Buffer.alloc(0))
 }
 
 /** The chunks of a stream as UTF-8. UTF-16 only comes from files, so it is read to its end and converted at once. */
-async function * utf8Chunks (stream: AsyncIterable<string | Uint8Array>): AsyncGenerator<Buffer> {
+async function* utf8Chunks(stream: AsyncIterable<string | Uint8Array>): AsyncGenerator<Buffer> {
   let start = Buffer.alloc(0)
   let isUtf8 = false
   for await (const piece of stream) {

@@ -15,7 +15,7 @@ export interface AgentSettings {
   readonly retainEntries?: number
   readonly logLevel?: string
   readonly start: { readonly vouched?: readonly string[] } & (
-    | { readonly type: 'init', readonly cluster: string, readonly peers?: readonly string[] }
+    | { readonly type: 'init'; readonly cluster: string; readonly peers?: readonly string[] }
     | {
         readonly type: 'join'
         readonly peers: readonly string[]
@@ -41,7 +41,7 @@ const SOCKET_PATH_BYTES_MAX = 107
  * @throws {HivemindError} HIVE_CLI_TAKEN when the directory belongs to an agent, HIVE_CLI_USAGE when its path is too
  * long for a socket
  */
-export function writeSettings (dataDir: string, settings: AgentSettings, token: string | null): void {
+export function writeSettings(dataDir: string, settings: AgentSettings, token: string | null): void {
   const socket = file(dataDir, 'agent.sock')
   if (Buffer.byteLength(socket) > SOCKET_PATH_BYTES_MAX) {
     throw new HivemindError(
@@ -64,7 +64,7 @@ export function writeSettings (dataDir: string, settings: AgentSettings, token: 
  *
  * @throws {HivemindError} HIVE_CLI_TAKEN
  */
-export function assertUnused (dataDir: string): void {
+export function assertUnused(dataDir: string): void {
   const pid = runningPid(dataDir)
   if (pid !== null && pid !== waitingPid(dataDir))
     throw new HivemindError(
@@ -85,7 +85,9 @@ export function assertUnused (dataDir: string): void {
       errorOf(
         'HIVE_CLI_TAKEN',
         `${dataDir} already belongs to an agent: it contains ${wasMember(dataDir) ? 'member.json' : 'agent.json'}`,
-        { hint: `Start that agent with: hivemind agent start --data-dir ${shellWord(dataDir)}; or give it up: hivemind agent reset` }
+        {
+          hint: `Start that agent with: hivemind agent start --data-dir ${shellWord(dataDir)}; or give it up: hivemind agent reset`
+        }
       )
     )
   }
@@ -97,13 +99,13 @@ export function assertUnused (dataDir: string): void {
  *
  * @throws {HivemindError} the agent's last error, with exit code 79
  */
-export function assertNotRemoved (dataDir: string): void {
+export function assertNotRemoved(dataDir: string): void {
   const removal = removalOf(dataDir)
   if (removal !== null) throw new HivemindError(removal)
 }
 
 /** The last error of an agent that has left or was removed, with the way back; null for any other. */
-export function removalOf (dataDir: string): ErrorDetails | null {
+export function removalOf(dataDir: string): ErrorDetails | null {
   const last = lastError(dataDir)
   if (last === null || !FENCED.has(last.code)) return null
   const hint = 'Join as a new node: hivemind agent reset, then hivemind join ADDR --token TOKEN.'
@@ -111,7 +113,7 @@ export function removalOf (dataDir: string): ErrorDetails | null {
 }
 
 /** Delete what `writeSettings` wrote, unless the agent has become a member. */
-export function removeSettings (dataDir: string): void {
+export function removeSettings(dataDir: string): void {
   if (wasMember(dataDir)) return
   for (const name of ['agent.json', 'join-token']) rmSync(file(dataDir, name), { force: true })
 }
@@ -128,7 +130,7 @@ const writePrivately = (path: string, text: string): void =>
   replaceFileSync(path, text, { temporary: `${path}.${process.pid}.new` })
 
 /** @throws {HivemindError} HIVE_CLI_CONFIGURATION */
-export function readSettings (dataDir: string): AgentSettings {
+export function readSettings(dataDir: string): AgentSettings {
   const path = file(dataDir, 'agent.json')
   if (!existsSync(path)) throw new HivemindError(errorOf('HIVE_CLI_CONFIGURATION', `${path} does not exist`))
   try {
@@ -141,15 +143,18 @@ export function readSettings (dataDir: string): AgentSettings {
 }
 
 /** Change the addresses of an agent; they apply when it starts, and it announces them to its peers. */
-export function changeAddresses (dataDir: string, addresses: Pick<AgentSettings, 'listen' | 'advertise'>): void {
-  writePrivately(file(dataDir, 'agent.json'), `${JSON.stringify({ ...readSettings(dataDir), ...addresses }, null, 2)}\n`)
+export function changeAddresses(dataDir: string, addresses: Pick<AgentSettings, 'listen' | 'advertise'>): void {
+  writePrivately(
+    file(dataDir, 'agent.json'),
+    `${JSON.stringify({ ...readSettings(dataDir), ...addresses }, null, 2)}\n`
+  )
 }
 
 /**
  * Add addresses at which the agent looks for its cluster while it knows no leader. It believes the members that answer
  * there, and reads the addresses while it runs.
  */
-export function addPeers (dataDir: string, added: readonly string[]): void {
+export function addPeers(dataDir: string, added: readonly string[]): void {
   const settings = readSettings(dataDir)
   const withAdded = (before: readonly string[] = []): readonly string[] =>
     [...new Set([...added, ...before])].slice(0, LIMITS.addressesMax)
@@ -164,7 +169,7 @@ export function addPeers (dataDir: string, added: readonly string[]): void {
  *
  * @returns the directory of the archive; null when the agent ended for another reason
  */
-export function rejoinIfStale (dataDir: string, peers: readonly string[]): string | null {
+export function rejoinIfStale(dataDir: string, peers: readonly string[]): string | null {
   if (lastError(dataDir)?.code !== 'HIVE_EPOCH_STALE' || !wasMember(dataDir)) return null
   const archive = newArchive()
   writePrivately(file(dataDir, 'rejoin.json'), `${JSON.stringify({ peers, archive, moved: false })}\n`)
@@ -175,7 +180,7 @@ export function rejoinIfStale (dataDir: string, peers: readonly string[]): strin
 export const newArchive = (): string => `archive/${new Date().toISOString().replace(/[^0-9TZ]/g, '')}`
 
 /** The error that ended the agent's last run, or null. */
-export function lastError (dataDir: string): ErrorDetails | null {
+export function lastError(dataDir: string): ErrorDetails | null {
   try {
     const found = JSON.parse(readFileSync(file(dataDir, 'last-error.json'), 'utf8')) as Partial<ErrorDetails>
     if (typeof found.code !== 'string' || typeof found.message !== 'string' || typeof found.exit !== 'number')
@@ -193,7 +198,7 @@ export function lastError (dataDir: string): ErrorDetails | null {
 }
 
 /** Pid of the running agent, or null. A stale pid file does not count, even if another program has that pid now. */
-export function runningPid (dataDir: string): number | null {
+export function runningPid(dataDir: string): number | null {
   let pid: number
   try {
     pid = Number.parseInt(readFileSync(file(dataDir, 'agent.pid'), 'utf8'), 10)
@@ -204,7 +209,7 @@ export function runningPid (dataDir: string): number | null {
 }
 
 /** Whether the process is an agent of this directory. */
-export function isAgentOf (dataDir: string, pid: number): boolean {
+export function isAgentOf(dataDir: string, pid: number): boolean {
   try {
     process.kill(pid, 0)
     const words = commandLineOf(pid)

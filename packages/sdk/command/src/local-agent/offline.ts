@@ -6,9 +6,9 @@ import type { Context } from '../context.ts'
 import { errorOf } from '../errors.ts'
 
 type Row =
-  | { readonly type: 'progress', readonly step: string }
-  | { readonly type: 'answer', readonly item: unknown }
-  | { readonly type: 'failed', readonly error: ErrorDetails }
+  | { readonly type: 'progress'; readonly step: string }
+  | { readonly type: 'answer'; readonly item: unknown }
+  | { readonly type: 'failed'; readonly error: ErrorDetails }
 
 /**
  * Run an operation and return its result.
@@ -16,18 +16,22 @@ type Row =
  * @param request - as packages/node/agent/src/offline.ts takes it
  * @throws {HivemindError} the error of the operation; HIVE_CLI_AGENT_DIED without a result; HIVE_CLI_INTERRUPTED
  */
-export async function runOffline<Answer> (context: Pick<Context, 'progress' | 'io'>, request: object): Promise<Answer> {
+export async function runOffline<Answer>(context: Pick<Context, 'progress' | 'io'>, request: object): Promise<Answer> {
   // Loaded here, so that commands that only read the data directory, such as a plain join, start faster.
   const { spawn } = process.getBuiltinModule('node:child_process')
   const { createInterface } = process.getBuiltinModule('node:readline')
   const main = fileURLToPath(import.meta.resolve('@hivemind/agent/offline'))
   const words = [...(main.endsWith('.ts') ? ['--conditions=hivemind-src'] : []), main]
   const child = spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'pipe'] })
-  const stop = (): void => { child.kill('SIGTERM') }
+  const stop = (): void => {
+    child.kill('SIGTERM')
+  }
   context.io.stop.addEventListener('abort', stop)
   let result: Row | null = null
   let errorOutput = ''
-  child.stderr.on('data', chunk => { errorOutput = `${errorOutput}${String(chunk)}`.slice(-2_000) })
+  child.stderr.on('data', chunk => {
+    errorOutput = `${errorOutput}${String(chunk)}`.slice(-2_000)
+  })
   child.stdin.on('error', () => {}) // The process may exit before it reads; its exit is reported below.
   child.stdin.end(JSON.stringify(request))
   const ended = new Promise<void>(resolve => child.once('close', () => resolve()))
@@ -43,7 +47,7 @@ export async function runOffline<Answer> (context: Pick<Context, 'progress' | 'i
 }
 
 /** The current user, as the actor of an offline write. */
-export function localActor (): string {
+export function localActor(): string {
   try {
     return `account:${userInfo().username}`
   } catch {
@@ -51,7 +55,7 @@ export function localActor (): string {
   }
 }
 
-function resultOrThrow<Answer> (result: Row | null, errorOutput: string, stopped: boolean): Answer {
+function resultOrThrow<Answer>(result: Row | null, errorOutput: string, stopped: boolean): Answer {
   if (result?.type === 'failed') throw new HivemindError(result.error)
   if (result?.type === 'answer') return result.item as Answer
   if (stopped)

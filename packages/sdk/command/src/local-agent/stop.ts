@@ -5,10 +5,16 @@ import { errorOf } from '../errors.ts'
 import { formatDuration } from '../terminal/units.ts'
 import { isAgentOf } from './data-directory.ts'
 
-export interface RunningAgent { readonly dataDir: string, readonly pid: number }
+export interface RunningAgent {
+  readonly dataDir: string
+  readonly pid: number
+}
 
 const POLL_MS = 25
-const nextPoll = (): Promise<void> => new Promise(resolve => { setTimeout(resolve, POLL_MS) })
+const nextPoll = (): Promise<void> =>
+  new Promise(resolve => {
+    setTimeout(resolve, POLL_MS)
+  })
 
 /**
  * Send SIGTERM to agents and wait until they exit.
@@ -16,7 +22,7 @@ const nextPoll = (): Promise<void> => new Promise(resolve => { setTimeout(resolv
  * @param afterwards - what to do with an agent that is still running after `waitMs`
  * @throws {HivemindError} HIVE_CLI_WAIT_OVER when an agent is still running and `afterwards` is `fail`
  */
-export async function stopAgents (
+export async function stopAgents(
   context: Pick<Context, 'progress'>,
   agents: readonly RunningAgent[],
   waitMs: number,
@@ -26,7 +32,11 @@ export async function stopAgents (
   for (const agent of running()) signal(agent, 'SIGTERM')
   const until = performance.now() + waitMs
   while (running().length > 0 && performance.now() < until) {
-    context.progress.step(`waiting for ${running().map(({ pid }) => `pid ${pid}`).join(', ')} to stop`)
+    context.progress.step(
+      `waiting for ${running()
+        .map(({ pid }) => `pid ${pid}`)
+        .join(', ')} to stop`
+    )
     await nextPoll()
   }
   context.progress.clear()
@@ -44,7 +54,7 @@ export async function stopAgents (
   while (running().length > 0) await nextPoll()
 }
 
-function signal ({ dataDir, pid }: RunningAgent, name: NodeJS.Signals): void {
+function signal({ dataDir, pid }: RunningAgent, name: NodeJS.Signals): void {
   try {
     if (isAgentOf(dataDir, pid)) process.kill(pid, name)
   } catch (error) {

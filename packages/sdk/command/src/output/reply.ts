@@ -10,33 +10,33 @@ import { type Paint, paint, type Style } from '../terminal/style.ts'
 import { formatDuration } from '../terminal/units.ts'
 
 /** The envelope of any response. */
-export type Envelope = { readonly kind: string, readonly meta: Meta } & (
+export type Envelope = { readonly kind: string; readonly meta: Meta } & (
   | { readonly item: unknown }
   | { readonly items: readonly unknown[] }
 )
 
 /** Combine a response with its text form. */
-export function resultOf (reply: Envelope, text: (style: Style) => string): Result {
+export function resultOf(reply: Envelope, text: (style: Style) => string): Result {
   const { kind, meta } = reply
   return 'items' in reply ? { kind, items: reply.items, meta, text } : { kind, item: reply.item, meta, text }
 }
 
 /** Show a response, with a warning if it is stale. */
-export function showReply (context: Context, reply: Envelope, text: (style: Style) => string): void {
+export function showReply(context: Context, reply: Envelope, text: (style: Style) => string): void {
   context.output.show(resultOf(reply, text))
   warnIfStale(context, reply.meta)
 }
 
 /** Warn that the data may be out of date. */
-export function warnIfStale (context: Context, meta: Meta): void {
-  if (meta.stale) context.progress.hint('(may be out of date: last contact with a leader ' +
-    `${formatDuration(meta.ageMs)} ago)`)
+export function warnIfStale(context: Context, meta: Meta): void {
+  if (meta.stale)
+    context.progress.hint('(may be out of date: last contact with a leader ' + `${formatDuration(meta.ageMs)} ago)`)
 }
 
 /** The log position of a write: `index 812  term 3  epoch 1  txid 9f3c…`. */
 export const logPositionText = (
   style: Style,
-  written: { readonly index: number, readonly term: number, readonly epoch: number, readonly txid: string }
+  written: { readonly index: number; readonly term: number; readonly epoch: number; readonly txid: string }
 ): string =>
   paint(style, 'dim', `index ${written.index}  term ${written.term}  epoch ${written.epoch}  txid ${written.txid}`)
 
@@ -45,42 +45,62 @@ export const logPositionText = (
  *
  * @param already - what to say when the command repeats an earlier one
  */
-export function showWritten (
-  context: Context, reply: Envelope & { readonly item: Written }, sentence: string, already = 'this was done before'
+export function showWritten(
+  context: Context,
+  reply: Envelope & { readonly item: Written },
+  sentence: string,
+  already = 'this was done before'
 ): void {
   const { item } = reply
-  context.output.show(resultOf(reply, style => item.unchanged === true
-    ? `nothing changed: ${already}, at index ${item.index}`
-    : item.dryRun === true ? 'valid (dry run: nothing was changed)' : `${sentence}\n${logPositionText(style, item)}`))
+  context.output.show(
+    resultOf(reply, style =>
+      item.unchanged === true
+        ? `nothing changed: ${already}, at index ${item.index}`
+        : item.dryRun === true
+          ? 'valid (dry run: nothing was changed)'
+          : `${sentence}\n${logPositionText(style, item)}`
+    )
+  )
 }
 
 export const checkOption = { kind: 'flag', about: 'Check the command without changing anything.' } as const
 
 /** The field `dryRun` of a request. It is left out when it is false, because agents of 0.1.0 refuse it. */
-export const dryRunOf = (dryRun: boolean): { readonly dryRun?: true } => dryRun ? { dryRun } : {}
+export const dryRunOf = (dryRun: boolean): { readonly dryRun?: true } => (dryRun ? { dryRun } : {})
 
 /** The error in a problem document. */
-export const errorFromProblem = ({ code, detail, hint, exit, status, changed, retry, issue }: Problem): ErrorDetails =>
-  ({
-    code: code as ErrorCode, message: detail, hint, exit: exit as ExitCode, status, changed, retry,
-    ...issue && { issue }
-  })
+export const errorFromProblem = ({
+  code,
+  detail,
+  hint,
+  exit,
+  status,
+  changed,
+  retry,
+  issue
+}: Problem): ErrorDetails => ({
+  code: code as ErrorCode,
+  message: detail,
+  hint,
+  exit: exit as ExitCode,
+  status,
+  changed,
+  retry,
+  ...(issue && { issue })
+})
 
 /** Names and values in two columns. Numbers are printed as commands accept them: `pid 14427`, not `14 427`. */
-export function fields (style: Style, rows: ReadonlyArray<readonly [name: string, value: string | number]>): string {
+export function fields(style: Style, rows: ReadonlyArray<readonly [name: string, value: string | number]>): string {
   const width = Math.max(...rows.map(([name]) => name.length)) + 2
-  return rows
-    .map(
-      ([name, value]) =>
-        paint(style, 'bold', name.padEnd(width)) + value
-    )
-    .join('\n')
+  return rows.map(([name, value]) => paint(style, 'bold', name.padEnd(width)) + value).join('\n')
 }
 
 /** The condition of a node as a colored word. */
-export function conditionWord (
-  condition: Member['condition'], stopped = false, shutOut = false
-): { text: string, paint: Paint } {
+export function conditionWord(
+  condition: Member['condition'],
+  stopped = false,
+  shutOut = false
+): { text: string; paint: Paint } {
   if (shutOut) return { text: 'shut out', paint: 'red' }
   if (stopped && condition === 'unreachable') return { text: 'stopped', paint: 'yellow' }
   if (condition === 'self') return { text: 'up (this node)', paint: 'green' }
@@ -90,7 +110,7 @@ export function conditionWord (
 }
 
 /** A time: relative on a terminal, RFC 3339 elsewhere. */
-export function ageText (style: Style, at: string | null, now = Date.now()): string {
+export function ageText(style: Style, at: string | null, now = Date.now()): string {
   if (at === null) return '-'
   if (style.width === null) return at
   const ms = now - Date.parse(at)
@@ -98,7 +118,8 @@ export function ageText (style: Style, at: string | null, now = Date.now()): str
 }
 
 export const reasonOption = {
-  kind: 'text', value: 'TEXT',
+  kind: 'text',
+  value: 'TEXT',
   about: 'Reason, recorded in the log.'
 } as const
 export const yesOption = { kind: 'flag', short: 'y', about: 'Skip confirmation.' } as const
@@ -114,7 +135,7 @@ const POLL_MS = 500
  *
  * @param exit - returns the exit code for the latest result
  */
-export async function showOrWatch (
+export async function showOrWatch(
   context: Context,
   ask: () => Promise<Result>,
   exit: () => ExitCode = () => EXIT.ok
@@ -142,5 +163,6 @@ export async function showOrWatch (
 }
 
 export const dryRunOption = {
-  kind: 'flag', about: 'Show what would happen, without changing anything.'
+  kind: 'flag',
+  about: 'Show what would happen, without changing anything.'
 } as const

@@ -16,22 +16,23 @@ export type WriteContent = (content: Uint8Array | string) => Promise<void>
  *
  * @throws {HivemindError} HIVE_CLI_USAGE for binary content and a terminal
  */
-export function standardOutput ({ io }: Context, form: 'binary' | 'text'): WriteContent {
+export function standardOutput({ io }: Context, form: 'binary' | 'text'): WriteContent {
   const isTerminal = io.stdout.isTTY === true
   if (form === 'binary' && isTerminal)
     throw usageError('the content is binary, and stdout is a terminal', 'Name a file, or send it into a pipe.')
   io.cleansUp = true // Otherwise a reader that has gone away would end the command with the exit code 0.
   const stream = io.stdout as NodeJS.WritableStream
-  return async content => await new Promise((resolve, reject) => {
-    stream.write(isTerminal ? terminalText(String(content)) : content, error => {
-      if (error == null) resolve()
-      else reject(new HivemindError(errorOf('HIVE_CLI_OUTPUT', `cannot write to stdout: ${error.message}`)))
+  return async content =>
+    await new Promise((resolve, reject) => {
+      stream.write(isTerminal ? terminalText(String(content)) : content, error => {
+        if (error == null) resolve()
+        else reject(new HivemindError(errorOf('HIVE_CLI_OUTPUT', `cannot write to stdout: ${error.message}`)))
+      })
     })
-  })
 }
 
 /** Show the result of a command that has written a file; on stderr if stdout has the content. */
-export function showFileResult ({ output, progress }: Context, file: string, shown: Result): void {
+export function showFileResult({ output, progress }: Context, file: string, shown: Result): void {
   if (file !== STDOUT) output.show(shown)
   else {
     progress.clear()

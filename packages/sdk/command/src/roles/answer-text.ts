@@ -23,7 +23,10 @@ export interface AnswerText {
 }
 
 /** The rows with which one node has answered. `node` is null if only one node was asked. */
-export interface NodeList { readonly node: string | null, readonly rows: readonly unknown[] }
+export interface NodeList {
+  readonly node: string | null
+  readonly rows: readonly unknown[]
+}
 
 export const jsonText: AnswerText = {
   whole: answer => JSON.stringify(answer, null, 2),
@@ -34,8 +37,8 @@ export const jsonText: AnswerText = {
 export const isRow = (value: unknown): value is Row =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-function listIn (answer: unknown, field: string | undefined): readonly unknown[] {
-  const found = [answer].flat().flatMap(row => field !== undefined && isRow(row) ? [row[field]] : [])
+function listIn(answer: unknown, field: string | undefined): readonly unknown[] {
+  const found = [answer].flat().flatMap(row => (field !== undefined && isRow(row) ? [row[field]] : []))
   return found.filter(Array.isArray).flat()
 }
 
@@ -43,11 +46,13 @@ function listIn (answer: unknown, field: string | undefined): readonly unknown[]
 export const refusedIn = ({ problems }: Command, answer: unknown): readonly unknown[] => listIn(answer, problems)
 
 /** A line of a program's output. */
-export const outputLine = (value: unknown): string => escapeControls(
-  isRow(value) ? `${value['text']}${value['partial'] === true ? ' [line continues]' : ''}` : String(value), '\t'
-)
+export const outputLine = (value: unknown): string =>
+  escapeControls(
+    isRow(value) ? `${value['text']}${value['partial'] === true ? ' [line continues]' : ''}` : String(value),
+    '\t'
+  )
 
-export function answerTextOf (command: Command): AnswerText {
+export function answerTextOf(command: Command): AnswerText {
   const { name, columns, notes, format = name.endsWith(' show') ? 'fields' : 'json' } = command
   if (format === 'lines') return { whole: answer => [answer].flat().map(outputLine).join('\n'), line: outputLine }
   const isJson = columns.length === 0 && format === 'json'
@@ -57,23 +62,28 @@ export function answerTextOf (command: Command): AnswerText {
     return tableText([{ node: null, rows: [answer].flat() }], columns, style)
   }
   return {
-    whole (answer, style) {
+    whole(answer, style) {
       const refused = refusedIn(command, answer)
       const sentences = isJson ? [] : listIn(answer, notes).map(jsonText.line)
-      return [body(answer, style), ...sentences, ...refused.length === 0 ? [] : ['', fieldsText(refused, style)]]
-        .join('\n')
+      return [
+        body(answer, style),
+        ...sentences,
+        ...(refused.length === 0 ? [] : ['', fieldsText(refused, style)])
+      ].join('\n')
     },
-    line: value => columns.length > 0 && isRow(value)
-      ? printable(columns.map(column => cellText(value[column])).join('  '))
-      : jsonText.line(value),
-    showsProblem: answer => refusedIn(command, answer).length > 0 ||
+    line: value =>
+      columns.length > 0 && isRow(value)
+        ? printable(columns.map(column => cellText(value[column])).join('  '))
+        : jsonText.line(value),
+    showsProblem: answer =>
+      refusedIn(command, answer).length > 0 ||
       (columns.includes('problem') && [answer].flat().some(row => isRow(row) && cellText(row['problem']) !== '-')),
-    ...columns.length > 0 && { table: (lists, style) => tableText(lists, columns, style) },
-    ...isJson && { isJson }
+    ...(columns.length > 0 && { table: (lists, style) => tableText(lists, columns, style) }),
+    ...(isJson && { isJson })
   }
 }
 
-function cellText (value: unknown): string {
+function cellText(value: unknown): string {
   if (value === undefined || value === null || value === '') return '-'
   if (Array.isArray(value) && value.every(one => typeof one !== 'object')) return value.join(',') || '-'
   if (isRow(value) && Object.keys(value).length === 0) return '-'
@@ -81,14 +91,15 @@ function cellText (value: unknown): string {
 }
 
 /** Whether a value needs lines of its own: an object, a list of them, or a text of several lines. */
-const isBlock = (value: unknown): boolean => typeof value === 'string'
-  ? value.includes('\n')
-  : [value].flat().some(one => isRow(one) && Object.keys(one).length > 0)
+const isBlock = (value: unknown): boolean =>
+  typeof value === 'string'
+    ? value.includes('\n')
+    : [value].flat().some(one => isRow(one) && Object.keys(one).length > 0)
 
 const COLUMNS_MAX = 12
 
 /** Large objects with nested ones would make a line of hundreds of characters, so they follow one another. */
-function listText (rows: readonly Row[], style: Style): string {
+function listText(rows: readonly Row[], style: Style): string {
   const columns = [...new Set(rows.flatMap(Object.keys))]
   return columns.length > COLUMNS_MAX && rows.some(row => Object.values(row).some(isBlock))
     ? rows.map(row => fieldsText(row, style)).join('\n\n')
@@ -96,24 +107,35 @@ function listText (rows: readonly Row[], style: Style): string {
 }
 
 /** Names and values. A list of objects is a table, and what is nested follows below, indented. */
-function fieldsText (value: unknown, style: Style, leftOut?: string): string {
+function fieldsText(value: unknown, style: Style, leftOut?: string): string {
   if (Array.isArray(value) && value.length > 0 && value.every(isRow)) return listText(value, style)
   if (!isRow(value)) return cellText(value).trimEnd().split('\n').map(printable).join('\n')
   const entries = Object.entries(value).filter(([name]) => name !== leftOut)
-  const plain = entries.filter(([, one]) => !isBlock(one))
+  const plain = entries
+    .filter(([, one]) => !isBlock(one))
     .map(([name, one]) => [printable(name), printable(cellText(one))] as const)
-  const blocks = entries.filter(([, one]) => isBlock(one)).map(([name, one]) =>
-    `${paint(style, 'bold', printable(name))}\n${fieldsText(one, style).replace(/^(?=.)/gm, '  ')}`)
-  return [...plain.length === 0 ? [] : [fields(style, plain)], ...blocks].join('\n\n')
+  const blocks = entries
+    .filter(([, one]) => isBlock(one))
+    .map(
+      ([name, one]) => `${paint(style, 'bold', printable(name))}\n${fieldsText(one, style).replace(/^(?=.)/gm, '  ')}`
+    )
+  return [...(plain.length === 0 ? [] : [fields(style, plain)]), ...blocks].join('\n\n')
 }
 
-function tableText (lists: readonly NodeList[], columns: readonly string[], style: Style): string {
-  const titles = columns.map((title, at) => ({ title: title.toUpperCase(), ...at > 0 && { cut: true as const } }))
+function tableText(lists: readonly NodeList[], columns: readonly string[], style: Style): string {
+  const titles = columns.map((title, at) => ({ title: title.toUpperCase(), ...(at > 0 && { cut: true as const }) }))
   const isNamed = lists.some(({ node }) => node !== null)
-  return renderTable({
-    columns: isNamed ? [{ title: 'NODE' }, ...titles] : titles,
-    rows: lists.flatMap(({ node, rows }) => rows.map(row =>
-      [...node === null ? [] : [node], ...columns.map(column => cellText((row as Row | null)?.[column]))])),
-    empty: 'none'
-  }, style)
+  return renderTable(
+    {
+      columns: isNamed ? [{ title: 'NODE' }, ...titles] : titles,
+      rows: lists.flatMap(({ node, rows }) =>
+        rows.map(row => [
+          ...(node === null ? [] : [node]),
+          ...columns.map(column => cellText((row as Row | null)?.[column]))
+        ])
+      ),
+      empty: 'none'
+    },
+    style
+  )
 }

@@ -7,7 +7,9 @@ import type { Result } from '../terminal/output.ts'
 import { type AnswerText, isRow, jsonText, type NodeList } from './answer-text.ts'
 
 export const onOption = {
-  kind: 'text', value: 'NODE', about: 'Ask the role on this node, or on all: each answer then has the name of its node.'
+  kind: 'text',
+  value: 'NODE',
+  about: 'Ask the role on this node, or on all: each answer then has the name of its node.'
 } as const
 
 /** How the role was asked. */
@@ -18,7 +20,8 @@ type Asked = Pick<RoleRequest, 'on' | 'reason' | 'dryRun'>
  * gains the log position of its write, but its own fields take precedence.
  */
 export const answerResult = (
-  { kind, item: { answer, written, fromLog }, meta }: Reply<'role-ask'>, text: AnswerText
+  { kind, item: { answer, written, fromLog }, meta }: Reply<'role-ask'>,
+  text: AnswerText
 ): Result => ({
   kind,
   meta,
@@ -30,11 +33,17 @@ export const answerResult = (
 
 export const fromLogNote = (role: string): string => `(the role ${role} does not answer; this is what the log says)`
 
-export async function showAnswer (
-  context: Context, answer: RoleReply, asked: Asked, text: AnswerText = jsonText
+export async function showAnswer(
+  context: Context,
+  answer: RoleReply,
+  asked: Asked,
+  text: AnswerText = jsonText
 ): Promise<ExitCode> {
   if (answer.type === 'stream') return await showRows(context, answer.rows, asked, text)
-  const { item: { role, written, fromLog }, meta } = answer.reply
+  const {
+    item: { role, written, fromLog },
+    meta
+  } = answer.reply
   context.output.show(answerResult(answer.reply, text))
   showOutcome(context, written, asked, text, text.showsProblem?.(answer.reply.item.answer))
   if (fromLog === true) context.progress.hint(fromLogNote(role))
@@ -43,8 +52,11 @@ export async function showAnswer (
 }
 
 /** The last line of a write, as the core's commands print it. */
-function showOutcome (
-  { output, progress }: Context, written: Written | undefined, { dryRun, reason }: Asked, { isJson }: AnswerText,
+function showOutcome(
+  { output, progress }: Context,
+  written: Written | undefined,
+  { dryRun, reason }: Asked,
+  { isJson }: AnswerText,
   hasProblem = false
 ): void {
   if (dryRun !== true && written === undefined) {
@@ -59,8 +71,11 @@ function showOutcome (
 }
 
 /** Print the rows of a streamed answer as they arrive. With `-o json`, collect them into one document. */
-async function showRows (
-  context: Context, rows: AsyncIterable<RoleAnswerRow>, asked: Asked, text: AnswerText
+async function showRows(
+  context: Context,
+  rows: AsyncIterable<RoleAnswerRow>,
+  asked: Asked,
+  text: AnswerText
 ): Promise<ExitCode> {
   const { output, progress } = context
   const isAll = asked.on === 'all'
@@ -90,4 +105,4 @@ async function showRows (
   return EXIT.partial
 }
 
-const byNode = (one: NodeList, other: NodeList): number => String(one.node) < String(other.node) ? -1 : 1
+const byNode = (one: NodeList, other: NodeList): number => (String(one.node) < String(other.node) ? -1 : 1)

@@ -11,12 +11,12 @@ type Row = Pick<Resource, 'id' | 'kind' | 'name' | 'definition' | 'tags' | 'pare
 
 /** What the hook `losses` of `@hivemind/role` gets, as it is sent. */
 export type ProposedChange =
-  | { readonly type: 'resource', readonly before: Row | null, readonly after: Row | null }
-  | { readonly type: 'settings', readonly config: Json }
-  | { readonly type: 'disabled', readonly nodes: readonly string[], readonly isLast: boolean }
-  | { readonly type: 'stop', readonly node: string, readonly withAgent: boolean }
-  | { readonly type: 'node', readonly id: string, readonly name: string, readonly tags: Row['tags'] | null }
-  | { readonly type: 'secret', readonly name: string }
+  | { readonly type: 'resource'; readonly before: Row | null; readonly after: Row | null }
+  | { readonly type: 'settings'; readonly config: Json }
+  | { readonly type: 'disabled'; readonly nodes: readonly string[]; readonly isLast: boolean }
+  | { readonly type: 'stop'; readonly node: string; readonly withAgent: boolean }
+  | { readonly type: 'node'; readonly id: string; readonly name: string; readonly tags: Row['tags'] | null }
+  | { readonly type: 'secret'; readonly name: string }
 
 const LOSSES_ASK = 'hivemind-losses'
 const QUERY_MS = 5_000
@@ -24,34 +24,49 @@ const QUERY_MS = 5_000
 const TRIAL_MS = 60_000
 
 /** Send a request as a dry run. If the role refuses it, the real request will tell why. */
-export async function lossesOfAsk (
-  context: Context, { role, ask, input = {}, on, reason }: Pick<RoleRequest, 'role' | 'ask' | 'input' | 'on' | 'reason'>
+export async function lossesOfAsk(
+  context: Context,
+  { role, ask, input = {}, on, reason }: Pick<RoleRequest, 'role' | 'ask' | 'input' | 'on' | 'reason'>
 ): Promise<readonly string[]> {
   const client = await context.client()
   const args = { params: { name: role, ask }, body: { input: input as Json, on, reason, dryRun: true } }
-  return await client.call('role-ask', args, { deadlineMs: TRIAL_MS, signal: context.io.stop })
-    .then(({ item }) => item.losses ?? [], (error: unknown) => withoutAnswer(context, role, error))
+  return await client.call('role-ask', args, { deadlineMs: TRIAL_MS, signal: context.io.stop }).then(
+    ({ item }) => item.losses ?? [],
+    (error: unknown) => withoutAnswer(context, role, error)
+  )
 }
 
 /** Ask a holder of the role about up to 100 changes. */
-export async function lossesOfChanges (
-  context: Context, role: string, changes: readonly ProposedChange[]
+export async function lossesOfChanges(
+  context: Context,
+  role: string,
+  changes: readonly ProposedChange[]
 ): Promise<readonly string[]> {
   const client = await context.client()
   // Definitions and settings may be confidential, so they travel in the body of a dry run, and not in a URL.
   const dryRun = changes.some(({ type }) => type === 'resource' || type === 'settings')
   try {
     const reply = await client.askRole({
-      role, ask: LOSSES_ASK, input: { changes }, reads: true, dryRun, deadlineMs: QUERY_MS, signal: context.io.stop
+      role,
+      ask: LOSSES_ASK,
+      input: { changes },
+      reads: true,
+      dryRun,
+      deadlineMs: QUERY_MS,
+      signal: context.io.stop
     })
     const answer = reply.type === 'reply' ? reply.reply.item.answer : null
     return Array.isArray(answer) ? answer.map(String) : []
-  } catch (error) { return withoutAnswer(context, role, error) }
+  } catch (error) {
+    return withoutAnswer(context, role, error)
+  }
 }
 
 /** As `lossesOfChanges`, but it wakes no shipped role that lacks the hook, and waits for none that runs nowhere. */
-export async function lossesOfRole (
-  context: Context, { name, source, holding }: Role, changes: readonly ProposedChange[]
+export async function lossesOfRole(
+  context: Context,
+  { name, source, holding }: Role,
+  changes: readonly ProposedChange[]
 ): Promise<readonly string[]> {
   if (changes.length === 0 || !holding.some(({ reachable }) => reachable)) return []
   const shipped = (await import('@hivemind/catalogue')).shippedRoleOf(name, source)
@@ -63,8 +78,11 @@ export async function lossesOfRole (
  *
  * @param written - the fields that the write sets; null for a removal
  */
-export async function lossesOfWrite (
-  context: Context, roles: readonly Role[], before: Row | null, written: Partial<Row> | null
+export async function lossesOfWrite(
+  context: Context,
+  roles: readonly Role[],
+  before: Row | null,
+  written: Partial<Row> | null
 ): Promise<readonly string[]> {
   const blank = { id: 'new', kind: '', name: '', definition: {}, tags: {}, parent: '', keys: [], version: 1 }
   const row = { ...blank, ...before, ...written }
@@ -76,7 +94,7 @@ export async function lossesOfWrite (
 const SILENT: ReadonlySet<string> = new Set(['HIVE_TIMEOUT', 'HIVE_BUSY', 'HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ENDED'])
 
 /** A role without the hook, or of an earlier release, refuses the request. That is not worth a word. */
-function withoutAnswer ({ io, progress }: Context, role: string, error: unknown): readonly string[] {
+function withoutAnswer({ io, progress }: Context, role: string, error: unknown): readonly string[] {
   throwIfInterrupted(io.stop, 'Run the command again.')
   if (!(error instanceof HivemindError)) throw error
   if (SILENT.has(error.code)) progress.hint(`(the role ${role} could not be asked what this takes away)`)

@@ -14,10 +14,17 @@ import { followSize, sizeOf } from './session.ts'
 
 export const noTtyOption = { kind: 'flag', short: 'T', about: 'Do not allocate a TTY.' } as const
 
-export interface PipeOptions { readonly on: string | undefined, readonly noTty?: boolean }
+export interface PipeOptions {
+  readonly on: string | undefined
+  readonly noTty?: boolean
+}
 
-export async function runPipe (
-  context: Context, role: string, command: PipeCommand, input: unknown, { on, noTty = false }: PipeOptions
+export async function runPipe(
+  context: Context,
+  role: string,
+  command: PipeCommand,
+  input: unknown,
+  { on, noTty = false }: PipeOptions
 ): Promise<ExitCode> {
   context.calls.skipWait() // A session has had its effect when it ends.
   const { io } = context
@@ -35,9 +42,11 @@ export async function runPipe (
       await write(io[name], bytes)
     })
     if (code !== undefined) return code
-    throw new HivemindError(errorOf('HIVE_CLI_ROLE', `the connection to ${program.node} ended before the program`, {
-      changed: 'unknown'
-    }))
+    throw new HivemindError(
+      errorOf('HIVE_CLI_ROLE', `the connection to ${program.node} ended before the program`, {
+        changed: 'unknown'
+      })
+    )
   } catch (error) {
     throwIfInterrupted(io.stop, 'The program is ended.')
     ended.signal.throwIfAborted()
@@ -50,7 +59,7 @@ export async function runPipe (
 }
 
 /** Put the terminal into raw mode, and report changes of its size. @returns a function that restores the terminal */
-function takeTerminal (io: CommandIo, modes: TerminalModes, { note }: RemoteProgram): () => void {
+function takeTerminal(io: CommandIo, modes: TerminalModes, { note }: RemoteProgram): () => void {
   const unfollow = followSize(io, note)
   io.stdin.setRawMode?.(true)
   return () => {
@@ -61,7 +70,7 @@ function takeTerminal (io: CommandIo, modes: TerminalModes, { note }: RemoteProg
 }
 
 /** Write bytes unchanged to a real stream. Other sinks, such as those of tests, only take text. */
-async function write (sink: Sink, bytes: Buffer): Promise<void> {
+async function write(sink: Sink, bytes: Buffer): Promise<void> {
   if (!(sink instanceof Writable)) sink.write(bytes.toString())
   else if (!(sink as Writable).write(bytes)) await once(sink, 'drain')
 }

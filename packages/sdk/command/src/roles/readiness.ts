@@ -20,7 +20,7 @@ export interface Readiness {
 }
 
 /** Decide whether a role is ready. Pure. @param nodes - its holders; those that do not answer have a `problem` */
-export function readinessOf (role: Role, nodes: readonly RoleNode[]): Readiness {
+export function readinessOf(role: Role, nodes: readonly RoleNode[]): Readiness {
   const { name, holders, holdingCount, bootstrapRequires, unmet, revision, source } = role
   const awaited = bootstrapRequires.filter(capability => unmet.includes(capability))
   if (awaited.length > 0)
@@ -44,7 +44,7 @@ export function readinessOf (role: Role, nodes: readonly RoleNode[]): Readiness 
   return judgeUnready(name, unready)
 }
 
-function judgeUnready (name: string, unready: readonly RoleNode[]): Readiness {
+function judgeUnready(name: string, unready: readonly RoleNode[]): Readiness {
   const [secret] = unready.map(secretAwaitedOn)
   if (secret !== undefined && unready.every(row => secretAwaitedOn(row) !== undefined))
     return {
@@ -54,7 +54,8 @@ function judgeUnready (name: string, unready: readonly RoleNode[]): Readiness {
     }
   const failing = unready.filter(({ here }) => here !== null && (here.problem !== '' || here.crashes > 0))
   // A role that has finished reconciling and is still not ready waits for a change in the cluster.
-  const isIdle = unready.length > 0 &&
+  const isIdle =
+    unready.length > 0 &&
     unready.every(({ here }) => here?.state === 'working' && here.reconciledIndex > 0 && here.reconcilingMs === 0)
   return {
     state: failing.length > 0 ? 'failing' : isIdle ? 'absent' : 'starting',
@@ -79,9 +80,10 @@ const namesOf = (nodes: readonly RoleNode[]): string =>
   nodes.length > 5 ? `${nodes.length} nodes` : nodes.map(({ node }) => node).join(', ')
 
 /** Read a role and its state on each holder. `nodes` is null for an agent of 0.1.0, which cannot ask holders. */
-export async function readRoleNodes (
-  client: Client, name: string
-): Promise<{ role: Role, nodes: readonly RoleNode[] | null }> {
+export async function readRoleNodes(
+  client: Client,
+  name: string
+): Promise<{ role: Role; nodes: readonly RoleNode[] | null }> {
   const { item: role } = await client.call('role-show', { params: { name } })
   try {
     return { role, nodes: (await client.call('role-nodes', { params: { name } })).items }
@@ -101,20 +103,26 @@ export async function readRoleNodes (
  * @param unneeded - system packages that are not worth a hint
  * @returns ok if the role is ready, or waits for a later command; partial if it fails; timeout if it is still starting
  */
-export async function awaitReady (
-  context: Context, { name, revision, on }: Pick<Role, 'name' | 'revision'> & { readonly on?: string },
-  waitMs: number, unneeded: readonly string[] = []
+export async function awaitReady(
+  context: Context,
+  { name, revision, on }: Pick<Role, 'name' | 'revision'> & { readonly on?: string },
+  waitMs: number,
+  unneeded: readonly string[] = []
 ): Promise<ExitCode> {
-  const { progress, io: { stop } } = context
+  const {
+    progress,
+    io: { stop }
+  } = context
   const client = await context.client()
   const beganMs = performance.now()
-  for (let [state, sinceMs] = ['', beganMs]; ;) {
+  for (let [state, sinceMs] = ['', beganMs]; ; ) {
     const read = on === undefined ? readRoleNodes(client, name) : readRoleOn(client, name, on)
-    const { role = null, nodes = [] } = await read.catch(ignoreTemporary) ?? {}
+    const { role = null, nodes = [] } = (await read.catch(ignoreTemporary)) ?? {}
     if (nodes === null) return EXIT.ok
-    const verdict: Readiness = role === null || role.revision < revision
-      ? { state: 'starting', isFinal: false, lines: [`the agent does not tell how ${name} is`] }
-      : lossOf(role, on) ?? readinessOf(role, nodes)
+    const verdict: Readiness =
+      role === null || role.revision < revision
+        ? { state: 'starting', isFinal: false, lines: [`the agent does not tell how ${name} is`] }
+        : (lossOf(role, on) ?? readinessOf(role, nodes))
     const nowMs = performance.now()
     if (verdict.state !== state) [state, sinceMs] = [verdict.state, nowMs]
     if (verdict.isFinal || (state !== 'starting' && nowMs - sinceMs > SETTLE_MS) || nowMs - beganMs > waitMs)
@@ -125,36 +133,41 @@ export async function awaitReady (
   }
 }
 
-async function readRoleOn (client: Client, name: string, on: string): ReturnType<typeof readRoleNodes> {
+async function readRoleOn(client: Client, name: string, on: string): ReturnType<typeof readRoleNodes> {
   const { item: role } = await client.call('role-show', { params: { name } })
   if (lossOf(role, on) !== null) return { role, nodes: [] }
   return { role, nodes: (await client.call('role-nodes', { params: { name }, query: { on } })).items }
 }
 
 /** The awaited node has lost the role, or is lost itself. That is not final, because the agent's state may lag. */
-function lossOf ({ name, holders, holding }: Role, on: string | undefined): Readiness | null {
+function lossOf({ name, holders, holding }: Role, on: string | undefined): Readiness | null {
   const holder = holding.find(one => one.name === on)
   if (on === undefined || (holder?.reachable ?? holders === 0)) return null
-  const line = holder === undefined
-    ? `${name} did not stay on ${on}. See why: hivemind role logs ${name} --on ${on}`
-    : `${on} is unreachable`
+  const line =
+    holder === undefined
+      ? `${name} did not stay on ${on}. See why: hivemind role logs ${name} --on ${on}`
+      : `${on} is unreachable`
   return { state: 'failing', isFinal: false, lines: [line] }
 }
 
 /** Ignore a temporary error, such as one during an election, and rethrow any other. */
-function ignoreTemporary (error: unknown): null {
+function ignoreTemporary(error: unknown): null {
   if (error instanceof HivemindError && error.details.retry !== 'no') return null
   throw error
 }
 
-function installHints (nodes: readonly RoleNode[], unneeded: readonly string[]): string[] {
+function installHints(nodes: readonly RoleNode[], unneeded: readonly string[]): string[] {
   const missingOn = ({ here }: RoleNode): string[] =>
     (here?.missingPackages ?? []).filter(one => !unneeded.includes(one))
-  return [...Map.groupBy(nodes.filter(node => missingOn(node).length > 0), node => installLine(missingOn(node)))]
-    .map(([line, rows]) => `system packages are missing on ${namesOf(rows)}; run there: ${line}`)
+  return [
+    ...Map.groupBy(
+      nodes.filter(node => missingOn(node).length > 0),
+      node => installLine(missingOn(node))
+    )
+  ].map(([line, rows]) => `system packages are missing on ${namesOf(rows)}; run there: ${line}`)
 }
 
-function report ({ progress }: Context, name: string, { state, lines }: Readiness, hints: readonly string[]): ExitCode {
+function report({ progress }: Context, name: string, { state, lines }: Readiness, hints: readonly string[]): ExitCode {
   const isFine = state === 'ready' || state === 'absent'
   for (const line of lines) progress[state === 'ready' ? 'done' : isFine ? 'hint' : 'failed'](line)
   for (const hint of hints) progress.hint(hint)

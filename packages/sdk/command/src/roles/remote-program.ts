@@ -28,8 +28,11 @@ export interface RemoteProgram {
   readonly read: (show: Show) => Promise<ExitCode | undefined>
 }
 
-export async function startProgram (
-  context: Context, role: string, command: PipeCommand, input: unknown,
+export async function startProgram(
+  context: Context,
+  role: string,
+  command: PipeCommand,
+  input: unknown,
   options: SendOptions & { readonly signal: AbortSignal }
 ): Promise<RemoteProgram> {
   if (command.pipe.tunnel === true) {
@@ -48,33 +51,41 @@ export async function startProgram (
     return answer.type === 'reply' ? answer.reply.item.answer : null
   }
   return {
-    node, note: send, feed: async stdin => await feedByAsks(stdin, send), read: async show => await readRows(rows, show)
+    node,
+    note: send,
+    feed: async stdin => await feedByAsks(stdin, send),
+    read: async show => await readRows(rows, show)
   }
 }
 
 const throughTunnel = (tunnel: Tunnel): RemoteProgram => ({
   node: tunnel.peer,
   note: async value => tunnel.note(value),
-  async feed (input) {
+  async feed(input) {
     for await (const chunk of input) {
       if (tunnel.signal.aborted) return
       await new Promise(resolve => tunnel.data.write(chunk, resolve)) // `read` reports a failure.
     }
     tunnel.data.end()
   },
-  async read (show) {
-    const outputs = [['stdout', tunnel.data], ['stderr', tunnel.stderr]] as const
-    await Promise.all(outputs.map(async ([name, lane]) => {
-      for await (const bytes of lane.iterator({ destroyOnReturn: false })) await show(name, bytes as Buffer)
-    }))
+  async read(show) {
+    const outputs = [
+      ['stdout', tunnel.data],
+      ['stderr', tunnel.stderr]
+    ] as const
+    await Promise.all(
+      outputs.map(async ([name, lane]) => {
+        for await (const bytes of lane.iterator({ destroyOnReturn: false })) await show(name, bytes as Buffer)
+      })
+    )
     return exitCodeIn(await tunnel.result)
   }
 })
 
-async function feedByAsks (input: Input, send: Send): Promise<void> {
+async function feedByAsks(input: Input, send: Send): Promise<void> {
   for await (const chunk of input) {
     const bytes = Buffer.from(chunk as string)
-    for (let at = 0; at < bytes.length;) {
+    for (let at = 0; at < bytes.length; ) {
       // A part is sent again if the program's buffer is full. This loop does not spin, because the role first waits for
       // free space.
       const answer = await send({ data: bytes.subarray(at, at + PART_BYTES).toString('base64') })
@@ -84,7 +95,7 @@ async function feedByAsks (input: Input, send: Send): Promise<void> {
   await send({ end: true })
 }
 
-async function readRows (rows: AsyncIterable<RoleAnswerRow>, show: Show): Promise<ExitCode | undefined> {
+async function readRows(rows: AsyncIterable<RoleAnswerRow>, show: Show): Promise<ExitCode | undefined> {
   for await (const row of rows) {
     const value = valueIn(row)
     const code = exitCodeIn(value)

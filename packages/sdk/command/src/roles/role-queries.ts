@@ -17,8 +17,11 @@ export interface Envelope<Answer> {
 type Input = Readonly<Record<string, unknown>>
 
 /** Send a read-only query to a role. */
-export async function queryRole<Answer> (
-  client: Client, name: string, ask: string, input: Input = {}
+export async function queryRole<Answer>(
+  client: Client,
+  name: string,
+  ask: string,
+  input: Input = {}
 ): Promise<Envelope<Answer>> {
   const query = { input: JSON.stringify(input) }
   const { kind, item, meta } = await client.call('role-look', { params: { name, ask }, query })
@@ -26,8 +29,11 @@ export async function queryRole<Answer> (
 }
 
 /** Send a request that may change something to a role. */
-export async function askRole<Answer> (
-  client: Client, name: string, ask: string, input: Input
+export async function askRole<Answer>(
+  client: Client,
+  name: string,
+  ask: string,
+  input: Input
 ): Promise<Envelope<Answer>> {
   const body = { input: JSON.parse(JSON.stringify(input)) as Record<string, never> }
   const { kind, item, meta } = await client.call('role-ask', { params: { name, ask }, body })
@@ -35,7 +41,7 @@ export async function askRole<Answer> (
 }
 
 /** The names of the holders of a role, the reachable ones first. Empty if the agent's own node runs the role. */
-export async function holdersElsewhere (client: Client, name: string): Promise<readonly string[]> {
+export async function holdersElsewhere(client: Client, name: string): Promise<readonly string[]> {
   const role = (await client.call('role-list')).items.find(one => one.name === name)
   if (role?.here !== null) return []
   return role.holding.toSorted((one, other) => Number(other.reachable) - Number(one.reachable)).map(one => one.name)
@@ -47,10 +53,17 @@ const WRITE_DEADLINE_MS = 60_000
 export type AskOptions = Pick<RoleRequest, 'reason' | 'dryRun' | 'reads'>
 
 /** Send a request to a role that has one holder, and return its answer. */
-export async function askHolder<Answer> (
-  context: Context, role: string, ask: string, input: unknown, options: AskOptions = {}
+export async function askHolder<Answer>(
+  context: Context,
+  role: string,
+  ask: string,
+  input: unknown,
+  options: AskOptions = {}
 ): Promise<Answer> {
-  const { globals: { timeout }, io: { stop: signal } } = context
+  const {
+    globals: { timeout },
+    io: { stop: signal }
+  } = context
   const deadlineMs = options.reads === true ? timeout : Math.max(timeout, WRITE_DEADLINE_MS)
   const reply = await (await context.client()).askRole({ role, ask, input, signal, deadlineMs, ...options })
   if (reply.type === 'reply') return reply.reply.item.answer as Answer
@@ -58,15 +71,19 @@ export async function askHolder<Answer> (
 }
 
 /** Something that a role advises against, although it may be no problem yet. */
-export interface Warning { readonly object: string, readonly cause: string, readonly remedy: string }
+export interface Warning {
+  readonly object: string
+  readonly cause: string
+  readonly remedy: string
+}
 
 const WARNINGS_DEADLINE_MS = 3_000
 
 /** @returns no warnings if the role is off, does not answer, or is of release 0.1.2; other checks report that */
-export async function askWarnings (client: Client, role: string): Promise<readonly Warning[]> {
+export async function askWarnings(client: Client, role: string): Promise<readonly Warning[]> {
   try {
     const reply = await client.askRole({ role, ask: 'warnings', reads: true, deadlineMs: WARNINGS_DEADLINE_MS })
-    return reply.type === 'reply' ? reply.reply.item.answer as unknown as readonly Warning[] : []
+    return reply.type === 'reply' ? (reply.reply.item.answer as unknown as readonly Warning[]) : []
   } catch (error) {
     if (error instanceof HivemindError) return []
     throw error
@@ -80,7 +97,8 @@ const RETRY_MS = 300
 export const hasMoved = (error: unknown): boolean =>
   error instanceof HivemindError && error.code === 'HIVE_ROLE_REVOKED'
 
-export const isTransient = (error: unknown): boolean => error instanceof HivemindError &&
+export const isTransient = (error: unknown): boolean =>
+  error instanceof HivemindError &&
   (error.details.retry !== 'no' || error.details.changed === 'unknown' || hasMoved(error))
 
 /**
@@ -89,11 +107,13 @@ export const isTransient = (error: unknown): boolean => error instanceof Hivemin
  * @param abortHint - tells the user what state remains if Ctrl-C or the last error ends the command
  * @param request - is told whether an earlier attempt has failed
  */
-export async function withRetries<Result> (
-  { io: { stop }, progress }: Context, abortHint: string, request: (isRepeated: boolean) => Promise<Result>,
+export async function withRetries<Result>(
+  { io: { stop }, progress }: Context,
+  abortHint: string,
+  request: (isRepeated: boolean) => Promise<Result>,
   isWorthRetry = isTransient
 ): Promise<Result> {
-  for (let endMs: number | null = null; ;) {
+  for (let endMs: number | null = null; ; ) {
     try {
       return await request(endMs !== null)
     } catch (error) {

@@ -14,7 +14,7 @@ import { sendCommand } from './requests.ts'
 import { exitCodeIn, followSize, readSessionStart, sizeOf, valueIn } from './session.ts'
 
 /** Ctrl-], as for `virsh console` and telnet. */
-const LEAVE = 0x1D
+const LEAVE = 0x1d
 /** Bytes in one request. */
 const TYPED_MAX = 16_384
 /** Reading from a pipe pauses while more than this number of bytes is unsent. */
@@ -25,8 +25,12 @@ const LAST_KEYS_MS = 1_000
 type RoleCommand = RoleCommands['commands'][number]
 type Terminal = { readonly terminal: NonNullable<RoleCommand['terminal']> }
 
-export async function runTerminal (
-  context: Context, role: string, command: RoleCommand & Terminal, input: unknown, on?: string
+export async function runTerminal(
+  context: Context,
+  role: string,
+  command: RoleCommand & Terminal,
+  input: unknown,
+  on?: string
 ): Promise<ExitCode> {
   context.calls.skipWait() // A session has had its effect when it ends.
   const { io, progress } = context
@@ -41,14 +45,16 @@ export async function runTerminal (
   if (size !== undefined) await send({ size })
   const typed = new TypedInput(async text => await send({ text }))
   progress.hint(`Connected to ${title} on ${node}. Leave with ${io.stdin.isTTY === true ? 'Ctrl-]' : 'Ctrl-C'}.`)
-  const releases = [takeInput(io, typed, () => leave.abort()), ...size === undefined ? [] : [followSize(io, send)]]
-  const code = await show(rows, io).finally(() => { for (const release of releases) release() })
+  const releases = [takeInput(io, typed, () => leave.abort()), ...(size === undefined ? [] : [followSize(io, send)])]
+  const code = await show(rows, io).finally(() => {
+    for (const release of releases) release()
+  })
   if (typed.error !== null) throw typed.error
   progress.hint(signal.aborted ? `Left ${title}.` : `${title} has closed the connection.`)
   return code
 }
 
-async function show (rows: AsyncIterable<RoleAnswerRow>, { stdout }: CommandIo): Promise<ExitCode> {
+async function show(rows: AsyncIterable<RoleAnswerRow>, { stdout }: CommandIo): Promise<ExitCode> {
   const modes = new TerminalModes()
   let code: ExitCode = EXIT.ok
   try {
@@ -66,13 +72,16 @@ async function show (rows: AsyncIterable<RoleAnswerRow>, { stdout }: CommandIo):
 }
 
 /** Read what the user types. @returns a function that gives the terminal back */
-function takeInput ({ stdin }: CommandIo, typed: TypedInput, leave: () => void): () => void {
+function takeInput({ stdin }: CommandIo, typed: TypedInput, leave: () => void): () => void {
   const isTerminal = stdin.isTTY === true
   const take = (chunk: Buffer | string): void => {
     const bytes = Buffer.from(chunk as string)
     const end = isTerminal ? bytes.indexOf(LEAVE) : -1
     const sent = typed.send(end < 0 ? bytes : bytes.subarray(0, end))
-    void sent.then(() => { if (typed.error === null) stdin.resume(); else leave() })
+    void sent.then(() => {
+      if (typed.error === null) stdin.resume()
+      else leave()
+    })
     if (end >= 0) void Promise.race([sent, delay(LAST_KEYS_MS, undefined, { ref: false })]).then(leave)
     if (!isTerminal && typed.unsent > UNSENT_MAX) stdin.pause()
   }
@@ -94,18 +103,26 @@ class TypedInput {
   /** Why the rest cannot be sent. */
   error: unknown = null
 
-  constructor (request: (text: string) => Promise<unknown>) { this.#request = request }
+  constructor(request: (text: string) => Promise<unknown>) {
+    this.#request = request
+  }
 
-  get unsent (): number { return this.#bytes.length }
+  get unsent(): number {
+    return this.#bytes.length
+  }
 
   /** Never rejects. Resolves when everything is sent, or `error` is set. */
-  async send (bytes: Buffer): Promise<void> {
+  async send(bytes: Buffer): Promise<void> {
     this.#bytes = Buffer.concat([this.#bytes, bytes])
-    this.#sent = this.#sent.then(async () => await this.#sendAll()).catch((error: unknown) => { this.error ??= error })
+    this.#sent = this.#sent
+      .then(async () => await this.#sendAll())
+      .catch((error: unknown) => {
+        this.error ??= error
+      })
     await this.#sent
   }
 
-  async #sendAll (): Promise<void> {
+  async #sendAll(): Promise<void> {
     while (this.#bytes.length > 0 && this.error === null) {
       const text = this.#decoder.write(this.#bytes.subarray(0, TYPED_MAX))
       this.#bytes = this.#bytes.subarray(TYPED_MAX)

@@ -14,11 +14,14 @@ const POLL_MS = 200
  * @returns ok when it completes, partial when it stops
  * @throws {HivemindError} HIVE_CLI_WAIT_OVER, HIVE_CLI_INTERRUPTED; the update continues
  */
-export async function followUpdate (context: Context, name: string, waitMs: number | undefined): Promise<ExitCode> {
-  const { progress, io: { stop } } = context
+export async function followUpdate(context: Context, name: string, waitMs: number | undefined): Promise<ExitCode> {
+  const {
+    progress,
+    io: { stop }
+  } = context
   const hint = `The update continues. Watch it with: hivemind role update ${name}; or cancel it with --abort.`
   const end = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
-  for (let printed = ''; ;) {
+  for (let printed = ''; ; ) {
     const role = await readRole(context, name)
     if (role?.update === null) {
       progress.done(`${name} runs version ${role.version} on ${role.holdingCount} nodes`)
@@ -53,10 +56,10 @@ export const stoppedUpdateAdvice = (role: string, node: string): string =>
 /** A rollback changes the version in the log, but not the files at the path of the role. */
 export const codeNote = ({ version, source }: Role): string =>
   `The old code is not kept: version ${version} runs whatever is at ${source.at}. If you changed that in place, ` +
-    'restore it before you go back.'
+  'restore it before you go back.'
 
 /** Null when the agent has no answer now, such as during an election. */
-async function readRole (context: Context, name: string): Promise<Role | null> {
+async function readRole(context: Context, name: string): Promise<Role | null> {
   try {
     return (await (await context.client()).call('role-show', { params: { name } })).item
   } catch (error) {
@@ -65,7 +68,7 @@ async function readRole (context: Context, name: string): Promise<Role | null> {
   }
 }
 
-function progressText (role: Role | null): string {
+function progressText(role: Role | null): string {
   if (role?.update == null) return 'no answer'
   const { done, left, turn, version } = role.update
   return `${role.name} ${version}: ${done} of ${done + left} nodes done${turn === null ? '' : `, updating ${turn}`}`
@@ -75,7 +78,7 @@ function progressText (role: Role | null): string {
  * The shipped roles whose installed code differs from their entry in the log. New defaults of settings do not count,
  * because they apply without an update. Roles are checked one at a time, because each check starts a process.
  */
-export async function outdatedRoles (client: Client): Promise<readonly Role[]> {
+export async function outdatedRoles(client: Client): Promise<readonly Role[]> {
   const { items } = await client.call('role-list')
   const outdated: Role[] = []
   for (const role of items.filter(({ name, source }) => shippedRoleOf(name, source) !== undefined))
@@ -83,7 +86,9 @@ export async function outdatedRoles (client: Client): Promise<readonly Role[]> {
   return outdated
 }
 
-export async function isOutdated (client: Client, name: string): Promise<boolean> {
-  const { item: { differs } } = await client.call('role-describe', { params: { name } })
+export async function isOutdated(client: Client, name: string): Promise<boolean> {
+  const {
+    item: { differs }
+  } = await client.call('role-describe', { params: { name } })
   return differs.some(part => part !== 'config')
 }

@@ -16,7 +16,7 @@ export class TerminalModes {
   #last = ''
 
   /** Note the changes of mode in a piece of the program's output. */
-  follow (text: string): void {
+  follow(text: string): void {
     const all = this.#last + text
     for (const [, numbers = '', letter] of all.matchAll(MODES)) {
       for (const mode of numbers.split(';').map(number => number.slice(0, 4))) {
@@ -28,7 +28,7 @@ export class TerminalModes {
   }
 
   /** The escape sequences that restore the terminal. */
-  get undo (): string {
+  get undo(): string {
     return PLAIN_TEXT + [...this.#changed].map(mode => `\u001b[?${mode}${ON.has(mode) ? 'h' : 'l'}`).join('')
   }
 }

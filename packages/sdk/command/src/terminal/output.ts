@@ -17,7 +17,7 @@ export interface Result {
 }
 
 /** The versioned envelope of JSON output. */
-export function envelopeOf ({ kind, item, items, more, meta }: Result): Record<string, unknown> {
+export function envelopeOf({ kind, item, items, more, meta }: Result): Record<string, unknown> {
   return {
     apiVersion: API_VERSION,
     kind,
@@ -29,7 +29,7 @@ export function envelopeOf ({ kind, item, items, more, meta }: Result): Record<s
 }
 
 /** The complete output with a newline at the end, or an empty string. */
-export function formatted (shown: Result, form: Form, style: Style): string {
+export function formatted(shown: Result, form: Form, style: Style): string {
   if (form === 'json') return `${JSON.stringify(envelopeOf(shown), null, 2)}\n`
   if (form === 'ndjson') return (shown.items ?? [shown.item]).map(item => `${JSON.stringify(item)}\n`).join('')
   const text = shown.text(style)
@@ -47,11 +47,12 @@ export interface Output {
   readonly writeFile: (text: string) => void
 }
 
-export function outputTo (sink: Sink, form: Form, style: Style): Output {
+export function outputTo(sink: Sink, form: Form, style: Style): Output {
   let before = ''
   const redraw = (shown: Result): void => {
-    const text =
-      terminalText(form === 'table' ? formatted(shown, form, style) : `${JSON.stringify(envelopeOf(shown))}\n`)
+    const text = terminalText(
+      form === 'table' ? formatted(shown, form, style) : `${JSON.stringify(envelopeOf(shown))}\n`
+    )
     if (text === before) return
     const clear =
       form === 'table' && style.width !== null ? '\u001b[H\u001b[J' : before === '' || form !== 'table' ? '' : '\n'

@@ -8,7 +8,7 @@ const SPIN_MS = 100
 const REPEAT_MS = 10_000
 
 /** An error as text. */
-export function errorText (error: ErrorDetails, style: Style): string {
+export function errorText(error: ErrorDetails, style: Style): string {
   const outcome = error.changed === 'no' ? 'nothing was changed' : 'it is unknown whether anything was changed'
   const again = error.retry === 'yes' ? 'you can retry the same command' : 'a retry alone will not help'
   // A refused file or setup has a line for each reason. In other messages, a line end may be that of a hostile name.
@@ -23,61 +23,71 @@ export function errorText (error: ErrorDetails, style: Style): string {
 }
 
 /** An error as JSON. */
-export const errorJson = ({ code, message, hint, exit, changed, retry }: ErrorDetails): string => terminalText(
-  JSON.stringify({ apiVersion: API_VERSION, kind: 'Error', error: { code, message, hint, exit, changed, retry } }))
+export const errorJson = ({ code, message, hint, exit, changed, retry }: ErrorDetails): string =>
+  terminalText(
+    JSON.stringify({ apiVersion: API_VERSION, kind: 'Error', error: { code, message, hint, exit, changed, retry } })
+  )
 
 export class Progress {
   readonly style: Style
   readonly #sink: Sink
   readonly #form: Form
-  #step: { text: string, since: number, spokenAt: number, turn: number } | null = null
+  #step: { text: string; since: number; spokenAt: number; turn: number } | null = null
   #timer: NodeJS.Timeout | null = null
 
-  constructor (sink: Sink, form: Form, style: Style) {
+  constructor(sink: Sink, form: Form, style: Style) {
     this.#sink = sink
     this.#form = form
     this.style = style
   }
 
-  print (line: string): void {
+  print(line: string): void {
     this.#clear()
     this.#sink.write(`${terminalText(line)}\n`)
   }
 
-  hint (line: string): void { this.print(paint(this.style, 'dim', line)) }
+  hint(line: string): void {
+    this.print(paint(this.style, 'dim', line))
+  }
 
-  error (error: ErrorDetails): void {
+  error(error: ErrorDetails): void {
     this.clear()
     this.#sink.write(this.#form === 'table' ? `${errorText(error, this.style)}\n` : `${errorJson(error)}\n`)
   }
 
   /** Show the current step, until `done`, `failed` or another step. */
-  step (text: string): void {
+  step(text: string): void {
     const now = performance.now()
     if (this.#step?.text === text) return
     this.#step = { text, since: this.#step?.since ?? now, spokenAt: now, turn: this.#step?.turn ?? 0 }
-    this.#timer ??= setInterval(() => { this.#turn() }, SPIN_MS)
+    this.#timer ??= setInterval(() => {
+      this.#turn()
+    }, SPIN_MS)
     this.#turn()
   }
 
-  done (text: string): void { this.#end(paint(this.style, 'green', sign(this.style, 'done')), text) }
+  done(text: string): void {
+    this.#end(paint(this.style, 'green', sign(this.style, 'done')), text)
+  }
 
-  failed (text: string): void { this.#end(paint(this.style, 'red', sign(this.style, 'failed')), text) }
+  failed(text: string): void {
+    this.#end(paint(this.style, 'red', sign(this.style, 'failed')), text)
+  }
 
   /** End the current step without a message. */
-  clear (): void {
+  clear(): void {
     this.#clear()
     if (this.#timer !== null) clearInterval(this.#timer)
     this.#timer = null
     this.#step = null
   }
 
-  #end (mark: string, text: string): void {
+  #end(mark: string, text: string): void {
     this.clear()
     this.print(`${mark} ${printable(text)}`)
   }
 
-  #turn (): void {
+  #turn(): void {
     const step = this.#step
     if (step === null) return
     const now = performance.now()
@@ -86,12 +96,13 @@ export class Progress {
       this.#sink.write(`\r\u001b[K${text.slice(0, this.style.width - 1)}`)
     } else if (now - step.spokenAt >= REPEAT_MS) {
       step.spokenAt = now
-      this.#sink.write(`${sign(this.style, 'ellipsis')} ${printable(step.text)} ` +
-        `(${formatDuration(now - step.since)})\n`)
+      this.#sink.write(
+        `${sign(this.style, 'ellipsis')} ${printable(step.text)} ` + `(${formatDuration(now - step.since)})\n`
+      )
     }
   }
 
-  #clear (): void {
+  #clear(): void {
     if (this.#step !== null && this.style.width !== null) this.#sink.write('\r\u001b[K')
   }
 }

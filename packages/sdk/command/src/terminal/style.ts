@@ -26,7 +26,7 @@ export interface StyleOptions {
 const on = (text: string | undefined): boolean => text !== undefined && text !== '' && text !== '0'
 
 /** Detect the style of a stream. Disabling colors wins. Source: no-color.org, bixense.com/clicolors */
-export function styleOf (sink: Sink, { noColor, ascii, env }: StyleOptions): Style {
+export function styleOf(sink: Sink, { noColor, ascii, env }: StyleOptions): Style {
   const tty = sink.isTTY === true
   const dumb = env['TERM'] === 'dumb'
   const against = noColor || (env['NO_COLOR'] ?? '') !== '' || on(env['HIVEMIND_NO_COLOR'])
@@ -34,7 +34,7 @@ export function styleOf (sink: Sink, { noColor, ascii, env }: StyleOptions): Sty
   const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || ''
   return {
     colour: !against && (wanted || (tty && !dumb)),
-    width: tty ? sink.columns ?? 80 : null,
+    width: tty ? (sink.columns ?? 80) : null,
     ascii: ascii || dumb || locale === 'C' || locale === 'POSIX'
   }
 }
@@ -64,13 +64,13 @@ const SPINNER = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', 
 const SPINNER_ASCII = ['|', '/', '-', '\\'] as const
 
 /** A frame of the progress spinner. */
-export function spinner (style: Style, turn: number): string {
+export function spinner(style: Style, turn: number): string {
   const frames = style.ascii ? SPINNER_ASCII : SPINNER
   return frames[turn % frames.length] ?? ''
 }
 
 /** A progress bar of ten blocks. */
-export function bar (style: Style, share: number): string {
+export function bar(style: Style, share: number): string {
   const full = Math.round(Math.min(1, Math.max(0, share)) * 10)
   return (style.ascii ? '#' : '▰').repeat(full) + (style.ascii ? '.' : '▱').repeat(10 - full)
 }
@@ -82,4 +82,7 @@ const COLORS = new RegExp(`(\\u001b\\[(?:0|${Object.values(CODES).join('|')})m)`
 
 /** Escape all control characters except line ends, tabs and our own colors. JSON keeps its meaning. */
 export const terminalText = (lines: string): string =>
-  lines.split(COLORS).map((part, at) => at % 2 === 1 ? part : escapeControls(part, '\n\t')).join('')
+  lines
+    .split(COLORS)
+    .map((part, at) => (at % 2 === 1 ? part : escapeControls(part, '\n\t')))
+    .join('')

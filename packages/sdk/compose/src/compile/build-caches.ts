@@ -9,12 +9,17 @@ const FIELD = /^([\w-]+)=([^"\r\n]*)$/
 const PATH_FIELDS = ['src', 'dest']
 
 export const compileCaches = (build: Value, project: ProjectContext): BuildCache[] =>
-  (['from', 'to'] as const).flatMap(direction => build.get(`cache_${direction}`).oneOrMore().flatMap(item => {
-    const fields = fieldsOf(item, project)
-    return fields === undefined ? [] : [{ direction, fields }]
-  }))
+  (['from', 'to'] as const).flatMap(direction =>
+    build
+      .get(`cache_${direction}`)
+      .oneOrMore()
+      .flatMap(item => {
+        const fields = fieldsOf(item, project)
+        return fields === undefined ? [] : [{ direction, fields }]
+      })
+  )
 
-function fieldsOf (item: Value, { directory, sources }: ProjectContext): BuildCache['fields'] | undefined {
+function fieldsOf(item: Value, { directory, sources }: ProjectContext): BuildCache['fields'] | undefined {
   const text = item.text()
   if (!text) return undefined
   const fields = new Map<string, string>()

@@ -10,13 +10,13 @@ const { shape } = containerSpec
 const health = shape.healthCheck.unwrap().shape
 const sizes = containerSpec.pick({ memoryMiB: true, shmMiB: true, diskMiB: true })
 
-export function compileContainer (service: Value, isJob: boolean): Record<string, unknown> {
+export function compileContainer(service: Value, isJob: boolean): Record<string, unknown> {
   const text = (key: string, schema: z.ZodType): unknown =>
     service.get(key).checked(schema, service.get(key).text() || undefined)
   const entrypoint = wordsOf(service.get('entrypoint'))
   return {
     // An empty entry point is kept, because it removes that of the image.
-    ...entrypoint === undefined ? {} : { entrypoint },
+    ...(entrypoint === undefined ? {} : { entrypoint }),
     ...present({
       command: wordsOf(service.get('command')),
       runAs: text('user', shape.runAs),
@@ -35,48 +35,52 @@ export function compileContainer (service: Value, isJob: boolean): Record<string
   }
 }
 
-function wordsOf (value: Value): readonly string[] | undefined {
+function wordsOf(value: Value): readonly string[] | undefined {
   noteSecrets(value)
   return value.checked(shape.command, value.kind === 'list' ? value.texts() : value.parsed(splitWords))
 }
 
 /** Warn if a variable that looks like a secret is interpolated into a command, which is not stored as a secret. */
-function noteSecrets (value: Value): void {
+function noteSecrets(value: Value): void {
   const name = value.variables.find(variable => /PASS|.PWD|SECRET|TOKEN|KEY|AUTH/i.test(variable))
   if (name === undefined) return
-  value.note(`every viewer of the cluster can read this, with the value of ${name}; put that under "environment", ` +
-    `and write $$${name} in a command for a shell`)
+  value.note(
+    `every viewer of the cluster can read this, with the value of ${name}; put that under "environment", ` +
+      `and write $$${name} in a command for a shell`
+  )
 }
 
 /** The signals of Linux. Node lists those of this computer, which may be a Mac. */
 const SIGNALS = `HUP INT QUIT ILL TRAP ABRT IOT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM CHLD STKFLT CONT STOP TSTP
   TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO POLL PWR SYS`.split(/\s+/)
 
-function signalOf (value: Value): string | undefined {
+function signalOf(value: Value): string | undefined {
   const name = value.text()?.toUpperCase().replace(/^SIG/, '')
-  const isKnown = name === undefined || SIGNALS.includes(name) ||
+  const isKnown =
+    name === undefined ||
+    SIGNALS.includes(name) ||
     /^(RTMIN(\+[12]?\d)?|RTMAX(-[12]?\d)?|[1-9]|[1-5]\d|6[0-4])$/.test(name)
   return isKnown ? value.text() : value.reject('expected a signal such as SIGQUIT')
 }
 
-function stopSecondsOf (value: Value): number | undefined {
+function stopSecondsOf(value: Value): number | undefined {
   const seconds = value.seconds()
   if (seconds !== undefined && seconds < 1) value.note('a program has at least a second to end')
   return value.checked(shape.stopSeconds, seconds === undefined ? undefined : Math.max(1, Math.ceil(seconds)))
 }
 
-const RESTARTS = { 'no': 'no', 'on-failure': 'on-failure', 'always': 'always', 'unless-stopped': 'always' }
+const RESTARTS = { no: 'no', 'on-failure': 'on-failure', always: 'always', 'unless-stopped': 'always' }
 /** Under `deploy.restart_policy`, Compose also accepts the values of `restart`. */
 const SWARM_RESTARTS = { none: 'no', any: 'always', ...RESTARTS }
 
 const conditionOf = (service: Value): Value => service.get('deploy').get('restart_policy').get('condition')
 
-export function namesOnFailure (service: Value): boolean {
+export function namesOnFailure(service: Value): boolean {
   const value = [conditionOf(service), service.get('restart')].find(({ isGiven }) => isGiven)
   return value?.kind === 'scalar' && value.text()?.startsWith('on-failure') === true
 }
 
-function restartOf (service: Value, isJob: boolean): string | undefined {
+function restartOf(service: Value, isJob: boolean): string | undefined {
   const condition = conditionOf(service)
   const value = firstGiven(condition, service.get('restart'))
   const isCounted = /^on-failure:\d+$/.test(value.text() ?? '')
@@ -87,7 +91,7 @@ function restartOf (service: Value, isJob: boolean): string | undefined {
 }
 
 /** A value of 0 is left out, because Docker then takes the value of the image. */
-function healthCheckOf (check: Value): object | undefined {
+function healthCheckOf(check: Value): object | undefined {
   const time = (key: string, schema: z.ZodType): unknown =>
     check.get(key).checked(schema, check.get(key).seconds() || undefined)
   const interval = check.get('interval').seconds() || undefined
@@ -104,7 +108,7 @@ function healthCheckOf (check: Value): object | undefined {
   return Object.keys(fields).length === 0 ? undefined : fields
 }
 
-function testOf (test: Value): readonly string[] | undefined {
+function testOf(test: Value): readonly string[] | undefined {
   noteSecrets(test)
   const [form, ...words] = test.kind === 'list' ? test.texts() : test.isGiven ? ['CMD-SHELL', test.text() ?? ''] : []
   if (form === undefined) return undefined
@@ -114,7 +118,7 @@ function testOf (test: Value): readonly string[] | undefined {
   return test.checked(health.command, form === 'CMD' ? words : ['/bin/sh', '-c', ...words])
 }
 
-function limitsOf (service: Value): object {
+function limitsOf(service: Value): object {
   const resources = service.get('deploy').get('resources')
   // Reading the mapping makes `other-keys.ts` remark on each of its keys, instead of refusing it as a whole.
   resources.get('reservations')
@@ -131,7 +135,7 @@ function limitsOf (service: Value): object {
 }
 
 /** Turn Swarm's constraints on node labels into a selector of node tags. */
-function constraintsOf (list: Value): string | undefined {
+function constraintsOf(list: Value): string | undefined {
   const conditions = list.items().flatMap(item => {
     const text = item.text()?.replace(/\s/g, '') ?? ''
     if (text === 'node.platform.os==linux') return item.note('not used: all nodes run Linux') ?? []
@@ -143,35 +147,48 @@ function constraintsOf (list: Value): string | undefined {
   return list.checked(shape.nodeTags, [...new Set(conditions)].join(',') || undefined)
 }
 
-function extraHostsOf (hosts: Value): unknown {
-  return hosts.checked(shape.extraHosts, hosts.entries().flatMap(([name, value]) => value.oneOrMore().flatMap(one => {
-    const address = one.text()?.replace(/^\[(.*)\]$/, '$1')
-    if (address === 'host-gateway') return [] // `runtime.ts` compiles this entry.
-    return one.checked(shape.extraHosts, [{ name, address }]) ?? []
-  })))
+function extraHostsOf(hosts: Value): unknown {
+  return hosts.checked(
+    shape.extraHosts,
+    hosts.entries().flatMap(([name, value]) =>
+      value.oneOrMore().flatMap(one => {
+        const address = one.text()?.replace(/^\[(.*)\]$/, '$1')
+        if (address === 'host-gateway') return [] // `runtime.ts` compiles this entry.
+        return one.checked(shape.extraHosts, [{ name, address }]) ?? []
+      })
+    )
+  )
 }
 
-const capabilitiesOf = (list: Value): readonly string[] =>
-  [...new Set(list.texts().map(name => name.toUpperCase().replace(/^CAP_/, '')))]
+const capabilitiesOf = (list: Value): readonly string[] => [
+  ...new Set(list.texts().map(name => name.toUpperCase().replace(/^CAP_/, '')))
+]
 
 /** The privileges, capabilities and devices of a service. `mounts.ts` adds the paths of the node. */
-export function compileRights (service: Value): Record<string, unknown> {
+export function compileRights(service: Value): Record<string, unknown> {
   const [privileged, added, devices] = [service.get('privileged'), service.get('cap_add'), service.get('devices')]
   const rights = present({
     privileged: privileged.flag() || undefined,
     capAdd: added.checked(serviceRights.shape.capAdd, capabilitiesOf(added)),
-    devices: devices.checked(serviceRights.shape.devices,
-      [...new Map(devices.items().flatMap(deviceOf).map(device => [device.path, device])).values()])
+    devices: devices.checked(serviceRights.shape.devices, [
+      ...new Map(
+        devices
+          .items()
+          .flatMap(deviceOf)
+          .map(device => [device.path, device])
+      ).values()
+    ])
   })
   for (const [field, value] of Object.entries({ privileged, capAdd: added, devices }))
     if (field in rights) value.note('only an admin may apply this')
   return rights
 }
 
-function deviceOf (item: Value): ReadonlyArray<{ source: string, path: string }> {
-  const parts = item.kind === 'mapping'
-    ? ['source', 'target', 'permissions'].map(key => item.get(key).text())
-    : item.text()?.split(':') ?? []
+function deviceOf(item: Value): ReadonlyArray<{ source: string; path: string }> {
+  const parts =
+    item.kind === 'mapping'
+      ? ['source', 'target', 'permissions'].map(key => item.get(key).text())
+      : (item.text()?.split(':') ?? [])
   const [source = '', target, permissions] = /^[rwm]+$/.test(parts[1] ?? '') ? [parts[0], undefined, parts[1]] : parts
   if (!source.startsWith('/dev/')) return item.reject('expected a device file such as /dev/net/tun') ?? []
   if (permissions !== undefined && !(permissions.includes('r') && permissions.includes('w')))

@@ -24,13 +24,13 @@ const REMEDIES: Readonly<Record<string, string>> = {
   configs: 'give it a "file" or a "content"'
 }
 
-export function isExternal (definition: Value): boolean {
+export function isExternal(definition: Value): boolean {
   const external = definition.get('external')
   return external.kind === 'mapping' || external.flag() === true
 }
 
 /** The name in the cluster of an external volume or network. Older files have it below `external`. */
-export function externalNameOf (key: string, definition: Value): string {
+export function externalNameOf(key: string, definition: Value): string {
   const external = definition.get('external')
   const older = external.kind === 'mapping' ? external.get('name').text() : undefined
   return definition.get('name').text() ?? older ?? key
@@ -42,26 +42,29 @@ export class Definitions {
   readonly #all: ReadonlyMap<string, Value>
   readonly #used = new Set<Value>()
 
-  constructor (section: Value) {
+  constructor(section: Value) {
     this.#section = section.key
     this.#all = new Map(section.entries())
   }
 
-  has (name: string): boolean { return this.#all.has(name) }
+  has(name: string): boolean {
+    return this.#all.has(name)
+  }
 
   /** @param from - the value that refers to the entry, and is rejected if that does not exist */
-  use (name: string, from: Value): Value | undefined {
+  use(name: string, from: Value): Value | undefined {
     const definition = this.#all.get(name)
     if (definition === undefined)
       return from.reject(`"${name.slice(0, 80)}" is missing under "${this.#section}:" at the top of the file`)
     this.#used.add(definition)
     if (!(this.#section in REMEDIES) || !isExternal(definition)) return definition
     definition.settle()
-    return definition.get('external')
+    return definition
+      .get('external')
       .reject(`an application has only its own ${this.#section}; ${REMEDIES[this.#section]}`)
   }
 
-  noteUnused (): void {
+  noteUnused(): void {
     for (const definition of this.#all.values()) {
       if (this.#used.has(definition)) continue
       definition.note('no service uses it')
@@ -73,14 +76,14 @@ export class Definitions {
 export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 
 /** A long name keeps its beginning, and a digest tells it from others that begin alike. */
-export function shortLabelOf (name: string): string {
+export function shortLabelOf(name: string): string {
   const [label, { nameLengthMax }] = [labelOf(name), APPLICATION_LIMITS]
   if (label.length <= nameLengthMax || !/^[a-z0-9-]+$/.test(label)) return label
   return `${labelOf(label.slice(0, nameLengthMax - 7))}-${sha256(label).slice(0, 6)}`
 }
 
 /** Gives each name its label, and rejects two names with the same one. */
-export function labelsOf (entries: Iterable<readonly [string, Value]>): ReadonlyMap<string, string> {
+export function labelsOf(entries: Iterable<readonly [string, Value]>): ReadonlyMap<string, string> {
   const [labels, names] = [new Map<string, string>(), new Map<string, string>()]
   for (const [name, value] of entries) {
     const label = shortLabelOf(name)

@@ -1,6 +1,12 @@
 /** How clients reach a service: its published ports, and its routes, their settings and its pool under `x-hivemind`. */
 import {
-  type ApplicationSettings, checkedSettings, parseMatch, parseTestRequest, redirectUrl, type ServiceDraft, serviceDraft
+  type ApplicationSettings,
+  checkedSettings,
+  parseMatch,
+  parseTestRequest,
+  redirectUrl,
+  type ServiceDraft,
+  serviceDraft
 } from '@hivemind/contracts'
 import { type Port, pairPorts, parsePorts } from '../syntax/short-forms.ts'
 import type { Value } from './value.ts'
@@ -8,18 +14,26 @@ import type { Value } from './value.ts'
 const [HTTP_PORT, HTTPS_PORT, FIRST_UNPRIVILEGED_PORT] = [80, 443, 1_024]
 
 type Exposure = Pick<ServiceDraft, 'ports' | 'routes' | 'pool'>
-interface Listed extends Port { readonly item: Value }
+interface Listed extends Port {
+  readonly item: Value
+}
 type Published = Listed & { readonly published: number }
 
 /** Reads `auth`, and returns the name of its secret. */
 type UsersReader = (auth: Value) => string | undefined
 
-export function compileExposure (service: Value, hasHostNetwork: boolean, usersOf: UsersReader): Exposure {
+export function compileExposure(service: Value, hasHostNetwork: boolean, usersOf: UsersReader): Exposure {
   const own = service.get('x-hivemind')
   const [route, port, test, isPublic] = [own.get('route'), own.get('port'), own.get('test'), own.get('public').flag()]
-  const listed = service.get('ports').items().flatMap(item => portsOf(item).map(one => ({ ...one, item })))
-  const exposed = service.get('expose').items().flatMap(item => item.parsed(exposedPorts) ?? [])
-  const candidates = new Set([...listed, ...exposed].flatMap(one => one.protocol === 'tcp' ? [one.target] : []))
+  const listed = service
+    .get('ports')
+    .items()
+    .flatMap(item => portsOf(item).map(one => ({ ...one, item })))
+  const exposed = service
+    .get('expose')
+    .items()
+    .flatMap(item => item.parsed(exposedPorts) ?? [])
+  const candidates = new Set([...listed, ...exposed].flatMap(one => (one.protocol === 'tcp' ? [one.target] : [])))
   const settings = routeSettingsOf(own)
   const auth = usersOf(own.get('auth'))
   const defaults = { port, test, isPublic, auth, settings, candidates }
@@ -37,7 +51,7 @@ export function compileExposure (service: Value, hasHostNetwork: boolean, usersO
     else {
       item.note('port 80 of the balancers speaks HTTP, so this is the route for all hosts that have no other')
       const others = { host: '*', path: '/', port: target, test: testOf(test), public: isPublic ?? false }
-      routes.push(...checkedRoute(item, { ...others, ...auth !== undefined && { auth } }, settings))
+      routes.push(...checkedRoute(item, { ...others, ...(auth !== undefined && { auth }) }, settings))
     }
   }
   if (!route.isGiven && port.isGiven) port.reject('expected a "route" beside it')
@@ -51,9 +65,9 @@ export function compileExposure (service: Value, hasHostNetwork: boolean, usersO
 }
 
 /** A range under `expose` is skipped. It publishes nothing, so it may be longer than `parsePorts` allows. */
-const exposedPorts = (text: string): readonly Port[] => /^\d+-\d+(\/\w+)?$/.test(text) ? [] : parsePorts(text)
+const exposedPorts = (text: string): readonly Port[] => (/^\d+-\d+(\/\w+)?$/.test(text) ? [] : parsePorts(text))
 
-function portsOf (item: Value): readonly Port[] {
+function portsOf(item: Value): readonly Port[] {
   if (item.kind !== 'mapping') return item.parsed(parsePorts) ?? []
   const text = (key: string): string => item.get(key).text() ?? ''
   const [address, published, target] = [text('host_ip'), text('published'), text('target')]
@@ -62,7 +76,7 @@ function portsOf (item: Value): readonly Port[] {
 }
 
 /** The ports on which the balancers should listen, each once. */
-function publishable (listed: readonly Listed[]): readonly Published[] {
+function publishable(listed: readonly Listed[]): readonly Published[] {
   const chosen = new Map<string, Published>()
   for (const port of listed) {
     const { item, address, published, target, protocol } = port
@@ -82,7 +96,7 @@ function publishable (listed: readonly Listed[]): readonly Published[] {
   return [...chosen.values()]
 }
 
-const testOf = (value: Value): string => value.parsed(parseTestRequest) === undefined ? '' : value.text() ?? ''
+const testOf = (value: Value): string => (value.parsed(parseTestRequest) === undefined ? '' : (value.text() ?? ''))
 
 interface RouteDefaults {
   readonly port: Value
@@ -95,26 +109,27 @@ interface RouteDefaults {
 }
 
 /** Read one route: either a host with a path, or a mapping that has that under `route`, with its own settings. */
-function routesOf (item: Value, defaults: RouteDefaults, usersOf: UsersReader): Exposure['routes'] {
+function routesOf(item: Value, defaults: RouteDefaults, usersOf: UsersReader): Exposure['routes'] {
   const isLong = item.kind === 'mapping'
-  const setting = (key: 'port' | 'test'): Value => isLong && item.get(key).isGiven ? item.get(key) : defaults[key]
+  const setting = (key: 'port' | 'test'): Value => (isLong && item.get(key).isGiven ? item.get(key) : defaults[key])
   const name = isLong ? item.get('route') : item
   const match = name.isGiven ? name.parsed(parseMatch) : item.reject('expected a host name under "route"')
   const [only, second] = defaults.candidates
-  const port = setting('port').isGiven || (only !== undefined && second === undefined)
-    ? setting('port').number() ?? only
-    : item.reject('expected a "port" beside it, since "ports" and "expose" do not name exactly one')
+  const port =
+    setting('port').isGiven || (only !== undefined && second === undefined)
+      ? (setting('port').number() ?? only)
+      : item.reject('expected a "port" beside it, since "ports" and "expose" do not name exactly one')
   const isPublic = (isLong ? item.get('public').flag() : undefined) ?? defaults.isPublic
   const auth = (isLong ? usersOf(item.get('auth')) : undefined) ?? defaults.auth
-  const route = { ...match, port, test: testOf(setting('test')), public: isPublic, ...auth !== undefined && { auth } }
-  const settings = { ...defaults.settings, ...isLong && routeSettingsOf(item) }
+  const route = { ...match, port, test: testOf(setting('test')), public: isPublic, ...(auth !== undefined && { auth }) }
+  const settings = { ...defaults.settings, ...(isLong && routeSettingsOf(item)) }
   return match === undefined || port === undefined ? [] : checkedRoute(item, route, settings)
 }
 
 const redirects = (item: Value): boolean => item.kind === 'mapping' && item.get('redirect').isGiven
 
 /** A redirect reaches no replica, so of the settings of its service only `https` applies to it. */
-function redirectOf (item: Value, served: { port: number } | undefined, defaults: RouteDefaults): Exposure['routes'] {
+function redirectOf(item: Value, served: { port: number } | undefined, defaults: RouteDefaults): Exposure['routes'] {
   const [name, target] = [item.get('route'), item.get('redirect')]
   const match = name.isGiven ? name.parsed(parseMatch) : item.reject('expected a host name under "route"')
   const redirect = target.checked(redirectUrl, target.text())
@@ -123,14 +138,14 @@ function redirectOf (item: Value, served: { port: number } | undefined, defaults
   if (served === undefined) item.reject('expected another route in this list that leads to the service')
   if (match === undefined || redirect === undefined || served === undefined) return []
   const { https } = { ...defaults.settings, ...routeSettingsOf(item) }
-  return checkedRoute(item, { ...match, port: served.port, redirect }, { ...https && { https } })
+  return checkedRoute(item, { ...match, port: served.port, redirect }, { ...(https && { https }) })
 }
 
 /** A route without settings lacks the field, so that it equals what earlier releases have stored. */
 const checkedRoute = (item: Value, route: object, settings: ApplicationSettings): Exposure['routes'] =>
   item.checked(serviceDraft.shape.routes, [Object.keys(settings).length === 0 ? route : { ...route, settings }]) ?? []
 
-function poolOf (value: Value, routes: Exposure['routes']): Pick<Exposure, 'pool'> {
+function poolOf(value: Value, routes: Exposure['routes']): Pick<Exposure, 'pool'> {
   const pool = value.checked(serviceDraft.shape.pool, value.text())
   if (pool === undefined) return {}
   if (!routes.some(({ test }) => test !== '')) value.reject('a pool needs a "route" with a "test" for its machines')
@@ -160,10 +175,12 @@ const ROUTE_SETTINGS: Readonly<Record<string, RouteSetting>> = {
 const SETTING_KEYS: readonly string[] = Object.keys(ROUTE_SETTINGS)
 
 /** The route settings under `x-hivemind`. Each is checked by itself, so that an error has the line of its key. */
-function routeSettingsOf (mapping: Value): ApplicationSettings {
-  return Object.fromEntries(Object.entries(ROUTE_SETTINGS).flatMap(([key, [field, read]]) => {
-    const value = mapping.get(key)
-    const setting = value.isGiven ? read(value) : undefined
-    return setting === undefined ? [] : Object.entries(value.checked(checkedSettings, { [field]: setting }) ?? {})
-  }))
+function routeSettingsOf(mapping: Value): ApplicationSettings {
+  return Object.fromEntries(
+    Object.entries(ROUTE_SETTINGS).flatMap(([key, [field, read]]) => {
+      const value = mapping.get(key)
+      const setting = value.isGiven ? read(value) : undefined
+      return setting === undefined ? [] : Object.entries(value.checked(checkedSettings, { [field]: setting }) ?? {})
+    })
+  )
 }

@@ -30,7 +30,11 @@ export interface Mounts {
   readonly tmpfsOptions: Map<string, readonly string[]>
 }
 
-interface Target { readonly item: Value, readonly path: string, readonly readOnly: boolean }
+interface Target {
+  readonly item: Value
+  readonly path: string
+  readonly readOnly: boolean
+}
 
 const DOCKER_FILES = /\/(docker|podman|containerd)\.sock$|^\/var\/lib\/docker(\/|$)/
 /** These proxies ask Docker for the containers to which they pass requests. */
@@ -47,7 +51,7 @@ const VOLUME = serviceDraft.shape.volumes.unwrap().element
 
 const volumeNameOf = (prefix: string, path: string): string => volumeNameAt(prefix, path, sha256)
 
-function examine (path: string): 'missing' | 'empty' | 'folder' | 'file' | Error {
+function examine(path: string): 'missing' | 'empty' | 'folder' | 'file' | Error {
   try {
     const stats = statSync(path, { throwIfNoEntry: false })
     if (stats === undefined) return 'missing'
@@ -66,7 +70,7 @@ export class MountCompiler {
   /** Paths that some service mounts for writing. */
   readonly #written = new Set<string>()
 
-  constructor (services: readonly Value[], project: ProjectContext) {
+  constructor(services: readonly Value[], project: ProjectContext) {
     this.#project = project
     for (const { item, readOnly } of services.flatMap(service => targetsOf(service.get('volumes')))) {
       if (item.get('type').text() === 'bind' && !readOnly)
@@ -74,7 +78,7 @@ export class MountCompiler {
     }
   }
 
-  compile (name: string, service: Value, configs: SecretFiles['plainFiles']): Mounts {
+  compile(name: string, service: Value, configs: SecretFiles['plainFiles']): Mounts {
     const mounts: Mounts = {
       volumes: [],
       files: [],
@@ -105,7 +109,7 @@ export class MountCompiler {
     return mounts
   }
 
-  #addVolume (mounts: Mounts, target: Target, source: string, service: string, image: string): void {
+  #addVolume(mounts: Mounts, target: Target, source: string, service: string, image: string): void {
     if (source === '') {
       const name = volumeNameOf(service, target.path)
       target.item.note(`this is the volume ${name}, so the replicas stay on one node, and stop for an update`)
@@ -133,7 +137,7 @@ export class MountCompiler {
   }
 
   /** Compose calls a volume `PROJECT_KEY`. Such a `name` is its way to keep the data when the key changes. */
-  #readName (key: string, name: Value): void {
+  #readName(key: string, name: Value): void {
     if (!name.isGiven) return
     const [text, project = ''] = [name.text() ?? '', this.#project.lookup('COMPOSE_PROJECT_NAME')]
     const prefix = [`${project}_`, `${labelOf(project)}_`].find(one => text.startsWith(one))
@@ -142,7 +146,7 @@ export class MountCompiler {
     else if (other !== key) this.aliases.set(key, other)
   }
 
-  #addBind (mounts: Mounts, target: Target, source: string, mayCreate: boolean, image: string): void {
+  #addBind(mounts: Mounts, target: Target, source: string, mayCreate: boolean, image: string): void {
     const { directory, lookup } = this.#project
     const from = resolve(directory, source)
     const near = relative(directory, from)
@@ -153,7 +157,7 @@ export class MountCompiler {
     else this.#addProjectPath(mounts, target, near, mayCreate)
   }
 
-  #addProjectPath (mounts: Mounts, target: Target, near: string, mayCreate: boolean): void {
+  #addProjectPath(mounts: Mounts, target: Target, near: string, mayCreate: boolean): void {
     const { item, path, readOnly } = target
     const from = resolve(this.#project.directory, near)
     const shown = near.startsWith('../') ? near : `./${near}`
@@ -168,15 +172,18 @@ export class MountCompiler {
     else if (found === 'folder' && !readOnly && DATABASE_FOLDER.test(path))
       item.reject(`${shown} has files, and each release would put the database back to them; use a named volume`)
     else {
-      if (!readOnly) item.note(`each replica gets a copy of ${shown}, and what it writes there is lost with it; ` +
-        'add :ro, or use a named volume for data')
+      if (!readOnly)
+        item.note(
+          `each replica gets a copy of ${shown}, and what it writes there is lost with it; ` +
+            'add :ro, or use a named volume for data'
+        )
       addPacked(mounts, target, from)
     }
   }
 }
 
 /** Docker passes these options to mount(2), and with `o: bind` the type does not matter. */
-function boundPathOf (options: Value): string | undefined {
+function boundPathOf(options: Value): string | undefined {
   const [flags = '', device = ''] = ['o', 'device', 'type'].map(key => options.get(key).text())
   const [bind, ...others] = flags.split(',').filter(flag => flag !== 'rw')
   if (!/^r?bind$/.test(bind ?? '') || others.length > 0)
@@ -185,7 +192,7 @@ function boundPathOf (options: Value): string | undefined {
 }
 
 /** Files of a home folder, such as keys, are never copied to the cluster. */
-function addHomePath (mounts: Mounts, target: Target, source: string, home: string | undefined): void {
+function addHomePath(mounts: Mounts, target: Target, source: string, home: string | undefined): void {
   const path = posix.normalize(source.slice(1))
   const found = home && source.startsWith('~/') ? examine(resolve(home, `.${path}`)) : 'unknown'
   if ((found === 'missing' || found === 'empty') && !target.readOnly && !FILE_ENDING.test(path)) {
@@ -195,21 +202,23 @@ function addHomePath (mounts: Mounts, target: Target, source: string, home: stri
   } else target.item.reject('nodes do not have your home folder; use a volume, or a path in the project')
 }
 
-function addHostPath ({ hostPaths }: Mounts, { item, path, readOnly }: Target, source: string, image: string): void {
+function addHostPath({ hostPaths }: Mounts, { item, path, readOnly }: Target, source: string, image: string): void {
   const isDocker = DOCKER_FILES.test(source)
   if (isDocker && DOCKER_PROXIES.test(image)) {
     item.reject('this proxy would find no services, since Docker does not run them; give them routes under x-hivemind')
     return
   }
-  hostPaths.push(...item.checked(serviceRights.shape.hostPaths, [{ source, path, readOnly }]) ?? [])
+  hostPaths.push(...(item.checked(serviceRights.shape.hostPaths, [{ source, path, readOnly }]) ?? []))
   const caution = isDocker
     ? '; it works only on a node that has Docker, which knows nothing of the containers of hivemind'
-    : readOnly ? '' : '; what is written there stays behind when a replica starts on another node'
+    : readOnly
+      ? ''
+      : '; what is written there stays behind when a replica starts on another node'
   item.note(`${source} is a path on the node of each replica, which only an admin may apply${caution}`)
 }
 
 /** The mounts of a service. If several have the same path, the last one counts. */
-function targetsOf (list: Value): readonly Target[] {
+function targetsOf(list: Value): readonly Target[] {
   const targets = new Map<string, Target>()
   for (const item of list.items()) {
     const text = item.get('target').text() ?? ''
@@ -225,12 +234,12 @@ function targetsOf (list: Value): readonly Target[] {
 
 type VolumeSettings = Pick<ServiceDraft['volumes'][number], 'sizeMiB' | 'backup' | 'standbySeconds' | 'concurrent'>
 
-function standbySecondsOf (standby: Value): number | undefined {
+function standbySecondsOf(standby: Value): number | undefined {
   const text = standby.text()
-  return text === undefined ? undefined : parseStandby(text) ?? standby.reject(STANDBY_EXPECTED)
+  return text === undefined ? undefined : (parseStandby(text) ?? standby.reject(STANDBY_EXPECTED))
 }
 
-function volumeSettingsOf (extension: Value): VolumeSettings {
+function volumeSettingsOf(extension: Value): VolumeSettings {
   const [size, backup] = [extension.get('size'), extension.get('backup')]
   const schema = VOLUME.pick({ sizeMiB: true })
   const { sizeMiB } = size.checked(schema, { sizeMiB: size.mebibytes() }) ?? {}
@@ -238,55 +247,70 @@ function volumeSettingsOf (extension: Value): VolumeSettings {
   return { sizeMiB, standbySeconds, backup: backup.checked(backupSchedule, backup.text()) }
 }
 
-function addVolume ({ volumes }: Mounts, target: Target, name: string, settings: VolumeSettings = {}): void {
+function addVolume({ volumes }: Mounts, target: Target, name: string, settings: VolumeSettings = {}): void {
   const { item, path, readOnly } = target
-  volumes.push(...item.checked(serviceDraft.shape.volumes, [present({ name, path, readOnly, ...settings })]) ?? [])
+  volumes.push(...(item.checked(serviceDraft.shape.volumes, [present({ name, path, readOnly, ...settings })]) ?? []))
 }
 
 /** Mount a volume that the cluster has already, and that the application does not own. */
-function addExternalVolume (
-  { volumes }: Mounts, { item, path, readOnly }: Target, key: string, definition: Value
+function addExternalVolume(
+  { volumes }: Mounts,
+  { item, path, readOnly }: Target,
+  key: string,
+  definition: Value
 ): void {
   const name = externalNameOf(key, definition)
   for (const own of [definition.get('driver'), definition.get('x-hivemind')])
     if (own.isGiven) own.reject('an external volume is used as it is; remove this key')
-  volumes.push(...item.checked(serviceDraft.shape.volumes, [{ name, path, readOnly, external: true }]) ?? [])
+  volumes.push(...(item.checked(serviceDraft.shape.volumes, [{ name, path, readOnly, external: true }]) ?? []))
   item.note(`the cluster must have the volume ${name.slice(0, 80)} already, and only an admin may apply this`)
 }
 
 /** Pack a file or folder into the release. Each gets its own top-level name, so none is below another's symlink. */
-function addPacked ({ files, pack }: Mounts, { item, path, readOnly }: Target, from: string): void {
+function addPacked({ files, pack }: Mounts, { item, path, readOnly }: Target, from: string): void {
   const source = `mount-${pack.length + 1}`
-  files.push(...item.checked(serviceDraft.shape.files, [{ source, path, readOnly }]) ?? [])
+  files.push(...(item.checked(serviceDraft.shape.files, [{ source, path, readOnly }]) ?? []))
   item.uses(from)
   pack.push({ from: realpathSync.native(from), source })
 }
 
 /** As in YAML, a mode is octal only with a leading zero. */
-function longTmpfsOptions ({ item, readOnly }: Target): readonly string[] {
-  const mode = item.get('tmpfs').get('mode').text()?.replace(/^0(?=\d)/, '0o')
-  return [...readOnly ? ['ro'] : [], ...mode === undefined ? [] : [`mode=${Number(mode).toString(8)}`]]
+function longTmpfsOptions({ item, readOnly }: Target): readonly string[] {
+  const mode = item
+    .get('tmpfs')
+    .get('mode')
+    .text()
+    ?.replace(/^0(?=\d)/, '0o')
+  return [...(readOnly ? ['ro'] : []), ...(mode === undefined ? [] : [`mode=${Number(mode).toString(8)}`])]
 }
 
-function addTmpfs (
-  { tmpfs, tmpfsOptions }: Mounts, { item, path }: Omit<Target, 'readOnly'>, sizeMiB: number | undefined,
+function addTmpfs(
+  { tmpfs, tmpfsOptions }: Mounts,
+  { item, path }: Omit<Target, 'readOnly'>,
+  sizeMiB: number | undefined,
   options: readonly string[]
 ): void {
-  const { known, unknown } = Object.groupBy(options, option => TMPFS_OPTION.test(option) ? 'known' : 'unknown')
+  const { known, unknown } = Object.groupBy(options, option => (TMPFS_OPTION.test(option) ? 'known' : 'unknown'))
   if (unknown !== undefined) item.note(`these options are not used: ${unknown.join(', ').slice(0, 80)}`)
   if (known !== undefined) tmpfsOptions.set(path, known)
-  const checked = path === '/dev/shm'
-    ? item.reject('every container has this; "shm_size" sets its size')
-    : item.checked(containerSpec.shape.tmpfs, [present({ path, sizeMiB: sizeMiB || undefined })])
+  const checked =
+    path === '/dev/shm'
+      ? item.reject('every container has this; "shm_size" sets its size')
+      : item.checked(containerSpec.shape.tmpfs, [present({ path, sizeMiB: sizeMiB || undefined })])
   for (const one of checked ?? []) tmpfs.set(path, one)
 }
 
 /** `PATH[:OPTIONS]`. */
-function addShortTmpfs (mounts: Mounts, item: Value): void {
+function addShortTmpfs(mounts: Mounts, item: Value): void {
   const [text = '', list = ''] = item.text()?.split(':') ?? []
   const options = list.split(',').filter(option => option !== '' && option !== 'rw')
   const size = options.find(option => option.startsWith('size='))
   const sizeMiB = size === undefined ? undefined : item.attempt(() => parseMiB(size.slice('size='.length)))
   const path = text.startsWith('/') ? posix.resolve(text) : text
-  addTmpfs(mounts, { item, path }, sizeMiB, options.filter(option => option !== size))
+  addTmpfs(
+    mounts,
+    { item, path },
+    sizeMiB,
+    options.filter(option => option !== size)
+  )
 }

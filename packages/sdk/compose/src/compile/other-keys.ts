@@ -8,26 +8,27 @@ type Table = Readonly<Record<string, Readonly<Record<string, string>>>>
 const NO_LABELS = 'not used: nothing reads labels here'
 export const OWN_NAME = 'not used: in the cluster, its name begins with that of the application'
 const NO_SHARES = 'not used: containers have limits here, but no shares or reservations'
-export const ROLLOUT = 'not used: new replicas start before the old ones stop, unless update_config.order is ' +
+export const ROLLOUT =
+  'not used: new replicas start before the old ones stop, unless update_config.order is ' +
   'stop-first or they write to a volume that is not "concurrent", and a release that fails is rolled back'
 
 const NOTED: Table = {
   '': { version: 'not used; Docker does not read it either' },
   'services.*': {
     'labels label_file annotations': NO_LABELS,
-    'attach': 'not used: "hivemind app logs" shows what a service prints',
-    'develop': 'not used: it is for "docker compose watch"',
+    attach: 'not used: "hivemind app logs" shows what a service prints',
+    develop: 'not used: it is for "docker compose watch"',
     'cpu_shares cpu_percent cpu_count blkio_config': NO_SHARES,
     'mem_reservation mem_swappiness memswap_limit oom_score_adj': NO_SHARES,
-    'cpuset': 'not used: nodes differ in their CPUs; limit the processor time with "cpus"',
+    cpuset: 'not used: nodes differ in their CPUs; limit the processor time with "cpus"',
     'domainname dns_search dns_opt': 'not used: services find each other by their short names',
-    'pull_refresh_after': 'not used: "hivemind apply --pull" asks the registry again',
-    'isolation': 'not used: it is for Windows'
+    pull_refresh_after: 'not used: "hivemind apply --pull" asks the registry again',
+    isolation: 'not used: it is for Windows'
   },
   'services.*.build': {
-    'no_cache_filter': 'not used: not all builders know it; "no_cache: true" builds all stages again',
+    no_cache_filter: 'not used: not all builders know it; "no_cache: true" builds all stages again',
     'tags provenance sbom': 'not used: the image goes to the cluster, and to no registry',
-    'isolation': 'not used: it is for Windows'
+    isolation: 'not used: it is for Windows'
   },
   'services.*.healthcheck': { start_interval: 'not used: the check runs twice a second once the port is open' },
   'services.*.ports': { 'name mode app_protocol': 'not used: a published port is a route of the balancers' },
@@ -37,8 +38,9 @@ const NOTED: Table = {
   'services.*.volumes.tmpfs': { mode: 'not used: it is for the type tmpfs' },
   'services.*.networks.*': { 'priority gw_priority': 'not used: networks count in the order of their names' },
   'services.*.deploy': {
-    'labels': NO_LABELS, 'rollback_config': ROLLOUT,
-    'endpoint_mode': 'not used: the name of a service has the addresses of its replicas'
+    labels: NO_LABELS,
+    rollback_config: ROLLOUT,
+    endpoint_mode: 'not used: the name of a service has the addresses of its replicas'
   },
   'services.*.deploy.update_config': {
     'parallelism delay failure_action monitor max_failure_ratio':
@@ -50,7 +52,7 @@ const NOTED: Table = {
   },
   'services.*.deploy.placement': { 'preferences max_replicas_per_node': 'not used: replicas are spread over nodes' },
   'networks.*': {
-    'labels': NO_LABELS,
+    labels: NO_LABELS,
     'ipam driver_opts attachable': 'not used: the cluster chooses the subnet and the devices',
     'enable_ipv4 enable_ipv6': 'not used: containers have IPv4 addresses only'
   },
@@ -66,19 +68,20 @@ const REFUSED: Table = {
   '': { models: NO_MODELS },
   'services.*': {
     'pid ipc uts userns_mode cgroup cgroup_parent': 'every container has namespaces and a control group of its own',
-    'volumes_from': 'services share only named volumes; write "volumes: [data:/PATH]" in both services, ' +
+    volumes_from:
+      'services share only named volumes; write "volumes: [data:/PATH]" in both services, ' +
       'and "volumes: { data: {} }" at the top of the file',
-    'external_links': 'join a network of the other application, which you declare "external"',
-    'mac_address': 'each replica gets addresses of its own',
-    'runtime': 'containers run with runc',
-    'gpus': NO_GPUS,
-    'device_cgroup_rules': 'name each device under "devices"',
+    external_links: 'join a network of the other application, which you declare "external"',
+    mac_address: 'each replica gets addresses of its own',
+    runtime: 'containers run with runc',
+    gpus: NO_GPUS,
+    device_cgroup_rules: 'name each device under "devices"',
     'cpu_quota cpu_period cpu_rt_period cpu_rt_runtime': 'limit the processor time with "cpus"',
-    'oom_kill_disable': 'a program that needs more memory than its limit is killed',
+    oom_kill_disable: 'a program that needs more memory than its limit is killed',
     'pre_start post_start pre_stop': 'there are no hooks; use a job, or the entry point',
     'provider models': NO_MODELS,
-    'use_api_socket': 'nodes have no Docker',
-    'credential_spec': 'it is for Windows'
+    use_api_socket: 'nodes have no Docker',
+    credential_spec: 'it is for Windows'
   },
   'services.*.build': {
     'privileged entitlements ulimits': 'not all builders can do that; build the image yourself, and import it'
@@ -94,13 +97,15 @@ const REFUSED: Table = {
   'configs.*': { template_driver: 'give it a "file" or a "content"' }
 }
 
-const messagesBelow = (table: Table, path: string): ReadonlyMap<string, string> => new Map(
-  Object.entries(table[path] ?? {}).flatMap(([keys, message]) => keys.split(' ').map(key => [key, message] as const)))
+const messagesBelow = (table: Table, path: string): ReadonlyMap<string, string> =>
+  new Map(
+    Object.entries(table[path] ?? {}).flatMap(([keys, message]) => keys.split(' ').map(key => [key, message] as const))
+  )
 
 /** Suggestions take time, and a file with so many unknown keys is no Compose file. */
 const SUGGESTIONS_MAX = 100
 
-export function remarkOnUnread (root: Value): void {
+export function remarkOnUnread(root: Value): void {
   let suggestions = 0
   for (const { value, name, path, known } of root.unread()) {
     const [notes, refusals] = [messagesBelow(NOTED, path), messagesBelow(REFUSED, path)]

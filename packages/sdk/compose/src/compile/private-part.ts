@@ -3,7 +3,12 @@ import { existsSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import { decodeText } from '@hivemind/base'
 import {
-  APPLICATION_LIMITS, parseUsers, type ServiceDraft, type ServiceTemplates, serviceDraft, type Template
+  APPLICATION_LIMITS,
+  parseUsers,
+  type ServiceDraft,
+  type ServiceTemplates,
+  serviceDraft,
+  type Template
 } from '@hivemind/contracts'
 import type { Gaps } from '../loading/variable-uses.ts'
 import { NEEDS_VALUE } from '../syntax/template.ts'
@@ -14,7 +19,7 @@ import { present, type Value } from './value.ts'
 const STORE_ADVICE = '; plan and apply need none after: hivemind app env set APP --file .env'
 
 /** Docker reads a value without quotes as a number or a truth value, and prints that: `1.10` becomes `1.1`. */
-function variableText (value: Value): string | undefined {
+function variableText(value: Value): string | undefined {
   const scalar = value.scalar()
   if (scalar === undefined || typeof scalar.value === 'string' || /^-?[1-9]\d*$/.test(scalar.text)) return scalar?.text
   const text = String(/^0[0-7]+$/.test(scalar.text) ? Number.parseInt(scalar.text, 8) : scalar.value)
@@ -23,7 +28,7 @@ function variableText (value: Value): string | undefined {
 }
 
 /** The variables of a mapping, sorted by name. Those without a value are left out. */
-export function variablesOf (mapping: Value, earlier: ReadonlyMap<string, string> = new Map()): Record<string, string> {
+export function variablesOf(mapping: Value, earlier: ReadonlyMap<string, string> = new Map()): Record<string, string> {
   const values = new Map(earlier)
   for (const [name, value] of mapping.entries()) {
     const text = variableText(value)
@@ -31,18 +36,19 @@ export function variablesOf (mapping: Value, earlier: ReadonlyMap<string, string
     else values.set(name, text)
     if (!value.isGiven) value.lacksAll(name)
   }
-  return Object.fromEntries([...values].sort(([one], [other]) => one < other ? -1 : 1))
+  return Object.fromEntries([...values].sort(([one], [other]) => (one < other ? -1 : 1)))
 }
 
 const hasVariables = (template: Template): boolean => template.some(part => typeof part !== 'string')
 
 /** Whether a stored variable could change the environment or a secret. */
-export const usesVariables = ({ environment, secrets }: ServiceTemplates): boolean => Object.keys(secrets).length > 0 ||
+export const usesVariables = ({ environment, secrets }: ServiceTemplates): boolean =>
+  Object.keys(secrets).length > 0 ||
   environment.some(({ entries, isDotEnv }) => isDotEnv ?? Object.values(entries).some(hasVariables))
 
-function entryTemplate (name: string, value: Value): Template {
+function entryTemplate(name: string, value: Value): Template {
   const text = variableText(value)
-  return text === undefined ? [{ name, operator: 'alone' }] : value.scalar()?.template ?? [text]
+  return text === undefined ? [{ name, operator: 'alone' }] : (value.scalar()?.template ?? [text])
 }
 
 export interface Environment {
@@ -52,7 +58,7 @@ export interface Environment {
   readonly lacksDotEnv: boolean
 }
 
-export function compileEnvironment (service: Value, project: ProjectContext): Environment {
+export function compileEnvironment(service: Value, project: ProjectContext): Environment {
   const { sources, directory, lookup } = project
   const own = new Map(service.get('environment').entries())
   const [values, gaps] = [new Map<string, string>(), new Map<string, Gaps>()]
@@ -71,8 +77,8 @@ export function compileEnvironment (service: Value, project: ProjectContext): En
     const path = resolve(directory, name)
     const isDotEnv = path === resolve(directory, '.env')
     const file = existsSync(path) ? sources.envFile(path, known, item.place, isRaw) : undefined
-    const entries = Object.fromEntries([...file?.templates ?? []].filter(([key]) => !own.has(key)))
-    layers.push({ entries, ...isDotEnv && { isDotEnv } })
+    const entries = Object.fromEntries([...(file?.templates ?? [])].filter(([key]) => !own.has(key)))
+    layers.push({ entries, ...(isDotEnv && { isDotEnv }) })
     if (file !== undefined) {
       for (const pair of file.values) values.set(...pair)
       for (const [key, names] of file.gaps) if (file.values.has(key) || !values.has(key)) gaps.set(key, names)
@@ -85,14 +91,14 @@ export function compileEnvironment (service: Value, project: ProjectContext): En
 }
 
 /** @returns the content of a secret or config, in Base64 */
-function contentOf (definition: Value, { sources, directory, lookup }: ProjectContext): string | undefined {
-  const keys = ['file', 'environment', ...definition.pattern === 'configs.*' ? ['content'] : []]
+function contentOf(definition: Value, { sources, directory, lookup }: ProjectContext): string | undefined {
+  const keys = ['file', 'environment', ...(definition.pattern === 'configs.*' ? ['content'] : [])]
   const [key, second] = keys.filter(name => definition.get(name).isGiven)
   if (key === undefined || second !== undefined) return definition.reject(`expected one of ${keys.join(', ')}`)
   const value = definition.get(key)
   const text = value.text() ?? ''
   const path = resolve(directory, text)
-  const given = key === 'environment' ? lookup(text) ?? (sources.stored.has(text) ? '' : undefined) : text
+  const given = key === 'environment' ? (lookup(text) ?? (sources.stored.has(text) ? '' : undefined)) : text
   if (given === undefined) return value.reject(`this variable ${NEEDS_VALUE}`)
   if (key === 'environment') value.lacks(sources.variables.read(text, given))
   const bytes = key === 'file' ? readBytes(path, APPLICATION_LIMITS.privateBytesMax) : Buffer.from(given)
@@ -106,7 +112,7 @@ function contentOf (definition: Value, { sources, directory, lookup }: ProjectCo
 }
 
 /** @returns undefined unless the content of a secret or config is made of variables */
-function contentTemplate (definition: Value, { sources, lookup }: ProjectContext): Template | undefined {
+function contentTemplate(definition: Value, { sources, lookup }: ProjectContext): Template | undefined {
   const name = definition.get('environment').text()
   if (name !== undefined) return [{ ...sources.variables.refer(name, lookup(name)), operator: '?' }]
   const template = definition.pattern === 'configs.*' ? definition.get('content').scalar()?.template : undefined
@@ -114,7 +120,7 @@ function contentTemplate (definition: Value, { sources, lookup }: ProjectContext
 }
 
 /** YAML 1.2 would read `0440` as a decimal number. */
-function modeOf (value: Value): number | undefined {
+function modeOf(value: Value): number | undefined {
   const scalar = value.scalar()
   if (scalar === undefined) return undefined
   if (typeof scalar.value !== 'string' && !scalar.text.startsWith('0')) return value.number()
@@ -122,12 +128,20 @@ function modeOf (value: Value): number | undefined {
   return digits === undefined ? value.reject('expected a mode such as 0440') : Number.parseInt(digits, 8)
 }
 
-interface Grant { readonly item: Value, readonly name: string, readonly definition: Value, readonly access: object }
+interface Grant {
+  readonly item: Value
+  readonly name: string
+  readonly definition: Value
+  readonly access: object
+}
 
 /** The secrets and configs of a service, by their path in the container. The last entry for a path counts. */
-function grantsOf (service: Value, project: ProjectContext): ReadonlyMap<string, Grant> {
+function grantsOf(service: Value, project: ProjectContext): ReadonlyMap<string, Grant> {
   const grants = new Map<string, Grant>()
-  for (const [section, folder, prefix] of [['secrets', '/run/secrets', ''], ['configs', '/', 'config.']] as const) {
+  for (const [section, folder, prefix] of [
+    ['secrets', '/run/secrets', ''],
+    ['configs', '/', 'config.']
+  ] as const) {
     for (const item of service.get(section).items()) {
       const source = item.get('source').text() ?? item.reject('expected a name under "source"')
       const definition = source === undefined ? undefined : project[section].use(source, item)
@@ -147,10 +161,10 @@ export interface SecretFiles {
   readonly contents: Record<string, string>
   readonly templates: ServiceTemplates['secrets']
   /** Configs that are plain files. They may be larger than a secret, so they are packed. */
-  readonly plainFiles: Array<{ readonly file: Value, readonly path: string }>
+  readonly plainFiles: Array<{ readonly file: Value; readonly path: string }>
 }
 
-export function compileSecrets (service: Value, project: ProjectContext): SecretFiles {
+export function compileSecrets(service: Value, project: ProjectContext): SecretFiles {
   const found: SecretFiles = { secrets: [], contents: {}, templates: {}, plainFiles: [] }
   for (const [path, { item, name, definition, access }] of grantsOf(service, project)) {
     const file = definition.get('file')
@@ -181,7 +195,7 @@ const plainUsers = (content: string): string =>
  *
  * @returns its name; empty for `false`
  */
-export function compileUsers (auth: Value, found: SecretFiles, project: ProjectContext): string | undefined {
+export function compileUsers(auth: Value, found: SecretFiles, project: ProjectContext): string | undefined {
   const name = auth.text()
   if (name === undefined) return undefined
   if (name === 'false') return ''

@@ -15,7 +15,7 @@ const { shape } = runtimeOptions
 
 export type NetworkOptions = Pick<RuntimeOptions, 'hostNetwork' | 'networkOf' | 'aliasNetworks' | 'networkNames'>
 
-export function compileRuntime (service: Value, network: NetworkOptions): RuntimeOptions {
+export function compileRuntime(service: Value, network: NetworkOptions): RuntimeOptions {
   const limits = service.get('deploy').get('resources').get('limits')
   const flag = (key: string): true | undefined => service.get(key).flag() || undefined
   const [dns, groups] = [service.get('dns'), service.get('group_add')]
@@ -30,7 +30,10 @@ export function compileRuntime (service: Value, network: NetworkOptions): Runtim
     ulimits: ulimitsOf(service.get('ulimits')),
     pidsLimit: pidsLimitOf(firstGiven(limits.get('pids'), service.get('pids_limit'))),
     sysctls: sysctlsOf(service.get('sysctls'), network),
-    dns: dns.checked(shape.dns, dns.oneOrMore().flatMap(one => one.text() || [])),
+    dns: dns.checked(
+      shape.dns,
+      dns.oneOrMore().flatMap(one => one.text() || [])
+    ),
     gatewayHosts: gatewayHostsOf(service.get('extra_hosts')),
     groupAdd: groups.checked(shape.groupAdd, [...new Set(groups.texts())]),
     ...network
@@ -40,10 +43,10 @@ export function compileRuntime (service: Value, network: NetworkOptions): Runtim
 }
 
 /** Release 0.1.2 took any `logging` with a note, so nothing in it is refused. */
-function journaldOf (logging: Value): RuntimeOptions['journald'] {
+function journaldOf(logging: Value): RuntimeOptions['journald'] {
   if (!logging.isGiven) return undefined
   logging.settle()
-  const textOf = (value: Value): string => value.kind === 'scalar' ? value.text() ?? '' : ''
+  const textOf = (value: Value): string => (value.kind === 'scalar' ? (value.text() ?? '') : '')
   if (logging.kind !== 'mapping' || textOf(logging.get('driver')) !== 'journald')
     return logging.note('not used: "hivemind app logs" shows what a service prints, and the only driver is journald')
   const options = logging.get('options')
@@ -56,7 +59,7 @@ function journaldOf (logging: Value): RuntimeOptions['journald'] {
 }
 
 /** A CPU limit that is no whole number. The kernel has no smaller quota than a hundredth. */
-function fractionOf (cpus: Value): number | undefined {
+function fractionOf(cpus: Value): number | undefined {
   const count = cpus.number() ?? 0
   return count % 1 > 0 ? cpus.checked(shape.cpuLimit, Math.max(count, 0.01)) : undefined
 }
@@ -67,32 +70,39 @@ const pidsLimitOf = (value: Value): number | undefined =>
 const merged = (parts: ReadonlyArray<object | undefined>): object | undefined =>
   parts.length === 0 ? undefined : Object.assign({}, ...parts)
 
-function ulimitsOf (ulimits: Value): object | undefined {
-  return merged(ulimits.entries().map(([name, value]) => {
-    if (!ULIMITS.some(known => known === name)) return value.reject(`expected one of ${ULIMITS.join(', ')}`)
-    const [soft, hard] = ['soft', 'hard'].map(key => (value.kind === 'mapping' ? value.get(key) : value).number())
-    if (soft === undefined || hard === undefined) return value.reject('expected a number, or "soft" and "hard"')
-    return value.checked(shape.ulimits, { [name]: { soft, hard } })
-  }))
+function ulimitsOf(ulimits: Value): object | undefined {
+  return merged(
+    ulimits.entries().map(([name, value]) => {
+      if (!ULIMITS.some(known => known === name)) return value.reject(`expected one of ${ULIMITS.join(', ')}`)
+      const [soft, hard] = ['soft', 'hard'].map(key => (value.kind === 'mapping' ? value.get(key) : value).number())
+      if (soft === undefined || hard === undefined) return value.reject('expected a number, or "soft" and "hard"')
+      return value.checked(shape.ulimits, { [name]: { soft, hard } })
+    })
+  )
 }
 
-function sysctlsOf (sysctls: Value, { hostNetwork }: NetworkOptions): object | undefined {
-  return merged(sysctls.entries().map(([name, value]) => {
-    if (!isSafeSysctl(name))
-      return value.reject('this is not among the settings that concern only the container; set it on the nodes')
-    if (hostNetwork && name.startsWith('net.'))
-      return value.reject('with "network_mode: host" this would change the node; set it there')
-    return value.checked(shape.sysctls, { [name]: value.text() ?? '' })
-  }))
+function sysctlsOf(sysctls: Value, { hostNetwork }: NetworkOptions): object | undefined {
+  return merged(
+    sysctls.entries().map(([name, value]) => {
+      if (!isSafeSysctl(name))
+        return value.reject('this is not among the settings that concern only the container; set it on the nodes')
+      if (hostNetwork && name.startsWith('net.'))
+        return value.reject('with "network_mode: host" this would change the node; set it there')
+      return value.checked(shape.sysctls, { [name]: value.text() ?? '' })
+    })
+  )
 }
 
-function gatewayHostsOf (hosts: Value): readonly string[] | undefined {
+function gatewayHostsOf(hosts: Value): readonly string[] | undefined {
   const found = hosts.entries().filter(([, value]) => value.oneOrMore().some(one => one.text() === 'host-gateway'))
   for (const [, value] of found) value.note('this is the node of each replica, which may be any hypervisor')
-  return hosts.checked(shape.gatewayHosts, found.map(([name]) => name))
+  return hosts.checked(
+    shape.gatewayHosts,
+    found.map(([name]) => name)
+  )
 }
 
-function securityOptionsOf (list: Value): RuntimeOptions {
+function securityOptionsOf(list: Value): RuntimeOptions {
   const options: RuntimeOptions = {}
   for (const item of list.items()) {
     const text = item.text()?.replace('=', ':') ?? ''

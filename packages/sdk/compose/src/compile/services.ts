@@ -3,8 +3,15 @@
  * have and which are jobs, and collects the other parts of each spec from the files beside it.
  */
 import {
-  APPLICATION_LIMITS, applicationProblems, jobSchedule, jobTimeoutSeconds, mountPathsOf, privatePart,
-  type ServiceDraft, type ServiceProblem, serviceDraft
+  APPLICATION_LIMITS,
+  applicationProblems,
+  jobSchedule,
+  jobTimeoutSeconds,
+  mountPathsOf,
+  privatePart,
+  type ServiceDraft,
+  type ServiceProblem,
+  serviceDraft
 } from '@hivemind/contracts'
 import * as z from 'zod'
 import type { Build, Project, ProjectService } from '../project.ts'
@@ -27,19 +34,31 @@ type Field = ServiceProblem['field']
 
 /** The Compose keys from which each field of a spec may come, so that an error can name a line. */
 const KEYS: Partial<Record<Field, readonly string[]>> = {
-  dependsOn: ['depends_on', 'links'], ports: ['ports'], routes: ['x-hivemind', 'ports'], networks: ['networks'],
-  volumes: ['volumes'], files: ['volumes', 'configs'], secrets: ['secrets', 'configs'], replicas: ['deploy', 'scale'],
+  dependsOn: ['depends_on', 'links'],
+  ports: ['ports'],
+  routes: ['x-hivemind', 'ports'],
+  networks: ['networks'],
+  volumes: ['volumes'],
+  files: ['volumes', 'configs'],
+  secrets: ['secrets', 'configs'],
+  replicas: ['deploy', 'scale'],
   runtime: ['network_mode']
 }
 
 const originOf = (service: Value, field: Field): Value =>
   KEYS[field]?.map(key => service.get(key)).find(({ isGiven }) => isGiven) ?? service
 
-interface Parts { readonly project: ProjectContext, readonly relations: Relations, readonly mounts: MountCompiler }
+interface Parts {
+  readonly project: ProjectContext
+  readonly relations: Relations
+  readonly mounts: MountCompiler
+}
 
 /** @throws {RefusedFile} with all reasons */
-export function compileServices (
-  root: Value, profiles: readonly string[], given: Pick<ProjectContext, 'sources' | 'directory' | 'lookup'>
+export function compileServices(
+  root: Value,
+  profiles: readonly string[],
+  given: Pick<ProjectContext, 'sources' | 'directory' | 'lookup'>
 ): Pick<Project, 'services' | 'volumeAliases'> {
   const of = (key: string): Definitions => new Definitions(root.get(key))
   const shared = { networks: of('networks'), volumes: of('volumes'), secrets: of('secrets'), configs: of('configs') }
@@ -63,7 +82,7 @@ export function compileServices (
   return { services: withSharedBuilds(services), volumeAliases: Object.fromEntries(parts.mounts.aliases) }
 }
 
-function isEnabled (service: Value, profiles: readonly string[]): boolean {
+function isEnabled(service: Value, profiles: readonly string[]): boolean {
   const own = service.get('profiles').texts()
   if (own.length === 0 || profiles.includes('*') || own.some(profile => profiles.includes(profile))) return true
   service.note(`left out; add --profile ${own[0]?.slice(0, 80)} to run it`)
@@ -71,7 +90,7 @@ function isEnabled (service: Value, profiles: readonly string[]): boolean {
   return false
 }
 
-function compileService (name: string, service: Value, parts: Parts): ProjectService | undefined {
+function compileService(name: string, service: Value, parts: Parts): ProjectService | undefined {
   const { project, relations, mounts } = parts
   const label = relations.labels.get(name)
   if (label === undefined || service.kind === 'scalar' || service.kind === 'list') return undefined
@@ -86,15 +105,23 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const aliases = relations.aliasesOf(name, service)
   const runtime = {
     ...compileRuntime(service, relations.optionsOf(name, service)),
-    ...isGlobal && { global: true },
-    ...tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) }
+    ...(isGlobal && { global: true }),
+    ...(tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) })
   }
   const draft = {
     container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
-    job, replicas, dependsOn: relations.dependenciesOf(name), networks: relations.networksOf(service), volumes, files,
-    secrets, ...timing, ...stopsFirst(service) && !job && { stopsFirst: true },
+    job,
+    replicas,
+    dependsOn: relations.dependenciesOf(name),
+    networks: relations.networksOf(service),
+    volumes,
+    files,
+    secrets,
+    ...timing,
+    ...(stopsFirst(service) && !job && { stopsFirst: true }),
     ...compileExposure(service, runtime.hostNetwork === true, auth => compileUsers(auth, secretFiles, project)),
-    ...Object.keys(rights).length > 0 && { rights }, ...Object.keys(runtime).length > 0 && { runtime }
+    ...(Object.keys(rights).length > 0 && { rights }),
+    ...(Object.keys(runtime).length > 0 && { runtime })
   }
   const { values: environment, layers, lacksDotEnv } = compileEnvironment(service, project)
   const templates = { environment: layers, secrets: ofSecrets }
@@ -105,18 +132,19 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   return image && spec && hidden && { name: label, image, pack, spec, private: hidden, ...variables }
 }
 
-function stopsFirst (service: Value): boolean {
+function stopsFirst(service: Value): boolean {
   const order = service.get('deploy').get('update_config').get('order')
   const isStopFirst = order.text() === 'stop-first'
   if (order.isGiven && !isStopFirst) order.note(ROLLOUT)
   return isStopFirst
 }
 
-function countOf (
-  service: Value, isAwaited: boolean
-): { job: boolean, replicas: number | undefined, isGlobal: boolean } {
+function countOf(
+  service: Value,
+  isAwaited: boolean
+): { job: boolean; replicas: number | undefined; isGlobal: boolean } {
   const mode = service.get('deploy').get('mode')
-  const isJobMode = mode.choice({ 'replicated': false, 'global': false, 'replicated-job': true })
+  const isJobMode = mode.choice({ replicated: false, global: false, 'replicated-job': true })
   const flag = service.get('x-hivemind').get('job')
   if (flag.flag() === false && isAwaited) flag.reject('another service waits for its end, so it is a job')
   const count = firstGiven(service.get('deploy').get('replicas'), service.get('scale'))
@@ -124,7 +152,7 @@ function countOf (
   return { job: flag.flag() ?? (isAwaited || isJobMode === true), replicas, isGlobal: mode.text() === 'global' }
 }
 
-function * otherProblems (services: readonly ProjectService[]): Generator<ServiceProblem> {
+function* otherProblems(services: readonly ProjectService[]): Generator<ServiceProblem> {
   const checks = new Map(services.map(({ name, spec }) => [name, spec.container.healthCheck]))
   for (const { name, spec } of services) {
     const problem = (field: Field, message: string): ServiceProblem => ({ service: name, field, message })
@@ -144,23 +172,29 @@ function * otherProblems (services: readonly ProjectService[]): Generator<Servic
 }
 
 /** A service may name the image that another one builds. */
-function withSharedBuilds (services: readonly ProjectService[]): readonly ProjectService[] {
+function withSharedBuilds(services: readonly ProjectService[]): readonly ProjectService[] {
   const untagged = (name = ''): string => name.replace(/:latest$/, '')
   const builds = new Map<string, Build>()
   for (const { image } of services) if (image.kind === 'build') builds.set(untagged(image.tag), image)
-  return services.map(({ image, ...service }) =>
-    ({ ...service, image: image.kind === 'pull' ? builds.get(untagged(image.reference)) ?? image : image }))
+  return services.map(({ image, ...service }) => ({
+    ...service,
+    image: image.kind === 'pull' ? (builds.get(untagged(image.reference)) ?? image) : image
+  }))
 }
 
-function isTimeZone (timeZone: string): boolean {
-  try { return new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone !== '' } catch { return false }
+function isTimeZone(timeZone: string): boolean {
+  try {
+    return new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone !== ''
+  } catch {
+    return false
+  }
 }
 
 /** Only the compiler checks the time zone, because a revision must stay readable on a node that knows fewer zones. */
 const knownTimeZone = z.string().max(64).refine(isTimeZone, 'expected a time zone such as Europe/Amsterdam')
 
 /** @param isJob - whether its other keys make the service a job. A schedule does that too */
-function compileJob (service: Value, isJob: boolean): Pick<ServiceDraft, 'job' | 'schedule' | 'timeoutSeconds'> {
+function compileJob(service: Value, isJob: boolean): Pick<ServiceDraft, 'job' | 'schedule' | 'timeoutSeconds'> {
   const keys = service.get('x-hivemind')
   const [times, zone, timeout] = [keys.get('schedule'), keys.get('time_zone'), keys.get('timeout')]
   const job = isJob || times.isGiven
@@ -171,5 +205,5 @@ function compileJob (service: Value, isJob: boolean): Pick<ServiceDraft, 'job' |
   const timeZone = zone.checked(knownTimeZone.optional(), zone.text()) ?? 'UTC'
   const seconds = timeout.seconds()
   const timeoutSeconds = timeout.checked(jobTimeoutSeconds.optional(), seconds && Math.ceil(seconds))
-  return { job, ...cron && { schedule: { cron, timeZone } }, ...timeoutSeconds && { timeoutSeconds } }
+  return { job, ...(cron && { schedule: { cron, timeZone } }), ...(timeoutSeconds && { timeoutSeconds }) }
 }

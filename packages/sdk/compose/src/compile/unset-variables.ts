@@ -4,19 +4,21 @@ import type { UsedGap } from '../loading/variable-uses.ts'
 import { shortLabelOf } from './definitions.ts'
 
 /** By the keys of a service that are still valid when a part of their text is missing. */
-const FIELDS = new Map(Object.entries({
-  'command': ['container', 'command'],
-  'entrypoint': ['container', 'entrypoint'],
-  'healthcheck': ['container', 'healthCheck'],
-  'hostname': ['container', 'hostname'],
-  'user': ['container', 'runAs'],
-  'working_dir': ['container', 'workdir'],
-  'image': ['imageSource'],
-  'volumes': ['rights', 'hostPaths'],
-  'x-hivemind': ['routes']
-}))
+const FIELDS = new Map(
+  Object.entries({
+    command: ['container', 'command'],
+    entrypoint: ['container', 'entrypoint'],
+    healthcheck: ['container', 'healthCheck'],
+    hostname: ['container', 'hostname'],
+    user: ['container', 'runAs'],
+    working_dir: ['container', 'workdir'],
+    image: ['imageSource'],
+    volumes: ['rights', 'hostPaths'],
+    'x-hivemind': ['routes']
+  })
+)
 
-export function unsetVariableOf ({ name, path: [section, owner = '', key = '', entry = ''] }: UsedGap): UnsetVariable {
+export function unsetVariableOf({ name, path: [section, owner = '', key = '', entry = ''] }: UsedGap): UnsetVariable {
   if (section === 'secrets') return { name, field: ['private', 'secrets', owner] }
   if (section === 'configs') return { name, field: ['private', 'secrets', `config.${owner}`] }
   if (section !== 'services') return { name }

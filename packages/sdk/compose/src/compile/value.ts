@@ -44,7 +44,7 @@ export class Value {
   readonly #children = new Map<string, Value>()
   #isSettled = false
 
-  constructor (tree: Tree | undefined, place: Place, sources: Sources, path: readonly string[] = [], pattern = '') {
+  constructor(tree: Tree | undefined, place: Place, sources: Sources, path: readonly string[] = [], pattern = '') {
     this.#tree = tree === undefined || isNull(tree) ? undefined : tree
     this.place = tree ?? place
     this.#sources = sources
@@ -53,70 +53,89 @@ export class Value {
     this.pattern = pattern
   }
 
-  get isGiven (): boolean { return this.#tree !== undefined }
-  get kind (): Tree['kind'] | undefined { return this.#tree?.kind }
-
-  /** Names of the variables whose values are in it. */
-  get variables (): readonly string[] {
-    const trees = this.#tree?.kind === 'list' ? this.#tree.items : [this.#tree]
-    return trees.flatMap(tree => tree?.kind === 'scalar' ? tree.variables ?? [] : [])
+  get isGiven(): boolean {
+    return this.#tree !== undefined
+  }
+  get kind(): Tree['kind'] | undefined {
+    return this.#tree?.kind
   }
 
-  note (message: string): undefined { this.#sources.note(this.place, message, this.key) }
+  /** Names of the variables whose values are in it. */
+  get variables(): readonly string[] {
+    const trees = this.#tree?.kind === 'list' ? this.#tree.items : [this.#tree]
+    return trees.flatMap(tree => (tree?.kind === 'scalar' ? (tree.variables ?? []) : []))
+  }
+
+  note(message: string): undefined {
+    this.#sources.note(this.place, message, this.key)
+  }
 
   /** Declare that the value names a file or folder whose content may get into the cluster. */
-  uses (path: string): void { this.#sources.use(path, this.place, this.key) }
+  uses(path: string): void {
+    this.#sources.use(path, this.place, this.key)
+  }
 
   /** Declare that variables which are not set are missing from the value, or from one of its entries. */
-  lacks (gaps: Gaps, ...entry: readonly string[]): void {
+  lacks(gaps: Gaps, ...entry: readonly string[]): void {
     const { stored, variables } = this.#sources
-    variables.use([...this.#path, ...entry], gaps.filter(name => !stored.has(name)))
+    variables.use(
+      [...this.#path, ...entry],
+      gaps.filter(name => !stored.has(name))
+    )
     const needed = gaps.find(name => stored.has(name))
     if (needed !== undefined && !TEMPLATED.test(this.pattern)) this.reject(needsLocalValue(needed))
   }
 
   /** Declare that the value is missing altogether, because it only names a variable that is not set. */
-  lacksAll (name: string): void {
+  lacksAll(name: string): void {
     this.lacks([name])
     if (!this.#sources.stored.has(name)) this.note('it has no value here, in your shell or in .env, and is left out')
   }
 
-  reject (message: string): undefined {
+  reject(message: string): undefined {
     this.#sources.reject(this.place, message, this.key)
     this.settle()
   }
 
   /** Mark the value as handled, so that its unread keys get no remarks. */
-  settle (): void { this.#isSettled = true }
+  settle(): void {
+    this.#isSettled = true
+  }
 
-  get (name: string): Value {
+  get(name: string): Value {
     return this.#child(name, this.#is('mapping', 'keys with values') ? childOf(this.#tree, name) : undefined, name)
   }
 
   /** The entries of a mapping whose keys the user chooses. */
-  entries (): ReadonlyArray<readonly [string, Value]> {
+  entries(): ReadonlyArray<readonly [string, Value]> {
     if (!this.#is('mapping', 'names with values') || this.#tree?.kind !== 'mapping') return []
     return [...this.#tree.entries].map(([name, tree]) => [name, this.#child(name, tree, '*')])
   }
 
-  items (): readonly Value[] {
+  items(): readonly Value[] {
     if (!this.#is('list', 'a list') || this.#tree?.kind !== 'list') return []
     return this.#tree.items.flatMap((tree, index) => {
       const item = this.#children.get(String(index)) ?? new Value(tree, tree, this.#sources, this.#path, this.pattern)
       this.#children.set(String(index), item)
-      return item.isGiven ? [item] : item.reject('an entry of the list is empty') ?? []
+      return item.isGiven ? [item] : (item.reject('an entry of the list is empty') ?? [])
     })
   }
 
   /** One value, or a list of them. */
-  oneOrMore (): readonly Value[] { return this.kind === 'list' ? this.items() : this.isGiven ? [this] : [] }
+  oneOrMore(): readonly Value[] {
+    return this.kind === 'list' ? this.items() : this.isGiven ? [this] : []
+  }
 
   /** The text of a scalar as it is written in the file. */
-  text (): string | undefined { return this.scalar()?.text }
+  text(): string | undefined {
+    return this.scalar()?.text
+  }
 
-  texts (): string[] { return this.items().flatMap(item => item.text() ?? []) }
+  texts(): string[] {
+    return this.items().flatMap(item => item.text() ?? [])
+  }
 
-  scalar (): Scalar | undefined {
+  scalar(): Scalar | undefined {
     if (!this.#is('scalar', 'a text or a number') || this.#tree?.kind !== 'scalar') return undefined
     this.lacks(this.#tree.gaps ?? [])
     const stored = referencesIn(this.#tree.template).filter(({ name }) => this.#sources.stored.has(name))
@@ -129,12 +148,12 @@ export class Value {
   }
 
   /** @param parse - throws a `SyntaxError` */
-  parsed<Result> (parse: (text: string) => Result): Result | undefined {
+  parsed<Result>(parse: (text: string) => Result): Result | undefined {
     const text = this.text()
     return text === undefined ? undefined : this.attempt(() => parse(text))
   }
 
-  attempt<Result> (parse: () => Result): Result | undefined {
+  attempt<Result>(parse: () => Result): Result | undefined {
     try {
       return parse()
     } catch (error) {
@@ -143,51 +162,55 @@ export class Value {
     }
   }
 
-  flag (): boolean | undefined {
+  flag(): boolean | undefined {
     const text = this.text()
     if (text === undefined) return undefined
     if (/^(true|yes|y|on)$/i.test(text)) return true
     return /^(false|no|n|off)$/i.test(text) ? false : this.reject('expected true or false')
   }
 
-  number (): number | undefined {
+  number(): number | undefined {
     const text = this.text()
     if (text === undefined) return undefined
     return /^-?(\d{1,15}(\.\d*)?|\.\d+)$/.test(text) ? Number(text) : this.reject('expected a number')
   }
 
-  seconds (): number | undefined { return this.parsed(parseSeconds) }
-  mebibytes (): number | undefined { return this.parsed(parseMiB) }
+  seconds(): number | undefined {
+    return this.parsed(parseSeconds)
+  }
+  mebibytes(): number | undefined {
+    return this.parsed(parseMiB)
+  }
 
-  choice<Result> (choices: Readonly<Record<string, Result>>): Result | undefined {
+  choice<Result>(choices: Readonly<Record<string, Result>>): Result | undefined {
     const text = this.text()
     if (text === undefined) return undefined
     return Object.hasOwn(choices, text) ? choices[text] : this.reject(`expected ${Object.keys(choices).join(', ')}`)
   }
 
   /** Check what was compiled from this value against a schema. A failure is reported at this value's line. */
-  checked<Schema extends z.ZodType> (schema: Schema, made: unknown): z.output<Schema> | undefined {
+  checked<Schema extends z.ZodType>(schema: Schema, made: unknown): z.output<Schema> | undefined {
     if (made === undefined) return undefined
     const { data, error } = schema.safeParse(made)
     return error === undefined ? data : this.reject(describeIssue(error))
   }
 
   /** The keys at any depth that nobody has asked for. */
-  * unread (): Generator<Unread> {
+  *unread(): Generator<Unread> {
     if (this.#isSettled) return
-    for (const child of this.#children.values()) yield * child.unread()
+    for (const child of this.#children.values()) yield* child.unread()
     if (this.#tree?.kind !== 'mapping') return
     const known = [...this.#children.keys()]
     for (const [name, tree] of this.#tree.entries)
       if (!this.#children.has(name)) yield { value: this.#child(name, tree, name), name, path: this.pattern, known }
   }
 
-  #is (kind: Tree['kind'], expected: string): boolean {
+  #is(kind: Tree['kind'], expected: string): boolean {
     if (this.#tree !== undefined && this.#tree.kind !== kind) this.reject(`expected ${expected}`)
     return this.#tree?.kind === kind
   }
 
-  #child (name: string, tree: Tree | undefined, patternName: string): Value {
+  #child(name: string, tree: Tree | undefined, patternName: string): Value {
     const pattern = this.pattern === '' ? patternName : `${this.pattern}.${patternName}`
     const child = this.#children.get(name) ?? new Value(tree, this.place, this.#sources, [...this.#path, name], pattern)
     this.#children.set(name, child)
@@ -195,21 +218,23 @@ export class Value {
   }
 }
 
-function describeIssue ({ issues: [issue] }: z.ZodError): string {
+function describeIssue({ issues: [issue] }: z.ZodError): string {
   const unit = /MiB$/.test(String(issue?.path.at(-1))) ? ' MiB' : ''
   const counted = (origin: string): string => ({ array: ' entries', string: ' characters' })[origin] ?? unit
   if (issue?.code === 'too_big') return `expected at most ${issue.maximum}${counted(issue.origin)}`
   if (issue?.code === 'too_small') return `expected at least ${issue.minimum}${counted(issue.origin)}`
   if (issue?.code === 'invalid_key') return issue.issues[0]?.message ?? issue.message
-  return issue?.code === 'invalid_type' && issue.expected === 'int' ? 'expected a whole number' : issue?.message ?? ''
+  return issue?.code === 'invalid_type' && issue.expected === 'int' ? 'expected a whole number' : (issue?.message ?? '')
 }
 
 /** Choose between two keys that mean the same. If both are given, the second gets a note. */
-export function firstGiven (first: Value, second: Value): Value {
+export function firstGiven(first: Value, second: Value): Value {
   if (first.isGiven && second.isGiven) second.note(`not used, since there is ${first.key}`)
   return first.isGiven ? first : second
 }
 
 /** Drop the fields that are undefined or empty lists, so that equal services have equal specs. */
-export const present = (fields: Readonly<Record<string, unknown>>): Record<string, unknown> => Object.fromEntries(
-  Object.entries(fields).filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0)))
+export const present = (fields: Readonly<Record<string, unknown>>): Record<string, unknown> =>
+  Object.fromEntries(
+    Object.entries(fields).filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0))
+  )

@@ -22,56 +22,79 @@ type Rewrite = (tree: Tree, scope: Scope) => Tree
 export const isRemote = (context: string): boolean => /^([a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)
 
 const fieldsAt = (tree: Tree, fields: Readonly<Record<string, Scalar['value']>>): Mapping =>
-  mappingAt(tree, Object.entries(fields).map(([key, value]) => [key, scalarAt(tree, value)]))
+  mappingAt(
+    tree,
+    Object.entries(fields).map(([key, value]) => [key, scalarAt(tree, value)])
+  )
 
-const inTurn = (...steps: readonly Rewrite[]): Rewrite => (tree, scope) =>
-  steps.reduce((value, step) => step(value, scope), tree)
+const inTurn =
+  (...steps: readonly Rewrite[]): Rewrite =>
+  (tree, scope) =>
+    steps.reduce((value, step) => step(value, scope), tree)
 
-const eachEntry = (rewriteOf: (key: string) => Rewrite | undefined): Rewrite => (tree, scope) => {
-  if (tree.kind !== 'mapping') return tree
-  const entries = [...tree.entries].map(([key, child]) => {
-    const rewritten = child.tag === '!reset' ? child : rewriteOf(key)?.(child, scope) ?? child
-    return [key, child.tag === undefined ? rewritten : { ...rewritten, tag: child.tag }] as const
-  })
-  return { ...tree, entries: new Map(entries) }
-}
+const eachEntry =
+  (rewriteOf: (key: string) => Rewrite | undefined): Rewrite =>
+  (tree, scope) => {
+    if (tree.kind !== 'mapping') return tree
+    const entries = [...tree.entries].map(([key, child]) => {
+      const rewritten = child.tag === '!reset' ? child : (rewriteOf(key)?.(child, scope) ?? child)
+      return [key, child.tag === undefined ? rewritten : { ...rewritten, tag: child.tag }] as const
+    })
+    return { ...tree, entries: new Map(entries) }
+  }
 
 const fields = (table: Readonly<Record<string, Rewrite>>): Rewrite =>
-  eachEntry(key => Object.hasOwn(table, key) ? table[key] : undefined)
+  eachEntry(key => (Object.hasOwn(table, key) ? table[key] : undefined))
 
-const eachItem = (rewrite: Rewrite): Rewrite => (tree, scope) =>
-  tree.kind === 'list' ? { ...tree, items: tree.items.map(item => rewrite(item, scope)) } : tree
+const eachItem =
+  (rewrite: Rewrite): Rewrite =>
+  (tree, scope) =>
+    tree.kind === 'list' ? { ...tree, items: tree.items.map(item => rewrite(item, scope)) } : tree
 
-const asList: Rewrite = tree => tree.kind === 'scalar' && !isNull(tree) ? listAt(tree, [tree]) : tree
+const asList: Rewrite = tree => (tree.kind === 'scalar' && !isNull(tree) ? listAt(tree, [tree]) : tree)
 
 /** A text stands for a mapping with one key. */
-const asField = (key: string): Rewrite => tree =>
-  tree.kind === 'scalar' && !isNull(tree) ? mappingAt(tree, [[key, tree]]) : tree
+const asField =
+  (key: string): Rewrite =>
+  tree =>
+    tree.kind === 'scalar' && !isNull(tree) ? mappingAt(tree, [[key, tree]]) : tree
 
-const listAsMapping = (entryOf: (item: Scalar) => readonly [string, Tree]): Rewrite => (tree, { sources }) => {
-  if (tree.kind !== 'list') return tree
-  return mappingAt(tree, tree.items.flatMap(item => {
-    if (item.kind === 'scalar' && !isNull(item)) return [entryOf(item)]
-    sources.reject(item, 'expected a text in this list; one with ": " needs quotes, and a variable is NAME=VALUE')
-    return []
-  }))
-}
+const listAsMapping =
+  (entryOf: (item: Scalar) => readonly [string, Tree]): Rewrite =>
+  (tree, { sources }) => {
+    if (tree.kind !== 'list') return tree
+    return mappingAt(
+      tree,
+      tree.items.flatMap(item => {
+        if (item.kind === 'scalar' && !isNull(item)) return [entryOf(item)]
+        sources.reject(item, 'expected a text in this list; one with ": " needs quotes, and a variable is NAME=VALUE')
+        return []
+      })
+    )
+  }
 
 const assignments = listAsMapping(item => {
   const [name, value = null] = splitAssignment(item.text)
   const template = value !== null && item.template && assignedTemplate(item.template, value)
-  return [name, { ...scalarAt(item, value), ...template && { template } }]
+  return [name, { ...scalarAt(item, value), ...(template && { template }) }]
 })
 
 /** A variable without a value gets the value from the user's shell or from `.env`. */
-const variables = inTurn(assignments, eachEntry(name => (tree, { lookup, sources }) => {
-  if (!isNull(tree)) return tree
-  const value = lookup(name)
-  const gaps = sources.variables.read(name, value)
-  sources.spend(value?.length ?? 0, tree)
-  if (value === undefined) return tree
-  return { ...scalarAt(tree, value), gaps, template: [{ ...sources.variables.refer(name, value), operator: 'alone' }] }
-}))
+const variables = inTurn(
+  assignments,
+  eachEntry(name => (tree, { lookup, sources }) => {
+    if (!isNull(tree)) return tree
+    const value = lookup(name)
+    const gaps = sources.variables.read(name, value)
+    sources.spend(value?.length ?? 0, tree)
+    if (value === undefined) return tree
+    return {
+      ...scalarAt(tree, value),
+      gaps,
+      template: [{ ...sources.variables.refer(name, value), operator: 'alone' }]
+    }
+  })
+)
 
 const path: Rewrite = (tree, { directory, projectDirectory }) => {
   if (tree.kind !== 'scalar' || isNull(tree) || directory === projectDirectory) return tree
@@ -106,10 +129,19 @@ const withContext: Rewrite = (tree, { directory, projectDirectory }) =>
     : tree
 
 const service = fields({
-  build: inTurn(asField('context'), withContext, fields({
-    context: path, args: variables, labels: assignments,
-    additional_contexts: inTurn(assignments, eachEntry(() => pathOrService))
-  })),
+  build: inTurn(
+    asField('context'),
+    withContext,
+    fields({
+      context: path,
+      args: variables,
+      labels: assignments,
+      additional_contexts: inTurn(
+        assignments,
+        eachEntry(() => pathOrService)
+      )
+    })
+  ),
   environment: variables,
   env_file: inTurn(asList, eachItem(inTurn(asField('path'), fields({ path })))),
   depends_on: listAsMapping(item => [item.text, fieldsAt(item, { condition: 'service_started' })]),

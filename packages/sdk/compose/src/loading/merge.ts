@@ -10,7 +10,7 @@ const REPLACED = /^(command|entrypoint|healthcheck\.test|(environment|build\.arg
  *
  * @param path - below the service; null outside of services
  */
-export function merge (earlier: Tree | undefined, later: Tree, path: string | null): Tree {
+export function merge(earlier: Tree | undefined, later: Tree, path: string | null): Tree {
   if (earlier === undefined || later.tag !== undefined || earlier.tag === '!reset') return later
   if (path !== null && REPLACED.test(path)) return later
   if (isNull(later)) return earlier
@@ -19,10 +19,12 @@ export function merge (earlier: Tree | undefined, later: Tree, path: string | nu
   return mergeEntries(earlier, later, (old, value, key) => merge(old, value, path === null ? null : below(path, key)))
 }
 
-const below = (path: string, key: string): string => path === '' ? key : `${path}.${key}`
+const below = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`)
 
-function mergeEntries (
-  earlier: Mapping, later: Mapping, join: (old: Tree | undefined, value: Tree, key: string) => Tree
+function mergeEntries(
+  earlier: Mapping,
+  later: Mapping,
+  join: (old: Tree | undefined, value: Tree, key: string) => Tree
 ): Mapping {
   const entries = new Map(earlier.entries)
   for (const [key, value] of later.entries) entries.set(key, join(entries.get(key), value, key))
@@ -33,13 +35,17 @@ export const mergeFiles = (earlier: Mapping, later: Mapping): Mapping =>
   mergeEntries(earlier, later, (old, value, key) =>
     key === 'services' && old?.kind === 'mapping' && value.kind === 'mapping' && value.tag === undefined
       ? mergeEntries(old, value, (service, override) => merge(service, override, ''))
-      : merge(old, value, null))
+      : merge(old, value, null)
+  )
 
 /** Drop the values that are marked `!reset`. They have done their work by replacing the earlier values. */
-export function withoutResets<Of extends Tree> (tree: Of): Of
-export function withoutResets (tree: Tree): Tree {
+export function withoutResets<Of extends Tree>(tree: Of): Of
+export function withoutResets(tree: Tree): Tree {
   const stays = ({ tag }: Tree): boolean => tag !== '!reset'
   if (tree.kind === 'scalar') return tree
   if (tree.kind === 'list') return { ...tree, items: tree.items.filter(stays).map(withoutResets) }
-  return mappingAt(tree, [...tree.entries].flatMap(([key, child]) => stays(child) ? [[key, withoutResets(child)]] : []))
+  return mappingAt(
+    tree,
+    [...tree.entries].flatMap(([key, child]) => (stays(child) ? [[key, withoutResets(child)]] : []))
+  )
 }

@@ -45,29 +45,33 @@ export class Sources {
   #characters = 0
 
   /** @param directory - messages name files relative to it */
-  constructor (directory: string, boundary: Boundary, isConfined: boolean) {
+  constructor(directory: string, boundary: Boundary, isConfined: boolean) {
     this.#directory = directory
     this.#boundary = boundary
     this.#isConfined = isConfined
   }
 
-  get notes (): readonly Remark[] {
+  get notes(): readonly Remark[] {
     const untrue = new Set([...this.stored].map(unsetMessage))
     return inOrder(this.#notes).filter(({ message }) => !untrue.has(message))
   }
 
-  shown (path: string): string {
+  shown(path: string): string {
     const near = relative(this.#directory, path) || '.'
     return path === '-' ? 'stdin' : near.startsWith('../..') ? path : near
   }
 
-  note (place: Place, message: string, key = ''): void { add(this.#notes, place, message, key) }
+  note(place: Place, message: string, key = ''): void {
+    add(this.#notes, place, message, key)
+  }
 
   /** Reading goes on, so that the user gets all reasons at once. */
-  reject (place: Place, message: string, key = ''): void { add(this.#reasons, place, message, key) }
+  reject(place: Place, message: string, key = ''): void {
+    add(this.#reasons, place, message, key)
+  }
 
   /** Check a file or folder whose content may get into the cluster against the boundary of the project. */
-  use (path: string, place: Place, key = ''): void {
+  use(path: string, place: Place, key = ''): void {
     const outside = path === '-' ? undefined : this.#boundary.outside(path)
     if (outside === undefined) return
     const message = `${outside} is outside the project, so plan and apply use it only with --allow-outside`
@@ -75,28 +79,28 @@ export class Sources {
   }
 
   /** Whether a builder may use this folder, which need not exist yet. */
-  permits (path: string): boolean {
+  permits(path: string): boolean {
     if (!existsSync(path)) return this.permits(dirname(path))
     return !this.#isConfined || this.#boundary.outside(path) === undefined
   }
 
   /** @throws {RefusedFile} */
-  stopIfRejected (): void {
+  stopIfRejected(): void {
     if (this.#reasons.size > 0) throw new RefusedFile(inOrder(this.#reasons))
   }
 
-  noteUnset (name: string, place: Place): void {
+  noteUnset(name: string, place: Place): void {
     if (!this.#unset.has(name)) this.note(place, unsetMessage(name))
     this.#unset.add(name)
   }
 
-  spend (characters: number, place: Place): void {
+  spend(characters: number, place: Place): void {
     this.#characters += characters
     if (this.#characters > CHARACTERS_MAX)
       refuse(place, `the files and variables of the project expand to more than ${CHARACTERS_MAX} characters`)
   }
 
-  text (path: string, from?: Place): string {
+  text(path: string, from?: Place): string {
     const place = from ?? { file: this.shown(path), line: 0 }
     this.use(path, place)
     const text = readText(path, YAML_LIMITS.charactersMax, this.shown(path), from)
@@ -104,12 +108,13 @@ export class Sources {
     return text
   }
 
-  envFile (path: string, lookup: Lookup, from?: Place, isRaw = false): EnvFile {
+  envFile(path: string, lookup: Lookup, from?: Place, isRaw = false): EnvFile {
     this.privateFiles.add(path)
     const [gaps, templates] = [new Map<string, Gaps>(), new Map<string, Template>()]
     let ofEntry: Gaps = []
     const values = (isRaw ? parseRawEnvFile : parseEnvFile)(this.text(path, from), {
-      file: this.shown(path), lookup,
+      file: this.shown(path),
+      lookup,
       isStored: name => this.stored.has(name),
       refer: (name, value) => this.variables.refer(name, value),
       onUnset: (name, place) => {
@@ -131,7 +136,7 @@ export class Sources {
   }
 
   /** The variables of `outer` take precedence, and then those of later files. */
-  withEnvFiles (outer: Lookup, paths: readonly string[], from?: Place): Lookup {
+  withEnvFiles(outer: Lookup, paths: readonly string[], from?: Place): Lookup {
     const values = new Map<string, string>()
     const lookup: Lookup = name => outer(name) ?? values.get(name)
     for (const path of paths) for (const pair of this.envFile(path, lookup, from).values) values.set(...pair)
@@ -139,7 +144,7 @@ export class Sources {
   }
 }
 
-function add (remarks: Map<string, Remark>, { file, line }: Place, message: string, key: string): void {
+function add(remarks: Map<string, Remark>, { file, line }: Place, message: string, key: string): void {
   if (remarks.size < REMARKS_MAX) remarks.set(`${file}:${line}:${key}:${message}`, { file, line, key, message })
 }
 
@@ -153,12 +158,16 @@ const contains = (folder: string, path: string): boolean => !/^\.\.(\/|$)/.test(
  *
  * @returns undefined for a missing file, or a pipe
  */
-function realPathOf (path: string): string | undefined {
-  try { return realpathSync.native(path) } catch { return undefined }
+function realPathOf(path: string): string | undefined {
+  try {
+    return realpathSync.native(path)
+  } catch {
+    return undefined
+  }
 }
 
 /** The root of a project: its Git repository, or else its folder. A home folder that is kept in Git does not count. */
-function rootOf (directory: string, home: string | undefined): string {
+function rootOf(directory: string, home: string | undefined): string {
   for (let folder = directory; folder !== dirname(folder); folder = dirname(folder)) {
     if (home !== undefined && contains(folder, home)) break
     if (existsSync(join(folder, '.git'))) return folder
@@ -174,7 +183,7 @@ export class Boundary {
    * @param directory - that of the project
    * @param named - files that the user has named
    */
-  constructor (directory: string, named: readonly string[], home: string | undefined) {
+  constructor(directory: string, named: readonly string[], home: string | undefined) {
     const realHome = home ? realPathOf(home) : undefined
     this.#roots = [
       rootOf(realPathOf(directory) ?? directory, realHome),
@@ -183,7 +192,7 @@ export class Boundary {
   }
 
   /** @returns the real path, with links followed, if it is outside the project */
-  outside (path: string): string | undefined {
+  outside(path: string): string | undefined {
     const real = realPathOf(path)
     return real === undefined || this.#roots.some(root => contains(root, real)) ? undefined : real
   }

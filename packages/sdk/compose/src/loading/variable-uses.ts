@@ -25,22 +25,27 @@ export const joinGaps = (some: Gaps, more: Gaps): Gaps =>
 export class VariableUses {
   readonly #filled = new Set<string>()
   readonly #blank = new Set<string>()
-  readonly #defined = new Map<string, { readonly value: string, readonly gaps: Gaps }>()
+  readonly #defined = new Map<string, { readonly value: string; readonly gaps: Gaps }>()
   /** By `NAME=VALUE`, because env files may give one name several values. */
   readonly #templates = new Map<string, Template>()
   readonly #used = new Map<string, UsedGap>()
 
   /** Included files have variables of their own. A name that has a value in only some files is in neither list. */
-  get names (): VariableNames {
+  get names(): VariableNames {
     const only = (names: ReadonlySet<string>, others: ReadonlySet<string>): string[] =>
-      [...names].filter(name => !others.has(name) && name.length <= nameLengthMax).sort().slice(0, countMax)
+      [...names]
+        .filter(name => !others.has(name) && name.length <= nameLengthMax)
+        .sort()
+        .slice(0, countMax)
     return { filled: only(this.#filled, this.#blank), blank: only(this.#blank, this.#filled) }
   }
 
-  get usedGaps (): readonly UsedGap[] { return [...this.#used.values()] }
+  get usedGaps(): readonly UsedGap[] {
+    return [...this.#used.values()]
+  }
 
   /** Record a line of an env file, whose value may be made of other variables. */
-  define (name: string, value: string, gaps: Gaps, template: Template): void {
+  define(name: string, value: string, gaps: Gaps, template: Template): void {
     if (gaps.length > 0) this.#defined.set(name, { value, gaps })
     const { length } = referencesIn(template)
     if (length === 0 || length > REFERENCES_MAX) this.#templates.delete(`${name}=${value}`)
@@ -48,19 +53,19 @@ export class VariableUses {
   }
 
   /** The reference to a variable that has this value here. */
-  refer (name: string, value: string | undefined): Reference {
+  refer(name: string, value: string | undefined): Reference {
     return value === undefined ? { name } : { name, given: this.#templates.get(`${name}=${value}`) ?? [value] }
   }
 
   /** Record that a variable was looked up. @returns the gaps in its value */
-  read (name: string, value: string | undefined): Gaps {
+  read(name: string, value: string | undefined): Gaps {
     const [names, defined] = [value ? this.#filled : this.#blank, this.#defined.get(name)]
     names.add(name)
     return defined !== undefined && defined.value === value ? defined.gaps : []
   }
 
   /** Record that a value becomes part of the release, unlike one that is overridden or ignored. */
-  use (path: readonly string[], gaps: Gaps): void {
+  use(path: readonly string[], gaps: Gaps): void {
     for (const name of gaps) {
       if (this.#used.size < countMax && name.length <= nameLengthMax)
         this.#used.set([name, ...path].join('\n'), { name, path })

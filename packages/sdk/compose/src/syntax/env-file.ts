@@ -17,13 +17,26 @@ export interface EnvFileInput {
   readonly onEntry: (name: string, value: string | undefined, template: Template) => void
 }
 
-interface Entry { readonly value: string | undefined, readonly template: Template }
+interface Entry {
+  readonly value: string | undefined
+  readonly template: Template
+}
 
 const literal = (value: string): Entry => ({ value, template: [value] })
 
 const ASSIGNMENT = /^(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:([=:])[ \t]*|$)/u
-const ESCAPES: Readonly<Record<string, string>> =
-  { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v', $: '$$', '"': '"', '\\': '\\' }
+const ESCAPES: Readonly<Record<string, string>> = {
+  a: '\x07',
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  v: '\v',
+  $: '$$',
+  '"': '"',
+  '\\': '\\'
+}
 
 const linesOf = (text: string): readonly string[] => text.split(/\r\n?|\n/)
 const isBlank = (line: string): boolean => /^\s*(#|$)/.test(line)
@@ -33,7 +46,7 @@ const isBlank = (line: string): boolean => /^\s*(#|$)/.test(line)
  *
  * @throws {RefusedFile}
  */
-export function parseEnvFile (text: string, input: EnvFileInput): Map<string, string> {
+export function parseEnvFile(text: string, input: EnvFileInput): Map<string, string> {
   const values = new Map<string, string>()
   const lines = linesOf(text)
   for (let index = 0; index < lines.length; index++) {
@@ -58,23 +71,23 @@ export function parseEnvFile (text: string, input: EnvFileInput): Map<string, st
 }
 
 /** An entry without a value leaves an earlier one of its name as it is. */
-function enter (name: string, { value, template }: Entry, values: Map<string, string>, input: EnvFileInput): void {
+function enter(name: string, { value, template }: Entry, values: Map<string, string>, input: EnvFileInput): void {
   if (value !== undefined) values.set(name, value)
   if (value === values.get(name)) input.onEntry(name, value, template)
 }
 
 /** An entry that is only a name has the value of the surrounding scope. */
-function inherit (name: string, place: Place, { lookup, onRead, refer }: EnvFileInput): Entry {
+function inherit(name: string, place: Place, { lookup, onRead, refer }: EnvFileInput): Entry {
   const value = lookup(name)
   onRead(name, value, place)
   return { value, template: [{ ...refer(name, value), operator: 'alone' }] }
 }
 
 /** A value in quotes may go on in the next lines. `last` is the index of the line where it ends. */
-function quoted (first: string, lines: readonly string[], place: Place): { inside: string, last: number } {
+function quoted(first: string, lines: readonly string[], place: Place): { inside: string; last: number } {
   const parts: string[] = []
   for (let last = place.line - 1; last < lines.length; last++) {
-    const line = parts.length === 0 ? first.slice(1) : lines[last] ?? ''
+    const line = parts.length === 0 ? first.slice(1) : (lines[last] ?? '')
     let end = 0
     while (end < line.length && line[end] !== first[0]) end += line[end] === '\\' ? 2 : 1
     parts.push(line.slice(0, end))
@@ -85,7 +98,7 @@ function quoted (first: string, lines: readonly string[], place: Place): { insid
   return refuse(place, 'the closing quote is missing')
 }
 
-function expandAt (text: string, place: Place, earlier: ReadonlyMap<string, string>, input: EnvFileInput): Entry {
+function expandAt(text: string, place: Place, earlier: ReadonlyMap<string, string>, input: EnvFileInput): Entry {
   const find = (name: string): string | undefined => input.lookup(name) ?? earlier.get(name)
   const lookup = (name: string): string | undefined => {
     const value = find(name)
@@ -102,7 +115,7 @@ function expandAt (text: string, place: Place, earlier: ReadonlyMap<string, stri
 }
 
 /** `format: raw`: no quotes and no variables, as with `docker run --env-file`. */
-export function parseRawEnvFile (text: string, input: EnvFileInput): Map<string, string> {
+export function parseRawEnvFile(text: string, input: EnvFileInput): Map<string, string> {
   const values = new Map<string, string>()
   for (const [index, line] of linesOf(text).entries()) {
     if (isBlank(line)) continue
@@ -114,7 +127,7 @@ export function parseRawEnvFile (text: string, input: EnvFileInput): Map<string,
 }
 
 /** `NAME=VALUE`, or only `NAME`. */
-export function splitAssignment (text: string): readonly [string, string | undefined] {
+export function splitAssignment(text: string): readonly [string, string | undefined] {
   const at = text.indexOf('=')
   return at < 0 ? [text, undefined] : [text.slice(0, at), text.slice(at + 1)]
 }

@@ -20,7 +20,7 @@ const RANGE_MAX = 32
  *
  * @throws {SyntaxError}
  */
-export function parsePorts (text: string): readonly Port[] {
+export function parsePorts(text: string): readonly Port[] {
   const [ports = '', protocol = 'tcp', ...more] = text.split('/')
   const parts = ports.split(':')
   const [target = '', published = ''] = [parts.pop(), parts.pop()]
@@ -34,7 +34,7 @@ export function parsePorts (text: string): readonly Port[] {
  *
  * @throws {SyntaxError}
  */
-export function pairPorts (texts: Readonly<Record<keyof Port, string>>): readonly Port[] {
+export function pairPorts(texts: Readonly<Record<keyof Port, string>>): readonly Port[] {
   const { address, published, target } = texts
   const protocol = texts.protocol.toLowerCase()
   if (address !== '' && ipFamily(address) === 0) throw new SyntaxError('expected an IP address before the ports')
@@ -44,8 +44,10 @@ export function pairPorts (texts: Readonly<Record<keyof Port, string>>): readonl
   if (outside !== undefined && inside.length > 1 && outside.length !== inside.length)
     throw new SyntaxError('expected two ranges of the same length')
   if (inside.length > RANGE_MAX) {
-    throw new SyntaxError(`a range has ${inside.length} ports; expected at most ${RANGE_MAX}, since each is a route. ` +
-      'Shorten it, or write "network_mode: host" instead of "ports", which needs an admin')
+    throw new SyntaxError(
+      `a range has ${inside.length} ports; expected at most ${RANGE_MAX}, since each is a route. ` +
+        'Shorten it, or write "network_mode: host" instead of "ports", which needs an admin'
+    )
   }
   return Array.from({ length: inside.length }, (_, index) => ({
     address,
@@ -55,11 +57,13 @@ export function pairPorts (texts: Readonly<Record<keyof Port, string>>): readonl
   }))
 }
 
-function parseRange (text: string): { readonly first: number, readonly length: number } {
+function parseRange(text: string): { readonly first: number; readonly length: number } {
   const [, from, to = from] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(text) ?? []
   const [first, last] = [Number(from), Number(to)]
   if (first >= 1 && first <= last && last <= 65_535) return { first, length: last - first + 1 }
-  throw new SyntaxError(`"${text.slice(0, 40)}" is no port; expected a number from 1 to 65535, or a range such as 80-89`)
+  throw new SyntaxError(
+    `"${text.slice(0, 40)}" is no port; expected a number from 1 to 65535, or a range such as 80-89`
+  )
 }
 
 export interface Mount {
@@ -77,7 +81,7 @@ export interface Mount {
  *
  * @throws {SyntaxError}
  */
-export function parseMount (text: string): Mount {
+export function parseMount(text: string): Mount {
   if (/^[A-Za-z]:(\\|\/.*:\/)|^\\\\/.test(text))
     throw new SyntaxError('this is a path of Windows; expected one in the project, such as ./data')
   const parts = text.split(':')
@@ -86,13 +90,25 @@ export function parseMount (text: string): Mount {
   const [source = '', target = '', list] = parts.length === 1 ? ['', text] : parts
   const options = list?.split(',') ?? []
   return {
-    type: /^[./~]/.test(source) ? 'bind' : 'volume', source, target, readOnly: options.includes('ro'),
+    type: /^[./~]/.test(source) ? 'bind' : 'volume',
+    source,
+    target,
+    readOnly: options.includes('ro'),
     options: options.filter(option => option !== 'ro' && option !== 'rw')
   }
 }
 
-const SECONDS: Readonly<Record<string, number>> =
-  { ns: 1e-9, us: 1e-6, µs: 1e-6, ms: 1e-3, s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 }
+const SECONDS: Readonly<Record<string, number>> = {
+  ns: 1e-9,
+  us: 1e-6,
+  µs: 1e-6,
+  ms: 1e-3,
+  s: 1,
+  m: 60,
+  h: 3_600,
+  d: 86_400,
+  w: 604_800
+}
 /** The micro sign is escaped, because one character beyond ASCII in the bundle slows the start of every command. */
 const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|ms|s|m|h|d|w)/gy
 const LENGTH_MAX = 64
@@ -102,7 +118,7 @@ const LENGTH_MAX = 64
  *
  * @throws {SyntaxError}
  */
-export function parseSeconds (text: string): number {
+export function parseSeconds(text: string): number {
   if (text === '0') return 0
   const parts = text.length > LENGTH_MAX ? [] : [...text.matchAll(PART)]
   if (text === '' || parts.map(([part]) => part).join('') !== text)
@@ -116,7 +132,7 @@ export function parseSeconds (text: string): number {
  *
  * @throws {SyntaxError}
  */
-export function parseMiB (text: string): number {
+export function parseMiB(text: string): number {
   const [, count, unit = ''] = /^(\d{1,20}(?:\.\d{1,20})?) ?(?:([kmgt])(?:i?b)?|b)?$/i.exec(text) ?? []
   if (count === undefined) throw new SyntaxError('expected a size such as 512m or 2g')
   return Math.ceil(Number(count) * 1_024 ** (['', 'k', 'm', 'g', 't'].indexOf(unit.toLowerCase()) - 2))
@@ -129,7 +145,7 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t' }
  *
  * @throws {SyntaxError} also for `&&` and the like, where Docker silently drops the rest of the command
  */
-export function splitWords (text: string): string[] {
+export function splitWords(text: string): string[] {
   const words: string[] = []
   let word: string | null = null
   let quote: string | null = null

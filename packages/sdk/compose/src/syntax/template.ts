@@ -17,10 +17,12 @@ const REFERENCE = /\$(?:(\$)|([A-Za-z_]\w*)|\{(?:([A-Za-z_]\w*)(\}|:?[-+?]))?)/g
 const EXPECTED = 'expected ${NAME} or ${NAME:-default}; write $$ for a dollar sign'
 
 /** A reference whose operand is not parsed yet. */
-interface Token extends Pick<Reference, 'name' | 'operator'> { readonly operand: string }
+interface Token extends Pick<Reference, 'name' | 'operator'> {
+  readonly operand: string
+}
 
 /** Texts and references take turns. @throws {SyntaxError} */
-function tokensOf (text: string, level: number): Array<string | Token> {
+function tokensOf(text: string, level: number): Array<string | Token> {
   if (level > NESTING_MAX) throw new SyntaxError(`variables are nested more than ${NESTING_MAX} levels deep`)
   const references = new RegExp(REFERENCE)
   const tokens: Array<string | Token> = []
@@ -45,10 +47,12 @@ function tokensOf (text: string, level: number): Array<string | Token> {
 
 /** @throws {SyntaxError} also for a required variable that is missing */
 export const interpolate = (text: string, variables: Variables, level = 0): string =>
-  tokensOf(text, level).map(token => typeof token === 'string' ? token : replace(token, variables, level)).join('')
+  tokensOf(text, level)
+    .map(token => (typeof token === 'string' ? token : replace(token, variables, level)))
+    .join('')
 
 /** With a colon, an empty variable counts as one that is not set. */
-function replace ({ name, operator, operand }: Token, variables: Variables, level: number): string {
+function replace({ name, operator, operand }: Token, variables: Variables, level: number): string {
   const value = variables.lookup(name)
   const inner = (): string => interpolate(operand, variables, level + 1)
   const isSet = value !== undefined && (value !== '' || operator?.startsWith(':') !== true)
@@ -68,15 +72,16 @@ function replace ({ name, operator, operand }: Token, variables: Variables, leve
  *
  * @param refer - gives the reference to a variable, with the value that it has here
  */
-export function parseTemplate (text: string, refer: (name: string) => Reference, level = 0): Template {
+export function parseTemplate(text: string, refer: (name: string) => Reference, level = 0): Template {
   try {
     return tokensOf(text, level).map(token => {
       if (typeof token === 'string') return token
       const { name, operator, operand } = token
       const hasOperand = operator !== undefined && !operator.endsWith('?')
       return {
-        ...refer(name), ...operator && { operator },
-        ...hasOperand && { operand: parseTemplate(operand, refer, level + 1) }
+        ...refer(name),
+        ...(operator && { operator }),
+        ...(hasOperand && { operand: parseTemplate(operand, refer, level + 1) })
       }
     })
   } catch (error) {
@@ -86,16 +91,16 @@ export function parseTemplate (text: string, refer: (name: string) => Reference,
 }
 
 /** From the template of `NAME=VALUE`, that of the value. If a variable has supplied the `=`, the value is fixed. */
-export function assignedTemplate (parts: Template, value: string): Template {
+export function assignedTemplate(parts: Template, value: string): Template {
   const at = parts.findIndex(part => typeof part === 'string' && part.includes('='))
   const sign = parts[at]
   if (typeof sign !== 'string') return [value]
   const rest = [sign.slice(sign.indexOf('=') + 1), ...parts.slice(at + 1)].filter(part => part !== '')
-  return fillTemplate(rest, { stored: () => undefined, onUnset () {} }) === value ? rest : [value]
+  return fillTemplate(rest, { stored: () => undefined, onUnset() {} }) === value ? rest : [value]
 }
 
 /** A default may have braces of its own, such as those of JSON. */
-function closingBrace (text: string, from: number): number {
+function closingBrace(text: string, from: number): number {
   let open = 1
   for (let at = from; at < text.length; at++) {
     if (text[at] === '{') open++

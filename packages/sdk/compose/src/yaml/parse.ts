@@ -1,6 +1,16 @@
 /** Reads YAML within limits on its size, its depth, and what its aliases expand to. Pure. */
 import {
-  Composer, type CST, isAlias, isMap, isScalar, Lexer, LineCounter, type ParsedNode, Parser, stringify, type YAMLError,
+  Composer,
+  type CST,
+  isAlias,
+  isMap,
+  isScalar,
+  Lexer,
+  LineCounter,
+  type ParsedNode,
+  Parser,
+  stringify,
+  type YAMLError,
   type YAMLMap
 } from 'yaml'
 import { type Place, refuse } from '../remarks.ts'
@@ -29,13 +39,18 @@ const NO_BREAK_IN_TEXT = /^(-|[\w.-]+:)?\u00a0|\u00a0$/
 const NO_BREAK = 'this line has a no-break space (U+00A0), as text from a web page may; replace it with a plain space'
 
 /** A tree, and what it costs wherever an alias repeats it. */
-interface Measured { readonly tree: Tree, readonly values: number, readonly characters: number, readonly depth: number }
+interface Measured {
+  readonly tree: Tree
+  readonly values: number
+  readonly characters: number
+  readonly depth: number
+}
 
 /**
  * @returns a tree for each document that has something.
  * @throws {RefusedFile}
  */
-export function parseDocuments (text: string, file: string, limits = YAML_LIMITS): readonly Tree[] {
+export function parseDocuments(text: string, file: string, limits = YAML_LIMITS): readonly Tree[] {
   if (text.length > limits.charactersMax)
     refuse({ file, line: 0 }, `it has ${text.length} characters; expected at most ${limits.charactersMax}`)
   const lines = new LineCounter()
@@ -58,7 +73,7 @@ export function parseDocuments (text: string, file: string, limits = YAML_LIMITS
   })
 }
 
-function describe ({ code, message }: YAMLError): string {
+function describe({ code, message }: YAMLError): string {
   if (code === 'TAB_AS_INDENT') return 'a tab indents this line; YAML needs spaces'
   if (/^(Missing closing|Flow \w+ in block)/.test(message))
     return 'invalid YAML: a quote or bracket is not closed, or its further lines are not indented more than its key'
@@ -67,18 +82,21 @@ function describe ({ code, message }: YAMLError): string {
 }
 
 /** Tokenize a text, and stop as soon as a limit is passed, before the library's recursive composer sees it. */
-function * tokensOf (
-  text: string, lines: LineCounter, placeAt: (offset: number) => Place, { valuesMax }: YamlLimits
+function* tokensOf(
+  text: string,
+  lines: LineCounter,
+  placeAt: (offset: number) => Place,
+  { valuesMax }: YamlLimits
 ): Generator<CST.Token> {
   const parser = new Parser(lines.addNewLine)
   lines.addNewLine(0)
   let lexemes = 0
   for (const lexeme of new Lexer().lex(text)) {
-    yield * parser.next(lexeme)
+    yield* parser.next(lexeme)
     if (parser.stack.length > DEPTH_MAX + 2) refuse(placeAt(parser.offset), tooDeep)
     if (++lexemes > valuesMax * LEXEMES_PER_VALUE) refuse(placeAt(parser.offset), tooMany(valuesMax))
   }
-  yield * parser.end()
+  yield* parser.end()
 }
 
 const tooDeep = `values are nested more than ${DEPTH_MAX} levels deep`
@@ -92,12 +110,12 @@ class TreeBuilder {
   #values = 0
   #characters = 0
 
-  constructor (placeAt: (offset: number) => Place, limits: YamlLimits) {
+  constructor(placeAt: (offset: number) => Place, limits: YamlLimits) {
     this.#placeAt = placeAt
     this.#limits = limits
   }
 
-  build (node: ParsedNode, level: number): Omit<Measured, 'values' | 'characters'> {
+  build(node: ParsedNode, level: number): Omit<Measured, 'values' | 'characters'> {
     const place = this.#placeAt(node.range[0])
     if (isAlias(node)) return this.#repeat(node.source, place, level)
     if (isScalar(node) && node.type === 'PLAIN' && NO_BREAK_IN_TEXT.test(node.source)) refuse(place, NO_BREAK)
@@ -112,7 +130,9 @@ class TreeBuilder {
     }
     const bare: Tree = isScalar(node)
       ? { ...scalarAt(place, node.value as string), text: node.source }
-      : isMap(node) ? mappingOf(node, place, child) : listAt(place, node.items.map(child))
+      : isMap(node)
+        ? mappingOf(node, place, child)
+        : listAt(place, node.items.map(child))
     const tree = tagged(bare, node.tag)
     this.#values++
     this.#characters += tree.kind === 'scalar' ? tree.text.length : 0
@@ -122,7 +142,7 @@ class TreeBuilder {
     return { tree, depth }
   }
 
-  #repeat (name: string, place: Place, level: number): Measured {
+  #repeat(name: string, place: Place, level: number): Measured {
     const anchor = this.#anchors.get(name)
     if (anchor === undefined) refuse(place, 'a value that begins with "*" needs an anchor before it, or quotes')
     if (anchor === null) refuse(place, 'this alias is inside of the value that it repeats')
@@ -136,14 +156,14 @@ class TreeBuilder {
   }
 }
 
-function tagged (tree: Tree, tag: string | undefined): Tree {
+function tagged(tree: Tree, tag: string | undefined): Tree {
   if (tag === '!reset' || tag === '!override') return { ...tree, tag }
   if (tag === undefined || TAGS.test(tag)) return tree
   return refuse(tree, 'a value that begins with "!" is a tag, and this one is unknown; put text in quotes')
 }
 
 /** A mapping's own keys take precedence over those of `<<`, and among those the earlier over the later. */
-function mappingOf (node: YAMLMap.Parsed, place: Place, child: (node: ParsedNode | null) => Tree): Tree {
+function mappingOf(node: YAMLMap.Parsed, place: Place, child: (node: ParsedNode | null) => Tree): Tree {
   const entries = new Map<string, Tree>()
   const merged: Tree[] = []
   for (const pair of node.items) {
@@ -165,7 +185,7 @@ export interface YamlFile {
   /** Null for an empty file. */
   readonly value: unknown
   /** The place of the value at a path, or else of the nearest value above it. */
-  placeOf (path: readonly PropertyKey[]): Place
+  placeOf(path: readonly PropertyKey[]): Place
 }
 
 /**
@@ -173,7 +193,7 @@ export interface YamlFile {
  *
  * @throws {RefusedFile}
  */
-export function readYaml (text: string, file: string, limits = YAML_LIMITS): YamlFile {
+export function readYaml(text: string, file: string, limits = YAML_LIMITS): YamlFile {
   const [tree = scalarAt({ file, line: 0 }, null), second] = parseDocuments(text, file, limits)
   if (second !== undefined) refuse(second, 'a second document begins here; expected one')
   return { value: plainOf(tree), placeOf: path => ({ file, line: nearestTo(tree, path).line }) }

@@ -19,32 +19,48 @@ export interface Scalar extends Located {
   /** How the text is made of variables. */
   readonly template?: Template
 }
-export interface List extends Located { readonly kind: 'list', readonly items: readonly Tree[] }
+export interface List extends Located {
+  readonly kind: 'list'
+  readonly items: readonly Tree[]
+}
 /** The place of an entry is that of its key. */
-export interface Mapping extends Located { readonly kind: 'mapping', readonly entries: ReadonlyMap<string, Tree> }
+export interface Mapping extends Located {
+  readonly kind: 'mapping'
+  readonly entries: ReadonlyMap<string, Tree>
+}
 export type Tree = Scalar | List | Mapping
 
 /** A scalar that is made from another one has the same gaps. */
-export const scalarAt = ({ file, line, gaps }: Place & Pick<Scalar, 'gaps'>, value: Scalar['value']): Scalar =>
-  ({ kind: 'scalar', file, line, value, text: String(value ?? ''), ...gaps && { gaps } })
+export const scalarAt = ({ file, line, gaps }: Place & Pick<Scalar, 'gaps'>, value: Scalar['value']): Scalar => ({
+  kind: 'scalar',
+  file,
+  line,
+  value,
+  text: String(value ?? ''),
+  ...(gaps && { gaps })
+})
 export const listAt = ({ file, line }: Place, items: readonly Tree[]): List => ({ kind: 'list', file, line, items })
-export const mappingAt = ({ file, line }: Place, entries: Iterable<readonly [string, Tree]>): Mapping =>
-  ({ kind: 'mapping', file, line, entries: new Map(entries) })
+export const mappingAt = ({ file, line }: Place, entries: Iterable<readonly [string, Tree]>): Mapping => ({
+  kind: 'mapping',
+  file,
+  line,
+  entries: new Map(entries)
+})
 
 export const isNull = (tree: Tree): boolean => tree.kind === 'scalar' && tree.value === null
 
-export function childOf (tree: Tree | undefined, key: PropertyKey): Tree | undefined {
+export function childOf(tree: Tree | undefined, key: PropertyKey): Tree | undefined {
   if (tree?.kind === 'mapping') return tree.entries.get(String(key))
   return tree?.kind === 'list' ? tree.items[Number(key)] : undefined
 }
 
 /** What is at a path, or else the nearest value above it. */
-export function nearestTo (tree: Tree, [key, ...rest]: readonly PropertyKey[]): Tree {
+export function nearestTo(tree: Tree, [key, ...rest]: readonly PropertyKey[]): Tree {
   const child = key === undefined ? undefined : childOf(tree, key)
   return child === undefined ? tree : nearestTo(child, rest)
 }
 
-export function plainOf (tree: Tree): unknown {
+export function plainOf(tree: Tree): unknown {
   if (tree.kind === 'scalar') return tree.value
   return tree.kind === 'list'
     ? tree.items.map(plainOf)

@@ -26,20 +26,29 @@ export const APPLICATION_LIMITS = {
 const DAY_SECONDS = 86_400
 const MIB_MAX = 67_108_864
 
-const fitsIn = (bytesMax: number) => (value: unknown): boolean =>
-  new TextEncoder().encode(JSON.stringify(value)).length <= bytesMax
+const fitsIn =
+  (bytesMax: number) =>
+  (value: unknown): boolean =>
+    new TextEncoder().encode(JSON.stringify(value)).length <= bytesMax
 const areDistinct = (values: readonly unknown[]): boolean => new Set(values).size === values.length
 const hasPlainParts = (path: string): boolean =>
   !path.includes('\0') && path.split('/').every(part => part !== '' && part !== '.' && part !== '..')
 
 /** The name of an application, a service or a network. */
-export const applicationName = z.string().max(APPLICATION_LIMITS.nameLengthMax)
+export const applicationName = z
+  .string()
+  .max(APPLICATION_LIMITS.nameLengthMax)
   .regex(NAMES.label.pattern, 'expected lower-case letters, digits and dashes, no dash at either end')
 
 const port = z.int().min(1).max(65_535)
-const argument = z.string().max(4_096).regex(/^[^\0]*$/, 'expected no NUL character')
+const argument = z
+  .string()
+  .max(4_096)
+  .regex(/^[^\0]*$/, 'expected no NUL character')
 const argumentList = z.array(argument).max(256)
-const absolutePath = z.string().max(255)
+const absolutePath = z
+  .string()
+  .max(255)
   .refine(path => path === '/' || (path.startsWith('/') && hasPlainParts(path.slice(1))), 'expected an absolute path')
 const mountPath = absolutePath.refine(
   path => !/^\/((proc|sys|dev)(\/|$)|$)/.test(path),
@@ -52,38 +61,62 @@ const secretName = z.string().regex(/^[A-Za-z0-9][\w.-]{0,99}$/, 'expected up to
 export const containerSpec = z.strictObject({
   command: argumentList.optional(),
   entrypoint: argumentList.optional(),
-  runAs: z.string().regex(/^[\w.$@-]{1,64}(:[\w.$@-]{1,64})?$/, 'expected USER or USER:GROUP').optional(),
+  runAs: z
+    .string()
+    .regex(/^[\w.$@-]{1,64}(:[\w.$@-]{1,64})?$/, 'expected USER or USER:GROUP')
+    .optional(),
   workdir: argument.startsWith('/', 'expected an absolute path').optional(),
-  stopSignal: z.string().regex(/^[A-Za-z0-9+-]{1,16}$/, 'expected a signal such as SIGQUIT').optional(),
+  stopSignal: z
+    .string()
+    .regex(/^[A-Za-z0-9+-]{1,16}$/, 'expected a signal such as SIGQUIT')
+    .optional(),
   /** The grace period: for open requests, and again for the program to end. */
   stopSeconds: z.int().min(1).max(3_600).default(10),
   restartPolicy: z.enum(['no', 'on-failure', 'always']).default('on-failure'),
   /** Each field replaces that of the check of the image. An empty command turns it off. */
-  healthCheck: z.strictObject({
-    command: argumentList.optional(),
-    intervalSeconds: z.number().min(1).max(DAY_SECONDS).optional(),
-    timeoutSeconds: z.number().positive().max(DAY_SECONDS).optional(),
-    retries: z.int().min(1).max(1_000).optional(),
-    startSeconds: z.number().min(0).max(DAY_SECONDS).optional()
-  }).optional(),
+  healthCheck: z
+    .strictObject({
+      command: argumentList.optional(),
+      intervalSeconds: z.number().min(1).max(DAY_SECONDS).optional(),
+      timeoutSeconds: z.number().positive().max(DAY_SECONDS).optional(),
+      retries: z.int().min(1).max(1_000).optional(),
+      startSeconds: z.number().min(0).max(DAY_SECONDS).optional()
+    })
+    .optional(),
   cpus: z.int().min(1).max(1_024).optional(),
   memoryMiB: z.int().min(8).max(MIB_MAX).optional(),
   shmMiB: z.int().min(1).max(MIB_MAX).optional(),
-  nodeTags: z.string().max(500).refine(text => !('code' in readSelector(text)), 'expected a selector such as zone=ams')
+  nodeTags: z
+    .string()
+    .max(500)
+    .refine(text => !('code' in readSelector(text)), 'expected a selector such as zone=ams')
     .optional(),
   /** More names of the service in its networks. Compose allows more characters than a DNS label has. */
-  aliases: z.array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, 'expected a host name')).max(15).optional(),
-  hostname: z.string().regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'expected a host name').optional(),
+  aliases: z
+    .array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, 'expected a host name'))
+    .max(15)
+    .optional(),
+  hostname: z
+    .string()
+    .regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'expected a host name')
+    .optional(),
   /** More lines of /etc/hosts. */
-  extraHosts: z.array(z.strictObject({
-    name: z.string().regex(/^[\w.-]{1,253}$/, 'expected a host name'),
-    address: z.union([z.ipv4(), z.ipv6()], 'expected an IP address')
-  })).max(32).optional(),
+  extraHosts: z
+    .array(
+      z.strictObject({
+        name: z.string().regex(/^[\w.-]{1,253}$/, 'expected a host name'),
+        address: z.union([z.ipv4(), z.ipv6()], 'expected an IP address')
+      })
+    )
+    .max(32)
+    .optional(),
   /** The size of the disk for what the container writes outside of volumes. */
   diskMiB: z.int().min(16).max(MIB_MAX).optional(),
   /** Whether the files of the image are read-only. */
   readOnly: z.boolean().optional(),
-  tmpfs: z.array(z.strictObject({ path: mountPath, sizeMiB: z.int().min(1).max(MIB_MAX).optional() })).max(16)
+  tmpfs: z
+    .array(z.strictObject({ path: mountPath, sizeMiB: z.int().min(1).max(MIB_MAX).optional() }))
+    .max(16)
     .optional(),
   /** Without `CAP_`; or `ALL`. */
   capDrop: z.array(capability).max(64).optional()
@@ -95,8 +128,13 @@ export const serviceRights = z.strictObject({
   privileged: z.boolean().optional(),
   /** Without `CAP_`; or `ALL`. */
   capAdd: z.array(capability).max(64).optional(),
-  devices: z.array(z.strictObject({ source: absolutePath, path: absolutePath })).max(16).optional(),
-  hostPaths: z.array(z.strictObject({ source: absolutePath, path: mountPath, readOnly: z.boolean() })).max(16)
+  devices: z
+    .array(z.strictObject({ source: absolutePath, path: absolutePath }))
+    .max(16)
+    .optional(),
+  hostPaths: z
+    .array(z.strictObject({ source: absolutePath, path: mountPath, readOnly: z.boolean() }))
+    .max(16)
     .optional()
 })
 export type ServiceRights = z.output<typeof serviceRights>
@@ -123,7 +161,7 @@ const volume = z.strictObject({
 const VOLUME_NAME_MAX = 58
 
 /** The name of a volume that has only a path. It must never change, or the next release would get an empty volume. */
-export function volumeNameAt (prefix: string, path: string, sha256: (text: string) => string): string {
+export function volumeNameAt(prefix: string, path: string, sha256: (text: string) => string): string {
   const parts = path.split('/').filter(part => part !== '')
   const name = [prefix, ...parts].join('.')
   if (name.length <= VOLUME_NAME_MAX && parts.every(part => /^[\w-]+$/.test(part))) return name
@@ -142,44 +180,57 @@ const secretFile = z.strictObject({
   name: secretName,
   path: mountPath,
   mode: z.int().min(0).max(0o777).default(0o444),
-  uid: z.int().min(0).max(2 ** 31).default(0),
-  gid: z.int().min(0).max(2 ** 31).default(0)
+  uid: z
+    .int()
+    .min(0)
+    .max(2 ** 31)
+    .default(0),
+  gid: z
+    .int()
+    .min(0)
+    .max(2 ** 31)
+    .default(0)
 })
 
 /** Without `public`, only private networks may use the port. Without `protocol`, it is a TCP port. */
 const publishedPort = z.strictObject({
-  published: port, target: port, protocol: z.literal('udp').optional(), public: z.boolean().default(false)
+  published: port,
+  target: port,
+  protocol: z.literal('udp').optional(),
+  public: z.boolean().default(false)
 })
 
 /** The field `host` of the route for a published port, such as `udp:53`. */
 export const portHostOf = ({ protocol, published }: z.output<typeof publishedPort>): string =>
   `${protocol ?? 'tcp'}:${published}`
 
-const httpRoute = z.strictObject({
-  /** As in a route; `*` for all other hosts. */
-  host: z.string().max(253),
-  path: z.string().max(512).default('/'),
-  /** The port on which the container listens. */
-  port,
-  /** As in a route, such as `GET /healthz 204`; empty for none. */
-  test: z.string().max(600).default(''),
-  public: z.boolean().default(true),
-  /** The secret of the private part that has its users. An empty name says that the file gives it no password. */
-  auth: secretName.or(z.literal('')).optional(),
-  /** Where clients are sent instead. Such a route has the `port` of another route of its service. */
-  redirect: redirectUrl.optional(),
-  settings: checkedSettings.optional()
-}).superRefine((route, context) => {
-  try {
-    if (route.test !== '') parseTestRequest(route.test)
-    const problem = isStream(route)
-      ? `expected a host name; ${route.host.slice(0, 3).toUpperCase()} is under "ports"`
-      : matchProblem(route) ?? settingsConflict({ ...route.settings, test: route.test })
-    if (problem !== null) context.addIssue(problem)
-  } catch (error) {
-    context.addIssue((error as SyntaxError).message)
-  }
-})
+const httpRoute = z
+  .strictObject({
+    /** As in a route; `*` for all other hosts. */
+    host: z.string().max(253),
+    path: z.string().max(512).default('/'),
+    /** The port on which the container listens. */
+    port,
+    /** As in a route, such as `GET /healthz 204`; empty for none. */
+    test: z.string().max(600).default(''),
+    public: z.boolean().default(true),
+    /** The secret of the private part that has its users. An empty name says that the file gives it no password. */
+    auth: secretName.or(z.literal('')).optional(),
+    /** Where clients are sent instead. Such a route has the `port` of another route of its service. */
+    redirect: redirectUrl.optional(),
+    settings: checkedSettings.optional()
+  })
+  .superRefine((route, context) => {
+    try {
+      if (route.test !== '') parseTestRequest(route.test)
+      const problem = isStream(route)
+        ? `expected a host name; ${route.host.slice(0, 3).toUpperCase()} is under "ports"`
+        : (matchProblem(route) ?? settingsConflict({ ...route.settings, test: route.test }))
+      if (problem !== null) context.addIssue(problem)
+    } catch (error) {
+      context.addIssue((error as SyntaxError).message)
+    }
+  })
 
 const network = z.strictObject({
   name: applicationName,
@@ -203,11 +254,21 @@ export const serviceDraft = z.strictObject({
   /** Compose's `update_config.order: stop-first`. It is stored in the release, so that it replaces no replica. */
   stopsFirst: z.literal(true).optional(),
   /** With `restart`, the service gets new replicas whenever the other one does. */
-  dependsOn: z.array(z.strictObject({
-    service: applicationName, condition: z.enum(DEPENDENCY_CONDITIONS), restart: z.literal(true).optional()
-  })).max(64).default([]),
+  dependsOn: z
+    .array(
+      z.strictObject({
+        service: applicationName,
+        condition: z.enum(DEPENDENCY_CONDITIONS),
+        restart: z.literal(true).optional()
+      })
+    )
+    .max(64)
+    .default([]),
   /** Services reach each other only if they share a network. An internal network has no route to the outside. */
-  networks: z.array(network).max(8).default([{ name: 'default', internal: false }]),
+  networks: z
+    .array(network)
+    .max(8)
+    .default([{ name: 'default', internal: false }]),
   volumes: z.array(volume).max(16).default([]),
   files: z.array(file).max(32).default([]),
   secrets: z.array(secretFile).max(32).default([]),
@@ -224,18 +285,19 @@ export type ServiceDraft = z.output<typeof serviceDraft>
 
 const imageName = z.string().min(1).max(63)
 
-export const serviceSpec = serviceDraft.extend({
-  /** Name of an `image` resource whose content never changes. */
-  image: imageName,
-  /** For people: the reference that it was pulled from, or `build`. */
-  imageSource: z.string().max(512).default(''),
-  /** Name of the `image` resource that has the sources of `files`. */
-  filesImage: imageName.optional(),
-  /** The deployer sets it in a preview whose `diskMiB` is only the default limit of a quota, and so is not reserved. */
-  sharesDisk: z.literal(true).optional(),
-  /** The deployer sets it in a copy that a restore makes. Such a service reaches nothing outside its application. */
-  copy: z.strictObject({ of: applicationName, isAdminOnly: z.boolean(), isTemporary: z.boolean() }).optional()
-})
+export const serviceSpec = serviceDraft
+  .extend({
+    /** Name of an `image` resource whose content never changes. */
+    image: imageName,
+    /** For people: the reference that it was pulled from, or `build`. */
+    imageSource: z.string().max(512).default(''),
+    /** Name of the `image` resource that has the sources of `files`. */
+    filesImage: imageName.optional(),
+    /** The deployer sets it in a preview whose `diskMiB` is only a quota's default limit, and so is not reserved. */
+    sharesDisk: z.literal(true).optional(),
+    /** The deployer sets it in a copy that a restore makes. Such a service reaches nothing outside its application. */
+    copy: z.strictObject({ of: applicationName, isAdminOnly: z.boolean(), isTemporary: z.boolean() }).optional()
+  })
   .refine(({ files, filesImage }) => files.length === 0 || filesImage !== undefined, 'expected a filesImage for files')
   .refine(spec => areDistinct(mountPathsOf(spec)), 'expected one mount for each path')
   .refine(fitsIn(APPLICATION_LIMITS.specBytesMax), `expected at most ${APPLICATION_LIMITS.specBytesMax} bytes`)
@@ -244,39 +306,55 @@ export type ServiceSpec = z.output<typeof serviceSpec>
 export const withoutUpdateOrder = <Spec extends ServiceDraft>({ stopsFirst: _order, ...spec }: Spec) => spec
 
 export const mountPathsOf = ({ volumes, files, secrets, container, rights }: ServiceDraft): readonly string[] =>
-  [...volumes, ...files, ...secrets, ...container.tmpfs ?? [], ...rights?.hostPaths ?? []].map(({ path }) => path)
+  [...volumes, ...files, ...secrets, ...(container.tmpfs ?? []), ...(rights?.hostPaths ?? [])].map(({ path }) => path)
 
-export const privatePart = z.strictObject({
-  environment: z.record(
-    z.string().regex(/^[^=\0]{1,128}$/, 'expected a name of up to 128 characters'),
-    z.string().regex(/^[^\0]*$/, 'expected no NUL character')
-  ).default({}),
-  /** Contents of files, in Base64. */
-  secrets: z.record(secretName, z.base64()).default({})
-}).refine(fitsIn(APPLICATION_LIMITS.privateBytesMax),
-  `expected at most ${APPLICATION_LIMITS.privateBytesMax} bytes of environment and secrets`)
+export const privatePart = z
+  .strictObject({
+    environment: z
+      .record(
+        z.string().regex(/^[^=\0]{1,128}$/, 'expected a name of up to 128 characters'),
+        z.string().regex(/^[^\0]*$/, 'expected no NUL character')
+      )
+      .default({}),
+    /** Contents of files, in Base64. */
+    secrets: z.record(secretName, z.base64()).default({})
+  })
+  .refine(
+    fitsIn(APPLICATION_LIMITS.privateBytesMax),
+    `expected at most ${APPLICATION_LIMITS.privateBytesMax} bytes of environment and secrets`
+  )
 export type PrivatePart = z.output<typeof privatePart>
 
-export const compiledService = z.strictObject({ name: applicationName, spec: serviceSpec, private: privatePart })
+export const compiledService = z
+  .strictObject({ name: applicationName, spec: serviceSpec, private: privatePart })
   .refine(({ spec }) => spec.copy === undefined, 'expected no field copy, which only a restore sets')
   .refine(({ spec }) => spec.sharesDisk === undefined, 'expected no field sharesDisk, which only the deployer sets')
 export type CompiledService = z.output<typeof compiledService>
 
-export const compiledApplication = z.strictObject({
-  name: applicationName,
-  services: z.array(compiledService).min(1).max(APPLICATION_LIMITS.servicesMax)
-}).superRefine(({ services }, context) => {
-  for (const { service, message } of applicationProblems(services)) context.addIssue(`service ${service}: ${message}`)
-})
+export const compiledApplication = z
+  .strictObject({
+    name: applicationName,
+    services: z.array(compiledService).min(1).max(APPLICATION_LIMITS.servicesMax)
+  })
+  .superRefine(({ services }, context) => {
+    for (const { service, message } of applicationProblems(services)) context.addIssue(`service ${service}: ${message}`)
+  })
 export type CompiledApplication = z.output<typeof compiledApplication>
 
-export const needsAdmin = (
-  { rights = {}, volumes, runtime }: Pick<ServiceDraft, 'rights' | 'volumes' | 'runtime'>
-): boolean =>
-  volumes.some(({ external }) => external) || adminOptionsOf(runtime).length > 0 ||
-  Object.values(rights).some(value => Array.isArray(value) ? value.length > 0 : value === true)
+export const needsAdmin = ({
+  rights = {},
+  volumes,
+  runtime
+}: Pick<ServiceDraft, 'rights' | 'volumes' | 'runtime'>): boolean =>
+  volumes.some(({ external }) => external) ||
+  adminOptionsOf(runtime).length > 0 ||
+  Object.values(rights).some(value => (Array.isArray(value) ? value.length > 0 : value === true))
 
-interface Named { readonly name: string, readonly spec: ServiceDraft, readonly private: PrivatePart }
+interface Named {
+  readonly name: string
+  readonly spec: ServiceDraft
+  readonly private: PrivatePart
+}
 export interface ServiceProblem {
   readonly service: string
   readonly field: keyof ServiceDraft | 'name'
@@ -284,7 +362,7 @@ export interface ServiceProblem {
 }
 
 /** The conflicts between services that are each valid by themselves, such as a port that two of them publish. */
-export function applicationProblems (services: readonly Named[]): readonly ServiceProblem[] {
+export function applicationProblems(services: readonly Named[]): readonly ServiceProblem[] {
   const byName = new Map(services.map(service => [service.name, service]))
   const owners = new Map<string, string>()
   const ordered = new Set(startOrder(services))
@@ -320,7 +398,7 @@ export function applicationProblems (services: readonly Named[]): readonly Servi
   })
 }
 
-function globalProblem ({ runtime, job, replicas, volumes, pool }: ServiceDraft): string | null {
+function globalProblem({ runtime, job, replicas, volumes, pool }: ServiceDraft): string | null {
   if (runtime?.global !== true) return null
   if (volumes.length > 0) return 'a volume is on one node, so a global service has none; mount a path of the node'
   if (replicas > 1) return 'a global service has one replica on each node, so it takes no number of replicas'
@@ -329,7 +407,7 @@ function globalProblem ({ runtime, job, replicas, volumes, pool }: ServiceDraft)
     : null
 }
 
-function networkSharingProblem ({ name, spec }: Named, services: ReadonlyMap<string, Named>): string | null {
+function networkSharingProblem({ name, spec }: Named, services: ReadonlyMap<string, Named>): string | null {
   const { networkOf, hostNetwork } = spec.runtime ?? {}
   if (hostNetwork && (spec.networks.length > 0 || networkOf !== undefined))
     return 'a service in the network of its node has no other network, and shares none'
@@ -344,9 +422,7 @@ function networkSharingProblem ({ name, spec }: Named, services: ReadonlyMap<str
 }
 
 /** Names of the services, each after those that it waits for. Those in or behind a cycle are missing. */
-export function startOrder (
-  services: ReadonlyArray<{ name: string, spec: Pick<ServiceDraft, 'dependsOn'> }>
-): string[] {
+export function startOrder(services: ReadonlyArray<{ name: string; spec: Pick<ServiceDraft, 'dependsOn'> }>): string[] {
   const followers = new Map(services.map(({ name }) => [name, [] as string[]]))
   const waits = new Map<string, number>()
   for (const { name, spec } of services) {

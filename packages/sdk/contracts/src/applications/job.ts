@@ -8,17 +8,22 @@ export const SCHEDULED_JOBS_MAX = 32
 
 /** The deployer checks the values of the cron fields. There is no field for seconds: each run writes to the log. */
 export const jobSchedule = z.strictObject({
-  cron: z.string().max(200)
+  cron: z
+    .string()
+    .max(200)
     .regex(/^(@[a-z]+|[\w*,/#?-]+( [\w*,/#?-]+){4})$/, 'expected five fields such as "0 3 * * *", or @daily'),
   timeZone: z.string().max(64).default('UTC')
 })
 export type JobSchedule = z.output<typeof jobSchedule>
 
-export const jobTimeoutSeconds = z.int().min(1).max(30 * 86_400)
+export const jobTimeoutSeconds = z
+  .int()
+  .min(1)
+  .max(30 * 86_400)
 
 /** `missed`: it never started. `failed`: it may have done a part of its work. */
 export const RUN_STATES = ['waiting', 'running', 'succeeded', 'failed', 'missed', 'cancelled'] as const
-export type RunState = typeof RUN_STATES[number]
+export type RunState = (typeof RUN_STATES)[number]
 
 export const isOpenRun = ({ state }: { readonly state: RunState }): boolean =>
   state === 'waiting' || state === 'running'
@@ -46,7 +51,7 @@ export interface RunStatus {
   /** What it waits for, or why it has not succeeded. */
   readonly note: string
   /** The ids of its node and its guest, once its container has been up. */
-  readonly guest?: { readonly on: string, readonly vm: string }
+  readonly guest?: { readonly on: string; readonly vm: string }
 }
 
 /** The answer to `app-run`. */

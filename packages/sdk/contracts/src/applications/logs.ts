@@ -18,17 +18,19 @@ const logSelection = z.strictObject({
 })
 
 /** The input of a hypervisor's ask `app-logs`. */
-export const logRequest = logSelection.extend({
-  replica: name.optional(),
-  /** Whether to include replicas that were removed. */
-  former: z.boolean().default(false),
-  /** Lines from `since` on, and before `until`. */
-  since: z.iso.datetime().optional(),
-  until: z.iso.datetime().optional(),
-  /** Only this many of the last lines, for each replica. */
-  tail: z.int().min(0).optional(),
-  follow: z.boolean().default(false)
-}).refine(({ follow, until }) => !follow || until === undefined, 'expected either follow or until')
+export const logRequest = logSelection
+  .extend({
+    replica: name.optional(),
+    /** Whether to include replicas that were removed. */
+    former: z.boolean().default(false),
+    /** Lines from `since` on, and before `until`. */
+    since: z.iso.datetime().optional(),
+    until: z.iso.datetime().optional(),
+    /** Only this many of the last lines, for each replica. */
+    tail: z.int().min(0).optional(),
+    follow: z.boolean().default(false)
+  })
+  .refine(({ follow, until }) => !follow || until === undefined, 'expected either follow or until')
 export type LogRequest = z.output<typeof logRequest>
 
 /** The answer to the deployer's ask `app-logs`. That is null while hypervisors may be of release 0.1.2. */
@@ -36,7 +38,10 @@ export interface LogPlaces {
   readonly selection: z.output<typeof logSelection>
   /** All hypervisors, since a node without replicas of these services may still have the logs of earlier ones. */
   readonly nodes: ReadonlyArray<{
-    readonly on: string, readonly name: string, readonly reachable: boolean, readonly hasReplicas: boolean
+    readonly on: string
+    readonly name: string
+    readonly reachable: boolean
+    readonly hasReplicas: boolean
   }>
 }
 
@@ -53,4 +58,6 @@ export interface LogLine {
 }
 
 /** With `follow`, this row separates the old lines from the new ones. It has the time of the node. */
-export interface CaughtUp { readonly caughtUpAt: string }
+export interface CaughtUp {
+  readonly caughtUpAt: string
+}

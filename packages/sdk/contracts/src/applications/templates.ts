@@ -11,16 +11,26 @@ const OPERATORS = ['-', ':-', '+', ':+', '?', ':?', 'alone'] as const
 
 export interface Reference {
   readonly name: string
-  readonly operator?: typeof OPERATORS[number] | undefined
+  readonly operator?: (typeof OPERATORS)[number] | undefined
   /** What follows `-` or `+`. */
   readonly operand?: Template | undefined
   /** The value from the shell or an env file, which counts unless one is stored. */
   readonly given?: Template | undefined
 }
 
-const template: z.ZodType<Template, Template> = z.lazy(() => z.array(z.union([z.string(), z.strictObject({
-  name: z.string(), operator: z.enum(OPERATORS).optional(), operand: template.optional(), given: template.optional()
-})])))
+const template: z.ZodType<Template, Template> = z.lazy(() =>
+  z.array(
+    z.union([
+      z.string(),
+      z.strictObject({
+        name: z.string(),
+        operator: z.enum(OPERATORS).optional(),
+        operand: template.optional(),
+        given: template.optional()
+      })
+    ])
+  )
+)
 const entries = z.record(z.string(), template)
 
 export const serviceTemplates = z.strictObject({
@@ -45,12 +55,12 @@ export interface Filling {
 }
 
 /** @returns undefined if the entry is left out, because it only names a variable that is not set */
-export function fillTemplate (parts: Template, filling: Filling): string | undefined {
-  const texts = parts.map(part => typeof part === 'string' ? part : fillReference(part, filling))
+export function fillTemplate(parts: Template, filling: Filling): string | undefined {
+  const texts = parts.map(part => (typeof part === 'string' ? part : fillReference(part, filling)))
   return texts.includes(undefined) ? undefined : texts.join('')
 }
 
-function fillReference ({ name, operator, operand = [], given }: Reference, filling: Filling): string | undefined {
+function fillReference({ name, operator, operand = [], given }: Reference, filling: Filling): string | undefined {
   const value = filling.stored(name) ?? (given && fillTemplate(given, filling))
   const isSet = value !== undefined && (value !== '' || operator?.startsWith(':') !== true)
   if (operator?.endsWith('+')) return isSet ? fillTemplate(operand, filling) : ''
@@ -60,33 +70,45 @@ function fillReference ({ name, operator, operand = [], given }: Reference, fill
   return operator === 'alone' ? undefined : ''
 }
 
-export const referencesIn = (parts: Template = []): Reference[] => parts.flatMap(part =>
-  typeof part === 'string' ? [] : [part, ...referencesIn(part.operand), ...referencesIn(part.given)])
+export const referencesIn = (parts: Template = []): Reference[] =>
+  parts.flatMap(part =>
+    typeof part === 'string' ? [] : [part, ...referencesIn(part.operand), ...referencesIn(part.given)]
+  )
 
 export const referencesOf = ({ environment, secrets }: ServiceTemplates): Reference[] =>
-  [secrets, ...environment.map(({ entries }) => entries)].flatMap(entries => Object.values(entries))
+  [secrets, ...environment.map(({ entries }) => entries)]
+    .flatMap(entries => Object.values(entries))
     .flatMap(parts => referencesIn(parts))
 
 /** The names of the variables that have a value from the shell or an env file. */
 export const givenNames = (templates: ServiceTemplates): string[] => [
-  ...referencesOf(templates).flatMap(({ name, given }) => given === undefined ? [] : name),
-  ...templates.environment.flatMap(({ entries, isDotEnv }) => isDotEnv ? Object.keys(entries) : [])
+  ...referencesOf(templates).flatMap(({ name, given }) => (given === undefined ? [] : name)),
+  ...templates.environment.flatMap(({ entries, isDotEnv }) => (isDotEnv ? Object.keys(entries) : []))
 ]
 
 /** Forget the values that the shell and env files have given to some variables. */
-export function withoutGiven (templates: ReleaseTemplates, names: ReadonlySet<string>): ReleaseTemplates {
-  const strip = (parts: Template): Template => parts.map(part => {
-    if (typeof part === 'string') return part
-    const { given, operand, ...reference } = part
-    return {
-      ...reference, ...operand && { operand: strip(operand) },
-      ...given && !names.has(part.name) && { given: strip(given) }
-    }
-  })
-  const stripAll = (entries: Readonly<Record<string, Template>>, isDotEnv = false) => Object.fromEntries(
-    Object.entries(entries).flatMap(([key, parts]) => isDotEnv && names.has(key) ? [] : [[key, strip(parts)]]))
-  return Object.fromEntries(Object.entries(templates).map(([service, { environment, secrets }]) => [service, {
-    environment: environment.map(layer => ({ ...layer, entries: stripAll(layer.entries, layer.isDotEnv) })),
-    secrets: stripAll(secrets)
-  }]))
+export function withoutGiven(templates: ReleaseTemplates, names: ReadonlySet<string>): ReleaseTemplates {
+  const strip = (parts: Template): Template =>
+    parts.map(part => {
+      if (typeof part === 'string') return part
+      const { given, operand, ...reference } = part
+      return {
+        ...reference,
+        ...(operand && { operand: strip(operand) }),
+        ...(given && !names.has(part.name) && { given: strip(given) })
+      }
+    })
+  const stripAll = (entries: Readonly<Record<string, Template>>, isDotEnv = false) =>
+    Object.fromEntries(
+      Object.entries(entries).flatMap(([key, parts]) => (isDotEnv && names.has(key) ? [] : [[key, strip(parts)]]))
+    )
+  return Object.fromEntries(
+    Object.entries(templates).map(([service, { environment, secrets }]) => [
+      service,
+      {
+        environment: environment.map(layer => ({ ...layer, entries: stripAll(layer.entries, layer.isDotEnv) })),
+        secrets: stripAll(secrets)
+      }
+    ])
+  )
 }

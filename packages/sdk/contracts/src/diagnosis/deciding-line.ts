@@ -40,8 +40,11 @@ const ERRORS: readonly Sign[] = [
 ]
 
 /** Words that also occur in harmless lines. They count only for a program that is known to have failed. */
-const COMPLAINT = new RegExp('\\b(error|fatal|fail(ed|ure)|cannot|can\'t|could not|unable|denied|refused|not found|' +
-  'no such|missing|required|not set|unbound|invalid|bad|wrong|corrupt(ed)?|killed|segmentation fault)\\b', 'i')
+const COMPLAINT = new RegExp(
+  "\\b(error|fatal|fail(ed|ure)|cannot|can't|could not|unable|denied|refused|not found|" +
+    'no such|missing|required|not set|unbound|invalid|bad|wrong|corrupt(ed)?|killed|segmentation fault)\\b',
+  'i'
+)
 const WARNING = /\bwarn(ing)?\b/i
 /** How servers announce a good start. */
 const READY = /\b(ready (to|for)|listening (on|at)|(running|serving) (on|at)|server (is )?started|startup complete)\b/i
@@ -50,37 +53,44 @@ const COLORS = /\p{Cc}\[[\d;]*m/gu
 
 /** The line without colors. Other control and format characters could move or hide text. */
 const plainText = (text: string): string =>
-  text.slice(0, SCANNED_MAX).replace(COLORS, '').replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, ' ').trimEnd()
+  text
+    .slice(0, SCANNED_MAX)
+    .replace(COLORS, '')
+    .replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, ' ')
+    .trimEnd()
 
 const isError = ({ text }: LogLine): boolean => ERRORS.some(({ pattern }) => pattern.test(text))
 const isComplaint = ({ text }: LogLine): boolean => COMPLAINT.test(text) && !WARNING.test(text)
 const withoutNumbers = ({ text }: LogLine): string => text.replace(/\d+/g, '')
 
 /** A pure package has no calendar, so a failure ends at midnight. */
-function areClose (earlier: LogLine, later: LogLine): boolean {
+function areClose(earlier: LogLine, later: LogLine): boolean {
   const dayOf = ({ time }: LogLine): string => time.slice(0, 10)
   const secondsOf = ({ time }: LogLine): number =>
-    time.slice(11, -1).split(':').reduce((sum, part) => 60 * sum + Number(part), 0)
+    time
+      .slice(11, -1)
+      .split(':')
+      .reduce((sum, part) => 60 * sum + Number(part), 0)
   return dayOf(earlier) === dayOf(later) && secondsOf(later) - secondsOf(earlier) <= FAILURE_SECONDS
 }
 
 /** The last error, and those just before it. A repetition is the end of the previous failure. */
-function lastFailure (errors: readonly LogLine[]): readonly LogLine[] {
+function lastFailure(errors: readonly LogLine[]): readonly LogLine[] {
   const last = errors.at(-1)
   if (last === undefined) return []
-  const isEarlier = (line: LogLine): boolean => line !== last &&
-    (!areClose(line, last) || withoutNumbers(line) === withoutNumbers(last))
+  const isEarlier = (line: LogLine): boolean =>
+    line !== last && (!areClose(line, last) || withoutNumbers(line) === withoutNumbers(last))
   return errors.slice(errors.findLastIndex(isEarlier) + 1)
 }
 
-function mostTelling (failure: readonly LogLine[]): LogLine | undefined {
+function mostTelling(failure: readonly LogLine[]): LogLine | undefined {
   const lineWith = ({ pattern, takes }: Sign): LogLine | undefined =>
     failure.filter(({ text }) => pattern.test(text)).at(takes === 'first' ? 0 : -1)
   return ERRORS.map(lineWith).find(line => line !== undefined)
 }
 
 /** A long line, as one of JSON, keeps the part with its error. */
-function shortened (text: string): string {
+function shortened(text: string): string {
   if (text.length <= QUOTE_MAX) return text
   const errorAt = ERRORS.map(({ pattern }) => text.search(pattern)).find(at => at >= 0) ?? 0
   const from = errorAt < QUOTE_MAX / 2 ? 0 : Math.min(errorAt - QUOTE_MAX / 6, text.length - QUOTE_MAX + 3)
@@ -92,11 +102,12 @@ function shortened (text: string): string {
 const lastWords = (lines: readonly LogLine[]): LogLine | undefined =>
   lines.some(({ text }) => READY.test(text)) ? undefined : lines.at(-1)
 
-function decidingLineOfReplica (output: readonly LogLine[], hasFailed: boolean): LogLine | undefined {
-  const lines = output.map(line => ({ ...line, text: plainText(line.text) }))
+function decidingLineOfReplica(output: readonly LogLine[], hasFailed: boolean): LogLine | undefined {
+  const lines = output
+    .map(line => ({ ...line, text: plainText(line.text) }))
     .filter(({ text }) => text !== '' && !AFTERMATH.some(pattern => pattern.test(text)))
   const error = mostTelling(lastFailure(lines.filter(isError)))
-  const line = error ?? (hasFailed ? lines.findLast(isComplaint) ?? lastWords(lines) : undefined)
+  const line = error ?? (hasFailed ? (lines.findLast(isComplaint) ?? lastWords(lines)) : undefined)
   if (line === undefined) return undefined
   const text = line.text.endsWith(':') ? `${line.text} ${lines[lines.indexOf(line) + 1]?.text ?? ''}` : line.text
   return { ...line, text: shortened(text.trim()).toWellFormed() }
@@ -110,8 +121,9 @@ const isLogLine = (sent: unknown): sent is LogLine =>
  * @param hasFailed - whether one is known to crash or to hang. If all lines are its own, they count without an error.
  * @returns the deciding line of each replica, the newest first. Its text is short, and has no control characters.
  */
-export function decidingLines (lines: readonly unknown[], hasFailed: boolean): readonly LogLine[] {
+export function decidingLines(lines: readonly unknown[], hasFailed: boolean): readonly LogLine[] {
   const outputs = [...Map.groupBy(lines.filter(isLogLine), ({ replica }) => replica).values()]
-  return outputs.flatMap(own => decidingLineOfReplica(own, hasFailed && outputs.length === 1) ?? [])
-    .sort((one, other) => one.time < other.time ? 1 : -1)
+  return outputs
+    .flatMap(own => decidingLineOfReplica(own, hasFailed && outputs.length === 1) ?? [])
+    .sort((one, other) => (one.time < other.time ? 1 : -1))
 }

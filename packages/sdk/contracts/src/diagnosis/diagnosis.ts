@@ -23,7 +23,10 @@ export const LOG_LEAD_MS = 60_000
 /** The types of problems that the output of a program can explain. */
 const TYPES = ['guest-fails', 'replicas-missing', 'replica-restarts', 'dependent-fails', 'job-failed', 'server-errors']
 
-interface Identity { readonly type: string, readonly object: string }
+interface Identity {
+  readonly type: string
+  readonly object: string
+}
 
 /** A problem of the cluster, or a cause that `why` has found. */
 export interface Symptom extends Identity {
@@ -55,9 +58,12 @@ export interface Suspect extends LogsCommand {
 }
 
 /** The answer to the deployer's ask `app-ways-back`. It has only steps that would work. */
-export interface WaysBack { readonly rollback?: ShownStep, readonly restore?: ShownStep }
+export interface WaysBack {
+  readonly rollback?: ShownStep
+  readonly restore?: ShownStep
+}
 
-export function readLogsCommand (command: readonly string[] = []): LogsCommand | undefined {
+export function readLogsCommand(command: readonly string[] = []): LogsCommand | undefined {
   const [program, noun, verb, app, ...rest] = command
   if (program !== 'hivemind' || noun !== 'app' || verb !== 'logs' || app === undefined) return undefined
   const [first, second] = rest
@@ -66,19 +72,24 @@ export function readLogsCommand (command: readonly string[] = []): LogsCommand |
 }
 
 /** A remedy that advises to read a log names the programs, and the agent has marked it if the reader may not. */
-export function suspectOf ({ type, object, since, nodes = [], steps = [], causedBy }: Symptom): Suspect | undefined {
+export function suspectOf({ type, object, since, nodes = [], steps = [], causedBy }: Symptom): Suspect | undefined {
   const step = steps.find(({ command }) => readLogsCommand(command) !== undefined)
   const logs = readLogsCommand(step?.command)
   if (logs === undefined || since === undefined || !TYPES.includes(type)) return undefined
   const [kind, name, service = logs.service] = object.split('/')
   return {
-    ...logs, type, since, needs: step?.needs, isCause: (causedBy?.object ?? object) === object,
-    ...kind === 'vm' ? { replica: name, node: nodes[0] } : { node: undefined }, ...kind === 'app' && { service }
+    ...logs,
+    type,
+    since,
+    needs: step?.needs,
+    isCause: (causedBy?.object ?? object) === object,
+    ...(kind === 'vm' ? { replica: name, node: nodes[0] } : { node: undefined }),
+    ...(kind === 'app' && { service })
   }
 }
 
 /** The first problem of each service, causes before effects. @param problems - the worst first */
-export function chooseSuspects<Problem extends Symptom> (problems: readonly Problem[]): ReadonlyMap<Problem, Suspect> {
+export function chooseSuspects<Problem extends Symptom>(problems: readonly Problem[]): ReadonlyMap<Problem, Suspect> {
   const chosen = new Map<Problem, Suspect>()
   const isEffect = ({ causedBy }: Symptom): number => Number(causedBy !== undefined)
   for (const problem of problems.toSorted((one, other) => isEffect(one) - isEffect(other))) {
@@ -102,15 +113,19 @@ export const placesRequest = ({ app, service, node, needs }: Suspect): object | 
  *
  * @param from - `LOG_LEAD_MS` before the problem
  */
-export function logRequests (
-  { type, app, service, replica, node, needs }: Suspect, places: LogPlaces | null | undefined, from: string
-): ReadonlyArray<{ readonly on: string, readonly input: object }> {
+export function logRequests(
+  { type, app, service, replica, node, needs }: Suspect,
+  places: LogPlaces | null | undefined,
+  from: string
+): ReadonlyArray<{ readonly on: string; readonly input: object }> {
   if (needs !== undefined) return []
-  const homes = places?.nodes.flatMap(({ on, reachable, hasReplicas }) => reachable && hasReplicas ? on : []) ?? []
+  const homes = places?.nodes.flatMap(({ on, reachable, hasReplicas }) => (reachable && hasReplicas ? on : [])) ?? []
   const input = {
-    app, services: [service ?? []].flat(), ...places?.selection,
-    ...replica === undefined ? { tail: LINES_OF_EACH_REPLICA } : { replica, tail: LINES_OF_ONE_REPLICA },
-    ...type !== 'job-failed' && { since: from } // All output of a run is about its failure.
+    app,
+    services: [service ?? []].flat(),
+    ...places?.selection,
+    ...(replica === undefined ? { tail: LINES_OF_EACH_REPLICA } : { replica, tail: LINES_OF_ONE_REPLICA }),
+    ...(type !== 'job-failed' && { since: from }) // All output of a run is about its failure.
   }
   return (node === undefined ? homes.slice(0, NODES_MAX) : [node]).map(on => ({ on, input }))
 }
@@ -123,16 +138,15 @@ export const waysBackRequest = ({ app, service, since, isCause }: Suspect): obje
   isCause ? { name: app, service, since } : undefined
 
 /** A rollback is quick and loses nothing, so it comes first. A restore loses writes, so it comes last. */
-export function withWaysBack<Problem extends Symptom> (
-  problem: Problem, { rollback, restore }: WaysBack = {}
-): Problem {
+export function withWaysBack<Problem extends Symptom>(problem: Problem, { rollback, restore }: WaysBack = {}): Problem {
   if (rollback === undefined && restore === undefined) return problem
   // A role cannot tell a viewer from an operator, but a caller who may not read logs may not give orders.
   const { needs } = suspectOf(problem) ?? {}
   const marked = (way: ShownStep | undefined): ShownStep[] =>
     way === undefined ? [] : [{ ...(needs && { needs }), ...way }]
   const own = (problem.steps ?? []).map((one, at, { length }) =>
-    restore !== undefined && at === length - 1 ? { ...one, text: one.text.replace(/\.?$/, '.') } : one)
+    restore !== undefined && at === length - 1 ? { ...one, text: one.text.replace(/\.?$/, '.') } : one
+  )
   const steps = [...marked(rollback), ...own, ...marked(restore)]
   return { ...problem, steps, remedy: remedyText(steps) }
 }

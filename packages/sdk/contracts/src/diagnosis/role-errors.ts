@@ -21,7 +21,7 @@ export interface RoleSymptom {
 
 interface RoleStatus {
   readonly problem: string
-  readonly consumers?: ReadonlyArray<{ readonly name: string, readonly error: string }> | undefined
+  readonly consumers?: ReadonlyArray<{ readonly name: string; readonly error: string }> | undefined
 }
 
 /** What the replies of the three routes have about errors. */
@@ -29,14 +29,17 @@ interface ErrorReply {
   readonly items?: ReadonlyArray<{ readonly here: RoleStatus | null }>
   readonly item?: {
     readonly update?: { readonly failed: { readonly problem: string } | null } | null
-    readonly ledger?: ReadonlyArray<{ readonly state: string, readonly problem: string }>
+    readonly ledger?: ReadonlyArray<{ readonly state: string; readonly problem: string }>
   }
 }
 
-export interface ErrorRequest { readonly route: 'role-nodes' | 'role-show' | 'task-show', readonly args: object }
+export interface ErrorRequest {
+  readonly route: 'role-nodes' | 'role-show' | 'task-show'
+  readonly args: object
+}
 
 /** The call of the API whose reply has the error; undefined if the problem is not about one. */
-export function roleErrorRequest (problem: RoleSymptom): ErrorRequest | undefined {
+export function roleErrorRequest(problem: RoleSymptom): ErrorRequest | undefined {
   const { type, object, nodes: [on] = [], steps = [] } = problem
   const params = { name: object.split('/')[1] }
   if (type === 'update-stopped') return { route: 'role-show', args: { params } }
@@ -47,7 +50,7 @@ export function roleErrorRequest (problem: RoleSymptom): ErrorRequest | undefine
   return id === undefined ? undefined : { route: 'task-show', args: { params: { id } } }
 }
 
-function errorIn ({ items, item }: ErrorReply, consumer: string | undefined): string | undefined {
+function errorIn({ items, item }: ErrorReply, consumer: string | undefined): string | undefined {
   if (item !== undefined)
     return item.update?.failed?.problem ?? item.ledger?.find(({ state }) => state === 'failed')?.problem
   const here = items?.[0]?.here
@@ -55,9 +58,11 @@ function errorIn ({ items, item }: ErrorReply, consumer: string | undefined): st
 }
 
 /** @param reply - to `roleErrorRequest`. @returns undefined if it has no more than the cause of the problem */
-export function roleErrorLine ({ object, cause }: RoleSymptom, reply: object): LogLine | undefined {
+export function roleErrorLine({ object, cause }: RoleSymptom, reply: object): LogLine | undefined {
   const flat = (text: string): string => text.replace(/[\s\p{C}]+/gu, ' ').trim()
-  const text = flat(errorIn(reply as ErrorReply, object.split('/')[2]) ?? '').slice(0, LINE_MAX).toWellFormed()
+  const text = flat(errorIn(reply as ErrorReply, object.split('/')[2]) ?? '')
+    .slice(0, LINE_MAX)
+    .toWellFormed()
   if (flat(cause).includes(text.slice(0, COMPARED_MAX))) return undefined
   return { service: '', replica: 'the role', time: '', text }
 }

@@ -8,15 +8,23 @@ import { defineTopic } from '../topic.ts'
 
 /** Any name, since teams add providers of their own. */
 const provider = z.string().min(1).max(64).describe('Provider of the machines.')
-const providerId = z.string().max(64).regex(/^[\w:.-]*$/, 'expected an ID of letters, digits and _:.-')
+const providerId = z
+  .string()
+  .max(64)
+  .regex(/^[\w:.-]*$/, 'expected an ID of letters, digits and _:.-')
 const count = (least: number, most: number, about: string): z.ZodInt => z.int().min(least).max(most).describe(about)
 const seconds = (least: number, hours: number, about: string): z.ZodInt =>
-  z.int().min(least).max(hours * 3_600, `expected at most ${hours}h`).describe(about)
+  z
+    .int()
+    .min(least)
+    .max(hours * 3_600, `expected at most ${hours}h`)
+    .describe(about)
 
 const fallbacks = (about: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
   z.array(z.string().min(1).max(64)).max(4).describe(about).optional()
 
-const port = z.string()
+const port = z
+  .string()
   .regex(/^[1-9]\d{0,4}(-[1-9]\d{0,4})?(\/(tcp|udp))?$/, 'expected a port such as 2222, 53/udp or 8000-8099')
 
 /** Machines that are needed at a known time. */
@@ -43,26 +51,45 @@ export const POOL = defineKind('pool', {
   image: z.string().min(1).max(128).describe('Image or snapshot that machines start from.'),
   fallbackSizes: fallbacks('Sizes to order, in this order, when the provider refuses the size.'),
   fallbackRegions: fallbacks('Regions to order in, in this order, when the provider refuses all sizes in the region.'),
-  sizes: z.array(z.string().max(68).regex(/^([^=]+=[1-9]\d?)?$/, 'expected SIZE=NUMBER, such as cx43=4')).max(4)
+  sizes: z
+    .array(
+      z
+        .string()
+        .max(68)
+        .regex(/^([^=]+=[1-9]\d?)?$/, 'expected SIZE=NUMBER, such as cx43=4')
+    )
+    .max(4)
     .describe('Larger sizes for a service, and how many machines each stands for: cx33=2,cx43=4; "" for none.')
     .optional(),
-  sshKeys: z.array(providerId).max(16).describe('IDs of ssh keys at the provider, for root on new machines.')
+  sshKeys: z
+    .array(providerId)
+    .max(16)
+    .describe('IDs of ssh keys at the provider, for root on new machines.')
     .optional(),
   firewall: providerId.describe('ID of a firewall at the provider; "" for none.').optional(),
   network: providerId.describe('ID of a private network at the provider; "" for none.').optional(),
-  ports: z.array(port).max(32).describe('Ports to open in ufw beside those of the roles: 2222, 53/udp, 8000-8099.')
+  ports: z
+    .array(port)
+    .max(32)
+    .describe('Ports to open in ufw beside those of the roles: 2222, 53/udp, 8000-8099.')
     .optional(),
-  portCheck: z.enum(['on', 'off'])
+  portCheck: z
+    .enum(['on', 'off'])
     .describe('Whether a voter must reach the ports of a new machine before it gets clients; pool add sets on.')
     .optional(),
   bootSeconds: seconds(60, 2, 'Time that a machine has to join, and then to get ready; 15m if absent.').optional(),
   minimum: count(0, 1_000, 'Minimum number of machines.').default(0),
   maximum: count(0, 1_000, 'Maximum number of machines.'),
-  spares: count(0, 100, 'Further machines that are ready, and get no traffic until another one is lost or full.')
-    .optional(),
-  scaleBy: z.enum(['connections', 'cpu', 'none'])
-    .describe('Autoscaling metric, unless the pool has a service; connections if absent. ' +
-      'With none, it keeps its minimum.')
+  spares: count(
+    0,
+    100,
+    'Further machines that are ready, and get no traffic until another one is lost or full.'
+  ).optional(),
+  scaleBy: z
+    .enum(['connections', 'cpu', 'none'])
+    .describe(
+      'Autoscaling metric, unless the pool has a service; connections if absent. ' + 'With none, it keeps its minimum.'
+    )
     .optional(),
   cpuPercent: count(10, 95, 'With a higher average CPU load, a pool that scales by it grows; 70 if absent.').optional(),
   connections: count(1, 1_000_000, 'Connections that a machine carries, until it reports its capacity.').default(50),
@@ -70,16 +97,29 @@ export const POOL = defineKind('pool', {
   freeHigh: count(0, 1_000_000, 'A machine is drained only if this many connections stay free.').default(50),
   idleSeconds: seconds(0, 24, 'Time without a change in the pool before a machine is drained.').default(300),
   drainSeconds: seconds(0, 24, 'Shortest drain: clients may still use an old DNS answer.').default(15),
-  drainLimitSeconds: seconds(0, 720, 'Longest drain, after which connections are cut; 0 or absent for no limit.')
-    .optional(),
+  drainLimitSeconds: seconds(
+    0,
+    720,
+    'Longest drain, after which connections are cut; 0 or absent for no limit.'
+  ).optional(),
   price: count(0, 100_000_000, 'Price of a machine a month, in cents; 0 for the list price.').default(0),
   budget: count(0, 1_000_000_000, 'Limit for its machines a month, in cents; 0 for none.').default(0),
-  service: z.string().max(63).describe('Scale by response times of this service; "" to scale by connections.')
+  service: z
+    .string()
+    .max(63)
+    .describe('Scale by response times of this service; "" to scale by connections.')
     .default(''),
-  waitMultiplier: z.number().min(1.1).max(100)
-    .describe('Grow while the median response time of a route is above this multiple of its baseline.').default(2),
-  ceilingMs: count(0, 3_600_000, 'Also grow while the median of a route is above this time; 0 or absent for none.')
-    .optional(),
+  waitMultiplier: z
+    .number()
+    .min(1.1)
+    .max(100)
+    .describe('Grow while the median response time of a route is above this multiple of its baseline.')
+    .default(2),
+  ceilingMs: count(
+    0,
+    3_600_000,
+    'Also grow while the median of a route is above this time; 0 or absent for none.'
+  ).optional(),
   slowSeconds: seconds(1, 1, 'Time that a route must be slow before the pool grows.').default(30),
   announcements: z.array(announcement).max(32).describe('Machines that are needed at known times.').default([]),
   paused: z.string().max(256).describe('Why it neither grows nor shrinks now; empty when it does.').default(''),
@@ -91,9 +131,16 @@ export const POOL = defineKind('pool', {
  * leads to a second machine. The resource of a machine that is gone is removed.
  */
 export const MACHINE_STATES = [
-  'wanted', 'requested', 'booting', 'joined', 'ready', 'draining', 'deleting', 'failed'
+  'wanted',
+  'requested',
+  'booting',
+  'joined',
+  'ready',
+  'draining',
+  'deleting',
+  'failed'
 ] as const
-export type MachineState = typeof MACHINE_STATES[number]
+export type MachineState = (typeof MACHINE_STATES)[number]
 
 /** Whether a machine is being deleted, so that it gets no new clients. */
 export const isLeaving = ({ state }: Pick<DefinitionOf<typeof MACHINE>, 'state'>): boolean =>
@@ -112,15 +159,26 @@ export const MACHINE = defineKind('machine', {
   instance: z.string().max(128).describe('Its ID at the provider; empty while that is not known.').default(''),
   price: z.int().min(0).describe('Price a month when it was created, in cents.').default(0),
   ordered: z.int().min(0).describe('When it was ordered, in milliseconds since 1970; 0 before.').default(0),
-  retired: z.boolean().describe('Whether an operator has deleted it, so that its drain is not cancelled.')
+  retired: z
+    .boolean()
+    .describe('Whether an operator has deleted it, so that its drain is not cancelled.')
     .default(false),
   bootKey: z.string().max(64).describe('SHA-256 of the key with which it reports on its first boot.').optional(),
   reached: z.boolean().describe('Whether another node has reached its ports; absent if none has to.').optional(),
-  unchecked: z.string().max(400).describe('Why its ports were not reached, if it gets clients all the same.')
+  unchecked: z
+    .string()
+    .max(400)
+    .describe('Why its ports were not reached, if it gets clients all the same.')
     .optional(),
-  publicAddress: z.string().max(45).describe('Its address on the internet, if its node announces a private one.')
+  publicAddress: z
+    .string()
+    .max(45)
+    .describe('Its address on the internet, if its node announces a private one.')
     .optional(),
-  publicPorts: z.array(z.string().max(16)).max(256).describe('Ports whose services have that address in DNS.')
+  publicPorts: z
+    .array(z.string().max(16))
+    .max(256)
+    .describe('Ports whose services have that address in DNS.')
     .optional(),
   forced: z.boolean().describe('Whether it is deleted although people may be connected.').optional(),
   spare: z.boolean().describe('Whether it gets traffic only while no other machine can.').optional(),
@@ -140,7 +198,10 @@ export const includesPort = (ports: readonly string[], port: number, protocol: '
 
 export const BOOT_REPORT_LENGTH = 300
 const bootReport = z.object({
-  text: z.string().max(BOOT_REPORT_LENGTH).regex(/^[ -~]*$/),
+  text: z
+    .string()
+    .max(BOOT_REPORT_LENGTH)
+    .regex(/^[ -~]*$/),
   /** When it arrived, in milliseconds since 1970. */
   at: z.int()
 })
@@ -150,13 +211,21 @@ export type BootReport = z.output<typeof bootReport>
 export const BOOT_REPORTS = defineTopic('hivemind-boot', z.record(z.string(), bootReport))
 
 /** Each node reports its connections at an interval. Unchanged facts are not published again, so it adds the time. */
-export const CONNECTIONS = defineTopic('connections', z.object({
-  active: z.int().min(0), capacity: z.int().min(0), at: z.unknown().optional(),
-  /** False if it takes no new clients although it is below its capacity, such as for lack of bandwidth. */
-  accepting: z.boolean().optional()
-}))
+export const CONNECTIONS = defineTopic(
+  'connections',
+  z.object({
+    active: z.int().min(0),
+    capacity: z.int().min(0),
+    at: z.unknown().optional(),
+    /** False if it takes no new clients although it is below its capacity, such as for lack of bandwidth. */
+    accepting: z.boolean().optional()
+  })
+)
 
 /** What the fleet must know before it deletes a hypervisor: whether it keeps old disks, or runs replicas. */
-export const KEPT_DISKS = defineTopic('hypervisors', z.object({
-  node: z.object({ keptDisks: z.int().min(0).default(0), runsReplicas: z.boolean().optional() })
-}))
+export const KEPT_DISKS = defineTopic(
+  'hypervisors',
+  z.object({
+    node: z.object({ keptDisks: z.int().min(0).default(0), runsReplicas: z.boolean().optional() })
+  })
+)

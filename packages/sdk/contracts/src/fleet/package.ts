@@ -8,7 +8,10 @@ import { defineTopic } from '../topic.ts'
 export const PACKAGE_NAME = 'hivemind'
 export const PACKAGE_BYTES_MAX = 1_000_000_000
 
-const sha256 = z.string().length(64).regex(/^[0-9a-f]*$/)
+const sha256 = z
+  .string()
+  .length(64)
+  .regex(/^[0-9a-f]*$/)
 
 export const PACKAGE = defineKind('package', {
   sha256: sha256.describe('SHA-256 of the file.'),
@@ -16,7 +19,12 @@ export const PACKAGE = defineKind('package', {
 })
 
 const served = z.object({
-  sha256, port: z.int().min(1).max(65_535), address: z.string().refine(text => ipFamily(text) !== 0).optional()
+  sha256,
+  port: z.int().min(1).max(65_535),
+  address: z
+    .string()
+    .refine(text => ipFamily(text) !== 0)
+    .optional()
 })
 
 /** Each node publishes the package that it serves. */
@@ -24,5 +32,6 @@ export const SERVED_PACKAGE = defineTopic('hivemind-package', served)
 
 /** @param addresses - IP addresses of the node that serves it */
 export const packageUrls = (
-  { sha256, port, address }: z.output<typeof served>, addresses: readonly string[]
+  { sha256, port, address }: z.output<typeof served>,
+  addresses: readonly string[]
 ): string[] => (address === undefined ? addresses : [address]).map(host => `http://${withPort(host, port)}/${sha256}`)

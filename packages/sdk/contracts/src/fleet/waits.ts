@@ -47,20 +47,26 @@ export const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
 
 export const WAITS: Topic<WaitReport, WaitReport> = {
   name: 'waits',
-  schema: z.looseObject({ at: z.number(), cpuPercent: z.int().min(0).max(100).optional() })
-    .transform(({ at, cpuPercent, ...facts }) =>
-      ({ at, services: servicesIn(facts), ...cpuPercent === undefined ? {} : { cpuPercent } })),
+  schema: z
+    .looseObject({ at: z.number(), cpuPercent: z.int().min(0).max(100).optional() })
+    .transform(({ at, cpuPercent, ...facts }) => ({
+      at,
+      services: servicesIn(facts),
+      ...(cpuPercent === undefined ? {} : { cpuPercent })
+    })),
   encode: ({ services, ...own }) => ({ ...own, ...Object.fromEntries(Object.entries(services).flatMap(factsOf)) })
 }
 
-function factsOf ([name, { open, ...service }]: readonly [string, ServiceReport]): Array<readonly [string, unknown]> {
+function factsOf([name, { open, ...service }]: readonly [string, ServiceReport]): Array<readonly [string, unknown]> {
   const nodes = Object.entries(open)
-  const parts = Array.from({ length: Math.ceil(nodes.length / NODES_MAX) }, (_, at) =>
-    [`open/${name}/${at}`, Object.fromEntries(nodes.slice(at * NODES_MAX, (at + 1) * NODES_MAX))] as const)
+  const parts = Array.from(
+    { length: Math.ceil(nodes.length / NODES_MAX) },
+    (_, at) => [`open/${name}/${at}`, Object.fromEntries(nodes.slice(at * NODES_MAX, (at + 1) * NODES_MAX))] as const
+  )
   return [[`service/${name}`, service], ...parts]
 }
 
-function servicesIn (facts: Readonly<Record<string, unknown>>): WaitReport['services'] {
+function servicesIn(facts: Readonly<Record<string, unknown>>): WaitReport['services'] {
   const services: Record<string, ServiceReport> = {}
   for (const [key, value] of Object.entries(facts)) {
     const [, name] = /^service\/([a-z0-9-]+)$/.exec(key) ?? []

@@ -7,7 +7,9 @@ import { type GuestRow, replacedIn } from './replacement.ts'
 import { APPLICATION_TAG } from './replica.ts'
 
 type Tags = Readonly<Record<string, string>>
-interface Tagged { readonly tags: Tags }
+interface Tagged {
+  readonly tags: Tags
+}
 
 /**
  * Marks the volumes and networks of an admin-only application and of its clones, and the guests to which an admin has
@@ -28,7 +30,7 @@ export const isStrictlyMarked = (volume: Tagged): boolean =>
   isMarked(volume) && volume.tags[ADMIN_ONLY_TAG] !== LENIENT_MARK[ADMIN_ONLY_TAG]
 
 /** The mark of a resource, for whatever takes its place. */
-export function markOf (resource: Tagged | undefined): Tags {
+export function markOf(resource: Tagged | undefined): Tags {
   const value = resource?.tags[ADMIN_ONLY_TAG]
   return value === undefined ? {} : { [ADMIN_ONLY_TAG]: value }
 }
@@ -45,13 +47,13 @@ export const isHandedOver = ({ tags }: Tagged): boolean =>
 export const needsAdminToUndo = (row: GuestRow): boolean => replacedIn(row)?.last?.isAdminOnly ?? isMarked(row)
 
 /** Whether the kept disks that a resource has replaced are admin-only, by their own record or by its present mark. */
-export function hasAdminOnlyDisksOf (successor: GuestRow, id: string): boolean {
+export function hasAdminOnlyDisksOf(successor: GuestRow, id: string): boolean {
   const { last, adminOnly = [] } = replacedIn(successor) ?? {}
   return isMarked(successor) || adminOnly.includes(id) || (last?.id === id && last.isAdminOnly === true)
 }
 
 /** What an admin must know before `--undo` gives the kept disks to a resource with another owner. */
-export function keptDiskWarnings (row: GuestRow): string[] {
+export function keptDiskWarnings(row: GuestRow): string[] {
   if (needsAdminToUndo(row) === isMarked(row)) return []
   const { name } = typedNameOf(row.name)
   if (isMarked(row)) return [`${name} is admin-only, but operators could write its earlier data`]

@@ -17,11 +17,11 @@ export interface NetworkInventory {
   /** Definitions of all networks, also of those that are about to be written. */
   readonly networks: readonly Definition[]
   readonly members: ReadonlyArray<{ readonly addresses: readonly string[] }>
-  readonly feeds: ReadonlyArray<{ readonly topic: string, readonly origin: string, readonly facts: Definition }>
+  readonly feeds: ReadonlyArray<{ readonly topic: string; readonly origin: string; readonly facts: Definition }>
 }
 
 /** @returns the first address and the one after the last, as numbers; no range if the text is no IPv4 address */
-function rangesOf (text: string, prefix: number): Array<readonly [number, number]> {
+function rangesOf(text: string, prefix: number): Array<readonly [number, number]> {
   const bytes = /^(\d+)\.(\d+)\.(\d+)\.(\d+)/.exec(text)?.slice(1).map(Number)
   const size = 2 ** (32 - prefix)
   const first = Math.floor((bytes?.reduce((sum, byte) => sum * 256 + byte, 0) ?? 0) / size) * size
@@ -36,13 +36,13 @@ const addressOf = (number: number): string => [24, 16, 8, 0].map(bits => Math.fl
  * The gateway of a network whose owner has chosen none. A VXLAN gets the first address of its subnet, which the caller
  * validates. A network on an existing bridge gets `none`, because only its owner knows the router there.
  */
-export function defaultGateway (subnet: string, isBridged: boolean): string {
+export function defaultGateway(subnet: string, isBridged: boolean): string {
   const [address = ''] = subnet.split('/')
   return isBridged ? 'none' : addressOf(address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0) + 1)
 }
 
 /** The smallest VXLAN number that is not in use. */
-export function freeVxlan (used: Iterable<unknown>): number {
+export function freeVxlan(used: Iterable<unknown>): number {
   const taken = new Set(used)
   let vxlan = 1
   while (taken.has(vxlan)) vxlan++
@@ -50,7 +50,7 @@ export function freeVxlan (used: Iterable<unknown>): number {
 }
 
 /** The first address of each subnet that an application can still get, as a number. */
-export function * freeSubnets ({ networks, members }: Omit<NetworkInventory, 'feeds'>): Generator<number, void, void> {
+export function* freeSubnets({ networks, members }: Omit<NetworkInventory, 'feeds'>): Generator<number, void, void> {
   const taken = [
     ...networks.flatMap(({ subnet }) => subnetRanges(String(subnet))),
     ...members.flatMap(({ addresses }) => addresses).flatMap(address => rangesOf(address, NODE_PREFIX))
@@ -65,7 +65,7 @@ export function * freeSubnets ({ networks, members }: Omit<NetworkInventory, 'fe
  * The first free subnet that no hypervisor has a route into. Clouds and VPNs often route all of 10.0.0.0/8, which must
  * not keep applications from starting. Then only the narrower routes are avoided, or at last none.
  */
-function chooseSubnet ({ networks, members }: NetworkInventory, routes: readonly string[]): number | undefined {
+function chooseSubnet({ networks, members }: NetworkInventory, routes: readonly string[]): number | undefined {
   const narrow = routes.filter(one => subnetRanges(one).every(([from, to]) => to - from < SUBNETS.count * SUBNETS.size))
   const [best] = freeSubnets({ networks: [...networks, ...narrow.map(subnet => ({ subnet }))], members })
   const [first] = best === undefined ? freeSubnets({ networks, members }) : [best]
@@ -82,22 +82,32 @@ export interface NetworkHost {
 
 const NAMES_SHOWN = 4
 const namesOf = (hosts: readonly NetworkHost[]): string =>
-  hosts.slice(0, NAMES_SHOWN).map(({ name }) => name).join(', ') + (hosts.length > NAMES_SHOWN ? ' and others' : '')
+  hosts
+    .slice(0, NAMES_SHOWN)
+    .map(({ name }) => name)
+    .join(', ') + (hosts.length > NAMES_SHOWN ? ' and others' : '')
 
 /** What a new VXLAN takes away from the hypervisors. Each line completes "this ...". */
-export function newNetworkLosses (name: string, definition: Definition, hosts: readonly NetworkHost[]): string[] {
+export function newNetworkLosses(name: string, definition: Definition, hosts: readonly NetworkHost[]): string[] {
   const { subnet, encrypted, isolated } = definition
   const [[begin, end] = [0, 0]] = subnetRanges(String(subnet))
   const routeOf = ({ routes = [] }: NetworkHost): string | undefined =>
     routes.find(route => subnetRanges(route).some(([from, to]) => from < end && begin < to))
   const routed = [...Map.groupBy(hosts, routeOf)].filter(([route]) => route !== undefined).slice(0, NAMES_SHOWN)
-  const losses = routed.map(([route, nodes]) => `gives ${subnet} to the guests of the network ${name}, which hides ` +
-    `these addresses of the route to ${route} on ${namesOf(nodes)}`)
+  const losses = routed.map(
+    ([route, nodes]) =>
+      `gives ${subnet} to the guests of the network ${name}, which hides ` +
+      `these addresses of the route to ${route} on ${namesOf(nodes)}`
+  )
   const lacking = hosts.filter(({ features = [] }) => !features.includes(WIREGUARD_FEATURE))
   if (lacking.length > 0 && encrypted === true)
-    losses.push(`keeps ${namesOf(lacking)} out of the encrypted network ${name} until wireguard-tools is installed there`)
+    losses.push(
+      `keeps ${namesOf(lacking)} out of the encrypted network ${name} until wireguard-tools is installed there`
+    )
   else if (lacking.length > 0 && isolated === true)
-    losses.push(`makes the network ${name} without encryption for good; first install wireguard-tools on ${namesOf(lacking)}`)
+    losses.push(
+      `makes the network ${name} without encryption for good; first install wireguard-tools on ${namesOf(lacking)}`
+    )
   const hidden = hosts.filter(({ observedAddress }) => observedAddress !== undefined)
   if (encrypted !== true && new Set(hosts.map(({ observedAddress }) => observedAddress)).size > 1)
     losses.push(`cuts ${namesOf(hidden)} off in the network ${name}, because only encrypted networks cross NAT`)
@@ -111,15 +121,17 @@ export function newNetworkLosses (name: string, definition: Definition, hosts: r
  * @param internal - whether it has no way out
  * @returns null while no hypervisor has reported, and when no subnet is free
  */
-export function networkDefinition (inventory: NetworkInventory, internal: boolean): Definition | null {
+export function networkDefinition(inventory: NetworkInventory, internal: boolean): Definition | null {
   const { networks, feeds } = inventory
   const offers = [...readFacts(HYPERVISOR_OFFERS, feeds).values()]
   const first = chooseSubnet(inventory, [...new Set(offers.flatMap(({ facts }) => facts.routes ?? []))])
   if (first === undefined || offers.length === 0) return null
   const vxlan = freeVxlan(networks.map(({ vxlan = 1 }) => vxlan))
   return {
-    subnet: `${addressOf(first)}/${SUBNETS.prefix}`, vxlan, isolated: true,
-    ...!internal && { gateway: addressOf(first + 1) },
-    ...offers.some(({ facts }) => facts.node.features.includes(WIREGUARD_FEATURE)) && { encrypted: true }
+    subnet: `${addressOf(first)}/${SUBNETS.prefix}`,
+    vxlan,
+    isolated: true,
+    ...(!internal && { gateway: addressOf(first + 1) }),
+    ...(offers.some(({ facts }) => facts.node.features.includes(WIREGUARD_FEATURE)) && { encrypted: true })
   }
 }

@@ -6,9 +6,17 @@ export const IMAGE_ARCHITECTURES = 'hypervisor.image-architectures/1'
 
 export const architectureName = z.string().regex(/^[a-z0-9]{1,16}$/, 'expected a processor such as amd64 or arm64')
 
-const ALIASES: ReadonlyMap<string, string> = new Map(Object.entries({
-  x64: 'amd64', x86_64: 'amd64', 'x86-64': 'amd64', aarch64: 'arm64', ia32: '386', i386: '386', ppc64: 'ppc64le'
-}))
+const ALIASES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    x64: 'amd64',
+    x86_64: 'amd64',
+    'x86-64': 'amd64',
+    aarch64: 'arm64',
+    ia32: '386',
+    i386: '386',
+    ppc64: 'ppc64le'
+  })
+)
 
 /** Images name architectures as Go does. @param name - as in `process.arch` or `uname -m` */
 export const goArchitecture = (name: string): string => ALIASES.get(name) ?? name

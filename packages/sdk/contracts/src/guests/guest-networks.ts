@@ -22,12 +22,18 @@ const node = z.object({
    * That of WireGuard, in Base64. If the two spare bits of the last digit are not zero, `wg` refuses its whole command,
    * with all other peers. An invalid key counts as unknown, so that the node's guests keep their names.
    */
-  publicKey: z.string().regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/).optional().catch(undefined),
+  publicKey: z
+    .string()
+    .regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/)
+    .optional()
+    .catch(undefined),
   /** By the id of a peer behind NAT: the port from which its tunnel arrives, if its router has changed that. */
   observedPorts: z.record(z.string(), z.int().min(1).max(65_535)).optional()
 })
 
-export interface GuestNetworksReport extends z.output<typeof node> { readonly guests: readonly NamedGuest[] }
+export interface GuestNetworksReport extends z.output<typeof node> {
+  readonly guests: readonly NamedGuest[]
+}
 
 /**
  * When the role ends, its facts are withdrawn while its guests run on. The schema requires the fact `node`, so that
@@ -36,8 +42,11 @@ export interface GuestNetworksReport extends z.output<typeof node> { readonly gu
 export const GUEST_NETWORKS: Topic<GuestNetworksReport, GuestNetworksReport> = {
   name: 'hivemind-guest-networks',
   schema: z.looseObject({ node }).transform(({ node, ...facts }) => ({
-    ...node, guests: Object.values(facts).flatMap(fact => namedGuest.safeParse(fact).data ?? [])
+    ...node,
+    guests: Object.values(facts).flatMap(fact => namedGuest.safeParse(fact).data ?? [])
   })),
-  encode: ({ guests, ...node }) =>
-    ({ node, ...Object.fromEntries(guests.map(guest => [`guest/${guest.id.toLowerCase()}`, guest])) })
+  encode: ({ guests, ...node }) => ({
+    node,
+    ...Object.fromEntries(guests.map(guest => [`guest/${guest.id.toLowerCase()}`, guest]))
+  })
 }

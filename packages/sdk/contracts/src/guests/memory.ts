@@ -43,14 +43,20 @@ export interface Memory {
   readonly bareMiB: number
 }
 
-export const fixedMemory = (mib: number): Memory =>
-  ({ estimatedMiB: mib, measuredMiB: mib, settledMiB: mib, bareMiB: mib })
+export const fixedMemory = (mib: number): Memory => ({
+  estimatedMiB: mib,
+  measuredMiB: mib,
+  settledMiB: mib,
+  bareMiB: mib
+})
 
 export const NO_MEMORY = fixedMemory(0)
 
 const combine = (one: Memory, other: Memory, sign: number): Memory => ({
-  estimatedMiB: one.estimatedMiB + sign * other.estimatedMiB, measuredMiB: one.measuredMiB + sign * other.measuredMiB,
-  settledMiB: one.settledMiB + sign * other.settledMiB, bareMiB: one.bareMiB + sign * other.bareMiB
+  estimatedMiB: one.estimatedMiB + sign * other.estimatedMiB,
+  measuredMiB: one.measuredMiB + sign * other.measuredMiB,
+  settledMiB: one.settledMiB + sign * other.settledMiB,
+  bareMiB: one.bareMiB + sign * other.bareMiB
 })
 
 export const addMemory = (one: Memory, other: Memory): Memory => combine(one, other, 1)
@@ -61,8 +67,10 @@ export interface MemoryUser {
   /** Its limit, or its estimate. */
   readonly memoryMiB: number
   readonly run?: number
-  readonly replica?: Pick<ReplicaFields, 'sharesMemory' | 'expectedMiB' | 'inheritedMiB' | 'isReturning'> &
-    Partial<Pick<ReplicaFields, 'job'>> | undefined
+  readonly replica?:
+    | (Pick<ReplicaFields, 'sharesMemory' | 'expectedMiB' | 'inheritedMiB' | 'isReturning'> &
+        Partial<Pick<ReplicaFields, 'job'>>)
+    | undefined
 }
 
 /** The fields of a node's fact about that guest. */
@@ -75,7 +83,7 @@ export const memoryReportIn = (fact: unknown): MemoryReport | undefined => memor
 export const expectedMiBOf = (replica: MemoryUser['replica']): number | undefined =>
   replica?.expectedMiB ?? replica?.inheritedMiB
 
-export function memoryOf ({ memoryMiB, run, replica }: MemoryUser, fact?: MemoryFact): Memory {
+export function memoryOf({ memoryMiB, run, replica }: MemoryUser, fact?: MemoryFact): Memory {
   if (replica?.sharesMemory !== true) return fixedMemory(memoryMiB)
   const bareMiB = fact?.memory?.peakMiB ?? expectedMiBOf(replica) ?? 0
   const settledMiB = Math.ceil(bareMiB * (1 + MEMORY_MARGIN.share)) + MEMORY_MARGIN.leastMiB
@@ -88,16 +96,18 @@ export function memoryOf ({ memoryMiB, run, replica }: MemoryUser, fact?: Memory
 type Definition = Readonly<Record<string, unknown>>
 
 /** `memoryOf` for a definition and a fact that have not been parsed. */
-export const memoryOfDefinition = (definition: Definition, fact: unknown): Memory => memoryOf(
-  { ...definition, memoryMiB: Number(definition['memoryMiB'] ?? REPLICA_DEFAULTS.memoryMiB) },
-  memoryFact.safeParse(fact).data)
+export const memoryOfDefinition = (definition: Definition, fact: unknown): Memory =>
+  memoryOf(
+    { ...definition, memoryMiB: Number(definition['memoryMiB'] ?? REPLICA_DEFAULTS.memoryMiB) },
+    memoryFact.safeParse(fact).data
+  )
 
 /**
  * What a guest needs to get a node. A returning replica needs only what its predecessor has left, or the margin if
  * that is unknown. Otherwise a full node would never take a small database back, after a stop, an update or a restore.
  * A job needs enough to be the one that is killed if it takes too much.
  */
-export function memoryToEnter (counted: Memory, replica: MemoryUser['replica']): Memory {
+export function memoryToEnter(counted: Memory, replica: MemoryUser['replica']): Memory {
   if (replica?.isReturning === true) return { ...counted, measuredMiB: counted.settledMiB }
   const isUnlimitedJob = replica?.job === true && replica.sharesMemory === true
   return isUnlimitedJob ? { ...counted, measuredMiB: Math.max(SUSPECT_GROWTH_MIB, counted.settledMiB) } : counted
@@ -121,14 +131,15 @@ interface MemoryHolder {
  * Whether a guest counts on its node: it should run, or it is a replica that is about to start. One with volumes or
  * with the network of another service does not count before its start, for which its predecessor stops.
  */
-export const holdsMemory = ({ wanted, run, volumes = [], replica }: MemoryHolder): boolean => wanted === 'running' ||
+export const holdsMemory = ({ wanted, run, volumes = [], replica }: MemoryHolder): boolean =>
+  wanted === 'running' ||
   (replica !== undefined && run === 0 && volumes.length === 0 && replica.runtime?.networkOf === undefined)
 
 /**
  * Whether a node with `free` can take a guest. The estimates do not let the successor of a lost replica in where the
  * others leave too little for it: a replica there would be killed, which would spread the outage.
  */
-export function fitsMemory (needed: Memory, free: Memory, isFailover = false): boolean {
+export function fitsMemory(needed: Memory, free: Memory, isFailover = false): boolean {
   const left = subtractMemory(free, needed)
   return left.measuredMiB >= 0 || (left.estimatedMiB >= 0 && (!isFailover || left.bareMiB >= 0))
 }

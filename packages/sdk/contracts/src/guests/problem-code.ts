@@ -5,8 +5,18 @@ import * as z from 'zod'
  * `restoring` is progress, and no failure. A running machine still has the data of a `deleted-disk`, which becomes a
  * `missing-disk` when it stops. Absent without a problem, and up to release 0.1.4.
  */
-export const problemCode = z.enum([
-  'restoring', 'damaged-backup', 'full-disk', 'full-shared-disk', 'no-disks', 'missing-disk', 'deleted-disk', 'halted',
-  'other'
-]).optional().catch('other')
+export const problemCode = z
+  .enum([
+    'restoring',
+    'damaged-backup',
+    'full-disk',
+    'full-shared-disk',
+    'no-disks',
+    'missing-disk',
+    'deleted-disk',
+    'halted',
+    'other'
+  ])
+  .optional()
+  .catch('other')
 export type ProblemCode = NonNullable<z.output<typeof problemCode>>

@@ -11,7 +11,12 @@
 
 import { codeOfOlderReport } from '../compat.ts'
 import {
-  type Discards, type Membership, membershipIn, type PromotionMode, type Replaced, replacedField
+  type Discards,
+  type Membership,
+  membershipIn,
+  type PromotionMode,
+  type Replaced,
+  replacedField
 } from '../life-cycle/record.ts'
 import { advanceSet, enterSet, firstInstallation, type SetHead } from '../life-cycle/transitions.ts'
 import type { Salvaged } from '../storage/salvage.ts'
@@ -37,7 +42,10 @@ export const NO_RESTORE = { set: '', at: 0 } as const
 export const replacedIn = (row: GuestRow | undefined): Replaced | undefined =>
   replacedField.optional().safeParse(row?.definition['replaced']).data
 
-export interface Replacement<Row extends GuestRow = GuestRow> { readonly row: Row, readonly membership: Membership }
+export interface Replacement<Row extends GuestRow = GuestRow> {
+  readonly row: Row
+  readonly membership: Membership
+}
 
 export interface ReplacementSet<Row extends GuestRow = GuestRow> {
   readonly id: string
@@ -54,20 +62,29 @@ export interface ReplacementSet<Row extends GuestRow = GuestRow> {
 }
 
 /** @returns the oldest first */
-export function replacementSets<Row extends GuestRow> (rows: readonly Row[]): ReadonlyArray<ReplacementSet<Row>> {
-  const all = rows.filter(({ kind }) => kind === GUEST_KINDS.guest).flatMap(row => {
-    const membership = membershipIn(row)
-    return membership === undefined ? [] : [{ row, membership }]
-  })
-  return [...Map.groupBy(all, ({ membership }) => membership.set)].map(([id, found]): ReplacementSet<Row> => {
-    const head = found.find(({ membership }) => membership.head !== undefined)
-    const { phase = 'cancelled', promotion, tentativeUntil } = head?.membership.head ?? {}
-    return {
-      id, head, at: head?.membership.at ?? 0, phase, promotion, isTentative: tentativeUntil !== undefined,
-      members: found.toSorted((one, other) => Number(one === head) - Number(other === head)),
-      names: new Set(found.map(({ membership }) => membership.name))
-    }
-  }).sort((one, other) => one.at - other.at || (one.id < other.id ? -1 : 1))
+export function replacementSets<Row extends GuestRow>(rows: readonly Row[]): ReadonlyArray<ReplacementSet<Row>> {
+  const all = rows
+    .filter(({ kind }) => kind === GUEST_KINDS.guest)
+    .flatMap(row => {
+      const membership = membershipIn(row)
+      return membership === undefined ? [] : [{ row, membership }]
+    })
+  return [...Map.groupBy(all, ({ membership }) => membership.set)]
+    .map(([id, found]): ReplacementSet<Row> => {
+      const head = found.find(({ membership }) => membership.head !== undefined)
+      const { phase = 'cancelled', promotion, tentativeUntil } = head?.membership.head ?? {}
+      return {
+        id,
+        head,
+        at: head?.membership.at ?? 0,
+        phase,
+        promotion,
+        isTentative: tentativeUntil !== undefined,
+        members: found.toSorted((one, other) => Number(one === head) - Number(other === head)),
+        names: new Set(found.map(({ membership }) => membership.name))
+      }
+    })
+    .sort((one, other) => one.at - other.at || (one.id < other.id ? -1 : 1))
 }
 
 /**
@@ -75,7 +92,7 @@ export function replacementSets<Row extends GuestRow> (rows: readonly Row[]): Re
  *
  * @throws if the switch has begun
  */
-export function cancelledReplacement (row: GuestRow): Definition {
+export function cancelledReplacement(row: GuestRow): Definition {
   const membership = membershipIn(row)
   if (membership?.head === undefined || membership.head.phase === 'switching')
     throw new Error('the restore is taking effect already; when it has ended, go back with --undo')
@@ -92,7 +109,7 @@ export interface ReplacementDraft extends Pick<GuestRow, 'name' | 'tags' | 'defi
 }
 
 /** The time for a new set. It is later than that of all other sets, even if the clocks of the nodes disagree. */
-export function nextSetTime (now: number, present: readonly GuestRow[]): number {
+export function nextSetTime(now: number, present: readonly GuestRow[]): number {
   const earlier = [...replacementSets(present), ...present.flatMap(row => replacedIn(row) ?? [])]
   return Math.max(now, ...earlier.map(one => one.at + 1))
 }
@@ -105,8 +122,11 @@ const DEFERRED = ['networks', 'aliases', 'services', 'ports', 'volumes', 'wanted
  *
  * @param present - all resources
  */
-export function replacementRows (
-  drafts: readonly ReplacementDraft[], set: string, now: number, present: readonly GuestRow[]
+export function replacementRows(
+  drafts: readonly ReplacementDraft[],
+  set: string,
+  now: number,
+  present: readonly GuestRow[]
 ): ReadonlyArray<GuestRow & { readonly keys: string[] }> {
   const at = nextSetTime(now, present)
   return drafts.map(({ id, name, tags, definition, parent = '', discards }, index) => {
@@ -115,11 +135,19 @@ export function replacementRows (
       DEFERRED.includes(field) ? 'later' : 'first'
     )
     const membership: Membership = {
-      set, at, name, fields: Object.fromEntries(later), ...discards && { discards },
-      ...index === 0 && { head: { count: drafts.length, phase: 'filling' } }
+      set,
+      at,
+      name,
+      fields: Object.fromEntries(later),
+      ...(discards && { discards }),
+      ...(index === 0 && { head: { count: drafts.length, phase: 'filling' } })
     }
     return {
-      id: id ?? `R${set}${index.toString(16).padStart(4, '0')}`, kind: GUEST_KINDS.guest, parent, tags, keys: [],
+      id: id ?? `R${set}${index.toString(16).padStart(4, '0')}`,
+      kind: GUEST_KINDS.guest,
+      parent,
+      tags,
+      keys: [],
       name: `${name.slice(0, 110)}.new-${set.slice(0, 6)}`,
       definition: { ...firstInstallation(parent), ...Object.fromEntries(first), ...enterSet(membership) }
     }
@@ -152,7 +180,7 @@ export const hasDamagedBackup = ({ obstacle, obstacleCode }: RestoreStatus): boo
  *
  * @returns a function that tells whether an obstacle is older than the limit
  */
-export function stallWatch (limitMs = 60_000): (obstacle: string, nowMs: number) => boolean {
+export function stallWatch(limitMs = 60_000): (obstacle: string, nowMs: number) => boolean {
   const firstSeenMs = new Map<string, number>()
   return (obstacle, nowMs) => {
     const sinceMs = firstSeenMs.get(obstacle) ?? nowMs
@@ -161,15 +189,21 @@ export function stallWatch (limitMs = 60_000): (obstacle: string, nowMs: number)
   }
 }
 
-interface NodeReport { readonly problem: string, readonly problemCode?: ProblemCode | undefined }
+interface NodeReport {
+  readonly problem: string
+  readonly problemCode?: ProblemCode | undefined
+}
 
 /** @param reportOf - what the node of a resource reports about it */
-export function restoreStatus<Row extends GuestRow> (
-  rows: readonly Row[], reportOf: (row: Row) => NodeReport | undefined
+export function restoreStatus<Row extends GuestRow>(
+  rows: readonly Row[],
+  reportOf: (row: Row) => NodeReport | undefined
 ): RestoreStatus | undefined {
   const set = replacementSets(rows).findLast(({ phase }) => phase !== 'cancelled')
   if (set === undefined) {
-    const [last] = rows.flatMap(row => replacedIn(row) ?? []).filter(one => one.set !== NO_RESTORE.set)
+    const [last] = rows
+      .flatMap(row => replacedIn(row) ?? [])
+      .filter(one => one.set !== NO_RESTORE.set)
       .sort((one, other) => other.at - one.at)
     return last && { id: last.set, phase: 'done', progress: '', obstacle: '' }
   }
@@ -178,13 +212,14 @@ export function restoreStatus<Row extends GuestRow> (
     return problem === '' ? [] : { text: `${membership.name}: ${problem}`, code: problemCode }
   })
   const awaited = String(set.head?.row.definition['problem'] || '')
-  const obstacle = awaited === ''
-    ? reports.find(({ code }) => code !== 'restoring')
-    : { text: awaited, code: 'other' as const }
+  const obstacle =
+    awaited === '' ? reports.find(({ code }) => code !== 'restoring') : { text: awaited, code: 'other' as const }
   return {
-    id: set.id, phase: set.phase === 'filling' ? 'filling' : 'switching',
+    id: set.id,
+    phase: set.phase === 'filling' ? 'filling' : 'switching',
     progress: reports.find(({ code }) => code === 'restoring')?.text ?? '',
-    obstacle: obstacle?.text ?? '', ...obstacle && { obstacleCode: obstacle.code }
+    obstacle: obstacle?.text ?? '',
+    ...(obstacle && { obstacleCode: obstacle.code })
   }
 }
 

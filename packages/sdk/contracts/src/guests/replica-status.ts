@@ -30,9 +30,12 @@ export const NODE_ROUTES_MAX = 256
 export const nodeRoutes = z.array(z.cidrv4()).max(NODE_ROUTES_MAX).optional().catch(undefined)
 
 const offer = z.object({
-  routes: nodeRoutes, tunnels: nodeTunnels,
+  routes: nodeRoutes,
+  tunnels: nodeTunnels,
   node: z.object({
-    drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional(),
+    drivers: z.array(z.string()),
+    features: z.array(z.string()).default([]),
+    memoryMiB: z.int().optional(),
     architecture: architectureName.optional(),
     storages: z.record(z.string(), z.object({ freeMiB: z.int(), floorMiB: z.int().optional() })).optional()
   })
@@ -40,22 +43,37 @@ const offer = z.object({
 type Offer = z.output<typeof offer>
 
 /** The nodes that have reported what they offer to guests. */
-export const HYPERVISOR_OFFERS: Topic<Offer, Offer> =
-  { name: GUEST_TOPICS.hypervisors, schema: offer, encode: value => value }
+export const HYPERVISOR_OFFERS: Topic<Offer, Offer> = {
+  name: GUEST_TOPICS.hypervisors,
+  schema: offer,
+  encode: value => value
+}
 
 /** The fields of a guest's definition that say what the log wants. */
 const ordered = z.object({
-  wanted: z.string().default('stopped'), run: z.int().default(0), problem: z.string().default(''),
+  wanted: z.string().default('stopped'),
+  run: z.int().default(0),
+  problem: z.string().default(''),
   exit: programExit.optional(),
   networks: z.array(z.object({ address: z.string().default('') })).default([])
 })
 /** The fields of a node's fact that say what the guest really does. */
 const reported = z.object({
-  state: z.string(), install: z.int(), run: z.int(), problem: z.string(), young: z.boolean().optional(),
-  health: z.enum(['starting', 'healthy', 'unhealthy']).optional(), exit: programExit.optional(),
-  restarts: z.int().default(0), calledOff: z.int().optional(), wasHealthy: z.boolean().optional(),
-  allRestarts: z.int().optional(), memoryKills: z.int().optional(), listeners: replicaListeners.optional(),
-  lastCheck: testResult.optional(), writtenCopies: z.array(z.int()).optional()
+  state: z.string(),
+  install: z.int(),
+  run: z.int(),
+  problem: z.string(),
+  young: z.boolean().optional(),
+  health: z.enum(['starting', 'healthy', 'unhealthy']).optional(),
+  exit: programExit.optional(),
+  restarts: z.int().default(0),
+  calledOff: z.int().optional(),
+  wasHealthy: z.boolean().optional(),
+  allRestarts: z.int().optional(),
+  memoryKills: z.int().optional(),
+  listeners: replicaListeners.optional(),
+  lastCheck: testResult.optional(),
+  writtenCopies: z.array(z.int()).optional()
 })
 
 export interface ObservedReplica {
@@ -66,8 +84,17 @@ export interface ObservedReplica {
    * - `stopped`: as it was ordered; nothing is mounted. `ended`: by itself and for good, as `exit` says.
    * - `unknown`: its node is unreachable or says nothing, so it may run. `lost`: it will never run again; remove it.
    */
-  readonly phase: 'placing' | 'preparing' | 'prepared' | 'starting' | 'running' | 'stopping' | 'stopped' | 'ended' |
-    'unknown' | 'lost'
+  readonly phase:
+    | 'placing'
+    | 'preparing'
+    | 'prepared'
+    | 'starting'
+    | 'running'
+    | 'stopping'
+    | 'stopped'
+    | 'ended'
+    | 'unknown'
+    | 'lost'
   /** The address in its first network; empty until it has one. */
   readonly address: string
   /** Absent without a health check, and while it does not run. */
@@ -93,24 +120,32 @@ export interface ObservedReplica {
 type Row = Pick<GuestRow, 'id' | 'name' | 'parent' | 'definition'>
 
 /** @param facts - what the replica's node publishes on the topic `guests`; undefined if it does not report */
-export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>> | undefined): ObservedReplica {
+export function replicaStatus(row: Row, facts: Readonly<Record<string, unknown>> | undefined): ObservedReplica {
   const order = ordered.safeParse(row.definition).data
   if (order === undefined) return { phase: 'lost', address: '', restarts: 0, problem: 'its definition is invalid' }
   const fact = reported.safeParse(facts?.[row.id.toLowerCase()]).data
   const exit = [order.exit, fact?.exit].find(one => one?.run === order.run)
   return {
     phase: order.exit?.run === order.run ? 'ended' : phaseOf(lifeOf(row), order, fact, facts !== undefined),
-    address: order.networks[0]?.address ?? '', health: fact?.health, exit, restarts: fact?.restarts ?? 0,
-    wasHealthy: fact?.wasHealthy, allRestarts: fact?.allRestarts, memoryKills: fact?.memoryKills,
-    problem: fact?.problem || order.problem, ...fact?.listeners && { listeners: fact.listeners },
-    ...fact?.lastCheck && { lastCheck: fact.lastCheck },
-    ...fact?.writtenCopies && { writtenCopies: fact.writtenCopies }
+    address: order.networks[0]?.address ?? '',
+    health: fact?.health,
+    exit,
+    restarts: fact?.restarts ?? 0,
+    wasHealthy: fact?.wasHealthy,
+    allRestarts: fact?.allRestarts,
+    memoryKills: fact?.memoryKills,
+    problem: fact?.problem || order.problem,
+    ...(fact?.listeners && { listeners: fact.listeners }),
+    ...(fact?.lastCheck && { lastCheck: fact.lastCheck }),
+    ...(fact?.writtenCopies && { writtenCopies: fact.writtenCopies })
   }
 }
 
-function phaseOf (
-  record: LifeRecord, { wanted, run }: z.output<typeof ordered>,
-  fact: z.output<typeof reported> | undefined, isReporting: boolean
+function phaseOf(
+  record: LifeRecord,
+  { wanted, run }: z.output<typeof ordered>,
+  fact: z.output<typeof reported> | undefined,
+  isReporting: boolean
 ): ObservedReplica['phase'] {
   if (record.parent === '') return wasEverPlaced(record) ? 'lost' : 'placing'
   if (!hasDisks(record)) return 'lost'

@@ -53,7 +53,10 @@ export const replicaFields = z.object({
   files: serviceDraft.shape.files,
   secrets: serviceDraft.shape.secrets,
   /** Its DNS names. The guest of a run has none, so that it gets no connections that are meant for its service. */
-  names: z.array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/)).max(16).default([]),
+  names: z
+    .array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/))
+    .max(16)
+    .default([]),
   /**
    * In a shared network, the names of all services of its application. They never lead to another application, not even
    * while one of these services has no replica.
@@ -82,7 +85,10 @@ export const replicaFields = z.object({
   /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
   concurrent: z.literal(true).optional(),
   /** The services that it waits for when its node has booted. */
-  after: z.array(z.object({ service: z.string().max(128), mustBeHealthy: z.boolean() })).readonly().optional(),
+  after: z
+    .array(z.object({ service: z.string().max(128), mustBeHealthy: z.boolean() }))
+    .readonly()
+    .optional(),
   /** Set in the clone for a shadow. What the replica writes to paths of its node then goes to its own disk. */
   isClone: z.boolean().optional()
 })
@@ -90,9 +96,21 @@ export type ReplicaFields = z.output<typeof replicaFields>
 
 type Definition = Readonly<Record<string, unknown>>
 
-export interface ReplicaOrder extends Pick<ReplicaFields,
-  'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames' | 'inheritedMiB' | 'isFailover' |
-  'isReturning' | 'expectedMiB' | 'stopsFirst'> {
+export interface ReplicaOrder
+  extends Pick<
+    ReplicaFields,
+    | 'application'
+    | 'service'
+    | 'revision'
+    | 'isClone'
+    | 'after'
+    | 'reservedNames'
+    | 'inheritedMiB'
+    | 'isFailover'
+    | 'isReturning'
+    | 'expectedMiB'
+    | 'stopsFirst'
+  > {
   readonly spec: ServiceSpec
   readonly diskGroup?: string | undefined
   /** The size with which its disk begins, if the spec has none. */
@@ -102,14 +120,14 @@ export interface ReplicaOrder extends Pick<ReplicaFields,
   /** Set for the guest of a run. */
   readonly run?: Pick<ReplicaFields, 'attachHash'> | undefined
   /** The resources of `spec.image` and `spec.filesImage`. */
-  readonly images: { readonly image: Definition, readonly filesImage?: Definition | undefined }
+  readonly images: { readonly image: Definition; readonly filesImage?: Definition | undefined }
   /** Name of the secret with its private part; empty for none. */
   readonly secret: string
   /** Names of its `network` resources. It offers its services in the first. */
   readonly networks: readonly string[]
   /** The name in the cluster, as in `hivemind volume list`, of a volume of the spec that is not external. */
   readonly volumeName: (name: string) => string
-  readonly services: ReadonlyArray<{ readonly name: string, readonly port: number, readonly protocol?: 'udp' }>
+  readonly services: ReadonlyArray<{ readonly name: string; readonly port: number; readonly protocol?: 'udp' }>
 }
 
 export const lacksMemoryLimit = ({ container, runtime }: ServiceSpec): boolean =>
@@ -120,7 +138,7 @@ export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
   container.memoryMiB ?? (runtime === undefined ? REPLICA_DEFAULTS.memoryMiB : MEMORY_ESTIMATE_MIB)
 
 /** The definition of a new, stopped replica. It gets a node and its images, but mounts no volume until it starts. */
-export function replicaDefinition (order: ReplicaOrder): Definition {
+export function replicaDefinition(order: ReplicaOrder): Definition {
   const { application, service, revision, spec, images, secret, isClone, after, reservedNames, diskGroup } = order
   const { job, files, secrets, rights, volumes, runtime, appArmor } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
@@ -129,37 +147,73 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
   const written = volumes.filter(({ readOnly }) => !readOnly)
   const concurrent = (written.length > 0 && written.every(one => one.concurrent) && !runtime?.networkOf) || undefined
   const replica = {
-    application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, extraHosts,
-    hostname: hostname ?? order.hostname, image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
-    names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
-    runtime, appArmor, sharesMemory, diskGroup, concurrent, after, reservedNames,
-    inheritedMiB: sharesMemory && order.inheritedMiB, isFailover: order.isFailover,
+    application,
+    service,
+    revision,
+    job,
+    files,
+    secrets,
+    rights,
+    readOnly,
+    tmpfs,
+    capDrop,
+    extraHosts,
+    hostname: hostname ?? order.hostname,
+    image: images.image['sha256'],
+    filesImage: images.filesImage?.['sha256'],
+    names: [...new Set([service, ...aliases])],
+    hasCpuLimit: container.cpus !== undefined,
+    isClone,
+    runtime,
+    appArmor,
+    sharesMemory,
+    diskGroup,
+    concurrent,
+    after,
+    reservedNames,
+    inheritedMiB: sharesMemory && order.inheritedMiB,
+    isFailover: order.isFailover,
     isReturning: sharesMemory && order.isReturning,
-    expectedMiB: sharesMemory && order.expectedMiB, stopsFirst: order.stopsFirst,
-    ...order.run && { names: [], attachHash: order.run.attachHash }
+    expectedMiB: sharesMemory && order.expectedMiB,
+    stopsFirst: order.stopsFirst,
+    ...(order.run && { names: [], attachHash: order.run.attachHash })
   }
   return withoutUndefined({
-    driver: 'container', image: spec.image, memoryMiB: memoryMiBOf(spec),
-    ...container, grows, ...job && { restartPolicy: 'no' },
+    driver: 'container',
+    image: spec.image,
+    memoryMiB: memoryMiBOf(spec),
+    ...container,
+    grows,
+    ...(job && { restartPolicy: 'no' }),
     disks: [{ name: 'root', sizeMiB: diskMiB ?? order.firstDiskMiB ?? REPLICA_DEFAULTS.diskMiB }],
-    networks: order.networks.map(network => ({ network })), services: order.services,
-    volumes: volumes.map(({ name, path, readOnly, external }) =>
-      ({ name: external ? name : order.volumeName(name), path, readOnly })),
-    replica, secret: secret || undefined, ...firstInstallation(), wanted: 'stopped', run: 0
+    networks: order.networks.map(network => ({ network })),
+    services: order.services,
+    volumes: volumes.map(({ name, path, readOnly, external }) => ({
+      name: external ? name : order.volumeName(name),
+      path,
+      readOnly
+    })),
+    replica,
+    secret: secret || undefined,
+    ...firstInstallation(),
+    wanted: 'stopped',
+    run: 0
   })
 }
 
 const withoutUndefined = (definition: Definition): Definition => JSON.parse(JSON.stringify(definition)) as Definition
 
 /** The definition that starts a replica. Unless it is a job, it may be started again after it has ended. */
-export function startedReplica (definition: Definition): Definition {
+export function startedReplica(definition: Definition): Definition {
   if (definition['wanted'] === 'running') return definition
   return { ...definition, wanted: 'running', run: Number(definition['run'] ?? 0) + 1, force: false }
 }
 
 /** The definition that shuts a replica down and starts it again on its node, with its address and its files. */
-export const restartedReplica = (definition: Definition): Definition =>
-  ({ ...definition, run: Number(definition['run']) + 1 })
+export const restartedReplica = (definition: Definition): Definition => ({
+  ...definition,
+  run: Number(definition['run']) + 1
+})
 
 /** The definition that stops a replica: it gets its stop signal, and is killed after `stopSeconds`. */
 export const stoppedReplica = (definition: Definition): Definition => ({
@@ -177,5 +231,9 @@ export const readyReplica = (definition: Definition, ready: boolean): Definition
 export const VOLUME_DRIVER = 'hivemind-volume'
 
 /** A volume is a resource of the kind `vm`, too. It gets its node and its disk when its first container starts. */
-export const volumeDefinition = (sizeMiB: number = REPLICA_DEFAULTS.volumeMiB, storage = 'local') =>
-  ({ driver: VOLUME_DRIVER, memoryMiB: 8, disks: [{ name: 'data', sizeMiB }], storage })
+export const volumeDefinition = (sizeMiB: number = REPLICA_DEFAULTS.volumeMiB, storage = 'local') => ({
+  driver: VOLUME_DRIVER,
+  memoryMiB: 8,
+  disks: [{ name: 'data', sizeMiB }],
+  storage
+})

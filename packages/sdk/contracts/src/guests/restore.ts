@@ -10,7 +10,12 @@ import { lifeOf } from '../life-cycle/record.ts'
 import { hasDisks, wasEverPlaced } from '../life-cycle/state.ts'
 import { returnToDisks } from '../life-cycle/transitions.ts'
 import {
-  BACKUP_RECORD, type BackupPart, type BackupRecord, isMisdated, newestBackupFirst, PROTECTED_VOLUMES
+  BACKUP_RECORD,
+  type BackupPart,
+  type BackupRecord,
+  isMisdated,
+  newestBackupFirst,
+  PROTECTED_VOLUMES
 } from '../storage/backup.ts'
 import { sizeWithMarginMiB } from '../storage/disk-space.ts'
 import { SALVAGE } from '../storage/salvage.ts'
@@ -21,28 +26,34 @@ type Definition = GuestRow['definition']
 
 /** The options that all restores have. */
 export const restoreOptions = {
-  at: z.string().min(1).max(200).optional()
+  at: z
+    .string()
+    .min(1)
+    .max(200)
+    .optional()
     .describe('Use the newest backup up to this time, such as "2 hours ago" or 2027-03-01T14:00 (UTC).'),
   undo: z.boolean().default(false).describe('Go back to the data that the last restore has replaced.'),
   cancel: z.boolean().default(false).describe('Cancel a restore that has not taken effect yet.')
 }
 
 /** @throws for options that contradict each other, and while a node of release 0.1.2 may be in the cluster */
-export function checkRestore (
-  { undo = false, cancel = false, ...others }: Readonly<Record<string, unknown>>, capabilities: readonly string[] = []
+export function checkRestore(
+  { undo = false, cancel = false, ...others }: Readonly<Record<string, unknown>>,
+  capabilities: readonly string[] = []
 ): void {
   if (!capabilities.includes(PROTECTED_VOLUMES))
     throw new Error('no hypervisor can restore yet; enable that role, or after an upgrade run: hivemind upgrade finish')
   if (others['salvage'] === true && !capabilities.includes(SALVAGE))
     throw new Error('release 0.1.3 knows no --salvage; upgrade all nodes, and run: hivemind upgrade finish')
-  const other = undo && cancel
-    ? 'undo'
-    : ['at', 'record', 'as', 'empty', 'salvage'].find(name => (others[name] ?? false) !== false)
+  const other =
+    undo && cancel ? 'undo' : ['at', 'record', 'as', 'empty', 'salvage'].find(name => (others[name] ?? false) !== false)
   if ((undo || cancel) && other !== undefined)
     throw new Error(`--${cancel ? 'cancel' : 'undo'} cannot be combined with --${other}. Nothing was changed`)
 }
 
-export interface Backup extends BackupRecord { readonly name: string }
+export interface Backup extends BackupRecord {
+  readonly name: string
+}
 
 export const partIn = (backup: Backup | undefined, name: string): BackupPart | undefined =>
   backup?.parts.find(part => part.name === name && (part.type === 'volume' || part.type === 'machine'))
@@ -66,7 +77,7 @@ type BackupScope = Omit<BackupQuery, 'at' | 'atMs'>
  * A volume that no release mounts is a subject of its own, whose backups are for admins only. Any other backup of that
  * subject is of an unrelated volume, which has had the same name.
  */
-function recordsOf ({ subject, names, withUnmounted = false }: BackupScope, rows: readonly GuestRow[]): Backup[] {
+function recordsOf({ subject, names, withUnmounted = false }: BackupScope, rows: readonly GuestRow[]): Backup[] {
   const unmounted = new Set<unknown>(withUnmounted ? names.map(name => `volume/${name}`) : [])
   const isRelated = ({ definition }: GuestRow): boolean =>
     definition['subject'] === subject || (unmounted.has(definition['subject']) && definition['isAdminOnly'] === true)
@@ -76,8 +87,10 @@ function recordsOf ({ subject, names, withUnmounted = false }: BackupScope, rows
     .sort(newestBackupFirst)
 }
 
-const withSafeDate = (backup: Backup, all: readonly Backup[], now: number): Backup =>
-  ({ ...backup, at: all.slice(all.indexOf(backup)).find(one => !isMisdated(one.at, now))?.at ?? backup.at })
+const withSafeDate = (backup: Backup, all: readonly Backup[], now: number): Backup => ({
+  ...backup,
+  at: all.slice(all.indexOf(backup)).find(one => !isMisdated(one.at, now))?.at ?? backup.at
+})
 
 /** The backups that have one of the names, the newest first, dated as `chooseBackup` dates them. */
 export const backupsOf = (scope: BackupScope, rows: readonly GuestRow[]): readonly Backup[] =>
@@ -90,7 +103,7 @@ export const backupsOf = (scope: BackupScope, rows: readonly GuestRow[]): readon
  *
  * @throws when there is none
  */
-export function chooseBackup (query: BackupQuery, rows: readonly GuestRow[]): Backup {
+export function chooseBackup(query: BackupQuery, rows: readonly GuestRow[]): Backup {
   const { subject, names, at, atMs, now } = query
   const all = recordsOf(query, rows)
   const dated = (backup: Backup): Backup => withSafeDate(backup, all, now)
@@ -106,12 +119,17 @@ export function chooseBackup (query: BackupQuery, rows: readonly GuestRow[]): Ba
 
 /** The fields with which a node fills a new resource from a backup. */
 export const restoredFields = (
-  { subject, at, secret }: Backup, { snapshot, hostNames }: BackupPart, salvage = false
-): Definition =>
-  ({ restored: { subject, snapshot, at, ...salvage && { salvage } }, secret, ...hostNames && { hostNames } })
+  { subject, at, secret }: Backup,
+  { snapshot, hostNames }: BackupPart,
+  salvage = false
+): Definition => ({
+  restored: { subject, snapshot, at, ...(salvage && { salvage }) },
+  secret,
+  ...(hostNames && { hostNames })
+})
 
 /** A new volume with the settings of another one, and with at least that size. */
-export function volumeLike (old: GuestRow | undefined, leastMiB = 0): Definition {
+export function volumeLike(old: GuestRow | undefined, leastMiB = 0): Definition {
   const { disks = [], storage = 'local', grows, backup, standbySeconds, hostNames } = old?.definition ?? {}
   const sizeMiB = Math.max(leastMiB, ...(disks as ReadonlyArray<{ sizeMiB?: number }>).map(one => one.sizeMiB ?? 0))
   return { ...volumeDefinition(sizeMiB || undefined, String(storage)), grows, backup, standbySeconds, hostNames }
@@ -124,8 +142,11 @@ const FILE_OVERHEAD_BYTES = 5_120
  * The new volume for a part of a backup, or an empty one without a part. If it can grow, it gets the size of its data
  * with the margin for growth, because a volume never shrinks, and a node may have to hold both.
  */
-export function volumeToRestore (
-  old: GuestRow | undefined, part: BackupPart | undefined, statedMiB = 0, grows = old?.definition['grows'] === true
+export function volumeToRestore(
+  old: GuestRow | undefined,
+  part: BackupPart | undefined,
+  statedMiB = 0,
+  grows = old?.definition['grows'] === true
 ): Definition {
   const volume = volumeLike(old, Math.max(part?.sizeMiB ?? 0, statedMiB))
   if (part === undefined || !grows || statedMiB > 0) return volume
@@ -154,8 +175,10 @@ export interface UndoTerms {
  * @param settings - what it takes over from the present one
  * @throws when no node has those disks
  */
-export function undoDraft (
-  row: GuestRow, settings: Definition, { keepersOf, isAdmin, set }: UndoTerms
+export function undoDraft(
+  row: GuestRow,
+  settings: Definition,
+  { keepersOf, isAdmin, set }: UndoTerms
 ): ReplacementDraft {
   const { name, tags } = row
   const { last } = replacedIn(row) ?? {}
@@ -164,8 +187,10 @@ export function undoDraft (
   // A node that has left and joined again has another ID. Only an admin may trust its claim to have the disks.
   const parent = last.node === '' && isAdmin && keepers.length === 1 ? keepers[0] : keepers.find(id => id === last.node)
   if (parent === undefined) {
-    throw new Error(`the earlier data of ${name} was discarded, or its node is away; ${disksLine(name)} shows what ` +
-      'nodes keep. Nothing was changed')
+    throw new Error(
+      `the earlier data of ${name} was discarded, or its node is away; ${disksLine(name)} shows what ` +
+        'nodes keep. Nothing was changed'
+    )
   }
   return { id: last.id, name, tags, parent, definition: { ...settings, ...returnToDisks(last.fields, set) } }
 }

@@ -38,7 +38,7 @@ export const mayLackTunnels = (node: Omit<TunnelEnd, 'id' | 'name'>): boolean =>
   node.observedAddress !== undefined || hasOnlyIpv6(node)
 
 /** Why no packet of a guest passes between two hypervisors; null if nothing is known against it. */
-export function tunnelObstacle (one: TunnelEnd, other: TunnelEnd, isEncrypted = true): string | null {
+export function tunnelObstacle(one: TunnelEnd, other: TunnelEnd, isEncrypted = true): string | null {
   if (one.id === other.id) return null
   const ends = one.name < other.name ? [one, other] : [other, one]
   const withoutIpv4 = ends.find(hasOnlyIpv6)

@@ -3,9 +3,12 @@ import { type CommandWords, hivemind, shellLine } from '@hivemind/base'
 
 export const volumeResourceName = (volume: string): string => `volume.${volume}`
 
-export interface TypedName { readonly noun: 'vm' | 'volume', readonly name: string }
+export interface TypedName {
+  readonly noun: 'vm' | 'volume'
+  readonly name: string
+}
 
-export function typedNameOf (resource: string): TypedName {
+export function typedNameOf(resource: string): TypedName {
   const prefix = volumeResourceName('')
   return resource.startsWith(prefix)
     ? { noun: 'volume', name: resource.slice(prefix.length) }
@@ -18,7 +21,7 @@ export const disksCommand = (...resources: readonly string[]): CommandWords =>
 
 export const disksLine = (...resources: readonly string[]): string => shellLine(disksCommand(...resources))
 
-export function commandLineFor (verb: 'adopt' | 'show', resource: string): string {
+export function commandLineFor(verb: 'adopt' | 'show', resource: string): string {
   const { noun, name } = typedNameOf(resource)
   return `hivemind ${noun} ${verb} ${name}`
 }

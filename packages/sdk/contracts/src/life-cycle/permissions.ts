@@ -65,58 +65,157 @@ export type PermissionTable = Record<VolumeState['name'], Record<VolumeOperation
 /** A state that contains the state of a disk permits only what both rows permit. */
 export const BY_STATE = {
   empty: {
-    order: YES, remove: YES, restore: YES, tend: YES, move: 'no-node', drain: 'no-node',
-    mount: 'no-disk', backup: 'no-disk', snapshot: YES, replicate: 'no-disk',
-    failover: 'no-disk', grow: 'no-node', convert: 'no-disk'
+    order: YES,
+    remove: YES,
+    restore: YES,
+    tend: YES,
+    move: 'no-node',
+    drain: 'no-node',
+    mount: 'no-disk',
+    backup: 'no-disk',
+    snapshot: YES,
+    replicate: 'no-disk',
+    failover: 'no-disk',
+    grow: 'no-node',
+    convert: 'no-disk'
   },
   unplaced: {
-    order: YES, remove: YES, restore: YES, tend: YES, move: 'no-node', drain: 'no-node',
-    mount: 'no-node', backup: 'no-node', snapshot: YES, replicate: 'no-node',
-    failover: 'no-node', grow: 'no-node', convert: 'no-node'
+    order: YES,
+    remove: YES,
+    restore: YES,
+    tend: YES,
+    move: 'no-node',
+    drain: 'no-node',
+    mount: 'no-node',
+    backup: 'no-node',
+    snapshot: YES,
+    replicate: 'no-node',
+    failover: 'no-node',
+    grow: 'no-node',
+    convert: 'no-node'
   },
   // The disk may be complete before the log says so. Whoever needs its data also looks at the node's report.
   filling: {
-    order: YES, remove: YES, restore: YES, tend: YES, move: YES, drain: YES,
-    mount: YES, backup: YES, snapshot: YES, replicate: YES,
-    failover: YES, grow: YES, convert: YES
+    order: YES,
+    remove: YES,
+    restore: YES,
+    tend: YES,
+    move: YES,
+    drain: YES,
+    mount: YES,
+    backup: YES,
+    snapshot: YES,
+    replicate: YES,
+    failover: YES,
+    grow: YES,
+    convert: YES
   },
   ready: {
-    order: YES, remove: YES, restore: YES, tend: YES, move: YES, drain: YES,
-    mount: YES, backup: YES, snapshot: YES, replicate: YES,
-    failover: YES, grow: YES, convert: YES
+    order: YES,
+    remove: YES,
+    restore: YES,
+    tend: YES,
+    move: YES,
+    drain: YES,
+    mount: YES,
+    backup: YES,
+    snapshot: YES,
+    replicate: YES,
+    failover: YES,
+    grow: YES,
+    convert: YES
   },
   lost: {
-    order: YES, remove: YES, restore: YES, tend: YES, move: 'no-node', drain: 'no-node',
-    mount: 'no-node', backup: 'no-node', snapshot: YES, replicate: 'no-node',
-    failover: YES, grow: 'no-node', convert: 'no-node'
+    order: YES,
+    remove: YES,
+    restore: YES,
+    tend: YES,
+    move: 'no-node',
+    drain: 'no-node',
+    mount: 'no-node',
+    backup: 'no-node',
+    snapshot: YES,
+    replicate: 'no-node',
+    failover: YES,
+    grow: 'no-node',
+    convert: 'no-node'
   },
   wiping: {
-    order: YES, remove: YES, restore: YES, tend: YES, move: 'no-node', drain: 'no-disk',
-    mount: 'no-disk', backup: 'no-disk', snapshot: YES, replicate: 'no-disk',
-    failover: 'no-disk', grow: YES, convert: 'no-disk'
+    order: YES,
+    remove: YES,
+    restore: YES,
+    tend: YES,
+    move: 'no-node',
+    drain: 'no-disk',
+    mount: 'no-disk',
+    backup: 'no-disk',
+    snapshot: YES,
+    replicate: 'no-disk',
+    failover: 'no-disk',
+    grow: YES,
+    convert: 'no-disk'
   },
   moving: {
-    order: YES, remove: YES, restore: YES, tend: YES, move: 'moving', drain: 'moving',
-    mount: 'moving', backup: 'moving', snapshot: 'retry-later', replicate: 'moving',
-    failover: YES, grow: 'moving', convert: 'moving'
+    order: YES,
+    remove: YES,
+    restore: YES,
+    tend: YES,
+    move: 'moving',
+    drain: 'moving',
+    mount: 'moving',
+    backup: 'moving',
+    snapshot: 'retry-later',
+    replicate: 'moving',
+    failover: YES,
+    grow: 'moving',
+    convert: 'moving'
   },
   // `placement/standbys/upkeep.ts` tends it. On a drained node, it is wiped once a new one elsewhere is complete.
   standby: {
-    order: 'standby', remove: 'standby', restore: 'standby', tend: 'standby', move: 'standby', drain: 'standby',
-    mount: 'standby', backup: 'standby', snapshot: YES, replicate: 'standby',
-    failover: 'standby', grow: YES, convert: 'standby'
+    order: 'standby',
+    remove: 'standby',
+    restore: 'standby',
+    tend: 'standby',
+    move: 'standby',
+    drain: 'standby',
+    mount: 'standby',
+    backup: 'standby',
+    snapshot: YES,
+    replicate: 'standby',
+    failover: 'standby',
+    grow: YES,
+    convert: 'standby'
   },
   // `placement/replacements/step.ts` tends these two. A drain moves them only after they have their final names.
   replacement: {
-    order: 'in-restore', remove: 'in-restore', restore: 'in-restore', tend: 'in-restore', move: 'in-restore',
+    order: 'in-restore',
+    remove: 'in-restore',
+    restore: 'in-restore',
+    tend: 'in-restore',
+    move: 'in-restore',
     drain: 'in-restore',
-    mount: YES, backup: 'in-restore', snapshot: YES, replicate: 'in-restore',
-    failover: 'in-restore', grow: YES, convert: YES
+    mount: YES,
+    backup: 'in-restore',
+    snapshot: YES,
+    replicate: 'in-restore',
+    failover: 'in-restore',
+    grow: YES,
+    convert: YES
   },
   promoting: {
-    order: 'standby', remove: 'standby', restore: 'standby', tend: 'standby', move: 'standby', drain: 'standby',
-    mount: 'standby', backup: 'standby', snapshot: YES, replicate: 'standby',
-    failover: 'standby', grow: YES, convert: 'standby'
+    order: 'standby',
+    remove: 'standby',
+    restore: 'standby',
+    tend: 'standby',
+    move: 'standby',
+    drain: 'standby',
+    mount: 'standby',
+    backup: 'standby',
+    snapshot: YES,
+    replicate: 'standby',
+    failover: 'standby',
+    grow: YES,
+    convert: 'standby'
   }
 } as const satisfies PermissionTable
 
@@ -146,26 +245,68 @@ interface StageRules {
  */
 export const BY_STAGE = {
   // The replacements get their data, while the containers run on the old volumes.
-  'restore-filling':
-    { start: YES, drain: 'waits-if-standby', endMove: YES, restore: 'wins', promote: 'underway', upkeep: 'waits' },
+  'restore-filling': {
+    start: YES,
+    drain: 'waits-if-standby',
+    endMove: YES,
+    restore: 'wins',
+    promote: 'underway',
+    upkeep: 'waits'
+  },
   // The containers stop, and the names change hands. Nothing cancels it any more.
-  'restore-switching':
-    { start: 'waits', drain: 'waits-if-standby', endMove: YES, restore: 'waits', promote: 'underway', upkeep: 'waits' },
+  'restore-switching': {
+    start: 'waits',
+    drain: 'waits-if-standby',
+    endMove: YES,
+    restore: 'waits',
+    promote: 'underway',
+    upkeep: 'waits'
+  },
   // The replacements are being discarded.
-  'restore-cancelled':
-    { start: YES, drain: 'waits-if-standby', endMove: YES, restore: YES, promote: 'underway', upkeep: 'waits' },
+  'restore-cancelled': {
+    start: YES,
+    drain: 'waits-if-standby',
+    endMove: YES,
+    restore: YES,
+    promote: 'underway',
+    upkeep: 'waits'
+  },
   // The standbys catch up, while the containers run.
-  'promotion-filling':
-    { start: YES, drain: 'waits', endMove: YES, restore: 'wins', promote: 'underway', upkeep: 'waits' },
+  'promotion-filling': {
+    start: YES,
+    drain: 'waits',
+    endMove: YES,
+    restore: 'wins',
+    promote: 'underway',
+    upkeep: 'waits'
+  },
   // A switchover stops the containers for the last transfer. Any obstacle still cancels it.
-  'promotion-tentative':
-    { start: 'waits', drain: 'waits', endMove: 'waits', restore: 'wins', promote: 'underway', upkeep: 'waits' },
+  'promotion-tentative': {
+    start: 'waits',
+    drain: 'waits',
+    endMove: 'waits',
+    restore: 'wins',
+    promote: 'underway',
+    upkeep: 'waits'
+  },
   // The names change hands, and the containers are sent after their volumes.
-  'promotion-switching':
-    { start: 'waits', drain: 'waits', endMove: 'waits', restore: 'waits', promote: 'underway', upkeep: 'waits' },
+  'promotion-switching': {
+    start: 'waits',
+    drain: 'waits',
+    endMove: 'waits',
+    restore: 'waits',
+    promote: 'underway',
+    upkeep: 'waits'
+  },
   // The members become standbys again.
-  'promotion-cancelled':
-    { start: YES, drain: 'waits', endMove: YES, restore: YES, promote: 'underway', upkeep: 'waits' }
+  'promotion-cancelled': {
+    start: YES,
+    drain: 'waits',
+    endMove: YES,
+    restore: YES,
+    promote: 'underway',
+    upkeep: 'waits'
+  }
 } as const satisfies Record<Stage, StageRules>
 
 /**
@@ -176,10 +317,15 @@ export const BY_STAGE = {
  * starts before.
  */
 const IF_KEPT = {
-  backup: 'differs', export: 'differs', replicate: 'differs', snapshot: 'kept', grow: 'kept', convert: 'kept'
+  backup: 'differs',
+  export: 'differs',
+  replicate: 'differs',
+  snapshot: 'kept',
+  grow: 'kept',
+  convert: 'kept'
 } as const satisfies Record<string, RefusalCode>
 
-function refusalsIn (state: VolumeState, operation: VolumeOperation): readonly RefusalCode[] {
+function refusalsIn(state: VolumeState, operation: VolumeOperation): readonly RefusalCode[] {
   const verdict = BY_STATE[state.name][operation]
   const ofDisk = 'disk' in state ? refusalsIn(state.disk, operation) : []
   return verdict === YES ? ofDisk : [verdict, ...ofDisk]
@@ -200,29 +346,33 @@ export const refusalText = (record: LifeRecord, code: RefusalCode): string =>
   REFUSALS[code](record.name, membershipOf(record)?.name)
 
 /** @returns the first reason against an operation as users read it, or null if it is permitted */
-export function whyRefused (record: LifeRecord, operation: VolumeOperation): string | null {
+export function whyRefused(record: LifeRecord, operation: VolumeOperation): string | null {
   const [code] = reasonsAgainst(record, operation)
   return code === undefined ? null : refusalText(record, code)
 }
 
 /** For a command that has not written anything yet. */
-export function expectPermitted (record: LifeRecord, operation: VolumeOperation): void {
+export function expectPermitted(record: LifeRecord, operation: VolumeOperation): void {
   const refusal = whyRefused(record, operation)
   if (refusal !== null) throw new Error(`${refusal}. Nothing was changed`)
 }
 
 /** @param Refusal - the class of the error */
-export function expectNotKept (
-  name: string, report: { readonly kept?: unknown } | null | undefined, operation: keyof typeof IF_KEPT,
+export function expectNotKept(
+  name: string,
+  report: { readonly kept?: unknown } | null | undefined,
+  operation: keyof typeof IF_KEPT,
   Refusal: new (message: string) => Error = Error
 ): void {
   if (report?.kept !== undefined) throw new Refusal(REFUSALS[IF_KEPT[operation]](name))
 }
 
 /** What the volumes that a set replaces permit now. */
-export function rulesDuring (
-  { promotion, phase, isTentative }: Pick<SetHead, 'promotion' | 'phase'> & { readonly isTentative: boolean }
-): StageRules {
+export function rulesDuring({
+  promotion,
+  phase,
+  isTentative
+}: Pick<SetHead, 'promotion' | 'phase'> & { readonly isTentative: boolean }): StageRules {
   if (promotion === undefined) return BY_STAGE[`restore-${phase}`]
   return phase === 'switching' && isTentative ? BY_STAGE['promotion-tentative'] : BY_STAGE[`promotion-${phase}`]
 }

@@ -37,17 +37,19 @@ const replacesField = z.object({
   fields: fields.optional(),
   /** Only for the refresh of a copy. Release 0.1.5 drops this. */
   discards: discardsField.optional(),
-  head: z.object({
-    count: z.int().min(1),
-    /** From `switching` on, the set cannot be cancelled, unless it is tentative. */
-    phase: z.enum(['filling', 'switching', 'cancelled']),
-    /** When it entered the phase `switching`. */
-    since: z.int().min(0).optional(),
-    /** Set if the members are standbys. */
-    promotion: promotionMode.optional(),
-    /** Set while a switchover lacks its last transfer: the time at which `placement` cancels it. */
-    tentativeUntil: z.int().min(0).optional()
-  }).optional()
+  head: z
+    .object({
+      count: z.int().min(1),
+      /** From `switching` on, the set cannot be cancelled, unless it is tentative. */
+      phase: z.enum(['filling', 'switching', 'cancelled']),
+      /** When it entered the phase `switching`. */
+      since: z.int().min(0).optional(),
+      /** Set if the members are standbys. */
+      promotion: promotionMode.optional(),
+      /** Set while a switchover lacks its last transfer: the time at which `placement` cancels it. */
+      tentativeUntil: z.int().min(0).optional()
+    })
+    .optional()
 })
 export type Membership = z.output<typeof replacesField>
 
@@ -69,11 +71,15 @@ export const replacedField = z.object({
   /** Those that this refresh deletes. That is due once its services work. Release 0.1.5 drops these three fields. */
   discards: discardsField.extend({ isDue: z.boolean() }).optional(),
   /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
-  last: z.object({
-    id: z.string(), node: z.string(), fields,
-    /** Whether it was admin-only when it was replaced. Release 0.1.5 neither writes nor reads this. */
-    isAdminOnly: z.boolean().optional()
-  }).optional()
+  last: z
+    .object({
+      id: z.string(),
+      node: z.string(),
+      fields,
+      /** Whether it was admin-only when it was replaced. Release 0.1.5 neither writes nor reads this. */
+      isAdminOnly: z.boolean().optional()
+    })
+    .optional()
 })
 export type Replaced = z.output<typeof replacedField>
 
@@ -85,14 +91,25 @@ export const addedField = <Field extends z.ZodType>(field: Field) => field.optio
 
 /** Orders are counters instead of commands, so a node that sees an order twice carries it out once. */
 export const diskFields = {
-  install: z.int().min(0).default(0)
+  install: z
+    .int()
+    .min(0)
+    .default(0)
     .describe('Number of the wanted installation, whose disks are made afresh from the image.'),
   installed: z.boolean().default(false).describe('Whether it has disks. With `false` they are wiped.'),
-  placed: z.int().min(0).default(0)
-    .describe('Number of the last installation that a node was given: its disks exist somewhere, also if that node has left.'),
+  placed: z
+    .int()
+    .min(0)
+    .default(0)
+    .describe(
+      'Number of the last installation that a node was given: its disks exist somewhere, also if that node has left.'
+    ),
   moveTo: z.string().default('').describe('Id of the node that it moves to; empty for none.'),
   move: z.int().min(0).default(0).describe('Number of the last move.'),
-  moved: z.int().min(0).default(0)
+  moved: z
+    .int()
+    .min(0)
+    .default(0)
     .describe('Number of the last move that is complete: the node before it deletes its copy.')
 }
 
@@ -107,12 +124,21 @@ export const relationFields = {
 
 /** The fields of the kind `vm` by which a node decides whether the log describes its disks. */
 export const keepingFields = {
-  stamp: z.string().max(64).optional()
+  stamp: z
+    .string()
+    .max(64)
+    .optional()
     .describe('Random name of the installation: after a restore, its number may be given to another one.'),
-  made: z.int().min(0).optional()
+  made: z
+    .int()
+    .min(0)
+    .optional()
     .describe('Number of the last installation that was complete. A node that lacks its disks makes no new ones.'),
   adopted: z.string().max(128).optional().describe('Names its last adoption. Other copies of its disks are kept.'),
-  removed: z.int().min(0).optional()
+  removed: z
+    .int()
+    .min(0)
+    .optional()
     .describe('The version of this resource that `vm undefine` removes: only then its disks expire.')
 } as const
 
@@ -120,7 +146,12 @@ const count = { type: 'integer', minimum: 0 } as const
 
 /** The part of these fields that the log enforces, as JSON Schema. */
 export const diskProperties = {
-  install: count, placed: count, installed: { type: 'boolean' }, moveTo: { type: 'string' }, move: count, moved: count,
+  install: count,
+  placed: count,
+  installed: { type: 'boolean' },
+  moveTo: { type: 'string' },
+  move: count,
+  moved: count,
   followed: count
 }
 
@@ -153,7 +184,7 @@ export const membershipIn = ({ definition }: Row): Membership | undefined =>
 const cache = new WeakMap<Row, LifeRecord>()
 
 /** The record of a resource whose other fields need not be valid. An invalid field counts as absent. */
-export function lifeOf (row: Row): LifeRecord {
+export function lifeOf(row: Row): LifeRecord {
   const known = cache.get(row)
   if (known !== undefined) return known
   const { id, name, parent, definition } = row

@@ -16,14 +16,16 @@ export interface DiskLabel {
 type Installation = Pick<DiskLabel, 'install'>
 
 /** The label of the valid disks, for a node to write down. */
-export const diskLabelOf = (record: LifeRecord): DiskLabel =>
-  ({ install: fieldsIn(record).install, origin: fieldsIn(record).moved })
+export const diskLabelOf = (record: LifeRecord): DiskLabel => ({
+  install: fieldsIn(record).install,
+  origin: fieldsIn(record).moved
+})
 
 /** The number with which nodes mark their messages and files for the last move that was ordered. */
 export const moveLabelOf = (record: LifeRecord): number => fieldsIn(record).move
 
 /** Random names that tell disks apart when a restored log gives out the same numbers again; empty for none. */
-export function identityOfDisks (record: LifeRecord): { readonly stamp: string, readonly adoption: string } {
+export function identityOfDisks(record: LifeRecord): { readonly stamp: string; readonly adoption: string } {
   const { stamp = '', adopted = '' } = fieldsIn(record)
   return { stamp, adoption: adopted }
 }

@@ -36,26 +36,26 @@ export type VolumeState =
   | DiskState
   | Moving
   /** The copy of a volume on another node. */
-  | { readonly name: 'standby', readonly of: Follows, readonly disk: DiskState | Moving }
+  | { readonly name: 'standby'; readonly of: Follows; readonly disk: DiskState | Moving }
   /** What a restore fills under a temporary name, while the old volume still works. */
-  | { readonly name: 'replacement', readonly set: Membership, readonly disk: DiskState | Moving }
+  | { readonly name: 'replacement'; readonly set: Membership; readonly disk: DiskState | Moving }
   /** A standby that is about to take the name of its volume. */
-  | { readonly name: 'promoting', readonly of: Follows, readonly set: Membership, readonly disk: DiskState | Moving }
+  | { readonly name: 'promoting'; readonly of: Follows; readonly set: Membership; readonly disk: DiskState | Moving }
 
-export function volumeStateOf (record: LifeRecord): VolumeState {
+export function volumeStateOf(record: LifeRecord): VolumeState {
   const { follows: of, replaces: set } = fieldsIn(record)
   const disk = moveOf(record) ?? diskStateOf(record)
   if (of === undefined) return set === undefined ? disk : { name: 'replacement', set, disk }
   return set === undefined ? { name: 'standby', of, disk } : { name: 'promoting', of, set, disk }
 }
 
-export function moveOf (record: LifeRecord): Moving | undefined {
+export function moveOf(record: LifeRecord): Moving | undefined {
   const { moveTo, move, followed } = fieldsIn(record)
   if (moveTo === '') return undefined
   return { name: 'moving', to: moveTo, number: move, isFollower: followed === move, disk: diskStateOf(record) }
 }
 
-export function diskStateOf (record: LifeRecord): DiskState {
+export function diskStateOf(record: LifeRecord): DiskState {
   if (!hasDisks(record)) return { name: record.parent === '' ? 'empty' : 'wiping' }
   if (record.parent === '') return { name: wasGivenToNode(record) ? 'lost' : 'unplaced' }
   return { name: wasCompleted(record) ? 'ready' : 'filling' }
@@ -78,18 +78,20 @@ export const nodesOf = (record: LifeRecord): readonly string[] =>
 
 declare const linked: unique symbol
 /** A record that is known to be `standby` or `promoting`. */
-export interface StandbyRecord extends LifeRecord { readonly [linked]: true }
+export interface StandbyRecord extends LifeRecord {
+  readonly [linked]: true
+}
 
 /** What ties a standby to its volume. */
-export function linkOf (record: StandbyRecord): Follows
-export function linkOf (record: LifeRecord): Follows | undefined
-export function linkOf (record: LifeRecord): Follows | undefined {
+export function linkOf(record: StandbyRecord): Follows
+export function linkOf(record: LifeRecord): Follows | undefined
+export function linkOf(record: LifeRecord): Follows | undefined {
   const state = volumeStateOf(record)
   return 'of' in state ? state.of : undefined
 }
 
 /** Its part in a restore or promotion, if it is to take the name of another resource. */
-export function membershipOf (record: LifeRecord): Membership | undefined {
+export function membershipOf(record: LifeRecord): Membership | undefined {
   const state = volumeStateOf(record)
   return 'set' in state ? state.set : undefined
 }

@@ -17,12 +17,16 @@ export type StateChange = { readonly [hidden]?: true }
 const write = (fields: Partial<StateFields>): StateChange => fields as StateChange
 
 /** A new resource begins as `filling` on a node, and as `unplaced` without one. */
-export const firstInstallation = (node?: string, stamp?: string): StateChange => write({
-  installed: true, install: 1, ...node !== undefined && { placed: Number(node !== '') }, ...stamp && { stamp }
-})
+export const firstInstallation = (node?: string, stamp?: string): StateChange =>
+  write({
+    installed: true,
+    install: 1,
+    ...(node !== undefined && { placed: Number(node !== '') }),
+    ...(stamp && { stamp })
+  })
 
 /** Any disk → `filling` with a node, and `unplaced` without one. This gives up the present data. */
-export function nextInstallation (record: LifeRecord, stamp: string): StateChange {
+export function nextInstallation(record: LifeRecord, stamp: string): StateChange {
   const { install: last, placed } = fieldsIn(record)
   const install = last + 1
   return write({ installed: true, install, placed: record.parent === '' ? placed : install, stamp })
@@ -66,7 +70,7 @@ export const leaveSet = (): StateChange => write({ replaces: undefined })
 export const takeOver = (): StateChange => write({ replaces: undefined, follows: undefined })
 
 /** Change the phase of a set, which its head records. It stays tentative only if the change says so. */
-export function advanceSet (membership: Membership, change: Partial<SetHead>): StateChange {
+export function advanceSet(membership: Membership, change: Partial<SetHead>): StateChange {
   if (membership.head === undefined) throw new Error(`${membership.name} is not the head of its set`)
   const { tentativeUntil: _until, ...head } = membership.head
   return write({ replaces: { ...membership, head: { ...head, ...change } } })
@@ -86,25 +90,30 @@ export const adoptRunning = ({ install, origin }: DiskLabel): StateChange =>
   write({ install, installed: true, placed: install, move: origin, moved: origin })
 
 /** Kept disks → `ready`. @param earlier - records of them, whose move numbers must not be used again */
-export const adoptDisks = (label: DiskLabel, earlier: readonly LifeRecord[], adoption: string): StateChange => write({
-  ...adoptRunning(label), made: label.install, moveTo: '', adopted: adoption, removed: 0,
-  move: Math.max(label.origin, ...earlier.map(record => fieldsIn(record).move))
-})
+export const adoptDisks = (label: DiskLabel, earlier: readonly LifeRecord[], adoption: string): StateChange =>
+  write({
+    ...adoptRunning(label),
+    made: label.install,
+    moveTo: '',
+    adopted: adoption,
+    removed: 0,
+    move: Math.max(label.origin, ...earlier.map(record => fieldsIn(record).move))
+  })
 
 /** The fields by which a node recognises its disks. They are saved so that `--undo` can return to them. */
-export function saveDisks (record: LifeRecord): StateChange {
+export function saveDisks(record: LifeRecord): StateChange {
   const { install, move, moved, stamp } = fieldsIn(record)
-  return write({ install, move, moved, ...stamp !== undefined && { stamp } })
+  return write({ install, move, moved, ...(stamp !== undefined && { stamp }) })
 }
 
 /** Kept disks → the `ready` disk of a replacement. @param saved - contains the result of `saveDisks` */
-export function returnToDisks (saved: Definition, set: string): StateChange {
+export function returnToDisks(saved: Definition, set: string): StateChange {
   const { install } = saved as StateFields
   return write({ ...saved, placed: install, made: install, adopted: `undo/${set}` })
 }
 
 /** Drop the fields of restores and standbys. A node could forge them to replace, stop or read another guest. */
-export function withoutRelations (saved: Definition): Definition {
+export function withoutRelations(saved: Definition): Definition {
   const { replaces, replaced: _replaced, resumes: _resumes, follows: _follows, ...definition } = saved
   const { secret: _secret, ...withoutSecret } = definition
   return replaces === undefined ? definition : withoutSecret

@@ -7,13 +7,24 @@ import { defineKind, textField } from '../kind.ts'
 export const ANYBODY = '*'
 
 export const ADDRESS = defineKind('address', {
-  ip: z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address').min(2).max(45)
+  ip: z
+    .string()
+    .refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address')
+    .min(2)
+    .max(45)
     .meta({ key: 'ip', description: 'IPv4 or IPv6 address.' }),
   prefix: z.int().min(1).max(128).describe('Length of the prefix of its network.'),
-  interface: z.string().max(15).regex(/^[\w.-]*$/, 'expected the name of an interface')
-    .describe('Network interface; empty for the one in the network of the address.').default(''),
-  nodes: z.array(z.string().max(128).regex(NAMES.reference.pattern, `expected ${NAMES.reference.expected}`)).max(64)
-    .describe('Nodes that may have it, the preferred one first; empty for all that run the role.').default([]),
+  interface: z
+    .string()
+    .max(15)
+    .regex(/^[\w.-]*$/, 'expected the name of an interface')
+    .describe('Network interface; empty for the one in the network of the address.')
+    .default(''),
+  nodes: z
+    .array(z.string().max(128).regex(NAMES.reference.pattern, `expected ${NAMES.reference.expected}`))
+    .max(64)
+    .describe('Nodes that may have it, the preferred one first; empty for all that run the role.')
+    .default([]),
   check: textField(1_024, 'What must answer on its node: a URL, or tcp://HOST:PORT; empty for nothing.'),
   /** In the schema that it gives the log, the role narrows this field to the providers that it knows. */
   provider: z.string().describe('Provider that has reserved it; empty for none.').default(''),

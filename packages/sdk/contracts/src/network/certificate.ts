@@ -16,9 +16,14 @@ export const CHALLENGE_LABEL = '_acme-challenge'
 
 /** The strict patterns keep a writer of certificates from putting any other record into DNS. */
 const challengeRecord = z.strictObject({
-  name: z.string().max(253)
+  name: z
+    .string()
+    .max(253)
     .regex(/^([a-z0-9_-]{1,63}\.)*_acme-challenge(\.[a-z0-9_-]{1,63})+$/, `expected a name with ${CHALLENGE_LABEL}`),
-  value: z.string().max(43).regex(/^[\w-]{43}$/, 'expected a SHA-256 digest in base64url')
+  value: z
+    .string()
+    .max(43)
+    .regex(/^[\w-]{43}$/, 'expected a SHA-256 digest in base64url')
 })
 export type ChallengeRecord = z.output<typeof challengeRecord>
 

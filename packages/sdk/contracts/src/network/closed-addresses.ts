@@ -8,7 +8,10 @@ import { type AddressRange, containsRange, parseRange, throughNat64 } from '../a
 import { ADMIN_ONLY_TAG } from '../guests/admin-only.ts'
 import { APPLICATION_TAG, GUEST_KINDS } from '../guests/replica.ts'
 
-export interface AdminNetwork { readonly subnet: string, readonly application: string }
+export interface AdminNetwork {
+  readonly subnet: string
+  readonly application: string
+}
 
 interface Row {
   readonly kind: string
@@ -17,11 +20,14 @@ interface Row {
 }
 
 /** Only `isolated` networks count. Operators cannot write those, so they can neither set nor remove the tag. */
-export const adminNetworksIn = (rows: readonly Row[]): readonly AdminNetwork[] => rows
-  .filter(({ kind, definition, tags }) =>
-    kind === GUEST_KINDS.network && definition['isolated'] === true && ADMIN_ONLY_TAG in tags)
-  .map(({ definition, tags }) => ({ subnet: String(definition['subnet']), application: tags[APPLICATION_TAG] ?? '' }))
-  .sort((one, other) => one.subnet < other.subnet ? -1 : 1)
+export const adminNetworksIn = (rows: readonly Row[]): readonly AdminNetwork[] =>
+  rows
+    .filter(
+      ({ kind, definition, tags }) =>
+        kind === GUEST_KINDS.network && definition['isolated'] === true && ADMIN_ONLY_TAG in tags
+    )
+    .map(({ definition, tags }) => ({ subnet: String(definition['subnet']), application: tags[APPLICATION_TAG] ?? '' }))
+    .sort((one, other) => (one.subnet < other.subnet ? -1 : 1))
 
 export interface ClosedRange {
   /** `local`: the machine that connects, or its link. */
@@ -43,18 +49,22 @@ const ALWAYS: readonly ClosedRange[] = [
   ...closed('local', 'a loopback address', ['127.0.0.0/8', '0.0.0.0/8', '::/127']),
   ...closed('local', 'a link-local address', [LINK_LOCAL, 'fe80::/10']),
   ...closed('metadata', 'the metadata service of a cloud', [
-    ...METADATA, ...[LINK_LOCAL, ...METADATA].map(throughNat64), 'fd00:ec2::254', 'fd20:ce::254'
+    ...METADATA,
+    ...[LINK_LOCAL, ...METADATA].map(throughNat64),
+    'fd00:ec2::254',
+    'fd20:ce::254'
   ])
 ]
 
 export const closedRanges = (networks: readonly AdminNetwork[]): readonly ClosedRange[] => [
   ...ALWAYS,
   ...networks.flatMap(({ subnet, application }) =>
-    closed('application', `in a network of the admin-only application ${application}`, [subnet]))
+    closed('application', `in a network of the admin-only application ${application}`, [subnet])
+  )
 ]
 
 /** The closed range that contains an address, or all of a range; undefined for others, and for names. */
-export function closedRangeOf (address: string, networks: readonly AdminNetwork[] = []): ClosedRange | undefined {
+export function closedRangeOf(address: string, networks: readonly AdminNetwork[] = []): ClosedRange | undefined {
   const wanted = parseRange(address)
   return closedRanges(networks).find(({ range }) => containsRange(range, wanted))
 }

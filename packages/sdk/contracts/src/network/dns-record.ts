@@ -7,12 +7,19 @@ import { defineTopic } from '../topic.ts'
 export const DNS_RECORD = defineKind('dns-record', {
   name: z.string().min(1).max(1_024).describe('Domain name.'),
   type: z.string().max(16).describe('Record type, such as A or TXT.'),
-  values: z.array(z.string().max(4_096)).min(1, 'expected a value')
+  values: z
+    .array(z.string().max(4_096))
+    .min(1, 'expected a value')
     .max(100, { error: ({ input }) => `expected at most 100 values, found ${(input as readonly string[]).length}` })
     .describe('Data of each record.'),
-  ttlSeconds: z.int().min(0).max(604_800, {
-    error: ({ input }) => `expected a TTL of at most 604800 seconds (7 days), found ${input}`
-  }).describe('Time to live; by default that of the role.').optional()
+  ttlSeconds: z
+    .int()
+    .min(0)
+    .max(604_800, {
+      error: ({ input }) => `expected a TTL of at most 604800 seconds (7 days), found ${input}`
+    })
+    .describe('Time to live; by default that of the role.')
+    .optional()
 })
 
 const challengeReport = z.object({
@@ -28,10 +35,13 @@ export type ChallengeReport = z.output<typeof challengeReport>
  * Each name server publishes its address. Since release 0.1.2 it also publishes its forward zones, and whether it
  * serves the `challenges` of each certificate, by the certificate's ID.
  */
-export const NAME_SERVERS = defineTopic('dns', z.object({
-  server: z.object({ host: z.string(), port: z.int() }),
-  zones: z.array(z.string()).optional(),
-  challenges: z.record(z.string(), challengeReport).optional(),
-  /** If there are secondaries: the serial of each zone, in the order of their names. */
-  serials: z.array(z.int()).optional()
-}))
+export const NAME_SERVERS = defineTopic(
+  'dns',
+  z.object({
+    server: z.object({ host: z.string(), port: z.int() }),
+    zones: z.array(z.string()).optional(),
+    challenges: z.record(z.string(), challengeReport).optional(),
+    /** If there are secondaries: the serial of each zone, in the order of their names. */
+    serials: z.array(z.int()).optional()
+  })
+)

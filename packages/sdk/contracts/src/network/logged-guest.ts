@@ -14,20 +14,33 @@ export type LoggedGuest = z.output<typeof loggedGuest>
 
 /** Turn the name or ID of a guest into a DNS label, which allows fewer characters. */
 export const guestLabel = (name: string): string =>
-  name.toLowerCase().replace(/[^a-z0-9-]+/g, '-').slice(0, 63).replace(/^-+|-+$/g, '') || 'guest'
+  name
+    .toLowerCase()
+    .replace(/[^a-z0-9-]+/g, '-')
+    .slice(0, 63)
+    .replace(/^-+|-+$/g, '') || 'guest'
 
-export const guestNames = (name: string, aliases: readonly string[] = []): string[] =>
-  [...new Set([guestLabel(name), ...aliases])]
+export const guestNames = (name: string, aliases: readonly string[] = []): string[] => [
+  ...new Set([guestLabel(name), ...aliases])
+]
 
-interface Cards { readonly networks: ReadonlyArray<{ readonly address: string }>, readonly replica?: unknown }
-export interface NamedSubnet { readonly name: string, readonly subnet: string }
+interface Cards {
+  readonly networks: ReadonlyArray<{ readonly address: string }>
+  readonly replica?: unknown
+}
+export interface NamedSubnet {
+  readonly name: string
+  readonly subnet: string
+}
 
 /**
  * Whether a node may report its guest at an address. A guest of `vm define` keeps its addresses until it restarts, even
  * if the log has others by now. But only the log puts a guest into the network of an application, such as `shop.back`.
  */
-export function isCredibleAddress (address: string, guest: Cards, networks: readonly NamedSubnet[]): boolean {
+export function isCredibleAddress(address: string, guest: Cards, networks: readonly NamedSubnet[]): boolean {
   if (guest.networks.some(card => card.address === address)) return true
-  return guest.replica === undefined &&
+  return (
+    guest.replica === undefined &&
     !networks.some(({ name, subnet }) => name.includes('.') && containsRange(parseRange(subnet), parseRange(address)))
+  )
 }

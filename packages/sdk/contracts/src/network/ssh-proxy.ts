@@ -27,7 +27,7 @@ export const userSettings = z.strictObject(USER.schema.omit({ suspended: true, s
 /** Users in one request `user-apply` to the role `accounts`. */
 export const USER_BATCH_MAX = 2_000
 export interface UserBatchAnswer {
-  readonly refused: ReadonlyArray<{ readonly name: string, readonly problem: string }>
+  readonly refused: ReadonlyArray<{ readonly name: string; readonly problem: string }>
   /** Whether the other users were written. If the role refuses a user, none is; if only the log does, the rest are. */
   readonly isWritten: boolean
   /** Sentences about proxies that may still admit users who have lost access. */

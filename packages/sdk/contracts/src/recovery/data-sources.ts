@@ -43,9 +43,9 @@ export interface VolumeIdentifier {
 
 export type OwnDisk =
   /** Its node has it, does not answer, or answers and has no disk that the log describes. */
-  | { readonly state: 'intact' | 'unreachable' | 'missing', readonly node: string }
+  | { readonly state: 'intact' | 'unreachable' | 'missing'; readonly node: string }
   /** It has no data yet or was wiped, its node has left the cluster, or the log does not have the volume. */
-  | { readonly state: 'blank' | 'lost' | 'removed', readonly node?: undefined }
+  | { readonly state: 'blank' | 'lost' | 'removed'; readonly node?: undefined }
 
 export interface KeptDisk {
   readonly id: string
@@ -64,7 +64,9 @@ export interface StandbyCopy {
   readonly group: string
 }
 
-export interface BackupCopy extends Pick<Backup, 'name' | 'at'> { readonly atText: string }
+export interface BackupCopy extends Pick<Backup, 'name' | 'at'> {
+  readonly atText: string
+}
 
 export interface DataSources extends VolumeIdentifier {
   readonly disk: OwnDisk
@@ -77,7 +79,7 @@ export interface DataSources extends VolumeIdentifier {
 }
 
 /** A disk that was adopted under another name still has the tag, but no Compose file can mean it. */
-export function applicationOfVolume ({ name, tags }: Pick<GuestRow, 'name' | 'tags'>): string | undefined {
+export function applicationOfVolume({ name, tags }: Pick<GuestRow, 'name' | 'tags'>): string | undefined {
   const app = tags[APPLICATION_TAG]
   return app !== undefined && name.startsWith(volumeResourceName(`${app}_`)) ? app : undefined
 }
@@ -85,7 +87,10 @@ export function applicationOfVolume ({ name, tags }: Pick<GuestRow, 'name' | 'ta
 /** The ID becomes part of a command that somebody types, so a node must not be able to put other words there. */
 const keptReport = z.object({ id: z.string().regex(/^\w{1,128}$/), name: z.string(), deleteAt: z.number() })
 const diskReport = z.object({
-  state: z.string(), install: z.int().default(0), problem: z.string().default(''), received: receivedFact.optional(),
+  state: z.string(),
+  install: z.int().default(0),
+  problem: z.string().default(''),
+  received: receivedFact.optional(),
   kept: z.unknown().optional()
 })
 
@@ -93,15 +98,16 @@ const reportOf = ({ id }: GuestRow, node: ReportingNode) => diskReport.safeParse
 const nodeOf = (row: GuestRow | undefined, { nodes }: ClusterData) => nodes.find(({ id }) => id === row?.parent)
 const isStandbyName = (name: string, resource: string): boolean => name.startsWith(`${resource}.standby-`)
 
-const keptIn = (facts: ReportingNode['facts'] = {}) => Object.values(facts)
-  .flatMap(fact => (fact as { readonly kept?: unknown } | null)?.kept ?? [])
-  .flatMap(kept => keptReport.safeParse(kept).data ?? [])
+const keptIn = (facts: ReportingNode['facts'] = {}) =>
+  Object.values(facts)
+    .flatMap(fact => (fact as { readonly kept?: unknown } | null)?.kept ?? [])
+    .flatMap(kept => keptReport.safeParse(kept).data ?? [])
 
 /** The names of the resources of which a node keeps a disk or a former standby. */
 export const keptNamesIn = (facts: ReportingNode['facts']): readonly string[] =>
   keptIn(facts).map(({ name }) => name.replace(/\.standby-\w+$/, ''))
 
-export function dataSourcesOf ({ name, app }: VolumeIdentifier, cluster: ClusterData): DataSources {
+export function dataSourcesOf({ name, app }: VolumeIdentifier, cluster: ClusterData): DataSources {
   const { resources, now } = cluster
   const resource = volumeResourceName(name)
   const row = resources.find(one => one.kind === GUEST_KINDS.guest && one.name === resource)
@@ -109,13 +115,17 @@ export function dataSourcesOf ({ name, app }: VolumeIdentifier, cluster: Cluster
   const subject = app === undefined ? `volume/${name}` : `app/${app}`
   const [backup] = backupsOf({ subject, names: [name], now, withUnmounted: true }, resources)
   return {
-    name, app, disk, kept: keptDisksOf(resource, row, disk, cluster), standby: standbyOf(resource, row, cluster),
+    name,
+    app,
+    disk,
+    kept: keptDisksOf(resource, row, disk, cluster),
+    standby: standbyOf(resource, row, cluster),
     backup: backup && { name: backup.name, at: backup.at, atText: cluster.formatMoment(backup.at) },
     replacement: replacementOf(resource, cluster)
   }
 }
 
-function ownDiskOf (row: GuestRow | undefined, node: ReportingNode | undefined): OwnDisk {
+function ownDiskOf(row: GuestRow | undefined, node: ReportingNode | undefined): OwnDisk {
   if (row === undefined) return { state: 'removed' }
   const record = lifeOf(row)
   if (!hasDisks(record) || !wasGivenToNode(record)) return { state: 'blank' }
@@ -127,23 +137,25 @@ function ownDiskOf (row: GuestRow | undefined, node: ReportingNode | undefined):
   return { state: isMissing && problem !== '' ? 'missing' : 'intact', node: node.name }
 }
 
-function keptDisksOf (resource: string, row: GuestRow | undefined, disk: OwnDisk, cluster: ClusterData): KeptDisk[] {
+function keptDisksOf(resource: string, row: GuestRow | undefined, disk: OwnDisk, cluster: ClusterData): KeptDisk[] {
   const returnOf = (id: string): KeptDisk['returnsBy'] => {
     if (row === undefined || (id === row.id && disk.state !== 'unreachable')) return 'adopt'
     return id === replacedIn(row)?.last?.id ? 'undo' : undefined
   }
-  return cluster.nodes
-    .flatMap(node => keptIn(node.facts).map(kept => ({ ...kept, node })))
-    .filter(({ name }) => name === resource || isStandbyName(name, resource))
-    // A node can report any ID, and an adoption would overwrite the resource that has it.
-    .filter(({ id, name }) => id === row?.id || !cluster.resources.some(one => one.id === id && one.name !== name))
-    // A disk expires a fixed time after `volume remove`, while those that a restore has replaced before never do.
-    .sort((one, other) => other.deleteAt - one.deleteAt || one.name.length - other.name.length)
-    .map(({ id, name, node }) => ({ id, node, wasStandby: name !== resource, returnsBy: returnOf(id) }))
+  return (
+    cluster.nodes
+      .flatMap(node => keptIn(node.facts).map(kept => ({ ...kept, node })))
+      .filter(({ name }) => name === resource || isStandbyName(name, resource))
+      // A node can report any ID, and an adoption would overwrite the resource that has it.
+      .filter(({ id, name }) => id === row?.id || !cluster.resources.some(one => one.id === id && one.name !== name))
+      // A disk expires a fixed time after `volume remove`, while those that a restore has replaced before never do.
+      .sort((one, other) => other.deleteAt - one.deleteAt || one.name.length - other.name.length)
+      .map(({ id, name, node }) => ({ id, node, wasStandby: name !== resource, returnsBy: returnOf(id) }))
+  )
 }
 
 /** Of the complete standbys, the newest one that can be reached, or else the newest. */
-function standbyOf (resource: string, row: GuestRow | undefined, cluster: ClusterData): StandbyCopy | undefined {
+function standbyOf(resource: string, row: GuestRow | undefined, cluster: ClusterData): StandbyCopy | undefined {
   const latestAt = Math.min(cluster.now, nodeOf(row, cluster)?.failedAt ?? cluster.now)
   const named = cluster.resources.filter(
     ({ kind, name }) => kind === GUEST_KINDS.guest && isStandbyName(name, resource)
@@ -159,11 +171,12 @@ function standbyOf (resource: string, row: GuestRow | undefined, cluster: Cluste
     if (at === undefined || isMisdated(at, latestAt)) return [{ node, group, at: undefined, atText: MISDATED_TRANSFER }]
     return [{ node, group, at, atText: cluster.formatMoment(at) }]
   })
-  return copies.sort((one, other) =>
-    Number(other.node.reachable) - Number(one.node.reachable) || (other.at ?? 0) - (one.at ?? 0))[0]
+  return copies.sort(
+    (one, other) => Number(other.node.reachable) - Number(one.node.reachable) || (other.at ?? 0) - (one.at ?? 0)
+  )[0]
 }
 
-function replacementOf (resource: string, cluster: ClusterData): DataSources['replacement'] {
+function replacementOf(resource: string, cluster: ClusterData): DataSources['replacement'] {
   const set = replacementSets(cluster.resources).findLast(one => one.phase !== 'cancelled' && one.names.has(resource))
   if (set === undefined) return undefined
   const isAway = set.members.some(({ row }) => wasEverPlaced(lifeOf(row)) && nodeOf(row, cluster)?.reachable !== true)

@@ -12,8 +12,13 @@ import type { Replaced } from '../life-cycle/record.ts'
 
 /** What a node says of a kept disk that nothing uses. Release 0.1.5 tells no size, and would delete nothing. */
 const idleDisk = z.object({
-  id: z.string().regex(/^\w{1,128}$/), name: z.string(), run: z.null(), isMounted: z.literal(false).optional(),
-  holder: z.undefined().optional(), writtenAt: z.int().min(0).max(8e15), sizeMiB: z.int().min(0)
+  id: z.string().regex(/^\w{1,128}$/),
+  name: z.string(),
+  run: z.null(),
+  isMounted: z.literal(false).optional(),
+  holder: z.undefined().optional(),
+  writtenAt: z.int().min(0).max(8e15),
+  sizeMiB: z.int().min(0)
 })
 export type DisposableDisk = z.output<typeof idleDisk>
 
@@ -26,7 +31,7 @@ export const hasLateWrites = (replaced: Replaced | undefined, id: string, writte
  * @param report - the field `kept` of a node's fact
  * @returns undefined unless a refresh of that volume may delete the disk
  */
-export function disposableDisk (row: GuestRow, report: unknown): DisposableDisk | undefined {
+export function disposableDisk(row: GuestRow, report: unknown): DisposableDisk | undefined {
   const [replaced, disk] = [replacedIn(row), idleDisk.safeParse(report).data]
   // A disk that was adopted under another name has had a life of its own since.
   if (disk === undefined || disk.name !== row.name || replaced?.disposable?.includes(disk.id) !== true) return undefined
@@ -34,7 +39,7 @@ export function disposableDisk (row: GuestRow, report: unknown): DisposableDisk 
 }
 
 /** Whether the refresh that has made a volume deletes this disk, now or once it has succeeded. */
-export function isDiscardedBy (row: GuestRow, report: unknown): boolean {
+export function isDiscardedBy(row: GuestRow, report: unknown): boolean {
   const [{ discards, last } = {}, disk] = [replacedIn(row), disposableDisk(row, report)]
   // An undo that was ordered just before the refresh may have made an announced disk the last one.
   return disk !== undefined && discards?.ids.includes(disk.id) === true && disk.id !== last?.id

@@ -24,7 +24,7 @@ export const isDeclaredPrivate = (allow: unknown, tags: Readonly<Record<string, 
   (tags[ALLOW_OWNER_TAG] ?? UNTAGGED_ALLOW_OWNER) === 'file' && isPrivateList(allow)
 
 /** The addresses of a list that are private. */
-export function privatePartOf (allow: readonly string[]): string[] {
+export function privatePartOf(allow: readonly string[]): string[] {
   const inside = (inner: readonly string[], outer: readonly string[]): string[] =>
     inner.filter(one => outer.some(other => containsRange(parseRange(other), parseRange(one))))
   return [...new Set([...inside(allow, PRIVATE_NETWORKS), ...inside(PRIVATE_NETWORKS, allow)])]
@@ -40,7 +40,7 @@ export interface Access {
 
 export const OPEN_ACCESS: Access = { auth: '', allow: [], directives: [] }
 
-const textsOf = (value: unknown): string[] => Array.isArray(value) ? value.map(String) : []
+const textsOf = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : [])
 
 /** Access directives have one plain argument, so quotes and spaces mean nothing in them. */
 const plain = (directive: string): string => directive.replace(/["';]/g, '').trim().replace(/\s+/g, ' ')
@@ -50,28 +50,31 @@ export const isAccessRule = (directive: string): boolean => /^(allow|deny|satisf
 
 /** @param definition - of a route, which may be invalid */
 export const accessIn = ({ auth, allow, directives }: Readonly<Record<string, unknown>>): Access => ({
-  auth: typeof auth === 'string' ? auth : '', allow: textsOf(allow),
+  auth: typeof auth === 'string' ? auth : '',
+  allow: textsOf(allow),
   directives: textsOf(directives).filter(isAccessRule).map(plain)
 })
 
 /** The fields for the definition of a route, without the empty ones. */
-export const accessFields = ({ auth, allow, directives }: Access): Partial<Access> =>
-  ({ ...auth !== '' && { auth }, ...allow.length > 0 && { allow }, ...directives.length > 0 && { directives } })
+export const accessFields = ({ auth, allow, directives }: Access): Partial<Access> => ({
+  ...(auth !== '' && { auth }),
+  ...(allow.length > 0 && { allow }),
+  ...(directives.length > 0 && { directives })
+})
 
 /** nginx obeys the first rule that matches a client, so those after one for all clients have no effect. */
-function addressRules ({ allow, directives }: Access): readonly string[] {
+function addressRules({ allow, directives }: Access): readonly string[] {
   const rules = allow.length > 0 ? [...allow.map(one => `allow ${one}`), 'deny all'] : directives.filter(isAddressRule)
   return rules.slice(0, rules.findIndex(rule => rule.endsWith(' all')) + 1 || undefined)
 }
 
 const listedBy = (verb: 'allow' | 'deny', access: Access): string[] =>
-  addressRules(access).flatMap(rule => rule.startsWith(verb) ? rule.slice(verb.length + 1) : [])
+  addressRules(access).flatMap(rule => (rule.startsWith(verb) ? rule.slice(verb.length + 1) : []))
 
 const hasAllowList = (access: Access): boolean => listedBy('deny', access).includes('all')
 
 /** The networks whose clients need no password, although the route has one. */
-const exempted = (access: Access): string[] =>
-  acceptsEither(access) ? listedBy('allow', access) : []
+const exempted = (access: Access): string[] => (acceptsEither(access) ? listedBy('allow', access) : [])
 
 /** With `satisfy any`, a password also admits a client whose address is denied. */
 const acceptsEither = ({ auth, directives }: Access): boolean => auth !== '' && directives.includes('satisfy any')
@@ -82,13 +85,13 @@ export const isRestricted = (access: Access): boolean => access.auth !== '' || l
 export const admitsStrangers = (access: Access): boolean =>
   !hasAllowList(access) && (access.auth === '' || exempted(access).includes('all'))
 
-export function isSameAccess (one: Access, other: Access): boolean {
+export function isSameAccess(one: Access, other: Access): boolean {
   const textOf = ({ auth, allow, directives }: Access): string => JSON.stringify([auth, allow.toSorted(), directives])
   return textOf(one) === textOf(other)
 }
 
 /** Who gets in, such as `everybody` or `users with a password in private networks`. */
-export function audienceOf (access: Access): string {
+export function audienceOf(access: Access): string {
   const clients = clientsOf(access)
   if (access.auth === '') return clients
   const users = 'users with a password'
@@ -98,7 +101,7 @@ export function audienceOf (access: Access): string {
   return clients.replace('everybody', users)
 }
 
-function clientsOf (access: Access): string {
+function clientsOf(access: Access): string {
   if (!hasAllowList(access))
     return listedBy('deny', access).length === 0 ? 'everybody' : 'everybody except the addresses of deny'
   const allowed = listedBy('allow', access).sort().join()
@@ -107,20 +110,21 @@ function clientsOf (access: Access): string {
 }
 
 /** What no longer keeps clients out, such as `the password`. Another password or another list is no loss. */
-export function lostRules (before: Access, after: Access): string[] {
+export function lostRules(before: Access, after: Access): string[] {
   const needsPassword = (access: Access): boolean => access.auth !== '' && exempted(access).length === 0
-  const denied = (access: Access): string[] => acceptsEither(access) ? [] : listedBy('deny', access)
+  const denied = (access: Access): string[] => (acceptsEither(access) ? [] : listedBy('deny', access))
   const still = denied(after)
   const hasLostPassword = after.auth === '' ? before.auth !== '' : needsPassword(before) && !needsPassword(after)
   return [
-    ...hasLostPassword ? ['the password'] : [],
-    ...denied(before).filter(one => !still.includes(one) && !still.includes('all'))
-      .map(one => one === 'all' ? 'the allow list' : `"deny ${one}"`)
+    ...(hasLostPassword ? ['the password'] : []),
+    ...denied(before)
+      .filter(one => !still.includes(one) && !still.includes('all'))
+      .map(one => (one === 'all' ? 'the allow list' : `"deny ${one}"`))
   ]
 }
 
 /** The networks of one allow list that an earlier one does not cover. */
-export function addedNetworks (before: Access, after: Access): string[] {
+export function addedNetworks(before: Access, after: Access): string[] {
   if (!hasAllowList(before) || !hasAllowList(after)) return []
   const known = listedBy('allow', before)
   const ranges = known.map(parseRange)
@@ -131,7 +135,7 @@ export function addedNetworks (before: Access, after: Access): string[] {
 }
 
 /** Complete the rules that a route names with inherited ones. An empty `auth` or `allow` declines that part. */
-export function withInherited (own: Partial<Access>, inherited: Access): Access {
+export function withInherited(own: Partial<Access>, inherited: Access): Access {
   const named = { ...OPEN_ACCESS, ...own, auth: own.auth ?? inherited.auth }
   if (own.allow !== undefined || addressRules(named).some(rule => rule.endsWith(' all'))) return named
   // `satisfy any` would weaken what the route names.

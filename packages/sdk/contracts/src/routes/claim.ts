@@ -6,15 +6,24 @@ import { isUdp, type Match, matchProblem, streamPortOf } from './match.ts'
 import { ROUTES } from './route.ts'
 
 /** For `allow`: RFC 1918, unique local addresses (RFC 4193), and loopback. */
-export const PRIVATE_NETWORKS: readonly string[] =
-  ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '127.0.0.0/8', 'fc00::/7', '::1']
+export const PRIVATE_NETWORKS: readonly string[] = [
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '127.0.0.0/8',
+  'fc00::/7',
+  '::1'
+]
 
 /** For `timeoutSeconds` of TCP routes. The connection pools of applications keep idle connections for hours. */
 export const TCP_IDLE_SECONDS = 86_400
 
 const FIRST_UNPRIVILEGED_PORT = 1_024
 /** The ports of VXLAN, WireGuard and the guests' resolvers. They look free until a node gets its first network. */
-const RESERVED_UDP = [[4_789, 4_789], [7_400, 7_499]] as const
+const RESERVED_UDP = [
+  [4_789, 4_789],
+  [7_400, 7_499]
+] as const
 
 export const permissionAdvice = (entry: string): string =>
   `an admin must add ${entry} to the setting "tcpPermitted" of the role nginx`
@@ -24,11 +33,12 @@ export const permissionAdvice = (entry: string): string =>
  *
  * @param permitted - such as `tcp:25`
  */
-export function streamPortProblem (match: Pick<Match, 'host'>, permitted: readonly string[]): string | null {
+export function streamPortProblem(match: Pick<Match, 'host'>, permitted: readonly string[]): string | null {
   const port = streamPortOf(match) ?? 0
   if (isUdp(match) && RESERVED_UDP.some(([first, last]) => port >= first && port <= last))
     return 'the port is reserved for the networks of guests'
-  return port >= FIRST_UNPRIVILEGED_PORT || permitted.includes(match.host) ? null
+  return port >= FIRST_UNPRIVILEGED_PORT || permitted.includes(match.host)
+    ? null
     : `the port is below ${FIRST_UNPRIVILEGED_PORT}: ${permissionAdvice(match.host)}`
 }
 
@@ -38,7 +48,7 @@ export function streamPortProblem (match: Pick<Match, 'host'>, permitted: readon
  *
  * @param state - of a role that watches the topics `ROUTES` and `ROUTE_GROUPS`
  */
-export function routeClaimProblem (match: Match, { members, feeds }: BalancerState): string | null {
+export function routeClaimProblem(match: Match, { members, feeds }: BalancerState): string | null {
   const balancers = publishersOf(ROUTES, members)
   if (balancers.length > publishersOf(ROUTE_GROUPS, balancers).length)
     return 'the role nginx has the manifest of an earlier release: hivemind upgrade finish'
@@ -48,5 +58,10 @@ export function routeClaimProblem (match: Match, { members, feeds }: BalancerSta
   const settings = balancers.flatMap(({ id }) => facts.get(id)?.facts.ports ?? [])
   if (!isUdp(match) && settings.some(({ own }) => own.includes(port)))
     return `the balancers take requests of HTTP at port ${port}: use a route with a host name, or another port`
-  return streamPortProblem(match, settings.flatMap(({ permitted }) => permitted)) ?? matchProblem(match)
+  return (
+    streamPortProblem(
+      match,
+      settings.flatMap(({ permitted }) => permitted)
+    ) ?? matchProblem(match)
+  )
 }

@@ -27,41 +27,47 @@ export interface RouteHistoryRow {
 type Times = RouteHistoryRow['times']
 
 const tenths = (value: number): number => Math.round(value * 10) / 10
-const classEndMs = (number: number): number => number === 0 ? 0 : Math.round(1.5 ** number)
+const classEndMs = (number: number): number => (number === 0 ? 0 : Math.round(1.5 ** number))
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0)
 
-export function addTimes (all: readonly Times[]): Times {
+export function addTimes(all: readonly Times[]): Times {
   const sum: Record<string, number> = {}
   for (const [number, count] of all.flatMap(times => Object.entries(times))) sum[number] = (sum[number] ?? 0) + count
   return sum
 }
 
 /** A quantile of a histogram, interpolated within its bucket; null if the histogram is empty. */
-export function quantileOfTimes (times: Times, part: number): number | null {
+export function quantileOfTimes(times: Times, part: number): number | null {
   let left = sumOf(Object.values(times)) * part
   // JavaScript lists integer keys in ascending order.
   for (const [number, count] of Object.entries(times)) {
     const [low, high] = [classEndMs(Number(number) - 1), classEndMs(Number(number))]
-    if (count > 0 && left <= count) return tenths(low + (high - low) * left / count)
+    if (count > 0 && left <= count) return tenths(low + ((high - low) * left) / count)
     left -= count
   }
   return null
 }
 
 /** The rows of all balancers, as one for each route and time, the oldest first. */
-export function mergeRouteHistories (rows: readonly RouteHistoryRow[]): readonly RouteHistoryRow[] {
-  return [...Map.groupBy(rows, ({ at, route }) => `${at} ${route}`)].sort(([one], [other]) => one < other ? -1 : 1)
+export function mergeRouteHistories(rows: readonly RouteHistoryRow[]): readonly RouteHistoryRow[] {
+  return [...Map.groupBy(rows, ({ at, route }) => `${at} ${route}`)]
+    .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([, same]) => {
       const total = (of: (row: RouteHistoryRow) => number): number => sumOf(same.map(of))
       const [requests, times] = [total(row => row.requests), addTimes(same.map(row => row.times))]
       const baselines = same.flatMap(({ baselineMs }) => baselineMs ?? [])
       return {
-        route: same[0]?.route ?? '', at: same[0]?.at ?? '', requests,
+        route: same[0]?.route ?? '',
+        at: same[0]?.at ?? '',
+        requests,
         perSecond: Math.round(total(row => row.perSecond) * 1_000) / 1_000,
-        errors: total(row => row.errors), limited: total(row => row.limited),
+        errors: total(row => row.errors),
+        limited: total(row => row.limited),
         meanMs: requests === 0 ? null : tenths(total(row => (row.meanMs ?? 0) * row.requests) / requests),
-        medianMs: quantileOfTimes(times, 0.5), p99Ms: quantileOfTimes(times, 0.99),
-        baselineMs: baselines.length === 0 ? null : tenths(sumOf(baselines) / baselines.length), times
+        medianMs: quantileOfTimes(times, 0.5),
+        p99Ms: quantileOfTimes(times, 0.99),
+        baselineMs: baselines.length === 0 ? null : tenths(sumOf(baselines) / baselines.length),
+        times
       }
     })
 }

@@ -20,7 +20,9 @@ export const replayInput = z.strictObject({
 
 /** Here `at` is when a request is due, in milliseconds after the start of the replay. */
 export const replayPart = z.strictObject({
-  id: z.uuid(), requests: z.array(recordedRequest).max(REPLAY_PART_REQUESTS_MAX), isLast: z.boolean()
+  id: z.uuid(),
+  requests: z.array(recordedRequest).max(REPLAY_PART_REQUESTS_MAX),
+  isLast: z.boolean()
 })
 
 /** Times are those until the first byte of the answer; null for fewer than three answers. */

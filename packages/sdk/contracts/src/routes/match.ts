@@ -19,7 +19,7 @@ export const isStream = ({ host }: Pick<Match, 'host'>): boolean => /^(tcp|udp):
 export const isUdp = ({ host }: Pick<Match, 'host'>): boolean => host.startsWith('udp:')
 
 /** @returns null for a route of HTTP, and for what is no port */
-export function streamPortOf ({ host }: Pick<Match, 'host'>): number | null {
+export function streamPortOf({ host }: Pick<Match, 'host'>): number | null {
   const port = Number(/^(?:tcp|udp):([1-9]\d{0,4})$/.exec(host)?.[1])
   return port <= 65_535 ? port : null
 }
@@ -31,14 +31,16 @@ const encodeHost = (name: string): string =>
 const isDots = (segment: string): boolean => segment === '.' || segment === '..'
 
 /** Accept both `/über` and `/%C3%BCber`. Encoded ASCII characters stay encoded, and are refused later. */
-function decodePath (path: string): string {
+function decodePath(path: string): string {
   try {
     return path.replace(/(%[89a-f][0-9a-f])+/gi, decodeURIComponent).normalize()
-  } catch { return path }
+  } catch {
+    return path
+  }
 }
 
 /** Why a host or path cannot be matched; null when it can. */
-export function matchProblem ({ host, path }: Match): string | null {
+export function matchProblem({ host, path }: Match): string | null {
   if (isStream({ host }))
     return streamPortOf({ host }) !== null && path === '/'
       ? null
@@ -55,39 +57,40 @@ export function matchProblem ({ host, path }: Match): string | null {
  *
  * @throws {SyntaxError}
  */
-export function parseMatch (text: string): Match {
+export function parseMatch(text: string): Match {
   const given = text.trim().replace(/^https?:\/\//i, '')
   const slash = given.indexOf('/')
   const [name, path] = slash < 0 ? [given, '/'] : [given.slice(0, slash), given.slice(slash)]
   const [, wildcard = '', rest = ''] = /^(\*\.)?(.*)$/s.exec(name) ?? []
-  const host = rest === '*' ? rest : isStream({ host: name }) ? name
-    : `${wildcard}${encodeHost(rest)}`.replace(/\.$/, '')
+  const host =
+    rest === '*' ? rest : isStream({ host: name }) ? name : `${wildcard}${encodeHost(rest)}`.replace(/\.$/, '')
   const match = { host, path: decodePath(path).replace(/(?<=.)\/$/, '') }
   const problem = matchProblem(match)
   if (problem !== null) throw new SyntaxError(problem)
   return match
 }
 
-export const matchText = ({ host, path }: Match): string => isStream({ host }) ? host : `${host}${path}`
+export const matchText = ({ host, path }: Match): string => (isStream({ host }) ? host : `${host}${path}`)
 
 /**
  * Sorts the more specific path first. At the first segment that differs, a literal wins over `*`, and `*` over no
  * segment.
  */
-export function bySpecificity ({ path: one }: Pick<Match, 'path'>, { path: other }: Pick<Match, 'path'>): number {
+export function bySpecificity({ path: one }: Pick<Match, 'path'>, { path: other }: Pick<Match, 'path'>): number {
   const [ones, others] = [one.split('/').slice(1), other.split('/').slice(1)]
-  const rank = (segment = ''): number => segment === '' ? 2 : segment === '*' ? 1 : 0
+  const rank = (segment = ''): number => (segment === '' ? 2 : segment === '*' ? 1 : 0)
   const index = ones.findIndex((segment, position) => segment !== others[position])
   if (index < 0) return ones.length - others.length === 0 ? 0 : 1
   return rank(ones[index]) - rank(others[index]) || (one < other ? -1 : 1)
 }
 
 /** How well a pattern matches the host of a request, higher is better; -1 when it does not. */
-export function hostRank (pattern: string, host: string): number {
+export function hostRank(pattern: string, host: string): number {
   if (pattern === '*') return 0
   if (pattern === host) return Number.POSITIVE_INFINITY
   return pattern.startsWith('*.') && host.endsWith(pattern.slice(1)) && host.length >= pattern.length
-    ? pattern.length : -1
+    ? pattern.length
+    : -1
 }
 
 /** SHA-256 in hexadecimal digits. The caller provides it, because a pure package cannot import `node:crypto`. */
@@ -97,7 +100,7 @@ const KEY_MAX = 190
 /** The prefix of the unique keys of all routes. */
 export const ROUTE_KEY_PREFIX = 'route-'
 /** The unique key of host and path. Keys have no `*` and `~`: `*` is written as `+`, `+` as `++`, and `~` as `:`. */
-export function routeKey (match: Match, digestOf: Digest): string {
+export function routeKey(match: Match, digestOf: Digest): string {
   const text = matchText(match).replaceAll('+', '++').replaceAll('*', '+').replaceAll('~', ':')
   const isKey = text.length <= KEY_MAX && /^[!-~]*$/.test(text)
   return `${ROUTE_KEY_PREFIX}${isKey ? text : `sha256:${digestOf(text)}`}`
@@ -105,10 +108,14 @@ export function routeKey (match: Match, digestOf: Digest): string {
 
 const NAME_MAX = 127
 /** A name for a route: host and path, with `_` for slashes; and a digest if another route could have the same. */
-export function routeName (match: Match, digestOf: Digest): string {
+export function routeName(match: Match, digestOf: Digest): string {
   if (isStream(match)) return match.host.replace(':', '-')
   const text = matchText(match).replace(/\/$/, '')
-  const name = text.replace(/^\*\.?/, 'any.').replace(/^_/, 'x').replace(/[^A-Za-z0-9.-]+/g, '_').replace(/\.$/, '')
+  const name = text
+    .replace(/^\*\.?/, 'any.')
+    .replace(/^_/, 'x')
+    .replace(/[^A-Za-z0-9.-]+/g, '_')
+    .replace(/\.$/, '')
   if (name.replaceAll('_', '/') === text && name.length <= NAME_MAX) return name
   return `${name.slice(0, 100)}-${digestOf(text).slice(0, 8)}`
 }

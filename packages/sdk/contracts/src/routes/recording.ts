@@ -18,10 +18,24 @@ export const recordedRequest = z.object({
   /** Without a port. */
   host: z.string().max(253).optional(),
   /** With the query, whose values may have been emptied. */
-  path: z.string().max(8_192).regex(/^\/[!-~\x80-\xff]*$/, 'expected a path such as /orders?page=2'),
+  path: z
+    .string()
+    .max(8_192)
+    .regex(/^\/[!-~\x80-\xff]*$/, 'expected a path such as /orders?page=2'),
   /** By their names in small letters. */
-  headers: z.record(z.string().max(256).regex(TOKEN), z.string().max(16_384).regex(/^[\t -~\x80-\xff]*$/)).optional(),
-  body: z.base64().max(Math.ceil(RECORDED_BODY_BYTES_MAX / 3) * 4).optional(),
+  headers: z
+    .record(
+      z.string().max(256).regex(TOKEN),
+      z
+        .string()
+        .max(16_384)
+        .regex(/^[\t -~\x80-\xff]*$/)
+    )
+    .optional(),
+  body: z
+    .base64()
+    .max(Math.ceil(RECORDED_BODY_BYTES_MAX / 3) * 4)
+    .optional(),
   /** It had a body that was not recorded, so it cannot be sent again. */
   lacksBody: z.boolean().optional(),
   /** What the client got, and after how many milliseconds. */

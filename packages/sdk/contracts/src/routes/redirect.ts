@@ -5,21 +5,30 @@ import { routeEntryOf, routeTableOf, servingRoute } from './table.ts'
 
 const URL_FORM = /^https?:\/\/[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?(:\d+)?(\/(?!\.\.?(\/|$))[\w.~@+-]+)*\/?$/i
 
-export const redirectUrl = z.string().max(512).refine(text => URL_FORM.test(text) && URL.canParse(text),
-  'expected an address such as https://example.com or https://example.com/blog, without a query')
+export const redirectUrl = z
+  .string()
+  .max(512)
+  .refine(
+    text => URL_FORM.test(text) && URL.canParse(text),
+    'expected an address such as https://example.com or https://example.com/blog, without a query'
+  )
 
 /** @param definition - of a route */
 export const isRedirect = ({ to }: Readonly<Record<string, unknown>>): boolean => String(to).startsWith('redirect:')
 
 /** The fields of a route that need instances, and so do not go with a redirect. */
 export const instanceFieldsIn = (definition: Readonly<Record<string, unknown>>): string[] =>
-  ['cache', 'sticky', 'protocol', 'tls', 'spread', 'requestHeaders', 'clusters']
-    .filter(name => !['', 'none', 'http', 'false'].includes(String(definition[name] ?? '')))
+  ['cache', 'sticky', 'protocol', 'tls', 'spread', 'requestHeaders', 'clusters'].filter(
+    name => !['', 'none', 'http', 'false'].includes(String(definition[name] ?? ''))
+  )
 
-interface FiledRoute extends Match { readonly port: number, readonly redirect?: string | undefined }
+interface FiledRoute extends Match {
+  readonly port: number
+  readonly redirect?: string | undefined
+}
 
 /** What is wrong with the redirects among the routes of one service. */
-export function redirectProblems (routes: readonly FiledRoute[]): string[] {
+export function redirectProblems(routes: readonly FiledRoute[]): string[] {
   const table = routeTableOf(routes.map(({ host, path, redirect = '' }) => routeEntryOf({ host, path, to: redirect })))
   return routes.flatMap(({ redirect, port, ...match }) => {
     if (redirect === undefined || !URL.canParse(redirect)) return []

@@ -15,14 +15,19 @@ export interface TestRequest {
 const FORM = /^(GET|HEAD) (\/[!-"$-~]{0,511})(?: ([1-5][0-9]{2}))?$/
 
 /** @throws {SyntaxError} */
-export function parseTestRequest (text: string): TestRequest {
+export function parseTestRequest(text: string): TestRequest {
   const [, method, path, status = '200'] = FORM.exec(text) ?? []
   if (method === undefined || path === undefined)
-    throw new SyntaxError(`test "${text.slice(0, 80)}": expected GET or HEAD, a path, and a status if it is not 200, such as GET /healthz 204`)
+    throw new SyntaxError(
+      `test "${text.slice(0, 80)}": expected GET or HEAD, a path, and a status if it is not 200, such as GET /healthz 204`
+    )
   return { method, path, status: Number(status) }
 }
 
-export interface Rate { readonly count: number, readonly seconds: number }
+export interface Rate {
+  readonly count: number
+  readonly seconds: number
+}
 
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600, d: 86_400 }
 const RATE = /^(\d{1,7})\s*(?:\/|\s+per\s+)\s*([a-z]{1,6})$/
@@ -30,9 +35,14 @@ const UNIT = /^(?:(s)(?:ec(?:ond)?)?|(m)in(?:ute)?|(m)|(h)(?:our)?|(d)(?:ay)?)$/
 const COUNT_MAX = 1_000_000
 
 /** @throws {SyntaxError} */
-export function parseRate (text: string): Rate {
+export function parseRate(text: string): Rate {
   const [, digits = '', unit = ''] = RATE.exec(text.trim().toLowerCase()) ?? []
-  const seconds = SECONDS[UNIT.exec(unit)?.slice(1).find(letter => letter !== undefined) ?? '']
+  const seconds =
+    SECONDS[
+      UNIT.exec(unit)
+        ?.slice(1)
+        .find(letter => letter !== undefined) ?? ''
+    ]
   const count = Number(digits)
   if (seconds !== undefined && count >= 1 && count <= COUNT_MAX) return { count, seconds }
   throw new SyntaxError(
@@ -48,7 +58,7 @@ const NAMED = /^(header|cookie):([A-Za-z0-9_-]{1,64})$/
  *
  * @throws {SyntaxError}
  */
-export function clientVariable (rateBy: string): string | null {
+export function clientVariable(rateBy: string): string | null {
   if (rateBy === 'all') return null
   if (rateBy === 'address') return 'remote_addr'
   const [, source, name = ''] = NAMED.exec(rateBy) ?? []
@@ -60,32 +70,38 @@ export function clientVariable (rateBy: string): string | null {
 const CACHE_SECONDS_MAX = 365 * 86_400
 
 /** @returns how many seconds answers are kept; 0 for no cache @throws {SyntaxError} */
-export function cacheSeconds (text: string): number {
+export function cacheSeconds(text: string): number {
   if (text === '') return 0
   try {
     const seconds = Math.round(parseDuration(text) / 1_000)
     if (seconds >= 1 && seconds <= CACHE_SECONDS_MAX) return seconds
-  } catch (error) { throw new SyntaxError(`cache: expected ${(error as Error).message}`) }
+  } catch (error) {
+    throw new SyntaxError(`cache: expected ${(error as Error).message}`)
+  }
   throw new SyntaxError(`cache "${text}": expected from 1s to 365d`)
 }
 
 /** An address, alone or with the length of its network. */
-export function isNetwork (text: string): boolean {
+export function isNetwork(text: string): boolean {
   const [, address = '', length = '0'] = /^([0-9A-Fa-f:.]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
   const family = ipFamily(address)
   return family !== 0 && Number(length) <= (family === 4 ? 32 : 128)
 }
 
 /** @throws {SyntaxError} */
-export function expectNetworks (allow: readonly string[]): void {
+export function expectNetworks(allow: readonly string[]): void {
   const wrong = allow.find(one => !isNetwork(one))
-  if (wrong !== undefined) throw new SyntaxError(`allow "${wrong}": expected an address, or a network such as 10.0.0.0/8`)
+  if (wrong !== undefined)
+    throw new SyntaxError(`allow "${wrong}": expected an address, or a network such as 10.0.0.0/8`)
 }
 
 /** Why settings that are each valid do not go together; null when they do. */
-export function settingsConflict (
-  { cache = '', test = '', streaming, protocol }: ApplicationSettings & { readonly test?: string }
-): string | null {
+export function settingsConflict({
+  cache = '',
+  test = '',
+  streaming,
+  protocol
+}: ApplicationSettings & { readonly test?: string }): string | null {
   if (protocol === 'grpc' && cache !== '') return 'cache: answers of gRPC cannot be kept'
   if (protocol === 'grpc' && test !== '') return 'test: a gRPC server does not answer it; give its service a check'
   return streaming === true && cache !== '' ? 'cache: answers that are streamed cannot be kept' : null

@@ -3,7 +3,14 @@
  * configuration files and releases all decide by this. Pure.
  */
 import {
-  type Access, accessIn, addedNetworks, audienceOf, isRestricted, isSameAccess, lostRules, OPEN_ACCESS
+  type Access,
+  accessIn,
+  addedNetworks,
+  audienceOf,
+  isRestricted,
+  isSameAccess,
+  lostRules,
+  OPEN_ACCESS
 } from './access.ts'
 import { bySpecificity, hostRank, isStream, type Match, matchText } from './match.ts'
 
@@ -15,14 +22,20 @@ export interface RouteEntry extends Match {
 
 /** @param definition - of a route, which may be invalid */
 export const routeEntryOf = (definition: Readonly<Record<string, unknown>>): RouteEntry => ({
-  host: String(definition['host']), path: String(definition['path'] ?? '/'), access: accessIn(definition),
-  target: [definition['to']].flat().map(text => String(text).replace(/^(service:[^/]*).*/, '$1')).sort().join()
+  host: String(definition['host']),
+  path: String(definition['path'] ?? '/'),
+  access: accessIn(definition),
+  target: [definition['to']]
+    .flat()
+    .map(text => String(text).replace(/^(service:[^/]*).*/, '$1'))
+    .sort()
+    .join()
 })
 
-const segmentsOf = (path: string): string[] => path === '/' ? [] : path.split('/').slice(1)
+const segmentsOf = (path: string): string[] => (path === '/' ? [] : path.split('/').slice(1))
 
 /** The path of the requests that match both patterns; undefined if there are none. */
-function commonPath (one: string, other: string): string | undefined {
+function commonPath(one: string, other: string): string | undefined {
   const [ones, others] = [segmentsOf(one), segmentsOf(other)]
   const segments = Array.from({ length: Math.max(ones.length, others.length) }, (_, index) => {
     const [first = '*', second = '*'] = [ones[index], others[index]]
@@ -49,25 +62,25 @@ export interface RouteTable {
   readonly wildcards: readonly string[]
 }
 
-export function routeTableOf (entries: readonly RouteEntry[]): RouteTable {
+export function routeTableOf(entries: readonly RouteEntry[]): RouteTable {
   const byHost = Map.groupBy(entries.toSorted(bySpecificity), ({ host }) => host)
   const wildcards = [...byHost.keys()].filter(host => host.startsWith('*'))
   return { byHost, wildcards: wildcards.sort((one, other) => other.length - one.length) }
 }
 
 /** The routes among which nginx chooses for a host. */
-function routesOf (table: RouteTable, host: string): readonly RouteEntry[] {
+function routesOf(table: RouteTable, host: string): readonly RouteEntry[] {
   const isOwn = table.byHost.has(host) || isStream({ host })
-  return table.byHost.get(isOwn ? host : table.wildcards.find(one => hostRank(one, host) >= 0) ?? '') ?? []
+  return table.byHost.get(isOwn ? host : (table.wildcards.find(one => hostRank(one, host) >= 0) ?? '')) ?? []
 }
 
 /** The route that gets the requests of a match, apart from those that more specific routes take. */
-export function servingRoute (table: RouteTable, { host, path }: Match): RouteEntry | undefined {
+export function servingRoute(table: RouteTable, { host, path }: Match): RouteEntry | undefined {
   return routesOf(table, host).find(route => commonPath(route.path, path) === path)
 }
 
 /** Whether a more general route of the same site could get requests of a route, if that one were gone. */
-export function fallsBackTo (route: RouteEntry, general: RouteEntry): boolean {
+export function fallsBackTo(route: RouteEntry, general: RouteEntry): boolean {
   if (commonPath(route.path, general.path) === undefined) return false
   if (route.host === general.host) return bySpecificity(route, general) < 0
   return route.target === general.target && hostRank(general.host, route.host) >= 0
@@ -77,8 +90,10 @@ export function fallsBackTo (route: RouteEntry, general: RouteEntry): boolean {
  * A new path gets the rules of the route that has served it. A new host or port gets those of its service's other
  * routes, if they all have the same.
  */
-export function inheritanceIn (
-  table: RouteTable, route: Omit<RouteEntry, 'access'>, ofService: readonly RouteEntry[]
+export function inheritanceIn(
+  table: RouteTable,
+  route: Omit<RouteEntry, 'access'>,
+  ofService: readonly RouteEntry[]
 ): Inheritance {
   const former = servingRoute(table, route)
   if (former !== undefined && isRestricted(former.access) && !areUnrelated(route, former))
@@ -93,14 +108,14 @@ export function inheritanceIn (
 }
 
 /** With `satisfy any` a route keeps its rules, but a client has to pass only one of them. */
-function lostRuleLines (before: Access, after: Access, place: string): string[] {
+function lostRuleLines(before: Access, after: Access, place: string): string[] {
   const lost = lostRules(before, after)
   if (lost.length === 0) return []
   const withAllRules = { ...after, directives: after.directives.filter(one => one !== 'satisfy any') }
   const removed = lostRules(before, withAllRules)
   const acts = [
-    ...removed.length > 0 ? [`removes ${removed.join(' and ')} of ${place}`] : [],
-    ...lost.length > removed.length ? [`makes either the password or an allowed address enough for ${place}`] : []
+    ...(removed.length > 0 ? [`removes ${removed.join(' and ')} of ${place}`] : []),
+    ...(lost.length > removed.length ? [`makes either the password or an allowed address enough for ${place}`] : [])
   ]
   return [`${acts.join(' and ')}, which opens it to ${audienceOf(after)}`]
 }
@@ -114,7 +129,7 @@ const OVERLAPS_MAX = 500
  * @param changed - the routes that are added, changed or removed
  * @returns lines that complete "this ..."
  */
-export function openingsOf (before: RouteTable, after: RouteTable, changed: readonly Match[]): string[] {
+export function openingsOf(before: RouteTable, after: RouteTable, changed: readonly Match[]): string[] {
   const places = new Map(changed.map(match => [matchText(match), match]))
   for (const { host, path: own } of changed) {
     for (const other of new Set([...routesOf(before, host), ...routesOf(after, host)])) {
@@ -140,7 +155,7 @@ export const openSiblingLine = (route: Match, sibling: RouteEntry): string =>
   audienceOf(sibling.access)
 
 /** A line that completes "this ...", if a new route's own list admits more than the one that it would inherit. */
-export function widerListLines (route: RouteEntry, from: RouteEntry): string[] {
+export function widerListLines(route: RouteEntry, from: RouteEntry): string[] {
   const added = addedNetworks(from.access, route.access).join(', ')
   return added === '' ? [] : [`opens ${matchText(route)} to ${added}, beyond the allow list of ${matchText(from)}`]
 }

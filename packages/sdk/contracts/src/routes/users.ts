@@ -11,37 +11,51 @@ export const FILED_USERS_TAG = 'hivemind-users'
 const HASH = /^(\$(2[aby]|apr1|1|5|6|y)\$[\w./$=]{20,200}|\{S?SHA\}[\w+/=]{28,200})$/
 
 /** @returns the lines as nginx reads them @throws {SyntaxError} with the number of a line, never with its text */
-export function parseUsers (text: string): string {
-  const users = text.replace(/^\uFEFF/, '').split(/\r\n?|\n/).flatMap((raw, index) => {
-    const line = raw.trim()
-    if (line === '' || line.startsWith('#')) return []
-    const [name = '', hash = ''] = line.split(':')
-    if (name === '' || /\p{Cc}/u.test(name) || !HASH.test(hash))
-      throw new SyntaxError(`line ${index + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, and no password`)
-    return [`${name}:${hash}\n`]
-  })
+export function parseUsers(text: string): string {
+  const users = text
+    .replace(/^\uFEFF/, '')
+    .split(/\r\n?|\n/)
+    .flatMap((raw, index) => {
+      const line = raw.trim()
+      if (line === '' || line.startsWith('#')) return []
+      const [name = '', hash = ''] = line.split(':')
+      if (name === '' || /\p{Cc}/u.test(name) || !HASH.test(hash))
+        throw new SyntaxError(
+          `line ${index + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, and no password`
+        )
+      return [`${name}:${hash}\n`]
+    })
   if (users.length === 0) throw new SyntaxError('it has no users; expected lines as "htpasswd -nB NAME" writes them')
   return users.join('')
 }
 
-export interface RouteUser { readonly name: string, readonly hash: string, readonly cost: HashCost }
+export interface RouteUser {
+  readonly name: string
+  readonly hash: string
+  readonly cost: HashCost
+}
 
 /** @param lines - as `parseUsers` returns them */
 export const listUsers = (lines: string): readonly RouteUser[] =>
-  lines.split('\n').filter(line => line !== '').map(line => {
-    const [name = '', hash = ''] = line.split(':')
-    return { name, hash, cost: hashCost(hash) }
-  })
+  lines
+    .split('\n')
+    .filter(line => line !== '')
+    .map(line => {
+      const [name = '', hash = ''] = line.split(':')
+      return { name, hash, cost: hashCost(hash) }
+    })
 
 /**
  * Why new users are refused; null if they are not. The text has no name, because its reader may not know the secret.
  *
  * @param stored - the users that are in use already, whose hashes may stay
  */
-export function hashCostRefusal (users: readonly RouteUser[], stored: readonly RouteUser[] = []): string | null {
+export function hashCostRefusal(users: readonly RouteUser[], stored: readonly RouteUser[] = []): string | null {
   const known = new Set(stored.map(({ hash }) => hash))
   const index = users.findIndex(({ hash, cost }) => cost !== 'acceptable' && !known.has(hash))
   if (index === -1) return null
-  return `the hash of user number ${index + 1} is so costly that logins would delay all sites; ` +
+  return (
+    `the hash of user number ${index + 1} is so costly that logins would delay all sites; ` +
     `expected ${ACCEPTABLE_HASHES}; make another with "htpasswd -nB NAME"`
+  )
 }

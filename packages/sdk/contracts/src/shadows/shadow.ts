@@ -11,26 +11,45 @@ export const SHADOW_HEADER = 'x-hivemind-shadow'
 /** The most shadows that run in a cluster at once, since each takes one fact of every balancer. */
 export const SHADOWS_MAX = 32
 
-const time = z.string().max(40)
+const time = z
+  .string()
+  .max(40)
   .refine(text => z.iso.datetime().safeParse(text).success, 'expected a time such as 2027-01-05T08:00:00Z')
 const headerName = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,63}$/, 'expected the name of a header')
 
 /** What users set on a shadow. */
 export const shadowSettings = {
   to: z.array(z.string().max(1_024)).min(1).max(64).describe('Where copies go: service:NAME, or a URL.'),
-  instances: z.array(z.string().min(1).max(63)).max(400).optional()
+  instances: z
+    .array(z.string().min(1).max(63))
+    .max(400)
+    .optional()
     .describe('Only these instances of the service, by lower-case guest ID or node name.'),
-  isolated: z.boolean().default(false)
+  isolated: z
+    .boolean()
+    .default(false)
     .describe('The target has its own data and reaches nothing else, so it also gets the requests that write.'),
-  credentials: z.boolean().optional()
+  credentials: z
+    .boolean()
+    .optional()
     .describe('Send the cookies and passwords of users also to a URL; a service always gets them.'),
   percent: z.number().min(0.01).max(100).default(100).describe('Share of GET and HEAD requests that is copied.'),
-  perSecond: z.int().min(1).max(1_000).default(100)
+  perSecond: z
+    .int()
+    .min(1)
+    .max(1_000)
+    .default(100)
     .describe('Maximum GET and HEAD requests that a balancer mirrors per second.'),
   answers: z.int().min(1).max(10_000_000).default(3_000).describe('Answers to compare before the verdict is "same".'),
-  ignorePaths: z.array(z.string().max(512).regex(/^\//, 'expected a path such as /health')).max(64).default([])
+  ignorePaths: z
+    .array(z.string().max(512).regex(/^\//, 'expected a path such as /health'))
+    .max(64)
+    .default([])
     .describe('Paths to ignore, including their subpaths; * is any one segment.'),
-  ignoreFields: z.array(z.string().min(1).max(200)).max(64).default([])
+  ignoreFields: z
+    .array(z.string().min(1).max(200))
+    .max(64)
+    .default([])
     .describe('Fields that may differ, including nested ones, as the report names them.'),
   headers: z.array(headerName).max(16).default([]).describe('Headers to compare besides the usual ones.')
 }
@@ -162,7 +181,9 @@ export const SHADOW = defineKind('hivemind-shadow', {
   ...shadowSettings,
   adminTargets: targetList('Entries of `to` that an admin has chosen, which may lead to any address.'),
   until: time.describe('When copying ends. The report stays until the shadow is removed.'),
-  held: z.boolean().default(false)
+  held: z
+    .boolean()
+    .default(false)
     .describe('Send nothing yet, and keep the writes: the data of an isolated target is still to be copied.'),
   since: time.optional().describe('When the data of an isolated target was copied. It gets no earlier write.'),
   report: report.optional().describe('The final report. It ends the copying, and balancers forget their tallies.')
@@ -170,9 +191,9 @@ export const SHADOW = defineKind('hivemind-shadow', {
 export type ShadowDefinition = DefinitionOf<typeof SHADOW>
 
 /** For the field `kinds` of the role. The log takes no schema as deep as that of a report, so only readers check it. */
-export function shadowSchemas (): ReturnType<typeof logSchemas> {
+export function shadowSchemas(): ReturnType<typeof logSchemas> {
   const { properties, ...rest } = logSchemas(SHADOW)[SHADOW.name] ?? {}
-  return { [SHADOW.name]: { ...rest, properties: { ...properties as object, report: { type: 'object' } } } }
+  return { [SHADOW.name]: { ...rest, properties: { ...(properties as object), report: { type: 'object' } } } }
 }
 
 /** A row of the ask `shadow-list`. The ask `shadow-report` answers with it and the report. */

@@ -14,27 +14,41 @@ export const BACKUP_ROLE = 'hivemind-backup'
 /** The capability of hypervisors that know btrfs and replacements. The log lists it once `upgrade finish` has run. */
 export const PROTECTED_VOLUMES = 'hypervisor.protected-volumes/1'
 
-const NAMED_INTERVALS = new Map([['hourly', '1h'], ['daily', '1d'], ['weekly', '7d']])
+const NAMED_INTERVALS = new Map([
+  ['hourly', '1h'],
+  ['daily', '1d'],
+  ['weekly', '7d']
+])
 const INTERVAL_MS = { least: 60_000, most: 31 * 86_400_000 } as const
 
 /** @returns NaN if it is no duration */
-export function backupIntervalMs (schedule: string): number {
-  try { return parseDuration(NAMED_INTERVALS.get(schedule) ?? schedule) } catch { return Number.NaN }
+export function backupIntervalMs(schedule: string): number {
+  try {
+    return parseDuration(NAMED_INTERVALS.get(schedule) ?? schedule)
+  } catch {
+    return Number.NaN
+  }
 }
 
-export const backupSchedule = z.string().max(32).refine(
-  text => backupIntervalMs(text) >= INTERVAL_MS.least && backupIntervalMs(text) <= INTERVAL_MS.most,
-  'expected hourly, daily, weekly, or an interval from 1m to 31d'
-)
+export const backupSchedule = z
+  .string()
+  .max(32)
+  .refine(
+    text => backupIntervalMs(text) >= INTERVAL_MS.least && backupIntervalMs(text) <= INTERVAL_MS.most,
+    'expected hourly, daily, weekly, or an interval from 1m to 31d'
+  )
 
 /** What is backed up together: an application, a volume that belongs to none, a virtual machine, or the cluster. */
 export const backupSubject = z.string().regex(/^(cluster|(app|volume|vm)\/[A-Za-z0-9][\w.-]{0,127})$/)
 
 /** The folder that has all repositories of a cluster. It is shown to people, so it has no place for a password. */
-export const backupLocation = z.string().max(512).regex(
-  /^(s3:(https?:\/\/)?(?!https?:)[\w.:[\]-]+(\/[\w.=-]+)+|sftp:(\w[\w.-]*@)?\w[\w.-]*:\P{Cc}+|\/\P{Cc}+)$/u,
-  'expected s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or an absolute path'
-)
+export const backupLocation = z
+  .string()
+  .max(512)
+  .regex(
+    /^(s3:(https?:\/\/)?(?!https?:)[\w.:[\]-]+(\/[\w.=-]+)+|sftp:(\w[\w.-]*@)?\w[\w.-]*:\P{Cc}+|\/\P{Cc}+)$/u,
+    'expected s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or an absolute path'
+  )
 
 /** The file for `backup restore` in each snapshot of the cluster. */
 export const CLUSTER_BACKUP_FILE = 'cluster.hivebak'
@@ -84,10 +98,14 @@ export const BACKUP_JOB = defineKind('hivemind-backup-job', {
     .default({ name: '', jobs: 1, orderedAt: 0 })
     .describe('The backup that it is a part of: its name, the number of its jobs, and when they were ordered.'),
   guests: z.array(z.string()).default([]).describe('Ids of the volumes to save as of one moment, or of one machine.'),
-  from: z.object({ snapshot: z.string(), takenAt: time }).optional()
+  from: z
+    .object({ snapshot: z.string(), takenAt: time })
+    .optional()
     .describe('The id and time of the snapshot before a release, if the volumes are to be saved as they were then.'),
   images: z.array(sha256).default([]).describe('The images to save.'),
-  restoreImages: z.array(z.object({ sha256, snapshot: sha256 })).default([])
+  restoreImages: z
+    .array(z.object({ sha256, snapshot: sha256 }))
+    .default([])
     .describe('The images to fetch from the repository, because no node has them.')
 })
 export type BackupJob = DefinitionOf<typeof BACKUP_JOB>
@@ -122,20 +140,24 @@ export type BackupEntry = Pick<BackupRecord, 'subject' | 'at' | 'parts' | 'befor
   Pick<BackupPart, 'name' | 'files' | 'bytes' | 'addedBytes'>
 
 /** What the asks `app-backup` and `backup-enable` stream. A note stays on the screen. */
-export type BackupProgress = { readonly text: string, readonly isNote?: true } | { readonly backup: BackupEntry }
+export type BackupProgress = { readonly text: string; readonly isNote?: true } | { readonly backup: BackupEntry }
 
 /**
  * The field `restored` of a volume or machine: the snapshot from which its node fills it. The resource's field `secret`
  * opens the repository.
  */
 export const restoredFrom = z.object({
-  subject: backupSubject, snapshot: sha256, at: time,
+  subject: backupSubject,
+  snapshot: sha256,
+  at: time,
   /** Whether unreadable files are left out, instead of failing the restore. */
   salvage: z.boolean().optional()
 })
 export type RestoredFrom = z.output<typeof restoredFrom>
 
-interface Recorded extends Pick<BackupRecord, 'at' | 'olderThanIndex'> { readonly changedIndex: number }
+interface Recorded extends Pick<BackupRecord, 'at' | 'olderThanIndex'> {
+  readonly changedIndex: number
+}
 
 const placeOf = ({ changedIndex, olderThanIndex }: Recorded): number =>
   olderThanIndex === undefined ? changedIndex : olderThanIndex - 0.5

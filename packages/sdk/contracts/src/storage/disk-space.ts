@@ -20,7 +20,7 @@ const ROUNDING_MIB = 128
 const OVERHEAD = { mib: 32, share: 1 / 100 } as const
 
 /** The smallest protected volume that holds this much, and need not grow yet. */
-export function sizeWithMarginMiB (filesMiB: number): number {
+export function sizeWithMarginMiB(filesMiB: number): number {
   const dataMiB = OVERHEAD.mib + filesMiB * (1 + OVERHEAD.share)
   const sizes = Object.values(GROWTH_MARGINS).map(({ mib, share }) => Math.max(dataMiB + mib, dataMiB / (1 - share)))
   return Math.max(PROTECTED_FIRST_MIB, Math.ceil(Math.min(2 * dataMiB, ...sizes) / ROUNDING_MIB) * ROUNDING_MIB)
@@ -45,4 +45,4 @@ export const protectedFileMiB = (sizeMiB: number): number =>
 
 /** The largest protected volume that fits into that space. */
 export const protectedSizeMiB = (fileMiB: number): number =>
-  Math.floor(Math.max((fileMiB - BASE_MIB) / 2, (fileMiB - BASE_MIB - LARGE_MIB) * 4 / 5))
+  Math.floor(Math.max((fileMiB - BASE_MIB) / 2, ((fileMiB - BASE_MIB - LARGE_MIB) * 4) / 5))

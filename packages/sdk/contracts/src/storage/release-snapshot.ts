@@ -33,10 +33,13 @@ export const RELEASE_SNAPSHOT = defineKind('hivemind-release-snapshot', {
   reason: reason.default('').describe('Why it was skipped or dropped.'),
   at: time.describe('When it was ordered, in milliseconds since 1970. It has all that was written before.'),
   orderIndex: z.int().min(0).default(0).describe('The log index of that order, once it is taken.'),
-  volumes: z.array(z.object({ id: z.string(), name: z.string(), node: z.string(), takenAt: time.default(0) }))
+  volumes: z
+    .array(z.object({ id: z.string(), name: z.string(), node: z.string(), takenAt: time.default(0) }))
     .describe('Its volumes, each with the id of its node and the time at which that node took it.'),
   isAdminOnly: z.boolean().describe('Whether only an admin could change the application then.'),
-  isPinned: z.boolean().default(false)
+  isPinned: z
+    .boolean()
+    .default(false)
     .describe('Whether its backup must not expire, because its release is the first to fail since the last good one.')
 })
 export type ReleaseSnapshot = DefinitionOf<typeof RELEASE_SNAPSHOT>

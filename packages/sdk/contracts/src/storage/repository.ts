@@ -33,6 +33,9 @@ export const BACKUP_REPOSITORY = defineKind('hivemind-backup-repository', {
 })
 
 /** The repositories in which a hypervisor has met damage, each by the name of the secret that opens it. */
-export const DAMAGE_SIGHTINGS = defineTopic('hivemind-backup-damage', z.object({
-  sightings: z.array(z.object({ secret: z.string().max(63), at: z.number() }))
-}))
+export const DAMAGE_SIGHTINGS = defineTopic(
+  'hivemind-backup-damage',
+  z.object({
+    sightings: z.array(z.object({ secret: z.string().max(63), at: z.number() }))
+  })
+)

@@ -5,7 +5,9 @@ import { restoredFrom } from './backup.ts'
 /** The capability of hypervisors that can salvage. The log lists it once `upgrade finish` has run. */
 export const SALVAGE = 'hypervisor.salvage/1'
 
-export const salvageOption = z.boolean().optional()
+export const salvageOption = z
+  .boolean()
+  .optional()
   .describe('Restore the readable files of a damaged backup, and list the others.')
 
 export const isSalvaged = ({ definition }: { readonly definition: Readonly<Record<string, unknown>> }): boolean =>
@@ -29,12 +31,13 @@ export interface Salvaged {
   readonly unreadable?: UnreadableFact | undefined
 }
 
-export function salvageLines ({ volume, node, unreadable }: Salvaged): readonly string[] {
+export function salvageLines({ volume, node, unreadable }: Salvaged): readonly string[] {
   if (unreadable === undefined) return [`${volume} may lack files, but ${node} does not say which`]
   const { count, first, file } = unreadable
   if (count === 0) return [`${volume} lacks nothing: all its files were readable`]
   return [
-    `${volume} lacks what was unreadable in its backup:`, ...first.map(path => `  ${path}`),
-    ...count > first.length ? [`  and ${count - first.length} more; the whole list is on ${node} in ${file}`] : []
+    `${volume} lacks what was unreadable in its backup:`,
+    ...first.map(path => `  ${path}`),
+    ...(count > first.length ? [`  and ${count - first.length} more; the whole list is on ${node} in ${file}`] : [])
   ]
 }

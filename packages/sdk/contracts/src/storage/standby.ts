@@ -14,8 +14,12 @@ export const STANDBY_SECONDS_MAX = 86_400
 export const standbySeconds = z.int().min(STANDBY_SECONDS_MIN).max(STANDBY_SECONDS_MAX)
 
 /** @returns undefined unless it is a valid interval, such as `1m` */
-export function parseStandby (text: string): number | undefined {
-  try { return standbySeconds.parse(parseDuration(text) / 1_000) } catch { return undefined }
+export function parseStandby(text: string): number | undefined {
+  try {
+    return standbySeconds.parse(parseDuration(text) / 1_000)
+  } catch {
+    return undefined
+  }
 }
 
 export const STANDBY_EXPECTED = 'expected an interval from 5s to 1d'
@@ -49,7 +53,7 @@ export const BEHIND_INTERVALS = 3
 /** The answer to the ask `volume-promote` of `placement`, also in a dry run. */
 export interface PromotionPlan {
   /** All volumes that are promoted together, each with the ID that it has afterwards. */
-  readonly volumes: ReadonlyArray<{ readonly name: string, readonly id: string }>
+  readonly volumes: ReadonlyArray<{ readonly name: string; readonly id: string }>
   /** Names of the old node, which is empty if it has left the cluster, and of the new one. */
   readonly from: string
   readonly to: string

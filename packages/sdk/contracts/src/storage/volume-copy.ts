@@ -20,7 +20,7 @@ export const copiedAt = z.int().min(0).max(8e15).optional()
 const reported = z.object({ install: z.int(), problem: z.string(), copiedAt })
 
 /** @param fact - what the node of the copy reports about it on the topic `guests` */
-export function copyStatus (fact: unknown): { readonly copiedAt: number | undefined, readonly problem: string } {
+export function copyStatus(fact: unknown): { readonly copiedAt: number | undefined; readonly problem: string } {
   const { install = 0, problem = '', copiedAt } = reported.safeParse(fact).data ?? {}
   return install > 0 ? { copiedAt, problem: '' } : { copiedAt: undefined, problem }
 }

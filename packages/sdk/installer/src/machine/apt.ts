@@ -28,5 +28,7 @@ echo "Dir::State::Lists \"$work/lists\"; Acquire::Languages none;" >> "$work/apt
 apt-get -c "$work/apt.conf" --error-on=any update 2>&1 | sed -n 's/^E: /error /p'
 lacking`
 
-export const parseShortage = (text: string): Shortage =>
-  ({ packages: text.match(/(?<=^lacks ).+/gm) ?? [], fetchError: /^error (.+)/m.exec(text)?.[1] ?? '' })
+export const parseShortage = (text: string): Shortage => ({
+  packages: text.match(/(?<=^lacks ).+/gm) ?? [],
+  fetchError: /^error (.+)/m.exec(text)?.[1] ?? ''
+})

@@ -81,30 +81,43 @@ interface Attempt {
 }
 
 /** Let each machine connect to all addresses of the new ones, and each new one also to the members. */
-export async function probeLinks (
-  machines: readonly Machine[], members: ReadonlyArray<{ readonly id: string, readonly addresses: readonly string[] }>
+export async function probeLinks(
+  machines: readonly Machine[],
+  members: ReadonlyArray<{ readonly id: string; readonly addresses: readonly string[] }>
 ): Promise<Link[]> {
-  const listeners = machines.filter(({ survey }) => survey.agent === null && !survey.listeners.has(AGENT_PORT))
+  const listeners = machines
+    .filter(({ survey }) => survey.agent === null && !survey.listeners.has(AGENT_PORT))
     .map(machine => ({ machine, greeting: randomUUID(), input: new PassThrough() }))
   if (listeners.length === 0) return []
   const ofNew = listeners.flatMap(({ machine: { destination: to, survey }, greeting }) =>
-    survey.addresses.map(host => ({ to, host, port: AGENT_PORT, greeting })))
+    survey.addresses.map(host => ({ to, host, port: AGENT_PORT, greeting }))
+  )
   const ofMembers = members.flatMap(({ id: to, addresses }) =>
-    addresses.map(address => ({ to, ...parseHostPort(address), greeting: '' })))
+    addresses.map(address => ({ to, ...parseHostPort(address), greeting: '' }))
+  )
   const running: Array<Promise<unknown>> = []
   /** What each listener has printed, by its greeting. */
   const heard = new Map<string, readonly string[]>()
   let attempts: readonly Attempt[]
   try {
-    await onEach(listeners, async ({ machine, greeting, input }) => await new Promise((resolve, reject) => {
-      const onLine = (line: string): void => { if (line === 'listening') resolve(null) }
-      running.push(machine.run(`exec perl -e ${quoted(LISTEN, greeting)}`, { input, onLine })
-        .then(output => resolve(heard.set(greeting, output.toString().split('\n'))), reject))
-    }))
+    await onEach(
+      listeners,
+      async ({ machine, greeting, input }) =>
+        await new Promise((resolve, reject) => {
+          const onLine = (line: string): void => {
+            if (line === 'listening') resolve(null)
+          }
+          running.push(
+            machine
+              .run(`exec perl -e ${quoted(LISTEN, greeting)}`, { input, onLine })
+              .then(output => resolve(heard.set(greeting, output.toString().split('\n'))), reject)
+          )
+        })
+    )
     attempts = await onEach(machines, async machine => {
       const { destination: from, survey } = machine
       const sender = String(machines.indexOf(machine))
-      const targets = [...ofNew.filter(({ to }) => to !== from), ...survey.agent === null ? ofMembers : []]
+      const targets = [...ofNew.filter(({ to }) => to !== from), ...(survey.agent === null ? ofMembers : [])]
       const words = targets.flatMap(({ host, port, greeting }) => [host, String(port), greeting])
       const lines = (await machine.run(`perl -e ${quoted(CONNECT, '--', sender, ...words)}`)).toString().split('\n')
       return { from, sender, targets, lines }

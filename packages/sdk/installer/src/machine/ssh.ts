@@ -38,9 +38,13 @@ const BEGIN = 'hivemind-output-begins'
 const PREAMBLE = `set -eu; cd /; echo ${BEGIN}
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8`
 const OPTIONS = [
-  'ConnectTimeout=20', 'ServerAliveInterval=10', 'ServerAliveCountMax=6', 'RemoteCommand=none',
+  'ConnectTimeout=20',
+  'ServerAliveInterval=10',
+  'ServerAliveCountMax=6',
+  'RemoteCommand=none',
   // One connection for each machine: a password is typed once, and `ufw limit` allows only five in 30 seconds.
-  'ControlMaster=auto', 'ControlPersist=120'
+  'ControlMaster=auto',
+  'ControlPersist=120'
 ]
 const DESTINATION = /^(?:ssh:\/\/)?(\w[\w.@-]*@)?(?:\[([\da-f:.]+)\]|(\w[\w.-]*))(?::(\d{1,5}))?$/i
 /** The largest output is a package. */
@@ -57,10 +61,10 @@ const ANSWER_LENGTH_MAX = 200
 const TMPDIR_BYTES_MAX = 63
 
 /** The arguments of ssh for `[user@]host[:port]`. @throws {HivemindError} HIVE_INSTALL_REFUSED */
-export function destinationWords (destination: string): string[] {
+export function destinationWords(destination: string): string[] {
   const [, user = '', address, host = address, port] = DESTINATION.exec(destination) ?? []
   if (host === undefined) throw refusal(`"${destination}" is no machine; expected [user@]host[:port]`)
-  return [...port === undefined ? [] : ['-p', port], '--', user + host]
+  return [...(port === undefined ? [] : ['-p', port]), '--', user + host]
 }
 
 const lastLineOf = (text: string): string =>
@@ -71,13 +75,12 @@ const lastLineOf = (text: string): string =>
  *
  * @param answer - what the account has written to stdout instead of running the script, as a forced command does
  */
-export function explainExit (code: number | null, lines: readonly string[], answer = ''): string {
+export function explainExit(code: number | null, lines: readonly string[], answer = ''): string {
   const [all, last] = [lines.join('\n'), lines.at(-1) ?? `exit code ${code}`]
   if (all.includes('REMOTE HOST IDENTIFICATION HAS CHANGED') && code === EXIT_OF_SSH)
     return 'its host key differs from the one in your known hosts; find out why before you remove that with ssh-keygen -R'
   if (all.includes('Host key verification failed')) return 'its host key is unknown; log in once with ssh to check it'
-  if (SUDO_REFUSAL.test(last))
-    return `the account must be root, or have sudo without a password (${last})`
+  if (SUDO_REFUSAL.test(last)) return `the account must be root, or have sudo without a password (${last})`
   if (last.includes('must have a tty to run sudo'))
     return 'its sudo needs a terminal; add "Defaults:ACCOUNT !requiretty" with visudo, or log in as root'
   const [, account] = OTHER_ACCOUNT.exec(answer) ?? []
@@ -94,13 +97,13 @@ export class Ssh {
   readonly #options: readonly string[]
 
   /** @param canAsk - whether ssh may ask for passwords, and about unknown host keys */
-  constructor (signal: AbortSignal, canAsk: boolean) {
+  constructor(signal: AbortSignal, canAsk: boolean) {
     this.signal = signal
-    this.#options = [...OPTIONS, ...canAsk ? [] : ['BatchMode=yes']].flatMap(option => ['-o', option])
+    this.#options = [...OPTIONS, ...(canAsk ? [] : ['BatchMode=yes'])].flatMap(option => ['-o', option])
   }
 
   /** @returns the script's stdout @throws {HivemindError} HIVE_INSTALL_FAILED */
-  async run (destination: string, script: string, { input = '', onLine }: ScriptOptions = {}): Promise<Buffer> {
+  async run(destination: string, script: string, { input = '', onLine }: ScriptOptions = {}): Promise<Buffer> {
     // The %C of ssh would make the path too long.
     const socket = join(this.#sockets, hash('sha256', destination).slice(0, 12))
     const words = ['-T', '-o', `ControlPath="${socket}"`, ...this.#options, ...destinationWords(destination), AS_ROOT]
@@ -132,14 +135,17 @@ export class Ssh {
   }
 
   /** The host behind a name of the user's configuration. */
-  async hostOf (destination: string): Promise<string> {
+  async hostOf(destination: string): Promise<string> {
     const { stdout } = await run('ssh', ['-G', ...destinationWords(destination)])
     return /^hostname (.+)$/m.exec(stdout)?.[1] ?? destination
   }
 
-  async close (): Promise<void> {
-    await Promise.allSettled(readdirSync(this.#sockets).map(async name =>
-      await run('ssh', ['-F', 'none', '-S', join(this.#sockets, name), '-O', 'exit', 'any'])))
+  async close(): Promise<void> {
+    await Promise.allSettled(
+      readdirSync(this.#sockets).map(
+        async name => await run('ssh', ['-F', 'none', '-S', join(this.#sockets, name), '-O', 'exit', 'any'])
+      )
+    )
     rmSync(this.#sockets, { recursive: true, force: true })
   }
 }

@@ -42,7 +42,7 @@ export interface Survey {
   /** The version of hivemind; empty unless it is completely installed. */
   readonly version: string
   /** Null until `init` or `join`. The IDs are empty as long as they are unknown. */
-  readonly agent: { readonly cluster: string, readonly node: string } | null
+  readonly agent: { readonly cluster: string; readonly node: string } | null
   /** The ID of the setup that has created its cluster here, or an empty text. */
   readonly foundedBy: string
   /** Whether `upgrade run` has begun here, and has not seen the cluster healthy since. */
@@ -88,19 +88,20 @@ export const isPrivate = (address: string): boolean =>
 /** Devices that lead to guests and containers of the machine. */
 const INNER_DEVICE = /^(docker|br-[0-9a-f]{12}|virbr|lx[cd]br|incusbr|podman|cni|hn)/
 
-function rankAddresses (lines: readonly string[]): string[] {
-  const found = lines.map(line => line.split(/[\s/]+/))
+function rankAddresses(lines: readonly string[]): string[] {
+  const found = lines
+    .map(line => line.split(/[\s/]+/))
     .map(([, device = '', , address = '']) => ({ device, address }))
     .filter(({ device, address }) => isIPv4(address) && !INNER_DEVICE.test(device))
   const publicDevices = found.filter(({ address }) => !isPrivate(address)).map(({ device }) => device)
   // A private address beside a public one often leads nowhere, such as the anchor of a floating address.
-  const rank = ({ device, address }: typeof found[number]): number =>
+  const rank = ({ device, address }: (typeof found)[number]): number =>
     !isPrivate(address) ? 1 : publicDevices.includes(device) ? 2 : 0
   return found.sort((one, other) => rank(one) - rank(other)).map(({ address }) => address)
 }
 
 /** Pure. The machine has read its clock at some time between `askedAt` and `answeredAt`. */
-export function parseSurvey (text: string, askedAt: number, answeredAt: number): Survey {
+export function parseSurvey(text: string, askedAt: number, answeredAt: number): Survey {
   const lines = Map.groupBy(text.split('\n'), line => line.split(' ')[0])
   const all = (name: string): string[] => (lines.get(name) ?? []).map(line => line.slice(name.length).trim())
   const one = (name: string): string => all(name)[0] ?? ''
@@ -122,8 +123,9 @@ export function parseSurvey (text: string, askedAt: number, answeredAt: number):
     clockOffsetMs: clock - Math.min(answeredAt, Math.max(askedAt, clock)),
     addresses: rankAddresses(all('address')),
     sshAddress: one('ssh').split(' ')[2] ?? '',
-    listeners: new Map(all('listener').map(line =>
-      [Number(/:(\d+)\s/.exec(line)?.[1]), /"(.*?)"/.exec(line)?.[1] ?? 'another program'])),
+    listeners: new Map(
+      all('listener').map(line => [Number(/:(\d+)\s/.exec(line)?.[1]), /"(.*?)"/.exec(line)?.[1] ?? 'another program'])
+    ),
     hasUfw: lines.has('ufw'),
     hasDocker: lines.has('docker') && lines.has('systemd'),
     packages: new Set(all('installed').flatMap(line => line.match(/(?<=^|, )[^\s,]+/g) ?? [])),

@@ -8,9 +8,14 @@ export const WEB_PORTS: readonly number[] = [80, 443]
 export const MEMBER_PORTS = { tcp: `${AGENT_PORT},${TRANSFER_PORT},49152:49215`, udp: `4789,${TUNNEL_PORT}` } as const
 
 /** Steps that open the cluster's ports to other members. ufw skips a rule that it has. */
-export const admitMembers = (addresses: readonly string[]): string[] => addresses.flatMap(address =>
-  Object.entries(MEMBER_PORTS).map(([protocol, ports]) =>
-    `open_port proto ${protocol} from ${quoted(address)} to any port ${ports} comment hivemind`))
+export const admitMembers = (addresses: readonly string[]): string[] =>
+  addresses.flatMap(address =>
+    Object.entries(MEMBER_PORTS).map(
+      ([protocol, ports]) => `open_port proto ${protocol} from ${quoted(address)} to any port ${ports} comment hivemind`
+    )
+  )
 
-export const ADMIT_APPLICATIONS: readonly string[] =
-  [...WEB_PORTS.map(port => `open_port ${port}/tcp`), 'admit_guests_to_ufw']
+export const ADMIT_APPLICATIONS: readonly string[] = [
+  ...WEB_PORTS.map(port => `open_port ${port}/tcp`),
+  'admit_guests_to_ufw'
+]

@@ -18,7 +18,7 @@ export interface SetupKeeper {
   readonly recoveryKey: (key: string, which: 'first' | 'new') => void
   readonly nodes: (cluster: string, destinations: Readonly<Record<string, string>>) => void
   readonly context: (
-    context: { readonly addr: string, readonly certificate?: string, readonly token: string },
+    context: { readonly addr: string; readonly certificate?: string; readonly token: string },
     node: string
   ) => void
   readonly token: (token: string) => void
@@ -32,8 +32,13 @@ const withWarnings = itemOf({ warnings: z.array(z.string()).default([]) })
 const PEERS_MAX = 3
 
 /** @returns the ID of the cluster @throws {HivemindError} HIVE_INSTALL_FAILED */
-export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<string> {
-  const { request, inventory, plan: { nodes, promotions }, gateway } = setup
+export async function performSetup(setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<string> {
+  const {
+    request,
+    inventory,
+    plan: { nodes, promotions },
+    gateway
+  } = setup
   const { reporter } = tools
   reporter.step('preparing the package')
   const receivers = nodes.filter(({ needsHivemind }) => needsHivemind).map(({ machine }) => machine)
@@ -56,15 +61,23 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
     reporter.done(`${name}: became a voter`)
     for (const warning of gateway.read(output, withWarnings).item.warnings) reporter.hint(`warning: ${warning}`)
   }
-  const peers = (await listMembers(gateway)).filter(isDialable).flatMap(({ addresses }) => addresses)
+  const peers = (await listMembers(gateway))
+    .filter(isDialable)
+    .flatMap(({ addresses }) => addresses)
     .slice(0, PEERS_MAX)
   for (const node of nodes.filter(({ action }) => action === 'join')) {
     reporter.step(`${node.name}: joining`)
     await joinCluster(node, gateway, [...peers, '--cluster', cluster])
     reporter.done(`${node.name}: joined as a ${node.isVoter ? 'voter' : 'member'}`)
   }
-  keeper.nodes(cluster, Object.fromEntries((await listMembers(gateway)).flatMap(({ id, name }) =>
-    nodes.filter(node => node.name === name).map(({ machine }) => [id, machine.destination]))))
+  keeper.nodes(
+    cluster,
+    Object.fromEntries(
+      (await listMembers(gateway)).flatMap(({ id, name }) =>
+        nodes.filter(node => node.name === name).map(({ machine }) => [id, machine.destination])
+      )
+    )
+  )
   if (request.needsContext) await addContext(setup, keeper, tools)
   if (setup.renewsToken) keeper.token(await replaceToken(setup))
   await addVoters(setup, keeper, tools)
@@ -73,13 +86,14 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
 }
 
 /** @returns the links between the machines afterwards */
-async function openFirewalls (
-  { inventory, plan: { firewalls, nodes } }: Setup, { reporter }: Tools
+async function openFirewalls(
+  { inventory, plan: { firewalls, nodes } }: Setup,
+  { reporter }: Tools
 ): Promise<readonly Link[]> {
   if (firewalls.length === 0) return inventory.links
   reporter.step('opening ports in ufw')
   await onEach(firewalls, async ({ machine, peers }) => {
-    const steps = [...admitMembers(peers), ...inventory.named.includes(machine) ? ADMIT_APPLICATIONS : []]
+    const steps = [...admitMembers(peers), ...(inventory.named.includes(machine) ? ADMIT_APPLICATIONS : [])]
     if (steps.length > 0) await machine.change(steps)
   })
   // Probe again, because ufw may have hidden another firewall.
@@ -90,18 +104,22 @@ async function openFirewalls (
   return links
 }
 
-async function installAll (
-  nodes: ReadonlyArray<NodePlan<Machine>>, packageOf: (machine: Machine) => Buffer, { reporter }: Tools
+async function installAll(
+  nodes: ReadonlyArray<NodePlan<Machine>>,
+  packageOf: (machine: Machine) => Buffer,
+  { reporter }: Tools
 ): Promise<void> {
   const busy = new Set<string>()
-  const showBusy = (): void => { if (busy.size > 0) reporter.step(`installing on ${[...busy].join(', ')}`) }
+  const showBusy = (): void => {
+    if (busy.size > 0) reporter.step(`installing on ${[...busy].join(', ')}`)
+  }
   await onEach(nodes, async ({ machine, name, packages, needsHivemind }) => {
     const input = needsHivemind ? packageOf(machine) : undefined
     const steps = [
-      ...input === undefined ? [] : [receivePackage(input)],
-      ...packages.length === 0 ? [] : [`install_role_packages "$retries" ${quoted(...packages)}`],
-      ...input === undefined ? [] : [INSTALL_PACKAGE],
-      ...machine.survey.hasDocker ? ['admit_guests_beside_docker'] : []
+      ...(input === undefined ? [] : [receivePackage(input)]),
+      ...(packages.length === 0 ? [] : [`install_role_packages "$retries" ${quoted(...packages)}`]),
+      ...(input === undefined ? [] : [INSTALL_PACKAGE]),
+      ...(machine.survey.hasDocker ? ['admit_guests_beside_docker'] : [])
     ]
     if (steps.length === 0) return
     busy.add(name)
@@ -116,7 +134,7 @@ const nodeOptions = ({ name, address }: NodePlan): string =>
   quoted('--name', name, '--listen', withPort(address, AGENT_PORT), '--wait', '5m')
 
 /** @returns the recovery key, which is never on the machine's disk */
-async function createCluster (node: NodePlan<Machine>, { request: { id, name } }: Setup): Promise<string> {
+async function createCluster(node: NodePlan<Machine>, { request: { id, name } }: Setup): Promise<string> {
   const output = await node.machine.change([
     `[ ! -e ${DATA_DIR}/agent.json ] || { report 'it has got a cluster meanwhile'; exit 1; }`,
     `mkdir -p ${STATE_DIR}; echo ${quoted(id)} > ${STATE_DIR}/founded-by`,
@@ -127,10 +145,12 @@ async function createCluster (node: NodePlan<Machine>, { request: { id, name } }
   return node.machine.read(output, withKey).item.recoveryKey
 }
 
-async function joinCluster (node: NodePlan<Machine>, gateway: Machine, where: readonly string[]): Promise<void> {
+async function joinCluster(node: NodePlan<Machine>, gateway: Machine, where: readonly string[]): Promise<void> {
   const voter = node.isVoter ? ['--voter'] : []
   const create = ['join-token', 'create', '--ttl', '10m', '--reason', `setup of ${node.name}`, ...voter]
-  const { item: { token } } = await gateway.ask(create, withToken)
+  const {
+    item: { token }
+  } = await gateway.ask(create, withToken)
   // An agent that an earlier run has left joining may have a token that has expired.
   const giveUpEarlierJoin = [
     `[ ! -e ${DATA_DIR}/member.json ] || exit 0`,
@@ -138,24 +158,27 @@ async function joinCluster (node: NodePlan<Machine>, gateway: Machine, where: re
     `[ ! -e ${DATA_DIR}/member.json ] || { hivemind agent start; exit; }`,
     `rm -f ${DATA_DIR}/agent.json`
   ]
-  await node.machine.change([
-    'cat > token',
-    ...node.machine.survey.agent === null ? [] : giveUpEarlierJoin,
-    `join_cluster ${quoted(...where, ...voter)} ${nodeOptions(node)} --token-file token`
-  ], token)
+  await node.machine.change(
+    [
+      'cat > token',
+      ...(node.machine.survey.agent === null ? [] : giveUpEarlierJoin),
+      `join_cluster ${quoted(...where, ...voter)} ${nodeOptions(node)} --token-file token`
+    ],
+    token
+  )
 }
 
-async function addContext (setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
+async function addContext(setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
   tools.reporter.step('adding the context')
   const { port, isSigned } = await openHttpsPort(setup.gateway, tools)
   const { id, url, addr, certificate } = port
   // The certificate of an authority is renewed often, and is valid only for the agent's own URL.
-  keeper.context({ ...isSigned ? { addr: url } : { addr, certificate }, token: await replaceToken(setup) }, id)
+  keeper.context({ ...(isSigned ? { addr: url } : { addr, certificate }), token: await replaceToken(setup) }, id)
   keeper.voters([port])
 }
 
 /** The cluster and its context work without these ports, so a failure is only a warning. */
-async function addVoters ({ spareGateways }: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
+async function addVoters({ spareGateways }: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
   await onEach(spareGateways, async machine => {
     try {
       keeper.voters([(await openHttpsPort(machine, tools, { isSpare: true })).port])

@@ -10,8 +10,14 @@ export const TOKEN_DAYS = 90
 const openingText = (machines: string): string =>
   `This opens port ${API_PORT} (HTTPS) of ${machines} to everybody, except where an HTTPS port is on already.`
 
-export function setupPlanText (setup: Setup): string {
-  const { request: { name, needsContext }, inventory: { cluster }, plan, gateway, needsNewKey } = setup
+export function setupPlanText(setup: Setup): string {
+  const {
+    request: { name, needsContext },
+    inventory: { cluster },
+    plan,
+    gateway,
+    needsNewKey
+  } = setup
   const firewalls = plan.firewalls.map(({ machine }) => machine.destination).join(', ')
   const spares = setup.spareGateways.map(({ destination }) => destination).join(', ')
   return [
@@ -19,20 +25,35 @@ export function setupPlanText (setup: Setup): string {
     ...plan.nodes.flatMap(node => ['', ...nodeLines(node)]),
     '',
     ...plan.promotions.map(node => `Make ${node} a voter, so that the number of voters is odd.`),
-    firewalls !== '' && `In ufw on ${firewalls}, open TCP ${MEMBER_PORTS.tcp} and UDP ${MEMBER_PORTS.udp} to members only.`,
+    firewalls !== '' &&
+      `In ufw on ${firewalls}, open TCP ${MEMBER_PORTS.tcp} and UDP ${MEMBER_PORTS.udp} to members only.`,
     needsNewKey && 'Make a new recovery key, because an interrupted run may not have shown the first one.',
-    needsContext && `Add the context ${name} here. ${openingText(gateway.destination)} It stores an admin's token, ` +
-      `valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
-    setup.renewsToken && `Replace the token of the context ${name} with an admin's token, valid for ${TOKEN_DAYS} days.`,
-    spares !== '' && `Let the context use more voters. ${openingText(spares)} A port that an admin has closed stays closed.`,
+    needsContext &&
+      `Add the context ${name} here. ${openingText(gateway.destination)} It stores an admin's token, ` +
+        `valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
+    setup.renewsToken &&
+      `Replace the token of the context ${name} with an admin's token, valid for ${TOKEN_DAYS} days.`,
+    spares !== '' &&
+      `Let the context use more voters. ${openingText(spares)} A port that an admin has closed stays closed.`,
     ...plan.notes.map(note => `note: ${note}`),
     ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`),
     ...plan.warnings.map(warning => `\nwarning: ${warning}`)
-  ].filter(line => line !== false).join('\n')
+  ]
+    .filter(line => line !== false)
+    .join('\n')
 }
 
-function nodeLines (node: NodePlan): string[] {
-  const { machine: { destination, survey }, action, name, address, isVoter, source, needsHivemind, packages } = node
+function nodeLines(node: NodePlan): string[] {
+  const {
+    machine: { destination, survey },
+    action,
+    name,
+    address,
+    isVoter,
+    source,
+    needsHivemind,
+    packages
+  } = node
   const verb = { create: 'create the cluster as', join: 'join as', keep: 'stay' }[action]
   const steps = [
     packages.length > 0 && `install ${packages.join(' ')}`,

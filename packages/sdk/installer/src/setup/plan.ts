@@ -13,9 +13,25 @@ import { API_PORT, WEB_PORTS } from './firewall.ts'
 
 /** What containers, their networks and volumes, backups and load balancers need. */
 export const APPLICATION_PACKAGES: readonly string[] = [
-  'runc', 'conmon', 'tini', 'apparmor', 'e2fsprogs', 'btrfs-progs', 'restic', 'iproute2', 'nftables', 'dnsmasq-base',
-  'wireguard-tools', 'wireguard-go', 'nginx', 'libnginx-mod-http-lua', 'libnginx-mod-stream', 'lua-cjson', 'openssl',
-  'ca-certificates', 'curl'
+  'runc',
+  'conmon',
+  'tini',
+  'apparmor',
+  'e2fsprogs',
+  'btrfs-progs',
+  'restic',
+  'iproute2',
+  'nftables',
+  'dnsmasq-base',
+  'wireguard-tools',
+  'wireguard-go',
+  'nginx',
+  'libnginx-mod-http-lua',
+  'libnginx-mod-stream',
+  'lua-cjson',
+  'openssl',
+  'ca-certificates',
+  'curl'
 ]
 const SYSTEMS = ['debian 12', 'debian 13']
 /** What is left of 512 MiB beside the kernel. */
@@ -67,10 +83,10 @@ export interface SetupPlan<One extends Surveyed = Surveyed> {
   /** Names of members that become voters. */
   readonly promotions: readonly string[]
   /** The machines with ufw, and the addresses of the members that each must admit. */
-  readonly firewalls: ReadonlyArray<{ readonly machine: One, readonly peers: readonly string[] }>
+  readonly firewalls: ReadonlyArray<{ readonly machine: One; readonly peers: readonly string[] }>
 }
 
-export function planSetup<One extends Surveyed> (inventory: Inventory<One>): SetupPlan<One> {
+export function planSetup<One extends Surveyed>(inventory: Inventory<One>): SetupPlan<One> {
   const { named, cluster, links, sources } = inventory
   const members = cluster?.members ?? []
   const newcomers = named.filter(machine => memberOn(machine, inventory) === undefined)
@@ -99,12 +115,15 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
     .map(({ name }) => name)
   // Two voters are worse than one, so either all seats are filled or none.
   const isFilled = newcomers.length + promotions.length >= seats
-  const seated = isFilled ? nodes : nodes.map(node => node.action === 'join' ? { ...node, isVoter: false } : node)
+  const seated = isFilled ? nodes : nodes.map(node => (node.action === 'join' ? { ...node, isVoter: false } : node))
   const addresses = [...new Set([...members.flatMap(hostsOf), ...nodes.map(({ address }) => address)])].filter(isIP)
   return {
     refusals: [
-      ...nodes.flatMap(node => [...refusalsOf(node, inventory), ...shortageRefusals(node, inventory)]
-        .map(reason => `${node.machine.destination}: ${reason}`)),
+      ...nodes.flatMap(node =>
+        [...refusalsOf(node, inventory), ...shortageRefusals(node, inventory)].map(
+          reason => `${node.machine.destination}: ${reason}`
+        )
+      ),
       ...linkRefusals(nodes, inventory, true),
       ...releaseRefusals(nodes, inventory)
     ],
@@ -112,7 +131,8 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
     notes: nodes.filter(({ action }) => action !== 'keep').flatMap(notesOf),
     nodes: seated,
     promotions,
-    firewalls: [...new Set([...named, ...cluster?.machines ?? []])].filter(({ survey }) => survey.hasUfw)
+    firewalls: [...new Set([...named, ...(cluster?.machines ?? [])])]
+      .filter(({ survey }) => survey.hasUfw)
       .map(machine => ({ machine, peers: addresses.filter(address => !machine.survey.addresses.includes(address)) }))
   }
 }
@@ -125,14 +145,19 @@ const memberOn = ({ survey }: Surveyed, { cluster }: Inventory): Member | undefi
   cluster?.members.find(({ id }) => id === survey.agent?.node)
 
 /** How many voters to add: up to three as soon as there are three nodes, and beyond that only to an odd number. */
-function openSeats (members: readonly Member[], newcomers: number): number {
+function openSeats(members: readonly Member[], newcomers: number): number {
   const voters = members.filter(({ wanted }) => wanted === 'voter').length
   return Math.max(members.length + newcomers >= 3 ? 3 : 1, voters % 2 === 0 ? voters + 1 : voters) - voters
 }
 
-function freeName (hostName: string, taken: ReadonlySet<string>): string {
-  const label = hostName.toLowerCase().replace(/\..*/, '').replace(/[^a-z0-9]/g, '-').slice(0, NAME_LENGTH_MAX)
-    .replace(/^-+|-+$|^localhost$/g, '') || 'node'
+function freeName(hostName: string, taken: ReadonlySet<string>): string {
+  const label =
+    hostName
+      .toLowerCase()
+      .replace(/\..*/, '')
+      .replace(/[^a-z0-9]/g, '-')
+      .slice(0, NAME_LENGTH_MAX)
+      .replace(/^-+|-+$|^localhost$/g, '') || 'node'
   let name = label
   for (let count = 2; taken.has(name); count++) name = `${label}-${count}`
   return name
@@ -142,7 +167,7 @@ function freeName (hostName: string, taken: ReadonlySet<string>): string {
  * The best address at which all other machines find this one. A closed port on a private network is no reason to use
  * the public one, so an answer to a ping is enough here.
  */
-function chooseAddress (
+function chooseAddress(
   { destination, survey: { addresses, sshAddress } }: Surveyed,
   links: readonly Link[]
 ): string | undefined {
@@ -152,16 +177,16 @@ function chooseAddress (
 }
 
 /** @param excusesUfw - whether a port that ufw may have closed passes, because the plan opens it */
-export function linkRefusals (
-  nodes: readonly NodePlan[],
-  { cluster, links }: Inventory,
-  excusesUfw: boolean
-): string[] {
+export function linkRefusals(nodes: readonly NodePlan[], { cluster, links }: Inventory, excusesUfw: boolean): string[] {
   const targets = [
-    ...nodes.filter(({ action }) => action !== 'keep').map(({ machine, address }) => ({
-      machine, label: machine.destination, where: `port ${AGENT_PORT} at ${address}`,
-      tried: links.filter(link => link.to === machine.destination && link.address === address)
-    })),
+    ...nodes
+      .filter(({ action }) => action !== 'keep')
+      .map(({ machine, address }) => ({
+        machine,
+        label: machine.destination,
+        where: `port ${AGENT_PORT} at ${address}`,
+        tried: links.filter(link => link.to === machine.destination && link.address === address)
+      })),
     ...(cluster?.members ?? []).map(member => ({
       machine: machineOf(member, cluster?.machines ?? []),
       label: `node ${member.name}`,
@@ -171,7 +196,8 @@ export function linkRefusals (
   ]
   return targets.flatMap(({ machine, label, where, tried }) => {
     const cutOff = [...Map.groupBy(tried, ({ from }) => from)]
-      .filter(([, attempts]) => attempts.every(({ state }) => state !== 'open')).map(([from]) => from)
+      .filter(([, attempts]) => attempts.every(({ state }) => state !== 'open'))
+      .map(([from]) => from)
     if (cutOff.length === 0 || (excusesUfw && machine?.survey.hasUfw === true)) return []
     return `${label}: ${closedText(where, cutOff)}`
   })
@@ -185,17 +211,28 @@ export function linkRefusals (
 export const portWarnings = (nodes: readonly NodePlan[], links: readonly Link[], excusesUfw: boolean): string[] =>
   nodes.flatMap(({ name, address, machine: { destination, survey } }) => {
     if (excusesUfw && survey.hasUfw) return []
-    const ports = links.filter(link => link.to === destination && link.address === address)
+    const ports = links
+      .filter(link => link.to === destination && link.address === address)
       .flatMap(({ from, closed = [] }) => closed.map(port => ({ from, port })))
-    return [...Map.groupBy(ports, ({ port }) => port)].map(([port, all]) =>
-      `applications will not work on ${name}: ${closedText(`${port} at ${address}`, all.map(({ from }) => from))}`)
+    return [...Map.groupBy(ports, ({ port }) => port)].map(
+      ([port, all]) =>
+        `applications will not work on ${name}: ${closedText(
+          `${port} at ${address}`,
+          all.map(({ from }) => from)
+        )}`
+    )
   })
 
 const closedText = (what: string, senders: readonly string[]): string =>
   `${what} cannot be reached from ${senders.join(', ')}; open it in the firewall of the machine or of its provider`
 
-function refusalsOf (node: NodePlan, inventory: Inventory): string[] {
-  const { machine, machine: { survey: { agent, identity } } } = node
+function refusalsOf(node: NodePlan, inventory: Inventory): string[] {
+  const {
+    machine,
+    machine: {
+      survey: { agent, identity }
+    }
+  } = node
   const twin = inventory.named.find(({ survey }) => survey.identity === identity)
   if (twin !== machine) return [`it is the same machine as ${twin?.destination}`]
   const member = memberOn(machine, inventory)
@@ -208,7 +245,8 @@ function refusalsOf (node: NodePlan, inventory: Inventory): string[] {
         'to take the machine out of it, run hivemind leave and hivemind agent reset there'
     ]
   }
-  if (agent !== null && agent.node !== '') return ['its node was removed from the cluster; run hivemind agent reset --yes there']
+  if (agent !== null && agent.node !== '')
+    return ['its node was removed from the cluster; run hivemind agent reset --yes there']
   // A reinstalled voter must not join beside its dead entry, which would hide that the cluster survives no further
   // failure.
   const former = inventory.cluster?.members.find(one => !isUp(one) && hostsOf(one).includes(node.address))
@@ -221,13 +259,13 @@ function refusalsOf (node: NodePlan, inventory: Inventory): string[] {
         `${commands.join(' and ')}. If your context leads there, hivemind setup with another member moves it`
     ]
   }
-  return [...machineRefusals(node, inventory), ...node.needsHivemind ? packageRefusals(machine, node.source) : []]
+  return [...machineRefusals(node, inventory), ...(node.needsHivemind ? packageRefusals(machine, node.source) : [])]
 }
 
-function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { needsContext }: Inventory): string[] {
+function machineRefusals({ machine: { survey }, action, address }: NodePlan, { needsContext }: Inventory): string[] {
   const { architecture, system, memoryBytes, freeDiskBytes, clockOffsetMs, listeners, agent } = survey
   if (architecture === '') return [`it runs ${system || 'an unknown system'}, expected ${SYSTEMS.join(' or ')}`]
-  const ports = [...agent === null ? [AGENT_PORT] : [], ...action === 'create' && needsContext ? [API_PORT] : []]
+  const ports = [...(agent === null ? [AGENT_PORT] : []), ...(action === 'create' && needsContext ? [API_PORT] : [])]
   const offset = `${Math.round(Math.abs(clockOffsetMs) / 1_000)} s ${clockOffsetMs > 0 ? 'ahead of' : 'behind'}`
   return [
     memoryBytes < MEMORY_BYTES_MIN && `it has ${formatSize(memoryBytes)} of memory, expected 512 MiB or more`,
@@ -238,7 +276,7 @@ function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { 
   ].filter(reason => reason !== false)
 }
 
-function shortageRefusals ({ machine: { destination, survey } }: NodePlan, { shortages }: Inventory): string[] {
+function shortageRefusals({ machine: { destination, survey } }: NodePlan, { shortages }: Inventory): string[] {
   const { packages = [], fetchError = '' } = shortages.get(destination) ?? {}
   if (packages.length === 0) return []
   const lack = `apt finds no ${packages.join(', ')} for ${survey.system}`
@@ -248,7 +286,7 @@ function shortageRefusals ({ machine: { destination, survey } }: NodePlan, { sho
 }
 
 /** Only the first machine is refused for this, because a context works without the ports of further voters. */
-function httpsWarnings ({ machine: { destination, survey }, action, isVoter }: NodePlan): string[] {
+function httpsWarnings({ machine: { destination, survey }, action, isVoter }: NodePlan): string[] {
   const program = survey.listeners.get(API_PORT)
   if (action !== 'join' || !isVoter || program === undefined) return []
   return [`${destination}: port ${API_PORT} is in use by ${program}, so a context cannot fall back on this voter`]
@@ -257,7 +295,7 @@ function httpsWarnings ({ machine: { destination, survey }, action, isVoter }: N
 export const lacksDisk = (freeBytes: number): string =>
   `it has ${formatSize(freeBytes)} free in /var/lib, expected ${formatSize(DISK_BYTES_MIN)} or more`
 
-export function packageRefusals (
+export function packageRefusals(
   { survey: { architecture, hasSystemd } }: Surveyed,
   source: PackageFacts | null
 ): string[] {
@@ -266,13 +304,14 @@ export function packageRefusals (
   if (source?.architecture === architecture) return []
   if (!ARCHITECTURES.includes(architecture))
     return [`its processor is ${architecture}, expected ${ARCHITECTURES.join(' or ')}`]
-  const advice = `add --package hivemind_${source?.version ?? 'VERSION'}_${architecture}.deb, ` +
+  const advice =
+    `add --package hivemind_${source?.version ?? 'VERSION'}_${architecture}.deb, ` +
     'which npm run package -- --all builds in a checkout'
   if (source === null) return [`there is no package for it; ${advice}`]
   return [`its processor is ${architecture}, but the package ${source.origin} is for ${source.architecture}; ${advice}`]
 }
 
-export function mixedReleaseRefusals (sources: readonly PackageFacts[]): string[] {
+export function mixedReleaseRefusals(sources: readonly PackageFacts[]): string[] {
   if (new Set(sources.map(({ version }) => version)).size <= 1) return []
   const found = sources.map(({ version, origin }) => `${version} (${origin})`).join(' and ')
   return [`the packages have the releases ${found}, expected the same for all processors`]
@@ -282,28 +321,40 @@ export const runsReleaseOf = (members: readonly Member[], source: PackageFacts):
   members.some(({ version }) => !isOlder(version, source.version) && !isOlder(source.version, version))
 
 /** Adding a node must not begin an upgrade by accident. */
-function releaseRefusals (nodes: readonly NodePlan[], { cluster }: Inventory): string[] {
+function releaseRefusals(nodes: readonly NodePlan[], { cluster }: Inventory): string[] {
   const sources = [...new Set(nodes.filter(({ action }) => action !== 'keep').flatMap(({ source }) => source ?? []))]
   if (cluster === null) return mixedReleaseRefusals(sources)
   const running = [...new Set(cluster.members.map(({ version }) => version))].join(' and ')
-  return sources.filter(source => !runsReleaseOf(cluster.members, source)).map(({ origin, version, architecture }) =>
-    `the package ${origin} has release ${version}, but the cluster runs ${running}; ` +
-    `use a package of that release for ${architecture}, or upgrade the cluster first`)
+  return sources
+    .filter(source => !runsReleaseOf(cluster.members, source))
+    .map(
+      ({ origin, version, architecture }) =>
+        `the package ${origin} has release ${version}, but the cluster runs ${running}; ` +
+        `use a package of that release for ${architecture}, or upgrade the cluster first`
+    )
 }
 
 const notesOf = ({
-  name, machine: { survey: { system, memoryBytes, hasLoopDevices, missingControllers, listeners } }
+  name,
+  machine: {
+    survey: { system, memoryBytes, hasLoopDevices, missingControllers, listeners }
+  }
 }: NodePlan): string[] => [
-  ...memoryBytes < APPLICATIONS_BYTES_MIN
-    ? [`${name} has ${formatSize(memoryBytes)} of memory, which leaves little or none for containers; ` +
-      'a node with applications needs 1 GB']
-    : [],
-  ...SYSTEMS.includes(system) ? [] : [`${name} runs ${system}; hivemind is tested only on ${SYSTEMS.join(' and ')}`],
-  ...hasLoopDevices ? [] : [`${name} has no loop devices, which applications need for their disks and volumes`],
-  ...missingControllers.length > 0
-    ? [`${name} cannot run containers, because its control groups cannot limit ${missingControllers.join(', ')}: ` +
-      'mount them in /sys/fs/cgroup, writable; some systems need the kernel parameter cgroup_enable=memory']
-    : [],
-  ...WEB_PORTS.filter(port => listeners.has(port))
-    .map(port => `${listeners.get(port)} uses port ${port} of ${name}, so routes cannot be served there until it stops`)
+  ...(memoryBytes < APPLICATIONS_BYTES_MIN
+    ? [
+        `${name} has ${formatSize(memoryBytes)} of memory, which leaves little or none for containers; ` +
+          'a node with applications needs 1 GB'
+      ]
+    : []),
+  ...(SYSTEMS.includes(system) ? [] : [`${name} runs ${system}; hivemind is tested only on ${SYSTEMS.join(' and ')}`]),
+  ...(hasLoopDevices ? [] : [`${name} has no loop devices, which applications need for their disks and volumes`]),
+  ...(missingControllers.length > 0
+    ? [
+        `${name} cannot run containers, because its control groups cannot limit ${missingControllers.join(', ')}: ` +
+          'mount them in /sys/fs/cgroup, writable; some systems need the kernel parameter cgroup_enable=memory'
+      ]
+    : []),
+  ...WEB_PORTS.filter(port => listeners.has(port)).map(
+    port => `${listeners.get(port)} uses port ${port} of ${name}, so routes cannot be served there until it stops`
+  )
 ]

@@ -38,8 +38,10 @@ export interface SetupRequest {
 
 export interface Setup {
   readonly request: SetupRequest
-  readonly inventory: Omit<Inventory<Machine>, 'cluster' | 'sources'> &
-    { readonly cluster: Cluster | null, readonly sources: readonly PackageSource[] }
+  readonly inventory: Omit<Inventory<Machine>, 'cluster' | 'sources'> & {
+    readonly cluster: Cluster | null
+    readonly sources: readonly PackageSource[]
+  }
   readonly plan: SetupPlan<Machine>
   /** The machine to which the context leads. */
   readonly gateway: Machine
@@ -51,9 +53,13 @@ export interface Setup {
 }
 
 /** @throws {HivemindError} HIVE_INSTALL_REFUSED with all reasons */
-export async function prepareSetup (request: SetupRequest, tools: Tools): Promise<Setup> {
+export async function prepareSetup(request: SetupRequest, tools: Tools): Promise<Setup> {
   const { destinations, packageFiles, packages, silentGateway } = request
-  const { machines: named, machines: [first], failures } = await surveyMachines(destinations, tools)
+  const {
+    machines: named,
+    machines: [first],
+    failures
+  } = await surveyMachines(destinations, tools)
   if (first === undefined || failures.length > 0) throw refusal(...failures)
   const founded = named.find(({ survey }) => survey.foundedBy === request.id)?.survey.agent?.cluster
   // Only its ID can name a cluster that this computer has not seen, so none is changed by accident.
@@ -66,9 +72,10 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const renewsToken = request.needsContext && request.ownsContext && request.known !== null && !hasLostGateway
   const needsContext = hasLostGateway || (request.needsContext && !renewsToken)
   const gateway = cluster?.seed ?? first
-  const sources = packageFiles.length === 0
-    ? findPackages(named, cluster, checkoutPackages(request.checkout, tools.ssh.signal))
-    : await givenPackages(packageFiles, gateway)
+  const sources =
+    packageFiles.length === 0
+      ? findPackages(named, cluster, checkoutPackages(request.checkout, tools.ssh.signal))
+      : await givenPackages(packageFiles, gateway)
   tools.reporter.step('asking apt for the packages of the roles')
   const shortages = await findShortages(named, packages)
   tools.reporter.step('testing whether the machines reach each other')
@@ -77,27 +84,31 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const plan = planSetup<Machine>(inventory)
   if (plan.refusals.length > 0) throw refusal(...plan.refusals)
   const needsNewKey = request.owesKey && cluster !== null && cluster.id === founded
-  const promoted = cluster?.members.filter(({ name }) => plan.promotions.includes(name))
-    .flatMap(member => machineOf(member, cluster.machines) ?? []) ?? []
+  const promoted =
+    cluster?.members
+      .filter(({ name }) => plan.promotions.includes(name))
+      .flatMap(member => machineOf(member, cluster.machines) ?? []) ?? []
   const voters = new Set([...plan.nodes.filter(node => node.isVoter).map(({ machine }) => machine), ...promoted])
   if (needsContext) voters.delete(gateway)
   const spareGateways = request.ownsContext ? [...voters] : []
   return { request: { ...request, needsContext }, inventory, plan, gateway, spareGateways, renewsToken, needsNewKey }
 }
 
-export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {
+export async function probeCluster(named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {
   // A machine that is named twice can listen only once. The plan refuses it.
   const distinct = new Map(named.map(machine => [machine.survey.identity, machine]))
   const empty = [...distinct.values()].filter(({ survey }) => survey.agent === null)
-  return await probeLinks([...empty, ...cluster?.machines ?? []], cluster?.members.filter(isDialable) ?? [])
+  return await probeLinks([...empty, ...(cluster?.machines ?? [])], cluster?.members.filter(isDialable) ?? [])
 }
 
-async function findShortages (named: readonly Machine[], more: readonly string[]): Promise<Map<string, Shortage>> {
+async function findShortages(named: readonly Machine[], more: readonly string[]): Promise<Map<string, Shortage>> {
   const lacking = named.filter(machine => packagesToInstall(machine, more).length > 0)
-  return new Map(await onEach(lacking, async machine => {
-    const output = await machine.run(shortageScript(packagesToInstall(machine, more)))
-    return [machine.destination, parseShortage(output.toString())] as const
-  }))
+  return new Map(
+    await onEach(lacking, async machine => {
+      const output = await machine.run(shortageScript(packagesToInstall(machine, more)))
+      return [machine.destination, parseShortage(output.toString())] as const
+    })
+  )
 }
 
 /**
@@ -105,7 +116,7 @@ async function findShortages (named: readonly Machine[], more: readonly string[]
  * never copied: an attacker on it would become root on the new machines. It could also pose as a new machine, so in an
  * existing cluster such a machine only keeps its own package. Other releases than the cluster's come last.
  */
-function findPackages (
+function findPackages(
   named: readonly Machine[],
   cluster: Cluster | null,
   built: readonly PackageSource[]
@@ -115,8 +126,9 @@ function findPackages (
   const empty = named.filter(({ survey }) => survey.agent === null)
   const voters = cluster?.members.filter(isVoter).flatMap(voter => machineOf(voter, cluster.machines) ?? []) ?? []
   const brought = empty.flatMap(machine =>
-    installedOn([machine]).map(source => cluster === null ? source : { ...source, onlyFor: machine.destination }))
+    installedOn([machine]).map(source => (cluster === null ? source : { ...source, onlyFor: machine.destination }))
+  )
   const sources = [...installedOn(voters), ...built, ...brought]
-  const rank = (source: PackageSource): number => runsReleaseOf(cluster?.members ?? [], source) ? 0 : 1
+  const rank = (source: PackageSource): number => (runsReleaseOf(cluster?.members ?? [], source) ? 0 : 1)
   return sources.sort((one, other) => rank(one) - rank(other))
 }

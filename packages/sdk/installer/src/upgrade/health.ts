@@ -5,7 +5,10 @@ import type { Machine } from '../machine/machine.ts'
 
 const status = z.object({
   item: z.object({
-    phase: z.string(), degraded: z.boolean(), commitIndex: z.number(), appliedIndex: z.number(),
+    phase: z.string(),
+    degraded: z.boolean(),
+    commitIndex: z.number(),
+    appliedIndex: z.number(),
     quorum: z.object({ voters: z.number(), reachable: z.number() }),
     agent: z.object({ version: z.string(), pid: z.number() })
   }),
@@ -37,12 +40,15 @@ export const readHealth = async (machine: Machine): Promise<Health> => ({
  * What is wrong with roles and services, by a key that stays the same. Warnings do not count, because a new release
  * warns of what the old one has left behind. Pure.
  */
-export const faultsOf = ({ roles, problems }: Health): ReadonlyMap<string, string> => new Map([
-  ...roles.filter(({ here }) => here != null && here.state !== 'ready')
-    .map(({ name, here }) => [`role ${name}`, `its role ${name} is ${here?.state}`] as const),
-  ...problems.filter(({ severity }) => severity === 'critical')
-    .map(({ type, object, cause }) => [`${type} ${object}`, `${object}: ${cause}`] as const)
-])
+export const faultsOf = ({ roles, problems }: Health): ReadonlyMap<string, string> =>
+  new Map([
+    ...roles
+      .filter(({ here }) => here != null && here.state !== 'ready')
+      .map(({ name, here }) => [`role ${name}`, `its role ${name} is ${here?.state}`] as const),
+    ...problems
+      .filter(({ severity }) => severity === 'critical')
+      .map(({ type, object, cause }) => [`${type} ${object}`, `${object}: ${cause}`] as const)
+  ])
 
 /**
  * Pure.
@@ -50,8 +56,11 @@ export const faultsOf = ({ roles, problems }: Health): ReadonlyMap<string, strin
  * @param excused - keys of the faults from before the upgrade, which may be the very reason for it
  * @returns why no node may be restarted now; null if one may
  */
-export function obstacleOf (health: Health, version: string, excused: readonly string[]): string | null {
-  const { item: { phase, degraded, quorum, agent, commitIndex, appliedIndex }, meta } = health.status
+export function obstacleOf(health: Health, version: string, excused: readonly string[]): string | null {
+  const {
+    item: { phase, degraded, quorum, agent, commitIndex, appliedIndex },
+    meta
+  } = health.status
   if (isOlder(agent.version, version)) return `its agent still runs ${agent.version}`
   if (phase !== 'member' || degraded || meta.stale) return 'it has no contact with a leader'
   if (quorum.reachable < quorum.voters) return `only ${quorum.reachable} of ${quorum.voters} voters can be reached`

@@ -13,7 +13,10 @@ export interface Release<Source extends PackageFacts = PackageFacts> {
   readonly sources: readonly Source[]
 }
 
-export interface UpgradeNode<One extends Surveyed = Surveyed> { readonly member: Member, readonly machine: One }
+export interface UpgradeNode<One extends Surveyed = Surveyed> {
+  readonly member: Member
+  readonly machine: One
+}
 
 export interface UpgradePlan<One extends Surveyed = Surveyed> {
   readonly refusals: readonly string[]
@@ -24,8 +27,10 @@ export interface UpgradePlan<One extends Surveyed = Surveyed> {
 }
 
 /** @param members - in the order of `upgrade status` */
-export function planUpgrade<One extends Surveyed> (
-  members: readonly Member[], machines: readonly One[], release: Release
+export function planUpgrade<One extends Surveyed>(
+  members: readonly Member[],
+  machines: readonly One[],
+  release: Release
 ): UpgradePlan<One> {
   const isBehind = ({ version }: Member): boolean => isOlder(version, release.version)
   const unreached = members.filter(member => isBehind(member) && machineOf(member, machines) === undefined)
@@ -37,14 +42,16 @@ export function planUpgrade<One extends Surveyed> (
   const interrupted = reached.filter(({ machine }) => machine.survey.isUpgrading)
   const due = reached.filter(({ member, machine }) => isBehind(member) || machine.survey.version !== release.version)
   const nodes = [...new Set([...interrupted, ...due])]
-  const down = members.filter(member => !isUp(member) && (member.wanted === 'voter' || !isOfPool(member)) &&
-    member !== interrupted[0]?.member)
+  const down = members.filter(
+    member => !isUp(member) && (member.wanted === 'voter' || !isOfPool(member)) && member !== interrupted[0]?.member
+  )
   return {
     refusals: [
       ...mixedReleaseRefusals(release.sources),
-      ...unreached.filter(member => !isOfPool(member))
+      ...unreached
+        .filter(member => !isOfPool(member))
         .map(({ name }) => `node ${name} was not reached over ssh; name it as [user@]host[:port]`),
-      ...nodes.length === 0 ? [] : down.map(({ name }) => `node ${name} is down; start or remove it first`),
+      ...(nodes.length === 0 ? [] : down.map(({ name }) => `node ${name} is down; start or remove it first`)),
       ...nodes.flatMap(node => refusalsOf(node, release).map(reason => `node ${node.member.name}: ${reason}`))
     ],
     nodes,
@@ -53,7 +60,7 @@ export function planUpgrade<One extends Surveyed> (
   }
 }
 
-function refusalsOf ({ member: { version }, machine }: UpgradeNode, release: Release): string[] {
+function refusalsOf({ member: { version }, machine }: UpgradeNode, release: Release): string[] {
   const { packages, isUpgrading, freeDiskBytes } = machine.survey
   if (!packages.has('hivemind') && !isUpgrading) return ['it does not have the Debian package, so upgrade it by hand']
   if (isOlder(release.version, version))
@@ -61,20 +68,27 @@ function refusalsOf ({ member: { version }, machine }: UpgradeNode, release: Rel
   if (!areCompatible(release.version, version))
     return [`it runs ${version}, which cannot work beside ${release.version}`]
   const source = sourceFor(machine, release.sources)
-  return [...packageRefusals(machine, source), ...freeDiskBytes < DISK_BYTES_MIN ? [lacksDisk(freeDiskBytes)] : []]
+  return [...packageRefusals(machine, source), ...(freeDiskBytes < DISK_BYTES_MIN ? [lacksDisk(freeDiskBytes)] : [])]
 }
 
 const originsOf = ({ sources }: Release): string => [...new Set(sources.map(({ origin }) => origin))].join(', ')
 
 export const upgradePlanText = (
-  { nodes, voters }: UpgradePlan, release: Release, warnings: readonly string[] = []
-): string => [
-  `Save a backup in ${BACKUP_DIR} on a node, and then install hivemind ${release.version} ` +
-    `(${originsOf(release)}) in this order:`,
-  ...nodes.map(({ member, machine: { destination, survey } }) =>
-    `  ${member.name} (${destination}), ${survey.isUpgrading ? 'where an earlier run has stopped' : `from ${survey.version}`}`),
-  'Each agent restarts, while its guests and load balancer keep running. Meanwhile its name server is silent, and ' +
-    'its floating addresses leave it.',
-  ...voters < 3 ? ['note: with fewer than three voters, the cluster accepts no changes while a voter restarts'] : [],
-  ...warnings.map(warning => `warning: ${warning}`)
-].join('\n')
+  { nodes, voters }: UpgradePlan,
+  release: Release,
+  warnings: readonly string[] = []
+): string =>
+  [
+    `Save a backup in ${BACKUP_DIR} on a node, and then install hivemind ${release.version} ` +
+      `(${originsOf(release)}) in this order:`,
+    ...nodes.map(
+      ({ member, machine: { destination, survey } }) =>
+        `  ${member.name} (${destination}), ${survey.isUpgrading ? 'where an earlier run has stopped' : `from ${survey.version}`}`
+    ),
+    'Each agent restarts, while its guests and load balancer keep running. Meanwhile its name server is silent, and ' +
+      'its floating addresses leave it.',
+    ...(voters < 3
+      ? ['note: with fewer than three voters, the cluster accepts no changes while a voter restarts']
+      : []),
+    ...warnings.map(warning => `warning: ${warning}`)
+  ].join('\n')

@@ -4,7 +4,13 @@ import { HivemindError } from '@hivemind/base'
 import * as z from 'zod'
 import { type Cluster, findCluster, type KnownCluster } from '../cluster.ts'
 import {
-  type Checkout, checkoutPackages, givenPackages, INSTALL_PACKAGE, loadPackages, type PackageSource, REPACK,
+  type Checkout,
+  checkoutPackages,
+  givenPackages,
+  INSTALL_PACKAGE,
+  loadPackages,
+  type PackageSource,
+  REPACK,
   receivePackage
 } from '../debian-package.ts'
 import { errorOf, failure, refusal } from '../errors.ts'
@@ -48,7 +54,7 @@ const STEADY_MS = 12_000
 const POLL_MS = 3_000
 
 /** Changes nothing. @throws {HivemindError} HIVE_INSTALL_REFUSED with all reasons */
-export async function prepareUpgrade (request: UpgradeRequest, tools: Tools): Promise<Upgrade> {
+export async function prepareUpgrade(request: UpgradeRequest, tools: Tools): Promise<Upgrade> {
   const { packageFiles, checkout, waitMs } = request
   const { machines: named, failures } = await surveyMachines(request.destinations, tools)
   if (failures.length > 0) throw refusal(...failures)
@@ -58,12 +64,15 @@ export async function prepareUpgrade (request: UpgradeRequest, tools: Tools): Pr
   if (strangers.length > 0)
     throw refusal(...strangers.map(({ destination }) => `${destination}: it is no node of the cluster ${id}`))
   const cluster = await findCluster(request.known ?? { id, destinations: {}, members: [] }, named, tools)
-  const sources = packageFiles.length === 0
-    ? checkoutPackages(checkout, tools.ssh.signal)
-    : await givenPackages(packageFiles, cluster.seed)
+  const sources =
+    packageFiles.length === 0
+      ? checkoutPackages(checkout, tools.ssh.signal)
+      : await givenPackages(packageFiles, cluster.seed)
   if (sources[0] === undefined) throw refusal('there is no package to install; add --package FILE')
   const release = { version: sources[0].version, sources }
-  const { item: { remaining } } = await cluster.seed.ask(['upgrade', 'status', '--to', FUTURE_RELEASE], order)
+  const {
+    item: { remaining }
+  } = await cluster.seed.ask(['upgrade', 'status', '--to', FUTURE_RELEASE], order)
   const members = cluster.members.toSorted((one, other) => remaining.indexOf(one.name) - remaining.indexOf(other.name))
   const plan = planUpgrade(members, cluster.machines, release)
   if (plan.refusals.length > 0) throw refusal(...cluster.failures, ...plan.refusals)
@@ -73,17 +82,27 @@ export async function prepareUpgrade (request: UpgradeRequest, tools: Tools): Pr
 }
 
 /** @throws {HivemindError} HIVE_INSTALL_UPGRADE_STOPPED with the way back, or HIVE_INSTALL_FAILED if none is needed */
-export async function performUpgrade (upgrade: Upgrade, tools: Tools): Promise<void> {
-  const { cluster: { seed }, release, plan } = upgrade
+export async function performUpgrade(upgrade: Upgrade, tools: Tools): Promise<void> {
+  const {
+    cluster: { seed },
+    release,
+    plan
+  } = upgrade
   const { reporter } = tools
   reporter.step('preparing the package')
-  const packageOf = await loadPackages(plan.nodes.map(({ machine }) => machine), release.sources)
+  const packageOf = await loadPackages(
+    plan.nodes.map(({ machine }) => machine),
+    release.sources
+  )
   reporter.step('saving a backup')
   const backup = `${BACKUP_DIR}/before-upgrade-${new Date().toISOString().replaceAll(':', '')}.hivebak`
   await seed.change([`mkdir -p ${BACKUP_DIR}`, `hivemind backup save ${backup}`])
   reporter.done(`saved the backup ${backup} on ${seed.destination}`)
   for (const node of plan.nodes) {
-    const { member: { name }, machine } = node
+    const {
+      member: { name },
+      machine
+    } = node
     const content = packageOf(machine)
     reporter.step(`${name}: keeping a copy of its package`)
     const excused = await beginUpgrade(node)
@@ -92,34 +111,41 @@ export async function performUpgrade (upgrade: Upgrade, tools: Tools): Promise<v
       // The package does not restart an agent that has failed for good, as it may have after a bad package.
       await machine.change([receivePackage(content), INSTALL_PACKAGE, 'systemctl start --no-block hivemind'], content)
       await awaitHealth(node, excused, upgrade, tools)
-    } catch (error) { throw stoppedAt(node, error as Error) }
+    } catch (error) {
+      throw stoppedAt(node, error as Error)
+    }
     await machine.change([`rm -f ${UPGRADING}`])
     reporter.done(`${name}: runs ${release.version}, and the cluster is healthy`)
   }
 }
 
 /** Keep the way back and the present faults on the node, unless an interrupted run has. @returns keys of the faults */
-async function beginUpgrade ({ member, machine }: UpgradeNode<Machine>): Promise<string[]> {
+async function beginUpgrade({ member, machine }: UpgradeNode<Machine>): Promise<string[]> {
   if (machine.survey.isUpgrading) return (await machine.run(`cat ${UPGRADING}`)).toString().split('\n')
   const health = await readHealth(machine)
   const faults = [...faultsOf(health).keys()]
   const obstacle = obstacleOf(health, member.version, faults)
   if (obstacle !== null) throw failure(`node ${member.name} was not upgraded, because ${obstacle}`)
   await machine.change([
-    REPACK, `mkdir -p ${STATE_DIR}`, `mv repacked.deb ${PREVIOUS}`, `sync_files ${PREVIOUS} ${STATE_DIR}`,
+    REPACK,
+    `mkdir -p ${STATE_DIR}`,
+    `mv repacked.deb ${PREVIOUS}`,
+    `sync_files ${PREVIOUS} ${STATE_DIR}`,
     `printf %s ${quoted(faults.join('\n'))} > ${UPGRADING}`
   ])
   return faults
 }
 
 /** Wait until one process of the agent has seen a healthy cluster for a while. */
-async function awaitHealth (
-  { member, machine }: UpgradeNode<Machine>, excused: readonly string[], { release, waitMs }: Upgrade,
+async function awaitHealth(
+  { member, machine }: UpgradeNode<Machine>,
+  excused: readonly string[],
+  { release, waitMs }: Upgrade,
   { reporter, ssh: { signal } }: Tools
 ): Promise<void> {
   const endMs = performance.now() + waitMs
-  let steady: { readonly pid: number, readonly sinceMs: number } | null = null
-  for (;; await delay(POLL_MS, undefined, { signal })) {
+  let steady: { readonly pid: number; readonly sinceMs: number } | null = null
+  for (; ; await delay(POLL_MS, undefined, { signal })) {
     try {
       const health = await readHealth(machine)
       const { pid } = health.status.item.agent
@@ -136,8 +162,9 @@ async function awaitHealth (
   }
 }
 
-function stoppedAt ({ member: { name }, machine: { destination } }: UpgradeNode, cause: Error): HivemindError {
-  const hint = `Later nodes were not touched, and the next run begins with ${name}. As root on ${destination}, see why ` +
+function stoppedAt({ member: { name }, machine: { destination } }: UpgradeNode, cause: Error): HivemindError {
+  const hint =
+    `Later nodes were not touched, and the next run begins with ${name}. As root on ${destination}, see why ` +
     'with hivemind problems or journalctl -u hivemind, ' +
     `or go back with: dpkg -i ${PREVIOUS} && systemctl start hivemind && rm ${UPGRADING}`
   const message = `the upgrade has stopped at node ${name}: ${cause.message}`

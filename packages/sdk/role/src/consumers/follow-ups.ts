@@ -15,14 +15,16 @@ export class FollowUps {
   #queues: Map<number, RoleFact[]> | null = null
   #isClosed = false
 
-  constructor (consumer: string, batch: readonly LoggedEvent[]) {
+  constructor(consumer: string, batch: readonly LoggedEvent[]) {
     this.#consumer = consumer
     this.#batch = batch
   }
 
-  get hasUnsent (): boolean { return this.#queues !== null }
+  get hasUnsent(): boolean {
+    return this.#queues !== null
+  }
 
-  add (fact: RoleFact, source: LoggedEvent): void {
+  add(fact: RoleFact, source: LoggedEvent): void {
     if (this.#isClosed) throw new Error('append: the batch has ended; await all work before the handler returns')
     this.#queues ??= new Map(this.#batch.map(({ index }) => [index, []]))
     const queue = this.#queues.get(source?.index)
@@ -30,10 +32,12 @@ export class FollowUps {
     queue.push(fact)
   }
 
-  close (): void { this.#isClosed = true }
+  close(): void {
+    this.#isClosed = true
+  }
 
   /** Append them in order, and take no more. @throws {HivemindError} the first refusal */
-  async send (proposeAll: ProposeAll, progress: () => void): Promise<void> {
+  async send(proposeAll: ProposeAll, progress: () => void): Promise<void> {
     this.close()
     for (const events of batchesOf([...this.#numbered()])) {
       for (const { error } of await proposeAll(events)) if (error !== undefined) throw error
@@ -43,7 +47,7 @@ export class FollowUps {
   }
 
   /** The first needs no predecessor, because the batch before it has ended only when its follow-ups were appended. */
-  * #numbered (): Generator<NumberedEvent, void, void> {
+  *#numbered(): Generator<NumberedEvent, void, void> {
     let after = BEFORE_FIRST
     for (const [source, queue] of this.#queues ?? []) {
       for (const [nth, fact] of queue.entries()) {

@@ -6,12 +6,12 @@ import { CREATE_TABLE, type SqlValue, TABLE, type Transaction } from './store.ts
 
 /** The part of `pg.Client` that the store uses. */
 export interface PostgresClient {
-  connect (): Promise<unknown>
-  query (text: string, values?: SqlValue[]): Promise<{ readonly rows: readonly unknown[] }>
-  end (): Promise<unknown>
-  on (event: 'error', listener: (error: Error) => void): unknown
+  connect(): Promise<unknown>
+  query(text: string, values?: SqlValue[]): Promise<{ readonly rows: readonly unknown[] }>
+  end(): Promise<unknown>
+  on(event: 'error', listener: (error: Error) => void): unknown
   /** Since pg 8.7. */
-  unref? (): void
+  unref?(): void
 }
 
 /** How long the server waits for a silent holder, and so how long a successor waits for its locks. */
@@ -39,7 +39,7 @@ export class PostgresConnection<Client extends PostgresClient> {
   readonly #waiting = new Set<(error: unknown) => void>()
   #closedBy: Error | null = null
 
-  constructor (client: Client, signal: AbortSignal) {
+  constructor(client: Client, signal: AbortSignal) {
     // A pool would run each statement on another connection, outside the transaction.
     if (typeof client?.connect !== 'function' || 'totalCount' in client || 'release' in client)
       throw new TypeError('inPostgres: expected a function that returns a new pg.Client, which is not connected yet')
@@ -50,10 +50,12 @@ export class PostgresConnection<Client extends PostgresClient> {
     signal.addEventListener('abort', this.#abort)
   }
 
-  get isOpen (): boolean { return this.#closedBy === null }
+  get isOpen(): boolean {
+    return this.#closedBy === null
+  }
 
   /** Connect, and create the tables. An account that may not create any can use those that exist. */
-  async prepare (setup: string | undefined): Promise<void> {
+  async prepare(setup: string | undefined): Promise<void> {
     await this.#call(() => this.#client.connect(), SILENCE_MS)
     this.#client.unref?.() // A test may end without stopping its role. During a call, the timer keeps Node running.
     await this.transaction(async () => {
@@ -64,7 +66,7 @@ export class PostgresConnection<Client extends PostgresClient> {
   }
 
   /** After an error, the caller must close the connection. */
-  async transaction<Result> (
+  async transaction<Result>(
     work: (transaction: Transaction<Pick<Client, 'query'>>) => Promise<Result>
   ): Promise<Result> {
     let isRunning = true
@@ -79,12 +81,14 @@ export class PostgresConnection<Client extends PostgresClient> {
       sql: { query } as Pick<Client, 'query'>,
       lock: async (select, key) => (await this.#query(`${select} FOR UPDATE`, [key]))[0],
       run: async (statement, values) => await this.#query(statement, values)
-    }).finally(() => { isRunning = false })
+    }).finally(() => {
+      isRunning = false
+    })
     await this.#query('COMMIT')
     return result
   }
 
-  close (reason: Error = new Error('the connection to PostgreSQL was closed')): void {
+  close(reason: Error = new Error('the connection to PostgreSQL was closed')): void {
     if (this.#closedBy !== null) return
     this.#closedBy = reason
     this.#signal.removeEventListener('abort', this.#abort)
@@ -94,11 +98,11 @@ export class PostgresConnection<Client extends PostgresClient> {
 
   readonly #abort = (): void => this.close()
 
-  async #query (text: string, values?: SqlValue[]): Promise<readonly unknown[]> {
+  async #query(text: string, values?: SqlValue[]): Promise<readonly unknown[]> {
     return (await this.#call(() => this.#client.query(text, values), ANSWER_MS)).rows
   }
 
-  async #call<Answer> (send: () => Promise<Answer>, limitMs: number): Promise<Answer> {
+  async #call<Answer>(send: () => Promise<Answer>, limitMs: number): Promise<Answer> {
     if (this.#closedBy !== null) throw this.#closedBy
     const { promise: closed, reject } = Promise.withResolvers<never>()
     const timer = setTimeout(

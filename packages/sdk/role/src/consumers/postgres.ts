@@ -11,8 +11,11 @@ export type PostgresSql<Client extends PostgresClient> = Pick<Client, 'query'>
  * @throws {HivemindError} HIVE_ROLE_MANIFEST
  */
 export function inPostgres<
-  Client extends PostgresClient, const Events extends ConsumedEvents, Config = unknown, View = unknown
-> (
+  Client extends PostgresClient,
+  const Events extends ConsumedEvents,
+  Config = unknown,
+  View = unknown
+>(
   newClient: (context: ConsumerContext<Config, View>) => Client | Promise<Client>,
   events: Events,
   applyEvent: EventHandler<PostgresSql<Client>, Events, Config, View>,

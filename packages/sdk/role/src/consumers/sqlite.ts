@@ -2,14 +2,20 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ConsumedEvents, ConsumerContext } from '../definition/consumers.ts'
 import {
-  CREATE_TABLE, type EventHandler, type SqlValue, type StoredConsumer, type StoreOptions, storedConsumer, type Transact
+  CREATE_TABLE,
+  type EventHandler,
+  type SqlValue,
+  type StoredConsumer,
+  type StoreOptions,
+  storedConsumer,
+  type Transact
 } from './store.ts'
 
 /** The part of `DatabaseSync` from `node:sqlite` that the store uses. */
 export interface SqliteDatabase {
-  exec (statements: string): unknown
-  prepare (statement: string): { get (...values: SqlValue[]): unknown, run (...values: SqlValue[]): unknown }
-  close (): unknown
+  exec(statements: string): unknown
+  prepare(statement: string): { get(...values: SqlValue[]): unknown; run(...values: SqlValue[]): unknown }
+  close(): unknown
 }
 
 const LOCK_MS = 30_000
@@ -21,8 +27,11 @@ const RETRY_MS = 10
  * @throws {HivemindError} HIVE_ROLE_MANIFEST
  */
 export function inSqlite<
-  Database extends SqliteDatabase, const Events extends ConsumedEvents, Config = unknown, View = unknown
-> (
+  Database extends SqliteDatabase,
+  const Events extends ConsumedEvents,
+  Config = unknown,
+  View = unknown
+>(
   open: (context: ConsumerContext<Config, View>) => Database | Promise<Database>,
   events: Events,
   applyEvent: EventHandler<Database, Events, Config, View>,
@@ -47,22 +56,27 @@ export function inSqlite<
       db.close() // This rolls back what was not committed.
     }
   }
-  return storedConsumer(transact, events, async (event, db, context) => {
-    await applyEvent(event, db, context)
-    requireTransaction(db)
-  }, options)
+  return storedConsumer(
+    transact,
+    events,
+    async (event, db, context) => {
+      await applyEvent(event, db, context)
+      requireTransaction(db)
+    },
+    options
+  )
 }
 
 const withQuestionMarks = (statement: string): string => statement.replace(/\$\d/g, '?')
 
 /** SQLite rolls back by itself on some errors, such as a full disk. A handler that catches one must not go on. */
-function requireTransaction (db: SqliteDatabase): void {
+function requireTransaction(db: SqliteDatabase): void {
   if ('isTransaction' in db && db.isTransaction === false)
     throw new Error('the transaction has ended inside the handler; only the store may commit or roll back')
 }
 
 /** SQLite's own wait would block this process, in which another consumer may be holding the lock. */
-async function whenUnlocked (db: SqliteDatabase, statement: string, signal: AbortSignal): Promise<void> {
+async function whenUnlocked(db: SqliteDatabase, statement: string, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + LOCK_MS
   for (;;) {
     signal.throwIfAborted()

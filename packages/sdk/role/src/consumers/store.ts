@@ -42,12 +42,15 @@ export interface Transaction<Sql> {
 
 /** Runs the work in a transaction, and commits unless it throws. The tables exist by then. */
 export type Transact<Sql, Config, View> = <Result>(
-  context: ConsumerContext<Config, View>, work: (transaction: Transaction<Sql>) => Promise<Result>
+  context: ConsumerContext<Config, View>,
+  work: (transaction: Transaction<Sql>) => Promise<Result>
 ) => Promise<Result>
 
 /** Applies one event, inside the transaction that also stores its position. */
 export type EventHandler<Sql, Events extends ConsumedEvents, Config = unknown, View = unknown> = (
-  event: EventOf<Events>, sql: Sql, context: ApplyContext<Config, View>
+  event: EventOf<Events>,
+  sql: Sql,
+  context: ApplyContext<Config, View>
 ) => unknown
 
 export interface StoreOptions<Sql> extends Pick<Consumer, 'from'> {
@@ -64,58 +67,70 @@ export interface StoredConsumer<Sql, Events extends ConsumedEvents, Config, View
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST */
-export function storedConsumer<Sql, Events extends ConsumedEvents, Config, View> (
-  transact: Transact<Sql, Config, View>, events: Events, applyEvent: EventHandler<Sql, Events, Config, View>,
+export function storedConsumer<Sql, Events extends ConsumedEvents, Config, View>(
+  transact: Transact<Sql, Config, View>,
+  events: Events,
+  applyEvent: EventHandler<Sql, Events, Config, View>,
   { from, initialPosition, setup: _setup, ...others }: StoreOptions<Sql>
 ): StoredConsumer<Sql, Events, Config, View> {
   if (typeof applyEvent !== 'function' || Object.keys(others).length > 0)
-    throw new HivemindError(manifestError('consumes: a store takes a handler, and the options setup, from and initialPosition'))
+    throw new HivemindError(
+      manifestError('consumes: a store takes a handler, and the options setup, from and initialPosition')
+    )
   const parts: Consumer<Config, Events, View> = {
-    events, ...from && { from }, recheck: true, startsEmpty: initialPosition === undefined,
+    events,
+    ...(from && { from }),
+    recheck: true,
+    startsEmpty: initialPosition === undefined,
 
-    resume: async context => await transact(context, async transaction => {
-      const { consumer, cluster, lineage, fence } = context
-      const row = await lockRow(transaction, context)
-      if (row === undefined) {
-        const position = initialPosition === undefined ? null : await initialPosition(transaction.sql)
-        if (position === undefined) throw new TypeError('initialPosition must return a position or null')
-        await transaction.run(INSERT, [consumer, cluster.id, lineage, fence, position])
-        return position
-      }
-      if (row.lineage !== lineage || Number(row.fence) !== fence)
-        await transaction.run(TAKE_OVER, [lineage, fence, consumer])
-      return { position: row.position, followUp: row.follow_up }
-    }),
+    resume: async context =>
+      await transact(context, async transaction => {
+        const { consumer, cluster, lineage, fence } = context
+        const row = await lockRow(transaction, context)
+        if (row === undefined) {
+          const position = initialPosition === undefined ? null : await initialPosition(transaction.sql)
+          if (position === undefined) throw new TypeError('initialPosition must return a position or null')
+          await transaction.run(INSERT, [consumer, cluster.id, lineage, fence, position])
+          return position
+        }
+        if (row.lineage !== lineage || Number(row.fence) !== fence)
+          await transaction.run(TAKE_OVER, [lineage, fence, consumer])
+        return { position: row.position, followUp: row.follow_up }
+      }),
 
-    apply: async (batch, context) => await transact(context, async transaction => {
-      requirePrevious(await lockRow(transaction, context), context)
-      let position = context.previous
-      for (const event of batch) {
-        context.signal.throwIfAborted()
-        await applyEvent(event, transaction.sql, context)
-        context.progress()
-        position = event.position
-      }
-      await transaction.run(ADVANCE, [position, await context.flush(), context.consumer])
-    })
+    apply: async (batch, context) =>
+      await transact(context, async transaction => {
+        requirePrevious(await lockRow(transaction, context), context)
+        let position = context.previous
+        for (const event of batch) {
+          context.signal.throwIfAborted()
+          await applyEvent(event, transaction.sql, context)
+          context.progress()
+          position = event.position
+        }
+        await transaction.run(ADVANCE, [position, await context.flush(), context.consumer])
+      })
   }
   return Object.assign(applyEvent.bind(null), parts)
 }
 
 /** @throws {Error} if the row belongs to another cluster or to a later holder */
-async function lockRow (
-  { lock }: Transaction<unknown>, { consumer, cluster, lineage, fence }: ConsumerContext
+async function lockRow(
+  { lock }: Transaction<unknown>,
+  { consumer, cluster, lineage, fence }: ConsumerContext
 ): Promise<Row | undefined> {
-  const row = await lock(SELECT, consumer) as Row | undefined
+  const row = (await lock(SELECT, consumer)) as Row | undefined
   if (row !== undefined && row.cluster !== cluster.id) {
-    throw new Error(`another cluster (${row.cluster}) keeps the position of ${consumer} in this database. ` +
-      `Use a separate database, or delete that row from ${TABLE} if the other cluster is gone`)
+    throw new Error(
+      `another cluster (${row.cluster}) keeps the position of ${consumer} in this database. ` +
+        `Use a separate database, or delete that row from ${TABLE} if the other cluster is gone`
+    )
   }
   if (row?.lineage === lineage && Number(row.fence) > fence) throw new Error('a newer holder has taken over the store')
   return row
 }
 
-function requirePrevious (row: Row | undefined, { previous, lineage }: ApplyContext): void {
+function requirePrevious(row: Row | undefined, { previous, lineage }: ApplyContext): void {
   if (row === undefined || row.position !== previous)
     throw new Error(`the store is at position ${row?.position ?? 'none'}, expected ${previous ?? 'none'}`)
   if (row.lineage !== lineage) throw new Error('a restored copy of this cluster has taken over the store')

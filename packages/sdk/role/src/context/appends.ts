@@ -18,8 +18,8 @@ export interface AppendOptions extends WriteOptions {
 
 /** A `repeated` number was used before, so nothing was appended this time. */
 export type Appended =
-  | { readonly repeated: false, readonly position: LogPosition }
-  | { readonly repeated: true, readonly position?: undefined }
+  | { readonly repeated: false; readonly position: LogPosition }
+  | { readonly repeated: true; readonly position?: undefined }
 
 export interface Appends {
   /**
@@ -28,7 +28,9 @@ export interface Appends {
    * @throws {HivemindError} HIVE_EVENT_INVALID, HIVE_EVENT_FORBIDDEN, HIVE_EVENT_GAP; otherwise as `propose`
    */
   readonly append: <Of extends EventType>(
-    type: Of, payload: NewPayloadOf<Of>, options?: AppendOptions
+    type: Of,
+    payload: NewPayloadOf<Of>,
+    options?: AppendOptions
   ) => Promise<Appended>
   /** The last `sequence` under which the role has appended this type; 0 for none. It needs a quorum. */
   readonly lastSequence: (type: EventType) => Promise<number>
@@ -43,38 +45,36 @@ export const sequenceRequest = z.object({ type: z.string() })
 export const FOLLOW_UP_REQUEST = 'last-follow-up'
 export const followUpRequest = z.object({ consumer: z.string(), after: z.int() })
 
-function requireEventType (given: EventType): EventType {
+function requireEventType(given: EventType): EventType {
   if (isEventType(given)) return given
   throw new TypeError('expected a type of events from defineEvent')
 }
 
 /** @throws {HivemindError} HIVE_EVENT_INVALID with the field */
-export function checkPayload ({ type, schema }: EventType, payload: unknown): void {
+export function checkPayload({ type, schema }: EventType, payload: unknown): void {
   const { error } = schema.safeParse(payload)
   if (error !== undefined) throw new HivemindError(errorFrom('HIVE_EVENT_INVALID', `${type}: ${describeIssue(error)}`))
 }
 
 /** The payload is copied, because the event may wait in a queue while its author goes on changing the object. */
-export function eventFact (of: EventType, payload: unknown): RoleFact {
+export function eventFact(of: EventType, payload: unknown): RoleFact {
   checkPayload(requireEventType(of), payload)
   return { type: 'event-appended', body: { event: of.type, payload: JSON.parse(JSON.stringify(payload)) } }
 }
 
-function numberingOf ({ sequence, ...others }: AppendOptions): Numbering | undefined {
+function numberingOf({ sequence, ...others }: AppendOptions): Numbering | undefined {
   if ('after' in others) throw new TypeError('append: only a consumer can use "after"; other code uses "sequence"')
   if (sequence === undefined) return undefined
   if (Number.isSafeInteger(sequence) && sequence > 0) return { sequence }
   throw new RangeError(`append: expected a sequence number from 1, found ${sequence}`)
 }
 
-export const makeAppends = (
-  proposeAll: ProposeAll, request: SendRequest
-): Appends => ({
-  async append (type, payload, options = {}) {
+export const makeAppends = (proposeAll: ProposeAll, request: SendRequest): Appends => ({
+  async append(type, payload, options = {}) {
     const event: NumberedEvent = { ...eventFact(type, payload), once: numberingOf(options) }
     const [{ position, error } = {}] = await proposeAll([event], options)
     if (position === undefined) throw error
     return 'repeated' in position ? { repeated: true } : { repeated: false, position }
   },
-  lastSequence: async of => await request(SEQUENCE_REQUEST, { type: requireEventType(of).type }) as number
+  lastSequence: async of => (await request(SEQUENCE_REQUEST, { type: requireEventType(of).type })) as number
 })

@@ -80,19 +80,25 @@ const cause = z.string().max(128)
 
 export const membershipRequest = z.discriminatedUnion('event', [
   z.strictObject({
-    event: z.literal('token-created'), cause, ttlMs: z.int().min(1_000).max(TTL_MS_MAX),
+    event: z.literal('token-created'),
+    cause,
+    ttlMs: z.int().min(1_000).max(TTL_MS_MAX),
     tags: z.record(z.string(), z.string())
   }),
   z.strictObject({
-    event: z.literal('member-removed'), cause, member: named(NAMES.reference), reason: z.string().max(512)
+    event: z.literal('member-removed'),
+    cause,
+    member: named(NAMES.reference),
+    reason: z.string().max(512)
   }),
   z.strictObject({ event: z.literal('token-revoked'), cause, id: z.string().max(64) }),
   z.strictObject({ event: z.null(), member: named(NAMES.reference) })
 ])
 export type MembershipRequest = z.output<typeof membershipRequest>
 
-export function makeMembership (
-  { name: role, proposes }: Pick<Manifest, 'name' | 'proposes'>, signal: AbortSignal,
+export function makeMembership(
+  { name: role, proposes }: Pick<Manifest, 'name' | 'proposes'>,
+  signal: AbortSignal,
   request: SendRequest
 ): Membership {
   const send = async (input: MembershipRequest): Promise<unknown> => {
@@ -104,14 +110,14 @@ export function makeMembership (
   }
   return {
     createToken: async ({ ttlMs = TTL_MS, tags = {}, cause } = {}) =>
-      await send({ event: 'token-created', ttlMs, tags: { ...tags }, cause: causeText(cause) ?? '' }) as NewJoinToken,
-    async revokeToken (id, { cause } = {}) {
+      (await send({ event: 'token-created', ttlMs, tags: { ...tags }, cause: causeText(cause) ?? '' })) as NewJoinToken,
+    async revokeToken(id, { cause } = {}) {
       await send({ event: 'token-revoked', id, cause: causeText(cause) ?? '' })
     },
-    async removeNode ({ id }, reason, { cause } = {}) {
+    async removeNode({ id }, reason, { cause } = {}) {
       await send({ event: 'member-removed', member: id, reason: reason.slice(0, 512), cause: causeText(cause) ?? '' })
     },
-    rolesOf: async ({ id }) => await send({ event: null, member: id }) as readonly RoleOnNode[],
-    needsOf: async tags => await request(NEEDS_REQUEST, { ...tags }) as NeedsOfRoles
+    rolesOf: async ({ id }) => (await send({ event: null, member: id })) as readonly RoleOnNode[],
+    needsOf: async tags => (await request(NEEDS_REQUEST, { ...tags })) as NeedsOfRoles
   }
 }

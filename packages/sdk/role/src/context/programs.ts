@@ -44,10 +44,12 @@ const STOP_MS_MAX = 20_000
 /** Programs of one role. */
 export const PROGRAMS_MAX = 16
 
-export const stop = z.strictObject({
-  signal: z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP']).default('SIGTERM'),
-  ms: z.int().min(0).max(STOP_MS_MAX).default(10_000)
-}).prefault({})
+export const stop = z
+  .strictObject({
+    signal: z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP']).default('SIGTERM'),
+    ms: z.int().min(0).max(STOP_MS_MAX).default(10_000)
+  })
+  .prefault({})
 
 /** Reasons of a release that a program can outlive. */
 export const outlives = z.array(z.enum(['updating', 'stopping', 'degraded'])).default([])

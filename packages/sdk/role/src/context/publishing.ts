@@ -14,14 +14,19 @@ import { SERVICE_NAME } from '../state/services.ts'
 export type Broadcast = (topic: string, value: unknown) => Promise<void>
 
 /** @param request - sends the request to the agent */
-export const makeBroadcast = (
-  role: string, topics: readonly string[], signal: AbortSignal, request: (input: unknown) => Promise<unknown>
-): Broadcast => async (topic, value) => {
-  signal.throwIfAborted()
-  if (!topics.includes(topic))
-    throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `${role} does not declare topic ${topic} in "broadcasts"`))
-  await request({ topic, value })
-}
+export const makeBroadcast =
+  (
+    role: string,
+    topics: readonly string[],
+    signal: AbortSignal,
+    request: (input: unknown) => Promise<unknown>
+  ): Broadcast =>
+  async (topic, value) => {
+    signal.throwIfAborted()
+    if (!topics.includes(topic))
+      throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `${role} does not declare topic ${topic} in "broadcasts"`))
+    await request({ topic, value })
+  }
 
 const label = z.string().regex(SERVICE_NAME, 'expected 1 to 63 lower-case letters, digits and dashes')
 
@@ -34,7 +39,10 @@ const servedInstance = z.strictObject({
   /** It gives way while another role of the node has a service of that name, such as one that is registered. */
   yields: z.boolean().optional(),
   /** Its IP address; by default those of the node. */
-  address: z.string().refine(text => isIP(text) !== 0, 'expected an IPv4 or IPv6 address').optional(),
+  address: z
+    .string()
+    .refine(text => isIP(text) !== 0, 'expected an IPv4 or IPv6 address')
+    .optional(),
   protocol: z.enum(['tcp', 'udp']).default('tcp'),
   tags: z.array(label).max(16).default([]),
   /** A program of the role: the instance is in DNS only while it is ONLINE. */
@@ -48,7 +56,7 @@ export type ServedInstance = z.output<typeof servedInstance>
 export const serveRequest = z.strictObject({ service: label, instance: servedInstance.nullable() })
 
 /** Which limit the facts of a topic exceed, or which name is invalid; null for none. */
-export function factProblem (facts: Readonly<Record<string, unknown>>, kiB = 0): string | null {
+export function factProblem(facts: Readonly<Record<string, unknown>>, kiB = 0): string | null {
   const bytesMax = Math.max(kiB * 1_024, LIMITS.feedBytesMax)
   return nameProblem(Object.keys(facts)) ?? limitProblem(facts, bytesMax / LIMITS.feedFactBytes, bytesMax)
 }
@@ -57,14 +65,14 @@ export function factProblem (facts: Readonly<Record<string, unknown>>, kiB = 0):
 export const observationProblem = (seen: Readonly<Record<string, unknown>>): string | null =>
   limitProblem(seen, LIMITS.observationsMax, LIMITS.observationsBytesMax)
 
-function nameProblem (names: readonly string[]): string | null {
+function nameProblem(names: readonly string[]): string | null {
   const { pattern, expected } = NAMES.fact
   const name = names.find(name => !pattern.test(name))
   if (name === undefined) return null
   return `the fact is named ${JSON.stringify(name.slice(0, 80))}, expected ${expected}; no fact was published`
 }
 
-function limitProblem (facts: Readonly<Record<string, unknown>>, countMax: number, bytesMax: number): string | null {
+function limitProblem(facts: Readonly<Record<string, unknown>>, countMax: number, bytesMax: number): string | null {
   const rows = Object.entries(facts).map(([key, value]) => ({
     key,
     bytes: Buffer.byteLength(JSON.stringify(value) ?? '')

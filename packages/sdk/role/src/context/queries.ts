@@ -32,14 +32,14 @@ export const makeSilence =
   (request: SendRequest, signal: AbortSignal): Silence =>
   async ({ id: member }) => {
     signal.throwIfAborted()
-    return await request(SILENCE_REQUEST, { member }) as number | null
+    return (await request(SILENCE_REQUEST, { member })) as number | null
   }
 
 /** Name of the request to the agent, which answers with the addresses of its member. */
 export const ADDRESSES_REQUEST = 'addresses'
 
-export const makeAddresses = (request: SendRequest) =>
-  async (): Promise<readonly string[]> => addressesOf({ addresses: await request(ADDRESSES_REQUEST, null) as string[] })
+export const makeAddresses = (request: SendRequest) => async (): Promise<readonly string[]> =>
+  addressesOf({ addresses: (await request(ADDRESSES_REQUEST, null)) as string[] })
 
 export interface RoleEvent {
   /** Its place in the log. */
@@ -63,15 +63,14 @@ export const HISTORY_BYTES_MAX = 8 * 1024 * 1024
 
 export const eventsRequest = z.strictObject({ event: named(NAMES.event), limit: z.int().min(1).max(1_000) })
 
-export const makeEventHistory = (
-  { name: role, proposes: { events } }: Pick<Manifest, 'name' | 'proposes'>,
-  request: SendRequest
-): EventHistory => async (event, limit) => {
-  if (events.includes(event) || events.includes('*'))
-    return await request(EVENTS_REQUEST, { event, limit }) as readonly RoleEvent[]
-  const message = `role ${role} does not declare ${event} in "proposes.events"`
-  throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', message))
-}
+export const makeEventHistory =
+  ({ name: role, proposes: { events } }: Pick<Manifest, 'name' | 'proposes'>, request: SendRequest): EventHistory =>
+  async (event, limit) => {
+    if (events.includes(event) || events.includes('*'))
+      return (await request(EVENTS_REQUEST, { event, limit })) as readonly RoleEvent[]
+    const message = `role ${role} does not declare ${event} in "proposes.events"`
+    throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', message))
+  }
 
 export interface ClusterProblem extends Omit<Problem, 'afterMs'> {
   /** The role that reports it; empty for a problem that an agent has found. */
@@ -81,7 +80,7 @@ export interface ClusterProblem extends Omit<Problem, 'afterMs'> {
   readonly nodes: readonly string[]
   readonly nodeCount: number
   /** The listed problem from which this one follows. */
-  readonly causedBy?: { readonly role: string, readonly type: string, readonly object: string }
+  readonly causedBy?: { readonly role: string; readonly type: string; readonly object: string }
   /** The cause follows from what the object needs, and not from `dependsOn`. Its mute does not cover this problem. */
   readonly isCauseInferred?: boolean
   /** A muted problem sends no notices. Its severity is `info`, unless it is critical and follows from a drain. */
@@ -124,6 +123,8 @@ export interface ClusterBackup {
 }
 
 export const makeClusterBackup = (request: SendRequest): ClusterBackup => ({
-  save: async file => { await request(BACKUP_REQUESTS.save, file) },
-  recoveryKeys: async () => await request(BACKUP_REQUESTS.recoveryKeys, null) as readonly string[]
+  save: async file => {
+    await request(BACKUP_REQUESTS.save, file)
+  },
+  recoveryKeys: async () => (await request(BACKUP_REQUESTS.recoveryKeys, null)) as readonly string[]
 })

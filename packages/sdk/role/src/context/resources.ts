@@ -28,9 +28,7 @@ export interface UntypedResources {
    *
    * @throws {HivemindError} HIVE_KEY_TAKEN when another resource has the name or one of the keys
    */
-  readonly create: (
-    kind: string, name: string, fields?: NewResource, options?: WriteOptions
-  ) => Promise<ResourceRow>
+  readonly create: (kind: string, name: string, fields?: NewResource, options?: WriteOptions) => Promise<ResourceRow>
   /**
    * Change a resource.
    *
@@ -61,30 +59,35 @@ export type ReadResource = (query: ResourceQuery) => Promise<ResourceRow | null>
 
 const CONFLICTS_MAX = 10
 
-interface Access { readonly propose: Propose, readonly read: ReadResource }
+interface Access {
+  readonly propose: Propose
+  readonly read: ReadResource
+}
 
-export function makeResources (propose: Propose, read: ReadResource): UntypedResources {
+export function makeResources(propose: Propose, read: ReadResource): UntypedResources {
   const access = { propose, read }
   return {
     find: async (kind, name) => await read({ kind, name }),
     create: async (kind, name, fields = {}, options) => await create(access, { kind, name }, fields, options),
-    change: async (
-      resource: Pick<ResourceRow, 'id'>, change: ResourceChange | Revise, options?: WriteOptions
-    ) => typeof change === 'function'
-      ? await revise(access, resource.id, change, options)
-      : await write(access, { ...resource as ResourceRow, ...change }, options),
+    change: async (resource: Pick<ResourceRow, 'id'>, change: ResourceChange | Revise, options?: WriteOptions) =>
+      typeof change === 'function'
+        ? await revise(access, resource.id, change, options)
+        : await write(access, { ...(resource as ResourceRow), ...change }, options),
     remove: async ({ id, version }, options) => {
       try {
         await propose({ type: 'resource-removed', body: { id, from: version } }, options)
       } catch (error) {
-        if (!await isGone(read, id, error)) throw error
+        if (!(await isGone(read, id, error))) throw error
       }
     }
   }
 }
 
-async function create (
-  { propose, read }: Access, named: Pick<ResourceRow, 'kind' | 'name'>, fields: NewResource, options?: WriteOptions
+async function create(
+  { propose, read }: Access,
+  named: Pick<ResourceRow, 'kind' | 'name'>,
+  fields: NewResource,
+  options?: WriteOptions
 ): Promise<ResourceRow> {
   const id = `R${randomBytes(8).toString('hex')}`
   const body = { id, ...named, definition: {}, tags: {}, parent: '', keys: [], ...fields }
@@ -95,11 +98,11 @@ async function create (
     if (found === null || !hasFields(found, fields)) throw error
     return found
   }
-  return await read({ id }) ?? { ...body, version: 1 }
+  return (await read({ id })) ?? { ...body, version: 1 }
 }
 
 /** Change the present resource, again after each conflict. */
-async function revise (access: Access, id: string, change: Revise, options?: WriteOptions): Promise<ResourceRow> {
+async function revise(access: Access, id: string, change: Revise, options?: WriteOptions): Promise<ResourceRow> {
   for (let conflicts = 0; ; conflicts++) {
     const row = await access.read({ id, fresh: conflicts > 0 })
     if (row === null) throw unknownResource(id)
@@ -113,15 +116,15 @@ async function revise (access: Access, id: string, change: Revise, options?: Wri
   }
 }
 
-async function write ({ propose, read }: Access, row: ResourceRow, options?: WriteOptions): Promise<ResourceRow> {
+async function write({ propose, read }: Access, row: ResourceRow, options?: WriteOptions): Promise<ResourceRow> {
   const { id, version: from, name, definition, tags, parent, keys } = row
   const body = { id, from, name, definition, tags, parent, keys }
   try {
     await propose({ type: 'resource-changed', body }, options)
   } catch (error) {
-    throw await isGone(read, id, error) ? unknownResource(id) : error
+    throw (await isGone(read, id, error)) ? unknownResource(id) : error
   }
-  return await read({ id }) ?? { ...row, version: from + 1 }
+  return (await read({ id })) ?? { ...row, version: from + 1 }
 }
 
 const unknownResource = (id: string): HivemindError =>
@@ -130,15 +133,19 @@ const unknownResource = (id: string): HivemindError =>
 /** The log does not know the kind of a resource that is gone, so it may say that the role does not declare it. */
 const isGone = async (read: ReadResource, id: string, error: unknown): Promise<boolean> =>
   (isError(error, 'HIVE_RESOURCE_UNKNOWN') || isError(error, 'HIVE_ROLE_UNDECLARED')) &&
-  await read({ id, fresh: true }) === null
+  (await read({ id, fresh: true })) === null
 
 const isError = (error: unknown, code: string): boolean => error instanceof HivemindError && error.code === code
 
 /** The log adds defaults and unique keys of the kind's schema, and writes keys in their usual spelling. */
-function hasFields (row: ResourceRow, { definition = {}, tags = {}, parent = '', keys = [] }: NewResource): boolean {
+function hasFields(row: ResourceRow, { definition = {}, tags = {}, parent = '', keys = [] }: NewResource): boolean {
   const held = new Set(row.keys.map(usualKey))
-  return contains(row.definition, definition) && contains(row.tags, tags) && row.parent === parent &&
+  return (
+    contains(row.definition, definition) &&
+    contains(row.tags, tags) &&
+    row.parent === parent &&
     keys.every(key => held.has(usualKey(key)))
+  )
 }
 
 const contains = (found: unknown, wanted: unknown): boolean =>

@@ -28,19 +28,19 @@ export interface SecretReader {
 const isPrefix = (declared: string, name: string): boolean =>
   declared.endsWith('*') && name.startsWith(declared.slice(0, -1))
 
-export function makeSecretReader (
+export function makeSecretReader(
   { name: role, secrets = [] }: Pick<Manifest, 'name'> & Partial<Pick<Manifest, 'secrets'>>,
   request: SendRequest
 ): SecretReader {
   const secretBytes = async (name: string): Promise<Buffer> => {
     if (!name.startsWith(`${role}.`) && !secrets.some(one => one === name || isPrefix(one, name)))
       throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', `role ${role} does not declare ${name} in "secrets"`))
-    const { value } = await request(SECRET_REQUEST, { name }) as { readonly value: string }
+    const { value } = (await request(SECRET_REQUEST, { name })) as { readonly value: string }
     return Buffer.from(value, 'base64')
   }
   return {
     secretBytes,
-    async secret (name) {
+    async secret(name) {
       const bytes = await secretBytes(name)
       try {
         return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
@@ -80,8 +80,9 @@ export interface SecretWriter {
 const secretNameProblem = (role: string, name: string): string | null =>
   name.startsWith(`${role}.`) ? null : `role ${role} may only write secrets whose names begin with "${role}."`
 
-export function makeSecretWriter (
-  { name: role }: Pick<Manifest, 'name'>, signal: AbortSignal,
+export function makeSecretWriter(
+  { name: role }: Pick<Manifest, 'name'>,
+  signal: AbortSignal,
   request: SendRequest
 ): SecretWriter {
   const write = async (input: SecretWriteInput): Promise<void> => {

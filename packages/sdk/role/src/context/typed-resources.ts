@@ -18,15 +18,20 @@ export type ChangeOf<Of extends Kind> = Omit<ResourceChange, 'definition'> & { r
 export interface ResourcesOf<Of extends Kind> {
   readonly find: (name: string) => Promise<ResourceOf<Of> | null>
   readonly create: (
-    name: string, fields: Omit<NewResource, 'definition'> & { readonly definition: InputOf<Of> }, options?: WriteOptions
+    name: string,
+    fields: Omit<NewResource, 'definition'> & { readonly definition: InputOf<Of> },
+    options?: WriteOptions
   ) => Promise<ResourceOf<Of>>
   readonly change: {
     (
-      resource: Pick<ResourceRow, 'id'>, change: (present: ResourceOf<Of>) => ChangeOf<Of> | null,
+      resource: Pick<ResourceRow, 'id'>,
+      change: (present: ResourceOf<Of>) => ChangeOf<Of> | null,
       options?: WriteOptions
     ): Promise<ResourceOf<Of>>
     (
-      resource: Pick<ResourceRow, 'id' | 'version'>, change: ChangeOf<Of>, options?: WriteOptions
+      resource: Pick<ResourceRow, 'id' | 'version'>,
+      change: ChangeOf<Of>,
+      options?: WriteOptions
     ): Promise<ResourceOf<Of>>
   }
   readonly remove: UntypedResources['remove']
@@ -41,8 +46,8 @@ type Change = ResourceChange | ((present: ResourceRow) => ResourceChange | null)
 type Target = Pick<ResourceRow, 'id'> & Partial<ResourceRow>
 
 /** @param declared - the kinds whose rows the role sees without their unknown fields */
-export function withKinds (resources: UntypedResources, declared?: ReadonlyMap<string, Kind>): Resources {
-  async function change (resource: Target, given: Change, options?: WriteOptions): Promise<ResourceRow> {
+export function withKinds(resources: UntypedResources, declared?: ReadonlyMap<string, Kind>): Resources {
+  async function change(resource: Target, given: Change, options?: WriteOptions): Promise<ResourceRow> {
     if (typeof given === 'function') return await resources.change(resource, given, options)
     const kind = declared?.get(resource.kind ?? '')
     if (kind === undefined) return await resources.change(resource as ResourceRow, given, options)
@@ -53,11 +58,11 @@ export function withKinds (resources: UntypedResources, declared?: ReadonlyMap<s
 }
 
 const resourcesOf = (resources: UntypedResources, kind: Kind): ResourcesOf<Kind> => ({
-  async find (name) {
+  async find(name) {
     const row = await resources.find(kind.name, name)
     return row === null ? null : typedRow(kind, row)
   },
-  async create (name, fields, options) {
+  async create(name, fields, options) {
     const definition = checked(kind, name, keepUnknown({}, {}, fields.definition))
     return typedRow(kind, await resources.create(kind.name, name, { ...fields, definition }, options))
   },
@@ -66,27 +71,39 @@ const resourcesOf = (resources: UntypedResources, kind: Kind): ResourcesOf<Kind>
   remove: resources.remove
 })
 
-async function changeOfKind (
-  resources: UntypedResources, kind: Kind, resource: Target, change: Change, options?: WriteOptions
+async function changeOfKind(
+  resources: UntypedResources,
+  kind: Kind,
+  resource: Target,
+  change: Change,
+  options?: WriteOptions
 ): Promise<ResourceRow> {
-  const changed = await resources.change(resource, stored => {
-    if (typeof change !== 'function' && stored.version !== resource.version) throw conflict(stored, resource)
-    const { definition: read } = typedRow(kind, stored)
-    // The function gets a row of its own, which it may edit.
-    const fields = typeof change === 'function' ? change(typedRow(kind, stored)) : change
-    if (fields?.definition === undefined) return fields
-    const definition = keepUnknown(stored.definition, read, fields.definition)
-    return { ...fields, definition: checked(kind, stored.name, definition) }
-  }, options)
+  const changed = await resources.change(
+    resource,
+    stored => {
+      if (typeof change !== 'function' && stored.version !== resource.version) throw conflict(stored, resource)
+      const { definition: read } = typedRow(kind, stored)
+      // The function gets a row of its own, which it may edit.
+      const fields = typeof change === 'function' ? change(typedRow(kind, stored)) : change
+      if (fields?.definition === undefined) return fields
+      const definition = keepUnknown(stored.definition, read, fields.definition)
+      return { ...fields, definition: checked(kind, stored.name, definition) }
+    },
+    options
+  )
   return typedRow(kind, changed)
 }
 
-function checked (kind: Kind, name: string, definition: ResourceRow['definition']): ResourceRow['definition'] {
+function checked(kind: Kind, name: string, definition: ResourceRow['definition']): ResourceRow['definition'] {
   const problem = readByKind(kind, definition)
   if (typeof problem !== 'string') return definition
   throw new HivemindError(errorFrom('HIVE_RESOURCE_DEFINITION', `${kind.name}/${name} cannot be written: ${problem}`))
 }
 
-const conflict = ({ kind, name, version }: ResourceRow, based: Target): HivemindError => new HivemindError(errorFrom(
-  'HIVE_RESOURCE_CHANGED', `${kind}/${name} is at version ${version}, and the change is based on ${based.version}`
-))
+const conflict = ({ kind, name, version }: ResourceRow, based: Target): HivemindError =>
+  new HivemindError(
+    errorFrom(
+      'HIVE_RESOURCE_CHANGED',
+      `${kind}/${name} is at version ${version}, and the change is based on ${based.version}`
+    )
+  )

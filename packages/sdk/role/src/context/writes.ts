@@ -27,14 +27,15 @@ export type Propose = (fact: RoleFact, options?: WriteOptions) => Promise<LogPos
 export type SendWrite = (fact: RoleFact, cause: string, reason?: string) => Promise<LogPosition>
 
 /** @param cause - for writes that name none */
-export const makePropose = (send: SendWrite, signal: AbortSignal, cause: string): Propose =>
+export const makePropose =
+  (send: SendWrite, signal: AbortSignal, cause: string): Propose =>
   async (fact, options = {}) => {
     signal.throwIfAborted()
     return await untilAborted(send(fact, causeText(options.cause) ?? cause, reasonText(options.reason)), signal)
   }
 
 /** The cause as an entry contains it. */
-export function causeText (cause: WriteOptions['cause']): string | undefined {
+export function causeText(cause: WriteOptions['cause']): string | undefined {
   if (cause === undefined) return undefined
   if (typeof cause === 'object' && 'removed' in cause) return removalText(cause.removed)
   const index = typeof cause === 'number' ? cause : cause.index
@@ -46,7 +47,7 @@ export function causeText (cause: WriteOptions['cause']): string | undefined {
  * The name may come from user input. If it is too long for an entry, the cause is dropped, so that the write still
  * succeeds.
  */
-function removalText (resource: string): string | undefined {
+function removalText(resource: string): string | undefined {
   const text = `removed ${resource}`
   return Buffer.byteLength(text) > CAUSE_BYTES_MAX ? undefined : text.toWellFormed()
 }
@@ -59,16 +60,18 @@ export const reasonText = (reason: string | undefined): string | undefined =>
   reason ? Buffer.from(reason).toString('utf8', 0, LIMITS.reasonBytesMax - 3) : undefined
 
 /** A role that lost its work must end, and cannot wait for an answer that may take seconds. */
-export async function untilAborted<Value> (work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+export async function untilAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   const aborted = Promise.withResolvers<never>()
   const abort = (): void => aborted.reject(unconfirmed(signal.reason))
   signal.addEventListener('abort', abort)
   try {
     return await Promise.race([work, aborted.promise])
-  } finally { signal.removeEventListener('abort', abort) }
+  } finally {
+    signal.removeEventListener('abort', abort)
+  }
 }
 
-function unconfirmed (reason: unknown): unknown {
+function unconfirmed(reason: unknown): unknown {
   if (!(reason instanceof HivemindError) || reason.code !== 'HIVE_ROLE_REVOKED') return reason
   const message = `${reason.message}, and it is unknown whether its write reached the log`
   return new HivemindError(errorOf('HIVE_ROLE_REVOKED', message, { changed: 'unknown' }))
@@ -76,12 +79,14 @@ function unconfirmed (reason: unknown): unknown {
 
 /** The result of one write. */
 export type WriteResult =
-  | { readonly position: LogPosition, readonly error?: undefined }
-  | { readonly position?: undefined, readonly error: HivemindError }
+  | { readonly position: LogPosition; readonly error?: undefined }
+  | { readonly position?: undefined; readonly error: HivemindError }
 
 /** A fact may have a cause and a reason of its own, instead of those of the options. */
-export type ProposeAll =
-  (facts: ReadonlyArray<RoleFact & WriteOptions>, options?: WriteOptions) => Promise<readonly WriteResult[]>
+export type ProposeAll = (
+  facts: ReadonlyArray<RoleFact & WriteOptions>,
+  options?: WriteOptions
+) => Promise<readonly WriteResult[]>
 
 /** Name of the request to the agent, with the writes of one batch. */
 export const BATCH_REQUEST = 'propose-all'
@@ -93,9 +98,12 @@ type BatchFact = RoleFact & {
   readonly once?: Numbering | undefined
 }
 /** `cause` is for the facts that name none. */
-export interface BatchInput { readonly facts: readonly BatchFact[], readonly cause: string }
+export interface BatchInput {
+  readonly facts: readonly BatchFact[]
+  readonly cause: string
+}
 /** The answer of the agent: for each write its position, or the error. Only a numbered event is `repeated`. */
-export type BatchAnswer = ReadonlyArray<LogPosition & { readonly repeated?: true } | Refusal>
+export type BatchAnswer = ReadonlyArray<(LogPosition & { readonly repeated?: true }) | Refusal>
 
 /**
  * Writes in one request. Every agent handles a batch in one piece, while heartbeats and the renewals of leases wait.
@@ -105,7 +113,7 @@ export const BATCH_MAX = 100
 /** The JSON of a batch stays well below the longest line of a role. */
 const BATCH_CHARACTERS_MAX = 800_000
 
-export function * batchesOf<Fact> (facts: readonly Fact[]): Generator<readonly Fact[], void, void> {
+export function* batchesOf<Fact>(facts: readonly Fact[]): Generator<readonly Fact[], void, void> {
   let [batch, characters]: [Fact[], number] = [[], 0]
   for (const fact of facts) {
     const size = JSON.stringify(fact).length
@@ -125,25 +133,27 @@ export function * batchesOf<Fact> (facts: readonly Fact[]): Generator<readonly F
  * @param cause - for writes that name none
  * @throws when the first batch fails, or the role lost its work
  */
-export const makeProposeAll = (
-  request: SendRequest, signal: AbortSignal, cause: string
-): ProposeAll => async (facts, options = {}) => {
-  const results: WriteResult[] = []
-  const explained = facts.map(fact =>
-    ({ ...fact, cause: causeText(fact.cause), reason: reasonText(fact.reason ?? options.reason) }))
-  for (const batch of batchesOf(explained)) {
-    signal.throwIfAborted()
-    const input: BatchInput = { facts: batch, cause: causeText(options.cause) ?? cause }
-    try {
-      results.push(...(await request(BATCH_REQUEST, input) as BatchAnswer).map(resultOf))
-    } catch (error) {
-      if (results.length === 0 || signal.aborted || !(error instanceof HivemindError)) throw error
-      return [...results, ...facts.slice(results.length).map(() => ({ error }))]
+export const makeProposeAll =
+  (request: SendRequest, signal: AbortSignal, cause: string): ProposeAll =>
+  async (facts, options = {}) => {
+    const results: WriteResult[] = []
+    const explained = facts.map(fact => ({
+      ...fact,
+      cause: causeText(fact.cause),
+      reason: reasonText(fact.reason ?? options.reason)
+    }))
+    for (const batch of batchesOf(explained)) {
+      signal.throwIfAborted()
+      const input: BatchInput = { facts: batch, cause: causeText(options.cause) ?? cause }
+      try {
+        results.push(...((await request(BATCH_REQUEST, input)) as BatchAnswer).map(resultOf))
+      } catch (error) {
+        if (results.length === 0 || signal.aborted || !(error instanceof HivemindError)) throw error
+        return [...results, ...facts.slice(results.length).map(() => ({ error }))]
+      }
     }
+    return results
   }
-  return results
-}
 
-const resultOf = (answer: BatchAnswer[number]): WriteResult => 'code' in answer
-  ? { error: refusalError(answer) }
-  : { position: answer }
+const resultOf = (answer: BatchAnswer[number]): WriteResult =>
+  'code' in answer ? { error: refusalError(answer) } : { position: answer }

@@ -15,10 +15,14 @@ import { TimeZone } from './time-zone.ts'
 const TIMES_MAX = 1_000
 const DAY_MS = 86_400_000
 
-interface Fields { readonly minute: string, readonly hour: string, readonly days: readonly string[] }
+interface Fields {
+  readonly minute: string
+  readonly hour: string
+  readonly days: readonly string[]
+}
 
 /** The fields of an expression. A nickname such as `@daily`, or a date, has none. */
-function fieldsOf (text: string): Fields | null {
+function fieldsOf(text: string): Fields | null {
   const fields = text.trim().split(/\s+/)
   if (fields.length < 5) return null
   const [minute = '', hour = '', dayOfMonth = '', , dayOfWeek = ''] = fields.length === 5 ? fields : fields.slice(1)
@@ -42,7 +46,7 @@ export class Schedule {
   readonly #followsClock: boolean
 
   /** @throws {Error} when the expression or the time zone is invalid */
-  constructor (text: string, zone: string) {
+  constructor(text: string, zone: string) {
     this.#local = new Cron(text, { timezone: 'UTC', paused: true, domAndDow: matchesBothDays(text) })
     this.#zone = new TimeZone(zone)
     const fields = fieldsOf(text)
@@ -50,14 +54,16 @@ export class Schedule {
   }
 
   /** The first time after another one; null when there is none. */
-  nextRun (after: number): WallMs | null {
+  nextRun(after: number): WallMs | null {
     const next = this.#followsClock ? this.#nextByClock(after) : this.#nextNamed(after)
     return next === null ? null : wallMs(next)
   }
 
-  #nextLocal (after: number): number | null { return this.#local.nextRun(new Date(after))?.getTime() ?? null }
+  #nextLocal(after: number): number | null {
+    return this.#local.nextRun(new Date(after))?.getTime() ?? null
+  }
 
-  #nextNamed (after: number): number | null {
+  #nextNamed(after: number): number | null {
     let local = this.#nextLocal(this.#zone.localOf(after))
     while (local !== null) {
       const { at } = this.#zone.instantOf(local)
@@ -67,7 +73,7 @@ export class Schedule {
     return null
   }
 
-  #nextByClock (after: number): number | null {
+  #nextByClock(after: number): number | null {
     const start = this.#zone.localOf(after)
     const change = this.#zone.nextChange(after, after + DAY_MS)
     let local = this.#nextLocal(start)
@@ -88,7 +94,7 @@ export class Schedule {
 }
 
 /** @throws {HivemindError} HIVE_CRON_SCHEDULE when the expression or the time zone is invalid, or it is never due */
-export function parseSchedule (text: string, zone: string): Schedule {
+export function parseSchedule(text: string, zone: string): Schedule {
   let parsed: Schedule
   try {
     parsed = new Schedule(text, zone)
@@ -101,8 +107,11 @@ export function parseSchedule (text: string, zone: string): Schedule {
 }
 
 /** Times after `after` through `through`, ascending. */
-export function timesBetween (
-  schedule: Schedule, after: WallMs, through: number, timesMax = TIMES_MAX
+export function timesBetween(
+  schedule: Schedule,
+  after: WallMs,
+  through: number,
+  timesMax = TIMES_MAX
 ): readonly WallMs[] {
   const times: WallMs[] = []
   for (let at = schedule.nextRun(after); at !== null && at <= through; at = schedule.nextRun(at)) {

@@ -14,19 +14,27 @@ export class TimeZone {
   readonly #offsets = new Map<number, number>()
 
   /** @throws {RangeError} when the zone is unknown */
-  constructor (name: string) {
+  constructor(name: string) {
     this.#format = new Intl.DateTimeFormat('en-US', {
-      timeZone: name, hourCycle: 'h23', year: 'numeric', month: 'numeric', day: 'numeric',
-      hour: 'numeric', minute: 'numeric', second: 'numeric'
+      timeZone: name,
+      hourCycle: 'h23',
+      year: 'numeric',
+      month: 'numeric',
+      day: 'numeric',
+      hour: 'numeric',
+      minute: 'numeric',
+      second: 'numeric'
     })
   }
 
-  localOf (instant: number): number { return instant + this.#offsetAt(instant) }
+  localOf(instant: number): number {
+    return instant + this.#offsetAt(instant)
+  }
 
   /**
    * When a local time comes, the first time if it comes twice. A time that is skipped counts as the end of the gap.
    */
-  instantOf (local: number): { readonly at: number, readonly isSkipped: boolean } {
+  instantOf(local: number): { readonly at: number; readonly isSkipped: boolean } {
     const before = local - this.#offsetAt(local - DAY_MS)
     const after = local - this.#offsetAt(local + DAY_MS)
     for (const at of [Math.min(before, after), Math.max(before, after)])
@@ -35,7 +43,7 @@ export class TimeZone {
   }
 
   /** The first moment after a change of the clocks between two others; null when they have the same offset. */
-  nextChange (from: number, through: number): number | null {
+  nextChange(from: number, through: number): number | null {
     const offset = this.#offsetAt(from)
     if (this.#offsetAt(through) === offset) return null
     let [same, other] = [from, through]
@@ -47,7 +55,7 @@ export class TimeZone {
     return other
   }
 
-  #offsetAt (instant: number): number {
+  #offsetAt(instant: number): number {
     const quarter = Math.floor(instant / QUARTER_MS) * QUARTER_MS
     const known = this.#offsets.get(quarter)
     if (known !== undefined) return known

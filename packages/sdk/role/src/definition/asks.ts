@@ -73,9 +73,15 @@ export const defineAsk = <Schema extends z.ZodType, Config = unknown, View = unk
   input: Schema,
   answer: (input: z.output<Schema>, context: AskContext<Config, View>) => unknown,
   { fromLog = false, local = false, ...options }: AskOptions<z.output<Schema>, NoInfer<View>> = {}
-): CallableAsk<Config, View> => Object.assign(answer.bind(null), {
-  ...options, input, reads: options.reads ?? (fromLog || options.needs === 'viewer'), local, fromLog, answer
-})
+): CallableAsk<Config, View> =>
+  Object.assign(answer.bind(null), {
+    ...options,
+    input,
+    reads: options.reads ?? (fromLog || options.needs === 'viewer'),
+    local,
+    fromLog,
+    answer
+  })
 
 /** What an ask throws when the object that the caller names does not exist, so that its command exits with 5. */
 export const notFound = (message: string): HivemindError =>
@@ -99,8 +105,10 @@ export const incomplete = (message: string): HivemindError =>
  * @param app - undefined for something that belongs to no application
  * @throws {HivemindError} HIVE_ROLE_FORBIDDEN
  */
-export function requireApp (
-  { scope }: Pick<Caller, 'scope'>, app: string | undefined, { isAdminOnly = false } = {}
+export function requireApp(
+  { scope }: Pick<Caller, 'scope'>,
+  app: string | undefined,
+  { isAdminOnly = false } = {}
 ): void {
   if (scope === undefined || (coversApp(scope, app) && !isAdminOnly)) return
   const message = coversApp(scope, app)
@@ -110,9 +118,7 @@ export function requireApp (
 }
 
 /** Handles a broadcast. `from` is the node that sent it, which has signed it. */
-export type Receive<Config, View> = (
-  value: unknown, from: Self, context: Context<Config, View>
-) => Promise<void> | void
+export type Receive<Config, View> = (value: unknown, from: Self, context: Context<Config, View>) => Promise<void> | void
 
 /** The prefix of the asks that deliver broadcasts. The names of a role's own asks cannot begin with a dot. */
 const PREFIX = '.receive-'
@@ -121,21 +127,26 @@ export const receiveAsk = (topic: string): string => PREFIX + topic
 const delivered = z.object({ value: z.unknown(), from: z.object({ id: z.string(), name: z.string() }) })
 
 /** Adds what a role receives to its requests. @throws {HivemindError} HIVE_ROLE_MANIFEST when a topic is invalid */
-export function broadcastsOf<Config, View> (
-  broadcasts: readonly string[], receives: Readonly<Record<string, Receive<Config, View>>>,
+export function broadcastsOf<Config, View>(
+  broadcasts: readonly string[],
+  receives: Readonly<Record<string, Receive<Config, View>>>,
   asks: Readonly<Record<string, Ask>>
-): { readonly broadcasts: readonly string[], readonly asks: Readonly<Record<string, Ask>> } {
+): { readonly broadcasts: readonly string[]; readonly asks: Readonly<Record<string, Ask>> } {
   for (const [field, names] of Object.entries({ broadcasts, receives: Object.keys(receives) })) {
     const invalid = names.find(name => !NAMES.word.pattern.test(name))
     if (invalid === undefined) continue
     throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `${field}: ${invalid} is no topic, ${NAMES.word.expected}`))
   }
-  const received = Object.entries(receives).map(([topic, receive]): [string, Ask] => [receiveAsk(topic), {
-    input: delivered, reads: false,
-    async answer ({ value, from }: z.output<typeof delivered>, context: Context<unknown>) {
-      await receive(value, from, context as Context<Config, View>)
+  const received = Object.entries(receives).map(([topic, receive]): [string, Ask] => [
+    receiveAsk(topic),
+    {
+      input: delivered,
+      reads: false,
+      async answer({ value, from }: z.output<typeof delivered>, context: Context<unknown>) {
+        await receive(value, from, context as Context<Config, View>)
+      }
     }
-  }])
+  ])
   return { broadcasts, asks: { ...asks, ...Object.fromEntries(received) } }
 }
 
@@ -145,4 +156,6 @@ export const namedAsks = (asks: Readonly<Record<string, Ask>>): readonly string[
 
 /** The topics whose broadcasts these asks receive. */
 export const receivedTopics = (asks: Readonly<Record<string, Ask>>): string[] =>
-  Object.keys(asks).filter(name => name.startsWith(PREFIX)).map(name => name.slice(PREFIX.length))
+  Object.keys(asks)
+    .filter(name => name.startsWith(PREFIX))
+    .map(name => name.slice(PREFIX.length))

@@ -32,16 +32,27 @@ const definition = z.strictObject({
    * How fields are given. An option has the name of its field in kebab-case; one whose name ends with a unit, such as
    * `idleSeconds` or `bodyMiB`, loses it and takes `90s` or `1GiB`.
    */
-  options: z.record(field, z.strictObject({
-    /** Another name for the option. */
-    name: z.string().regex(/^[a-z][a-z0-9-]{0,31}$/).optional(),
-    /** One letter for it. */
-    short: z.string().regex(/^[a-gi-npqs-vxz]$/, 'expected a letter that no standard option has').optional(),
-    /** For a list: false if each value is one item, commas included, such as KEY=VALUE. */
-    split: z.literal(false).optional(),
-    /** For a text: the option may be repeated, and its values are joined by this. */
-    join: z.string().min(1).max(8).optional()
-  })).default({}),
+  options: z
+    .record(
+      field,
+      z.strictObject({
+        /** Another name for the option. */
+        name: z
+          .string()
+          .regex(/^[a-z][a-z0-9-]{0,31}$/)
+          .optional(),
+        /** One letter for it. */
+        short: z
+          .string()
+          .regex(/^[a-gi-npqs-vxz]$/, 'expected a letter that no standard option has')
+          .optional(),
+        /** For a list: false if each value is one item, commas included, such as KEY=VALUE. */
+        split: z.literal(false).optional(),
+        /** For a text: the option may be repeated, and its values are joined by this. */
+        join: z.string().min(1).max(8).optional()
+      })
+    )
+    .default({}),
   /** Fields of the answer that are shown as a table. */
   columns: z.array(z.string().min(1).max(64)).max(16).default([]),
   /**
@@ -62,12 +73,14 @@ const definition = z.strictObject({
    * Ask another role next, with the rights of the same caller. Its input is the answer, or the last value of a
    * streamed one, whose texts before it are shown as progress. A field `on` of it names the node, and is left out.
    */
-  next: z.strictObject({
-    role: named(NAMES.role),
-    ask: z.string().min(1).max(64),
-    /** Whether that ask changes nothing, so that read access is enough. */
-    reads: z.boolean().default(false)
-  }).optional(),
+  next: z
+    .strictObject({
+      role: named(NAMES.role),
+      ask: z.string().min(1).max(64),
+      /** Whether that ask changes nothing, so that read access is enough. */
+      reads: z.boolean().default(false)
+    })
+    .optional(),
   /**
    * The answer is a terminal: a stream that begins with `{ id, title }`, and goes on with text, which is shown as it
    * is. What the user types is sent with the ask `input`, as `{ id, text }`, to the node that answers. The stream
@@ -142,48 +155,65 @@ export interface RoleCommand {
   /** Whether it changes the node that is asked, and has no second step. */
   readonly writesNode?: true
   /** The ask of another role that gets the answer as its input. */
-  readonly next?: { readonly role: string, readonly ask: string, readonly reads: boolean }
+  readonly next?: { readonly role: string; readonly ask: string; readonly reads: boolean }
   /** The answer is shown as it is on the user's terminal, and what is typed there is sent with the ask `input`. */
   readonly terminal?: { readonly input: string }
   /** The answer is a program, whose stdin is sent with the ask `input`. */
-  readonly pipe?: { readonly input: string, readonly tunnel?: boolean | undefined }
+  readonly pipe?: { readonly input: string; readonly tunnel?: boolean | undefined }
   /** The query whose lines say why it has failed. */
-  readonly explain?: { readonly role: string, readonly ask: string }
+  readonly explain?: { readonly role: string; readonly ask: string }
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST with the command that is invalid */
 export const readCommands = (
-  commands: Readonly<Record<string, CommandInput>>, asks: Readonly<Record<string, Ask>>
-): readonly RoleCommand[] => Object.entries(commands).map(([name, given]) => {
-  const fail = (problem: string): never => {
-    throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `commands.${name}: ${problem}`))
-  }
-  if (!/^[a-z][a-z0-9-]{0,30}( [a-z][a-z0-9-]{0,30})?$/.test(name))
-    fail('expected one or two words of lower-case letters, digits and dashes')
-  const read = definition.safeParse(given)
-  if (!read.success) return fail(describeIssue(read.error))
-  const { ask: asked = name.replace(' ', '-'), files, paths, options, ...rest } = read.data
-  const ask = asks[asked]
-  if (ask === undefined) return fail(`there is no ask "${asked}"`)
-  const fields = fieldsOf(ask.input).map((one): CommandField => {
-    const { name: option, ...how } = options[one.name] ?? {}
-    const kind = paths.includes(one.name) ? 'path' : files.includes(one.name) ? 'file' : one.kind
-    return withoutUndefined({ ...one, ...how, option, kind })
+  commands: Readonly<Record<string, CommandInput>>,
+  asks: Readonly<Record<string, Ask>>
+): readonly RoleCommand[] =>
+  Object.entries(commands).map(([name, given]) => {
+    const fail = (problem: string): never => {
+      throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `commands.${name}: ${problem}`))
+    }
+    if (!/^[a-z][a-z0-9-]{0,30}( [a-z][a-z0-9-]{0,30})?$/.test(name))
+      fail('expected one or two words of lower-case letters, digits and dashes')
+    const read = definition.safeParse(given)
+    if (!read.success) return fail(describeIssue(read.error))
+    const { ask: asked = name.replace(' ', '-'), files, paths, options, ...rest } = read.data
+    const ask = asks[asked]
+    if (ask === undefined) return fail(`there is no ask "${asked}"`)
+    const fields = fieldsOf(ask.input).map((one): CommandField => {
+      const { name: option, ...how } = options[one.name] ?? {}
+      const kind = paths.includes(one.name) ? 'path' : files.includes(one.name) ? 'file' : one.kind
+      return withoutUndefined({ ...one, ...how, option, kind })
+    })
+    const unknown = [...rest.arguments, ...files, ...paths, ...Object.keys(options)].find(
+      given => !fields.some(one => one.name === given)
+    )
+    if (unknown !== undefined) fail(`the input of ${asked} has no field "${unknown}"`)
+    const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
+    if (taken !== undefined) fail(`--${taken} is an option of every command`)
+    if (ask.announces === true && ask.dryRun !== true) fail(`${asked} has announces, and so needs dryRun`)
+    const [dryRun, announces, fromLog, readsNode] = [
+      ask.dryRun,
+      ask.announces,
+      ask.fromLog,
+      ask.reads && ask.local
+    ].map(flag => flag === true || undefined)
+    const writesNode = (ask.local === true && !ask.reads && rest.next === undefined) || undefined
+    const permission = permissionOf(ask)
+    return withoutUndefined({
+      name,
+      ask: asked,
+      reads: ask.reads,
+      permission,
+      fields,
+      ...rest,
+      dryRun,
+      announces,
+      fromLog,
+      readsNode,
+      writesNode
+    })
   })
-  const unknown = [...rest.arguments, ...files, ...paths, ...Object.keys(options)]
-    .find(given => !fields.some(one => one.name === given))
-  if (unknown !== undefined) fail(`the input of ${asked} has no field "${unknown}"`)
-  const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
-  if (taken !== undefined) fail(`--${taken} is an option of every command`)
-  if (ask.announces === true && ask.dryRun !== true) fail(`${asked} has announces, and so needs dryRun`)
-  const [dryRun, announces, fromLog, readsNode] = [ask.dryRun, ask.announces, ask.fromLog, ask.reads && ask.local]
-    .map(flag => flag === true || undefined)
-  const writesNode = (ask.local === true && !ask.reads && rest.next === undefined) || undefined
-  const permission = permissionOf(ask)
-  return withoutUndefined({
-    name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, announces, fromLog, readsNode, writesNode
-  })
-})
 
 type Defined<Value> = { [Name in keyof Value]: Exclude<Value[Name], undefined> }
 
@@ -191,14 +221,17 @@ const withoutUndefined = <Value extends object>(value: Value): Defined<Value> =>
   Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)) as Defined<Value>
 
 /** Why a role cannot add its commands; null when it can. */
-export function commandNameProblem (
-  { commands = [], manifest: { name: role } }: Pick<Role, 'commands' | 'manifest'>
-): string | null {
-  const firstWords = commands.map(({ name }) => name.includes(' ') ? name.slice(0, name.indexOf(' ')) : role)
+export function commandNameProblem({
+  commands = [],
+  manifest: { name: role }
+}: Pick<Role, 'commands' | 'manifest'>): string | null {
+  const firstWords = commands.map(({ name }) => (name.includes(' ') ? name.slice(0, name.indexOf(' ')) : role))
   const taken = firstWords.find(word => BUILT_IN_COMMANDS.includes(word))
   if (taken === undefined) return null
-  return `role ${role} defines commands, but "hivemind ${taken}" is built in: ` +
+  return (
+    `role ${role} defines commands, but "hivemind ${taken}" is built in: ` +
     `give ${taken === role ? 'the role' : 'them'} another name`
+  )
 }
 
 interface Property {
@@ -210,18 +243,22 @@ interface Property {
   readonly additionalProperties?: Property | boolean
 }
 
-function fieldsOf (input: z.ZodType): readonly CommandField[] {
+function fieldsOf(input: z.ZodType): readonly CommandField[] {
   const schema = z.toJSONSchema(input, { io: 'input', unrepresentable: 'any' }) as {
-    readonly properties?: Readonly<Record<string, Property>>, readonly required?: readonly string[]
+    readonly properties?: Readonly<Record<string, Property>>
+    readonly required?: readonly string[]
   }
   return Object.entries(schema.properties ?? {}).map(([name, property]) => {
     const { description: about = '', default: standard } = property
     return {
-      name, about, kind: kindOf(property), required: schema.required?.includes(name) === true,
-      ...isPairs(property) ? { pairs: true as const } : {},
-      ...property.type === 'array' && kindOf(property.items ?? {}) === 'number' ? { numbers: true as const } : {},
-      ...property.enum === undefined ? {} : { choices: property.enum.map(String) },
-      ...standard === undefined ? {} : { default: typeof standard === 'string' ? standard : JSON.stringify(standard) }
+      name,
+      about,
+      kind: kindOf(property),
+      required: schema.required?.includes(name) === true,
+      ...(isPairs(property) ? { pairs: true as const } : {}),
+      ...(property.type === 'array' && kindOf(property.items ?? {}) === 'number' ? { numbers: true as const } : {}),
+      ...(property.enum === undefined ? {} : { choices: property.enum.map(String) }),
+      ...(standard === undefined ? {} : { default: typeof standard === 'string' ? standard : JSON.stringify(standard) })
     }
   })
 }
@@ -229,7 +266,7 @@ function fieldsOf (input: z.ZodType): readonly CommandField[] {
 const isPairs = ({ type, additionalProperties: values }: Property): boolean =>
   type === 'object' && typeof values === 'object' && values.type === 'string'
 
-function kindOf ({ type, items }: Property): CommandField['kind'] {
+function kindOf({ type, items }: Property): CommandField['kind'] {
   if (type === 'boolean') return 'flag'
   if (type === 'integer' || type === 'number') return 'number'
   if (type === 'array' && items?.type === 'string') return 'list'

@@ -26,9 +26,10 @@ export type ConsumedEvents = readonly EventType[] | EventSchemas
 type EventOfType<Of> = Of extends EventType ? LoggedEvent<Of['type'], PayloadOf<Of>> : never
 
 /** One of the events of a consumer. Its `type` tells the type of its payload. */
-export type EventOf<Events> = Events extends ReadonlyArray<infer Of>
-  ? EventOfType<Of>
-  : { [Type in keyof Events & string]: LoggedEvent<Type, z.output<Events[Type]>> }[keyof Events & string]
+export type EventOf<Events> =
+  Events extends ReadonlyArray<infer Of>
+    ? EventOfType<Of>
+    : { [Type in keyof Events & string]: LoggedEvent<Type, z.output<Events[Type]>> }[keyof Events & string]
 
 export interface ConsumerContext<Config = unknown, View = unknown> extends Context<Config, View> {
   /** Changes with each restore or recovery. Fences can go backwards then, so compare them only within one lineage. */
@@ -38,7 +39,9 @@ export interface ConsumerContext<Config = unknown, View = unknown> extends Conte
 }
 
 export type QueueFollowUp = <Of extends EventType>(
-  type: Of, payload: NewPayloadOf<Of>, options: { readonly after: LoggedEvent }
+  type: Of,
+  payload: NewPayloadOf<Of>,
+  options: { readonly after: LoggedEvent }
 ) => void
 
 export interface ApplyContext<Config = unknown, View = unknown> extends ConsumerContext<Config, View> {
@@ -58,7 +61,7 @@ export interface ApplyContext<Config = unknown, View = unknown> extends Consumer
 }
 
 /** The position of the last event in a store, or null if it has none; with follow-ups, also what `flush` returned. */
-export type Stored = string | null | { readonly position: string | null, readonly followUp: string | null }
+export type Stored = string | null | { readonly position: string | null; readonly followUp: string | null }
 
 export interface Consumer<Config = unknown, Events = EventSchemas, View = unknown> {
   readonly events: Events & NoInfer<ConsumedEvents>
@@ -75,7 +78,8 @@ export interface Consumer<Config = unknown, Events = EventSchemas, View = unknow
   readonly startsEmpty?: boolean
   /** Apply one or more events, in the order of the log. If it throws, they are delivered again. */
   readonly apply: (
-    events: readonly [EventOf<Events>, ...Array<EventOf<Events>>], context: ApplyContext<Config, View>
+    events: readonly [EventOf<Events>, ...Array<EventOf<Events>>],
+    context: ApplyContext<Config, View>
   ) => unknown
 }
 
@@ -85,11 +89,13 @@ export type GivenConsumers = Readonly<Record<string, Omit<Consumer, 'events'> & 
 
 /** Give each consumer its schemas by type. `manifestConsumers` reports whatever else a list may contain. */
 export const withSchemas = (given: GivenConsumers): Consumers =>
-  Object.fromEntries(Object.entries(given).map(([name, consumer]) => {
-    const listed: unknown = consumer?.events
-    if (!Array.isArray(listed)) return [name, consumer as Consumer]
-    return [name, { ...consumer, events: Object.fromEntries(listed.map(one => [one?.type, one?.schema])) }]
-  }))
+  Object.fromEntries(
+    Object.entries(given).map(([name, consumer]) => {
+      const listed: unknown = consumer?.events
+      if (!Array.isArray(listed)) return [name, consumer as Consumer]
+      return [name, { ...consumer, events: Object.fromEntries(listed.map(one => [one?.type, one?.schema])) }]
+    })
+  )
 
 /**
  * The consumers as the manifest has them. Agents up to 0.1.5 refuse a manifest with this field, which keeps them from
@@ -97,16 +103,21 @@ export const withSchemas = (given: GivenConsumers): Consumers =>
  *
  * @throws {HivemindError} HIVE_ROLE_MANIFEST with the name of the invalid field
  */
-export function manifestConsumers (
-  consumers: Consumers, { holders, degraded }: Pick<ManifestInput, 'holders' | 'degraded'>
+export function manifestConsumers(
+  consumers: Consumers,
+  { holders, degraded }: Pick<ManifestInput, 'holders' | 'degraded'>
 ): Pick<ManifestInput, 'consumes'> {
   const consumes = Object.entries(consumers).map(([name, consumer]) => {
     const problem = consumerProblem(Object(consumer))
     if (problem !== null) throw new HivemindError(manifestError(`consumes.${name}.${problem}`))
     const { events, from = 'now' as const, resume, recheck, startsEmpty } = consumer
     return {
-      name, events: Object.keys(events), from, resumes: resume !== undefined,
-      ...recheck && { rechecks: recheck }, ...startsEmpty !== undefined && { startsEmpty }
+      name,
+      events: Object.keys(events),
+      from,
+      resumes: resume !== undefined,
+      ...(recheck && { rechecks: recheck }),
+      ...(startsEmpty !== undefined && { startsEmpty })
     }
   })
   if (consumes.length === 0) return {}
@@ -118,7 +129,7 @@ export function manifestConsumers (
   return { consumes }
 }
 
-function consumerProblem (consumer: Consumer): string | null {
+function consumerProblem(consumer: Consumer): string | null {
   const { events, from: _from, startsEmpty: _startsEmpty, resume, recheck, apply, ...others } = consumer
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) return `${unknown}: expected only events, from, resume, recheck and apply`

@@ -8,7 +8,13 @@ import type { EventType } from '../kinds/event-type.ts'
 import type { Kind } from '../kinds/kind.ts'
 import type { WatchedRow } from '../kinds/typed-rows.ts'
 import {
-  describeIssue, type Manifest, type ManifestInput, manifestError, type PublishedTopics, readManifest, topicsOf
+  describeIssue,
+  type Manifest,
+  type ManifestInput,
+  manifestError,
+  type PublishedTopics,
+  readManifest,
+  topicsOf
 } from '../manifest/manifest.ts'
 import type { RolePort, SystemPackages } from '../manifest/node-needs.ts'
 import { permissionProblem } from '../manifest/permissions.ts'
@@ -21,13 +27,27 @@ import type { StateTracker } from '../state/state-tracker.ts'
 import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
 import {
-  type Consumer, type Consumers, type EventSchemas, type GivenConsumers, manifestConsumers,
+  type Consumer,
+  type Consumers,
+  type EventSchemas,
+  type GivenConsumers,
+  manifestConsumers,
   withSchemas
 } from './consumers.ts'
 import { manifestEvents, typedEvents } from './events.ts'
 import {
-  type Action, type AnyAction, manifestAction, type Release, type ReleaseDetails, type ReleaseReason,
-  type ResourceVerdict, type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
+  type Action,
+  type AnyAction,
+  manifestAction,
+  type Release,
+  type ReleaseDetails,
+  type ReleaseReason,
+  type ResourceVerdict,
+  type ResourceWrite,
+  releaseOf,
+  runAction,
+  type Sleep,
+  sleepOf
 } from './hooks.ts'
 import { checkingKinds, type KindParts, manifestKinds, stateReader, typedKinds } from './kinds.ts'
 import { type Losses, lossesAsk } from './losses.ts'
@@ -55,19 +75,24 @@ export interface Sample {
   readonly secrets?: Readonly<Record<string, string | Uint8Array>>
   readonly state: Partial<Omit<RoleState, 'self'>>
   /** Events for its consumers. They are really applied, so `config` must name an empty store for tests. */
-  readonly events?: ReadonlyArray<{ readonly type: string, readonly payload: unknown }>
+  readonly events?: ReadonlyArray<{ readonly type: string; readonly payload: unknown }>
 }
 
 type Collector<Config, View, Item> = (context: Context<Config, View>) => Promise<readonly Item[]> | readonly Item[]
 
 type PlainParts = Omit<
-  ManifestInput, 'actions' | 'consumes' | 'events' | 'sdk' | 'processes' | 'publishes' | 'feedKiB' | keyof KindParts
+  ManifestInput,
+  'actions' | 'consumes' | 'events' | 'sdk' | 'processes' | 'publishes' | 'feedKiB' | keyof KindParts
 >
 
 export interface RoleDefinition<
-  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
-  Events extends EventsByConsumer = SchemasByConsumer, Watched extends Kind | string = string
-> extends PlainParts, KindParts<Watched> {
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>,
+  View,
+  Actions extends Inputs = Inputs,
+  Events extends EventsByConsumer = SchemasByConsumer,
+  Watched extends Kind | string = string
+> extends PlainParts,
+    KindParts<Watched> {
   /** Schema of its configuration. A field without a default must be set when the role is enabled. */
   readonly config?: Schema
   /**
@@ -78,7 +103,8 @@ export interface RoleDefinition<
    * @returns what is wrong and how to correct it, or null
    */
   readonly checkConfig?: (
-    config: z.output<Schema>, node: ConfigCheck<z.output<Schema>>
+    config: z.output<Schema>,
+    node: ConfigCheck<z.output<Schema>>
   ) => Promise<string | null> | string | null
   /** More settings for a cluster that enables the role for the first time. Others keep the defaults of the schema. */
   readonly initialConfig?: (config: z.output<Schema>) => Readonly<Record<string, unknown>>
@@ -88,7 +114,10 @@ export interface RoleDefinition<
    * @param view - the present view, to compare it with others
    */
   readonly checkResource?: (
-    resource: WatchedRow<Watched>, view: NoInfer<View>, config: z.output<Schema>, write: ResourceWrite
+    resource: WatchedRow<Watched>,
+    view: NoInfer<View>,
+    config: z.output<Schema>,
+    write: ResourceWrite
   ) => ResourceVerdict
   /** Say what a change would take away, given the present view and settings. It must be pure; viewers can ask it. */
   readonly losses?: Losses<z.output<Schema>, NoInfer<View>>
@@ -105,7 +134,9 @@ export interface RoleDefinition<
    * the role, or none.
    */
   readonly release?: (
-    reason: ReleaseReason, context: Context<z.output<Schema>, NoInfer<View>>, details: ReleaseDetails
+    reason: ReleaseReason,
+    context: Context<z.output<Schema>, NoInfer<View>>,
+    details: ReleaseDetails
   ) => Promise<void> | void
   /**
    * Time limit of `release`, 5,000 by default and at most 20,000. Then its signal is aborted and the process killed.
@@ -132,9 +163,7 @@ export interface RoleDefinition<
   /** Whether work that `reconcile` has left for later, such as a delayed reload, is not done. Commands wait for it. */
   readonly pending?: () => boolean
   /** Health check, run every ten seconds. @returns a problem, or null */
-  readonly health?: (
-    context: Context<z.output<Schema>, NoInfer<View>>
-  ) => Promise<string | null> | string | null
+  readonly health?: (context: Context<z.output<Schema>, NoInfer<View>>) => Promise<string | null> | string | null
   /**
    * All that is wrong now with what it manages. It is called every five seconds, and must return within two. A problem
    * is shown when it has lasted ten seconds.
@@ -182,8 +211,11 @@ export interface RoleDefinition<
 
 /** A role with a large state: instead of `select`, a tracker gets the changes, so that each costs what it touches. */
 export interface TrackingRoleDefinition<
-  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
-  Events extends EventsByConsumer = SchemasByConsumer, Watched extends Kind | string = string
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>,
+  View,
+  Actions extends Inputs = Inputs,
+  Events extends EventsByConsumer = SchemasByConsumer,
+  Watched extends Kind | string = string
 > extends Omit<RoleDefinition<Schema, View, Actions, Events, Watched>, 'select'> {
   readonly track: (config: z.output<Schema>) => StateTracker<View>
   readonly select?: undefined
@@ -199,7 +231,10 @@ export interface Role {
   readonly checkConfig?: (config: unknown, node: ConfigCheck<unknown>) => Promise<string | null>
   readonly initialConfig?: (config: unknown) => Readonly<Record<string, unknown>>
   readonly checkResource?: (
-    resource: ResourceRow, view: unknown, config: unknown, write?: ResourceWrite
+    resource: ResourceRow,
+    view: unknown,
+    config: unknown,
+    write?: ResourceWrite
   ) => ResourceVerdict
   readonly losses?: Losses
   readonly select: (state: RoleState, config: unknown) => unknown
@@ -253,20 +288,53 @@ const MARK = 'hivemind-role/1'
  * @throws {HivemindError} HIVE_ROLE_MANIFEST with the name of the invalid field
  */
 export function defineRole<
-  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Record<never, never>,
-  Events extends EventsByConsumer = Record<never, never>, const Watched extends Kind | string = string
-> (
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>,
+  View,
+  Actions extends Inputs = Record<never, never>,
+  Events extends EventsByConsumer = Record<never, never>,
+  const Watched extends Kind | string = string
+>(
   definition:
     | RoleDefinition<Schema, View, Actions, Events, Watched>
     | TrackingRoleDefinition<Schema, View, Actions, Events, Watched>
 ): Role & { readonly mark: typeof MARK } {
   checkDefinition(definition)
   const {
-    config: schema = z.object({}), checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health,
-    asks = {}, events = [],
-    commands = {}, samples = [{ state: {} }], actions, processes = {}, release, releaseMs, every = {},
-    schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ports, sleep, pending, endsChildren, stallMs, losses, consumes, ...rest
+    config: schema = z.object({}),
+    checkConfig,
+    checkResource,
+    initialConfig,
+    select,
+    track,
+    reconcile,
+    ready,
+    health,
+    asks = {},
+    events = [],
+    commands = {},
+    samples = [{ state: {} }],
+    actions,
+    processes = {},
+    release,
+    releaseMs,
+    every = {},
+    schedules = {},
+    memoryMiB,
+    nice,
+    publishes,
+    broadcasts = [],
+    receives = {},
+    systemPackages = {},
+    problems,
+    metrics,
+    ports,
+    sleep,
+    pending,
+    endsChildren,
+    stallMs,
+    losses,
+    consumes,
+    ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -275,9 +343,13 @@ export function defineRole<
   const eventTypes = typedEvents({ ...definition, consumes: givenConsumers })
   const plain = withLastRuns({ ...rest, ...manifestKinds(rest) }, schedules)
   const manifest = readManifest({
-    ...plain, ...manifestEvents(eventTypes, events, plain.proposes), ...topicsOf(publishes),
-    actions: [...actionsByName].map(manifestAction), processes: templates, ...manifestConsumers(consumers, rest),
-    ...(eventTypes.size > 0 || needsLaterSdk(definition, consumers)) && { sdk: '0.1.7' }
+    ...plain,
+    ...manifestEvents(eventTypes, events, plain.proposes),
+    ...topicsOf(publishes),
+    actions: [...actionsByName].map(manifestAction),
+    processes: templates,
+    ...manifestConsumers(consumers, rest),
+    ...((eventTypes.size > 0 || needsLaterSdk(definition, consumers)) && { sdk: '0.1.7' })
   })
   if ('code' in manifest) throw new HivemindError(manifest)
   type Config = z.output<Schema>
@@ -289,61 +361,89 @@ export function defineRole<
   const ownAsks = lossesAsk(checks, schema, defaultsOf(manifest.kinds))
   const stores = Object.values(consumers).filter(({ recheck }) => recheck)
   return {
-    mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics, ports, consumers,
-    typedKinds: kinds, typedEvents: eventTypes, commands: readCommands(commands, asks as Role['asks']),
-    ...broadcastsOf(broadcasts, receives, { ...asks as Role['asks'], ...ownAsks }),
-    readConfig (raw) {
+    mark: MARK,
+    manifest,
+    samples,
+    systemPackages,
+    configSchema: schema,
+    problems,
+    metrics,
+    ports,
+    consumers,
+    typedKinds: kinds,
+    typedEvents: eventTypes,
+    commands: readCommands(commands, asks as Role['asks']),
+    ...broadcastsOf(broadcasts, receives, { ...(asks as Role['asks']), ...ownAsks }),
+    readConfig(raw) {
       const read = schema.safeParse(raw)
       if (read.success) return { config: read.data }
       return { refusal: errorOf('HIVE_ROLE_CONFIG', `${manifest.name}: ${describeIssue(read.error)}`) }
     },
     ...checks,
     select: (state, config) => select?.(readState(state), config as Config) ?? null,
-    ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
-    reconcile: async (view, context) => { await reconcile?.(view as View, context as Given) },
-    ready: async context => ready === undefined || await ready(context as Given),
-    ...pending !== undefined && { pending }, ...endsChildren === true && { endsChildren }, ...stallLimitOf(stallMs),
+    ...(track === undefined ? {} : { track: (config: unknown) => track(config as Config) }),
+    reconcile: async (view, context) => {
+      await reconcile?.(view as View, context as Given)
+    },
+    ready: async context => ready === undefined || (await ready(context as Given)),
+    ...(pending !== undefined && { pending }),
+    ...(endsChildren === true && { endsChildren }),
+    ...stallLimitOf(stallMs),
     health: health === undefined ? null : async context => await health(context as Given),
-    ...releaseOf(release, releaseMs), timedWork: timedWorkOf(every, schedules), limits: limitsOf({ memoryMiB, nice }),
-    ...programs, ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health, stores }),
+    ...releaseOf(release, releaseMs),
+    timedWork: timedWorkOf(every, schedules),
+    limits: limitsOf({ memoryMiB, nice }),
+    ...programs,
+    ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health, stores }),
     act: async (name, input, context) => await runAction(actionsByName.get(name), name, input, context)
   }
 }
 
 /** Whether a definition has or lacks something that the SDK of 0.1.6 would refuse. */
-function needsLaterSdk ({ config, select, track, reconcile, events }: Parts, consumers: Consumers): boolean {
-  return [config, track ?? select, reconcile].includes(undefined) || events !== undefined ||
+function needsLaterSdk({ config, select, track, reconcile, events }: Parts, consumers: Consumers): boolean {
+  return (
+    [config, track ?? select, reconcile].includes(undefined) ||
+    events !== undefined ||
     Object.values(consumers).some(one => 'recheck' in one || Object.keys(one.events).some(isNodeEventType))
+  )
 }
 
 /** Schedules that catch up write when they ran last, unless each node remembers it for itself. */
-function withLastRuns<Input extends Pick<ManifestInput, 'holders' | 'proposes'>> (
-  input: Input, schedules: Readonly<Record<string, { readonly catchUp?: boolean }>>
+function withLastRuns<Input extends Pick<ManifestInput, 'holders' | 'proposes'>>(
+  input: Input,
+  schedules: Readonly<Record<string, { readonly catchUp?: boolean }>>
 ): Input {
   const { holders, proposes = {} } = input
   if (holders === 'every' || !Object.values(schedules).some(({ catchUp }) => catchUp)) return input
-  return { ...input, proposes: { ...proposes, resources: [...proposes.resources ?? [], LAST_RUN_KIND] } }
+  return { ...input, proposes: { ...proposes, resources: [...(proposes.resources ?? []), LAST_RUN_KIND] } }
 }
 
 type Checks = Pick<Role, 'checkConfig' | 'checkResource' | 'initialConfig' | 'losses'>
 
 /** The runner passes the settings and the view that the role made itself. */
-const checksOf = (
-  { checkConfig, checkResource, initialConfig, losses }: Readonly<Record<keyof Checks, unknown>>
-): Checks => ({
-  ...checkConfig === undefined ? {} : {
-    checkConfig: async (config, node) => await (checkConfig as NonNullable<Checks['checkConfig']>)(config, node)
-  },
-  ...checkResource === undefined ? {} : {
-    checkResource: (resource, view, config, write = {}) =>
-      (checkResource as NonNullable<Checks['checkResource']>)(resource, view, config, write)
-  },
-  ...losses === undefined ? {} : { losses: losses as Losses },
-  ...initialConfig === undefined ? {} : { initialConfig: initialConfig as NonNullable<Checks['initialConfig']> }
+const checksOf = ({
+  checkConfig,
+  checkResource,
+  initialConfig,
+  losses
+}: Readonly<Record<keyof Checks, unknown>>): Checks => ({
+  ...(checkConfig === undefined
+    ? {}
+    : {
+        checkConfig: async (config, node) => await (checkConfig as NonNullable<Checks['checkConfig']>)(config, node)
+      }),
+  ...(checkResource === undefined
+    ? {}
+    : {
+        checkResource: (resource, view, config, write = {}) =>
+          (checkResource as NonNullable<Checks['checkResource']>)(resource, view, config, write)
+      }),
+  ...(losses === undefined ? {} : { losses: losses as Losses }),
+  ...(initialConfig === undefined ? {} : { initialConfig: initialConfig as NonNullable<Checks['initialConfig']> })
 })
 
 /** Find the role that a module exports under any name. @returns HIVE_ROLE_LOAD when there is none, or several */
-export function roleIn (module: object, where: string): Role | ErrorDetails {
+export function roleIn(module: object, where: string): Role | ErrorDetails {
   const found = [...new Set(Object.values(module))].filter(isRole)
   const [role] = found
   if (role !== undefined && found.length === 1) return role
@@ -364,12 +464,12 @@ interface Parts {
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST with the field that is missing or of another type */
-function checkDefinition (definition: Parts | undefined): void {
+function checkDefinition(definition: Parts | undefined): void {
   const problem = problemOf(definition ?? {})
   if (problem !== null) throw new HivemindError(manifestError(problem))
 }
 
-function problemOf ({ config, select, track, reconcile, watches, asks = {} }: Parts): string | null {
+function problemOf({ config, select, track, reconcile, watches, asks = {} }: Parts): string | null {
   if (config !== undefined && typeof Object(config).safeParse !== 'function')
     return 'config: expected a zod schema, such as z.object({ port: z.int() })'
   if (reconcile !== undefined && typeof reconcile !== 'function') return 'reconcile: expected a function'

@@ -12,7 +12,7 @@ interface EventParts {
 }
 
 /** All types that a role names, by their name. @throws {HivemindError} HIVE_ROLE_MANIFEST */
-export function typedEvents ({ events = [], proposes, consumes }: EventParts): ReadonlyMap<string, EventType> {
+export function typedEvents({ events = [], proposes, consumes }: EventParts): ReadonlyMap<string, EventType> {
   if (!Array.isArray(events) || !events.every(isEventType))
     throw new HivemindError(manifestError('events: expected a list from defineEvent'))
   const written: readonly unknown[] = [proposes?.events, events].flat()
@@ -24,14 +24,19 @@ export function typedEvents ({ events = [], proposes, consumes }: EventParts): R
 }
 
 /** A role may append the types that it declares. @throws {HivemindError} HIVE_ROLE_MANIFEST */
-export function manifestEvents (
-  named: ReadonlyMap<string, EventType>, declared: readonly EventType[], proposes: ManifestInput['proposes'] = {}
+export function manifestEvents(
+  named: ReadonlyMap<string, EventType>,
+  declared: readonly EventType[],
+  proposes: ManifestInput['proposes'] = {}
 ): Pick<ManifestInput, 'events' | 'proposes'> {
   const { events: listed = [] } = proposes
   if (named.size === 0 || !Array.isArray(listed)) return {}
-  const declares = declared.map(one =>
-    ({ type: one.type, schema: eventSchemaOf(one), ...one.needs !== undefined && { needs: one.needs } }))
+  const declares = declared.map(one => ({
+    type: one.type,
+    schema: eventSchemaOf(one),
+    ...(one.needs !== undefined && { needs: one.needs })
+  }))
   const imports = [...named.keys()].filter(type => !isNodeEventType(type) && !declared.some(one => one.type === type))
-  const appended = new Set([...listed, ...declared].map(one => isEventType(one) ? one.type : one))
+  const appended = new Set([...listed, ...declared].map(one => (isEventType(one) ? one.type : one)))
   return { events: { declares, imports }, proposes: { ...proposes, events: [...appended] } }
 }

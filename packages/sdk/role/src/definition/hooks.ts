@@ -23,18 +23,22 @@ export interface Action<Config, Input extends z.ZodType<Readonly<Record<string, 
    */
   readonly needs?: 'operator' | 'admin'
   /** @returns the result for the ledger: at most 1 KiB of JSON. @throws when the action failed */
-  run (input: z.output<Input>, context: ActionContext<Config, View>): unknown
+  run(input: z.output<Input>, context: ActionContext<Config, View>): unknown
 }
 
 export type AnyAction = Action<never, z.ZodType<Readonly<Record<string, unknown>>>>
 
 type ManifestAction = Manifest['actions'][number]
-export const manifestAction = (
-  [name, { about = '', repeatable = true, needs }]: readonly [string, AnyAction]
-): ManifestAction => ({ name, about, repeatable, ...needs !== undefined && { needs } })
+export const manifestAction = ([name, { about = '', repeatable = true, needs }]: readonly [
+  string,
+  AnyAction
+]): ManifestAction => ({ name, about, repeatable, ...(needs !== undefined && { needs }) })
 
-export async function runAction (
-  action: AnyAction | undefined, name: string, input: unknown, context: ActionContext<unknown>
+export async function runAction(
+  action: AnyAction | undefined,
+  name: string,
+  input: unknown,
+  context: ActionContext<unknown>
 ): Promise<unknown> {
   if (action === undefined) throw new HivemindError(errorOf('HIVE_ROLE_ACTION', `there is no action "${name}"`))
   const read = action.input.safeParse(input)
@@ -66,7 +70,7 @@ export type ResourceVerdict = string | null | Pick<ResourceRow, 'definition'>
  * - `degraded`: there is no quorum, and the role declares `degraded: 'stop'`.
  */
 const RELEASE_REASONS = ['removed', 'moved', 'updating', 'stopping', 'degraded'] as const
-export type ReleaseReason = typeof RELEASE_REASONS[number]
+export type ReleaseReason = (typeof RELEASE_REASONS)[number]
 export const releaseReason = z.enum(RELEASE_REASONS)
 
 /** Default and highest time limit of `release`. systemd ends an agent that needs longer than 30 s to stop. */
@@ -84,7 +88,7 @@ export interface Release {
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST when the time limit is invalid */
-export function releaseOf<Config, View> (
+export function releaseOf<Config, View>(
   run: ((reason: ReleaseReason, context: Context<Config, View>, details: ReleaseDetails) => unknown) | undefined,
   timeoutMs = RELEASE_MS
 ): { readonly release?: Release } {
@@ -93,7 +97,7 @@ export function releaseOf<Config, View> (
   return {
     release: {
       timeoutMs,
-      async run (reason, context, details = { isNodeRemoved: false }) {
+      async run(reason, context, details = { isNodeRemoved: false }) {
         await run(reason, context as Context<Config, View>, details)
       }
     }
@@ -109,11 +113,11 @@ export interface Sleep<Config = unknown, View = unknown> {
    * Until when it has nothing to do if its state stays the same, in milliseconds since 1970: `Infinity` for no limit,
    * and 0 to stay awake. Until then `every` does not run, and its problems and metrics stay as they are.
    */
-  until (context: Context<Config, View>): number
+  until(context: Context<Config, View>): number
   /** JSON that the next process needs. A crash loses it, like everything else in memory. */
-  save? (): unknown
+  save?(): unknown
   /** Takes what was saved, before the first `reconcile` after the sleep. */
-  restore? (saved: unknown): void
+  restore?(saved: unknown): void
   /** By topic, the fields of its facts that change all the time and are no reason to wake, such as counters. */
   readonly ignores?: Readonly<Record<string, readonly string[]>>
 }
@@ -122,8 +126,9 @@ export interface Sleep<Config = unknown, View = unknown> {
  * @param parts - the parts of the definition that need a process all the time, by name
  * @throws {HivemindError} HIVE_ROLE_MANIFEST if the role has one of them
  */
-export function sleepOf (
-  sleep: Sleep | undefined, parts: Readonly<Record<string, object | undefined>>
+export function sleepOf(
+  sleep: Sleep | undefined,
+  parts: Readonly<Record<string, object | undefined>>
 ): { readonly sleep?: Sleep } {
   if (sleep === undefined) return {}
   if (typeof sleep.until !== 'function') throw new HivemindError(manifestError('sleep.until: expected a function'))

@@ -11,20 +11,23 @@ import type { ResourceVerdict, ResourceWrite } from './hooks.ts'
 
 export type ProposedChange<Config = unknown> =
   /** A resource is created, changed or removed. `after` may be invalid, or lack the defaults of its kind. */
-  | { readonly type: 'resource', readonly before: ResourceRow | null, readonly after: ResourceRow | null }
+  | { readonly type: 'resource'; readonly before: ResourceRow | null; readonly after: ResourceRow | null }
   /** The role is updated, and has these settings afterwards. */
-  | { readonly type: 'settings', readonly config: Config }
+  | { readonly type: 'settings'; readonly config: Config }
   /** The holders with these names lose the role. `isLast` tells that no node is left for it. */
-  | { readonly type: 'disabled', readonly nodes: readonly string[], readonly isLast: boolean }
+  | { readonly type: 'disabled'; readonly nodes: readonly string[]; readonly isLast: boolean }
   /** The role's process on the node with this name restarts, or stops for as long as its agent does. */
-  | { readonly type: 'stop', readonly node: string, readonly withAgent: boolean }
+  | { readonly type: 'stop'; readonly node: string; readonly withAgent: boolean }
   /** A node has these tags afterwards. They are null if it leaves the cluster. */
-  | { readonly type: 'node', readonly id: string, readonly name: string, readonly tags: ResourceRow['tags'] | null }
+  | { readonly type: 'node'; readonly id: string; readonly name: string; readonly tags: ResourceRow['tags'] | null }
   /** A secret that the role may read gets a value, or the role becomes its reader. The value may be the same. */
-  | { readonly type: 'secret', readonly name: string }
+  | { readonly type: 'secret'; readonly name: string }
 
-export type Losses<Config = unknown, View = unknown> =
-  (change: ProposedChange<Config>, view: View, config: Config) => readonly string[]
+export type Losses<Config = unknown, View = unknown> = (
+  change: ProposedChange<Config>,
+  view: View,
+  config: Config
+) => readonly string[]
 
 /** It is an ordinary query, so agents of earlier releases pass it on, and roles without the hook refuse it. */
 export const LOSSES_ASK = 'hivemind-losses'
@@ -33,7 +36,7 @@ const LOSSES_MAX = 100
 const CHARACTERS_MAX = 1_000
 
 /** Drop repeated losses, and shorten the rest so that they fit into an answer. */
-export function limitLosses (losses: readonly string[]): string[] {
+export function limitLosses(losses: readonly string[]): string[] {
   const all = [...new Set(losses)]
   const shown = all.slice(0, LOSSES_MAX).map(loss => loss.slice(0, CHARACTERS_MAX))
   return all.length > LOSSES_MAX ? [...shown, `takes away ${all.length - LOSSES_MAX} more things`] : shown
@@ -46,34 +49,42 @@ interface Hooks {
 }
 
 /** The query of a role that has the hook, by its name. */
-export function lossesAsk (
-  { losses, checkResource, initialConfig }: Hooks, settings: z.ZodType, withDefaults: WithDefaults
+export function lossesAsk(
+  { losses, checkResource, initialConfig }: Hooks,
+  settings: z.ZodType,
+  withDefaults: WithDefaults
 ): Readonly<Record<string, Ask>> {
   if (losses === undefined) return {}
   const stored = resource.transform(row => withDefaults(row))
   const input = z.object({
-    changes: z.array(z.discriminatedUnion('type', [
-      z.object({ type: z.literal('resource'), before: stored.nullable(), after: resource.nullable() }),
-      z.object({ type: z.literal('settings'), config: settings }),
-      z.object({ type: z.literal('disabled'), nodes: z.array(z.string()), isLast: z.boolean() }),
-      z.object({ type: z.literal('stop'), node: z.string(), withAgent: z.boolean() }),
-      z.object({ type: z.literal('node'), id: z.string(), name: z.string(), tags: resource.shape.tags.nullable() }),
-      z.object({ type: z.literal('secret'), name: z.string() })
-    ])).max(LOSSES_MAX)
+    changes: z
+      .array(
+        z.discriminatedUnion('type', [
+          z.object({ type: z.literal('resource'), before: stored.nullable(), after: resource.nullable() }),
+          z.object({ type: z.literal('settings'), config: settings }),
+          z.object({ type: z.literal('disabled'), nodes: z.array(z.string()), isLast: z.boolean() }),
+          z.object({ type: z.literal('stop'), node: z.string(), withAgent: z.boolean() }),
+          z.object({ type: z.literal('node'), id: z.string(), name: z.string(), tags: resource.shape.tags.nullable() }),
+          z.object({ type: z.literal('secret'), name: z.string() })
+        ])
+      )
+      .max(LOSSES_MAX)
   })
   const answer = ({ changes }: z.output<typeof input>, { view, config, caller }: AskContext<unknown>): string[] =>
-    limitLosses(changes.flatMap(change => {
-      if (change.type === 'settings') {
-        // An update puts back the initial settings that the role has, so a file that omits them does not lose them.
-        const kept = Object.entries(initialConfig?.(change.config) ?? {}).filter(([name]) => name in Object(config))
-        return losses({ ...change, config: { ...Object.fromEntries(kept), ...Object(change.config) } }, view, config)
-      }
-      if (change.type !== 'resource' || change.after === null) return losses(change, view, config)
-      // A write that the role refuses takes nothing away, and neither do the fields that the role puts back.
-      const write = { isAdmin: caller.isAdmin, before: change.before?.definition }
-      const verdict = checkResource?.(change.after, view, config, write)
-      if (typeof verdict === 'string') return []
-      return losses({ ...change, after: { ...change.after, ...verdict } }, view, config)
-    }))
+    limitLosses(
+      changes.flatMap(change => {
+        if (change.type === 'settings') {
+          // An update puts back the initial settings that the role has, so a file that omits them does not lose them.
+          const kept = Object.entries(initialConfig?.(change.config) ?? {}).filter(([name]) => name in Object(config))
+          return losses({ ...change, config: { ...Object.fromEntries(kept), ...Object(change.config) } }, view, config)
+        }
+        if (change.type !== 'resource' || change.after === null) return losses(change, view, config)
+        // A write that the role refuses takes nothing away, and neither do the fields that the role puts back.
+        const write = { isAdmin: caller.isAdmin, before: change.before?.definition }
+        const verdict = checkResource?.(change.after, view, config, write)
+        if (typeof verdict === 'string') return []
+        return losses({ ...change, after: { ...change.after, ...verdict } }, view, config)
+      })
+    )
   return { [LOSSES_ASK]: { input, answer, reads: true, needs: 'viewer', dryRun: true } }
 }

@@ -37,7 +37,10 @@ export interface ProgramInput<Config> {
   readonly stop?: z.input<typeof stop>
 }
 type Ports = Readonly<Record<string, number>>
-interface Given<Config> { readonly config: Config, readonly ports: Ports }
+interface Given<Config> {
+  readonly config: Config
+  readonly ports: Ports
+}
 
 /** A program as the runner uses it. */
 export interface Program {
@@ -60,8 +63,9 @@ interface Separated {
  * @param role - one with a lease has no programs that go on without it
  * @throws {HivemindError} HIVE_ROLE_MANIFEST
  */
-export function separatePrograms<Config> (
-  processes: Declared<Config>, { holders, degraded }: Pick<ManifestInput, 'holders' | 'degraded'>
+export function separatePrograms<Config>(
+  processes: Declared<Config>,
+  { holders, degraded }: Pick<ManifestInput, 'holders' | 'degraded'>
 ): Separated {
   const hasLease = holders !== 'every' && degraded !== 'continue'
   const templates: Array<ProcessInput & { readonly name: string }> = []
@@ -81,14 +85,15 @@ export function separatePrograms<Config> (
 const manifestError = (name: string, problem: string): HivemindError =>
   new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `processes.${name}.${problem}`))
 
-function read<Value> (schema: z.ZodType<Value>, name: string, value: unknown): Value {
+function read<Value>(schema: z.ZodType<Value>, name: string, value: unknown): Value {
   const { data, error } = schema.safeParse(value)
   if (error !== undefined) throw manifestError(name, describeIssue(error))
   return data as Value
 }
 
-function programOf<Config> (
-  name: string, { command, environment = {}, ports = {}, ready, outlives, stop }: ProgramInput<Config>
+function programOf<Config>(
+  name: string,
+  { command, environment = {}, ports = {}, ready, outlives, stop }: ProgramInput<Config>
 ): Program {
   const fixed = read(lifecycle, name, { outlives, stop })
   const readyPortOf = (given: Ports): number | null => {
@@ -98,11 +103,15 @@ function programOf<Config> (
     throw manifestError(name, `ready: there is no port "${ready}", only ${Object.keys(given).join(', ') || 'none'}`)
   }
   return {
-    portsOf: config => typeof ports === 'function' ? ports(config as Config) : ports,
-    specOf: (config, given) => read(programSpec, name, {
-      command: typeof command === 'function' ? command({ config: config as Config, ports: given }) : command,
-      environment, ports: given, readyPort: readyPortOf(given), ...fixed
-    }),
+    portsOf: config => (typeof ports === 'function' ? ports(config as Config) : ports),
+    specOf: (config, given) =>
+      read(programSpec, name, {
+        command: typeof command === 'function' ? command({ config: config as Config, ports: given }) : command,
+        environment,
+        ports: given,
+        readyPort: readyPortOf(given),
+        ...fixed
+      }),
     isReady: typeof ready === 'function' ? async context => await ready(context as Context<Config>) : null
   }
 }

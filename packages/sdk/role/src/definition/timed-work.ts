@@ -32,9 +32,13 @@ export interface Schedule<Config, View = unknown> {
 export interface TimedWork {
   /** Its place in the definition, such as `schedules.noon`. */
   readonly name: string
-  readonly when: { readonly ms: number } | {
-    readonly cron: string, readonly timeZone: string, readonly catchUp: boolean
-  }
+  readonly when:
+    | { readonly ms: number }
+    | {
+        readonly cron: string
+        readonly timeZone: string
+        readonly catchUp: boolean
+      }
   readonly run: (context: Context<unknown>) => Promise<void>
 }
 
@@ -45,16 +49,20 @@ const NAME = /^[a-z][a-z0-9-]{0,31}$/
 type Entries<Entry> = Readonly<Record<string, Entry>>
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST when a name or an interval is invalid */
-export function timedWorkOf<Config, View> (
-  every: Entries<Interval<Config, View>>, schedules: Entries<Schedule<Config, View>>
+export function timedWorkOf<Config, View>(
+  every: Entries<Interval<Config, View>>,
+  schedules: Entries<Schedule<Config, View>>
 ): readonly TimedWork[] {
   const work = [
     ...Object.entries(every).map(([name, { ms, run }]) => {
       checkMs(`every.${name}.ms`, ms, DAY_MS, INTERVAL_MS_MIN)
       return { name: `every.${name}`, when: { ms }, run: run as TimedWork['run'] }
     }),
-    ...Object.entries(schedules).map(([name, { cron, timeZone = 'UTC', catchUp = false, run }]) =>
-      ({ name: `schedules.${name}`, when: { cron, timeZone, catchUp }, run: run as TimedWork['run'] }))
+    ...Object.entries(schedules).map(([name, { cron, timeZone = 'UTC', catchUp = false, run }]) => ({
+      name: `schedules.${name}`,
+      when: { cron, timeZone, catchUp },
+      run: run as TimedWork['run']
+    }))
   ]
   const invalid = work.find(({ name }) => !NAME.test(keyOf(name)))
   if (invalid !== undefined)
@@ -68,7 +76,7 @@ export function timedWorkOf<Config, View> (
 export const keyOf = (name: string): string => name.slice(name.indexOf('.') + 1)
 
 /** @returns HIVE_ROLE_MANIFEST for an invalid cron expression. Reading them needs a library that most roles do not. */
-export async function scheduleProblem (work: readonly TimedWork[]): Promise<ErrorDetails | null> {
+export async function scheduleProblem(work: readonly TimedWork[]): Promise<ErrorDetails | null> {
   for (const { name, when } of work) {
     if ('ms' in when) continue
     const { parseSchedule } = await import('../cron/schedule.ts')

@@ -12,46 +12,62 @@ import type { Role } from './definition.ts'
 /** 400 days, an hour, a minute and a second, so that every part of a date changes. */
 const LATER_MS = 400 * 86_400_000 + 3_661_000
 
-interface Default { readonly path: string, readonly read: () => unknown }
+interface Default {
+  readonly path: string
+  readonly read: () => unknown
+}
 
 /** @returns why a new version of the role is refused; undefined if all its defaults are constant */
-export async function varyingDefaultIn ({ manifest, typedKinds, typedEvents }: Role): Promise<string | undefined> {
-  const kinds = [...typedKinds ?? []].filter(([name]) => manifest.kinds.some(({ kind }) => kind === name))
+export async function varyingDefaultIn({ manifest, typedKinds, typedEvents }: Role): Promise<string | undefined> {
+  const kinds = [...(typedKinds ?? [])].filter(([name]) => manifest.kinds.some(({ kind }) => kind === name))
   const defaults = [
     ...kinds.flatMap(([name, { schema }]) => defaultsIn(schema, `kinds: ${name}`)),
-    ...[...typedEvents ?? []].flatMap(([type, { schema }]) => defaultsIn(schema, `events: ${type}`))
+    ...[...(typedEvents ?? [])].flatMap(([type, { schema }]) => defaultsIn(schema, `events: ${type}`))
   ]
   if (defaults.length === 0) return undefined
   const first = defaults.map(({ read }) => read())
   await delay(2) // `.default(Date.now)` keeps the real clock.
   const varying = withLaterClock(() => defaults.find(({ read }, at) => !isDeepStrictEqual(read(), first[at])))
-  return varying && `${varying.path} has a default that changes from call to call, and the cluster needs a constant ` +
-    'one. Make the field required or optional, and set its value when you write it'
+  return (
+    varying &&
+    `${varying.path} has a default that changes from call to call, and the cluster needs a constant ` +
+      'one. Make the field required or optional, and set its value when you write it'
+  )
 }
 
 /** @param outer - the schemas that contain this one, to end a recursion */
-function defaultsIn (schema: z.core.$ZodType, path: string, outer: readonly unknown[] = []): Default[] {
+function defaultsIn(schema: z.core.$ZodType, path: string, outer: readonly unknown[] = []): Default[] {
   if (outer.includes(schema)) return []
   const { def } = (schema as z.core.$ZodTypes)._zod
   const below = (inner: z.core.$ZodType, step = ''): Default[] => defaultsIn(inner, path + step, [...outer, schema])
   switch (def.type) {
-    case 'default': case 'prefault': return [{ path, read: () => def.defaultValue }, ...below(def.innerType)]
-    case 'optional': case 'nonoptional': case 'readonly': return below(def.innerType)
-    case 'array': return below(def.element, '[]')
-    case 'object': return Object.entries(def.shape).flatMap(([name, field]) => below(field, `.${name}`))
-    default: return []
+    case 'default':
+    case 'prefault':
+      return [{ path, read: () => def.defaultValue }, ...below(def.innerType)]
+    case 'optional':
+    case 'nonoptional':
+    case 'readonly':
+      return below(def.innerType)
+    case 'array':
+      return below(def.element, '[]')
+    case 'object':
+      return Object.entries(def.shape).flatMap(([name, field]) => below(field, `.${name}`))
+    default:
+      return []
   }
 }
 
 /** The work is synchronous, so no other code sees that clock. */
-function withLaterClock<Result> (work: () => Result): Result {
+function withLaterClock<Result>(work: () => Result): Result {
   const real = Date
   const now = (): number => real.now() + LATER_MS
   globalThis.Date = new Proxy(real, {
     construct: (target, args) => Reflect.construct(target, args.length === 0 ? [now()] : args),
-    get: (target, name) => name === 'now' ? now : Reflect.get(target, name)
+    get: (target, name) => (name === 'now' ? now : Reflect.get(target, name))
   })
   try {
     return work()
-  } finally { globalThis.Date = real }
+  } finally {
+    globalThis.Date = real
+  }
 }

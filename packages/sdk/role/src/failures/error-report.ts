@@ -23,20 +23,22 @@ export interface Trace {
   readonly stack?: string
 }
 
-export function traceOf (error: unknown): Trace {
+export function traceOf(error: unknown): Trace {
   const at = sourceLocation(error)
-  return { ...at !== null && { at }, stack: errorReport(error) }
+  return { ...(at !== null && { at }), stack: errorReport(error) }
 }
 
 /** Never throws, whatever a role has thrown. */
-export function errorReport (thrown: unknown): string {
+export function errorReport(thrown: unknown): string {
   try {
     return chainOf(thrown).map(describe).join('\ncaused by: ').slice(0, REPORT_MAX)
-  } catch { return 'an error that cannot be shown' }
+  } catch {
+    return 'an error that cannot be shown'
+  }
 }
 
 /** An error, its causes, and the members of an `AggregateError`, each once. */
-export function chainOf (thrown: unknown): readonly unknown[] {
+export function chainOf(thrown: unknown): readonly unknown[] {
   const chain = new Set([thrown])
   for (const error of chain) {
     if (chain.size >= ERRORS_MAX) break
@@ -48,7 +50,7 @@ export function chainOf (thrown: unknown): readonly unknown[] {
 }
 
 /** Of an object, only the properties that tell what went wrong. */
-function summaryOf (thrown: unknown): unknown {
+function summaryOf(thrown: unknown): unknown {
   if (Object(thrown) !== thrown) return thrown
   const { name, code, message } = thrown as Readonly<Record<string, unknown>>
   return Object.fromEntries(Object.entries({ name, code, message }).filter(([, value]) => isPlain(value)))
@@ -57,12 +59,12 @@ function summaryOf (thrown: unknown): unknown {
 const isPlain = (value: unknown): value is string | number => typeof value === 'string' || typeof value === 'number'
 
 /** Such as `ECONNREFUSED`. */
-export function codeOf (error: unknown): string | number | undefined {
+export function codeOf(error: unknown): string | number | undefined {
   const { code } = Object(error) as { readonly code?: unknown }
   return isPlain(code) ? code : undefined
 }
 
-function describe (error: unknown): string {
+function describe(error: unknown): string {
   if (!isError(error)) return inspect(summaryOf(error), { depth: 0, breakLength: Infinity }).slice(0, MESSAGE_MAX)
   const lines = String(error.stack ?? '').split('\n')
   const framesFrom = lines.findLastIndex(line => !isFrame(line)) + 1
@@ -72,8 +74,9 @@ function describe (error: unknown): string {
   return [head.trimEnd().slice(0, MESSAGE_MAX), ...usefulFrames(lines.slice(framesFrom))].join('\n')
 }
 
-function usefulFrames (frames: readonly string[]): readonly string[] {
-  return frames.map(line => ({ line, path: framePath(line) }))
+function usefulFrames(frames: readonly string[]): readonly string[] {
+  return frames
+    .map(line => ({ line, path: framePath(line) }))
     .filter(({ path }) => path !== '' && !isSdkFile(path))
     .filter(({ path }, at) => at < FRAMES_MAX || isAuthorsFile(path))
     .map(({ line, path }) => line.replace(/file:\/\/\S+?(?=:\d+:\d+\)?$)/, () => path))

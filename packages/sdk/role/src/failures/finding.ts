@@ -11,5 +11,10 @@ export interface Finding {
   readonly details?: string
 }
 
-export const failedCheck = (check: string, sample: number, error: unknown): Finding =>
-  ({ check, sample, ok: false, reason: locatedMessage(error), details: errorReport(error) })
+export const failedCheck = (check: string, sample: number, error: unknown): Finding => ({
+  check,
+  sample,
+  ok: false,
+  reason: locatedMessage(error),
+  details: errorReport(error)
+})

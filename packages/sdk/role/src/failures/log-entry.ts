@@ -14,14 +14,19 @@ export interface LogEntry {
   readonly stack?: string
 }
 
-export type LogEvent = LogEntry & { readonly type: 'log', readonly level: 'debug' | 'info' | 'warn' | 'error' }
+export type LogEvent = LogEntry & { readonly type: 'log'; readonly level: 'debug' | 'info' | 'warn' | 'error' }
 
 /** What the runner logs when a function of the role has thrown. */
-export const failureEvent = (message: string, error: unknown): LogEvent =>
-  ({ type: 'log', level: 'error', message, fields: {}, stack: errorReport(error) })
+export const failureEvent = (message: string, error: unknown): LogEvent => ({
+  type: 'log',
+  level: 'error',
+  message,
+  fields: {},
+  stack: errorReport(error)
+})
 
 /** @param given - code without types may pass an error in place of the fields */
-export function logEntry (text: string, given: Fields): LogEntry {
+export function logEntry(text: string, given: Fields): LogEntry {
   const message = String(text).slice(0, MESSAGE_MAX)
   const all: Fields = isError(given) ? { error: given } : { ...given }
   const errors: Error[] = []
@@ -31,8 +36,8 @@ export function logEntry (text: string, given: Fields): LogEntry {
 }
 
 /** @param errors - gets the errors in the fields, where only their messages and codes stay */
-function sendable (fields: Fields, errors: Error[]): Fields {
-  function replace (this: Fields, name: string, value: unknown): unknown {
+function sendable(fields: Fields, errors: Error[]): Fields {
+  function replace(this: Fields, name: string, value: unknown): unknown {
     // The value is the result of `toJSON`, with which the error of an HTTP client tells the headers of its request.
     const error = [this[name], value].find(isError)
     if (error === undefined) return typeof value === 'bigint' ? String(value) : value
@@ -41,5 +46,7 @@ function sendable (fields: Fields, errors: Error[]): Fields {
   }
   try {
     return JSON.parse(JSON.stringify(fields, replace)) as Fields
-  } catch (error) { return { unwritable: messageOf(error).split('\n')[0] } }
+  } catch (error) {
+    return { unwritable: messageOf(error).split('\n')[0] }
+  }
 }

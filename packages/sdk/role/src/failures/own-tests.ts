@@ -17,17 +17,18 @@ interface Outcome {
   readonly output: string
 }
 
-export function runOwnTests (path: string): readonly Finding[] {
+export function runOwnTests(path: string): readonly Finding[] {
   if (!statSync(path).isDirectory()) return []
   const isSource = import.meta.url.endsWith('.ts')
   const sdk = import.meta.resolve(isSource ? '../provide-sdk.ts' : '../provide-sdk.js')
   const reporter = import.meta.resolve(isSource ? './test-reporter.ts' : './test-reporter.js')
   const options = [...process.execArgv, '--import', sdk, `--test-reporter=${reporter}`]
-  return readdirSync(path).filter(name => /\.test\.[jt]s$/.test(name))
+  return readdirSync(path)
+    .filter(name => /\.test\.[jt]s$/.test(name))
     .map(name => findingOf(name, runToEnd([...options, join(path, name)])))
 }
 
-function findingOf (check: string, { end, output }: Outcome): Finding {
+function findingOf(check: string, { end, output }: Outcome): Finding {
   if (end === null) return { check, sample: 0, ok: true, reason: '' }
   const at = output.indexOf(FAILED_MARK)
   const [reason = end] = at === -1 ? [] : output.slice(at + FAILED_MARK.length).split('\n', 1)
@@ -39,17 +40,23 @@ function findingOf (check: string, { end, output }: Outcome): Finding {
  * Run Node, and end what it leaves behind. Its output goes to a file, since spawnSync would wait for all processes that
  * have a pipe open.
  */
-function runToEnd (args: readonly string[]): Outcome {
+function runToEnd(args: readonly string[]): Outcome {
   const file = openSync('test-output.log', 'w+')
   try {
     const { NODE_TEST_CONTEXT: _outerRun, ...env } = process.env // It would replace the reporter.
     const options = { env, stdio: ['ignore', file, file], detached: true, timeout: TEST_MS, killSignal: 'SIGKILL' }
     const { status, signal, error, pid } = spawnSync(process.execPath, args, options as SpawnSyncOptions)
-    try { process.kill(-pid, 'SIGKILL') } catch { /* Nothing is left. */ }
+    try {
+      process.kill(-pid, 'SIGKILL')
+    } catch {
+      /* Nothing is left. */
+    }
     const output = readFileSync('test-output.log', 'utf8')
     if (error !== undefined && 'code' in error && error.code === 'ETIMEDOUT')
       return { end: `it did not end within ${TEST_MS / 1_000} s`, output }
     if (status === 0) return { end: null, output }
     return { end: signal === null ? `it exited with code ${status}` : `it was ended by ${signal}`, output }
-  } finally { closeSync(file) }
+  } finally {
+    closeSync(file)
+  }
 }

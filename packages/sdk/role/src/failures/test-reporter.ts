@@ -10,7 +10,7 @@ import { FAILED_MARK } from './own-tests.ts'
 const QUIET_MS = 2_000
 
 // biome-ignore lint/style/noDefaultExport: Node loads a reporter by its default export.
-export default async function * report (events: AsyncIterable<TestEvent>): AsyncGenerator<string, void, void> {
+export default async function* report(events: AsyncIterable<TestEvent>): AsyncGenerator<string, void, void> {
   let timer: NodeJS.Timeout | undefined
   for await (const event of events) {
     timer?.refresh()
@@ -18,7 +18,10 @@ export default async function * report (events: AsyncIterable<TestEvent>): Async
       yield `${FAILED_MARK}${event.data.message}\n`
     if (event.type !== 'test:fail' || event.data.todo) continue
     timer ??= setTimeout(() => process.exit(1), QUIET_MS).unref()
-    const { name, details: { error } } = event.data
+    const {
+      name,
+      details: { error }
+    } = event.data
     if ('failureType' in error && error.failureType === 'subtestsFailed') continue
     yield `${FAILED_MARK}${name}: ${errorReport(error.cause ?? error)}\n`
   }

@@ -28,7 +28,7 @@ export class AgentDouble {
   #lastPid = FIRST_PID
 
   /** @throws {HivemindError} HIVE_ROLE_ASK for requests that it does not know */
-  async answer (name: string, input: unknown): Promise<unknown> {
+  async answer(name: string, input: unknown): Promise<unknown> {
     await null // As with an agent, nothing happens while the role's code runs.
     if (name === 'process') return await this.#control(programRequest.parse(input))
     if (name === NEEDS_REQUEST) return { packages: [], ports: [], problems: [] } // Its nodes have no roles.
@@ -39,23 +39,30 @@ export class AgentDouble {
     return null
   }
 
-  async #control (request: ReturnType<typeof programRequest.parse>): Promise<ProcessStatus> {
+  async #control(request: ReturnType<typeof programRequest.parse>): Promise<ProcessStatus> {
     const { name } = request
     const before = this.processes.get(name) ?? OFFLINE
     switch (request.action) {
       case 'start':
         if (before.pid === null || !isSame(before, request.spec)) this.#run(name, request.spec)
         break
-      case 'restart': this.#run(name, before); break
-      case 'stop': this.processes.set(name, { ...before, state: 'OFFLINE', pid: null }); break
-      case 'signal': this.processes.set(name, { ...before, signals: [...before.signals, request.signal] }); break
-      case 'watch': return await new Promise(() => {}) // It never exits by itself.
+      case 'restart':
+        this.#run(name, before)
+        break
+      case 'stop':
+        this.processes.set(name, { ...before, state: 'OFFLINE', pid: null })
+        break
+      case 'signal':
+        this.processes.set(name, { ...before, signals: [...before.signals, request.signal] })
+        break
+      case 'watch':
+        return await new Promise(() => {}) // It never exits by itself.
       case 'status':
     }
     return this.processes.get(name) ?? OFFLINE
   }
 
-  #run (name: string, { command, ports }: Pick<ProgramSpec, 'command' | 'ports'> | SimulatedProcess): void {
+  #run(name: string, { command, ports }: Pick<ProgramSpec, 'command' | 'ports'> | SimulatedProcess): void {
     this.processes.set(name, { ...OFFLINE, state: 'ONLINE', pid: ++this.#lastPid, ports, command })
   }
 }
@@ -64,39 +71,50 @@ const isSame = (before: SimulatedProcess, { command, ports }: ProgramSpec): bool
   JSON.stringify([before.command, before.ports]) === JSON.stringify([command, ports])
 
 /** The role without checks of its real programs. */
-export const withoutReadiness = (role: Role): Role => role.programs === undefined ? role : {
-  ...role,
-  programs: Object.fromEntries(Object.entries(role.programs).map(([name, program]) =>
-    [name, { ...program, isReady: null }]))
+export const withoutReadiness = (role: Role): Role =>
+  role.programs === undefined
+    ? role
+    : {
+        ...role,
+        programs: Object.fromEntries(
+          Object.entries(role.programs).map(([name, program]) => [name, { ...program, isReady: null }])
+        )
+      }
+
+export interface CauseAndReason {
+  readonly cause?: string
+  readonly reason?: string
 }
 
-export interface CauseAndReason { readonly cause?: string, readonly reason?: string }
-
 /** The cause and reason of a write, without empty fields. */
-export const causeAndReason = (cause: string, reason: string | undefined): CauseAndReason =>
-  ({ ...cause && { cause }, ...reason && { reason } })
+export const causeAndReason = (cause: string, reason: string | undefined): CauseAndReason => ({
+  ...(cause && { cause }),
+  ...(reason && { reason })
+})
 
 /** The secrets of a test harness. */
 export class SecretsDouble {
   readonly #values = new Map<string, Buffer>()
 
-  constructor (values: Readonly<Record<string, string | Uint8Array>>) {
+  constructor(values: Readonly<Record<string, string | Uint8Array>>) {
     for (const [name, value] of Object.entries(values)) this.set(name, value)
   }
 
-  set (name: string, value: string | Uint8Array | null): void {
+  set(name: string, value: string | Uint8Array | null): void {
     if (value === null) this.#values.delete(name)
     else this.#values.set(name, Buffer.from(value))
   }
 
-  get names (): readonly string[] { return [...this.#values.keys()] }
+  get names(): readonly string[] {
+    return [...this.#values.keys()]
+  }
 
-  write (input: unknown): void {
+  write(input: unknown): void {
     const { name, value } = input as SecretWriteInput
     this.set(name, value === null ? null : Buffer.from(value, 'base64'))
   }
 
-  read (input: unknown): { readonly value: string } {
+  read(input: unknown): { readonly value: string } {
     const { name } = input as { readonly name: string }
     const value = this.#values.get(name)
     if (value !== undefined) return { value: value.toString('base64') }
@@ -105,16 +123,23 @@ export class SecretsDouble {
 }
 
 /** Answers `context.history` from what the role has written. */
-export function eventsIn (written: ReadonlyArray<{ readonly fact: RoleFact }>, input: unknown): readonly RoleEvent[] {
+export function eventsIn(written: ReadonlyArray<{ readonly fact: RoleFact }>, input: unknown): readonly RoleEvent[] {
   const { event, limit } = eventsRequest.parse(input)
-  const latest = written.flatMap(({ fact }, at) => fact.type === 'event-appended' && fact.body.event === event
-    ? [{ index: at + 1, at: 0, payload: fact.body.payload }]
-    : []).slice(-limit)
+  const latest = written
+    .flatMap(({ fact }, at) =>
+      fact.type === 'event-appended' && fact.body.event === event
+        ? [{ index: at + 1, at: 0, payload: fact.body.payload }]
+        : []
+    )
+    .slice(-limit)
   let bytes = 0
-  return latest.slice(1 + latest.findLastIndex(one => {
-    bytes += Buffer.byteLength(JSON.stringify(one))
-    return bytes > HISTORY_BYTES_MAX
-  }))
+  return latest.slice(
+    1 +
+      latest.findLastIndex(one => {
+        bytes += Buffer.byteLength(JSON.stringify(one))
+        return bytes > HISTORY_BYTES_MAX
+      })
+  )
 }
 
 /**
@@ -122,9 +147,10 @@ export function eventsIn (written: ReadonlyArray<{ readonly fact: RoleFact }>, i
  *
  * @throws {HivemindError} HIVE_MEMBER_REACHABLE as an agent does
  */
-export function answerMembership (
-  input: unknown, { self, members }: Pick<RoleState, 'self' | 'members'>
-): { readonly members: readonly MemberRow[], readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
+export function answerMembership(
+  input: unknown,
+  { self, members }: Pick<RoleState, 'self' | 'members'>
+): { readonly members: readonly MemberRow[]; readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
   const request = membershipRequest.parse(input)
   if (request.event === null) return { members, answer: [] }
   if (request.event === 'token-revoked') return { members, answer: null }

@@ -3,7 +3,14 @@
  * `defineEvent` that the role names counts as declared from the start.
  */
 import {
-  followUpSeries, gapText, HivemindError, type Numbering, type Ordinal, ordinalOf, seriesOf, turnOf
+  followUpSeries,
+  gapText,
+  HivemindError,
+  type Numbering,
+  type Ordinal,
+  ordinalOf,
+  seriesOf,
+  turnOf
 } from '@hivemind/base'
 import { checkPayload, followUpRequest, sequenceRequest } from '../context/appends.ts'
 import type { LoggedEvent } from '../definition/consumers.ts'
@@ -13,17 +20,20 @@ import type { Restriction } from '../protocol/consumers.ts'
 
 export class ContractsDouble {
   readonly #role: Role
-  readonly #marks = new Map<string, { readonly ordinal: Ordinal, readonly event: LoggedEvent }>()
+  readonly #marks = new Map<string, { readonly ordinal: Ordinal; readonly event: LoggedEvent }>()
 
-  constructor (role: Role) { this.#role = role }
+  constructor(role: Role) {
+    this.#role = role
+  }
 
-  get restrictions (): Restriction[] {
-    return [...this.#role.typedEvents?.values() ?? []]
-      .flatMap(({ type, needs }) => needs === undefined ? [] : [{ type, needs, sinceIndex: 0 }])
+  get restrictions(): Restriction[] {
+    return [...(this.#role.typedEvents?.values() ?? [])].flatMap(({ type, needs }) =>
+      needs === undefined ? [] : [{ type, needs, sinceIndex: 0 }]
+    )
   }
 
   /** @throws {HivemindError} HIVE_EVENT_INVALID */
-  checkPayload (type: string, payload: unknown): void {
+  checkPayload(type: string, payload: unknown): void {
     const declared = this.#role.typedEvents?.get(type)
     if (declared !== undefined) checkPayload(declared, payload)
   }
@@ -34,8 +44,11 @@ export class ContractsDouble {
    * @returns false if it is a repetition
    * @throws {HivemindError} HIVE_EVENT_FORBIDDEN, HIVE_EVENT_INVALID, HIVE_EVENT_GAP
    */
-  admit (type: string, payload: unknown, once: Numbering | undefined): boolean {
-    const { manifest: { name, events }, typedEvents } = this.#role
+  admit(type: string, payload: unknown, once: Numbering | undefined): boolean {
+    const {
+      manifest: { name, events },
+      typedEvents
+    } = this.#role
     const needs = typedEvents?.get(type)?.needs
     if (needs !== undefined && needs !== 'role' && events?.imports.includes(type)) {
       const message = `${type} needs the permission ${needs}, and role ${name} does not declare it in "events"`
@@ -49,13 +62,15 @@ export class ContractsDouble {
     return turn === 'next'
   }
 
-  advance (event: LoggedEvent, once: Numbering | undefined): void {
+  advance(event: LoggedEvent, once: Numbering | undefined): void {
     if (once !== undefined) this.#marks.set(seriesOf(event.type, once), { ordinal: ordinalOf(once), event })
   }
 
-  lastSequence (input: unknown): number { return this.#marks.get(sequenceRequest.parse(input).type)?.ordinal[0] ?? 0 }
+  lastSequence(input: unknown): number {
+    return this.#marks.get(sequenceRequest.parse(input).type)?.ordinal[0] ?? 0
+  }
 
-  lastFollowUp (input: unknown): string | null {
+  lastFollowUp(input: unknown): string | null {
     const { consumer, after } = followUpRequest.parse(input)
     const last = this.#marks.get(followUpSeries(consumer))?.event
     return last !== undefined && last.index > after ? last.position : null

@@ -12,18 +12,18 @@ const REPORTS_MAX = 5
 /** The last errors that reach no test as an exception, such as those of actions and of `select`. */
 const reports = new Set<string>()
 
-function printIfFailed (exitCode: number): void {
+function printIfFailed(exitCode: number): void {
   if (exitCode !== 0) for (const report of reports) process.stderr.write(`an error of the role: ${report}\n`)
 }
 
-function keep (report: string): void {
+function keep(report: string): void {
   if (!process.listeners('exit').includes(printIfFailed)) process.on('exit', printIfFailed)
   reports.add(report)
   for (const oldest of [...reports].slice(0, -REPORTS_MAX)) reports.delete(oldest)
 }
 
 /** Keep the stack of an event, to print it if the tests of this process fail. */
-export function keepStack (event: RunnerEvent): void {
+export function keepStack(event: RunnerEvent): void {
   if (event.type === 'log') {
     const { message, stack = event.stack } = logEntry(event.message, event.fields)
     if (stack !== undefined) keep(`${message}\n${stack}`)
@@ -31,8 +31,10 @@ export function keepStack (event: RunnerEvent): void {
 }
 
 /** Whether waiting cannot help: the error is a mistake in the code, or repeats the last one and has no code. */
-function isIncurable (error: unknown, last: unknown): boolean {
-  const codes = chainOf(error).map(codeOf).filter(code => code !== undefined)
+function isIncurable(error: unknown, last: unknown): boolean {
+  const codes = chainOf(error)
+    .map(codeOf)
+    .filter(code => code !== undefined)
   // Node gives codes such as ERR_INVALID_ARG_TYPE to mistakes, and `fetch` wraps a network error in a TypeError.
   if (isProgrammingError(error)) return codes.every(code => String(code).startsWith('ERR_INVALID_'))
   return codes.length === 0 && messageOf(error) === messageOf(last)
@@ -44,7 +46,7 @@ const keepUnhandled = (error: unknown): void => keep(`nothing handled this:\n${e
  * Of an unhandled error, `node:test` may tell only the message. Where no test runner listens, a listener of ours would
  * keep the error from ending the process.
  */
-function watchUnhandled (): void {
+function watchUnhandled(): void {
   const listeners = process.listeners('unhandledRejection')
   if (listeners.length === 0 || listeners.includes(keepUnhandled)) return
   process.on('unhandledRejection', keepUnhandled).on('uncaughtExceptionMonitor', keepUnhandled)
@@ -54,7 +56,9 @@ export class FailureWatch {
   /** One for each call of `until`. */
   readonly #listeners = new Set<(error: unknown, tries: number) => void>()
 
-  constructor () { watchUnhandled() }
+  constructor() {
+    watchUnhandled()
+  }
 
   /** `select` or `reconcile` has thrown. @param tries - how often in a row */
   readonly failed = (error: unknown, tries: number): void => {
@@ -66,10 +70,10 @@ export class FailureWatch {
    *
    * @throws what the role keeps throwing
    */
-  async until (runner: Pick<Runner, 'settled'>): Promise<void> {
+  async until(runner: Pick<Runner, 'settled'>): Promise<void> {
     const giveUp = new AbortController()
     /** Since when it fails, and since when waiting has seemed useless. */
-    let streak: { readonly error: unknown, readonly sinceMs: number, readonly incurableSinceMs: number } | null = null
+    let streak: { readonly error: unknown; readonly sinceMs: number; readonly incurableSinceMs: number } | null = null
     const listener = (error: unknown, tries: number): void => {
       const nowMs = performance.now()
       if (streak === null || tries === 1) streak = { error, sinceMs: nowMs, incurableSinceMs: nowMs }

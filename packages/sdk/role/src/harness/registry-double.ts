@@ -22,7 +22,8 @@ const fields = {
 }
 const from = z.int().min(1)
 const holding = {
-  key, holder: z.string().regex(/^[\x21-\x7e]{1,128}$/, 'expected printable characters without blanks')
+  key,
+  holder: z.string().regex(/^[\x21-\x7e]{1,128}$/, 'expected printable characters without blanks')
 }
 
 /** Bodies of what a role writes. */
@@ -45,7 +46,9 @@ export class RegistryDouble {
   /** Holders of keys that belong to no resource. */
   readonly #keys = new Map<string, string>()
 
-  constructor (manifest: Manifest) { this.#manifest = manifest }
+  constructor(manifest: Manifest) {
+    this.#manifest = manifest
+  }
 
   /**
    * Apply a write.
@@ -54,13 +57,16 @@ export class RegistryDouble {
    * @returns the resources that it sees afterwards; the same array if there is no change
    * @throws {HivemindError} the error that the log would answer with
    */
-  write (fact: RoleFact, watched: readonly ResourceRow[]): readonly ResourceRow[] {
+  write(fact: RoleFact, watched: readonly ResourceRow[]): readonly ResourceRow[] {
     const problem = this.#malformed(fact) ?? this.#undeclared(fact, watched)
     if (problem !== null) throw new HivemindError(problem)
     switch (fact.type) {
-      case 'event-appended': return watched
-      case 'key-claimed': return this.#claim(fact.body, watched)
-      case 'key-released': return this.#release(fact.body, watched)
+      case 'event-appended':
+        return watched
+      case 'key-claimed':
+        return this.#claim(fact.body, watched)
+      case 'key-released':
+        return this.#release(fact.body, watched)
       case 'resource-created': {
         const before = this.#find(fact.body.id, watched)
         if (before !== undefined) throw refusal('HIVE_RESOURCE_TAKEN', `${before.id} is ${before.kind}/${before.name}`)
@@ -80,13 +86,14 @@ export class RegistryDouble {
   }
 
   /** Read a resource that the role watches or writes, as `context.resources` does. */
-  read ({ id, kind, name }: ResourceQuery, watched: readonly ResourceRow[]): ResourceRow | null {
-    const row = [...watched, ...this.#unwatched]
-      .find(row => id === undefined ? row.kind === kind && row.name === name : row.id === id)
+  read({ id, kind, name }: ResourceQuery, watched: readonly ResourceRow[]): ResourceRow | null {
+    const row = [...watched, ...this.#unwatched].find(row =>
+      id === undefined ? row.kind === kind && row.name === name : row.id === id
+    )
     return structuredClone(row) ?? null
   }
 
-  #malformed ({ type, body }: RoleFact): ErrorDetails | null {
+  #malformed({ type, body }: RoleFact): ErrorDetails | null {
     const shape = Object.hasOwn(BODIES, type) ? BODIES[type] : undefined
     if (shape === undefined) return errorFrom('HIVE_FACT_MALFORMED', `a role cannot write "${type}"`)
     const [issue] = shape.safeParse(body).error?.issues ?? []
@@ -95,22 +102,29 @@ export class RegistryDouble {
   }
 
   /** A registry with the same content, for writes that are only checked. */
-  copy (): RegistryDouble {
+  copy(): RegistryDouble {
     const copy = new RegistryDouble(this.#manifest)
     copy.#unwatched = this.#unwatched
     for (const [key, holder] of this.#keys) copy.#keys.set(key, holder)
     return copy
   }
 
-  #undeclared (fact: RoleFact, watched: readonly ResourceRow[]): ErrorDetails | null {
-    const { name, proposes: { events, resources, keys } } = this.#manifest
+  #undeclared(fact: RoleFact, watched: readonly ResourceRow[]): ErrorDetails | null {
+    const {
+      name,
+      proposes: { events, resources, keys }
+    } = this.#manifest
     const [what, wanted, allowed] = ((): readonly [string, string, readonly string[]] => {
       switch (fact.type) {
-        case 'event-appended': return ['event', fact.body.event, events]
+        case 'event-appended':
+          return ['event', fact.body.event, events]
         case 'key-claimed':
-        case 'key-released': return ['a key of family', fact.body.key.split('-')[0] ?? '', keys]
-        case 'resource-created': return ['a resource of kind', fact.body.kind, resources]
-        default: return ['a resource of kind', this.#find(fact.body.id, watched)?.kind ?? '', resources]
+        case 'key-released':
+          return ['a key of family', fact.body.key.split('-')[0] ?? '', keys]
+        case 'resource-created':
+          return ['a resource of kind', fact.body.kind, resources]
+        default:
+          return ['a resource of kind', this.#find(fact.body.id, watched)?.kind ?? '', resources]
       }
     })()
     if (allowed.includes('*') || allowed.includes(wanted)) return null
@@ -118,12 +132,12 @@ export class RegistryDouble {
     return errorFrom('HIVE_ROLE_UNDECLARED', `role ${name} writes ${what} ${wanted}, and declares ${declared}`)
   }
 
-  #find (id: string, watched: readonly ResourceRow[]): ResourceRow | undefined {
+  #find(id: string, watched: readonly ResourceRow[]): ResourceRow | undefined {
     return [...watched, ...this.#unwatched].find(row => row.id === id)
   }
 
   /** The resource that a change is based on. */
-  #current (id: string, from: number, watched: readonly ResourceRow[]): ResourceRow {
+  #current(id: string, from: number, watched: readonly ResourceRow[]): ResourceRow {
     const row = this.#find(id, watched)
     if (row === undefined) throw refusal('HIVE_RESOURCE_UNKNOWN', `there is no resource ${id}`)
     if (row.version === from) return row
@@ -131,7 +145,7 @@ export class RegistryDouble {
     throw refusal('HIVE_RESOURCE_CHANGED', `${found}, and the command is based on ${from}`)
   }
 
-  #put (row: ResourceRow, watched: readonly ResourceRow[]): readonly ResourceRow[] {
+  #put(row: ResourceRow, watched: readonly ResourceRow[]): readonly ResourceRow[] {
     for (const key of keysOf(row)) this.#checkFree(key, watched, row.id)
     const { resources: kinds } = this.#manifest.watches
     const others = watched.filter(({ id }) => id !== row.id)
@@ -140,22 +154,24 @@ export class RegistryDouble {
     return others
   }
 
-  #checkFree (key: string, watched: readonly ResourceRow[], resource: string): void {
+  #checkFree(key: string, watched: readonly ResourceRow[], resource: string): void {
     const row = [...watched, ...this.#unwatched].find(row => row.id !== resource && keysOf(row).includes(key))
     const holder = row === undefined ? this.#keys.get(key) : `${row.kind}/${row.name}`
     if (holder !== undefined) throw refusal('HIVE_KEY_TAKEN', `${key} is held by ${holder}`)
   }
 
-  #claim (
-    { key, holder }: { readonly key: string, readonly holder: string }, watched: readonly ResourceRow[]
+  #claim(
+    { key, holder }: { readonly key: string; readonly holder: string },
+    watched: readonly ResourceRow[]
   ): readonly ResourceRow[] {
     this.#checkFree(key, watched, '')
     this.#keys.set(key, holder)
     return watched
   }
 
-  #release (
-    { key, holder }: { readonly key: string, readonly holder: string }, watched: readonly ResourceRow[]
+  #release(
+    { key, holder }: { readonly key: string; readonly holder: string },
+    watched: readonly ResourceRow[]
   ): readonly ResourceRow[] {
     const present = this.#keys.get(key)
     if (present === undefined) throw refusal('HIVE_KEY_UNKNOWN', `${key} has no holder`)

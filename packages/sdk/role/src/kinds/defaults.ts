@@ -9,13 +9,17 @@ import type { ResourceRow } from '../state/state.ts'
 import { isRecord } from './unknown-fields.ts'
 
 /** The keywords that matter here. A harness has no log that checks the schema first, so any may be invalid. */
-interface Schema { readonly default?: unknown, readonly items?: unknown, readonly properties?: unknown }
+interface Schema {
+  readonly default?: unknown
+  readonly items?: unknown
+  readonly properties?: unknown
+}
 
 /** Returns the same value if nothing is missing. */
 type Fill = (value: unknown) => unknown
 export type WithDefaults = <Row extends Pick<ResourceRow, 'kind' | 'definition'>>(row: Row) => Row
 
-export function defaultsOf (kinds: Manifest['kinds'] = []): WithDefaults {
+export function defaultsOf(kinds: Manifest['kinds'] = []): WithDefaults {
   const fills = new Map(kinds.map(({ kind, schema }) => [kind, fillOf(schema)]))
   return row => {
     const definition = fills.get(row.kind)?.(row.definition) ?? row.definition
@@ -24,7 +28,7 @@ export function defaultsOf (kinds: Manifest['kinds'] = []): WithDefaults {
 }
 
 /** @returns null if the schema has no default, so that reading such a kind costs nothing */
-function fillOf (schema: unknown): Fill | null {
+function fillOf(schema: unknown): Fill | null {
   const { default: fallback, items, properties }: Schema = isRecord(schema) ? schema : {}
   const inside = isRecord(properties) ? fillOfFields(properties) : items === undefined ? null : fillOfItems(items)
   if (fallback === undefined && inside === null) return null
@@ -34,7 +38,7 @@ function fillOf (schema: unknown): Fill | null {
   }
 }
 
-function fillOfFields (properties: Readonly<Record<string, unknown>>): Fill | null {
+function fillOfFields(properties: Readonly<Record<string, unknown>>): Fill | null {
   const fields = Object.entries(properties).flatMap(([name, field]) => {
     const fill = fillOf(field)
     return fill === null ? [] : [{ name, fill }]
@@ -52,7 +56,7 @@ function fillOfFields (properties: Readonly<Record<string, unknown>>): Fill | nu
   }
 }
 
-function fillOfItems (items: unknown): Fill | null {
+function fillOfItems(items: unknown): Fill | null {
   const fill = fillOf(items)
   if (fill === null) return null
   return value => {

@@ -23,8 +23,10 @@ export type NewPayloadOf<Of extends EventType> = z.input<Of['schema']>
  * Describe a type of events by the zod schemas of its fields. One role lists it in `events`, and from then on the
  * cluster checks every append. Other roles list it only in `proposes` or in a consumer.
  */
-export function defineEvent<Shape extends Fields, Type extends string = string> (
-  type: Type, fields: Shape, { needs, ...others }: EventOptions = {}
+export function defineEvent<Shape extends Fields, Type extends string = string>(
+  type: Type,
+  fields: Shape,
+  { needs, ...others }: EventOptions = {}
 ): EventType<Shape, Type> {
   const [unknown] = Object.keys(others) // A misspelt option must not leave the type open.
   if (unknown !== undefined) throw new TypeError(`defineEvent ${type}: the only option is "needs", found "${unknown}"`)

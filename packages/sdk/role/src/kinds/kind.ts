@@ -15,5 +15,6 @@ export type InputOf<Of extends Kind> = z.input<Of['schema']>
 
 /** Declare a kind by the zod schemas of its fields. Give it to `kinds`, `watches`, `proposes` and `resources.of`. */
 export const defineKind = <Shape extends Fields, Name extends string = string>(
-  name: Name, fields: Shape
+  name: Name,
+  fields: Shape
 ): Kind<Shape, Name> => ({ name, schema: z.object(fields) })

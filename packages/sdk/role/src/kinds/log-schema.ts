@@ -14,16 +14,32 @@ import type { Kind } from './kind.ts'
 type JsonSchema = z.core.JSONSchema.JSONSchema
 export type LogSchema = Record<string, z.core.util.JSONType>
 
-interface Check { readonly check?: string, readonly format?: string | null, readonly inclusive?: boolean }
+interface Check {
+  readonly check?: string
+  readonly format?: string | null
+  readonly inclusive?: boolean
+}
 
 /** The limit of the log. It also ends a schema that contains itself. */
 const LEVELS_MAX = 8
-const LOGGED_CHECKS: ReadonlySet<string> =
-  new Set(['min_length', 'max_length', 'length_equals', 'number_format', 'describe', 'meta'])
+const LOGGED_CHECKS: ReadonlySet<string> = new Set([
+  'min_length',
+  'max_length',
+  'length_equals',
+  'number_format',
+  'describe',
+  'meta'
+])
 /** What authors write, where zod has another name for it inside. */
 const WRITTEN_NAMES: Readonly<Record<string, string>> = {
-  custom: 'refine', overwrite: 'trim or another overwrite', pipe: 'transform or pipe', multiple_of: 'multipleOf',
-  starts_with: 'startsWith', ends_with: 'endsWith', greater_than: 'gt or positive', less_than: 'lt or negative'
+  custom: 'refine',
+  overwrite: 'trim or another overwrite',
+  pipe: 'transform or pipe',
+  multiple_of: 'multipleOf',
+  starts_with: 'startsWith',
+  ends_with: 'endsWith',
+  greater_than: 'gt or positive',
+  less_than: 'lt or negative'
 }
 
 /** What differs between kinds and types of events. */
@@ -37,13 +53,20 @@ interface Dialect {
 }
 
 const KINDS: Dialect = {
-  part: 'kinds', subject: 'A kind', otherChecks: 'checkResource', allowsUnknownFields: false,
-  strictProblem: 'cannot read a resource with a field of another version of the role. ' +
+  part: 'kinds',
+  subject: 'A kind',
+  otherChecks: 'checkResource',
+  allowsUnknownFields: false,
+  strictProblem:
+    'cannot read a resource with a field of another version of the role. ' +
     'Use object: the cluster refuses unknown fields anyway'
 }
 
 const EVENTS: Dialect = {
-  part: 'events', subject: 'An event', otherChecks: 'the producer', allowsUnknownFields: true,
+  part: 'events',
+  subject: 'An event',
+  otherChecks: 'the producer',
+  allowsUnknownFields: true,
   strictProblem: 'cannot read an event with a field of a later version. Use object'
 }
 
@@ -53,30 +76,32 @@ export const logSchemaOf = ({ name, schema }: Kind): LogSchema => convert(KINDS,
 /** @throws {HivemindError} as `logSchemaOf` */
 export const eventSchemaOf = ({ type, schema }: EventType): LogSchema => convert(EVENTS, type, schema)
 
-function convert (dialect: Dialect, name: string, schema: z.ZodType): LogSchema {
+function convert(dialect: Dialect, name: string, schema: z.ZodType): LogSchema {
   refuseOtherChecks(dialect, schema, name, LEVELS_MAX)
   return inSubset(dialect, z.toJSONSchema(schema, { io: 'input' })) as LogSchema
 }
 
-function refuse ({ part, subject, otherChecks }: Dialect, path: string, what: string): never {
-  throw new HivemindError(manifestError(
-    `${part}: ${path} uses ${WRITTEN_NAMES[what] ?? what}, which the cluster cannot check. ${subject} may use string, ` +
-    `int, number, boolean, enum, literal, array and object, with min, max, optional and default; check the rest in ${otherChecks}`
-  ))
+function refuse({ part, subject, otherChecks }: Dialect, path: string, what: string): never {
+  throw new HivemindError(
+    manifestError(
+      `${part}: ${path} uses ${WRITTEN_NAMES[what] ?? what}, which the cluster cannot check. ${subject} may use string, ` +
+        `int, number, boolean, enum, literal, array and object, with min, max, optional and default; check the rest in ${otherChecks}`
+    )
+  )
 }
 
-function refuseStrict ({ part, strictProblem }: Dialect, path: string): never {
+function refuseStrict({ part, strictProblem }: Dialect, path: string): never {
   throw new HivemindError(manifestError(`${part}: ${path} uses strictObject, which ${strictProblem}`))
 }
 
 const takesAnything = ({ _zod: { def } }: z.core.$ZodType): boolean => def.type === 'unknown' || def.type === 'any'
 
-function checksOf ({ _zod: { def } }: z.core.$ZodType): readonly Check[] {
+function checksOf({ _zod: { def } }: z.core.$ZodType): readonly Check[] {
   // A format such as z.url() or z.int() is its own first check.
-  return [...'check' in def ? [def as Check] : [], ...(def.checks ?? []).map(({ _zod }) => _zod.def)]
+  return [...('check' in def ? [def as Check] : []), ...(def.checks ?? []).map(({ _zod }) => _zod.def)]
 }
 
-function refuseOtherChecks (dialect: Dialect, schema: z.core.$ZodType, path: string, levels: number): void {
+function refuseOtherChecks(dialect: Dialect, schema: z.core.$ZodType, path: string, levels: number): void {
   if (levels === 0) refuse(dialect, path, `more than ${LEVELS_MAX} levels`)
   const { def } = (schema as z.core.$ZodTypes)._zod
   if ('coerce' in def && def.coerce === true) refuse(dialect, path, 'coerce')
@@ -87,8 +112,17 @@ function refuseOtherChecks (dialect: Dialect, schema: z.core.$ZodType, path: str
     if (!isBound && !LOGGED_CHECKS.has(check)) refuse(dialect, path, format ?? check)
   }
   switch (def.type) {
-    case 'string': case 'number': case 'boolean': case 'enum': case 'literal': return
-    case 'optional': case 'nonoptional': case 'default': case 'prefault': case 'readonly':
+    case 'string':
+    case 'number':
+    case 'boolean':
+    case 'enum':
+    case 'literal':
+      return
+    case 'optional':
+    case 'nonoptional':
+    case 'default':
+    case 'prefault':
+    case 'readonly':
       return refuseOtherChecks(dialect, def.innerType, path, levels)
     case 'array':
       return takesAnything(def.element) ? undefined : refuseOtherChecks(dialect, def.element, `${path}[]`, levels - 1)
@@ -105,15 +139,24 @@ function refuseOtherChecks (dialect: Dialect, schema: z.core.$ZodType, path: str
         refuseOtherChecks(dialect, field, `${path}.${name}`, levels - 1)
       return
     }
-    default: return refuse(dialect, path, def.type)
+    default:
+      return refuse(dialect, path, def.type)
   }
 }
 
 /** Say the same with the keywords of the log. A kind refuses unknown fields, except in a loose object or a record. */
-function inSubset (dialect: Dialect, schema: JsonSchema): JsonSchema {
+function inSubset(dialect: Dialect, schema: JsonSchema): JsonSchema {
   const {
-    $schema: _dialect, readOnly: _readOnly, propertyNames: _anyText, const: only, exclusiveMinimum, exclusiveMaximum,
-    additionalProperties: others, items, properties, ...result
+    $schema: _dialect,
+    readOnly: _readOnly,
+    propertyNames: _anyText,
+    const: only,
+    exclusiveMinimum,
+    exclusiveMaximum,
+    additionalProperties: others,
+    items,
+    properties,
+    ...result
   } = schema
   if (only !== undefined) result['enum'] = [only]
   if (typeof exclusiveMinimum === 'number') result.minimum = Math.floor(exclusiveMinimum) + 1

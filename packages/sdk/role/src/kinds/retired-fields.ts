@@ -19,7 +19,7 @@ const fieldOf = (value: unknown, name: string): unknown =>
   isRecord(value) && Object.hasOwn(value, name) ? value[name] : undefined
 
 /** @returns the paths of the retired fields that get a new value, such as `steps.0.user` */
-export function retiredFieldsSet (part: Part): readonly string[] {
+export function retiredFieldsSet(part: Part): readonly string[] {
   if (Array.isArray(part.written)) return setInItems(part, part.written)
   if (!isRecord(part.written)) return []
   return Object.entries(part.written).flatMap(([name, written]) => {
@@ -32,11 +32,13 @@ export function retiredFieldsSet (part: Part): readonly string[] {
 }
 
 /** An unchanged item may have moved. Any other is compared with the one that had its place. */
-function setInItems (part: Part, items: readonly unknown[]): readonly string[] {
+function setInItems(part: Part, items: readonly unknown[]): readonly string[] {
   const [enabled, declared] = [fieldOf(part.enabled, 'items'), fieldOf(part.declared, 'items')]
   const earlier: readonly unknown[] = Array.isArray(part.before) ? part.before : []
   const unchanged = new Set(earlier.map(item => canonical(item)))
-  return items.flatMap((written, at) => unchanged.has(canonical(written))
-    ? []
-    : retiredFieldsSet({ enabled, declared, before: earlier[at], written }).map(path => `${at}.${path}`))
+  return items.flatMap((written, at) =>
+    unchanged.has(canonical(written))
+      ? []
+      : retiredFieldsSet({ enabled, declared, before: earlier[at], written }).map(path => `${at}.${path}`)
+  )
 }

@@ -12,24 +12,26 @@ import type { DefinitionOf, Kind } from './kind.ts'
 
 /** A resource of a declared kind. */
 export type ResourceOf<Of extends Kind> = Of extends Kind
-  ? Omit<ResourceRow, 'kind' | 'definition'> & { readonly kind: Of['name'], readonly definition: DefinitionOf<Of> }
+  ? Omit<ResourceRow, 'kind' | 'definition'> & { readonly kind: Of['name']; readonly definition: DefinitionOf<Of> }
   : never
 
 type RowOf<Watched> = Watched extends Kind
   ? ResourceOf<Watched>
-  : Watched extends '*' ? ResourceRow : ResourceRow & { readonly kind: Watched }
+  : Watched extends '*'
+    ? ResourceRow
+    : ResourceRow & { readonly kind: Watched }
 
 /** A resource of a role that watches these kinds. If they are several, a test of `kind` narrows its definition. */
 export type WatchedRow<Watched extends Kind | string> = [Watched] extends [string] ? ResourceRow : RowOf<Watched>
 
 /** @returns the definition as the role sees it, or what is wrong with it */
-export function readByKind ({ schema }: Kind, definition: unknown): ResourceRow['definition'] | string {
+export function readByKind({ schema }: Kind, definition: unknown): ResourceRow['definition'] | string {
   const read = schema.safeParse(definition)
   return read.success ? read.data : describeIssue(read.error)
 }
 
 /** @throws {HivemindError} HIVE_RESOURCE_DEFINITION */
-export function typedRow<Of extends Kind> (kind: Of, row: ResourceRow): ResourceOf<Of> {
+export function typedRow<Of extends Kind>(kind: Of, row: ResourceRow): ResourceOf<Of> {
   const definition = row.kind === kind.name ? readByKind(kind, row.definition) : `expected the kind ${kind.name}`
   if (typeof definition !== 'string') return { ...row, definition } as ResourceOf<Of>
   const message = `${row.kind}/${row.name} cannot be read (${definition}); correct it with hivemind resource change`
@@ -37,7 +39,7 @@ export function typedRow<Of extends Kind> (kind: Of, row: ResourceRow): Resource
 }
 
 /** Reads each row once, because `select` gets all rows after every change. It throws as `typedRow` does. */
-export function rowReader (kinds: ReadonlyMap<string, Kind>): (row: ResourceRow) => ResourceRow {
+export function rowReader(kinds: ReadonlyMap<string, Kind>): (row: ResourceRow) => ResourceRow {
   const known = new WeakMap<ResourceRow, ResourceRow>()
   return row => {
     const kind = kinds.get(row.kind)

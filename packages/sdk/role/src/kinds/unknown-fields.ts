@@ -16,14 +16,15 @@ export const isRecord = (value: unknown): value is Definition =>
  * @returns what the role has written, with all that it has not seen, and without fields that are undefined
  * @throws {HivemindError} HIVE_RESOURCE_DEFINITION if it is unclear which items of a list those fields belong to
  */
-export function keepUnknown (stored: Definition, read: Definition, written: Definition): Definition {
+export function keepUnknown(stored: Definition, read: Definition, written: Definition): Definition {
   const unseen = Object.entries(stored).filter(([name]) => !Object.hasOwn(read, name))
-  const given = Object.entries(written).filter(([, value]) => value !== undefined)
+  const given = Object.entries(written)
+    .filter(([, value]) => value !== undefined)
     .map(([name, value]) => [name, keepInside(name, stored[name], read[name], value)])
   return Object.fromEntries([...unseen, ...given])
 }
 
-function keepInside (field: string, stored: unknown, read: unknown, written: unknown): unknown {
+function keepInside(field: string, stored: unknown, read: unknown, written: unknown): unknown {
   if (isRecord(written)) return keepUnknown(isRecord(stored) ? stored : {}, isRecord(read) ? read : {}, written)
   if (!Array.isArray(written)) return written
   return keepInItems(field, Array.isArray(stored) ? stored : [], Array.isArray(read) ? read : [], written)
@@ -36,7 +37,7 @@ type Items = readonly unknown[]
  * ones, in order, if there are as many of both. Otherwise it is unknown which is which, so they count as new, and the
  * write is refused if an edited item could lose a value by that.
  */
-function keepInItems (field: string, stored: Items, read: Items, written: Items): unknown[] {
+function keepInItems(field: string, stored: Items, read: Items, written: Items): unknown[] {
   const places = Map.groupBy([...read.keys()].reverse(), at => canonical(read[at]))
   const unchanged = written.map(item => places.get(canonical(item))?.pop())
   const missing = [...places.values()].flat().sort((one, other) => other - one)
@@ -45,9 +46,13 @@ function keepInItems (field: string, stored: Items, read: Items, written: Items)
   const hasUnknown = (at: number): boolean =>
     canonical(keepInside(field, stored[at], read[at], read[at])) !== canonical(read[at])
   if (!areEdits && others > 0 && missing.some(hasUnknown))
-    throw new HivemindError(errorFrom('HIVE_RESOURCE_DEFINITION',
-      `the items of ${field} have fields of another version of the role, and it is unclear which items keep them; ` +
-      'add or remove items in a write of its own'))
+    throw new HivemindError(
+      errorFrom(
+        'HIVE_RESOURCE_DEFINITION',
+        `the items of ${field} have fields of another version of the role, and it is unclear which items keep them; ` +
+          'add or remove items in a write of its own'
+      )
+    )
   return written.map((item, index) => {
     const at = unchanged[index] ?? (areEdits ? missing.pop() : undefined)
     return at === undefined ? keepInside(field, null, null, item) : keepInside(field, stored[at], read[at], item)

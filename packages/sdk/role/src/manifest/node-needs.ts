@@ -37,11 +37,13 @@ interface Declared {
 }
 
 /** @returns HIVE_ROLE_MANIFEST when the ports are invalid */
-export function needsOf ({ systemPackages = {}, ports }: Declared, config: unknown): NodeNeeds | ErrorDetails {
+export function needsOf({ systemPackages = {}, ports }: Declared, config: unknown): NodeNeeds | ErrorDetails {
   try {
     const read = nodeNeeds.safeParse({ packages: Object.keys(systemPackages), ports: ports?.(config as never) ?? [] })
     return read.success ? read.data : manifestError(describeIssue(read.error))
-  } catch (error) { return manifestError(`ports: ${String(error)}`.slice(0, 500)) }
+  } catch (error) {
+    return manifestError(`ports: ${String(error)}`.slice(0, 500))
+  }
 }
 
 /** Debian's packages by name, each with a program or an absolute path that shows that it is installed. */
@@ -54,7 +56,7 @@ const isInstalled = (file: string): boolean =>
   isAbsolute(file) ? existsSync(file) : directories().some(directory => existsSync(join(directory, file)))
 
 export const missingPackages = (packages: SystemPackages = {}): string[] =>
-  Object.entries(packages).flatMap(([name, file]) => isInstalled(file) ? [] : [name])
+  Object.entries(packages).flatMap(([name, file]) => (isInstalled(file) ? [] : [name]))
 
 /**
  * Check whether a role can listen on a port, for `checkConfig`.
@@ -63,15 +65,17 @@ export const missingPackages = (packages: SystemPackages = {}): string[] =>
  * @param isOurs - whether the role listens there now
  * @returns why it cannot listen there; null when it can
  */
-export async function portProblem (port: number, address: string | undefined, isOurs: boolean): Promise<string | null> {
+export async function portProblem(port: number, address: string | undefined, isOurs: boolean): Promise<string | null> {
   const server = createServer()
   try {
     const listening = once(server, 'listening')
-    server.listen({ port, ...address === undefined ? {} : { host: address } })
+    server.listen({ port, ...(address === undefined ? {} : { host: address }) })
     await listening
     return null
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     return code === 'EADDRINUSE' && isOurs ? null : `cannot listen on port ${port}: ${message}`
-  } finally { server.close() }
+  } finally {
+    server.close()
+  }
 }

@@ -25,7 +25,9 @@ export interface PermissionOptions<Input = never> {
    * script".
    */
   readonly stricter?: {
-    readonly needs: 'admin' | 'root', readonly about: string, readonly when: (input: Input) => boolean
+    readonly needs: 'admin' | 'root'
+    readonly about: string
+    readonly when: (input: Input) => boolean
   }
   /** Opens it to tokens with the permission `deployer`, which can send no other ask. `stricter` stays closed. */
   readonly scoped?: {
@@ -40,7 +42,7 @@ export interface PermissionOptions<Input = never> {
 export interface AskPermission {
   readonly needs: AskRight
   readonly ownNode?: boolean | undefined
-  readonly stricter?: { readonly needs: AskRight, readonly about: string } | undefined
+  readonly stricter?: { readonly needs: AskRight; readonly about: string } | undefined
   readonly scoped?: { readonly grant?: string | undefined } | undefined
 }
 
@@ -58,13 +60,14 @@ export interface Asker {
 }
 
 /** @returns undefined for an ask that declares nothing */
-export function permissionOf (ask: PermissionOptions & { readonly reads: boolean }): AskPermission | undefined {
+export function permissionOf(ask: PermissionOptions & { readonly reads: boolean }): AskPermission | undefined {
   const { reads, needs = reads ? 'viewer' : undefined, ownNode, stricter, scoped } = ask
   if (needs === undefined) return undefined
   return {
-    needs, ...ownNode === true && { ownNode },
-    ...stricter !== undefined && { stricter: { needs: stricter.needs, about: stricter.about } },
-    ...scoped !== undefined && { scoped: scoped.grant === undefined ? {} : { grant: scoped.grant } }
+    needs,
+    ...(ownNode === true && { ownNode }),
+    ...(stricter !== undefined && { stricter: { needs: stricter.needs, about: stricter.about } }),
+    ...(scoped !== undefined && { scoped: scoped.grant === undefined ? {} : { grant: scoped.grant } })
   }
 }
 
@@ -73,7 +76,7 @@ const WHO = { viewer: 'a viewer', operator: 'an operator', admin: 'an admin' } a
 const ROOT = 'root on the node that answers'
 
 /** @returns who may send the ask, for an error message; null if the caller may */
-export function missingRight (
+export function missingRight(
   { needs, ownNode = false }: Pick<AskPermission, 'needs' | 'ownNode'>,
   { permission, isLocal = false, isVoter = false }: Asker
 ): string | null {
@@ -84,13 +87,13 @@ export function missingRight (
 }
 
 /** @returns why a caller with a scope may not send an ask, whatever its input; null if it may */
-export function scopeRefusal ({ scoped }: PermissionOptions, scope: TokenScope): string | null {
+export function scopeRefusal({ scoped }: PermissionOptions, scope: TokenScope): string | null {
   if (scoped === undefined) return 'is closed to tokens with the permission deployer'
   const { grant } = scoped
   return grant === undefined || isGranted(scope, grant) ? null : `needs a token that was created with --grant ${grant}`
 }
 
-function scopedProblem ({ app, grant }: NonNullable<PermissionOptions['scoped']>, needs?: AskRight): string | null {
+function scopedProblem({ app, grant }: NonNullable<PermissionOptions['scoped']>, needs?: AskRight): string | null {
   if (app !== null && typeof app !== 'function') return 'scoped: expected "app" with a function or null'
   if (grant !== undefined && !SCOPE_GRANTS.includes(grant))
     return `scoped: expected one of the grants ${SCOPE_GRANTS.join(', ')}`
@@ -99,9 +102,13 @@ function scopedProblem ({ app, grant }: NonNullable<PermissionOptions['scoped']>
 }
 
 /** What is wrong with a declaration; null for nothing. A misspelled right must not leave an ask open. */
-export function permissionProblem (
-  { needs, stricter, reads, ownNode, scoped }: PermissionOptions & { readonly reads: boolean }
-): string | null {
+export function permissionProblem({
+  needs,
+  stricter,
+  reads,
+  ownNode,
+  scoped
+}: PermissionOptions & { readonly reads: boolean }): string | null {
   if (needs !== undefined && needs !== 'root' && !PERMISSIONS.includes(needs))
     return 'needs: expected viewer, operator, admin or root'
   if (needs === 'viewer' && !reads) return 'needs: a viewer only sends asks with "reads"'

@@ -16,15 +16,18 @@ const MEMORY_MIB = { min: 128, max: 65_536 }
 const NICE = { min: 0, max: 19 }
 
 export const processLimits = z.object({
-  memoryMiB: z.int().min(MEMORY_MIB.min).max(MEMORY_MIB.max), nice: z.int().min(NICE.min).max(NICE.max)
+  memoryMiB: z.int().min(MEMORY_MIB.min).max(MEMORY_MIB.max),
+  nice: z.int().min(NICE.min).max(NICE.max)
 })
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST when one is out of range */
-export function limitsOf (
-  { memoryMiB = DEFAULT_LIMITS.memoryMiB, nice = DEFAULT_LIMITS.nice }: {
-    readonly memoryMiB?: number | undefined, readonly nice?: number | undefined
-  }
-): ProcessLimits {
+export function limitsOf({
+  memoryMiB = DEFAULT_LIMITS.memoryMiB,
+  nice = DEFAULT_LIMITS.nice
+}: {
+  readonly memoryMiB?: number | undefined
+  readonly nice?: number | undefined
+}): ProcessLimits {
   checkNumber('memoryMiB', memoryMiB, MEMORY_MIB.min, MEMORY_MIB.max)
   checkNumber('nice', nice, NICE.min, NICE.max)
   return { memoryMiB, nice }
@@ -34,7 +37,7 @@ export function limitsOf (
 const STALL_MS = { min: 5_000, max: 86_400_000 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST when it is out of range */
-export function stallLimitOf (stallMs: number | undefined): { readonly stallMs?: number } {
+export function stallLimitOf(stallMs: number | undefined): { readonly stallMs?: number } {
   if (stallMs === undefined) return {}
   checkMs('stallMs', stallMs, STALL_MS.max, STALL_MS.min)
   return { stallMs }

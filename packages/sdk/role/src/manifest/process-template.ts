@@ -23,20 +23,29 @@ const fields = z.strictObject({
   managed: z.boolean().default(true),
   command: limitedList(text, LIMITS.roleWordsMax),
   environment: z.record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), text).default({}),
-  endpoints: limitedList(z.strictObject({
-    name, port: z.int().min(1).max(65_535), most: z.int().min(1).max(LIMITS.portsTriedMax).default(100)
-  }), LIMITS.endpointsMax),
-  check: z.discriminatedUnion('type', [
-    z.strictObject({ type: z.literal('none') }),
-    z.strictObject({ type: z.literal('tcp'), endpoint: name }),
-    z.strictObject({ type: z.literal('pid-file'), path: text })
-  ]).default({ type: 'none' }),
+  endpoints: limitedList(
+    z.strictObject({
+      name,
+      port: z.int().min(1).max(65_535),
+      most: z.int().min(1).max(LIMITS.portsTriedMax).default(100)
+    }),
+    LIMITS.endpointsMax
+  ),
+  check: z
+    .discriminatedUnion('type', [
+      z.strictObject({ type: z.literal('none') }),
+      z.strictObject({ type: z.literal('tcp'), endpoint: name }),
+      z.strictObject({ type: z.literal('pid-file'), path: text })
+    ])
+    .default({ type: 'none' }),
   restarts: z.int().min(0).max(1_000).default(5),
-  stop: z.strictObject({
-    signal: z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP']).default('SIGTERM'),
-    ms: z.int().min(0).max(3_600_000).default(10_000),
-    kills: z.boolean().default(true)
-  }).prefault({}),
+  stop: z
+    .strictObject({
+      signal: z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP']).default('SIGTERM'),
+      ms: z.int().min(0).max(3_600_000).default(10_000),
+      kills: z.boolean().default(true)
+    })
+    .prefault({}),
   user: named(NAMES.account).optional()
 })
 type Template = z.output<typeof fields>
@@ -48,9 +57,16 @@ export const template = fields.superRefine((made, context) => {
 export type ProcessInput = Omit<z.input<typeof template>, 'name'>
 
 /** Problems that concern several fields, by field. */
-function* templateProblems (
-  { managed, command, check, endpoints, opens, settings, environment, user }: Template
-): Generator<readonly [string, string]> {
+function* templateProblems({
+  managed,
+  command,
+  check,
+  endpoints,
+  opens,
+  settings,
+  environment,
+  user
+}: Template): Generator<readonly [string, string]> {
   if (managed && command.length === 0) yield ['command', 'expected a program, since a managed process is started']
   if (!managed && command.length > 0) yield ['command', 'expected none, since an unmanaged process is never started']
   if (!managed && user !== undefined) yield ['user', 'expected none, since an unmanaged process is never started']
@@ -63,9 +79,7 @@ function* templateProblems (
   if (Object.hasOwn(settings, 'instances')) yield ['settings', 'instances is set by multiplicity']
   const undefinedSetting = opens.find(one => one !== 'instances' && !Object.hasOwn(settings, one))
   if (undefinedSetting !== undefined) yield ['opens', `there is no setting "${undefinedSetting}"`]
-  const known = new Set([
-    'name', 'member', 'instance', ...names.map(one => `port.${one}`), ...Object.keys(settings)
-  ])
+  const known = new Set(['name', 'member', 'instance', ...names.map(one => `port.${one}`), ...Object.keys(settings)])
   const paths = check.type === 'pid-file' ? [check.path] : []
   const texts = { command, environment: Object.values(environment), check: paths }
   for (const [field, words] of Object.entries(texts)) {

@@ -26,16 +26,27 @@ const listOf = (samples: Samples<number> | number): Metric['samples'] =>
   (typeof samples === 'number' ? [[{}, samples] as const] : [...samples]).filter(([, value]) => Number.isFinite(value))
 
 /** A value that goes up and down: one number, or one for each set of labels. */
-export const gauge = (name: string, about: string, samples: Samples<number> | number): Metric =>
-  ({ name, type: 'gauge', about, samples: listOf(samples) })
+export const gauge = (name: string, about: string, samples: Samples<number> | number): Metric => ({
+  name,
+  type: 'gauge',
+  about,
+  samples: listOf(samples)
+})
 
 /** A value that only grows, and may begin at 0 again. Its name gets the suffix `_total`. */
-export const counter = (name: string, about: string, samples: Samples<number> | number): Metric =>
-  ({ name, type: 'counter', about, samples: listOf(samples) })
+export const counter = (name: string, about: string, samples: Samples<number> | number): Metric => ({
+  name,
+  type: 'counter',
+  about,
+  samples: listOf(samples)
+})
 
 /** @param bounds - upper bounds of the buckets, ascending */
-export function histogram (
-  name: string, about: string, bounds: readonly number[], samples: Samples<Distribution>
+export function histogram(
+  name: string,
+  about: string,
+  bounds: readonly number[],
+  samples: Samples<Distribution>
 ): Metric {
   const lines = [...samples].flatMap(([labels, { counts, sum }]): Metric['samples'] => {
     let total = 0
@@ -57,44 +68,60 @@ export const SAMPLES_MAX = 2_000
 const PERSONAL = /^(user|username|user_name|user_id|person|email|client|client_ip|client_address)$/
 
 const name = z.string().regex(/^[a-z][a-z0-9_]{0,63}$/, 'expected lower-case letters, digits and underscores')
-const labels = z.record(z.string(), z.string().max(256))
+const labels = z
+  .record(z.string(), z.string().max(256))
   .refine(given => Object.keys(given).every(key => name.safeParse(key).success), 'a label has an invalid name')
   .refine(given => !Object.keys(given).some(key => PERSONAL.test(key)), 'a label must not name a user or a client')
   .refine(given => Object.keys(given).length <= 8, 'expected at most 8 labels')
 
-const metrics = z.array(z.object({
-  name: name.refine(given => !/_(total|count|sum|bucket|created|info)$/.test(given), 'its suffix is reserved'),
-  type: z.enum(['gauge', 'counter', 'histogram']),
-  about: z.string().min(1).max(256),
-  samples: z.array(z.tuple([labels, z.number(), z.enum(['_bucket', '_count', '_sum']).optional()]))
-})).max(100).refine(all => new Set(all.map(one => one.name)).size === all.length, 'two metrics have the same name')
+const metrics = z
+  .array(
+    z.object({
+      name: name.refine(given => !/_(total|count|sum|bucket|created|info)$/.test(given), 'its suffix is reserved'),
+      type: z.enum(['gauge', 'counter', 'histogram']),
+      about: z.string().min(1).max(256),
+      samples: z.array(z.tuple([labels, z.number(), z.enum(['_bucket', '_count', '_sum']).optional()]))
+    })
+  )
+  .max(100)
+  .refine(all => new Set(all.map(one => one.name)).size === all.length, 'two metrics have the same name')
 
 /** The metrics of a role within the limit, and how many samples were left out. */
-export interface RoleMetrics { readonly metrics: readonly Metric[], readonly dropped: number }
+export interface RoleMetrics {
+  readonly metrics: readonly Metric[]
+  readonly dropped: number
+}
 
 /** Check what the `metrics` of a role returned. The largest ones are cut to the limit. @throws when one is invalid */
-export function readMetrics (given: unknown): RoleMetrics {
+export function readMetrics(given: unknown): RoleMetrics {
   const { data, error } = metrics.safeParse(given)
   if (error !== undefined) throw new Error(`metrics: ${describeIssue(error)}`)
   const all = data as readonly Metric[]
   let [room, dropped] = [SAMPLES_MAX, 0]
-  const kept = new Map(all.toSorted((one, other) => one.samples.length - other.samples.length).map(metric => {
-    const samples = firstSeries(metric, room)
-    room -= samples.length
-    dropped += metric.samples.length - samples.length
-    return [metric.name, { ...metric, samples }]
-  }))
+  const kept = new Map(
+    all
+      .toSorted((one, other) => one.samples.length - other.samples.length)
+      .map(metric => {
+        const samples = firstSeries(metric, room)
+        room -= samples.length
+        dropped += metric.samples.length - samples.length
+        return [metric.name, { ...metric, samples }]
+      })
+  )
   return { metrics: all.flatMap(metric => kept.get(metric.name) ?? []), dropped }
 }
 
 /** For the agent: what a role process has sent; null while it has no view. @throws when it is invalid */
-export function parseMetrics (sent: unknown): RoleMetrics | null {
-  const told = z.object({ metrics: z.unknown(), dropped: z.int().min(0) }).nullable().parse(sent)
+export function parseMetrics(sent: unknown): RoleMetrics | null {
+  const told = z
+    .object({ metrics: z.unknown(), dropped: z.int().min(0) })
+    .nullable()
+    .parse(sent)
   return told === null ? null : { metrics: readMetrics(told.metrics).metrics, dropped: told.dropped }
 }
 
 /** A histogram is cut after a `_sum`, which ends the lines of one set of labels. */
-function firstSeries ({ type, samples }: Metric, max: number): Metric['samples'] {
+function firstSeries({ type, samples }: Metric, max: number): Metric['samples'] {
   const first = samples.slice(0, max)
   return type === 'histogram' ? first.slice(0, first.findLastIndex(([, , suffix]) => suffix === '_sum') + 1) : first
 }

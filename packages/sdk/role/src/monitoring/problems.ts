@@ -27,19 +27,28 @@ export const ROLE_PROBLEMS_MAX = 100
 const TIME_MS_MAX = 253_402_300_799_000
 
 /** Collapse a text into one line, and truncate it with an ellipsis. */
-export function oneLine (text: string, max = PROBLEM_TEXT_MAX): string {
-  const line = text.slice(0, 8 * max).replace(/[\s\p{Cc}]+/gu, ' ').trim()
+export function oneLine(text: string, max = PROBLEM_TEXT_MAX): string {
+  const line = text
+    .slice(0, 8 * max)
+    .replace(/[\s\p{Cc}]+/gu, ' ')
+    .trim()
   return (line.length <= max ? line : `${line.slice(0, max - 3)}...`).toWellFormed()
 }
 
-const line = (max: number) => z.string().min(1).transform(text => oneLine(text, max))
-const time = z.union([z.date(), z.number()]).transform(given => Math.round(Number(given)))
+const line = (max: number) =>
+  z
+    .string()
+    .min(1)
+    .transform(text => oneLine(text, max))
+const time = z
+  .union([z.date(), z.number()])
+  .transform(given => Math.round(Number(given)))
   .pipe(z.number().min(0).max(TIME_MS_MAX))
 
 const MORE_STEPS: Step = { text: 'More steps follow when these are done.' }
 
 /** The first steps that fit. A step is never cut, because half a command may do something else than the whole. */
-function fitting (steps: readonly Step[]): readonly Step[] {
+function fitting(steps: readonly Step[]): readonly Step[] {
   let size = 0
   const excess = steps.findIndex(one => {
     size += JSON.stringify(one).length
@@ -60,7 +69,10 @@ const fields = z.object({
   cause: line(PROBLEM_TEXT_MAX),
   remedy: line(PROBLEM_TEXT_MAX),
   since: time.optional(),
-  dependsOn: z.array(line(OBJECT_MAX)).transform((all): readonly string[] => all.slice(0, DEPENDENCIES_MAX)).optional(),
+  dependsOn: z
+    .array(line(OBJECT_MAX))
+    .transform((all): readonly string[] => all.slice(0, DEPENDENCIES_MAX))
+    .optional(),
   adminOnly: z.boolean().optional(),
   // A role may have used these names for fields of its own, so another form does not make its problem invalid.
   steps: z.array(step).transform(fitting).catch([]).optional(),
@@ -69,9 +81,9 @@ const fields = z.object({
 })
 
 /** Steps take the place of the remedy, so that the two cannot disagree. */
-function withWholeRemedy<Read extends z.output<typeof fields>> (read: Read): Read {
+function withWholeRemedy<Read extends z.output<typeof fields>>(read: Read): Read {
   const { steps = [], ...plain } = read
-  return steps.length === 0 ? plain as Read : { ...read, remedy: remedyText(steps) }
+  return steps.length === 0 ? (plain as Read) : { ...read, remedy: remedyText(steps) }
 }
 
 const problem = fields.extend({ afterMs: z.number().min(0).optional().catch(undefined) }).transform(withWholeRemedy)
@@ -79,12 +91,16 @@ export type CheckedProblem = z.output<typeof problem>
 
 /** For the agent: what a role process has sent, and what another node has published. Both throw when it is invalid. */
 export const parseProblems = (sent: unknown): readonly CheckedProblem[] =>
-  z.array(problem).max(ROLE_PROBLEMS_MAX + 1).parse(sent)
-export const parseNodeProblems = (published: unknown): Array<CheckedProblem & { role: string, since: number }> =>
+  z
+    .array(problem)
+    .max(ROLE_PROBLEMS_MAX + 1)
+    .parse(sent)
+export const parseNodeProblems = (published: unknown): Array<CheckedProblem & { role: string; since: number }> =>
   nodeProblems.parse(published)
 
-const nodeProblems =
-  z.array(fields.extend({ role: z.string().regex(/^[a-z0-9-]{0,63}$/), since: time }).transform(withWholeRemedy))
+const nodeProblems = z.array(
+  fields.extend({ role: z.string().regex(/^[a-z0-9-]{0,63}$/), since: time }).transform(withWholeRemedy)
+)
 
 const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severity'>): number =>
   SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity)
@@ -93,7 +109,8 @@ const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severi
 export const sdkProblem = problemFactory({
   'more-problems': MORE_PROBLEMS,
   'role-failing': defineProblem({
-    about: ['role'], severity: 'critical',
+    about: ['role'],
+    severity: 'critical',
     meaning: "The role's health check fails. This only judges an update, and is never listed.",
     cause: (failure: string) => failure,
     remedy: () => [{ text: 'Correct the role, and update it again.' }]
@@ -101,13 +118,13 @@ export const sdkProblem = problemFactory({
 })
 
 /** The position of an invalid problem in its list does not tell the author which one it is. */
-function culpritOf (given: unknown, { issues: [first] }: z.ZodError): string {
+function culpritOf(given: unknown, { issues: [first] }: z.ZodError): string {
   const { type, object } = Object(Object(given)[first?.path[0] ?? ''])
   return typeof type === 'string' && typeof object === 'string' ? `, in the problem ${type} of ${object}` : ''
 }
 
 /** Check what the `problems` of a role returned, and limit their number. @throws when one is invalid */
-export function readProblems (role: string, given: unknown): readonly CheckedProblem[] {
+export function readProblems(role: string, given: unknown): readonly CheckedProblem[] {
   const { data, error } = z.array(problem).safeParse(given)
   if (error !== undefined) throw new Error(`problems: ${describeIssue(error)}${culpritOf(given, error)}`)
   const sorted = data.toSorted((one, other) => bySeverity(one, other) || one.object.localeCompare(other.object))
@@ -120,7 +137,7 @@ export function readProblems (role: string, given: unknown): readonly CheckedPro
 /** What the agent is told. If some problems are invalid, a last entry says why, and the valid ones still count. */
 export type ProblemReport = ReadonlyArray<CheckedProblem | { readonly unknown: string }>
 
-export function reportProblems (role: string, given: unknown): ProblemReport {
+export function reportProblems(role: string, given: unknown): ProblemReport {
   try {
     return readProblems(role, given)
   } catch (error) {

@@ -13,10 +13,12 @@ const monotonicMs = (): number => Number(process.hrtime.bigint() / 1_000_000n)
 
 export const clockOffsetOf = (now: number): number => now - monotonicMs()
 
-export function followAgentClock (offsetMs: number | undefined): void { agentOffsetMs = offsetMs }
+export function followAgentClock(offsetMs: number | undefined): void {
+  agentOffsetMs = offsetMs
+}
 
 /** Like `Date.now`, without short errors of the system clock. Use it for times that are stored or delete something. */
-export function steadyNow (): number {
+export function steadyNow(): number {
   const ofSystem = Date.now()
   if (agentOffsetMs === undefined) return ofSystem
   const ofAgent = agentOffsetMs + monotonicMs()

@@ -17,13 +17,20 @@ export const consumerCall = z.discriminatedUnion('type', [
   z.object({ type: z.literal('resume'), ...about }),
   /** The agent makes these records, so only their payloads are checked, by the schemas of the role. */
   z.object({
-    type: z.literal('apply'), ...about, events: z.custom<readonly LoggedEvent[]>(Array.isArray),
-    previous: z.string().nullish(), restrictions: z.array(restriction).optional()
+    type: z.literal('apply'),
+    ...about,
+    events: z.custom<readonly LoggedEvent[]>(Array.isArray),
+    previous: z.string().nullish(),
+    restrictions: z.array(restriction).optional()
   })
 ])
 export type ConsumerCall = z.output<typeof consumerCall>
 
-export const storedPosition = z.string().regex(/^[\x21-\x7e]+$/).max(LIMITS.positionBytesMax).nullable()
+export const storedPosition = z
+  .string()
+  .regex(/^[\x21-\x7e]+$/)
+  .max(LIMITS.positionBytesMax)
+  .nullable()
 
 export const consumerOutcome = z.discriminatedUnion('type', [
   z.object({ type: z.literal('resumed'), position: storedPosition, followUp: storedPosition.optional() }),

@@ -35,12 +35,15 @@ export const FOR_UPDATE = 'update'
 /** Request whether the role may sleep (definition/hooks.ts). The answer is its consent, or null. */
 export const OFFER_SLEEP = '.offer-sleep'
 export const sleepConsent = z.object({
-  untilMs: z.number(), problems: z.unknown(), metrics: z.unknown(), saved: z.unknown().optional()
+  untilMs: z.number(),
+  problems: z.unknown(),
+  metrics: z.unknown(),
+  saved: z.unknown().optional()
 })
 export type SleepConsent = z.output<typeof sleepConsent>
 
 /** Why a role with these protocol versions cannot work with this agent; null when it can. */
-export const protocolProblem = ({ min, max }: { readonly min: number, readonly max: number }): string | null =>
+export const protocolProblem = ({ min, max }: { readonly min: number; readonly max: number }): string | null =>
   min <= PROTOCOL.max && max >= PROTOCOL.min
     ? null
     : `it uses protocol ${min} to ${max}, the agent ${PROTOCOL.min} to ${PROTOCOL.max}`
@@ -59,24 +62,42 @@ const text = z.string().max(4_096)
 const stack = z.string().max(REPORT_MAX).optional()
 const topic = z.string().max(64)
 const member = z.object({
-  id, name: id, addresses: z.array(text), reachable: z.boolean(), publishes: z.array(topic),
-  isVoter: z.boolean().optional(), joinedIndex: index.optional(), isDraining: z.boolean().optional(),
-  drainedIndex: index.optional(), failedIndex: index.optional(), failedAt: z.number().optional(),
-  isStopped: z.boolean().optional(), isShutOut: z.boolean().optional(), hasData: z.boolean().optional(),
-  isBehindNat: z.boolean().optional(), observedAddress: text.optional(),
+  id,
+  name: id,
+  addresses: z.array(text),
+  reachable: z.boolean(),
+  publishes: z.array(topic),
+  isVoter: z.boolean().optional(),
+  joinedIndex: index.optional(),
+  isDraining: z.boolean().optional(),
+  drainedIndex: index.optional(),
+  failedIndex: index.optional(),
+  failedAt: z.number().optional(),
+  isStopped: z.boolean().optional(),
+  isShutOut: z.boolean().optional(),
+  hasData: z.boolean().optional(),
+  isBehindNat: z.boolean().optional(),
+  observedAddress: text.optional(),
   tags: z.record(z.string(), z.string()).optional()
 })
 /** The input of `CHECK_RESOURCE`. Earlier releases neither send nor read `write`. */
 export const checkedResource = resource.extend({
-  write: z.object({ isAdmin: z.boolean(), isRemoval: z.boolean(), before: resource.shape.definition })
-    .partial().default({}),
+  write: z
+    .object({ isAdmin: z.boolean(), isRemoval: z.boolean(), before: resource.shape.definition })
+    .partial()
+    .default({}),
   /** Whether the write depends on this answer, so that the role must not accept it unseen. */
   isGuard: z.boolean().default(false),
   /** The role's kinds as the log has them, with their retired fields. */
   enabledKinds: z.array(z.object({ kind: z.string(), schema: z.unknown() })).default([])
 })
 const feed = z.object({
-  topic, origin: id, boot: index, seq: index, at: z.number(), facts: z.record(z.string(), z.unknown())
+  topic,
+  origin: id,
+  boot: index,
+  seq: index,
+  at: z.number(),
+  facts: z.record(z.string(), z.unknown())
 })
 const self = z.object({ id, name: id })
 const config = z.record(z.string(), z.unknown())
@@ -99,10 +120,14 @@ const askTerms = origin.extend({
   /** Another node got the request, and chose this one. */
   passedOn: z.boolean().optional(),
   /** The rights of the caller on this node. Absent for asks of the agent itself. */
-  asker: z.object({
-    permission: z.enum([...PERMISSIONS, 'deployer']), isLocal: z.boolean().optional(), isVoter: z.boolean().optional(),
-    scope: z.custom<TokenScope>(value => readScope(value) !== null).optional()
-  }).optional(),
+  asker: z
+    .object({
+      permission: z.enum([...PERMISSIONS, 'deployer']),
+      isLocal: z.boolean().optional(),
+      isVoter: z.boolean().optional(),
+      scope: z.custom<TokenScope>(value => readScope(value) !== null).optional()
+    })
+    .optional(),
   dryRun: z.boolean().optional(),
   /** This process does not hold the role, and answers because no holder does. */
   standby: z.boolean().optional()
@@ -112,21 +137,26 @@ export type AskTerms = z.output<typeof askTerms>
 export const fromAgent = z.discriminatedUnion('type', [
   /** Which role to load. No state follows when only the manifest is needed. */
   z.object({
-    type: z.literal('begin'), path: text, self, config,
+    type: z.literal('begin'),
+    path: text,
+    self,
+    config,
     /** Absent when only the manifest is needed. */
     cluster: self.nullish(),
     /** What the role has saved before it slept. */
     saved: z.unknown().optional(),
     /** These settings are only proposed, and are refused if this node cannot use them. */
-    proposed: z.object({
-      runsHere: z.boolean(),
-      /** Settings of the roles that work on this node now, by name. */
-      present: z.record(id, config),
-      /** Settings of the roles that the cluster has. */
-      enabled: z.record(id, config).optional(),
-      /** Whether a member of an earlier release may know fewer settings. */
-      isMixed: z.boolean().optional()
-    }).optional(),
+    proposed: z
+      .object({
+        runsHere: z.boolean(),
+        /** Settings of the roles that work on this node now, by name. */
+        present: z.record(id, config),
+        /** Settings of the roles that the cluster has. */
+        enabled: z.record(id, config).optional(),
+        /** Whether a member of an earlier release may know fewer settings. */
+        isMixed: z.boolean().optional()
+      })
+      .optional(),
     /** Settings to use instead when this node cannot use the new ones, and when to check these again. */
     lastGood: z.object({ config, checkAgainMs: index.min(1) }).optional()
   }),
@@ -149,11 +179,16 @@ export const fromAgent = z.discriminatedUnion('type', [
    * the role has worked, which did not clean up.
    */
   z.object({
-    type: z.literal('revoke'), reason: releaseReason.optional(), after: index.min(1).optional(),
+    type: z.literal('revoke'),
+    reason: releaseReason.optional(),
+    after: index.min(1).optional(),
     isNodeRemoved: z.boolean().optional()
   }),
   z.object({
-    type: z.literal('answer'), id: index, place: position.nullable(), refusal: error.nullable()
+    type: z.literal('answer'),
+    id: index,
+    place: position.nullable(),
+    refusal: error.nullable()
   }),
   /** A request to the role, which answers with `answered`. */
   askTerms.extend({ type: z.literal('ask'), id: index, ask: z.string().max(64), input: z.unknown() }),
@@ -177,7 +212,10 @@ const fact = z.object({ type: z.string().max(64), body: z.record(z.string(), z.u
 
 export const fromRole = z.discriminatedUnion('type', [
   z.object({
-    type: z.literal('hello'), protocol: z.object({ min: z.int(), max: z.int() }), manifest, config,
+    type: z.literal('hello'),
+    protocol: z.object({ min: z.int(), max: z.int() }),
+    manifest,
+    config,
     rssBytes: index,
     /** Why it uses its last good settings instead of the new ones. */
     unusable: error.optional(),
@@ -213,8 +251,11 @@ export const fromRole = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ran'), name: z.string().max(64), problem: text.nullable(), at: text.optional(), stack }),
   z.object({ type: z.literal('report'), text }),
   z.object({
-    type: z.literal('log'), level: z.enum(['debug', 'info', 'warn', 'error']), message: text,
-    fields: z.record(z.string(), z.unknown()), stack
+    type: z.literal('log'),
+    level: z.enum(['debug', 'info', 'warn', 'error']),
+    message: text,
+    fields: z.record(z.string(), z.unknown()),
+    stack
   }),
   z.object({ type: z.literal('revoked') }),
   z.object({ type: z.literal('consumed'), consumer: id, outcome: consumerOutcome }),
@@ -222,7 +263,11 @@ export const fromRole = z.discriminatedUnion('type', [
   z.object({ type: z.literal('consuming'), consumer: id }),
   /** A request to the agent, which answers with `reply`; the agent's `role-requests.ts` lists them by name. */
   origin.extend({
-    type: z.literal('request'), id: index, fence: index.min(1), name: z.string().max(64), input: z.unknown()
+    type: z.literal('request'),
+    id: index,
+    fence: index.min(1),
+    name: z.string().max(64),
+    input: z.unknown()
   }),
   origin.extend({ type: z.literal('propose'), id: index, fence: index.min(1), fact, cause }),
   /** An ask that changes something begins: for the audit log. */
@@ -236,22 +281,34 @@ export const fromRole = z.discriminatedUnion('type', [
    * for a line. `written`: the last write of the ask. `losses`: what a dry run has found that the ask takes away.
    */
   z.object({
-    type: z.literal('answered'), id: index, value: z.unknown(),
-    refusal: error.extend({
-      notFound: z.boolean().optional(), needsRoot: z.boolean().optional(),
-      issue: z.object({ field: text, text }).optional()
-    }).nullable(),
-    streams: z.boolean().optional(), isList: z.boolean().optional(), written: position.optional(),
+    type: z.literal('answered'),
+    id: index,
+    value: z.unknown(),
+    refusal: error
+      .extend({
+        notFound: z.boolean().optional(),
+        needsRoot: z.boolean().optional(),
+        issue: z.object({ field: text, text }).optional()
+      })
+      .nullable(),
+    streams: z.boolean().optional(),
+    isList: z.boolean().optional(),
+    written: position.optional(),
     losses: z.array(text).optional()
   }),
   /** `reconcilingMs`: how long the present `reconcile` has been running; 0 for none. */
   z.object({
-    type: z.literal('pong'), id: index, rssBytes: index, reconcilingMs: z.number().optional(),
+    type: z.literal('pong'),
+    id: index,
+    rssBytes: index,
+    reconcilingMs: z.number().optional(),
     activity: activity.optional(),
     missingPackages: packages.optional()
   }),
   z.object({
-    type: z.literal('acted'), id: index, outcome: z.enum(['done', 'failed', 'interrupted']),
+    type: z.literal('acted'),
+    id: index,
+    outcome: z.enum(['done', 'failed', 'interrupted']),
     result: z.unknown().nonoptional(), // `z.json()` would silently drop a key `__proto__`.
     problem: text
   })
@@ -263,7 +320,8 @@ const numbering = z.union([z.object({ sequence: index }), z.object({ consumer: i
 
 /** Input of the requests BATCH_REQUEST and CHECK_REQUEST. */
 export const batchInput = z.object({
-  facts: z.array(fact.extend({ cause: cause.optional(), reason: text.optional(), once: numbering.optional() }))
+  facts: z
+    .array(fact.extend({ cause: cause.optional(), reason: text.optional(), once: numbering.optional() }))
     .max(BATCH_MAX),
   cause
 })

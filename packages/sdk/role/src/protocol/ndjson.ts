@@ -24,26 +24,30 @@ export class NdjsonStream {
   #closed = false
   #yielding = false
 
-  constructor (options: NdjsonStreamOptions) {
+  constructor(options: NdjsonStreamOptions) {
     this.#options = options
     options.stream.on('data', (chunk: Buffer) => this.#append(this.#decoder.write(chunk)))
-    options.stream.on('error', () => { this.#closed = true }) // The other process exited, which is handled elsewhere.
+    options.stream.on('error', () => {
+      this.#closed = true
+    }) // The other process exited, which is handled elsewhere.
   }
 
   /** Characters that the other side has not read yet. */
-  get waiting (): number { return this.#options.stream.writableLength }
+  get waiting(): number {
+    return this.#options.stream.writableLength
+  }
 
-  write (value: unknown): void {
+  write(value: unknown): void {
     if (!this.#closed && this.#options.stream.writable) this.#options.stream.write(`${JSON.stringify(value)}\n`)
   }
 
   /** Write a value that is serialised already. The last piece must end with the only line break. */
-  writeLine (pieces: Iterable<string>): void {
+  writeLine(pieces: Iterable<string>): void {
     const { stream } = this.#options
     for (const piece of pieces) if (!this.#closed && stream.writable) stream.write(piece)
   }
 
-  #append (text: string): void {
+  #append(text: string): void {
     if (this.#closed) return
     this.#text += text
     if (this.#yielding) return
@@ -51,7 +55,7 @@ export class NdjsonStream {
     if (text.includes('\n') || this.#text.length > this.#options.lineMax) this.#readLines()
   }
 
-  #readLines (): void {
+  #readLines(): void {
     const { lineMax, linesPerTurn = LINES_PER_TURN, stream } = this.#options
     let from = 0
     for (let count = 0; count < linesPerTurn && !this.#closed; count++) {
@@ -76,7 +80,7 @@ export class NdjsonStream {
     })
   }
 
-  #parse (line: string): void {
+  #parse(line: string): void {
     let value: unknown
     try {
       value = JSON.parse(line)
@@ -86,7 +90,7 @@ export class NdjsonStream {
     this.#options.read(value)
   }
 
-  #fail (reason: string): void {
+  #fail(reason: string): void {
     this.#closed = true
     this.#text = ''
     this.#options.stream.destroy()

@@ -7,7 +7,9 @@ import * as z from 'zod'
 /** Request to a role. Its views are counted from the start of its process. */
 export const VIEW_PROGRESS = '.progress'
 export const viewProgress = z.object({
-  newest: z.number(), reconciled: z.number(), keepsFailing: z.boolean(),
+  newest: z.number(),
+  reconciled: z.number(),
+  keepsFailing: z.boolean(),
   /** Whether work that `reconcile` has left for later is not done yet. */
   isPending: z.boolean()
 })
@@ -23,7 +25,7 @@ export const activity = z.object({
 export type Activity = z.output<typeof activity>
 
 /** What a write is about. A new resource goes by its name, because it gets another ID each time. */
-export function subjectOf ({ body }: { readonly body: object }): string {
+export function subjectOf({ body }: { readonly body: object }): string {
   const { event, key, kind, name, id } = body as Partial<Record<string, string>>
   if (event !== undefined) return `event ${event}`
   if (key !== undefined) return `key ${key}`

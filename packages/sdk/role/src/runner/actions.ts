@@ -26,8 +26,11 @@ export interface ActionResult {
 export const interrupted = (problem: string): ActionResult => ({ outcome: 'interrupted', result: null, problem })
 
 /** Run an action. Never rejects. */
-export async function runAction (
-  role: Role, act: ActionRequest, context: ActionContext<unknown>, host: Pick<RunnerHost, 'emit'>
+export async function runAction(
+  role: Role,
+  act: ActionRequest,
+  context: ActionContext<unknown>,
+  host: Pick<RunnerHost, 'emit'>
 ): Promise<ActionResult> {
   try {
     const result = checkResult(await role.act(act.action, act.input, context))
@@ -41,7 +44,7 @@ export async function runAction (
 }
 
 /** The ledger stores results as JSON of limited size. */
-function checkResult (value: unknown): unknown {
+function checkResult(value: unknown): unknown {
   const text = JSON.stringify(value ?? null) ?? 'null'
   const bytes = Buffer.byteLength(text)
   if (bytes <= LIMITS.taskResultBytesMax) return JSON.parse(text)
@@ -50,7 +53,7 @@ function checkResult (value: unknown): unknown {
 }
 
 /** Cut a text to the limit of the ledger, at a whole character. */
-function truncateText (text: string): string {
+function truncateText(text: string): string {
   let short = text.slice(0, LIMITS.taskProblemBytesMax)
   while (Buffer.byteLength(short.toWellFormed()) > LIMITS.taskProblemBytesMax) short = short.slice(0, -1)
   return short.toWellFormed()

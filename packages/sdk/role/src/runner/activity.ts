@@ -10,7 +10,7 @@ export class ActivityCounter {
   /** What the running call has written; null between calls. */
   #written: Set<string> | null = null
 
-  get present (): Activity {
+  get present(): Activity {
     return { step: this.#written === null ? null : this.#steps, writingCalls: this.#writingCalls }
   }
 
@@ -18,10 +18,12 @@ export class ActivityCounter {
    * A call begins. Only what goes through the returned host and function counts, and only until that call ends, because
    * a timer that still works says nothing about `reconcile`.
    */
-  begin (host: RunnerHost): { readonly host: RunnerHost, readonly progress: () => void } {
+  begin(host: RunnerHost): { readonly host: RunnerHost; readonly progress: () => void } {
     const written = new Set<string>()
     this.#written = written
-    const progress = (): void => { if (this.#written === written) this.#steps++ }
+    const progress = (): void => {
+      if (this.#written === written) this.#steps++
+    }
     const wrote = (fact: RoleFact): void => {
       const subject = subjectOf(fact)
       if (this.#written !== written || written.has(subject)) return // A loop that writes one thing gets nowhere.
@@ -32,7 +34,7 @@ export class ActivityCounter {
     return { progress, host: observedHost(host, wrote) }
   }
 
-  end (): void {
+  end(): void {
     this.#writingCalls = this.#written?.size ? this.#writingCalls + 1 : 0
     this.#written = null
   }
@@ -40,12 +42,12 @@ export class ActivityCounter {
 
 const observedHost = (host: RunnerHost, wrote: (fact: RoleFact) => void): RunnerHost => ({
   ...host,
-  async propose (fact, ...terms) {
+  async propose(fact, ...terms) {
     const position = await host.propose(fact, ...terms)
     wrote(fact)
     return position
   },
-  async request (name, input, ...terms) {
+  async request(name, input, ...terms) {
     const answer = await host.request(name, input, ...terms)
     const facts = name === BATCH_REQUEST ? (input as BatchInput).facts : []
     for (const [at, fact] of facts.entries()) if ('index' in ((answer as BatchAnswer)[at] ?? {})) wrote(fact)

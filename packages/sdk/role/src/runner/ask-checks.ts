@@ -16,19 +16,27 @@ import { programmingErrorMessage } from '../source-location.ts'
  *
  * @throws {HivemindError} HIVE_ROLE_ASK, HIVE_ROLE_ELSEWHERE, HIVE_ROLE_FORBIDDEN
  */
-export function checkAsk (
-  { asks, manifest: { name: role } }: Role, name: string, given: unknown,
+export function checkAsk(
+  { asks, manifest: { name: role } }: Role,
+  name: string,
+  given: unknown,
   { readsOnly, passedOn, asker, dryRun, standby }: AskTerms
-): { readonly ask: Ask, readonly input: never } {
+): { readonly ask: Ask; readonly input: never } {
   const ask = Object.hasOwn(asks, name) ? asks[name] : undefined
   if (standby === true && ask?.fromLog !== true)
     throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder of role ${role} answers "${name}"`)
   if (ask === undefined || (readsOnly && !ask.reads)) {
     const problem = ask === undefined ? `has no request "${name}"` : `allows "${name}" only with write access`
-    throw roleError('HIVE_ROLE_ASK', `role ${role} ${problem}; its requests are: ${namedAsks(asks).join(', ') || 'none'}`)
+    throw roleError(
+      'HIVE_ROLE_ASK',
+      `role ${role} ${problem}; its requests are: ${namedAsks(asks).join(', ') || 'none'}`
+    )
   }
   if (passedOn === true && ask.local === true)
-    throw roleError('HIVE_ROLE_ELSEWHERE', `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`)
+    throw roleError(
+      'HIVE_ROLE_ELSEWHERE',
+      `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`
+    )
   const demand = (needs: AskRight | undefined, when = ''): void => {
     const ownNode = ask.ownNode === true && asker?.scope === undefined // A deployer is not advised to become root.
     const missing = needs === undefined || asker === undefined ? null : missingRight({ ownNode, needs }, asker)
@@ -55,8 +63,10 @@ export function checkAsk (
 }
 
 export const callerOf = ({ author = '', asker, reason }: AskTerms): Caller => ({
-  author, isAdmin: asker === undefined || missingRight({ needs: 'admin' }, asker) === null,
-  ...asker?.scope && { scope: asker.scope }, ...reason && { reason }
+  author,
+  isAdmin: asker === undefined || missingRight({ needs: 'admin' }, asker) === null,
+  ...(asker?.scope && { scope: asker.scope }),
+  ...(reason && { reason })
 })
 
 /** The same error, for an ask that may have changed something before it. */
@@ -70,7 +80,7 @@ export const isInterruption = (error: unknown): boolean =>
 const ASK_ERRORS: readonly string[] = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE', 'HIVE_ROLE_FORBIDDEN', 'HIVE_BUSY']
 
 /** What the caller gets for an error that the code of an ask has thrown. */
-export function askError (error: unknown): HivemindError {
+export function askError(error: unknown): HivemindError {
   if (error instanceof HivemindError) return error
   // A role with a copy of this package has a class of its own.
   const { details } = (error ?? {}) as Partial<HivemindError>
@@ -81,7 +91,8 @@ export function askError (error: unknown): HivemindError {
 
 /** Asks and actions that do not say who may use them, as "ask launch". */
 export const undeclaredIn = ({ asks, manifest: { actions } }: Role): string[] => [
-  ...namedAsks(asks).filter(name => asks[name]?.reads === false && asks[name].needs === undefined)
+  ...namedAsks(asks)
+    .filter(name => asks[name]?.reads === false && asks[name].needs === undefined)
     .map(name => `ask ${name}`),
   ...actions.filter(({ needs }) => needs === undefined).map(({ name }) => `action ${name}`)
 ]

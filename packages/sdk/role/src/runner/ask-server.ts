@@ -8,8 +8,18 @@ import { EXIT } from '@hivemind/base'
 import { limitLosses } from '../definition/losses.ts'
 import { RootNeededError, roleError } from '../errors.ts'
 import {
-  CHECK_RESOURCE, checkedResource, END_STREAM, FOR_UPDATE, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS,
-  LIST_PROBLEMS, NEXT_VALUES, OFFER_SLEEP, ROLE_LINE_MAX
+  CHECK_RESOURCE,
+  checkedResource,
+  END_STREAM,
+  FOR_UPDATE,
+  type FromAgent,
+  type FromRole,
+  LIST_COMMANDS,
+  LIST_METRICS,
+  LIST_PROBLEMS,
+  NEXT_VALUES,
+  OFFER_SLEEP,
+  ROLE_LINE_MAX
 } from '../protocol/messages.ts'
 import { VIEW_PROGRESS } from '../protocol/progress.ts'
 import type { LogPosition } from '../state/state.ts'
@@ -26,15 +36,17 @@ export class AskServer {
   readonly #runner: Runner
   readonly #streams = new AskStreams()
 
-  constructor (runner: Runner) { this.#runner = runner }
+  constructor(runner: Runner) {
+    this.#runner = runner
+  }
 
   /** Never rejects. */
-  async answer (message: AskMessage): Promise<Answered> {
+  async answer(message: AskMessage): Promise<Answered> {
     const { id } = message
     const writes: AskWrites = {}
     let isDone = false
     try {
-      const value = await this.#answerTo(message, writes) ?? null
+      const value = (await this.#answerTo(message, writes)) ?? null
       if (value === STREAMS) return { type: 'answered', id, value: null, refusal: null, streams: true }
       isDone = true
       const size = JSON.stringify(value).length
@@ -51,22 +63,32 @@ export class AskServer {
       const hasBegun = writes.written !== undefined || (mayChange && (isDone || isInterruption(error)))
       const { code, message: text, exit, changed, issue } = (hasBegun ? afterChanges(error) : askError(error)).details
       const refusal = {
-        code, message: text.slice(0, 4_000), changed, notFound: exit === EXIT.notFound,
-        ...error instanceof RootNeededError && { needsRoot: true }
+        code,
+        message: text.slice(0, 4_000),
+        changed,
+        notFound: exit === EXIT.notFound,
+        ...(error instanceof RootNeededError && { needsRoot: true })
       }
-      return { type: 'answered', id, value: null, refusal: { ...refusal, ...issue && { issue } } }
+      return { type: 'answered', id, value: null, refusal: { ...refusal, ...(issue && { issue }) } }
     }
   }
 
-  async #answerTo ({ type: _type, id, ask, input, ...terms }: AskMessage, writes: AskWrites): Promise<unknown> {
+  async #answerTo({ type: _type, id, ask, input, ...terms }: AskMessage, writes: AskWrites): Promise<unknown> {
     switch (ask) {
-      case NEXT_VALUES: return await this.#streams.nextValues(input as number)
-      case END_STREAM: return this.#streams.end(input as number)
-      case LIST_COMMANDS: return this.#runner.commands
-      case LIST_PROBLEMS: return await (input === FOR_UPDATE ? this.#runner.faults() : this.#runner.problemReport())
-      case LIST_METRICS: return await this.#runner.metrics()
-      case VIEW_PROGRESS: return this.#runner.progress()
-      case OFFER_SLEEP: return await this.#runner.consentToSleep()
+      case NEXT_VALUES:
+        return await this.#streams.nextValues(input as number)
+      case END_STREAM:
+        return this.#streams.end(input as number)
+      case LIST_COMMANDS:
+        return this.#runner.commands
+      case LIST_PROBLEMS:
+        return await (input === FOR_UPDATE ? this.#runner.faults() : this.#runner.problemReport())
+      case LIST_METRICS:
+        return await this.#runner.metrics()
+      case VIEW_PROGRESS:
+        return this.#runner.progress()
+      case OFFER_SLEEP:
+        return await this.#runner.consentToSleep()
       case CHECK_RESOURCE: {
         await new Promise(resolve => setImmediate(resolve)) // The role works on the state that came before.
         const { write, isGuard, enabledKinds, ...resource } = checkedResource.parse(input)
@@ -76,8 +98,12 @@ export class AskServer {
     const cancel = new AbortController()
     const { signal: revoked } = this.#runner
     const answer = await this.#runner.ask(ask, input, {
-      ...terms, signal: cancel.signal, wrote: position => { writes.written = position },
-      announced (losses) {
+      ...terms,
+      signal: cancel.signal,
+      wrote: position => {
+        writes.written = position
+      },
+      announced(losses) {
         for (const loss of losses) {
           writes.losses ??= []
           writes.losses.push(loss)
@@ -91,13 +117,18 @@ export class AskServer {
   }
 }
 
-async function * itemsOf (list: readonly unknown[]): AsyncGenerator<unknown, void, void> { yield * list }
+async function* itemsOf(list: readonly unknown[]): AsyncGenerator<unknown, void, void> {
+  yield* list
+}
 
 /** The answer is a stream. */
 const STREAMS = Symbol('streams')
 
 /** The last write of an ask so far; or, in a dry run, what it would take away. */
-export interface AskWrites { written?: LogPosition, losses?: string[] }
+export interface AskWrites {
+  written?: LogPosition
+  losses?: string[]
+}
 
 const reportOf = ({ losses, ...rest }: AskWrites): AskWrites => ({
   ...rest,
@@ -105,7 +136,10 @@ const reportOf = ({ losses, ...rest }: AskWrites): AskWrites => ({
 })
 
 /** Values that were ready, in order. */
-export interface StreamPage extends Readonly<AskWrites> { readonly values: readonly unknown[], readonly done: boolean }
+export interface StreamPage extends Readonly<AskWrites> {
+  readonly values: readonly unknown[]
+  readonly done: boolean
+}
 
 /** A page without values is sent after this time: the agent then knows that the role still responds. */
 const IDLE_MS = 2_000
@@ -117,7 +151,7 @@ const UNREAD_MS = 60_000
 const STREAMS_MAX = 32
 
 /** A value and its size as JSON, the end, or an error. */
-type Next = { readonly value: unknown, readonly characters: number } | { readonly error: unknown } | 'end'
+type Next = { readonly value: unknown; readonly characters: number } | { readonly error: unknown } | 'end'
 
 interface OpenStream {
   readonly values: AsyncIterator<unknown>
@@ -141,30 +175,45 @@ class AskStreams {
    * @param cancel - aborts the signal that the ask works with
    * @param revoked - aborted when the role is revoked
    */
-  open (
-    id: number, values: AsyncIterable<unknown>, cancel: AbortController, revoked: AbortSignal, writes: AskWrites = {}
+  open(
+    id: number,
+    values: AsyncIterable<unknown>,
+    cancel: AbortController,
+    revoked: AbortSignal,
+    writes: AskWrites = {}
   ): void {
     if (this.#streams.size >= STREAMS_MAX) {
       cancel.abort()
       throw roleError('HIVE_ROLE_DECLINED', `the role sends ${STREAMS_MAX} streamed answers already, the maximum`)
     }
     const unread = setTimeout(() => this.end(id), UNREAD_MS).unref()
-    const stream: OpenStream =
-      { values: values[Symbol.asyncIterator](), cancel, next: null, isWorking: false, wake: () => {}, unread, writes }
+    const stream: OpenStream = {
+      values: values[Symbol.asyncIterator](),
+      cancel,
+      next: null,
+      isWorking: false,
+      wake: () => {},
+      unread,
+      writes
+    }
     this.#streams.set(id, stream)
-    revoked.addEventListener('abort', () => {
-      stream.next = { error: revoked.reason }
-      stream.wake()
-    }, { signal: cancel.signal })
+    revoked.addEventListener(
+      'abort',
+      () => {
+        stream.next = { error: revoked.reason }
+        stream.wake()
+      },
+      { signal: cancel.signal }
+    )
   }
 
   /** Wait for the next values. @throws what the generator throws; HIVE_ROLE_REVOKED; HIVE_ROLE_ASK after its end */
-  async nextValues (id: number): Promise<StreamPage> {
+  async nextValues(id: number): Promise<StreamPage> {
     const stream = this.#streams.get(id)
     if (stream === undefined) throw roleError('HIVE_ROLE_ASK', `answer ${id} has ended`)
     stream.unread.refresh()
     const values: unknown[] = []
-    for (let characters = 0; values.length < PAGE_VALUES_MAX && characters < PAGE_CHARACTERS_MAX;) {
+    for (let characters = 0; values.length < PAGE_VALUES_MAX && characters < PAGE_CHARACTERS_MAX; ) {
       const next = await nextOf(stream, values.length === 0 ? IDLE_MS : 0)
       if (next === null || (next !== 'end' && 'error' in next && values.length > 0)) break
       if (next === 'end' || 'error' in next) {
@@ -180,7 +229,7 @@ class AskStreams {
   }
 
   /** The caller has gone. The generator's `finally` runs as soon as it reaches a `yield`. */
-  end (id: number): void {
+  end(id: number): void {
     const stream = this.#streams.get(id)
     if (stream === undefined) return
     this.#streams.delete(id)
@@ -191,15 +240,19 @@ class AskStreams {
 }
 
 /** What the generator produces within a time, or null. */
-async function nextOf (stream: OpenStream, waitMs: number): Promise<Next | null> {
+async function nextOf(stream: OpenStream, waitMs: number): Promise<Next | null> {
   if (stream.next !== null) return stream.next
   if (!stream.isWorking) {
     stream.isWorking = true
-    void stream.values.next().then(measured).catch((error: unknown) => ({ error })).then(next => {
-      stream.isWorking = false
-      stream.next ??= next
-      stream.wake()
-    })
+    void stream.values
+      .next()
+      .then(measured)
+      .catch((error: unknown) => ({ error }))
+      .then(next => {
+        stream.isWorking = false
+        stream.next ??= next
+        stream.wake()
+      })
   }
   await new Promise<void>(resolve => {
     const timer = setTimeout(resolve, waitMs)
@@ -211,7 +264,7 @@ async function nextOf (stream: OpenStream, waitMs: number): Promise<Next | null>
   return stream.next
 }
 
-function measured (result: IteratorResult<unknown, unknown>): Next {
+function measured(result: IteratorResult<unknown, unknown>): Next {
   if (result.done === true) return 'end'
   const value = result.value ?? null
   const { length: characters } = JSON.stringify(value) ?? 'null'

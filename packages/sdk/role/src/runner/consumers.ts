@@ -34,13 +34,16 @@ const stored = z.union([
 ])
 
 /** Never rejects. */
-export async function runConsumer (
-  role: Role, host: Setting['host'], call: ConsumerCall, general: Context<unknown>
+export async function runConsumer(
+  role: Role,
+  host: Setting['host'],
+  call: ConsumerCall,
+  general: Context<unknown>
 ): Promise<ConsumerOutcome> {
   const consumer = role.consumers?.[call.consumer]
   if (consumer === undefined) return failed(`there is no consumer "${call.consumer}"`)
   const { name, holders } = role.manifest
-  const key = [name, call.consumer, ...holders === 'every' ? [general.self.id] : []].join('/')
+  const key = [name, call.consumer, ...(holders === 'every' ? [general.self.id] : [])].join('/')
   const context = Object.assign(general, { lineage: call.lineage, consumer: key })
   const setting = { role, host, consumer, context }
   try {
@@ -54,17 +57,19 @@ export async function runConsumer (
   }
 }
 
-const failed = (error: string): ConsumerOutcome & { readonly type: 'failed' } =>
-  ({ type: 'failed', error: error.slice(0, CONSUMER_ERROR_MAX) })
+const failed = (error: string): ConsumerOutcome & { readonly type: 'failed' } => ({
+  type: 'failed',
+  error: error.slice(0, CONSUMER_ERROR_MAX)
+})
 
-async function resume ({ consumer, context }: Setting): Promise<ConsumerOutcome> {
+async function resume({ consumer, context }: Setting): Promise<ConsumerOutcome> {
   const found = await consumer.resume?.(context)
   const { success, data } = stored.safeParse(found)
   if (success) return { type: 'resumed', ...data }
   return failed(`resume must return the position of an event or null, and returned ${inspect(found)}`)
 }
 
-async function apply (setting: Setting, call: ApplyCall): Promise<ConsumerOutcome> {
+async function apply(setting: Setting, call: ApplyCall): Promise<ConsumerOutcome> {
   const checked: LoggedEvent[] = []
   for (const event of call.events) {
     const read = setting.consumer.events[event.type]?.safeParse(event.payload)
@@ -80,7 +85,7 @@ async function apply (setting: Setting, call: ApplyCall): Promise<ConsumerOutcom
 const isFilled = (events: LoggedEvent[]): events is Batch => events.length > 0
 
 /** A consumer relies on the restriction of a type, so it must not get an event that anybody may have appended. */
-function authorProblem (role: Role, { restrictions }: ApplyCall, { type, index }: LoggedEvent): string | null {
+function authorProblem(role: Role, { restrictions }: ApplyCall, { type, index }: LoggedEvent): string | null {
   const expected = role.typedEvents?.get(type)?.needs
   const enforced = restrictions?.find(one => one.type === type)
   if (!isAsStrict(enforced?.needs, expected))
@@ -89,7 +94,7 @@ function authorProblem (role: Role, { restrictions }: ApplyCall, { type, index }
   return `its author was not checked, because needs: '${enforced.needs}' was declared later, in entry ${enforced.sinceIndex}`
 }
 
-async function applyBatch (setting: Setting, call: ApplyCall, events: Batch): Promise<void> {
+async function applyBatch(setting: Setting, call: ApplyCall, events: Batch): Promise<void> {
   const { role, host, consumer, context } = setting
   const followUps = new FollowUps(call.consumer, call.events)
   const send = async (): Promise<void> =>
@@ -98,19 +103,21 @@ async function applyBatch (setting: Setting, call: ApplyCall, events: Batch): Pr
     await send()
     if (role.manifest.proposes.events.length === 0) return null
     const input = { consumer: call.consumer, after: call.events.at(-1)?.index }
-    return await host.request(FOLLOW_UP_REQUEST, input, context.fence) as string | null
+    return (await host.request(FOLLOW_UP_REQUEST, input, context.fence)) as string | null
   }
   const terms = { previous: call.previous ?? null, append: queueingAppend(setting, followUps), flush }
   try {
     await consumer.apply(events, Object.assign(context, terms))
-  } finally { followUps.close() }
+  } finally {
+    followUps.close()
+  }
   if (!followUps.hasUnsent) return
   await send()
   if (consumer.resume !== undefined)
     throw new Error('apply must await context.flush() before it commits, or a crash loses its follow-ups')
 }
 
-function queueingAppend ({ consumer, context: { append } }: Setting, followUps: FollowUps): ApplyContext['append'] {
+function queueingAppend({ consumer, context: { append } }: Setting, followUps: FollowUps): ApplyContext['append'] {
   return ((type: EventType, payload: never, options: AppendOptions & { readonly after?: LoggedEvent } = {}) => {
     if (options.sequence !== undefined) return append(type, payload, options)
     if (options.after === undefined)

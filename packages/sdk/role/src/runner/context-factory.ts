@@ -6,7 +6,13 @@ import type { Context } from '../context/context.ts'
 import { makeMembership } from '../context/membership.ts'
 import { factProblem, makeBroadcast, observationProblem, serveRequest } from '../context/publishing.ts'
 import {
-  type ClusterProblems, makeAddresses, makeClusterBackup, makeEventHistory, makeRefresh, makeSilence, PROBLEMS_REQUEST
+  type ClusterProblems,
+  makeAddresses,
+  makeClusterBackup,
+  makeEventHistory,
+  makeRefresh,
+  makeSilence,
+  PROBLEMS_REQUEST
 } from '../context/queries.ts'
 import type { SendRequest } from '../context/requests.ts'
 import { makeResources } from '../context/resources.ts'
@@ -38,60 +44,95 @@ export interface Call {
   readonly progress?: () => void
 }
 
-export function makeContext (role: Role, host: RunnerHost, call: Call): Context<unknown> {
-  const { input: { index, degraded }, fence, signal, views, again, cause = '', progress = () => {} } = call
+export function makeContext(role: Role, host: RunnerHost, call: Call): Context<unknown> {
+  const {
+    input: { index, degraded },
+    fence,
+    signal,
+    views,
+    again,
+    cause = '',
+    progress = () => {}
+  } = call
   const { self, cluster, config, lease, emit } = host
   const propose = makePropose((fact, cause, reason) => host.propose(fact, fence(), cause, { reason }), signal, cause)
   const request: SendRequest = async (name, input) => await host.request(name, input, fence())
-  const resources = makeResources(propose, async query => await request('resource', query) as ResourceRow | null)
+  const resources = makeResources(propose, async query => (await request('resource', query)) as ResourceRow | null)
   const proposeAll = makeProposeAll(request, signal, cause)
   const context: Context<unknown> = {
-    self, cluster, config, index, degraded, signal, propose, progress,
-    get fence () { return fence() },
-    proposeAll, ...makeAppends(async (...writes) => await untilAborted(proposeAll(...writes), signal), request),
-    refresh: makeRefresh(request, signal), silentMs: makeSilence(request, signal),
-    ...makeSecretReader(role.manifest, request), ...makeSecretWriter(role.manifest, signal, request),
-    get view () { return views.view },
-    get before () { return views.before },
-    get stale () { return views.stale },
+    self,
+    cluster,
+    config,
+    index,
+    degraded,
+    signal,
+    propose,
+    progress,
+    get fence() {
+      return fence()
+    },
+    proposeAll,
+    ...makeAppends(async (...writes) => await untilAborted(proposeAll(...writes), signal), request),
+    refresh: makeRefresh(request, signal),
+    silentMs: makeSilence(request, signal),
+    ...makeSecretReader(role.manifest, request),
+    ...makeSecretWriter(role.manifest, signal, request),
+    get view() {
+      return views.view
+    },
+    get before() {
+      return views.before
+    },
+    get stale() {
+      return views.stale
+    },
     resources: withKinds(resources, role.typedKinds),
     history: makeEventHistory(role.manifest, request),
     addresses: makeAddresses(request),
-    problems: async () => await request(PROBLEMS_REQUEST, null) as ClusterProblems,
+    problems: async () => (await request(PROBLEMS_REQUEST, null)) as ClusterProblems,
     backup: makeClusterBackup(request),
     membership: makeMembership(role.manifest, signal, request),
-    broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
-      await request('broadcast', input)),
+    broadcast: makeBroadcast(
+      role.manifest.name,
+      role.broadcasts ?? [],
+      signal,
+      async input => await request('broadcast', input)
+    ),
     log: (level, message, fields = {}) => emit({ type: 'log', level, message, fields }),
-    report (text) {
+    report(text) {
       progress()
       if (!signal.aborted) emit({ type: 'report', text: text.slice(0, 256) })
     },
     confirm: async (ms = 0) => await confirmLease(lease, ms, signal),
-    again (at) {
+    again(at) {
       const atMs = Number(at)
       if (Number.isNaN(atMs)) throw new RangeError(`again(${String(at)}): expected a Date, or milliseconds since 1970`)
       if (!signal.aborted) again(atMs)
     },
-    process: process => controlProgram(role, process, context, {
-      request: async input => await request('process', input),
-      restarted: () => { if (!signal.aborted) again(Date.now()) }
-    }),
+    process: process =>
+      controlProgram(role, process, context, {
+        request: async input => await request('process', input),
+        restarted: () => {
+          if (!signal.aborted) again(Date.now())
+        }
+      }),
     ...makePublishing(role, host, fence, signal)
   }
   return context
 }
 
-async function confirmLease (lease: RunnerHost['lease'], ms: number, signal: AbortSignal): Promise<void> {
+async function confirmLease(lease: RunnerHost['lease'], ms: number, signal: AbortSignal): Promise<void> {
   if (!(ms >= 0 && ms <= CONFIRM_MS_MAX)) throw new RangeError(`confirm(${ms}): expected 0 to ${CONFIRM_MS_MAX} ms`)
   await lease.waitFor(ms, signal)
   signal.throwIfAborted()
 }
 
 /** After a role was revoked nothing is published: its facts were withdrawn already. */
-function makePublishing (
-  { manifest: { publishes, feedKiB, observes, name } }: Role, { publish, observe, request }: RunnerHost,
-  fence: Call['fence'], signal: AbortSignal
+function makePublishing(
+  { manifest: { publishes, feedKiB, observes, name } }: Role,
+  { publish, observe, request }: RunnerHost,
+  fence: Call['fence'],
+  signal: AbortSignal
 ): Pick<Context<unknown>, 'publish' | 'observe' | 'serve'> {
   const check = (problem: string | null): void => {
     if (problem !== null) throw new HivemindError(errorOf('HIVE_ROLE_FACTS', problem))
@@ -99,17 +140,17 @@ function makePublishing (
   const topicProblem = (topic: string): string | null =>
     publishes.includes(topic) ? null : `${name} does not declare topic ${topic} in "publishes"`
   return {
-    publish (topic, facts) {
+    publish(topic, facts) {
       if (signal.aborted) return
       check(topicProblem(topic) ?? factProblem(facts, feedKiB?.[topic]))
       publish(topic, facts)
     },
-    observe (seen) {
+    observe(seen) {
       if (signal.aborted) return
       check(observes.length > 0 ? observationProblem(seen) : `${name} declares no kinds in "observes"`)
       observe(seen)
     },
-    async serve (service, instance) {
+    async serve(service, instance) {
       signal.throwIfAborted()
       const { data, error } = serveRequest.safeParse({ service, instance })
       check(topicProblem(SERVICES) ?? (error === undefined ? null : `service ${service}: ${describeIssue(error)}`))

@@ -20,14 +20,14 @@ import type { LastRuns } from './last-runs.ts'
 import type { Lease } from './lease.ts'
 
 export type RunnerEvent =
-  | { readonly type: 'reconciled', readonly index: number, readonly ready: boolean }
-  | Trace & { readonly type: 'failed', readonly message: string, readonly tries: number }
-  | Trace & { readonly type: 'health', readonly problem: string | null }
+  | { readonly type: 'reconciled'; readonly index: number; readonly ready: boolean }
+  | (Trace & { readonly type: 'failed'; readonly message: string; readonly tries: number })
+  | (Trace & { readonly type: 'health'; readonly problem: string | null })
   /** An interval or a schedule has failed, or has succeeded after a failure. */
-  | Trace & { readonly type: 'ran', readonly name: string, readonly problem: string | null }
+  | (Trace & { readonly type: 'ran'; readonly name: string; readonly problem: string | null })
   /** An ask that changes something begins. */
-  | Origin & { readonly type: 'asked', readonly ask: string, readonly about: string }
-  | { readonly type: 'report', readonly text: string }
+  | (Origin & { readonly type: 'asked'; readonly ask: string; readonly about: string })
+  | { readonly type: 'report'; readonly text: string }
   | LogEvent
 
 export interface RunnerHost {
@@ -75,12 +75,14 @@ type Tried = (change: ResourceChange) => void
 export const hostForAsk = (host: RunnerHost, caller: AskCaller, tried?: Tried): RunnerHost =>
   caller.standby === true
     ? standbyHost(host)
-    : caller.dryRun === true ? dryRunHost(host, tried) : attributingHost(host, caller)
+    : caller.dryRun === true
+      ? dryRunHost(host, tried)
+      : attributingHost(host, caller)
 
 /** Wrap the host so that a resource which the role asks for has its defaults. */
 export const defaultingHost = (host: RunnerHost, withDefaults: WithDefaults): RunnerHost => ({
   ...host,
-  async request (name, ...more) {
+  async request(name, ...more) {
     const answer = await host.request(name, ...more)
     return name === 'resource' && answer !== null ? withDefaults(answer as ResourceRow) : answer
   }
@@ -88,15 +90,16 @@ export const defaultingHost = (host: RunnerHost, withDefaults: WithDefaults): Ru
 
 /** Wrap the host so that every write carries the caller's name and reason. */
 export const attributingHost = (
-  host: RunnerHost, { author, reason, wrote }: Origin & Pick<AskCaller, 'wrote'>
+  host: RunnerHost,
+  { author, reason, wrote }: Origin & Pick<AskCaller, 'wrote'>
 ): RunnerHost => ({
   ...host,
-  async propose (fact, fence, cause, own) {
+  async propose(fact, fence, cause, own) {
     const position = await host.propose(fact, fence, cause, { author, reason: reason || own?.reason })
     wrote?.(position)
     return position
   },
-  async request (name, input, fence) {
+  async request(name, input, fence) {
     const answer = await host.request(name, input, fence, { author, reason })
     const last = name === BATCH_REQUEST ? (answer as BatchAnswer).findLast(result => 'index' in result) : undefined
     if (last !== undefined) wrote?.(last)
@@ -105,8 +108,12 @@ export const attributingHost = (
 })
 
 /** Tell the agent, for its audit log, that an ask begins. Nothing of the input is told unless the ask says what. */
-export function auditAsk (
-  { emit }: RunnerHost, name: string, { reads, audit }: Ask, input: never, { author, reason, dryRun }: AskCaller,
+export function auditAsk(
+  { emit }: RunnerHost,
+  name: string,
+  { reads, audit }: Ask,
+  input: never,
+  { author, reason, dryRun }: AskCaller,
   context: { readonly view: unknown }
 ): void {
   if (reads || audit === false || author === undefined || dryRun === true) return
@@ -115,22 +122,22 @@ export function auditAsk (
 }
 
 /** A dry run reads the resources that it has written. The log has none of them, so only the first write is checked. */
-function dryRunHost (host: RunnerHost, tried: Tried | undefined): RunnerHost {
+function dryRunHost(host: RunnerHost, tried: Tried | undefined): RunnerHost {
   /** By id; null for one that is removed. */
   const pretended = new Map<string, ResourceRow | null>()
-  async function read (query: ResourceQuery, fence: number): Promise<ResourceRow | null> {
+  async function read(query: ResourceQuery, fence: number): Promise<ResourceRow | null> {
     const own = [...pretended.values()].find(row => row?.kind === query.kind && row?.name === query.name)
-    const found = own ?? await host.request('resource', query, fence) as ResourceRow | null
+    const found = own ?? ((await host.request('resource', query, fence)) as ResourceRow | null)
     const id = query.id ?? found?.id ?? ''
-    return pretended.has(id) ? pretended.get(id) ?? null : found
+    return pretended.has(id) ? (pretended.get(id) ?? null) : found
   }
-  async function check (fact: RoleFact, fence: number, cause: string): Promise<LogPosition> {
+  async function check(fact: RoleFact, fence: number, cause: string): Promise<LogPosition> {
     if ('id' in fact.body && pretended.has(fact.body.id)) return { index: 0, term: 0, epoch: 0 }
-    const [result] = await host.request(CHECK_REQUEST, { facts: [fact], cause }, fence) as BatchAnswer
+    const [result] = (await host.request(CHECK_REQUEST, { facts: [fact], cause }, fence)) as BatchAnswer
     if (result !== undefined && 'index' in result) return result
     throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent gave no answer'))
   }
-  async function changeBy ({ type, body }: RoleFact, fence: number): Promise<ResourceChange | null> {
+  async function changeBy({ type, body }: RoleFact, fence: number): Promise<ResourceChange | null> {
     if (type === 'resource-created') return { type: 'resource', before: null, after: { ...body, version: 1 } }
     if (type !== 'resource-changed' && type !== 'resource-removed') return null
     const before = await read({ id: body.id }, fence)
@@ -138,8 +145,8 @@ function dryRunHost (host: RunnerHost, tried: Tried | undefined): RunnerHost {
     const { from, ...fields } = body
     return { type: 'resource', before, after: { ...fields, kind: before?.kind ?? '', version: from + 1 } }
   }
-  async function checkAll (batch: BatchInput, fence: number): Promise<BatchAnswer> {
-    const results = await host.request(CHECK_REQUEST, batch, fence) as BatchAnswer
+  async function checkAll(batch: BatchInput, fence: number): Promise<BatchAnswer> {
+    const results = (await host.request(CHECK_REQUEST, batch, fence)) as BatchAnswer
     if (tried === undefined) return results
     for (const fact of batch.facts.filter((_fact, at) => 'index' in (results[at] ?? {}))) {
       const change = await changeBy(fact, fence)
@@ -148,8 +155,10 @@ function dryRunHost (host: RunnerHost, tried: Tried | undefined): RunnerHost {
     return results
   }
   return {
-    ...host, publish () {}, observe () {},
-    async propose (fact, fence, cause) {
+    ...host,
+    publish() {},
+    observe() {},
+    async propose(fact, fence, cause) {
       const position = await check(fact, fence, cause)
       const change = await changeBy(fact, fence)
       if (change === null || !('id' in fact.body)) return position
@@ -157,7 +166,7 @@ function dryRunHost (host: RunnerHost, tried: Tried | undefined): RunnerHost {
       tried?.(change)
       return position
     },
-    async request (name, input, fence) {
+    async request(name, input, fence) {
       if (name === 'resource') return await read(input as ResourceQuery, fence)
       if (name === BATCH_REQUEST) return await checkAll(input as BatchInput, fence)
       const { dryRun } = requestNamed(name)
@@ -168,8 +177,10 @@ function dryRunHost (host: RunnerHost, tried: Tried | undefined): RunnerHost {
   }
 }
 
-function standbyHost (host: RunnerHost): RunnerHost {
-  const refuse = (): never => { throw roleError('HIVE_ROLE_ELSEWHERE', 'this node does not hold the role') }
+function standbyHost(host: RunnerHost): RunnerHost {
+  const refuse = (): never => {
+    throw roleError('HIVE_ROLE_ELSEWHERE', 'this node does not hold the role')
+  }
   return {
     ...host,
     publish: refuse,

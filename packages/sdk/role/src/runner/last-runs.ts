@@ -23,18 +23,21 @@ export const lastRunsOf = ({ name, holders }: Pick<Manifest, 'name' | 'holders'>
 
 /** A resource for each schedule: the next holder finds it. */
 const sharedRuns = (role: string): LastRuns => ({
-  async read (schedule, { resources }) {
+  async read(schedule, { resources }) {
     const name = `${role}.${schedule}`
-    const row = await resources.find(LAST_RUN_KIND, name) ??
-      await resources.create(LAST_RUN_KIND, name, { definition: { lastRun: timeText(steadyNow()) } })
+    const row =
+      (await resources.find(LAST_RUN_KIND, name)) ??
+      (await resources.create(LAST_RUN_KIND, name, { definition: { lastRun: timeText(steadyNow()) } }))
     return lastRunOf(row)
   },
-  async write (schedule, atMs, { resources }) {
+  async write(schedule, atMs, { resources }) {
     const row = await resources.find(LAST_RUN_KIND, `${role}.${schedule}`)
-    if (row !== null) await resources.change(row, present =>
-      lastRunOf(present) < atMs || lastRunOf(present) > atMs + REPEATED_MS
-        ? { definition: { lastRun: timeText(atMs) } }
-        : null)
+    if (row !== null)
+      await resources.change(row, present =>
+        lastRunOf(present) < atMs || lastRunOf(present) > atMs + REPEATED_MS
+          ? { definition: { lastRun: timeText(atMs) } }
+          : null
+      )
   }
 })
 
@@ -48,9 +51,11 @@ const lastRunOf = ({ definition }: ResourceRow): number => {
 class LocalRuns implements LastRuns {
   readonly #path: string
 
-  constructor (path: string) { this.#path = path }
+  constructor(path: string) {
+    this.#path = path
+  }
 
-  async read (schedule: string): Promise<number> {
+  async read(schedule: string): Promise<number> {
     const known = this.#load()[schedule]
     if (known !== undefined) return known
     const now = steadyNow()
@@ -59,17 +64,23 @@ class LocalRuns implements LastRuns {
   }
 
   /** The file is synced, because a power cut is a usual reason for a missed run. */
-  async write (schedule: string, atMs: number): Promise<void> {
+  async write(schedule: string, atMs: number): Promise<void> {
     writeFileSync(`${this.#path}.new`, JSON.stringify({ ...this.#load(), [schedule]: atMs }), { flush: true })
     renameSync(`${this.#path}.new`, this.#path)
     const directory = openSync(dirname(this.#path), 'r')
-    try { fsyncSync(directory) } finally { closeSync(directory) }
+    try {
+      fsyncSync(directory)
+    } finally {
+      closeSync(directory)
+    }
   }
 
-  #load (): Record<string, number> {
+  #load(): Record<string, number> {
     try {
       const runs = JSON.parse(readFileSync(this.#path, 'utf8')) as Record<string, unknown>
       return Object.fromEntries(Object.entries(runs).filter((run): run is [string, number] => Number.isFinite(run[1])))
-    } catch { return {} }
+    } catch {
+      return {}
+    }
   }
 }

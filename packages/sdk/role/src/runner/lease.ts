@@ -14,16 +14,18 @@ export class Lease {
    *
    * @param untilMs - by `bootMs`; null when it needs no lease
    */
-  renew (untilMs: number | null): void {
+  renew(untilMs: number | null): void {
     this.#untilMs = untilMs
     for (const notify of this.#waiting) notify()
   }
 
   /** Time until it expires; 0 or less afterwards. */
-  leftMs (): number { return this.#untilMs === null ? Infinity : this.#untilMs - bootMs() }
+  leftMs(): number {
+    return this.#untilMs === null ? Infinity : this.#untilMs - bootMs()
+  }
 
   /** Resolves when the lease lasts longer than that, or the signal is aborted. */
-  async waitFor (ms: number, signal: AbortSignal): Promise<void> {
+  async waitFor(ms: number, signal: AbortSignal): Promise<void> {
     while (this.leftMs() <= ms && !signal.aborted) {
       await new Promise<void>(resolve => {
         const finish = (): void => {

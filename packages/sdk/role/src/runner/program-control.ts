@@ -24,8 +24,11 @@ const followed = new WeakMap<AbortSignal, Set<string>>()
 const processError = (message: string): HivemindError => new HivemindError(errorOf('HIVE_ROLE_PROCESS', message))
 
 /** @throws {HivemindError} HIVE_ROLE_PROCESS when the role declares no such program */
-export function controlProgram (
-  { manifest, programs = {} }: Role, name: string, context: Context<unknown>, host: ProgramHost
+export function controlProgram(
+  { manifest, programs = {} }: Role,
+  name: string,
+  context: Context<unknown>,
+  host: ProgramHost
 ): ProcessControl {
   const program = Object.hasOwn(programs, name) ? programs[name] : undefined
   if (program !== undefined) return new ProgramControl(name, program, Object.keys(programs), context, host)
@@ -40,8 +43,12 @@ class ProgramControl implements ProcessControl {
   readonly #context: Context<unknown>
   readonly #host: ProgramHost
 
-  constructor (
-    name: string, program: Program, declared: readonly string[], context: Context<unknown>, host: ProgramHost
+  constructor(
+    name: string,
+    program: Program,
+    declared: readonly string[],
+    context: Context<unknown>,
+    host: ProgramHost
   ) {
     this.#name = name
     this.#program = program
@@ -59,8 +66,7 @@ class ProgramControl implements ProcessControl {
     return await this.#whenReady({ action: 'start', name: this.#name, spec, declared: [...this.#declared] })
   }
 
-  readonly restart = async (): Promise<ProcessStatus> =>
-    await this.#whenReady({ action: 'restart', name: this.#name })
+  readonly restart = async (): Promise<ProcessStatus> => await this.#whenReady({ action: 'restart', name: this.#name })
 
   readonly stop = async (): Promise<ProcessStatus> => await this.#send({ action: 'stop', name: this.#name })
 
@@ -69,34 +75,36 @@ class ProgramControl implements ProcessControl {
   }
 
   /** Rejects at once when the node loses the role, whatever the agent still waits for. */
-  async #send (request: ProgramRequest): Promise<ProcessStatus> {
+  async #send(request: ProgramRequest): Promise<ProcessStatus> {
     const { signal } = this.#context
     signal.throwIfAborted()
     const { promise: aborted, reject } = Promise.withResolvers<never>()
     const abort = (): void => reject(signal.reason)
     signal.addEventListener('abort', abort)
     try {
-      return await Promise.race([this.#host.request(request), aborted]) as ProcessStatus
-    } finally { signal.removeEventListener('abort', abort) }
+      return (await Promise.race([this.#host.request(request), aborted])) as ProcessStatus
+    } finally {
+      signal.removeEventListener('abort', abort)
+    }
   }
 
   /** A program that runs keeps the free ports that it got. */
-  async #choosePorts (desired: ProcessStatus['ports']): Promise<ProcessStatus['ports']> {
+  async #choosePorts(desired: ProcessStatus['ports']): Promise<ProcessStatus['ports']> {
     if (!Object.values(desired).includes(0)) return desired
     const { pid, ports } = await this.status()
     const kept = pid === null ? {} : ports
     const chosen: Array<readonly [string, number]> = []
     for (const [name, port] of Object.entries(desired))
-      chosen.push([name, port === 0 ? kept[name] ?? await freePort() : port])
+      chosen.push([name, port === 0 ? (kept[name] ?? (await freePort())) : port])
     return Object.fromEntries(chosen)
   }
 
-  async #whenReady (request: ProgramRequest): Promise<ProcessStatus> {
+  async #whenReady(request: ProgramRequest): Promise<ProcessStatus> {
     const started = await this.#send(request)
     this.#follow(started.pid)
     const { isReady } = this.#program
     const endMs = performance.now() + READY_MS
-    while (isReady !== null && !await isReady(this.#context)) {
+    while (isReady !== null && !(await isReady(this.#context))) {
       const { pid, lastExit } = await this.status()
       if (pid !== started.pid) throw processError(`${this.#name} exited before it was ready: ${lastExit}`)
       if (performance.now() > endMs) throw processError(`${this.#name} is not ready after ${READY_MS / 1_000} s`)
@@ -106,7 +114,7 @@ class ProgramControl implements ProcessControl {
   }
 
   /** Follow its pid until the node loses the role. */
-  #follow (pid: number | null): void {
+  #follow(pid: number | null): void {
     const { signal } = this.#context
     const names = followed.get(signal) ?? new Set()
     if (names.has(this.#name)) return
@@ -114,8 +122,8 @@ class ProgramControl implements ProcessControl {
     this.#reportRestarts(pid).catch(() => names.delete(this.#name))
   }
 
-  async #reportRestarts (first: number | null): Promise<never> {
-    for (let known = first;;) {
+  async #reportRestarts(first: number | null): Promise<never> {
+    for (let known = first; ; ) {
       const { pid, exits } = await this.#send({ action: 'watch', name: this.#name, pid: known })
       if (pid === known) continue
       known = pid
@@ -125,9 +133,11 @@ class ProgramControl implements ProcessControl {
 }
 
 /** A port that is free now. If another program takes it before ours does, the next `start` chooses another one. */
-async function freePort (): Promise<number> {
+async function freePort(): Promise<number> {
   const server = createServer()
-  await new Promise<void>((resolve, reject) => { server.once('error', reject).listen(0, resolve) })
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject).listen(0, resolve)
+  })
   const { port } = server.address() as { readonly port: number }
   await new Promise(resolve => server.close(resolve))
   return port

@@ -15,7 +15,11 @@ import { failureEvent } from '../failures/log-entry.ts'
 import { defaultsOf, type WithDefaults } from '../kinds/defaults.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
 import {
-  type CheckedProblem, type ProblemReport, readProblems, reportProblems, sdkProblem
+  type CheckedProblem,
+  type ProblemReport,
+  readProblems,
+  reportProblems,
+  sdkProblem
 } from '../monitoring/problems.ts'
 import type { ConsumerCall, ConsumerOutcome } from '../protocol/consumers.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
@@ -29,7 +33,13 @@ import { askError, callerOf, checkAsk } from './ask-checks.ts'
 import { runConsumer } from './consumers.ts'
 import { type Call, makeContext } from './context-factory.ts'
 import {
-  type AskCaller, attributingHost, auditAsk, defaultingHost, hostForAsk, type RunnerHost, type RunnerInput
+  type AskCaller,
+  attributingHost,
+  auditAsk,
+  defaultingHost,
+  hostForAsk,
+  type RunnerHost,
+  type RunnerInput
 } from './host.ts'
 import { type EnabledKinds, hasRetiredFields, refusalByKinds } from './kind-checks.ts'
 import { Alarm, Timetable } from './timetable.ts'
@@ -53,7 +63,9 @@ const ASK_FAILURE_MS = 1_000
 const STANDBY: RunnerInput = { index: 0, fence: 1, degraded: false }
 
 /** A boxed view. The runner compares boxes, so a new box makes it reconcile the same value again. */
-interface View { readonly value: unknown }
+interface View {
+  readonly value: unknown
+}
 interface Work {
   readonly input: RunnerInput
   readonly view: View
@@ -100,7 +112,7 @@ export class Runner {
   /** Reconciles the present view again. */
   readonly #alarm = new Alarm(() => this.again())
 
-  constructor (role: Role, host: RunnerHost) {
+  constructor(role: Role, host: RunnerHost) {
     this.#role = role
     this.#withDefaults = defaultsOf(role.manifest.kinds)
     this.#host = defaultingHost(host, this.#withDefaults)
@@ -110,24 +122,30 @@ export class Runner {
   }
 
   /** How long the present `reconcile` has been running; 0 for none. */
-  get reconcilingMs (): number { return this.#reconciling === null ? 0 : performance.now() - this.#reconcilingSince }
+  get reconcilingMs(): number {
+    return this.#reconciling === null ? 0 : performance.now() - this.#reconcilingSince
+  }
 
-  get activity (): Activity { return this.#activity.present }
+  get activity(): Activity {
+    return this.#activity.present
+  }
 
   /**
    * All holders of a role for every node get a new fence at once when its update ends. Nobody has taken their place, so
    * their work goes on, and writes under the new fence.
    */
-  get #outlastsFences (): boolean { return this.#role.manifest.holders === 'every' }
+  get #outlastsFences(): boolean {
+    return this.#role.manifest.holders === 'every'
+  }
 
   /** Take changes of the state, on which `update` then works. */
-  apply (changes: StateChanges): void {
+  apply(changes: StateChanges): void {
     const { put, drop } = changes.resources
     this.#tracker.apply({ ...changes, resources: { put: put.map(this.#withDefaults), drop } })
   }
 
   /** Work on the present state. The first call grants the role. */
-  update (input: RunnerInput): void {
+  update(input: RunnerInput): void {
     const hasNewFence = input.fence !== this.#input?.fence
     const isGranted = hasNewFence && (this.#input === null || !this.#outlastsFences)
     if (isGranted && this.#input !== null) this.#abort()
@@ -148,24 +166,24 @@ export class Runner {
   }
 
   /** Reconcile the present view again, also when that runs now. */
-  again (): void {
+  again(): void {
     if (this.#view !== null) this.#setView(this.#view.value)
     this.#reconcileIfNeeded()
   }
 
   /** A clock has stepped. Only the role knows from which clock it has computed its alarm, so it sets that anew. */
-  followClock (): void {
+  followClock(): void {
     this.#timetable.followClock()
     if (this.#alarm.atMs < Infinity || this.#reconciling !== null) this.again()
   }
 
-  #setView (value: unknown): void {
+  #setView(value: unknown): void {
     this.#view = { value }
     this.#counts.newest++
   }
 
   /** Somebody waits for the answer. Their change may be the repair, so a new view does not wait for the backoff. */
-  progress (): ViewProgress {
+  progress(): ViewProgress {
     const { newest, reconciled, failed } = this.#counts
     if (this.#selectFailure) return { newest: newest + 1, reconciled, keepsFailing: true, isPending: false }
     if (failed < newest && this.#timer !== null) {
@@ -184,10 +202,12 @@ export class Runner {
    * @param reason - null to let nothing clean up
    * @param after - the fence under which an earlier process has worked, which did not clean up
    */
-  async revoke (reason: ReleaseReason | null = 'stopping', after?: number, isNodeRemoved = false): Promise<void> {
-    if (after !== undefined) this.#worked ??= {
-      input: { index: 0, fence: after, degraded: false }, view: { value: viewIfAny(this.#tracker, this.#host.self) }
-    }
+  async revoke(reason: ReleaseReason | null = 'stopping', after?: number, isNodeRemoved = false): Promise<void> {
+    if (after !== undefined)
+      this.#worked ??= {
+        input: { index: 0, fence: after, degraded: false },
+        view: { value: viewIfAny(this.#tracker, this.#host.self) }
+      }
     this.#abort()
     this.#input = null
     this.#view = null
@@ -197,7 +217,7 @@ export class Runner {
   }
 
   /** After `degraded` it may be called again, with a reason that is final. */
-  async #release (reason: ReleaseReason, isNodeRemoved: boolean): Promise<void> {
+  async #release(reason: ReleaseReason, isNodeRemoved: boolean): Promise<void> {
     const worked = this.#worked
     const { release } = this.#role
     if (reason !== 'degraded') this.#worked = null
@@ -216,7 +236,7 @@ export class Runner {
    * @param isGuard - whether to judge by the newest view, even if `reconcile` is still at work or has failed
    * @returns the verdict of the role; null when it does not work yet; false when it checks none
    */
-  async checkResource (
+  async checkResource(
     resource: ResourceRow,
     given?: ResourceWrite,
     isGuard = false,
@@ -239,12 +259,16 @@ export class Runner {
     return view === null ? null : checkResource(resource, view.value, config, write)
   }
 
-  get commands (): NonNullable<Role['commands']> { return this.#role.commands ?? [] }
+  get commands(): NonNullable<Role['commands']> {
+    return this.#role.commands ?? []
+  }
   /** Aborted when the role is revoked. */
-  get signal (): AbortSignal { return this.#abortController.signal }
+  get signal(): AbortSignal {
+    return this.#abortController.signal
+  }
 
   /** Answer a request. @throws {HivemindError} as `checkAsk`; HIVE_ROLE_DECLINED */
-  async ask (name: string, given: unknown, caller: AskCaller): Promise<unknown> {
+  async ask(name: string, given: unknown, caller: AskCaller): Promise<unknown> {
     const { ask, input } = checkAsk(this.#role, name, given, caller)
     const { standby = false, dryRun = false } = caller
     const state = standby ? STANDBY : this.#input
@@ -252,11 +276,18 @@ export class Runner {
       throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} does not work here now`)
     const view = standby ? { value: this.#tracker.view({ self: this.#host.self, degraded: false }) } : this.#view
     const signal = AbortSignal.any([this.signal, caller.signal])
-    const announce = (...found: readonly string[]): void => { if (dryRun) caller.announced?.(found) }
+    const announce = (...found: readonly string[]): void => {
+      if (dryRun) caller.announced?.(found)
+    }
     const losses = ask.announces === true ? this.#role.losses : undefined
-    const host = hostForAsk(this.#host, caller, losses && (change => {
-      caller.announced?.(losses(change, view?.value, this.#host.config))
-    }))
+    const host = hostForAsk(
+      this.#host,
+      caller,
+      losses &&
+        (change => {
+          caller.announced?.(losses(change, view?.value, this.#host.config))
+        })
+    )
     const context = this.#context(state, signal, { view, host })
     try {
       auditAsk(this.#host, name, ask, input, caller, context)
@@ -277,7 +308,7 @@ export class Runner {
    * @param cancel - aborted when the result is no longer wanted
    * @returns its result; never rejects
    */
-  async act (act: ActionRequest, cancel: AbortSignal): Promise<ActionResult> {
+  async act(act: ActionRequest, cancel: AbortSignal): Promise<ActionResult> {
     const input = this.#input
     if (input === null) return interrupted('the role is not held here')
     const signal = AbortSignal.any([this.#abortController.signal, cancel])
@@ -291,19 +322,19 @@ export class Runner {
    *
    * @param progress - takes the signs of progress of a long call
    */
-  async consume (call: ConsumerCall, progress: () => void = () => {}): Promise<ConsumerOutcome> {
+  async consume(call: ConsumerCall, progress: () => void = () => {}): Promise<ConsumerOutcome> {
     if (this.#input === null) return { type: 'interrupted' }
     const context = this.#context(this.#input, this.signal, { progress })
     return await this.#track(runConsumer(this.#role, this.#host, call, context))
   }
 
-  async #track<Result> (work: Promise<Result>): Promise<Result> {
+  async #track<Result>(work: Promise<Result>): Promise<Result> {
     this.#running.add(work)
     return await work.finally(() => this.#running.delete(work))
   }
 
   /** Revoke the role and stop all timers. */
-  async stop (reason: ReleaseReason | null = 'stopping'): Promise<void> {
+  async stop(reason: ReleaseReason | null = 'stopping'): Promise<void> {
     if (this.#healthTimer !== null) clearInterval(this.#healthTimer)
     await this.revoke(reason)
   }
@@ -313,7 +344,7 @@ export class Runner {
    *
    * @param giveUp - ends the wait. The retries go on, but no longer keep the process of a failed test alive.
    */
-  async settled (giveUp?: AbortSignal): Promise<void> {
+  async settled(giveUp?: AbortSignal): Promise<void> {
     while (this.#view !== null && (this.#reconciling !== null || this.#reconciled !== this.#view)) {
       await (this.#reconciling ?? new Promise(resolve => setTimeout(resolve, 1)))
       this.#isGivenUp = giveUp?.aborted === true
@@ -321,7 +352,7 @@ export class Runner {
     }
   }
 
-  #abort (): void {
+  #abort(): void {
     this.#abortController.abort(roleError('HIVE_ROLE_REVOKED', 'this node does not hold the role any more'))
     this.#abortController = new AbortController()
     this.#reconciled = null // Under the next fence the same view is reconciled again.
@@ -331,7 +362,7 @@ export class Runner {
     this.#scheduleRetry(null)
   }
 
-  #reconcileIfNeeded (): void {
+  #reconcileIfNeeded(): void {
     if (this.#reconciling !== null || this.#timer !== null || this.#input === null || this.#view === null) return
     if (this.#view === this.#reconciled) return
     this.#reconcilingSince = performance.now()
@@ -341,7 +372,7 @@ export class Runner {
     })
   }
 
-  async #reconcile (input: RunnerInput, view: View, signal: AbortSignal): Promise<void> {
+  async #reconcile(input: RunnerInput, view: View, signal: AbortSignal): Promise<void> {
     const { newest } = this.#counts
     this.#worked = { input, view }
     this.#alarm.clear()
@@ -359,10 +390,12 @@ export class Runner {
     } catch (error) {
       this.#counts.failed = newest
       if (!signal.aborted) this.#handleFailure(error)
-    } finally { this.#activity.end() }
+    } finally {
+      this.#activity.end()
+    }
   }
 
-  #handleFailure (error: unknown): void {
+  #handleFailure(error: unknown): void {
     const message = messageOf(error).slice(0, 1_000)
     this.#tries++
     this.#host.emit({ type: 'failed', message, tries: this.#tries, ...traceOf(error) })
@@ -371,36 +404,52 @@ export class Runner {
     this.#scheduleRetry(backoffMs(this.#tries, retryMs, retryMsMax))
   }
 
-  #scheduleRetry (ms: number | null): void {
+  #scheduleRetry(ms: number | null): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timer = ms === null ? null : setTimeout(() => { this.#timer = null; this.#reconcileIfNeeded() }, ms)
+    this.#timer =
+      ms === null
+        ? null
+        : setTimeout(() => {
+            this.#timer = null
+            this.#reconcileIfNeeded()
+          }, ms)
     if (this.#isGivenUp) this.#timer?.unref()
   }
 
   /** Run an entry of `every` or `schedules` now. @throws what it throws */
-  async run (name: string): Promise<void> {
+  async run(name: string): Promise<void> {
     if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', 'the role does not work now')
     await this.#timetable.run(name, this.#context(this.#input, this.#abortController.signal))
   }
 
   /** @returns null while it has no view. @throws what the role's function throws, or when its result is invalid */
-  async problems (): Promise<readonly CheckedProblem[] | null> {
-    const { problems, manifest: { name } } = this.#role
-    return await this.#collect(async context => readProblems(name, await problems?.(context) ?? []))
+  async problems(): Promise<readonly CheckedProblem[] | null> {
+    const {
+      problems,
+      manifest: { name }
+    } = this.#role
+    return await this.#collect(async context => readProblems(name, (await problems?.(context)) ?? []))
   }
 
   /** As `problems`, but an invalid one hides no other, and a health check that hangs is told. */
-  async problemReport (): Promise<ProblemReport | null> {
-    const { problems, manifest: { name } } = this.#role
+  async problemReport(): Promise<ProblemReport | null> {
+    const {
+      problems,
+      manifest: { name }
+    } = this.#role
     return await this.#collect(async context => [
-      ...reportProblems(name, await problems?.(context) ?? []),
-      ...this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its function health does not return' }] : []
+      ...reportProblems(name, (await problems?.(context)) ?? []),
+      ...(this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its function health does not return' }] : [])
     ])
   }
 
   /** The problems by which an update is judged: all but the intended ones, and a failure of the health check. */
-  async faults (): Promise<readonly CheckedProblem[] | null> {
-    const { problems, health, manifest: { name } } = this.#role
+  async faults(): Promise<readonly CheckedProblem[] | null> {
+    const {
+      problems,
+      health,
+      manifest: { name }
+    } = this.#role
     return await this.#collect(async context => {
       const [found = [], cause] = await Promise.all([problems?.(context), health?.(context).catch(locatedMessage)])
       const failures = cause ? [sdkProblem('role-failing', `role/${name}`, cause)] : []
@@ -409,12 +458,12 @@ export class Runner {
   }
 
   /** As `problems`. */
-  async metrics (): Promise<RoleMetrics | null> {
-    return await this.#collect(async context => readMetrics(await this.#role.metrics?.(context) ?? []))
+  async metrics(): Promise<RoleMetrics | null> {
+    return await this.#collect(async context => readMetrics((await this.#role.metrics?.(context)) ?? []))
   }
 
   /** @returns null while it has work in progress, or if it never sleeps */
-  async consentToSleep (): Promise<SleepConsent | null> {
+  async consentToSleep(): Promise<SleepConsent | null> {
     const [problems, metrics] = [await this.problems(), await this.metrics()]
     const { sleep } = this.#role
     const isSettled = this.#reconciling === null && this.#timer === null && this.#reconciled === this.#view
@@ -424,12 +473,12 @@ export class Runner {
     return untilMs > Date.now() ? { untilMs, problems, metrics, saved: sleep.save?.() } : null
   }
 
-  async #collect<Result> (collect: (context: Context<never, never>) => Promise<Result>): Promise<Result | null> {
+  async #collect<Result>(collect: (context: Context<never, never>) => Promise<Result>): Promise<Result | null> {
     if (this.#input === null || this.#view === null) return null
     return await collect(this.#context(this.#input, this.signal) as Context<never, never>)
   }
 
-  async #check (): Promise<void> {
+  async #check(): Promise<void> {
     if (this.#input === null || this.#role.health === null) return
     const { signal } = this.#abortController
     this.#unansweredChecks++
@@ -442,8 +491,8 @@ export class Runner {
   }
 
   /** Timed runs share a context while nothing changes, because making one costs more than most of them do. */
-  #timedContexts (first: RunnerInput, signal: AbortSignal): () => Context<unknown> {
-    let last: { input: RunnerInput, view: View | null, context: Context<unknown> } | undefined
+  #timedContexts(first: RunnerInput, signal: AbortSignal): () => Context<unknown> {
+    let last: { input: RunnerInput; view: View | null; context: Context<unknown> } | undefined
     return () => {
       const [input, view] = [this.#input ?? first, this.#view]
       if (last?.input !== input || last.view !== view) last = { input, view, context: this.#context(input, signal) }
@@ -452,18 +501,29 @@ export class Runner {
   }
 
   /** @param view - the one that the call is about; by default the present one */
-  #context (
-    input: RunnerInput, signal: AbortSignal, { view = this.#view, host = this.#host, ...call }: CallOptions = {}
+  #context(
+    input: RunnerInput,
+    signal: AbortSignal,
+    { view = this.#view, host = this.#host, ...call }: CallOptions = {}
   ): Context<unknown> {
     const newest = (): View | null => this.#view ?? view
     const before = (): View | null => this.#before
     return makeContext(this.#role, host, {
-      ...call, input, signal, again: atMs => this.#alarm.set(atMs),
-      fence: () => (this.#outlastsFences && !signal.aborted ? this.#input ?? input : input).fence,
+      ...call,
+      input,
+      signal,
+      again: atMs => this.#alarm.set(atMs),
+      fence: () => (this.#outlastsFences && !signal.aborted ? (this.#input ?? input) : input).fence,
       views: {
-        get view () { return newest()?.value },
-        get before () { return before()?.value ?? null },
-        get stale () { return newest() !== view }
+        get view() {
+          return newest()?.value
+        },
+        get before() {
+          return before()?.value ?? null
+        },
+        get stale() {
+          return newest() !== view
+        }
       }
     })
   }

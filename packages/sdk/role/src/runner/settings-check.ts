@@ -16,11 +16,12 @@ type Settings = Readonly<Record<string, unknown>>
 
 /** The settings to use, and why they are not the new ones. */
 export type ChosenSettings =
-  | { readonly config: Settings, readonly unusable: ErrorDetails | null }
+  | { readonly config: Settings; readonly unusable: ErrorDetails | null }
   | { readonly refusal: ErrorDetails }
 
-export async function chooseSettings (
-  role: Role, { self, config: raw, proposed, lastGood }: Begin
+export async function chooseSettings(
+  role: Role,
+  { self, config: raw, proposed, lastGood }: Begin
 ): Promise<ChosenSettings> {
   const taken = proposed === undefined ? null : commandNameProblem(role)
   if (taken !== null) return { refusal: errorOf('HIVE_ROLE_MANIFEST', taken) }
@@ -42,17 +43,21 @@ export async function chooseSettings (
  * The settings from `initialConfig`. A role that is already enabled gets only the names that it has, so that repeating
  * the command changes nothing.
  */
-function initialSettings (role: Role, config: Settings, proposed: Begin['proposed']): Settings {
+function initialSettings(role: Role, config: Settings, proposed: Begin['proposed']): Settings {
   if (proposed?.enabled === undefined || role.initialConfig === undefined) return {}
-  const { enabled: { [role.manifest.name]: before }, isMixed } = proposed
-  return Object.fromEntries(Object.entries(role.initialConfig(config))
-    .filter(([name]) => before === undefined ? isMixed !== true : name in before))
+  const {
+    enabled: { [role.manifest.name]: before },
+    isMixed
+  } = proposed
+  return Object.fromEntries(
+    Object.entries(role.initialConfig(config)).filter(([name]) =>
+      before === undefined ? isMixed !== true : name in before
+    )
+  )
 }
 
 /** Resolves when the new settings can be used instead of the last good ones. */
-export async function waitUntilUsable (
-  role: Role, { self, config, lastGood }: Begin, present: Settings
-): Promise<void> {
+export async function waitUntilUsable(role: Role, { self, config, lastGood }: Begin, present: Settings): Promise<void> {
   let problem: ErrorDetails | null
   do {
     await sleep(lastGood?.checkAgainMs)
@@ -61,17 +66,19 @@ export async function waitUntilUsable (
 }
 
 type Checked =
-  | { readonly config: Settings, readonly problem: null }
+  | { readonly config: Settings; readonly problem: null }
   /** `config` is null when not even the schema accepts them. */
-  | { readonly config: Settings | null, readonly problem: ErrorDetails }
+  | { readonly config: Settings | null; readonly problem: ErrorDetails }
 
-async function checkSettings (role: Role, raw: unknown, node: ConfigCheck<unknown>): Promise<Checked> {
+async function checkSettings(role: Role, raw: unknown, node: ConfigCheck<unknown>): Promise<Checked> {
   const read = role.readConfig(raw)
   if ('refusal' in read) return { config: null, problem: read.refusal }
   const { config } = read
-  const reason = await role.checkConfig?.(config, node).catch(programmingErrorMessage) ?? null
+  const reason = (await role.checkConfig?.(config, node).catch(programmingErrorMessage)) ?? null
   if (reason === null) return { config, problem: null }
-  const { manifest: { name } } = role
+  const {
+    manifest: { name }
+  } = role
   const where = node.runsHere ? ` on ${node.self.name}` : ''
   const missing = node.runsHere ? missingPackages(role.systemPackages) : []
   const advice = missing.length === 0 ? '' : `; this node lacks system packages: apt-get install ${missing.join(' ')}`

@@ -24,7 +24,7 @@ export class Timetable {
   #ended = Promise.resolve()
   #timers: readonly Timer[] = []
 
-  constructor (work: readonly TimedWork[], options: Pick<RunnerHost, 'emit' | 'lastRuns'>) {
+  constructor(work: readonly TimedWork[], options: Pick<RunnerHost, 'emit' | 'lastRuns'>) {
     this.#work = work
     this.#options = options
   }
@@ -34,7 +34,7 @@ export class Timetable {
    *
    * @param context - makes the context of one run
    */
-  start (context: () => Context<unknown>, signal: AbortSignal): void {
+  start(context: () => Context<unknown>, signal: AbortSignal): void {
     const { emit, lastRuns } = this.#options
     if (lastRuns === undefined) return
     const options = { context, signal, lastRuns, emit, wakeUps: new WakeUps(signal) }
@@ -45,15 +45,21 @@ export class Timetable {
   }
 
   /** Let the schedules look at the clock now, because it has stepped. */
-  followClock (): void { for (const timer of this.#timers) timer.endPause() }
+  followClock(): void {
+    for (const timer of this.#timers) timer.endPause()
+  }
 
-  get isRunning (): boolean { return this.#timers.some(timer => timer.isRunning) }
+  get isRunning(): boolean {
+    return this.#timers.some(timer => timer.isRunning)
+  }
 
   /** Resolves when the signals are aborted and all runs have ended. Never rejects. */
-  get ended (): Promise<void> { return this.#ended }
+  get ended(): Promise<void> {
+    return this.#ended
+  }
 
   /** Run something now. @param name - its place in the definition. @throws what it throws */
-  async run (name: string, context: Context<unknown>): Promise<void> {
+  async run(name: string, context: Context<unknown>): Promise<void> {
     const work = this.#work.find(work => work.name === name)
     const known = this.#work.map(({ name }) => name).join(', ') || 'nothing'
     if (work === undefined) throw roleError('HIVE_ROLE_ASK', `the role has no ${name}; at times it runs ${known}`)
@@ -64,23 +70,31 @@ export class Timetable {
 /** Lets all that wait for the same moment share one timer. */
 class WakeUps {
   readonly #signal: AbortSignal
-  readonly #waiting = new Map<number, { readonly promise: Promise<void>, readonly end: () => void }>()
+  readonly #waiting = new Map<number, { readonly promise: Promise<void>; readonly end: () => void }>()
 
-  constructor (signal: AbortSignal) {
+  constructor(signal: AbortSignal) {
     this.#signal = signal
-    signal.addEventListener('abort', () => { for (const { end } of this.#waiting.values()) end() }, { once: true })
+    signal.addEventListener(
+      'abort',
+      () => {
+        for (const { end } of this.#waiting.values()) end()
+      },
+      { once: true }
+    )
   }
 
   /** @param dueMs - by `performance.now`. @returns false when the role was revoked */
-  async at (dueMs: number): Promise<boolean> {
+  async at(dueMs: number): Promise<boolean> {
     if (!this.#signal.aborted) await (this.#waiting.get(dueMs)?.promise ?? this.#add(dueMs))
     return !this.#signal.aborted
   }
 
   /** End the wait for that moment early. */
-  end (dueMs: number): void { this.#waiting.get(dueMs)?.end() }
+  end(dueMs: number): void {
+    this.#waiting.get(dueMs)?.end()
+  }
 
-  #add (dueMs: number): Promise<void> {
+  #add(dueMs: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const end = (): void => {
       clearTimeout(timer)
@@ -109,20 +123,22 @@ class Timer {
   #pauseEndMs: number | null = null
   isRunning = false
 
-  constructor (work: TimedWork, options: TimerOptions) {
+  constructor(work: TimedWork, options: TimerOptions) {
     this.#work = work
     this.#options = options
   }
 
-  async run (): Promise<void> {
+  async run(): Promise<void> {
     const { when } = this.#work
     if ('ms' in when) await this.#runEvery(when.ms)
-    else while (!await this.#attempt(async () => await this.#runScheduled(when))) await this.#pause(RETRY_MS)
+    else while (!(await this.#attempt(async () => await this.#runScheduled(when)))) await this.#pause(RETRY_MS)
   }
 
-  endPause (): void { if (this.#pauseEndMs !== null) this.#options.wakeUps.end(this.#pauseEndMs) }
+  endPause(): void {
+    if (this.#pauseEndMs !== null) this.#options.wakeUps.end(this.#pauseEndMs)
+  }
 
-  async #runEvery (ms: number): Promise<void> {
+  async #runEvery(ms: number): Promise<void> {
     const gridMs = Math.min(ms, GRID_MS)
     let dueMs = Math.ceil((performance.now() + ms) / gridMs) * gridMs
     while (await this.#options.wakeUps.at(dueMs)) {
@@ -131,9 +147,7 @@ class Timer {
     }
   }
 
-  async #runScheduled (
-    { cron, timeZone, catchUp }: Exclude<TimedWork['when'], { readonly ms: number }>
-  ): Promise<void> {
+  async #runScheduled({ cron, timeZone, catchUp }: Exclude<TimedWork['when'], { readonly ms: number }>): Promise<void> {
     const { context, lastRuns, signal } = this.#options
     const { parseSchedule } = await import('../cron/schedule.ts')
     const schedule = parseSchedule(cron, timeZone)
@@ -153,14 +167,14 @@ class Timer {
     }
   }
 
-  async #runOnce (): Promise<void> {
+  async #runOnce(): Promise<void> {
     this.isRunning = true
     await this.#attempt(async () => await this.#work.run(this.#options.context()))
     this.isRunning = false
   }
 
   /** @returns true if it succeeded, or if the role was revoked so that no retry is needed */
-  async #attempt (run: () => Promise<void>): Promise<boolean> {
+  async #attempt(run: () => Promise<void>): Promise<boolean> {
     try {
       await run()
       this.#report(null)
@@ -175,13 +189,13 @@ class Timer {
    * Report each failure, and the first success after one. The very first success is reported too, since an earlier
    * process may have failed.
    */
-  #report (problem: string | null, trace: Trace = {}): void {
+  #report(problem: string | null, trace: Trace = {}): void {
     if (this.#options.signal.aborted || (problem === null && this.#problem === null)) return
     this.#problem = problem
     this.#options.emit({ type: 'ran', name: this.#work.name, problem, ...trace })
   }
 
-  async #pause (ms: number): Promise<void> {
+  async #pause(ms: number): Promise<void> {
     this.#pauseEndMs = performance.now() + ms
     await this.#options.wakeUps.at(this.#pauseEndMs)
   }
@@ -193,25 +207,29 @@ export class Alarm {
   #timer: NodeJS.Timeout | null = null
   #atMs = Infinity
 
-  constructor (ring: () => void) { this.#ring = ring }
+  constructor(ring: () => void) {
+    this.#ring = ring
+  }
 
   /** When it rings; `Infinity` if it is not set. */
-  get atMs (): number { return this.#atMs }
+  get atMs(): number {
+    return this.#atMs
+  }
 
   /** Ring at that time, or earlier if that was asked for. */
-  set (atMs: number): void {
+  set(atMs: number): void {
     if (atMs >= this.#atMs) return
     this.#atMs = atMs
     this.#wait()
   }
 
-  clear (): void {
+  clear(): void {
     this.#atMs = Infinity
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
   }
 
-  #wait (): void {
+  #wait(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     const waitMs = Math.max(0, Math.min(this.#atMs - Date.now(), TIMER_MS_MAX))
     const expectedAt = Date.now() + waitMs

@@ -4,7 +4,7 @@
  * @param sdk - path of the packed SDK in the directory of the role
  * @returns the content of each file, by its path in that directory
  */
-export function scaffold (name: string, sdk: string): Readonly<Record<string, string>> {
+export function scaffold(name: string, sdk: string): Readonly<Record<string, string>> {
   return {
     'package.json': packageJson(name, sdk),
     'tsconfig.json': TSCONFIG,
@@ -18,20 +18,43 @@ export function scaffold (name: string, sdk: string): Readonly<Record<string, st
 }
 
 /** All packages are only for development: the agent provides the SDK and zod. */
-const packageJson = (name: string, sdk: string): string => `${JSON.stringify({
-  name: `hivemind-role-${name}`, version: '1.0.0', type: 'module', private: true, exports: './index.ts',
-  scripts: { test: 'node --test', types: 'tsc' }, engines: { node: '>=24' },
-  devDependencies: {
-    '@hivemind/role': `file:${sdk}`, '@types/node': '^24.0.0', typescript: '^5.9.0', zod: '^4.0.0'
-  }
-}, null, 2)}\n`
+const packageJson = (name: string, sdk: string): string =>
+  `${JSON.stringify(
+    {
+      name: `hivemind-role-${name}`,
+      version: '1.0.0',
+      type: 'module',
+      private: true,
+      exports: './index.ts',
+      scripts: { test: 'node --test', types: 'tsc' },
+      engines: { node: '>=24' },
+      devDependencies: {
+        '@hivemind/role': `file:${sdk}`,
+        '@types/node': '^24.0.0',
+        typescript: '^5.9.0',
+        zod: '^4.0.0'
+      }
+    },
+    null,
+    2
+  )}\n`
 
-const TSCONFIG = `${JSON.stringify({
-  compilerOptions: {
-    target: 'esnext', module: 'nodenext', strict: true, noEmit: true, allowImportingTsExtensions: true,
-    erasableSyntaxOnly: true, skipLibCheck: true, types: ['node']
-  }
-}, null, 2)}\n`
+const TSCONFIG = `${JSON.stringify(
+  {
+    compilerOptions: {
+      target: 'esnext',
+      module: 'nodenext',
+      strict: true,
+      noEmit: true,
+      allowImportingTsExtensions: true,
+      erasableSyntaxOnly: true,
+      skipLibCheck: true,
+      types: ['node']
+    }
+  },
+  null,
+  2
+)}\n`
 
 const indexTs = (name: string): string => `/** Keeps one file in a directory for each resource of kind "${name}". */
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
@@ -39,7 +62,7 @@ import { join } from 'node:path'
 import { defineKind, defineRole } from '@hivemind/role'
 import * as z from 'zod'
 import { announcements } from './announcements.ts'
-import { problem } from './problem-types.ts'
+import { noPort } from './problem-types.ts'
 
 // The cluster refuses resources that do not fit. A field that you add later needs a default, or is optional.
 export const KIND = defineKind('${name}', { port: z.int().min(1).max(65535).optional() })
@@ -60,7 +83,7 @@ export const role = defineRole({
   select: ({ resources }) => resources.map(({ name, definition }) => ({ name, definition })),
 
   // Make the files match. It may be called again at any time, so it must be idempotent.
-  async reconcile (wanted, { config, signal, report }) {
+  async reconcile(wanted, { config, signal, report }) {
     await mkdir(config.directory, { recursive: true })
     for (const name of await readdir(config.directory))
       if (!wanted.some(one => \`\${one.name}.json\` === name)) await rm(join(config.directory, name))
@@ -70,12 +93,12 @@ export const role = defineRole({
   },
 
   // What is wrong now, for hivemind problems, alerts and the console.
-  problems: ({ view }) => view.filter(({ definition }) => definition.port === undefined)
-    .map(({ name }) => problem('no-port', \`${name}/\${name}\`, { name })),
+  problems: ({ view }) => view.filter(({ definition }) => definition.port === undefined).map(noPort),
 
   actions: {
-    count: { // for tasks: hivemind task run ${name} count
-      about: 'counts its files', input: z.object({}),
+    count: {
+      about: 'counts its files', // for tasks: hivemind task run ${name} count
+      input: z.object({}),
       needs: 'operator', // or 'admin', if it runs a program or reads a path that the caller names
       run: async (_, { config }) => ({ files: (await readdir(config.directory)).length })
     }
@@ -93,7 +116,7 @@ const events = { '${name}.announced': z.object({ text: z.string() }) }
 export const announcements: Consumer<{ directory: string }, typeof events> = {
   events,
   // Events come in the order of the log, and may come again after a crash, so this must be idempotent.
-  async apply (batch, { config, signal }) {
+  async apply(batch, { config, signal }) {
     for (const { payload } of batch) await writeFile(\`\${config.directory}.txt\`, payload.text, { signal })
   }
 }
@@ -102,7 +125,7 @@ export const announcements: Consumer<{ directory: string }, typeof events> = {
 const problemTypesTs = (name: string): string => `/** The types of problems that the role reports. */
 import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
 
-export const problem = problemFactory({
+const problem = problemFactory({
   'no-port': defineProblem({
     about: ['${name}'], // the kinds of its objects
     severity: 'info', // or 'warning' if users will be affected, and 'critical' if they are
@@ -111,6 +134,8 @@ export const problem = problemFactory({
     remedy: ({ name }) => [step('Give it one: ', hivemind\`resource change ${name}/\${name} -d {"port":80}\`)]
   })
 })
+
+export const noPort = ({ name }: { name: string }) => problem('no-port', \`${name}/\${name}\`, { name })
 `
 
 const testTs = (name: string): string => `import assert from 'node:assert/strict'
@@ -122,10 +147,18 @@ import type { InputOf } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import { KIND, role } from './index.ts'
 
-const one = (name: string, definition: InputOf<typeof KIND>) =>
-  ({ id: \`R-\${name}\`, kind: KIND.name, name, definition, tags: {}, parent: '', keys: [], version: 1 })
+const one = (name: string, definition: InputOf<typeof KIND>) => ({
+  id: \`R-\${name}\`,
+  kind: KIND.name,
+  name,
+  definition,
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
+})
 
-async function start (t: TestContext) {
+async function start(t: TestContext) {
   const folder = await mkdtemp(join(tmpdir(), '${name}-'))
   const directory = join(folder, 'files')
   const cluster = harness(role, { config: { directory } })
@@ -140,7 +173,8 @@ test('it keeps one file for each resource, and reports a missing port', async t 
   const { cluster, directory } = await start(t)
   await cluster.apply({ resources: [one('a', { port: 80 }), one('b', {})] }).settled()
   assert.deepEqual((await readdir(directory)).sort(), ['a.json', 'b.json'])
-  assert.deepEqual((await cluster.problems()).map(({ cause }) => cause), ['b has no port'])
+  const causes = (await cluster.problems()).map(({ cause }) => cause)
+  assert.deepEqual(causes, ['b has no port'])
   await cluster.apply({ resources: [one('b', {})] }).settled()
   assert.deepEqual(await readdir(directory), ['b.json'])
 })

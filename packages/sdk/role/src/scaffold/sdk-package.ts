@@ -4,7 +4,14 @@
  */
 import { spawnSync } from 'node:child_process'
 import {
-  copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -15,7 +22,10 @@ import { errorOf } from '../errors.ts'
 const ROLE = join(import.meta.dirname, '..', '..')
 const BASE = join(fileURLToPath(import.meta.resolve('@hivemind/base')), '..', '..')
 
-interface PackageManifest { readonly name: string, readonly version: string }
+interface PackageManifest {
+  readonly name: string
+  readonly version: string
+}
 
 const manifestOf = (folder: string): PackageManifest =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as PackageManifest
@@ -28,7 +38,7 @@ export const sdkFileName = (): string => `hivemind-role-${manifestOf(ROLE).versi
  *
  * @throws {HivemindError} HIVE_ROLE_LOAD when this installation has no compiled files, or tar fails
  */
-export function packSdk (path: string): void {
+export function packSdk(path: string): void {
   if (!existsSync(join(ROLE, 'dist', 'index.d.ts')))
     throw new HivemindError(sdkError(`${ROLE} has no compiled files`, 'In a checkout, run: npm run build.'))
   mkdirSync(dirname(path), { recursive: true })
@@ -40,7 +50,9 @@ export function packSdk (path: string): void {
     if (status === 0) return
     const reason = error?.message ?? stderr.trim()
     throw new HivemindError(sdkError(`cannot pack the SDK: ${reason}`, 'Install tar, and check the free disk space.'))
-  } finally { rmSync(folder, { recursive: true, force: true }) }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
 }
 
 const sdkError = (message: string, hint: string): ErrorDetails => errorOf('HIVE_ROLE_LOAD', message, { hint })
@@ -49,7 +61,7 @@ const sdkError = (message: string, hint: string): ErrorDetails => errorOf('HIVE_
  * Programs and types, without maps: the sources are not in the package. Folders are made anew, since those of a
  * read-only installation could not be deleted afterwards.
  */
-function copyPackage (from: string, to: string, more: object = {}): void {
+function copyPackage(from: string, to: string, more: object = {}): void {
   const names = readdirSync(join(from, 'dist'), { recursive: true, encoding: 'utf8' })
   for (const name of names.filter(name => /\.(js|d\.ts)$/.test(name))) {
     mkdirSync(dirname(join(to, 'dist', name)), { recursive: true })

@@ -21,12 +21,16 @@ export interface MissingFacts {
  * @param since - facts that were published before that time also count as missing, in milliseconds since 1970. Facts
  *   that do not change are not published again, so this needs one that does, such as the time
  */
-export function missing (
-  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>, topic: string, since = 0
+export function missing(
+  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>,
+  topic: string,
+  since = 0
 ): readonly MissingFacts[] {
   const known = new Map(feeds.filter(row => row.topic === topic).map(({ origin, at }) => [origin, at]))
-  return members.filter(({ publishes }) => publishes?.includes(topic) ?? true).flatMap(({ id, name, reachable }) => {
-    const at = known.get(id) ?? null
-    return at !== null && reachable && at >= since ? [] : [{ id, name, at }]
-  })
+  return members
+    .filter(({ publishes }) => publishes?.includes(topic) ?? true)
+    .flatMap(({ id, name, reachable }) => {
+      const at = known.get(id) ?? null
+      return at !== null && reachable && at >= since ? [] : [{ id, name, at }]
+    })
 }

@@ -4,7 +4,13 @@ import * as z from 'zod'
 const id = z.string().min(1).max(256)
 
 export const resource = z.object({
-  id, kind: id, name: id, definition: z.record(z.string(), z.unknown()), tags: z.record(z.string(), z.string()),
-  parent: z.string().max(256), keys: z.array(z.string()), version: z.int().min(1),
+  id,
+  kind: id,
+  name: id,
+  definition: z.record(z.string(), z.unknown()),
+  tags: z.record(z.string(), z.string()),
+  parent: z.string().max(256),
+  keys: z.array(z.string()),
+  version: z.int().min(1),
   changedIndex: z.int().min(0).optional()
 })

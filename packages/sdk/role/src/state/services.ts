@@ -18,7 +18,10 @@ const serviceFact = z.object({
   port: z.int().min(1).max(65_535),
   protocol: z.enum(['tcp', 'udp']),
   tags: z.array(z.string().regex(SERVICE_NAME)).max(16),
-  address: z.string().refine(text => ipFamily(text) !== 0).optional(),
+  address: z
+    .string()
+    .refine(text => ipFamily(text) !== 0)
+    .optional(),
   health: z.enum(['unknown', 'passing', 'failing']),
   reason: z.string().max(256).default(''),
   standby: z.boolean().default(false),
@@ -36,16 +39,17 @@ export interface PublishedService extends Omit<z.output<typeof serviceFact>, 'ad
 }
 
 /** The services that a node publishes on the topic `services`, and the keys of facts that are none. */
-export function publishedServices (
-  { facts }: Pick<FeedRow, 'facts'>
-): { readonly services: readonly PublishedService[], readonly invalidKeys: readonly string[] } {
+export function publishedServices({ facts }: Pick<FeedRow, 'facts'>): {
+  readonly services: readonly PublishedService[]
+  readonly invalidKeys: readonly string[]
+} {
   const services: PublishedService[] = []
   const invalidKeys: string[] = []
   for (const [key, value] of Object.entries(facts)) {
     const [, name = '', instance] = /^service\/([^/]*)(?:\/(.*))?$/.exec(key) ?? []
     const { data: read } = serviceFact.safeParse(value)
     if (read !== undefined && SERVICE_NAME.test(name) && SERVICE_NAME.test(instance ?? name))
-      services.push({ ...read, name, ...instance === undefined ? {} : { instance }, address: read.address ?? null })
+      services.push({ ...read, name, ...(instance === undefined ? {} : { instance }), address: read.address ?? null })
     else invalidKeys.push(key.slice(0, 80))
   }
   return { services, invalidKeys }
@@ -56,7 +60,7 @@ export const addressesOf = ({ addresses }: Pick<MemberRow, 'addresses'>): readon
   [...new Set(addresses.flatMap(ipAddressIn))].sort()
 
 /** The IP address of `10.0.0.5:7946` or `[fd00::5]:7946`; none for host names and multiaddresses. */
-function ipAddressIn (text: string): readonly string[] {
+function ipAddressIn(text: string): readonly string[] {
   try {
     const { host } = parseHostPort(text)
     return ipFamily(host) === 0 || host === '0.0.0.0' || host === '::' ? [] : [host]
@@ -69,11 +73,12 @@ type Node = Pick<MemberRow, 'reachable' | 'addresses' | 'isDraining'>
 
 /** Addresses at which a node offers a service. */
 export const serviceAddresses = (
-  { addresses }: Pick<Node, 'addresses'>, { address }: Pick<PublishedService, 'address'>
-): readonly string[] => address === null ? addresses : [address]
+  { addresses }: Pick<Node, 'addresses'>,
+  { address }: Pick<PublishedService, 'address'>
+): readonly string[] => (address === null ? addresses : [address])
 
 /** Whether an instance can get traffic: always, only while no other instance can (`standby`), or not (null). */
-export function availabilityOf (node: Node, service: PublishedService): 'active' | 'standby' | null {
+export function availabilityOf(node: Node, service: PublishedService): 'active' | 'standby' | null {
   if (!node.reachable || service.health !== 'passing' || serviceAddresses(node, service).length === 0) return null
   return service.standby ? 'standby' : 'active'
 }
@@ -82,7 +87,7 @@ export function availabilityOf (node: Node, service: PublishedService): 'active'
  * The instances of a service with the lowest rank get its traffic: the active ones, or else the standbys, and those of
  * drained nodes only if they are the last. Null for one that cannot get any.
  */
-export function rankOf (node: Node, service: PublishedService): number | null {
+export function rankOf(node: Node, service: PublishedService): number | null {
   if (availabilityOf(node, service) === null) return null
   return (node.isDraining === true ? 2 : 0) + (service.standby ? 1 : 0)
 }
@@ -105,9 +110,11 @@ type ServiceState = Pick<RoleState, 'members' | 'feeds' | 'self'>
  * The instances that get traffic now, by service, and by the name of their node: the same as in DNS. The role must have
  * `members: true` and `feeds: ['services']` in `watches`.
  */
-export function instancesByService (
-  { members, feeds, self }: ServiceState
-): ReadonlyMap<string, readonly ServiceInstance[]> {
+export function instancesByService({
+  members,
+  feeds,
+  self
+}: ServiceState): ReadonlyMap<string, readonly ServiceInstance[]> {
   const published = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
   const all = members.flatMap(({ id, name, addresses, reachable, isDraining }) => {
     const row = published.get(id)
@@ -120,11 +127,13 @@ export function instancesByService (
       return { service: found.name, instance, rank: rankOf(node, found) }
     })
   })
-  return new Map([...Map.groupBy(all, ({ service }) => service)].map(([service, found]) => {
-    const best = Math.min(...new Set(found.flatMap(({ rank }) => rank ?? [])))
-    const instances = found.filter(({ rank }) => rank === best).map(({ instance }) => instance)
-    return [service, instances.sort((one, other) => one.node < other.node ? -1 : 1)]
-  }))
+  return new Map(
+    [...Map.groupBy(all, ({ service }) => service)].map(([service, found]) => {
+      const best = Math.min(...new Set(found.flatMap(({ rank }) => rank ?? [])))
+      const instances = found.filter(({ rank }) => rank === best).map(({ instance }) => instance)
+      return [service, instances.sort((one, other) => (one.node < other.node ? -1 : 1))]
+    })
+  )
 }
 
 /** The instances of one service that get traffic now, as `instancesByService`. */

@@ -20,11 +20,13 @@ export class SelectingTracker implements StateTracker<unknown> {
   readonly #feeds = new Map<string, FeedRow>()
   #capabilities: readonly string[] = []
   #lineage: string | undefined
-  #view: { readonly text: string, readonly value: unknown } | null = null
+  #view: { readonly text: string; readonly value: unknown } | null = null
 
-  constructor (select: (state: RoleState) => unknown) { this.#select = select }
+  constructor(select: (state: RoleState) => unknown) {
+    this.#select = select
+  }
 
-  apply ({ members, resources, feeds, capabilities, lineage }: StateChanges): void {
+  apply({ members, resources, feeds, capabilities, lineage }: StateChanges): void {
     this.#lineage = lineage ?? this.#lineage
     this.#capabilities = capabilities ?? this.#capabilities
     for (const id of members.drop) this.#members.delete(id)
@@ -35,11 +37,15 @@ export class SelectingTracker implements StateTracker<unknown> {
     for (const row of feeds.put) this.#feeds.set(`${row.topic}/${row.origin}`, row)
   }
 
-  view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): unknown {
+  view({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): unknown {
     const value = this.#select({
-      self, degraded, members: [...this.#members.values()], resources: [...this.#resources.values()],
-      feeds: [...this.#feeds.values()], capabilities: this.#capabilities,
-      ...this.#lineage !== undefined && { lineage: this.#lineage }
+      self,
+      degraded,
+      members: [...this.#members.values()],
+      resources: [...this.#resources.values()],
+      feeds: [...this.#feeds.values()],
+      capabilities: this.#capabilities,
+      ...(this.#lineage !== undefined && { lineage: this.#lineage })
     })
     const text = JSON.stringify(value) ?? 'null'
     if (this.#view?.text !== text) this.#view = { text, value }
@@ -48,10 +54,12 @@ export class SelectingTracker implements StateTracker<unknown> {
 }
 
 /** The present view; null when the role cannot select one. */
-export function viewIfAny (tracker: StateTracker<unknown>, self: Self): unknown {
+export function viewIfAny(tracker: StateTracker<unknown>, self: Self): unknown {
   try {
     return tracker.view({ self, degraded: false })
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 /** How a resource differs from an earlier view. */
@@ -80,11 +88,11 @@ class ResourceTracker implements StateTracker<TrackedResources> {
   #pending: Array<StateChanges['resources']> = []
   #view = new View(this.#all)
 
-  apply ({ resources }: StateChanges): void {
+  apply({ resources }: StateChanges): void {
     if (resources.put.length + resources.drop.length > 0) this.#pending.push(resources)
   }
 
-  view (): TrackedResources {
+  view(): TrackedResources {
     if (this.#pending.length === 0) return this.#view
     const changes: Changes = new Map()
     for (const { put, drop } of this.#pending) {
@@ -98,7 +106,7 @@ class ResourceTracker implements StateTracker<TrackedResources> {
     return next
   }
 
-  #change (changes: Changes, id: string, now: ResourceRow | null): void {
+  #change(changes: Changes, id: string, now: ResourceRow | null): void {
     addChange(changes, { id, now, before: this.#all.get(id) ?? null })
     if (now === null) this.#all.delete(id)
     else this.#all.set(id, now)
@@ -108,7 +116,7 @@ class ResourceTracker implements StateTracker<TrackedResources> {
 type Changes = Map<string, ChangedResource>
 
 /** Add a later change of the same resource to an earlier one. */
-function addChange (changes: Changes, { id, now, before }: ChangedResource): void {
+function addChange(changes: Changes, { id, now, before }: ChangedResource): void {
   const first = changes.get(id)
   const since = first === undefined ? before : first.before
   if (now === null && since === null) changes.delete(id)
@@ -118,18 +126,20 @@ function addChange (changes: Changes, { id, now, before }: ChangedResource): voi
 /** Each view knows the next one, not the one before it: so views that the role no longer holds are freed. */
 class View implements TrackedResources {
   readonly all: ReadonlyMap<string, ResourceRow>
-  next: { readonly view: View, readonly changes: Changes } | null = null
+  next: { readonly view: View; readonly changes: Changes } | null = null
 
-  constructor (all: ReadonlyMap<string, ResourceRow>) { this.all = all }
+  constructor(all: ReadonlyMap<string, ResourceRow>) {
+    this.all = all
+  }
 
-  changedSince (earlier: TrackedResources | null): readonly ChangedResource[] {
+  changedSince(earlier: TrackedResources | null): readonly ChangedResource[] {
     return earlier instanceof View
       ? earlier.#changesUntilNow()
       : [...this.all].map(([id, now]) => ({ id, now, before: null }))
   }
 
   /** Joins the steps to the newest view to one, so that a `reconcile` that fails for long needs no more memory. */
-  #changesUntilNow (): readonly ChangedResource[] {
+  #changesUntilNow(): readonly ChangedResource[] {
     const changes: Changes = new Map(this.next?.changes)
     let newest = this.next?.view ?? this
     for (; newest.next !== null; newest = newest.next.view)

@@ -63,9 +63,15 @@ export interface FeedRow {
 }
 
 /** The member that the role runs on. */
-export interface Self { readonly id: string, readonly name: string }
+export interface Self {
+  readonly id: string
+  readonly name: string
+}
 /** The cluster that the role works for. Its id never changes: label with it what the role creates outside. */
-export interface Cluster { readonly id: string, readonly name: string }
+export interface Cluster {
+  readonly id: string
+  readonly name: string
+}
 
 export interface RoleState<Resource = ResourceRow> {
   readonly self: Self
@@ -85,7 +91,10 @@ export interface RoleState<Resource = ResourceRow> {
 }
 
 /** Rows that are new or changed, and the ids of those that are gone. */
-export interface RowChanges<Row, Id = string> { readonly put: readonly Row[], readonly drop: readonly Id[] }
+export interface RowChanges<Row, Id = string> {
+  readonly put: readonly Row[]
+  readonly drop: readonly Id[]
+}
 
 /** Changes of the state. At first all rows are new. */
 export interface StateChanges {
@@ -114,16 +123,16 @@ export type Place = LogPosition
 
 /** What a role can write, by entry type. */
 export interface RoleFacts {
-  'event-appended': { readonly event: string, readonly payload: unknown }
-  'resource-created': ResourceFields & { readonly id: string, readonly kind: string }
-  'resource-changed': ResourceFields & { readonly id: string, readonly from: number }
-  'resource-removed': { readonly id: string, readonly from: number }
-  'key-claimed': { readonly key: string, readonly holder: string }
-  'key-released': { readonly key: string, readonly holder: string }
+  'event-appended': { readonly event: string; readonly payload: unknown }
+  'resource-created': ResourceFields & { readonly id: string; readonly kind: string }
+  'resource-changed': ResourceFields & { readonly id: string; readonly from: number }
+  'resource-removed': { readonly id: string; readonly from: number }
+  'key-claimed': { readonly key: string; readonly holder: string }
+  'key-released': { readonly key: string; readonly holder: string }
 }
 export type ResourceFields = Omit<ResourceRow, 'id' | 'kind' | 'version' | 'changedIndex'>
 /** The earlier name of `ResourceFields`. */
 export type WantedRow = ResourceFields
 export type RoleFact = {
-  [Type in keyof RoleFacts]: { readonly type: Type, readonly body: RoleFacts[Type] }
+  [Type in keyof RoleFacts]: { readonly type: Type; readonly body: RoleFacts[Type] }
 }[keyof RoleFacts]

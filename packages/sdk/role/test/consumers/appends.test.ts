@@ -10,7 +10,7 @@ const BASE = { name: 'billing', version: '1.0.0', holders: 'one', events: [USED,
 const TIMEOUT = { code: 'HIVE_TIMEOUT', message: 'no answer' }
 type Parts = Omit<Consumer<unknown, [typeof USED]>, 'events'>
 
-function consuming (parts: Parts) {
+function consuming(parts: Parts) {
   const cluster = harness(defineRole({ ...BASE, consumes: { usage: { events: [USED] as [typeof USED], ...parts } } }))
   cluster.grant().append(USED, { n: 1 })
   return cluster
@@ -18,7 +18,7 @@ function consuming (parts: Parts) {
 
 t.test('follow-ups are appended once, in the order of their sources, however the batches differ', async t => {
   const cluster = consuming({
-    apply (events, { append }) {
+    apply(events, { append }) {
       for (const after of events.toReversed())
         for (const n of [after.payload.n, -after.payload.n]) append(BILLED, { n }, { after })
     }
@@ -27,7 +27,10 @@ t.test('follow-ups are appended once, in the order of their sources, however the
   for (const n of [2, 3]) cluster.append(USED, { n })
   await cluster.refuseWith(null).deliver()
   await cluster.restart().deliver()
-  t.strictSame(cluster.appended(BILLED).map(({ n }) => n), [1, -1, 2, -2, 3, -3])
+  t.strictSame(
+    cluster.appended(BILLED).map(({ n }) => n),
+    [1, -1, 2, -2, 3, -3]
+  )
 })
 
 t.test('a consumer that could lose or double a follow-up fails with the reason', async t => {
@@ -44,8 +47,10 @@ t.test('a consumer that could lose or double a follow-up fails with the reason',
 })
 
 t.test('a sequence number takes effect once, and only after its predecessor', async t => {
-  const report = defineAsk(z.int(), async (sequence, { append, lastSequence }) =>
-    [(await append(USED, { n: sequence }, { sequence })).repeated, await lastSequence(USED)])
+  const report = defineAsk(z.int(), async (sequence, { append, lastSequence }) => [
+    (await append(USED, { n: sequence }, { sequence })).repeated,
+    await lastSequence(USED)
+  ])
   const cluster = harness(defineRole({ ...BASE, asks: { report } })).grant()
   await t.rejects(cluster.refuseWith(TIMEOUT, true).ask('report', 1))
   t.strictSame(await cluster.refuseWith(null).restart().ask('report', 1), [true, 1])

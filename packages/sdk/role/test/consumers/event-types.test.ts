@@ -10,7 +10,10 @@ const INVOICED = defineEvent('invoiced', { cents: z.int() }, { needs: 'role' })
 
 t.test('the manifest separates declared types from imported ones, and accepts unknown fields', async t => {
   const { manifest } = defineRole({
-    ...BASE, config: z.object({ url: z.string() }), events: [USAGE], proposes: { events: [INVOICED, 'plain'] },
+    ...BASE,
+    config: z.object({ url: z.string() }),
+    events: [USAGE],
+    proposes: { events: [INVOICED, 'plain'] },
     consumes: {
       stored: inPostgres(
         ({ config }) => new pg.Client(config.url),
@@ -33,18 +36,28 @@ t.test('the manifest separates declared types from imported ones, and accepts un
   const schema = { type: 'object', properties: { user: { type: 'string' }, at }, required: ['user'] }
   t.strictSame(manifest.events, { declares: [{ type: 'usage', schema }], imports: ['invoiced'] })
   t.strictSame(manifest.proposes.events, ['invoiced', 'plain', 'usage'])
-  t.strictSame(manifest.consumes?.map(({ events }) => events), [['usage', 'node:joined'], ['usage', 'invoiced']])
+  t.strictSame(
+    manifest.consumes?.map(({ events }) => events),
+    [
+      ['usage', 'node:joined'],
+      ['usage', 'invoiced']
+    ]
+  )
 })
 
 t.test('only a role that the SDK of 0.1.6 cannot run is marked', async t => {
-  const whole = { ...BASE, config: z.object({}), select: () => null, reconcile () {} }
-  const consumer = { events: { usage: z.unknown() }, resume: () => null, apply () {} }
+  const whole = { ...BASE, config: z.object({}), select: () => null, reconcile() {} }
+  const consumer = { events: { usage: z.unknown() }, resume: () => null, apply() {} }
   t.equal('sdk' in defineRole({ ...whole, consumes: { consumer } }).manifest, false)
   for (const over of [
-    { config: undefined }, { select: undefined }, { reconcile: undefined }, { proposes: { events: [USAGE] } },
+    { config: undefined },
+    { select: undefined },
+    { reconcile: undefined },
+    { proposes: { events: [USAGE] } },
     { consumes: { consumer: { ...consumer, recheck: true } } },
     { consumes: { consumer: { ...consumer, events: { 'node:left': z.unknown() } } } }
-  ]) t.equal(defineRole({ ...whole, ...over as object }).manifest.sdk, '0.1.7', Object.keys(over).join())
+  ])
+    t.equal(defineRole({ ...whole, ...(over as object) }).manifest.sdk, '0.1.7', Object.keys(over).join())
 })
 
 t.test('a declaration that would not protect its type is refused', async t => {
@@ -55,6 +68,7 @@ t.test('a declaration that would not protect its type is refused', async t => {
     [{ events: [defineEvent('a', { to: z.email() })] }, /^events: a\.to uses email/],
     [{ events: ['usage'] }, /^events: expected a list from defineEvent/],
     [{ proposes: { events: [NODE_JOINED] } }, /only the cluster appends node:joined/],
-    [{ watches: { members: true }, reconcile () {} }, /^select/]
-  ] as const) t.throws(() => defineRole({ ...BASE, ...over as object }), { code: 'HIVE_ROLE_MANIFEST', message })
+    [{ watches: { members: true }, reconcile() {} }, /^select/]
+  ] as const)
+    t.throws(() => defineRole({ ...BASE, ...(over as object) }), { code: 'HIVE_ROLE_MANIFEST', message })
 })

@@ -10,10 +10,12 @@ class FakeClient extends EventEmitter {
   readonly statements: string[] = []
   isEnded = false
 
-  async connect (): Promise<void> {}
-  async end (): Promise<void> { this.isEnded = true }
+  async connect(): Promise<void> {}
+  async end(): Promise<void> {
+    this.isEnded = true
+  }
 
-  async query (text: string): Promise<{ rows: unknown[] }> {
+  async query(text: string): Promise<{ rows: unknown[] }> {
     this.statements.push(text)
     if (text === 'WRONG') throw new Error('syntax error')
     return { rows: [ROW] }
@@ -21,7 +23,7 @@ class FakeClient extends EventEmitter {
 }
 
 /** The handler fails at a negative number. */
-function makeStore (t: Test, { setup = 'SETUP', statement = 'BOOK' } = {}) {
+function makeStore(t: Test, { setup = 'SETUP', statement = 'BOOK' } = {}) {
   const clients: FakeClient[] = []
   const transactions: Array<PostgresSql<FakeClient>> = []
   const newClient = (): FakeClient => {
@@ -29,11 +31,16 @@ function makeStore (t: Test, { setup = 'SETUP', statement = 'BOOK' } = {}) {
     clients.push(client)
     return client
   }
-  const store = inPostgres(newClient, EVENTS, async ({ payload }, sql) => {
-    transactions.push(sql)
-    await sql.query(statement)
-    if (payload.n < 0) throw new Error('it is negative')
-  }, { setup })
+  const store = inPostgres(
+    newClient,
+    EVENTS,
+    async ({ payload }, sql) => {
+      transactions.push(sql)
+      await sql.query(statement)
+      if (payload.n < 0) throw new Error('it is negative')
+    },
+    { setup }
+  )
   const revocation = new AbortController()
   t.teardown(() => revocation.abort())
   const ended = (): boolean[] => clients.map(({ isEnded }) => isEnded)
@@ -46,7 +53,10 @@ t.test('a failed handler closes its connection without a commit, be it new or ke
   await apply(null, 1)
   await t.rejects(apply(null, -1), /negative/)
   t.strictSame(ended(), [true, true])
-  t.strictSame(clients.map(({ statements }) => statements.at(-1)), ['BOOK', 'BOOK'])
+  t.strictSame(
+    clients.map(({ statements }) => statements.at(-1)),
+    ['BOOK', 'BOOK']
+  )
 })
 
 t.test('a failed setup closes its connection', async t => {

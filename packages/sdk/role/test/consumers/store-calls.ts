@@ -9,12 +9,18 @@ export const EVENTS = [defineEvent('used', { n: z.int() })] as const
 export type Store = Consumer<unknown, typeof EVENTS>
 
 /** The holder of a store. The position of an event is its number. */
-export function holder (t: Test, store: Store, fence: number, over: Partial<ApplyContext> = {}) {
+export function holder(t: Test, store: Store, fence: number, over: Partial<ApplyContext> = {}) {
   const revocation = new AbortController()
   t.teardown(() => revocation.abort())
   const context = {
-    consumer: 'billing/usage', cluster: { id: 'C1', name: '' }, lineage: '0', fence, signal: revocation.signal,
-    progress () {}, flush: async () => 'follow-up', ...over
+    consumer: 'billing/usage',
+    cluster: { id: 'C1', name: '' },
+    lineage: '0',
+    fence,
+    signal: revocation.signal,
+    progress() {},
+    flush: async () => 'follow-up',
+    ...over
   } as ApplyContext
   const event = (n: number) => ({
     position: String(n),
@@ -32,7 +38,7 @@ export function holder (t: Test, store: Store, fence: number, over: Partial<Appl
 }
 
 /** @param store - it is empty, books each number, and fails at a negative one */
-export async function checkProtocol (t: Test, store: Store, booked: () => Promise<string> | string): Promise<void> {
+export async function checkProtocol(t: Test, store: Store, booked: () => Promise<string> | string): Promise<void> {
   const [first, second] = [holder(t, store, 9), holder(t, store, 10)]
   t.equal(await first.resume(), null)
   await first.apply(null, 1, 2)

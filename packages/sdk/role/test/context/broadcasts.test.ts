@@ -4,19 +4,27 @@ import * as z from 'zod'
 import { defineRole, type RoleDefinition } from '../../src/definition/definition.ts'
 import { harness } from '../../src/harness.ts'
 
-const define = (over: Partial<RoleDefinition<z.ZodObject, null>>) => defineRole({
-  name: 'cache', version: '1.0.0', holders: 'every', config: z.object({}), select: () => null, reconcile: () => {},
-  ...over
-})
+const define = (over: Partial<RoleDefinition<z.ZodObject, null>>) =>
+  defineRole({
+    name: 'cache',
+    version: '1.0.0',
+    holders: 'every',
+    config: z.object({}),
+    select: () => null,
+    reconcile: () => {},
+    ...over
+  })
 
 t.test('a role handles a broadcast and sends one on a declared topic', async t => {
-  const cluster = harness(define({
-    broadcasts: ['purged'],
-    receives: {
-      purge: async (page, from, { broadcast }) => await broadcast('purged', { page, by: from.name }),
-      wrong: async (page, _from, { broadcast }) => await broadcast('other', page)
-    }
-  }))
+  const cluster = harness(
+    define({
+      broadcasts: ['purged'],
+      receives: {
+        purge: async (page, from, { broadcast }) => await broadcast('purged', { page, by: from.name }),
+        wrong: async (page, _from, { broadcast }) => await broadcast('other', page)
+      }
+    })
+  )
   t.teardown(() => cluster.stop())
   await t.rejects(cluster.receive('purge', '/a'), { code: 'HIVE_ROLE_ELSEWHERE' }, 'not before it holds the role')
   await cluster.grant().settled()

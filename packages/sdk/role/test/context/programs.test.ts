@@ -6,24 +6,34 @@ import { defineRole, type ProgramInput } from '../../src/index.ts'
 
 const CONFIG = z.object({ port: z.int().default(80) })
 type Server = Partial<ProgramInput<z.output<typeof CONFIG>>>
-const web = (over: Server = {}, holders: 'one' | 'every' = 'every') => defineRole({
-  name: 'web', version: '1.0.0', holders, publishes: ['services'], config: CONFIG,
-  watches: { resources: ['*'] },
-  processes: {
-    server: {
-      lifetime: 'role', command: ({ ports }) => ['serve', String(ports['http'])], ports: ({ port }) => ({ http: port }),
-      ...over
+const web = (over: Server = {}, holders: 'one' | 'every' = 'every') =>
+  defineRole({
+    name: 'web',
+    version: '1.0.0',
+    holders,
+    publishes: ['services'],
+    config: CONFIG,
+    watches: { resources: ['*'] },
+    processes: {
+      server: {
+        lifetime: 'role',
+        command: ({ ports }) => ['serve', String(ports['http'])],
+        ports: ({ port }) => ({ http: port }),
+        ...over
+      }
+    },
+    select: ({ resources }) => resources.length,
+    async reconcile(sites, { process, serve }) {
+      const server = process('server')
+      const { pid } = await server.status()
+      const {
+        ports: { http = 0 },
+        pid: present
+      } = await server.start()
+      if (pid === present) await server.signal('SIGHUP')
+      await serve('site', sites > 1 ? null : { port: http, standby: true })
     }
-  },
-  select: ({ resources }) => resources.length,
-  async reconcile (sites, { process, serve }) {
-    const server = process('server')
-    const { pid } = await server.status()
-    const { ports: { http = 0 }, pid: present } = await server.start()
-    if (pid === present) await server.signal('SIGHUP')
-    await serve('site', sites > 1 ? null : { port: http, standby: true })
-  }
-})
+  })
 
 t.test('the harness records the programs and services of a role', async t => {
   const cluster = harness(web({ ready: () => false }), { config: { port: 81 } }).grant()

@@ -10,13 +10,20 @@ import type { ProposeAll, ResourceRow, Resources } from '../../src/index.ts'
 import { site } from '../fixtures/roles.ts'
 
 /** A role that holds the context's functions for the test. */
-async function start (t: Test, resources: readonly ResourceRow[] = []): Promise<readonly [Harness, Resources]> {
+async function start(t: Test, resources: readonly ResourceRow[] = []): Promise<readonly [Harness, Resources]> {
   const given = Promise.withResolvers<Resources>()
-  const cluster = harness(defineRole({
-    name: 'writer', version: '1.0.0', holders: 'one', config: z.object({}), watches: { resources: ['site'] },
-    proposes: { resources: ['site', 'vm'] }, select: ({ resources }) => resources.length,
-    reconcile: (_view, { resources }) => given.resolve(resources)
-  }))
+  const cluster = harness(
+    defineRole({
+      name: 'writer',
+      version: '1.0.0',
+      holders: 'one',
+      config: z.object({}),
+      watches: { resources: ['site'] },
+      proposes: { resources: ['site', 'vm'] },
+      select: ({ resources }) => resources.length,
+      reconcile: (_view, { resources }) => given.resolve(resources)
+    })
+  )
   cluster.apply({ resources }).grant()
   t.teardown(() => cluster.stop())
   return [cluster, await given.promise]
@@ -39,7 +46,7 @@ t.test('creating a resource again returns it, unless another one has its name', 
 
 t.test('after a conflict, a change by a function is retried and a change by fields is refused', async t => {
   const [cluster, resources] = await start(t, [site('a')])
-  const [old = site('a')] = [await resources.find('site', 'a') ?? undefined]
+  const [old = site('a')] = [(await resources.find('site', 'a')) ?? undefined]
   let conflicts = 0
   const changed = await resources.change(old, present => {
     // Somebody else is quicker the first two times.
@@ -65,15 +72,25 @@ t.test('removing a resource that is gone succeeds, and changing it fails', async
   await resources.remove(row)
   t.equal(await resources.find('site', 'a'), null)
   await resources.remove(row)
-  await t.rejects(resources.change(row, () => ({})), { code: 'HIVE_RESOURCE_UNKNOWN' })
+  await t.rejects(
+    resources.change(row, () => ({})),
+    { code: 'HIVE_RESOURCE_UNKNOWN' }
+  )
 })
 
 t.test('of many writes, one that is refused does not affect the others', async t => {
   const given = Promise.withResolvers<ProposeAll>()
-  const cluster = harness(defineRole({
-    name: 'writer', version: '1.0.0', holders: 'one', config: z.object({}), proposes: { resources: ['vm'] },
-    select: () => 0, reconcile: (_view, { proposeAll }) => given.resolve(proposeAll)
-  })).grant()
+  const cluster = harness(
+    defineRole({
+      name: 'writer',
+      version: '1.0.0',
+      holders: 'one',
+      config: z.object({}),
+      proposes: { resources: ['vm'] },
+      select: () => 0,
+      reconcile: (_view, { proposeAll }) => given.resolve(proposeAll)
+    })
+  ).grant()
   t.teardown(() => cluster.stop())
   const vm = (id: string, name: string) =>
     ({
@@ -94,15 +111,27 @@ t.test('when a batch of writes fails, the results of those before it are known',
   const error = new HivemindError(errorOf('HIVE_ROLE_PROTOCOL', 'no answer'))
   const failAt = (failing: number): ProposeAll => {
     let batches = 0
-    return makeProposeAll(async (_, input) => {
-      if (++batches === failing) throw error
-      return (input as BatchInput).facts.map(() => position)
-    }, new AbortController().signal, '')
+    return makeProposeAll(
+      async (_, input) => {
+        if (++batches === failing) throw error
+        return (input as BatchInput).facts.map(() => position)
+      },
+      new AbortController().signal,
+      ''
+    )
   }
-  const facts = Array.from({ length: 3 * BATCH_MAX }, (_, at) =>
-    ({ type: 'resource-removed', body: { id: `R${at}`, from: 1 } }) as const)
+  const facts = Array.from(
+    { length: 3 * BATCH_MAX },
+    (_, at) => ({ type: 'resource-removed', body: { id: `R${at}`, from: 1 } }) as const
+  )
   const results = await failAt(2)(facts)
-  t.same(results.slice(0, BATCH_MAX), Array.from({ length: BATCH_MAX }, () => ({ position })))
-  t.same(results.slice(BATCH_MAX), Array.from({ length: 2 * BATCH_MAX }, () => ({ error })))
+  t.same(
+    results.slice(0, BATCH_MAX),
+    Array.from({ length: BATCH_MAX }, () => ({ position }))
+  )
+  t.same(
+    results.slice(BATCH_MAX),
+    Array.from({ length: 2 * BATCH_MAX }, () => ({ error }))
+  )
   await t.rejects(failAt(1)(facts), error)
 })

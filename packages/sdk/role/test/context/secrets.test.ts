@@ -12,7 +12,7 @@ const role = defineRole({
   secrets: ['token', 'key'],
   config: z.object({}),
   select: () => null,
-  async reconcile (_view, { secret }) {
+  async reconcile(_view, { secret }) {
     seen.push(await secret('token'))
   }
 })
@@ -33,8 +33,13 @@ t.test('a role reads bytes, and only what it declares', async t => {
   const errors: unknown[] = []
   const bytes = Buffer.from([0xff, 0, 0xfe])
   const reader = defineRole({
-    name: 'reader', version: '1.0.0', holders: 'every', secrets: ['key'], config: z.object({}), select: () => null,
-    async reconcile (_view, { secret, secretBytes }) {
+    name: 'reader',
+    version: '1.0.0',
+    holders: 'every',
+    secrets: ['key'],
+    config: z.object({}),
+    select: () => null,
+    async reconcile(_view, { secret, secretBytes }) {
       t.same(await secretBytes('key'), bytes)
       for (const name of ['key', 'other']) await secret(name).catch((error: unknown) => errors.push(error))
     }
@@ -48,8 +53,13 @@ t.test('a role reads bytes, and only what it declares', async t => {
 t.test('a role writes, reads and removes secrets with its name in front, and no others', async t => {
   const errors: unknown[] = []
   const writer = defineRole({
-    name: 'tls', version: '1.0.0', holders: 'one', secrets: ['shared.*'], config: z.object({}), select: () => null,
-    async reconcile (_view, { secret, writeSecret, removeSecret }) {
+    name: 'tls',
+    version: '1.0.0',
+    holders: 'one',
+    secrets: ['shared.*'],
+    config: z.object({}),
+    select: () => null,
+    async reconcile(_view, { secret, writeSecret, removeSecret }) {
       await writeSecret('tls.key', 'value', ['web'])
       t.equal(await secret('tls.key'), 'value')
       t.equal(await secret('shared.one'), '1')

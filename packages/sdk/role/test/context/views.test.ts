@@ -9,20 +9,27 @@ import type { Context } from '../../src/index.ts'
 import { site } from '../fixtures/roles.ts'
 
 type View = readonly string[]
-const lister = (reconcile: (view: View, context: Context<unknown, View>) => Promise<void> | void) => defineRole({
-  name: 'lister', version: '1.0.0', holders: 'one', config: z.object({}),
-  watches: { resources: ['site'] }, proposes: { resources: ['site'], events: ['*'] },
-  select: ({ resources }) => resources.map(({ name }) => name),
-  reconcile
-})
+const lister = (reconcile: (view: View, context: Context<unknown, View>) => Promise<void> | void) =>
+  defineRole({
+    name: 'lister',
+    version: '1.0.0',
+    holders: 'one',
+    config: z.object({}),
+    watches: { resources: ['site'] },
+    proposes: { resources: ['site'], events: ['*'] },
+    select: ({ resources }) => resources.map(({ name }) => name),
+    reconcile
+  })
 
 t.test('a role is told the view that it reconciled last, also after a failure, and none under a new fence', async t => {
   const seen: Array<readonly [View | null, View]> = []
   let fails = false
-  const cluster = harness(lister((view, { before }) => {
-    seen.push([before, view])
-    if (fails) throw new Error('no')
-  }))
+  const cluster = harness(
+    lister((view, { before }) => {
+      seen.push([before, view])
+      if (fails) throw new Error('no')
+    })
+  )
   cluster.apply({ resources: [site('a')] }).grant()
   await cluster.settled()
   fails = true
@@ -41,12 +48,15 @@ t.test('a role is told the view that it reconciled last, also after a failure, a
 
 t.test('a write is in the view when it resolves, and the role knows that its own view is stale', async t => {
   const seen: unknown[] = []
-  const cluster = harness(lister(async (view, context) => {
-    if (view.includes('b')) return
-    seen.push(context.stale)
-    const { id, name } = await context.resources.create('site', 'b', {}, { cause: 7 })
-    seen.push(context.stale, [...context.view], name, id.length)
-  }), { cluster: { id: 'C9', name: 'prod' } })
+  const cluster = harness(
+    lister(async (view, context) => {
+      if (view.includes('b')) return
+      seen.push(context.stale)
+      const { id, name } = await context.resources.create('site', 'b', {}, { cause: 7 })
+      seen.push(context.stale, [...context.view], name, id.length)
+    }),
+    { cluster: { id: 'C9', name: 'prod' } }
+  )
   cluster.apply({ resources: [site('a')] }).grant()
   await cluster.settled()
   t.same(seen, [false, true, ['a', 'b'], 'b', 17])
@@ -65,11 +75,20 @@ t.test('a write ends when the role is revoked, before anybody answers it', async
 
 t.test('the view is there while a role cleans up', async t => {
   const seen: unknown[] = []
-  const cluster = harness(defineRole({
-    name: 'tidy', version: '1.0.0', holders: 'one', config: z.object({}), watches: { resources: ['site'] },
-    select: ({ resources }) => resources.map(({ name }) => name), reconcile () {},
-    release: (reason, { view }) => { seen.push(reason, view[0]) }
-  }))
+  const cluster = harness(
+    defineRole({
+      name: 'tidy',
+      version: '1.0.0',
+      holders: 'one',
+      config: z.object({}),
+      watches: { resources: ['site'] },
+      select: ({ resources }) => resources.map(({ name }) => name),
+      reconcile() {},
+      release: (reason, { view }) => {
+        seen.push(reason, view[0])
+      }
+    })
+  )
   cluster.apply({ resources: [site('a')] }).grant()
   await cluster.settled()
   await cluster.revoke('removed')

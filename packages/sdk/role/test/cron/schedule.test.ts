@@ -11,12 +11,17 @@ const DAY_MS = 86_400_000
 const at = (text: string) => wallMs(Date.parse(text))
 
 /** Days and local times at which a schedule is due. */
-function due (schedule: string, zone: string, after: string, through: string): string {
+function due(schedule: string, zone: string, after: string, through: string): string {
   const format = new Intl.DateTimeFormat('en-GB', {
-    timeZone: zone, day: 'numeric', hour: '2-digit', minute: '2-digit', hourCycle: 'h23'
+    timeZone: zone,
+    day: 'numeric',
+    hour: '2-digit',
+    minute: '2-digit',
+    hourCycle: 'h23'
   })
   return timesBetween(parseSchedule(schedule, zone), at(after), at(through))
-    .map(ms => format.format(ms).replace(',', '')).join(' | ')
+    .map(ms => format.format(ms).replace(',', ''))
+    .join(' | ')
 }
 
 t.test('on the days when clocks change, a named time runs once, and a schedule with * follows the clock', async t => {
@@ -52,11 +57,20 @@ t.test('names, ranges, steps, nicknames and seconds are understood', async t => 
   const next = (text: string) =>
     new Date(parseSchedule(text, 'UTC').nextRun(at('2026-12-01T12:00Z')) ?? 0).toISOString()
   for (const [schedule, first] of [
-    ['0 0 * * sun', '2026-12-06T00:00'], ['0 0 * * 7', '2026-12-06T00:00'], ['0 0 * * 0', '2026-12-06T00:00'],
-    ['0 0 1 jan-mar *', '2027-01-01T00:00'], ['10-20/5 * * * *', '2026-12-01T12:10'], ['@weekly', '2026-12-06T00:00'],
-    ['@monthly', '2027-01-01T00:00'], ['@yearly', '2027-01-01T00:00'], ['@annually', '2027-01-01T00:00'],
-    ['@midnight', '2026-12-02T00:00'], ['@hourly', '2026-12-01T13:00'], ['30 0 12 * * *', '2026-12-01T12:00:30']
-  ] as const) t.equal(next(schedule).slice(0, first.length), first, schedule)
+    ['0 0 * * sun', '2026-12-06T00:00'],
+    ['0 0 * * 7', '2026-12-06T00:00'],
+    ['0 0 * * 0', '2026-12-06T00:00'],
+    ['0 0 1 jan-mar *', '2027-01-01T00:00'],
+    ['10-20/5 * * * *', '2026-12-01T12:10'],
+    ['@weekly', '2026-12-06T00:00'],
+    ['@monthly', '2027-01-01T00:00'],
+    ['@yearly', '2027-01-01T00:00'],
+    ['@annually', '2027-01-01T00:00'],
+    ['@midnight', '2026-12-02T00:00'],
+    ['@hourly', '2026-12-01T13:00'],
+    ['30 0 12 * * *', '2026-12-01T12:00:30']
+  ] as const)
+    t.equal(next(schedule).slice(0, first.length), first, schedule)
 })
 
 t.test('a schedule that follows the clock is due whenever the clock of its zone matches', async t => {
@@ -78,8 +92,13 @@ t.test('a schedule that follows the clock is due whenever the clock of its zone 
 
 t.test('an invalid schedule is refused with the reason', async t => {
   for (const [schedule, zone] of [
-    ['61 * * * *', 'UTC'], ['x', 'UTC'], ['0 0 31 2 *', 'UTC'], ['@daily', 'Mars/One'], ['5/15 * * * *', 'UTC'],
-    ['* * * *', 'UTC'], ['', 'UTC']
+    ['61 * * * *', 'UTC'],
+    ['x', 'UTC'],
+    ['0 0 31 2 *', 'UTC'],
+    ['@daily', 'Mars/One'],
+    ['5/15 * * * *', 'UTC'],
+    ['* * * *', 'UTC'],
+    ['', 'UTC']
   ]) {
     try {
       parseSchedule(schedule ?? '', zone ?? '')

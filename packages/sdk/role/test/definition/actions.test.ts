@@ -11,38 +11,49 @@ const role = defineRole({
   proposes: { events: ['filled'] },
   config: z.object({ unit: z.string().default('litres') }),
   select: () => 0,
-  reconcile () {},
+  reconcile() {},
   actions: {
     fill: {
       about: 'fills it',
       input: z.object({ by: z.number().min(1) }),
-      async run ({ by }, { config, propose, attempt }) {
+      async run({ by }, { config, propose, attempt }) {
         await propose({ type: 'event-appended', body: { event: 'filled', payload: by.toFixed(1) } })
         return { text: `${by} ${config.unit}`, attempt }
       }
     },
-    spill: { input: z.object({}), run () { throw new Error('there is nothing in it') } },
-    'pay': {
-      input: z.object({}), repeatable: false,
-      run: async (_input, { signal }) => await new Promise((_resolve, reject) => {
-        signal.addEventListener('abort', () => reject(new Error('aborted')))
-      })
+    spill: {
+      input: z.object({}),
+      run() {
+        throw new Error('there is nothing in it')
+      }
     },
-    'tell': { input: z.object({ bytes: z.int() }), run: ({ bytes }) => 'x'.repeat(bytes) }
+    pay: {
+      input: z.object({}),
+      repeatable: false,
+      run: async (_input, { signal }) =>
+        await new Promise((_resolve, reject) => {
+          signal.addEventListener('abort', () => reject(new Error('aborted')))
+        })
+    },
+    tell: { input: z.object({ bytes: z.int() }), run: ({ bytes }) => 'x'.repeat(bytes) }
   }
 })
 
 t.test('the manifest lists the actions', async t => {
   t.same(role.manifest.actions.slice(0, 3), [
-    { name: 'fill', about: 'fills it', repeatable: true }, { name: 'spill', about: '', repeatable: true },
+    { name: 'fill', about: 'fills it', repeatable: true },
+    { name: 'spill', about: '', repeatable: true },
     { name: 'pay', about: '', repeatable: false }
   ])
 })
 
 t.test('an action returns its result, or the reason why it failed', async t => {
   const cluster = harness(role).grant()
-  t.same(await cluster.act('fill', { by: 2 }, { attempt: 3 }),
-    { outcome: 'done', result: { text: '2 litres', attempt: 3 }, problem: '' })
+  t.same(await cluster.act('fill', { by: 2 }, { attempt: 3 }), {
+    outcome: 'done',
+    result: { text: '2 litres', attempt: 3 },
+    problem: ''
+  })
   t.match(cluster.written, [{ fact: { body: { event: 'filled', payload: '2.0' } } }])
   t.same(await cluster.act('spill'), { outcome: 'failed', result: null, problem: 'there is nothing in it' })
   t.match(await cluster.act('fill', { by: 0 }), { outcome: 'failed', problem: /fill: by: / })

@@ -9,7 +9,7 @@ const makeRole = () =>
   greeter({
     publishes: ['greetings'],
     observes: ['site'],
-    async reconcile (names, { publish }) {
+    async reconcile(names, { publish }) {
       publish('greetings', Object.fromEntries(names.map(name => [name, { name }])))
     },
     asks: {
@@ -81,19 +81,30 @@ t.test('published facts replace earlier ones, and are limited', async t => {
 })
 
 t.test('a dry run sees its own writes, and leaves nothing', async t => {
-  const cluster = harness(defineRole({
-    name: 'sites', version: '1.0.0', holders: 'one', config: z.object({ port: z.int().default(80) }),
-    proposes: { resources: ['site'] }, select: () => 0, reconcile () {},
-    asks: {
-      add: defineAsk(z.object({}), async (_input, { resources, config }) => {
-        const row = await resources.create('site', 'shop')
-        await resources.change(row, () => ({ definition: { port: config.port } }))
-        const changed = await resources.find('site', 'shop')
-        await resources.remove(changed ?? row)
-        return [changed?.definition, await resources.find('site', 'shop')]
-      }, { dryRun: true })
-    }
-  })).grant()
+  const cluster = harness(
+    defineRole({
+      name: 'sites',
+      version: '1.0.0',
+      holders: 'one',
+      config: z.object({ port: z.int().default(80) }),
+      proposes: { resources: ['site'] },
+      select: () => 0,
+      reconcile() {},
+      asks: {
+        add: defineAsk(
+          z.object({}),
+          async (_input, { resources, config }) => {
+            const row = await resources.create('site', 'shop')
+            await resources.change(row, () => ({ definition: { port: config.port } }))
+            const changed = await resources.find('site', 'shop')
+            await resources.remove(changed ?? row)
+            return [changed?.definition, await resources.find('site', 'shop')]
+          },
+          { dryRun: true }
+        )
+      }
+    })
+  ).grant()
   t.teardown(async () => await cluster.stop())
   t.same(await cluster.ask('add', {}, { dryRun: true }), [{ port: 80 }, null])
   t.same(cluster.written, [])

@@ -10,7 +10,8 @@ const read = (command: Partial<CommandInput>) =>
 
 t.test('a command can continue at another role, and take the path of a file', async t => {
   t.match(read({ arguments: ['file'], paths: ['file'], next: { role: 'placement', ask: 'name' } }), {
-    fields: [{ name: 'file', kind: 'path', about: 'A disk.' }], next: { role: 'placement', ask: 'name', reads: false }
+    fields: [{ name: 'file', kind: 'path', about: 'A disk.' }],
+    next: { role: 'placement', ask: 'name', reads: false }
   })
   t.notOk('next' in (read({}) ?? {}), 'it is absent for programs that do not know it')
   const unnamed = { next: { role: 'No Role', ask: 'name' } }

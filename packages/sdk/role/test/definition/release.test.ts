@@ -3,13 +3,16 @@ import t from 'tap'
 import { harness } from '../../src/harness.ts'
 import { greeter } from '../fixtures/roles.ts'
 
-const recording = (calls: string[]) => greeter({
-  async reconcile (_, { signal }) {
-    calls.push('reconcile')
-    if (calls.length > 1) await new Promise(resolve => signal.addEventListener('abort', resolve))
-  },
-  release (reason, { fence }) { calls.push(`${reason} ${fence}`) }
-})
+const recording = (calls: string[]) =>
+  greeter({
+    async reconcile(_, { signal }) {
+      calls.push('reconcile')
+      if (calls.length > 1) await new Promise(resolve => signal.addEventListener('abort', resolve))
+    },
+    release(reason, { fence }) {
+      calls.push(`${reason} ${fence}`)
+    }
+  })
 
 t.test('a role cleans up once its work has ended, and not after a crash', async t => {
   const calls: string[] = []

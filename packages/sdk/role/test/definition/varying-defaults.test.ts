@@ -11,9 +11,13 @@ const inKind = async (id: z.ZodType) =>
 
 t.test('random values and the clock are found', async t => {
   for (const field of [
-    z.string().default(() => randomUUID()), z.number().prefault(Math.random), z.int().default(Date.now),
-    z.int().default(() => Math.floor(Date.now() / 1_000)), z.int().default(() => new Date().getFullYear())
-  ]) t.match(await inKind(field), 'kinds: order.id has a default that changes')
+    z.string().default(() => randomUUID()),
+    z.number().prefault(Math.random),
+    z.int().default(Date.now),
+    z.int().default(() => Math.floor(Date.now() / 1_000)),
+    z.int().default(() => new Date().getFullYear())
+  ])
+    t.match(await inKind(field), 'kinds: order.id has a default that changes')
 })
 
 t.test('a nested field of an event is named', async t => {

@@ -6,7 +6,7 @@ import { logEntry } from '../../src/failures/log-entry.ts'
 import { readFromRole } from '../../src/protocol/messages.ts'
 import { messageOf, sourceLocation } from '../../src/source-location.ts'
 
-function thrownAt (error: Error, ...frames: readonly string[]): Error {
+function thrownAt(error: Error, ...frames: readonly string[]): Error {
   error.stack = [`${error.name}: ${error.message}`, ...frames.map(frame => `    at ${frame}`)].join('\n')
   return error
 }
@@ -21,7 +21,9 @@ t.test('a report has the causes, and no frames of Node or the SDK', async t => {
     'async file:///opt/role/node_modules/@hivemind/role/dist/definition/timed-work.js:40:9'
   )
   t.strictSame(errorReport(error).split('\n'), [
-    'TypeError: fetch failed', '    at async run (/opt/my role/index.ts:12:5)', 'caused by: AggregateError:',
+    'TypeError: fetch failed',
+    '    at async run (/opt/my role/index.ts:12:5)',
+    'caused by: AggregateError:',
     'caused by: Error: connect ECONNREFUSED'
   ])
   t.equal(messageOf(all), 'connect ECONNREFUSED')
@@ -69,7 +71,15 @@ t.test('the agent accepts whatever a role logs', async t => {
   const value = fc.anything({ withBigInt: true, withNullPrototype: true, withMap: true })
   const error = value.map(cause => new Error(long, { cause }))
   const fields = fc.dictionary(fc.string(), fc.oneof(value, error, fc.constant(circle)))
-  t.doesNotThrow(() => fc.assert(fc.property(fc.constantFrom('x', long), fields, (text, given) =>
-    readFromRole(JSON.parse(JSON.stringify({ type: 'log', level: 'info', ...logEntry(text, given) }))) !== null
-  ), { seed: 1 }))
+  t.doesNotThrow(() =>
+    fc.assert(
+      fc.property(
+        fc.constantFrom('x', long),
+        fields,
+        (text, given) =>
+          readFromRole(JSON.parse(JSON.stringify({ type: 'log', level: 'info', ...logEntry(text, given) }))) !== null
+      ),
+      { seed: 1 }
+    )
+  )
 })

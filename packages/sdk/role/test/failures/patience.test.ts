@@ -11,13 +11,15 @@ const coded = (code: string, error = new Error(code)): Error => Object.assign(er
 const refused = (): Error => new TypeError('fetch failed', { cause: new AggregateError([coded('ECONNREFUSED')]) })
 
 /** @returns how long after the first failure `settled` has thrown */
-async function patienceMs (t: Test, errorAt: (nowMs: number) => Error): Promise<number> {
+async function patienceMs(t: Test, errorAt: (nowMs: number) => Error): Promise<number> {
   let nowMs = -250
   const clock = t.capture(performance, 'now', () => nowMs)
-  const cluster = harness(roleWith(() => {
-    nowMs += 250
-    throw errorAt(nowMs)
-  })).grant()
+  const cluster = harness(
+    roleWith(() => {
+      nowMs += 250
+      throw errorAt(nowMs)
+    })
+  ).grant()
   await cluster.settled().catch(() => {})
   const waitedMs = nowMs
   clock.restore()
@@ -38,8 +40,16 @@ t.test('settled gives other errors ten seconds', async t => {
 })
 
 t.test('role test has the cause of an error that outlasts its time', async t => {
-  const findings = await conform(roleWith(() => { throw refused() }), 50)
-  t.match(findings.find(({ check }) => check === 'reconcile succeeds'), { ok: false, details: /ECONNREFUSED/ })
+  const findings = await conform(
+    roleWith(() => {
+      throw refused()
+    }),
+    50
+  )
+  t.match(
+    findings.find(({ check }) => check === 'reconcile succeeds'),
+    { ok: false, details: /ECONNREFUSED/ }
+  )
 })
 
 t.test('the harness has what a role has logged as it was given', async t => {

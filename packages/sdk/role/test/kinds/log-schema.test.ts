@@ -3,10 +3,16 @@ import t from 'tap'
 import * as z from 'zod'
 import { defineKind, defineRole } from '../../src/index.ts'
 
-const roleWith = (kinds: unknown) => defineRole({
-  name: 'sites', version: '1.0.0', holders: 'every', config: z.object({}), select: () => null, reconcile () {},
-  kinds: kinds as []
-})
+const roleWith = (kinds: unknown) =>
+  defineRole({
+    name: 'sites',
+    version: '1.0.0',
+    holders: 'every',
+    config: z.object({}),
+    select: () => null,
+    reconcile() {},
+    kinds: kinds as []
+  })
 const schemaOf = (field: z.ZodType): unknown => roleWith([defineKind('site', { field })]).manifest.kinds[0]?.schema
 
 t.test('each check of a field reaches the log', async t => {
@@ -29,12 +35,18 @@ t.test('each check of a field reaches the log', async t => {
   for (const [field, expected] of cases)
     t.strictSame(schemaOf(field), { ...closed, properties: { field: expected }, required: ['field'] })
   t.strictSame(schemaOf(z.int().optional()), { ...closed, properties: { field: { type: 'integer' } } })
-  t.strictSame(schemaOf(z.object({ port: z.int().default(80) }).prefault({})),
-    { ...closed, properties: { field: { ...closed, properties: { port }, default: {} } } })
+  t.strictSame(schemaOf(z.object({ port: z.int().default(80) }).prefault({})), {
+    ...closed,
+    properties: { field: { ...closed, properties: { port }, default: {} } }
+  })
 })
 
 t.test('a check that the log cannot make is refused with its field and its name', async t => {
-  const tree: z.ZodType = z.object({ get child () { return tree.optional() } })
+  const tree: z.ZodType = z.object({
+    get child() {
+      return tree.optional()
+    }
+  })
   const cases: ReadonlyArray<readonly [z.ZodType, string]> = [
     [z.string().regex(/a/), 'field uses regex'],
     [z.url().optional(), 'field uses url'],

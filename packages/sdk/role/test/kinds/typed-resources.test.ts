@@ -9,7 +9,9 @@ import { type Context, defineKind, defineRole, type ResourceOf, type ResourceRow
 import { row } from './rows.ts'
 
 const SITE = defineKind('site', {
-  port: z.int().min(1), verifyTls: z.boolean().default(true), note: z.string().optional()
+  port: z.int().min(1),
+  verifyTls: z.boolean().default(true),
+  note: z.string().optional()
 })
 const ZONE = defineKind('zone', { domain: z.string() })
 const sitesRole = { name: 'sites', version: '2.0.0', holders: 'every', config: z.object({}) } as const
@@ -17,17 +19,22 @@ const sitesRole = { name: 'sites', version: '2.0.0', holders: 'every', config: z
 /** `oldPort` is a field of another version. */
 const shop = row('site', 'shop', { port: 80, oldPort: '80' })
 
-async function start (t: Test, resources: readonly ResourceRow[] = [shop]) {
+async function start(t: Test, resources: readonly ResourceRow[] = [shop]) {
   const given = Promise.withResolvers<Context<unknown, ReadonlyArray<ResourceOf<typeof SITE>>>>()
   const views: string[][] = []
-  const cluster = harness(defineRole({
-    ...sitesRole, kinds: [SITE], watches: { resources: [SITE] }, proposes: { resources: [SITE] },
-    select: ({ resources }) => resources,
-    reconcile (sites, context) {
-      views.push(sites.map(({ name }) => name))
-      given.resolve(context)
-    }
-  }))
+  const cluster = harness(
+    defineRole({
+      ...sitesRole,
+      kinds: [SITE],
+      watches: { resources: [SITE] },
+      proposes: { resources: [SITE] },
+      select: ({ resources }) => resources,
+      reconcile(sites, context) {
+        views.push(sites.map(({ name }) => name))
+        given.resolve(context)
+      }
+    })
+  )
   t.teardown(() => cluster.stop())
   cluster.apply({ resources }).grant()
   const context = await given.promise
@@ -37,19 +44,26 @@ async function start (t: Test, resources: readonly ResourceRow[] = [shop]) {
 
 t.test('select gets each watched kind with its type and defaults, and without unknown fields', async t => {
   const role = defineRole({
-    ...sitesRole, kinds: [SITE], watches: { resources: [SITE, ZONE, 'server'] }, reconcile () {},
-    select: ({ resources }) => resources.map(one => {
-      if (one.kind === 'zone') return one.definition.domain.toUpperCase()
-      if (one.kind === 'server') return one.definition['anything']
-      // @ts-expect-error: a site has no domain
-      void one.definition.domain
-      return [one.definition.port.toFixed(1), one.definition]
-    })
+    ...sitesRole,
+    kinds: [SITE],
+    watches: { resources: [SITE, ZONE, 'server'] },
+    reconcile() {},
+    select: ({ resources }) =>
+      resources.map(one => {
+        if (one.kind === 'zone') return one.definition.domain.toUpperCase()
+        if (one.kind === 'server') return one.definition['anything']
+        // @ts-expect-error: a site has no domain
+        void one.definition.domain
+        return [one.definition.port.toFixed(1), one.definition]
+      })
   })
   t.strictSame(role.manifest.watches.resources, ['site', 'zone', 'server'])
   const resources = [shop, row('zone', 'main', { domain: 'a.test' }), row('server', 'db', { anything: 7 })]
-  t.strictSame(role.select({ self: { id: 'a', name: 'a' }, members: [], feeds: [], degraded: false, resources }, {}),
-    [['80.0', { port: 80, verifyTls: true }], 'A.TEST', 7])
+  t.strictSame(role.select({ self: { id: 'a', name: 'a' }, members: [], feeds: [], degraded: false, resources }, {}), [
+    ['80.0', { port: 80, verifyTls: true }],
+    'A.TEST',
+    7
+  ])
 })
 
 t.test('a write has the type of its kind, and is checked by it', async t => {
@@ -68,8 +82,9 @@ t.test('a write has the type of its kind, and is checked by it', async t => {
 
 t.test('a change keeps the fields of other versions, and removes an optional one that it leaves out', async t => {
   const { sites, stored } = await start(t, [row('site', 'shop', { ...shop.definition, note: 'old' })])
-  const changed = await sites.change(shop, ({ definition: { port, verifyTls } }) =>
-    ({ definition: { port: port + 1, verifyTls } }))
+  const changed = await sites.change(shop, ({ definition: { port, verifyTls } }) => ({
+    definition: { port: port + 1, verifyTls }
+  }))
   t.strictSame(changed.definition, { port: 81, verifyTls: true })
   t.strictSame(stored(), [{ port: 81, verifyTls: true, oldPort: '80' }])
   await sites.change(changed, { definition: { port: 82, verifyTls: false } })
@@ -107,7 +122,10 @@ t.test('an unreadable resource is a failure until it is corrected, and is never 
 
 t.test('a role refuses a resource that it could not read, and checks the others with their type', async t => {
   const { checkResource } = defineRole({
-    ...sitesRole, watches: { resources: [SITE] }, select: () => null, reconcile () {},
+    ...sitesRole,
+    watches: { resources: [SITE] },
+    select: () => null,
+    reconcile() {},
     checkResource: ({ definition }) =>
       definition.port === 22 ? 'that is ssh' : { definition: { ...definition, port: definition.port + 1 } }
   })

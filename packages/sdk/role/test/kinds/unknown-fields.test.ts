@@ -10,11 +10,24 @@ t.test('an object keeps its unknown fields, unless the write removes that object
 })
 
 t.test('an edited item keeps its unknown fields, and a write is refused if it could be another one', async t => {
-  const stored = { list: [{ n: 1, old: 'a' }, { n: 2, old: 'b' }, { n: 3, old: 'c' }] }
+  const stored = {
+    list: [
+      { n: 1, old: 'a' },
+      { n: 2, old: 'b' },
+      { n: 3, old: 'c' }
+    ]
+  }
   const after = (...numbers: number[]) =>
     keepUnknown(stored, { list: [{ n: 1 }, { n: 2 }, { n: 3 }] }, { list: numbers.map(n => ({ n })) })['list']
-  t.strictSame(after(7, 2, 9), [{ n: 7, old: 'a' }, { n: 2, old: 'b' }, { n: 9, old: 'c' }])
-  for (const numbers of [[3, 9], [7, 2, 3, 4]])
+  t.strictSame(after(7, 2, 9), [
+    { n: 7, old: 'a' },
+    { n: 2, old: 'b' },
+    { n: 9, old: 'c' }
+  ])
+  for (const numbers of [
+    [3, 9],
+    [7, 2, 3, 4]
+  ])
     t.throws(() => after(...numbers), { code: 'HIVE_RESOURCE_DEFINITION', message: /list.*in a write of its own/ })
   t.strictSame(after(0, 1, 2, 3), [{ n: 0 }, ...stored.list])
 })
@@ -29,10 +42,13 @@ t.test('items without unknown fields can be edited and added in one write', asyn
 
 t.test('items that are moved or left keep their own unknown fields', async t => {
   const lists = fc.uniqueArray(fc.integer()).chain(all => fc.tuple(fc.constant(all), fc.shuffledSubarray(all)))
-  fc.assert(fc.property(lists, ([all, left]) => {
-    const read = (numbers: number[]) => ({ list: numbers.map(n => ({ n })) })
-    const whole = (numbers: number[]) => ({ list: numbers.map(n => ({ old: `of ${n}`, n })) })
-    return JSON.stringify(keepUnknown(whole(all), read(all), read(left))) === JSON.stringify(whole(left))
-  }), { seed: 1 })
+  fc.assert(
+    fc.property(lists, ([all, left]) => {
+      const read = (numbers: number[]) => ({ list: numbers.map(n => ({ n })) })
+      const whole = (numbers: number[]) => ({ list: numbers.map(n => ({ old: `of ${n}`, n })) })
+      return JSON.stringify(keepUnknown(whole(all), read(all), read(left))) === JSON.stringify(whole(left))
+    }),
+    { seed: 1 }
+  )
   t.pass()
 })

@@ -8,19 +8,23 @@ import { row } from './rows.ts'
 
 const steps = <Step extends z.ZodType>(step: Step) => z.array(step).optional()
 const FIRST = defineKind('job', {
-  port: z.int(), command: z.string().optional(), steps: steps(z.object({ id: z.int(), user: z.string().optional() }))
+  port: z.int(),
+  command: z.string().optional(),
+  steps: steps(z.object({ id: z.int(), user: z.string().optional() }))
 })
 const SECOND = defineKind('job', { port: z.int(), steps: steps(z.object({ id: z.int() })) })
 const jobs = { name: 'jobs', version: '1.0.0', holders: 'every', config: z.object({}), select: () => null } as const
-const enabled = defineRole({ ...jobs, kinds: [FIRST], reconcile () {} }).manifest.kinds
-const typed = defineRole({ ...jobs, kinds: [SECOND], watches: { resources: [SECOND] }, reconcile () {} })
+const enabled = defineRole({ ...jobs, kinds: [FIRST], reconcile() {} }).manifest.kinds
+const typed = defineRole({ ...jobs, kinds: [SECOND], watches: { resources: [SECOND] }, reconcile() {} })
 const untyped = defineRole({
-  ...jobs, kinds: Object.fromEntries(typed.manifest.kinds.map(({ kind, schema }) => [kind, schema])),
-  watches: { resources: ['job'] }, reconcile () {}
+  ...jobs,
+  kinds: Object.fromEntries(typed.manifest.kinds.map(({ kind, schema }) => [kind, schema])),
+  watches: { resources: ['job'] },
+  reconcile() {}
 })
 
-function runnerOf (t: Test, role: Role): Runner {
-  const runner = new Runner(role, { self: { id: 'a', name: 'a' }, config: {}, emit () {} } as never)
+function runnerOf(t: Test, role: Role): Runner {
+  const runner = new Runner(role, { self: { id: 'a', name: 'a' }, config: {}, emit() {} } as never)
   t.teardown(() => runner.stop())
   return runner
 }
@@ -29,7 +33,14 @@ for (const [name, role] of Object.entries({ defineKind: typed, 'a JSON Schema': 
   t.test(`only an admin sets a retired field of a kind from ${name}`, async t => {
     const verdictOn = async (fields: ResourceRow['definition'], write: ResourceWrite = {}): Promise<unknown> =>
       await runnerOf(t, role).checkResource(row('job', 'one', { port: 1, ...fields }), write, false, enabled)
-    const before = { port: 2, command: 'ls', steps: [{ id: 1, user: 'root' }, { id: 2, user: 'web' }] }
+    const before = {
+      port: 2,
+      command: 'ls',
+      steps: [
+        { id: 1, user: 'root' },
+        { id: 2, user: 'web' }
+      ]
+    }
     t.match(await verdictOn({ command: 'ls' }), /^command: .*only an admin/)
     t.match(await verdictOn({ command: 'rm' }, { before }), /^command: /)
     t.match(await verdictOn({ steps: [{ id: 1 }, { id: 2, user: 'root' }] }, { before }), /^steps\.1\.user: /)

@@ -11,10 +11,15 @@ t.test('a health check that hangs is unknown until it returns', async t => {
   t.teardown(() => mock.timers.reset())
   const result = Promise.withResolvers<null>()
   const role = defineRole({
-    name: 'pumps', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
+    name: 'pumps',
+    version: '1.0.0',
+    holders: 'one',
+    config: z.object({}),
+    select: () => 0,
+    reconcile() {},
     health: async () => await result.promise
   })
-  const runner = new Runner(role, { config: {}, lease: { leftMs: () => Infinity }, emit () {} } as never)
+  const runner = new Runner(role, { config: {}, lease: { leftMs: () => Infinity }, emit() {} } as never)
   runner.update({ index: 1, fence: 1, degraded: false })
   t.teardown(() => runner.stop())
   await nextTurn()

@@ -19,21 +19,23 @@ t.test('the agent is told the valid problems, and why another is not', async t =
 })
 
 t.test('texts become one short line, and problems beyond the limit are counted', async t => {
-  t.match(readProblems('x', [{ ...PROBLEM, cause: `a\r\n\u001bb${'c'.repeat(999)}`, since: new Date(7) }]),
-    [{ cause: /^a bc{394}\.\.\.$/, since: 7 }])
+  t.match(readProblems('x', [{ ...PROBLEM, cause: `a\r\n\u001bb${'c'.repeat(999)}`, since: new Date(7) }]), [
+    { cause: /^a bc{394}\.\.\.$/, since: 7 }
+  ])
   const many = readProblems('x', [...Array(150).fill(PROBLEM), { ...PROBLEM, severity: 'critical' }])
   t.match([many.length, many[0], many.at(-1)], [101, { severity: 'critical' }, { cause: /51 more problems/ }])
 })
 
-const restores = (count: number) => Array.from({ length: count }, (_, at) =>
-  step('Restore it: ', hivemind`volume restore data-${at}`, '.'))
+const restores = (count: number) =>
+  Array.from({ length: count }, (_, at) => step('Restore it: ', hivemind`volume restore data-${at}`, '.'))
 
 t.test('a long remedy of steps reaches a voter whole', async t => {
   const steps = restores(12)
   const [read] = readProblems('x', [{ ...PROBLEM, steps, afterMs: 0 }])
   t.equal(read?.afterMs, 0)
-  t.strictSame(parseNodeProblems([{ ...read, role: 'x', since: 1 }]),
-    [{ ...PROBLEM, role: 'x', since: 1, steps, remedy: remedyText(steps) }])
+  t.strictSame(parseNodeProblems([{ ...read, role: 'x', since: 1 }]), [
+    { ...PROBLEM, role: 'x', since: 1, steps, remedy: remedyText(steps) }
+  ])
 })
 
 t.test('steps beyond the limit are left out whole, and only once', async t => {
@@ -61,6 +63,11 @@ t.test('the largest metric is cut to the limit, and a histogram keeps whole seri
 })
 
 t.test('a value that is no number, such as 0 / 0, is left out', async t => {
-  const { metrics } = readMetrics([gauge('ratio', 'Ratio.', [[{ a: '1' }, 0 / 0], [{ a: '2' }, 0.5]])])
+  const { metrics } = readMetrics([
+    gauge('ratio', 'Ratio.', [
+      [{ a: '1' }, 0 / 0],
+      [{ a: '2' }, 0.5]
+    ])
+  ])
   t.same(metrics[0]?.samples, [[{ a: '2' }, 0.5]])
 })

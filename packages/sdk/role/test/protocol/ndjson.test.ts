@@ -4,9 +4,12 @@ import fc from 'fast-check'
 import t from 'tap'
 import { NdjsonStream } from '../../src/protocol/ndjson.ts'
 
-interface Received { readonly values: unknown[], readonly broken: string[] }
+interface Received {
+  readonly values: unknown[]
+  readonly broken: string[]
+}
 
-async function readPieces (pieces: readonly Buffer[], lineMax = 1_000): Promise<Received> {
+async function readPieces(pieces: readonly Buffer[], lineMax = 1_000): Promise<Received> {
   const input = new PassThrough()
   const stream = Duplex.from({ readable: input, writable: new PassThrough() })
   const found: Received = { values: [], broken: [] }

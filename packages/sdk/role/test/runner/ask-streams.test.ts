@@ -8,21 +8,32 @@ import { AskServer } from '../../src/runner/ask-server.ts'
 import { Runner } from '../../src/runner/runner.ts'
 
 type Values = (context: Context<unknown>) => AsyncGenerator<unknown>
-const streaming = (values: Values): Role => defineRole({
-  name: 'counter', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
-  asks: {
-    count: defineAsk(z.object({}), (_input, context) => values(context)),
-    reset: defineAsk(z.object({}), () => null, { needs: 'admin', ownNode: true }),
-    wipe: defineAsk(z.object({}), () => null, { needs: 'root' })
-  }
-})
+const streaming = (values: Values): Role =>
+  defineRole({
+    name: 'counter',
+    version: '1.0.0',
+    holders: 'one',
+    config: z.object({}),
+    select: () => 0,
+    reconcile() {},
+    asks: {
+      count: defineAsk(z.object({}), (_input, context) => values(context)),
+      reset: defineAsk(z.object({}), () => null, { needs: 'admin', ownNode: true }),
+      wipe: defineAsk(z.object({}), () => null, { needs: 'root' })
+    }
+  })
 
 /** The role's side of the connection to its agent. */
-function serve (t: Test, values: Values) {
+function serve(t: Test, values: Values) {
   const runner = new Runner(streaming(values), {
-    self: { id: '12D3KooWa', name: 'a' }, cluster: { id: 'c1', name: 'lab' }, config: {},
+    self: { id: '12D3KooWa', name: 'a' },
+    cluster: { id: 'c1', name: 'lab' },
+    config: {},
     lease: { leftMs: () => Infinity, waitFor: async () => {} },
-    emit () {}, publish () {}, observe () {}, propose: async () => ({ index: 1, term: 1, epoch: 1 }),
+    emit() {},
+    publish() {},
+    observe() {},
+    propose: async () => ({ index: 1, term: 1, epoch: 1 }),
     request: async () => null
   })
   runner.update({ index: 1, fence: 1, degraded: false })
@@ -44,8 +55,11 @@ function serve (t: Test, values: Values) {
 }
 
 t.test('a refusal tells the agent whether only root may send the ask', async t => {
-  const { server } = serve(t, async function * () {})
-  for (const [ask, needsRoot] of [['wipe', true], ['reset', undefined]] as const) {
+  const { server } = serve(t, async function* () {})
+  for (const [ask, needsRoot] of [
+    ['wipe', true],
+    ['reset', undefined]
+  ] as const) {
     const message = { type: 'ask', id: 1, ask, input: {}, readsOnly: false, asker: { permission: 'operator' } }
     const { refusal } = await server.answer(message as FromAgent & { type: 'ask' })
     t.strictSame([refusal?.code, refusal?.needsRoot], ['HIVE_ROLE_FORBIDDEN', needsRoot], ask)
@@ -53,16 +67,22 @@ t.test('a refusal tells the agent whether only root may send the ask', async t =
 })
 
 t.test('the harness returns the generator of a streamed answer', async t => {
-  const cluster = harness(streaming(async function * () { yield * [1, 2] })).grant()
+  const cluster = harness(
+    streaming(async function* () {
+      yield* [1, 2]
+    })
+  ).grant()
   const values: unknown[] = []
-  for await (const value of await cluster.ask('count') as AsyncIterable<unknown>) values.push(value)
+  for await (const value of (await cluster.ask('count')) as AsyncIterable<unknown>) values.push(value)
   t.same(values, [1, 2])
   await cluster.stop()
 })
 
 t.test('values come in pages, and a generator stands still while nobody reads', async t => {
   let made = 0
-  const { next, open } = serve(t, async function * () { while (made < 1_000) yield { at: made++ } })
+  const { next, open } = serve(t, async function* () {
+    while (made < 1_000) yield { at: made++ }
+  })
   const stream = await open()
   const first = await next(stream)
   t.same(first.values.slice(0, 2), [{ at: 0 }, { at: 1 }])
@@ -75,7 +95,7 @@ t.test('values come in pages, and a generator stands still while nobody reads', 
 })
 
 t.test('values before an error arrive, and the error has the line of the code', async t => {
-  const { next, open } = serve(t, async function * () {
+  const { next, open } = serve(t, async function* () {
     yield 1
     yield (undefined as unknown as { readonly x: number }).x
   })
@@ -85,12 +105,16 @@ t.test('values before an error arrive, and the error has the line of the code', 
 })
 
 for (const [who, end] of Object.entries({
-  caller: async ({ send }: ReturnType<typeof serve>, stream: number) => { await send(END_STREAM, stream) },
-  role: async ({ runner }: ReturnType<typeof serve>) => { await runner.revoke('moved') }
+  caller: async ({ send }: ReturnType<typeof serve>, stream: number) => {
+    await send(END_STREAM, stream)
+  },
+  role: async ({ runner }: ReturnType<typeof serve>) => {
+    await runner.revoke('moved')
+  }
 })) {
   t.test(`a generator is aborted when its ${who} ends`, async t => {
     const aborted = Promise.withResolvers<unknown>()
-    const served = serve(t, async function * ({ signal }) {
+    const served = serve(t, async function* ({ signal }) {
       yield 'begun'
       await new Promise(resolve => signal.addEventListener('abort', resolve))
       aborted.resolve(signal.aborted)

@@ -6,36 +6,43 @@ import type { ConsumerCall } from '../../src/protocol.ts'
 import { runConsumer } from '../../src/runner/consumers.ts'
 
 const BASE = {
-  name: 'ledger', version: '1.0.0', holders: 'one', config: z.object({}), select: () => null, reconcile () {}
+  name: 'ledger',
+  version: '1.0.0',
+  holders: 'one',
+  config: z.object({}),
+  select: () => null,
+  reconcile() {}
 } as const
-const orders: Consumer = { events: { sold: z.int() }, apply () {} }
+const orders: Consumer = { events: { sold: z.int() }, apply() {} }
 const ABOUT = { consumer: 'orders', lineage: '0' }
 
 const batch = (...payloads: unknown[]): ConsumerCall => ({
-  type: 'apply', ...ABOUT,
+  type: 'apply',
+  ...ABOUT,
   events: payloads.map((payload, index) => ({ position: `${index}-a`, index, type: 'sold', payload, at: 0, actor: '' }))
 })
 const contextWith = (signal = new AbortController().signal): ConsumerContext =>
-  ({ signal, async confirm () {} }) as ConsumerContext
+  ({ signal, async confirm() {} }) as ConsumerContext
 const run = (consumer: Consumer | undefined, call: ConsumerCall, context: ConsumerContext) =>
   runConsumer(
     { ...defineRole(BASE), consumers: { orders: consumer as Consumer } },
-    { async request () {} },
+    { async request() {} },
     call,
     context
   )
 
 t.test('a wrong declaration is refused with the name of its field', async t => {
   for (const [over, message] of [
-    [{ holders: 2 }, /^holders/], [{ degraded: 'continue' }, /^degraded/],
+    [{ holders: 2 }, /^holders/],
+    [{ degraded: 'continue' }, /^degraded/],
     [{ consumes: { orders: { ...orders, apply: 1 } } }, /orders\.apply/],
     [{ consumes: { orders: { ...orders, resume: 'yes' } } }, /orders\.resume/],
-    [{ consumes: { orders: { ...orders, resumes () {} } } }, /orders\.resumes/],
+    [{ consumes: { orders: { ...orders, resumes() {} } } }, /orders\.resumes/],
     [{ consumes: { orders: { ...orders, events: ['sold'] } } }, /orders\.events/],
     [{ consumes: { orders: { ...orders, events: { '*': z.int() } } } }, /name of an event/],
     [{ consumes: { orders: { ...orders, from: 5 } } }, /from/]
   ] as const) {
-    const definition = { ...BASE, consumes: { orders }, ...over as object }
+    const definition = { ...BASE, consumes: { orders }, ...(over as object) }
     t.throws(() => defineRole(definition), { code: 'HIVE_ROLE_MANIFEST', message })
   }
 })
@@ -51,7 +58,9 @@ t.test('apply gets typed and parsed payloads, and nothing of a batch with an inv
     consumes: {
       orders: {
         events: { sold: z.string().transform(Number), noted: z.string() },
-        apply (events) { for (const event of events) if (event.type === 'sold') cents.push(event.payload) }
+        apply(events) {
+          for (const event of events) if (event.type === 'sold') cents.push(event.payload)
+        }
       }
     }
   })

@@ -20,24 +20,32 @@ interface Setup {
 }
 
 /** `calls` lists what the store was asked to do, and under which key. */
-function makeStore ({ holders = 'one', needs, confirm = async () => {}, signal }: Setup = {}) {
+function makeStore({ holders = 'one', needs, confirm = async () => {}, signal }: Setup = {}) {
   const calls: string[] = []
   const orders: Consumer = {
     events: { sold: z.int() },
-    apply (_events, { consumer }) { calls.push(`apply ${consumer}`) },
-    resume ({ consumer }) {
+    apply(_events, { consumer }) {
+      calls.push(`apply ${consumer}`)
+    },
+    resume({ consumer }) {
       calls.push(`resume ${consumer}`)
       return null
     }
   }
   const role = {
     ...defineRole({
-      name: 'ledger', version: '1.0.0', holders, config: z.object({}), select: () => null, reconcile () {}
+      name: 'ledger',
+      version: '1.0.0',
+      holders,
+      config: z.object({}),
+      select: () => null,
+      reconcile() {}
     }),
-    consumers: { orders }, typedEvents: new Map([['sold', { needs } as never]])
+    consumers: { orders },
+    typedEvents: new Map([['sold', { needs } as never]])
   }
   const context = { signal: signal ?? new AbortController().signal, confirm, self: { id: 'a' } } as ConsumerContext
-  return { calls, run: (call: ConsumerCall) => runConsumer(role, { async request () {} }, call, context) }
+  return { calls, run: (call: ConsumerCall) => runConsumer(role, { async request() {} }, call, context) }
 }
 
 for (const call of [RESUME, APPLY]) {

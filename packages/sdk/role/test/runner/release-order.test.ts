@@ -17,12 +17,19 @@ for (const slow of ['an interval', 'reconcile']) {
       steps.push('ended')
     }
     const role = defineRole({
-      name: 'pumps', version: '1.0.0', holders: 'one', config: z.object({}), select: () => null,
-      reconcile: work('reconcile'), every: { measure: { ms: 100, run: work('an interval') } },
-      release (reason) { steps.push(reason) }
+      name: 'pumps',
+      version: '1.0.0',
+      holders: 'one',
+      config: z.object({}),
+      select: () => null,
+      reconcile: work('reconcile'),
+      every: { measure: { ms: 100, run: work('an interval') } },
+      release(reason) {
+        steps.push(reason)
+      }
     })
     const lastRuns = { read: async () => Date.now(), write: async () => {} }
-    const host = { self: { id: 'a', name: 'a' }, config: {}, lease: new Lease(), lastRuns, emit () {} }
+    const host = { self: { id: 'a', name: 'a' }, config: {}, lease: new Lease(), lastRuns, emit() {} }
     const runner = new Runner(role, host as never)
     const keepAlive = setInterval(() => {}, 1_000)
     t.teardown(() => clearInterval(keepAlive))

@@ -14,23 +14,32 @@ const ACTION = { task: 'T1', attempt: 1, action: 'fill', input: {} }
 const SOLD = { position: '5-a', index: 5, type: 'sold', payload: 1, at: 0, actor: '' }
 const under = (fence: number) => ({ index: 1, fence, degraded: false })
 
-function makeRunner (t: Test) {
+function makeRunner(t: Test) {
   const contexts: Array<Pick<Context<unknown>, 'signal' | 'fence'>> = []
   const end = Promise.withResolvers<void>()
-  const work = async (_input: unknown, context: typeof contexts[number]): Promise<void> => {
+  const work = async (_input: unknown, context: (typeof contexts)[number]): Promise<void> => {
     contexts.push(context)
     await end.promise
     context.signal.throwIfAborted()
   }
   const role = defineRole({
-    name: 'ledger', version: '1.0.0', holders: 'one', config: z.object({}), select: () => null, reconcile () {}
+    name: 'ledger',
+    version: '1.0.0',
+    holders: 'one',
+    config: z.object({}),
+    select: () => null,
+    reconcile() {}
   })
   const lease = new Lease()
-  const host = { self: { id: 'a', name: 'a' }, config: {}, lease, emit () {} } as unknown as RunnerHost
-  const runner = new Runner({
-    ...role, consumers: { orders: { events: { sold: z.int() }, apply: work } },
-    act: (_action, input, context) => work(input, context)
-  }, host)
+  const host = { self: { id: 'a', name: 'a' }, config: {}, lease, emit() {} } as unknown as RunnerHost
+  const runner = new Runner(
+    {
+      ...role,
+      consumers: { orders: { events: { sold: z.int() }, apply: work } },
+      act: (_action, input, context) => work(input, context)
+    },
+    host
+  )
   t.teardown(async () => {
     end.resolve()
     await runner.stop()
@@ -44,13 +53,18 @@ const consume = async (runner: Runner): Promise<string> =>
 const act = async (runner: Runner, cancel = new AbortController().signal): Promise<string> =>
   (await runner.act(ACTION, cancel)).outcome
 
-for (const [what, begin] of [['an action', act], ['a batch', consume]] as const) {
+for (const [what, begin] of [
+  ['an action', act],
+  ['a batch', consume]
+] as const) {
   t.test(`a revocation aborts ${what}, and waits for its end`, async t => {
     const { runner, contexts, end } = makeRunner(t)
     const running = begin(runner)
     await settle()
     let isRevoked = false
-    void runner.revoke('moved').then(() => { isRevoked = true })
+    void runner.revoke('moved').then(() => {
+      isRevoked = true
+    })
     await settle()
     t.strictSame([contexts[0]?.signal.aborted, isRevoked], [true, false])
     end()
@@ -65,7 +79,13 @@ for (const [what, begin] of [['an action', act], ['a batch', consume]] as const)
     runner.update(under(9))
     void begin(runner)
     await settle()
-    t.strictSame(contexts.map(({ signal, fence }) => [signal.aborted, fence]), [[true, 7], [false, 9]])
+    t.strictSame(
+      contexts.map(({ signal, fence }) => [signal.aborted, fence]),
+      [
+        [true, 7],
+        [false, 9]
+      ]
+    )
   })
 
   t.test(`${what} does not begin after a revocation`, async t => {

@@ -34,15 +34,19 @@ t.test('a failed reconcile is retried until it succeeds', async t => {
 
 t.test('a role that is revoked while it writes stops, and writes nothing more', async t => {
   let notifyStarted = (): void => {}
-  const started = new Promise<void>(resolve => { notifyStarted = resolve })
+  const started = new Promise<void>(resolve => {
+    notifyStarted = resolve
+  })
   const role = greeter({
-    async reconcile (_names, { signal, propose }) {
+    async reconcile(_names, { signal, propose }) {
       notifyStarted()
       await new Promise<void>(resolve => signal.addEventListener('abort', () => resolve()))
       await propose({ type: 'event-appended', body: { event: 'greeted', payload: 'late' } })
     }
   })
-  const cluster = harness(role).apply({ resources: [site('a')] }).grant()
+  const cluster = harness(role)
+    .apply({ resources: [site('a')] })
+    .grant()
   await started
   await cluster.revoke()
   t.same([cluster.written, cluster.refused, cluster.reconciled], [[], [], 0])
@@ -50,7 +54,9 @@ t.test('a role that is revoked while it writes stops, and writes nothing more', 
 })
 
 t.test('under a new fence the same view is reconciled again', async t => {
-  const cluster = harness(greeter()).apply({ resources: [site('a')] }).grant()
+  const cluster = harness(greeter())
+    .apply({ resources: [site('a')] })
+    .grant()
   await cluster.settled()
   const first = cluster.written[0]?.fence ?? 0
   await cluster.revoke()
@@ -65,12 +71,14 @@ t.test('under a new fence the same view is reconciled again', async t => {
 
 t.test('a select that throws is reported as a failure, and runs again with the next state', async t => {
   const role = greeter({
-    select ({ resources }) {
+    select({ resources }) {
       if (resources.length > 1) throw new Error('two are too many')
       return resources.map(({ name }) => name)
     }
   })
-  const cluster = harness(role).apply({ resources: [site('a'), site('b')] }).grant()
+  const cluster = harness(role)
+    .apply({ resources: [site('a'), site('b')] })
+    .grant()
   t.same(cluster.failures, ['two are too many'])
   cluster.apply({ resources: [site('b')] })
   await cluster.settled()
@@ -78,7 +86,7 @@ t.test('a select that throws is reported as a failure, and runs again with the n
   await cluster.stop()
 })
 
-t.test('the configuration is checked against the role\'s schema', async t => {
+t.test("the configuration is checked against the role's schema", async t => {
   t.same(harness(greeter()).config, { greeting: 'hello' })
   t.throws(() => harness(greeter(), { config: { greeting: 7 } }), { code: 'HIVE_ROLE_CONFIG', message: /greeting/ })
 })
@@ -99,18 +107,32 @@ t.test('an invalid manifest is reported with its field', async t => {
   }
 })
 
-for (const [holders, goesOn] of [['every', true], ['one', false]] as const) {
+for (const [holders, goesOn] of [
+  ['every', true],
+  ['one', false]
+] as const) {
   t.test(`the work of a role for ${holders} node ${goesOn ? 'goes on' : 'ends'} under a new fence`, async t => {
     let greet: (() => Promise<unknown>) | undefined
-    const cluster = harness(greeter({
-      holders,
-      reconcile (_names, { propose }) {
-        greet ??= async () => await propose({ type: 'event-appended', body: { event: 'greeted', payload: 'late' } })
-      }
-    }))
+    const cluster = harness(
+      greeter({
+        holders,
+        reconcile(_names, { propose }) {
+          greet ??= async () => await propose({ type: 'event-appended', body: { event: 'greeted', payload: 'late' } })
+        }
+      })
+    )
     await cluster.grant().settled()
     await cluster.grant().settled()
-    t.same([await greet?.().then(() => true, () => false), cluster.reconciled], [goesOn, 2])
+    t.same(
+      [
+        await greet?.().then(
+          () => true,
+          () => false
+        ),
+        cluster.reconciled
+      ],
+      [goesOn, 2]
+    )
     await cluster.stop()
   })
 }

@@ -9,9 +9,13 @@ const self = { id: '12D3KooWa', name: 'a' }
 const files = new Set(['old.key'])
 const seen: Array<ConfigCheck<unknown>> = []
 const role = defineRole({
-  name: 'pages', version: '1.0.0', holders: 'one', select: () => 0, reconcile () {},
+  name: 'pages',
+  version: '1.0.0',
+  holders: 'one',
+  select: () => 0,
+  reconcile() {},
   config: z.object({ key: z.string(), port: z.int().default(80) }),
-  checkConfig ({ key }, node) {
+  checkConfig({ key }, node) {
     seen.push(node)
     if (key === 'broken') throw new Error('the key is broken')
     return node.runsHere && !files.has(key) ? `${key} does not exist` : null
@@ -22,7 +26,9 @@ const lastGood = { config: { key: 'old.key' }, checkAgainMs: 1 }
 t.test('proposed settings that the node cannot use are refused with the reason', async t => {
   const choose = async (key: string, runsHere: boolean) =>
     await chooseSettings(role, {
-      self, config: { key }, proposed: { runsHere, present: { pages: { key: 'old.key' } } }
+      self,
+      config: { key },
+      proposed: { runsHere, present: { pages: { key: 'old.key' } } }
     })
   t.match(await choose('new.key', true), {
     refusal: { code: 'HIVE_ROLE_CONFIG', message: 'pages on a: new.key does not exist' }
@@ -35,12 +41,18 @@ t.test('proposed settings that the node cannot use are refused with the reason',
 t.test('a role that is enabled with settings that it cannot use keeps the last good ones', async t => {
   for (const config of [{ key: 'new.key' }, { key: 7 }]) {
     t.match(await chooseSettings(role, { self, config, lastGood }), {
-      config: { key: 'old.key', port: 80 }, unusable: { code: 'HIVE_ROLE_CONFIG' }
+      config: { key: 'old.key', port: 80 },
+      unusable: { code: 'HIVE_ROLE_CONFIG' }
     })
   }
-  t.same(await chooseSettings(role, { self, config: { key: 'new.key' } }), {
-    config: { key: 'new.key', port: 80 }, unusable: null
-  }, 'without others it tries them')
+  t.same(
+    await chooseSettings(role, { self, config: { key: 'new.key' } }),
+    {
+      config: { key: 'new.key', port: 80 },
+      unusable: null
+    },
+    'without others it tries them'
+  )
   t.match(await chooseSettings(role, { self, config: { key: 7 } }), { refusal: { code: 'HIVE_ROLE_CONFIG' } })
 })
 
@@ -55,7 +67,11 @@ t.test('the new settings are used when they become usable', async t => {
 
 t.test('initialConfig adds settings only when the role is first enabled', async t => {
   const server = defineRole({
-    name: 'names', version: '1.0.0', holders: 'every', select: () => 0, reconcile () {},
+    name: 'names',
+    version: '1.0.0',
+    holders: 'every',
+    select: () => 0,
+    reconcile() {},
     config: z.object({ port: z.int().default(53), clients: z.string().optional() }),
     initialConfig: () => ({ clients: 'local' })
   })

@@ -10,14 +10,16 @@ t.test('a role reconciles again at the earliest time that it asked for', async t
   const atMs = Date.now() + 50
   const again = Promise.withResolvers<number>()
   let calls = 0
-  const cluster = harness(greeter({
-    reconcile (_, context) {
-      if (++calls > 1) return again.resolve(Date.now())
-      context.again(atMs + 3_600_000)
-      context.again(new Date(atMs))
-    }
-  })).grant()
-  t.ok(await again.promise >= atMs)
+  const cluster = harness(
+    greeter({
+      reconcile(_, context) {
+        if (++calls > 1) return again.resolve(Date.now())
+        context.again(atMs + 3_600_000)
+        context.again(new Date(atMs))
+      }
+    })
+  ).grant()
+  t.ok((await again.promise) >= atMs)
   await cluster.settled()
   t.equal(calls, 2, 'the later time was forgotten')
   t.same(cluster.failures, [])

@@ -14,7 +14,7 @@ const NOON = Date.parse('2026-03-01T12:00:00Z')
 const CONTEXT = {} as never
 
 /** Let the clock begin at a time. */
-function setClock (t: Test, startMs: number): void {
+function setClock(t: Test, startMs: number): void {
   const real = performance.now.bind(performance)
   const from = real()
   t.intercept(Date, 'now', { value: () => startMs + real() - from })
@@ -27,42 +27,68 @@ interface Started {
   readonly saved: number[]
 }
 
-function start (t: Test, work: readonly TimedWork[], lastRun = Date.now()): Started {
+function start(t: Test, work: readonly TimedWork[], lastRun = Date.now()): Started {
   const events: RunnerEvent[] = []
   const saved: number[] = []
-  const lastRuns: LastRuns = { read: async () => lastRun, write: async (_, ms) => { saved.push(ms) } }
+  const lastRuns: LastRuns = {
+    read: async () => lastRun,
+    write: async (_, ms) => {
+      saved.push(ms)
+    }
+  }
   const revoked = new AbortController()
-  const timetable = new Timetable(work, { emit: event => { events.push(event) }, lastRuns })
+  const timetable = new Timetable(work, {
+    emit: event => {
+      events.push(event)
+    },
+    lastRuns
+  })
   timetable.start(() => CONTEXT, revoked.signal)
-  const stop = async (): Promise<void> => { revoked.abort(); await timetable.ended }
+  const stop = async (): Promise<void> => {
+    revoked.abort()
+    await timetable.ended
+  }
   t.teardown(stop)
   return { timetable, events, saved, stop }
 }
 
 /** Resolves the promise of the n-th call. */
-function calls (): { readonly run: () => void, readonly reached: (count: number) => Promise<void> } {
+function calls(): { readonly run: () => void; readonly reached: (count: number) => Promise<void> } {
   let count = 0
   const waiting: Array<readonly [number, () => void]> = []
   return {
-    run () { count++; for (const [wanted, resolve] of waiting) if (count >= wanted) resolve() },
-    reached: wanted => new Promise(resolve => { if (count >= wanted) resolve(); else waiting.push([wanted, resolve]) })
+    run() {
+      count++
+      for (const [wanted, resolve] of waiting) if (count >= wanted) resolve()
+    },
+    reached: wanted =>
+      new Promise(resolve => {
+        if (count >= wanted) resolve()
+        else waiting.push([wanted, resolve])
+      })
   }
 }
 
 t.test('an interval never overlaps itself, and ends with the role', async t => {
   let [running, most] = [0, 0]
   const { run, reached } = calls()
-  const { stop } = start(t, timedWorkOf({
-    stats: {
-      ms: 100,
-      async run () {
-        most = Math.max(most, ++running)
-        await new Promise(resolve => setTimeout(resolve, 130))
-        running--
-        run()
-      }
-    }
-  }, {}))
+  const { stop } = start(
+    t,
+    timedWorkOf(
+      {
+        stats: {
+          ms: 100,
+          async run() {
+            most = Math.max(most, ++running)
+            await new Promise(resolve => setTimeout(resolve, 130))
+            running--
+            run()
+          }
+        }
+      },
+      {}
+    )
+  )
   await reached(3)
   await stop()
   t.same([running, most], [0, 1])
@@ -71,9 +97,21 @@ t.test('an interval never overlaps itself, and ends with the role', async t => {
 t.test('a failure of a schedule is reported with its place and line, and so is the next success', async t => {
   const { run, reached } = calls()
   let fails = true
-  const { events } = start(t, timedWorkOf({}, {
-    often: { cron: EVERY_SECOND, run () { run(); if (fails) throw new Error('the disk is full') } }
-  }))
+  const { events } = start(
+    t,
+    timedWorkOf(
+      {},
+      {
+        often: {
+          cron: EVERY_SECOND,
+          run() {
+            run()
+            if (fails) throw new Error('the disk is full')
+          }
+        }
+      }
+    )
+  )
   await reached(1)
   fails = false
   await reached(3)
@@ -86,10 +124,29 @@ t.test('a missed run is made up for once, if the author wants it', async t => {
   setClock(t, NOON + HOUR)
   const caughtUp = calls()
   let extra = 0
-  const { saved, stop } = start(t, timedWorkOf({}, {
-    wanted: { cron: '*/5 * * * *', catchUp: true, run () { extra++; caughtUp.run() } },
-    other: { cron: '*/5 * * * *', run () { extra++ } }
-  }), NOON - 24 * HOUR)
+  const { saved, stop } = start(
+    t,
+    timedWorkOf(
+      {},
+      {
+        wanted: {
+          cron: '*/5 * * * *',
+          catchUp: true,
+          run() {
+            extra++
+            caughtUp.run()
+          }
+        },
+        other: {
+          cron: '*/5 * * * *',
+          run() {
+            extra++
+          }
+        }
+      }
+    ),
+    NOON - 24 * HOUR
+  )
   await caughtUp.reached(1)
   while (saved.length === 0) await new Promise(resolve => setImmediate(resolve))
   await stop()
@@ -100,7 +157,7 @@ t.test('a missed run is made up for once, if the author wants it', async t => {
 t.test('a schedule that a step of the clock has made due does not wait for its timer', async t => {
   let now = NOON
   t.intercept(Date, 'now', { value: () => now })
-  const work = timedWorkOf({}, { books: { cron: '@daily', catchUp: true, run () {} } })
+  const work = timedWorkOf({}, { books: { cron: '@daily', catchUp: true, run() {} } })
   const { timetable, saved } = start(t, work, NOON - 24 * HOUR)
   while (saved.length === 0) await new Promise(setImmediate)
   now += 24 * HOUR
@@ -113,9 +170,23 @@ t.test('a run that was interrupted is not remembered', async t => {
   setClock(t, NOON + HOUR)
   const started = Promise.withResolvers<void>()
   const ended = Promise.withResolvers<void>()
-  const { saved, stop } = start(t, timedWorkOf({}, {
-    backup: { cron: '@daily', catchUp: true, async run () { started.resolve(); await ended.promise } }
-  }), NOON - 24 * HOUR)
+  const { saved, stop } = start(
+    t,
+    timedWorkOf(
+      {},
+      {
+        backup: {
+          cron: '@daily',
+          catchUp: true,
+          async run() {
+            started.resolve()
+            await ended.promise
+          }
+        }
+      }
+    ),
+    NOON - 24 * HOUR
+  )
   await started.promise
   const stopping = stop()
   ended.resolve()
@@ -143,19 +214,35 @@ t.test('an invalid interval, name or cron expression is refused with its place',
 })
 
 t.test('the harness runs an interval or a schedule by its name', async t => {
-  const cluster = harness(defineRole({
-    name: 'timed', version: '1.0.0', holders: 'one', config: z.object({}), watches: { resources: ['site'] },
-    proposes: { events: ['counted'] }, select: ({ resources }) => resources.length, reconcile () {},
-    every: {
-      count: {
-        ms: 1_000,
-        async run ({ propose, view: payload }) {
-          await propose({ type: 'event-appended', body: { event: 'counted', payload } })
+  const cluster = harness(
+    defineRole({
+      name: 'timed',
+      version: '1.0.0',
+      holders: 'one',
+      config: z.object({}),
+      watches: { resources: ['site'] },
+      proposes: { events: ['counted'] },
+      select: ({ resources }) => resources.length,
+      reconcile() {},
+      every: {
+        count: {
+          ms: 1_000,
+          async run({ propose, view: payload }) {
+            await propose({ type: 'event-appended', body: { event: 'counted', payload } })
+          }
+        }
+      },
+      schedules: {
+        noon: {
+          cron: '@daily',
+          catchUp: true,
+          run() {
+            throw new Error('no')
+          }
         }
       }
-    },
-    schedules: { noon: { cron: '@daily', catchUp: true, run () { throw new Error('no') } } }
-  }))
+    })
+  )
   await t.rejects(cluster.run('every.count'), { code: 'HIVE_ROLE_ELSEWHERE' })
   cluster.apply({}).grant()
   await cluster.run('every.count')
@@ -171,7 +258,10 @@ t.test('intervals that are due together run in one wake-up', async t => {
   const order: string[] = []
   const noting = (name: string) => (): void => {
     order.push(name)
-    process.nextTick(() => { order.push('end'); run() })
+    process.nextTick(() => {
+      order.push('end')
+      run()
+    })
   }
   start(t, timedWorkOf({ a: { ms: 500, run: noting('a') }, b: { ms: 500, run: noting('b') } }, {}))
   await reached(6)

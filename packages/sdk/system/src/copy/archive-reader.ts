@@ -22,7 +22,7 @@ const MAGIC_BYTES = 4
 export type Archive = AsyncIterable<Buffer> | Iterable<Buffer>
 
 /** Passes an archive on to the parser of `tar`, which has no option that turns gzip off. @throws if it is compressed */
-export async function * refuseCompressed (archive: Archive): AsyncGenerator<Buffer, void, void> {
+export async function* refuseCompressed(archive: Archive): AsyncGenerator<Buffer, void, void> {
   let magic = ''
   for await (const chunk of archive) {
     if (magic.length < 2 * MAGIC_BYTES) magic += chunk.toString('hex', 0, MAGIC_BYTES)
@@ -34,14 +34,14 @@ export async function * refuseCompressed (archive: Archive): AsyncGenerator<Buff
 const namesIn = (path: string): string[] => path.split('/').filter(name => name !== '' && name !== '.')
 
 /** A link may go up only at its start, since a later `..` could follow another link, and so lead anywhere. */
-export function staysInside (path: string, destination: string): boolean {
+export function staysInside(path: string, destination: string): boolean {
   const names = namesIn(destination)
   const upward = names.slice(0, names.lastIndexOf('..') + 1)
   return !destination.startsWith('/') && upward.every(name => name === '..') && upward.length < namesIn(path).length
 }
 
 /** @throws unless the name of an entry is the root, or below it */
-export function pathBelow (root: string, name: string): string {
+export function pathBelow(root: string, name: string): string {
   const [names, above] = [namesIn(name), namesIn(root)]
   if (name.startsWith('/') || names.includes('..') || above.some((one, at) => names[at] !== one))
     throw new Error(`the archive has ${JSON.stringify(name)}, which was not asked for`)
@@ -52,14 +52,19 @@ export function pathBelow (root: string, name: string): string {
  * @param take - gets each entry with its path below the root. A misread path is unchecked, and only fit for a message.
  * @throws if the archive is damaged or incomplete
  */
-export async function readArchive (
-  archive: Archive, root: string, take: (path: string, entry: ReadEntry, isMisread: boolean) => void
+export async function readArchive(
+  archive: Archive,
+  root: string,
+  take: (path: string, entry: ReadEntry, isMisread: boolean) => void
 ): Promise<void> {
   let [extendedHeader, isComplete] = ['', false]
   const check = (entry: ReadEntry): void => {
     // `tar` drops a name that it cannot decode, and uses the shortened one of the plain header instead.
-    const isMisread = (['path', 'linkpath'] as const).some(field => entry[field]?.includes('\uFFFD') === true ||
-      (new RegExp(`^\\d+ ${field}=`, 'm').test(extendedHeader) && entry.extended?.[field] === undefined))
+    const isMisread = (['path', 'linkpath'] as const).some(
+      field =>
+        entry[field]?.includes('\uFFFD') === true ||
+        (new RegExp(`^\\d+ ${field}=`, 'm').test(extendedHeader) && entry.extended?.[field] === undefined)
+    )
     // The extended header still shows where the undecodable bytes are.
     const [, fullName = entry.path] = /^\d+ path=(.*\uFFFD.*)$/m.exec(extendedHeader) ?? []
     extendedHeader = ''
@@ -69,10 +74,14 @@ export async function readArchive (
   }
   // Without a listener for errors, the parser throws them from `write`.
   const parser = new Parser({ strict: true })
-    .on('meta', (header: string) => { extendedHeader = header })
+    .on('meta', (header: string) => {
+      extendedHeader = header
+    })
     .on('entry', check)
     .on('ignoredEntry', check)
-    .on('eof', () => { isComplete = true })
+    .on('eof', () => {
+      isComplete = true
+    })
   for await (const chunk of refuseCompressed(archive)) if (!isComplete) parser.write(chunk)
   if (!isComplete) throw new Error('the transfer has ended too early')
 }

@@ -5,7 +5,10 @@
 import { getSystemErrorName } from 'node:util'
 
 const ACCESS_ACL = 'system.posix_acl_access'
-const DESCRIPTIONS = new Map([[ACCESS_ACL, 'ACL'], ['system.posix_acl_default', 'default ACL']])
+const DESCRIPTIONS = new Map([
+  [ACCESS_ACL, 'ACL'],
+  ['system.posix_acl_default', 'default ACL']
+])
 /** With SELinux every file has this label, which means something only on its own machine. */
 const LABEL = 'security.selinux'
 /** The kernel's limit for a list of names, and for a value. */
@@ -26,7 +29,7 @@ export type AttributeReader = (path: string | Buffer) => Attributes
  * for all its entries. An entry may also take rights away: a named user falls back to those of the group or of others,
  * and a named group to those of others.
  */
-export function modeWithoutAcl (mode: number, acl: Buffer): number {
+export function modeWithoutAcl(mode: number, acl: Buffer): number {
   const mask = (mode >> 3) & 7
   let [group, others] = [mask, mode & 7]
   for (let at = ACL.headerBytes; at + ACL.entryBytes <= acl.length; at += ACL.entryBytes) {
@@ -38,7 +41,7 @@ export function modeWithoutAcl (mode: number, acl: Buffer): number {
 }
 
 /** The ACLs of macOS do not change the permission bits, and are not read. @throws if koffi cannot be loaded */
-export async function loadAttributeReader (): Promise<AttributeReader> {
+export async function loadAttributeReader(): Promise<AttributeReader> {
   if (process.platform !== 'linux') return () => ({ names: [] })
   const { default: koffi } = await import('koffi').catch((error: Error) => {
     throw new Error(`--archive needs the package koffi to read ACLs, so install hivemind again: ${error.message}`)
@@ -57,8 +60,11 @@ export async function loadAttributeReader (): Promise<AttributeReader> {
   }
   return given => {
     const path = Buffer.concat([Buffer.from(given), Buffer.of(0)])
-    const names = resultOf(list(path, buffer, BYTES_MAX)).toString().split('\0')
-      .filter(name => name !== '' && name !== LABEL).sort()
+    const names = resultOf(list(path, buffer, BYTES_MAX))
+      .toString()
+      .split('\0')
+      .filter(name => name !== '' && name !== LABEL)
+      .sort()
     const acl = names.includes(ACCESS_ACL) ? resultOf(get(path, ACCESS_ACL, buffer, BYTES_MAX)) : undefined
     return { names: names.map(name => DESCRIPTIONS.get(name) ?? `attribute ${name}`), acl }
   }

@@ -24,7 +24,7 @@ export interface FileTree {
 export const localTree: FileTree = {
   resolve: path =>
     existsSync(path) ? realpathSync.native(path) : join(realpathSync.native(dirname(path)), basename(path)),
-  pin (path, use) {
+  pin(path, use) {
     for (let part = path; part !== dirname(part); part = dirname(part))
       if (lstatSync(onDisk(part)).isSymbolicLink()) throw new Error(`${part} is a link`)
     return use(path)
@@ -42,28 +42,33 @@ export const atPath = <Result>(tree: FileTree, path: string, use: (place: Place)
 export const atEntry = <Result>(tree: FileTree, path: string, use: (place: Place) => Result): Result =>
   tree.pin(dirname(path), folder => use(onDisk(`${folder}/${basename(path)}`)))
 
-export function atTwoEntries (tree: FileTree, from: string, to: string, use: (from: Place, to: Place) => void): void {
+export function atTwoEntries(tree: FileTree, from: string, to: string, use: (from: Place, to: Place) => void): void {
   if (dirname(from) !== dirname(to)) atEntry(tree, from, first => atEntry(tree, to, second => use(first, second)))
   else tree.pin(dirname(to), folder => use(onDisk(`${folder}/${basename(from)}`), onDisk(`${folder}/${basename(to)}`)))
 }
 
-export const namesOf = (tree: FileTree, folder: string, most = Infinity): string[] => atPath(tree, folder, place => {
-  if (most === Infinity) return readdirSync(place, 'latin1').map(pathFrom)
-  const listing = opendirSync(place, { encoding: 'latin1' })
-  try {
-    const names: string[] = []
-    for (let entry = listing.readSync(); entry !== null && names.length < most; entry = listing.readSync())
-      names.push(pathFrom(entry.name))
-    return names
-  } finally { listing.closeSync() }
-})
+export const namesOf = (tree: FileTree, folder: string, most = Infinity): string[] =>
+  atPath(tree, folder, place => {
+    if (most === Infinity) return readdirSync(place, 'latin1').map(pathFrom)
+    const listing = opendirSync(place, { encoding: 'latin1' })
+    try {
+      const names: string[] = []
+      for (let entry = listing.readSync(); entry !== null && names.length < most; entry = listing.readSync())
+        names.push(pathFrom(entry.name))
+      return names
+    } finally {
+      listing.closeSync()
+    }
+  })
 
 export const statusOf = (tree: FileTree, path: string): Stats | undefined =>
   atEntry(tree, path, place => lstatSync(place, { throwIfNoEntry: false }))
 
 /** Make the errors of system calls name the path that the user knows, instead of a pinned or temporary one. */
-export function naming<Result> (path: string, work: () => Result): Result {
-  try { return work() } catch (error) {
+export function naming<Result>(path: string, work: () => Result): Result {
+  try {
+    return work()
+  } catch (error) {
     const { errno, code } = error as NodeJS.ErrnoException
     if (errno === undefined) throw error
     const why = code === 'EBUSY' ? 'a mounted file cannot be replaced' : getSystemErrorMessage(errno)

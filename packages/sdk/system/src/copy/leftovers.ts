@@ -20,13 +20,13 @@ export class Leftovers {
   /** By path, where an entry waits until the thing of another type that is in its way may be deleted. */
   readonly #standIns = new Map<string, string>()
 
-  constructor (tree: FileTree, deletes: boolean) {
+  constructor(tree: FileTree, deletes: boolean) {
     this.#tree = tree
     this.#deletes = deletes
   }
 
   /** Call this for a folder of the archive that exists already, before anything is written into it. */
-  enterFolder (path: string): void {
+  enterFolder(path: string): void {
     try {
       const names = namesOf(this.#tree, path, this.#deletes ? Infinity : WARNED_NAMES_MAX)
       if (names.length > 0) this.#unseen.set(path, new Set(names))
@@ -37,21 +37,21 @@ export class Leftovers {
   }
 
   /** Call this for each entry of the archive, also for those that are left out. */
-  spare (path: string): void {
+  spare(path: string): void {
     const names = this.#unseen.get(dirname(path))
     names?.delete(basename(path))
     if (names?.size === 0) this.#unseen.delete(dirname(path))
   }
 
   /** @returns where to write the entry instead */
-  standIn (path: string): string {
+  standIn(path: string): string {
     const place = join(dirname(path), partialName())
     this.#standIns.set(path, place)
     return place
   }
 
   /** Where an entry is until the copy is complete. */
-  placeOf (path: string): string {
+  placeOf(path: string): string {
     if (this.#standIns.size === 0) return path
     for (let above = path; above !== dirname(above); above = dirname(above)) {
       const place = this.#standIns.get(above)
@@ -60,18 +60,18 @@ export class Leftovers {
     return path
   }
 
-  * paths (): Generator<string, void, void> {
+  *paths(): Generator<string, void, void> {
     for (const [folder, names] of this.#unseen) for (const name of [...names].sort()) yield join(folder, name)
-    yield * this.#standIns.keys()
+    yield* this.#standIns.keys()
   }
 
   /** @param onDeleted - is called for each file, link and folder */
-  delete (onDeleted: (path: string) => void): void {
+  delete(onDeleted: (path: string) => void): void {
     for (const path of this.paths()) this.#deleteBelow(path, statusOf(this.#tree, dirname(path))?.dev, onDeleted)
     for (const [path, place] of this.#standIns) naming(path, () => atTwoEntries(this.#tree, place, path, renameSync))
   }
 
-  #deleteBelow (path: string, device: number | undefined, onDeleted: (path: string) => void): void {
+  #deleteBelow(path: string, device: number | undefined, onDeleted: (path: string) => void): void {
     naming(path, () => {
       const found = statusOf(this.#tree, path)
       if (found === undefined) return

@@ -8,9 +8,9 @@ export const ROOT = 'content'
 const namesFolder = (path: string): boolean => /(^|\/)\.{0,2}$/.test(path)
 
 /** The name that a copy gets in an existing folder; `.` if only the content of the source is copied. */
-export const nameOfCopy = (source: string): string => ['', '..'].includes(basename(source)) ? '.' : basename(source)
+export const nameOfCopy = (source: string): string => (['', '..'].includes(basename(source)) ? '.' : basename(source))
 
-export function findSource (tree: FileTree, path: string, followsLink: boolean): string {
+export function findSource(tree: FileTree, path: string, followsLink: boolean): string {
   const source =
     followsLink || namesFolder(path) ? tree.resolve(path) : join(tree.resolve(dirname(path)), basename(path))
   const found = statusOf(tree, source)
@@ -20,7 +20,7 @@ export function findSource (tree: FileTree, path: string, followsLink: boolean):
 }
 
 /** @param name - from `nameOfCopy` */
-export function findTarget (tree: FileTree, path: string, name: string, isFolder: boolean): string {
+export function findTarget(tree: FileTree, path: string, name: string, isFolder: boolean): string {
   const target = tree.resolve(path)
   if (statusOf(tree, target)?.isDirectory() === true) return join(target, name)
   if (namesFolder(path) && !isFolder) throw new Error(`${path} is no folder`)

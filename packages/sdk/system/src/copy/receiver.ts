@@ -8,13 +8,30 @@
  * - `deletes` lifts that last rule, but only once the whole archive has arrived.
  */
 import {
-  chmodSync, chownSync, closeSync, lchownSync, linkSync, lutimesSync, mkdirSync, openSync, readSync, type Stats,
-  symlinkSync, utimesSync
+  chmodSync,
+  chownSync,
+  closeSync,
+  lchownSync,
+  linkSync,
+  lutimesSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  type Stats,
+  symlinkSync,
+  utimesSync
 } from 'node:fs'
 import { join, relative } from 'node:path'
 import type { ReadEntry } from 'tar'
 import {
-  type Archive, FILE_TYPES, FOLDER_PERMISSIONS, LEFT_OUT, PERMISSIONS, pathBelow, readArchive, staysInside
+  type Archive,
+  FILE_TYPES,
+  FOLDER_PERMISSIONS,
+  LEFT_OUT,
+  PERMISSIONS,
+  pathBelow,
+  readArchive,
+  staysInside
 } from './archive-reader.ts'
 import { atEntry, atPath, atTwoEntries, type FileTree, naming, statusOf } from './file-tree.ts'
 import { Leftovers } from './leftovers.ts'
@@ -65,14 +82,19 @@ interface Item extends Remarks {
 
 const ownerOf = ({ uid = 0, gid = 0 }: ReadEntry): [number, number] => [uid, gid]
 
-interface Folder extends Pick<NewFile, 'mode' | 'mtime'> { readonly path: string, readonly owner: [number, number] }
+interface Folder extends Pick<NewFile, 'mode' | 'mtime'> {
+  readonly path: string
+  readonly owner: [number, number]
+}
 
-function adoptFolder (tree: FileTree, { path, owner, mode, mtime }: Folder): void {
-  naming(path, () => atPath(tree, path, folder => {
-    chownSync(folder, ...owner)
-    chmodSync(folder, mode)
-    if (mtime !== undefined) utimesSync(folder, mtime, mtime)
-  }))
+function adoptFolder(tree: FileTree, { path, owner, mode, mtime }: Folder): void {
+  naming(path, () =>
+    atPath(tree, path, folder => {
+      chownSync(folder, ...owner)
+      chmodSync(folder, mode)
+      if (mtime !== undefined) utimesSync(folder, mtime, mtime)
+    })
+  )
 }
 
 class Receiver {
@@ -87,28 +109,32 @@ class Receiver {
   #hasWritten = false
   #hasOverwritten = false
 
-  constructor (options: ReceiveOptions) {
+  constructor(options: ReceiveOptions) {
     this.#options = options
     this.#tree = options.tree
     this.#partial = new PartialFile(options.tree, options.onPartial)
     this.#leftovers = new Leftovers(options.tree, options.deletes === true)
   }
 
-  async read (archive: Archive): Promise<Copied> {
+  async read(archive: Archive): Promise<Copied> {
     try {
       await readArchive(archive, ROOT, (path, entry, isMisread) => this.#take(path, entry, isMisread))
-    } finally { this.#partial.discard() }
+    } finally {
+      this.#partial.discard()
+    }
     if (this.#target === undefined) throw new Error('the archive is empty')
     this.#handleLeftovers(this.#target)
     for (const folder of this.#folders.sort((one, other) => other.path.length - one.path.length)) {
-      try { adoptFolder(this.#tree, folder) } catch (error) {
+      try {
+        adoptFolder(this.#tree, folder)
+      } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error // A running program may have moved it.
       }
     }
     return this.#result
   }
 
-  #take (path: string, entry: ReadEntry, isMisread: boolean): void {
+  #take(path: string, entry: ReadEntry, isMisread: boolean): void {
     const { exact, deletes } = this.#options
     if (exact && isMisread) throw new Error('the archive has a malformed name')
     const { linkpath = '', extended } = entry
@@ -122,7 +148,7 @@ class Receiver {
     if (path !== '' && this.#target !== undefined) this.#leftovers.spare(join(this.#target, item.below))
   }
 
-  #whyLeftOut ({ entry: { type }, below, link, isGone }: Item): string | undefined {
+  #whyLeftOut({ entry: { type }, below, link, isGone }: Item): string | undefined {
     const { allowsAnyLink, exact } = this.#options
     if (isGone) return LEFT_OUT.gone
     if (this.#tree.needsUtf8 && !`${below}/${link}`.isWellFormed()) return LEFT_OUT.misread
@@ -134,7 +160,7 @@ class Receiver {
     return type === 'Directory' || FILE_TYPES.includes(type) ? undefined : LEFT_OUT.special
   }
 
-  #locate ({ below, entry: { type } }: Item): string {
+  #locate({ below, entry: { type } }: Item): string {
     const { path, name, deletes } = this.#options
     if ((below === '') !== (this.#target === undefined)) throw new Error('the archive is not one file or folder')
     if (below === '' && deletes && type !== 'Directory') throw new Error('--delete needs a folder')
@@ -145,7 +171,7 @@ class Receiver {
     return join(this.#target, below)
   }
 
-  #write (path: string, item: Item): void {
+  #write(path: string, item: Item): void {
     const { entry, below, dropped } = item
     const isFolder = entry.type === 'Directory'
     naming(path, () => {
@@ -168,7 +194,7 @@ class Receiver {
   }
 
   /** @param place - differs from the path while something else has that */
-  #writeFolder (path: string, place: string, entry: ReadEntry, found: Stats | undefined): void {
+  #writeFolder(path: string, place: string, entry: ReadEntry, found: Stats | undefined): void {
     const { keepsOwners } = this.#options
     const mode = (entry.mode ?? 0o700) & FOLDER_PERMISSIONS
     if (found === undefined)
@@ -182,18 +208,20 @@ class Receiver {
     if (found !== undefined) this.#leftovers.enterFolder(place)
   }
 
-  #writeSymbolicLink (path: string, { entry, below, link }: Item): void {
+  #writeSymbolicLink(path: string, { entry, below, link }: Item): void {
     if (this.#options.allowsAnyLink === 'below-top' && !staysInside(below, link))
       noteIn(this.#result, 'outwardLinks', `${below} -> ${link}`)
-    this.#partial.createLink(path, partial => atEntry(this.#tree, partial, place => {
-      symlinkSync(onDisk(link), place)
-      if (!this.#options.keepsOwners) return
-      if (entry.mtime !== undefined) lutimesSync(place, entry.mtime, entry.mtime)
-      lchownSync(place, ...ownerOf(entry))
-    }))
+    this.#partial.createLink(path, partial =>
+      atEntry(this.#tree, partial, place => {
+        symlinkSync(onDisk(link), place)
+        if (!this.#options.keepsOwners) return
+        if (entry.mtime !== undefined) lutimesSync(place, entry.mtime, entry.mtime)
+        lchownSync(place, ...ownerOf(entry))
+      })
+    )
   }
 
-  #writeHardLink (path: string, item: Item, found: Stats | undefined): void {
+  #writeHardLink(path: string, item: Item, found: Stats | undefined): void {
     const first = this.#leftovers.placeOf(join(this.#target ?? '', pathBelow(ROOT, item.link)))
     const original = statusOf(this.#tree, first)
     if (original?.isFile() !== true) throw new Error(`${path} is a hard link to something that is no file of the copy`)
@@ -207,35 +235,42 @@ class Receiver {
     this.#result.files++
   }
 
-  #duplicate (first: string, path: string, file: NewFile): void {
+  #duplicate(first: string, path: string, file: NewFile): void {
     const source = atPath(this.#tree, first, place => openSync(place, 'r'))
     try {
       const [writer, buffer] = [this.#partial.createFile(path, file), Buffer.alloc(CHUNK_BYTES)]
       for (let bytes = readSync(source, buffer); bytes > 0; bytes = readSync(source, buffer))
         writer.write(buffer.subarray(0, bytes))
       writer.end()
-    } finally { closeSync(source) }
+    } finally {
+      closeSync(source)
+    }
   }
 
-  #writeFile (path: string, item: Item, found: Stats | undefined): void {
+  #writeFile(path: string, item: Item, found: Stats | undefined): void {
     const { entry } = item
     const writer = this.#partial.createFile(path, this.#fileOf(item, found))
-    entry.on('end', () => naming(path, () => {
-      writer.end()
-      this.#result.files++
-      this.#result.bytes += entry.size
-    }))
+    entry.on('end', () =>
+      naming(path, () => {
+        writer.end()
+        this.#result.files++
+        this.#result.bytes += entry.size
+      })
+    )
     entry.on('data', bytes => naming(path, () => writer.write(bytes)))
   }
 
-  #fileOf ({ entry, hasHoles = false }: Item, found: Stats | undefined): NewFile {
+  #fileOf({ entry, hasHoles = false }: Item, found: Stats | undefined): NewFile {
     return {
-      mode: (entry.mode ?? 0o600) & PERMISSIONS, mtime: entry.mtime, hasHoles, isReplacement: found !== undefined,
+      mode: (entry.mode ?? 0o600) & PERMISSIONS,
+      mtime: entry.mtime,
+      hasHoles,
+      isReplacement: found !== undefined,
       owner: this.#options.keepsOwners ? ownerOf(entry) : undefined
     }
   }
 
-  #handleLeftovers (target: string): void {
+  #handleLeftovers(target: string): void {
     const { deletes, checkTarget } = this.#options
     if (deletes) {
       if (!this.#hasWritten) throw new Error('the source has no files, so nothing was deleted')

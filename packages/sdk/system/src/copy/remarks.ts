@@ -13,7 +13,7 @@ export interface Remarks {
 export const commentOf = (remarks: Remarks): string | undefined =>
   Object.values(remarks).some(Boolean) ? escapePath(JSON.stringify(remarks)) : undefined
 
-export function remarksIn (comment: string | undefined): Remarks {
+export function remarksIn(comment: string | undefined): Remarks {
   if (comment === undefined) return {}
   const { hasHoles, isGone, dropped } = Object(JSON.parse(unescapePath(comment))) as Record<string, unknown>
   return { hasHoles: hasHoles === true, isGone: isGone === true, dropped: typeof dropped === 'string' ? dropped : '' }

@@ -15,7 +15,7 @@ export interface Copied {
   bytes: number
   leftOutCount: number
   /** The first entries that were left out, by their paths below the source. */
-  readonly leftOut: Array<{ readonly path: string, readonly why: string }>
+  readonly leftOut: Array<{ readonly path: string; readonly why: string }>
   /** The entries that have lost something, such as an ACL. */
   dropped?: Sample
   /** If the copy has overwritten files: what the destination still has although the source lacks it. */
@@ -29,15 +29,19 @@ export interface Copied {
 
 type SampleName = 'dropped' | 'leftBehind' | 'deleted' | 'outwardLinks'
 
-export function noteLeftOut (result: Copied, path: string, why: string): void {
+export function noteLeftOut(result: Copied, path: string, why: string): void {
   if (++result.leftOutCount <= LEFT_OUT_MAX.entries)
     result.leftOut.push({ path: path.slice(0, LEFT_OUT_MAX.length).toWellFormed(), why })
 }
 
-export function noteIn (result: Copied, list: SampleName, text: string): void {
+export function noteIn(result: Copied, list: SampleName, text: string): void {
   const sample = result[list] ?? { count: 0, first: [] }
   result[list] = sample
   // Control characters would take six bytes each in the message.
-  const short = (): string => text.slice(0, SAMPLE_MAX.length).toWellFormed().replace(/\p{Cc}/gu, '?')
+  const short = (): string =>
+    text
+      .slice(0, SAMPLE_MAX.length)
+      .toWellFormed()
+      .replace(/\p{Cc}/gu, '?')
   if (++sample.count <= SAMPLE_MAX.entries) sample.first.push(short())
 }

@@ -14,7 +14,11 @@ export interface AnonymousLimits {
 
 type Peer = Pick<Socket, 'remoteAddress' | 'remotePort'>
 
-interface Anonymous { readonly socket: Socket, readonly key: string, readonly timer: NodeJS.Timeout }
+interface Anonymous {
+  readonly socket: Socket
+  readonly key: string
+  readonly timer: NodeJS.Timeout
+}
 
 export class AnonymousConnections {
   readonly #limits: AnonymousLimits
@@ -22,10 +26,12 @@ export class AnonymousConnections {
   /** By remote address and port, which a TLS socket shares with its TCP socket. */
   readonly #byKey = new Map<string, Anonymous>()
 
-  constructor (limits: AnonymousLimits) { this.#limits = limits }
+  constructor(limits: AnonymousLimits) {
+    this.#limits = limits
+  }
 
   /** All clients of a unix socket count as one source. */
-  add (socket: Socket): void {
+  add(socket: Socket): void {
     const timer = setTimeout(() => socket.destroy(), this.#limits.ms).unref()
     const added: Anonymous = { socket, key: keyOf(socket), timer }
     this.#byKey.set(added.key, added)
@@ -38,12 +44,12 @@ export class AnonymousConnections {
   }
 
   /** Exempt a TCP connection from the limits, because its client has proved who it is. */
-  recognise (peer: Peer): void {
+  recognise(peer: Peer): void {
     const found = this.#byKey.get(keyOf(peer))
     if (found !== undefined) this.#forget(found)
   }
 
-  #forget (connection: Anonymous): void {
+  #forget(connection: Anonymous): void {
     clearTimeout(connection.timer)
     this.#bySource.delete(connection)
     if (this.#byKey.get(connection.key) === connection) this.#byKey.delete(connection.key)

@@ -16,47 +16,53 @@ const ALWAYS_DIRECT = ['localhost', '127.0.0.0/8', '::1', '169.254.0.0/16', 'fe8
  * @returns the URL of the proxy; undefined for a direct connection
  * @throws if the proxy is needed and its URL is invalid
  */
-export function proxyFor (target: URL, env: Environment = process.env): string | undefined {
+export function proxyFor(target: URL, env: Environment = process.env): string | undefined {
   const proxy = env['HIVEMIND_PROXY']
   return !proxy || directHosts(env).some(entry => covers(entry, target)) ? undefined : parseProxy(proxy)
 }
 
 /** The same settings for a program that calls the outside, under the names that it knows. */
-export function proxyVariables (env: Environment = process.env): Environment {
+export function proxyVariables(env: Environment = process.env): Environment {
   if (!env['HIVEMIND_PROXY']) return {}
   const proxy = parseProxy(env['HIVEMIND_PROXY'])
   return { HTTPS_PROXY: proxy, HTTP_PROXY: proxy, NO_PROXY: directHosts(env).join() }
 }
 
 /** Name the proxy, once and without its password, in the failure of a call. Either end may have caused it. */
-export function namingProxy (proxy: string | undefined, failure: string): string {
+export function namingProxy(proxy: string | undefined, failure: string): string {
   const way = proxy === undefined ? '' : `through the proxy ${new URL(proxy).host}: `
   return failure.startsWith(way) ? failure : way + failure
 }
 
 /** The URL may contain a password, so the error does not quote it. */
-function parseProxy (text: string): string {
+function parseProxy(text: string): string {
   const url = URL.parse(text.includes('://') ? text : `http://${text}`)
   // An unescaped `/`, `?` or `#` moves a password behind the host, where the errors of Node would show it.
   const isHttp = url?.protocol === 'http:' || url?.protocol === 'https:'
   if (isHttp && url.pathname + url.search + url.hash === '/' && isDecodable(url.href)) return url.href
-  throw new Error('the URL of the proxy is invalid; expected one like HIVEMIND_PROXY=http://USER:PASSWORD@HOST:PORT, ' +
-    'with % # / ? in the user and the password percent-encoded as %25 %23 %2F %3F')
+  throw new Error(
+    'the URL of the proxy is invalid; expected one like HIVEMIND_PROXY=http://USER:PASSWORD@HOST:PORT, ' +
+      'with % # / ? in the user and the password percent-encoded as %25 %23 %2F %3F'
+  )
 }
 
-function isDecodable (text: string): boolean {
+function isDecodable(text: string): boolean {
   try {
     decodeURIComponent(text)
     return true
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
-const directHosts = (env: Environment): readonly string[] =>
-  [...ALWAYS_DIRECT, ...(env['NO_PROXY'] || env['no_proxy'])?.toLowerCase().match(/[^\s,]+/g) ?? []]
+const directHosts = (env: Environment): readonly string[] => [
+  ...ALWAYS_DIRECT,
+  ...((env['NO_PROXY'] || env['no_proxy'])?.toLowerCase().match(/[^\s,]+/g) ?? [])
+]
 
 const withoutBrackets = (host: string): string => host.replace(/^\[|\]$/g, '')
 
-function covers (entry: string, target: URL): boolean {
+function covers(entry: string, target: URL): boolean {
   if (entry === '*') return true
   const [, pattern = entry, port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? []
   if (port !== undefined && port !== (target.port || (target.protocol === 'http:' ? '80' : '443'))) return false
@@ -66,8 +72,8 @@ function covers (entry: string, target: URL): boolean {
 }
 
 /** @param network - an address, with or without the length of a prefix. Any other text contains no address. */
-function isInNetwork (address: string, network: string): boolean {
-  const familyOf = (ip: string): 'ipv4' | 'ipv6' => isIP(ip) === 4 ? 'ipv4' : 'ipv6'
+function isInNetwork(address: string, network: string): boolean {
+  const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIP(ip) === 4 ? 'ipv4' : 'ipv6')
   const [, first = network, prefix] = /^(.*)\/(\d+)$/.exec(network) ?? []
   const bitsMax = isIP(first) === 4 ? 32 : 128
   const bits = Number(prefix ?? bitsMax)

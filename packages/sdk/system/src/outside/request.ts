@@ -30,16 +30,16 @@ const moduleFor = ({ protocol }: URL): typeof import('node:http') | typeof impor
   protocol === 'http:' ? process.getBuiltinModule('node:http') : process.getBuiltinModule('node:https')
 
 /** The connection settings for a URL, for a library that sends its own requests. */
-export function agentFor (url: URL, trust: Trust = {}): Agent {
+export function agentFor(url: URL, trust: Trust = {}): Agent {
   const proxy = proxyFor(url)
   const { Agent } = moduleFor(url)
   return new Agent({ ...trust, timeout: IDLE_MS, proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } })
 }
 
 /** @returns the response as soon as its headers have come. The caller reads or destroys it. */
-export async function requestOutside (url: URL, request: OutsideRequest): Promise<IncomingMessage> {
+export async function requestOutside(url: URL, request: OutsideRequest): Promise<IncomingMessage> {
   const proxy = proxyFor(url)
-  return await send(url, request).catch((error: Error & { readonly code?: unknown, readonly statusCode?: number }) => {
+  return await send(url, request).catch((error: Error & { readonly code?: unknown; readonly statusCode?: number }) => {
     const isCancelled = request.signal?.aborted === true && error.name !== 'TimeoutError'
     if (proxy === undefined || isCancelled) throw error
     const { message, code, statusCode } = error
@@ -47,16 +47,21 @@ export async function requestOutside (url: URL, request: OutsideRequest): Promis
   })
 }
 
-async function send (
-  url: URL, { method = 'GET', headers, body, signal, ...trust }: OutsideRequest
+async function send(
+  url: URL,
+  { method = 'GET', headers, body, signal, ...trust }: OutsideRequest
 ): Promise<IncomingMessage> {
-  const request = moduleFor(url)
-    .request(url, { method, headers: { 'user-agent': 'hivemind', ...headers }, signal, agent: agentFor(url, trust) })
+  const request = moduleFor(url).request(url, {
+    method,
+    headers: { 'user-agent': 'hivemind', ...headers },
+    signal,
+    agent: agentFor(url, trust)
+  })
   request.on('error', () => {}) // Once the response has begun, it reports the same error.
   // While a request waits for the tunnel of a proxy, it reports neither its signal nor a timeout.
-  const waiting = AbortSignal.any([AbortSignal.timeout(IDLE_MS), ...signal === undefined ? [] : [signal]])
+  const waiting = AbortSignal.any([AbortSignal.timeout(IDLE_MS), ...(signal === undefined ? [] : [signal])])
   try {
-    const [response] = await once(request.end(body), 'response', { signal: waiting }) as [IncomingMessage]
+    const [response] = (await once(request.end(body), 'response', { signal: waiting })) as [IncomingMessage]
     request.on('timeout', () => response.destroy(silence()))
     return response
   } catch (error) {
@@ -75,16 +80,16 @@ async function send (
  * @param target - `HOST:PORT`
  * @throws with a `statusCode` if the proxy refuses
  */
-export async function openTunnel (proxy: string, target: string, signal: AbortSignal): Promise<Socket> {
+export async function openTunnel(proxy: string, target: string, signal: AbortSignal): Promise<Socket> {
   const url = new URL(proxy)
   const login = Buffer.from(decodeURIComponent(`${url.username}:${url.password}`)).toString('base64')
-  const headers = { host: target, ...url.username !== '' && { 'proxy-authorization': `Basic ${login}` } }
+  const headers = { host: target, ...(url.username !== '' && { 'proxy-authorization': `Basic ${login}` }) }
   // Without a name of its own, the certificate of the proxy would be compared with the header Host.
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const servername = process.getBuiltinModule('node:net').isIP(host) === 0 ? host : ''
   const options = { method: 'CONNECT', path: target, headers, servername, signal, agent: false }
   const request = moduleFor(url).request(url.origin, options)
-  const [{ statusCode = 0 }, socket] = await once(request.end(), 'connect') as [IncomingMessage, Socket]
+  const [{ statusCode = 0 }, socket] = (await once(request.end(), 'connect')) as [IncomingMessage, Socket]
   if (statusCode >= 200 && statusCode <= 299) return socket
   socket.destroy()
   const meaning = statusCode === 401 || statusCode === 407 ? ', so check its user and password' : ''
@@ -95,7 +100,7 @@ const silence = (): Error =>
   Object.assign(new Error(`the server has sent nothing for ${IDLE_MS / 1_000} seconds`), { code: 'ETIMEDOUT' })
 
 /** Like `fetch`, for the answer of an API, which is read whole. */
-export async function fetchOutside (url: string, request: OutsideRequest): Promise<Response> {
+export async function fetchOutside(url: string, request: OutsideRequest): Promise<Response> {
   const response = await requestOutside(new URL(url), request)
   const tooLong = (): Error => new Error(`it has more than ${ANSWER_MIB_MAX} MiB`)
   const body = await buffer(limitBytes(response, ANSWER_MIB_MAX * 1_048_576, tooLong)).catch((error: Error) => {

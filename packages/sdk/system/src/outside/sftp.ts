@@ -10,24 +10,30 @@ const NEW_KEY = 'the backup host has a new ssh host key'
 const UNKNOWN_KEY = 'the ssh host key of the backup host is unknown'
 
 /** What a failure says about the host key. For one that has changed, it says which entry of which file differs. */
-export interface HostKeyFault { readonly known?: { readonly name: string, readonly file: string } }
+export interface HostKeyFault {
+  readonly known?: { readonly name: string; readonly file: string }
+}
 
 /** @returns `USER@HOST` or `HOST`; undefined for a repository that is not on an sftp server */
 export const sftpDestination = (repository: string): string | undefined =>
   /^sftp:((?:\w[\w.-]*@)?\w[\w.-]*):/.exec(repository)?.[1]
 
 /** @returns undefined if ssh has no complaint */
-export async function askSsh (
-  destination: string, env: NodeJS.ProcessEnv, signal: AbortSignal
+export async function askSsh(
+  destination: string,
+  env: NodeJS.ProcessEnv,
+  signal: AbortSignal
 ): Promise<string | undefined> {
   const words = ['-o', 'BatchMode=yes', '-s', '--', destination, 'sftp']
-  const said = await run('ssh', words, { env, signal, timeoutMs: ASK_MS })
-    .then(() => '', ({ stderr = '' }: Partial<ProgramError>) => stderr)
+  const said = await run('ssh', words, { env, signal, timeoutMs: ASK_MS }).then(
+    () => '',
+    ({ stderr = '' }: Partial<ProgramError>) => stderr
+  )
   signal.throwIfAborted()
   return said.trim() === '' ? undefined : explainSsh(said)
 }
 
-function explainSsh (said: string): string {
+function explainSsh(said: string): string {
   if (!said.includes('Host key verification failed') || said.includes('REVOKED HOST KEY'))
     return `ssh cannot reach or log in to the backup host: ${quoteOutput(said, 240)}`
   const [, name] = /^Host key for (\S+) has changed/m.exec(said) ?? []
@@ -46,7 +52,7 @@ const KNOWN = /; (\/[\w./-]*known_hosts[\w.-]*) has another for ([\w[][\w.:[\]-]
  *
  * @returns undefined if it is about no key
  */
-export function hostKeyFault (message: string, destination: string): HostKeyFault | undefined {
+export function hostKeyFault(message: string, destination: string): HostKeyFault | undefined {
   if (!message.includes(NEW_KEY)) return message.includes(UNKNOWN_KEY) ? {} : undefined
   const [, file, name] = KNOWN.exec(message) ?? []
   if (file === undefined || name === undefined) return undefined

@@ -7,10 +7,14 @@ const UNITS_MS = new Map(
 )
 const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(\.\d{3})?)? ?(Z|UTC|[+-]\d\d:\d\d)?)?$/
 
-function ageMs (text: string): number {
+function ageMs(text: string): number {
   const [, count, word = ''] = /^(\d{1,6}) ([a-z]+?)s?$/.exec(text) ?? []
   const unitMs = UNITS_MS.get(word)
-  try { return unitMs === undefined ? parseDuration(text) : Number(count) * unitMs } catch { return Number.NaN }
+  try {
+    return unitMs === undefined ? parseDuration(text) : Number(count) * unitMs
+  } catch {
+    return Number.NaN
+  }
 }
 
 /**
@@ -19,7 +23,7 @@ function ageMs (text: string): number {
  *
  * @returns milliseconds since 1970; NaN if it is no time
  */
-export function parseMoment (text: string, now: number): number {
+export function parseMoment(text: string, now: number): number {
   if (text.endsWith(' ago')) return now - ageMs(text.slice(0, -' ago'.length))
   const [, date = '', minute, second = ':00', fraction, zone = 'Z'] = DATE_TIME.exec(text) ?? []
   // `Date.parse` takes February 31 for a day in March.

@@ -7,7 +7,7 @@ export const MONTH_PATTERN = /^\d{4}-(0[1-9]|1[0-2])$/
 
 export const monthOf = (ms: number): string => new Date(ms).toISOString().slice(0, 7)
 
-export function addMonths (month: string, count: number): string {
+export function addMonths(month: string, count: number): string {
   const date = new Date(month)
   return monthOf(date.setUTCMonth(date.getUTCMonth() + count))
 }
@@ -16,7 +16,7 @@ export const previousMonth = (now: number): string => addMonths(monthOf(now), -1
 export const oldestKeptMonth = (now: number): string => addMonths(monthOf(now), -MONTHS_KEPT)
 
 /** The months from `first` on that have ended and are still kept, in order. */
-export function pastMonths (first: string, now: number): readonly string[] {
+export function pastMonths(first: string, now: number): readonly string[] {
   const [months, oldest] = [[] as string[], oldestKeptMonth(now)]
   for (let month = previousMonth(now); month >= first && month >= oldest; month = addMonths(month, -1))
     months.unshift(month)

@@ -6,15 +6,19 @@ export const BODY_BYTES_MAX = 64 * 1024
 const HEADER_BYTES = 5
 const EMPTY: Buffer = Buffer.alloc(0)
 
-export interface Frame { readonly type: number, readonly lane: number, readonly body: Buffer }
+export interface Frame {
+  readonly type: number
+  readonly lane: number
+  readonly body: Buffer
+}
 
-function checked (bytes: number): number {
+function checked(bytes: number): number {
   if (bytes <= BODY_BYTES_MAX) return bytes
   throw new RangeError(`a frame has ${bytes} bytes, and at most ${BODY_BYTES_MAX} are allowed`)
 }
 
 /** @throws {RangeError} if the body is too long */
-export function encodeFrame (type: number, lane = 0, body = EMPTY): Buffer {
+export function encodeFrame(type: number, lane = 0, body = EMPTY): Buffer {
   const header = Buffer.of(type, lane, 0, 0, 0)
   header.writeUIntBE(checked(body.length), 2, 3)
   return Buffer.concat([header, body])
@@ -27,9 +31,9 @@ export class FrameReader {
   #filled = 0
 
   /** @returns the frames that this chunk completes @throws {RangeError} if a body is too long */
-  take (chunk: Buffer): Frame[] {
+  take(chunk: Buffer): Frame[] {
     const frames: Frame[] = []
-    for (let at = 0; ;) {
+    for (let at = 0; ; ) {
       const copied = chunk.copy(this.#part, this.#filled, at)
       at += copied
       this.#filled += copied

@@ -27,14 +27,14 @@ export class Lane extends Duplex {
   #hasEnded = false
   #wakeWriter = (): void => {}
 
-  constructor (send: Send) {
+  constructor(send: Send) {
     super()
     this.#send = send
     this.on('error', () => {}) // Nobody may be using this lane. The result of the tunnel has the same error.
   }
 
   /** @throws if the other end breaks the protocol */
-  receive ({ type, body }: Frame): void {
+  receive({ type, body }: Frame): void {
     if (type === FRAME.credit) this.#grant(CREDIT_BYTES)
     else if (type === FRAME.end) this.#enqueue(null)
     else if (type === FRAME.data) {
@@ -45,51 +45,55 @@ export class Lane extends Duplex {
   }
 
   /** The other end has done its work. What it has sent can still be read, and further writes are dropped. */
-  conclude (): void {
+  conclude(): void {
     this.#enqueue(null)
     this.#grant(Infinity)
   }
 
-  override _read (): void {
+  override _read(): void {
     this.#isWanted = true
     this.#deliver()
   }
 
-  override _write (bytes: Buffer, _: BufferEncoding, done: (error?: Error) => void): void {
+  override _write(bytes: Buffer, _: BufferEncoding, done: (error?: Error) => void): void {
     this.#sendAll(bytes).then(() => done(), done)
   }
 
-  override _final (done: () => void): void { void this.#send(FRAME.end).then(done) }
+  override _final(done: () => void): void {
+    void this.#send(FRAME.end).then(done)
+  }
 
-  override _destroy (error: Error | null, done: (error: Error | null) => void): void {
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.#wakeWriter()
     done(error)
   }
 
-  async #sendAll (bytes: Buffer): Promise<void> {
+  async #sendAll(bytes: Buffer): Promise<void> {
     for (let at = 0; at < bytes.length; at += BODY_BYTES_MAX) {
       const body = bytes.subarray(at, at + BODY_BYTES_MAX)
       while (this.#credit < costOf(body) && !this.destroyed)
-        await new Promise<void>(resolve => { this.#wakeWriter = resolve })
+        await new Promise<void>(resolve => {
+          this.#wakeWriter = resolve
+        })
       if (this.destroyed) return
       this.#credit -= costOf(body)
       await this.#send(FRAME.data, body)
     }
   }
 
-  #grant (bytes: number): void {
+  #grant(bytes: number): void {
     this.#credit += bytes
     this.#wakeWriter()
   }
 
-  #enqueue (body: Buffer | null): void {
+  #enqueue(body: Buffer | null): void {
     if (this.#hasEnded) return
     this.#hasEnded = body === null
     this.#unread.push(body)
     this.#deliver()
   }
 
-  #deliver (): void {
+  #deliver(): void {
     const body = this.#isWanted ? this.#unread.shift() : undefined
     if (body === undefined) return
     this.#isWanted = false

@@ -20,7 +20,9 @@ export const SILENCE_MS = 45_000
 const UNSENT_FRAMES_MAX = 1_024
 
 /** What an ask answers to offer a tunnel. The ticket is secret, and opens the tunnel once. */
-export interface TunnelOffer { readonly ticket: string }
+export interface TunnelOffer {
+  readonly ticket: string
+}
 
 /** The abstract Unix socket on which a role waits for a ticket. Every account can list these names, hence the hash. */
 export const socketOf = (ticket: string): string => `\0hivemind-tunnel-${hash('sha256', ticket)}`
@@ -51,7 +53,7 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
   /** Aborted when the connection has closed, for whatever reason. */
   readonly signal: AbortSignal = this.#closed.signal
 
-  constructor (connection: Duplex, peer: string) {
+  constructor(connection: Duplex, peer: string) {
     super()
     this.#connection = connection
     this.peer = peer
@@ -62,30 +64,34 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
     connection.on('data', (chunk: Buffer) => this.#read(chunk)).resume()
   }
 
-  note (value: unknown): void { void this.#send(FRAME.note, 0, jsonOf(value)) }
+  note(value: unknown): void {
+    void this.#send(FRAME.note, 0, jsonOf(value))
+  }
 
   /** For the role: send the result behind all output. The client then closes, so no relay drops what is under way. */
-  async finish (result: unknown): Promise<void> {
+  async finish(result: unknown): Promise<void> {
     await Promise.allSettled(this.#lanes.map(async lane => await finished(lane.end().resume(), { readable: false })))
     await this.#send(FRAME.result, 0, jsonOf(result))
   }
 
   /** For the role: end with an error. */
-  fail ({ message, ...details }: ErrorDetails): void {
+  fail({ message, ...details }: ErrorDetails): void {
     void this.#send(FRAME.failure, 0, jsonOf({ ...details, message: message.slice(0, 4_000) }))
   }
 
   /** Give up, unless the result has come. */
-  close (reason: Error = cut(`the tunnel to ${this.peer} was closed`)): void {
+  close(reason: Error = cut(`the tunnel to ${this.peer} was closed`)): void {
     if (this.signal.aborted) return
     this.#outcome.reject(reason)
     for (const lane of this.#lanes) lane.destroy(reason)
     this.#disconnect()
   }
 
-  #newLane (number: number): Lane { return new Lane(async (type, body) => await this.#send(type, number, body)) }
+  #newLane(number: number): Lane {
+    return new Lane(async (type, body) => await this.#send(type, number, body))
+  }
 
-  async #send (...frame: Parameters<typeof encodeFrame>): Promise<void> {
+  async #send(...frame: Parameters<typeof encodeFrame>): Promise<void> {
     if (this.signal.aborted) return
     if (++this.#unsentFrames > UNSENT_FRAMES_MAX) return this.close(cut(`${this.peer} does not read its connection`))
     const { promise, resolve } = Promise.withResolvers<unknown>()
@@ -96,7 +102,7 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
     this.signal.removeEventListener('abort', resolve)
   }
 
-  #read (chunk: Buffer): void {
+  #read(chunk: Buffer): void {
     this.#silentMs = 0
     try {
       for (const frame of this.#reader.take(chunk)) this.#receive(frame)
@@ -106,7 +112,7 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
   }
 
   /** Frames of an unknown type or lane are ignored, so that a later release can add some. */
-  #receive (frame: Frame): void {
+  #receive(frame: Frame): void {
     const value = (): unknown => JSON.parse(frame.body.toString())
     if (frame.type === FRAME.note) this.emit('note', value())
     else if (frame.type === FRAME.failure) this.close(failureIn(value()))
@@ -117,13 +123,13 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
     } else this.#lanes[frame.lane]?.receive(frame)
   }
 
-  #beat (): void {
+  #beat(): void {
     this.#silentMs += HEARTBEAT_MS
     if (this.#silentMs < SILENCE_MS) void this.#send(FRAME.heartbeat)
     else this.close(cut(`${this.peer} has been silent for ${this.#silentMs / 1_000} seconds`))
   }
 
-  #disconnect (): void {
+  #disconnect(): void {
     clearInterval(this.#heartbeat)
     this.#connection.destroy()
     this.#closed.abort()
@@ -131,7 +137,7 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
 }
 
 /** The other end is a stranger, so its error can be neither a success nor anything but text. */
-function failureIn (value: unknown): HivemindError {
+function failureIn(value: unknown): HivemindError {
   const { code, message, hint, exit, changed } = Object(value) as Partial<Record<string, unknown>>
   if (typeof code !== 'string' || !/^HIVE_\w+$/.test(code)) throw new Error('its error has no code')
   return new HivemindError({

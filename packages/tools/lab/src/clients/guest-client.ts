@@ -18,9 +18,11 @@ export class GuestClient {
   #longestMs = 0
   answered = 0
 
-  constructor (address: string) { this.#address = address }
+  constructor(address: string) {
+    this.#address = address
+  }
 
-  async run (): Promise<void> {
+  async run(): Promise<void> {
     this.#lastMs = performance.now()
     while (!this.#end.signal.aborted) {
       if (await canConnect(this.#address)) {
@@ -32,22 +34,30 @@ export class GuestClient {
     }
   }
 
-  get #silentMs (): number { return Math.max(0, performance.now() - this.#lastMs - PERIOD_MS) }
+  get #silentMs(): number {
+    return Math.max(0, performance.now() - this.#lastMs - PERIOD_MS)
+  }
 
   /** The longest pause since the last call. */
-  takeLongestMs (): number {
+  takeLongestMs(): number {
     const longestMs = Math.round(Math.max(this.#longestMs, this.#silentMs))
     this.#longestMs = 0
     return longestMs
   }
 
-  stop (): void { this.#end.abort() }
+  stop(): void {
+    this.#end.abort()
+  }
 }
 
-async function canConnect (host: string): Promise<boolean> {
+async function canConnect(host: string): Promise<boolean> {
   const socket = connect({ host, port: PORT })
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(TIMEOUT_MS) })
     return true
-  } catch { return false } finally { socket.on('error', () => {}).destroy() }
+  } catch {
+    return false
+  } finally {
+    socket.on('error', () => {}).destroy()
+  }
 }

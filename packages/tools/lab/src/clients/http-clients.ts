@@ -26,22 +26,26 @@ export class HttpClients {
   readonly #host: string
   readonly #agent = new Agent({ keepAlive: true })
   readonly #times: number[] = []
-  #recent: ReadonlyArray<{ readonly atMs: number, readonly ms: number }> = []
+  #recent: ReadonlyArray<{ readonly atMs: number; readonly ms: number }> = []
   readonly #problems: string[] = []
   #sent = 0
   #failed = 0
   #isStopped = false
 
   /** @param urls - one of each balancer @param host - name that all of them are asked for */
-  constructor (urls: readonly string[], host: string) {
+  constructor(urls: readonly string[], host: string) {
     this.#urls = urls
     this.#host = host
   }
 
-  get open (): number { return this.#sent - this.#times.length - this.#failed }
-  get sent (): number { return this.#sent }
+  get open(): number {
+    return this.#sent - this.#times.length - this.#failed
+  }
+  get sent(): number {
+    return this.#sent
+  }
 
-  get figures (): RequestFigures {
+  get figures(): RequestFigures {
     const times = this.#times.toSorted((one, other) => one - other)
     const sinceMs = performance.now() - RECENT_MS
     const recent = this.#recent
@@ -49,42 +53,53 @@ export class HttpClients {
       .map(({ ms }) => ms)
       .sort((one, other) => one - other)
     return {
-      sent: this.#sent, answered: times.length, failed: this.#failed, medianMs: quantile(times, 0.5),
-      p99Ms: quantile(times, 0.99), longestMs: quantile(times, 1), recentMs: quantile(recent, 0.5),
+      sent: this.#sent,
+      answered: times.length,
+      failed: this.#failed,
+      medianMs: quantile(times, 0.5),
+      p99Ms: quantile(times, 0.99),
+      longestMs: quantile(times, 1),
+      recentMs: quantile(recent, 0.5),
       problems: this.#problems
     }
   }
 
   /** Send a request to the next balancer. */
-  send (): void {
+  send(): void {
     const url = this.#urls[this.#sent++ % this.#urls.length] ?? ''
-    void this.ask(url).then(ms => {
-      this.#times.push(ms)
-      const atMs = performance.now()
-      this.#recent = [...this.#recent.filter(one => atMs - one.atMs < RECENT_MS), { atMs, ms }]
-    }, (error: Error) => {
-      if (this.#isStopped) return
-      this.#failed++
-      if (this.#problems.length < PROBLEMS_MAX) this.#problems.push(`${url}: ${error.message}`)
-    })
+    void this.ask(url).then(
+      ms => {
+        this.#times.push(ms)
+        const atMs = performance.now()
+        this.#recent = [...this.#recent.filter(one => atMs - one.atMs < RECENT_MS), { atMs, ms }]
+      },
+      (error: Error) => {
+        if (this.#isStopped) return
+        this.#failed++
+        if (this.#problems.length < PROBLEMS_MAX) this.#problems.push(`${url}: ${error.message}`)
+      }
+    )
   }
 
   /** @returns the milliseconds until the end of the answer @throws when the request fails */
-  async ask (url: string): Promise<number> {
+  async ask(url: string): Promise<number> {
     const startedMs = performance.now()
     return await new Promise((resolve, reject) => {
       const asked = request(url, { agent: this.#agent, headers: { host: this.#host }, timeout: TIMEOUT_MS }, answer => {
-        answer.on('error', reject).on('end', () => {
-          if (answer.statusCode === 200) resolve(performance.now() - startedMs)
-          else reject(new Error(`status ${answer.statusCode}`))
-        }).resume()
+        answer
+          .on('error', reject)
+          .on('end', () => {
+            if (answer.statusCode === 200) resolve(performance.now() - startedMs)
+            else reject(new Error(`status ${answer.statusCode}`))
+          })
+          .resume()
       })
       asked.on('error', reject).on('timeout', () => asked.destroy(new Error(`no answer in ${TIMEOUT_MS / 1_000} s`)))
       asked.end()
     })
   }
 
-  stop (): void {
+  stop(): void {
     this.#isStopped = true
     this.#agent.destroy()
   }

@@ -42,7 +42,12 @@ const FAREWELL = 'bye\n'
 /** A lookup or a connection that takes longer is refused. */
 const CONNECT_SECONDS = 20
 
-interface Session { readonly child: ChildProcess, readonly address: string, output: string, isLeaving: boolean }
+interface Session {
+  readonly child: ChildProcess
+  readonly address: string
+  output: string
+  isLeaving: boolean
+}
 
 export class SshClients {
   readonly #options: SshClientsOptions
@@ -54,7 +59,7 @@ export class SshClients {
   #count = { arrived: 0, left: 0, refused: 0, cut: 0, mostConnected: 0, mostOnOneMachine: 0, longestWaitMs: 0 }
   #isStopped = false
 
-  constructor (options: SshClientsOptions) {
+  constructor(options: SshClientsOptions) {
     this.#options = options
     this.#target = createServer(socket => {
       socket.on('error', () => {}).write(GREETING)
@@ -62,26 +67,33 @@ export class SshClients {
     })
   }
 
-  async listen (): Promise<void> { await once(this.#target.listen(0, this.#options.targetHost), 'listening') }
+  async listen(): Promise<void> {
+    await once(this.#target.listen(0, this.#options.targetHost), 'listening')
+  }
 
-  get figures (): ClientFigures {
+  get figures(): ClientFigures {
     return { ...this.#count, connected: this.#sessions.size, problems: this.#problems }
   }
 
   /** Another client comes. */
-  arrive (): void {
+  arrive(): void {
     this.#count.arrived++
     const startedMs = performance.now()
-    void this.#connect().then(() => {
-      this.#count.longestWaitMs = Math.max(this.#count.longestWaitMs, Math.round(performance.now() - startedMs))
-      this.#count.mostConnected = Math.max(this.#count.mostConnected, this.#sessions.size)
-      const counts = [...Map.groupBy(this.#sessions, ({ address }) => address).values()].map(({ length }) => length)
-      this.#count.mostOnOneMachine = Math.max(this.#count.mostOnOneMachine, ...counts)
-    }, (error: Error) => { this.#fail('refused', error.message) })
+    void this.#connect().then(
+      () => {
+        this.#count.longestWaitMs = Math.max(this.#count.longestWaitMs, Math.round(performance.now() - startedMs))
+        this.#count.mostConnected = Math.max(this.#count.mostConnected, this.#sessions.size)
+        const counts = [...Map.groupBy(this.#sessions, ({ address }) => address).values()].map(({ length }) => length)
+        this.#count.mostOnOneMachine = Math.max(this.#count.mostOnOneMachine, ...counts)
+      },
+      (error: Error) => {
+        this.#fail('refused', error.message)
+      }
+    )
   }
 
   /** The client that came first leaves. @returns false when nobody is connected */
-  leave (): boolean {
+  leave(): boolean {
     const session = [...this.#sessions].find(({ isLeaving }) => !isLeaving)
     if (session === undefined) return false
     this.#count.left++
@@ -91,18 +103,20 @@ export class SshClients {
   }
 
   /** End all clients. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true
-    await Promise.all([...this.#children].map(async child => {
-      const ended = once(child, 'close')
-      child.kill('SIGKILL')
-      await ended
-    }))
+    await Promise.all(
+      [...this.#children].map(async child => {
+        const ended = once(child, 'close')
+        child.kill('SIGKILL')
+        await ended
+      })
+    )
     this.#target.close()
   }
 
   /** Resolves when the connection works. */
-  async #connect (): Promise<void> {
+  async #connect(): Promise<void> {
     const { resolver, host } = this.#options
     const [address] = await resolver.resolve4(host)
     if (address === undefined) throw new Error(`${host} has no address`)
@@ -110,7 +124,9 @@ export class SshClients {
     const child = this.#spawnSsh(address)
     const session: Session = { child, address, output: '', isLeaving: false }
     let errors = ''
-    child.stderr?.on('data', text => { errors = `${errors}${String(text)}`.slice(-500) })
+    child.stderr?.on('data', text => {
+      errors = `${errors}${String(text)}`.slice(-500)
+    })
     child.stdin?.on('error', () => {})
     await new Promise<void>((resolve, reject) => {
       child.stdout?.on('data', text => {
@@ -131,12 +147,17 @@ export class SshClients {
     })
   }
 
-  #spawnSsh (address: string): ChildProcess {
+  #spawnSsh(address: string): ChildProcess {
     const { port, targetHost, login, keyFile, knownHostsFile } = this.#options
     const { port: target } = this.#target.address() as { readonly port: number }
     const options = [
-      'BatchMode=yes', 'IdentitiesOnly=yes', `ConnectTimeout=${CONNECT_SECONDS}`, 'StrictHostKeyChecking=yes',
-      `UserKnownHostsFile="${knownHostsFile}"`, 'GlobalKnownHostsFile=none', 'LogLevel=ERROR'
+      'BatchMode=yes',
+      'IdentitiesOnly=yes',
+      `ConnectTimeout=${CONNECT_SECONDS}`,
+      'StrictHostKeyChecking=yes',
+      `UserKnownHostsFile="${knownHostsFile}"`,
+      'GlobalKnownHostsFile=none',
+      'LogLevel=ERROR'
     ]
     const words = ['-F', 'none', '-i', keyFile, '-p', String(port), ...options.flatMap(one => ['-o', one])]
     const child = spawn('ssh', [...words, '-W', `${targetHost}:${target}`, `${login}@${address}`], {
@@ -147,7 +168,7 @@ export class SshClients {
     return child
   }
 
-  #fail (how: 'refused' | 'cut', message: string): void {
+  #fail(how: 'refused' | 'cut', message: string): void {
     if (this.#isStopped) return
     this.#count[how]++
     if (this.#problems.length < PROBLEMS_MAX) this.#problems.push(`${how}: ${message}`)

@@ -12,14 +12,14 @@ const OPEN_PORT = `const server = require('node:net').createServer()
 server.listen(0, '127.0.0.1', () => process.send('', server, () => process.exit()))`
 
 /** Open the console and print its link. @returns that line, for screens that are redrawn; empty for JSON output */
-export async function openLabConsole (context: Context, dataDir: string): Promise<string> {
+export async function openLabConsole(context: Context, dataDir: string): Promise<string> {
   if (context.output.form !== 'table') return ''
   const line = await open(context, dataDir)
   context.progress.print(line)
   return line
 }
 
-async function open ({ closing }: Context, dataDir: string): Promise<string> {
+async function open({ closing }: Context, dataDir: string): Promise<string> {
   const listen = isOwnNetwork(networkInterfaces()) ? await listenOutside() : 0
   if (listen === null) return `Console, in another terminal: hivemind ui --data-dir ${shellWord(dataDir)}`
   const { ConsoleProxy } = await import('@hivemind/command/console')
@@ -29,7 +29,7 @@ async function open ({ closing }: Context, dataDir: string): Promise<string> {
 }
 
 /** No browser reaches the network of a demo, so the port is opened in that of the shell. @returns null if that fails */
-function listenOutside (): Promise<Server | null> {
+function listenOutside(): Promise<Server | null> {
   const words = [`--net=/proc/${process.ppid}/ns/net`, process.execPath, '--eval', OPEN_PORT]
   const child = spawn('nsenter', words, { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] })
   return new Promise(resolve => {

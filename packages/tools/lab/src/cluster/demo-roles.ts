@@ -14,20 +14,20 @@ import { TILL_ROLE } from './till-role.ts'
 const codeFileOf = ({ dataDir }: LabAgent): string => join(dataDir, 'till.ts')
 
 /** The agents without which the lab goes on. Commands use the first agent, so it is never among them. */
-function expendableAgents ({ agents }: Lab): readonly LabAgent[] {
+function expendableAgents({ agents }: Lab): readonly LabAgent[] {
   const hasSpareVoter = agents.filter(({ part }) => part === 'voter').length >= 3
   return agents.slice(1).filter(({ part }) => part === 'member' || hasSpareVoter)
 }
 
 const rolesOf = async (context: Context, lab: Lab): Promise<readonly Role[]> =>
-  await askFirstAgent(context, lab, async client => (await client.call('role-list')).items) ?? []
+  (await askFirstAgent(context, lab, async client => (await client.call('role-list')).items)) ?? []
 
 /** A lab that continues keeps the roles that it has, with their settings. */
-export async function enableDemoRoles (context: Context, lab: Lab): Promise<void> {
+export async function enableDemoRoles(context: Context, lab: Lab): Promise<void> {
   const [first] = lab.agents
   if (first === undefined) return
   const onFirst = ['--data-dir', first.dataDir]
-  const enabled = await runCommand(context, ['role', 'list', ...onFirst]) as readonly Role[]
+  const enabled = (await runCommand(context, ['role', 'list', ...onFirst])) as readonly Role[]
   const lacks = (role: string): boolean => !enabled.some(({ name }) => name === role)
   const enable = (...words: string[]): Promise<unknown> => runCommand(context, ['role', 'enable', ...words, ...onFirst])
   if (lacks('host')) await enable('host')
@@ -39,12 +39,16 @@ export async function enableDemoRoles (context: Context, lab: Lab): Promise<void
     writeFileSync(codeFileOf(first), TILL_ROLE, { mode: 0o600 })
     const candidates = expendableAgents(lab).map(({ name }) => name)
     // Whoever can change this file can change the whole data directory, so a check of its folders would add nothing.
-    await enable(codeFileOf(first), '--ignore-permissions', ...candidates.length > 1 ? ['--on', candidates.join()] : [])
+    await enable(
+      codeFileOf(first),
+      '--ignore-permissions',
+      ...(candidates.length > 1 ? ['--on', candidates.join()] : [])
+    )
   }
 }
 
 /** What runs in the lab now, and what to try with it. */
-export async function demoText (context: Context, lab: Lab): Promise<string> {
+export async function demoText(context: Context, lab: Lab): Promise<string> {
   const [first] = lab.agents
   if (first === undefined) return ''
   const { env } = context.io
@@ -67,10 +71,16 @@ export async function demoText (context: Context, lab: Lab): Promise<string> {
 }
 
 const holdersText = ({ name, holding }: Role): string =>
-  `${name} on ${holding.filter(({ reachable }) => reachable).map(one => one.name).sort().join(', ') || 'no node'}`
+  `${name} on ${
+    holding
+      .filter(({ reachable }) => reachable)
+      .map(one => one.name)
+      .sort()
+      .join(', ') || 'no node'
+  }`
 
 /** A second crash could cost the quorum, so a stopped agent is started first. */
-function crashSuggestion (lab: Lab, holder: string | undefined, program: string): readonly Suggestion[] {
+function crashSuggestion(lab: Lab, holder: string | undefined, program: string): readonly Suggestion[] {
   const stopped = lab.agents.find(({ dataDir }) => runningPid(dataDir) === null)
   if (stopped !== undefined)
     return [[`${program} agent start --data-dir ${shellWord(stopped.dataDir)}`, `start ${stopped.name} again`]]

@@ -22,7 +22,7 @@ export interface Lab {
 
 export const labDirOf = (dir: string | undefined, env: Environment): string => resolve(dir ?? defaultLabDir(env))
 
-export function readLab (dir: string): Lab | null {
+export function readLab(dir: string): Lab | null {
   try {
     const lab = JSON.parse(readFileSync(join(dir, 'lab.json'), 'utf8')) as Partial<Lab>
     return Array.isArray(lab.agents)
@@ -34,33 +34,38 @@ export function readLab (dir: string): Lab | null {
 }
 
 /** @throws {HivemindError} HIVE_CLI_NO_LAB */
-export function requireLab (dir: string): Lab {
+export function requireLab(dir: string): Lab {
   const lab = readLab(dir)
   if (lab === null) throw new HivemindError(errorOf('HIVE_CLI_NO_LAB', `there is no lab in ${dir}`))
   return lab
 }
 
-export function writeLab (dir: string, lab: Lab): void {
+export function writeLab(dir: string, lab: Lab): void {
   mkdirSync(dir, { recursive: true, mode: 0o700 })
   replaceFileSync(join(dir, 'lab.json'), `${JSON.stringify(lab, null, 2)}\n`)
 }
 
 /** Delete the data of a lab, but no other files in its directory. */
-export function deleteLab (dir: string, lab: Lab): void {
+export function deleteLab(dir: string, lab: Lab): void {
   for (const { name } of lab.agents)
     if (/^[a-z0-9-]+$/.test(name)) rmSync(join(dir, name), { recursive: true, force: true })
   rmSync(join(dir, 'lab.json'), { force: true })
 }
 
 /** The running agents of a lab. */
-export const runningOf = (lab: Lab): RunningAgent[] => lab.agents.flatMap(({ dataDir }) => {
-  const pid = runningPid(dataDir)
-  return pid === null ? [] : [{ dataDir, pid }]
-})
+export const runningOf = (lab: Lab): RunningAgent[] =>
+  lab.agents.flatMap(({ dataDir }) => {
+    const pid = runningPid(dataDir)
+    return pid === null ? [] : [{ dataDir, pid }]
+  })
 
 /** Agents named a, b, c and so on, voters first. */
-export function planLab (
-  dir: string, voters: number, members: number, ports: readonly number[], host = '127.0.0.1'
+export function planLab(
+  dir: string,
+  voters: number,
+  members: number,
+  ports: readonly number[],
+  host = '127.0.0.1'
 ): LabAgent[] {
   return Array.from({ length: voters + members }, (_, at) => {
     const name = at < 26 ? String.fromCharCode(97 + at) : `n${at}`
@@ -69,11 +74,25 @@ export function planLab (
 }
 
 /** Consecutive ports from `base`, or free ones when it is 0. */
-export async function choosePorts (base: number, count: number): Promise<number[]> {
+export async function choosePorts(base: number, count: number): Promise<number[]> {
   if (base !== 0) return Array.from({ length: count }, (_, at) => base + at)
   const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map(server => new Promise(listening => { server.once('listening', listening) })))
+  await Promise.all(
+    servers.map(
+      server =>
+        new Promise(listening => {
+          server.once('listening', listening)
+        })
+    )
+  )
   const ports = servers.map(server => (server.address() as { port: number }).port)
-  await Promise.all(servers.map(server => new Promise(closed => { server.close(closed) })))
+  await Promise.all(
+    servers.map(
+      server =>
+        new Promise(closed => {
+          server.close(closed)
+        })
+    )
+  )
   return ports
 }

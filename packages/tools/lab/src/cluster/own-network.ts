@@ -7,7 +7,7 @@ import { usageError } from '@hivemind/command'
 import { runSync } from '@hivemind/system'
 
 export const ISOLATIONS = ['auto', 'namespaces', 'processes'] as const
-export type IsolationOption = typeof ISOLATIONS[number]
+export type IsolationOption = (typeof ISOLATIONS)[number]
 
 export interface DemoNetwork {
   readonly isolation: 'namespaces' | 'processes'
@@ -22,14 +22,20 @@ const VOTERS = '198.19.255.1'
 const NAMESPACES = ['--net', '--mount', '--uts', '--propagation', 'slave']
 const SET_UP = 'ip link set lo up && ip address add "$0/32" dev lo && exec "$@"'
 
-const commandIn = (namespaces: readonly string[], command: readonly string[]): readonly string[] =>
-  [...namespaces, 'sh', '-c', SET_UP, VOTERS, ...command]
+const commandIn = (namespaces: readonly string[], command: readonly string[]): readonly string[] => [
+  ...namespaces,
+  'sh',
+  '-c',
+  SET_UP,
+  VOTERS,
+  ...command
+]
 
 /**
  * The network in which the demo runs. If it can have one of its own, this program starts again in it, as the same
  * process, and the call does not return.
  */
-export function enterNetwork (option: IsolationOption, env: NodeJS.ProcessEnv): DemoNetwork {
+export function enterNetwork(option: IsolationOption, env: NodeJS.ProcessEnv): DemoNetwork {
   const processes = { isolation: 'processes', host: '127.0.0.1', problem: '' } as const
   if (option === 'processes') return processes
   if (isOwnNetwork(networkInterfaces())) return { isolation: 'namespaces', host: VOTERS, problem: '' }
@@ -47,15 +53,17 @@ export function enterNetwork (option: IsolationOption, env: NodeJS.ProcessEnv): 
 export const isOwnNetwork = (interfaces: NodeJS.Dict<ReadonlyArray<{ readonly address: string }>>): boolean =>
   Object.keys(interfaces).join() === 'lo' && interfaces['lo']?.some(({ address }) => address === VOTERS) === true
 
-function problemWith (env: NodeJS.ProcessEnv): string | null {
+function problemWith(env: NodeJS.ProcessEnv): string | null {
   if (process.getuid?.() !== 0) return 'that needs root'
   try {
     runSync('/usr/bin/unshare', commandIn(NAMESPACES, ['true']), { env })
     return null
-  } catch (error) { return (error as Error).message }
+  } catch (error) {
+    return (error as Error).message
+  }
 }
 
-export function networkText ({ isolation, problem }: DemoNetwork): string {
+export function networkText({ isolation, problem }: DemoNetwork): string {
   if (isolation === 'namespaces') return 'Machines have a network, an /etc and a host name of their own.'
   return `Machines are processes, without namespaces of their own${problem === '' ? '' : `: ${problem}`}.`
 }

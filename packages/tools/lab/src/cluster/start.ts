@@ -8,7 +8,7 @@ import { type Lab, type LabAgent, writeLab } from './lab-file.ts'
 const TIMEOUT = '1m'
 
 /** Start a new lab: first one agent, then all others at once. */
-export async function startLab (context: Context, dir: string, agents: readonly LabAgent[]): Promise<Lab> {
+export async function startLab(context: Context, dir: string, agents: readonly LabAgent[]): Promise<Lab> {
   const lab: Lab = { whole: false, startedAt: new Date().toISOString(), agents }
   writeLab(dir, lab)
   const [founder, ...others] = agents
@@ -39,12 +39,18 @@ export async function startLab (context: Context, dir: string, agents: readonly 
   return whole
 }
 
-const voterOption = (part: LabAgent['part']): string[] => part === 'voter' ? ['--voter'] : []
-const agentOptions = (agent: LabAgent): string[] =>
-  ['--name', agent.name, '--data-dir', agent.dataDir, '--listen', agent.listen]
+const voterOption = (part: LabAgent['part']): string[] => (part === 'voter' ? ['--voter'] : [])
+const agentOptions = (agent: LabAgent): string[] => [
+  '--name',
+  agent.name,
+  '--data-dir',
+  agent.dataDir,
+  '--listen',
+  agent.listen
+]
 
 /** Restart a stopped lab. */
-export async function restartLab (context: Context, lab: Lab): Promise<void> {
+export async function restartLab(context: Context, lab: Lab): Promise<void> {
   await Promise.all(lab.agents.map(({ dataDir }) => runCommand(context, ['agent', 'start', '--data-dir', dataDir])))
 }
 
@@ -54,11 +60,13 @@ export async function restartLab (context: Context, lab: Lab): Promise<void> {
  * @param exits - with which it may have an output
  * @throws {HivemindError} the error of the command
  */
-export async function runCommand (
-  context: Context, words: readonly string[], exits: readonly ExitCode[] = [EXIT.ok]
+export async function runCommand(
+  context: Context,
+  words: readonly string[],
+  exits: readonly ExitCode[] = [EXIT.ok]
 ): Promise<unknown> {
   const { progress, io } = context
-  const shown = words.map((word, at) => words[at - 1] === '--token' ? '...' : word).join(' ')
+  const shown = words.map((word, at) => (words[at - 1] === '--token' ? '...' : word)).join(' ')
   progress.print(paint(progress.style, 'dim', `$ hivemind ${shown}`))
   let out = ''
   let errors = ''
@@ -80,7 +88,7 @@ export async function runCommand (
   }
   const exit = await context.program.run([...words, '--timeout', TIMEOUT, '-o', 'json'], inner)
   if (exits.includes(exit) && out !== '') {
-    const { item, items } = JSON.parse(out) as { item?: unknown, items?: unknown }
+    const { item, items } = JSON.parse(out) as { item?: unknown; items?: unknown }
     return item ?? items
   }
   throw new HivemindError(
@@ -90,8 +98,11 @@ export async function runCommand (
 }
 
 /** The JSON error in the output of a command. */
-function errorIn (text: string): ErrorDetails | null {
-  const line = text.trimEnd().split('\n').findLast(each => each.startsWith('{'))
+function errorIn(text: string): ErrorDetails | null {
+  const line = text
+    .trimEnd()
+    .split('\n')
+    .findLast(each => each.startsWith('{'))
   if (line === undefined) return null
   const { error } = JSON.parse(line) as { error: ErrorDetails }
   return { ...error, status: 500 }

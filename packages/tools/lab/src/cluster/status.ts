@@ -10,25 +10,31 @@ import type { Lab } from './lab-file.ts'
 const DEADLINE_MS = 2_000
 
 /** The agents of a lab, and the status of its cluster. */
-export async function showLab (context: Context, dir: string, lab: Lab): Promise<{ shown: Result, exit: ExitCode }> {
+export async function showLab(context: Context, dir: string, lab: Lab): Promise<{ shown: Result; exit: ExitCode }> {
   const agents = lab.agents.map(agent => ({ ...agent, pid: runningPid(agent.dataDir) }))
   const status = await askFirstAgent(context, lab, client => readStatus({ client: async () => client }))
   const text = (style: Style): string =>
     [
-      renderTable({
-        columns: [
-          { title: 'AGENT' }, { title: 'MEMBERSHIP' }, { title: 'PROCESS' }, { title: 'ADDRESS' },
-          { title: 'DATA DIRECTORY' }
-        ],
-        rows: agents.map(({ name, part, pid, listen, dataDir }) => [
-          name,
-          part,
-          pid === null ? { text: 'stopped', paint: 'red' } : { text: `pid ${pid}`, paint: 'green' },
-          listen,
-          dataDir
-        ]),
-        empty: 'no agents'
-      }, style),
+      renderTable(
+        {
+          columns: [
+            { title: 'AGENT' },
+            { title: 'MEMBERSHIP' },
+            { title: 'PROCESS' },
+            { title: 'ADDRESS' },
+            { title: 'DATA DIRECTORY' }
+          ],
+          rows: agents.map(({ name, part, pid, listen, dataDir }) => [
+            name,
+            part,
+            pid === null ? { text: 'stopped', paint: 'red' } : { text: `pid ${pid}`, paint: 'green' },
+            listen,
+            dataDir
+          ]),
+          empty: 'no agents'
+        },
+        style
+      ),
       '',
       status === null ? 'no agent answers' : status.shown.text(style)
     ].join('\n')
@@ -41,8 +47,10 @@ export async function showLab (context: Context, dir: string, lab: Lab): Promise
 }
 
 /** @returns the answer of the first agent that gives one, or null */
-export async function askFirstAgent<Answer> (
-  context: Context, lab: Lab, ask: (client: Client) => Promise<Answer>
+export async function askFirstAgent<Answer>(
+  context: Context,
+  lab: Lab,
+  ask: (client: Client) => Promise<Answer>
 ): Promise<Answer | null> {
   for (const { dataDir } of lab.agents) {
     if (runningPid(dataDir) === null) continue
@@ -65,7 +73,7 @@ export const programIn = (env: NodeJS.ProcessEnv): string =>
 export type Suggestion = readonly [command: string, about: string]
 
 /** Commands to try next, ready to paste. */
-export function nextCommands (dir: string, lab: Lab, env: NodeJS.ProcessEnv): string {
+export function nextCommands(dir: string, lab: Lab, env: NodeJS.ProcessEnv): string {
   const program = programIn(env)
   const dataDirs = lab.agents.map(({ dataDir }) => shellWord(dataDir))
   const [first, second = first, last = second] = [dataDirs[0], dataDirs[1], dataDirs.at(-1)]
@@ -84,7 +92,7 @@ export function nextCommands (dir: string, lab: Lab, env: NodeJS.ProcessEnv): st
   ])
 }
 
-export function suggestionsText (rows: readonly Suggestion[]): string {
+export function suggestionsText(rows: readonly Suggestion[]): string {
   const width = Math.max(...rows.map(([command]) => command.length)) + 2
   const lines = rows.map(([command, about]) => `  ${command.padEnd(width)}# ${about}`)
   return ['Try this in another terminal:', ...lines].join('\n')

@@ -14,8 +14,12 @@ import { NGINX_PROGRAMS, type Program, requirePrograms } from '../harness/progra
 import { BUSYBOX, composeFileOf, HOST, IMAGE, writeImage, writeVersion } from './shop.ts'
 
 const PROGRAMS: readonly Program[] = [
-  ...NGINX_PROGRAMS, ['/usr/sbin/runc', 'runc'], ['/usr/bin/conmon', 'conmon'], ['/usr/sbin/nft', 'nftables'],
-  ['/usr/sbin/dnsmasq', 'dnsmasq-base'], [BUSYBOX, 'busybox-static']
+  ...NGINX_PROGRAMS,
+  ['/usr/sbin/runc', 'runc'],
+  ['/usr/bin/conmon', 'conmon'],
+  ['/usr/sbin/nft', 'nftables'],
+  ['/usr/sbin/dnsmasq', 'dnsmasq-base'],
+  [BUSYBOX, 'busybox-static']
 ]
 const REQUESTS_PER_SECOND = 40
 /** How long a version serves before the next one comes. The deployer needs these requests for its comparison. */
@@ -23,7 +27,7 @@ const BETWEEN_MS = 3_000
 const POLL_MS = 50
 const WAIT = '5m'
 
-export async function runAppDemo (context: Context, { for: endMs = Infinity, dir }: DemoOptions): Promise<ExitCode> {
+export async function runAppDemo(context: Context, { for: endMs = Infinity, dir }: DemoOptions): Promise<ExitCode> {
   requirePrograms(PROGRAMS)
   const { isolation, host, problem } = enterNetwork('auto', context.io.env)
   if (isolation !== 'namespaces') throw usageError(`nodes need networks of their own: ${problem}`, 'Run it as root.')
@@ -42,15 +46,18 @@ class AppDemo {
   readonly #clients: HttpClients
   readonly #rollouts: Rollout[] = []
 
-  constructor (context: Context, dataDir: string, project: string, url: string) {
+  constructor(context: Context, dataDir: string, project: string, url: string) {
     this.#context = context
     this.#dataDir = dataDir
     this.#project = project
     this.#clients = new HttpClients([url], HOST)
   }
 
-  async run (endMs: number): Promise<ExitCode> {
-    const { io: { stop }, progress } = this.#context
+  async run(endMs: number): Promise<ExitCode> {
+    const {
+      io: { stop },
+      progress
+    } = this.#context
     await this.#prepare()
     if ((await this.#deploy('version 1: tea costs 4.50')).outcome !== 'serving') return await this.#finish()
     const load = setInterval(() => this.#clients.send(), 1_000 / REQUESTS_PER_SECOND)
@@ -72,15 +79,18 @@ class AppDemo {
     }
   }
 
-  async #prepare (): Promise<void> {
+  async #prepare(): Promise<void> {
     const layout = await writeImage(this.#project)
     await runCommand(this.#context, ['image', 'import', IMAGE, layout, '--data-dir', this.#dataDir])
     await awaitHosts(this.#context, this.#dataDir)
   }
 
   /** @param page - null for the broken version */
-  async #deploy (page: string | null, options: readonly string[] = []): Promise<Rollout> {
-    const { io: { stop }, progress } = this.#context
+  async #deploy(page: string | null, options: readonly string[] = []): Promise<Rollout> {
+    const {
+      io: { stop },
+      progress
+    } = this.#context
     throwIfInterrupted(stop, 'Everything is being stopped.')
     writeVersion(this.#project, page)
     progress.step(
@@ -105,7 +115,7 @@ class AppDemo {
     return rollout
   }
 
-  async #finish (): Promise<ExitCode> {
+  async #finish(): Promise<ExitCode> {
     const client = await dial(socketAddr(this.#dataDir), this.#context.globals.timeout)
     const why = await explainCreated(client).finally(() => client.close())
     const { recentMs: _recent, ...requests } = this.#clients.figures
@@ -121,14 +131,17 @@ class AppDemo {
     const stoppedByShadow = outcomes[3] === 'shadowed' && this.#rollouts[3]?.verdict === 'different'
     this.#context.progress.clear()
     this.#context.output.show({
-      kind: 'AppDemo', item: { requests, releases, rolledBack, stoppedByShadow, why },
-      text: style => [
-        ...lastExplained(why, style),
-        '', `releases: ${outcomes.join(', ')}`,
-        `requests: ${sent}, ${paint(style, failed > 0 ? 'red' : 'green', `${failed} failed`)}; ` +
-          `median ${formatDuration(medianMs)}, longest ${formatDuration(longestMs)}`,
-        ...problems
-      ].join('\n')
+      kind: 'AppDemo',
+      item: { requests, releases, rolledBack, stoppedByShadow, why },
+      text: style =>
+        [
+          ...lastExplained(why, style),
+          '',
+          `releases: ${outcomes.join(', ')}`,
+          `requests: ${sent}, ${paint(style, failed > 0 ? 'red' : 'green', `${failed} failed`)}; ` +
+            `median ${formatDuration(medianMs)}, longest ${formatDuration(longestMs)}`,
+          ...problems
+        ].join('\n')
     })
     return rolledBack && stoppedByShadow && failed === 0 ? EXIT.ok : EXIT.failure
   }

@@ -29,9 +29,10 @@ const between = (from: number, to: number, share: number): number =>
   Math.min(1, Math.max(0, (share - from) / (to - from)))
 
 /** How many clients have come and gone, since the first wave began. */
-export function clientsAt (
-  { clients, waveMs }: DemoPlan, ms: number
-): { readonly arrived: number, readonly left: number } {
+export function clientsAt(
+  { clients, waveMs }: DemoPlan,
+  ms: number
+): { readonly arrived: number; readonly left: number } {
   const before = Math.floor(ms / waveMs) * clients
   const share = (ms % waveMs) / waveMs
   return {
@@ -41,7 +42,7 @@ export function clientsAt (
 }
 
 /** The definition of the pool. It keeps enough connections free for the clients that arrive while a machine starts. */
-export function poolFor ({ clients, capacity, waveMs, spares = 0, hasFaults = false }: DemoPlan): LocalPool {
+export function poolFor({ clients, capacity, waveMs, spares = 0, hasFaults = false }: DemoPlan): LocalPool {
   const perMs = clients / (waveMs * ARRIVED)
   const readyMs = MACHINE_READY_MS + (hasFaults ? FAULTS_MS : 0)
   const free = Math.min(clients, Math.max(Math.ceil(capacity / 2), Math.ceil(perMs * readyMs)))

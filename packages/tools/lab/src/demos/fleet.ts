@@ -34,7 +34,7 @@ interface FleetOptions extends DemoOptions {
   readonly isolation: string
 }
 
-export async function runFleetDemo (context: Context, options: FleetOptions): Promise<ExitCode> {
+export async function runFleetDemo(context: Context, options: FleetOptions): Promise<ExitCode> {
   const { clients, capacity, voters, spares, faults: hasFaults, for: endMs } = options
   const plan = { clients, capacity, spares, hasFaults, waveMs: endMs ?? WAVE_MS }
   if (clients > CLIENTS_MAX) throw usageError(`--clients must be 1 to ${CLIENTS_MAX}; found ${clients}`)
@@ -44,20 +44,27 @@ export async function runFleetDemo (context: Context, options: FleetOptions): Pr
   requirePrograms(PROGRAMS)
   const network = enterNetwork(options.isolation as IsolationOption, context.io.env) // One of the choices.
   context.progress.print(networkText(network))
-  return await inDemoDirectory(context, 'fleet', options.dir, async dir =>
-    await showFleet(context, await startDemoCluster(context, dir, voters, plan, network), plan, endMs ?? Infinity))
+  return await inDemoDirectory(
+    context,
+    'fleet',
+    options.dir,
+    async dir =>
+      await showFleet(context, await startDemoCluster(context, dir, voters, plan, network), plan, endMs ?? Infinity)
+  )
 }
 
-async function showFleet (context: Context, cluster: DemoCluster, plan: DemoPlan, endMs: number): Promise<ExitCode> {
+async function showFleet(context: Context, cluster: DemoCluster, plan: DemoPlan, endMs: number): Promise<ExitCode> {
   const resolver = new Resolver({ timeout: 2_000, tries: 3 })
   resolver.setServers(cluster.dnsServers)
   const clients = new SshClients({ ...cluster.ssh, resolver })
   await clients.listen()
   const wanted = Math.ceil(Number(poolFor(plan)['freeLow']) / plan.capacity)
   return await runDemo(context, cluster.dataDir, endMs, {
-    kind: 'FleetDemo', load: 'CONNECTIONS', wanted,
+    kind: 'FleetDemo',
+    load: 'CONNECTIONS',
+    wanted,
     isReady: async () => (await resolver.resolve4(cluster.ssh.host).catch(() => [])).length >= wanted,
-    move (ms) {
+    move(ms) {
       const { arrived, left } = clientsAt(plan, ms)
       while (clients.figures.arrived < arrived) clients.arrive()
       while (clients.figures.left < left && clients.leave());
@@ -68,24 +75,31 @@ async function showFleet (context: Context, cluster: DemoCluster, plan: DemoPlan
   })
 }
 
-function showFigures (
-  context: Context, { seconds, machines, why }: DemoFigures, { figures }: SshClients, { isolation }: DemoCluster,
+function showFigures(
+  context: Context,
+  { seconds, machines, why }: DemoFigures,
+  { figures }: SshClients,
+  { isolation }: DemoCluster,
   orphans: number | null
 ): ExitCode {
   const { created, deleted, most } = machines
   const load = `at most ${most} at a time, with up to ${figures.mostOnOneMachine} connections; ${orphans ?? 'unknown'} orphans`
   context.output.show({
-    kind: 'FleetDemo', item: { seconds, clients: figures, machines: { ...machines, isolation, orphans }, why },
-    text: style => [
-      ...lastExplained(why, style),
-      '', clientsText(figures, style), `machines: ${created} created, ${deleted} deleted, ${load}`,
-      ...figures.problems
-    ].join('\n')
+    kind: 'FleetDemo',
+    item: { seconds, clients: figures, machines: { ...machines, isolation, orphans }, why },
+    text: style =>
+      [
+        ...lastExplained(why, style),
+        '',
+        clientsText(figures, style),
+        `machines: ${created} created, ${deleted} deleted, ${load}`,
+        ...figures.problems
+      ].join('\n')
   })
   return figures.refused + figures.cut === 0 && (orphans ?? 0) === 0 ? EXIT.ok : EXIT.failure
 }
 
-function clientsText ({ arrived, connected, refused, cut, longestWaitMs }: ClientFigures, style: Style): string {
+function clientsText({ arrived, connected, refused, cut, longestWaitMs }: ClientFigures, style: Style): string {
   const bad = paint(style, refused + cut > 0 ? 'red' : 'green', `${refused} refused, ${cut} cut`)
   return `ssh clients: ${arrived} came, ${connected} connected, ${bad}; longest wait ${formatDuration(longestWaitMs)}`
 }
@@ -96,7 +110,8 @@ const LOGIN = 'ada'
 const FAULTS = { soldOut: ['process'], failEvery: 3 }
 /** What the demo needs besides hivemind, and the Debian packages with them. */
 const PROGRAMS: readonly Program[] = [
-  ['/usr/sbin/sshd', 'openssh-server'], ['/usr/bin/ssh', 'openssh-client']
+  ['/usr/sbin/sshd', 'openssh-server'],
+  ['/usr/bin/ssh', 'openssh-client']
 ]
 
 interface DemoCluster {
@@ -108,8 +123,12 @@ interface DemoCluster {
 }
 
 /** Start the voters, and enable everything with the commands that a user would type. */
-async function startDemoCluster (
-  context: Context, dir: string, voters: number, plan: DemoPlan, { isolation, host }: DemoNetwork
+async function startDemoCluster(
+  context: Context,
+  dir: string,
+  voters: number,
+  plan: DemoPlan,
+  { isolation, host }: DemoNetwork
 ): Promise<DemoCluster> {
   const [sshPort = 0, ...ports] = await choosePorts(0, 1 + 2 * voters)
   const agents = planLab(dir, voters, 0, ports, host)
@@ -128,30 +147,43 @@ async function startDemoCluster (
   await enable('dns', ['--on', names.join()], { listen: dns })
   await run('secret', 'set', HOST_KEY_SECRET, '--file', keys.host, '--roles', 'ssh-proxy')
   await enable('ssh-proxy', ['-l', `pool=${POOL}`], {
-    port: sshPort, address: 'node', capacity: plan.capacity, hysteresis: 1, targets: [`${host}:*`], accounts,
-    sessionsPerUser: plan.clients, sessionsPerSource: plan.clients, pendingPerSource: 100 // All clients are one user.
+    port: sshPort,
+    address: 'node',
+    capacity: plan.capacity,
+    hysteresis: 1,
+    targets: [`${host}:*`],
+    accounts,
+    sessionsPerUser: plan.clients,
+    sessionsPerSource: plan.clients,
+    pendingPerSource: 100 // All clients are one user.
   })
   const user: InputOf<typeof USER> = { keys: [readFileSync(`${keys.user}.pub`, 'utf8').trim()] }
   await run('resource', 'create', USER.name, LOGIN, '-d', JSON.stringify(user))
-  await enable('fleet', ['--on', names.join()], { providers: { local: { ...machines, ...plan.hasFaults && FAULTS } } })
+  await enable('fleet', ['--on', names.join()], {
+    providers: { local: { ...machines, ...(plan.hasFaults && FAULTS) } }
+  })
   await run('pool', 'add', POOL, ...poolOptions(poolFor(plan)))
   const { uid, username } = userInfo()
   return {
-    dataDir, isolation, dnsServers: Object.values(dns),
+    dataDir,
+    isolation,
+    dnsServers: Object.values(dns),
     ssh: {
-      host: 'ssh-proxy.service.hive.internal', port: sshPort, targetHost: host,
+      host: 'ssh-proxy.service.hive.internal',
+      port: sshPort,
+      targetHost: host,
       login: accounts === 'system' ? LOGIN : uid === 0 ? 'nobody' : username,
-      keyFile: keys.user, knownHostsFile: keys.knownHosts
+      keyFile: keys.user,
+      knownHostsFile: keys.knownHosts
     }
   }
 }
 
 /** A key for the clients, and one host key for all machines, which the clients know. */
-function createKeys (dir: string): { readonly user: string, readonly host: string, readonly knownHosts: string } {
+function createKeys(dir: string): { readonly user: string; readonly host: string; readonly knownHosts: string } {
   mkdirSync(dir, { mode: 0o700 })
   const [user, host, knownHosts] = [join(dir, 'user'), join(dir, 'host'), join(dir, 'known_hosts')]
-  for (const path of [user, host])
-    runSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'lab', '-f', path])
+  for (const path of [user, host]) runSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'lab', '-f', path])
   writeFileSync(knownHosts, `* ${readFileSync(`${host}.pub`, 'utf8')}`)
   return { user, host, knownHosts }
 }

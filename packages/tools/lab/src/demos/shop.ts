@@ -25,7 +25,7 @@ services:
 export const composeFileOf = (project: string): string => join(project, 'compose.yaml')
 
 /** @param page - null for a version that has lost its page, and so fails its test */
-export function writeVersion (project: string, page: string | null): void {
+export function writeVersion(project: string, page: string | null): void {
   mkdirSync(join(project, 'site'), { recursive: true })
   writeFileSync(composeFileOf(project), COMPOSE)
   writeFileSync(join(project, 'site', 'start.sh'), 'test -f /site/index.html || echo "/site/index.html is missing"\n')
@@ -34,11 +34,11 @@ export function writeVersion (project: string, page: string | null): void {
 }
 
 /** Write the image as an OCI layout. */
-export async function writeImage (project: string): Promise<string> {
+export async function writeImage(project: string): Promise<string> {
   const [root, layout] = [join(project, 'root'), join(project, 'image')]
   // A static program has no libraries, and ldd fails.
   const { stdout } = await run('ldd', [BUSYBOX]).catch(() => ({ stdout: '' }))
-  for (const path of [BUSYBOX, ...stdout.match(/(?<=\s)\/\S+/g) ?? []]) {
+  for (const path of [BUSYBOX, ...(stdout.match(/(?<=\s)\/\S+/g) ?? [])]) {
     mkdirSync(dirname(join(root, path)), { recursive: true })
     copyFileSync(path, join(root, path))
   }

@@ -18,7 +18,7 @@ const MOVE_EVERY_MS = 30_000
 /** An emulated guest takes a while. */
 const BOOT_MS = 300_000
 
-export async function runVmDemo (context: Context, { for: endMs = Infinity, dir }: DemoOptions): Promise<ExitCode> {
+export async function runVmDemo(context: Context, { for: endMs = Infinity, dir }: DemoOptions): Promise<ExitCode> {
   requirePrograms(PROGRAMS)
   const { isolation, host, problem } = enterNetwork('auto', context.io.env)
   if (isolation !== 'namespaces') throw usageError(`nodes need networks of their own: ${problem}`, 'Run it as root.')
@@ -28,7 +28,9 @@ export async function runVmDemo (context: Context, { for: endMs = Infinity, dir 
     const client = await dial(socketAddr(dataDir), context.globals.timeout)
     try {
       return await new VmDemo(context, client, dataDir).run(startedMs + endMs)
-    } finally { client.close() }
+    } finally {
+      client.close()
+    }
   })
 }
 
@@ -58,14 +60,16 @@ class VmDemo {
   readonly #moves: Move[] = []
   #address = ''
 
-  constructor (context: Context, client: Client, dataDir: string) {
+  constructor(context: Context, client: Client, dataDir: string) {
     this.#context = context
     this.#client = client
     this.#dataDir = dataDir
   }
 
-  async run (endMs: number): Promise<ExitCode> {
-    const { io: { stop } } = this.#context
+  async run(endMs: number): Promise<ExitCode> {
+    const {
+      io: { stop }
+    } = this.#context
     this.#address = await openLabConsole(this.#context, this.#dataDir)
     try {
       const startedMs = performance.now()
@@ -77,21 +81,26 @@ class VmDemo {
         while (performance.now() < nextMs && !stop.aborted) await this.#show()
       } while (performance.now() < endMs && !stop.aborted)
       return await this.#finish(bootSeconds)
-    } finally { for (const client of this.#clients.values()) client.stop() }
+    } finally {
+      for (const client of this.#clients.values()) client.stop()
+    }
   }
 
-  async #command (...words: readonly string[]): Promise<unknown> {
+  async #command(...words: readonly string[]): Promise<unknown> {
     return await runCommand(this.#context, ['vm', ...words, '--data-dir', this.#dataDir])
   }
 
-  async #list (): Promise<readonly Guest[]> {
+  async #list(): Promise<readonly Guest[]> {
     const reply = await this.#client.askRole({ role: 'placement', ask: 'vm-list', reads: true })
-    return reply.type === 'reply' ? reply.reply.item.answer as unknown as readonly Guest[] : []
+    return reply.type === 'reply' ? (reply.reply.item.answer as unknown as readonly Guest[]) : []
   }
 
   /** @returns the seconds until all guests have answered */
-  async #awaitAnswers (startedMs: number): Promise<number> {
-    const { io: { stop }, progress } = this.#context
+  async #awaitAnswers(startedMs: number): Promise<number> {
+    const {
+      io: { stop },
+      progress
+    } = this.#context
     for (const { name, address } of await this.#list()) {
       const client = new GuestClient(address)
       void client.run()
@@ -109,7 +118,7 @@ class VmDemo {
     return seconds
   }
 
-  async #move (guest: string): Promise<void> {
+  async #move(guest: string): Promise<void> {
     const nodeOf = async (): Promise<string> => (await this.#list()).find(({ name }) => name === guest)?.node ?? ''
     const from = await nodeOf()
     const startedMs = performance.now()
@@ -123,30 +132,45 @@ class VmDemo {
     this.#context.progress.print(moveText(move))
   }
 
-  async #show (): Promise<void> {
-    const { output, io: { stop } } = this.#context
+  async #show(): Promise<void> {
+    const {
+      output,
+      io: { stop }
+    } = this.#context
     if (output.style.width !== null && output.form === 'table') {
       const guests = await this.#list()
       output.redraw({
         kind: 'VmDemo',
-        text: style => [
-          guestsText(guests, style), '', ...this.#moves.slice(-8).map(moveText), '', this.#address, 'Ctrl-C stops it'
-        ].join('\n')
+        text: style =>
+          [
+            guestsText(guests, style),
+            '',
+            ...this.#moves.slice(-8).map(moveText),
+            '',
+            this.#address,
+            'Ctrl-C stops it'
+          ].join('\n')
       })
     }
     await pause(SHOW_MS, stop)
   }
 
-  async #finish (bootSeconds: number): Promise<ExitCode> {
+  async #finish(bootSeconds: number): Promise<ExitCode> {
     const guests = (await this.#list()).map(({ name, state, node, address }) => ({
-      name, state, node, address, answers: this.#clients.get(name)?.answered ?? 0
+      name,
+      state,
+      node,
+      address,
+      answers: this.#clients.get(name)?.answered ?? 0
     }))
     const [moves, why] = [this.#moves, await explainCreated(this.#client)]
     this.#context.output.show({
-      kind: 'VmDemo', item: { bootSeconds, guests, moves, why },
-      text: style => [
-        ...lastExplained(why, style), '', `both guests answered after ${bootSeconds} s`, ...moves.map(moveText)
-      ].join('\n')
+      kind: 'VmDemo',
+      item: { bootSeconds, guests, moves, why },
+      text: style =>
+        [...lastExplained(why, style), '', `both guests answered after ${bootSeconds} s`, ...moves.map(moveText)].join(
+          '\n'
+        )
     })
     const isGood = guests.every(({ state }) => state === 'running') && moves.every(({ from, to }) => from !== to)
     return isGood ? EXIT.ok : EXIT.failure
@@ -159,25 +183,34 @@ const moveText = ({ guest, from, to, seconds, pauseMs }: Move): string =>
   `${guest} moved from ${from} to ${to} in ${seconds} s, without an answer for ${formatDuration(pauseMs)}`
 
 const guestsText = (guests: readonly Guest[], style: Style): string =>
-  renderTable({
-    columns: [
-      { title: 'GUEST' }, { title: 'STATE' }, { title: 'NODE' }, { title: 'ADDRESS' }, { title: 'PROBLEM', cut: true }
-    ],
-    rows: guests.map(({ name, state, node, address, problem }) => [
-      name,
-      { text: state, paint: state === 'running' ? 'green' : 'yellow' },
-      node,
-      address,
-      problem
-    ]),
-    empty: 'none'
-  }, style)
+  renderTable(
+    {
+      columns: [
+        { title: 'GUEST' },
+        { title: 'STATE' },
+        { title: 'NODE' },
+        { title: 'ADDRESS' },
+        { title: 'PROBLEM', cut: true }
+      ],
+      rows: guests.map(({ name, state, node, address, problem }) => [
+        name,
+        { text: state, paint: state === 'running' ? 'green' : 'yellow' },
+        node,
+        address,
+        problem
+      ]),
+      empty: 'none'
+    },
+    style
+  )
 
 const GUESTS = ['web-1', 'web-2'] as const
 /** What the demo needs besides hivemind, and the Debian packages with them. */
 const PROGRAMS: readonly Program[] = [
-  ['/usr/bin/qemu-system-x86_64', 'qemu-system-x86'], ['/usr/bin/qemu-img', 'qemu-utils'],
-  ['/usr/bin/genisoimage', 'genisoimage'], ['/usr/sbin/nft', 'nftables']
+  ['/usr/bin/qemu-system-x86_64', 'qemu-system-x86'],
+  ['/usr/bin/qemu-img', 'qemu-utils'],
+  ['/usr/bin/genisoimage', 'genisoimage'],
+  ['/usr/sbin/nft', 'nftables']
 ]
 
 /**
@@ -186,15 +219,28 @@ const PROGRAMS: readonly Program[] = [
  * @param host - address of the voter
  * @returns its data directory
  */
-async function startVmCluster (context: Context, dir: string, host: string): Promise<string> {
+async function startVmCluster(context: Context, dir: string, host: string): Promise<string> {
   const dataDir = await startHosts(context, dir, host)
   const run = async (...words: readonly string[]): Promise<unknown> =>
     await runCommand(context, [...words, '--data-dir', dataDir])
   await run('network', 'add', 'lan', '10.20.0.0/24')
   await run('image', 'import', 'demo', '--demo')
   for (const name of GUESTS) {
-    await run('vm', 'define', name, '--image', 'demo', '--cpus', '1', '--memory', '128M', '--disk', '64M',
-      '--network', 'lan')
+    await run(
+      'vm',
+      'define',
+      name,
+      '--image',
+      'demo',
+      '--cpus',
+      '1',
+      '--memory',
+      '128M',
+      '--disk',
+      '64M',
+      '--network',
+      'lan'
+    )
   }
   return dataDir
 }

@@ -24,33 +24,48 @@ interface WebOptions extends DemoOptions {
   readonly voters: number
 }
 
-export async function runWebDemo (
-  context: Context, { requests: most, voters, for: endMs, dir }: WebOptions
+export async function runWebDemo(
+  context: Context,
+  { requests: most, voters, for: endMs, dir }: WebOptions
 ): Promise<ExitCode> {
   if (most > REQUESTS_MAX) throw usageError(`--requests must be 1 to ${REQUESTS_MAX}; found ${most}`)
   if (voters > LIMITS.votersMax) throw usageError(`--voters must be 1 to ${LIMITS.votersMax}; found ${voters}`)
   requirePrograms(NGINX_PROGRAMS)
   const plan = { most, waveMs: endMs ?? WAVE_MS }
-  return await inDemoDirectory(context, 'web', dir, async directory =>
-    await showWeb(context, await startWebCluster(context, directory, voters, plan), plan, endMs ?? Infinity))
+  return await inDemoDirectory(
+    context,
+    'web',
+    dir,
+    async directory =>
+      await showWeb(context, await startWebCluster(context, directory, voters, plan), plan, endMs ?? Infinity)
+  )
 }
 
-async function showWeb (
-  context: Context, { dataDir, urls }: WebCluster, plan: LoadPlan, endMs: number
+async function showWeb(
+  context: Context,
+  { dataDir, urls }: WebCluster,
+  plan: LoadPlan,
+  endMs: number
 ): Promise<ExitCode> {
   const clients = new HttpClients(urls, HOST)
   let movedMs = 0
   let due = 0
   return await runDemo(context, dataDir, endMs, {
-    kind: 'WebDemo', load: 'OPEN REQUESTS', wanted: 1,
-    isReady: async () => await Promise.all(urls.map(async url => await clients.ask(url))).then(() => true, () => false),
-    move (ms) {
-      due += requestsAt(plan, ms) * (ms - movedMs) / 1_000
+    kind: 'WebDemo',
+    load: 'OPEN REQUESTS',
+    wanted: 1,
+    isReady: async () =>
+      await Promise.all(urls.map(async url => await clients.ask(url))).then(
+        () => true,
+        () => false
+      ),
+    move(ms) {
+      due += (requestsAt(plan, ms) * (ms - movedMs)) / 1_000
       movedMs = ms
       while (clients.sent < Math.floor(due)) clients.send()
     },
     clientsText: style => requestsText(clients, requestsAt(plan, movedMs), style),
-    async settle () {
+    async settle() {
       const untilMs = performance.now() + ANSWER_MS
       while (clients.open > 0 && performance.now() < untilMs) await pause(POLL_MS, new AbortController().signal)
     },
@@ -60,30 +75,39 @@ async function showWeb (
   })
 }
 
-function requestsText ({ figures, open }: HttpClients, perSecond: number, style: Style): string {
+function requestsText({ figures, open }: HttpClients, perSecond: number, style: Style): string {
   const { recentMs, p99Ms, failed } = figures
   const bad = paint(style, failed > 0 ? 'red' : 'green', `${failed} failed`)
-  return `${Math.round(perSecond)} requests a second, ${open} open, ${bad}; median ${formatDuration(recentMs)}, ` +
+  return (
+    `${Math.round(perSecond)} requests a second, ${open} open, ${bad}; median ${formatDuration(recentMs)}, ` +
     `p99 of all ${formatDuration(p99Ms)}`
+  )
 }
 
-interface WebFigures extends DemoFigures { readonly decisions: Awaited<ReturnType<typeof replayDecisions>> }
+interface WebFigures extends DemoFigures {
+  readonly decisions: Awaited<ReturnType<typeof replayDecisions>>
+}
 
-function showFigures (
-  context: Context, { seconds, machines, decisions, why }: WebFigures, { figures }: HttpClients
+function showFigures(
+  context: Context,
+  { seconds, machines, decisions, why }: WebFigures,
+  { figures }: HttpClients
 ): ExitCode {
   const { recentMs: _recent, ...requests } = figures
   const { sent, failed, medianMs, p99Ms, longestMs, problems } = requests
   const times = `median ${formatDuration(medianMs)}, p99 ${formatDuration(p99Ms)}, longest ${formatDuration(longestMs)}`
   context.output.show({
-    kind: 'WebDemo', item: { seconds, requests, machines, decisions, why },
-    text: style => [
-      ...lastExplained(why, style),
-      '', `requests: ${sent}, ${paint(style, failed > 0 ? 'red' : 'green', `${failed} failed`)}; ${times}`,
-      `machines: ${machines.created} created, ${machines.deleted} deleted, at most ${machines.most} at a time`,
-      `decisions: ${decisions.recorded} in the log, ${decisions.replayedSame} are the same when they are made again`,
-      ...problems
-    ].join('\n')
+    kind: 'WebDemo',
+    item: { seconds, requests, machines, decisions, why },
+    text: style =>
+      [
+        ...lastExplained(why, style),
+        '',
+        `requests: ${sent}, ${paint(style, failed > 0 ? 'red' : 'green', `${failed} failed`)}; ${times}`,
+        `machines: ${machines.created} created, ${machines.deleted} deleted, at most ${machines.most} at a time`,
+        `decisions: ${decisions.recorded} in the log, ${decisions.replayedSame} are the same when they are made again`,
+        ...problems
+      ].join('\n')
   })
   return failed === 0 && requests.answered === sent ? EXIT.ok : EXIT.failure
 }
@@ -99,9 +123,7 @@ interface WebCluster {
 }
 
 /** Start the voters, and enable everything with the commands that a user would type. */
-async function startWebCluster (
-  context: Context, dir: string, voters: number, plan: LoadPlan
-): Promise<WebCluster> {
+async function startWebCluster(context: Context, dir: string, voters: number, plan: LoadPlan): Promise<WebCluster> {
   const [webPort = 0, shopPort = 0, ...ports] = await choosePorts(0, 2 + voters)
   const agents = planLab(dir, voters, 0, ports)
   await startLab(context, dir, agents)
@@ -116,7 +138,9 @@ async function startWebCluster (
   const local = { directory: machinesOf(dir), command, isolation: 'processes' }
   await enable('nginx', ['--on', names.join()], { port: webPort, address: addresses })
   await enable('@hivemind/role-nginx/lab-shop', ['-l', `pool=${POOL}`], {
-    port: shopPort, slots: SLOTS, handlingMs: HANDLING_MS
+    port: shopPort,
+    slots: SLOTS,
+    handlingMs: HANDLING_MS
   })
   await enable('fleet', ['--on', names.join()], { providers: { local } })
   await run('route', 'add', HOST, '--to', 'service:shop', '--test', 'GET /')

@@ -7,11 +7,13 @@ const ENTRIES_MAX = 10_000
 const OBJECTS_MAX = 100
 
 /** Explain each machine and guest, the newest last. Errors are ignored, so that the demo still shows its figures. */
-export async function explainCreated (client: Client): Promise<readonly Explanation[]> {
+export async function explainCreated(client: Client): Promise<readonly Explanation[]> {
   const nothing = () => ({ items: [] })
   const { items } = await client.call('log-read', { query: { tail: ENTRIES_MAX, consistency: 'stale' } }).catch(nothing)
-  const objects = items.flatMap(({ type, payload }) => resourceIn(type, payload) ?? [])
-    .filter(({ kind }) => kind === 'machine' || kind === 'vm').slice(-OBJECTS_MAX)
+  const objects = items
+    .flatMap(({ type, payload }) => resourceIn(type, payload) ?? [])
+    .filter(({ kind }) => kind === 'machine' || kind === 'vm')
+    .slice(-OBJECTS_MAX)
   const [found, zone] = [[] as Explanation[], localZone()]
   for (const { id: object } of objects)
     found.push(...(await client.call('why', { query: { object, zone } }).catch(nothing)).items)

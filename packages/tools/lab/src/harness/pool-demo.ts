@@ -14,7 +14,10 @@ const START_MS = 120_000
 export interface DemoFigures {
   readonly seconds: number
   readonly machines: {
-    readonly created: number, readonly deleted: number, readonly most: number, readonly mostConnections: number
+    readonly created: number
+    readonly deleted: number
+    readonly most: number
+    readonly mostConnections: number
   }
   readonly why: readonly Explanation[]
 }
@@ -40,11 +43,17 @@ interface Demo {
 }
 
 /** @param endMs - how long clients come; infinite until Ctrl-C */
-export async function runDemo (context: Context, dataDir: string, endMs: number, demo: Demo): Promise<ExitCode> {
-  const { progress, output, io: { stop } } = context
+export async function runDemo(context: Context, dataDir: string, endMs: number, demo: Demo): Promise<ExitCode> {
+  const {
+    progress,
+    output,
+    io: { stop }
+  } = context
   const client = await dial(socketAddr(dataDir), context.globals.timeout)
   const isLive = output.style.width !== null && output.form === 'table'
-  const decisions = new Decisions(decision => { if (!isLive) progress.print(decisionText(decision, progress.style)) })
+  const decisions = new Decisions(decision => {
+    if (!isLive) progress.print(decisionText(decision, progress.style))
+  })
   const following = new AbortController()
   const followed = decisions.follow(client.log, following.signal)
   try {
@@ -76,26 +85,38 @@ export async function runDemo (context: Context, dataDir: string, endMs: number,
   }
 }
 
-function showState (
-  { output }: Context, { kind, load, clientsText }: Demo, ms: number, machines: readonly Machine[],
-  { latest }: Decisions, address: string
+function showState(
+  { output }: Context,
+  { kind, load, clientsText }: Demo,
+  ms: number,
+  machines: readonly Machine[],
+  { latest }: Decisions,
+  address: string
 ): void {
   output.redraw({
-    kind, text: style => [
-      `${formatDuration(Math.floor(ms / 1_000) * 1_000)}  ${clientsText(style)}`, '',
-      machinesText(machines, latest, load, style), '', address, 'Ctrl-C stops it'
-    ].join('\n')
+    kind,
+    text: style =>
+      [
+        `${formatDuration(Math.floor(ms / 1_000) * 1_000)}  ${clientsText(style)}`,
+        '',
+        machinesText(machines, latest, load, style),
+        '',
+        address,
+        'Ctrl-C stops it'
+      ].join('\n')
   })
 }
 
-async function waitForMachines (
-  { io: { stop }, progress }: Context, client: Client, { wanted, isReady }: Demo
+async function waitForMachines(
+  { io: { stop }, progress }: Context,
+  client: Client,
+  { wanted, isReady }: Demo
 ): Promise<void> {
   const endMs = performance.now() + START_MS
   progress.step(`waiting for ${wanted} machines`)
   for (;;) {
     const ready = (await listMachines(client)).filter(({ state }) => state === 'ready').length
-    if (ready >= wanted && await isReady()) break
+    if (ready >= wanted && (await isReady())) break
     if (performance.now() > endMs) {
       const message = `after ${START_MS / 1_000} s, ${ready} of ${wanted} machines are ready`
       const hint = 'Try again when this machine is less busy.'

@@ -14,10 +14,10 @@ import { choosePorts, planLab, writeLab } from '../cluster/lab-file.ts'
 import { startLab } from '../cluster/start.ts'
 
 export type Notice = { readonly role: string } & (
-  | { readonly type: 'message', readonly message: RoleMessage }
-  | { readonly type: 'reconciled', readonly revision: number }
+  | { readonly type: 'message'; readonly message: RoleMessage }
+  | { readonly type: 'reconciled'; readonly revision: number }
   | { readonly type: 'failed' }
-  | { readonly type: 'report', readonly text: string }
+  | { readonly type: 'report'; readonly text: string }
 )
 
 export interface DevAgent {
@@ -29,8 +29,11 @@ export interface DevAgent {
 const POLL_MS = 20
 
 /** @param spawn - starts an agent on standby, which `init` then configures */
-export async function startDevAgent (
-  context: Context, dir: string, spawn: (dataDir: string) => ChildProcess, noticed: (notice: Notice) => void
+export async function startDevAgent(
+  context: Context,
+  dir: string,
+  spawn: (dataDir: string) => ChildProcess,
+  noticed: (notice: Notice) => void
 ): Promise<DevAgent> {
   const agents = planLab(dir, 1, 0, await choosePorts(0, 1))
   const { dataDir = '' } = agents[0] ?? {}
@@ -38,7 +41,10 @@ export async function startDevAgent (
   mkdirSync(dataDir, { mode: 0o700 })
   const ended = new AbortController()
   const end = (): void => ended.abort(exitError(dataDir))
-  const child = spawn(dataDir).on('message', notice => noticed(notice as Notice)).on('exit', end).on('error', end)
+  const child = spawn(dataDir)
+    .on('message', notice => noticed(notice as Notice))
+    .on('exit', end)
+    .on('error', end)
   while (waitingPid(dataDir) !== child.pid) {
     await pause(POLL_MS, context.io.stop)
     throwIfInterrupted(context.io.stop, 'Everything is being stopped.')
@@ -49,7 +55,7 @@ export async function startDevAgent (
 }
 
 /** The data directory is deleted afterwards, so the error has the end of its log. */
-function exitError (dataDir: string): HivemindError {
+function exitError(dataDir: string): HivemindError {
   const reason = lastError(dataDir)?.message ?? readIfAny(join(dataDir, 'agent.log'))?.trimEnd().split('\n').at(-1)
   const message = `the agent of role dev has exited${reason ? `: ${reason.slice(0, 1_000)}` : ''}`
   return new HivemindError(errorOf('HIVE_CLI_AGENT_DIED', message, { hint: 'Run the command again.' }))

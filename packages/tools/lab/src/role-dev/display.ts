@@ -13,10 +13,12 @@ const MANIFEST_READER = 'described'
 const COMMAND = /\\.|"(?:[^"\\\n]|\\.)*"|(?<!\w)'[^'\n]*'|(?<=^|[\s`(])hivemind(?= [a-z])/g
 
 /** Node's inspector asks for no password, and loopback is open to all accounts. */
-function inspectorWarning (): string {
+function inspectorWarning(): string {
   const isRoot = process.geteuid?.() === 0
-  return 'warning: the debugger needs no password, so while this runs, every account on this machine can run code ' +
+  return (
+    'warning: the debugger needs no password, so while this runs, every account on this machine can run code ' +
     (isRoot ? 'as root. role dev needs no root; run it as an ordinary account.' : 'with the rights of your account.')
+  )
 }
 
 export class Display {
@@ -24,15 +26,17 @@ export class Display {
   /** The program with the option that selects this cluster. A variable would yield to the user's context. */
   #program = 'hivemind'
   /** The load that has not reconciled yet, or has failed since. */
-  #awaited: { readonly loaded: Loaded, readonly sinceMs: number | null } | null = null
+  #awaited: { readonly loaded: Loaded; readonly sinceMs: number | null } | null = null
   #loaded: Loaded | null = null
   /** The last revision of each role that has reconciled, which the agent may tell before it answers the load. */
   readonly #reconciled = new Map<string, number>()
   readonly #reports = new Map<string, string>()
 
-  constructor (context: Context) { this.#context = context }
+  constructor(context: Context) {
+    this.#context = context
+  }
 
-  started (dataDir: string, inspectorPort: number | null): void {
+  started(dataDir: string, inspectorPort: number | null): void {
     const program = `${programIn(this.#context.io.env)} --data-dir ${shellWord(dataDir)}`
     const inspector = inspectorPort === null ? null : `127.0.0.1:${inspectorPort}`
     this.#program = program
@@ -44,18 +48,18 @@ export class Display {
         [`${program} ui --write`, 'see and change it in a browser']
       ]),
       '',
-      ...inspector === null ? [] : [`Attach a debugger to ${inspector}. Hangs and stalls are not detected.`],
+      ...(inspector === null ? [] : [`Attach a debugger to ${inspector}. Hangs and stalls are not detected.`]),
       'Each save reloads the role. Ctrl-C deletes the cluster.\n'
     ]
     this.#show({ kind: 'RoleDevStarted', item: { dataDir, inspector }, text: () => text.join('\n') })
   }
 
-  saved (files: readonly string[]): void {
+  saved(files: readonly string[]): void {
     const more = files.length > 1 ? ` and ${files.length - 1} more` : ''
     this.#context.progress.hint(`${printable(files[0] ?? '')}${more} changed`)
   }
 
-  loaded (loaded: Loaded, sinceMs: number): void {
+  loaded(loaded: Loaded, sinceMs: number): void {
     for (const key of loaded.unknown)
       this.#context.progress.print(`warning: ${loaded.name} has no setting ${printable(key)}, so its value is not used`)
     for (const warning of loaded.warnings)
@@ -67,27 +71,29 @@ export class Display {
   }
 
   /** The role was disabled, so its revisions count from 1 again. */
-  withdrawn (reason: string): void {
-    this.#context.progress.print(`warning: ${printable(reason)}. A real cluster would refuse this as an update; here ` +
-      'the role is enabled anew, and its consumers of that type skip all earlier events.')
+  withdrawn(reason: string): void {
+    this.#context.progress.print(
+      `warning: ${printable(reason)}. A real cluster would refuse this as an update; here ` +
+        'the role is enabled anew, and its consumers of that type skip all earlier events.'
+    )
     this.#loaded = null
     this.#awaited = null
     this.#reconciled.clear()
   }
 
   /** The commands in a text must not reach the user's real cluster. */
-  #forThisCluster (text: string): string {
-    return text.replace(COMMAND, found => found === 'hivemind' ? this.#program : found)
+  #forThisCluster(text: string): string {
+    return text.replace(COMMAND, found => (found === 'hivemind' ? this.#program : found))
   }
 
-  refused (error: ErrorDetails): void {
+  refused(error: ErrorDetails): void {
     const { progress } = this.#context
     const [message, hint] = [this.#forThisCluster(error.message), this.#forThisCluster(this.#hintOf(error))]
     progress.error({ ...error, message, hint })
     progress.hint(`waiting for the next save${this.#loaded === null ? '' : '; the last code goes on'}`)
   }
 
-  #hintOf ({ code, hint }: ErrorDetails): string {
+  #hintOf({ code, hint }: ErrorDetails): string {
     if (code === 'HIVE_ROLE_LOAD') return 'Correct the code.'
     if (code === 'HIVE_KIND_IN_USE') return `Start role dev again for an empty cluster, or keep the resources: ${hint}`
     if (code !== 'HIVE_ROLE_CONFIG') return hint
@@ -96,16 +102,19 @@ export class Display {
       : `Correct the code, or run: hivemind role update ${this.#loaded.name} --set KEY=VALUE`
   }
 
-  notice (notice: Notice): void {
+  notice(notice: Notice): void {
     const { role } = notice
     switch (notice.type) {
       case 'message': {
         if (role === MANIFEST_READER) return
         const message = { ...notice.message, text: this.#forThisCluster(notice.message.text) }
-        const text = roleMessageLines(message).map(line => printable(`${role}: ${line}`)).join('\n')
+        const text = roleMessageLines(message)
+          .map(line => printable(`${role}: ${line}`))
+          .join('\n')
         return this.#show({ kind: 'RoleMessage', item: { role, ...message }, text: () => text })
       }
-      case 'report': return this.#showReport(role, this.#forThisCluster(notice.text))
+      case 'report':
+        return this.#showReport(role, this.#forThisCluster(notice.text))
       case 'failed':
         this.#reconciled.delete(role)
         if (role === this.#loaded?.name) this.#awaited = { loaded: this.#loaded, sinceMs: null }
@@ -116,22 +125,25 @@ export class Display {
     }
   }
 
-  #showReport (role: string, report: string): void {
+  #showReport(role: string, report: string): void {
     if (this.#reports.get(role) === report) return
     this.#reports.set(role, report)
     this.#show({ kind: 'RoleReport', item: { role, report }, text: () => printable(`${role}: report: ${report}`) })
   }
 
-  #showIfReconciled (): void {
+  #showIfReconciled(): void {
     if (this.#awaited === null) return
-    const { loaded: { name, version, revision }, sinceMs } = this.#awaited
+    const {
+      loaded: { name, version, revision },
+      sinceMs
+    } = this.#awaited
     if ((this.#reconciled.get(name) ?? 0) < revision) return
     this.#awaited = null
     const after = sinceMs === null ? '' : ` after ${formatDuration(performance.now() - sinceMs)}`
     this.#context.progress.done(`${name} ${version} has reconciled${after}`)
   }
 
-  #show (result: Result): void {
+  #show(result: Result): void {
     const { output } = this.#context
     if (output.form === 'table') output.show(result)
     else output.redraw(result)

@@ -28,7 +28,7 @@ export class Reloader {
   /** What the user has set. The log also has the defaults, which must follow the code. */
   #given: Settings
   /** The role as the last save has enabled it. */
-  #enabled: { readonly name: string, readonly config: Settings } | null = null
+  #enabled: { readonly name: string; readonly config: Settings } | null = null
   /** All names that the role has had in this session. */
   readonly #names = new Set<string>()
   /** The types whose declarations were removed since the last load. */
@@ -36,7 +36,7 @@ export class Reloader {
   readonly #withdrawn: (reason: string) => void
 
   /** @param withdrawn - called when the role was disabled, so that it can declare a type of events anew */
-  constructor (client: Client, path: string, given: Settings, withdrawn: (reason: string) => void) {
+  constructor(client: Client, path: string, given: Settings, withdrawn: (reason: string) => void) {
     this.#withdrawn = withdrawn
     this.#client = client
     this.#source = { type: 'path', at: path }
@@ -44,7 +44,7 @@ export class Reloader {
   }
 
   /** @throws {HivemindError} why the cluster refuses the code */
-  async load (): Promise<Loaded> {
+  async load(): Promise<Loaded> {
     const { items } = await this.#client.call('role-list')
     const before = items.find(({ name }) => name === this.#enabled?.name)
     if (before !== undefined) this.#keepChanges(before.config)
@@ -52,11 +52,11 @@ export class Reloader {
     if (before === undefined || before.name === loaded.name) return loaded
     // The code has another name now. It starts again when the old role has freed its ports.
     await this.#disable(before.name)
-    return { ...await this.#enable(), warnings: loaded.warnings }
+    return { ...(await this.#enable()), warnings: loaded.warnings }
   }
 
   /** An author may narrow a schema or rename its role at will, so the declarations of earlier saves must give way. */
-  async #enableAnew (): Promise<Loaded> {
+  async #enableAnew(): Promise<Loaded> {
     try {
       return await this.#enable()
     } catch (error) {
@@ -73,13 +73,13 @@ export class Reloader {
     }
   }
 
-  async #disable (name: string): Promise<void> {
+  async #disable(name: string): Promise<void> {
     const { items } = await this.#client.call('role-list')
     if (items.some(role => role.name === name)) await this.#client.call('role-disable', { params: { name }, query: {} })
   }
 
   /** Take over what `role update --set` has changed since the last save. */
-  #keepChanges (present: Settings): void {
+  #keepChanges(present: Settings): void {
     const written = this.#enabled?.config ?? {}
     const isChanged = (key: string): boolean => canonical(present[key] ?? null) !== canonical(written[key] ?? null)
     this.#given = Object.fromEntries([
@@ -88,9 +88,11 @@ export class Reloader {
     ])
   }
 
-  async #enable (): Promise<Loaded> {
+  async #enable(): Promise<Loaded> {
     const body = { source: this.#source, config: this.#given }
-    const { item: { role, index } } = await this.#client.call('role-enable', { body }, { deadlineMs: LOADING_MS })
+    const {
+      item: { role, index }
+    } = await this.#client.call('role-enable', { body }, { deadlineMs: LOADING_MS })
     const { name, version, revision, config = {}, consumers = [], warnings = [] } = role
     this.#names.add(name)
     this.#enabled = { name, config }

@@ -18,17 +18,19 @@ export class Saves {
   #wake = (): void => {}
 
   /** @throws when the system has no watches left */
-  constructor (root: string) {
+  constructor(root: string) {
     this.#root = root
     this.#watchAll()
   }
 
   /** Wait for a save, or take those since the last call. @returns the paths below the directory; none after `stop` */
-  async next (stop: AbortSignal): Promise<readonly string[]> {
+  async next(stop: AbortSignal): Promise<readonly string[]> {
     const wake = (): void => this.#wake()
     stop.addEventListener('abort', wake)
     while (!stop.aborted && (this.#files.size === 0 || this.#timer !== undefined))
-      await new Promise<void>(resolve => { this.#wake = resolve })
+      await new Promise<void>(resolve => {
+        this.#wake = resolve
+      })
     stop.removeEventListener('abort', wake)
     if (stop.aborted) return []
     this.#watchAll()
@@ -37,7 +39,7 @@ export class Saves {
     return files
   }
 
-  close (): void {
+  close(): void {
     clearTimeout(this.#timer)
     for (const watcher of this.#watchers) watcher.close()
   }
@@ -45,20 +47,29 @@ export class Saves {
   /**
    * Folders come and go, and a checkout may replace the directory itself. The old watches end last, to leave no gap.
    */
-  #watchAll (): void {
+  #watchAll(): void {
     const root = this.#root
-    const watchers = watchFolder(dirname(root), name => { if (name === basename(root)) this.#note(root) })
+    const watchers = watchFolder(dirname(root), name => {
+      if (name === basename(root)) this.#note(root)
+    })
     const folders = [root]
     for (const folder of folders) {
-      watchers.push(...watchFolder(folder, name => { if (!IGNORED.test(name)) this.#note(join(folder, name)) }))
-      folders.push(...unlessGone(() => readdirSync(folder, { withFileTypes: true }))
-        .filter(entry => entry.isDirectory() && !IGNORED.test(entry.name)).map(({ name }) => join(folder, name)))
+      watchers.push(
+        ...watchFolder(folder, name => {
+          if (!IGNORED.test(name)) this.#note(join(folder, name))
+        })
+      )
+      folders.push(
+        ...unlessGone(() => readdirSync(folder, { withFileTypes: true }))
+          .filter(entry => entry.isDirectory() && !IGNORED.test(entry.name))
+          .map(({ name }) => join(folder, name))
+      )
     }
     for (const watcher of this.#watchers) watcher.close()
     this.#watchers = watchers
   }
 
-  #note (path: string): void {
+  #note(path: string): void {
     this.#files.add(relative(this.#root, path) || '.')
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined
@@ -71,7 +82,7 @@ const watchFolder = (folder: string, changed: (name: string) => void): FSWatcher
   unlessGone(() => [watch(folder, (_event, name) => changed(name ?? '')).on('error', () => {})])
 
 /** A folder may vanish at any time, or belong to somebody else. */
-function unlessGone<Item> (list: () => Item[]): Item[] {
+function unlessGone<Item>(list: () => Item[]): Item[] {
   try {
     return list()
   } catch (error) {
@@ -89,14 +100,16 @@ const ECHO = { ms: 2_000, times: 3 } as const
  * when it changes after a pause, because an editor that saves while somebody types looks like such a loop.
  */
 export class EchoFilter {
-  readonly #files = new Map<string, { readonly echoes: number, readonly changedMs: number }>()
+  readonly #files = new Map<string, { readonly echoes: number; readonly changedMs: number }>()
   readonly #ignoring: (file: string) => void
 
   /** @param ignoring - called when a file stops counting */
-  constructor (ignoring: (file: string) => void) { this.#ignoring = ignoring }
+  constructor(ignoring: (file: string) => void) {
+    this.#ignoring = ignoring
+  }
 
   /** @returns the files that are worth a reload */
-  filter (files: readonly string[], nowMs: number, reloadedMs: number): readonly string[] {
+  filter(files: readonly string[], nowMs: number, reloadedMs: number): readonly string[] {
     return files.filter(file => {
       const before = this.#files.get(file) ?? { echoes: 0, changedMs: reloadedMs }
       const isEcho = !CODE.test(file) && nowMs - Math.max(reloadedMs, before.changedMs) <= ECHO.ms

@@ -20,13 +20,16 @@ export interface RoleDevOptions {
 }
 
 /** Runs until Ctrl-C. @throws {HivemindError} HIVE_CLI_AGENT_DIED, HIVE_CLI_LAB_RUNS */
-export async function developRole (context: Context, options: RoleDevOptions): Promise<ExitCode> {
+export async function developRole(context: Context, options: RoleDevOptions): Promise<ExitCode> {
   const { name, inspectorPort, release } = await takeSlot(options.inspects)
   context.closing.push(release)
   const display = new Display(context)
   return await inDemoDirectory(context, name, undefined, async dir => {
     const { dataDir, ended } = await startDevAgent(
-      context, dir, dataDir => options.spawnAgent(dataDir, inspectorPort), notice => display.notice(notice)
+      context,
+      dir,
+      dataDir => options.spawnAgent(dataDir, inspectorPort),
+      notice => display.notice(notice)
     )
     const client = await dial(socketAddr(dataDir), context.globals.timeout)
     context.closing.push(() => client.close())
@@ -49,10 +52,11 @@ interface Session {
 }
 
 /** One load runs at a time. The saves that come meanwhile cause one more. */
-async function reloadAtSaves (session: Session, stop: AbortSignal): Promise<void> {
+async function reloadAtSaves(session: Session, stop: AbortSignal): Promise<void> {
   const { context, display, saves } = session
   const echoes = new EchoFilter(file =>
-    context.progress.print(`warning: ${printable(file)} changes after each reload, so it is ignored until it rests`))
+    context.progress.print(`warning: ${printable(file)} changes after each reload, so it is ignored until it rests`)
+  )
   const stopped = new Promise<void>(resolve => stop.addEventListener('abort', () => resolve()))
   while (!stop.aborted) {
     await Promise.race([load(session, stop), stopped])
@@ -64,7 +68,7 @@ async function reloadAtSaves (session: Session, stop: AbortSignal): Promise<void
   }
 }
 
-async function load ({ display, reloader }: Session, stop: AbortSignal): Promise<void> {
+async function load({ display, reloader }: Session, stop: AbortSignal): Promise<void> {
   const sinceMs = performance.now()
   try {
     display.loaded(await reloader.load(), sinceMs)

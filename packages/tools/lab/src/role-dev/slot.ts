@@ -20,13 +20,13 @@ export interface Slot {
 }
 
 /** @throws {HivemindError} HIVE_CLI_LAB_RUNS */
-export async function takeSlot (inspects: boolean): Promise<Slot> {
+export async function takeSlot(inspects: boolean): Promise<Slot> {
   for (let at = 0; at < SLOTS; at++) {
     // The kernel frees an abstract socket with its process, however that ends (unix(7)).
     const lock = await listenIfFree({ path: `\0hivemind-role-dev-${at}` })
     if (lock === null) continue
     const inspectorPort = inspects ? FIRST_INSPECTOR_PORT + at : null
-    if (inspectorPort === null || await isFree(inspectorPort))
+    if (inspectorPort === null || (await isFree(inspectorPort)))
       return { name: at === 0 ? 'role' : `role-${at + 1}`, inspectorPort, release: () => lock.close() }
     lock.close()
   }
@@ -34,13 +34,13 @@ export async function takeSlot (inspects: boolean): Promise<Slot> {
   throw new HivemindError(errorOf('HIVE_CLI_LAB_RUNS', message, { hint: 'Stop one with Ctrl-C.' }))
 }
 
-async function isFree (port: number): Promise<boolean> {
+async function isFree(port: number): Promise<boolean> {
   const server = await listenIfFree({ host: '127.0.0.1', port })
   if (server !== null) await once(server.close(), 'close')
   return server !== null
 }
 
-async function listenIfFree (options: ListenOptions): Promise<Server | null> {
+async function listenIfFree(options: ListenOptions): Promise<Server | null> {
   const server = createServer(socket => socket.destroy()).listen(options)
   try {
     await once(server, 'listening')

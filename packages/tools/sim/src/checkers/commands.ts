@@ -18,14 +18,19 @@ interface Known {
  *
  * Commands without an answer may or may not be applied; for refused ones see `refusedNeverApplied`.
  */
-export function acknowledgedCommandsKept (): Checker {
+export function acknowledgedCommandsKept(): Checker {
   const known: Known = {
-    acknowledged: new Map(), effects: new Map(), applied: new Map(), entries: new Map(), logs: new Map(), committed: 0
+    acknowledged: new Map(),
+    effects: new Map(),
+    applied: new Map(),
+    entries: new Map(),
+    logs: new Map(),
+    committed: 0
   }
   return { name: 'acknowledged-commands-kept', check: seen => see(known, seen) }
 }
 
-function see (known: Known, seen: Observation): string | null {
+function see(known: Known, seen: Observation): string | null {
   updateLogs(known.logs, seen, 'synced')
   switch (seen.type) {
     case 'effect':
@@ -50,20 +55,20 @@ function see (known: Known, seen: Observation): string | null {
   }
 }
 
-function acknowledged (known: Known, command: string, index: Index): string | null {
+function acknowledged(known: Known, command: string, index: Index): string | null {
   known.acknowledged.set(command, index)
   if (index <= known.committed) return wrong(known, command, false)
   return `only committed commands are acknowledged; "${command}" was at ${index}, with commit index ${known.committed}`
 }
 
-function wrong ({ effects, acknowledged }: Known, command: string, ended: boolean): string | null {
+function wrong({ effects, acknowledged }: Known, command: string, ended: boolean): string | null {
   const at = effects.get(command)
   const told = acknowledged.get(command)
   if (told === undefined || at === told || (at === undefined && !ended)) return null
   return `an acknowledged command keeps its index; "${command}" was acknowledged at ${told} and applied at ${at ?? 'none'}`
 }
 
-function ended (known: Known, members: readonly NodeId[]): string | null {
+function ended(known: Known, members: readonly NodeId[]): string | null {
   for (const [command, index] of known.acknowledged) {
     const sentence = wrong(known, command, true)
     if (sentence !== null) return sentence
@@ -80,11 +85,11 @@ function ended (known: Known, members: readonly NodeId[]): string | null {
  * A client command has one entry and takes effect once, at the same index on all nodes, however often it was sent. Raft
  * thesis 6.3.
  */
-export function exactlyOnce (): Checker {
+export function exactlyOnce(): Checker {
   const effects = new Map<string, Index>()
   return {
     name: 'exactly-once',
-    check (seen) {
+    check(seen) {
       if (seen.type === 'repeated') return `a command has one entry; "${seen.command}" has another one at ${seen.index}`
       if (seen.type !== 'effect') return null
       const first = effects.get(seen.command)
@@ -96,12 +101,12 @@ export function exactlyOnce (): Checker {
 }
 
 /** A command that was refused with `changed: no` never takes effect (bug class RF27). */
-export function refusedNeverApplied (): Checker {
+export function refusedNeverApplied(): Checker {
   const effects = new Set<string>()
   const refused = new Set<string>()
   return {
     name: 'refused-never-applied',
-    check (seen) {
+    check(seen) {
       if (seen.type === 'effect') effects.add(seen.command)
       if (seen.type === 'refused') refused.add(seen.command)
       if (seen.type !== 'effect' && seen.type !== 'refused') return null

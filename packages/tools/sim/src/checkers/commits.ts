@@ -9,13 +9,13 @@ import { type Logs, updateLogs } from './logs.ts'
  *
  * After a restart a node may know an older commit index.
  */
-export function commitNeverRegresses (): Checker {
+export function commitNeverRegresses(): Checker {
   const logs: Logs = new Map()
   const commits = new Map<NodeId, number>()
   const applied = new Map<NodeId, number>()
   return {
     name: 'commit-never-regresses',
-    check (seen) {
+    check(seen) {
       updateLogs(logs, seen, 'wrote')
       if (seen.type === 'started') {
         commits.delete(seen.node)
@@ -47,11 +47,11 @@ export function commitNeverRegresses (): Checker {
  *
  * A voter whose disk lost the entry later still counts: it may not vote until it has the entry again.
  */
-export function committedIsDurable (): Checker {
+export function committedIsDurable(): Checker {
   const logs: Logs = new Map()
   const held = new Map<string, Set<NodeId>>()
 
-  function note (node: NodeId, marks: readonly Mark[]): void {
+  function note(node: NodeId, marks: readonly Mark[]): void {
     for (const { index, term } of marks) {
       const key = `${index}:${term}`
       const nodes = held.get(key)
@@ -62,7 +62,7 @@ export function committedIsDurable (): Checker {
 
   return {
     name: 'committed-is-durable',
-    check (seen) {
+    check(seen) {
       updateLogs(logs, seen, 'wrote')
       if (seen.type === 'started') note(seen.node, seen.log)
       if (seen.type === 'synced') note(seen.node, seen.entries)
@@ -70,13 +70,17 @@ export function committedIsDurable (): Checker {
       const mark = logs.get(seen.node)?.[seen.index - 1]
       const nodes = held.get(`${mark?.index}:${mark?.term}`)
       if (mark !== undefined && mark.term !== seen.term)
-        return `a leader only counts replicas of its own term; ${seen.node} in term ${seen.term} ` +
+        return (
+          `a leader only counts replicas of its own term; ${seen.node} in term ${seen.term} ` +
           `commits ${mark.index}:${mark.term}`
+        )
       for (const voters of seen.outgoing.length === 0 ? [seen.voters] : [seen.voters, seen.outgoing]) {
         const count = voters.filter(voter => nodes?.has(voter)).length
         if (count * 2 > voters.length) continue
-        return `committed entries are on a quorum of disks; ${seen.node} commits ${seen.index}, which ${count} of ` +
+        return (
+          `committed entries are on a quorum of disks; ${seen.node} commits ${seen.index}, which ${count} of ` +
           `${voters.length} voters have`
+        )
       }
       return null
     }
@@ -89,7 +93,7 @@ export function committedIsDurable (): Checker {
  * After a restart only what was applied and stored counts. A node that follows the log may apply entries before its own
  * disk has them, and lose them in a power cut.
  */
-export function noTruncationBelowCommit (): Checker {
+export function noTruncationBelowCommit(): Checker {
   const commits = new Map<NodeId, number>()
   const applied = new Map<NodeId, number>()
   /** The end of the log on each disk. durability.ts checks that disks lose nothing. */
@@ -97,7 +101,7 @@ export function noTruncationBelowCommit (): Checker {
   const kept = (node: NodeId): number => Math.min(applied.get(node) ?? 0, stored.get(node) ?? 0)
   return {
     name: 'no-truncation-below-commit',
-    check (seen) {
+    check(seen) {
       if (seen.type === 'wiped') applied.delete(seen.node)
       if (seen.type === 'started') {
         stored.set(seen.node, seen.log.at(-1)?.index ?? 0)
@@ -111,7 +115,7 @@ export function noTruncationBelowCommit (): Checker {
       }
       if (seen.type !== 'wrote' && seen.type !== 'synced') return null
       // The disk is behind the memory, so it only has to keep what was applied and stored.
-      const commit = seen.type === 'wrote' ? commits.get(seen.node) ?? 0 : kept(seen.node)
+      const commit = seen.type === 'wrote' ? (commits.get(seen.node) ?? 0) : kept(seen.node)
       const last = seen.entries.at(-1)?.index ?? 0
       if (seen.type === 'synced') {
         const left = Math.min(stored.get(seen.node) ?? 0, (seen.truncateFrom ?? Infinity) - 1)

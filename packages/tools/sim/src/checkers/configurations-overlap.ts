@@ -17,36 +17,39 @@ interface Known {
   last: Mark | null
 }
 
-export function configurationsOverlap (): Checker {
+export function configurationsOverlap(): Checker {
   const known: Known = { logs: new Map(), commits: new Map(), leads: new Map(), last: null }
   return {
     name: 'configurations-overlap',
-    check (seen) {
+    check(seen) {
       updateLogs(known.logs, seen, 'wrote')
       switch (seen.type) {
         case 'started':
           known.commits.delete(seen.node)
           known.leads.delete(seen.node)
           return null
-        case 'committed': return committed(known, seen)
-        case 'wrote': return wrote(known, seen)
+        case 'committed':
+          return committed(known, seen)
+        case 'wrote':
+          return wrote(known, seen)
         case 'role-changed':
           known.leads.set(seen.node, seen.term)
           return seen.role === 'leader' ? checkLeader(known, seen.node) : null
-        default: return null
+        default:
+          return null
       }
     }
   }
 }
 
-function committed (known: Known, { node, index }: Observation & { type: 'committed' }): null {
+function committed(known: Known, { node, index }: Observation & { type: 'committed' }): null {
   known.commits.set(node, index)
   const found = lastConfiguration(known.logs.get(node) ?? [], index)
   if (found !== null && found.index > (known.last?.index ?? 0)) known.last = found
   return null
 }
 
-function wrote (known: Known, { node, leads, entries }: Observation & { type: 'wrote' }): string | null {
+function wrote(known: Known, { node, leads, entries }: Observation & { type: 'wrote' }): string | null {
   for (const mark of entries) {
     if (mark.kind !== 'configuration') continue
     const before = lastConfiguration(known.logs.get(node) ?? [], mark.index - 1)
@@ -56,34 +59,35 @@ function wrote (known: Known, { node, leads, entries }: Observation & { type: 'w
   return null
 }
 
-function unfinishedChange ({ logs, commits, leads }: Known, node: NodeId, before: Mark): string | null {
+function unfinishedChange({ logs, commits, leads }: Known, node: NodeId, before: Mark): string | null {
   const commit = commits.get(node) ?? 0
   const own = logs.get(node)?.[commit - 1]?.term === leads.get(node)
   if (before.index <= commit && own) return null
-  return `a leader finishes a change before the next; ${node} leads term ${leads.get(node)} with commit ${commit} and ` +
+  return (
+    `a leader finishes a change before the next; ${node} leads term ${leads.get(node)} with commit ${commit} and ` +
     `already replaces ${shown(before)}`
+  )
 }
 
 /**
  * A leader of an older term than the last committed configuration decides nothing: a quorum of its voters has moved on
  * to a later term. It was paused during its election.
  */
-function checkLeader ({ logs, leads, last }: Known, node: NodeId): string | null {
+function checkLeader({ logs, leads, last }: Known, node: NodeId): string | null {
   const mine = lastConfiguration(logs.get(node) ?? [])
   if (mine === null || last === null || (leads.get(node) ?? 0) < last.term) return null
   return overlap(mine, last) ? null : noOverlap(node, last, mine)
 }
 
 const noOverlap = (node: NodeId, one: Mark, other: Mark): string =>
-  `quorums of current configurations overlap; on ${node} those of ` +
-  `${shown(one)} and ${shown(other)} may not`
+  `quorums of current configurations overlap; on ${node} those of ` + `${shown(one)} and ${shown(other)} may not`
 
 /** Whether each quorum of one meets each quorum of the other; a joint configuration needs two majorities. */
 const overlap = (one: Mark, other: Mark): boolean =>
   (one.voters ?? []).some(voters => (other.voters ?? []).some(others => majoritiesOverlap(voters, others)))
 
 /** Whether each majority of one meets each majority of the other. */
-function majoritiesOverlap (one: readonly NodeId[], other: readonly NodeId[]): boolean {
+function majoritiesOverlap(one: readonly NodeId[], other: readonly NodeId[]): boolean {
   const both = one.filter(id => other.includes(id)).length
   // The fewest common voters in any majority.
   const must = (voters: readonly NodeId[]): number =>

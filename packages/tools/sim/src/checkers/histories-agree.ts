@@ -8,11 +8,11 @@ import type { NodeId } from '@hivemind/base'
 import type { Checker } from '../history.ts'
 import { type Logs, same, shown, updateLogs } from './logs.ts'
 
-export function historiesAgree (): Checker {
+export function historiesAgree(): Checker {
   const logs: Logs = new Map()
   const applied = new Map<NodeId, number>()
 
-  function difference (members: readonly NodeId[]): string | null {
+  function difference(members: readonly NodeId[]): string | null {
     const [first, ...others] = members
     if (first === undefined) return null
     for (const other of others) {
@@ -27,7 +27,7 @@ export function historiesAgree (): Checker {
 
   return {
     name: 'histories-agree',
-    check (seen) {
+    check(seen) {
       updateLogs(logs, seen, 'synced')
       if (seen.type === 'started') applied.delete(seen.node)
       if (seen.type === 'applied') applied.set(seen.node, seen.mark.index)

@@ -9,9 +9,10 @@ export const FORGED_PAYLOAD = '{"type":"forged"}'
 /** No node applies an entry that a member with a changed program made up, whether it came by Raft or a relay. */
 export const forgedNeverApplied = (): Checker => ({
   name: 'forged-never-applied',
-  check: seen => seen.type === 'applied' && seen.mark.content === FORGED_PAYLOAD
-    ? `no node applies a forged entry; ${seen.node} did at ${seen.mark.index}`
-    : null
+  check: seen =>
+    seen.type === 'applied' && seen.mark.content === FORGED_PAYLOAD
+      ? `no node applies a forged entry; ${seen.node} did at ${seen.mark.index}`
+      : null
 })
 
 /** Prefix of token names that no cluster ever issued. */
@@ -22,12 +23,12 @@ export const FORGED = 'forged'
  *
  * Tombstones are dropped at the second epoch after their own; then the removed node may join like any other.
  */
-export function removedCannotRejoin (): Checker {
+export function removedCannotRejoin(): Checker {
   /** Removed members by the node that knows of them, with the number of epochs since. */
   const gone = new Map<NodeId, Map<NodeId, number>>()
   return {
     name: 'removed-cannot-rejoin',
-    check (seen) {
+    check(seen) {
       switch (seen.type) {
         case 'started':
           gone.delete(seen.node)
@@ -62,11 +63,11 @@ export function removedCannotRejoin (): Checker {
 }
 
 /** A member that is shut out gets no later entry or snapshot, from anybody, until an admin approves it. */
-export function shutOutGetsNothing (): Checker {
+export function shutOutGetsNothing(): Checker {
   const limits = new Map<NodeId, Index>()
   return {
     name: 'shut-out-gets-nothing',
-    check (seen) {
+    check(seen) {
       if (seen.type === 'shut-out') limits.set(seen.member, seen.through)
       if (seen.type === 'readmitted') limits.delete(seen.member)
       if (seen.type !== 'applied' && seen.type !== 'installed') return null

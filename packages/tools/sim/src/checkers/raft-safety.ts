@@ -4,11 +4,11 @@ import type { Checker, Mark, Observation } from '../history.ts'
 import { type Logs, same, shown, updateLogs } from './logs.ts'
 
 /** Election Safety, Raft figure 3: at most one leader can be elected in a given term. */
-export function electionSafety (): Checker {
+export function electionSafety(): Checker {
   const leaders = new Map<Term, NodeId>()
   return {
     name: 'election-safety',
-    check (seen) {
+    check(seen) {
       if (seen.type !== 'role-changed' || seen.role !== 'leader') return null
       const first = leaders.get(seen.term) ?? seen.node
       leaders.set(seen.term, first)
@@ -18,11 +18,11 @@ export function electionSafety (): Checker {
 }
 
 /** Leader Append-Only, Raft figure 3: a leader never overwrites or deletes entries in its log. */
-export function leaderAppendOnly (): Checker {
+export function leaderAppendOnly(): Checker {
   const logs: Logs = new Map()
   return {
     name: 'leader-append-only',
-    check (seen) {
+    check(seen) {
       const end = seen.type === 'wrote' ? (logs.get(seen.node)?.length ?? 0) : 0
       updateLogs(logs, seen, 'wrote')
       if (seen.type !== 'wrote' || !seen.leads) return null
@@ -32,7 +32,11 @@ export function leaderAppendOnly (): Checker {
   }
 }
 
-interface First { readonly mark: Mark, readonly before: number, readonly node: NodeId }
+interface First {
+  readonly mark: Mark
+  readonly before: number
+  readonly node: NodeId
+}
 
 interface Known {
   readonly logs: Logs
@@ -49,12 +53,12 @@ interface Known {
  * equal prefixes. Entries that only existed in the memory of a crashed node do not count: a leader that only voted for
  * itself may lead the same term again after a restart.
  */
-export function logMatching (): Checker {
+export function logMatching(): Checker {
   const known: Known = { logs: new Map(), firsts: new Map(), memoryOnly: new Map() }
   return { name: 'log-matching', check: seen => see(known, seen) }
 }
 
-function see (known: Known, seen: Observation): string | null {
+function see(known: Known, seen: Observation): string | null {
   updateLogs(known.logs, seen, 'wrote')
   if (seen.type === 'synced') durable(known, seen.node, seen.entries)
   if (seen.type === 'started') dropMemoryOnly(known, seen.node)
@@ -68,7 +72,7 @@ function see (known: Known, seen: Observation): string | null {
 
 const keyOf = ({ index, term }: Mark): string => `${index}:${term}`
 
-function compare ({ logs, firsts, memoryOnly }: Known, node: NodeId, mark: Mark): string | null {
+function compare({ logs, firsts, memoryOnly }: Known, node: NodeId, mark: Mark): string | null {
   const before = logs.get(node)?.[mark.index - 2]?.term ?? 0
   const key = keyOf(mark)
   const first = firsts.get(key)
@@ -79,15 +83,17 @@ function compare ({ logs, firsts, memoryOnly }: Known, node: NodeId, mark: Mark)
   }
   if (first.node !== node) memoryOnly.get(first.node)?.delete(key)
   if (same(first.mark, mark) && first.before === before) return null
-  return `logs with an equal entry are equal up to it; ${first.node} has ${shown(first.mark)} after term ${first.before}, ` +
+  return (
+    `logs with an equal entry are equal up to it; ${first.node} has ${shown(first.mark)} after term ${first.before}, ` +
     `${node} has ${shown(mark)} after term ${before}`
+  )
 }
 
-function durable ({ memoryOnly }: Known, node: NodeId, marks: readonly Mark[]): void {
+function durable({ memoryOnly }: Known, node: NodeId, marks: readonly Mark[]): void {
   for (const mark of marks) memoryOnly.get(node)?.delete(keyOf(mark))
 }
 
-function dropMemoryOnly ({ firsts, memoryOnly }: Known, node: NodeId): void {
+function dropMemoryOnly({ firsts, memoryOnly }: Known, node: NodeId): void {
   for (const key of memoryOnly.get(node) ?? []) firsts.delete(key)
   memoryOnly.delete(node)
 }
@@ -97,26 +103,28 @@ function dropMemoryOnly ({ firsts, memoryOnly }: Known, node: NodeId): void {
  *
  * Checked when a leader is elected, and when an earlier leader learns late that it committed something.
  */
-export function leaderCompleteness (): Checker {
+export function leaderCompleteness(): Checker {
   const logs: Logs = new Map()
   /** Committed entries, with the first term in which a node knew of the commit: `committed[i - 1]`. */
-  const committed: Array<{ readonly mark: Mark, readonly term: Term }> = []
+  const committed: Array<{ readonly mark: Mark; readonly term: Term }> = []
   const leaders = new Map<NodeId, Term>()
 
-  function lacks (leader: NodeId, leads: Term, from: number): string | null {
+  function lacks(leader: NodeId, leads: Term, from: number): string | null {
     const log = logs.get(leader)
     for (let at = from; at < committed.length; at++) {
       const one = committed[at]
       if (one === undefined || one.term >= leads || same(log?.[at], one.mark)) continue
-      return `leaders have all committed entries; ${leader} leads term ${leads} and has ${shown(log?.[at])}, ` +
+      return (
+        `leaders have all committed entries; ${leader} leads term ${leads} and has ${shown(log?.[at])}, ` +
         `but ${shown(one.mark)} was committed in term ${one.term}`
+      )
     }
     return null
   }
 
   return {
     name: 'leader-completeness',
-    check (seen) {
+    check(seen) {
       updateLogs(logs, seen, 'wrote')
       if (seen.type === 'crashed') leaders.delete(seen.node)
       if (seen.type === 'role-changed') {
@@ -141,11 +149,11 @@ export function leaderCompleteness (): Checker {
  * State Machine Safety, Raft figure 3: no two nodes apply different entries at one index. Applying is deterministic, so
  * equal indexes mean equal states.
  */
-export function stateMachineSafety (): Checker {
-  const entries = new Map<Index, { readonly mark: Mark, readonly node: NodeId }>()
-  const states = new Map<Index, { readonly state: string, readonly node: NodeId }>()
+export function stateMachineSafety(): Checker {
+  const entries = new Map<Index, { readonly mark: Mark; readonly node: NodeId }>()
+  const states = new Map<Index, { readonly state: string; readonly node: NodeId }>()
 
-  function stateDiffers (node: NodeId, index: Index, state: string): string | null {
+  function stateDiffers(node: NodeId, index: Index, state: string): string | null {
     if (state === '') return null // No state was taken at this entry.
     const first = states.get(index)
     if (first === undefined) states.set(index, { state, node })
@@ -155,15 +163,17 @@ export function stateMachineSafety (): Checker {
 
   return {
     name: 'state-machine-safety',
-    check (seen) {
+    check(seen) {
       if (seen.type === 'installed') return stateDiffers(seen.node, seen.index, seen.state)
       if (seen.type !== 'applied') return null
       const { node, mark, state } = seen
       const first = entries.get(mark.index)
       if (first === undefined) entries.set(mark.index, { mark, node })
       else if (!same(first.mark, mark))
-        return `all nodes apply the same entries; ${first.node} applied ${shown(first.mark)}, ` +
+        return (
+          `all nodes apply the same entries; ${first.node} applied ${shown(first.mark)}, ` +
           `${node} applied ${shown(mark)}`
+        )
       return stateDiffers(node, mark.index, state)
     }
   }

@@ -8,14 +8,17 @@ import { same, shown } from './logs.ts'
 /** A list of values as a number: equal numbers are equal lists. */
 type List = number
 
-type Call = { readonly write: string } | { readonly read: string, readonly list: List }
+type Call = { readonly write: string } | { readonly read: string; readonly list: List }
 
-interface PendingOperation { readonly wrote: string | null, readonly from: number }
+interface PendingOperation {
+  readonly wrote: string | null
+  readonly from: number
+}
 
 /** The last value, empty at first. */
 const REGISTER: Model<string, Call> = {
   initial: '',
-  step: (value, call) => 'write' in call ? call.write : call.read === value ? value : null,
+  step: (value, call) => ('write' in call ? call.write : call.read === value ? value : null),
   key: value => value
 }
 
@@ -29,7 +32,7 @@ interface Lists {
 
 const EMPTY: List = 0
 
-function lists (): Lists {
+function lists(): Lists {
   const known = new Map<string, List>()
   const shown = new Set<List>()
   /** Lists of which a longer one was read. */
@@ -67,7 +70,7 @@ function lists (): Lists {
 
 const appended = ({ append }: Lists): Model<List, Call> => ({
   initial: EMPTY,
-  step: (list, call) => 'write' in call ? append(list, call.write) : call.list === list ? list : null,
+  step: (list, call) => ('write' in call ? append(list, call.write) : call.list === list ? list : null),
   key: String
 })
 
@@ -77,23 +80,25 @@ const appended = ({ append }: Lists): Model<List, Call> => ({
  *
  * Checked at the end. A write without an answer whose value was never read is left out: it may never have happened.
  */
-export function linearizable (): Checker {
+export function linearizable(): Checker {
   const begun = new Map<number, PendingOperation>()
   const operations: Array<Operation<Call>> = []
   const values = lists()
   const seenValues = new Set<string>()
   let moment = 0
 
-  function returned ({ operation, read }: Observation & { type: 'returned' }): void {
+  function returned({ operation, read }: Observation & { type: 'returned' }): void {
     const { wrote, from } = begun.get(operation) ?? { wrote: null, from: moment }
     begun.delete(operation)
     if (wrote !== null) operations.push({ call: { write: wrote }, from, to: moment })
     if (read === null) return
-    const list = values.of(read, value => { seenValues.add(value) })
+    const list = values.of(read, value => {
+      seenValues.add(value)
+    })
     operations.push({ call: { read: read.at(-1) ?? '', list }, from, to: moment })
   }
 
-  function ended (): string | null {
+  function ended(): string | null {
     const history = [...operations]
     for (const { wrote, from } of begun.values())
       if (wrote !== null && seenValues.has(wrote))
@@ -106,7 +111,7 @@ export function linearizable (): Checker {
 
   return {
     name: 'linearizable',
-    check (seen) {
+    check(seen) {
       moment++
       if (seen.type === 'invoked') begun.set(seen.operation, { wrote: seen.wrote, from: moment })
       if (seen.type === 'returned') returned(seen)
@@ -116,12 +121,12 @@ export function linearizable (): Checker {
 }
 
 /** A linearizable read sees everything that was known to be committed when it began. Raft thesis 6.4. */
-export function noStaleReads (): Checker {
+export function noStaleReads(): Checker {
   const floors = new Map<number, number>()
   let committed = 0
   return {
     name: 'no-stale-reads',
-    check (seen) {
+    check(seen) {
       if (seen.type === 'committed') committed = Math.max(committed, seen.index)
       if (seen.type === 'asked') floors.set(seen.read, committed)
       if (seen.type !== 'served') return null
@@ -133,13 +138,13 @@ export function noStaleReads (): Checker {
 }
 
 /** A subscriber gets every entry once and in order, also when it resumes on another node (bug class C2). */
-export function subscriptionsComplete (): Checker {
+export function subscriptionsComplete(): Checker {
   const last = new Map<string, number>()
-  const entries = new Map<Index, { readonly mark: Mark, readonly subscriber: string }>()
+  const entries = new Map<Index, { readonly mark: Mark; readonly subscriber: string }>()
   let committed = 0
   return {
     name: 'subscriptions-complete',
-    check (seen) {
+    check(seen) {
       if (seen.type === 'committed' || seen.type === 'installed') committed = Math.max(committed, seen.index)
       if (seen.type === 'applied') committed = Math.max(committed, seen.mark.index)
       if (seen.type !== 'notified') return null
@@ -153,8 +158,10 @@ export function subscriptionsComplete (): Checker {
       const first = entries.get(mark.index)
       if (first === undefined) entries.set(mark.index, { mark, subscriber })
       if (first === undefined || same(first.mark, mark)) return null
-      return `all subscribers get the same entries; ${first.subscriber} got ${shown(first.mark)}, ` +
+      return (
+        `all subscribers get the same entries; ${first.subscriber} got ${shown(first.mark)}, ` +
         `${subscriber} gets ${shown(mark)}`
+      )
     }
   }
 }

@@ -24,7 +24,7 @@ import { runSubscriber } from './workload/subscribers.ts'
 import { runTasks } from './workload/task-execution.ts'
 
 /** Run one tick, then let all promises settle that do not wait for a later one. */
-export async function runTick (sim: KernelSimulation): Promise<void> {
+export async function runTick(sim: KernelSimulation): Promise<void> {
   guarded(sim, () => {
     sim.tick++
     resumePaused(sim)
@@ -46,19 +46,21 @@ export async function runTick (sim: KernelSimulation): Promise<void> {
 }
 
 /** Finish disk operations that are due, and let the node's time pass; its clock may be fast or slow. */
-function advanceNode (sim: KernelSimulation, node: KernelNode): void {
+function advanceNode(sim: KernelSimulation, node: KernelNode): void {
   if (node.disk.mounted !== null) advance(node.disk.mounted, sim.tick)
   if (node.kernel === null || sim.tick < node.disk.pausedUntil) return
   continuePull(sim, node)
-  for (node.tickRemainder += node.rate; node.tickRemainder >= 100; node.tickRemainder -= 100)
-    tickNode(sim, node)
+  for (node.tickRemainder += node.rate; node.tickRemainder >= 100; node.tickRemainder -= 100) tickNode(sim, node)
   checkLiveness(sim, node)
 }
 
 /** Resolves when all promises have settled that do not wait for a later tick. */
-const settledPromises = (): Promise<void> => new Promise(resolve => { setImmediate(resolve) })
+const settledPromises = (): Promise<void> =>
+  new Promise(resolve => {
+    setImmediate(resolve)
+  })
 
-function receiveFrame (sim: KernelSimulation, from: NodeId, to: NodeId, { stamp, framed, connection }: Frame): void {
+function receiveFrame(sim: KernelSimulation, from: NodeId, to: NodeId, { stamp, framed, connection }: Frame): void {
   const node = sim.nodes.get(to)
   if (node?.kernel == null) return
   if (linkFor(sim, from, to).connection !== connection) return tally(sim, 'frames lost with their connection')
@@ -72,7 +74,7 @@ const WRONG_TICKS_MIN = 20
 
 export const wrongClocks = (seed: Prng): { prng: Prng } => ({ prng: prng(seed ^ 0x636c6f63) })
 
-export function updateWrongClocks (sim: KernelSimulation): void {
+export function updateWrongClocks(sim: KernelSimulation): void {
   for (const node of sim.nodes.values()) {
     if (node.wrongUntil > sim.tick || node.kernel === null || node.clock === null) continue
     node.wrongMs = 0
@@ -87,7 +89,7 @@ export function updateWrongClocks (sim: KernelSimulation): void {
 }
 
 /** Clocks may be an hour ahead, and jobs with them. */
-export function checkPostponedJobs (sim: KernelSimulation): void {
+export function checkPostponedJobs(sim: KernelSimulation): void {
   for (const { id, kernel } of sim.nodes.values()) {
     for (const job of kernel?.control.jobs.values() ?? []) {
       const aheadMs = job.tickedAt - trueTime(sim.tick)

@@ -38,7 +38,7 @@ export interface Link {
 }
 
 /** The link between two nodes, connected or not. */
-export function linkFor (sim: KernelSimulation, one: NodeId, other: NodeId): Link {
+export function linkFor(sim: KernelSimulation, one: NodeId, other: NodeId): Link {
   const [low, high] = one < other ? [one, other] : [other, one]
   const key = `${low}|${high}`
   const known = sim.links.get(key)
@@ -52,13 +52,13 @@ export function linkFor (sim: KernelSimulation, one: NodeId, other: NodeId): Lin
 export const isOpen = (sim: KernelSimulation, one: NodeId, other: NodeId): boolean =>
   linkFor(sim, one, other).connection > 0
 
-export function updateLinks (sim: KernelSimulation): void {
+export function updateLinks(sim: KernelSimulation): void {
   const nodes = [...sim.nodes.values()]
   for (const [at, low] of nodes.entries())
     for (const high of nodes.slice(at + 1)) updateLink(sim, linkFor(sim, low.id, high.id), low, high)
 }
 
-function updateLink (sim: KernelSimulation, link: Link, low: KernelNode, high: KernelNode): void {
+function updateLink(sim: KernelSimulation, link: Link, low: KernelNode, high: KernelNode): void {
   const [one, another] = link.ends
   const admission = admissionOf(low, high)
   const admitted = admission === 'both'
@@ -66,10 +66,14 @@ function updateLink (sim: KernelSimulation, link: Link, low: KernelNode, high: K
   const isDialable = !sim.dialOnly.has(low.id) || !sim.dialOnly.has(high.id)
   const reach = there || back || !isDialable ? 'none' : admission
   if (visits(sim, link, one, low, reach) || visits(sim, link, another, high, reach)) return
-  const usable = admitted && isDialable && !(there && back) &&
-    ((!there && !back) || (sim.halfOpen && link.connection > 0))
-  const living = link.connection > 0 && one.boot === low.boot && another.boot === high.boot &&
-    low.kernel !== null && high.kernel !== null
+  const usable =
+    admitted && isDialable && !(there && back) && ((!there && !back) || (sim.halfOpen && link.connection > 0))
+  const living =
+    link.connection > 0 &&
+    one.boot === low.boot &&
+    another.boot === high.boot &&
+    low.kernel !== null &&
+    high.kernel !== null
   if (link.connection > 0 && !living) link.connection = 0
   if (living && usable) {
     one.closesAt = another.closesAt = 0
@@ -91,7 +95,7 @@ function updateLink (sim: KernelSimulation, link: Link, low: KernelNode, high: K
 }
 
 /** @returns whether the other side has the node connected without accepting it */
-function visits (
+function visits(
   sim: KernelSimulation,
   link: Link,
   end: End,
@@ -105,7 +109,7 @@ function visits (
   return false
 }
 
-function beginsVisit (sim: KernelSimulation, link: Link, end: End, node: KernelNode): boolean {
+function beginsVisit(sim: KernelSimulation, link: Link, end: End, node: KernelNode): boolean {
   if (link.connection > 0 || link.ends.some(({ boot: believes }) => believes > 0)) return false
   if (end.visitsAt === 0) end.visitsAt = sim.tick + AWAY_TICKS
   if (sim.tick < end.visitsAt || isPaused(sim, node)) return false
@@ -117,7 +121,7 @@ function beginsVisit (sim: KernelSimulation, link: Link, end: End, node: KernelN
 }
 
 /** The other side accepts the node now: the connection becomes one between peers. */
-function becomePeers (sim: KernelSimulation, link: Link, visitor: End): void {
+function becomePeers(sim: KernelSimulation, link: Link, visitor: End): void {
   const host = sim.nodes.get(other(link, visitor).id)
   if (host === undefined) return
   link.connection = sim.nextNumber++
@@ -126,13 +130,14 @@ function becomePeers (sim: KernelSimulation, link: Link, visitor: End): void {
   deliver(sim, host, { type: 'opened', peer: visitor.id })
 }
 
-const other = ({ ends: [one, another] }: Link, end: End): End => end === one ? another : one
+const other = ({ ends: [one, another] }: Link, end: End): End => (end === one ? another : one)
 
 const admits = ({ peers }: KernelNode, { id }: KernelNode): Peer | undefined => peers.find(peer => peer.id === id)
 
 /** Whether a node knows where another one is. */
 const finds = (from: KernelNode, to: KernelNode): boolean =>
-  to.address === homeOf(to.id) || from.toldAddresses.includes(to.address) ||
+  to.address === homeOf(to.id) ||
+  from.toldAddresses.includes(to.address) ||
   admits(from, to)?.addresses.includes(to.address) === true
 
 /** A node that nobody can dial is connected only if it wants the connection itself. */
@@ -142,7 +147,7 @@ const dials = ({ dialOnly }: KernelSimulation, from: KernelNode, to: KernelNode)
 const isPaused = ({ tick }: KernelSimulation, { disk }: KernelNode): boolean => tick < disk.pausedUntil
 
 /** A side that no longer accepts the other closes at once; other failures are noticed sooner or later. */
-function closeEnd (sim: KernelSimulation, link: Link, end: End, node: KernelNode, admitted: boolean): void {
+function closeEnd(sim: KernelSimulation, link: Link, end: End, node: KernelNode, admitted: boolean): void {
   if (end.boot === 0) return
   if (end.boot !== node.boot || node.kernel === null) {
     end.boot = 0 // The process is gone: there is nobody to tell.
@@ -163,7 +168,7 @@ function closeEnd (sim: KernelSimulation, link: Link, end: End, node: KernelNode
 }
 
 /** Whether both nodes are up and accept each other, or which one wants a connection that the other does not accept. */
-function admissionOf (low: KernelNode, high: KernelNode): NodeId | 'both' | 'none' {
+function admissionOf(low: KernelNode, high: KernelNode): NodeId | 'both' | 'none' {
   if (low.kernel === null || high.kernel === null) return 'none'
   const [to, back] = [admits(low, high), admits(high, low)]
   if (to !== undefined && back !== undefined) return to.keep || back.keep ? 'both' : 'none'
@@ -172,7 +177,11 @@ function admissionOf (low: KernelNode, high: KernelNode): NodeId | 'both' | 'non
 }
 
 /** A join request that waits for its answer. */
-export interface JoinRequest { readonly node: NodeId, readonly boot: number, readonly id: number }
+export interface JoinRequest {
+  readonly node: NodeId
+  readonly boot: number
+  readonly id: number
+}
 
 /** Five seconds. */
 const DEADLINE_TICKS = 250
@@ -182,7 +191,7 @@ export const errorOf = errorFactory(errors)
 export const unreachable = (address: string): ErrorDetails =>
   errorOf('HIVE_JOIN_UNREACHABLE', `no answer from ${address}`)
 
-export function sendJoinRequest (
+export function sendJoinRequest(
   sim: KernelSimulation,
   node: KernelNode,
   effect: Effect & { type: 'join-request' }
@@ -193,20 +202,25 @@ export function sendJoinRequest (
   const delay = (): number => 1 + draw(sim, sim.faults.delayTicksMax)
   const target = [...sim.nodes.values()].find(one => one.address === address && !sim.dialOnly.has(one.id))
   const reached = target?.kernel != null && !isCut(sim.net, node.id, target.id) && !isCut(sim.net, target.id, node.id)
-  if (!reached) return schedule(sim, delay(), () => { failJoinRequest(sim, number, address) })
+  if (!reached)
+    return schedule(sim, delay(), () => {
+      failJoinRequest(sim, number, address)
+    })
   const message = hashedProof(effect.message)
   schedule(sim, delay(), () => {
     if (target.kernel !== null) deliver(sim, target, { type: 'join-asked', id: number, from: node.id, message })
   })
-  schedule(sim, DEADLINE_TICKS, () => { failJoinRequest(sim, number, address) })
+  schedule(sim, DEADLINE_TICKS, () => {
+    failJoinRequest(sim, number, address)
+  })
 }
 
-function hashedProof (message: JoinMessage): JoinMessage {
+function hashedProof(message: JoinMessage): JoinMessage {
   if (message.type === 'hello' || message.token === null) return message
   return { ...message, token: { id: message.token.id, secretHash: proofHash(message.token.secretHash) } }
 }
 
-export function joinReplied (sim: KernelSimulation, node: KernelNode, number: number, reply: JoinReply): void {
+export function joinReplied(sim: KernelSimulation, node: KernelNode, number: number, reply: JoinReply): void {
   const door = sim.joinRequests.get(number)
   const from = node.id
   if (door === undefined || isCut(sim.net, from, door.node)) return
@@ -216,7 +230,7 @@ export function joinReplied (sim: KernelSimulation, node: KernelNode, number: nu
   })
 }
 
-function failJoinRequest (sim: KernelSimulation, number: number, address: string): void {
+function failJoinRequest(sim: KernelSimulation, number: number, address: string): void {
   const id = sim.joinRequests.get(number)?.id
   const asker = takeRequester(sim, number)
   if (asker === undefined || id === undefined) return
@@ -225,7 +239,7 @@ function failJoinRequest (sim: KernelSimulation, number: number, address: string
 }
 
 /** The node that sent the request, if it has not restarted since and has no answer yet. */
-function takeRequester (sim: KernelSimulation, number: number): KernelNode | undefined {
+function takeRequester(sim: KernelSimulation, number: number): KernelNode | undefined {
   const door = sim.joinRequests.get(number)
   sim.joinRequests.delete(number)
   const asker = door === undefined ? undefined : sim.nodes.get(door.node)

@@ -14,14 +14,14 @@ import { crash } from './node-shutdown.ts'
 import { type KernelSimulation, schedule } from './simulation.ts'
 import { flipSomeBit, mayHaveDiskFault, mayLose } from './storage.ts'
 
-export function injectFaults (sim: KernelSimulation): void {
+export function injectFaults(sim: KernelSimulation): void {
   injectNodeFaults(sim)
   injectPartitions(sim)
   if (permille(sim, sim.faults.blackoutPermille / 2)) blackout(sim)
   if (sim.workload.wipes && permille(sim, 2)) wipeSomeDisk(sim)
 }
 
-export function injectNodeFaults (sim: KernelSimulation): void {
+export function injectNodeFaults(sim: KernelSimulation): void {
   for (const node of sim.nodes.values()) {
     if (sim.withoutPower.delete(node.id)) cutPower(sim, node)
     else if (node.opening) continue
@@ -30,15 +30,16 @@ export function injectNodeFaults (sim: KernelSimulation): void {
   }
 }
 
-function blackout (sim: KernelSimulation): void {
+function blackout(sim: KernelSimulation): void {
   tally(sim, 'blackouts')
   for (const node of sim.nodes.values()) if (node.kernel !== null) crash(sim, node, true)
 }
 
 /** Empty the disk of a node that joined, if the other voters can do without it. */
-function wipeSomeDisk (sim: KernelSimulation): void {
-  const joined = [...sim.nodes.values()].filter(({ id, plan, kernel }) =>
-    plan !== null && id !== sim.faultyDisk && kernel?.phase === 'member')
+function wipeSomeDisk(sim: KernelSimulation): void {
+  const joined = [...sim.nodes.values()].filter(
+    ({ id, plan, kernel }) => plan !== null && id !== sim.faultyDisk && kernel?.phase === 'member'
+  )
   if (joined.length === 0 || sim.faultyDisk !== null || sim.operator.commands.length > 0) return
   if ([...sim.nodes.values()].some(({ wiped, fenced }) => wiped || fenced !== null)) return
   const node = pick(sim, joined)
@@ -48,7 +49,7 @@ function wipeSomeDisk (sim: KernelSimulation): void {
 const HOUR_MS = 3_600_000
 
 /** At most one fault for each node and tick. */
-function injectNodeFault (sim: KernelSimulation, node: KernelNode): void {
+function injectNodeFault(sim: KernelSimulation, node: KernelNode): void {
   const { faults } = sim
   const { machine } = faults
   if (permille(sim, faults.crashPermille / 2)) return crashSoon(sim, node)
@@ -62,7 +63,7 @@ function injectNodeFault (sim: KernelSimulation, node: KernelNode): void {
 }
 
 /** Crash now, or after a few more effects, or after a few more disk operations. */
-function crashSoon (sim: KernelSimulation, node: KernelNode): void {
+function crashSoon(sim: KernelSimulation, node: KernelNode): void {
   const { boundaryPercent, powerPercent } = sim.faults.machine
   tally(sim, 'crashes')
   if (!percent(sim, boundaryPercent)) crash(sim, node, percent(sim, powerPercent))
@@ -71,19 +72,19 @@ function crashSoon (sim: KernelSimulation, node: KernelNode): void {
 }
 
 /** The power went during a disk operation; unsynced writes are torn. */
-function cutPower (sim: KernelSimulation, node: KernelNode): void {
+function cutPower(sim: KernelSimulation, node: KernelNode): void {
   tally(sim, node.opening ? 'power cuts while a disk opens' : 'power cuts while a disk writes')
   crash(sim, node, true)
 }
 
 /** Now and then for 30 seconds: longer than any timeout. */
-function hangDisk (sim: KernelSimulation, node: KernelNode): void {
+function hangDisk(sim: KernelSimulation, node: KernelNode): void {
   const long = percent(sim, 10)
   if (node.disk.mounted !== null) node.disk.mounted.hangsUntil = sim.tick + (long ? 1_500 : between(sim, 5, 60))
   tally(sim, long ? 'disks that hung for 30 s' : 'disks that hung')
 }
 
-function pause (sim: KernelSimulation, node: KernelNode): void {
+function pause(sim: KernelSimulation, node: KernelNode): void {
   if (sim.tick < node.disk.pausedUntil) return
   node.disk.pausedUntil = sim.tick + between(sim, 5, sim.faults.machine.pauseTicksMax)
   tally(sim, 'processes paused')
@@ -91,29 +92,31 @@ function pause (sim: KernelSimulation, node: KernelNode): void {
 }
 
 /** Leave no room for another segment, for a while. */
-function fillDisk (sim: KernelSimulation, node: KernelNode): void {
+function fillDisk(sim: KernelSimulation, node: KernelNode): void {
   const { device } = node.disk
   if (device.capacityBytes === 0) return
   device.capacityBytes = 0
   tally(sim, 'disks that filled up')
   note(sim, `${node.id}'s disk is full`)
-  schedule(sim, between(sim, 50, 500), () => { device.capacityBytes = Number.POSITIVE_INFINITY })
+  schedule(sim, between(sim, 50, 500), () => {
+    device.capacityBytes = Number.POSITIVE_INFINITY
+  })
 }
 
 /** Continue the processes whose pause is over. */
-export function resumePaused (sim: KernelSimulation): void {
+export function resumePaused(sim: KernelSimulation): void {
   for (const node of sim.nodes.values())
     if (node.disk.pausedUntil > 0 && sim.tick >= node.disk.pausedUntil) resume(sim, node)
 }
 
 /** Restart a node, sometimes with a flipped bit on its disk. */
-export function restart (sim: KernelSimulation, node: KernelNode): void {
+export function restart(sim: KernelSimulation, node: KernelNode): void {
   const { bitFlipPercent } = sim.faults.machine
   if (sim.faultyDisk === node.id && percent(sim, bitFlipPercent) && mayHaveDiskFault(sim)) flipSomeBit(sim, node.disk)
   bootNode(sim, node)
 }
 
-function injectPartitions (sim: KernelSimulation): void {
+function injectPartitions(sim: KernelSimulation): void {
   const { faults, net } = sim
   const whole = permille(sim, faults.cutPermille / 2)
   const oneWay = !whole && permille(sim, faults.oneWayPermille / 2)

@@ -26,15 +26,19 @@ export interface Forger {
   readonly cutsUntil: number
 }
 
-export const newForger = (seed: number, cutsUntil: number): Forger =>
-  ({ prng: prng(seed ^ 0x666f_7267), liar: null, trusted: new Set(), cutsUntil })
+export const newForger = (seed: number, cutsUntil: number): Forger => ({
+  prng: prng(seed ^ 0x666f_7267),
+  liar: null,
+  trusted: new Set(),
+  cutsUntil
+})
 
 /** The share of ticks with a forged message. */
 const FORGED_PERCENT = 20
 /** With one of so many, its receiver is cut off from the voters. */
 const CUT_MESSAGES = 8
 
-export function forgeMessages (sim: KernelSimulation, forger: Forger): void {
+export function forgeMessages(sim: KernelSimulation, forger: Forger): void {
   for (const { kernel } of sim.nodes.values())
     for (const { id, wanted } of kernel?.control.members.values() ?? []) if (wanted === 'voter') forger.trusted.add(id)
   if (draw(forger, 100) >= FORGED_PERCENT) return
@@ -49,25 +53,39 @@ export function forgeMessages (sim: KernelSimulation, forger: Forger): void {
 }
 
 /** Leave a plain member only relays, or only the liar. */
-function cutFromVoters (sim: KernelSimulation, forger: Forger, { id, kernel }: KernelNode): void {
+function cutFromVoters(sim: KernelSimulation, forger: Forger, { id, kernel }: KernelNode): void {
   if (kernel?.mode !== 'follow') return
   tally(sim, 'members cut off from the voters')
   const from = draw(forger, 2) === 0 ? kernel.control.voters : [...kernel.open].filter(peer => peer !== forger.liar)
-  cut(sim, sim.net, from.flatMap(peer => [[id, peer], [peer, id]] as const))
+  cut(
+    sim,
+    sim.net,
+    from.flatMap(
+      peer =>
+        [
+          [id, peer],
+          [peer, id]
+        ] as const
+    )
+  )
 }
 
 /** What the relays of one pull do. */
 export type RelayFault = 'none' | 'forges' | 'withholds'
 
-export function drawRelayFault ({ forger }: KernelSimulation, route: readonly NodeId[]): RelayFault {
+export function drawRelayFault({ forger }: KernelSimulation, route: readonly NodeId[]): RelayFault {
   if (forger?.liar == null || forger.trusted.has(forger.liar) || !route.includes(forger.liar)) return 'none'
   return pick(forger, ['none', 'forges', 'withholds'] as const)
 }
 
-export const forgedEntry = (at: Index, inTerm: Term): Entry =>
-  ({ index: at, term: inTerm, kind: 'command', payload: bytesOf(FORGED_PAYLOAD) })
+export const forgedEntry = (at: Index, inTerm: Term): Entry => ({
+  index: at,
+  term: inTerm,
+  kind: 'command',
+  payload: bytesOf(FORGED_PAYLOAD)
+})
 
-function sendForged (sim: KernelSimulation, forger: Forger, from: NodeId, target: KernelNode): void {
+function sendForged(sim: KernelSimulation, forger: Forger, from: NodeId, target: KernelNode): void {
   const { kernel } = target
   if (kernel === null) return
   const own = stamp(kernel)
@@ -78,25 +96,44 @@ function sendForged (sim: KernelSimulation, forger: Forger, from: NodeId, target
   deliver(sim, target, { type: 'frame', from, stamp: { ...own, lineage }, framed })
 }
 
-interface Position { readonly term: Term, readonly lastIndex: Index, readonly lastTerm: Term, readonly commit: Index }
+interface Position {
+  readonly term: Term
+  readonly lastIndex: Index
+  readonly lastTerm: Term
+  readonly commit: Index
+}
 
-function forge (forger: Forger, from: NodeId, at: Position): Framed {
+function forge(forger: Forger, from: NodeId, at: Position): Framed {
   if (draw(forger, 6) > 0) return { protocol: 'raft', message: forgeRaft(forger, at) }
   const appliedIndex = index(at.commit + 1 + draw(forger, 50))
   return {
-    protocol: 'ask', message: { type: 'here', leader: from, term: at.term, appliedIndex, voters: [from], learners: [] }
+    protocol: 'ask',
+    message: { type: 'here', leader: from, term: at.term, appliedIndex, voters: [from], learners: [] }
   }
 }
 
-function forgeRaft (forger: Forger, { term: now, lastIndex, lastTerm, commit }: Position): Message {
+function forgeRaft(forger: Forger, { term: now, lastIndex, lastTerm, commit }: Position): Message {
   const later = term(now + draw(forger, 3))
   const last = index(lastIndex + 100)
   const entry = forgedEntry(index(lastIndex + 1), later)
   const messages: readonly Message[] = [
-    { type: 'vote-request', term: later, lastIndex: last, lastTerm: later, pre: draw(forger, 2) === 0,
-      transfer: draw(forger, 2) === 0, commit },
-    { type: 'append-request', term: later, prevIndex: lastIndex, prevTerm: lastTerm, commit: entry.index,
-      entries: [entry] },
+    {
+      type: 'vote-request',
+      term: later,
+      lastIndex: last,
+      lastTerm: later,
+      pre: draw(forger, 2) === 0,
+      transfer: draw(forger, 2) === 0,
+      commit
+    },
+    {
+      type: 'append-request',
+      term: later,
+      prevIndex: lastIndex,
+      prevTerm: lastTerm,
+      commit: entry.index,
+      entries: [entry]
+    },
     { type: 'heartbeat', term: later, commit: lastIndex, context: 0, transfersOver: 0, lease: 0 },
     { type: 'append-reply', term: later, success: true, index: lastIndex, rejected: index(0), hintTerm: term(0) },
     { type: 'vote-reply', term: later, granted: true, pre: draw(forger, 2) === 0 },

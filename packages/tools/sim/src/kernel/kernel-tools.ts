@@ -18,7 +18,7 @@ const FIELDS = ['type', 'version', 'txid', 'actor', 'cause', 'reason', 'trace', 
 const decoded = new WeakMap<Uint8Array, Envelope | null>()
 
 /** @returns null if the bytes are no envelope */
-export function decodeEnvelope (bytes: Uint8Array): Envelope | null {
+export function decodeEnvelope(bytes: Uint8Array): Envelope | null {
   const before = decoded.get(bytes)
   if (before !== undefined) return before
   const envelope = parsed(bytes)
@@ -26,16 +26,16 @@ export function decodeEnvelope (bytes: Uint8Array): Envelope | null {
   return envelope
 }
 
-function parsed (bytes: Uint8Array): Envelope | null {
+function parsed(bytes: Uint8Array): Envelope | null {
   try {
     const value = frozen(JSON.parse(textOf(bytes))) as Record<string, unknown>
-    return FIELDS.every(field => field in value) ? value as unknown as Envelope : null
+    return FIELDS.every(field => field in value) ? (value as unknown as Envelope) : null
   } catch {
     return null
   }
 }
 
-function frozen (value: unknown): unknown {
+function frozen(value: unknown): unknown {
   if (typeof value === 'object' && value !== null) Object.values(Object.freeze(value)).forEach(frozen)
   return value
 }

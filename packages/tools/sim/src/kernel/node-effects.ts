@@ -7,7 +7,16 @@
 import { fingerprintText, type HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { exportState } from '@hivemind/control'
 import {
-  type AppliedRow, type Effect, type HashAt, type Input, idleTicks, type Kernel, stamp, step, withOwnHash, withPrevHash
+  type AppliedRow,
+  type Effect,
+  type HashAt,
+  type Input,
+  idleTicks,
+  type Kernel,
+  stamp,
+  step,
+  withOwnHash,
+  withPrevHash
 } from '@hivemind/kernel'
 import { checkInvariants, type Raft, status, termAt } from '@hivemind/raft'
 import { markOf, marksOf } from '../marks.ts'
@@ -26,7 +35,7 @@ import { answered } from './workload/clients.ts'
 import { observeTaskEntry } from './workload/task-observations.ts'
 
 /** Feed the waiting inputs to the kernel. */
-export function stepInputs (sim: KernelSimulation, node: KernelNode): void {
+export function stepInputs(sim: KernelSimulation, node: KernelNode): void {
   node.stepping = true
   for (let next = node.inputs.shift(); next !== undefined; next = node.inputs.shift()) {
     if (node.kernel === null || hasFailed(sim)) break
@@ -35,7 +44,7 @@ export function stepInputs (sim: KernelSimulation, node: KernelNode): void {
   node.stepping = false
 }
 
-function stepNode (sim: KernelSimulation, node: KernelNode, kernel: Kernel, input: Input): void {
+function stepNode(sim: KernelSimulation, node: KernelNode, kernel: Kernel, input: Input): void {
   const { raft, control, self: id } = kernel
   const { role, term, commit, persisted } = raft
   const before = { raft, role, term, commit, persisted }
@@ -57,10 +66,10 @@ function stepNode (sim: KernelSimulation, node: KernelNode, kernel: Kernel, inpu
 }
 
 /** The node installed a state from elsewhere, which replaces everything up to its index. */
-function observeInstalledState (sim: KernelSimulation, node: KernelNode, { control }: Kernel): void {
+function observeInstalledState(sim: KernelSimulation, node: KernelNode, { control }: Kernel): void {
   const state = fingerprintText(control.hash)
   const { appliedIndex } = control
-  const values = [...node.disk.saved?.values ?? []]
+  const values = [...(node.disk.saved?.values ?? [])]
   afterWrites(node.disk, () => {
     node.appliedThrough = appliedIndex
     node.values = values
@@ -68,11 +77,21 @@ function observeInstalledState (sim: KernelSimulation, node: KernelNode, { contr
   })
 }
 
-interface Before { readonly raft: Raft, readonly role: string, readonly term: number, readonly commit: number }
+interface Before {
+  readonly raft: Raft
+  readonly role: string
+  readonly term: number
+  readonly commit: number
+}
 
 /** Report what the step changed in log and role, then perform its effects. */
-export function handleEffects (
-  sim: KernelSimulation, node: KernelNode, kernel: Kernel, effects: readonly Effect[], leads: boolean, before?: Before
+export function handleEffects(
+  sim: KernelSimulation,
+  node: KernelNode,
+  kernel: Kernel,
+  effects: readonly Effect[],
+  leads: boolean,
+  before?: Before
 ): void {
   // A leader learns of a commit before it appends; a follower appends first.
   const stand = (): void => {
@@ -88,7 +107,12 @@ export function handleEffects (
     if (effect.type !== 'persist') continue
     const { truncateFrom, entries } = effect
     observe(sim, {
-      type: 'wrote', node: node.id, term: writeTerm(kernel), leads, truncateFrom, entries: marksOf(entries)
+      type: 'wrote',
+      node: node.id,
+      term: writeTerm(kernel),
+      leads,
+      truncateFrom,
+      entries: marksOf(entries)
     })
   }
   if (!leads) stand()
@@ -104,7 +128,7 @@ export function handleEffects (
   }
 }
 
-function observeRole (sim: KernelSimulation, node: KernelNode, { raft }: Kernel, before: Before): void {
+function observeRole(sim: KernelSimulation, node: KernelNode, { raft }: Kernel, before: Before): void {
   const same = raft === before.raft
   if (!same || raft.role !== before.role || raft.term !== before.term) {
     observe(sim, { type: 'role-changed', node: node.id, role: raft.role, term: raft.term })
@@ -116,36 +140,50 @@ function observeRole (sim: KernelSimulation, node: KernelNode, { raft }: Kernel,
   observeCommit(sim, node, raft, same && (led || raft.role === 'leader'))
 }
 
-function observeCommit (sim: KernelSimulation, { id }: KernelNode, raft: Raft, leads: boolean): void {
+function observeCommit(sim: KernelSimulation, { id }: KernelNode, raft: Raft, leads: boolean): void {
   const { voters, outgoing = [] } = status(raft).configuration
   observe(sim, { type: 'committed', node: id, index: raft.commit, term: raft.term, leads, voters, outgoing })
 }
 
 const hashOf = ({ control }: Kernel): string => fingerprintText(control.hash)
 
-function handleEffect (sim: KernelSimulation, node: KernelNode, effect: Effect, last: Index, state: string): void {
+function handleEffect(sim: KernelSimulation, node: KernelNode, effect: Effect, last: Index, state: string): void {
   if (effect.type === 'applied' && effect.lane === 'early') return observeApplied(sim, node, effect.rows, last, state)
   if (effect.type === 'applied')
     return afterWrites(node.disk, () => {
       observeApplied(sim, node, effect.rows, last, state)
     })
   if (effect.lane === 'early') return perform(sim, node, effect)
-  if (effect.type !== 'persist') return afterWrites(node.disk, () => { perform(sim, node, effect) })
+  if (effect.type !== 'persist')
+    return afterWrites(node.disk, () => {
+      perform(sim, node, effect)
+    })
   const { hard, truncateFrom, entries, commit } = effect
   if (truncateFrom !== null && truncateFrom <= node.disk.log.length) tally(sim, 'logs truncated')
   const end = entries.at(-1)
-  write(sim, node.disk, { hard, truncateFrom, entries, commit }, () => {
-    observe(sim, { type: 'synced', node: node.id, hard, truncateFrom, entries: marksOf(entries) })
-    if (end !== undefined) deliver(sim, node, { type: 'persisted', index: end.index, term: end.term })
-  }, error => { diskFailed(sim, node, error) })
+  write(
+    sim,
+    node.disk,
+    { hard, truncateFrom, entries, commit },
+    () => {
+      observe(sim, { type: 'synced', node: node.id, hard, truncateFrom, entries: marksOf(entries) })
+      if (end !== undefined) deliver(sim, node, { type: 'persisted', index: end.index, term: end.term })
+    },
+    error => {
+      diskFailed(sim, node, error)
+    }
+  )
 }
 
-function perform (sim: KernelSimulation, node: KernelNode, effect: Effect): void {
+function perform(sim: KernelSimulation, node: KernelNode, effect: Effect): void {
   switch (effect.type) {
     case 'persist':
-    case 'applied': return // Done in handleEffect.
-    case 'send': return send(sim, node, effect)
-    case 'answer': return answered(sim, node, effect.id, effect.answer)
+    case 'applied':
+      return // Done in handleEffect.
+    case 'send':
+      return send(sim, node, effect)
+    case 'answer':
+      return answered(sim, node, effect.id, effect.answer)
     case 'take-snapshot':
       saveSnapshot(node, { index: effect.index, snapshot: effect.snapshot, values: [...node.values] })
       tally(sim, 'snapshots taken')
@@ -157,47 +195,67 @@ function perform (sim: KernelSimulation, node: KernelNode, effect: Effect): void
       return afterWrites(node.disk, () => {
         observe(sim, { type: 'admits', node: node.id, members: effect.peers.map(({ id }) => id) })
       })
-    case 'join-request': return sendJoinRequest(sim, node, effect)
-    case 'join-reply': return joinReplied(sim, node, effect.id, effect.reply)
-    case 'pull': return beginPull(sim, node, effect)
+    case 'join-request':
+      return sendJoinRequest(sim, node, effect)
+    case 'join-reply':
+      return joinReplied(sim, node, effect.id, effect.reply)
+    case 'pull':
+      return beginPull(sim, node, effect)
     case 'stop-pull':
       node.lastStoppedPull = effect.pull
       if (node.pull?.id === effect.pull) node.pull = null
       return
-    case 'repaired': return repaired(sim, node)
-    case 'fence': return fenced(sim, node, effect)
-    case 'handed-over': return
-    case 'note': return note(sim, `${node.id}: ${effect.message} ${JSON.stringify(effect.fields)}`)
+    case 'repaired':
+      return repaired(sim, node)
+    case 'fence':
+      return fenced(sim, node, effect)
+    case 'handed-over':
+      return
+    case 'note':
+      return note(sim, `${node.id}: ${effect.message} ${JSON.stringify(effect.fields)}`)
   }
 }
 
-const hashAt = ({ disk: { wal } }: KernelNode): HashAt => index => wal?.hashAt(index) ?? 0
+const hashAt =
+  ({ disk: { wal } }: KernelNode): HashAt =>
+  index =>
+    wal?.hashAt(index) ?? 0
 
-function repaired (sim: KernelSimulation, node: KernelNode): void {
-  const { disk, disk: { wal, repair } } = node
+function repaired(sim: KernelSimulation, node: KernelNode): void {
+  const {
+    disk,
+    disk: { wal, repair }
+  } = node
   if (repair !== null) observe(sim, { type: 'repaired', node: node.id, lost: repair })
   disk.repair = null
   tally(sim, 'damaged logs repaired')
   wal?.setRepaired().catch((error: HivemindError) => {
-    if (disk.wal === wal) guarded(sim, () => { diskFailed(sim, node, error) })
+    if (disk.wal === wal)
+      guarded(sim, () => {
+        diskFailed(sim, node, error)
+      })
   })
 }
 
 /** Saved beside the log, as long as the log is intact. */
-function savePeers ({ kernel, disk, peers }: KernelNode): void {
+function savePeers({ kernel, disk, peers }: KernelNode): void {
   const cluster = kernel?.control.cluster
   if (cluster != null && disk.repair === null) disk.acquainted = { cluster: cluster.id, peers }
 }
 
-function send (sim: KernelSimulation, node: KernelNode, { to, framed }: Effect & { type: 'send' }): void {
+function send(sim: KernelSimulation, node: KernelNode, { to, framed }: Effect & { type: 'send' }): void {
   const { connection } = linkFor(sim, node.id, to)
   if (node.kernel === null || connection === 0) return tally(sim, 'frames without a connection')
   if (framed.protocol === 'raft') observe(sim, { type: 'sent', node: node.id, to, message: framed.message })
   post(sim, sim.net, node.id, to, { stamp: stamp(node.kernel), framed: withPrevHash(framed, hashAt(node)), connection })
 }
 
-function observeApplied (
-  sim: KernelSimulation, node: KernelNode, rows: readonly AppliedRow[], last: Index, state: string
+function observeApplied(
+  sim: KernelSimulation,
+  node: KernelNode,
+  rows: readonly AppliedRow[],
+  last: Index,
+  state: string
 ): void {
   for (const { entry, envelope, outcome } of rows) {
     const { index } = entry
@@ -221,7 +279,7 @@ function observeApplied (
   }
 }
 
-function observeJoined (sim: KernelSimulation, node: KernelNode, member: NodeId, request: string): void {
+function observeJoined(sim: KernelSimulation, node: KernelNode, member: NodeId, request: string): void {
   const token = sim.nodes.get(member)?.plan?.token
   const forged = token?.secretHash === 'guessed' ? `forged ${token.id}` : (token?.id ?? '')
   observe(sim, { type: 'joined', node: node.id, member, token: forged })
@@ -230,12 +288,12 @@ function observeJoined (sim: KernelSimulation, node: KernelNode, member: NodeId,
 }
 
 /** A newer snapshot may have been installed while this one waited for the disk. */
-function saveSnapshot ({ disk }: KernelNode, saved: Saved): void {
+function saveSnapshot({ disk }: KernelNode, saved: Saved): void {
   if (saved.index > (disk.saved?.index ?? 0)) disk.saved = saved
 }
 
 /** Take a snapshot, and save it after all pending writes. */
-export function saveState (sim: KernelSimulation, node: KernelNode): void {
+export function saveState(sim: KernelSimulation, node: KernelNode): void {
   if (node.kernel === null || node.kernel.control.cluster === null) return
   const { appliedIndex: index } = node.kernel.control
   const snapshot = exportState(node.kernel.control)

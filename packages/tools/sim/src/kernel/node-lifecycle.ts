@@ -18,21 +18,29 @@ import type { KernelSimulation } from './simulation.ts'
 import { drain, newStorage, open } from './storage.ts'
 
 /** Start a node from its disk. */
-export function bootNode (sim: KernelSimulation, node: KernelNode): void {
+export function bootNode(sim: KernelSimulation, node: KernelNode): void {
   node.boot++
   node.opening = true
   node.effectsLeft = 0
   const { boot } = node
-  open(sim, node.disk, node.founding).then(opening => {
-    if (node.boot !== boot || !node.opening) return
-    node.opening = false
-    if (opening === 'opened') guarded(sim, () => { startNode(sim, node) })
-    else openingFailed(sim, node, opening)
-  }, (error: unknown) => { fail(sim, 'invariants', `${node.id} cannot open its disk: ${String(error)}`) })
+  open(sim, node.disk, node.founding).then(
+    opening => {
+      if (node.boot !== boot || !node.opening) return
+      node.opening = false
+      if (opening === 'opened')
+        guarded(sim, () => {
+          startNode(sim, node)
+        })
+      else openingFailed(sim, node, opening)
+    },
+    (error: unknown) => {
+      fail(sim, 'invariants', `${node.id} cannot open its disk: ${String(error)}`)
+    }
+  )
 }
 
 /** Empty the disk of a node and start it again with its old name and key, as people do when an agent does not start. */
-export function wipeDisk (sim: KernelSimulation, node: KernelNode): void {
+export function wipeDisk(sim: KernelSimulation, node: KernelNode): void {
   tally(sim, 'disks emptied')
   note(sim, `${node.id}'s disk is emptied, and the node joins as if it were new`)
   observe(sim, { type: 'crashed', node: node.id })
@@ -44,26 +52,28 @@ export function wipeDisk (sim: KernelSimulation, node: KernelNode): void {
 }
 
 /** An agent that lost its vote stops for good; after another error it tries again later. */
-function openingFailed (sim: KernelSimulation, node: KernelNode, opening: 'amnesia' | 'failed'): void {
+function openingFailed(sim: KernelSimulation, node: KernelNode, opening: 'amnesia' | 'failed'): void {
   if (opening === 'failed') return stopNode(sim, node, sim.tick + REOPEN_TICKS, false)
   node.fenced = { code: 'HIVE_AGENT_AMNESIA', message: `${node.id} lost its term or vote` }
   stopNode(sim, node, Number.POSITIVE_INFINITY, false)
 }
 
-function startNode (sim: KernelSimulation, node: KernelNode): void {
+function startNode(sim: KernelSimulation, node: KernelNode): void {
   const { id, disk } = node
   const { hard, log, commit, saved, repair } = disk
   node.clock = null
   node.wrongMs = 0
   observe(sim, { type: 'started', node: id, hard, log: marksOf(log), lost: repair !== null })
   const started = startKernel({
-    self: id, name: id,
+    self: id,
+    name: id,
     version: sim.release,
     listen: [node.address],
     seed: seedFor(sim),
     now: timeOf(sim, node),
     tools: toolsOf(id),
-    hard, snapshot: saved?.snapshot ?? null,
+    hard,
+    snapshot: saved?.snapshot ?? null,
     entries: log.slice(saved?.index ?? 0),
     commit,
     repair,
@@ -77,7 +87,7 @@ function startNode (sim: KernelSimulation, node: KernelNode): void {
   node.kernel = started.kernel
   node.fenced = null
   node.appliedThrough = saved?.index ?? toIndex(0)
-  node.values = [...saved?.values ?? []]
+  node.values = [...(saved?.values ?? [])]
   node.pull = null
   node.lastStoppedPull = 0
   node.isolatedFrom = Number.POSITIVE_INFINITY
@@ -92,7 +102,7 @@ function startNode (sim: KernelSimulation, node: KernelNode): void {
 }
 
 /** Continue a stopped process and give it the inputs that waited. */
-export function resume (sim: KernelSimulation, node: KernelNode): void {
+export function resume(sim: KernelSimulation, node: KernelNode): void {
   node.disk.pausedUntil = 0
   // The kernel must know of the pause before it handles any of them.
   if (sim.workload.leaseReads && node.kernel !== null) node.inputs.unshift({ type: 'clock-jumped' })

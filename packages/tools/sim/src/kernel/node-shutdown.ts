@@ -14,7 +14,7 @@ import { closeDisk, newStorage } from './storage.ts'
 export const REOPEN_TICKS = 60
 
 /** Stop the process. Only the disk remains. */
-export function stopNode (sim: KernelSimulation, node: KernelNode, upAt: number, power: boolean): void {
+export function stopNode(sim: KernelSimulation, node: KernelNode, upAt: number, power: boolean): void {
   closeDisk(sim, node.disk, power)
   node.kernel = null
   node.opening = false
@@ -26,7 +26,7 @@ export function stopNode (sim: KernelSimulation, node: KernelNode, upAt: number,
 }
 
 /** Stop without warning, and restart after a while. */
-export function crash (sim: KernelSimulation, node: KernelNode, power: boolean): void {
+export function crash(sim: KernelSimulation, node: KernelNode, power: boolean): void {
   observe(sim, { type: 'crashed', node: node.id })
   const cut = power && !node.disk.hadFault
   tally(sim, cut ? 'power cuts' : 'processes killed')
@@ -34,8 +34,8 @@ export function crash (sim: KernelSimulation, node: KernelNode, power: boolean):
 }
 
 /** The agent stops and is restarted. With a faulty disk the log may also find damage when it truncates. */
-export function diskFailed (sim: KernelSimulation, node: KernelNode, { code, message }: HivemindError): void {
-  const expected = ['HIVE_WAL_FAILED', 'HIVE_WAL_FULL', ...node.disk.hadFault ? ['HIVE_WAL_DAMAGED'] : []]
+export function diskFailed(sim: KernelSimulation, node: KernelNode, { code, message }: HivemindError): void {
+  const expected = ['HIVE_WAL_FAILED', 'HIVE_WAL_FULL', ...(node.disk.hadFault ? ['HIVE_WAL_DAMAGED'] : [])]
   if (!expected.includes(code))
     return fail(sim, 'invariants', `${node.id} wrote something that its log refuses: ${message}`)
   tally(sim, `stopped by ${code}`)
@@ -50,7 +50,7 @@ const RETURNING: readonly string[] = ['HIVE_LOG_DIVERGED', 'HIVE_DISK_RESTORED',
 const FINAL: readonly string[] = ['HIVE_MEMBER_CUT', 'HIVE_MEMBER_LEFT']
 
 /** As agent/storage/rejoin.ts: the node keeps its identity, and joins again. */
-function archiveDisk (sim: KernelSimulation, node: KernelNode, addresses: readonly string[]): void {
+function archiveDisk(sim: KernelSimulation, node: KernelNode, addresses: readonly string[]): void {
   const { id } = node
   tally(sim, 'disks archived')
   observe(sim, { type: 'wiped', node: id })
@@ -65,8 +65,10 @@ function archiveDisk (sim: KernelSimulation, node: KernelNode, addresses: readon
  * The agent exits with code 79. A node that failed to join tries again; a removed one does not. One in quarantine
  * starts again at once, and joins with an empty disk when it may.
  */
-export function fenced (
-  sim: KernelSimulation, node: KernelNode, { error, quarantine, rejoin }: Effect & { type: 'fence' }
+export function fenced(
+  sim: KernelSimulation,
+  node: KernelNode,
+  { error, quarantine, rejoin }: Effect & { type: 'fence' }
 ): void {
   observe(sim, { type: 'crashed', node: node.id })
   note(sim, `${node.id} is fenced: ${error.code} ${error.message}`)

@@ -4,7 +4,13 @@
  * Pure.
  */
 import {
-  type ErrorDetails, type Index, type NodeId, type Term, index as toIndex, term as toTerm, type WallMs
+  type ErrorDetails,
+  type Index,
+  type NodeId,
+  type Term,
+  index as toIndex,
+  term as toTerm,
+  type WallMs
 } from '@hivemind/base'
 import {
   type Input,
@@ -107,13 +113,13 @@ export const newNode = (disk: Storage, plan: JoinPlan | null, founding: readonly
 })
 
 /** Give a node an input. Inputs that arise while it is busy wait. */
-export function deliver (sim: KernelSimulation, node: KernelNode, input: Input): void {
+export function deliver(sim: KernelSimulation, node: KernelNode, input: Input): void {
   node.inputs.push(...takeSkippedTicks(sim, node), input)
   if (!node.stepping && sim.tick >= node.disk.pausedUntil) sim.stepInputs(sim, node)
 }
 
 /** The term in which the node writes; 0 while it only follows committed entries, since no leader counts it then. */
-export const writeTerm = (kernel: Kernel): Term => kernel.mode === 'raft' ? kernel.raft.term : NO_TERM
+export const writeTerm = (kernel: Kernel): Term => (kernel.mode === 'raft' ? kernel.raft.term : NO_TERM)
 
 /** The time of the simulation, which no node knows. */
 export const trueTime = (tick: number): number => 10_000_000_000 + tick * 20
@@ -126,7 +132,7 @@ export const timeOf = ({ tick }: KernelSimulation, node: KernelNode): WallMs => 
 }
 
 /** Skipped ticks are reported before the next input. */
-export function takeSkippedTicks (sim: KernelSimulation, node: KernelNode): readonly Input[] {
+export function takeSkippedTicks(sim: KernelSimulation, node: KernelNode): readonly Input[] {
   const { skippedTicks } = node
   if (skippedTicks === 0) return []
   node.skippedTicks = 0

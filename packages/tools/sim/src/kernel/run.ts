@@ -72,8 +72,12 @@ const JOINING_NODES: readonly JoiningNode[] = [
 ]
 
 /** Beside a forger or nodes that are shut out there are always plain members, which relay the log to each other. */
-const RELAYS: readonly JoiningNode[] =
-  ['k', 'l', 'm'].map(name => ({ name, voter: false, token: 'members', percent: 100 }))
+const RELAYS: readonly JoiningNode[] = ['k', 'l', 'm'].map(name => ({
+  name,
+  voter: false,
+  token: 'members',
+  percent: 100
+}))
 
 /** Run one seed. */
 export const simulateKernel = (choices: KernelOptions): Promise<KernelSimulation> => simulate(choices, null)
@@ -90,7 +94,7 @@ export const simulateTasks = (choices: KernelOptions): Promise<KernelSimulation>
  * The same with an admin who shuts out absent nodes. No disk loses data: a voter that is shut out cannot outvote a
  * damaged one.
  */
-export function simulateEpochs ({ seed, ticks, traced, checkers }: KernelOptions): Promise<KernelSimulation> {
+export function simulateEpochs({ seed, ticks, traced, checkers }: KernelOptions): Promise<KernelSimulation> {
   const base = newSimulation(seed, checkers ?? allCheckers(), traced)
   const workload = { ...drawWorkload(base), wipes: false }
   const start = { ...base, faults: { ...base.faults, damagePermille: 0 }, shutOuts: new Set<string>() }
@@ -112,7 +116,7 @@ export const simulateJoins = (choices: KernelOptions): Promise<KernelSimulation>
   simulate(choices, null, failJoins, '0.1.1')
 
 /** A healthy cluster with roles and tasks, whose links then break for a long time. */
-export function simulateLinks ({ seed, ticks, traced, checkers }: KernelOptions): Promise<KernelSimulation> {
+export function simulateLinks({ seed, ticks, traced, checkers }: KernelOptions): Promise<KernelSimulation> {
   const base = { ...newSimulation(seed, checkers ?? allCheckers(), traced), faults: NO_FAULTS }
   const workload = { ...drawWorkload(base), wipes: false, clients: 1 }
   const tasks = newTaskWorkload(seed)
@@ -122,7 +126,7 @@ export function simulateLinks ({ seed, ticks, traced, checkers }: KernelOptions)
 /** What happens to a healthy cluster. */
 type Scenario = (sim: KernelSimulation) => Promise<void>
 
-function simulate (
+function simulate(
   { seed, ticks, traced, checkers, forges = false }: KernelOptions,
   tasks: TaskWorkload | null,
   scenario: Scenario | null = null,
@@ -131,17 +135,25 @@ function simulate (
   const base = newSimulation(seed, checkers ?? allCheckers(), traced)
   const workload = drawWorkload(base)
   return withLimits(workload.limits, () =>
-    scenario === null ? runPhases({ ...base, forger: forges ? newForger(seed, ticks) : null }, workload, tasks, ticks)
-      : runScenario({ ...base, faults: NO_FAULTS }, workload, ticks, scenario, release))
+    scenario === null
+      ? runPhases({ ...base, forger: forges ? newForger(seed, ticks) : null }, workload, tasks, ticks)
+      : runScenario({ ...base, faults: NO_FAULTS }, workload, ticks, scenario, release)
+  )
 }
 
-async function runScenario (
-  base: Simulation, workload: Workload, ticks: number, scenario: Scenario, release: string,
+async function runScenario(
+  base: Simulation,
+  workload: Workload,
+  ticks: number,
+  scenario: Scenario,
+  release: string,
   tasks: TaskWorkload | null = null
 ): Promise<KernelSimulation> {
   const sim = newKernelSimulation(base, workload, tasks, release)
   while (sim.tick < ticks && !hasFailed(sim)) {
-    guarded(sim, () => { injectFaults(sim) }) // There are none, but this starts the nodes that join.
+    guarded(sim, () => {
+      injectFaults(sim)
+    }) // There are none, but this starts the nodes that join.
     await runTick(sim)
   }
   await scenario(sim)
@@ -151,7 +163,7 @@ async function runScenario (
 /** What a simulation begins with. */
 type Start = Simulation & Partial<Pick<KernelSimulation, 'forger' | 'shutOuts'>>
 
-async function runPhases (
+async function runPhases(
   base: Start,
   workload: Workload,
   tasks: TaskWorkload | null,
@@ -160,27 +172,50 @@ async function runPhases (
 ): Promise<KernelSimulation> {
   const sim = newKernelSimulation(base, workload, tasks, release)
   while (sim.tick < ticks && !hasFailed(sim)) {
-    guarded(sim, () => { injectFaults(sim) })
+    guarded(sim, () => {
+      injectFaults(sim)
+    })
     await runTick(sim)
   }
   if (!hasFailed(sim)) await runLivenessPhase(sim)
   return sim
 }
 
-function newKernelSimulation (
-  base: Start, workload: Workload, tasks: TaskWorkload | null, release: string
+function newKernelSimulation(
+  base: Start,
+  workload: Workload,
+  tasks: TaskWorkload | null,
+  release: string
 ): KernelSimulation {
   // Connections neither duplicate nor replay frames.
   const machine = drawMachineFaults(base, base.faults)
   const faults = { ...base.faults, duplicatePercent: 0, replayPermille: 0, machine }
   const lies = faults.damagePermille > 0
   const sim: KernelSimulation = {
-    ...base, faults, net: network(), nodes: new Map(), links: new Map(), joinRequests: new Map(),
+    ...base,
+    faults,
+    net: network(),
+    nodes: new Map(),
+    links: new Map(),
+    joinRequests: new Map(),
     clients: Array.from({ length: workload.clients }, (_, at) => newClient(`c${at + 1}`)),
-    subscribers: ['s1', 's2'].map(newSubscriber), operator: newOperator(), removed: new Set(), scheduled: new Map(),
-    nextNumber: 1, faultyDisk: lies ? nodeId(pick(base, ['a', 'b', 'c'])) : null, votersMin: lies ? 3 : 2,
-    withoutPower: new Set(), wrongClocks: wrongClocks(prng(base.seed)), halfOpen: false, workload, release, tasks,
-    forger: base.forger ?? null, shutOuts: base.shutOuts ?? null, dialOnly: new Set(), stepInputs
+    subscribers: ['s1', 's2'].map(newSubscriber),
+    operator: newOperator(),
+    removed: new Set(),
+    scheduled: new Map(),
+    nextNumber: 1,
+    faultyDisk: lies ? nodeId(pick(base, ['a', 'b', 'c'])) : null,
+    votersMin: lies ? 3 : 2,
+    withoutPower: new Set(),
+    wrongClocks: wrongClocks(prng(base.seed)),
+    halfOpen: false,
+    workload,
+    release,
+    tasks,
+    forger: base.forger ?? null,
+    shutOuts: base.shutOuts ?? null,
+    dialOnly: new Set(),
+    stepInputs
   }
   const founder = { id: FOUNDER, name: FOUNDER, addresses: [`${FOUNDER}:1`], version: release }
   const entries = bootstrapEntries(
@@ -202,19 +237,23 @@ function newKernelSimulation (
   return sim
 }
 
-function drift (sim: KernelSimulation, node: KernelNode): void {
+function drift(sim: KernelSimulation, node: KernelNode): void {
   const { driftPercent } = sim.faults.machine
   node.rate = between(sim, 100 - driftPercent, 100 + driftPercent)
   node.clockMs = draw(sim, 4) * 1_500
   if (node.rate !== 100) tally(sim, 'clocks that drift')
 }
 
-function joiningNode (sim: KernelSimulation, { name, voter, token }: JoiningNode): KernelNode {
+function joiningNode(sim: KernelSimulation, { name, voter, token }: JoiningNode): KernelNode {
   const secret = token === `${FORGED}-secret` ? 'guessed' : `secret of ${token}`
   const id = token === `${FORGED}-secret` ? 'voters' : token
   const first = percent(sim, 50) ? [] : ['b:1']
   const plan: JoinPlan = {
-    addresses: [...first, `${FOUNDER}:1`, 'c:1', 'd:1'], name, listen: [`${name}:1`], version: sim.release, voter,
+    addresses: [...first, `${FOUNDER}:1`, 'c:1', 'd:1'],
+    name,
+    listen: [`${name}:1`],
+    version: sim.release,
+    voter,
     token: { id, secretHash: secret, cluster: CLUSTER, voters: ['a', 'b', 'c'].map(nodeId) }
   }
   const node = newNode(newStorage(nodeId(name)), plan, [])

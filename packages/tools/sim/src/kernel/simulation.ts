@@ -16,7 +16,11 @@ import type { Subscriber } from './workload/subscribers.ts'
 import type { TaskWorkload } from './workload/task-workload.ts'
 import type { Workload } from './workload/workload.ts'
 
-export interface Frame { readonly stamp: Stamp, readonly framed: Framed, readonly connection: number }
+export interface Frame {
+  readonly stamp: Stamp
+  readonly framed: Framed
+  readonly connection: number
+}
 
 export interface KernelSimulation extends Simulation {
   readonly net: Network<Frame>
@@ -57,7 +61,7 @@ export interface KernelSimulation extends Simulation {
 }
 
 /** Do something after this many ticks, at least one. */
-export function schedule (sim: KernelSimulation, ticks: number, act: () => void): void {
+export function schedule(sim: KernelSimulation, ticks: number, act: () => void): void {
   const at = sim.tick + Math.max(1, ticks)
   const due = sim.scheduled.get(at)
   if (due === undefined) sim.scheduled.set(at, [act])

@@ -83,7 +83,7 @@ const SIZES = { directory: 'platter', segmentBytes: 48 * 1024, ringSlots: 32 } a
 export type Opening = 'opened' | 'amnesia' | 'failed'
 
 /** Open the disk. Never resolves if the power goes meanwhile. */
-export async function open (sim: KernelSimulation, disk: Storage, founding: readonly Entry[]): Promise<Opening> {
+export async function open(sim: KernelSimulation, disk: Storage, founding: readonly Entry[]): Promise<Opening> {
   disk.hadFault = false
   disk.operationsLeft = permille(sim, sim.faults.crashPermille * 4) ? draw(sim, 12) : Number.POSITIVE_INFINITY
   const mounted = mountFor(sim, disk)
@@ -102,25 +102,33 @@ export async function open (sim: KernelSimulation, disk: Storage, founding: read
   }
 }
 
-const writeOf = (entries: readonly Entry[]): Batch =>
-  ({ hard: null, truncateFrom: null, entries, commit: entries.at(-1)?.index ?? toIndex(0) })
+const writeOf = (entries: readonly Entry[]): Batch => ({
+  hard: null,
+  truncateFrom: null,
+  entries,
+  commit: entries.at(-1)?.index ?? toIndex(0)
+})
 
-function mountFor (sim: KernelSimulation, disk: Storage): MountedDisk {
-  return mount(disk.device, {
-    chance: sim,
-    // Nothing else waits for a disk while it is being opened.
-    syncTicks: () => disk.wal === null ? 0 : draw(sim, sim.faults.diskTicksMax + 1),
-    syncFails: () => disk.wal !== null && syncFails(sim, disk),
-    writeFault: () => drawWriteFault(sim, disk),
-    hasPower: () => {
-      if (disk.operationsLeft-- > 0) return true
-      sim.withoutPower.add(disk.id)
-      return false
-    }
-  }, sim.tick)
+function mountFor(sim: KernelSimulation, disk: Storage): MountedDisk {
+  return mount(
+    disk.device,
+    {
+      chance: sim,
+      // Nothing else waits for a disk while it is being opened.
+      syncTicks: () => (disk.wal === null ? 0 : draw(sim, sim.faults.diskTicksMax + 1)),
+      syncFails: () => disk.wal !== null && syncFails(sim, disk),
+      writeFault: () => drawWriteFault(sim, disk),
+      hasPower: () => {
+        if (disk.operationsLeft-- > 0) return true
+        sim.withoutPower.add(disk.id)
+        return false
+      }
+    },
+    sim.tick
+  )
 }
 
-function syncFails (sim: KernelSimulation, disk: Storage): boolean {
+function syncFails(sim: KernelSimulation, disk: Storage): boolean {
   if (!permille(sim, sim.faults.machine.syncErrorPermille)) return false
   tally(sim, 'syncs that failed')
   note(sim, `${disk.id}'s disk fails a sync`)
@@ -128,7 +136,7 @@ function syncFails (sim: KernelSimulation, disk: Storage): boolean {
 }
 
 /** Only one disk is faulty, and only while the other voters can do without it. */
-function drawWriteFault (sim: KernelSimulation, disk: Storage): 'lost' | 'elsewhere' | null {
+function drawWriteFault(sim: KernelSimulation, disk: Storage): 'lost' | 'elsewhere' | null {
   if (disk.hadFault || disk.wal === null || sim.faultyDisk !== disk.id) return null
   if (!permille(sim, sim.faults.machine.lostWritePermille) || !mayHaveDiskFault(sim)) return null
   disk.hadFault = true
@@ -147,11 +155,16 @@ export const mayHaveDiskFault = (sim: KernelSimulation): boolean =>
  * others must be running. That must hold for the applied voters, for those in the log, which Raft counts, and for those
  * that stay, since an unwanted voter may be removed at any time, even if its successor is silent.
  */
-export function mayLose ({ nodes }: KernelSimulation, lost: NodeId): boolean {
-  const up = [...nodes.values()].flatMap(({ kernel }) => kernel?.phase === 'member' ? [kernel] : [])
+export function mayLose({ nodes }: KernelSimulation, lost: NodeId): boolean {
+  const up = [...nodes.values()].flatMap(({ kernel }) => (kernel?.phase === 'member' ? [kernel] : []))
   const well = up.filter(({ self, control }) => self !== lost && control.voters.includes(self))
-  return well.length >= 2 && up.every(({ control, raft, mode }) =>
-    isEnough(control) && stayingVoters(control) >= 3 && (mode !== 'raft' || isEnough(status(raft).configuration)))
+  return (
+    well.length >= 2 &&
+    up.every(
+      ({ control, raft, mode }) =>
+        isEnough(control) && stayingVoters(control) >= 3 && (mode !== 'raft' || isEnough(status(raft).configuration))
+    )
+  )
 }
 
 const stayingVoters = ({ members, voters }: Control): number =>
@@ -160,7 +173,7 @@ const stayingVoters = ({ members, voters }: Control): number =>
 const isEnough = ({ voters, outgoing = [] }: Pick<Configuration, 'voters' | 'outgoing'>): boolean =>
   voters.length >= 3 && (outgoing.length === 0 || outgoing.length >= 3)
 
-async function readLog (sim: KernelSimulation, disk: Storage, wal: Wal): Promise<Opening> {
+async function readLog(sim: KernelSimulation, disk: Storage, wal: Wal): Promise<Opening> {
   const { hard, repair, damage, commit } = wal.restored
   for (const one of damage) {
     tally(sim, `damage found: ${one.type}`)
@@ -179,58 +192,72 @@ async function readLog (sim: KernelSimulation, disk: Storage, wal: Wal): Promise
 }
 
 /** An entry as stored, with the configuration that it contains. */
-function entryOf ({ index, term, kind, payload }: LogEntry): Entry {
+function entryOf({ index, term, kind, payload }: LogEntry): Entry {
   if (kind !== 'configuration') return { index, term, kind, payload }
   return { index, term, kind, payload, configuration: configurationOf(payload) }
 }
 
-function configurationOf (payload: Uint8Array): Configuration {
+function configurationOf(payload: Uint8Array): Configuration {
   const body = decodeEnvelope(payload)?.body as Partial<Configuration> & { readonly founder?: { readonly id: NodeId } }
   if (body.founder !== undefined) return { voters: [body.founder.id], learners: [] }
   const { voters = [], learners = [], outgoing } = body
-  return { voters, learners, ...outgoing !== undefined && { outgoing } }
+  return { voters, learners, ...(outgoing !== undefined && { outgoing }) }
 }
 
 /** Run an effect after all pending writes; at once if there are none. */
-export function afterWrites (disk: Storage, perform: () => void): void {
+export function afterWrites(disk: Storage, perform: () => void): void {
   if (disk.lane.length === 0) perform()
   else disk.lane.push({ ready: true, perform })
 }
 
 /** Write, and run `performed` when the write is durable, or `failed` if the disk refuses it. */
-export function write (
-  sim: KernelSimulation, disk: Storage, batch: Batch, performed: () => void, failed: (error: HivemindError) => void
+export function write(
+  sim: KernelSimulation,
+  disk: Storage,
+  batch: Batch,
+  performed: () => void,
+  failed: (error: HivemindError) => void
 ): void {
   const { wal } = disk
   if (wal === null) return
-  const place: QueuedEffect = { ready: false, truncateFrom: batch.truncateFrom, perform: () => {
-    applyWrite(disk, batch)
-    performed()
-  } }
+  const place: QueuedEffect = {
+    ready: false,
+    truncateFrom: batch.truncateFrom,
+    perform: () => {
+      applyWrite(disk, batch)
+      performed()
+    }
+  }
   disk.lane.push(place)
-  wal.append(batch).then(() => {
-    if (disk.wal !== wal) return
-    place.ready = true
-    drain(sim, disk)
-  }, (error: unknown) => {
-    if (disk.wal === wal) guarded(sim, () => { failed(error as HivemindError) })
-  })
+  wal.append(batch).then(
+    () => {
+      if (disk.wal !== wal) return
+      place.ready = true
+      drain(sim, disk)
+    },
+    (error: unknown) => {
+      if (disk.wal === wal)
+        guarded(sim, () => {
+          failed(error as HivemindError)
+        })
+    }
+  )
 }
 
 /** Run the effects whose writes are durable, unless the process is stopped. */
-export function drain (sim: KernelSimulation, disk: Storage): void {
+export function drain(sim: KernelSimulation, disk: Storage): void {
   guarded(sim, () => {
     while (sim.tick >= disk.pausedUntil && disk.lane[0]?.ready === true) disk.lane.shift()?.perform()
   })
 }
 
 /** Entries after an index, for readers. Those that a waiting write replaces cannot be read any more. */
-export function readableEntries ({ log, lane }: Storage, after: number, through: number): readonly Entry[] {
+export function readableEntries({ log, lane }: Storage, after: number, through: number): readonly Entry[] {
   const replaced = lane.reduce((least, { truncateFrom }) => Math.min(least, truncateFrom ?? least), Infinity)
   return log.slice(after, Math.max(after, Math.min(through, replaced - 1)))
 }
 
-function applyWrite (disk: Storage, { hard, truncateFrom, entries, commit }: Batch): void {
+function applyWrite(disk: Storage, { hard, truncateFrom, entries, commit }: Batch): void {
   if (hard !== null) disk.hard = hard
   if (truncateFrom !== null && truncateFrom <= disk.log.length) disk.log.length = truncateFrom - 1
   for (const entry of entries) disk.log.push(entry as Entry)
@@ -238,7 +265,7 @@ function applyWrite (disk: Storage, { hard, truncateFrom, entries, commit }: Bat
 }
 
 /** The process is gone; after a power cut, so are the unsynced writes. */
-export function closeDisk (sim: KernelSimulation, disk: Storage, power: boolean): void {
+export function closeDisk(sim: KernelSimulation, disk: Storage, power: boolean): void {
   if (disk.mounted !== null) {
     completeFaultyWrite(disk.mounted)
     disk.mounted.isUp = false
@@ -252,7 +279,7 @@ export function closeDisk (sim: KernelSimulation, disk: Storage, power: boolean)
 }
 
 /** Flip a bit on the disk of a node that is down. */
-export function flipSomeBit (sim: KernelSimulation, disk: Storage): void {
+export function flipSomeBit(sim: KernelSimulation, disk: Storage): void {
   if (disk.hadFault || disk.torn || !flipBit(sim, disk.device)) return
   tally(sim, 'bits flipped')
   note(sim, `a bit flips on ${disk.id}'s disk`)

@@ -20,7 +20,7 @@ interface Attempt {
   readonly until: number
   readonly text: string
   /** Where the node appended the command. */
-  place: { readonly index: Index, readonly term: Term } | null
+  place: { readonly index: Index; readonly term: Term } | null
 }
 
 export interface Client {
@@ -35,14 +35,14 @@ export interface Client {
 export const newClient = (name: string): Client => ({ name, sequence: 0, command: null, attempt: null, nextAt: 1 })
 
 export type NodeAnswer =
-  | Effect & { type: 'accepted' | 'refused' | 'read-ready' }
-  | { readonly type: 'applied', readonly mark: Mark }
+  | (Effect & { type: 'accepted' | 'refused' | 'read-ready' })
+  | { readonly type: 'applied'; readonly mark: Mark }
 
 const TIMEOUT_TICKS_MAX = 150
 const BURST_MAX = 60
 
 /** One tick of a client. */
-export function runClient (sim: RaftSimulation, one: Client): void {
+export function runClient(sim: RaftSimulation, one: Client): void {
   const up = [...sim.nodes.values()].filter(node => node.raft !== null)
   if (up.length === 0) return
   if (permille(sim, sim.workload.readPermille)) read(sim, pickNode(sim, up))
@@ -57,19 +57,19 @@ export function runClient (sim: RaftSimulation, one: Client): void {
 }
 
 /** Mostly a leader, since other nodes refuse requests. */
-function pickNode (sim: RaftSimulation, up: readonly RaftNode[]): RaftNode {
+function pickNode(sim: RaftSimulation, up: readonly RaftNode[]): RaftNode {
   const leaders = up.filter(({ raft }) => raft?.role === 'leader')
   return leaders.length > 0 && percent(sim, 85) ? pick(sim, leaders) : pick(sim, up)
 }
 
-function read (sim: RaftSimulation, node: RaftNode): void {
+function read(sim: RaftSimulation, node: RaftNode): void {
   const id = sim.nextNumber++
   observe(sim, { type: 'asked', read: id })
   deliver(sim, node, { type: 'read', id })
 }
 
 /** Send many commands at once without waiting for answers, so that logs diverge by more than a few entries. */
-function burst (sim: RaftSimulation, node: RaftNode): void {
+function burst(sim: RaftSimulation, node: RaftNode): void {
   const id = sim.nextNumber++
   const count = between(sim, 2, BURST_MAX)
   tally(sim, 'bursts of commands')
@@ -79,7 +79,7 @@ function burst (sim: RaftSimulation, node: RaftNode): void {
   deliver(sim, node, { type: 'propose', id, proposals })
 }
 
-function propose (sim: RaftSimulation, one: Client, node: RaftNode): void {
+function propose(sim: RaftSimulation, one: Client, node: RaftNode): void {
   const id = sim.nextNumber++
   const text = commandText(one.name, one.sequence, id)
   const until = sim.tick + between(sim, 10, TIMEOUT_TICKS_MAX)
@@ -88,7 +88,7 @@ function propose (sim: RaftSimulation, one: Client, node: RaftNode): void {
 }
 
 /** Handle an answer or an applied entry of a node. */
-export function answered (sim: RaftSimulation, node: RaftNode, word: NodeAnswer): void {
+export function answered(sim: RaftSimulation, node: RaftNode, word: NodeAnswer): void {
   if (word.type === 'read-ready') {
     tally(sim, 'reads served')
     return observe(sim, { type: 'served', read: word.id, index: word.index })
@@ -99,7 +99,7 @@ export function answered (sim: RaftSimulation, node: RaftNode, word: NodeAnswer)
   }
 }
 
-function handleAnswer (
+function handleAnswer(
   sim: RaftSimulation,
   one: Client,
   attempt: Attempt,
@@ -127,7 +127,7 @@ function handleAnswer (
 }
 
 /** The state machine knows the result, also if an earlier attempt was applied first. */
-function acknowledged (sim: RaftSimulation, one: Client, machine: StateMachine): void {
+function acknowledged(sim: RaftSimulation, one: Client, machine: StateMachine): void {
   const last = machine.last.get(one.name)
   if (one.command !== null && last?.sequence === one.sequence) {
     observe(sim, { type: 'acknowledged', command: one.command, index: last.index })

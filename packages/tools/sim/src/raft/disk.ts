@@ -35,27 +35,32 @@ export interface Disk<State> {
 }
 
 export const newDisk = <State>(log: readonly Entry[]): Disk<State> => ({
-  hard: { term: toTerm(0), votedFor: null }, log: [...log], commit: toIndex(log.length), saved: null, repair: null,
-  lane: [], hangsUntil: 0
+  hard: { term: toTerm(0), votedFor: null },
+  log: [...log],
+  commit: toIndex(log.length),
+  saved: null,
+  repair: null,
+  lane: [],
+  hangsUntil: 0
 })
 
-export const lastOf = (log: readonly Entry[]): { readonly index: Index, readonly term: Term } =>
+export const lastOf = (log: readonly Entry[]): { readonly index: Index; readonly term: Term } =>
   log.at(-1) ?? { index: toIndex(0), term: toTerm(0) }
 
 /** Run an effect after all pending writes; at once if there are none. */
-export function afterWrites (disk: Disk<unknown>, performed: () => void): void {
+export function afterWrites(disk: Disk<unknown>, performed: () => void): void {
   if (disk.lane.length === 0) performed()
   else disk.lane.push({ write: null, dueAt: 0, performed })
 }
 
 /** Write, and run `performed` when the write is durable. */
-export function write (sim: Simulation, disk: Disk<unknown>, write: Write, performed: () => void): void {
+export function write(sim: Simulation, disk: Disk<unknown>, write: Write, performed: () => void): void {
   const dueAt = sim.tick + (sim.faults.diskTicksMax === 0 ? 0 : between(sim, 0, sim.faults.diskTicksMax))
   disk.lane.push({ write, dueAt, performed })
 }
 
 /** Let time pass: make writes durable that are due, in order. */
-export function sync (sim: Simulation, disk: Disk<unknown>): void {
+export function sync(sim: Simulation, disk: Disk<unknown>): void {
   if (sim.tick < disk.hangsUntil) return
   for (let place = disk.lane[0]; place !== undefined && place.dueAt <= sim.tick; place = disk.lane[0]) {
     disk.lane.shift()
@@ -64,7 +69,7 @@ export function sync (sim: Simulation, disk: Disk<unknown>): void {
   }
 }
 
-function perform (disk: Disk<unknown>, { hard, truncateFrom, entries, commit }: Write): void {
+function perform(disk: Disk<unknown>, { hard, truncateFrom, entries, commit }: Write): void {
   if (hard !== null) disk.hard = hard
   if (truncateFrom !== null && truncateFrom <= disk.log.length) disk.log.length = truncateFrom - 1
   for (const entry of entries) {
@@ -75,7 +80,7 @@ function perform (disk: Disk<unknown>, { hard, truncateFrom, entries, commit }: 
 }
 
 /** Cut the power: a random prefix of the pending writes survives. */
-export function powerCut (sim: Simulation, disk: Disk<unknown>): readonly Write[] {
+export function powerCut(sim: Simulation, disk: Disk<unknown>): readonly Write[] {
   const writes = disk.lane.flatMap(({ write }) => (write === null ? [] : [write]))
   const kept = writes.slice(0, draw(sim, writes.length + 1))
   for (const write of kept) perform(disk, write)
@@ -87,7 +92,7 @@ export function powerCut (sim: Simulation, disk: Disk<unknown>): readonly Write[
 }
 
 /** Lose acknowledged entries at the end of the log, but never the first one. */
-export function loseEntries (sim: Simulation, disk: Disk<{ readonly index: Index }>): void {
+export function loseEntries(sim: Simulation, disk: Disk<{ readonly index: Index }>): void {
   const lost = Math.min(between(sim, 1, 12), disk.log.length - 1)
   if (lost < 1) return
   const { index, term } = lastOf(disk.log)

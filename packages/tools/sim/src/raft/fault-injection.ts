@@ -17,7 +17,7 @@ import { copyOf } from './state-machine.ts'
 /** Share of crashes after which a peer can prove that the process is gone. */
 const GONE_PERCENT = 50
 
-export function injectFaults (sim: RaftSimulation): void {
+export function injectFaults(sim: RaftSimulation): void {
   const { faults } = sim
   for (const node of [...sim.nodes.values()]) {
     if (node.raft === null) {
@@ -41,7 +41,7 @@ export function injectFaults (sim: RaftSimulation): void {
 export const runningNodes = (sim: RaftSimulation): RaftNode[] =>
   [...sim.nodes.values()].filter(({ raft }) => raft !== null)
 
-function crash (sim: RaftSimulation, node: RaftNode): void {
+function crash(sim: RaftSimulation, node: RaftNode): void {
   const { faults } = sim
   observe(sim, { type: 'crashed', node: node.id })
   tally(sim, 'crashes')
@@ -56,20 +56,20 @@ function crash (sim: RaftSimulation, node: RaftNode): void {
   }
 }
 
-function pause (sim: RaftSimulation, node: RaftNode): void {
+function pause(sim: RaftSimulation, node: RaftNode): void {
   if (isPaused(sim, node)) return
   node.pausedUntil = sim.tick + between(sim, 5, sim.workload.pauseTicksMax)
   tally(sim, 'processes paused')
   note(sim, `${node.id} is paused until ${node.pausedUntil}`)
 }
 
-function blackout (sim: RaftSimulation): void {
+function blackout(sim: RaftSimulation): void {
   tally(sim, 'blackouts')
   for (const node of runningNodes(sim)) crash(sim, node)
 }
 
 /** Restart a node, sometimes with a damaged disk. */
-export function restart (sim: RaftSimulation, node: RaftNode): void {
+export function restart(sim: RaftSimulation, node: RaftNode): void {
   const before = node.disk.log.length
   // One damaged disk at a time: if two of three voters may not vote, nothing can ever be committed.
   const others = [...sim.nodes.values()].filter(other => other.id !== node.id)
@@ -83,7 +83,7 @@ export function restart (sim: RaftSimulation, node: RaftNode): void {
   }
 }
 
-function injectPartitions (sim: RaftSimulation): void {
+function injectPartitions(sim: RaftSimulation): void {
   const { faults, net } = sim
   const whole = permille(sim, faults.cutPermille)
   const oneWay = !whole && permille(sim, faults.oneWayPermille)
@@ -97,7 +97,7 @@ function injectPartitions (sim: RaftSimulation): void {
 }
 
 /** Both ends of a broken link may be told that the connection closed. */
-function reportCuts (sim: RaftSimulation): void {
+function reportCuts(sim: RaftSimulation): void {
   for (const one of runningNodes(sim)) {
     for (const other of runningNodes(sim)) {
       if (!isCut(sim.net, one.id, other.id) && !isCut(sim.net, other.id, one.id)) continue
@@ -107,10 +107,10 @@ function reportCuts (sim: RaftSimulation): void {
 }
 
 /** End all partitions, and report the connections as open again. */
-export function healNetwork (sim: RaftSimulation): void {
+export function healNetwork(sim: RaftSimulation): void {
   heal(sim, sim.net)
   for (const one of runningNodes(sim)) {
-    for (const peer of [...one.raft?.closedPeers ?? []]) {
+    for (const peer of [...(one.raft?.closedPeers ?? [])]) {
       if (sim.nodes.get(peer)?.raft != null) deliver(sim, one, { type: 'peer-opened', peer })
     }
   }
@@ -122,8 +122,11 @@ export const leaderOf = (sim: RaftSimulation): RaftNode | undefined => {
 }
 
 /** Change the voters now and then; an eager operator asks each new leader at once and repeatedly. */
-function runOperator (sim: RaftSimulation): void {
-  const { faults: { changePermille }, workload: { eagerPercent } } = sim
+function runOperator(sim: RaftSimulation): void {
+  const {
+    faults: { changePermille },
+    workload: { eagerPercent }
+  } = sim
   const eager = sim.hasNewLeader && percent(sim, eagerPercent)
   sim.hasNewLeader = false
   if (!eager && !permille(sim, changePermille)) return
@@ -132,7 +135,7 @@ function runOperator (sim: RaftSimulation): void {
 }
 
 /** Ask a leader, not always the current one, to change one or several voters and learners. */
-function changeVoters (sim: RaftSimulation): void {
+function changeVoters(sim: RaftSimulation): void {
   const leaders = runningNodes(sim).filter(({ raft }) => raft?.role === 'leader')
   if (leaders.length === 0) return
   const node = pick(sim, leaders)
@@ -143,7 +146,7 @@ function changeVoters (sim: RaftSimulation): void {
 }
 
 /** A leader refuses a change of too many members at once. */
-export function requestChange (sim: RaftSimulation, node: RaftNode, configuration: Configuration): void {
+export function requestChange(sim: RaftSimulation, node: RaftNode, configuration: Configuration): void {
   tally(sim, configuration.outgoing === undefined ? 'voter changes requested' : 'joint changes requested')
   const id = sim.nextNumber++
   const joint = configuration.outgoing === undefined ? '' : ` with ${configuration.outgoing.join(' ')}`
@@ -154,14 +157,20 @@ export function requestChange (sim: RaftSimulation, node: RaftNode, configuratio
 }
 
 /** A random configuration with about as many voters as before; the other nodes may become learners. */
-export function drawConfiguration (sim: RaftSimulation, { voters }: Configuration): Configuration {
+export function drawConfiguration(sim: RaftSimulation, { voters }: Configuration): Configuration {
   const ids = [...sim.nodes.keys()].map(id => ({ id, at: draw(sim, 1_000) })).sort((a, b) => a.at - b.at)
   const count = Math.max(sim.votersMin, Math.min(ids.length, voters.length + draw(sim, 3) - 1))
   const rest = draw(sim, 2) === 0 ? ids.slice(count) : []
-  return { voters: ids.slice(0, count).map(({ id }) => id).sort(), learners: rest.map(({ id }) => id).sort() }
+  return {
+    voters: ids
+      .slice(0, count)
+      .map(({ id }) => id)
+      .sort(),
+    learners: rest.map(({ id }) => id).sort()
+  }
 }
 
-function drawChange (sim: RaftSimulation, { voters, learners }: Configuration): Configuration | null {
+function drawChange(sim: RaftSimulation, { voters, learners }: Configuration): Configuration | null {
   const strangers = [...sim.nodes.keys()].filter(id => !voters.includes(id) && !learners.includes(id))
   const without = (ids: readonly NodeId[], id: NodeId): NodeId[] => ids.filter(one => one !== id)
   switch (draw(sim, 4)) {
@@ -182,7 +191,7 @@ function drawChange (sim: RaftSimulation, { voters, learners }: Configuration): 
   }
 }
 
-function transfer (sim: RaftSimulation): void {
+function transfer(sim: RaftSimulation): void {
   const leader = leaderOf(sim)
   if (leader === undefined) return
   const to = draw(sim, 3) === 0 ? null : pick(sim, [...sim.nodes.keys()])
@@ -191,7 +200,7 @@ function transfer (sim: RaftSimulation): void {
 }
 
 /** Save a snapshot on some node and compact its log in memory. */
-function compact (sim: RaftSimulation): void {
+function compact(sim: RaftSimulation): void {
   const up = runningNodes(sim)
   if (up.length === 0) return
   const node = pick(sim, up)

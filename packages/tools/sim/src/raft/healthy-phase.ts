@@ -16,7 +16,7 @@ import { deliver, type RaftNode } from './node.ts'
 import { type RaftSimulation, runTick } from './simulation.ts'
 import { commandText } from './state-machine.ts'
 
-export function runHealthyPhase (sim: RaftSimulation): void {
+export function runHealthyPhase(sim: RaftSimulation): void {
   if (sim.workload.healthyPhase === 'cuts') return checkPartialPartition(sim)
   if (sim.workload.healthyPhase === 'none') return
   endTransfer(sim)
@@ -31,7 +31,7 @@ const CHANGES_MAX = 2
 const DRAWN_MAX = 20
 
 /** If some voter can exchange messages with a quorum, the cluster must commit soon and keep its leader. */
-function checkPartialPartition (sim: RaftSimulation): void {
+function checkPartialPartition(sim: RaftSimulation): void {
   const links = drawConnected(sim)
   if (links === null) return
   tally(sim, 'partial partitions of a healthy cluster')
@@ -54,15 +54,13 @@ function checkPartialPartition (sim: RaftSimulation): void {
 }
 
 /** Random one-way cuts that leave some voter connected to a quorum; null if none were found. */
-function drawConnected (sim: RaftSimulation): readonly Link[] | null {
+function drawConnected(sim: RaftSimulation): readonly Link[] | null {
   const ids = membersOf(sim)
   const leader = leaderOf(sim)?.raft
   if (leader == null || ids.length < 2) return null
   const { voters } = status(leader).configuration
   for (let drawn = 0; drawn < DRAWN_MAX; drawn++) {
-    const links = ids.flatMap(from =>
-      ids.filter(to => to !== from && draw(sim, 2) === 0).map((to): Link => [from, to])
-    )
+    const links = ids.flatMap(from => ids.filter(to => to !== from && draw(sim, 2) === 0).map((to): Link => [from, to]))
     const isCut = (one: NodeId, other: NodeId): boolean =>
       links.some(([from, to]) => (from === one && to === other) || (from === other && to === one))
     const connects = (id: NodeId): boolean => voters.filter(other => !isCut(id, other)).length * 2 > voters.length
@@ -71,7 +69,7 @@ function drawConnected (sim: RaftSimulation): readonly Link[] | null {
   return null
 }
 
-function command (sim: RaftSimulation, node: RaftNode): void {
+function command(sim: RaftSimulation, node: RaftNode): void {
   const id = sim.nextNumber++
   const payload = bytesOf(commandText('epilogue', id, id))
   if (node.raft?.role === 'leader')
@@ -81,7 +79,7 @@ function command (sim: RaftSimulation, node: RaftNode): void {
 const committed = ({ nodes }: RaftSimulation): number =>
   Math.max(...[...nodes.values()].map(({ raft }) => raft?.commit ?? 0))
 
-function leaderText (sim: RaftSimulation): string {
+function leaderText(sim: RaftSimulation): string {
   const leader = leaderOf(sim)
   return leader === undefined ? '' : `${leader.id} ${leader.raft?.term}`
 }
@@ -93,7 +91,7 @@ const stepTicks = (sim: RaftSimulation): number =>
   STEP_ELECTIONS * sim.workload.times.electionTicksMin + 3 * committed(sim)
 
 /** Let a transfer finish that began before this phase, since it would move leadership later. */
-function endTransfer (sim: RaftSimulation): void {
+function endTransfer(sim: RaftSimulation): void {
   const isOver = (): boolean => {
     const leader = leaderOf(sim)?.raft
     return leader != null && status(leader).transferTo === null
@@ -104,7 +102,7 @@ function endTransfer (sim: RaftSimulation): void {
 }
 
 /** Transfer leadership although the first TimeoutNow is lost. */
-function checkTransfer (sim: RaftSimulation): void {
+function checkTransfer(sim: RaftSimulation): void {
   const leader = leaderOf(sim)
   if (leader?.raft == null) return
   const others = status(leader.raft).configuration.voters.filter(id => id !== leader.id)
@@ -115,14 +113,13 @@ function checkTransfer (sim: RaftSimulation): void {
   sim.net.loses = 'timeout-now'
   deliver(sim, leader, { type: 'transfer', to, id: sim.nextNumber++ })
   const done = (): boolean => leaderOf(sim)?.id === to
-  if (!runUntil(sim, stepTicks(sim), done))
-    failLiveness(sim, `${leader.id} transfers leadership to ${to}`)
+  if (!runUntil(sim, stepTicks(sim), done)) failLiveness(sim, `${leader.id} transfers leadership to ${to}`)
   sim.net.loses = null
   catchUpAll(sim)
 }
 
 /** Change the voters. The leader must stay, unless it removes itself or a new member has seen a later term. */
-function checkMembershipChange (sim: RaftSimulation): void {
+function checkMembershipChange(sim: RaftSimulation): void {
   const leader = leaderOf(sim)
   if (leader?.raft == null) return
   const wanted = drawConfiguration(sim, status(leader.raft).configuration)
@@ -135,8 +132,7 @@ function checkMembershipChange (sim: RaftSimulation): void {
     const now = leaderOf(sim)?.raft
     return now != null && status(now).changePending === false && sameVoters(status(now).configuration, wanted)
   }
-  if (!runUntil(sim, stepTicks(sim), done))
-    return failLiveness(sim, `voters become ${wanted.voters.join(' ')}`)
+  if (!runUntil(sim, stepTicks(sim), done)) return failLiveness(sim, `voters become ${wanted.voters.join(' ')}`)
   if (stays && leaderText(sim) !== before)
     return failLiveness(sim, `a membership change keeps the leader; ${before} led, ${leaderText(sim)} leads`)
   catchUpAll(sim)
@@ -151,12 +147,15 @@ const sameVoters = (one: Configuration, other: Configuration): boolean =>
   one.learners.join() === other.learners.join()
 
 /** Wait until all members have applied everything. */
-function catchUpAll (sim: RaftSimulation): void {
+function catchUpAll(sim: RaftSimulation): void {
   const level = (): boolean => {
     const leader = leaderOf(sim)?.raft
-    return leader != null && status(leader).configuration.voters.includes(leader.self) &&
+    return (
+      leader != null &&
+      status(leader).configuration.voters.includes(leader.self) &&
       leader.commit === status(leader).lastIndex &&
       membersOf(sim).every(id => (sim.nodes.get(id)?.machine.index ?? 0) >= leader.commit)
+    )
   }
   if (!hasFailed(sim) && !runUntil(sim, stepTicks(sim), level))
     failLiveness(sim, 'all members of a healthy cluster apply all committed entries')

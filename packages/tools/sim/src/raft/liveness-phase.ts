@@ -15,12 +15,12 @@ const LEADER_TICKS = 400
 const APPLIED_BY_ALL_TICKS = 1_000
 
 /** A slow follower may need the whole log, a few entries at a time, before it gets a new one. */
-function appliedByAllTicks (sim: RaftSimulation): number {
+function appliedByAllTicks(sim: RaftSimulation): number {
   const leader = leaderOf(sim)?.raft
   return APPLIED_BY_ALL_TICKS + 3 * (leader == null ? 0 : status(leader).lastIndex)
 }
 
-export function runLivenessPhase (sim: RaftSimulation): void {
+export function runLivenessPhase(sim: RaftSimulation): void {
   sim.faults = NO_FAULTS
   note(sim, 'calm')
   for (const node of [...sim.nodes.values()]) {
@@ -37,7 +37,10 @@ export function runLivenessPhase (sim: RaftSimulation): void {
   const done = (): boolean =>
     isAppliedByAll(sim, goal) && sim.clients.every(({ sequence }, at) => sequence > (answered[at] ?? 0))
   if (!runUntil(sim, appliedByAllTicks(sim), done))
-    return failLiveness(sim, `after the faults end, all members apply new commands within ${appliedByAllTicks(sim)} ticks`)
+    return failLiveness(
+      sim,
+      `after the faults end, all members apply new commands within ${appliedByAllTicks(sim)} ticks`
+    )
   finishRequests(sim)
 }
 
@@ -46,22 +49,22 @@ export function runLivenessPhase (sim: RaftSimulation): void {
  * that can be the whole log: those who had it may no longer be voters.
  */
 const backlog = ({ nodes }: RaftSimulation): number =>
-  Math.max(0, ...[...nodes.values()].map(({ raft }) => raft === null ? 0 : status(raft).lastIndex))
+  Math.max(0, ...[...nodes.values()].map(({ raft }) => (raft === null ? 0 : status(raft).lastIndex)))
 
-export function runUntil (sim: RaftSimulation, ticks: number, holds: () => boolean): boolean {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) {
+export function runUntil(sim: RaftSimulation, ticks: number, holds: () => boolean): boolean {
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) {
     runTick(sim)
     if (holds()) return true
   }
   return hasFailed(sim)
 }
 
-function hasLeader (sim: RaftSimulation): boolean {
+function hasLeader(sim: RaftSimulation): boolean {
   const leader = leaderOf(sim)?.raft
   return leader?.leaderState != null && leader.commit >= leader.leaderState.firstIndex
 }
 
-export function membersOf (sim: RaftSimulation): readonly NodeId[] {
+export function membersOf(sim: RaftSimulation): readonly NodeId[] {
   const leader = leaderOf(sim)?.raft
   if (leader == null) return []
   const { voters, learners } = status(leader).configuration
@@ -72,7 +75,7 @@ const isAppliedByAll = (sim: RaftSimulation, goal: number): boolean =>
   membersOf(sim).every(id => (sim.nodes.get(id)?.machine.index ?? 0) >= goal)
 
 /** Stop the clients, and wait until all members have applied the same entries. */
-function finishRequests (sim: RaftSimulation): void {
+function finishRequests(sim: RaftSimulation): void {
   for (const one of sim.clients) one.nextAt = Number.POSITIVE_INFINITY
   const level = (): boolean => {
     const leader = leaderOf(sim)?.raft
@@ -85,14 +88,16 @@ function finishRequests (sim: RaftSimulation): void {
     )
   }
   if (!runUntil(sim, appliedByAllTicks(sim), level))
-    return failLiveness(sim, 'after the faults end, all members apply all committed entries, and no configuration stays joint')
+    return failLiveness(
+      sim,
+      'after the faults end, all members apply all committed entries, and no configuration stays joint'
+    )
   observe(sim, { type: 'ended', members: membersOf(sim) })
 }
 
-export function failLiveness (sim: RaftSimulation, promise: string): void {
+export function failLiveness(sim: RaftSimulation, promise: string): void {
   const shown = [...sim.nodes.values()].map(({ id, raft, machine }) =>
-    raft === null
-      ? `${id} down`
-      : `${id} ${raft.role} term ${raft.term} commit ${raft.commit} applied ${machine.index}`)
+    raft === null ? `${id} down` : `${id} ${raft.role} term ${raft.term} commit ${raft.commit} applied ${machine.index}`
+  )
   fail(sim, 'liveness', `${promise}; ${shown.join('; ')}`)
 }

@@ -6,8 +6,19 @@
  */
 import { index, type NodeId, term as toTerm } from '@hivemind/base'
 import {
-  type Configuration, checkInvariants, type Effect, entriesBetween, type Input, type Message, type Proposal, type Raft,
-  type SnapshotPoint, start, status, step, termAt
+  type Configuration,
+  checkInvariants,
+  type Effect,
+  entriesBetween,
+  type Input,
+  type Message,
+  type Proposal,
+  type Raft,
+  type SnapshotPoint,
+  start,
+  status,
+  step,
+  termAt
 } from '@hivemind/raft'
 import { markOf, marksOf } from '../marks.ts'
 import { post } from '../network.ts'
@@ -38,7 +49,7 @@ export interface RaftNode {
 }
 
 /** Start a node from its disk. */
-export function startNode (sim: RaftSimulation, id: NodeId, disk: Disk<StateMachine>, lost = false): RaftNode {
+export function startNode(sim: RaftSimulation, id: NodeId, disk: Disk<StateMachine>, lost = false): RaftNode {
   const before = sim.nodes.get(id)
   const saved = disk.saved
   const point: SnapshotPoint | null = saved === null ? null : { ...saved }
@@ -55,8 +66,14 @@ export function startNode (sim: RaftSimulation, id: NodeId, disk: Disk<StateMach
     tickRemainder: 0,
     pausedUntil: 0,
     raft: start({
-      self: id, seed: seedFor(sim), times: sim.workload.times, hard: disk.hard, snapshot: point,
-      entries: disk.log.slice(saved?.index ?? 0), commit: disk.commit, repair: disk.repair
+      self: id,
+      seed: seedFor(sim),
+      times: sim.workload.times,
+      hard: disk.hard,
+      snapshot: point,
+      entries: disk.log.slice(saved?.index ?? 0),
+      commit: disk.commit,
+      repair: disk.repair
     })
   }
   sim.nodes.set(id, node)
@@ -66,7 +83,7 @@ export function startNode (sim: RaftSimulation, id: NodeId, disk: Disk<StateMach
   return node
 }
 
-function rateOf (sim: RaftSimulation): number {
+function rateOf(sim: RaftSimulation): number {
   const { driftPercent } = sim.workload
   if (driftPercent > 0) tally(sim, 'clocks that drift')
   return between(sim, 100 - driftPercent, 100 + driftPercent)
@@ -75,23 +92,23 @@ function rateOf (sim: RaftSimulation): number {
 export const isPaused = ({ tick }: RaftSimulation, { pausedUntil }: RaftNode): boolean => tick < pausedUntil
 
 /** Continue a stopped process. */
-export function resume (sim: RaftSimulation, node: RaftNode): void {
+export function resume(sim: RaftSimulation, node: RaftNode): void {
   if (node.pausedUntil !== 0) drain(sim, node)
 }
 
-function raftOf ({ raft }: RaftNode): Raft {
+function raftOf({ raft }: RaftNode): Raft {
   if (raft === null) throw new Error('the node is down')
   return raft
 }
 
 /** Give a node an input. Inputs that arise while it is busy wait. */
-export function deliver (sim: RaftSimulation, node: RaftNode, input: Input): void {
+export function deliver(sim: RaftSimulation, node: RaftNode, input: Input): void {
   node.inputs.push(input)
   if (!node.stepping && !isPaused(sim, node)) drain(sim, node)
 }
 
 /** After a pause, Raft learns of the pause before it gets the waiting inputs. */
-function drain (sim: RaftSimulation, node: RaftNode): void {
+function drain(sim: RaftSimulation, node: RaftNode): void {
   if (node.pausedUntil !== 0) node.inputs.unshift({ type: 'clock-jumped' })
   node.pausedUntil = 0
   node.stepping = true
@@ -104,10 +121,11 @@ function drain (sim: RaftSimulation, node: RaftNode): void {
 
 /** While a node fetches history, only the fetch may change its log; as in kernel/step.ts. */
 const isBlockedByFetch = ({ fetch }: RaftNode, input: Input): boolean =>
-  fetch !== null && input.type === 'message' &&
+  fetch !== null &&
+  input.type === 'message' &&
   ['append-request', 'log-tail', 'snapshot-offer'].includes(input.message.type)
 
-function stepNode (sim: RaftSimulation, node: RaftNode, raft: Raft, input: Input): void {
+function stepNode(sim: RaftSimulation, node: RaftNode, raft: Raft, input: Input): void {
   const { role, term, commit, persisted } = raft
   const before = { role, term, commit }
   try {
@@ -130,31 +148,40 @@ function stepNode (sim: RaftSimulation, node: RaftNode, raft: Raft, input: Input
   }
 }
 
-function observeCounted (sim: RaftSimulation, { id }: RaftNode, raft: Raft): void {
+function observeCounted(sim: RaftSimulation, { id }: RaftNode, raft: Raft): void {
   observe(sim, { type: 'counted', node: id, index: raft.persisted, term: termAt(raft, raft.persisted) ?? toTerm(0) })
 }
 
-function observeRole (sim: RaftSimulation, { id, disk }: RaftNode, raft: Raft): void {
+function observeRole(sim: RaftSimulation, { id, disk }: RaftNode, raft: Raft): void {
   const { role, term } = raft
   observe(sim, { type: 'role-changed', node: id, role, term })
   const { lastIndex } = status(raft)
   if (role === 'pre-candidate' && disk.log.length < lastIndex)
-    fail(sim, 'candidate-log-is-durable', `a candidate's log is on its disk; ${id} has ${lastIndex} entries in memory and ${disk.log.length} on disk`)
+    fail(
+      sim,
+      'candidate-log-is-durable',
+      `a candidate's log is on its disk; ${id} has ${lastIndex} entries in memory and ${disk.log.length} on disk`
+    )
   if (role !== 'leader') return
   tally(sim, 'leaders elected')
   sim.hasNewLeader = true
 }
 
-function observeCommit (sim: RaftSimulation, { id }: RaftNode, raft: Raft, led: boolean): void {
+function observeCommit(sim: RaftSimulation, { id }: RaftNode, raft: Raft, led: boolean): void {
   // A leader that commits its own removal becomes a follower in the same step.
   const { configuration } = status(raft)
   observe(sim, {
-    type: 'committed', node: id, index: raft.commit, term: raft.term, leads: led || raft.role === 'leader',
-    voters: configuration.voters, outgoing: configuration.outgoing ?? []
+    type: 'committed',
+    node: id,
+    index: raft.commit,
+    term: raft.term,
+    leads: led || raft.role === 'leader',
+    voters: configuration.voters,
+    outgoing: configuration.outgoing ?? []
   })
 }
 
-function handleEffect (sim: RaftSimulation, node: RaftNode, effect: Effect): void {
+function handleEffect(sim: RaftSimulation, node: RaftNode, effect: Effect): void {
   if (effect.lane === 'early') return perform(sim, node, effect)
   if (effect.type !== 'persist') return afterWrites(node.disk, () => perform(sim, node, effect))
   const { hard, truncateFrom, entries } = effect
@@ -166,16 +193,22 @@ function handleEffect (sim: RaftSimulation, node: RaftNode, effect: Effect): voi
   })
 }
 
-function perform (sim: RaftSimulation, node: RaftNode, effect: Effect): void {
+function perform(sim: RaftSimulation, node: RaftNode, effect: Effect): void {
   switch (effect.type) {
-    case 'persist': return // Done in handleEffect.
-    case 'send': return send(sim, node, effect.to, effect.message)
-    case 'commit': return applyThrough(sim, node, effect.index)
+    case 'persist':
+      return // Done in handleEffect.
+    case 'send':
+      return send(sim, node, effect.to, effect.message)
+    case 'commit':
+      return applyThrough(sim, node, effect.index)
     case 'accepted':
     case 'refused':
-    case 'read-ready': return sim.onAnswer(sim, node, effect)
-    case 'leave-joint': return leaveJoint(sim, node, effect.configuration)
-    case 'role-changed': return
+    case 'read-ready':
+      return sim.onAnswer(sim, node, effect)
+    case 'leave-joint':
+      return leaveJoint(sim, node, effect.configuration)
+    case 'role-changed':
+      return
     case 'fetch-snapshot':
       node.fetch ??= { from: effect.from, through: effect.index, at: sim.tick + sim.faults.delayTicksMax }
       return
@@ -187,19 +220,19 @@ function perform (sim: RaftSimulation, node: RaftNode, effect: Effect): void {
 }
 
 /** As kernel/consensus/consensus.ts, but sometimes the proposal is lost and Raft has to ask again. */
-function leaveJoint (sim: RaftSimulation, node: RaftNode, configuration: Configuration): void {
+function leaveJoint(sim: RaftSimulation, node: RaftNode, configuration: Configuration): void {
   if (percent(sim, 40)) return
   tally(sim, 'joint configurations left')
   const leaves: Proposal = { kind: 'configuration', payload: new Uint8Array(0), configuration }
   deliver(sim, node, { type: 'propose', id: sim.nextNumber++, proposals: [leaves] })
 }
 
-function send (sim: RaftSimulation, node: RaftNode, to: NodeId, message: Message): void {
+function send(sim: RaftSimulation, node: RaftNode, to: NodeId, message: Message): void {
   observe(sim, { type: 'sent', node: node.id, to, message })
   post(sim, sim.net, node.id, to, message)
 }
 
-function applyThrough (sim: RaftSimulation, node: RaftNode, through: number): void {
+function applyThrough(sim: RaftSimulation, node: RaftNode, through: number): void {
   for (const entry of entriesBetween(raftOf(node), node.machine.index, index(through))) {
     const mark = markOf(entry)
     const command = apply(node.machine, mark, entry.configuration)

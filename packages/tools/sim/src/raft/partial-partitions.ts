@@ -18,21 +18,23 @@ export type Link = readonly [from: number, to: number]
 
 /** All directed links of a cluster. */
 export const linksOf = (size: number): readonly Link[] =>
-  Array.from({ length: size * size }, (_, at): Link => [Math.floor(at / size), at % size])
-    .filter(([from, to]) => from !== to)
+  Array.from({ length: size * size }, (_, at): Link => [Math.floor(at / size), at % size]).filter(
+    ([from, to]) => from !== to
+  )
 
 /** Whether some node can exchange messages with a quorum. */
-export function someNodeReachesQuorum (size: number, cuts: readonly Link[]): boolean {
+export function someNodeReachesQuorum(size: number, cuts: readonly Link[]): boolean {
   const isCut = (from: number, to: number): boolean => cuts.some(([one, other]) => one === from && other === to)
   return Array.from({ length: size }, (_, node) => node).some(node => {
-    const reached = Array.from({ length: size }, (_, other) => other)
-      .filter(other => other === node || (!isCut(node, other) && !isCut(other, node)))
+    const reached = Array.from({ length: size }, (_, other) => other).filter(
+      other => other === node || (!isCut(node, other) && !isCut(other, node))
+    )
     return reached.length * 2 > size
   })
 }
 
 /** Each link is cut with a probability of one half. */
-export function randomCuts (seed: number, size: number): readonly Link[] {
+export function randomCuts(seed: number, size: number): readonly Link[] {
   const base = newSimulation(seed, [], false)
   return linksOf(size).filter(() => draw(base, 2) === 0)
 }
@@ -51,7 +53,7 @@ export const PROGRESS_TICKS = 150
 const WATCHED_TICKS = 500
 
 /** Cut links of a healthy cluster and measure its progress. */
-export function runWithCuts (seed: number, size: number, cuts: readonly Link[]): Progress {
+export function runWithCuts(seed: number, size: number, cuts: readonly Link[]): Progress {
   const base = newSimulation(seed, allCheckers(), false)
   const sim = newRaftSimulation({ ...base, faults: NO_FAULTS }, { ...PLAIN_WORKLOAD, voters: size }, 0, size)
   for (let tick = 0; tick < SETTLING_TICKS; tick++) runTick(sim)
@@ -75,7 +77,7 @@ export function runWithCuts (seed: number, size: number, cuts: readonly Link[]):
 const committed = ({ nodes }: RaftSimulation): number =>
   Math.max(...[...nodes.values()].map(({ raft }) => raft?.commit ?? 0))
 
-function leaderIn (sim: RaftSimulation): string {
+function leaderIn(sim: RaftSimulation): string {
   const leader = leaderOf(sim)
   return leader === undefined ? '' : `${leader.id} ${leader.raft?.term}`
 }

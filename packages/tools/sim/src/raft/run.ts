@@ -24,13 +24,13 @@ export interface RaftOptions {
 }
 
 /** Run one seed. */
-export function simulateRaft ({ seed, ticks, traced, checkers }: RaftOptions): Promise<RaftSimulation> {
+export function simulateRaft({ seed, ticks, traced, checkers }: RaftOptions): Promise<RaftSimulation> {
   const base = newSimulation(seed, checkers ?? allCheckers(), traced)
   const workload = drawWorkload(base, base.faults.damagePermille > 0)
   return withLimits(workload.limits, () => runPhases(base, workload, ticks))
 }
 
-function runPhases (base: Simulation, workload: Workload, ticks: number): RaftSimulation {
+function runPhases(base: Simulation, workload: Workload, ticks: number): RaftSimulation {
   const votersMin = base.faults.damagePermille > 0 ? 3 : between(base, 1, 3)
   const sim = newRaftSimulation(base, workload, SPARES, votersMin)
   while (sim.tick < ticks && !hasFailed(sim)) {
@@ -39,7 +39,13 @@ function runPhases (base: Simulation, workload: Workload, ticks: number): RaftSi
       runTick(sim)
     })
   }
-  if (!hasFailed(sim)) guarded(sim, () => { runLivenessPhase(sim) })
-  if (!hasFailed(sim)) guarded(sim, () => { runHealthyPhase(sim) })
+  if (!hasFailed(sim))
+    guarded(sim, () => {
+      runLivenessPhase(sim)
+    })
+  if (!hasFailed(sim))
+    guarded(sim, () => {
+      runHealthyPhase(sim)
+    })
   return sim
 }

@@ -32,8 +32,11 @@ export interface RaftSimulation extends Simulation {
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
 /** A cluster of running voters and spare nodes, with clients. */
-export function newRaftSimulation (
-  base: Simulation, workload: Workload, spares: number, votersMin: number
+export function newRaftSimulation(
+  base: Simulation,
+  workload: Workload,
+  spares: number,
+  votersMin: number
 ): RaftSimulation {
   const voters = NAMES.slice(0, workload.voters).map(nodeId)
   const sim: RaftSimulation = {
@@ -55,13 +58,13 @@ export function newRaftSimulation (
   return sim
 }
 
-function firstEntry (voters: readonly NodeId[]): Entry {
+function firstEntry(voters: readonly NodeId[]): Entry {
   const configuration = { voters, learners: [] }
   return { index: index(1), term: term(1), kind: 'configuration', payload: new Uint8Array(0), configuration }
 }
 
 /** One tick: network, disks, clocks of the nodes, clients. */
-export function runTick (sim: RaftSimulation): void {
+export function runTick(sim: RaftSimulation): void {
   sim.tick++
   arrivals(sim, sim.net, (from, to, message) => {
     const node = sim.nodes.get(to)
@@ -72,7 +75,7 @@ export function runTick (sim: RaftSimulation): void {
 }
 
 /** Let the time of a node pass; its clock may be fast or slow. */
-function advanceNode (sim: RaftSimulation, node: RaftNode): void {
+function advanceNode(sim: RaftSimulation, node: RaftNode): void {
   resume(sim, node)
   sync(sim, node.disk as Disk<unknown>)
   continueFetch(sim, node)

@@ -15,16 +15,19 @@ import { deliver, type RaftNode } from './node.ts'
 import type { RaftSimulation } from './simulation.ts'
 import { copyOf, type StateMachine, stateText } from './state-machine.ts'
 
-export interface Fetch { readonly from: NodeId, readonly through: Index, readonly at: number }
+export interface Fetch {
+  readonly from: NodeId
+  readonly through: Index
+  readonly at: number
+}
 
 /** Finish a fetch that is due. If it fails, a later offer starts another one. */
-export function continueFetch (sim: RaftSimulation, node: RaftNode): void {
+export function continueFetch(sim: RaftSimulation, node: RaftNode): void {
   const { fetch } = node
   if (fetch === null || sim.tick < fetch.at) return
   if (fetch.at === Number.POSITIVE_INFINITY) return
   const source = sim.nodes.get(fetch.from)
-  const reached = source?.raft != null && !isCut(sim.net, fetch.from, node.id) &&
-    source.machine.index >= fetch.through
+  const reached = source?.raft != null && !isCut(sim.net, fetch.from, node.id) && source.machine.index >= fetch.through
   if (source === undefined || !reached) {
     tally(sim, 'fetches failed')
     node.fetch = null
@@ -36,7 +39,9 @@ export function continueFetch (sim: RaftSimulation, node: RaftNode): void {
   // What the disk lacks is only known after the pending writes.
   afterWrites(node.disk, () => {
     const missing = historyWrite(node.disk as Disk<unknown>, history)
-    const done = (): void => { install(sim, node, fetch.from, state) }
+    const done = (): void => {
+      install(sim, node, fetch.from, state)
+    }
     if (missing === null) return done()
     const { truncateFrom, entries } = missing
     const term = node.raft?.term ?? toTerm(0)
@@ -49,7 +54,7 @@ export function continueFetch (sim: RaftSimulation, node: RaftNode): void {
 }
 
 /** What a disk lacks of a committed history, replacing conflicting entries; null if it has all. */
-export function historyWrite (disk: Pick<Disk<unknown>, 'log'>, history: readonly Entry[]): Write | null {
+export function historyWrite(disk: Pick<Disk<unknown>, 'log'>, history: readonly Entry[]): Write | null {
   const differs = history.findIndex((entry, at) => disk.log[at]?.term !== entry.term)
   const entries = differs === -1 ? [] : history.slice(differs)
   const first = entries[0]
@@ -58,7 +63,7 @@ export function historyWrite (disk: Pick<Disk<unknown>, 'log'>, history: readonl
   return { hard: null, truncateFrom, entries, commit: index(0) }
 }
 
-function install (sim: RaftSimulation, node: RaftNode, from: NodeId, state: StateMachine): void {
+function install(sim: RaftSimulation, node: RaftNode, from: NodeId, state: StateMachine): void {
   node.fetch = null
   if (state.index > node.machine.index) {
     node.machine = state

@@ -12,13 +12,18 @@ export interface StateMachine {
   term: Term
   configuration: Configuration
   /** The last applied sequence number of each client, and its index. */
-  readonly last: Map<string, { readonly sequence: number, readonly index: Index }>
+  readonly last: Map<string, { readonly sequence: number; readonly index: Index }>
   /** A hash of all applied commands in order. */
   digest: number
 }
 
-export const newStateMachine = (): StateMachine =>
-  ({ index: index(0), term: term(0), configuration: { voters: [], learners: [] }, last: new Map(), digest: 0 })
+export const newStateMachine = (): StateMachine => ({
+  index: index(0),
+  term: term(0),
+  configuration: { voters: [], learners: [] },
+  last: new Map(),
+  digest: 0
+})
 
 export const copyOf = (one: StateMachine): StateMachine => ({ ...one, last: new Map(one.last) })
 
@@ -29,7 +34,7 @@ export const commandText = (client: string, sequence: number, attempt: number): 
   `${client}#${sequence}@${attempt}`
 
 /** Apply one entry. @returns the command if it took effect, or null */
-export function apply (one: StateMachine, mark: Mark, configuration: Configuration | undefined): string | null {
+export function apply(one: StateMachine, mark: Mark, configuration: Configuration | undefined): string | null {
   one.index = mark.index
   one.term = mark.term
   if (configuration !== undefined) one.configuration = configuration

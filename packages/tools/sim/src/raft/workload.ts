@@ -27,14 +27,21 @@ export interface Workload {
 
 /** The settings of tests that look at one fault only. */
 export const PLAIN_WORKLOAD: Workload = {
-  voters: 3, clients: 2, driftPercent: 0, pausePermille: 0, pauseTicksMax: 1, readPermille: 15,
-  eagerPercent: 0, limits: {}, healthyPhase: 'none',
+  voters: 3,
+  clients: 2,
+  driftPercent: 0,
+  pausePermille: 0,
+  pauseTicksMax: 1,
+  readPermille: 15,
+  eagerPercent: 0,
+  limits: {},
+  healthyPhase: 'none',
   times: { heartbeatTicks: ticks(2), electionTicksMin: ticks(11), quorumTimeoutTicks: ticks(22), leaseTicks: ticks(0) }
 }
 
 /** @param lies - disks may lose acknowledged data: then there are at least three voters, so that one is outvoted */
-export function drawWorkload (chance: RandomSource, lies: boolean): Workload {
-  const maybe = (most: number): number => draw(chance, 2) === 0 ? 0 : between(chance, 1, most)
+export function drawWorkload(chance: RandomSource, lies: boolean): Workload {
+  const maybe = (most: number): number => (draw(chance, 2) === 0 ? 0 : between(chance, 1, most))
   const leases = percent(chance, 40)
   return {
     voters: pick(chance, lies ? [3, 3, 5] : [1, 2, 3, 3, 3, 4, 5]),
@@ -50,22 +57,31 @@ export function drawWorkload (chance: RandomSource, lies: boolean): Workload {
   }
 }
 
-function drawTimes (chance: RandomSource, leases: boolean): RaftTimes {
-  const [heartbeat, election, doubt, disk] = pick(
-    chance, [[2, 11, 22, 75], [2, 11, 22, 22], [2, 11, 44, 44], [3, 24, 48, 100]] as const
-  )
+function drawTimes(chance: RandomSource, leases: boolean): RaftTimes {
+  const [heartbeat, election, doubt, disk] = pick(chance, [
+    [2, 11, 22, 75],
+    [2, 11, 22, 22],
+    [2, 11, 44, 44],
+    [3, 24, 48, 100]
+  ] as const)
   return {
-    heartbeatTicks: ticks(heartbeat), electionTicksMin: ticks(election), quorumTimeoutTicks: ticks(doubt),
+    heartbeatTicks: ticks(heartbeat),
+    electionTicksMin: ticks(election),
+    quorumTimeoutTicks: ticks(doubt),
     diskTimeoutTicks: ticks(disk),
-    idleHeartbeatTicks: ticks(heartbeat + 3), idleAfterTicks: ticks(25),
-    leaseTicks: ticks(leases ? Math.floor(election / 2) : 0), commitTicks: ticks(leases ? 1 : 0)
+    idleHeartbeatTicks: ticks(heartbeat + 3),
+    idleAfterTicks: ticks(25),
+    leaseTicks: ticks(leases ? Math.floor(election / 2) : 0),
+    commitTicks: ticks(leases ? 1 : 0)
   }
 }
 
 /** Small appends, few of them in flight. */
-const drawLimits = (chance: RandomSource): Limits => percent(chance, 50)
-  ? {}
-  : {
-      appendEntriesMax: between(chance, 1, 4), appendsInFlightMax: between(chance, 1, 4),
-      proposalsPendingMax: pick(chance, [LIMITS.proposalsPendingMax, 40])
-    }
+const drawLimits = (chance: RandomSource): Limits =>
+  percent(chance, 50)
+    ? {}
+    : {
+        appendEntriesMax: between(chance, 1, 4),
+        appendsInFlightMax: between(chance, 1, 4),
+        proposalsPendingMax: pick(chance, [LIMITS.proposalsPendingMax, 40])
+      }

@@ -7,7 +7,16 @@
 import { type Index, type NodeId, prng, ticks, index as toIndex, wallMs } from '@hivemind/base'
 import type { ControlSnapshot } from '@hivemind/control'
 import {
-  type Answer, clusterStatus, type Effect, type Input, idleTicks, type JoinPlan, type Kernel, stamp, startKernel, step
+  type Answer,
+  clusterStatus,
+  type Effect,
+  type Input,
+  idleTicks,
+  type JoinPlan,
+  type Kernel,
+  stamp,
+  startKernel,
+  step
 } from '@hivemind/kernel'
 import type { Entry, HardState } from '@hivemind/raft'
 import { unreachable } from '../kernel/connections.ts'
@@ -19,7 +28,12 @@ export const TICK_MS = 20
 const DIAL_TICKS = 10
 const STATUS_TICKS = 30
 
-export interface Disk { hard: HardState, readonly log: Entry[], commit: Index, snapshot: ControlSnapshot | null }
+export interface Disk {
+  hard: HardState
+  readonly log: Entry[]
+  commit: Index
+  snapshot: ControlSnapshot | null
+}
 
 export interface Node {
   readonly id: NodeId
@@ -34,7 +48,7 @@ export interface Node {
   /** The peers that it keeps a connection to, and those that it has one to. */
   kept: readonly NodeId[]
   readonly links: Set<NodeId>
-  pull: { readonly id: number, readonly from: NodeId, readonly through: Index, at: Index, statusAt: number } | null
+  pull: { readonly id: number; readonly from: NodeId; readonly through: Index; at: Index; statusAt: number } | null
   skippedTicks: number
   idleTicks: number
 }
@@ -44,8 +58,8 @@ export interface Cluster {
   tick: number
   readonly nodes: Map<NodeId, Node>
   /** Inputs that arrive in the next tick, at one start of a node. */
-  inFlight: Array<{ readonly to: Node, readonly boot: number, readonly input: Input }>
-  readonly greetings: Map<number, { readonly node: Node, readonly id: number }>
+  inFlight: Array<{ readonly to: Node; readonly boot: number; readonly input: Input }>
+  readonly greetings: Map<number, { readonly node: Node; readonly id: number }>
   readonly answers: Map<number, Answer>
   nextId: number
   /** Why nodes have stopped. */
@@ -55,18 +69,32 @@ export interface Cluster {
 export const addressOf = (id: NodeId): string => `${id}:1`
 const nowOf = ({ tick }: Cluster): ReturnType<typeof wallMs> => wallMs(1_000_000 + tick * TICK_MS)
 
-export function addNode (cluster: Cluster, id: NodeId, disk: Disk, plan: JoinPlan | null = null): Node {
+export function addNode(cluster: Cluster, id: NodeId, disk: Disk, plan: JoinPlan | null = null): Node {
   const node: Node = {
-    id, disk, plan, kernel: null, boot: 0, isFrozen: false, waiting: [], kept: [], links: new Set(), pull: null,
-    skippedTicks: 0, idleTicks: 0
+    id,
+    disk,
+    plan,
+    kernel: null,
+    boot: 0,
+    isFrozen: false,
+    waiting: [],
+    kept: [],
+    links: new Set(),
+    pull: null,
+    skippedTicks: 0,
+    idleTicks: 0
   }
   cluster.nodes.set(id, node)
   startNode(cluster, node)
   return node
 }
 
-export function startNode (cluster: Cluster, node: Node): void {
-  const { id, plan, disk: { hard, log, commit, snapshot } } = node
+export function startNode(cluster: Cluster, node: Node): void {
+  const {
+    id,
+    plan,
+    disk: { hard, log, commit, snapshot }
+  } = node
   const started = startKernel({
     self: id,
     name: id,
@@ -89,7 +117,7 @@ export function startNode (cluster: Cluster, node: Node): void {
 }
 
 /** End the process. Its peers notice at once. */
-export function killNode (cluster: Cluster, node: Node): void {
+export function killNode(cluster: Cluster, node: Node): void {
   Object.assign(node, { kernel: null, pull: null })
   for (const id of node.links) {
     const peer = cluster.nodes.get(id)
@@ -100,11 +128,11 @@ export function killNode (cluster: Cluster, node: Node): void {
   node.links.clear()
 }
 
-export function send (cluster: Cluster, to: Node, input: Input): void {
+export function send(cluster: Cluster, to: Node, input: Input): void {
   cluster.inFlight.push({ to, boot: to.boot, input })
 }
 
-export function runTick (cluster: Cluster): void {
+export function runTick(cluster: Cluster): void {
   cluster.tick++
   const arriving = cluster.inFlight
   cluster.inFlight = []
@@ -121,7 +149,7 @@ export function runTick (cluster: Cluster): void {
   }
 }
 
-function give (cluster: Cluster, node: Node, input: Input): void {
+function give(cluster: Cluster, node: Node, input: Input): void {
   const { kernel, skippedTicks } = node
   if (kernel === null) return
   node.skippedTicks = 0
@@ -130,19 +158,22 @@ function give (cluster: Cluster, node: Node, input: Input): void {
   node.idleTicks = idleTicks(kernel)
 }
 
-function dial (cluster: Cluster, node: Node): void {
+function dial(cluster: Cluster, node: Node): void {
   for (const id of node.kept) {
     const peer = node.links.has(id) ? undefined : cluster.nodes.get(id)
     if (peer?.kernel == null || peer.isFrozen) continue
     if (!peer.kernel.control.members.has(node.id) && !peer.kept.includes(node.id)) continue
-    for (const [one, other] of [[node, peer], [peer, node]] as const) {
+    for (const [one, other] of [
+      [node, peer],
+      [peer, node]
+    ] as const) {
       one.links.add(other.id)
       send(cluster, one, { type: 'opened', peer: other.id })
     }
   }
 }
 
-function continuePull (cluster: Cluster, node: Node): void {
+function continuePull(cluster: Cluster, node: Node): void {
   const { pull } = node
   const source = pull === null ? undefined : cluster.nodes.get(pull.from)
   if (pull === null || source === undefined || source.isFrozen) return
@@ -164,19 +195,24 @@ function continuePull (cluster: Cluster, node: Node): void {
   if (last === pull.through) end(null)
 }
 
-function perform (cluster: Cluster, node: Node, kernel: Kernel, effect: Effect): void {
+function perform(cluster: Cluster, node: Node, kernel: Kernel, effect: Effect): void {
   switch (effect.type) {
-    case 'persist': return persist(cluster, node, effect)
+    case 'persist':
+      return persist(cluster, node, effect)
     case 'send': {
       const to = node.links.has(effect.to) ? cluster.nodes.get(effect.to) : undefined
       return to && send(cluster, to, { type: 'frame', from: node.id, stamp: stamp(kernel), framed: effect.framed })
     }
-    case 'answer': return void cluster.answers.set(effect.id, effect.answer)
+    case 'answer':
+      return void cluster.answers.set(effect.id, effect.answer)
     case 'take-snapshot':
       node.disk.snapshot = effect.snapshot
       return send(cluster, node, { type: 'snapshot-taken', index: effect.index })
-    case 'peers': node.kept = effect.peers.filter(({ keep }) => keep).map(({ id }) => id); return
-    case 'join-request': return greet(cluster, node, effect)
+    case 'peers':
+      node.kept = effect.peers.filter(({ keep }) => keep).map(({ id }) => id)
+      return
+    case 'join-request':
+      return greet(cluster, node, effect)
     case 'join-reply': {
       const asked = cluster.greetings.get(effect.id)
       cluster.greetings.delete(effect.id)
@@ -187,12 +223,15 @@ function perform (cluster: Cluster, node: Node, kernel: Kernel, effect: Effect):
     case 'pull':
       node.pull = { id: effect.pull, from: effect.from, through: effect.through, at: effect.after, statusAt: 0 }
       return
-    case 'stop-pull': if (node.pull?.id === effect.pull) node.pull = null; return
-    case 'fence': cluster.fenced.push(`${node.id}: ${effect.error.message}`)
+    case 'stop-pull':
+      if (node.pull?.id === effect.pull) node.pull = null
+      return
+    case 'fence':
+      cluster.fenced.push(`${node.id}: ${effect.error.message}`)
   }
 }
 
-function persist (
+function persist(
   cluster: Cluster,
   node: Node,
   { hard, truncateFrom, entries, commit }: Effect & { type: 'persist' }
@@ -205,7 +244,7 @@ function persist (
   for (const { index, term } of entries.slice(-1)) send(cluster, node, { type: 'persisted', index, term })
 }
 
-function greet (cluster: Cluster, node: Node, { id, address, message }: Effect & { type: 'join-request' }): void {
+function greet(cluster: Cluster, node: Node, { id, address, message }: Effect & { type: 'join-request' }): void {
   const to = cluster.nodes.get(address.split(':')[0] as NodeId)
   if (to?.kernel == null || to.isFrozen)
     return send(cluster, node, { type: 'join-failed', id, error: unreachable(address) })

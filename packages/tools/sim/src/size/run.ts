@@ -10,7 +10,17 @@ import { bootstrapEntries, clusterStatus, type Kernel } from '@hivemind/kernel'
 import type { Entry } from '@hivemind/raft'
 import { decodeEnvelope, toolsOf } from '../kernel/kernel-tools.ts'
 import {
-  addNode, addressOf, type Cluster, type Disk, killNode, type Node, RELEASE, runTick, send, startNode, TICK_MS
+  addNode,
+  addressOf,
+  type Cluster,
+  type Disk,
+  killNode,
+  type Node,
+  RELEASE,
+  runTick,
+  send,
+  startNode,
+  TICK_MS
 } from './cluster.ts'
 
 export interface StepResult {
@@ -25,7 +35,7 @@ const HEADER = { version: 1, txid: '7a', actor: 'operator', cause: '', reason: '
 /** One member in so many freezes. */
 const FROZEN_EACH = 20
 
-function foundingLog (ids: readonly NodeId[]): Entry[] {
+function foundingLog(ids: readonly NodeId[]): Entry[] {
   const claimOf = (id: NodeId) => ({ id, name: id, addresses: [addressOf(id)], version: RELEASE })
   const [founder = nodeId('a'), ...others] = ids
   const [tools, at] = [toolsOf(founder), wallMs(1)]
@@ -46,7 +56,7 @@ function foundingLog (ids: readonly NodeId[]): Entry[] {
   return [...log, { ...next('voters-changed', configuration), kind: 'configuration', configuration }]
 }
 
-function startCluster (seed: number, members: number): Cluster {
+function startCluster(seed: number, members: number): Cluster {
   const ids = [...VOTERS, ...Array.from({ length: members - VOTERS.length }, (_, at) => nodeId(`m${at}`))]
   const log = foundingLog(ids)
   const control = start()
@@ -79,7 +89,7 @@ const failedIn = ({ control }: Kernel): readonly NodeId[] =>
   [...control.failures.keys()].filter(id => isUnreachable(control, id))
 const isHealthy = (kernel: Kernel): boolean => clusterStatus(kernel).leader !== null && failedIn(kernel).length === 0
 
-function propose (cluster: Cluster, node: Node | undefined, type: string, body: unknown): number {
+function propose(cluster: Cluster, node: Node | undefined, type: string, body: unknown): number {
   const id = cluster.nextId++
   const request = { type: 'propose', drafts: [{ ...HEADER, txid: id.toString(16), type, body }] } as const
   if (node !== undefined) send(cluster, node, { type: 'request', id, deadlineTicks: 500, request })
@@ -87,7 +97,7 @@ function propose (cluster: Cluster, node: Node | undefined, type: string, body: 
 }
 
 /** Write through a voter that does not lead. @returns whether all running nodes have applied the write */
-function write (cluster: Cluster): () => boolean {
+function write(cluster: Cluster): () => boolean {
   const through = running(cluster).find(({ kernel }) => kernel?.leadsFrom === 0)
   const id = propose(cluster, through, 'event-appended', { event: 'sim.size', payload: '1' })
   return () => {
@@ -103,35 +113,63 @@ type Step = readonly [name: string, limitMs: number, begin: (cluster: Cluster) =
 const STEPS: readonly Step[] = [
   ['all start at once, and know the leader', 10_000, cluster => () => all(cluster, isHealthy)],
   ['all have a write', 1_000, write],
-  ['each voter has the facts of all', 10_000, cluster => {
-    for (const node of running(cluster))
-      send(cluster, node, { type: 'publish', facts: [{ key: 'sim', value: new Uint8Array(8) }] })
-    return () => all(cluster, ({ self, feed }) => !VOTERS.includes(self) || feed.stored.size >= cluster.nodes.size)
-  }],
-  ['ten idle seconds add no entry: no election, no failure', 10_000, cluster => {
-    const [end, index] = [cluster.tick + 10_000 / TICK_MS, leaderOf(cluster)?.kernel?.control.appliedIndex]
-    return () => cluster.tick >= end && all(cluster, ({ control }) => control.appliedIndex === index)
-  }],
-  ['the leader is killed, and all have a new write', 3_000, cluster => {
-    const leader = leaderOf(cluster)
-    if (leader !== undefined) killNode(cluster, leader)
-    const isWritten = write(cluster)
-    return () => isWritten() && all(cluster, kernel => failedIn(kernel).join() === leader?.id)
-  }],
-  ['it starts again, and all know', 5_000, cluster => {
-    for (const node of cluster.nodes.values()) if (node.kernel === null) startNode(cluster, node)
-    return () => all(cluster, isHealthy)
-  }],
-  ['5 % of the members freeze, and all know exactly which', 15_000, cluster => {
-    const frozen = running(cluster).filter((_, at) => at % FROZEN_EACH === VOTERS.length)
-    for (const node of frozen) node.isFrozen = true
-    return () => all(cluster, kernel =>
-      failedIn(kernel).length === frozen.length && frozen.every(({ id }) => isUnreachable(kernel.control, id)))
-  }],
-  ['they continue, and all know', 10_000, cluster => {
-    for (const node of cluster.nodes.values()) node.isFrozen = false
-    return () => all(cluster, isHealthy)
-  }],
+  [
+    'each voter has the facts of all',
+    10_000,
+    cluster => {
+      for (const node of running(cluster))
+        send(cluster, node, { type: 'publish', facts: [{ key: 'sim', value: new Uint8Array(8) }] })
+      return () => all(cluster, ({ self, feed }) => !VOTERS.includes(self) || feed.stored.size >= cluster.nodes.size)
+    }
+  ],
+  [
+    'ten idle seconds add no entry: no election, no failure',
+    10_000,
+    cluster => {
+      const [end, index] = [cluster.tick + 10_000 / TICK_MS, leaderOf(cluster)?.kernel?.control.appliedIndex]
+      return () => cluster.tick >= end && all(cluster, ({ control }) => control.appliedIndex === index)
+    }
+  ],
+  [
+    'the leader is killed, and all have a new write',
+    3_000,
+    cluster => {
+      const leader = leaderOf(cluster)
+      if (leader !== undefined) killNode(cluster, leader)
+      const isWritten = write(cluster)
+      return () => isWritten() && all(cluster, kernel => failedIn(kernel).join() === leader?.id)
+    }
+  ],
+  [
+    'it starts again, and all know',
+    5_000,
+    cluster => {
+      for (const node of cluster.nodes.values()) if (node.kernel === null) startNode(cluster, node)
+      return () => all(cluster, isHealthy)
+    }
+  ],
+  [
+    '5 % of the members freeze, and all know exactly which',
+    15_000,
+    cluster => {
+      const frozen = running(cluster).filter((_, at) => at % FROZEN_EACH === VOTERS.length)
+      for (const node of frozen) node.isFrozen = true
+      return () =>
+        all(
+          cluster,
+          kernel =>
+            failedIn(kernel).length === frozen.length && frozen.every(({ id }) => isUnreachable(kernel.control, id))
+        )
+    }
+  ],
+  [
+    'they continue, and all know',
+    10_000,
+    cluster => {
+      for (const node of cluster.nodes.values()) node.isFrozen = false
+      return () => all(cluster, isHealthy)
+    }
+  ],
   ['one more joins, and all know it', 5_000, joinOne],
   [
     'all have the same state',
@@ -144,7 +182,7 @@ const STEPS: readonly Step[] = [
   ]
 ]
 
-function joinOne (cluster: Cluster): () => boolean {
+function joinOne(cluster: Cluster): () => boolean {
   const id = nodeId('new')
   const disk: Disk = { hard: { term: toTerm(0), votedFor: null }, log: [], commit: toIndex(0), snapshot: null }
   const plan = { addresses: VOTERS.map(addressOf), name: id, listen: [addressOf(id)], version: RELEASE, voter: false }
@@ -159,7 +197,7 @@ function joinOne (cluster: Cluster): () => boolean {
 }
 
 /** Run the steps, until one misses its limit or a node stops. */
-export function * runSize (seed: number, members: number): Generator<StepResult, void, void> {
+export function* runSize(seed: number, members: number): Generator<StepResult, void, void> {
   const cluster = startCluster(seed, members)
   for (const [name, limitMs, begin] of STEPS) {
     const from = cluster.tick

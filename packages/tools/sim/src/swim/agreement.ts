@@ -6,7 +6,7 @@
 import type { SwimSimulation } from './simulation.ts'
 
 /** @returns the first disagreement, or null */
-export function disagreement (sim: SwimSimulation): string | null {
+export function disagreement(sim: SwimSimulation): string | null {
   const { members, log, failures, byId } = sim
   for (const member of members) {
     if (member.status === 'away') continue

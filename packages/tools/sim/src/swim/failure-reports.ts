@@ -9,8 +9,16 @@
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import {
-  confirmationRequests, decideFailures, expireReports, FULL_MESH_MAX, OBSERVERS, observersOf, ownAccusations,
-  REPORT_TICKS, recordReport, updateRings
+  confirmationRequests,
+  decideFailures,
+  expireReports,
+  FULL_MESH_MAX,
+  OBSERVERS,
+  observersOf,
+  ownAccusations,
+  REPORT_TICKS,
+  recordReport,
+  updateRings
 } from '@hivemind/swim'
 import { append, hasQuorum, type LogEntry, setObservers } from './membership-log.ts'
 import { connect, give, send } from './network.ts'
@@ -19,26 +27,29 @@ import { leaderOf, type Member, type SwimSimulation } from './simulation.ts'
 const DECIDE_TICKS = 2
 
 /** The first member list, which all members know. */
-export function settleDirectory (sim: SwimSimulation): void {
+export function settleDirectory(sim: SwimSimulation): void {
   const { rings } = sim.judging
-  updateRings(rings, sim.members.filter(({ status }) => status !== 'away').map(({ id }) => id))
+  updateRings(
+    rings,
+    sim.members.filter(({ status }) => status !== 'away').map(({ id }) => id)
+  )
   for (const { id } of sim.members) sim.observes.set(id, new Set())
   for (const id of rings.places.keys()) setObservers(sim, id, observersOf(rings, id), new Set())
   for (const member of sim.members) {
-    member.probeSet = [...sim.observes.get(member.id) ?? []]
+    member.probeSet = [...(sim.observes.get(member.id) ?? [])]
     watchProbeSet(sim, member)
   }
   for (const member of sim.members) for (const peer of peersOf(sim, member)) connect(sim, member, peer)
 }
 
 /** Members with a connection to this one: voters, members that it probes, and members that probe it. */
-export function peersOf (sim: SwimSimulation, member: Member): readonly Member[] {
-  const ids = new Set([...member.probeSet, ...sim.observers.get(member.id) ?? []])
+export function peersOf(sim: SwimSimulation, member: Member): readonly Member[] {
+  const ids = new Set([...member.probeSet, ...(sim.observers.get(member.id) ?? [])])
   for (const { id } of sim.voters.includes(member) ? sim.members : sim.voters) ids.add(id)
   return [...ids].flatMap(id => sim.byId.get(id) ?? []).filter(({ status }) => status !== 'away')
 }
 
-export function watchProbeSet (sim: SwimSimulation, member: Member): void {
+export function watchProbeSet(sim: SwimSimulation, member: Member): void {
   const size = sim.judging.rings.places.size
   const small = size <= FULL_MESH_MAX
   const scouts = small ? member.probeSet : sim.voters.filter(one => one !== member).map(({ id }) => id)
@@ -47,7 +58,7 @@ export function watchProbeSet (sim: SwimSimulation, member: Member): void {
 }
 
 /** One tick: reports, decisions, and applied entries. */
-export function runLog (sim: SwimSimulation): void {
+export function runLog(sim: SwimSimulation): void {
   const leader = leaderOf(sim)
   for (const member of sim.members) {
     if (member.status !== 'up') continue
@@ -68,7 +79,7 @@ export function runLog (sim: SwimSimulation): void {
 /**
  * As kernel/membership/failure-reports.ts: at once after a change, and repeatedly while there is something to report.
  */
-function sendReport (sim: SwimSimulation, member: Member, leader: Member): void {
+function sendReport(sim: SwimSimulation, member: Member, leader: Member): void {
   if (!member.stale && sim.tick - member.reportedAt < REPORT_TICKS) return
   const accusations = ownAccusations(member.swim)
   if (!member.stale && accusations.length === 0 && member.failedAt === null) return
@@ -77,7 +88,7 @@ function sendReport (sim: SwimSimulation, member: Member, leader: Member): void 
   send(sim, member, leader, { type: 'report', incarnation: member.swim.incarnation, accusations })
 }
 
-function sendQuestions (sim: SwimSimulation, leader: Member): void {
+function sendQuestions(sim: SwimSimulation, leader: Member): void {
   if (sim.judging.unconfirmed.size === 0) return
   for (const { target, to, updates } of confirmationRequests(sim.judging)) {
     const message = {
@@ -95,7 +106,7 @@ function sendQuestions (sim: SwimSimulation, leader: Member): void {
   }
 }
 
-function decide (sim: SwimSimulation, { id: self, swim }: Member): void {
+function decide(sim: SwimSimulation, { id: self, swim }: Member): void {
   const now = ticks(sim.tick)
   expireReports(sim.judging, now)
   const isHeard = (id: NodeId): boolean =>
@@ -113,23 +124,19 @@ const isReached = (sim: SwimSimulation, member: Member): boolean =>
   !sim.isCut(leaderOf(sim), member) && !sim.isCut(member, leaderOf(sim))
 
 /** Apply the entries that have had time to arrive. */
-function catchUp (sim: SwimSimulation, member: Member): void {
+function catchUp(sim: SwimSimulation, member: Member): void {
   if (!isReached(sim, member)) return
   for (;;) {
     const entry = sim.log[member.applied]
     if (entry === undefined) return
-    const lag = member.at === 0 ? 0 : 1 + (member.at * 31 + member.applied * 17) % 3
+    const lag = member.at === 0 ? 0 : 1 + ((member.at * 31 + member.applied * 17) % 3)
     if (sim.tick < entry.tick + lag || sim.tick < member.since + lag) return
     member.applied++
     apply(sim, member, entry)
   }
 }
 
-function apply (
-  sim: SwimSimulation,
-  member: Member,
-  { type, member: subject, incarnation, probeSets }: LogEntry
-): void {
+function apply(sim: SwimSimulation, member: Member, { type, member: subject, incarnation, probeSets }: LogEntry): void {
   if (subject === member && (type === 'failed' || type === 'returned')) {
     member.failedAt = type === 'failed' ? incarnation : null
   }
@@ -145,7 +152,7 @@ function apply (
 }
 
 /** Note when all running members have applied an entry. */
-function noteKnown (sim: SwimSimulation): void {
+function noteKnown(sim: SwimSimulation): void {
   const { log } = sim
   let at = log.length
   while (at > 0 && log[at - 1]?.knownAt === null) at--

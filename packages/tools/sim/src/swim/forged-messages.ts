@@ -19,7 +19,7 @@ const WORDS = ['suspect', 'dead', 'stopped', 'left'] as const
 /** Messages of others that are kept for replays. */
 const KEPT_MAX = 500
 
-export function forgedMessages (measures: Measurements): void {
+export function forgedMessages(measures: Measurements): void {
   const { sim } = measures
   const liar = sim.members.at(-1) as Member
   measures.disturbed.add(liar)
@@ -38,7 +38,7 @@ export function forgedMessages (measures: Measurements): void {
 }
 
 /** Beliefs about a member that come neither from that member nor from the observer's own probes, and log entries. */
-function accepted ({ sim, disturbed, figures }: Measurements): number {
+function accepted({ sim, disturbed, figures }: Measurements): number {
   const wrong = sim.members
     .flatMap(({ swim }) => [...swim.peers.values()])
     .filter(
@@ -49,28 +49,27 @@ function accepted ({ sim, disturbed, figures }: Measurements): number {
   return wrong.length + sim.log.length + (figures['verdicts on healthy by healthy']?.[0] ?? 0)
 }
 
-function forgeMessage (sim: SwimSimulation, liar: Member, kept: readonly Packet[]): Packet {
-  const to = pick(sim, sim.members.filter(one => one !== liar))
+function forgeMessage(sim: SwimSimulation, liar: Member, kept: readonly Packet[]): Packet {
+  const to = pick(
+    sim,
+    sim.members.filter(one => one !== liar)
+  )
   switch (draw(sim, 4)) {
     case 0: {
       const body = pick(sim, kept).body
       return { from: liar, to, body }
     }
-    case 1: return accusation(sim, liar)
-    default: return { from: liar, to, body: { type: 'swim', message: randomMessage(sim, liar) } }
+    case 1:
+      return accusation(sim, liar)
+    default:
+      return { from: liar, to, body: { type: 'swim', message: randomMessage(sim, liar) } }
   }
 }
 
-function randomMessage (sim: SwimSimulation, liar: Member): SwimMessage {
+function randomMessage(sim: SwimSimulation, liar: Member): SwimMessage {
   const updates = Array.from({ length: draw(sim, UPDATES_MAX + 1) }, (): Update => {
     const subject = pick(sim, sim.members)
-    const incarnation = pick(sim, [
-      0,
-      subject.swim.incarnation,
-      subject.swim.incarnation + 1,
-      2 ** 32,
-      INCARNATION_MAX
-    ])
+    const incarnation = pick(sim, [0, subject.swim.incarnation, subject.swim.incarnation + 1, 2 ** 32, INCARNATION_MAX])
     const witness = draw(sim, 2) === 0 ? subject.id : pick(sim, sim.members).id
     return {
       subject: subject === liar ? leaderOf(sim).id : subject.id,
@@ -82,14 +81,18 @@ function randomMessage (sim: SwimSimulation, liar: Member): SwimMessage {
   const words = { sequence: draw(sim, 200), incarnation: liar.swim.incarnation, updates }
   const target = pick(sim, sim.members).id
   switch (draw(sim, 4)) {
-    case 0: return { type: 'ping', ...words }
-    case 1: return { type: 'ack', ...words }
-    case 2: return { type: 'ping-request', target, ...words }
-    default: return { type: 'ping-answer', target, heard: false, ...words }
+    case 0:
+      return { type: 'ping', ...words }
+    case 1:
+      return { type: 'ack', ...words }
+    case 2:
+      return { type: 'ping-request', target, ...words }
+    default:
+      return { type: 'ping-answer', target, heard: false, ...words }
   }
 }
 
-function accusation (sim: SwimSimulation, liar: Member): Packet {
+function accusation(sim: SwimSimulation, liar: Member): Packet {
   const accusations = Array.from({ length: 8 }, () => {
     const { id: subject, swim } = pick(sim, sim.members)
     return {
@@ -103,6 +106,8 @@ function accusation (sim: SwimSimulation, liar: Member): Packet {
     }
   })
   return {
-    from: liar, to: leaderOf(sim), body: { type: 'report', incarnation: liar.swim.incarnation, accusations }
+    from: liar,
+    to: leaderOf(sim),
+    body: { type: 'report', incarnation: liar.swim.incarnation, accusations }
   }
 }

@@ -15,14 +15,14 @@ const STALL_TICKS = 5
 /** Time to announce a stop before the process ends (kernel/shutdown.ts). */
 const STOP_TICKS = 3
 
-function setStatus (sim: SwimSimulation, member: Member, boot: Member['status']): void {
+function setStatus(sim: SwimSimulation, member: Member, boot: Member['status']): void {
   member.status = boot
   member.statusChanges++
   member.since = sim.tick
 }
 
 /** Kill the process; its connections close. */
-export function killMember (sim: SwimSimulation, member: Member): void {
+export function killMember(sim: SwimSimulation, member: Member): void {
   if (member.status === 'down' || member.status === 'away') return
   setStatus(sim, member, 'down')
   member.inbox.length = 0
@@ -30,24 +30,29 @@ export function killMember (sim: SwimSimulation, member: Member): void {
 }
 
 /** Stop gracefully: announce it, then end the process. */
-export function stopMember (sim: SwimSimulation, member: Member): void {
+export function stopMember(sim: SwimSimulation, member: Member): void {
   give(sim, member, { type: 'stop' })
-  schedule(sim, STOP_TICKS, () => { killMember(sim, member) })
+  schedule(sim, STOP_TICKS, () => {
+    killMember(sim, member)
+  })
 }
 
 /** Restart with what is on disk: the log so far. */
-export function startMember (sim: SwimSimulation, member: Member): void {
+export function startMember(sim: SwimSimulation, member: Member): void {
   if (member.status !== 'down') return
   setStatus(sim, member, 'up')
   member.boot++
   member.swim = newSwim(sim, member.id, member.boot)
   member.swim.now = ticks(0)
   watchProbeSet(sim, member)
-  for (const peer of peersOf(sim, member)) schedule(sim, 1 + draw(sim, 10), () => { connect(sim, member, peer) })
+  for (const peer of peersOf(sim, member))
+    schedule(sim, 1 + draw(sim, 10), () => {
+      connect(sim, member, peer)
+    })
 }
 
 /** Block the event loop. Peers may find the connections dead. */
-export function block (sim: SwimSimulation, member: Member): void {
+export function block(sim: SwimSimulation, member: Member): void {
   if (member.status !== 'up') return
   setStatus(sim, member, 'blocked')
   for (const id of member.swim.open) {
@@ -57,7 +62,7 @@ export function block (sim: SwimSimulation, member: Member): void {
 }
 
 /** Unblock the event loop: first the timer fires, which shows the delay, then waiting messages are handled. */
-export function unblock (sim: SwimSimulation, member: Member): void {
+export function unblock(sim: SwimSimulation, member: Member): void {
   if (member.status !== 'blocked') return
   const late = sim.tick - member.since
   setStatus(sim, member, 'up')
@@ -67,7 +72,7 @@ export function unblock (sim: SwimSimulation, member: Member): void {
 }
 
 /** Add a member with an entry. */
-export function joinMember (sim: SwimSimulation): Member {
+export function joinMember(sim: SwimSimulation): Member {
   const member = { ...newMember(sim, sim.members.length), applied: sim.log.length, since: sim.tick }
   sim.members.push(member)
   sim.byId.set(member.id, member)
@@ -79,7 +84,7 @@ export function joinMember (sim: SwimSimulation): Member {
 }
 
 /** Remove a member with an entry; its process ends a moment later. */
-export function removeMember (sim: SwimSimulation, member: Member): void {
+export function removeMember(sim: SwimSimulation, member: Member): void {
   append(sim, 'left', member, 0)
   schedule(sim, STOP_TICKS, () => {
     give(sim, member, { type: 'leave' })

@@ -7,7 +7,13 @@
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import {
-  type Accusation, dropRemovedSubjects, FULL_MESH_MAX, observersOf, probeSetOf, REPROPOSE_TICKS, recordReport,
+  type Accusation,
+  dropRemovedSubjects,
+  FULL_MESH_MAX,
+  observersOf,
+  probeSetOf,
+  REPROPOSE_TICKS,
+  recordReport,
   updateRings
 } from '@hivemind/swim'
 import { leaderOf, type Member, type SwimSimulation, schedule } from './simulation.ts'
@@ -26,8 +32,11 @@ export interface LogEntry {
 
 const COMMIT_TICKS = 2
 
-export function handleReport (
-  sim: SwimSimulation, to: Member, from: Member, report: { incarnation: number, accusations: readonly Accusation[] }
+export function handleReport(
+  sim: SwimSimulation,
+  to: Member,
+  from: Member,
+  report: { incarnation: number; accusations: readonly Accusation[] }
 ): void {
   if (to !== leaderOf(sim)) return
   handleIncarnation(sim, to, from, report.incarnation)
@@ -38,7 +47,7 @@ export const hasQuorum = ({ voters }: SwimSimulation): boolean =>
   voters.filter(({ status }) => status === 'up').length * 2 > voters.length
 
 /** The leader hears from a member itself: if it was marked as failed, it comes back. */
-export function handleIncarnation (sim: SwimSimulation, to: Member, from: Member, incarnation: number): void {
+export function handleIncarnation(sim: SwimSimulation, to: Member, from: Member, incarnation: number): void {
   if (to !== leaderOf(sim)) return
   const failed = sim.failures.get(from.id)
   const { proposedAt } = sim.judging
@@ -48,7 +57,7 @@ export function handleIncarnation (sim: SwimSimulation, to: Member, from: Member
 }
 
 /** Append an entry, which is committed a round trip later. */
-export function append (sim: SwimSimulation, type: LogEntry['type'], member: Member, incarnation: number): void {
+export function append(sim: SwimSimulation, type: LogEntry['type'], member: Member, incarnation: number): void {
   schedule(sim, COMMIT_TICKS, () => {
     const { judging, failures, log } = sim
     judging.proposedAt.delete(type === 'returned' ? `back ${member.id}` : member.id)
@@ -61,7 +70,7 @@ export function append (sim: SwimSimulation, type: LogEntry['type'], member: Mem
 }
 
 /** Add a member to the rings or remove it. @returns the probe sets that change */
-function moveMember (sim: SwimSimulation, id: NodeId, enters: boolean): ReadonlyMap<NodeId, readonly NodeId[]> {
+function moveMember(sim: SwimSimulation, id: NodeId, enters: boolean): ReadonlyMap<NodeId, readonly NodeId[]> {
   const { rings } = sim.judging
   const members = new Set(rings.places.keys())
   if (members.has(id) === enters) return new Map()
@@ -70,14 +79,14 @@ function moveMember (sim: SwimSimulation, id: NodeId, enters: boolean): Readonly
   if (enters) members.add(id)
   else members.delete(id)
   updateRings(rings, members)
-  const subjects = small ? members : [...before, ...enters ? probeSetOf(rings, id) : []]
+  const subjects = small ? members : [...before, ...(enters ? probeSetOf(rings, id) : [])]
   const touched = new Set<NodeId>()
   for (const subject of new Set([id, ...subjects]))
     setObservers(sim, subject, rings.places.has(subject) ? observersOf(rings, subject) : [], touched)
-  return new Map([...touched].map(one => [one, [...sim.observes.get(one) ?? []]]))
+  return new Map([...touched].map(one => [one, [...(sim.observes.get(one) ?? [])]]))
 }
 
-export function setObservers (sim: SwimSimulation, subject: NodeId, by: readonly NodeId[], touched: Set<NodeId>): void {
+export function setObservers(sim: SwimSimulation, subject: NodeId, by: readonly NodeId[], touched: Set<NodeId>): void {
   for (const id of sim.observers.get(subject) ?? []) {
     if (by.includes(id)) continue
     sim.observes.get(id)?.delete(subject)

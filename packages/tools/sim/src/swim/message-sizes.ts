@@ -20,11 +20,16 @@ export const ENVELOPE_BYTES = 86
 const STAMP = { cluster: clusterId('0123456789abcdef'), lineage: 0, epoch: epoch(1) }
 
 /** @returns bytes of the frame with its length prefix; 0 for an event of a connection */
-export function bytesOf (body: Body): number {
+export function bytesOf(body: Body): number {
   switch (body.type) {
-    case 'opened': case 'closed': case 'gone': return 0
-    case 'swim': return framed(body.message)
-    case 'report': return framed(body)
+    case 'opened':
+    case 'closed':
+    case 'gone':
+      return 0
+    case 'swim':
+      return framed(body.message)
+    case 'report':
+      return framed(body)
   }
 }
 

@@ -20,7 +20,7 @@ const KEEPALIVE_TICKS = 150
 const REDIAL_TICKS = 100
 
 /** Perform the effects of a member's SWIM state machine. */
-export function perform (sim: SwimSimulation, member: Member, effects: readonly Effect[]): void {
+export function perform(sim: SwimSimulation, member: Member, effects: readonly Effect[]): void {
   for (const effect of effects) {
     if (effect.type === 'refuted') sim.tally.refuted++
     else if (effect.type === 'condition') {
@@ -38,7 +38,7 @@ export const give = (sim: SwimSimulation, member: Member, input: Input): void =>
   perform(sim, member, step(member.swim, input))
 
 /** Send a message if there is a connection. */
-export function send (sim: SwimSimulation, from: Member, to: Member, body: Body): void {
+export function send(sim: SwimSimulation, from: Member, to: Member, body: Body): void {
   if (from.status !== 'up' || !from.swim.open.has(to.id)) return
   sim.tally.sent++
   const packet = { from, to, body }
@@ -47,7 +47,7 @@ export function send (sim: SwimSimulation, from: Member, to: Member, body: Body)
   else fly(sim, packet)
 }
 
-function fly (sim: SwimSimulation, packet: Packet): void {
+function fly(sim: SwimSimulation, packet: Packet): void {
   const at = sim.tick + 1 + draw(sim, sim.jitterTicks + 1)
   const due = sim.flying.get(at)
   if (due === undefined) sim.flying.set(at, [packet])
@@ -55,12 +55,15 @@ function fly (sim: SwimSimulation, packet: Packet): void {
 }
 
 /** Deliver a message; a blocked member gets it later. */
-export function deliver (sim: SwimSimulation, packet: Packet): void {
+export function deliver(sim: SwimSimulation, packet: Packet): void {
   const { from, to, body } = packet
   if (to.status === 'blocked') return void to.inbox.push(packet)
   if (to.status !== 'up') return
   switch (body.type) {
-    case 'opened': case 'closed': case 'gone': return give(sim, to, { type: body.type, peer: from.id })
+    case 'opened':
+    case 'closed':
+    case 'gone':
+      return give(sim, to, { type: body.type, peer: from.id })
     case 'report':
       give(sim, to, { type: 'heard', peer: from.id })
       return handleReport(sim, to, from, body)
@@ -74,45 +77,50 @@ export const canCommunicate = (sim: SwimSimulation, one: Member, other: Member):
   one.status === 'up' && other.status === 'up' && !sim.isCut(one, other) && !sim.isCut(other, one)
 
 /** Connect two members, with retries until one of them restarts. */
-export function connect (sim: SwimSimulation, one: Member, other: Member): void {
+export function connect(sim: SwimSimulation, one: Member, other: Member): void {
   if (one === other || (one.swim.open.has(other.id) && other.swim.open.has(one.id))) return
   if (canCommunicate(sim, one, other)) return both(sim, one, other, 'opened')
   const isOver = sameLives(one, other)
-  schedule(sim, 1 + draw(sim, REDIAL_TICKS), () => { if (!isOver()) connect(sim, one, other) })
+  schedule(sim, 1 + draw(sim, REDIAL_TICKS), () => {
+    if (!isOver()) connect(sim, one, other)
+  })
 }
 
 /** Whether one of the two has restarted since; a restarted member dials by itself. */
-function sameLives (one: Member, other: Member): () => boolean {
+function sameLives(one: Member, other: Member): () => boolean {
   const boots = [one.boot, other.boot]
   return () => one.boot !== boots[0] || other.boot !== boots[1] || isGone(one) || isGone(other)
 }
 
 const isGone = ({ status }: Member): boolean => status === 'down' || status === 'away'
 
-function both (sim: SwimSimulation, one: Member, other: Member, type: 'opened' | 'closed'): void {
+function both(sim: SwimSimulation, one: Member, other: Member, type: 'opened' | 'closed'): void {
   deliver(sim, { from: one, to: other, body: { type } })
   deliver(sim, { from: other, to: one, body: { type } })
 }
 
 /** When a process ends, its operating system closes its connections. */
-export function closeAll (sim: SwimSimulation, member: Member): void {
+export function closeAll(sim: SwimSimulation, member: Member): void {
   for (const id of member.swim.open) {
     const peer = sim.byId.get(id)
     if (peer !== undefined)
       schedule(sim, 1, () => {
         deliver(sim, { from: member, to: peer, body: { type: 'closed' } })
-        if (!sim.isCut(peer, member)) schedule(sim, 1, () => { probeConnection(sim, member, peer) })
+        if (!sim.isCut(peer, member))
+          schedule(sim, 1, () => {
+            probeConnection(sim, member, peer)
+          })
       })
   }
 }
 
 /** After a lost connection the peer dials again: a refused connection proves that the process is gone. */
-function probeConnection (sim: SwimSimulation, member: Member, peer: Member): void {
+function probeConnection(sim: SwimSimulation, member: Member, peer: Member): void {
   if (isGone(member)) deliver(sim, { from: member, to: peer, body: { type: 'gone' } })
 }
 
 /** Two members can no longer reach each other: if that lasts, both close the connection. */
-export function missKeepalives (sim: SwimSimulation, one: Member, other: Member): void {
+export function missKeepalives(sim: SwimSimulation, one: Member, other: Member): void {
   if (!one.swim.open.has(other.id)) return
   const isOver = sameLives(one, other)
   const turns = [one.statusChanges, other.statusChanges]

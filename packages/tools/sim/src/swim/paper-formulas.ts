@@ -17,14 +17,14 @@ const VICTIMS = 40
 interface PlainSwim {
   prng: Prng
   readonly members: Map<NodeId, Swim>
-  flying: Array<{ readonly from: NodeId, readonly to: NodeId, readonly input: Input }>
+  flying: Array<{ readonly from: NodeId; readonly to: NodeId; readonly input: Input }>
   readonly dead: Set<NodeId>
   sent: number
   onSend: (from: NodeId, to: NodeId) => boolean
 }
 
 /** @returns the measured values, named after the expected ones */
-export function checkFormulas (seed: number): { readonly figures: Figures, readonly failure: string | null } {
+export function checkFormulas(seed: number): { readonly figures: Figures; readonly failure: string | null } {
   const measured = {
     'periods to the first detection (1.58)': detection(seed),
     'messages per member and period, no failure (2)': [idleMessages(seed)],
@@ -35,17 +35,22 @@ export function checkFormulas (seed: number): { readonly figures: Figures, reado
     const exact = wanted === 1.58 ? DETECTION_PERIODS : wanted
     const mean = samples.reduce((sum, one) => sum + one, 0) / samples.length
     // Tolerance: three standard errors of the mean, or 5 % if there is only one sample.
-    const slack = Math.max(0.05 * exact, samples.length > 1 ? 3 * 0.96 / Math.sqrt(samples.length) : 0)
+    const slack = Math.max(0.05 * exact, samples.length > 1 ? (3 * 0.96) / Math.sqrt(samples.length) : 0)
     return Math.abs(mean - exact) <= slack ? [] : [`${name}: ${mean.toFixed(3)}`]
   })
   return { figures: measured, failure: failures[0] ?? null }
 }
 
-function newPlainSwim (seed: number, members: number): PlainSwim {
+function newPlainSwim(seed: number, members: number): PlainSwim {
   const chance = { prng: prng(Math.imul(seed, 0x9e3779b1)) }
   const ids = Array.from({ length: members }, (_, at) => idOf(at))
   const sim: PlainSwim = {
-    prng: chance.prng, members: new Map(), flying: [], dead: new Set(), sent: 0, onSend: () => true
+    prng: chance.prng,
+    members: new Map(),
+    flying: [],
+    dead: new Set(),
+    sent: 0,
+    onSend: () => true
   }
   for (const self of ids) {
     const swim = start({ self, seed: seedFor(sim), boot: 1 })
@@ -56,20 +61,20 @@ function newPlainSwim (seed: number, members: number): PlainSwim {
   return sim
 }
 
-function tick (sim: PlainSwim): void {
+function tick(sim: PlainSwim): void {
   const due = sim.flying
   sim.flying = []
   for (const { to, input } of due) give(sim, to, input)
   for (const id of sim.members.keys()) give(sim, id, { type: 'tick' })
 }
 
-function give (sim: PlainSwim, id: NodeId, input: Input): void {
+function give(sim: PlainSwim, id: NodeId, input: Input): void {
   const swim = sim.members.get(id)
   if (swim === undefined || sim.dead.has(id)) return
   for (const effect of step(swim, input)) if (effect.type === 'send') send(sim, id, effect)
 }
 
-function send (sim: PlainSwim, from: NodeId, { to, message }: Effect & { type: 'send' }): void {
+function send(sim: PlainSwim, from: NodeId, { to, message }: Effect & { type: 'send' }): void {
   sim.sent++
   if (sim.onSend(from, to)) sim.flying.push({ from, to, input: { type: 'message', from, message } })
 }
@@ -77,10 +82,12 @@ function send (sim: PlainSwim, from: NodeId, { to, message }: Effect & { type: '
 /**
  * Periods until a dead member is first probed. Each dies just before a period begins, after all know of the one before.
  */
-function detection (seed: number): number[] {
+function detection(seed: number): number[] {
   const sim = newPlainSwim(seed, MEMBERS)
   const samples: number[] = []
-  const lastOfPeriod = (): void => { for (let at = 0; at < PROBE_PERIOD_TICKS; at++) tick(sim) }
+  const lastOfPeriod = (): void => {
+    for (let at = 0; at < PROBE_PERIOD_TICKS; at++) tick(sim)
+  }
   for (let victims = 0; victims < VICTIMS; victims++) {
     const alive = [...sim.members.keys()].filter(id => !sim.dead.has(id))
     const victim = alive[draw(sim, alive.length)] as NodeId
@@ -109,7 +116,7 @@ function detection (seed: number): number[] {
   return samples
 }
 
-function idleMessages (seed: number): number {
+function idleMessages(seed: number): number {
   const sim = newPlainSwim(seed, MEMBERS)
   const periods = 20
   for (let at = 0; at < periods * PROBE_PERIOD_TICKS; at++) tick(sim)
@@ -117,7 +124,7 @@ function idleMessages (seed: number): number {
 }
 
 /** Messages of a probe whose direct path is cut. */
-function indirectProbeMessages (seed: number): number {
+function indirectProbeMessages(seed: number): number {
   const sim = newPlainSwim(seed, 20)
   const [prober] = sim.members.keys()
   for (const [id, swim] of sim.members) if (id !== prober) swim.nextProbeAt = ticks(Number.MAX_SAFE_INTEGER)

@@ -7,7 +7,15 @@ import { draw } from '@hivemind/base'
 import { newSwimSimulation, runFor, runUntil } from './clock.ts'
 import { forgedMessages } from './forged-messages.ts'
 import {
-  addDuration, addSample, count, expect, type Figures, type Measurements, newMeasurements, pickMembers, untilAgreed,
+  addDuration,
+  addSample,
+  count,
+  expect,
+  type Figures,
+  type Measurements,
+  newMeasurements,
+  pickMembers,
+  untilAgreed,
   untilFailed
 } from './measurements.ts'
 import { block, joinMember, killMember, removeMember, startMember, stopMember, unblock } from './member-lifecycle.ts'
@@ -24,13 +32,31 @@ const WARM_UP_TICKS = 4 * SECOND
 export type Scenario = (measures: Measurements) => void
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  idle, crash, silent: silent(false), 'silent-busy': silent(true), stopped,
-  'blocked-4': blocked(4, 820, 3), 'blocked-8': blocked(8, 820, 3), 'blocked-16': blocked(16, 820, 3),
-  'blocked-32': blocked(32, 1640, 3), stalls, 'loss-10': loss(10), 'loss-30': loss(30), 'one-way': oneWay,
-  'mass-restart': massRestart, 'rolling-restart': rollingRestart, partition, joins, leaves, forged: forgedMessages
+  idle,
+  crash,
+  silent: silent(false),
+  'silent-busy': silent(true),
+  stopped,
+  'blocked-4': blocked(4, 820, 3),
+  'blocked-8': blocked(8, 820, 3),
+  'blocked-16': blocked(16, 820, 3),
+  'blocked-32': blocked(32, 1640, 3),
+  stalls,
+  'loss-10': loss(10),
+  'loss-30': loss(30),
+  'one-way': oneWay,
+  'mass-restart': massRestart,
+  'rolling-restart': rollingRestart,
+  partition,
+  joins,
+  leaves,
+  forged: forgedMessages
 }
 
-export interface Outcome { readonly figures: Figures, readonly failure: string | null }
+export interface Outcome {
+  readonly figures: Figures
+  readonly failure: string | null
+}
 
 /** Scenarios in the order of the output. The first one validates the simulator with the formulas of the SWIM paper. */
 export const SCENARIO_NAMES: readonly string[] = ['formulas', ...Object.keys(SCENARIOS)]
@@ -39,7 +65,7 @@ export const SCENARIO_NAMES: readonly string[] = ['formulas', ...Object.keys(SCE
 export const MEMBERS_MIN = 8
 
 /** Run one scenario. */
-export function runScenario (name: string, seed: number, members: number): Outcome {
+export function runScenario(name: string, seed: number, members: number): Outcome {
   if (name === 'formulas') return checkFormulas(seed)
   const measures = newMeasurements(newSwimSimulation(seed, members))
   runFor(measures.sim, WARM_UP_TICKS)
@@ -48,7 +74,7 @@ export function runScenario (name: string, seed: number, members: number): Outco
   return measures
 }
 
-function noFalseFailure (measures: Measurements): void {
+function noFalseFailure(measures: Measurements): void {
   const wrong = measures.figures['healthy members failed']?.[0] ?? 0
   expect(measures, wrong === 0, `${wrong} healthy members were marked as failed`)
 }
@@ -58,11 +84,12 @@ const MESSAGES_MAX = 2.2
 const BYTES_MAX = 400
 
 /** The cost of an idle cluster. */
-function idle (measures: Measurements): void {
+function idle(measures: Measurements): void {
   const { sim } = measures
   const forTicks = 30 * SECOND
-  const sent = new Map<Member, { messages: number, bytes: number }>(
-    sim.members.map(one => [one, { messages: 0, bytes: 0 }]))
+  const sent = new Map<Member, { messages: number; bytes: number }>(
+    sim.members.map(one => [one, { messages: 0, bytes: 0 }])
+  )
   sim.onSend = ({ from, body }) => {
     const row = sent.get(from)
     if (row === undefined) return
@@ -89,7 +116,7 @@ function idle (measures: Measurements): void {
 }
 
 /** Kill processes one after the other; their connections close. */
-function crash (measures: Measurements): void {
+function crash(measures: Measurements): void {
   for (const victim of some(measures, 8)) {
     killMember(measures.sim, victim)
     untilFailed(measures, victim, 5 * SECOND, 'known by all')
@@ -102,7 +129,7 @@ function crash (measures: Measurements): void {
  *
  * @param busy - just before, the event loops of all members stood still for three seconds
  */
-function silent (busy: boolean): Scenario {
+function silent(busy: boolean): Scenario {
   return measures => {
     const { sim } = measures
     for (const victim of some(measures, 8)) {
@@ -116,7 +143,7 @@ function silent (busy: boolean): Scenario {
 }
 
 /** Agents stop gracefully and start again. That must not need a log entry. */
-function stopped (measures: Measurements): void {
+function stopped(measures: Measurements): void {
   const { sim } = measures
   for (const victim of some(measures, 8)) {
     stopMember(sim, victim)
@@ -128,11 +155,11 @@ function stopped (measures: Measurements): void {
 }
 
 /** Lifeguard's interval experiment: for two minutes some members are blocked together, with short breaks. */
-function blocked (members: number, blockedTicks: number, freeTicks: number): Scenario {
+function blocked(members: number, blockedTicks: number, freeTicks: number): Scenario {
   return measures => {
     const { sim } = measures
     const some = victims(measures, members, mortal(sim))
-    for (const end = sim.tick + 120 * SECOND; sim.tick < end;) {
+    for (const end = sim.tick + 120 * SECOND; sim.tick < end; ) {
       for (const one of some) block(sim, one)
       runFor(sim, blockedTicks)
       for (const one of some) unblock(sim, one)
@@ -145,13 +172,13 @@ function blocked (members: number, blockedTicks: number, freeTicks: number): Sce
   }
 }
 
-function noFalseVerdict (measures: Measurements): void {
+function noFalseVerdict(measures: Measurements): void {
   const wrong = measures.figures['verdicts on healthy by healthy']?.[0] ?? 0
   expect(measures, wrong === 0, `${wrong} verdicts of healthy members on healthy ones`)
 }
 
 /** For two minutes, 32 members are blocked for 0.1 to 3 s again and again, each on its own schedule. */
-function stalls (measures: Measurements): void {
+function stalls(measures: Measurements): void {
   const { sim } = measures
   const hampered = victims(measures, Math.min(32, Math.floor(sim.members.length / 4)), mortal(sim))
   const end = sim.tick + 120 * SECOND
@@ -160,17 +187,22 @@ function stalls (measures: Measurements): void {
     block(sim, one)
     schedule(sim, 5 + draw(sim, 3 * SECOND), () => {
       unblock(sim, one)
-      schedule(sim, 3 + draw(sim, SECOND), () => { stall(one) })
+      schedule(sim, 3 + draw(sim, SECOND), () => {
+        stall(one)
+      })
     })
   }
-  for (const one of hampered) schedule(sim, 1 + draw(sim, SECOND), () => { stall(one) })
+  for (const one of hampered)
+    schedule(sim, 1 + draw(sim, SECOND), () => {
+      stall(one)
+    })
   runFor(sim, 125 * SECOND)
   untilAgreed(measures, 20 * SECOND, 'agreed again')
   noFalseVerdict(measures)
 }
 
 /** Lose part of all messages for two minutes; then hosts fall silent as well. */
-function loss (percent: number): Scenario {
+function loss(percent: number): Scenario {
   return measures => {
     const { sim } = measures
     sim.lossPercent = percent
@@ -184,7 +216,7 @@ function loss (percent: number): Scenario {
 }
 
 /** For a minute, four members can send but not receive. No other member may be suspected. */
-function oneWay (measures: Measurements): void {
+function oneWay(measures: Measurements): void {
   const { sim } = measures
   const before = rate(sim, 20 * SECOND)
   const deaf = new Set(victims(measures, 4))
@@ -203,25 +235,28 @@ function oneWay (measures: Measurements): void {
 }
 
 /** Messages per second of all members together. */
-function rate (sim: SwimSimulation, forTicks: number): number {
+function rate(sim: SwimSimulation, forTicks: number): number {
   const from = sim.tally.sent
   runFor(sim, forTicks)
-  return (sim.tally.sent - from) / forTicks * SECOND
+  return ((sim.tally.sent - from) / forTicks) * SECOND
 }
 
 /** A power failure: kill all members but the leader at once; they start again within two seconds of each other. */
-function massRestart (measures: Measurements): void {
+function massRestart(measures: Measurements): void {
   const { sim } = measures
   const all = victims(measures, sim.members.length)
   for (const one of all) killMember(sim, one)
   const first = sim.tick
-  for (const one of all) schedule(sim, SECOND + draw(sim, 2 * SECOND), () => { startMember(sim, one) })
+  for (const one of all)
+    schedule(sim, SECOND + draw(sim, 2 * SECOND), () => {
+      startMember(sim, one)
+    })
   runUntil(sim, 4 * SECOND, () => sim.tick > first + SECOND && all.every(({ status }) => status === 'up'))
   untilAgreed(measures, 10 * SECOND, 'agreed after the last start')
 }
 
 /** Restart all members, four at a time, while 5 % of all messages are lost. */
-function rollingRestart (measures: Measurements): void {
+function rollingRestart(measures: Measurements): void {
   const { sim } = measures
   sim.lossPercent = 5
   const all = victims(measures, Math.min(128, sim.members.length))
@@ -235,7 +270,7 @@ function rollingRestart (measures: Measurements): void {
 }
 
 /** Cut off 30 % of the members for half a minute. */
-function partition (measures: Measurements): void {
+function partition(measures: Measurements): void {
   const { sim } = measures
   const off = new Set(
     victims(
@@ -257,17 +292,20 @@ function partition (measures: Measurements): void {
 }
 
 /** Grow the cluster by a quarter within two seconds. */
-function joins (measures: Measurements): void {
+function joins(measures: Measurements): void {
   const { sim } = measures
   const many = Math.max(1, Math.floor(sim.members.length / 4))
-  for (let one = 0; one < many; one++) schedule(sim, 1 + draw(sim, 2 * SECOND), () => { joinMember(sim) })
+  for (let one = 0; one < many; one++)
+    schedule(sim, 1 + draw(sim, 2 * SECOND), () => {
+      joinMember(sim)
+    })
   runFor(sim, 2 * SECOND)
   untilAgreed(measures, 10 * SECOND, 'agreed after the last join')
   count(measures, 'entries', sim.log.length)
 }
 
 /** A quarter of the members leave within two seconds. */
-function leaves (measures: Measurements): void {
+function leaves(measures: Measurements): void {
   const { sim } = measures
   const some = victims(
     measures,
@@ -280,7 +318,11 @@ function leaves (measures: Measurements): void {
     })
   runFor(sim, 2 * SECOND)
   untilAgreed(measures, 10 * SECOND, 'agreed after the last removal')
-  expect(measures, sim.log.every(({ type }) => type === 'left'), 'a member that left was marked as failed')
+  expect(
+    measures,
+    sim.log.every(({ type }) => type === 'left'),
+    'a member that left was marked as failed'
+  )
 }
 
 /** This many members, but at most a third of the cluster. */
@@ -292,7 +334,7 @@ const mortal = ({ members, voters }: SwimSimulation): readonly Member[] =>
   members.filter(one => !voters.slice(0, Math.floor(voters.length / 2) + 1).includes(one))
 
 /** Random members, marked as disturbed. */
-function victims (measures: Measurements, many: number, from?: readonly Member[]): readonly Member[] {
+function victims(measures: Measurements, many: number, from?: readonly Member[]): readonly Member[] {
   const some = pickMembers(measures.sim, many, from === undefined ? undefined : [...from])
   for (const one of some) measures.disturbed.add(one)
   return some

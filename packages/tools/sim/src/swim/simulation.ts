@@ -37,11 +37,15 @@ export interface Member {
 
 /** A message of another member, or an event of the connection to it. */
 export type Body =
-  | { readonly type: 'swim', readonly message: SwimMessage }
-  | { readonly type: 'report', readonly incarnation: number, readonly accusations: readonly Accusation[] }
+  | { readonly type: 'swim'; readonly message: SwimMessage }
+  | { readonly type: 'report'; readonly incarnation: number; readonly accusations: readonly Accusation[] }
   | { readonly type: 'opened' | 'closed' | 'gone' }
 
-export interface Packet { readonly from: Member, readonly to: Member, readonly body: Body }
+export interface Packet {
+  readonly from: Member
+  readonly to: Member
+  readonly body: Body
+}
 
 export interface SwimSimulation {
   readonly seed: number
@@ -88,7 +92,7 @@ export const idOf = (at: number): NodeId => nodeId(`12D3KooW${String(at).padStar
 /** Members do not all probe in the same tick. */
 const SPREAD_TICKS = 50
 
-export function newMember (chance: { prng: Prng }, at: number): Member {
+export function newMember(chance: { prng: Prng }, at: number): Member {
   const id = idOf(at)
   return {
     at,
@@ -107,7 +111,7 @@ export function newMember (chance: { prng: Prng }, at: number): Member {
   }
 }
 
-export function newSwim (chance: { prng: Prng }, self: NodeId, boot: number): Swim {
+export function newSwim(chance: { prng: Prng }, self: NodeId, boot: number): Swim {
   const swim = start({ self, seed: seedFor(chance), boot })
   swim.nextProbeAt = ticks(draw(chance, SPREAD_TICKS))
   return swim
@@ -116,7 +120,7 @@ export function newSwim (chance: { prng: Prng }, self: NodeId, boot: number): Sw
 export const leaderOf = ({ members }: SwimSimulation): Member => members[0] as Member
 
 /** Do something after this many ticks. */
-export function schedule (sim: SwimSimulation, inTicks: number, act: () => void): void {
+export function schedule(sim: SwimSimulation, inTicks: number, act: () => void): void {
   const at = sim.tick + Math.max(1, inTicks)
   const due = sim.scheduled.get(at)
   if (due === undefined) sim.scheduled.set(at, [act])

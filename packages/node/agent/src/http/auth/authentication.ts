@@ -29,7 +29,7 @@ export interface Caller {
   /** The access token to send along if the call is delegated to a voter; empty for none. */
   readonly token: string
   /** Set if an access token has authenticated the caller, so that the token can be checked again later. */
-  readonly shown?: { readonly token: string, readonly address: string | undefined }
+  readonly shown?: { readonly token: string; readonly address: string | undefined }
   /** Set if the token was not valid. The audit log names `token:NAME` if its secret was right, and else `nobody`. */
   readonly rejected?: string
   /** Set for a caller on this machine who has the rights of the agent's account. */
@@ -43,7 +43,9 @@ export interface Caller {
 }
 
 declare module 'fastify' {
-  interface FastifyRequest { caller: Caller }
+  interface FastifyRequest {
+    caller: Caller
+  }
 }
 
 export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: null, token: '' }
@@ -51,8 +53,10 @@ const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: '
 const BEARER: Caller = { name: 'tcp', actor: LOCAL_TCP_ACTOR, permission: 'admin', token: '', isLocal: true }
 
 /** Whose share of a limit a call takes. */
-export const claimantOf = ({ actor, permission }: Pick<Caller, 'actor' | 'permission'>): Claimant =>
-  ({ actor, isAdmin: permission === 'admin' })
+export const claimantOf = ({ actor, permission }: Pick<Caller, 'actor' | 'permission'>): Claimant => ({
+  actor,
+  isAdmin: permission === 'admin'
+})
 
 export interface AuthenticationOptions {
   /** Which listener a request came from. */
@@ -62,13 +66,13 @@ export interface AuthenticationOptions {
   /** Whether metrics and health are open to an address. */
   readonly isMonitor: (address: string | undefined) => boolean
   /** Told about each use of a valid access token. */
-  readonly uses: { note (token: string, actor: string): void }
+  readonly uses: { note(token: string, actor: string): void }
   readonly control: () => Pick<Control, 'resources' | 'keys'>
   readonly now: () => number
 }
 
 /** Set the caller of every request. */
-export function authenticate (app: FastifyInstance, options: AuthenticationOptions): void {
+export function authenticate(app: FastifyInstance, options: AuthenticationOptions): void {
   const callerOf = callerResolver(options)
   app.decorateRequest('caller')
   app.addHook('onRequest', async (request, reply) => {
@@ -78,9 +82,14 @@ export function authenticate (app: FastifyInstance, options: AuthenticationOptio
 }
 
 /** Find the caller by the listener and the token. */
-export function callerResolver (
-  { transportOf, token, isMonitor, uses, control, now }: AuthenticationOptions
-): (request: IncomingMessage) => Caller {
+export function callerResolver({
+  transportOf,
+  token,
+  isMonitor,
+  uses,
+  control,
+  now
+}: AuthenticationOptions): (request: IncomingMessage) => Caller {
   const expected = token === null ? null : digest(token)
   const callerOf = (request: IncomingMessage): Caller => {
     const shown = bearerOf(request.headers.authorization)
@@ -93,14 +102,14 @@ export function callerResolver (
     const monitors = holder.permission === null && transport === 'https' && isMonitor(remoteAddress)
     return monitors ? { ...holder, name: 'monitor', monitors } : holder
   }
-  return request => wantsReadOnly(request) ? asViewer(callerOf(request)) : callerOf(request)
+  return request => (wantsReadOnly(request) ? asViewer(callerOf(request)) : callerOf(request))
 }
 
 /** A read-only console sends this header. Even root on the socket is then a viewer, and cannot download a backup. */
 const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ONLY_HEADER] !== undefined
 
 /** Reduce a caller to a viewer. Its local rights go, and so does its token, with which a voter would do more. */
-function asViewer (caller: Caller): Caller {
+function asViewer(caller: Caller): Caller {
   const { name, actor, permission, scope } = caller
   return permission === null ? caller : { name, actor, permission: 'viewer', scope, token: '', readsOnly: true }
 }
@@ -110,8 +119,11 @@ function asViewer (caller: Caller): Caller {
  *
  * @param address - the caller's IP address; if it is undefined, a token that is limited to networks is not valid
  */
-export function tokenHolder (
-  shown: string, control: Pick<Control, 'resources' | 'keys'>, now: number, address: string | undefined
+export function tokenHolder(
+  shown: string,
+  control: Pick<Control, 'resources' | 'keys'>,
+  now: number,
+  address: string | undefined
 ): Caller {
   if (shown === '') return ANONYMOUS
   const token = readAccessToken(shown)
@@ -125,7 +137,7 @@ export function tokenHolder (
 }
 
 /** The owner of a token that is shown on the socket of this node. */
-export function localTokenHolder (node: LocalNode, token: string): Caller {
+export function localTokenHolder(node: LocalNode, token: string): Caller {
   const control = node.control()
   return tokenHolder(token, control, node.now(), hostOf(control.members.get(node.view().self)))
 }
@@ -134,10 +146,12 @@ export function localTokenHolder (node: LocalNode, token: string): Caller {
 export const hostOf = (member: Pick<Member, 'addresses'> | undefined): string | undefined =>
   member?.addresses[0] === undefined ? undefined : parsePeerAddress(member.addresses[0], 0).host
 
-function isFrom (networks: readonly string[], address: string | undefined): boolean {
+function isFrom(networks: readonly string[], address: string | undefined): boolean {
   try {
     return isWithin(networksOf(networks), address)
-  } catch { return false } // The token's resource was edited by hand, and has an invalid network.
+  } catch {
+    return false
+  } // The token's resource was edited by hand, and has an invalid network.
 }
 
 const bearerOf = (header: string | undefined): string => /^Bearer ([\x21-\x7e]{1,512})$/i.exec(header ?? '')?.[1] ?? ''

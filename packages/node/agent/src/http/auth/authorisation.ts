@@ -15,7 +15,9 @@ import { closedOperation, closedPartOf } from './operator-writes.ts'
 import { checkReserves } from './reserves.ts'
 
 declare module 'fastify' {
-  interface FastifyContextConfig { route?: RouteName }
+  interface FastifyContextConfig {
+    route?: RouteName
+  }
 }
 
 /** The values of `Sec-Fetch-Site` for a request from another origin (Fetch Metadata Request Headers, 2.3). */
@@ -25,7 +27,7 @@ const DEPLOYER_HINT =
   'A deployer can use plan, apply, why, problems and most app commands. Its scope: hivemind auth whoami.'
 const OTHER_SITE_HINT = 'Open the console at the address of the agent.'
 
-export function authorise (app: FastifyInstance): void {
+export function authorise(app: FastifyInstance): void {
   app.addHook('onRequest', async ({ caller, routeOptions, method, headers }) => {
     checkAccess(caller, routeOptions.config.route)
     // Another site has no token, but it could make its visitors' browsers call the sign-in routes, which need none.
@@ -40,7 +42,7 @@ export function authorise (app: FastifyInstance): void {
  * @param route - undefined for a path that no route has
  * @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN
  */
-export function checkAccess (caller: Caller, route: RouteName | undefined): void {
+export function checkAccess(caller: Caller, route: RouteName | undefined): void {
   if (caller.monitors === true && route !== undefined && MONITOR_ROUTES.has(route)) return
   const needed = route === undefined ? 'viewer' : permissionOf(route)
   if (needed === 'none') return
@@ -50,7 +52,7 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
   }
   if (caller.permission === 'deployer') return
   // Only the role knows the exact permission of an ask. A viewer is refused before that, so the error says "or more".
-  const what = route === 'role-ask' ? 'each command of a role that changes something' : route ?? 'this path'
+  const what = route === 'role-ask' ? 'each command of a role that changes something' : (route ?? 'this path')
   requirePermission(caller, needed, what, route === 'role-ask' ? `${needed} or more` : needed)
 }
 
@@ -60,7 +62,7 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
  *
  * @throws {HivemindError} HIVE_API_FORBIDDEN; as `checkReserves`
  */
-export function checkDraft (caller: Caller, control: Applied, draft: Draft): void {
+export function checkDraft(caller: Caller, control: Applied, draft: Draft): void {
   if (caller.permission === 'admin') return
   const part = adminsPartOf(control, draft) ?? closedPartOf(control, draft)
   if (part !== null) requirePermission(caller, 'admin', part)
@@ -68,7 +70,7 @@ export function checkDraft (caller: Caller, control: Applied, draft: Draft): voi
 }
 
 /** Check what no entry shows, such as who has chosen an ID. @throws {HivemindError} HIVE_API_FORBIDDEN */
-export function checkOperation (caller: Caller, control: Applied, kind: string, operation: Operation): void {
+export function checkOperation(caller: Caller, control: Applied, kind: string, operation: Operation): void {
   const part = closedOperation(control, kind, operation)
   if (part !== null) requirePermission(caller, 'admin', part)
 }
@@ -77,7 +79,7 @@ export function checkOperation (caller: Caller, control: Applied, kind: string, 
  * The caller as a role sees it in an ask. Root on a node that does not vote is not an admin of the whole cluster, so it
  * gets the permission of its token, or that of a viewer if it has no token.
  */
-export function askerOf ({ caller, node }: { readonly caller: Caller, readonly node: LocalNode }): Asker {
+export function askerOf({ caller, node }: { readonly caller: Caller; readonly node: LocalNode }): Asker {
   if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer', scope: caller.scope }
   const isVoter = checkVoterOnly(node.control(), node.view().self, '') === null
   const { permission } = isVoter ? caller : localTokenHolder(node, caller.token)
@@ -90,8 +92,10 @@ export function askerOf ({ caller, node }: { readonly caller: Caller, readonly n
 }
 
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */
-export function requirePermission (
-  { permission, actor, rejected, shown, readsOnly, isCutOff }: Caller, needed: Permission, what: string,
+export function requirePermission(
+  { permission, actor, rejected, shown, readsOnly, isCutOff }: Caller,
+  needed: Permission,
+  what: string,
   neededText: string = needed
 ): void {
   if (permission !== null && includesPermission(permission, needed)) return
@@ -106,7 +110,12 @@ export function requirePermission (
     const message = `${who}, and ${what} needs ${neededText}`
     throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message))
   }
-  throw new HivemindError(errorOf('HIVE_API_UNAUTHENTICATED', (rejected ?? shown) === undefined
-    ? 'the call bears no valid token; expected the header authorization: Bearer TOKEN'
-    : 'the token is unknown, revoked or expired, or is not valid from this address'))
+  throw new HivemindError(
+    errorOf(
+      'HIVE_API_UNAUTHENTICATED',
+      (rejected ?? shown) === undefined
+        ? 'the call bears no valid token; expected the header authorization: Bearer TOKEN'
+        : 'the token is unknown, revoked or expired, or is not valid from this address'
+    )
+  )
 }

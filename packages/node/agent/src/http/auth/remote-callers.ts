@@ -29,7 +29,7 @@ export const hasLostRights = (before: Caller, { permission, scope }: Caller): bo
   (permission === null || !includesPermission(permission, before.permission) || !isDeepStrictEqual(scope, before.scope))
 
 /** Add the hooks. They must run after authentication and before authorisation. */
-export function guardRemoteCallers (app: FastifyInstance, { https, transportOf, callerOf }: RemoteCallerOptions): void {
+export function guardRemoteCallers(app: FastifyInstance, { https, transportOf, callerOf }: RemoteCallerOptions): void {
   app.addHook('onRequest', async ({ raw, caller }, reply) => {
     const [transport, { permission: had, isLocal }] = [transportOf(raw), caller]
     if (transport === 'https' && had === null) reply.header('connection', 'close')

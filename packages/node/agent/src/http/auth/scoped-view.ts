@@ -25,7 +25,7 @@ export class ScopedView {
   /** They also have the objects that are no resources, such as the service behind a route. */
   readonly #definitions: Definitions
 
-  constructor (scope: TokenScope, control: Applied) {
+  constructor(scope: TokenScope, control: Applied) {
     const own = [...control.resources.values()].filter(one => coversApp(scope, applicationOf(one)))
     this.control = { ...control, resources: new Map(own.map(one => [one.id, one])), secrets: new Map() }
     this.#scope = scope
@@ -34,38 +34,43 @@ export class ScopedView {
 
   /** @param object - as problems name it, such as `app/shop/web` */
   readonly has = (object: string): boolean =>
-    this.#definitions.resources.has(object) || this.#definitions.stated.has(object) ||
+    this.#definitions.resources.has(object) ||
+    this.#definitions.stated.has(object) ||
     coversApp(this.#scope, /^app\/([^/]+)/.exec(object)?.[1])
 
   /** Their causes are found again, because the best one in the cluster may be outside this view. */
-  problems (all: readonly ClusterProblem[]): readonly ClusterProblem[] {
+  problems(all: readonly ClusterProblem[]): readonly ClusterProblem[] {
     const problems = this.#visible(all)
     const candidates = candidatesOf(problems, this.graph({ problems, registrations: null }))
     return withBestLinks(withStatedLinks(problems, candidates), candidates)
   }
 
-  graph ({ problems, registrations }: Omit<Observations, 'silent'>): DependencyGraph {
+  graph({ problems, registrations }: Omit<Observations, 'silent'>): DependencyGraph {
     const seen = { problems: this.#visible(problems), registrations, silent: null }
     return new DependencyGraph(this.control, seen, { isVisible: this.has, definitions: this.#definitions })
   }
 
-  #visible (all: readonly ClusterProblem[]): readonly ClusterProblem[] {
+  #visible(all: readonly ClusterProblem[]): readonly ClusterProblem[] {
     const own = all.filter(({ object }) => this.has(object))
     return own.map(({ dependsOn, causedBy, isCauseInferred, muted, ...problem }) => ({
-      ...problem, ...isWithheld(problem.role) && WITHHELD, ...dependsOn && { dependsOn: dependsOn.filter(this.has) },
-      ...muted && { muted: muted.by === 'order' ? muted : { ...muted, reason: 'its cause is known' } }
+      ...problem,
+      ...(isWithheld(problem.role) && WITHHELD),
+      ...(dependsOn && { dependsOn: dependsOn.filter(this.has) }),
+      ...(muted && { muted: muted.by === 'order' ? muted : { ...muted, reason: 'its cause is known' } })
     }))
   }
 
   /** A route may have belonged to another application before, so what ended before its creation is left out. */
-  ended (all: readonly EndedEpisode[]): readonly EndedEpisode[] {
+  ended(all: readonly EndedEpisode[]): readonly EndedEpisode[] {
     const { resources } = this.#definitions
     return all
       .filter(({ object, endedAt }) => this.has(object) && endedAt >= (resources.get(object)?.createdAt ?? 0))
-      .map(one => isWithheld(one.role) ? { ...one, cause: WITHHELD.cause } : one)
+      .map(one => (isWithheld(one.role) ? { ...one, cause: WITHHELD.cause } : one))
   }
 
-  history (node: HistorySource): History { return new ScopedHistory(node, this.#scope, this.control) }
+  history(node: HistorySource): History {
+    return new ScopedHistory(node, this.#scope, this.control)
+  }
 }
 
 /** @returns undefined for a caller who sees the whole cluster */
@@ -77,16 +82,20 @@ class ScopedHistory extends History {
   readonly #whole: History
   readonly #scope: TokenScope
 
-  constructor (node: HistorySource, scope: TokenScope, control: Applied) {
+  constructor(node: HistorySource, scope: TokenScope, control: Applied) {
     super({
-      control: () => control, view: () => node.view(), readLog: async (from, limit) => await node.readLog(from, limit),
-      firstIndex: () => node.firstIndex(), readableIndex: () => node.readableIndex(), objects: node.objects
+      control: () => control,
+      view: () => node.view(),
+      readLog: async (from, limit) => await node.readLog(from, limit),
+      firstIndex: () => node.firstIndex(),
+      readableIndex: () => node.readableIndex(),
+      objects: node.objects
     })
     this.#whole = new History(node)
     this.#scope = scope
   }
 
-  override async entry (index: number): Promise<Entry | null> {
+  override async entry(index: number): Promise<Entry | null> {
     const entry = await this.#whole.entry(index)
     const written = entry?.type === 'resource-removed' ? await this.#whole.before(entry) : entry
     if (written?.type !== 'resource-created' && written?.type !== 'resource-changed') return null

@@ -7,18 +7,19 @@ import type { Applied } from '../../status/local-node.ts'
 import { closedOperation } from './operator-writes.ts'
 
 /** The commands for resources need an admin for some kinds. */
-function writesClosedKind ([, noun, verb, object = '']: CommandWords, control: Applied): boolean {
+function writesClosedKind([, noun, verb, object = '']: CommandWords, control: Applied): boolean {
   if (noun !== 'resource' || (verb !== 'create' && verb !== 'change' && verb !== 'remove')) return false
   const [kind = ''] = object.split('/')
   return declared(control, 'admin').includes(kind) || closedOperation(control, kind, verb) !== null
 }
 
-function needsOf (command: CommandWords, asker: Asker, control: Applied): ShownStep['needs'] {
+function needsOf(command: CommandWords, asker: Asker, control: Applied): ShownStep['needs'] {
   const permission = permissionOfLine(command)
   if (permission === undefined) return undefined
   const { scoped, ownNode } = permission
   const needs = writesClosedKind(command, control) ? 'admin' : permission.needs
-  const isInScope = asker.scope === undefined ||
+  const isInScope =
+    asker.scope === undefined ||
     (scoped !== undefined && (scoped.grant === undefined || asker.scope.grants.includes(scoped.grant)))
   if (isInScope && (asker.permission === 'deployer' || missingRight({ needs, ownNode }, asker) === null))
     return undefined
@@ -26,11 +27,12 @@ function needsOf (command: CommandWords, asker: Asker, control: Applied): ShownS
 }
 
 /** @returns a function that marks the steps of a problem, and drops any mark that came with its report */
-export const stepMarker = (asker: Asker, control: Applied) =>
+export const stepMarker =
+  (asker: Asker, control: Applied) =>
   <Problem extends { readonly steps?: readonly Step[] | undefined }>(problem: Problem): Problem => {
     const steps = problem.steps?.map(({ text, command }): ShownStep => {
       const needs = command && needsOf(command, asker, control)
-      return { text, ...command && { command }, ...needs && { needs } }
+      return { text, ...(command && { command }), ...(needs && { needs }) }
     })
-    return { ...problem, ...steps && { steps } }
+    return { ...problem, ...(steps && { steps }) }
   }

@@ -26,7 +26,7 @@ export class TokenAuthority {
   #confirmedAt = -Infinity
   #requestedAt = -Infinity
 
-  constructor (node: LocalNode, readIndex: ReadIndexBatcher) {
+  constructor(node: LocalNode, readIndex: ReadIndexBatcher) {
     this.#node = node
     this.#readIndex = readIndex
   }
@@ -37,7 +37,7 @@ export class TokenAuthority {
    * @param caller - a caller who has sent a token
    * @throws {HivemindError} HIVE_DEGRADED, HIVE_TIMEOUT; the errors of `checkAccess` if the token has changed
    */
-  async callerOf (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
+  async callerOf(caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
     const needed = permissionOf(route)
     if (needed === 'none') return caller
     if (caller.shown === undefined) return await this.#onSocket(caller, route, deadlineMs)
@@ -56,15 +56,21 @@ export class TokenAuthority {
   }
 
   /** Whether this node has been cut off for too long to believe the token of an open tunnel. The socket needs none. */
-  hasLapsed ({ shown }: Pick<Caller, 'shown'>, tickMs: number): boolean {
+  hasLapsed({ shown }: Pick<Caller, 'shown'>, tickMs: number): boolean {
     return shown !== undefined && !this.#followsLeader() && this.#node.clusterStatus().ageTicks * tickMs > LEADERLESS_MS
   }
 
   /** On the socket, a call needs no token. The token's owner becomes the actor if the token permits the route too. */
-  async #onSocket (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
+  async #onSocket(caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
     // On a node that does not vote, the token decides what an ask may do. If no quorum confirms it, it is ignored.
     const isDecisive = ASKS.has(route) && !this.#node.control().voters.includes(this.#node.view().self)
-    if (isDecisive && !await this.#confirm(deadlineMs / 2).then(() => true, () => false))
+    if (
+      isDecisive &&
+      !(await this.#confirm(deadlineMs / 2).then(
+        () => true,
+        () => false
+      ))
+    )
       return { ...caller, token: '' }
     const needed = permissionOf(route)
     if (needed === 'viewer' || needed === 'none') return caller
@@ -73,7 +79,7 @@ export class TokenAuthority {
   }
 
   /** Whether a revocation would reach this node. */
-  #followsLeader (): boolean {
+  #followsLeader(): boolean {
     const { leader, isLogFull = false } = this.#node.clusterStatus()
     return leader !== null && !isLogFull
   }
@@ -82,20 +88,21 @@ export class TokenAuthority {
    * Wait until a quorum has confirmed that this node is up to date. A confirmation is renewed in the background after
    * half of its time, so that a series of writes does not wait.
    */
-  async #confirm (deadlineMs: number): Promise<void> {
+  async #confirm(deadlineMs: number): Promise<void> {
     const now = performance.now()
     const isConfirmed = now - this.#confirmedAt < CONFIRMED_MS && this.#followsLeader()
     if (isConfirmed && now - this.#requestedAt < CONFIRMED_MS / 2) return
     this.#requestedAt = now
-    const renewed = this.#readIndex.read(deadlineMs)
-      .then(() => { this.#confirmedAt = Math.max(this.#confirmedAt, now) })
+    const renewed = this.#readIndex.read(deadlineMs).then(() => {
+      this.#confirmedAt = Math.max(this.#confirmedAt, now)
+    })
     if (isConfirmed) renewed.catch(() => {})
     else await renewed.catch(unconfirmed)
   }
 }
 
 /** Rethrow the error of a confirmation. The handler has not run, so nothing has changed, even after a timeout. */
-function unconfirmed (cause: unknown): never {
+function unconfirmed(cause: unknown): never {
   if (!(cause instanceof HivemindError)) throw cause
   const message = `${CUT_OFF}: ${cause.message}`
   throw new HivemindError({ ...cause.details, message, changed: 'no' }, { cause })

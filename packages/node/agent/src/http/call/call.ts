@@ -60,12 +60,15 @@ export interface Call<Name extends RouteName> extends AnyCall {
 }
 
 /** The rest of the request. An NDJSON RPC call has no headers. */
-export interface RequestInfo { readonly id: string, readonly headers: IncomingHttpHeaders }
+export interface RequestInfo {
+  readonly id: string
+  readonly headers: IncomingHttpHeaders
+}
 
 /** Status and headers of the answer. */
 export interface ReplyHead {
-  code (status: number): unknown
-  header (name: string, value: string): unknown
+  code(status: number): unknown
+  header(name: string, value: string): unknown
 }
 
 /** Handles one route. A `Streamed` answer is sent piece by piece, every other one as JSON or text. */
@@ -85,10 +88,16 @@ export const defaultDeadlineMs = (tickMs: number): number => TIMES.requestTicks 
 
 /** Envelope of one item. */
 export const one = <Kind extends string, Item>(
-  service: Service, kind: Kind, item: Item, consistency?: Meta['consistency']
-) => ({ apiVersion: API_VERSION, kind, item, meta: metaOf(service, consistency) } as const)
+  service: Service,
+  kind: Kind,
+  item: Item,
+  consistency?: Meta['consistency']
+) => ({ apiVersion: API_VERSION, kind, item, meta: metaOf(service, consistency) }) as const
 
 /** Envelope of a list. */
 export const list = <Kind extends string, Item>(
-  service: Service, kind: Kind, items: Item[], consistency?: Meta['consistency']
-) => ({ apiVersion: API_VERSION, kind, items, meta: metaOf(service, consistency) } as const)
+  service: Service,
+  kind: Kind,
+  items: Item[],
+  consistency?: Meta['consistency']
+) => ({ apiVersion: API_VERSION, kind, items, meta: metaOf(service, consistency) }) as const

@@ -12,15 +12,17 @@ import { Streamed } from '../streams/streamed.ts'
 export type DelegatedCall = Input<'api'>
 
 /** The first value of a streamed answer, with its media type. Its pieces follow. No envelope has this field. */
-interface StreamHead { readonly streamed?: string }
+interface StreamHead {
+  readonly streamed?: string
+}
 
 /** The values in which the answer to a delegated call travels. */
-export async function * valuesOf (answer: Promise<unknown>, signal: AbortSignal): Values<'api'> {
+export async function* valuesOf(answer: Promise<unknown>, signal: AbortSignal): Values<'api'> {
   const answered = await answer
   if (!(answered instanceof Streamed)) return yield answered
   const pieces = answered.pieces(signal)
   yield { streamed: answered.media } satisfies StreamHead
-  yield * pieces
+  yield* pieces
 }
 
 /**
@@ -29,23 +31,30 @@ export async function * valuesOf (answer: Promise<unknown>, signal: AbortSignal)
  * @param denied - the error with which this node has refused the call
  * @throws {HivemindError} the error of the voter; `denied` when none can be reached; HIVE_TIMEOUT
  */
-export async function delegate (
-  { calls, voters, leader }: VoterAccess, claimant: Claimant, call: DelegatedCall, denied: HivemindError
+export async function delegate(
+  { calls, voters, leader }: VoterAccess,
+  claimant: Claimant,
+  call: DelegatedCall,
+  denied: HivemindError
 ): Promise<unknown> {
   const ended = new AbortController()
   const timer = setTimeout(() => ended.abort(), call.deadlineMs)
   try {
-    return await askVoters({ voters: voters(), first: [leader()], unreached: () => denied }, async id =>
-      await answerIn(calls.stream(id, 'api', call, ended.signal, claimant), ended))
+    return await askVoters(
+      { voters: voters(), first: [leader()], unreached: () => denied },
+      async id => await answerIn(calls.stream(id, 'api', call, ended.signal, claimant), ended)
+    )
   } catch (error) {
     if (error instanceof HivemindError || !ended.signal.aborted) throw error
     const message = `no voter answered within ${call.deadlineMs} ms`
     throw new HivemindError(errorOf('HIVE_TIMEOUT', message, { changed: 'unknown' }), { cause: error })
-  } finally { clearTimeout(timer) }
+  } finally {
+    clearTimeout(timer)
+  }
 }
 
 /** Read the voter's answer, which is either a single response or a stream that lasts until the client disconnects. */
-async function answerIn (values: Values<'api'>, ended: AbortController): Promise<unknown> {
+async function answerIn(values: Values<'api'>, ended: AbortController): Promise<unknown> {
   const { value: first, done } = await values.next()
   if (done === true)
     throw new HivemindError(errorOf('HIVE_TIMEOUT', 'the voter gave no answer', { changed: 'unknown' }))

@@ -14,19 +14,20 @@ import { catchUp, draft, waitForApplied } from './write-commands.ts'
 type Append = Call<'log-append'>
 
 /** @throws {HivemindError} if the request fails as a whole, or its only event breaks the contract of its type */
-export async function appendEvents (call: Append): Promise<AppendResult[]> {
+export async function appendEvents(call: Append): Promise<AppendResult[]> {
   const { events, dryRun } = call.body
   // All sizes are checked before the first event is proposed, so a refused request has changed nothing.
   const bytes = events.reduce((sum, { type, payload }) => sum + checkEvent(type, payload), 0)
   if (dryRun === true) return await checkEvents(call)
   leaveTokensToVoters(call)
   const results = await call.appends.run({ events: events.length, bytes }, call.deadlineMs, (deadlineMs, release) =>
-    proposeInWindow(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, bytes, release))
+    proposeInWindow(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, bytes, release)
+  )
   return results.map(result => resultOf(call, result))
 }
 
 /** Give the leader's verdicts, without appending anything. */
-async function checkEvents (call: Append): Promise<AppendResult[]> {
+async function checkEvents(call: Append): Promise<AppendResult[]> {
   const { node, caller } = call
   const index = await catchUp(call)
   leaveTokensToVoters(call)
@@ -40,7 +41,7 @@ async function checkEvents (call: Append): Promise<AppendResult[]> {
   })
 }
 
-function needsPermission ({ node }: Append, type: string): boolean {
+function needsPermission({ node }: Append, type: string): boolean {
   const needs = node.control().eventTypes.get(type)?.restriction?.needs
   return needs === 'operator' || needs === 'admin'
 }
@@ -48,14 +49,14 @@ function needsPermission ({ node }: Append, type: string): boolean {
 /**
  * The leader believes only voters about a caller. @throws {HivemindError} HIVE_WRITE_DENIED, which delegates the call
  */
-function leaveTokensToVoters (call: Append): void {
+function leaveTokensToVoters(call: Append): void {
   const { node, caller, body } = call
   const restricted = caller.token === '' ? undefined : body.events.find(({ type }) => needsPermission(call, type))
   if (restricted === undefined || node.control().voters.includes(node.view().self)) return
   throw new HivemindError(errorOf('HIVE_WRITE_DENIED', `only a voter can check the permission for ${restricted.type}`))
 }
 
-function draftsOf (call: Append): Draft[] {
+function draftsOf(call: Append): Draft[] {
   const { events, session = '', sequence = 0, reason } = call.body
   return events.map(({ type: event, payload }, at) => {
     const body = needsPermission(call, event)
@@ -68,7 +69,7 @@ function draftsOf (call: Append): Draft[] {
 /**
  * @param release - called once this node has applied the events, so that a node that falls behind slows its producers
  */
-async function proposeInWindow (call: Append, bytes: number, release: () => void): Promise<readonly ProposeResult[]> {
+async function proposeInWindow(call: Append, bytes: number, release: () => void): Promise<readonly ProposeResult[]> {
   let last = 0
   try {
     const results = await proposeEvents(call, draftsOf(call), bytes)
@@ -80,13 +81,13 @@ async function proposeInWindow (call: Append, bytes: number, release: () => void
   }
 }
 
-function resultOf (call: Append, result: ProposeResult): AppendResult {
+function resultOf(call: Append, result: ProposeResult): AppendResult {
   if (result.type === 'refused') return errorResult(call, result.error)
   const { index, term, epoch, txid } = result
   return { type: 'appended', index, term, epoch, txid }
 }
 
-function errorResult ({ body, request }: Append, error: ErrorDetails): AppendResult {
+function errorResult({ body, request }: Append, error: ErrorDetails): AppendResult {
   // A script that sends one event may look at nothing but the status.
   if (body.events.length === 1 && breaksDeclaration(error)) throw new HivemindError(error)
   return { type: 'refused', problem: problemOf(error, request.id) }

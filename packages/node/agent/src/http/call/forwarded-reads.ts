@@ -25,24 +25,26 @@ const MEMBER: Caller = { name: 'member', actor: 'member', permission: 'viewer', 
 const LEADER_MS = 1_000
 
 /** @returns the caller of a forwarded read; null for any other call. @throws {HivemindError} HIVE_WRITE_DENIED */
-export function forwardingMember (control: Applied, { route, token }: DelegatedCall, from: NodeId): Caller | null {
+export function forwardingMember(control: Applied, { route, token }: DelegatedCall, from: NodeId): Caller | null {
   if (token !== '' || !Object.hasOwn(RULES, route)) return null
   requireRight(control, route as ForwardedRoute, from)
   return MEMBER
 }
 
-function requireRight (control: Applied, route: ForwardedRoute, member: NodeId): void {
+function requireRight(control: Applied, route: ForwardedRoute, member: NodeId): void {
   const denied = RULES[route](control, member)
   if (denied !== null) throw new HivemindError(denied)
 }
 
-interface Read extends Pick<DelegatedCall, 'params' | 'query' | 'deadlineMs'> { readonly caller: Caller }
+interface Read extends Pick<DelegatedCall, 'params' | 'query' | 'deadlineMs'> {
+  readonly caller: Caller
+}
 
 export class ForwardedReads {
   readonly #node: LocalNode
   readonly #calls: VoterAccess['calls'] | undefined
 
-  constructor (node: LocalNode, calls: VoterAccess['calls'] | undefined) {
+  constructor(node: LocalNode, calls: VoterAccess['calls'] | undefined) {
     this.#node = node
     this.#calls = calls
   }
@@ -52,8 +54,10 @@ export class ForwardedReads {
    * @throws {HivemindError} the error of that node; HIVE_TIMEOUT; HIVE_WRITE_DENIED, which delegates a call with a
    * token
    */
-  async fromNode<Name extends ForwardedRoute> (
-    id: NodeId, route: Name, { caller, params, query, deadlineMs }: Read
+  async fromNode<Name extends ForwardedRoute>(
+    id: NodeId,
+    route: Name,
+    { caller, params, query, deadlineMs }: Read
   ): Promise<Reply<Name> | null> {
     const [control, { self }] = [this.#node.control(), this.#node.view()]
     if (id === self || caller === MEMBER || this.#calls === undefined || !answersForwardedReads(control, id))
@@ -73,7 +77,7 @@ export class ForwardedReads {
   }
 
   /** As `fromNode`, but also null if no leader answers soon. */
-  async fromLeader<Name extends ForwardedRoute> (route: Name, read: Read): Promise<Reply<Name> | null> {
+  async fromLeader<Name extends ForwardedRoute>(route: Name, read: Read): Promise<Reply<Name> | null> {
     const { leader } = this.#node.clusterStatus()
     const deadlineMs = Math.min(LEADER_MS, Math.ceil(read.deadlineMs / 2))
     return leader === null ? null : await this.fromNode(leader.id, route, { ...read, deadlineMs }).catch(() => null)

@@ -11,20 +11,24 @@ const ANSWER_MS = 500
 const DIAL_MS = 1_000
 
 /** The control plane as a node sees it; null if that node is this one, or gives no answer. */
-async function peersSeenBy (call: AnyCall, id: NodeId): Promise<readonly ControlPlanePeer[] | null> {
+async function peersSeenBy(call: AnyCall, id: NodeId): Promise<readonly ControlPlanePeer[] | null> {
   const deadlineMs = Math.min(ANSWER_MS, Math.ceil(call.deadlineMs / 8))
   const read = { caller: call.caller, params: {}, query: {}, deadlineMs }
-  return await call.reads.fromNode(id, 'control-plane-list', read).then(reply => reply?.items ?? null, () => null)
+  return await call.reads.fromNode(id, 'control-plane-list', read).then(
+    reply => reply?.items ?? null,
+    () => null
+  )
 }
 
 /** The broken links of the cluster. A node that does not vote knows only its own, and asks the source of its log. */
-export async function clusterLinks (call: AnyCall): Promise<readonly BrokenLink[]> {
+export async function clusterLinks(call: AnyCall): Promise<readonly BrokenLink[]> {
   const { node } = call
   const source = node.monitor.knowsAll ? null : node.view().source.from
   const peers = source !== null && node.control().voters.includes(source) ? await peersSeenBy(call, source) : null
   if (peers === null) return node.brokenLinks()
-  return peers.filter(({ raft }) => raft === 'voter').flatMap(({ id, cutOff = [] }) =>
-    cutOff.map(other => ({ voter: id as NodeId, member: other.id as NodeId })))
+  return peers
+    .filter(({ raft }) => raft === 'voter')
+    .flatMap(({ id, cutOff = [] }) => cutOff.map(other => ({ voter: id as NodeId, member: other.id as NodeId })))
 }
 
 /** The members that run, but have no connection to the leader. */
@@ -35,12 +39,13 @@ export const cutOffFromLeader = async (call: AnyCall): Promise<readonly NodeId[]
  * The names of the working voters to which a member has no connection. The member is asked, because its published
  * report is some seconds late.
  */
-export async function votersMissedBy (call: AnyCall, member: NodeId): Promise<readonly string[]> {
+export async function votersMissedBy(call: AnyCall, member: NodeId): Promise<readonly string[]> {
   const { self, members } = call.node.view()
   const voters = members.filter(one => one.raft === 'voter' && one.id !== member && isReached(one))
   const look = async (): Promise<readonly string[]> => {
     const peers = member === self ? call.node.agentStatus().peers : await peersSeenBy(call, member)
-    const missed = peers?.filter(({ connected }) => connected === false).map(({ id }) => id) ??
+    const missed =
+      peers?.filter(({ connected }) => connected === false).map(({ id }) => id) ??
       cutOffFrom(await clusterLinks(call), member)
     return voters.filter(({ id }) => missed.includes(id)).map(({ name }) => name)
   }

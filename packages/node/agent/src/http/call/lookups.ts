@@ -11,7 +11,7 @@ import { catchUp } from './write-commands.ts'
  *
  * @throws {HivemindError} HIVE_NOT_FOUND
  */
-export async function memberNamed (call: AnyCall, name: string): Promise<MemberView> {
+export async function memberNamed(call: AnyCall, name: string): Promise<MemberView> {
   const known = findMember(call, name)
   if (known !== undefined) return known
   await catchUp(call)
@@ -21,14 +21,17 @@ export async function memberNamed (call: AnyCall, name: string): Promise<MemberV
 }
 
 /** Find a member in the local state, by its ID or by its name in upper or lower case. */
-export function findMember ({ node }: Pick<AnyCall, 'node'>, name: string): MemberView | undefined {
+export function findMember({ node }: Pick<AnyCall, 'node'>, name: string): MemberView | undefined {
   const { members } = node.view()
-  return members.find(member => member.name === name) ?? members.find(member => member.id === name) ??
+  return (
+    members.find(member => member.name === name) ??
+    members.find(member => member.id === name) ??
     members.find(member => member.name === name.toLowerCase())
+  )
 }
 
 /** The error for an unknown member. It mentions a former member of that name. */
-export function unknownMember ({ node }: Pick<AnyCall, 'node'>, name: string): HivemindError {
+export function unknownMember({ node }: Pick<AnyCall, 'node'>, name: string): HivemindError {
   const gone = node.view().tombstones.findLast(tombstone => tombstone.name === name || tombstone.id === name)
   const history =
     gone === undefined
@@ -43,5 +46,7 @@ export function unknownMember ({ node }: Pick<AnyCall, 'node'>, name: string): H
 
 /** Find a resource without a scan, through the unique key that each resource holds for its kind and name. */
 export const resourceNamed = (
-  { resources, keys }: Pick<Control, 'resources' | 'keys'>, kind: string, name: string
+  { resources, keys }: Pick<Control, 'resources' | 'keys'>,
+  kind: string,
+  name: string
 ): Resource | undefined => resources.get(keys.get(nameKey(kind, name))?.resource ?? '')

@@ -16,8 +16,10 @@ import { propose } from './write-commands.ts'
  *
  * @param bytes - the size of the payloads
  */
-export async function proposeEvents (
-  call: AnyCall, drafts: readonly Draft[], bytes: number
+export async function proposeEvents(
+  call: AnyCall,
+  drafts: readonly Draft[],
+  bytes: number
 ): Promise<readonly ProposeResult[]> {
   const appliedBefore = call.node.readableIndex()
   const endMs = performance.now() + call.deadlineMs
@@ -35,7 +37,7 @@ export async function proposeEvents (
 }
 
 /** @returns null if the entry has the same event, or was compacted, so that the answer of the session stands */
-async function compare ({ node }: AnyCall, draft: Draft, index: Index, endMs: number): Promise<ErrorDetails | null> {
+async function compare({ node }: AnyCall, draft: Draft, index: Index, endMs: number): Promise<ErrorDetails | null> {
   const used = `sequence ${draft.sequence} of session ${draft.session} was used for entry ${index}`
   try {
     await node.waitForApplied(index, Math.max(1, endMs - performance.now()))
@@ -50,7 +52,7 @@ async function compare ({ node }: AnyCall, draft: Draft, index: Index, endMs: nu
 }
 
 /** An entry has passed through JSON, which turns -0 into 0. */
-function contentOf (entry: Draft): unknown {
+function contentOf(entry: Draft): unknown {
   const { event, payload } = eventIn(entry) ?? {}
   return JSON.parse(JSON.stringify([event, payload]))
 }

@@ -13,8 +13,10 @@ export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-creat
  * @returns the entry with the accepted definition
  * @throws {HivemindError} HIVE_API_FORBIDDEN, HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED
  */
-export async function admitWrite<Entry extends ResourceDraft> (
-  call: AnyCall, kind: string, entry: Entry
+export async function admitWrite<Entry extends ResourceDraft>(
+  call: AnyCall,
+  kind: string,
+  entry: Entry
 ): Promise<Entry> {
   const body: EntryBodies['resource-created' | 'resource-changed'] = entry.body
   const [control, terms] = [call.node.control(), termsOf(call, kind)]
@@ -29,7 +31,7 @@ export async function admitWrite<Entry extends ResourceDraft> (
 }
 
 /** @throws {HivemindError} as `admitWrite` */
-export async function admitRemoval (call: AnyCall, resource: Resource, entry: Draft): Promise<Draft> {
+export async function admitRemoval(call: AnyCall, resource: Resource, entry: Draft): Promise<Draft> {
   checkDraft(call.caller, call.node.control(), entry)
   const terms = termsOf(call, resource.kind)
   if (terms.guard !== undefined && operatorRightsOf(resource.kind).checksRemoval === true)
@@ -37,8 +39,12 @@ export async function admitRemoval (call: AnyCall, resource: Resource, entry: Dr
   return entry
 }
 
-function termsOf (call: AnyCall, kind: string): CheckTerms {
-  const { caller: { permission, actor }, node, deadlineMs } = call
+function termsOf(call: AnyCall, kind: string): CheckTerms {
+  const {
+    caller: { permission, actor },
+    node,
+    deadlineMs
+  } = call
   // An admin must be able to repair the resource that keeps a role from working.
   const guard = permission === 'admin' ? undefined : shippedOwnerOf(node.control(), kind)
   return { isAdmin: askerOf(call).permission === 'admin', guard, isRemoval: false, actor, deadlineMs }

@@ -21,7 +21,7 @@ export class TokenUses {
   /** The day that was recorded for each token. */
   readonly #days = new Map<string, string>()
 
-  constructor (node: LocalNode, tellVoter: TellVoter) {
+  constructor(node: LocalNode, tellVoter: TellVoter) {
     this.#node = node
     this.#tellVoter = tellVoter
   }
@@ -31,7 +31,7 @@ export class TokenUses {
    *
    * @param actor - the owner of the token
    */
-  note (token: string, actor: string): void {
+  note(token: string, actor: string): void {
     const name = readAccessToken(token)?.name ?? ''
     const day = new Date(this.#node.now()).toISOString().slice(0, 10)
     if (this.#days.get(name) === day) return
@@ -39,13 +39,13 @@ export class TokenUses {
     void this.#record(name, token, actor, day).catch(() => {})
   }
 
-  async #record (name: string, token: string, actor: string, day: string): Promise<void> {
+  async #record(name: string, token: string, actor: string, day: string): Promise<void> {
     const node = this.#node
     const control = node.control()
     const found = resourceNamed(control, TOKEN_KIND, name)
     if (found === undefined || found.definition['usedOn'] === day) return
     if (!control.voters.includes(node.view().self))
-      return void await this.#tellVoter({ route: 'access-show', token, deadlineMs: DEADLINE_MS })
+      return void (await this.#tellVoter({ route: 'access-show', token, deadlineMs: DEADLINE_MS }))
     const { id, tags, parent, keys, version: from, definition } = found
     const body = { id, name, tags, parent, keys, from, definition: { ...definition, usedOn: day } }
     const entry = draft({ node, request: { id: '', headers: {} } }, 'resource-changed', body, { actor, reason: 'used' })

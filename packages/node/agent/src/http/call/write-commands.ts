@@ -33,7 +33,7 @@ export interface DraftOptions {
  * A draft for the leader, with unique keys in their usual spelling. The trace id is the caller's, if it sent one (W3C
  * Trace Context 3.2).
  */
-export function draft<Type extends EntryType> (
+export function draft<Type extends EntryType>(
   call: Pick<AnyCall, 'node' | 'request'> & Partial<Pick<AnyCall, 'caller'>>,
   type: Type,
   body: EntryBodies[Type],
@@ -62,14 +62,14 @@ const SEQUENCE_DIGITS = 14
 let lastSession = { session: '', digits: '' }
 
 /** A retry has the id of the first try, so its answer names the entry that the first try made. */
-function txidOf (session: string, sequence: number): string {
+function txidOf(session: string, sequence: number): string {
   if (session === '') return randomBytes(16).toString('hex')
   if (lastSession.session !== session)
     lastSession = { session, digits: hash('sha256', session, 'hex').slice(0, SESSION_DIGITS) }
   return lastSession.digits + sequence.toString(16).padStart(SEQUENCE_DIGITS, '0')
 }
 
-function traceOf ({ request }: Pick<AnyCall, 'request'>): string {
+function traceOf({ request }: Pick<AnyCall, 'request'>): string {
   const given = request.headers['traceparent']
   if (given === undefined) return ''
   return /^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}/.exec(String(given))?.[1] ?? ''
@@ -82,8 +82,9 @@ function traceOf ({ request }: Pick<AnyCall, 'request'>): string {
  * @returns one result for each draft, in order
  * @throws {HivemindError} when the request fails as a whole
  */
-export async function propose (
-  call: AnyCall, drafts: readonly Draft[],
+export async function propose(
+  call: AnyCall,
+  drafts: readonly Draft[],
   submit = (): Promise<Answer> => call.node.request({ type: 'propose', drafts }, call.deadlineMs)
 ): Promise<readonly ProposeResult[]> {
   for (const one of drafts) checkWrite(call, one)
@@ -94,7 +95,7 @@ export async function propose (
 }
 
 /** What the leader cannot check: the rights of the caller, and a draft that no frame could carry to it. */
-function checkWrite ({ caller, node }: AnyCall, one: Draft): void {
+function checkWrite({ caller, node }: AnyCall, one: Draft): void {
   checkDraft(caller, node.control(), one)
   if (one.type === 'event-appended') return // Its handler has checked the size, and the leader checks the space.
   if (caller.permission !== 'admin') checkDiskReserve(node, one)
@@ -102,7 +103,7 @@ function checkWrite ({ caller, node }: AnyCall, one: Draft): void {
   if (typeof size !== 'number') throw new HivemindError(size)
 }
 
-function upgradeError ({ node }: AnyCall, drafts: readonly Draft[]): ErrorDetails | null {
+function upgradeError({ node }: AnyCall, drafts: readonly Draft[]): ErrorDetails | null {
   for (const one of drafts) {
     const error = checkUnderstood(node.control(), one)
     if (error !== null) return error
@@ -114,14 +115,14 @@ function upgradeError ({ node }: AnyCall, drafts: readonly Draft[]): ErrorDetail
  * The leader checks this too, but one of an earlier release would accept a field that it does not know. This node
  * catches up first, because the last member may just have been upgraded.
  */
-async function requireUnderstood (call: AnyCall, drafts: readonly Draft[]): Promise<void> {
+async function requireUnderstood(call: AnyCall, drafts: readonly Draft[]): Promise<void> {
   await catchUp(call)
   const error = upgradeError(call, drafts)
   if (error !== null) throw new HivemindError(error)
 }
 
 /** Send one draft to the leader. @throws {HivemindError} when it is refused */
-export async function proposeOne (call: AnyCall, one: Draft): Promise<Written> {
+export async function proposeOne(call: AnyCall, one: Draft): Promise<Written> {
   const [result] = await propose(call, [one])
   invariant(result !== undefined, 'one draft has one result')
   if (result.type === 'refused') throw new HivemindError(explainError(call.node.control(), one, result.error))
@@ -130,7 +131,7 @@ export async function proposeOne (call: AnyCall, one: Draft): Promise<Written> {
 }
 
 /** Check a draft as the leader would, without sending it. @throws {HivemindError} when it would be refused */
-export async function checkOne (call: AnyCall, one: Draft): Promise<Written> {
+export async function checkOne(call: AnyCall, one: Draft): Promise<Written> {
   const index = await catchUp(call)
   checkWrite(call, one)
   const error = call.node.precheck(one)
@@ -146,8 +147,11 @@ export async function checkOne (call: AnyCall, one: Draft): Promise<Written> {
  * @param earlier - the index of that entry, read after this node has caught up; null when what exists differs
  * @throws {HivemindError} when it is refused
  */
-export async function proposeRepeatable (
-  call: AnyCall, one: Draft, code: ErrorCode, earlier: () => Index | null
+export async function proposeRepeatable(
+  call: AnyCall,
+  one: Draft,
+  code: ErrorCode,
+  earlier: () => Index | null
 ): Promise<Written> {
   try {
     return await proposeOne(call, one)
@@ -161,14 +165,14 @@ export async function proposeRepeatable (
 }
 
 /** The answer to a command whose effect the entry at that index has had already. */
-export async function earlierPosition ({ node }: AnyCall, index: Index): Promise<Written> {
+export async function earlierPosition({ node }: AnyCall, index: Index): Promise<Written> {
   const [row] = index < node.firstIndex() ? [] : await node.readLog(index, 1)
   const { term = 0, epoch = 0, envelope = null } = row ?? {}
   return { index, term, epoch, txid: envelope?.txid ?? '', unchanged: true }
 }
 
 /** Send a request to the node. @throws {HivemindError} when it is refused */
-export async function requestAnswer<Type extends Answer['type']> (
+export async function requestAnswer<Type extends Answer['type']>(
   call: NodeRequest,
   request: Request,
   type: Type
@@ -176,8 +180,10 @@ export async function requestAnswer<Type extends Answer['type']> (
   return await awaitAnswer(call, call.node.request(request, call.deadlineMs), type)
 }
 
-async function awaitAnswer<Type extends Answer['type']> (
-  call: NodeRequest, answered: Promise<Answer>, type: Type
+async function awaitAnswer<Type extends Answer['type']>(
+  call: NodeRequest,
+  answered: Promise<Answer>,
+  type: Type
 ): Promise<Answer & { readonly type: Type }> {
   const answer = await new Promise<Answer>((resolve, reject) => {
     const end = rejectIfFenced(call, reject)
@@ -188,7 +194,10 @@ async function awaitAnswer<Type extends Answer['type']> (
   return answer as Answer & { readonly type: Type }
 }
 
-interface Waiting { readonly rejects: Set<(error: Error) => void>, readonly onStop: () => void }
+interface Waiting {
+  readonly rejects: Set<(error: Error) => void>
+  readonly onStop: () => void
+}
 
 /**
  * The calls of each server that wait for the node. They share one abort listener, because `addEventListener` scans all
@@ -202,7 +211,7 @@ const WAITING = new WeakMap<AbortSignal, Waiting>()
  *
  * @returns a function to call when the answer has arrived
  */
-function rejectIfFenced ({ node, stopping }: NodeRequest, reject: (error: Error) => void): () => void {
+function rejectIfFenced({ node, stopping }: NodeRequest, reject: (error: Error) => void): () => void {
   if (!WAITING.has(stopping)) WAITING.set(stopping, noneWaiting(node))
   const { rejects, onStop } = WAITING.get(stopping) as Waiting
   if (rejects.add(reject).size === 1) stopping.addEventListener('abort', onStop)
@@ -211,7 +220,7 @@ function rejectIfFenced ({ node, stopping }: NodeRequest, reject: (error: Error)
   }
 }
 
-function noneWaiting (node: NodeRequest['node']): Waiting {
+function noneWaiting(node: NodeRequest['node']): Waiting {
   const rejects: Waiting['rejects'] = new Set()
   const onStop = (): void => {
     const { phase, name } = node.view()
@@ -225,13 +234,13 @@ function noneWaiting (node: NodeRequest['node']): Waiting {
 export const catchUp = ({ readIndex, deadlineMs }: AnyCall): Promise<Index> => readIndex.read(deadlineMs)
 
 /** Get one read index, and wait until it is applied here. @throws {HivemindError} when the request is refused */
-export async function readIndexOnce (round: NodeRequest): Promise<Index> {
+export async function readIndexOnce(round: NodeRequest): Promise<Index> {
   const { index } = await requestAnswer(round, { type: 'read-index' }, 'read-index')
   await round.node.waitForApplied(index, round.deadlineMs)
   return index
 }
 
 /** Wait until this agent has applied an entry, so that a caller can read its own writes. Gives up after a second. */
-export async function waitForApplied ({ node }: Pick<AnyCall, 'node'>, index: number): Promise<void> {
+export async function waitForApplied({ node }: Pick<AnyCall, 'node'>, index: number): Promise<void> {
   await node.waitForApplied(index as Parameters<typeof node.waitForApplied>[0], APPLIED_MS_MAX).catch(() => {})
 }

@@ -13,14 +13,24 @@ const PREFIX = '/ui/'
 const INDEX = 'index.html'
 
 const MEDIA: Readonly<Record<string, string>> = {
-  '.html': 'text/html; charset=utf-8', '.js': 'text/javascript; charset=utf-8', '.css': 'text/css; charset=utf-8',
-  '.svg': 'image/svg+xml', '.png': 'image/png'
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.svg': 'image/svg+xml',
+  '.png': 'image/png'
 }
 
 /** The Content Security Policy: only our own scripts, requests only to this agent, no HTML from strings, no framing. */
 const POLICY = [
-  "default-src 'none'", "script-src 'self'", "style-src 'self'", "img-src 'self' data:", "connect-src 'self'",
-  "base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'", "require-trusted-types-for 'script'",
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
   "trusted-types 'none'"
 ].join('; ')
 
@@ -31,10 +41,15 @@ const HEADERS = {
   'referrer-policy': 'no-referrer',
   'x-content-type-options': 'nosniff',
   'cache-control': 'no-cache',
-  'vary': 'accept-encoding'
+  vary: 'accept-encoding'
 } as const
 
-interface StaticFile { readonly media: string, readonly etag: string, readonly plain: Buffer, readonly gzip: Buffer }
+interface StaticFile {
+  readonly media: string
+  readonly etag: string
+  readonly plain: Buffer
+  readonly gzip: Buffer
+}
 
 export interface ConsoleOptions {
   /** False where callers without a token get one answer for each connection. */
@@ -50,7 +65,7 @@ let files: ReadonlyMap<string, StaticFile> | null = null
  *
  * @returns false if the request is not for the console, so that the caller must answer it
  */
-export function serveConsole (request: IncomingMessage, response: ServerResponse, options: ConsoleOptions): boolean {
+export function serveConsole(request: IncomingMessage, response: ServerResponse, options: ConsoleOptions): boolean {
   const { method, url = '' } = request
   if ((method !== 'GET' && method !== 'HEAD') || url.startsWith('/v1/')) return false
   const [path = ''] = url.split('?', 1)
@@ -64,9 +79,7 @@ export function serveConsole (request: IncomingMessage, response: ServerResponse
   return true
 }
 
-function sendFile (
-  name: string, { headers }: IncomingMessage, response: ServerResponse, { log }: ConsoleOptions
-): void {
+function sendFile(name: string, { headers }: IncomingMessage, response: ServerResponse, { log }: ConsoleOptions): void {
   try {
     files ??= readFiles()
   } catch (error) {
@@ -84,17 +97,19 @@ function sendFile (
   response.end(body)
 }
 
-function sendText (response: ServerResponse, status: number, text: string): void {
+function sendText(response: ServerResponse, status: number, text: string): void {
   response.writeHead(status, { ...HEADERS, 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`)
 }
 
-function readFiles (): ReadonlyMap<string, StaticFile> {
+function readFiles(): ReadonlyMap<string, StaticFile> {
   const { gzipSync } = process.getBuiltinModule('node:zlib')
   const folder = fileURLToPath(new URL('bundle', import.meta.resolve('@hivemind/ui/package.json')))
-  return new Map(readdirSync(folder).flatMap(name => {
-    const media = MEDIA[extname(name)]
-    if (media === undefined) return []
-    const plain = readFileSync(join(folder, name))
-    return [[name, { media, etag: `W/"${hash('sha256', plain, 'base64url')}"`, plain, gzip: gzipSync(plain) }]]
-  }))
+  return new Map(
+    readdirSync(folder).flatMap(name => {
+      const media = MEDIA[extname(name)]
+      if (media === undefined) return []
+      const plain = readFileSync(join(folder, name))
+      return [[name, { media, etag: `W/"${hash('sha256', plain, 'base64url')}"`, plain, gzip: gzipSync(plain) }]]
+    })
+  )
 }

@@ -11,12 +11,15 @@ export interface KeyPair {
   readonly key: string
 }
 
-export interface CertificateFiles { readonly certificateFile: string, readonly keyFile: string }
+export interface CertificateFiles {
+  readonly certificateFile: string
+  readonly keyFile: string
+}
 
 /** The data directory, which holds the self-signed certificate and its key. */
 interface Directory {
-  file (name: string): string
-  writeFile (name: string, content: string): void
+  file(name: string): string
+  writeFile(name: string, content: string): void
 }
 
 const FILES = { certificate: 'https-certificate.pem', key: 'https-key.pem' } as const
@@ -26,7 +29,7 @@ const VALID_MS = 20 * 365 * 86_400_000
 const COMMON_NAME = 'hivemind'
 
 /** @throws {HivemindError} HIVE_API_CERTIFICATE naming the file and what is wrong with it */
-export async function readKeyPair (directory: Directory, files: CertificateFiles | null): Promise<KeyPair> {
+export async function readKeyPair(directory: Directory, files: CertificateFiles | null): Promise<KeyPair> {
   if (files !== null) return readFiles(files)
   const own = { certificateFile: directory.file(FILES.certificate), keyFile: directory.file(FILES.key) }
   if (!existsSync(own.certificateFile) || !existsSync(own.keyFile)) {
@@ -40,7 +43,7 @@ export async function readKeyPair (directory: Directory, files: CertificateFiles
 const readFiles = (files: CertificateFiles): KeyPair =>
   checked({ certificate: readPem(files.certificateFile), key: readPem(files.keyFile) }, files)
 
-function readPem (path: string): string {
+function readPem(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch (cause) {
@@ -48,7 +51,7 @@ function readPem (path: string): string {
   }
 }
 
-function checked (pair: KeyPair, { certificateFile, keyFile }: CertificateFiles): KeyPair {
+function checked(pair: KeyPair, { certificateFile, keyFile }: CertificateFiles): KeyPair {
   let certificate: X509Certificate
   try {
     certificate = new X509Certificate(pair.certificate)
@@ -63,7 +66,7 @@ function checked (pair: KeyPair, { certificateFile, keyFile }: CertificateFiles)
   throw certificateError(`the key in ${keyFile} does not belong to the certificate in ${certificateFile}`)
 }
 
-async function makeKeyPair (): Promise<KeyPair> {
+async function makeKeyPair(): Promise<KeyPair> {
   await import('reflect-metadata') // The library needs it.
   const { X509CertificateGenerator, ExtendedKeyUsage, ExtendedKeyUsageExtension, SubjectAlternativeNameExtension } =
     await import('@peculiar/x509')
@@ -92,13 +95,13 @@ export const certificatesIn = (pem: string): string =>
   pem.match(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]+-----END [A-Z0-9 ]*CERTIFICATE-----\r?\n?/g)?.join('') ?? ''
 
 /** SHA-256 of a certificate that no authority signed, which clients pin; empty for any other. */
-export function pinOf ({ certificate }: Pick<KeyPair, 'certificate'>): string {
+export function pinOf({ certificate }: Pick<KeyPair, 'certificate'>): string {
   const read = new X509Certificate(certificate)
   return read.checkIssued(read) ? pinFor(read) : ''
 }
 
 /** The host for a URL that passes certificate validation: `host` if the certificate covers it, else its first name. */
-export function certifiedHost (certificate: string, host: string): string {
+export function certifiedHost(certificate: string, host: string): string {
   const read = new X509Certificate(certificate)
   if ((ipFamily(host) === 0 ? read.checkHost(host) : read.checkIP(host)) !== undefined) return host
   return /\bDNS:([a-z0-9][a-z0-9.-]*)/i.exec(read.subjectAltName ?? '')?.[1] ?? host

@@ -12,7 +12,13 @@ import { AnonymousConnections } from '@hivemind/system'
 import type { Log } from '../../os/logging.ts'
 import { certificatesIn, type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
 import {
-  type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, wasTurnedOff, writeHttpsSettings
+  type HttpsSettings,
+  isWithin,
+  networksOf,
+  readHttpsSettings,
+  type SettingsDirectory,
+  wasTurnedOff,
+  writeHttpsSettings
 } from './https-settings.ts'
 import { listenHttps } from './sockets.ts'
 
@@ -24,7 +30,9 @@ const RENEWAL_MS = 60_000
 const GRACE_MS = 5_000
 
 const LIMITS = {
-  minVersion: 'TLSv1.2', handshakeTimeout: 5_000, maxHeaderSize: 8 * 1024
+  minVersion: 'TLSv1.2',
+  handshakeTimeout: 5_000,
+  maxHeaderSize: 8 * 1024
 } as const satisfies ServerOptions
 /** Each connection takes a socket and some 50 kB. */
 const CONNECTIONS_MAX = 2_048
@@ -49,7 +57,11 @@ export interface HttpsView extends HttpsSettings {
 }
 
 /** The certificate that the agent has made, and the entry of ALPN by which a client asks for it. */
-interface OwnCertificate { readonly pem: string, readonly protocol: string, readonly context: SecureContext }
+interface OwnCertificate {
+  readonly pem: string
+  readonly protocol: string
+  readonly context: SecureContext
+}
 
 interface Opened {
   readonly server: Server
@@ -64,21 +76,29 @@ export class HttpsPort {
   readonly #anonymous = new AnonymousConnections(ANONYMOUS_LIMITS)
   #opened: Opened | null = null
   /** Set while the port should be open and is not. */
-  #failed: { readonly settings: HttpsSettings, readonly problem: string } | null = null
+  #failed: { readonly settings: HttpsSettings; readonly problem: string } | null = null
   #monitors: BlockList | null = null
   #timer: NodeJS.Timeout | undefined
 
-  constructor (options: HttpsPortOptions) { this.#options = options }
+  constructor(options: HttpsPortOptions) {
+    this.#options = options
+  }
 
-  get server (): Server | null { return this.#opened?.server ?? null }
+  get server(): Server | null {
+    return this.#opened?.server ?? null
+  }
 
-  get isTurnedOff (): boolean { return wasTurnedOff(this.#options.directory) }
+  get isTurnedOff(): boolean {
+    return wasTurnedOff(this.#options.directory)
+  }
 
   /** PEM of the certificate that only those clients get which have pinned it. */
-  get ownCertificate (): string | null { return this.#opened?.own?.pem ?? null }
+  get ownCertificate(): string | null {
+    return this.#opened?.own?.pem ?? null
+  }
 
   /** Open the port if it is on. The agent works without it, so a problem is logged, and it tries again. */
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     const { directory, log } = this.#options
     let settings: HttpsSettings | null = null
     try {
@@ -99,7 +119,7 @@ export class HttpsPort {
    *
    * @throws {HivemindError} HIVE_API_LISTEN, HIVE_API_CERTIFICATE; the port stays as it was
    */
-  async set (settings: HttpsSettings | null): Promise<void> {
+  async set(settings: HttpsSettings | null): Promise<void> {
     const before = this.#opened
     if (settings !== null) await this.#open(settings)
     else this.stop()
@@ -108,7 +128,7 @@ export class HttpsPort {
   }
 
   /** Null when the port is off. */
-  view (): HttpsView | null {
+  view(): HttpsView | null {
     if (this.#opened !== null) {
       const { settings, pair } = this.#opened
       return { ...settings, certificate: certificatesIn(pair.certificate), pin: pinOf(pair), problem: '' }
@@ -117,26 +137,27 @@ export class HttpsPort {
   }
 
   /** Whether a caller may read metrics and health without a token. */
-  isMonitor (address: string | undefined): boolean {
+  isMonitor(address: string | undefined): boolean {
     return this.#monitors !== null && isWithin(this.#monitors, address)
   }
 
   /** The caller on a connection showed a valid token. */
-  recognise (peer: Parameters<AnonymousConnections['recognise']>[0]): void { this.#anonymous.recognise(peer) }
+  recognise(peer: Parameters<AnonymousConnections['recognise']>[0]): void {
+    this.#anonymous.recognise(peer)
+  }
 
   /** Stop the timers for retries and renewals, and forget the port. Closing its server is up to the caller. */
-  stop (): void {
+  stop(): void {
     clearTimeout(this.#timer)
     this.#opened = this.#failed = this.#monitors = null
   }
 
-  async #open (settings: HttpsSettings): Promise<void> {
+  async #open(settings: HttpsSettings): Promise<void> {
     const monitors = networksOf(settings.monitors)
     const pair = await readKeyPair(this.#options.directory, settings.files)
     const own = settings.files === null ? null : await this.#readOwnCertificate()
-    const server = this.#opened?.settings.listen === settings.listen
-      ? this.#opened.server
-      : await this.#listen(settings, pair)
+    const server =
+      this.#opened?.settings.listen === settings.listen ? this.#opened.server : await this.#listen(settings, pair)
     secure(server, pair)
     this.stop()
     const { port } = server.address() as AddressInfo // The system has chosen it for port 0.
@@ -147,19 +168,19 @@ export class HttpsPort {
   }
 
   /** The port opens without it, for example on a full disk. */
-  async #readOwnCertificate (): Promise<OwnCertificate | null> {
+  async #readOwnCertificate(): Promise<OwnCertificate | null> {
     try {
       const pair = await readKeyPair(this.#options.directory, null)
       const { createSecureContext } = process.getBuiltinModule('node:tls')
       const context = createSecureContext({ cert: pair.certificate, key: pair.key })
       return { pem: certificatesIn(pair.certificate), protocol: pinProtocol(pinOf(pair)), context }
     } catch (error) {
-      this.#options.log.warn({ error: String(error) }, 'the HTTPS port cannot show the agent\'s own certificate')
+      this.#options.log.warn({ error: String(error) }, "the HTTPS port cannot show the agent's own certificate")
       return null
     }
   }
 
-  async #listen ({ listen }: HttpsSettings, { certificate: cert, key }: KeyPair): Promise<Server> {
+  async #listen({ listen }: HttpsSettings, { certificate: cert, key }: KeyPair): Promise<Server> {
     const server = this.#options.serve({ ...LIMITS, cert, key, ALPNCallback: negotiator(() => this.#opened?.own) })
     server.maxConnections = CONNECTIONS_MAX
     server.on('connection', socket => this.#anonymous.add(socket))
@@ -172,7 +193,7 @@ export class HttpsPort {
    * Listen on an address. It may overlap with the present address, as 0.0.0.0 does with any other on the same port. In
    * that case the present server stops listening first, and listens again if the new address still fails.
    */
-  async #bind (server: Server, listen: string): Promise<void> {
+  async #bind(server: Server, listen: string): Promise<void> {
     const [wanted, before] = [parseHostPort(listen), this.#opened]
     try {
       return await listenHttps(server, wanted)
@@ -188,7 +209,7 @@ export class HttpsPort {
   }
 
   /** Read the certificate files again. */
-  async #renew (): Promise<void> {
+  async #renew(): Promise<void> {
     if (this.#opened === null) return
     const { settings } = this.#opened
     try {
@@ -212,7 +233,7 @@ const negotiator = (findOwn: () => OwnCertificate | null | undefined): ServerOpt
 const secure = (server: Server, { certificate: cert, key }: KeyPair): void =>
   (server as import('node:https').Server).setSecureContext({ cert, key, minVersion: LIMITS.minVersion })
 
-function closeSoon (server: Server): void {
+function closeSoon(server: Server): void {
   server.close()
   server.closeIdleConnections()
   setTimeout(() => server.closeAllConnections(), GRACE_MS).unref()

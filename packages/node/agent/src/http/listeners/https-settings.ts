@@ -17,8 +17,8 @@ export interface HttpsSettings {
 }
 
 export interface SettingsDirectory {
-  file (name: string): string
-  writeFile (name: string, content: string): void
+  file(name: string): string
+  writeFile(name: string, content: string): void
 }
 
 const FILE = 'https.json'
@@ -29,7 +29,7 @@ export const wasTurnedOff = (directory: SettingsDirectory): boolean =>
   existsSync(directory.file(OFF_FILE)) && !existsSync(directory.file(FILE))
 
 /** @returns null when the port is off. @throws {HivemindError} HIVE_API_BAD_REQUEST for a file that was damaged */
-export function readHttpsSettings (directory: SettingsDirectory): HttpsSettings | null {
+export function readHttpsSettings(directory: SettingsDirectory): HttpsSettings | null {
   const path = directory.file(FILE)
   if (!existsSync(path)) return null
   try {
@@ -44,7 +44,7 @@ export function readHttpsSettings (directory: SettingsDirectory): HttpsSettings 
   }
 }
 
-export function writeHttpsSettings (directory: SettingsDirectory, settings: HttpsSettings | null): void {
+export function writeHttpsSettings(directory: SettingsDirectory, settings: HttpsSettings | null): void {
   if (settings === null) {
     directory.writeFile(OFF_FILE, '')
     removeDurably(directory.file(FILE))
@@ -57,7 +57,7 @@ export function writeHttpsSettings (directory: SettingsDirectory, settings: Http
  *
  * @throws {SyntaxError} naming the one that is invalid
  */
-export function networksOf (networks: readonly string[]): BlockList {
+export function networksOf(networks: readonly string[]): BlockList {
   const list = new BlockList()
   for (const network of networks) {
     const [, address = '', bits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(network.trim()) ?? []
@@ -71,7 +71,7 @@ export function networksOf (networks: readonly string[]): BlockList {
 }
 
 /** @param address - of a socket, on which an IPv4 address may be written as ::ffff:10.0.0.1 */
-export function isWithin (list: BlockList, address: string | undefined): boolean {
+export function isWithin(list: BlockList, address: string | undefined): boolean {
   const plain = (address ?? '').replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*$/, '')
   const family = ipFamily(plain)
   return family !== 0 && list.check(plain, family === 4 ? 'ipv4' : 'ipv6')

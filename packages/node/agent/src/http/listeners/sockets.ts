@@ -16,11 +16,12 @@ const PATH_BYTES_MAX = 107
  *
  * @throws {HivemindError} HIVE_API_LISTEN when another process listens there, or the path cannot be used for a socket
  */
-export async function listenUnix (server: Server, path: string): Promise<void> {
+export async function listenUnix(server: Server, path: string): Promise<void> {
   if (Buffer.byteLength(path) > PATH_BYTES_MAX) {
     throw listenError(
       `the socket path has ${Buffer.byteLength(path)} bytes, at most ${PATH_BYTES_MAX} are possible: ${path}`,
-      'Choose a data directory with a shorter path.')
+      'Choose a data directory with a shorter path.'
+    )
   }
   await removeStaleSocket(path)
   // The umask protects the socket between bind and chmod. It also applies to what other threads create meanwhile.
@@ -46,10 +47,12 @@ export const isDeleted = (path: string): boolean => lstatSync(path, { throwIfNoE
  * @returns the port, which the system chooses for port 0
  * @throws {HivemindError} HIVE_API_LISTEN
  */
-export async function listenTcp (server: Server, host: string, port: number): Promise<number> {
+export async function listenTcp(server: Server, host: string, port: number): Promise<number> {
   if (!/^(127\.\d+\.\d+\.\d+|::1|localhost)$/.test(host)) {
-    throw listenError(`the API would listen on ${host} without encryption; only loopback addresses are allowed`,
-      'Use 127.0.0.1, and a proxy with TLS in front of it.')
+    throw listenError(
+      `the API would listen on ${host} without encryption; only loopback addresses are allowed`,
+      'Use 127.0.0.1, and a proxy with TLS in front of it.'
+    )
   }
   await startListening(server, () => server.listen({ host, port }), `${host}:${port}`)
   const address = server.address()
@@ -60,7 +63,7 @@ export async function listenTcp (server: Server, host: string, port: number): Pr
 export const listenHttps = (server: Server, { host, port }: HostPort): Promise<void> =>
   startListening(server, () => server.listen({ host, port }), withPort(host, port))
 
-async function removeStaleSocket (path: string): Promise<void> {
+async function removeStaleSocket(path: string): Promise<void> {
   const found = lstatSync(path, { throwIfNoEntry: false })
   if (found === undefined) return
   if (!found.isSocket()) throw listenError(`${path} exists and is not a socket`, 'Move the file away.')
@@ -69,7 +72,7 @@ async function removeStaleSocket (path: string): Promise<void> {
 }
 
 /** Whether a process accepts connections on a socket. */
-function isListening (path: string): Promise<boolean> {
+function isListening(path: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const socket = connect(path)
     socket.once('connect', () => {
@@ -83,7 +86,7 @@ function isListening (path: string): Promise<boolean> {
   })
 }
 
-function startListening (server: Server, listen: () => void, where: string): Promise<void> {
+function startListening(server: Server, listen: () => void, where: string): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const onError = (cause: Error): void => {
     const error = listenError(`cannot listen on ${where}: ${cause.message}`, undefined, cause)

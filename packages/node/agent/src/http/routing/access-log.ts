@@ -11,19 +11,23 @@ import type { FastifyInstance } from 'fastify'
 import type { Log } from '../../os/logging.ts'
 
 /** The request id that the caller sent, if it is valid; otherwise a new one. */
-export function requestIdOf (request: Pick<IncomingMessage, 'headers'>): string {
+export function requestIdOf(request: Pick<IncomingMessage, 'headers'>): string {
   const given = request.headers[REQUEST_ID_HEADER]
   return typeof given === 'string' && NAMES.identifier.pattern.test(given) ? given : randomBytes(8).toString('hex')
 }
 
-export function logAccess (app: FastifyInstance, log: Log): void {
+export function logAccess(app: FastifyInstance, log: Log): void {
   app.addHook('onRequest', async (request, reply) => {
     const began = performance.now()
     reply.header(REQUEST_ID_HEADER, request.id)
     reply.raw.once('close', () => {
       const { route } = request.routeOptions.config
       const { statusCode: status, writableFinished } = reply.raw
-      const { id: req, method, caller: { name: who } } = request
+      const {
+        id: req,
+        method,
+        caller: { name: who }
+      } = request
       const ms = Math.round(performance.now() - began)
       logCall(log, { req, method, route: route ?? 'none', status, ms, who }, writableFinished)
     })
@@ -42,7 +46,7 @@ export interface CallRecord {
 }
 
 /** @param isComplete - whether the answer was sent completely */
-export function logCall (log: Log, fields: CallRecord, isComplete: boolean): void {
+export function logCall(log: Log, fields: CallRecord, isComplete: boolean): void {
   const { route, status } = fields
   const failed = status >= 500 && status !== 503
   const level = failed ? 'error' : route !== 'none' && PATHS[route].access === 'write' ? 'info' : 'debug'
@@ -60,13 +64,15 @@ const INTERVAL_MS = 1_000
 export class AccessLogSampler {
   readonly #log: Log
   /** The last append, with the duration of the slowest one and the number of those not logged; null for none. */
-  #appends: CallRecord & { readonly calls: number } | null = null
+  #appends: (CallRecord & { readonly calls: number }) | null = null
   #timer: NodeJS.Timeout | undefined
 
-  constructor (log: Log) { this.#log = log }
+  constructor(log: Log) {
+    this.#log = log
+  }
 
   /** @param isComplete - whether the answer was sent completely */
-  log (call: CallRecord, isComplete: boolean): void {
+  log(call: CallRecord, isComplete: boolean): void {
     const before = this.#appends
     const isSampled = isComplete && call.status === 200 && call.route === 'log-append'
     if (isSampled && before !== null) {
@@ -79,7 +85,7 @@ export class AccessLogSampler {
     this.#timer = setTimeout(() => this.flush(), INTERVAL_MS).unref()
   }
 
-  flush (): void {
+  flush(): void {
     clearTimeout(this.#timer)
     if (this.#appends !== null && this.#appends.calls > 0) logCall(this.#log, this.#appends, true)
     this.#appends = null

@@ -8,9 +8,9 @@ import type { AuditLog } from '../../audit/audit-log.ts'
 import type { Caller } from '../auth/authentication.ts'
 
 /** Error details of anything that was thrown. Messages of unexpected errors go to the log only. */
-export function detailsOf (error: unknown): ErrorDetails {
+export function detailsOf(error: unknown): ErrorDetails {
   if (error instanceof HivemindError) return error.details
-  const { statusCode, message } = (error ?? {}) as { statusCode?: unknown, message?: unknown }
+  const { statusCode, message } = (error ?? {}) as { statusCode?: unknown; message?: unknown }
   const text = String(message).slice(0, 300)
   if (statusCode === 413) return errorOf('HIVE_API_TOO_LARGE', text)
   if (statusCode === 415) return errorOf('HIVE_API_MEDIA_TYPE', text)
@@ -37,8 +37,9 @@ export interface RefusedCall {
  * Record a failed call in the audit log if it lacked a permission. With an unknown or revoked token, its actor is
  * `nobody`. With an expired token, or one from the wrong network, its actor is `token:NAME`.
  */
-export function auditError (
-  audit: Pick<AuditLog, 'record'> | undefined, { code }: Pick<ErrorDetails, 'code'>,
+export function auditError(
+  audit: Pick<AuditLog, 'record'> | undefined,
+  { code }: Pick<ErrorDetails, 'code'>,
   { caller, route = 'none', params, request, address: from = 'the socket' }: RefusedCall
 ): void {
   if (!REFUSED.has(code)) return
@@ -47,7 +48,7 @@ export function auditError (
 }
 
 /** The route, and for a request to a role also its role and ask. */
-function objectOf (route: string, params: unknown): string {
+function objectOf(route: string, params: unknown): string {
   if (route !== 'role-ask' && route !== 'role-look') return route
   const { name, ask } = Object(params) as Partial<Record<string, unknown>>
   return [route, ...[name, ask].filter(one => typeof one === 'string').map(one => one.slice(0, 64))].join(' ')

@@ -9,7 +9,7 @@ const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT
 const SPACE = 0x20
 
 /** Count the objects, lists and scalars of a JSON text without building them. Keys do not count. */
-export function countValues (json: Uint8Array): number {
+export function countValues(json: Uint8Array): number {
   let count = 1
   let hasOpened = false
   for (let at = 0; at < json.length; at++) {
@@ -23,14 +23,14 @@ export function countValues (json: Uint8Array): number {
   return count
 }
 
-function closingQuote (json: Uint8Array, from: number): number {
+function closingQuote(json: Uint8Array, from: number): number {
   let at = from
   while (at < json.length && json[at] !== QUOTE) at += json[at] === BACKSLASH ? 2 : 1
   return at
 }
 
 /** @throws {HivemindError} HIVE_API_TOO_LARGE */
-export function checkValueCount (count: number, route: RouteName | undefined): void {
+export function checkValueCount(count: number, route: RouteName | undefined): void {
   const most = route === 'log-append' ? API_LIMITS.appendValuesMax : API_LIMITS.bodyValuesMax
   if (count <= most) return
   const message = `the request has ${count} JSON values, and at most ${most} are allowed`

@@ -17,7 +17,11 @@ export interface Load extends Readonly<Record<keyof LoadLimits | 'connections', 
 
 type Who = Pick<Caller, 'actor' | 'permission'>
 
-export interface LoadLimits { readonly calls: number, readonly bodyBytes: number, readonly streams: number }
+export interface LoadLimits {
+  readonly calls: number
+  readonly bodyBytes: number
+  readonly streams: number
+}
 export const LOAD_LIMITS: LoadLimits = {
   calls: LIMITS.requestsPendingMax,
   bodyBytes: API_LIMITS.bodyBytesPendingMax,
@@ -36,7 +40,7 @@ const HERE = 'this agent'
  *
  * @returns the present load, kept up to date
  */
-export function limitLoad (app: FastifyInstance, limits: LoadLimits, stopping: AbortSignal): Load {
+export function limitLoad(app: FastifyInstance, limits: LoadLimits, stopping: AbortSignal): Load {
   const halved = (all: number, unit: string): SharedLimit => new SharedLimit({ unit, all, each: all / 2 })
   const load: Load = {
     calls: halved(limits.calls, 'calls in progress'),
@@ -75,18 +79,24 @@ export function limitLoad (app: FastifyInstance, limits: LoadLimits, stopping: A
 const LARGE_ANSWER_CHARACTERS = 256 * 1024
 
 /** Count the large answers to reads until their clients have taken them. A read can be repeated. */
-export function limitUnreadAnswers (app: FastifyInstance, stalledReaders: StalledReaders): void {
+export function limitUnreadAnswers(app: FastifyInstance, stalledReaders: StalledReaders): void {
   app.addHook('onSend', (request, reply, payload, done) => {
     if (request.method !== 'GET' || typeof payload !== 'string' || payload.length < LARGE_ANSWER_CHARACTERS)
       return done()
     const bytes = Buffer.from(payload)
     reply.header('content-length', bytes.length)
-    done(null, Readable.from(stalledReaders.slices(bytes, () => reply.raw.destroy()), { objectMode: false }))
+    done(
+      null,
+      Readable.from(
+        stalledReaders.slices(bytes, () => reply.raw.destroy()),
+        { objectMode: false }
+      )
+    )
   })
 }
 
 /** Count a connection, until it closes, for the first token that uses it. @throws {HivemindError} HIVE_BUSY */
-export function admitConnection ({ connections, countedSockets }: Load, caller: Who, socket: Socket): void {
+export function admitConnection({ connections, countedSockets }: Load, caller: Who, socket: Socket): void {
   if (!isTokenActor(caller.actor) || socket.destroyed || countedSockets.has(socket)) return
   socket.once('close', connections.take(claimantOf(caller), HERE))
   countedSockets.add(socket)
@@ -98,7 +108,7 @@ export function admitConnection ({ connections, countedSockets }: Load, caller: 
  * @returns a function that ends it
  * @throws {HivemindError} HIVE_BUSY
  */
-export function admitCall ({ calls, bodyBytes }: Load, caller: Who, bytes: number): () => void {
+export function admitCall({ calls, bodyBytes }: Load, caller: Who, bytes: number): () => void {
   const claimant = claimantOf(caller)
   const endCall = calls.take(claimant, HERE)
   try {
@@ -114,7 +124,7 @@ export function admitCall ({ calls, bodyBytes }: Load, caller: Who, bytes: numbe
 }
 
 /** Count a stream as open. @returns a function that ends it. @throws {HivemindError} HIVE_BUSY */
-export const openStream = ({ streams }: Load, caller: Who): () => void => streams.take(claimantOf(caller), HERE)
+export const openStream = ({ streams }: Load, caller: Who): (() => void) => streams.take(claimantOf(caller), HERE)
 
 /** A body of unknown length counts as one of the maximum length. */
 const bodyBytesOf = (length: string | undefined, encoding: string | undefined): number =>

@@ -70,20 +70,28 @@ export class RpcServer {
   readonly #options: RpcServerOptions
   readonly #connections = new Set<RpcConnection>()
 
-  constructor (options: RpcServerOptions) {
+  constructor(options: RpcServerOptions) {
     this.#options = options
-    options.service.stopping.addEventListener('abort', () => { for (const one of this.#connections) one.endWhenIdle() })
+    options.service.stopping.addEventListener('abort', () => {
+      for (const one of this.#connections) one.endWhenIdle()
+    })
   }
 
   /** Upgrade an HTTP connection, or decline. */
-  upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    const { callerOf, load, service: { https, stopping } } = this.#options
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    const {
+      callerOf,
+      load,
+      service: { https, stopping }
+    } = this.#options
     if (request.url !== CALLS_PATH || request.headers.upgrade !== CALLS_PROTOCOL) return decline(socket, 400)
     const caller = callerOf(request)
     if (caller.permission === null) return decline(socket, 401)
     try {
       admitConnection(load, caller, request.socket)
-    } catch { return decline(socket, 503) }
+    } catch {
+      return decline(socket, 503)
+    }
     https.recognise(request.socket)
     if (stopping.aborted || this.#connections.size >= API_LIMITS.streamsMax) return decline(socket, 503)
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: ${CALLS_PROTOCOL}\r\n\r\n`)
@@ -99,7 +107,9 @@ export class RpcServer {
   }
 
   /** Close all connections, even with calls in progress. */
-  cut (): void { for (const one of this.#connections) one.cut() }
+  cut(): void {
+    for (const one of this.#connections) one.cut()
+  }
 }
 
 class RpcConnection {
@@ -118,30 +128,34 @@ class RpcConnection {
   #unlogged: CallRecord[] = []
   readonly #accessLog: AccessLogSampler
 
-  constructor (options: RpcServerOptions, callerOf: () => Caller, socket: Duplex) {
+  constructor(options: RpcServerOptions, callerOf: () => Caller, socket: Duplex) {
     this.#options = options
     this.#callerOf = callerOf
     this.#socket = socket
     this.#accessLog = new AccessLogSampler(options.service.log)
   }
 
-  read (chunk: Buffer): void {
+  read(chunk: Buffer): void {
     const lines = this.#reader.takeBytes(chunk)
     if (lines === null) return this.cut()
     for (const line of lines) void this.#take(line)
   }
 
   /** Close the connection when all calls in progress are answered. */
-  endWhenIdle (): void {
+  endWhenIdle(): void {
     this.#ending = true
     if (this.#inProgress === 0 && this.#unsent.length === 0) this.#socket.end(() => this.cut())
   }
 
-  cut (): void { this.#socket.destroy() }
+  cut(): void {
+    this.#socket.destroy()
+  }
 
-  closed (): void { this.#accessLog.flush() }
+  closed(): void {
+    this.#accessLog.flush()
+  }
 
-  async #take (bytes: Buffer): Promise<void> {
+  async #take(bytes: Buffer): Promise<void> {
     const text = bytes.toString()
     const values = countValues(bytes)
     const line = values > API_LIMITS.appendValuesMax ? parseHead(text) : parseRequest(text)
@@ -149,10 +163,15 @@ class RpcConnection {
     if (line === null || !Number.isSafeInteger(line.id)) return this.cut() // An answer needs the id.
     const began = performance.now()
     const req = `${this.#name}-${++this.#count}`
-    const name = typeof line.call === 'string' && Object.hasOwn(PATHS, line.call) ? line.call as RouteName : null
+    const name = typeof line.call === 'string' && Object.hasOwn(PATHS, line.call) ? (line.call as RouteName) : null
     this.#inProgress++
     let status = 200
-    const head = { code: (given: number): void => { status = given }, header: () => undefined }
+    const head = {
+      code: (given: number): void => {
+        status = given
+      },
+      header: () => undefined
+    }
     let outcome: string
     try {
       checkValueCount(values, name ?? undefined)
@@ -175,9 +194,12 @@ class RpcConnection {
     this.#send(`{"id":${line.id},"status":${status},${outcome}}\n`)
   }
 
-  async #answer (
-    name: RouteName | null, caller: Caller, line: RpcRequest, bytes: number,
-    { id, head: reply }: { readonly id: string, readonly head: ReplyHead }
+  async #answer(
+    name: RouteName | null,
+    caller: Caller,
+    line: RpcRequest,
+    bytes: number,
+    { id, head: reply }: { readonly id: string; readonly head: ReplyHead }
   ): Promise<unknown> {
     const { service, handlers, load } = this.#options
     if (name === null || !hasOneAnswer(name)) {
@@ -185,8 +207,7 @@ class RpcConnection {
       throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `there is no call "${found}" with a single answer`))
     }
     checkAccess(caller, name)
-    if (service.stopping.aborted)
-      throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
+    if (service.stopping.aborted) throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
     const done = admitCall(load, caller, line.body === undefined ? 0 : bytes)
     try {
       const { params, query = {}, body } = line
@@ -202,7 +223,7 @@ class RpcConnection {
   }
 
   /** Answers of the same tick share one write. While the client does not read them, no further calls are read. */
-  #send (text: string): void {
+  #send(text: string): void {
     if (this.#unsent.push(text) > 1) return
     process.nextTick(() => {
       const whole = this.#unsent.join('')
@@ -218,10 +239,13 @@ class RpcConnection {
   }
 
   /** Calls that were read before the client stalled are still answered, so their answers count against the limit. */
-  #write (text: string): void {
+  #write(text: string): void {
     if (text.length + this.#socket.writableLength < UNREAD_BYTES_MAX) return void this.#socket.write(text)
     const bytes = Buffer.from(text)
-    this.#socket.write(bytes, this.#options.service.stalledReaders.hold(bytes, () => this.cut()))
+    this.#socket.write(
+      bytes,
+      this.#options.service.stalledReaders.hold(bytes, () => this.cut())
+    )
   }
 }
 
@@ -229,7 +253,7 @@ class RpcConnection {
 const hasOneAnswer = (name: RouteName): boolean => !TEXT_ROUTES.has(name) && !STREAM_ROUTES.has(name)
 
 /** @returns null for anything but an object */
-function parseRequest (text: string): RpcRequest | null {
+function parseRequest(text: string): RpcRequest | null {
   try {
     const line: unknown = JSON.parse(text)
     return typeof line === 'object' && line !== null ? line : null
@@ -239,7 +263,7 @@ function parseRequest (text: string): RpcRequest | null {
 }
 
 /** A line with too many values for any route is not parsed. Its refusal needs only the id, which clients send first. */
-function parseHead (text: string): RpcRequest | null {
+function parseHead(text: string): RpcRequest | null {
   const [, id, call] = /^\{\s*"id":\s*(\d+)\s*,(?:\s*"call":\s*"([a-z-]+)")?/.exec(text.slice(0, 200)) ?? []
   return id === undefined ? null : { id: Number(id), call }
 }
@@ -250,7 +274,7 @@ function parseHead (text: string): RpcRequest | null {
  *
  * @throws {HivemindError} HIVE_API_BAD_REQUEST
  */
-function checkUnchanged (bytes: Buffer, text: string, line: RpcRequest): void {
+function checkUnchanged(bytes: Buffer, text: string, line: RpcRequest): void {
   try {
     if (!isUtf8(bytes)) decodeText(bytes)
     checkParsed(line, text)
@@ -260,11 +284,11 @@ function checkUnchanged (bytes: Buffer, text: string, line: RpcRequest): void {
   }
 }
 
-export function rejectPrototypeKey (key: string, value: unknown): unknown {
+export function rejectPrototypeKey(key: string, value: unknown): unknown {
   if (key === '__proto__') throw new SyntaxError('__proto__ is not allowed as a key')
   return value
 }
 
-function decline (socket: Duplex, status: 400 | 401 | 503): void {
+function decline(socket: Duplex, status: 400 | 401 | 503): void {
   socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`)
 }

@@ -5,7 +5,7 @@ import type { Problem } from '@hivemind/api'
 /** Not imported: importing reads all exports of `node:http`, which loads a WebSocket client (14 MB). */
 const { STATUS_CODES } = process.getBuiltinModule('node:http')
 
-export function endWithProblem (socket: Duplex, problem: Problem): void {
+export function endWithProblem(socket: Duplex, problem: Problem): void {
   const body = JSON.stringify(problem)
   const head = [
     `HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status]}`,

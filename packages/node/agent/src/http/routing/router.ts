@@ -14,7 +14,7 @@ const DEADLINE_MS_MAX = 600_000
 /** The largest body for a route that needs no token. */
 const OPEN_BODY_BYTES_MAX = 4_096
 
-export function addRoutes (app: FastifyInstance, service: Service, handlers: Handlers, load: Load): void {
+export function addRoutes(app: FastifyInstance, service: Service, handlers: Handlers, load: Load): void {
   for (const name of Object.keys(PATHS) as RouteName[]) {
     const { method, path } = PATHS[name]
     const url = path.replace(/\{(\w+)\}/g, ':$1')
@@ -22,7 +22,7 @@ export function addRoutes (app: FastifyInstance, service: Service, handlers: Han
       method,
       url,
       config: { route: name },
-      ...permissionOf(name) === 'none' ? { bodyLimit: OPEN_BODY_BYTES_MAX } : {},
+      ...(permissionOf(name) === 'none' ? { bodyLimit: OPEN_BODY_BYTES_MAX } : {}),
       handler: async (request, reply) => {
         const deadlineMs = parseDeadline(request.headers[DEADLINE_HEADER], service.tickMs)
         const { caller } = request
@@ -43,7 +43,11 @@ export function addRoutes (app: FastifyInstance, service: Service, handlers: Han
 const partsOf = ({ params, query, body }: FastifyRequest): Parts => ({ params, query, body })
 
 /** Parts of a request, unchecked. */
-interface Parts { readonly params?: unknown, readonly query?: unknown, readonly body?: unknown }
+interface Parts {
+  readonly params?: unknown
+  readonly query?: unknown
+  readonly body?: unknown
+}
 
 type RawCall = Parts & Pick<Call<RouteName>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
 
@@ -54,8 +58,11 @@ type RawCall = Parts & Pick<Call<RouteName>, 'caller' | 'deadlineMs' | 'request'
  *
  * @throws {HivemindError} the error of the route
  */
-export async function carryOut (
-  name: RouteName, service: Service, handlers: Handlers, given: RawCall
+export async function carryOut(
+  name: RouteName,
+  service: Service,
+  handlers: Handlers,
+  given: RawCall
 ): Promise<unknown> {
   const parsed = parseCall(name, service, given)
   const { caller, deadlineMs } = given
@@ -64,7 +71,12 @@ export async function carryOut (
   try {
     return await (handlers[name] as (call: Call<RouteName>) => unknown)(call)
   } catch (error) {
-    const { caller: { token }, params, query, body } = given
+    const {
+      caller: { token },
+      params,
+      query,
+      body
+    } = given
     const mayDelegate = token !== '' || permissionOf(name) === 'none'
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !mayDelegate) throw error
     const { accept = '' } = given.request.headers
@@ -73,8 +85,10 @@ export async function carryOut (
 }
 
 /** Check a request against the schema of its route. @throws {HivemindError} HIVE_API_BAD_REQUEST */
-function parseCall<Name extends RouteName> (
-  name: Name, service: Service, given: Parts & Pick<Call<Name>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
+function parseCall<Name extends RouteName>(
+  name: Name,
+  service: Service,
+  given: Parts & Pick<Call<Name>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
 ): Call<Name> {
   const route = requestOf(name)
   const checked = {
@@ -87,7 +101,7 @@ function parseCall<Name extends RouteName> (
 }
 
 /** @throws {HivemindError} HIVE_API_BAD_REQUEST with the first problems and their paths */
-function parsePart (part: string, schema: RouteRequest['params'] | undefined, given: unknown): unknown {
+function parsePart(part: string, schema: RouteRequest['params'] | undefined, given: unknown): unknown {
   if (schema === undefined) return undefined
   const result = schema.safeParse(given)
   if (result.success) return result.data
@@ -98,7 +112,7 @@ function parsePart (part: string, schema: RouteRequest['params'] | undefined, gi
 }
 
 /** @throws {HivemindError} HIVE_API_BAD_REQUEST */
-export function parseDeadline (given: unknown, tickMs: number): number {
+export function parseDeadline(given: unknown, tickMs: number): number {
   if (given === undefined) return defaultDeadlineMs(tickMs)
   const scalar = typeof given === 'object' ? Number.NaN : given // Converting an object from JSON can throw.
   const ms = Number(scalar)
@@ -112,7 +126,7 @@ export function parseDeadline (given: unknown, tickMs: number): number {
 }
 
 /** Send a stream as fast as the client reads it, and end it when the client disconnects or the server stops. */
-async function send (
+async function send(
   { media, pieces }: Streamed,
   { stopping }: Service,
   reply: FastifyReply,
@@ -127,7 +141,8 @@ async function send (
     end()
     close()
   }
-  if (reply.raw.destroyed) closed() // The client left while the handler worked.
+  if (reply.raw.destroyed)
+    closed() // The client left while the handler worked.
   else reply.raw.once('close', closed)
   // nginx would otherwise keep the pieces until its buffer is full.
   reply.type(media).header('cache-control', 'no-store').header('x-accel-buffering', 'no')

@@ -29,8 +29,11 @@ import { carryOut, parseDeadline } from './router.ts'
 const ROUTE = 'role-ask'
 /** The time for the first message, during which the connection holds a part of the budget for bodies. */
 const FIRST_MESSAGE_MS = 10_000
-const server =
-  new WebSocketServer({ noServer: true, clientTracking: false, maxPayload: API_LIMITS.tunnelMessageBytesMax })
+const server = new WebSocketServer({
+  noServer: true,
+  clientTracking: false,
+  maxPayload: API_LIMITS.tunnelMessageBytesMax
+})
 
 export class TunnelConnection {
   readonly #options: RpcServerOptions
@@ -43,7 +46,7 @@ export class TunnelConnection {
   readonly #opening = Promise.withResolvers<void>()
   #hasAsked = false
 
-  constructor (options: RpcServerOptions, request: IncomingMessage) {
+  constructor(options: RpcServerOptions, request: IncomingMessage) {
     this.#options = options
     this.#request = request
     this.#caller = options.callerOf(request)
@@ -51,7 +54,7 @@ export class TunnelConnection {
   }
 
   /** Upgrade the connection, or answer with a problem. */
-  async accept (head: Buffer): Promise<void> {
+  async accept(head: Buffer): Promise<void> {
     const { socket } = this.#request
     if (socket.destroyed) return
     try {
@@ -65,8 +68,11 @@ export class TunnelConnection {
     server.handleUpgrade(this.#request, socket, head, client => void this.#serve(client))
   }
 
-  #admit (): void {
-    const { load, service: { https, stopping } } = this.#options
+  #admit(): void {
+    const {
+      load,
+      service: { https, stopping }
+    } = this.#options
     const { socket, headers } = this.#request
     checkAccess(this.#caller, ROUTE)
     // Browsers let every site open a WebSocket, and always name that site. Not even the console needs a tunnel.
@@ -82,7 +88,7 @@ export class TunnelConnection {
   }
 
   /** Cut the connection when the agent stops, the caller loses its rights, or the client is lost or late. */
-  #watch (): void {
+  #watch(): void {
     const { socket } = this.#request
     const { tokens, tickMs, stopping } = this.#options.service
     let before = this.#holder()
@@ -105,19 +111,22 @@ export class TunnelConnection {
   }
 
   /** On the socket of a node that does not vote, it is the token that permits a tunnel to another node. */
-  #holder (): Caller {
-    const { callerOf, service: { node } } = this.#options
+  #holder(): Caller {
+    const {
+      callerOf,
+      service: { node }
+    } = this.#options
     const { isLocal, token } = this.#caller
     if (isLocal !== true || node.control().voters.includes(node.view().self)) return callerOf(this.#request)
     return localTokenHolder(node, token)
   }
 
-  async #serve (client: WebSocket): Promise<void> {
+  async #serve(client: WebSocket): Promise<void> {
     const { signal } = this.#closed
     let params: unknown
     client.on('error', () => client.terminate())
     try {
-      const [message] = await once(client, 'message', { signal }) as [Buffer]
+      const [message] = (await once(client, 'message', { signal })) as [Buffer]
       this.#hasAsked = true
       const { role: name, ask, input, on, deadlineMs } = parseRequest(message)
       params = { name, ask }
@@ -135,31 +144,43 @@ export class TunnelConnection {
     }
   }
 
-  async #ask (params: unknown, body: unknown, deadlineMs: unknown): Promise<TunnelOffer & { readonly node: string }> {
+  async #ask(params: unknown, body: unknown, deadlineMs: unknown): Promise<TunnelOffer & { readonly node: string }> {
     const { service, handlers } = this.#options
-    const { item: { node, answer, ask } } = await carryOut(ROUTE, service, handlers, {
-      params, body, caller: this.#caller, deadlineMs: parseDeadline(deadlineMs, service.tickMs),
-      request: { id: this.#id, headers: {} }, reply: { code: () => undefined, header: () => undefined }
-    }) as Reply<typeof ROUTE>
+    const {
+      item: { node, answer, ask }
+    } = (await carryOut(ROUTE, service, handlers, {
+      params,
+      body,
+      caller: this.#caller,
+      deadlineMs: parseDeadline(deadlineMs, service.tickMs),
+      request: { id: this.#id, headers: {} },
+      reply: { code: () => undefined, header: () => undefined }
+    })) as Reply<typeof ROUTE>
     const { ticket } = Object(answer) as Partial<TunnelOffer>
     if (node !== undefined && typeof ticket === 'string') return { node, ticket }
     throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `"${ask}" has offered no tunnel`, { changed: 'unknown' }))
   }
 
-  async #connect (name: string, ticket: string): Promise<Duplex> {
-    const { service: { node, peers } } = this.#options
+  async #connect(name: string, ticket: string): Promise<Duplex> {
+    const {
+      service: { node, peers }
+    } = this.#options
     const { signal } = this.#closed
     signal.throwIfAborted()
     const id = findMember({ node }, name)?.id
     if (id === undefined) throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `this agent does not know ${name} yet`))
     if (id === node.view().self || peers === undefined) return connectToRole(ticket)
-    return await peers.calls.tunnel(claimantOf(this.#caller), id, ticket, signal)
-      .catch(error => { throw explainRefusedTunnel(error, name) })
+    return await peers.calls.tunnel(claimantOf(this.#caller), id, ticket, signal).catch(error => {
+      throw explainRefusedTunnel(error, name)
+    })
   }
 
   /** Record an error, and return what the client is told. */
-  #refusal (error: unknown, params?: unknown): Problem {
-    const { audit, service: { log } } = this.#options
+  #refusal(error: unknown, params?: unknown): Problem {
+    const {
+      audit,
+      service: { log }
+    } = this.#options
     const [details, request, address] = [detailsOf(error), this.#id, this.#request.socket.remoteAddress]
     if (details.code === 'HIVE_API_INTERNAL') log.error({ req: request, err: error }, 'api call failed')
     auditError(audit, details, { caller: this.#caller, request, route: ROUTE, params, address })
@@ -167,14 +188,14 @@ export class TunnelConnection {
     return problemOf(details, request)
   }
 
-  #log (status: number): void {
+  #log(status: number): void {
     const [ms, who] = [Math.round(performance.now() - this.#beganMs), this.#caller.name]
     logCall(this.#options.service.log, { req: this.#id, method: 'GET', route: ROUTE, status, ms, who }, true)
   }
 }
 
 /** The schema of the route checks the fields. */
-function parseRequest (message: Buffer): Partial<Record<string, unknown>> {
+function parseRequest(message: Buffer): Partial<Record<string, unknown>> {
   checkValueCount(countValues(message), ROUTE)
   try {
     const text = message.toString()

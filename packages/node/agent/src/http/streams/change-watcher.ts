@@ -28,18 +28,18 @@ export class ChangeWatcher {
   #timer: NodeJS.Timeout | undefined
   #polls = 0
   #versions: Versions = new Map()
-  #applied: { readonly index: number, readonly versions: Versions } = { index: -1, versions: new Map() }
+  #applied: { readonly index: number; readonly versions: Versions } = { index: -1, versions: new Map() }
   #facts: Versions = new Map()
   #problems = ''
   #isAsking = false
 
-  constructor (node: LocalNode, scope?: TokenScope) {
+  constructor(node: LocalNode, scope?: TokenScope) {
     this.#node = node
     this.#scope = scope
   }
 
   /** The watcher for a caller. That of a deployer stays silent when other applications change. */
-  within (scope: TokenScope | undefined): ChangeWatcher {
+  within(scope: TokenScope | undefined): ChangeWatcher {
     if (scope === undefined) return this
     const watcher = this.#scoped.get(scope.apps.join()) ?? new ChangeWatcher(this.#node, scope)
     this.#scoped.set(scope.apps.join(), watcher)
@@ -51,17 +51,19 @@ export class ChangeWatcher {
    *
    * @returns a function that unsubscribes
    */
-  listen (listener: Listener): () => void {
+  listen(listener: Listener): () => void {
     if (this.#listeners.size === 0) {
       this.#polls = 0
       this.#poll()
       this.#timer = setInterval(() => this.#poll(), POLL_MS).unref()
     }
     this.#listeners.add(listener)
-    return () => { if (this.#listeners.delete(listener) && this.#listeners.size === 0) clearInterval(this.#timer) }
+    return () => {
+      if (this.#listeners.delete(listener) && this.#listeners.size === 0) clearInterval(this.#timer)
+    }
   }
 
-  #poll (): void {
+  #poll(): void {
     const node = this.#node
     const index = node.readableIndex()
     if (this.#polls % POLLS_PER_PROBLEMS === 0 && !this.#isAsking) void this.#askForProblems()
@@ -70,21 +72,25 @@ export class ChangeWatcher {
     this.#polls++
     const before = this.#versions
     const now = new Map([
-      ['problems', this.#problems], ...viewVersions(node), ...this.#applied.versions, ...this.#facts
+      ['problems', this.#problems],
+      ...viewVersions(node),
+      ...this.#applied.versions,
+      ...this.#facts
     ])
     this.#versions = now
-    const topics = [...new Set([...now.keys(), ...before.keys()])].filter(one => now.get(one) !== before.get(one))
+    const topics = [...new Set([...now.keys(), ...before.keys()])]
+      .filter(one => now.get(one) !== before.get(one))
       .filter(topic => this.#scope === undefined || SCOPED_TOPIC.test(topic))
     if (topics.length > 0) for (const listener of this.#listeners) listener(topics)
   }
 
-  #logVersions (index: number): Versions {
+  #logVersions(index: number): Versions {
     const own = scopedViewOf(this.#scope, this.#node.control())
     const versions = appliedVersions(own?.control ?? this.#node.control())
     return new Map([['log', own === undefined ? String(index) : [...versions].join()], ...versions])
   }
 
-  async #askForProblems (): Promise<void> {
+  async #askForProblems(): Promise<void> {
     this.#isAsking = true
     const { problems, complete } = await this.#node.monitor.problems()
     const visible = scopedViewOf(this.#scope, this.#node.control())?.problems(problems) ?? problems
@@ -97,7 +103,7 @@ const withPrefix = (prefix: string, versions: Iterable<readonly [string, unknown
   new Map([...versions].map(([name, version]) => [`${prefix}/${name}`, String(version)]))
 
 /** The versions of the node's view. They leave out counters that always grow, such as the age of a condition. */
-function viewVersions (node: LocalNode): Versions {
+function viewVersions(node: LocalNode): Versions {
   const { phase, epoch, leader, degraded, voters, members, requests } = node.view()
   return new Map([
     ['status', JSON.stringify([phase, epoch, leader, degraded, voters])],
@@ -107,7 +113,7 @@ function viewVersions (node: LocalNode): Versions {
 }
 
 /** The versions of roles and of each kind. Any change of a kind alters its count or the index of its latest write. */
-function appliedVersions ({ resources, roles, grants }: Applied): Versions {
+function appliedVersions({ resources, roles, grants }: Applied): Versions {
   const kinds = new Map<string, readonly [count: number, latest: number]>()
   for (const { kind, changedIndex } of resources.values()) {
     const [count, latest] = kinds.get(kind) ?? [0, 0]

@@ -17,7 +17,7 @@ const chunks = new WeakMap<Uint8Array, Buffer>()
  * @param bytes - not empty, because an empty chunk ends the response
  * @returns whether the bytes were written
  */
-export function writeDirectly (response: ServerResponse, body: Readable, bytes: Uint8Array): boolean {
+export function writeDirectly(response: ServerResponse, body: Readable, bytes: Uint8Array): boolean {
   const { socket } = response
   if (socket === null || !socket.writable || !response.headersSent) return false
   if (bytes.length > SLICE_BYTES || body.readableLength > 0 || response.writableLength > 0) return false
@@ -26,7 +26,7 @@ export function writeDirectly (response: ServerResponse, body: Readable, bytes: 
   return true
 }
 
-function chunkOf (bytes: Uint8Array): Buffer {
+function chunkOf(bytes: Uint8Array): Buffer {
   const known = chunks.get(bytes)
   if (known !== undefined) return known
   const chunk = Buffer.concat([Buffer.from(bytes.length.toString(16)), LINE_END, bytes, LINE_END])

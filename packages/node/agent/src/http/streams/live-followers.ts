@@ -10,15 +10,18 @@ import { type LogPages, type Page, type PageForm, pageKey } from './log-pages.ts
 export interface Follower {
   readonly form: PageForm
   /** @returns false, having sent nothing, if the page cannot be sent at once */
-  send (page: Page): boolean
+  send(page: Page): boolean
   /** Whether a status or a report of progress is due. */
-  hasNotice (isNodeStale: boolean): boolean
+  hasNotice(isNodeStale: boolean): boolean
   /** How long it waits for the next entry before it leaves as idle. */
-  idleMs (): number
+  idleMs(): number
 }
 
 /** The first entry that a follower has not got from the loop, and whether it has left because the log was idle. */
-export interface Departure { readonly next: number, readonly isIdle: boolean }
+export interface Departure {
+  readonly next: number
+  readonly isIdle: boolean
+}
 
 interface Member {
   readonly follower: Follower
@@ -30,7 +33,7 @@ interface Member {
 type Source = Pick<LocalNode, 'onApplied' | 'readableIndex' | 'clusterStatus'>
 
 /** A node is degraded only after a while without a leader, so an ordinary election is not reported. */
-export function isNodeStale (node: Pick<LocalNode, 'clusterStatus'>): boolean {
+export function isNodeStale(node: Pick<LocalNode, 'clusterStatus'>): boolean {
   const { degraded, isLogFull = false } = node.clusterStatus()
   return degraded || isLogFull
 }
@@ -42,7 +45,7 @@ export class LiveFollowers {
   #unsubscribe = (): void => {}
   #isServing = false
 
-  constructor (node: Source, pages: LogPages) {
+  constructor(node: Source, pages: LogPages) {
     this.#node = node
     this.#pages = pages
   }
@@ -52,7 +55,7 @@ export class LiveFollowers {
    *
    * @param next - the index after the last applied entry
    */
-  follow (follower: Follower, next: number, disconnected: AbortSignal): Promise<Departure> {
+  follow(follower: Follower, next: number, disconnected: AbortSignal): Promise<Departure> {
     if (disconnected.aborted) return Promise.resolve({ next, isIdle: false })
     const { promise, resolve } = Promise.withResolvers<Departure>()
     const onAbort = (): void => leave()
@@ -71,7 +74,7 @@ export class LiveFollowers {
     return promise
   }
 
-  async #serve (): Promise<void> {
+  async #serve(): Promise<void> {
     if (this.#isServing) return
     this.#isServing = true
     for (;;) {
@@ -87,8 +90,13 @@ export class LiveFollowers {
   }
 
   /** @param group - members at the same entry, and with the same form */
-  async #sendPage (group: readonly Member[], end: number): Promise<void> {
-    const [{ next, follower: { form } }] = group as [Member]
+  async #sendPage(group: readonly Member[], end: number): Promise<void> {
+    const [
+      {
+        next,
+        follower: { form }
+      }
+    ] = group as [Member]
     // After a failed read, each stream reads for itself, and so ends with its own error.
     const page = await this.#pages.from(next, end, form).catch(() => null)
     const isStale = isNodeStale(this.#node)
@@ -106,7 +114,7 @@ export class LiveFollowers {
   }
 }
 
-function restartIdleTimer (member: Member): void {
+function restartIdleTimer(member: Member): void {
   clearTimeout(member.idleTimer)
   member.idleTimer = setTimeout(member.leave, member.follower.idleMs(), true)
 }

@@ -24,7 +24,10 @@ export interface Page {
 }
 
 /** What a follower has asked for. Without types, it gets every entry. */
-export interface PageForm { readonly hasPositions: boolean, readonly types: readonly string[] | null }
+export interface PageForm {
+  readonly hasPositions: boolean
+  readonly types: readonly string[] | null
+}
 const PLAIN: PageForm = { hasPositions: false, types: null }
 
 /** Followers with the same key get the same page. */
@@ -46,7 +49,9 @@ export class LogPages {
   readonly #cached = new Map<string, Page>()
   #cachedBytes = 0
 
-  constructor (node: Source) { this.#node = node }
+  constructor(node: Source) {
+    this.#node = node
+  }
 
   /**
    * Get the page that begins at an index.
@@ -54,7 +59,7 @@ export class LogPages {
    * @param end - last index that may be read; a page that is being read for another follower may end earlier
    * @throws {HivemindError} HIVE_LOG_COMPACTED below the first kept entry
    */
-  async from (first: number, end: number, form: PageForm = PLAIN): Promise<Page> {
+  async from(first: number, end: number, form: PageForm = PLAIN): Promise<Page> {
     const key = pageKey(first, form)
     const cached = this.#cached.get(key)
     if (cached !== undefined && (cached.isFull || cached.next > end)) return cached
@@ -71,7 +76,7 @@ export class LogPages {
     }
   }
 
-  async #read (first: number, end: number, { hasPositions, types }: PageForm): Promise<Page> {
+  async #read(first: number, end: number, { hasPositions, types }: PageForm): Promise<Page> {
     const { events } = this.#node
     const rows = await this.#node.readLog(index(first), Math.min(CHUNK.rows, end - first + 1), CHUNK)
     const unmarked = rows.find(row => events.markOf(row.index) === 'unknown')
@@ -90,7 +95,7 @@ export class LogPages {
     return { bytes: Buffer.from(text), next, dropped, isFinal: unmarked === undefined, isFull }
   }
 
-  #cache (key: string, page: Page): void {
+  #cache(key: string, page: Page): void {
     this.#drop(key)
     this.#cached.set(key, page)
     this.#cachedBytes += page.bytes.length
@@ -100,7 +105,7 @@ export class LogPages {
     }
   }
 
-  #drop (key: string): void {
+  #drop(key: string): void {
     this.#cachedBytes -= this.#cached.get(key)?.bytes.length ?? 0
     this.#cached.delete(key)
   }

@@ -37,7 +37,7 @@ export class LogStream {
   /** What the reader believes. One with positions is always told, since it may remember an earlier connection. */
   #isStale: boolean | null
 
-  constructor (source: Source, form: PageForm, start: StreamStart) {
+  constructor(source: Source, form: PageForm, start: StreamStart) {
     this.#source = source
     this.#form = form
     this.#start = start
@@ -45,8 +45,9 @@ export class LogStream {
   }
 
   /** If the connection is closed, the client resumes after the last whole event that it has got. */
-  async * pieces (
-    disconnected: AbortSignal, { close, write }: Connection = NO_CONNECTION
+  async *pieces(
+    disconnected: AbortSignal,
+    { close, write }: Connection = NO_CONNECTION
   ): AsyncGenerator<string | Uint8Array, void, void> {
     const { node, logPages, liveFollowers, stalledReaders } = this.#source
     const follower = this.#follower(write)
@@ -76,7 +77,7 @@ export class LogStream {
           const departure = await liveFollowers.follow(follower, next, disconnected)
           next = departure.next
           if (departure.isIdle) yield this.#heartbeat()
-        } else if (!await newEntries.wait(follower.idleMs())) {
+        } else if (!(await newEntries.wait(follower.idleMs()))) {
           yield this.#heartbeat()
         }
       }
@@ -87,7 +88,7 @@ export class LogStream {
   }
 
   /** This stream as the shared loop sees it, while it is at the end of the log. */
-  #follower (write: Connection['write']): Follower {
+  #follower(write: Connection['write']): Follower {
     return {
       form: this.#form,
       send: ({ bytes, dropped }) => {
@@ -96,33 +97,39 @@ export class LogStream {
         return true
       },
       hasNotice: isStale => isStale !== this.#isStale || this.#isProgressDue(),
-      idleMs: () => this.#unreported === null ? API_TIMES.heartbeatMs : PROGRESS_MS
+      idleMs: () => (this.#unreported === null ? API_TIMES.heartbeatMs : PROGRESS_MS)
     }
   }
 
   /** A position contains the hash of its entry, so a stream that starts in the future can tell it only later. */
-  async #startPosition (): Promise<string> {
+  async #startPosition(): Promise<string> {
     const index = toIndex(this.#start.next - 1)
     const position = await this.#source.node.events.positionAt(index)
     return eventText('progress', { index, position } satisfies FollowProgress, position)
   }
 
-  #heartbeat (): string { return this.#isStale || this.#hasStatusChanged() ? this.#status() : HEARTBEAT }
+  #heartbeat(): string {
+    return this.#isStale || this.#hasStatusChanged() ? this.#status() : HEARTBEAT
+  }
 
-  #hasStatusChanged (): boolean { return isNodeStale(this.#source.node) !== this.#isStale }
+  #hasStatusChanged(): boolean {
+    return isNodeStale(this.#source.node) !== this.#isStale
+  }
 
-  #changedStatus (): string { return this.#hasStatusChanged() ? this.#status() : '' }
+  #changedStatus(): string {
+    return this.#hasStatusChanged() ? this.#status() : ''
+  }
 
-  #status (): string {
+  #status(): string {
     this.#isStale = isNodeStale(this.#source.node)
     return eventText('status', { stale: this.#isStale, ageMs: metaOf(this.#source).ageMs } satisfies FollowStatus)
   }
 
-  #isProgressDue (): boolean {
+  #isProgressDue(): boolean {
     return this.#unreported !== null && performance.now() >= this.#reportedAtMs + PROGRESS_MS
   }
 
-  #dueProgress (): string {
+  #dueProgress(): string {
     const progress = this.#unreported
     if (progress === null || !this.#isProgressDue()) return ''
     this.#unreported = null

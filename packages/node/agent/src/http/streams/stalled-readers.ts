@@ -9,7 +9,11 @@ const STALLED_MS = 500
 /** Large answers are written in slices, so that the progress of a slow client shows. */
 export const SLICE_BYTES = 64 * 1024
 
-interface Reader { readonly bytes: Uint8Array, readonly close: () => void, movedAtMs: number }
+interface Reader {
+  readonly bytes: Uint8Array
+  readonly close: () => void
+  movedAtMs: number
+}
 
 export class StalledReaders {
   /** The one that has stalled longest comes first. */
@@ -20,7 +24,7 @@ export class StalledReaders {
   #timer: NodeJS.Timeout | null = null
 
   /** Count an answer that is written as a whole. @returns a function to call when it has left */
-  hold (bytes: Uint8Array, close: () => void): () => void {
+  hold(bytes: Uint8Array, close: () => void): () => void {
     const reader = this.#add(bytes, close)
     return () => this.#remove(reader)
   }
@@ -30,7 +34,7 @@ export class StalledReaders {
    *
    * @param close - closes the connection
    */
-  * slices (bytes: Uint8Array, close: () => void): Generator<Uint8Array, void, void> {
+  *slices(bytes: Uint8Array, close: () => void): Generator<Uint8Array, void, void> {
     const reader = this.#add(bytes, close)
     try {
       for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
@@ -42,7 +46,7 @@ export class StalledReaders {
     }
   }
 
-  #add (bytes: Uint8Array, close: () => void): Reader {
+  #add(bytes: Uint8Array, close: () => void): Reader {
     const reader = { bytes, close, movedAtMs: performance.now() }
     const sharing = this.#readersOf.get(bytes) ?? 0
     this.#readers.add(reader)
@@ -52,12 +56,12 @@ export class StalledReaders {
     return reader
   }
 
-  #noteProgress (reader: Reader): void {
+  #noteProgress(reader: Reader): void {
     reader.movedAtMs = performance.now()
     if (this.#readers.delete(reader)) this.#readers.add(reader)
   }
 
-  #remove (reader: Reader): void {
+  #remove(reader: Reader): void {
     if (!this.#readers.delete(reader)) return
     const { bytes } = reader
     const sharing = (this.#readersOf.get(bytes) ?? 1) - 1
@@ -67,7 +71,7 @@ export class StalledReaders {
   }
 
   /** The last reader stays, because a single answer may be larger than the limit. */
-  #enforceLimit (): void {
+  #enforceLimit(): void {
     if (this.#heldBytes <= HELD_BYTES_MAX) return
     for (const reader of this.#readers) {
       if (this.#heldBytes <= HELD_BYTES_MAX || this.#readers.size === 1) return
@@ -78,7 +82,7 @@ export class StalledReaders {
     }
   }
 
-  #enforceLimitIn (ms: number): void {
+  #enforceLimitIn(ms: number): void {
     this.#timer ??= setTimeout(() => {
       this.#timer = null
       this.#enforceLimit()

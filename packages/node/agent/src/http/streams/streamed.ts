@@ -19,7 +19,7 @@ export class Streamed {
   readonly media: string
   readonly pieces: Pieces
 
-  constructor (media: string, pieces: Pieces) {
+  constructor(media: string, pieces: Pieces) {
     this.media = media
     this.pieces = pieces
   }
@@ -43,7 +43,7 @@ export class AutoResetEvent {
   }
 
   /** Wait until it is set, at most `ms`. Only one task may wait at a time. @returns whether it was set */
-  async wait (ms: number): Promise<boolean> {
+  async wait(ms: number): Promise<boolean> {
     if (!this.#isSet) {
       await new Promise<void>(resolve => {
         const timer = setTimeout(resolve, ms)

@@ -10,7 +10,7 @@ const TUNNEL_NOTICE_MS = { base: 30_000, perNode: 2_500 } as const
  * How long a fault may do harm before its `since`. That is known only for what a node measures at a fixed pace. Others
  * wait for a threshold, or get a new `since` when the holder of their role moves.
  */
-function noticeMsOf ({ type }: Fault, graph: DependencyGraph): number {
+function noticeMsOf({ type }: Fault, graph: DependencyGraph): number {
   if (type === 'guest-impaired') return GUEST_NOTICE_MS
   const isOfTunnel = type === 'tunnel-fails' || type === 'network-split'
   return isOfTunnel ? TUNNEL_NOTICE_MS.base + TUNNEL_NOTICE_MS.perNode * graph.nodeCount : Infinity
@@ -25,8 +25,11 @@ export const beganAfter = (cause: Fault, { since = Infinity }: Fault, graph: Dep
  *
  * @param routes - the problems of routes, whose nodes are the balancers at which requests fail
  */
-export function isOfUnusedTunnel (
-  { object, dependsOn = [] }: Fault, networks: readonly string[], routes: readonly Fault[], graph: DependencyGraph
+export function isOfUnusedTunnel(
+  { object, dependsOn = [] }: Fault,
+  networks: readonly string[],
+  routes: readonly Fault[],
+  graph: DependencyGraph
 ): boolean {
   const tunnel = [object, ...dependsOn].find(isTunnel)
   const areKnown = routes.every(({ nodes = [], nodeCount = 0 }) => nodeCount > 0 && nodeCount === nodes.length)

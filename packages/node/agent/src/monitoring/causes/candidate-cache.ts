@@ -9,13 +9,17 @@ import type { Candidates } from './links.ts'
 
 type Source = Pick<Kernel, 'control' | 'topics'>
 
-interface Found { readonly inputs: string, readonly graph: DependencyGraph, readonly candidates: Candidates }
+interface Found {
+  readonly inputs: string
+  readonly graph: DependencyGraph
+  readonly candidates: Candidates
+}
 
 export class CandidateCache {
-  #defined: JournalPosition & { readonly owners: string, readonly definitions: Definitions } | null = null
+  #defined: (JournalPosition & { readonly owners: string; readonly definitions: Definitions }) | null = null
   #found: Found | null = null
 
-  find (source: Source, problems: readonly ClusterProblem[]): Found {
+  find(source: Source, problems: readonly ClusterProblem[]): Found {
     const definitions = this.#definitions(source)
     const inputs = inputsOf(source, problems)
     if (this.#found?.inputs !== inputs) {
@@ -26,7 +30,7 @@ export class CandidateCache {
     return this.#found
   }
 
-  #definitions ({ control }: Source): Definitions {
+  #definitions({ control }: Source): Definitions {
     const { changedResources: journal, kinds } = control
     const owners = [...kinds].map(([kind, { role }]) => `${kind} ${role}`).join()
     const known = this.#defined
@@ -38,10 +42,11 @@ export class CandidateCache {
 }
 
 /** All that the ranking reads besides resources. The texts of problems are left out, since some have measurements. */
-const inputsOf = ({ control, topics }: Source, problems: readonly ClusterProblem[]): string => JSON.stringify([
-  problems.map(({ cause, remedy, steps, ...rest }) => rest),
-  [...control.roles.values()].map(role => [role.changedIndex, holdersOf(control, role)]),
-  [...control.members.values()].map(({ name, tags }) => [name, tags]),
-  [...control.secrets.values()].map(({ changedIndex }) => changedIndex),
-  topics.get(SERVICES)?.sums.join()
-])
+const inputsOf = ({ control, topics }: Source, problems: readonly ClusterProblem[]): string =>
+  JSON.stringify([
+    problems.map(({ cause, remedy, steps, ...rest }) => rest),
+    [...control.roles.values()].map(role => [role.changedIndex, holdersOf(control, role)]),
+    [...control.members.values()].map(({ name, tags }) => [name, tags]),
+    [...control.secrets.values()].map(({ changedIndex }) => changedIndex),
+    topics.get(SERVICES)?.sums.join()
+  ])

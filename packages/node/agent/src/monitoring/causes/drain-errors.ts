@@ -17,7 +17,7 @@ const HANDOVER_MS = 10_000
  * All that the object of a problem needs. An application that runs and answers with errors may also lack a database
  * that its file does not mention, whereas a crash is put down only to a stated dependency.
  */
-function needsOf ({ object, type }: ClusterProblem, graph: Graph): ReadonlySet<string> {
+function needsOf({ object, type }: ClusterProblem, graph: Graph): ReadonlySet<string> {
   const needed = new Set([object])
   for (const one of needed) {
     for (const next of graph.dependencies(one, false))
@@ -28,8 +28,10 @@ function needsOf ({ object, type }: ClusterProblem, graph: Graph): ReadonlySet<s
   return needed
 }
 
-function pauseBehind (
-  problem: ClusterProblem, pauses: readonly ClusterProblem[], graph: Graph
+function pauseBehind(
+  problem: ClusterProblem,
+  pauses: readonly ClusterProblem[],
+  graph: Graph
 ): ClusterProblem | undefined {
   const earlier = pauses.filter(({ since }) => since <= problem.since + HANDOVER_MS)
   if (earlier.length === 0 || !mayFollowPause(problem)) return undefined
@@ -37,7 +39,7 @@ function pauseBehind (
   return earlier.find(({ object }) => needed.has(object))
 }
 
-function withPause (problem: ClusterProblem, pause: ClusterProblem): ClusterProblem {
+function withPause(problem: ClusterProblem, pause: ClusterProblem): ClusterProblem {
   const stepsOf = ({ steps, remedy }: ClusterProblem) => steps ?? [step(remedy)]
   const steps = [...stepsOf(pause), step('If it lasts:'), ...stepsOf(problem)]
   return { ...problem, cause: `${pause.cause}, and since then: ${problem.cause}`, remedy: remedyText(steps), steps }
@@ -51,14 +53,18 @@ export class DrainErrors {
    * @param graph - needed only while there are pauses
    * @returns the same problems. One that stands below another cause is left as it is
    */
-  explain (
-    problems: readonly ClusterProblem[], pauses: readonly ClusterProblem[], graph: Graph | undefined
+  explain(
+    problems: readonly ClusterProblem[],
+    pauses: readonly ClusterProblem[],
+    graph: Graph | undefined
   ): readonly ClusterProblem[] {
     const idOf = (problem: ClusterProblem): string => `${keyOf(problem)} ${problem.since}`
-    this.#known = new Map(problems.flatMap(problem => {
-      const pause = this.#known.get(idOf(problem)) ?? (graph && pauseBehind(problem, pauses, graph))
-      return pause === undefined ? [] : [[idOf(problem), pause] as const]
-    }))
+    this.#known = new Map(
+      problems.flatMap(problem => {
+        const pause = this.#known.get(idOf(problem)) ?? (graph && pauseBehind(problem, pauses, graph))
+        return pause === undefined ? [] : [[idOf(problem), pause] as const]
+      })
+    )
     return problems.map(problem => {
       const pause = this.#known.get(idOf(problem))
       return pause === undefined || problem.causedBy !== undefined ? problem : withPause(problem, pause)

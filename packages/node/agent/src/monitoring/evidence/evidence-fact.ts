@@ -21,7 +21,7 @@ export const encodeEvidence = ({ waitsFor, behind }: MissingEvidence): Uint8Arra
     : new TextEncoder().encode(JSON.stringify({ waitsFor: waitsFor.slice(0, TEXT_MAX), behind }))
 
 /** Another node has written the fact, so what has another form is left out, and noted. */
-export function decodeEvidence (facts: StoredContents['contents']['facts']): MissingEvidence {
+export function decodeEvidence(facts: StoredContents['contents']['facts']): MissingEvidence {
   const fact = facts.find(({ key }) => key === EVIDENCE_FACT)?.value ?? null
   if (fact === null) return NOTHING
   try {
@@ -30,7 +30,9 @@ export function decodeEvidence (facts: StoredContents['contents']['facts']): Mis
     return {
       waitsFor: waitsFor.slice(0, TEXT_MAX).replace(/\p{C}/gu, ' '),
       behind: Object.fromEntries(valid),
-      ...valid.length < Object.keys(behind).length && { isUnreadable: true }
+      ...(valid.length < Object.keys(behind).length && { isUnreadable: true })
     }
-  } catch { return { ...NOTHING, isUnreadable: true } }
+  } catch {
+    return { ...NOTHING, isUnreadable: true }
+  }
 }

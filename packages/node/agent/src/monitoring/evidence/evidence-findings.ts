@@ -20,7 +20,7 @@ const SILENT_MS = 60_000
 export const rolesHeldBy = (control: Control, node: NodeId): readonly string[] =>
   [...control.roles.keys()].filter(role => fenceOf(control, role, node) !== null)
 
-export function evidenceFindings (control: Control, evidenceOf: EvidenceOf): readonly Finding[] {
+export function evidenceFindings(control: Control, evidenceOf: EvidenceOf): readonly Finding[] {
   const ofNodes: Finding[] = []
   const silent: string[] = []
   for (const { id, name } of control.members.values()) {
@@ -44,15 +44,18 @@ const silentNodes = (silent: readonly string[]): readonly Finding[] =>
   silent.length === 0 ? [] : [finding('unconfirmed', 'cluster', { silent }, { afterMs: SILENT_MS })]
 
 /** Every reachable holder of a role has stopped short of the present version of some resources, such as routes. */
-function unapplied (control: Control, { name, monitoring }: ShippedRole, evidenceOf: EvidenceOf): readonly Finding[] {
+function unapplied(control: Control, { name, monitoring }: ShippedRole, evidenceOf: EvidenceOf): readonly Finding[] {
   const role = control.roles.get(name)
-  const served = monitoring?.serves
-    ?.find(({ kind, upkeep }) => upkeep === undefined && role?.watches.resources.includes(kind))
+  const served = monitoring?.serves?.find(
+    ({ kind, upkeep }) => upkeep === undefined && role?.watches.resources.includes(kind)
+  )
   if (role === undefined || served === undefined) return []
   const indexes = holdersOf(control, role).map(id => evidenceOf(id)?.behind[name] ?? Infinity)
   const newest = Math.max(...indexes)
   if (!Number.isFinite(newest)) return []
-  const names = wantedResources(control, served).filter(one => one.changedIndex > newest).map(one => one.name)
+  const names = wantedResources(control, served)
+    .filter(one => one.changedIndex > newest)
+    .map(one => one.name)
   if (names.length === 0) return []
   const object = `role/${name}` as const
   return [finding('unconfirmed', object, { role: name, noun: served.noun, names }, { dependsOn: [object] })]

@@ -17,7 +17,10 @@ import { isRoleOutage } from '../merge.ts'
 import { EVIDENCE_FACT, encodeEvidence, type MissingEvidence } from './evidence-fact.ts'
 import { rolesHeldBy } from './evidence-findings.ts'
 
-export interface RoleStatus { readonly state: string, readonly reconciledIndex: number }
+export interface RoleStatus {
+  readonly state: string
+  readonly reconciledIndex: number
+}
 
 interface OwnEvidenceOptions extends Pick<AgentContext, 'kernel' | 'runtime'> {
   readonly roleStatus: (role: string) => RoleStatus | null
@@ -37,17 +40,19 @@ export class OwnEvidence {
   #published = JSON.stringify(this.#missing)
   #isStopped = false
 
-  constructor (options: OwnEvidenceOptions) {
+  constructor(options: OwnEvidenceOptions) {
     this.#options = options
     if (owesEvidence(options.kernel)) this.#missing = { waitsFor: NO_LOG, behind: {} }
   }
 
-  get missing (): MissingEvidence { return this.#missing }
+  get missing(): MissingEvidence {
+    return this.#missing
+  }
 
   /**
    * Call this before any other fact is published, because facts without this one say that all is well. Never rejects.
    */
-  async confirmStart (): Promise<void> {
+  async confirmStart(): Promise<void> {
     const startMs = performance.now()
     this.#update({})
     while (this.#missing.waitsFor !== '') {
@@ -57,10 +62,12 @@ export class OwnEvidence {
     }
   }
 
-  stop (): void { this.#isStopped = true }
+  stop(): void {
+    this.#isStopped = true
+  }
 
   /** Tell the voters how far the roles have come that do not work. @param problems - those of this node */
-  noteFailures (problems: readonly NodeProblem[]): void {
+  noteFailures(problems: readonly NodeProblem[]): void {
     const behind = problems.filter(isRoleOutage).flatMap(({ object }) => {
       const role = object.slice('role/'.length)
       const status = this.#options.roleStatus(role)
@@ -70,7 +77,7 @@ export class OwnEvidence {
   }
 
   /** @returns the first thing that neither works nor is a listed problem; empty if there is none */
-  async #obstacle (elapsedMs: number): Promise<string> {
+  async #obstacle(elapsedMs: number): Promise<string> {
     const { kernel, roleStatus, findings, listed } = this.#options
     if (!isCaughtUp(kernel)) return NO_LOG
     const problems = listed().filter(({ severity }) => severity !== 'info')
@@ -84,12 +91,13 @@ export class OwnEvidence {
     if (starting !== undefined) return `${starting} is starting`
     const keys = new Set(problems.map(keyOf))
     // The verdict warns of an unreachable node without a delay, and a drain may excuse it.
-    const found = (await findings())
-      .find(one => one.severity !== 'info' && one.type !== 'unreachable' && !keys.has(keyOf(one)))
+    const found = (await findings()).find(
+      one => one.severity !== 'info' && one.type !== 'unreachable' && !keys.has(keyOf(one))
+    )
     return found === undefined ? '' : `${found.object}: ${found.cause}`
   }
 
-  #update (change: Partial<MissingEvidence>): void {
+  #update(change: Partial<MissingEvidence>): void {
     this.#missing = { ...this.#missing, ...change }
     const text = JSON.stringify(this.#missing)
     if (text === this.#published || this.#isStopped) return
@@ -102,7 +110,7 @@ export class OwnEvidence {
 }
 
 /** Nobody relies on a new node yet, unless it takes the place of another, whose problems end with its removal. */
-function owesEvidence ({ control, joining, phase, self }: Kernel): boolean {
+function owesEvidence({ control, joining, phase, self }: Kernel): boolean {
   if (phase === 'joining') return joining?.plan.replaces === true
   const hasDuties = control.voters.includes(self) ? control.roles.size > 0 : rolesHeldBy(control, self).length > 0
   return phase === 'member' && hasDuties
@@ -112,12 +120,16 @@ function owesEvidence ({ control, joining, phase, self }: Kernel): boolean {
  * The resources on this node that a shipped role still starts in the background, such as guests. A role observes only
  * a limited number, so a missing observation counts only until the role has made its first.
  */
-function startingResources ({ control, feed, self }: Kernel, name: string): readonly string[] {
+function startingResources({ control, feed, self }: Kernel, name: string): readonly string[] {
   const role = control.roles.get(name)
   const serves = (role && shippedRoleOf(name, role.source))?.monitoring?.serves ?? []
-  const states = new Map(readObservations(factsOf(feed, self)?.facts ?? new Map())
-    .filter(one => one.role === name && one.resource !== self).map(one => [one.resource, Object(one.value).state]))
-  return serves.filter(({ kind, upkeep }) => upkeep === undefined && role?.observes?.includes(kind))
+  const states = new Map(
+    readObservations(factsOf(feed, self)?.facts ?? new Map())
+      .filter(one => one.role === name && one.resource !== self)
+      .map(one => [one.resource, Object(one.value).state])
+  )
+  return serves
+    .filter(({ kind, upkeep }) => upkeep === undefined && role?.observes?.includes(kind))
     .flatMap(served => wantedResources(control, served))
     .filter(({ id, parent }) => parent === self && (states.size === 0 || states.get(id) === 'starting'))
     .map(one => `${one.kind}/${one.name}`)

@@ -14,19 +14,19 @@ const NEEDED = ['agent.json', 'identity.key', 'wal']
 
 export class DataDirectoryCheck {
   readonly #path: string
-  readonly #original: { readonly dev: number, readonly ino: number }
+  readonly #original: { readonly dev: number; readonly ino: number }
 
-  constructor (path: string) {
+  constructor(path: string) {
     this.#path = path
     this.#original = statSync(path)
   }
 
-  async findings (node: string): Promise<readonly Finding[]> {
+  async findings(node: string): Promise<readonly Finding[]> {
     const fault = await this.#fault()
     return fault === null ? [] : [finding('data-directory-fails', `node/${node}`, { node, fault })]
   }
 
-  async #fault (): Promise<string | null> {
+  async #fault(): Promise<string | null> {
     try {
       const { dev, ino } = await stat(this.#path)
       if (dev !== this.#original.dev || ino !== this.#original.ino) return `${this.#path} was replaced or unmounted`

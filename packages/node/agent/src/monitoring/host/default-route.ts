@@ -19,7 +19,7 @@ export class DefaultRouteCheck {
   #isPresent = false
 
   /** @param table - the beginning of /proc/net/route; null if the system has none */
-  findings (node: string, table = readTable()): readonly Finding[] {
+  findings(node: string, table = readTable()): readonly Finding[] {
     if (table !== null) {
       const device = defaultRoutes(table, '').find(name => name !== NO_DEVICE)
       this.#isPresent = device !== undefined
@@ -30,11 +30,15 @@ export class DefaultRouteCheck {
   }
 }
 
-function readTable (): string | null {
+function readTable(): string | null {
   try {
     const bytes = Buffer.allocUnsafe(TABLE_BYTES_MAX)
     const file = openSync('/proc/net/route', 'r')
-    try { return bytes.toString('latin1', 0, readSync(file, bytes)) } finally { closeSync(file) }
+    try {
+      return bytes.toString('latin1', 0, readSync(file, bytes))
+    } finally {
+      closeSync(file)
+    }
   } catch (error) {
     if (isWithheld(error)) return null
     throw error

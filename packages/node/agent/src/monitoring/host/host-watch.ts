@@ -33,35 +33,39 @@ export class HostWatch {
   #low: readonly Supply[] = []
   #dueMs = 0
 
-  constructor (options: HostWatchOptions) {
+  constructor(options: HostWatchOptions) {
     const { kernel, runtime, dataDirectory, https, history, boundAddresses, restoreSockets, log } = options
     const directory = new DataDirectoryCheck(dataDirectory)
     const route = new DefaultRouteCheck()
     const [clock, tokens, programs] = [new ClockCheck(options), new TokenCheck(), new ProgramCheck(dataDirectory)]
-    this.#readings = new Readings({
-      'the data directory': async () => await directory.findings(kernel.name),
-      'the sockets': async () => {
-        // A directory that was replaced or emptied may be meant for another agent.
-        if ((await directory.findings(kernel.name)).length === 0) await restoreSockets()
-        return []
+    this.#readings = new Readings(
+      {
+        'the data directory': async () => await directory.findings(kernel.name),
+        'the sockets': async () => {
+          // A directory that was replaced or emptied may be meant for another agent.
+          if ((await directory.findings(kernel.name)).length === 0) await restoreSockets()
+          return []
+        },
+        'the addresses': async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(boundAddresses()))),
+        'the default route': () => ifRepeated(route.findings(kernel.name)),
+        'what can run out': async () => {
+          this.#low = lowSupplies(await readSupplies(dataDirectory), this.#low)
+          return ifRepeated(supplyFindings(kernel.name, this.#low))
+        },
+        'the certificate': () => certificateFindings(kernel.name, https()?.certificate ?? '', runtime.wallClock.now()),
+        'the tokens': async () =>
+          kernel.control.voters.includes(kernel.self)
+            ? await tokens.findings(kernel.control, history(), runtime.wallClock.now())
+            : [],
+        'the clock': async () => ifRepeated(await clock.findings()),
+        'outdated programs': async () => await programs.findings(kernel.name, kernel.control)
       },
-      'the addresses': async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(boundAddresses()))),
-      'the default route': () => ifRepeated(route.findings(kernel.name)),
-      'what can run out': async () => {
-        this.#low = lowSupplies(await readSupplies(dataDirectory), this.#low)
-        return ifRepeated(supplyFindings(kernel.name, this.#low))
-      },
-      'the certificate': () => certificateFindings(kernel.name, https()?.certificate ?? '', runtime.wallClock.now()),
-      'the tokens': async () => kernel.control.voters.includes(kernel.self)
-        ? await tokens.findings(kernel.control, history(), runtime.wallClock.now())
-        : [],
-      'the clock': async () => ifRepeated(await clock.findings()),
-      'outdated programs': async () => await programs.findings(kernel.name, kernel.control)
-    }, log)
+      log
+    )
   }
 
   /** The latest readings. This begins the next ones if they are due. */
-  readings (): readonly Reading[] {
+  readings(): readonly Reading[] {
     if (performance.now() >= this.#dueMs) {
       this.#dueMs = performance.now() + READING_MS
       void this.#readings.refresh()

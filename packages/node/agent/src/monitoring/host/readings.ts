@@ -19,9 +19,9 @@ export const isWithheld = (error: unknown): boolean =>
   ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')
 
 /** All that was found, and one finding for all that is unknown. */
-export function findingsOf (node: string, readings: readonly Reading[]): readonly Finding[] {
-  const found = readings.flatMap(one => 'found' in one ? one.found : [])
-  const why = readings.flatMap(one => 'unknown' in one ? [one.unknown] : []).join('; ')
+export function findingsOf(node: string, readings: readonly Reading[]): readonly Finding[] {
+  const found = readings.flatMap(one => ('found' in one ? one.found : []))
+  const why = readings.flatMap(one => ('unknown' in one ? [one.unknown] : [])).join('; ')
   return why === '' ? found : [...found, finding('problems-unknown', `node/${node}`, { node, why })]
 }
 
@@ -33,7 +33,7 @@ export class Readings {
   /** When each check began that is still running. */
   readonly #running = new Map<string, number>()
 
-  constructor (checks: Checks, log: Pick<Logger, 'warn'>) {
+  constructor(checks: Checks, log: Pick<Logger, 'warn'>) {
     this.#checks = checks
     this.#log = log
   }
@@ -42,8 +42,9 @@ export class Readings {
    * Begin the checks, and wait for them for at most `waitMs`. One that still runs is not begun again, because each
    * hanging read occupies one of Node's few threads. Never rejects.
    */
-  async refresh (waitMs = 0): Promise<void> {
-    const begun = Object.entries(this.#checks).filter(([name]) => !this.#running.has(name))
+  async refresh(waitMs = 0): Promise<void> {
+    const begun = Object.entries(this.#checks)
+      .filter(([name]) => !this.#running.has(name))
       .map(([name, check]) => this.#run(name, check))
     const ended = new AbortController()
     await Promise.race([Promise.all(begun), delay(waitMs, null, { signal: ended.signal })])
@@ -51,7 +52,7 @@ export class Readings {
   }
 
   /** A check without a result also keeps its last findings, because nothing shows that they are solved. */
-  latest (nowMs = performance.now()): readonly Reading[] {
+  latest(nowMs = performance.now()): readonly Reading[] {
     return Object.keys(this.#checks).flatMap(name => {
       const hangs = nowMs - (this.#running.get(name) ?? nowMs) >= HANGS_MS
       const fault = hangs ? 'has not ended for a minute' : this.#failures.get(name)
@@ -60,7 +61,7 @@ export class Readings {
     })
   }
 
-  async #run (name: string, check: Checks[string]): Promise<void> {
+  async #run(name: string, check: Checks[string]): Promise<void> {
     this.#running.set(name, performance.now())
     try {
       this.#found.set(name, await check())

@@ -27,13 +27,17 @@ export class SpaceWatch {
   #logBytes = 0
   #isReading = false
 
-  constructor (options: SpaceWatchOptions) { this.#options = options }
+  constructor(options: SpaceWatchOptions) {
+    this.#options = options
+  }
 
   /** Call it after entries were applied. */
-  checkIfGrown (): void { if (this.#options.wal.sizeBytes() !== this.#logBytes) void this.check() }
+  checkIfGrown(): void {
+    if (this.#options.wal.sizeBytes() !== this.#logBytes) void this.check()
+  }
 
   /** Never rejects: the host watch reports a directory that cannot be read. */
-  async check (): Promise<void> {
+  async check(): Promise<void> {
     if (this.#isReading) return
     const { kernel, runtime, wal, dataDirectory } = this.#options
     this.#isReading = true

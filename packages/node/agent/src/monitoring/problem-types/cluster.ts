@@ -31,38 +31,50 @@ export const someNames = (names: readonly string[]): string =>
 export const countText = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 type Unconfirmed =
-  | { readonly node: string, readonly waitsFor: string }
+  | { readonly node: string; readonly waitsFor: string }
   | { readonly silent: readonly string[] }
-  | { readonly role: string, readonly noun: string, readonly names: readonly string[] }
+  | { readonly role: string; readonly noun: string; readonly names: readonly string[] }
 
 export const CLUSTER_TYPES = {
   'more-problems': MORE_PROBLEMS,
 
   'problems-unknown': defineProblem({
-    about: ['node', 'role'], reporter: 'own-node', severity: 'warning', hidesOthers: true,
-    meaning: 'A role does not tell its problems, a check of the node fails or hangs, or a report cannot be read. ' +
+    about: ['node', 'role'],
+    reporter: 'own-node',
+    severity: 'warning',
+    hidesOthers: true,
+    meaning:
+      'A role does not tell its problems, a check of the node fails or hangs, or a report cannot be read. ' +
       'Problems may be [missing from the list](evidence.md#unknown-results).',
     advice: "Correct the role, or read `role logs` or the log of the node's agent.",
-    cause: ({ node, role, why }: UnknownProblems) => role === undefined
-      ? `not all problems of ${node} are known: ${why}`
-      : `role ${role} does not tell its problems: ${why}`,
-    remedy: ({ node, role, isMistake }) => role === undefined
-      ? [step(`Read the log of the agent on ${node}, and run there: `, hivemind`doctor`)]
-      : isMistake
-        ? [step('Correct that in the code of the role, and run: ', hivemind`role update ${role}`)]
-        : [step('See ', hivemind`role logs ${role} --on ${node}`)]
+    cause: ({ node, role, why }: UnknownProblems) =>
+      role === undefined
+        ? `not all problems of ${node} are known: ${why}`
+        : `role ${role} does not tell its problems: ${why}`,
+    remedy: ({ node, role, isMistake }) =>
+      role === undefined
+        ? [step(`Read the log of the agent on ${node}, and run there: `, hivemind`doctor`)]
+        : isMistake
+          ? [step('Correct that in the code of the role, and run: ', hivemind`role update ${role}`)]
+          : [step('See ', hivemind`role logs ${role} --on ${node}`)]
   }),
 
-  'unconfirmed': defineProblem({
-    about: ['node', 'role', 'cluster'], reporter: 'voter', severity: 'warning', hidesOthers: true,
-    meaning: "[Evidence is missing](evidence.md#missing-evidence): not everything works yet after an agent's start, " +
+  unconfirmed: defineProblem({
+    about: ['node', 'role', 'cluster'],
+    reporter: 'voter',
+    severity: 'warning',
+    hidesOthers: true,
+    meaning:
+      "[Evidence is missing](evidence.md#missing-evidence): not everything works yet after an agent's start, " +
       'no holder has the present resources, or nodes have not reported.',
     advice: 'After a start, wait. Otherwise repair the named role or node.',
     cause: (what: Unconfirmed) => {
       if ('node' in what) return `the agent of ${what.node} has started, and not everything works yet: ${what.waitsFor}`
       if ('silent' in what) return `no report has arrived about the roles on ${someNames(what.silent)}`
-      return `no node with role ${what.role} has confirmed the present version of ` +
+      return (
+        `no node with role ${what.role} has confirmed the present version of ` +
         `${countText(what.names.length, what.noun)}: ${someNames(what.names)}`
+      )
     },
     remedy: what => {
       if ('role' in what) return [step('Repair the role on one of its nodes: ', hivemind`role show ${what.role}`)]
@@ -78,21 +90,30 @@ export const CLUSTER_TYPES = {
   }),
 
   'link-broken': defineProblem({
-    about: ['node'], reporter: 'voter', severity: 'warning', afterMs: 4_500,
+    about: ['node'],
+    reporter: 'voter',
+    severity: 'warning',
+    afterMs: 4_500,
     meaning: 'A voter and another node both run, but [have no connection](../internals/membership.md#broken-links).',
     advice: 'Repair the network between them. If a voter is behind NAT, give its vote to another node.',
-    cause: ({ voter, others }: BrokenLinks) => `voter ${voter} has no connection to ${someNames(others)}: ` +
+    cause: ({ voter, others }: BrokenLinks) =>
+      `voter ${voter} has no connection to ${someNames(others)}: ` +
       'while one end of a broken link leads, the other cannot write',
     remedy: ({ voter, addresses, others }) => [
-      step(`Let ${someNames(others)} reach ${voter} at ${addresses[0] ?? 'its address'}: check the firewalls and ` +
-        'routes in both directions.'),
+      step(
+        `Let ${someNames(others)} reach ${voter} at ${addresses[0] ?? 'its address'}: check the firewalls and ` +
+          'routes in both directions.'
+      ),
       step(`If ${voter} is behind NAT, move its vote: `, hivemind`cp replace ${voter} NEW`)
     ]
   }),
 
   'service-down': defineProblem({
-    about: ['service'], reporter: 'voter', severity: 'critical',
-    meaning: 'Every instance of a [registered service](../how-to/dns.md#when-a-service-is-down) fails its check, ' +
+    about: ['service'],
+    reporter: 'voter',
+    severity: 'critical',
+    meaning:
+      'Every instance of a [registered service](../how-to/dns.md#when-a-service-is-down) fails its check, ' +
       'or is on an unreachable node.',
     advice: 'Start an instance. If the service is no longer needed, deregister it, or drain or remove its dead node.',
     cause: ({ service, unreachable, failing }: LostService) => {
@@ -101,17 +122,22 @@ export const CLUSTER_TYPES = {
       const silence = `${someNames(unreachable)} cannot be reached, though the service may still run there`
       return `no instance of service ${service} is known to work: ${[...failures, silence].join(', and ')}`
     },
-    remedy: ({ unreachable: [node] }) => node === undefined
-      ? [step('Start an instance. To see why their checks fail: ', hivemind`service list --on all`)]
-      : [
-          step(`Start ${node} again, or register the service on another node.`),
-          step('If the service is no longer needed there: ', hivemind`node drain ${node}`)
-        ]
+    remedy: ({ unreachable: [node] }) =>
+      node === undefined
+        ? [step('Start an instance. To see why their checks fail: ', hivemind`service list --on all`)]
+        : [
+            step(`Start ${node} again, or register the service on another node.`),
+            step('If the service is no longer needed there: ', hivemind`node drain ${node}`)
+          ]
   }),
 
   'events-refused': defineProblem({
-    about: ['cluster'], reporter: 'voter', severity: 'critical', afterMs: 0,
-    meaning: 'No majority of the voters has enough disk space, so the log [keeps the rest for admins]' +
+    about: ['cluster'],
+    reporter: 'voter',
+    severity: 'critical',
+    afterMs: 0,
+    meaning:
+      'No majority of the voters has enough disk space, so the log [keeps the rest for admins]' +
       '(../how-to/disk-space.md#the-voters-are-nearly-full).',
     advice: 'Free some space on the named voters, or enlarge their disks.',
     cause: ({ voters }: { voters: readonly string[] }) =>
@@ -123,20 +149,28 @@ export const CLUSTER_TYPES = {
   }),
 
   'cluster-size': defineProblem({
-    about: ['cluster'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    about: ['cluster'],
+    reporter: 'voter',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'The cluster has more members than hivemind is tested with.',
     advice: 'Remove members that are gone, or split the cluster.',
     cause: ({ size }: { size: number }) =>
       `the cluster has ${size} members, and is tested with up to ${LIMITS.membersSupported}`,
     remedy: () => [
       step('Remove members that are gone for good (', hivemind`node remove NODE`, '), or split the cluster.'),
-      step(`It works until a voter has ${LIMITS.connectionsMax} connections, up to ${LIMITS.connectionsPerMember} ` +
-        'for each member: watch the memory and the processor time of the voters')
+      step(
+        `It works until a voter has ${LIMITS.connectionsMax} connections, up to ${LIMITS.connectionsPerMember} ` +
+          'for each member: watch the memory and the processor time of the voters'
+      )
     ]
   }),
 
   'many-join-tokens': defineProblem({
-    about: ['cluster'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    about: ['cluster'],
+    reporter: 'voter',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'The cluster is near its limit of join tokens, at which pools can add no machines.',
     advice: 'Remove the spent ones with `epoch bump`.',
     cause: ({ size }: { size: number }) =>
@@ -145,10 +179,13 @@ export const CLUSTER_TYPES = {
   }),
 
   'rotation-unfinished': defineProblem({
-    about: ['secrets'], reporter: 'voter', severity: 'warning', adminOnly: true,
+    about: ['secrets'],
+    reporter: 'voter',
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'Some secrets still need an older key.',
     advice: 'Run `secret rotate`.',
-    cause: ({ old, size }: { old: number, size: number }) =>
+    cause: ({ old, size }: { old: number; size: number }) =>
       `a rotation is unfinished: ${old} of ${size} secrets need an older key, and so does a backup`,
     remedy: () => [
       step('Run ', hivemind`secret rotate`, '.'),
@@ -158,12 +195,17 @@ export const CLUSTER_TYPES = {
   }),
 
   'recovery-key-unseen': defineProblem({
-    about: ['secrets'], reporter: 'voter', severity: 'warning', adminOnly: true, afterMs: 0,
+    about: ['secrets'],
+    reporter: 'voter',
+    severity: 'warning',
+    adminOnly: true,
+    afterMs: 0,
     meaning: 'The secrets have a key that you may never have seen.',
     advice: 'Run `secret rotate`, and keep the key.',
     cause: () =>
       'the key of the secrets is not the one that hivemind init showed, so you may have no recovery key for a backup',
-    remedy: () =>
-      [step('Run ', hivemind`secret rotate`, ', keep the recovery key that it shows, and save a new backup')]
+    remedy: () => [
+      step('Run ', hivemind`secret rotate`, ', keep the recovery key that it shows, and save a new backup')
+    ]
   })
 }

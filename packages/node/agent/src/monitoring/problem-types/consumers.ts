@@ -27,7 +27,7 @@ const seekStep = (text: string, { role, consumer, node }: ConsumerFault, target:
 const eventSteps = ({ entry }: ConsumerFault): readonly Step[] =>
   entry === null ? [] : [step('Look at the event (', hivemind`log show ${entry}`, ').')]
 
-function failureSteps (fault: ConsumerFault & { readonly hangs: boolean }): readonly Step[] {
+function failureSteps(fault: ConsumerFault & { readonly hangs: boolean }): readonly Step[] {
   const { role, node, hangs, canSkip } = fault
   const logs = hivemind`role logs ${role} --on ${node}`
   const repair = hangs
@@ -36,36 +36,41 @@ function failureSteps (fault: ConsumerFault & { readonly hangs: boolean }): read
   return canSkip ? [...repair, seekStep('Only if this event must never be applied, skip it: ', fault, 'next')] : repair
 }
 
-function stopSteps (stop: Stop): readonly Step[] {
+function stopSteps(stop: Stop): readonly Step[] {
   switch (stop.reason) {
-    case 'invalid': return [
-      ...eventSteps(stop),
-      ...stop.why.includes('its author was not checked')
-        ? [
-            step('Make sure that a role declares its type (', hivemind`event-type list`, ').'),
-            seekStep('Skip the event, and append it again if it is genuine: ', stop, 'next')
-          ]
-        : [
-            step('If it is right, correct the schema (', hivemind`role update ${stop.role} SOURCE`, ').'),
-            seekStep('Otherwise skip it: ', stop, 'next')
-          ]
-    ]
-    case 'compacted': return [
-      step('The missing events cannot be delivered, so bring its data up to date in another way.'),
-      seekStep('Then continue after the gap: ', stop, 'oldest')
-    ]
-    case 'lost': return [
-      step('Its store has work for events that this log does not have. Check that it is the right store.'),
-      stop.canSkip
-        ? seekStep('To keep that work, and continue with the events since the restore: ', stop, 'next')
-        : seekStep('To keep that work, and add all events of this log: ', stop, 'oldest')
-    ]
+    case 'invalid':
+      return [
+        ...eventSteps(stop),
+        ...(stop.why.includes('its author was not checked')
+          ? [
+              step('Make sure that a role declares its type (', hivemind`event-type list`, ').'),
+              seekStep('Skip the event, and append it again if it is genuine: ', stop, 'next')
+            ]
+          : [
+              step('If it is right, correct the schema (', hivemind`role update ${stop.role} SOURCE`, ').'),
+              seekStep('Otherwise skip it: ', stop, 'next')
+            ])
+      ]
+    case 'compacted':
+      return [
+        step('The missing events cannot be delivered, so bring its data up to date in another way.'),
+        seekStep('Then continue after the gap: ', stop, 'oldest')
+      ]
+    case 'lost':
+      return [
+        step('Its store has work for events that this log does not have. Check that it is the right store.'),
+        stop.canSkip
+          ? seekStep('To keep that work, and continue with the events since the restore: ', stop, 'next')
+          : seekStep('To keep that work, and add all events of this log: ', stop, 'oldest')
+      ]
   }
 }
 
 export const CONSUMER_TYPES = {
   'consumer-failing': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'warning',
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'warning',
     meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) fails or hangs, and later events wait.',
     advice: 'Repair the cause, or skip the event with `role seek`.',
     cause: (fault: ConsumerFault & { readonly hangs: boolean }) => faultText(fault, fault.hangs ? 'hangs' : 'fails'),
@@ -73,8 +78,12 @@ export const CONSUMER_TYPES = {
   }),
 
   'consumer-stopped': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'critical', afterMs: 0,
-    meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot go on, because a payload fails its ' +
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'critical',
+    afterMs: 0,
+    meaning:
+      'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot go on, because a payload fails its ' +
       'schema, an event is older than the restriction of its type, its next events were compacted, or its position is from a lost history.',
     advice: 'Correct the schema, or move the consumer with `role seek`.',
     cause: (stop: Stop) => faultText(stop, 'has stopped'),
@@ -82,10 +91,14 @@ export const CONSUMER_TYPES = {
   }),
 
   'consumer-unconfirmed': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'critical', afterMs: 0,
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'critical',
+    afterMs: 0,
     meaning: 'A consumer with a store of its own [waits after a restore](../how-to/events.md#after-a-restore).',
     advice: 'Unless the cluster is a drill, run `role seek --to stored`.',
-    cause: (fault: ConsumerFault) => `${subject(fault)} waits for an admin, because the cluster was restored or recovered`,
+    cause: (fault: ConsumerFault) =>
+      `${subject(fault)} waits for an admin, because the cluster was restored or recovered`,
     remedy: ({ role, consumer }) => [
       step('If the original cluster still uses the same store, as in a drill, let it wait.'),
       step('Otherwise let it take over the store: ', hivemind`role seek ${role} ${consumer} --to stored`)
@@ -93,23 +106,34 @@ export const CONSUMER_TYPES = {
   }),
 
   'consumer-behind': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
-    meaning: 'A consumer has not reached the entries that its node had a minute ago, or lags by three quarters of ' +
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 0,
+    meaning:
+      'A consumer has not reached the entries that its node had a minute ago, or lags by three quarters of ' +
       'the entries that its node keeps.',
     advice: 'Watch its lag in `role show`. If that grows, make `apply` or its store faster.',
-    cause: (fault: ConsumerFault & { readonly retained: number | null }) => fault.retained === null
-      ? `${subject(fault)} is more than a minute behind the log`
-      : `${subject(fault)} is so far behind that it may miss events: its node keeps only ${fault.retained} entries`,
+    cause: (fault: ConsumerFault & { readonly retained: number | null }) =>
+      fault.retained === null
+        ? `${subject(fault)} is more than a minute behind the log`
+        : `${subject(fault)} is so far behind that it may miss events: its node keeps only ${fault.retained} entries`,
     remedy: ({ role, node, retained }) => [
       step('See whether its lag shrinks (', hivemind`role show ${role}`, ').'),
       step('If not, repair it or make it faster, before the log drops the events that it needs.'),
-      ...retained === null ? [] : [step(`To gain time, raise retainEntries in agent.json on ${node}, and restart that agent.`)]
+      ...(retained === null
+        ? []
+        : [step(`To gain time, raise retainEntries in agent.json on ${node}, and restart that agent.`)])
     ]
   }),
 
   'consumer-rewound': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
-    meaning: 'The store of a consumer has lost work, for example in a database failover, so the consumer applies ' +
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 0,
+    meaning:
+      'The store of a consumer has lost work, for example in a database failover, so the consumer applies ' +
       'those events again. The warning ends after 15 minutes.',
     advice: 'Find out why the database went back, and whether it has lost other data.',
     cause: (fault: ConsumerFault) =>
@@ -122,8 +146,12 @@ export const CONSUMER_TYPES = {
   }),
 
   'checkpoint-failing': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
-    meaning: 'The checkpoint of a consumer could not be written for a minute. After a crash, a consumer without ' +
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 0,
+    meaning:
+      'The checkpoint of a consumer could not be written for a minute. After a crash, a consumer without ' +
       '`resume` would get all events since its last checkpoint again.',
     advice: 'Restore the quorum, or repair the disk of the node.',
     cause: (fault: ConsumerFault) => faultText(fault, 'cannot write its checkpoint'),

@@ -5,30 +5,45 @@ import { timeText } from '../../os/time.ts'
 
 const NAMES_SHOWN = 4
 
-export interface ClockOffset { readonly voter: string, readonly aheadMs: number }
+export interface ClockOffset {
+  readonly voter: string
+  readonly aheadMs: number
+}
 
 const offsetText = ({ voter, aheadMs }: ClockOffset): string =>
   `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} ${voter}`
 
 /** What has to restart. A `helper` is any other program of a role, and has no command of its own. */
-export interface Owner { readonly kind: 'agent' | 'role' | 'process' | 'guest' | 'helper', readonly name: string }
-export interface Outdated extends Owner { readonly files: readonly string[] }
+export interface Owner {
+  readonly kind: 'agent' | 'role' | 'process' | 'guest' | 'helper'
+  readonly name: string
+}
+export interface Outdated extends Owner {
+  readonly files: readonly string[]
+}
 
-function listOf (texts: readonly string[]): string {
+function listOf(texts: readonly string[]): string {
   const all = [...new Set(texts)]
   return (
     all.slice(0, NAMES_SHOWN).join(', ') + (all.length > NAMES_SHOWN ? `, and ${all.length - NAMES_SHOWN} more` : '')
   )
 }
 
-function restartSteps (node: string, outdated: readonly Owner[]): readonly Step[] {
-  const commands = [...new Map(outdated.map(({ kind, name }) => [`${kind}/${name}`, {
-    agent: ['systemctl', 'restart', 'hivemind.service'],
-    role: hivemind`role restart ${name} --on ${node}`,
-    process: hivemind`process restart ${name}`,
-    guest: hivemind`vm reboot ${name}`,
-    helper: undefined
-  }[kind]])).values()]
+function restartSteps(node: string, outdated: readonly Owner[]): readonly Step[] {
+  const commands = [
+    ...new Map(
+      outdated.map(({ kind, name }) => [
+        `${kind}/${name}`,
+        {
+          agent: ['systemctl', 'restart', 'hivemind.service'],
+          role: hivemind`role restart ${name} --on ${node}`,
+          process: hivemind`process restart ${name}`,
+          guest: hivemind`vm reboot ${name}`,
+          helper: undefined
+        }[kind]
+      ])
+    ).values()
+  ]
   if (commands.includes(undefined) || commands.length > NAMES_SHOWN) {
     return [
       step('When it suits you, drain the node (', hivemind`node drain ${node}`, '),'),
@@ -36,11 +51,12 @@ function restartSteps (node: string, outdated: readonly Owner[]): readonly Step[
     ]
   }
   return commands.map((command, at) =>
-    step(at === 0 ? `When it suits you, run on ${node}: ` : '', command, at < commands.length - 1 ? ';' : ''))
+    step(at === 0 ? `When it suits you, run on ${node}: ` : '', command, at < commands.length - 1 ? ';' : '')
+  )
 }
 
 const CREDENTIALS = {
-  'certificate': 'the certificate of the HTTPS port of',
+  certificate: 'the certificate of the HTTPS port of',
   'join-token': 'the join token',
   'access-token': 'the access token'
 } as const
@@ -57,7 +73,7 @@ export interface Expiry {
   readonly isUnused?: boolean
 }
 
-function renewalSteps ({ kind, name, owner, isOfSetup }: Expiry): readonly Step[] {
+function renewalSteps({ kind, name, owner, isOfSetup }: Expiry): readonly Step[] {
   if (kind === 'certificate') {
     return [
       step(`Renew its files on ${name}, which the agent reads within a minute.`),
@@ -80,35 +96,44 @@ function renewalSteps ({ kind, name, owner, isOfSetup }: Expiry): readonly Step[
 
 export const HOST_TYPES = {
   'data-directory-fails': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'critical',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'critical',
     meaning: "The data directory is gone, replaced or read-only, or has lost the node's settings, key or log.",
     advice: 'Put it back before the agent restarts, or replace the node.',
-    cause: ({ node, fault }: { node: string, fault: string }) =>
+    cause: ({ node, fault }: { node: string; fault: string }) =>
       `the data directory of ${node} cannot be used: ${fault}`,
     remedy: ({ node }) => [
-      step(`Put it back or mount it for writing before the agent of ${node} restarts, and look for disk errors in ` +
-        'dmesg.'),
+      step(
+        `Put it back or mount it for writing before the agent of ${node} restarts, and look for disk errors in ` +
+          'dmesg.'
+      ),
       step('If its files are lost, replace the node')
     ]
   }),
 
   'clock-differs': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
     meaning: "The node's clock [differs from the voters'](evidence.md#nodes-and-roles).",
     advice: 'Turn on NTP.',
-    cause: ({ node, offsets }: { node: string, offsets: readonly ClockOffset[] }) =>
+    cause: ({ node, offsets }: { node: string; offsets: readonly ClockOffset[] }) =>
       `the clock of ${node} is ${offsets.map(offsetText).join(' and ')}`,
-    remedy: ({ node }) =>
-      [step(`Synchronise the clocks of ${node} and of the voters: `, ['timedatectl', 'set-ntp', 'true'])]
+    remedy: ({ node }) => [
+      step(`Synchronise the clocks of ${node} and of the voters: `, ['timedatectl', 'set-ntp', 'true'])
+    ]
   }),
 
   // It is only `info`, because unattended upgrades replace libraries every few weeks.
   'programs-outdated': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'info',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'info',
     meaning: 'Processes [still run files](evidence.md#outdated-programs) that a package has replaced.',
     advice: 'Restart them, or drain and reboot the node.',
-    cause: ({ node, outdated }: { node: string, outdated: readonly Outdated[] }) => {
-      const names = outdated.map(({ kind, name }) => kind === 'agent' || kind === 'helper' ? name : `${kind} ${name}`)
+    cause: ({ node, outdated }: { node: string; outdated: readonly Outdated[] }) => {
+      const names = outdated.map(({ kind, name }) => (kind === 'agent' || kind === 'helper' ? name : `${kind} ${name}`))
       const files = outdated.flatMap(one => one.files).map(path => basename(path))
       return `${node} still runs replaced files (${listOf(files)}) in ${listOf(names)}`
     },
@@ -116,24 +141,30 @@ export const HOST_TYPES = {
   }),
 
   'expires-soon': defineProblem({
-    about: ['access-token', 'join-token', 'node'], reporter: 'own-node',
+    about: ['access-token', 'join-token', 'node'],
+    reporter: 'own-node',
     severity: {
       rule: '[mostly warning](evidence.md#what-expires)',
-      of: one => one.kind === 'certificate' && one.now >= one.expiresAt ? 'critical' : one.isUnused ? 'info' : 'warning'
+      of: one =>
+        one.kind === 'certificate' && one.now >= one.expiresAt ? 'critical' : one.isUnused ? 'info' : 'warning'
     },
     meaning: 'A token or the certificate of the HTTPS port expires soon, or has expired.',
     advice: "Replace the token and revoke the old one, or renew the certificate's files.",
-    cause: ({ kind, name, expiresAt, now }: Expiry) => `${CREDENTIALS[kind]} ${name} ` +
+    cause: ({ kind, name, expiresAt, now }: Expiry) =>
+      `${CREDENTIALS[kind]} ${name} ` +
       `${now < expiresAt ? 'expires' : 'expired'} at ${timeText(expiresAt).replace(/\.\d+/, '')}`,
     remedy: renewalSteps
   }),
 
   'address-lost': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'critical',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'critical',
     meaning: 'The machine no longer has [an address on which its agent listens](evidence.md#addresses-and-sockets).',
-    advice: 'Give it back, or [start the agent with another ' +
+    advice:
+      'Give it back, or [start the agent with another ' +
       '`--listen`](../how-to/nodes.md#use-nat-or-change-an-address).',
-    cause: ({ node, lost }: { node: string, lost: readonly string[] }) =>
+    cause: ({ node, lost }: { node: string; lost: readonly string[] }) =>
       `${node} listens on ${lost.join(', ')}, which its machine no longer has, so no node can connect there`,
     remedy: ({ node }) => [
       step('Give the machine that address again.'),
@@ -143,14 +174,19 @@ export const HOST_TYPES = {
   }),
 
   'default-route-lost': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
     meaning: 'The machine no longer has [the default route that it had](evidence.md#addresses-and-sockets).',
     advice: 'Add it again, or restart the agent if that was intended.',
-    cause: ({ node, device }: { node: string, device: string }) =>
+    cause: ({ node, device }: { node: string; device: string }) =>
       `${node} has lost its default route through ${device}, which it and its guests need to reach other networks`,
     remedy: ({ node, device }) => [
-      step(`On ${node}, apply the network configuration again, or add the route (`,
-        ['ip', 'route', 'add', 'default', 'via', 'GATEWAY', 'dev', device], ').'),
+      step(
+        `On ${node}, apply the network configuration again, or add the route (`,
+        ['ip', 'route', 'add', 'default', 'via', 'GATEWAY', 'dev', device],
+        ').'
+      ),
       step('If it was removed on purpose, restart the agent there.')
     ]
   })

@@ -10,7 +10,13 @@ import { ROLE_TYPES } from './roles.ts'
 import { TASK_TYPES } from './tasks.ts'
 
 export const problemTypes = {
-  ...SHARED_TYPES, ...CLUSTER_TYPES, ...HOST_TYPES, ...NODE_TYPES, ...ROLE_TYPES, ...CONSUMER_TYPES, ...TASK_TYPES
+  ...SHARED_TYPES,
+  ...CLUSTER_TYPES,
+  ...HOST_TYPES,
+  ...NODE_TYPES,
+  ...ROLE_TYPES,
+  ...CONSUMER_TYPES,
+  ...TASK_TYPES
 }
 
 const problem = problemFactory(problemTypes)

@@ -3,22 +3,33 @@ import { defineProblem, hivemind, step } from '@hivemind/base'
 
 const NAMES_MAX = 12
 
-export interface DebugSwitch { readonly node: string, readonly until: string | null }
+export interface DebugSwitch {
+  readonly node: string
+  readonly until: string | null
+}
 
 export const NODE_TYPES = {
-  'relayed': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning',
+  relayed: defineProblem({
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
     meaning: 'The node gets the log through another node, and cannot write.',
     advice: 'Repair its network to the voters.',
-    cause: ({ node, leader, relay }: { node: string, leader: string, relay: string }) =>
+    cause: ({ node, leader, relay }: { node: string; leader: string; relay: string }) =>
       `${node} does not reach the leader ${leader}, and gets the log through ${relay}: it cannot write`,
-    remedy: ({ node }) =>
-      [step(`Repair the network between ${node} and the voters.`), step('Until then, make changes on another node')]
+    remedy: ({ node }) => [
+      step(`Repair the network between ${node} and the voters.`),
+      step('Until then, make changes on another node')
+    ]
   }),
 
   'snapshot-fails': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'critical', afterMs: 0,
-    meaning: 'The state of the cluster cannot be saved, for example because it exceeds 1 GiB. Nothing is lost, but ' +
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'critical',
+    afterMs: 0,
+    meaning:
+      'The state of the cluster cannot be saved, for example because it exceeds 1 GiB. Nothing is lost, but ' +
       'backups fail, the log is not compacted, and each start of the agent takes longer.',
     advice: "Read the reason in the agent's log, and remove resources that are not needed.",
     cause: ({ node }: { node: string }) => `${node} cannot save the state of the cluster as a snapshot`,
@@ -29,11 +40,14 @@ export const NODE_TYPES = {
   }),
 
   'disk-rolled-back': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'critical', afterMs: 0,
-    meaning: 'The node started from an older copy of its disk, so the named volumes and guests may have lost ' +
-      'writes.',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'critical',
+    afterMs: 0,
+    meaning:
+      'The node started from an older copy of its disk, so the named volumes and guests may have lost ' + 'writes.',
     advice: 'Restore newer data if there is any, then delete the named file.',
-    cause: ({ node, names, period }: { node: string, names: readonly string[], period: string, record: string }) =>
+    cause: ({ node, names, period }: { node: string; names: readonly string[]; period: string; record: string }) =>
       `the disk of ${node} went back in time, so what was written ${period} may be missing from ` +
       names.toSorted().slice(0, NAMES_MAX).join(', ') +
       (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''),
@@ -44,10 +58,13 @@ export const NODE_TYPES = {
   }),
 
   'node-copied': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'A snapshot or clone of the node was started within the last hour, and was refused.',
     advice: 'Delete the copy, or reset its agent and join it as a new node.',
-    cause: ({ node, copy, original }: { node: string, copy: string, original: string | undefined }) =>
+    cause: ({ node, copy, original }: { node: string; copy: string; original: string | undefined }) =>
       `a copy of ${node} started at ${copy}, and was refused because ${node} still answers at ${original}`,
     remedy: () => [
       step('Delete the machine of the copy, or reset its agent and join it as a new node.'),
@@ -56,26 +73,34 @@ export const NODE_TYPES = {
   }),
 
   'https-closed': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
     meaning: 'The agent cannot open its HTTPS port.',
     advice: 'Give `agent https on` another `--listen` or `--certificate`.',
-    cause: ({ why }: { node: string, why: string }) => `the HTTPS port is closed: ${why}`,
-    remedy: ({ node }) =>
-      [step(`On ${node}, choose another address or certificate: `, hivemind`agent https on OPTIONS`)]
+    cause: ({ why }: { node: string; why: string }) => `the HTTPS port is closed: ${why}`,
+    remedy: ({ node }) => [
+      step(`On ${node}, choose another address or certificate: `, hivemind`agent https on OPTIONS`)
+    ]
   }),
 
   'open-files': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
     meaning: 'The agent may open fewer files than its connections need.',
     advice: 'Raise the hard limit, which is `LimitNOFILE` in a systemd unit, and restart the agent.',
-    cause: ({ node, allowed, needed, members }: { node: string, allowed: number, needed: number, members: number }) =>
+    cause: ({ node, allowed, needed, members }: { node: string; allowed: number; needed: number; members: number }) =>
       `${node} may open ${allowed} files, and needs up to ${needed} for connections to ${members} members`,
-    remedy: ({ node }) =>
-      [step(`Raise the hard limit on ${node} (LimitNOFILE of its unit, or ulimit -Hn), and restart its agent`)]
+    remedy: ({ node }) => [
+      step(`Raise the hard limit on ${node} (LimitNOFILE of its unit, or ulimit -Hn), and restart its agent`)
+    ]
   }),
 
   'log-level-changed': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'info',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'info',
     meaning: 'Somebody has changed the log level for debugging.',
     advice: 'Run `debug log-level reset`.',
     cause: ({ level, until }: DebugSwitch & { level: string }) =>
@@ -84,7 +109,9 @@ export const NODE_TYPES = {
   }),
 
   'trace-on': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'info',
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'info',
     meaning: 'The agent records a trace.',
     advice: 'Run `debug trace off`.',
     cause: ({ until }: DebugSwitch) => `the trace is on until ${until ?? 'the agent stops'}`,
@@ -92,10 +119,14 @@ export const NODE_TYPES = {
   }),
 
   'log-forged': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'critical', adminOnly: true, afterMs: 0,
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'critical',
+    adminOnly: true,
+    afterMs: 0,
     meaning: 'The node was sent a log that no voter signed.',
     advice: 'Find and remove the node that runs a changed program.',
-    cause: ({ node, relays }: { node: string, relays: readonly string[] }) =>
+    cause: ({ node, relays }: { node: string; relays: readonly string[] }) =>
       `${node} got a log from ${relays.join(', ')} that no voter signed, and did not use it`,
     remedy: () => [
       step('One of these nodes, or a relay behind it, runs a changed program.'),
@@ -104,61 +135,80 @@ export const NODE_TYPES = {
   }),
 
   'unknown-voters': defineProblem({
-    about: ['node'], reporter: 'voter', severity: 'warning', adminOnly: true,
+    about: ['node'],
+    reporter: 'voter',
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'A single member reports voters that this node does not know.',
     advice: 'If you changed them, run `agent start --peer` there.',
-    cause: ({ node, witness }: { node: string, witness: string, address: string }) =>
+    cause: ({ node, witness }: { node: string; witness: string; address: string }) =>
       `${witness} reports other voters than ${node} knows, and is not believed alone`,
-    remedy: ({ node, address }) =>
-      [step(`If you changed the voters while ${node} was away, run there: `, hivemind`agent start --peer ${address}`)]
+    remedy: ({ node, address }) => [
+      step(`If you changed the voters while ${node} was away, run there: `, hivemind`agent start --peer ${address}`)
+    ]
   }),
 
   'old-log': defineProblem({
-    about: ['node'], reporter: 'voter', severity: 'warning',
+    about: ['node'],
+    reporter: 'voter',
+    severity: 'warning',
     meaning: 'The node has the log from before a recovery.',
     advice: 'Run `agent start --peer` there.',
-    cause: ({ node, witness }: { node: string, witness: string | null, address: string }) =>
+    cause: ({ node, witness }: { node: string; witness: string | null; address: string }) =>
       `${node} has the log from before a recovery, ` +
       (witness === null ? 'and does not follow' : `says ${witness}, which is no voter in that log`),
-    remedy: ({ node, address }) =>
-      [step(`If you recovered the cluster, run on ${node}: `, hivemind`agent start --peer ${address}`)]
+    remedy: ({ node, address }) => [
+      step(`If you recovered the cluster, run on ${node}: `, hivemind`agent start --peer ${address}`)
+    ]
   }),
 
   'split-cluster': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'critical', adminOnly: true,
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'critical',
+    adminOnly: true,
     meaning: 'Voters that a recovery gave up run as a second cluster.',
     advice: 'Stop their agents.',
-    cause: (split: { node: string, witness: string } | { returned: readonly string[] }) => 'witness' in split
-      ? `${split.witness} says that the cluster went on without ${split.node}, and is not believed alone; what is ` +
-        'written here may be lost'
-      : 'nodes that a recovery removed run with the old log, and may accept writes as a second cluster: ' +
-        split.returned.join(', '),
-    remedy: split => 'witness' in split
-      ? [
-          step(`On ${split.witness}, run: `, hivemind`epoch show`, '.'),
-          step(`If it was recovered, run on ${split.node}: `, hivemind`agent stop`)
-        ]
-      : [
-          step(`On ${split.returned.join(', ')}: `, hivemind`agent stop`, '.'),
-          step('Keep the data directories if you need what was written there')
-        ]
+    cause: (split: { node: string; witness: string } | { returned: readonly string[] }) =>
+      'witness' in split
+        ? `${split.witness} says that the cluster went on without ${split.node}, and is not believed alone; what is ` +
+          'written here may be lost'
+        : 'nodes that a recovery removed run with the old log, and may accept writes as a second cluster: ' +
+          split.returned.join(', '),
+    remedy: split =>
+      'witness' in split
+        ? [
+            step(`On ${split.witness}, run: `, hivemind`epoch show`, '.'),
+            step(`If it was recovered, run on ${split.node}: `, hivemind`agent stop`)
+          ]
+        : [
+            step(`On ${split.returned.join(', ')}: `, hivemind`agent stop`, '.'),
+            step('Keep the data directories if you need what was written there')
+          ]
   }),
 
   'entries-dropped': defineProblem({
-    about: ['node'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'After a recovery, the node gave up entries that may have been acknowledged.',
     advice: 'Repeat the changes that you need, then delete the named file.',
-    cause: ({ node, count }: { node: string, count: number, files: readonly string[] }) =>
+    cause: ({ node, count }: { node: string; count: number; files: readonly string[] }) =>
       `${node} gave up ${count} entries that the cluster's log lacks; they may have been acknowledged`,
     remedy: ({ files }) => [step(`Repeat the changes that you need, then move away or delete ${files.join(' and ')}`)]
   }),
 
   'process-failed': defineProblem({
-    about: ['process'], reporter: 'own-node', severity: 'critical',
+    about: ['process'],
+    reporter: 'own-node',
+    severity: 'critical',
     meaning: 'A managed process has exited too often, no longer passes its check, or did not stop.',
     advice: 'Read `process logs`, then run `process start`.',
-    cause: ({ name, why }: { name: string, why: string }) => `process ${name} has failed: ${why}`,
-    remedy: ({ name }) =>
-      [step('Read its output (', hivemind`process logs ${name}`, ').'), step('Then: ', hivemind`process start ${name}`)]
+    cause: ({ name, why }: { name: string; why: string }) => `process ${name} has failed: ${why}`,
+    remedy: ({ name }) => [
+      step('Read its output (', hivemind`process logs ${name}`, ').'),
+      step('Then: ', hivemind`process start ${name}`)
+    ]
   })
 }

@@ -3,7 +3,10 @@ import { defineProblem, hivemind, type Step, step } from '@hivemind/base'
 import { roleToEnable } from '@hivemind/catalogue'
 import { countText } from './cluster.ts'
 
-export interface RecentUpdate { readonly from: string, readonly to: string }
+export interface RecentUpdate {
+  readonly from: string
+  readonly to: string
+}
 
 export interface RoleFault {
   readonly role: string
@@ -15,20 +18,25 @@ export interface RoleFault {
 }
 
 const FAULTS = {
-  refused: 'cannot start', exits: 'keeps exiting', hangs: 'hangs', fails: 'fails', late: 'does not become ready'
+  refused: 'cannot start',
+  exits: 'keeps exiting',
+  hangs: 'hangs',
+  fails: 'fails',
+  late: 'does not become ready'
 } as const
 
 const faultText = ({ role, fault, why, update }: RoleFault): string =>
   `role ${role} ${FAULTS[fault]}${why === '' ? '' : `: ${why}`}` +
   (update === null ? '' : ` (after its update from ${update.from} to ${update.to})`)
 
-function faultSteps ({ role, node, fault, missingPackages, update }: RoleFault): readonly Step[] {
+function faultSteps({ role, node, fault, missingPackages, update }: RoleFault): readonly Step[] {
   const logs = hivemind`role logs ${role} --on ${node}`
   const end = update === null ? '' : '.'
   const install = missingPackages.length === 0 ? [] : [step(`Install ${missingPackages.join(' ')} on ${node}.`)]
-  const repair = fault === 'hangs'
-    ? [step('Find what it waits for (', logs, ').'), step('Then: ', hivemind`role restart ${role} --on ${node}`, end)]
-    : [...install, step('See ', hivemind`role doctor ${role}`), step('and ', logs, end)]
+  const repair =
+    fault === 'hangs'
+      ? [step('Find what it waits for (', logs, ').'), step('Then: ', hivemind`role restart ${role} --on ${node}`, end)]
+      : [...install, step('See ', hivemind`role doctor ${role}`), step('and ', logs, end)]
   if (update === null) return repair
   return [...repair, step('If the update is the cause, go back: ', hivemind`role update ${role} --rollback`)]
 }
@@ -47,12 +55,15 @@ export interface Unserved {
   readonly secrets?: readonly string[]
 }
 
-export const enablingStep = (role: string, end = ''): Step => step(
-  'Enable it, with the nodes and settings that it had: ', hivemind`role enable ${roleToEnable(role) ?? 'SOURCE'}`, end)
+export const enablingStep = (role: string, end = ''): Step =>
+  step(
+    'Enable it, with the nodes and settings that it had: ',
+    hivemind`role enable ${roleToEnable(role) ?? 'SOURCE'}`,
+    end
+  )
 
-export const servingStep = ({ role, isDisabled }: Unserved, end = ''): Step => isDisabled
-  ? enablingStep(role, end)
-  : step('Give it to a node: ', hivemind`node add NODE --role ${role}`, end)
+export const servingStep = ({ role, isDisabled }: Unserved, end = ''): Step =>
+  isDisabled ? enablingStep(role, end) : step('Give it to a node: ', hivemind`node add NODE --role ${role}`, end)
 
 const unservedText = ({ role, isDisabled, verb, count, noun }: Unserved): string =>
   `${isDisabled ? `role ${role} is disabled` : `no node has the tags of role ${role}`}, ` +
@@ -60,49 +71,68 @@ const unservedText = ({ role, isDisabled, verb, count, noun }: Unserved): string
 
 /** The commands that list and remove the resources need the role too. */
 const removalSteps = ({ noun, list, secrets }: Unserved): readonly Step[] =>
-  secrets?.map((name, at) => step(at > 0 ? 'and ' : 'To do without it: ', hivemind`secret remove ${name}`)) ??
-  [step(`To do without it, then remove the ${noun}s (`, ['hivemind', ...list.split(' ')], ') before you disable it')]
+  secrets?.map((name, at) => step(at > 0 ? 'and ' : 'To do without it: ', hivemind`secret remove ${name}`)) ?? [
+    step(`To do without it, then remove the ${noun}s (`, ['hivemind', ...list.split(' ')], ') before you disable it')
+  ]
 
 const unservedSteps = (unserved: Unserved): readonly Step[] => [servingStep(unserved, '.'), ...removalSteps(unserved)]
 
 export const ROLE_TYPES = {
-  'unserved': defineProblem({
-    about: ['role'], reporter: 'voter', severity: 'critical', impact: 'outage', hidesOthers: true,
+  unserved: defineProblem({
+    about: ['role'],
+    reporter: 'voter',
+    severity: 'critical',
+    impact: 'outage',
+    hidesOthers: true,
     meaning: 'Resources such as routes do not work, because their role is disabled or no node has its tags.',
     advice: 'Enable the role, or remove what needs it.',
     cause: unservedText,
     remedy: unservedSteps
   }),
 
-  'unattended': defineProblem({
-    about: ['role'], reporter: 'voter', severity: 'warning', impact: 'aside', hidesOthers: true,
-    meaning: 'Nobody looks after resources such as certificates, because their role is disabled or no node has its ' +
-      'tags.',
+  unattended: defineProblem({
+    about: ['role'],
+    reporter: 'voter',
+    severity: 'warning',
+    impact: 'aside',
+    hidesOthers: true,
+    meaning:
+      'Nobody looks after resources such as certificates, because their role is disabled or no node has its ' + 'tags.',
     advice: 'Enable the role, or remove what needs it.',
     cause: unservedText,
     remedy: unservedSteps
   }),
 
   'no-holder': defineProblem({
-    about: ['role'], reporter: 'voter', severity: 'critical', impact: 'outage', hidesOthers: true,
+    about: ['role'],
+    reporter: 'voter',
+    severity: 'critical',
+    impact: 'outage',
+    hidesOthers: true,
     meaning: "None of the role's nodes can hold it.",
     advice: 'Bring one back, or give the role other nodes with `role update --on`.',
-    cause: ({ role, obstacles, others }: { role: string, obstacles: readonly string[], others: number }) =>
+    cause: ({ role, obstacles, others }: { role: string; obstacles: readonly string[]; others: number }) =>
       `no node holds role ${role}: ${obstacles.join(', ') || 'the nodes that were chosen for it are gone'}` +
       (others > 0 ? `, and ${others} more cannot take it` : ''),
     remedy: ({ role, obstacles }) => [
-      step(`${obstacles.length === 0 ? 'Give' : 'Bring one of these nodes back, or give'} it to another node: `,
-        hivemind`node add NODE --role ${role}`)
+      step(
+        `${obstacles.length === 0 ? 'Give' : 'Bring one of these nodes back, or give'} it to another node: `,
+        hivemind`node add NODE --role ${role}`
+      )
     ]
   }),
 
   'role-failing': defineProblem({
-    about: ['role'], reporter: 'own-node', impact: 'outage', hidesOthers: true,
+    about: ['role'],
+    reporter: 'own-node',
+    impact: 'outage',
+    hidesOthers: true,
     severity: {
       rule: 'critical if it cannot run, otherwise warning',
-      of: ({ fault }) => fault === 'refused' || fault === 'exits' ? 'critical' : 'warning'
+      of: ({ fault }) => (fault === 'refused' || fault === 'exits' ? 'critical' : 'warning')
     },
-    meaning: 'The role cannot start, [makes no progress](../how-to/roles.md#a-role-that-hangs) or fails at its ' +
+    meaning:
+      'The role cannot start, [makes no progress](../how-to/roles.md#a-role-that-hangs) or fails at its ' +
       'work, or the role or one of its programs keeps exiting.',
     advice: 'Read `role doctor` and `role logs`. If it hangs, run `role restart`.',
     cause: faultText,
@@ -110,7 +140,11 @@ export const ROLE_TYPES = {
   }),
 
   'role-not-ready': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'warning', impact: 'outage', hidesOthers: true,
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'warning',
+    impact: 'outage',
+    hidesOthers: true,
     meaning: 'The role is not ready after two minutes.',
     advice: 'Read `role doctor` and `role logs`.',
     afterMs: 120_000, // Some roles start programs or fetch files before they are ready.
@@ -119,37 +153,51 @@ export const ROLE_TYPES = {
   }),
 
   'role-looping': defineProblem({
-    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'The role [writes to the log without end](../how-to/roles.md#write-loops).',
     advice: 'Correct its code, and run `role update`.',
-    cause: ({ role, loop }: { role: string, node: string, loop: string }) =>
+    cause: ({ role, loop }: { role: string; node: string; loop: string }) =>
       `role ${role} writes to the log without end: ${loop}`,
     remedy: ({ role, node }) => [
       step('See what it writes (', hivemind`log search --actor role:${role}@${node}`, ').'),
-      step('Correct its code, so that it writes only what differs, and roll that out: ',
-        hivemind`role update ${role} SOURCE`)
+      step(
+        'Correct its code, so that it writes only what differs, and roll that out: ',
+        hivemind`role update ${role} SOURCE`
+      )
     ]
   }),
 
   'update-stopped': defineProblem({
-    about: ['role'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    about: ['role'],
+    reporter: 'voter',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'A rolling update has failed on a node.',
     advice: 'Repair the node and run `role update --resume`. To correct the code, use `--abort`, and update again.',
-    cause: ({ role, version, node, why }: { role: string, version: string, node: string, why: string }) =>
+    cause: ({ role, version, node, why }: { role: string; version: string; node: string; why: string }) =>
       `the update of role ${role} to ${version} has stopped on ${node}: ${why}`,
     remedy: ({ role }) => [
       step('If the node was at fault, try the same version again: ', hivemind`role update ${role} --resume`, '.'),
-      step('To correct the code or the settings, go back (', hivemind`role update ${role} --abort`,
-        '), and then update again')
+      step(
+        'To correct the code or the settings, go back (',
+        hivemind`role update ${role} --abort`,
+        '), and then update again'
+      )
     ]
   }),
 
   'upgrade-unfinished': defineProblem({
-    about: ['cluster', 'role'], reporter: 'own-node', severity: 'info',
-    meaning: 'All nodes run the new release, and some roles cannot use its new features yet. It is listed once, for ' +
+    about: ['cluster', 'role'],
+    reporter: 'own-node',
+    severity: 'info',
+    meaning:
+      'All nodes run the new release, and some roles cannot use its new features yet. It is listed once, for ' +
       'the cluster.',
     advice: 'Run `upgrade finish`.',
-    cause: ({ roles, version }: { roles: readonly string[], version: string }) =>
+    cause: ({ roles, version }: { roles: readonly string[]; version: string }) =>
       `every node runs ${version}, but these roles cannot use all that is new in it yet: ${roles.toSorted().join(', ')}`,
     remedy: () => [step('When you no longer want to go back to the release before, run: ', hivemind`upgrade finish`)]
   })

@@ -26,7 +26,10 @@ const cancelStep = (task: string): Step => step('To give it up: ', hivemind`task
 
 export const TASK_TYPES = {
   'cron-failed': defineProblem({
-    about: ['cron'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    about: ['cron'],
+    reporter: 'voter',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'The last finished run of a cron job has failed.',
     advice: 'Read `task show`. After a repair, `cron run` ends the problem.',
     cause: ({ job, why }: FailedTask & { job: string }) => `the last run of cron job ${job} has failed: ${why}`,
@@ -34,12 +37,15 @@ export const TASK_TYPES = {
   }),
 
   'cron-missed': defineProblem({
-    about: ['cron'], reporter: 'voter', severity: 'warning',
+    about: ['cron'],
+    reporter: 'voter',
+    severity: 'warning',
     meaning: 'The last scheduled run of a cron job did not take place, or its role is disabled.',
     advice: 'Make up for it with `cron run`, or pause the job.',
-    cause: (missed: { job: string, why: string } | { job: string, disabled: string }) => 'why' in missed
-      ? `cron job ${missed.job} has missed its last run: ${missed.why}`
-      : `cron job ${missed.job} cannot run: role ${missed.disabled} is disabled`,
+    cause: (missed: { job: string; why: string } | { job: string; disabled: string }) =>
+      'why' in missed
+        ? `cron job ${missed.job} has missed its last run: ${missed.why}`
+        : `cron job ${missed.job} cannot run: role ${missed.disabled} is disabled`,
     remedy: missed => [
       'why' in missed ? runStep(missed.job) : enablingStep(missed.disabled),
       step('To do without the job: ', hivemind`cron pause ${missed.job}`)
@@ -47,29 +53,35 @@ export const TASK_TYPES = {
   }),
 
   'cron-blocked': defineProblem({
-    about: ['cron'], reporter: 'voter', severity: 'warning',
+    about: ['cron'],
+    reporter: 'voter',
+    severity: 'warning',
     meaning: 'A run has not ended, so its cron job has skipped three runs, or one if that run began an hour ago.',
     advice: 'Read `task show`. If the task hangs, run `task cancel`.',
-    cause: ({ job, task }: { job: string, task: string }) =>
+    cause: ({ job, task }: { job: string; task: string }) =>
       `cron job ${job} skips its runs, because task ${task} has not ended`,
     remedy: ({ task }) => [showStep(task), cancelStep(task)]
   }),
 
   'task-failed': defineProblem({
-    about: ['task'], reporter: 'voter',
+    about: ['task'],
+    reporter: 'voter',
     severity: {
       rule: 'warning if it holds up a queue, otherwise info',
-      of: ({ heldQueue }) => heldQueue === '' ? 'info' : 'warning'
+      of: ({ heldQueue }) => (heldQueue === '' ? 'info' : 'warning')
     },
     meaning: 'A failed task holds up its queue, or the latest task of an action has failed within the last day.',
     advice: 'Read `task show`, then run `task retry`.',
     cause: ({ task, action, why, heldQueue }: FailedTask & { action: string }) =>
       `task ${task} (${action}) has failed${heldQueue === '' ? '' : `, and holds up queue ${heldQueue}`}: ${why}`,
-    remedy: ({ task, heldQueue }) => [showStep(task), retryStep(task), ...heldQueue === '' ? [] : [cancelStep(task)]]
+    remedy: ({ task, heldQueue }) => [showStep(task), retryStep(task), ...(heldQueue === '' ? [] : [cancelStep(task)])]
   }),
 
   'task-lost': defineProblem({
-    about: ['task'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    about: ['task'],
+    reporter: 'voter',
+    severity: 'warning',
+    afterMs: 0,
     meaning: 'A task has ended without a result, because its nodes lost the role or its last attempt was interrupted.',
     advice: 'If it had begun, check what it has done. Then run `task retry` or `task cancel`.',
     cause: ({ task, action, why, hasBegun, others }: LostTask) =>
@@ -77,16 +89,18 @@ export const TASK_TYPES = {
       (others === 0 ? '' : `; ${others + 1} tasks of this action are lost`),
     remedy: ({ task, canRetry }) => [
       showStep(task),
-      ...canRetry ? [step('If its work is still to be done: ', hivemind`task retry ${task}`)] : [],
+      ...(canRetry ? [step('If its work is still to be done: ', hivemind`task retry ${task}`)] : []),
       cancelStep(task)
     ]
   }),
 
   'task-stalls': defineProblem({
-    about: ['task'], reporter: 'voter', severity: 'warning',
+    about: ['task'],
+    reporter: 'voter',
+    severity: 'warning',
     meaning: 'No attempt of an open task has begun or ended for a day, or its role is disabled.',
     advice: 'Read `task show`. If the task hangs, run `task cancel`.',
-    cause: ({ task, action, disabled }: { task: string, action: string, disabled: string | null }) =>
+    cause: ({ task, action, disabled }: { task: string; action: string; disabled: string | null }) =>
       `task ${task} (${action}) ` +
       (disabled === null ? 'has been open for over a day' : `cannot run: role ${disabled} is disabled`),
     remedy: ({ task, disabled }) => [disabled === null ? showStep(task) : enablingStep(disabled), cancelStep(task)]

@@ -13,7 +13,7 @@ type Services = ReturnType<typeof publishedServices>['services']
 /** A voter reads all instances at each check for problems, and they rarely change. */
 const parsed = new WeakMap<StoredContents, Services>()
 
-export function servicesIn (stored: StoredContents | undefined): Services {
+export function servicesIn(stored: StoredContents | undefined): Services {
   if (stored === undefined) return []
   const services = parsed.get(stored) ?? publishedServices({ facts: parseFacts(stored.contents.facts) }).services
   parsed.set(stored, services)
@@ -24,7 +24,13 @@ export const hostOf = ({ addresses: [first = '127.0.0.1'] }: Member): string => 
 
 export const instancesIn = (control: Pick<Control, 'members' | 'failures'>, published: Published): ServiceInstance[] =>
   [...control.members.values()].flatMap(member =>
-    servicesIn(published.get(member.id)).map(({ name, address, ...rest }): ServiceInstance => ({
-      service: name, node: member.name, address: address ?? hostOf(member), ...rest,
-      ...isUnreachable(control, member.id) && { health: 'unknown', reason: 'its node is unreachable' }
-    })))
+    servicesIn(published.get(member.id)).map(
+      ({ name, address, ...rest }): ServiceInstance => ({
+        service: name,
+        node: member.name,
+        address: address ?? hostOf(member),
+        ...rest,
+        ...(isUnreachable(control, member.id) && { health: 'unknown', reason: 'its node is unreachable' })
+      })
+    )
+  )

@@ -5,12 +5,24 @@
  * Nothing is used before its hash was checked. A file or directory gets its final name when it is complete.
  */
 import {
-  closeSync, mkdirSync, openSync, readdirSync, readFileSync, readSync, renameSync, rmSync, writeFileSync, writeSync
+  closeSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync
 } from 'node:fs'
 import { join } from 'node:path'
 import { fileSize, hashFile, PARTIAL_SUFFIX, PartialFile } from '@hivemind/system/transfer'
 
-export interface StoredArchive { readonly sha256: string, readonly bytes: number }
+export interface StoredArchive {
+  readonly sha256: string
+  readonly bytes: number
+}
 
 const ARCHIVE = /^([0-9a-f]{64})\.tgz$/
 
@@ -18,30 +30,47 @@ export class ArchiveStore {
   readonly #directory: string
   readonly #unpacking = new Map<string, Promise<string | null>>()
 
-  constructor (directory: string) { this.#directory = directory }
+  constructor(directory: string) {
+    this.#directory = directory
+  }
 
-  #archive (sha256: string): string { return join(this.#directory, `${sha256}.tgz`) }
-  #part (sha256: string): PartialFile {
+  #archive(sha256: string): string {
+    return join(this.#directory, `${sha256}.tgz`)
+  }
+  #part(sha256: string): PartialFile {
     return new PartialFile(this.#archive(sha256), join(this.#directory, `${sha256}${PARTIAL_SUFFIX}`))
   }
 
   /** Where the unpacked copy is, if there is one. */
-  codeOf (sha256: string): string { return join(this.#directory, sha256) }
+  codeOf(sha256: string): string {
+    return join(this.#directory, sha256)
+  }
 
   /** Size of a complete archive; 0 without one. */
-  bytesOf (sha256: string): number { return fileSize(this.#archive(sha256)) }
+  bytesOf(sha256: string): number {
+    return fileSize(this.#archive(sha256))
+  }
 
   /** Whether a complete archive is here and has its hash. */
-  async isIntact (sha256: string): Promise<boolean> {
-    return await hashFile(this.#archive(sha256)).then(found => found.sha256 === sha256, () => false)
+  async isIntact(sha256: string): Promise<boolean> {
+    return await hashFile(this.#archive(sha256)).then(
+      found => found.sha256 === sha256,
+      () => false
+    )
   }
 
   /** How much of an archive is here. */
-  received (sha256: string): number { return this.bytesOf(sha256) || this.#part(sha256).receivedBytes }
+  received(sha256: string): number {
+    return this.bytesOf(sha256) || this.#part(sha256).receivedBytes
+  }
 
-  list (): readonly StoredArchive[] {
+  list(): readonly StoredArchive[] {
     let names: readonly string[] = []
-    try { names = readdirSync(this.#directory) } catch { /* There has been none yet. */ }
+    try {
+      names = readdirSync(this.#directory)
+    } catch {
+      /* There has been none yet. */
+    }
     return names.flatMap(name => {
       const [, sha256 = ''] = ARCHIVE.exec(name) ?? []
       return sha256 === '' ? [] : [{ sha256, bytes: this.bytesOf(sha256) }]
@@ -49,19 +78,21 @@ export class ArchiveStore {
   }
 
   /** Add bytes that follow those already received; others are ignored. @returns how much is here now */
-  append (sha256: string, from: number, bytes: Uint8Array): number {
+  append(sha256: string, from: number, bytes: Uint8Array): number {
     if (this.bytesOf(sha256) > 0 || this.#part(sha256).receivedBytes !== from) return this.received(sha256)
     // Accounts that run roles may enter, and cannot list the names.
     mkdirSync(this.#directory, { recursive: true, mode: 0o711 })
     const file = openSync(this.#part(sha256).path, 'a', 0o600)
     try {
-      for (let written = 0; written < bytes.length;) written += writeSync(file, bytes, written)
-    } finally { closeSync(file) }
+      for (let written = 0; written < bytes.length; ) written += writeSync(file, bytes, written)
+    } finally {
+      closeSync(file)
+    }
     return from + bytes.length
   }
 
   /** All bytes have arrived: check them and flush them to the disk. @returns false if they are wrong, and deleted */
-  async complete (sha256: string): Promise<boolean> {
+  async complete(sha256: string): Promise<boolean> {
     if (this.bytesOf(sha256) > 0) return true
     const part = this.#part(sha256)
     const { isIntact } = await part.verify(sha256)
@@ -69,28 +100,30 @@ export class ArchiveStore {
     return isIntact
   }
 
-  read (sha256: string, from: number, length: number): Buffer {
+  read(sha256: string, from: number, length: number): Buffer {
     const file = openSync(this.#archive(sha256), 'r')
     try {
       const bytes = Buffer.alloc(length)
       return bytes.subarray(0, readSync(file, bytes, 0, length, from))
-    } finally { closeSync(file) }
+    } finally {
+      closeSync(file)
+    }
   }
 
   /** The directory with the code. An altered copy is replaced. @returns null if the archive is damaged, and deleted */
-  async unpacked (sha256: string): Promise<string | null> {
+  async unpacked(sha256: string): Promise<string | null> {
     const unpacking = this.#unpacking.get(sha256) ?? this.#unpack(sha256)
     this.#unpacking.set(sha256, unpacking)
     return await unpacking.finally(() => this.#unpacking.delete(sha256))
   }
 
-  async #unpack (sha256: string): Promise<string | null> {
+  async #unpack(sha256: string): Promise<string | null> {
     const { fingerprintOf, unpack } = await import('./unpack.ts')
     const [archive, path] = [this.#archive(sha256), this.codeOf(sha256)]
     const record = `${path}.fingerprint`
-    const isSame = async (): Promise<boolean> => readFileSync(record, 'utf8') === await fingerprintOf(path)
+    const isSame = async (): Promise<boolean> => readFileSync(record, 'utf8') === (await fingerprintOf(path))
     if (await isSame().catch(() => false)) return path
-    if (!await this.isIntact(sha256)) {
+    if (!(await this.isIntact(sha256))) {
       this.remove(sha256)
       return null
     }
@@ -100,13 +133,15 @@ export class ArchiveStore {
       await unpack(archive, temporary)
       rmSync(path, { recursive: true, force: true })
       renameSync(temporary, path)
-    } finally { rmSync(temporary, { recursive: true, force: true }) }
+    } finally {
+      rmSync(temporary, { recursive: true, force: true })
+    }
     writeFileSync(record, await fingerprintOf(path), { mode: 0o600 })
     return path
   }
 
   /** Delete an archive with its unpacked copy, or what has arrived of it. */
-  remove (sha256: string): void {
+  remove(sha256: string): void {
     const path = this.codeOf(sha256)
     for (const one of [this.#archive(sha256), this.#part(sha256).path, `${path}.fingerprint`, path])
       rmSync(one, { recursive: true, force: true })

@@ -23,7 +23,11 @@ const PROGRESS_MS = 500
 export type CodeServices = Pick<NodeServices, 'self' | 'dataDirectory' | 'control' | 'calls' | 'log'>
 
 /** The progress of one voter in fetching an archive. */
-export interface Copy { readonly member: NodeId, received: number, problem: string }
+export interface Copy {
+  readonly member: NodeId
+  received: number
+  problem: string
+}
 
 export const shortHash = (sha256: string): string => sha256.slice(0, 12)
 
@@ -34,7 +38,7 @@ export class CodeTransfer {
   readonly #fetching = new Map<string, Promise<void>>()
   #sent = 0
 
-  constructor (node: CodeServices, store: ArchiveStore, stopped: AbortSignal) {
+  constructor(node: CodeServices, store: ArchiveStore, stopped: AbortSignal) {
     this.#node = node
     this.#store = store
     this.#stopped = stopped
@@ -46,14 +50,14 @@ export class CodeTransfer {
    * @param first - the node to ask first
    * @throws {HivemindError} HIVE_ROLE_CODE when no node can send it
    */
-  async fetch (sha256: string, first?: NodeId): Promise<void> {
+  async fetch(sha256: string, first?: NodeId): Promise<void> {
     if (this.#store.bytesOf(sha256) > 0) return
     const fetching = this.#fetching.get(sha256) ?? this.#fetchFromAny(sha256, first)
     this.#fetching.set(sha256, fetching)
     await fetching.finally(() => this.#fetching.delete(sha256))
   }
 
-  async #fetchFromAny (sha256: string, first?: NodeId): Promise<void> {
+  async #fetchFromAny(sha256: string, first?: NodeId): Promise<void> {
     await fetchFromAny(this.#sources(first), {
       fetchFrom: async member => await this.#fetchFrom(member, sha256),
       describeFailure: (member, error) => {
@@ -62,20 +66,22 @@ export class CodeTransfer {
         return `${name}: ${error.message}`
       },
       giveUp: failures =>
-        codeError(`no node can send the code ${shortHash(sha256)}; ${failures.slice(0, 3).join('; ') || 'none is known'}`)
+        codeError(
+          `no node can send the code ${shortHash(sha256)}; ${failures.slice(0, 3).join('; ') || 'none is known'}`
+        )
     })
   }
 
   /** Voters have every archive that is needed. Random order spreads the load. */
-  #sources (first?: NodeId): readonly NodeId[] {
+  #sources(first?: NodeId): readonly NodeId[] {
     const { voters, members } = this.#node.control()
     const others = shuffled([...members.keys()].filter(id => !voters.includes(id))).slice(0, OTHERS_ASKED_MAX)
-    const all = new Set([...first === undefined ? [] : [first], ...shuffled(voters), ...others])
+    const all = new Set([...(first === undefined ? [] : [first]), ...shuffled(voters), ...others])
     all.delete(this.#node.self.id)
     return [...all]
   }
 
-  async #fetchFrom (member: NodeId, sha256: string): Promise<void> {
+  async #fetchFrom(member: NodeId, sha256: string): Promise<void> {
     const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(TRANSFER_MS)])
     const from = this.#store.received(sha256)
     let [offset, total] = [from, 0]
@@ -93,7 +99,7 @@ export class CodeTransfer {
   }
 
   /** Answer `role-code-read`: the size of an archive, and its bytes. */
-  async * send ({ sha256, from }: Input<'role-code-read'>): Values<'role-code-read'> {
+  async *send({ sha256, from }: Input<'role-code-read'>): Values<'role-code-read'> {
     const total = this.#store.bytesOf(sha256)
     if (total === 0) throw codeError('it does not have it')
     if (this.#sent >= SENT_MAX) throw codeError('it is busy')
@@ -102,7 +108,9 @@ export class CodeTransfer {
       yield { bytes: total }
       for (let offset = from; offset < total; offset += LIMITS.stateChunkBytes)
         yield { data: this.#store.read(sha256, offset, LIMITS.stateChunkBytes).toString('base64') }
-    } finally { this.#sent-- }
+    } finally {
+      this.#sent--
+    }
   }
 
   /**
@@ -110,23 +118,27 @@ export class CodeTransfer {
    *
    * @param reserve - makes room for the archive, or throws HIVE_ROLE_CODE
    */
-  async * keep (
-    { sha256, bytes }: Input<'role-code-keep'>, member: NodeId, reserve: (sha256: string, bytes: number) => void
+  async *keep(
+    { sha256, bytes }: Input<'role-code-keep'>,
+    member: NodeId,
+    reserve: (sha256: string, bytes: number) => void
   ): Values<'role-code-keep'> {
     if (this.#store.bytesOf(sha256) === 0) reserve(sha256, bytes)
     const fetched = this.fetch(sha256, member).then(() => true)
-    while (!await Promise.race([fetched, delay(PROGRESS_MS, false)])) yield { received: this.#store.received(sha256) }
+    while (!(await Promise.race([fetched, delay(PROGRESS_MS, false)]))) yield { received: this.#store.received(sha256) }
     yield { received: this.#store.bytesOf(sha256) }
   }
 
   /** Have a node keep a copy. `copy` follows the progress. Never rejects. */
-  async sendTo (copy: Copy, sha256: string): Promise<void> {
+  async sendTo(copy: Copy, sha256: string): Promise<void> {
     const bytes = this.#store.bytesOf(sha256)
     copy.problem = ''
     try {
       const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(TRANSFER_MS)])
       for await (const value of this.#node.calls.stream(copy.member, 'role-code-keep', { sha256, bytes }, signal))
         copy.received = value.received
-    } catch (error) { copy.problem = (error as Error).message }
+    } catch (error) {
+      copy.problem = (error as Error).message
+    }
   }
 }

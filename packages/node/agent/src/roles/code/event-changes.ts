@@ -30,17 +30,20 @@ const consumerOf = (version: RoleSpec | undefined, name: string): ConsumerSpec |
   version?.consumes?.find(one => one.name === name)
 
 const REPLAY_HINTS = {
-  'gets an empty store': 'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to ' +
+  'gets an empty store':
+    'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to ' +
     'replay on purpose. To start with new events only, rename the consumer.',
-  'returns to an outdated position in its store': 'Rename the consumer, and let initialPosition return its present position.',
+  'returns to an outdated position in its store':
+    'Rename the consumer, and let initialPosition return its present position.',
   'changes between one holder and every node': 'Rename the consumer, so that it starts afresh.',
-  'replaces another one from the oldest event': "Keep the old name, or leave out from: 'oldest'. To replay on " +
+  'replaces another one from the oldest event':
+    "Keep the old name, or leave out from: 'oldest'. To replay on " +
     'purpose, remove the old consumer in one update, and add the new one in the next.'
 } as const
 
 /** Why a version is refused: one of its consumers would not find the position up to which it has worked. */
-export function replayError (control: Tables, next: NextRole): ErrorDetails | null {
-  for (const spec of next.sdk === undefined ? [] : next.consumes ?? []) {
+export function replayError(control: Tables, next: NextRole): ErrorDetails | null {
+  for (const spec of next.sdk === undefined ? [] : (next.consumes ?? [])) {
     const cause = replayCause(control, next, spec)
     if (cause === null) continue
     const message = `consumer ${spec.name} of ${next.role} ${cause}, and would apply its events again`
@@ -50,8 +53,10 @@ export function replayError (control: Tables, next: NextRole): ErrorDetails | nu
 }
 
 /** Checkpoints lag or stay on the nodes, so the state cannot prove that a consumer has applied nothing. */
-function replayCause (
-  { roles, consumers }: Tables, next: NextRole, spec: ConsumerSpec
+function replayCause(
+  { roles, consumers }: Tables,
+  next: NextRole,
+  spec: ConsumerSpec
 ): keyof typeof REPLAY_HINTS | null {
   const { role, holders } = next
   const { name, startsEmpty } = spec
@@ -68,13 +73,14 @@ function replayCause (
 }
 
 /** A new name has no position and no high-water mark, so a mere rename would double all work and all follow-ups. */
-function repeatsDropped (enabled: RoleSpec | undefined, next: RoleSpec, spec: ConsumerSpec): boolean {
+function repeatsDropped(enabled: RoleSpec | undefined, next: RoleSpec, spec: ConsumerSpec): boolean {
   if (spec.from !== 'oldest' || spec.startsEmpty === false) return false
-  return (enabled?.consumes ?? []).some(({ name, events }) =>
-    consumerOf(next, name) === undefined && events.some(type => spec.events.includes(type)))
+  return (enabled?.consumes ?? []).some(
+    ({ name, events }) => consumerOf(next, name) === undefined && events.some(type => spec.events.includes(type))
+  )
 }
 
-export function eventWarnings (control: Tables, next: NextRole): string[] {
+export function eventWarnings(control: Tables, next: NextRole): string[] {
   const present = control.roles.get(next.role)
   const known = entryTypeWarnings(present)
   return [
@@ -83,22 +89,28 @@ export function eventWarnings (control: Tables, next: NextRole): string[] {
       .filter(type => !control.eventTypes.has(type) && !present?.events?.imports.includes(type))
       .map(type => `uses ${type}, which no role has declared yet; it is unchecked until a role lists it in "events"`),
     ...declaredBy(next).flatMap(spec => [
-      ...affectedRoles(control, next, spec), ...loosening(control, spec), ...tightening(control, next, spec),
-      ...exposure(control, next, spec.type), ...schemaRisks(control, next, spec)
+      ...affectedRoles(control, next, spec),
+      ...loosening(control, spec),
+      ...tightening(control, next, spec),
+      ...exposure(control, next, spec.type),
+      ...schemaRisks(control, next, spec)
     ]),
     ...(next.consumes ?? []).flatMap(spec => consumerChanges(next.role, consumerOf(present, spec.name), spec))
   ]
 }
 
 /** Consumers get appended events, and never the cluster's own entries of the same name. */
-export function entryTypeWarnings (version: RoleSpec | undefined): string[] {
-  return (version?.consumes ?? []).flatMap(({ name, events }) => events.filter(isEntryType).map(type => {
-    const constant = NODE_EVENT_BY_ENTRY.get(type)?.replace(':', '_').toUpperCase()
-    const advice = constant === undefined
-      ? 'use "watches", or NODE_JOINED, NODE_FAILED, NODE_RETURNED and NODE_LEFT for nodes'
-      : `use ${constant} from @hivemind/role`
-    return `gives the consumer ${name} only appended events named ${type}, and none of the cluster's entries; ${advice}`
-  }))
+export function entryTypeWarnings(version: RoleSpec | undefined): string[] {
+  return (version?.consumes ?? []).flatMap(({ name, events }) =>
+    events.filter(isEntryType).map(type => {
+      const constant = NODE_EVENT_BY_ENTRY.get(type)?.replace(':', '_').toUpperCase()
+      const advice =
+        constant === undefined
+          ? 'use "watches", or NODE_JOINED, NODE_FAILED, NODE_RETURNED and NODE_LEFT for nodes'
+          : `use ${constant} from @hivemind/role`
+      return `gives the consumer ${name} only appended events named ${type}, and none of the cluster's entries; ${advice}`
+    })
+  )
 }
 
 const presentNeeds = ({ eventTypes }: Tables, type: string): EventAuthor | undefined =>
@@ -109,50 +121,59 @@ const excludesRoles = (needs: EventAuthor | undefined): boolean => needs === 'op
 const authorsText = (needs: EventAuthor | undefined): string =>
   needs === undefined ? 'every node and operator' : `${needs}s`
 
-function affectedRoles (control: Tables, { role }: NextRole, { type, schema, needs }: EventTypeSpec): string[] {
+function affectedRoles(control: Tables, { role }: NextRole, { type, schema, needs }: EventTypeSpec): string[] {
   const before = declaredBy(control.roles.get(role)).find(one => one.type === type) ?? control.eventTypes.get(type)
   if (canonical(before?.schema ?? null) === canonical(schema) && presentNeeds(control, type) === needs) return []
   const producers = producersOf(control, type).filter(name => name !== role)
   const users = [...new Set([...producers, ...consumersOf(control, type)])].filter(name => name !== role)
   if (users.length === 0) return []
   const refused = excludesRoles(needs) && producers.length > 0 ? `; ${producers.join(', ')} cannot append it` : ''
-  return [`${before === undefined ? 'declares' : 'changes'} ${type}, which other roles use: ${users.join(', ')}${refused}`]
+  return [
+    `${before === undefined ? 'declares' : 'changes'} ${type}, which other roles use: ${users.join(', ')}${refused}`
+  ]
 }
 
-function schemaRisks ({ roles, eventTypes }: Tables, { role }: NextRole, spec: EventTypeSpec): string[] {
+function schemaRisks({ roles, eventTypes }: Tables, { role }: NextRole, spec: EventTypeSpec): string[] {
   const inForce = eventTypes.get(spec.type)?.schema
   const before = declaredBy(roles.get(role)).find(({ type }) => type === spec.type)?.schema ?? null
   if (inForce === undefined || canonical(before) === canonical(spec.schema)) return []
   const next = spec.schema as unknown as Schema
   const narrowing = narrowingOf(inForce, next, 'payload')
   if (narrowing !== null)
-    return [`leaves the wider schema of ${spec.type} in force, so its consumers stop at events that use it: ${narrowing}`]
+    return [
+      `leaves the wider schema of ${spec.type} in force, so its consumers stop at events that use it: ${narrowing}`
+    ]
   const added = addedFields(inForce, next, 'payload')
   if (added.length === 0) return []
-  return [`adds ${added.join(', ')} to ${spec.type}; if producers already send such a field with other values, choose ` +
-    'another name, or consumers stop at those events']
+  return [
+    `adds ${added.join(', ')} to ${spec.type}; if producers already send such a field with other values, choose ` +
+      'another name, or consumers stop at those events'
+  ]
 }
 
-function loosening (control: Tables, { type, needs }: EventTypeSpec): string[] {
+function loosening(control: Tables, { type, needs }: EventTypeSpec): string[] {
   const before = presentNeeds(control, type)
   if (isAsStrict(needs, before)) return []
   return [`lets ${authorsText(needs)} append ${type}, which was restricted to ${authorsText(before)}`]
 }
 
-function tightening (control: Tables, { role, consumes = [] }: NextRole, { type, needs }: EventTypeSpec): string[] {
+function tightening(control: Tables, { role, consumes = [] }: NextRole, { type, needs }: EventTypeSpec): string[] {
   if (isAsStrict(presentNeeds(control, type), needs)) return []
   const hasPosition = (name: string): boolean =>
     [...control.consumers.values()].some(record => record.role === role && record.name === name)
-  const readsEarlier = consumes
-    .some(({ name, events, from }) => events.includes(type) && (from === 'oldest' || hasPosition(name)))
-  const readers = [...new Set([...consumersOf(control, type), ...readsEarlier ? [role] : []])]
+  const readsEarlier = consumes.some(
+    ({ name, events, from }) => events.includes(type) && (from === 'oldest' || hasPosition(name))
+  )
+  const readers = [...new Set([...consumersOf(control, type), ...(readsEarlier ? [role] : [])])]
   if (readers.length === 0) return []
-  return [`restricts ${type} to ${authorsText(needs)}; if a consumer of ${readers.join(', ')} still has earlier events ` +
-    'of that type to read, it stops at them, because their authors were not checked']
+  return [
+    `restricts ${type} to ${authorsText(needs)}; if a consumer of ${readers.join(', ')} still has earlier events ` +
+      'of that type to read, it stops at them, because their authors were not checked'
+  ]
 }
 
 /** The nodes without a vote on which root can act as the role, and so append a type that is meant for people. */
-function exposedNodes (control: Tables, version: Placed | undefined, type: string): string[] {
+function exposedNodes(control: Tables, version: Placed | undefined, type: string): string[] {
   if (version === undefined || !excludesRoles(declaredBy(version).find(one => one.type === type)?.needs)) return []
   if (version.selector !== undefined) return [`every node with ${version.selector}`]
   if (version.members.length === 0) return version.holders === 0 ? ['every node'] : [] // Only voters are elected.
@@ -161,27 +182,35 @@ function exposedNodes (control: Tables, version: Placed | undefined, type: strin
     .map(({ name }) => name)
 }
 
-function exposure (control: Tables, next: NextRole, type: string): string[] {
+function exposure(control: Tables, next: NextRole, type: string): string[] {
   const before = exposedNodes(control, control.roles.get(next.role), type)
   const added = exposedNodes(control, next, type).filter(node => !before.includes(node))
   if (added.length === 0 || before.includes('every node')) return []
   const more = added.length > NODES_SHOWN ? ` and ${added.length - NODES_SHOWN} more` : ''
-  return [`lets root on ${added.slice(0, NODES_SHOWN).join(', ')}${more} append the restricted type ${type} as role ` +
-    `${next.role}; to prevent that, declare the type in a role that runs only on voters`]
+  return [
+    `lets root on ${added.slice(0, NODES_SHOWN).join(', ')}${more} append the restricted type ${type} as role ` +
+      `${next.role}; to prevent that, declare the type in a role that runs only on voters`
+  ]
 }
 
-function consumerChanges (role: string, present: ConsumerSpec | undefined, next: ConsumerSpec): string[] {
+function consumerChanges(role: string, present: ConsumerSpec | undefined, next: ConsumerSpec): string[] {
   if (present === undefined) return []
   const warnings: string[] = []
   const gained = next.events.filter(type => !present.events.includes(type))
   if (gained.length > 0) {
-    const replay = next.resumes ? '' : `, or replay all its types with: hivemind role seek ${role} ${next.name} --to INDEX`
-    warnings.push(`adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events ` +
-      `so far; to get those, add a consumer with from: 'oldest'${replay}`)
+    const replay = next.resumes
+      ? ''
+      : `, or replay all its types with: hivemind role seek ${role} ${next.name} --to INDEX`
+    warnings.push(
+      `adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events ` +
+        `so far; to get those, add a consumer with from: 'oldest'${replay}`
+    )
   }
   if (present.startsEmpty !== undefined && next.startsEmpty === undefined) {
-    warnings.push(`takes the consumer ${next.name} of ${role} off its store, so it continues from ` +
-      `${next.resumes ? 'the position that its own resume returns' : 'its last checkpoint'}, and may apply events again`)
+    warnings.push(
+      `takes the consumer ${next.name} of ${role} off its store, so it continues from ` +
+        `${next.resumes ? 'the position that its own resume returns' : 'its last checkpoint'}, and may apply events again`
+    )
   }
   return warnings
 }

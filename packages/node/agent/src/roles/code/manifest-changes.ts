@@ -9,8 +9,23 @@ import { type Control, type Draft, type EntryBodies, errorFromCode, kindIn, type
 import type { Answer, Request } from '@hivemind/kernel'
 
 const PARTS = [
-  'holders', 'performs', 'requires', 'bootstrapRequires', 'degraded', 'watches', 'publishes', 'feedKiB', 'observes',
-  'proposes', 'config', 'actions', 'processes', 'kinds', 'protects', 'consumes', 'events'
+  'holders',
+  'performs',
+  'requires',
+  'bootstrapRequires',
+  'degraded',
+  'watches',
+  'publishes',
+  'feedKiB',
+  'observes',
+  'proposes',
+  'config',
+  'actions',
+  'processes',
+  'kinds',
+  'protects',
+  'consumes',
+  'events'
 ] as const
 
 /** The parts in which the code differs from the log. Its `config` includes the defaults that it fills in. */
@@ -21,30 +36,36 @@ type Tables = Pick<Control, 'roles' | 'kinds' | 'resources'>
 type Entry = Pick<Draft, 'type' | 'body'>
 
 /** Fields that a kind of an enabled shipped role has in this release, and not yet in the log. */
-function laterFields ({ roles, kinds }: Tables, kind: string): readonly string[] {
+function laterFields({ roles, kinds }: Tables, kind: string): readonly string[] {
   const logged = kinds.get(kind)?.schema.properties ?? {}
-  return [...roles.values()].flatMap(({ id, source }) => shippedRoleOf(id, source)?.kinds ?? [])
-    .flatMap(({ name, fields }) => name === kind ? fields : [])
-    .map(({ name }) => name.replace(/\W.*/, '')).filter(name => !Object.hasOwn(logged, name))
+  return [...roles.values()]
+    .flatMap(({ id, source }) => shippedRoleOf(id, source)?.kinds ?? [])
+    .flatMap(({ name, fields }) => (name === kind ? fields : []))
+    .map(({ name }) => name.replace(/\W.*/, ''))
+    .filter(name => !Object.hasOwn(logged, name))
 }
 
 /**
  * Turn the error about an unknown field into HIVE_UPGRADE_PENDING, if this release has added the field. Other errors
  * are returned unchanged.
  */
-export function explainError (control: Tables, entry: Entry, error: ErrorDetails): ErrorDetails {
+export function explainError(control: Tables, entry: Entry, error: ErrorDetails): ErrorDetails {
   if (error.code !== 'HIVE_RESOURCE_DEFINITION') return error
   const written = entry.type === 'role-wrote' ? (entry.body as EntryBodies['role-wrote']).fact : entry
   const { name, definition = {} } = written.body as Partial<EntryBodies['resource-created']>
   const kind = kindIn(control, written)
   const field = laterFields(control, kind).find(one => Object.hasOwn(definition, one))
-  return field === undefined ? error : errorFromCode('HIVE_UPGRADE_PENDING',
-    `"${field}" of ${kind}/${name} is new in this release, and the upgrade of the cluster is not finished; ` +
-    'when every node is upgraded, run: hivemind upgrade finish')
+  return field === undefined
+    ? error
+    : errorFromCode(
+        'HIVE_UPGRADE_PENDING',
+        `"${field}" of ${kind}/${name} is new in this release, and the upgrade of the cluster is not finished; ` +
+          'when every node is upgraded, run: hivemind upgrade finish'
+      )
 }
 
 /** Apply `explainError` to each refused entry of a request. */
-export function explainErrors (control: Tables, request: Request, answer: Answer): Answer {
+export function explainErrors(control: Tables, request: Request, answer: Answer): Answer {
   if (request.type !== 'propose' || answer.type !== 'proposed') return answer
   const results = answer.results.map((result, at) => {
     const draft = request.drafts[at]

@@ -16,10 +16,17 @@ import { ArchiveStore } from './archive-store.ts'
 import { type CodeServices, CodeTransfer, type Copy, shortHash } from './code-transfer.ts'
 
 /** The copies of an archive that the voters have. */
-export interface CodeCopies { readonly bytes: number, readonly copies: readonly Copy[], readonly enough: boolean }
+export interface CodeCopies {
+  readonly bytes: number
+  readonly copies: readonly Copy[]
+  readonly enough: boolean
+}
 
 /** What this node stores: one archive, and all of them. */
-export interface CodeUsage { readonly bytes: number, readonly storedBytes: number }
+export interface CodeUsage {
+  readonly bytes: number
+  readonly storedBytes: number
+}
 
 /** An archive that no role needs may belong to a command that is not finished, or to a process that still runs. */
 const UNNEEDED_MS = 3_600_000
@@ -32,26 +39,28 @@ export class RoleCode {
   readonly #transfer: CodeTransfer
   readonly #stopping = new AbortController()
   /** Copies that voters have or are fetching, by archive. */
-  readonly #copies = new Map<string, Map<NodeId, { readonly copy: Copy, readonly done: Promise<void> }>>()
+  readonly #copies = new Map<string, Map<NodeId, { readonly copy: Copy; readonly done: Promise<void> }>>()
   readonly #unneededSince = new Map<string, number>()
   #missing: readonly string[] = []
   #needed = ''
   #checkAt = 0
 
-  constructor (node: CodeServices) {
+  constructor(node: CodeServices) {
     this.#node = node
     this.#store = new ArchiveStore(join(node.dataDirectory, CODE_DIRECTORY))
     this.#transfer = new CodeTransfer(node, this.#store, this.#stopping.signal)
   }
 
-  stop (): void { this.#stopping.abort() }
+  stop(): void {
+    this.#stopping.abort()
+  }
 
   readonly handlers: Handlers<CallsNamed<'role-code-'>> = {
     'role-code-read': input => this.#transfer.send(input),
     'role-code-keep': (input, from) => this.#transfer.keep(input, from, (sha256, bytes) => this.#reserve(sha256, bytes))
   }
 
-  usage (sha256: string): CodeUsage {
+  usage(sha256: string): CodeUsage {
     return { bytes: this.#store.bytesOf(sha256), storedBytes: sumOf(this.#store.list()) }
   }
 
@@ -62,10 +71,10 @@ export class RoleCode {
    * @returns how many bytes are here
    * @throws {HivemindError} HIVE_ROLE_CODE: the archive is too large, or damaged
    */
-  async receive (sha256: string, bytes: number, from: number, part: Uint8Array): Promise<number> {
+  async receive(sha256: string, bytes: number, from: number, part: Uint8Array): Promise<number> {
     if (this.#store.received(sha256) === 0) this.#reserve(sha256, bytes)
     const received = this.#store.append(sha256, from, part)
-    if (received < bytes || await this.#store.complete(sha256)) return received
+    if (received < bytes || (await this.#store.complete(sha256))) return received
     throw codeError(`the archive ${shortHash(sha256)} arrived damaged, and was deleted`)
   }
 
@@ -73,13 +82,13 @@ export class RoleCode {
    * Have the voters keep a copy, and wait until a majority has one, or for `timeoutMs`. The client may have sent the
    * archive to another node, which passed on its command: then it is fetched first.
    */
-  async share (sha256: string, timeoutMs: number): Promise<CodeCopies> {
+  async share(sha256: string, timeoutMs: number): Promise<CodeCopies> {
     if (this.#store.bytesOf(sha256) === 0)
       await Promise.race([this.#transfer.fetch(sha256).catch(() => {}), delay(timeoutMs, undefined, { ref: false })])
     const bytes = this.#store.bytesOf(sha256)
     if (bytes === 0) throw codeError(`this node does not have the archive ${shortHash(sha256)}; send it first`)
     const { voters } = this.#node.control()
-    const held = this.#copies.get(sha256) ?? new Map<NodeId, { readonly copy: Copy, readonly done: Promise<void> }>()
+    const held = this.#copies.get(sha256) ?? new Map<NodeId, { readonly copy: Copy; readonly done: Promise<void> }>()
     this.#copies.set(sha256, held)
     for (const member of voters) {
       const before = held.get(member)
@@ -92,7 +101,10 @@ export class RoleCode {
     const hasMajority = (): boolean => copies.filter(({ received }) => received === bytes).length * 2 > voters.length
     const settled = new Promise<void>(resolve => {
       let open = held.size
-      for (const { done } of held.values()) void done.then(() => { if (--open === 0 || hasMajority()) resolve() })
+      for (const { done } of held.values())
+        void done.then(() => {
+          if (--open === 0 || hasMajority()) resolve()
+        })
     })
     await Promise.race([settled, delay(timeoutMs, undefined, { ref: false })])
     if (hasMajority()) this.#copies.delete(sha256) // A voter may lose its copy later, so the next command asks again.
@@ -100,7 +112,7 @@ export class RoleCode {
   }
 
   /** The directory with the code of an archive, which is fetched first if necessary. @throws {HivemindError} */
-  async locate ({ at }: Pick<RoleSource, 'at'>): Promise<string> {
+  async locate({ at }: Pick<RoleSource, 'at'>): Promise<string> {
     await this.#transfer.fetch(at)
     const path = await this.#store.unpacked(at).catch((error: Error) => {
       throw codeError(`the archive ${shortHash(at)} cannot be unpacked: ${error.message}`)
@@ -108,12 +120,15 @@ export class RoleCode {
     if (path !== null) return path
     this.#node.log.warn({ archive: at }, 'an archive with the code of a role was damaged, and is fetched again')
     await this.#transfer.fetch(at)
-    return await this.#store.unpacked(at) ?? this.#store.codeOf(at)
+    return (await this.#store.unpacked(at)) ?? this.#store.codeOf(at)
   }
 
   /** Fetch what is missing, and delete what has not been needed for a while. */
-  reconcile (): void {
-    const { self: { id: self }, control } = this.#node
+  reconcile(): void {
+    const {
+      self: { id: self },
+      control
+    } = this.#node
     const state = control()
     const isNeeded = (role: Role): boolean => state.voters.includes(self) || runsOn(state, role, self)
     const needed = [...state.roles.values()].filter(isNeeded).flatMap(archivesOf)
@@ -127,7 +142,7 @@ export class RoleCode {
     this.#deleteUnneeded(now)
   }
 
-  async #fetch (sha256: string): Promise<void> {
+  async #fetch(sha256: string): Promise<void> {
     const { log } = this.#node
     try {
       await this.#transfer.fetch(sha256)
@@ -137,7 +152,7 @@ export class RoleCode {
     }
   }
 
-  #deleteUnneeded (now: number): void {
+  #deleteUnneeded(now: number): void {
     const unneeded = this.#unneeded()
     for (const sha256 of this.#unneededSince.keys()) if (!unneeded.includes(sha256)) this.#unneededSince.delete(sha256)
     for (const sha256 of unneeded) {
@@ -150,7 +165,7 @@ export class RoleCode {
   }
 
   /** Archives that neither a role nor a process of this node needs. */
-  #unneeded (): readonly string[] {
+  #unneeded(): readonly string[] {
     const control = this.#node.control()
     const stored = this.#store.list().map(({ sha256 }) => sha256)
     if (stored.length === 0) return []
@@ -160,7 +175,7 @@ export class RoleCode {
   }
 
   /** Make room for an archive: the longest unneeded ones go first. @throws {HivemindError} HIVE_ROLE_CODE */
-  #reserve (sha256: string, bytes: number): void {
+  #reserve(sha256: string, bytes: number): void {
     if (bytes < 1 || bytes > LIMITS.codeArchiveBytesMax)
       throw codeError(`the archive has ${bytes} bytes, expected 1 to ${LIMITS.codeArchiveBytesMax}`)
     const since = (one: string): number => this.#unneededSince.get(one) ?? Infinity
@@ -168,8 +183,10 @@ export class RoleCode {
     while (sumOf(this.#store.list()) + bytes > LIMITS.codeStoredBytesMax) {
       const oldest = unneeded.shift()
       if (oldest === undefined)
-        throw codeError(`there is no room for the archive ${shortHash(sha256)}: this node stores ` +
-          `${sumOf(this.#store.list())} bytes of role code, at most ${LIMITS.codeStoredBytesMax}; disable other roles first`)
+        throw codeError(
+          `there is no room for the archive ${shortHash(sha256)}: this node stores ` +
+            `${sumOf(this.#store.list())} bytes of role code, at most ${LIMITS.codeStoredBytesMax}; disable other roles first`
+        )
       this.#store.remove(oldest)
     }
   }

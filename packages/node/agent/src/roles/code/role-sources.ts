@@ -31,7 +31,7 @@ export class RoleSources {
   readonly #code: RoleCode
 
   /** @param main - the program that role processes run */
-  constructor (dataDirectory: string, main: string, code: RoleCode) {
+  constructor(dataDirectory: string, main: string, code: RoleCode) {
     this.#dataDirectory = dataDirectory
     this.#main = main
     this.#code = code
@@ -47,17 +47,17 @@ export class RoleSources {
    * @param directory - the working directory of its process
    * @throws {HivemindError} HIVE_ROLE_CODE, HIVE_ROLE_USER
    */
-  async prepare ({ source, user }: Sourced, directory: string): Promise<Launch> {
+  async prepare({ source, user }: Sourced, directory: string): Promise<Launch> {
     const dataDirectory = this.#dataDirectory
     const path = source.type === 'archive' ? await this.#code.locate(source) : this.#find(source)
     if (user === undefined) return { path, account: null }
     // Every account can read unpacked archives.
-    const reads = [process.execPath, this.#main, ...source.type === 'archive' ? [] : [path]]
+    const reads = [process.execPath, this.#main, ...(source.type === 'archive' ? [] : [path])]
     return { path, account: await accountFor(user, { what: 'a role', dataDirectory, directory, reads }) }
   }
 
   /** Find a package: first beside the roles' directories, then among the agent's own packages. */
-  #find ({ type, at }: RoleSource): string {
+  #find({ type, at }: RoleSource): string {
     if (type === 'path') return at
     // A plain word is first tried as a shipped role, because Node has built-in modules with some of the same names.
     const names = /^[a-z][a-z0-9-]*$/.test(at)
@@ -68,7 +68,9 @@ export class RoleSources {
         try {
           const found = createRequire(from).resolve(name)
           if (isAbsolute(found)) return found
-        } catch { /* Try the next place. */ }
+        } catch {
+          /* Try the next place. */
+        }
       }
     }
     return at
@@ -97,17 +99,21 @@ export class LaunchPreparation {
   #problem = ''
   #timer: NodeJS.Timeout | null = null
 
-  constructor (options: LaunchPreparationOptions) { this.#options = options }
+  constructor(options: LaunchPreparationOptions) {
+    this.#options = options
+  }
 
   /** Why the role cannot run here; empty when there is no known reason. */
-  get problem (): string { return this.#problem }
+  get problem(): string {
+    return this.#problem
+  }
 
   /**
    * Take the code and account for one process. Each process needs a new lookup, since the account may have changed.
    *
    * @returns undefined while it is unknown or missing
    */
-  take ({ user, source }: Sourced): Launch | undefined {
+  take({ user, source }: Sourced): Launch | undefined {
     const role = { source, user }
     const path = this.#options.locate(role)
     if (path !== null) return this.#checked({ path, account: null })
@@ -123,13 +129,13 @@ export class LaunchPreparation {
    * Warn if other accounts can change the role's code. That is refused only when a role is enabled, because an upgrade
    * must not stop a running role.
    */
-  #checked (launch: Launch): Launch {
+  #checked(launch: Launch): Launch {
     for (const { path, remedy } of openPlaces(launch.path, launch.account?.uid))
       this.#options.warn(`other accounts can change ${path}, and so replace the code of the role; run: ${remedy}`)
     return launch
   }
 
-  reset (): void {
+  reset(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
     this.#key = ''
@@ -137,7 +143,7 @@ export class LaunchPreparation {
     this.#problem = ''
   }
 
-  async #lookUp (key: string, role: Sourced): Promise<void> {
+  async #lookUp(key: string, role: Sourced): Promise<void> {
     const before = this.#problem
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#key = key
@@ -147,7 +153,10 @@ export class LaunchPreparation {
     if (found instanceof Error) {
       this.#problem = `${(found as { readonly code?: string }).code ?? found.name}: ${found.message}`
       if (this.#problem !== before) this.#options.warn(this.#problem)
-      this.#timer = setTimeout(() => { this.#key = ''; this.#options.changed() }, RETRY_MS).unref()
+      this.#timer = setTimeout(() => {
+        this.#key = ''
+        this.#options.changed()
+      }, RETRY_MS).unref()
     } else {
       this.#problem = ''
       this.#found = found

@@ -17,24 +17,28 @@ const STRIP_MS = 10_000
  *
  * @param files - the paths of all regular files below the directory
  */
-export async function stripTypes (directory: string, files: readonly string[]): Promise<void> {
+export async function stripTypes(directory: string, files: readonly string[]): Promise<void> {
   const removeCopies = async (): Promise<void> =>
     await rm(join(directory, STRIPPED_FOLDER), { recursive: true, force: true })
   await removeCopies() // The archive may have been made from a directory that a node had unpacked.
   // Node refuses to run TypeScript in node_modules.
-  const sources = files.filter(file =>
-    TYPESCRIPT_MODULE.test(file) && !relative(directory, file).split(sep).includes('node_modules'))
-  if (sources.length > 0 && !await runStripper(directory, sources).catch(() => false)) await removeCopies()
+  const sources = files.filter(
+    file => TYPESCRIPT_MODULE.test(file) && !relative(directory, file).split(sep).includes('node_modules')
+  )
+  if (sources.length > 0 && !(await runStripper(directory, sources).catch(() => false))) await removeCopies()
 }
 
 /** @returns whether it has succeeded */
-async function runStripper (directory: string, sources: readonly string[]): Promise<boolean> {
+async function runStripper(directory: string, sources: readonly string[]): Promise<boolean> {
   const program = fileURLToPath(import.meta.resolve('@hivemind/role/strip'))
   const child = spawnChild(process.execPath, ['--disable-sigusr1', program, directory], {
-    env: {}, stdio: ['pipe', 'ignore', 'ignore'], timeout: STRIP_MS, killSignal: 'SIGKILL'
+    env: {},
+    stdio: ['pipe', 'ignore', 'ignore'],
+    timeout: STRIP_MS,
+    killSignal: 'SIGKILL'
   })
   setChildPriority(child.pid, 'normal')
   child.stdin?.on('error', () => {}).end(JSON.stringify(sources))
-  const [code] = await once(child, 'exit') as [number | null]
+  const [code] = (await once(child, 'exit')) as [number | null]
   return code === 0
 }

@@ -16,7 +16,7 @@ import { stripTypes } from './strip-types.ts'
  *
  * @throws when the archive is damaged or too large, or when an entry would be outside of the directory
  */
-export async function unpack (file: string, directory: string): Promise<void> {
+export async function unpack(file: string, directory: string): Promise<void> {
   let [bytes, files] = [0, 0]
   const isWithinLimits = (size: number): boolean => {
     bytes += size
@@ -24,29 +24,33 @@ export async function unpack (file: string, directory: string): Promise<void> {
   }
   await mkdir(directory, { mode: 0o700 })
   await extract({
-    file, cwd: directory, strict: true, preserveOwner: false,
+    file,
+    cwd: directory,
+    strict: true,
+    preserveOwner: false,
     filter: (_path, entry) => isWithinLimits(entry.size ?? 0)
   })
-  if (!isWithinLimits(0)) throw new Error(`it has more than ${LIMITS.codeFilesMax} files or ${LIMITS.codeBytesMax} bytes`)
+  if (!isWithinLimits(0))
+    throw new Error(`it has more than ${LIMITS.codeFilesMax} files or ${LIMITS.codeBytesMax} bytes`)
   await stripTypes(directory, await filesBelow(directory))
   await settleModes(await realpath(directory))
 }
 
 /** This avoids the option `recursive`, with which Node may follow links to directories. */
-async function * entriesBelow (directory: string): AsyncGenerator<Dirent> {
+async function* entriesBelow(directory: string): AsyncGenerator<Dirent> {
   for (const entry of await readdir(directory, { withFileTypes: true })) {
     yield entry
-    if (entry.isDirectory()) yield * entriesBelow(join(directory, entry.name))
+    if (entry.isDirectory()) yield* entriesBelow(join(directory, entry.name))
   }
 }
 
-async function filesBelow (directory: string): Promise<readonly string[]> {
+async function filesBelow(directory: string): Promise<readonly string[]> {
   const files: string[] = []
   for await (const entry of entriesBelow(directory)) if (entry.isFile()) files.push(join(entry.parentPath, entry.name))
   return files
 }
 
-async function settleModes (directory: string): Promise<void> {
+async function settleModes(directory: string): Promise<void> {
   for await (const entry of entriesBelow(directory)) {
     const path = join(entry.parentPath, entry.name)
     if (entry.isDirectory()) await chmod(path, 0o755)
@@ -61,7 +65,7 @@ async function settleModes (directory: string): Promise<void> {
  * A text that changes with every file below a directory, and when the system starts again: what was written right
  * before a power failure may be incomplete.
  */
-export async function fingerprintOf (directory: string): Promise<string> {
+export async function fingerprintOf(directory: string): Promise<string> {
   const rows = [await readFile('/proc/sys/kernel/random/boot_id', 'utf8')]
   for await (const { parentPath, name } of entriesBelow(directory)) {
     const path = join(parentPath, name)

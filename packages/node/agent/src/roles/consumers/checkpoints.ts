@@ -23,7 +23,7 @@ export interface CheckpointStore {
 }
 
 /** @throws {HivemindError} if the log cannot tell at present */
-export async function standingOf (events: Pick<Events, 'check'>, position: string): Promise<Standing> {
+export async function standingOf(events: Pick<Events, 'check'>, position: string): Promise<Standing> {
   try {
     return { state: 'kept', index: await events.check(position) }
   } catch (error) {
@@ -36,10 +36,11 @@ export async function standingOf (events: Pick<Events, 'check'>, position: strin
 }
 
 export const loggedCheckpoints = (
-  { self, request }: Pick<NodeServices, 'self' | 'request'>, fence: Index
+  { self, request }: Pick<NodeServices, 'self' | 'request'>,
+  fence: Index
 ): CheckpointStore => ({
   read: async record => record.checkpoint,
-  async write ({ role, name: consumer }, checkpoint) {
+  async write({ role, name: consumer }, checkpoint) {
     const body = { role, consumer, member: self.id, fence, ...checkpoint }
     const draft = draftOf('consumer-checkpointed', body, { actor: `role:${role}@${self.name}`, reason: '' })
     const result = await proposeDraft(request, draft, PROPOSAL_MS)
@@ -65,9 +66,11 @@ export interface FollowUpState {
 }
 
 export const localCheckpoints = (
-  path: string, events: Pick<Events, 'check' | 'positionAt'>, followUps?: FollowUpState
+  path: string,
+  events: Pick<Events, 'check' | 'positionAt'>,
+  followUps?: FollowUpState
 ): CheckpointStore => ({
-  async read (record) {
+  async read(record) {
     const saved = await readCheckpointFile(path)
     if (saved?.id !== record.id) return record.checkpoint
     const { anchor, checkpoint } = saved
@@ -79,7 +82,7 @@ export const localCheckpoints = (
     if (!hasLostFollowUps) return { applied: checkpoint.applied, scanned: null, movedIndex }
     return { applied: null, scanned: mark === undefined ? record.start : toIndex(mark.ordinal[0] - 1), movedIndex }
   },
-  async write ({ id }, checkpoint) {
+  async write({ id }, checkpoint) {
     const followUp = followUps?.mark()?.index
     const newest = Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex, followUp ?? 0)
     const anchor = await events.positionAt(toIndex(newest))
@@ -89,7 +92,7 @@ export const localCheckpoints = (
 })
 
 /** @returns undefined if the file is missing or damaged, so that the consumer begins again at its start */
-async function readCheckpointFile (path: string): Promise<CheckpointFile | undefined> {
+async function readCheckpointFile(path: string): Promise<CheckpointFile | undefined> {
   try {
     const saved = Object(JSON.parse(await readFile(path, 'utf8'))) as CheckpointFile
     return typeof saved.anchor === 'string' && isCheckpoint(saved.checkpoint) ? saved : undefined
@@ -109,20 +112,20 @@ export class CheckpointWriter {
   #retryAtMs = 0
   #failures = 0
   /** When the first write since the last success began, and what has become of the latest. */
-  #pending: { readonly sinceMs: number, readonly error: string } | null = null
+  #pending: { readonly sinceMs: number; readonly error: string } | null = null
 
-  constructor (store: CheckpointStore, warn: (message: string) => void) {
+  constructor(store: CheckpointStore, warn: (message: string) => void) {
     this.#store = store
     this.#warn = warn
   }
 
-  async load (record: Consumer): Promise<Checkpoint> {
+  async load(record: Consumer): Promise<Checkpoint> {
     this.#written = await this.#store.read(record)
     return this.#written
   }
 
   /** Begin a write if one is due. */
-  update (record: Consumer, present: Checkpoint, nowMs: number): void {
+  update(record: Consumer, present: Checkpoint, nowMs: number): void {
     const delayMs = this.#delayMs(record, present)
     if (delayMs === null) this.#pending = null
     if (delayMs === null || this.#writing !== null) return
@@ -137,22 +140,22 @@ export class CheckpointWriter {
   }
 
   /** Why writes have failed or hung for long; otherwise empty. */
-  lastingError (nowMs: number): string {
+  lastingError(nowMs: number): string {
     return this.#pending !== null && nowMs - this.#pending.sinceMs >= OVERDUE_MS ? this.#pending.error : ''
   }
 
   /** Try once to write what is not due yet. Never rejects. */
-  async flush (record: Consumer, present: Checkpoint): Promise<void> {
+  async flush(record: Consumer, present: Checkpoint): Promise<void> {
     await this.#writing
     if (this.#delayMs(record, present) !== null) await this.#write(record, present)
   }
 
-  #delayMs (record: Consumer, present: Checkpoint): number | null {
+  #delayMs(record: Consumer, present: Checkpoint): number | null {
     const isOutdated = present.movedIndex < record.movedIndex
     return this.#written === null || isOutdated ? null : checkpointDelayMs(this.#written, present)
   }
 
-  async #write (record: Consumer, checkpoint: Checkpoint): Promise<void> {
+  async #write(record: Consumer, checkpoint: Checkpoint): Promise<void> {
     try {
       await this.#store.write(record, checkpoint)
       this.#written = checkpoint

@@ -22,8 +22,8 @@ export interface Obstacle extends Pick<ConsumerStatus, 'entry' | 'error' | 'skip
 
 /** What the log says about a position. */
 export type Standing =
-  | { readonly state: 'kept', readonly index: Index }
-  | { readonly state: 'compacted' | 'lost', readonly index: Index | null, readonly error: string }
+  | { readonly state: 'kept'; readonly index: Index }
+  | { readonly state: 'compacted' | 'lost'; readonly index: Index | null; readonly error: string }
 
 export interface Situation {
   readonly record: Pick<Consumer, 'start' | 'movedIndex' | 'target' | 'skips' | 'recoveries'>
@@ -41,7 +41,7 @@ const trustedScan = ({ checkpoint, applied }: Situation): Index | null =>
   applied === checkpoint.applied ? checkpoint.scanned : null
 
 /** The position on which `startOf` depends, if any. One that a checkpoint vouches for may be long compacted. */
-export function positionToCheck (situation: Situation): string | null {
+export function positionToCheck(situation: Situation): string | null {
   const matters = pendingTarget(situation) === null ? trustedScan(situation) === null : situation.resumes
   return matters ? situation.applied : null
 }
@@ -51,7 +51,7 @@ export function positionToCheck (situation: Situation): string | null {
  *
  * @param standing - of `positionToCheck`; null if there is none
  */
-export function startOf (situation: Situation, standing: Standing | null): Index | 'oldest' | Obstacle {
+export function startOf(situation: Situation, standing: Standing | null): Index | 'oldest' | Obstacle {
   const target = pendingTarget(situation)
   // A store that is beyond the target wins. A holder may have followed the move, and crashed before its checkpoint.
   if (target !== null) return standing?.state === 'kept' && standing.index > target ? standing.index : target
@@ -67,14 +67,16 @@ export const reliesOnStore = (situation: Situation): boolean =>
 
 /** The stored position has survived a restore, but events that were appended for that work have not. */
 export const lostFollowUps = (stored: Index, followUp: string): Obstacle => ({
-  state: 'lost', entry: null, skipTo: stored,
+  state: 'lost',
+  entry: null,
+  skipTo: stored,
   error: `the events that it has appended, up to position ${followUp}, are not all in this log`
 })
 
 /**
  * How the store has lost work that the consumer has done; null if it has not, or if an admin has asked for a replay.
  */
-export function rewindOf (situation: Situation): string | null {
+export function rewindOf(situation: Situation): string | null {
   const { applied, checkpoint } = situation
   const [stored = 0, reached = 0] = [applied, checkpoint.applied].map(position => readPosition(position ?? '')?.index)
   if (!reliesOnStore(situation) || stored >= reached) return null
@@ -88,7 +90,7 @@ export function rewindOf (situation: Situation): string | null {
  * @param first - the last entry that the log no longer has
  * @param isLatecomer - whether other nodes had this consumer before this one
  */
-export function startAtOldest ({ checkpoint }: Situation, first: Index, isLatecomer: boolean): Index | Obstacle {
+export function startAtOldest({ checkpoint }: Situation, first: Index, isLatecomer: boolean): Index | Obstacle {
   const isFirstStart = !isLatecomer && checkpoint.applied === null && first <= checkpoint.movedIndex
   if (first === 0 || isFirstStart) return first
   const missed = isLatecomer ? 'that other nodes have applied' : 'that it needs'
@@ -97,10 +99,10 @@ export function startAtOldest ({ checkpoint }: Situation, first: Index, isLateco
 }
 
 /** The entry that an admin has told the consumer to leave out; null for none. */
-export const skippedEntry = ({ skips, target }: Situation['record']): Index | null => skips ? target : null
+export const skippedEntry = ({ skips, target }: Situation['record']): Index | null => (skips ? target : null)
 
 /** End a batch at the skipped entry, without its events. Passing that entry then depends on no later event. */
-export function withoutSkipped (batch: EventBatch, record: Situation['record']): EventBatch {
+export function withoutSkipped(batch: EventBatch, record: Situation['record']): EventBatch {
   const index = skippedEntry(record)
   const skipped = batch.events.find(event => event.index === index)
   if (index === null || skipped === undefined) return batch
@@ -108,20 +110,23 @@ export function withoutSkipped (batch: EventBatch, record: Situation['record']):
 }
 
 /** Where this history has parted from that of a lost position. The store has all events before it, and none after. */
-function forkOf ({ record: { recoveries }, checkpoint: { scanned } }: Situation): Index | null {
+function forkOf({ record: { recoveries }, checkpoint: { scanned } }: Situation): Index | null {
   if (scanned === null) return recoveries.at(-1) ?? null
   return recoveries.find(recovery => recovery > scanned) ?? scanned
 }
 
 /** Batches have at most `limit` events, until the consumer has passed the entry `through`. */
-export interface Narrowing { readonly limit: number, readonly through: number }
+export interface Narrowing {
+  readonly limit: number
+  readonly through: number
+}
 
 export const batchLimit = (narrowing: Narrowing | null, scanned: number): number =>
   narrowing !== null && scanned < narrowing.through ? narrowing.limit : BATCH.eventsMax
 
 export type BatchFailure =
-  | { readonly type: 'failed' | 'crashed', readonly error: string, readonly stack?: string | undefined }
-  | { readonly type: 'invalid', readonly offset: number, readonly error: string }
+  | { readonly type: 'failed' | 'crashed'; readonly error: string; readonly stack?: string | undefined }
+  | { readonly type: 'invalid'; readonly offset: number; readonly error: string }
 
 export interface Setback {
   readonly narrowing: Narrowing
@@ -135,7 +140,7 @@ export interface Setback {
  *
  * @param indexes - of the events in the batch. Events about nodes may share one, and cannot be separated then.
  */
-export function setbackOf (indexes: readonly number[], failure: BatchFailure): Setback {
+export function setbackOf(indexes: readonly number[], failure: BatchFailure): Setback {
   const { error } = failure
   const [first = 0] = indexes
   if (failure.type === 'invalid') {
@@ -147,18 +152,19 @@ export function setbackOf (indexes: readonly number[], failure: BatchFailure): S
   const limit = failure.type === 'crashed' ? 1 : Math.ceil(entries / 2)
   const entry = entries === 1 ? first : null
   return {
-    narrowing: { limit, through: indexes.at(-1) ?? first }, obstacle: { state: 'failing', entry, error, skipTo: entry }
+    narrowing: { limit, through: indexes.at(-1) ?? first },
+    obstacle: { state: 'failing', entry, error, skipTo: entry }
   }
 }
 
 /** The entry that all events of a batch come from; null if there are several. */
 export const onlyEntryOf = (events: ReadonlyArray<{ readonly index: number }>): number | null =>
-  events[0]?.index === events.at(-1)?.index ? events[0]?.index ?? null : null
+  events[0]?.index === events.at(-1)?.index ? (events[0]?.index ?? null) : null
 
 export const retryDelayMs = (failures: number): number => backoffMs(failures, RETRY_MS, RETRY_MS_MAX)
 
 /** How long progress may stay unwritten; null if it is not worth a checkpoint. */
-export function checkpointDelayMs (written: Checkpoint, present: Checkpoint): number | null {
+export function checkpointDelayMs(written: Checkpoint, present: Checkpoint): number | null {
   if (present.scanned === null) return null
   // Until these are written, the next holder would make the decision again, perhaps with another result.
   if (written.scanned === null || present.movedIndex !== written.movedIndex) return 0

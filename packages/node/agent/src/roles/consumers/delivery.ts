@@ -13,8 +13,23 @@ import type { EventBatch, LoggedEvent } from '../../events/local-events.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
 import { type CheckpointStore, CheckpointWriter, standingOf } from './checkpoints.ts'
 import {
-  BATCH, type BatchFailure, batchLimit, lostFollowUps, type Narrowing, type Obstacle, onlyEntryOf, positionToCheck,
-  reliesOnStore, retryDelayMs, rewindOf, type Situation, setbackOf, skippedEntry, startAtOldest, startOf, withoutSkipped
+  BATCH,
+  type BatchFailure,
+  batchLimit,
+  lostFollowUps,
+  type Narrowing,
+  type Obstacle,
+  onlyEntryOf,
+  positionToCheck,
+  reliesOnStore,
+  retryDelayMs,
+  rewindOf,
+  type Situation,
+  setbackOf,
+  skippedEntry,
+  startAtOldest,
+  startOf,
+  withoutSkipped
 } from './decisions.ts'
 
 export type CallOutcome = ConsumerOutcome | BatchFailure
@@ -66,18 +81,18 @@ export class Delivery {
   #failures = 0
   #retryAtMs = 0
   #recheckAtMs = 0
-  #rewind: { readonly text: string, readonly untilMs: number } | null = null
+  #rewind: { readonly text: string; readonly untilMs: number } | null = null
   #isWorking = false
   #isClosed = false
 
-  constructor (options: DeliveryOptions, spec: ConsumerSpec) {
+  constructor(options: DeliveryOptions, spec: ConsumerSpec) {
     this.#options = options
     this.#spec = spec
     this.#writer = new CheckpointWriter(options.checkpoints, options.warn)
   }
 
   /** Take the declaration of the version that runs now, and do what has become due. */
-  update (spec: ConsumerSpec): void {
+  update(spec: ConsumerSpec): void {
     this.#spec = spec
     const record = this.#options.record()
     if (record !== undefined && this.#progress !== null)
@@ -86,18 +101,22 @@ export class Delivery {
   }
 
   /** Take steps until nothing is left to do. */
-  work (): void { if (!this.#isWorking) void this.#run() }
+  work(): void {
+    if (!this.#isWorking) void this.#run()
+  }
 
   /** Deliver nothing more. */
-  close (): void { this.#isClosed = true }
+  close(): void {
+    this.#isClosed = true
+  }
 
   /** Write the checkpoint now, so that a clean stop repeats no events. Never rejects. */
-  async flush (): Promise<void> {
+  async flush(): Promise<void> {
     const record = this.#options.record()
     if (record !== undefined && this.#progress !== null) await this.#writer.flush(record, this.#progress)
   }
 
-  status (): ConsumerStatus {
+  status(): ConsumerStatus {
     const record = this.#options.record()
     const logged = record?.member === '' ? record.checkpoint : null
     const { applied: position = null, scanned: index = null } = this.#progress ?? logged ?? {}
@@ -112,11 +131,15 @@ export class Delivery {
   }
 
   /** `resume` takes over the store, which may still belong to the cluster that was backed up. */
-  #awaitsAdmin (record: Consumer | undefined): boolean { return this.#spec.resumes && record?.isUnconfirmed === true }
+  #awaitsAdmin(record: Consumer | undefined): boolean {
+    return this.#spec.resumes && record?.isUnconfirmed === true
+  }
 
-  #hasRole (): boolean { return this.#options.role.session() !== null || this.#options.role.isAsleep() }
+  #hasRole(): boolean {
+    return this.#options.role.session() !== null || this.#options.role.isAsleep()
+  }
 
-  async #run (): Promise<void> {
+  async #run(): Promise<void> {
     this.#isWorking = true
     for (let step = this.#nextStep(); step !== null; step = this.#nextStep())
       await step.catch((error: unknown) => this.#fail(error))
@@ -124,7 +147,7 @@ export class Delivery {
   }
 
   /** @returns the step that it has begun; null if there is nothing to do now */
-  #nextStep (): Promise<void> | null {
+  #nextStep(): Promise<void> | null {
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record)) return null
     if (this.#isOutdated(record)) return this.#begin(record)
@@ -135,15 +158,17 @@ export class Delivery {
     return this.#after < this.#options.end() ? this.#deliver(this.#after) : null
   }
 
-  #mayWork (record: Consumer): boolean { return !this.#isClosed && !this.#awaitsAdmin(record) && this.#hasRole() }
+  #mayWork(record: Consumer): boolean {
+    return !this.#isClosed && !this.#awaitsAdmin(record) && this.#hasRole()
+  }
 
   /** Whether the role has started again, or an admin has moved the consumer. */
-  #isOutdated ({ movedIndex }: Consumer): boolean {
+  #isOutdated({ movedIndex }: Consumer): boolean {
     const session = this.#options.role.session()
     return movedIndex !== this.#move.index || (session !== null && session !== this.#session)
   }
 
-  async #begin (record: Consumer): Promise<void> {
+  async #begin(record: Consumer): Promise<void> {
     const { role, end } = this.#options
     this.#session = role.session()
     this.#after = null
@@ -155,7 +180,7 @@ export class Delivery {
       this.#rewind = null
     }
     try {
-      const checkpoint = this.#progress ?? await this.#writer.load(record)
+      const checkpoint = this.#progress ?? (await this.#writer.load(record))
       this.#progress = checkpoint
       const { resumes } = this.#spec
       const outcome: CallOutcome = resumes ? await this.#resume() : { type: 'resumed', position: checkpoint.applied }
@@ -171,12 +196,12 @@ export class Delivery {
       const isPassed = scanned !== checkpoint.scanned || scanned >= end()
       if (isPassed || this.#obstacle?.state !== 'failing') this.#clearObstacle()
     } finally {
-      const after = this.#after === null ? null : skippedEntry(record) ?? this.#after
+      const after = this.#after === null ? null : (skippedEntry(record) ?? this.#after)
       if (isMoved || this.#move.after === null) this.#move = { index: record.movedIndex, after }
     }
   }
 
-  async #startOf (
+  async #startOf(
     situation: Situation & { readonly record: Consumer },
     followUp: string | null
   ): Promise<Index | Obstacle> {
@@ -188,21 +213,21 @@ export class Delivery {
     return (await standingOf(events, followUp)).state === 'lost' ? lostFollowUps(start, followUp) : start
   }
 
-  #reportRewind (text: string | null): void {
+  #reportRewind(text: string | null): void {
     if (text === null) return
     this.#rewind = { text, untilMs: this.#options.nowMs() + REWIND_SHOWN_MS }
     this.#options.warn(`${text}, so the events since then are delivered again, perhaps also skipped ones`)
   }
 
   /** Without events, no commit would notice that the store was replaced by an older copy. */
-  async #recheck (): Promise<void> {
+  async #recheck(): Promise<void> {
     const outcome = await this.#resume()
     if (outcome.type !== 'resumed') this.#failResume(outcome)
     else if (outcome.position !== this.#progress?.applied) this.#holdUp(null)
   }
 
   /** Reading the checkpoint takes time, in which the right to take over the store may have ended. */
-  async #resume (): Promise<CallOutcome> {
+  async #resume(): Promise<CallOutcome> {
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record)) return { type: 'interrupted' }
     const outcome = await this.#options.role.resume()
@@ -210,14 +235,17 @@ export class Delivery {
     return outcome
   }
 
-  async #deliver (after: Index): Promise<void> {
+  async #deliver(after: Index): Promise<void> {
     const { role, end } = this.#options
-    const read = await this.#ahead ?? await this.#read(after)
+    const read = (await this.#ahead) ?? (await this.#read(after))
     this.#ahead = null
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record) || this.#isOutdated(record)) return
     const batch = withoutSkipped(read, record)
-    const { events, scanned: { index: scanned } } = batch
+    const {
+      events,
+      scanned: { index: scanned }
+    } = batch
     if (scanned <= after) throw new Error(`entry ${after + 1} cannot be read at present`)
     if (events.length === 0) return this.#advance(batch)
     if (role.session() === null) return role.wake()
@@ -229,26 +257,26 @@ export class Delivery {
     else this.#failBatch(events, outcome)
   }
 
-  async #read (after: Index): Promise<EventBatch> {
+  async #read(after: Index): Promise<EventBatch> {
     const limit = batchLimit(this.#narrowing, after)
     const query = { after, types: this.#spec.events, limit, bytesMax: BATCH.bytesMax }
     return await this.#options.events.read(query, { isForRole: true })
   }
 
-  #advance ({ events, scanned: { index: scanned } }: EventBatch): void {
+  #advance({ events, scanned: { index: scanned } }: EventBatch): void {
     this.#progress &&= { ...this.#progress, applied: events.at(-1)?.position ?? this.#progress.applied, scanned }
     this.#after = scanned
     if (scanned >= (this.#narrowing?.through ?? 0)) this.#narrowing = null
     this.#clearObstacle()
   }
 
-  #clearObstacle (): void {
+  #clearObstacle(): void {
     this.#obstacle = null
     this.#failures = 0
     this.#retryAtMs = 0
   }
 
-  #failResume (outcome: CallOutcome): void {
+  #failResume(outcome: CallOutcome): void {
     this.#holdUp(
       'error' in outcome ? { ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` } : null,
       outcome
@@ -257,15 +285,21 @@ export class Delivery {
   }
 
   /** Narrowing ends after a few steps, so only a single event waits for its next try. */
-  #failBatch (events: readonly LoggedEvent[], outcome: CallOutcome): void {
-    const setback = 'error' in outcome ? setbackOf(events.map(({ index }) => index), outcome) : null
+  #failBatch(events: readonly LoggedEvent[], outcome: CallOutcome): void {
+    const setback =
+      'error' in outcome
+        ? setbackOf(
+            events.map(({ index }) => index),
+            outcome
+          )
+        : null
     this.#narrowing = setback?.narrowing ?? this.#narrowing
     this.#holdUp(setback?.obstacle ?? null, outcome)
     if (setback === null || onlyEntryOf(events) !== null) this.#backOff()
   }
 
   /** The log or the checkpoint could not be read. */
-  #fail (error: unknown): void {
+  #fail(error: unknown): void {
     const isCompacted = error instanceof HivemindError && error.code === 'HIVE_LOG_COMPACTED'
     const entry = isCompacted && this.#after !== null ? this.#after + 1 : null
     this.#holdUp({ state: isCompacted ? 'compacted' : 'failing', entry, error: (error as Error).message, skipTo: null })
@@ -273,7 +307,7 @@ export class Delivery {
   }
 
   /** The next step asks for the position again, since a call that has failed may still have had its effect. */
-  #holdUp (obstacle: Obstacle | null, outcome?: CallOutcome): void {
+  #holdUp(obstacle: Obstacle | null, outcome?: CallOutcome): void {
     this.#after = null
     this.#ahead = null
     if (obstacle === null) return
@@ -285,7 +319,7 @@ export class Delivery {
     this.#obstacle = obstacle
   }
 
-  #backOff (): void {
+  #backOff(): void {
     this.#failures++
     this.#retryAtMs = this.#options.nowMs() + retryDelayMs(this.#failures)
   }

@@ -11,14 +11,16 @@ export class ConsumerLoader {
   #sessions = 0
   #isInSession = false
 
-  constructor (node: NodeServices, host: Omit<ConsumerHost, 'session'>) {
+  constructor(node: NodeServices, host: Omit<ConsumerHost, 'session'>) {
     this.#node = node
     this.#host = host
   }
 
-  get loaded (): RoleConsumers | null { return this.#loaded }
+  get loaded(): RoleConsumers | null {
+    return this.#loaded
+  }
 
-  update (terms: ConsumerTerms): void {
+  update(terms: ConsumerTerms): void {
     if (terms.fence !== this.#terms?.fence) this.#sessions++ // The role's stores must learn of the new fence.
     this.#terms = terms
     if (terms.role.consumes !== undefined) this.#loading ??= this.#load(terms)
@@ -26,7 +28,7 @@ export class ConsumerLoader {
   }
 
   /** The role has reconciled, and so has prepared what its consumers need. */
-  beginSession (): void {
+  beginSession(): void {
     if (this.#isInSession) return
     this.#isInSession = true
     this.#sessions++
@@ -34,16 +36,18 @@ export class ConsumerLoader {
   }
 
   /** The role takes no more calls. */
-  endSession (): void { this.#isInSession = false }
+  endSession(): void {
+    this.#isInSession = false
+  }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     await this.#loading
     await this.#loaded?.stop()
   }
 
-  async #load (first: ConsumerTerms): Promise<void> {
+  async #load(first: ConsumerTerms): Promise<void> {
     const { RoleConsumers } = await import('./role-consumers.ts')
-    const session = (): number | null => this.#isInSession ? this.#sessions : null
+    const session = (): number | null => (this.#isInSession ? this.#sessions : null)
     this.#loaded = new RoleConsumers(this.#node, { ...this.#host, session }, first)
     this.#loaded.update(this.#terms ?? first)
   }

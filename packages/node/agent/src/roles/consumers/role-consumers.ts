@@ -64,7 +64,7 @@ export class RoleConsumers {
   #terms: ConsumerTerms
   #hasStopped = false
 
-  constructor (node: NodeServices, host: ConsumerHost, terms: ConsumerTerms) {
+  constructor(node: NodeServices, host: ConsumerHost, terms: ConsumerTerms) {
     this.#node = node
     this.#host = host
     this.#terms = terms
@@ -74,11 +74,16 @@ export class RoleConsumers {
   }
 
   /** Whether the role has a call that it has not answered. */
-  get isBusy (): boolean { return this.#calls.size > 0 }
+  get isBusy(): boolean {
+    return this.#calls.size > 0
+  }
 
-  update (terms: ConsumerTerms): void {
+  update(terms: ConsumerTerms): void {
     if (this.#hasStopped) return
-    const { role: { consumes = [], holders }, fence } = terms
+    const {
+      role: { consumes = [], holders },
+      fence
+    } = terms
     // Under a new grant, another holder may have worked in between, so the position comes from the log again.
     const isSameGrant = holders === this.#terms.role.holders && (holders === 0 || fence === this.#terms.fence)
     this.#terms = terms
@@ -92,7 +97,7 @@ export class RoleConsumers {
     for (const [name, call] of this.#calls) this.#checkProgress(name, call)
   }
 
-  receive (message: FromRole & { readonly type: 'consumed' | 'consuming' }): void {
+  receive(message: FromRole & { readonly type: 'consumed' | 'consuming' }): void {
     const call = this.#calls.get(message.consumer)
     if (call === undefined) return
     if (message.type === 'consumed') call.end(message.outcome)
@@ -100,13 +105,13 @@ export class RoleConsumers {
   }
 
   /** The role's process has exited. After a crash or a stall, the event that it was applying may be to blame. */
-  exited (reason: string, isCrash: boolean): void {
+  exited(reason: string, isCrash: boolean): void {
     const error = `the role's process has ended: ${reason}`
     for (const call of this.#calls.values())
       call.end(isCrash || this.#hasStalled(call) ? { type: 'crashed', error } : { type: 'interrupted' })
   }
 
-  status (): readonly ConsumerStatus[] {
+  status(): readonly ConsumerStatus[] {
     return [...this.#deliveries].map(([name, delivery]) => {
       const call = this.#calls.get(name)
       if (call === undefined || !this.#hasStalled(call)) return delivery.status()
@@ -116,7 +121,7 @@ export class RoleConsumers {
   }
 
   /** Deliver nothing more, and write the last checkpoints. Never rejects. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#hasStopped) return
     this.#hasStopped = true
     const { self, control, degraded } = this.#node
@@ -130,7 +135,7 @@ export class RoleConsumers {
     await Promise.race([flushed, delay(FLUSH_MS, null, { ref: false })])
   }
 
-  #addDelivery (spec: ConsumerSpec): Delivery {
+  #addDelivery(spec: ConsumerSpec): Delivery {
     const { control, events, appliedIndex, log, self } = this.#node
     const { role, fence } = this.#terms
     const { name } = spec
@@ -167,11 +172,11 @@ export class RoleConsumers {
     return delivery
   }
 
-  #specOf (name: string): ConsumerSpec | undefined {
+  #specOf(name: string): ConsumerSpec | undefined {
     return this.#terms.role.consumes?.find(spec => spec.name === name)
   }
 
-  #restrictionsOf (name: string): Restriction[] {
+  #restrictionsOf(name: string): Restriction[] {
     const { events = [] } = this.#specOf(name) ?? {}
     return events.flatMap(type => {
       const restriction = this.#node.control().eventTypes.get(type)?.restriction
@@ -179,13 +184,15 @@ export class RoleConsumers {
     })
   }
 
-  #hasStalled ({ progressedAtMs }: RunningCall): boolean { return this.#host.nowMs() - progressedAtMs >= STALLED_MS }
+  #hasStalled({ progressedAtMs }: RunningCall): boolean {
+    return this.#host.nowMs() - progressedAtMs >= STALLED_MS
+  }
 
-  #recordOf (name: string): Consumer | undefined {
+  #recordOf(name: string): Consumer | undefined {
     return consumerAt(this.#node.control(), this.#terms.role, name, this.#node.self.id)
   }
 
-  async #call (call: ConsumerCall, entry: number | null): Promise<CallOutcome> {
+  async #call(call: ConsumerCall, entry: number | null): Promise<CallOutcome> {
     const { type, consumer } = call
     if (this.#host.session() === null || this.#calls.has(consumer)) return { type: 'interrupted' }
     const { promise, resolve: end } = Promise.withResolvers<CallOutcome>()
@@ -198,7 +205,7 @@ export class RoleConsumers {
   }
 
   /** A move cannot be followed while a call runs, so it also ends a stall of a role that declares no limit. */
-  #checkProgress (name: string, call: RunningCall): void {
+  #checkProgress(name: string, call: RunningCall): void {
     const nowMs = this.#host.nowMs()
     if (this.#terms.mayWait) call.progressedAtMs = nowMs
     const isMoved = this.#recordOf(name)?.movedIndex !== call.movedIndex

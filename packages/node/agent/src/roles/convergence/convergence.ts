@@ -28,7 +28,11 @@ export interface Wait {
   readonly committed: (deadlineMs: number) => Promise<number>
 }
 
-interface Outcome { readonly node: NodeId, readonly lags: readonly Lag[], readonly progress: NodeProgress | null }
+interface Outcome {
+  readonly node: NodeId
+  readonly lags: readonly Lag[]
+  readonly progress: NodeProgress | null
+}
 
 const [POLL_MS, POLL_MS_MAX] = [20, 200]
 /** Most nodes have followed after so many questions. Only then is it worth asking for the problems. */
@@ -42,11 +46,13 @@ export class Convergence {
   /** All commands share one call to each node, so that they cannot use up the calls between two agents. */
   readonly #questions = new Map<NodeId, () => Promise<NodeProgress>>()
 
-  readonly #failingRoles = sharedQuestion(
-    async () => movingFailures(this.#options.control(), (await this.#options.problems()).problems)
+  readonly #failingRoles = sharedQuestion(async () =>
+    movingFailures(this.#options.control(), (await this.#options.problems()).problems)
   )
 
-  constructor (options: ConvergenceOptions) { this.#options = options }
+  constructor(options: ConvergenceOptions) {
+    this.#options = options
+  }
 
   /**
    * Roles answer a change with entries and services of their own, which other roles must follow. So a second round
@@ -54,7 +60,7 @@ export class Convergence {
    *
    * @returns what still lags @throws {HivemindError} as `committed`
    */
-  async wait (wait: Wait): Promise<LaggingNode[]> {
+  async wait(wait: Wait): Promise<LaggingNode[]> {
     const { self, control } = this.#options
     for (const node of this.#questions.keys()) if (!control().members.has(node)) this.#questions.delete(node)
     const round = async (services: Goal['services']): Promise<readonly Outcome[]> => {
@@ -71,12 +77,12 @@ export class Convergence {
     )
   }
 
-  async #follow (node: NodeId, goal: Goal, { beganMs, endMs }: Wait): Promise<Outcome> {
+  async #follow(node: NodeId, goal: Goal, { beganMs, endMs }: Wait): Promise<Outcome> {
     const { control } = this.#options
     const late = delay(Math.max(0, endMs - performance.now()), 'late' as const, { ref: false })
-    let first: { readonly roles: NodeProgress['roles'], readonly sinceMs: number } | undefined
+    let first: { readonly roles: NodeProgress['roles']; readonly sinceMs: number } | undefined
     let failing: readonly string[] = []
-    function lagsOf (progress: NodeProgress): readonly Lag[] {
+    function lagsOf(progress: NodeProgress): readonly Lag[] {
       const services = new Map([...goal.services].filter(([origin]) => isAwaited(control(), origin)))
       const lag = agentLag(node, progress, { ...goal, services })
       if (lag !== null) return [lag]
@@ -95,14 +101,18 @@ export class Convergence {
       if (progress === 'late') return outcome
       outcome = { node, progress, lags: progress === null ? [{ cause: 'silent' }] : lagsOf(progress) }
       if (outcome.lags.every(({ cause }) => cause === 'failing')) return outcome
-      if (tries === PATIENT_TRIES) void this.#failingRoles().then(roles => { failing = roles })
+      if (tries === PATIENT_TRIES)
+        void this.#failingRoles().then(roles => {
+          failing = roles
+        })
       await Promise.race([late, delay(backoffMs(tries, POLL_MS, POLL_MS_MAX))])
     }
     return { node, lags: [], progress: null }
   }
 
-  #ask (node: NodeId): Promise<NodeProgress> {
-    const question = this.#questions.get(node) ??
+  #ask(node: NodeId): Promise<NodeProgress> {
+    const question =
+      this.#questions.get(node) ??
       sharedQuestion(async () => nodeProgress.parse(await this.#options.ask(node, AbortSignal.timeout(ANSWER_MS))))
     this.#questions.set(node, question)
     return question()

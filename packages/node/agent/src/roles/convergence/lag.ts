@@ -21,7 +21,7 @@ export const isAwaited = (control: Readonly<Control>, node: NodeId): boolean =>
   knowsCall(control, node, 'node-progress') && !isUnreachable(control, node) && !isShutOut(control, node)
 
 /** In a large cluster, these are this node, the voters, and the nodes with the most roles. */
-export function awaitedNodes (control: Readonly<Control>, self: NodeId): readonly NodeId[] {
+export function awaitedNodes(control: Readonly<Control>, self: NodeId): readonly NodeId[] {
   const roles = [...control.roles.keys()]
   const rankOf = (node: NodeId): number =>
     node === self || control.voters.includes(node)
@@ -36,12 +36,14 @@ export function awaitedNodes (control: Readonly<Control>, self: NodeId): readonl
 }
 
 /** What the agent of a node lacks; null if it has given its roles all of the goal. */
-export function agentLag (node: NodeId, { appliedIndex, received }: NodeProgress, goal: Goal): Lag | null {
+export function agentLag(node: NodeId, { appliedIndex, received }: NodeProgress, goal: Goal): Lag | null {
   if (appliedIndex < goal.index) return { cause: 'log' }
-  const lacksServices = received !== null && [...goal.services].some(([origin, [boot, seq]]) => {
-    const [hasBoot, hasSeq] = received[origin] ?? [0, 0]
-    return origin !== node && (hasBoot < boot || (hasBoot === boot && hasSeq < seq))
-  })
+  const lacksServices =
+    received !== null &&
+    [...goal.services].some(([origin, [boot, seq]]) => {
+      const [hasBoot, hasSeq] = received[origin] ?? [0, 0]
+      return origin !== node && (hasBoot < boot || (hasBoot === boot && hasSeq < seq))
+    })
   return lacksServices ? { cause: 'services' } : null
 }
 
@@ -51,7 +53,7 @@ export function agentLag (node: NodeId, { appliedIndex, received }: NodeProgress
  * @param first - its progress when its agent first had all of the goal
  * @param sinceMs - time since the command's first change. A role that has got nothing since is none of its business
  */
-export function roleLag (first: HeldRoleProgress, { role, views }: HeldRoleProgress, sinceMs: number): Lag | null {
+export function roleLag(first: HeldRoleProgress, { role, views }: HeldRoleProgress, sinceMs: number): Lag | null {
   if (first.changedAgoMs > sinceMs || views === 'asleep') return null
   if (typeof views === 'string') return { role, cause: views }
   // A new process counts from the start.
@@ -69,5 +71,9 @@ export const isUnproven = ({ views }: HeldRoleProgress): boolean =>
  * should not wait for that.
  */
 export const movingFailures = ({ roles }: Pick<Control, 'roles'>, problems: readonly ClusterProblem[]): string[] =>
-  [...roles.values()].filter(({ holders }) => holders > 0).map(({ id }) => id).filter(id =>
-    problems.some(({ role, type, object }) => role === '' && type === 'role-failing' && object === `role/${id}`))
+  [...roles.values()]
+    .filter(({ holders }) => holders > 0)
+    .map(({ id }) => id)
+    .filter(id =>
+      problems.some(({ role, type, object }) => role === '' && type === 'role-failing' && object === `role/${id}`)
+    )

@@ -10,12 +10,16 @@ export class LastChange {
   /** Takes the rows in place of a process that does not. */
   #unsent: StateUpdates | null = null
 
-  get agoMs (): number { return performance.now() - this.#atMs }
+  get agoMs(): number {
+    return performance.now() - this.#atMs
+  }
 
-  touch (): void { this.#atMs = performance.now() }
+  touch(): void {
+    this.#atMs = performance.now()
+  }
 
   /** Other topics than the services are reports, which change without any command. */
-  notice ({ members, resources, feeds }: Rows): void {
+  notice({ members, resources, feeds }: Rows): void {
     const services = [...feeds.put, ...feeds.drop].filter(({ topic }) => topic === SERVICES)
     if ([members.put, members.drop, resources.put, resources.drop, services].some(({ length }) => length > 0))
       this.touch()
@@ -26,7 +30,7 @@ export class LastChange {
    *
    * @param desired - null while the role is sent its rows, which `notice` then sees
    */
-  watch (desired: DesiredState | null, topics: Topics): void {
+  watch(desired: DesiredState | null, topics: Topics): void {
     this.#unsent = desired && (this.#unsent ?? new StateUpdates())
     const next = (): Rows | null | undefined =>
       desired && this.#unsent?.next(desired.control, topics, desired.role.watches)

@@ -5,8 +5,9 @@ import type { FeedVersion, HeldRoleProgress, NodeProgress } from '@hivemind/role
 import { SERVICES_TOPIC as TOPIC } from '../../facts/topics.ts'
 
 /** What the roles have got is read before they are asked, and what they have published afterwards. */
-export async function progressOf (
-  kernel: Kernel, askRoles: () => Promise<readonly HeldRoleProgress[]>
+export async function progressOf(
+  kernel: Kernel,
+  askRoles: () => Promise<readonly HeldRoleProgress[]>
 ): Promise<NodeProgress> {
   const { control, topics, self } = kernel
   const { appliedIndex } = control
@@ -20,13 +21,13 @@ export async function progressOf (
   return { appliedIndex, received, roles, published: own === undefined || own.seq === 0 ? null : versionOf(own) }
 }
 
-const versionOf = ({ boot, seq }: { readonly boot: number, readonly seq: number }): FeedVersion => [boot, seq]
+const versionOf = ({ boot, seq }: { readonly boot: number; readonly seq: number }): FeedVersion => [boot, seq]
 
 /**
  * Let any number of callers share a question, which is asked once at a time. A caller never gets the answer to a
  * question that was asked before its call, because that answer may be older than its change.
  */
-export function sharedQuestion<Answer> (ask: () => Promise<Answer>): () => Promise<Answer> {
+export function sharedQuestion<Answer>(ask: () => Promise<Answer>): () => Promise<Answer> {
   let last: Promise<unknown> = Promise.resolve()
   let next: Promise<Answer> | null = null
   return () => {

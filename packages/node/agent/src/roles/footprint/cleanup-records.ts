@@ -8,21 +8,30 @@ import { backoffMs, type Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import { RecordDirectory } from '../../storage/record-directory.ts'
 
-export interface WorkedRole { readonly role: Role, readonly fence: Index }
+export interface WorkedRole {
+  readonly role: Role
+  readonly fence: Index
+}
 
 /** When cleaning up has failed, it is tried again after this time, then after twice as long. */
 const RETRY_MS = 10_000
 const RETRY_MS_MAX = 600_000
 
-interface Failure { readonly count: number, readonly retryMs: number, readonly problem: string }
+interface Failure {
+  readonly count: number
+  readonly retryMs: number
+  readonly problem: string
+}
 
 const directoryOf = (dataDirectory: string): string => join(dataDirectory, 'roles', '.worked')
 
 /** Whether a role must possibly clean up. */
-export function hasRecords (dataDirectory: string): boolean {
+export function hasRecords(dataDirectory: string): boolean {
   try {
     return readdirSync(directoryOf(dataDirectory)).length > 0
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
 export class CleanupRecords {
@@ -30,7 +39,7 @@ export class CleanupRecords {
   readonly #worked = new Map<string, WorkedRole>()
   readonly #failures = new Map<string, Failure>()
 
-  constructor (dataDirectory: string) {
+  constructor(dataDirectory: string) {
     const directory = directoryOf(dataDirectory)
     this.#files = new RecordDirectory(directory, { durable: true })
     for (const name of this.#files.names()) {
@@ -39,19 +48,23 @@ export class CleanupRecords {
     }
   }
 
-  get (role: string): WorkedRole | null { return this.#worked.get(role) ?? null }
+  get(role: string): WorkedRole | null {
+    return this.#worked.get(role) ?? null
+  }
 
   /** Roles for which it is time to clean up, if this node does not hold them. */
-  due (): readonly string[] {
+  due(): readonly string[] {
     const now = performance.now()
     return [...this.#worked.keys()].filter(name => (this.#failures.get(name)?.retryMs ?? 0) <= now)
   }
 
   /** Why a role could not clean up the last time; empty if nothing has failed. */
-  problemOf (role: string): string { return this.#failures.get(role)?.problem ?? '' }
+  problemOf(role: string): string {
+    return this.#failures.get(role)?.problem ?? ''
+  }
 
   /** The role begins to work. */
-  record (worked: WorkedRole): void {
+  record(worked: WorkedRole): void {
     const { id } = worked.role
     this.#files.write(id, worked)
     this.#worked.set(id, worked)
@@ -59,23 +72,25 @@ export class CleanupRecords {
   }
 
   /** The role has cleaned up. */
-  forget (role: string): void {
+  forget(role: string): void {
     this.#worked.delete(role)
     this.#failures.delete(role)
     this.#files.remove(role)
   }
 
   /** The role could not clean up. */
-  fail (role: string, problem: string): void {
+  fail(role: string, problem: string): void {
     const count = (this.#failures.get(role)?.count ?? 0) + 1
     const retryMs = performance.now() + backoffMs(count, RETRY_MS, RETRY_MS_MAX)
     this.#failures.set(role, { count, retryMs, problem })
   }
 }
 
-function readWorked (path: string): WorkedRole | null {
+function readWorked(path: string): WorkedRole | null {
   try {
     const { role, fence } = JSON.parse(readFileSync(path, 'utf8')) as WorkedRole
     return typeof role.id === 'string' && Number.isSafeInteger(fence) ? { role, fence } : null
-  } catch { return null }
+  } catch {
+    return null
+  }
 }

@@ -16,10 +16,12 @@ export class ProgramExits {
   /** Null while it is not online. */
   #onlineAt: number | null = null
 
-  online (nowMs: number): void { this.#onlineAt ??= nowMs }
+  online(nowMs: number): void {
+    this.#onlineAt ??= nowMs
+  }
 
   /** @returns how often it has exited in a row */
-  exited (reason: string, nowMs: number): number {
+  exited(reason: string, nowMs: number): number {
     this.#lastRunMs = this.#runMs(nowMs)
     this.#onlineAt = null
     this.#reason = reason
@@ -27,16 +29,23 @@ export class ProgramExits {
     return this.#count
   }
 
-  reset (): void { this.#count = 0 }
-
-  crashLoop (name: string, nowMs: number): CrashLoop | null {
-    return this.#count < EXITS_MAX || hasRecovered(this.#runMs(nowMs), this.#lastRunMs) ? null : {
-      crashes: this.#count, lastEnd: `program ${name}: ${this.#reason}`,
-      problem: `its program ${name} keeps exiting: ${this.#reason}`
-    }
+  reset(): void {
+    this.#count = 0
   }
 
-  #runMs (nowMs: number): number { return nowMs - (this.#onlineAt ?? nowMs) }
+  crashLoop(name: string, nowMs: number): CrashLoop | null {
+    return this.#count < EXITS_MAX || hasRecovered(this.#runMs(nowMs), this.#lastRunMs)
+      ? null
+      : {
+          crashes: this.#count,
+          lastEnd: `program ${name}: ${this.#reason}`,
+          problem: `its program ${name} keeps exiting: ${this.#reason}`
+        }
+  }
+
+  #runMs(nowMs: number): number {
+    return nowMs - (this.#onlineAt ?? nowMs)
+  }
 }
 
 /** A role that fails by itself keeps its own explanation. */

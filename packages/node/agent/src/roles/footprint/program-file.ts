@@ -29,34 +29,53 @@ const FILE = 'program.json'
 export const programFile = (id: string): string => join(id, FILE)
 
 /** @returns null for a directory of another kind of process, or an unreadable file */
-export function loadProgram (home: string): ProgramState | null {
+export function loadProgram(home: string): ProgramState | null {
   try {
     return JSON.parse(readFileSync(join(home, FILE), 'utf8')) as ProgramState
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 /** The name of a program's process and directory. The dot keeps it apart from the IDs of processes in the log. */
 export const programId = ({ role, name }: Pick<ProgramState, 'role' | 'name'>): string => `${role}.${name}`
 
 /** Whether an earlier agent has started programs of roles. */
-export function hasPrograms (dataDirectory: string): boolean {
+export function hasPrograms(dataDirectory: string): boolean {
   try {
     return readdirSync(join(dataDirectory, 'processes')).some(id => id.includes('.'))
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
 /** A program as the process supervisor runs it. It is always started again, since its role decides when to stop it. */
-export function supervisedProcess (state: ProgramState): SupervisedProcess {
+export function supervisedProcess(state: ProgramState): SupervisedProcess {
   const { role, name, spec, user, wanted, version, restarted } = state
-  const { command, environment, ports, readyPort, stop: { signal, ms } } = spec
+  const {
+    command,
+    environment,
+    ports,
+    readyPort,
+    stop: { signal, ms }
+  } = spec
   return {
     resource: { id: programId(state), name: programId(state), version },
     definition: {
-      role, template: name, instance: 1, managed: true, wanted, command, environment, restarted,
+      role,
+      template: name,
+      instance: 1,
+      managed: true,
+      wanted,
+      command,
+      environment,
+      restarted,
       endpoints: Object.entries(ports).map(([name, port]) => ({ name, port })),
       check: readyPort === null ? { type: 'none' } : { type: 'tcp', port: readyPort },
-      restarts: Number.MAX_SAFE_INTEGER, stop: { signal, ms, kills: true }, settings: {},
-      ...user === undefined ? {} : { user }
+      restarts: Number.MAX_SAFE_INTEGER,
+      stop: { signal, ms, kills: true },
+      settings: {},
+      ...(user === undefined ? {} : { user })
     }
   }
 }

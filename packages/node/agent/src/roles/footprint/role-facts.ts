@@ -52,7 +52,7 @@ export class RoleFacts {
   /** The roles whose instances are still those that the last agent saved. */
   readonly #inherited: Set<string>
 
-  constructor (options: RoleFactsOptions) {
+  constructor(options: RoleFactsOptions) {
     this.#options = options
     this.#served = new Map(loadServed(options.file))
     const { published } = options.saved.read()
@@ -62,10 +62,12 @@ export class RoleFacts {
     setTimeout(() => this.#withdrawInherited(), INHERITED_MS).unref()
   }
 
-  #withdrawInherited (): void { for (const role of this.#inherited) this.publish(role, SERVICES, {}) }
+  #withdrawInherited(): void {
+    for (const role of this.#inherited) this.publish(role, SERVICES, {})
+  }
 
   /** Roles that offer services. */
-  get roles (): readonly string[] {
+  get roles(): readonly string[] {
     return [...Array.from(this.#served.values(), ({ role }) => role), ...this.#inherited]
   }
 
@@ -73,7 +75,7 @@ export class RoleFacts {
    * The instances of a role that balancers should send traffic to, as soon as their programs run. An instance with
    * `yields` is left out, because routes to that name are meant for another role's instance.
    */
-  offered (role: string): ReadonlyArray<{ readonly service: string, readonly port: number }> {
+  offered(role: string): ReadonlyArray<{ readonly service: string; readonly port: number }> {
     return [...this.#served].flatMap(([service, { role: owner, instance }]) => {
       const { accepting, standby, yields, protocol, port } = instance
       return owner === role && accepting && !standby && yields !== true && protocol === 'tcp' ? [{ service, port }] : []
@@ -81,7 +83,7 @@ export class RoleFacts {
   }
 
   /** Replace the facts of a role on a topic. */
-  publish (role: string, topic: string, facts: Facts): void {
+  publish(role: string, topic: string, facts: Facts): void {
     const roles = this.#facts.get(topic) ?? new Map<string, Facts>()
     this.#facts.set(topic, roles)
     if (topic === SERVICES) this.#inherited.delete(role)
@@ -104,75 +106,89 @@ export class RoleFacts {
     }
     const before = this.#served.get(service)
     if (instance === null) this.#served.delete(service)
-    else this.#served.set(service, this.#withHealth({
-      role: role.id, revision: role.revision, instance, bootId: this.#options.saved.bootId,
-      reason: before?.reason ?? '', since: before?.since ?? Date.now()
-    }))
+    else
+      this.#served.set(
+        service,
+        this.#withHealth({
+          role: role.id,
+          revision: role.revision,
+          instance,
+          bootId: this.#options.saved.bootId,
+          reason: before?.reason ?? '',
+          since: before?.since ?? Date.now()
+        })
+      )
     this.#change()
   }
 
   /** The state of programs may have changed, and with it which instances get traffic. */
-  update (): void {
+  update(): void {
     const before = [...this.#served]
     for (const [service, served] of before) this.#served.set(service, this.#withHealth(served))
     if (this.#isRestored || before.some(([service, served]) => this.#served.get(service) !== served)) this.#change()
   }
 
   /** Withdraw the services of a role, except for those that this revision of it offers. */
-  withdrawServices (role: string, except = 0): void {
+  withdrawServices(role: string, except = 0): void {
     const served = [...this.#served].filter(([, one]) => one.role === role && one.revision !== except)
     for (const [service] of served) this.#served.delete(service)
     if (served.length > 0) this.#change()
   }
 
   /** Withdraw all that a role has published and offers. */
-  withdraw (role: string): void {
+  withdraw(role: string): void {
     this.withdrawServices(role)
     for (const [topic, roles] of this.#facts) if (roles.has(role)) this.publish(role, topic, {})
   }
 
-  #ownerOf (service: string): string | undefined {
+  #ownerOf(service: string): string | undefined {
     return this.#served.get(service)?.role ?? this.#publisherOf(service)
   }
 
-  #publisherOf (service: string): string | undefined {
-    return [...this.#facts.get(SERVICES) ?? []].find(([, facts]) => Object.hasOwn(facts, keyOf(service)))?.[0]
+  #publisherOf(service: string): string | undefined {
+    return [...(this.#facts.get(SERVICES) ?? [])].find(([, facts]) => Object.hasOwn(facts, keyOf(service)))?.[0]
   }
 
   /** @returns the same object when nothing changed */
-  #withHealth (served: Served): Served {
+  #withHealth(served: Served): Served {
     const reason = this.#reasonOf(served)
     return reason === served.reason ? served : { ...served, reason, since: Date.now() }
   }
 
-  #reasonOf ({ role, bootId, instance: { accepting, process } }: Served): string {
+  #reasonOf({ role, bootId, instance: { accepting, process } }: Served): string {
     const { saved, isOnline } = this.#options
     if (bootId !== undefined && bootId !== saved.bootId) return NOT_CHECKED
     if (process !== undefined && !isOnline(role, process)) return `its process ${process} is not online`
     return accepting ? '' : 'it accepts no new work'
   }
 
-  #change (): void {
+  #change(): void {
     this.#isRestored = false
     this.#publishTopic(SERVICES)
     const { file, log } = this.#options
     try {
       replaceFileSync(file, JSON.stringify([...this.#served]), { durable: false })
-    } catch (error) { log.warn({ file }, `cannot save the services of this node: ${String(error)}`) }
+    } catch (error) {
+      log.warn({ file }, `cannot save the services of this node: ${String(error)}`)
+    }
   }
 
-  #servedFacts (): ReadonlyArray<readonly [string, unknown]> {
+  #servedFacts(): ReadonlyArray<readonly [string, unknown]> {
     return [...this.#served]
       .filter(([service, { instance }]) => instance.yields !== true || this.#publisherOf(service) === undefined)
       .map(([service, served]) => factOf([service, this.#withHealth(served)]))
   }
 
-  #publishTopic (topic: string): void {
+  #publishTopic(topic: string): void {
     const { publish, saved, log } = this.#options
     const served = Object.fromEntries(topic === SERVICES ? this.#servedFacts() : [])
     const published = Object.fromEntries(this.#facts.get(topic) ?? [])
-    publish(topic, mergeFacts({ served, published }, (role, key) =>
-      log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')))
+    publish(
+      topic,
+      mergeFacts({ served, published }, (role, key) =>
+        log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')
+      )
+    )
     if (topic === SERVICES) saved.save({ served, published })
   }
 }
@@ -180,15 +196,26 @@ export class RoleFacts {
 /** The fact of one instance, in the form that `publishedServices` of the SDK reads. */
 const factOf = ([service, { instance, reason, since }]: readonly [string, Served]): readonly [string, unknown] => {
   const { port, protocol, tags, address, standby } = instance
-  return [keyOf(service), {
-    port, protocol, tags, ...address === undefined ? {} : { address }, ...standby ? { standby } : {},
-    health: reason === '' ? 'passing' : 'failing', since, ...reason === '' ? {} : { reason }
-  }]
+  return [
+    keyOf(service),
+    {
+      port,
+      protocol,
+      tags,
+      ...(address === undefined ? {} : { address }),
+      ...(standby ? { standby } : {}),
+      health: reason === '' ? 'passing' : 'failing',
+      since,
+      ...(reason === '' ? {} : { reason })
+    }
+  ]
 }
 
-function loadServed (file: string): ReadonlyArray<readonly [string, Served]> {
+function loadServed(file: string): ReadonlyArray<readonly [string, Served]> {
   try {
     const all = JSON.parse(readFileSync(file, 'utf8')) as ReadonlyArray<readonly [string, Served]>
     return all.filter(([service, { instance }]) => serveRequest.safeParse({ service, instance }).success)
-  } catch { return [] }
+  } catch {
+    return []
+  }
 }

@@ -39,14 +39,17 @@ export class RoleFootprint {
    */
   #isCurrent = false
   /** Answers to requests of roles. */
-  readonly handlers: { readonly process: RoleRequestHandler, readonly serve: RoleRequestHandler }
+  readonly handlers: { readonly process: RoleRequestHandler; readonly serve: RoleRequestHandler }
 
-  constructor (node: NodeServices, supervisorOptions: (role: string) => RoleSupervisorOptions) {
+  constructor(node: NodeServices, supervisorOptions: (role: string) => RoleSupervisorOptions) {
     this.#node = node
     this.#supervisorOptions = supervisorOptions
     const { publish, log } = node
     this.#facts = new RoleFacts({
-      file: roleDirectory(node, '.served'), saved: new SavedInstances(node.dataDirectory, bootId()), publish, log,
+      file: roleDirectory(node, '.served'),
+      saved: new SavedInstances(node.dataDirectory, bootId()),
+      publish,
+      log,
       isOnline: (role, name) => this.#programs.isOnline(role, name)
     })
     this.#programs = new Programs(node, () => this.#facts.update())
@@ -56,42 +59,58 @@ export class RoleFootprint {
     this.handlers = { process: this.#programs.answer, serve: this.#facts.serve }
   }
 
-  async #catchUp (): Promise<void> {
-    while (!await this.#node.catchUp(CATCH_UP_MS)) await pause(CATCH_UP_AGAIN_MS, undefined, { ref: false })
+  async #catchUp(): Promise<void> {
+    while (!(await this.#node.catchUp(CATCH_UP_MS))) await pause(CATCH_UP_AGAIN_MS, undefined, { ref: false })
     this.#isCurrent = true
   }
 
   /** Roles that have something here, or must clean up now. */
-  get allRoles (): readonly string[] { return [...this.#programs.roles, ...this.#facts.roles, ...this.#cleanups.due()] }
+  get allRoles(): readonly string[] {
+    return [...this.#programs.roles, ...this.#facts.roles, ...this.#cleanups.due()]
+  }
 
   /** The same, but empty until the node has caught up. */
-  get roles (): readonly string[] { return this.#isCurrent ? this.allRoles : [] }
+  get roles(): readonly string[] {
+    return this.#isCurrent ? this.allRoles : []
+  }
 
   /** @returns which limit the observations exceed, or null */
-  observe (role: string, seen: Readonly<Record<string, unknown>>): string | null {
+  observe(role: string, seen: Readonly<Record<string, unknown>>): string | null {
     return this.#observations.publish(role, seen, Date.now())
   }
 
-  publish (role: string, topic: string, facts: Readonly<Record<string, unknown>>): void {
+  publish(role: string, topic: string, facts: Readonly<Record<string, unknown>>): void {
     this.#facts.publish(role, topic, facts)
   }
 
   /** A process of a role that cleans up begins to work. */
-  begin (role: Role, fence: Index): void { this.#cleanups.record({ role, fence }) }
+  begin(role: Role, fence: Index): void {
+    this.#cleanups.record({ role, fence })
+  }
 
-  offered (role: string): ReturnType<RoleFacts['offered']> { return this.#facts.offered(role) }
+  offered(role: string): ReturnType<RoleFacts['offered']> {
+    return this.#facts.offered(role)
+  }
 
-  programOutput (role: string): readonly ProgramOutput[] { return this.#programs.outputOf(role) }
+  programOutput(role: string): readonly ProgramOutput[] {
+    return this.#programs.outputOf(role)
+  }
 
-  crashLoopOf (role: string): CrashLoop | null { return this.#programs.crashLoopOf(role) }
+  crashLoopOf(role: string): CrashLoop | null {
+    return this.#programs.crashLoopOf(role)
+  }
 
-  forgetExits (role: string): void { this.#programs.forgetExits(role) }
+  forgetExits(role: string): void {
+    this.#programs.forgetExits(role)
+  }
 
   /** Why a role that this node lost could not clean up; empty if nothing has failed. */
-  problemOf (role: string): string { return this.#cleanups.problemOf(role) }
+  problemOf(role: string): string {
+    return this.#cleanups.problemOf(role)
+  }
 
   /** Compare with the state of a role that this node holds. */
-  update ({ role, leaseMs, degraded }: DesiredState, supervisor: RoleSupervisor): void {
+  update({ role, leaseMs, degraded }: DesiredState, supervisor: RoleSupervisor): void {
     const { id, revision } = role
     this.#facts.update()
     const hasLease = leaseMs < Infinity
@@ -106,7 +125,7 @@ export class RoleFootprint {
   }
 
   /** The node has lost a role: it gets no more traffic, and may still finish its work. */
-  withdraw (role: string): void {
+  withdraw(role: string): void {
     this.#facts.withdraw(role)
     this.observe(role, {})
   }
@@ -116,29 +135,32 @@ export class RoleFootprint {
    *
    * @param releasedFor - the reason for which that process last ran `release`
    */
-  async remove (role: string, reason: ReleaseReason, releasedFor: ReleaseReason | null): Promise<void> {
+  async remove(role: string, reason: ReleaseReason, releasedFor: ReleaseReason | null): Promise<void> {
     const { control, log } = this.#node
     await this.#programs.release(role, reason) // Cleaning up may take longer than the lease.
     const worked = this.#cleanups.get(role)
     const isClean = releasedFor === reason || (releasedFor === 'degraded' && reason === 'moved')
-    const problem = worked === null || isClean
-      ? null
-      : await cleanUp(this.#supervisorOptions(role), worked, reason, control()).catch(String)
+    const problem =
+      worked === null || isClean
+        ? null
+        : await cleanUp(this.#supervisorOptions(role), worked, reason, control()).catch(String)
     if (problem === null) return this.#cleanups.forget(role)
     this.#cleanups.fail(role, problem)
     log.warn({ role }, `the role was ${reason}, and could not clean up on this node: ${problem}`)
   }
 
   /** The agent stops. */
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     await Promise.all(this.#programs.roles.map(async role => await this.#programs.release(role, 'stopping')))
     this.#programs.stop()
   }
 }
 
 /** Start a role's code once more, only to run its `release`. @returns why that failed; null on success */
-export async function cleanUp (
-  options: RoleSupervisorOptions, { role, fence }: WorkedRole, reason: ReleaseReason,
+export async function cleanUp(
+  options: RoleSupervisorOptions,
+  { role, fence }: WorkedRole,
+  reason: ReleaseReason,
   control: DesiredState['control']
 ): Promise<string | null> {
   const { self, main, directory, log, topics } = options
@@ -146,23 +168,35 @@ export async function cleanUp (
   const messages = new RoleMessages(options, new PendingCalls(), new RunningActions(() => {}))
   const { promise, resolve } = Promise.withResolvers<string | null>()
   const process = new RoleProcess({
-    role: role.id, main, directory, account, log,
-    received (message) {
+    role: role.id,
+    main,
+    directory,
+    account,
+    log,
+    received(message) {
       switch (message.type) {
         case 'hello': {
           const { name, version } = message.manifest
           if (name !== role.id || !isCompatible(version, role.version))
             return resolve(`its code is ${name} ${version} now, expected ${role.id} ${role.version}`)
           const updates = new StateUpdates()
-          for (let rows = updates.next(control, topics, role.watches); rows !== null;) {
+          for (let rows = updates.next(control, topics, role.watches); rows !== null; ) {
             process.send(rows)
             rows = updates.next(control, topics, role.watches)
           }
           return process.revoke(reason, fence, options.isNodeRemoved?.())
         }
-        case 'unfit': return resolve(`${message.refusal.code}: ${message.refusal.message}`)
-        case 'revoked': return resolve(null)
-        case 'log': case 'propose': case 'request': case 'publish': case 'observe': case 'answered': case 'acted':
+        case 'unfit':
+          return resolve(`${message.refusal.code}: ${message.refusal.message}`)
+        case 'revoked':
+          return resolve(null)
+        case 'log':
+        case 'propose':
+        case 'request':
+        case 'publish':
+        case 'observe':
+        case 'answered':
+        case 'acted':
           messages.receive(message, { role, control, isWorking: false }, answer => process.send(answer))
       }
     },
@@ -171,5 +205,7 @@ export async function cleanUp (
   process.send({ type: 'begin', path, self, cluster: control.cluster, config: { ...role.config } })
   try {
     return await promise
-  } finally { process.kill('it has cleaned up') }
+  } finally {
+    process.kill('it has cleaned up')
+  }
 }

@@ -33,10 +33,11 @@ const isRegisteredWithId = (key: string, fact: unknown): boolean =>
  * Merge the facts of all roles. If two have the same key, the first one keeps it, except that a registration with an ID
  * always loses: an operator chooses that ID, and could otherwise displace a replica.
  */
-export function mergeFacts ({ served, published }: Instances, onLeftOut?: (role: string, key: string) => void): Facts {
+export function mergeFacts({ served, published }: Instances, onLeftOut?: (role: string, key: string) => void): Facts {
   const merged = new Map(Object.entries(served))
   const all = Object.entries(published).flatMap(([role, facts]) =>
-    Object.entries(facts).map(([key, fact]) => ({ role, key, fact, yields: isRegisteredWithId(key, fact) })))
+    Object.entries(facts).map(([key, fact]) => ({ role, key, fact, yields: isRegisteredWithId(key, fact) }))
+  )
   for (const { role, key, fact } of all.sort((one, other) => Number(one.yields) - Number(other.yields))) {
     if (merged.has(key)) onLeftOut?.(role, key)
     else merged.set(key, fact)
@@ -51,30 +52,34 @@ export class SavedInstances {
   #written = ''
   #isWriting = false
 
-  constructor (dataDirectory: string, bootId: string) {
+  constructor(dataDirectory: string, bootId: string) {
     this.#file = join(dataDirectory, 'roles', '.instances')
     this.bootId = bootId
   }
 
   /** A missing or damaged file has no instances. */
-  read (): Instances {
+  read(): Instances {
     try {
       const saved = JSON.parse(readFileSync(this.#file, 'utf8')) as Instances & { readonly bootId: string }
-      const restore = (facts: Facts): Facts => saved.bootId === this.bootId ? { ...facts } : asFailing(facts)
+      const restore = (facts: Facts): Facts => (saved.bootId === this.bootId ? { ...facts } : asFailing(facts))
       return { served: restore(saved.served), published: mapValues(saved.published, restore) }
-    } catch { return { served: {}, published: {} } }
+    } catch {
+      return { served: {}, published: {} }
+    }
   }
 
   /** All saved facts, as the topic has them. */
-  readMerged (): Facts { return mergeFacts(this.read()) }
+  readMerged(): Facts {
+    return mergeFacts(this.read())
+  }
 
   /** The file must survive a power cut, so it is flushed, which happens in the background. */
-  save (instances: Instances): void {
+  save(instances: Instances): void {
     this.#wanted = JSON.stringify({ bootId: this.bootId, ...instances })
     if (!this.#isWriting) void this.#write()
   }
 
-  async #write (): Promise<void> {
+  async #write(): Promise<void> {
     this.#isWriting = true
     try {
       while (this.#written !== this.#wanted) {

@@ -46,7 +46,7 @@ export class ResourceChecks {
   readonly #withoutCheck = new Set<string>()
   readonly #checks = new SharedLimit(ROLE_SHARES.checks)
 
-  constructor (control: NodeServices['control'], running: ReadonlyMap<string, Process>, standby: StandbyProcesses) {
+  constructor(control: NodeServices['control'], running: ReadonlyMap<string, Process>, standby: StandbyProcesses) {
     this.#control = control
     this.#running = running
     this.#standby = standby
@@ -56,7 +56,7 @@ export class ResourceChecks {
    * @returns why a role could not use it, or the definition to write
    * @throws {HivemindError} HIVE_ROLE_UNCHECKED
    */
-  async check (resource: ResourceRow, terms: CheckTerms): Promise<string | ResourceRow['definition']> {
+  async check(resource: ResourceRow, terms: CheckTerms): Promise<string | ResourceRow['definition']> {
     let { definition } = resource
     for (const role of this.#rolesFor(resource, terms)) {
       const key = `${role.id}@${role.revision} ${role.changedIndex}`
@@ -73,21 +73,27 @@ export class ResourceChecks {
   }
 
   /** The guard comes first, and is the only role that is asked about a removal. */
-  #rolesFor (resource: ResourceRow, { guard, isRemoval }: CheckTerms): readonly Role[] {
+  #rolesFor(resource: ResourceRow, { guard, isRemoval }: CheckTerms): readonly Role[] {
     const { roles } = this.#control()
-    const watchers = [...roles.values()]
-      .filter(({ id, watches }) => !isRemoval && id !== guard && watches.resources.includes(resource.kind))
+    const watchers = [...roles.values()].filter(
+      ({ id, watches }) => !isRemoval && id !== guard && watches.resources.includes(resource.kind)
+    )
     if (guard === undefined) return watchers
     const role = roles.get(guard)
     if (role === undefined) throw uncheckedError(guard, resource, 'it is disabled')
     return [role, ...watchers]
   }
 
-  async #ask (role: Role, resource: ResourceRow, terms: CheckTerms): Promise<Answer> {
+  async #ask(role: Role, resource: ResourceRow, terms: CheckTerms): Promise<Answer> {
     const { isAdmin, isRemoval, actor, guard, deadlineMs } = terms
     const isGuard = role.id === guard
     const before = this.#control().resources.get(resource.id)?.definition
-    const input = { ...resource, ...kindsOf(role), isGuard, write: { isAdmin, before, ...isRemoval && { isRemoval } } }
+    const input = {
+      ...resource,
+      ...kindsOf(role),
+      isGuard,
+      write: { isAdmin, before, ...(isRemoval && { isRemoval }) }
+    }
     const endMs = performance.now() + (isGuard ? deadlineMs * GUARD_SHARE : CHECK_MS)
     let holder = this.#running.get(role.id)
     for (let pauseMs = BUSY_MS; ; pauseMs = Math.min(2 * pauseMs, BUSY_MS_MAX)) {
@@ -95,17 +101,24 @@ export class ResourceChecks {
       try {
         release = this.#checks.take({ actor, isAdmin }, `role ${role.id}`)
         const timeMs = isGuard ? Math.max(1, Math.round(endMs - performance.now())) : CHECK_MS
-        return await (holder ?? this.#standbyOf(role, resource.kind)).ask(CHECK_RESOURCE, input, true, timeMs) as Answer
+        return (await (holder ?? this.#standbyOf(role, resource.kind)).ask(
+          CHECK_RESOURCE,
+          input,
+          true,
+          timeMs
+        )) as Answer
       } catch (error) {
         // While the holder restarts or waits for its lease, a standby can check as it does on any other node.
         if (isGuard && holder !== undefined && hasCode(error, 'HIVE_ROLE_ELSEWHERE')) holder = undefined
         else if (!hasCode(error, 'HIVE_BUSY') || performance.now() + pauseMs > endMs) throw error
-      } finally { release() }
+      } finally {
+        release()
+      }
       await sleep(pauseMs)
     }
   }
 
-  #standbyOf (role: Role, kind: string): Process {
+  #standbyOf(role: Role, kind: string): Process {
     const control = this.#control()
     const needsOthers = shippedOwnerOf(control, kind) === role.id && operatorRightsOf(kind).checksAlone !== true
     return this.#standby.of(role, needsOthers || control.resources.size <= COMPARED_MAX)

@@ -4,7 +4,13 @@ import { canonical, type ErrorDetails, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
-  DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, type NodeNeeds, protocolProblem, roleErrorOf
+  DEFAULT_LIMITS,
+  type FromRole,
+  holdersCount,
+  isCompatible,
+  type NodeNeeds,
+  protocolProblem,
+  roleErrorOf
 } from '@hivemind/role/protocol'
 import { supportsInitialConfig } from '../../compat.ts'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
@@ -22,7 +28,9 @@ interface RoleInspectionOptions extends NodeServices {
 }
 
 /** The manifest of a role and its configuration, as the entry that enables it holds them. */
-export interface RoleDescription extends RoleSpec { readonly name: string }
+export interface RoleDescription extends RoleSpec {
+  readonly name: string
+}
 
 export interface RoleExamination extends RoleDescription {
   readonly fits: boolean
@@ -37,11 +45,14 @@ const DESCRIBE_MS = 15_000
 export class RoleInspection {
   readonly #options: RoleInspectionOptions
 
-  constructor (options: RoleInspectionOptions) { this.#options = options }
+  constructor(options: RoleInspectionOptions) {
+    this.#options = options
+  }
 
   /** Start a process that gets no fence. */
-  async start (
-    { id, source, config, user }: Role, events: Pick<RoleProcessOptions, 'received' | 'exited' | 'drained'>
+  async start(
+    { id, source, config, user }: Role,
+    events: Pick<RoleProcessOptions, 'received' | 'exited' | 'drained'>
   ): Promise<RoleProcess> {
     const { self, log, main } = this.#options
     const { directory, account, path } = await this.#prepare({ source, user })
@@ -59,8 +70,11 @@ export class RoleInspection {
    * @param runsHere - whether the role may run on this node, so that the settings must be usable here
    * @throws {HivemindError} HIVE_ROLE_LOAD, HIVE_ROLE_MANIFEST, HIVE_ROLE_CONFIG, HIVE_ROLE_ENDED, HIVE_ROLE_USER
    */
-  async describe (
-    source: Role['source'], config: Readonly<Record<string, unknown>>, user?: string, runsHere = true
+  async describe(
+    source: Role['source'],
+    config: Readonly<Record<string, unknown>>,
+    user?: string,
+    runsHere = true
   ): Promise<RoleDescription> {
     const hello = await this.#load(source, config, user, runsHere)
     if (hello.flaw !== undefined && this.#isNewVersion(source, hello.manifest))
@@ -69,28 +83,46 @@ export class RoleInspection {
   }
 
   /** New settings and a rollback bring no new version. Under `role dev`, each save does. */
-  #isNewVersion ({ at }: Role['source'], { name, version }: Hello['manifest']): boolean {
+  #isNewVersion({ at }: Role['source'], { name, version }: Hello['manifest']): boolean {
     const role = this.#options.control().roles.get(name)
     const isKnown = [role, role?.previous].some(one => one?.source.at === at && one.version === version)
     return !isKnown || Boolean(this.#options.development)
   }
 
-  async #load (
-    source: Role['source'], config: Readonly<Record<string, unknown>>, user: string | undefined, runsHere: boolean
+  async #load(
+    source: Role['source'],
+    config: Readonly<Record<string, unknown>>,
+    user: string | undefined,
+    runsHere: boolean
   ): Promise<Hello> {
     const { self, log, main } = this.#options
     const { directory, account, path } = await this.#prepare({ source, user })
     const hello = await new Promise<FromRole | string>(resolve => {
       const process = new RoleProcess({
-        role: 'described', main, directory, account, log, isShipped: shippedRoleAt(source) !== undefined,
+        role: 'described',
+        main,
+        directory,
+        account,
+        log,
+        isShipped: shippedRoleAt(source) !== undefined,
         limits: { ...DEFAULT_LIMITS, nice: 0 }, // A caller waits for the result.
         spawn: this.#options.development?.spawnAhead,
-        received: message => { resolve(message); process.kill('its manifest was read') },
-        exited: reason => { clearInterval(timeout); resolve([reason, ...process.lastLines].join('; ')) }
+        received: message => {
+          resolve(message)
+          process.kill('its manifest was read')
+        },
+        exited: reason => {
+          clearInterval(timeout)
+          resolve([reason, ...process.lastLines].join('; '))
+        }
       })
-      const timeout = setProcessTimeout(() => threadStateOf(process.pid), DESCRIBE_MS, () => {
-        process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`)
-      })
+      const timeout = setProcessTimeout(
+        () => threadStateOf(process.pid),
+        DESCRIBE_MS,
+        () => {
+          process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`)
+        }
+      )
       const proposed = { runsHere, present: this.#options.presentSettings(), ...this.#enabledRoles() }
       process.send({ type: 'begin', path, self, config: { ...config }, proposed })
     })
@@ -104,14 +136,14 @@ export class RoleInspection {
     return hello
   }
 
-  #enabledRoles (): { readonly enabled: Record<string, Record<string, unknown>>, readonly isMixed: boolean } {
+  #enabledRoles(): { readonly enabled: Record<string, Record<string, unknown>>; readonly isMixed: boolean } {
     const control = this.#options.control()
     const enabled = Object.fromEntries([...control.roles.values()].map(({ id, config }) => [id, { ...config }]))
     return { enabled, isMixed: !supportsInitialConfig(control) }
   }
 
   /** Read the manifest of an enabled role again. @throws {HivemindError} as `describe` */
-  async examine (
+  async examine(
     role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>
   ): Promise<RoleExamination> {
     const runsHere = runsOn(this.#options.control(), role, this.#options.self.id)
@@ -122,47 +154,60 @@ export class RoleInspection {
   }
 
   /** What a node needs for an enabled role. @throws {HivemindError} as `describe` */
-  async needsOf ({ source, config, user }: Role): Promise<NodeNeeds> {
+  async needsOf({ source, config, user }: Role): Promise<NodeNeeds> {
     return (await this.#load(source, config, user, false)).needs ?? { packages: [], ports: [] }
   }
 
-  async #prepare (role: Sourced): Promise<Launch & { readonly directory: string }> {
+  async #prepare(role: Sourced): Promise<Launch & { readonly directory: string }> {
     const { dataDirectory, sources } = this.#options
     const directory = join(dataDirectory, 'roles', role.user === undefined ? '.described' : `.described-${role.user}`)
-    return { ...await sources.prepare(role, directory), directory }
+    return { ...(await sources.prepare(role, directory)), directory }
   }
 }
 
 /** `role test` runs the code where it lies, so it also finds what is outside the role's folder. */
-function explainMissingImport ({ type }: Role['source'], error: ErrorDetails): ErrorDetails {
+function explainMissingImport({ type }: Role['source'], error: ErrorDetails): ErrorDetails {
   const isMissing = error.code === 'HIVE_ROLE_LOAD' && /Cannot find (?:package|module) /.test(error.message)
   if (type !== 'archive' || !isMissing) return error
-  const hint = "Only the role's own folder is packed, with the dependencies in its package.json. List the package " +
+  const hint =
+    "Only the role's own folder is packed, with the dependencies in its package.json. List the package " +
     'there and run npm install in that folder. Copy or bundle shared files into the folder.'
   return { ...error, hint }
 }
 
 /** What is empty is left out, since members of an earlier release need the form without it. */
-export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
+export function descriptionOf({ manifest, config }: Hello): RoleDescription {
   const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes } = manifest
   const { publishes, feedKiB, observes, processes, kinds, consumes, events, sdk } = manifest
   const { feeds, ...watched } = watches
-  const actions = manifest.actions.map(({ needs, ...action }) => needs === 'admin' ? { ...action, needs } : action)
+  const actions = manifest.actions.map(({ needs, ...action }) => (needs === 'admin' ? { ...action, needs } : action))
   const protects = protectionsToLog(manifest.protects)
   return {
-    name, version, holders: holdersCount(holders), performs, requires, bootstrapRequires, degraded, proposes,
+    name,
+    version,
+    holders: holdersCount(holders),
+    performs,
+    requires,
+    bootstrapRequires,
+    degraded,
+    proposes,
     watches: feeds.length === 0 ? watched : { ...watched, feeds },
-    ...publishes.length === 0 ? {} : { publishes }, ...feedKiB === undefined ? {} : { feedKiB },
-    ...observes.length === 0 ? {} : { observes },
-    config, ...(actions.length === 0 ? {} : { actions }),
+    ...(publishes.length === 0 ? {} : { publishes }),
+    ...(feedKiB === undefined ? {} : { feedKiB }),
+    ...(observes.length === 0 ? {} : { observes }),
+    config,
+    ...(actions.length === 0 ? {} : { actions }),
     ...(processes.length === 0 ? {} : { processes }),
-    ...(kinds.length === 0 ? {} : { kinds }), ...protects === undefined ? {} : { protects },
-    ...consumes === undefined ? {} : { consumes }, ...events && { events }, ...sdk && { sdk }
+    ...(kinds.length === 0 ? {} : { kinds }),
+    ...(protects === undefined ? {} : { protects }),
+    ...(consumes === undefined ? {} : { consumes }),
+    ...(events && { events }),
+    ...(sdk && { sdk })
   }
 }
 
 /** Why the code that a process has loaded cannot serve the enabled role; null if it can. */
-export function versionProblem ({ manifest, protocol }: Hello, role: Role): string | null {
+export function versionProblem({ manifest, protocol }: Hello, role: Role): string | null {
   const mismatch = protocolProblem(protocol)
   if (mismatch !== null) return `HIVE_ROLE_VERSION: ${mismatch}`
   if (manifest.name === role.id && isCompatible(manifest.version, role.version)) return consumerProblem(manifest, role)
@@ -171,7 +216,7 @@ export function versionProblem ({ manifest, protocol }: Hello, role: Role): stri
 }
 
 /** Code at a path can change in place. The agent filters by what the log says, so that code would miss events. */
-function consumerProblem ({ consumes = [] }: Hello['manifest'], role: Role): string | null {
+function consumerProblem({ consumes = [] }: Hello['manifest'], role: Role): string | null {
   if (canonical(consumes) === canonical(role.consumes ?? [])) return null
   return `HIVE_ROLE_VERSION: its code has other consumers than the enabled version; run: hivemind role update ${role.id}`
 }

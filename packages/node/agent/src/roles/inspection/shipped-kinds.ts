@@ -17,11 +17,12 @@ export interface CheckTerms {
   readonly deadlineMs: number
 }
 
-const OWNERS: ReadonlyMap<string, string> =
-  new Map(SHIPPED_ROLES.flatMap(role => kindsOf(role).map(kind => [kind, role.name] as const)))
+const OWNERS: ReadonlyMap<string, string> = new Map(
+  SHIPPED_ROLES.flatMap(role => kindsOf(role).map(kind => [kind, role.name] as const))
+)
 
 /** The shipped role that owns a kind in this cluster. It keeps the kinds that it has defined while it is disabled. */
-export function shippedOwnerOf ({ roles, kinds }: Pick<Control, 'roles' | 'kinds'>, kind: string): string | undefined {
+export function shippedOwnerOf({ roles, kinds }: Pick<Control, 'roles' | 'kinds'>, kind: string): string | undefined {
   const [owner, definer] = [OWNERS.get(kind), kinds.get(kind)?.role]
   if (owner === undefined || (definer ?? owner) !== owner) return undefined
   const enabled = roles.get(owner)

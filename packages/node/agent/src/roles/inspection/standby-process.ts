@@ -23,7 +23,8 @@ interface StandbyOptions extends Pick<NodeServices, 'control' | 'topics' | 'behi
   readonly requests: Pick<RoleRequests, 'answer'>
   /** Start a process that loads the code of a role. */
   readonly start: (
-    role: Role, events: Pick<RoleProcessOptions, 'received' | 'exited' | 'drained'>
+    role: Role,
+    events: Pick<RoleProcessOptions, 'received' | 'exited' | 'drained'>
   ) => Promise<RoleProcess>
 }
 
@@ -31,10 +32,12 @@ export class StandbyProcesses {
   readonly #options: StandbyOptions
   readonly #processes = new Map<string, StandbyProcess>()
 
-  constructor (options: StandbyOptions) { this.#options = options }
+  constructor(options: StandbyOptions) {
+    this.#options = options
+  }
 
   /** @param withResources - whether its view contains resources */
-  of (role: Role, withResources: boolean): Pick<StandbyProcess, 'ask'> {
+  of(role: Role, withResources: boolean): Pick<StandbyProcess, 'ask'> {
     const key = `${role.id}@${role.revision} ${role.changedIndex} ${withResources}`
     const known = this.#processes.get(key)
     if (known !== undefined) return known
@@ -44,7 +47,9 @@ export class StandbyProcesses {
     return started
   }
 
-  stop (): void { for (const process of this.#processes.values()) process.stop() }
+  stop(): void {
+    for (const process of this.#processes.values()) process.stop()
+  }
 }
 
 class StandbyProcess {
@@ -61,7 +66,7 @@ class StandbyProcess {
   #isLoaded = false
   #notifyDrained = (): void => {}
 
-  constructor (role: Role, watches: Role['watches'], options: StandbyOptions, ended: () => void) {
+  constructor(role: Role, watches: Role['watches'], options: StandbyOptions, ended: () => void) {
     this.#role = role
     this.#watches = watches
     this.#options = options
@@ -73,25 +78,33 @@ class StandbyProcess {
       this.#notifyDrained()
       this.#calls.failAll(reason)
     }
-    this.#loaded.promise.then(() => { this.#isLoaded = true }, () => {}) // Each request reports a failure.
+    this.#loaded.promise.then(
+      () => {
+        this.#isLoaded = true
+      },
+      () => {}
+    ) // Each request reports a failure.
     this.#process = options.start(role, {
-      received: message => this.#receive(message), drained: () => this.#notifyDrained(), exited: end
+      received: message => this.#receive(message),
+      drained: () => this.#notifyDrained(),
+      exited: end
     })
     this.#process.catch((error: Error) => end(error.message))
     this.#timer = setTimeout(() => this.stop(), IDLE_MS).unref()
   }
 
-  #receive (message: FromRole): void {
+  #receive(message: FromRole): void {
     if (message.type === 'hello') this.#loaded.resolve()
     else if (message.type === 'answered') this.#calls.answer(message)
     else if (message.type === 'unfit') this.stop()
     else if (message.type === 'request')
-      void this.#options.requests.answer({ role: this.#role, fence: 0 }, message)
+      void this.#options.requests
+        .answer({ role: this.#role, fence: 0 }, message)
         .then(async reply => (await this.#process).send(reply))
   }
 
   /** @throws {HivemindError} as `PendingCalls.call` does, also when the role cannot be loaded */
-  async ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown> {
+  async ask(ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown> {
     if (this.#isLoaded) this.#timer.refresh()
     const updated = this.#updating.then(async () => await this.#sendUpdates(await this.#process))
     this.#updating = updated
@@ -117,15 +130,23 @@ class StandbyProcess {
     )
   }
 
-  async #sendUpdates (process: RoleProcess): Promise<void> {
+  async #sendUpdates(process: RoleProcess): Promise<void> {
     const { control, topics, behindNat, resolved } = this.#options
     for (;;) {
       const rows = this.#updates.next(control(), topics, this.#watches, behindNat(), resolved)
       if (rows === null) return
       process.send(rows)
-      if (!process.keepsUp) await new Promise<void>(resolve => { this.#notifyDrained = resolve })
+      if (!process.keepsUp)
+        await new Promise<void>(resolve => {
+          this.#notifyDrained = resolve
+        })
     }
   }
 
-  stop (): void { void this.#process.then(process => process.kill('nobody asks it any more'), () => {}) }
+  stop(): void {
+    void this.#process.then(
+      process => process.kill('nobody asks it any more'),
+      () => {}
+    )
+  }
 }

@@ -3,7 +3,10 @@
 /** A role may give its fields any name, so this key is no name. */
 export const FAILURE = Symbol('failure')
 
-export interface Failure { readonly stack?: string | undefined, readonly isError?: boolean }
+export interface Failure {
+  readonly stack?: string | undefined
+  readonly isError?: boolean
+}
 
 /** Add it to the fields of a message. */
 export const failureFields = (failure: Failure): object => ({ [FAILURE]: failure })

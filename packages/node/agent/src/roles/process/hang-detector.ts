@@ -27,12 +27,14 @@ const TICK_MS = 10
 /** Less processor time between two checks is a thread that only wakes up now and then. */
 const WORK_MS = 50
 
-export function threadStateOf (pid: number): ThreadState {
+export function threadStateOf(pid: number): ThreadState {
   try {
     const text = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'latin1')
     const [state, ...numbers] = text.slice(text.lastIndexOf(')') + 2).split(' ')
     return { cpuMs: (Number(numbers[10]) + Number(numbers[11])) * TICK_MS, isActive: state === 'R' || state === 'D' }
-  } catch { return { cpuMs: 0, isActive: false } }
+  } catch {
+    return { cpuMs: 0, isActive: false }
+  }
 }
 
 export class HangDetector {
@@ -43,7 +45,7 @@ export class HangDetector {
   #firstCpuMs: number | null = null
   #cpuMs = 0
 
-  heard (nowMs: number): void {
+  heard(nowMs: number): void {
     this.#hasStarted = true
     this.#heardAt = nowMs
     this.#activeAt = nowMs
@@ -51,14 +53,15 @@ export class HangDetector {
   }
 
   /** Call it every few seconds. @returns why the process counts as hanging, or null */
-  check (nowMs: number, { cpuMs, isActive }: ThreadState): string | null {
+  check(nowMs: number, { cpuMs, isActive }: ThreadState): string | null {
     if (isActive || (this.#firstCpuMs !== null && cpuMs - this.#cpuMs >= WORK_MS)) this.#activeAt = nowMs
     this.#cpuMs = cpuMs
     this.#firstCpuMs ??= cpuMs
     const silent = `it did not respond for ${Math.round((nowMs - this.#heardAt) / 1_000)} s`
     const { blockedMs, startMs, cpuMs: cpuMsMax, totalMs } = SILENCE_LIMITS
     if (nowMs - this.#activeAt > (this.#hasStarted ? blockedMs : startMs)) return `${silent}, and was blocked`
-    if (cpuMs - this.#firstCpuMs > cpuMsMax) return `${silent}, and computed for more than ${cpuMsMax / 1_000} s of them`
+    if (cpuMs - this.#firstCpuMs > cpuMsMax)
+      return `${silent}, and computed for more than ${cpuMsMax / 1_000} s of them`
     return nowMs - this.#heardAt > totalMs ? `${silent}, and waited for a processor or a disk` : null
   }
 }
@@ -71,7 +74,7 @@ const SAMPLE_MS = 1_000
  *
  * @returns a timer for `clearInterval`
  */
-export function setProcessTimeout (readState: () => ThreadState, limitMs: number, expired: () => void): NodeJS.Timeout {
+export function setProcessTimeout(readState: () => ThreadState, limitMs: number, expired: () => void): NodeJS.Timeout {
   let blockedMs = 0
   const timer = setInterval(() => {
     const { cpuMs, isActive } = readState()

@@ -33,7 +33,7 @@ export interface ConsumerStatus {
   /** The entry after which `role seek --to next` goes on; null if there is nothing to skip. */
   readonly skipTo: number | null
   /** The last move that it has tried to follow, and the entry after which it went on; null if it could not. */
-  readonly move: { readonly index: number, readonly after: number | null }
+  readonly move: { readonly index: number; readonly after: number | null }
 }
 
 export interface LocalRoleStatus {
@@ -74,14 +74,19 @@ export interface LocalRoleStatus {
  */
 export type Phase = 'off' | 'starting' | 'idle' | 'working' | 'revoking' | 'asleep'
 
-export function stateOf (phase: Phase, isFailing: boolean, isReady: boolean): LocalRoleStatus['state'] {
+export function stateOf(phase: Phase, isFailing: boolean, isReady: boolean): LocalRoleStatus['state'] {
   switch (phase) {
-    case 'off': return 'waiting'
-    case 'starting': return 'starting'
-    case 'idle': return 'suspended'
-    case 'revoking': return 'stopping'
+    case 'off':
+      return 'waiting'
+    case 'starting':
+      return 'starting'
+    case 'idle':
+      return 'suspended'
+    case 'revoking':
+      return 'stopping'
     case 'asleep':
-    case 'working': return isFailing ? 'failing' : isReady ? 'ready' : 'working'
+    case 'working':
+      return isFailing ? 'failing' : isReady ? 'ready' : 'working'
   }
 }
 
@@ -103,34 +108,39 @@ export class RoleProgress {
   readonly #failedRuns = new Map<string, string>()
 
   /** Everything that goes wrong now, with the lines of the role's code; empty when it works. */
-  get problem (): string {
+  get problem(): string {
     const runs = [...this.#failedRuns].map(([name, problem]) => `${name}: ${problem}`)
-    return [...this.#problem === '' ? [] : [this.#problem], ...runs].join('; ')
+    return [...(this.#problem === '' ? [] : [this.#problem]), ...runs].join('; ')
   }
 
   /** As `problem`, for callers who may not read the errors of the role. */
-  get summary (): string {
+  get summary(): string {
     const runs = [...this.#failedRuns.keys()].map(name => `${name} threw an error`)
-    return [...this.#problem === '' ? [] : [this.#summary], ...runs].join('; ')
+    return [...(this.#problem === '' ? [] : [this.#summary]), ...runs].join('; ')
   }
 
   /** @returns a warning for the agent's log, or null */
-  receive (message: ProgressReport): string | null {
+  receive(message: ProgressReport): string | null {
     switch (message.type) {
       case 'reconciled':
         this.reconciledIndex = message.index
         this.ready = message.ready
         this.#problem = ''
         return null
-      case 'failed': return this.#takeFailure(message)
-      case 'ran': return this.#takeRun(message)
-      case 'health': return this.#takeHealth(message)
-      case 'report': this.report = message.text; return null
+      case 'failed':
+        return this.#takeFailure(message)
+      case 'ran':
+        return this.#takeRun(message)
+      case 'health':
+        return this.#takeHealth(message)
+      case 'report':
+        this.report = message.text
+        return null
     }
   }
 
   /** A retry is logged only if it fails at another line. */
-  #takeFailure ({ message, at, tries }: ProgressReport & { type: 'failed' }): string | null {
+  #takeFailure({ message, at, tries }: ProgressReport & { type: 'failed' }): string | null {
     const isKnown = tries > 1 && at === this.#failedAt
     this.#failedAt = at
     this.#problem = locatedProblem(message, at)
@@ -139,14 +149,14 @@ export class RoleProgress {
   }
 
   /** Only an error that the health check throws is logged. */
-  #takeHealth ({ problem, stack }: ProgressReport & { type: 'health' }): string | null {
+  #takeHealth({ problem, stack }: ProgressReport & { type: 'health' }): string | null {
     const isKnown = problem === this.#problem
     this.#problem = problem ?? ''
     this.#summary = stack === undefined ? this.#problem : 'its health check threw an error'
     return isKnown || stack === undefined ? null : `health failed: ${problem}`
   }
 
-  #takeRun ({ name, problem: found, at }: ProgressReport & { type: 'ran' }): string | null {
+  #takeRun({ name, problem: found, at }: ProgressReport & { type: 'ran' }): string | null {
     const problem = found === null ? null : locatedProblem(found, at)
     const isKnown = this.#failedRuns.get(name) === problem
     if (problem === null) this.#failedRuns.delete(name)
@@ -155,7 +165,7 @@ export class RoleProgress {
   }
 
   /** The role begins anew, perhaps in a version that does not have these intervals and schedules. */
-  forgetFailures (): void {
+  forgetFailures(): void {
     this.#problem = ''
     this.#failedRuns.clear()
   }

@@ -22,7 +22,7 @@ import type { Development } from '../development.ts'
 import type { Topics } from './state-updates.ts'
 
 export interface NodeServices {
-  readonly self: { readonly id: NodeId, readonly name: string }
+  readonly self: { readonly id: NodeId; readonly name: string }
   readonly dataDirectory: string
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** Keep an error of a role for the callers who may read its log. */
@@ -48,7 +48,7 @@ export interface NodeServices {
    * member's grant; null if the leader does not tell.
    */
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
-  readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'latestEvents'> }
+  readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>; readonly db: Pick<Db, 'latestEvents'> }
   readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read' | 'markOf'>
   /** How many entries the log of this node keeps. */
   readonly retainEntries: number

@@ -6,8 +6,14 @@ import { type ErrorDetails, EXIT, errorFactory, HivemindError } from '@hivemind/
 import { errorFromCode } from '@hivemind/control'
 import { errors as kernelErrors } from '@hivemind/kernel'
 import {
-  type ActionRequest, type ActionResult, type FromAgent, type FromRole, type LogPosition, RootNeededError,
-  roleErrorOf, roleErrors
+  type ActionRequest,
+  type ActionResult,
+  type FromAgent,
+  type FromRole,
+  type LogPosition,
+  RootNeededError,
+  roleErrorOf,
+  roleErrors
 } from '@hivemind/role/protocol'
 import { ROLE_SHARES } from '../../calls/shares.ts'
 
@@ -31,8 +37,11 @@ export class PendingCalls {
    * @param send - sends the request under a number; null when the role does not work here
    * @throws {HivemindError} the error that the role answered with; HIVE_ROLE_ELSEWHERE, HIVE_BUSY, HIVE_TIMEOUT
    */
-  async call (
-    name: string, send: ((id: number) => void) | null, deadlineMs: number, mayChange = false
+  async call(
+    name: string,
+    send: ((id: number) => void) | null,
+    deadlineMs: number,
+    mayChange = false
   ): Promise<unknown> {
     if (send === null) throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `${name} does not work here now`))
     if (this.#calls.size >= PENDING_CALLS_MAX) {
@@ -54,19 +63,19 @@ export class PendingCalls {
     }
   }
 
-  answer ({ id, value, refusal: error, streams, isList, written, losses }: FromRole & { type: 'answered' }): void {
+  answer({ id, value, refusal: error, streams, isList, written, losses }: FromRole & { type: 'answered' }): void {
     const call = this.#calls.get(id)
     if (error !== null) {
-      const details = { ...detailsOf(error), ...error.issue && { issue: error.issue } }
+      const details = { ...detailsOf(error), ...(error.issue && { issue: error.issue }) }
       const { changed = details.changed, notFound, needsRoot } = error
-      const reported = { ...details, changed, ...notFound === true && { exit: EXIT.notFound } }
+      const reported = { ...details, changed, ...(notFound === true && { exit: EXIT.notFound }) }
       call?.reject(needsRoot === true ? new RootNeededError(reported) : new HivemindError(reported))
     } else if (streams === true) call?.resolve(new StreamedAnswer(id, isList === true))
     else call?.resolve((written ?? losses) === undefined ? value : new WrittenAnswer(value, written, losses))
   }
 
   /** The process exited, so no answer will come. */
-  failAll (reason: string): void {
+  failAll(reason: string): void {
     const message = `the role process exited before it answered: ${reason}`
     for (const { reject, changed } of this.#calls.values())
       reject(new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', message, { changed })))
@@ -74,7 +83,7 @@ export class PendingCalls {
 }
 
 /** The error that a role process reported, with the hint of its code. */
-export function detailsOf ({ code, message }: { readonly code: string, readonly message: string }): ErrorDetails {
+export function detailsOf({ code, message }: { readonly code: string; readonly message: string }): ErrorDetails {
   return Object.hasOwn(ERRORS, code) ? errorOf(code as keyof typeof ERRORS, message) : errorFromCode(code, message)
 }
 
@@ -83,7 +92,7 @@ export class WrittenAnswer {
   readonly answer: unknown
   readonly written: LogPosition | undefined
   readonly losses: readonly string[] | undefined
-  constructor (answer: unknown, written: LogPosition | undefined, losses: readonly string[] | undefined) {
+  constructor(answer: unknown, written: LogPosition | undefined, losses: readonly string[] | undefined) {
     this.answer = answer
     this.written = written
     this.losses = losses
@@ -94,7 +103,7 @@ export class WrittenAnswer {
 export class StreamedAnswer {
   readonly id: number
   readonly isList: boolean
-  constructor (id: number, isList: boolean) {
+  constructor(id: number, isList: boolean) {
     this.id = id
     this.isList = isList
   }
@@ -105,10 +114,12 @@ export class RunningActions {
   readonly #waiting = new Map<number, (result: ActionResult) => void>()
   #nextId = 1
 
-  constructor (send: (message: FromAgent) => void) { this.#send = send }
+  constructor(send: (message: FromAgent) => void) {
+    this.#send = send
+  }
 
   /** Run an action. @param cancel - aborted when the result is no longer wanted. @returns its result; never rejects */
-  async run ({ input, ...action }: ActionRequest, cancel: AbortSignal): Promise<ActionResult> {
+  async run({ input, ...action }: ActionRequest, cancel: AbortSignal): Promise<ActionResult> {
     const id = this.#nextId++
     const onAbort = (): void => this.#send({ type: 'cease', id })
     cancel.addEventListener('abort', onAbort)
@@ -121,13 +132,13 @@ export class RunningActions {
   }
 
   /** Take the result that the process reports. An unknown number is ignored. */
-  complete ({ id, outcome, result, problem }: FromRole & { type: 'acted' }): void {
+  complete({ id, outcome, result, problem }: FromRole & { type: 'acted' }): void {
     this.#waiting.get(id)?.({ outcome, result, problem })
     this.#waiting.delete(id)
   }
 
   /** The process exited, so it is unknown how far each action got. */
-  interruptAll (reason: string): void {
+  interruptAll(reason: string): void {
     for (const resolve of this.#waiting.values()) resolve({ outcome: 'interrupted', result: null, problem: reason })
     this.#waiting.clear()
   }

@@ -13,8 +13,16 @@ import type { Duplex, Readable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { isNestedTooDeeply, MALLOC_SETTINGS } from '@hivemind/base'
 import {
-  type Activity, clockOffsetOf, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
-  type ReleaseReason, ROLE_LINE_MAX, readFromRole
+  type Activity,
+  clockOffsetOf,
+  DEFAULT_LIMITS,
+  type FromAgent,
+  type FromRole,
+  NdjsonStream,
+  type ProcessLimits,
+  type ReleaseReason,
+  ROLE_LINE_MAX,
+  readFromRole
 } from '@hivemind/role/protocol'
 import { hasOthersInGroup } from '@hivemind/system'
 import { applyLine } from '../../events/unparsed-events.ts'
@@ -113,7 +121,7 @@ export class RoleProcess {
   #hasLapsed = false
   #isDismissed = false
 
-  constructor (options: RoleProcessOptions) {
+  constructor(options: RoleProcessOptions) {
     this.#options = options
     const { role, main, directory, account, log, limits = DEFAULT_LIMITS, inspectorPort, spawn = spawnChild } = options
     this.#memoryMiB = limits.memoryMiB
@@ -132,9 +140,11 @@ export class RoleProcess {
         HOME: directory,
         ...MALLOC_SETTINGS,
         // Of the agent's environment, a role gets only the proxy, the authorities to trust, and Node's cache.
-        ...options.isShipped && process.env['HIVEMIND_PROXY'] && {
-          HIVEMIND_PROXY: process.env['HIVEMIND_PROXY'], NO_PROXY: process.env['NO_PROXY'] || process.env['no_proxy']
-        },
+        ...(options.isShipped &&
+          process.env['HIVEMIND_PROXY'] && {
+            HIVEMIND_PROXY: process.env['HIVEMIND_PROXY'],
+            NO_PROXY: process.env['NO_PROXY'] || process.env['no_proxy']
+          }),
         NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
         NODE_USE_SYSTEM_CA: process.env['NODE_USE_SYSTEM_CA'],
         // The agent runs the compiled code in that folder, so it is only for roles of the same account.
@@ -162,17 +172,27 @@ export class RoleProcess {
     this.#sendClock()
   }
 
-  get pid (): number { return this.#child.pid ?? 0 }
+  get pid(): number {
+    return this.#child.pid ?? 0
+  }
   /** Whether a debugger may hold it. */
-  get mayRest (): boolean { return this.#options.inspectorPort != null }
+  get mayRest(): boolean {
+    return this.#options.inspectorPort != null
+  }
   /** How long its `reconcile` had been running at the last health check; 0 for none. */
-  get reconcilingMs (): number { return this.#reconcilingMs }
+  get reconcilingMs(): number {
+    return this.#reconcilingMs
+  }
   /** Its last lines of output, oldest first. */
-  get lastLines (): readonly string[] { return this.#output.last }
+  get lastLines(): readonly string[] {
+    return this.#output.last
+  }
   /** Whether the process reads its messages fast enough. While it lags, it is sent no more state. */
-  get keepsUp (): boolean { return this.#lines.waiting < ROLE_LINE_MAX }
+  get keepsUp(): boolean {
+    return this.#lines.waiting < ROLE_LINE_MAX
+  }
 
-  send (message: FromAgent): void {
+  send(message: FromAgent): void {
     const isServed = (message.type === 'answer' || message.type === 'reply') && message.refusal === null
     if (isServed) this.#messages-- // The agent paces served requests, so they do not count as a flood.
     if (message.type === 'consume') this.#messages-- // Nor does the one answer to this call.
@@ -181,7 +201,7 @@ export class RoleProcess {
   }
 
   /** Tell the process how long it may work, by `bootMs`; `Infinity` for a role without a lease. */
-  renewLease (untilMs: number): void {
+  renewLease(untilMs: number): void {
     if (untilMs !== Infinity) this.#startWatchdog()
     this.#watchdog?.renew(untilMs)
     if (untilMs === this.#leaseMs) return
@@ -189,63 +209,78 @@ export class RoleProcess {
     this.send({ type: 'lease', untilMs: untilMs === Infinity ? null : untilMs })
   }
 
-  #startWatchdog (): void {
+  #startWatchdog(): void {
     const { pid, exitCode, signalCode } = this.#child
     if (pid !== undefined && (exitCode ?? signalCode) === null) this.#watchdog ??= new Watchdog(pid)
   }
 
   /** The reason of the last revocation. */
-  get revokedFor (): ReleaseReason | null { return this.#revokedFor }
+  get revokedFor(): ReleaseReason | null {
+    return this.#revokedFor
+  }
 
   /** Whether the role has a `release` function. */
-  get cleansUp (): boolean { return this.#releaseMs > 0 }
+  get cleansUp(): boolean {
+    return this.#releaseMs > 0
+  }
 
   /**
    * Tell it to stop its work and clean up. It is killed if it does not answer `revoked` in time.
    *
    * @param after - the fence of an earlier process that did not clean up
    */
-  revoke (reason: ReleaseReason, after?: number, isNodeRemoved = false): void {
+  revoke(reason: ReleaseReason, after?: number, isNodeRemoved = false): void {
     this.#revokedFor = reason
-    this.send({ type: 'revoke', reason, ...after !== undefined && { after }, ...isNodeRemoved && { isNodeRemoved } })
+    this.send({
+      type: 'revoke',
+      reason,
+      ...(after !== undefined && { after }),
+      ...(isNodeRemoved && { isNodeRemoved })
+    })
     const timeoutMs = ROLE_TIMES.revokeMs + this.#releaseMs
     this.#revokeTimer = setTimeout(() => this.kill('it did not stop when it was revoked'), timeoutMs).unref()
   }
 
   /** A role that has stopped its work may wait for a quorum beyond its lease, unless it has left children running. */
-  #handleRevoked (): void {
+  #handleRevoked(): void {
     clearTimeout(this.#revokeTimer)
     if (this.#revokedFor === 'degraded' && this.#leaseMs !== Infinity && !hasOthersInGroup(this.pid))
       this.#watchdog?.renew(Infinity)
   }
 
   /** Whether it was killed because its lease expired, which does not count as a crash. */
-  get hasLapsed (): boolean { return this.#hasLapsed }
+  get hasLapsed(): boolean {
+    return this.#hasLapsed
+  }
 
   /** Kill it at once. @param reason - reported as the reason of its exit */
-  kill (reason: string): void {
+  kill(reason: string): void {
     this.#killReason ??= reason
     this.#child.kill('SIGKILL')
   }
 
   /** Kill it although nothing is wrong with it. */
-  dismiss (): void {
+  dismiss(): void {
     this.#isDismissed ||= this.#killReason === null
     this.kill('it is no longer needed')
   }
 
   /** Whether it was dismissed before anything else killed it. */
-  get isDismissed (): boolean { return this.#isDismissed }
+  get isDismissed(): boolean {
+    return this.#isDismissed
+  }
 
   /** Resident memory in bytes; 0 when the process is gone. */
-  rssBytes (): number {
+  rssBytes(): number {
     try {
       const pages = Number(readFileSync(`/proc/${this.pid}/statm`, 'utf8').split(' ')[1] ?? 0)
       return pages * 4_096
-    } catch { return 0 }
+    } catch {
+      return 0
+    }
   }
 
-  #read (value: unknown): void {
+  #read(value: unknown): void {
     if (this.#exited) return
     const now = this.#time.ms
     this.#hangs.heard(now)
@@ -265,7 +300,7 @@ export class RoleProcess {
   }
 
   /** Count a message. Those that piled up while the agent was busy arrive together, and count for that time. */
-  #isFlooding (now: number): boolean {
+  #isFlooding(now: number): boolean {
     if (now - this.#secondAt >= 1_000) [this.#secondAt, this.#messages] = [now, 0]
     const { active } = performance.eventLoopUtilization()
     const stalledSeconds = Math.floor((active - this.#agentBusyMs) / 1_000)
@@ -275,14 +310,14 @@ export class RoleProcess {
   }
 
   /** The children are killed before the exit is reported, because that report lets the lease pass on. */
-  async #handleExit (code: number | null, signal: string | null): Promise<void> {
-    const outcome = await this.#watchdog?.close() ?? 'closed'
+  async #handleExit(code: number | null, signal: string | null): Promise<void> {
+    const outcome = (await this.#watchdog?.close()) ?? 'closed'
     this.#hasLapsed = outcome === 'expired'
     if (signal === 'SIGKILL') this.#exit(KILL_REASONS[outcome])
     else this.#exit(signal === null ? `it exited with code ${code}` : `it was ended by ${signal}`)
   }
 
-  #checkHealth (): void {
+  #checkHealth(): void {
     const rss = this.rssBytes()
     if (rss > this.#memoryMiB * MIB)
       return this.kill(`it used ${Math.round(rss / MIB)} MiB of memory, at most ${this.#memoryMiB} are allowed`)
@@ -294,12 +329,12 @@ export class RoleProcess {
   }
 
   /** The role's alarm and schedules then look at the time again. */
-  tellClockStep (): void {
+  tellClockStep(): void {
     this.#clockOffsetMs = Infinity
     this.#sendClock()
   }
 
-  #sendClock (): void {
+  #sendClock(): void {
     if (this.#options.now === undefined) return
     const offsetMs = clockOffsetOf(this.#options.now())
     if (Math.abs(offsetMs - this.#clockOffsetMs) <= CLOCK_DRIFT_MS_MAX) return
@@ -307,7 +342,7 @@ export class RoleProcess {
     this.send({ type: 'clock', offsetMs })
   }
 
-  #exit (reason: string): void {
+  #exit(reason: string): void {
     if (this.#exited) return
     this.#exited = true
     clearInterval(this.#timer)
@@ -328,9 +363,11 @@ export class Output {
   #secondAt = 0
   #count = 0
 
-  constructor (write: (stream: string, line: string) => void) { this.#write = write }
+  constructor(write: (stream: string, line: string) => void) {
+    this.#write = write
+  }
 
-  read (name: string, stream: Readable): void {
+  read(name: string, stream: Readable): void {
     const decoder = new StringDecoder('utf8')
     let rest = ''
     stream.on('data', (chunk: Buffer) => {
@@ -338,11 +375,13 @@ export class Output {
       rest = (lines.pop() ?? '').slice(0, LINE_MAX)
       for (const line of lines) this.#line(name, line)
     })
-    stream.on('end', () => { if (rest !== '') this.#line(name, rest) })
+    stream.on('end', () => {
+      if (rest !== '') this.#line(name, rest)
+    })
     stream.on('error', () => {}) // The process exited, which is handled elsewhere.
   }
 
-  #line (name: string, line: string): void {
+  #line(name: string, line: string): void {
     const now = performance.now()
     if (now - this.#secondAt >= 1_000) {
       const over = this.#count - LINES_PER_SECOND
@@ -356,8 +395,9 @@ export class Output {
   }
 }
 
-export function logMessage (
-  log: Pick<Logger, 'info' | 'warn'>, role: string,
+export function logMessage(
+  log: Pick<Logger, 'info' | 'warn'>,
+  role: string,
   { level, message, fields, stack }: FromRole & { readonly type: 'log' }
 ): void {
   const write = level === 'warn' || level === 'error' ? log.warn : log.info

@@ -28,7 +28,8 @@ import type { RoleProcess } from './role-process.ts'
 
 export type Rows = FromAgent & { readonly type: 'rows' }
 export type WatchedState = Pick<
-  Control, 'members' | 'failures' | 'resources' | 'changedResources' | 'children' | 'roles' | 'grants' | 'lineage'
+  Control,
+  'members' | 'failures' | 'resources' | 'changedResources' | 'children' | 'roles' | 'grants' | 'lineage'
 >
 /** Facts on a topic that are known here, by the member that published them. */
 export type Topics = (topic: string) => ReadonlyMap<string, StoredContents>
@@ -36,7 +37,10 @@ export type Topics = (topic: string) => ReadonlyMap<string, StoredContents>
 /** Facts in one message, beside those of the last node. */
 const FACT_BYTES_MAX = 4 * 1024 * 1024
 
-interface Changes<Row, Id = string> { readonly put: Row[], readonly drop: Id[] }
+interface Changes<Row, Id = string> {
+  readonly put: Row[]
+  readonly drop: Id[]
+}
 type MemberPut = Rows['members']['put'][number] & MemberRow
 type ResourcePut = Rows['resources']['put'][number] & ResourceRow
 type FeedPut = Rows['feeds']['put'][number] & FeedRow
@@ -66,8 +70,12 @@ export class StateUpdates {
   #capabilities = ''
 
   /** The next message with rows that the role lacks, which count as sent; null when it has all. */
-  next (
-    control: WatchedState, topics: Topics, watches: Role['watches'], behindNat = NO_NAT, resolved?: ResolvedAddresses
+  next(
+    control: WatchedState,
+    topics: Topics,
+    watches: Role['watches'],
+    behindNat = NO_NAT,
+    resolved?: ResolvedAddresses
   ): Rows | null {
     const members = watches.members
       ? this.#memberChanges(control, watches.feeds ?? [], behindNat, resolved)
@@ -77,7 +85,8 @@ export class StateUpdates {
     const lineage = watches.resources.length === 0 ? '' : String(control.lineage)
     const capabilities = [...new Set([...control.roles.values()].flatMap(({ performs }) => performs))].sort()
     const changed = {
-      ...lineage !== this.#lineage && { lineage }, ...capabilities.join() !== this.#capabilities && { capabilities }
+      ...(lineage !== this.#lineage && { lineage }),
+      ...(capabilities.join() !== this.#capabilities && { capabilities })
     }
     this.#lineage = lineage
     this.#capabilities = capabilities.join()
@@ -85,8 +94,11 @@ export class StateUpdates {
     return hasAll ? null : { type: 'rows', ...changed, members, resources, feeds }
   }
 
-  #memberChanges (
-    control: WatchedState, topics: readonly string[], behindNat: NatTable, resolved: ResolvedAddresses | undefined
+  #memberChanges(
+    control: WatchedState,
+    topics: readonly string[],
+    behindNat: NatTable,
+    resolved: ResolvedAddresses | undefined
   ): Changes<MemberPut> {
     const changes: Changes<MemberPut> = { put: [], drop: [] }
     const publishers = topics.map(topic => publishingRoles(control, topic))
@@ -96,8 +108,9 @@ export class StateUpdates {
       const reachable = !isUnreachable(control, member.id)
       const failure = reachable ? undefined : control.failures.get(member.id)
       const before = sent.get(member.id)
-      const publishes = topics.filter((_, at) =>
-        publishers[at]?.some(role => fenceOf(control, role, member.id) !== null) === true)
+      const publishes = topics.filter(
+        (_, at) => publishers[at]?.some(role => fenceOf(control, role, member.id) !== null) === true
+      )
       const isOccupied = hasData(control, member.id)
       const [observedAddress, ofName] = [behindNat.get(member.id), resolved?.get(member.id)]
       const isSame = before?.member === member && before.failure === failure && before.isOccupied === isOccupied
@@ -106,19 +119,28 @@ export class StateUpdates {
       sent.set(member.id, { member, failure, publishes, isOccupied, observedAddress, ofName })
       const { id, name, addresses, wanted, joinedIndex, drainedIndex, tags } = member
       changes.put.push({
-        id, name, addresses: [...addresses, ...ofName ?? []], reachable, publishes, joinedIndex,
+        id,
+        name,
+        addresses: [...addresses, ...(ofName ?? [])],
+        reachable,
+        publishes,
+        joinedIndex,
         isVoter: wanted === 'voter',
-        ...drainedIndex && { drainedIndex }, ...failure && { failedIndex: failure.index, failedAt: failure.at },
-        isDraining: drainedIndex !== undefined, ...tags === undefined ? {} : { tags: { ...tags } },
-        ...isOccupied ? { hasData: true } : {}, ...failure?.stopped && { isStopped: true },
-        ...member.shutOutEpoch && { isShutOut: true }, ...observedAddress && { isBehindNat: true, observedAddress }
+        ...(drainedIndex && { drainedIndex }),
+        ...(failure && { failedIndex: failure.index, failedAt: failure.at }),
+        isDraining: drainedIndex !== undefined,
+        ...(tags === undefined ? {} : { tags: { ...tags } }),
+        ...(isOccupied ? { hasData: true } : {}),
+        ...(failure?.stopped && { isStopped: true }),
+        ...(member.shutOutEpoch && { isShutOut: true }),
+        ...(observedAddress && { isBehindNat: true, observedAddress })
       })
     }
     if (sent.size > control.members.size) takeRemoved(sent, control.members, changes.drop)
     return changes
   }
 
-  #resourceChanges (control: WatchedState, kinds: readonly string[]): Changes<ResourcePut> {
+  #resourceChanges(control: WatchedState, kinds: readonly string[]): Changes<ResourcePut> {
     const changes: Changes<ResourcePut> = { put: [], drop: [] }
     if (kinds.length === 0) return changes
     const { changedResources: journal } = control
@@ -141,10 +163,11 @@ export class StateUpdates {
     return changes
   }
 
-  #feedChanges (
-    topics: Topics, watched: readonly string[]
-  ): Changes<FeedPut, { readonly topic: string, readonly origin: string }> {
-    const changes: Changes<FeedPut, { readonly topic: string, readonly origin: string }> = { put: [], drop: [] }
+  #feedChanges(
+    topics: Topics,
+    watched: readonly string[]
+  ): Changes<FeedPut, { readonly topic: string; readonly origin: string }> {
+    const changes: Changes<FeedPut, { readonly topic: string; readonly origin: string }> = { put: [], drop: [] }
     let bytesSent = 0
     for (const topic of watched) {
       const present = topics(topic)
@@ -173,7 +196,7 @@ const publishingRoles = ({ roles }: Pick<Control, 'roles'>, topic: string): read
  * Move the keys that no longer exist to a list. All present rows were sent before, so there are some exactly when more
  * were sent than exist.
  */
-function takeRemoved (sent: Map<string, unknown>, present: ReadonlyMap<string, unknown>, removed: string[]): void {
+function takeRemoved(sent: Map<string, unknown>, present: ReadonlyMap<string, unknown>, removed: string[]): void {
   for (const id of sent.keys()) {
     if (present.has(id)) continue
     sent.delete(id)
@@ -181,10 +204,27 @@ function takeRemoved (sent: Map<string, unknown>, present: ReadonlyMap<string, u
   }
 }
 
-export const resourceRow = (
-  { id, kind, name, definition, tags, parent, keys, version, changedIndex }: Resource
-): ResourcePut =>
-  ({ id, kind, name, definition: { ...definition }, tags: { ...tags }, parent, keys: [...keys], version, changedIndex })
+export const resourceRow = ({
+  id,
+  kind,
+  name,
+  definition,
+  tags,
+  parent,
+  keys,
+  version,
+  changedIndex
+}: Resource): ResourcePut => ({
+  id,
+  kind,
+  name,
+  definition: { ...definition },
+  tags: { ...tags },
+  parent,
+  keys: [...keys],
+  version,
+  changedIndex
+})
 
 type Told = Pick<DesiredState, 'fence' | 'degraded'>
 
@@ -198,14 +238,20 @@ export class StateSender {
   #told: Told | null = null
 
   /** @param notice - sees all rows that have changed */
-  constructor (notice: (rows: Rows) => void) { this.#notice = notice }
+  constructor(notice: (rows: Rows) => void) {
+    this.#notice = notice
+  }
 
   /** The fence under which it works. */
-  get fence (): Told['fence'] { return this.#told?.fence ?? null }
+  get fence(): Told['fence'] {
+    return this.#told?.fence ?? null
+  }
 
   /** @returns whether it has all rows. While it lags nothing is sent */
-  sendRows (
-    process: Pick<RoleProcess, 'keepsUp' | 'send'>, topics: Topics, { control, role, behindNat, resolved }: DesiredState
+  sendRows(
+    process: Pick<RoleProcess, 'keepsUp' | 'send'>,
+    topics: Topics,
+    { control, role, behindNat, resolved }: DesiredState
   ): boolean {
     while (process.keepsUp) {
       const rows = this.#updates.next(control, topics, role.watches, behindNat, resolved)
@@ -218,15 +264,17 @@ export class StateSender {
   }
 
   /** Whether the process needs another `now` message. */
-  isNew (desired: DesiredState): boolean { return this.#sentRows || !this.wasTold(desired) }
+  isNew(desired: DesiredState): boolean {
+    return this.#sentRows || !this.wasTold(desired)
+  }
 
   /** Whether it knows its fence, and whether there is a quorum. */
-  wasTold ({ fence, degraded }: Told): boolean {
+  wasTold({ fence, degraded }: Told): boolean {
     return this.#told?.fence === fence && this.#told.degraded === degraded
   }
 
   /** Tell it that the state is complete. */
-  sendNow (process: Pick<RoleProcess, 'send'>, { fence, degraded, control }: DesiredState): void {
+  sendNow(process: Pick<RoleProcess, 'send'>, { fence, degraded, control }: DesiredState): void {
     if (fence === null) return
     this.#sentRows = false
     process.send({ type: 'now', index: control.appliedIndex, fence, degraded })
@@ -234,7 +282,9 @@ export class StateSender {
   }
 
   /** The role was revoked, so it needs a `now` message before it works again. */
-  forget (): void { this.#told = null }
+  forget(): void {
+    this.#told = null
+  }
 }
 
 /** What the applied state and the lease demand of one role on this node. */

@@ -9,7 +9,7 @@ const NO_CONTENTS: ReadonlyMap<string, StoredContents> = new Map()
 /** Roles are sent whatever is a new object, so each version is converted only once. */
 const converted = new WeakMap<StoredContents, StoredContents>()
 
-export function watchedTopic (kernel: Kernel, topic: string): ReadonlyMap<string, StoredContents> {
+export function watchedTopic(kernel: Kernel, topic: string): ReadonlyMap<string, StoredContents> {
   const stored = kernel.topics.get(topic)?.stored ?? NO_CONTENTS
   const outdated = new Set<string>(topic === SERVICES_TOPIC ? outdatedOrigins(kernel, topic) : [])
   if (outdated.size === 0) return stored
@@ -17,7 +17,7 @@ export function watchedTopic (kernel: Kernel, topic: string): ReadonlyMap<string
 }
 
 /** With the health `unknown`, name servers and balancers treat an instance as they did while its node was away. */
-function asUnconfirmed (stored: StoredContents): StoredContents {
+function asUnconfirmed(stored: StoredContents): StoredContents {
   const known = converted.get(stored)
   if (known !== undefined) return known
   const values = parseFacts(stored.contents.facts)

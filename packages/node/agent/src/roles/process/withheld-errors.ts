@@ -15,7 +15,8 @@ export const isOfTeam = ({ id, source }: Pick<Role, 'id' | 'source'>): boolean =
 /** Keep an error on this node. @returns the text for the log, which is `summary` unless the role is a shipped one */
 export type Withhold = (role: string, subject: string, error: string, summary: string) => string
 
-export const withholding = ({ control, keepError }: Pick<NodeServices, 'control' | 'keepError'>): Withhold =>
+export const withholding =
+  ({ control, keepError }: Pick<NodeServices, 'control' | 'keepError'>): Withhold =>
   (name, subject, error, summary) => {
     const role = control().roles.get(name)
     if (role !== undefined && !isOfTeam(role)) return error
@@ -37,13 +38,13 @@ const START_ERRORS: Readonly<Record<string, string>> = {
   HIVE_ROLE_CONFIG: 'its settings cannot be used'
 }
 
-export function withoutStartError (text: string): string {
+export function withoutStartError(text: string): string {
   const [code = ''] = /^HIVE_\w+(?=: )/.exec(text) ?? []
   return code in START_ERRORS ? `${code}: ${START_ERRORS[code]}` : text
 }
 
 /** Why an update has failed, up to where the words of the role begin. */
-export function updateSummary (problem: string): string {
+export function updateSummary(problem: string): string {
   if (problem.startsWith('HIVE_')) return withoutStartError(problem)
   const [exits] = /^it exited \d+ times: it (exited with code \d+|was ended by SIG\w+)/.exec(problem) ?? []
   return exits ?? problem.replace(/: .*/s, '')

@@ -6,7 +6,14 @@ import { type Claimant, type ErrorDetails, HivemindError, type NodeId, readScope
 import { checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
 import type { Contents } from '@hivemind/feed'
 import {
-  type Asker, type AskTerms, END_STREAM, LIST_COMMANDS, NEXT_VALUES, PERMISSIONS, RootNeededError, type StreamPage
+  type Asker,
+  type AskTerms,
+  END_STREAM,
+  LIST_COMMANDS,
+  NEXT_VALUES,
+  PERMISSIONS,
+  RootNeededError,
+  type StreamPage
 } from '@hivemind/role/protocol'
 import { authorAt, callerIn } from '../../audit/actors.ts'
 import { invalidRequest } from '../../calls/role-errors.ts'
@@ -27,11 +34,11 @@ export type RoleHandlers = Handlers<Exclude<RoleCall, CallsNamed<'role-ask-'>>>
 
 /** The roles of this node, as far as calls use them. `Roles` describes each method. */
 interface LocalRoles {
-  ask (role: string, ...request: Parameters<RoleSupervisor['ask']>): Promise<unknown>
-  askStandby (role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown>
-  restart (role: string): void
-  localStatus (role: string, withErrors: boolean): LocalRoleStatus | null
-  programOutput (role: string): readonly ProgramOutput[]
+  ask(role: string, ...request: Parameters<RoleSupervisor['ask']>): Promise<unknown>
+  askStandby(role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown>
+  restart(role: string): void
+  localStatus(role: string, withErrors: boolean): LocalRoleStatus | null
+  programOutput(role: string): readonly ProgramOutput[]
 }
 
 export interface RoleReachOptions extends Pick<NodeServices, 'control' | 'audit' | 'calls'> {
@@ -45,14 +52,16 @@ export interface RoleReachOptions extends Pick<NodeServices, 'control' | 'audit'
 const LIST_MS = 5_000
 
 /** Whose share a call takes. One that names no rights is the agent's own, or an admin's restart of a role. */
-export const claimantIn = ({ author = '', asker }: Pick<RoleAsk, 'role' | 'author' | 'asker'>): Claimant =>
-  ({ actor: author, isAdmin: asker === undefined || asker.permission === 'admin' || asker.isLocal === true })
+export const claimantIn = ({ author = '', asker }: Pick<RoleAsk, 'role' | 'author' | 'asker'>): Claimant => ({
+  actor: author,
+  isAdmin: asker === undefined || asker.permission === 'admin' || asker.isLocal === true
+})
 
 /** The limits of asks count at the role, through whichever nodes a token calls. */
-function limitedAskHandler (options: RoleReachOptions): Handlers['role-ask'] {
+function limitedAskHandler(options: RoleReachOptions): Handlers['role-ask'] {
   const requests = new SharedLimit(ROLE_SHARES.requests)
   const streams = new SharedLimit(ROLE_SHARES.streams)
-  return async function * (given, from, signal) {
+  return async function* (given, from, signal) {
     const request = readAsk(given)
     const [claimant, place] = [claimantIn(request), `role ${request.role}`]
     const endRequest = requests.take(claimant, place)
@@ -66,24 +75,32 @@ function limitedAskHandler (options: RoleReachOptions): Handlers['role-ask'] {
       for await (const part of answerWithinRights(options, request, from, signal)) {
         try {
           if ('values' in part) endStream ??= streams.take(claimant, place)
-        } catch (error) { throw withinStream(error, request) }
+        } catch (error) {
+          throw withinStream(error, request)
+        }
         // A caller that has left never resumes this generator. Until the role has answered, its request still counts.
         if (signal.aborted) end()
         else signal.addEventListener('abort', end)
         yield part
       }
-    } finally { end() }
+    } finally {
+      end()
+    }
   }
 }
 
 /** Callers who want the commands of a role at the same time share one request, and so cannot fill its queue. */
-function commandsHandler ({ roles, control }: RoleReachOptions): Handlers['role-commands'] {
+function commandsHandler({ roles, control }: RoleReachOptions): Handlers['role-commands'] {
   const pending = new Map<string, Promise<unknown>>()
   const list = async (role: string): Promise<unknown> =>
     await (await roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS)
   return async ({ role }) => {
-    if (!pending.has(role)) pending.set(role, list(role).finally(() => pending.delete(role)))
-    return withoutNewCommands(control().roles.get(role), await pending.get(role) as Output<'role-commands'>)
+    if (!pending.has(role))
+      pending.set(
+        role,
+        list(role).finally(() => pending.delete(role))
+      )
+    return withoutNewCommands(control().roles.get(role), (await pending.get(role)) as Output<'role-commands'>)
   }
 }
 
@@ -92,21 +109,21 @@ export const roleCallHandlers = (options: RoleReachOptions): RoleHandlers => ({
   'role-commands': commandsHandler(options),
   'role-messages': async query => await options.messages.read(query),
 
-  async 'role-restart' ({ role }) {
+  async 'role-restart'({ role }) {
     const roles = await options.roles()
     roles.restart(role)
     return null
   },
 
   /** Roles and their programs log such things as the URLs of clients, so another node gets that only if it votes. */
-  async 'role-status' ({ role, withPrograms }, from) {
+  async 'role-status'({ role, withPrograms }, from) {
     const roles = await options.roles()
     const hasOutput = withPrograms === true && (from === options.self || options.control().voters.includes(from))
     const status = roles.localStatus(role, hasOutput)
     return status !== null && hasOutput ? { ...status, programs: roles.programOutput(role) } : status
   },
 
-  'role-facts' ({ topic }) {
+  'role-facts'({ topic }) {
     const own = options.ownFacts(topic)
     return own === null ? null : { at: own.at, facts: parseFacts(own.facts) }
   }
@@ -128,23 +145,29 @@ export type AskProcess = (request: RoleAsk) => Promise<unknown>
 const PAGE_MS = 10_000
 
 /** Ask a role that works here. */
-export async function * answerHere (
-  askProcess: AskProcess, request: RoleAsk, signal: AbortSignal
+export async function* answerHere(
+  askProcess: AskProcess,
+  request: RoleAsk,
+  signal: AbortSignal
 ): AsyncGenerator<AnswerPart, void, void> {
   const answer = await askProcess(request)
   if (answer instanceof WrittenAnswer) return yield answer
   if (!(answer instanceof StreamedAnswer)) return yield { answer }
   const ask = async (name: string): Promise<unknown> =>
     await askProcess({ ...request, ask: name, input: answer.id, deadlineMs: PAGE_MS })
-  const end = (): void => { ask(END_STREAM).catch(() => {}) } // The role may have ended.
+  const end = (): void => {
+    ask(END_STREAM).catch(() => {})
+  } // The role may have ended.
   signal.addEventListener('abort', end)
   let done = false
   try {
-    yield { values: [], ...answer.isList && { isList: true } }
+    yield { values: [], ...(answer.isList && { isList: true }) }
     while (!done && !signal.aborted) {
-      const page = await ask(NEXT_VALUES).catch(error => { throw withinStream(error, request) }) as StreamPage
+      const page = (await ask(NEXT_VALUES).catch(error => {
+        throw withinStream(error, request)
+      })) as StreamPage
       const { values, written, losses } = page
-      if (values.length > 0 || (page.done && losses !== undefined)) yield { values, written, ...losses && { losses } }
+      if (values.length > 0 || (page.done && losses !== undefined)) yield { values, written, ...(losses && { losses }) }
       done = page.done
     }
   } finally {
@@ -165,8 +188,10 @@ const withinStream = (error: unknown, { readsOnly, dryRun }: RoleAsk): unknown =
     : error
 
 /** Pass an ask to its role, with the rights that its node may claim. */
-async function * answerWithinRights (
-  { roles, self, control, audit }: RoleReachOptions, request: ReturnType<typeof readAsk>, from: NodeId,
+async function* answerWithinRights(
+  { roles, self, control, audit }: RoleReachOptions,
+  request: ReturnType<typeof readAsk>,
+  from: NodeId,
   signal: AbortSignal
 ): Values<'role-ask'> {
   const nameOf = (node: NodeId): string => control().members.get(node)?.name ?? node
@@ -180,12 +205,16 @@ async function * answerWithinRights (
   const asker = isOwn ? request.asker : { permission: untrusted === null ? permission : 'viewer', scope }
   const author = authorAt(request.author ?? 'unknown', nameOf(from))
   const readsOnly = request.readsOnly || denied !== null
-  const recordError = (code: string): void => audit.record({
-    event: 'role-refused', ...callerIn(author), object: `${request.role.slice(0, 64)} ${request.ask}`, code
-  })
+  const recordError = (code: string): void =>
+    audit.record({
+      event: 'role-refused',
+      ...callerIn(author),
+      object: `${request.role.slice(0, 64)} ${request.ask}`,
+      code
+    })
   try {
     if (!readsOnly && request.dryRun !== true) audit.admit(callerIn(author))
-    yield * answerHere(askProcess, { ...request, asker, author, readsOnly }, signal)
+    yield* answerHere(askProcess, { ...request, asker, author, readsOnly }, signal)
   } catch (error) {
     if (!readsOnly && error instanceof HivemindError && error.code === 'HIVE_BUSY') recordError(error.code)
     const denial = denialOf(error, denied, asker.permission === 'viewer' ? untrusted : null)
@@ -201,37 +230,52 @@ async function * answerWithinRights (
  * not help. The hint is chosen here, because the process of a role sends none.
  */
 const explained = (
-  denial: ErrorDetails, role: string, node: string, { scope }: Asker, needsRoot: boolean
+  denial: ErrorDetails,
+  role: string,
+  node: string,
+  { scope }: Asker,
+  needsRoot: boolean
 ): ErrorDetails => ({
-  ...denial, message: `${denial.message}; ${node} answered`,
-  ...scope !== undefined && {
+  ...denial,
+  message: `${denial.message}; ${node} answered`,
+  ...(scope !== undefined && {
     hint: 'hivemind auth whoami shows what this token covers. For more, ask an admin of the cluster.'
-  },
-  ...scope === undefined && needsRoot && {
-    hint: 'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
-      `so. To give a node the role: hivemind node add NODE --role ${role}`
-  }
+  }),
+  ...(scope === undefined &&
+    needsRoot && {
+      hint:
+        'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
+        `so. To give a node the role: hivemind node add NODE --role ${role}`
+    })
 })
 
 /**
  * What the caller is told when it may not send an ask; null for other errors. After HIVE_WRITE_DENIED, the caller's
  * node repeats the ask through a voter if the caller is signed in.
  */
-function denialOf (error: unknown, denied: ErrorDetails | null, untrusted: ErrorDetails | null): ErrorDetails | null {
+function denialOf(error: unknown, denied: ErrorDetails | null, untrusted: ErrorDetails | null): ErrorDetails | null {
   if (!(error instanceof HivemindError)) return null
   if (error.code !== 'HIVE_ROLE_FORBIDDEN') return error.code === 'HIVE_ROLE_ASK' ? denied : null
   return untrusted === null ? error.details : { ...untrusted, message: `${untrusted.message}: ${error.message}` }
 }
 
-function readAsk (given: Input<'role-ask'>): RoleAsk & { readonly asker: Asker } {
+function readAsk(given: Input<'role-ask'>): RoleAsk & { readonly asker: Asker } {
   const { role, ask, input, deadlineMs, readsOnly = true, passedOn = false, dryRun = false, author } = given
   return {
-    role, ask, input, deadlineMs, readsOnly, passedOn, dryRun, author,
-    asker: readAsker(given.asker, !readsOnly), reason: given.reason?.slice(0, 4_000)
+    role,
+    ask,
+    input,
+    deadlineMs,
+    readsOnly,
+    passedOn,
+    dryRun,
+    author,
+    asker: readAsker(given.asker, !readsOnly),
+    reason: given.reason?.slice(0, 4_000)
   }
 }
 
-function readAsker (given: unknown, writes: boolean): Asker {
+function readAsker(given: unknown, writes: boolean): Asker {
   const { permission: named, scope: limits, isLocal, isVoter } = Object(given) as Partial<Record<string, unknown>>
   if (named === 'deployer' || limits != null) {
     const scope = readScope(limits)

@@ -32,77 +32,91 @@ export class MessageLog {
   readonly #listener: Listener
 
   /** @param listener - gets each message at once */
-  constructor (dataDirectory: string, listener: Listener = () => {}) {
+  constructor(dataDirectory: string, listener: Listener = () => {}) {
     this.#directory = join(dataDirectory, 'roles', '.messages')
     this.#listener = listener
   }
 
   /** A log that writes to the given one, and keeps here what has the field `role`. */
-  beside (log: RoleLog): RoleLog {
-    const writer = (level: RoleMessage['level']) => (given: unknown, message?: string): void => {
-      const fields = Object(given) as Fields
-      const stack = fields[FAILURE]?.stack
-      log[level](stack === undefined ? given : { stack, ...fields }, message)
-      this.#append(level, fields, message ?? '')
-    }
+  beside(log: RoleLog): RoleLog {
+    const writer =
+      (level: RoleMessage['level']) =>
+      (given: unknown, message?: string): void => {
+        const fields = Object(given) as Fields
+        const stack = fields[FAILURE]?.stack
+        log[level](stack === undefined ? given : { stack, ...fields }, message)
+        this.#append(level, fields, message ?? '')
+      }
     return { info: writer('info'), warn: writer('warn') }
   }
 
   /** @returns the oldest first. The query may come from another node. */
-  async read ({ role, count, sinceMs, subjects }: Input<'role-messages'>): Promise<readonly Line[]> {
+  async read({ role, count, sinceMs, subjects }: Input<'role-messages'>): Promise<readonly Line[]> {
     const path = this.#pathOf(role, subjects === undefined ? '' : ERRORS)
     if (path === null) return []
     const texts = await Promise.all([`${path}.1`, path].map(async one => await readFile(one, 'utf8').catch(() => '')))
-    const lines = texts.join('').split('\n').flatMap(parseLine).filter(({ at }) => Date.parse(at) >= sinceMs)
+    const lines = texts
+      .join('')
+      .split('\n')
+      .flatMap(parseLine)
+      .filter(({ at }) => Date.parse(at) >= sinceMs)
     if (subjects === undefined) return lines.slice(-count)
     const [wanted, latest] = [new Set(subjects), new Map(lines.map(line => [line.subject ?? '', line]))]
-    return [...latest].flatMap(([subject, line]) => wanted.has(subject) ? line : [])
+    return [...latest].flatMap(([subject, line]) => (wanted.has(subject) ? line : []))
   }
 
-  keepError (role: string, subject: string, error: string): void {
+  keepError(role: string, subject: string, error: string): void {
     const path = this.#pathOf(role, ERRORS)
     const text = error.slice(0, TEXT_MAX)
     if (path !== null) this.#write(path, { at: new Date().toISOString(), level: 'warn', subject, text })
   }
 
-  #append (level: RoleMessage['level'], { role, ...fields }: Fields, message: string): void {
+  #append(level: RoleMessage['level'], { role, ...fields }: Fields, message: string): void {
     const path = this.#pathOf(role)
     if (path === null) return
     try {
       const line = messageOf(level, fields, message)
       this.#listener(String(role), line)
       this.#write(path, line)
-    } catch { /* Its fields cannot be written as JSON. */ }
+    } catch {
+      /* Its fields cannot be written as JSON. */
+    }
   }
 
-  #write (path: string, line: Line): void {
+  #write(path: string, line: Line): void {
     try {
       const size = statSync(path, { throwIfNoEntry: false })?.size
       if (size === undefined) mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
       else if (size >= FILE_BYTES_MAX) renameSync(path, `${path}.1`)
       // The line break comes first, so that a line that a full disk has cut does not spoil the next one.
       appendFileSync(path, `\n${JSON.stringify(line)}`, { mode: 0o600 })
-    } catch { /* A role must go on when the disk is full, which is a problem of its own. */ }
+    } catch {
+      /* A role must go on when the disk is full, which is a problem of its own. */
+    }
   }
 
-  #pathOf (role: unknown, suffix = ''): string | null {
+  #pathOf(role: unknown, suffix = ''): string | null {
     return typeof role === 'string' && NAMES.role.pattern.test(role) ? join(this.#directory, role + suffix) : null
   }
 }
 
 /** A stack follows its message, indented. */
-function messageOf (level: RoleMessage['level'], fields: Fields, message: string): RoleMessage {
+function messageOf(level: RoleMessage['level'], fields: Fields, message: string): RoleMessage {
   const { isError, stack } = fields[FAILURE] ?? {}
   const text = textOf(message, fields) + (stack ? `\n${stack.slice(0, STACK_MAX).replace(/^/gm, '  ')}` : '')
-  return { at: new Date().toISOString(), level, text, ...isError === true && { isError } }
+  return { at: new Date().toISOString(), level, text, ...(isError === true && { isError }) }
 }
 
-function textOf (message: string, fields: Fields): string {
+function textOf(message: string, fields: Fields): string {
   if (fields['stream'] === 'stdout' || fields['stream'] === 'stderr') return message.slice(0, TEXT_MAX)
-  const json = JSON.stringify(fields, (name, value: unknown) => SECRET_FIELDS.has(name) ? '[Redacted]' : value)
+  const json = JSON.stringify(fields, (name, value: unknown) => (SECRET_FIELDS.has(name) ? '[Redacted]' : value))
   return (json === '{}' ? message : `${message} ${json}`).slice(0, TEXT_MAX)
 }
 
-function parseLine (line: string): readonly Line[] {
-  try { return [JSON.parse(line) as Line] } catch { return [] }
+function parseLine(line: string): readonly Line[] {
+  try {
+    return [JSON.parse(line) as Line]
+  } catch {
+    return []
+  }
 }

@@ -15,7 +15,8 @@ import { claimantIn, type RoleCall, type RoleHandlers, type RoleReachOptions, ro
 
 /** A part of an answer, or why there is none, and the node that it comes from. */
 export type FromNode<Part> = { readonly node: NodeId } & (
-  { readonly part: Part, readonly error?: never } | { readonly error: HivemindError, readonly part?: never }
+  | { readonly part: Part; readonly error?: never }
+  | { readonly error: HivemindError; readonly part?: never }
 )
 
 /** The input of a call, to which `askNode` adds the deadline. */
@@ -34,13 +35,15 @@ const RESTART_MS = 1_000
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
-interface Options extends RoleReachOptions { readonly hasLostQuorum: () => boolean }
+interface Options extends RoleReachOptions {
+  readonly hasLostQuorum: () => boolean
+}
 
 export class RoleReach {
   readonly #options: Options
   readonly handlers: RoleHandlers
 
-  constructor (options: Options) {
+  constructor(options: Options) {
     this.#options = options
     this.handlers = roleCallHandlers(options)
   }
@@ -50,11 +53,15 @@ export class RoleReach {
    *
    * @throws {HivemindError} the error of the holder; HIVE_ROLE_ELSEWHERE, HIVE_TIMEOUT
    */
-  async * askAny<Name extends RoleCall> (
-    role: string, name: Name, input: Request<Name>, deadlineMs: number, signal: AbortSignal
+  async *askAny<Name extends RoleCall>(
+    role: string,
+    name: Name,
+    input: Request<Name>,
+    deadlineMs: number,
+    signal: AbortSignal
   ): Parts<Name> {
     const { self, control } = this.#options
-    if (fenceOf(control(), role, self) !== null) return yield * this.askNode(self, name, input, deadlineMs, signal)
+    if (fenceOf(control(), role, self) !== null) return yield* this.askNode(self, name, input, deadlineMs, signal)
     const holders = shuffled(this.#holdersOf(role).filter(id => !isUnreachable(control(), id))).slice(0, TRIES_MAX)
     let last = withoutHolder(control(), role)
     for (const node of holders) {
@@ -74,8 +81,12 @@ export class RoleReach {
   }
 
   /** As `askAny`, but wait for a role that starts, or moves. @param missed - called whenever no role got it */
-  async * askSoon<Name extends RoleCall> (
-    role: string, name: Name, input: Request<Name>, deadlineMs: number, signal: AbortSignal,
+  async *askSoon<Name extends RoleCall>(
+    role: string,
+    name: Name,
+    input: Request<Name>,
+    deadlineMs: number,
+    signal: AbortSignal,
     missed = (): void => {}
   ): Parts<Name> {
     const endMs = performance.now() + Math.min(deadlineMs * 0.8, MOVE_MS)
@@ -97,14 +108,15 @@ export class RoleReach {
   }
 
   /** A role with a fixed number of holders needs a lease, which only a quorum gives. */
-  #mayStart (name: string): boolean {
+  #mayStart(name: string): boolean {
     const role = this.#options.control().roles.get(name)
     return role !== undefined && (role.holders === 0 || !this.#options.hasLostQuorum())
   }
 
   /** As `askSoon`, for a query that the role can answer from the log: it does so here if no holder answers. */
-  async * query (
-    request: { readonly role: string, readonly ask: string, readonly input: unknown }, deadlineMs: number,
+  async *query(
+    request: { readonly role: string; readonly ask: string; readonly input: unknown },
+    deadlineMs: number,
     signal: AbortSignal
   ): AsyncGenerator<FromNode<AnswerPart>, void, void> {
     const { self, control } = this.#options
@@ -115,22 +127,33 @@ export class RoleReach {
     const missed = (): void => {
       dueMs = Math.min(dueMs, performance.now() + RESTART_MS)
     }
-    const parts =
-      this.askSoon(role, 'role-ask', request, deadlineMs, AbortSignal.any([signal, needless.signal]), missed)
+    const parts = this.askSoon(
+      role,
+      'role-ask',
+      request,
+      deadlineMs,
+      AbortSignal.any([signal, needless.signal]),
+      missed
+    )
     const standby = (async () => {
       while (performance.now() < dueMs && this.#holdersOf(role).some(id => !isUnreachable(control(), id)))
         await delay(RETRY_MS, null, { signal: answered.signal })
       return { answer: await this.askStandby(role, ask, input, endMs - performance.now()) }
-    })().catch((error: unknown) => error instanceof HivemindError && error.code === 'HIVE_ROLE_DECLINED' ? error : null)
-    const first = parts.next().catch(async (error: unknown) => {
-      if (!isSilent(error)) throw error
-      dueMs = 0
-      return await standby ?? Promise.reject(error)
-    }).finally(() => answered.abort())
-    const found = await Promise.race([first, standby.then(async one => one ?? await first)])
+    })().catch((error: unknown) =>
+      error instanceof HivemindError && error.code === 'HIVE_ROLE_DECLINED' ? error : null
+    )
+    const first = parts
+      .next()
+      .catch(async (error: unknown) => {
+        if (!isSilent(error)) throw error
+        dueMs = 0
+        return (await standby) ?? Promise.reject(error)
+      })
+      .finally(() => answered.abort())
+    const found = await Promise.race([first, standby.then(async one => one ?? (await first))])
     if ('value' in found) {
       if (found.done !== true) yield found.value
-      return yield * parts
+      return yield* parts
     }
     needless.abort()
     void parts.return()
@@ -139,7 +162,7 @@ export class RoleReach {
   }
 
   /** Ask a process on this node that does not hold the role. @throws {HivemindError} as `Roles.askStandby` */
-  async askStandby (role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
+  async askStandby(role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
     return await (await this.#options.roles()).askStandby(role, ask, input, deadlineMs)
   }
 
@@ -148,18 +171,21 @@ export class RoleReach {
    *
    * @throws {HivemindError} HIVE_ROLE_ELSEWHERE when there are none, HIVE_ROLE_ASK when there are too many
    */
-  async * askAll<Name extends RoleCall> (
-    role: string, name: Name, input: Request<Name>, deadlineMs: number, signal: AbortSignal
+  async *askAll<Name extends RoleCall>(
+    role: string,
+    name: Name,
+    input: Request<Name>,
+    deadlineMs: number,
+    signal: AbortSignal
   ): Parts<Name> {
     const holders = this.#holdersOf(role)
-    if (holders.length === 0)
-      throw withoutHolder(this.#options.control(), role)
+    if (holders.length === 0) throw withoutHolder(this.#options.control(), role)
     if (holders.length > HOLDERS_MAX) {
       const message = `role ${role} has ${holders.length} holders, and at most ${HOLDERS_MAX} can be asked at once`
       throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', message, { hint: 'Choose a node with --on NODE.' }))
     }
     const asked = holders.map(node => this.#askOrReport(node, name, input, deadlineMs, signal))
-    yield * mergeAll(asked)
+    yield* mergeAll(asked)
   }
 
   /**
@@ -168,8 +194,12 @@ export class RoleReach {
    * @param deadlineMs - time until the first part of the answer
    * @throws {HivemindError} the error of that agent; HIVE_ROLE_ELSEWHERE when it cannot be asked; HIVE_TIMEOUT
    */
-  async * askNode<Name extends RoleCall> (
-    node: NodeId, name: Name, input: Request<Name>, deadlineMs: number, signal: AbortSignal
+  async *askNode<Name extends RoleCall>(
+    node: NodeId,
+    name: Name,
+    input: Request<Name>,
+    deadlineMs: number,
+    signal: AbortSignal
   ): Parts<Name> {
     const late = new AbortController()
     const timer = setTimeout(() => late.abort(this.#lateError(node, deadlineMs)), deadlineMs)
@@ -182,23 +212,26 @@ export class RoleReach {
       }
     } catch (error) {
       throw this.#explained(node, name, error)
-    } finally { clearTimeout(timer) }
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
-  async * #askOrReport<Name extends RoleCall> (
-    node: NodeId, ...given: [Name, Request<Name>, number, AbortSignal]
+  async *#askOrReport<Name extends RoleCall>(
+    node: NodeId,
+    ...given: [Name, Request<Name>, number, AbortSignal]
   ): Parts<Name> {
     try {
       if (isUnreachable(this.#options.control(), node))
         throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `${this.#nameOf(node)} is unreachable`))
-      yield * this.askNode(node, ...given)
+      yield* this.askNode(node, ...given)
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
       yield { node, error }
     }
   }
 
-  #holdersOf (name: string): readonly NodeId[] {
+  #holdersOf(name: string): readonly NodeId[] {
     const control = this.#options.control()
     const role = control.roles.get(name)
     if (role === undefined) return []
@@ -206,27 +239,30 @@ export class RoleReach {
   }
 
   /** Translate a network error into one about the role and the node, which the caller understands. */
-  #explained (node: NodeId, call: RoleCall, error: unknown): unknown {
+  #explained(node: NodeId, call: RoleCall, error: unknown): unknown {
     if (!(error instanceof HivemindError) || !error.code.startsWith('HIVE_NET_')) return error
     const name = this.#nameOf(node)
     if (error.code === 'HIVE_NET_UNSUPPORTED') {
       const { version = '' } = this.#options.control().members.get(node) ?? {}
-      const message = `${name} runs release ${version}, whose agent ` +
+      const message =
+        `${name} runs release ${version}, whose agent ` +
         (callNamed(call).unsupported ?? 'answers only callers on its own node')
       return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message), { cause: error })
     }
     const { changed } = error.details
-    const message = `the agent of ${name} ${changed === 'no' ? 'cannot be reached' : 'did not finish its answer'}: ` +
-      error.message
+    const message =
+      `the agent of ${name} ${changed === 'no' ? 'cannot be reached' : 'did not finish its answer'}: ` + error.message
     return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message, { changed }), { cause: error })
   }
 
-  #lateError (node: NodeId, deadlineMs: number): HivemindError {
+  #lateError(node: NodeId, deadlineMs: number): HivemindError {
     const message = `the agent of ${this.#nameOf(node)} did not answer in ${deadlineMs} ms`
     return new HivemindError(sharedErrorOf('HIVE_TIMEOUT', message, { changed: 'unknown' }))
   }
 
-  #nameOf (node: NodeId): string { return this.#options.control().members.get(node)?.name ?? node }
+  #nameOf(node: NodeId): string {
+    return this.#options.control().members.get(node)?.name ?? node
+  }
 }
 
 const membersOf = (control: Readonly<Control>, role: Role): readonly NodeId[] =>
@@ -240,16 +276,21 @@ const isElsewhere = (error: unknown): error is HivemindError =>
 const isSilent = (error: unknown): boolean =>
   error instanceof HivemindError && ['HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ENDED', 'HIVE_TIMEOUT'].includes(error.code)
 
-function withoutHolder ({ roles }: Readonly<Control>, name: string): HivemindError {
+function withoutHolder({ roles }: Readonly<Control>, name: string): HivemindError {
   const enable = enableCommandOf(name)
-  return new HivemindError(roles.has(name)
-    ? roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} works on no node that can be reached`)
-    : roleErrorOf('HIVE_ROLE_ELSEWHERE', `no role "${name}" is enabled`,
-      enable === undefined ? {} : { hint: `Enable it with: ${enable}` }))
+  return new HivemindError(
+    roles.has(name)
+      ? roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} works on no node that can be reached`)
+      : roleErrorOf(
+          'HIVE_ROLE_ELSEWHERE',
+          `no role "${name}" is enabled`,
+          enable === undefined ? {} : { hint: `Enable it with: ${enable}` }
+        )
+  )
 }
 
 /** Merge several generators into one that yields their values as they come. None runs ahead of the reader. */
-export async function * mergeAll<Value> (
+export async function* mergeAll<Value>(
   sources: ReadonlyArray<AsyncGenerator<Value, void, void>>
 ): AsyncGenerator<Value, void, void> {
   const running = new Set(sources)
@@ -258,7 +299,13 @@ export async function * mergeAll<Value> (
   let wake = (): void => {}
   // Not Promise.race: it would add a reaction to the promise of an idle source for each value of the others.
   const advance = (source: AsyncGenerator<Value, void, void>): void => {
-    source.next().then(result => ready.push([source, result]), error => failures.push(error)).then(() => wake())
+    source
+      .next()
+      .then(
+        result => ready.push([source, result]),
+        error => failures.push(error)
+      )
+      .then(() => wake())
   }
   for (const source of sources) advance(source)
   try {
@@ -266,7 +313,9 @@ export async function * mergeAll<Value> (
       const next = ready.shift()
       if (next === undefined) {
         if (failures.length > 0) throw failures[0]
-        await new Promise<void>(resolve => { wake = resolve })
+        await new Promise<void>(resolve => {
+          wake = resolve
+        })
         continue
       }
       const [source, result] = next

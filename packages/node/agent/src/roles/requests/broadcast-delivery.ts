@@ -12,8 +12,8 @@ const RECEIVE_MS = 10_000
 export const broadcastRequests = (
   broadcasts: Pick<Broadcasts, 'send'>
 ): { readonly broadcast: RoleRequestHandler } => ({
-  async broadcast (_caller, input) {
-    const { topic, value = null } = input as { readonly topic: string, readonly value?: unknown }
+  async broadcast(_caller, input) {
+    const { topic, value = null } = input as { readonly topic: string; readonly value?: unknown }
     if (!NAMES.word.pattern.test(topic)) throw new TypeError(`${topic} is no topic, ${NAMES.word.expected}`)
     await broadcasts.send(topic, value)
   }
@@ -29,14 +29,14 @@ export class BroadcastDelivery {
   readonly #ask: AskRole
   #end: () => void = () => {}
 
-  constructor (broadcasts: Pick<Broadcasts, 'listen'>, log: Pick<Logger, 'warn'>, ask: AskRole) {
+  constructor(broadcasts: Pick<Broadcasts, 'listen'>, log: Pick<Logger, 'warn'>, ask: AskRole) {
     this.#broadcasts = broadcasts
     this.#log = log
     this.#ask = ask
   }
 
   /** The process has started, and receives these topics. */
-  start (role: string, topics: readonly string[]): void {
+  start(role: string, topics: readonly string[]): void {
     this.stop()
     if (topics.length === 0) return
     this.#end = this.#broadcasts.listen(({ topic, value, from }) => {
@@ -47,5 +47,7 @@ export class BroadcastDelivery {
     })
   }
 
-  stop (): void { this.#end() }
+  stop(): void {
+    this.#end()
+  }
 }

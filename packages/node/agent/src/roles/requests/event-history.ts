@@ -6,12 +6,14 @@ import { decodeEnvelope } from '@hivemind/wire'
 import type { NodeServices } from '../process/node-services.ts'
 
 type Source = Pick<NodeServices, 'storage'> & { readonly events: Pick<NodeServices['events'], 'markOf'> }
-interface Caller { readonly role: { readonly id: string, readonly proposes: { readonly events: readonly string[] } } }
+interface Caller {
+  readonly role: { readonly id: string; readonly proposes: { readonly events: readonly string[] } }
+}
 
 const INDEXES_READ = 1_000
 
 /** @throws {HivemindError} HIVE_ROLE_UNDECLARED */
-export async function eventHistory (node: Source, { role }: Caller, input: unknown): Promise<readonly RoleEvent[]> {
+export async function eventHistory(node: Source, { role }: Caller, input: unknown): Promise<readonly RoleEvent[]> {
   const { event: type, limit } = eventsRequest.parse(input)
   const { events } = role.proposes
   if (!events.includes(type) && !events.includes('*')) {
@@ -30,8 +32,8 @@ export async function eventHistory (node: Source, { role }: Caller, input: unkno
 }
 
 /** The entries with events of a type that this node still has, the latest first. */
-async function * latestIndexes ({ storage: { wal, db } }: Source, type: string): AsyncGenerator<Index, void, void> {
-  for (let through = toIndex(Number.MAX_SAFE_INTEGER); ;) {
+async function* latestIndexes({ storage: { wal, db } }: Source, type: string): AsyncGenerator<Index, void, void> {
+  for (let through = toIndex(Number.MAX_SAFE_INTEGER); ; ) {
     const indexes = await db.latestEvents(type, through, INDEXES_READ)
     for (const index of indexes) {
       if (index < wal.first()) return
@@ -47,9 +49,12 @@ async function * latestIndexes ({ storage: { wal, db } }: Source, type: string):
  *
  * @returns null if another writer has appended the entry, or if it was refused or repeated
  */
-async function readOwnEvent (
-  { storage: { wal }, events }: Source, role: string, type: string, index: Index
-): Promise<{ readonly event: RoleEvent, readonly bytes: number } | null> {
+async function readOwnEvent(
+  { storage: { wal }, events }: Source,
+  role: string,
+  type: string,
+  index: Index
+): Promise<{ readonly event: RoleEvent; readonly bytes: number } | null> {
   const mark = events.markOf(index)
   if (mark === 'refused' || mark === 'repeated') return null
   const [entry] = await wal.read(index, index, 1)

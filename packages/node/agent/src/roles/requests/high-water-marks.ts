@@ -7,10 +7,13 @@ import type { RequestHandlers } from './role-requests.ts'
 
 const FRESH_MS = 5_000
 
-export const markRequests = (
-  { self, control, catchUp, events }: NodeServices
-): RequestHandlers<'last-sequence' | 'last-follow-up'> => ({
-  async [SEQUENCE_REQUEST] ({ role }, input) {
+export const markRequests = ({
+  self,
+  control,
+  catchUp,
+  events
+}: NodeServices): RequestHandlers<'last-sequence' | 'last-follow-up'> => ({
+  async [SEQUENCE_REQUEST]({ role }, input) {
     const { type } = sequenceRequest.parse(input)
     if (await catchUp(FRESH_MS)) return highWaterMark(control(), role.id, self.id, type)?.ordinal[0] ?? 0
     const message = `this node could not read from a quorum within ${FRESH_MS / 1_000} s`
@@ -20,7 +23,7 @@ export const markRequests = (
   /**
    * A follow-up before the stored position needs no record, because the position cannot survive a restore without it.
    */
-  async [FOLLOW_UP_REQUEST] ({ role }, input) {
+  async [FOLLOW_UP_REQUEST]({ role }, input) {
     const { consumer, after } = followUpRequest.parse(input)
     const mark = highWaterMark(control(), role.id, self.id, followUpSeries(consumer))
     return mark !== undefined && mark.index > after ? await events.positionAt(mark.index) : null
@@ -28,7 +31,7 @@ export const markRequests = (
 })
 
 /** Marks only rise, so even a node that is behind can tell a repetition. A long replay then writes no entries. */
-export function isKnownRepetition (control: Control, draft: Draft): boolean {
+export function isKnownRepetition(control: Control, draft: Draft): boolean {
   const { role, member, once } = draft.body as EntryBodies['role-wrote']
   const event = eventIn(draft)
   if (once === undefined || event === null) return false

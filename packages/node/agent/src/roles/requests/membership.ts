@@ -5,11 +5,24 @@
 import { randomBytes } from 'node:crypto'
 import { HivemindError, type NodeId, nodeId, wallMs } from '@hivemind/base'
 import {
-  type Control, type Draft, type EntryBodies, errorFromCode, fenceOf, isTokenSpent, mayRunOn, type Role
+  type Control,
+  type Draft,
+  type EntryBodies,
+  errorFromCode,
+  fenceOf,
+  isTokenSpent,
+  mayRunOn,
+  type Role
 } from '@hivemind/control'
 import {
-  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NeedsOfRoles, type NewJoinToken,
-  type NodeNeeds, needsRequest, type RoleOnNode
+  MEMBERSHIP_REQUEST,
+  membershipRequest,
+  NEEDS_REQUEST,
+  type NeedsOfRoles,
+  type NewJoinToken,
+  type NodeNeeds,
+  needsRequest,
+  type RoleOnNode
 } from '@hivemind/role/protocol'
 import { actorFor } from '../../audit/actors.ts'
 import { proposeDraft } from '../../calls/drafts.ts'
@@ -27,7 +40,7 @@ const WRITE_MS = 10_000
 const STATUS_MS = 3_000
 
 export const membershipRequests = (options: MembershipOptions): RequestHandlers<'membership'> => ({
-  async [MEMBERSHIP_REQUEST] (caller, input) {
+  async [MEMBERSHIP_REQUEST](caller, input) {
     const request = membershipRequest.parse(input)
     if (request.event === null) return await rolesOf(options, nodeId(request.member))
     const { event, cause } = request
@@ -42,8 +55,10 @@ export const membershipRequests = (options: MembershipOptions): RequestHandlers<
  * These entries have no fence that the log could check, so this agent does. A new token and the removal of a dead node
  * do no harm even if this agent's state is out of date.
  */
-function checkCaller (
-  { role: { id: role, proposes }, fence }: RoleCaller, event: string, { control, self }: MembershipOptions
+function checkCaller(
+  { role: { id: role, proposes }, fence }: RoleCaller,
+  event: string,
+  { control, self }: MembershipOptions
 ): void {
   if (fenceOf(control(), role, self.id) !== fence)
     throw new HivemindError(errorFromCode('HIVE_ROLE_FENCED', `${self.name} does not hold role ${role} any more`))
@@ -52,8 +67,12 @@ function checkCaller (
   throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
 }
 
-async function createToken (
-  options: MembershipOptions, caller: RoleCaller, ttlMs: number, tags: Readonly<Record<string, string>>, cause: string
+async function createToken(
+  options: MembershipOptions,
+  caller: RoleCaller,
+  ttlMs: number,
+  tags: Readonly<Record<string, string>>,
+  cause: string
 ): Promise<NewJoinToken> {
   const expiresAt = wallMs(options.now() + ttlMs)
   const { fact, text } = newJoinToken(options.control(), { role: '', uses: 1, voter: false, expiresAt, tags })
@@ -64,7 +83,7 @@ async function createToken (
 }
 
 /** A token with more rights than `createToken` gives is an admin's, and stays. */
-async function revokeToken (options: MembershipOptions, caller: RoleCaller, id: string, cause: string): Promise<void> {
+async function revokeToken(options: MembershipOptions, caller: RoleCaller, id: string, cause: string): Promise<void> {
   const token = options.control().tokens.get(id)
   if (token === undefined || token.voter || token.uses > 1 || isTokenSpent(token, wallMs(options.now()))) return
   await write(options, caller, { type: 'token-revoked', body: { id }, reason: '', cause })
@@ -73,8 +92,12 @@ async function revokeToken (options: MembershipOptions, caller: RoleCaller, id: 
 /**
  * The entry names the failure that this agent knows of, so the log refuses the removal if the node has returned since.
  */
-async function removeNode (
-  options: MembershipOptions, caller: RoleCaller, member: NodeId, reason: string, cause: string
+async function removeNode(
+  options: MembershipOptions,
+  caller: RoleCaller,
+  member: NodeId,
+  reason: string,
+  cause: string
 ): Promise<void> {
   const { members, failures } = options.control()
   const known = members.get(member)
@@ -90,37 +113,50 @@ async function removeNode (
 }
 
 /** Every role that the log gives to a node, as its agent describes it. */
-async function rolesOf (
-  { self, control, calls, localStatus }: MembershipOptions, node: NodeId
+async function rolesOf(
+  { self, control, calls, localStatus }: MembershipOptions,
+  node: NodeId
 ): Promise<readonly RoleOnNode[]> {
   const state = control()
   const held = [...state.roles.keys()].filter(role => fenceOf(state, role, node) !== null)
-  const rowOf = (role: string, status: LocalRoleStatus | null): RoleOnNode =>
-    ({ role, state: status?.state ?? 'waiting', problem: status?.problem ?? '' })
+  const rowOf = (role: string, status: LocalRoleStatus | null): RoleOnNode => ({
+    role,
+    state: status?.state ?? 'waiting',
+    problem: status?.problem ?? ''
+  })
   if (node === self.id) return held.map(role => rowOf(role, localStatus(role)))
-  return await Promise.all(held.map(async (role): Promise<RoleOnNode> => {
-    try {
-      const status = await calls.ask(node, 'role-status', { role }, AbortSignal.timeout(STATUS_MS))
-      return rowOf(role, status as LocalRoleStatus | null)
-    } catch (error) {
-      return { role, state: null, problem: (error as Error).message }
-    }
-  }))
+  return await Promise.all(
+    held.map(async (role): Promise<RoleOnNode> => {
+      try {
+        const status = await calls.ask(node, 'role-status', { role }, AbortSignal.timeout(STATUS_MS))
+        return rowOf(role, status as LocalRoleStatus | null)
+      } catch (error) {
+        return { role, state: null, problem: (error as Error).message }
+      }
+    })
+  )
 }
 
 type WriteType = 'token-created' | 'token-revoked' | 'member-removed'
 type Write = {
-  [Type in WriteType]: Pick<Draft, 'reason' | 'cause'> &
-    { readonly type: Type, readonly body: EntryBodies[Type] }
+  [Type in WriteType]: Pick<Draft, 'reason' | 'cause'> & { readonly type: Type; readonly body: EntryBodies[Type] }
 }[WriteType]
 
 /** @throws {HivemindError} when the leader refuses it */
-async function write (
-  { self, request }: MembershipOptions, { role, author, reason = '' }: RoleCaller, entry: Write
+async function write(
+  { self, request }: MembershipOptions,
+  { role, author, reason = '' }: RoleCaller,
+  entry: Write
 ): Promise<void> {
   const draft: Draft = {
-    ...entry, version: 1, txid: randomBytes(16).toString('hex'), reason: entry.reason || reason,
-    actor: actorFor(author, `role:${role.id}@${self.name}`), trace: '', session: '', sequence: 0
+    ...entry,
+    version: 1,
+    txid: randomBytes(16).toString('hex'),
+    reason: entry.reason || reason,
+    actor: actorFor(author, `role:${role.id}@${self.name}`),
+    trace: '',
+    session: '',
+    sequence: 0
   }
   const result = await proposeDraft(request, draft, WRITE_MS)
   if (result.type === 'refused') throw new HivemindError(result.error)
@@ -131,34 +167,42 @@ const RETRY_MS = 60_000
 /** The ID of a node that has not joined yet, so that only its tags can match a role. */
 const NEW_NODE = '' as NodeId
 
-interface Known { readonly needs: Promise<NeedsOfRoles>, retryAtMs: number }
+interface Known {
+  readonly needs: Promise<NeedsOfRoles>
+  retryAtMs: number
+}
 
 /** @param read - starts a process of the role, so its result is kept until the role changes */
-export function needsRequests (
-  control: () => Pick<Control, 'roles'>, read: (role: Role) => Promise<NodeNeeds>
+export function needsRequests(
+  control: () => Pick<Control, 'roles'>,
+  read: (role: Role) => Promise<NodeNeeds>
 ): RequestHandlers<'node-needs'> {
   const known = new Map<string, Known & Pick<Role, 'changedIndex'>>()
-  function needsOf (role: Role): Promise<NeedsOfRoles> {
+  function needsOf(role: Role): Promise<NeedsOfRoles> {
     const { id, changedIndex } = role
     const last = known.get(id)
     if (last?.changedIndex === changedIndex && performance.now() < last.retryAtMs) return last.needs
-    const needs = read(role).then(found => usable(found, role), (error: Error) => {
-      entry.retryAtMs = performance.now() + RETRY_MS
-      return { packages: [], ports: [], problems: [`role ${id}: ${error.message}`.slice(0, 400)] }
-    })
+    const needs = read(role).then(
+      found => usable(found, role),
+      (error: Error) => {
+        entry.retryAtMs = performance.now() + RETRY_MS
+        return { packages: [], ports: [], problems: [`role ${id}: ${error.message}`.slice(0, 400)] }
+      }
+    )
     const entry = { changedIndex, needs, retryAtMs: Infinity }
     known.set(id, entry)
     return needs
   }
   return {
-    async [NEEDS_REQUEST] ({ role: caller }, input): Promise<NeedsOfRoles> {
+    async [NEEDS_REQUEST]({ role: caller }, input): Promise<NeedsOfRoles> {
       if (!caller.proposes.events.includes('token-created'))
         throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', `role ${caller.id} lets no nodes join`))
       const node = { id: NEW_NODE, tags: needsRequest.parse(input) }
       const all = await Promise.all([...control().roles.values()].filter(role => mayRunOn(role, node)).map(needsOf))
       return {
         packages: [...new Set(all.flatMap(({ packages }) => packages))].sort(),
-        ports: all.flatMap(({ ports }) => ports), problems: all.flatMap(({ problems }) => problems)
+        ports: all.flatMap(({ ports }) => ports),
+        problems: all.flatMap(({ problems }) => problems)
       }
     }
   }
@@ -166,6 +210,7 @@ export function needsRequests (
 
 /** A role with a limited number of holders may never run on the node, so the node is ready without its ports. */
 const usable = ({ packages, ports }: NodeNeeds, { holders }: Role): NeedsOfRoles => ({
-  packages, problems: [],
+  packages,
+  problems: [],
   ports: ports.filter(({ port }) => port !== 0).map(port => ({ ...port, onDemand: port.onDemand || holders !== 0 }))
 })

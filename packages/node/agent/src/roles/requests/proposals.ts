@@ -35,7 +35,10 @@ export type WritingNode = Pick<NodeServices, 'self' | 'request' | 'control' | 'e
 type Proposal = FromRole & { readonly type: 'propose' }
 type RoleRequest = FromRole & { readonly type: 'request' }
 /** A request that waits until the role process has been sent the entry at `index`. */
-interface Unseen { readonly index: number, readonly end: (problem: string | null) => void }
+interface Unseen {
+  readonly index: number
+  readonly end: (problem: string | null) => void
+}
 
 export class Proposals {
   readonly #node: WritingNode
@@ -46,9 +49,11 @@ export class Proposals {
   #sentIndex = Infinity
   readonly #unseen = new Set<Unseen>()
 
-  constructor (node: WritingNode) { this.#node = node }
+  constructor(node: WritingNode) {
+    this.#node = node
+  }
 
-  async propose (role: string, proposal: Proposal, send: (message: FromAgent) => void): Promise<void> {
+  async propose(role: string, proposal: Proposal, send: (message: FromAgent) => void): Promise<void> {
     const { id } = proposal
     const refuse = (code: string, message: string, changed?: ErrorDetails['changed']): void =>
       send({ type: 'answer', id, place: null, refusal: { code, message: message.slice(0, 4_000), changed } })
@@ -73,7 +78,7 @@ export class Proposals {
   }
 
   /** Write several facts in one request to the leader. The answer has the position or the error of each. */
-  async proposeAll (role: string, request: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
+  async proposeAll(role: string, request: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
     const { id, input } = request
     const refuse = ({ code, message, changed }: Pick<ErrorDetails, 'code' | 'message' | 'changed'>): void =>
       send({ type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000), changed } })
@@ -91,7 +96,7 @@ export class Proposals {
     )
     const answer = await this.#write(drafts.filter(draft => !repetitions.has(draft)))
     const results = answer.type === 'proposed' ? answer.results : []
-    const last = Math.max(0, ...results.map(result => result.type === 'applied' ? result.index : 0))
+    const last = Math.max(0, ...results.map(result => (result.type === 'applied' ? result.index : 0)))
     const problem = await this.#untilSent(last)
     this.#pendingBatches--
     if (answer.type === 'refused') return refuse(answer.error)
@@ -102,18 +107,18 @@ export class Proposals {
   }
 
   /** @param result - undefined for a repetition that was not sent */
-  #answerTo (draft: Draft, result: ProposeResult | undefined): BatchAnswer[number] {
+  #answerTo(draft: Draft, result: ProposeResult | undefined): BatchAnswer[number] {
     if (result === undefined) return { index: this.#node.control().appliedIndex, term: 0, epoch: 0, repeated: true }
     if (result.type === 'refused')
       return { code: result.error.code, message: result.error.message.slice(0, 1_000), changed: result.error.changed }
     const { index, term, epoch, txid } = result
     // The leader also says `repeated` when only this agent has sent the request twice.
     const isRepeated = result.repeated === true && isNumbered(draft) && this.#node.events.markOf(index) !== null
-    return { index, term, epoch, txid, ...isRepeated && { repeated: true } }
+    return { index, term, epoch, txid, ...(isRepeated && { repeated: true }) }
   }
 
   /** A draft that fits into no entry is refused here, because no frame could carry it to the leader. */
-  async #write (drafts: readonly Draft[]): Promise<Answer> {
+  async #write(drafts: readonly Draft[]): Promise<Answer> {
     const numbered = drafts.find(isNumbered)?.body as EntryBodies['role-wrote'] | undefined
     const error = numbered && checkNumberCounts(this.#node.control(), numbered) // An earlier leader would not check.
     if (error) return { type: 'refused', error }
@@ -129,10 +134,11 @@ export class Proposals {
     return { type: 'proposed', results }
   }
 
-  async #sendInTurn (drafts: readonly Draft[], bytes: number): Promise<Answer> {
+  async #sendInTurn(drafts: readonly Draft[], bytes: number): Promise<Answer> {
     try {
       return await this.#queue.run({ events: drafts.length, bytes }, PROPOSAL_MS, (leftMs, release) =>
-        this.#node.request({ type: 'propose', drafts }, leftMs).finally(release))
+        this.#node.request({ type: 'propose', drafts }, leftMs).finally(release)
+      )
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
       return { type: 'refused', error: error.details }
@@ -140,12 +146,15 @@ export class Proposals {
   }
 
   /** Answer when the process was sent everything that is committed now. */
-  async refresh ({ id }: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
+  async refresh({ id }: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
     const answer = await this.#node.request({ type: 'read-index' }, REFRESH_MS)
     const problem = answer.type === 'read-index' ? await this.#untilSent(answer.index) : null
-    const error = answer.type === 'refused'
-      ? { code: answer.error.code, message: answer.error.message }
-      : problem === null ? null : { code: 'HIVE_ROLE_BEHIND', message: problem }
+    const error =
+      answer.type === 'refused'
+        ? { code: answer.error.code, message: answer.error.message }
+        : problem === null
+          ? null
+          : { code: 'HIVE_ROLE_BEHIND', message: problem }
     send({ type: 'reply', id, value: null, refusal: error })
   }
 
@@ -154,7 +163,7 @@ export class Proposals {
    *
    * @param degraded - whether there is no quorum, so that this node may never get later entries
    */
-  sent (index: number, degraded = false): void {
+  sent(index: number, degraded = false): void {
     this.#sentIndex = index
     for (const one of this.#unseen) {
       if (one.index <= index) one.end(null)
@@ -163,7 +172,7 @@ export class Proposals {
   }
 
   /** @returns why the process was not sent the state with that entry, or null */
-  #untilSent (index: number): Promise<string | null> | null {
+  #untilSent(index: number): Promise<string | null> | null {
     if (index <= this.#sentIndex) return null
     return new Promise(resolve => {
       const end = (problem: string | null): void => {
@@ -172,8 +181,10 @@ export class Proposals {
         resolve(problem)
       }
       const one = { index, end }
-      const timer = setTimeout(() =>
-        end(`it is entry ${index}, and the role has only seen entry ${this.#sentIndex}`), VIEW_MS).unref()
+      const timer = setTimeout(
+        () => end(`it is entry ${index}, and the role has only seen entry ${this.#sentIndex}`),
+        VIEW_MS
+      ).unref()
       this.#unseen.add(one)
     })
   }
@@ -181,30 +192,38 @@ export class Proposals {
 
 const isNumbered = ({ body }: Draft): boolean => 'once' in Object(body)
 
-function draftOf (
-  self: NodeServices['self'], role: string,
-  { fence, fact, cause, author, reason = '' }: Omit<Proposal, 'type' | 'id'>, once?: Numbering
+function draftOf(
+  self: NodeServices['self'],
+  role: string,
+  { fence, fact, cause, author, reason = '' }: Omit<Proposal, 'type' | 'id'>,
+  once?: Numbering
 ): Draft {
   return {
-    type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), cause, reason,
-    actor: actorFor(author, `role:${role}@${self.name}`), trace: '', session: '', sequence: 0,
-    body: { role, member: self.id, fence, fact, ...once && { once } }
+    type: 'role-wrote',
+    version: 1,
+    txid: randomBytes(16).toString('hex'),
+    cause,
+    reason,
+    actor: actorFor(author, `role:${role}@${self.name}`),
+    trace: '',
+    session: '',
+    sequence: 0,
+    body: { role, member: self.id, fence, fact, ...(once && { once }) }
   }
 }
 
 /** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
-export const checkWrites = (
-  { self, control, now }: NodeServices
-): RoleRequestHandler => ({ role, fence }, input): BatchAnswer => {
-  const { facts, cause } = batchInput.parse(input)
-  return facts.map(({ type, body }) => {
-    const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
-    const size = entrySize(draft)
-    const error = typeof size === 'number'
-      ? precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())
-      : size
-    if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
-    const { code, message } = explainError(control(), draft, error)
-    return { code, message: message.slice(0, 1_000) }
-  })
-}
+export const checkWrites =
+  ({ self, control, now }: NodeServices): RoleRequestHandler =>
+  ({ role, fence }, input): BatchAnswer => {
+    const { facts, cause } = batchInput.parse(input)
+    return facts.map(({ type, body }) => {
+      const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
+      const size = entrySize(draft)
+      const error =
+        typeof size === 'number' ? (precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())) : size
+      if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
+      const { code, message } = explainError(control(), draft, error)
+      return { code, message: message.slice(0, 1_000) }
+    })
+  }

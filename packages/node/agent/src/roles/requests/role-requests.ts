@@ -7,8 +7,17 @@ import { writeFile } from 'node:fs/promises'
 import { HivemindError, nodeId } from '@hivemind/base'
 import { claimsOf, errorFromCode, nameKey, type Role } from '@hivemind/control'
 import {
-  ADDRESSES_REQUEST, BACKUP_REQUESTS, EVENTS_REQUEST, type FromAgent, type FromRole, type Origin,
-  PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, SILENCE_REQUEST, silenceRequest
+  ADDRESSES_REQUEST,
+  BACKUP_REQUESTS,
+  EVENTS_REQUEST,
+  type FromAgent,
+  type FromRole,
+  type Origin,
+  PROBLEMS_REQUEST,
+  type ResourceQuery,
+  type ResourceRow,
+  SILENCE_REQUEST,
+  silenceRequest
 } from '@hivemind/role/protocol'
 import PQueue from 'p-queue'
 import { errorOf } from '../../errors.ts'
@@ -17,7 +26,10 @@ import { resourceRow } from '../process/state-updates.ts'
 import { eventHistory } from './event-history.ts'
 
 /** Who sends a request, and for whom. */
-export interface RoleCaller extends Origin { readonly role: Role, readonly fence: number }
+export interface RoleCaller extends Origin {
+  readonly role: Role
+  readonly fence: number
+}
 
 /** Answers a request with JSON. It checks the input itself. @throws {HivemindError} the error for the role */
 export type RoleRequestHandler = (caller: RoleCaller, input: unknown) => unknown
@@ -30,10 +42,13 @@ export class RoleRequests {
   readonly #handlers: Readonly<Record<string, RoleRequestHandler>>
   readonly #pending = new Map<string, number>()
 
-  constructor (handlers: Readonly<Record<string, RoleRequestHandler>>) { this.#handlers = handlers }
+  constructor(handlers: Readonly<Record<string, RoleRequestHandler>>) {
+    this.#handlers = handlers
+  }
 
   readonly answer = async (
-    caller: RoleCaller, { id, name, input, author, reason }: FromRole & { readonly type: 'request' }
+    caller: RoleCaller,
+    { id, name, input, author, reason }: FromRole & { readonly type: 'request' }
   ): Promise<FromAgent> => {
     const role = caller.role.id
     const pending = this.#pending.get(role) ?? 0
@@ -44,11 +59,12 @@ export class RoleRequests {
       const handler = Object.hasOwn(this.#handlers, name) ? this.#handlers[name] : undefined
       if (handler === undefined)
         throw new HivemindError(errorFromCode('HIVE_ROLE_PROTOCOL', `this agent knows no request ${name}`))
-      return { type: 'reply', id, value: await handler({ ...caller, author, reason }, input) ?? null, refusal: null }
+      return { type: 'reply', id, value: (await handler({ ...caller, author, reason }, input)) ?? null, refusal: null }
     } catch (error) {
-      const { code, message, changed } = error instanceof HivemindError
-        ? error.details
-        : { code: 'HIVE_ROLE_PROTOCOL', message: String((error as Error).message), changed: 'unknown' as const }
+      const { code, message, changed } =
+        error instanceof HivemindError
+          ? error.details
+          : { code: 'HIVE_ROLE_PROTOCOL', message: String((error as Error).message), changed: 'unknown' as const }
       return { type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000), changed } }
     } finally {
       const left = (this.#pending.get(role) ?? 1) - 1
@@ -69,7 +85,7 @@ export const readRequests = (
 })
 
 /** One at a time, because each answer may have megabytes. */
-function historyRequests (node: NodeServices): RoleRequestHandler {
+function historyRequests(node: NodeServices): RoleRequestHandler {
   const queue = new PQueue({ concurrency: 1 })
   return async (caller, input) => await queue.add(() => eventHistory(node, caller, input))
 }
@@ -85,10 +101,11 @@ export const silenceRequests = ({ silentMs }: NodeServices): RequestHandlers<'si
 const FRESH_MS = 5_000
 
 /** @returns the handler of `ResourceQuery`; it answers null when there is no such resource */
-const resourceRequests = ({ control, catchUp }: NodeServices): RoleRequestHandler =>
+const resourceRequests =
+  ({ control, catchUp }: NodeServices): RoleRequestHandler =>
   async ({ role: { id: role, watches, proposes } }, input): Promise<ResourceRow | null> => {
     const { id, kind, name, fresh } = input as ResourceQuery
-    if (fresh === true && !await catchUp(FRESH_MS)) {
+    if (fresh === true && !(await catchUp(FRESH_MS))) {
       const message = `this node could not read from a quorum within ${FRESH_MS / 1_000} s`
       throw new HivemindError(errorFromCode('HIVE_TIMEOUT', message))
     }
@@ -106,17 +123,22 @@ const resourceRequests = ({ control, catchUp }: NodeServices): RoleRequestHandle
 const DURABLE_MS = 30_000
 
 /** The handlers of `context.backup`. Only a role that could read the log and the keys on this disk may use them. */
-export function backupRequests (
-  { self, control, backup }: Pick<NodeServices, 'self' | 'control' | 'backup'>
-): RequestHandlers<'backup-save' | 'recovery-keys'> {
-  const guarded = (answer: (input: unknown) => unknown): RoleRequestHandler => ({ role }, input) => {
-    if (role.user === undefined && control().voters.includes(self.id)) return answer(input)
-    const message = `role ${role.id} can back up the cluster only on a voter, and without --user`
-    throw new HivemindError(errorOf('HIVE_SECRET_DENIED', message))
-  }
+export function backupRequests({
+  self,
+  control,
+  backup
+}: Pick<NodeServices, 'self' | 'control' | 'backup'>): RequestHandlers<'backup-save' | 'recovery-keys'> {
+  const guarded =
+    (answer: (input: unknown) => unknown): RoleRequestHandler =>
+    ({ role }, input) => {
+      if (role.user === undefined && control().voters.includes(self.id)) return answer(input)
+      const message = `role ${role.id} can back up the cluster only on a voter, and without --user`
+      throw new HivemindError(errorOf('HIVE_SECRET_DENIED', message))
+    }
   return {
     [BACKUP_REQUESTS.recoveryKeys]: guarded(backup.recoveryKeys),
-    [BACKUP_REQUESTS.save]: guarded(async file =>
-      await writeFile(String(file), await backup.create(DURABLE_MS), { flag: 'wx', mode: 0o600 }))
+    [BACKUP_REQUESTS.save]: guarded(
+      async file => await writeFile(String(file), await backup.create(DURABLE_MS), { flag: 'wx', mode: 0o600 })
+    )
   }
 }

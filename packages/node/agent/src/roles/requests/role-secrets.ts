@@ -13,13 +13,18 @@ interface RoleSecretsOptions extends Pick<NodeServices, 'readSecret' | 'writeSec
 }
 
 /** The version of a secret that a role last read. The value is null if the read failed. */
-interface CachedSecret { readonly index: number, readonly value: string | null }
+interface CachedSecret {
+  readonly index: number
+  readonly value: string | null
+}
 
 export class RoleSecrets {
   readonly #options: RoleSecretsOptions
   readonly #cached = new Map<string, Map<string, CachedSecret>>()
 
-  constructor (options: RoleSecretsOptions) { this.#options = options }
+  constructor(options: RoleSecretsOptions) {
+    this.#options = options
+  }
 
   readonly handlers: RequestHandlers<'secret' | 'secret-write'> = {
     secret: async ({ role: { id: role } }, input) => {
@@ -29,8 +34,9 @@ export class RoleSecrets {
     'secret-write': async (caller, input) => await this.#write(caller, readWrite(input))
   }
 
-  async #write (
-    { role: { id: role }, fence, author, reason }: RoleCaller, { name, value, roles: readers }: Write
+  async #write(
+    { role: { id: role }, fence, author, reason }: RoleCaller,
+    { name, value, roles: readers }: Write
   ): Promise<void> {
     const index = this.#options.control().appliedIndex
     const written = await this.#options.writeSecret({ role, fence, name, value, readers, index, author, reason })
@@ -39,7 +45,7 @@ export class RoleSecrets {
     if (cached?.has(name) === true) cached.set(name, { index: value === null ? 0 : written.index, value })
   }
 
-  async #read (role: string, name: string): Promise<string> {
+  async #read(role: string, name: string): Promise<string> {
     const { secrets, appliedIndex } = this.#options.control()
     const cached = this.#cached.get(role) ?? new Map<string, CachedSecret>()
     this.#cached.set(role, cached)
@@ -55,18 +61,21 @@ export class RoleSecrets {
     return value
   }
 
-  #readable (role: string): (name: string) => boolean {
+  #readable(role: string): (name: string) => boolean {
     return readableBy(this.#options.control(), { role, node: this.#options.self.id })
   }
 
   /** Whether a secret that the role asked for has changed since, or has left with a resource; true once for each. */
-  takeChanged (role: string): boolean {
+  takeChanged(role: string): boolean {
     const cached = this.#cached.get(role)
     if (cached === undefined) return false
     const { secrets, appliedIndex } = this.#options.control()
     const isReadable = this.#readable(role)
-    const changed = [...cached].filter(([name, { index, value }]) => appliedIndex >= index &&
-      ((secrets.get(name)?.changedIndex ?? 0) !== index || (value !== null && !isReadable(name))))
+    const changed = [...cached].filter(
+      ([name, { index, value }]) =>
+        appliedIndex >= index &&
+        ((secrets.get(name)?.changedIndex ?? 0) !== index || (value !== null && !isReadable(name)))
+    )
     for (const [name] of changed) cached.delete(name) // The role asks again, if it still needs it.
     return changed.length > 0
   }
@@ -75,29 +84,39 @@ export class RoleSecrets {
    * Secrets that the role asked for, and that do not exist or are not for it. Secrets that a node may read because a
    * resource is placed on it are left out: the resource may just have moved, and no admin could grant them.
    */
-  missing (role: string): string[] {
+  missing(role: string): string[] {
     const isReadable = this.#readable(role)
-    return [...this.#cached.get(role)?.keys() ?? []]
-      .filter(name => !isReadable(name) && placingFields(this.#options.control(), name).length === 0)
+    return [...(this.#cached.get(role)?.keys() ?? [])].filter(
+      name => !isReadable(name) && placingFields(this.#options.control(), name).length === 0
+    )
   }
 
-  forget (role: string): void { this.#cached.delete(role) }
+  forget(role: string): void {
+    this.#cached.delete(role)
+  }
 }
 
-interface Write { readonly name: string, readonly value: string | null, readonly roles: readonly string[] }
+interface Write {
+  readonly name: string
+  readonly value: string | null
+  readonly roles: readonly string[]
+}
 
 /** Characters of a value in base64. */
 const VALUE_MAX = Math.ceil(LIMITS.secretBytesMax / 3) * 4
 
 /** @throws {HivemindError} HIVE_ROLE_PROTOCOL */
-function readWrite (input: unknown): Write {
+function readWrite(input: unknown): Write {
   const { name, value, roles } = Object(input) as Partial<Record<keyof Write, unknown>>
-  const isValue = value === null ||
-    (typeof value === 'string' && value.length <= VALUE_MAX && /^[A-Za-z0-9+/]*={0,2}$/.test(value))
-  const areRoles = Array.isArray(roles) && roles.length <= LIMITS.roleWordsMax &&
+  const isValue =
+    value === null || (typeof value === 'string' && value.length <= VALUE_MAX && /^[A-Za-z0-9+/]*={0,2}$/.test(value))
+  const areRoles =
+    Array.isArray(roles) &&
+    roles.length <= LIMITS.roleWordsMax &&
     roles.every(role => NAMES.role.pattern.test(String(role)))
   if (isValue && areRoles && NAMES.secret.pattern.test(String(name))) return { name: String(name), value, roles }
-  const message = `the secret "${String(name).slice(0, 80)}" was not written: it must have at most ` +
+  const message =
+    `the secret "${String(name).slice(0, 80)}" was not written: it must have at most ` +
     `${LIMITS.secretBytesMax} bytes, and its name ${NAMES.secret.expected}`
   throw new HivemindError(errorFromCode('HIVE_ROLE_PROTOCOL', message))
 }

@@ -33,10 +33,12 @@ export class FailedRoles {
   readonly #node: FailedRolesOptions
   readonly #failures = new Map<string, Failure>()
 
-  constructor (node: FailedRolesOptions) { this.#node = node }
+  constructor(node: FailedRolesOptions) {
+    this.#node = node
+  }
 
   /** @param failureOf - why a role that this node holds should move; empty if it should stay */
-  update (nowMs: number, failureOf: (role: string) => string): void {
+  update(nowMs: number, failureOf: (role: string) => string): void {
     const { control, publishFacts, log } = this.#node
     const { roles } = control()
     for (const name of new Set([...roles.keys(), ...this.#failures.keys()])) {
@@ -50,7 +52,7 @@ export class FailedRoles {
     }
   }
 
-  #next (role: Role, before: Failure | undefined, fails: boolean, nowMs: number): Failure | undefined {
+  #next(role: Role, before: Failure | undefined, fails: boolean, nowMs: number): Failure | undefined {
     const { self, control } = this.#node
     const { id, holders, changedIndex, update } = role
     if (holders === 0) return undefined

@@ -30,9 +30,11 @@ export class ProgressWatch {
   /** A restart is no evidence, so the stall remains a problem until a `reconcile` has ended. */
   #wasOverdue = false
 
-  constructor (nowMs: number) { this.#nowMs = this.#progressedAt = this.#startedAt = this.#succeededAt = nowMs }
+  constructor(nowMs: number) {
+    this.#nowMs = this.#progressedAt = this.#startedAt = this.#succeededAt = nowMs
+  }
 
-  observe (nowMs: number, { phase, step, mayWait }: ProgressSample): void {
+  observe(nowMs: number, { phase, step, mayWait }: ProgressSample): void {
     this.#nowMs = nowMs
     if (mayWait || phase !== 'working' || step === null || step !== this.#step) this.#progressedAt = nowMs
     if (mayWait || phase === 'working' || phase === 'asleep') this.#startedAt = nowMs
@@ -42,25 +44,29 @@ export class ProgressWatch {
   }
 
   /** A call of `reconcile` has ended. */
-  ended (outcome: 'reconciled' | 'failed'): void {
+  ended(outcome: 'reconciled' | 'failed'): void {
     this.#progressedAt = this.#nowMs
     this.#isThrowing = outcome === 'failed'
     this.#wasOverdue = false
   }
 
-  get stalledMs (): number { return this.#nowMs - this.#progressedAt }
+  get stalledMs(): number {
+    return this.#nowMs - this.#progressedAt
+  }
 
   /** Whether its process must be restarted. */
-  get isOverdue (): boolean { return this.stalledMs >= this.limitMs }
+  get isOverdue(): boolean {
+    return this.stalledMs >= this.limitMs
+  }
 
   /** Empty unless it has stalled. The text has no running time, because each change of a problem travels on a feed. */
-  get problem (): string {
+  get problem(): string {
     if (!this.#wasOverdue && this.stalledMs < STALLED_MS) return ''
     return `its reconcile has made no progress for over ${seconds(this.#wasOverdue ? this.limitMs : STALLED_MS)}`
   }
 
   /** Why another node should try the role; empty if none should. */
-  get failure (): string {
+  get failure(): string {
     if (this.#nowMs - this.#startedAt >= START_MS_MAX) return `it has not started in ${seconds(START_MS_MAX)}`
     return this.#nowMs - this.#succeededAt >= this.limitMs
       ? `its reconcile has failed for ${seconds(this.limitMs)}`

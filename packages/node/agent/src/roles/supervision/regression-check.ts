@@ -25,15 +25,19 @@ export class RegressionCheck {
   #nextMs = 0
 
   /** Asks the old version at once. */
-  constructor (ask: AskProblems) {
+  constructor(ask: AskProblems) {
     this.#ask = ask
-    void ask().then(found => { this.#before = found && new Set(found.filter(isCritical).map(keyOf)) })
+    void ask().then(found => {
+      this.#before = found && new Set(found.filter(isCritical).map(keyOf))
+    })
   }
 
-  get needsOldVersion (): boolean { return this.#before === undefined }
+  get needsOldVersion(): boolean {
+    return this.#before === undefined
+  }
 
   /** Call it once the new version is ready. @returns what is worse; empty for nothing, null while unknown */
-  problem (nowMs: number): string | null {
+  problem(nowMs: number): string | null {
     if (this.#before === null || this.#worse === '') return ''
     this.#beganMs ??= nowMs
     if (nowMs - this.#beganMs >= LASTING_MS) return this.#worse ?? 'it no longer tells its problems'
@@ -41,7 +45,7 @@ export class RegressionCheck {
     return null
   }
 
-  async #repeat (nowMs: number): Promise<void> {
+  async #repeat(nowMs: number): Promise<void> {
     this.#nextMs = Number.POSITIVE_INFINITY
     const found = await this.#ask()
     this.#nextMs = nowMs + PAUSE_MS

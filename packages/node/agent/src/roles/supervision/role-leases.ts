@@ -44,14 +44,14 @@ interface Predecessor {
 
 export class RoleLeases {
   readonly #options: RoleLeasesOptions
-  readonly #confirmed = new Map<string, { readonly fence: number, readonly untilMs: number }>()
+  readonly #confirmed = new Map<string, { readonly fence: number; readonly untilMs: number }>()
   readonly #predecessors = new Map<string, readonly Predecessor[]>()
   #endedIndex = 0
   /** When the latest successful renewal began. */
   #renewedMs = 0
   #nextRenewalMs = 0
 
-  constructor (options: RoleLeasesOptions) {
+  constructor(options: RoleLeasesOptions) {
     this.#options = options
     const { self, control, lastFence } = options
     for (const role of control().roles.values()) {
@@ -64,7 +64,7 @@ export class RoleLeases {
   /**
    * End of this node's lease for a role that it holds; `Infinity` for a role that needs none, 0 while it must not work.
    */
-  untilMs (role: Role): number {
+  untilMs(role: Role): number {
     if (!needsLease(role)) return Infinity
     const { self, control } = this.#options
     const confirmed = this.#confirmed.get(role.id)
@@ -73,7 +73,7 @@ export class RoleLeases {
   }
 
   /** Look at the applied state, and renew what is due. Call it at every change and at least every 250 ms. */
-  update (): void {
+  update(): void {
     const { endedGrants, self } = this.#options
     for (const { role, member, fence, endedIndex } of endedGrants()) {
       if (endedIndex <= this.#endedIndex || member === self) continue
@@ -86,40 +86,50 @@ export class RoleLeases {
     if (awake.length > 0 && this.#options.now() >= this.#nextRenewalMs) void this.#renew()
   }
 
-  #waitFor (role: string, member: NodeId | null, fence: number, endedMs = this.#options.now()): void {
+  #waitFor(role: string, member: NodeId | null, fence: number, endedMs = this.#options.now()): void {
     const untilMs = endedMs + LEASE_MS + MARGIN_MS
-    this.#predecessors.set(role, [...this.#predecessors.get(role) ?? [], { member, fence, untilMs, isAsked: false }])
+    this.#predecessors.set(role, [...(this.#predecessors.get(role) ?? []), { member, fence, untilMs, isAsked: false }])
   }
 
   /** Only the next holder asks, so that a failure does not make all nodes send requests. */
-  #shortenWaits (role: string): void {
+  #shortenWaits(role: string): void {
     const asked = this.#predecessors.get(role)?.filter(({ member, isAsked }) => member !== null && !isAsked) ?? []
     if (asked.length === 0) return
-    this.#predecessors.set(role, (this.#predecessors.get(role) ?? []).map(one => ({ ...one, isAsked: true })))
+    this.#predecessors.set(
+      role,
+      (this.#predecessors.get(role) ?? []).map(one => ({ ...one, isAsked: true }))
+    )
     for (const { member, fence } of asked) if (member !== null) void this.#shortenWait(role, member, fence)
   }
 
-  async #shortenWait (role: string, member: NodeId, fence: number): Promise<void> {
+  async #shortenWait(role: string, member: NodeId, fence: number): Promise<void> {
     const silentMs = await this.#options.silentMs(member, CONFIRM_TIMEOUT_MS)
     if (silentMs === null) return
     const untilMs = this.#options.now() - silentMs + LEASE_MS + MARGIN_MS
-    const shortened = this.#predecessors.get(role)?.map(one =>
-      one.member === member && one.fence === fence ? { ...one, untilMs: Math.min(one.untilMs, untilMs) } : one)
+    const shortened = this.#predecessors
+      .get(role)
+      ?.map(one =>
+        one.member === member && one.fence === fence ? { ...one, untilMs: Math.min(one.untilMs, untilMs) } : one
+      )
     if (shortened === undefined) return
     this.#predecessors.set(role, shortened)
     this.#options.changed()
   }
 
-  #dropReleased (role: string): void {
+  #dropReleased(role: string): void {
     const { now, releasedFence } = this.#options
-    const left = this.#predecessors.get(role)?.filter(({ member, fence, untilMs }) =>
-      now() < untilMs && (member === null || releasedFence(member, role) < fence)) ?? []
+    const left =
+      this.#predecessors
+        .get(role)
+        ?.filter(
+          ({ member, fence, untilMs }) => now() < untilMs && (member === null || releasedFence(member, role) < fence)
+        ) ?? []
     if (left.length === 0) this.#predecessors.delete(role)
     else this.#predecessors.set(role, left)
   }
 
   /** Roles with a lease that this node holds, with their fences. */
-  #held (): ReadonlyArray<readonly [string, number]> {
+  #held(): ReadonlyArray<readonly [string, number]> {
     const { control, self } = this.#options
     return [...control().roles.values()].filter(needsLease).flatMap(({ id }) => {
       const fence = fenceOf(control(), id, self)
@@ -131,11 +141,11 @@ export class RoleLeases {
    * One confirmation serves all roles. The lease counts from before the request, when no successor could exist.
    * Renewals may overlap, so that a slow one does not take the time of the next one.
    */
-  async #renew (): Promise<void> {
+  async #renew(): Promise<void> {
     const { now, catchUp, changed } = this.#options
     const startedMs = now()
     this.#nextRenewalMs = startedMs + RENEW_MS
-    if (!await catchUp(CONFIRM_TIMEOUT_MS)) {
+    if (!(await catchUp(CONFIRM_TIMEOUT_MS))) {
       if (this.#nextRenewalMs === startedMs + RENEW_MS) this.#nextRenewalMs = startedMs // No later one is on its way.
       return
     }

@@ -5,7 +5,12 @@
 import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import {
-  BATCH_REQUEST, type BatchAnswer, batchInput, type FromAgent, type FromRole, REFRESH_REQUEST
+  BATCH_REQUEST,
+  type BatchAnswer,
+  batchInput,
+  type FromAgent,
+  type FromRole,
+  REFRESH_REQUEST
 } from '@hivemind/role/protocol'
 import { callerIn } from '../../audit/actors.ts'
 import { declaredObservations } from '../../facts/observations.ts'
@@ -21,7 +26,8 @@ import { WriteWatch } from './write-watch.ts'
 
 /** What the supervisor of one role is given. Its paths and functions are already bound to that role. */
 export interface RoleSupervisorOptions
-  extends WritingNode, Pick<NodeServices, 'log' | 'audit' | 'broadcasts' | 'topics' | 'now' | 'development'>,
+  extends WritingNode,
+    Pick<NodeServices, 'log' | 'audit' | 'broadcasts' | 'topics' | 'now' | 'development'>,
     Pick<LaunchPreparationOptions, 'locate' | 'prepare'> {
   /** The program that role processes run. */
   readonly main: string
@@ -60,7 +66,7 @@ export class RoleMessages {
   readonly proposals: Proposals
   readonly writes = new WriteWatch()
 
-  constructor (options: RoleSupervisorOptions, calls: PendingCalls, actions: RunningActions) {
+  constructor(options: RoleSupervisorOptions, calls: PendingCalls, actions: RunningActions) {
     this.#options = options
     this.#calls = calls
     this.#actions = actions
@@ -68,7 +74,7 @@ export class RoleMessages {
   }
 
   /** @returns how the message breaks the protocol, so that the process must end; or null */
-  receive (message: RoleMessage, caller: Caller, send: (message: FromAgent) => void): string | null {
+  receive(message: RoleMessage, caller: Caller, send: (message: FromAgent) => void): string | null {
     const { role } = caller
     const confirm = (answer: FromAgent): void => {
       send(answer)
@@ -76,36 +82,50 @@ export class RoleMessages {
       for (const fact of ownWrites(message, answer)) this.writes.wrote(fact)
     }
     switch (message.type) {
-      case 'log': logMessage(this.#options.log, role.id, message); return null
-      case 'propose': void this.proposals.propose(role.id, message, confirm); return null
+      case 'log':
+        logMessage(this.#options.log, role.id, message)
+        return null
+      case 'propose':
+        void this.proposals.propose(role.id, message, confirm)
+        return null
       case 'request':
         if (message.name === BATCH_REQUEST) void this.proposals.proposeAll(role.id, message, confirm)
         else if (message.name === REFRESH_REQUEST) void this.proposals.refresh(message, send)
         else void this.#options.answer({ role, fence: message.fence }, message).then(send)
         return null
-      case 'asked': this.#audit(message, role.id); return null
-      case 'answered': this.#calls.answer(message); return null
-      case 'acted': this.#actions.complete(withoutInterruptingError(message, role)); return null
-      case 'publish': return this.#publish(message, caller)
-      case 'observe': return this.#observe(message, caller)
+      case 'asked':
+        this.#audit(message, role.id)
+        return null
+      case 'answered':
+        this.#calls.answer(message)
+        return null
+      case 'acted':
+        this.#actions.complete(withoutInterruptingError(message, role))
+        return null
+      case 'publish':
+        return this.#publish(message, caller)
+      case 'observe':
+        return this.#observe(message, caller)
     }
   }
 
-  #audit ({ ask, about, author = '', reason = '' }: FromRole & { type: 'asked' }, role: string): void {
+  #audit({ ask, about, author = '', reason = '' }: FromRole & { type: 'asked' }, role: string): void {
     this.#options.audit.record({
-      event: 'role-asked', ...callerIn(author), object: `${role} ${ask} ${about}`.trimEnd(), ...reason && { reason }
+      event: 'role-asked',
+      ...callerIn(author),
+      object: `${role} ${ask} ${about}`.trimEnd(),
+      ...(reason && { reason })
     })
   }
 
   /** Facts that arrive after the role was revoked are ignored: what it had published is withdrawn already. */
-  #publish ({ topic, facts }: FromRole & { type: 'publish' }, { role, isWorking }: Caller): string | null {
-    if (role.publishes?.includes(topic) !== true)
-      return `it published on ${topic}, which its manifest does not declare`
+  #publish({ topic, facts }: FromRole & { type: 'publish' }, { role, isWorking }: Caller): string | null {
+    if (role.publishes?.includes(topic) !== true) return `it published on ${topic}, which its manifest does not declare`
     if (isWorking) this.#options.publish(topic, facts)
     return null
   }
 
-  #observe ({ seen }: FromRole & { type: 'observe' }, { role, control, isWorking }: Caller): string | null {
+  #observe({ seen }: FromRole & { type: 'observe' }, { role, control, isWorking }: Caller): string | null {
     const { observes = [] } = role
     if (observes.length === 0) return 'it sent observations, and its manifest declares none'
     if (!isWorking) return null
@@ -120,7 +140,7 @@ const withoutInterruptingError = (message: FromRole & { type: 'acted' }, role: R
   message.outcome === 'interrupted' && isOfTeam(role) ? { ...message, problem: STOPPED_ACTION } : message
 
 /** What a proposal or a batch has put into the log, unless the role wrote it for a caller. */
-function ownWrites (message: RoleMessage, answer: FromAgent): ReadonlyArray<Parameters<WriteWatch['wrote']>[0]> {
+function ownWrites(message: RoleMessage, answer: FromAgent): ReadonlyArray<Parameters<WriteWatch['wrote']>[0]> {
   if (('author' in message && message.author) || ('refusal' in answer && answer.refusal !== null)) return []
   if (message.type === 'propose') return [message.fact]
   if (message.type !== 'request' || answer.type !== 'reply') return []

@@ -9,7 +9,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import { errorFromCode } from '@hivemind/control'
 import {
-  type FromRole, type LIST_METRICS, LIST_PROBLEMS, type SleepConsent, sleepConsent
+  type FromRole,
+  type LIST_METRICS,
+  LIST_PROBLEMS,
+  type SleepConsent,
+  sleepConsent
 } from '@hivemind/role/protocol'
 import type { Rows } from '../process/state-updates.ts'
 
@@ -37,39 +41,49 @@ export class RoleSleep {
   /** Requests and actions that have not ended. */
   #pending = 0
   /** Set from the role's consent until its next process has reconciled. */
-  #sleep: SleepConsent & { readonly disturbances: number, readonly ended: PromiseWithResolvers<void> } | null = null
+  #sleep: (SleepConsent & { readonly disturbances: number; readonly ended: PromiseWithResolvers<void> }) | null = null
 
-  constructor (quietMs = QUIET_MS) { this.#quietMs = quietMs }
+  constructor(quietMs = QUIET_MS) {
+    this.#quietMs = quietMs
+  }
 
   /** Whether the role sleeps, or has not finished waking. */
-  get isDormant (): boolean { return this.#sleep !== null }
+  get isDormant(): boolean {
+    return this.#sleep !== null
+  }
 
-  get mustWake (): boolean {
+  get mustWake(): boolean {
     return this.#sleep?.disturbances !== this.#disturbances || Date.now() >= this.#sleep.untilMs - LEAD_MS
   }
 
-  get isStuck (): boolean { return this.isDormant && performance.now() - this.#wakingSince > STUCK_MS }
+  get isStuck(): boolean {
+    return this.isDormant && performance.now() - this.#wakingSince > STUCK_MS
+  }
 
-  beginWaking (): void { this.#wakingSince = performance.now() }
+  beginWaking(): void {
+    this.#wakingSince = performance.now()
+  }
 
   /** What the role has saved for its next process. */
-  get saved (): unknown { return this.#sleep?.saved }
+  get saved(): unknown {
+    return this.#sleep?.saved
+  }
 
   /** A new process has said whether its role sleeps. */
-  declare (declaration: Declaration): void {
+  declare(declaration: Declaration): void {
     this.#declaration = declaration
     this.#facts.clear()
     this.disturb()
   }
 
   /** Something has happened that the role must see. */
-  disturb (): void {
+  disturb(): void {
     this.#disturbances++
     this.#quietSince = performance.now()
   }
 
   /** Changed rows disturb the role, unless it ignores all that has changed in them. */
-  notice ({ type: _type, members, resources, feeds, ...others }: Rows): void {
+  notice({ type: _type, members, resources, feeds, ...others }: Rows): void {
     if (this.#declaration === undefined) return
     for (const { topic, origin } of feeds.drop) this.#facts.delete(`${topic} ${origin}`)
     const facts = feeds.put.filter(row => this.#hasNews(row))
@@ -77,7 +91,7 @@ export class RoleSleep {
     if (changes.some(({ length }) => length > 0)) this.disturb()
   }
 
-  #hasNews ({ topic, origin, boot, facts }: Rows['feeds']['put'][number]): boolean {
+  #hasNews({ topic, origin, boot, facts }: Rows['feeds']['put'][number]): boolean {
     const ignored = this.#declaration?.ignores[topic]
     if (!Array.isArray(ignored)) return true
     const [key, text] = [`${topic} ${origin}`, JSON.stringify([boot, withoutFields(facts, ignored)])]
@@ -87,12 +101,12 @@ export class RoleSleep {
   }
 
   /** The agent asks for problems and metrics all the time, so a dormant role's last answers stand in for it. */
-  lastAnswer (ask: typeof LIST_PROBLEMS | typeof LIST_METRICS): unknown {
+  lastAnswer(ask: typeof LIST_PROBLEMS | typeof LIST_METRICS): unknown {
     return ask === LIST_PROBLEMS ? this.#sleep?.problems : this.#sleep?.metrics
   }
 
   /** Keep the role awake until a request or an action has ended. */
-  async during<Result> (work: () => Promise<Result>): Promise<Result> {
+  async during<Result>(work: () => Promise<Result>): Promise<Result> {
     this.#pending++
     this.disturb()
     try {
@@ -104,9 +118,13 @@ export class RoleSleep {
   }
 
   /** Whether it is time to ask the role. */
-  get isQuiet (): boolean {
-    return this.#declaration !== undefined && this.#sleep === null && this.#pending === 0 &&
+  get isQuiet(): boolean {
+    return (
+      this.#declaration !== undefined &&
+      this.#sleep === null &&
+      this.#pending === 0 &&
       performance.now() - this.#quietSince >= this.#quietMs
+    )
   }
 
   /**
@@ -114,7 +132,7 @@ export class RoleSleep {
    *
    * @param fallAsleep - ends its process
    */
-  async offer (ask: () => Promise<unknown>, fallAsleep: () => void): Promise<void> {
+  async offer(ask: () => Promise<unknown>, fallAsleep: () => void): Promise<void> {
     this.disturb()
     const disturbances = this.#disturbances
     const { data: consent } = sleepConsent.safeParse(await ask().catch(() => null))
@@ -132,7 +150,7 @@ export class RoleSleep {
    *
    * @throws {HivemindError} HIVE_TIMEOUT for a request that changes something and must not be sent any more
    */
-  async awake (deadlineMs: number, readsOnly: boolean): Promise<void> {
+  async awake(deadlineMs: number, readsOnly: boolean): Promise<void> {
     const ms = readsOnly ? Math.max(WAKE_MS, deadlineMs) : deadlineMs
     await Promise.race([this.#sleep?.ended.promise, pause(ms, null, { ref: false })])
     if (!this.isDormant || readsOnly) return
@@ -140,7 +158,7 @@ export class RoleSleep {
   }
 
   /** The role has woken, or will not come back as it was. An answer that is on its way no longer counts. */
-  end (): void {
+  end(): void {
     this.#sleep?.ended.resolve()
     this.#sleep = null
     this.disturb()
@@ -148,6 +166,8 @@ export class RoleSleep {
 }
 
 const withoutFields = (facts: Readonly<Record<string, unknown>>, fields: readonly string[]): unknown[] =>
-  Object.entries(facts).map(([key, fact]) => typeof fact === 'object' && fact !== null
-    ? [key, Object.entries(fact).filter(([field]) => !fields.includes(field))]
-    : [key, fact])
+  Object.entries(facts).map(([key, fact]) =>
+    typeof fact === 'object' && fact !== null
+      ? [key, Object.entries(fact).filter(([field]) => !fields.includes(field))]
+      : [key, fact]
+  )

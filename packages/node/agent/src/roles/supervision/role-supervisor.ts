@@ -8,8 +8,17 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import type { Role, RoleSpec } from '@hivemind/control'
 import {
-  type ActionResult, type AskTerms, bootMs, type FromRole, type HeldRoleProgress, LIST_METRICS, LIST_PROBLEMS,
-  OFFER_SLEEP, type ReleaseReason, VIEW_PROGRESS, viewProgress
+  type ActionResult,
+  type AskTerms,
+  bootMs,
+  type FromRole,
+  type HeldRoleProgress,
+  LIST_METRICS,
+  LIST_PROBLEMS,
+  OFFER_SLEEP,
+  type ReleaseReason,
+  VIEW_PROGRESS,
+  viewProgress
 } from '@hivemind/role/protocol'
 import { RunningTime, StepWatch } from '../../os/time.ts'
 import { LaunchPreparation } from '../code/role-sources.ts'
@@ -34,7 +43,7 @@ const OFFER_MS = 5_000
 /** `update` is called more often than this, unless the agent itself is paused. */
 const UPDATE_MS = 1_000
 /** Discards the rows of a sleeping role. They are computed only to notice changes that must wake it. */
-const NO_PROCESS = { keepsUp: true, send (): void {} }
+const NO_PROCESS = { keepsUp: true, send(): void {} }
 
 /** A role that computes for longer must not delay its node's answer, so it is not asked again until it answers. */
 const PROGRESS_MS = { inTime: 500, atAll: 60_000 }
@@ -71,29 +80,34 @@ export class RoleSupervisor {
   manifest: RoleSpec | null = null
   readonly #actions = new RunningActions(message => this.#process?.send(message))
 
-  constructor (node: NodeServices, options: RoleSupervisorOptions, desired: DesiredState) {
+  constructor(node: NodeServices, options: RoleSupervisorOptions, desired: DesiredState) {
     this.#options = options
     this.#sleep = new RoleSleep(options.quietMs)
     this.#clocks = new StepWatch(options.now)
     this.#messages = new RoleMessages(options, this.#calls, this.#actions)
     this.#launch = new LaunchPreparation({
-      locate: options.locate, prepare: options.prepare,
-      changed: () => this.#reconcile(), warn: message => this.#warn(message)
+      locate: options.locate,
+      prepare: options.prepare,
+      changed: () => this.#reconcile(),
+      warn: message => this.#warn(message)
     })
     this.#broadcasts = new BroadcastDelivery(options.broadcasts, options.log, async (...ask) => await this.ask(...ask))
     this.settings = new LastGoodSettings(options.settingsFile)
     this.#limits = new RememberedLimits(options.limitsFile)
     this.#consumers = new ConsumerLoader(node, {
-      nowMs: () => this.#time.ms, isAsleep: () => this.#phase === 'asleep' && !this.#sleep.mustWake,
-      wake: () => this.wake(), keepAwake: work => this.#sleep.during(work),
-      send: message => this.#process?.send(message), kill: reason => this.#process?.kill(reason)
+      nowMs: () => this.#time.ms,
+      isAsleep: () => this.#phase === 'asleep' && !this.#sleep.mustWake,
+      wake: () => this.wake(),
+      keepAwake: work => this.#sleep.during(work),
+      send: message => this.#process?.send(message),
+      kill: reason => this.#process?.kill(reason)
     })
     this.#desired = desired
     this.#reconcile()
     this.#updateConsumers()
   }
 
-  update (desired: DesiredState): void {
+  update(desired: DesiredState): void {
     if (desired.role.revision !== this.#desired.role.revision) {
       this.#forgetFailures()
       this.#lastChange.touch()
@@ -108,15 +122,17 @@ export class RoleSupervisor {
     this.#updateConsumers()
   }
 
-  #updateConsumers (): void {
+  #updateConsumers(): void {
     const { role, fence } = this.#desired
     if (fence !== null) this.#consumers.update({ role, fence, mayWait: this.#mayWait, limitMs: this.#watch.limitMs })
   }
 
   /** Whether the role owes no progress, because it may be waiting for a quorum or resting at a breakpoint. */
-  get #mayWait (): boolean { return this.#desired.degraded || this.#process?.mayRest === true }
+  get #mayWait(): boolean {
+    return this.#desired.degraded || this.#process?.mayRest === true
+  }
 
-  #checkProgress (): void {
+  #checkProgress(): void {
     const nowMs = this.#time.ms
     const { step = null, writingCalls = 0 } = this.#process?.activity ?? {}
     this.#messages.writes.observe(nowMs, writingCalls)
@@ -125,21 +141,27 @@ export class RoleSupervisor {
   }
 
   /** Why another node should try the role; empty if none should. */
-  get failure (): string { return this.#restarts.failure || this.#watch.failure }
+  get failure(): string {
+    return this.#restarts.failure || this.#watch.failure
+  }
 
-  get keepsExiting (): boolean { return this.#restarts.keepsExiting }
+  get keepsExiting(): boolean {
+    return this.#restarts.keepsExiting
+  }
 
   /** How the role writes without end; empty if it does not. */
-  get writeLoop (): string { return this.#messages.writes.loop }
+  get writeLoop(): string {
+    return this.#messages.writes.loop
+  }
 
   /** Replace its process as an update does, without a backoff. It is not ready until the next process is. */
-  restart (): void {
+  restart(): void {
     this.#forgetFailures()
     this.#abandonSleep()
     this.#replaceProcess()
   }
 
-  #newSender (): StateSender {
+  #newSender(): StateSender {
     return new StateSender(rows => {
       this.#sleep.notice(rows)
       this.#lastChange.notice(rows)
@@ -147,18 +169,26 @@ export class RoleSupervisor {
   }
 
   /** The settings in use; null while the role is not ready. */
-  get presentSettings (): Role['config'] | null { return this.#progress.ready ? this.settings.used : null }
+  get presentSettings(): Role['config'] | null {
+    return this.#progress.ready ? this.settings.used : null
+  }
 
-  get pid (): number { return this.#process?.pid ?? 0 }
+  get pid(): number {
+    return this.#process?.pid ?? 0
+  }
 
   /** The role was disabled. */
-  forget (): void { for (const remembered of [this.settings, this.#limits]) remembered.forget() }
+  forget(): void {
+    for (const remembered of [this.settings, this.#limits]) remembered.forget()
+  }
 
   /** The role's revision that the process runs, or the last one ran. */
-  get revision (): number { return this.#revision }
+  get revision(): number {
+    return this.#revision
+  }
 
   /** Failures of one revision say nothing about the next one. */
-  #forgetFailures (): void {
+  #forgetFailures(): void {
     this.#refused = ''
     this.#restarts.reset()
     this.#launch.reset()
@@ -167,51 +197,65 @@ export class RoleSupervisor {
   }
 
   /** Whether its process works or cleans up. */
-  get isActive (): boolean { return this.#phase === 'working' || this.#phase === 'revoking' }
+  get isActive(): boolean {
+    return this.#phase === 'working' || this.#phase === 'revoking'
+  }
 
-  get isAsleep (): boolean { return this.#phase === 'asleep' && this.#process === null }
+  get isAsleep(): boolean {
+    return this.#phase === 'asleep' && this.#process === null
+  }
 
   /** Whether it can run an action now. */
-  get canAct (): boolean { return this.#phase === 'working' && this.#process?.keepsUp === true }
+  get canAct(): boolean {
+    return this.#phase === 'working' && this.#process?.keepsUp === true
+  }
 
   /** Run an action. @param cancel - aborted when the result is no longer wanted. @returns its result; never rejects */
-  act (...given: Parameters<RunningActions['run']>): Promise<ActionResult> {
+  act(...given: Parameters<RunningActions['run']>): Promise<ActionResult> {
     return this.#sleep.during(() => this.#actions.run(...given))
   }
 
   /** Reconcile again. A role that does not work now reconciles when it starts. */
-  again (): void {
+  again(): void {
     this.#lastChange.touch()
     this.wake()
     if (this.#phase === 'working') this.#process?.send({ type: 'again' })
   }
 
   /** Start the process of a role that sleeps, or keep the role from falling asleep. */
-  wake (): void {
+  wake(): void {
     this.#sleep.disturb()
     if (this.#phase === 'asleep') this.#reconcile()
   }
 
   /** Stop the role and its process. */
-  async stop (reason: ReleaseReason): Promise<void> {
+  async stop(reason: ReleaseReason): Promise<void> {
     this.#stopReason = reason
     this.#desired = { ...this.#desired, fence: null }
-    const stopped = new Promise<void>(resolve => { this.#onStopped = resolve })
+    const stopped = new Promise<void>(resolve => {
+      this.#onStopped = resolve
+    })
     this.#reconcile()
     if (this.#process === null) this.#onStopped?.()
     await stopped
     await this.stopConsumers()
   }
 
-  async stopConsumers (): Promise<void> { await this.#consumers.stop() }
+  async stopConsumers(): Promise<void> {
+    await this.#consumers.stop()
+  }
 
   /**
    * Send a request to the role.
    *
    * @throws {HivemindError} HIVE_ROLE_ELSEWHERE, HIVE_ROLE_ASK, HIVE_ROLE_DECLINED, HIVE_BUSY, HIVE_TIMEOUT
    */
-  async ask (
-    ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
+  async ask(
+    ask: string,
+    input: unknown,
+    readsOnly: boolean,
+    deadlineMs: number,
+    terms: Partial<AskTerms> = {}
   ): Promise<unknown> {
     const send = async (): Promise<unknown> => await this.#call(ask, input, readsOnly, deadlineMs, terms)
     const isDormant = this.#sleep.isDormant && this.#mayRun()
@@ -223,18 +267,23 @@ export class RoleSupervisor {
     })
   }
 
-  async #call (
-    ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
+  async #call(
+    ask: string,
+    input: unknown,
+    readsOnly: boolean,
+    deadlineMs: number,
+    terms: Partial<AskTerms> = {}
   ): Promise<unknown> {
     const process = this.#process
-    const send = process === null || this.#phase !== 'working'
-      ? null
-      : (id: number): void => process.send({ type: 'ask', id, ask, input, ...terms, readsOnly })
+    const send =
+      process === null || this.#phase !== 'working'
+        ? null
+        : (id: number): void => process.send({ type: 'ask', id, ask, input, ...terms, readsOnly })
     return await this.#calls.call(`role ${this.#desired.role.id}`, send, deadlineMs, !readsOnly && !terms.dryRun)
   }
 
   /** How far it has followed the applied state. The question wakes no role, and keeps none awake. */
-  async progress (): Promise<HeldRoleProgress> {
+  async progress(): Promise<HeldRoleProgress> {
     const isAsleep = this.#phase === 'asleep' && !this.#sleep.mustWake
     const works = this.#phase === 'working'
     this.#lastChange.watch(isAsleep || this.canAct ? null : this.#desired, this.#options.topics)
@@ -246,19 +295,22 @@ export class RoleSupervisor {
     if (!works) return { ...about, views: fails ? 'failing' : 'starting' }
     if (!this.canAct || this.#owesProgress) return { ...about, views: 'working' }
     this.#owesProgress = true
-    const asked = this.#call(VIEW_PROGRESS, null, true, PROGRESS_MS.atAll).catch(() => null)
-      .finally(() => { this.#owesProgress = false })
+    const asked = this.#call(VIEW_PROGRESS, null, true, PROGRESS_MS.atAll)
+      .catch(() => null)
+      .finally(() => {
+        this.#owesProgress = false
+      })
     const answer = await Promise.race([asked, delay(PROGRESS_MS.inTime, null, { ref: false })])
     return { ...about, views: viewProgress.safeParse(answer).data ?? 'working' }
   }
 
   /** @param withErrors - whether it may have what the code of a team's role has thrown */
-  localStatus (withErrors = false): LocalRoleStatus {
+  localStatus(withErrors = false): LocalRoleStatus {
     const isWhole = withErrors || !isOfTeam(this.#desired.role)
     return isWhole ? this.#statusWith(this.#progress.problem) : withoutErrors(this.#statusWith(this.#progress.summary))
   }
 
-  #statusWith (reported: string): LocalRoleStatus {
+  #statusWith(reported: string): LocalRoleStatus {
     const { reconciledIndex, report, ready } = this.#progress
     const problem = this.#watch.problem || reported
     const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
@@ -268,36 +320,46 @@ export class RoleSupervisor {
     const phase = !this.#sleep.isDormant ? this.#phase : this.#mayRun() ? 'asleep' : 'idle'
     return {
       state: refused === '' ? stateOf(phase, problem !== '', ready) : 'refused',
-      ...this.isAsleep && { asleep: true }, stalled: this.#watch.problem !== '',
-      pid: this.#process?.pid ?? null, fence: this.#desired.fence, ...this.#restarts.status,
-      reconciledIndex, report, reconcilingMs, missingPackages, ...consumers.length > 0 && { consumers },
+      ...(this.isAsleep && { asleep: true }),
+      stalled: this.#watch.problem !== '',
+      pid: this.#process?.pid ?? null,
+      fence: this.#desired.fence,
+      ...this.#restarts.status,
+      reconciledIndex,
+      report,
+      reconcilingMs,
+      missingPackages,
+      ...(consumers.length > 0 && { consumers }),
       revision: refused === '' && this.#process !== null ? this.#revision : this.#desired.role.revision,
-      problem: refused || problem || this.settings.problem, rssBytes: this.#process?.rssBytes() ?? 0,
+      problem: refused || problem || this.settings.problem,
+      rssBytes: this.#process?.rssBytes() ?? 0,
       words: lastLines.length > 0 ? lastLines : this.#lastLines
     }
   }
 
   /** Whether the role should run: this node holds the role, and there is a quorum or the role works without one. */
-  #mayRun (): boolean {
+  #mayRun(): boolean {
     const { fence, degraded, role } = this.#desired
     return fence !== null && !(degraded && role.degraded === 'stop')
   }
 
   /** Whether it may work now. While the lease of another node lasts, the process only loads its code. */
-  #mayWork (): boolean {
+  #mayWork(): boolean {
     const { leaseMs } = this.#desired
     return this.#mayRun() && (leaseMs === Infinity || leaseMs > bootMs()) // Reading that clock takes system calls.
   }
 
-  #reconcile (): void {
+  #reconcile(): void {
     const { role, fence } = this.#desired
     const isOutdated = this.#process !== null && this.#revision !== role.revision
     const isUnwanted = fence === null || isOutdated
     const isWaking = this.#sleep.isDormant && this.#phase !== 'asleep'
     if (isWaking && (!this.#mayRun() || this.#sleep.isStuck)) this.#abandonSleep()
     switch (this.#phase) {
-      case 'off': return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
-      case 'starting': return isUnwanted ? this.#process?.dismiss() : undefined
+      case 'off':
+        return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
+      case 'starting':
+        return isUnwanted ? this.#process?.dismiss() : undefined
       case 'idle':
         // A role that was released as `degraded` expects to resume. Once it is removed, it must clean up for good.
         if (this.#process?.revokedFor === 'degraded' && this.#stopReason === 'removed') return this.#revoke('removed')
@@ -309,22 +371,27 @@ export class RoleSupervisor {
         if (!this.#mayWork()) return this.#revoke('degraded')
         this.#sendUpdates()
         return this.#offerSleep()
-      case 'revoking': return
-      case 'asleep': return this.#process === null ? this.#wakeIfNeeded() : undefined
+      case 'revoking':
+        return
+      case 'asleep':
+        return this.#process === null ? this.#wakeIfNeeded() : undefined
     }
   }
 
-  #offerSleep (): void {
+  #offerSleep(): void {
     if (this.#process?.mayRest === true) return // Its debugger would lose it.
     if (!this.#sleep.isQuiet || !this.#progress.ready || this.#progress.problem + this.settings.problem !== '') return
-    void this.#sleep.offer(async () => await this.#call(OFFER_SLEEP, null, true, OFFER_MS), () => {
-      this.#phase = 'asleep'
-      this.#consumers.endSession()
-      this.#process?.dismiss()
-    })
+    void this.#sleep.offer(
+      async () => await this.#call(OFFER_SLEEP, null, true, OFFER_MS),
+      () => {
+        this.#phase = 'asleep'
+        this.#consumers.endSession()
+        this.#process?.dismiss()
+      }
+    )
   }
 
-  #wakeIfNeeded (): void {
+  #wakeIfNeeded(): void {
     const { role, fence } = this.#desired
     if (fence !== this.#state.fence || role.revision !== this.#revision) {
       this.#abandonSleep()
@@ -339,15 +406,18 @@ export class RoleSupervisor {
   }
 
   /** The role cannot go on where it fell asleep, so requests stop waiting for it, and it shows as one that starts. */
-  #abandonSleep (): void {
+  #abandonSleep(): void {
     this.#sleep.end()
     this.#progress.ready = false
   }
 
-  #start (): void {
+  #start(): void {
     if (this.#restarts.isWaiting || this.#onStopped !== null) return
     const { main, directory, log, self, now, development } = this.#options
-    const { role, control: { cluster } } = this.#desired
+    const {
+      role,
+      control: { cluster }
+    } = this.#desired
     const launch = this.#launch.take(role)
     if (launch === undefined) return
     this.#phase = 'starting'
@@ -356,14 +426,28 @@ export class RoleSupervisor {
     let started: RoleProcess
     try {
       started = new RoleProcess({
-        role: role.id, main, directory, account: launch.account, log, now, limits: this.#limits.present,
-        isShipped: shippedRoleAt(role.source) !== undefined, hasConsumers: role.consumes !== undefined,
+        role: role.id,
+        main,
+        directory,
+        account: launch.account,
+        log,
+        now,
+        limits: this.#limits.present,
+        isShipped: shippedRoleAt(role.source) !== undefined,
+        hasConsumers: role.consumes !== undefined,
         inspectorPort: development?.inspectorPortOf(role) ?? null,
-        drained: () => { if (this.#process === started) this.#reconcile() },
-        received: message => { if (this.#process === started) this.#receive(message) },
-        exited: reason => { if (this.#process === started) this.#handleExit(reason) }
+        drained: () => {
+          if (this.#process === started) this.#reconcile()
+        },
+        received: message => {
+          if (this.#process === started) this.#receive(message)
+        },
+        exited: reason => {
+          if (this.#process === started) this.#handleExit(reason)
+        }
       })
-    } catch (error) { // The node may have no space for its directory, or no memory for another process.
+    } catch (error) {
+      // The node may have no space for its directory, or no memory for another process.
       return this.#handleExit(`it could not be started: ${(error as Error).message}`)
     }
     this.#process = started
@@ -372,7 +456,7 @@ export class RoleSupervisor {
   }
 
   /** Send what is new. While the process lags nothing is sent; it continues when the process has read the rest. */
-  #sendUpdates (): void {
+  #sendUpdates(): void {
     const { role, fence, leaseMs, degraded, control } = this.#desired
     const process = this.#process
     if (process === null || fence === null) return
@@ -389,7 +473,7 @@ export class RoleSupervisor {
     this.#messages.proposals.sent(control.appliedIndex, degraded)
   }
 
-  #revoke (reason: ReleaseReason): void {
+  #revoke(reason: ReleaseReason): void {
     const process = this.#process
     if (process === null) return
     this.#phase = 'revoking'
@@ -402,7 +486,7 @@ export class RoleSupervisor {
     process.revoke(reason, fence ?? undefined, this.#options.isNodeRemoved?.())
   }
 
-  #receive (message: FromRole): void {
+  #receive(message: FromRole): void {
     if (this.#phase === 'asleep') return
     this.#options.development?.received(this.#desired.role.id, this.#revision, message)
     if (message.type === 'reconciled' || message.type === 'failed') {
@@ -411,9 +495,12 @@ export class RoleSupervisor {
     }
     if (message.type === 'reconciled' && this.#phase === 'working') this.#consumers.beginSession()
     switch (message.type) {
-      case 'hello': return this.#greet(message)
-      case 'unfit': return this.#refuse(`${message.refusal.code}: ${message.refusal.message}`)
-      case 'usable': return this.#replaceProcess() // The next one uses the new settings.
+      case 'hello':
+        return this.#greet(message)
+      case 'unfit':
+        return this.#refuse(`${message.refusal.code}: ${message.refusal.message}`)
+      case 'usable':
+        return this.#replaceProcess() // The next one uses the new settings.
       case 'reconciled':
       case 'failed':
       case 'health':
@@ -428,8 +515,10 @@ export class RoleSupervisor {
         if (this.#phase === 'revoking') [this.#phase, this.releasedFor] = ['idle', this.#process?.revokedFor ?? null]
         return this.#reconcile()
       case 'consumed':
-      case 'consuming': return this.#consumers.loaded?.receive(message)
-      case 'pong': return
+      case 'consuming':
+        return this.#consumers.loaded?.receive(message)
+      case 'pong':
+        return
       default: {
         const process = this.#process
         const isConsuming = this.#consumers.loaded?.isBusy === true
@@ -440,12 +529,12 @@ export class RoleSupervisor {
     }
   }
 
-  #replaceProcess (): void {
+  #replaceProcess(): void {
     this.#revision = 0
     this.#reconcile()
   }
 
-  #greet (hello: FromRole & { type: 'hello' }): void {
+  #greet(hello: FromRole & { type: 'hello' }): void {
     const { unusable, limits, receives = [] } = hello
     const { role } = this.#desired
     if (this.#phase !== 'starting') return this.#process?.kill('it sent a second hello')
@@ -462,17 +551,17 @@ export class RoleSupervisor {
   }
 
   /** Code that does not fit is not restarted; the next revision of the role is tried again. */
-  #refuse (reason: string): void {
+  #refuse(reason: string): void {
     this.#refused = reason
     this.#warn(reason)
     this.#process?.kill(reason)
   }
 
-  #warn (message: string, stack?: string): void {
+  #warn(message: string, stack?: string): void {
     this.#options.log.warn({ role: this.#desired.role.id, ...failureFields({ stack }) }, message)
   }
 
-  #handleExit (reason: string): void {
+  #handleExit(reason: string): void {
     const { role } = this.#desired
     const { hasLapsed = false, isDismissed = false, lastLines = [] } = this.#process ?? {}
     ;[this.#process, this.#lastLines] = [null, lastLines]

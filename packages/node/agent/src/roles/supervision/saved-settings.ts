@@ -10,7 +10,11 @@ import { dirname } from 'node:path'
 import { backoffMs, canonical } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import {
-  DEFAULT_LIMITS, type FromAgent, type FromRole, type ProcessLimits, processLimits
+  DEFAULT_LIMITS,
+  type FromAgent,
+  type FromRole,
+  type ProcessLimits,
+  processLimits
 } from '@hivemind/role/protocol'
 import { replaceFileSync } from '@hivemind/system'
 
@@ -29,22 +33,28 @@ export class LastGoodSettings {
   /** How often in a row the process has fallen back to the last good settings. */
   #refusals = 0
 
-  constructor (path: string) {
+  constructor(path: string) {
     this.#path = path
     this.#good = readSettings(path)
   }
 
   /** Why the role uses its last good settings instead of the new ones; empty when it does not. */
-  get problem (): string { return this.#problem }
+  get problem(): string {
+    return this.#problem
+  }
 
   /** Settings of the present process, or the last one. */
-  get used (): Settings['config'] { return this.#used }
+  get used(): Settings['config'] {
+    return this.#used
+  }
 
   /** The settings with which the role was last ready on this node; null if it never was. */
-  get good (): Settings['config'] | null { return this.#good?.config ?? null }
+  get good(): Settings['config'] | null {
+    return this.#good?.config ?? null
+  }
 
   /** Settings for a new process of the role. After it was disabled its revisions start again, and old ones are void. */
-  begin ({ revision, config }: Settings): Pick<Begin, 'config' | 'lastGood'> {
+  begin({ revision, config }: Settings): Pick<Begin, 'config' | 'lastGood'> {
     this.#problem = ''
     this.#used = config
     const good = this.#good
@@ -55,7 +65,7 @@ export class LastGoodSettings {
   }
 
   /** The process uses the last good settings. @returns the problem, for the log */
-  refuse ({ code, message }: NonNullable<(FromRole & { readonly type: 'hello' })['unusable']>): string {
+  refuse({ code, message }: NonNullable<(FromRole & { readonly type: 'hello' })['unusable']>): string {
     this.#refusals++
     this.#used = this.#good?.config ?? {}
     this.#problem = `${code}: the new settings cannot be used, and the last ones remain: ${message}`
@@ -63,7 +73,7 @@ export class LastGoodSettings {
   }
 
   /** The role is ready. */
-  record ({ revision, config }: Settings): void {
+  record({ revision, config }: Settings): void {
     if (this.#problem !== '') return
     this.#refusals = 0
     if (this.#good?.revision === revision) return
@@ -71,20 +81,24 @@ export class LastGoodSettings {
     try {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
       replaceFileSync(this.#path, JSON.stringify(this.#good))
-    } catch { /* On a full disk, they are kept until the agent restarts. */ }
+    } catch {
+      /* On a full disk, they are kept until the agent restarts. */
+    }
   }
 
-  forget (): void {
+  forget(): void {
     this.#good = null
     rmSync(this.#path, { force: true })
   }
 }
 
-function readSettings (path: string): Settings | null {
+function readSettings(path: string): Settings | null {
   try {
     const { revision, config } = JSON.parse(readFileSync(path, 'utf8')) as Settings
     return Number.isSafeInteger(revision) && typeof config === 'object' && config !== null ? { revision, config } : null
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 export class RememberedLimits {
@@ -96,16 +110,18 @@ export class RememberedLimits {
    */
   #restarted = false
 
-  constructor (path: string) {
+  constructor(path: string) {
     this.#path = path
     this.#limits = readLimits(path)
   }
 
   /** The limits with which the next process starts. */
-  get present (): ProcessLimits { return this.#limits }
+  get present(): ProcessLimits {
+    return this.#limits
+  }
 
   /** Take the limits that the loaded code declares. @returns whether the process must be started again */
-  declare (limits: ProcessLimits = DEFAULT_LIMITS): boolean {
+  declare(limits: ProcessLimits = DEFAULT_LIMITS): boolean {
     const { memoryMiB, nice } = this.#limits
     if (limits.memoryMiB === memoryMiB && limits.nice === nice) this.#restarted = false
     else if (!this.#restarted) {
@@ -117,18 +133,24 @@ export class RememberedLimits {
     return false
   }
 
-  forget (): void { rmSync(this.#path, { force: true }) }
+  forget(): void {
+    rmSync(this.#path, { force: true })
+  }
 
-  #save (): void {
+  #save(): void {
     try {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
       replaceFileSync(this.#path, JSON.stringify(this.#limits))
-    } catch { /* On a full disk, they are kept until the agent restarts. */ }
+    } catch {
+      /* On a full disk, they are kept until the agent restarts. */
+    }
   }
 }
 
-function readLimits (path: string): ProcessLimits {
+function readLimits(path: string): ProcessLimits {
   try {
     return processLimits.parse(JSON.parse(readFileSync(path, 'utf8')))
-  } catch { return DEFAULT_LIMITS }
+  } catch {
+    return DEFAULT_LIMITS
+  }
 }

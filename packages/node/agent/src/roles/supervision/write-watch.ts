@@ -21,12 +21,12 @@ export class WriteWatch {
   #streaks = new Map<string, number>()
 
   /** The role has written this by itself. Events are no state, so a second event does not repeat the first. */
-  wrote (fact: { readonly type: string, readonly body: object }): void {
+  wrote(fact: { readonly type: string; readonly body: object }): void {
     if (fact.type !== 'event-appended') this.#count(subjectOf(fact), 1)
   }
 
   /** @param writingCalls - how many calls of `reconcile` in a row have written */
-  observe (nowMs: number, writingCalls: number): void {
+  observe(nowMs: number, writingCalls: number): void {
     if (writingCalls < this.#writingCalls) this.#streaks.delete(EVERY_CALL)
     else this.#count(EVERY_CALL, writingCalls - this.#writingCalls)
     this.#writingCalls = writingCalls
@@ -38,13 +38,15 @@ export class WriteWatch {
   }
 
   /** What the role keeps doing; empty if it does not loop. */
-  get loop (): string {
-    const subjects = [...this.#streaks].flatMap(([subject, windows]) => windows >= WINDOWS_MIN ? [subject] : []).sort()
+  get loop(): string {
+    const subjects = [...this.#streaks]
+      .flatMap(([subject, windows]) => (windows >= WINDOWS_MIN ? [subject] : []))
+      .sort()
     const subject = subjects.find(one => one !== EVERY_CALL) ?? subjects[0]
     return subject === undefined ? '' : `it has written ${subject}, at least once a second for a minute`
   }
 
-  #count (subject: string, writes: number): void {
+  #count(subject: string, writes: number): void {
     this.#counts.set(subject, (this.#counts.get(subject) ?? 0) + writes)
   }
 }

@@ -11,18 +11,23 @@ import { raw, startServer } from '../fixtures/server.ts'
 const TICK_MS = 20
 const BUSY = errorOf('HIVE_BUSY', 'the queue is full')
 
-const resultFor = (txid: string): ProposeResult => txid === 'bad'
-  ? { type: 'refused', error: BUSY }
-  : { type: 'applied', index: 1, term: 1, epoch: 1, txid } as ProposeResult
+const resultFor = (txid: string): ProposeResult =>
+  txid === 'bad'
+    ? { type: 'refused', error: BUSY }
+    : ({ type: 'applied', index: 1, term: 1, epoch: 1, txid } as ProposeResult)
 const accepted = (txids: string): Answer => ({ type: 'proposed', results: txids.split(' ').map(resultFor) })
 
 /** A batcher whose leader answers when the test says so. Its first append is in flight. */
-function busyBatcher () {
-  const requests: Array<{ txids: string, deadlineMs: number, answer: (answer: Answer) => void }> = []
-  const batcher = new AppendBatcher((request, deadlineMs) => new Promise(answer => {
-    const drafts = request.type === 'propose' ? request.drafts : []
-    requests.push({ txids: drafts.map(({ txid }) => txid).join(' '), deadlineMs, answer })
-  }), TICK_MS)
+function busyBatcher() {
+  const requests: Array<{ txids: string; deadlineMs: number; answer: (answer: Answer) => void }> = []
+  const batcher = new AppendBatcher(
+    (request, deadlineMs) =>
+      new Promise(answer => {
+        const drafts = request.type === 'propose' ? request.drafts : []
+        requests.push({ txids: drafts.map(({ txid }) => txid).join(' '), deadlineMs, answer })
+      }),
+    TICK_MS
+  )
   const append = (txids: string, { bytes = 1, deadlineMs = 600_000 } = {}) =>
     batcher.append({ drafts: txids.split(' ').map(txid => ({ txid }) as Draft), bytes, deadlineMs })
   return { requests, append, first: append('first'), sent: () => requests.map(({ txids }) => txids) }
@@ -58,7 +63,10 @@ t.test('another deadline or a limit begins a new request, and the order stays', 
   void append('e')
   await nextTurn()
   t.strictSame(sent(), ['first', 'a b', 'c', 'large', `${many} d`, 'e'])
-  t.strictSame(requests.slice(1, 3).map(({ deadlineMs }) => deadlineMs), [100, 600_000])
+  t.strictSame(
+    requests.slice(1, 3).map(({ deadlineMs }) => deadlineMs),
+    [100, 600_000]
+  )
 })
 
 t.test('after a refusal of the whole request, each append gets the answer that it would have got alone', async t => {
@@ -90,8 +98,10 @@ t.test('requests on different connections are combined, and each learns the inde
   const { node, socketPath } = await startServer(t)
   const target = { socketPath, agent: new Agent({ keepAlive: true }) }
   t.teardown(() => target.agent.destroy())
-  const append = async (payload: number): Promise<number> => JSON.parse((await raw(target, 'POST', '/v1/log',
-    { body: JSON.stringify({ events: [{ type: 'tick', payload }] }) })).text).items[0].index
+  const append = async (payload: number): Promise<number> =>
+    JSON.parse(
+      (await raw(target, 'POST', '/v1/log', { body: JSON.stringify({ events: [{ type: 'tick', payload }] }) })).text
+    ).items[0].index
   const payloads = [1, 2, 3, 4, 5, 6, 7, 8]
   // A server accepts one connection in each turn, so they are opened beforehand.
   await Promise.all([0, ...payloads].map(append))
@@ -108,6 +118,9 @@ t.test('requests on different connections are combined, and each learns the inde
   const indexes = await Promise.all(payloads.map(append))
   leader.resolve()
   await first
-  t.strictSame(indexes.map(index => Object(node.rows[index - 1]?.envelope?.body).payload), payloads)
+  t.strictSame(
+    indexes.map(index => Object(node.rows[index - 1]?.envelope?.body).payload),
+    payloads
+  )
   t.ok(node.asked.some(request => request.type === 'propose' && request.drafts.length > 1))
 })

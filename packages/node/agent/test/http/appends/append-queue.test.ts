@@ -25,10 +25,11 @@ t.test('requests start in the order of their arrival, as far as the window allow
 
 t.test('events wait at the agent without being written, while other writes pass them', async t => {
   const { node, client, socketPath } = await startServer(t)
-  const append = (count: number, deadlineMs: number) => raw({ socketPath }, 'POST', '/v1/log', {
-    body: JSON.stringify({ events: Array.from({ length: count }, () => ({ type: 'tick', payload: 1 })) }),
-    headers: { 'hivemind-deadline-ms': String(deadlineMs) }
-  })
+  const append = (count: number, deadlineMs: number) =>
+    raw({ socketPath }, 'POST', '/v1/log', {
+      body: JSON.stringify({ events: Array.from({ length: count }, () => ({ type: 'tick', payload: 1 })) }),
+      headers: { 'hivemind-deadline-ms': String(deadlineMs) }
+    })
   const [arrived, leader] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   node.before = async request => {
     if (request.type !== 'propose' || request.drafts.length < FULL.events) return

@@ -18,17 +18,29 @@ const sometimes = (): 'pass' | 'cut' | 'part' =>
 /** Payloads of the events of one type in the log, in order. */
 const payloads = (node: FakeNode, type: string): unknown[] =>
   node.rows.flatMap(({ envelope }) => {
-    const body = envelope?.body as { event?: string, payload?: unknown } | undefined
+    const body = envelope?.body as { event?: string; payload?: unknown } | undefined
     return body?.event === type ? [body.payload] : []
   })
 
-const errorWith = (code: ErrorDetails['code'], over: Partial<ErrorDetails> = {}): ErrorDetails =>
-  ({ code, message: 'for the test', hint: '', exit: 7, status: 503, changed: 'no', retry: 'yes', ...over })
+const errorWith = (code: ErrorDetails['code'], over: Partial<ErrorDetails> = {}): ErrorDetails => ({
+  code,
+  message: 'for the test',
+  hint: '',
+  exit: 7,
+  status: 503,
+  changed: 'no',
+  retry: 'yes',
+  ...over
+})
 
 t.test('a first append whose answer is lost is retried, and is in the log once', async t => {
   const { node, socketPath } = await startServer(t)
   let answers = 0
-  const proxy = await breakingProxy(socketPath, () => 'pass', () => answers++ === 0 ? 'cut' : 'pass')
+  const proxy = await breakingProxy(
+    socketPath,
+    () => 'pass',
+    () => (answers++ === 0 ? 'cut' : 'pass')
+  )
   const client = connect({ addr: `unix://${proxy.socketPath}` })
   t.teardown(async () => {
     client.close()
@@ -56,7 +68,12 @@ t.test('two thousand appends over a connection that keeps breaking are each in t
     }
   }
   // A client waits for an agent only after it has reached it once.
-  while (await client.status().then(() => false, () => true));
+  while (
+    await client.status().then(
+      () => false,
+      () => true
+    )
+  );
   await Promise.all(Array.from({ length: 50 }, (_, name) => writer(name)))
   t.equal(acknowledged, 2_000)
   t.same(misplaced, [], 'each entry is where its answer says')
@@ -77,9 +94,21 @@ t.test('concurrent appends share requests, each in the order of its calls', asyn
   const results = await Promise.all(
     Array.from({ length: 1_000 }, (_, at) => client.log.append({ type: 'many', payload: at }))
   )
-  t.same(batches(node).map(({ length }) => length).toSorted(), [488, 512])
-  for (const batch of batches(node)) t.same(batch, batch.toSorted((a, b) => Number(a) - Number(b)))
-  t.same(results.map(({ index }) => payloads(node, 'many')[index - 3]), Array.from({ length: 1_000 }, (_, at) => at))
+  t.same(
+    batches(node)
+      .map(({ length }) => length)
+      .toSorted(),
+    [488, 512]
+  )
+  for (const batch of batches(node))
+    t.same(
+      batch,
+      batch.toSorted((a, b) => Number(a) - Number(b))
+    )
+  t.same(
+    results.map(({ index }) => payloads(node, 'many')[index - 3]),
+    Array.from({ length: 1_000 }, (_, at) => at)
+  )
 })
 
 t.test('appends that arrive while another one is in progress share a request', async t => {
@@ -95,13 +124,18 @@ t.test('appends that arrive while another one is in progress share a request', a
   await client.log.append({ type: 'first', payload: 0 })
   await Promise.all(more)
   t.ok(batches(node).length <= 20, `${more.length} appends in ${batches(node).length} requests`)
-  t.same(batches(node).flat(), Array.from({ length: more.length + 1 }, (_, at) => at))
+  t.same(
+    batches(node).flat(),
+    Array.from({ length: more.length + 1 }, (_, at) => at)
+  )
 })
 
 t.test('an append does not wait for an earlier unanswered one', async t => {
   const { node, client } = await startServer(t)
   const held = Promise.withResolvers<void>()
-  node.before = async () => { if (node.asked.length === 1) await held.promise }
+  node.before = async () => {
+    if (node.asked.length === 1) await held.promise
+  }
   const stuck = client.log.append({ type: 'stuck', payload: 0 })
   await client.status() // The first append was sent.
   t.match(await client.log.append({ type: 'free', payload: 1 }), { index: Number })
@@ -125,7 +159,7 @@ t.test('appends do not run further ahead of an unanswered one than the session r
   await Promise.all(rest.slice(0, window))
   for (let turns = 0; turns < 20; turns++) await client.status() // Appends beyond the window would be sent now.
   const sequences = (): number[] =>
-    node.asked.flatMap(request => request.type === 'propose' ? request.drafts.map(({ sequence }) => sequence) : [])
+    node.asked.flatMap(request => (request.type === 'propose' ? request.drafts.map(({ sequence }) => sequence) : []))
   t.equal(Math.max(...sequences()) - Math.min(...sequences()), window)
   held.resolve()
   await Promise.all([oldest, ...rest])
@@ -136,16 +170,23 @@ t.test('a batch holds at most a mebibyte of events', async t => {
   const { node, client } = await startServer(t)
   const large = 'x'.repeat(400 * 1024)
   await Promise.all(Array.from({ length: 5 }, () => client.log.append({ type: 'large', payload: large })))
-  t.same(batches(node).map(({ length }) => length).toSorted(), [1, 2, 2])
+  t.same(
+    batches(node)
+      .map(({ length }) => length)
+      .toSorted(),
+    [1, 2, 2]
+  )
 })
 
 t.test('a temporary error is retried with the same session and sequence', async t => {
   const { node, client } = await startServer(t)
   node.error = errorWith('HIVE_NOT_LEADER')
   let tries = 0
-  node.before = async () => { if (++tries === 3) node.error = null }
+  node.before = async () => {
+    if (++tries === 3) node.error = null
+  }
   await client.log.append({ type: 'patient', payload: 1 })
-  const drafts = node.asked.flatMap(request => request.type === 'propose' ? request.drafts : [])
+  const drafts = node.asked.flatMap(request => (request.type === 'propose' ? request.drafts : []))
   t.equal(drafts.length, 3)
   t.equal(new Set(drafts.map(({ session, sequence, txid }) => `${session}/${sequence}/${txid}`)).size, 1)
 })
@@ -158,18 +199,24 @@ t.test('without a quorum an append fails at once, or waits if requested', async 
     details: { changed: 'no', exit: 7 }
   })
   t.equal(node.asked.length, 1)
-  node.before = async () => { if (node.asked.length === 4) node.error = null }
+  node.before = async () => {
+    if (node.asked.length === 4) node.error = null
+  }
   t.match(await client.log.append({ type: 'x', payload: 1 }, { whileDegraded: 'wait' }), { index: 3 })
 })
 
 t.test('an error after a lost answer says that the outcome is unknown', async t => {
   const { node, socketPath } = await startServer(t)
   let answers = 0
-  const proxy = await breakingProxy(socketPath, () => 'pass', () => {
-    if (++answers !== 2) return 'pass'
-    node.error = errorWith('HIVE_DEGRADED')
-    return 'cut'
-  })
+  const proxy = await breakingProxy(
+    socketPath,
+    () => 'pass',
+    () => {
+      if (++answers !== 2) return 'pass'
+      node.error = errorWith('HIVE_DEGRADED')
+      return 'cut'
+    }
+  )
   const client = connect({ addr: `unix://${proxy.socketPath}` })
   t.teardown(async () => {
     client.close()
@@ -186,7 +233,11 @@ t.test('an error after a lost answer says that the outcome is unknown', async t 
 t.test('a write without a session is sent only once, even over a reused connection', async t => {
   const { node, socketPath } = await startServer(t)
   let answers = 0
-  const proxy = await breakingProxy(socketPath, () => 'pass', () => ++answers === 2 ? 'cut' : 'pass')
+  const proxy = await breakingProxy(
+    socketPath,
+    () => 'pass',
+    () => (++answers === 2 ? 'cut' : 'pass')
+  )
   const client = connect({ addr: `unix://${proxy.socketPath}` })
   t.teardown(async () => {
     client.close()
@@ -232,7 +283,10 @@ t.test('an invalid event does not affect the others in its batch', async t => {
   const results = await Promise.allSettled(
     [1, undefined, 2, circle, 10n, 3, Number.NaN].map(payload => client.log.append({ type: 'mixed', payload }))
   )
-  t.same(results.map(({ status }) => status === 'fulfilled'), [true, false, true, false, false, true, false])
+  t.same(
+    results.map(({ status }) => status === 'fulfilled'),
+    [true, false, true, false, false, true, false]
+  )
   for (const result of results) {
     if (result.status === 'rejected') {
       t.match(result.reason, { code: 'HIVE_API_BAD_REQUEST', details: { changed: 'no' } })

@@ -5,13 +5,13 @@ import { FakeNode } from '../fixtures/fake-node.ts'
 
 const NOTE = { id: 'n', kind: 'note', name: 'n', definition: {}, tags: {}, parent: '', keys: [] }
 
-function callAs (permission: string, shortOfSpace: string[] = []) {
+function callAs(permission: string, shortOfSpace: string[] = []) {
   const node = Object.assign(new FakeNode(), { votersShortOfSpace: () => shortOfSpace })
   const caller = { permission, actor: 'token:x' }
   return { node, caller, request: { headers: {} }, deadlineMs: 1_000, stopping: new AbortController().signal }
 }
 
-async function create (call: ReturnType<typeof callAs>, definition = {}): Promise<unknown> {
+async function create(call: ReturnType<typeof callAs>, definition = {}): Promise<unknown> {
   return await proposeOne(call as never, draft(call as never, 'resource-created', { ...NOTE, definition }))
 }
 

@@ -19,7 +19,8 @@ t.test('a refusal names the lost quorum, unless the permission is too low anyway
 t.test('the error of a role that has stopped working names the lost quorum', async t => {
   const error = new HivemindError({ code: 'HIVE_ROLE_ELSEWHERE', message: 'shop does not work here now' } as never)
   const node = {
-    control: () => ({ roles: new Map([['shop', {}]]) }), view: () => ({ degraded: true, degradedReason: 'b is gone' }),
+    control: () => ({ roles: new Map([['shop', {}]]) }),
+    view: () => ({ degraded: true, degradedReason: 'b is gone' }),
     clusterStatus: () => ({}),
     roleReach: async () => ({ askAll: () => ({ next: () => Promise.reject(error) }) })
   }
@@ -33,7 +34,13 @@ t.test('the tunnel of a token outlasts an election but no outage, and one on the
     const authority = new TokenAuthority({ clusterStatus: () => ({ leader: null, ageTicks }) } as never, null as never)
     return [{ shown: { token: 'x', address: '::1' } }, {}].map(caller => authority.hasLapsed(caller, 1_000))
   }
-  t.strictSame([lapsedAfter(30), lapsedAfter(31)], [[false, false], [true, false]])
+  t.strictSame(
+    [lapsedAfter(30), lapsedAfter(31)],
+    [
+      [false, false],
+      [true, false]
+    ]
+  )
 })
 
 t.test("on a node with a full log, an operator's token only reads what a viewer may", async t => {

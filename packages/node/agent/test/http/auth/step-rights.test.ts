@@ -41,8 +41,15 @@ t.test('a step says who can take it only to those who cannot', async t => {
 })
 
 const plain: ClusterProblem = {
-  role: 'hivemind-backup', type: 'backup-failed', object: 'app/shop', severity: 'warning', cause: 's3:vault is full',
-  remedy: 'Empty s3:vault.', since: 0, nodes: [], nodeCount: 0
+  role: 'hivemind-backup',
+  type: 'backup-failed',
+  object: 'app/shop',
+  severity: 'warning',
+  cause: 's3:vault is full',
+  remedy: 'Empty s3:vault.',
+  since: 0,
+  nodes: [],
+  nodeCount: 0
 }
 const declared = { ...plain, steps: [step(plain.remedy)] }
 
@@ -57,5 +64,8 @@ t.test('a deployer does not get the steps of a remedy that is withheld', async t
 })
 
 t.test('a voter sends steps only to an agent that asks for them', async t => {
-  t.strictSame([WITH_STEPS, null].map(input => problemsForCaller([declared], input)), [[declared], [plain]])
+  t.strictSame(
+    [WITH_STEPS, null].map(input => problemsForCaller([declared], input)),
+    [[declared], [plain]]
+  )
 })

@@ -9,15 +9,17 @@ import { ANONYMOUS, type Transport } from '../../../src/http/auth/authentication
 import { guardRemoteCallers } from '../../../src/http/auth/remote-callers.ts'
 
 /** Open a stream as an operator, and then change the token's permission. The stream ends after the first recheck. */
-async function follow (transport: Transport, later: Permission | null): Promise<string> {
+async function follow(transport: Transport, later: Permission | null): Promise<string> {
   const app = fastify()
   const checked = Promise.withResolvers<void>()
   app.decorateRequest('caller')
-  app.addHook('onRequest', async request => { request.caller = { ...ANONYMOUS, permission: 'operator' } })
+  app.addHook('onRequest', async request => {
+    request.caller = { ...ANONYMOUS, permission: 'operator' }
+  })
   guardRemoteCallers(app, {
-    https: { recognise () {} },
+    https: { recognise() {} },
     transportOf: () => transport,
-    callerOf () {
+    callerOf() {
       checked.resolve()
       return { ...ANONYMOUS, permission: later }
     }
@@ -27,13 +29,21 @@ async function follow (transport: Transport, later: Permission | null): Promise<
     void checked.promise.then(() => reply.raw.end())
   })
   const url = await app.listen({ host: '127.0.0.1', port: 0 })
-  const [response] = await once(get(url, { agent: false }), 'response') as [IncomingMessage]
-  return await text(response).then(() => 'whole', () => 'cut').finally(async () => await app.close())
+  const [response] = (await once(get(url, { agent: false }), 'response')) as [IncomingMessage]
+  return await text(response)
+    .then(
+      () => 'whole',
+      () => 'cut'
+    )
+    .finally(async () => await app.close())
 }
 
 t.test('a stream is cut when its token ends or permits less, on both ports', async t => {
   const outcomes = await Promise.all([
-    follow('https', null), follow('https', 'viewer'), follow('https', 'admin'), follow('tcp', null),
+    follow('https', null),
+    follow('https', 'viewer'),
+    follow('https', 'admin'),
+    follow('tcp', null),
     follow('tcp', 'operator')
   ])
   t.same(outcomes, ['cut', 'cut', 'whole', 'cut', 'whole'])

@@ -38,7 +38,10 @@ t.test('an invalid ask gets the error of the API', async t => {
 
 t.test('the first message is checked like a body', async t => {
   const { socketPath } = await startServer(t)
-  for (const [field, why] of [['"input":{"__proto__":1}', /__proto__/], ['"deadlineMs":{"toString":1}', /deadline/]]) {
+  for (const [field, why] of [
+    ['"input":{"__proto__":1}', /__proto__/],
+    ['"deadlineMs":{"toString":1}', /deadline/]
+  ]) {
     const socket = new WebSocket(`ws+unix:${socketPath}:${TUNNEL_PATH}`)
     await once(socket, 'open')
     socket.send(`{"role":"hypervisor","ask":"exec",${field}}`)

@@ -7,16 +7,16 @@ import { startServer } from '../fixtures/server.ts'
 /** The operator's kind `vm` has only `cpus`. */
 const schema = { type: 'object', properties: { cpus: { type: 'integer' }, image: { type: 'string' } } }
 
-async function enable (t: Test, isRefused: boolean, dryRun?: true) {
+async function enable(t: Test, isRefused: boolean, dryRun?: true) {
   const { client, node } = await startServer(t)
   node.describeRole = async () => ({ name: 'lead', ...MANIFEST, kinds: [{ kind: 'vm', schema }] })
   node.before = async request => {
     const isEnabling = request.type === 'propose' && request.drafts[0]?.type === 'role-enabled'
     node.error = isEnabling && isRefused ? errorFromCode('HIVE_ROLE_CHANGED', 'somebody was faster') : null
   }
-  const body = { source: { type: 'path', at: '/r' }, ...dryRun === undefined ? {} : { dryRun } } as const
+  const body = { source: { type: 'path', at: '/r' }, ...(dryRun === undefined ? {} : { dryRun }) } as const
   const enabled = await client.call('role-enable', { body }, { deadlineMs: 60_000 }).catch((error: unknown) => error)
-  const entries = node.asked.flatMap(request => request.type === 'propose' ? request.drafts : [])
+  const entries = node.asked.flatMap(request => (request.type === 'propose' ? request.drafts : []))
   return { enabled, entries: entries.map(({ type, body }) => ({ type, body })) }
 }
 

@@ -17,7 +17,9 @@ import { startServer } from '../fixtures/server.ts'
 const PATH = '/v1/log/follow'
 const numbers = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at)
 
-async function until (holds: () => boolean): Promise<void> { while (!holds()) await pause(2) }
+async function until(holds: () => boolean): Promise<void> {
+  while (!holds()) await pause(2)
+}
 
 class Reader {
   readonly stream: Readable
@@ -25,38 +27,50 @@ class Reader {
   readonly ended: Promise<boolean>
   text = ''
 
-  constructor (stream: Readable) {
-    this.stream = stream.setEncoding('utf8').on('data', text => { this.text += text }).on('error', () => {})
+  constructor(stream: Readable) {
+    this.stream = stream
+      .setEncoding('utf8')
+      .on('data', text => {
+        this.text += text
+      })
+      .on('error', () => {})
     this.ended = new Promise(resolve => stream.once('close', () => resolve(stream.readableEnded)))
   }
 
   /** The whole events so far. */
-  get events (): Array<{ id: string | undefined, type: string | undefined, item: Record<string, unknown> }> {
-    return [...this.text.matchAll(/^(?:id: (.*)\n)?event: (.*)\ndata: (.*)\n\n/gm)]
-      .map(([, id, type, json = '']) => ({ id, type, item: JSON.parse(json) }))
+  get events(): Array<{ id: string | undefined; type: string | undefined; item: Record<string, unknown> }> {
+    return [...this.text.matchAll(/^(?:id: (.*)\n)?event: (.*)\ndata: (.*)\n\n/gm)].map(([, id, type, json = '']) => ({
+      id,
+      type,
+      item: JSON.parse(json)
+    }))
   }
 
-  get entries (): unknown[] {
+  get entries(): unknown[] {
     return this.events.filter(({ type }) => type === 'entry').map(({ item }) => item['index'])
   }
 
-  async reach (index: number): Promise<void> { await until(() => this.entries.includes(index)) }
+  async reach(index: number): Promise<void> {
+    await until(() => this.entries.includes(index))
+  }
 }
 
-async function follow (socketPath: string, query = ''): Promise<Reader> {
-  const [response] = await once(get({ socketPath, path: PATH + query, agent: false }), 'response') as [IncomingMessage]
+async function follow(socketPath: string, query = ''): Promise<Reader> {
+  const [response] = (await once(get({ socketPath, path: PATH + query, agent: false }), 'response')) as [
+    IncomingMessage
+  ]
   return new Reader(response)
 }
 
 /** Append an event, and give the loop time to send it by itself. */
-async function append (node: FakeNode, type: string, payload: unknown = 0): Promise<void> {
+async function append(node: FakeNode, type: string, payload: unknown = 0): Promise<void> {
   node.event(type, payload)
   await turn()
   await turn()
 }
 
 /** Hold back the reads of the log. @returns a function that lets them continue */
-async function appendDuringRead (node: FakeNode): Promise<() => void> {
+async function appendDuringRead(node: FakeNode): Promise<() => void> {
   const [begun, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   const readLog = node.readLog.bind(node)
   node.readLog = async (...given) => {
@@ -136,7 +150,13 @@ t.test('followers that come and go during a read do not disturb the others', asy
   release()
   await append(node, 'tick')
   await Promise.all([staying.reach(5), coming.reach(5)])
-  t.strictSame([staying.entries, coming.entries], [[3, 4, 5], [4, 5]])
+  t.strictSame(
+    [staying.entries, coming.entries],
+    [
+      [3, 4, 5],
+      [4, 5]
+    ]
+  )
   for (const { stream } of [staying, coming]) stream.destroy()
   await until(() => node.followers === 0)
 })
@@ -162,7 +182,10 @@ t.test('a change of the status is sent before the next entry', async t => {
   }
   // A stale node repeats its status as the heartbeat.
   const shown = reader.events.slice(1).map(({ item }) => item['index'] ?? item['stale'])
-  t.strictSame(shown.filter((one, at) => one !== true || shown.indexOf(true) === at), [3, true, 4, false, 5])
+  t.strictSame(
+    shown.filter((one, at) => one !== true || shown.indexOf(true) === at),
+    [3, true, 4, false, 5]
+  )
 })
 
 t.test('a filtered follower is told its progress while the log is busy, and when it rests', async t => {
@@ -181,7 +204,9 @@ t.test('a filtered follower is told its progress while the log is busy, and when
 t.test('a failed read ends the stream', async t => {
   const { node, socketPath } = await startServer(t)
   const reader = await follow(socketPath)
-  node.readLog = async () => { throw new HivemindError(errorOf('HIVE_LOG_COMPACTED', 'not kept')) }
+  node.readLog = async () => {
+    throw new HivemindError(errorOf('HIVE_LOG_COMPACTED', 'not kept'))
+  }
   node.event('tick', 0)
   t.equal(await reader.ended, false)
 })
@@ -202,16 +227,22 @@ t.test('a stopping server ends live streams properly, and HTTP/1.0 gets no chunk
 
 t.test('a live follower over HTTPS gets entries until its token is revoked', async t => {
   const { node, client } = await startServer(t)
-  const { item: { certificate: ca, listen } } = await client.call('https-set', {
-    body: { on: true, listen: '127.0.0.1:0' }
-  }, { deadlineMs: 60_000 })
+  const {
+    item: { certificate: ca, listen }
+  } = await client.call(
+    'https-set',
+    {
+      body: { on: true, listen: '127.0.0.1:0' }
+    },
+    { deadlineMs: 60_000 }
+  )
   const { text, hash } = newAccessToken('ann-1')
   const { resources } = node.control()
   const definition = { hash, permission: 'viewer', owner: '', expiresAt: 8e15 }
   resources.set('R4', { ...resources.get('R4')!, definition })
   const where = { host: '127.0.0.1', port: Number(listen.split(':')[1]), ca, servername: 'hivemind', agent: false }
   const sent = getSecure({ ...where, path: PATH, headers: { authorization: `Bearer ${text}` } })
-  const [response] = await once(sent, 'response') as [IncomingMessage]
+  const [response] = (await once(sent, 'response')) as [IncomingMessage]
   t.equal(response.statusCode, 200)
   const reader = new Reader(response)
   while (node.end < 50) await append(node, 'tick', 'x'.repeat(node.end * 1_000))

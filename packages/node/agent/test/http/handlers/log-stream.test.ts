@@ -39,7 +39,10 @@ t.test('a stream resumes after Last-Event-ID, which is an index', async t => {
     text += String(chunk)
     if (/^id: 9$/m.test(text)) break
   }
-  t.same([...text.matchAll(/^id: (\d+)$/gm)].map(found => found[1]), ['8', '9'])
+  t.same(
+    [...text.matchAll(/^id: (\d+)$/gm)].map(found => found[1]),
+    ['8', '9']
+  )
   t.match(text, /^event: start\ndata: \{"next":8\}$/m)
 })
 
@@ -53,7 +56,10 @@ t.test('a follower that is far behind catches up over one connection', async t =
     text += String(chunk)
     if (/^id: 700$/m.test(text)) break
   }
-  t.same([...text.matchAll(/^id: (\d+)$/gm)].map(found => Number(found[1])), numbers(1, 700))
+  t.same(
+    [...text.matchAll(/^id: (\d+)$/gm)].map(found => Number(found[1])),
+    numbers(1, 700)
+  )
 })
 
 t.test('a follower continues after agent restarts without missing or repeating an entry', async t => {
@@ -107,7 +113,10 @@ t.test('a filtered follower gets its types with their marks, and continues from 
   const rows = client.log.follow({ from: 1, types: ['a', 'b'], onProgress: progress.resolve, signal: stop.signal })
   const seen: unknown[] = []
   for await (const row of rows) seen.push([row.index, row.outcome])
-  t.strictSame(seen, [[3, undefined], [5, 'refused']])
+  t.strictSame(seen, [
+    [3, undefined],
+    [5, 'refused']
+  ])
   t.equal((await client.log.follow({ from: 1 }).next()).value.index, 1, 'other followers get other pages')
   node.event('a', 7)
   t.equal((await client.log.follow({ after: (await progress.promise).position }).next()).value.index, 7)
@@ -130,7 +139,14 @@ t.test('a stream from a future index tells the position before it as soon as tha
   const { node, client } = await startServer(t)
   const from = node.end + 3
   const positions: string[] = []
-  const first = client.log.follow({ from, onProgress: ({ position }) => { positions.push(position) } }).next()
+  const first = client.log
+    .follow({
+      from,
+      onProgress: ({ position }) => {
+        positions.push(position)
+      }
+    })
+    .next()
   while (node.followers < 1) await new Promise(setImmediate)
   while (node.end < from) node.event('tick', 0)
   t.equal((await first).value.index, from)
@@ -142,7 +158,9 @@ t.test('a follower with bad options, or with a function that throws, fails', asy
   const { client } = await startServer(t)
   for (const options of [{ after: '2' }, { after: '0-000000000000', from: 1 }, { types: [] }, { types: ['a b'] }])
     await t.rejects(client.log.follow(options).next(), { code: 'HIVE_API_BAD_REQUEST' })
-  const onProgress = (): never => { throw new Error('no space') }
+  const onProgress = (): never => {
+    throw new Error('no space')
+  }
   await t.rejects(client.log.follow({ from: 1, types: ['a'], onProgress }).next(), /no space/)
 })
 

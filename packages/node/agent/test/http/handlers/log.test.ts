@@ -7,7 +7,7 @@ import { FakeNode } from '../fixtures/fake-node.ts'
 import { raw, startServer } from '../fixtures/server.ts'
 
 /** A node with two initial entries and events 3 to `end`, each third one of type `third`. */
-function filled (end: number): FakeNode {
+function filled(end: number): FakeNode {
   const node = new FakeNode()
   for (let at = 3; at <= end; at++) node.event(at % 3 === 0 ? 'third' : 'other', { at })
   return node
@@ -24,20 +24,32 @@ t.test('consecutive pages have no gap', async t => {
     t.equal(page.end, 25)
     from = page.next
   }
-  t.same(seen, Array.from({ length: 25 }, (_, at) => at + 1))
+  t.same(
+    seen,
+    Array.from({ length: 25 }, (_, at) => at + 1)
+  )
 })
 
 t.test('a filter by type returns only matching rows and the index to continue from', async t => {
   const { client } = await startServer(t, { node: filled(25) })
   const { items, page } = await client.log.read({ type: 'third', limit: 3 })
-  t.same(items.map(row => row.index), [3, 6, 9])
+  t.same(
+    items.map(row => row.index),
+    [3, 6, 9]
+  )
   t.equal(page.next, 10)
-  t.same((await client.log.read({ type: 'third', from: page.next })).items.map(row => row.index), [12, 15, 18, 21, 24])
+  t.same(
+    (await client.log.read({ type: 'third', from: page.next })).items.map(row => row.index),
+    [12, 15, 18, 21, 24]
+  )
 })
 
 t.test('the tail returns the last rows in order', async t => {
   const { client } = await startServer(t, { node: filled(25) })
-  t.same((await client.log.read({ tail: 3 })).items.map(row => row.index), [23, 24, 25])
+  t.same(
+    (await client.log.read({ tail: 3 })).items.map(row => row.index),
+    [23, 24, 25]
+  )
   t.equal((await client.log.read({ tail: 1_000 })).items.length, 25)
 })
 
@@ -64,8 +76,14 @@ t.test('the export contains every row once, as NDJSON', async t => {
   const { client, node, socketPath } = await startServer(t, { node: filled(1_000) })
   const rows: LogRow[] = []
   for await (const row of client.log.export()) rows.push(row)
-  t.same(rows.map(row => row.index), node.rows.map(row => row.index))
-  t.same(rows.map(row => row.hash), node.rows.map(row => row.hash))
+  t.same(
+    rows.map(row => row.index),
+    node.rows.map(row => row.index)
+  )
+  t.same(
+    rows.map(row => row.hash),
+    node.rows.map(row => row.hash)
+  )
   const { text, headers } = await raw({ socketPath }, 'GET', '/v1/log?from=998', {
     headers: { accept: 'application/x-ndjson' }
   })
@@ -80,13 +98,20 @@ t.test('the export contains every row once, as NDJSON', async t => {
 })
 
 t.test('an interrupted export is an error, not a shorter export', async t => {
-  for (const broken of [async () => { throw new Error('the disk is gone') }, async () => []]) {
+  for (const broken of [
+    async () => {
+      throw new Error('the disk is gone')
+    },
+    async () => []
+  ]) {
     const node = filled(1_000)
     const { client } = await startServer(t, { node })
     const read = node.readLog.bind(node)
-    node.readLog = async (from, limit) => from > 300 ? await broken() : await read(from, limit)
+    node.readLog = async (from, limit) => (from > 300 ? await broken() : await read(from, limit))
     let count = 0
-    const exporting = async (): Promise<void> => { for await (const _ of client.log.export()) count++ }
+    const exporting = async (): Promise<void> => {
+      for await (const _ of client.log.export()) count++
+    }
     await t.rejects(exporting(), { code: 'HIVE_AGENT_UNREACHABLE', details: { changed: 'no' } })
     t.ok(count < 1_000)
   }
@@ -109,12 +134,21 @@ t.test('without a quorum stale reads and exports still work', async t => {
   const node = filled(20)
   const { client } = await startServer(t, { node })
   node.error = {
-    code: 'HIVE_DEGRADED', message: 'no quorum', hint: '', exit: 7, status: 503, changed: 'no', retry: 'yes'
+    code: 'HIVE_DEGRADED',
+    message: 'no quorum',
+    hint: '',
+    exit: 7,
+    status: 503,
+    changed: 'no',
+    retry: 'yes'
   }
   await t.rejects(client.log.read(), { code: 'HIVE_DEGRADED', details: { exit: 7 } })
   await t.rejects(client.log.export({ consistency: 'linearizable' }).next(), { code: 'HIVE_DEGRADED' })
   t.equal((await client.log.read({ consistency: 'stale' })).items.length, 20)
   const seen: number[] = []
   for await (const { index } of client.log.export({ from: 11 })) seen.push(index)
-  t.same(seen, Array.from({ length: 10 }, (_, at) => at + 11))
+  t.same(
+    seen,
+    Array.from({ length: 10 }, (_, at) => at + 11)
+  )
 })

@@ -72,9 +72,18 @@ t.test('the load of the control plane counts every reachable member at one voter
   }
   node.over = { voters: [SELF, b.id] }
   const { items } = await client.call('control-plane-load')
-  t.match(items, [{ name: 'a', followers: 2 }, { name: 'b', followers: null }])
-  t.equal(items.reduce((sum, { members }) => sum + members, 0), 39)
-  t.ok(items.every(({ members }) => members > 5), 'the members are spread')
+  t.match(items, [
+    { name: 'a', followers: 2 },
+    { name: 'b', followers: null }
+  ])
+  t.equal(
+    items.reduce((sum, { members }) => sum + members, 0),
+    39
+  )
+  t.ok(
+    items.every(({ members }) => members > 5),
+    'the members are spread'
+  )
 })
 
 t.test('each write route proposes its entry', async t => {
@@ -103,38 +112,89 @@ t.test('each write route proposes its entry', async t => {
     await drafts('join-request-deny'),
     entry('join-denied', { request: 'j1', code: 'HIVE_JOIN_DENIED', message: 'unknown machine' }, 'unknown machine')
   )
-  t.same(await drafts('resource-change'), entry('resource-changed', {
-    id: 'R1', name: 'w1', definition: { cpus: 4 }, tags: { env: 'prod' }, keys: ['ip-10.0.0.1'], from: 1, parent: ''
-  }))
+  t.same(
+    await drafts('resource-change'),
+    entry('resource-changed', {
+      id: 'R1',
+      name: 'w1',
+      definition: { cpus: 4 },
+      tags: { env: 'prod' },
+      keys: ['ip-10.0.0.1'],
+      from: 1,
+      parent: ''
+    })
+  )
   t.same(await drafts('resource-remove'), entry('resource-removed', { id: 'R1', from: 1 }, 'old'))
-  t.same(await drafts('kind-define'),
-    entry('kind-defined', { kind: 'site', schema: { type: 'object' }, from: 0 }, 'new'))
+  t.same(
+    await drafts('kind-define'),
+    entry('kind-defined', { kind: 'site', schema: { type: 'object' }, from: 0 }, 'new')
+  )
   t.same(await drafts('kind-remove'), entry('kind-removed', { kind: 'vm', from: 1 }, 'old'))
   t.match(await drafts('role-enable'), entry('role-enabled', { role: 'lead', from: 3, members: [b], holders: 1 }))
-  t.match(await drafts('process-add'), entry('processes-added', {
-    member: b, enables: [{ role: 'lead', from: 3, members: [SELF, b], config: {} }],
-    adds: [{ role: 'lead', template: '', settings: { instances: '2' } }]
-  }, 'more'))
+  t.match(
+    await drafts('process-add'),
+    entry(
+      'processes-added',
+      {
+        member: b,
+        enables: [{ role: 'lead', from: 3, members: [SELF, b], config: {} }],
+        adds: [{ role: 'lead', template: '', settings: { instances: '2' } }]
+      },
+      'more'
+    )
+  )
   t.same(await drafts('process-want'), entry('process-wanted', { id: 'p1-1', from: 1, wanted: 'online' }))
-  t.same(await drafts('process-remove'), entry('process-removed', {
-    id: 'p1-1', from: 1, state: 'UNKNOWN', forced: true
-  }, 'burnt'))
+  t.same(
+    await drafts('process-remove'),
+    entry(
+      'process-removed',
+      {
+        id: 'p1-1',
+        from: 1,
+        state: 'UNKNOWN',
+        forced: true
+      },
+      'burnt'
+    )
+  )
   t.same(await drafts('member-drain'), entry('member-drained', { member: b, draining: true }, 'new kernel'))
-  t.match(await drafts('role-update'),
-    entry('role-update-begun', { role: 'lead', from: 3, source: { type: 'path', at: '/new' }, holders: 1 }))
-  t.same(await drafts('role-update-decide'),
-    entry('role-update-decided', { role: 'lead', revision: 3, go: false }, 'it falls'))
+  t.match(
+    await drafts('role-update'),
+    entry('role-update-begun', { role: 'lead', from: 3, source: { type: 'path', at: '/new' }, holders: 1 })
+  )
+  t.same(
+    await drafts('role-update-decide'),
+    entry('role-update-decided', { role: 'lead', revision: 3, go: false }, 'it falls')
+  )
   t.same(await drafts('role-disable'), entry('role-disabled', { role: 'lead', from: 3 }, 'old'))
-  t.same(await drafts('task-add'), entry('task-added', {
-    id: 'T3', role: 'lead', action: 'fill', input: { by: 3 }, members: [SELF], any: false, queue: 'q', holds: false,
-    triesMax: 2
-  }))
+  t.same(
+    await drafts('task-add'),
+    entry('task-added', {
+      id: 'T3',
+      role: 'lead',
+      action: 'fill',
+      input: { by: 3 },
+      members: [SELF],
+      any: false,
+      queue: 'q',
+      holds: false,
+      triesMax: 2
+    })
+  )
   t.same(await drafts('task-retry'), entry('task-retried', { task: 'T1' }, 'mended'))
   t.same(await drafts('task-cancel'), entry('task-cancelled', { task: 'T2' }))
-  t.same(await drafts('cron-add'), entry('cron-added', {
-    id: 'hourly', schedule: '@hourly', zone: 'UTC', catchUp: 'last', overlaps: false, jitterMs: 500,
-    task: { role: 'lead', action: 'fill', input: {}, members: [], any: true, queue: '', holds: false, triesMax: 1 }
-  }))
+  t.same(
+    await drafts('cron-add'),
+    entry('cron-added', {
+      id: 'hourly',
+      schedule: '@hourly',
+      zone: 'UTC',
+      catchUp: 'last',
+      overlaps: false,
+      jitterMs: 500,
+      task: { role: 'lead', action: 'fill', input: {}, members: [], any: true, queue: '', holds: false, triesMax: 1 }
+    })
+  )
   t.same(await drafts('cron-remove'), entry('cron-removed', { id: 'nightly' }, 'old'))
   t.same(await drafts('cron-pause'), entry('cron-paused', { id: 'nightly', paused: true }))
   t.match(await drafts('cron-run'), entry('task-added', { id: /^nightly\.[0-9a-f]{10}$/, role: 'lead', any: true }))
@@ -233,12 +293,23 @@ t.test('a resource is shown with the observations of roles', async t => {
   const show = async () => (await client.call('resource-show', { params: { name: 'w1' } })).item.observed
   t.same(await show(), [], 'there are no observations')
   node.published = { 'seen/lead/:r1': '{"at":5,"value":{"up":true}}', 'seen/lead/:r9': '{"at":5,"value":1}' }
-  t.match(await show(), [{
-    member: 'a', role: 'lead', at: '1970-01-01T00:00:00.005Z', reachable: true, boot: 2, seq: 3, value: { up: true }
-  }])
+  t.match(await show(), [
+    {
+      member: 'a',
+      role: 'lead',
+      at: '1970-01-01T00:00:00.005Z',
+      reachable: true,
+      boot: 2,
+      seq: 3,
+      value: { up: true }
+    }
+  ])
   t.same((await client.call('resource-show', { params: { name: 'shop' } })).item.observed, [], 'of another kind')
-  t.match((await client.call('member-show', { params: { name: 'a' } })).item.observed,
-    [{ resource: 'vm/w1', id: 'R1', role: 'lead', value: { up: true } }], 'without those of removed resources')
+  t.match(
+    (await client.call('member-show', { params: { name: 'a' } })).item.observed,
+    [{ resource: 'vm/w1', id: 'R1', role: 'lead', value: { up: true } }],
+    'without those of removed resources'
+  )
 })
 
 t.test('resources are selected by kind, tags and parent', async t => {
@@ -252,7 +323,11 @@ t.test('resources are selected by kind, tags and parent', async t => {
   t.equal(await found({ selector: 'env=prod', inherited: 'true' }), 'w1,shop', 'shop inherits the tags of w1')
   await t.rejects(found({ selector: 'a b' }), { code: 'HIVE_SELECTOR' })
   const { items } = await client.call('key-list', { query: { selector: 'env=prod' } })
-  t.same(items.map(({ key }) => key), ['name-vm/w1', 'ip-10.0.0.1'], 'a key without a resource has no tags')
+  t.same(
+    items.map(({ key }) => key),
+    ['name-vm/w1', 'ip-10.0.0.1'],
+    'a key without a resource has no tags'
+  )
 })
 
 t.test('a task shows what it waits for, and its result at each target', async t => {
@@ -274,8 +349,9 @@ t.test('a task shows what it waits for, and its result at each target', async t 
   ])
   t.match((await client.call('ledger-list')).items, [{ task: 'T1' }, { task: 'T2', state: 'waiting' }])
   await t.rejects(client.call('task-show', { params: { id: 'T9' } }), { code: 'HIVE_NOT_FOUND' })
-  await t.rejects(client.call('task-add', { body: { role: 'lead', action: 'fill', selector: 'zone=ams' } }),
-    { code: 'HIVE_NOT_FOUND' })
+  await t.rejects(client.call('task-add', { body: { role: 'lead', action: 'fill', selector: 'zone=ams' } }), {
+    code: 'HIVE_NOT_FOUND'
+  })
 })
 
 t.test('the reply to an update names the actions of the new version', async t => {

@@ -14,7 +14,7 @@ const ARCHIVE = Buffer.from('the code of a role')
 const SHA256 = createHash('sha256').update(ARCHIVE).digest('hex')
 
 /** Agents in one process. */
-function agents (t: Test): ReadonlyMap<NodeId, RoleCode> {
+function agents(t: Test): ReadonlyMap<NodeId, RoleCode> {
   const control = { ...start(), voters: VOTERS }
   for (const id of VOTERS) control.members.set(id, { id, name: id, addresses: [], version: '0.1.1' } as never)
   const all = new Map<NodeId, RoleCode>()
@@ -22,10 +22,16 @@ function agents (t: Test): ReadonlyMap<NodeId, RoleCode> {
     const dataDirectory = mkdtempSync(join(tmpdir(), 'hm-code-'))
     const log = { info: () => {}, warn: () => {} } as never
     const code = new RoleCode({
-      self: { id: self, name: self }, dataDirectory, control: () => control, log,
+      self: { id: self, name: self },
+      dataDirectory,
+      control: () => control,
+      log,
       calls: callsOf(self, to => dispatcherOf({ self: to, control }, all.get(to)?.handlers ?? {}))
     })
-    t.teardown(() => { code.stop(); rmSync(dataDirectory, { recursive: true }) })
+    t.teardown(() => {
+      code.stop()
+      rmSync(dataDirectory, { recursive: true })
+    })
     all.set(self, code)
   }
   return all

@@ -18,15 +18,25 @@ const consuming = (parts: Partial<ConsumerSpec> = {}, role = 'shop'): NextRole =
     consumes: [{ name: 'sales', events: ['sold'], from: 'now', resumes: false, ...parts }]
   })
 
-function clusterWith (enabled: readonly NextRole[]) {
+function clusterWith(enabled: readonly NextRole[]) {
   const base = applied(VOTER)
   const { consumes: _others, ...stored } = base.roles.get('lead') as Role
-  const types = enabled.flatMap(one => declaredBy(one).map(({ type, needs }): EventType => ({
-    id: type, role: one.role, schema, versions: [], declaredIndex: index(1),
-    ...needs && { restriction: { needs, sinceIndex: index(1) } }
-  })))
+  const types = enabled.flatMap(one =>
+    declaredBy(one).map(
+      ({ type, needs }): EventType => ({
+        id: type,
+        role: one.role,
+        schema,
+        versions: [],
+        declaredIndex: index(1),
+        ...(needs && { restriction: { needs, sinceIndex: index(1) } })
+      })
+    )
+  )
   return {
-    ...base, voters: [VOTER], eventTypes: new Map(types.map(one => [one.id, one])),
+    ...base,
+    voters: [VOTER],
+    eventTypes: new Map(types.map(one => [one.id, one])),
     roles: new Map(enabled.map(one => [one.role, { ...stored, ...one, id: one.role }]))
   }
 }
@@ -48,7 +58,10 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
   'a looser type': [[declaring('admin')], declaring('operator'), /^lets operators append sold.* to admins$/],
   'an opened type': [[declaring('role')], declaring(), /^lets every node and operator append sold/],
   'a stricter type': [
-    [declaring('operator'), consuming({}, 'bill')], declaring('admin'), /^changes sold/, /consumer of bill still has/
+    [declaring('operator'), consuming({}, 'bill')],
+    declaring('admin'),
+    /^changes sold/,
+    /consumer of bill still has/
   ],
   'a stricter type without consumers': [[declaring()], declaring('admin')],
   'an owner on every node': [[], declaring('admin', { holders: 0 }), /^lets root on every node append/],

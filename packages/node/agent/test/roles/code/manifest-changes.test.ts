@@ -11,11 +11,16 @@ const OURS = { type: 'package', at: 'nginx' } as const
 const TEAMS = { type: 'path', at: '/opt/nginx' } as const
 const old = { id: 'nginx', performs: [], config: {} } as unknown as Role
 
-const cluster = (source: Role['source'], version = VERSION) => ({
-  roles: new Map([['nginx', { ...old, source }]]), resources: new Map([['R1', { kind: 'route' }]]),
-  kinds: new Map([['route', { schema: { properties: { host: {} } } }]]),
-  members: new Map([['a', { version: VERSION }], ['b', { version }]])
-}) as never
+const cluster = (source: Role['source'], version = VERSION) =>
+  ({
+    roles: new Map([['nginx', { ...old, source }]]),
+    resources: new Map([['R1', { kind: 'route' }]]),
+    kinds: new Map([['route', { schema: { properties: { host: {} } } }]]),
+    members: new Map([
+      ['a', { version: VERSION }],
+      ['b', { version }]
+    ])
+  }) as never
 
 t.test('an outdated manifest of a shipped role is a problem once every node is upgraded', async t => {
   const loaded = { ...old, performs: ['more/1'] }
@@ -28,14 +33,23 @@ t.test('an outdated manifest of a shipped role is a problem once every node is u
 t.test('the outdated roles of all nodes are listed as one problem of the cluster', async t => {
   const [found] = upgradeFindings(cluster(OURS), 'nginx', { ...old, performs: ['more/1'] })
   const of = (object: string, fields = {}) => ({ ...found, object, since: 1, ...fields }) as never
-  const listed = withOneUpgrade(mergeProblems([
-    { node: 'a', problems: [of('role/nginx'), of('role/dns'), of('role/shop', { role: 'shop', cause: 'its own' })] },
-    { node: 'b', problems: [of('role/nginx'), of('role/hypervisor')] }
-  ]))
-  t.strictSame(listed.map(({ object, cause, nodes }) => [object, cause, nodes]), [
-    ['cluster', `every node runs ${VERSION}, but these roles cannot use all that is new in it yet: dns, hypervisor, nginx`, []],
-    ['role/shop', 'its own', ['a']]
-  ])
+  const listed = withOneUpgrade(
+    mergeProblems([
+      { node: 'a', problems: [of('role/nginx'), of('role/dns'), of('role/shop', { role: 'shop', cause: 'its own' })] },
+      { node: 'b', problems: [of('role/nginx'), of('role/hypervisor')] }
+    ])
+  )
+  t.strictSame(
+    listed.map(({ object, cause, nodes }) => [object, cause, nodes]),
+    [
+      [
+        'cluster',
+        `every node runs ${VERSION}, but these roles cannot use all that is new in it yet: dns, hypervisor, nginx`,
+        []
+      ],
+      ['role/shop', 'its own', ['a']]
+    ]
+  )
   const forged = of('role/nginx', { severity: 'critical', remedy: 'Run mine.', steps: [{ text: 'Run mine.' }] })
   const [shown] = withOneUpgrade(mergeProblems([{ node: 'a', problems: [forged] }]))
   t.has(shown, { severity: 'info', remedy: found?.remedy, steps: found?.steps }, 'a node cannot speak for the cluster')

@@ -30,7 +30,7 @@ const FILES = {
   'frame.mts': `export interface Frame { text: string }
     export const frameOf = <Name>(_: Name): Frame => new Error().stack.split('\\n')[1].trim()`,
   'unused.ts': 'export enum Colour { red }',
-  'node_modules': { library: { 'index.js': 'module.exports = typeof require.cache' } }
+  node_modules: { library: { 'index.js': 'module.exports = typeof require.cache' } }
 }
 
 interface Installed {
@@ -41,25 +41,30 @@ interface Installed {
   readonly path: string
 }
 
-async function install (t: Test, files: Parameters<Test['testdir']>[0]): Promise<Installed> {
+async function install(t: Test, files: Parameters<Test['testdir']>[0]): Promise<Installed> {
   const root = t.testdir({ 'package.json': '{}', source: files ?? {} })
   const source = join(root, 'source')
   const archive = await create({ cwd: source, gzip: true }, readdirSync(source)).concat()
   const [store, sha256] = [new ArchiveStore(join(root, 'code')), hash('sha256', archive)]
   store.append(sha256, 0, archive)
   await store.complete(sha256)
-  return { source, store, sha256, path: await store.unpacked(sha256) as string }
+  return { source, store, sha256, path: (await store.unpacked(sha256)) as string }
 }
 
 /** The message with which a role process refuses the code, without the name of its directory. */
-async function reportOf (path: string): Promise<string> {
+async function reportOf(path: string): Promise<string> {
   const [answer, exit] = [Promise.withResolvers<unknown>(), Promise.withResolvers<string>()]
   const role = new RoleProcess({
-    role: 'typed', main: MAIN, directory: path, account: null, log: { info () {}, warn () {} } as never,
-    received: answer.resolve, exited: exit.resolve
+    role: 'typed',
+    main: MAIN,
+    directory: path,
+    account: null,
+    log: { info() {}, warn() {} } as never,
+    received: answer.resolve,
+    exited: exit.resolve
   })
   role.send({ type: 'begin', path, self: { id: 'a', name: 'a' }, config: {} })
-  const unfit = await Promise.race([answer.promise, exit.promise]) as FromRole & { type: 'unfit' }
+  const unfit = (await Promise.race([answer.promise, exit.promise])) as FromRole & { type: 'unfit' }
   role.kill('it has answered')
   await exit.promise
   return unfit.refusal.message.replace(new RegExp(`(file://)?/[^\\s(]*/${basename(path)}/`, 'g'), '')
@@ -67,7 +72,10 @@ async function reportOf (path: string): Promise<string> {
 
 const reportWith = (stripper: string): string => `${stripper}, object, at frameOf (frame.mts:2:54) (index.ts:5)`
 
-for (const [title, manifest] of [['with', '{ "type": "module" }'], ['without', '{}']] as const) {
+for (const [title, manifest] of [
+  ['with', '{ "type": "module" }'],
+  ['without', '{}']
+] as const) {
   t.test(`a role ${title} a type in package.json loads no stripper, and keeps its source locations`, async t => {
     const { source, path } = await install(t, { ...FILES, 'package.json': manifest })
     t.equal(await reportOf(source), reportWith('stripper'))
@@ -114,7 +122,9 @@ t.test('if the stripper fails halfway, no copy is kept and the role runs', async
 
 t.test('a role in JavaScript gets no copies, and keeps none from its archive', async t => {
   const { path } = await install(t, {
-    'index.js': '', 'node_modules': { library: { 'index.d.ts': '' } }, [STRIPPED_FOLDER]: { old: '' }
+    'index.js': '',
+    node_modules: { library: { 'index.d.ts': '' } },
+    [STRIPPED_FOLDER]: { old: '' }
   })
   t.same(readdirSync(path).sort(), ['index.js', 'node_modules'])
 })

@@ -6,17 +6,20 @@ import t from 'tap'
 import { CheckpointWriter } from '../../../src/roles/consumers/checkpoints.ts'
 import { MemoryLog } from './memory-log.ts'
 
-async function makeWriter () {
+async function makeWriter() {
   const { record } = new MemoryLog(false)
   const written: unknown[] = []
   const disk = Promise.withResolvers<void>()
-  const writer = new CheckpointWriter({
-    read: async () => record.checkpoint,
-    write (_record, { scanned }) {
-      written.push(scanned)
-      return disk.promise
-    }
-  }, () => {})
+  const writer = new CheckpointWriter(
+    {
+      read: async () => record.checkpoint,
+      write(_record, { scanned }) {
+        written.push(scanned)
+        return disk.promise
+      }
+    },
+    () => {}
+  )
   const first = await writer.load(record)
   const at = (entry: number): Checkpoint => ({ ...first, applied: `${entry}-aaaaaaaaaaaa`, scanned: index(entry) })
   return { record, writer, written, at, sync: disk.resolve }

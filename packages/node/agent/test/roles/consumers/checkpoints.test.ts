@@ -30,7 +30,7 @@ t.test('writes that hang or fail for a minute are reported until one succeeds', 
   const { record } = new MemoryLog(false)
   let write = Promise.withResolvers<void>()
   const writer = new CheckpointWriter({ read: async () => record.checkpoint, write: () => write.promise }, () => {})
-  const moved = { ...await writer.load(record), movedIndex: index(9) }
+  const moved = { ...(await writer.load(record)), movedIndex: index(9) }
   writer.update(record, moved, 0)
   t.equal(writer.lastingError(59_999), '')
   t.equal(writer.lastingError(60_000), 'the write does not end')
@@ -47,9 +47,11 @@ t.test('writes that hang or fail for a minute are reported until one succeeds', 
 t.test('a consumer without a store goes back to its last follow-up that a recovery has kept', async t => {
   const path = join(t.testdir(), 'ledger.orders')
   const log = new MemoryLog(false)
-  const storeWith = (source: number, followUp: number) => localCheckpoints(path, log, {
-    mark: () => ({ id: '', member: '', ordinal: [source, 1], index: index(followUp) }), mayRepeat: () => true
-  })
+  const storeWith = (source: number, followUp: number) =>
+    localCheckpoints(path, log, {
+      mark: () => ({ id: '', member: '', ordinal: [source, 1], index: index(followUp) }),
+      mayRepeat: () => true
+    })
   for (const type of ['sold', 'sold', 'billed', 'sold']) log.append(type)
   await storeWith(6, 7).write(log.record, { applied: '6-aaaaaaaaaaaa', scanned: index(6), movedIndex: index(2) })
   t.hasStrict(await storeWith(4, 5).read(log.record), { applied: null, scanned: 3 })

@@ -10,7 +10,7 @@ import { MemoryLog } from './memory-log.ts'
 const ROLE = { id: 'cache', holders: 0 }
 
 /** The role is enabled on `a` by entry 3, and `b` joins after an event. */
-function logWithLatecomer (compactedThrough: number): MemoryLog {
+function logWithLatecomer(compactedThrough: number): MemoryLog {
   const log = Object.assign(new MemoryLog(true, { from: 'oldest' }), { compactedThrough })
   log.write('role-enabled', {
     ...MANIFEST,
@@ -29,16 +29,26 @@ function logWithLatecomer (compactedThrough: number): MemoryLog {
 }
 
 /** @param applied - what the checkpoint says; the store is empty */
-async function stateOn (log: MemoryLog, node: string, applied: string | null = null): Promise<string> {
-  const delivery = new Delivery({
-    record: () => consumerAt(log.control, ROLE, 'orders', nodeId(node)), events: log, end: () => log.applied.value,
-    isLatecomer: (record: Consumer) => isLatecomer(log.control, record), nowMs: () => 0, warn () {},
-    checkpoints: { read: async ({ checkpoint }) => ({ ...checkpoint, applied }), async write () {} },
-    role: {
-      session: () => 1, isAsleep: () => false, wake () {},
-      resume: async () => ({ type: 'resumed', position: null }), apply: async () => ({ type: 'applied' })
-    }
-  }, log.spec)
+async function stateOn(log: MemoryLog, node: string, applied: string | null = null): Promise<string> {
+  const delivery = new Delivery(
+    {
+      record: () => consumerAt(log.control, ROLE, 'orders', nodeId(node)),
+      events: log,
+      end: () => log.applied.value,
+      isLatecomer: (record: Consumer) => isLatecomer(log.control, record),
+      nowMs: () => 0,
+      warn() {},
+      checkpoints: { read: async ({ checkpoint }) => ({ ...checkpoint, applied }), async write() {} },
+      role: {
+        session: () => 1,
+        isAsleep: () => false,
+        wake() {},
+        resume: async () => ({ type: 'resumed', position: null }),
+        apply: async () => ({ type: 'applied' })
+      }
+    },
+    log.spec
+  )
   delivery.work()
   await settle()
   return delivery.status().state

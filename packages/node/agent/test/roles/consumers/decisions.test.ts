@@ -3,11 +3,19 @@ import { type Index, index } from '@hivemind/base'
 import type { Checkpoint } from '@hivemind/control'
 import t from 'tap'
 import {
-  batchLimit, checkpointDelayMs, positionToCheck, type Standing, setbackOf, startOf
+  batchLimit,
+  checkpointDelayMs,
+  positionToCheck,
+  type Standing,
+  setbackOf,
+  startOf
 } from '../../../src/roles/consumers/decisions.ts'
 
-const checkpoint = (applied: string | null, scanned: number | null, movedIndex = 5): Checkpoint =>
-  ({ applied, scanned: scanned as Index | null, movedIndex: index(movedIndex) })
+const checkpoint = (applied: string | null, scanned: number | null, movedIndex = 5): Checkpoint => ({
+  applied,
+  scanned: scanned as Index | null,
+  movedIndex: index(movedIndex)
+})
 
 const STARTS = `
   case                                  | start | checkpoint   | scanned | store        | move | result
@@ -33,16 +41,23 @@ const STARTS = `
 `
 
 t.test('a consumer goes on where its store, its checkpoint and the last move say', async t => {
-  const indexIn = (cell?: string | null): Index | null => cell ? index(Number.parseInt(cell, 10)) : null
+  const indexIn = (cell?: string | null): Index | null => (cell ? index(Number.parseInt(cell, 10)) : null)
   for (const line of STARTS.trim().split('\n').slice(1)) {
-    const [title, start, applied = null, scanned, store = null, move, result] =
-      line.split('|').map(cell => cell.trim() === '-' ? null : cell.trim())
+    const [title, start, applied = null, scanned, store = null, move, result] = line
+      .split('|')
+      .map(cell => (cell.trim() === '-' ? null : cell.trim()))
     const record = {
-      start: indexIn(start), movedIndex: index(move ? 70 : 5), target: indexIn(move), recoveries: [index(40), index(50)]
+      start: indexIn(start),
+      movedIndex: index(move ? 70 : 5),
+      target: indexIn(move),
+      recoveries: [index(40), index(50)]
     }
     const resumes = store !== 'none'
     const situation = {
-      record, resumes, checkpoint: checkpoint(applied, indexIn(scanned)), applied: resumes ? store : applied
+      record,
+      resumes,
+      checkpoint: checkpoint(applied, indexIn(scanned)),
+      applied: resumes ? store : applied
     }
     const checked = positionToCheck(situation)
     const standing = checked === null ? null : { state: checked.split(' ')[1], index: indexIn(checked), error: '' }
@@ -68,6 +83,9 @@ t.test('a batch that fails is narrowed, and only a single event is blamed', asyn
 t.test('a checkpoint follows an event, a move, or a thousand ignored entries', async t => {
   const written = checkpoint('10', 20)
   const later = [checkpoint('10', 1_019), checkpoint('10', 1_020), checkpoint('21', 21), checkpoint('10', 20, 30)]
-  t.strictSame(later.map(present => checkpointDelayMs(written, present)), [null, 3_000, 3_000, 0])
+  t.strictSame(
+    later.map(present => checkpointDelayMs(written, present)),
+    [null, 3_000, 3_000, 0]
+  )
   t.equal(checkpointDelayMs(checkpoint(null, null), checkpoint(null, 0)), 0)
 })

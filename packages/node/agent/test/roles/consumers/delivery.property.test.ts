@@ -27,13 +27,13 @@ class Model {
   #session = 1
   #nowMs = 0
 
-  constructor (seed: number, resumes: boolean, rechecks?: true) {
+  constructor(seed: number, resumes: boolean, rechecks?: true) {
     this.#random = { prng: prng(seed) }
     this.log = new MemoryLog(resumes, { rechecks })
     this.holder = this.#newHolder()
   }
 
-  async step (): Promise<void> {
+  async step(): Promise<void> {
     if (this.#happens(20)) this.log.append('sold', this.#happens(5) ? 'poison' : this.#happens(5) ? 'invalid' : 'good')
     if (this.#happens(10)) this.log.append('other')
     if (this.#happens(2)) this.#session++
@@ -51,37 +51,43 @@ class Model {
     if (skipTo !== null && isHopeless && move.index === this.log.record.movedIndex) this.log.move(skipTo)
   }
 
-  rewind (): void {
+  rewind(): void {
     const { store, log } = this
     store.booked.length = Math.max(0, store.booked.length - 1 - draw(this.#random, 5))
     store.position = log.events.find(({ index }) => index === store.booked.at(-1))?.position ?? null
   }
 
   /** Run without faults until the consumer has caught up, and a while longer. */
-  async heal (): Promise<void> {
+  async heal(): Promise<void> {
     this.#hasFaults = false
     for (let step = 0; step < 10 * STEPS && this.holder.status().lag !== 0; step++) await this.step()
     for (let step = 0; step < 40; step++) await this.step()
   }
 
-  #happens (percent: number): boolean { return this.#hasFaults && draw(this.#random, 100) < percent }
+  #happens(percent: number): boolean {
+    return this.#hasFaults && draw(this.#random, 100) < percent
+  }
 
-  #later (): Promise<void> { return new Promise(resolve => { this.#pending.push(resolve) }) }
+  #later(): Promise<void> {
+    return new Promise(resolve => {
+      this.#pending.push(resolve)
+    })
+  }
 
-  async #call (work: () => CallOutcome): Promise<CallOutcome> {
+  async #call(work: () => CallOutcome): Promise<CallOutcome> {
     await this.#later()
     if (this.#happens(10)) return this.#happens(50) ? failed('the store is down') : { type: 'interrupted' }
     const outcome = work()
     return this.#happens(10) ? { type: this.#happens(50) ? 'failed' : 'crashed', error: 'no answer' } : outcome
   }
 
-  #takeOver (fence: Index): CallOutcome {
+  #takeOver(fence: Index): CallOutcome {
     if (fence < this.store.fence) return failed('fenced')
     this.store.fence = fence
     return { type: 'resumed', position: this.store.position }
   }
 
-  #book (events: readonly LoggedEvent[], fence: Index, previous: string | null): CallOutcome {
+  #book(events: readonly LoggedEvent[], fence: Index, previous: string | null): CallOutcome {
     const offset = events.findIndex(({ payload }) => payload === 'invalid')
     if (offset >= 0) return { type: 'invalid', offset, error: 'invalid' }
     if (this.log.spec.resumes && fence !== this.store.fence) return failed('fenced')
@@ -92,36 +98,45 @@ class Model {
     return { type: 'applied' }
   }
 
-  #newHolder (): Delivery {
+  #newHolder(): Delivery {
     const { log } = this
     log.write('role-disabled', { role: 'ledger', from: 1 })
     const { index: after } = log.enable()
     const { index: fence } = log.write('role-granted', { role: 'ledger', member, replaces: '', after })
-    return new Delivery({
-      record: () => log.record, end: () => log.applied.value, nowMs: () => this.#nowMs, warn () {},
-      isLatecomer: () => false,
-      events: {
-        check: position => log.check(position), first: () => log.first(),
-        read: async query => {
-          await this.#later()
-          if (this.#happens(5)) throw new Error('no voter answers')
-          return await log.read({ ...query, limit: Math.min(query.limit, 4) })
+    return new Delivery(
+      {
+        record: () => log.record,
+        end: () => log.applied.value,
+        nowMs: () => this.#nowMs,
+        warn() {},
+        isLatecomer: () => false,
+        events: {
+          check: position => log.check(position),
+          first: () => log.first(),
+          read: async query => {
+            await this.#later()
+            if (this.#happens(5)) throw new Error('no voter answers')
+            return await log.read({ ...query, limit: Math.min(query.limit, 4) })
+          }
+        },
+        checkpoints: {
+          read: async record => record.checkpoint,
+          write: async ({ role, name: consumer }, checkpoint) => {
+            const body = { role, consumer, member, fence, ...checkpoint }
+            const written = this.#later().then(() => log.write('consumer-checkpointed', body))
+            if (this.#happens(20) || (await written).error !== null) throw new Error('it is refused, or late')
+          }
+        },
+        role: {
+          session: () => this.#session,
+          isAsleep: () => false,
+          wake() {},
+          resume: () => this.#call(() => this.#takeOver(fence)),
+          apply: (events, previous) => this.#call(() => this.#book(events, fence, previous))
         }
       },
-      checkpoints: {
-        read: async record => record.checkpoint,
-        write: async ({ role, name: consumer }, checkpoint) => {
-          const body = { role, consumer, member, fence, ...checkpoint }
-          const written = this.#later().then(() => log.write('consumer-checkpointed', body))
-          if (this.#happens(20) || (await written).error !== null) throw new Error('it is refused, or late')
-        }
-      },
-      role: {
-        session: () => this.#session, isAsleep: () => false, wake () {},
-        resume: () => this.#call(() => this.#takeOver(fence)),
-        apply: (events, previous) => this.#call(() => this.#book(events, fence, previous))
-      }
-    }, log.spec)
+      log.spec
+    )
   }
 }
 
@@ -135,7 +150,10 @@ for (const [promise, resumes, rechecks] of PROMISES) {
   t.test(`events are applied in order and ${promise}, and the log then rests`, async t => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const model = new Model(seed, resumes, rechecks)
-      const { log, store: { booked } } = model
+      const {
+        log,
+        store: { booked }
+      } = model
       for (let step = 0; step < STEPS; step++) await model.step()
       await model.heal()
       if (rechecks) {

@@ -2,7 +2,13 @@
 import { errorOf } from '@hivemind/api'
 import { clusterId, HivemindError, type Index, index, nodeId, term, wallMs } from '@hivemind/base'
 import {
-  type Consumer, type ConsumerSpec, type EntryBodies, type EntryType, type Outcome, start, step
+  type Consumer,
+  type ConsumerSpec,
+  type EntryBodies,
+  type EntryType,
+  type Outcome,
+  start,
+  step
 } from '@hivemind/control'
 import { draftOf } from '../../../src/calls/drafts.ts'
 import type { EventBatch, EventQuery, LoggedEvent } from '../../../src/events/local-events.ts'
@@ -20,22 +26,29 @@ export class MemoryLog {
   compactedThrough = 0
   reads = 0
 
-  constructor (resumes: boolean, more: Partial<ConsumerSpec> = {}) {
+  constructor(resumes: boolean, more: Partial<ConsumerSpec> = {}) {
     this.spec = { name: 'orders', events: ['sold'], from: 'now', resumes, ...more }
     const founder = { id: nodeId('a'), name: 'a', addresses: [], version: '0.1.6' }
     this.write('cluster-created', { cluster: clusterId('c1'), name: 'test', founder })
     this.enable()
   }
 
-  enable (): Outcome {
+  enable(): Outcome {
     return this.write('role-enabled', {
-      ...MANIFEST, role: 'ledger', source: { type: 'path', at: '/r' }, members: [], from: 0, consumes: [this.spec]
+      ...MANIFEST,
+      role: 'ledger',
+      source: { type: 'path', at: '/r' },
+      members: [],
+      from: 0,
+      consumes: [this.spec]
     })
   }
 
-  get record (): Consumer { return [...this.control.consumers.values()][0] as Consumer }
+  get record(): Consumer {
+    return [...this.control.consumers.values()][0] as Consumer
+  }
 
-  write<Type extends EntryType> (type: Type, body: EntryBodies[Type]): Outcome {
+  write<Type extends EntryType>(type: Type, body: EntryBodies[Type]): Outcome {
     const envelope = { ...draftOf(type, body, { reason: '' }), at: wallMs(0) }
     const next = index(this.control.appliedIndex + 1)
     const outcome = step(this.control, { index: next, term: term(1), kind: 'command', envelope })
@@ -43,29 +56,35 @@ export class MemoryLog {
     return outcome
   }
 
-  append (type: string, payload: unknown = null): Index {
+  append(type: string, payload: unknown = null): Index {
     this.events.push({ ...placeAt(this.applied.value + 1), type, payload, at: 0, actor: '' })
     return this.write('event-appended', { event: type, payload }).index
   }
 
-  move (target: number): void {
+  move(target: number): void {
     const skips = this.spec.rechecks && { skips: true as const }
     this.write('consumer-moved', { role: 'ledger', consumer: 'orders', member: '', target: index(target), ...skips })
   }
 
-  async first (): Promise<Place> { return placeAt(this.compactedThrough) }
+  async first(): Promise<Place> {
+    return placeAt(this.compactedThrough)
+  }
 
-  async positionAt (at: Index): Promise<string> { return placeAt(at).position }
+  async positionAt(at: Index): Promise<string> {
+    return placeAt(at).position
+  }
 
-  markOf (): null { return null }
+  markOf(): null {
+    return null
+  }
 
-  async check (position: string): Promise<Index> {
+  async check(position: string): Promise<Index> {
     const place = readPosition(position)
     if (place !== null && place.index <= this.applied.value) return place.index
     throw new HivemindError(errorOf('HIVE_LOG_HISTORY_LOST', `${position} is lost`))
   }
 
-  async read ({ after, types, limit }: EventQuery): Promise<EventBatch> {
+  async read({ after, types, limit }: EventQuery): Promise<EventBatch> {
     this.reads++
     if (after < this.compactedThrough) throw new HivemindError(errorOf('HIVE_LOG_COMPACTED', 'it is compacted'))
     const events = this.events.filter(event => event.index > after && types.includes(event.type)).slice(0, limit)

@@ -14,13 +14,13 @@ import { MemoryLog } from './memory-log.ts'
 
 const member = nodeId('a')
 
-function grant (log: MemoryLog): Index {
+function grant(log: MemoryLog): Index {
   log.write('role-disabled', { role: 'ledger', from: 1 })
   const { index: after } = log.enable()
   return log.write('role-granted', { role: 'ledger', member, replaces: '', after }).index
 }
 
-async function makeHolder (log = new MemoryLog(false)) {
+async function makeHolder(log = new MemoryLog(false)) {
   const world = { nowMs: 0, session: 1 as number | null, degraded: false, refusesWrites: false }
   const calls: ConsumerCall[] = []
   const kills: string[] = []
@@ -28,20 +28,37 @@ async function makeHolder (log = new MemoryLog(false)) {
   const fence = grant(log)
   let terms: ConsumerTerms = { role: log.control.roles.get('ledger') as Role, fence, mayWait: false, limitMs: Infinity }
   const node = {
-    self: { id: member, name: 'a' }, dataDirectory: '/unused', control: () => log.control, events: log,
-    appliedIndex: log.applied, degraded: () => world.degraded, log: { warn () {} },
-    async request (request: Request & { type: 'propose' }) {
+    self: { id: member, name: 'a' },
+    dataDirectory: '/unused',
+    control: () => log.control,
+    events: log,
+    appliedIndex: log.applied,
+    degraded: () => world.degraded,
+    log: { warn() {} },
+    async request(request: Request & { type: 'propose' }) {
       const body = request.drafts[0]?.body as EntryBodies['consumer-checkpointed']
       written.push(body)
       const error = world.refusesWrites ? { message: 'no leader' } : log.write('consumer-checkpointed', body).error
       return { type: 'proposed', results: [error === null ? { type: 'applied' } : { type: 'refused', error }] }
     }
   } as unknown as NodeServices
-  const consumers = new RoleConsumers(node, {
-    session: () => world.session, isAsleep: () => false, wake () {}, nowMs: () => world.nowMs,
-    send: message => { if (message.type === 'consume') calls.push(message.call) },
-    kill: reason => { kills.push(reason) }, keepAwake: work => work()
-  }, terms)
+  const consumers = new RoleConsumers(
+    node,
+    {
+      session: () => world.session,
+      isAsleep: () => false,
+      wake() {},
+      nowMs: () => world.nowMs,
+      send: message => {
+        if (message.type === 'consume') calls.push(message.call)
+      },
+      kill: reason => {
+        kills.push(reason)
+      },
+      keepAwake: work => work()
+    },
+    terms
+  )
   /** A round of the supervisor, after some time. */
   const pass = async (ms: number, changes: Partial<ConsumerTerms> = {}): Promise<void> => {
     world.nowMs += ms
@@ -59,7 +76,7 @@ async function makeHolder (log = new MemoryLog(false)) {
     return at
   }
   /** The calls that the role has got: the entries of each batch, or `resume`. */
-  const got = () => calls.map(call => call.type === 'apply' ? call.events.map(({ index }) => index) : call.type)
+  const got = () => calls.map(call => (call.type === 'apply' ? call.events.map(({ index }) => index) : call.type))
   await pass(0)
   await pass(0)
   written.length = 0
@@ -67,7 +84,7 @@ async function makeHolder (log = new MemoryLog(false)) {
 }
 
 /** Keep the answers of the log back. @returns a function that releases them */
-function holdReads (log: MemoryLog): () => Promise<void> {
+function holdReads(log: MemoryLog): () => Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
   const read = log.read.bind(log)
   log.read = async query => (await Promise.all([read(query), promise]))[0]
@@ -121,7 +138,10 @@ t.test('a new grant continues where another holder has stopped, and writes under
   t.strictSame(got(), [[first], [third]])
   await pass(0)
   await pass(3_000)
-  t.strictSame(written.map(one => [one.fence, one.scanned]), [[fence, third]])
+  t.strictSame(
+    written.map(one => [one.fence, one.scanned]),
+    [[fence, third]]
+  )
 })
 
 t.test('a batch counts only when the role has applied it', async t => {
@@ -152,7 +172,10 @@ t.test('each batch names the last applied event, and one call runs at a time', a
   t.strictSame(got(), [[first]])
   await answer()
   t.strictSame(got(), [[first], [second]])
-  t.strictSame(calls.map(call => call.type === 'apply' && call.previous), [null, await log.positionAt(first)])
+  t.strictSame(
+    calls.map(call => call.type === 'apply' && call.previous),
+    [null, await log.positionAt(first)]
+  )
 })
 
 t.test('a call of an earlier grant must end before the next one is sent', async t => {
@@ -177,7 +200,13 @@ type Holder = Awaited<ReturnType<typeof makeHolder>>
 const ENDS: ReadonlyArray<readonly [string, boolean, (holder: Holder) => unknown]> = [
   ['a clean stop', true, () => {}],
   ['a version without the consumer', true, ({ pass, role }) => pass(0, { role: { ...role, consumes: [] } })],
-  ['a stop without a quorum', false, ({ world }) => { world.degraded = true }],
+  [
+    'a stop without a quorum',
+    false,
+    ({ world }) => {
+      world.degraded = true
+    }
+  ],
   ['a stop after the end of the grant', false, ({ log }) => grant(log)]
 ]
 

@@ -11,19 +11,33 @@ t.test('a call without progress is a stall, a restart names its event, and a mov
   const log = new MemoryLog(false)
   const first = log.append('sold')
   log.append('sold')
-  const node = { self: { id: 'a' }, dataDirectory: '', log: { warn () {} }, control: () => log.control }
+  const node = { self: { id: 'a' }, dataDirectory: '', log: { warn() {} }, control: () => log.control }
   const terms = { role: log.control.roles.get('ledger') as Role, fence: index(3), mayWait: false, limitMs: Infinity }
   const kills: string[] = []
   let nowMs = 0
-  const consumers = new RoleConsumers({ ...node, events: log, appliedIndex: log.applied } as never, {
-    session: () => 1, isAsleep: () => false, wake () {}, send () {}, nowMs: () => nowMs, keepAwake: work => work(),
-    kill: reason => { kills.push(reason) }
-  }, terms)
-  async function after (ms: number): Promise<string> {
+  const consumers = new RoleConsumers(
+    { ...node, events: log, appliedIndex: log.applied } as never,
+    {
+      session: () => 1,
+      isAsleep: () => false,
+      wake() {},
+      send() {},
+      nowMs: () => nowMs,
+      keepAwake: work => work(),
+      kill: reason => {
+        kills.push(reason)
+      }
+    },
+    terms
+  )
+  async function after(ms: number): Promise<string> {
     nowMs += ms
     consumers.update(terms)
     await settle()
-    return consumers.status().map(({ state, entry }) => `${state} at ${entry}`).join()
+    return consumers
+      .status()
+      .map(({ state, entry }) => `${state} at ${entry}`)
+      .join()
   }
 
   await after(0)

@@ -6,7 +6,9 @@ import t, { type Test } from 'tap'
 import { makeNode, role, until, writeSimpleRole } from '../../fixtures/role-node.ts'
 import { MemoryLog } from './memory-log.ts'
 
-const code = writeSimpleRole('ledger', `
+const code = writeSimpleRole(
+  'ledger',
+  `
   reconcile () {}, stallMs: 5_000, sleep: { until: () => Infinity },
   consumes: { orders: {
     events: { sold: z.string() },
@@ -14,9 +16,10 @@ const code = writeSimpleRole('ledger', `
       log('info', 'gets ' + events.length)
       if (events[0].payload === 'hang') await new Promise(() => {})
     }
-  } }`)
+  } }`
+)
 
-function consumingNode (t: Test, log: MemoryLog, over: Partial<Role> = {}) {
+function consumingNode(t: Test, log: MemoryLog, over: Partial<Role> = {}) {
   const node = makeNode({ quietMs: 50, events: log, appliedIndex: log.applied })
   t.teardown(async () => await node.roles.stop())
   Object.assign(node.control, { consumers: log.control.consumers })

@@ -16,16 +16,23 @@ import { append, eventEnvelope, newWal, roleEvent } from '../../fixtures/disk.ts
 import { makeNode, role, until, writeSimpleRole } from '../../fixtures/role-node.ts'
 import { MemoryLog } from './memory-log.ts'
 
-interface Written { readonly bytes: Uint8Array, readonly mark?: 'refused' | 'repeated' | undefined }
+interface Written {
+  readonly bytes: Uint8Array
+  readonly mark?: 'refused' | 'repeated' | undefined
+}
 
 const CALL = { type: 'apply', consumer: 'orders', lineage: '0', previous: null } as const
-const LIMITS = [{ limit: 1_000, bytesMax: 1e6 }, { limit: 70, bytesMax: 1e6 }, { limit: 70, bytesMax: 5e3 }]
+const LIMITS = [
+  { limit: 1_000, bytesMax: 1e6 },
+  { limit: 70, bytesMax: 1e6 },
+  { limit: 70, bytesMax: 5e3 }
+]
 
 const entryOf = (body: object, fields: Partial<Envelope> = {}): Uint8Array =>
   encodeEnvelope({ ...eventEnvelope(''), body, ...fields })
 
 /** An entry with a body that our encoder would not write. It replaces a placeholder of the same length. */
-function foreignEntry (body: string): Uint8Array {
+function foreignEntry(body: string): Uint8Array {
   const bytes = Buffer.from(entryOf({ x: 'x'.repeat(body.length - '{"x":""}'.length) }))
   bytes.write(body, bytes.length - body.length)
   return bytes
@@ -41,12 +48,12 @@ const FOREIGN = [
   '{"event":"sold","payload":7},{"actor":"root"}'
 ].map(foreignEntry)
 
-async function logWith (t: Test, written: readonly Written[]): Promise<LocalEvents> {
+async function logWith(t: Test, written: readonly Written[]): Promise<LocalEvents> {
   const wal = await newWal(t)
   const record = new OutcomeRecord()
   const entries = written.map(({ bytes, mark }, at): LogEntry => {
     const error = mark === 'refused' ? errorOf('HIVE_API_FORBIDDEN', 'fenced') : null
-    const repeats = mark === 'repeated' ? { index: index(1) } as Outcome['repeats'] : null
+    const repeats = mark === 'repeated' ? ({ index: index(1) } as Outcome['repeats']) : null
     record.add({ index: index(at + 1), error, repeats })
     return { index: index(at + 1), term: term(1), kind: 'command', payload: bytes }
   })
@@ -54,19 +61,23 @@ async function logWith (t: Test, written: readonly Written[]): Promise<LocalEven
   return new LocalEvents(wal, record, () => index(written.length))
 }
 
-function randomEntries (seed: number): Written[] {
+function randomEntries(seed: number): Written[] {
   const random = { prng: prng(seed) }
   const pick = <Item>(items: readonly Item[]): Item => items[draw(random, items.length)] as Item
   const scalar = (): unknown =>
     pick([null, true, 0, -1.5, 1e21, 1e-200, '', 'ü😀', '"}\n\\', '\ud800', 'x'.repeat(300)])
-  const value = (depth: number): unknown => depth === 0
-    ? scalar()
-    : pick([[value(depth - 1), scalar()], { [pick(['actor', 'payload', '__proto__'])]: value(depth - 1) }])
+  const value = (depth: number): unknown =>
+    depth === 0
+      ? scalar()
+      : pick([[value(depth - 1), scalar()], { [pick(['actor', 'payload', '__proto__'])]: value(depth - 1) }])
   return Array.from({ length: 1_000 }, () => {
     const [event, payload] = [pick(['sold', 'sold', 'other']), value(draw(random, 6))]
     const bytes = pick([
-      entryOf({ event, payload }), entryOf({ event, payload }, { actor: pick(['a"b\\\n', 'jörg', '']) }),
-      entryOf({ event, payload, permission: 'admin' }), encodeEnvelope(roleEvent('shop', event, payload)), pick(FOREIGN)
+      entryOf({ event, payload }),
+      entryOf({ event, payload }, { actor: pick(['a"b\\\n', 'jörg', '']) }),
+      entryOf({ event, payload, permission: 'admin' }),
+      encodeEnvelope(roleEvent('shop', event, payload)),
+      pick(FOREIGN)
     ])
     return { bytes, mark: pick([undefined, undefined, undefined, 'refused', 'repeated'] as const) }
   })
@@ -77,7 +88,7 @@ for (const seed of [1, 2, 3]) {
     const local = await logWith(t, randomEntries(seed))
     const ways = new Set<boolean>()
     for (const limits of LIMITS) {
-      for (let after: Index = index(0); after < local.end();) {
+      for (let after: Index = index(0); after < local.end(); ) {
         const query = { after, types: ['sold'], ...limits }
         const parsed = await local.read(query, local.end())
         const { events, scanned } = await local.read(query, local.end(), { isForRole: true })
@@ -92,7 +103,9 @@ for (const seed of [1, 2, 3]) {
   })
 }
 
-const code = writeSimpleRole('ledger', `
+const code = writeSimpleRole(
+  'ledger',
+  `
   reconcile () {},
   consumes: { orders: {
     events: { sold: z.unknown() },
@@ -100,7 +113,8 @@ const code = writeSimpleRole('ledger', `
       for (const { index, type, actor, payload } of events)
         log('info', JSON.stringify([index, type, actor, payload?.long?.length ?? payload]))
     }
-  } }`)
+  } }`
+)
 
 t.test('a role process gets the events that took effect, and no body changes their other fields', async t => {
   const memory = new MemoryLog(false)
@@ -129,8 +143,19 @@ t.test('a role process gets the events that took effect, and no body changes the
   node.enable(role('ledger', code, { consumes: [memory.spec] }))
   node.grant('ledger', 7)
   await until('the delivery', () => node.roles.localStatus('ledger', true)?.consumers?.[0]?.lag === 0)
-  const expected: ReadonlyArray<readonly [number, unknown]> =
-    [[1, { hat: ['ü😀\n'] }], [4, 40_000], [5, 1], [6, 2], [8, 4], [9, 5], [10, [6, 0, null]], [12, 'last']]
-  t.strictSame(node.lines, expected.map(([nth, payload]) => JSON.stringify([start + nth, 'sold', 'test', payload])))
+  const expected: ReadonlyArray<readonly [number, unknown]> = [
+    [1, { hat: ['ü😀\n'] }],
+    [4, 40_000],
+    [5, 1],
+    [6, 2],
+    [8, 4],
+    [9, 5],
+    [10, [6, 0, null]],
+    [12, 'last']
+  ]
+  t.strictSame(
+    node.lines,
+    expected.map(([nth, payload]) => JSON.stringify([start + nth, 'sold', 'test', payload]))
+  )
   t.strictSame(unparsed, [1, 4, 12])
 })

@@ -11,16 +11,26 @@ import { VERSION } from '../../../src/version.ts'
 t.test('an agent lags until it has the log, and the services that its roles watch', async t => {
   const goal = { index: 7, services: new Map([[nodeId('b'), [2, 5] as const]]) }
   const rows: ReadonlyArray<readonly [number, NodeProgress['received'], string?]> = [
-    [6, null, 'log'], [7, null], [7, {}, 'services'], [7, { b: [2, 4] }, 'services'], [7, { b: [1, 9] }, 'services'],
-    [7, { b: [2, 5] }], [8, { b: [3, 1] }]
+    [6, null, 'log'],
+    [7, null],
+    [7, {}, 'services'],
+    [7, { b: [2, 4] }, 'services'],
+    [7, { b: [1, 9] }, 'services'],
+    [7, { b: [2, 5] }],
+    [8, { b: [3, 1] }]
   ]
   for (const [appliedIndex, received, cause] of rows)
     t.equal(agentLag(nodeId('a'), { appliedIndex, received, published: null, roles: [] }, goal)?.cause, cause)
 })
 
 t.test('a role lags until it has reconciled the view that had the change', async t => {
-  const counts = (reconciled: number, newest: number, more = {}) =>
-    ({ reconciled, newest, keepsFailing: false, isPending: false, ...more })
+  const counts = (reconciled: number, newest: number, more = {}) => ({
+    reconciled,
+    newest,
+    keepsFailing: false,
+    isPending: false,
+    ...more
+  })
   const first = { role: 'nginx', changedAgoMs: 100, views: counts(4, 5) }
   const rows: ReadonlyArray<readonly [string, HeldRoleProgress['views'], string?]> = [
     ['at work', counts(4, 5), 'working'],
@@ -58,9 +68,12 @@ t.test('a role that is reported as failing is not awaited on its next holder, un
   control.members.set(self, { id: self, name: 'a', version: VERSION } as never)
   control.roles.set('job', { id: 'job', holders: 1, members: [] } as never)
   const problems = async () => ({ problems: [{ role: '', type: 'role-failing', object: 'role/job' }] }) as never
-  for (const [reconciled, lagging] of [[0, [{ node: 'a', role: 'job', cause: 'failing' }]], [1, []]] as const) {
+  for (const [reconciled, lagging] of [
+    [0, [{ node: 'a', role: 'job', cause: 'failing' }]],
+    [1, []]
+  ] as const) {
     let questions = 0
-    async function ask (): Promise<NodeProgress> {
+    async function ask(): Promise<NodeProgress> {
       const views = { reconciled: ++questions > 10 ? 2 : reconciled, newest: 2, keepsFailing: false, isPending: false }
       return { appliedIndex: 1, received: null, published: null, roles: [{ role: 'job', changedAgoMs: 0, views }] }
     }

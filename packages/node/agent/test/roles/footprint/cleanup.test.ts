@@ -7,16 +7,24 @@ import t from 'tap'
 import { makeNode, role, root, until, writeSimpleRole } from '../../fixtures/role-node.ts'
 
 /** A role that writes what it does to a file. */
-const writeTidyRole = (name: string, reconcile = ''): string => writeSimpleRole(name, `
+const writeTidyRole = (name: string, reconcile = ''): string =>
+  writeSimpleRole(
+    name,
+    `
   reconcile (_, { fence }) {
     process.getBuiltinModule('node:fs').appendFileSync('done', 'work ' + fence + '\\n')
     ${reconcile}
   },
   release (reason, { fence }) {
     process.getBuiltinModule('node:fs').appendFileSync('done', reason + ' ' + fence + '\\n')
-  }`)
+  }`
+  )
 const done = (name: string): string => {
-  try { return readFileSync(`${root}/roles/${name}/done`, 'utf8').trim().replaceAll('\n', ', ') } catch { return '' }
+  try {
+    return readFileSync(`${root}/roles/${name}/done`, 'utf8').trim().replaceAll('\n', ', ')
+  } catch {
+    return ''
+  }
 }
 
 t.test('a role that was disabled while its agent was down cleans up when it returns', async t => {

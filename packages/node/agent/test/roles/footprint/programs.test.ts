@@ -11,7 +11,11 @@ import { ProgramExits } from '../../../src/roles/footprint/program-exits.ts'
 import { makeNode, role, until, writeRole, writeSimpleRole } from '../../fixtures/role-node.ts'
 
 const isAlive = (pid: number): boolean => {
-  try { return !/\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8')) } catch { return false }
+  try {
+    return !/\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  } catch {
+    return false
+  }
 }
 
 const SERVER = `const { createServer } = require('node:http')
@@ -20,7 +24,10 @@ createServer((_, answer) => answer.end(process.pid + ' ' + process.title + ' ' +
   .listen(process.env.PORT_HTTP, '127.0.0.1')`
 
 /** A role that runs a server. */
-const webRole = (name: string, over = '', more = ''): string => writeRole(name, `export const role = defineRole({
+const webRole = (name: string, over = '', more = ''): string =>
+  writeRole(
+    name,
+    `export const role = defineRole({
   name: '${name.split('_')[0]}', version: '1.2.0', holders: 'every', config: z.object({}), select: () => 0,
   publishes: ['services'],
   processes: {
@@ -41,24 +48,32 @@ const webRole = (name: string, over = '', more = ''): string => writeRole(name, 
     restart: { input: z.object({}), answer: (_, { process }) => process('server').restart() },
     crash: { input: z.object({}), answer: () => process.exit(3) }
   }, ${more}
-})`)
+})`
+  )
 
 const every = (name: string, at: string, over: Partial<Role> = {}): Role =>
   role(name, at, { holders: 0, publishes: ['services'], ...over })
 
 /** What the server on a port answers; null when nobody does. */
-const get = (port: number): Promise<string | null> => new Promise(resolve => {
-  request({ port, host: '127.0.0.1', agent: false }, answer => {
-    answer.setEncoding('utf8').on('data', resolve)
-  }).on('error', () => resolve(null)).end()
-})
+const get = (port: number): Promise<string | null> =>
+  new Promise(resolve => {
+    request({ port, host: '127.0.0.1', agent: false }, answer => {
+      answer.setEncoding('utf8').on('data', resolve)
+    })
+      .on('error', () => resolve(null))
+      .end()
+  })
 
-interface Seen { readonly pid: number, readonly port: number }
+interface Seen {
+  readonly pid: number
+  readonly port: number
+}
 /** The pids and ports that the role has logged, oldest first. */
-const started = (lines: readonly string[]): readonly Seen[] => lines.flatMap(line => {
-  const [, pid, port] = /^serves (\d+) (\d+)$/.exec(line) ?? []
-  return pid === undefined ? [] : [{ pid: Number(pid), port: Number(port) }]
-})
+const started = (lines: readonly string[]): readonly Seen[] =>
+  lines.flatMap(line => {
+    const [, pid, port] = /^serves (\d+) (\d+)$/.exec(line) ?? []
+    return pid === undefined ? [] : [{ pid: Number(pid), port: Number(port) }]
+  })
 
 t.test('a program goes on when the process of its role crashes, and ends when the role is disabled', async t => {
   const node = makeNode()
@@ -90,10 +105,14 @@ t.test('a program that exits is started again, and its role reconciles again', a
   const { pid, port } = await until('another one', () => started(lines)[1])
   t.not(pid, first.pid)
   t.equal(port, first.port)
-  t.match(await roles.ask('heals', 'status', {}, true, 5_000),
-    { state: 'ONLINE', pid, exits: 1, lastExit: /ended by SIGKILL/ })
+  t.match(await roles.ask('heals', 'status', {}, true, 5_000), {
+    state: 'ONLINE',
+    pid,
+    exits: 1,
+    lastExit: /ended by SIGKILL/
+  })
   t.match(published.get('services'), { 'service/web': { health: 'passing' } })
-  const again = await roles.ask('heals', 'restart', {}, false, 20_000) as { readonly pid: number }
+  const again = (await roles.ask('heals', 'restart', {}, false, 20_000)) as { readonly pid: number }
   t.not(again.pid, pid)
   t.notOk(isAlive(pid))
   await roles.stop()
@@ -117,8 +136,9 @@ t.test('a program can outlive an update of its role and a restart of the agent',
   const second = makeNode()
   second.enable({ ...one, revision: 2, source: { type: 'path', at: next } })
   second.roles.reconcile()
-  t.match(await until('its service', () => second.published.get('services')),
-    { 'service/web': { port, health: 'passing' } })
+  t.match(await until('its service', () => second.published.get('services')), {
+    'service/web': { port, health: 'passing' }
+  })
   t.same(started(second.lines), [], 'before the role works')
   await until('the role', () => started(second.lines).length === 1)
   t.same([...started(first.lines), ...started(second.lines)], Array(3).fill({ pid, port }))
@@ -138,10 +158,21 @@ t.test('a program that keeps exiting makes its role fail and move, with one prob
   const { roles, enable, grant, lines, nodeFacts } = makeNode()
   t.teardown(() => roles.stop())
   const own = "{ type: 'down', object: 'role/aware', severity: 'critical', cause: 'it is down', remedy: 'Repair it.' }"
-  for (const [name, problems] of [['unaware', ''], ['aware', own]] as const) {
-    enable(role(name, writeSimpleRole(name, `problems: () => [${problems}],
+  for (const [name, problems] of [
+    ['unaware', ''],
+    ['aware', own]
+  ] as const) {
+    enable(
+      role(
+        name,
+        writeSimpleRole(
+          name,
+          `problems: () => [${problems}],
       processes: { p: { lifetime: 'role', command: ['/bin/sh', '-c', 'sleep 1.5; echo no disk; exit 1'] } },
-      async reconcile (_, { process }) { await process('p').start().catch(() => {}) }`)))
+      async reconcile (_, { process }) { await process('p').start().catch(() => {}) }`
+        )
+      )
+    )
     grant(name, 7)
   }
   const problem = 'its program p keeps exiting: it exited with code 1'
@@ -156,8 +187,16 @@ t.test('the crash of a Node program is reported with its error', async t => {
   const { roles, enable, grant, lines } = makeNode()
   t.teardown(() => roles.stop())
   const command = JSON.stringify([process.execPath, '-e', 'throw new Error("no disk")'])
-  enable(role('throws', writeSimpleRole('throws', `processes: { p: { lifetime: 'role', command: ${command} } },
-    async reconcile (_, { process }) { await process('p').start() }`)))
+  enable(
+    role(
+      'throws',
+      writeSimpleRole(
+        'throws',
+        `processes: { p: { lifetime: 'role', command: ${command} } },
+    async reconcile (_, { process }) { await process('p').start() }`
+      )
+    )
+  )
   grant('throws', 7)
   const report = () => lines.find(line => line.includes('its last output'))
   await until('the report', () => report() !== undefined)
@@ -165,7 +204,11 @@ t.test('the crash of a Node program is reported with its error', async t => {
 })
 
 t.test('a program has recovered when it stays online twice as long as before, or for a minute', async t => {
-  for (const [runMs, recoveryMs] of [[0, 0], [2_000, 4_000], [50_000, 60_000]] as const) {
+  for (const [runMs, recoveryMs] of [
+    [0, 0],
+    [2_000, 4_000],
+    [50_000, 60_000]
+  ] as const) {
     const exits = new ProgramExits()
     for (let run = 0; run < 3; run++) {
       t.equal(exits.crashLoop('p', run * runMs), null)
@@ -173,7 +216,10 @@ t.test('a program has recovered when it stays online twice as long as before, or
       exits.exited('it exited', (run + 1) * runMs)
     }
     exits.online(200_000)
-    t.strictSame([0, 1].map(ms => exits.crashLoop('p', 200_000 + recoveryMs + ms)?.crashes), [3, undefined])
+    t.strictSame(
+      [0, 1].map(ms => exits.crashLoop('p', 200_000 + recoveryMs + ms)?.crashes),
+      [3, undefined]
+    )
   }
 })
 

@@ -12,21 +12,29 @@ const instance = { port: 80, protocol: 'tcp', tags: [], accepting: true, standby
 const registered = { 'service/wiki': { port: 81, health: 'passing' } }
 
 const healthIn = (facts: Facts): string =>
-  Object.entries(facts).map(([key, fact]) => `${key.split('/')[1]} ${Object(fact).health}`).sort().join(', ')
+  Object.entries(facts)
+    .map(([key, fact]) => `${key.split('/')[1]} ${Object(fact).health}`)
+    .sort()
+    .join(', ')
 
-function startAgent (directory: string, bootId: string) {
+function startAgent(directory: string, bootId: string) {
   const saved = new SavedInstances(directory, bootId)
   let published = saved.readMerged()
   const facts = new RoleFacts({
-    file: join(directory, 'served'), saved, isOnline: () => true, log: { warn: () => {} },
-    publish: (_topic, all) => { published = all }
+    file: join(directory, 'served'),
+    saved,
+    isOnline: () => true,
+    log: { warn: () => {} },
+    publish: (_topic, all) => {
+      published = all
+    }
   })
   const health = (): string => healthIn(published)
   return { facts, health, flushed: async () => await until(() => healthIn(saved.readMerged()) === health()) }
 }
 
 /** @returns the data directory of an agent that has offered one service and published another */
-async function usedDirectory (t: Test): Promise<string> {
+async function usedDirectory(t: Test): Promise<string> {
   const directory = t.testdir({ roles: {} })
   const { facts, flushed } = startAgent(directory, 'first')
   facts.serve(caller, { service: 'web', instance })
@@ -69,7 +77,10 @@ t.test('after a boot, each instance fails until its role offers it again, even i
   await flushed()
 })
 
-for (const order of [['host', 'hypervisor'], ['hypervisor', 'host']] as const) {
+for (const order of [
+  ['host', 'hypervisor'],
+  ['hypervisor', 'host']
+] as const) {
   t.test(`a registration with the ID of a replica loses if ${order[0]} publishes first`, async t => {
     const directory = t.testdir({ roles: {} })
     const { facts, health } = startAgent(directory, 'first')

@@ -5,11 +5,11 @@ import t, { type Test } from 'tap'
 import { logMessage } from '../../../src/roles/process/role-process.ts'
 import { MessageLog } from '../../../src/roles/reach/message-log.ts'
 
-function opened (t: Test) {
+function opened(t: Test) {
   const messages = new MessageLog(t.testdir())
   const texts = async (role = 'pages'): Promise<readonly string[]> =>
     (await messages.read({ role, count: 10_000, sinceMs: 0 })).map(({ text }) => text)
-  return { messages, log: messages.beside({ info () {}, warn () {} }), texts }
+  return { messages, log: messages.beside({ info() {}, warn() {} }), texts }
 }
 
 t.test('the oldest messages give way, and the others have no gap', async t => {
@@ -35,9 +35,13 @@ t.test('the fields of a role are kept apart from the stack and the level of its 
   logMessage(log, 'pages', { type: 'log', level: 'info', message: 'one', fields })
   logMessage(log, 'pages', { type: 'log', level: 'error', message: 'two', fields, stack: 'Error: no' })
   const kept = await messages.read({ role: 'pages', count: 2, sinceMs: 0 })
-  t.strictSame(kept.map(({ text, isError }) => [text, isError]), [
-    ['one {"isError":true,"stack":"web"}', undefined], ['two {"isError":true,"stack":"web"}\n  Error: no', true]
-  ])
+  t.strictSame(
+    kept.map(({ text, isError }) => [text, isError]),
+    [
+      ['one {"isError":true,"stack":"web"}', undefined],
+      ['two {"isError":true,"stack":"web"}\n  Error: no', true]
+    ]
+  )
 })
 
 t.test('a path is not the name of a role', async t => {

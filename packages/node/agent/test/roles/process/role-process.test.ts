@@ -13,8 +13,16 @@ t.test('a role survives a step of the clock, and a pause of the agent', async t 
   const exited = Promise.withResolvers<void>()
   const main = fileURLToPath(import.meta.resolve('@hivemind/role/main'))
   const role = new RoleProcess({
-    role: 'idle', main, directory, account: null, log: { info () {}, warn () {} } as never, received () {},
-    exited (reason) { exitReason = reason; exited.resolve() }
+    role: 'idle',
+    main,
+    directory,
+    account: null,
+    log: { info() {}, warn() {} } as never,
+    received() {},
+    exited(reason) {
+      exitReason = reason
+      exited.resolve()
+    }
   })
   const [wallNow, now] = [Date.now.bind(Date), performance.now.bind(performance)]
   t.intercept(Date, 'now', { value: () => wallNow() + 62_000 })
@@ -32,8 +40,14 @@ t.test('a role that starts under a wrong clock has the time of its agent', async
   const { promise, resolve } = Promise.withResolvers<unknown>()
   const main = fileURLToPath(import.meta.resolve('@hivemind/role/bundled'))
   const role = new RoleProcess({
-    role: 'clock', main, directory, account: null, log: { info () {}, warn () {} } as never,
-    now: () => Date.UTC(2001, 1, 3), received: resolve, exited: resolve
+    role: 'clock',
+    main,
+    directory,
+    account: null,
+    log: { info() {}, warn() {} } as never,
+    now: () => Date.UTC(2001, 1, 3),
+    received: resolve,
+    exited: resolve
   })
   t.teardown(() => role.kill('the test is over'))
   role.send({ type: 'begin', path: directory, self: { id: 'a', name: 'a' }, config: {} })
@@ -42,13 +56,19 @@ t.test('a role that starts under a wrong clock has the time of its agent', async
 
 t.test('a role that sends a deeply nested line is killed, and its agent goes on', async t => {
   const directory = t.testdir({
-    'main.mjs': "import { writeSync } from 'node:fs'\n" +
+    'main.mjs':
+      "import { writeSync } from 'node:fs'\n" +
       "writeSync(3, '['.repeat(6_000) + ']'.repeat(6_000) + '\\n')\nsetInterval(() => {}, 1_000)"
   })
   const { promise, resolve } = Promise.withResolvers<string>()
   const role = new RoleProcess({
-    role: 'deep', main: join(directory, 'main.mjs'), directory, account: null, log: { info () {}, warn () {} } as never,
-    received () {}, exited: resolve
+    role: 'deep',
+    main: join(directory, 'main.mjs'),
+    directory,
+    account: null,
+    log: { info() {}, warn() {} } as never,
+    received() {},
+    exited: resolve
   })
   t.teardown(() => role.kill('the test is over'))
   t.match(await promise, /nested too deeply/)

@@ -8,21 +8,31 @@ import { StateUpdates } from '../../../src/roles/process/state-updates.ts'
 
 const WATCHES = { members: false, resources: ['site'] }
 const resource = (id: string, kind: string, version = 1): Resource => ({
-  id, kind, name: id, definition: {}, tags: {}, parent: '', keys: [], version, createdIndex: 1 as Index,
-  createdAt: wallMs(0), changedIndex: 1 as Index, changedAt: wallMs(0)
+  id,
+  kind,
+  name: id,
+  definition: {},
+  tags: {},
+  parent: '',
+  keys: [],
+  version,
+  createdIndex: 1 as Index,
+  createdAt: wallMs(0),
+  changedIndex: 1 as Index,
+  changedAt: wallMs(0)
 })
-function put (control: Control, one: Resource): void {
+function put(control: Control, one: Resource): void {
   control.resources.set(one.id, one)
   recordChange(control, one.id)
 }
-function remove (control: Control, id: string): void {
+function remove(control: Control, id: string): void {
   if (control.resources.delete(id)) recordChange(control, id)
 }
 
 /** Apply all messages to what the role has. @returns the number of rows in them */
-function receive (updates: StateUpdates, control: Control, rows: Map<string, ResourceRow>): number {
+function receive(updates: StateUpdates, control: Control, rows: Map<string, ResourceRow>): number {
   let count = 0
-  for (let next = updates.next(control, () => new Map(), WATCHES); next !== null;) {
+  for (let next = updates.next(control, () => new Map(), WATCHES); next !== null; ) {
     for (const id of next.resources.drop) rows.delete(id)
     for (const row of next.resources.put) rows.set(row.id, row)
     count += next.resources.put.length + next.resources.drop.length
@@ -50,22 +60,27 @@ t.test('a write of something else does not look at the watched resources', async
 t.test('after any writes, and after a snapshot, the role has exactly the watched resources', async () => {
   const id = fc.integer({ min: 0, max: 7 }).map(at => `R${at}`)
   const write = fc.oneof(
-    fc.record({ id, kind: fc.constantFrom('site', 'vm'), version: fc.nat(99) }), id, fc.constant('snapshot')
+    fc.record({ id, kind: fc.constantFrom('site', 'vm'), version: fc.nat(99) }),
+    id,
+    fc.constant('snapshot')
   )
-  fc.assert(fc.property(fc.array(fc.array(write)), batches => {
-    let control = start()
-    const [updates, rows] = [new StateUpdates(), new Map<string, ResourceRow>()]
-    return batches.every(batch => {
-      for (const one of batch) {
-        if (one === 'snapshot') control = { ...start(), resources: new Map(control.resources) }
-        else if (typeof one === 'string') remove(control, one)
-        else put(control, resource(one.id, one.kind, one.version))
-      }
-      receive(updates, control, rows)
-      const wanted = [...control.resources.values()].filter(({ kind }) => kind === 'site')
-      return rows.size === wanted.length && wanted.every(one => rows.get(one.id)?.version === one.version)
-    })
-  }), { seed: 3, numRuns: 500 })
+  fc.assert(
+    fc.property(fc.array(fc.array(write)), batches => {
+      let control = start()
+      const [updates, rows] = [new StateUpdates(), new Map<string, ResourceRow>()]
+      return batches.every(batch => {
+        for (const one of batch) {
+          if (one === 'snapshot') control = { ...start(), resources: new Map(control.resources) }
+          else if (typeof one === 'string') remove(control, one)
+          else put(control, resource(one.id, one.kind, one.version))
+        }
+        receive(updates, control, rows)
+        const wanted = [...control.resources.values()].filter(({ kind }) => kind === 'site')
+        return rows.size === wanted.length && wanted.every(one => rows.get(one.id)?.version === one.version)
+      })
+    }),
+    { seed: 3, numRuns: 500 }
+  )
 })
 
 t.test('a recovery begins another log, and a new epoch does not', async t => {
@@ -105,7 +120,8 @@ t.test('a role learns that a member is behind NAT, and each new address of its r
   const [control, updates, id] = [start(), new StateUpdates(), nodeId('12D3KooWb')]
   control.members.set(id, { id, name: 'b', addresses: [] } as never)
   const rowsAfter = (...routers: string[]): unknown =>
-    updates.next(control, () => new Map(), { members: true, resources: [] }, new Map(routers.map(one => [id, one])))
+    updates
+      .next(control, () => new Map(), { members: true, resources: [] }, new Map(routers.map(one => [id, one])))
       ?.members.put.map(({ isBehindNat, observedAddress }) => [isBehindNat, observedAddress])
   t.strictSame(rowsAfter('203.0.113.7'), [[true, '203.0.113.7']])
   t.equal(rowsAfter('203.0.113.7'), undefined)

@@ -14,7 +14,9 @@ t.test('an ask waits for a new holder only until the quorum is lost', async t =>
   let misses = 0
   const reach = new RoleReach({ self: 'a', control: () => control, hasLostQuorum: () => misses === 1 } as never)
   const ask = { role: 'shop', ask: 'sell' }
-  const asked = reach.askSoon('shop', 'role-ask', ask, 60_000, new AbortController().signal, () => { misses++ })
+  const asked = reach.askSoon('shop', 'role-ask', ask, 60_000, new AbortController().signal, () => {
+    misses++
+  })
   await t.rejects(asked.next(), { code: 'HIVE_ROLE_ELSEWHERE' })
   t.equal(misses, 1)
 })

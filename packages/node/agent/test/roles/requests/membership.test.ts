@@ -12,23 +12,37 @@ const GONE = nodeId('12D3KooWb')
 const TOKEN = { event: 'token-created', cause: '7', ttlMs: 60_000, tags: { zone: 'ams' } }
 const REMOVAL = { event: 'member-removed', cause: '', member: GONE, reason: 'deleted' }
 
-function makeNode (events = ['token-created', 'member-removed']) {
+function makeNode(events = ['token-created', 'member-removed']) {
   const control = start()
   control.cluster = { id: 'C1' as never, name: 'prod', createdAt: wallMs(0) }
   control.voters = [SELF]
-  for (const [id, name] of [[SELF, 'a'], [GONE, 'px-1']] as const) control.members.set(id, {
-    id, name, addresses: [`${name}:7400`], version: '1', wanted: 'member', role: '', joinedIndex: index(1),
-    joinedEpoch: 1 as never, joinedAt: wallMs(0)
-  })
+  for (const [id, name] of [
+    [SELF, 'a'],
+    [GONE, 'px-1']
+  ] as const)
+    control.members.set(id, {
+      id,
+      name,
+      addresses: [`${name}:7400`],
+      version: '1',
+      wanted: 'member',
+      role: '',
+      joinedIndex: index(1),
+      joinedEpoch: 1 as never,
+      joinedAt: wallMs(0)
+    })
   const fleet = role('fleet', '/', { proposes: { events, resources: [], keys: [] } })
   control.roles.set('fleet', fleet)
   const id = `fleet/${SELF}`
   control.grants.set(id, { id, role: 'fleet', member: SELF, fence: index(5), at: wallMs(0) })
   const drafts: Draft[] = []
   const { membership } = membershipRequests({
-    self: { id: SELF, name: 'a' }, control: () => control, now: () => wallMs(1_000), calls: new PeerCalls(),
+    self: { id: SELF, name: 'a' },
+    control: () => control,
+    now: () => wallMs(1_000),
+    calls: new PeerCalls(),
     localStatus: () => null,
-    async request (request) {
+    async request(request) {
       if (request.type === 'propose') drafts.push(...request.drafts)
       return { type: 'proposed', results: [{ type: 'applied', index: index(9) } as never] }
     }
@@ -39,21 +53,33 @@ function makeNode (events = ['token-created', 'member-removed']) {
 
 t.test('the join token that a role gets matches its entry in the log', async t => {
   const { drafts, send } = makeNode()
-  const { token, peers, expiresAt } = await send(TOKEN) as { token: string, peers: string[], expiresAt: number }
+  const { token, peers, expiresAt } = (await send(TOKEN)) as { token: string; peers: string[]; expiresAt: number }
   const { id, secret, voters, tags, cluster } = decodeJoinToken(token)
-  t.same({ peers, expiresAt, voters, tags, cluster },
-    { peers: ['a:7400'], expiresAt: 61_000, voters: [SELF], tags: { zone: 'ams' }, cluster: 'C1' })
-  t.match(drafts, [{
-    type: 'token-created', actor: 'role:fleet@a', cause: '7',
-    body: { id, secretHash: proofHash(tokenProof(secret)), uses: 1, voter: false, expiresAt: 61_000 }
-  }])
+  t.same(
+    { peers, expiresAt, voters, tags, cluster },
+    { peers: ['a:7400'], expiresAt: 61_000, voters: [SELF], tags: { zone: 'ams' }, cluster: 'C1' }
+  )
+  t.match(drafts, [
+    {
+      type: 'token-created',
+      actor: 'role:fleet@a',
+      cause: '7',
+      body: { id, secretHash: proofHash(tokenProof(secret)), uses: 1, voter: false, expiresAt: 61_000 }
+    }
+  ])
 })
 
 t.test('only an unreachable node is removed, once', async t => {
   const { control, drafts, send } = makeNode()
   await t.rejects(send(REMOVAL), { code: 'HIVE_MEMBER_REACHABLE' })
   const failure = {
-    id: GONE, index: index(6), at: wallMs(0), incarnation: 1, observers: 1, accusers: [], returned: null
+    id: GONE,
+    index: index(6),
+    at: wallMs(0),
+    incarnation: 1,
+    observers: 1,
+    accusers: [],
+    returned: null
   }
   control.failures.set(GONE, { ...failure, returned: { index: index(7), at: wallMs(0) } as never })
   await t.rejects(send(REMOVAL), { code: 'HIVE_MEMBER_REACHABLE' }, 'it has returned')

@@ -9,33 +9,44 @@ import { Proposals, type WritingNode } from '../../../src/roles/requests/proposa
 
 const fact = { type: 'event-appended', body: { event: 'sold', payload: 1 } } as const
 
-function makeWriter () {
+function makeWriter() {
   const drafts: Draft[] = []
   const answers: FromAgent[] = []
   const leader = Promise.withResolvers<Answer>()
   const proposals = new Proposals({
-    self: { id: nodeId('a'), name: 'a' }, control: start, events: {} as WritingNode['events'],
-    request (request) {
+    self: { id: nodeId('a'), name: 'a' },
+    control: start,
+    events: {} as WritingNode['events'],
+    request(request) {
       if (request.type === 'propose') drafts.push(...request.drafts)
       return leader.promise
     }
   })
-  const send = (answer: FromAgent): void => { answers.push(answer) }
+  const send = (answer: FromAgent): void => {
+    answers.push(answer)
+  }
   const batch = { type: 'request', id: 1, fence: 7, name: BATCH_REQUEST, input: { facts: [fact], cause: '' } } as const
   return {
-    drafts, answer: leader.resolve,
-    errors: () => answers.map(one => 'refusal' in one ? [one.refusal?.code, one.refusal?.changed] : []),
+    drafts,
+    answer: leader.resolve,
+    errors: () => answers.map(one => ('refusal' in one ? [one.refusal?.code, one.refusal?.changed] : [])),
     writes: () => proposals.propose('ledger', { type: 'propose', id: 1, fence: 7, fact, cause: '' }, send),
     batches: () => proposals.proposeAll('ledger', batch, send)
   }
 }
 
-for (const [kind, limit] of [['writes', 64], ['batches', 4]] as const) {
+for (const [kind, limit] of [
+  ['writes', 64],
+  ['batches', 4]
+] as const) {
   t.test(`${kind} carry the fence of the role, and report an unknown outcome`, async t => {
     const writer = makeWriter()
     writer.answer({ type: 'refused', error: { ...errorFromCode('HIVE_TIMEOUT', 'no answer'), changed: 'unknown' } })
     await writer[kind]()
-    t.strictSame(writer.drafts.map(({ body }) => body), [{ role: 'ledger', member: 'a', fence: 7, fact }])
+    t.strictSame(
+      writer.drafts.map(({ body }) => body),
+      [{ role: 'ledger', member: 'a', fence: 7, fact }]
+    )
     t.strictSame(writer.errors(), [['HIVE_TIMEOUT', 'unknown']])
   })
 

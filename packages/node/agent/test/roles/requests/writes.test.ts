@@ -33,8 +33,10 @@ t.test('a write that this node cannot see without a quorum is reported as writte
   await until('the write', () => drafts.length > 0)
   conditions.degraded = true
   roles.reconcile()
-  t.match(await until('the error', () => lines.find(line => line.startsWith('HIVE_'))),
-    /^HIVE_ROLE_BEHIND: it is entry 9, .* lost the quorum/)
+  t.match(
+    await until('the error', () => lines.find(line => line.startsWith('HIVE_'))),
+    /^HIVE_ROLE_BEHIND: it is entry 9, .* lost the quorum/
+  )
   await roles.stop()
 })
 
@@ -51,24 +53,43 @@ t.test('a role that is revoked while it waits ends at once', async t => {
 
 t.test('a role reads the resources that it declares, and no others', async t => {
   const { roles, grant, enable, lines } = makeNode()
-  enable(role('reads', writeSimpleRole('reads', `reconcile: async (_, { resources, log }) => {
+  enable(
+    role(
+      'reads',
+      writeSimpleRole(
+        'reads',
+        `reconcile: async (_, { resources, log }) => {
     log('info', 'site: ' + await resources.find('site', 'a'))
     await resources.find('vm', 'b').catch(({ code }) => log('info', 'vm: ' + code))
-  }`)))
+  }`
+      )
+    )
+  )
   grant('reads', 7)
   await until('both', () => lines.some(line => line.startsWith('vm: ')))
-  t.same(lines.filter(line => /^(site|vm): /.test(line)), ['site: null', 'vm: HIVE_ROLE_UNDECLARED'])
+  t.same(
+    lines.filter(line => /^(site|vm): /.test(line)),
+    ['site: null', 'vm: HIVE_ROLE_UNDECLARED']
+  )
   await roles.stop()
 })
 
 t.test('many writes go to the leader in batches, and each has a result', async t => {
   const { roles, grant, enable, drafts, requests, lines } = makeNode()
-  enable(role('many', writeSimpleRole('many', `reconcile: async (_, { proposeAll, log }) => {
+  enable(
+    role(
+      'many',
+      writeSimpleRole(
+        'many',
+        `reconcile: async (_, { proposeAll, log }) => {
     const eventOf = (_, payload) => ({ type: 'event-appended', body: { event: 'x', payload } })
     const facts = Array.from({ length: 501 }, eventOf)
     const results = await proposeAll(facts, { cause: 5 })
     log('info', 'written: ' + results.filter(({ position }) => position?.index === 9).length)
-  }`)))
+  }`
+      )
+    )
+  )
   grant('many', 7)
   await until('the results', () => lines.includes('written: 501'))
   t.same(requests, [100, 100, 100, 100, 100, 1])
@@ -82,16 +103,30 @@ t.test('many writes go to the leader in batches, and each has a result', async t
 
 t.test('each write has its own cause and reason, which is cut to what an entry takes', async t => {
   const { roles, grant, enable, drafts, lines } = makeNode()
-  enable(role('tells', writeSimpleRole('tells', `reconcile: async (_, { propose, proposeAll, log }) => {
+  enable(
+    role(
+      'tells',
+      writeSimpleRole(
+        'tells',
+        `reconcile: async (_, { propose, proposeAll, log }) => {
     const fact = { type: 'event-appended', body: { event: 'x', payload: 0 } }
     await propose(fact, { cause: { removed: 'pool/web' }, reason: '\\u20ac'.repeat(999) })
     await proposeAll([fact, { ...fact, cause: 6, reason: 'own' }], { cause: 5, reason: 'shared' })
     log('info', 'written')
-  }`)))
+  }`
+      )
+    )
+  )
   grant('tells', 7)
   await until('the results', () => lines.includes('written'))
-  t.same(drafts.slice(0, 3).map(({ cause, reason }) => [cause, reason]),
-    [['removed pool/web', `${'\u20ac'.repeat(340)}\ufffd`], ['5', 'shared'], ['6', 'own']])
+  t.same(
+    drafts.slice(0, 3).map(({ cause, reason }) => [cause, reason]),
+    [
+      ['removed pool/web', `${'\u20ac'.repeat(340)}\ufffd`],
+      ['5', 'shared'],
+      ['6', 'own']
+    ]
+  )
   t.same(Object.keys(Object(drafts[2]?.body).fact), ['type', 'body'])
   await roles.stop()
 })
@@ -99,11 +134,19 @@ t.test('each write has its own cause and reason, which is cut to what an entry t
 t.test('a refreshed view contains what was committed before', async t => {
   const { roles, grant, enable, control, conditions, lines } = makeNode()
   conditions.behind = true
-  enable(role('fresh', writeSimpleRole('fresh', `reconcile: async (_, { refresh, log }) => {
+  enable(
+    role(
+      'fresh',
+      writeSimpleRole(
+        'fresh',
+        `reconcile: async (_, { refresh, log }) => {
     log('info', 'asks')
     await refresh()
     log('info', 'knows')
-  }`)))
+  }`
+      )
+    )
+  )
   grant('fresh', 7)
   await until('the request', () => lines.includes('asks'))
   await t.rejects(roles.ask('fresh', 'nothing', {}, true, 5_000), { code: 'HIVE_ROLE_ASK' })

@@ -6,7 +6,7 @@ import t from 'tap'
 import { FailedRoles } from '../../../src/roles/supervision/failed-roles.ts'
 
 /** @returns each grant as its node and minute */
-function grantsIn (minutes: number, nodes: string, broken: string, over: object = {}): string {
+function grantsIn(minutes: number, nodes: string, broken: string, over: object = {}): string {
   const control = start()
   const role = { id: 'r', holders: 1, members: [], changedIndex: 1, proposes: { resources: [], events: [] }, ...over }
   control.roles.set('r', role as unknown as Role)
@@ -14,15 +14,25 @@ function grantsIn (minutes: number, nodes: string, broken: string, over: object 
   const agents = [...nodes].map(nodeId).map(id => {
     control.members.set(id, { id } as never)
     const failed = new FailedRoles({
-      self: { id }, control: () => control, log: { warn () {} } as never,
-      publishFacts: ([fact]) => { facts.set(id, fact?.value ? Number(Buffer.from(fact.value).toString()) : null) }
+      self: { id },
+      control: () => control,
+      log: { warn() {} } as never,
+      publishFacts: ([fact]) => {
+        facts.set(id, fact?.value ? Number(Buffer.from(fact.value).toString()) : null)
+      }
     })
-    return (nowMs: number) => failed.update(nowMs, () => broken.includes(id) ? 'it exits' : '')
+    return (nowMs: number) => failed.update(nowMs, () => (broken.includes(id) ? 'it exits' : ''))
   })
   const grants: string[] = []
   for (let second = 1; second < minutes * 60; second++) {
     for (const update of agents) update(second * 1_000)
-    const { member } = nextGrant(control, role as unknown as Role, id => facts.get(id) ?? null, () => 'connected') ?? {}
+    const { member } =
+      nextGrant(
+        control,
+        role as unknown as Role,
+        id => facts.get(id) ?? null,
+        () => 'connected'
+      ) ?? {}
     if (member === undefined) continue
     control.grants.clear()
     control.grants.set(`r/${member}`, { role: 'r', member, fence: index(second) } as never)

@@ -6,12 +6,15 @@ import { makeNode, role, root, SELF, until, writeRole } from '../../fixtures/rol
 
 t.test('a role keeps its last good settings, also after a restart of the agent, until it can use new ones', async t => {
   const key = join(root, 'new.key')
-  const at = writeRole('picky', `import { existsSync } from 'node:fs'
+  const at = writeRole(
+    'picky',
+    `import { existsSync } from 'node:fs'
     export const role = defineRole({
       name: 'picky', version: '1.2.0', holders: 'one', config: z.object({ key: z.string().default('') }),
       checkConfig: ({ key }) => key === '' || existsSync(key) ? null : 'there is no key',
       select: () => 0, reconcile: (_view, { config, report }) => report('key ' + config.key)
-    })`)
+    })`
+  )
   const first = makeNode()
   first.enable(role('picky', at))
   first.grant('picky', 5)
@@ -33,7 +36,8 @@ t.test('a role keeps its last good settings, also after a restart of the agent, 
   enable(role('picky', at, { revision: 2, config: { key }, update }))
   roles.reconcile()
   const report = await until('the report of a rolling update', () =>
-    drafts.find(({ type }) => type === 'role-update-reported'))
+    drafts.find(({ type }) => type === 'role-update-reported')
+  )
   t.has(report.body, { revision: 3, problem: 'HIVE_ROLE_CONFIG: its settings cannot be used' })
   t.match(keptErrors[0], /there is no key/, 'what the role has thrown stays on its node')
   await roles.stop()
@@ -41,13 +45,16 @@ t.test('a role keeps its last good settings, also after a restart of the agent, 
 
 t.test('a role that is not ready yet after a restart of the agent knows the port of its own program', async t => {
   const hold = join(root, 'hold')
-  const at = writeRole('server', `import { existsSync } from 'node:fs'
+  const at = writeRole(
+    'server',
+    `import { existsSync } from 'node:fs'
     export const role = defineRole({
       name: 'server', version: '1.2.0', holders: 'one',
       config: z.object({ port: z.int(), isProposed: z.boolean().optional() }),
       checkConfig: ({ port, isProposed }, { present }) => isProposed && present?.port !== port ? 'it is taken' : null,
       select: () => 0, reconcile () { if (existsSync(${JSON.stringify(hold)})) throw new Error('not yet') }
-    })`)
+    })`
+  )
   const enabled = role('server', at, { config: { port: 80 } })
   const start = () => {
     const { roles, enable, grant } = makeNode()

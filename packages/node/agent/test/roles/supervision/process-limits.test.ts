@@ -25,7 +25,10 @@ t.test('a role gets the memory and priority that it declares, at the next start 
     t.ok(heap >= 768 && heap < 1_000, `${heap} MiB for objects`)
     t.equal(getPriority(pids.at(-1)), niceOf({ nice: 11 }, getPriority()))
     t.equal(roles.localStatus('large')?.crashes, 0)
-    t.notOk(lines.some(line => line.includes('exited')), 'a restart for its memory is no failure')
+    t.notOk(
+      lines.some(line => line.includes('exited')),
+      'a restart for its memory is no failure'
+    )
     t.equal(pids.length, start === 'first' ? 2 : 3)
     if (start === 'second') control.roles.delete('large')
     await roles.stop()
@@ -35,9 +38,17 @@ t.test('a role gets the memory and priority that it declares, at the next start 
 t.test('a role that declares nothing has 512 MiB, and one that uses more is killed', async t => {
   const { roles, grant, enable, lines } = makeNode()
   enable(role('plain', writeSimpleRole('plain', REPORTS)))
-  enable(role('greedy', writeSimpleRole('greedy', `memoryMiB: 128, reconcile () {
+  enable(
+    role(
+      'greedy',
+      writeSimpleRole(
+        'greedy',
+        `memoryMiB: 128, reconcile () {
     globalThis.kept = process.getBuiltinModule('node:buffer').Buffer.alloc(200 * 2 ** 20, 1)
-  }`)))
+  }`
+      )
+    )
+  )
   grant('plain', 7)
   grant('greedy', 8)
   const heap = await until('its memory', () => lines.find(line => line.startsWith('heap ')))

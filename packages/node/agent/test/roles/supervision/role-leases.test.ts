@@ -8,13 +8,26 @@ import { LEASE_MS, RoleLeases } from '../../../src/roles/supervision/role-leases
 const [SELF, OTHER] = ['a', 'b'] as unknown as [NodeId, NodeId]
 
 const role = (over: Partial<Role> = {}): Role => ({
-  id: 'lead', version: '1.0.0', source: { type: 'path', at: '/lead' }, holders: 1, members: [], performs: [],
-  requires: [], bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] },
-  proposes: { events: [], resources: [], keys: [] }, config: {}, revision: 1, changedIndex: index(5),
-  changedAt: wallMs(0), grantedIndex: index(5), ...over
+  id: 'lead',
+  version: '1.0.0',
+  source: { type: 'path', at: '/lead' },
+  holders: 1,
+  members: [],
+  performs: [],
+  requires: [],
+  bootstrapRequires: [],
+  degraded: 'stop',
+  watches: { members: false, resources: [] },
+  proposes: { events: [], resources: [], keys: [] },
+  config: {},
+  revision: 1,
+  changedIndex: index(5),
+  changedAt: wallMs(0),
+  grantedIndex: index(5),
+  ...over
 })
 
-function makeNode ({ lastFence = 0, startedMs = 1_000_000, holder = null as NodeId | null, fence = 10 } = {}) {
+function makeNode({ lastFence = 0, startedMs = 1_000_000, holder = null as NodeId | null, fence = 10 } = {}) {
   const control: Control = start()
   for (const id of [SELF, OTHER]) control.members.set(id, { id, name: String(id) } as never)
   control.roles.set('lead', role())
@@ -24,13 +37,23 @@ function makeNode ({ lastFence = 0, startedMs = 1_000_000, holder = null as Node
   }
   if (holder !== null) grant(holder, fence)
   const world = {
-    now: 1_000_000, quorum: true as boolean | Promise<boolean>, released: 0, silentMs: null as number | null,
+    now: 1_000_000,
+    quorum: true as boolean | Promise<boolean>,
+    released: 0,
+    silentMs: null as number | null,
     ended: [] as EndedGrant[]
   }
   const leases = new RoleLeases({
-    self: SELF, control: () => control, endedGrants: () => world.ended, catchUp: async () => world.quorum,
-    silentMs: async () => world.silentMs, releasedFence: () => world.released, lastFence: () => lastFence, startedMs,
-    changed: () => {}, now: () => world.now
+    self: SELF,
+    control: () => control,
+    endedGrants: () => world.ended,
+    catchUp: async () => world.quorum,
+    silentMs: async () => world.silentMs,
+    releasedFence: () => world.released,
+    lastFence: () => lastFence,
+    startedMs,
+    changed: () => {},
+    now: () => world.now
   })
   /** Let time pass as the agent does: it looks every 250 ms. */
   const pass = async (ms: number): Promise<void> => {

@@ -6,7 +6,9 @@ import type { Rows } from '../../../src/roles/process/state-updates.ts'
 import { RoleSleep } from '../../../src/roles/supervision/role-sleep.ts'
 import { makeNode, role, SELF, until, writeRole } from '../../fixtures/role-node.ts'
 
-const code = writeRole('sleeper', `
+const code = writeRole(
+  'sleeper',
+  `
 let naps = 0
 export const role = defineRole({
   name: 'sleeper', version: '1.2.0', holders: 'one', config: z.object({}), watches: { members: true },
@@ -15,7 +17,8 @@ export const role = defineRole({
   problems: () => [{ type: 'tired', object: 'role/sleeper', severity: 'warning', cause: 'late', remedy: 'Wait.' }],
   sleep: { until: () => Infinity, save: () => naps + 1, restore: saved => { naps = saved } },
   asks: { naps: { about: 'Counts its naps.', permission: 'viewer', input: z.object({}), answer: () => naps } }
-})`)
+})`
+)
 // Without a lease, an overloaded machine cannot end its process.
 const sleeper = role('sleeper', code, { degraded: 'continue', watches: { members: true, resources: [] } })
 
@@ -71,7 +74,7 @@ t.test('a sleeping role that needs a quorum answers nothing without one', async 
 
 const consent = (ms: number) => async () => ({ untilMs: Date.now() + ms, problems: [], metrics: null })
 
-function declared (): RoleSleep {
+function declared(): RoleSleep {
   const sleep = new RoleSleep(0)
   sleep.declare({ ignores: { traffic: ['requests'] } })
   return sleep
@@ -83,7 +86,10 @@ t.test('a role stays awake if it is disturbed while it consents, has work soon, 
   sleep.disturb()
   await offered
   await sleep.offer(consent(1_000), () => t.fail('it has work soon'))
-  await sleep.offer(async () => null, () => t.fail('it has refused'))
+  await sleep.offer(
+    async () => null,
+    () => t.fail('it has refused')
+  )
   await sleep.during(async () => t.notOk(sleep.isQuiet))
   t.ok(sleep.isQuiet)
   t.notOk(new RoleSleep(0).isQuiet, 'a role that does not declare it never sleeps')
@@ -92,7 +98,10 @@ t.test('a role stays awake if it is disturbed while it consents, has work soon, 
 t.test('a role wakes before the time that it has named, and after an hour at the latest', async t => {
   let now = 0
   t.capture(Date, 'now', () => now)
-  for (const [namedMs, wakesMs] of [[600_000, 595_000], [86_400_000, 3_595_000]] as const) {
+  for (const [namedMs, wakesMs] of [
+    [600_000, 595_000],
+    [86_400_000, 3_595_000]
+  ] as const) {
     const sleep = declared()
     await sleep.offer(consent(namedMs), () => {})
     now += wakesMs - 1
@@ -119,7 +128,9 @@ t.test('a write to a role that does not wake times out, and the role is stuck af
 t.test('a change to a fact wakes the role, unless it ignores that field of that topic', async t => {
   const none = { put: [], drop: [] }
   const rows = (topic: string, web: object): Rows => ({
-    type: 'rows', members: none, resources: none,
+    type: 'rows',
+    members: none,
+    resources: none,
     feeds: { put: [{ topic, origin: SELF, boot: 1, seq: 1, at: 0, facts: { web } }], drop: [] }
   })
   const wakes = async (topic: string, fact: object): Promise<boolean> => {
@@ -141,7 +152,10 @@ t.test("a role wakes when the system clock is set back, and when the agent's clo
   t.teardown(async () => await roles.stop())
   enable(sleeper)
   grant('sleeper', 7)
-  for (const [clock, naps] of [['system', 1], ['agent', 2]] as const) {
+  for (const [clock, naps] of [
+    ['system', 1],
+    ['agent', 2]
+  ] as const) {
     await until('its sleep', () => roles.localStatus('sleeper')?.asleep)
     offsetsMs[clock] = -3_600_000
     await t.resolves(until(`a start after the ${clock}'s step`, () => lines.includes(`sees a after ${naps} naps`)))
@@ -149,12 +163,15 @@ t.test("a role wakes when the system clock is set back, and when the agent's clo
 })
 
 t.test('a role that is awake and waits for a date reconciles after a step', async t => {
-  const waiter = writeRole('waiter', `
+  const waiter = writeRole(
+    'waiter',
+    `
 let calls = 0
 export const role = defineRole({
   name: 'waiter', version: '1.2.0', holders: 'one', config: z.object({}), select: () => 0,
   reconcile (_, { again, log }) { again(Date.now() + 86_400_000); log('info', 'call ' + ++calls) }
-})`)
+})`
+  )
   let offsetMs = 0
   const { roles, grant, enable, lines } = makeNode({ now: () => wallMs(Date.now() + offsetMs) })
   t.teardown(async () => await roles.stop())

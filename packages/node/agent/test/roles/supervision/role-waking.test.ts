@@ -11,7 +11,9 @@ import { makeNode, role, root, until, writeRole } from '../../fixtures/role-node
 
 const FENCE = 7
 
-const code = writeRole('sleeper', `
+const code = writeRole(
+  'sleeper',
+  `
 import { existsSync } from 'node:fs'
 const hasFault = name => existsSync(${JSON.stringify(root)} + '/' + name)
 function hang () {
@@ -30,46 +32,71 @@ export const role = defineRole({
     restore: () => console.log('has loaded')
   },
   actions: { yawn: { about: 'Yawns.', input: z.object({}), run: () => 'yawned' } }
-})`)
+})`
+)
 
 /** A node whose role has fallen asleep. The role has a lease, unless `over` says otherwise. */
-async function sleepingNode (t: Test, over: Partial<Role> = {}) {
+async function sleepingNode(t: Test, over: Partial<Role> = {}) {
   rmSync(join(root, 'roles'), { recursive: true, force: true }) // It would release what the last test's node held.
   const quorum = { confirms: true, requests: 0 }
-  const node = makeNode({ quietMs: 50, catchUp: async () => { quorum.requests++; return quorum.confirms } })
+  const node = makeNode({
+    quietMs: 50,
+    catchUp: async () => {
+      quorum.requests++
+      return quorum.confirms
+    }
+  })
   const { roles, control, lines } = node
   t.teardown(async () => await roles.stop())
-  node.enable(role('sleeper', code, {
-    watches: { members: true, resources: [] }, actions: [{ name: 'yawn', about: 'Yawns.', repeatable: false }], ...over
-  }))
+  node.enable(
+    role('sleeper', code, {
+      watches: { members: true, resources: [] },
+      actions: [{ name: 'yawn', about: 'Yawns.', repeatable: false }],
+      ...over
+    })
+  )
   node.grant('sleeper', FENCE)
   const status = () => roles.localStatus('sleeper', true)
   await until('its sleep', () => status()?.asleep)
-  const wake = (): void => { for (const [id, one] of control.members) control.members.set(id, { ...one, name: 'b' }) }
+  const wake = (): void => {
+    for (const [id, one] of control.members) control.members.set(id, { ...one, name: 'b' })
+  }
   return {
-    ...node, quorum, status, wake,
-    wakeWith (fault: string): void {
+    ...node,
+    quorum,
+    status,
+    wake,
+    wakeWith(fault: string): void {
       writeFileSync(join(root, fault), '')
       t.teardown(() => rmSync(join(root, fault)))
       wake()
     },
     /** Wait until a process hangs. @returns a function that tells whether it is still there */
-    async hanging (): Promise<() => boolean> {
+    async hanging(): Promise<() => boolean> {
       const pid = await until('its hang', () => /hangs as (\d+)/.exec(lines.join())?.[1])
       const identity = identityOf(Number(pid))
       return () => identity !== null && isAlive(identity)
     },
     /** End the grant. @returns the fence for which the node tells the next holder not to wait */
-    async handOver (): Promise<number> {
+    async handOver(): Promise<number> {
       node.grant('sleeper', null)
       return Number(Buffer.from(await until('its release', () => node.nodeFacts.get('released/sleeper'))).toString())
     }
   }
 }
 
-function apply (control: Control, draft: Pick<Draft, 'type' | 'body'>): void {
+function apply(control: Control, draft: Pick<Draft, 'type' | 'body'>): void {
   const envelope = {
-    version: 1, txid: '', actor: '', cause: '', reason: '', trace: '', session: '', sequence: 0, at: wallMs(1), ...draft
+    version: 1,
+    txid: '',
+    actor: '',
+    cause: '',
+    reason: '',
+    trace: '',
+    session: '',
+    sequence: 0,
+    at: wallMs(1),
+    ...draft
   }
   const { error } = step(control, { index: index(control.appliedIndex + 1), term: term(1), kind: 'command', envelope })
   if (error !== null) throw new Error(error.message)
@@ -85,7 +112,15 @@ t.test('a task wakes a role, which stays awake however late the node applies the
   apply(control, {
     type: 'task-added',
     body: {
-      id: 'T1', role: 'sleeper', action: 'yawn', input: {}, members: [], any: true, queue: '', holds: false, triesMax: 1
+      id: 'T1',
+      role: 'sleeper',
+      action: 'yawn',
+      input: {},
+      members: [],
+      any: true,
+      queue: '',
+      holds: false,
+      triesMax: 1
     }
   })
   const begun = await written('task-begun')
@@ -143,7 +178,7 @@ t.test('a holder that hangs at work after a sleep ends with its lease, even unde
   const isThere = await hanging()
   // This process is the agent. While it blocks, it can neither renew the lease nor kill the role.
   const never = new Int32Array(new SharedArrayBuffer(4))
-  for (const endMs = bootMs() + 60_000; isThere() && bootMs() < endMs;) Atomics.wait(never, 0, 0, 50)
+  for (const endMs = bootMs() + 60_000; isThere() && bootMs() < endMs; ) Atomics.wait(never, 0, 0, 50)
   t.notOk(isThere())
 })
 

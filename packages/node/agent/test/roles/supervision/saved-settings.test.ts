@@ -9,7 +9,7 @@ const GOOD = { revision: 2, config: { port: 80 } }
 const NEXT = { revision: 3, config: { port: 81 } }
 const UNUSABLE = { code: 'HIVE_ROLE_CONFIG', message: 'the port is taken' } as const
 
-function makeSettings (t: Test) {
+function makeSettings(t: Test) {
   const path = join(t.testdir(), 'role', 'settings.json')
   const settings = new LastGoodSettings(path)
   settings.record(GOOD)

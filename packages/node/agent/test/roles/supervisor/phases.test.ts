@@ -15,12 +15,20 @@ t.test('a role starts, works and becomes ready', async t => {
   await child().hello({ releaseMs: 1_000 })
   t.strictSame([state(), supervisor.canAct, begun], ['working', true, [7]])
   t.strictSame(child().got('lease'), [{ type: 'lease', untilMs: LONG_LEASE_MS }])
-  t.strictSame(child().got('now').map(({ fence }) => fence), [7])
+  t.strictSame(
+    child()
+      .got('now')
+      .map(({ fence }) => fence),
+    [7]
+  )
   await child().reconciled()
   t.equal(state(), 'ready')
 })
 
-for (const [what, lack] of [['a fence', { fence: null }], ['a quorum', { degraded: true }]] as const) {
+for (const [what, lack] of [
+  ['a fence', { fence: null }],
+  ['a quorum', { degraded: true }]
+] as const) {
   t.test(`no process starts without ${what}`, async t => {
     const { children, update, state } = supervise(t, lack, { degraded: 'stop' })
     t.strictSame([state(), children.length], ['waiting', 0])
@@ -47,7 +55,10 @@ t.test('a renewed lease and a new fence reach the working process', async t => {
   t.strictSame([child.got('lease').at(-1)?.untilMs, child.got('now').at(-1)?.fence], [LONG_LEASE_MS + 1, 9])
 })
 
-for (const [what, loss] of [['its lease', { leaseMs: 1 }], ['the quorum', { degraded: true }]] as const) {
+for (const [what, loss] of [
+  ['its lease', { leaseMs: 1 }],
+  ['the quorum', { degraded: true }]
+] as const) {
   t.test(`a role that loses ${what} is suspended, and resumes in the same process`, async t => {
     const { supervisor, ready, update, state, pass } = supervise(t, {}, { degraded: 'stop' })
     const child = await ready()
@@ -83,7 +94,9 @@ for (const reason of ['removed', 'moved', 'stopping'] as const) {
     const { supervisor, children, ready } = supervise(t)
     const child = await ready()
     let hasStopped = false
-    void supervisor.stop(reason).then(() => { hasStopped = true })
+    void supervisor.stop(reason).then(() => {
+      hasStopped = true
+    })
     t.strictSame([child.got('revoke'), child.isKilled], [[{ type: 'revoke', reason, after: 7 }], false])
     await child.say({ type: 'revoked' })
     t.strictSame([child.isKilled, hasStopped], [true, false])
@@ -153,7 +166,10 @@ t.test('a consumer gets calls only while its role works, and resumes under each 
   await import('../../../src/roles/consumers/role-consumers.ts')
   const consumes = [{ name: 'orders', events: ['sold'], from: 'now', resumes: true }] as const
   const { supervisor, child, log, update, pass } = supervise(t, {}, { consumes })
-  const calls = () => child().got('consume').map(({ call }) => call.type)
+  const calls = () =>
+    child()
+      .got('consume')
+      .map(({ call }) => call.type)
   const resumed = () =>
     child().say({ type: 'consumed', consumer: 'orders', outcome: { type: 'resumed', position: null } })
   await child().hello({ manifest: { ...MANIFEST, consumes } as never })

@@ -11,7 +11,7 @@ import { LONG_LEASE_MS, QUIET_MS, type Supervised, settle, supervise } from './s
 const SLEEPS = { sleep: { ignores: {} } }
 const consent = () => ({ untilMs: Date.now() + 30_000, problems: ['full'], metrics: [], saved: 'a note' })
 
-async function asleep (t: Test): Promise<Supervised> {
+async function asleep(t: Test): Promise<Supervised> {
   const role = supervise(t)
   const child = await role.ready(SLEEPS)
   await role.pass(QUIET_MS)
@@ -23,7 +23,15 @@ async function asleep (t: Test): Promise<Supervised> {
 t.test('a quiet role gives up its process, and still counts as ready', async t => {
   const { supervisor, children, child, pass, state } = await asleep(t)
   await pass(5_000)
-  t.strictSame([child().got('ask').map(({ ask }) => ask), child().got('revoke')], [[OFFER_SLEEP], []])
+  t.strictSame(
+    [
+      child()
+        .got('ask')
+        .map(({ ask }) => ask),
+      child().got('revoke')
+    ],
+    [[OFFER_SLEEP], []]
+  )
   t.strictSame([supervisor.isAsleep, supervisor.canAct, state()], [true, false, 'ready'])
   t.strictSame(await supervisor.ask(LIST_PROBLEMS, null, true, 1_000), ['full'])
   t.equal(children.length, 1)

@@ -27,7 +27,12 @@ export const QUIET_MS = 10_000
 /** Leases are counted by the clock of the system, which the tests do not move. */
 export const LONG_LEASE_MS = bootMs() + 86_400_000
 export const { manifest: MANIFEST } = defineRole({
-  name: 'ledger', version: '1.0.0', holders: 'one', config: z.object({}), select: () => null, reconcile () {}
+  name: 'ledger',
+  version: '1.0.0',
+  holders: 'one',
+  config: z.object({}),
+  select: () => null,
+  reconcile() {}
 })
 
 export const settle = (): Promise<void> => new Promise(setImmediate)
@@ -38,7 +43,7 @@ export class Child extends EventEmitter {
   readonly stderr = new PassThrough()
   #text = ''
   readonly #pipe = new Duplex({
-    read () {},
+    read() {},
     write: (chunk: Buffer, _encoding, done) => {
       const lines = (this.#text + chunk.toString()).split('\n')
       this.#text = lines.pop() ?? ''
@@ -51,42 +56,46 @@ export class Child extends EventEmitter {
   /** A killed child still runs until the test calls `exit`. */
   isKilled = false
 
-  kill (): void { this.isKilled = true }
+  kill(): void {
+    this.isKilled = true
+  }
 
-  #receive (message: FromAgent): void {
+  #receive(message: FromAgent): void {
     if (message.type === 'ping') void this.say({ type: 'pong', id: message.id, rssBytes: 0 })
     else this.#messages.push(message)
   }
 
   /** The messages of one type that it has received. */
-  got<Type extends FromAgent['type']> (type: Type): Array<FromAgent & { type: Type }> {
+  got<Type extends FromAgent['type']>(type: Type): Array<FromAgent & { type: Type }> {
     return this.#messages.filter((message): message is FromAgent & { type: Type } => message.type === type)
   }
 
-  async say (message: FromRole): Promise<void> {
+  async say(message: FromRole): Promise<void> {
     this.#pipe.push(`${JSON.stringify(message)}\n`)
     await settle()
   }
 
-  async hello (more: Partial<FromRole & { type: 'hello' }> = {}): Promise<void> {
+  async hello(more: Partial<FromRole & { type: 'hello' }> = {}): Promise<void> {
     await this.say({ type: 'hello', protocol: PROTOCOL, manifest: MANIFEST, config: {}, rssBytes: 0, ...more })
   }
 
-  async reconciled (): Promise<void> { await this.say({ type: 'reconciled', index: 1, ready: true }) }
+  async reconciled(): Promise<void> {
+    await this.say({ type: 'reconciled', index: 1, ready: true })
+  }
 
   /** Answer the last ask. */
-  async answer (value: unknown): Promise<void> {
+  async answer(value: unknown): Promise<void> {
     await this.say({ type: 'answered', id: this.got('ask').at(-1)?.id ?? 0, value, refusal: null })
   }
 
-  async exit (): Promise<void> {
+  async exit(): Promise<void> {
     this.emit('exit', this.isKilled ? null : 1, this.isKilled ? 'SIGKILL' : null)
     await settle()
   }
 }
 
 /** @returns the children, in the order of their starts */
-function replaceSystem (t: Test): readonly Child[] {
+function replaceSystem(t: Test): readonly Child[] {
   const children: Child[] = []
   mock.method(childProcess, 'spawn', () => children[children.push(new Child()) - 1])
   syncBuiltinESMExports()
@@ -100,28 +109,55 @@ function replaceSystem (t: Test): readonly Child[] {
 }
 
 /** Supervise the role `ledger`, which this node holds under the fence 7 unless `first` says otherwise. */
-export function supervise (t: Test, first: Partial<DesiredState> = {}, settings: Partial<Role> = {}) {
+export function supervise(t: Test, first: Partial<DesiredState> = {}, settings: Partial<Role> = {}) {
   const directory = t.testdir()
   const children = replaceSystem(t)
   const log = new MemoryLog(true)
   const begun: number[] = []
   const published: unknown[] = []
   const node = {
-    self: { id: nodeId('a'), name: 'a' }, dataDirectory: directory, control: () => log.control, events: log,
-    appliedIndex: log.applied, degraded: () => false, log: { info () {}, warn () {} }, now: () => wallMs(Date.now()),
+    self: { id: nodeId('a'), name: 'a' },
+    dataDirectory: directory,
+    control: () => log.control,
+    events: log,
+    appliedIndex: log.applied,
+    degraded: () => false,
+    log: { info() {}, warn() {} },
+    now: () => wallMs(Date.now()),
     request: async () => ({ type: 'proposed', results: [] })
   } as unknown as NodeServices
   const options: RoleSupervisorOptions = {
-    ...node, main: 'unused', directory, quietMs: QUIET_MS, topics: () => new Map(),
-    settingsFile: join(directory, 'settings'), limitsFile: join(directory, 'limits'),
-    locate: () => directory, prepare: async () => ({ path: directory, account: null }),
-    begins: (_role, fence) => { begun.push(fence) }, publish: (_topic, facts) => { published.push(facts) },
-    observe: seen => { published.push(seen); return null }, answer: () => new Promise(() => {})
+    ...node,
+    main: 'unused',
+    directory,
+    quietMs: QUIET_MS,
+    topics: () => new Map(),
+    settingsFile: join(directory, 'settings'),
+    limitsFile: join(directory, 'limits'),
+    locate: () => directory,
+    prepare: async () => ({ path: directory, account: null }),
+    begins: (_role, fence) => {
+      begun.push(fence)
+    },
+    publish: (_topic, facts) => {
+      published.push(facts)
+    },
+    observe: seen => {
+      published.push(seen)
+      return null
+    },
+    answer: () => new Promise(() => {})
   }
   const role = { ...log.control.roles.get('ledger'), version: '1.0.0', consumes: undefined, ...settings } as Role
   let desired: DesiredState = {
-    role, fence: index(7), leaseMs: LONG_LEASE_MS, degraded: false, behindNat: NO_NAT, resolved: new Map(),
-    control: log.control, ...first
+    role,
+    fence: index(7),
+    leaseMs: LONG_LEASE_MS,
+    degraded: false,
+    behindNat: NO_NAT,
+    resolved: new Map(),
+    control: log.control,
+    ...first
   }
   const supervisor = new RoleSupervisor(node, options, desired)
   const update = (changes: Partial<DesiredState> = {}): void => {
@@ -130,17 +166,23 @@ export function supervise (t: Test, first: Partial<DesiredState> = {}, settings:
   }
   const child = (): Child => children.at(-1) as Child
   return {
-    supervisor, children, child, log, begun, published, update,
+    supervisor,
+    children,
+    child,
+    log,
+    begun,
+    published,
+    update,
     state: () => supervisor.localStatus(true).state,
     revise: () => update({ role: { ...desired.role, revision: desired.role.revision + 1 } }),
     /** Let the newest process load its code and reconcile. */
-    async ready (hello?: Parameters<Child['hello']>[0]): Promise<Child> {
+    async ready(hello?: Parameters<Child['hello']>[0]): Promise<Child> {
       await child().hello(hello)
       await child().reconciled()
       return child()
     },
     /** Let time pass, with a round of the agent in each second. */
-    async pass (ms: number): Promise<void> {
+    async pass(ms: number): Promise<void> {
       for (let left = ms; left > 0; left -= 1_000) {
         mock.timers.tick(Math.min(left, 1_000))
         update()

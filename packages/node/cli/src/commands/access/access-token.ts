@@ -3,14 +3,22 @@ import { newAccessToken } from '@hivemind/api'
 import { EXIT, type ExitCode, ipFamily, readScope, type TokenScope } from '@hivemind/base'
 import { type Context, chosen, defineCommand, usageError } from '@hivemind/command'
 import {
-  ageText, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten
+  ageText,
+  formatDuration,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  showOrWatch,
+  showReply,
+  showWritten
 } from '@hivemind/command/output'
 import { findLeftovers, printLeftovers } from '../../access/leftovers.ts'
 import { revokeTokensOf, scopeIn, scopeOptions, scopeText, tokenPermissionOption } from '../../access/permissions.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
 /** Addresses and networks, separated by commas. @throws {HivemindError} HIVE_CLI_USAGE */
-function networksIn (text: string): string[] {
+function networksIn(text: string): string[] {
   const networks = text.split(',').map(one => one.trim())
   for (const network of networks) {
     const [address = '', bits, ...more] = network.split('/')
@@ -23,7 +31,7 @@ function networksIn (text: string): string[] {
 }
 
 /** @returns warnings @throws {HivemindError} if the cluster cannot enforce the scope */
-async function checkScope (context: Context, scope: TokenScope): Promise<readonly string[]> {
+async function checkScope(context: Context, scope: TokenScope): Promise<readonly string[]> {
   const checks = await ROLE_CLIENTS.extensionsOf('access-token create --apps')
   return (await Promise.all(checks.map(async check => await check(context, scope)))).flat()
 }
@@ -33,12 +41,13 @@ const NAME = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/
 export const accessTokenCreate = defineCommand({
   name: 'access-token create',
   about: 'Create a token with which a person or a program may use the cluster from anywhere.',
-  details: 'The token is shown only once, as the only output on stdout; the cluster stores a hash of it. With ' +
+  details:
+    'The token is shown only once, as the only output on stdout; the cluster stores a hash of it. With ' +
     '--person it may do at most what that person may do, and is not valid any more when the person is removed.',
   examples: [
     'hivemind access-token create ann-laptop --person ann --permission admin',
     'hivemind access-token create ci --permission operator --ttl 30d > token',
-    'hivemind access-token create previews --permission deployer --apps \'shop-pr-*\' --hosts \'*.pr.example.com\''
+    "hivemind access-token create previews --permission deployer --apps 'shop-pr-*' --hosts '*.pr.example.com'"
   ],
   operands: [{ name: 'NAME', about: 'Name of the token: lower-case letters, digits, dots and dashes.' }],
   options: {
@@ -46,16 +55,22 @@ export const accessTokenCreate = defineCommand({
     permission: tokenPermissionOption,
     ...scopeOptions,
     from: {
-      kind: 'text', value: 'NETWORKS', repeats: ',',
+      kind: 'text',
+      value: 'NETWORKS',
+      repeats: ',',
       about: 'Where it is valid, such as 10.0.9.0/24,192.0.2.7. The default is everywhere.'
     },
     ttl: {
-      kind: 'duration', value: 'TIME', plain: 's', default: '90d', minimum: 1_000,
+      kind: 'duration',
+      value: 'TIME',
+      plain: 's',
+      default: '90d',
+      minimum: 1_000,
       about: 'Time until it expires.'
     },
     reason: reasonOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     if (!NAME.test(name))
       throw usageError(`the name is "${name}", expected lower-case letters, digits, dots and dashes, like ann-laptop`)
     const { person: owner = '', ttl, reason } = options
@@ -92,27 +107,41 @@ export const accessTokenList = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('resource-list', { query: { kind: 'access-token' } })
       // Others are logins that nobody has used yet, and the provider for single sign-on.
       const tokens = reply.items.filter(({ definition }) => definition['hash'] !== undefined)
-      const items = tokens.map(({
-        name, createdAt, definition: { permission, scope, owner, expiresAt, usedOn, from }
-      }) => ({
-        name, permission: String(permission), scope: readScope(scope), person: String(owner ?? ''), createdAt,
-        expiresAt: new Date(Number(expiresAt)).toISOString(),
-        usedOn: usedOn === undefined ? null : String(usedOn), from: Array.isArray(from) ? from.map(String) : []
-      }))
-      return resultOf({ ...reply, kind: 'AccessTokenList', items }, style => renderTable({
-        columns: ['NAME', 'PERMISSION', 'PERSON', 'EXPIRES', 'LAST USED', 'FROM'].map(title => ({ title })),
-        rows: items.map(({ name, permission, scope, person, expiresAt, usedOn, from }) => [
-          name, scope === null ? permission : `${permission} of ${scope.apps.join()}`, person || '-',
-          ageText(style, expiresAt), usedOn ?? '-', from.join(',') || 'anywhere'
-        ]),
-        empty: 'no access tokens; create one with: hivemind access-token create NAME'
-      }, style))
+      const items = tokens.map(
+        ({ name, createdAt, definition: { permission, scope, owner, expiresAt, usedOn, from } }) => ({
+          name,
+          permission: String(permission),
+          scope: readScope(scope),
+          person: String(owner ?? ''),
+          createdAt,
+          expiresAt: new Date(Number(expiresAt)).toISOString(),
+          usedOn: usedOn === undefined ? null : String(usedOn),
+          from: Array.isArray(from) ? from.map(String) : []
+        })
+      )
+      return resultOf({ ...reply, kind: 'AccessTokenList', items }, style =>
+        renderTable(
+          {
+            columns: ['NAME', 'PERMISSION', 'PERSON', 'EXPIRES', 'LAST USED', 'FROM'].map(title => ({ title })),
+            rows: items.map(({ name, permission, scope, person, expiresAt, usedOn, from }) => [
+              name,
+              scope === null ? permission : `${permission} of ${scope.apps.join()}`,
+              person || '-',
+              ageText(style, expiresAt),
+              usedOn ?? '-',
+              from.join(',') || 'anywhere'
+            ]),
+            empty: 'no access tokens; create one with: hivemind access-token create NAME'
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -120,7 +149,8 @@ export const accessTokenList = defineCommand({
 export const accessTokenRevoke = defineCommand({
   name: 'access-token revoke',
   about: 'Revoke an access token at once, or all tokens and login links of a person.',
-  details: 'It then lists what the token has left in use, such as releases and stored variables, with the commands ' +
+  details:
+    'It then lists what the token has left in use, such as releases and stored variables, with the commands ' +
     'that remove it after a leak. It removes none of that itself.',
   examples: ['hivemind access-token revoke ann-laptop', 'hivemind access-token revoke --person ann'],
   operands: [{ name: 'NAME', about: 'Name of the token.', optional: true }],
@@ -128,7 +158,7 @@ export const accessTokenRevoke = defineCommand({
     person: { kind: 'text', value: 'NAME', about: 'End all sessions of this person, who may sign in again.' },
     reason: reasonOption
   },
-  async run ({ operands: [name], options: { person, reason } }, context) {
+  async run({ operands: [name], options: { person, reason } }, context) {
     if ((name === undefined) === (person === undefined)) throw usageError('expected the name of a token, or --person')
     if (person !== undefined) return await revokeAll(context, person, reason)
     const client = await context.client()
@@ -143,14 +173,15 @@ export const accessTokenRevoke = defineCommand({
   }
 })
 
-async function revokeAll (context: Context, person: string, reason: string | undefined): Promise<ExitCode> {
+async function revokeAll(context: Context, person: string, reason: string | undefined): Promise<ExitCode> {
   const client = await context.client()
   const { item: subject } = await client.call('resource-show', { params: { name: `person/${person}` } })
   const names = await revokeTokensOf(client, person, reason)
   const report = await findLeftovers(client, subject)
   context.output.show({
-    kind: 'SessionsEnded', item: { person, tokens: names, leftovers: report.leftovers },
-    text: () => names.length === 0 ? `${person} was not signed in` : `revoked ${names.join(', ')}`
+    kind: 'SessionsEnded',
+    item: { person, tokens: names, leftovers: report.leftovers },
+    text: () => (names.length === 0 ? `${person} was not signed in` : `revoked ${names.join(', ')}`)
   })
   printLeftovers(context, report)
   return EXIT.ok

@@ -21,17 +21,18 @@ const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i
 export const contextAdd = defineCommand({
   name: 'context add',
   about: 'Add a remote cluster, so that commands on this machine can reach it.',
-  details: 'An admin makes the link with "hivemind person add" or "hivemind person link"; one from "hivemind agent ' +
+  details:
+    'An admin makes the link with "hivemind person add" or "hivemind person link"; one from "hivemind agent ' +
     'https" needs "hivemind auth login" afterwards. This machine needs no agent. It keeps the certificate of the ' +
     'agent, and learns from it the other voters with an open HTTPS port, which commands use while it is down. If the ' +
     'agent answers through the proxy in HTTPS_PROXY, the context goes on following that variable.',
-  examples: ['hivemind context add prod \'https://10.0.0.1:7443/#hml_ann....\''],
+  examples: ["hivemind context add prod 'https://10.0.0.1:7443/#hml_ann....'"],
   operands: [
     { name: 'NAME', about: 'A name for the cluster on this machine.' },
     { name: 'LINK', about: 'The link, in quotes.' }
   ],
   options: { replace: { kind: 'flag', about: 'Replace the context of that name.' } },
-  async run ({ operands: [name = '', link = ''], options: { replace } }, { io: { env }, globals, output, closing }) {
+  async run({ operands: [name = '', link = ''], options: { replace } }, { io: { env }, globals, output, closing }) {
     if (!NAME.test(name)) throw usageError(`the name is "${name}", expected letters, digits, dots and dashes`)
     const before = readContexts(env)
     if (Object.hasOwn(before.contexts, name) && !replace)
@@ -67,12 +68,13 @@ export const contextUse = defineCommand({
   examples: ['hivemind context use prod', 'hivemind context use --local'],
   operands: [{ name: 'NAME', about: 'Name of the context.', optional: true }],
   options: { local: { kind: 'flag', about: 'Use the agent of this machine again.' } },
-  async run ({ operands: [name], options: { local } }, { io: { env }, output }) {
+  async run({ operands: [name], options: { local } }, { io: { env }, output }) {
     if (local === (name !== undefined)) throw usageError('expected the name of a context, or --local')
     const current = name === undefined ? null : contextNamed(env, name).name
     changeContexts(env, ({ contexts }) => ({ current, contexts }))
     output.show({
-      kind: 'ContextUsed', item: { name: current },
+      kind: 'ContextUsed',
+      item: { name: current },
       text: () => `commands use ${current ?? 'the agent of this machine'}`
     })
     return EXIT.ok
@@ -85,21 +87,34 @@ export const contextList = defineCommand({
   examples: ['hivemind context list'],
   operands: [],
   options: {},
-  async run (_given, { io: { env }, output }) {
+  async run(_given, { io: { env }, output }) {
     const { readAccessToken } = await import('@hivemind/api')
     const { current, contexts } = readContexts(env)
     const items = Object.entries(contexts).map(([name, { addr, token = '' }]) => ({
-      name, addr, token: readAccessToken(token)?.name ?? null, current: name === current,
+      name,
+      addr,
+      token: readAccessToken(token)?.name ?? null,
+      current: name === current,
       voters: knownVoters(env, contextNamed(env, name)).voters.map(voter => voter.addr)
     }))
     output.show({
-      kind: 'ContextList', items,
-      text: style => renderTable({
-        columns: ['', 'NAME', 'ADDRESS', 'TOKEN', 'VOTERS'].map(title => ({ title })),
-        rows: items.map(({ name, addr, token, current, voters }) =>
-          [current ? '*' : '', name, addr, token ?? '-', String(voters.length)]),
-        empty: 'no contexts; add one with: hivemind context add NAME LINK'
-      }, style)
+      kind: 'ContextList',
+      items,
+      text: style =>
+        renderTable(
+          {
+            columns: ['', 'NAME', 'ADDRESS', 'TOKEN', 'VOTERS'].map(title => ({ title })),
+            rows: items.map(({ name, addr, token, current, voters }) => [
+              current ? '*' : '',
+              name,
+              addr,
+              token ?? '-',
+              String(voters.length)
+            ]),
+            empty: 'no contexts; add one with: hivemind context add NAME LINK'
+          },
+          style
+        )
     })
     return EXIT.ok
   }
@@ -112,10 +127,12 @@ export const contextRemove = defineCommand({
   examples: ['hivemind context remove prod'],
   operands: [{ name: 'NAME', about: 'Name of the context.' }],
   options: {},
-  async run ({ operands: [name = ''] }, { io: { env }, output }) {
+  async run({ operands: [name = ''] }, { io: { env }, output }) {
     contextNamed(env, name)
-    changeContexts(env, ({ current, contexts: { [name]: _removed, ...contexts } }) =>
-      ({ current: current === name ? null : current, contexts }))
+    changeContexts(env, ({ current, contexts: { [name]: _removed, ...contexts } }) => ({
+      current: current === name ? null : current,
+      contexts
+    }))
     forgetVoters(env, name)
     output.show({ kind: 'ContextRemoved', item: { name }, text: () => `removed ${name}` })
     return EXIT.ok

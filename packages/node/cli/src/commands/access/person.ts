@@ -13,7 +13,11 @@ import { permissionIn, permissionOption, revokeTokensOf } from '../../access/per
 const VALID_MS = 10 * 60_000
 
 const tokenTtlOption = {
-  kind: 'duration', value: 'TIME', plain: 's', default: '90d', minimum: 1_000,
+  kind: 'duration',
+  value: 'TIME',
+  plain: 's',
+  default: '90d',
+  minimum: 1_000,
   about: 'How long the person stays signed in.'
 } as const
 
@@ -24,27 +28,34 @@ interface Login {
 }
 
 /** @param tokenMs - how long the token will be valid that the person gets */
-async function createLogin (
-  client: Client, person: string, permission: string, tokenMs: number
-): Promise<Login> {
+async function createLogin(client: Client, person: string, permission: string, tokenMs: number): Promise<Login> {
   await removeExpired(client, person)
-  const plain = person.toLowerCase().replace(/[^a-z0-9-]+/g, '-').replace(/^-+|-+$/g, '').slice(0, 40) || 'person'
+  const plain =
+    person
+      .toLowerCase()
+      .replace(/[^a-z0-9-]+/g, '-')
+      .replace(/^-+|-+$/g, '')
+      .slice(0, 40) || 'person'
   const name = `${plain}-${randomBytes(3).toString('hex')}`
   const { text, hash } = newLogin(name)
   const expiresAt = Date.now() + VALID_MS
   const definition = { login: hash, permission, owner: person, expiresAt, tokenMs }
   const body = { kind: 'access-token', name, definition, tags: {}, parent: '', keys: [] }
   await client.call('resource-create', { body })
-  const { item: { url, pin, problem } } = await client.call('https-show')
+  const {
+    item: { url, pin, problem }
+  } = await client.call('https-show')
   const link = url === '' || problem !== '' ? text : loginLink(url, text, pin)
   return { link, linkExpiresAt: new Date(expiresAt).toISOString() }
 }
 
 /** Remove the login links of a person that have expired unused. */
-async function removeExpired (client: Client, person: string): Promise<void> {
+async function removeExpired(client: Client, person: string): Promise<void> {
   const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
-  const old = items.filter(({ definition: { login, owner, expiresAt } }) =>
-    login !== undefined && owner === person && Number(expiresAt) < Date.now())
+  const old = items.filter(
+    ({ definition: { login, owner, expiresAt } }) =>
+      login !== undefined && owner === person && Number(expiresAt) < Date.now()
+  )
   for (const { id } of old) {
     await client.call('resource-remove', { params: { name: id } }).catch(error => {
       if (!(error instanceof HivemindError)) throw error // Somebody else removed it.
@@ -53,18 +64,21 @@ async function removeExpired (client: Client, person: string): Promise<void> {
 }
 
 /** Say what to do with the link, which is the last line of the output. */
-function explainLogin ({ progress, output }: Pick<Context, 'progress' | 'output'>, { link }: Login): void {
+function explainLogin({ progress, output }: Pick<Context, 'progress' | 'output'>, { link }: Login): void {
   if (output.form !== 'table') return
-  progress.hint(link.startsWith('https://')
-    ? `valid for 10 minutes, and once: hivemind context add NAME '${link.split('#')[0]}#...'`
-    : 'valid for 10 minutes, and once, with "hivemind auth login" on any node. ' +
-      'For links that work elsewhere: hivemind agent https on')
+  progress.hint(
+    link.startsWith('https://')
+      ? `valid for 10 minutes, and once: hivemind context add NAME '${link.split('#')[0]}#...'`
+      : 'valid for 10 minutes, and once, with "hivemind auth login" on any node. ' +
+          'For links that work elsewhere: hivemind agent https on'
+  )
 }
 
 export const personAdd = defineCommand({
   name: 'person add',
   about: 'Add a person who may use the cluster from anywhere, and print a login link.',
-  details: 'The link works once, and expires after ten minutes. With it, the person gets an access token. A new ' +
+  details:
+    'The link works once, and expires after ten minutes. With it, the person gets an access token. A new ' +
     'link: hivemind person link NAME. Commands on a voter, run as root or as the account of its agent, need neither.',
   examples: ['hivemind person add ann --admin', 'hivemind person add otto --permission operator'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
@@ -74,7 +88,7 @@ export const personAdd = defineCommand({
     ttl: tokenTtlOption,
     reason: reasonOption
   },
-  async run ({ operands: [name = ''], options: { permission: text, admin, ttl, reason } }, context) {
+  async run({ operands: [name = ''], options: { permission: text, admin, ttl, reason } }, context) {
     if (admin && text !== permissionOption.default && text !== 'admin')
       throw usageError(`--admin and --permission ${text} contradict each other`)
     const permission = admin ? 'admin' : permissionIn(text)
@@ -103,17 +117,20 @@ const { default: _viewer, ...requiredPermissionOption } = permissionOption
 export const personChange = defineCommand({
   name: 'person change',
   about: 'Change the permission of a person.',
-  details: 'A lower permission limits the tokens that the person has, at once. A higher one needs a new token: ' +
+  details:
+    'A lower permission limits the tokens that the person has, at once. A higher one needs a new token: ' +
     'hivemind person link NAME.',
   examples: ['hivemind person change ann --permission viewer'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { permission: requiredPermissionOption, reason: reasonOption },
-  async run ({ operands: [name = ''], options: { permission: text, reason } }, context) {
+  async run({ operands: [name = ''], options: { permission: text, reason } }, context) {
     if (text === undefined) throw usageError('--permission is missing: viewer, operator or admin')
     const permission = permissionIn(text)
     const client = await context.client()
     const params = { name: `person/${name}` }
-    const { item: { definition, version } } = await client.call('resource-show', { params })
+    const {
+      item: { definition, version }
+    } = await client.call('resource-show', { params })
     const body = { definition: { ...definition, permission }, version, ...reasonOf(reason) }
     const reply = await client.call('resource-change', { params, body })
     showWritten(context, reply, `changed ${name} from ${String(definition['permission'])} to ${permission}`)
@@ -126,14 +143,17 @@ export const personChange = defineCommand({
 export const personLink = defineCommand({
   name: 'person link',
   about: 'Create a single-use login link for a person, valid for ten minutes.',
-  details: 'The person opens it with "hivemind context add" on a machine without an agent, or with "hivemind auth ' +
+  details:
+    'The person opens it with "hivemind context add" on a machine without an agent, or with "hivemind auth ' +
     'login" on a node, and gets an access token with the permission of the person.',
   examples: ['hivemind person link ann'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { ttl: tokenTtlOption },
-  async run ({ operands: [person = ''], options: { ttl } }, context) {
+  async run({ operands: [person = ''], options: { ttl } }, context) {
     const client = await context.client()
-    const { item: { definition } } = await client.call('resource-show', { params: { name: `person/${person}` } })
+    const {
+      item: { definition }
+    } = await client.call('resource-show', { params: { name: `person/${person}` } })
     const login = await createLogin(client, person, String(definition['permission']), ttl)
     context.output.show({ kind: 'LoginLink', item: { person, ...login }, text: () => login.link })
     explainLogin(context, login)
@@ -148,7 +168,7 @@ export const personList = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const [reply, { items: tokens }] = await Promise.all([
@@ -156,14 +176,20 @@ export const personList = defineCommand({
         client.call('resource-list', { query: { kind: 'access-token' } })
       ])
       const items = reply.items.map(({ name, definition: { permission } }) => ({
-        name, permission: String(permission),
+        name,
+        permission: String(permission),
         tokens: tokens.filter(({ definition }) => definition['owner'] === name).map(token => token.name)
       }))
-      return resultOf({ ...reply, kind: 'PersonList', items }, style => renderTable({
-        columns: [{ title: 'NAME' }, { title: 'PERMISSION' }, { title: 'TOKENS' }],
-        rows: items.map(({ name, permission, tokens }) => [name, permission, tokens.join(' ') || '-']),
-        empty: 'no people; add one with: hivemind person add NAME'
-      }, style))
+      return resultOf({ ...reply, kind: 'PersonList', items }, style =>
+        renderTable(
+          {
+            columns: [{ title: 'NAME' }, { title: 'PERMISSION' }, { title: 'TOKENS' }],
+            rows: items.map(({ name, permission, tokens }) => [name, permission, tokens.join(' ') || '-']),
+            empty: 'no people; add one with: hivemind person add NAME'
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -175,7 +201,7 @@ export const personRemove = defineCommand({
   examples: ['hivemind person remove ann'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { reason: reasonOption },
-  async run ({ operands: [name = ''], options: { reason } }, context) {
+  async run({ operands: [name = ''], options: { reason } }, context) {
     const client = await context.client()
     const params = { name: `person/${name}` }
     const { item: person } = await client.call('resource-show', { params })

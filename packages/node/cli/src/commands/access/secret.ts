@@ -6,7 +6,16 @@ import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { announce, confirmOnTerminal, readRecoveryKey, readSecretValue } from '@hivemind/command/input'
 import {
-  ageText, fields, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten, yesOption
+  ageText,
+  fields,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  showOrWatch,
+  showReply,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 import { recallRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
 import { acceptsRecoveryKey } from '../../compat.ts'
@@ -16,8 +25,10 @@ import { forecastSecret, listRoles } from '../../roles/forecast.ts'
 export const secretSet = defineCommand({
   name: 'secret set',
   about: 'Set a secret, and which roles may read it.',
-  details: 'The value comes from --file, from stdin, or from a prompt that does not show it; it is never an argument. ' +
-    'It can be any bytes, at most ' + `${LIMITS.secretBytesMax / 1024} KiB. A file is used as it is; when stdin has a ` +
+  details:
+    'The value comes from --file, from stdin, or from a prompt that does not show it; it is never an argument. ' +
+    'It can be any bytes, at most ' +
+    `${LIMITS.secretBytesMax / 1024} KiB. A file is used as it is; when stdin has a ` +
     'single line, its line end is dropped. If the cluster has to make a new recovery key, the command shows it.',
   examples: [
     'hivemind secret set provider-token --roles fleet',
@@ -29,7 +40,9 @@ export const secretSet = defineCommand({
   options: {
     file: { kind: 'text', short: 'f', value: 'FILE', about: 'File with the value; - for stdin, byte for byte.' },
     roles: {
-      kind: 'text', value: 'ROLES', repeats: ',',
+      kind: 'text',
+      value: 'ROLES',
+      repeats: ',',
       about: 'All roles that may read it, separated by commas. By default they stay the same; a new secret has none.'
     },
     'add-roles': { kind: 'text', value: 'ROLES', repeats: ',', about: 'More roles that may read it; the others stay.' },
@@ -37,7 +50,7 @@ export const secretSet = defineCommand({
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const { file, roles: all, 'add-roles': more, reason, 'keep-value': keeps } = options
     if (all !== undefined && more !== undefined) throw usageError('--roles names all roles, so it excludes --add-roles')
     const listed = all ?? more
@@ -61,8 +74,10 @@ export const secretSet = defineCommand({
     if (!keeps && secret.version > 1) context.progress.hint('(it replaced the earlier value)')
     const lost = before.filter(role => roles?.includes(role) === false)
     if (lost.length > 0) {
-      context.progress.print(`warning: ${lost.join(', ')} may not read ${name} any more. To allow it again: ` +
-        `hivemind secret set ${name} --keep-value --add-roles ${lost.join()}`)
+      context.progress.print(
+        `warning: ${lost.join(', ')} may not read ${name} any more. To allow it again: ` +
+          `hivemind secret set ${name} --keep-value --add-roles ${lost.join()}`
+      )
     }
     if (isNewKey === false) recallRecoveryKey(context)
     else showRecoveryKey(context, recoveryKey, isNewKey === undefined ? 'unknown' : 'new')
@@ -71,7 +86,7 @@ export const secretSet = defineCommand({
 })
 
 /** The roles that may read a secret; none for a new one. */
-async function readersOf (client: Client, name: string): Promise<readonly string[]> {
+async function readersOf(client: Client, name: string): Promise<readonly string[]> {
   try {
     return (await client.call('secret-show', { params: { name } })).item.roles
   } catch (error) {
@@ -87,21 +102,32 @@ export const secretList = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('secret-list')
-      return resultOf(reply, style => renderTable({
-        columns: [
-          { title: 'NAME' }, { title: 'VERSION', right: true }, { title: 'CHANGED' }, { title: 'ROLES', cut: true },
-          { title: 'READABLE' }
-        ],
-        rows: reply.items.map(secret => [
-          secret.name, secret.version, ageText(style, secret.changedAt), secret.roles.join(', ') || '-',
-          readableText(secret)
-        ]),
-        empty: 'no secrets; add one with: hivemind secret set NAME --roles ROLE'
-      }, style))
+      return resultOf(reply, style =>
+        renderTable(
+          {
+            columns: [
+              { title: 'NAME' },
+              { title: 'VERSION', right: true },
+              { title: 'CHANGED' },
+              { title: 'ROLES', cut: true },
+              { title: 'READABLE' }
+            ],
+            rows: reply.items.map(secret => [
+              secret.name,
+              secret.version,
+              ageText(style, secret.changedAt),
+              secret.roles.join(', ') || '-',
+              readableText(secret)
+            ]),
+            empty: 'no secrets; add one with: hivemind secret set NAME --roles ROLE'
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -114,17 +140,19 @@ export const secretShow = defineCommand({
   operands: [{ name: 'NAME', about: 'A secret.' }],
   options: {},
   watches: true,
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('secret-show', { params: { name } })
       const { version, roles, changedAt, changedIndex } = reply.item
-      return resultOf(reply, style => fields(style, [
-        ['secret', name],
-        ['version', `${version}, ${ageText(style, changedAt)}, index ${changedIndex}`],
-        ['roles', roles.join(', ') || 'none may read it'],
-        ['readable', readableText(reply.item)]
-      ]))
+      return resultOf(reply, style =>
+        fields(style, [
+          ['secret', name],
+          ['version', `${version}, ${ageText(style, changedAt)}, index ${changedIndex}`],
+          ['roles', roles.join(', ') || 'none may read it'],
+          ['readable', readableText(reply.item)]
+        ])
+      )
     })
   }
 })
@@ -136,13 +164,19 @@ export const secretRemove = defineCommand({
   examples: ['hivemind secret remove provider-token'],
   operands: [{ name: 'NAME', about: 'A secret.' }],
   options: { reason: reasonOption, yes: yesOption },
-  async run ({ operands: [name = ''], options: { reason, yes } }, context) {
+  async run({ operands: [name = ''], options: { reason, yes } }, context) {
     const client = await context.client()
     const [readers, roles] = await Promise.all([readersOf(client, name), listRoles(context)])
-    const losses = roles.filter(role => readers.includes(role.name))
+    const losses = roles
+      .filter(role => readers.includes(role.name))
       .map(role => `takes the secret ${name} from the role ${role.name}, which fails wherever it needs it`)
     await announce(context, losses, { yes: true })
-    await confirmOnTerminal(context, yes, name, `remove the secret ${name}, whose value no command can show or bring back`)
+    await confirmOnTerminal(
+      context,
+      yes,
+      name,
+      `remove the secret ${name}, whose value no command can show or bring back`
+    )
     const reply = await client.call('secret-remove', { params: { name }, query: { ...reasonOf(reason) } })
     showWritten(context, reply, `removed ${name}`)
     return EXIT.ok
@@ -152,24 +186,30 @@ export const secretRemove = defineCommand({
 export const secretRotate = defineCommand({
   name: 'secret rotate',
   about: 'Encrypt all secrets with a new key, and show a new recovery key.',
-  details: 'Do this after a voter was removed, or when a recovery key is lost. The values stay the same: if somebody ' +
+  details:
+    'Do this after a voter was removed, or when a recovery key is lost. The values stay the same: if somebody ' +
     'may have read them, set new ones too. Older backups still need the older recovery key. The key is shown ' +
     'first; if the rotation is interrupted, the leader finishes it.',
   examples: ['hivemind secret rotate', 'hivemind secret rotate -o json | jq -r .item.recoveryKey > recovery.key'],
   operands: [],
   options: { reason: reasonOption },
-  async run ({ options: { reason } }, context) {
+  async run({ options: { reason } }, context) {
     const client = await context.client()
-    const own = await acceptsRecoveryKey(client) ? newRecoveryKey() : null
+    const own = (await acceptsRecoveryKey(client)) ? newRecoveryKey() : null
     showRecoveryKey(context, own, 'new') // First, since the answer may be lost.
     const body = { ...(own !== null && { recoveryKey: own }), ...reasonOf(reason) }
     const reply = await client.call('secret-rotate', { body }).catch(error => {
       throw withKeyAdvice(error, own, context)
     })
     const { secrets, unreadable, left, recoveryKey } = reply.item
-    showReply(context, reply, () => `encrypted ${secrets - unreadable.length - left.length} of ${secrets} secrets with a new key`)
+    showReply(
+      context,
+      reply,
+      () => `encrypted ${secrets - unreadable.length - left.length} of ${secrets} secrets with a new key`
+    )
     if (recoveryKey !== own) showRecoveryKey(context, recoveryKey, 'new')
-    if (unreadable.length > 0) context.progress.hint(`Set these again, since their key is lost: ${unreadable.join(', ')}`)
+    if (unreadable.length > 0)
+      context.progress.hint(`Set these again, since their key is lost: ${unreadable.join(', ')}`)
     const next = own === null ? 'Run the command again' : 'The leader goes on'
     if (left.length > 0) context.progress.hint(`${next}; these still need the old key: ${left.join(', ')}`)
     if (left.length > 0) return EXIT.failure
@@ -179,28 +219,30 @@ export const secretRotate = defineCommand({
 })
 
 /** Say which key to keep after a failure. */
-function withKeyAdvice (error: unknown, key: string | null, { output }: Context): unknown {
+function withKeyAdvice(error: unknown, key: string | null, { output }: Context): unknown {
   if (!(error instanceof HivemindError)) return error
   const { details } = error
   const named = output.form === 'table' ? 'the new recovery key above' : `the new recovery key ${key}`
-  const hint = details.changed === 'no'
-    ? `${details.hint} The old recovery key still counts.`
-    : key === null
-      ? 'Run the command again: the cluster may use a key that was not shown.'
-      : `Keep the old key and ${named}. If the rotation has begun, the leader finishes it; hivemind backup verify ` +
-        '--recovery-key-file tells which key a new backup needs.'
+  const hint =
+    details.changed === 'no'
+      ? `${details.hint} The old recovery key still counts.`
+      : key === null
+        ? 'Run the command again: the cluster may use a key that was not shown.'
+        : `Keep the old key and ${named}. If the rotation has begun, the leader finishes it; hivemind backup verify ` +
+          '--recovery-key-file tells which key a new backup needs.'
   return new HivemindError({ ...details, hint }, { cause: error })
 }
 
 export const secretUnlock = defineCommand({
   name: 'secret unlock',
   about: 'Make secrets readable again with the recovery key.',
-  details: 'Needed after a backup was restored without the key, or when all voters that had it are lost. The ' +
+  details:
+    'Needed after a backup was restored without the key, or when all voters that had it are lost. The ' +
     'recovery key comes from a file, from stdin, or from a prompt that does not show it.',
   examples: ['hivemind secret unlock', 'hivemind secret unlock --recovery-key-file recovery.key'],
   operands: [],
   options: { 'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key.' } },
-  async run ({ options: { 'recovery-key-file': file } }, context) {
+  async run({ options: { 'recovery-key-file': file } }, context) {
     const recoveryKey = await readRecoveryKey(context, file)
     const client = await context.client()
     const reply = await client.call('secret-unlock', { body: { recoveryKey } })
@@ -213,8 +255,11 @@ const readableText = ({ readable, needsOldKey }: Pick<Secret, 'readable' | 'need
   readable === null ? 'unknown' : !readable ? 'no: its key is lost' : needsOldKey ? 'yes, with an older key' : 'yes'
 
 /** `fleet,web`; an empty text means no role. @throws {HivemindError} HIVE_CLI_USAGE */
-function parseRoles (text: string): string[] {
-  const roles = text.split(',').map(role => role.trim()).filter(role => role !== '')
+function parseRoles(text: string): string[] {
+  const roles = text
+    .split(',')
+    .map(role => role.trim())
+    .filter(role => role !== '')
   const wrong = roles.find(role => !/^[a-z][a-z0-9-]{0,62}$/.test(role))
   if (wrong !== undefined) throw usageError(`--roles has "${wrong}", expected names of roles such as fleet,web`)
   return roles

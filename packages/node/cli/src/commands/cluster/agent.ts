@@ -6,9 +6,18 @@ import type { Https } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, chosen, defineCommand, errorOf, isLocal, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
-import {type AgentSettings,
-  addPeers, assertNotRemoved, changeAddresses, newArchive, readSettings, rejoinIfStale, runningPid,
-  runOffline, stopAgents, waitingPid
+import {
+  type AgentSettings,
+  addPeers,
+  assertNotRemoved,
+  changeAddresses,
+  newArchive,
+  readSettings,
+  rejoinIfStale,
+  runningPid,
+  runOffline,
+  stopAgents,
+  waitingPid
 } from '@hivemind/command/local-agent'
 import { fields, type Style, showReply, yesOption } from '@hivemind/command/output'
 import { renameDurably } from '@hivemind/system'
@@ -21,7 +30,8 @@ import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 export const agentRun = defineCommand({
   name: 'agent run',
   about: 'Run the agent in the foreground.',
-  details: 'Use this in a service unit or a container. The data directory comes from hivemind init or hivemind join. ' +
+  details:
+    'Use this in a service unit or a container. The data directory comes from hivemind init or hivemind join. ' +
     'SIGTERM stops the agent cleanly, and SIGHUP opens its log file again. If an address cannot be used yet, the ' +
     'agent waits for it. Do not restart the agent after exit code 78 (invalid configuration) or 79 (removed, or from ' +
     'an old epoch); in a systemd unit, set Type=notify, NotifyAccess=all and RestartPreventExitStatus=2 78 79.',
@@ -31,15 +41,17 @@ export const agentRun = defineCommand({
   options: {
     standby: {
       kind: 'flag',
-      about: 'If the data directory has no settings yet, wait for hivemind join or hivemind init. This is useful for ' +
+      about:
+        'If the data directory has no settings yet, wait for hivemind join or hivemind init. This is useful for ' +
         'machine images.'
     },
     trace: {
-      kind: 'text', value: 'FILE',
+      kind: 'text',
+      value: 'FILE',
       about: 'Write all Raft state transitions to FILE as NDJSON, for the checkers in docs/internals/checking.md.'
     }
   },
-  async run ({ options: { standby, trace } }, { location: { dataDir } }) {
+  async run({ options: { standby, trace } }, { location: { dataDir } }) {
     if (trace === '-') throw usageError('a trace cannot go to stdout', 'Name a file: --trace FILE.')
     if (!standby) readSettings(dataDir)
     assertNotRemoved(dataDir)
@@ -50,26 +62,33 @@ export const agentRun = defineCommand({
 export const agentStart = defineCommand({
   name: 'agent start',
   about: 'Start the agent in the background.',
-  details: 'If systemd has the service hivemind for the data directory, this starts the service. Otherwise the ' +
+  details:
+    'If systemd has the service hivemind for the data directory, this starts the service. Otherwise the ' +
     'agent logs to agent.log in the data directory, and keeps three older files of 16 MiB. If it is ' +
     'already running, only --peer has an effect. With --listen or --advertise, it gets new addresses and announces ' +
     'them to the other nodes.',
-  examples: ['hivemind agent start --data-dir ./b', 'hivemind agent start --listen 10.0.0.9:7400',
-    'hivemind agent start --peer 10.0.0.7:7400,10.0.0.8:7400'],
+  examples: [
+    'hivemind agent start --data-dir ./b',
+    'hivemind agent start --listen 10.0.0.9:7400',
+    'hivemind agent start --peer 10.0.0.7:7400,10.0.0.8:7400'
+  ],
   operands: [],
   isLocal: true,
   options: {
     ...addressOptions,
     peer: {
-      kind: 'text', value: 'ADDR', repeats: ',',
-      about: 'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have ' +
+      kind: 'text',
+      value: 'ADDR',
+      repeats: ',',
+      about:
+        'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have ' +
         'moved or were replaced. You vouch for these members: until it has caught up with a leader, this node ' +
         'believes what they say about the cluster. Also for a running agent. One that ended with HIVE_EPOCH_STALE ' +
         'archives its log, and joins again through them.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent answers.' }
   },
-  async run ({ options: { wait, listen, advertise, peer } }, context) {
+  async run({ options: { wait, listen, advertise, peer } }, context) {
     const { dataDir } = context.location
     const { name: firstName } = readSettings(dataDir)
     const running = runningPid(dataDir)
@@ -82,10 +101,11 @@ export const agentStart = defineCommand({
     if (archive !== null)
       context.progress.hint(`${firstName} has the log of an earlier epoch: it moves it to ${archive}, and joins again`)
     const pid = running ?? (await startAndWait(context, dataDir, wait))
-    const name = await presentName(dataDir) ?? firstName
-    const told = peer === undefined || running === null
-      ? ''
-      : `\nyou vouched for ${checkedAddresses(peer, '--peer').join(', ')}: if ${name} has no leader, it asks there now`
+    const name = (await presentName(dataDir)) ?? firstName
+    const told =
+      peer === undefined || running === null
+        ? ''
+        : `\nyou vouched for ${checkedAddresses(peer, '--peer').join(', ')}: if ${name} has no leader, it asks there now`
     context.output.show({
       kind: 'AgentStarted',
       item: { name, pid, dataDir, already: running !== null },
@@ -96,8 +116,10 @@ export const agentStart = defineCommand({
 })
 
 /** @throws {HivemindError} HIVE_CLI_USAGE, HIVE_CLI_TAKEN; nothing was changed */
-async function moveAgent (
-  dataDir: string, addresses: Pick<AgentSettings, 'listen' | 'advertise'>, running: number | null
+async function moveAgent(
+  dataDir: string,
+  addresses: Pick<AgentSettings, 'listen' | 'advertise'>,
+  running: number | null
 ): Promise<void> {
   if (running !== null) {
     const hint = `Stop it first: hivemind agent stop --data-dir ${shellWord(dataDir)}`
@@ -107,7 +129,7 @@ async function moveAgent (
   changeAddresses(dataDir, addresses)
 }
 
-async function startAndWait (context: Context, dataDir: string, waitMs: number): Promise<number> {
+async function startAndWait(context: Context, dataDir: string, waitMs: number): Promise<number> {
   const started = await startAgent(dataDir)
   await waitUntilAnswering(context, dataDir, started, waitMs)
   return started.pid
@@ -116,7 +138,8 @@ async function startAndWait (context: Context, dataDir: string, waitMs: number):
 export const agentStop = defineCommand({
   name: 'agent stop',
   about: 'Stop the agent. The node remains a member of the cluster.',
-  details: 'A leader first transfers leadership. Roles stop with the agent. Managed processes and guests keep ' +
+  details:
+    'A leader first transfers leadership. Roles stop with the agent. Managed processes and guests keep ' +
     'running, unless you add --processes or --guests; the next agent starts them again. systemd then shows the ' +
     'service hivemind as inactive, and starts it again at the next boot or with hivemind agent start. A service ' +
     'manager that restarts after every exit must stop the agent itself. To remove the node from the cluster, use ' +
@@ -127,11 +150,13 @@ export const agentStop = defineCommand({
     processes: { kind: 'flag', about: 'Also stop the managed processes on this node.' },
     guests: { kind: 'flag', about: 'Also shut down the virtual machines and containers on this node.' },
     wait: {
-      kind: 'duration', value: 'TIME', default: '15s',
+      kind: 'duration',
+      value: 'TIME',
+      default: '15s',
       about: 'Maximum time to wait until the agent has stopped.'
     }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const { dataDir } = context.location
     const more = (['processes', 'guests'] as const).find(name => options[name])
     if (more !== undefined && !isLocal(context.location))
@@ -149,8 +174,10 @@ export const agentStop = defineCommand({
 })
 
 /** Stop what the agent left running. Guests come first, because they may use a process. */
-async function stopMore (
-  context: Context, pid: number | null, wanted: { readonly processes: boolean, readonly guests: boolean }
+async function stopMore(
+  context: Context,
+  pid: number | null,
+  wanted: { readonly processes: boolean; readonly guests: boolean }
 ): Promise<ExitCode> {
   const { dataDir } = context.location
   if (wanted.guests) context.progress.step('shutting down the guests')
@@ -173,11 +200,17 @@ async function stopMore (
 }
 
 /** Pids, as the agent's program reports them. */
-interface StoppedProcesses { readonly stopped: readonly number[], readonly running: readonly number[] }
+interface StoppedProcesses {
+  readonly stopped: readonly number[]
+  readonly running: readonly number[]
+}
 
 /** Stop an agent that cannot be signalled, because it runs on another node or as another user. */
-async function stopOverApi (context: Context): Promise<ExitCode> {
-  const { location: { dataDir, addr }, output } = context
+async function stopOverApi(context: Context): Promise<ExitCode> {
+  const {
+    location: { dataDir, addr },
+    output
+  } = context
   try {
     const client = await context.client('this-agent')
     const reply = await client.call('agent-stop', { body: {} })
@@ -199,17 +232,43 @@ async function stopOverApi (context: Context): Promise<ExitCode> {
  * one is made, so an interrupted reset leaves nothing that could be used.
  */
 const MEMBER_FILES = [
-  'agent.json', 'wal', 'db', 'identity.key', 'secrets.key', 'role-code', 'roles/.outcomes', 'roles/.worked', 'boots',
-  'join-token', 'join-tags.json', 'rejoin.json', 'peers.json', 'failures.json', 'repair.json', 'quarantine.json',
-  'problems', 'problem-history.json', 'https.json', 'https-certificate.pem', 'https-key.pem', 'last-error.json',
-  'refused-copy', 'disk-stamp', 'rolled-back', 'nat.json', 'address-device', 'roles/.instances', 'leader-contact',
+  'agent.json',
+  'wal',
+  'db',
+  'identity.key',
+  'secrets.key',
+  'role-code',
+  'roles/.outcomes',
+  'roles/.worked',
+  'boots',
+  'join-token',
+  'join-tags.json',
+  'rejoin.json',
+  'peers.json',
+  'failures.json',
+  'repair.json',
+  'quarantine.json',
+  'problems',
+  'problem-history.json',
+  'https.json',
+  'https-certificate.pem',
+  'https-key.pem',
+  'last-error.json',
+  'refused-copy',
+  'disk-stamp',
+  'rolled-back',
+  'nat.json',
+  'address-device',
+  'roles/.instances',
+  'leader-contact',
   'member.json'
 ] as const
 
 export const agentReset = defineCommand({
   name: 'agent reset',
   about: 'Make the data directory of a stopped agent ready for a new node, and keep the disks of guests.',
-  details: 'Identity, settings and log move to archive/ in the data directory; nothing is deleted. What roles have ' +
+  details:
+    'Identity, settings and log move to archive/ in the data directory; nothing is deleted. What roles have ' +
     'stored stays, and guests keep running. Managed processes and the programs of roles, such as sshd and nginx, are ' +
     'stopped. Then use hivemind join, init or backup restore. The cluster is not told: if the node is still a ' +
     'member, join with --replace NAME.',
@@ -217,67 +276,82 @@ export const agentReset = defineCommand({
   operands: [],
   isLocal: true,
   options: { yes: yesOption },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const { dataDir } = context.location
     expectStopped(dataDir)
     const names = MEMBER_FILES.filter(name => existsSync(join(dataDir, name)))
     const archive = names.length === 0 ? null : join(dataDir, newArchive())
     if (archive !== null) {
-      await confirm(context, options.yes, 'reset', `give up the identity and the log in ${dataDir}, and stop its processes`)
+      await confirm(
+        context,
+        options.yes,
+        'reset',
+        `give up the identity and the log in ${dataDir}, and stop its processes`
+      )
       expectStopped(dataDir)
       mkdirSync(join(archive, 'roles'), { recursive: true, mode: 0o700 })
       for (const name of names) renameDurably(join(dataDir, name), join(archive, name))
     }
     await stopOrphans(context, dataDir)
     context.output.show({
-      kind: 'AgentReset', item: { dataDir, archive },
-      text: () => archive === null ? `${dataDir} belongs to no node` : `moved identity, settings and log to ${archive}`
+      kind: 'AgentReset',
+      item: { dataDir, archive },
+      text: () =>
+        archive === null ? `${dataDir} belongs to no node` : `moved identity, settings and log to ${archive}`
     })
     return EXIT.ok
   }
 })
 
 /** Programs outlive their agent. Without a cluster, an ssh proxy would admit the users that it knew for ever. */
-async function stopOrphans (context: Context, directory: string): Promise<void> {
+async function stopOrphans(context: Context, directory: string): Promise<void> {
   if (!existsSync(join(directory, 'processes'))) return
   const { stopped, running } = await runOffline<StoppedProcesses>(context, { type: 'processes-stop', directory })
   if (stopped.length > 0) context.progress.done(`processes stopped: ${stopped.length}`)
   for (const pid of running) context.progress.print(`warning: the process with pid ${pid} still runs: end it yourself`)
 }
 
-function expectStopped (dataDir: string): void {
+function expectStopped(dataDir: string): void {
   const pid = runningPid(dataDir)
   if (pid === null || pid === waitingPid(dataDir)) return
-  throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `an agent is running in ${dataDir}, pid ${pid}`, {
-    hint: `Stop it first: hivemind agent stop --data-dir ${shellWord(dataDir)}`
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_CLI_TAKEN', `an agent is running in ${dataDir}, pid ${pid}`, {
+      hint: `Stop it first: hivemind agent stop --data-dir ${shellWord(dataDir)}`
+    })
+  )
 }
 
 export const agentHttps = defineCommand({
   name: 'agent https',
   about: 'Open or close the HTTPS port of an agent, or show it. It is closed by default.',
-  details: 'Other machines then use this cluster with access tokens. Settings are those of this node, and stay until ' +
+  details:
+    'Other machines then use this cluster with access tokens. Settings are those of this node, and stay until ' +
     'you change them. The agent creates a self-signed certificate, which the link identifies. To use one from a CA, ' +
     'name its files; renewed ones are read within a minute.',
   examples: [
-    'hivemind agent https on', 'hivemind agent https on --listen 10.0.0.1:7443 --monitors 10.0.9.0/24',
-    'hivemind agent https on --certificate /etc/ssl/hive.pem --key /etc/ssl/hive.key', 'hivemind agent https off'
+    'hivemind agent https on',
+    'hivemind agent https on --listen 10.0.0.1:7443 --monitors 10.0.9.0/24',
+    'hivemind agent https on --certificate /etc/ssl/hive.pem --key /etc/ssl/hive.key',
+    'hivemind agent https off'
   ],
   operands: [{ name: 'STATE', about: 'on or off. Without it, the port is only shown.', optional: true }],
   options: {
     listen: {
-      kind: 'text', value: 'ADDR',
+      kind: 'text',
+      value: 'ADDR',
       about: 'Address to listen on, as host[:port]. The default is port 7443 beside that for other nodes.'
     },
     certificate: { kind: 'text', value: 'FILE', about: 'Certificate on the node, in PEM.' },
     pem: { kind: 'flag', about: 'Print the certificate, for clients such as Prometheus.' },
     key: { kind: 'text', value: 'FILE', about: 'Its private key in PEM.' },
     monitors: {
-      kind: 'text', value: 'NETWORKS', repeats: ',',
+      kind: 'text',
+      value: 'NETWORKS',
+      repeats: ',',
       about: 'Networks that read metrics and health without a token, such as 10.0.9.0/24,10.0.8.7; "" for none.'
     }
   },
-  async run ({ operands: [state], options }, context) {
+  async run({ operands: [state], options }, context) {
     const { listen, certificate, key, monitors, pem } = options
     if (state === undefined) {
       if ([listen, certificate, key, monitors].some(value => value !== undefined))
@@ -290,9 +364,16 @@ export const agentHttps = defineCommand({
     const reply = await client.call('https-set', {
       body: {
         on,
-        ...listen === undefined ? {} : { listen },
-        ...monitors === undefined ? {} : { monitors: monitors.split(',').map(one => one.trim()).filter(Boolean) },
-        ...certificate === undefined || key === undefined ? {} : { files: filesOf(certificate, key) }
+        ...(listen === undefined ? {} : { listen }),
+        ...(monitors === undefined
+          ? {}
+          : {
+              monitors: monitors
+                .split(',')
+                .map(one => one.trim())
+                .filter(Boolean)
+            }),
+        ...(certificate === undefined || key === undefined ? {} : { files: filesOf(certificate, key) })
       }
     })
     showReply(context, reply, style => httpsText(reply.item, style))
@@ -300,7 +381,7 @@ export const agentHttps = defineCommand({
   }
 })
 
-async function showPort (context: Context, pem: boolean): Promise<ExitCode> {
+async function showPort(context: Context, pem: boolean): Promise<ExitCode> {
   const reply = await (await context.client('this-agent')).call('https-show')
   const { certificate } = reply.item
   if (!pem) showReply(context, reply, style => httpsText(reply.item, style))
@@ -313,7 +394,7 @@ async function showPort (context: Context, pem: boolean): Promise<ExitCode> {
 const filesOf = (certificate: string, key: string) =>
   certificate === '' && key === '' ? null : { certificateFile: resolve(certificate), keyFile: resolve(key) }
 
-function httpsText ({ on, listen, url, pin, certificateFile, monitors, problem }: Https, style: Style): string {
+function httpsText({ on, listen, url, pin, certificateFile, monitors, problem }: Https, style: Style): string {
   if (!on) return 'the HTTPS port is off; open it with: hivemind agent https on'
   return fields(style, [
     ['listen', problem === '' ? listen : `${listen}, closed: ${problem}`],

@@ -3,7 +3,14 @@ import { EXIT } from '@hivemind/base'
 import { alternatives, defineCommand, usageError } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import {
-  ageText, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten, yesOption
+  ageText,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  showOrWatch,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 import { forecastAutomaticRemoval } from '../../roles/forecast.ts'
 
@@ -14,20 +21,28 @@ export const configGet = defineCommand({
   operands: [{ name: 'KEY', about: 'Name of a setting. The default is all settings.', optional: true }],
   options: {},
   watches: true,
-  async run ({ operands: [key] }, context) {
+  async run({ operands: [key] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('config-list')
       const items = key === undefined ? reply.items : reply.items.filter(one => one.key === key)
       const known = alternatives(reply.items.map(one => one.key))
       if (items.length === 0) throw usageError(`unknown setting "${key}"; expected ${known}`)
-      return resultOf({ ...reply, items }, style => renderTable({
-        columns: [{ title: 'KEY' }, { title: 'VALUE' }, { title: 'SET' }, { title: 'ABOUT', cut: true }],
-        rows: items.map(one => [
-          one.key, one.value, one.set === null ? 'default' : ageText(style, one.set.at), one.about
-        ]),
-        empty: 'no settings'
-      }, style))
+      return resultOf({ ...reply, items }, style =>
+        renderTable(
+          {
+            columns: [{ title: 'KEY' }, { title: 'VALUE' }, { title: 'SET' }, { title: 'ABOUT', cut: true }],
+            rows: items.map(one => [
+              one.key,
+              one.value,
+              one.set === null ? 'default' : ageText(style, one.set.at),
+              one.about
+            ]),
+            empty: 'no settings'
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -37,10 +52,11 @@ const keyOperand = { name: 'KEY', about: 'Name of a setting from hivemind config
 export const configSet = defineCommand({
   name: 'config set',
   about: 'Change a setting of the cluster.',
-  details: 'members.failed decides about unreachable nodes: keep (default) leaves removal to an operator; ' +
+  details:
+    'members.failed decides about unreachable nodes: keep (default) leaves removal to an operator; ' +
     'remove-after=TIME removes a node that has been unreachable for that long, except voters; never forbids removal ' +
     'while a node is unreachable. members.stale decides about a node that returns with the state of an earlier ' +
-      'epoch: ' +
+    'epoch: ' +
     'rejoin (default) archives that state in the data directory and joins again under the same identity, without a ' +
     'token; stop makes the agent exit with HIVE_EPOCH_STALE, as voters always do. lite.access is everyone if all ' +
     'accounts of a node may use hivemind-lite, and owner if only the account of the agent may.',
@@ -52,7 +68,7 @@ export const configSet = defineCommand({
   ],
   operands: [keyOperand, { name: 'VALUE', about: 'New value.' }],
   options: { reason: reasonOption, yes: yesOption },
-  async run ({ operands: [key = '', value = ''], options }, context) {
+  async run({ operands: [key = '', value = ''], options }, context) {
     const client = await context.client()
     const body = { value, ...reasonOf(options.reason) }
     if (key === 'members.failed' && /^\s*remove-after/i.test(value))
@@ -69,7 +85,7 @@ export const configUnset = defineCommand({
   examples: ['hivemind config unset members.failed'],
   operands: [keyOperand],
   options: { reason: reasonOption },
-  async run ({ operands: [key = ''], options }, context) {
+  async run({ operands: [key = ''], options }, context) {
     const client = await context.client()
     const reply = await client.call('config-unset', { params: { name: key }, query: reasonOf(options.reason) })
     showWritten(context, reply, `reset ${reply.item.key} to ${reply.item.value}`)

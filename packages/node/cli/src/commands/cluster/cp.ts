@@ -4,8 +4,17 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {
-  conditionWord, formatCount, reasonOf, reasonOption, renderTable, resultOf,
-  type Style, showOrWatch, showReply, showWritten,yesOption
+  conditionWord,
+  formatCount,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  type Style,
+  showOrWatch,
+  showReply,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 import { adviseRotation, membershipText, waitForVoterChange } from '../../cluster/voters.ts'
 
@@ -17,7 +26,7 @@ export const cpPeers = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('control-plane-list', { query: { lag: 'true' } })
@@ -30,27 +39,36 @@ const cutOffText = (others: ReadonlyArray<{ readonly name: string }>): string =>
   `cut off from ${others.length > 3 ? `${others.length} nodes` : others.map(({ name }) => name).join(', ')}`
 
 const peerTable = (peers: readonly ControlPlanePeer[], style: Style): string =>
-  renderTable({
-    columns: [
-      { title: 'NAME' }, { title: 'RAFT ROLE' }, { title: 'MEMBERSHIP' }, { title: 'CONDITION' },
-      { title: 'MATCH', right: true }, { title: 'LAG', right: true }, { title: 'ID' }
-    ],
-    rows: peers.map(peer => [
-      peer.name,
-      peer.standing === 'leader' ? { text: 'leader', paint: 'green' } : peer.standing,
-      membershipText(peer),
-      peer.cutOff === undefined ? conditionWord(peer.condition) : { text: cutOffText(peer.cutOff), paint: 'yellow' },
-      peer.match ?? '-',
-      peer.lag === null ? '-' : formatCount(peer.lag),
-      peer.id
-    ]),
-    empty: 'no voters known'
-  }, style)
+  renderTable(
+    {
+      columns: [
+        { title: 'NAME' },
+        { title: 'RAFT ROLE' },
+        { title: 'MEMBERSHIP' },
+        { title: 'CONDITION' },
+        { title: 'MATCH', right: true },
+        { title: 'LAG', right: true },
+        { title: 'ID' }
+      ],
+      rows: peers.map(peer => [
+        peer.name,
+        peer.standing === 'leader' ? { text: 'leader', paint: 'green' } : peer.standing,
+        membershipText(peer),
+        peer.cutOff === undefined ? conditionWord(peer.condition) : { text: cutOffText(peer.cutOff), paint: 'yellow' },
+        peer.match ?? '-',
+        peer.lag === null ? '-' : formatCount(peer.lag),
+        peer.id
+      ]),
+      empty: 'no voters known'
+    },
+    style
+  )
 
 export const cpAdd = defineCommand({
   name: 'cp add',
   about: 'Make a node a voter and wait until it votes.',
-  details: 'The node first catches up as a learner, so it never slows down the quorum. Ctrl-C stops the wait, not ' +
+  details:
+    'The node first catches up as a learner, so it never slows down the quorum. Ctrl-C stops the wait, not ' +
     'the change.',
   examples: ['hivemind cp add d', 'hivemind cp add d --detach'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
@@ -59,7 +77,7 @@ export const cpAdd = defineCommand({
     wait: { kind: 'duration', value: 'TIME', default: '5m', about: 'Maximum time to wait.' },
     detach: { kind: 'flag', about: 'Return without waiting.' }
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const client = await context.client()
     const reply = await client.call('control-plane-add', { params: { name }, body: reasonOf(options.reason) })
     for (const warning of reply.item.warnings ?? []) context.progress.print(`warning: ${warning}`)
@@ -84,7 +102,7 @@ export const cpRemove = defineCommand({
     wait: { kind: 'duration', value: 'TIME', default: '5m', about: 'Maximum time to wait.' },
     detach: { kind: 'flag', about: 'Return without waiting.' }
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const client = await context.client()
     const found = await client.call('member-show', { params: { name } })
     await confirm(context, options.yes, found.item.name, `remove ${found.item.name} from the control plane`)
@@ -108,31 +126,37 @@ export const cpReplace = defineCommand({
   about: 'Replace a voter with another node, even if the voter is down.',
   details:
     'NEW first catches up as a learner. Then a single configuration change swaps the two, so the number of voters ' +
-      'never ' +
+    'never ' +
     'drops. This requires a quorum. Both nodes remain members. Ctrl-C stops the wait, not the change; repeat the command to wait again. ' +
     'A single voter is replaced as by cp add and cp remove, and even --detach waits for the first of these.',
   examples: ['hivemind cp replace c d', 'hivemind cp replace c d --yes --detach'],
-  operands: [{ name: 'OLD', about: 'Name or ID of a voter.' }, { name: 'NEW', about: 'Name or ID of another node.' }],
+  operands: [
+    { name: 'OLD', about: 'Name or ID of a voter.' },
+    { name: 'NEW', about: 'Name or ID of another node.' }
+  ],
   options: {
     reason: reasonOption,
     yes: yesOption,
     wait: { kind: 'duration', value: 'TIME', default: '5m', about: 'Maximum time to wait.' },
     detach: { kind: 'flag', about: 'Return without waiting.' }
   },
-  async run ({ operands: [old = '', by = ''], options }, context) {
+  async run({ operands: [old = '', by = ''], options }, context) {
     const client = await context.client()
     const found = await client.call('member-show', { params: { name: old } })
     await confirm(context, options.yes, found.item.name, `replace voter ${found.item.name}`)
-    const reply = await client.call('control-plane-replace', {
-      params: { name: found.item.id },
-      body: { by, ...reasonOf(options.reason) }
-    }).catch(async (error: unknown) => {
-      if (await isReplaced(client, error, found.item, by)) return null
-      if (!(error instanceof HivemindError) || error.code !== 'HIVE_VOTER_LAST') throw error
-      return await replaceOnlyVoter(context, found.item, by, options)
-    })
+    const reply = await client
+      .call('control-plane-replace', {
+        params: { name: found.item.id },
+        body: { by, ...reasonOf(options.reason) }
+      })
+      .catch(async (error: unknown) => {
+        if (await isReplaced(client, error, found.item, by)) return null
+        if (!(error instanceof HivemindError) || error.code !== 'HIVE_VOTER_LAST') throw error
+        return await replaceOnlyVoter(context, found.item, by, options)
+      })
     const { member, by: successor } = reply?.item ?? {
-      member: found.item, by: (await client.call('member-show', { params: { name: by } })).item
+      member: found.item,
+      by: (await client.call('member-show', { params: { name: by } })).item
     }
     for (const warning of reply?.item.warnings ?? []) context.progress.print(`warning: ${warning}`)
     if (!options.detach) {
@@ -152,24 +176,30 @@ export const cpReplace = defineCommand({
 })
 
 /** The log takes no entry after which no present voter would stay, so the successor has to vote first. */
-async function replaceOnlyVoter (
-  context: Context, old: Pick<Member, 'id' | 'name'>, name: string,
-  { reason, wait }: { readonly reason?: string | undefined, readonly wait: number }
+async function replaceOnlyVoter(
+  context: Context,
+  old: Pick<Member, 'id' | 'name'>,
+  name: string,
+  { reason, wait }: { readonly reason?: string | undefined; readonly wait: number }
 ) {
   const client = await context.client()
-  const { item: { member: by, warnings } } =
-    await client.call('control-plane-add', { params: { name }, body: reasonOf(reason) })
+  const {
+    item: { member: by, warnings }
+  } = await client.call('control-plane-add', { params: { name }, body: reasonOf(reason) })
   const hint = `When hivemind cp peers shows that ${by.name} votes, run: hivemind cp remove ${old.name}`
   await waitForVoterChange(context, client, by, 'voter', wait, hint)
   const reply = await client.call('control-plane-remove', { params: { name: old.id }, query: reasonOf(reason) })
-  return { ...reply, kind: 'VoterReplaced' as const, item: { ...reply.item, by, ...warnings && { warnings } } }
+  return { ...reply, kind: 'VoterReplaced' as const, item: { ...reply.item, by, ...(warnings && { warnings }) } }
 }
 
-const namedOf = ({ id, name }: { readonly id: string, readonly name: string }) => ({ id, name })
+const namedOf = ({ id, name }: { readonly id: string; readonly name: string }) => ({ id, name })
 
 /** Whether an earlier command did the same, such as one that was interrupted while it waited. */
-async function isReplaced (
-  client: Client, error: unknown, old: Pick<Member, 'id' | 'wanted'>, by: string
+async function isReplaced(
+  client: Client,
+  error: unknown,
+  old: Pick<Member, 'id' | 'wanted'>,
+  by: string
 ): Promise<boolean> {
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_VOTER_NOT' || old.wanted === 'voter') return false
   return (await client.call('member-show', { params: { name: by } })).item.wanted === 'voter'
@@ -178,16 +208,20 @@ async function isReplaced (
 export const cpTransfer = defineCommand({
   name: 'cp transfer',
   about: 'Transfer leadership to another voter.',
-  details: 'Nothing changes if NAME is the leader already. Without NAME, the voter with the most complete log becomes leader. This writes no log entry, so there is ' +
+  details:
+    'Nothing changes if NAME is the leader already. Without NAME, the voter with the most complete log becomes leader. This writes no log entry, so there is ' +
     'no transaction ID.',
   examples: ['hivemind cp transfer', 'hivemind cp transfer b'],
   operands: [{ name: 'NAME', about: 'Name or ID of a voter.', optional: true }],
   options: {},
-  async run ({ operands: [to] }, context) {
+  async run({ operands: [to] }, context) {
     const client = await context.client()
     const reply = await client.call('control-plane-transfer', { body: to === undefined ? {} : { to } })
-    showReply(context, reply, () =>
-      `${reply.item.leader.name} is the leader${reply.item.unchanged === true ? ' already; nothing changed' : ''}`)
+    showReply(
+      context,
+      reply,
+      () => `${reply.item.leader.name} is the leader${reply.item.unchanged === true ? ' already; nothing changed' : ''}`
+    )
     return EXIT.ok
   }
 })

@@ -6,18 +6,21 @@ import { splitWords } from '@hivemind/command/input'
 export const exportConfiguration = defineCommand({
   name: 'export',
   about: 'Write the configuration of the cluster as YAML, for hivemind plan and apply.',
-  details: 'The output contains the roles with their settings, networks, pools, routes, DNS records, users and cron ' +
+  details:
+    'The output contains the roles with their settings, networks, pools, routes, DNS records, users and cron ' +
     'jobs, in a stable order. It leaves out defaults, state, what applications created, and the values of secrets.',
   examples: ['hivemind export > hivemind.yaml', 'hivemind export --source production --kinds site'],
   operands: [],
   options: {
     source: {
-      kind: 'text', value: 'NAME', default: 'main',
+      kind: 'text',
+      value: 'NAME',
+      default: 'main',
       about: 'Name of the configuration, by which apply --prune knows what it has created.'
     },
     kinds: { kind: 'text', value: 'KINDS', repeats: ',', about: 'Also export the custom resources of these kinds.' }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     // Help loads all commands, and must not wait for the YAML library.
     const { writeYaml } = await import('@hivemind/compose')
     const { documentOf } = await import('../../configuration/changes.ts')

@@ -21,7 +21,7 @@ export const init = defineCommand({
   about: 'Create a cluster with this node as its first voter.',
   details:
     'This writes agent.json to the data directory and starts the agent in the background. Add other nodes with ' +
-      'hivemind join.',
+    'hivemind join.',
   examples: [
     'hivemind init --name a --data-dir ./a --listen 127.0.0.1:7400',
     'hivemind init --cluster prod-ams',
@@ -35,7 +35,7 @@ export const init = defineCommand({
     foreground: { kind: 'flag', about: 'Run the agent in the foreground.' },
     wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent leads.' }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const settings = settingsFrom(options, { type: 'init', cluster: checkedName(options.cluster) })
     if (options.foreground) {
       await checkFree(settings.listen ?? [defaultAddress()])
@@ -46,7 +46,7 @@ export const init = defineCommand({
   }
 })
 
-async function createCluster (context: Context, settings: AgentSettings, waitMs: number): Promise<ExitCode> {
+async function createCluster(context: Context, settings: AgentSettings, waitMs: number): Promise<ExitCode> {
   const { dataDir } = context.location
   const { progress, output } = context
   const began = performance.now()
@@ -54,10 +54,14 @@ async function createCluster (context: Context, settings: AgentSettings, waitMs:
   try {
     const client = await waitUntilAnswering(context, dataDir, started, waitMs)
     const status = await waitUntilLeading(context, dataDir, started, client, waitMs)
-    const { item: { recoveryKey } } = await client.call('secret-found', { body: {} })
+    const {
+      item: { recoveryKey }
+    } = await client.call('secret-found', { body: {} })
     progress.done(`${settings.name} is the leader, after ${formatDuration(performance.now() - began)}`)
     const item = {
-      cluster: status.cluster, id: status.id, name: status.name,
+      cluster: status.cluster,
+      id: status.id,
+      name: status.name,
       epoch: status.epoch,
       term: status.term,
       index: status.appliedIndex,
@@ -73,7 +77,7 @@ async function createCluster (context: Context, settings: AgentSettings, waitMs:
       item,
       text: () =>
         `cluster ${status.cluster?.name} (${status.cluster?.id}) epoch ${status.epoch}\nagent ${status.name}, pid ` +
-          `${started.pid}, ${status.agent.advertise.join(', ')}, ${dataDir}`
+        `${started.pid}, ${status.agent.advertise.join(', ')}, ${dataDir}`
     })
     showRecoveryKey(context, recoveryKey, 'first')
     if (output.form === 'table') suggestJoining(context, status.agent.advertise[0])
@@ -83,10 +87,12 @@ async function createCluster (context: Context, settings: AgentSettings, waitMs:
   }
 }
 
-function suggestJoining ({ location: { dataDir }, io, progress }: Context, address: string | undefined): void {
+function suggestJoining({ location: { dataDir }, io, progress }: Context, address: string | undefined): void {
   const isDefault = dataDir === defaultDataDir(io.env)
   const where = isDefault ? '' : ` --data-dir ${shellWord(dataDir)}`
   progress.hint(`next: hivemind join-token create --voter --uses 2${where}`)
-  progress.hint(`      on two other nodes: hivemind join ${shellWord(address ?? 'ADDRESS')} --voter --token TOKEN` +
-    (isDefault ? '' : ' --name NAME --data-dir DIR'))
+  progress.hint(
+    `      on two other nodes: hivemind join ${shellWord(address ?? 'ADDRESS')} --voter --token TOKEN` +
+      (isDefault ? '' : ' --name NAME --data-dir DIR')
+  )
 }

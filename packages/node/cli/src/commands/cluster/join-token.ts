@@ -3,7 +3,15 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { confirm, parseTags, splitWords } from '@hivemind/command/input'
 import {
-  ageText, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten,
+  ageText,
+  formatDuration,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  showOrWatch,
+  showReply,
+  showWritten,
   yesOption
 } from '@hivemind/command/output'
 
@@ -23,40 +31,56 @@ export const joinTokenCreate = defineCommand({
   operands: [],
   options: {
     role: {
-      kind: 'text', value: 'LABEL',
+      kind: 'text',
+      value: 'LABEL',
       about: 'A label for the nodes that join with it, which node show prints. It starts no role; --tags does.'
     },
     uses: { kind: 'count', value: 'N', default: '1', minimum: 1, about: 'Number of nodes that can join with it.' },
     ttl: {
-      kind: 'duration', value: 'TIME', plain: 's', default: '1h', minimum: 1_000,
+      kind: 'duration',
+      value: 'TIME',
+      plain: 's',
+      default: '1h',
+      minimum: 1_000,
       about: 'Time until it expires.'
     },
     voter: { kind: 'flag', about: 'Allow nodes to join as voters.' },
     tags: {
-      kind: 'text', value: 'TAGS', repeats: ',',
+      kind: 'text',
+      value: 'TAGS',
+      repeats: ',',
       about: 'Tags of the nodes that join with it, such as zone=ams,ssd. Their roles start with them.'
     },
     replace: {
-      kind: 'text', value: 'NAME',
+      kind: 'text',
+      value: 'NAME',
       about: 'For the successor of this unreachable node: it also gets the roles that manage machines or users.'
     },
     reason: reasonOption
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const client = await context.client()
     const { uses, ttl, voter, role, tags, replace } = options
     const reply = await client.call('join-token-create', {
       body: {
-        uses, ttlMs: ttl, voter, role: role ?? '', ...tagsOf(tags),
-        ...replace === undefined ? {} : { replaces: replace }, ...reasonOf(options.reason)
+        uses,
+        ttlMs: ttl,
+        voter,
+        role: role ?? '',
+        ...tagsOf(tags),
+        ...(replace === undefined ? {} : { replaces: replace }),
+        ...reasonOf(options.reason)
       }
     })
     const { token, id, index, txid } = reply.item
     showReply(context, reply, () => token)
     if (context.output.form === 'table') {
-      context.progress.hint(`token ${id}: ${uses} ${uses === 1 ? 'use' : 'uses'}, ` +
-        `${formatDuration(ttl)}${voter ? ', voters' : ''}  index ${index}  txid ${txid}; it is not shown again`)
-      if (role) context.progress.hint('(--role is only a label. To bring roles, use --tags with hivemind role enable -l.)')
+      context.progress.hint(
+        `token ${id}: ${uses} ${uses === 1 ? 'use' : 'uses'}, ` +
+          `${formatDuration(ttl)}${voter ? ', voters' : ''}  index ${index}  txid ${txid}; it is not shown again`
+      )
+      if (role)
+        context.progress.hint('(--role is only a label. To bring roles, use --tags with hivemind role enable -l.)')
     }
     return EXIT.ok
   }
@@ -72,25 +96,34 @@ export const joinTokenList = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('join-token-list')
-      return resultOf(reply, style => renderTable({
-        columns: [
-          { title: 'ID' }, { title: 'STATUS' }, { title: 'USES LEFT', right: true }, { title: 'EXPIRES' },
-          { title: 'VOTER' }, { title: 'LABEL' }
-        ],
-        rows: reply.items.map(token => [
-          token.id,
-          { text: token.status, paint: token.status === 'usable' ? 'green' : 'dim' },
-          `${token.usesLeft} of ${token.uses}`,
-          ageText(style, token.expiresAt),
-          token.voter ? 'yes' : 'no',
-          token.role || '-'
-        ]),
-        empty: 'no join tokens; create one with: hivemind join-token create'
-      }, style))
+      return resultOf(reply, style =>
+        renderTable(
+          {
+            columns: [
+              { title: 'ID' },
+              { title: 'STATUS' },
+              { title: 'USES LEFT', right: true },
+              { title: 'EXPIRES' },
+              { title: 'VOTER' },
+              { title: 'LABEL' }
+            ],
+            rows: reply.items.map(token => [
+              token.id,
+              { text: token.status, paint: token.status === 'usable' ? 'green' : 'dim' },
+              `${token.usesLeft} of ${token.uses}`,
+              ageText(style, token.expiresAt),
+              token.voter ? 'yes' : 'no',
+              token.role || '-'
+            ]),
+            empty: 'no join tokens; create one with: hivemind join-token create'
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -101,7 +134,7 @@ export const joinTokenRevoke = defineCommand({
   examples: ['hivemind join-token revoke 3Qx91c --reason "posted in a chat"'],
   operands: [{ name: 'ID', about: 'ID of a token from hivemind join-token list.' }],
   options: { reason: reasonOption, yes: yesOption },
-  async run ({ operands: [id = ''], options }, context) {
+  async run({ operands: [id = ''], options }, context) {
     await confirm(context, options.yes, id, `revoke join token ${id}`)
     const client = await context.client()
     const reply = await client.call('join-token-revoke', { params: { id }, query: reasonOf(options.reason) })

@@ -5,7 +5,13 @@
  */
 import type { Client, Joining, JoinTokenText, Status } from '@hivemind/api'
 import {
-  areCompatible, type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken, shellWord
+  areCompatible,
+  type ErrorDetails,
+  EXIT,
+  type ExitCode,
+  HivemindError,
+  isSignedToken,
+  shellWord
 } from '@hivemind/base'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
 import { type Check, type CheckRow, capabilities, check, checksText, missingText } from '@hivemind/command/health'
@@ -13,8 +19,14 @@ import { readText } from '@hivemind/command/input'
 import { removeSettings, runOffline, stopAgents } from '@hivemind/command/local-agent'
 import { bar, errorFromProblem, formatCount, formatDuration, type Progress } from '@hivemind/command/output'
 import { addressSettings, assertReachable, checkedAddresses, explainIpv6 } from '../../agent/address-options.ts'
-import {checkedName, cleanUpAndThrow, defaultName, newAgentOptions, settingsFrom,
-  startNewAgent, waitUntilAnswering
+import {
+  checkedName,
+  cleanUpAndThrow,
+  defaultName,
+  newAgentOptions,
+  settingsFrom,
+  startNewAgent,
+  waitUntilAnswering
 } from '../../agent/first-start.ts'
 import { exitError, type StartedAgent } from '../../agent/start.ts'
 import { adviseRotation, waitForVoterChange } from '../../cluster/voters.ts'
@@ -27,9 +39,9 @@ export const join = defineCommand({
   about: 'Join a cluster.',
   details:
     'PEER can be any node of the cluster. With a token, the node joins immediately; without one, an admin must ' +
-      'approve it with hivemind join-request approve. The command then waits until other nodes provide the ' +
-      'capabilities that the roles of this node need to start (bootstrapRequires). Exit code 8 means that --wait is ' +
-      'over. Ctrl-C stops the wait; the agent keeps running in the background.',
+    'approve it with hivemind join-request approve. The command then waits until other nodes provide the ' +
+    'capabilities that the roles of this node need to start (bootstrapRequires). Exit code 8 means that --wait is ' +
+    'over. Ctrl-C stops the wait; the agent keeps running in the background.',
   examples: [
     'hivemind join 10.0.0.5:7400 --token hmj_...',
     'hivemind join 127.0.0.1:7400 --token-file t --name b --data-dir ./b --listen 127.0.0.1:7401 --voter',
@@ -42,24 +54,27 @@ export const join = defineCommand({
   options: {
     ...newAgentOptions,
     token: {
-      kind: 'text', value: 'T',
+      kind: 'text',
+      value: 'T',
       about: 'Join token. Other users of this machine may see it in the process list; --token-file avoids that.'
     },
     'token-file': { kind: 'text', value: 'FILE', about: 'File with the join token, or - for stdin.' },
     cluster: {
-      kind: 'text', value: 'ID',
+      kind: 'text',
+      value: 'ID',
       about: 'Without a token: join only the cluster with this ID, as hivemind status shows it there.'
     },
     voter: { kind: 'flag', about: 'Join as a voter.' },
     replace: {
-      kind: 'text', value: 'NAME',
+      kind: 'text',
+      value: 'NAME',
       about: 'Replace an unreachable node and take over its name. The old identity becomes invalid.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '5m', about: 'Maximum time to wait until the node is ready.' },
     detach: { kind: 'flag', about: 'Return without waiting.' },
     explain: { kind: 'flag', about: 'Only check whether a join through each PEER would succeed, step by step.' }
   },
-  async run ({ options, operands }, context) {
+  async run({ options, operands }, context) {
     const peers = operands.flatMap(text => checkedAddresses(text, 'PEER'))
     await assertReachable(addressSettings(options), peers)
     const text = tokenText(options)
@@ -95,16 +110,18 @@ export const join = defineCommand({
 })
 
 /** Warn if a stranger at a mistyped address could take over this node, or reuse its token. */
-function warnOfUnverifiedPeer (context: Context, token: JoinTokenText | null, cluster: string | undefined): void {
+function warnOfUnverifiedPeer(context: Context, token: JoinTokenText | null, cluster: string | undefined): void {
   if (token !== null && cluster !== undefined && cluster !== token.cluster)
     throw usageError(`--cluster ${cluster} conflicts with the token, which is for cluster ${token.cluster}`)
   if (token === null && cluster === undefined)
-    context.progress.hint('this node joins the cluster of whoever answers at PEER; name the right one with --cluster ID')
+    context.progress.hint(
+      'this node joins the cluster of whoever answers at PEER; name the right one with --cluster ID'
+    )
   if (token !== null && !isSignedToken(token.id))
     context.progress.hint('this join token was made for release 0.1.0, so whoever answers at PEER can use it as well')
 }
 
-function tellOfNat ({ progress }: Context, { name, observedAddress }: Status, isVoter: boolean): void {
+function tellOfNat({ progress }: Context, { name, observedAddress }: Status, isVoter: boolean): void {
   if (observedAddress === undefined) return
   progress.done(`behind NAT, seen as ${observedAddress}; this node dials the voters, and needs no open port`)
   if (isVoter)
@@ -112,13 +129,22 @@ function tellOfNat ({ progress }: Context, { name, observedAddress }: Status, is
 }
 
 /** Check a join without starting the agent, writing anything or using the token. */
-async function checkJoin (
+async function checkJoin(
   context: Context,
   peers: readonly string[],
   text: string | null,
   token: JoinTokenText | null,
-  { name, listen, advertise, voter, replaces }: {
-    name: string | undefined, listen: string | undefined, advertise: string | undefined, voter: boolean,
+  {
+    name,
+    listen,
+    advertise,
+    voter,
+    replaces
+  }: {
+    name: string | undefined
+    listen: string | undefined
+    advertise: string | undefined
+    voter: boolean
     replaces: boolean
   }
 ): Promise<ExitCode> {
@@ -127,31 +153,35 @@ async function checkJoin (
   const probes = await runOffline<readonly PeerProbe[]>(context, request)
   const groups = probes.map(probe => peerChecks(probe, { token, voter }))
   context.output.show({
-    kind: 'CheckList', items: groups.flat(), text: style => groups.map(checks => checksText(checks, style)).join('\n\n')
+    kind: 'CheckList',
+    items: groups.flat(),
+    text: style => groups.map(checks => checksText(checks, style)).join('\n\n')
   })
   return preflightExitCode(probes)
 }
 
 /** With `--replace`, the node takes over that name. */
-function nameOf ({ name, replace }: { name: string | undefined, replace: string | undefined }): string | undefined {
+function nameOf({ name, replace }: { name: string | undefined; replace: string | undefined }): string | undefined {
   if (replace === undefined || name === undefined || name === replace) return replace ?? name
-  throw usageError(`--replace "${replace}" conflicts with --name "${name}"`,
-    'Remove --name: the node takes over the old name.')
+  throw usageError(
+    `--replace "${replace}" conflicts with --name "${name}"`,
+    'Remove --name: the node takes over the old name.'
+  )
 }
 
-function tokenText (options: { token: string | undefined, 'token-file': string | undefined }): string | null {
+function tokenText(options: { token: string | undefined; 'token-file': string | undefined }): string | null {
   const { token, 'token-file': path } = options
   if (token !== undefined && path !== undefined) throw usageError('--token and --token-file cannot be used together')
-  return path === undefined ? token?.trim() ?? null : readText(path).trim()
+  return path === undefined ? (token?.trim() ?? null) : readText(path).trim()
 }
 
-async function readToken (text: string): Promise<JoinTokenText> {
+async function readToken(text: string): Promise<JoinTokenText> {
   const { decodeJoinToken } = await import('@hivemind/api/token') // The rest is loaded while the agent starts.
   return decodeJoinToken(text)
 }
 
 /** Show the progress until the node is ready. */
-async function followJoin (
+async function followJoin(
   context: Context,
   client: Client,
   started: StartedAgent,
@@ -173,7 +203,7 @@ async function followJoin (
       throw new HivemindError(death)
     }
     const status = await readStatus(client)
-    if (status !== null && await isReady(context, started, steps, status)) return status
+    if (status !== null && (await isReady(context, started, steps, status))) return status
     if (performance.now() > until) throw new HivemindError(timeoutError(steps, formatDuration(waitMs), hint))
     await Promise.race([pause(POLL_MS, stop), started.whenEnded])
     throwIfInterrupted(stop, hint)
@@ -181,17 +211,18 @@ async function followJoin (
 }
 
 /** Explain why the node is not ready yet. */
-function timeoutError ({ current, lacks }: JoinSteps, waited: string, next: string): ErrorDetails {
+function timeoutError({ current, lacks }: JoinSteps, waited: string, next: string): ErrorDetails {
   if (lacks.length === 0)
     return errorOf('HIVE_CLI_WAIT_OVER', `not ready after ${waited}, at step ${current}`, { hint: next })
   const message = `this node has joined, but after ${waited} no reachable node provides ${missingText(lacks)}`
-  const hint = 'Enable a role with that capability on another node: hivemind role enable ROLE --on NAME; or start ' +
+  const hint =
+    'Enable a role with that capability on another node: hivemind role enable ROLE --on NAME; or start ' +
     `the node that has one: hivemind role list. ${next}`
   return errorOf('HIVE_CLI_LACKS', message, { hint })
 }
 
 /** Show the step in a status. @throws {HivemindError} when the cluster rejected the join */
-async function isReady (context: Context, started: StartedAgent, steps: JoinSteps, status: Status): Promise<boolean> {
+async function isReady(context: Context, started: StartedAgent, steps: JoinSteps, status: Status): Promise<boolean> {
   const { joining, phase, cluster, appliedIndex } = status
   if (joining !== null) steps.update(joining, status.id)
   if (joining?.refusal != null) await failRejected(context, started, errorFromProblem(joining.refusal))
@@ -206,7 +237,7 @@ async function isReady (context: Context, started: StartedAgent, steps: JoinStep
 }
 
 /** Null while the agent does not answer; the caller checks whether it has exited. */
-async function readStatus (client: Client): Promise<Status | null> {
+async function readStatus(client: Client): Promise<Status | null> {
   try {
     return await client.status()
   } catch (error) {
@@ -217,7 +248,7 @@ async function readStatus (client: Client): Promise<Status | null> {
 }
 
 /** The agent exits after a rejection. Make sure of it, and clean up the directory for another try. */
-async function failRejected (
+async function failRejected(
   context: Context,
   started: StartedAgent,
   error: ReturnType<typeof errorFromProblem>
@@ -229,7 +260,7 @@ async function failRejected (
   throw new HivemindError(error)
 }
 
-function showDetached (context: Context, started: StartedAgent, { name, id }: Status): ExitCode {
+function showDetached(context: Context, started: StartedAgent, { name, id }: Status): ExitCode {
   const { dataDir } = context.location
   context.output.show({
     kind: 'Joining',
@@ -240,7 +271,7 @@ function showDetached (context: Context, started: StartedAgent, { name, id }: St
   return EXIT.ok
 }
 
-function showJoined (context: Context, client: Client, started: StartedAgent, status: Status): ExitCode {
+function showJoined(context: Context, client: Client, started: StartedAgent, status: Status): ExitCode {
   const { dataDir } = context.location
   const item = {
     name: status.name,
@@ -257,8 +288,7 @@ function showJoined (context: Context, client: Client, started: StartedAgent, st
   context.output.show({
     kind: 'Joined',
     item,
-    text: () =>
-      `${status.name} joined ${status.cluster?.name}, epoch ${status.epoch}, pid ${started.pid}, ${dataDir}`
+    text: () => `${status.name} joined ${status.cluster?.name}, epoch ${status.epoch}, pid ${started.pid}, ${dataDir}`
   })
   return EXIT.ok
 }
@@ -276,19 +306,23 @@ export class JoinSteps {
   #showedId = false
   #lacks: Joining['lacks'] = []
 
-  constructor (progress: Progress, token: JoinTokenText | null) {
+  constructor(progress: Progress, token: JoinTokenText | null) {
     this.#progress = progress
     this.#token = token
   }
 
   /** The current step, for an error message. */
-  get current (): Step { return STEPS[this.#printedSteps] ?? 'ready' }
+  get current(): Step {
+    return STEPS[this.#printedSteps] ?? 'ready'
+  }
 
   /** Capabilities that the roles of this node are waiting for. */
-  get lacks (): Joining['lacks'] { return this.#lacks }
+  get lacks(): Joining['lacks'] {
+    return this.#lacks
+  }
 
   /** @param id the node ID of this node, for the admin who approves it */
-  update (joining: Joining, id: string): void {
+  update(joining: Joining, id: string): void {
     if (joining.request !== '') this.#request = joining.request
     const lacked = this.#lacks
     this.#lacks = joining.lacks
@@ -305,15 +339,17 @@ export class JoinSteps {
   }
 
   /** Only the ID is proved to the cluster, so the admin compares it before approving the request. */
-  #showId (id: string): void {
+  #showId(id: string): void {
     if (this.#showedId) return
     this.#showedId = true
     this.#progress.print(`node ID ${id}`)
-    this.#progress.hint(`compare it on a node of the cluster: hivemind join-request show ${this.#request}; then approve it: ` +
-      `hivemind join-request approve ${this.#request}`)
+    this.#progress.hint(
+      `compare it on a node of the cluster: hivemind join-request show ${this.#request}; then approve it: ` +
+        `hivemind join-request approve ${this.#request}`
+    )
   }
 
-  #printDone (step: Step, joining: Joining): void {
+  #printDone(step: Step, joining: Joining): void {
     if (step === 'reach') this.#progress.done(`reached ${joining.peer}`)
     if (step === 'cluster') {
       this.#progress.done(`found cluster ${joining.clusterName}`)
@@ -323,19 +359,21 @@ export class JoinSteps {
     if (step === 'catch-up') this.#progress.done(`caught up to index ${joining.targetIndex}`)
   }
 
-  #stepText (step: Step, joining: Joining): string {
+  #stepText(step: Step, joining: Joining): string {
     if (step === 'reach') return `reaching ${joining.peer}`
     if (step === 'cluster') return `asking ${joining.peer} for its cluster`
     if (step === 'approval') return `waiting for approval${this.#request === '' ? '' : ` of request ${this.#request}`}`
     if (step === 'requires') return `joined; waiting for ${missingText(joining.lacks)}`
     const { appliedIndex, targetIndex } = joining
-    return `${bar(this.#progress.style, targetIndex === 0 ? 0 : appliedIndex / targetIndex)} catching up ` +
+    return (
+      `${bar(this.#progress.style, targetIndex === 0 ? 0 : appliedIndex / targetIndex)} catching up ` +
       `${formatCount(appliedIndex)}/${formatCount(targetIndex)}`
+    )
   }
 }
 
 /** The control plane decides whether a token has expired, because the clock of this node may be wrong. */
-function showToken ({ id, expiresAt }: JoinTokenText): string {
+function showToken({ id, expiresAt }: JoinTokenText): string {
   const left = expiresAt - Date.now()
   const shown = formatDuration(Math.abs(left))
   return `token ${id}, ${left > 0 ? `expires in ${shown}` : `expired ${shown} ago by the clock of this node`}`
@@ -360,7 +398,7 @@ export interface PeerProbe {
     readonly degraded: string
     readonly version: string
     readonly error: ErrorDetails | null
-    readonly address?: { readonly result: 'reached' | 'unreached' | 'unchecked', readonly reason: string }
+    readonly address?: { readonly result: 'reached' | 'unreached' | 'unchecked'; readonly reason: string }
   } | null
   readonly listenError: ErrorDetails | null
   readonly trouble: ErrorDetails | null
@@ -372,15 +410,19 @@ interface JoinRequestOptions {
 }
 
 /** The checks of one peer in the order of the join, up to the first one that prevents the next. */
-export function peerChecks (probe: PeerProbe, asked: JoinRequestOptions): Check[] {
+export function peerChecks(probe: PeerProbe, asked: JoinRequestOptions): Check[] {
   return probeRows(probe, asked).map(row => ({ ...check('peer', row), peer: probe.address }))
 }
 
-function probeRows (probe: PeerProbe, asked: JoinRequestOptions): CheckRow[] {
+function probeRows(probe: PeerProbe, asked: JoinRequestOptions): CheckRow[] {
   const { address, resolved, connectMs, id, roundTripMs, shown } = probe
   const trouble = probe.trouble && explainIpv6(probe.trouble, [address])
-  const ends = (name: string): CheckRow =>
-    [name, 'failing', trouble === null ? 'no response' : `${trouble.code}: ${trouble.message}`, trouble?.hint ?? '']
+  const ends = (name: string): CheckRow => [
+    name,
+    'failing',
+    trouble === null ? 'no response' : `${trouble.code}: ${trouble.message}`,
+    trouble?.hint ?? ''
+  ]
   const rows: CheckRow[] = []
   if (resolved === null) return [ends('name')]
   rows.push(['name', 'ok', `${address} resolves to ${resolved.join(', ')}`])
@@ -398,68 +440,91 @@ function probeRows (probe: PeerProbe, asked: JoinRequestOptions): CheckRow[] {
   ]
 }
 
-function clusterRows ({ clusterName, cluster, epoch, degraded, version }: NonNullable<PeerProbe['shown']>): CheckRow[] {
+function clusterRows({ clusterName, cluster, epoch, degraded, version }: NonNullable<PeerProbe['shown']>): CheckRow[] {
   const named = `"${clusterName}" (${cluster}), epoch ${epoch}`
   return [
     degraded === ''
       ? ['cluster', 'ok', named]
       : [
-          'cluster', 'failing', `${named}, degraded: ${degraded}`,
+          'cluster',
+          'failing',
+          `${named}, degraded: ${degraded}`,
           'A join needs a quorum: start the voters that are down.'
         ],
     [
-      'version', areCompatible(version, VERSION) ? 'ok' : 'failing', `${VERSION} on this node, ${version} on the peer`,
+      'version',
+      areCompatible(version, VERSION) ? 'ok' : 'failing',
+      `${VERSION} on this node, ${version} on the peer`,
       'Install the same version as the cluster on this node.'
     ]
   ]
 }
 
-function clockRow ({ clockAheadMs, roundTripMs }: PeerProbe): CheckRow {
+function clockRow({ clockAheadMs, roundTripMs }: PeerProbe): CheckRow {
   const ahead = clockAheadMs ?? 0
   const within = `± ${millis((roundTripMs ?? 0) / 2)}`
   const side = ahead < 0 ? 'behind' : 'ahead of'
   return [
-    'clock', Math.abs(ahead) <= SKEW_MOST_MS + (roundTripMs ?? 0) / 2 ? 'ok' : 'warning',
+    'clock',
+    Math.abs(ahead) <= SKEW_MOST_MS + (roundTripMs ?? 0) / 2 ? 'ok' : 'warning',
     `the peer is ${formatDuration(Math.abs(ahead))} ${side} this node, ${within}`,
     'Synchronize the clocks with NTP; otherwise, times in logs and the expiry of tokens are misleading.'
   ]
 }
 
 /** Whether others will reach this node. A peer of an early release does not say. */
-function addressRows ({ shown, listenError }: PeerProbe): CheckRow[] {
+function addressRows({ shown, listenError }: PeerProbe): CheckRow[] {
   if (listenError !== null) return [['address', 'warning', listenError.message, listenError.hint]]
   if (shown?.address === undefined) return []
   const { result, reason } = shown.address
   if (result === 'reached') return [['address', 'ok', 'the peer reaches this node at its advertised address']]
   if (result === 'unchecked') {
-    return [['address', 'warning', `not checked: ${reason}`,
-      'Behind NAT this is expected, and only a voter needs an open port. Otherwise choose the address with --advertise.']]
+    return [
+      [
+        'address',
+        'warning',
+        `not checked: ${reason}`,
+        'Behind NAT this is expected, and only a voter needs an open port. Otherwise choose the address with --advertise.'
+      ]
+    ]
   }
-  return [['address', 'warning', `the peer cannot reach this node at its advertised address: ${reason}`,
-    'Open the port in the firewall of this node, or choose the address with --advertise.']]
+  return [
+    [
+      'address',
+      'warning',
+      `the peer cannot reach this node at its advertised address: ${reason}`,
+      'Open the port in the firewall of this node, or choose the address with --advertise.'
+    ]
+  ]
 }
 
-function tokenRows ({ cluster }: NonNullable<PeerProbe['shown']>, { token }: JoinRequestOptions): CheckRow[] {
+function tokenRows({ cluster }: NonNullable<PeerProbe['shown']>, { token }: JoinRequestOptions): CheckRow[] {
   if (token === null) return []
-  return [[
-    'token', token.cluster === cluster ? 'ok' : 'failing', `${token.id}, for cluster ${token.cluster}`,
-    'Use a peer of that cluster, or create a token on a node of this one: hivemind join-token create.'
-  ]]
+  return [
+    [
+      'token',
+      token.cluster === cluster ? 'ok' : 'failing',
+      `${token.id}, for cluster ${token.cluster}`,
+      'Use a peer of that cluster, or create a token on a node of this one: hivemind join-token create.'
+    ]
+  ]
 }
 
-function admissionRow ({ error }: NonNullable<PeerProbe['shown']>, { token, voter }: JoinRequestOptions): CheckRow {
+function admissionRow({ error }: NonNullable<PeerProbe['shown']>, { token, voter }: JoinRequestOptions): CheckRow {
   if (error !== null) return ['join', 'failing', `${error.code}: ${error.message}`, error.hint]
   const as = voter ? 'as a voter' : 'as a member'
   if (token !== null) return ['join', 'ok', `would be accepted immediately, ${as}`]
   return [
-    'join', 'warning', `would wait for approval, ${as}`,
+    'join',
+    'warning',
+    `would wait for approval, ${as}`,
     'Use a token (hivemind join-token create), or approve the request on a node of the cluster: hivemind ' +
       'join-request approve.'
   ]
 }
 
 /** The exit code of a join through the best of the peers. */
-export function preflightExitCode (probes: readonly PeerProbe[]): ExitCode {
+export function preflightExitCode(probes: readonly PeerProbe[]): ExitCode {
   const codes = probes.map(({ shown, trouble }) => {
     if (shown === null) return trouble?.exit ?? EXIT.unreachable
     if (shown.error !== null) return shown.error.exit
@@ -468,4 +533,4 @@ export function preflightExitCode (probes: readonly PeerProbe[]): ExitCode {
   return codes.find(code => code === EXIT.ok) ?? codes.find(code => code !== EXIT.unreachable) ?? EXIT.unreachable
 }
 
-const millis = (ms: number): string => ms < 10 ? `${ms.toFixed(1)} ms` : formatDuration(ms)
+const millis = (ms: number): string => (ms < 10 ? `${ms.toFixed(1)} ms` : formatDuration(ms))

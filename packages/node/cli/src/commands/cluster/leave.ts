@@ -13,7 +13,8 @@ const POLL_MS = 50
 export const leave = defineCommand({
   name: 'leave',
   about: 'Remove this node from the cluster permanently.',
-  details: 'To stop the agent temporarily, use hivemind agent stop instead: the node remains a member. Leaving ' +
+  details:
+    'To stop the agent temporarily, use hivemind agent stop instead: the node remains a member. Leaving ' +
     'requires a quorum. A voter first leaves the control plane, which fails if the quorum would be lost. The agent ' +
     'stops afterwards.',
   examples: ['hivemind leave --reason "replaced by px-14"', 'hivemind leave --yes'],
@@ -23,11 +24,13 @@ export const leave = defineCommand({
     reason: reasonOption,
     yes: yesOption,
     wait: {
-      kind: 'duration', value: 'TIME', default: '5m',
+      kind: 'duration',
+      value: 'TIME',
+      default: '5m',
       about: 'Maximum time to wait until a voter has left the control plane.'
     }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const client = await context.client('this-agent')
     const self = (await client.call('status')).item
     const member = self.cluster === null ? null : (await client.call('member-show', { params: { name: self.id } })).item
@@ -50,7 +53,7 @@ export const leave = defineCommand({
 })
 
 /** Remove a voter from the control plane before it leaves, so that the quorum is never lost. */
-async function stopVoting (
+async function stopVoting(
   context: Context,
   client: Client,
   self: Status,
@@ -65,8 +68,11 @@ async function stopVoting (
 }
 
 /** The other nodes may disconnect this agent before it can answer; its last error then shows that it left. */
-async function endedByLeaving (context: Context, error: unknown, waitMs: number): Promise<boolean> {
-  const { location, io: { stop } } = context
+async function endedByLeaving(context: Context, error: unknown, waitMs: number): Promise<boolean> {
+  const {
+    location,
+    io: { stop }
+  } = context
   if (!(error instanceof HivemindError) || error.details.changed !== 'unknown' || !isLocal(location)) return false
   const until = performance.now() + waitMs
   while (runningPid(location.dataDir) !== null && performance.now() < until && !stop.aborted) await pause(POLL_MS, stop)

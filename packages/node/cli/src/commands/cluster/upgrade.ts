@@ -4,7 +4,14 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand, errorOf, usageError } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import {
-  checkOption, dryRunOf, fields, reasonOption, renderTable, type Style, showOrWatch, yesOption
+  checkOption,
+  dryRunOf,
+  fields,
+  reasonOption,
+  renderTable,
+  type Style,
+  showOrWatch,
+  yesOption
 } from '@hivemind/command/output'
 import { followUpdate, outdatedRoles } from '@hivemind/command/roles'
 import { groupByVersion, planUpgrade, type UpgradePlan } from '../../cluster/upgrade-plan.ts'
@@ -14,28 +21,32 @@ export const upgradeStatus = defineCommand({
   about: 'Show which release each node runs, and which node to upgrade next.',
   details:
     'Nodes are upgraded one at a time: plain members first, then voters, the leader last. A feature that needs every ' +
-      'node is held back until the last one runs its release. Until somebody uses it, nodes of the older release can ' +
-      'join, and a node can go back to it; "needs" shows when that is over. Voters that are catching up are only known ' +
-      'to the leader; use --addr to ask it.',
+    'node is held back until the last one runs its release. Until somebody uses it, nodes of the older release can ' +
+    'join, and a node can go back to it; "needs" shows when that is over. Voters that are catching up are only known ' +
+    'to the leader; use --addr to ask it.',
   examples: ['hivemind upgrade status', 'hivemind upgrade status --to 0.1.2', 'hivemind upgrade status -w'],
   operands: [],
   options: {
     to: { kind: 'text', value: 'VERSION', about: 'The release to upgrade to. Default: the newest that a node runs.' }
   },
   watches: true,
-  async run ({ options: { to } }, context) {
+  async run({ options: { to } }, context) {
     if (to !== undefined && !/^\d{1,9}\.\d{1,9}\.\d{1,9}(?:[-+][\w.+-]{1,40})?$/.test(to))
       throw usageError(`--to is "${to}", expected a version such as 0.1.2`)
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const [{ item: status, meta }, { items: members }, { items: peers }] = await Promise.all([
-        client.call('status'), client.call('member-list'), client.call('control-plane-list')
+        client.call('status'),
+        client.call('member-list'),
+        client.call('control-plane-list')
       ])
       const plan = planUpgrade(status, members, peers, to)
       const { heldBack = [], neededReleases = [] } = status
       const warnings = await readWarnings(client, plan.target, neededReleases)
       return {
-        kind: 'UpgradeStatus', item: { ...plan, heldBack, neededReleases, warnings }, meta,
+        kind: 'UpgradeStatus',
+        item: { ...plan, heldBack, neededReleases, warnings },
+        meta,
         text: (style: Style) => planText(plan, { heldBack, neededReleases, warnings }, style)
       }
     })
@@ -49,8 +60,10 @@ interface Features {
 }
 
 /** What will prevent a rollback by itself, unless the log prevents it already. */
-async function readWarnings (
-  client: Client, target: string, needed: Features['neededReleases']
+async function readWarnings(
+  client: Client,
+  target: string,
+  needed: Features['neededReleases']
 ): Promise<readonly string[]> {
   const { hasTaskFailover, rollbackWarnings } = await import('@hivemind/installer')
   if (!hasTaskFailover(target) || needed.some(({ version }) => hasTaskFailover(version))) return []
@@ -58,22 +71,31 @@ async function readWarnings (
   return rollbackWarnings(roles.items, jobs.items)
 }
 
-function planText (plan: UpgradePlan, { heldBack, neededReleases, warnings }: Features, style: Style): string {
+function planText(plan: UpgradePlan, { heldBack, neededReleases, warnings }: Features, style: Style): string {
   const { versions } = plan
-  const table = renderTable({
-    columns: [{ title: 'VERSION' }, { title: 'COUNT', right: true }, { title: 'NODES', cut: true }],
-    rows: versions.map(({ version, nodes }) => [version, String(nodes.length), nodes.join(', ')]), empty: 'no nodes'
-  }, style)
+  const table = renderTable(
+    {
+      columns: [{ title: 'VERSION' }, { title: 'COUNT', right: true }, { title: 'NODES', cut: true }],
+      rows: versions.map(({ version, nodes }) => [version, String(nodes.length), nodes.join(', ')]),
+      empty: 'no nodes'
+    },
+    style
+  )
   const waiting = heldBack.map(({ name, since, behind }) => `${name}, until ${behind.join(', ')} run ${since}`)
   const needed = neededReleases.map(({ version, feature, index }) => `${version} for ${feature}, since entry ${index}`)
-  return [table, '', fields(style, [
-    ['next', nextText(plan)], ['held back', waiting.length === 0 ? 'nothing' : waiting.join('; ')],
-    ...needed.length === 0 ? [] : [['needs', needed.join('; ')] as const],
-    ...warnings.map(warning => ['warning', warning] as const)
-  ])].join('\n')
+  return [
+    table,
+    '',
+    fields(style, [
+      ['next', nextText(plan)],
+      ['held back', waiting.length === 0 ? 'nothing' : waiting.join('; ')],
+      ...(needed.length === 0 ? [] : [['needs', needed.join('; ')] as const]),
+      ...warnings.map(warning => ['warning', warning] as const)
+    ])
+  ].join('\n')
 }
 
-function nextText ({ target, remaining, next, wait }: UpgradePlan): string {
+function nextText({ target, remaining, next, wait }: UpgradePlan): string {
   if (remaining.length === 0) return `nothing: all nodes run ${target}; an upgrade ends with: hivemind upgrade finish`
   if (next === null) return `wait: ${wait}`
   const left = remaining.length === 1 ? 'the last one' : `${remaining.length} nodes are left`
@@ -83,28 +105,36 @@ function nextText ({ target, remaining, next, wait }: UpgradePlan): string {
 export const upgradeRun = defineCommand({
   name: 'upgrade run',
   about: 'Install a release on the nodes over ssh, one at a time.',
-  details: 'It saves a backup, follows the order of hivemind upgrade status, and waits for a healthy cluster after ' +
+  details:
+    'It saves a backup, follows the order of hivemind upgrade status, and waits for a healthy cluster after ' +
     'each node. At the first failure it stops with exit code 10 and shows the way back; the next run begins at that ' +
     'node. Machines of pools are left to hivemind pool refresh, and hivemind upgrade finish is left to you.',
   examples: [
     'hivemind upgrade run --package hivemind_0.1.8_amd64.deb',
     'hivemind upgrade run admin@10.0.0.1 admin@10.0.0.2 admin@10.0.0.3 --package hivemind_0.1.8_amd64.deb'
   ],
-  operands: [{
-    name: 'MACHINE', optional: true, many: true,
-    about: 'How ssh reaches a node, as [user@]host[:port]. Nodes that you do not name are upgraded too, and are ' +
-      'reached as in hivemind setup, or else as root at their address.'
-  }],
+  operands: [
+    {
+      name: 'MACHINE',
+      optional: true,
+      many: true,
+      about:
+        'How ssh reaches a node, as [user@]host[:port]. Nodes that you do not name are upgraded too, and are ' +
+        'reached as in hivemind setup, or else as root at their address.'
+    }
+  ],
   options: {
     package: {
-      kind: 'text', value: 'FILE', repeats: true,
+      kind: 'text',
+      value: 'FILE',
+      repeats: true,
       about: 'The Debian package, once for each CPU architecture. The default is one that is built in this checkout.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '3m', about: 'Maximum time to wait for health after each node.' },
     'dry-run': checkOption,
     yes: yesOption
   },
-  async run ({ operands: destinations, options }, context) {
+  async run({ operands: destinations, options }, context) {
     const { performUpgrade, prepareUpgrade, upgradePlanText } = await import('@hivemind/installer')
     const { confirmPlan, findCheckout, findTarget, overSsh } = await import('../../cluster/over-ssh.ts')
     const { known } = await findTarget(context, undefined)
@@ -117,17 +147,25 @@ export const upgradeRun = defineCommand({
     }
     return await overSsh(context, async tools => {
       const upgrade = await prepareUpgrade(request, tools)
-      const { plan, plan: { leftToPools }, release, release: { version } } = upgrade
+      const {
+        plan,
+        plan: { leftToPools },
+        release,
+        release: { version }
+      } = upgrade
       const [nodes, dryRun] = [plan.nodes.map(({ member }) => member.name), options['dry-run']]
-      if (nodes.length > 0 && await confirmPlan(context, upgradePlanText(plan, release, upgrade.warnings), options))
+      if (nodes.length > 0 && (await confirmPlan(context, upgradePlanText(plan, release, upgrade.warnings), options)))
         await performUpgrade(upgrade, tools)
       const done = dryRun ? 'dry run: nothing was changed' : `upgraded ${nodes.join(', ')} to ${version}`
       context.output.show({
-        kind: 'UpgradeRun', item: { version, nodes, leftToPools, dryRun },
-        text: () => nodes.length === 0 ? `no node needs the package of ${version}` : done
+        kind: 'UpgradeRun',
+        item: { version, nodes, leftToPools, dryRun },
+        text: () => (nodes.length === 0 ? `no node needs the package of ${version}` : done)
       })
       if (leftToPools.length > 0)
-        context.progress.hint(`next: replace ${leftToPools.join(', ')} with hivemind package add and hivemind pool refresh`)
+        context.progress.hint(
+          `next: replace ${leftToPools.join(', ')} with hivemind package add and hivemind pool refresh`
+        )
       if (!dryRun) context.progress.hint('when you no longer want to go back: hivemind upgrade finish')
       return EXIT.ok
     })
@@ -137,7 +175,8 @@ export const upgradeRun = defineCommand({
 export const upgradeFinish = defineCommand({
   name: 'upgrade finish',
   about: 'After the last node is upgraded, let the shipped roles use the new features of the release.',
-  details: 'The log describes each role as it was enabled, with the fields of its resources. This command updates ' +
+  details:
+    'The log describes each role as it was enabled, with the fields of its resources. This command updates ' +
     'the shipped roles that have changed since, one role and one node at a time. Their settings, nodes and ' +
     'resources stay, and nginx, sshd and guests keep running. Your own roles are not touched. Afterwards no node can ' +
     'go back to the release before. If an update stops, the exit code is 10: continue it with hivemind role update ' +
@@ -145,7 +184,7 @@ export const upgradeFinish = defineCommand({
   examples: ['hivemind upgrade finish --dry-run', 'hivemind upgrade finish'],
   operands: [],
   options: { 'dry-run': checkOption, reason: reasonOption },
-  async run ({ options: { 'dry-run': dryRun, reason = 'the upgrade is finished' } }, context) {
+  async run({ options: { 'dry-run': dryRun, reason = 'the upgrade is finished' } }, context) {
     const client = await context.client()
     const { items: members, meta } = await client.call('member-list')
     const version = commonVersion(members)
@@ -153,7 +192,7 @@ export const upgradeFinish = defineCommand({
     const roles = outdated.map(({ name }) => name)
     const losses = [
       `restarts ${roles.join(', ')} on one node at a time, and then no node can go back to the release before`,
-      ...await (await import('../../roles/forecast.ts')).forecastUpdates(context, outdated)
+      ...(await (await import('../../roles/forecast.ts')).forecastUpdates(context, outdated))
     ]
     if (roles.length > 0) await announce(context, losses, { yes: true })
     for (const { name, update } of outdated) {
@@ -165,7 +204,9 @@ export const upgradeFinish = defineCommand({
       ? `would update ${roles.join(', ')} (dry run: nothing was changed)`
       : `updated ${roles.join(', ')}`
     context.output.show({
-      kind: 'UpgradeFinished', item: { version, roles, dryRun }, meta,
+      kind: 'UpgradeFinished',
+      item: { version, roles, dryRun },
+      meta,
       text: () => `all nodes run ${version}; ${roles.length === 0 ? 'no role needs an update' : done}`
     })
     return EXIT.ok
@@ -173,7 +214,7 @@ export const upgradeFinish = defineCommand({
 })
 
 /** @throws {HivemindError} HIVE_CLI_MIXED_RELEASES, since an older node could not run the updated roles */
-function commonVersion (members: readonly Member[]): string {
+function commonVersion(members: readonly Member[]): string {
   const [oldest, ...newer] = groupByVersion(members)
   if (oldest === undefined || newer.length === 0) return oldest?.version ?? ''
   const { version, nodes } = oldest

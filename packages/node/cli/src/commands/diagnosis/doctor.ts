@@ -3,13 +3,26 @@ import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { Client, ClusterProblem, Meta, Role, Setting, Status } from '@hivemind/api'
 import {
-  hasNoQuorum, INCOMPLETE, quorumProblem, type Reason, underCauses, type Verdict, verdictOf, voterSteps
+  hasNoQuorum,
+  INCOMPLETE,
+  quorumProblem,
+  type Reason,
+  underCauses,
+  type Verdict,
+  verdictOf,
+  voterSteps
 } from '@hivemind/api/health'
 import { openPlaces } from '@hivemind/api/open-permissions'
 import { EXIT, HivemindError, NODE_REMEDY, nodeEndOfLife, type Step, step } from '@hivemind/base'
 import { type Context, defineCommand, isLocal } from '@hivemind/command'
-import {type Check, type CheckRow,
-  causeText, check, checksText, isOnlyListed, placeText
+import {
+  type Check,
+  type CheckRow,
+  causeText,
+  check,
+  checksText,
+  isOnlyListed,
+  placeText
 } from '@hivemind/command/health'
 import { formatDuration } from '@hivemind/command/output'
 import { isLinux } from '../../agent/linux.ts'
@@ -21,7 +34,8 @@ import { VERSION } from '../../version.ts'
 export const doctor = defineCommand({
   name: 'doctor',
   about: 'Check the agent of this node and its cluster, and show how to fix problems.',
-  details: 'This changes nothing. If the agent is down, the first line says why. ' +
+  details:
+    'This changes nothing. If the agent is down, the first line says why. ' +
     'Exit code 7 means that there is no quorum, 1 that another check failed. Warnings ' +
     'and problems do not affect the exit code, although a critical problem is shown as failing. The last check, ' +
     'health, has the same verdict as hivemind status.',
@@ -30,11 +44,15 @@ export const doctor = defineCommand({
   options: {
     production: { kind: 'flag', about: 'Also check that backups, health checks and alerts (notices) are set up.' }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const { location } = context
-    const local = isLinux() && isLocal(location)
-      ? [...await localChecks(location.dataDir), ...openDirectoryRows(location.dataDir).map(row => check('local', row))]
-      : []
+    const local =
+      isLinux() && isLocal(location)
+        ? [
+            ...(await localChecks(location.dataDir)),
+            ...openDirectoryRows(location.dataDir).map(row => check('local', row))
+          ]
+        : []
     const { checks, problems, degraded } = await checkCluster(context, options.production)
     const items = [...local, ...checks, ...problems]
     context.output.show({ kind: 'CheckList', items, text: style => checksText(items, style) })
@@ -44,10 +62,11 @@ export const doctor = defineCommand({
 })
 
 /** Clusters of release 0.1.0 let every member change everything. */
-function rightsCheck (settings: readonly Setting[]): Check {
+function rightsCheck(settings: readonly Setting[]): Check {
   const mayAll = settings.some(({ key, value }) => key === 'members.write' && value === 'all')
   return check('cluster', [
-    'rights', mayAll ? 'warning' : 'ok',
+    'rights',
+    mayAll ? 'warning' : 'ok',
     mayAll ? 'any member may change everything, so one compromised node is enough' : 'only voters change everything',
     'Let only voters do so: hivemind config set members.write own.'
   ])
@@ -55,40 +74,49 @@ function rightsCheck (settings: readonly Setting[]): Check {
 
 const VERDICTS = { critical: 'failing', warning: 'warning', info: 'ok' } as const
 
-async function problemRows (client: Client, { problems, phase }: Status): Promise<readonly CheckRow[]> {
+async function problemRows(client: Client, { problems, phase }: Status): Promise<readonly CheckRow[]> {
   if (problems === undefined || phase !== 'member') return []
   const { items, complete } = await client.call('problem-list')
-  const rows = underCauses(items).flatMap(({ problem, effects }) => [problem, ...effects]).filter(isOnlyListed)
+  const rows = underCauses(items)
+    .flatMap(({ problem, effects }) => [problem, ...effects])
+    .filter(isOnlyListed)
     .map(problemRow)
   if (!complete) rows.push(['problems', 'warning', INCOMPLETE, 'Run doctor on a voter.'])
   return items.length === 0 && complete ? [['problems', 'ok', 'none']] : rows
 }
 
-function problemRow (problem: ClusterProblem): CheckRow {
+function problemRow(problem: ClusterProblem): CheckRow {
   const { object, severity, remedy, steps, nodeCount, causedBy } = problem
-  const found = `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}` +
+  const found =
+    `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}` +
     `${nodeCount === 0 ? '' : ` (${placeText(problem)})`}${causedBy ? `; this follows from ${causedBy.object}` : ''}`
   return [object, VERDICTS[severity], found, steps ?? remedy]
 }
 
 /** The last row has the word that `status` shows. Warnings above a healthy verdict are advice. */
-const verdictRow = ({ state, reasons: [worst] }: Verdict): CheckRow => worst === undefined
-  ? ['health', 'ok', state.toUpperCase()]
-  : ['health', VERDICTS[worst.severity], `${state.toUpperCase()}: ${worst.text}`, worst.steps ?? worst.remedy]
+const verdictRow = ({ state, reasons: [worst] }: Verdict): CheckRow =>
+  worst === undefined
+    ? ['health', 'ok', state.toUpperCase()]
+    : ['health', VERDICTS[worst.severity], `${state.toUpperCase()}: ${worst.text}`, worst.steps ?? worst.remedy]
 
 /** The checks that the clients of roles add. A warning about an object that has a problem would only repeat it. */
-async function roleRows (
-  client: Client, roles: readonly Role[], isProduction: boolean, problems: readonly CheckRow[]
+async function roleRows(
+  client: Client,
+  roles: readonly Role[],
+  isProduction: boolean,
+  problems: readonly CheckRow[]
 ): Promise<readonly CheckRow[]> {
   const extensions = await ROLE_CLIENTS.extensionsOf('doctor')
-  const warnings = await Promise.all(extensions.map(async one => await one.warnings?.(roles, client) ?? []))
+  const warnings = await Promise.all(extensions.map(async one => (await one.warnings?.(roles, client)) ?? []))
   const production = isProduction
-    ? await Promise.all(extensions.map(async one => await one.productionChecks?.(roles, client) ?? []))
+    ? await Promise.all(extensions.map(async one => (await one.productionChecks?.(roles, client)) ?? []))
     : []
   return [
     ...extensions.flatMap(one => one.checks?.(roles) ?? []),
     ...production.flat(),
-    ...warnings.flat().filter(({ object }) => !problems.some(([name]) => name === object))
+    ...warnings
+      .flat()
+      .filter(({ object }) => !problems.some(([name]) => name === object))
       .map(({ object, cause, remedy }): CheckRow => [object, 'warning', cause, remedy])
   ]
 }
@@ -100,15 +128,19 @@ interface ClusterChecks {
   readonly degraded: boolean
 }
 
-async function checkCluster (context: Context, isProduction: boolean): Promise<ClusterChecks> {
+async function checkCluster(context: Context, isProduction: boolean): Promise<ClusterChecks> {
   try {
     const client = await context.client()
-    const [reply, settings, roles] =
-      await Promise.all([client.call('status'), client.call('config-list'), client.call('role-list')])
+    const [reply, settings, roles] = await Promise.all([
+      client.call('status'),
+      client.call('config-list'),
+      client.call('role-list')
+    ])
     const problems = await problemRows(client, reply.item)
     const ofRoles = await roleRows(client, roles.items, isProduction, problems)
     const checks = [
-      ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
+      ...clusterChecks(reply.item, reply.meta, Date.now()),
+      rightsCheck(settings.items),
       ...ofRoles.map(row => check('cluster', row))
     ]
     const verdict = verdictOf(reply.item, reply.meta)
@@ -133,23 +165,28 @@ async function checkCluster (context: Context, isProduction: boolean): Promise<C
   }
 }
 
-function openDirectoryRows (dataDir: string): readonly CheckRow[] {
+function openDirectoryRows(dataDir: string): readonly CheckRow[] {
   if (!existsSync(dataDir)) return []
-  return openPlaces(dirname(resolve(dataDir)), statSync(dataDir).uid).map(({ path, remedy }) =>
-    ['directory above', 'warning', `other accounts can change ${path}, and so replace ${dataDir}`, `Run: ${remedy}`])
+  return openPlaces(dirname(resolve(dataDir)), statSync(dataDir).uid).map(({ path, remedy }) => [
+    'directory above',
+    'warning',
+    `other accounts can change ${path}, and so replace ${dataDir}`,
+    `Run: ${remedy}`
+  ])
 }
 
 const LOOP_DELAY_MAX_MS = 200
 const LAG_MAX = 1_000
 
 /** Check the status of an agent and its cluster. */
-function clusterChecks (status: Status, meta: Meta, now: number): Check[] {
-  return [...quorumChecks(status, meta), ...memberChecks(status, meta), ...agentChecks(status, now)]
-    .map(row => check('cluster', row))
+function clusterChecks(status: Status, meta: Meta, now: number): Check[] {
+  return [...quorumChecks(status, meta), ...memberChecks(status, meta), ...agentChecks(status, now)].map(row =>
+    check('cluster', row)
+  )
 }
 
 /** Membership, leader and quorum. */
-function quorumChecks (status: Status, meta: Meta): CheckRow[] {
+function quorumChecks(status: Status, meta: Meta): CheckRow[] {
   const isJoining = status.phase === 'joining' && status.joining?.step !== 'refused'
   const isWaiting = status.phase === 'joining' ? 'warning' : 'failing'
   return [
@@ -177,7 +214,7 @@ function quorumChecks (status: Status, meta: Meta): CheckRow[] {
 }
 
 /** Voters, nodes, roles and pending joins. */
-function memberChecks (status: Status, meta: Meta): CheckRow[] {
+function memberChecks(status: Status, meta: Meta): CheckRow[] {
   const { reasons } = verdictOf(status, meta)
   const byRule = (rule: Reason['rule'], name: string, found: string): CheckRow => {
     const reason = reasons.find(one => one.rule === rule)
@@ -198,25 +235,36 @@ function memberChecks (status: Status, meta: Meta): CheckRow[] {
       `${quorum.voters}`,
       'An even number of voters tolerates no more failures than one voter less. Add or remove one.'
     ],
-    byRule('unreachable', 'members',
-      members.unreachable > 0 ? `unreachable: ${members.names.join(', ')}` : `all ${members.total} reachable`)
+    byRule(
+      'unreachable',
+      'members',
+      members.unreachable > 0 ? `unreachable: ${members.names.join(', ')}` : `all ${members.total} reachable`
+    )
   ]
   if (status.observedAddress !== undefined) rows.push(natRow(status))
   for (const { name, addresses, error } of addressErrors) {
     const from = name === status.name ? 'by other nodes' : 'from here'
-    rows.push([`address of ${name}`, 'warning', `${addresses.join(', ')} cannot be reached ${from}: ${error}`,
-      `Open the port in its firewall, or restart ${name} with another address: hivemind agent start --advertise ADDR.`])
+    rows.push([
+      `address of ${name}`,
+      'warning',
+      `${addresses.join(', ')} cannot be reached ${from}: ${error}`,
+      `Open the port in its firewall, or restart ${name} with another address: hivemind agent start --advertise ADDR.`
+    ])
   }
   for (const { role, capability } of unmet)
     rows.push(byRule('capability-missing', `role ${role}`, `requires ${capability}, which no node provides`))
   if (joinsWaiting > 0) {
-    rows.push(['joins', 'warning', `${joinsWaiting} waiting for approval`,
-      'Approve or deny them: hivemind join-request list.'])
+    rows.push([
+      'joins',
+      'warning',
+      `${joinsWaiting} waiting for approval`,
+      'Approve or deny them: hivemind join-request list.'
+    ])
   }
   return rows
 }
 
-function natRow ({ name, observedAddress, source }: Status): CheckRow {
+function natRow({ name, observedAddress, source }: Status): CheckRow {
   const found = `this node is behind NAT, seen as ${observedAddress}`
   if (source.mode !== 'raft') return ['NAT', 'ok', `${found}; it needs no open port`]
   const remedy = `Let another node vote: hivemind cp remove ${name}.`
@@ -224,15 +272,18 @@ function natRow ({ name, observedAddress, source }: Status): CheckRow {
 }
 
 /** Version, clock, disk and load of the agent. */
-const agentChecks = (status: Status, now: number): CheckRow[] =>
-  [...releaseAndClock(status, now), ...endOfLifeRows(status, now), ...diskAndLoad(status)]
+const agentChecks = (status: Status, now: number): CheckRow[] => [
+  ...releaseAndClock(status, now),
+  ...endOfLifeRows(status, now),
+  ...diskAndLoad(status)
+]
 
-function endOfLifeRows ({ agent }: Status, now: number): CheckRow[] {
+function endOfLifeRows({ agent }: Status, now: number): CheckRow[] {
   const found = nodeEndOfLife(agent.nodeVersion, new Date(now).toISOString())
   return found === null ? [] : [['Node.js', 'warning', found, `${NODE_REMEDY} Then restart the agent.`]]
 }
 
-function releaseAndClock ({ agent, unknownEntries }: Status, now: number): CheckRow[] {
+function releaseAndClock({ agent, unknownEntries }: Status, now: number): CheckRow[] {
   return [
     [
       'version',
@@ -251,7 +302,7 @@ function releaseAndClock ({ agent, unknownEntries }: Status, now: number): Check
 }
 
 /** A jump of the system clock is a warning until the agent has adopted the new time, and for at least an hour. */
-function clockRow ({ startedAt, clockStep: jump }: Status['agent'], now: number): CheckRow {
+function clockRow({ startedAt, clockStep: jump }: Status['agent'], now: number): CheckRow {
   const remedy = 'Use NTP. A wrong time of less than ten minutes has no effect on jobs and log entries.'
   if (jump == null || (jump.used && Math.abs(now - Date.parse(jump.at)) > 3_600_000))
     return ['clock', Date.parse(startedAt) > now + 60_000 ? 'warning' : 'ok', new Date(now).toISOString(), remedy]
@@ -259,7 +310,7 @@ function clockRow ({ startedAt, clockStep: jump }: Status['agent'], now: number)
   return ['clock', 'warning', `the system clock stepped ${by} at ${jump.at}`, remedy]
 }
 
-function diskAndLoad (status: Status): CheckRow[] {
+function diskAndLoad(status: Status): CheckRow[] {
   const { agent } = status
   return [
     [
@@ -286,15 +337,21 @@ function diskAndLoad (status: Status): CheckRow[] {
 }
 
 /** The verdict sends the reader here for a note that is only a warning. */
-const diskNoteRows = ({ reasons }: Verdict): readonly CheckRow[] => reasons.filter(({ rule }) => rule === 'disk')
-  .map(({ severity, text, remedy, steps }) => severity === 'critical'
-    ? ['disk note', 'failing', text, steps ?? remedy]
-    : ['disk note', 'warning', text, 'The agent repairs this. If it happens again, check the disk.'])
+const diskNoteRows = ({ reasons }: Verdict): readonly CheckRow[] =>
+  reasons
+    .filter(({ rule }) => rule === 'disk')
+    .map(({ severity, text, remedy, steps }) =>
+      severity === 'critical'
+        ? ['disk note', 'failing', text, steps ?? remedy]
+        : ['disk note', 'warning', text, 'The agent repairs this. If it happens again, check the disk.']
+    )
 
-function joinRemedy ({ joining }: Status): string {
+function joinRemedy({ joining }: Status): string {
   if (joining?.step === 'catch-up') {
-    return 'It is approved, and copies the log. If hivemind status shows no progress, repair the network between this ' +
+    return (
+      'It is approved, and copies the log. If hivemind status shows no progress, repair the network between this ' +
       'node and the voters.'
+    )
   }
   return joining?.step === 'reach' || joining?.step === 'cluster'
     ? `The cluster has not taken its request yet. Check the agent at ${joining.peer}, and the network.`
@@ -302,8 +359,11 @@ function joinRemedy ({ joining }: Status): string {
 }
 
 /** What to do about the voters. Without a quorum, no command can add or remove one. */
-function quorumRemedy (status: Status, meta: Meta): readonly Step[] {
-  const { phase, quorum: { reachable, needed } } = status
+function quorumRemedy(status: Status, meta: Meta): readonly Step[] {
+  const {
+    phase,
+    quorum: { reachable, needed }
+  } = status
   if (phase === 'joining') return [step('This agent knows the voters and the leader once it has joined.')]
   const works = status.leader !== null && !status.degraded && reachable >= needed
   return works ? voterSteps(status) : quorumProblem(status, meta).steps

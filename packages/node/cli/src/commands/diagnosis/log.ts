@@ -5,8 +5,16 @@ import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, timeIn, usageError } from '@hivemind/command'
 import { jsonArgument } from '@hivemind/command/input'
 import {
-  ageText, errorFromProblem, fields, logPositionText, printable, reasonOption, resultOf, showReply,
-  terminalText, warnIfStale
+  ageText,
+  errorFromProblem,
+  fields,
+  logPositionText,
+  printable,
+  reasonOption,
+  resultOf,
+  showReply,
+  terminalText,
+  warnIfStale
 } from '@hivemind/command/output'
 import { appendLines } from '../../cluster/event-lines.ts'
 import { EventSender } from '../../cluster/event-sender.ts'
@@ -19,9 +27,9 @@ export const logAppend = defineCommand({
   about: 'Append a JSON event to the log, exactly once.',
   details:
     'With -, each line of stdin is an event: only the payload if you use --type, otherwise {"type": ..., "payload": ' +
-      '...}. Lines are appended in order, as they arrive. Exit code 10 means that some were rejected. A dry run ' +
-      'asks the cluster, which checks declared types and its disk space. If the cluster cannot be asked, the dry ' +
-      'run warns, and checks only the syntax and size.',
+    '...}. Lines are appended in order, as they arrive. Exit code 10 means that some were rejected. A dry run ' +
+    'asks the cluster, which checks declared types and its disk space. If the cluster cannot be asked, the dry ' +
+    'run warns, and checks only the syntax and size.',
   examples: [
     'hivemind log append --type user.created \'{"name":"ada"}\'',
     'hivemind log append --type metric - < points.ndjson',
@@ -33,7 +41,7 @@ export const logAppend = defineCommand({
     'dry-run': { kind: 'flag', about: 'Check all events, without appending any.' },
     reason: reasonOption
   },
-  async run ({ operands: [text], options: { type, reason, 'dry-run': dryRun } }, context) {
+  async run({ operands: [text], options: { type, reason, 'dry-run': dryRun } }, context) {
     const sender = new EventSender(context, { reason, dryRun })
     if (text === '-') {
       const { sent, refused } = await appendLines(context, sender, type)
@@ -41,8 +49,7 @@ export const logAppend = defineCommand({
       if (refused > 0) return refused === sent ? EXIT.failure : EXIT.partial
       return dryRun ? showChecked(context, sent, sender) : EXIT.ok
     }
-    if (type === undefined)
-      throw usageError('--type is missing', 'Example: --type user.created.')
+    if (type === undefined) throw usageError('--type is missing', 'Example: --type user.created.')
     const event = { type, payload: text === undefined ? null : jsonArgument(text, 'the payload', '{"name":"ada"}') }
     eventJson(event.type, event.payload)
     const [result] = await sender.send([event])
@@ -54,7 +61,7 @@ export const logAppend = defineCommand({
   }
 })
 
-function showChecked ({ output }: Context, events: number, { checkedByCluster }: EventSender): ExitCode {
+function showChecked({ output }: Context, events: number, { checkedByCluster }: EventSender): ExitCode {
   const text = (): string => `${events} valid events\n(dry run: nothing was changed)`
   output.show({ kind: 'AppendChecked', item: { events, checkedByCluster }, text })
   return EXIT.ok
@@ -65,7 +72,7 @@ export const logTail = defineCommand({
   about: 'Show the latest entries of the log.',
   details:
     'Entries come from the disk of this agent and may be out of date; --consistency linearizable asks the leader ' +
-      'first. With -f, the output continues without gaps or duplicates after a restart of the agent.',
+    'first. With -f, the output continues without gaps or duplicates after a restart of the agent.',
   examples: [
     'hivemind log tail',
     'hivemind log tail -f',
@@ -77,17 +84,22 @@ export const logTail = defineCommand({
     follow: { kind: 'flag', short: 'f', about: 'Keep running and show new entries.' },
     from: { kind: 'count', value: 'N', about: 'Start at index N.' },
     number: {
-      kind: 'count', short: 'n', value: 'N', default: '20',
+      kind: 'count',
+      short: 'n',
+      value: 'N',
+      default: '20',
       about: 'Number of existing entries to show.'
     },
     type: { kind: 'text', value: 'NAME', about: 'Show only entries of this type.' },
     consistency: {
-      kind: 'text', value: 'C', default: 'stale',
+      kind: 'text',
+      value: 'C',
+      default: 'stale',
       choices: ['stale', 'linearizable'],
       about: 'stale reads from the disk of this agent; linearizable asks the leader first.'
     }
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const client = await context.client()
     const { from, number, type, follow } = options
     const range =
@@ -109,15 +121,10 @@ export const logTail = defineCommand({
 })
 
 /** Show new entries until Ctrl-C. */
-async function followRows (
-  context: Context,
-  client: Client,
-  from: number,
-  type: string | undefined
-): Promise<ExitCode> {
+async function followRows(context: Context, client: Client, from: number, type: string | undefined): Promise<ExitCode> {
   const rows = client.log.follow({
     from,
-    ...type !== undefined && { types: [type] },
+    ...(type !== undefined && { types: [type] }),
     onStatus: status => context.io.stderr.write(contactText(status)),
     signal: context.io.stop
   })
@@ -125,7 +132,7 @@ async function followRows (
   return EXIT.ok
 }
 
-function writeRow ({ output }: Context, row: Parameters<typeof rowText>[0]): void {
+function writeRow({ output }: Context, row: Parameters<typeof rowText>[0]): void {
   output.write(`${output.form === 'table' ? rowText(row, output.style) : JSON.stringify(row)}\n`)
 }
 
@@ -136,12 +143,14 @@ export const logShow = defineCommand({
   operands: [{ name: 'N', about: 'Index of the entry.' }],
   options: {
     consistency: {
-      kind: 'text', value: 'C', default: 'linearizable',
+      kind: 'text',
+      value: 'C',
+      default: 'linearizable',
       choices: ['stale', 'linearizable'],
       about: 'linearizable asks the leader first; stale reads from the disk of this agent, even without a quorum.'
     }
   },
-  async run ({ operands: [text = ''], options }, context) {
+  async run({ operands: [text = ''], options }, context) {
     if (!/^[1-9]\d{0,14}$/.test(text)) throw usageError(`the index must be a whole number, at least 1; found "${text}"`)
     const client = await context.client()
     const reply = await client.call('log-show', {
@@ -149,21 +158,23 @@ export const logShow = defineCommand({
       query: { consistency: options.consistency as 'stale' }
     })
     const row = reply.item
-    showReply(context, reply, style => fields(style, [
-      ['index', String(row.index)],
-      ['term', String(row.term)],
-      ['epoch', String(row.epoch)],
-      ['kind', row.kind],
-      ['type', printable(row.type)],
-      ...row.outcome === undefined ? [] : [['outcome', printable(row.outcome)] as const],
-      ['at', ageText(style, row.at)],
-      ['actor', printable(row.actor ?? '-')],
-      ['txid', row.txid ?? '-'],
-      ...row.cause === undefined ? [] : [['cause', printable(row.cause)] as const],
-      ['reason', printable(row.reason) || '-'],
-      ['hash', row.hash],
-      ['payload', row.payload === undefined ? '-' : JSON.stringify(row.payload, null, 2)]
-    ]))
+    showReply(context, reply, style =>
+      fields(style, [
+        ['index', String(row.index)],
+        ['term', String(row.term)],
+        ['epoch', String(row.epoch)],
+        ['kind', row.kind],
+        ['type', printable(row.type)],
+        ...(row.outcome === undefined ? [] : [['outcome', printable(row.outcome)] as const]),
+        ['at', ageText(style, row.at)],
+        ['actor', printable(row.actor ?? '-')],
+        ['txid', row.txid ?? '-'],
+        ...(row.cause === undefined ? [] : [['cause', printable(row.cause)] as const]),
+        ['reason', printable(row.reason) || '-'],
+        ['hash', row.hash],
+        ['payload', row.payload === undefined ? '-' : JSON.stringify(row.payload, null, 2)]
+      ])
+    )
     return EXIT.ok
   }
 })
@@ -175,12 +186,14 @@ const CLOCKS_MS = 60_000
 export const logSearch = defineCommand({
   name: 'log search',
   about: 'Search the log by time, author and object.',
-  details: 'Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. An actor is one such as person:ann, ' +
+  details:
+    'Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. An actor is one such as person:ann, ' +
     'which finds only that name, or any other part, such as ann or @px-1. ' +
     'An object is the name or ID of a node, a resource, a role or anything else. Entries come from ' +
     'the disk of this agent. Refused calls and uses of secrets are in the audit log of each node instead.',
   examples: [
-    'hivemind log search --since 2h', 'hivemind log search --actor person:ann --since 7d',
+    'hivemind log search --since 2h',
+    'hivemind log search --actor person:ann --since 7d',
     'hivemind log search --object px-1 --since 2026-12-01T00:00:00Z -o json'
   ],
   operands: [],
@@ -191,7 +204,7 @@ export const logSearch = defineCommand({
     object: { kind: 'text', value: 'NAME', about: 'Filter by object.' },
     number: { kind: 'count', short: 'n', value: 'N', default: '100', minimum: 1, about: 'Show at most the latest N.' }
   },
-  async run ({ options: { since, until, actor = '', object = '', number } }, context) {
+  async run({ options: { since, until, actor = '', object = '', number } }, context) {
     const client = await context.client()
     const [from, to] = [timeIn('--since', since), until === undefined ? Date.now() : timeIn('--until', until)]
     const range = {
@@ -200,18 +213,23 @@ export const logSearch = defineCommand({
     }
     const isInTime = ({ at }: LogRow): boolean => at !== null && Date.parse(at) >= from && Date.parse(at) <= to
     const search = { ...range, actor, object, number, isInTime }
-    const items = actor === '' && object === ''
-      ? await scan(context, search)
-      : await lookUp(context, search).catch(async (error: unknown) => {
-        if (!lacksRoute(error)) throw error
-        return await scan(context, search)
-      })
+    const items =
+      actor === '' && object === ''
+        ? await scan(context, search)
+        : await lookUp(context, search).catch(async (error: unknown) => {
+            if (!lacksRoute(error)) throw error
+            return await scan(context, search)
+          })
     context.progress.clear()
     if (context.io.stop.aborted) return EXIT.interrupted
     const { meta } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
-    context.output.show(resultOf({ kind: 'LogRowList', items, meta }, style => items.length === 0
-      ? 'no such entries'
-      : items.map(row => rowText({ ...row, type: headOf(row) }, style)).join('\n')))
+    context.output.show(
+      resultOf({ kind: 'LogRowList', items, meta }, style =>
+        items.length === 0
+          ? 'no such entries'
+          : items.map(row => rowText({ ...row, type: headOf(row) }, style)).join('\n')
+      )
+    )
     return EXIT.ok
   }
 })
@@ -231,8 +249,10 @@ const readPage = (client: Client, from: number, limit: number) =>
   client.call('log-read', { query: { from, limit, consistency: 'stale' } })
 
 /** An index at most a page below or above the entries of a time, found by bisection, since a log may have millions. */
-async function indexAt (client: Client, time: number, side: 'low' | 'high'): Promise<number> {
-  const { page: { first, end } } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
+async function indexAt(client: Client, time: number, side: 'low' | 'high'): Promise<number> {
+  const {
+    page: { first, end }
+  } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
   let [low, high] = [first, Math.max(first, end)]
   while (high - low > PAGE) {
     const middle = Math.floor((low + high) / 2)
@@ -244,11 +264,14 @@ async function indexAt (client: Client, time: number, side: 'low' | 'high'): Pro
 }
 
 /** Search with the index of the agent, from the end. */
-async function lookUp ({ client, io, progress }: Context, { number, isInTime, ...search }: Search): Promise<Match[]> {
+async function lookUp({ client, io, progress }: Context, { number, isInTime, ...search }: Search): Promise<Match[]> {
   const found: Match[] = []
   let query = { ...search, ids: '', limit: Math.min(Math.max(number, 100), PAGE) }
   while (!io.stop.aborted) {
-    const { items, page: { next, ids } } = await (await client()).call('log-search', { query })
+    const {
+      items,
+      page: { next, ids }
+    } = await (await client()).call('log-search', { query })
     found.push(...items.filter(isInTime))
     if (next === null || found.length >= number) break
     progress.step(`searching the log, ${next - search.from + 1} entries to go`)
@@ -258,11 +281,11 @@ async function lookUp ({ client, io, progress }: Context, { number, isInTime, ..
 }
 
 /** Read all entries. */
-async function scan (context: Context, { from, through, actor, object, number, isInTime }: Search): Promise<Match[]> {
+async function scan(context: Context, { from, through, actor, object, number, isInTime }: Search): Promise<Match[]> {
   const client = await context.client()
   const names = object === '' ? null : await namesOf(client, object)
   const found: Match[] = []
-  for (let next = from; next <= through && !context.io.stop.aborted;) {
+  for (let next = from; next <= through && !context.io.stop.aborted; ) {
     const { items, page } = await readPage(client, next, PAGE)
     for (const row of items) {
       // A resource that was removed since is known only from the entries that created or changed it.
@@ -279,9 +302,14 @@ async function scan (context: Context, { from, through, actor, object, number, i
 }
 
 /** An object and its IDs: entries name some things by their ID. */
-async function namesOf (client: Client, object: string): Promise<Set<string>> {
-  const [members, { item: { tombstones } }, { items: resources }] =
-    await Promise.all([client.members(), client.call('debug-state'), client.call('resource-list')])
+async function namesOf(client: Client, object: string): Promise<Set<string>> {
+  const [
+    members,
+    {
+      item: { tombstones }
+    },
+    { items: resources }
+  ] = await Promise.all([client.members(), client.call('debug-state'), client.call('resource-list')])
   const nodes = [...members, ...tombstones].filter(({ name }) => name === object)
   return new Set([object, ...[...nodes, ...resources.filter(one => isObject(one, object))].map(({ id }) => id)])
 }
@@ -290,22 +318,23 @@ async function namesOf (client: Client, object: string): Promise<Set<string>> {
  * The start of a line: actor, type, object and reason. It is never truncated. An entry that a role has written is shown
  * with the role's own type.
  */
-function headOf ({ actor, kind, type, payload, object, reason }: Match): string {
+function headOf({ actor, kind, type, payload, object, reason }: Match): string {
   const isByRole = kind !== 'event' && type === 'role-wrote'
   const written = isByRole ? String(Object(Object(payload).fact).type) : typeText({ kind, type })
   const why = reason ? [`(reason: ${reason})`] : []
-  return [actor ?? '-', written, ...object === undefined ? [] : [object], ...why].join('  ')
+  return [actor ?? '-', written, ...(object === undefined ? [] : [object]), ...why].join('  ')
 }
 
 export const logExport = defineCommand({
   name: 'log export',
   about: 'Export the log as NDJSON.',
-  details: 'Entries come from the disk of this agent, with or without a quorum. The hash of each entry covers all ' +
+  details:
+    'Entries come from the disk of this agent, with or without a quorum. The hash of each entry covers all ' +
     'entries before it: two nodes with the same last line have the same log.',
   examples: ['hivemind log export > log.ndjson', 'hivemind log export --from 500 | jq -r .hash'],
   operands: [],
   options: { from: { kind: 'count', value: 'N', about: 'Start at index N. The default is the first entry on disk.' } },
-  async run ({ options: { from } }, context) {
+  async run({ options: { from } }, context) {
     const client = await context.client()
     const { stdout, stop } = context.io
     let rows = 0

@@ -5,7 +5,14 @@ import { didYouMean, EXIT, type ExitCode, HivemindError, hivemind, shellLine } f
 import { defineCommand, timeIn, usageError } from '@hivemind/command'
 import { endedText, problemsText, reasonText, withRoleErrors } from '@hivemind/command/health'
 import {
-  formatDuration, printable, reasonOf, reasonOption, resultOf, type Style, showOrWatch, showWritten
+  formatDuration,
+  printable,
+  reasonOf,
+  reasonOption,
+  resultOf,
+  type Style,
+  showOrWatch,
+  showWritten
 } from '@hivemind/command/output'
 import { explainOldAgent } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -13,7 +20,8 @@ import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 export const problems = defineCommand({
   name: 'problems',
   about: 'List the problems of the cluster, with their causes and remedies.',
-  details: 'critical: users are affected. warning: they will be. info: worth knowing, and the cluster is healthy. A ' +
+  details:
+    'critical: users are affected. warning: they will be. info: worth knowing, and the cluster is healthy. A ' +
     'problem is listed when it has lasted ten seconds, and until it has been gone for 15. The exit code is 0 even if ' +
     'there are problems, and 7 when no voter answers, so that the list is incomplete. For monitoring, use ' +
     'hivemind-lite health. The problem of a failing service or role quotes its error, if you may read its log.',
@@ -21,12 +29,13 @@ export const problems = defineCommand({
   operands: [],
   options: {
     since: {
-      kind: 'text', value: 'TIME',
+      kind: 'text',
+      value: 'TIME',
       about: 'Also list the problems that have ended since then: an age such as 12h, or a time. They are kept 30 days.'
     }
   },
   watches: true,
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const since = options.since === undefined ? null : new Date(Math.max(0, timeIn('--since', options.since))).toJSON()
     const client = await context.client()
     const diagnose = await ROLE_CLIENTS.soleExtensionOf('problems')
@@ -37,16 +46,21 @@ export const problems = defineCommand({
         const reply = await client.call('problem-list').catch(explainOldAgent('0.1.2', 'knows no problems'))
         const { apps } = reply
         const status = apps === undefined ? await client.call('status') : undefined // It is closed to deployers.
-        const past = since === null ? null : await client.call('problem-history', { query: { since } })
-          .catch(explainOldAgent('0.1.3', 'keeps no history of problems'))
+        const past =
+          since === null
+            ? null
+            : await client
+                .call('problem-history', { query: { since } })
+                .catch(explainOldAgent('0.1.3', 'keeps no history of problems'))
         const items = await withRoleErrors(context, await diagnose(context, reply.items))
         const complete = reply.complete && past?.complete !== false
         exit = complete ? EXIT.ok : EXIT.degraded
         const verdict = status && verdictOf(status.item, status.meta)
         const unlisted = verdict?.reasons.filter(({ rule, listed }) => !listed && rule !== 'incomplete') ?? []
         // These explain the listed problems, which after a restart are there before them.
-        const causes = unlisted.filter(({ rule, severity }) =>
-          rule === 'no-quorum' || (rule === 'disk' && severity === 'critical'))
+        const causes = unlisted.filter(
+          ({ rule, severity }) => rule === 'no-quorum' || (rule === 'disk' && severity === 'critical')
+        )
         const presentText = (style: Style): string =>
           [
             ...causes.map(reason => reasonText(reason, style)),
@@ -80,7 +94,8 @@ const choiceOptions = {
 export const problemsMute = defineCommand({
   name: 'problems mute',
   about: 'Silence a problem temporarily, so that it sends no alert and fails no health check.',
-  details: 'The problem stays listed, as info, and so do the warnings that follow from it. The mute ends when the ' +
+  details:
+    'The problem stays listed, as info, and so do the warnings that follow from it. The mute ends when the ' +
     'time is up, when the problem gets worse or more nodes report it, and when it returns after it has ended. Repeat ' +
     'the command to extend the time. Problems of security and backups need an admin, and others an operator.',
   examples: [
@@ -93,7 +108,7 @@ export const problemsMute = defineCommand({
     for: { kind: 'duration', value: 'TIME', default: '2h', minimum: 1_000, about: 'How long it lasts, up to 365d.' },
     reason: { ...reasonOption, about: 'Reason, shown with the problem. It is required.' }
   },
-  async run ({ operands: [text = ''], options }, context) {
+  async run({ operands: [text = ''], options }, context) {
     const { reason = '' } = options
     if (reason.trim() === '') throw usageError('--reason is missing', 'Tell others why the problem can wait.')
     const client = await context.client()
@@ -118,7 +133,7 @@ export const problemsUnmute = defineCommand({
   examples: ['hivemind problems unmute node/d'],
   operands: [objectOperand],
   options: { ...choiceOptions, reason: reasonOption },
-  async run ({ operands: [text = ''], options }, context) {
+  async run({ operands: [text = ''], options }, context) {
     const client = await context.client()
     const all = (await client.call('problem-list')).items.filter(({ muted }) => muted !== undefined)
     const { role, type, object, muted, causedBy } = selectProblem(all, text, options, 'muted problem')
@@ -136,9 +151,11 @@ export const problemsUnmute = defineCommand({
 })
 
 /** Select the one problem that the command line names. @throws {HivemindError} HIVE_NOT_FOUND, HIVE_CLI_USAGE */
-function selectProblem (
-  all: readonly ClusterProblem[], object: string,
-  wanted: { readonly type: string | undefined, readonly role: string | undefined }, noun: string
+function selectProblem(
+  all: readonly ClusterProblem[],
+  object: string,
+  wanted: { readonly type: string | undefined; readonly role: string | undefined },
+  noun: string
 ): ClusterProblem {
   const ofObject = all.filter(one => one.object === object)
   const named = ofObject.filter(({ type, role }) => type === (wanted.type ?? type) && role === (wanted.role ?? role))
@@ -147,9 +164,18 @@ function selectProblem (
   if (found !== undefined && others.length === 0) return found
   const choices = ofObject.map(({ type, role }) => `--type ${type} --role ${role === '' ? '""' : role}`).join(', or ')
   if (found !== undefined) throw usageError(`${object} has several ${noun}s`, `Choose one: ${choices}.`)
-  throw new HivemindError(ofObject.length > 0
-    ? errorOf('HIVE_NOT_FOUND', `${object} has no such ${noun}`, { hint: `Choose one: ${choices}.` })
-    : errorOf('HIVE_NOT_FOUND', `there is no ${noun} of "${object}"${didYouMean(object, all.map(one => one.object))}`, {
-      hint: 'List them: hivemind problems.'
-    }))
+  throw new HivemindError(
+    ofObject.length > 0
+      ? errorOf('HIVE_NOT_FOUND', `${object} has no such ${noun}`, { hint: `Choose one: ${choices}.` })
+      : errorOf(
+          'HIVE_NOT_FOUND',
+          `there is no ${noun} of "${object}"${didYouMean(
+            object,
+            all.map(one => one.object)
+          )}`,
+          {
+            hint: 'List them: hivemind problems.'
+          }
+        )
+  )
 }

@@ -5,8 +5,19 @@ import type { Status } from '@hivemind/api'
 import { type Verdict, verdictOf } from '@hivemind/api/health'
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import {
-  type AgentLocation, type Context, defaultDataDir, defineCommand, destinationOf, dial, type Environment, findAgent,
-  isWide, pause, readContexts, throwIfInterrupted, usageError
+  type AgentLocation,
+  type Context,
+  defaultDataDir,
+  defineCommand,
+  destinationOf,
+  dial,
+  type Environment,
+  findAgent,
+  isWide,
+  pause,
+  readContexts,
+  throwIfInterrupted,
+  usageError
 } from '@hivemind/command'
 import { exitOfStatus, readStatus, STATE_PAINTS } from '@hivemind/command/health'
 import { type Cell, type Paint, type Result, renderTable, type Style, showOrWatch } from '@hivemind/command/output'
@@ -14,13 +25,17 @@ import { type Cell, type Paint, type Result, renderTable, type Style, showOrWatc
 export const status = defineCommand({
   name: 'status',
   about: 'Show a summary of the cluster.',
-  details: 'HEALTHY means that nothing needs attention, WARNING that something does, and CRITICAL that users are ' +
+  details:
+    'HEALTHY means that nothing needs attention, WARNING that something does, and CRITICAL that users are ' +
     'affected or a voter is down. All three have exit code 0. ' +
     'Exit code 7 means that there is no quorum or no leader; the output is then the last ' +
     'known state. -o wide also shows how nodes are distributed over the voters. With --all-contexts, the exit ' +
     'code is 7 if any cluster has no quorum, 10 if some do not answer, and 3 if none does.',
   examples: [
-    'hivemind status', 'hivemind status -w', 'hivemind status -o wide', 'hivemind status -o json',
+    'hivemind status',
+    'hivemind status -w',
+    'hivemind status -o wide',
+    'hivemind status -o json',
     'hivemind status --all-contexts'
   ],
   operands: [],
@@ -28,14 +43,18 @@ export const status = defineCommand({
     'all-contexts': { kind: 'flag', about: 'Show a line for each context, and for the agent of this machine.' }
   },
   watches: true,
-  async run ({ options }, context) {
+  async run({ options }, context) {
     if (options['all-contexts']) return await (await import('./status.ts')).showAllContexts(context)
     let exit: ExitCode = EXIT.ok
-    return await showOrWatch(context, async () => {
-      const found = await readStatus(context, isWide(context))
-      exit = found.exit
-      return found.shown
-    }, () => exit)
+    return await showOrWatch(
+      context,
+      async () => {
+        const found = await readStatus(context, isWide(context))
+        exit = found.exit
+        return found.shown
+      },
+      () => exit
+    )
   }
 })
 
@@ -44,7 +63,11 @@ const TOGETHER_MS = 1_000
 const LOCAL = '(local)'
 
 /** `context` is null for the agent of this machine. */
-interface Cluster { readonly context: string | null, readonly addr: string, readonly location: AgentLocation }
+interface Cluster {
+  readonly context: string | null
+  readonly addr: string
+  readonly location: AgentLocation
+}
 
 interface ClusterRow extends Pick<Cluster, 'context' | 'addr'> {
   /** `unknown` without an answer. */
@@ -57,7 +80,7 @@ interface ClusterRow extends Pick<Cluster, 'context' | 'addr'> {
   readonly error: ErrorDetails | null
 }
 
-export async function showAllContexts (context: Context): Promise<ExitCode> {
+export async function showAllContexts(context: Context): Promise<ExitCode> {
   const { globals, io, output } = context
   if ((globals.context ?? globals.addr ?? globals['data-dir']) !== undefined)
     throw usageError('--all-contexts does not go with --context, --addr or --data-dir', 'Use one of them.')
@@ -75,16 +98,20 @@ export async function showAllContexts (context: Context): Promise<ExitCode> {
 }
 
 /** The local agent and all contexts. */
-function knownClusters (env: Environment): readonly Cluster[] {
-  const elsewhere = Object.keys(readContexts(env).contexts).sort()
+function knownClusters(env: Environment): readonly Cluster[] {
+  const elsewhere = Object.keys(readContexts(env).contexts)
+    .sort()
     .map(context => findAgent({ 'data-dir': undefined, addr: undefined, context }, env))
   const local = findAgent({ 'data-dir': env['HIVEMIND_DATA_DIR']?.trim() || defaultDataDir(env), addr: undefined }, env)
-  return [...existsSync(join(local.dataDir, 'agent.sock')) ? [local] : [], ...elsewhere]
-    .map(location => ({ context: location.context?.name ?? null, addr: location.addr, location }))
+  return [...(existsSync(join(local.dataDir, 'agent.sock')) ? [local] : []), ...elsewhere].map(location => ({
+    context: location.context?.name ?? null,
+    addr: location.addr,
+    location
+  }))
 }
 
 /** HIVEMIND_TOKEN is not sent: it belongs to one cluster, and the others could misuse it. */
-async function askCluster ({ context, addr, location }: Cluster, { globals, io }: Context): Promise<ClusterRow> {
+async function askCluster({ context, addr, location }: Cluster, { globals, io }: Context): Promise<ClusterRow> {
   try {
     const found = await destinationOf(location, { ...io.env, HIVEMIND_TOKEN: undefined }, globals.timeout, io.stop)
     const client = await dial(found.addr, globals.timeout, { token: '', ...found })
@@ -108,12 +135,12 @@ async function askCluster ({ context, addr, location }: Cluster, { globals, io }
 }
 
 /** Wait until all have answered, or for a moment. */
-async function waitBriefly (asked: ReadonlyArray<Promise<unknown>>): Promise<void> {
+async function waitBriefly(asked: ReadonlyArray<Promise<unknown>>): Promise<void> {
   const answered = new AbortController()
   await Promise.race([Promise.all(asked), pause(TOGETHER_MS, answered.signal)]).finally(() => answered.abort())
 }
 
-async function showAsTheyCome (
+async function showAsTheyCome(
   asked: ReadonlyArray<Promise<ClusterRow>>,
   width: number,
   context: Context
@@ -139,21 +166,28 @@ async function showAsTheyCome (
 }
 
 /** A cluster is asked again when it has answered, so one that hangs keeps its last line until its timeout. */
-async function watchClusters (clusters: readonly Cluster[], width: number, context: Context): Promise<ExitCode> {
+async function watchClusters(clusters: readonly Cluster[], width: number, context: Context): Promise<ExitCode> {
   const [rows, open] = [new Map<Cluster, ClusterRow>(), new Set<Cluster>()]
   return await showOrWatch(context, async () => {
-    await waitBriefly(clusters.filter(cluster => !open.has(cluster)).map(async cluster => {
-      open.add(cluster)
-      const row = await askCluster(cluster, context)
-      if (!context.io.stop.aborted) rows.set(cluster, row)
-      open.delete(cluster)
-    }))
-    return clusterList(clusters.flatMap(cluster => rows.get(cluster) ?? []), width)
+    await waitBriefly(
+      clusters
+        .filter(cluster => !open.has(cluster))
+        .map(async cluster => {
+          open.add(cluster)
+          const row = await askCluster(cluster, context)
+          if (!context.io.stop.aborted) rows.set(cluster, row)
+          open.delete(cluster)
+        })
+    )
+    return clusterList(
+      clusters.flatMap(cluster => rows.get(cluster) ?? []),
+      width
+    )
   })
 }
 
 /** The exit code for all clusters. A cluster that is known to fail outweighs one that does not answer. */
-function exitOf (rows: readonly ClusterRow[]): ExitCode {
+function exitOf(rows: readonly ClusterRow[]): ExitCode {
   const exits = rows.filter(({ error }) => error === null).map(({ exit }) => exit)
   if (exits.length === 0) return EXIT.unreachable
   const worst = [EXIT.degraded, EXIT.failure].find(exit => exits.includes(exit))
@@ -166,16 +200,20 @@ const PAINTS: Readonly<Record<ClusterRow['health'], Paint>> = {
 }
 
 const cellsOf = ({ context, health, note, status }: ClusterRow): readonly Cell[] => [
-  context ?? LOCAL, { text: health.toUpperCase(), paint: PAINTS[health] },
-  ...status === null ? ['-', '-', '-'] : [
-    `${status.members.alive}/${status.members.total}`, `${status.quorum.reachable}/${status.quorum.voters}`,
-    status.agent.version
-  ],
+  context ?? LOCAL,
+  { text: health.toUpperCase(), paint: PAINTS[health] },
+  ...(status === null
+    ? ['-', '-', '-']
+    : [
+        `${status.members.alive}/${status.members.total}`,
+        `${status.quorum.reachable}/${status.quorum.voters}`,
+        status.agent.version
+      ]),
   note
 ]
 
 /** The titles are as wide as any value, since lines are printed one by one. */
-function clusterList (rows: readonly ClusterRow[], width: number): Result {
+function clusterList(rows: readonly ClusterRow[], width: number): Result {
   const titles = ['CONTEXT'.padEnd(width), 'HEALTH'.padEnd(9), 'NODES'.padEnd(9), 'VOTERS', 'VERSION', 'NOTE']
   const table = { columns: titles.map(title => ({ title })), rows: rows.map(cellsOf), empty: 'no answer yet' }
   return { kind: 'ClusterList', items: rows, text: (style: Style) => renderTable(table, style) }

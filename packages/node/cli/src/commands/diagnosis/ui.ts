@@ -18,22 +18,26 @@ const PORT_MAX = 65_535
 export const ui = defineCommand({
   name: 'ui',
   about: 'Open the web console (dashboard), until Ctrl-C.',
-  details: 'It serves the console on 127.0.0.1, prints a link, and opens it if there is a desktop. Anyone with the ' +
+  details:
+    'It serves the console on 127.0.0.1, prints a link, and opens it if there is a desktop. Anyone with the ' +
     'link can use the console while the command runs. It is read-only, unless you add --write; ' +
     'then each link works once, and the command prints the next one.',
   examples: ['hivemind ui', 'hivemind ui --context prod --write', 'hivemind ui --port 7480 --no-open'],
   operands: [],
   options: {
-    'write': { kind: 'flag', about: 'Allow changes from the console, with your permissions.' },
-    'port': { kind: 'count', value: 'PORT', default: '0', about: 'Port on 127.0.0.1; 0 selects a free one.' },
+    write: { kind: 'flag', about: 'Allow changes from the console, with your permissions.' },
+    port: { kind: 'count', value: 'PORT', default: '0', about: 'Port on 127.0.0.1; 0 selects a free one.' },
     'no-open': { kind: 'flag', about: 'Only print the link.' }
   },
-  async run ({ options: { write: writes, port, 'no-open': isOnlyPrinted } }, context) {
+  async run({ options: { write: writes, port, 'no-open': isOnlyPrinted } }, context) {
     const { location, io, output, progress } = context
     if (port > PORT_MAX) throw usageError(`--port must be 0 to ${PORT_MAX}; found ${port}`)
     const { ConsoleProxy } = await import('@hivemind/command/console')
-    const { item: { node, actor } } = await (await context.client())
-      .call('access-show', { query: { route: 'change-follow' } }).catch(explainMissingConsole)
+    const {
+      item: { node, actor }
+    } = await (await context.client())
+      .call('access-show', { query: { route: 'change-follow' } })
+      .catch(explainMissingConsole)
     const { addr, ...credentials } = await destinationOf(location, io.env, context.globals.timeout, io.stop)
     const onLink = (next: string): void => progress.print(`A browser has used the link. To sign in again: ${next}`)
     const proxy = await ConsoleProxy.open({ addr, credentials, writes, listen: port, onLink })
@@ -49,7 +53,7 @@ export const ui = defineCommand({
 })
 
 /** Other accounts can read the arguments of a program, so the browser gets a private file that leads to the link. */
-function openInBrowser ({ io: { env }, closing }: Pick<Context, 'io' | 'closing'>, link: string): void {
+function openInBrowser({ io: { env }, closing }: Pick<Context, 'io' | 'closing'>, link: string): void {
   const isMac = process.platform === 'darwin'
   const hasDesktop = isMac ? !env['SSH_CONNECTION'] : Boolean(env['DISPLAY'] || env['WAYLAND_DISPLAY'])
   if (!hasDesktop) return
@@ -58,5 +62,7 @@ function openInBrowser ({ io: { env }, closing }: Pick<Context, 'io' | 'closing'
   const file = join(directory, 'console.html')
   writeFileSync(file, `<!doctype html><meta http-equiv="refresh" content="0; url=${link}">\n`, { mode: 0o600 })
   // Without the program, the printed link is enough.
-  spawn(isMac ? 'open' : 'xdg-open', [file], { stdio: 'ignore', detached: true, env }).on('error', () => {}).unref()
+  spawn(isMac ? 'open' : 'xdg-open', [file], { stdio: 'ignore', detached: true, env })
+    .on('error', () => {})
+    .unref()
 }

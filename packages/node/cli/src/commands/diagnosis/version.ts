@@ -9,7 +9,7 @@ export const version = defineCommand({
   examples: ['hivemind version', 'hivemind version -o json'],
   operands: [],
   options: {},
-  async run (_given, context) {
+  async run(_given, context) {
     const item = { version: VERSION, nodeVersion: process.version, platform: `${process.platform}-${process.arch}` }
     context.output.show({
       kind: 'Version',

@@ -13,44 +13,54 @@ const OLD_AGENT_HINT = 'Ask a node that is upgraded, or use: hivemind log search
 export const why = defineCommand({
   name: 'why',
   about: 'Troubleshoot a route, application, node, role or other object: show the root cause and its history.',
-  details: 'It begins with the problems of the object and of all that it depends on, the deepest cause first. Then ' +
+  details:
+    'It begins with the problems of the object and of all that it depends on, the deepest cause first. Then ' +
     'it follows the latest changes back to a person or a measurement, also for what was removed, and lists the ' +
     'problems that have ended within a day. If several objects have the name, all are shown. It reads the log of ' +
     'this agent, and needs no quorum. "hivemind log show" shows an entry, "hivemind log search --object" all of ' +
     'them, and "hivemind member why" the evidence that a node is unreachable.',
   examples: [
-    'hivemind why shop.example.com', 'hivemind why app/shop', 'hivemind why role/nginx', 'hivemind why node/b -o json'
+    'hivemind why shop.example.com',
+    'hivemind why app/shop',
+    'hivemind why role/nginx',
+    'hivemind why node/b -o json'
   ],
   operands: [{ name: 'OBJECT', about: 'NAME, KIND/NAME, node/NAME, an ID, or the host and path of a route.' }],
   options: {},
   watches: true,
-  async run ({ operands: [object = ''] }, context) {
+  async run({ operands: [object = ''] }, context) {
     const client = await context.client()
     const extensions = await ROLE_CLIENTS.extensionsOf('why')
     const names = [object, ...extensions.flatMap(({ objectNames }) => objectNames?.(object) ?? [])]
     return await showOrWatch(context, async () => {
-      const reply = await askWhy(client, names)
-        .catch(explainOldAgent('0.1.2', 'cannot tell why', OLD_AGENT_HINT))
-      const items = await Promise.all(reply.items.map(async one =>
-        await withLoggedErrors(context, await withAdvice(context, one, extensions), extensions)))
+      const reply = await askWhy(client, names).catch(explainOldAgent('0.1.2', 'cannot tell why', OLD_AGENT_HINT))
+      const items = await Promise.all(
+        reply.items.map(
+          async one => await withLoggedErrors(context, await withAdvice(context, one, extensions), extensions)
+        )
+      )
       return resultOf({ ...reply, items }, style => explanationsText(items, style))
     })
   }
 })
 
 /** Only the remedy of the first cause is shown. */
-async function withAdvice (
-  context: Context, explanation: Explanation, extensions: readonly WhyExtension[]
+async function withAdvice(
+  context: Context,
+  explanation: Explanation,
+  extensions: readonly WhyExtension[]
 ): Promise<Explanation> {
   let [first, ...others] = explanation.causes ?? []
   if (first === undefined) return explanation
-  for (const { advise } of extensions) first = await advise?.(context, first) ?? first
+  for (const { advise } of extensions) first = (await advise?.(context, first)) ?? first
   return { ...explanation, causes: [first, ...others] }
 }
 
 /** Add the error of a failing role, or the lines of logs with which the client of a role can explain a failure. */
-async function withLoggedErrors (
-  context: Context, explanation: Explanation, extensions: readonly WhyExtension[]
+async function withLoggedErrors(
+  context: Context,
+  explanation: Explanation,
+  extensions: readonly WhyExtension[]
 ): Promise<Answer> {
   const [first] = await withRoleErrors(context, explanation.causes?.slice(0, 1) ?? [])
   if (first?.logged !== undefined) return { ...explanation, logged: first.logged }
@@ -62,7 +72,7 @@ async function withLoggedErrors (
 }
 
 /** @throws the error for the first name, if none is known */
-async function askWhy (client: Client, names: readonly string[]): Promise<Reply<'why'>> {
+async function askWhy(client: Client, names: readonly string[]): Promise<Reply<'why'>> {
   let unknown: unknown
   for (const object of names) {
     try {

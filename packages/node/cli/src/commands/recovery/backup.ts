@@ -10,18 +10,35 @@ import { dirname, join, resolve } from 'node:path'
 import type { Client } from '@hivemind/api'
 import { EXIT, type ExitCode, formatSize, HivemindError } from '@hivemind/base'
 import {
-  type Context, defineCommand, errorOf, temporaryDirectory, throwIfInterrupted, usageError
+  type Context,
+  defineCommand,
+  errorOf,
+  temporaryDirectory,
+  throwIfInterrupted,
+  usageError
 } from '@hivemind/command'
 import type { BackupSource } from '@hivemind/command/clients'
 import { runningPid, runOffline, stopAgents } from '@hivemind/command/local-agent'
 import {
-  fields, formatCount, formatDuration, STDOUT, type Style, showFileResult, sign, standardOutput
+  fields,
+  formatCount,
+  formatDuration,
+  STDOUT,
+  type Style,
+  showFileResult,
+  sign,
+  standardOutput
 } from '@hivemind/command/output'
 import { renameDurably } from '@hivemind/system'
 import { waitUntilAnswering, waitUntilLeading } from '../../agent/first-start.ts'
 import { requireLinux } from '../../agent/linux.ts'
 import {
-  type Restored, type RestoreGiven, restore, restoreHere, restoreOptions, showRestored
+  type Restored,
+  type RestoreGiven,
+  restore,
+  restoreHere,
+  restoreOptions,
+  showRestored
 } from '../../agent/restore.ts'
 import { startAgent } from '../../agent/start.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -29,16 +46,18 @@ import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 export const backupSave = defineCommand({
   name: 'backup save',
   about: 'Save the log and the state of an agent to a backup file.',
-  details: 'This works with a running agent, with or without a quorum, or with the data directory of a stopped one. ' +
+  details:
+    'This works with a running agent, with or without a quorum, or with the data directory of a stopped one. ' +
     'The file gets its name only after it was verified. Existing files are not overwritten. For stdout, it is ' +
     'first saved and verified in a temporary directory.',
   examples: [
-    'hivemind backup save monday.hivebak', 'hivemind backup save /backup/a.hivebak --data-dir ./a',
-    'hivemind backup save - | ssh vault \'cat > monday.hivebak\''
+    'hivemind backup save monday.hivebak',
+    'hivemind backup save /backup/a.hivebak --data-dir ./a',
+    "hivemind backup save - | ssh vault 'cat > monday.hivebak'"
   ],
   operands: [{ name: 'FILE', about: 'New backup file, or - for stdout.' }],
   options: {},
-  async run ({ operands: [given = ''] }, context) {
+  async run({ operands: [given = ''] }, context) {
     if (given === STDOUT) return await saveToStdout(context)
     const file = resolve(given)
     if (existsSync(file))
@@ -61,7 +80,7 @@ export const backupSave = defineCommand({
 })
 
 /** The reader gets no byte of a backup that does not pass its check. */
-async function saveToStdout (context: Context): Promise<ExitCode> {
+async function saveToStdout(context: Context): Promise<ExitCode> {
   const write = standardOutput(context, 'binary')
   const directory = temporaryDirectory('backup', process.cwd())
   try {
@@ -80,7 +99,7 @@ async function saveToStdout (context: Context): Promise<ExitCode> {
   }
 }
 
-async function save (context: Context, part: string): Promise<void> {
+async function save(context: Context, part: string): Promise<void> {
   const { dataDir, from } = context.location
   const stopped = from !== 'lab' && existsSync(join(dataDir, 'agent.json')) && runningPid(dataDir) === null
   if (stopped) {
@@ -114,7 +133,7 @@ export const backupInspect = defineCommand({
   ],
   operands: [{ name: 'FILE', about: 'Backup file.' }],
   options: {},
-  async run ({ operands: [file = ''] }, context) {
+  async run({ operands: [file = ''] }, context) {
     const checked = await checkBackup(context, resolve(file))
     context.output.show({ kind: 'Backup', item: checked, text: style => backupText(checked, style) })
     return EXIT.ok
@@ -125,8 +144,8 @@ interface BackupCheck {
   readonly meta: {
     readonly software: string
     readonly createdAt: string
-    readonly from: { readonly id: string, readonly name: string }
-    readonly cluster: { readonly id: string, readonly name: string }
+    readonly from: { readonly id: string; readonly name: string }
+    readonly cluster: { readonly id: string; readonly name: string }
     readonly epoch: number
     readonly base: { readonly index: number }
     readonly index: number
@@ -136,7 +155,7 @@ interface BackupCheck {
     readonly members: number
     readonly events: number
   }
-  readonly done: { readonly entries: number, readonly stateBytes: number }
+  readonly done: { readonly entries: number; readonly stateBytes: number }
   readonly bytes: number
   readonly replayed: boolean
 }
@@ -145,14 +164,17 @@ interface BackupCheck {
 const checkBackup = (context: Pick<Context, 'progress' | 'io'>, file: string): Promise<BackupCheck> =>
   runOffline<BackupCheck>(context, { type: 'backup-check', file })
 
-function backupText ({ meta, done, bytes, replayed }: BackupCheck, style: Style): string {
+function backupText({ meta, done, bytes, replayed }: BackupCheck, style: Style): string {
   const { cluster, from, base, index } = meta
   return fields(style, [
     ['cluster', `${cluster.name} (${cluster.id}) epoch ${meta.epoch}`],
     ['created', `${meta.createdAt} by ${from.name}, hivemind ${meta.software}`],
     ['size', formatSize(bytes)],
-    ['log', `${formatCount(done.entries)} entries, ${base.index + 1} to ` +
-      `${index}${base.index === 0 ? '' : '; older ones had been compacted'}`],
+    [
+      'log',
+      `${formatCount(done.entries)} entries, ${base.index + 1} to ` +
+        `${index}${base.index === 0 ? '' : '; older ones had been compacted'}`
+    ],
     ['state', `${formatCount(meta.members)} members, ${formatCount(meta.events)} events, hash ${meta.stateHash}`],
     ['chain', meta.chain],
     [
@@ -164,12 +186,18 @@ function backupText ({ meta, done, bytes, replayed }: BackupCheck, style: Style)
   ])
 }
 
-interface Check { readonly check: string, readonly found: string, readonly expected: string, readonly ok: boolean }
+interface Check {
+  readonly check: string
+  readonly found: string
+  readonly expected: string
+  readonly ok: boolean
+}
 
 export const backupVerify = defineCommand({
   name: 'backup verify',
   about: 'Test a backup by restoring it to a temporary cluster or application.',
-  details: 'The temporary cluster runs on 127.0.0.1, runs no roles or jobs, and is deleted afterwards. With the ' +
+  details:
+    'The temporary cluster runs on 127.0.0.1, runs no roles or jobs, and is deleted afterwards. With the ' +
     'recovery key, every secret is decrypted too.',
   examples: [
     'hivemind backup verify monday.hivebak',
@@ -180,19 +208,23 @@ export const backupVerify = defineCommand({
   operands: [{ name: 'FILE', about: 'Backup file.', optional: true }],
   options: {
     app: {
-      kind: 'text', value: 'APP',
+      kind: 'text',
+      value: 'APP',
       about: 'Instead of a file: restore this application into an isolated copy, which must pass its health checks.'
     },
     'read-back': {
-      kind: 'flag', about: 'Instead of restoring, run an integrity check of all repositories, or of the one for --app.'
+      kind: 'flag',
+      about: 'Instead of restoring, run an integrity check of all repositories, or of the one for --app.'
     },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key to test; - for stdin.' },
     wait: {
-      kind: 'duration', value: 'TIME', default: '60s',
+      kind: 'duration',
+      value: 'TIME',
+      default: '60s',
       about: 'Maximum time to wait until the temporary cluster works.'
     }
   },
-  async run ({ options, operands: [given = ''] }, context) {
+  async run({ options, operands: [given = ''] }, context) {
     const { app, wait, 'recovery-key-file': keyFile } = options
     if (options['read-back']) {
       if (given !== '' || keyFile !== undefined) throw usageError('--read-back tests repositories, and takes no file')
@@ -219,8 +251,10 @@ export const backupVerify = defineCommand({
         ].join('\n')
     })
     if (keyFile === undefined && secrets.unreadable.length > 0) {
-      context.progress.print(`warning: ${secrets.unreadable.length} secrets were not tested. They need ` +
-        `${keysText(secrets.keys)}: add --recovery-key-file FILE`)
+      context.progress.print(
+        `warning: ${secrets.unreadable.length} secrets were not tested. They need ` +
+          `${keysText(secrets.keys)}: add --recovery-key-file FILE`
+      )
     }
     if (failed.length === 0) return EXIT.ok
     const [{ check, found, expected } = { check: '', found: '', expected: '' }] = failed
@@ -231,7 +265,7 @@ export const backupVerify = defineCommand({
 const keysText = (keys: number): string =>
   keys === 1 ? 'the recovery key' : `${keys} recovery keys, one a line, since a rotation was unfinished`
 
-function secretsCheck ({ readable, unreadable, keys }: Restored['secrets']): Check {
+function secretsCheck({ readable, unreadable, keys }: Restored['secrets']): Check {
   const all = readable + unreadable.length
   const ok = readable === all
   const found = `${readable} of ${all}${ok ? '' : `; they need ${keysText(keys)}`}`
@@ -239,9 +273,13 @@ function secretsCheck ({ readable, unreadable, keys }: Restored['secrets']): Che
 }
 
 /** Restore the backup, start the agent, compare the state, stop it and clean up. */
-async function testRestore (
-  context: Context, file: string, keyFile: string | undefined, checked: BackupCheck, waitMs: number
-): Promise<{ readonly checks: readonly Check[], readonly secrets: Restored['secrets'] }> {
+async function testRestore(
+  context: Context,
+  file: string,
+  keyFile: string | undefined,
+  checked: BackupCheck,
+  waitMs: number
+): Promise<{ readonly checks: readonly Check[]; readonly secrets: Restored['secrets'] }> {
   context.io.cleansUp = true
   const directory = temporaryDirectory('verify', dirname(file))
   const dataDir = join(directory, 'v')
@@ -272,11 +310,17 @@ async function testRestore (
   }
 }
 
-async function compareState (
-  client: Client, { meta, done }: BackupCheck, restored: Restored
+async function compareState(
+  client: Client,
+  { meta, done }: BackupCheck,
+  restored: Restored
 ): Promise<readonly Check[]> {
-  const check = (name: string, found: unknown, expected: unknown): Check =>
-    ({ check: name, found: String(found), expected: String(expected), ok: String(found) === String(expected) })
+  const check = (name: string, found: unknown, expected: unknown): Check => ({
+    check: name,
+    found: String(found),
+    expected: String(expected),
+    ok: String(found) === String(expected)
+  })
   const last = await client.log.show(meta.index)
   const { items } = await client.log.read({ from: meta.base.index + 1, limit: 1 })
   const status = await client.status()
@@ -294,7 +338,7 @@ async function compareState (
   ]
 }
 
-async function freePort (): Promise<number> {
+async function freePort(): Promise<number> {
   const server = createServer()
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const address = server.address()
@@ -305,7 +349,8 @@ async function freePort (): Promise<number> {
 export const backupRestore = defineCommand({
   name: 'backup restore',
   about: 'Create a cluster with one node from a backup.',
-  details: 'The new cluster has the complete log and starts a new epoch. From a repository it takes the newest ' +
+  details:
+    'The new cluster has the complete log and starts a new epoch. From a repository it takes the newest ' +
     'backup and starts the agent; hivemind app restore then brings the volumes back. A file has no disks of guests. ' +
     'The data directory must be new, empty, or freed with hivemind agent reset, which keeps them; a ' +
     'damaged backup leaves it unchanged. The old nodes, join tokens, access tokens and login links become invalid: an ' +
@@ -322,17 +367,19 @@ export const backupRestore = defineCommand({
   options: {
     ...restoreOptions,
     'keys-file': {
-      kind: 'text', value: 'FILE',
+      kind: 'text',
+      value: 'FILE',
       about: 'For S3: a file with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; - for stdin.'
     }
   },
-  async run ({ options, operands: [source = ''] }, context) {
+  async run({ options, operands: [source = ''] }, context) {
     const found = statSync(source, { throwIfNoEntry: false })
     if (found?.isDirectory() ?? /^(s3|sftp):/.test(source)) {
       const openSource = await ROLE_CLIENTS.soleExtensionOf('backup restore')
       const repository = await openSource(context, {
         location: found === undefined ? source : resolve(source),
-        keysFile: options['keys-file'], recoveryKeyFile: options['recovery-key-file']
+        keysFile: options['keys-file'],
+        recoveryKeyFile: options['recovery-key-file']
       })
       return await restoreFromRepository(context, repository, options)
     }
@@ -344,7 +391,7 @@ export const backupRestore = defineCommand({
   }
 })
 
-async function restoreFromRepository (
+async function restoreFromRepository(
   context: Context,
   repository: BackupSource,
   given: RestoreGiven
@@ -366,7 +413,7 @@ async function restoreFromRepository (
 }
 
 /** A role that named all old nodes gets all new ones, and one that named only some gets this node. */
-async function reassignRoles (context: Context, { id, work }: Restored): Promise<Restored['work']> {
+async function reassignRoles(context: Context, { id, work }: Restored): Promise<Restored['work']> {
   const client = await context.client()
   for (const { role: name, namesAll } of work.namingNodes) {
     const nodes = { members: namesAll ? [] : [id], selector: '' }

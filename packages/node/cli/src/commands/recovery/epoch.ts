@@ -4,7 +4,16 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {
-  ageText, fields, reasonOf, reasonOption, renderTable, resultOf, type Style, showOrWatch, showWritten, yesOption
+  ageText,
+  fields,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  type Style,
+  showOrWatch,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 
 export const epochShow = defineCommand({
@@ -14,16 +23,22 @@ export const epochShow = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('epoch-show')
       const { epoch, lineage, tombstones, history } = reply.item
-      return resultOf(reply, style => [
-        fields(style, [['epoch', epoch], ['lineage', lineage], ['tombstones', tombstones]]),
-        '',
-        historyTable(history, style)
-      ].join('\n'))
+      return resultOf(reply, style =>
+        [
+          fields(style, [
+            ['epoch', epoch],
+            ['lineage', lineage],
+            ['tombstones', tombstones]
+          ]),
+          '',
+          historyTable(history, style)
+        ].join('\n')
+      )
     })
   }
 })
@@ -36,10 +51,13 @@ export const epochHistory = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
-      const { meta, item: { history } } = await client.call('epoch-show')
+      const {
+        meta,
+        item: { history }
+      } = await client.call('epoch-show')
       return resultOf({ kind: 'EpochChangeList', items: history, meta }, style => historyTable(history, style))
     })
   }
@@ -47,20 +65,32 @@ export const epochHistory = defineCommand({
 
 /** One row for each epoch, oldest first. */
 const historyTable = (history: EpochState['history'], style: Style): string =>
-  renderTable({
-    columns: [
-      { title: 'EPOCH', right: true }, { title: 'INDEX', right: true }, { title: 'SINCE' }, { title: 'BY' },
-      { title: 'REASON', cut: true }
-    ],
-    rows: history.map(({ epoch, index, at, actor, reason }) =>
-      [epoch, index, ageText(style, at), actor, reason || '-']),
-    empty: 'no history'
-  }, style)
+  renderTable(
+    {
+      columns: [
+        { title: 'EPOCH', right: true },
+        { title: 'INDEX', right: true },
+        { title: 'SINCE' },
+        { title: 'BY' },
+        { title: 'REASON', cut: true }
+      ],
+      rows: history.map(({ epoch, index, at, actor, reason }) => [
+        epoch,
+        index,
+        ageText(style, at),
+        actor,
+        reason || '-'
+      ]),
+      empty: 'no history'
+    },
+    style
+  )
 
 export const epochBump = defineCommand({
   name: 'epoch bump',
   about: 'Increase the epoch, and optionally shut out the nodes that are absent now.',
-  details: 'Nodes that are online continue without interruption. Without --require-approval, nobody is kept out: an ' +
+  details:
+    'Nodes that are online continue without interruption. Without --require-approval, nobody is kept out: an ' +
     'absent voter catches up, and another node archives its log and joins again by itself, or stops with ' +
     'HIVE_EPOCH_STALE if members.stale is stop. With it, a node that does not answer within seven seconds gets no ' +
     'log, feed or secret until hivemind join-request approve NAME, and then returns with its data. No token replaces ' +
@@ -73,21 +103,25 @@ export const epochBump = defineCommand({
   operands: [],
   options: {
     from: {
-      kind: 'count', value: 'N',
+      kind: 'count',
+      value: 'N',
       about: 'Expected current epoch, so that two operators cannot increase it twice.'
     },
-    'require-approval': { kind: 'flag', about: 'Shut out the nodes that are absent now, until an admin approves them.' },
+    'require-approval': {
+      kind: 'flag',
+      about: 'Shut out the nodes that are absent now, until an admin approves them.'
+    },
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ options }, context) {
+  async run({ options }, context) {
     const client = await context.client()
     const from = options.from ?? (await client.call('epoch-show')).item.epoch
     const requireApproval = options['require-approval']
     const effect = `increase the epoch from ${from} to ${from + 1}${requireApproval ? ', and shut out all absent nodes' : ''}`
     await confirm(context, options.yes, String(from + 1), effect)
     // Agents of 0.1.3 refuse the field, even if it is false.
-    const body = { from, ...requireApproval && { requireApproval }, ...reasonOf(options.reason) }
+    const body = { from, ...(requireApproval && { requireApproval }), ...reasonOf(options.reason) }
     const reply = await client.call('epoch-bump', { body })
     const { epoch, shutOut = [] } = reply.item
     const listed = requireApproval || shutOut.length > 0 ? `\nshut out: ${shutOut.join(', ') || 'nobody'}` : ''

@@ -17,7 +17,7 @@ import { adviseRotation } from '../../cluster/voters.ts'
 interface Report {
   readonly name: string
   readonly id: string
-  readonly cluster: { readonly id: string, readonly name: string }
+  readonly cluster: { readonly id: string; readonly name: string }
   readonly epoch: number
   readonly term: number
   readonly firstIndex: number
@@ -26,7 +26,7 @@ interface Report {
   readonly commit: number
   readonly chain: string
   readonly voters: readonly string[]
-  readonly members: ReadonlyArray<{ readonly id: string, readonly name: string }>
+  readonly members: ReadonlyArray<{ readonly id: string; readonly name: string }>
   readonly lastAt: number
   readonly damagedThrough: number | null
 }
@@ -36,7 +36,7 @@ export const recoverInspect = defineCommand({
   about: 'Show the log and state in the data directory of a stopped agent.',
   details:
     'This changes nothing, and prevents the agent from starting while it runs. On another node, hivemind recover ' +
-      'plan accepts the output of -o json instead of a directory.',
+    'plan accepts the output of -o json instead of a directory.',
   examples: [
     'hivemind recover inspect /var/lib/hivemind',
     'hivemind recover inspect /var/lib/hivemind -o json > b.report.json'
@@ -44,7 +44,7 @@ export const recoverInspect = defineCommand({
   operands: [{ name: 'DIR', about: 'Data directory of a stopped agent. The default is --data-dir.', optional: true }],
   isLocal: true,
   options: {},
-  async run ({ operands: [given] }, context) {
+  async run({ operands: [given] }, context) {
     const directory = resolve(given ?? context.location.dataDir)
     const report = await runOffline<Report>(context, { type: 'recover-inspect', directory })
     const nameOf = (id: string): string => report.members.find(member => member.id === id)?.name ?? id
@@ -57,19 +57,14 @@ export const recoverInspect = defineCommand({
           ['cluster', `${report.cluster.name} (${report.cluster.id})`],
           ['epoch', report.epoch],
           ['term', report.term],
-          [
-            'log',
-            `${report.firstIndex} to ${report.lastIndex}, last term ${report.lastTerm}`
-          ],
+          ['log', `${report.firstIndex} to ${report.lastIndex}, last term ${report.lastTerm}`],
           ['committed', `at least up to ${report.commit}`],
           ['last written', report.lastAt === 0 ? '-' : new Date(report.lastAt).toISOString()],
           ['chain', report.chain],
           ['voters', report.voters.map(nameOf).join(', ')],
           [
             'disk',
-            report.damagedThrough === null
-              ? 'intact'
-              : `damaged: entries up to ${report.damagedThrough} may be missing`
+            report.damagedThrough === null ? 'intact' : `damaged: entries up to ${report.damagedThrough} may be missing`
           ]
         ])
     })
@@ -80,7 +75,8 @@ export const recoverInspect = defineCommand({
 export const recoverPlan = defineCommand({
   name: 'recover plan',
   about: 'Plan the recovery from a lost quorum, and show what may be lost.',
-  details: 'Use this only if a majority of voters is lost for good; if they are only down, start them again. First ' +
+  details:
+    'Use this only if a majority of voters is lost for good; if they are only down, start them again. First ' +
     'stop the agents of the survivors that you name: they become the new voters, even if they did not vote before. ' +
     'Leave the other nodes running: the plan asks them, and names those that have more of the log. This command ' +
     'changes nothing.',
@@ -98,7 +94,7 @@ export const recoverPlan = defineCommand({
   ],
   isLocal: true,
   options: {},
-  async run ({ operands }, context) {
+  async run({ operands }, context) {
     const sources = operands.map(source => resolve(source))
     const found = await runOffline<NamedPlan>(context, { type: 'recover-plan', sources })
     context.output.show({ kind: 'RecoveryPlan', item: found, text: style => planText(found, style) })
@@ -118,7 +114,8 @@ interface Applied {
 export const recoverApply = defineCommand({
   name: 'recover apply',
   about: 'Recover the cluster without the lost voters, as planned.',
-  details: 'If any survivor has changed since the plan, nothing is written. Otherwise this adds an entry to the log ' +
+  details:
+    'If any survivor has changed since the plan, nothing is written. Otherwise this adds an entry to the log ' +
     'of one survivor, which starts a new epoch with the new voters. Applying the same plan again does nothing. Start ' +
     'the agents afterwards.',
   examples: [
@@ -127,20 +124,22 @@ export const recoverApply = defineCommand({
   ],
   operands: [
     {
-      name: 'SURVIVOR', many: true,
+      name: 'SURVIVOR',
+      many: true,
       about: 'The same survivors as in the plan. The one that continues must be a data directory.'
     }
   ],
   isLocal: true,
   options: {
     plan: {
-      kind: 'text', value: 'HASH',
+      kind: 'text',
+      value: 'HASH',
       about: 'Hash of the plan from hivemind recover plan, at least 12 digits. Required.'
     },
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ options, operands }, context) {
+  async run({ options, operands }, context) {
     if (options.plan === undefined || options.plan.length < 12)
       throw usageError('--plan must be the hash from hivemind recover plan, at least 12 digits')
     const sources = operands.map(source => resolve(source))
@@ -157,14 +156,17 @@ export const recoverApply = defineCommand({
     context.output.show({
       kind: 'RecoveryApplied',
       item: applied,
-      text: () => already || written === null
-        ? `plan ${applied.hash} has already been applied to ${survivor}`
-        : `${survivor} continues in epoch ${written.epoch}\nindex ${written.index}  term ${written.term}  epoch ` +
-          `${written.epoch}  txid ${written.txid}`
+      text: () =>
+        already || written === null
+          ? `plan ${applied.hash} has already been applied to ${survivor}`
+          : `${survivor} continues in epoch ${written.epoch}\nindex ${written.index}  term ${written.term}  epoch ` +
+            `${written.epoch}  txid ${written.txid}`
     })
     if (context.output.form !== 'table') return EXIT.ok
-    context.progress.hint(`next: hivemind agent start --data-dir ${shellWord(directory)}; then the other survivors, and each ` +
-      `node that the plan or hivemind status names, with --peer and the address of ${survivor}`)
+    context.progress.hint(
+      `next: hivemind agent start --data-dir ${shellWord(directory)}; then the other survivors, and each ` +
+        `node that the plan or hivemind status names, with --peer and the address of ${survivor}`
+    )
     warnOfCancelled(context, written?.cancelledTasks ?? [])
     explainRevoked(context, written?.revoked ?? 0, directory)
     adviseRotation(context, 'each excluded voter')
@@ -187,18 +189,18 @@ interface Entry {
 /** A recovery plan, made in `@hivemind/kernel`. */
 export interface Plan {
   readonly cluster: Named
-  readonly survivor: Named & { readonly lastIndex: number, readonly lastTerm: number }
-  readonly epoch: { readonly from: number, readonly to: number }
-  readonly lineage: { readonly from: number, readonly to: number }
+  readonly survivor: Named & { readonly lastIndex: number; readonly lastTerm: number }
+  readonly epoch: { readonly from: number; readonly to: number }
+  readonly lineage: { readonly from: number; readonly to: number }
   readonly term: number
   readonly voters: readonly Named[]
   readonly lost: readonly Named[]
   readonly others: readonly Named[]
-  readonly undecided: { readonly from: number, readonly through: number, readonly entries: readonly Entry[] } | null
+  readonly undecided: { readonly from: number; readonly through: number; readonly entries: readonly Entry[] } | null
   readonly dropped: ReadonlyArray<
-    Named & { readonly from: number, readonly through: number, readonly entries: readonly Entry[] }
+    Named & { readonly from: number; readonly through: number; readonly entries: readonly Entry[] }
   >
-  readonly behind: ReadonlyArray<Named & { readonly lastIndex: number, readonly entries: number }>
+  readonly behind: ReadonlyArray<Named & { readonly lastIndex: number; readonly entries: number }>
   readonly maybeLost: {
     readonly possible: boolean
     readonly after: number
@@ -217,17 +219,17 @@ interface NamedPlan {
     readonly running: readonly string[]
     readonly unreached: readonly string[]
   } | null
-  readonly peer: { readonly address: string, readonly wasVoter: boolean }
+  readonly peer: { readonly address: string; readonly wasVoter: boolean }
 }
 
 /** Number of entries to show of a list. The JSON output has all of them. */
 const SHOWN = 8
 
 /** The whole plan. */
-function planText (found: NamedPlan, style: Style): string {
+function planText(found: NamedPlan, style: Style): string {
   const { hash, plan } = found
   const { survivor, epoch, maybeLost } = plan
-  const nextOf = (id: string): string => id === survivor.id ? 'votes immediately' : 'votes when it has caught up'
+  const nextOf = (id: string): string => (id === survivor.id ? 'votes immediately' : 'votes when it has caught up')
   return [
     fields(style, [
       ['cluster', `${plan.cluster.name} (${plan.cluster.id})`],
@@ -241,31 +243,35 @@ function planText (found: NamedPlan, style: Style): string {
     paint(style, 'bold', 'Possible data loss'),
     ...[...surveyLines(found), ...lossLines(plan)].map(line => `  ${line}`),
     '',
-    paint(style, maybeLost.possible ? 'yellow' : 'green', maybeLost.possible
-      ? 'Stop here if any excluded node may still be running.'
-      : 'No acknowledged write is lost.'),
+    paint(
+      style,
+      maybeLost.possible ? 'yellow' : 'green',
+      maybeLost.possible ? 'Stop here if any excluded node may still be running.' : 'No acknowledged write is lost.'
+    ),
     `plan ${hash}`
   ].join('\n')
 }
 
 /** The command that applies the plan. Only the node that continues can run it, on its own data directory. */
-export function nextStep (
+export function nextStep(
   { hash, plan: { survivor, voters }, directories, survey }: Omit<NamedPlan, 'peer'>,
   sources: readonly string[]
 ): string {
   const options = `--plan ${hash.slice(0, 16)} --reason "..."`
   const [longest] = survey?.longer ?? []
   if (longest !== undefined)
-    return `next: stop the agent of ${longest.name}, and plan again with its data directory or its report. To give up ` +
+    return (
+      `next: stop the agent of ${longest.name}, and plan again with its data directory or its report. To give up ` +
       `its entries instead, run on ${survivor.name}: hivemind recover apply ${shellLine(sources)} ${options}`
+    )
   if (directories[survivor.id] !== undefined) return `next: hivemind recover apply ${shellLine(sources)} ${options}`
   const reports = voters.filter(({ id }) => id !== survivor.id).map(({ name }) => `${name}.report.json`)
-  const copied = reports.length === 0 ? '' : `copy ${reports.join(' and ')} (hivemind recover inspect DIR -o json) there, ` +
-    'then '
+  const copied =
+    reports.length === 0 ? '' : `copy ${reports.join(' and ')} (hivemind recover inspect DIR -o json) there, ` + 'then '
   return `next, on ${survivor.name}: ${copied}hivemind recover apply ${['DATA_DIR', ...reports].join(' ')} ${options}`
 }
 
-function othersText ({ plan: { others, survivor }, peer }: NamedPlan): string {
+function othersText({ plan: { others, survivor }, peer }: NamedPlan): string {
   if (others.length === 0) return '-'
   const how = peer.wasVoter
     ? 'they follow the new voters while they run'
@@ -274,27 +280,36 @@ function othersText ({ plan: { others, survivor }, peer }: NamedPlan): string {
 }
 
 /** What the members without a report have, or may have, beyond the log that continues. */
-export function surveyLines (
-  { plan: { survivor, others, maybeLost }, survey }: Pick<NamedPlan, 'plan' | 'survey'>
-): string[] {
+export function surveyLines({
+  plan: { survivor, others, maybeLost },
+  survey
+}: Pick<NamedPlan, 'plan' | 'survey'>): string[] {
   const { longer = [], running = [], unreached = others.map(({ name }) => name) } = survey ?? {}
   const unknown = maybeLost.possible ? unreached : []
   const more = longer.slice(SHOWN).map(({ name }) => name)
   return [
     ...running.map(name => `RUNNING: ${name} answers, and this plan excludes it for ever. Name it as a survivor.`),
-    ...longer.slice(0, SHOWN).map(({ name, lastIndex }, at) =>
-      `LONGER LOG: ${name} has ${formatCount(lastIndex - survivor.lastIndex)} committed entries that ${survivor.name} ` +
-      `lacks, through entry ${lastIndex}.${at === 0 ? ' Name it as a survivor to keep them.' : ''}`),
-    ...more.length === 0 ? [] : [`LONGER LOG: also ${list(more)}.`],
-    ...unknown.length === 0 ? [] : [`Not ${survey === null ? 'asked' : 'reached'}, and may have a longer log: ${list(unknown)}.`],
-    ...longer.length + unknown.length === 0 ? [] : [
-      'A member with a longer log gives up these entries when it follows, and keeps them in archive/*/dropped.ndjson.'
-    ]
+    ...longer
+      .slice(0, SHOWN)
+      .map(
+        ({ name, lastIndex }, at) =>
+          `LONGER LOG: ${name} has ${formatCount(lastIndex - survivor.lastIndex)} committed entries that ${survivor.name} ` +
+          `lacks, through entry ${lastIndex}.${at === 0 ? ' Name it as a survivor to keep them.' : ''}`
+      ),
+    ...(more.length === 0 ? [] : [`LONGER LOG: also ${list(more)}.`]),
+    ...(unknown.length === 0
+      ? []
+      : [`Not ${survey === null ? 'asked' : 'reached'}, and may have a longer log: ${list(unknown)}.`]),
+    ...(longer.length + unknown.length === 0
+      ? []
+      : [
+          'A member with a longer log gives up these entries when it follows, and keeps them in archive/*/dropped.ndjson.'
+        ])
   ]
 }
 
 /** Possible losses, one line each. */
-function lossLines ({ survivor, undecided, dropped, behind, maybeLost }: Plan): string[] {
+function lossLines({ survivor, undecided, dropped, behind, maybeLost }: Plan): string[] {
   const since = maybeLost.since === 0 ? '' : `, written at ${new Date(maybeLost.since).toISOString()}`
   const why = sentence(maybeLost.why)
   return [
@@ -313,21 +328,30 @@ function lossLines ({ survivor, undecided, dropped, behind, maybeLost }: Plan): 
       `DROPPED: entries ${range(span)}, which only ${name} has. They were never committed:`,
       ...entryLines(entries)
     ]),
-    ...behind.map(({ name, lastIndex, entries }) =>
-      `${name} ends at entry ${lastIndex} and gets ${formatCount(entries)} entries from ${survivor.name}.`)
+    ...behind.map(
+      ({ name, lastIndex, entries }) =>
+        `${name} ends at entry ${lastIndex} and gets ${formatCount(entries)} entries from ${survivor.name}.`
+    )
   ]
 }
 
-const list = (words: readonly string[]): string => words.length === 0 ? '-' : words.join(', ')
+const list = (words: readonly string[]): string => (words.length === 0 ? '-' : words.join(', '))
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`
-const range = ({ from, through }: { readonly from: number, readonly through: number }): string =>
+const range = ({ from, through }: { readonly from: number; readonly through: number }): string =>
   from === through ? String(from) : `${from} to ${through}`
 
-function entryLines (entries: readonly Entry[]): string[] {
-  const rows = entries.slice(0, SHOWN).map(({ index, term, type, at, txid }) => [
-    `  ${index}`, `term ${term}`, type, ...(at === 0 ? [] : [new Date(at).toISOString()]),
-    ...(txid === '' ? [] : [`txid ${txid}`])
-  ].join('  '))
+function entryLines(entries: readonly Entry[]): string[] {
+  const rows = entries
+    .slice(0, SHOWN)
+    .map(({ index, term, type, at, txid }) =>
+      [
+        `  ${index}`,
+        `term ${term}`,
+        type,
+        ...(at === 0 ? [] : [new Date(at).toISOString()]),
+        ...(txid === '' ? [] : [`txid ${txid}`])
+      ].join('  ')
+    )
   if (entries.length <= SHOWN) return rows
   return [...rows, `  and ${formatCount(entries.length - SHOWN)} more (all with -o json)`]
 }

@@ -10,13 +10,14 @@ import { restoreHere, restoreOptions, showRestored } from '../../agent/restore.t
 export const stateExport = defineCommand({
   name: 'state export',
   about: 'Export the applied state as JSON, without the log.',
-  details: 'This works with a running agent, with or without a quorum, or with the data directory of a stopped one. ' +
+  details:
+    'This works with a running agent, with or without a quorum, or with the data directory of a stopped one. ' +
     'The output contains hashes of join tokens, so protect it like a backup. To create a cluster from it, use ' +
     'hivemind state import.',
   examples: ['hivemind state export > state.json', 'hivemind state export --data-dir ./a | jq .item.state.members'],
   operands: [],
   options: {},
-  async run (_given, context) {
+  async run(_given, context) {
     const { dataDir, from } = context.location
     const stopped = from !== 'lab' && existsSync(join(dataDir, 'agent.json')) && runningPid(dataDir) === null
     const item = stopped
@@ -30,7 +31,8 @@ export const stateExport = defineCommand({
 export const stateImport = defineCommand({
   name: 'state import',
   about: 'Create a cluster with one node from an exported state.',
-  details: 'The new cluster starts a new epoch without the old log; to keep the log, restore a backup instead. The ' +
+  details:
+    'The new cluster starts a new epoch without the old log; to keep the log, restore a backup instead. The ' +
     'data directory must be new, empty, or freed with hivemind agent reset. ' +
     'The old nodes and tokens become invalid. Roles that run on every node and ' +
     'scheduled jobs start with the agent, unless you use --paused.',
@@ -38,7 +40,7 @@ export const stateImport = defineCommand({
   operands: [{ name: 'FILE', about: 'Output of hivemind state export.' }],
   isLocal: true,
   options: restoreOptions,
-  async run ({ options, operands: [file = ''] }, context) {
+  async run({ options, operands: [file = ''] }, context) {
     const restored = await restoreHere(context, 'state-import', resolve(file), options)
     showRestored(context, 'StateImported', restored, options['dry-run'])
     return EXIT.ok

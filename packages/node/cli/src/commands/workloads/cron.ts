@@ -4,8 +4,17 @@ import { EXIT } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import {
-  ageText, fields, formatDuration, printable, reasonOf, reasonOption, renderTable, resultOf,
-  type Style, showOrWatch, showWritten
+  ageText,
+  fields,
+  formatDuration,
+  printable,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  type Style,
+  showOrWatch,
+  showWritten
 } from '@hivemind/command/output'
 import { taskOf, taskOptions, taskStateCell, waitForTask } from '../../cluster/tasks.ts'
 import { forecastRun } from '../../roles/cron-forecast.ts'
@@ -17,7 +26,7 @@ export const cronList = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('cron-list')
@@ -33,7 +42,7 @@ export const cronShow = defineCommand({
   operands: [{ name: 'NAME', about: 'Name of a job.' }],
   options: {},
   watches: true,
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('cron-show', { params: { name } })
@@ -45,7 +54,8 @@ export const cronShow = defineCommand({
 export const cronAdd = defineCommand({
   name: 'cron add',
   about: 'Schedule a role action.',
-  details: 'The schedule is a cron expression with five fields (minute, hour, day of month, month, day of week), ' +
+  details:
+    'The schedule is a cron expression with five fields (minute, hour, day of month, month, day of week), ' +
     'optionally with seconds in front, or @hourly, @daily, @weekly, @monthly or @yearly, as in crontab(5). Each run adds one task, even if the ' +
     'leader changes. With -l, the tags are evaluated at each run. A run that is more than a minute late counts as ' +
     'missed. Repeating the command changes nothing; to change a job, remove it first. ' +
@@ -68,18 +78,23 @@ export const cronAdd = defineCommand({
   options: {
     zone: { kind: 'text', value: 'ZONE', default: 'UTC', about: 'Time zone of the schedule.' },
     'catch-up': {
-      kind: 'text', value: 'POLICY', default: 'last', choices: ['skip', 'last', 'all'],
+      kind: 'text',
+      value: 'POLICY',
+      default: 'last',
+      choices: ['skip', 'last', 'all'],
       about: 'Missed runs: skip, run once (last), or run all.'
     },
     overlap: { kind: 'flag', about: 'Add a task even if the previous one is still open.' },
     jitter: {
-      kind: 'duration', value: 'TIME', default: '0',
+      kind: 'duration',
+      value: 'TIME',
+      default: '0',
       about: 'Add a random delay of up to TIME. A delayed run also holds up later ones.'
     },
     ...taskOptions,
     reason: reasonOption
   },
-  async run ({ operands: [name = '', schedule = '', role = '', action = ''], options }, context) {
+  async run({ operands: [name = '', schedule = '', role = '', action = ''], options }, context) {
     const { zone, overlap: overlaps, jitter: jitterMs, reason } = options
     const catchUp = options['catch-up'] as 'last'
     const task = taskOf(role, action, options)
@@ -103,7 +118,7 @@ export const cronRemove = defineCommand({
   examples: ['hivemind cron remove nightly'],
   operands: [{ name: 'NAME', about: 'Name of a job.' }],
   options: { reason: reasonOption },
-  async run ({ operands: [name = ''], options: { reason } }, context) {
+  async run({ operands: [name = ''], options: { reason } }, context) {
     const client = await context.client()
     const reply = await client.call('cron-remove', { params: { name }, query: reasonOf(reason) })
     showWritten(context, reply, `removed job ${reply.item.job.name}`)
@@ -122,7 +137,7 @@ export const cronRun = defineCommand({
     detach: { kind: 'flag', about: 'Return without waiting.' },
     reason: reasonOption
   },
-  async run ({ operands: [name = ''], options: { wait, detach, reason } }, context) {
+  async run({ operands: [name = ''], options: { wait, detach, reason } }, context) {
     const client = await context.client()
     await announce(context, await forecastRun(client, name), { yes: true })
     const reply = await client.call('cron-run', { params: { name }, body: reasonOf(reason) })
@@ -150,7 +165,7 @@ export const cronResume = defineCommand({
   run: ({ operands: [name = ''], options: { reason } }, context) => setPaused(context, name, false, reason)
 })
 
-async function setPaused (context: Context, name: string, paused: boolean, reason: string | undefined) {
+async function setPaused(context: Context, name: string, paused: boolean, reason: string | undefined) {
   const client = await context.client()
   const reply = await client.call('cron-pause', { params: { name }, body: { paused, ...reasonOf(reason) } })
   showWritten(context, reply, `${paused ? 'paused' : 'resumed'} job ${reply.item.job.name}`)
@@ -164,7 +179,7 @@ export const cronHistory = defineCommand({
   operands: [{ name: 'NAME', about: 'Name of a job.' }],
   options: {},
   watches: true,
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('cron-show', { params: { name } })
@@ -174,44 +189,85 @@ export const cronHistory = defineCommand({
 })
 
 const CATCH_UP: Readonly<Record<CronJob['catchUp'], string>> = {
-  skip: 'skip', last: 'run once', all: 'run all'
+  skip: 'skip',
+  last: 'run once',
+  all: 'run all'
 }
 
-const resultCell = (result: CronJob['lastResult']) => result === undefined ? '-' : taskStateCell(result)
+const resultCell = (result: CronJob['lastResult']) => (result === undefined ? '-' : taskStateCell(result))
 
-const jobsTable = (jobs: readonly CronJob[], style: Style): string => renderTable({
-  columns: [
-    { title: 'JOB' }, { title: 'SCHEDULE' }, { title: 'ZONE' }, { title: 'ACTION' }, { title: 'NEXT' },
-    { title: 'RUNS', right: true }, { title: 'RESULT' }, { title: 'LAST', cut: true }
-  ],
-  rows: jobs.map(job => [
-    job.name, job.schedule, job.zone, `${job.task.role} ${job.task.action}`,
-    job.paused ? { text: 'paused', paint: 'yellow' as const } : ageText(style, job.nextAt), job.runs,
-    resultCell(job.lastResult), lastText(job)
-  ]),
-  empty: 'no jobs; add one with: hivemind cron add NAME SCHEDULE ROLE ACTION'
-}, style)
+const jobsTable = (jobs: readonly CronJob[], style: Style): string =>
+  renderTable(
+    {
+      columns: [
+        { title: 'JOB' },
+        { title: 'SCHEDULE' },
+        { title: 'ZONE' },
+        { title: 'ACTION' },
+        { title: 'NEXT' },
+        { title: 'RUNS', right: true },
+        { title: 'RESULT' },
+        { title: 'LAST', cut: true }
+      ],
+      rows: jobs.map(job => [
+        job.name,
+        job.schedule,
+        job.zone,
+        `${job.task.role} ${job.task.action}`,
+        job.paused ? { text: 'paused', paint: 'yellow' as const } : ageText(style, job.nextAt),
+        job.runs,
+        resultCell(job.lastResult),
+        lastText(job)
+      ]),
+      empty: 'no jobs; add one with: hivemind cron add NAME SCHEDULE ROLE ACTION'
+    },
+    style
+  )
 
-function lastText ({ history }: CronJob): string {
+function lastText({ history }: CronJob): string {
   const last = history.at(-1)
   return last === undefined ? '-' : last.note || last.task
 }
 
-const ticksTable = ({ history }: CronJob, style: Style): string => renderTable({
-  columns: [
-    { title: 'SCHEDULED' }, { title: 'RUN' }, { title: 'INDEX', right: true }, { title: 'TASK' },
-    { title: 'MISSED', right: true }, { title: 'RESULT' }, { title: 'NOTE', cut: true }
-  ],
-  rows: history.map(({ scheduled, at, index, task, missed, result, note }) =>
-    [scheduled, ageText(style, at), index, task || '-', missed, resultCell(result), note || result?.problem || '-']),
-  empty: 'no runs yet'
-}, style)
+const ticksTable = ({ history }: CronJob, style: Style): string =>
+  renderTable(
+    {
+      columns: [
+        { title: 'SCHEDULED' },
+        { title: 'RUN' },
+        { title: 'INDEX', right: true },
+        { title: 'TASK' },
+        { title: 'MISSED', right: true },
+        { title: 'RESULT' },
+        { title: 'NOTE', cut: true }
+      ],
+      rows: history.map(({ scheduled, at, index, task, missed, result, note }) => [
+        scheduled,
+        ageText(style, at),
+        index,
+        task || '-',
+        missed,
+        resultCell(result),
+        note || result?.problem || '-'
+      ]),
+      empty: 'no runs yet'
+    },
+    style
+  )
 
 /** A time as the clocks in a time zone show it: `Sun 2026-03-29 03:00:00 GMT+2`. */
-function localTime (at: string, timeZone: string): string {
+function localTime(at: string, timeZone: string): string {
   const format = new Intl.DateTimeFormat('en-GB', {
-    timeZone, hourCycle: 'h23', weekday: 'short', year: 'numeric', month: '2-digit', day: '2-digit', hour: '2-digit',
-    minute: '2-digit', second: '2-digit', timeZoneName: 'shortOffset'
+    timeZone,
+    hourCycle: 'h23',
+    weekday: 'short',
+    year: 'numeric',
+    month: '2-digit',
+    day: '2-digit',
+    hour: '2-digit',
+    minute: '2-digit',
+    second: '2-digit',
+    timeZoneName: 'shortOffset'
   })
   const part = new Map(format.formatToParts(Date.parse(at)).map(({ type, value }) => [type, value]))
   const [weekday, year, month, day, hour, minute, second, offset] = (
@@ -220,14 +276,17 @@ function localTime (at: string, timeZone: string): string {
   return `${weekday} ${year}-${month}-${day} ${hour}:${minute}:${second} ${offset}`
 }
 
-function jobText (style: Style, job: CronJob): string {
+function jobText(style: Style, job: CronJob): string {
   const { task, schedule, zone, paused, nextAt, nextRuns = [], overlaps, jitterMs, catchUp, runs } = job
   const last = job.lastResult
   const where = task.any ? 'any node that holds the role' : task.members.join(', ') || 'every node that holds the role'
   return `${fields(style, [
     ['job', job.name],
-    ['schedule', `${printable(schedule)} in ` +
-      `${zone}${jitterMs === 0 ? '' : `, with a random delay of up to ${formatDuration(jitterMs)}`}`],
+    [
+      'schedule',
+      `${printable(schedule)} in ` +
+        `${zone}${jitterMs === 0 ? '' : `, with a random delay of up to ${formatDuration(jitterMs)}`}`
+    ],
     ['next', paused ? 'paused' : ageText(style, nextAt)],
     ...nextRuns.map((at): [string, string] => ['', localTime(at, zone)]),
     ['action', `${task.role} ${task.action}`],

@@ -4,19 +4,31 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import {
-  fields, printable, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten, yesOption
+  fields,
+  printable,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  showOrWatch,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 import { explainOldAgent } from '../../compat.ts'
 
 const TYPE = { name: 'TYPE', about: 'A declared type of events.' } as const
 const explainAge = explainOldAgent('0.1.7', 'knows no declared types of events')
 
-function authorsText ({ needs, role }: DeclaredEventType): string {
+function authorsText({ needs, role }: DeclaredEventType): string {
   switch (needs) {
-    case null: return 'every node and operator'
-    case 'operator': return `operators, admins and the ${role} role`
-    case 'admin': return `admins and the ${role} role`
-    case 'role': return 'only roles that list it by name'
+    case null:
+      return 'every node and operator'
+    case 'operator':
+      return `operators, admins and the ${role} role`
+    case 'admin':
+      return `admins and the ${role} role`
+    case 'role':
+      return 'only roles that list it by name'
   }
 }
 
@@ -28,20 +40,32 @@ export const eventTypeList = defineCommand({
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('event-type-list').catch(explainAge)
-      return resultOf(reply, style => renderTable({
-        columns: [
-          { title: 'TYPE' }, { title: 'OWNER' }, { title: 'ENABLED' }, { title: 'NEEDS' },
-          { title: 'FIELDS', cut: true }
-        ],
-        rows: reply.items.map(({ type, role, enabled, needs, schema }) => [
-          type, role, enabled ? 'yes' : 'no', needs ?? '-', Object.keys(schema['properties'] ?? {}).join(', ') || '-'
-        ]),
-        empty: 'no declared types; a role declares one with defineEvent'
-      }, style))
+      return resultOf(reply, style =>
+        renderTable(
+          {
+            columns: [
+              { title: 'TYPE' },
+              { title: 'OWNER' },
+              { title: 'ENABLED' },
+              { title: 'NEEDS' },
+              { title: 'FIELDS', cut: true }
+            ],
+            rows: reply.items.map(({ type, role, enabled, needs, schema }) => [
+              type,
+              role,
+              enabled ? 'yes' : 'no',
+              needs ?? '-',
+              Object.keys(schema['properties'] ?? {}).join(', ') || '-'
+            ]),
+            empty: 'no declared types; a role declares one with defineEvent'
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -53,40 +77,46 @@ export const eventTypeShow = defineCommand({
   operands: [TYPE],
   options: {},
   watches: true,
-  async run ({ operands: [type = ''] }, context) {
+  async run({ operands: [type = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('event-type-show', { params: { type } }).catch(explainAge)
       const { role, enabled, restrictedIndex, producers, consumers, declaredIndex, schema } = reply.item
-      return resultOf(reply, style => fields(style, [
-        ['type', type],
-        ['owner', `role ${role}, since entry ${declaredIndex}`],
-        ['enabled', enabled ? 'yes' : 'no; appends are still checked'],
-        ['may append', authorsText(reply.item) + (restrictedIndex === null ? '' : `, since entry ${restrictedIndex}`)],
-        ['producers', producers.join(', ') || '-'],
-        ['consumers', consumers.join(', ') || '-'],
-        ['schema', printable(JSON.stringify(schema))]
-      ]))
+      return resultOf(reply, style =>
+        fields(style, [
+          ['type', type],
+          ['owner', `role ${role}, since entry ${declaredIndex}`],
+          ['enabled', enabled ? 'yes' : 'no; appends are still checked'],
+          [
+            'may append',
+            authorsText(reply.item) + (restrictedIndex === null ? '' : `, since entry ${restrictedIndex}`)
+          ],
+          ['producers', producers.join(', ') || '-'],
+          ['consumers', consumers.join(', ') || '-'],
+          ['schema', printable(JSON.stringify(schema))]
+        ])
+      )
     })
   }
 })
 
-function lostByRemoving (declared: DeclaredEventType): string[] {
+function lostByRemoving(declared: DeclaredEventType): string[] {
   const { type, needs, consumers } = declared
   const opened = `lets every node and operator append ${type}, instead of ${authorsText(declared)}`
   const unchecked = `ends the checks of ${type}, so its events can stop the consumers of ${consumers.join(', ')}`
-  return [...needs === null ? [] : [opened], ...consumers.length === 0 ? [] : [unchecked]]
+  return [...(needs === null ? [] : [opened]), ...(consumers.length === 0 ? [] : [unchecked])]
 }
 
 export const eventTypeRemove = defineCommand({
   name: 'event-type remove',
   about: 'Remove the declaration of a type of events.',
-  details: 'Its events stay in the log. Afterwards every node and operator may append the type with any payload, and ' +
+  details:
+    'Its events stay in the log. Afterwards every node and operator may append the type with any payload, and ' +
     'any role may declare it. The command fails with exit code 6 while an enabled role declares the type.',
   examples: ['hivemind event-type remove usage.recorded'],
   operands: [TYPE],
   options: { reason: reasonOption, yes: yesOption },
-  async run ({ operands: [type = ''], options: { reason, yes } }, context) {
+  async run({ operands: [type = ''], options: { reason, yes } }, context) {
     const client = await context.client()
     const { item } = await client.call('event-type-show', { params: { type } }).catch(explainAge)
     if (!item.enabled) await announce(context, lostByRemoving(item), { yes }) // Otherwise the leader refuses it.

@@ -3,7 +3,15 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { selectorOption } from '@hivemind/command/input'
 import {
-  ageText, emptyText, fields, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten
+  ageText,
+  emptyText,
+  fields,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  showOrWatch,
+  showWritten
 } from '@hivemind/command/output'
 
 export const keyList = defineCommand({
@@ -11,7 +19,9 @@ export const keyList = defineCommand({
   about: 'List unique keys and their holders.',
   details: 'Keys such as IP addresses, ports or names have one holder at a time.',
   examples: [
-    'hivemind key list', 'hivemind key list --family ip', 'hivemind key list --holder vm/web-1',
+    'hivemind key list',
+    'hivemind key list --family ip',
+    'hivemind key list --holder vm/web-1',
     'hivemind key list -l zone=ams'
   ],
   operands: [],
@@ -21,15 +31,20 @@ export const keyList = defineCommand({
     selector: { ...selectorOption, about: 'Show only keys of resources with these tags.' }
   },
   watches: true,
-  async run ({ options: { family, holder, selector } }, context) {
+  async run({ options: { family, holder, selector } }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('key-list', { query: { family, holder, selector } })
-      return resultOf(reply, style => renderTable({
-        columns: [{ title: 'KEY' }, { title: 'HOLDER' }, { title: 'SINCE' }, { title: 'INDEX', right: true }],
-        rows: reply.items.map(({ key, holder, at, index }) => [key, holder, ageText(style, at), index]),
-        empty: emptyText('no keys', { family, holder, selector })
-      }, style))
+      return resultOf(reply, style =>
+        renderTable(
+          {
+            columns: [{ title: 'KEY' }, { title: 'HOLDER' }, { title: 'SINCE' }, { title: 'INDEX', right: true }],
+            rows: reply.items.map(({ key, holder, at, index }) => [key, holder, ageText(style, at), index]),
+            empty: emptyText('no keys', { family, holder, selector })
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -41,17 +56,19 @@ export const keyShow = defineCommand({
   operands: [{ name: 'KEY', about: 'Key as FAMILY-VALUE, such as ip-10.0.0.5.' }],
   options: {},
   watches: true,
-  async run ({ operands: [key = ''] }, context) {
+  async run({ operands: [key = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('key-show', { params: { key } })
       const { item } = reply
-      return resultOf(reply, style => fields(style, [
-        ['key', item.key],
-        ['holder', item.holder],
-        ['resource', item.resource ?? '-'],
-        ['since', `${ageText(style, item.at)}, index ${item.index}`]
-      ]))
+      return resultOf(reply, style =>
+        fields(style, [
+          ['key', item.key],
+          ['holder', item.holder],
+          ['resource', item.resource ?? '-'],
+          ['since', `${ageText(style, item.at)}, index ${item.index}`]
+        ])
+      )
     })
   }
 })
@@ -68,7 +85,7 @@ export const keyClaim = defineCommand({
     holder: { kind: 'text', value: 'NAME', about: 'Holder of the key. Only the same holder can release it. Required.' },
     reason: reasonOption
   },
-  async run ({ operands: [key = ''], options: { holder, reason } }, context) {
+  async run({ operands: [key = ''], options: { holder, reason } }, context) {
     if (holder === undefined) throw usageError('--holder is missing', 'Add --holder NAME.')
     const client = await context.client()
     const reply = await client.call('key-claim', { body: { key, holder, ...reasonOf(reason) } })
@@ -85,12 +102,13 @@ export const keyRelease = defineCommand({
   operands: [keyOperand],
   options: {
     holder: {
-      kind: 'text', value: 'NAME',
+      kind: 'text',
+      value: 'NAME',
       about: 'Current holder, so that a late release cannot affect the next holder. Required.'
     },
     reason: reasonOption
   },
-  async run ({ operands: [key = ''], options: { holder, reason } }, context) {
+  async run({ operands: [key = ''], options: { holder, reason } }, context) {
     if (holder === undefined) throw usageError('--holder is missing', 'Add --holder NAME.')
     const client = await context.client()
     const reply = await client.call('key-release', { params: { key }, query: { holder, ...reasonOf(reason) } })

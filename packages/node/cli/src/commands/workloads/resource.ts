@@ -37,31 +37,42 @@ export const resourceList = defineCommand({
     on: { kind: 'text', value: 'NAME', about: 'Show only resources on this node or resource.' }
   },
   watches: true,
-  async run ({ operands: [operand], options: { kind = operand, selector, on } }, context) {
+  async run({ operands: [operand], options: { kind = operand, selector, on } }, context) {
     if (kind !== (operand ?? kind)) throw usageError(`two kinds are given: ${operand} and ${kind}`)
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const query = { kind, selector, parent: on }
       const reply = await client.call('resource-list', { query })
-      return resultOf(reply, style => renderTable({
-        columns: [
-          { title: 'KIND' }, { title: 'NAME' }, { title: 'ON' }, { title: 'VERSION', right: true },
-          { title: 'CHANGED' }, { title: 'TAGS', cut: true }, { title: 'KEYS', cut: true }, { title: 'ID' }
-        ],
-        rows: reply.items.map(({ id, kind, name, parentName, version, changedAt, tags, keys }) => [
-          kind,
-          name,
-          parentName || '-',
-          version,
-          ageText(style, changedAt),
-          Object.entries(tags)
-            .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
-            .join(',') || '-',
-          keys.join(',') || '-',
-          id
-        ]),
-        empty: emptyText('no resources', query, 'create one with: hivemind resource create KIND NAME')
-      }, style))
+      return resultOf(reply, style =>
+        renderTable(
+          {
+            columns: [
+              { title: 'KIND' },
+              { title: 'NAME' },
+              { title: 'ON' },
+              { title: 'VERSION', right: true },
+              { title: 'CHANGED' },
+              { title: 'TAGS', cut: true },
+              { title: 'KEYS', cut: true },
+              { title: 'ID' }
+            ],
+            rows: reply.items.map(({ id, kind, name, parentName, version, changedAt, tags, keys }) => [
+              kind,
+              name,
+              parentName || '-',
+              version,
+              ageText(style, changedAt),
+              Object.entries(tags)
+                .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
+                .join(',') || '-',
+              keys.join(',') || '-',
+              id
+            ]),
+            empty: emptyText('no resources', query, 'create one with: hivemind resource create KIND NAME')
+          },
+          style
+        )
+      )
     })
   }
 })
@@ -69,49 +80,56 @@ export const resourceList = defineCommand({
 export const resourceShow = defineCommand({
   name: 'resource show',
   about: 'Show a resource, with its definition and what roles observe.',
-  details: 'The definition is the desired state, versioned in the log. Observations are the actual state as reported ' +
+  details:
+    'The definition is the desired state, versioned in the log. Observations are the actual state as reported ' +
     'by roles, with or without a quorum.',
   examples: ['hivemind resource show vm/web-1', 'hivemind resource show web-1 --json'],
   operands: [{ name: 'NAME', about: 'Name, KIND/NAME or ID of a resource.' }],
   options: {},
   watches: true,
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('resource-show', { params: { name } })
       const { item } = reply
-      return resultOf(reply, style => fields(style, [
-        ['kind', item.kind],
-        ['name', item.name],
-        ['id', item.id],
-        ['on', item.parentName || '-'],
-        [
-          'tags',
-          Object.entries(item.tags)
-            .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
-            .join(', ') || '-'
-        ],
-        ['keys', item.keys.join(', ') || '-'],
-        ['version', item.version],
-        ['created', `${ageText(style, item.createdAt)}, index ${item.createdIndex}`],
-        ['changed', `${ageText(style, item.changedAt)}, index ${item.changedIndex}`],
-        ['definition', JSON.stringify(item.definition)],
-        ...item.observed.map((one, at): readonly [string, string] =>
-          [at === 0 ? 'observed' : '', observationText(style, one)])
-      ]))
+      return resultOf(reply, style =>
+        fields(style, [
+          ['kind', item.kind],
+          ['name', item.name],
+          ['id', item.id],
+          ['on', item.parentName || '-'],
+          [
+            'tags',
+            Object.entries(item.tags)
+              .map(([tag, value]) => (value === '' ? tag : `${tag}=${value}`))
+              .join(', ') || '-'
+          ],
+          ['keys', item.keys.join(', ') || '-'],
+          ['version', item.version],
+          ['created', `${ageText(style, item.createdAt)}, index ${item.createdIndex}`],
+          ['changed', `${ageText(style, item.changedAt)}, index ${item.changedIndex}`],
+          ['definition', JSON.stringify(item.definition)],
+          ...item.observed.map((one, at): readonly [string, string] => [
+            at === 0 ? 'observed' : '',
+            observationText(style, one)
+          ])
+        ])
+      )
     })
   }
 })
 
 /** `{"state":"running"}  b, role hosting, 3 s ago`. */
 const observationText = (style: Style, { value, member, role, at, reachable }: Observation): string =>
-  printable(`${JSON.stringify(value)}  ${member}${reachable ? '' : ' (unreachable)'}, role ${role}, ` +
-    `${ageText(style, at)}`)
+  printable(
+    `${JSON.stringify(value)}  ${member}${reachable ? '' : ' (unreachable)'}, role ${role}, ` + `${ageText(style, at)}`
+  )
 
 export const resourceCreate = defineCommand({
   name: 'resource create',
   about: 'Create a resource and claim its unique keys.',
-  details: 'The name must be unique within the kind. If another holder has one of the keys, nothing is created: exit ' +
+  details:
+    'The name must be unique within the kind. If another holder has one of the keys, nothing is created: exit ' +
     'code 6.',
   examples: [
     'hivemind resource create vm web-1 --parent b --keys ip-10.0.0.5,mac-02:42:0a:00:00:05',
@@ -123,9 +141,13 @@ export const resourceCreate = defineCommand({
     { name: 'NAME', about: 'Name of the resource.' }
   ],
   options: { ...resourceOptions, 'dry-run': checkOption, reason: reasonOption, yes: yesOption },
-  async run ({ operands: [kind = '', name = ''], options }, context) {
+  async run({ operands: [kind = '', name = ''], options }, context) {
     const body = {
-      kind, name, ...resourceFieldsOf(options), ...dryRunOf(options['dry-run']), ...reasonOf(options.reason)
+      kind,
+      name,
+      ...resourceFieldsOf(options),
+      ...dryRunOf(options['dry-run']),
+      ...reasonOf(options.reason)
     }
     const client = await context.client()
     const losses = await forecastResource(context, null, { kind, name, ...resourceFieldsOf(options) })
@@ -139,7 +161,8 @@ export const resourceCreate = defineCommand({
 export const resourceChange = defineCommand({
   name: 'resource change',
   about: 'Change a resource. Anything that you omit is unchanged.',
-  details: '--definition replaces the whole definition, and the command names what it drops. ' +
+  details:
+    '--definition replaces the whole definition, and the command names what it drops. ' +
     'With --from, the command fails with exit code 6 if the resource has changed since that version. Unique ' +
     'keys that it no longer has are released.',
   examples: [
@@ -156,9 +179,9 @@ export const resourceChange = defineCommand({
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const { name: renamed, from: version } = options
-    const wanted = { ...renamed === undefined ? {} : { name: renamed }, ...resourceFieldsOf(options) }
+    const wanted = { ...(renamed === undefined ? {} : { name: renamed }), ...resourceFieldsOf(options) }
     if (Object.keys(wanted).length === 0) {
       throw usageError('nothing to change', 'Use --name, --definition, --tags, --keys or --parent.')
     }
@@ -171,7 +194,9 @@ export const resourceChange = defineCommand({
     const reply = await client.call('resource-change', {
       params: { name },
       body: {
-        ...wanted, ...version === undefined ? {} : { version }, ...dryRunOf(options['dry-run']),
+        ...wanted,
+        ...(version === undefined ? {} : { version }),
+        ...dryRunOf(options['dry-run']),
         ...reasonOf(options.reason)
       }
     })
@@ -191,18 +216,26 @@ const READ_MS = 2_000
  * Read a resource, or give up soon. The agent asks the nodes that observe it, and a silent node must not delay the
  * change.
  */
-const readIfQuick = async (client: Client, name: string): Promise<Resource | null> => await client
-  .call('resource-show', { params: { name } }, { deadlineMs: READ_MS }).then(({ item }) => item, () => null)
+const readIfQuick = async (client: Client, name: string): Promise<Resource | null> =>
+  await client.call('resource-show', { params: { name } }, { deadlineMs: READ_MS }).then(
+    ({ item }) => item,
+    () => null
+  )
 
 type Parts = { readonly [Part in 'definition' | 'tags' | 'keys']?: Resource[Part] | undefined }
 
 /** The fields, tags and keys that a change has left out, and that have lost their value by that. */
-function lostParts (before: Resource, wanted: Parts, after: Parts): readonly string[] {
-  const lostIn = (part: 'definition' | 'tags'): readonly string[] => Object.keys(before[part]).filter(name =>
-    !Object.hasOwn(wanted[part] ?? before[part], name) && !isDeepStrictEqual(before[part][name], after[part]?.[name]))
+function lostParts(before: Resource, wanted: Parts, after: Parts): readonly string[] {
+  const lostIn = (part: 'definition' | 'tags'): readonly string[] =>
+    Object.keys(before[part]).filter(
+      name =>
+        !Object.hasOwn(wanted[part] ?? before[part], name) &&
+        !isDeepStrictEqual(before[part][name], after[part]?.[name])
+    )
   const keys = wanted.keys === undefined ? [] : before.keys.filter(key => after.keys?.includes(key) !== true)
   return [
-    ...lostIn('definition').map(name => `the field ${name}`), ...lostIn('tags').map(name => `the tag ${name}`),
+    ...lostIn('definition').map(name => `the field ${name}`),
+    ...lostIn('tags').map(name => `the tag ${name}`),
     ...keys.map(key => `the key ${key}`)
   ]
 }
@@ -218,7 +251,7 @@ export const resourceRemove = defineCommand({
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const { from: version, reason, yes } = options
     const client = await context.client()
     await announce(context, await forecastResource(context, await readIfQuick(client, name), null), { yes: true })

@@ -9,7 +9,16 @@ import type { CronJob } from '@hivemind/api'
 import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import {
-  type Change, isSame, nameOf, type Outcome, oneByOne, pickFields, type Section, type Session, SOURCE_TAG, type Spec,
+  type Change,
+  isSame,
+  nameOf,
+  type Outcome,
+  oneByOne,
+  pickFields,
+  type Section,
+  type Session,
+  SOURCE_TAG,
+  type Spec,
   sourceTags
 } from '@hivemind/command/configuration'
 import { dryRunOf } from '@hivemind/command/output'
@@ -20,31 +29,38 @@ const RECORD_KIND = 'hivemind-source'
 /** The name for the dry run of a changed job. Under its own name, it would be refused because it exists. */
 const DRY_RUN_NAME = 'hivemind-trial'
 
-const schema = z.strictObject({
-  schedule: z.string().min(1).max(128),
-  zone: z.string().min(1).max(64).default('UTC'),
-  role: z.string().regex(NAMES.role.pattern, 'expected the name of a role'),
-  action: z.string().regex(NAMES.role.pattern, 'expected the name of an action'),
-  input: jsonObject.default({}),
-  nodes: nodesField,
-  selector: z.string().max(1_024).default(''),
-  any: z.boolean().default(false),
-  queue: z.string().max(63).default(''),
-  hold: z.boolean().default(false),
-  tries: z.int().min(1).max(LIMITS.taskTriesMax).default(1),
-  catchUp: z.enum(['skip', 'last', 'all']).default('last'),
-  overlap: z.boolean().default(false),
-  jitterSeconds: z.number().min(0).max(3_600).multipleOf(0.001).default(0),
-  paused: z.boolean().default(false)
-}).refine(({ any, nodes }) => !any || nodes.length === 0, 'expected any or nodes, not both')
+const schema = z
+  .strictObject({
+    schedule: z.string().min(1).max(128),
+    zone: z.string().min(1).max(64).default('UTC'),
+    role: z.string().regex(NAMES.role.pattern, 'expected the name of a role'),
+    action: z.string().regex(NAMES.role.pattern, 'expected the name of an action'),
+    input: jsonObject.default({}),
+    nodes: nodesField,
+    selector: z.string().max(1_024).default(''),
+    any: z.boolean().default(false),
+    queue: z.string().max(63).default(''),
+    hold: z.boolean().default(false),
+    tries: z.int().min(1).max(LIMITS.taskTriesMax).default(1),
+    catchUp: z.enum(['skip', 'last', 'all']).default('last'),
+    overlap: z.boolean().default(false),
+    jitterSeconds: z.number().min(0).max(3_600).multipleOf(0.001).default(0),
+    paused: z.boolean().default(false)
+  })
+  .refine(({ any, nodes }) => !any || nodes.length === 0, 'expected any or nodes, not both')
 
 const DEFAULTS: Spec = z.object(schema.shape).omit({ schedule: true, role: true, action: true }).parse({})
 const specOf = (fields: Spec): Spec => pickFields(fields, Object.keys(schema.shape), DEFAULTS)
 const recordName = (job: string): string => `cron.${job}`
 
 export const cron: Section = {
-  path: ['cron'], noun: 'cron job', kind: RECORD_KIND, schema, keyOf: nameOf(NAMES.word), specOf,
-  list ({ jobs, resources }) {
+  path: ['cron'],
+  noun: 'cron job',
+  kind: RECORD_KIND,
+  schema,
+  keyOf: nameOf(NAMES.word),
+  specOf,
+  list({ jobs, resources }) {
     const records = new Map(resources.get(RECORD_KIND)?.map(row => [row.name, row]))
     return jobs.map(job => {
       const row = records.get(recordName(job.name))
@@ -52,25 +68,40 @@ export const cron: Section = {
       return { key: job.name, spec: specOf(fieldsOf(job)), version: job.addedIndex, source, row }
     })
   },
-  roleOf: ({ role }) => role === undefined ? undefined : String(role),
+  roleOf: ({ role }) => (role === undefined ? undefined : String(role)),
   dependsOn: [],
   checksWithoutRole: true,
   perform: oneByOne(async (change, session) => await (session.isDryRun ? check : write)(change, session))
 }
 
-function fieldsOf ({ schedule, zone, task, catchUp, overlaps, jitterMs, paused }: CronJob): Spec {
+function fieldsOf({ schedule, zone, task, catchUp, overlaps, jitterMs, paused }: CronJob): Spec {
   const { members, holds, triesMax, ...rest } = task
   return {
-    ...rest as Spec, schedule, zone, nodes: members.toSorted(), hold: holds, tries: triesMax, catchUp,
-    overlap: overlaps, jitterSeconds: jitterMs / 1_000, paused
+    ...(rest as Spec),
+    schedule,
+    zone,
+    nodes: members.toSorted(),
+    hold: holds,
+    tries: triesMax,
+    catchUp,
+    overlap: overlaps,
+    jitterSeconds: jitterMs / 1_000,
+    paused
   }
 }
 
-async function add (name: string, spec: Spec, { client, reason, isDryRun }: Session) {
+async function add(name: string, spec: Spec, { client, reason, isDryRun }: Session) {
   const { schedule, zone, catchUp, overlap, jitterSeconds, nodes, hold, paused: _paused, ...task } = schema.parse(spec)
   const body = {
-    name, schedule, zone, catchUp, overlaps: overlap, jitterMs: Math.round(jitterSeconds * 1_000),
-    task: { ...task, members: nodes, holds: hold }, reason, ...dryRunOf(isDryRun)
+    name,
+    schedule,
+    zone,
+    catchUp,
+    overlaps: overlap,
+    jitterMs: Math.round(jitterSeconds * 1_000),
+    task: { ...task, members: nodes, holds: hold },
+    reason,
+    ...dryRunOf(isDryRun)
   }
   return (await client.call('cron-add', { body })).item
 }
@@ -78,7 +109,7 @@ async function add (name: string, spec: Spec, { client, reason, isDryRun }: Sess
 const isReplaced = ({ wanted, present }: Change): boolean =>
   !isSame({ ...wanted?.spec, paused: false }, { ...present?.spec, paused: false })
 
-async function check (change: Change, session: Session): Promise<Outcome> {
+async function check(change: Change, session: Session): Promise<Outcome> {
   const { key, wanted, present } = change
   if (wanted === undefined) return {}
   requireNodes(wanted.spec, session.cluster)
@@ -86,7 +117,7 @@ async function check (change: Change, session: Session): Promise<Outcome> {
   return { notes: present !== undefined && isReplaced(change) ? ['it is added anew, and loses its history'] : [] }
 }
 
-async function write (change: Change, session: Session): Promise<Outcome> {
+async function write(change: Change, session: Session): Promise<Outcome> {
   const { key: name, wanted, present } = change
   const { client, reason } = session
   const isNew = isReplaced(change)
@@ -101,7 +132,9 @@ async function write (change: Change, session: Session): Promise<Outcome> {
     return {}
   }
   const added = isNew
-    ? await add(name, wanted.spec, session).catch(error => { throw afterRemoval(error, change) })
+    ? await add(name, wanted.spec, session).catch(error => {
+        throw afterRemoval(error, change)
+      })
     : null
   const paused = wanted.spec['paused'] === true
   if (paused || !isNew) await client.call('cron-pause', { params: { name }, body: { paused, reason } })
@@ -116,7 +149,7 @@ const afterRemoval = (error: unknown, { present }: Change): unknown =>
     ? error
     : new HivemindError(errorOf('HIVE_CLI_PARTLY_APPLIED', `it was removed, and not added again: ${error.message}`))
 
-async function record (job: string, addedIndex: number, session: Session): Promise<void> {
+async function record(job: string, addedIndex: number, session: Session): Promise<void> {
   const { client, cluster, reason } = session
   const name = recordName(job)
   const body = { definition: { addedIndex }, tags: sourceTags(session), reason }

@@ -6,7 +6,10 @@ import * as z from 'zod'
 
 export const jsonObject = z.record(z.string(), z.json())
 
-export const nodesField = z.array(z.string().min(1).max(128)).max(1_000).default([])
+export const nodesField = z
+  .array(z.string().min(1).max(128))
+  .max(1_000)
+  .default([])
   .transform(names => [...new Set(names)].sort())
 
 /**
@@ -14,7 +17,7 @@ export const nodesField = z.array(z.string().min(1).max(128)).max(1_000).default
  *
  * @throws {HivemindError} HIVE_CLI_USAGE
  */
-export function requireNodes ({ nodes = [] }: Spec, cluster: Cluster): void {
+export function requireNodes({ nodes = [] }: Spec, cluster: Cluster): void {
   const unknown = (nodes as readonly string[]).find(name => !cluster.nodes.includes(name))
   if (unknown !== undefined)
     throw new HivemindError(errorOf('HIVE_CLI_USAGE', `nodes: no node has the name "${unknown}"`))

@@ -12,22 +12,29 @@ import { teamKind } from './team-kinds.ts'
 export type SectionsWith = (teamKinds: Iterable<string>) => readonly Section[]
 
 /** Roles come first, because they check the other entries. Cron jobs come last, because they may use any of them. */
-export async function loadSections (): Promise<SectionsWith> {
+export async function loadSections(): Promise<SectionsWith> {
   const ofRoles = (await ROLE_CLIENTS.extensionsOf('configuration')).toSorted((one, other) => one.order - other.order)
   return teamKinds => [roles, ...ofRoles, ...[...new Set(teamKinds)].sort().map(teamKind), cron]
 }
 
-export async function readCluster (context: Context, client: Client, sections: readonly Section[]): Promise<Cluster> {
+export async function readCluster(context: Context, client: Client, sections: readonly Section[]): Promise<Cluster> {
   const rowsOf = async (kind: string) =>
     [kind, (await client.call('resource-list', { query: { kind } })).items] as const
   const [enabled, jobs, kinds, members, secrets, resources] = await Promise.all([
-    client.call('role-list', {}), client.call('cron-list', {}), client.call('kind-list', {}),
-    client.call('member-list', {}), client.call('secret-list', {}),
+    client.call('role-list', {}),
+    client.call('cron-list', {}),
+    client.call('kind-list', {}),
+    client.call('member-list', {}),
+    client.call('secret-list', {}),
     Promise.all(sections.flatMap(({ kind }) => kind ?? []).map(rowsOf))
   ])
   warnIfStale(context, enabled.meta)
   return {
-    roles: enabled.items, jobs: jobs.items, kinds: kinds.items, resources: new Map(resources),
-    nodes: members.items.map(({ name }) => name), secrets: secrets.items.map(({ name }) => name)
+    roles: enabled.items,
+    jobs: jobs.items,
+    kinds: kinds.items,
+    resources: new Map(resources),
+    nodes: members.items.map(({ name }) => name),
+    secrets: secrets.items.map(({ name }) => name)
   }
 }

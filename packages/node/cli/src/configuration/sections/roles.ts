@@ -8,7 +8,16 @@ import { didYouMean, EXIT, HivemindError, NAMES } from '@hivemind/base'
 import { type Property, SHIPPED_ROLES, shippedRoleOf } from '@hivemind/catalogue'
 import { errorOf, usageError } from '@hivemind/command'
 import {
-  type Change, type Cluster, type Entry, isSame, nameOf, type Outcome, oneByOne, pickFields, type Section, type Session,
+  type Change,
+  type Cluster,
+  type Entry,
+  isSame,
+  nameOf,
+  type Outcome,
+  oneByOne,
+  pickFields,
+  type Section,
+  type Session,
   type Spec
 } from '@hivemind/command/configuration'
 import { awaitReady, followUpdate, isRow } from '@hivemind/command/roles'
@@ -24,15 +33,17 @@ export const CODE_FIELDS = ['directory', 'path', 'package']
 const PLACEMENT_FIELDS = ['nodes', 'selector', 'user']
 
 const text = z.string().min(1).max(1_024)
-const schema = z.strictObject({
-  directory: text.optional(),
-  path: text.refine(isAbsolute, 'expected an absolute path').optional(),
-  package: text.optional(),
-  nodes: nodesField,
-  selector: z.string().trim().max(1_024).default(''),
-  user: z.string().regex(NAMES.account.pattern, 'expected the name of an account').optional(),
-  settings: jsonObject.nullish()
-}).refine(({ nodes, selector }) => nodes.length === 0 || selector === '', 'expected nodes or a selector, not both')
+const schema = z
+  .strictObject({
+    directory: text.optional(),
+    path: text.refine(isAbsolute, 'expected an absolute path').optional(),
+    package: text.optional(),
+    nodes: nodesField,
+    selector: z.string().trim().max(1_024).default(''),
+    user: z.string().regex(NAMES.account.pattern, 'expected the name of an account').optional(),
+    settings: jsonObject.nullish()
+  })
+  .refine(({ nodes, selector }) => nodes.length === 0 || selector === '', 'expected nodes or a selector, not both')
 
 const shipped = (name: string) => SHIPPED_ROLES.find(role => role.name === name)
 const isShipped = (spec: Spec): boolean => !CODE_FIELDS.some(field => field in spec)
@@ -40,8 +51,11 @@ export const companionOf = (name: string, spec: Spec): string | undefined =>
   isShipped(spec) ? shipped(name)?.companion : undefined
 
 export const roles: Section = {
-  path: ['roles'], noun: 'role', schema, keyOf: nameOf(NAMES.role),
-  specOf (fields, name) {
+  path: ['roles'],
+  noun: 'role',
+  schema,
+  keyOf: nameOf(NAMES.role),
+  specOf(fields, name) {
     const { length } = CODE_FIELDS.filter(field => field in fields)
     if (length === 1 || (length === 0 && shipped(name) !== undefined)) return normalised(fields, name)
     const names = SHIPPED_ROLES.map(one => one.name)
@@ -53,39 +67,48 @@ export const roles: Section = {
   // Companions go first: a role would otherwise enable its missing companion, without the settings of the file.
   perform: async (changes, session, report) => {
     const isCompanion = ({ key }: Change): number => Number(SHIPPED_ROLES.some(({ companion }) => companion === key))
-    await oneByOne(send)(changes.toSorted((one, other) => isCompanion(other) - isCompanion(one)), session, report)
+    await oneByOne(send)(
+      changes.toSorted((one, other) => isCompanion(other) - isCompanion(one)),
+      session,
+      report
+    )
   },
   settle
 }
 
-function normalised (fields: Spec, name: string): Spec {
-  const properties = isShipped(fields) ? shipped(name)?.settings ?? [] : []
+function normalised(fields: Spec, name: string): Spec {
+  const properties = isShipped(fields) ? (shipped(name)?.settings ?? []) : []
   const settings = withoutDefaults((fields['settings'] ?? {}) as Spec, properties)
   return pickFields({ ...fields, settings }, Object.keys(schema.shape), { nodes: [], selector: '', settings: {} })
 }
 
-function withoutDefaults (settings: Spec, properties: readonly Property[], prefix = ''): Spec {
-  return Object.fromEntries(Object.entries(settings).flatMap(([name, given]) => {
-    const value = isRow(given) ? withoutDefaults(given, properties, `${prefix}${name}.`) : given
-    const defaultJson = properties.find(one => one.name === prefix + name)?.default
-    const isDefault = defaultJson !== undefined && [given, value].some(one => isSame(one, JSON.parse(defaultJson)))
-    return isDefault ? [] : [[name, value]]
-  }))
+function withoutDefaults(settings: Spec, properties: readonly Property[], prefix = ''): Spec {
+  return Object.fromEntries(
+    Object.entries(settings).flatMap(([name, given]) => {
+      const value = isRow(given) ? withoutDefaults(given, properties, `${prefix}${name}.`) : given
+      const defaultJson = properties.find(one => one.name === prefix + name)?.default
+      const isDefault = defaultJson !== undefined && [given, value].some(one => isSame(one, JSON.parse(defaultJson)))
+      return isDefault ? [] : [[name, value]]
+    })
+  )
 }
 
-function specOf ({ name, source, members, selector, user, config }: Role): Spec {
-  const code = shippedRoleOf(name, source) !== undefined
-    ? {}
-    : source.type === 'archive' ? { directory: source.packedFrom ?? name } : { [source.type]: source.at }
+function specOf({ name, source, members, selector, user, config }: Role): Spec {
+  const code =
+    shippedRoleOf(name, source) !== undefined
+      ? {}
+      : source.type === 'archive'
+        ? { directory: source.packedFrom ?? name }
+        : { [source.type]: source.at }
   const placement = selector === null ? { nodes: members.toSorted() } : { selector }
-  return normalised({ ...code, ...placement, ...user !== null && { user }, settings: config }, name)
+  return normalised({ ...code, ...placement, ...(user !== null && { user }), settings: config }, name)
 }
 
 /**
  * Resolve the `directory` of a team's role. Its path differs between checkouts, which must not count as a change. So
  * the file's path is used only if the cluster has no code of the role yet.
  */
-function withDirectory (entry: Entry, { roles }: Cluster): Entry {
+function withDirectory(entry: Entry, { roles }: Cluster): Entry {
   const { key, spec, place } = entry
   if (!('directory' in spec)) return entry
   const packed = roles.find(({ name, source }) => name === key && source.type === 'archive')
@@ -96,7 +119,7 @@ function withDirectory (entry: Entry, { roles }: Cluster): Entry {
 const differsIn = (fields: readonly string[], { wanted, present }: Change): boolean =>
   present === undefined || !isSame(pickFields(wanted?.spec ?? {}, fields), pickFields(present.spec, fields))
 
-async function sourceOf (change: Change, spec: Spec, session: Session): Promise<RoleSource> {
+async function sourceOf(change: Change, spec: Spec, session: Session): Promise<RoleSource> {
   const { context, client, cluster, isDryRun } = session
   const enabled = cluster.roles.find(({ name }) => name === change.key)
   if (enabled !== undefined && !differsIn(CODE_FIELDS, change)) return enabled.source
@@ -108,7 +131,7 @@ async function sourceOf (change: Change, spec: Spec, session: Session): Promise<
   throw usageError(`directory: ${directory} cannot be packed on this machine`)
 }
 
-async function send (change: Change, session: Session): Promise<Outcome> {
+async function send(change: Change, session: Session): Promise<Outcome> {
   const { key: name, wanted, present } = change
   const { client, cluster, reason, isDryRun } = session
   const spec = wanted?.spec ?? {}
@@ -117,7 +140,7 @@ async function send (change: Change, session: Session): Promise<Outcome> {
     throw usageError(`an update of it has not ended; see it, or abort it: hivemind role update ${name} [--abort]`)
   const { nodes: members = [], selector = '', user, settings = {} } = spec as z.input<typeof schema>
   const source = await sourceOf(change, spec, session)
-  const body = { source, members, selector, ...user !== undefined && { user }, config: settings ?? {}, reason }
+  const body = { source, members, selector, ...(user !== undefined && { user }), config: settings ?? {}, reason }
   if (isDryRun) {
     // Only a dry run of `role enable` returns the settings with their defaults, and those that the role adds itself.
     const { role } = (await client.call('role-enable', { body: { ...body, dryRun: true } })).item
@@ -125,10 +148,11 @@ async function send (change: Change, session: Session): Promise<Outcome> {
     if (role.name !== name) throw usageError(`its code is that of the role ${role.name}`)
     requireKnown(body.config, config)
     const enabled = cluster.roles.find(one => one.name === name)
-    const losses = enabled === undefined
-      ? []
-      : await forecastRole(session.context, enabled, { config, isEligible: node => isChosen(body, node) })
-    return { spec: normalised({ ...spec, settings: config }, name), losses: [...losses, ...role.warnings ?? []] }
+    const losses =
+      enabled === undefined
+        ? []
+        : await forecastRole(session.context, enabled, { config, isEligible: node => isChosen(body, node) })
+    return { spec: normalised({ ...spec, settings: config }, name), losses: [...losses, ...(role.warnings ?? [])] }
   }
   const now = (await client.call('role-list', {})).items.find(one => one.name === name)
   if (now?.revision !== present?.version)
@@ -139,7 +163,7 @@ async function send (change: Change, session: Session): Promise<Outcome> {
 }
 
 /** Refuse settings that the role has dropped silently, which are probably mistyped. @throws {HivemindError} */
-function requireKnown (given: Spec, kept: Spec, prefix = 'settings.'): void {
+function requireKnown(given: Spec, kept: Spec, prefix = 'settings.'): void {
   for (const [name, value] of Object.entries(given)) {
     const inner = kept[name]
     if (inner === undefined)
@@ -148,7 +172,7 @@ function requireKnown (given: Spec, kept: Spec, prefix = 'settings.'): void {
   }
 }
 
-async function settle (changes: readonly Change[], { context }: Session): Promise<string | null> {
+async function settle(changes: readonly Change[], { context }: Session): Promise<string | null> {
   for (const change of changes) {
     const { key: name, wanted, present } = change
     const companion = present === undefined ? companionOf(name, wanted?.spec ?? {}) : undefined
@@ -156,7 +180,7 @@ async function settle (changes: readonly Change[], { context }: Session): Promis
       ? await awaitReady(context, { name, revision: (present?.version ?? 0) + 1 }, READY_MS)
       : await followUpdate(context, name, undefined)
     if (code !== EXIT.ok) return `the role ${name} is not ready`
-    if (companion !== undefined && await awaitReady(context, { name: companion, revision: 1 }, READY_MS) !== EXIT.ok)
+    if (companion !== undefined && (await awaitReady(context, { name: companion, revision: 1 }, READY_MS)) !== EXIT.ok)
       return `the role ${companion} is not ready`
   }
   return null

@@ -15,28 +15,35 @@ const COLUMNS: ReadonlyArray<Column<AppRow>> = [
   { title: 'State', value: row => row.state, cell: row => <State state={row.state} /> },
   { title: 'Release', value: row => row.serving, cell: releaseText, weight: 1.5 },
   {
-    title: 'Replicas', value: row => row.replicas, isMinor: true,
+    title: 'Replicas',
+    value: row => row.replicas,
+    isMinor: true,
     cell: row => row.replicas && <Readiness text={row.replicas} />
   },
   { title: 'Reached at', value: row => row.exposed, weight: 3, isMinor: true }
 ]
 
-export const ApplicationTable = ({ rows }: { readonly rows: readonly AppRow[] }): JSX.Element =>
+export const ApplicationTable = ({ rows }: { readonly rows: readonly AppRow[] }): JSX.Element => (
   <Table noun='application' columns={COLUMNS} rows={rows} isOrdered />
+)
 
-const NONE = <Empty title='No applications yet' command={['apply', '--file', 'compose.yaml']}>
-  Apply a Compose file. Each change becomes a release, which is rolled out without downtime.
-</Empty>
+const NONE = (
+  <Empty title='No applications yet' command={['apply', '--file', 'compose.yaml']}>
+    Apply a Compose file. Each change becomes a release, which is rolled out without downtime.
+  </Empty>
+)
 
-export function ApplicationsPage (): JSX.Element {
+export function ApplicationsPage(): JSX.Element {
   const result = useQueryOf(queries.DEPLOYER, queries.applications)
-  return <Page title='Applications' about='What was applied from Compose files, and which release serves.'>
-    <WithRole name={queries.DEPLOYER} otherwise={NONE}>
-      <div class='card'>
-        <Loaded result={result}>
-          {rows => rows.length === 0 ? NONE : <FilteredTable noun='application' columns={COLUMNS} rows={rows} />}
-        </Loaded>
-      </div>
-    </WithRole>
-  </Page>
+  return (
+    <Page title='Applications' about='What was applied from Compose files, and which release serves.'>
+      <WithRole name={queries.DEPLOYER} otherwise={NONE}>
+        <div class='card'>
+          <Loaded result={result}>
+            {rows => (rows.length === 0 ? NONE : <FilteredTable noun='application' columns={COLUMNS} rows={rows} />)}
+          </Loaded>
+        </div>
+      </WithRole>
+    </Page>
+  )
 }

@@ -11,7 +11,9 @@ import { Empty, Loaded, WithRole } from '../../components/results.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { bytesText, dateText } from '../../model/format.ts'
 
-interface AppProps { readonly app: AppStatus }
+interface AppProps {
+  readonly app: AppStatus
+}
 
 const volumesOf = ({ parts }: BackupEntry): readonly string[] =>
   parts.filter(({ type }) => type === 'volume').map(({ name }) => name)
@@ -26,27 +28,42 @@ const columnsOf = (app: string): ReadonlyArray<Column<BackupEntry>> => [
 
 const PHASES = { filling: 'Its data is being fetched', switching: 'Services are switching to its data', done: 'Done' }
 
-const NotEnabled = (): JSX.Element =>
+const NotEnabled = (): JSX.Element => (
   <Card title='Backups'>
-    {useScope() === undefined
-      ? <Empty title='Backups are not enabled' command={['backup', 'enable', '--help']} />
-      : <Empty title='Backups are not enabled'>Ask an admin to enable them.</Empty>}
+    {useScope() === undefined ? (
+      <Empty title='Backups are not enabled' command={['backup', 'enable', '--help']} />
+    ) : (
+      <Empty title='Backups are not enabled'>Ask an admin to enable them.</Empty>
+    )}
   </Card>
+)
 
-export const Backups = ({ app }: AppProps): JSX.Element =>
-  <WithRole name={queries.BACKUP} otherwise={<NotEnabled />}><BackupList app={app} /></WithRole>
+export const Backups = ({ app }: AppProps): JSX.Element => (
+  <WithRole name={queries.BACKUP} otherwise={<NotEnabled />}>
+    <BackupList app={app} />
+  </WithRole>
+)
 
-const BackupList = ({ app: { app, restore } }: AppProps): JSX.Element =>
+const BackupList = ({ app: { app, restore } }: AppProps): JSX.Element => (
   <Card title='Backups' aside={<ActionButton action={backUp(app)} />}>
-    {restore && <Facts facts={{
-      'Last restore': PHASES[restore.phase], 'Download': restore.progress, 'Problem': restore.obstacle
-    }} />}
+    {restore && (
+      <Facts
+        facts={{
+          'Last restore': PHASES[restore.phase],
+          Download: restore.progress,
+          Problem: restore.obstacle
+        }}
+      />
+    )}
     <Loaded result={useQuery(queries.backups(app))}>
       {entries => {
         const rows = entries.filter(entry => volumesOf(entry).length > 0)
-        return rows.length > 0
-          ? <Table noun='backup' columns={columnsOf(app)} rows={rows} keyOf={row => row.name} isOrdered />
-          : <Empty title='No volume has a backup'>A volume gets its schedule from x-hivemind.backup.</Empty>
+        return rows.length > 0 ? (
+          <Table noun='backup' columns={columnsOf(app)} rows={rows} keyOf={row => row.name} isOrdered />
+        ) : (
+          <Empty title='No volume has a backup'>A volume gets its schedule from x-hivemind.backup.</Empty>
+        )
       }}
     </Loaded>
   </Card>
+)

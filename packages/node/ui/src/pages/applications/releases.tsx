@@ -10,29 +10,50 @@ import { authorText, commitText } from '../../model/format.ts'
 import { originText } from '../../model/rollout.ts'
 import { toneOf } from '../../model/states.ts'
 
-interface AppProps { readonly app: AppStatus }
+interface AppProps {
+  readonly app: AppStatus
+}
 
-export const Releases = ({ app }: AppProps): JSX.Element =>
+export const Releases = ({ app }: AppProps): JSX.Element => (
   <Card title='Releases'>
-    <ul class='items'>{app.releases.map(one => <Release key={one.release} app={app} release={one} />)}</ul>
+    <ul class='items'>
+      {app.releases.map(one => (
+        <Release key={one.release} app={app} release={one} />
+      ))}
+    </ul>
   </Card>
+)
 
-function Release ({ app, release }: AppProps & { readonly release: ReleaseStatus }): JSX.Element {
+function Release({ app, release }: AppProps & { readonly release: ReleaseStatus }): JSX.Element {
   const { release: number, state, origin, author, at, commit, message, changed, verdict, reason, replica } = release
-  return <li>
-    <div class='line'>
-      <b>Release {number}</b><State state={state} />
-      {verdict && <State state={`shadow: ${verdict}`} tone={toneOf(verdict)} />}
-      {commit && <code class='tag' title={`Commit ${commit}`}>{commitText(commit)}</code>}
-      {state === 'retired' && app.state !== 'removing' &&
-        <span class='push'><ActionButton action={rollBackTo(app.app, number)} /></span>}
-    </div>
-    {message && <p>{message}</p>}
-    <small class='muted'>
-      {originText(origin)} by {authorText(author)}, <Age at={at} />
-      {changed.length > 0 && ` · changed ${changed.join(', ')}`}
-    </small>
-    {reason && <p>{reason}</p>}
-    {replica && <p><a href={hrefOfTab(app.app, 'logs', { replica })}>Logs of {replica}</a></p>}
-  </li>
+  return (
+    <li>
+      <div class='line'>
+        <b>Release {number}</b>
+        <State state={state} />
+        {verdict && <State state={`shadow: ${verdict}`} tone={toneOf(verdict)} />}
+        {commit && (
+          <code class='tag' title={`Commit ${commit}`}>
+            {commitText(commit)}
+          </code>
+        )}
+        {state === 'retired' && app.state !== 'removing' && (
+          <span class='push'>
+            <ActionButton action={rollBackTo(app.app, number)} />
+          </span>
+        )}
+      </div>
+      {message && <p>{message}</p>}
+      <small class='muted'>
+        {originText(origin)} by {authorText(author)}, <Age at={at} />
+        {changed.length > 0 && ` · changed ${changed.join(', ')}`}
+      </small>
+      {reason && <p>{reason}</p>}
+      {replica && (
+        <p>
+          <a href={hrefOfTab(app.app, 'logs', { replica })}>Logs of {replica}</a>
+        </p>
+      )}
+    </li>
+  )
 }

@@ -10,9 +10,12 @@ import { Empty, Loaded, WithRole } from '../../components/results.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Link, State } from '../../components/values.tsx'
 
-const Standby = ({ standby, copy = '' }: VolumeRow): JSX.Element => standby === undefined
-  ? <span class='muted'>none</span>
-  : <State state={copy} tone={standby.isBehind || standby.receivedAt === null ? 'warning' : 'good'} />
+const Standby = ({ standby, copy = '' }: VolumeRow): JSX.Element =>
+  standby === undefined ? (
+    <span class='muted'>none</span>
+  ) : (
+    <State state={copy} tone={standby.isBehind || standby.receivedAt === null ? 'warning' : 'good'} />
+  )
 
 const COLUMNS: ReadonlyArray<Column<VolumeRow>> = [
   { title: 'Name', value: row => row.name },
@@ -23,26 +26,31 @@ const COLUMNS: ReadonlyArray<Column<VolumeRow>> = [
 ]
 
 /** External volumes are found through the replicas that mount them. */
-export function useVolumes (status: AppStatus | undefined) {
+export function useVolumes(status: AppStatus | undefined) {
   const { app = '', replicas = [] } = status ?? {}
   const result = useQueryOf('placement', queries.volumes)
-  const rows = result.value?.filter(({ application, containers }) =>
-    application === app || replicas.some(({ name }) => containers.includes(name))) ?? []
-  const problems = useQuery(queries.problems).value
-    ?.filter(({ object }) => rows.some(({ name }) => object === `vm/volume.${name}`)) ?? []
+  const rows =
+    result.value?.filter(
+      ({ application, containers }) => application === app || replicas.some(({ name }) => containers.includes(name))
+    ) ?? []
+  const problems =
+    useQuery(queries.problems).value?.filter(({ object }) => rows.some(({ name }) => object === `vm/volume.${name}`)) ??
+    []
   return { result, rows, problems }
 }
 
 const NONE = <Empty title='It has no volumes'>What a replica writes outside a volume ends with that replica.</Empty>
 
-export function Volumes ({ app }: { readonly app: AppStatus }): JSX.Element {
+export function Volumes({ app }: { readonly app: AppStatus }): JSX.Element {
   const { result, rows, problems } = useVolumes(app)
-  return <Card title='Volumes'>
-    <WithRole name='placement' otherwise={<Empty title='Volumes cannot be listed while no node runs guests' />}>
-      <Loaded result={result}>
-        {() => rows.length === 0 ? NONE : <Table noun='volume' columns={COLUMNS} rows={rows} />}
-      </Loaded>
-    </WithRole>
-    {problems.length > 0 && <Problems problems={problems} />}
-  </Card>
+  return (
+    <Card title='Volumes'>
+      <WithRole name='placement' otherwise={<Empty title='Volumes cannot be listed while no node runs guests' />}>
+        <Loaded result={result}>
+          {() => (rows.length === 0 ? NONE : <Table noun='volume' columns={COLUMNS} rows={rows} />)}
+        </Loaded>
+      </WithRole>
+      {problems.length > 0 && <Problems problems={problems} />}
+    </Card>
+  )
 }

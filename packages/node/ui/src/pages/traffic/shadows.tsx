@@ -24,49 +24,83 @@ const PATH_COLUMNS: ReadonlyArray<Column<PathTally>> = [
 ]
 
 /** Renders nothing while these routes have no shadow. */
-export function Shadows ({ routes }: { readonly routes: readonly string[] }): JSX.Element {
+export function Shadows({ routes }: { readonly routes: readonly string[] }): JSX.Element {
   const { value: shadows = [] } = useQuery(routes.length > 0 && queries.shadows)
-  return <>{shadows.filter(({ route }) => routes.includes(route)).map(one => <Shadow key={one.name} shadow={one} />)}</>
+  return (
+    <>
+      {shadows
+        .filter(({ route }) => routes.includes(route))
+        .map(one => (
+          <Shadow key={one.name} shadow={one} />
+        ))}
+    </>
+  )
 }
 
-const Shadow = ({ shadow }: { readonly shadow: ShadowRow }): JSX.Element =>
+const Shadow = ({ shadow }: { readonly shadow: ShadowRow }): JSX.Element => (
   <Card title='Shadow report' aside={<State state={shadow.verdict} />}>
     <Loaded result={useQuery(queries.shadowReport(shadow.name))}>
-      {report => <>
-        <Summary shadow={shadow} report={report} />
-        {report.differences.length > 0 && <Table
-          noun='difference' columns={COLUMNS} rows={report.differences}
-          keyOf={row => `${row.path} ${row.field}`} isOrdered
-        />}
-        {report.paths?.length > 0 &&
-          <Table noun='path' columns={PATH_COLUMNS} rows={report.paths} keyOf={row => row.path} isOrdered />}
-      </>}
+      {report => (
+        <>
+          <Summary shadow={shadow} report={report} />
+          {report.differences.length > 0 && (
+            <Table
+              noun='difference'
+              columns={COLUMNS}
+              rows={report.differences}
+              keyOf={row => `${row.path} ${row.field}`}
+              isOrdered
+            />
+          )}
+          {report.paths?.length > 0 && (
+            <Table noun='path' columns={PATH_COLUMNS} rows={report.paths} keyOf={row => row.path} isOrdered />
+          )}
+        </>
+      )}
     </Loaded>
   </Card>
+)
 
-function Summary ({ shadow, report }: { readonly shadow: ShadowRow, readonly report: ShadowReport }): JSX.Element {
-  const { reason, compared, needed, dropped, noise, problems, times: { old, candidate } } = report
+function Summary({ shadow, report }: { readonly shadow: ShadowRow; readonly report: ShadowReport }): JSX.Element {
+  const {
+    reason,
+    compared,
+    needed,
+    dropped,
+    noise,
+    problems,
+    times: { old, candidate }
+  } = report
   // A balancer of 0.1.2 answers without these.
   const { unjudgedFields = [], slowerPaths = [] } = report
   const countText = (count: number): string | false => count > 0 && numberText(count)
   const timeText = (key: 'medianMs' | 'p99Ms'): string | undefined =>
     old && `${latencyText(candidate?.[key])}, and ${latencyText(old[key])} for the old instances`
-  return <Facts facts={{
-    'Verdict': reason,
-    'Copies': <><Link to='traffic' name={shadow.route} /> → {shadow.to} · {shadow.state}</>,
-    'Compared':
-      <Meter share={compared / needed} tone='busy' text={`${numberText(compared)} of ${numberText(needed)}`} />,
-    'Dropped': countText(dropped),
-    'Waiting': countText(report.waiting),
-    'Skipped writes': countText(report.skippedWrites),
-    'Missed writes': countText(report.lostWrites),
-    'Health checks': countText(report.healthChecks),
-    'Extra requests': report.extraRequests > 0 && `${numberText(report.extraRequests)} to the old instances`,
-    'Clearly slower': slowerPaths.length > 0 && <Tags tags={slowerPaths} />,
-    'Median': timeText('medianMs'),
-    '99th percentile': timeText('p99Ms'),
-    'Not judged': unjudgedFields.map(({ field, path }) => `${field} of ${path}`).join(', '),
-    'Noise': noise.length > 0 && <Tags tags={noise} />,
-    'Problems': problems.join('; ')
-  }} />
+  return (
+    <Facts
+      facts={{
+        Verdict: reason,
+        Copies: (
+          <>
+            <Link to='traffic' name={shadow.route} /> → {shadow.to} · {shadow.state}
+          </>
+        ),
+        Compared: (
+          <Meter share={compared / needed} tone='busy' text={`${numberText(compared)} of ${numberText(needed)}`} />
+        ),
+        Dropped: countText(dropped),
+        Waiting: countText(report.waiting),
+        'Skipped writes': countText(report.skippedWrites),
+        'Missed writes': countText(report.lostWrites),
+        'Health checks': countText(report.healthChecks),
+        'Extra requests': report.extraRequests > 0 && `${numberText(report.extraRequests)} to the old instances`,
+        'Clearly slower': slowerPaths.length > 0 && <Tags tags={slowerPaths} />,
+        Median: timeText('medianMs'),
+        '99th percentile': timeText('p99Ms'),
+        'Not judged': unjudgedFields.map(({ field, path }) => `${field} of ${path}`).join(', '),
+        Noise: noise.length > 0 && <Tags tags={noise} />,
+        Problems: problems.join('; ')
+      }}
+    />
+  )
 }

@@ -17,16 +17,23 @@ export interface Consent {
 }
 
 /** A line has the kind of its list if the client has added it, or if the deployer is of release 0.1.5 or older. */
-const DEFAULT_KINDS = [['losses', 'deletes'], ['announcements', 'unprotects'], ['warnings', 'warning']] as const
+const DEFAULT_KINDS = [
+  ['losses', 'deletes'],
+  ['announcements', 'unprotects'],
+  ['warnings', 'warning']
+] as const
 
-function warningsOf (plan: Plan): Consequence[] {
+function warningsOf(plan: Plan): Consequence[] {
   const kinds = new Map(plan.consequences?.map(({ text, kind }) => [text, kind]))
-  return heaviestFirst(DEFAULT_KINDS.flatMap(([field, kind]) =>
-    [...new Set(plan[field])].map(text => ({ kind: kinds.get(text) ?? kind, field, text }))))
+  return heaviestFirst(
+    DEFAULT_KINDS.flatMap(([field, kind]) =>
+      [...new Set(plan[field])].map(text => ({ kind: kinds.get(text) ?? kind, field, text }))
+    )
+  )
 }
 
 /** Scripts read the `warnings` of a plan from stdout, and what it takes away from stderr. */
-function print ({ output, progress }: Context, { field, text }: Consequence): void {
+function print({ output, progress }: Context, { field, text }: Consequence): void {
   const line = printable(text)
   if (field === 'losses') progress.print(`warning: this deletes ${line}`)
   else if (field === 'announcements') progress.print(`warning: this ${line}`)
@@ -41,7 +48,7 @@ function print ({ output, progress }: Context, { field, text }: Consequence): vo
  * @param tried - the dry run of the order. One that is refused takes nothing away.
  * @throws {HivemindError} HIVE_CLI_UNCONFIRMED
  */
-export async function announcePlan (context: Context, tried: Plan, consent: Consent): Promise<void> {
+export async function announcePlan(context: Context, tried: Plan, consent: Consent): Promise<void> {
   const { app, refusals, losses = [] } = tried
   const isRefused = refusals.length > 0
   const warnings = warningsOf(tried).filter(({ field }) => !isRefused || field === 'warnings')
@@ -59,7 +66,7 @@ export async function announcePlan (context: Context, tried: Plan, consent: Cons
 }
 
 /** What an order that is no restore and no removal needs from its user. */
-export function consentFor (ask: string, { consequences = [] }: Plan, yes: boolean): Consent {
+export function consentFor(ask: string, { consequences = [] }: Plan, yes: boolean): Consent {
   return {
     yes,
     // After `docker compose stop` those files are still there, so no script can have meant to lose them.
@@ -68,7 +75,7 @@ export function consentFor (ask: string, { consequences = [] }: Plan, yes: boole
   }
 }
 
-export async function announceOrder (context: Context, ask: string, input: object, yes: boolean): Promise<void> {
+export async function announceOrder(context: Context, ask: string, input: object, yes: boolean): Promise<void> {
   const tried = await askDeployer<Plan>(context, ask, input, { dryRun: true })
   await announcePlan(context, tried, consentFor(ask, tried, yes))
 }

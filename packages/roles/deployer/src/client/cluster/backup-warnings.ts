@@ -11,8 +11,8 @@ const NOT_ENABLED = {
   remedy: 'An admin must choose where they go: hivemind backup enable REPOSITORY --recovery-key-file FILE'
 }
 
-export async function backupWarnings (context: Context, { services }: Project): Promise<readonly string[]> {
-  const names = new Set(services.flatMap(({ spec }) => spec.volumes).flatMap(one => one.backup ? one.name : []))
+export async function backupWarnings(context: Context, { services }: Project): Promise<readonly string[]> {
+  const names = new Set(services.flatMap(({ spec }) => spec.volumes).flatMap(one => (one.backup ? one.name : [])))
   if (names.size === 0) return []
   const client = await context.client()
   const { items: roles } = await withRetries(context, NOT_ORDERED, async () => await client.call('role-list'))

@@ -5,23 +5,32 @@ import { type Context, errorOf, usageError } from '@hivemind/command'
 import type { AskOptions } from '@hivemind/command/roles'
 import type { Project, ProjectService } from '@hivemind/compose'
 import {
-  APPARMOR, type ApplyRequest, formerlyRefused, type LogLine, newResourceOptions, type PlacedReplica, type Plan,
-  PRESENT_MEMORY, RUNTIME_OPTIONS, withoutAppArmor, withoutUpdateOrder
+  APPARMOR,
+  type ApplyRequest,
+  formerlyRefused,
+  type LogLine,
+  newResourceOptions,
+  type PlacedReplica,
+  type Plan,
+  PRESENT_MEMORY,
+  RUNTIME_OPTIONS,
+  withoutAppArmor,
+  withoutUpdateOrder
 } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import type { Query, Rows, Source } from './log-sources.ts'
 import { askDeployer, rowsOf } from './requests.ts'
 
 /** `hivemind upgrade finish` gives the hypervisor this capability. A cluster without that role has nothing old. */
-export async function isUpgraded (client: Client, capability: string = RUNTIME_OPTIONS): Promise<boolean> {
+export async function isUpgraded(client: Client, capability: string = RUNTIME_OPTIONS): Promise<boolean> {
   const { items } = await client.call('role-list')
   return items.find(({ name }) => name === 'hypervisor')?.performs.includes(capability) ?? true
 }
 
 /** A deployer of release 0.1.6 would refuse a service that has the field `stopsFirst`. */
-async function fitUpdateOrders (context: Context, project: Project): Promise<Project> {
+async function fitUpdateOrders(context: Context, project: Project): Promise<Project> {
   const isUsed = project.services.some(({ spec }) => spec.stopsFirst)
-  if (!isUsed || await isUpgraded(await context.client(), PRESENT_MEMORY)) return project
+  if (!isUsed || (await isUpgraded(await context.client(), PRESENT_MEMORY))) return project
   context.progress.hint('note: until "hivemind upgrade finish", update_config.order is ignored')
   return { ...project, services: project.services.map(one => ({ ...one, spec: withoutUpdateOrder(one.spec) })) }
 }
@@ -32,29 +41,38 @@ async function fitUpdateOrders (context: Context, project: Project): Promise<Pro
  *
  * @throws {HivemindError} HIVE_CLI_REFUSED
  */
-export async function fitToCluster (context: Context, given: Project): Promise<Project> {
+export async function fitToCluster(context: Context, given: Project): Promise<Project> {
   const project = await fitUpdateOrders(context, given)
   const client = await context.client()
   const knowsAppArmor = await isUpgraded(client, APPARMOR)
-  const known = ({ spec }: ProjectService) => knowsAppArmor ? spec : withoutAppArmor(spec)
+  const known = ({ spec }: ProjectService) => (knowsAppArmor ? spec : withoutAppArmor(spec))
   if (await isUpgraded(client))
     return { ...project, services: project.services.map(one => ({ ...one, spec: { runtime: {}, ...known(one) } })) }
   context.progress.hint('note: until "hivemind upgrade finish", services get the behaviour and limits of release 0.1.2')
   return { ...project, services: project.services.map(withoutRuntime) }
 }
 
-function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectService): ProjectService {
+function withoutRuntime({ spec: { runtime, ...spec }, ...service }: ProjectService): ProjectService {
   const refused = [...Object.keys(formerlyRefused(runtime)), ...newResourceOptions(spec)]
   if (spec.schedule !== undefined) refused.push('schedule')
   if (spec.timeoutSeconds !== undefined) refused.push('timeout')
   if (refused.length === 0) return { ...service, spec }
-  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${service.name} has options that release 0.1.2 does ` +
-    `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`))
+  throw new HivemindError(
+    errorOf(
+      'HIVE_CLI_REFUSED',
+      `service ${service.name} has options that release 0.1.2 does ` +
+        `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`
+    )
+  )
 }
 
 /** The fields that release 0.1.4 declines, and how users spell them. */
 const NEW_KEYS = {
-  auth: 'auth', redirect: 'redirect', compress: 'compress', takeFrom: '--take-from', noStart: '--no-start',
+  auth: 'auth',
+  redirect: 'redirect',
+  compress: 'compress',
+  takeFrom: '--take-from',
+  noStart: '--no-start',
   replace: '--replace'
 }
 const NEW_ASKS = { 'app-stop': 'app stop', 'app-start': 'app start', 'app-copy': 'app cp without a running replica' }
@@ -65,16 +83,18 @@ export const declinesKey = (error: unknown, key: string): boolean =>
 const lacksAsk = (error: unknown, ask: string): boolean =>
   error instanceof HivemindError && error.message.includes(`has no request "${ask}"`)
 
-function refuseIfUnknown (error: unknown): void {
-  const [, unknown] = Object.entries(NEW_KEYS).find(([key]) => declinesKey(error, key)) ??
-    Object.entries(NEW_ASKS).find(([ask]) => lacksAsk(error, ask)) ?? []
+function refuseIfUnknown(error: unknown): void {
+  const [, unknown] =
+    Object.entries(NEW_KEYS).find(([key]) => declinesKey(error, key)) ??
+    Object.entries(NEW_ASKS).find(([ask]) => lacksAsk(error, ask)) ??
+    []
   if (unknown === undefined) return
   const message = `release 0.1.4 knows no ${unknown}; upgrade all nodes, and run: hivemind upgrade finish`
   throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
 }
 
 /** @throws the error of an ask, or HIVE_CLI_REFUSED if the cause is that the deployer is still of release 0.1.4 */
-export function explainOldDeployer (error: unknown): never {
+export function explainOldDeployer(error: unknown): never {
   refuseIfUnknown(error)
   throw error
 }
@@ -86,7 +106,7 @@ export function explainOldDeployer (error: unknown): never {
  *
  * @throws {HivemindError} HIVE_CLI_REFUSED if that deployer would drop a volume which the file keeps by its `name`
  */
-export async function askToApply (context: Context, request: ApplyRequest, options: AskOptions): Promise<Plan> {
+export async function askToApply(context: Context, request: ApplyRequest, options: AskOptions): Promise<Plan> {
   try {
     return await askDeployer(context, 'app-apply', request, options)
   } catch (error) {
@@ -108,18 +128,20 @@ export async function askToApply (context: Context, request: ApplyRequest, optio
 }
 
 /** Agents of 0.1.2 reject a token with the permission `deployer`, so it would work only on some nodes. */
-export async function requireScopedTokens (client: Client): Promise<void> {
+export async function requireScopedTokens(client: Client): Promise<void> {
   if (await isUpgraded(client)) return
-  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', 'release 0.1.2 does not know the permission deployer', {
-    hint: 'Upgrade all nodes, and run: hivemind upgrade finish.'
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_CLI_REFUSED', 'release 0.1.2 does not know the permission deployer', {
+      hint: 'Upgrade all nodes, and run: hivemind upgrade finish.'
+    })
+  )
 }
 
 /** Half of the 32 streams that a node serves at a time, so that other users can still read logs. */
 const FOLLOWED_PER_NODE_MAX = 16
 
 /** A hypervisor of release 0.1.2 has only the lines of present replicas, and does not select them by time. */
-export async function replicaSources (context: Context, query: Query): Promise<readonly Source[]> {
+export async function replicaSources(context: Context, query: Query): Promise<readonly Source[]> {
   const { app: name, services, replica, release, follow } = query
   const all = await askDeployer<readonly PlacedReplica[]>(context, 'app-replicas', { name, services }, { reads: true })
   if (release !== undefined) {
@@ -132,11 +154,14 @@ export async function replicaSources (context: Context, query: Query): Promise<r
     const message = `a node has more than ${FOLLOWED_PER_NODE_MAX} of these replicas`
     throw usageError(message, 'Name fewer services, or remove -f.')
   }
-  return replicas.map(one =>
-    ({ id: one.vm, name: one.name, read: (query, signal) => readReplica(context, one, query, signal) }))
+  return replicas.map(one => ({
+    id: one.vm,
+    name: one.name,
+    read: (query, signal) => readReplica(context, one, query, signal)
+  }))
 }
 
-async function * readReplica (context: Context, placed: PlacedReplica, query: Query, signal: AbortSignal): Rows {
+async function* readReplica(context: Context, placed: PlacedReplica, query: Query, signal: AbortSignal): Rows {
   const [{ name: replica, service, on, vm, state }, { since = '', until, tail, follow }] = [placed, query]
   const input = { vm, follow, tail: until === undefined ? tail : undefined }
   // The lines are collected first, because a node has too few streams to keep one open for each replica.
@@ -144,7 +169,7 @@ async function * readReplica (context: Context, placed: PlacedReplica, query: Qu
   let time = ''
   if (follow) yield { caughtUpAt: '' }
   try {
-    for await (const row of rowsOf<{ time?: string, text: string }>(context, on, 'logs', input, signal)) {
+    for await (const row of rowsOf<{ time?: string; text: string }>(context, on, 'logs', input, signal)) {
       time = logTime(row.time ?? '') || time
       if (time < since || (until !== undefined && time >= until)) continue
       const line = { service, replica, time, text: row.text }
@@ -156,7 +181,7 @@ async function * readReplica (context: Context, placed: PlacedReplica, query: Qu
     const isAbsent = error instanceof HivemindError && error.code === 'HIVE_ROLE_DECLINED' && state !== 'lost'
     if (!follow || !isAbsent) throw error
   }
-  yield * lines.slice(Math.max(0, lines.length - (tail ?? Infinity)))
+  yield* lines.slice(Math.max(0, lines.length - (tail ?? Infinity)))
 }
 
 /** Whether a hypervisor is too old for the ask of a tunnel. It says so only in words. */

@@ -11,13 +11,17 @@ export const doctor: DoctorExtension = {
     roles.some(({ name }) => name === DEPLOYER) ? [await servicesRow(client)] : []
 }
 
-async function servicesRow (client: Client): Promise<CheckRow> {
+async function servicesRow(client: Client): Promise<CheckRow> {
   try {
     const { item } = await client.call('role-look', { params: { name: DEPLOYER, ask: 'app-unchecked' }, query: {} })
     const names = item.answer as readonly string[]
     if (names.length === 0) return ['services', 'ok', 'each that runs has a healthcheck']
-    return ['services', 'warning', `without a healthcheck: ${someOf(names)}`,
-      'Give each one a "healthcheck" in its Compose file. Without one, a replica that hangs is not restarted.']
+    return [
+      'services',
+      'warning',
+      `without a healthcheck: ${someOf(names)}`,
+      'Give each one a "healthcheck" in its Compose file. Without one, a replica that hangs is not restarted.'
+    ]
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     return ['services', 'warning', `unknown: ${error.message}`, error.hint]

@@ -5,7 +5,9 @@ import type { CaughtUp, LogLine, LogPlaces, LogRequest } from '@hivemind/contrac
 import { replicaSources } from './compat.ts'
 import { askDeployer, rowsOf } from './requests.ts'
 
-export interface Query extends Omit<LogRequest, 'release'> { readonly release?: number | undefined }
+export interface Query extends Omit<LogRequest, 'release'> {
+  readonly release?: number | undefined
+}
 export type Rows = AsyncGenerator<LogLine | CaughtUp, void, void>
 
 export interface Source {
@@ -15,20 +17,26 @@ export interface Source {
   readonly read: (query: Query, signal: AbortSignal) => Rows
 }
 
-export async function findSources (context: Context, query: Query): Promise<readonly Source[]> {
+export async function findSources(context: Context, query: Query): Promise<readonly Source[]> {
   const { app: name, services, release, former, follow } = query
-  const places = await askDeployer<LogPlaces | null>(context, 'app-logs', { name, services, release }, { reads: true })
-    .catch((error: unknown) => {
-      if (error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK') return null
-      throw error
-    })
+  const places = await askDeployer<LogPlaces | null>(
+    context,
+    'app-logs',
+    { name, services, release },
+    { reads: true }
+  ).catch((error: unknown) => {
+    if (error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK') return null
+    throw error
+  })
   if (places === null) return await replicaSources(context, query)
   const { nodes, selection } = places
   // If no replica exists, as between the runs of a job, show the lines of former replicas.
   const past = former || (!follow && !nodes.some(({ hasReplicas }) => hasReplicas)) ? { former: true } : undefined
-  return nodes.filter(({ hasReplicas, reachable }) => hasReplicas || past !== undefined || (follow && reachable))
+  return nodes
+    .filter(({ hasReplicas, reachable }) => hasReplicas || past !== undefined || (follow && reachable))
     .map(({ on, name }) => ({
-      id: on, name: `node ${name}`,
+      id: on,
+      name: `node ${name}`,
       read: (query, signal): Rows => rowsOf(context, on, 'app-logs', { ...query, ...selection, ...past }, signal)
     }))
 }

@@ -23,26 +23,31 @@ type Specs = ReadonlyArray<{ readonly spec: Pick<ServiceDraft, 'routes' | 'ports
 type Enabled = Pick<Role, 'name' | 'members' | 'selector'>
 
 /** The roles that the services need and the cluster lacks. Only `certificates`, for HTTPS, is optional. Pure. */
-export function missingRoles (services: Specs, enabled: readonly Enabled[]): readonly NeededRole[] {
+export function missingRoles(services: Specs, enabled: readonly Enabled[]): readonly NeededRole[] {
   const specs = services.map(({ spec }) => spec)
   const hosts = specs.flatMap(({ routes }) => routes.map(({ host }) => host))
   const everywhere = (name: string): NeededRole => ({ name, members: [], selector: '', config: {} })
   // Only a balancer on a hypervisor reaches guests.
   const { members = [], selector = null } = enabled.find(({ name }) => name === 'hypervisor') ?? {}
-  const balancer = { ...everywhere('nginx'), ...selector === null ? { members } : { selector } }
+  const balancer = { ...everywhere('nginx'), ...(selector === null ? { members } : { selector }) }
   return [
-    everywhere('hypervisor'), everywhere(DEPLOYER),
-    ...hosts.length > 0 || specs.some(({ ports }) => ports.length > 0) ? [balancer] : [],
-    ...specs.some(({ pool }) => pool !== undefined) ? [everywhere('fleet')] : [],
-    ...hosts.some(host => !PRIVATE_HOST.test(host)) ? [{ ...everywhere('certificates'), config: { agreed: true } }] : []
+    everywhere('hypervisor'),
+    everywhere(DEPLOYER),
+    ...(hosts.length > 0 || specs.some(({ ports }) => ports.length > 0) ? [balancer] : []),
+    ...(specs.some(({ pool }) => pool !== undefined) ? [everywhere('fleet')] : []),
+    ...(hosts.some(host => !PRIVATE_HOST.test(host))
+      ? [{ ...everywhere('certificates'), config: { agreed: true } }]
+      : [])
   ].filter(({ name }) => !enabled.some(role => role.name === name))
 }
 
-export const enableLine = ({ name, members, selector, config }: NeededRole): string => [
-  `hivemind role enable ${name}`, ...members.length === 0 ? [] : [`--on ${members.join()}`],
-  ...selector === '' ? [] : [`-l '${selector}'`],
-  ...Object.entries(config).map(pair => `--set ${shellWord(pair.join('='))}`)
-].join(' ')
+export const enableLine = ({ name, members, selector, config }: NeededRole): string =>
+  [
+    `hivemind role enable ${name}`,
+    ...(members.length === 0 ? [] : [`--on ${members.join()}`]),
+    ...(selector === '' ? [] : [`-l '${selector}'`]),
+    ...Object.entries(config).map(pair => `--set ${shellWord(pair.join('='))}`)
+  ].join(' ')
 
 export const isForHttps = ({ name }: NeededRole): boolean => name === 'certificates'
 
@@ -50,14 +55,17 @@ export const httpsNote = (role: NeededRole): string =>
   `HTTPS needs an admin who accepts the terms of Let's Encrypt (${TERMS}): hivemind apply --agree-terms, or ` +
   enableLine(role)
 
-export async function findMissingRoles (context: Context, services: Specs): Promise<readonly NeededRole[]> {
+export async function findMissingRoles(context: Context, services: Specs): Promise<readonly NeededRole[]> {
   return missingRoles(services, (await (await context.client()).call('role-list', {})).items)
 }
 
 /** System packages of the hypervisor that containers do not need. */
 const FOR_VIRTUAL_MACHINES = ['qemu-kvm', 'qemu-utils', 'genisoimage']
 
-export interface Consent { readonly yes: boolean, readonly 'agree-terms': boolean }
+export interface Consent {
+  readonly yes: boolean
+  readonly 'agree-terms': boolean
+}
 
 /**
  * Enable the missing roles, if the caller is an admin and agrees.
@@ -65,7 +73,7 @@ export interface Consent { readonly yes: boolean, readonly 'agree-terms': boolea
  * @returns ok when these roles are ready
  * @throws {HivemindError} HIVE_CLI_ROLES_OFF
  */
-export async function enableRoles (context: Context, services: Specs, consent: Consent): Promise<ExitCode> {
+export async function enableRoles(context: Context, services: Specs, consent: Consent): Promise<ExitCode> {
   const missing = await findMissingRoles(context, services)
   if (consent['agree-terms'] && !missingRoles(services, []).some(isForHttps))
     context.progress.hint('note: --agree-terms has no effect, because no route has a name that a public CA accepts')
@@ -76,8 +84,10 @@ export async function enableRoles (context: Context, services: Specs, consent: C
     const { name, members, selector, config } = role
     context.progress.hint(`$ ${enableLine(role)}`)
     const body = { source: { type: 'package', at: name } as const, members: [...members], selector, config }
-    const { item: { role: written } } = await client.call('role-enable', { body })
-    enabled.push(written, ...written.companion === undefined ? [] : [{ name: written.companion, revision: 1 }])
+    const {
+      item: { role: written }
+    } = await client.call('role-enable', { body })
+    enabled.push(written, ...(written.companion === undefined ? [] : [{ name: written.companion, revision: 1 }]))
   }
   for (const role of enabled) {
     const code = await awaitReady(context, role, READY_MS, FOR_VIRTUAL_MACHINES)
@@ -86,15 +96,19 @@ export async function enableRoles (context: Context, services: Specs, consent: C
   return EXIT.ok
 }
 
-async function chooseRoles (
-  context: Context, missing: readonly NeededRole[], consent: Consent
+async function chooseRoles(
+  context: Context,
+  missing: readonly NeededRole[],
+  consent: Consent
 ): Promise<readonly NeededRole[]> {
   const [required, https] = [missing.filter(role => !isForHttps(role)), missing.find(isForHttps)]
-  const { item: { decision } } = await (await context.client()).call('access-show', { query: { route: 'role-enable' } })
+  const {
+    item: { decision }
+  } = await (await context.client()).call('access-show', { query: { route: 'role-enable' } })
   const isAdmin = decision?.allowed === true
   const [names, lines] = [required.map(({ name }) => name).join(', '), required.map(enableLine)]
   const question = `The application needs these roles:\n  ${lines.join('\n  ')}\nEnable them?`
-  if (required.length > 0 && !(isAdmin && (consent.yes || await agrees(context, question)))) {
+  if (required.length > 0 && !(isAdmin && (consent.yes || (await agrees(context, question))))) {
     const hint = `${isAdmin ? 'Add --yes to enable them, or type' : 'Ask an admin to type'}: ${lines.join(' && ')}`
     throw new HivemindError(errorOf('HIVE_CLI_ROLES_OFF', `the application needs the roles ${names}`, { hint }))
   }
@@ -102,7 +116,7 @@ async function chooseRoles (
   // Terms are a contract with somebody else, which --yes does not sign.
   const terms = `Order certificates for HTTPS from Let's Encrypt, and accept its terms (${TERMS})?`
   const isNew = required.length > 0 && !consent.yes
-  if (isAdmin && (consent['agree-terms'] || (isNew && await agrees(context, terms)))) return missing
+  if (isAdmin && (consent['agree-terms'] || (isNew && (await agrees(context, terms))))) return missing
   context.progress.hint(`note: ${httpsNote(https)}`)
   return required
 }

@@ -20,7 +20,7 @@ interface Options {
 }
 
 /** @returns the value of `--at`, or the name of the backup that `--before-release` stands for */
-export async function chosenBackup (context: Context, name: string, options: Options): Promise<string | undefined> {
+export async function chosenBackup(context: Context, name: string, options: Options): Promise<string | undefined> {
   const { 'before-release': release, at, wait } = options
   if (release === undefined) return at
   const other = (['at', 'undo', 'cancel'] as const).find(option => options[option])
@@ -28,11 +28,18 @@ export async function chosenBackup (context: Context, name: string, options: Opt
   const input = { name, release }
   const late = AbortSignal.timeout(Math.min(wait, TIMER_MS_MAX))
   for (const signal = AbortSignal.any([context.io.stop, late]); ; await pause(POLL_MS, context.io.stop)) {
-    const { record } = await withRetries(context, NOT_ORDERED, async () =>
-      await askDeployer<{ readonly record: string | null }>(context, 'app-release-backup', input, { reads: true }))
+    const { record } = await withRetries(
+      context,
+      NOT_ORDERED,
+      async () =>
+        await askDeployer<{ readonly record: string | null }>(context, 'app-release-backup', input, { reads: true })
+    )
     if (record !== null) return record
-    await withRetries(context, NOT_ORDERED, async () => await followUpload(context, input, signal))
-      .catch((error: unknown) => { if (!signal.aborted) throw error })
+    await withRetries(context, NOT_ORDERED, async () => await followUpload(context, input, signal)).catch(
+      (error: unknown) => {
+        if (!signal.aborted) throw error
+      }
+    )
     throwIfInterrupted(context.io.stop, NOT_ORDERED)
     if (!late.aborted) continue
     const message = `the snapshot before release ${release} is not uploaded after ${formatDuration(wait)}`
@@ -40,7 +47,7 @@ export async function chosenBackup (context: Context, name: string, options: Opt
   }
 }
 
-async function followUpload (context: Context, input: object, signal: AbortSignal): Promise<void> {
+async function followUpload(context: Context, input: object, signal: AbortSignal): Promise<void> {
   const request = { role: BACKUP_ROLE, ask: 'snapshot-upload', input, signal, deadlineMs: context.globals.timeout }
   const reply = await (await context.client()).askRole(request)
   for await (const row of reply.type === 'stream' ? reply.rows : [])

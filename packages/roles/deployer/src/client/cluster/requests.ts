@@ -15,7 +15,7 @@ export const askDeployer = async <Answer>(
 ): Promise<Answer> => await askHolder<Answer>(context, DEPLOYER, ask, input, options)
 
 /** @returns null if there is no such application */
-export async function fetchStatus (context: Context, name: string): Promise<AppStatus | null> {
+export async function fetchStatus(context: Context, name: string): Promise<AppStatus | null> {
   return await askDeployer<AppStatus>(context, 'app-show', { name }, { reads: true }).catch((error: unknown) => {
     const { code, exit } = error instanceof HivemindError ? error.details : {}
     if (code === 'HIVE_ROLE_DECLINED' && exit === EXIT.notFound) return null
@@ -24,14 +24,12 @@ export async function fetchStatus (context: Context, name: string): Promise<AppS
 }
 
 /** @throws {HivemindError} HIVE_CLI_REFUSED */
-export function throwIfRefused ({ refusals }: Plan): void {
+export function throwIfRefused({ refusals }: Plan): void {
   if (refusals.length > 0) throw new HivemindError(errorOf('HIVE_CLI_REFUSED', refusals.join('; ')))
 }
 
 /** The values that the hypervisor of one node streams as its answer. */
-export async function * rowsOf<Row> (
-  context: Context, on: string, ask: string, input: object, signal: AbortSignal
-) {
+export async function* rowsOf<Row>(context: Context, on: string, ask: string, input: object, signal: AbortSignal) {
   const reply = await (await context.client()).askRole({ role: 'hypervisor', ask, reads: true, on, input, signal })
   for await (const row of reply.type === 'stream' ? reply.rows : []) {
     const value = valueIn(row)
@@ -41,7 +39,11 @@ export async function * rowsOf<Row> (
 
 const LAST_LINES = 20
 const LOGS = {
-  name: 'vm logs', ask: 'vm-logs', reads: true, fields: [], next: { role: 'hypervisor', ask: 'logs', reads: true }
+  name: 'vm logs',
+  ask: 'vm-logs',
+  reads: true,
+  fields: [],
+  next: { role: 'hypervisor', ask: 'logs', reads: true }
 } as const
 
 /**
@@ -50,11 +52,11 @@ const LOGS = {
  *
  * @param health - set for the output of the health check instead, which release 0.1.2 does not keep
  */
-export async function lastLinesOf (context: Context, replica: string, health?: true): Promise<readonly string[]> {
+export async function lastLinesOf(context: Context, replica: string, health?: true): Promise<readonly string[]> {
   const lines: string[] = []
   if (replica === '') return lines
   try {
-    const input = { name: replica, tail: LAST_LINES, ...health && { health } }
+    const input = { name: replica, tail: LAST_LINES, ...(health && { health }) }
     const reply = await sendCommand(context, 'placement', LOGS, input, { on: undefined })
     for await (const { value } of reply.type === 'stream' ? reply.rows : [])
       if (value !== undefined) lines.push(outputLine(value))

@@ -7,9 +7,12 @@ import { listed, someOf } from '../../lists.ts'
 import { requireScopedTokens } from './compat.ts'
 import { askDeployer } from './requests.ts'
 
-interface Unlimited { readonly app: string, readonly unlimited: readonly string[] }
+interface Unlimited {
+  readonly app: string
+  readonly unlimited: readonly string[]
+}
 
-export async function checkScope (context: Context, { apps }: TokenScope): Promise<readonly string[]> {
+export async function checkScope(context: Context, { apps }: TokenScope): Promise<readonly string[]> {
   await requireScopedTokens(await context.client())
   const ask = async <Item>(name: string): Promise<readonly Item[]> =>
     await askDeployer<readonly Item[]>(context, name, { apps }, { reads: true }).catch((error: unknown) => {

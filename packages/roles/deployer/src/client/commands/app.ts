@@ -6,7 +6,13 @@
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import {
-  type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError, type Values
+  type Context,
+  defineCommand,
+  errorOf,
+  pause,
+  throwIfInterrupted,
+  usageError,
+  type Values
 } from '@hivemind/command'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
@@ -20,10 +26,14 @@ const POLL_MS = 250
 const NAME = { name: 'NAME', about: 'Name of the application.' } as const
 const options = { ...followOptions, yes: yesOption, 'dry-run': checkOption, reason: reasonOption } as const
 
-const orderCommand = (verb: string) =>
-  ({ name: `app ${verb}`, role: DEPLOYER, permission: shippedPermission(DEPLOYER, `app-${verb}`), options })
+const orderCommand = (verb: string) => ({
+  name: `app ${verb}`,
+  role: DEPLOYER,
+  permission: shippedPermission(DEPLOYER, `app-${verb}`),
+  options
+})
 
-async function order (context: Context, ask: string, input: object, given: Values<typeof options>): Promise<ExitCode> {
+async function order(context: Context, ask: string, input: object, given: Values<typeof options>): Promise<ExitCode> {
   const dryRun = given['dry-run']
   if (!dryRun) await announceOrder(context, ask, input, given.yes)
   const plan = await askDeployer<Plan>(context, ask, input, { dryRun, ...reasonOf(given.reason) })
@@ -33,7 +43,7 @@ async function order (context: Context, ask: string, input: object, given: Value
   return plan.refusals.length === 0 ? EXIT.ok : EXIT.conflict
 }
 
-function parseScale (text: string): readonly [string, number] {
+function parseScale(text: string): readonly [string, number] {
   const [, service, count] = /^([^=]+)=(\d{1,9})$/.exec(text) ?? []
   if (service !== undefined) return [service, Number(count)]
   throw usageError(`"${text}": expected SERVICE=COUNT`, 'For example: hivemind app scale shop web=5')
@@ -52,7 +62,8 @@ export const appScale = defineCommand({
 export const appStop = defineCommand({
   ...orderCommand('stop'),
   about: 'Stop services and scheduled jobs until "app start". Volumes and numbers of replicas stay.',
-  details: 'Each service stops after those that depend on it, and its containers are removed. Naming a job that runs ' +
+  details:
+    'Each service stops after those that depend on it, and its containers are removed. Naming a job that runs ' +
     'during a rollout ends it, and its release fails.',
   examples: ['hivemind app stop shop', 'hivemind app stop shop worker'],
   operands: [NAME, { name: 'SERVICE', about: 'Services to stop; by default all.', optional: true, many: true }],
@@ -87,17 +98,22 @@ export const appRestart = defineCommand({
 export const appRollback = defineCommand({
   ...orderCommand('rollback'),
   about: 'Roll back to an earlier release, or abort a rollout or canary.',
-  details: 'This is a new release with the images, environment and secrets of the earlier one. Jobs do not run again, ' +
+  details:
+    'This is a new release with the images, environment and secrets of the earlier one. Jobs do not run again, ' +
     'and volumes and stored variables stay as they are.',
   examples: ['hivemind app rollback shop', 'hivemind app rollback shop 12'],
-  operands: [NAME, {
-    name: 'RELEASE', optional: true,
-    about: 'Its number; by default the one that serves during a rollout, and otherwise the one before that.'
-  }],
-  async run ({ operands: [name, release], options }, context) {
+  operands: [
+    NAME,
+    {
+      name: 'RELEASE',
+      optional: true,
+      about: 'Its number; by default the one that serves during a rollout, and otherwise the one before that.'
+    }
+  ],
+  async run({ operands: [name, release], options }, context) {
     if (release !== undefined && !/^[1-9]\d{0,8}$/.test(release))
       throw usageError(`"${release}": expected the number of a release`, `List them: hivemind app history ${name}`)
-    return await order(context, 'app-rollback', { name, ...release && { release: Number(release) } }, options)
+    return await order(context, 'app-rollback', { name, ...(release && { release: Number(release) }) }, options)
   }
 })
 
@@ -115,7 +131,7 @@ export const appRemove = defineCommand({
   details: 'Only a preview, which was created with --expires, is deleted with the volumes that it has created.',
   examples: ['hivemind app remove shop'],
   operands: [NAME],
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     if (options['dry-run']) return await order(context, 'app-remove', { name }, options)
     const tried = await askDeployer<Plan>(context, 'app-remove', { name }, { dryRun: true })
     await announcePlan(context, tried, { yes: options.yes, action: `stop and remove the application ${name}` })
@@ -125,8 +141,11 @@ export const appRemove = defineCommand({
 })
 
 /** @param pending - says what is left to do; empty for nothing */
-async function awaitEnd (
-  context: Context, app: string, goal: string, { detach = false, wait = Infinity }: FollowOptions,
+async function awaitEnd(
+  context: Context,
+  app: string,
+  goal: string,
+  { detach = false, wait = Infinity }: FollowOptions,
   pending: (status: AppStatus) => string
 ): Promise<void> {
   const hint = 'The cluster goes on with it: hivemind app list.'
@@ -153,8 +172,9 @@ const followStop: typeof followRollout = async (context, { app, version, changed
   const services = changes.filter(({ action }) => action !== 'keep').map(({ service }) => service)
   const state = given.detach ? 'stopping' : 'stopped'
   context.output.show({
-    kind: 'ApplicationStop', item: { app, state, services },
-    text: () => changed ? `${state} in ${app}: ${services.join(', ')}` : `${app}: nothing changes`
+    kind: 'ApplicationStop',
+    item: { app, state, services },
+    text: () => (changed ? `${state} in ${app}: ${services.join(', ')}` : `${app}: nothing changes`)
   })
   return EXIT.ok
 }
@@ -163,11 +183,14 @@ const followRemoval: typeof followRollout = async (context, { app, version, note
   const { detach } = given
   // An application that is not being removed was created again under the same name. But if it has the version just
   // before the removal, the answer comes from a stale copy of the log.
-  await awaitEnd(context, app, 'gone', given, status => status.state !== 'removing' && status.version !== version - 1
-    ? ''
-    : `removing ${app}: ${status.replicas.length} replicas are left`)
+  await awaitEnd(context, app, 'gone', given, status =>
+    status.state !== 'removing' && status.version !== version - 1
+      ? ''
+      : `removing ${app}: ${status.replicas.length} replicas are left`
+  )
   context.output.show({
-    kind: 'ApplicationRemoval', item: { app, state: detach ? 'removing' : 'removed', notes },
+    kind: 'ApplicationRemoval',
+    item: { app, state: detach ? 'removing' : 'removed', notes },
     text: () => [`${app} is ${detach ? 'being ' : ''}removed`, ...notes.map(printable)].join('\n')
   })
   return EXIT.ok

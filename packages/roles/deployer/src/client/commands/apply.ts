@@ -17,7 +17,12 @@ import { announcePlan } from '../cluster/announcements.ts'
 import { backupWarnings } from '../cluster/backup-warnings.ts'
 import { askToApply } from '../cluster/compat.ts'
 import {
-  enableLine, enableRoles, findMissingRoles, httpsNote, isForHttps, type NeededRole
+  enableLine,
+  enableRoles,
+  findMissingRoles,
+  httpsNote,
+  isForHttps,
+  type NeededRole
 } from '../cluster/needed-roles.ts'
 import { NOT_ORDERED, throwIfRefused } from '../cluster/requests.ts'
 import { withTemplates } from '../cluster/stored-variables.ts'
@@ -28,101 +33,129 @@ import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 import { findCommit, identifyProject } from './commit.ts'
 import { composeOptions, findConfiguration, pruneOption, readComposeProject } from './compose-files.ts'
 import {
-  canaryOption, emptyOption, expiresOption, noStartOption, parseCanary, parseLifetime, shadowOf, shadowOptions,
+  canaryOption,
+  emptyOption,
+  expiresOption,
+  noStartOption,
+  parseCanary,
+  parseLifetime,
+  shadowOf,
+  shadowOptions,
   takeFromOption
 } from './release-options.ts'
 
-export const applyCommand = (core: CoreServices) => defineCommand({
-  name: 'apply',
-  about: 'Deploy the application of a Compose file, or apply the configuration of a cluster.',
-  details: 'It reads compose.yaml, or the files of -f, builds and pulls the images, and submits a release. The ' +
-    'cluster rolls it out, even after Ctrl-C. Exit code 0 means that the release serves, or that its canary does; 1 ' +
-    'that it has failed. With --shadow and without --promote, 0 means the verdict "same". On a new cluster it offers ' +
-    'an admin to enable the roles that the application needs. It also takes a configuration, as hivemind export ' +
-    'writes it; without a Compose file it looks for hivemind.yaml.',
-  examples: [
-    'hivemind apply',
-    'hivemind apply --yes --agree-terms',
-    'hivemind apply -f compose.yaml -f production.yaml --canary 10%',
-    'hivemind apply --shadow --promote',
-    'hivemind apply -p shop-pr-42 --expires 3d',
-    'hivemind apply -p new-shop --take-from shop',
-    'hivemind apply -f hivemind.yaml --prune --yes'
-  ],
-  operands: [],
-  options: {
-    ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
-    empty: emptyOption, 'take-from': takeFromOption, 'no-start': noStartOption,
-    builder: {
-      kind: 'text', value: 'PROGRAM', choices: BUILDERS,
-      about: 'Program that builds images. By default the one that has built them before, or else a working docker, podman or buildah.'
+export const applyCommand = (core: CoreServices) =>
+  defineCommand({
+    name: 'apply',
+    about: 'Deploy the application of a Compose file, or apply the configuration of a cluster.',
+    details:
+      'It reads compose.yaml, or the files of -f, builds and pulls the images, and submits a release. The ' +
+      'cluster rolls it out, even after Ctrl-C. Exit code 0 means that the release serves, or that its canary does; 1 ' +
+      'that it has failed. With --shadow and without --promote, 0 means the verdict "same". On a new cluster it offers ' +
+      'an admin to enable the roles that the application needs. It also takes a configuration, as hivemind export ' +
+      'writes it; without a Compose file it looks for hivemind.yaml.',
+    examples: [
+      'hivemind apply',
+      'hivemind apply --yes --agree-terms',
+      'hivemind apply -f compose.yaml -f production.yaml --canary 10%',
+      'hivemind apply --shadow --promote',
+      'hivemind apply -p shop-pr-42 --expires 3d',
+      'hivemind apply -p new-shop --take-from shop',
+      'hivemind apply -f hivemind.yaml --prune --yes'
+    ],
+    operands: [],
+    options: {
+      ...composeOptions,
+      canary: canaryOption,
+      ...shadowOptions,
+      expires: expiresOption,
+      pull: pullOption,
+      empty: emptyOption,
+      'take-from': takeFromOption,
+      'no-start': noStartOption,
+      builder: {
+        kind: 'text',
+        value: 'PROGRAM',
+        choices: BUILDERS,
+        about:
+          'Program that builds images. By default the one that has built them before, or else a working docker, podman or buildah.'
+      },
+      yes: {
+        kind: 'flag',
+        short: 'y',
+        about: 'Skip confirmation: enable roles, interrupt services, delete data outside volumes, and prune.'
+      },
+      'agree-terms': { kind: 'flag', about: "Enable certificates for HTTPS, and accept the terms of Let's Encrypt." },
+      ...followOptions,
+      prune: pruneOption,
+      reason: reasonOption
     },
-    yes: {
-      kind: 'flag', short: 'y',
-      about: 'Skip confirmation: enable roles, interrupt services, delete data outside volumes, and prune.'
-    },
-    'agree-terms': { kind: 'flag', about: 'Enable certificates for HTTPS, and accept the terms of Let\'s Encrypt.' },
-    ...followOptions, prune: pruneOption, reason: reasonOption
-  },
-  async run ({ options }, context) {
-    const shadow = shadowOf(options)
-    const files = findConfiguration(options)
-    if (files !== null)
-      return await (await core.configuration()).applyConfiguration(context, { ...options, files })
-    const strategy = {
-      canaryPercent: parseCanary(options.canary), shadow, expiresSeconds: parseLifetime(options.expires),
-      noStart: options['no-start'] || undefined,
-      takeFrom: options['take-from'] && applicationNameOf(options['take-from'])
+    async run({ options }, context) {
+      const shadow = shadowOf(options)
+      const files = findConfiguration(options)
+      if (files !== null) return await (await core.configuration()).applyConfiguration(context, { ...options, files })
+      const strategy = {
+        canaryPercent: parseCanary(options.canary),
+        shadow,
+        expiresSeconds: parseLifetime(options.expires),
+        noStart: options['no-start'] || undefined,
+        takeFrom: options['take-from'] && applicationNameOf(options['take-from'])
+      }
+      const project = await readComposeProject(context, options)
+      if (project.services.some(({ image }) => image.kind === 'build'))
+        installedBuilders(options.builder, context.io.env)
+      const code = await enableRoles(context, project.services, options)
+      if (code !== EXIT.ok) return code
+      const { project: sent, templating } = await withTemplates(context, project)
+      const images = await findImages(context, sent, options.pull)
+      const terms = { ...strategy, templating, ...(await safeguardsOf(context, project, options.empty)) }
+      const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
+      // The dry run comes before the builds, so that a refusal costs no time. Its version goes into the order, which
+      // then cannot overwrite a release that somebody else orders during the builds.
+      const tried = await dryRunOrder(context, { application: images.application, ...terms })
+      throwIfRefused(tried)
+      const commit = await findCommit(project.directory, context.io.env)
+      await images.provide(context, options.builder)
+      const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
+      // Only now is it known which images have changed.
+      await announcePlan(context, withWarnings(await dryRunOrder(context, request), warnings), { yes: options.yes })
+      const plan = await sendOrder(context, { ...request, commit }, options.reason)
+      const notes = [...(await projectNotes(project)), ...images.notes, ...plan.notes]
+      const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)
+      return await followRollout(context, withWarnings({ ...plan, notes }, warnings), {
+        ...options,
+        wait,
+        mayBeCanary: options.canary !== undefined
+      })
     }
-    const project = await readComposeProject(context, options)
-    if (project.services.some(({ image }) => image.kind === 'build'))
-      installedBuilders(options.builder, context.io.env)
-    const code = await enableRoles(context, project.services, options)
-    if (code !== EXIT.ok) return code
-    const { project: sent, templating } = await withTemplates(context, project)
-    const images = await findImages(context, sent, options.pull)
-    const terms = { ...strategy, templating, ...await safeguardsOf(context, project, options.empty) }
-    const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
-    // The dry run comes before the builds, so that a refusal costs no time. Its version goes into the order, which
-    // then cannot overwrite a release that somebody else orders during the builds.
-    const tried = await dryRunOrder(context, { application: images.application, ...terms })
-    throwIfRefused(tried)
-    const commit = await findCommit(project.directory, context.io.env)
-    await images.provide(context, options.builder)
-    const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
-    // Only now is it known which images have changed.
-    await announcePlan(context, withWarnings(await dryRunOrder(context, request), warnings), { yes: options.yes })
-    const plan = await sendOrder(context, { ...request, commit }, options.reason)
-    const notes = [...await projectNotes(project), ...images.notes, ...plan.notes]
-    const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)
-    return await followRollout(
-      context,
-      withWarnings({ ...plan, notes }, warnings),
-      { ...options, wait, mayBeCanary: options.canary !== undefined }
-    )
-  }
-})
+  })
 
 const projectNotes = async ({ notes }: Project): Promise<readonly string[]> =>
   (await import('@hivemind/compose')).formatNotes(notes)
 
-async function safeguardsOf (
-  { io }: Context, project: Project, empty: readonly string[] = []
+async function safeguardsOf(
+  { io }: Context,
+  project: Project,
+  empty: readonly string[] = []
 ): Promise<Pick<ApplyRequest, 'safeguards' | 'project'>> {
   const { volumeAliases, variables, unset } = project
   const safeguards = { volumeAliases, variables, unset, empty: [...empty] }
   return { safeguards, project: await identifyProject(project, io.env) }
 }
 
-const withWarnings = (plan: Plan, more: readonly string[]): Plan =>
-  ({ ...plan, warnings: [...plan.warnings ?? [], ...more] })
+const withWarnings = (plan: Plan, more: readonly string[]): Plan => ({
+  ...plan,
+  warnings: [...(plan.warnings ?? []), ...more]
+})
 
 const dryRunOrder = async (context: Context, request: ApplyRequest): Promise<Plan> =>
   await withRetries(context, NOT_ORDERED, async () => await askToApply(context, request, { dryRun: true }))
 
 /** Order the release. The deployer accepts the request only at its `version`, so a repetition is harmless. */
-async function sendOrder (
-  context: Context, request: ApplyRequest & { readonly version: number }, reason: string | undefined
+async function sendOrder(
+  context: Context,
+  request: ApplyRequest & { readonly version: number },
+  reason: string | undefined
 ): Promise<Plan> {
   const { version, ...wanted } = request
   const hint = `The cluster may have the order: hivemind app history ${request.application.name}.`
@@ -134,52 +167,66 @@ async function sendOrder (
   })
 }
 
-export const planCommand = (core: CoreServices) => defineCommand({
-  name: 'plan',
-  about: 'Show what "hivemind apply" would change, and what it would expose.',
-  details: 'It reads compose.yaml, or the files of -f. Nothing is built, pulled or changed, so it cannot tell whether ' +
-    'a build gives a new image. Exit code 6 means that the cluster would refuse it. It also takes ' +
-    'the configuration of a cluster, as hivemind export writes it; without a Compose file it looks for hivemind.yaml.',
-  examples: [
-    'hivemind plan',
-    'hivemind plan -f compose.yaml -f production.yaml -o json',
-    'hivemind plan -f hivemind.yaml --prune'
-  ],
-  operands: [],
-  options: {
-    ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
-    empty: emptyOption, 'take-from': takeFromOption, 'no-start': noStartOption, prune: pruneOption
-  },
-  async run ({ options }, context) {
-    const shadow = shadowOf(options)
-    const files = findConfiguration(options)
-    if (files !== null)
-      return await (await core.configuration()).planConfiguration(context, { ...options, files })
-    const strategy = {
-      canaryPercent: parseCanary(options.canary), shadow, expiresSeconds: parseLifetime(options.expires),
-      noStart: options['no-start'] || undefined,
-      takeFrom: options['take-from'] && applicationNameOf(options['take-from'])
+export const planCommand = (core: CoreServices) =>
+  defineCommand({
+    name: 'plan',
+    about: 'Show what "hivemind apply" would change, and what it would expose.',
+    details:
+      'It reads compose.yaml, or the files of -f. Nothing is built, pulled or changed, so it cannot tell whether ' +
+      'a build gives a new image. Exit code 6 means that the cluster would refuse it. It also takes ' +
+      'the configuration of a cluster, as hivemind export writes it; without a Compose file it looks for hivemind.yaml.',
+    examples: [
+      'hivemind plan',
+      'hivemind plan -f compose.yaml -f production.yaml -o json',
+      'hivemind plan -f hivemind.yaml --prune'
+    ],
+    operands: [],
+    options: {
+      ...composeOptions,
+      canary: canaryOption,
+      ...shadowOptions,
+      expires: expiresOption,
+      pull: pullOption,
+      empty: emptyOption,
+      'take-from': takeFromOption,
+      'no-start': noStartOption,
+      prune: pruneOption
+    },
+    async run({ options }, context) {
+      const shadow = shadowOf(options)
+      const files = findConfiguration(options)
+      if (files !== null) return await (await core.configuration()).planConfiguration(context, { ...options, files })
+      const strategy = {
+        canaryPercent: parseCanary(options.canary),
+        shadow,
+        expiresSeconds: parseLifetime(options.expires),
+        noStart: options['no-start'] || undefined,
+        takeFrom: options['take-from'] && applicationNameOf(options['take-from'])
+      }
+      const project = await readComposeProject(context, options)
+      const terms = { ...strategy, ...(await safeguardsOf(context, project, options.empty)) }
+      const missing = await findMissingRoles(context, project.services)
+      const found = missing.some(({ name }) => name === DEPLOYER)
+        ? { ...firstPlan(project), refusals: shadow === undefined ? [] : [NOTHING_TO_SHADOW] }
+        : await requestPlan(context, project, options.pull, terms)
+      const advice = (await askWarnings(await context.client(), 'placement')).map(
+        ({ cause, remedy }) => `${cause}. ${remedy}`
+      )
+      const notes = [...(await projectNotes(project)), ...found.notes, ...advice, ...missing.map(roleNote)]
+      const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
+      await showPlan(context, withWarnings({ ...found, notes }, warnings))
+      return found.refusals.length === 0 ? EXIT.ok : EXIT.conflict
     }
-    const project = await readComposeProject(context, options)
-    const terms = { ...strategy, ...await safeguardsOf(context, project, options.empty) }
-    const missing = await findMissingRoles(context, project.services)
-    const found = missing.some(({ name }) => name === DEPLOYER)
-      ? { ...firstPlan(project), refusals: shadow === undefined ? [] : [NOTHING_TO_SHADOW] }
-      : await requestPlan(context, project, options.pull, terms)
-    const advice = (await askWarnings(await context.client(), 'placement'))
-      .map(({ cause, remedy }) => `${cause}. ${remedy}`)
-    const notes = [...(await projectNotes(project)), ...found.notes, ...advice, ...missing.map(roleNote)]
-    const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
-    await showPlan(context, withWarnings({ ...found, notes }, warnings))
-    return found.refusals.length === 0 ? EXIT.ok : EXIT.conflict
-  }
-})
+  })
 
 const roleNote = (role: NeededRole): string =>
   isForHttps(role) ? httpsNote(role) : `apply offers an admin to enable a role: ${enableLine(role)}`
 
-async function requestPlan (
-  context: Context, project: Project, pull: boolean, terms: Omit<ApplyRequest, 'application'>
+async function requestPlan(
+  context: Context,
+  project: Project,
+  pull: boolean,
+  terms: Omit<ApplyRequest, 'application'>
 ): Promise<Plan> {
   const { project: sent, templating } = await withTemplates(context, project)
   const images = await findImages(context, sent, pull)

@@ -8,7 +8,13 @@ import { printable } from '@hivemind/command/output'
 import { openTunnel } from '@hivemind/command/roles'
 import { DEPLOYER, EXACT_COPIES, execOptions, idsOfUser, labelOf, type OrderedRun } from '@hivemind/contracts'
 import {
-  type Copied, expectFilledFolder, loadAttributeReader, localTree, nameOfCopy, receiveFiles, sendFiles
+  type Copied,
+  expectFilledFolder,
+  loadAttributeReader,
+  localTree,
+  nameOfCopy,
+  receiveFiles,
+  sendFiles
 } from '@hivemind/system/copy'
 import type { Tunnel } from '@hivemind/system/tunnel'
 import { declinesKey, explainOldDeployer, isUpgraded, lacksTunnelAsk } from '../cluster/compat.ts'
@@ -29,7 +35,9 @@ type Connect = (fields: object) => Promise<Tunnel>
 type Transfer = (connect: Connect) => Promise<Copied>
 
 /** The container at the other end. It has a key if it is made for the copy. */
-interface Place extends Readonly<Record<'on' | 'vm' | 'replica', string>> { readonly key?: string | undefined }
+interface Place extends Readonly<Record<'on' | 'vm' | 'replica', string>> {
+  readonly key?: string | undefined
+}
 
 interface Manner {
   readonly followsLink: boolean
@@ -44,13 +52,15 @@ export const appCopy = defineCommand({
   role: DEPLOYER,
   permission: shippedPermission('hypervisor', 'copy'),
   about: 'Copy a file or folder out of a replica of a service, or into it.',
-  details: 'As with "docker cp", the source goes into a destination that is a folder, and otherwise gets its name. ' +
+  details:
+    'As with "docker cp", the source goes into a destination that is a folder, and otherwise gets its name. ' +
     'If the source ends with "/.", only its content is copied. Paths in the container begin at its root. ' +
     'A stopped service takes files only into its volumes. If special files or unsafe links were left out, ' +
     'it exits with 10. --delete needs a volume that nothing running mounts, and a source that ends with "/." and ' +
     'has at least one file.',
   examples: [
-    'hivemind app cp shop web:/app/report.csv .', 'hivemind app cp shop photos web:/data',
+    'hivemind app cp shop web:/app/report.csv .',
+    'hivemind app cp shop photos web:/data',
     'hivemind app cp shop --archive ./uploads/. web:/var/www/uploads',
     'hivemind app cp shop --archive --delete ./db/. web:/data'
   ],
@@ -63,13 +73,14 @@ export const appCopy = defineCommand({
     replica: { kind: 'text', value: 'NAME', about: 'Name of the replica; by default the first one that serves.' },
     user: { kind: 'text', short: 'u', about: 'Copy as root, UID or UID:GID; by default as the user of the container.' },
     archive: {
-      kind: 'flag', short: 'a',
+      kind: 'flag',
+      short: 'a',
       about: 'Copy as root, and keep numeric owners, permissions, times, holes, hard links and all symbolic links.'
     },
     delete: { kind: 'flag', about: 'With --archive, delete from the folder in a volume what its source lacks.' },
     'follow-link': { kind: 'flag', short: 'L', about: 'If the source is a link, copy what it points to.' }
   },
-  async run ({ operands: [name = '', source = '', destination = ''], options }, context) {
+  async run({ operands: [name = '', source = '', destination = ''], options }, context) {
     const [paths, user] = [parsePaths(source, destination), parseUser(options.user)]
     const { direction } = paths
     const archive = options.archive || undefined
@@ -81,18 +92,21 @@ export const appCopy = defineCommand({
     context.calls.skipWait() // The cluster changes only for a stopped service, whose run is followed to its end.
     try {
       const deletes = options.delete || undefined
-      const exact = archive && await isExactCopyPossible(context, options.delete)
+      const exact = archive && (await isExactCopyPossible(context, options.delete))
       const manner = { followsLink: options['follow-link'], keepsOwners: options.archive, exact, deletes }
-      const transfer = direction === 'in'
-        ? await copyIn(paths, manner).catch(error => { throw copyError(source, error, BAD_SOURCE) })
-        : copyOut(paths, manner)
+      const transfer =
+        direction === 'in'
+          ? await copyIn(paths, manner).catch(error => {
+              throw copyError(source, error, BAD_SOURCE)
+            })
+          : copyOut(paths, manner)
       const beganMs = Date.now()
       const order = { ...paths, ...manner, name, replica: options.replica }
       const { isStopped, ...copied } = await atService(context, order, async ({ on, vm, replica, key }) => {
         const input = { vm, direction, user, archive, exact, deletes, key }
         const connect: Connect = async fields =>
           await openTunnel(context, { role: 'hypervisor', ask: 'copy', on, input: { ...input, ...fields } })
-        return { ...await transfer(connect), replica, isStopped: key !== undefined }
+        return { ...(await transfer(connect)), replica, isStopped: key !== undefined }
       })
       if (direction === 'in' && (isStopped || archive)) {
         const finished = { beganMs, endedMs: Date.now(), callerUid: archive || user ? undefined : process.getuid?.() }
@@ -118,44 +132,51 @@ const copyError = (source: string, error: unknown, details?: typeof BAD_SOURCE):
   new HivemindError(errorOf('HIVE_CLI_COPY', `cannot copy ${source}: ${(error as Error).message}`, details))
 
 /** @throws {HivemindError} HIVE_CLI_REFUSED for `--delete`, while a node of release 0.1.5 may be in the cluster */
-async function isExactCopyPossible (context: Context, deletes: boolean): Promise<true | undefined> {
+async function isExactCopyPossible(context: Context, deletes: boolean): Promise<true | undefined> {
   if (await isUpgraded(await context.client(), EXACT_COPIES)) return true
   const advice = 'upgrade all nodes, and run: hivemind upgrade finish'
   if (deletes) throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `release 0.1.5 knows no --delete; ${advice}`))
-  context.progress.print('warning: with release 0.1.5, a copy loses holes, hard links, ACLs and attributes without ' +
-    `naming them, and a copy out of a service may give a group more than its ACL did; ${advice}`)
+  context.progress.print(
+    'warning: with release 0.1.5, a copy loses holes, hard links, ACLs and attributes without ' +
+      `naming them, and a copy out of a service may give a group more than its ACL did; ${advice}`
+  )
   return undefined
 }
 
 /** Use a replica of the service, or a new container if the service is stopped. */
-async function atService<Result> (
-  context: Context, order: Paths & Manner & { readonly name: string, readonly replica: string | undefined },
+async function atService<Result>(
+  context: Context,
+  order: Paths & Manner & { readonly name: string; readonly replica: string | undefined },
   use: (place: Place) => Promise<Result>
 ): Promise<Result> {
   const { name, service, replica, direction, source, destination, followsLink, deletes } = order
-  const running = await askDeployer<Place>(context, 'app-locate', { name, service, replica }, { reads: true })
-    .catch(async (error: unknown) => {
+  const running = await askDeployer<Place>(context, 'app-locate', { name, service, replica }, { reads: true }).catch(
+    async (error: unknown) => {
       const status = replica === undefined ? await fetchStatus(context, name).catch(() => null) : null
       if (status?.services.find(one => one.service === service)?.wanted !== 0) throw error
       return undefined
-    })
+    }
+  )
   if (running !== undefined && deletes) {
     const message = `--delete needs a volume that nothing running mounts: hivemind app stop ${name} ${service}`
     throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
   }
   if (running !== undefined) return await use(running)
-  const target = direction === 'in'
-    ? { path: destination, arrivesAs: nameOfCopy(source), deletes, ...identifySource(source, followsLink) }
-    : { path: source }
-  const namesSource = direction === 'in' && await isUpgraded(await context.client(), EXACT_COPIES)
-  const input = { name, service, ...target, ...namesSource && { sourcePath: showSource(source) } }
+  const target =
+    direction === 'in'
+      ? { path: destination, arrivesAs: nameOfCopy(source), deletes, ...identifySource(source, followsLink) }
+      : { path: source }
+  const namesSource = direction === 'in' && (await isUpgraded(await context.client(), EXACT_COPIES))
+  const input = { name, service, ...target, ...(namesSource && { sourcePath: showSource(source) }) }
   const run = await askDeployer<OrderedRun>(context, 'app-copy', input).catch(explainOldDeployer)
   try {
     return await inContainer(context, name, run, async guest => await use({ ...run, ...guest }))
-  } finally { if (!context.io.stop.aborted) await awaitRunEnd(context, name, run) }
+  } finally {
+    if (!context.io.stop.aborted) await awaitRunEnd(context, name, run)
+  }
 }
 
-function parsePaths (from: string, to: string): Paths {
+function parsePaths(from: string, to: string): Paths {
   const [first, second] = [from, to].map(text => /^([^./:][^/:]*):(.*)$/s.exec(text) ?? undefined)
   if ((first === undefined) === (second === undefined))
     throw usageError(
@@ -169,13 +190,13 @@ function parsePaths (from: string, to: string): Paths {
   return { direction: first ? 'out' : 'in', service: labelOf((first ?? second)?.[1] ?? ''), source, destination }
 }
 
-function parseUser (text: string | undefined): object | undefined {
+function parseUser(text: string | undefined): object | undefined {
   if (!execOptions.user.safeParse(text).success) throw usageError(`--user "${text}": expected root, UID or UID:GID`)
   return text === undefined ? undefined : idsOfUser(text)
 }
 
 /** @throws at once for a missing source, so that no container is made for it */
-async function copyIn ({ source, destination }: Paths, manner: Manner): Promise<Transfer> {
+async function copyIn({ source, destination }: Paths, manner: Manner): Promise<Transfer> {
   const { followsLink, keepsOwners, exact, deletes } = manner
   if (deletes) expectFilledFolder(localTree, source, followsLink)
   const readAttributes = keepsOwners ? await loadAttributeReader() : undefined
@@ -185,18 +206,24 @@ async function copyIn ({ source, destination }: Paths, manner: Manner): Promise<
     try {
       const [copied] = await Promise.all([tunnel.result, pipeline(archive, tunnel.data)])
       return copied as Copied
-    } finally { tunnel.close() }
+    } finally {
+      tunnel.close()
+    }
   }
 }
 
-const copyOut = ({ source, destination }: Paths, manner: Manner): Transfer => async connect => {
-  const { followsLink, keepsOwners, exact } = manner
-  const tunnel = await connect({ path: source, followsLink })
-  try {
-    const allowsAnyLink = keepsOwners && 'below-top' as const
-    const target = { tree: localTree, path: destination, name: nameOfCopy(source), allowsAnyLink, keepsOwners, exact }
-    const copied = await receiveFiles(tunnel.data, target)
-    await tunnel.result
-    return copied
-  } finally { tunnel.close() }
-}
+const copyOut =
+  ({ source, destination }: Paths, manner: Manner): Transfer =>
+  async connect => {
+    const { followsLink, keepsOwners, exact } = manner
+    const tunnel = await connect({ path: source, followsLink })
+    try {
+      const allowsAnyLink = keepsOwners && ('below-top' as const)
+      const target = { tree: localTree, path: destination, name: nameOfCopy(source), allowsAnyLink, keepsOwners, exact }
+      const copied = await receiveFiles(tunnel.data, target)
+      await tunnel.result
+      return copied
+    } finally {
+      tunnel.close()
+    }
+  }

@@ -36,13 +36,16 @@ const VALUE_HINT = 'A value is never an argument. Type it at the prompt, or run:
 export const appEnv = defineCommand({
   name: 'app env',
   about: 'Set, list or unset the stored environment variables of an application.',
-  details: 'A stored variable overrides the shell and .env in the environment, secrets and configs of services, so ' +
+  details:
+    'A stored variable overrides the shell and .env in the environment, secrets and configs of services, so ' +
     'apply does not need its value. set asks for the value, or reads stdin; a single line loses its line end. set ' +
     'and unset replace the services that use the variable, without a build. If that release fails, the previous ' +
     'value returns and the exit code is 1. They need the rights of apply, and work before the first one too. list ' +
     'shows no values.',
   examples: [
-    'hivemind app env set shop STRIPE_KEY', 'hivemind app env set shop --file .env', 'hivemind app env list shop',
+    'hivemind app env set shop STRIPE_KEY',
+    'hivemind app env set shop --file .env',
+    'hivemind app env list shop',
     'hivemind app env unset shop STRIPE_KEY'
   ],
   operands: [
@@ -51,7 +54,7 @@ export const appEnv = defineCommand({
     { name: 'NAME', about: 'The variable to set, or those to unset.', optional: true, many: true }
   ],
   options,
-  async run ({ operands: [action, app = '', ...names], options }, context) {
+  async run({ operands: [action, app = '', ...names], options }, context) {
     if (action !== 'set' && action !== 'list' && action !== 'unset')
       throw usageError('expected set, list or unset after "app env"', 'For example: hivemind app env list shop')
     // No message quotes a name that is wrong, because it may be a value.
@@ -66,21 +69,29 @@ export const appEnv = defineCommand({
   }
 })
 
-async function list (context: Context, app: string): Promise<ExitCode> {
-  const items = await storesVariables(context) === false ? [] : await fetchVariables(context, app)
+async function list(context: Context, app: string): Promise<ExitCode> {
+  const items = (await storesVariables(context)) === false ? [] : await fetchVariables(context, app)
   context.output.show({
-    kind: 'StoredVariableList', items,
-    text: style => renderTable({
-      columns: ['NAME', 'AUTHOR', 'CHANGED'].map(title => ({ title })),
-      rows: items.map(({ name, author, at }) => [name, author, ageText(style, at)]),
-      empty: `no stored variables; add one with: hivemind app env set ${app} NAME`
-    }, style)
+    kind: 'StoredVariableList',
+    items,
+    text: style =>
+      renderTable(
+        {
+          columns: ['NAME', 'AUTHOR', 'CHANGED'].map(title => ({ title })),
+          rows: items.map(({ name, author, at }) => [name, author, ageText(style, at)]),
+          empty: `no stored variables; add one with: hivemind app env set ${app} NAME`
+        },
+        style
+      )
   })
   return EXIT.ok
 }
 
-async function set (
-  context: Context, app: string, names: readonly string[], given: Values<typeof options>
+async function set(
+  context: Context,
+  app: string,
+  names: readonly string[],
+  given: Values<typeof options>
 ): Promise<ExitCode> {
   const [{ file, yes }, [name = '']] = [given, names]
   if (names.length !== (file === undefined ? 1 : 0))
@@ -91,14 +102,14 @@ async function set (
   return code === EXIT.ok ? await order(context, 'set', { name: app, variables }, given) : code
 }
 
-async function readValue (context: Context, name: string): Promise<string> {
+async function readValue(context: Context, name: string): Promise<string> {
   const bytes = await readSecretValue(context, undefined, name)
   if (!isUtf8(bytes) || bytes.includes(0))
     throw usageError(`the value of ${name} is no text in UTF-8`, 'Encode binary data, for example with base64.')
   return new TextDecoder().decode(bytes)
 }
 
-async function readFile (context: Context, app: string, file: string): Promise<EnvSetRequest['variables']> {
+async function readFile(context: Context, app: string, file: string): Promise<EnvSetRequest['variables']> {
   const { io, progress } = context
   const { readEnvFile } = await import('@hivemind/compose')
   const { values, gaps, templates } = readEnvFile(file, { directory: process.cwd(), environment: io.env })
@@ -107,17 +118,20 @@ async function readFile (context: Context, app: string, file: string): Promise<E
   // What follows a `$` may be a part of a password, so these lines name only the entry.
   const { incomplete = [], derived = [] } = Object.groupBy(
     [...values.keys()].filter(name => referencesIn(templates.get(name)).length > 0),
-    name => gaps.get(name)?.length ? 'incomplete' : 'derived')
+    name => (gaps.get(name)?.length ? 'incomplete' : 'derived')
+  )
   const stored = incomplete.length === 0 ? [] : await fetchStoredNames(context, app)
   const needingStored = incomplete.filter(name => gaps.get(name)?.some(gap => stored.includes(gap)))
   if (needingStored.length > 0) {
-    throw usageError(`these values name a stored variable, which this machine cannot read: ${someOf(needingStored)}`,
-      'Put such a value together under "environment" of the Compose file, where it follows the stored variable.')
+    throw usageError(
+      `these values name a stored variable, which this machine cannot read: ${someOf(needingStored)}`,
+      'Put such a value together under "environment" of the Compose file, where it follows the stored variable.'
+    )
   }
   const remarks = [
     ...listed('warning: in these values, a $ names a variable that is not set; single quotes keep a $', incomplete),
     ...listed('note: these are stored as they expand now, and will not follow the variables in them', derived),
-    ...templates.size > values.size ? ['note: lines that only name a variable which is not set are left out'] : []
+    ...(templates.size > values.size ? ['note: lines that only name a variable which is not set are left out'] : [])
   ]
   for (const remark of remarks) progress.print(printable(remark))
   return [...values].map(([name, value]) => ({ name, value }))
@@ -127,11 +141,13 @@ const formerValueWarning = ({ app, variables }: VariablesPlan): string =>
   `${app} keeps the former value of ${someOf(variables)}; if you have changed it elsewhere too, such as a password ` +
   'in a database, change it back there'
 
-async function order (
-  context: Context, verb: 'set' | 'unset', input: { readonly name: string, readonly variables: readonly unknown[] },
+async function order(
+  context: Context,
+  verb: 'set' | 'unset',
+  input: { readonly name: string; readonly variables: readonly unknown[] },
   given: Values<typeof options>
 ): Promise<ExitCode> {
-  if (await storesVariables(context) === false)
+  if ((await storesVariables(context)) === false)
     throw new HivemindError(errorOf('HIVE_CLI_REFUSED', NO_STORED_VARIABLES))
   const dryRun = given['dry-run']
   if (!dryRun) await announceOrder(context, `app-env-${verb}`, input, given.yes)
@@ -150,11 +166,12 @@ async function order (
   }
   const { app, variables, notes } = plan
   context.output.show({
-    kind: 'ApplicationPlan', item: plan,
-    text: () => [
-      `${verb} ${someOf(variables)} for ${app}; no service is replaced`,
-      ...notes.map(note => `note: ${note}`)
-    ].map(printable).join('\n')
+    kind: 'ApplicationPlan',
+    item: plan,
+    text: () =>
+      [`${verb} ${someOf(variables)} for ${app}; no service is replaced`, ...notes.map(note => `note: ${note}`)]
+        .map(printable)
+        .join('\n')
   })
   return EXIT.ok
 }

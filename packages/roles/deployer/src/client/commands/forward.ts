@@ -29,7 +29,8 @@ export const appForward = defineCommand({
   role: DEPLOYER,
   permission: shippedPermission('hypervisor', 'forward'),
   about: 'Forward a local port to a service (port-forward), until Ctrl-C.',
-  details: `It listens only on ${LOOPBACK}, where every user of this machine can connect. The service need not ` +
+  details:
+    `It listens only on ${LOOPBACK}, where every user of this machine can connect. The service need not ` +
     'publish the port, and sees the connections come from its own container.',
   examples: ['hivemind app forward shop db 5432', 'hivemind app forward shop db 15432:5432'],
   operands: [
@@ -40,14 +41,15 @@ export const appForward = defineCommand({
   options: {
     replica: { kind: 'text', value: 'NAME', about: 'Name of the replica; by default the first one that serves.' }
   },
-  async run ({ operands: [name = '', service = '', ports = ''], options: { replica } }, context) {
+  async run({ operands: [name = '', service = '', ports = ''], options: { replica } }, context) {
     const { local, port } = parsePorts(ports)
     const target = { name, service, replica, port }
     await probe(context, target)
     const server = await listen(local, port)
     const address = `${LOOPBACK}:${(server.address() as AddressInfo).port}`
     context.output.show({
-      kind: 'ApplicationForward', item: { app: name, service, port, address },
+      kind: 'ApplicationForward',
+      item: { app: name, service, port, address },
       text: () => `${address} leads to port ${port} of ${service}. End it with Ctrl-C.`
     })
     await serve(context, server, target)
@@ -55,20 +57,23 @@ export const appForward = defineCommand({
   }
 })
 
-function parsePorts (text: string): { readonly local: number, readonly port: number } {
+function parsePorts(text: string): { readonly local: number; readonly port: number } {
   const [, first, second] = /^(?:(\d+):)?(\d+)$/.exec(text) ?? []
   const [local, port] = [Number(first ?? second), Number(second)]
   if (port >= 1 && port <= PORT_MAX && local <= PORT_MAX) return { local, port }
-  throw usageError(`"${text}": expected PORT or LOCAL:PORT, with ports from 1 to ${PORT_MAX}`, 'For example: 15432:5432')
+  throw usageError(
+    `"${text}": expected PORT or LOCAL:PORT, with ports from 1 to ${PORT_MAX}`,
+    'For example: 15432:5432'
+  )
 }
 
-async function connect (context: Context, { port, ...service }: Target, probe = false): Promise<Tunnel> {
-  const { on, vm } = await askDeployer<{ on: string, vm: string }>(context, 'app-locate', service, { reads: true })
+async function connect(context: Context, { port, ...service }: Target, probe = false): Promise<Tunnel> {
+  const { on, vm } = await askDeployer<{ on: string; vm: string }>(context, 'app-locate', service, { reads: true })
   return await openTunnel(context, { role: 'hypervisor', ask: 'forward', on, input: { vm, port, probe } })
 }
 
 /** A missing right or a wrong port ends the command at once, and not in another program's error. */
-async function probe (context: Context, target: Target): Promise<void> {
+async function probe(context: Context, target: Target): Promise<void> {
   try {
     await (await connect(context, target, true)).result
   } catch (error) {
@@ -79,7 +84,7 @@ async function probe (context: Context, target: Target): Promise<void> {
   }
 }
 
-async function listen (local: number, port: number): Promise<Server> {
+async function listen(local: number, port: number): Promise<Server> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }).listen(local, LOOPBACK)
   await once(server, 'listening').catch(({ code }: NodeJS.ErrnoException) => {
     throw usageError(
@@ -91,9 +96,12 @@ async function listen (local: number, port: number): Promise<Server> {
 }
 
 /** Resolves on Ctrl-C. @throws when the caller has lost its right; any other error ends only its connection */
-async function serve (context: Context, server: Server, target: Target): Promise<void> {
+async function serve(context: Context, server: Server, target: Target): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<unknown>()
-  const { io: { stop }, progress } = context
+  const {
+    io: { stop },
+    progress
+  } = context
   const sockets = new Set<Socket>()
   server.on('error', reject).on('connection', socket => {
     sockets.add(socket.on('error', () => {}).on('close', () => sockets.delete(socket)))
@@ -113,11 +121,13 @@ async function serve (context: Context, server: Server, target: Target): Promise
   }
 }
 
-async function carry (context: Context, socket: Socket, target: Target): Promise<void> {
+async function carry(context: Context, socket: Socket, target: Target): Promise<void> {
   const tunnel = await connect(context, target)
   if (socket.destroyed) return tunnel.close()
   // After an orderly close, the last bytes may still be on their way to the replica.
-  socket.once('close', hasFailed => { if (hasFailed) tunnel.close() })
+  socket.once('close', hasFailed => {
+    if (hasFailed) tunnel.close()
+  })
   socket.pipe(tunnel.data).pipe(socket)
   await tunnel.result
 }

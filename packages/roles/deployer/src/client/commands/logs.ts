@@ -16,11 +16,13 @@ export const appLogs = defineCommand({
   role: DEPLOYER,
   permission: shippedPermission('hypervisor', 'app-logs'),
   about: 'Show the container logs of an application, in chronological order.',
-  details: 'With --since, --until, --release or --replica it includes replicas that are gone, whose logs stay on ' +
+  details:
+    'With --since, --until, --release or --replica it includes replicas that are gone, whose logs stay on ' +
     'their node for up to seven days. Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. ' +
     'If a node does not answer, it says so, shows the lines of the others, and exits with 10.',
   examples: [
-    'hivemind app logs shop --tail 20', 'hivemind app logs shop web -f',
+    'hivemind app logs shop --tail 20',
+    'hivemind app logs shop web -f',
     'hivemind app logs shop web --since 2d --release 17 -t'
   ],
   operands: [
@@ -37,7 +39,7 @@ export const appLogs = defineCommand({
     timestamps: { kind: 'flag', short: 't', about: 'Show the time of each line, in UTC.' },
     health: { kind: 'flag', about: 'Show instead what health checks printed when their replicas were last unhealthy.' }
   },
-  async run ({ operands: [app = '', ...services], options }, context) {
+  async run({ operands: [app = '', ...services], options }, context) {
     const { follow, tail, release, replica, timestamps } = options
     if (options.health) {
       if (follow || timestamps || (tail ?? release ?? options.since ?? options.until) !== undefined)
@@ -55,22 +57,26 @@ export const appLogs = defineCommand({
     const session = { context, query, signal, print: (line: LogLine) => print(context, line, timestamps) }
     try {
       return await (follow ? followAll(session, abort) : showAll(session))
-    } finally { abort.abort() }
+    } finally {
+      abort.abort()
+    }
   }
 })
 
-const parseLogTime = (option: string, text: string | undefined): string | undefined => text === undefined
-  ? undefined
-  : logTime(new Date(Math.max(0, timeIn(option, text))).toISOString())
+const parseLogTime = (option: string, text: string | undefined): string | undefined =>
+  text === undefined ? undefined : logTime(new Date(Math.max(0, timeIn(option, text))).toISOString())
 
-function print ({ output }: Context, line: LogLine, hasTime: boolean): void {
+function print({ output }: Context, line: LogLine, hasTime: boolean): void {
   const time = hasTime ? `${line.time.replace(/\d{6}Z$/, 'Z')} ` : ''
   const prefix = paint(output.style, 'dim', printable(`${time}${line.replica} |`))
   output.write(`${output.form === 'table' ? `${prefix} ${outputLine(line)}` : JSON.stringify(line)}\n`)
 }
 
-async function showHealthOutput (
-  context: Context, name: string, services: readonly string[], only: string | undefined
+async function showHealthOutput(
+  context: Context,
+  name: string,
+  services: readonly string[],
+  only: string | undefined
 ): Promise<ExitCode> {
   const all = await askDeployer<readonly PlacedReplica[]>(context, 'app-replicas', { name, services }, { reads: true })
   let isEmpty = true
@@ -99,8 +105,12 @@ const merged = (cursors: readonly Cursor[]): AsyncIterable<LogLine> =>
   mergeByTime(cursors.map(cursor => ({ from: '', lines: cursor.lines() })))
 
 /** Print the existing lines. If a node does not answer, the lines of the other nodes are still shown. */
-async function showAll (session: Session): Promise<ExitCode> {
-  const { context, context: { output, progress }, query } = session
+async function showAll(session: Session): Promise<ExitCode> {
+  const {
+    context,
+    context: { output, progress },
+    query
+  } = session
   const cursors = (await findSources(context, query)).map(source => new Cursor(source, session))
   const items: LogLine[] = []
   let isEmpty = true
@@ -120,7 +130,7 @@ async function showAll (session: Session): Promise<ExitCode> {
 }
 
 /** Old lines come in the order of their time, and new ones as they arrive. */
-async function followAll (session: Session, abort: AbortController): Promise<ExitCode> {
+async function followAll(session: Session, abort: AbortController): Promise<ExitCode> {
   const { context, query, signal, print } = session
   let sources = await findSources(context, query)
   const cursors = new Map(sources.map(source => [source.id, new Cursor(source, session)]))
@@ -156,13 +166,13 @@ class Cursor {
   #isFollowing = false
   #isReported = false
 
-  constructor (source: Source, session: Session) {
+  constructor(source: Source, session: Session) {
     this.#source = source
     this.#session = session
   }
 
   /** Yields lines until the node reports that all existing lines are sent, or until the stream ends. */
-  async * lines (): AsyncGenerator<LogLine, void, void> {
+  async *lines(): AsyncGenerator<LogLine, void, void> {
     this.#rows ??= this.#read()
     for (let row = await this.#rows.next(); row.done !== true; row = await this.#rows.next()) {
       if ('caughtUpAt' in row.value) return
@@ -172,7 +182,7 @@ class Cursor {
   }
 
   /** Print lines until the stream ends, unless an earlier call still does. */
-  async follow (source: Source): Promise<void> {
+  async follow(source: Source): Promise<void> {
     this.#source = source
     if (this.#isFollowing) return
     this.#isFollowing = true
@@ -183,7 +193,7 @@ class Cursor {
     this.#isFollowing = false
   }
 
-  reportError (): void {
+  reportError(): void {
     if (this.error !== undefined && !this.#isReported)
       this.#session.context.progress.failed(`lines may be missing from ${this.#source.name}: ${this.error.message}`)
     this.#isReported = this.error !== undefined
@@ -193,24 +203,24 @@ class Cursor {
    * A node closes a stream that nobody has read for a minute, as happens under a pager. So a broken stream is opened
    * again, provided that it has delivered new lines.
    */
-  async * #read (): Rows {
+  async *#read(): Rows {
     const before = this.#time
     try {
-      yield * this.#resume()
+      yield* this.#resume()
       this.error = undefined
     } catch (error) {
       const { signal, query } = this.#session
       if (signal.aborted) return
       if (!isTransient(error)) throw error
       this.error = error
-      if (this.#time !== before && !query.follow) yield * this.#read()
+      if (this.#time !== before && !query.follow) yield* this.#read()
     }
   }
 
-  async * #resume (): Rows {
+  async *#resume(): Rows {
     const [{ query, signal }, since] = [this.#session, this.#time]
     // While the stream was broken, replicas may have come and gone.
-    const rest = { ...query, since, ...this.#hasCaughtUp && { tail: undefined, former: true } }
+    const rest = { ...query, since, ...(this.#hasCaughtUp && { tail: undefined, former: true }) }
     let repeated = this.#count
     for await (const row of this.#source.read(since === '' ? query : rest, signal)) {
       const isLine = 'time' in row

@@ -13,8 +13,10 @@ import { askDeployer } from '../cluster/requests.ts'
 
 export const fileOptions = {
   path: {
-    kind: 'text', value: 'PATH',
-    about: 'Fetch only this file or folder of one --volume to this machine, and change nothing. It needs the ' +
+    kind: 'text',
+    value: 'PATH',
+    about:
+      'Fetch only this file or folder of one --volume to this machine, and change nothing. It needs the ' +
       'right of app exec.'
   },
   to: { kind: 'text', value: 'DIR', about: 'Destination folder for --path; by default the current one.' }
@@ -24,10 +26,10 @@ const FOR_VOLUMES = ['empty', 'as', 'replace', 'salvage', 'undo', 'cancel', 'det
 
 type Options = Readonly<
   Record<'path' | 'to' | 'volume' | 'reason', string | undefined> &
-  Record<typeof FOR_VOLUMES[number], string | boolean | undefined>
+    Record<(typeof FOR_VOLUMES)[number], string | boolean | undefined>
 >
 
-function readRequest (options: Options): { readonly path: string, readonly target: string } {
+function readRequest(options: Options): { readonly path: string; readonly target: string } {
   const { path = '', volume = '', to = '.' } = options
   if (path === '') throw usageError('--path must name a file or folder', 'For all files of a volume, use: --path .')
   const other = FOR_VOLUMES.find(name => options[name] !== undefined && options[name] !== false)
@@ -39,15 +41,25 @@ function readRequest (options: Options): { readonly path: string, readonly targe
 }
 
 /** @param wanted - the backup, as for `--at` */
-export async function restoreFiles (
-  context: Context, name: string, options: Options, wanted: string | undefined
+export async function restoreFiles(
+  context: Context,
+  name: string,
+  options: Options,
+  wanted: string | undefined
 ): Promise<ExitCode> {
   const { path, target } = readRequest(options)
   const { expectFreeTarget, unpackArchive } = await import('@hivemind/command/unpack')
   expectFreeTarget(target)
   const request = { name, volumes: [options.volume], at: wanted }
-  const { record = '', at = '', volumes } = await withRetries(context, 'Nothing was written.', async () =>
-    await askDeployer<RestorePlan['restore']>(context, 'app-restore-source', request, { reads: true }))
+  const {
+    record = '',
+    at = '',
+    volumes
+  } = await withRetries(
+    context,
+    'Nothing was written.',
+    async () => await askDeployer<RestorePlan['restore']>(context, 'app-restore-source', request, { reads: true })
+  )
   const volume = volumes[0]?.name ?? ''
   const messages = fetchMessages(context, { name, volume, path, record }, options.reason)
   try {
@@ -58,14 +70,16 @@ export async function restoreFiles (
       if (!dropped.has(entry)) arrived++
       return !dropped.has(entry)
     }
-    async function * archive (): AsyncGenerator<Buffer> {
-      yield * readData(messages, context)
+    async function* archive(): AsyncGenerator<Buffer> {
+      yield* readData(messages, context)
       if (arrived < entries) throw cutShort(`only ${arrived} of ${entries} files and folders have arrived`)
     }
     const unpacked = await unpackArchive(archive(), { root, target, select })
     const leftOut = [...absent, ...unpacked.leftOut].map(one => ({ path: posix.join(path, one.path), why: one.why }))
     return showFiles(context, { app: name, volume, path, record, at, target, ...unpacked, leftOut })
-  } finally { await messages.return() }
+  } finally {
+    await messages.return()
+  }
 }
 
 type Messages = AsyncGenerator<FilesMessage, void, void>
@@ -73,8 +87,11 @@ type Messages = AsyncGenerator<FilesMessage, void, void>
 const cutShort = (message: string): HivemindError => new HivemindError(errorOf('HIVE_CLI_UNPACK', message))
 
 /** @throws unless the role says that it has sent everything */
-async function * fetchMessages (context: Context, input: object, reason: string | undefined): Messages {
-  const { io: { stop: signal }, globals: { timeout: deadlineMs } } = context
+async function* fetchMessages(context: Context, input: object, reason: string | undefined): Messages {
+  const {
+    io: { stop: signal },
+    globals: { timeout: deadlineMs }
+  } = context
   context.calls.skipWait() // The cluster does not change.
   context.progress.step('reading the backup')
   const request = { role: BACKUP_ROLE, ask: 'app-files', input, signal, deadlineMs, ...reasonOf(reason) }
@@ -89,7 +106,7 @@ async function * fetchMessages (context: Context, input: object, reason: string 
 }
 
 /** Read what comes before the data. */
-async function readHead (messages: Messages) {
+async function readHead(messages: Messages) {
   const absent: LeftOutFile[] = []
   for (;;) {
     const { value: message } = await messages.next()
@@ -101,7 +118,7 @@ async function readHead (messages: Messages) {
 
 const PROGRESS_MS = 1_000
 
-async function * readData (messages: Messages, { progress }: Context): AsyncGenerator<Buffer> {
+async function* readData(messages: Messages, { progress }: Context): AsyncGenerator<Buffer> {
   let [bytes, shownMs] = [0, performance.now()]
   for await (const message of messages) {
     if (message.type !== 'data') continue
@@ -120,17 +137,19 @@ interface RestoredFiles extends Readonly<Record<'app' | 'volume' | 'path' | 'rec
   readonly leftOut: readonly LeftOutFile[]
 }
 
-function showFiles ({ output, progress }: Context, item: RestoredFiles): ExitCode {
+function showFiles({ output, progress }: Context, item: RestoredFiles): ExitCode {
   const { target, files, bytes, at, leftOut } = item
   const count = `${files} ${files === 1 ? 'file' : 'files'}`
   const sentence = `wrote ${target}: ${count} with ${formatSize(bytes)}, from the backup of ${at}`
   progress.clear()
   output.show({
-    kind: 'RestoredFiles', item,
-    text: style => [
-      `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
-      ...leftOut.map(({ path, why }) => printable(`left out ${path}: ${why}`))
-    ].join('\n')
+    kind: 'RestoredFiles',
+    item,
+    text: style =>
+      [
+        `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
+        ...leftOut.map(({ path, why }) => printable(`left out ${path}: ${why}`))
+      ].join('\n')
   })
   return leftOut.length === 0 ? EXIT.ok : EXIT.partial
 }

@@ -9,12 +9,28 @@ import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
 import {
-  checkOption, formatDuration, paint, printable, reasonOf, reasonOption, type Style, sign, yesOption
+  checkOption,
+  formatDuration,
+  paint,
+  printable,
+  reasonOf,
+  reasonOption,
+  type Style,
+  sign,
+  yesOption
 } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import {
-  APPLICATION_LIMITS, type AppStatus, DEPLOYER, hasDamagedBackup, type RestorePlan, type RestoreRequest,
-  restoreText, type Salvaged, salvageLines, stallWatch
+  APPLICATION_LIMITS,
+  type AppStatus,
+  DEPLOYER,
+  hasDamagedBackup,
+  type RestorePlan,
+  type RestoreRequest,
+  restoreText,
+  type Salvaged,
+  salvageLines,
+  stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { announcePlan } from '../cluster/announcements.ts'
@@ -33,7 +49,7 @@ const followCommand = ({ app, restore }: Pick<RestorePlan, 'app' | 'restore'>): 
 /** The deployer's words for failures that say nothing about the data. */
 const LACKS_RESOURCES = /it has no node|needed more memory|lack of memory/
 
-function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
+function sentenceOf({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
   const back = isCopy || restore.isFinal ? '' : `; to go back: hivemind app restore ${app} --undo`
   const spared = restore.discards?.length ? '. The disks of earlier refreshes stay too: hivemind volume disks' : ''
@@ -56,24 +72,31 @@ export const appRestore = defineCommand({
   role: DEPLOYER,
   permission: shippedPermission(DEPLOYER, ASK),
   about: 'Restore the volumes of an application from a backup, even if their node is lost.',
-  details: 'Its services run until the data is complete, and those with these volumes are restarted then. The data ' +
+  details:
+    'Its services run until the data is complete, and those with these volumes are restarted then. The data ' +
     'that this replaces is kept until you discard it, or after --replace until the next one has succeeded. The ' +
     'release stays the same, and jobs do not run again. It also restores a failed or removed application, and with ' +
     '--volume a volume that its file no longer names.',
   examples: [
-    'hivemind app restore shop --at "2 hours ago"', 'hivemind app restore shop --as shop-copy',
+    'hivemind app restore shop --at "2 hours ago"',
+    'hivemind app restore shop --as shop-copy',
     'hivemind app restore shop --as staging --replace',
-    'hivemind app restore shop --before-release 18', 'hivemind app restore shop --undo',
+    'hivemind app restore shop --before-release 18',
+    'hivemind app restore shop --undo',
     'hivemind app restore shop --volume uploads --path invoices/7.pdf --to .'
   ],
   operands: [{ name: 'NAME', about: 'Name of the application.' }],
   options: {
     at: {
-      kind: 'text', value: 'TIME',
+      kind: 'text',
+      value: 'TIME',
       about: 'Use the newest backup up to this time, such as "2 hours ago" or 2027-03-01T14:00 (UTC).'
     },
     'before-release': {
-      kind: 'count', value: 'N', minimum: 1, about: 'Use the snapshot from just before the migration of this release.'
+      kind: 'count',
+      value: 'N',
+      minimum: 1,
+      about: 'Use the snapshot from just before the migration of this release.'
     },
     volume: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Only these volumes; by default all of the backup.' },
     empty: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Volumes to recreate empty.' },
@@ -85,20 +108,32 @@ export const appRestore = defineCommand({
     cancel: { kind: 'flag', about: 'Cancel a restore that has not taken effect yet.' },
     detach: { kind: 'flag', about: 'Return once the request is accepted, without waiting for the restore.' },
     wait: { kind: 'duration', value: 'TIME', default: '6h', about: 'Maximum time to wait for the restore.' },
-    yes: yesOption, 'dry-run': checkOption, reason: reasonOption
+    yes: yesOption,
+    'dry-run': checkOption,
+    reason: reasonOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const at = await chosenBackup(context, name, options)
     const { as, replace, undo, cancel, detach, wait, yes } = options
     const isNewCopy = as !== undefined && !replace
     const request = {
-      name, as, undo, cancel, volumes: options.volume?.split(','), empty: options.empty?.split(','),
-      ...options.salvage && { salvage: true }, ...replace && { replace }
+      name,
+      as,
+      undo,
+      cancel,
+      volumes: options.volume?.split(','),
+      empty: options.empty?.split(','),
+      ...(options.salvage && { salvage: true }),
+      ...(replace && { replace })
     }
     const { output } = context
     if ((options.path ?? options.to) !== undefined) return await restoreFiles(context, name, options, at)
-    const planned = await withRetries(context, 'No restore was ordered.', async () =>
-      await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }).catch(explainOldDeployer))
+    const planned = await withRetries(
+      context,
+      'No restore was ordered.',
+      async () =>
+        await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }).catch(explainOldDeployer)
+    )
     if (options['dry-run']) {
       output.show({ kind: 'ApplicationRestorePlan', item: planned, text: style => restorePlanText(planned, style) })
       await announcePlan(context, planned, { yes: true })
@@ -108,7 +143,8 @@ export const appRestore = defineCommand({
     context.progress.clear()
     if (output.form === 'table' && !cancel) output.write(`${restorePlanText(planned, output.style)}\n`)
     const volumes = planned.restore.volumes.map(one => printable(one.name))
-    const effect = `replace the data of ${planned.app} (${volumes.length === 1 ? 'volume' : 'volumes'} ` +
+    const effect =
+      `replace the data of ${planned.app} (${volumes.length === 1 ? 'volume' : 'volumes'} ` +
       `${volumes.join(', ')})${replace ? ` with that of ${name}` : ''}`
     await announcePlan(context, planned, {
       yes,
@@ -120,7 +156,9 @@ export const appRestore = defineCommand({
     const plan = await askDeployer<RestorePlan>(context, ASK, order, reasonOf(options.reason))
     const end = cancel
       ? restoreResult('cancelled')
-      : detach ? restoreResult('ordered') : await awaitRestore(context, plan, { waitMs: wait, isRefresh: replace })
+      : detach
+        ? restoreResult('ordered')
+        : await awaitRestore(context, plan, { waitMs: wait, isRefresh: replace })
     if (end.outcome === 'restored') await awaitDiscards(context, plan)
     return showResult(context, plan, end, sentenceOf(end, plan, isNewCopy))
   }
@@ -129,7 +167,7 @@ export const appRestore = defineCommand({
 const VERIFY_WAIT_MS = 86_400_000
 
 /** By its suffix, `coversApp` closes the copy to the tokens that do not cover its source. An `x` marks a cut name. */
-export function temporaryNameOf (source: string): string {
+export function temporaryNameOf(source: string): string {
   const digits = randomBytes(3).toString('hex')
   const head = source.slice(0, APPLICATION_LIMITS.nameLengthMax - `-verify-${digits}`.length)
   return `${head}-verify-${head === source ? digits : `x${digits.slice(1)}`}`
@@ -139,7 +177,7 @@ export function temporaryNameOf (source: string): string {
  * Restore the newest backup into an isolated copy, which must pass its health checks, and remove the copy. If the
  * command is interrupted, the deployer removes the copy itself.
  */
-export async function verifyApplication (context: Context, given: string): Promise<ExitCode> {
+export async function verifyApplication(context: Context, given: string): Promise<ExitCode> {
   const name = applicationNameOf(given)
   const { output } = context
   const as = temporaryNameOf(name)
@@ -148,23 +186,28 @@ export async function verifyApplication (context: Context, given: string): Promi
   if (output.form === 'table') output.write(`${restorePlanText({ ...plan, notes: [] }, output.style)}\n`)
   await announcePlan(context, plan, { yes: true })
   const checked = await awaitRestore(context, plan, { waitMs: VERIFY_WAIT_MS })
-  await withRetries(context, `Remove the copy: hivemind app remove ${as}.`, async () =>
-    await askDeployer(context, 'app-remove', { name: as }))
+  await withRetries(
+    context,
+    `Remove the copy: hivemind app remove ${as}.`,
+    async () => await askDeployer(context, 'app-remove', { name: as })
+  )
   const { end, verdict } = verdictOf(plan, checked)
   return showResult(context, plan, end, `the backup of ${name} from ${plan.restore.at} ${verdict}`)
 }
 
 /** A database passes its checks on an empty volume too, so they say nothing about a volume that the backup lacks. */
-export function verdictOf (
-  { restore: { volumes, lacking = [] } }: RestorePlan, checked: RestoreResult
-): { readonly end: RestoreResult, readonly verdict: string } {
+export function verdictOf(
+  { restore: { volumes, lacking = [] } }: RestorePlan,
+  checked: RestoreResult
+): { readonly end: RestoreResult; readonly verdict: string } {
   const gap = `it lacks the volume ${lacking.join(', ')}, which needs a schedule in the Compose file and a new backup`
   const end = checked.outcome === 'restored' && lacking.length > 0 ? restoreResult('failed', gap) : checked
   if (end.outcome !== 'restored') return { end, verdict: `has not passed: ${end.reason}` }
   const empty = volumes.filter(({ from }) => from === 'nothing').map(({ name }) => name)
-  const verdict = empty.length === 0
-    ? 'works: a copy has passed its checks'
-    : `is partial: a copy has passed its checks, but these volumes are not backed up and were empty: ${empty.join(', ')}`
+  const verdict =
+    empty.length === 0
+      ? 'works: a copy has passed its checks'
+      : `is partial: a copy has passed its checks, but these volumes are not backed up and were empty: ${empty.join(', ')}`
   return { end, verdict }
 }
 
@@ -177,7 +220,10 @@ const START_MS = 900_000
 const FAILING_MS = 60_000
 const DISCARD_MS = 60_000
 
-interface Patience { readonly waitMs: number, readonly isRefresh?: boolean }
+interface Patience {
+  readonly waitMs: number
+  readonly isRefresh?: boolean
+}
 
 interface RestoreResult {
   /** `ordered`: the command did not wait. `stalled`: the cluster keeps trying. `failed`: a service does not work. */
@@ -189,45 +235,57 @@ interface RestoreResult {
   readonly salvaged?: readonly Salvaged[]
 }
 
-const restoreResult = (outcome: RestoreResult['outcome'], reason = ''): RestoreResult =>
-  ({ outcome, reason, lastLines: [] })
+const restoreResult = (outcome: RestoreResult['outcome'], reason = ''): RestoreResult => ({
+  outcome,
+  reason,
+  lastLines: []
+})
 
-function restorePlanText (plan: RestorePlan, style: Style): string {
-  const lines = plan.restore.volumes.map(({ name, from, files, bytes = 0, at }) => `volume ${name}: ${{
-    'backup': `${files} files with ${formatSize(bytes)}, from the backup of ${at ?? plan.restore.at}`,
-    'kept disk': 'the data that the last restore has replaced',
-    'nothing': 'it begins empty'
-  }[from]}`)
+function restorePlanText(plan: RestorePlan, style: Style): string {
+  const lines = plan.restore.volumes.map(
+    ({ name, from, files, bytes = 0, at }) =>
+      `volume ${name}: ${
+        {
+          backup: `${files} files with ${formatSize(bytes)}, from the backup of ${at ?? plan.restore.at}`,
+          'kept disk': 'the data that the last restore has replaced',
+          nothing: 'it begins empty'
+        }[from]
+      }`
+  )
   return [planText(plan, style), ...lines.map(printable)].join('\n')
 }
 
 type Progress = Pick<AppStatus, 'restore' | 'releases' | 'services' | 'replicas' | 'state'>
 
 /** No service waits for unmounted volumes, and their application need not exist. */
-async function fetchProgress (context: Context, { app: name, restore }: RestorePlan): Promise<Progress | null> {
+async function fetchProgress(context: Context, { app: name, restore }: RestorePlan): Promise<Progress | null> {
   if (!restore.isUnmounted) return await fetchStatus(context, name)
   const status = await askDeployer<Pick<Progress, 'restore'>>(context, 'app-restore-status', { name }, { reads: true })
   return { ...status, releases: [], services: [], replicas: [], state: 'settled' }
 }
 
 /** Describe what the restore is still waiting for. @returns null when it is complete */
-function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services, state }: Progress): string | null {
+function waitingFor({ restore: { stranded } }: RestorePlan, { restore, services, state }: Progress): string | null {
   if (restore !== undefined && restore.phase !== 'done') return restoreText(restore)
-  const late = services.find(
-    one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service)
-  ) ?? services.find(({ retest }) => retest === 'testing')
+  const late =
+    services.find(one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service)) ??
+    services.find(({ retest }) => retest === 'testing')
   if (late !== undefined) return `${late.service}: ${late.note || 'it starts'}`
   const isAdmitted = services.every(one => one.state !== 'starting' || stranded.includes(one.service))
   return isAdmitted && ['settled', 'incomplete', 'stopped'].includes(state) ? null : 'waiting for its services'
 }
 
 /** A replica that has made an earlier release fail stays for its output, and does not count. */
-const failingReplica = ({ replicas, releases, services }: Progress) => replicas.find(({ name, service, state }) =>
-  state === 'failed' && releases.every(({ replica }) => replica !== name) &&
-  services.some(one => one.service === service && one.ready < one.wanted))
+const failingReplica = ({ replicas, releases, services }: Progress) =>
+  replicas.find(
+    ({ name, service, state }) =>
+      state === 'failed' &&
+      releases.every(({ replica }) => replica !== name) &&
+      services.some(one => one.service === service && one.ready < one.wanted)
+  )
 
 /** What a salvage has left out is shown as soon as it is known, because a service may never start without it. */
-async function awaitRestore (context: Context, plan: RestorePlan, patience: Patience): Promise<RestoreResult> {
+async function awaitRestore(context: Context, plan: RestorePlan, patience: Patience): Promise<RestoreResult> {
   const { output, progress } = context
   let salvaged: readonly Salvaged[] = []
   const end = await followRestore(context, plan, patience, found => {
@@ -239,8 +297,10 @@ async function awaitRestore (context: Context, plan: RestorePlan, patience: Pati
   return salvaged.length === 0 ? end : { ...end, salvaged }
 }
 
-async function followRestore (
-  context: Context, plan: RestorePlan, { waitMs, isRefresh }: Patience,
+async function followRestore(
+  context: Context,
+  plan: RestorePlan,
+  { waitMs, isRefresh }: Patience,
   onSalvaged: (volumes: readonly Salvaged[]) => void
 ): Promise<RestoreResult> {
   const hint = `The cluster goes on with the restore: ${followCommand(plan)}.`
@@ -277,7 +337,9 @@ async function followRestore (
       return restoreResult('failed', `${broken.service}: ${broken.note}`)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
-      context.progress.hint(`(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`)
+      context.progress.hint(
+        `(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`
+      )
       isAdvised = true
     }
     if (nowMs - beganMs > waitMs) {
@@ -289,7 +351,7 @@ async function followRestore (
 }
 
 /** The next command may need the space of the disks that a refresh deletes. */
-async function awaitDiscards (context: Context, plan: RestorePlan): Promise<void> {
+async function awaitDiscards(context: Context, plan: RestorePlan): Promise<void> {
   if (!plan.restore.discards?.length) return
   const hint = 'The data is restored, and the cluster deletes the earlier disks.'
   for (const endMs = performance.now() + DISCARD_MS; ; await pause(POLL_MS, context.io.stop)) {
@@ -303,15 +365,17 @@ async function awaitDiscards (context: Context, plan: RestorePlan): Promise<void
 }
 
 /** @param sentence - the result as the text output words it */
-function showResult (context: Context, plan: RestorePlan, end: RestoreResult, sentence: string): ExitCode {
+function showResult(context: Context, plan: RestorePlan, end: RestoreResult, sentence: string): ExitCode {
   const isSuccess = end.reason === ''
   context.progress.clear()
   context.output.show({
-    kind: 'ApplicationRestore', item: { ...plan, ...end },
-    text: style => [
-      `${paint(style, isSuccess ? 'green' : 'red', sign(style, isSuccess ? 'done' : 'failed'))} ${printable(sentence)}`,
-      ...end.lastLines.map(line => `  ${line}`)
-    ].join('\n')
+    kind: 'ApplicationRestore',
+    item: { ...plan, ...end },
+    text: style =>
+      [
+        `${paint(style, isSuccess ? 'green' : 'red', sign(style, isSuccess ? 'done' : 'failed'))} ${printable(sentence)}`,
+        ...end.lastLines.map(line => `  ${line}`)
+      ].join('\n')
   })
   return isSuccess ? EXIT.ok : EXIT.failure
 }

@@ -12,7 +12,11 @@ const POLL_MS = 200
 const SIGNALLED = 128
 const NOT_RUN = 'The command has not run.'
 const ATTACH = {
-  name: 'app run', ask: 'attach', reads: false, fields: [], pipe: { input: 'attach-input', tunnel: true }
+  name: 'app run',
+  ask: 'attach',
+  reads: false,
+  fields: [],
+  pipe: { input: 'attach-input', tunnel: true }
 }
 
 export const appRun = defineCommand({
@@ -20,7 +24,8 @@ export const appRun = defineCommand({
   role: DEPLOYER,
   permission: shippedPermission(DEPLOYER, 'app-run'),
   about: 'Run a one-off command in a new container of a service, and exit with its code.',
-  details: 'The container has the image, environment, networks and volumes of the release that serves, and gets no ' +
+  details:
+    'The container has the image, environment, networks and volumes of the release that serves, and gets no ' +
     'requests. The command gets stdin, and a TTY if stdin and stdout are terminals. It is stopped when you ' +
     'disconnect, unless you give --detach. Every viewer can read its arguments in "app runs", so put no password ' +
     'there.',
@@ -35,18 +40,23 @@ export const appRun = defineCommand({
     'write-volumes': { kind: 'flag', about: 'Let it write to volumes that a replica writes too.' },
     entrypoint: { kind: 'text', value: 'PROGRAM', about: 'Override the entrypoint of the image.' },
     env: {
-      kind: 'text', short: 'e', value: 'NAME[=VALUE]', repeats: true,
+      kind: 'text',
+      short: 'e',
+      value: 'NAME[=VALUE]',
+      repeats: true,
       about: 'Set an environment variable; without a value, copy it from this shell. Not with --detach.'
     },
     'no-tty': noTtyOption,
     rm: { kind: 'flag', about: 'Changes nothing, since the container is always removed.' },
     reason: reasonOption
   },
-  async run ({ operands: [name = '', service, ...command], options }, context) {
+  async run({ operands: [name = '', service, ...command], options }, context) {
     const { detach, entrypoint, reason, 'write-volumes': writeVolumes } = options
     if (detach && options.env !== undefined) {
-      throw usageError('--env cannot be used with --detach, because every viewer could read the values of that run',
-        'For a value that is no secret, begin the command with: env NAME=VALUE')
+      throw usageError(
+        '--env cannot be used with --detach, because every viewer could read the values of that run',
+        'For a value that is no secret, begin the command with: env NAME=VALUE'
+      )
     }
     const env = options.env?.flatMap(given => variableOf(given, context))
     const request = { name, service, command, entrypoint, detach, writeVolumes }
@@ -55,8 +65,10 @@ export const appRun = defineCommand({
       context.progress.hint(`note: read-only without --write-volumes: ${run.readOnly.join(', ')}`)
     if (!detach) return await attach(context, name, run, { env, noTty: options['no-tty'] })
     context.output.show({
-      kind: 'ApplicationRun', item: run,
-      text: () => `run ${run.run} of ${service} is ordered\nits state:  hivemind app runs ${name} ${service}\n` +
+      kind: 'ApplicationRun',
+      item: run,
+      text: () =>
+        `run ${run.run} of ${service} is ordered\nits state:  hivemind app runs ${name} ${service}\n` +
         `its output: hivemind app logs ${name} --replica ${run.replica}`
     })
     return EXIT.ok
@@ -64,28 +76,37 @@ export const appRun = defineCommand({
 })
 
 /** As in Compose, a name that this shell lacks too leaves the variable of the service as it is. */
-function variableOf (given: string, { io }: Context): string[] {
+function variableOf(given: string, { io }: Context): string[] {
   if (!/^[^=]/.test(given)) throw usageError('--env: expected NAME=VALUE or NAME, and found no name')
   if (given.includes('=')) return [given]
   return io.env[given] === undefined ? [] : [`${given}=${io.env[given]}`]
 }
 
 /** The variables go only to the container's node, so they are in no log. */
-async function attach (
-  context: Context, name: string, ordered: OrderedRun,
-  { env, noTty }: { readonly env: readonly string[] | undefined, readonly noTty: boolean }
+async function attach(
+  context: Context,
+  name: string,
+  ordered: OrderedRun,
+  { env, noTty }: { readonly env: readonly string[] | undefined; readonly noTty: boolean }
 ): Promise<ExitCode> {
   const { service, run, key } = ordered
-  const code = await inContainer(context, name, ordered, async ({ on, vm }) =>
-    await runPipe(context, 'hypervisor', ATTACH, { vm, key, env }, { on, noTty }))
+  const code = await inContainer(
+    context,
+    name,
+    ordered,
+    async ({ on, vm }) => await runPipe(context, 'hypervisor', ATTACH, { vm, key, env }, { on, noTty })
+  )
   const result = await awaitRunEnd(context, name, ordered)
   if (code > SIGNALLED && result !== undefined) context.progress.hint(`run ${run} of ${service}: ${result.note}`)
   return code
 }
 
 /** Wait for the container of a run, and use it. An error cancels the run. */
-export async function inContainer<Result> (
-  context: Context, name: string, ordered: OrderedRun, use: (guest: NonNullable<RunStatus['guest']>) => Promise<Result>
+export async function inContainer<Result>(
+  context: Context,
+  name: string,
+  ordered: OrderedRun,
+  use: (guest: NonNullable<RunStatus['guest']>) => Promise<Result>
 ): Promise<Result> {
   const { service, run } = ordered
   try {
@@ -97,24 +118,25 @@ export async function inContainer<Result> (
     return await use(guest)
   } catch (error) {
     // If this fails too, its node ends a container that has no client.
-    await (await context.client()).askRole({ role: DEPLOYER, ask: 'app-cancel', input: { name, service, run } })
+    await (await context.client())
+      .askRole({ role: DEPLOYER, ask: 'app-cancel', input: { name, service, run } })
       .catch(() => {})
     throw error
   }
 }
 
-async function lookUp (context: Context, name: string, { service, run }: RunStatus): Promise<RunStatus | undefined> {
+async function lookUp(context: Context, name: string, { service, run }: RunStatus): Promise<RunStatus | undefined> {
   await pause(POLL_MS, context.io.stop)
   const runs = await askDeployer<readonly RunStatus[]>(context, 'app-runs', { name, service }, { reads: true })
   return runs.find(one => one.run === run)
 }
 
 /** Wait until the container of the run is up, or the run has ended without one. */
-async function awaitContainer (context: Context, name: string, ordered: RunStatus): Promise<RunStatus> {
+async function awaitContainer(context: Context, name: string, ordered: RunStatus): Promise<RunStatus> {
   let status = ordered
   while (isOpenRun(status) && status.guest === undefined) {
     if (context.io.stderr.isTTY === true) context.progress.step(`${status.replica}: ${status.note || 'it starts'}`)
-    status = await withRetries(context, NOT_RUN, async () => await lookUp(context, name, ordered)) ?? status
+    status = (await withRetries(context, NOT_RUN, async () => await lookUp(context, name, ordered))) ?? status
     throwIfInterrupted(context.io.stop, NOT_RUN)
   }
   context.progress.clear()
@@ -125,8 +147,8 @@ async function awaitContainer (context: Context, name: string, ordered: RunStatu
  * Wait until the deployer has recorded the result. Until then the run blocks its job and counts against a quota, so the
  * next line of a script could be refused. Errors are ignored, so that they do not replace the program's exit code.
  */
-export async function awaitRunEnd (context: Context, name: string, ordered: RunStatus): Promise<RunStatus | undefined> {
-  for (const endMs = performance.now() + context.globals.timeout; performance.now() < endMs;) {
+export async function awaitRunEnd(context: Context, name: string, ordered: RunStatus): Promise<RunStatus | undefined> {
+  for (const endMs = performance.now() + context.globals.timeout; performance.now() < endMs; ) {
     const status = await lookUp(context, name, ordered).catch(() => undefined)
     if (status === undefined || !isOpenRun(status)) return status
   }

@@ -19,7 +19,7 @@ const LINES_PER_REPLICA = 200
 const SERVICES_MAX = 3
 
 export const why: WhyExtension = {
-  async loggedErrors (context, { causes = [] }) {
+  async loggedErrors(context, { causes = [] }) {
     try {
       const selection = await select(context, causes)
       return selection && lastErrors(await readLines(context, selection), causes.slice(0, 1).some(blamesProgram))
@@ -29,7 +29,7 @@ export const why: WhyExtension = {
     }
   },
 
-  async advise (context, cause) {
+  async advise(context, cause) {
     const suspect = suspectOf(cause)
     return suspect === undefined ? cause : withWaysBack(cause, await new Details(context).waysBack(suspect))
   }
@@ -38,12 +38,13 @@ export const why: WhyExtension = {
 /** The deciding line of each service, the newest first. Pure. */
 export const lastErrors = (lines: readonly LogLine[], hasFailed: boolean): readonly LogLine[] =>
   [...Map.groupBy(decidingLines(lines, hasFailed), ({ service }) => service).values()]
-    .flatMap(own => own.slice(0, 1)).slice(0, SERVICES_MAX)
+    .flatMap(own => own.slice(0, 1))
+    .slice(0, SERVICES_MAX)
 
 type Selection = Pick<Query, 'app' | 'services' | 'since' | 'former'>
 
 /** Logs are read only if the cluster knows nothing deeper than that a replica, a job or requests fail. */
-async function select (context: Context, [first, ...others]: readonly Cause[]): Promise<Selection | undefined> {
+async function select(context: Context, [first, ...others]: readonly Cause[]): Promise<Selection | undefined> {
   if (first === undefined) return undefined
   const { type, object, since, path } = first
   // A deployer may read no resource, so the path is tried first.
@@ -52,9 +53,10 @@ async function select (context: Context, [first, ...others]: readonly Cause[]): 
   const resource = async (): Promise<Resource> =>
     (await (await context.client()).call('resource-show', { params: { name: object } })).item
   if (type === 'guest-fails') {
-    const replica = owner !== undefined && part !== undefined
-      ? { application: owner, service: part }
-      : (await resource()).definition['replica'] as ReplicaFields | undefined
+    const replica =
+      owner !== undefined && part !== undefined
+        ? { application: owner, service: part }
+        : ((await resource()).definition['replica'] as ReplicaFields | undefined)
     if (replica === undefined) return undefined
     return { app: replica.application, services: [replica.service], since: before(LOG_LEAD_MS), former: false }
   }
@@ -63,18 +65,20 @@ async function select (context: Context, [first, ...others]: readonly Cause[]): 
     const [, app = '', service = ''] = object.split('/')
     return { app, services: [service], since: before(JOB_LEAD_MS), former: true }
   }
-  const app = type === 'server-errors' ? owner ?? (await resource()).tags[APPLICATION_TAG] : undefined
+  const app = type === 'server-errors' ? (owner ?? (await resource()).tags[APPLICATION_TAG]) : undefined
   return app === undefined ? undefined : { app, services: [], since: before(LOG_LEAD_MS), former: false }
 }
 
 /** Leaves out the logs of a node that does not answer. */
-async function readLines (context: Context, selection: Selection): Promise<readonly LogLine[]> {
+async function readLines(context: Context, selection: Selection): Promise<readonly LogLine[]> {
   const lines: LogLine[] = []
   const query = { ...selection, tail: LINES_PER_REPLICA, follow: false }
   const sources = await findSources(context, query)
   const signal = AbortSignal.any([context.io.stop, AbortSignal.timeout(context.globals.timeout)])
-  await Promise.allSettled(sources.map(async source => {
-    for await (const row of source.read(query, signal)) if ('text' in row) lines.push(row)
-  }))
+  await Promise.allSettled(
+    sources.map(async source => {
+      for await (const row of source.read(query, signal)) if ('text' in row) lines.push(row)
+    })
+  )
   return lines
 }

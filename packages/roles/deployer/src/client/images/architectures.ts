@@ -12,16 +12,19 @@ import { findImported, type PresentImages } from './cluster-images.ts'
 export type Architectures = ReadonlyMap<string, string>
 
 /** @throws {HivemindError} HIVE_CLI_REFUSED if no node could run a service */
-export async function fetchArchitectures (
-  context: Context, project: Project, present: PresentImages
+export async function fetchArchitectures(
+  context: Context,
+  project: Project,
+  present: PresentImages
 ): Promise<Architectures> {
-  if (!await isUpgraded(await context.client(), IMAGE_ARCHITECTURES)) return new Map()
+  if (!(await isUpgraded(await context.client(), IMAGE_ARCHITECTURES))) return new Map()
   const services = project.services.map(({ name, spec, image }) => {
     const fixed = image.kind === 'pull' ? findImported(image.reference, present)?.architecture : undefined
     return {
       // Neither its image nor that of its mounted files exists yet.
-      name, spec: { ...spec, image: UNKNOWN_IMAGE, files: [] },
-      allowed: fixed === undefined ? image.platforms?.map(({ architecture }) => architecture) ?? [] : [fixed],
+      name,
+      spec: { ...spec, image: UNKNOWN_IMAGE, files: [] },
+      allowed: fixed === undefined ? (image.platforms?.map(({ architecture }) => architecture) ?? []) : [fixed],
       // Files often name a platform for the sake of laptops, while the registry has the image for the nodes too.
       isOptional: image.kind === 'pull' && fixed === undefined
     }
@@ -29,7 +32,9 @@ export async function fetchArchitectures (
   const input = { name: project.name, services }
   const answer = await askDeployer<ArchitectureChoices>(context, 'app-architectures', input, { reads: true })
   if (answer.refusals.length === 0) return new Map(answer.chosen)
-  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', answer.refusals.join('; '), {
-    hint: 'Remove "platform" and "build.platforms" from the service, name an image for its nodes, or add such a node.'
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_CLI_REFUSED', answer.refusals.join('; '), {
+      hint: 'Remove "platform" and "build.platforms" from the service, name an image for its nodes, or add such a node.'
+    })
+  )
 }

@@ -34,7 +34,7 @@ export interface BuiltImage {
 const idFileOf = ({ work }: BuildJob): string => join(work, 'id')
 
 /** Docker gets an inline Dockerfile on stdin, because its snap does not see our temporary files. */
-function dockerfileOf (builder: Builder, { build, work }: BuildJob): string | undefined {
+function dockerfileOf(builder: Builder, { build, work }: BuildJob): string | undefined {
   if (build.dockerfileText === undefined) return build.dockerfile
   return builder === 'docker' ? '-' : join(work, 'Dockerfile')
 }
@@ -42,8 +42,11 @@ function dockerfileOf (builder: Builder, { build, work }: BuildJob): string | un
 const isNative = ({ architecture }: BuildJob): boolean => fitsArchitecture(architecture, goArchitecture(process.arch))
 
 /** A native build names no platform unless its file does, since the option could miss the cache of earlier builds. */
-function platformOf (job: BuildJob): string | undefined {
-  const { build: { platforms = [] }, architecture } = job
+function platformOf(job: BuildJob): string | undefined {
+  const {
+    build: { platforms = [] },
+    architecture
+  } = job
   if (platforms.length === 1) return platforms[0]?.text
   if (isNative(job)) return undefined
   return platforms.find(one => one.architecture === architecture)?.text ?? `linux/${architecture}`
@@ -57,10 +60,13 @@ const emulationHint = ({ architecture }: BuildJob): string =>
 /**
  * Podman and buildah know only caches in a registry, and choose the tags themselves. @returns none for another cache
  */
-function cacheOptions (builder: Builder, { direction, fields }: BuildCache): string[] {
-  const text = builder === 'docker'
-    ? Object.entries(fields).map(([key, value]) => `${key}=${value}`).join(',')
-    : fields['type'] === 'registry' && fields['ref']?.replace(/[:@][^/]*$/, '')
+function cacheOptions(builder: Builder, { direction, fields }: BuildCache): string[] {
+  const text =
+    builder === 'docker'
+      ? Object.entries(fields)
+          .map(([key, value]) => `${key}=${value}`)
+          .join(',')
+      : fields['type'] === 'registry' && fields['ref']?.replace(/[:@][^/]*$/, '')
   return text ? [`--cache-${direction}=${text}`] : []
 }
 
@@ -72,23 +78,29 @@ const secretsOf = ({ build: { secrets = {} } }: BuildJob) =>
   Object.entries(secrets).map(([id, value], index) => ({ id, value, variable: `HIVEMIND_BUILD_SECRET_${index}` }))
 
 /** The arguments that build the image. Pure. */
-export function argumentsOf (builder: Builder, job: BuildJob, env: Environment): readonly string[] {
-  const { build: { context, target, args, options, caches = [], bases = [] }, tag } = job
+export function argumentsOf(builder: Builder, job: BuildJob, env: Environment): readonly string[] {
+  const {
+    build: { context, target, args, options, caches = [], bases = [] },
+    tag
+  } = job
   const [dockerfile, platform] = [dockerfileOf(builder, job), platformOf(job)]
   return [
-    'build', `--tag=${tag}`,
+    'build',
+    `--tag=${tag}`,
     // Cached layers make an unchanged build the same image. The format of OCI would drop its health check.
-    ...builder === 'docker' ? [] : ['--layers', '--format=docker', `--iidfile=${idFileOf(job)}`],
+    ...(builder === 'docker' ? [] : ['--layers', '--format=docker', `--iidfile=${idFileOf(job)}`]),
     // A BuildKit outside the engine would keep the image to itself.
-    ...builder === 'docker' && env['BUILDX_BUILDER'] ? ['--load'] : [],
-    ...dockerfile === undefined ? [] : [`--file=${dockerfile}`],
-    ...platform === undefined ? [] : [`--platform=${platform}`],
-    ...target === undefined ? [] : [`--target=${target}`],
+    ...(builder === 'docker' && env['BUILDX_BUILDER'] ? ['--load'] : []),
+    ...(dockerfile === undefined ? [] : [`--file=${dockerfile}`]),
+    ...(platform === undefined ? [] : [`--platform=${platform}`]),
+    ...(target === undefined ? [] : [`--target=${target}`]),
     ...Object.entries(args).map(([name, value]) => `--build-arg=${name}=${value}`),
     ...secretsOf(job).map(({ id, variable }) => `--secret=id=${id},env=${variable}`),
     ...caches.flatMap(cache => cacheOptions(builder, cache)),
     ...bases.map(base => `--build-context=${base.name}=docker-image://${baseTagOf(job, base)}`),
-    ...options, '--', context
+    ...options,
+    '--',
+    context
   ]
 }
 
@@ -96,8 +108,12 @@ const failure = (message: string, advice: { readonly hint?: string } = {}): Hive
   new HivemindError(errorOf('HIVE_CLI_BUILD', message, advice))
 
 /** @throws {HivemindError} HIVE_CLI_BUILD */
-export async function buildImage (context: Context, builder: Builder, job: BuildJob): Promise<BuiltImage> {
-  const { build: { dockerfileText, bases = [] }, tag, work } = job
+export async function buildImage(context: Context, builder: Builder, job: BuildJob): Promise<BuiltImage> {
+  const {
+    build: { dockerfileText, bases = [] },
+    tag,
+    work
+  } = job
   for (const base of bases) await buildImage(context, builder, { ...job, build: base.build, tag: baseTagOf(job, base) })
   if (dockerfileText !== undefined) writeFileSync(join(work, 'Dockerfile'), dockerfileText)
   const status = await runBuild(context, builder, job)
@@ -109,7 +125,7 @@ export async function buildImage (context: Context, builder: Builder, job: Build
 }
 
 /** A cache must not prevent a build, as on a laptop that cannot write to the cache of CI. */
-async function runBuild (context: Context, builder: Builder, job: BuildJob): Promise<unknown> {
+async function runBuild(context: Context, builder: Builder, job: BuildJob): Promise<unknown> {
   const { io, progress } = context
   const { caches = [], ...uncached } = job.build
   const usable = caches.flatMap(cache => cacheOptions(builder, cache))
@@ -125,16 +141,17 @@ async function runBuild (context: Context, builder: Builder, job: BuildJob): Pro
 }
 
 /** Docker's id is no fingerprint, because it may also cover the time and the provenance of the build. */
-async function inspectWithDocker (tag: string, env: Environment): Promise<BuiltImage> {
+async function inspectWithDocker(tag: string, env: Environment): Promise<BuiltImage> {
   const format = '--format={{.Id}} {{.Architecture}} {{json .RootFS}} {{json .Config}}'
-  const { stdout } = await run('docker', ['image', 'inspect', format, '--', tag], { env })
-    .catch((error: Error) => { throw failure(error.message) })
+  const { stdout } = await run('docker', ['image', 'inspect', format, '--', tag], { env }).catch((error: Error) => {
+    throw failure(error.message)
+  })
   const [id = '', ...content] = stdout.split(' ')
   return { id, fingerprint: hash('sha256', content.join(' ')) }
 }
 
 /** @returns the path of the archive @throws {HivemindError} HIVE_CLI_BUILD */
-export async function saveImage (context: Context, builder: Builder, id: string, work: string): Promise<string> {
+export async function saveImage(context: Context, builder: Builder, id: string, work: string): Promise<string> {
   const archive = join(work, 'image.tar')
   const words = {
     buildah: ['push', '--quiet', '--', id, `docker-archive:${archive}`],
@@ -147,11 +164,18 @@ export async function saveImage (context: Context, builder: Builder, id: string,
   return archive
 }
 
-interface ShownOptions { readonly env: Environment, readonly stdin?: string | undefined, readonly stdoutFile?: string }
+interface ShownOptions {
+  readonly env: Environment
+  readonly stdin?: string | undefined
+  readonly stdoutFile?: string
+}
 
 /** A build takes minutes, so its lines are shown as they come. @returns its exit code, signal or error */
-async function runShown (
-  { io, progress }: Context, program: string, words: readonly string[], { env, stdin, stdoutFile }: ShownOptions
+async function runShown(
+  { io, progress }: Context,
+  program: string,
+  words: readonly string[],
+  { env, stdin, stdoutFile }: ShownOptions
 ): Promise<unknown> {
   const { spawn } = process.getBuiltinModule('node:child_process')
   const child = spawn(program, words, { env, signal: io.stop })
@@ -159,8 +183,10 @@ async function runShown (
   for (const stream of stdoutFile === undefined ? [child.stdout, child.stderr] : [child.stderr])
     createInterface(stream).on('line', line => progress.hint(`  ${line}`))
   const written = stdoutFile === undefined ? null : pipeline(child.stdout, createWriteStream(stdoutFile))
-  const status = await Promise.all([once(child, 'close'), written])
-    .then(([[code, signal]]) => code ?? signal, (error: Error) => error.message)
+  const status = await Promise.all([once(child, 'close'), written]).then(
+    ([[code, signal]]) => code ?? signal,
+    (error: Error) => error.message
+  )
   throwIfInterrupted(io.stop, NOT_ORDERED)
   return status
 }

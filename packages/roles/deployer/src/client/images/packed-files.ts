@@ -4,8 +4,17 @@
  */
 import { createHash } from 'node:crypto'
 import {
-  closeSync, existsSync, lstatSync, mkdirSync, openSync, readdirSync, readFileSync, readlinkSync, realpathSync,
-  renameSync, writeFileSync
+  closeSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  writeFileSync
 } from 'node:fs'
 import { join, posix } from 'node:path'
 import { formatSize, HivemindError } from '@hivemind/base'
@@ -46,13 +55,13 @@ class Listing {
   readonly #secret: ReadonlySet<string>
   #bytes = 0
 
-  constructor (secret: readonly string[]) {
+  constructor(secret: readonly string[]) {
     // The folders have their real paths, and a secret file may be named through a link. On the disk of a Mac it may
     // also be named in another case, which only the system's own function corrects.
     this.#secret = new Set(secret.filter(path => existsSync(path)).map(path => realpathSync.native(path)))
   }
 
-  add (from: string, path: string): void {
+  add(from: string, path: string): void {
     const found = lstatSync(from)
     this.#bytes += found.size
     if (this.entries.size >= ENTRIES_MAX || this.#bytes > BYTES_MAX)
@@ -66,7 +75,7 @@ class Listing {
     else this.leftOut.push(from)
   }
 
-  #addFolder (from: string, path: string): void {
+  #addFolder(from: string, path: string): void {
     this.entries.set(path, folder(path))
     for (const name of readdirSync(from)) {
       if (name === '.git' || this.#secret.has(join(from, name))) this.leftOut.push(join(from, name))
@@ -79,22 +88,24 @@ class Listing {
  * @param secret - files that are packed only if `paths` names them, since an image is copied to other nodes
  * @throws {HivemindError} HIVE_CLI_FILES
  */
-export function listFiles (paths: readonly PackedPath[], secret: readonly string[] = []): PackedFiles {
+export function listFiles(paths: readonly PackedPath[], secret: readonly string[] = []): PackedFiles {
   const listing = new Listing(secret)
   for (const { from, source } of paths) {
     for (let above = posix.dirname(source); above !== '.'; above = posix.dirname(above))
       listing.entries.set(above, folder(above))
-    try { listing.add(from, source) } catch (error) {
+    try {
+      listing.add(from, source)
+    } catch (error) {
       throw error instanceof HivemindError ? error : packError((error as Error).message)
     }
   }
-  const entries = [...listing.entries.values()].sort((one, other) => one.path < other.path ? -1 : 1)
+  const entries = [...listing.entries.values()].sort((one, other) => (one.path < other.path ? -1 : 1))
   const sha256 = hashOf(JSON.stringify(entries.map(({ path, mode, type, content }) => [path, mode, type, content])))
   return { entries, sha256, leftOut: listing.leftOut }
 }
 
 /** Write the image as an OCI layout into an empty directory. */
-export function writeLayout ({ entries }: PackedFiles, directory: string): void {
+export function writeLayout({ entries }: PackedFiles, directory: string): void {
   const blobs = join(directory, 'blobs', 'sha256')
   mkdirSync(blobs, { recursive: true })
   const { sha256, size } = writeLayer(entries, join(blobs, 'layer'))
@@ -111,7 +122,7 @@ export function writeLayout ({ entries }: PackedFiles, directory: string): void 
   writeFileSync(join(directory, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }))
 }
 
-function writeLayer (entries: readonly Entry[], path: string): { readonly sha256: string, readonly size: number } {
+function writeLayer(entries: readonly Entry[], path: string): { readonly sha256: string; readonly size: number } {
   const [hash, file] = [createHash('sha256'), openSync(path, 'w')]
   let size = 0
   const write = (bytes: Buffer): void => {
@@ -122,18 +133,20 @@ function writeLayer (entries: readonly Entry[], path: string): { readonly sha256
   try {
     for (const entry of entries) blocksOf(entry).forEach(write)
     write(Buffer.alloc(2 * BLOCK_BYTES))
-  } finally { closeSync(file) }
+  } finally {
+    closeSync(file)
+  }
   return { sha256: hash.digest('hex'), size }
 }
 
-function blocksOf ({ path, type, mode, content, from }: Entry): readonly Buffer[] {
+function blocksOf({ path, type, mode, content, from }: Entry): readonly Buffer[] {
   const bytes = from === undefined ? Buffer.alloc(0) : readFileSync(from)
   if (from !== undefined && hashOf(bytes) !== content) throw packError(`${from} has changed while it was packed`)
   // Web servers make an ETag of time and size, so the time is derived from the content. It always lies before 2005.
   const mtime = new Date((Number.parseInt(hashOf(content).slice(0, 7), 16) + 800_000_000) * 1_000)
-  const names = { path, ...type === 'SymbolicLink' && { linkpath: content } }
+  const names = { path, ...(type === 'SymbolicLink' && { linkpath: content }) }
   const header = Buffer.alloc(BLOCK_BYTES)
   const isLong = new Header({ ...names, type, mode, mtime, uid: 0, gid: 0, size: bytes.length }).encode(header)
-  const padding = Buffer.alloc(-bytes.length & BLOCK_BYTES - 1)
-  return [...isLong ? [new Pax({ ...names, mtime }).encode()] : [], header, bytes, padding]
+  const padding = Buffer.alloc(-bytes.length & (BLOCK_BYTES - 1))
+  return [...(isLong ? [new Pax({ ...names, mtime }).encode()] : []), header, bytes, padding]
 }

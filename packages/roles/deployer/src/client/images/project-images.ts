@@ -9,7 +9,12 @@ import { type Context, errorOf, temporaryDirectory } from '@hivemind/command'
 import { withRetries } from '@hivemind/command/roles'
 import type { Build, Project, ProjectService, Pull } from '@hivemind/compose'
 import {
-  type AppStatus, type CompiledApplication, fitsArchitecture, imageNameOf, needsAdmin, UNKNOWN_IMAGE
+  type AppStatus,
+  type CompiledApplication,
+  fitsArchitecture,
+  imageNameOf,
+  needsAdmin,
+  UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import { fitToCluster } from '../cluster/compat.ts'
 import { fetchStatus, NOT_ORDERED } from '../cluster/requests.ts'
@@ -17,16 +22,25 @@ import { type Architectures, fetchArchitectures } from './architectures.ts'
 import { buildImage, saveImage } from './builder.ts'
 import { type Builder, chooseBuilder } from './builder-choice.ts'
 import {
-  errorOfService, findImported, findLost, findUploaded, listImages, type NamedImage, type PresentImages, pullImage,
-  uploadArchive, uploadLayout
+  errorOfService,
+  findImported,
+  findLost,
+  findUploaded,
+  listImages,
+  type NamedImage,
+  type PresentImages,
+  pullImage,
+  uploadArchive,
+  uploadLayout
 } from './cluster-images.ts'
 import { listFiles, type PackedFiles, writeLayout } from './packed-files.ts'
 
 export const pullOption = {
-  kind: 'flag', about: 'Look up the tags of images again. Without it, an application keeps the image that it has for a tag.'
+  kind: 'flag',
+  about: 'Look up the tags of images again. Without it, an application keeps the image that it has for a tag.'
 } as const
 
-const sourceOf = (image: Build | Pull): string => image.kind === 'pull' ? image.reference : 'build'
+const sourceOf = (image: Build | Pull): string => (image.kind === 'pull' ? image.reference : 'build')
 const tagOf = (app: string, service: string, { tag }: Build): string => tag ?? `${app}-${service}`
 const keyOf = (value: object): string => JSON.stringify(value)
 
@@ -36,15 +50,22 @@ const keyOf = (value: object): string => JSON.stringify(value)
  * @param privileged - a service of the application that needs an admin
  * @throws {HivemindError} HIVE_CLI_REFUSED
  */
-function importedOf (
-  reference: string, present: PresentImages, privileged: ProjectService | undefined
+function importedOf(
+  reference: string,
+  present: PresentImages,
+  privileged: ProjectService | undefined
 ): NamedImage | undefined {
   const image = findImported(reference, present)
   if (image === undefined || reference.includes('@') || privileged === undefined) return image
   const { name, sha256 } = image
-  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${privileged.name} gets rights on its node, and any ` +
-    `operator may have imported the image ${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if ` +
-    'you trust it'))
+  throw new HivemindError(
+    errorOf(
+      'HIVE_CLI_REFUSED',
+      `service ${privileged.name} gets rights on its node, and any ` +
+        `operator may have imported the image ${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if ` +
+        'you trust it'
+    )
+  )
 }
 
 export class ProjectImages {
@@ -61,7 +82,7 @@ export class ProjectImages {
   #builder: Builder | undefined
 
   /** @param running - the services of the application whose images stay */
-  constructor (project: Project, present: PresentImages, running: AppStatus['services'], architectures: Architectures) {
+  constructor(project: Project, present: PresentImages, running: AppStatus['services'], architectures: Architectures) {
     this.#architectures = architectures
     this.#project = project
     const secretFiles = [...project.files, ...project.privateFiles, join(project.directory, '.env')]
@@ -71,29 +92,38 @@ export class ProjectImages {
     const inUse = privileged === undefined ? running : []
     this.#reusable = inUse.map(({ image }) => image)
     for (const { name, image, pack } of project.services) {
-      if (pack.length > 0 && !this.#packed.has(keyOf(pack)))
-        this.#packed.set(keyOf(pack), listFiles(pack, secretFiles))
+      if (pack.length > 0 && !this.#packed.has(keyOf(pack))) this.#packed.set(keyOf(pack), listFiles(pack, secretFiles))
       if (image.kind === 'build') continue
-      const kept = image.always === true ? undefined : inUse.findLast(one => one.imageSource === image.reference &&
-        fitsArchitecture(present.get(one.image)?.architecture, architectures.get(name)))?.image
+      const kept =
+        image.always === true
+          ? undefined
+          : inUse.findLast(
+              one =>
+                one.imageSource === image.reference &&
+                fitsArchitecture(present.get(one.image)?.architecture, architectures.get(name))
+            )?.image
       const imported = importedOf(image.reference, present, privileged)
       if (imported !== undefined) this.#names.set(this.#keyOf(name, image), this.#expect(imported))
       else if (kept !== undefined && present.has(kept)) this.#names.set(this.#keyOf(name, image), kept)
     }
   }
 
-  #keyOf (service: string, image: Build | Pull): string { return keyOf([image, this.#architectures.get(service)]) }
+  #keyOf(service: string, image: Build | Pull): string {
+    return keyOf([image, this.#architectures.get(service)])
+  }
 
   /** Record the hash that the deployer must find under the name of an image. @returns that name */
-  #expect ({ name, sha256 }: NamedImage): string {
+  #expect({ name, sha256 }: NamedImage): string {
     this.#hashes.set(name, sha256)
     return name
   }
 
-  get hashes (): Record<string, string> { return Object.fromEntries(this.#hashes) }
+  get hashes(): Record<string, string> {
+    return Object.fromEntries(this.#hashes)
+  }
 
   /** The application as the deployer takes it. An image that is not built or pulled yet is `UNKNOWN_IMAGE`. */
-  get application (): CompiledApplication {
+  get application(): CompiledApplication {
     const { name: app, services } = this.#project
     return {
       name: app,
@@ -107,27 +137,34 @@ export class ProjectImages {
     }
   }
 
-  get notes (): readonly string[] {
+  get notes(): readonly string[] {
     const paths = [...this.#packed.values()].flatMap(({ leftOut }) => leftOut)
     const names = [...new Set(paths)].map(path => relative(this.#project.directory, path))
-    const overruled = this.#project.services.filter(({ name, image }) => image.kind === 'pull' &&
-      image.platforms?.every(({ architecture }) => architecture !== this.#architectures.get(name)))
+    const overruled = this.#project.services.filter(
+      ({ name, image }) =>
+        image.kind === 'pull' &&
+        image.platforms?.every(({ architecture }) => architecture !== this.#architectures.get(name))
+    )
     return [
-      ...names.length === 0 ? [] : [`left out of mounted folders: ${names.join(', ')}`],
-      ...overruled.map(({ name }) => `the "platform" of ${name} is not used: its image is for ` +
-        [this.#architectures.get(name), 'the processor of its nodes'].filter(Boolean).join(', '))
+      ...(names.length === 0 ? [] : [`left out of mounted folders: ${names.join(', ')}`]),
+      ...overruled.map(
+        ({ name }) =>
+          `the "platform" of ${name} is not used: its image is for ` +
+          [this.#architectures.get(name), 'the processor of its nodes'].filter(Boolean).join(', ')
+      )
     ]
   }
 
   /** Build, pull and upload all that the cluster lacks. @param builder - the user's choice, if any */
-  async provide (context: Context, builder: string | undefined): Promise<void> {
+  async provide(context: Context, builder: string | undefined): Promise<void> {
     const { name: app, services, directory } = this.#project
     for (const { name, image } of services) {
       const key = this.#keyOf(name, image)
       if (this.#names.has(key)) continue
-      const provided = image.kind === 'pull'
-        ? await this.#pull(context, name, image)
-        : await this.#build(context, name, image, builder)
+      const provided =
+        image.kind === 'pull'
+          ? await this.#pull(context, name, image)
+          : await this.#build(context, name, image, builder)
       this.#names.set(key, this.#expect(provided))
     }
     for (const files of this.#packed.values()) {
@@ -141,18 +178,24 @@ export class ProjectImages {
     }
   }
 
-  async #pull (context: Context, service: string, { reference }: Pull): Promise<NamedImage> {
+  async #pull(context: Context, service: string, { reference }: Pull): Promise<NamedImage> {
     context.progress.step(`pulling ${reference}`)
-    const pulled = await pullImage(context, this.#project.name, reference, this.#architectures.get(service))
-      .catch(error => { throw errorOfService(error, service, reference) })
+    const pulled = await pullImage(context, this.#project.name, reference, this.#architectures.get(service)).catch(
+      error => {
+        throw errorOfService(error, service, reference)
+      }
+    )
     context.progress.done(`pulled ${reference}`)
     return pulled
   }
 
-  async #build (context: Context, service: string, build: Build, wanted: string | undefined): Promise<NamedImage> {
-    const { progress, io: { env } } = context
+  async #build(context: Context, service: string, build: Build, wanted: string | undefined): Promise<NamedImage> {
+    const {
+      progress,
+      io: { env }
+    } = context
     const { name: app, directory, services } = this.#project
-    const tags = services.flatMap(({ name, image }) => image.kind === 'build' ? [tagOf(app, name, image)] : [])
+    const tags = services.flatMap(({ name, image }) => (image.kind === 'build' ? [tagOf(app, name, image)] : []))
     this.#builder ??= await chooseBuilder(wanted, tags, env)
     const [builder, architecture] = [this.#builder, this.#architectures.get(service)]
     return await inWorkDirectory(directory, async work => {
@@ -161,22 +204,30 @@ export class ProjectImages {
       const { id, fingerprint } = await buildImage(context, builder, job)
       const source = `build:${fingerprint}`
       const kept = await findUploaded(context, this.#reusable, source)
-      const image = kept ??
-        await uploadArchive(context, app, await saveImage(context, builder, id, work), architecture, source)
-          .catch(error => { throw errorOfService(error, service, job.tag) })
+      const image =
+        kept ??
+        (await uploadArchive(context, app, await saveImage(context, builder, id, work), architecture, source).catch(
+          error => {
+            throw errorOfService(error, service, job.tag)
+          }
+        ))
       progress.done(`built ${service}${kept === undefined ? '' : ': the cluster has this image'}`)
       return image
     })
   }
 }
 
-async function inWorkDirectory<Result> (beside: string, use: (work: string) => Promise<Result>): Promise<Result> {
+async function inWorkDirectory<Result>(beside: string, use: (work: string) => Promise<Result>): Promise<Result> {
   const work = temporaryDirectory('apply', beside)
-  try { return await use(work) } finally { rmSync(work, { recursive: true, force: true }) }
+  try {
+    return await use(work)
+  } finally {
+    rmSync(work, { recursive: true, force: true })
+  }
 }
 
 /** A node that has just started reports no images yet. So an image counts as lost only if its services are down too. */
-export function unservedImages (
+export function unservedImages(
   services: ReadonlyArray<Pick<AppStatus['services'][number], 'image' | 'ready' | 'wanted' | 'state'>>
 ): string[] {
   const lasting = services.filter(({ state }) => state !== 'finished')
@@ -186,15 +237,29 @@ export function unservedImages (
 }
 
 /** @param pull - whether tags are looked up again */
-export async function findImages (context: Context, project: Project, pull: boolean): Promise<ProjectImages> {
-  const [fitted, present, status] = await withRetries(context, NOT_ORDERED, async () =>
-    await Promise.all([
-      fitToCluster(context, project), listImages(context), pull ? null : fetchStatus(context, project.name)
-    ]))
-  const architectures =
-    await withRetries(context, NOT_ORDERED, async () => await fetchArchitectures(context, fitted, present))
+export async function findImages(context: Context, project: Project, pull: boolean): Promise<ProjectImages> {
+  const [fitted, present, status] = await withRetries(
+    context,
+    NOT_ORDERED,
+    async () =>
+      await Promise.all([
+        fitToCluster(context, project),
+        listImages(context),
+        pull ? null : fetchStatus(context, project.name)
+      ])
+  )
+  const architectures = await withRetries(
+    context,
+    NOT_ORDERED,
+    async () => await fetchArchitectures(context, fitted, present)
+  )
   // The image of a first release that has failed may have been repaired under its tag.
   const running = status === null || status.state === 'failed' ? [] : status.services
   const lost = await findLost(context, unservedImages(running))
-  return new ProjectImages(fitted, present, running.filter(({ image }) => !lost.includes(image)), architectures)
+  return new ProjectImages(
+    fitted,
+    present,
+    running.filter(({ image }) => !lost.includes(image)),
+    architectures
+  )
 }

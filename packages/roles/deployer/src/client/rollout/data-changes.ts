@@ -10,17 +10,18 @@ export interface DataChanges {
   readonly firstSnapshot?: ReleaseSnapshotStatus
 }
 
-export function dataChangesOf (release: number, { snapshots = [], failedAfterJob }: AppStatus): DataChanges {
+export function dataChangesOf(release: number, { snapshots = [], failedAfterJob }: AppStatus): DataChanges {
   const snapshot = snapshots.find(one => one.release === release)
-  if (failedAfterJob !== release) return { ...snapshot && { snapshot } }
+  if (failedAfterJob !== release) return { ...(snapshot && { snapshot }) }
   const firstSnapshot = snapshots.find(one => one.pinned && one.release < release)
-  return { mayHaveChangedData: true, ...snapshot && { snapshot }, ...firstSnapshot && { firstSnapshot } }
+  return { mayHaveChangedData: true, ...(snapshot && { snapshot }), ...(firstSnapshot && { firstSnapshot }) }
 }
 
-export function dataChangeLines (app: string, { mayHaveChangedData, snapshot, firstSnapshot }: DataChanges): string[] {
-  const warnings = snapshot?.state === 'skipped' || snapshot?.state === 'dropped'
-    ? [`warning: the snapshot before release ${snapshot.release} was ${snapshot.state}: ${snapshot.reason}`]
-    : []
+export function dataChangeLines(app: string, { mayHaveChangedData, snapshot, firstSnapshot }: DataChanges): string[] {
+  const warnings =
+    snapshot?.state === 'skipped' || snapshot?.state === 'dropped'
+      ? [`warning: the snapshot before release ${snapshot.release} was ${snapshot.state}: ${snapshot.reason}`]
+      : []
   if (mayHaveChangedData !== true) return warnings
   const ways = [firstSnapshot, snapshot].flatMap(one => {
     if (one?.state !== 'taken' && one?.state !== 'saved') return []
@@ -33,6 +34,6 @@ export function dataChangeLines (app: string, { mayHaveChangedData, snapshot, fi
   return [
     ...warnings,
     'A job of this release had begun, so the data may have changed. Data never goes back by itself.',
-    ...ways.length > 0 ? ways : [`No snapshot precedes it. If it has backups, see: hivemind backup list ${app}`]
+    ...(ways.length > 0 ? ways : [`No snapshot precedes it. If it has backups, see: hivemind backup list ${app}`])
   ]
 }

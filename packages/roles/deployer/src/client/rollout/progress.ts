@@ -29,13 +29,13 @@ export interface FollowOptions {
   readonly mayBeCanary?: boolean
 }
 
-export async function showPlan (context: Context, plan: Plan): Promise<void> {
+export async function showPlan(context: Context, plan: Plan): Promise<void> {
   context.output.show({ kind: 'ApplicationPlan', item: plan, text: style => planText(plan, style) })
   await announcePlan(context, plan, { yes: true })
 }
 
 /** Print the plan of an accepted order, then the progress and result of its rollout. @returns ok if it succeeded */
-export async function followRollout (context: Context, plan: Plan, options: FollowOptions = {}): Promise<ExitCode> {
+export async function followRollout(context: Context, plan: Plan, options: FollowOptions = {}): Promise<ExitCode> {
   const { output, progress } = context
   const beganMs = performance.now()
   progress.clear()
@@ -51,11 +51,11 @@ export async function followRollout (context: Context, plan: Plan, options: Foll
   return isSuccess(end) && (end.outcome !== 'canary' || options.mayBeCanary === true) ? EXIT.ok : EXIT.failure
 }
 
-async function awaitResult (context: Context, plan: Plan, waitMs: number): Promise<RolloutResult> {
+async function awaitResult(context: Context, plan: Plan, waitMs: number): Promise<RolloutResult> {
   const hint = `The cluster goes on with the rollout: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
-  const shown = new Map(plan.services.flatMap(({ service, action }) => action === 'keep' ? [] : [[service, '']]))
-  for (let isSeen = false, isExplained = false; ;) {
+  const shown = new Map(plan.services.flatMap(({ service, action }) => (action === 'keep' ? [] : [[service, '']])))
+  for (let isSeen = false, isExplained = false; ; ) {
     const status = await withRetries(context, hint, async () => await fetchStatus(context, plan.app))
     const waitedMs = performance.now() - beganMs
     if (status === null && (isSeen || waitedMs > ARRIVAL_MS)) return plainResult('replaced')
@@ -77,7 +77,7 @@ async function awaitResult (context: Context, plan: Plan, waitMs: number): Promi
 }
 
 /** Print why a release has failed at once, since the rollback can take minutes. @returns whether it has failed */
-function explainFailure ({ progress }: Context, { release }: Plan, { releases }: AppStatus): boolean {
+function explainFailure({ progress }: Context, { release }: Plan, { releases }: AppStatus): boolean {
   const failed = releases.find(one => one.release === release && one.state === 'failed')
   if (failed !== undefined) progress.print(`  release ${release} has failed: ${printable(failed.reason)}`)
   return failed !== undefined
@@ -87,11 +87,7 @@ const serviceText = ({ service, state, ready, wanted }: ServiceStatus): string =
   `${service}: ${state}${state === 'finished' || wanted === 0 ? '' : `, ${ready} of ${wanted} ready`}`
 
 /** @param shown - the last line about each service that changes */
-function showProgress (
-  { progress }: Context,
-  { state, services, shadow }: AppStatus,
-  shown: Map<string, string>
-): void {
+function showProgress({ progress }: Context, { state, services, shadow }: AppStatus, shown: Map<string, string>): void {
   if (state === 'shadow') return progress.step(`shadow: ${shadow?.note || 'it begins'}`)
   if (state === 'rolling-back' || state === 'failed') return progress.step('the release has failed; going back')
   for (const one of services) {
@@ -100,6 +96,6 @@ function showProgress (
     shown.set(one.service, line)
     progress.print(`  ${printable(line)}`)
   }
-  const notes = services.flatMap(({ service, note }) => note === '' ? [] : [`${service}: ${note}`])
+  const notes = services.flatMap(({ service, note }) => (note === '' ? [] : [`${service}: ${note}`]))
   progress.step(notes.slice(0, 3).join('; ') || 'waiting for the rollout to end')
 }

@@ -33,11 +33,15 @@ export interface Rollout extends Plan, RolloutResult {
   readonly checkLines?: readonly string[]
 }
 
-export const plainResult = (outcome: RolloutResult['outcome'], serving = 0): RolloutResult =>
-  ({ outcome, serving, reason: '', replica: '' })
+export const plainResult = (outcome: RolloutResult['outcome'], serving = 0): RolloutResult => ({
+  outcome,
+  serving,
+  reason: '',
+  replica: ''
+})
 
 /** Pure. @returns null while the rollout goes on */
-export function resultOf (plan: Plan, status: AppStatus): RolloutResult | null {
+export function resultOf(plan: Plan, status: AppStatus): RolloutResult | null {
   const end = outcomeOf(plan, status) ?? failedStart(plan, status)
   const { verdict = '' } = status.releases.find(one => one.release === plan.release) ?? {}
   if (end === null) return null
@@ -45,7 +49,7 @@ export function resultOf (plan: Plan, status: AppStatus): RolloutResult | null {
   return end.outcome === 'shadowed' ? { ...end, verdict } : end // A later order has followed it.
 }
 
-function outcomeOf ({ release, version, services }: Plan, status: AppStatus): RolloutResult | null {
+function outcomeOf({ release, version, services }: Plan, status: AppStatus): RolloutResult | null {
   const { state, serving } = status
   if (status.version < version) return null
   const own = status.releases.find(one => one.release === release)
@@ -69,37 +73,42 @@ function outcomeOf ({ release, version, services }: Plan, status: AppStatus): Ro
 }
 
 /** A start has no rollout that could fail, so the cluster would go on restarting a replica that crashes. */
-function failedStart ({ app, version, services }: Plan, status: AppStatus): RolloutResult | null {
+function failedStart({ app, version, services }: Plan, status: AppStatus): RolloutResult | null {
   if (status.version < version || !['incomplete', 'stopped'].includes(status.state)) return null
   const started = new Set(services.filter(({ changes }) => changes.includes('start')).map(({ service }) => service))
   const ofFailedReleases = new Set(status.releases.map(({ replica }) => replica))
-  const failed = status.replicas
-    .find(({ name, service, state }) => state === 'failed' && started.has(service) && !ofFailedReleases.has(name))
+  const failed = status.replicas.find(
+    ({ name, service, state }) => state === 'failed' && started.has(service) && !ofFailedReleases.has(name)
+  )
   if (failed === undefined) return null
-  const reason = `${failed.service} does not start: ${failed.note}. Nothing was undone: correct the cause, or run ` +
+  const reason =
+    `${failed.service} does not start: ${failed.note}. Nothing was undone: correct the cause, or run ` +
     `hivemind app stop ${app}`
   return { outcome: 'failed', serving: status.serving, reason, replica: failed.name }
 }
 
 const isAtRest = ({ state }: ServiceStatus): boolean => !['waiting', 'starting', 'stopping', 'unknown'].includes(state)
 
-export const failingDependents = ({ services }: Pick<AppStatus, 'services'>): string => services
-  .flatMap(({ service, retest, note }) => retest === 'failed' ? `${service} does not work: ${note}` : []).join('; ')
+export const failingDependents = ({ services }: Pick<AppStatus, 'services'>): string =>
+  services
+    .flatMap(({ service, retest, note }) => (retest === 'failed' ? `${service} does not work: ${note}` : []))
+    .join('; ')
 
 /** An order has succeeded if only services that it did not change lack replicas, as when their node is off. */
-function incompleteResult (changes: Plan['services'], { services, serving }: AppStatus): RolloutResult | null {
+function incompleteResult(changes: Plan['services'], { services, serving }: AppStatus): RolloutResult | null {
   const changed = changes.filter(({ action }) => action !== 'keep').map(({ service }) => service)
   const lacking = services.filter(lacksReplicas)
   if (changed.length === 0 || lacking.some(({ service }) => changed.includes(service))) return null
-  const reason = lacking.map(({ service, ready, wanted, note }) =>
-    `${service} has ${ready} of ${wanted} replicas${note && `: ${note}`}`).join('; ')
+  const reason = lacking
+    .map(({ service, ready, wanted, note }) => `${service} has ${ready} of ${wanted} replicas${note && `: ${note}`}`)
+    .join('; ')
   return { ...plainResult('serving', serving), reason }
 }
 
 /** A service that waits for the promotion of a canary is not meant to have new replicas yet. */
 const lacksReplicas = ({ state, ready, wanted }: ServiceStatus): boolean => state !== 'waiting' && ready < wanted
 
-function hasSurplus (name: string, { services, replicas }: AppStatus): boolean {
+function hasSurplus(name: string, { services, replicas }: AppStatus): boolean {
   const running = replicas.filter(({ service, state }) => service === name && ['serving', 'leaving'].includes(state))
   return running.length > (services.find(({ service }) => service === name)?.wanted ?? 0)
 }
@@ -112,23 +121,39 @@ export const isSuccess = (end: RolloutResult): boolean =>
   ['ordered', 'serving', 'canary', 'stopped'].includes(end.outcome) ||
   (end.outcome === 'shadowed' && end.verdict === 'same' && !isSlower(end))
 
-const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> =
-  { add: 'green', change: 'yellow', scale: 'yellow', run: 'yellow', keep: 'dim', remove: 'red' }
+const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> = {
+  add: 'green',
+  change: 'yellow',
+  scale: 'yellow',
+  run: 'yellow',
+  keep: 'dim',
+  remove: 'red'
+}
 
 /** The warnings are left out, because `announcePlan` prints them before the order is sent. */
-export function planText (plan: Plan, style: Style): string {
+export function planText(plan: Plan, style: Style): string {
   const { app, release, changed, services, exposed, needsAdmin, refusals, notes } = plan
   const columns = ['SERVICE', 'ACTION', 'REPLICAS', 'CHANGES'].map(title => ({ title }))
-  const rows = services.map(({ service, action, replicas, changes }) =>
-    [service, { text: action, paint: PAINTS[action] }, replicas, changes.join(', ')])
+  const rows = services.map(({ service, action, replicas, changes }) => [
+    service,
+    { text: action, paint: PAINTS[action] },
+    replicas,
+    changes.join(', ')
+  ])
   const lines = (word: string, colour: Paint, texts: readonly string[]): readonly string[] =>
     texts.map(text => `${paint(style, colour, `${word}:`)} ${printable(text)}`)
   const caveat = services.some(({ isImageUnknown }) => isImageUnknown) ? ', unless apply gets a new image' : ''
   return [
     paint(style, 'bold', `${app}, release ${release}${changed ? '' : `: nothing changes${caveat}`}`),
     renderTable({ columns, rows, empty: 'no services' }, style),
-    ...lines('exposed', 'bold', exposed.map(({ at, service, port, to, redirect }) =>
-      `${at} ${sign(style, 'arrow')} ${redirect ?? `${service}:${port}`}, to ${to}`)),
+    ...lines(
+      'exposed',
+      'bold',
+      exposed.map(
+        ({ at, service, port, to, redirect }) =>
+          `${at} ${sign(style, 'arrow')} ${redirect ?? `${service}:${port}`}, to ${to}`
+      )
+    ),
     ...lines('disk', 'bold', plan.diskMiB ? [`reserves at least ${formatSize(plan.diskMiB * 1_048_576)} more`] : []),
     ...lines('note', 'dim', notes),
     ...lines('needs an admin', 'yellow', needsAdmin),
@@ -142,21 +167,22 @@ const shadowText = (shadow: RouteShadow, style: Style): string =>
 const quoted = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [] : [title, ...lines.map(line => `  ${line}`)]
 
-export function rolloutText (rollout: Rollout, style: Style): string {
+export function rolloutText(rollout: Rollout, style: Style): string {
   const { app, release, outcome, serving, reason, replica, seconds, changed, verdict } = rollout
   const { lastLines, checkLines = [], shadows = [] } = rollout
   const sentences: Readonly<Record<RolloutResult['outcome'], string>> = {
-    'ordered': `is ordered; follow it with: hivemind app show ${app}`,
-    'serving': `serves${changed ? `, after ${seconds} s` : ''}${reason && `, but ${reason}`}`,
-    'stopped': `waits for: hivemind app start ${app}`,
-    'canary': `is a canary; go on with "hivemind app promote ${app}", or back with "hivemind app rollback ${app}"`,
-    'shadowed': verdict === 'same'
-      ? `answers the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +
-        'roll it out with "hivemind apply"'
-      : `was stopped by its shadow (${verdict}), and release ${serving} serves: ${reason}`,
+    ordered: `is ordered; follow it with: hivemind app show ${app}`,
+    serving: `serves${changed ? `, after ${seconds} s` : ''}${reason && `, but ${reason}`}`,
+    stopped: `waits for: hivemind app start ${app}`,
+    canary: `is a canary; go on with "hivemind app promote ${app}", or back with "hivemind app rollback ${app}"`,
+    shadowed:
+      verdict === 'same'
+        ? `answers the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +
+          'roll it out with "hivemind apply"'
+        : `was stopped by its shadow (${verdict}), and release ${serving} serves: ${reason}`,
     'rolled-back': `was rolled back, and release ${serving} serves: ${reason}`,
-    'failed': `has failed: ${reason}`,
-    'replaced': `was replaced by a later order: hivemind app history ${app}`
+    failed: `has failed: ${reason}`,
+    replaced: `was replaced by a later order: hivemind app history ${app}`
   }
   const mark = isSuccess(rollout)
     ? paint(style, 'green', sign(style, 'done'))

@@ -1,9 +1,25 @@
 /** What a plan and a status say about who gets in at the routes of an application. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  accessIn, audienceOf, type Exposure, exposuresOf, isAccessRule, isPrivateList, isRestricted, isSameAccess, matchText,
-  openingsOf, openSiblingLine, ROUTE, routeEntryOf, routeName, routeSettings, routeTableOf, servingRoute,
-  TCP_IDLE_SECONDS, widerListLines
+  accessIn,
+  audienceOf,
+  type Exposure,
+  exposuresOf,
+  isAccessRule,
+  isPrivateList,
+  isRestricted,
+  isSameAccess,
+  matchText,
+  openingsOf,
+  openSiblingLine,
+  ROUTE,
+  routeEntryOf,
+  routeName,
+  routeSettings,
+  routeTableOf,
+  servingRoute,
+  TCP_IDLE_SECONDS,
+  widerListLines
 } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
 import { supportsRouteAccess } from '../../compat.ts'
@@ -19,25 +35,34 @@ import { listOf, Snapshot } from '../../state/snapshot.ts'
 import type { View } from '../../view.ts'
 
 /** @param routes - definitions; where there is none, the file tells */
-function exposuresWith (services: readonly NamedSpec[], routes: ReadonlyArray<ResourceRow['definition']>): Exposure[] {
+function exposuresWith(services: readonly NamedSpec[], routes: ReadonlyArray<ResourceRow['definition']>): Exposure[] {
   const audiences = new Map(routes.map(routeEntryOf).map(one => [matchText(one), audienceOf(one.access)]))
   return exposuresOf(services).map(one => ({ ...one, to: audiences.get(one.at) ?? one.to }))
 }
 
 /** The services without the routes of these names, which another application has taken over. */
 export const withoutRoutes = (services: readonly NamedSpec[], ceded: readonly string[] = []): readonly NamedSpec[] =>
-  ceded.length === 0 ? services : services.map(({ name, spec }) =>
-    ({ name, spec: { ...spec, routes: spec.routes.filter(one => !ceded.includes(routeName(one, sha256))) } }))
+  ceded.length === 0
+    ? services
+    : services.map(({ name, spec }) => ({
+        name,
+        spec: { ...spec, routes: spec.routes.filter(one => !ceded.includes(routeName(one, sha256))) }
+      }))
 
 /** Who gets in now. @param routes - at least those of the application */
 export const presentExposures = (services: readonly NamedSpec[], routes: readonly ResourceRow[]): Exposure[] =>
-  exposuresWith(services, routes.map(({ definition }) => definition))
+  exposuresWith(
+    services,
+    routes.map(({ definition }) => definition)
+  )
 
 /** The options of a route that a command has set, apart from its access rules. */
-function optionsIn (definition: ResourceRow['definition']): string[] {
+function optionsIn(definition: ResourceRow['definition']): string[] {
   const { to: _to, test: _test, auth: _auth, allow: _allow, ...fields } = withoutSettings(definition)
-  const options: typeof fields =
-    { ...fields, directives: listOf<string>(fields['directives']).filter(text => !isAccessRule(text)) }
+  const options: typeof fields = {
+    ...fields,
+    directives: listOf<string>(fields['directives']).filter(text => !isAccessRule(text))
+  }
   const isTcp = String(fields['host']).startsWith('tcp:')
   return Object.entries(routeSettings).flatMap(([name, field]) => {
     const usual = isTcp && name === 'timeoutSeconds' ? TCP_IDLE_SECONDS : field.safeParse(undefined).data
@@ -49,7 +74,8 @@ function optionsIn (definition: ResourceRow['definition']): string[] {
 export const withRoutesIn = (scope: TokenScope | undefined, view: View): View => ({
   ...view,
   resources: view.resources.filter(({ kind, tags }) =>
-    kind === ROUTE.name ? coversApp(scope, tags[TAGS.app]) : scope === undefined || kind !== ACCESS_RECORD.name)
+    kind === ROUTE.name ? coversApp(scope, tags[TAGS.app]) : scope === undefined || kind !== ACCESS_RECORD.name
+  )
 })
 
 export interface AccessForecast {
@@ -62,80 +88,121 @@ export interface AccessForecast {
 type Order = Pick<Release, 'app' | 'origin' | 'takes'>
 
 /** Who gets in once these services serve. */
-export function forecastAccess (order: Order, next: readonly NamedSpec[], view: View): AccessForecast {
+export function forecastAccess(order: Order, next: readonly NamedSpec[], view: View): AccessForecast {
   const { app } = order
   const snapshot = new Snapshot(view)
   const routes = routesAfter(order, next, snapshot)
   const own = snapshot.ownedBy(app, ROUTE.name).filter(row => !isProbe(row))
-  const taken = routes.flatMap(({ present, isTaken }) => isTaken ? present ?? [] : [])
+  const taken = routes.flatMap(({ present, isTaken }) => (isTaken ? (present ?? []) : []))
   const staying = new Set(routes.map(({ present }) => present))
   const leaving = own.filter(row => !staying.has(row))
   const entriesOf = (rows: readonly ResourceRow[]) => rows.map(({ definition }) => routeEntryOf(definition))
-  const foreign = entriesOf(view.resources
-    .filter(row => row.kind === ROUTE.name && row.tags[TAGS.app] !== app && !staying.has(row)))
+  const foreign = entriesOf(
+    view.resources.filter(row => row.kind === ROUTE.name && row.tags[TAGS.app] !== app && !staying.has(row))
+  )
   const before = routeTableOf([...foreign, ...entriesOf([...own, ...taken])])
   const after = routeTableOf([...foreign, ...routes.map(({ entry }) => entry)])
-  const changed =
-    routes.filter(one => !one.present || !isSameAccess(accessIn(one.present.definition), one.entry.access))
+  const changed = routes.filter(
+    one => !one.present || !isSameAccess(accessIn(one.present.definition), one.entry.access)
+  )
   const forgotten = supportsRouteAccess(view) ? [] : leaving.filter(row => isRestricted(lastingAccess(row)))
   const others = new Set(foreign.filter(({ host }) => !host.startsWith('*')))
   const hasNeighbours = [...snapshot.applications.keys()].some(name => name !== app)
   const textsOf = (some: typeof routes): string[] => some.map(({ entry }) => matchText(entry))
   return {
-    exposed: exposuresWith(next, routes.map(({ definition }) => definition)),
+    exposed: exposuresWith(
+      next,
+      routes.map(({ definition }) => definition)
+    ),
     losses: [
       ...openingsOf(before, after, [...changed.map(({ entry }) => entry), ...entriesOf(leaving)]),
       ...routes.flatMap(({ entry, inherited }) =>
-        inherited?.unlike && !isRestricted(entry.access) ? openSiblingLine(entry, inherited.unlike) : []),
+        inherited?.unlike && !isRestricted(entry.access) ? openSiblingLine(entry, inherited.unlike) : []
+      ),
       ...routes.flatMap(({ entry, inherited }) =>
-        inherited === undefined ? [] : widerListLines(entry, inherited.from ?? { ...entry, access: inherited.access })),
-      ...listed('admits nobody to these routes until the file has "auth: SECRET" or "auth: false", because they had ' +
-        'a password whose users are deleted', textsOf(routes.filter(({ isClosed }) => isClosed))),
+        inherited === undefined ? [] : widerListLines(entry, inherited.from ?? { ...entry, access: inherited.access })
+      ),
+      ...listed(
+        'admits nobody to these routes until the file has "auth: SECRET" or "auth: false", because they had ' +
+          'a password whose users are deleted',
+        textsOf(routes.filter(({ isClosed }) => isClosed))
+      ),
       ...routes.flatMap(({ entry, present }) => {
         const former = present === undefined ? servingRoute(before, entry) : undefined
         return former !== undefined && others.has(former) && former.path !== entry.path
           ? `takes ${matchText(entry)} from the route ${matchText(former)}, which is not part of ${app}`
           : []
       }),
-      ...routes.filter(({ isTaken }) => isTaken).flatMap(({ entry, present, ingress: { settings = {} } }) => listed(
-        `ends what the file of ${order.takes?.from} has set on ${matchText(entry)}`,
-        filedSettings(present?.definition ?? {}).filter(name => name !== 'allow' && !(name in settings)))),
-      ...leaving.flatMap(({ definition }) => listed(
-        `forgets what "route change" has set on ${matchText(routeEntryOf(definition))}`, optionsIn(definition))),
-      ...listed('forgets the access rules of these routes, because "hivemind upgrade finish" has not run',
-        entriesOf(forgotten).map(matchText))
+      ...routes
+        .filter(({ isTaken }) => isTaken)
+        .flatMap(({ entry, present, ingress: { settings = {} } }) =>
+          listed(
+            `ends what the file of ${order.takes?.from} has set on ${matchText(entry)}`,
+            filedSettings(present?.definition ?? {}).filter(name => name !== 'allow' && !(name in settings))
+          )
+        ),
+      ...leaving.flatMap(({ definition }) =>
+        listed(`forgets what "route change" has set on ${matchText(routeEntryOf(definition))}`, optionsIn(definition))
+      ),
+      ...listed(
+        'forgets the access rules of these routes, because "hivemind upgrade finish" has not run',
+        entriesOf(forgotten).map(matchText)
+      )
     ],
     notes: [
-      ...listed('other applications reach these too, because containers have private addresses',
-        textsOf(routes.filter(({ present, entry }) => hasNeighbours && !present && isPrivateList(entry.access.allow)))),
-      ...listed('these inherit a password or networks, which "hivemind route change" can remove',
-        textsOf(routes.filter(({ ingress, inherited, entry }) => inherited && isRestricted(entry.access) &&
-          isRestricted({ ...inherited.access, auth: entry.access.auth === ingress.auth ? '' : entry.access.auth })))),
-      ...listed('these keep the password that they have, so "auth" has no effect on them',
-        textsOf(routes.filter(({ ingress, entry, hasNewAuth }) => hasNewAuth && ingress.auth !== entry.access.auth)))
+      ...listed(
+        'other applications reach these too, because containers have private addresses',
+        textsOf(routes.filter(({ present, entry }) => hasNeighbours && !present && isPrivateList(entry.access.allow)))
+      ),
+      ...listed(
+        'these inherit a password or networks, which "hivemind route change" can remove',
+        textsOf(
+          routes.filter(
+            ({ ingress, inherited, entry }) =>
+              inherited &&
+              isRestricted(entry.access) &&
+              isRestricted({ ...inherited.access, auth: entry.access.auth === ingress.auth ? '' : entry.access.auth })
+          )
+        )
+      ),
+      ...listed(
+        'these keep the password that they have, so "auth" has no effect on them',
+        textsOf(routes.filter(({ ingress, entry, hasNewAuth }) => hasNewAuth && ingress.auth !== entry.access.auth))
+      )
     ]
   }
 }
 
 /** The routes of these services, with the rules that they have once the services serve. */
-export function routesAfter ({ app, origin, takes }: Order, next: readonly NamedSpec[], snapshot: Snapshot) {
+export function routesAfter({ app, origin, takes }: Order, next: readonly NamedSpec[], snapshot: Snapshot) {
   const application = snapshot.applications.get(app)
   const former = application === undefined ? [] : servicesOf(application, application.app.serving)
   const filed = new Map(former.flatMap(one => ingressesOf(app, one)).map(({ key, auth }) => [key, auth]))
   const access = new ReleaseAccess(app, { former, next, origin }, snapshot)
-  return next.flatMap(service => ingressesOf(app, service).map(ingress => {
-    const { key, match, route, settings, auth } = ingress
-    const row = snapshot.routeWith(key)
-    const isTaken = row !== undefined && takes?.routes.includes(route) === true
-    const present = isTaken || row?.tags[TAGS.app] === app ? row : undefined
-    const kept = isTaken ? takenOver(row, ingress) : present
-    const definition =
-      { ...access.definitionOf(service.name, ingress, kept), ...settings, ...match, to: targetsOf(ingress) }
-    return {
-      service: service.name, ingress, present, isTaken, definition, entry: routeEntryOf(definition),
-      isClosed: access.hasEnded(accessIn(definition).auth),
-      hasNewAuth: auth !== undefined && auth !== filed.get(key),
-      inherited: present === undefined ? access.inheritance(service.name, ingress) : undefined
-    }
-  }))
+  return next.flatMap(service =>
+    ingressesOf(app, service).map(ingress => {
+      const { key, match, route, settings, auth } = ingress
+      const row = snapshot.routeWith(key)
+      const isTaken = row !== undefined && takes?.routes.includes(route) === true
+      const present = isTaken || row?.tags[TAGS.app] === app ? row : undefined
+      const kept = isTaken ? takenOver(row, ingress) : present
+      const definition = {
+        ...access.definitionOf(service.name, ingress, kept),
+        ...settings,
+        ...match,
+        to: targetsOf(ingress)
+      }
+      return {
+        service: service.name,
+        ingress,
+        present,
+        isTaken,
+        definition,
+        entry: routeEntryOf(definition),
+        isClosed: access.hasEnded(accessIn(definition).auth),
+        hasNewAuth: auth !== undefined && auth !== filed.get(key),
+        inherited: present === undefined ? access.inheritance(service.name, ingress) : undefined
+      }
+    })
+  )
 }

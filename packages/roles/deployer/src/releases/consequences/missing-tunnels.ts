@@ -11,9 +11,12 @@ const LINES_MAX = 4
 type Service = Pick<DraftedService, 'name' | 'spec' | 'keeps' | 'replicas'>
 
 /** A replica that has to run on one of these nodes. */
-interface Demand { readonly service: Service, readonly nodes: readonly MemberRow[] }
+interface Demand {
+  readonly service: Service
+  readonly nodes: readonly MemberRow[]
+}
 
-function firstObstacles (ends: readonly TunnelEnd[]): readonly string[] {
+function firstObstacles(ends: readonly TunnelEnd[]): readonly string[] {
   const found = new Set<string>()
   for (const one of ends.filter(mayLackTunnels)) {
     for (const other of ends.filter(end => !mayLackTunnels(end) || end.id > one.id)) {
@@ -25,19 +28,24 @@ function firstObstacles (ends: readonly TunnelEnd[]): readonly string[] {
   return [...found]
 }
 
-export function tunnelNotes (services: readonly Service[], { tunnels }: Snapshot): string[] {
+export function tunnelNotes(services: readonly Service[], { tunnels }: Snapshot): string[] {
   if (services.every(({ spec }) => spec.networks.length === 0)) return []
-  const { leftOut = [], others = [] } =
-    Object.groupBy(tunnels.ends, end => tunnels.isLeftOut(end) ? 'leftOut' : 'others')
+  const { leftOut = [], others = [] } = Object.groupBy(tunnels.ends, end =>
+    tunnels.isLeftOut(end) ? 'leftOut' : 'others'
+  )
   return [
-    ...listed('these hypervisors have only IPv6, so they run and reach no replica', leftOut.map(({ name }) => name)),
-    ...firstObstacles(others).map(obstacle =>
-      `${obstacle}; replicas stay on one side, which a balancer on the other side does not reach`)
+    ...listed(
+      'these hypervisors have only IPv6, so they run and reach no replica',
+      leftOut.map(({ name }) => name)
+    ),
+    ...firstObstacles(others).map(
+      obstacle => `${obstacle}; replicas stay on one side, which a balancer on the other side does not reach`
+    )
   ]
 }
 
 /** Refuse new revisions whose constraints leave only nodes on which they cannot work. */
-export function tunnelRefusals (app: string, services: readonly Service[], snapshot: Snapshot): string[] {
+export function tunnelRefusals(app: string, services: readonly Service[], snapshot: Snapshot): string[] {
   const { tunnels } = snapshot
   if (tunnels.ends.length === 0) return []
   const refusals: string[] = []
@@ -61,26 +69,34 @@ export function tunnelRefusals (app: string, services: readonly Service[], snaps
 }
 
 /** Refuse more replicas of a service that NAT cuts off. A service that does not grow is never the reason. */
-export function scaleTunnelRefusals (
-  app: string, present: ReadonlyArray<Omit<Service, 'keeps'> & { readonly number: number }>,
-  counts: ReadonlyMap<string, number>, snapshot: Snapshot
+export function scaleTunnelRefusals(
+  app: string,
+  present: ReadonlyArray<Omit<Service, 'keeps'> & { readonly number: number }>,
+  counts: ReadonlyMap<string, number>,
+  snapshot: Snapshot
 ): string[] {
   if (snapshot.tunnels.ends.every(end => end.observedAddress === undefined)) return []
-  return tunnelRefusals(app, present.map(({ name, spec, number, replicas: before }) => {
-    const replicas = counts.get(name) ?? before
-    return { name, spec, replicas, keeps: replicas > before ? undefined : number }
-  }), snapshot)
+  return tunnelRefusals(
+    app,
+    present.map(({ name, spec, number, replicas: before }) => {
+      const replicas = counts.get(name) ?? before
+      return { name, spec, replicas, keeps: replicas > before ? undefined : number }
+    }),
+    snapshot
+  )
 }
 
-function splitOf (demands: readonly Demand[], network: string, snapshot: Snapshot): string | undefined {
+function splitOf(demands: readonly Demand[], network: string, snapshot: Snapshot): string | undefined {
   const obstacleOf = (one: MemberRow, other: MemberRow): string | null =>
     snapshot.tunnels.lastingObstacle(one.id, other.id, snapshot.isEncrypted(network))
   for (const { service, nodes } of demands.filter(({ service }) => service.keeps === undefined)) {
     for (const other of demands) {
       const [[from], [to]] = [nodes, other.nodes]
       if (from && to && nodes.every(one => other.nodes.every(node => obstacleOf(one, node) !== null)))
-        return `service ${service.name} on ${from.name} would not reach ${other.service.name} on ${to.name}: ` +
+        return (
+          `service ${service.name} on ${from.name} would not reach ${other.service.name} on ${to.name}: ` +
           `${obstacleOf(from, to)}. Change their constraints`
+        )
     }
   }
   return undefined

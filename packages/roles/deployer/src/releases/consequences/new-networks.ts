@@ -7,7 +7,7 @@ import type { Snapshot } from '../../state/snapshot.ts'
 /** Further networks would repeat the same warnings. */
 const NETWORKS_MAX = 4
 
-export function networkLosses (app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] {
+export function networkLosses(app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] {
   const { view } = snapshot
   const names = services
     .flatMap(({ spec }) => spec.networks.filter(({ external }) => !external).map(one => networkName(app, one, spec)))

@@ -14,7 +14,7 @@ export interface Stops {
   readonly isFirst: boolean
 }
 
-export function stopsAfter (application: Application | undefined, { services }: Draft, noStart: boolean): Stops {
+export function stopsAfter(application: Application | undefined, { services }: Draft, noStart: boolean): Stops {
   if (application === undefined || currentRelease(application.app) === 0)
     return { stopped: noStart ? stoppableNames(services) : [], isWhole: noStart, isFirst: noStart }
   const isWhole = isWhollyStopped(application)
@@ -23,8 +23,8 @@ export function stopsAfter (application: Application | undefined, { services }: 
   return { stopped: [...new Set([...kept, ...added])], isWhole, isFirst: isWhole && application.app.serving === 0 }
 }
 
-export function withStops (app: App, { stopped, isFirst }: Stops): App {
+export function withStops(app: App, { stopped, isFirst }: Stops): App {
   const { stopped: _before, rollout, ...others } = app
   if (isFirst) return { ...others, stopped }
-  return { ...others, ...rollout && { rollout }, ...stopped.length > 0 && { stopped } }
+  return { ...others, ...(rollout && { rollout }), ...(stopped.length > 0 && { stopped }) }
 }

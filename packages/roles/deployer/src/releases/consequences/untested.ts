@@ -15,28 +15,47 @@ import { dependentsOf } from './interruptions.ts'
  *
  * @returns undefined if the rollout can go on, or no other release could serve instead
  */
-export function rolloutEndedBy (
-  counts: ReadonlyMap<string, number>, application: Application, snapshot: Snapshot, now: number
+export function rolloutEndedBy(
+  counts: ReadonlyMap<string, number>,
+  application: Application,
+  snapshot: Snapshot,
+  now: number
 ): RolloutRecord | undefined {
   const { row, app } = application
   const known = new Set(servicesOf(application, app.serving).map(({ revision }) => revision))
   const services = servicesOf(application, currentRelease(app))
   const changed = services.filter(({ revision }) => !known.has(revision))
-  const checked = new Set(snapshot.replicasOf(row.name).filter(({ health }) => health).map(({ service }) => service))
+  const checked = new Set(
+    snapshot
+      .replicasOf(row.name)
+      .filter(({ health }) => health)
+      .map(({ service }) => service)
+  )
   const hasTest = ({ name, spec }: NamedSpec): boolean => checked.has(name) || spec.routes.some(({ test }) => test)
-  const stopped = [...changed, ...dependentsOf(changed.map(({ name }) => name), services).filter(hasTest)]
-    .find(({ name, replicas }) => replicas > 0 && counts.get(name) === 0)
+  const stopped = [
+    ...changed,
+    ...dependentsOf(
+      changed.map(({ name }) => name),
+      services
+    ).filter(hasTest)
+  ].find(({ name, replicas }) => replicas > 0 && counts.get(name) === 0)
   if (stopped === undefined || app.serving === 0) return undefined
   const reason = shortReason(`${stopped.name} was scaled to 0 before the release had passed`)
   return {
-    ...app.rollout?.release === app.wanted && app.rollout,
-    release: app.wanted, phase: 'returning', since: Math.round(now), outcome: 'rolled-back',
+    ...(app.rollout?.release === app.wanted && app.rollout),
+    release: app.wanted,
+    phase: 'returning',
+    since: Math.round(now),
+    outcome: 'rolled-back',
     failure: { service: stopped.name, replica: '', reason },
-    ...hasRunJob(new RolloutState(row.name, snapshot, new Clock(now))) && { hasRunJob: true }
+    ...(hasRunJob(new RolloutState(row.name, snapshot, new Clock(now))) && { hasRunJob: true })
   }
 }
 
-export const untestedWarnings = ({ services }: Draft): string[] => listed(
-  'these are scaled to 0, so the release passes without a test of their new version',
-  services.filter(({ change, replicas }) => change.action === 'change' && change.replicas === 0 && replicas > 0)
-    .map(({ name }) => name))
+export const untestedWarnings = ({ services }: Draft): string[] =>
+  listed(
+    'these are scaled to 0, so the release passes without a test of their new version',
+    services
+      .filter(({ change, replicas }) => change.action === 'change' && change.replicas === 0 && replicas > 0)
+      .map(({ name }) => name)
+  )

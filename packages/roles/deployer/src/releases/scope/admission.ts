@@ -21,9 +21,10 @@ const unlessGranted = (scope: TokenScope, grant: ScopeGrant, what: string): stri
 
 /** An imported image belongs to no application, but it may be the private code of one. */
 const grantRefusals = (scope: TokenScope, { spec: { ports, pool, image, filesImage } }: NamedSpec): string[] => [
-  ...ports.length === 0 ? [] : unlessGranted(scope, 'ports', 'a published port'),
-  ...pool === undefined ? [] : unlessGranted(scope, 'pools', 'a pool'),
-  ...[image, filesImage].filter(name => name !== undefined && name !== UNKNOWN_IMAGE && appOfImage(name) === undefined)
+  ...(ports.length === 0 ? [] : unlessGranted(scope, 'ports', 'a published port')),
+  ...(pool === undefined ? [] : unlessGranted(scope, 'pools', 'a pool')),
+  ...[image, filesImage]
+    .filter(name => name !== undefined && name !== UNKNOWN_IMAGE && appOfImage(name) === undefined)
     .flatMap(name => unlessGranted(scope, 'images', `the imported image ${name}`))
 ]
 
@@ -31,7 +32,7 @@ const grantRefusals = (scope: TokenScope, { spec: { ports, pool, image, filesIma
  * A token must not get at the traffic of others. A longer path would take requests and cookies away from the owner of a
  * host, and so would a service with a name to which somebody else's route leads.
  */
-function routeRefusals (scope: TokenScope, app: string, service: NamedSpec, { resources }: View): string[] {
+function routeRefusals(scope: TokenScope, app: string, service: NamedSpec, { resources }: View): string[] {
   const foreign = resources.filter(({ kind, tags }) => kind === ROUTE.name && !coversApp(scope, tags[TAGS.app]))
   const isTaken = (field: string, value: string): boolean =>
     foreign.some(({ definition }) => [definition[field]].flat().includes(value))
@@ -47,31 +48,44 @@ function routeRefusals (scope: TokenScope, app: string, service: NamedSpec, { re
  * The `*` of a token stands for one label, but that of a route for any number, so such a route reaches beyond every
  * token. A token may only keep those that the application serves already, which gives it no further requests.
  */
-function wildcardRefusals (scope: TokenScope, { spec }: NamedSpec, serving: readonly NamedSpec[]): string[] {
+function wildcardRefusals(scope: TokenScope, { spec }: NamedSpec, serving: readonly NamedSpec[]): string[] {
   const served = new Set(serving.flatMap(one => one.spec.routes).map(matchText))
   return spec.routes
     .filter(one => one.host.startsWith('*') && coversHost(scope, one.host) && !served.has(matchText(one)))
-    .map(({ host }) => `the route ${host} also gets hosts with more labels, which are not among those of this token: ` +
-      'name each host, or let an operator apply this route once')
+    .map(
+      ({ host }) =>
+        `the route ${host} also gets hosts with more labels, which are not among those of this token: ` +
+        'name each host, or let an operator apply this route once'
+    )
 }
 
 /** Why these services are beyond the hosts and grants of a token. */
-export function scopeRefusals (
-  scope: TokenScope, { app, shadow }: { readonly app: string, readonly shadow?: object | undefined },
-  services: readonly NamedSpec[], snapshot: Snapshot
+export function scopeRefusals(
+  scope: TokenScope,
+  { app, shadow }: { readonly app: string; readonly shadow?: object | undefined },
+  services: readonly NamedSpec[],
+  snapshot: Snapshot
 ): string[] {
   const { view } = snapshot
   if (!supportsRuntimeOptions(view))
     return ['a deployer needs the role hypervisor; after an upgrade, an admin must run: hivemind upgrade finish']
   const [serving = []] = runningReleases(app, snapshot)
-  const refusals = services.flatMap(one => [
-    ...grantRefusals(scope, one), ...routeRefusals(scope, app, one, view), ...wildcardRefusals(scope, one, serving)
-  ].map(refusal => `service ${one.name}: ${refusal}`))
+  const refusals = services.flatMap(one =>
+    [
+      ...grantRefusals(scope, one),
+      ...routeRefusals(scope, app, one, view),
+      ...wildcardRefusals(scope, one, serving)
+    ].map(refusal => `service ${one.name}: ${refusal}`)
+  )
   return shadow === undefined ? refusals : [...unlessGranted(scope, 'shadows', 'a shadow'), ...refusals]
 }
 
-export function releaseQuotaRefusals (
-  scope: TokenScope, app: string, services: readonly ScaledService[], scale: Draft['scale'], snapshot: Snapshot
+export function releaseQuotaRefusals(
+  scope: TokenScope,
+  app: string,
+  services: readonly ScaledService[],
+  scale: Draft['scale'],
+  snapshot: Snapshot
 ): string[] {
   // If the release fails, the one that serves stays, but without the numbers of `app scale` that this order ends.
   const [serving = []] = runningReleases(app, snapshot, scale)
@@ -79,16 +93,24 @@ export function releaseQuotaRefusals (
 }
 
 /** Why a token may not order `app scale`, whose numbers hold for every release that runs. */
-export function scopedScaleRefusals (
-  scope: TokenScope, app: string, scale: Draft['scale'], snapshot: Snapshot
+export function scopedScaleRefusals(
+  scope: TokenScope,
+  app: string,
+  scale: Draft['scale'],
+  snapshot: Snapshot
 ): string[] {
-  const growing = runningReleases(app, snapshot).flat().filter(one => (ownValue(scale, one.name) ?? 0) > one.replicas)
+  const growing = runningReleases(app, snapshot)
+    .flat()
+    .filter(one => (ownValue(scale, one.name) ?? 0) > one.replicas)
   return [...unlimitedRefusals(growing), ...quotaRefusals(scope, app, runningReleases(app, snapshot, scale), snapshot)]
 }
 
 /** Why a token may not order a run, which needs room for one more container unless its release has counted that. */
-export function runRefusals (
-  scope: TokenScope, { app, oneOff }: Run, service: ServiceVersion, snapshot: Snapshot
+export function runRefusals(
+  scope: TokenScope,
+  { app, oneOff }: Run,
+  service: ServiceVersion,
+  snapshot: Snapshot
 ): string[] {
   if (oneOff === undefined && service.replicas > 0) return []
   const releases = runningReleases(app, snapshot).map(services => [...services, asRun(service)])

@@ -28,7 +28,7 @@ const sumOfLargest = (amounts: ReadonlyArray<readonly [name: string, amount: num
 const withStandby = (sizeMiB: number, standbySeconds: unknown): number => sizeMiB * (standbySeconds ? 2 : 1)
 
 /** The log has only the first size of a volume that has grown. */
-function volumeMiB (row: ResourceRow, snapshot: Snapshot): number {
+function volumeMiB(row: ResourceRow, snapshot: Snapshot): number {
   const [disk] = listOf<{ readonly sizeMiB?: number }>(row.definition['disks'])
   const { sizeMiB: reported } = Object(snapshot.factOf(row)) as { readonly sizeMiB?: unknown }
   return withStandby(Math.max(disk?.sizeMiB ?? 0, Number(reported) || 0), row.definition['standbySeconds'])
@@ -40,27 +40,44 @@ const countOf = ({ spec, replicas }: ScaledService, snapshot: Snapshot): number 
 export const asRun = ({ name, spec }: NamedSpec): ScaledService => ({ name, spec: { ...spec, job: true }, replicas: 1 })
 
 /** The containers of `app run`. A scheduled job counts as the replica that its release has, unless it is paused. */
-function extraRunsOf (app: string, snapshot: Snapshot): ScaledService[] {
+function extraRunsOf(app: string, snapshot: Snapshot): ScaledService[] {
   const [serving = []] = runningReleases(app, snapshot)
-  return snapshot.runsOf(app).filter(isOpenRun).flatMap(({ service: name, oneOff }) => {
-    const found = oneOff === undefined
-      ? serving.find(one => one.name === name && one.replicas === 0)
-      : snapshot.applications.get(app)?.revisions.get(oneOff.revision)
-    return found === undefined ? [] : asRun({ name, spec: found.spec })
-  })
+  return snapshot
+    .runsOf(app)
+    .filter(isOpenRun)
+    .flatMap(({ service: name, oneOff }) => {
+      const found =
+        oneOff === undefined
+          ? serving.find(one => one.name === name && one.replicas === 0)
+          : snapshot.applications.get(app)?.revisions.get(oneOff.revision)
+      return found === undefined ? [] : asRun({ name, spec: found.spec })
+    })
 }
 
-function usageOf (resource: Resource, app: string, releases: Releases, snapshot: Snapshot): number {
+function usageOf(resource: Resource, app: string, releases: Releases, snapshot: Snapshot): number {
   const runs = extraRunsOf(app, snapshot)
-  const ofReplicas = Math.max(0, ...releases.map(services => [...services, ...runs]).map(services =>
-    sum(services.map(one => countOf(one, snapshot) * (one.spec.container[resource] ?? REPLICA_DEFAULTS[resource])))))
+  const ofReplicas = Math.max(
+    0,
+    ...releases
+      .map(services => [...services, ...runs])
+      .map(services =>
+        sum(services.map(one => countOf(one, snapshot) * (one.spec.container[resource] ?? REPLICA_DEFAULTS[resource])))
+      )
+  )
   if (resource === 'memoryMiB') return ofReplicas
-  return ofReplicas + sumOfLargest([
-    ...snapshot.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['driver'] === VOLUME_DRIVER)
-      .map(row => [row.name, volumeMiB(row, snapshot)] as const),
-    ...ownVolumesOf(releases.flat()).map(({ name, sizeMiB = REPLICA_DEFAULTS.volumeMiB, standbySeconds }) =>
-      [volumeResource(app, { name }), withStandby(sizeMiB, standbySeconds)] as const)
-  ])
+  return (
+    ofReplicas +
+    sumOfLargest([
+      ...snapshot
+        .ownedBy(app, GUEST_KINDS.guest)
+        .filter(({ definition }) => definition['driver'] === VOLUME_DRIVER)
+        .map(row => [row.name, volumeMiB(row, snapshot)] as const),
+      ...ownVolumesOf(releases.flat()).map(
+        ({ name, sizeMiB = REPLICA_DEFAULTS.volumeMiB, standbySeconds }) =>
+          [volumeResource(app, { name }), withStandby(sizeMiB, standbySeconds)] as const
+      )
+    ])
+  )
 }
 
 /**
@@ -68,14 +85,16 @@ function usageOf (resource: Resource, app: string, releases: Releases, snapshot:
  *
  * @param releases - those that the application has after the order
  */
-export function quotaRefusals (scope: TokenScope, app: string, releases: Releases, snapshot: Snapshot): string[] {
+export function quotaRefusals(scope: TokenScope, app: string, releases: Releases, snapshot: Snapshot): string[] {
   const others = snapshot.names.filter(name => name !== app && coversApp(scope, name))
   return (Object.keys(RESOURCES) as Resource[]).flatMap(resource => {
     const presentOf = (name: string): number => usageOf(resource, name, runningReleases(name, snapshot), snapshot)
     const [needed, used] = [usageOf(resource, app, releases, snapshot), sum(others.map(presentOf))]
     if (used + needed <= scope[resource] || needed <= presentOf(app)) return []
-    return [`${app} needs ${sizeText(needed)} of ${RESOURCES[resource]}, and this token has a quota of ` +
-      `${sizeText(scope[resource])}, of which its other applications use ${sizeText(used)}`]
+    return [
+      `${app} needs ${sizeText(needed)} of ${RESOURCES[resource]}, and this token has a quota of ` +
+        `${sizeText(scope[resource])}, of which its other applications use ${sizeText(used)}`
+    ]
   })
 }
 
@@ -94,13 +113,18 @@ const memoryLimitOf = (spec: ServiceSpec): number | undefined =>
  *
  * @param present - the services of the releases that run, the newest first
  */
-export function withDefaultLimits<Wanted extends NamedSpec> (
-  app: string, wanted: readonly Wanted[], present: readonly NamedSpec[], snapshot: Snapshot
+export function withDefaultLimits<Wanted extends NamedSpec>(
+  app: string,
+  wanted: readonly Wanted[],
+  present: readonly NamedSpec[],
+  snapshot: Snapshot
 ): Wanted[] {
   const sized = ownVolumesOf([...wanted, ...present]).filter(({ sizeMiB }) => sizeMiB !== undefined)
   const withSize = (volume: ServiceSpec['volumes'][number]): typeof volume => {
     const grows = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))?.definition['grows'] === true
-    const sizeMiB = volume.sizeMiB ?? sized.find(({ name }) => name === volume.name)?.sizeMiB ??
+    const sizeMiB =
+      volume.sizeMiB ??
+      sized.find(({ name }) => name === volume.name)?.sizeMiB ??
       (grows ? undefined : REPLICA_DEFAULTS.volumeMiB)
     return volume.external || sizeMiB === undefined ? volume : { ...volume, sizeMiB }
   }
@@ -110,35 +134,40 @@ export function withDefaultLimits<Wanted extends NamedSpec> (
       memoryMiB = before === undefined ? REPLICA_DEFAULTS.memoryMiB : memoryLimitOf(before),
       diskMiB = before?.container.diskMiB ?? REPLICA_DEFAULTS.diskMiB
     } = one.spec.container
-    const container = { ...one.spec.container, diskMiB, ...memoryMiB !== undefined && { memoryMiB } }
+    const container = { ...one.spec.container, diskMiB, ...(memoryMiB !== undefined && { memoryMiB }) }
     return { ...one, spec: { ...one.spec, container, volumes: one.spec.volumes.map(withSize) } }
   })
 }
 
 /** The limits in MiB, by a description such as `memory of web`; undefined where there is none. */
-const limitsOf = (services: readonly NamedSpec[]): ReadonlyMap<string, number | undefined> => new Map([
-  ...services.map(({ name, spec }) => [`memory of ${name}`, spec.container.memoryMiB] as const),
-  ...ownVolumesOf(services).map(({ name, sizeMiB }) => [`volume ${name}`, sizeMiB] as const),
-  ...services.map(({ name, spec }) => [`disk of ${name}`, spec.container.diskMiB] as const)
-])
+const limitsOf = (services: readonly NamedSpec[]): ReadonlyMap<string, number | undefined> =>
+  new Map([
+    ...services.map(({ name, spec }) => [`memory of ${name}`, spec.container.memoryMiB] as const),
+    ...ownVolumesOf(services).map(({ name, sizeMiB }) => [`volume ${name}`, sizeMiB] as const),
+    ...services.map(({ name, spec }) => [`disk of ${name}`, spec.container.diskMiB] as const)
+  ])
 
-export function limitNotes (filed: readonly NamedSpec[], limited: readonly NamedSpec[]): string[] {
+export function limitNotes(filed: readonly NamedSpec[], limited: readonly NamedSpec[]): string[] {
   const before = limitsOf(filed)
-  const added = [...limitsOf(limited)]
-    .flatMap(([what, mib]) => mib === undefined || before.get(what) !== undefined ? [] : [`${what} ${sizeText(mib)}`])
+  const added = [...limitsOf(limited)].flatMap(([what, mib]) =>
+    mib === undefined || before.get(what) !== undefined ? [] : [`${what} ${sizeText(mib)}`]
+  )
   return listed('it counts against a quota, so it has limits that its file does not name', added)
 }
 
 const withoutLimit = (services: readonly NamedSpec[]): string[] =>
-  [...limitsOf(services.filter(({ spec }) => !isLegacySpec(spec)))]
-    .flatMap(([what, mib]) => mib === undefined ? what : [])
+  [...limitsOf(services.filter(({ spec }) => !isLegacySpec(spec)))].flatMap(([what, mib]) =>
+    mib === undefined ? what : []
+  )
 
 /** What a deployer would be refused for, if it applied the present file again. */
 export const unlimitedParts = (app: string, present: readonly NamedSpec[], snapshot: Snapshot): string[] =>
   withoutLimit(withDefaultLimits(app, present, present, snapshot))
 
-export function unlimitedRefusals (services: readonly NamedSpec[]): string[] {
+export function unlimitedRefusals(services: readonly NamedSpec[]): string[] {
   return listed(
     'a quota needs limits, so apply the file with "mem_limit" for services and "x-hivemind.size" for volumes. ' +
-    'These have none today', withoutLimit(services))
+      'These have none today',
+    withoutLimit(services)
+  )
 }

@@ -8,9 +8,12 @@ export const TOKEN_KIND = 'access-token'
 
 const deployerToken = z.object({ expiresAt: z.number(), scope: z.object({ apps: z.array(z.string()) }) })
 
-interface DeployerToken { readonly name: string, readonly scope: Pick<TokenScope, 'apps'> }
+interface DeployerToken {
+  readonly name: string
+  readonly scope: Pick<TokenScope, 'apps'>
+}
 
-export function validDeployerTokens ({ resources }: View, now: number): DeployerToken[] {
+export function validDeployerTokens({ resources }: View, now: number): DeployerToken[] {
   return resources.flatMap(({ kind, name, definition }) => {
     const token = kind === TOKEN_KIND ? deployerToken.safeParse(definition).data : undefined
     return token === undefined || token.expiresAt <= now ? [] : { name, scope: token.scope }

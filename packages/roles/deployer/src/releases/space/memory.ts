@@ -19,7 +19,7 @@ import { sizeText } from './fit.ts'
 const limitMiBOf = ({ spec }: ScaledService): number => spec.container.memoryMiB ?? 0
 
 /** A global service is certain to need only one node. */
-const countOf = ({ spec, replicas }: ScaledService): number => spec.runtime?.global ? Math.min(1, replicas) : replicas
+const countOf = ({ spec, replicas }: ScaledService): number => (spec.runtime?.global ? Math.min(1, replicas) : replicas)
 
 const isStated = (service: ScaledService): boolean =>
   limitMiBOf(service) * service.replicas > 0 && service.spec.pool === undefined && service.spec.schedule === undefined
@@ -43,17 +43,25 @@ const fitsOn = (service: ScaledService, roomsMiB: readonly number[]): boolean =>
   sum(roomsMiB.map(mib => Math.floor(mib / limitMiBOf(service)))) >= countOf(service)
 
 /** @param before, after - the services with the numbers of replicas that run */
-export function memoryRefusals (
-  app: string, before: readonly ScaledService[], after: readonly ScaledService[], snapshot: Snapshot
+export function memoryRefusals(
+  app: string,
+  before: readonly ScaledService[],
+  after: readonly ScaledService[],
+  snapshot: Snapshot
 ): readonly string[] {
   const stated = after.filter(isStated)
-  const grown = stated.filter(one => !before.some(old =>
-    old.name === one.name && limitMiBOf(old) >= limitMiBOf(one) && old.replicas >= one.replicas))
+  const grown = stated.filter(
+    one =>
+      !before.some(old => old.name === one.name && limitMiBOf(old) >= limitMiBOf(one) && old.replicas >= one.replicas)
+  )
   const roomMiBOf = (node: MemberRow): number => roomMiBOn(node, row => keepsLimit(row, app), snapshot)
-  const refusal = (need: string, nodes: readonly MemberRow[]): string[] => nodes.length === 0
-    ? []
-    : [`${need}, but ${someOf(nodes.map(node => `${node.name} has ${sizeText(roomMiBOf(node))}`))} beside the limits ` +
-      "of other guests. Lower mem_limit, add a node, or lower the hypervisor's setting reservedMiB"]
+  const refusal = (need: string, nodes: readonly MemberRow[]): string[] =>
+    nodes.length === 0
+      ? []
+      : [
+          `${need}, but ${someOf(nodes.map(node => `${node.name} has ${sizeText(roomMiBOf(node))}`))} beside the limits ` +
+            "of other guests. Lower mem_limit, add a node, or lower the hypervisor's setting reservedMiB"
+        ]
 
   for (const service of grown) {
     const nodes = nodesOf([service], snapshot)
@@ -66,19 +74,23 @@ export function memoryRefusals (
 }
 
 /** @param updated - the services whose new replicas all start while the old ones still serve */
-export function overlapRefusals (
-  app: string, updated: readonly ScaledService[], snapshot: Snapshot
-): readonly string[] {
+export function overlapRefusals(app: string, updated: readonly ScaledService[], snapshot: Snapshot): readonly string[] {
   return updated.filter(isStated).flatMap(service => {
     const nodes = nodesOf([service], snapshot)
-    const counts = (row: ResourceRow): boolean => keepsLimit(row, app) ||
+    const counts = (row: ResourceRow): boolean =>
+      keepsLimit(row, app) ||
       (row.tags[TAGS.app] === app && row.tags[TAGS.service] === service.name && servesWithLimit(row))
     const rooms = nodes.map(node => roomMiBOn(node, counts, snapshot))
     // A pause is bad advice for a service that would not fit afterwards either.
-    const fitsAlone = fitsOn(service, nodes.map(node => roomMiBOn(node, row => keepsLimit(row, app), snapshot)))
+    const fitsAlone = fitsOn(
+      service,
+      nodes.map(node => roomMiBOn(node, row => keepsLimit(row, app), snapshot))
+    )
     if (!fitsAlone || fitsOn(service, rooms)) return []
     const left = someOf(nodes.map(({ name }, index) => `${name} has ${sizeText(rooms[index] ?? 0)}`))
-    return `${needOf(service)} while its old replicas still serve, but ${left} beside the limits. Add memory or a ` +
+    return (
+      `${needOf(service)} while its old replicas still serve, but ${left} beside the limits. Add memory or a ` +
       `node, or ${STOP_FIRST_ADVICE}`
+    )
   })
 }

@@ -23,7 +23,7 @@ export interface DependentsPlan extends Planned {
 }
 
 /** @param plans - in their start order */
-export function planDependents (plans: readonly ServicePlan[], rollout: RolloutState): DependentsPlan {
+export function planDependents(plans: readonly ServicePlan[], rollout: RolloutState): DependentsPlan {
   const needed = new Set([...rollout.target.values()].flatMap(({ spec }) => spec.dependsOn.map(one => one.service)))
   const summaries = new Map<string, Peers>()
   const retests = new Map<string, Retest>()
@@ -33,17 +33,21 @@ export function planDependents (plans: readonly ServicePlan[], rollout: RolloutS
     const links = rollout.target.get(name)?.spec.dependsOn ?? []
     const peers = combinePeers(links.flatMap(({ service }) => summaries.get(service) ?? []))
     // A revision on trial starts after its peers, and has its gates.
-    const own = target === undefined || rollout.isChanged(target)
-      ? []
-      : plan.next?.members.filter(({ isLive }) => isLive).map(one => planRetest(one, target, peers, rollout)) ?? []
+    const own =
+      target === undefined || rollout.isChanged(target)
+        ? []
+        : (plan.next?.members.filter(({ isLive }) => isLive).map(one => planRetest(one, target, peers, rollout)) ?? [])
     const [worst] = STATES.flatMap(state => own.find(one => one.state === state) ?? [])
     if (worst !== undefined) retests.set(name, worst)
     if (needed.has(name)) summaries.set(name, combinePeers([peers, asPeer(plan, worst?.state === 'testing', rollout)]))
     all.push(...own)
   }
   const having = (state: Retest['state']) => [...retests].filter(([, retest]) => retest.state === state)
-  const [failure] = having('broken').map(([service, { problem: why }]) =>
-    ({ service, replica: '', reason: `${service} depends on what has changed, and no longer works: ${why}` }))
+  const [failure] = having('broken').map(([service, { problem: why }]) => ({
+    service,
+    replica: '',
+    reason: `${service} depends on what has changed, and no longer works: ${why}`
+  }))
   const problems = dependentProblems(plans, new Map(having('failed')), rollout)
   const operations = [...operationsOf(all), ...plans.flatMap(plan => planNeighbours(plan, rollout))]
   return { retests, failure, problems, operations }

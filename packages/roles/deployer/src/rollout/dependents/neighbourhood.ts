@@ -16,7 +16,11 @@ export interface Neighbours {
 }
 
 /** Sums over replicas. `addresses` adds up digests, because a sum has no order and can be subtracted from. */
-interface Tally { readonly changing: number, readonly leaving: number, readonly addresses: bigint }
+interface Tally {
+  readonly changing: number
+  readonly leaving: number
+  readonly addresses: bigint
+}
 
 interface Network {
   readonly total: Tally
@@ -26,9 +30,12 @@ interface Network {
 }
 
 /** A set of networks. A service that may answer in several of them counts once. */
-interface Neighbourhood { readonly networks: readonly Network[], readonly services: number }
+interface Neighbourhood {
+  readonly networks: readonly Network[]
+  readonly services: number
+}
 
-export function neighboursOf (own: string, names: readonly string[], rollout: RolloutState): Neighbours {
+export function neighboursOf(own: string, names: readonly string[], rollout: RolloutState): Neighbours {
   const { networks, services } = neighbourhoodOf(names, rollout.snapshot)
   const declared = withPeers(own, rollout).map(service => keyOf(rollout.name, service))
   const all = sum(networks.map(({ total }) => total))
@@ -41,7 +48,7 @@ export function neighboursOf (own: string, names: readonly string[], rollout: Ro
   }
 }
 
-function withPeers (own: string, { target }: RolloutState): readonly string[] {
+function withPeers(own: string, { target }: RolloutState): readonly string[] {
   const names = new Set([own])
   for (const name of names) for (const { service } of target.get(name)?.spec.dependsOn ?? []) names.add(service)
   return [...names]
@@ -50,8 +57,9 @@ function withPeers (own: string, { target }: RolloutState): readonly string[] {
 const neighbourhoodOf = oncePerPass((names: readonly string[], snapshot: Snapshot): Neighbourhood => {
   const networks = names.map(name => networkOf(name, snapshot))
   // The largest is not walked, since every application may have it beside a network of its own.
-  const [largest = new Set<string>(), ...others] =
-    networks.map(({ answering }) => answering).sort((one, other) => other.size - one.size)
+  const [largest = new Set<string>(), ...others] = networks
+    .map(({ answering }) => answering)
+    .sort((one, other) => other.size - one.size)
   const further = new Set(others.flatMap(keys => [...keys]).filter(key => !largest.has(key)))
   return { networks, services: largest.size + further.size }
 })
@@ -79,7 +87,7 @@ const sum = (tallies: readonly Tally[]): Tally => ({
 })
 
 /** Each pass has its own snapshot, so the results end with that. */
-function oncePerPass<Key extends string | readonly string[], Result> (
+function oncePerPass<Key extends string | readonly string[], Result>(
   compute: (key: Key, snapshot: Snapshot) => Result
 ): typeof compute {
   const passes = new WeakMap<Snapshot, Map<string, Result>>()

@@ -20,7 +20,7 @@ const MARK = 'hivemind-neighbours'
 
 const servicesIn = (state: string): number => Number.parseInt(state, 10)
 
-export function planNeighbours ({ service: { target }, next }: ServicePlan, rollout: RolloutState): Operation[] {
+export function planNeighbours({ service: { target }, next }: ServicePlan, rollout: RolloutState): Operation[] {
   if (target === undefined || rollout.application?.app.serving === 0) return []
   // This is healing, which `restart: "no"` turns off. Extra checks would then serve no purpose.
   if (target.spec.container.restartPolicy === 'no') return []
@@ -33,8 +33,11 @@ export function planNeighbours ({ service: { target }, next }: ServicePlan, roll
   return concerned.flatMap(one => planReplica(one, target, neighbours, rollout) ?? [])
 }
 
-function planReplica (
-  replica: Replica, version: ServiceVersion, { state, isChanging, isLeaving }: Neighbours, rollout: RolloutState
+function planReplica(
+  replica: Replica,
+  version: ServiceVersion,
+  { state, isChanging, isLeaving }: Neighbours,
+  rollout: RolloutState
 ): Operation | undefined {
   const { row } = replica
   const { [MARK]: known, [RETEST_TAG]: begun, ...others } = row.tags
@@ -46,7 +49,7 @@ function planReplica (
   const isMissing = servicesIn(state) < servicesIn(known)
   // A service that stops first returns with its address, so the mark must outlast the gap.
   if (isMissing && isChanging && !hasTaken('missing', LIMITS_MS.gate)) return undefined
-  const tags = { ...others, ...isChanging && { [MARK]: state } }
+  const tags = { ...others, ...(isChanging && { [MARK]: state }) }
   const done = change(row, { tags }, 'it needs no restart for the services in its network')
   // A program may not even start while the name of a stopped service is unknown.
   if (known === state || isMissing || !mayRestart(replica)) return done

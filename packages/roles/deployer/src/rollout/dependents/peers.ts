@@ -34,7 +34,7 @@ export const combinePeers = (all: readonly Peers[]): Peers => ({
 export const mayAnswer = ({ phase }: Replica): boolean => phase === 'running' || phase === 'stopping'
 
 /** One service as its dependents see it. @param isTested - whether its own tests are being repeated */
-export function asPeer ({ service, next, passed }: ServicePlan, isTested: boolean, rollout: RolloutState): Peers {
+export function asPeer({ service, next, passed }: ServicePlan, isTested: boolean, rollout: RolloutState): Peers {
   const { name, target, replicas } = service
   if (target === undefined) return combinePeers([])
   const { members = [], wanted = target.replicas } = next ?? {}
@@ -42,7 +42,10 @@ export function asPeer ({ service, next, passed }: ServicePlan, isTested: boolea
   const isComplete = members.filter(({ isLive }) => isLive).length === wanted
   const isChanged = rollout.isChanged(target)
   // A lost replica may never get a successor, and the dependents must then make do with the others.
-  const staysShort = !isChanged && passed > 0 && passed < wanted &&
+  const staysShort =
+    !isChanged &&
+    passed > 0 &&
+    passed < wanted &&
     rollout.clock.hasLasted(`short ${rollout.name} ${name}`, LIMITS_MS.missing)
   const holds: Readonly<Record<Condition, boolean>> = {
     changed: isChanged,

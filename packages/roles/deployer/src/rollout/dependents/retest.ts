@@ -36,15 +36,18 @@ export interface Retest extends Planned {
   readonly problem: string
 }
 
-const result = (state: Retest['state'], problem = '', ...operations: Operation[]): Retest =>
-  ({ state, problem, operations })
+const result = (state: Retest['state'], problem = '', ...operations: Operation[]): Retest => ({
+  state,
+  problem,
+  operations
+})
 
 export const hasRetestMark = ({ row }: Replica): boolean => MARKS.addresses in row.tags
 
 export const tag = ({ row }: Replica, tags: Readonly<Record<string, string>>, reason: string): Operation =>
   change(row, { tags: { ...row.tags, ...tags } }, reason)
 
-export function planRetest (replica: Replica, version: ServiceVersion, peers: Peers, rollout: RolloutState): Retest {
+export function planRetest(replica: Replica, version: ServiceVersion, peers: Peers, rollout: RolloutState): Retest {
   const [{ row, phase }, { conditions }] = [replica, peers]
   const isChanging = conditions.has('incomplete') || conditions.has('leaving') || conditions.has('changed')
   if (!hasRetestMark(replica))
@@ -65,17 +68,22 @@ export function planRetest (replica: Replica, version: ServiceVersion, peers: Pe
 }
 
 /** A declared test, with its latest result from each node that runs it. */
-interface Test { readonly name: string, readonly results: readonly TestResult[] }
+interface Test {
+  readonly name: string
+  readonly results: readonly TestResult[]
+}
 
-export function testsOf (replica: Replica, version: ServiceVersion, rollout: RolloutState): readonly Test[] {
+export function testsOf(replica: Replica, version: ServiceVersion, rollout: RolloutState): readonly Test[] {
   const [{ health, lastCheck }, instance] = [replica, instanceName(replica)]
-  const ofRoutes = ingressesOf(rollout.name, version).filter(({ test }) => test !== '').flatMap(ingress => {
-    const route = routeOf(ingress, rollout)
-    const status = route && rollout.snapshot.routeStatus(route, replica)
-    // The balancers test no replica on a spare or leaving machine.
-    if (status === undefined || status.instance(instance).state === 'draining') return []
-    return { name: 'the test of its route', results: status.lastTests(instance) }
-  })
+  const ofRoutes = ingressesOf(rollout.name, version)
+    .filter(({ test }) => test !== '')
+    .flatMap(ingress => {
+      const route = routeOf(ingress, rollout)
+      const status = route && rollout.snapshot.routeStatus(route, replica)
+      // The balancers test no replica on a spare or leaving machine.
+      if (status === undefined || status.instance(instance).state === 'draining') return []
+      return { name: 'the test of its route', results: status.lastTests(instance) }
+    })
   const check = { name: 'its health check', results: lastCheck === undefined ? [] : [lastCheck] }
   return health === undefined ? ofRoutes : [check, ...ofRoutes]
 }
@@ -85,7 +93,7 @@ export function testsOf (replica: Replica, version: ServiceVersion, rollout: Rol
  *
  * @returns why the test fails; empty if it passes; undefined while nobody has answered
  */
-export function verdictOf ({ name, results }: Test, round: string): string | undefined {
+export function verdictOf({ name, results }: Test, round: string): string | undefined {
   const problems = results.filter(one => one.round === round).map(({ problem }) => problem)
   if (problems.length === 0) return undefined
   return problems.includes('') ? '' : `it fails ${name}: ${problems[0]}`
@@ -93,28 +101,28 @@ export function verdictOf ({ name, results }: Test, round: string): string | und
 
 export const isStarting = ({ phase, health }: Replica): boolean => phase === 'starting' || health === 'starting'
 
-function programProblem (replica: Replica): string {
+function programProblem(replica: Replica): string {
   if (replica.phase === 'ended') return replica.exit?.outcome === 'finished' ? '' : describeExit(replica.exit)
   if (isStarting(replica)) return 'it has not started again'
   return replica.health === 'unhealthy' ? 'it fails its health check' : ''
 }
 
-function mark (replica: Replica, tests: readonly Test[], { addresses }: Peers): Retest {
+function mark(replica: Replica, tests: readonly Test[], { addresses }: Peers): Retest {
   if (tests.length === 0) return result('idle')
-  const failsAlready = programProblem(replica) !== '' ||
-    tests.some(({ results }) => results.some(({ problem }) => problem !== ''))
-  const tags = { [MARKS.addresses]: addresses, ...failsAlready && { [MARKS.failed]: 'before' } }
+  const failsAlready =
+    programProblem(replica) !== '' || tests.some(({ results }) => results.some(({ problem }) => problem !== ''))
+  const tags = { [MARKS.addresses]: addresses, ...(failsAlready && { [MARKS.failed]: 'before' }) }
   return result('testing', '', tag(replica, tags, 'a service that it depends on changes'))
 }
 
-function beginRound (replica: Replica, round: string, { addresses, conditions }: Peers): Retest {
+function beginRound(replica: Replica, round: string, { addresses, conditions }: Peers): Retest {
   // The replica may learn the new addresses, and then the old ones that a rollback brings are new to it.
   const hasMoved = replica.row.tags[MARKS.addresses] !== addresses && !conditions.has('stopped')
-  const tags = { [MARKS.round]: round, ...hasMoved && { [MARKS.addresses]: 'several' } }
+  const tags = { [MARKS.round]: round, ...(hasMoved && { [MARKS.addresses]: 'several' }) }
   return result('testing', '', tag(replica, tags, 'its tests are repeated'))
 }
 
-function unmark ({ row }: Replica): Operation {
+function unmark({ row }: Replica): Operation {
   const marks: readonly string[] = Object.values(MARKS)
   const tags = Object.fromEntries(Object.entries(row.tags).filter(([name]) => !marks.includes(name)))
   return change(row, { tags }, 'it works with the services that it depends on', row.changedIndex)
@@ -126,8 +134,11 @@ interface FailingRound {
   readonly hasTaken: (ms: number) => boolean
 }
 
-function afterFailure (
-  replica: Replica, { round, problem, hasTaken }: FailingRound, peers: Peers, rollout: RolloutState
+function afterFailure(
+  replica: Replica,
+  { round, problem, hasTaken }: FailingRound,
+  peers: Peers,
+  rollout: RolloutState
 ): Retest {
   const [{ row, phase }, limits] = [replica, LIMITS_MS.retest]
   if (row.tags[MARKS.failed] === round) return result('failed', problem)

@@ -17,20 +17,24 @@ export class Clock {
   #hasTimers = false
 
   /** @param previous - the clock of the previous pass, whose timers go on */
-  constructor (now: number, monotonicMs = 0, previous?: Clock) {
+  constructor(now: number, monotonicMs = 0, previous?: Clock) {
     this.now = now
     this.#monotonicMs = monotonicMs
     this.#previous = previous === undefined ? new Map() : previous.#since
   }
 
   /** The time until one of this clock's answers changes, so that another pass is due; infinite if none will. */
-  get waitMs (): number { return this.#nextDeadlineMs - this.#monotonicMs }
+  get waitMs(): number {
+    return this.#nextDeadlineMs - this.#monotonicMs
+  }
 
   /** Whether any timer runs or has run out. The role must not sleep then, because it would lose that timer. */
-  get hasTimers (): boolean { return this.#hasTimers }
+  get hasTimers(): boolean {
+    return this.#hasTimers
+  }
 
   /** Whether a condition has held for `ms`. Ask only while it holds, because asking keeps its timer running. */
-  hasLasted (condition: string, ms: number): boolean {
+  hasLasted(condition: string, ms: number): boolean {
     const sinceMs = this.#previous.get(condition) ?? this.#monotonicMs
     this.#since.set(condition, sinceMs)
     this.#hasTimers ||= ms > 0
@@ -40,7 +44,7 @@ export class Clock {
   }
 
   /** Whether the wall clock has reached a time. If somebody sets that clock, `context.again` follows it. */
-  hasReached (time: number): boolean {
+  hasReached(time: number): boolean {
     if (this.now < time) this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, this.#monotonicMs + time - this.now)
     return this.now >= time
   }

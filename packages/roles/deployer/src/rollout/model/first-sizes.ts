@@ -18,7 +18,7 @@ const beginsSmall = (format: keyof typeof GROWTH_FEATURES, snapshot: Snapshot): 
 export const firstDiskMiB = (spec: ServiceSpec, snapshot: Snapshot): number =>
   !isLegacySpec(spec) && beginsSmall('ext4', snapshot) ? SMALL_MIB.disk : REPLICA_DEFAULTS.diskMiB
 
-export function firstVolumeMiB (volume: Protection & { readonly grows?: boolean }, snapshot: Snapshot): number {
+export function firstVolumeMiB(volume: Protection & { readonly grows?: boolean }, snapshot: Snapshot): number {
   if (!volume.grows || !beginsSmall(isProtected(volume) ? 'btrfs' : 'ext4', snapshot)) return REPLICA_DEFAULTS.volumeMiB
   return isProtected(volume) ? SMALL_MIB.protectedVolume : SMALL_MIB.volume
 }

@@ -1,6 +1,11 @@
 /** What the measured memory of replicas means for new ones. The count is in `@hivemind/contracts`. Pure. */
 import {
-  expectedMiBOf, fitsMemory, fitsOnceSettled, MEMORY_ESTIMATE_MIB, memoryToEnter, type ReplicaFields
+  expectedMiBOf,
+  fitsMemory,
+  fitsOnceSettled,
+  MEMORY_ESTIMATE_MIB,
+  memoryToEnter,
+  type ReplicaFields
 } from '@hivemind/contracts'
 import { supportsMeasuredMemory, supportsPresentMemory } from '../../compat.ts'
 import { expectedUseMiB, freeMemoryOf, memoryOf } from '../../state/free-memory.ts'
@@ -15,12 +20,15 @@ export const lacksMemory = ({ phase, problem }: Replica): boolean =>
   phase === 'placing' && problem.includes('of memory are free')
 
 /** Whether a node may have memory for a replica as soon as the replicas that start there have been measured. */
-export function awaitsMeasurement ({ row }: Replica, snapshot: Snapshot): boolean {
+export function awaitsMeasurement({ row }: Replica, snapshot: Snapshot): boolean {
   const needed = memoryToEnter(memoryOf(snapshot, row), row.definition['replica'] as ReplicaFields)
-  return supportsMeasuredMemory(snapshot.view) && snapshot.view.members.some(node => {
-    const free = snapshot.takesGuests(node) ? freeMemoryOf(snapshot, node.id) : undefined
-    return free !== undefined && !fitsMemory(needed, free) && fitsOnceSettled(needed, free)
-  })
+  return (
+    supportsMeasuredMemory(snapshot.view) &&
+    snapshot.view.members.some(node => {
+      const free = snapshot.takesGuests(node) ? freeMemoryOf(snapshot, node.id) : undefined
+      return free !== undefined && !fitsMemory(needed, free) && fitsOnceSettled(needed, free)
+    })
+  )
 }
 
 /**
@@ -29,7 +37,7 @@ export function awaitsMeasurement ({ row }: Replica, snapshot: Snapshot): boolea
  *
  * @param own - all replicas of one revision
  */
-export function lowerExpectations (own: readonly Replica[], { name: app, snapshot }: RolloutState): Operation[] {
+export function lowerExpectations(own: readonly Replica[], { name: app, snapshot }: RolloutState): Operation[] {
   const waiting = own.filter(lacksMemory)
   const [first] = waiting
   if (first === undefined || !supportsPresentMemory(snapshot.view)) return []

@@ -15,9 +15,9 @@ export type Fields = Partial<Pick<ResourceFields, 'definition' | 'tags' | 'keys'
 export type Cause = WriteOptions['cause'] | null
 
 type Action =
-  | { readonly type: 'create', readonly kind: string, readonly name: string, readonly fields: Fields }
-  | { readonly type: 'change', readonly row: ResourceRow, readonly fields: Fields }
-  | { readonly type: 'remove', readonly row: ResourceRow }
+  | { readonly type: 'create'; readonly kind: string; readonly name: string; readonly fields: Fields }
+  | { readonly type: 'change'; readonly row: ResourceRow; readonly fields: Fields }
+  | { readonly type: 'remove'; readonly row: ResourceRow }
 
 export type Operation = Action & {
   /** A sentence about the resource, for `hivemind why` and the agent's log. */
@@ -31,19 +31,34 @@ export interface Planned {
   readonly operations: readonly Operation[]
 }
 
-export const create = (kind: string, name: string, fields: Fields, reason: string, cause?: Cause): Operation =>
-  ({ type: 'create', kind, name, fields, reason, cause })
+export const create = (kind: string, name: string, fields: Fields, reason: string, cause?: Cause): Operation => ({
+  type: 'create',
+  kind,
+  name,
+  fields,
+  reason,
+  cause
+})
 
 /** Replace the given fields of a resource. */
-export const change = (row: ResourceRow, fields: Fields, reason: string, cause?: Cause): Operation =>
-  ({ type: 'change', row, fields, reason, cause })
+export const change = (row: ResourceRow, fields: Fields, reason: string, cause?: Cause): Operation => ({
+  type: 'change',
+  row,
+  fields,
+  reason,
+  cause
+})
 
 /** Set some values in the definition of a resource, and keep the others. */
 export const patch = (row: ResourceRow, values: ResourceRow['definition'], reason: string, cause?: Cause): Operation =>
   change(row, { definition: { ...row.definition, ...values } }, reason, cause)
 
-export const remove = (row: ResourceRow, reason: string, cause?: Cause): Operation =>
-  ({ type: 'remove', row, reason, cause })
+export const remove = (row: ResourceRow, reason: string, cause?: Cause): Operation => ({
+  type: 'remove',
+  row,
+  reason,
+  cause
+})
 
 export const operationsOf = (plans: ReadonlyArray<Planned | undefined>): readonly Operation[] =>
   plans.flatMap(plan => plan?.operations ?? [])

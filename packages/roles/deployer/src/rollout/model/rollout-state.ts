@@ -15,7 +15,10 @@ import type { Clock } from './clock.ts'
 import type { Cause } from './operations.ts'
 
 /** A route, and the revision that has it. */
-export interface RouteOwner { readonly version: ServiceVersion, readonly ingress: Ingress }
+export interface RouteOwner {
+  readonly version: ServiceVersion
+  readonly ingress: Ingress
+}
 
 export class RolloutState {
   /** The name of the application. */
@@ -47,12 +50,16 @@ export class RolloutState {
   readonly cachedByDependents: ReadonlySet<string>
   readonly #formerOwners: ReadonlyMap<string, RouteOwner>
 
-  constructor (name: string, snapshot: Snapshot, clock: Clock, clone?: Application) {
+  constructor(name: string, snapshot: Snapshot, clock: Clock, clone?: Application) {
     const application = clone ?? snapshot.applications.get(name)
     const { rollout, serving = 0, canaryPercent = 0, removing = false } = application?.app ?? { removing: true }
     const versionsOf = (release: number): ReadonlyMap<string, ServiceVersion> =>
-      new Map((application === undefined ? [] : servicesOf(application, release))
-        .map(one => [one.name, this.stopped.has(one.name) ? { ...one, replicas: 0 } : one]))
+      new Map(
+        (application === undefined ? [] : servicesOf(application, release)).map(one => [
+          one.name,
+          this.stopped.has(one.name) ? { ...one, replicas: 0 } : one
+        ])
+      )
     this.awaitsFirstStart = application !== undefined && awaitsFirstStart(application.app)
     this.stopped = new Set(application?.app.stopped)
     this.starting = new Set(application?.app.starting)
@@ -65,28 +72,39 @@ export class RolloutState {
     this.isRemoving = removing
     this.phase = rollout?.phase ?? 'done'
     this.isTrial = !removing && ['starting', 'canary', 'watching'].includes(this.phase)
-    this.release = removing || !application ? 0 : this.isTrial ? rollout?.release ?? 0 : presentRelease(application.app)
+    this.release =
+      removing || !application ? 0 : this.isTrial ? (rollout?.release ?? 0) : presentRelease(application.app)
     this.target = versionsOf(this.release)
     this.fallback = versionsOf(this.isTrial ? serving : 0)
     this.canaryPercent = this.isTrial && serving > 0 ? canaryPercent : 0
-    this.cachedByDependents = new Set([...this.fallback.values()]
-      .flatMap(({ spec }) => spec.dependsOn.filter(({ restart }) => restart).map(({ service }) => service)))
-    this.#formerOwners = new Map([...this.fallback.values()]
-      .flatMap(version => ingressesOf(name, version).map(ingress => [ingress.key, { version, ingress }])))
+    this.cachedByDependents = new Set(
+      [...this.fallback.values()].flatMap(({ spec }) =>
+        spec.dependsOn.filter(({ restart }) => restart).map(({ service }) => service)
+      )
+    )
+    this.#formerOwners = new Map(
+      [...this.fallback.values()].flatMap(version =>
+        ingressesOf(name, version).map(ingress => [ingress.key, { version, ingress }])
+      )
+    )
   }
 
   /** The service that has a route in the fallback. The target may give that route to another service. */
-  formerOwnerOf (routeKey: string): RouteOwner | undefined { return this.#formerOwners.get(routeKey) }
+  formerOwnerOf(routeKey: string): RouteOwner | undefined {
+    return this.#formerOwners.get(routeKey)
+  }
 
   /** What the target takes from another application. That right ends with the rollout. */
-  get takeover (): Release['takes'] {
+  get takeover(): Release['takes'] {
     return this.isTrial || this.phase === 'finishing' ? this.application?.releases.get(this.release)?.takes : undefined
   }
 
-  takes ({ route }: Ingress): boolean { return this.takeover?.routes.includes(route) === true }
+  takes({ route }: Ingress): boolean {
+    return this.takeover?.routes.includes(route) === true
+  }
 
   /** Whether another application has taken a route over. Only an applied file that names it claims it again. */
-  hasCeded (ingress: Ingress): boolean {
+  hasCeded(ingress: Ingress): boolean {
     if (this.application?.app.ceded?.includes(ingress.route) !== true || this.takes(ingress)) return false
     const isApplied = this.isTrial && this.application.releases.get(this.release)?.origin === 'apply'
     const named = isApplied ? [...this.target.values()].flatMap(version => ingressesOf(this.name, version)) : []
@@ -94,28 +112,30 @@ export class RolloutState {
   }
 
   /** Whether a revision is on trial, because the fallback has another revision of its service, or none. */
-  isChanged ({ name, revision }: ServiceVersion): boolean {
+  isChanged({ name, revision }: ServiceVersion): boolean {
     return this.isTrial && this.fallback.get(name)?.revision !== revision
   }
 
   /** Whether a restore is exchanging a volume of this service, or of one whose network namespace it shares. */
-  awaitsSwitch (version: ServiceVersion): boolean {
+  awaitsSwitch(version: ServiceVersion): boolean {
     const { networkOf } = version.spec.runtime ?? {}
-    const partners = networkOf === undefined
-      ? []
-      : [...this.target.values()].filter(({ spec }) => spec.runtime?.networkOf === networkOf)
+    const partners =
+      networkOf === undefined
+        ? []
+        : [...this.target.values()].filter(({ spec }) => spec.runtime?.networkOf === networkOf)
     return [version, ...partners].some(({ spec }) =>
-      spec.volumes.some(volume => this.snapshot.isSwitching(volumeResource(this.name, volume))))
+      spec.volumes.some(volume => this.snapshot.isSwitching(volumeResource(this.name, volume)))
+    )
   }
 
   /** Look up any revision, also one of a release that was replaced before it had passed. */
-  versionOf (revision: string, replicas = 0): ServiceVersion | undefined {
+  versionOf(revision: string, replicas = 0): ServiceVersion | undefined {
     const found = this.application?.revisions.get(revision)
     return found === undefined ? undefined : { ...found, name: found.service, revision, replicas }
   }
 
   /** The latest entry that has changed the application or one of these rows. */
-  lastChangeOf (rows: readonly ResourceRow[]): Cause {
+  lastChangeOf(rows: readonly ResourceRow[]): Cause {
     return Math.max(this.application?.row.changedIndex ?? 0, ...rows.map(row => row.changedIndex ?? 0)) || undefined
   }
 }

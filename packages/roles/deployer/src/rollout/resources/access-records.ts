@@ -4,7 +4,14 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type Access, APPLICATION_USERS_PREFIX, accessIn, isDeclaredPrivate, isRestricted, OPEN_ACCESS, ROUTE, routeEntryOf,
+  type Access,
+  APPLICATION_USERS_PREFIX,
+  accessIn,
+  isDeclaredPrivate,
+  isRestricted,
+  OPEN_ACCESS,
+  ROUTE,
+  routeEntryOf,
   routeName
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
@@ -33,7 +40,7 @@ const isOwnedByPreview = ({ definition }: ResourceRow, preview: string): boolean
   definition['app'] === preview && definition['isOfPreview'] !== false
 
 /** @returns undefined if the record of this route is up to date */
-export function planRecord (route: ResourceRow, rollout: RolloutState): Operation | undefined {
+export function planRecord(route: ResourceRow, rollout: RolloutState): Operation | undefined {
   const { snapshot, application, isRemoving } = rollout
   if (!supportsRouteAccess(snapshot.view)) return undefined
   const name = recordNameOf(route)
@@ -43,14 +50,14 @@ export function planRecord (route: ResourceRow, rollout: RolloutState): Operatio
   if (isOfPreview && record !== undefined && !isOwnedByPreview(record, rollout.name)) return undefined
   const access = isRemoving && isOfPreview ? OPEN_ACCESS : lastingAccess(route)
   if (!isRestricted(access)) return record && remove(record, 'its route has no rules to keep', route.changedIndex)
-  const definition = { app: rollout.name, ...access, ...supportsRuleOwners(snapshot.view) && { isOfPreview } }
+  const definition = { app: rollout.name, ...access, ...(supportsRuleOwners(snapshot.view) && { isOfPreview }) }
   const reason = 'its route has these access rules'
   if (record === undefined) return create(ACCESS_RECORD.name, name, { definition }, reason, route.changedIndex)
   if (isDeepStrictEqual(record.definition, definition)) return undefined
   return change(record, { definition }, reason, route.changedIndex)
 }
 
-function hasOnlyFiledUsers ({ definition }: ResourceRow): boolean {
+function hasOnlyFiledUsers({ definition }: ResourceRow): boolean {
   const access = accessIn(definition)
   return access.auth.startsWith(APPLICATION_USERS_PREFIX) && !isRestricted({ ...access, auth: '' })
 }
@@ -59,13 +66,15 @@ function hasOnlyFiledUsers ({ definition }: ResourceRow): boolean {
  * Records that have only the users of a file go first, because a deployer token can leave any number of them. Then the
  * application with the most unused records loses its oldest, so that it cannot push out those of others.
  */
-export function surplusRecords ({ rows }: Pick<Inventory, 'rows'>): ResourceRow[] {
+export function surplusRecords({ rows }: Pick<Inventory, 'rows'>): ResourceRow[] {
   if (rows(ACCESS_RECORD.name).length <= UNUSED_RECORDS_MAX) return []
   const used = new Set(rows(ROUTE.name).map(recordNameOf))
-  const unused = rows(ACCESS_RECORD.name).filter(({ name }) => !used.has(name))
+  const unused = rows(ACCESS_RECORD.name)
+    .filter(({ name }) => !used.has(name))
     .sort((one, other) => (other.changedIndex ?? 0) - (one.changedIndex ?? 0))
   return [...Map.groupBy(unused, ({ definition }) => definition['app']).values()]
     .flatMap(own => own.map((row, age) => ({ row, age, rank: Number(hasOnlyFiledUsers(row)) })))
     .sort((one, other) => one.rank - other.rank || one.age - other.age)
-    .slice(UNUSED_RECORDS_MAX).map(({ row }) => row)
+    .slice(UNUSED_RECORDS_MAX)
+    .map(({ row }) => row)
 }

@@ -3,9 +3,27 @@
  * route, and a plan shows them beforehand. Pure.
  */
 import {
-  type Access, ALLOW_OWNER_TAG, type AllowOwner, APPLICATION_USERS_PREFIX, accessFields, accessIn, type Inheritance,
-  inheritanceIn, isRedirect, isRestricted, OPEN_ACCESS, PRIVATE_NETWORKS, privatePartOf, ROUTE, type RouteEntry,
-  type RouteTable, routeEntryOf, routeKey, routeTableOf, servingRoute, withInherited
+  type Access,
+  ALLOW_OWNER_TAG,
+  type AllowOwner,
+  APPLICATION_USERS_PREFIX,
+  accessFields,
+  accessIn,
+  type Inheritance,
+  inheritanceIn,
+  isRedirect,
+  isRestricted,
+  OPEN_ACCESS,
+  PRIVATE_NETWORKS,
+  privatePartOf,
+  ROUTE,
+  type RouteEntry,
+  type RouteTable,
+  routeEntryOf,
+  routeKey,
+  routeTableOf,
+  servingRoute,
+  withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { asLastingList, supportsRouteAccess } from '../../compat.ts'
@@ -24,7 +42,9 @@ export interface Succession {
 }
 
 /** A route from which others may inherit. */
-interface Source extends RouteEntry { readonly row: ResourceRow }
+interface Source extends RouteEntry {
+  readonly row: ResourceRow
+}
 
 interface Sources {
   readonly table: RouteTable
@@ -33,17 +53,20 @@ interface Sources {
   readonly coming: RouteTable
 }
 
-const entryOf = ({ match, offer, auth = '' }: Ingress): RouteEntry =>
-  ({ ...match, target: `service:${offer}`, access: { ...OPEN_ACCESS, auth } })
+const entryOf = ({ match, offer, auth = '' }: Ingress): RouteEntry => ({
+  ...match,
+  target: `service:${offer}`,
+  access: { ...OPEN_ACCESS, auth }
+})
 
 /** The networks that a file gives to a redirect say nothing about the password of its site. */
 const isOpenRedirect = (row: ResourceRow): boolean => isRedirect(row.definition) && !isRestricted(lastingAccess(row))
 
 /** The route of another application as its new owner gets it. Of the old file's settings, only the networks stay. */
-export function takenOver (row: ResourceRow, { isPublic }: Ingress): ResourceRow {
+export function takenOver(row: ResourceRow, { isPublic }: Ingress): ResourceRow {
   const { allow } = accessIn(row.definition)
   const tags = isPublic ? { ...row.tags, [ALLOW_OWNER_TAG]: 'route' } : row.tags
-  return { ...row, tags, definition: { ...withoutSettings(row.definition), ...allow.length > 0 && { allow } } }
+  return { ...row, tags, definition: { ...withoutSettings(row.definition), ...(allow.length > 0 && { allow }) } }
 }
 
 export class ReleaseAccess {
@@ -55,7 +78,7 @@ export class ReleaseAccess {
   /** Only a new route needs them. */
   #sources: Sources | undefined
 
-  constructor (app: string, succession: Succession, snapshot: Snapshot) {
+  constructor(app: string, succession: Succession, snapshot: Snapshot) {
     const byKey = (services: readonly NamedSpec[]) =>
       new Map(services.flatMap(one => ingressesOf(app, one)).map(ingress => [ingress.key, ingress]))
     this.#app = app
@@ -66,7 +89,7 @@ export class ReleaseAccess {
   }
 
   /** The definition of a route with its access rules, before the settings of its file are laid over it. */
-  definitionOf (service: string, ingress: Ingress, present: ResourceRow | undefined): ResourceRow['definition'] {
+  definitionOf(service: string, ingress: Ingress, present: ResourceRow | undefined): ResourceRow['definition'] {
     const { allow: lasting, auth: had = '', ...others } = this.#lastingRules(service, ingress, present)
     const auth = this.#passwordOf(ingress, String(had))
     const declared = ingress.isPublic ? [] : PRIVATE_NETWORKS
@@ -75,13 +98,15 @@ export class ReleaseAccess {
   }
 
   /** Who owns the allow list of that definition. */
-  allowOwnerOf (service: string, ingress: Ingress, present: ResourceRow | undefined): AllowOwner {
+  allowOwnerOf(service: string, ingress: Ingress, present: ResourceRow | undefined): AllowOwner {
     return ingress.isPublic || this.#lastingRules(service, ingress, present).allow.length > 0 ? 'route' : 'file'
   }
 
   /** What a route has or inherits, without the settings and the `public: false` of its file. */
-  #lastingRules (
-    service: string, ingress: Ingress, present: ResourceRow | undefined
+  #lastingRules(
+    service: string,
+    ingress: Ingress,
+    present: ResourceRow | undefined
   ): ResourceRow['definition'] & Pick<Access, 'allow'> {
     // A redirect had nothing to protect, so it inherits like a new route when it begins to lead to the service.
     const isNew = present === undefined || (isOpenRedirect(present) && ingress.redirect === undefined)
@@ -91,7 +116,7 @@ export class ReleaseAccess {
   }
 
   /** What a route that does not exist begins with. Its own last rules come before those of other routes. */
-  inheritance (service: string, ingress: Ingress): Inheritance {
+  inheritance(service: string, ingress: Ingress): Inheritance {
     const isKnown = this.#hasServed(ingress) && supportsRouteAccess(this.#snapshot.view)
     const inherited = isKnown || ingress.redirect ? { access: OPEN_ACCESS } : this.#fromOthers(service, ingress)
     const recorded = this.#recorded(ingress)
@@ -103,34 +128,45 @@ export class ReleaseAccess {
   }
 
   /** Whether a route has led to the release that serves. One that it takes over begins only after it has passed. */
-  #hasServed ({ key, route }: Ingress): boolean {
+  #hasServed({ key, route }: Ingress): boolean {
     const [before, application] = [this.#former.get(key), this.#snapshot.applications.get(this.#app)]
     const taken = application?.releases.get(application.app.serving)?.takes?.routes ?? []
     return before !== undefined && before.redirect === undefined && !taken.includes(route)
   }
 
   /** Whether these are the users of a file that no kept release has, so that their secret is deleted. */
-  hasEnded (secret: string): boolean {
+  hasEnded(secret: string): boolean {
     if (!secret.startsWith(APPLICATION_USERS_PREFIX)) return false
     if ([...this.#next.values()].some(({ auth }) => auth === secret)) return false
     const owner = [...this.#snapshot.applications].find(([name]) => secret.startsWith(usersPrefix(name)))
-    const revisions = [...owner?.[1].revisions.values() ?? []]
+    const revisions = [...(owner?.[1].revisions.values() ?? [])]
     return !revisions.some(({ app, spec }) => usersSecretsOf(app, spec).includes(secret))
   }
 
   /** The users that the files give to a route, unless it has the password of a command. */
-  filedUsers ({ key, auth }: Ingress): string | undefined { return auth || this.#next.get(key)?.auth }
-
-  /** Whether these users have ended, and guard no route of somebody else. Only then may a file decline them. */
-  #isLeftOver (secret: string): boolean {
-    return this.hasEnded(secret) && !this.#snapshot.view.resources.some(({ kind, tags, definition }) =>
-      kind === ROUTE.name && tags[TAGS.app] !== this.#app && definition['auth'] === secret)
+  filedUsers({ key, auth }: Ingress): string | undefined {
+    return auth || this.#next.get(key)?.auth
   }
 
-  #isOwn (secret: string): boolean { return secret.startsWith(usersPrefix(this.#app)) }
+  /** Whether these users have ended, and guard no route of somebody else. Only then may a file decline them. */
+  #isLeftOver(secret: string): boolean {
+    return (
+      this.hasEnded(secret) &&
+      !this.#snapshot.view.resources.some(
+        ({ kind, tags, definition }) =>
+          kind === ROUTE.name && tags[TAGS.app] !== this.#app && definition['auth'] === secret
+      )
+    )
+  }
+
+  #isOwn(secret: string): boolean {
+    return secret.startsWith(usersPrefix(this.#app))
+  }
 
   /** Whoever deploys another application chooses its users, so they only guard a route that has no other password. */
-  #isForeign (secret: string): boolean { return secret.startsWith(APPLICATION_USERS_PREFIX) && !this.#isOwn(secret) }
+  #isForeign(secret: string): boolean {
+    return secret.startsWith(APPLICATION_USERS_PREFIX) && !this.#isOwn(secret)
+  }
 
   /**
    * A file replaces no password of a command. Its own arrives before any new replica gets requests, and leaves only
@@ -138,24 +174,25 @@ export class ReleaseAccess {
    *
    * @param ingress - of the revision that has the route now
    */
-  #passwordOf (ingress: Ingress, present: string): string {
+  #passwordOf(ingress: Ingress, present: string): string {
     const [{ key, auth }, filed] = [ingress, this.filedUsers(ingress)]
     if (this.#isForeign(present) && !(auth === '' && this.#isLeftOver(present))) return filed || present
     if (present !== '' && !present.startsWith(APPLICATION_USERS_PREFIX)) return present
     const before = this.#former.get(key)
-    const isDropped = before === undefined
-      ? auth === ''
-      : this.#succession.origin === 'apply' && (auth === '' ? before.auth !== '' : before.auth === present)
+    const isDropped =
+      before === undefined
+        ? auth === ''
+        : this.#succession.origin === 'apply' && (auth === '' ? before.auth !== '' : before.auth === present)
     return filed || (isDropped ? '' : present)
   }
 
   /** The users of a file yield to those of the route's new file. If they have ended, the route returns closed. */
-  #recorded ({ route, auth }: Ingress): Access {
+  #recorded({ route, auth }: Ingress): Access {
     const access = accessIn(this.#snapshot.find(ACCESS_RECORD.name, route)?.definition ?? {})
     return auth && access.auth.startsWith(APPLICATION_USERS_PREFIX) ? { ...access, auth: '' } : access
   }
 
-  #fromOthers (service: string, ingress: Ingress): Inheritance {
+  #fromOthers(service: string, ingress: Ingress): Inheritance {
     this.#sources ??= this.#findSources()
     const { table, own, coming } = this.#sources
     const found = inheritanceIn(table, entryOf(ingress), this.#siblingsOf(service, own))
@@ -172,13 +209,13 @@ export class ReleaseAccess {
    * Whether a new route may inherit only private networks. Another host or port of a private route still gets the whole
    * list with which somebody has overridden `public: false` there, so that renaming it locks nobody out.
    */
-  #staysPrivate ({ match, isPublic }: Ingress, from: RouteEntry | undefined): boolean {
+  #staysPrivate({ match, isPublic }: Ingress, from: RouteEntry | undefined): boolean {
     if (isPublic || from === undefined) return false
     return from.host === match.host || this.#former.get(routeKey(from, sha256))?.isPublic !== false
   }
 
   /** Whether a new public route takes a path from one that has `public: false`, and keeps that. */
-  #wouldPublish ({ match, isPublic, settings }: Ingress, table: RouteTable): boolean {
+  #wouldPublish({ match, isPublic, settings }: Ingress, table: RouteTable): boolean {
     const above = servingRoute(table, match)
     if (!isPublic || settings?.allow !== undefined || above?.host !== match.host) return false
     const key = routeKey(above, sha256)
@@ -186,18 +223,23 @@ export class ReleaseAccess {
   }
 
   /** A service without routes may be a renamed one, and so follows the services that the release removes. */
-  #siblingsOf (service: string, own: readonly Source[]): readonly Source[] {
+  #siblingsOf(service: string, own: readonly Source[]): readonly Source[] {
     const serviceOf = ({ row }: Source): string | undefined => row.tags[TAGS.service]
     const served = own.filter(({ row }) => row.keys.some(key => this.#former.has(key)))
     const staying = new Set<unknown>(this.#succession.next.map(({ name }) => name))
-    return [
-      served.filter(one => serviceOf(one) === service), served.filter(one => !staying.has(serviceOf(one))),
-      own.filter(one => serviceOf(one) === service)
-    ].find(({ length }) => length > 0) ?? []
+    return (
+      [
+        served.filter(one => serviceOf(one) === service),
+        served.filter(one => !staying.has(serviceOf(one))),
+        own.filter(one => serviceOf(one) === service)
+      ].find(({ length }) => length > 0) ?? []
+    )
   }
 
-  #findSources (): Sources {
-    const own = this.#snapshot.ownedBy(this.#app, ROUTE.name).filter(row => !isOpenRedirect(row))
+  #findSources(): Sources {
+    const own = this.#snapshot
+      .ownedBy(this.#app, ROUTE.name)
+      .filter(row => !isOpenRedirect(row))
       .flatMap(row => this.#ownSource(row) ?? [])
     const foreign = this.#snapshot.view.resources
       .filter(({ kind, tags }) => kind === ROUTE.name && tags[TAGS.app] !== this.#app)
@@ -207,7 +249,7 @@ export class ReleaseAccess {
   }
 
   /** The routes of one release appear in any order, so what the file says about a new one is not passed on here. */
-  #ownSource (row: ResourceRow): Source | undefined {
+  #ownSource(row: ResourceRow): Source | undefined {
     const entry = { ...routeEntryOf(row.definition), row }
     const [next] = row.keys.flatMap(key => this.#next.get(key) ?? [])
     const auth = next === undefined ? entry.access.auth : this.#passwordOf(next, entry.access.auth)

@@ -8,8 +8,20 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  ALLOW_OWNER_TAG, type ApplicationSettings, bySpecificity, FILED_USERS_TAG, isDeclaredPrivate, isMoving, isUdp, lifeOf,
-  type Match, type Purge, ROUTE, type RouteGroup, routeEntryOf, TCP_IDLE_SECONDS
+  ALLOW_OWNER_TAG,
+  type ApplicationSettings,
+  bySpecificity,
+  FILED_USERS_TAG,
+  isDeclaredPrivate,
+  isMoving,
+  isUdp,
+  lifeOf,
+  type Match,
+  type Purge,
+  ROUTE,
+  type RouteGroup,
+  routeEntryOf,
+  TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { supportsHolds, supportsRuleOwners } from '../../compat.ts'
@@ -50,7 +62,7 @@ export interface RoutesPlan extends Planned {
   readonly awaitsTakeover: boolean
 }
 
-export function planRoutes (plans: readonly ServicePlan[], rollout: RolloutState): RoutesPlan {
+export function planRoutes(plans: readonly ServicePlan[], rollout: RolloutState): RoutesPlan {
   const claims = claimsOf(plans, rollout)
   const present = rollout.snapshot.ownedBy(rollout.name, ROUTE.name)
   const access = accessOf(rollout)
@@ -60,16 +72,19 @@ export function planRoutes (plans: readonly ServicePlan[], rollout: RolloutState
   const records = new Map(present.map(row => [row, planRecord(row, rollout)]))
   // Routes leave only when their rules are recorded. A specific route comes before a general one and leaves after it,
   // because the general one would serve its paths without its rules.
-  const unclaimed = present.filter(({ keys }) => !keys.some(key => claims.has(key) || probes.has(key)))
+  const unclaimed = present
+    .filter(({ keys }) => !keys.some(key => claims.has(key) || probes.has(key)))
     .sort((one, other) => specificFirst(routeEntryOf(other.definition), routeEntryOf(one.definition)))
   const leaving = unclaimed.some(row => records.get(row) !== undefined) ? [] : unclaimed
   const claimed = [...claims.values()].sort(([one], [other]) => specificFirst(one.ingress.match, other.ingress.match))
   const operations = [
     ...[...records.values()].flatMap(operation => operation ?? []),
     ...leaving.map(row => remove(row, 'no service has it')),
-    ...claimed.flatMap(forRoute => step !== 'done' && rollout.takes(forRoute[0].ingress)
-      ? planTakeover(forRoute, step, access, rollout)
-      : planRoute(forRoute, access, rollout)),
+    ...claimed.flatMap(forRoute =>
+      step !== 'done' && rollout.takes(forRoute[0].ingress)
+        ? planTakeover(forRoute, step, access, rollout)
+        : planRoute(forRoute, access, rollout)
+    ),
     ...planCeded(rollout)
   ]
   const awaitsTakeover = step !== 'done' && !rollout.isTrial
@@ -80,27 +95,36 @@ export function planRoutes (plans: readonly ServicePlan[], rollout: RolloutState
 const specificFirst = (one: Match, other: Match): number =>
   Number(one.host.startsWith('*')) - Number(other.host.startsWith('*')) || bySpecificity(one, other)
 
-function accessOf ({ name, application, release, target, fallback, isTrial, snapshot }: RolloutState): ReleaseAccess {
+function accessOf({ name, application, release, target, fallback, isTrial, snapshot }: RolloutState): ReleaseAccess {
   const [former, next] = [[...(isTrial ? fallback : target).values()], [...target.values()]]
   const origin = isTrial ? application?.releases.get(release)?.origin : undefined
   return new ReleaseAccess(name, { former, next, origin }, snapshot)
 }
 
-function tagsOf (
-  [{ ingress, plan }]: Claims, row: ResourceRow | undefined, access: ReleaseAccess, rollout: RolloutState
+function tagsOf(
+  [{ ingress, plan }]: Claims,
+  row: ResourceRow | undefined,
+  access: ReleaseAccess,
+  rollout: RolloutState
 ): ResourceRow['tags'] {
   const { [FILED_USERS_TAG]: _users, [ALLOW_OWNER_TAG]: _owner, ...others } = row?.tags ?? {}
   const filed = access.filedUsers(ingress)
   const owner = supportsRuleOwners(rollout.snapshot.view) && access.allowOwnerOf(plan.service.name, ingress, row)
   // The balancers name this service as the cause of an outage.
   return {
-    ...others, [TAGS.app]: rollout.name, [TAGS.service]: plan.service.name, ...filed && { [FILED_USERS_TAG]: filed },
-    ...owner && { [ALLOW_OWNER_TAG]: owner }
+    ...others,
+    [TAGS.app]: rollout.name,
+    [TAGS.service]: plan.service.name,
+    ...(filed && { [FILED_USERS_TAG]: filed }),
+    ...(owner && { [ALLOW_OWNER_TAG]: owner })
   }
 }
 
-function planTakeover (
-  claims: Claims, step: TakeoverStep, access: ReleaseAccess, rollout: RolloutState
+function planTakeover(
+  claims: Claims,
+  step: TakeoverStep,
+  access: ReleaseAccess,
+  rollout: RolloutState
 ): readonly Operation[] {
   const [{ ingress }] = claims
   const row = rollout.snapshot.routeWith(ingress.key)
@@ -114,7 +138,7 @@ function planTakeover (
   return [...probe, change(row, fields, `${rollout.name} takes it over from ${row.tags[TAGS.app]}`)]
 }
 
-function planRoute (claims: Claims, access: ReleaseAccess, rollout: RolloutState): readonly Operation[] {
+function planRoute(claims: Claims, access: ReleaseAccess, rollout: RolloutState): readonly Operation[] {
   const [{ ingress, rank, plan }] = claims
   const row = ownRoute(ingress, rollout)
   const definition = withPurge(definitionOf(claims, row, access, rollout), row?.definition, rollout.takes(ingress))
@@ -134,7 +158,7 @@ function planRoute (claims: Claims, access: ReleaseAccess, rollout: RolloutState
 }
 
 /** A route of release 0.1.5 names no owner of its allow list. It is left alone while the tag would change nothing. */
-function hasSameOwners ({ definition: { allow }, tags: present }: ResourceRow, wanted: ResourceRow['tags']): boolean {
+function hasSameOwners({ definition: { allow }, tags: present }: ResourceRow, wanted: ResourceRow['tags']): boolean {
   if (wanted[FILED_USERS_TAG] !== present[FILED_USERS_TAG]) return false
   if (present[ALLOW_OWNER_TAG] !== undefined) return wanted[ALLOW_OWNER_TAG] === present[ALLOW_OWNER_TAG]
   return isDeclaredPrivate(allow, wanted) === isDeclaredPrivate(allow, present)
@@ -142,26 +166,32 @@ function hasSameOwners ({ definition: { allow }, tags: present }: ResourceRow, w
 
 const isUp = ({ phase, health = 'healthy' }: Replica): boolean => phase === 'running' && health === 'healthy'
 
-const describe = ({ groups }: Definition): string => listOf<RouteGroup>(groups)
-  .map(({ name, weight, instances = [] }) => `${name} has ${weight} % with ${instances.length} replicas`).join(', ') ||
-  'no replica gets connections'
+const describe = ({ groups }: Definition): string =>
+  listOf<RouteGroup>(groups)
+    .map(({ name, weight, instances = [] }) => `${name} has ${weight} % with ${instances.length} replicas`)
+    .join(', ') || 'no replica gets connections'
 
 /** @returns the claims by the key of their route */
-function claimsOf (plans: readonly ServicePlan[], { name: app }: RolloutState): ReadonlyMap<string, Claims> {
+function claimsOf(plans: readonly ServicePlan[], { name: app }: RolloutState): ReadonlyMap<string, Claims> {
   const yielding = new Set(plans.flatMap(plan => [...plan.yielding]))
-  const claims = plans.flatMap(plan => versionsOf(plan).flatMap(version => ingressesOf(app, version)
-    .map((ingress): Claim => ({ version, ingress, plan, yielding, rank: rankOf(version, plan) }))))
+  const claims = plans.flatMap(plan =>
+    versionsOf(plan).flatMap(version =>
+      ingressesOf(app, version).map(
+        (ingress): Claim => ({ version, ingress, plan, yielding, rank: rankOf(version, plan) })
+      )
+    )
+  )
   const sorted = claims.sort((one, other) => other.rank - one.rank)
   return Map.groupBy(sorted, ({ ingress }) => ingress.key) as Map<string, Claims>
 }
 
 /** The distinct revisions of a service: the current one, the fallback, and the target if it has begun. */
-function versionsOf ({ current, service: { fallback }, next }: ServicePlan): readonly ServiceVersion[] {
+function versionsOf({ current, service: { fallback }, next }: ServicePlan): readonly ServiceVersion[] {
   const versions = [current, fallback, next?.version].flatMap(one => one ?? [])
   return versions.filter((one, index) => versions.findIndex(({ revision }) => revision === one.revision) === index)
 }
 
-function rankOf (version: ServiceVersion, { current, service: { target, fallback } }: ServicePlan): number {
+function rankOf(version: ServiceVersion, { current, service: { target, fallback } }: ServicePlan): number {
   if (version === current) return version === target ? RANK.target : RANK.current
   return version === fallback ? RANK.fallback : RANK.coming
 }
@@ -170,8 +200,11 @@ function rankOf (version: ServiceVersion, { current, service: { target, fallback
  * The definition that a route should have. It keeps what people have set with `route change` and the file does not
  * name, including their own list of allowed networks.
  */
-function definitionOf (
-  claims: Claims, present: ResourceRow | undefined, access: ReleaseAccess, rollout: RolloutState
+function definitionOf(
+  claims: Claims,
+  present: ResourceRow | undefined,
+  access: ReleaseAccess,
+  rollout: RolloutState
 ): Definition {
   const [{ ingress, plan }] = claims
   const { match, isHttp } = ingress
@@ -182,14 +215,22 @@ function definitionOf (
   // A TCP route gets no empty groups: each change reloads nginx, and there are no figures to keep.
   const groups = allGroupsOf(claims, rollout).filter(({ weight }) => isHttp || weight > 0)
   const hold = isHttp && present !== undefined && holdsRequests(present, claims, rollout)
-  return withSettings({
-    ...others, ...match, to: targetOf(claims[0], present, rollout), test: testOf(claims, present), groups,
-    ...isNewTcp && { timeoutSeconds: TCP_IDLE_SECONDS }, ...hold && { hold }
-  }, settingsOf(claims, rollout))
+  return withSettings(
+    {
+      ...others,
+      ...match,
+      to: targetOf(claims[0], present, rollout),
+      test: testOf(claims, present),
+      groups,
+      ...(isNewTcp && { timeoutSeconds: TCP_IDLE_SECONDS }),
+      ...(hold && { hold })
+    },
+    settingsOf(claims, rollout)
+  )
 }
 
 /** A group without requests stays in the route during a trial, so that the balancers keep its figures. */
-function allGroupsOf (claims: Claims, rollout: RolloutState): readonly RouteGroup[] {
+function allGroupsOf(claims: Claims, rollout: RolloutState): readonly RouteGroup[] {
   const own = groupsOf(claims[0], rollout)
   const others = new Set(claims.map(({ version }) => groupName(version)))
   for (const { name } of own) others.delete(name)
@@ -197,40 +238,59 @@ function allGroupsOf (claims: Claims, rollout: RolloutState): readonly RouteGrou
 }
 
 /** The groups for the revisions of the service that owns the route. */
-function groupsOf ({ ingress, plan, yielding }: Claim, rollout: RolloutState): readonly RouteGroup[] {
-  const { current, next, replicas, service: { fallback, isCanary } } = plan
-  const versions = versionsOf(plan)
-    .filter(one => ingressesOf(rollout.name, one).some(({ offer }) => offer === ingress.offer))
+function groupsOf({ ingress, plan, yielding }: Claim, rollout: RolloutState): readonly RouteGroup[] {
+  const {
+    current,
+    next,
+    replicas,
+    service: { fallback, isCanary }
+  } = plan
+  const versions = versionsOf(plan).filter(one =>
+    ingressesOf(rollout.name, one).some(({ offer }) => offer === ingress.offer)
+  )
   // If the new revision does not have the route, the old one serves it until the release has passed.
   const main = versions.find(one => one === current || (one === fallback && current !== undefined))
   const isShared = isCanary && rollout.phase === 'canary' && main !== next?.version
   const canary = isShared ? versions.find(one => one === next?.version) : undefined
   const share = canary === undefined ? 0 : rollout.canaryPercent
-  const group = (version: ServiceVersion, weight: number, listed: readonly Replica[]): RouteGroup =>
-    ({ name: groupName(version), weight, instances: listed.map(instanceName).sort() })
-  return versions.toSorted((one, other) => one.number - other.number).map(version => {
-    if (version === canary) return group(version, share, next?.members ?? [])
-    if (version !== main) return group(version, 0, [])
-    const own = replicas.filter(one => one.revision === version.revision && !yielding.has(one))
-    return group(version, 100 - share, own.filter(one => version === current ? one.isLive : one.isStarted))
+  const group = (version: ServiceVersion, weight: number, listed: readonly Replica[]): RouteGroup => ({
+    name: groupName(version),
+    weight,
+    instances: listed.map(instanceName).sort()
   })
+  return versions
+    .toSorted((one, other) => one.number - other.number)
+    .map(version => {
+      if (version === canary) return group(version, share, next?.members ?? [])
+      if (version !== main) return group(version, 0, [])
+      const own = replicas.filter(one => one.revision === version.revision && !yielding.has(one))
+      return group(
+        version,
+        100 - share,
+        own.filter(one => (version === current ? one.isLive : one.isStarted))
+      )
+    })
 }
 
 /** A route keeps leading to the former name of a renamed service until the old replicas have ended. */
-function targetOf (
-  { ingress, version, plan }: Claim, present: ResourceRow | undefined, rollout: RolloutState
-): unknown {
+function targetOf({ ingress, version, plan }: Claim, present: ResourceRow | undefined, rollout: RolloutState): unknown {
   const own = plan.replicas.filter(({ revision }) => revision === version.revision)
-  const isKept = present !== undefined && rollout.phase !== 'done' && own.length > 0 &&
+  const isKept =
+    present !== undefined &&
+    rollout.phase !== 'done' &&
+    own.length > 0 &&
     own.every(replica => leadsTo(present, replica, ingress))
   return isKept ? present.definition['to'] : targetsOf(ingress)
 }
 
 /** New replicas have to pass the test of their own revision. */
-function testOf (claims: Claims, present: ResourceRow | undefined): string {
-  const coming = claims.find(({ version, ingress, plan: { next } }) =>
-    version.revision === next?.version.revision && (ingress.offer === claims[0].ingress.offer ||
-      (present !== undefined && next.members.some(replica => leadsTo(present, replica, ingress)))))
+function testOf(claims: Claims, present: ResourceRow | undefined): string {
+  const coming = claims.find(
+    ({ version, ingress, plan: { next } }) =>
+      version.revision === next?.version.revision &&
+      (ingress.offer === claims[0].ingress.offer ||
+        (present !== undefined && next.members.some(replica => leadsTo(present, replica, ingress))))
+  )
   return (coming ?? claims[0]).ingress.test
 }
 
@@ -241,28 +301,33 @@ const isOfTarget = ({ version, plan }: Claim): boolean => version.revision === p
  * release could not pass their gates either.
  */
 const settingsOf = (claims: Claims, rollout: RolloutState): ApplicationSettings | undefined =>
-  (rollout.isTrial ? claims[0] : claims.find(one => isOfTarget(one) && !one.ingress.redirect) ?? claims[0])
-    .ingress.settings
+  (rollout.isTrial ? claims[0] : (claims.find(one => isOfTarget(one) && !one.ingress.redirect) ?? claims[0])).ingress
+    .settings
 
 /**
  * Whether the balancers should let requests wait, because the replicas stop on purpose and others follow. A hold
  * begins before the last replica stops, and lasts until all balancers have another one. A crash begins no hold.
  */
-function holdsRequests (route: ResourceRow, claims: Claims, rollout: RolloutState): boolean {
+function holdsRequests(route: ResourceRow, claims: Claims, rollout: RolloutState): boolean {
   const [{ version, yielding }] = claims
   // During a trial, the old revision may come back while the new one still waits for its dependencies.
   const target = claims.find(isOfTarget)?.version ?? (rollout.isTrial ? version : undefined)
   if (!supportsHolds(rollout.snapshot.view) || target === undefined || target.replicas === 0) return false
   const live = claims.flatMap(({ plan }) => plan.replicas.filter(({ isLive }) => isLive))
   if (rollout.awaitsSwitch(target) || live.some(one => yielding.has(one) || isOnTheMove(one))) return true
-  return route.definition['hold'] === true && !isServed(route, rollout) &&
+  return (
+    route.definition['hold'] === true &&
+    !isServed(route, rollout) &&
     !rollout.clock.hasLasted(`hold ${route.id}`, LIMITS_MS.gate)
+  )
 }
 
 const isOnTheMove = ({ row }: Replica): boolean => isMoving(lifeOf(row))
 
 const servingIn = ({ groups }: Definition): readonly string[] =>
-  listOf<RouteGroup>(groups).filter(({ weight }) => weight > 0).map(({ name }) => name)
+  listOf<RouteGroup>(groups)
+    .filter(({ weight }) => weight > 0)
+    .map(({ name }) => name)
 
 /**
  * Purge the cache of a route when a revision loses its requests, since the cache has that revision's answers. The purge
@@ -270,7 +335,7 @@ const servingIn = ({ groups }: Definition): readonly string[] =>
  *
  * @param isTaken - whether the route comes from another application, whose groups may have the same names
  */
-export function withPurge (next: Definition, present: Definition = {}, isTaken = false): Definition {
+export function withPurge(next: Definition, present: Definition = {}, isTaken = false): Definition {
   const serving = servingIn(next)
   const hasMoved = isTaken && !isDeepStrictEqual(next['to'], present['to'])
   if (!present['cache'] || (!hasMoved && servingIn(present).every(name => serving.includes(name)))) return next

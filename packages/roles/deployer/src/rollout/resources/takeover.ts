@@ -28,7 +28,7 @@ type Definition = ResourceRow['definition']
 export type TakeoverStep = 'testing' | 'adopting' | 'switching' | 'done'
 
 /** All routes take each step together, or two hosts that swap their redirect would send clients in a circle. */
-export function takeoverStep (taken: readonly Ingress[], rollout: RolloutState): TakeoverStep {
+export function takeoverStep(taken: readonly Ingress[], rollout: RolloutState): TakeoverStep {
   const { takeover, snapshot, isTrial } = rollout
   const hasSwitched = (one: Ingress): boolean =>
     isDeepStrictEqual(ownRoute(one, rollout)?.definition['to'], targetsOf(one))
@@ -44,10 +44,11 @@ export function takeoverStep (taken: readonly Ingress[], rollout: RolloutState):
 }
 
 /** Whether the balancers have a replica for the requests of a route. */
-export function isServed (route: ResourceRow, { snapshot }: RolloutState): boolean {
+export function isServed(route: ResourceRow, { snapshot }: RolloutState): boolean {
   const { instance } = snapshot.routeStatus(route)
-  return listOf<RouteGroup>(route.definition['groups'])
-    .some(({ instances = [] }) => instances.some(name => instance(name).state === 'serving'))
+  return listOf<RouteGroup>(route.definition['groups']).some(({ instances = [] }) =>
+    instances.some(name => instance(name).state === 'serving')
+  )
 }
 
 export const isProbe = ({ definition, tags }: ResourceRow): boolean =>
@@ -60,7 +61,7 @@ const picked = (definition: Definition, isPicked: (name: string) => boolean): De
   Object.fromEntries(Object.entries(definition).filter(([name]) => isPicked(name)))
 
 /** @param wanted - the definition that the real route will get */
-export function planProbe (ingress: Ingress, wanted: Definition, rollout: RolloutState): Operation[] {
+export function planProbe(ingress: Ingress, wanted: Definition, rollout: RolloutState): Operation[] {
   const { match, route, key } = probeOf(ingress)
   const fields = picked(wanted, name => PROBE_FIELDS.includes(name))
   const definition = { ...fields, ...match, maintenance: 'This address only tests a new release.' }
@@ -74,7 +75,7 @@ export function planProbe (ingress: Ingress, wanted: Definition, rollout: Rollou
  * A route with the access rules of its wanted definition. It keeps the other settings of the old file for the old
  * replicas, and they stay marked as a file's, so that the switch ends them.
  */
-export function adopted (wanted: Definition, { definition }: ResourceRow): Definition {
+export function adopted(wanted: Definition, { definition }: ResourceRow): Definition {
   const filed = filedSettings(definition)
   const isForReplicas = (name: string): boolean => ['to', 'groups', 'test'].includes(name)
   return withSettings(
@@ -84,20 +85,26 @@ export function adopted (wanted: Definition, { definition }: ResourceRow): Defin
 }
 
 /** The names of the routes that the releases of an application name, and that others have taken over. */
-export function cededBy (name: string, snapshot: Snapshot): string[] {
+export function cededBy(name: string, snapshot: Snapshot): string[] {
   const application = snapshot.applications.get(name)
   if (application === undefined) return []
   const { serving, wanted, ceded = [] } = application.app
   const named = [...new Set([serving, wanted])].flatMap(release => servicesOf(application, release))
-  return [...new Set(named.flatMap(one => ingressesOf(name, one)).flatMap(({ key, route }) => {
-    const owner = snapshot.routeWith(key)?.tags[TAGS.app]
-    if (owner === name) return []
-    const other = snapshot.applications.get(owner ?? '')
-    return ceded.includes(route) || other?.releases.get(other.app.serving)?.takes?.from === name ? route : []
-  }))].sort()
+  return [
+    ...new Set(
+      named
+        .flatMap(one => ingressesOf(name, one))
+        .flatMap(({ key, route }) => {
+          const owner = snapshot.routeWith(key)?.tags[TAGS.app]
+          if (owner === name) return []
+          const other = snapshot.applications.get(owner ?? '')
+          return ceded.includes(route) || other?.releases.get(other.app.serving)?.takes?.from === name ? route : []
+        })
+    )
+  ].sort()
 }
 
-export function planCeded ({ name, application, snapshot }: RolloutState): Operation[] {
+export function planCeded({ name, application, snapshot }: RolloutState): Operation[] {
   const ceded = cededBy(name, snapshot)
   if (application === undefined || isDeepStrictEqual(ceded, application.app.ceded ?? [])) return []
   return [patch(application.row, { ceded }, 'routes have moved between it and another application')]

@@ -5,7 +5,7 @@ import { setsOf } from '../../state/variable-sets.ts'
 import { type Planned, patch } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
-export function planVariables (rollout: RolloutState): Planned {
+export function planVariables(rollout: RolloutState): Planned {
   const { name, application, snapshot } = rollout
   const { app } = application ?? {}
   const { all, current } = setsOf(name, app, snapshot.view.resources)

@@ -18,20 +18,26 @@ export const nextRunNumber = (runs: readonly Run[]): number => (runs[0]?.number 
  * The runs that leave the history. The last scheduled run stays because it says how far the schedule is, and the last
  * run in each state stays because problems are derived from it.
  */
-export function expiredRuns<Kept extends Run> (runs: readonly Kept[]): readonly Kept[] {
+export function expiredRuns<Kept extends Run>(runs: readonly Kept[]): readonly Kept[] {
   const isLastOfState = (run: Run): boolean => run === runs.find(one => isJobRun(one) && one.state === run.state)
   return runs.slice(RUNS_KEPT).filter(run => !isOpenRun(run) && run !== runs.find(isScheduled) && !isLastOfState(run))
 }
 
 /** The last run in a state, unless the job has succeeded since. */
-function unresolved (state: Run['state'], runs: readonly Run[]): Run | undefined {
+function unresolved(state: Run['state'], runs: readonly Run[]): Run | undefined {
   const bad = runs.find(one => one.state === state)
-  const isResolved = bad !== undefined && runs.some(one => one.state === 'succeeded' && one.number > bad.number &&
-    (!isScheduled(one) || one.at >= (bad.endedAt ?? bad.at) + NOTICE_MS))
+  const isResolved =
+    bad !== undefined &&
+    runs.some(
+      one =>
+        one.state === 'succeeded' &&
+        one.number > bad.number &&
+        (!isScheduled(one) || one.at >= (bad.endedAt ?? bad.at) + NOTICE_MS)
+    )
   return isResolved ? undefined : bad
 }
 
-export function jobProblems (app: string, service: string, runs: readonly Run[]): readonly Problem[] {
+export function jobProblems(app: string, service: string, runs: readonly Run[]): readonly Problem[] {
   const own = runs.filter(isJobRun)
   return (['failed', 'missed'] as const).flatMap(state => {
     const run = unresolved(state, own)

@@ -36,7 +36,7 @@ export interface RunPlan extends Planned {
 type Result = Pick<Run, 'state' | 'note' | 'exitCode'>
 
 export const guestOf = (run: Run, { guests }: Pick<RunInputs, 'guests'>): Replica | undefined =>
-  guests.find(({ row }) => run.guest === undefined ? row.name === runName(run) : row.id === run.guest.vm)
+  guests.find(({ row }) => (run.guest === undefined ? row.name === runName(run) : row.id === run.guest.vm))
 
 const record = ({ row }: RecordedRun, values: Partial<Run>, reason: string): Operation =>
   patch(row, values, reason, row.changedIndex)
@@ -47,7 +47,7 @@ const recordResult = (run: RecordedRun, { note, ...result }: Result, { clock }: 
 export const planRun = (run: RecordedRun, inputs: RunInputs): RunPlan =>
   run.state === 'waiting' ? planWaitingRun(run, inputs) : planStartedRun(run, inputs)
 
-function planWaitingRun (run: RecordedRun, inputs: RunInputs): RunPlan {
+function planWaitingRun(run: RecordedRun, inputs: RunInputs): RunPlan {
   const { rollout, serving } = inputs
   const version = serving.get(run.service)
   // The rights and the quota for a command were checked against the revision that served when it was ordered.
@@ -59,7 +59,9 @@ function planWaitingRun (run: RecordedRun, inputs: RunInputs): RunPlan {
   }
   const guest = guestOf(run, inputs)
   const gate = guest === undefined ? null : preparationGate(guest, rollout)
-  const blockedBy = missingPrerequisite(version, rollout) || movingVolume(version, rollout) ||
+  const blockedBy =
+    missingPrerequisite(version, rollout) ||
+    movingVolume(version, rollout) ||
     (isJobRun(run) ? missingDependency(version, inputs) : '')
   const note = blockedBy || gate?.note || 'it starts'
   // A scheduled job can wait for the end of a drain or a reboot, while a person wants an answer soon.
@@ -76,7 +78,7 @@ function planWaitingRun (run: RecordedRun, inputs: RunInputs): RunPlan {
 const endByStop = (run: Run, { stopped }: RolloutState): Run['ending'] =>
   isJobRun(run) && stopped.has(run.service) ? { state: 'cancelled', note: 'its job was stopped' } : undefined
 
-function recordStart (run: RecordedRun, { row, node, release }: Replica, { clock }: RolloutState): Operation {
+function recordStart(run: RecordedRun, { row, node, release }: Replica, { clock }: RolloutState): Operation {
   const guest = { vm: row.id, on: row.parent, node: node?.name ?? '' }
   return record(run, { state: 'running', startedAt: clock.now, release, guest }, 'it starts')
 }
@@ -90,7 +92,7 @@ const isUsable = (guest: Replica, rollout: RolloutState): boolean =>
     ? guest.phase !== 'lost' && !wasEverToldToMove(lifeOf(guest.row))
     : nodeLossCause(guest, rollout) === undefined
 
-function movingVolume ({ spec }: ServiceVersion, { name: app, snapshot }: RolloutState): string {
+function movingVolume({ spec }: ServiceVersion, { name: app, snapshot }: RolloutState): string {
   const moving = spec.volumes.find(one => {
     const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, one))
     return row !== undefined && isMoving(lifeOf(row))
@@ -99,46 +101,61 @@ function movingVolume ({ spec }: ServiceVersion, { name: app, snapshot }: Rollou
 }
 
 /** A job waits for its dependencies: a dump would fail while its database is being updated or is still starting. */
-function missingDependency ({ spec }: ServiceVersion, { serving, guests }: RunInputs): string {
+function missingDependency({ spec }: ServiceVersion, { serving, guests }: RunInputs): string {
   const lacking = spec.dependsOn.find(({ service, condition }) => {
     const other = serving.get(service)
-    const works = ({ phase, health = 'healthy', exit }: Replica): boolean => phase === 'ended'
-      ? exit?.outcome === 'finished'
-      : phase === 'running' && (condition !== 'healthy' || health === 'healthy')
-    return other?.spec.job === false && other.replicas > 0 &&
+    const works = ({ phase, health = 'healthy', exit }: Replica): boolean =>
+      phase === 'ended'
+        ? exit?.outcome === 'finished'
+        : phase === 'running' && (condition !== 'healthy' || health === 'healthy')
+    return (
+      other?.spec.job === false &&
+      other.replicas > 0 &&
       !guests.some(one => one.service === service && !one.isJob && works(one))
+    )
   })
   return lacking === undefined ? '' : `it waits for ${lacking.service}`
 }
 
 /** No other mount hides a file of a volume from a copy. Nor does a copy wait for the network of another service. */
-function specForCopy ({ filesImage: _files, ...spec }: ServiceVersion['spec']): ServiceVersion['spec'] {
+function specForCopy({ filesImage: _files, ...spec }: ServiceVersion['spec']): ServiceVersion['spec'] {
   const { networkOf: _owner, ...runtime } = spec.runtime ?? {}
   const container = { ...spec.container, tmpfs: [] }
-  return { ...spec, files: [], secrets: [], container, ...spec.runtime && { runtime } }
+  return { ...spec, files: [], secrets: [], container, ...(spec.runtime && { runtime }) }
 }
 
 /** The guest of a run has the environment, networks and volumes of its service, but gets no requests. */
-function createGuest (run: RecordedRun, version: ServiceVersion, { rollout, release }: RunInputs): Operation {
+function createGuest(run: RecordedRun, version: ServiceVersion, { rollout, release }: RunInputs): Operation {
   const { number, oneOff, attachHash, copy, row } = run
   const base = copy === undefined ? version.spec : specForCopy(version.spec)
   const { container, volumes, runtime } = base
   const { networkOf, ...options } = runtime ?? {}
   const spec: ServiceVersion['spec'] = {
-    ...base, job: true, routes: [], ports: [], dependsOn: [],
+    ...base,
+    job: true,
+    routes: [],
+    ports: [],
+    dependsOn: [],
     container: { ...container, ...oneOff?.program, healthCheck: { command: [] } },
-    volumes: volumes.map(one => oneOff?.readOnly.includes(one.path) === true ? { ...one, readOnly: true } : one),
+    volumes: volumes.map(one => (oneOff?.readOnly.includes(one.path) === true ? { ...one, readOnly: true } : one)),
     // The services that share the network namespace of its service must not join this one.
-    ...networkOf === version.name && { runtime: options }
+    ...(networkOf === version.name && { runtime: options })
   }
-  return createReplica({ ...version, spec }, {
-    name: runName(run), isStarted: false, reason: `run ${number} needs it`, cause: row.changedIndex,
-    run: { number, release, attachHash }
-  }, rollout)
+  return createReplica(
+    { ...version, spec },
+    {
+      name: runName(run),
+      isStarted: false,
+      reason: `run ${number} needs it`,
+      cause: row.changedIndex,
+      run: { number, release, attachHash }
+    },
+    rollout
+  )
 }
 
 /** A run stays open until its program has ended, so that the next run cannot overlap it. */
-function planStartedRun (run: RecordedRun, inputs: RunInputs): RunPlan {
+function planStartedRun(run: RecordedRun, inputs: RunInputs): RunPlan {
   const { rollout } = inputs
   const guest = guestOf(run, inputs)
   if (guest === undefined || hasEnded(run, guest, rollout))
@@ -153,13 +170,13 @@ function planStartedRun (run: RecordedRun, inputs: RunInputs): RunPlan {
   return { note, operations: [change(guest.row, { definition }, ending.note, run.row.changedIndex)] }
 }
 
-function hasEnded ({ ending }: Run, guest: Replica, rollout: RolloutState): boolean {
+function hasEnded({ ending }: Run, guest: Replica, rollout: RolloutState): boolean {
   // A container outlives its agent, so a silent node gets time to come back with the result.
   if (guest.phase === 'lost' || isSilent(guest, rollout, LIMITS_MS.silentRun)) return true
   return isDown(guest) && (guest.hasRun || ending !== undefined)
 }
 
-function reasonToStop ({ startedAt = 0, copy }: Run, guest: Replica, rollout: RolloutState): Run['ending'] {
+function reasonToStop({ startedAt = 0, copy }: Run, guest: Replica, rollout: RolloutState): Run['ending'] {
   if (rollout.isRemoving) return { state: 'cancelled', note: 'its application is removed' }
   if (isStuck(guest, rollout)) return { state: 'failed', note: shortReason(`it has not started: ${guest.problem}`) }
   const seconds = copy === undefined ? rollout.versionOf(guest.revision)?.spec.timeoutSeconds : undefined
@@ -167,7 +184,7 @@ function reasonToStop ({ startedAt = 0, copy }: Run, guest: Replica, rollout: Ro
   return isLate ? { state: 'failed', note: describeTimeout(seconds) } : undefined
 }
 
-function resultOf ({ ending, guest: place }: Run, guest: Replica | undefined): Result {
+function resultOf({ ending, guest: place }: Run, guest: Replica | undefined): Result {
   const { exit, phase, problem = '' } = guest ?? {}
   if (exit?.outcome === 'finished') return { state: 'succeeded', exitCode: 0, note: '' }
   const code = exit !== undefined && exit.outcome !== 'interrupted' && { exitCode: exit.code }

@@ -29,7 +29,7 @@ export interface RunsPlan extends Planned {
 }
 
 /** @param guests - all replicas of the application */
-export function planRuns (guests: readonly Replica[], rollout: RolloutState): RunsPlan {
+export function planRuns(guests: readonly Replica[], rollout: RolloutState): RunsPlan {
   const serving = rollout.isTrial ? rollout.fallback : rollout.target
   const { application } = rollout
   const inputs = { rollout, serving, guests, release: application ? presentRelease(application.app) : 0 }
@@ -40,14 +40,15 @@ export function planRuns (guests: readonly Replica[], rollout: RolloutState): Ru
   const byService = Map.groupBy(all, ({ service }) => service)
   const incomplete = new Set(rollout.isRemoving ? [] : incompleteCopies(all))
   const expired = [...byService]
-    .flatMap(([service, runs]) => serving.has(service) ? expiredRuns(runs) : runs.filter(run => !isOpenRun(run)))
+    .flatMap(([service, runs]) => (serving.has(service) ? expiredRuns(runs) : runs.filter(run => !isOpenRun(run))))
     .filter(run => !incomplete.has(run))
   const jobs = [...serving.values()].flatMap(version => {
     const schedule = activeSchedule(version)
     return schedule === undefined ? [] : { service: version.name, schedule, runs: byService.get(version.name) ?? [] }
   })
   return {
-    open, isEmpty: all.length + leftovers.length === 0,
+    open,
+    isEmpty: all.length + leftovers.length === 0,
     problems: jobs.flatMap(({ service, runs }) => jobProblems(rollout.name, service, runs)),
     operations: [
       ...operationsOf([...open.values()]),
@@ -58,13 +59,17 @@ export function planRuns (guests: readonly Replica[], rollout: RolloutState): Ru
   }
 }
 
-interface ScheduledJob { readonly service: string, readonly schedule: JobSchedule, readonly runs: readonly Run[] }
+interface ScheduledJob {
+  readonly service: string
+  readonly schedule: JobSchedule
+  readonly runs: readonly Run[]
+}
 
 /**
  * A job needs to make up for an outage only once. So if several times are due, one record marks all but the last as
  * missed, and the next pass records the last one.
  */
-function recordDueRun ({ service, schedule, runs }: ScheduledJob, { rollout, release }: RunInputs): Operation | null {
+function recordDueRun({ service, schedule, runs }: ScheduledJob, { rollout, release }: RunInputs): Operation | null {
   const { name: app, application, clock } = rollout
   const { now } = clock
   const since = ownValue(application?.app.scheduledSince ?? {}, service) ?? now

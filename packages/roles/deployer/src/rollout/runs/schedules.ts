@@ -11,10 +11,10 @@ import type { View } from '../../view.ts'
 const TIMES_MAX = 1_000
 
 /** A cache, because every pass asks for the next time of every job, and the answer changes only with a run. */
-const cache = new WeakMap<JobSchedule, { readonly parsed: Schedule, readonly after: number, readonly next: number }>()
+const cache = new WeakMap<JobSchedule, { readonly parsed: Schedule; readonly after: number; readonly next: number }>()
 
 /** @returns Infinity if there is none */
-export function nextTime (schedule: JobSchedule, after: number): number {
+export function nextTime(schedule: JobSchedule, after: number): number {
   const last = cache.get(schedule)
   if (last?.after === after) return last.next
   const parsed = last?.parsed ?? new Schedule(schedule.cron, schedule.timeZone)
@@ -24,7 +24,7 @@ export function nextTime (schedule: JobSchedule, after: number): number {
 }
 
 /** The times of a schedule that have come since `after`, in ascending order. */
-export function dueTimes (schedule: JobSchedule, after: number, now: number): readonly number[] {
+export function dueTimes(schedule: JobSchedule, after: number, now: number): readonly number[] {
   const times: number[] = []
   for (let at = nextTime(schedule, after); at <= now && times.length < TIMES_MAX; at = nextTime(schedule, at))
     times.push(at)
@@ -38,8 +38,11 @@ export const activeSchedule = (service: ServiceVersion | undefined): JobSchedule
 type Services = ReadonlyMap<string, ServiceVersion>
 
 /** The field `scheduledSince` once a release has passed. A new or changed schedule owes no runs for the past. */
-export function scheduledSinceAfter (
-  { scheduledSince = {} }: App, before: Services, after: Services, now: number
+export function scheduledSinceAfter(
+  { scheduledSince = {} }: App,
+  before: Services,
+  after: Services,
+  now: number
 ): App['scheduledSince'] {
   const entries = [...after.values()].filter(activeSchedule).map(({ name, spec }) => {
     const isSame = isDeepStrictEqual(spec.schedule, activeSchedule(before.get(name)))
@@ -49,17 +52,22 @@ export function scheduledSinceAfter (
 }
 
 /** Why a release cannot have its schedules and timeouts. */
-export function jobRefusals (services: ReadonlyArray<Pick<ServiceVersion, 'name' | 'spec'>>, view: View): string[] {
-  const unsupported = jobOptionsProblem(services.map(({ spec }) => spec), view)
+export function jobRefusals(services: ReadonlyArray<Pick<ServiceVersion, 'name' | 'spec'>>, view: View): string[] {
+  const unsupported = jobOptionsProblem(
+    services.map(({ spec }) => spec),
+    view
+  )
   if (unsupported !== null) return [unsupported]
-  const scheduled = services.flatMap(({ name, spec: { schedule } }) => schedule ? [{ name, ...schedule }] : [])
+  const scheduled = services.flatMap(({ name, spec: { schedule } }) => (schedule ? [{ name, ...schedule }] : []))
   if (scheduled.length > SCHEDULED_JOBS_MAX)
     return [`it has ${scheduled.length} scheduled jobs, and at most ${SCHEDULED_JOBS_MAX} are possible`]
   return scheduled.flatMap(({ name, cron, timeZone }) => {
     try {
       parseSchedule(cron, timeZone)
       return []
-    } catch (error) { return [`service ${name}: the schedule ${(error as Error).message}`] }
+    } catch (error) {
+      return [`service ${name}: the schedule ${(error as Error).message}`]
+    }
   })
 }
 
@@ -69,7 +77,7 @@ const REPEATED_MS = 3 * 3_600_000
 const LOOK_BACK_MS = 60_000
 
 /** @param times - of the schedule's start and its runs. Those that a wrong clock has left must not stop the job. */
-export function coveredUntil (times: readonly number[], now: number): number {
+export function coveredUntil(times: readonly number[], now: number): number {
   const usable = times.filter(at => at <= now + REPEATED_MS)
   return usable.length === 0 ? now - LOOK_BACK_MS : Math.max(...usable)
 }

@@ -28,21 +28,27 @@ const PASSED: Gate = { isPassed: true, note: '', hasFailed: false }
 
 const waiting = (note: string, hasFailed = false): Gate => ({ isPassed: false, note, hasFailed })
 
-const withProblem = (note: string, { problem }: Replica): string => problem === '' ? note : `${note}: ${problem}`
+const withProblem = (note: string, { problem }: Replica): string => (problem === '' ? note : `${note}: ${problem}`)
 
 /** The name by which routes and balancers know a replica. */
 export const instanceName = ({ row }: Replica): string => row.id.toLowerCase()
 
 /** The replicas of one revision. */
-interface Siblings { readonly version: ServiceVersion, readonly members: readonly Replica[] }
+interface Siblings {
+  readonly version: ServiceVersion
+  readonly members: readonly Replica[]
+}
 
 /** The first gate that a replica has not passed, or a passed gate if there is none. */
-export function gateOf (replica: Replica, siblings: Siblings, rollout: RolloutState): Gate {
+export function gateOf(replica: Replica, siblings: Siblings, rollout: RolloutState): Gate {
   const { phase, row } = replica
-  const gate = preparationGate(replica, rollout) ?? programGate(replica, siblings.version, rollout) ??
+  const gate =
+    preparationGate(replica, rollout) ??
+    programGate(replica, siblings.version, rollout) ??
     (replica.isLive && !takesRoute(siblings.version, rollout) ? PASSED : routesGate(replica, siblings, rollout))
   // The time limit does not cover preparation and a starting health check, which have their own.
-  const isTimed = phase === 'unknown' ||
+  const isTimed =
+    phase === 'unknown' ||
     (replica.isStarted && phase !== 'placing' && phase !== 'preparing' && replica.health !== 'starting')
   const isLate = !gate.isPassed && isTimed && rollout.clock.hasLasted(`gate ${row.id}`, LIMITS_MS.gate)
   return isLate ? waiting(gate.note, true) : gate
@@ -52,18 +58,21 @@ export function gateOf (replica: Replica, siblings: Siblings, rollout: RolloutSt
  * Whether a new revision takes a route over from another service. The balancers may be able to test its replicas only
  * once they are live, so being live does not prove that they have passed.
  */
-const takesRoute = (version: ServiceVersion, rollout: RolloutState): boolean => rollout.isChanged(version) &&
-  ingressesOf(rollout.name, version).some(one =>
-    targetsOf(rollout.formerOwnerOf(one.key)?.ingress ?? one).join() !== targetsOf(one).join())
+const takesRoute = (version: ServiceVersion, rollout: RolloutState): boolean =>
+  rollout.isChanged(version) &&
+  ingressesOf(rollout.name, version).some(
+    one => targetsOf(rollout.formerOwnerOf(one.key)?.ingress ?? one).join() !== targetsOf(one).join()
+  )
 
 /** @returns null once the replica or job has a node, and that node has prepared it */
-export function preparationGate (replica: Replica, rollout: RolloutState): Gate | null {
+export function preparationGate(replica: Replica, rollout: RolloutState): Gate | null {
   const { phase, row } = replica
   if (phase !== 'placing' && phase !== 'preparing') return null
   const note = phase === 'placing' ? 'it has no node' : `${replica.node?.name ?? 'its node'} prepares it`
-  const isLate = phase === 'placing'
-    ? lacksNodeForTooLong(replica, rollout)
-    : rollout.clock.hasLasted(`preparing ${row.id}`, LIMITS_MS.preparing)
+  const isLate =
+    phase === 'placing'
+      ? lacksNodeForTooLong(replica, rollout)
+      : rollout.clock.hasLasted(`preparing ${row.id}`, LIMITS_MS.preparing)
   return waiting(withProblem(note, replica), isStuck(replica, rollout) || isLate)
 }
 
@@ -74,11 +83,12 @@ const lacksNodeForTooLong = (replica: Replica, { snapshot, clock }: RolloutState
 
 /** A node that makes progress changes its message, so a message that stays the same for long is an error. */
 export const isStuck = ({ phase, problem, row }: Replica, { clock }: RolloutState): boolean =>
-  (phase === 'preparing' || phase === 'starting') && problem !== '' &&
+  (phase === 'preparing' || phase === 'starting') &&
+  problem !== '' &&
   clock.hasLasted(`stuck ${row.id} ${phase} ${problem}`, LIMITS_MS.stuck[phase])
 
 /** @returns null if the program of the replica works */
-function programGate (replica: Replica, version: ServiceVersion, rollout: RolloutState): Gate | null {
+function programGate(replica: Replica, version: ServiceVersion, rollout: RolloutState): Gate | null {
   const { phase, exit, health, restarts, row, node } = replica
   if (phase === 'ended') {
     // Compose files often have services without routes that set something up and then exit.
@@ -90,7 +100,8 @@ function programGate (replica: Replica, version: ServiceVersion, rollout: Rollou
   if (hasCrashed && isUpdate) return waiting(describeExit(exit), true)
   if (phase === 'unknown') return waiting(`${node?.name ?? 'its node'} does not report`)
   if (phase === 'lost') return waiting('its node has left the cluster')
-  const isSteady = phase === 'running' &&
+  const isSteady =
+    phase === 'running' &&
     (!hasCrashed || replica.isLive || rollout.clock.hasLasted(`steady ${row.id} ${restarts}`, LIMITS_MS.steady))
   if (hasCrashed && !isSteady) return waiting(describeExit(exit), restarts >= FIRST_RESTARTS_MAX)
   if (!replica.isStarted) return waiting('it is not started yet')
@@ -100,13 +111,13 @@ function programGate (replica: Replica, version: ServiceVersion, rollout: Rollou
 }
 
 /** The resource of a route, if the application has it. */
-export function ownRoute ({ key }: Pick<Ingress, 'key'>, { snapshot, name }: RolloutState): ResourceRow | undefined {
+export function ownRoute({ key }: Pick<Ingress, 'key'>, { snapshot, name }: RolloutState): ResourceRow | undefined {
   const row = snapshot.routeWith(key)
   return row?.tags[TAGS.app] === name ? row : undefined
 }
 
 /** The route on which the balancers report the replicas behind an ingress. A redirect has none. */
-export function routeOf (ingress: Ingress, rollout: RolloutState): ResourceRow | undefined {
+export function routeOf(ingress: Ingress, rollout: RolloutState): ResourceRow | undefined {
   const row = (rollout.takes(ingress) ? ownRoute(probeOf(ingress), rollout) : undefined) ?? ownRoute(ingress, rollout)
   return row === undefined || isRedirect(row.definition) ? undefined : row
 }
@@ -115,16 +126,18 @@ export function routeOf (ingress: Ingress, rollout: RolloutState): ResourceRow |
  * Whether the balancers have loaded these routes as the log has them. A balancer that stays behind is ignored after a
  * while. The clock is asked about every one of them, so that their timers run at the same time.
  */
-export const areLoaded = (routes: readonly ResourceRow[], { snapshot, clock }: RolloutState): boolean => routes
-  .filter(({ definition }) => !isRedirect(definition)) // Balancers report only on routes with groups.
-  .flatMap(route => snapshot.routeStatus(route).behind.map(node => `behind ${route.id} ${node}`))
-  .map(condition => clock.hasLasted(condition, LIMITS_MS.balancer)).every(Boolean)
+export const areLoaded = (routes: readonly ResourceRow[], { snapshot, clock }: RolloutState): boolean =>
+  routes
+    .filter(({ definition }) => !isRedirect(definition)) // Balancers report only on routes with groups.
+    .flatMap(route => snapshot.routeStatus(route).behind.map(node => `behind ${route.id} ${node}`))
+    .map(condition => clock.hasLasted(condition, LIMITS_MS.balancer))
+    .every(Boolean)
 
 /**
  * A replica must pass the tests of all its HTTP routes. If it has none, one open port is enough, because files often
  * publish another port for a debugger. Nothing tests a UDP port, so that counts only if there is no other.
  */
-function routesGate (replica: Replica, siblings: Siblings, rollout: RolloutState): Gate {
+function routesGate(replica: Replica, siblings: Siblings, rollout: RolloutState): Gate {
   if (rollout.isClone) return PASSED // The balancers test a clone before they copy requests to it.
   const ingresses = ingressesOf(rollout.name, siblings.version)
   const http = ingresses.filter(({ isHttp }) => isHttp)
@@ -134,7 +147,7 @@ function routesGate (replica: Replica, siblings: Siblings, rollout: RolloutState
   return gates.find(({ hasFailed }) => hasFailed) ?? gates.find(({ isPassed }) => !isPassed) ?? PASSED
 }
 
-function routeGate (replica: Replica, { version, members }: Siblings, ingress: Ingress, rollout: RolloutState): Gate {
+function routeGate(replica: Replica, { version, members }: Siblings, ingress: Ingress, rollout: RolloutState): Gate {
   const route = routeOf(ingress, rollout)
   if (route === undefined) {
     const redirects = ingress.redirect !== undefined || ownRoute(ingress, rollout) !== undefined
@@ -163,8 +176,9 @@ function routeGate (replica: Replica, { version, members }: Siblings, ingress: I
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
 
 /** Why no balancer can connect, judging by where the replica listens; empty if that does not explain it. */
-export function wrongListener (
-  { listeners = [] }: Pick<Replica, 'listeners'>, { port, match }: Pick<Ingress, 'port' | 'match'>
+export function wrongListener(
+  { listeners = [] }: Pick<Replica, 'listeners'>,
+  { port, match }: Pick<Ingress, 'port' | 'match'>
 ): string {
   const hosts = listeners.filter(one => one.port === port).map(({ host }) => host)
   if (listeners.length === 0 || isUdp(match) || !hosts.every(isLoopback)) return ''
@@ -178,7 +192,7 @@ export function wrongListener (
  * A release fails if a balancer refuses its route settings. That needs a check of its own: settings take effect after
  * the gates, and only a balancer knows whether they go with the route's directives.
  */
-export function settingsFailure (target: ServiceVersion | undefined, rollout: RolloutState): Failure | undefined {
+export function settingsFailure(target: ServiceVersion | undefined, rollout: RolloutState): Failure | undefined {
   if (target === undefined || !rollout.isChanged(target)) return undefined
   const [reason] = ingressesOf(rollout.name, target).flatMap(ingress => {
     const settings = ingress.settings ?? rollout.formerOwnerOf(ingress.key)?.ingress.settings
@@ -190,10 +204,11 @@ export function settingsFailure (target: ServiceVersion | undefined, rollout: Ro
 }
 
 /** The failure of a release through one replica. The replica is kept for its output only if it has run. */
-export function failureBy (replica: Replica, note: string): Failure {
+export function failureBy(replica: Replica, note: string): Failure {
   const { service, row, hasRun, phase } = replica
   return {
-    service, reason: `${row.name}: ${note}${killNote(replica)}`,
+    service,
+    reason: `${row.name}: ${note}${killNote(replica)}`,
     replica: hasRun && phase !== 'placing' && phase !== 'preparing' ? row.name : ''
   }
 }
@@ -202,7 +217,7 @@ export function failureBy (replica: Replica, note: string): Failure {
 const killNote = ({ memoryKills = 0, exit }: Replica): string =>
   memoryKills > 0 && exit?.outcome !== 'out-of-memory' ? '; one of its processes was killed for lack of memory' : ''
 
-export function describeExit (exit: ProgramExit | undefined): string {
+export function describeExit(exit: ProgramExit | undefined): string {
   if (exit?.outcome === 'out-of-memory')
     return 'it was killed, because it needed more memory than its "mem_limit" or its node allows'
   if (exit === undefined || exit.outcome === 'interrupted')

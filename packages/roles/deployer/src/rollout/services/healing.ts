@@ -24,12 +24,17 @@ export const healingRestartsOf = ({ row }: Replica): number => Number(row.tags[T
 
 /** Whether a revision is healed and spread at all. A revision on trial is rolled back instead. */
 const isSelfHealing = (version: ServiceVersion, rollout: RolloutState): boolean =>
-  !isLegacySpec(version.spec) && version.spec.container.restartPolicy !== 'no' &&
-  !rollout.isClone && !rollout.isChanged(version)
+  !isLegacySpec(version.spec) &&
+  version.spec.container.restartPolicy !== 'no' &&
+  !rollout.isClone &&
+  !rollout.isChanged(version)
 
 /** Whether a successor on another node would be as good, because the replica uses no data or device of its node. */
 const isMovable = ({ isPinned }: Replica, { spec: { rights = {}, runtime } }: ServiceVersion): boolean =>
-  !isPinned && runtime?.hostNetwork !== true && runtime?.global !== true && (rights.devices ?? []).length === 0 &&
+  !isPinned &&
+  runtime?.hostNetwork !== true &&
+  runtime?.global !== true &&
+  (rights.devices ?? []).length === 0 &&
   (rights.hostPaths ?? []).every(({ readOnly }) => readOnly)
 
 const isUnhealthy = ({ phase, health, isLive }: Replica): boolean =>
@@ -41,10 +46,14 @@ export const isUnhealthyAfterRestart = (replica: Replica): boolean =>
   isUnhealthy(replica) && healingRestartsOf(replica) > 0
 
 /** Whether restarts have not helped. The replica runs until its successor serves, and stays if it recovers first. */
-export function isIncurable (replica: Replica, version: ServiceVersion, rollout: RolloutState): boolean {
+export function isIncurable(replica: Replica, version: ServiceVersion, rollout: RolloutState): boolean {
   const restarts = healingRestartsOf(replica)
-  return isSelfHealing(version, rollout) && isMovable(replica, version) && isUnhealthy(replica) &&
+  return (
+    isSelfHealing(version, rollout) &&
+    isMovable(replica, version) &&
+    isUnhealthy(replica) &&
     restarts >= (replica.wasHealthy ? RESTARTS_MAX : 1)
+  )
 }
 
 /**
@@ -53,34 +62,40 @@ export function isIncurable (replica: Replica, version: ServiceVersion, rollout:
  * @param own - all replicas of the revision, also those that are being replaced
  * @param members - the replicas that stay
  */
-export function heal (
-  version: ServiceVersion, own: readonly Replica[], members: readonly Replica[], rollout: RolloutState
+export function heal(
+  version: ServiceVersion,
+  own: readonly Replica[],
+  members: readonly Replica[],
+  rollout: RolloutState
 ): readonly Operation[] {
   if (!isSelfHealing(version, rollout)) return []
   const { clock } = rollout
   const restarted = own.filter(replica => healingRestartsOf(replica) > 0)
   const cured = restarted.filter(one => isHealthy(one) && clock.hasLasted(`cured ${one.row.id}`, LIMITS_MS.cured))
   // A replica that has not been healthy since its start is left alone: it may be a database in a long recovery.
-  const [due] = members.filter(replica => isUnhealthy(replica) && replica.wasHealthy).filter(replica =>
-    clock.hasLasted(`unhealthy ${replica.row.id}`, pauseAfter(healingRestartsOf(replica), LIMITS_MS.relapse)))
+  const [due] = members
+    .filter(replica => isUnhealthy(replica) && replica.wasHealthy)
+    .filter(replica =>
+      clock.hasLasted(`unhealthy ${replica.row.id}`, pauseAfter(healingRestartsOf(replica), LIMITS_MS.relapse))
+    )
   // Replicas that fail together usually share the cause, so each restart that has not helped delays the next one.
   const unhelped = restarted.filter(({ isLive, phase, wasHealthy }) => isLive && !(phase === 'running' && wasHealthy))
   const pauseMs = pauseAfter(unhelped.length, LIMITS_MS.nextRestart)
   const mayRestart = clock.hasLasted(`unhelped ${version.revision} ${unhelped.length}`, pauseMs)
-  return [...cured.map(forgetRestarts), ...due !== undefined && mayRestart ? [restart(due)] : []]
+  return [...cured.map(forgetRestarts), ...(due !== undefined && mayRestart ? [restart(due)] : [])]
 }
 
-const pauseAfter = (restarts: number, { first, most }: { readonly first: number, readonly most: number }): number =>
+const pauseAfter = (restarts: number, { first, most }: { readonly first: number; readonly most: number }): number =>
   restarts === 0 ? 0 : backoffMs(restarts, first, most)
 
-function restart (replica: Replica): Operation {
+function restart(replica: Replica): Operation {
   const { row } = replica
   const tags = { ...row.tags, [TAGS.healed]: String(healingRestartsOf(replica) + 1) }
   const definition = restartedReplica(row.definition)
   return change(row, { definition, tags }, 'it is restarted, since it fails its health check', null)
 }
 
-function forgetRestarts ({ row }: Replica): Operation {
+function forgetRestarts({ row }: Replica): Operation {
   const { [TAGS.healed]: _restarts, ...tags } = row.tags
   return change(row, { tags }, 'it has stayed healthy since its restart', null)
 }
@@ -91,18 +106,28 @@ function forgetRestarts ({ row }: Replica): Operation {
  *
  * @param own - all replicas of the revision; nothing moves unless they are as many as wanted, and all work
  */
-export function spread (version: ServiceVersion, own: readonly Replica[], rollout: RolloutState): readonly Operation[] {
+export function spread(version: ServiceVersion, own: readonly Replica[], rollout: RolloutState): readonly Operation[] {
   const { clock } = rollout
-  const isSettled = rollout.phase === 'done' && own.length === version.replicas &&
+  const isSettled =
+    rollout.phase === 'done' &&
+    own.length === version.replicas &&
     own.every(({ isLive, phase, health = 'healthy' }) => isLive && phase === 'running' && health === 'healthy')
   if (!isSettled || !isSelfHealing(version, rollout) || version.spec.pool !== undefined) return []
-  const [crowd = []] = [...Map.groupBy(own, ({ row }) => row.parent).values()]
-    .sort((one, other) => other.length - one.length)
+  const [crowd = []] = [...Map.groupBy(own, ({ row }) => row.parent).values()].sort(
+    (one, other) => other.length - one.length
+  )
   const replica = crowd.at(-1)
   if (replica === undefined || crowd.length < 2 || !isMovable(replica, version)) return []
   // `placement` knows more reasons against a node. If it has ignored a hint, that node is avoided for a while.
-  const avoided = own.flatMap(({ row: { id, parent, definition: { hint } } }) =>
-    hint === undefined || hint === parent || clock.hasLasted(`refused ${id}`, LIMITS_MS.refused) ? [] : [hint])
+  const avoided = own.flatMap(
+    ({
+      row: {
+        id,
+        parent,
+        definition: { hint }
+      }
+    }) => (hint === undefined || hint === parent || clock.hasLasted(`refused ${id}`, LIMITS_MS.refused) ? [] : [hint])
+  )
   const node = candidateNodes(version, own, rollout).find(({ id }) => !avoided.includes(id))
   if (node === undefined || countOn(node, own) + 1 >= crowd.length) return []
   if (!clock.hasLasted(`piled ${version.revision} ${node.id}`, LIMITS_MS.piled)) return []
@@ -114,11 +139,14 @@ export function spread (version: ServiceVersion, own: readonly Replica[], rollou
  * The nodes with room for another replica, those with the fewest replicas first. The machines of pools are left out,
  * because a guest would keep its pool from deleting them.
  */
-export function candidateNodes (
-  { name, spec }: ServiceVersion, replicas: readonly Replica[], { name: app, snapshot }: RolloutState
+export function candidateNodes(
+  { name, spec }: ServiceVersion,
+  replicas: readonly Replica[],
+  { name: app, snapshot }: RolloutState
 ): readonly MemberRow[] {
   const needed = memoryOfSpec(spec, expectedUseMiB(snapshot, app, name))
-  return nodesFor(snapshot, [spec], needed).filter(node => !snapshot.isOfPool(node))
+  return nodesFor(snapshot, [spec], needed)
+    .filter(node => !snapshot.isOfPool(node))
     .sort((one, other) => countOn(one, replicas) - countOn(other, replicas) || (one.name < other.name ? -1 : 1))
 }
 

@@ -4,7 +4,13 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  defaultHostName, GUEST_KINDS, HOST_NAMES_MAX, type HostNames, hostNamesIn, type ReplicaFields, replacedIn
+  defaultHostName,
+  GUEST_KINDS,
+  HOST_NAMES_MAX,
+  type HostNames,
+  hostNamesIn,
+  type ReplicaFields,
+  replacedIn
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { isLegacySpec } from '../../compat.ts'
@@ -22,28 +28,31 @@ const hasGeneratedName = ({ name, spec: { container, runtime, job } }: ServiceVe
 
 const keepsName = (version: ServiceVersion): boolean => stopsFirst(version) && hasGeneratedName(version)
 
-function hostNameOf ({ row }: Replica): string {
+function hostNameOf({ row }: Replica): string {
   const { hostname, runtime } = row.definition['replica'] as ReplicaFields
   return hostname ?? defaultHostName(row.name, runtime !== undefined, sha256)
 }
 
 /** The volumes that are written under a service's host name, also by the services that share its network. */
-function volumesOf (version: ServiceVersion, { name: app, target, snapshot }: RolloutState): readonly ResourceRow[] {
-  const partners = version.spec.runtime?.networkOf === undefined
-    ? []
-    : [...target.values()].filter(({ name, spec }) => name !== version.name && spec.runtime?.networkOf === version.name)
+function volumesOf(version: ServiceVersion, { name: app, target, snapshot }: RolloutState): readonly ResourceRow[] {
+  const partners =
+    version.spec.runtime?.networkOf === undefined
+      ? []
+      : [...target.values()].filter(
+          ({ name, spec }) => name !== version.name && spec.runtime?.networkOf === version.name
+        )
   const written = [version, ...partners].flatMap(({ spec }) => spec.volumes).filter(({ readOnly }) => !readOnly)
   return [...new Set(written.flatMap(volume => snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume)) ?? []))]
 }
 
 /** The only new writer of a volume counts as a renamed service, and gets the name of a service that is gone. */
-function recordedNames (volume: ResourceRow, service: string, rollout: RolloutState): readonly string[] {
+function recordedNames(volume: ResourceRow, service: string, rollout: RolloutState): readonly string[] {
   const { name: app, target } = rollout
   const byService = Map.groupBy(hostNamesIn(volume.definition) ?? [], one => one.service)
   const isNewWriter = (other: ServiceVersion): boolean =>
     !byService.has(other.name) && keepsName(other) && volumesOf(other, rollout).includes(volume)
-  const isRenamed = !byService.has(service) && volume.tags[TAGS.app] === app &&
-    [...target.values()].filter(isNewWriter).length === 1
+  const isRenamed =
+    !byService.has(service) && volume.tags[TAGS.app] === app && [...target.values()].filter(isNewWriter).length === 1
   const owner = isRenamed ? [...byService.keys()].find(name => !target.has(name)) : service
   return byService.get(owner ?? service)?.map(({ name }) => name) ?? []
 }
@@ -55,17 +64,23 @@ function recordedNames (volume: ResourceRow, service: string, rollout: RolloutSt
  * @param all - the replicas of all revisions of the service
  * @param members - the replicas of the revision that stay, whose names are taken
  */
-export function * freeHostNames (
-  version: ServiceVersion, all: readonly Replica[], members: readonly Replica[], rollout: RolloutState
+export function* freeHostNames(
+  version: ServiceVersion,
+  all: readonly Replica[],
+  members: readonly Replica[],
+  rollout: RolloutState
 ): Generator<string, undefined, void> {
   if (!keepsName(version)) return
   // If the volumes disagree, one of them was restored, and somebody wants to see its data.
-  const volumes = volumesOf(version, rollout)
-    .toSorted((one, other) => (replacedIn(other)?.at ?? 0) - (replacedIn(one)?.at ?? 0))
-  const predecessors = all.filter(({ revision, hasRun }) => {
-    const former = rollout.versionOf(revision)
-    return hasRun && former !== undefined && hasGeneratedName(former)
-  }).sort((one, other) => Number(other.isLive) - Number(one.isLive))
+  const volumes = volumesOf(version, rollout).toSorted(
+    (one, other) => (replacedIn(other)?.at ?? 0) - (replacedIn(one)?.at ?? 0)
+  )
+  const predecessors = all
+    .filter(({ revision, hasRun }) => {
+      const former = rollout.versionOf(revision)
+      return hasRun && former !== undefined && hasGeneratedName(former)
+    })
+    .sort((one, other) => Number(other.isLive) - Number(one.isLive))
   const known = [...volumes.flatMap(row => recordedNames(row, version.name, rollout)), ...predecessors.map(hostNameOf)]
   // A new name is the one that a node would choose, and so the one that a service had before names were recorded.
   // Without a volume nothing records it, so it must not depend on the revision.
@@ -73,16 +88,17 @@ export function * freeHostNames (
     volumes.length > 0 ? version.revision : revisionName({ app: rollout.name, service: version.name, number: 1 })
   const taken = new Set(members.map(hostNameOf))
   for (let index = 0; ; index++) {
-    const name = known[index] ??
-      defaultHostName(`${revision}.${index - known.length + 1}`, !isLegacySpec(version.spec), sha256)
+    const name =
+      known[index] ?? defaultHostName(`${revision}.${index - known.length + 1}`, !isLegacySpec(version.spec), sha256)
     if (!taken.has(name)) yield name
     taken.add(name)
   }
 }
 
 /** Record the host names of the running replicas with their volumes, ahead of the names that nobody has now. */
-export function planHostNames (replicas: readonly Replica[], rollout: RolloutState): Planned {
-  const uses = replicas.filter(one => one.isPinned && !one.isJob && (one.isLive || one.phase === 'running'))
+export function planHostNames(replicas: readonly Replica[], rollout: RolloutState): Planned {
+  const uses = replicas
+    .filter(one => one.isPinned && !one.isJob && (one.isLive || one.phase === 'running'))
     .flatMap(replica => {
       const version = rollout.versionOf(replica.revision)
       const volumes = version !== undefined && keepsName(version) ? volumesOf(version, rollout) : []
@@ -100,8 +116,12 @@ export function planHostNames (replicas: readonly Replica[], rollout: RolloutSta
 
 const merged = (first: HostNames, second: HostNames): HostNames =>
   [...Map.groupBy([...first, ...second], ({ name }) => name).values()]
-    .flatMap(entries => entries.slice(0, 1)).slice(0, HOST_NAMES_MAX)
+    .flatMap(entries => entries.slice(0, 1))
+    .slice(0, HOST_NAMES_MAX)
 
 /** Only the order within each service matters. */
 const areEquivalent = (one: HostNames, other: HostNames): boolean =>
-  isDeepStrictEqual(Map.groupBy(one, ({ service }) => service), Map.groupBy(other, ({ service }) => service))
+  isDeepStrictEqual(
+    Map.groupBy(one, ({ service }) => service),
+    Map.groupBy(other, ({ service }) => service)
+  )

@@ -28,15 +28,22 @@ export interface JobPlan extends Planned {
 
 export const FINISHED_JOB: JobPlan = { isFinished: true, note: '', operations: [] }
 
-export const unfinishedJob = (note: string, failure?: Failure): JobPlan =>
-  ({ isFinished: false, note, failure, operations: [] })
+export const unfinishedJob = (note: string, failure?: Failure): JobPlan => ({
+  isFinished: false,
+  note,
+  failure,
+  operations: []
+})
 
 /**
  * @param guest - the job's guest for this release, if it has one yet
  * @param earlier - a job of another release that may still be running
  */
-export function planJob (
-  version: ServiceVersion, guest: Replica | undefined, earlier: Replica | undefined, rollout: RolloutState
+export function planJob(
+  version: ServiceVersion,
+  guest: Replica | undefined,
+  earlier: Replica | undefined,
+  rollout: RolloutState
 ): JobPlan {
   if (guest?.hasRun === true) return observeJob(guest, rollout)
   if (earlier !== undefined) return unfinishedJob(`the job ${earlier.row.name} has not ended`)
@@ -51,7 +58,7 @@ export function planJob (
   return { ...starting, operations: [remove(guest.row, 'its node is gone', nodeLossCause(guest, rollout))] }
 }
 
-function createJob (version: ServiceVersion, rollout: RolloutState): JobPlan {
+function createJob(version: ServiceVersion, rollout: RolloutState): JobPlan {
   const { release, clock } = rollout
   const blockedBy = missingPrerequisite(version, rollout)
   const guest = { name: `${version.revision}.for-${release}`, isStarted: false, reason: `release ${release} needs it` }
@@ -62,7 +69,7 @@ function createJob (version: ServiceVersion, rollout: RolloutState): JobPlan {
 }
 
 /** Tell whether a job that was started has succeeded, still runs, or has failed. */
-function observeJob (guest: Replica, rollout: RolloutState): JobPlan {
+function observeJob(guest: Replica, rollout: RolloutState): JobPlan {
   const { phase, exit, problem } = guest
   if (phase === 'ended' && exit?.outcome === 'finished') return FINISHED_JOB
   const timeout = exceededTimeout(guest, rollout)
@@ -75,7 +82,7 @@ function observeJob (guest: Replica, rollout: RolloutState): JobPlan {
 }
 
 /** Retire the guests of jobs that no trial needs. A running migration is never cut short for another release. */
-export function retireJobs (jobs: readonly Replica[], rollout: RolloutState): Retirement {
+export function retireJobs(jobs: readonly Replica[], rollout: RolloutState): Retirement {
   const unneeded = jobs.filter(job => {
     const goesOn = !rollout.isRemoving && mayBeRunning(job, rollout) && exceededTimeout(job, rollout) === undefined
     return !goesOn && !(rollout.isTrial && job.release === rollout.release)
@@ -93,7 +100,7 @@ export const mayBeRunning = (job: Replica, rollout: RolloutState): boolean =>
 export const describeTimeout = (seconds: number): string => `it took longer than its timeout of ${seconds} s`
 
 /** @returns the job's timeout in seconds, if it has been running for longer than that */
-function exceededTimeout (job: Replica, rollout: RolloutState): number | undefined {
+function exceededTimeout(job: Replica, rollout: RolloutState): number | undefined {
   const seconds = mayBeRunning(job, rollout) ? rollout.versionOf(job.revision)?.spec.timeoutSeconds : undefined
   if (seconds === undefined) return undefined
   return rollout.clock.hasLasted(`timeout ${job.row.id}`, 1_000 * seconds) ? seconds : undefined

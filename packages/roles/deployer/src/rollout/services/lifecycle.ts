@@ -27,7 +27,7 @@ export const start = ({ row }: Replica, rollout: RolloutState): Operation =>
   change(row, { definition: startedReplica(row.definition) }, 'it starts', rollout.lastChangeOf([row]))
 
 /** Make a replica live: the name of its service resolves to it, and its routes will list it. */
-export function admit ({ row }: Replica, rollout: RolloutState): Operation {
+export function admit({ row }: Replica, rollout: RolloutState): Operation {
   const definition = readyReplica(row.definition, true)
   return change(row, { definition }, 'it has passed its checks', rollout.lastChangeOf([row]))
 }
@@ -40,7 +40,7 @@ export interface Retirement extends Planned {
   readonly retiring: readonly Replica[]
 }
 
-export function endStateOf (replica: Replica, fallback: ServiceVersion | undefined, rollout: RolloutState): EndState {
+export function endStateOf(replica: Replica, fallback: ServiceVersion | undefined, rollout: RolloutState): EndState {
   const { row, node, revision, isPinned } = replica
   if (rollout.isRemoving || node === undefined || (!isPinned && rollout.snapshot.isLeaving(node))) return 'removed'
   // People want to read the output of the replica that made a release fail, and of the jobs of the target.
@@ -55,7 +55,7 @@ export function endStateOf (replica: Replica, fallback: ServiceVersion | undefin
 }
 
 /** @returns the next step towards the end state; none while the replica has to wait, or when it is there */
-export function retire (replica: Replica, endState: EndState, rollout: RolloutState): readonly Operation[] {
+export function retire(replica: Replica, endState: EndState, rollout: RolloutState): readonly Operation[] {
   const { row, isLive, isStarted, isPinned, hasRun, phase } = replica
   const isUnreachable = isSilent(replica, rollout)
   const cause = rollout.isRemoving || (isPinned && phase !== 'lost') ? undefined : nodeLossCause(replica, rollout)
@@ -82,13 +82,13 @@ export function retire (replica: Replica, endState: EndState, rollout: RolloutSt
  * The log entry that has taken the node of a replica away, such as a drain. The result is undefined if the node is
  * still there, and null if it is gone but no entry says so.
  */
-export function nodeLossCause (replica: Replica, rollout: RolloutState): Cause {
+export function nodeLossCause(replica: Replica, rollout: RolloutState): Cause {
   const { node, phase, row } = replica
   const name = node?.name ?? row.tags[TAGS.machine] ?? ''
   const machine = rollout.snapshot.find(MACHINE.name, name)
   if (phase === 'lost') return machine?.changedIndex ?? (name === '' ? null : { removed: `${MACHINE.name}/${name}` })
   if (node !== undefined && rollout.snapshot.isLeaving(node)) return node.drainedIndex ?? machine?.changedIndex
-  return isSilent(replica, rollout) ? node?.failedIndex ?? null : undefined
+  return isSilent(replica, rollout) ? (node?.failedIndex ?? null) : undefined
 }
 
 const sendsTo = ({ definition }: ResourceRow, instance: string): boolean =>
@@ -105,7 +105,7 @@ export const awaitsBalancer = ({ snapshot, clock }: Pick<RolloutState, 'snapshot
  * Whether a withdrawn replica can stop without failing a request: no route lists it, cached lookups of its name have
  * expired, and its open requests have ended or have had their grace period.
  */
-function isDrained (replica: Replica, rollout: RolloutState): boolean {
+function isDrained(replica: Replica, rollout: RolloutState): boolean {
   const { row, phase, revision } = replica
   const instance = instanceName(replica)
   const version = rollout.versionOf(revision)
@@ -117,7 +117,8 @@ function isDrained (replica: Replica, rollout: RolloutState): boolean {
   if (!areLoaded(routes, rollout)) return false
   // nginx runs on without its agent, and knows nothing of the successors.
   if (phase === 'running' && routes.some(hasInstances) && awaitsBalancer(rollout)) return false
-  const isBusy = routes.map(route => rollout.snapshot.routeStatus(route, { row }).instance(instance))
+  const isBusy = routes
+    .map(route => rollout.snapshot.routeStatus(route, { row }).instance(instance))
     .some(({ state, open }) => state === 'serving' || open > 0)
   const graceMs = (version?.spec.container.stopSeconds ?? 0) * 1_000
   return (!isBusy || rollout.clock.hasLasted(`open ${row.id}`, graceMs)) && areNamesGone

@@ -34,7 +34,7 @@ export interface NewReplica {
  * Why no replica of a revision can be created yet; empty if one can. Its networks and volumes must exist, and must
  * belong to the application unless they are external.
  */
-export function missingPrerequisite (version: ServiceVersion, rollout: RolloutState): string {
+export function missingPrerequisite(version: ServiceVersion, rollout: RolloutState): string {
   const { name: app, snapshot } = rollout
   if (rollout.awaitsSwitch(version)) return 'a restore or promotion switches its volumes'
   for (const part of partsOf(app, [version])) {
@@ -51,7 +51,7 @@ export function missingPrerequisite (version: ServiceVersion, rollout: RolloutSt
 const isReturning = (version: ServiceVersion, { isTrial, fallback, starting }: RolloutState): boolean =>
   (!isTrial || fallback.has(version.name)) && (stopsFirst(version) || starting.has(version.name))
 
-export function createReplica (version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
+export function createReplica(version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
   const { name, isStarted, reason, machine, hint, hostname, cause, isFailover, run } = replica
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
@@ -61,7 +61,12 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
   const expectedMiB = run ? undefined : expectedUseMiB(rollout.snapshot, rollout.name, version.name, revision)
   const takesOver = !run && rollout.isChanged(version) && isStopFirstUpdate(version.name, rollout)
   const prepared = replicaDefinition({
-    application: rollout.name, service: version.name, revision, spec, secret, hostname,
+    application: rollout.name,
+    service: version.name,
+    revision,
+    spec,
+    secret,
+    hostname,
     diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroup : undefined,
     firstDiskMiB: firstDiskMiB(spec, rollout.snapshot),
     ...expectedMemoryField(expectedMiB, rollout.snapshot.view),
@@ -70,33 +75,42 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
     isReturning: (isMeasured && !run && isReturning(version, rollout)) || undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
-    volumeName: volume => volumeName(rollout.name, volume), services: run ? [] : offersOf(version, rollout), run,
-    after: after.length === 0 ? undefined : after, reservedNames: namesReservedBy(version, rollout),
+    volumeName: volume => volumeName(rollout.name, volume),
+    services: run ? [] : offersOf(version, rollout),
+    run,
+    after: after.length === 0 ? undefined : after,
+    reservedNames: namesReservedBy(version, rollout),
     isClone: rollout.isClone || spec.copy !== undefined || undefined
   })
   // With only a hint, the replica for a full machine could land on a node outside the pool.
   const nodeTags = [spec.container.nodeTags ?? '', `pool=${spec.pool}`].filter(Boolean).join(',')
   const place = machine === undefined ? hint && { hint } : { hint: machine.node.id, nodeTags }
-  const definition = { ...isStarted ? startedReplica(prepared) : prepared, ...place }
+  const definition = { ...(isStarted ? startedReplica(prepared) : prepared), ...place }
   const tags = {
-    [TAGS.app]: rollout.name, [TAGS.service]: version.name, [TAGS.revision]: revision,
+    [TAGS.app]: rollout.name,
+    [TAGS.service]: version.name,
+    [TAGS.revision]: revision,
     [TAGS.release]: String(rollout.release),
-    ...run && { [TAGS.run]: String(run.number), [TAGS.release]: String(run.release) },
-    ...rollout.application && { [TAGS.appId]: rollout.application.row.id },
-    ...machine && { [TAGS.machine]: machine.node.name }
+    ...(run && { [TAGS.run]: String(run.number), [TAGS.release]: String(run.release) }),
+    ...(rollout.application && { [TAGS.appId]: rollout.application.row.id }),
+    ...(machine && { [TAGS.machine]: machine.node.name })
   }
   return create(GUEST_KINDS.guest, name, { definition, tags }, reason, cause)
 }
 
 /** The first network of a guest has its default route, so internal networks come last. */
-const networksOf = (app: string, { spec }: ServiceVersion): readonly string[] => spec.networks
-  .toSorted((one, other) => Number(one.internal) - Number(other.internal)).map(one => networkName(app, one, spec))
+const networksOf = (app: string, { spec }: ServiceVersion): readonly string[] =>
+  spec.networks
+    .toSorted((one, other) => Number(one.internal) - Number(other.internal))
+    .map(one => networkName(app, one, spec))
 
 /** A hypervisor knows networks only by the names of their resources. */
-function withAliasResources (app: string, { spec }: ServiceVersion): ServiceVersion['spec'] {
+function withAliasResources(app: string, { spec }: ServiceVersion): ServiceVersion['spec'] {
   if (spec.runtime?.aliasNetworks === undefined) return spec
-  const aliases = Object.entries(spec.runtime.aliasNetworks).map(([alias, names]) =>
-    [alias, spec.networks.filter(({ name }) => names.includes(name)).map(one => networkName(app, one, spec))])
+  const aliases = Object.entries(spec.runtime.aliasNetworks).map(([alias, names]) => [
+    alias,
+    spec.networks.filter(({ name }) => names.includes(name)).map(one => networkName(app, one, spec))
+  ])
   return { ...spec, runtime: { ...spec.runtime, aliasNetworks: Object.fromEntries(aliases) } }
 }
 
@@ -104,7 +118,7 @@ function withAliasResources (app: string, { spec }: ServiceVersion): ServiceVers
  * The services for which a replica waits when its node boots. A job does not run again then, so the dependencies of the
  * job take its place.
  */
-function awaitedBy ({ spec }: ServiceVersion, rollout: RolloutState): NonNullable<ReplicaFields['after']> {
+function awaitedBy({ spec }: ServiceVersion, rollout: RolloutState): NonNullable<ReplicaFields['after']> {
   const awaited = new Map<string, boolean>()
   const [links, jobs] = [[...spec.dependsOn], new Set<string>()]
   for (const { service, condition } of links) {

@@ -12,15 +12,22 @@ import { type Ingress, ingressesOf } from '../../state/names.ts'
 import { listOf, type Replica } from '../../state/snapshot.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
-interface Offer { readonly name: string, readonly port: number, readonly protocol?: 'udp' }
+interface Offer {
+  readonly name: string
+  readonly port: number
+  readonly protocol?: 'udp'
+}
 
 /** The definition of a guest allows no more. */
 const OFFERS_MAX = 40
 
-const offerAt = (name: string, { port, match }: Ingress): Offer =>
-  ({ name, port, ...isUdp(match) && { protocol: 'udp' } })
+const offerAt = (name: string, { port, match }: Ingress): Offer => ({
+  name,
+  port,
+  ...(isUdp(match) && { protocol: 'udp' })
+})
 
-export function offersOf (version: ServiceVersion, rollout: RolloutState): readonly Offer[] {
+export function offersOf(version: ServiceVersion, rollout: RolloutState): readonly Offer[] {
   const ingresses = ingressesOf(rollout.name, version)
   const own = ingresses.map(ingress => offerAt(ingress.offer, ingress))
   const inherited = ingresses.flatMap(ingress => inheritedBy(ingress, ingresses, rollout) ?? [])
@@ -31,11 +38,14 @@ export function offersOf (version: ServiceVersion, rollout: RolloutState): reado
  * An instance must pass the tests of all routes that lead to its name. So a service inherits a former name only if it
  * takes over all of those routes, and the former owner no longer uses the name.
  */
-function inheritedBy (ingress: Ingress, ingresses: readonly Ingress[], rollout: RolloutState): Offer | undefined {
+function inheritedBy(ingress: Ingress, ingresses: readonly Ingress[], rollout: RolloutState): Offer | undefined {
   const { key, port } = ingress
   const former = rollout.formerOwnerOf(key)
   if (former === undefined) return undefined
-  const { version, ingress: { offer } } = former
+  const {
+    version,
+    ingress: { offer }
+  } = former
   const withOffer = (one: ServiceVersion | undefined): readonly Ingress[] =>
     one === undefined ? [] : ingressesOf(rollout.name, one).filter(other => other.offer === offer)
   const getsAll = withOffer(version).every(old => ingresses.some(one => one.key === old.key && one.port === port))
@@ -44,5 +54,6 @@ function inheritedBy (ingress: Ingress, ingresses: readonly Ingress[], rollout: 
 
 /** Whether a route, as it is, would reach a replica at the port that its revision means. */
 export const leadsTo = ({ definition }: ResourceRow, { row }: Replica, { port }: Ingress): boolean =>
-  listOf<Offer>(row.definition['services'])
-    .some(offer => offer.port === port && listOf(definition['to'])[0] === `service:${offer.name}`)
+  listOf<Offer>(row.definition['services']).some(
+    offer => offer.port === port && listOf(definition['to'])[0] === `service:${offer.name}`
+  )

@@ -30,12 +30,18 @@ export interface ReplicaSet extends Planned {
  * @param all - the replicas of all revisions of the service
  * @param isStarted - whether new replicas start at once, or are only prepared
  */
-export function planReplicaSet (
-  version: ServiceVersion, all: readonly Replica[], isStarted: boolean, rollout: RolloutState
+export function planReplicaSet(
+  version: ServiceVersion,
+  all: readonly Replica[],
+  isStarted: boolean,
+  rollout: RolloutState
 ): ReplicaSet {
   const own = all.filter(({ revision }) => revision === version.revision)
-  const unfit = new Map(own.map(replica => [replica, replacementReason(replica, version, rollout)] as const)
-    .filter(([, reason]) => reason !== ''))
+  const unfit = new Map(
+    own
+      .map(replica => [replica, replacementReason(replica, version, rollout)] as const)
+      .filter(([, reason]) => reason !== '')
+  )
   // A stopping replica may use all of its grace period before it can start again. A rollback does not wait for that.
   for (const one of own)
     if (isStarted && rollout.phase === 'returning' && one.phase === 'stopping') unfit.set(one, 'it is still stopping')
@@ -64,18 +70,25 @@ export function planReplicaSet (
   })
 
   const [wanted, kept] = [machines.length + rest, new Set(members)]
-  const leaving = bestFirst(own.filter(replica => replica.isLive && !kept.has(replica) && replica.phase !== 'lost'))
-    .slice(0, wanted - members.filter(({ isLive }) => isLive).length)
+  const leaving = bestFirst(
+    own.filter(replica => replica.isLive && !kept.has(replica) && replica.phase !== 'lost')
+  ).slice(0, wanted - members.filter(({ isLive }) => isLive).length)
   return { version, wanted, members, leaving, blockedBy, operations }
 }
 
 /** A global service has a replica on each eligible node, like a DaemonSet. No replica is replaced on another node. */
-function planGlobalSet (
-  version: ServiceVersion, own: readonly Replica[], fit: readonly Replica[], isStarted: boolean, rollout: RolloutState
+function planGlobalSet(
+  version: ServiceVersion,
+  own: readonly Replica[],
+  fit: readonly Replica[],
+  isStarted: boolean,
+  rollout: RolloutState
 ): ReplicaSet {
   const { snapshot } = rollout
   const byNode = new Map(fit.toReversed().map(replica => [replica.row.definition['hint'], replica]))
-  const nodes = snapshot.eligibleNodes(version.spec).filter(node => !snapshot.isLeaving(node))
+  const nodes = snapshot
+    .eligibleNodes(version.spec)
+    .filter(node => !snapshot.isLeaving(node))
     .filter(node => snapshot.runsContainers(node) || byNode.get(node.id)?.node !== undefined)
     .slice(0, ingressesOf(rollout.name, version).length > 0 ? ROUTED_REPLICAS_MAX : undefined)
   const members = nodes.flatMap(({ id }) => byNode.get(id) ?? [])
@@ -97,7 +110,7 @@ function planGlobalSet (
 }
 
 /** Why a replica needs a successor; empty if it does not. */
-function replacementReason (replica: Replica, version: ServiceVersion, rollout: RolloutState): string {
+function replacementReason(replica: Replica, version: ServiceVersion, rollout: RolloutState): string {
   const { node, phase, isLive, isPinned, release, exit } = replica
   if (phase === 'lost') return 'its node has left the cluster'
   // How a replica has behaved in an earlier trial says nothing about this trial.
@@ -113,7 +126,7 @@ function replacementReason (replica: Replica, version: ServiceVersion, rollout: 
 }
 
 /** Sort working replicas first. Among equals the nodes take turns, so that scaling down keeps the replicas spread. */
-function bestFirst (replicas: readonly Replica[]): readonly Replica[] {
+function bestFirst(replicas: readonly Replica[]): readonly Replica[] {
   const penalty = ({ isLive, isStarted, phase }: Replica): number =>
     (isLive ? 0 : 4) + (phase === 'running' ? 0 : 2) + (isStarted ? 0 : 1)
   return [...Map.groupBy(replicas, ({ row }) => row.parent).values()]
@@ -123,10 +136,12 @@ function bestFirst (replicas: readonly Replica[]): readonly Replica[] {
 }
 
 /** The machines of the service's pool that can have a replica, each with the replica that it has. */
-function machinesOf ({ spec, replicas }: ServiceVersion, fit: readonly Replica[], { snapshot }: RolloutState) {
+function machinesOf({ spec, replicas }: ServiceVersion, fit: readonly Replica[], { snapshot }: RolloutState) {
   if (spec.pool === undefined || replicas === 0) return []
   const taken = new Map(fit.toReversed().map(replica => [replica.row.tags[TAGS.machine], replica]))
-  return snapshot.machinesOf(spec.pool).map(machine => ({ machine, replica: taken.get(machine.node.name) }))
+  return snapshot
+    .machinesOf(spec.pool)
+    .map(machine => ({ machine, replica: taken.get(machine.node.name) }))
     .filter(({ machine, replica }) => replica !== undefined || snapshot.takesGuests(machine.node))
     .slice(0, ROUTED_REPLICAS_MAX)
 }
@@ -136,7 +151,7 @@ function machinesOf ({ spec, replicas }: ServiceVersion, fit: readonly Replica[]
  * Nothing records which unfit replicas have a successor already. So `old` is a guess, and the nodes of all incurable
  * replicas are avoided.
  */
-function hintFor (
+function hintFor(
   old: Replica | undefined,
   incurable: readonly Replica[],
   version: ServiceVersion,
@@ -144,12 +159,16 @@ function hintFor (
   rollout: RolloutState
 ): string | undefined {
   if (old === undefined || incurable.length === 0) return old?.row.tags[TAGS.movesTo]
-  const nodes = candidateNodes(version, fit, rollout).map(({ id }) => id).filter(id => id !== old.row.parent)
+  const nodes = candidateNodes(version, fit, rollout)
+    .map(({ id }) => id)
+    .filter(id => id !== old.row.parent)
   return nodes.find(id => incurable.every(({ row }) => row.parent !== id)) ?? nodes[0]
 }
 
-function creationReason (
-  rollout: RolloutState, machine?: Machine, replaced?: readonly [Replica, string]
+function creationReason(
+  rollout: RolloutState,
+  machine?: Machine,
+  replaced?: readonly [Replica, string]
 ): Pick<NewReplica, 'reason' | 'cause' | 'isFailover'> {
   // The cause is the new machine or the new release, whichever came later.
   if (machine !== undefined)
@@ -159,13 +178,14 @@ function creationReason (
   const isOwnDecision = [TAGS.healed, TAGS.movesTo].some(tag => tag in old.row.tags)
   const cause = nodeLossCause(old, rollout)
   return {
-    reason: `it replaces ${old.row.name}: ${reason}`, isFailover: old.phase === 'unknown' || old.phase === 'lost',
+    reason: `it replaces ${old.row.name}: ${reason}`,
+    isFailover: old.phase === 'unknown' || old.phase === 'lost',
     cause: cause === undefined && isOwnDecision ? old.row.changedIndex : cause
   }
 }
 
 /** The lowest free names. A holder that repeats a write chooses the same name, so the log refuses a duplicate. */
-function * freeNames ({ revision }: ServiceVersion, own: readonly Replica[]): Generator<string, never, void> {
+function* freeNames({ revision }: ServiceVersion, own: readonly Replica[]): Generator<string, never, void> {
   const used = new Set(own.map(({ row }) => row.name))
   for (let number = 1; ; number++) if (!used.has(`${revision}.${number}`)) yield `${revision}.${number}`
 }

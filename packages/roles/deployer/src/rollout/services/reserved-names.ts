@@ -10,14 +10,14 @@ import type { RolloutState } from '../model/rollout-state.ts'
 const RESERVED_NAMES_MAX = 64
 
 /** @returns undefined unless the replica can meet the services of another application */
-export function namesReservedBy ({ spec }: ServiceVersion, { target }: RolloutState): readonly string[] | undefined {
+export function namesReservedBy({ spec }: ServiceVersion, { target }: RolloutState): readonly string[] | undefined {
   if (spec.runtime?.networkNames === undefined && !spec.networks.some(({ external }) => external)) return undefined
   const aliases = [...target.values()].flatMap(one => one.spec.container.aliases ?? [])
   return [...new Set([...target.keys(), ...aliases])].slice(0, RESERVED_NAMES_MAX)
 }
 
 /** Once a release has passed, the replicas that it has left alone learn its names. That restarts none of them. */
-export function planReservedNames (replicas: readonly Replica[], rollout: RolloutState): Planned {
+export function planReservedNames(replicas: readonly Replica[], rollout: RolloutState): Planned {
   const operations = (rollout.isTrial ? [] : replicas).flatMap(({ row, revision }) => {
     const replica = row.definition['replica'] as ReplicaFields
     const version = replica.reservedNames === undefined ? undefined : rollout.versionOf(revision)

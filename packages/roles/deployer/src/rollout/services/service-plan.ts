@@ -48,7 +48,7 @@ export interface WorkloadPlan extends Planned {
   readonly services: readonly ServicePlan[]
 }
 
-export function planServices (all: readonly Replica[], rollout: RolloutState): WorkloadPlan {
+export function planServices(all: readonly Replica[], rollout: RolloutState): WorkloadPlan {
   const { target, fallback } = rollout
   const order = inStartOrder([...target.values()])
   const evictions = evictForRestores(all, rollout)
@@ -59,7 +59,12 @@ export function planServices (all: readonly Replica[], rollout: RolloutState): W
   const inStopOrder = stopOrderOf(order, replicas, rollout)
   for (const name of new Set(names)) plans.set(name, inStopOrder(planner.plan(name, plans), plans))
   const services = [...plans.values()]
-  const steps = keepAddresses(operationsOf([evictions, ...services]), services.map(one => one.service), all, rollout)
+  const steps = keepAddresses(
+    operationsOf([evictions, ...services]),
+    services.map(one => one.service),
+    all,
+    rollout
+  )
   const operations = operationsOf([planHostNames(replicas, rollout), steps, planReservedNames(all, rollout)])
   return { services, operations }
 }
@@ -77,7 +82,7 @@ class ServicePlanner {
   /** The services that have a canary, and their dependencies. All others wait for the promotion. */
   readonly #neededByCanary: ReadonlySet<string>
 
-  constructor (order: readonly ServiceVersion[], replicas: readonly Replica[], rollout: RolloutState) {
+  constructor(order: readonly ServiceVersion[], replicas: readonly Replica[], rollout: RolloutState) {
     this.#rollout = rollout
     this.#replicas = Map.groupBy(replicas, ({ service }) => service)
     this.#writers = writersOf(replicas, rollout)
@@ -89,7 +94,7 @@ class ServicePlanner {
   }
 
   /** @param earlier - the plans of the services that come before this one in the start order */
-  plan (name: string, earlier: ReadonlyMap<string, ServicePlan>): ServicePlan {
+  plan(name: string, earlier: ReadonlyMap<string, ServicePlan>): ServicePlan {
     const rollout = this.#rollout
     const version = rollout.target.get(name)
     const replicas = this.#replicas.get(name) ?? []
@@ -101,8 +106,8 @@ class ServicePlanner {
     const mayBegin = !hasWork || (isDue && !isHeld)
 
     // A release can turn a service into a job or back, so both kinds of guests are planned for every name.
-    const { jobs = [], others = [] } = Object.groupBy(replicas, ({ isJob }) => isJob ? 'jobs' : 'others')
-    const [target, fallback] = [version, rollout.fallback.get(name)].map(one => one?.spec.job ? undefined : one)
+    const { jobs = [], others = [] } = Object.groupBy(replicas, ({ isJob }) => (isJob ? 'jobs' : 'others'))
+    const [target, fallback] = [version, rollout.fallback.get(name)].map(one => (one?.spec.job ? undefined : one))
     const isCanary = version !== undefined && this.#isCanary(version)
     const isExclusive = this.#isExclusive(name)
     const turnAfter = this.#turns.get(name)
@@ -112,10 +117,19 @@ class ServicePlanner {
     const oldJobs = retireJobs(jobs, rollout)
 
     const isDone = job?.isFinished ?? isUpToDate(update, rollout)
-    const failure = update.failure ?? job?.failure ?? settingsFailure(target, rollout) ??
+    const failure =
+      update.failure ??
+      job?.failure ??
+      settingsFailure(target, rollout) ??
       (hasWork && !isDone ? dependencyFailure(name, blocker, rollout) : undefined)
     return {
-      ...update, replicas, job, blocker, awaitsPromotion, isDone, failure,
+      ...update,
+      replicas,
+      job,
+      blocker,
+      awaitsPromotion,
+      isDone,
+      failure,
       awaitsSnapshot: isHeld || job?.awaitsSnapshot === true,
       hasStarted: isDone || (mayBegin && isResolvable(update)),
       retiring: [...update.retiring, ...oldJobs.retiring],
@@ -123,7 +137,7 @@ class ServicePlanner {
     }
   }
 
-  #planJob (version: ServiceVersion, jobs: readonly Replica[], mayBegin: boolean): JobPlan {
+  #planJob(version: ServiceVersion, jobs: readonly Replica[], mayBegin: boolean): JobPlan {
     const { application, release, phase } = this.#rollout
     const guest = jobs.find(job => job.release === release)
     // A rollback or a restart repeats a release whose jobs have run already.
@@ -133,13 +147,17 @@ class ServicePlanner {
     return mayBegin || guest?.hasRun ? planJob(version, guest, this.#earlierJob, this.#rollout) : unfinishedJob('')
   }
 
-  #isCanary (version: ServiceVersion): boolean {
+  #isCanary(version: ServiceVersion): boolean {
     const { canaryPercent, fallback } = this.#rollout
-    return canaryPercent > 0 && this.#rollout.isChanged(version) &&
-      [version, fallback.get(version.name)].every(servesHttp) && !this.#isExclusive(version.name)
+    return (
+      canaryPercent > 0 &&
+      this.#rollout.isChanged(version) &&
+      [version, fallback.get(version.name)].every(servesHttp) &&
+      !this.#isExclusive(version.name)
+    )
   }
 
-  #isExclusive (name: string): boolean {
+  #isExclusive(name: string): boolean {
     return isExclusive(name, this.#replicas.get(name) ?? [], this.#writers, this.#rollout)
   }
 }
@@ -147,7 +165,7 @@ class ServicePlanner {
 const servesHttp = (version: ServiceVersion | undefined): boolean =>
   version !== undefined && version.spec.routes.length > 0 && version.replicas > 0 && !version.spec.job
 
-function blockerOf ({ spec }: ServiceVersion, plans: ReadonlyMap<string, ServicePlan>): Blocker | undefined {
+function blockerOf({ spec }: ServiceVersion, plans: ReadonlyMap<string, ServicePlan>): Blocker | undefined {
   for (const { service, condition } of spec.dependsOn) {
     const dependency = plans.get(service)
     if (dependency === undefined) continue
@@ -160,7 +178,7 @@ function blockerOf ({ spec }: ServiceVersion, plans: ReadonlyMap<string, Service
 }
 
 /** A service that the release does not change counts as up to date, so its troubles do not hold up the release. */
-function isUpToDate ({ service, current, next, passed }: UpdatePlan, rollout: RolloutState): boolean {
+function isUpToDate({ service, current, next, passed }: UpdatePlan, rollout: RolloutState): boolean {
   const { target, fallback, isCanary } = service
   if (target === undefined) return true
   if (next === undefined || (current !== target && !isCanary)) return false
@@ -169,11 +187,16 @@ function isUpToDate ({ service, current, next, passed }: UpdatePlan, rollout: Ro
 }
 
 /** While a service has no live replicas, its name resolves to those that run, even before they pass their gates. */
-const isResolvable = ({ current, next }: UpdatePlan): boolean => current === undefined && next !== undefined &&
-  next.members.length === next.wanted && next.members.every(({ phase }) => phase === 'running')
+const isResolvable = ({ current, next }: UpdatePlan): boolean =>
+  current === undefined &&
+  next !== undefined &&
+  next.members.length === next.wanted &&
+  next.members.every(({ phase }) => phase === 'running')
 
-function dependencyFailure (
-  service: string, blocker: Blocker | undefined, { name: app, clock }: RolloutState
+function dependencyFailure(
+  service: string,
+  blocker: Blocker | undefined,
+  { name: app, clock }: RolloutState
 ): Failure | undefined {
   if (blocker?.isIdle !== true || !clock.hasLasted(`idle ${app} ${service}`, LIMITS_MS.gate)) return undefined
   return { service, replica: '', reason: `it depends on ${blocker.service}, which is not healthy` }

@@ -21,17 +21,22 @@ const isBackedUp = (volume: string, { application }: RolloutState): boolean =>
   protectionOf(volume, application?.releases.get(application.app.serving)).backup !== undefined
 
 /** A service that has started early has taken a dump, which the snapshot is to save from the jobs of the rollout. */
-const guestsOfRelease = ({ snapshot, name, release, application }: RolloutState) => snapshot.replicasOf(name)
-  .filter(one => one.release === release && !one.isRun && application?.app.startedEarly?.includes(one.service) !== true)
+const guestsOfRelease = ({ snapshot, name, release, application }: RolloutState) =>
+  snapshot
+    .replicasOf(name)
+    .filter(
+      one => one.release === release && !one.isRun && application?.app.startedEarly?.includes(one.service) !== true
+    )
 
 /** Whether a volume has a schedule, and its node has it in the format that allows snapshots. */
 export const allowsSnapshot = (row: ResourceRow, snapshot: Snapshot): boolean =>
   row.definition['backup'] !== undefined && protectedFact.safeParse(snapshot.factOf(row)).success
 
-export function volumesToSave (rollout: RolloutState): readonly ResourceRow[] {
+export function volumesToSave(rollout: RolloutState): readonly ResourceRow[] {
   const { name: app, snapshot, target, fallback } = rollout
   const names = [...target.values(), ...fallback.values()]
-    .flatMap(({ spec }) => spec.volumes).flatMap(({ name, external }) => external ? [] : name)
+    .flatMap(({ spec }) => spec.volumes)
+    .flatMap(({ name, external }) => (external ? [] : name))
   return [...new Set(names)].flatMap(name => {
     const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name }))
     if (row?.tags[TAGS.app] !== app || !owesBackups(lifeOf(row))) return []
@@ -42,14 +47,17 @@ export function volumesToSave (rollout: RolloutState): readonly ResourceRow[] {
 }
 
 /** Whether a service lets another image write to backed-up data, as a database does that upgrades its files. */
-export function bringsNewImage ({ name, spec }: ServiceVersion, rollout: RolloutState): boolean {
+export function bringsNewImage({ name, spec }: ServiceVersion, rollout: RolloutState): boolean {
   if (isFirst(rollout)) return true
-  return !spec.job && spec.image !== rollout.fallback.get(name)?.spec.image &&
+  return (
+    !spec.job &&
+    spec.image !== rollout.fallback.get(name)?.spec.image &&
     spec.volumes.some(({ name, external, readOnly }) => !external && !readOnly && isBackedUp(name, rollout))
+  )
 }
 
 /** Whether the log has yet to say that the snapshot before the release on trial was taken or skipped. */
-export function isSnapshotDue (rollout: RolloutState): boolean {
+export function isSnapshotDue(rollout: RolloutState): boolean {
   const { name, snapshot, application, release, isTrial, isClone, phase } = rollout
   if (!isTrial || isClone || phase === 'watching' || !ordersSnapshots(snapshot.view)) return false
   const own = snapshot.releaseSnapshotsOf(name).find(one => one.release === release)
@@ -63,7 +71,8 @@ export const hasRunJob = (rollout: RolloutState): boolean =>
   guestsOfRelease(rollout).some(({ isJob, hasRun }) => isJob && hasRun)
 
 /** Whether something has run that should have waited, as when an upgrade is finished in the middle of a rollout. */
-export const isTooLate = (rollout: RolloutState): boolean => guestsOfRelease(rollout).some(guest => {
-  const version = rollout.target.get(guest.service)
-  return guest.hasRun && version?.revision === guest.revision && (guest.isJob || bringsNewImage(version, rollout))
-})
+export const isTooLate = (rollout: RolloutState): boolean =>
+  guestsOfRelease(rollout).some(guest => {
+    const version = rollout.target.get(guest.service)
+    return guest.hasRun && version?.revision === guest.revision && (guest.isJob || bringsNewImage(version, rollout))
+  })

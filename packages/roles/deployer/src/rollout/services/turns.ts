@@ -25,22 +25,27 @@ interface Member {
 export type Turns = ReadonlyMap<string, string>
 
 /** @param order - the target in its start order, which is also the order of the turns */
-export function planTurns (
-  order: readonly ServiceVersion[], replicas: ReadonlyMap<string, readonly Replica[]>, rollout: RolloutState
+export function planTurns(
+  order: readonly ServiceVersion[],
+  replicas: ReadonlyMap<string, readonly Replica[]>,
+  rollout: RolloutState
 ): Turns {
   // A service that a release adds may work only when the others have learnt of it, so nobody waits for it.
   const isAdded = ({ name }: ServiceVersion): boolean => rollout.isTrial && !rollout.fallback.get(name)?.replicas
-  const candidates = order.filter(one => !one.spec.job && one.replicas > 0 && !isAdded(one)).map((version): Member => {
-    const { next = [], old = [] } = Object.groupBy(replicas.get(version.name) ?? [],
-      ({ revision }) => revision === version.revision ? 'next' : 'old')
-    return { version, next, old }
-  })
+  const candidates = order
+    .filter(one => !one.spec.job && one.replicas > 0 && !isAdded(one))
+    .map((version): Member => {
+      const { next = [], old = [] } = Object.groupBy(replicas.get(version.name) ?? [], ({ revision }) =>
+        revision === version.revision ? 'next' : 'old'
+      )
+      return { version, next, old }
+    })
   if (!candidates.some(isQueued)) return new Map()
   return new Map(groupsOf(candidates, rollout).flatMap(group => turnsIn(group, rollout)))
 }
 
 /** The members that are down and stay as they are, while a working member of their cluster is to be replaced. */
-export function missingMembers (replaced: ReadonlySet<string>, rollout: RolloutState): string[] {
+export function missingMembers(replaced: ReadonlySet<string>, rollout: RolloutState): string[] {
   const replicas = Map.groupBy(rollout.snapshot.replicasOf(rollout.name), ({ service }) => service)
   const candidates = [...rollout.target.values()]
     .filter(one => !one.spec.job && (one.replicas > 0 || rollout.stopped.has(one.name)))
@@ -52,16 +57,22 @@ export function missingMembers (replaced: ReadonlySet<string>, rollout: RolloutS
 }
 
 /** A release may give a new image to only some members, so the image before it counts too. */
-function groupsOf (candidates: readonly Member[], rollout: RolloutState): ReadonlyArray<readonly Member[]> {
+function groupsOf(candidates: readonly Member[], rollout: RolloutState): ReadonlyArray<readonly Member[]> {
   const uses = candidates.flatMap(member => {
     const { name, spec } = member.version
     const images = new Set([spec.image, rollout.fallback.get(name)?.spec.image ?? spec.image])
-    const volumes = new Set(spec.volumes.filter(({ readOnly, concurrent }) => !readOnly && !concurrent)
-      .map(volume => volumeResource(rollout.name, volume)))
+    const volumes = new Set(
+      spec.volumes
+        .filter(({ readOnly, concurrent }) => !readOnly && !concurrent)
+        .map(volume => volumeResource(rollout.name, volume))
+    )
     return [...images].map(image => ({ image, member, volumes: [...volumes] }))
   })
   return [...Map.groupBy(uses, ({ image }) => image).values()].map(alike => {
-    const mounts = Map.groupBy(alike.flatMap(({ volumes }) => volumes), volume => volume)
+    const mounts = Map.groupBy(
+      alike.flatMap(({ volumes }) => volumes),
+      volume => volume
+    )
     return alike.filter(({ volumes }) => volumes.some(one => mounts.get(one)?.length === 1)).map(({ member }) => member)
   })
 }
@@ -76,7 +87,7 @@ const works = ({ isLive, phase, health = 'healthy' }: Replica): boolean =>
 const isQueued = ({ next, old }: Member): boolean =>
   next.length > 0 && old.some(one => works(one) || (one.isLive && one.phase === 'unknown'))
 
-function turnsIn (group: readonly Member[], rollout: RolloutState): ReadonlyArray<readonly [string, string]> {
+function turnsIn(group: readonly Member[], rollout: RolloutState): ReadonlyArray<readonly [string, string]> {
   const queue = group.filter(isQueued)
   const [first] = queue
   if (first === undefined) return []
@@ -91,9 +102,12 @@ function turnsIn (group: readonly Member[], rollout: RolloutState): ReadonlyArra
 }
 
 /** Whether a member has begun its update, and is not known to work in either revision. */
-function isAbsent ({ next, old }: Member, { clock }: RolloutState): boolean {
-  const isBack = (replica: Replica): boolean => replica.phase === 'ended' ? replica.isLive : works(replica) &&
-    (replica.health !== undefined || clock.hasLasted(`rejoin ${replica.row.id}`, LIMITS_MS.rejoin))
+function isAbsent({ next, old }: Member, { clock }: RolloutState): boolean {
+  const isBack = (replica: Replica): boolean =>
+    replica.phase === 'ended'
+      ? replica.isLive
+      : works(replica) &&
+        (replica.health !== undefined || clock.hasLasted(`rejoin ${replica.row.id}`, LIMITS_MS.rejoin))
   return next.length > 0 && !old.some(works) && !next.some(isBack)
 }
 
@@ -102,9 +116,11 @@ const isGivenUp = ({ version }: Member, rollout: RolloutState): boolean =>
   !rollout.isChanged(version) && rollout.clock.hasLasted(`turn ${version.revision}`, LIMITS_MS.gate)
 
 /** A change that all members must get at once, such as a new shared secret, looks like a broken release. */
-export function turnAdvice (failure: Failure, services: readonly Service[], { name: app }: RolloutState): string[] {
+export function turnAdvice(failure: Failure, services: readonly Service[], { name: app }: RolloutState): string[] {
   const waiting = services.filter(({ turnAfter }) => turnAfter === failure.service).map(({ name }) => name)
   if (waiting.length === 0 || failure.replica === '') return []
-  return [`if it must change together with ${someOf(waiting)}, run "hivemind app stop ${app}", ` +
-    `apply with --no-start, and run "hivemind app start ${app}"`]
+  return [
+    `if it must change together with ${someOf(waiting)}, run "hivemind app stop ${app}", ` +
+      `apply with --no-start, and run "hivemind app start ${app}"`
+  ]
 }

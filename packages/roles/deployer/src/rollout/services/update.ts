@@ -17,7 +17,15 @@ import type { RolloutState } from '../model/rollout-state.ts'
 import { failureBy, type Gate, gateOf } from './gates.ts'
 import { heal, spread } from './healing.ts'
 import {
-  admit, type EndState, endStateOf, isDown, isSilent, needsStart, type Retirement, retire, start
+  admit,
+  type EndState,
+  endStateOf,
+  isDown,
+  isSilent,
+  needsStart,
+  type Retirement,
+  retire,
+  start
 } from './lifecycle.ts'
 import { planReplicaSet, type ReplicaSet } from './replica-set.ts'
 import { isPrepared, planHandover, type Writers } from './volumes.ts'
@@ -53,7 +61,7 @@ export interface UpdatePlan extends Retirement {
   readonly failure: Failure | undefined
 }
 
-export function planUpdate (given: Service, writers: Writers, rollout: RolloutState): UpdatePlan {
+export function planUpdate(given: Service, writers: Writers, rollout: RolloutState): UpdatePlan {
   const service = { ...given, target: withoutScaleDown(given) }
   const { isExclusive, replicas } = service
   const { old, next, hasTakenOver } = planReplicaSets(service, rollout)
@@ -61,15 +69,17 @@ export function planUpdate (given: Service, writers: Writers, rollout: RolloutSt
   const gates = new Map(sets.flatMap(set => set.members.map(one => [one, gateOf(one, set, rollout)])))
   const passed = next?.members.filter(one => gates.get(one)?.isPassed).length ?? 0
 
-  const volumeOwner = isExclusive ? old ?? next : undefined
+  const volumeOwner = isExclusive ? (old ?? next) : undefined
   const handover = volumeOwner && planHandover(volumeOwner, replicas, writers, rollout)
   const yielding = handover?.yielding ?? new Set<Replica>()
 
   const serving = next !== undefined && (hasTakenOver || mayTakeOver(next, passed, service, rollout)) ? next : old
-  const activations = sets.flatMap(set => set.members.flatMap(replica => {
-    if (!isExclusive && needsStart(replica)) return start(replica, rollout)
-    return set === serving && !replica.isLive && gates.get(replica)?.isPassed ? admit(replica, rollout) : []
-  }))
+  const activations = sets.flatMap(set =>
+    set.members.flatMap(replica => {
+      if (!isExclusive && needsStart(replica)) return start(replica, rollout)
+      return set === serving && !replica.isLive && gates.get(replica)?.isPassed ? admit(replica, rollout) : []
+    })
+  )
   const upkeep = sets.flatMap(({ version, members }) => {
     const own = replicas.filter(({ revision }) => revision === version.revision)
     return [
@@ -81,7 +91,12 @@ export function planUpdate (given: Service, writers: Writers, rollout: RolloutSt
   const surplus = retireSurplus(service, sets, yielding, rollout)
 
   return {
-    service, next, gates, passed, yielding, retiring: surplus.retiring,
+    service,
+    next,
+    gates,
+    passed,
+    yielding,
+    retiring: surplus.retiring,
     // Routes follow the log, so the old revision keeps them until the log has a live replica of the target.
     current: hasTakenOver ? next?.version : old?.version,
     failure: next === undefined ? undefined : failureOf(next, gates, service, rollout),
@@ -90,7 +105,7 @@ export function planUpdate (given: Service, writers: Writers, rollout: RolloutSt
 }
 
 /** A release that only lowers the number of replicas does so after it has passed. */
-function withoutScaleDown ({ target, fallback }: Service): ServiceVersion | undefined {
+function withoutScaleDown({ target, fallback }: Service): ServiceVersion | undefined {
   if (target === undefined || target.revision !== fallback?.revision) return target
   return { ...target, replicas: Math.max(target.replicas, fallback.replicas) }
 }
@@ -103,7 +118,7 @@ interface ReplicaSets {
   readonly hasTakenOver: boolean
 }
 
-function planReplicaSets (service: Service, rollout: RolloutState): ReplicaSets {
+function planReplicaSets(service: Service, rollout: RolloutState): ReplicaSets {
   const { target, replicas, mayBegin, isExclusive } = service
   const live = liveVersionOf(service, rollout)
   const isRunning = replicas.some(({ revision, isStarted }) => revision === target?.revision && isStarted)
@@ -116,8 +131,11 @@ function planReplicaSets (service: Service, rollout: RolloutState): ReplicaSets 
 }
 
 /** The revision that has live replicas. If no replica is live, it is the revision that has served last. */
-function liveVersionOf ({ target, fallback, replicas }: Service, rollout: RolloutState): ServiceVersion | undefined {
-  const live = Map.groupBy(replicas.filter(({ isLive }) => isLive), ({ revision }) => revision)
+function liveVersionOf({ target, fallback, replicas }: Service, rollout: RolloutState): ServiceVersion | undefined {
+  const live = Map.groupBy(
+    replicas.filter(({ isLive }) => isLive),
+    ({ revision }) => revision
+  )
   if (target !== undefined && live.has(target.revision)) return target
   if (fallback !== undefined && (live.has(fallback.revision) || live.size === 0))
     return fallback.revision === target?.revision ? target : fallback
@@ -127,14 +145,17 @@ function liveVersionOf ({ target, fallback, replicas }: Service, rollout: Rollou
 }
 
 /** A new revision takes over when all its replicas have passed. One that has served before needs only one. */
-function mayTakeOver (
-  { version, wanted }: ReplicaSet, passed: number, service: Service, rollout: RolloutState
+function mayTakeOver(
+  { version, wanted }: ReplicaSet,
+  passed: number,
+  service: Service,
+  rollout: RolloutState
 ): boolean {
   return service.mayBegin && !service.isCanary && passed >= (rollout.isChanged(version) ? wanted : Math.min(wanted, 1))
 }
 
 /** To keep the outage short, the old replicas give up their volumes only when the new ones can start at once. */
-function isHandoverDue (next: ReplicaSet, { replicas, mayBegin, turnAfter }: Service): boolean {
+function isHandoverDue(next: ReplicaSet, { replicas, mayBegin, turnAfter }: Service): boolean {
   const { members, version } = next
   const isInUse = replicas.some(({ revision, isLive }) => isLive && revision !== version.revision)
   const mayStop = mayBegin && turnAfter === undefined
@@ -142,14 +163,17 @@ function isHandoverDue (next: ReplicaSet, { replicas, mayBegin, turnAfter }: Ser
 }
 
 /** Retire the replicas that no set keeps. Those that yield their volumes are stopped by the handover instead. */
-function retireSurplus (
-  { replicas, fallback }: Service, sets: readonly ReplicaSet[], yielding: ReadonlySet<Replica>, rollout: RolloutState
+function retireSurplus(
+  { replicas, fallback }: Service,
+  sets: readonly ReplicaSet[],
+  yielding: ReadonlySet<Replica>,
+  rollout: RolloutState
 ): Retirement {
   const kept = new Set(sets.flatMap(({ members, leaving }) => [...members, ...leaving]))
   const surplus = replicas.filter(one => !kept.has(one))
   const endState = (replica: Replica): EndState => endStateOf(replica, fallback, rollout)
   return {
-    operations: surplus.flatMap(one => yielding.has(one) ? [] : retire(one, endState(one), rollout)),
+    operations: surplus.flatMap(one => (yielding.has(one) ? [] : retire(one, endState(one), rollout))),
     retiring: surplus.filter(one => yielding.has(one) || !hasReached(one, endState(one)))
   }
 }
@@ -161,8 +185,10 @@ const hasReached = (replica: Replica, endState: EndState): boolean =>
  * Why a service makes the release on trial fail: a replica has failed a gate, the node with its volumes is silent, or
  * replicas are still missing. A service that the release leaves as it is cannot make it fail.
  */
-function failureOf (
-  { version, members, wanted, blockedBy }: ReplicaSet, gates: ReadonlyMap<Replica, Gate>, service: Service,
+function failureOf(
+  { version, members, wanted, blockedBy }: ReplicaSet,
+  gates: ReadonlyMap<Replica, Gate>,
+  service: Service,
   rollout: RolloutState
 ): Failure | undefined {
   const isChanged = rollout.isChanged(version)
@@ -171,12 +197,14 @@ function failureOf (
   if (failed !== undefined) {
     const overlaps = isChanged && !service.isExclusive && (service.fallback?.replicas ?? 0) > 0
     // The advice comes first, because the numbers of many nodes are cut off.
-    const advice = overlaps && lacksMemory(failed)
-      ? `it does not fit beside the old replicas (add memory, or ${STOP_FIRST_ADVICE}); `
-      : ''
+    const advice =
+      overlaps && lacksMemory(failed)
+        ? `it does not fit beside the old replicas (add memory, or ${STOP_FIRST_ADVICE}); `
+        : ''
     return failureBy(failed, advice + (gates.get(failed)?.note ?? ''))
   }
-  const silent = members.some(needsStart) &&
+  const silent =
+    members.some(needsStart) &&
     service.replicas.find(one => one.isPinned && one.hasRun && isSilent(one, rollout, LIMITS_MS.gate))
   if (silent) return { service: service.name, replica: '', reason: `the node of ${silent.row.name} does not report` }
   if (members.length === wanted || !rollout.clock.hasLasted(`lacking ${version.revision}`, LIMITS_MS.placing))

@@ -6,7 +6,11 @@
  * and would destroy its files if it ran beside the old one.
  */
 import {
-  type ReplicaFields, type RouteGroup, type ServiceSpec, stoppedReplica, volumeResourceName
+  type ReplicaFields,
+  type RouteGroup,
+  type ServiceSpec,
+  stoppedReplica,
+  volumeResourceName
 } from '@hivemind/contracts'
 import { needsConversion, type ServiceVersion, sharesNetwork } from '../../state/applications.ts'
 import { ingressesOf, TAGS, volumeResource } from '../../state/names.ts'
@@ -40,39 +44,61 @@ export const stopsToUpdate = (before: ServiceSpec, after: ServiceSpec): boolean 
   stopsForVolumes(before, after) || [before, after].some(spec => sharesNetwork(spec) || spec.stopsFirst)
 
 /** Whether the release on trial updates a service with `stop-first`. A rollback to a file without that key does too. */
-export function isStopFirstUpdate (name: string, { target, fallback }: RolloutState): boolean {
+export function isStopFirstUpdate(name: string, { target, fallback }: RolloutState): boolean {
   const [after, before] = [target.get(name), fallback.get(name)]
-  return after !== undefined && before !== undefined && after.revision !== before.revision && !after.spec.job &&
+  return (
+    after !== undefined &&
+    before !== undefined &&
+    after.revision !== before.revision &&
+    !after.spec.job &&
     [after, before].some(({ spec }) => spec.stopsFirst)
+  )
 }
 
 /** Whether a `stop-first` update that has not passed still has the memory of the revision that served before. */
-function holdsBorrowedMemory (replica: Replica, { application }: RolloutState): boolean {
+function holdsBorrowedMemory(replica: Replica, { application }: RolloutState): boolean {
   const { stopsFirst } = replica.row.definition['replica'] as ReplicaFields
   return stopsFirst === true && replica.release > (application?.app.serving ?? 0) && !isDown(replica)
 }
 
-export function writersOf (replicas: readonly Replica[], rollout: RolloutState): Writers {
-  const uses = replicas.filter(({ isPinned, isJob }) => isPinned && !isJob)
+export function writersOf(replicas: readonly Replica[], rollout: RolloutState): Writers {
+  const uses = replicas
+    .filter(({ isPinned, isJob }) => isPinned && !isJob)
     .flatMap(replica => writtenBy(rollout.versionOf(replica.revision), rollout).map(volume => ({ volume, replica })))
-  return new Map([...Map.groupBy(uses, ({ volume }) => volume)]
-    .map(([volume, users]) => [volume, users.map(({ replica }) => replica)]))
+  return new Map(
+    [...Map.groupBy(uses, ({ volume }) => volume)].map(([volume, users]) => [
+      volume,
+      users.map(({ replica }) => replica)
+    ])
+  )
 }
 
 /** The replicas of other services that must not run beside a revision. */
-function rivalsOf (version: ServiceVersion, writers: Writers, rollout: RolloutState): readonly Replica[] {
-  const isShared = (volume: string, other: string): boolean => [rollout.target, rollout.fallback]
-    .some(release => [version.name, other].every(name => writtenBy(release.get(name), rollout).includes(volume)))
-  return [...new Set(writtenBy(version, rollout).flatMap(volume =>
-    writers.get(volume)?.filter(({ service }) => service !== version.name && !isShared(volume, service)) ?? []))]
+function rivalsOf(version: ServiceVersion, writers: Writers, rollout: RolloutState): readonly Replica[] {
+  const isShared = (volume: string, other: string): boolean =>
+    [rollout.target, rollout.fallback].some(release =>
+      [version.name, other].every(name => writtenBy(release.get(name), rollout).includes(volume))
+    )
+  return [
+    ...new Set(
+      writtenBy(version, rollout).flatMap(
+        volume =>
+          writers.get(volume)?.filter(({ service }) => service !== version.name && !isShared(volume, service)) ?? []
+      )
+    )
+  ]
 }
 
 /** Whether only one revision of a service may run for now, so that an update stops the old replicas first. */
-export function isExclusive (
-  name: string, replicas: readonly Replica[], writers: Writers, rollout: RolloutState
+export function isExclusive(
+  name: string,
+  replicas: readonly Replica[],
+  writers: Writers,
+  rollout: RolloutState
 ): boolean {
-  const [target, fallback] = [rollout.target.get(name), rollout.fallback.get(name)]
-    .map(one => one?.spec.job ? undefined : one)
+  const [target, fallback] = [rollout.target.get(name), rollout.fallback.get(name)].map(one =>
+    one?.spec.job ? undefined : one
+  )
   const own = replicas.filter(({ isJob }) => !isJob)
   const runsAlone = ({ revision }: Replica): boolean => stopsFirst(rollout.versionOf(revision))
   if ([target, fallback].some(stopsFirst) || own.some(one => one.isLive && runsAlone(one))) return true
@@ -81,8 +107,12 @@ export function isExclusive (
   // A release that has failed or was replaced may have stopped the replicas that served, or have left a sole writer.
   if (own.some(one => hasYielded(one) && [target?.revision, fallback?.revision].includes(one.revision))) return true
   const mayWrite = (one: Replica): boolean => !isDown(one) || !hasYielded(one)
-  return [target, fallback].some(version => version !== undefined && writtenBy(version, rollout).length > 0 &&
-    [...own, ...rivalsOf(version, writers, rollout)].some(one => runsAlone(one) && mayWrite(one)))
+  return [target, fallback].some(
+    version =>
+      version !== undefined &&
+      writtenBy(version, rollout).length > 0 &&
+      [...own, ...rivalsOf(version, writers, rollout)].some(one => runsAlone(one) && mayWrite(one))
+  )
 }
 
 export interface Handover extends Planned {
@@ -95,8 +125,11 @@ export interface Handover extends Planned {
  *
  * @param all - the replicas of all revisions of the owner's service
  */
-export function planHandover (
-  owner: ReplicaSet, all: readonly Replica[], writers: Writers, rollout: RolloutState
+export function planHandover(
+  owner: ReplicaSet,
+  all: readonly Replica[],
+  writers: Writers,
+  rollout: RolloutState
 ): Handover {
   const { members, version } = owner
   const stopped = members.filter(needsStart)
@@ -106,15 +139,16 @@ export function planHandover (
   if (rivals.length > 0 && !(isTarget && isPrepared(owner))) return { yielding: new Set(), operations: [] }
 
   // A replica that has never run can wait for its turn as it is, unless the owner has to start.
-  const others = [...all, ...rivals]
-    .filter(({ revision, hasRun }) => revision !== version.revision && (hasRun || stopped.length > 0))
+  const others = [...all, ...rivals].filter(
+    ({ revision, hasRun }) => revision !== version.revision && (hasRun || stopped.length > 0)
+  )
   const yielding = new Set(others.filter(one => !hasYielded(one) || one.isStarted))
   const stops = [...yielding].filter(one => hasFinishedRequests(one, rollout)).map(yieldVolumes)
 
   const staying = new Set([...members, ...owner.leaving])
   const isGone = (one: Replica): boolean => isDown(one) || (!one.isPinned && isSilent(one, rollout))
-  const isFree = yielding.size === 0 && others.every(isGone) &&
-    all.every(one => staying.has(one) || one.isLive || isGone(one))
+  const isFree =
+    yielding.size === 0 && others.every(isGone) && all.every(one => staying.has(one) || one.isLive || isGone(one))
   const starts = stopped.flatMap(replica => {
     if (hasYielded(replica)) return reclaimVolumes(replica)
     return isFree ? start(replica, rollout) : []
@@ -127,36 +161,45 @@ export const isPrepared = ({ members, wanted }: ReplicaSet): boolean =>
   members.length === wanted && members.every(({ phase, hasRun }) => hasRun || phase === 'prepared')
 
 /** Whether the balancers send a replica no more HTTP requests, and it has had time to answer the open ones. */
-function hasFinishedRequests (replica: Replica, rollout: RolloutState): boolean {
+function hasFinishedRequests(replica: Replica, rollout: RolloutState): boolean {
   const [version, instance] = [rollout.versionOf(replica.revision), instanceName(replica)]
   if (version === undefined || replica.phase !== 'running') return true
-  const routes = ingressesOf(rollout.name, version).flatMap(one => one.isHttp ? routeOf(one, rollout) ?? [] : [])
-  const isListed = routes.flatMap(({ definition }) => listOf<RouteGroup>(definition['groups']))
+  const routes = ingressesOf(rollout.name, version).flatMap(one => (one.isHttp ? (routeOf(one, rollout) ?? []) : []))
+  const isListed = routes
+    .flatMap(({ definition }) => listOf<RouteGroup>(definition['groups']))
     .some(({ instances }) => instances?.includes(instance))
   if (isListed || !areLoaded(routes, rollout)) return false
-  return routes.every(route => rollout.snapshot.routeStatus(route).instance(instance).open === 0) ||
+  return (
+    routes.every(route => rollout.snapshot.routeStatus(route).instance(instance).open === 0) ||
     rollout.clock.hasLasted(`last requests ${replica.row.id}`, LIMITS_MS.lastRequests)
+  )
 }
 
 const hasYielded = ({ row }: Replica): boolean => row.tags[TAGS.yields] !== undefined
 
 /** A stopped replica gets the tag too. That changes its version, so the log refuses a start that is still in flight. */
-function yieldVolumes ({ row, isPinned }: Replica): Operation {
+function yieldVolumes({ row, isPinned }: Replica): Operation {
   const fields = { definition: stoppedReplica(row.definition), tags: { ...row.tags, [TAGS.yields]: 'true' } }
   return change(row, fields, isPinned ? 'it leaves its volumes to another revision' : 'it stops for another revision')
 }
 
-function reclaimVolumes ({ row, isPinned }: Replica): Operation {
+function reclaimVolumes({ row, isPinned }: Replica): Operation {
   const { [TAGS.yields]: _yields, ...tags } = row.tags
   return change(row, { tags }, isPinned ? 'it takes its volumes back' : 'its revision is to serve again')
 }
 
-export interface Evictions extends Planned { readonly unaffected: readonly Replica[] }
+export interface Evictions extends Planned {
+  readonly unaffected: readonly Replica[]
+}
 
 /** Remove the replicas whose volumes a restore or a promotion is about to exchange. `placement` waits for that. */
-export function evictForRestores (replicas: readonly Replica[], rollout: RolloutState): Evictions {
+export function evictForRestores(replicas: readonly Replica[], rollout: RolloutState): Evictions {
   const { snapshot } = rollout
-  const { users = [], partners = [], unaffected = [] } = Object.groupBy(replicas, replica => {
+  const {
+    users = [],
+    partners = [],
+    unaffected = []
+  } = Object.groupBy(replicas, replica => {
     if (mountedBy(replica).some(name => snapshot.isSwitching(name))) return 'users'
     const version = replica.isPinned ? rollout.versionOf(replica.revision) : undefined
     return version !== undefined && rollout.awaitsSwitch(version) ? 'partners' : 'unaffected'

@@ -3,7 +3,13 @@
  * There is one for each HTTP route that the release has in common with the release that serves. Pure.
  */
 import {
-  isRedirect, matchText, SHADOW, type ShadowDefinition, type ShadowOrder, type ShadowReport, shadowReport
+  isRedirect,
+  matchText,
+  SHADOW,
+  type ShadowDefinition,
+  type ShadowOrder,
+  type ShadowReport,
+  shadowReport
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { readRow } from '../../state/applications.ts'
@@ -33,11 +39,17 @@ export interface ShadowedRoute {
 const routeText = ({ ingress }: ShadowedRoute): string => matchText(ingress.match).replace(/(?<=.)\/$/, '')
 
 /** @param offering - the application whose services get the requests: the clone, or for a dry run `app` itself */
-export function shadowedRoutes (
-  app: string, offering: string, services: Iterable<ScaledService>, snapshot: Snapshot
+export function shadowedRoutes(
+  app: string,
+  offering: string,
+  services: Iterable<ScaledService>,
+  snapshot: Snapshot
 ): readonly ShadowedRoute[] {
-  return [...services].filter(({ replicas, spec }) => replicas > 0 && !spec.job)
-    .flatMap(service => ingressesOf(offering, service)).filter(({ isHttp }) => isHttp).flatMap((ingress, index) => {
+  return [...services]
+    .filter(({ replicas, spec }) => replicas > 0 && !spec.job)
+    .flatMap(service => ingressesOf(offering, service))
+    .filter(({ isHttp }) => isHttp)
+    .flatMap((ingress, index) => {
       const row = snapshot.routeWith(ingress.key)
       const redirects = ingress.redirect !== undefined || isRedirect(row?.definition ?? {})
       return row?.tags[TAGS.app] === app && !redirects && row.definition['protocol'] !== 'grpc'
@@ -47,11 +59,10 @@ export function shadowedRoutes (
 }
 
 /** The routes that would get a shadow if these services were applied with `--shadow`. */
-export const routesToShadow = (
-  view: View, app: string, services: readonly ScaledService[]
-): readonly string[] => shadowedRoutes(app, app, services, new Snapshot(view)).map(routeText)
+export const routesToShadow = (view: View, app: string, services: readonly ScaledService[]): readonly string[] =>
+  shadowedRoutes(app, app, services, new Snapshot(view)).map(routeText)
 
-export function comparisonsOf (app: string, release: number, snapshot: Snapshot): readonly Comparison[] {
+export function comparisonsOf(app: string, release: number, snapshot: Snapshot): readonly Comparison[] {
   return snapshot
     .ownedBy(app, SHADOW.name)
     .filter(({ tags }) => tags[TAGS.release] === String(release))
@@ -72,15 +83,25 @@ export const isSlower = ({ report }: Comparison): boolean => report.slowerPaths.
  * A new shadow is `held`: the balancers buffer the writing requests from before the volumes are copied until the clone
  * runs, so that the clone misses none.
  */
-export function createShadow (
-  route: ShadowedRoute, order: ShadowOrder, until: string, rollout: RolloutState
+export function createShadow(
+  route: ShadowedRoute,
+  order: ShadowOrder,
+  until: string,
+  rollout: RolloutState
 ): Operation {
   const { answers, percent, ignorePaths, ignoreFields, routes } = order
   const { wanted: release = 0 } = rollout.application?.app ?? {}
   const isChosen = routes.length === 0 || routes.includes(routeText(route))
   const definition = {
-    route: route.row.name, to: [`service:${route.ingress.offer}`], isolated: true, held: true, until, answers, percent,
-    ignoreFields, ignorePaths: isChosen ? ignorePaths : ['/']
+    route: route.row.name,
+    to: [`service:${route.ingress.offer}`],
+    isolated: true,
+    held: true,
+    until,
+    answers,
+    percent,
+    ignoreFields,
+    ignorePaths: isChosen ? ignorePaths : ['/']
   }
   const name = `${rollout.name}.${release}${route.number === 1 ? '' : `.${route.number}`}`
   const fields = { definition, tags: { [TAGS.app]: rollout.name, [TAGS.release]: String(release) } }
@@ -95,7 +116,7 @@ export const changeShadow = ({ row }: Comparison, values: Partial<ShadowDefiniti
  *
  * @param running - the release whose shadows go on; 0 for none
  */
-export function endShadows (running: number, { application, snapshot, name, isRemoving }: RolloutState): Planned {
+export function endShadows(running: number, { application, snapshot, name, isRemoving }: RolloutState): Planned {
   const byRelease = Map.groupBy(snapshot.ownedBy(name, SHADOW.name), ({ tags }) => Number(tags[TAGS.release]))
   const operations = [...byRelease].flatMap(([release, rows]) => {
     if (isRemoving || application?.releases.has(release) !== true)
@@ -103,7 +124,8 @@ export function endShadows (running: number, { application, snapshot, name, isRe
     if (release === running || rows.every(({ definition }) => definition['report'] !== undefined)) return []
     const { wanted, rollout } = application.app
     const reason = (release === wanted && rollout?.shadow?.reason) || 'a later order has ended it'
-    return comparisonsOf(name, release, snapshot).filter(({ shadow }) => shadow.report === undefined)
+    return comparisonsOf(name, release, snapshot)
+      .filter(({ shadow }) => shadow.report === undefined)
       .map(one => changeShadow(one, { report: { ...one.report, verdict: 'too little traffic', reason } }, reason))
   })
   return { operations }

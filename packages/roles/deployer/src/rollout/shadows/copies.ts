@@ -1,7 +1,16 @@
 /** Orders the copies of the volumes for a clone, each on the node of its original, and waits for them. Pure. */
 import {
-  ADMIN_ONLY_MARK, copyStatus, firstInstallation, GUEST_KINDS, hasDisks, lifeOf, markOf, permits, type VolumeCopy,
-  volumeDefinition, volumeResourceName
+  ADMIN_ONLY_MARK,
+  copyStatus,
+  firstInstallation,
+  GUEST_KINDS,
+  hasDisks,
+  lifeOf,
+  markOf,
+  permits,
+  type VolumeCopy,
+  volumeDefinition,
+  volumeResourceName
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { TAGS, volumeResource } from '../../state/names.ts'
@@ -29,7 +38,7 @@ const nameOf = ({ name }: ResourceRow): string => name.slice(volumeResourceName(
 export const copyIn = ({ definition }: ResourceRow): VolumeCopy | undefined =>
   definition['copy'] as VolumeCopy | undefined
 
-export function planCopies (clone: Clone, freezeSeconds: number, rollout: RolloutState): CopiesPlan {
+export function planCopies(clone: Clone, freezeSeconds: number, rollout: RolloutState): CopiesPlan {
   const { snapshot, clock } = rollout
   const { name } = clone.application.row
   const copies = snapshot.ownedBy(name, GUEST_KINDS.guest).filter(row => copyIn(row) !== undefined)
@@ -39,10 +48,15 @@ export function planCopies (clone: Clone, freezeSeconds: number, rollout: Rollou
   return isLate ? { ...plan, hasFailed: true } : plan
 }
 
-function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: app }: RolloutState): CopiesPlan {
-  const { originals, application: { row: { name: set } } } = clone
+function createCopies(clone: Clone, freezeSeconds: number, { snapshot, name: app }: RolloutState): CopiesPlan {
+  const {
+    originals,
+    application: {
+      row: { name: set }
+    }
+  } = clone
   const isClosed = isAdminOnly({ snapshot, name: app })
-  const isOwn = (row: ResourceRow): boolean => isClosed ? isTrusted(row, app, snapshot) : row.tags[TAGS.app] === app
+  const isOwn = (row: ResourceRow): boolean => (isClosed ? isTrusted(row, app, snapshot) : row.tags[TAGS.app] === app)
   const missing = [...originals]
     .filter(([name]) => snapshot.find(GUEST_KINDS.guest, name) === undefined)
     .map(([name, mounts]) => {
@@ -50,7 +64,8 @@ function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: ap
       const mayCopy = mounts[0].external === true || (row !== undefined && isOwn(row))
       return { name, mounts, original: mayCopy ? row : undefined }
     })
-  const unsettled = missing.flatMap(({ original }) => original ?? [])
+  const unsettled = missing
+    .flatMap(({ original }) => original ?? [])
     .find(row => hasDisks(lifeOf(row)) && !permits(lifeOf(row), 'mount'))
   if (unsettled !== undefined) return waiting(`the volume ${nameOf(unsettled)} moves, or has lost its node`)
   const operations = missing.map(({ name, mounts, original }) => {
@@ -59,19 +74,22 @@ function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: ap
     // If the original has no disk yet, the clone gets an empty volume on any node.
     const from = original !== undefined && hasDisks(lifeOf(original)) ? original : undefined
     const definition = {
-      ...volumeDefinition(sizeMiB || undefined, String(storage)), ...from && firstInstallation(from.parent),
-      ...grows === true && { grows }, ...hostNames !== undefined && { hostNames },
-      copy: { set, count: originals.size, freezeSeconds, ...from && { of: nameOf(from) } } satisfies VolumeCopy
+      ...volumeDefinition(sizeMiB || undefined, String(storage)),
+      ...(from && firstInstallation(from.parent)),
+      ...(grows === true && { grows }),
+      ...(hostNames !== undefined && { hostNames }),
+      copy: { set, count: originals.size, freezeSeconds, ...(from && { of: nameOf(from) }) } satisfies VolumeCopy
     }
-    const tags = { [TAGS.app]: set, ...isClosed ? ADMIN_ONLY_MARK : markOf(original) }
+    const tags = { [TAGS.app]: set, ...(isClosed ? ADMIN_ONLY_MARK : markOf(original)) }
     const fields = { definition, tags, parent: from?.parent ?? '' }
     return create(GUEST_KINDS.guest, name, fields, 'the clone needs it')
   })
   return { ...waiting('the copies of its volumes are ordered'), operations }
 }
 
-function observeCopies (copies: readonly ResourceRow[], { snapshot, clock }: RolloutState): CopiesPlan {
-  const states = copies.filter(row => copyIn(row)?.of !== undefined)
+function observeCopies(copies: readonly ResourceRow[], { snapshot, clock }: RolloutState): CopiesPlan {
+  const states = copies
+    .filter(row => copyIn(row)?.of !== undefined)
     .map(row => ({ row, of: copyIn(row)?.of, ...copyStatus(snapshot.factOf(row)) }))
   // Only the node that has failed first knows why, so the problems of all nodes are listed.
   const failed = states.filter(({ row, problem }) => problem !== '' && clock.hasLasted(row.id, LIMITS_MS.copyProblem))

@@ -18,8 +18,15 @@ import { type NetworkDefinition, planNetworks } from '../resources/provisions.ts
 import { isDown, isSilent } from '../services/lifecycle.ts'
 import { planServices, type ServicePlan } from '../services/service-plan.ts'
 import { type Clone, cloneOf, promotedScale } from './clone.ts'
-import {type Comparison,
-  changeShadow, comparisonsOf, createShadow, endShadows, isJudged, isSlower, shadowedRoutes
+import {
+  type Comparison,
+  changeShadow,
+  comparisonsOf,
+  createShadow,
+  endShadows,
+  isJudged,
+  isSlower,
+  shadowedRoutes
 } from './comparisons.ts'
 import { copyIn, planCopies } from './copies.ts'
 
@@ -29,7 +36,7 @@ export interface ShadowPlan extends Planned {
   /** What the shadow waits for, besides the services of the clone. */
   readonly note?: string
   /** The plans for the services of the clone, from when its volumes are copied until the verdict. */
-  readonly clone?: { readonly rollout: RolloutState, readonly services: readonly ServicePlan[] }
+  readonly clone?: { readonly rollout: RolloutState; readonly services: readonly ServicePlan[] }
 }
 
 /** A shadow in the phase `cloning` or `shadowing`. */
@@ -47,17 +54,21 @@ const STOPPED = 'somebody has stopped the shadow'
 
 const timeText = (ms: number): string => new Date(ms).toISOString()
 
-const ended = (verdict: ShadowResult['verdict'], reason: string, replica = ''): ShadowPlan =>
-  ({ next: { phase: 'clearing', shadow: { verdict, reason: shortReason(reason), replica } }, operations: [] })
+const ended = (verdict: ShadowResult['verdict'], reason: string, replica = ''): ShadowPlan => ({
+  next: { phase: 'clearing', shadow: { verdict, reason: shortReason(reason), replica } },
+  operations: []
+})
 
 /** @param reserved - networks that are planned but not in the snapshot yet */
-export function planShadow (rollout: RolloutState, reserved: readonly NetworkDefinition[]): ShadowPlan {
+export function planShadow(rollout: RolloutState, reserved: readonly NetworkDefinition[]): ShadowPlan {
   const { application, snapshot, name, phase, record, isRemoving } = rollout
   const isWanted = application !== undefined && !isRemoving && record?.release === application.app.wanted
   const isActive = isWanted && (phase === 'cloning' || phase === 'shadowing')
   const running = isActive ? application.app.wanted : 0
   const reports = endShadows(running, rollout)
-  const removals = snapshot.clonesOf(name).filter(clone => clone !== cloneName(name, running))
+  const removals = snapshot
+    .clonesOf(name)
+    .filter(clone => clone !== cloneName(name, running))
     .map(clone => planCloneRemoval(clone, rollout))
   const cleanup = operationsOf([reports, ...removals])
   if (isWanted && phase === 'clearing') return { ...afterClearing(application, removals, rollout), operations: cleanup }
@@ -66,8 +77,10 @@ export function planShadow (rollout: RolloutState, reserved: readonly NetworkDef
   return { ...plan, operations: [...cleanup, ...plan.operations] }
 }
 
-function planActiveShadow (
-  application: Application, real: RolloutState, reserved: readonly NetworkDefinition[]
+function planActiveShadow(
+  application: Application,
+  real: RolloutState,
+  reserved: readonly NetworkDefinition[]
 ): ShadowPlan {
   const { name, snapshot, clock, phase } = real
   const { wanted, shadow: order } = application.app
@@ -78,8 +91,13 @@ function planActiveShadow (
   return phase === 'cloning' ? planCloning(active) : planShadowing(active)
 }
 
-function planCloning (active: ActiveShadow): ShadowPlan {
-  const { real: { clock }, order, comparisons, cloned } = active
+function planCloning(active: ActiveShadow): ShadowPlan {
+  const {
+    real: { clock },
+    order,
+    comparisons,
+    cloned
+  } = active
   if (comparisons.some(one => hasEnded(one, clock.now))) return ended('too little traffic', STOPPED)
   const plan = bufferWrites(active) ?? copyVolumes(active) ?? runClone(active)
   if (plan.next !== undefined) return plan
@@ -96,7 +114,7 @@ function planCloning (active: ActiveShadow): ShadowPlan {
 }
 
 /** @returns null once the balancers buffer the writes. A balancer that stays behind is ignored after a while. */
-function bufferWrites ({ real, order, cloned, comparisons }: ActiveShadow): ShadowPlan | null {
+function bufferWrites({ real, order, cloned, comparisons }: ActiveShadow): ShadowPlan | null {
   const { name, snapshot, clock } = real
   const routes = shadowedRoutes(name, cloned.name, cloned.target.values(), snapshot)
   if (routes.length === 0) return ended('failed', 'it has no HTTP route whose requests could be copied')
@@ -122,7 +140,7 @@ function bufferWrites ({ real, order, cloned, comparisons }: ActiveShadow): Shad
  *
  * @returns null once that is done
  */
-function copyVolumes ({ real, order, clone, comparisons }: ActiveShadow): ShadowPlan | null {
+function copyVolumes({ real, order, clone, comparisons }: ActiveShadow): ShadowPlan | null {
   const undated = comparisons.filter(({ shadow }) => shadow.since === undefined)
   if (undated.length === 0) return null
   const { isDone, copiedAt, note, hasFailed, operations } = planCopies(clone, order.freezeSeconds, real)
@@ -135,7 +153,7 @@ function copyVolumes ({ real, order, clone, comparisons }: ActiveShadow): Shadow
 }
 
 /** Plan the networks and services of the clone like those of any application. */
-function runClone ({ cloned, reserved }: ActiveShadow): ShadowPlan {
+function runClone({ cloned, reserved }: ActiveShadow): ShadowPlan {
   const networks = planNetworks(cloned, reserved)
   const workload = planServices(cloned.snapshot.replicasOf(cloned.name), cloned)
   const operations = operationsOf([networks, workload])
@@ -151,8 +169,13 @@ const hasEnded = ({ shadow }: Comparison, now: number): boolean =>
  * The release gets the verdict of its worst route. The final reports are written first, so that the verdict follows
  * from the log alone, and every holder comes to the same one.
  */
-function planShadowing (active: ActiveShadow): ShadowPlan {
-  const { real: { name, snapshot, clock }, order, comparisons, cloned } = active
+function planShadowing(active: ActiveShadow): ShadowPlan {
+  const {
+    real: { name, snapshot, clock },
+    order,
+    comparisons,
+    cloned
+  } = active
   const judged = comparisons.filter(isJudged)
   const routes = shadowedRoutes(name, cloned.name, cloned.target.values(), snapshot)
   const worst = worstOf(judged)
@@ -161,7 +184,9 @@ function planShadowing (active: ActiveShadow): ShadowPlan {
   const note = judged.length === 1 ? reason : `${worst.shadow.route}: ${reason}`
   const open = comparisons.filter(({ shadow }) => shadow.report === undefined)
   if (open.length === 0) return ended(verdict, note)
-  const isFinal = verdict !== 'too little traffic' || comparisons.some(one => hasEnded(one, clock.now)) ||
+  const isFinal =
+    verdict !== 'too little traffic' ||
+    comparisons.some(one => hasEnded(one, clock.now)) ||
     clock.hasLasted(`shadowing ${cloned.name}`, order.seconds * 1_000)
   if (!isFinal) return failIfUnreached(judged, clock) ?? { ...runClone(active), note }
   const operations = open.map(one => changeShadow(one, { report: one.report }, `its verdict is: ${one.report.verdict}`))
@@ -170,12 +195,16 @@ function planShadowing (active: ActiveShadow): ShadowPlan {
 
 const worstOf = (judged: readonly Comparison[]): Comparison | undefined =>
   judged.find(({ report }) => report.verdict === 'different') ??
-  judged.find(({ report }) => report.verdict === 'too little traffic') ?? judged.find(isSlower) ?? judged[0]
+  judged.find(({ report }) => report.verdict === 'too little traffic') ??
+  judged.find(isSlower) ??
+  judged[0]
 
 /** The balancers cannot reach a clone that does not listen, or that fails the test of its route. */
-function failIfUnreached (judged: readonly Comparison[], clock: Clock): ShadowPlan | undefined {
-  const found = judged.find(({ row, report: { problems, compared, writes } }) =>
-    problems.length > 0 && compared + writes === 0 && clock.hasLasted(`unreached ${row.id}`, LIMITS_MS.gate))
+function failIfUnreached(judged: readonly Comparison[], clock: Clock): ShadowPlan | undefined {
+  const found = judged.find(
+    ({ row, report: { problems, compared, writes } }) =>
+      problems.length > 0 && compared + writes === 0 && clock.hasLasted(`unreached ${row.id}`, LIMITS_MS.gate)
+  )
   return found && ended('failed', `the clone gets no requests of ${found.shadow.route}: ${found.report.problems[0]}`)
 }
 
@@ -183,8 +212,10 @@ function failIfUnreached (judged: readonly Comparison[], clock: Clock): ShadowPl
  * Roll the release out, or end with its verdict. That waits until the clone is deleted, because the rollout needs its
  * memory, but a node that hangs does not hold it up for ever.
  */
-function afterClearing (
-  { app }: Application, removals: readonly RemovalPlan[], { name, snapshot, clock }: RolloutState
+function afterClearing(
+  { app }: Application,
+  removals: readonly RemovalPlan[],
+  { name, snapshot, clock }: RolloutState
 ): Pick<ShadowPlan, 'next' | 'note'> {
   if (!removals.every(({ isDone }) => isDone) && !clock.hasLasted(`clearing ${name} ${app.wanted}`, LIMITS_MS.ending))
     return { note: 'the clone is being deleted' }
@@ -209,7 +240,7 @@ interface RemovalPlan extends Planned {
  * If a replica has made the clone fail, its stopped guest is kept so that people can read its output. That guest is
  * detached from the volumes and networks, which can then be deleted.
  */
-function planCloneRemoval (clone: string, rollout: RolloutState): RemovalPlan {
+function planCloneRemoval(clone: string, rollout: RolloutState): RemovalPlan {
   const { snapshot } = rollout
   const replicas = snapshot.replicasOf(clone).filter(one => !(isKeptForOutput(one, rollout) && isDetached(one)))
   if (replicas.length > 0) return { isDone: false, operations: replicas.flatMap(one => tearDown(one, rollout)) }
@@ -221,7 +252,7 @@ function planCloneRemoval (clone: string, rollout: RolloutState): RemovalPlan {
 }
 
 /** The next step for one replica: kill it, wait until it is down, and then remove or detach it. */
-function tearDown (replica: Replica, rollout: RolloutState): readonly Operation[] {
+function tearDown(replica: Replica, rollout: RolloutState): readonly Operation[] {
   const { row, isStarted } = replica
   // A clone answers no real client and its data is thrown away, so it is killed without a grace period.
   if (isStarted)
@@ -238,7 +269,7 @@ const isKeptForOutput = ({ row, node }: Replica, { record, isRemoving, snapshot 
 const isDetached = ({ isStarted, row: { definition } }: Replica): boolean =>
   !isStarted && listOf(definition['networks']).length === 0 && listOf(definition['volumes']).length === 0
 
-function detach ({ row }: Replica): Operation {
+function detach({ row }: Replica): Operation {
   const definition = { ...row.definition, networks: [], volumes: [], services: [] }
   return change(row, { definition, keys: [] }, 'only its output stays')
 }

@@ -7,8 +7,16 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  GUEST_KINDS, lifeOf, owesBackups, RELEASE_SNAPSHOT, RELEASE_SNAPSHOTS, type ReleaseSnapshot, releaseSnapshotFact,
-  SNAPSHOT_REASON_MAX, volumeResourceName, whyRefused
+  GUEST_KINDS,
+  lifeOf,
+  owesBackups,
+  RELEASE_SNAPSHOT,
+  RELEASE_SNAPSHOTS,
+  type ReleaseSnapshot,
+  releaseSnapshotFact,
+  SNAPSHOT_REASON_MAX,
+  volumeResourceName,
+  whyRefused
 } from '@hivemind/contracts'
 import { snapshotsProblem } from '../../compat.ts'
 import { RELEASES_KEPT, releaseState } from '../../state/history.ts'
@@ -28,10 +36,13 @@ const VOLUMES_MAX = 64
 type Part = ReleaseSnapshot['volumes'][number]
 type Change = Partial<ReleaseSnapshot>
 
-const ended = (state: 'skipped' | 'dropped', reason: string): Change =>
-  ({ state, reason: reason.slice(0, SNAPSHOT_REASON_MAX).toWellFormed(), volumes: [] })
+const ended = (state: 'skipped' | 'dropped', reason: string): Change => ({
+  state,
+  reason: reason.slice(0, SNAPSHOT_REASON_MAX).toWellFormed(),
+  volumes: []
+})
 
-export function planSnapshots (services: readonly ServicePlan[], rollout: RolloutState): Planned {
+export function planSnapshots(services: readonly ServicePlan[], rollout: RolloutState): Planned {
   const all = rollout.snapshot.releaseSnapshotsOf(rollout.name)
   const next = all.map(one => ({ ...one, ...advance(one, rollout) }))
   const pinned = next.find(one => deservesPin(one, rollout))
@@ -48,20 +59,29 @@ export function planSnapshots (services: readonly ServicePlan[], rollout: Rollou
   return { operations: isMissing ? [...operations, order(rollout)] : operations }
 }
 
-function order (rollout: RolloutState): Operation {
+function order(rollout: RolloutState): Operation {
   const { name: app, release, clock } = rollout
-  const volumes = volumesToSave(rollout)
-    .map(({ id, name, parent }) => ({ id, name: name.replace(volumeResourceName(''), ''), node: parent, takenAt: 0 }))
+  const volumes = volumesToSave(rollout).map(({ id, name, parent }) => ({
+    id,
+    name: name.replace(volumeResourceName(''), ''),
+    node: parent,
+    takenAt: 0
+  }))
   const obstacle = obstacleTo(volumes, rollout)
   const definition = {
-    app, release, state: 'wanted', at: Math.floor(clock.now), volumes, isAdminOnly: isAdminOnly(rollout),
-    ...obstacle !== null && ended('skipped', obstacle)
+    app,
+    release,
+    state: 'wanted',
+    at: Math.floor(clock.now),
+    volumes,
+    isAdminOnly: isAdminOnly(rollout),
+    ...(obstacle !== null && ended('skipped', obstacle))
   }
   return create(RELEASE_SNAPSHOT.name, `${app}.before-${release}`, { definition }, `release ${release} may change data`)
 }
 
 /** Why there can be no snapshot; null if there can. It has all volumes or none, like every backup. */
-function obstacleTo (volumes: readonly Part[], rollout: RolloutState): string | null {
+function obstacleTo(volumes: readonly Part[], rollout: RolloutState): string | null {
   const { snapshot } = rollout
   if (isTooLate(rollout)) return 'the release had already begun'
   if (volumes.length > VOLUMES_MAX) return `the application has more than ${VOLUMES_MAX} volumes with backups`
@@ -75,7 +95,7 @@ function obstacleTo (volumes: readonly Part[], rollout: RolloutState): string | 
 }
 
 /** A snapshot is inside the file of its volume, and neither a move nor a standby takes it along. */
-function volumeOf ({ id, name, node }: Part, { snapshot, name: app }: RolloutState) {
+function volumeOf({ id, name, node }: Part, { snapshot, name: app }: RolloutState) {
   const row = snapshot.find(GUEST_KINDS.guest, volumeResourceName(name))
   const isSame = row?.id === id && row.parent === node && row.tags[TAGS.app] === app
   return isSame && owesBackups(lifeOf(row)) ? row : undefined
@@ -83,12 +103,12 @@ function volumeOf ({ id, name, node }: Part, { snapshot, name: app }: RolloutSta
 
 const goneText = ({ name }: Part): string => `the volume ${name} was moved, replaced or removed`
 
-function factOf ({ row }: RecordedSnapshot, { node }: Part, { snapshot: { view } }: RolloutState) {
+function factOf({ row }: RecordedSnapshot, { node }: Part, { snapshot: { view } }: RolloutState) {
   const { facts } = view.feeds.find(({ topic, origin }) => topic === RELEASE_SNAPSHOTS && origin === node) ?? {}
   return releaseSnapshotFact.safeParse(facts?.[row.id.toLowerCase()]).data
 }
 
-function advance (one: RecordedSnapshot, rollout: RolloutState): Change {
+function advance(one: RecordedSnapshot, rollout: RolloutState): Change {
   if (one.state === 'wanted') return awaitNodes(one, rollout)
   if (backupBefore(one, rollout.snapshot) !== undefined) return { state: 'saved', reason: '' }
   if (one.state !== 'taken') return {}
@@ -100,7 +120,7 @@ function advance (one: RecordedSnapshot, rollout: RolloutState): Change {
   return loss === undefined ? {} : { ...ended('dropped', loss), volumes: one.volumes }
 }
 
-function awaitNodes (one: RecordedSnapshot, rollout: RolloutState): Change {
+function awaitNodes(one: RecordedSnapshot, rollout: RolloutState): Change {
   const isOnTrial = rollout.isTrial && rollout.release === one.release
   const obstacle = isOnTrial ? obstacleTo(one.volumes, rollout) : 'its release ended first'
   if (obstacle !== null) return ended('skipped', obstacle)
@@ -116,11 +136,16 @@ function awaitNodes (one: RecordedSnapshot, rollout: RolloutState): Change {
 }
 
 /** Whether its release has failed, and none has passed since. Rollbacks and restarts repair no data. */
-function deservesPin (one: RecordedSnapshot, { application, snapshot }: RolloutState): boolean {
+function deservesPin(one: RecordedSnapshot, { application, snapshot }: RolloutState): boolean {
   if (one.state !== 'taken' && backupBefore(one, snapshot) === undefined) return false
   if (application === undefined) return one.isPinned
   const { app, releases } = application
   const hasFailed = one.isPinned || (releases.has(one.release) && releaseState(app, one.release) === 'failed')
-  return hasFailed && ![...releases.values()].some(({ number, origin }) =>
-    number > one.release && origin === 'apply' && ['serving', 'retired'].includes(releaseState(app, number)))
+  return (
+    hasFailed &&
+    ![...releases.values()].some(
+      ({ number, origin }) =>
+        number > one.release && origin === 'apply' && ['serving', 'retired'].includes(releaseState(app, number))
+    )
+  )
 }

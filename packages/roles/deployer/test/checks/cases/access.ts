@@ -3,24 +3,35 @@ import { PRIVATE_NETWORKS, ROUTE_ACCESS } from '@hivemind/contracts'
 import { REVISION } from '../../../src/kinds.ts'
 import { compiled, type Deployer } from '../../deployer.ts'
 import {
-  addRoute, addSource, addToken, closeBackups, closeSource, closeVolume, dropCapability, keepDisk, MOUNT
+  addRoute,
+  addSource,
+  addToken,
+  closeBackups,
+  closeSource,
+  closeVolume,
+  dropCapability,
+  keepDisk,
+  MOUNT
 } from '../states.ts'
 import { APPLIES, type Cases, RELEASES } from './case.ts'
 
 const cheapLine = (user: string): string => `${user}:$6$salt$${'x'.repeat(86)}\n`
 const costlyLine = (user: string): string => `${user}:$2y$12$${user.padEnd(53, 'x')}\n`
-const withUsers = (users: string) =>
-  ({ routes: [{ host: 'shop.test', port: 80, auth: 'staff' }], secretTexts: { staff: btoa(users) } })
+const withUsers = (users: string) => ({
+  routes: [{ host: 'shop.test', port: 80, auth: 'staff' }],
+  secretTexts: { staff: btoa(users) }
+})
 
 /** Release 0.1.5 stored hashes of any cost. */
-function storeCostlyHash (deployer: Deployer): void {
+function storeCostlyHash(deployer: Deployer): void {
   const { secret } = REVISION.schema.parse(deployer.rows(REVISION.name)[0]?.definition)
   deployer.role.setSecret(secret, JSON.stringify({ environment: {}, secrets: { staff: btoa(costlyLine('ann')) } }))
 }
 
 export const ACCESS: Cases = {
   volumesChangingHands: {
-    next: MOUNT, disturb: closeVolume,
+    next: MOUNT,
+    disturb: closeVolume,
     line: /^opens: this release needs no admin, so operators will be able to read/,
     orders: ['apply', 'rollback', 'first start', 'apply --no-start', 'early start']
   },
@@ -29,59 +40,81 @@ export const ACCESS: Cases = {
     next: { routes: [{ host: 'shop.test', port: 80, public: true }] },
     disturb: deployer => addRoute(deployer, 'shop', { allow: PRIVATE_NETWORKS }),
     line: /^opens: removes the allow list of shop.test\/, which opens it to everybody/,
-    orders: [...APPLIES, 'rollback'], spared: ['restart', 'env']
+    orders: [...APPLIES, 'rollback'],
+    spared: ['restart', 'env']
   },
   invalidUsers: {
-    web: withUsers(cheapLine('ann')), disturb: deployer => dropCapability(deployer, ROUTE_ACCESS),
-    line: /^refusal: service web: release 0.1.4 knows no auth/, orders: RELEASES, spared: ['remove', 'scale to 0']
+    web: withUsers(cheapLine('ann')),
+    disturb: deployer => dropCapability(deployer, ROUTE_ACCESS),
+    line: /^refusal: service web: release 0.1.4 knows no auth/,
+    orders: RELEASES,
+    spared: ['remove', 'scale to 0']
   },
   costlyHashes: {
     web: { ...MOUNT, ...withUsers(cheapLine('ann')) },
     templates: { environment: [], secrets: { staff: [{ name: 'KEY', operator: '-', operand: [cheapLine('ann')] }] } },
     options: {
-      'apply': { application: compiled({ web: withUsers(costlyLine('bob')) }), templating: undefined },
+      apply: { application: compiled({ web: withUsers(costlyLine('bob')) }), templating: undefined },
       'env-set': { variables: [{ name: 'KEY', value: costlyLine('bob') }] }
     },
     disturb: storeCostlyHash,
     line: /^refusal: service web: the secret staff of auth: .* is so costly/,
-    orders: [...APPLIES, 'env'], spared: ['rollback', 'restart', 'copy']
+    orders: [...APPLIES, 'env'],
+    spared: ['rollback', 'restart', 'copy']
   },
   returningUsers: {
-    web: withUsers(cheapLine('ann')), next: withUsers(cheapLine('bob')),
+    web: withUsers(cheapLine('ann')),
+    next: withUsers(cheapLine('bob')),
     line: /^opens: restores the earlier users and passwords of shop.test/,
-    orders: ['rollback'], spared: ['apply', 'env', 'restart']
+    orders: ['rollback'],
+    spared: ['apply', 'env', 'restart']
   },
   backupWithOtherRights: {
-    web: MOUNT, disturb: closeBackups,
-    line: /^opens: that backup is admin-only, but shop is not/, orders: ['restore'], spared: ['copy', 'undo']
+    web: MOUNT,
+    disturb: closeBackups,
+    line: /^opens: that backup is admin-only, but shop is not/,
+    orders: ['restore'],
+    spared: ['copy', 'undo']
   },
   keptDisksWithOtherRights: {
-    web: MOUNT, disturb: deployer => keepDisk(deployer, true),
+    web: MOUNT,
+    disturb: deployer => keepDisk(deployer, true),
     line: /^opens: the earlier data of shop_data is admin-only, and operators will be able/,
-    orders: ['undo'], spared: ['restore']
+    orders: ['undo'],
+    spared: ['restore']
   },
   readersOfNewCopy: {
-    web: MOUNT, disturb: deployer => addToken(deployer, 'st*'),
+    web: MOUNT,
+    disturb: deployer => addToken(deployer, 'st*'),
     line: /^(opens|refusal): deployer tokens that do not cover shop can read its data and secrets in staging: ci/,
     orders: ['copy', 'verify']
   },
   readersOfRefreshedCopy: {
-    web: MOUNT, disturb: deployer => addToken(deployer, 'shop'),
+    web: MOUNT,
+    disturb: deployer => addToken(deployer, 'shop'),
     line: /^opens: deployer tokens that do not cover origin can read its data and secrets in shop: ci/,
-    orders: ['refresh'], spared: ['restore']
+    orders: ['refresh'],
+    spared: ['restore']
   },
   reachOfData: {
     web: MOUNT,
-    line: /^opens: these services have egress/, orders: ['refresh'], spared: ['restore', 'copy']
+    line: /^opens: these services have egress/,
+    orders: ['refresh'],
+    spared: ['restore', 'copy']
   },
   widerReachOfData: {
-    web: MOUNT, next: { routes: [{ host: 'shop.test', port: 80, public: true }] }, disturb: addSource,
+    web: MOUNT,
+    next: { routes: [{ host: 'shop.test', port: 80, public: true }] },
+    disturb: addSource,
     line: /^opens: everybody reaches the data of origin at these open routes: shop.test\/$/,
-    orders: [...APPLIES, 'rollback'], spared: ['restart', 'env']
+    orders: [...APPLIES, 'rollback'],
+    spared: ['restart', 'env']
   },
   sourceWithOtherRights: {
-    web: MOUNT, disturb: closeSource,
+    web: MOUNT,
+    disturb: closeSource,
     line: /^refusal: the data of origin is admin-only, but operators could read it in shop/,
-    orders: ['refresh'], spared: ['restore']
+    orders: ['refresh'],
+    spared: ['restore']
   }
 }

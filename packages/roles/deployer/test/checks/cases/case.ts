@@ -22,7 +22,10 @@ export const RUNS = ['run', 'run job', 'trigger', 'cp'] as const
 export const CALLER = { front: { dependsOn: [{ service: 'web', condition: 'started' }] } }
 export const TAKEOVER = { apply: { takeFrom: 'blog' } }
 
-export function token (memoryMiB = 8_192): Terms {
-  const [apps, grants] = [['shop', 'staging', 'origin'], ['restores', 'run', 'exec']]
+export function token(memoryMiB = 8_192): Terms {
+  const [apps, grants] = [
+    ['shop', 'staging', 'origin'],
+    ['restores', 'run', 'exec']
+  ]
   return { asker: { permission: 'deployer', scope: { apps, hosts: [], grants, memoryMiB, diskMiB: 100_000 } } }
 }

@@ -7,14 +7,19 @@ import { APPLIES, CALLER, type Cases, RELEASES, RESTORES } from './case.ts'
 export const NOTICES: Cases = {
   abortedRollout: {
     disturb: beginRollout,
-    line: /^interrupts: ends the rollout of release 2 of shop/, orders: ['scale to 0'], spared: ['scale up']
+    line: /^interrupts: ends the rollout of release 2 of shop/,
+    orders: ['scale to 0'],
+    spared: ['scale up']
   },
   replacedReplicas: {
-    web: MOUNT, disturb: addReplica,
-    line: /^interrupts: interrupts shop\/web, which stops before it starts again/, orders: [...RELEASES, 'promote']
+    web: MOUNT,
+    disturb: addReplica,
+    line: /^interrupts: interrupts shop\/web, which stops before it starts again/,
+    orders: [...RELEASES, 'promote']
   },
   stoppedDependencies: {
-    next: { replicas: 0 }, others: CALLER,
+    next: { replicas: 0 },
+    others: CALLER,
     line: /^interrupts: stops shop\/web, and so interrupts what depends on it: front/,
     orders: ['apply', 'rollback', 'scale to 0', 'stop']
   },
@@ -33,53 +38,77 @@ export const NOTICES: Cases = {
   },
   removedServices: {
     dropped: { worker: {} },
-    line: /^interrupts: stops and removes these services of shop: worker/, orders: [...APPLIES, 'rollback']
+    line: /^interrupts: stops and removes these services of shop: worker/,
+    orders: [...APPLIES, 'rollback']
   },
   abandonedHosts: {
-    web: SITE, next: { routes: [] },
-    line: /^interrupts: gives up these hosts and ports.*: shop.test\/$/, orders: ['rollback'], spared: ['apply']
+    web: SITE,
+    next: { routes: [] },
+    line: /^interrupts: gives up these hosts and ports.*: shop.test\/$/,
+    orders: ['rollback'],
+    spared: ['apply']
   },
   endedEarlyStarts: {
-    others: { db: {} }, disturb: async deployer => await deployer.order('start', { services: ['db'] }),
+    others: { db: {} },
+    disturb: async deployer => await deployer.order('start', { services: ['db'] }),
     line: /^interrupts: stops these services until the next app start: db/,
-    orders: ['apply --no-start', 'env before start'], spared: ['first start']
+    orders: ['apply --no-start', 'env before start'],
+    spared: ['first start']
   },
   aboutTerms: {
-    web: MOUNT, disturb: deployer => patchRows(deployer, 'image', { volumes: ['/cache'] }),
+    web: MOUNT,
+    disturb: deployer => patchRows(deployer, 'image', { volumes: ['/cache'] }),
     line: /^note: these images keep data at a path that is not under "volumes"/,
-    orders: ['rollback', 'restart', 'env'], spared: ['copy']
+    orders: ['rollback', 'restart', 'env'],
+    spared: ['copy']
   },
   aboutSchedules: {
     web: MOUNT,
-    line: /^note: these volumes have no backup/, orders: [...RELEASES, 'apply --no-start'], spared: ['copy']
+    line: /^note: these volumes have no backup/,
+    orders: [...RELEASES, 'apply --no-start'],
+    spared: ['copy']
   },
   aboutServices: {
-    others: { ...CALLER, db: MOUNT }, options: { restart: { services: ['web'] } },
-    line: /^note: these keep running while what they depend on gets new addresses/, orders: RELEASES, spared: ['copy']
+    others: { ...CALLER, db: MOUNT },
+    options: { restart: { services: ['web'] } },
+    line: /^note: these keep running while what they depend on gets new addresses/,
+    orders: RELEASES,
+    spared: ['copy']
   },
   aboutNewVolumes: {
-    web: { ...MOUNT, runtime: {} }, next: { volumes: [...MOUNT.volumes, { name: 'queue', path: '/queue' }] },
+    web: { ...MOUNT, runtime: {} },
+    next: { volumes: [...MOUNT.volumes, { name: 'queue', path: '/queue' }] },
     line: /^note: these new volumes begin at this size and grow/,
-    orders: ['apply', 'apply --no-start'], spared: ['copy']
+    orders: ['apply', 'apply --no-start'],
+    spared: ['copy']
   },
   isolation: {
     web: MOUNT,
-    line: /^note: staging has no routes, no backups and no way out/, orders: ['copy', 'verify'], spared: ['refresh']
+    line: /^note: staging has no routes, no backups and no way out/,
+    orders: ['copy', 'verify'],
+    spared: ['refresh']
   },
   aboutFewerReplicas: {
-    next: { replicas: 0 }, others: CALLER,
-    line: /^note: these depend on a service that loses replicas/, orders: ['apply', 'rollback', 'scale to 0']
+    next: { replicas: 0 },
+    others: CALLER,
+    line: /^note: these depend on a service that loses replicas/,
+    orders: ['apply', 'rollback', 'scale to 0']
   },
   aboutLeftovers: {
     web: MOUNT,
-    line: /^note: these volumes keep their data, and the next apply of shop uses them again/, orders: ['remove']
+    line: /^note: these volumes keep their data, and the next apply of shop uses them again/,
+    orders: ['remove']
   },
   untouchedParts: {
-    web: TWO_MOUNTS, disturb: deployer => deployer.put('vm', 'volume.shop_logs', volumeDefinition(), OWN),
-    line: /^note: these volumes keep their present data: logs/, orders: RESTORES
+    web: TWO_MOUNTS,
+    disturb: deployer => deployer.put('vm', 'volume.shop_logs', volumeDefinition(), OWN),
+    line: /^note: these volumes keep their present data: logs/,
+    orders: RESTORES
   },
   keptParts: {
     web: MOUNT,
-    line: /^note: shop keeps its release and its variables/, orders: ['refresh'], spared: ['restore']
+    line: /^note: shop keeps its release and its variables/,
+    orders: ['refresh'],
+    spared: ['restore']
   }
 }

@@ -21,13 +21,15 @@ const ENDINGS = ['stop', 'remove', 'cancel'] as const
 
 export const RIGHTS: Cases = {
   adminOnlyServices: {
-    web: { ...MOUNT, ...CLOSED }, terms: token(),
+    web: { ...MOUNT, ...CLOSED },
+    terms: token(),
     disturb: closeVolume,
-    line: /^refusal: only an admin may change (shop|staging): web has/, orders: ALL_ORDERS
+    line: /^refusal: only an admin may change (shop|staging): web has/,
+    orders: ALL_ORDERS
   },
   reservedName: {
     terms: OPERATOR,
-    disturb (deployer) {
+    disturb(deployer) {
       closeVolume(deployer)
       deployer.put(APP.name, 'shop', null)
     },
@@ -35,7 +37,9 @@ export const RIGHTS: Cases = {
     orders: ['apply', 'env', 'restore', 'apply --no-start', 'env before start', 'cancel']
   },
   adminOnlyVolumes: {
-    next: MOUNT, disturb: closeVolume, terms: token(),
+    next: MOUNT,
+    disturb: closeVolume,
+    terms: token(),
     line: /^refusal: only an admin may change shop: these volumes are admin-only/,
     orders: [
       'apply',
@@ -50,49 +54,72 @@ export const RIGHTS: Cases = {
   },
   adminOnlyDisposableVolumes: {
     before: async deployer => await deployer.apply({ web: {} }, { expiresSeconds: 3_600 }, ADMIN),
-    disturb: closePreviewVolume, terms: OPERATOR, options: { apply: { expiresSeconds: 1 } },
+    disturb: closePreviewVolume,
+    terms: OPERATOR,
+    options: { apply: { expiresSeconds: 1 } },
     line: /^refusal: only an admin may change shop: its end deletes these admin-only volumes/,
-    orders: ['remove', 'apply'], spared: ['restart', 'stop']
+    orders: ['remove', 'apply'],
+    spared: ['restart', 'stop']
   },
   hostsAndGrantsOfToken: {
-    web: SITE, terms: token(),
+    web: SITE,
+    terms: token(),
     line: /^refusal: service web: the host shop.test is not among those of this token/,
     orders: [...RELEASES, 'first start', 'apply --no-start', 'env before start', 'early start', 'run before start'],
     spared: [...SHRINKING, ...ENDINGS, 'start', 'promote', 'trigger']
   },
   partsPreparedByOperators: {
-    web: CLOSED, next: { volumes: [{ name: 'keys', path: '/keys' }] },
+    web: CLOSED,
+    next: { volumes: [{ name: 'keys', path: '/keys' }] },
     disturb: deployer => deployer.put('vm', 'spy', { volumes: [{ name: 'shop_keys' }] }),
     line: /^refusal: shop is admin-only, and the guest spy would share/,
-    orders: ['apply', 'rollback', 'first start', 'apply --no-start', 'early start', 'run before start'], spared: ENDINGS
+    orders: ['apply', 'rollback', 'first start', 'apply --no-start', 'early start', 'run before start'],
+    spared: ENDINGS
   },
   adminOnlyRoutes: {
-    next: SITE, options: TAKEOVER, terms: OPERATOR,
+    next: SITE,
+    options: TAKEOVER,
+    terms: OPERATOR,
     disturb: async deployer => await serveBlog(deployer, CLOSED),
-    line: /^refusal: only an admin may change shop: it takes routes from blog/, orders: APPLIES
+    line: /^refusal: only an admin may change shop: it takes routes from blog/,
+    orders: APPLIES
   },
   systemJournalTags: {
-    next: { runtime: { journald: { tag: 'sshd' } } }, terms: OPERATOR,
+    next: { runtime: { journald: { tag: 'sshd' } } },
+    terms: OPERATOR,
     line: /^refusal: service web: the journald tag sshd is that of a system program/,
-    orders: APPLIES, spared: ['rollback']
+    orders: APPLIES,
+    spared: ['rollback']
   },
   adminOnlyBackup: {
-    web: MOUNT, disturb: closeBackups, terms: OPERATOR,
-    line: /^refusal: only an admin may change shop: it was admin-only at that backup/, orders: ['restore', 'refresh']
+    web: MOUNT,
+    disturb: closeBackups,
+    terms: OPERATOR,
+    line: /^refusal: only an admin may change shop: it was admin-only at that backup/,
+    orders: ['restore', 'refresh']
   },
   adminOnlyKeptDisks: {
-    web: MOUNT, disturb: deployer => keepDisk(deployer, true), terms: OPERATOR,
+    web: MOUNT,
+    disturb: deployer => keepDisk(deployer, true),
+    terms: OPERATOR,
     line: /^refusal: only an admin may change shop: the earlier data of these volumes is admin-only/,
-    orders: ['undo'], spared: ['restore']
+    orders: ['undo'],
+    spared: ['restore']
   },
   adminOnlySource: {
-    web: MOUNT, disturb: closeSource, terms: OPERATOR,
+    web: MOUNT,
+    disturb: closeSource,
+    terms: OPERATOR,
     line: /^refusal: only an admin may change shop: its source origin is admin-only/,
-    orders: ['refresh'], spared: ['restore']
+    orders: ['refresh'],
+    spared: ['restore']
   },
   networksOutsideToken: {
-    web: { ...MOUNT, ...OFFERS_NETWORK }, disturb: joinNetwork, terms: token(),
+    web: { ...MOUNT, ...OFFERS_NETWORK },
+    disturb: joinNetwork,
+    terms: token(),
     line: /^refusal: an application outside those of this token is in the network backend/,
-    orders: ['run', 'run job', 'cp'], spared: ['trigger']
+    orders: ['run', 'run job', 'cp'],
+    spared: ['trigger']
   }
 }

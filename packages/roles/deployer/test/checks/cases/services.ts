@@ -7,14 +7,24 @@ import { TAGS } from '../../../src/state/names.ts'
 import { ADMIN, type Deployer } from '../../deployer.ts'
 import { USES_KEY } from '../orders.ts'
 import {
-  addToken, dropCapability, feed, JOB, joinNetwork, MOUNT, NODE, OFFERS_NETWORK, offerMemory, patchApp, placeGuests,
+  addToken,
+  dropCapability,
+  feed,
+  JOB,
+  joinNetwork,
+  MOUNT,
+  NODE,
+  OFFERS_NETWORK,
+  offerMemory,
+  patchApp,
+  placeGuests,
   SITE
 } from '../states.ts'
 import { APPLIES, type Cases, RELEASES, SHRINKING, STARTS, TAKEOVER, token } from './case.ts'
 
 const on = (node: string) => ({ container: { nodeTags: `rack=${node}` } })
 
-function breakTunnel ({ role }: Deployer): void {
+function breakTunnel({ role }: Deployer): void {
   const ids = ['b', 'c']
   role.apply({
     members: ids.map(id => ({ id, name: id, addresses: [], reachable: true, tags: { rack: id }, observedAddress: id })),
@@ -22,13 +32,13 @@ function breakTunnel ({ role }: Deployer): void {
   })
 }
 
-function loseVariable (deployer: Deployer): void {
+function loseVariable(deployer: Deployer): void {
   const changes = [{ names: ['KEY'], author: 'person:ann@a', isAdmin: true, at: 0 }]
   const set = { app: 'shop', number: 1, state: 'stored', changes, isAdminOnly: false, ...newSecret('{}') }
   deployer.put(VARIABLE_SET.name, 'shop.1', set)
 }
 
-function useUpSecrets (deployer: Deployer): void {
+function useUpSecrets(deployer: Deployer): void {
   const [{ definition } = {}] = deployer.rows(REVISION.name)
   const other = { ...definition, app: 'blog', secret: newSecret('{}').secret, secretBytes: BUDGET.secretBytes }
   deployer.put(REVISION.name, 'blog.web.1', other)
@@ -43,18 +53,24 @@ export const SERVICES: Cases = {
     spared: SHRINKING
   },
   lostValues: {
-    disturb: loseVariable, templates: USES_KEY, options: { 'env-set': { variables: [{ name: 'OTHER', value: 'x' }] } },
+    disturb: loseVariable,
+    templates: USES_KEY,
+    options: { 'env-set': { variables: [{ name: 'OTHER', value: 'x' }] } },
     line: /^refusal: these stored variables cannot be read/,
-    orders: [...RELEASES, 'apply --no-start', 'env before start'], spared: SHRINKING
+    orders: [...RELEASES, 'apply --no-start', 'env before start'],
+    spared: SHRINKING
   },
   invalidSchedules: {
-    others: { report: JOB }, disturb: deployer => dropCapability(deployer, JOBS),
+    others: { report: JOB },
+    disturb: deployer => dropCapability(deployer, JOBS),
     line: /^refusal: release 0.1.2 knows no schedules/,
-    orders: [...RELEASES, 'apply --no-start', 'env before start'], spared: SHRINKING
+    orders: [...RELEASES, 'apply --no-start', 'env before start'],
+    spared: SHRINKING
   },
   impossibleShadow: {
     options: { apply: { shadow: {} } },
-    line: /^refusal: a shadow gets the requests of HTTP routes/, orders: ['apply']
+    line: /^refusal: a shadow gets the requests of HTTP routes/,
+    orders: ['apply']
   },
   untestedVersions: {
     disturb: deployer => patchApp(deployer, { scale: { web: 0 } }),
@@ -64,16 +80,21 @@ export const SERVICES: Cases = {
   ineffectiveSettings: {
     templates: { environment: [{ entries: { KEY: [{ name: 'KEY' }], MODE: [{ name: 'MODE' }] } }], secrets: {} },
     line: /^warning: these variables have no value: .*MODE/,
-    orders: ['rollback', 'env', 'env before start'], spared: ['apply', 'restart']
+    orders: ['rollback', 'env', 'env before start'],
+    spared: ['apply', 'restart']
   },
   sharedNetworks: {
-    web: OFFERS_NETWORK, next: { runtime: {} },
+    web: OFFERS_NETWORK,
+    next: { runtime: {} },
     disturb: joinNetwork,
-    line: /^refusal: the network backend must stay as it is/, orders: ['apply', 'rollback', 'remove'], spared: ['stop']
+    line: /^refusal: the network backend must stay as it is/,
+    orders: ['apply', 'rollback', 'remove'],
+    spared: ['stop']
   },
   impossibleTakeover: {
     options: TAKEOVER,
-    line: /^refusal: --take-from: there is no other application blog/, orders: APPLIES
+    line: /^refusal: --take-from: there is no other application blog/,
+    orders: APPLIES
   },
   takenHostsAndNames: {
     web: SITE,
@@ -84,7 +105,9 @@ export const SERVICES: Cases = {
     spared: SHRINKING
   },
   missingTunnels: {
-    web: on('b'), others: { db: on('c') }, disturb: breakTunnel,
+    web: on('b'),
+    others: { db: on('c') },
+    disturb: breakTunnel,
     line: /^refusal: service \w+ on . would not reach/,
     orders: ['apply', 'restart', 'env', ...STARTS, 'apply --no-start', 'env before start', 'scale up'],
     spared: [...SHRINKING, 'rollback']
@@ -93,41 +116,54 @@ export const SERVICES: Cases = {
     next: { networks: [{ name: 'shared', external: { name: 'backend' } }] },
     before: async deployer => await deployer.deploy({ db: OFFERS_NETWORK }, ADMIN, 'data'),
     disturb: deployer => addToken(deployer, 'data'),
-    line: /^interrupts: closes data to the deployer tokens that do not cover/, orders: [...APPLIES, 'rollback']
+    line: /^interrupts: closes data to the deployer tokens that do not cover/,
+    orders: [...APPLIES, 'rollback']
   },
   newNetworks: {
-    web: MOUNT, disturb: placeGuests,
+    web: MOUNT,
+    disturb: placeGuests,
     line: /^interrupts: makes the network \S+ without encryption for good/,
     orders: [...RELEASES, 'apply --no-start', 'copy', 'verify', 'env before start']
   },
   replicaLimits: {
     next: { replicas: 2 },
     others: Object.fromEntries(Array.from({ length: 27 }, (_, index) => [`worker-${index}`, { replicas: 37 }])),
-    line: /^refusal: it would have 1001 replicas/, orders: ['apply', 'scale up', 'apply --no-start']
+    line: /^refusal: it would have 1001 replicas/,
+    orders: ['apply', 'scale up', 'apply --no-start']
   },
   quotaOfToken: {
-    others: { db: MOUNT }, next: { replicas: 2 }, terms: token(1),
+    others: { db: MOUNT },
+    next: { replicas: 2 },
+    terms: token(1),
     line: /^refusal: (shop|staging) needs .* of memory, and this token has a quota/,
-    orders: ['apply', 'rollback', 'scale up', 'copy'], spared: [...SHRINKING, 'start', 'restart']
+    orders: ['apply', 'rollback', 'scale up', 'copy'],
+    spared: [...SHRINKING, 'start', 'restart']
   },
   freeDisk: {
-    web: { ...MOUNT, container: { diskMiB: 1_229 } }, disturb: deployer => placeGuests(deployer, {}, 768),
+    web: { ...MOUNT, container: { diskMiB: 1_229 } },
+    disturb: deployer => placeGuests(deployer, {}, 768),
     line: /^refusal: it needs (1.2 GiB of disk for web|4.3 GiB of disk for the volume data), but a has 768.0 MiB/,
-    orders: ['apply', ...STARTS, 'restore', 'copy'], spared: [...SHRINKING, 'rollback', 'restart', 'env']
+    orders: ['apply', ...STARTS, 'restore', 'copy'],
+    spared: [...SHRINKING, 'rollback', 'restart', 'env']
   },
   statedMemory: {
-    web: { container: { memoryMiB: 2_048 } }, next: { container: { memoryMiB: 4_096 } },
+    web: { container: { memoryMiB: 2_048 } },
+    next: { container: { memoryMiB: 4_096 } },
     disturb: deployer => offerMemory(deployer, 1_024),
     line: /^refusal: web needs (2 times )?[24].0 GiB of memory, but a has 1.0 GiB .*reservedMiB/,
-    orders: ['apply', 'scale up', ...STARTS], spared: [...SHRINKING, 'rollback', 'restart', 'env']
+    orders: ['apply', 'scale up', ...STARTS],
+    spared: [...SHRINKING, 'rollback', 'restart', 'env']
   },
   releaseLimits: {
-    web: { ...MOUNT, environment: { MODE: 'test' } }, disturb: useUpSecrets,
+    web: { ...MOUNT, environment: { MODE: 'test' } },
+    disturb: useUpSecrets,
     line: /^refusal: the cluster would have .* and at most .* are possible/,
-    orders: ['apply', 'apply --no-start', 'copy', 'verify'], spared: SHRINKING
+    orders: ['apply', 'apply --no-start', 'copy', 'verify'],
+    spared: SHRINKING
   },
   variableLimits: {
     options: { 'env-set': { variables: ['A', 'B', 'C'].map(name => ({ name, value: 'x'.repeat(30_000) })) } },
-    line: /^refusal: its stored variables would take more than/, orders: ['env']
+    line: /^refusal: its stored variables would take more than/,
+    orders: ['env']
   }
 }

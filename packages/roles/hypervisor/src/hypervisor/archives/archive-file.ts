@@ -14,8 +14,10 @@ const DESCRIPTION_BYTES_MAX = 262_144
 const CHUNK_BYTES = 196_608
 
 /** @param directory - has the files that the description names */
-export async function * packArchive (
-  about: Description, directory: string, signal: AbortSignal
+export async function* packArchive(
+  about: Description,
+  directory: string,
+  signal: AbortSignal
 ): AsyncGenerator<Buffer, void, void> {
   writeFileSync(join(directory, ARCHIVE_FILES.description), JSON.stringify(about, null, 2))
   const files = packFiles(directory, [ARCHIVE_FILES.description, ...entriesOf(about)], signal)
@@ -36,8 +38,10 @@ export async function * packArchive (
  * @param check - gets the description before the large files are read, and may throw
  * @throws unless the archive is complete and intact
  */
-export async function unpackArchive (
-  archive: AsyncIterable<Buffer>, directory: string, check: (about: Description) => void
+export async function unpackArchive(
+  archive: AsyncIterable<Buffer>,
+  directory: string,
+  check: (about: Description) => void
 ): Promise<Description> {
   let about: Description | undefined
   const missing = new Set<string>([ARCHIVE_FILES.description])
@@ -58,9 +62,13 @@ export async function unpackArchive (
 export const notArchive = (why: string): Error =>
   new Error(`this is no intact archive of hivemind vm export: ${why}. Nothing was imported`)
 
-function readDescription (text: string): Description {
+function readDescription(text: string): Description {
   let json: unknown
-  try { json = JSON.parse(text) } catch { throw notArchive(`${ARCHIVE_FILES.description} is no JSON`) }
+  try {
+    json = JSON.parse(text)
+  } catch {
+    throw notArchive(`${ARCHIVE_FILES.description} is no JSON`)
+  }
   const { data, error } = description.safeParse(json)
   if (data === undefined) throw notArchive(z.prettifyError(error).replaceAll('\n', ' ').slice(0, 200))
   return data
@@ -69,7 +77,7 @@ function readDescription (text: string): Description {
 /**
  * Yield the entries, each of which the caller must read to its end. This ends once gzip has verified the whole archive.
  */
-async function * entriesIn (archive: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry, void, void> {
+async function* entriesIn(archive: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry, void, void> {
   const [{ Parser }, { refuseCompressed }] = await Promise.all([import('tar'), import('@hivemind/system/copy')])
   const entries = new Readable({ objectMode: true, read: () => {} })
   let last: ReadEntry | undefined
@@ -89,7 +97,14 @@ async function * entriesIn (archive: AsyncIterable<Buffer>): AsyncGenerator<Read
   })
   // The pipeline ends with its input, before gzip has verified the checksum. So wait for gzip itself.
   Readable.from(refuseCompressed(unpacked))
-    .on('error', fail).on('end', () => { void parsed.then(() => entries.push(null)) })
+    .on('error', fail)
+    .on('end', () => {
+      void parsed.then(() => entries.push(null))
+    })
     .pipe(parser as unknown as NodeJS.WritableStream)
-  try { yield * entries } finally { unpacked.destroy() }
+  try {
+    yield* entries
+  } finally {
+    unpacked.destroy()
+  }
 }

@@ -36,8 +36,11 @@ interface Capture {
  *
  * @param others - containers that share a volume with it
  */
-export async function copyContainer (
-  guest: Guest, volumes: readonly string[], others: readonly GuestPlace[], directory: string
+export async function copyContainer(
+  guest: Guest,
+  volumes: readonly string[],
+  others: readonly GuestPlace[],
+  directory: string
 ): Promise<ArchivedContent> {
   const running = await filterRunning([guest, ...others])
   const snapshots: VolumeSnapshot[] = []
@@ -54,9 +57,14 @@ export async function copyContainer (
       } else captures.push(await captureTree(contentOf(point), path, guest.signal))
     }
     captures.push(root) // The root comes last, so that the snapshots are released sooner.
-    await checkSpace(join(directory, ARCHIVE_FILES.root), captures.reduce((sum, { bytes }) => sum + bytes, 0))
+    await checkSpace(
+      join(directory, ARCHIVE_FILES.root),
+      captures.reduce((sum, { bytes }) => sum + bytes, 0)
+    )
     for (const snapshot of snapshots) await snapshot.flush()
-    await whilePaused(running, async () => { for (const { during } of captures) await during?.() })
+    await whilePaused(running, async () => {
+      for (const { during } of captures) await during?.()
+    })
     const signal = AbortSignal.any([guest.signal, ...snapshots.map(one => one.signal)])
     for (const { after } of captures) await after?.(signal)
     return { disks: [], config: ociConfig(await configOf(guest)) }
@@ -66,20 +74,22 @@ export async function copyContainer (
   }
 }
 
-const captureTree = async (tree: string, path: string, signal: AbortSignal): Promise<Capture> =>
-  ({ bytes: await usedBytes(tree), during: async () => await packTreeInto(path, tree, signal) })
+const captureTree = async (tree: string, path: string, signal: AbortSignal): Promise<Capture> => ({
+  bytes: await usedBytes(tree),
+  during: async () => await packTreeInto(path, tree, signal)
+})
 
 const captureSnapshot = (snapshot: VolumeSnapshot, path: string): Capture => ({
   bytes: 0,
   during: async () => await snapshot.take(),
-  async after (signal) {
+  async after(signal) {
     await copyToFile(packTree(contentOf(snapshot.path), signal), path)
     await snapshot.release()
   }
 })
 
 /** The image cannot change, so only the changes of a running container are copied, and laid over it later. */
-async function captureRoot (guest: Guest, isRunning: boolean, path: string): Promise<Capture> {
+async function captureRoot(guest: Guest, isRunning: boolean, path: string): Promise<Capture> {
   const root = isRunning ? filesOf(guest) : (await mountFiles(guest)).path
   if (!existsSync(root) || readdirSync(root).length === 0) throw new Error('its files are not mounted; reboot it')
   if (!isRunning) return { bytes: 0, after: async signal => await copyToFile(packTree(root, signal), path) }
@@ -94,33 +104,42 @@ async function captureRoot (guest: Guest, isRunning: boolean, path: string): Pro
   const mounted = ['unshare', '--mount', 'sh', '-c', `cd "$0" && ${mount} && exec "$@"`, work]
   return {
     bytes: await usedBytes(overlay.upper),
-    async during () {
+    async during() {
       // Without --preserve, cp would not mind losing the attributes that hide directories of the image.
       const words = ['--archive', '--preserve=xattr', '--reflink=auto', '--', overlay.upper, join(work, 'changes')]
       await run('cp', words, { signal: guest.signal })
     },
-    async after (signal) {
+    async after(signal) {
       await copyToFile(packTree(join(work, 'all'), signal, mounted), path)
       await removeTree(work)
     }
   }
 }
 
-function ociConfig (config: ImageConfig): Readonly<Record<string, unknown>> {
+function ociConfig(config: ImageConfig): Readonly<Record<string, unknown>> {
   const keys = (names: readonly string[] = []): object => Object.fromEntries(names.map(name => [name, {}]))
   const { entrypoint, command, environment, directory, user, stopSignal, volumes, ports, healthCheck: check } = config
   return {
-    Entrypoint: entrypoint, Cmd: command, Env: environment, WorkingDir: directory, User: user, StopSignal: stopSignal,
-    Volumes: keys(volumes), ExposedPorts: keys(ports),
+    Entrypoint: entrypoint,
+    Cmd: command,
+    Env: environment,
+    WorkingDir: directory,
+    User: user,
+    StopSignal: stopSignal,
+    Volumes: keys(volumes),
+    ExposedPorts: keys(ports),
     Healthcheck: check && {
-      Test: ['CMD', ...check.command], Interval: check.intervalMs * 1e6, Timeout: check.timeoutMs * 1e6,
-      StartPeriod: check.startMs * 1e6, Retries: check.retries
+      Test: ['CMD', ...check.command],
+      Interval: check.intervalMs * 1e6,
+      Timeout: check.timeoutMs * 1e6,
+      StartPeriod: check.startMs * 1e6,
+      Retries: check.retries
     }
   }
 }
 
 /** Turn the files of a container into what `docker save` writes. @returns its path */
-export async function makeImage (config: object, directory: string, signal: AbortSignal): Promise<string> {
+export async function makeImage(config: object, directory: string, signal: AbortSignal): Promise<string> {
   const files = {
     'manifest.json': [{ Config: 'config.json', Layers: [ARCHIVE_FILES.root] }],
     'config.json': { config }

@@ -23,8 +23,11 @@ const filesIn = (directory: string): readonly string[] => readdirSync(directory)
 const bytesOf = (paths: readonly string[]): number => paths.reduce((sum, path) => sum + statSync(path).blocks * 512, 0)
 
 /** Copy all disks as they are at one instant. A running guest keeps running. */
-export async function copyMachine (
-  { place, snapshots }: SnapshotGuest, image: ImageFile | null, directory: string, signal: AbortSignal
+export async function copyMachine(
+  { place, snapshots }: SnapshotGuest,
+  image: ImageFile | null,
+  directory: string,
+  signal: AbortSignal
 ): Promise<ArchivedContent> {
   if ((await snapshots.list(place)).some(({ name }) => name === SNAPSHOT)) await snapshots.remove(place, SNAPSHOT)
   await checkSpace(join(place.disks, SNAPSHOT), bytesOf(filesIn(place.disks).map(name => join(place.disks, name))))
@@ -36,14 +39,16 @@ export async function copyMachine (
       const [source, target] = [diskPath(from, disk), join(directory, diskEntry(disk))]
       const isFromImage = originOf(place)?.disk === disk
       if (isFromImage) await attachImage(source, image, signal)
-      await checkSpace(target, bytesOf([source, ...isFromImage && image !== null ? [image.path] : []]))
+      await checkSpace(target, bytesOf([source, ...(isFromImage && image !== null ? [image.path] : [])]))
       await runTool('qemu-img', ['convert', '-f', 'qcow2', '-O', 'qcow2', source, target], { signal })
     }
     if (image?.format !== 'kernel') return { disks }
     for (const name of [ARCHIVE_FILES.kernel, ARCHIVE_FILES.initrd])
       await copyFile(join(image.path, name), join(directory, name))
     return { disks, parameters: image.parameters }
-  } finally { await snapshots.remove(place, SNAPSHOT) }
+  } finally {
+    await snapshots.remove(place, SNAPSHOT)
+  }
 }
 
 /**
@@ -52,13 +57,19 @@ export async function copyMachine (
  * @returns the guest's disks with their real sizes, which no image supplies any more
  * @throws for a disk that is damaged, or refers to another file, which could be any file of this node
  */
-export async function checkDisks (
-  vm: Vm, { disks }: Pick<Description, 'disks'>, directory: string, signal: AbortSignal, refusal = notArchive
+export async function checkDisks(
+  vm: Vm,
+  { disks }: Pick<Description, 'disks'>,
+  directory: string,
+  signal: AbortSignal,
+  refusal = notArchive
 ): Promise<readonly Disk[]> {
   const sizes = new Map<string, number>()
   for (const disk of disks) {
     const path = join(directory, diskEntry(disk))
-    const found = await examine(path).catch((error: Error) => { throw refusal(`disk ${disk}: ${error.message}`) })
+    const found = await examine(path).catch((error: Error) => {
+      throw refusal(`disk ${disk}: ${error.message}`)
+    })
     if (found.type !== 'qcow2') throw refusal(`the disk ${disk} is no qcow2 file`)
     // Exit code 3 means leaked clusters, which are harmless.
     await runTool('qemu-img', ['check', '-q', '-f', 'qcow2', path], { signal, good: [0, 3] })
@@ -69,7 +80,7 @@ export async function checkDisks (
 }
 
 /** Copy the disks of an archive into place. A disk that is defined but not in the archive is made at the next start. */
-export async function restoreMachine ({ vm, disks }: Guest, directory: string): Promise<void> {
+export async function restoreMachine({ vm, disks }: Guest, directory: string): Promise<void> {
   const present = new Set(readdirSync(directory))
   for (const name of [...vm.disks.map(disk => disk.name), VARIABLES]) {
     if (!present.has(diskEntry(name))) continue

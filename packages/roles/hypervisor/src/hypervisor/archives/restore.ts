@@ -15,10 +15,10 @@ import { restoreMachine } from './machines.ts'
 export const archivesIn = (main: string): string => join(main, 'archives')
 
 /** Only the first installation comes from the archive. Later ones begin with the image, as for any guest. */
-export const importOf = (vm: Vm): Vm['imported'] => isFirstInstallation(vm) ? vm.imported : undefined
+export const importOf = (vm: Vm): Vm['imported'] => (isFirstInstallation(vm) ? vm.imported : undefined)
 
 /** Make the disks of a new installation. */
-export async function provision (guest: Guest, driver: Driver): Promise<void> {
+export async function provision(guest: Guest, driver: Driver): Promise<void> {
   const from = importOf(guest.vm)
   if (from === undefined || from.image !== undefined) return await driver.provision(guest)
   const directory = join(archivesIn(dirname(dirname(guest.directory))), from.id)

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 const KEPT_MS = 7 * 86_400_000
 
 /** restic fetches those again that still exist, when it needs them. */
-export async function pruneCachedSnapshots (cacheDir: string, now: number): Promise<void> {
+export async function pruneCachedSnapshots(cacheDir: string, now: number): Promise<void> {
   for await (const name of glob('*/*/snapshots/*/*', { cwd: cacheDir })) {
     const path = join(cacheDir, name)
     const found = await stat(path).catch(() => null)

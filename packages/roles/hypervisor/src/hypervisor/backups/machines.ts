@@ -17,8 +17,11 @@ const LIST_BYTES_MAX = 4_096
 const unusable = (why: string): Error => new Error(`its backup is unusable: ${why}`)
 
 /** @param work - has these disks, from `copyMachine`. @returns a part with the size of the first disk */
-export async function saveMachine (
-  repository: Repository, vm: Vm, disks: readonly string[], work: string
+export async function saveMachine(
+  repository: Repository,
+  vm: Vm,
+  disks: readonly string[],
+  work: string
 ): Promise<BackupPart> {
   writeFileSync(join(work, LIST), JSON.stringify(disks))
   // Check the disks as a restore will, so that an unusable backup fails today and not when it is needed.
@@ -29,7 +32,7 @@ export async function saveMachine (
 }
 
 /** Each node that has had the password may have written the disks, so they are checked like those of an import. */
-export async function restoreDisks (repository: Repository, snapshot: string, place: GuestPlace): Promise<void> {
+export async function restoreDisks(repository: Repository, snapshot: string, place: GuestPlace): Promise<void> {
   const work = ownDirectory(place.disks, 'restored')
   try {
     await repository.download(snapshot, LIST, join(work, LIST), LIST_BYTES_MAX)
@@ -38,6 +41,8 @@ export async function restoreDisks (repository: Repository, snapshot: string, pl
     for (const disk of disks) await repository.download(snapshot, diskEntry(disk), join(work, diskEntry(disk)))
     await checkDisks(place.vm, { disks }, work, repository.use.signal, unusable)
     for (const disk of disks) renameSync(join(work, diskEntry(disk)), diskPath(place.disks, disk))
-  } finally { rmSync(work, { recursive: true }) }
+  } finally {
+    rmSync(work, { recursive: true })
+  }
   syncDirectory(place.disks)
 }

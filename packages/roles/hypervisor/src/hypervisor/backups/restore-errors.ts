@@ -13,11 +13,22 @@ const ERROR_LENGTH_MAX = 32_768
 const CAUSE =
   /: (?=StreamPack: |ReadFull\(<|(decrypting |decompressing |read )?blob \S+ |ciphertext verif|id \S+ not found)/g
 /** The repository has answered, but the object is wrong, too short or absent. */
-const DAMAGE = new RegExp([
-  'ciphertext verification failed', 'wrong data returned', 'returned invalid hash', 'decompressing blob',
-  'file is too short', 'ReadFull(\\(<\\S+>\\))?: (unexpected )?EOF$', 'StreamPack: EOF$', 'range is not satisfiable',
-  'not found in repository', 'no such file or directory', '(key|file) does not exist'
-].join('|'), 'i')
+const DAMAGE = new RegExp(
+  [
+    'ciphertext verification failed',
+    'wrong data returned',
+    'returned invalid hash',
+    'decompressing blob',
+    'file is too short',
+    'ReadFull(\\(<\\S+>\\))?: (unexpected )?EOF$',
+    'StreamPack: EOF$',
+    'range is not satisfiable',
+    'not found in repository',
+    'no such file or directory',
+    '(key|file) does not exist'
+  ].join('|'),
+  'i'
+)
 const NOT_CREATED = ': no such file or directory'
 const NO_TIMES = `: UtimesNano${NOT_CREATED}`
 
@@ -40,14 +51,16 @@ export class RestoreErrors {
   obstacle: string | undefined
 
   /** @param target - the directory into which restic restores */
-  constructor (target: string) { this.#target = Buffer.from(target).toString(NAME_ENCODING) }
+  constructor(target: string) {
+    this.#target = Buffer.from(target).toString(NAME_ENCODING)
+  }
 
   /** Undefined unless restic has come to its end, and has met nothing but damage. */
-  get damaged (): readonly Readings[] | undefined {
+  get damaged(): readonly Readings[] | undefined {
     return this.#hasDamage && this.#understood === this.#total ? [...this.#found.values()] : undefined
   }
 
-  write (stderr: Buffer): void {
+  write(stderr: Buffer): void {
     const lines = (this.#line + stderr.toString(NAME_ENCODING)).split('\n')
     this.#line = (lines.pop() ?? '').slice(0, ERROR_LENGTH_MAX + ERROR.length)
     for (const line of lines) {
@@ -60,7 +73,7 @@ export class RestoreErrors {
     }
   }
 
-  #read (error: string): void {
+  #read(error: string): void {
     const [first, ...others] = this.#notCreated(error) ?? this.#unreadable(error)
     if (first === undefined) {
       this.obstacle ??= error.split(': ').at(-1)
@@ -71,14 +84,14 @@ export class RestoreErrors {
   }
 
   /** If no piece of a file has arrived, restic also fails to give it its owner, its times and its other names. */
-  #notCreated (error: string): string[] | undefined {
+  #notCreated(error: string): string[] | undefined {
     if (error.endsWith(NO_TIMES)) return [error.slice(0, -NO_TIMES.length)]
     const at = error.lastIndexOf(` ${this.#target}/`)
     const path = error.slice(at + 1 + this.#target.length, -NOT_CREATED.length)
     return at >= 0 && error.endsWith(NOT_CREATED) && error.startsWith(`${path}: `) ? [path] : undefined
   }
 
-  #unreadable (error: string): string[] {
+  #unreadable(error: string): string[] {
     const ends = [...error.matchAll(CAUSE)].map(({ index }) => index)
     const cause = error.slice(ends.at(-1))
     // An error that names the target is one of writing.

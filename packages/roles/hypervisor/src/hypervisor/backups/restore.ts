@@ -3,7 +3,12 @@
  */
 import { join } from 'node:path'
 import {
-  DAMAGED_BACKUP, hasDisks, isFirstInstallation, RESTORE_PROGRESS, type RestoredFrom, type UnreadableFact
+  DAMAGED_BACKUP,
+  hasDisks,
+  isFirstInstallation,
+  RESTORE_PROGRESS,
+  type RestoredFrom,
+  type UnreadableFact
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { isDamaged } from '@hivemind/system/restic'
@@ -25,7 +30,7 @@ const STALL_MINUTES = 15
 const SHOWN_BYTES_MIN = 16 * 1_048_576
 
 /** Only the first installation comes from the backup. Later ones are empty, or begin with the image. */
-export const backupOf = (vm: Vm): RestoredFrom | undefined => isFirstInstallation(vm) ? vm.restored : undefined
+export const backupOf = (vm: Vm): RestoredFrom | undefined => (isFirstInstallation(vm) ? vm.restored : undefined)
 
 /** What a restore reads from the cluster: the password of the repository, and whether the guest is still wanted. */
 interface Cluster {
@@ -35,15 +40,19 @@ interface Cluster {
 }
 
 /** It does not quote restic, whose words name files, and differ between attempts. */
-function damageError (vm: Vm, isSalvage: boolean): Error {
+function damageError(vm: Vm, isSalvage: boolean): Error {
   const where = isSalvage ? ' in a part that all files need, such as its index' : ''
   const orElse = isVolume(vm) && !isSalvage ? ', or add --salvage to restore all that is still readable' : ''
   return new CodedError('damaged-backup', `${DAMAGED_BACKUP}${where}; choose another backup with --at${orElse}`)
 }
 
 /** @returns for a salvage, what it has left out */
-export async function restoreGuest (
-  place: GuestPlace, from: RestoredFrom, node: Cluster, signal: AbortSignal, say: ReportProgress
+export async function restoreGuest(
+  place: GuestPlace,
+  from: RestoredFrom,
+  node: Cluster,
+  signal: AbortSignal,
+  say: ReportProgress
 ): Promise<UnreadableFact | undefined> {
   const [{ vm }, { snapshot, salvage = false }] = [place, from]
   if (!isVolume(vm) && !isQemuMachine(vm)) throw new Error(`guests of the driver ${vm.driver} have no backups`)
@@ -53,7 +62,11 @@ export async function restoreGuest (
   let downloaded = 0
   const repository = new Repository(await node.secret(secret), {
     onDamage: () => node.reportDamage(secret),
-    cacheDir, signal: AbortSignal.any([signal, end.signal]), advance: bytes => { downloaded += bytes }
+    cacheDir,
+    signal: AbortSignal.any([signal, end.signal]),
+    advance: bytes => {
+      downloaded += bytes
+    }
   })
   const begunMs = performance.now()
   let last = { bytes: 0, atMs: begunMs }
@@ -72,7 +85,13 @@ export async function restoreGuest (
     if (performance.now() - last.atMs > STALL_MINUTES * 60_000)
       throw new Error(`nothing of its backup has arrived for ${STALL_MINUTES} minutes`)
   }
-  const watch = setInterval(() => { try { look() } catch (error) { end.abort(error) } }, POLL_MS)
+  const watch = setInterval(() => {
+    try {
+      look()
+    } catch (error) {
+      end.abort(error)
+    }
+  }, POLL_MS)
   try {
     if (isVolume(vm)) {
       const unreadable = await restoreVolume(repository, from, place)

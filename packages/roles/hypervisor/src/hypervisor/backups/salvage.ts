@@ -13,9 +13,11 @@ import type { Readings } from './restore-errors.ts'
 
 const LIST = 'unreadable.txt'
 
-function find (target: string, path: string): Stats | undefined {
+function find(target: string, path: string): Stats | undefined {
   if (path.split('/').includes('..')) throw new Error('an unreadable file is outside of the volume')
-  try { return lstatSync(pathIn(target, path)) } catch (error) {
+  try {
+    return lstatSync(pathIn(target, path))
+  } catch (error) {
     if (['ENOENT', 'ENAMETOOLONG'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined
     throw error
   }
@@ -25,7 +27,7 @@ function find (target: string, path: string): Stats | undefined {
  * @param target - where the snapshot was restored; it must be mounted with `nosymfollow`
  * @returns the paths in the snapshot that are lost. That of a folder, which stays empty, ends with a slash
  */
-export async function removeDamaged (target: string, damaged: readonly Readings[]): Promise<ReadonlySet<string>> {
+export async function removeDamaged(target: string, damaged: readonly Readings[]): Promise<ReadonlySet<string>> {
   const [lost, halves, linked] = [new Set<string>(), new Set<string>(), new Set<number>()]
   for (const readings of damaged) {
     const found = readings.map(path => ({ path, stats: find(target, path) }))
@@ -42,23 +44,23 @@ export async function removeDamaged (target: string, damaged: readonly Readings[
   return new Set([...lost, ...halves])
 }
 
-async function * namesOf (inodes: ReadonlySet<number>, target: string, folder: string): AsyncGenerator<string> {
+async function* namesOf(inodes: ReadonlySet<number>, target: string, folder: string): AsyncGenerator<string> {
   for await (const entry of await opendir(pathIn(target, folder), { encoding: NAME_ENCODING })) {
     const path = `${folder}/${entry.name}`
-    if (entry.isDirectory()) yield * namesOf(inodes, target, path)
+    if (entry.isDirectory()) yield* namesOf(inodes, target, path)
     else if (inodes.has(lstatSync(pathIn(target, path)).ino)) yield path
   }
 }
 
 /** One line for any name: control characters, backslashes and bytes that are not UTF-8 become `\xNN`. */
-function lineOf (path: string): string {
+function lineOf(path: string): string {
   const bytes = Buffer.from(path, NAME_ENCODING)
   const escaped = (character: string): string => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`
   return isUtf8(bytes) ? bytes.toString().replace(/[\p{Cc}\\]/gu, escaped) : path.replace(/[^ -~]|\\/g, escaped)
 }
 
 /** Write the list into the directory of the volume on its node. @param paths - in `NAME_ENCODING` */
-export function recordUnreadable (paths: readonly string[], directory: string): UnreadableFact {
+export function recordUnreadable(paths: readonly string[], directory: string): UnreadableFact {
   const [lines, file] = [paths.map(lineOf), resolve(directory, LIST)]
   replaceFileSync(file, lines.map(line => `${line}\n`).join(''))
   const first = lines.slice(0, UNREADABLE_SHOWN.paths)

@@ -10,9 +10,9 @@ const REPEAT_MS = 3_600_000
 const SIGHTINGS_MAX = 64
 
 export class DamageSightings {
-  #sightings: Array<{ secret: string, at: number }> = []
+  #sightings: Array<{ secret: string; at: number }> = []
 
-  report (context: Publisher, secret: string): void {
+  report(context: Publisher, secret: string): void {
     // The agent ends a role that publishes a topic which its manifest in the log lacks.
     if (!context.view.mayReportDamage) return
     const at = Date.now()

@@ -45,16 +45,16 @@ export class Survey {
   readonly #linked = new Map<number, Treatment>()
 
   /** @param root - a snapshot that can be changed */
-  constructor (root: string, options: SurveyOptions) {
+  constructor(root: string, options: SurveyOptions) {
     this.#root = root
     this.#options = options
   }
 
-  async visit (name: string): Promise<void> {
+  async visit(name: string): Promise<void> {
     this.#options.signal.throwIfAborted()
     const path = pathIn(this.#root, name)
     const stats = await lstat(path)
-    this.neededBytes += ENTRY_BYTES + stats.blocks * 512 / stats.nlink
+    this.neededBytes += ENTRY_BYTES + (stats.blocks * 512) / stats.nlink
     await this.#options.found(name, await this.#treat(path, stats))
     if (!stats.isDirectory()) return
     if (stats.ino === SUBVOLUME_STUB) throw new Error(`${JSON.stringify(name)} has just become a subvolume of btrfs`)
@@ -62,7 +62,7 @@ export class Survey {
       await this.visit(`${name}/${entry.name}`)
   }
 
-  async #treat (path: Buffer, stats: Stats): Promise<Treatment> {
+  async #treat(path: Buffer, stats: Stats): Promise<Treatment> {
     if (stats.isSymbolicLink()) return stats.nlink === 1 && isUtf8(await readlink(path, 'buffer')) ? 'plain' : 'rest'
     if (!stats.isFile()) return 'plain'
     this.files++
@@ -78,7 +78,7 @@ export class Survey {
   }
 
   /** Making holes in a program would remove its capabilities. */
-  #treatSparse ({ mode }: Stats, holeBytes: number): Treatment {
+  #treatSparse({ mode }: Stats, holeBytes: number): Treatment {
     if ((mode & 0o111) !== 0 || this.filledBytes + holeBytes > this.#options.holeBytesMax) return 'rest'
     this.filledBytes += holeBytes
     return 'holes'

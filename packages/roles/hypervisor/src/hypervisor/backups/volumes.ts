@@ -37,7 +37,7 @@ const DIG_HOLES = `for path; do
 done`
 
 /** Run a script on the listed paths. It uses xargs, because Node cannot pass an argument that is not UTF-8. */
-async function forEachListed (list: string, script: string, cwd: string, signal: AbortSignal): Promise<void> {
+async function forEachListed(list: string, script: string, cwd: string, signal: AbortSignal): Promise<void> {
   const options = ['--null', '--no-run-if-empty', '--max-args=50', `--arg-file=${list}`]
   await run('xargs', [...options, 'sh', '-c', script, `${list}.times`], { cwd, signal })
 }
@@ -52,16 +52,20 @@ export interface VolumeSource {
   readonly work: string
 }
 
-export async function saveVolume (
-  repository: Repository, { name, snapshot, at, work }: VolumeSource, signal: AbortSignal
+export async function saveVolume(
+  repository: Repository,
+  { name, snapshot, at, work }: VolumeSource,
+  signal: AbortSignal
 ): Promise<BackupPart> {
   const { advance } = repository.use
   const lists = { holes: join(work, HOLES), rest: join(work, 'rest') }
   for (const list of Object.values(lists)) writeFileSync(list, '')
   const sizeMiB = sizeMiBOf(snapshot.file)
   const survey = new Survey(snapshot.path, {
-    at, signal, holeBytesMax: sizeMiB * MIB * FILLED_HOLES,
-    async found (path, treatment) {
+    at,
+    signal,
+    holeBytesMax: sizeMiB * MIB * FILLED_HOLES,
+    async found(path, treatment) {
       advance(1)
       if (treatment !== 'plain') await appendFile(lists[treatment], `${path}\0`, NAME_ENCODING)
     }
@@ -74,8 +78,11 @@ export async function saveVolume (
   const part = await repository.save({ type: 'volume', name, directory: work, paths }, signal)
   const { files, bytes, neededBytes, filledBytes } = survey
   return {
-    ...part, files, bytes: Math.min(bytes, Number.MAX_SAFE_INTEGER), // A sparse file can have any length.
-    sizeMiB: Math.max(sizeMiB, Math.ceil(neededBytes / MIB)), neededMiB: Math.ceil((neededBytes + filledBytes) / MIB)
+    ...part,
+    files,
+    bytes: Math.min(bytes, Number.MAX_SAFE_INTEGER), // A sparse file can have any length.
+    sizeMiB: Math.max(sizeMiB, Math.ceil(neededBytes / MIB)),
+    neededMiB: Math.ceil((neededBytes + filledBytes) / MIB)
   }
 }
 
@@ -85,8 +92,11 @@ export async function saveVolume (
  *
  * @returns what a salvage has left out, in `NAME_ENCODING`
  */
-export async function restoreVolume (
-  repository: Repository, from: RestoredFrom, place: GuestPlace, sizeMiB = sizeOf(place.vm)
+export async function restoreVolume(
+  repository: Repository,
+  from: RestoredFrom,
+  place: GuestPlace,
+  sizeMiB = sizeOf(place.vm)
 ): Promise<readonly string[]> {
   const [file, point] = [volumeFile(place), pointOf(place)]
   let unreadable: readonly string[] = []
@@ -109,8 +119,10 @@ export async function restoreVolume (
 }
 
 /** The snapshot is untrusted, because each node that has had the password may have written it. */
-async function restoreFiles (
-  repository: Repository, { snapshot, salvage = false }: RestoredFrom, root: string
+async function restoreFiles(
+  repository: Repository,
+  { snapshot, salvage = false }: RestoredFrom,
+  root: string
 ): Promise<readonly string[]> {
   const target = resolve(root, 'restored')
   const files = join(target, ROOT)
@@ -129,7 +141,7 @@ async function restoreFiles (
 }
 
 /** This comes first, so that restic gives the directories their times, and these files inherit no ACL from them. */
-async function unpackRest (repository: Repository, snapshot: string, files: string): Promise<void> {
+async function unpackRest(repository: Repository, snapshot: string, files: string): Promise<void> {
   mkdirSync(files, { recursive: true })
   await repository.read(snapshot, REST, async archive => await unpackExactly(archive, files, repository.use.signal))
 }
@@ -138,12 +150,15 @@ const CONTENT = `/${contentOf(ROOT)}/`
 const LOST_REST = '(large sparse files and unusual links, if it had any)'
 
 /** Restore the files that are whole. @returns the others, from the top of the volume @throws for all but damage */
-export async function salvageFiles (repository: Repository, snapshot: string, target: string): Promise<string[]> {
-  const hasRest = await unpackRest(repository, snapshot, join(target, ROOT)).then(() => true, async error => {
-    if (!isDamaged(error)) throw error
-    await removeTree(target) // tar has left half a file.
-    return false
-  })
+export async function salvageFiles(repository: Repository, snapshot: string, target: string): Promise<string[]> {
+  const hasRest = await unpackRest(repository, snapshot, join(target, ROOT)).then(
+    () => true,
+    async error => {
+      if (!isDamaged(error)) throw error
+      await removeTree(target) // tar has left half a file.
+      return false
+    }
+  )
   const lost = await removeDamaged(target, await repository.salvage(snapshot, target, REST))
   if ([...lost].some(path => path.endsWith('/') && CONTENT.startsWith(path)))
     throw new ResticError('the top folder of the volume is unreadable', 'damaged')
@@ -152,7 +167,10 @@ export async function salvageFiles (repository: Repository, snapshot: string, ta
   const sparse = exists('file', holes) ? readFileSync(holes, NAME_ENCODING).split('\0').slice(0, -1) : []
   const left = sparse.filter(path => existsSync(pathIn(join(target, ROOT), path)))
   writeFileSync(holes, left.map(path => `${path}\0`).join(''), NAME_ENCODING)
-  const paths = [...lost].filter(path => path.startsWith(CONTENT)).map(path => path.slice(CONTENT.length)).sort()
+  const paths = [...lost]
+    .filter(path => path.startsWith(CONTENT))
+    .map(path => path.slice(CONTENT.length))
+    .sort()
   return hasRest ? paths : [LOST_REST, ...paths]
 }
 
@@ -160,7 +178,7 @@ export async function salvageFiles (repository: Repository, snapshot: string, ta
  * Remount with `nosymfollow`: links can still be made, but no path leads through one. An older system ignores the
  * option.
  */
-async function forbidLinks (point: string): Promise<void> {
+async function forbidLinks(point: string): Promise<void> {
   await run('mount', ['-o', 'remount,bind,nodev,nosymfollow', point])
   const probe = join(point, 'probe')
   symlinkSync('.', probe)

@@ -20,15 +20,18 @@ const characters = z.int().min(1).max(65_535)
 export const terminalSize = z.strictObject({ rows: characters, columns: characters })
 
 /** @param find - throws when the guest does not run here */
-export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Record<string, Ask<unknown, View>>> {
+export function consoleAsks(find: (vm: string) => ConsoleGuest): Readonly<Record<string, Ask<unknown, View>>> {
   const consoles = new Consoles()
   return {
-    console: defineAsk(z.strictObject({ vm: z.string().max(63) }),
+    console: defineAsk(
+      z.strictObject({ vm: z.string().max(63) }),
       ({ vm }, { signal }: AskContext<unknown, View>) => consoles.watch(find(vm), signal),
-      { ...SHELL, audit: ({ vm }, context) => guestText(vm, context) }),
+      { ...SHELL, audit: ({ vm }, context) => guestText(vm, context) }
+    ),
     'console-input': defineAsk(
       z.strictObject({ id: z.uuid(), text: z.string().max(65_536).default(''), size: terminalSize.optional() }),
-      async ({ id, text, size }) => await consoles.write(id, text, size), { ...SHELL, audit: false }
+      async ({ id, text, size }) => await consoles.write(id, text, size),
+      { ...SHELL, audit: false }
     )
   }
 }
@@ -37,12 +40,12 @@ class Consoles {
   readonly #streams = new Map<string, GuestConsole>()
 
   /** Stream the output until the console ends or `signal` is aborted. The first value has the id for `write`. */
-  async * watch (
-    { name, openConsole }: ConsoleGuest, signal: AbortSignal
-  ): AsyncGenerator<object | string, void, void> {
+  async *watch({ name, openConsole }: ConsoleGuest, signal: AbortSignal): AsyncGenerator<object | string, void, void> {
     const id = randomUUID()
     const stream = await openConsole()
-    const close = (): void => { stream.destroy() }
+    const close = (): void => {
+      stream.destroy()
+    }
     if (signal.aborted) return close()
     const decoder = new StringDecoder('utf8')
     this.#streams.set(id, stream)
@@ -64,7 +67,7 @@ class Consoles {
   }
 
   /** Send typed text. It is dropped if the console has ended, which the client learns from `watch`. */
-  async write (id: string, text: string, size: TerminalSize | undefined): Promise<void> {
+  async write(id: string, text: string, size: TerminalSize | undefined): Promise<void> {
     const stream = this.#streams.get(id)
     if (size !== undefined) await stream?.resize?.(size)
     if (stream?.writable !== true || text === '') return

@@ -13,23 +13,27 @@ import { offerTunnel } from './tunnels.ts'
 const COPIES_MAX = 4
 
 /** @param find - throws unless the guest is a container that runs here */
-export function copyAsk (find: (vm: string) => GuestPlace): Ask<unknown, View> {
+export function copyAsk(find: (vm: string) => GuestPlace): Ask<unknown, View> {
   const copies = new Set<{ readonly owner: string }>()
-  return defineAsk(copyRequest, async (request, context: AskContext<unknown, View>) => {
-    requireEntry(request.vm, context)
-    const place = find(request.vm)
-    if (request.key !== undefined && place.vm.replica?.attachHash !== hash('sha256', request.key))
-      throw new Error(`${request.vm} does not wait for this client`)
-    const copy = { owner: place.vm.replica?.application ?? place.vm.name }
-    return await offerTunnel(context, async tunnel => {
-      if ([...copies].filter(({ owner }) => owner === copy.owner).length >= COPIES_MAX)
-        throw new Error(`${copy.owner} has ${COPIES_MAX} copies under way on this node, the maximum`)
-      copies.add(copy)
-      return await copyFiles(place, request, tunnel).finally(() => copies.delete(copy))
-    })
-  }, {
-    ...ENTERS,
-    audit: (request, context) =>
-      `${guestText(request.vm, context)} ${request.direction}${'deletes' in request ? ' --delete' : ''} ${request.path}`
-  })
+  return defineAsk(
+    copyRequest,
+    async (request, context: AskContext<unknown, View>) => {
+      requireEntry(request.vm, context)
+      const place = find(request.vm)
+      if (request.key !== undefined && place.vm.replica?.attachHash !== hash('sha256', request.key))
+        throw new Error(`${request.vm} does not wait for this client`)
+      const copy = { owner: place.vm.replica?.application ?? place.vm.name }
+      return await offerTunnel(context, async tunnel => {
+        if ([...copies].filter(({ owner }) => owner === copy.owner).length >= COPIES_MAX)
+          throw new Error(`${copy.owner} has ${COPIES_MAX} copies under way on this node, the maximum`)
+        copies.add(copy)
+        return await copyFiles(place, request, tunnel).finally(() => copies.delete(copy))
+      })
+    },
+    {
+      ...ENTERS,
+      audit: (request, context) =>
+        `${guestText(request.vm, context)} ${request.direction}${'deletes' in request ? ' --delete' : ''} ${request.path}`
+    }
+  )
 }

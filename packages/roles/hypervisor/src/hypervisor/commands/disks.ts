@@ -20,8 +20,10 @@ interface Change {
 }
 
 /** The answer is a stream, because copying large disks takes minutes, and only a stream may be silent for so long. */
-async function * change (
-  find: () => SnapshotGuest, snapshot: string, { method, begun, done }: Change,
+async function* change(
+  find: () => SnapshotGuest,
+  snapshot: string,
+  { method, begun, done }: Change,
   { dryRun, caller }: Pick<AskContext<unknown>, 'dryRun' | 'caller'>
 ): AsyncGenerator<{ readonly message: string }, void, void> {
   const guest = find()
@@ -44,8 +46,7 @@ async function * change (
   if (dryRun) return
   // Find the guest again, because it may have begun to move while the client read the message.
   const { place, startedWith, snapshots, snapshotting, wake } = find()
-  if (snapshotting.has(id))
-    throw new Error(`another snapshot of ${name} is in progress; try again when it is complete`)
+  if (snapshotting.has(id)) throw new Error(`another snapshot of ${name} is in progress; try again when it is complete`)
   snapshotting.add(id)
   try {
     // The disks that the guest runs with may differ from its definition.
@@ -59,46 +60,67 @@ async function * change (
 }
 
 /** @param find - throws when the guest is not here, or moves */
-export function snapshotAsks (find: (vm: string) => SnapshotGuest): Readonly<Record<string, Ask>> {
+export function snapshotAsks(find: (vm: string) => SnapshotGuest): Readonly<Record<string, Ask>> {
   const changeAsk = (changeOf: (snapshot: string) => Change): Ask =>
-    defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }, context) =>
-      change(() => find(vm), snapshot, changeOf(snapshot), context), {
-      local: true, needs: 'operator', ownNode: true, dryRun: true, audit: ({ vm, snapshot }) => `${vm} ${snapshot}`
-    })
+    defineAsk(
+      z.strictObject({ vm: z.string(), snapshot }),
+      ({ vm, snapshot }, context) => change(() => find(vm), snapshot, changeOf(snapshot), context),
+      {
+        local: true,
+        needs: 'operator',
+        ownNode: true,
+        dryRun: true,
+        audit: ({ vm, snapshot }) => `${vm} ${snapshot}`
+      }
+    )
   return {
-    snapshots: defineAsk(z.strictObject({ vm: z.string() }), async ({ vm }) => {
-      const { place, snapshots } = find(vm)
-      return (await snapshots.list(place)).map(describe)
-    }, { reads: true, local: true }),
+    snapshots: defineAsk(
+      z.strictObject({ vm: z.string() }),
+      async ({ vm }) => {
+        const { place, snapshots } = find(vm)
+        return (await snapshots.list(place)).map(describe)
+      },
+      { reads: true, local: true }
+    ),
     snapshot: changeAsk(name => ({ method: 'create', begun: 'copying its disks', done: `has the snapshot ${name}` })),
-    restore: changeAsk(name =>
-      ({ method: 'restore', begun: 'restoring its disks', done: `is as in the snapshot ${name}` })),
-    'snapshot-remove': changeAsk(name =>
-      ({ method: 'remove', begun: 'removing a snapshot', done: `has no snapshot ${name} any more` }))
+    restore: changeAsk(name => ({
+      method: 'restore',
+      begun: 'restoring its disks',
+      done: `is as in the snapshot ${name}`
+    })),
+    'snapshot-remove': changeAsk(name => ({
+      method: 'remove',
+      begun: 'removing a snapshot',
+      done: `has no snapshot ${name} any more`
+    }))
   }
 }
 
-const describe = ({ name, createdAt, bytes }: Snapshot): object =>
-  ({ name, createdAt, sizeMiB: Math.ceil(bytes / MIB) })
+const describe = ({ name, createdAt, bytes }: Snapshot): object => ({
+  name,
+  createdAt,
+  sizeMiB: Math.ceil(bytes / MIB)
+})
 
-export const discardAsk = (find: (id: string) => GuestWorker | undefined): Ask => defineAsk(
-  z.strictObject({ vm: z.string().max(128), force: z.boolean() }),
-  async function * ({ vm, force }, { caller, dryRun, refresh, self }): AsyncGenerator<{ message: string }, void> {
-    await refresh() // The guest may just have been adopted.
-    const worker = find(vm)
-    const kept = worker?.fact?.kept
-    if (worker === undefined || kept === undefined) throw notFound(`${self.name} keeps no disks of ${vm}`)
-    if (worker.keeper.isAdminOnly && !caller.isAdmin)
-      throw new Error(`${kept.name} is admin-only, so only an admin may discard its kept disks. Nothing was changed`)
-    if (kept.isMounted === true)
-      throw new Error(`a container on ${self.name} uses ${kept.name}; stop or discard it first. Nothing was changed`)
-    if (kept.run !== null && !force)
-      throw new Error(`${kept.name} runs on ${self.name}; add --force to stop it. Nothing was changed`)
-    if (dryRun) return yield { message: `${kept.name}: would delete its disks on ${self.name}` }
-    const done = worker.keeper.discard()
-    worker.wake()
-    await done
-    yield { message: `${kept.name}: deleted its disks on ${self.name}` }
-  },
-  { local: true, needs: 'operator', ownNode: true, dryRun: true, audit: ({ vm }) => vm }
-)
+export const discardAsk = (find: (id: string) => GuestWorker | undefined): Ask =>
+  defineAsk(
+    z.strictObject({ vm: z.string().max(128), force: z.boolean() }),
+    async function* ({ vm, force }, { caller, dryRun, refresh, self }): AsyncGenerator<{ message: string }, void> {
+      await refresh() // The guest may just have been adopted.
+      const worker = find(vm)
+      const kept = worker?.fact?.kept
+      if (worker === undefined || kept === undefined) throw notFound(`${self.name} keeps no disks of ${vm}`)
+      if (worker.keeper.isAdminOnly && !caller.isAdmin)
+        throw new Error(`${kept.name} is admin-only, so only an admin may discard its kept disks. Nothing was changed`)
+      if (kept.isMounted === true)
+        throw new Error(`a container on ${self.name} uses ${kept.name}; stop or discard it first. Nothing was changed`)
+      if (kept.run !== null && !force)
+        throw new Error(`${kept.name} runs on ${self.name}; add --force to stop it. Nothing was changed`)
+      if (dryRun) return yield { message: `${kept.name}: would delete its disks on ${self.name}` }
+      const done = worker.keeper.discard()
+      worker.wake()
+      await done
+      yield { message: `${kept.name}: deleted its disks on ${self.name}` }
+    },
+    { local: true, needs: 'operator', ownNode: true, dryRun: true, audit: ({ vm }) => vm }
+  )

@@ -16,8 +16,9 @@ type Log = Pick<View, 'vms' | 'tracked'>
  * @throws for a deployer, wherever it may order no release: outside its applications, in an admin-only one, and in one
  *   that shares a network with an application of somebody else
  */
-export function requireEntry (
-  vm: string, { caller, view }: { readonly caller: Pick<Caller, 'scope'>, readonly view: Log }
+export function requireEntry(
+  vm: string,
+  { caller, view }: { readonly caller: Pick<Caller, 'scope'>; readonly view: Log }
 ): void {
   if (caller.scope === undefined) return
   const app = applicationOf(view.vms.get(vm))
@@ -37,7 +38,7 @@ const networksOf = ({ definition }: ResourceRow): readonly string[] =>
   [definition['networks']].flat().map(card => Object(card).network)
 
 /** The owners of these networks, and the applications that have a replica there. */
-function applicationsIn (networks: readonly ResourceRow[], { vms }: Log): readonly string[] {
+function applicationsIn(networks: readonly ResourceRow[], { vms }: Log): readonly string[] {
   const names = new Set(networks.map(({ name }) => name))
   const guests = [...vms.values()].filter(guest => networksOf(guest).some(name => names.has(name)))
   return [...networks.map(({ tags }) => tags[APPLICATION_TAG]), ...guests.map(applicationOf)].flatMap(app => app ?? [])
@@ -51,7 +52,7 @@ const isOpen = (guests: readonly ResourceRow[], networks: readonly ResourceRow[]
   networks.length > 0 && !networks.some(isMarked) && !guests.some(hasRights)
 
 /** Rights on a node are checked directly, so that they do not depend on when the mark is written. */
-function hasRights ({ definition }: ResourceRow): boolean {
+function hasRights({ definition }: ResourceRow): boolean {
   const replica = replicaFields.safeParse(definition['replica']).data
   return replica === undefined || needsAdmin({ ...replica, volumes: [] })
 }

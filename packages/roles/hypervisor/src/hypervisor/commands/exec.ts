@@ -22,31 +22,40 @@ const UNREAD_BYTES_MAX = 262_144
 
 const id = z.int().min(0).max(4_294_967_294)
 const request = z.strictObject({
-  vm: z.string().max(63), command: z.array(argument).min(1).max(256),
-  user: z.strictObject({ uid: id, gid: id }).optional(), terminal: terminalSize.optional(),
+  vm: z.string().max(63),
+  command: z.array(argument).min(1).max(256),
+  user: z.strictObject({ uid: id, gid: id }).optional(),
+  terminal: terminalSize.optional(),
   tunnel: z.boolean().default(false)
 })
 const variables = z.array(argument.regex(/^[^=]+=/, 'expected NAME=VALUE')).max(256)
 const resize = z.object({ size: terminalSize })
 const input = z.strictObject({
-  id: z.uuid(), data: z.base64().max(400_000).optional(), end: z.boolean().optional(), size: terminalSize.optional()
+  id: z.uuid(),
+  data: z.base64().max(400_000).optional(),
+  end: z.boolean().optional(),
+  size: terminalSize.optional()
 })
 
 /** @param find - throws when the guest does not run here, or runs no programs */
-export function execAsks (
+export function execAsks(
   find: (vm: string) => (request: ProgramRequest) => Program
 ): Readonly<Record<string, Ask<unknown, View>>> {
   const programs = new Programs()
   return {
-    exec: defineAsk(request, ({ vm, tunnel, ...rest }, context: AskContext<unknown, View>) => {
-      requireEntry(vm, context)
-      const execute = find(vm)
-      if (tunnel) return offerTunnel(context, async opened => await connect(execute(rest), opened))
-      return programs.run(() => execute(rest), context.signal)
-    }, {
-      ...ENTERS, // The audit log gets no arguments, which may be secret.
-      audit: ({ vm, command: [program] }, context) => `${guestText(vm, context)} ${program}`
-    }),
+    exec: defineAsk(
+      request,
+      ({ vm, tunnel, ...rest }, context: AskContext<unknown, View>) => {
+        requireEntry(vm, context)
+        const execute = find(vm)
+        if (tunnel) return offerTunnel(context, async opened => await connect(execute(rest), opened))
+        return programs.run(() => execute(rest), context.signal)
+      },
+      {
+        ...ENTERS, // The audit log gets no arguments, which may be secret.
+        audit: ({ vm, command: [program] }, context) => `${guestText(vm, context)} ${program}`
+      }
+    ),
     'exec-input': defineAsk(input, async given => await programs.write(given), { ...ENTERS, audit: false })
   }
 }
@@ -54,13 +63,14 @@ export function execAsks (
 const ATTACHES = { ...SHELL, scoped: { app: null, grant: 'run' } } as const
 
 /** The deployer decides who may have a run. It gives that caller a key, so that nobody else takes the run over. */
-export function attachAsks (
+export function attachAsks(
   attach: (vm: string, request: ProgramRequest) => Program
 ): Readonly<Record<string, Ask<unknown, View>>> {
   const programs = new Programs()
   return {
     attach: defineAsk(
-      request.pick({ vm: true, terminal: true, tunnel: true })
+      request
+        .pick({ vm: true, terminal: true, tunnel: true })
         .extend({ key: z.string().max(64), env: variables.optional() }),
       ({ vm, key, tunnel, ...rest }, context: AskContext<unknown, View>) => {
         const { signal, caller, view } = context
@@ -78,7 +88,7 @@ export function attachAsks (
 }
 
 /** A program whose client is lost is ended without an end of its input, which it would take for complete. */
-async function connect (program: Program, tunnel: Tunnel): Promise<{ readonly exit: number }> {
+async function connect(program: Program, tunnel: Tunnel): Promise<{ readonly exit: number }> {
   tunnel.signal.addEventListener('abort', program.kill)
   followSize(program, tunnel)
   tunnel.data.pipe(program.stdin)
@@ -87,7 +97,7 @@ async function connect (program: Program, tunnel: Tunnel): Promise<{ readonly ex
 }
 
 /** Each resize starts a process, so only the last of those that come meanwhile follows it. */
-function followSize (program: Program, tunnel: Tunnel): void {
+function followSize(program: Program, tunnel: Tunnel): void {
   let wanted: ProgramRequest['terminal']
   let isResizing = false
   tunnel.on('note', async note => {
@@ -107,7 +117,7 @@ class Programs {
   readonly #running = new Map<string, Program>()
 
   /** The program runs only as fast as its output is read, and is ended when `signal` is aborted. */
-  async * run (start: () => Program, signal: AbortSignal): AsyncGenerator<object, void, void> {
+  async *run(start: () => Program, signal: AbortSignal): AsyncGenerator<object, void, void> {
     if (signal.aborted) return
     const [id, program] = [randomUUID(), start()]
     const values = outputOf(program, signal)
@@ -115,12 +125,14 @@ class Programs {
     signal.addEventListener('abort', program.kill)
     try {
       yield { id }
-      yield * values
-    } finally { this.#running.delete(id) }
+      yield* values
+    } finally {
+      this.#running.delete(id)
+    }
   }
 
   /** Send input. It is dropped if the program has ended, which the client learns from `run`. */
-  async write ({ id, data = '', end = false, size }: z.output<typeof input>): Promise<{ readonly full: boolean }> {
+  async write({ id, data = '', end = false, size }: z.output<typeof input>): Promise<{ readonly full: boolean }> {
     const program = this.#running.get(id)
     if (size !== undefined) await program?.resize(size)
     if (program?.stdin.writable !== true) return { full: false }
@@ -135,13 +147,15 @@ class Programs {
 }
 
 /** Yield stdout and stderr as they come, and then the exit code. */
-function outputOf (program: Program, signal: AbortSignal): AsyncIterable<object> {
+function outputOf(program: Program, signal: AbortSignal): AsyncIterable<object> {
   const values = new PassThrough({ objectMode: true, highWaterMark: 2 })
   const copy = async (name: 'stdout' | 'stderr'): Promise<void> => {
     for await (const bytes of program[name] as AsyncIterable<Buffer>)
       if (!values.write({ [name]: bytes.toString('base64') })) await once(values, 'drain', { signal })
   }
-  Promise.all([program.exit, copy('stdout'), copy('stderr')])
-    .then(([exit]) => values.end({ exit }), () => values.end()) // The client has gone.
+  Promise.all([program.exit, copy('stdout'), copy('stderr')]).then(
+    ([exit]) => values.end({ exit }),
+    () => values.end()
+  ) // The client has gone.
   return values
 }

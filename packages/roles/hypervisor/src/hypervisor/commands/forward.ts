@@ -9,7 +9,8 @@ import { ENTERS, requireEntry } from './entry.ts'
 import { offerTunnel } from './tunnels.ts'
 
 const request = z.strictObject({
-  vm: z.string().max(63), port: z.int().min(1).max(65_535),
+  vm: z.string().max(63),
+  port: z.int().min(1).max(65_535),
   /** Only find out whether the port takes a connection. */
   probe: z.boolean().default(false)
 })
@@ -17,12 +18,19 @@ const request = z.strictObject({
 /** @param dial - throws when the guest does not run here, or does not take the connection */
 export const forwardAsk = (
   dial: (vm: string, port: number, signal: AbortSignal) => Promise<Socket>
-): Ask<unknown, View> => defineAsk(request, async ({ vm, port, probe }, context: AskContext<unknown, View>) => {
-  requireEntry(vm, context)
-  return await offerTunnel(context, async ({ data, signal }) => {
-    const socket = await dial(vm, port, signal)
-    try {
-      if (!probe) await Promise.all([pipeline(data, socket, { signal }), pipeline(socket, data, { signal })])
-    } finally { socket.destroy() }
-  })
-}, { ...ENTERS, audit: ({ vm, port }, context) => `${guestText(vm, context)} ${port}` })
+): Ask<unknown, View> =>
+  defineAsk(
+    request,
+    async ({ vm, port, probe }, context: AskContext<unknown, View>) => {
+      requireEntry(vm, context)
+      return await offerTunnel(context, async ({ data, signal }) => {
+        const socket = await dial(vm, port, signal)
+        try {
+          if (!probe) await Promise.all([pipeline(data, socket, { signal }), pipeline(socket, data, { signal })])
+        } finally {
+          socket.destroy()
+        }
+      })
+    },
+    { ...ENTERS, audit: ({ vm, port }, context) => `${guestText(vm, context)} ${port}` }
+  )

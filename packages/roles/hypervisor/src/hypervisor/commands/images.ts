@@ -25,26 +25,45 @@ type ImageContext = AskContext<Config, View>
 
 const IMAGE_MAX_MIB = 32_768
 
-const name = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,62}$/, 'expected letters, digits, dots and dashes')
+const name = z
+  .string()
+  .regex(/^[a-zA-Z0-9][\w.-]{0,62}$/, 'expected letters, digits, dots and dashes')
   .describe('Name of the image.')
-const parameters = z.string().max(1_024).regex(/^[\x20-\x7e]*$/, 'expected one line of ASCII').optional()
+const parameters = z
+  .string()
+  .max(1_024)
+  .regex(/^[\x20-\x7e]*$/, 'expected one line of ASCII')
+  .optional()
   .describe('For a kernel: its parameters.')
 const tag = z.string().max(512).optional().describe('Which image, if an archive or a layout has several.')
-const architecture = architectureName.optional()
+const architecture = architectureName
+  .optional()
   .describe('CPU architecture of the image, amd64 or arm64; by default that of the node that fetches it.')
 
 const importInput = z.strictObject({
   name,
   file: z.string().max(4_096).optional().describe('File, directory with an OCI layout, or URL.'),
   initrd: z.string().max(4_096).optional().describe('For a kernel: file with its initial RAM disk.'),
-  parameters, tag,
-  sha256: z.string().regex(/^[0-9a-fA-F]{64}$/, 'expected 64 hexadecimal digits').optional()
+  parameters,
+  tag,
+  sha256: z
+    .string()
+    .regex(/^[0-9a-fA-F]{64}$/, 'expected 64 hexadecimal digits')
+    .optional()
     .describe('SHA-256 that the file must have.'),
-  demo: z.boolean().default(false).describe('Make a small guest from the kernel and BusyBox of this node, without a file.')
+  demo: z
+    .boolean()
+    .default(false)
+    .describe('Make a small guest from the kernel and BusyBox of this node, without a file.')
 })
 const uploadInput = z.strictObject({
-  name, parameters, tag, content: z.enum(['archive', 'layout', 'any']), hasInitrd: z.boolean().default(false),
-  anyPlatform: z.boolean().default(false), architecture
+  name,
+  parameters,
+  tag,
+  content: z.enum(['archive', 'layout', 'any']),
+  hasInitrd: z.boolean().default(false),
+  anyPlatform: z.boolean().default(false),
+  architecture
 })
 const pullInput = z.strictObject({
   reference: z.string().max(512).describe('As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.'),
@@ -86,40 +105,55 @@ const importAsk = (store: Store): ImageAsk =>
   )
 
 /** `image import` uses this ask for a file on the client's machine. */
-const uploadAsk = (store: Store, uploads: Uploads): ImageAsk => defineAsk(uploadInput,
-  ({ name, parameters = '', tag = '', ...rest }, { signal, config, caller, view }: ImageContext) => {
-    const request = { ...rest, parameters, tag, bytesMax: bytesMaxOf(config) }
-    return uploads.during(signal, async (read, say) => {
-      const facts = await store.make(async tools => await uploadImage(request, read, tools), signal, say, caller)
-      return { name, ...recordedFacts(facts, view.recordsArchitectures) }
-    })
-  }, {
-    ...BRINGS, audit: ({ name }) => name,
-    stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ content }) => content === 'any' }
-  })
+const uploadAsk = (store: Store, uploads: Uploads): ImageAsk =>
+  defineAsk(
+    uploadInput,
+    ({ name, parameters = '', tag = '', ...rest }, { signal, config, caller, view }: ImageContext) => {
+      const request = { ...rest, parameters, tag, bytesMax: bytesMaxOf(config) }
+      return uploads.during(signal, async (read, say) => {
+        const facts = await store.make(async tools => await uploadImage(request, read, tools), signal, say, caller)
+        return { name, ...recordedFacts(facts, view.recordsArchitectures) }
+      })
+    },
+    {
+      ...BRINGS,
+      audit: ({ name }) => name,
+      stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ content }) => content === 'any' }
+    }
+  )
 
 const pullAsk = (store: Store, manifests: ManifestCache): ImageAsk =>
-  defineAsk(pullInput, (input, context: ImageContext) => {
-    const reference = parseReference(input.reference)
-    const chosen = name.safeParse(input.name ?? defaultName(reference)).data
-    if (chosen === undefined) throw new Error('its name is too long for an image; choose one with --name')
-    return withProgress(async say => {
-      const access = await accessTo(reference.registry, context)
-      const request = {
-        reference, access, manifests, bytesMax: bytesMaxOf(context.config), architecture: input.architecture
-      }
-      const { signal, caller } = context
-      const facts = await store.make(async tools => await pullImage(request, tools), signal, say, caller)
-      return { name: chosen, ...recordedFacts(facts, context.view.recordsArchitectures) }
-    })
-  }, { ...BRINGS, audit: ({ reference }) => reference })
+  defineAsk(
+    pullInput,
+    (input, context: ImageContext) => {
+      const reference = parseReference(input.reference)
+      const chosen = name.safeParse(input.name ?? defaultName(reference)).data
+      if (chosen === undefined) throw new Error('its name is too long for an image; choose one with --name')
+      return withProgress(async say => {
+        const access = await accessTo(reference.registry, context)
+        const request = {
+          reference,
+          access,
+          manifests,
+          bytesMax: bytesMaxOf(context.config),
+          architecture: input.architecture
+        }
+        const { signal, caller } = context
+        const facts = await store.make(async tools => await pullImage(request, tools), signal, say, caller)
+        return { name: chosen, ...recordedFacts(facts, context.view.recordsArchitectures) }
+      })
+    },
+    { ...BRINGS, audit: ({ reference }) => reference }
+  )
 
-async function accessTo (registry: string, { config, secret, caller }: ImageContext): Promise<RegistryAccess> {
+async function accessTo(registry: string, { config, secret, caller }: ImageContext): Promise<RegistryAccess> {
   const { plainHttp = false, caFile } =
     Object.entries(config.registries ?? {}).find(([host]) => registryName(host) === registry)?.[1] ?? {}
   const credentials = async (): Promise<string | null> => {
     if (!isGranted(caller.scope, 'registries')) return null
-    try { return await credentialsFor(registry, await secret(REGISTRY_SECRET)) } catch (error) {
+    try {
+      return await credentialsFor(registry, await secret(REGISTRY_SECRET))
+    } catch (error) {
       if ((error as { readonly code?: string }).code === 'HIVE_SECRET_UNKNOWN') return null
       throw error
     }
@@ -129,7 +163,8 @@ async function accessTo (registry: string, { config, secret, caller }: ImageCont
 }
 
 export const imageAsks = (store: Store, uploads: Uploads): Readonly<Record<string, ImageAsk>> => ({
-  'image-import': importAsk(store), 'image-upload': uploadAsk(store, uploads),
+  'image-import': importAsk(store),
+  'image-upload': uploadAsk(store, uploads),
   'image-pull': pullAsk(store, new ManifestCache())
 })
 
@@ -139,12 +174,14 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
   'image import': {
     ...ADD,
     about: 'Import an image for guests from a file, an OCI layout or a URL.',
-    details: 'It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, ' +
+    details:
+      'It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, ' +
       'OCI), or a Linux kernel, also compressed with gzip, bzip2, xz or zstd. A file on your machine is uploaded, ' +
       'without the layers that the cluster has: an operator may upload images for containers, and an admin all others. ' +
       'A guest that boots a kernel gets its address in the parameter ip=. An archive with gzip or zstd is first ' +
       'decompressed into $TMPDIR. One from a URL, or with xz or bzip2, shares no layers with other images.',
-    arguments: ['name', 'file'], paths: ['file', 'initrd'],
+    arguments: ['name', 'file'],
+    paths: ['file', 'initrd'],
     examples: [
       'hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2',
       'hivemind image import tools tools.tar.gz',
@@ -156,16 +193,28 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
   'image pull': {
     ...ADD,
     about: 'Pull an image for containers from a registry.',
-    details: 'One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image stays ' +
+    details:
+      'One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image stays ' +
       `as it is when the tag moves. Passwords come from the secret ${REGISTRY_SECRET}.`,
     arguments: ['reference'],
     examples: ['hivemind image pull nginx:1.27', 'hivemind image pull example.org:5000/team/app:v2 --name app-2']
   }
 }
 
-const part = z.strictObject({ id: z.uuid(), content: z.string().max(2 * PART_BYTES).nullable() })
+const part = z.strictObject({
+  id: z.uuid(),
+  content: z
+    .string()
+    .max(2 * PART_BYTES)
+    .nullable()
+})
 
 /** The random id authorises a part: only the client whose upload is running knows it. */
-export const uploadPartAsk = (uploads: Uploads): Ask => defineAsk(part,
-  ({ id, content }) => uploads.receive(id, content),
-  { local: true, needs: 'operator', ownNode: true, scoped: { app: null }, audit: false })
+export const uploadPartAsk = (uploads: Uploads): Ask =>
+  defineAsk(part, ({ id, content }) => uploads.receive(id, content), {
+    local: true,
+    needs: 'operator',
+    ownNode: true,
+    scoped: { app: null },
+    audit: false
+  })

@@ -6,13 +6,15 @@ import type { View } from '../view.ts'
 const SESSIONS = 'ends open exec, console and forward sessions'
 
 /** Any node may answer for the one that stops, so this reads the guests of the whole cluster. */
-function runsGuests (node: string, { vms, net }: Pick<View, 'vms' | 'net'>): boolean {
+function runsGuests(node: string, { vms, net }: Pick<View, 'vms' | 'net'>): boolean {
   const id = net.members.find(({ name }) => name === node)?.id
   return [...vms.values()].some(({ parent, definition }) => parent === id && definition['wanted'] === 'running')
 }
 
-export function * interruptionsOf (
-  change: ProposedChange<Config>, { vms, net }: Pick<View, 'vms' | 'net'>, { lowPorts = [] }: Config
+export function* interruptionsOf(
+  change: ProposedChange<Config>,
+  { vms, net }: Pick<View, 'vms' | 'net'>,
+  { lowPorts = [] }: Config
 ): Generator<string> {
   if (vms.size === 0) return
   if (change.type === 'stop' && runsGuests(change.node, { vms, net }))

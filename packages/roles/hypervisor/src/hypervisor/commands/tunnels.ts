@@ -24,35 +24,45 @@ const open = new SharedLimit({ unit: 'connections of exec, run, cp and forward',
  * @param serve - never called if the client does not come, so the ask itself must start nothing
  * @returns the answer of the ask
  */
-export async function offerTunnel (
-  { caller, signal }: Pick<AskContext<unknown>, 'caller' | 'signal'>, serve: Serve
+export async function offerTunnel(
+  { caller, signal }: Pick<AskContext<unknown>, 'caller' | 'signal'>,
+  serve: Serve
 ): Promise<TunnelOffer> {
   const release = open.take(claimantOfAsk(caller), 'this node')
   const ticket = randomBytes(32).toString('hex')
   const server = createServer().listen(socketOf(ticket)).unref()
   void acceptHolder(server, Buffer.from(ticket))
-    .then(async socket => { if (socket !== null) await run(new Tunnel(socket, 'the client'), serve, signal) })
+    .then(async socket => {
+      if (socket !== null) await run(new Tunnel(socket, 'the client'), serve, signal)
+    })
     .finally(release)
   await once(server, 'listening')
   return { ticket }
 }
 
 /** @returns the first connection that begins with the ticket; null if none comes in time */
-async function acceptHolder (server: Server, ticket: Buffer): Promise<Socket | null> {
+async function acceptHolder(server: Server, ticket: Buffer): Promise<Socket | null> {
   const { promise, resolve } = Promise.withResolvers<Socket | null>()
   const timer = setTimeout(resolve, OFFER_MS, null).unref()
   const sockets = new Set<Socket>()
   server.maxConnections = STRANGERS_MAX
-  server.on('error', () => resolve(null)).on('connection', socket => {
-    const check = (): void => {
-      const shown = socket.read(ticket.length) as Buffer | null
-      if (shown === null) return
-      socket.off('readable', check)
-      if (shown.length === ticket.length && timingSafeEqual(shown, ticket)) resolve(socket)
-      else socket.destroy()
-    }
-    sockets.add(socket.on('readable', check).on('error', () => {}).on('close', () => sockets.delete(socket)))
-  })
+  server
+    .on('error', () => resolve(null))
+    .on('connection', socket => {
+      const check = (): void => {
+        const shown = socket.read(ticket.length) as Buffer | null
+        if (shown === null) return
+        socket.off('readable', check)
+        if (shown.length === ticket.length && timingSafeEqual(shown, ticket)) resolve(socket)
+        else socket.destroy()
+      }
+      sockets.add(
+        socket
+          .on('readable', check)
+          .on('error', () => {})
+          .on('close', () => sockets.delete(socket))
+      )
+    })
   const holder = await promise
   clearTimeout(timer)
   server.close()
@@ -61,7 +71,7 @@ async function acceptHolder (server: Server, ticket: Buffer): Promise<Socket | n
 }
 
 /** Resolves when the tunnel has closed, and never rejects. */
-async function run (tunnel: Tunnel, serve: Serve, revoked: AbortSignal): Promise<void> {
+async function run(tunnel: Tunnel, serve: Serve, revoked: AbortSignal): Promise<void> {
   if (revoked.aborted) return tunnel.close()
   const closed = once(tunnel.signal, 'abort')
   revoked.addEventListener('abort', () => tunnel.close(), { signal: tunnel.signal })

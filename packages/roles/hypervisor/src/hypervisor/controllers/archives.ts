@@ -6,15 +6,33 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
-  expectNotKept, hasDisks, keepsDisks, matchesInstallation, REPLICA_DEFAULTS, refusalText, whyRefused
+  expectNotKept,
+  hasDisks,
+  keepsDisks,
+  matchesInstallation,
+  REPLICA_DEFAULTS,
+  refusalText,
+  whyRefused
 } from '@hivemind/contracts'
 import { syncFile } from '@hivemind/system'
 import PQueue from 'p-queue'
 import {
-  ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description, volumeEntry
+  ARCHIVE_FILES,
+  type ArchivedContent,
+  type ArchivedGuest,
+  type Description,
+  volumeEntry
 } from '../../shared/archive.ts'
 import {
-  definedFields, isContainer, isGuest, isQemuMachine, isReplica, isVolume, readVm, restoreVm, type Vm
+  definedFields,
+  isContainer,
+  isGuest,
+  isQemuMachine,
+  isReplica,
+  isVolume,
+  readVm,
+  restoreVm,
+  type Vm
 } from '../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { notArchive, packArchive, unpackArchive } from '../archives/archive-file.ts'
@@ -49,10 +67,17 @@ export interface NodeAccess extends VolumeFinder {
 }
 
 /** The name that an imported guest will have, and whether it takes the place of one that has it. */
-interface ImportTarget { readonly name?: string | undefined, readonly replace?: boolean | undefined }
+interface ImportTarget {
+  readonly name?: string | undefined
+  readonly replace?: boolean | undefined
+}
 
 /** What `placement` defines a guest from. */
-export interface Unpacked { readonly id: string, readonly guest: ArchivedGuest, readonly image?: ImageFacts }
+export interface Unpacked {
+  readonly id: string
+  readonly guest: ArchivedGuest
+  readonly image?: ImageFacts
+}
 
 /** An imported container always has a memory limit, for which the estimate of a replica would be far too low. */
 const definitionOf = (vm: Vm): Description['definition'] =>
@@ -69,10 +94,12 @@ export class Archives {
   /** Names of the directories that are being written or read. */
   readonly #busy = new Set<string>()
 
-  constructor (node: NodeAccess) { this.#node = node }
+  constructor(node: NodeAccess) {
+    this.#node = node
+  }
 
   /** The bytes of the archive of a guest. */
-  async * export (id: string, signal: AbortSignal): AsyncGenerator<Buffer, void, void> {
+  async *export(id: string, signal: AbortSignal): AsyncGenerator<Buffer, void, void> {
     // A task can begin right after the role has started, before the worker has checked the guest.
     for (let look = 0; look < STARTUP_POLLS && this.#node.worker(id)?.fact == null; look++)
       await delay(100, undefined, { signal })
@@ -80,7 +107,7 @@ export class Archives {
     const directory = this.#begin(name)
     try {
       const about = await this.#copies.add(async () => await this.#copy(id, directory, signal))
-      yield * packArchive(about, directory, signal)
+      yield* packArchive(about, directory, signal)
     } finally {
       await rm(directory, { recursive: true, force: true })
       this.#busy.delete(name)
@@ -88,7 +115,7 @@ export class Archives {
   }
 
   /** @throws unless the guest's disks are complete on this node, and are not about to move */
-  #find (id: string): { readonly vm: Vm, readonly worker: GuestWorker } {
+  #find(id: string): { readonly vm: Vm; readonly worker: GuestWorker } {
     const [vm, worker] = [this.#node.lookup.find(id), this.#node.worker(id)]
     const node = this.#node.services()
     if (vm === null || worker === undefined || vm.parent !== node.self || !node.isCurrent(vm))
@@ -102,7 +129,7 @@ export class Archives {
     throw new Error(isVolume(vm) ? 'a volume is exported with its container' : `the driver ${vm.driver} has no export`)
   }
 
-  async #copy (id: string, directory: string, signal: AbortSignal): Promise<Description> {
+  async #copy(id: string, directory: string, signal: AbortSignal): Promise<Description> {
     const { vm, worker } = this.#find(id)
     const { images, driver, log } = this.#node.services()
     const { volume } = this.#node
@@ -123,7 +150,12 @@ export class Archives {
       content = await withWorkersIdle([{ vm, worker }, ...others], async () => {
         this.#find(id) // The guest may have begun to move.
         const guest = { ...place, image, links: [], signal, log, volume }
-        const copied = await copyContainer(guest, names, others.map(one => one.worker.placeOf(one.vm)), directory)
+        const copied = await copyContainer(
+          guest,
+          names,
+          others.map(one => one.worker.placeOf(one.vm)),
+          directory
+        )
         // The sizes are read after the copy, because a volume may grow until its containers pause.
         volumes = volumes.map(one => {
           const leastMiB = neededMiB(volume(one.name).file, join(directory, volumeEntry(one.name)))
@@ -139,20 +171,23 @@ export class Archives {
   }
 
   /** The volumes of a container, without those that no container has used yet. */
-  #volumesOf ({ volumes = [] }: Vm): ArchivedGuest['volumes'] {
+  #volumesOf({ volumes = [] }: Vm): ArchivedGuest['volumes'] {
     const rows = [...this.#node.view().vms.values()]
     return [...new Set(volumes.map(({ name }) => name))].flatMap(name => {
       const row = rows.find(one => one.name === resourceNameOf(name))
       const volume = row === undefined ? 'missing' : readVm(row)
       if (typeof volume === 'string') throw new Error(`there is no volume "${name}"`)
       const { hostNames } = volume
-      return hasDisks(volume) ? [{ name, sizeMiB: sizeOf(volume), ...hostNames && { hostNames } }] : []
+      return hasDisks(volume) ? [{ name, sizeMiB: sizeOf(volume), ...(hostNames && { hostNames }) }] : []
     })
   }
 
   /** Read and check an archive. Its files stay until the guest is installed. */
-  async unpack (
-    archive: AsyncIterable<Buffer>, target: ImportTarget, signal: AbortSignal, say: (text: string) => void
+  async unpack(
+    archive: AsyncIterable<Buffer>,
+    target: ImportTarget,
+    signal: AbortSignal,
+    say: (text: string) => void
   ): Promise<Unpacked> {
     const id = randomUUID()
     const directory = this.#begin(id)
@@ -166,9 +201,10 @@ export class Archives {
       const guest = { name: about.name, tags, volumes, instance, definition }
       if (config === undefined && parameters === undefined) return { id, guest }
       const [kernel, initrd] = [join(directory, ARCHIVE_FILES.kernel), join(directory, ARCHIVE_FILES.initrd)]
-      const files = config === undefined
-        ? { source: kernel, initrd }
-        : { source: await makeImage(config, directory, signal), initrd: '' }
+      const files =
+        config === undefined
+          ? { source: kernel, initrd }
+          : { source: await makeImage(config, directory, signal), initrd: '' }
       const image = await this.#node.images.import({ ...files, parameters: parameters ?? '', sha256: '' }, signal, say)
       await rm(files.source)
       return { id, guest, image }
@@ -182,20 +218,21 @@ export class Archives {
   }
 
   /** Check the description alone, so that a wrong archive is refused before gigabytes are sent. */
-  #check (about: Description, { name = about.name, replace = false }: ImportTarget): void {
+  #check(about: Description, { name = about.name, replace = false }: ImportTarget): void {
     const { definition, config, parameters, disks, volumes } = about
     const vm = readVm({ id: '', kind: '', name, definition, tags: {}, parent: '', keys: [], version: 1 })
     if (typeof vm === 'string') throw notArchive(vm)
-    const fitsContainer =
-      isContainer(vm) && config !== undefined && parameters === undefined && disks.length === 0
+    const fitsContainer = isContainer(vm) && config !== undefined && parameters === undefined && disks.length === 0
     const fitsMachine = isQemuMachine(vm) && config === undefined && volumes.length === 0
     if (!fitsContainer && !fitsMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
     if (!replace && [...this.#node.view().vms.values()].some(row => row.name === name))
-      throw new Error(`there is a guest ${name} already; give the new one another name, or add --replace. Nothing was imported`)
+      throw new Error(
+        `there is a guest ${name} already; give the new one another name, or add --replace. Nothing was imported`
+      )
   }
 
   /** Delete the unpacked archives that no installation needs any more, including those that a crash has left. */
-  async tend (): Promise<void> {
+  async tend(): Promise<void> {
     if (!existsSync(this.#directory)) return
     const imports = [...this.#node.view().here.values()].map(readVm).filter(vm => typeof vm !== 'string')
     for (const name of readdirSync(this.#directory)) {
@@ -209,9 +246,11 @@ export class Archives {
     }
   }
 
-  get #directory (): string { return archivesIn(this.#node.directory()) }
+  get #directory(): string {
+    return archivesIn(this.#node.directory())
+  }
 
-  #begin (name: string): string {
+  #begin(name: string): string {
     const path = join(this.#directory, name)
     mkdirSync(path, { recursive: true, mode: 0o700 })
     this.#busy.add(name)

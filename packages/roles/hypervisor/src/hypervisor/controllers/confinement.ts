@@ -15,10 +15,12 @@ export class Confinement {
   readonly #warn: (message: string) => void
   #retryAtMs = 0
 
-  constructor (warn: (message: string) => void) { this.#warn = warn }
+  constructor(warn: (message: string) => void) {
+    this.#warn = warn
+  }
 
   /** @param guests - the directory of the node's guests */
-  async restore (running: readonly Vm[], guests: string): Promise<void> {
+  async restore(running: readonly Vm[], guests: string): Promise<void> {
     const containers = running.filter(isContainer)
     if (containers.length === 0) return
     if (performance.now() >= this.#retryAtMs) await this.#prepareNode(containers)
@@ -26,7 +28,7 @@ export class Confinement {
     for (const vm of containers) returnProcesses(cgroupOf({ vm: declared(vm), directory: join(guests, vm.id) }))
   }
 
-  async #prepareNode (containers: readonly Vm[]): Promise<void> {
+  async #prepareNode(containers: readonly Vm[]): Promise<void> {
     if (maySystemdMoveProcesses())
       await holdControllers().catch((error: Error) => this.#fail(`systemd holds no controllers: ${error.message}`))
     if (!appArmor.isEnabled || containers.every(({ replica }) => profileOf(replica) === undefined)) return
@@ -34,7 +36,7 @@ export class Confinement {
     if (failure !== '') this.#fail(`the AppArmor profile cannot be loaded: ${failure}`)
   }
 
-  #fail (message: string): void {
+  #fail(message: string): void {
     this.#retryAtMs = performance.now() + RETRY_MS
     this.#warn(message)
   }

@@ -32,15 +32,20 @@ export class ContainerWatch {
    * @param here - all guests and volumes of the node
    * @param guests - the directory of the node's guests
    */
-  problems (running: readonly Vm[], here: readonly Vm[], guests: string, node: string): readonly Problem[] {
+  problems(running: readonly Vm[], here: readonly Vm[], guests: string, node: string): readonly Problem[] {
     const containers = running.filter(isContainer)
     if (containers.length === 0 || performance.now() < this.#validUntilMs) return []
     const [mounted, real] = [Map.groupBy(mounts(), ({ point }) => dirname(point)), realpathSync(guests)]
     const found = containers.flatMap(vm => {
-      const disks = (mounted.get(mountsOf({ directory: join(real, vm.id) })) ?? [])
-        .filter(({ device }) => device.startsWith('/dev/loop'))
-      return diskProblem(vm, disks, node) ?? volumeProblem(vm, disks, here, node) ??
-        processProblem(vm, join(guests, vm.id), node) ?? []
+      const disks = (mounted.get(mountsOf({ directory: join(real, vm.id) })) ?? []).filter(({ device }) =>
+        device.startsWith('/dev/loop')
+      )
+      return (
+        diskProblem(vm, disks, node) ??
+        volumeProblem(vm, disks, here, node) ??
+        processProblem(vm, join(guests, vm.id), node) ??
+        []
+      )
     })
     if (found.length === 0) this.#validUntilMs = performance.now() + VALID_MS
     return found
@@ -51,32 +56,47 @@ const titleOf = ({ point }: Mount): string =>
   basename(point).startsWith('volume-') ? `its ${basename(point).replace('-', ' ')}` : 'its disk'
 
 /** A deleted file comes first, because the restart that cures everything else would lose its data. */
-function diskProblem (vm: Vm, disks: readonly Mount[], node: string): Problem | undefined {
+function diskProblem(vm: Vm, disks: readonly Mount[], node: string): Problem | undefined {
   for (const disk of disks) {
     const file = deletedFileOf(disk.device)
     if (file !== undefined) return deletedDiskProblem(vm, node, { title: titleOf(disk), device: disk.device, file })
   }
   const disk = disks.find(({ isWritable }) => !isWritable)
-  return disk && impairedGuestProblem(vm, node,
-    `${titleOf(disk)} has become read-only; if nobody remounted it, dmesg shows the errors of ${disk.device}`)
+  return (
+    disk &&
+    impairedGuestProblem(
+      vm,
+      node,
+      `${titleOf(disk)} has become read-only; if nobody remounted it, dmesg shows the errors of ${disk.device}`
+    )
+  )
 }
 
 /** Any other error than a missing entry is no reason to give the data up. */
-function lacksContent ({ point }: Mount): boolean {
-  try { return lstatSync(contentOf(point), { throwIfNoEntry: false }) === undefined } catch { return false }
+function lacksContent({ point }: Mount): boolean {
+  try {
+    return lstatSync(contentOf(point), { throwIfNoEntry: false }) === undefined
+  } catch {
+    return false
+  }
 }
 
-function volumeProblem (vm: Vm, disks: readonly Mount[], here: readonly Vm[], node: string): Problem | undefined {
+function volumeProblem(vm: Vm, disks: readonly Mount[], here: readonly Vm[], node: string): Problem | undefined {
   const emptied = disks.filter(disk => basename(disk.point).startsWith('volume-') && lacksContent(disk))
   if (emptied.length === 0) return undefined
-  const volume = here.filter(isVolume).find(({ name, volumeName, copy }) =>
-    copy === undefined && name === resourceNameOf(volumeName) &&
-    emptied.some(({ point }) => basename(point) === `volume-${volumeName}`))
+  const volume = here
+    .filter(isVolume)
+    .find(
+      ({ name, volumeName, copy }) =>
+        copy === undefined &&
+        name === resourceNameOf(volumeName) &&
+        emptied.some(({ point }) => basename(point) === `volume-${volumeName}`)
+    )
   return volume && deletedDiskProblem(vm, node, { volume })
 }
 
 /** Whether a container has lost something that each start sets up. */
-function setupProblem (vm: Vm, directory: string, run: RunRecord, node: string): Problem | undefined {
+function setupProblem(vm: Vm, directory: string, run: RunRecord, node: string): Problem | undefined {
   const lower = damagedLower({ directory })
   if (lower !== undefined) return impairedGuestProblem(vm, node, `the files of its image were deleted from ${lower}`)
   const present = run.routes && routesOf(run.pid)
@@ -84,7 +104,7 @@ function setupProblem (vm: Vm, directory: string, run: RunRecord, node: string):
   return lost.length === 0 ? undefined : impairedGuestProblem(vm, node, `it has lost its route ${lost.join(' and ')}`)
 }
 
-function confinementProblem (vm: Vm, directory: string, run: RunRecord, node: string): Problem | undefined {
+function confinementProblem(vm: Vm, directory: string, run: RunRecord, node: string): Problem | undefined {
   const lost = lostControllers(cgroupOf({ vm: declared(vm), directory }), run.pid)
   if (lost.length > 0) return impairedGuestProblem(vm, node, `it was taken out of its limits for ${lost.join(' and ')}`)
   return run.profileFailure !== undefined && appArmor.isUnconfined(run.pid)
@@ -92,12 +112,12 @@ function confinementProblem (vm: Vm, directory: string, run: RunRecord, node: st
     : undefined
 }
 
-function processProblem (vm: Vm, directory: string, node: string): Problem | undefined {
+function processProblem(vm: Vm, directory: string, node: string): Problem | undefined {
   if (isFrozen(cgroupOf({ vm: declared(vm), directory })) && !isPausedByRole({ directory }))
     return impairedGuestProblem(vm, node, 'it is frozen, because something has paused its control group')
   const run = readRun({ directory })
   if (run === null || !isAlive(run)) return undefined
   return isStopped(run.pid)
     ? impairedGuestProblem(vm, node, 'it is frozen, because a signal has stopped its main process')
-    : setupProblem(vm, directory, run, node) ?? confinementProblem(vm, directory, run, node)
+    : (setupProblem(vm, directory, run, node) ?? confinementProblem(vm, directory, run, node))
 }

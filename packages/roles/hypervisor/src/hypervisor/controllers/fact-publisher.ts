@@ -35,7 +35,7 @@ export const afterReport = (pausedUntilMs: number, pauseMs: number, nowMs: numbe
 export interface FactSources {
   readonly context: () => Context<Config, View>
   /** Null until the role has started. */
-  readonly run: () => { readonly signal: AbortSignal, readonly guests: Guests, readonly volumes: NodeVolumes } | null
+  readonly run: () => { readonly signal: AbortSignal; readonly guests: Guests; readonly volumes: NodeVolumes } | null
   readonly vms: () => readonly Vm[]
   readonly transfer: PeerTransfer
   readonly images: ImageStore
@@ -50,10 +50,12 @@ export class FactPublisher {
   #timer: NodeJS.Timeout | null = null
   #pausedUntilMs = -Infinity
 
-  constructor (node: FactSources) { this.#node = node }
+  constructor(node: FactSources) {
+    this.#node = node
+  }
 
   /** Publish soon, because something has changed. */
-  schedule (): void {
+  schedule(): void {
     this.#timer ??= setTimeout(() => {
       this.#timer = null
       this.#pausedUntilMs = afterReport(this.#pausedUntilMs, this.#pauseMs, performance.now())
@@ -62,24 +64,31 @@ export class FactPublisher {
     }, this.#nextReportMs())
   }
 
-  #publish (guests: Guests, volumes: NodeVolumes): void {
+  #publish(guests: Guests, volumes: NodeVolumes): void {
     const { context, transfer, images, networks, lookup, offer, memory } = this.#node
     const { publish, observe, log, self } = context()
     try {
       publish(MOVES, {
-        [PORT_FACT]: transfer.port, ...hashFacts('images', images.announced(SHARED_IMAGES_MAX)),
-        [PROBES_FACT]: networks.watch.answering, ...volumes.facts(), ...guests.moves(lookup.snapshotting)
+        [PORT_FACT]: transfer.port,
+        ...hashFacts('images', images.announced(SHARED_IMAGES_MAX)),
+        [PROBES_FACT]: networks.watch.answering,
+        ...volumes.facts(),
+        ...guests.moves(lookup.snapshotting)
       })
       publish(GUESTS, { ...guests.facts(id => memory.reportOf(id)), ...adoptionFacts(guests.all) })
       offer.followNode(context())
       observe({ ...guests.observations(), ...keptData(guests.all, self.id) })
       networks.publish()
-    } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
+    } catch (error) {
+      log('error', `cannot tell others about guests: ${(error as Error).message}`)
+    }
   }
 
-  get #pauseMs (): number { return Math.min(REPORT_PAUSE_MS.most, this.#node.vms().length * REPORT_PAUSE_MS.aGuest) }
+  get #pauseMs(): number {
+    return Math.min(REPORT_PAUSE_MS.most, this.#node.vms().length * REPORT_PAUSE_MS.aGuest)
+  }
 
-  #nextReportMs (): number {
+  #nextReportMs(): number {
     // A moving guest may be paused until the other node has read the report.
     if (this.#node.vms().some(isMoving)) return PUBLISH_MS
     return Math.max(PUBLISH_MS, Math.min(this.#pauseMs, this.#pausedUntilMs - performance.now()))

@@ -37,7 +37,8 @@ const NO_FORWARDS: Forwards = { forwards: [], refused: new Map() }
 export class GuestNetworks {
   readonly node = new NodeNetworks(() => this.#state)
   readonly watch = new NetworkWatch(this.node, {
-    context: () => this.#sources.context(), changed: () => this.#sources.changed(),
+    context: () => this.#sources.context(),
+    changed: () => this.#sources.changed(),
     repair: async () => await this.#repair()
   })
   readonly #sources: NetworkSources
@@ -49,52 +50,64 @@ export class GuestNetworks {
   /** The guests whose services were published last. */
   #offered: readonly PresentGuest[] = []
 
-  constructor (sources: NetworkSources) { this.#sources = sources }
+  constructor(sources: NetworkSources) {
+    this.#sources = sources
+  }
 
-  get #state (): NetworkState {
+  get #state(): NetworkState {
     const { cluster, self, view } = this.#sources.context()
     const { networks, networkNodes, net } = view
     return {
       cluster: this.#sources.firstCluster?.(cluster.id) ?? cluster.id,
-      self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
+      self: self.id,
+      networks,
+      hasResolvers: net.isUpgraded,
+      forwards: this.#forwards.forwards,
       networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
-      besideNat: nodesBesideNat(net), transferPort: this.#sources.transferPort(),
-      names: () => nameRecords(view, self), dns: () => chosenServers(view), applications: () => applicationsHere(view)
+      besideNat: nodesBesideNat(net),
+      transferPort: this.#sources.transferPort(),
+      names: () => nameRecords(view, self),
+      dns: () => chosenServers(view),
+      applications: () => applicationsHere(view)
     }
   }
 
-  get known (): readonly KnownGuest[] {
+  get known(): readonly KnownGuest[] {
     const { view } = this.#sources.context()
-    return [...this.#sources.guests()?.all ?? []].flatMap(worker => {
+    return [...(this.#sources.guests()?.all ?? [])].flatMap(worker => {
       const { id, fact, move } = worker
       const row = view.vms.get(id)
       const vm = row === undefined ? 'removed' : readVm(row)
-      const startedWith = worker.isRecordReadable ? worker.startedWith : row?.definition ?? {}
+      const startedWith = worker.isRecordReadable ? worker.startedWith : (row?.definition ?? {})
       return typeof vm === 'string' ? [] : [{ vm: declared(vm), fact, move, startedWith }]
     })
   }
 
-  get present (): readonly PresentGuest[] { return presentGuests(this.known, this.#sources.context().self.id) }
+  get present(): readonly PresentGuest[] {
+    return presentGuests(this.known, this.#sources.context().self.id)
+  }
 
   /** The guests that run here and stay, with the networks that they were started with. */
-  get running (): readonly Declared[] {
-    return this.present.flatMap(({ vm, isConfirmed }) => isConfirmed && !isMoving(vm) ? vm : [])
+  get running(): readonly Declared[] {
+    return this.present.flatMap(({ vm, isConfirmed }) => (isConfirmed && !isMoving(vm) ? vm : []))
   }
 
   /** The network features that this node offers to `placement`. */
-  get features (): readonly string[] {
+  get features(): readonly string[] {
     if (!this.#sources.context().view.net.isUpgraded) return []
-    return [NETWORKS_FEATURE, ...findProgram('wg') === undefined ? [] : [WIREGUARD_FEATURE]]
+    return [NETWORKS_FEATURE, ...(findProgram('wg') === undefined ? [] : [WIREGUARD_FEATURE])]
   }
 
-  get ports (): NodePorts { return offeredPorts(readNodePorts(this.#sources.context().config.lowPorts ?? [])) }
+  get ports(): NodePorts {
+    return offeredPorts(readNodePorts(this.#sources.context().config.lowPorts ?? []))
+  }
 
   /**
    * A failure is not thrown: guests without networks must still run, and the others report it when they start.
    *
    * @param isRepair - check and repair everything, even if nothing has changed in the cluster
    */
-  async update (isRepair: boolean): Promise<void> {
+  async update(isRepair: boolean): Promise<void> {
     const { view, log } = this.#sources.context()
     const guests = this.#sources.guests()
     if (guests === null) return // All devices and ports of guests would seem to be left over.
@@ -116,17 +129,17 @@ export class GuestNetworks {
   }
 
   /** Repeat a failed update soon if guests depend on it, so that only a lasting failure becomes a problem. */
-  async retry (): Promise<void> {
+  async retry(): Promise<void> {
     if (this.#failure !== null && this.#usedNetworks.length > 0) await this.watch.check(true)
   }
 
-  async #repair (): Promise<boolean> {
+  async #repair(): Promise<boolean> {
     await this.update(true)
     this.#sources.changed() // A new tunnel has a new key.
     return this.#failure === null && this.node.failures.size === 0
   }
 
-  get #usedNetworks (): readonly string[] {
+  get #usedNetworks(): readonly string[] {
     return [...new Set(this.running.flatMap(({ networks }) => networks.map(({ network }) => network)))]
   }
 
@@ -135,24 +148,31 @@ export class GuestNetworks {
    *
    * @param remaining - ids of the guests that keep their ports; by default those not reported as stopped
    */
-  async leave (remaining?: readonly string[]): Promise<void> {
+  async leave(remaining?: readonly string[]): Promise<void> {
     const guests = this.#sources.guests()
     try {
       if (remaining !== undefined) await this.node.keepOnly(() => remaining)
       else if (guests !== null)
-        await this.node.keepOnly(() => [...guests.all].flatMap(({ id, fact }) => fact?.state === 'stopped' ? [] : id))
-    } finally { await this.node.leave() }
+        await this.node.keepOnly(() => [...guests.all].flatMap(({ id, fact }) => (fact?.state === 'stopped' ? [] : id)))
+    } finally {
+      await this.node.leave()
+    }
   }
 
   /** Plan again only when the inputs have changed, because listing the sockets of a busy node is slow. */
-  #planForwards (isRepair: boolean): void {
-    const { self, view: { networks }, config: { lowPorts = [] } } = this.#sources.context()
+  #planForwards(isRepair: boolean): void {
+    const {
+      self,
+      view: { networks },
+      config: { lowPorts = [] }
+    } = this.#sources.context()
     const withPorts = (guests: ReadonlyArray<{ readonly vm: Declared }>): readonly Declared[] =>
       guests.map(({ vm }) => vm).filter(({ ports = [] }) => ports.length > 0)
     const known = this.known
     const publishing = withPorts(presentGuests(known, self.id))
-    const idle = withPorts(known)
-      .filter(one => nodesOf(one).includes(self.id) && !publishing.some(vm => vm.id === one.id))
+    const idle = withPorts(known).filter(
+      one => nodesOf(one).includes(self.id) && !publishing.some(vm => vm.id === one.id)
+    )
     const text = JSON.stringify([publishing, idle, networks, lowPorts])
     if (!isRepair && text === this.#plannedFor) return
     if (publishing.length + idle.length === 0) this.#forwards = NO_FORWARDS
@@ -165,18 +185,21 @@ export class GuestNetworks {
   }
 
   /** This node watches its own report, so a guest that starts or ends also leads to `update`. */
-  publish (): void {
+  publish(): void {
     const context = this.#sources.context()
     if (!context.view.net.isUpgraded) return
     const guests = this.present
-    const { publicKey, tunnel: { observedPorts } } = this.node
+    const {
+      publicKey,
+      tunnel: { observedPorts }
+    } = this.node
     publishFacts(context, GUEST_NETWORKS, { guests: namedGuests(guests), publicKey, observedPorts })
     const isDying = (id: string): boolean => !context.view.vms.has(id) && this.#sources.guests()?.get(id) !== undefined
     this.#offered = withDyingWriters(guests, this.#offered, isDying)
     context.publish(SERVICES, serviceFacts(this.#offered))
   }
 
-  problems (): readonly Problem[] {
+  problems(): readonly Problem[] {
     const { name: node } = this.#sources.context().self
     const vms = new Map(this.known.map(({ vm }) => [vm.name, vm]))
     const failure = this.#failure
@@ -186,8 +209,8 @@ export class GuestNetworks {
         const why = this.node.failureOf(vm)
         return why === undefined ? [] : impairedGuestProblem(vm, node, why)
       }),
-      ...failure === null ? [] : this.#usedNetworks.map(name => networkProblem(name, node, failure)),
-      ...this.node.forwarding.isUnfiltered ? [forwardingProblem(node)] : [],
+      ...(failure === null ? [] : this.#usedNetworks.map(name => networkProblem(name, node, failure))),
+      ...(this.node.forwarding.isUnfiltered ? [forwardingProblem(node)] : []),
       ...[...this.node.failures].map(([name, why]) => networkProblem(name, node, why)),
       ...[...this.#forwards.refused].map(([name, why]) => refusedPortProblem(vms.get(name) ?? { name }, node, why))
     ]

@@ -8,14 +8,18 @@ const RECENT_MS = 86_400_000
 
 const fileIn = (directory: string): string => join(directory, 'last-drain')
 
-export function noteDrain (directory: string): void {
+export function noteDrain(directory: string): void {
   try {
     replaceFileSync(fileIn(directory), '', { durable: false })
-  } catch { /* A node may be drained because its disk fails. It is then rightly not preferred. */ }
+  } catch {
+    /* A node may be drained because its disk fails. It is then rightly not preferred. */
+  }
 }
 
-export function wasDrained (directory: string, now: number): boolean {
+export function wasDrained(directory: string, now: number): boolean {
   try {
     return Math.abs(now - statSync(fileIn(directory)).mtimeMs) < RECENT_MS
-  } catch { return false }
+  } catch {
+    return false
+  }
 }

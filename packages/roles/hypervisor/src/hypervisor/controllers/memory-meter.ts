@@ -56,10 +56,16 @@ export interface Reading {
   readonly isNearlyFull?: boolean
 }
 
-export const firstUse = ({ since, allRestarts = 0, memoryKills = 0 }: Fact, earlierMiB = 0): MemoryUse =>
-  ({ restarts: allRestarts, kills: memoryKills, startedAt: since, earlierMiB, usedMiB: 0, settledMiB: null })
+export const firstUse = ({ since, allRestarts = 0, memoryKills = 0 }: Fact, earlierMiB = 0): MemoryUse => ({
+  restarts: allRestarts,
+  kills: memoryKills,
+  startedAt: since,
+  earlierMiB,
+  usedMiB: 0,
+  settledMiB: null
+})
 
-function rounded (mib: number, lastMiB: number): number {
+function rounded(mib: number, lastMiB: number): number {
   const { stepMiB, slackShare } = ROUNDING
   const nextMiB = Math.ceil(mib / stepMiB) * stepMiB
   return nextMiB < lastMiB && lastMiB - nextMiB <= Math.max(stepMiB, lastMiB * slackShare) ? lastMiB : nextMiB
@@ -71,11 +77,12 @@ type Bursts = Pick<MemoryUse, 'burst' | 'acceptedMiB'>
  * A large burst is accepted once it has ended, unless it has left the node nearly full. A fast leak never ends, and a
  * slow one has no large bursts, so both stay growth.
  */
-function nextBursts (last: MemoryUse, usedMiB: number, { now, isNearlyFull = false }: Reading): Bursts {
+function nextBursts(last: MemoryUse, usedMiB: number, { now, isNearlyFull = false }: Reading): Bursts {
   const { burst, settledMiB } = last
   if (settledMiB === null) return {}
-  const accepting = (mib: number): Bursts =>
-    ({ acceptedMiB: Math.max(0, Math.min((last.acceptedMiB ?? 0) + mib, usedMiB - settledMiB)) })
+  const accepting = (mib: number): Bursts => ({
+    acceptedMiB: Math.max(0, Math.min((last.acceptedMiB ?? 0) + mib, usedMiB - settledMiB))
+  })
   if (usedMiB > (burst?.highMiB ?? last.usedMiB))
     return { ...accepting(0), burst: { fromMiB: burst?.fromMiB ?? last.usedMiB, highMiB: usedMiB, at: now } }
   if (burst === undefined) return accepting(0)
@@ -92,7 +99,7 @@ export const normalMiBOf = ({ settledMiB, acceptedMiB = 0 }: MemoryUse): number 
  * A kill for memory voids the last use. Otherwise a replica that has allocated without end would keep every other from
  * its node, even its own correction. Pure.
  */
-export function nextUse (known: MemoryUse, reading: Reading): MemoryUse {
+export function nextUse(known: MemoryUse, reading: Reading): MemoryUse {
   const { fact, mib, now } = reading
   const { memoryKills: kills = 0, allRestarts: restarts = 0 } = fact
   const baseline = known.settledMiB !== null && { baselineMiB: known.settledMiB }
@@ -111,7 +118,7 @@ export function nextUse (known: MemoryUse, reading: Reading): MemoryUse {
 }
 
 /** Pure. */
-export function reportOf ({ usedMiB, earlierMiB, startedAt, settledMiB }: MemoryUse, reading: Reading): MemoryReport {
+export function reportOf({ usedMiB, earlierMiB, startedAt, settledMiB }: MemoryUse, reading: Reading): MemoryReport {
   const isStarting = Math.abs(reading.now - startedAt) < STARTING_MS
   return {
     peakMiB: Math.max(usedMiB, isStarting ? earlierMiB : 0),
@@ -122,33 +129,42 @@ export function reportOf ({ usedMiB, earlierMiB, startedAt, settledMiB }: Memory
 
 const [readUse, readPeaks] = [jsonReader(memoryUse), jsonReader(STORED_PEAKS.schema)]
 
-export interface MeasuredReplica { readonly vm: Replica, readonly directory: string, readonly fact: Fact }
+export interface MeasuredReplica {
+  readonly vm: Replica
+  readonly directory: string
+  readonly fact: Fact
+}
 
 export const groupOf = ({ vm, directory }: MeasuredReplica): string => cgroupOf({ vm: declared(vm), directory })
 
-export function presentMiBOf (replica: MeasuredReplica): number | null {
+export function presentMiBOf(replica: MeasuredReplica): number | null {
   const bytes = replica.fact.state === 'running' ? unreclaimableBytes(groupOf(replica)) : null
   return bytes === null ? null : bytes / MIB
 }
 
-interface Measurement { readonly use: MemoryUse, readonly report: MemoryReport }
+interface Measurement {
+  readonly use: MemoryUse
+  readonly report: MemoryReport
+}
 
 export class MemoryMeter {
   #last: ReadonlyMap<string, Measurement | undefined> = new Map()
 
-  get (id: string): Measurement | undefined { return this.#last.get(id) }
+  get(id: string): Measurement | undefined {
+    return this.#last.get(id)
+  }
 
   /**
    * @param isUpgraded - whether the log has the capability `PRESENT_MEMORY`
    * @returns whether a measurement has changed
    */
-  measure (replicas: readonly MeasuredReplica[], isUpgraded: boolean, isNearlyFull: boolean): boolean {
+  measure(replicas: readonly MeasuredReplica[], isUpgraded: boolean, isNearlyFull: boolean): boolean {
     const before = this.#last
     this.#last = new Map(replicas.map(replica => [replica.vm.id, this.#measure(replica, isUpgraded, isNearlyFull)]))
     return !isDeepStrictEqual(this.#last, before)
   }
 
-  #measure (replica: MeasuredReplica, isUpgraded: boolean, isNearlyFull: boolean): Measurement | undefined {
+  #measure(replica: MeasuredReplica, isUpgraded: boolean, isNearlyFull: boolean): Measurement | undefined {
     const { vm, directory, fact } = replica
     const path = join(directory, 'memory-use.json')
     const known = this.get(vm.id)?.use ?? readUse(path)

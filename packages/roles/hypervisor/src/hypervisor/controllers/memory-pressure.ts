@@ -33,29 +33,39 @@ export interface Pressure extends Sample {
 }
 
 /** Pure. */
-export function nextPressure (last: Pressure | undefined, sample: Sample): Pressure {
+export function nextPressure(last: Pressure | undefined, sample: Sample): Pressure {
   const isNearlyFull = sample.share > (last?.isNearlyFull ? SHARES.relieved : SHARES.nearlyFull)
   if (last === undefined) return { ...sample, isNearlyFull, thrashingMs: 0 }
   const elapsedMs = sample.atMs - last.atMs
-  const rateOf = (counter: keyof Paging): number => 1_000 * (sample[counter] - last[counter]) / elapsedMs
-  const isThrashing = Math.min(last.share, sample.share) > SHARES.stalling &&
-    rateOf('refaults') >= STALL.refaultsPerSecond && rateOf('majorFaults') >= STALL.majorFaultsPerSecond
+  const rateOf = (counter: keyof Paging): number => (1_000 * (sample[counter] - last[counter])) / elapsedMs
+  const isThrashing =
+    Math.min(last.share, sample.share) > SHARES.stalling &&
+    rateOf('refaults') >= STALL.refaultsPerSecond &&
+    rateOf('majorFaults') >= STALL.majorFaultsPerSecond
   return { ...sample, isNearlyFull, thrashingMs: isThrashing ? last.thrashingMs + elapsedMs : 0 }
 }
 
 export const isStalled = ({ thrashingMs }: Pressure): boolean => thrashingMs >= STALL.ms
 
-export interface Consumer extends Suspect { readonly usedMiB: number }
+export interface Consumer extends Suspect {
+  readonly usedMiB: number
+}
 
 /** Pure. */
-export const suspectAmong = (consumers: readonly Consumer[]): Consumer | undefined => consumers
-  .filter(({ grownMiB }) => grownMiB >= SUSPECT_GROWTH_MIB).sort((one, other) => other.grownMiB - one.grownMiB)[0]
+export const suspectAmong = (consumers: readonly Consumer[]): Consumer | undefined =>
+  consumers
+    .filter(({ grownMiB }) => grownMiB >= SUSPECT_GROWTH_MIB)
+    .sort((one, other) => other.grownMiB - one.grownMiB)[0]
 
 /** The largest size of the present suspect, and when it reached that. */
-export interface Growth { readonly id: string, readonly usedMiB: number, readonly atMs: number }
+export interface Growth {
+  readonly id: string
+  readonly usedMiB: number
+  readonly atMs: number
+}
 
 /** Pure. */
-export function nextGrowth (last: Growth | undefined, suspect: Consumer | undefined, atMs: number): Growth | undefined {
+export function nextGrowth(last: Growth | undefined, suspect: Consumer | undefined, atMs: number): Growth | undefined {
   if (suspect === undefined) return undefined
   const { id, usedMiB } = suspect
   return last?.id === id && usedMiB <= last.usedMiB ? last : { id, usedMiB, atMs }
@@ -64,7 +74,7 @@ export function nextGrowth (last: Growth | undefined, suspect: Consumer | undefi
 export const firstVictimOf = (growth: Growth | undefined, nowMs: number): string | undefined =>
   growth !== undefined && nowMs - growth.atMs < RECENT_GROWTH_MS ? growth.id : undefined
 
-function kill (replica: MeasuredReplica): void {
+function kill(replica: MeasuredReplica): void {
   killProcesses(groupOf(replica))
   recordKill(replica)
 }
@@ -77,19 +87,25 @@ export class PressureWatch {
   /** The suspects of the last rounds. */
   #suspicions: ReadonlyArray<Consumer & { readonly atMs: number }> = []
   /** What each replica had in the last round. */
-  #before: ReadonlyMap<string, { readonly kills: number, readonly usedMiB: number }> = new Map()
+  #before: ReadonlyMap<string, { readonly kills: number; readonly usedMiB: number }> = new Map()
   /** The ID of the kernel's first victim. It is null at first, because an earlier process may have marked any. */
   #marked: string | undefined | null = null
 
-  constructor (meter: Pick<MemoryMeter, 'get'>) { this.#meter = meter }
+  constructor(meter: Pick<MemoryMeter, 'get'>) {
+    this.#meter = meter
+  }
 
-  get isNearlyFull (): boolean { return this.#pressure?.isNearlyFull === true }
+  get isNearlyFull(): boolean {
+    return this.#pressure?.isNearlyFull === true
+  }
 
   /** The replicas with their use; none unless the group is nearly full. */
-  get consumers (): readonly Consumer[] { return this.#consumers }
+  get consumers(): readonly Consumer[] {
+    return this.#consumers
+  }
 
   /** @returns the replica that this round has killed */
-  round (group: string, capMiB: number, replicas: readonly MeasuredReplica[]): Suspect | undefined {
+  round(group: string, capMiB: number, replicas: readonly MeasuredReplica[]): Suspect | undefined {
     const share = capMiB === 0 ? 0 : (unreclaimableBytes(group) ?? 0) / MIB / capMiB
     const pressure = nextPressure(this.#pressure, { ...pagingOf(group), share, atMs: performance.now() })
     this.#pressure = pressure
@@ -113,25 +129,32 @@ export class PressureWatch {
    *
    * @returns false if no replica has grown enough to be one
    */
-  killSuspect (replicas: readonly MeasuredReplica[]): boolean {
+  killSuspect(replicas: readonly MeasuredReplica[]): boolean {
     const suspect = suspectAmong(replicas.map(one => this.#consumerOf(one)))
     const victim = replicas.find(({ vm }) => vm.id === suspect?.id)
     if (victim !== undefined) kill(victim)
     return victim !== undefined
   }
 
-  #consumerOf (measured: MeasuredReplica): Consumer {
-    const { id, replica: { application, service } } = measured.vm
+  #consumerOf(measured: MeasuredReplica): Consumer {
+    const {
+      id,
+      replica: { application, service }
+    } = measured.vm
     const usedMiB = Math.ceil(presentMiBOf(measured) ?? 0)
     const use = this.#meter.get(id)?.use
     return { id, application, service, usedMiB, grownMiB: usedMiB - (use === undefined ? 0 : normalMiBOf(use)) }
   }
 
   /** @param spareMiB - how far the group now is from being nearly full */
-  #explainKills (replicas: readonly MeasuredReplica[], spareMiB: number): void {
+  #explainKills(replicas: readonly MeasuredReplica[], spareMiB: number): void {
     const before = this.#before
-    this.#before = new Map(replicas.map(({ vm: { id }, fact }) =>
-      [id, { kills: fact.memoryKills ?? 0, usedMiB: this.#meter.get(id)?.use.usedMiB ?? 0 }]))
+    this.#before = new Map(
+      replicas.map(({ vm: { id }, fact }) => [
+        id,
+        { kills: fact.memoryKills ?? 0, usedMiB: this.#meter.get(id)?.use.usedMiB ?? 0 }
+      ])
+    )
     const killed = replicas.filter(({ vm, fact }) => (fact.memoryKills ?? 0) > (before.get(vm.id)?.kills ?? Infinity))
     if (killed.length === 0) return
     // A rush can fill the group between two rounds. A survivor is to blame only if its victims no longer fit beside it.
@@ -142,7 +165,7 @@ export class PressureWatch {
   }
 
   /** Memory may run out before a stall has lasted, and then the kernel should choose as we would. */
-  #mark (id: string | undefined, replicas: readonly MeasuredReplica[]): void {
+  #mark(id: string | undefined, replicas: readonly MeasuredReplica[]): void {
     const affected = replicas.filter(({ vm }) => this.#marked === null || [id, this.#marked].includes(vm.id))
     for (const replica of affected) markAsFirstVictim(groupOf(replica), replica.vm.id === id)
     if (replicas.length > 0) this.#marked = id

@@ -21,7 +21,12 @@ import { Echo } from '../networks/watch/echo.ts'
 import { type NetworkEvent, networkMonitors } from '../networks/watch/events.ts'
 import { type BrokenPath, PATHS_PER_ROUND, type Path, PathProbes } from '../networks/watch/paths.ts'
 import {
-  firewallProblem, foreignRouteProblem, ipv6Problem, nameServerProblems, repairProblem, tunnelProblems
+  firewallProblem,
+  foreignRouteProblem,
+  ipv6Problem,
+  nameServerProblems,
+  repairProblem,
+  tunnelProblems
 } from '../networks/watch/problems.ts'
 
 export const WATCH_MS = 5_000
@@ -60,24 +65,24 @@ export class NetworkWatch {
   #alertUntilMs = 0
   #repairs = { restored: [] as readonly string[], since: 0, untilMs: 0 }
 
-  constructor (node: NodeNetworks, sources: WatchSources) {
+  constructor(node: NodeNetworks, sources: WatchSources) {
     this.#node = node
     this.#sources = sources
   }
 
   /** The addresses at which this node answers probes. Peers probe no others, and so no node of release 0.1.3. */
-  get answering (): readonly string[] {
-    return [...this.#echoes].flatMap(([address, { state }]) => state === 'listening' ? address : [])
+  get answering(): readonly string[] {
+    return [...this.#echoes].flatMap(([address, { state }]) => (state === 'listening' ? address : []))
   }
 
   /** Watch until the signal is aborted. */
-  begin (signal: AbortSignal): void {
+  begin(signal: AbortSignal): void {
     this.#signal = signal
     signal.addEventListener('abort', () => this.follow(), { once: true })
   }
 
   /** Watch the node's present networks and tunnel. Without any, or after the end of the role, nothing runs. */
-  follow (): void {
+  follow(): void {
     const { context, changed } = this.#sources
     const local = this.#signal.aborted ? [] : this.#node.local
     const hasTunnel = !this.#signal.aborted && this.#node.tunnel.device !== null
@@ -85,9 +90,16 @@ export class NetworkWatch {
       if (local.length > 0 || hasTunnel) monitor.keep()
       else monitor.stop()
     }
-    const spanning = local.filter(({ network, hosts }) => hosts.size > 0 && network.sealed !== true)
+    const spanning = local
+      .filter(({ network, hosts }) => hosts.size > 0 && network.sealed !== true)
       // Probes would fail in both directions, and the peers would blame the tunnel.
-      .filter(one => !this.#isDiverted(one, context().view.networkNodes.map(({ address }) => address)))
+      .filter(
+        one =>
+          !this.#isDiverted(
+            one,
+            context().view.networkNodes.map(({ address }) => address)
+          )
+      )
     const wanted = [...Map.groupBy(spanning, ({ tunnel }) => tunnel).values()].flatMap(all => all.slice(0, ECHOES_MAX))
     for (const [address, echo] of this.#echoes) {
       if (echo.state !== 'closed' && wanted.some(one => one.address === address)) continue
@@ -96,32 +108,39 @@ export class NetworkWatch {
       changed()
     }
     for (const { address } of wanted.filter(one => !this.#echoes.has(one.address))) {
-      this.#echoes.set(address, new Echo({
-        address, onListening: changed, mtu: () => this.#node.local.find(one => one.address === address)?.mtu ?? 0,
-        isPeer: from => context().view.networkNodes.some(one => one.address === from)
-      }))
+      this.#echoes.set(
+        address,
+        new Echo({
+          address,
+          onListening: changed,
+          mtu: () => this.#node.local.find(one => one.address === address)?.mtu ?? 0,
+          isPeer: from => context().view.networkNodes.some(one => one.address === from)
+        })
+      )
     }
   }
 
   /** Call this every `WATCH_MS`. It waits for no repair, which may hang on the very thing that is broken. */
-  async round (): Promise<void> {
-    this.#routes = this.#node.local.length === 0 ? [] : routesOf(process.pid) ?? []
+  async round(): Promise<void> {
+    this.#routes = this.#node.local.length === 0 ? [] : (routesOf(process.pid) ?? [])
     this.follow()
     this.#record(this.#node.resumePrograms(this.#probes.hasFailures || this.#node.tunnel.probes.hasFailures))
     if (this.#node.hasLostResolver) this.#notice('devices')
     const forwarders = this.#node.resolvers.filter(({ scope }) => usesNodeServers(scope)).map(({ pid }) => pid)
     await Promise.all([
-      this.#probes.round(this.#paths()), this.#probeThroughNat(), this.#countDrops(),
+      this.#probes.round(this.#paths()),
+      this.#probeThroughNat(),
+      this.#countDrops(),
       this.#nameServers.round(forwarders)
     ])
   }
 
   /** Repair what is missing, and report that. @param isThorough - apply everything again even if nothing is */
-  async check (isThorough: boolean): Promise<void> {
+  async check(isThorough: boolean): Promise<void> {
     if (isThorough) for (const monitor of this.#monitors) monitor.renew()
     // If the node cannot be inspected, it cannot be repaired either, and the repair reports why.
     const found = this.#node.local.length === 0 ? null : await this.#node.inspect().catch(() => null)
-    const lost = [...this.#lost, ...found?.losses ?? []]
+    const lost = [...this.#lost, ...(found?.losses ?? [])]
     const isOutdated = this.#hasTunnelNews || found?.isOutdated === true
     if (this.#signal.aborted || !(isThorough || lost.length > 0 || isOutdated)) return
     this.#hasTunnelNews = false
@@ -130,27 +149,36 @@ export class NetworkWatch {
     else this.#lost = new Set([...lost, ...this.#lost])
   }
 
-  problems (): readonly Problem[] {
+  problems(): readonly Problem[] {
     const { self } = this.#sources.context()
     const { restored, since, untilMs } = this.#repairs
     return [
       ...this.#node.local.flatMap(one => this.#routeProblem(one) ?? []),
-      ...this.#brokenPaths().flatMap(path => this.#pathProblems(path)), ...this.#ipv6Problems(),
+      ...this.#brokenPaths().flatMap(path => this.#pathProblems(path)),
+      ...this.#ipv6Problems(),
       ...this.#drops.blocked.flatMap(flow =>
-        this.#usedOn(self.id).map(({ network }) => firewallProblem(network.name, self.name, flow))),
+        this.#usedOn(self.id).map(({ network }) => firewallProblem(network.name, self.name, flow))
+      ),
       ...nameServerProblems(self.name, this.#nameServers.silent),
-      ...performance.now() < untilMs ? [repairProblem(self.name, restored, since)] : []
+      ...(performance.now() < untilMs ? [repairProblem(self.name, restored, since)] : [])
     ]
   }
 
   /** The networks in which a node has guests. */
-  #usedOn (node: string): readonly LocalNetwork[] {
-    const addresses = this.#sources.context().view.net.reports.get(node)?.guests.flatMap(one => one.addresses) ?? []
+  #usedOn(node: string): readonly LocalNetwork[] {
+    const addresses =
+      this.#sources
+        .context()
+        .view.net.reports.get(node)
+        ?.guests.flatMap(one => one.addresses) ?? []
     return this.#node.local.filter(({ network }) => addresses.some(address => contains(network, address)))
   }
 
-  #brokenPaths (): readonly BrokenPath[] {
-    const { degraded, view: { others } } = this.#sources.context()
+  #brokenPaths(): readonly BrokenPath[] {
+    const {
+      degraded,
+      view: { others }
+    } = this.#sources.context()
     const failing = degraded ? [] : others.filter(({ id }) => this.#node.tunnel.probes.stateOf(id) === 'failing')
     return [
       ...this.#probes.broken,
@@ -158,49 +186,69 @@ export class NetworkWatch {
     ]
   }
 
-  #pathProblems (path: BrokenPath): readonly Problem[] {
-    const { self, view: { net } } = this.#sources.context()
+  #pathProblems(path: BrokenPath): readonly Problem[] {
+    const {
+      self,
+      view: { net }
+    } = this.#sources.context()
     const endOf = ({ id, name }: Path['peer']) => ({
-      name, observedAddress: net.members.find(member => member.id === id)?.observedAddress,
-      networks: this.#usedOn(id).filter(({ tunnel }) => (tunnel !== '') === path.isEncrypted)
+      name,
+      observedAddress: net.members.find(member => member.id === id)?.observedAddress,
+      networks: this.#usedOn(id)
+        .filter(({ tunnel }) => (tunnel !== '') === path.isEncrypted)
         .map(({ network }) => network.name)
     })
     return tunnelProblems(endOf(self), endOf(path.peer), path)
   }
 
-  get #withoutIpv4 (): ReadonlySet<string> {
-    return new Set(this.#sources.context().view.net.members.filter(hasOnlyIpv6).map(({ id }) => id))
+  get #withoutIpv4(): ReadonlySet<string> {
+    return new Set(
+      this.#sources
+        .context()
+        .view.net.members.filter(hasOnlyIpv6)
+        .map(({ id }) => id)
+    )
   }
 
-  #ipv6Problems (): readonly Problem[] {
-    const { self, view: { others } } = this.#sources.context()
+  #ipv6Problems(): readonly Problem[] {
+    const {
+      self,
+      view: { others }
+    } = this.#sources.context()
     if (others.length === 0 || !this.#withoutIpv4.has(self.id)) return []
     return this.#node.local.map(({ network }) => ipv6Problem(network.name, self.name))
   }
 
-  async #probeThroughNat (): Promise<void> {
-    if (!await this.#node.tunnel.probe()) return
+  async #probeThroughNat(): Promise<void> {
+    if (!(await this.#node.tunnel.probe())) return
     this.#hasTunnelNews = true
     this.#notice('devices')
   }
 
   /** Whether a foreign route covers one of these addresses of a network. */
-  #isDiverted ({ network }: LocalNetwork, addresses: readonly string[]): boolean {
+  #isDiverted({ network }: LocalNetwork, addresses: readonly string[]): boolean {
     return foreignRoutes(network.subnet, this.#routes).some(route => addresses.some(one => covers(route, one)))
   }
 
-  #routeProblem (local: LocalNetwork): Problem | undefined {
+  #routeProblem(local: LocalNetwork): Problem | undefined {
     const routes = foreignRoutes(local.network.subnet, this.#routes)
     if (routes.length === 0) return undefined
-    const { self, view: { net, networkNodes } } = this.#sources.context()
+    const {
+      self,
+      view: { net, networkNodes }
+    } = this.#sources.context()
     const guests = [...net.reports.values()].flatMap(report => report.guests ?? [])
     const used = [...networkNodes.map(({ address }) => address), ...guests.flatMap(({ addresses }) => addresses)]
     return foreignRouteProblem(local.network.name, self.name, routes, this.#isDiverted(local, used))
   }
 
   /** Without a quorum the log cannot record that a peer has died, so its silence says nothing about the path. */
-  #paths (): readonly Path[] {
-    const { self, degraded, view: { others, networkNodes } } = this.#sources.context()
+  #paths(): readonly Path[] {
+    const {
+      self,
+      degraded,
+      view: { others, networkNodes }
+    } = this.#sources.context()
     const withoutIpv4 = this.#withoutIpv4
     if (degraded || this.#echoes.size === 0 || withoutIpv4.has(self.id)) return []
     const peers = new Map(others.filter(one => one.reachable && !withoutIpv4.has(one.id)).map(one => [one.id, one]))
@@ -217,7 +265,7 @@ export class NetworkWatch {
     return [...paths.values()]
   }
 
-  async #countDrops (): Promise<void> {
+  async #countDrops(): Promise<void> {
     const nowMs = performance.now()
     const isAlert = nowMs < this.#alertUntilMs || this.#drops.blocked.length > 0
     if (this.#node.local.length === 0 || (!isAlert && nowMs - this.#countedMs < COUNTERS_MS.usual)) return
@@ -226,7 +274,7 @@ export class NetworkWatch {
     this.#drops.update(await this.#node.counters().catch(() => new Map<string, number>()), nowMs)
   }
 
-  #notice (event: NetworkEvent): void {
+  #notice(event: NetworkEvent): void {
     if (event !== 'devices') this.#alertUntilMs = performance.now() + COUNTERS_MS.alert
     if (event === 'firewall') return
     if (event === 'rules') this.#lost.add('the nftables rules of guests')
@@ -234,7 +282,7 @@ export class NetworkWatch {
     if (!this.#isReacting) void this.#react()
   }
 
-  async #react (): Promise<void> {
+  async #react(): Promise<void> {
     const [signal, { log }] = [this.#signal, this.#sources.context()]
     this.#isReacting = true
     try {
@@ -246,10 +294,12 @@ export class NetworkWatch {
       }
     } catch (error) {
       if (!signal.aborted) log('warn', `cannot check the networks: ${(error as Error).message}`)
-    } finally { this.#isReacting = false }
+    } finally {
+      this.#isReacting = false
+    }
   }
 
-  #record (restored: readonly string[]): void {
+  #record(restored: readonly string[]): void {
     // Nodes that share a network namespace, as in a lab, change each other's devices in their ordinary work.
     if (restored.length === 0 || this.#node.local.some(({ addresses }) => addresses.length > 1)) return
     this.#sources.context().log('warn', `restored ${[...new Set(restored)].join('; ')}`)

@@ -17,10 +17,12 @@ export class NodeStorages {
   #directories: Directories | null = null
   #followsSetting = true
 
-  constructor (config: () => Config) { this.#config = config }
+  constructor(config: () => Config) {
+    this.#config = config
+  }
 
   /** @throws when the directory has lost its content, as when its disk is not mounted */
-  findDirectory ({ here }: View, { config: { directory }, publish, report }: Context<Config, View>): void {
+  findDirectory({ here }: View, { config: { directory }, publish, report }: Context<Config, View>): void {
     try {
       this.#directories ??= new Directories()
       this.#followsSetting = this.#directories.change(directory)
@@ -33,19 +35,21 @@ export class NodeStorages {
     }
   }
 
-  problems (node: string): readonly Problem[] {
+  problems(node: string): readonly Problem[] {
     return this.#followsSetting ? [] : [unusedDirectoryProblem(this.directory, node)]
   }
 
-  get directory (): string {
+  get directory(): string {
     if (this.#directories === null) throw new Error('the role has not started yet')
     return this.#directories.main
   }
 
-  get names (): readonly string[] { return ['local', ...Object.keys(this.#config().storages)] }
+  get names(): readonly string[] {
+    return ['local', ...Object.keys(this.#config().storages)]
+  }
 
   /** @throws when the settings lack the storage, or it cannot be used */
-  open (name: string): Storage {
+  open(name: string): Storage {
     const { storages } = this.#config()
     const given = storages[name]
     if (given === undefined && name !== 'local') throw new Error(`this node has no storage "${name}"`)
@@ -56,8 +60,12 @@ export class NodeStorages {
     return { path, isShared: given?.shared ?? false }
   }
 
-  measure (): ReturnType<typeof measureStorages> { return measureStorages(this.names, name => this.open(name)) }
+  measure(): ReturnType<typeof measureStorages> {
+    return measureStorages(this.names, name => this.open(name))
+  }
 
   /** The cluster that devices are named after. */
-  firstCluster (present: string): string { return this.#directories?.firstCluster(present) ?? present }
+  firstCluster(present: string): string {
+    return this.#directories?.firstCluster(present) ?? present
+  }
 }

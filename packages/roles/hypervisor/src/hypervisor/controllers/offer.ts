@@ -59,20 +59,24 @@ export class Offer {
   #isDraining = false
   #tunnels: NodeTunnels
 
-  constructor (node: OfferSources) { this.#node = node }
+  constructor(node: OfferSources) {
+    this.#node = node
+  }
 
   /** Why storages were left out of the last offer, by their names. */
-  get storageProblems (): ReadonlyMap<string, string> { return this.#storageProblems }
+  get storageProblems(): ReadonlyMap<string, string> {
+    return this.#storageProblems
+  }
 
   /** Publish again if a change of the cluster has outdated the offer. */
-  followView (view: View, context: Context<Config, View>): void {
+  followView(view: View, context: Context<Config, View>): void {
     const isUpgradeNews = view.net.isUpgraded !== context.before?.net.isUpgraded
     const isDrainNews = isDraining(view, context.self.id) !== this.#isDraining
     if (isUpgradeNews || isDrainNews || runsReplicas(view) !== this.#runsReplicas) this.publish(context)
   }
 
   /** Publish again if the number of kept disks has changed, the tunnels that work, or the free space. */
-  followNode (context: Context<Config, View>): void {
+  followNode(context: Context<Config, View>): void {
     const { workers, view, networks } = this.#node
     const hasSameTunnels = isDeepStrictEqual(networks.node.tunnel.probes.fact, this.#tunnels)
     if (!hasSameTunnels || countKept(workers(), view()) !== this.#keptCount) this.publish(context)
@@ -80,11 +84,11 @@ export class Offer {
   }
 
   /** Releases are refused by the free space in the offer, so it must not lag. */
-  followSpace (context: Context<Config, View>): void {
+  followSpace(context: Context<Config, View>): void {
     if (!isDeepStrictEqual(this.#node.storages.measure().storages, this.#storages)) this.publish(context)
   }
 
-  publish ({ config, publish, self }: Context<Config, View>): void {
+  publish({ config, publish, self }: Context<Config, View>): void {
     const { view, workers, drivers, runc, images, networks } = this.#node
     const { storages, failures } = this.#node.storages.measure()
     this.#storages = storages
@@ -99,7 +103,8 @@ export class Offer {
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
       architecture: goArchitecture(process.arch),
-      memoryMiB: offeredMiB(config), reservedMiB: reserveMiB(config),
+      memoryMiB: offeredMiB(config),
+      reservedMiB: reserveMiB(config),
       storages,
       drivers: [...drivers.working],
       features: [LAYERS_FEATURE, RUN_OPTIONS, ...replicas, ...drivers.features, ...networks.features],
@@ -107,12 +112,17 @@ export class Offer {
         ...drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblemKey(name), why]))
       },
-      ports: networks.ports, adopts: config.unknownGuests === 'adopt', runc: runc.fact,
-      keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
+      ports: networks.ports,
+      adopts: config.unknownGuests === 'adopt',
+      runc: runc.fact,
+      keepRemovedDays: config.keepRemovedDays,
+      keptDisks: this.#keptCount,
+      runsReplicas: this.#runsReplicas,
       wasDrained: wasDrained(directory, Date.now()),
-      images: [...images.announced(OFFERED_IMAGES_MAX)], receipts: [...images.receipts]
+      images: [...images.announced(OFFERED_IMAGES_MAX)],
+      receipts: [...images.receipts]
     }
     const routes = routedSubnets(routesOf(process.pid) ?? [])
-    publish(HYPERVISORS, { node: offer, routes, ...this.#tunnels && { tunnels: this.#tunnels } })
+    publish(HYPERVISORS, { node: offer, routes, ...(this.#tunnels && { tunnels: this.#tunnels }) })
   }
 }

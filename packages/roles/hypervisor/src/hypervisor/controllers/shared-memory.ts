@@ -54,7 +54,7 @@ const sum = (numbers: Iterable<number>): number => [...numbers].reduce((total, o
  *
  * @param runningMiB - by id, the limits that guests still run with, whatever the log says by now
  */
-export function limitedMiB (vms: readonly Vm[], runningMiB: ReadonlyMap<string, number>): number {
+export function limitedMiB(vms: readonly Vm[], runningMiB: ReadonlyMap<string, number>): number {
   const limits = new Map(runningMiB)
   for (const vm of vms.filter(isGuest).filter(shouldRun))
     if (!sharesMemory(vm)) limits.set(vm.id, Math.max(vm.memoryMiB, limits.get(vm.id) ?? 0))
@@ -77,8 +77,12 @@ export interface CapInputs {
  * release has set the cap. It then falls only as far as the replicas allow, so that none is killed for it. It does
  * not follow their use in between, or it would end at the size of their quietest moment.
  */
-export const sharedCapMiB = ({ leftMiB, needed, keptMiB, hasChanged }: CapInputs): number => Math.max(
-  leftMiB, Math.min(keptMiB, needed.estimatedMiB, hasChanged ? needed.measuredMiB : Infinity), MEMORY_MARGIN.leastMiB)
+export const sharedCapMiB = ({ leftMiB, needed, keptMiB, hasChanged }: CapInputs): number =>
+  Math.max(
+    leftMiB,
+    Math.min(keptMiB, needed.estimatedMiB, hasChanged ? needed.measuredMiB : Infinity),
+    MEMORY_MARGIN.leastMiB
+  )
 
 export class SharedMemory {
   readonly #node: SharedMemoryOptions
@@ -92,19 +96,25 @@ export class SharedMemory {
   #lastInputs: CapInputs | undefined
   #failure = ''
 
-  constructor (node: SharedMemoryOptions) { this.#node = node }
+  constructor(node: SharedMemoryOptions) {
+    this.#node = node
+  }
 
   /** A replica without a limit waits for the cap, because runc would create a missing group without one. */
-  mayStart (vm: Vm): boolean { return !sharesMemory(vm) || this.#capMiB > 0 }
+  mayStart(vm: Vm): boolean {
+    return !sharesMemory(vm) || this.#capMiB > 0
+  }
 
-  reportOf (id: string): MemoryReport | undefined { return this.#meter.get(id)?.report }
+  reportOf(id: string): MemoryReport | undefined {
+    return this.#meter.get(id)?.report
+  }
 
   /** @returns whether a report has changed */
-  measure (): boolean {
+  measure(): boolean {
     return this.#meter.measure(this.#measuredReplicas(), this.#node.countsPresentUse(), this.#pressure.isNearlyFull)
   }
 
-  #measuredReplicas (): readonly MeasuredReplica[] {
+  #measuredReplicas(): readonly MeasuredReplica[] {
     const facts = new Map([...this.#node.workers()].map(({ id, fact }) => [id, fact]))
     const replicas = this.#node.measures() ? this.#node.vms().filter(isReplica).filter(sharesMemory) : []
     return replicas.flatMap(vm => {
@@ -114,36 +124,48 @@ export class SharedMemory {
   }
 
   /** Bring the cap up to date. A failure is not thrown, but reported by `problems`. */
-  async adjust (): Promise<void> {
-    this.#failure = await this.#queue.add(async () => await this.#adjust())
-      .then(() => '', (error: Error) => error.message)
+  async adjust(): Promise<void> {
+    this.#failure = await this.#queue
+      .add(async () => await this.#adjust())
+      .then(
+        () => '',
+        (error: Error) => error.message
+      )
   }
 
-  watchPressure (): void {
+  watchPressure(): void {
     if (!this.#node.countsPresentUse()) return
     const killed = this.#pressure.round(sharedCgroupOf(this.#node.directory()), this.#capMiB, this.#measuredReplicas())
     if (killed === undefined) return
-    this.#node.warn(`the services without mem_limit stall for lack of memory, so a replica of ${killed.application}/` +
-      `${killed.service} was killed, which had grown by ${killed.grownMiB} MiB`)
+    this.#node.warn(
+      `the services without mem_limit stall for lack of memory, so a replica of ${killed.application}/` +
+        `${killed.service} was killed, which had grown by ${killed.grownMiB} MiB`
+    )
   }
 
-  problems (node: string): readonly Problem[] {
-    const kills = this.#node.vms().filter(isReplica).flatMap(vm => {
-      const directory = this.#directoryOf(vm.id)
-      const count = countRecentKills(directory)
-      return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB, recordedSuspect(directory))
-    })
+  problems(node: string): readonly Problem[] {
+    const kills = this.#node
+      .vms()
+      .filter(isReplica)
+      .flatMap(vm => {
+        const directory = this.#directoryOf(vm.id)
+        const count = countRecentKills(directory)
+        return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB, recordedSuspect(directory))
+      })
     const { consumers } = this.#pressure
     const shortage = { node, consumers, capMiB: this.#capMiB, suspect: suspectAmong(consumers) }
     return [
-      ...kills, ...consumers.length === 0 ? [] : [memoryPressureProblem(shortage)],
-      ...this.#failure === '' ? [] : [sharedMemoryProblem(node, this.#failure)]
+      ...kills,
+      ...(consumers.length === 0 ? [] : [memoryPressureProblem(shortage)]),
+      ...(this.#failure === '' ? [] : [sharedMemoryProblem(node, this.#failure)])
     ]
   }
 
-  #directoryOf (id: string): string { return join(this.#node.directory(), id) }
+  #directoryOf(id: string): string {
+    return join(this.#node.directory(), id)
+  }
 
-  async #adjust (): Promise<void> {
+  async #adjust(): Promise<void> {
     const [group, vms] = [sharedCgroupOf(this.#node.directory()), this.#node.vms()]
     if (!vms.some(sharesMemory)) {
       this.#capMiB = 0
@@ -154,7 +176,7 @@ export class SharedMemory {
     // If no such replica should run, those that still shut down keep their cap.
     if (inputs.leftMiB <= 0 && inputs.needed.estimatedMiB === 0) return
     const capMiB = this.#node.measures() ? sharedCapMiB(inputs) : promisedCapMiB(inputs.leftMiB, inputs.needed)
-    for (let tries = 0; !await limitMemory(group, capMiB * MIB); tries++) {
+    for (let tries = 0; !(await limitMemory(group, capMiB * MIB)); tries++) {
       if (tries === RELEASE.tries) throw new Error(`they still use more than ${capMiB} MiB`)
       if (tries === RELEASE.killAt) this.#makeRoom(group, vms)
       await delay(RELEASE.pauseMs)
@@ -164,33 +186,42 @@ export class SharedMemory {
     this.#lastInputs = inputs
   }
 
-  #capInputs (group: string, vms: readonly Vm[], limited: number): CapInputs {
+  #capInputs(group: string, vms: readonly Vm[], limited: number): CapInputs {
     const presentMiB = Math.floor(memoryLimitOf(group) / MIB)
     const leftMiB = this.#node.offeredMiB() - limited
-    const needed = vms.filter(isGuest).filter(shouldRun).filter(sharesMemory)
-      .map(vm => memoryOf(vm, { run: vm.run, memory: this.reportOf(vm.id) })).reduce(addMemory, NO_MEMORY)
+    const needed = vms
+      .filter(isGuest)
+      .filter(shouldRun)
+      .filter(sharesMemory)
+      .map(vm => memoryOf(vm, { run: vm.run, memory: this.reportOf(vm.id) }))
+      .reduce(addMemory, NO_MEMORY)
     const last = this.#lastInputs ?? { leftMiB, needed }
     return {
-      leftMiB, needed, hasChanged: last.leftMiB !== leftMiB || last.needed.estimatedMiB !== needed.estimatedMiB,
+      leftMiB,
+      needed,
+      hasChanged: last.leftMiB !== leftMiB || last.needed.estimatedMiB !== needed.estimatedMiB,
       keptMiB: presentMiB && presentMiB + (this.#limitedMiB ?? limited) - limited
     }
   }
 
-  #runningLimits (group: string): ReadonlyMap<string, number> {
+  #runningLimits(group: string): ReadonlyMap<string, number> {
     // The log no longer says whether a removed replica shares memory.
     const members = new Set(groupsBelow(group).map(guestIdOf))
-    return new Map([...this.#node.workers()]
-      .filter(({ id, fact }) => HAS_PROCESS.has(fact?.state) && !members.has(id))
-      .map(({ id, startedWith }) => [id, Number(startedWith['memoryMiB'] ?? 0)]))
+    return new Map(
+      [...this.#node.workers()]
+        .filter(({ id, fact }) => HAS_PROCESS.has(fact?.state) && !members.has(id))
+        .map(({ id, startedWith }) => [id, Number(startedWith['memoryMiB'] ?? 0)])
+    )
   }
 
   /** Version 1 of control groups leaves it to us to make room for a lower cap. */
-  #makeRoom (group: string, vms: readonly Vm[]): void {
+  #makeRoom(group: string, vms: readonly Vm[]): void {
     if (this.#node.countsPresentUse() && this.#pressure.killSuspect(this.#measuredReplicas())) return
     const bytesOf = (member: string): number => cgroupUsage(member)?.memoryBytes ?? 0
     const [largest] = groupsBelow(group).toSorted((one, other) => bytesOf(other) - bytesOf(one))
     if (largest === undefined) return
-    const place = vms.map(vm => ({ vm: declared(vm), directory: this.#directoryOf(vm.id) }))
+    const place = vms
+      .map(vm => ({ vm: declared(vm), directory: this.#directoryOf(vm.id) }))
       .find(one => cgroupOf(one) === largest)
     if (place !== undefined) recordKill(place)
     killProcesses(largest)

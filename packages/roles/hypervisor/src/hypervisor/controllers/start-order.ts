@@ -26,14 +26,14 @@ export class StartPace {
   readonly #heldBackMs = new Map<string, number>()
 
   /** @param rows - the guests of this node when the role begins */
-  constructor (rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>, cpus: number, nowMs: number) {
+  constructor(rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>, cpus: number, nowMs: number) {
     this.#beganMs = nowMs
     for (const { id, definition } of rows) this.#returning.set(id, definition['run'])
     this.#atOnce = Math.min(AT_ONCE.most, Math.max(AT_ONCE.least, Math.floor(cpus / 2)))
   }
 
   /** A replica that waits on this node is not gone, so the others of its application go on waiting for it. */
-  noteHeldBack ({ replica }: Pick<Vm, 'replica'>, nowMs: number): void {
+  noteHeldBack({ replica }: Pick<Vm, 'replica'>, nowMs: number): void {
     if (replica !== undefined) this.#heldBackMs.set(replica.application, nowMs)
   }
 
@@ -41,7 +41,7 @@ export class StartPace {
    * Whether the guest may start now. A restart that was ordered after the role began never waits. A new replica does
    * wait for its dependencies, because it may take the place of one whose node boots later.
    */
-  mayStart (
+  mayStart(
     { id, run, driver, replica }: Pick<Vm, 'id' | 'run' | 'driver' | 'replica'>,
     nowMs: number,
     areDependenciesUp: () => boolean
@@ -64,10 +64,13 @@ export class StartPace {
  * cut, so `own` replaces it.
  */
 export const runningGuests = (
-  { net: { members, reports }, vms }: Pick<View, 'net' | 'vms'>, self: string, own: readonly PresentGuest[]
+  { net: { members, reports }, vms }: Pick<View, 'net' | 'vms'>,
+  self: string,
+  own: readonly PresentGuest[]
 ): readonly NamedGuest[] => [
   ...namedGuests(own),
-  ...members.filter(({ id, reachable }) => id !== self && reachable)
+  ...members
+    .filter(({ id, reachable }) => id !== self && reachable)
     .flatMap(({ id }) => reports.get(id)?.guests.filter(guest => vms.get(guest.id)?.parent === id) ?? [])
 ]
 
@@ -78,9 +81,11 @@ export const runningGuests = (
  * @param rows - all guests of the cluster
  * @param earlier - the IDs of those that it had when the role began
  */
-export function areDependenciesUp (
-  { id, replica }: Pick<Vm, 'id' | 'replica'>, rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>,
-  earlier: ReadonlySet<string>, findRunning: () => readonly NamedGuest[]
+export function areDependenciesUp(
+  { id, replica }: Pick<Vm, 'id' | 'replica'>,
+  rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>,
+  earlier: ReadonlySet<string>,
+  findRunning: () => readonly NamedGuest[]
 ): boolean {
   if (replica?.after === undefined) return true
   const running = findRunning()

@@ -36,7 +36,7 @@ export interface StartConditions {
 export type StartObstacle = 'volume-held' | 'memory-unlimited' | 'must-unmount' | 'may-be-promoted' | 'may-be-restored'
 
 /** Pure. @returns the first reason why the guest must wait; null if it needs only its turn */
-export function startObstacle (
+export function startObstacle(
   { volumes = [], backup }: Pick<Vm, 'volumes' | 'backup'>,
   { isVolumeHeld, isMemoryLimited, mustUnmount, mayBePromoted, log }: StartConditions
 ): StartObstacle | null {
@@ -55,7 +55,9 @@ export function startObstacle (
  * a shared storage may have another node by now, even with `whenLost: wait`. Pure.
  */
 export const isCurrent = (
-  { isShared }: Pick<Storage, 'isShared'>, log: Pick<CatchUp, 'isDone'>, { isFenced }: Pick<View, 'isFenced'>
+  { isShared }: Pick<Storage, 'isShared'>,
+  log: Pick<CatchUp, 'isDone'>,
+  { isFenced }: Pick<View, 'isFenced'>
 ): boolean => !isShared || (log.isDone && !isFenced)
 
 /** Brings this node's copy of the log up to date, once in the life of the process. */
@@ -63,16 +65,22 @@ export class CatchUp {
   readonly #beganMs = performance.now()
   #isDone = false
 
-  get isDone (): boolean { return this.#isDone }
-  get elapsedMs (): number { return performance.now() - this.#beganMs }
+  get isDone(): boolean {
+    return this.#isDone
+  }
+  get elapsedMs(): number {
+    return performance.now() - this.#beganMs
+  }
 
   /** Retry until a quorum answers, or the role ends. */
-  async run ({ refresh, signal }: Pick<Context<unknown, View>, 'refresh' | 'signal'>): Promise<void> {
+  async run({ refresh, signal }: Pick<Context<unknown, View>, 'refresh' | 'signal'>): Promise<void> {
     while (!this.#isDone && !signal.aborted) {
       try {
         await refresh()
         this.#isDone = true
-      } catch { await delay(RETRY_MS, undefined, { signal }).catch(() => {}) }
+      } catch {
+        await delay(RETRY_MS, undefined, { signal }).catch(() => {})
+      }
     }
   }
 }
@@ -94,26 +102,30 @@ export class StartGate {
   readonly #guestsAtBegin: ReadonlySet<string>
 
   /** @param view - with which the run has begun */
-  constructor (node: StartSources, view: View) {
+  constructor(node: StartSources, view: View) {
     this.#node = node
     this.#pace = new StartPace(node.context().view.here.values(), availableParallelism(), performance.now())
     this.#guestsAtBegin = new Set(view.vms.keys())
   }
 
-  mayStart (vm: Vm): boolean {
+  mayStart(vm: Vm): boolean {
     const { guests, memory, volumes, catchUp, confirmations } = this.#node
     const obstacle = startObstacle(vm, {
-      isVolumeHeld: guests.isVolumeHeld(vm), isMemoryLimited: memory.mayStart(vm),
-      mustUnmount: volumes.mustUnmount(vm), mayBePromoted: confirmations.holdsBack(vm), log: catchUp
+      isVolumeHeld: guests.isVolumeHeld(vm),
+      isMemoryLimited: memory.mayStart(vm),
+      mustUnmount: volumes.mustUnmount(vm),
+      mayBePromoted: confirmations.holdsBack(vm),
+      log: catchUp
     })
     if (obstacle === 'may-be-promoted') this.#pace.noteHeldBack(vm, performance.now())
     // The pace comes last, because it counts a guest that it lets pass as booting.
     return obstacle === null && this.#pace.mayStart(vm, performance.now(), () => this.#areDependenciesUp(vm))
   }
 
-  #areDependenciesUp (vm: Vm): boolean {
+  #areDependenciesUp(vm: Vm): boolean {
     const { view, self } = this.#node.context()
-    return areDependenciesUp(
-      vm, view.vms.values(), this.#guestsAtBegin, () => runningGuests(view, self.id, this.#node.networks.present))
+    return areDependenciesUp(vm, view.vms.values(), this.#guestsAtBegin, () =>
+      runningGuests(view, self.id, this.#node.networks.present)
+    )
   }
 }

@@ -37,7 +37,7 @@ export class GuestActions {
   #prepareFailure = ''
 
   /** @param directory - of this guest */
-  constructor (directory: string, node: NodeServices, report: GuestReport, signal: AbortSignal) {
+  constructor(directory: string, node: NodeServices, report: GuestReport, signal: AbortSignal) {
     this.#directory = directory
     this.#node = node
     this.#report = report
@@ -46,15 +46,18 @@ export class GuestActions {
     this.mover = new Mover(this.file, node, signal, async (...given) => await this.#prepare(...given))
   }
 
-  placeOf (vm: Vm): GuestPlace {
+  placeOf(vm: Vm): GuestPlace {
     const disks = join(this.#node.storage(vm.storage).path, vm.id)
     ensureDirectory(disks)
     ensureDirectory(this.#directory)
     return { vm: declared(vm), disks, directory: this.#directory }
   }
 
-  async run (
-    action: Exclude<Action, 'rest'> | 'prepare', vm: Vm, local: Pick<LocalGuest, 'run'>, driver: Driver
+  async run(
+    action: Exclude<Action, 'rest'> | 'prepare',
+    vm: Vm,
+    local: Pick<LocalGuest, 'run'>,
+    driver: Driver
   ): Promise<'again' | 'soon' | 'rest'> {
     const place = this.placeOf(vm)
     switch (action) {
@@ -66,7 +69,9 @@ export class GuestActions {
         this.#setInstalled(place, 0)
         await driver.deprovision(place)
         break
-      case 'start': await this.#start(place, driver); break
+      case 'start':
+        await this.#start(place, driver)
+        break
       case 'resume':
         this.file.write(vm, { copy: '' })
         await driver.resume(place)
@@ -79,15 +84,21 @@ export class GuestActions {
       case 'reboot':
         this.restarts.reset()
         return await this.#shutDown(vm, local, driver, true)
-      case 'shutdown': return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
-      case 'refuse': this.mover.refused = moveLabelOf(vm); break
-      case 'accept': this.file.write(vm, { install: diskLabelOf(vm).install }); break
-      default: await this.mover.run(action, place, driver, text => this.#report.show(text))
+      case 'shutdown':
+        return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
+      case 'refuse':
+        this.mover.refused = moveLabelOf(vm)
+        break
+      case 'accept':
+        this.file.write(vm, { install: diskLabelOf(vm).install })
+        break
+      default:
+        await this.mover.run(action, place, driver, text => this.#report.show(text))
     }
     return 'again'
   }
 
-  async #provision (place: GuestPlace, driver: Driver): Promise<void> {
+  async #provision(place: GuestPlace, driver: Driver): Promise<void> {
     const { install, origin } = diskLabelOf(place.vm)
     this.#setInstalled(place, 0, { origin, copy: '', unreadable: undefined })
     await driver.deprovision(place)
@@ -108,21 +119,23 @@ export class GuestActions {
   }
 
   /** A standby needs no provisioning: the first transfer of its group makes its file. */
-  #installStandby (place: GuestPlace): 'again' | 'rest' {
+  #installStandby(place: GuestPlace): 'again' | 'rest' {
     const label = diskLabelOf(place.vm)
     const install = readStandby(place) === undefined ? 0 : label.install
     if (this.file.present?.install !== install) this.#setInstalled(place, install, { origin: label.origin })
     return install === 0 ? 'rest' : 'again'
   }
 
-  #isShared (vm: Vm): boolean { return this.#node.storage(vm.storage).isShared }
+  #isShared(vm: Vm): boolean {
+    return this.#node.storage(vm.storage).isShared
+  }
 
-  #setInstalled ({ vm, disks }: GuestPlace, install: number, change: Partial<GuestRecord> = {}): void {
+  #setInstalled({ vm, disks }: GuestPlace, install: number, change: Partial<GuestRecord> = {}): void {
     if (this.#isShared(vm)) writeInstallation(disks, install, this.#node.self)
     this.file.write(vm, { ...change, install })
   }
 
-  async #start (place: GuestPlace, driver: Driver): Promise<void> {
+  async #start(place: GuestPlace, driver: Driver): Promise<void> {
     this.shutdown.reset()
     const { vm } = place
     const guest = await this.#prepare(place, driver)
@@ -139,7 +152,7 @@ export class GuestActions {
   }
 
   /** Ask the guest to shut down. If it has to restart or move, it is stopped by force when its time is over. */
-  async #shutDown (vm: Vm, { run }: Pick<LocalGuest, 'run'>, driver: Driver, isForced: boolean): Promise<'soon'> {
+  async #shutDown(vm: Vm, { run }: Pick<LocalGuest, 'run'>, driver: Driver, isForced: boolean): Promise<'soon'> {
     const place = this.placeOf(vm)
     const next = this.shutdown.next(
       run,
@@ -155,14 +168,16 @@ export class GuestActions {
     return 'soon'
   }
 
-  async disconnect (vm: Vm): Promise<void> {
+  async disconnect(vm: Vm): Promise<void> {
     if (!this.#isConnected) return
     await this.#node.networks.detach(vm)
     this.#isConnected = false
   }
 
-  async #prepare (
-    place: GuestPlace, driver: Driver, wanted = driver.imageOf?.(place) ?? place.vm.replica?.image ?? place.vm.image
+  async #prepare(
+    place: GuestPlace,
+    driver: Driver,
+    wanted = driver.imageOf?.(place) ?? place.vm.replica?.image ?? place.vm.image
   ): Promise<Guest> {
     const guest = await this.#gather(place, driver, wanted).catch((error: Error) => {
       this.#prepareFailure = error.message
@@ -172,29 +187,32 @@ export class GuestActions {
     return guest
   }
 
-  async #gather (place: GuestPlace, driver: Driver, wanted: string): Promise<Guest> {
+  async #gather(place: GuestPlace, driver: Driver, wanted: string): Promise<Guest> {
     const { images, networks, log } = this.#node
     const { vm } = place
     const get = async (name: string) => await images.get(name, this.#signal, text => this.#report.show(text))
     const filesImage = vm.replica?.filesImage
     this.#isConnected = true
     return {
-      ...place, signal: this.#signal, log, volume: this.#node.volumes.find,
+      ...place,
+      signal: this.#signal,
+      log,
+      volume: this.#node.volumes.find,
       image: wanted === '' ? null : await get(wanted),
-      ...filesImage !== undefined && { filesImage: await get(filesImage) },
+      ...(filesImage !== undefined && { filesImage: await get(filesImage) }),
       links: await networks.attach(vm, driver.device)
     }
   }
 
   /** Remove the directory of a guest that has no record, unless it has more than `file`: a process may use the rest. */
-  forgetDirectory (file: string): void {
+  forgetDirectory(file: string): void {
     const names = existsSync(this.#directory) ? readdirSync(this.#directory) : []
     if (names.every(name => name === file)) rmSync(this.#directory, { recursive: true, force: true })
     this.#report.publish(null)
   }
 
   /** Remove the last traces of the guest from this node. */
-  async forget (place: GuestPlace, driver: Driver): Promise<void> {
+  async forget(place: GuestPlace, driver: Driver): Promise<void> {
     await driver.undefine(place)
     await this.disconnect(place.vm)
     const isOwn = this.file.present !== null || readdirSync(place.disks).length === 0
@@ -217,20 +235,22 @@ export class Restarts {
   #recoveryMs = 0
 
   /** Record a start. A second start for the same order means that the guest has ended in between. */
-  started ({ run }: Pick<Vm, 'run'>, atMs: number): void {
+  started({ run }: Pick<Vm, 'run'>, atMs: number): void {
     const isAgain = run === this.#last.run && atMs - this.#last.atMs < STABLE_MS
     this.#recoveryMs = Math.min(STABLE_MS, Math.max(RECOVERED_MS, 2 * (atMs - this.#last.atMs)))
     this.#last = { run, atMs, restarts: isAgain ? this.#last.restarts + 1 : 0 }
   }
 
   /** Call this when the node restarts the guest on purpose, which is no crash. */
-  reset (): void { this.#last = { run: 0, atMs: 0, restarts: 0 } }
+  reset(): void {
+    this.#last = { run: 0, atMs: 0, restarts: 0 }
+  }
 
   /**
    * @param exit - how its program has ended the last time, if it is a container
    * @returns an empty text unless the guest keeps crashing under its current order
    */
-  problemOf (vm: Vm, nowMs: number, exit?: ExitFact): string {
+  problemOf(vm: Vm, nowMs: number, exit?: ExitFact): string {
     const { run: last, atMs, restarts } = this.#last
     const isPresent = vm.run === last && vm.wanted === 'running' && !isMoving(vm) && nowMs - atMs < this.#recoveryMs
     if (!isPresent || restarts < RESTARTS_MIN) return ''

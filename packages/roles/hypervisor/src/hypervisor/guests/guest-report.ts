@@ -16,13 +16,26 @@ const PROBLEM_MAX = 500
 const DEFINITION_BYTES_MAX = 6_000
 
 export const NO_FACT = {
-  state: 'stopped', install: 0, origin: 0, run: 0, ended: 0, exchanged: '', refused: 0, changed: false, problem: '',
+  state: 'stopped',
+  install: 0,
+  origin: 0,
+  run: 0,
+  ended: 0,
+  exchanged: '',
+  refused: 0,
+  changed: false,
+  problem: '',
   since: 0
 } as const satisfies GuestFact
 
 /** The fields of a fact that tell its problem. */
-export const problemFields = (text: string, code: ProblemCode = 'other'): Pick<GuestFact, 'problem' | 'problemCode'> =>
-  ({ problem: text.slice(0, PROBLEM_MAX), ...text !== '' && { problemCode: code } })
+export const problemFields = (
+  text: string,
+  code: ProblemCode = 'other'
+): Pick<GuestFact, 'problem' | 'problemCode'> => ({
+  problem: text.slice(0, PROBLEM_MAX),
+  ...(text !== '' && { problemCode: code })
+})
 
 export class GuestReport {
   /** The guest's name, for messages. */
@@ -35,39 +48,47 @@ export class GuestReport {
   /** The last text in the fact's `problem` that was only a progress message. */
   #progress = ''
 
-  constructor (id: string, node: Pick<NodeServices, 'log' | 'changed'>) {
+  constructor(id: string, node: Pick<NodeServices, 'log' | 'changed'>) {
     this.name = id
     this.#node = node
   }
 
   /** What `placement` learns; null for nothing. */
-  get fact (): GuestFact | null { return this.#fact }
+  get fact(): GuestFact | null {
+    return this.#fact
+  }
   /** What the other node of a move learns; null for nothing. */
-  get move (): MoveFact | null { return this.#move }
-  get problem (): string { return this.#problem }
-  get code (): ProblemCode { return this.#code }
+  get move(): MoveFact | null {
+    return this.#move
+  }
+  get problem(): string {
+    return this.#problem
+  }
+  get code(): ProblemCode {
+    return this.#code
+  }
   /** The published problem; empty if that is only a progress message. */
-  get failure (): string {
+  get failure(): string {
     const shown = this.#fact?.problem ?? ''
     return shown === this.#progress ? '' : shown
   }
 
   /** Publish a fact, with `since` set to the time at which the guest entered its state. */
-  publish (fact: GuestFact | null): void {
+  publish(fact: GuestFact | null): void {
     const before = this.#fact
     const since = fact !== null && before?.state === fact.state ? before.since : steadyNow()
     this.#fact = fact === null ? null : { ...fact, since }
     if (!isDeepStrictEqual(this.#fact, before)) this.#node.changed()
   }
 
-  publishMove (move: MoveFact | null): void {
+  publishMove(move: MoveFact | null): void {
     const before = this.#move
     this.#move = move
     if (!isDeepStrictEqual(move, before)) this.#node.changed()
   }
 
   /** Log and publish a problem. It stays until `clearProblem`. */
-  fail (problem: string, code: ProblemCode = 'other'): void {
+  fail(problem: string, code: ProblemCode = 'other'): void {
     if (problem === this.#problem) return
     this.#problem = problem
     this.#code = code
@@ -76,33 +97,35 @@ export class GuestReport {
   }
 
   /** Like `fail`. A guest whose state was never found out is reported as `unknown`, because it may well be running. */
-  failUnknown (problem: string, takesTime = false, code?: ProblemCode): void {
+  failUnknown(problem: string, takesTime = false, code?: ProblemCode): void {
     if (takesTime) this.#progress = problem
     this.#fact ??= { ...NO_FACT, state: 'unknown', since: steadyNow() }
     this.fail(problem, code)
   }
 
   /** Tell at once which move was given up, and why: the next round may fail before it says anything. */
-  refuse (refused: number): void {
+  refuse(refused: number): void {
     this.#show(this.#problem, this.#code, { refused })
   }
 
-  clearProblem (): void { this.#problem = '' }
+  clearProblem(): void {
+    this.#problem = ''
+  }
 
   /** Withdraw a problem whose cause is gone. This is published at once, because the running step may take long. */
-  retract (problem: string): void {
+  retract(problem: string): void {
     if (problem === '' || problem !== this.#problem) return
     this.clearProblem()
     this.#show('')
   }
 
   /** Publish a progress message, which the next fact replaces. */
-  show (text: string, code?: ProblemCode): void {
+  show(text: string, code?: ProblemCode): void {
     this.#progress = text.slice(0, PROBLEM_MAX)
     this.#show(text, code)
   }
 
-  #show (text: string, code?: ProblemCode, change: Partial<GuestFact> = {}): void {
+  #show(text: string, code?: ProblemCode, change: Partial<GuestFact> = {}): void {
     if (this.#fact === null) return
     const { problemCode: _outdated, ...fact } = this.#fact
     this.publish({ ...fact, ...change, ...problemFields(text, code) })
@@ -114,7 +137,7 @@ export class GuestReport {
  *
  * @returns null if it is too long for a fact
  */
-export function shortDefinition (
+export function shortDefinition(
   definition: Readonly<Record<string, unknown>>
 ): Readonly<Record<string, unknown>> | null {
   const short = { ...definition, userData: undefined }
@@ -127,8 +150,10 @@ export function shortDefinition (
  * @param vm - the guest as the log has it
  * @param startedWith - the definition of its last start here
  */
-export function guestFactOf (
-  kept: KeptFact, vm: Vm | null, startedWith: Readonly<Record<string, unknown>>,
+export function guestFactOf(
+  kept: KeptFact,
+  vm: Vm | null,
+  startedWith: Readonly<Record<string, unknown>>,
   { self, unknownGuests }: Pick<NodeServices, 'self' | 'unknownGuests'>
 ): GuestFact {
   const { id, name, why, install, origin, run } = kept
@@ -136,10 +161,10 @@ export function guestFactOf (
   if (vm !== null) {
     const isAsked = nodesOf(vm).includes(self)
     const problem = isAsked ? `its disks on this node are kept, because ${why}; see ${disksLine(name)}` : ''
-    return { ...fact, state: 'unknown', problem, refused: isAsked ? moveOf(vm)?.number ?? 0 : 0 }
+    return { ...fact, state: 'unknown', problem, refused: isAsked ? (moveOf(vm)?.number ?? 0) : 0 }
   }
   if (run === null) return fact
   const started = shortDefinition(startedWith)
   const unknown = { id, name, definition: started ?? {}, adopt: unknownGuests() === 'adopt' && started !== null }
-  return { ...fact, state: 'running', install, origin, run, ...unknownGuests() === 'ignore' ? {} : { unknown } }
+  return { ...fact, state: 'running', install, origin, run, ...(unknownGuests() === 'ignore' ? {} : { unknown }) }
 }

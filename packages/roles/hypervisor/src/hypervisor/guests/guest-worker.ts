@@ -13,7 +13,14 @@ import { isOfLineage } from '../../compat.ts'
 import { missingDisksAdvice } from '../../shared/advice.ts'
 import type { GuestFact } from '../../shared/facts.ts'
 import {
-  hasNode, isChangedSince, isReplica, isServiceReplica, isStandby, isVolume, restoreVm, type Vm
+  hasNode,
+  isChangedSince,
+  isReplica,
+  isServiceReplica,
+  isStandby,
+  isVolume,
+  restoreVm,
+  type Vm
 } from '../../shared/vm.ts'
 import { DisksBusyError, type Process, problemCodeOf, WaitingError } from '../driver.ts'
 import { watchPath } from '../os/polled-files.ts'
@@ -47,7 +54,7 @@ export class GuestWorker {
   readonly #report: GuestReport
   #failures = 0
   /** The last failure, with the guest as it was defined then. */
-  #failed: { readonly vm: Vm, readonly problem: string } | null = null
+  #failed: { readonly vm: Vm; readonly problem: string } | null = null
   /** What is wrong with a guest that runs. */
   #runProblem = problemFields('')
   #program: Partial<GuestFact> = {}
@@ -56,7 +63,7 @@ export class GuestWorker {
   #rest: Pick<Rest, 'storage' | 'hasChanged'> | null = null
 
   /** @param directory - for the guests of this node */
-  constructor (id: string, directory: string, node: NodeServices, rounds: Rounds, signal: AbortSignal) {
+  constructor(id: string, directory: string, node: NodeServices, rounds: Rounds, signal: AbortSignal) {
     this.id = id
     this.#report = new GuestReport(id, node)
     this.#node = node
@@ -66,21 +73,29 @@ export class GuestWorker {
     this.keeper = new Keeper(id, node, this.#actions, this.#report)
   }
 
-  get report (): Pick<GuestReport, 'name' | 'failure' | 'fact'> { return this.#report }
-  get fact (): GuestReport['fact'] { return this.#report.fact }
-  get move (): GuestReport['move'] { return this.#report.move }
+  get report(): Pick<GuestReport, 'name' | 'failure' | 'fact'> {
+    return this.#report
+  }
+  get fact(): GuestReport['fact'] {
+    return this.#report.fact
+  }
+  get move(): GuestReport['move'] {
+    return this.#report.move
+  }
 
   /** Run the loop at once, because something that the guest depends on has changed. */
-  wake (): void {
+  wake(): void {
     this.#actions.mover.update()
     this.#waker.wake()
   }
 
   /** Run some work between two steps of the loop. */
-  async exclusively<Result> (work: () => Promise<Result>): Promise<Result> { return await this.#queue.add(work) }
+  async exclusively<Result>(work: () => Promise<Result>): Promise<Result> {
+    return await this.#queue.add(work)
+  }
 
   /** Ends when nothing is left of the guest here, or the role ends. */
-  async run (): Promise<void> {
+  async run(): Promise<void> {
     while (!this.#signal.aborted) {
       const { generation } = this.#rounds
       let vm: Vm | null = null
@@ -108,14 +123,14 @@ export class GuestWorker {
     }
   }
 
-  async #sleep (ms: number, generation: number): Promise<void> {
+  async #sleep(ms: number, generation: number): Promise<void> {
     const [rest, sleep] = [this.#rest, this.#waker.sleep(ms, this.#signal)]
     this.#rest = null
     await (rest === null ? sleep : this.#rounds.watch({ ...rest, generation, wake: () => this.#waker.wake() }, sleep))
   }
 
   /** A problem may end by itself, so a guest that has one does not rest. */
-  #planRest (place: GuestPlace, driver: Driver, status: Process): void {
+  #planRest(place: GuestPlace, driver: Driver, status: Process): void {
     const [{ vm }, { volumes }] = [place, this.#node]
     if (this.#failures > 0 || this.fact?.problem !== '' || isStandby(vm) || volumes.needsTending(vm.id)) return
     const hasNewStatus = driver.watchStatus?.(place, status)
@@ -127,7 +142,7 @@ export class GuestWorker {
     this.#rest = { storage: vm.storage, hasChanged }
   }
 
-  async #advance (vm: Vm): Promise<'again' | 'soon' | 'rest' | 'gone'> {
+  async #advance(vm: Vm): Promise<'again' | 'soon' | 'rest' | 'gone'> {
     this.#report.name = vm.name
     this.#dropOutdatedFailure(vm)
     const driver = this.#node.driver(vm.driver)
@@ -139,8 +154,11 @@ export class GuestWorker {
     if (local.process === 'running') this.#node.noteRunning(vm)
     const peer = isMoving(vm) ? this.#node.peerOf(vm) : null
     const context: StepContext = {
-      self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
-      isCurrent, mustUnmount: isServiceReplica(vm) && this.#node.volumes.mustUnmount(vm),
+      self: this.#node.self,
+      isLive: driver.migration !== undefined,
+      isShared: storage.isShared,
+      isCurrent,
+      mustUnmount: isServiceReplica(vm) && this.#node.volumes.mustUnmount(vm),
       peer:
         peer?.fact.move === moveLabelOf(vm) && isOfLineage(peer.fact, this.keeper.marks.lineage)
           ? this.#actions.mover.withoutOldPorts(peer.fact)
@@ -163,26 +181,36 @@ export class GuestWorker {
   }
 
   /** The loop reports an unreadable record. Work for all guests asks this first, so that only this guest fails. */
-  get isRecordReadable (): boolean {
-    try { return this.#actions.file.present !== undefined } catch { return false }
+  get isRecordReadable(): boolean {
+    try {
+      return this.#actions.file.present !== undefined
+    } catch {
+      return false
+    }
   }
 
   /** @throws if its record is unreadable */
-  get startedWith (): Readonly<Record<string, unknown>> { return this.#actions.file.present?.definition ?? {} }
+  get startedWith(): Readonly<Record<string, unknown>> {
+    return this.#actions.file.present?.definition ?? {}
+  }
 
   /** Names of its volumes, if it is a replica that still has to shut down. */
-  get leavingVolumes (): readonly string[] {
+  get leavingVolumes(): readonly string[] {
     try {
       if (this.#actions.file.present?.isReplica !== true) return []
       const vm = this.#node.find(this.id)
       const isLeaving = vm === null || (vm.wanted === 'stopped' && this.fact?.state !== 'stopped')
-      return isLeaving ? restoreVm(this.id, '', this.startedWith).volumes?.map(({ name }) => name) ?? [] : []
-    } catch { return [] } // The loop reports that error.
+      return isLeaving ? (restoreVm(this.id, '', this.startedWith).volumes?.map(({ name }) => name) ?? []) : []
+    } catch {
+      return []
+    } // The loop reports that error.
   }
 
-  placeOf (vm: Vm): GuestPlace { return this.#actions.placeOf(vm) }
+  placeOf(vm: Vm): GuestPlace {
+    return this.#actions.placeOf(vm)
+  }
 
-  async #observe (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
+  async #observe(place: GuestPlace, driver: Driver): Promise<LocalGuest> {
     const record = this.#actions.file.present
     const found = record === null ? NO_PROCESS : await driver.status(place)
     const incidents = noticeIncidents(place)
@@ -191,12 +219,16 @@ export class GuestWorker {
     const pollMs = process.program?.young === true ? ROUND_MS : nextRoundMs()
     this.#nextLookMs = Math.max(SOON_MS, Math.min(pollMs, driver.nextLookMs?.(place) ?? pollMs))
     this.#program = { ...process.program, ...incidents }
-    const problem = process.problem ??
-      this.#actions.restarts.problemOf(place.vm, performance.now(), process.program?.exit)
+    const problem =
+      process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now(), process.program?.exit)
     this.#runProblem = problemFields(problem, process.problemCode)
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {
-      ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
+      ...process,
+      install,
+      origin,
+      copy,
+      hasFiles: record !== null && readdirSync(place.disks).length > 0,
       // A guest that was asked to shut down has not done so by itself.
       ended: process.ended === asked && job === null ? 0 : process.ended,
       // A target whose preparation was interrupted listens on no port, so it must prepare again.
@@ -206,7 +238,7 @@ export class GuestWorker {
     return this.#node.storage(vm.storage).isShared ? sharedGuest(vm, this.#node.self, local, disks) : local
   }
 
-  #fail (error: Error, vm: Vm | null): number {
+  #fail(error: Error, vm: Vm | null): number {
     this.#failures++
     if (vm !== null) this.#report.name = vm.name
     this.#failed = vm === null ? null : { vm, problem: error.message }
@@ -220,13 +252,13 @@ export class GuestWorker {
   }
 
   /** A new definition clears the last failure, except during a move: `placement` has yet to read why it was refused. */
-  #dropOutdatedFailure (vm: Vm): void {
+  #dropOutdatedFailure(vm: Vm): void {
     if (this.#failed === null || isMoving(vm) || isDeepStrictEqual(this.#failed.vm, vm)) return
     this.#report.retract(this.#failed.problem)
     this.#failed = null
   }
 
-  #publish (place: GuestPlace, local: LocalGuest, context: StepContext, state: GuestFact['state']): void {
+  #publish(place: GuestPlace, local: LocalGuest, context: StepContext, state: GuestFact['state']): void {
     const { vm } = place
     const isSettled = this.#failures === 0 && (state === 'running' || state === 'stopped')
     if (vm.parent === context.self && state === 'stopped' && lacksDisks(vm, local))
@@ -235,21 +267,32 @@ export class GuestWorker {
     const { ports = {}, definition = {}, copiedAt, unreadable } = this.#actions.file.present ?? {}
     const move = this.#actions.mover.complete(moveFactOf(vm, local, context, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
-    const problem = this.#report.problem !== ''
-      ? problemFields(this.#report.problem, this.#report.code)
-      : isStandby(vm) ? problemFields(this.#node.volumes.standbyFailure(vm.id)) : this.#runProblem
+    const problem =
+      this.#report.problem !== ''
+        ? problemFields(this.#report.problem, this.#report.code)
+        : isStandby(vm)
+          ? problemFields(this.#node.volumes.standbyFailure(vm.id))
+          : this.#runProblem
     this.#report.publish({
-      state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
-      exchanged: completedTransfer(vm, local, context), ...this.#program, ...this.keeper.marks,
-      ...isReplica(vm) && vm.wanted === 'stopped' && { calledOff: vm.run },
-      ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
-      ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },
-      ...local.sharedDisk !== undefined && { sharedDisk: local.sharedDisk },
-      ...local.isProtected === true && { isProtected: true },
-      ...local.received !== undefined && { received: local.received },
-      ...copiedAt !== undefined && { copiedAt },
-      ...unreadable !== undefined && { unreadable },
-      refused: this.#actions.mover.refused, ...problem, since: 0,
+      state,
+      install: local.install,
+      origin: local.origin,
+      run: local.run,
+      ended: local.ended,
+      exchanged: completedTransfer(vm, local, context),
+      ...this.#program,
+      ...this.keeper.marks,
+      ...(isReplica(vm) && vm.wanted === 'stopped' && { calledOff: vm.run }),
+      ...(local.usedPercent !== undefined && { usedPercent: local.usedPercent }),
+      ...(local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB }),
+      ...(local.sharedDisk !== undefined && { sharedDisk: local.sharedDisk }),
+      ...(local.isProtected === true && { isProtected: true }),
+      ...(local.received !== undefined && { received: local.received }),
+      ...(copiedAt !== undefined && { copiedAt }),
+      ...(unreadable !== undefined && { unreadable }),
+      refused: this.#actions.mover.refused,
+      ...problem,
+      since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)
     })
   }

@@ -22,14 +22,15 @@ export class Guests {
   readonly #signal: AbortSignal
   readonly #workers = new Map<string, GuestWorker>()
   readonly #rounds = new Rounds({
-    inputs: () => [...this.#node.orders(), countAllKills()], storage: name => this.#node.storage(name)
+    inputs: () => [...this.#node.orders(), countAllKills()],
+    storage: name => this.#node.storage(name)
   })
   readonly #meter = new UsageMeter()
   #listeners: ReadonlyMap<string, GuestFact['listeners']> = new Map()
   readonly #work = new Set<Promise<void>>()
 
   /** @param directory - where each guest has its own directory */
-  constructor (directory: string, node: NodeServices, signal: AbortSignal) {
+  constructor(directory: string, node: NodeServices, signal: AbortSignal) {
     this.#directory = directory
     this.#node = node
     this.#signal = signal
@@ -37,17 +38,27 @@ export class Guests {
   }
 
   /** Start a worker for each guest that has a directory. The workers use the services at once. */
-  begin (): void { for (const id of readdirSync(this.#directory)) this.#watch(id) }
+  begin(): void {
+    for (const id of readdirSync(this.#directory)) this.#watch(id)
+  }
 
   /** Resolves when all workers have ended, after the signal was aborted. */
-  async ended (): Promise<void> { await Promise.all(this.#work) }
+  async ended(): Promise<void> {
+    await Promise.all(this.#work)
+  }
 
-  get all (): Iterable<GuestWorker> { return this.#workers.values() }
-  get (id: string): GuestWorker | undefined { return this.#workers.get(id) }
-  directoryOf (id: string): string { return join(this.#directory, id) }
+  get all(): Iterable<GuestWorker> {
+    return this.#workers.values()
+  }
+  get(id: string): GuestWorker | undefined {
+    return this.#workers.get(id)
+  }
+  directoryOf(id: string): string {
+    return join(this.#directory, id)
+  }
 
   /** Start or wake the workers that a change of the log, or of another hypervisor's facts, concerns. */
-  update (view: View, before: View | null): void {
+  update(view: View, before: View | null): void {
     for (const [id, row] of view.here) {
       const worker = this.#workers.get(id)
       const needsOthers = worker?.fact?.state !== 'running' || isMoving(lifeOf(row))
@@ -58,33 +69,39 @@ export class Guests {
   }
 
   /** Whether a replica that is still shutting down has a volume of this guest. Two databases would corrupt it. */
-  isVolumeHeld ({ volumes = [] }: Vm): boolean {
-    return volumes.length > 0 && [...this.#workers.values()].some(worker =>
-      worker.leavingVolumes.some(name => volumes.some(volume => volume.name === name)))
+  isVolumeHeld({ volumes = [] }: Vm): boolean {
+    return (
+      volumes.length > 0 &&
+      [...this.#workers.values()].some(worker =>
+        worker.leavingVolumes.some(name => volumes.some(volume => volume.name === name))
+      )
+    )
   }
 
   /** The facts of all guests, by `factName`. */
-  facts (memoryOf: (id: string) => GuestFact['memory']): Readonly<Record<string, GuestFact>> {
-    return Object.fromEntries([...this.#workers].flatMap(([id, { fact }]) => {
-      const usage = fact?.state === 'running' ? this.#meter.get(id) : undefined
-      const listeners = fact?.state === 'running' ? this.#listeners.get(id) : undefined
-      const memory = memoryOf(id)
-      const measured = { ...usage && { usage }, ...listeners && { listeners }, ...memory && { memory } }
-      return fact === null ? [] : [[factName(id), { ...fact, ...measured }]]
-    }))
+  facts(memoryOf: (id: string) => GuestFact['memory']): Readonly<Record<string, GuestFact>> {
+    return Object.fromEntries(
+      [...this.#workers].flatMap(([id, { fact }]) => {
+        const usage = fact?.state === 'running' ? this.#meter.get(id) : undefined
+        const listeners = fact?.state === 'running' ? this.#listeners.get(id) : undefined
+        const memory = memoryOf(id)
+        const measured = { ...(usage && { usage }), ...(listeners && { listeners }), ...(memory && { memory }) }
+        return fact === null ? [] : [[factName(id), { ...fact, ...measured }]]
+      })
+    )
   }
 
   /** For `hivemind resource show`. A node can observe 128 resources, and other roles do so, too. */
-  observations (): Readonly<Record<string, unknown>> {
+  observations(): Readonly<Record<string, unknown>> {
     // `kept` marks disks that no resource in the log describes (`shared/kept.ts`), so they are left out.
-    const known = [...this.#workers].flatMap(([id, { fact }]) => fact === null || fact.kept !== undefined
-      ? []
-      : [[id, { state: fact.state, problem: fact.problem.slice(0, 60) }]])
+    const known = [...this.#workers].flatMap(([id, { fact }]) =>
+      fact === null || fact.kept !== undefined ? [] : [[id, { state: fact.state, problem: fact.problem.slice(0, 60) }]]
+    )
     return Object.fromEntries(known.slice(0, OBSERVED_MAX))
   }
 
   /** Bring the usage and the listeners in their facts up to date. */
-  measure (): void {
+  measure(): void {
     const usage = this.usage('id')
     this.history.add(usage, Date.now())
     const before = this.#listeners
@@ -94,7 +111,7 @@ export class Guests {
   }
 
   /** They explain why a new replica refuses connections. A part of them would mislead, so too many are left out. */
-  #listenersOf (id: string): GuestFact['listeners'] {
+  #listenersOf(id: string): GuestFact['listeners'] {
     const vm = this.#node.find(id)
     if (vm?.replica === undefined || vm.ready === true || !vm.services?.length) return undefined
     const found = this.#node.driver(vm.driver).listeners?.({ directory: this.directoryOf(id) }) ?? []
@@ -102,7 +119,7 @@ export class Guests {
   }
 
   /** The CPU time and memory of the running guests. */
-  usage (by: 'name' | 'id' = 'name'): ReadonlyArray<readonly [string, Usage]> {
+  usage(by: 'name' | 'id' = 'name'): ReadonlyArray<readonly [string, Usage]> {
     return [...this.#workers].flatMap(([id, { fact }]) => {
       const vm = fact?.state === 'running' ? this.#node.find(id) : null
       const usage =
@@ -116,12 +133,15 @@ export class Guests {
    *
    * @param snapshotting - ids of guests with a snapshot in progress. Their facts are withheld, so their moves wait
    */
-  moves (snapshotting: ReadonlySet<string>): Readonly<Record<string, MoveFact>> {
-    return Object.fromEntries([...this.#workers].flatMap(([id, { move }]) =>
-      move === null || snapshotting.has(id) ? [] : [[factName(id), move]]))
+  moves(snapshotting: ReadonlySet<string>): Readonly<Record<string, MoveFact>> {
+    return Object.fromEntries(
+      [...this.#workers].flatMap(([id, { move }]) =>
+        move === null || snapshotting.has(id) ? [] : [[factName(id), move]]
+      )
+    )
   }
 
-  #watch (id: string): void {
+  #watch(id: string): void {
     const worker = new GuestWorker(id, this.#directory, this.#node, this.#rounds, this.#signal)
     this.#workers.set(id, worker)
     const work = worker.run().finally(() => {
@@ -137,7 +157,7 @@ export class Guests {
     this.#work.add(work)
   }
 
-  #isHere (id: string): boolean {
+  #isHere(id: string): boolean {
     const vm = this.#node.find(id)
     return vm !== null && nodesOf(vm).includes(this.#node.self)
   }

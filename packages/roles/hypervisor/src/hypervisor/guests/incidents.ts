@@ -42,7 +42,7 @@ const read = (directory: string): Incidents => readIncidents(pathOf(directory)) 
 const write = (directory: string, counts: Incidents): void =>
   unlessFull(() => replaceFileSync(pathOf(directory), JSON.stringify(counts), { durable: false }))
 
-export function recordStart ({ vm, directory }: Place): void {
+export function recordStart({ vm, directory }: Place): void {
   if (!isReplica(vm)) return
   const known = read(directory)
   // Each start has a new control group, which after a boot may get the identity of the last one.
@@ -50,7 +50,7 @@ export function recordStart ({ vm, directory }: Place): void {
 }
 
 /** Record a kill by the role itself, which the kernel does not count. */
-export function recordKill ({ directory }: Pick<Place, 'directory'>): void {
+export function recordKill({ directory }: Pick<Place, 'directory'>): void {
   const known = read(directory)
   write(directory, { ...known, kills: known.kills + 1, killedAt: Date.now() })
 }
@@ -65,7 +65,7 @@ export const recordedSuspect = (directory: string): Suspect | undefined => read(
  *
  * @returns the counts that are not zero
  */
-export function noticeIncidents (place: Place): Pick<GuestFact, 'allRestarts' | 'memoryKills'> {
+export function noticeIncidents(place: Place): Pick<GuestFact, 'allRestarts' | 'memoryKills'> {
   const { vm, directory } = place
   if (!isReplica(vm)) return {}
   const [known, groupKills] = [read(directory), countKills(cgroupOf(place))]
@@ -73,11 +73,11 @@ export function noticeIncidents (place: Place): Pick<GuestFact, 'allRestarts' | 
   const added = Math.max(0, groupKills - (group === known.group ? known.groupKills : 0))
   const kills = known.kills + added
   if (added > 0) write(directory, { ...known, kills, killedAt: Date.now(), group, groupKills })
-  return { ...known.starts > 1 && { allRestarts: known.starts - 1 }, ...kills > 0 && { memoryKills: kills } }
+  return { ...(known.starts > 1 && { allRestarts: known.starts - 1 }), ...(kills > 0 && { memoryKills: kills }) }
 }
 
 /** @returns all kills of a replica, or 0 unless the last one is recent */
-export function countRecentKills (directory: string): number {
+export function countRecentKills(directory: string): number {
   const { kills, killedAt } = read(directory)
   return Math.abs(Date.now() - killedAt) < REPORTED_MS ? kills : 0
 }

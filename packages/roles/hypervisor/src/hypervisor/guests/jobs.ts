@@ -19,17 +19,19 @@ const INTERRUPTED = { code: 255, outcome: 'interrupted' } as const
 const NOT_STARTED = { code: 127, outcome: 'failed' } as const
 
 /** Start a guest. For a job, the start is recorded first. */
-export async function startOnce (vm: Vm, file: GuestFile, start: () => Promise<void>): Promise<void> {
+export async function startOnce(vm: Vm, file: GuestFile, start: () => Promise<void>): Promise<void> {
   if (!isJob(vm)) return await start()
   file.write(vm, { job: {} })
-  try { await start() } catch (error) {
+  try {
+    await start()
+  } catch (error) {
     unlessFull(() => file.write(vm, { job: { problem: (error as Error).message, problemCode: problemCodeOf(error) } }))
     throw error
   }
 }
 
 /** @returns null unless the guest is a job that has begun, and does not run any more */
-export function endedJob (vm: Vm, file: GuestFile, found: Process): Process | null {
+export function endedJob(vm: Vm, file: GuestFile, found: Process): Process | null {
   if (!isJob(vm) || found.process !== 'none' || vm.run === 0) return null
   const { job, install = 0 } = file.present ?? {}
   // A job without a record may still have run: the record does not move with it, and is lost with its disks.
@@ -37,6 +39,6 @@ export function endedJob (vm: Vm, file: GuestFile, found: Process): Process | nu
   const { problem, problemCode = 'other', exit: saved } = job ?? {}
   const seen = problem === undefined ? found.program?.exit : undefined
   if (seen !== undefined && saved === undefined) unlessFull(() => file.write(vm, { job: { exit: seen } }))
-  const exit: ExitFact = { ...saved ?? seen ?? (problem === undefined ? INTERRUPTED : NOT_STARTED), run: vm.run }
-  return { ...found, ended: vm.run, program: { exit }, ...problem !== undefined && { problem, problemCode } }
+  const exit: ExitFact = { ...(saved ?? seen ?? (problem === undefined ? INTERRUPTED : NOT_STARTED)), run: vm.run }
+  return { ...found, ended: vm.run, program: { exit }, ...(problem !== undefined && { problem, problemCode }) }
 }

@@ -24,7 +24,7 @@ export interface MeasuredGuest {
   readonly points: readonly UsagePoint[]
   readonly isRunning: boolean
   /** @throws when the guest does not run, or its storage does not answer */
-  readonly locate: () => { readonly driver: Driver, readonly place: GuestPlace }
+  readonly locate: () => { readonly driver: Driver; readonly place: GuestPlace }
 }
 
 /** A guest that runs on this node. */
@@ -52,20 +52,24 @@ export class GuestLookup {
   readonly snapshotting = new Set<string>()
   readonly #node: LookupSources
 
-  constructor (node: LookupSources) { this.#node = node }
+  constructor(node: LookupSources) {
+    this.#node = node
+  }
 
   /** The newest state of a guest in the log; null when it was removed. */
-  find (id: string): Vm | null {
+  find(id: string): Vm | null {
     const row = this.#node.context().view.vms.get(id)
     const vm = row === undefined ? null : readVm(row)
     if (typeof vm === 'string') throw new Error(vm)
     return vm
   }
 
-  workerOf (id: string): GuestWorker | undefined { return this.#node.guests()?.get(id) }
+  workerOf(id: string): GuestWorker | undefined {
+    return this.#node.guests()?.get(id)
+  }
 
   /** The guests that have run on this node in the last hour, and are still here. */
-  listMeasured (): readonly MeasuredGuest[] {
+  listMeasured(): readonly MeasuredGuest[] {
     return [...this.#node.context().view.here].flatMap(([id, row]) => {
       const [vm, points] = [readVm(row), this.#node.guests()?.history.get(id) ?? []]
       if (typeof vm === 'string' || isVolume(vm) || points.length === 0) return []
@@ -75,42 +79,51 @@ export class GuestLookup {
   }
 
   /** @throws when the guest does not run on this node */
-  findRunning (id: string): ConsoleGuest {
+  findRunning(id: string): ConsoleGuest {
     const { driver, place } = this.#running(id)
     return { id, name: place.vm.name, openConsole: async () => await driver.console(place) }
   }
 
   /** Run the program of a guest that waits for its client. @throws when it does not wait on this node */
-  attach (id: string, request: ProgramRequest): Program {
-    const { driver: { attach }, place } = this.#running(id)
+  attach(id: string, request: ProgramRequest): Program {
+    const {
+      driver: { attach },
+      place
+    } = this.#running(id)
     if (attach === undefined) throw new Error(`${place.vm.name} is no container`)
     return attach(place, request)
   }
 
   /** Connect to a TCP port of a guest. @throws when it is no container that runs on this node */
-  async dial (id: string, port: number, signal: AbortSignal): Promise<Socket> {
-    const { driver: { dial }, place } = this.#running(id)
+  async dial(id: string, port: number, signal: AbortSignal): Promise<Socket> {
+    const {
+      driver: { dial },
+      place
+    } = this.#running(id)
     if (dial === undefined) throw new Error(`${place.vm.name} is no container`)
     return await dial(place, port, signal)
   }
 
   /** @throws when the guest does not run on this node, or runs no programs */
-  findExecutor (id: string): (request: ProgramRequest) => Program {
-    const { driver: { execute }, place } = this.#running(id)
+  findExecutor(id: string): (request: ProgramRequest) => Program {
+    const {
+      driver: { execute },
+      place
+    } = this.#running(id)
     if (execute !== undefined) return request => execute(place, request)
     const { driver, name } = place.vm
     throw new Error(`the driver ${driver} runs no programs in its guests; use ssh, or: hivemind vm console ${name}`)
   }
 
   /** @throws unless the guest is a container that runs on this node */
-  findContainer (id: string): GuestPlace {
+  findContainer(id: string): GuestPlace {
     const { place } = this.#running(id)
     if (place.vm.driver !== 'container') throw new Error(`${place.vm.name} is no container`)
     return place
   }
 
   /** @throws when the guest is not on this node, or its output is not kept */
-  findOutput (id: string): OutputFiles {
+  findOutput(id: string): OutputFiles {
     const { self } = this.#node.context()
     const vm = this.find(id)
     const directory = this.#node.guests()?.directoryOf(id)
@@ -121,7 +134,7 @@ export class GuestLookup {
     return output({ directory })
   }
 
-  #running (id: string): { readonly driver: Driver, readonly place: GuestPlace } {
+  #running(id: string): { readonly driver: Driver; readonly place: GuestPlace } {
     const { self } = this.#node.context()
     const vm = this.find(id)
     const worker = this.#node.guests()?.get(id)
@@ -131,7 +144,7 @@ export class GuestLookup {
   }
 
   /** @throws when the guest is not on this node, is moving or kept, or its driver has no snapshots */
-  findSnapshots (id: string): SnapshotGuest {
+  findSnapshots(id: string): SnapshotGuest {
     const { self } = this.#node.context()
     const vm = this.find(id)
     const worker = this.#node.guests()?.get(id)
@@ -151,7 +164,7 @@ export class GuestLookup {
   }
 
   /** Work with the snapshots of a guest, which does not begin to move meanwhile. */
-  async withSnapshots<Result> (id: string, work: (guest: SnapshotGuest) => Promise<Result>): Promise<Result> {
+  async withSnapshots<Result>(id: string, work: (guest: SnapshotGuest) => Promise<Result>): Promise<Result> {
     const guest = this.findSnapshots(id)
     const { place, startedWith, wake } = guest
     if (this.snapshotting.has(id))
@@ -166,7 +179,7 @@ export class GuestLookup {
   }
 
   /** The files of a guest that another node fetches. A stopped guest does not start before the move has ended. */
-  disksOf ({ vm: id, install, move, node }: DiskCopy): OfferedDisks | null {
+  disksOf({ vm: id, install, move, node }: DiskCopy): OfferedDisks | null {
     const vm = this.find(id)
     const guest = this.#node.guests()?.get(id)
     if (vm === null || !movesTo(vm, node) || !matchesInstallation(vm, { install })) return null
@@ -179,7 +192,7 @@ export class GuestLookup {
     return { directory: disks, guestDirectory: directory, isRunning, fileSystem }
   }
 
-  peerOf (vm: Vm): MovePeer | null {
+  peerOf(vm: Vm): MovePeer | null {
     const { self, view } = this.#node.context()
     const other = view.others.find(one => one.id === (vm.parent === self.id ? moveOf(vm)?.to : vm.parent))
     const fact = other?.moves[factName(vm.id)]

@@ -54,14 +54,16 @@ export class GuestFile {
   /** Undefined until the file was read. */
   #present: GuestRecord | null | undefined
 
-  constructor (directory: string) { this.#directory = directory }
+  constructor(directory: string) {
+    this.#directory = directory
+  }
 
   /**
    * Null when there is none.
    *
    * @throws when it cannot be read: without it, the disks of the guest would count as incomplete
    */
-  get present (): GuestRecord | null {
+  get present(): GuestRecord | null {
     if (this.#present === undefined) this.#present = readRecord(join(this.#directory, FILE))
     return this.#present
   }
@@ -70,35 +72,42 @@ export class GuestFile {
    * Update the given fields durably. Once the record says that the disks are complete, another node may delete its
    * copy.
    */
-  write (vm: Pick<Vm, 'name' | 'driver' | 'storage' | 'replica' | 'copy'>, change: Partial<GuestRecord>): void {
+  write(vm: Pick<Vm, 'name' | 'driver' | 'storage' | 'replica' | 'copy'>, change: Partial<GuestRecord>): void {
     const { name, driver, storage } = vm
     const fate = (vm.replica ?? vm.copy) && { isReplica: true }
-    const next = { ...this.present ?? NEW, name, driver, storage, ...fate, ...change }
+    const next = { ...(this.present ?? NEW), name, driver, storage, ...fate, ...change }
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
     replaceFileSync(join(this.#directory, FILE), JSON.stringify(next))
     this.#present = next
   }
 
   /** Call this after the guest's directory was deleted. */
-  forget (): void { this.#present = null }
+  forget(): void {
+    this.#present = null
+  }
 }
 
-function readRecord (path: string): GuestRecord | null {
+function readRecord(path: string): GuestRecord | null {
   try {
     return record.parse(JSON.parse(readFileSync(path, 'utf8')))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-    throw new Error(`cannot read ${path}, which says whether its disks are complete: ${(error as Error).message}. ` +
-      'The disks stay as they are')
+    throw new Error(
+      `cannot read ${path}, which says whether its disks are complete: ${(error as Error).message}. ` +
+        'The disks stay as they are'
+    )
   }
 }
 
-interface Installation { readonly install: number, readonly node: string }
+interface Installation {
+  readonly install: number
+  readonly node: string
+}
 
 const fileOf = (disks: string): string => `${disks}.install`
 
 /** @returns 0 as `install` when none is complete */
-export function readInstallation (disks: string): Installation {
+export function readInstallation(disks: string): Installation {
   try {
     const [number, node = ''] = readFileSync(fileOf(disks), 'utf8').split(' ')
     const install = Number(number)
@@ -114,7 +123,7 @@ export const writeInstallation = (disks: string, install: number, node: string):
   replaceFileSync(fileOf(disks), `${install} ${node}`)
 
 /** Record that this node uses the shared disks from now on. */
-export function claimDisks (disks: string, self: string): void {
+export function claimDisks(disks: string, self: string): void {
   const { install, node } = readInstallation(disks)
   if (install > 0 && node !== self) writeInstallation(disks, install, self)
 }
@@ -126,7 +135,7 @@ export const forgetInstallation = (disks: string): void => rmSync(fileOf(disks),
  * Correct the local state by the file beside shared disks. During a live migration to this node, its own record counts
  * instead, because only that says whether the guest has arrived completely.
  */
-export function sharedGuest (vm: Vm, self: string, local: LocalGuest, disks: string): LocalGuest {
+export function sharedGuest(vm: Vm, self: string, local: LocalGuest, disks: string): LocalGuest {
   if (movesTo(vm, self) && local.copy === 'live' && local.origin === moveLabelOf(vm)) return local
   const { install, node } = readInstallation(disks)
   const isUnmarked = install === 0 && node === ''

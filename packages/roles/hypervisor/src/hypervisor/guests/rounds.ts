@@ -12,7 +12,7 @@ export const REST_MS = 60_000
 const EARLY_MS = 25
 
 /** All guests are checked at the same instant, so that this process wakes only once for them. */
-export const nextRoundMs = (): number => ROUND_MS + EARLY_MS - Math.round(performance.now() + EARLY_MS) % ROUND_MS
+export const nextRoundMs = (): number => ROUND_MS + EARLY_MS - (Math.round(performance.now() + EARLY_MS) % ROUND_MS)
 
 export interface RoundSources {
   /** What the steps of all guests depend on. The values are compared with `===`. */
@@ -37,22 +37,28 @@ export class Rounds {
   #generation = 0
   #timer: NodeJS.Timeout | undefined
 
-  constructor (node: RoundSources) { this.#node = node }
+  constructor(node: RoundSources) {
+    this.#node = node
+  }
 
   /** It grows whenever a round finds new inputs, which a guest must not miss because it was in a step just then. */
-  get generation (): number { return this.#generation }
+  get generation(): number {
+    return this.#generation
+  }
 
   /** Check a guest in each round, for as long as it sleeps. */
-  async watch (rest: Rest, sleep: Promise<void>): Promise<void> {
+  async watch(rest: Rest, sleep: Promise<void>): Promise<void> {
     this.#resting.add(rest)
     this.#schedule()
     await sleep
     this.#resting.delete(rest)
   }
 
-  #schedule (): void { this.#timer ??= setTimeout(() => this.#round(), nextRoundMs()).unref() }
+  #schedule(): void {
+    this.#timer ??= setTimeout(() => this.#round(), nextRoundMs()).unref()
+  }
 
-  #round (): void {
+  #round(): void {
     this.#timer = undefined
     if (this.#resting.size === 0) return
     const inputs = this.#node.inputs()
@@ -65,7 +71,9 @@ export class Rounds {
         if (!opened.has(storage)) this.#node.storage(storage)
         opened.add(storage)
         if (generation !== this.#generation || hasChanged()) wake()
-      } catch { wake() }
+      } catch {
+        wake()
+      }
     }
     this.#schedule()
   }

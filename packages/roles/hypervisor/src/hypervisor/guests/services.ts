@@ -63,7 +63,9 @@ export interface Transfer {
 }
 
 /** The other node of a move. */
-export interface MovePeer extends Source { readonly fact: MoveFact }
+export interface MovePeer extends Source {
+  readonly fact: MoveFact
+}
 
 /** What guests ask of the volumes of their node. */
 export interface Volumes {
@@ -87,7 +89,9 @@ export interface Volumes {
   readonly mustUnmount: (vm: Vm) => boolean
 }
 
-export interface VolumeFinder { readonly volume: Volumes['find'] }
+export interface VolumeFinder {
+  readonly volume: Volumes['find']
+}
 
 /** The services that outlast a run of the role. */
 export interface BaseServices {

@@ -4,10 +4,10 @@
 const ASK_AGAIN_MS = 5_000
 
 export class ShutdownRequests {
-  #last: { readonly run: number, readonly firstMs: number, readonly atMs: number } | null = null
+  #last: { readonly run: number; readonly firstMs: number; readonly atMs: number } | null = null
 
   /** @returns what to do now for a guest that runs for this start */
-  next (run: number, limitMs: number): 'ask' | 'wait' | 'give-up' {
+  next(run: number, limitMs: number): 'ask' | 'wait' | 'give-up' {
     const now = performance.now()
     if (this.#last?.run !== run) this.#last = { run, firstMs: now, atMs: now }
     else if (now - this.#last.firstMs > limitMs) return 'give-up'
@@ -17,5 +17,7 @@ export class ShutdownRequests {
   }
 
   /** Forget the requests, so that the next shutdown gets its full time. */
-  reset (): void { this.#last = null }
+  reset(): void {
+    this.#last = null
+  }
 }

@@ -8,7 +8,14 @@
  */
 
 import {
-  hasArrivedBy, hasDisks, isCopyForMove, isObsoleteDisk, matchesInstallation, moveLabelOf, moveOf, movesTo,
+  hasArrivedBy,
+  hasDisks,
+  isCopyForMove,
+  isObsoleteDisk,
+  matchesInstallation,
+  moveLabelOf,
+  moveOf,
+  movesTo,
   wasCompleted
 } from '@hivemind/contracts'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
@@ -53,24 +60,33 @@ export type Action =
   /** Do nothing until something changes. */
   | 'rest'
   /** Make disks from the image, or delete them. */
-  | 'provision' | 'deprovision'
-  | 'start' | 'reboot' | 'shutdown' | 'stop'
+  | 'provision'
+  | 'deprovision'
+  | 'start'
+  | 'reboot'
+  | 'shutdown'
+  | 'stop'
   /** Resume a guest that is `held`. */
   | 'resume'
   /** Send a running guest; prepare for one; fetch the files of one that is stopped. */
-  | 'send' | 'receive' | 'fetch'
+  | 'send'
+  | 'receive'
+  | 'fetch'
   /** Remember that a guest was completely received. */
   | 'accept'
   /** Give up a move, because the target's copy is out of date or cannot be made. */
   | 'refuse'
 
-export interface Step { readonly action: Action, readonly state: GuestFact['state'] }
+export interface Step {
+  readonly action: Action
+  readonly state: GuestFact['state']
+}
 
 const step = (action: Action, state: GuestFact['state']): Step => ({ action, state })
 
 const USES_DISKS: ReadonlySet<Action> = new Set<Action>(['provision', 'deprovision', 'start'])
 
-export function nextStep (vm: Vm, local: LocalGuest, context: StepContext): Step {
+export function nextStep(vm: Vm, local: LocalGuest, context: StepContext): Step {
   if (vm.parent === context.self) {
     const next = stepOnOwnNode(vm, local, context)
     // Until this node knows that it still has the guest, another node may be using the same disks.
@@ -80,7 +96,7 @@ export function nextStep (vm: Vm, local: LocalGuest, context: StepContext): Step
   return stepOnOtherNode(vm, local, context)
 }
 
-function stepOnOwnNode (vm: Vm, local: LocalGuest, context: StepContext): Step {
+function stepOnOwnNode(vm: Vm, local: LocalGuest, context: StepContext): Step {
   const { isLive, isShared, peer, refused, mustUnmount = false } = context
   const { process } = local
   const move = moveOf(vm)
@@ -129,7 +145,7 @@ function stepOnOwnNode (vm: Vm, local: LocalGuest, context: StepContext): Step {
 export const lacksDisks = (vm: Vm, { install }: Pick<LocalGuest, 'install'>): boolean =>
   !isServiceReplica(vm) && !isStandby(vm) && hasDisks(vm) && wasCompleted(vm) && !matchesInstallation(vm, { install })
 
-function stepOnMoveTarget (vm: Vm, local: LocalGuest, { isShared, peer }: StepContext): Step {
+function stepOnMoveTarget(vm: Vm, local: LocalGuest, { isShared, peer }: StepContext): Step {
   // The log may already say that the guest is here, so what was completely received stays.
   if (hasAccepted(vm, local) || peer?.source === undefined) return step('rest', 'migrating')
   const isForThisMove = local.move === moveLabelOf(vm)
@@ -141,7 +157,7 @@ function stepOnMoveTarget (vm: Vm, local: LocalGuest, { isShared, peer }: StepCo
   return step(hasFetched(vm, local, isShared) ? 'rest' : 'fetch', 'migrating')
 }
 
-function stepOnOtherNode (vm: Vm, local: LocalGuest, { isShared }: StepContext): Step {
+function stepOnOtherNode(vm: Vm, local: LocalGuest, { isShared }: StepContext): Step {
   // The guest has no node: that was removed from the cluster, or `placement` has yet to find it. Delete nothing,
   // because even an old copy may be all that is left.
   if (!hasNode(vm)) return step('rest', local.process === 'running' ? 'running' : 'stopped')
@@ -163,7 +179,7 @@ const hasFetched = (vm: Vm, local: LocalGuest, isShared: boolean): boolean =>
  * goes on here, and what was received is out of date. So a guest that was received while it ran does not count when the
  * present node offers the files of a stopped one.
  */
-export function completedTransfer (vm: Vm, local: LocalGuest, { self, isShared, peer }: StepContext): string {
+export function completedTransfer(vm: Vm, local: LocalGuest, { self, isShared, peer }: StepContext): string {
   const move = moveOf(vm)
   if (move === undefined || move.to === vm.parent) return ''
   if (vm.parent === self) {
@@ -178,8 +194,11 @@ export function completedTransfer (vm: Vm, local: LocalGuest, { self, isShared, 
 }
 
 /** What this node tells the other one of a move. @param ports - where the guest can be sent, if it listens */
-export function moveFactOf (
-  vm: Vm, local: LocalGuest, { self, isLive }: StepContext, ports: Readonly<Record<string, number>>
+export function moveFactOf(
+  vm: Vm,
+  local: LocalGuest,
+  { self, isLive }: StepContext,
+  ports: Readonly<Record<string, number>>
 ): MoveFact | null {
   const move = moveOf(vm)?.number
   if (move === undefined) return null

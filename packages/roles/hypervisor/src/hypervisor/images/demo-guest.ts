@@ -16,7 +16,11 @@ import { missingProgram } from './formats/tools.ts'
 const unzstd = promisify(zstdDecompress)
 
 /** What QEMU needs with `-kernel`, `-initrd` and `-append`. */
-export interface DemoGuest { readonly kernel: string, readonly initrd: string, readonly parameters: string }
+export interface DemoGuest {
+  readonly kernel: string
+  readonly initrd: string
+  readonly parameters: string
+}
 
 /** The last two spare an emulated guest the self-tests of ciphers, and rewriting its kernel for one processor. */
 const PARAMETERS = 'console=ttyS0 quiet panic=-1 cryptomgr.notests noreplace-smp'
@@ -25,7 +29,7 @@ const MODULES = ['virtio_pci', 'virtio_net', 'virtio_blk', 'button', 'evdev']
 const INSTALL = 'install a kernel and BusyBox, in Debian and Ubuntu: apt install linux-image-cloud-amd64 busybox-static'
 
 /** @param directory - where the files `kernel` and `initrd` are written; it can be missing */
-export async function makeDemoGuest (directory: string, root = '/'): Promise<DemoGuest> {
+export async function makeDemoGuest(directory: string, root = '/'): Promise<DemoGuest> {
   const version = await newestKernel(root)
   await mkdir(directory, { recursive: true })
   const work = await mkdtemp(join(directory, 'initrd-'))
@@ -41,10 +45,12 @@ export async function makeDemoGuest (directory: string, root = '/'): Promise<Dem
     const archive = await run('sh', ['-c', 'find . | busybox cpio -o -H newc'], { cwd: work, encoding: 'latin1' })
     await replaceFile(initrd, Buffer.from(archive.stdout, 'latin1'), { mode: 0o644 })
     return { kernel, initrd, parameters: PARAMETERS }
-  } finally { await rm(work, { recursive: true, force: true }) }
+  } finally {
+    await rm(work, { recursive: true, force: true })
+  }
 }
 
-async function newestKernel (root: string): Promise<string> {
+async function newestKernel(root: string): Promise<string> {
   const listed = async (path: string): Promise<string[]> => await readdir(join(root, path)).catch(() => [])
   const modules = new Set(await listed('lib/modules'))
   const versions = (await listed('boot'))
@@ -58,7 +64,7 @@ async function newestKernel (root: string): Promise<string> {
 }
 
 /** Add BusyBox with the libraries that it needs, and the files of the guest. */
-async function addPrograms (work: string): Promise<void> {
+async function addPrograms(work: string): Promise<void> {
   const busybox = findProgram('busybox')
   if (busybox === undefined) throw new Error(`found no program busybox: ${INSTALL}`)
   // A static program has no libraries, and ldd fails.
@@ -71,18 +77,20 @@ async function addPrograms (work: string): Promise<void> {
   await mkdir(join(work, 'bin'), { recursive: true })
   await copyFile(busybox, join(work, 'bin/busybox'))
   const { stdout: names } = await run(busybox, ['--list'])
-  for (const name of names.trim().split('\n'))
-    if (name !== 'busybox') await symlink('busybox', join(work, 'bin', name))
+  for (const name of names.trim().split('\n')) if (name !== 'busybox') await symlink('busybox', join(work, 'bin', name))
   for (const [path, text] of Object.entries(GUEST_FILES)) {
     await mkdir(join(work, dirname(path)), { recursive: true })
     await writeFile(join(work, path), text, { mode: 0o755 })
   }
 }
 
-interface Module { readonly name: string, readonly code: Buffer }
+interface Module {
+  readonly name: string
+  readonly code: Buffer
+}
 
 /** @returns the modules in the order of loading: each comes after its dependencies */
-async function readModules (directory: string): Promise<readonly Module[]> {
+async function readModules(directory: string): Promise<readonly Module[]> {
   const paths = new Map<string, string>()
   for (const path of await readdir(join(directory, 'kernel'), { recursive: true })) {
     const name = /([^/]+)\.ko(?:\.\w+)?$/.exec(path)?.[1]
@@ -101,7 +109,7 @@ async function readModules (directory: string): Promise<readonly Module[]> {
   return [...found.values()]
 }
 
-async function unpackModule (path: string): Promise<Buffer> {
+async function unpackModule(path: string): Promise<Buffer> {
   if (path.endsWith('.zst')) return await unzstd(await readFile(path))
   if (path.endsWith('.xz') && findProgram('xz') === undefined) throw missingProgram('xz')
   if (path.endsWith('.xz'))
@@ -173,12 +181,17 @@ ttyS0::respawn:-/bin/sh
 
 /** The guest's files, by path. */
 export const GUEST_FILES: Readonly<Record<string, string>> = {
-  'init': '#!/bin/sh\nexec /bin/busybox init\n',
-  'start': START,
-  'save': SAVE,
+  init: '#!/bin/sh\nexec /bin/busybox init\n',
+  start: START,
+  save: SAVE,
   'etc/inittab': PROCESSES,
   'etc/acpi/PWRF/00000080': '#!/bin/sh\npoweroff\n',
   'www/cgi-bin/index.cgi': ANSWER,
   // Directories that programs need.
-  'dev/.keep': '', 'proc/.keep': '', 'sys/.keep': '', 'tmp/.keep': '', 'var/log/.keep': '', 'var/run/.keep': ''
+  'dev/.keep': '',
+  'proc/.keep': '',
+  'sys/.keep': '',
+  'tmp/.keep': '',
+  'var/log/.keep': '',
+  'var/run/.keep': ''
 }

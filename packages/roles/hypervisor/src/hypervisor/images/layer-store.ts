@@ -19,14 +19,16 @@ const HASH = /^[0-9a-f]{64}$/
 const UNUSED_MS = 86_400_000
 
 /** @returns null for an image that is one file */
-export async function manifestIn (path: string): Promise<Manifest | null> {
+export async function manifestIn(path: string): Promise<Manifest | null> {
   const file = await open(path)
   try {
     const { buffer } = await file.read(Buffer.alloc(MANIFEST_HEAD.length), { position: 0 })
     if (buffer.toString() !== MANIFEST_HEAD) return null
     if ((await file.stat()).size > JSON_BYTES_MAX) throw new Error('its manifest is too large')
     return readManifest(await file.readFile('utf8'))
-  } finally { await file.close() }
+  } finally {
+    await file.close()
+  }
 }
 
 export class LayerStore {
@@ -34,19 +36,19 @@ export class LayerStore {
   readonly #fetchFile: (request: ImageRequest) => Promise<void>
   readonly #fetching = new Map<string, Promise<void>>()
 
-  constructor (directory: () => string, fetch: (request: ImageRequest) => Promise<void>) {
+  constructor(directory: () => string, fetch: (request: ImageRequest) => Promise<void>) {
     this.#place = directory
     this.#fetchFile = fetch
   }
 
   /** @returns null unless the layer is complete on this node */
-  fileOf (sha256: string): string | null {
+  fileOf(sha256: string): string | null {
     const path = join(this.#directory, sha256)
     return HASH.test(sha256) && existsSync(path) ? path : null
   }
 
   /** Protect a layer from deletion while its image arrives. @returns null when the layer is not here */
-  claim (sha256: string): Layer | null {
+  claim(sha256: string): Layer | null {
     const path = this.fileOf(sha256)
     if (path === null) return null
     utimesSync(path, new Date(), new Date())
@@ -54,11 +56,15 @@ export class LayerStore {
   }
 
   /** Move a file into the store. @param path - must be on the same file system */
-  async add (path: string, sha256: string): Promise<void> { await keepFile(path, join(this.#directory, sha256)) }
+  async add(path: string, sha256: string): Promise<void> {
+    await keepFile(path, join(this.#directory, sha256))
+  }
 
   /** Get a layer from another node, unless it is here. Images that need it at the same time wait for one fetch. */
-  async fetch (
-    { sha256, bytes }: Layer, request: Omit<ImageRequest, 'sha256' | 'path'>, fetchFile = this.#fetchFile
+  async fetch(
+    { sha256, bytes }: Layer,
+    request: Omit<ImageRequest, 'sha256' | 'path'>,
+    fetchFile = this.#fetchFile
   ): Promise<void> {
     // If another fetch fails, this one may still succeed: it has its own caller, and may know other nodes.
     while (this.#fetching.has(sha256)) await this.#fetching.get(sha256)?.catch(() => {})
@@ -75,28 +81,32 @@ export class LayerStore {
   }
 
   /** The layers in the form that drivers get. */
-  layersOf ({ layers }: Manifest): readonly ImageLayer[] {
+  layersOf({ layers }: Manifest): readonly ImageLayer[] {
     const [directory, chain] = [this.#directory, chainOf(layers)]
-    return layers.map(({ sha256 }, index) =>
-      ({ path: join(directory, sha256), unpacked: join(directory, `${chain[index]}.files`) }))
+    return layers.map(({ sha256 }, index) => ({
+      path: join(directory, sha256),
+      unpacked: join(directory, `${chain[index]}.files`)
+    }))
   }
 
   /** Delete what belongs to none of these images, which are all that this node has. */
-  async keep (images: readonly Manifest[]): Promise<void> {
+  async keep(images: readonly Manifest[]): Promise<void> {
     const directory = this.#directory
     const used = new Set(images.flatMap(({ layers }) => [...layers.map(({ sha256 }) => sha256), ...chainOf(layers)]))
     // Rename before deleting: an image that arrives meanwhile must not find a part of its files.
-    const unused = readdirSync(directory).filter(name => !used.has(name.replace(/\..*/, ''))).flatMap(name => {
-      const [path, to] = [join(directory, name), join(directory, `unused-${randomUUID()}`)]
-      const found = statSync(path, { throwIfNoEntry: false })
-      if (found === undefined || (found.isFile() && earliestNow() - found.mtimeMs < UNUSED_MS)) return []
-      renameSync(path, to)
-      return [to]
-    })
+    const unused = readdirSync(directory)
+      .filter(name => !used.has(name.replace(/\..*/, '')))
+      .flatMap(name => {
+        const [path, to] = [join(directory, name), join(directory, `unused-${randomUUID()}`)]
+        const found = statSync(path, { throwIfNoEntry: false })
+        if (found === undefined || (found.isFile() && earliestNow() - found.mtimeMs < UNUSED_MS)) return []
+        renameSync(path, to)
+        return [to]
+      })
     for (const path of unused) await removeTree(path)
   }
 
-  get #directory (): string {
+  get #directory(): string {
     const path = this.#place()
     mkdirSync(path, { recursive: true, mode: 0o700 })
     return path

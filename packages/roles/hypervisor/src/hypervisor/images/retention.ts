@@ -41,13 +41,21 @@ const comeBefore = (sha256: string, self: string, nodes: readonly ImageNode[]): 
 export const isPublic = ({ observedAddress }: ImageNode): boolean => observedAddress === undefined
 
 /** Copies that can be deleted, if no guest on this node needs them. */
-export const unusedImages = (
-  { self, isBehindNat, others, wanted, present, nowMs }: ImageInventory
-): readonly string[] =>
-  [...present].filter(([, neededMs]) => nowMs - neededMs > UNUSED_MS).map(([sha256]) => sha256).filter(sha256 => {
-    const holders = others.filter(({ reachable, images }) => reachable && images.includes(sha256))
-    return !wanted.has(sha256) || comeBefore(sha256, self, isBehindNat ? holders : holders.filter(isPublic)) >= COPIES
-  })
+export const unusedImages = ({
+  self,
+  isBehindNat,
+  others,
+  wanted,
+  present,
+  nowMs
+}: ImageInventory): readonly string[] =>
+  [...present]
+    .filter(([, neededMs]) => nowMs - neededMs > UNUSED_MS)
+    .map(([sha256]) => sha256)
+    .filter(sha256 => {
+      const holders = others.filter(({ reachable, images }) => reachable && images.includes(sha256))
+      return !wanted.has(sha256) || comeBefore(sha256, self, isBehindNat ? holders : holders.filter(isPublic)) >= COPIES
+    })
 
 /**
  * The copies that a node tells others about, if it cannot name all. Those of removed releases pile up for a day, and
@@ -56,15 +64,18 @@ export const unusedImages = (
 export const imagesToAnnounce = ({ wanted, present }: ImageInventory, countMax: number): readonly string[] =>
   [...present]
     .sort(([one, oneMs], [other, otherMs]) => Number(wanted.has(other)) - Number(wanted.has(one)) || otherMs - oneMs)
-    .slice(0, countMax).map(([sha256]) => sha256).sort()
+    .slice(0, countMax)
+    .map(([sha256]) => sha256)
+    .sort()
 
 /**
  * Images that too few nodes have, and that this one fetches.
  *
  * @param lacking - since when there were too few of each, in milliseconds since 1970; changed by this function
  */
-export function imagesToFetch (
-  { self, isBehindNat, others, wanted, present, nowMs }: ImageInventory, lacking: Map<string, number>
+export function imagesToFetch(
+  { self, isBehindNat, others, wanted, present, nowMs }: ImageInventory,
+  lacking: Map<string, number>
 ): readonly string[] {
   const reachable = others.filter(one => one.reachable)
   return [...wanted].filter(sha256 => {
@@ -77,7 +88,7 @@ export function imagesToFetch (
     }
     const sinceMs = lacking.get(sha256) ?? nowMs
     lacking.set(sha256, sinceMs)
-    const candidates = reachable.filter(one => needsPublicCopy ? isPublic(one) : !holders.includes(one))
+    const candidates = reachable.filter(one => (needsPublicCopy ? isPublic(one) : !holders.includes(one)))
     const turn = comeBefore(sha256, self, candidates)
     return nowMs - sinceMs >= turn * TURN_MS
   })

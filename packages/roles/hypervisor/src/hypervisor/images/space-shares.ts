@@ -13,14 +13,14 @@ const RESERVED_BYTES = FREE_MIN_BYTES * 1.25
 /** Counts one upload or pull. */
 export interface SpaceClaim {
   /** Count the bytes of a file as it is written. The returned stream fails when the caller gets no more. */
-  meter (chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer>
+  meter(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer>
   /** Count a file that is about to be stored, in place of the metered bytes. @throws if the caller gets no more */
-  keep (path: string, sha256: string): void
-  end (): void
+  keep(path: string, sha256: string): void
+  end(): void
 }
 
 /** The claim of an admin. */
-export const UNCOUNTED: SpaceClaim = { meter: chunks => chunks, keep () {}, end () {} }
+export const UNCOUNTED: SpaceClaim = { meter: chunks => chunks, keep() {}, end() {} }
 
 interface Account {
   /** The sizes of stored images and layers, by their SHA-256. */
@@ -34,13 +34,13 @@ export class SpaceShares {
   readonly #fileOf: (sha256: string) => string | null
   readonly #accounts = new Map<string, Account>()
 
-  constructor (directory: () => string, fileOf: (sha256: string) => string | null) {
+  constructor(directory: () => string, fileOf: (sha256: string) => string | null) {
     this.#directory = directory
     this.#fileOf = fileOf
   }
 
   /** @param owned - images and layers that count beside those which the actor has brought since this role started */
-  claim (actor: string, owned: readonly string[]): SpaceClaim {
+  claim(actor: string, owned: readonly string[]): SpaceClaim {
     const account = this.#accountOf(actor, owned)
     const directory = this.#directory()
     let metered = 0
@@ -50,26 +50,26 @@ export class SpaceShares {
     }
     account.claims++
     return {
-      async * meter (chunks) {
+      async *meter(chunks) {
         for await (const chunk of chunks) {
           count(chunk.length)
           checkShare(actor, account, directory)
           yield chunk
         }
       },
-      keep (path, sha256) {
+      keep(path, sha256) {
         count(-metered)
         account.files.set(sha256, statSync(path).size)
         checkShare(actor, account, directory)
       },
-      end () {
+      end() {
         count(-metered)
         account.claims--
       }
     }
   }
 
-  #accountOf (actor: string, owned: readonly string[]): Account {
+  #accountOf(actor: string, owned: readonly string[]): Account {
     const account = this.#accounts.get(actor) ?? { files: new Map<string, number>(), meteredBytes: 0, claims: 0 }
     this.#accounts.set(actor, account)
     if (account.claims > 0) return account // A file that was just counted may not have its name yet.
@@ -82,7 +82,7 @@ export class SpaceShares {
   }
 }
 
-function checkShare (actor: string, { files, meteredBytes }: Account, directory: string): void {
+function checkShare(actor: string, { files, meteredBytes }: Account, directory: string): void {
   const { blocks, bavail, bsize } = statfsSync(directory)
   const [share, free] = [blocks * bsize * STORED_SHARE, bavail * bsize]
   if (free < RESERVED_BYTES)
@@ -90,6 +90,8 @@ function checkShare (actor: string, { files, meteredBytes }: Account, directory:
   if (free >= share) return
   const own = [...files.values()].reduce((sum, bytes) => sum + bytes, meteredBytes)
   if (own <= share) return
-  throw new Error(`${actor} has ${formatSize(own)} of images on this node, and the last ${formatSize(share)} of its ` +
-    'disk are kept for others. A node deletes an image a day after its last release has gone')
+  throw new Error(
+    `${actor} has ${formatSize(own)} of images on this node, and the last ${formatSize(share)} of its ` +
+      'disk are kept for others. A node deletes an image a day after its last release has gone'
+  )
 }

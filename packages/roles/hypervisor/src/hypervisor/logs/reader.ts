@@ -16,22 +16,27 @@ const TIME_BYTES_MAX = 40
 
 export type Window = Pick<LogRequest, 'since' | 'until' | 'tail'>
 export type TimedLine = OutputLine & { readonly time: string }
-interface Range { readonly start: number, readonly end: number }
+interface Range {
+  readonly start: number
+  readonly end: number
+}
 
 /** What no segment has, or has no longer, reads as line breaks. */
-async function readRange (segments: readonly Segment[], { start, end }: Range): Promise<string> {
+async function readRange(segments: readonly Segment[], { start, end }: Range): Promise<string> {
   const buffer = Buffer.alloc(end - start, '\n')
   for (const { path, offset, bytes } of segments) {
     const [from, to] = [Math.max(start, offset), Math.min(end, offset + bytes)]
     if (from >= to) continue
-    const file = await open(path).catch((error: NodeJS.ErrnoException) => { if (error.code !== 'ENOENT') throw error })
+    const file = await open(path).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error
+    })
     await file?.read(buffer, from - start, to - from, from - offset).finally(async () => await file.close())
   }
   return buffer.toString('latin1')
 }
 
 /** The whole records in a range, with their offsets. */
-async function recordsIn (segments: readonly Segment[], { start, end }: Range) {
+async function recordsIn(segments: readonly Segment[], { start, end }: Range) {
   const text = await readRange(segments, { start: start - 1, end })
   return [...text.matchAll(/\n([^\n]+)(?=\n)/g)].flatMap(({ index, 1: record = '' }) => {
     const piece = decodeOutput(record)
@@ -40,7 +45,7 @@ async function recordsIn (segments: readonly Segment[], { start, end }: Range) {
 }
 
 /** The offset of the first record that is not before a time; the end of the range if there is none. */
-async function seekTime (segments: readonly Segment[], range: Range, moment: string): Promise<number> {
+async function seekTime(segments: readonly Segment[], range: Range, moment: string): Promise<number> {
   const isReached = ({ time = '' }: OutputPiece): boolean => logTime(time) >= moment
   let { start, end } = range
   while (end - start > CHUNK_BYTES) {
@@ -58,7 +63,7 @@ async function seekTime (segments: readonly Segment[], range: Range, moment: str
 }
 
 /** The offset at which the last lines of a range begin. */
-async function seekTail (segments: readonly Segment[], range: Range, count: number): Promise<number> {
+async function seekTail(segments: readonly Segment[], range: Range, count: number): Promise<number> {
   let [end, lines, lineBytes] = [range.end, 0, Infinity]
   while (end > range.start) {
     const start = Math.max(range.start, end - CHUNK_BYTES)
@@ -75,7 +80,7 @@ async function seekTail (segments: readonly Segment[], range: Range, count: numb
 }
 
 /** The time of the first line; empty if that is not known. */
-export async function firstTimeOf (segments: readonly Segment[]): Promise<string> {
+export async function firstTimeOf(segments: readonly Segment[]): Promise<string> {
   const start = segments[0]?.offset ?? 0
   return logTime((await readRange(segments, { start, end: start + TIME_BYTES_MAX })).split(' ')[0] ?? '')
 }
@@ -89,21 +94,23 @@ export class LogReader {
   #stamp = ''
   #time = ''
 
-  constructor (window: Window) { this.#window = window }
+  constructor(window: Window) {
+    this.#window = window
+  }
 
   /** The lines of the window that no earlier call has returned. @param isLast - whether an unfinished line counts */
-  async * read (segments: readonly Segment[], isLast: boolean): AsyncGenerator<TimedLine, void, void> {
+  async *read(segments: readonly Segment[], isLast: boolean): AsyncGenerator<TimedLine, void, void> {
     const whole = { start: Math.max(this.#position ?? 0, (segments[0]?.offset ?? 0) - 1), end: endOffsetOf(segments) }
     const { start, end } = this.#position === undefined ? await this.#find(segments, whole) : whole
     this.#position = Math.max(start, end)
     for (let position = start; position < end; position += CHUNK_BYTES) {
       const chunk = await readRange(segments, { start: position, end: Math.min(end, position + CHUNK_BYTES) })
-      yield * this.#finish(this.#joiner.push(chunk))
+      yield* this.#finish(this.#joiner.push(chunk))
     }
-    if (isLast) yield * this.#finish(this.#joiner.end())
+    if (isLast) yield* this.#finish(this.#joiner.end())
   }
 
-  async #find (segments: readonly Segment[], { start, end }: Range): Promise<Range> {
+  async #find(segments: readonly Segment[], { start, end }: Range): Promise<Range> {
     const { since, until, tail } = this.#window
     if (since !== undefined) start = await seekTime(segments, { start, end }, logTime(since))
     if (until !== undefined) end = await seekTime(segments, { start, end }, logTime(until))
@@ -111,14 +118,14 @@ export class LogReader {
     return { start, end }
   }
 
-  #decode (record: string): OutputPiece | null {
+  #decode(record: string): OutputPiece | null {
     const piece = decodeOutput(record)
     if (piece?.time === undefined) return null
     if (piece.time !== this.#stamp) [this.#stamp, this.#time] = [piece.time, logTime(piece.time) || this.#time]
     return { ...piece, time: this.#time }
   }
 
-  #finish (lines: readonly OutputLine[]): TimedLine[] {
+  #finish(lines: readonly OutputLine[]): TimedLine[] {
     return lines.map(line => ({ time: this.#time, ...textOf(line) }))
   }
 }

@@ -12,8 +12,13 @@ const COUNTED_BYTES_MIN = 32_768
 /** The limit for all logs of a node, by the size of their file system. */
 export const nodeBytesMax = (diskBytes: number): number => Math.min(2_048 * MIB, diskBytes / 20)
 
-interface Sized { readonly bytes: number }
-interface Aged extends Sized { readonly writtenAt: number, readonly isActive: boolean }
+interface Sized {
+  readonly bytes: number
+}
+interface Aged extends Sized {
+  readonly writtenAt: number
+  readonly isActive: boolean
+}
 
 const sizeOf = (segments: readonly Sized[]): number =>
   segments.reduce((sum, { bytes }) => sum + Math.max(bytes, COUNTED_BYTES_MIN), 0)
@@ -28,15 +33,22 @@ export const beyondReplicaLimit = <Segment extends Sized>(segments: readonly Seg
  *
  * @param services - the segments of each service
  */
-export function beyondNodeLimits<Segment extends Aged> (
-  services: ReadonlyArray<readonly Segment[]>, bytesMax: number, now: number
+export function beyondNodeLimits<Segment extends Aged>(
+  services: ReadonlyArray<readonly Segment[]>,
+  bytesMax: number,
+  now: number
 ): Segment[] {
   const isExpired = ({ isActive, writtenAt }: Aged): boolean => !isActive && now - writtenAt > KEPT_MS
   const deleted = services.flat().filter(isExpired)
-  const shares = services.map(all => all.filter(one => !isExpired(one))).map(kept => ({
-    bytes: sizeOf(kept),
-    oldestLast: kept.filter(({ isActive }) => !isActive).sort((one, other) => one.writtenAt - other.writtenAt).reverse()
-  }))
+  const shares = services
+    .map(all => all.filter(one => !isExpired(one)))
+    .map(kept => ({
+      bytes: sizeOf(kept),
+      oldestLast: kept
+        .filter(({ isActive }) => !isActive)
+        .sort((one, other) => one.writtenAt - other.writtenAt)
+        .reverse()
+    }))
   while (shares.reduce((sum, { bytes }) => sum + bytes, 0) > bytesMax) {
     const largest = shares.sort((one, other) => other.bytes - one.bytes).find(one => one.oldestLast.length > 0)
     if (largest === undefined) break

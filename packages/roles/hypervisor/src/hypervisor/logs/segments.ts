@@ -17,8 +17,13 @@ const OWNER_FILE = 'replica.json'
 
 /** The replica that a log belongs to. It is stored, because the cluster forgets a replica that is removed. */
 const owner = z.object({
-  name: z.string(), application: z.string(), appId: z.string().optional(), service: z.string(), revision: z.string(),
-  release: z.int(), job: z.boolean()
+  name: z.string(),
+  application: z.string(),
+  appId: z.string().optional(),
+  service: z.string(),
+  revision: z.string(),
+  release: z.int(),
+  job: z.boolean()
 })
 export type Owner = z.output<typeof owner>
 
@@ -36,29 +41,36 @@ export interface Segment {
 /** @param guest - the directory of a guest */
 export const logDirectoryOf = (guest: string): string => join(dirname(dirname(guest)), 'logs', basename(guest))
 
-export const listIfExists = (directory: string): string[] => existsSync(directory) ? readdirSync(directory) : []
+export const listIfExists = (directory: string): string[] => (existsSync(directory) ? readdirSync(directory) : [])
 
 /** The oldest comes first. */
-export function listSegments (directory: string): Segment[] {
-  return listIfExists(directory).filter(name => /^\d+\.log$/.test(name)).sort().map(name => {
-    const path = join(directory, name)
-    const { size: bytes, mtimeMs: writtenAt, ino: inode, nlink } = statSync(path)
-    return { path, offset: Number.parseInt(name, 10), bytes, writtenAt, inode, isActive: nlink > 1 }
-  })
+export function listSegments(directory: string): Segment[] {
+  return listIfExists(directory)
+    .filter(name => /^\d+\.log$/.test(name))
+    .sort()
+    .map(name => {
+      const path = join(directory, name)
+      const { size: bytes, mtimeMs: writtenAt, ino: inode, nlink } = statSync(path)
+      return { path, offset: Number.parseInt(name, 10), bytes, writtenAt, inode, isActive: nlink > 1 }
+    })
 }
 
-export function endOffsetOf (segments: readonly Segment[]): number {
+export function endOffsetOf(segments: readonly Segment[]): number {
   const { offset = 0, bytes = 0 } = segments.at(-1) ?? {}
   return offset + bytes
 }
 
 /** @returns undefined if the file is missing or damaged */
-export function readOwner (directory: string): Owner | undefined {
-  try { return owner.parse(JSON.parse(readFileSync(join(directory, OWNER_FILE), 'utf8'))) } catch { return undefined }
+export function readOwner(directory: string): Owner | undefined {
+  try {
+    return owner.parse(JSON.parse(readFileSync(join(directory, OWNER_FILE), 'utf8')))
+  } catch {
+    return undefined
+  }
 }
 
 /** Make a file the newest segment of a replica's log, unless the log has it. */
-export function addSegment (directory: string, file: string, { name, tags, replica }: Vm): void {
+export function addSegment(directory: string, file: string, { name, tags, replica }: Vm): void {
   if (readOwner(directory) === undefined) {
     const fields = { ...replica, name, appId: tags[LOG_TAGS.appId], release: Number(tags[LOG_TAGS.release]) || 0 }
     mkdirSync(directory, { recursive: true, mode: 0o700 })

@@ -28,15 +28,17 @@ export const tableOf = (cluster: string): string => `hivemind-${clusterPrefix(cl
 const hairpinOf = (table: string, port: string): string => `element bridge ${table} hairpins { "${port}" . "${port}" }`
 
 /** The rules of each port are in a chain of its own, so that guests do not wait for each other. */
-function bridgeRules (cluster: string): readonly string[] {
+function bridgeRules(cluster: string): readonly string[] {
   const table = tableOf(cluster)
   const between = `"${clusterPrefix(cluster)}x*"`
   return [
-    `add table bridge ${table}`, `add map bridge ${table} ports { type ifname : verdict; }`,
+    `add table bridge ${table}`,
+    `add map bridge ${table} ports { type ifname : verdict; }`,
     `add set bridge ${table} hairpins { type ifname . ifname; }`,
     `add chain bridge ${table} arriving { type filter hook prerouting priority -300; policy accept; }`,
     `add chain bridge ${table} crossing { type filter hook forward priority 0; policy accept; }`,
-    `flush chain bridge ${table} arriving`, `flush chain bridge ${table} crossing`,
+    `flush chain bridge ${table} arriving`,
+    `flush chain bridge ${table} crossing`,
     `add rule bridge ${table} arriving iifname vmap @ports`,
     `add rule bridge ${table} arriving iifname ${between} ether saddr ${GATEWAY_MAC} drop`,
     `add rule bridge ${table} crossing oifname ${between} ether saddr ${GATEWAY_MAC} drop`,
@@ -45,11 +47,12 @@ function bridgeRules (cluster: string): readonly string[] {
   ]
 }
 
-export function networkRules (cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+export function networkRules(cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
   const table = tableOf(cluster)
   const routed = networks.filter(({ network: { gateway } }) => gateway !== '')
   return [
-    ...bridgeRules(cluster), `add table ip ${table}`,
+    ...bridgeRules(cluster),
+    `add table ip ${table}`,
     `add chain ip ${table} leaving { type nat hook postrouting priority srcnat; policy accept; }`,
     `flush chain ip ${table} leaving`,
     // With br_netfilter, frames on their way through the bridge to the gateway pass these hooks too. They must not be
@@ -57,9 +60,14 @@ export function networkRules (cluster: string, networks: readonly LocalNetwork[]
     `add chain ip ${table} bridged { type filter hook prerouting priority raw; policy accept; }`,
     `flush chain ip ${table} bridged`,
     `add rule ip ${table} bridged iifname "${clusterPrefix(cluster)}b*" ether daddr ${GATEWAY_MAC} notrack`,
-    ...routed.flatMap(({ network }) => MASQUERADES.map(rule =>
-      `add rule ip ${table} leaving ip saddr ${subnetText(network)} oifname != "${clusterPrefix(cluster)}*" ${rule}`)),
-    ...isolationRules(table, cluster, networks), ...counterRules(table, cluster, networks)
+    ...routed.flatMap(({ network }) =>
+      MASQUERADES.map(
+        rule =>
+          `add rule ip ${table} leaving ip saddr ${subnetText(network)} oifname != "${clusterPrefix(cluster)}*" ${rule}`
+      )
+    ),
+    ...isolationRules(table, cluster, networks),
+    ...counterRules(table, cluster, networks)
   ]
 }
 
@@ -73,14 +81,18 @@ export const guestPorts = (cluster: string, links: Links): readonly GuestPort[] 
     return prefix === clusterPrefix(cluster) ? [{ port: ifname, mac, address }] : []
   })
 
-export const guestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] =>
-  [...bridgeRules(cluster), ...ports.flatMap(port => portRules(tableOf(cluster), port))]
+export const guestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] => [
+  ...bridgeRules(cluster),
+  ...ports.flatMap(port => portRules(tableOf(cluster), port))
+]
 
 /**
  * Like `guestRules`, but also drops the rules of ports that are gone. A script is atomic, so no rule is ever missing.
  */
 export const replaceGuestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] => [
-  `add table bridge ${tableOf(cluster)}`, `delete table bridge ${tableOf(cluster)}`, ...guestRules(cluster, ports)
+  `add table bridge ${tableOf(cluster)}`,
+  `delete table bridge ${tableOf(cluster)}`,
+  ...guestRules(cluster, ports)
 ]
 
 /**
@@ -88,25 +100,32 @@ export const replaceGuestRules = (cluster: string, ports: readonly GuestPort[]):
  * dropped, because a guest could tell all others that it is their router. QEMU announces a guest that has moved with
  * RARP (0x8035).
  */
-function portRules (table: string, { port, mac, address }: GuestPort): readonly string[] {
+function portRules(table: string, { port, mac, address }: GuestPort): readonly string[] {
   const others = `!= { ${address}, 0.0.0.0 } drop`
   return [
-    `add chain bridge ${table} ${port}`, `flush chain bridge ${table} ${port}`,
+    `add chain bridge ${table} ${port}`,
+    `flush chain bridge ${table} ${port}`,
     `add rule bridge ${table} ${port} ether saddr != ${mac} drop`,
     `add rule bridge ${table} ${port} ether type != { ip, arp, 0x8035 } drop`,
-    `add rule bridge ${table} ${port} arp saddr ip ${others}`, `add rule bridge ${table} ${port} ip saddr ${others}`,
-    `add element bridge ${table} ports { "${port}" : jump ${port} }`, `add ${hairpinOf(table, port)}`
+    `add rule bridge ${table} ${port} arp saddr ip ${others}`,
+    `add rule bridge ${table} ${port} ip saddr ${others}`,
+    `add element bridge ${table} ports { "${port}" : jump ${port} }`,
+    `add ${hairpinOf(table, port)}`
   ]
 }
 
-export function deleteGuestRules (cluster: string, port: string): readonly string[] {
+export function deleteGuestRules(cluster: string, port: string): readonly string[] {
   const table = tableOf(cluster)
   // What does not exist cannot be deleted, so it is made first.
   return [
-    ...bridgeRules(cluster), `add chain bridge ${table} ${port}`, `flush chain bridge ${table} ${port}`,
+    ...bridgeRules(cluster),
+    `add chain bridge ${table} ${port}`,
+    `flush chain bridge ${table} ${port}`,
     `add element bridge ${table} ports { "${port}" : jump ${port} }`,
-    `delete element bridge ${table} ports { "${port}" }`, `delete chain bridge ${table} ${port}`,
-    `add ${hairpinOf(table, port)}`, `delete ${hairpinOf(table, port)}`
+    `delete element bridge ${table} ports { "${port}" }`,
+    `delete chain bridge ${table} ${port}`,
+    `add ${hairpinOf(table, port)}`,
+    `delete ${hairpinOf(table, port)}`
   ]
 }
 
@@ -139,9 +158,10 @@ const metadataRules = (ours: string): readonly string[] => [
  * A sealed network may reach only the resolver on its node. The node's balancer listens in that network too, and leads
  * to every route. The node's firewall may redirect other ports to it, so the rule also checks the resolver's ports.
  */
-const sealedRules = (one: LocalNetwork): readonly string[] => [
-  `ct status dnat meta l4proto { tcp, udp } th dport ${RESOLVER_PORTS.join('-')} accept`, 'drop'
-].map(rule => `iifname { ${devicesOf([one])} } ${rule}`)
+const sealedRules = (one: LocalNetwork): readonly string[] =>
+  [`ct status dnat meta l4proto { tcp, udp } th dport ${RESOLVER_PORTS.join('-')} accept`, 'drop'].map(
+    rule => `iifname { ${devicesOf([one])} } ${rule}`
+  )
 
 /**
  * Drop traffic from networks that were removed or have lost their tunnel. Their guests stay connected, and the network
@@ -151,7 +171,7 @@ const strayRule = (ours: string, networks: readonly LocalNetwork[]): string =>
   `iifname ${ours}${networks.length === 0 ? '' : ` iifname != { ${devicesOf(networks)} }`} drop`
 
 /** @param table - of the family `ip` */
-function isolationRules (table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+function isolationRules(table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
   const ours = `"${clusterPrefix(cluster)}*"`
   const routed = networks.filter(({ network }) => network.gateway !== '')
   const withoutGateway = networks.filter(one => !routed.includes(one))
@@ -160,14 +180,15 @@ function isolationRules (table: string, cluster: string, networks: readonly Loca
   const noVxlan = `iifname ${ours} udp dport ${VXLAN_PORT} drop`
   const chain = (name: string, hook: string, rules: readonly string[]): readonly string[] => [
     `add chain ip ${table} ${name} { type filter hook ${hook} priority filter; policy accept; }`,
-    `flush chain ip ${table} ${name}`, ...rules.map(rule => `add rule ip ${table} ${name} ${rule}`)
+    `flush chain ip ${table} ${name}`,
+    ...rules.map(rule => `add rule ip ${table} ${name} ${rule}`)
   ]
   return [
     ...chain('routed', 'forward', [
       ...networks.map(one => `iifname { ${devicesOf([one])} } oifname { ${devicesOf([one])} } accept`),
       noVxlan,
       // This cannot depend on the state of the connection, because the other guest's node routes the answers.
-      ...open.length < 2 ? [] : [`iifname { ${devicesOf(open)} } oifname { ${devicesOf(open)} } accept`],
+      ...(open.length < 2 ? [] : [`iifname { ${devicesOf(open)} } oifname { ${devicesOf(open)} } accept`]),
       ...withoutGateway.map(one => `iifname { ${devicesOf([one])} } drop`),
       'ct state established,related accept',
       'ct status dnat accept', // A published port.
@@ -193,7 +214,7 @@ function isolationRules (table: string, cluster: string, networks: readonly Loca
 }
 
 /** The counters of `watch/drops.ts`. They skip established connections, which most firewalls let through. */
-function counterRules (table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+function counterRules(table: string, cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
   const ours = `"${clusterPrefix(cluster)}*"`
   const routed = networks.filter(({ network }) => network.gateway !== '')
   const bridges = networks.map(({ devices: { bridge } }) => `"${bridge}" . "${bridge}"`)
@@ -202,15 +223,17 @@ function counterRules (table: string, cluster: string, networks: readonly LocalN
     const chain = (hook: string, rules: readonly string[]): readonly string[] => [
       `add chain ip ${table} ${side}-${hook} { type filter hook ${hook} priority ${priority}; policy accept; }`,
       `flush chain ip ${table} ${side}-${hook}`,
-      ...['ct state established,related,invalid accept', ...rules]
-        .map(rule => `add rule ip ${table} ${side}-${hook} ${rule}`)
+      ...['ct state established,related,invalid accept', ...rules].map(
+        rule => `add rule ip ${table} ${side}-${hook} ${rule}`
+      )
     ]
     return [
       ...FLOWS.map(flow => `add counter ip ${table} ${counterName(flow, side)}`),
       ...chain('forward', [
-        `udp dport ${VXLAN_PORT} accept`, `ip daddr ${METADATA} accept`, // Our own rules drop these.
-        ...bridges.length === 0 ? [] : [`iifname . oifname { ${bridges.join(', ')} } ${count('inside')}`],
-        ...routed.length === 0 ? [] : [`iifname { ${devicesOf(routed)} } oifname != "hn*" ${count('outside')}`]
+        `udp dport ${VXLAN_PORT} accept`,
+        `ip daddr ${METADATA} accept`, // Our own rules drop these.
+        ...(bridges.length === 0 ? [] : [`iifname . oifname { ${bridges.join(', ')} } ${count('inside')}`]),
+        ...(routed.length === 0 ? [] : [`iifname { ${devicesOf(routed)} } oifname != "hn*" ${count('outside')}`])
       ]),
       ...chain('input', [`iifname ${ours} ct status dnat udp dport ${RESOLVER_PORTS.join('-')} ${count('resolver')}`])
     ]

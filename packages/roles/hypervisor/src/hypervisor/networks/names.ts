@@ -10,7 +10,9 @@ import { hash as digest } from 'node:crypto'
 import type { GuestLink } from '../driver.ts'
 
 const hash = (text: string, length: number): string =>
-  BigInt(`0x${digest('sha256', text)}`).toString(36).slice(-length)
+  BigInt(`0x${digest('sha256', text)}`)
+    .toString(36)
+    .slice(-length)
 
 /** All devices of a cluster's networks begin with this prefix. */
 export const clusterPrefix = (cluster: string): string => `hn${hash(cluster, 4)}`
@@ -26,7 +28,7 @@ export interface NetworkDevices {
   readonly gatewayPort: string
 }
 
-export function networkDevices (cluster: string, network: string): NetworkDevices {
+export function networkDevices(cluster: string, network: string): NetworkDevices {
   const name = (kind: string): string => `${clusterPrefix(cluster)}${kind}${hash(network, 7)}`
   return { bridge: name('b'), vxlan: name('x'), gateway: name('g'), gatewayPort: name('p') }
 }
@@ -60,7 +62,7 @@ export interface CardDevices {
   readonly end: string
 }
 
-export function cardDevices (node: string, vm: string, card: number): CardDevices {
+export function cardDevices(node: string, vm: string, card: number): CardDevices {
   const [prefix, suffix] = [nodePrefix(node), `${guestHash(vm)}${card}`]
   return { port: `${prefix}p${suffix}`, end: `${prefix}e${suffix}` }
 }
@@ -68,16 +70,18 @@ export function cardDevices (node: string, vm: string, card: number): CardDevice
 export const isGuestPort = (device: string): boolean => /^hg.{4}p/.test(device)
 
 /** The ports of a guest of this node. */
-export function portsOf (devices: Iterable<string>, node: string, vm: string): readonly string[] {
+export function portsOf(devices: Iterable<string>, node: string, vm: string): readonly string[] {
   const prefix = `${nodePrefix(node)}p${guestHash(vm)}`
   return [...devices].filter(name => name.startsWith(prefix))
 }
 
 /** The ports of all guests of this node but these. */
-export function otherPorts (devices: Iterable<string>, node: string, vms: Iterable<string>): readonly string[] {
+export function otherPorts(devices: Iterable<string>, node: string, vms: Iterable<string>): readonly string[] {
   const [prefix, known] = [`${nodePrefix(node)}p`, new Set([...vms].map(guestHash))]
   return [...devices].filter(name => name.startsWith(prefix) && !known.has(guestPart(name)))
 }
 
 /** The port of a guest, and the MAC and address that the guest may send from. */
-export interface GuestPort extends Pick<GuestLink, 'mac' | 'address'> { readonly port: string }
+export interface GuestPort extends Pick<GuestLink, 'mac' | 'address'> {
+  readonly port: string
+}

@@ -13,24 +13,56 @@ import type { Driver } from '../own-driver.ts'
 import type { NetworkNode } from '../view.ts'
 import { Batches } from './batches.ts'
 import {
-  aliasOf, deleteGuestRules, deleteNetworkRules, guestPorts, guestRules, networkRules, replaceGuestRules, tableOf
+  aliasOf,
+  deleteGuestRules,
+  deleteNetworkRules,
+  guestPorts,
+  guestRules,
+  networkRules,
+  replaceGuestRules,
+  tableOf
 } from './firewall.ts'
 import { Forwarding } from './forwarding.ts'
 import {
-  announcement, changeLinks, disableIpv6, type Links, listCounters, listDeviceNames, listLinks, listRoutedDevices,
-  readIpv4Sysctl, sendFrames, setFdbEntries, setFlooding, setNeighbours, writeDeviceSysctls, writeIpv4Sysctl
+  announcement,
+  changeLinks,
+  disableIpv6,
+  type Links,
+  listCounters,
+  listDeviceNames,
+  listLinks,
+  listRoutedDevices,
+  readIpv4Sysctl,
+  sendFrames,
+  setFdbEntries,
+  setFlooding,
+  setNeighbours,
+  writeDeviceSysctls,
+  writeIpv4Sysctl
 } from './links.ts'
 import { cardDevices, isGuestPort, nodePrefix, otherPorts, portsOf } from './names.ts'
 import { deleteNodeRules, nodeRules, ownerName } from './node-rules.ts'
 import { NodeTunnel, type TunnelNode } from './node-tunnel.ts'
 import {
-  GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
-  planRemoval, underlayOf
+  GATEWAY_MAC,
+  type LocalNetwork,
+  localNetworks,
+  overlapProblem,
+  planCard,
+  planNetwork,
+  planRemoval,
+  underlayOf
 } from './plan.ts'
 import type { Forward } from './published-ports.ts'
 import { type Resolver, Resolvers } from './resolver/resolvers.ts'
 import {
-  type Applications, type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf
+  type Applications,
+  type ChosenServers,
+  GUEST_ZONE,
+  hostsFile,
+  type NameRecord,
+  type Scope,
+  scopesOf
 } from './resolver/scopes.ts'
 import { Ruleset } from './ruleset.ts'
 import { tunnelProcesses } from './tunnel/device.ts'
@@ -53,7 +85,10 @@ export interface NetworkState extends FilterState {
   readonly forwards: readonly Forward[]
 }
 
-interface Attachment { readonly vm: Declared, readonly device: Driver['device'] }
+interface Attachment {
+  readonly vm: Declared
+  readonly device: Driver['device']
+}
 
 const resolverTitle = ({ scope }: Resolver): string => `the resolver (dnsmasq) of the network ${scope.networks[0].name}`
 const hasEnded = ({ pid }: Resolver): boolean => statOf(pid) === null
@@ -62,8 +97,10 @@ export class NodeNetworks {
   readonly #state: () => NetworkState
   /** Changes run one at a time, because each is planned from the devices that exist. */
   readonly #queue = new PQueue({ concurrency: 1 })
-  readonly #attachments =
-    new Batches<Attachment, readonly GuestLink[]>(this.#queue, async guests => await this.#attach(guests))
+  readonly #attachments = new Batches<Attachment, readonly GuestLink[]>(
+    this.#queue,
+    async guests => await this.#attach(guests)
+  )
   readonly #detachments = new Batches<string, string>(this.#queue, async ids => {
     await this.#removePorts(devices => ids.flatMap(id => portsOf(devices, this.#state().self, id)))
     return ids
@@ -89,45 +126,63 @@ export class NodeNetworks {
   #hasLeft = false
 
   /** @param state - returns the current state */
-  constructor (state: () => NetworkState) { this.#state = state }
+  constructor(state: () => NetworkState) {
+    this.#state = state
+  }
 
   /** The key of this node's tunnel, if it has one. */
-  get publicKey (): string | undefined { return this.tunnel.device?.publicKey }
+  get publicKey(): string | undefined {
+    return this.tunnel.device?.publicKey
+  }
 
-  tunnelAddressOf (node: string): string | undefined { return this.tunnel.addressOf(node) }
+  tunnelAddressOf(node: string): string | undefined {
+    return this.tunnel.addressOf(node)
+  }
 
   /** The networks that were set up last. */
-  get local (): readonly LocalNetwork[] { return this.#local }
+  get local(): readonly LocalNetwork[] {
+    return this.#local
+  }
 
-  get resolvers (): readonly Resolver[] { return this.#resolvers.running }
+  get resolvers(): readonly Resolver[] {
+    return this.#resolvers.running
+  }
 
-  get hasLostResolver (): boolean { return this.#resolvers.running.some(hasEnded) }
+  get hasLostResolver(): boolean {
+    return this.#resolvers.running.some(hasEnded)
+  }
 
   /** What does not work, by the name of the network. */
-  get failures (): ReadonlyMap<string, string> {
+  get failures(): ReadonlyMap<string, string> {
     const why = this.tunnel.failure
     return new Map([
       ...[...this.#resolvers.failures].map(([{ networks }, failure]) => [networks[0].name, failure] as const),
-      ...why === null ? [] : this.#state().networks.filter(one => one.encrypted).map(({ name }) => [name, why] as const)
+      ...(why === null
+        ? []
+        : this.#state()
+            .networks.filter(one => one.encrypted)
+            .map(({ name }) => [name, why] as const))
     ])
   }
 
   /** Why a running guest is cut off from one of its networks until it restarts. */
-  failureOf ({ id, parent, networks }: Declared): string | undefined {
+  failureOf({ id, parent, networks }: Declared): string | undefined {
     return networks.flatMap((card, index) => {
       const local = this.#local.find(({ network }) => network.name === card.network)
       return (local && cardFailure([parent, id, index], local, this.#links)) ?? []
     })[0]
   }
 
-  async counters (): Promise<ReadonlyMap<string, number>> { return await listCounters(tableOf(this.#state().cluster)) }
+  async counters(): Promise<ReadonlyMap<string, number>> {
+    return await listCounters(tableOf(this.#state().cluster))
+  }
 
   /**
    * Compare the node with what was set up last, and change nothing.
    *
    * @returns what is missing, in words, and whether something else calls for a repair, such as a new MTU
    */
-  async inspect (): Promise<{ readonly losses: readonly string[], readonly isOutdated: boolean }> {
+  async inspect(): Promise<{ readonly losses: readonly string[]; readonly isOutdated: boolean }> {
     return await this.#queue.add(async () => {
       const links = await listLinks()
       const host = await this.#readHost(links)
@@ -137,7 +192,8 @@ export class NodeNetworks {
           ...this.#local.flatMap(one => damageOf(one, host) ?? []),
           ...this.#resolvers.running.filter(hasEnded).map(resolverTitle)
         ],
-        isOutdated: this.#underlayMtu !== this.#underlayMtuIn(links) ||
+        isOutdated:
+          this.#underlayMtu !== this.#underlayMtuIn(links) ||
           this.#local.some(one => planNetwork(one, links).length > 0)
       }
     })
@@ -149,25 +205,27 @@ export class NodeNetworks {
    * @param isTunnelSuspect - whether to look for wireguard-go too, which takes a search of all processes
    * @returns their names
    */
-  resumePrograms (isTunnelSuspect: boolean): readonly string[] {
+  resumePrograms(isTunnelSuspect: boolean): readonly string[] {
     const tunnel = isTunnelSuspect || this.tunnel.failure !== null ? this.tunnel.device : null
     const stopped = [
       ...this.#resolvers.running.map(one => ({ pid: one.pid, title: resolverTitle(one) })),
-      ...tunnel === null ? [] : tunnelProcesses(tunnel).map(pid => ({ pid, title: 'the program wireguard-go' }))
+      ...(tunnel === null ? [] : tunnelProcesses(tunnel).map(pid => ({ pid, title: 'the program wireguard-go' })))
     ].filter(({ pid }) => isStopped(pid))
     for (const { pid } of stopped) sendSignal(pid, 'SIGCONT')
     return stopped.map(({ title }) => title)
   }
 
-  async #readHost (links: Links): Promise<HostNetwork> {
+  async #readHost(links: Links): Promise<HostNetwork> {
     const { cluster, self } = this.#state()
     return {
-      links, routed: await listRoutedDevices(), isForwarding: await readIpv4Sysctl('ip_forward') !== 0,
+      links,
+      routed: await listRoutedDevices(),
+      isForwarding: (await readIpv4Sysctl('ip_forward')) !== 0,
       ports: guestPorts(cluster, links).filter(({ port }) => port.startsWith(nodePrefix(self)))
     }
   }
 
-  #underlayMtuIn (links: Links): number {
+  #underlayMtuIn(links: Links): number {
     const { self, networkNodes } = this.#state()
     const own = networkNodes.find(({ node }) => node === self)
     return own === undefined ? 0 : underlayOf(own, links).mtu
@@ -178,7 +236,7 @@ export class NodeNetworks {
    *
    * @param isRepair - check everything although the cluster has not changed: an admin may have removed a device or rule
    */
-  async update (isRepair = false): Promise<void> {
+  async update(isRepair = false): Promise<void> {
     this.#hasLeft = false
     await this.#queue.add(async () => {
       if (isRepair) await this.#rules.repair(async () => await this.#apply(true))
@@ -187,7 +245,7 @@ export class NodeNetworks {
     })
   }
 
-  async #apply (isRepair: boolean): Promise<void> {
+  async #apply(isRepair: boolean): Promise<void> {
     if (isRepair) {
       this.#applied = ''
       this.#tunnelFilter.invalidate()
@@ -207,12 +265,12 @@ export class NodeNetworks {
   }
 
   /** Open the present `transferPort` in the tunnel. After a failure, the next repair tries again and reports it. */
-  async admitTransfers (): Promise<void> {
+  async admitTransfers(): Promise<void> {
     await this.#queue.add(async () => await this.#tunnelFilter.refresh()).catch(() => {})
   }
 
   /** Leave all networks to which no guest of this node is connected. */
-  async leave (): Promise<void> {
+  async leave(): Promise<void> {
     this.#hasLeft = true
     await this.#queue.add(async () => {
       const { cluster, self } = this.#state()
@@ -224,32 +282,52 @@ export class NodeNetworks {
     this.#applied = ''
   }
 
-  async attach (vm: Declared, device: Driver['device']): Promise<readonly GuestLink[]> {
+  async attach(vm: Declared, device: Driver['device']): Promise<readonly GuestLink[]> {
     return vm.networks.length === 0 ? [] : await this.#attachments.add({ vm, device })
   }
 
-  async #attach (guests: readonly Attachment[]): Promise<ReadonlyArray<readonly GuestLink[]>> {
+  async #attach(guests: readonly Attachment[]): Promise<ReadonlyArray<readonly GuestLink[]>> {
     this.#hasLeft = false
     const { cluster, self } = this.#state()
     const { links, local } = await this.#reconcileDevices()
-    const cardsOfGuests = guests.map(({ vm, device }) => vm.networks.map((card, index) => {
-      const devices = cardDevices(self, vm.id, index)
-      const { bridge, mtu, network } = this.#bridgeFor(card, local, links)
-      const { name, subnet: { prefix }, gateway, nameServers } = network
-      const link: GuestLink = {
-        network: name, mac: card.mac, address: card.address, prefix, gateway, nameServers,
-        device: device === 'tap' ? devices.port : devices.end, mtu
-      }
-      return { link, device, devices, bridge, network }
-    }))
+    const cardsOfGuests = guests.map(({ vm, device }) =>
+      vm.networks.map((card, index) => {
+        const devices = cardDevices(self, vm.id, index)
+        const { bridge, mtu, network } = this.#bridgeFor(card, local, links)
+        const {
+          name,
+          subnet: { prefix },
+          gateway,
+          nameServers
+        } = network
+        const link: GuestLink = {
+          network: name,
+          mac: card.mac,
+          address: card.address,
+          prefix,
+          gateway,
+          nameServers,
+          device: device === 'tap' ? devices.port : devices.end,
+          mtu
+        }
+        return { link, device, devices, bridge, network }
+      })
+    )
     const cards = cardsOfGuests.flat()
-    await changeDevices(present => cards.flatMap(({ link, device, devices, bridge, network }) => [
-      ...planCard(device, devices, bridge, link, present),
-      // With br_netfilter, what a guest sends to its own published port goes back through the bridge.
-      ...network.bridge === '' ? [`link set ${devices.port} type bridge_slave hairpin on`] : [],
-      `link set ${devices.port} alias ${aliasOf(cluster, link)}`
-    ]))
-    await this.#rules.apply(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
+    await changeDevices(present =>
+      cards.flatMap(({ link, device, devices, bridge, network }) => [
+        ...planCard(device, devices, bridge, link, present),
+        // With br_netfilter, what a guest sends to its own published port goes back through the bridge.
+        ...(network.bridge === '' ? [`link set ${devices.port} type bridge_slave hairpin on`] : []),
+        `link set ${devices.port} alias ${aliasOf(cluster, link)}`
+      ])
+    )
+    await this.#rules.apply(
+      guestRules(
+        cluster,
+        cards.map(({ link, devices: { port } }) => ({ ...link, port }))
+      )
+    )
     // The node does not hear its own announcements, so it would answer to the MAC that had the address before. A full
     // neighbour table refuses only new entries, which must not keep a guest from starting.
     await setNeighbours(cards.map(({ link, bridge }) => ({ ...link, bridge }))).catch(() => {})
@@ -259,11 +337,12 @@ export class NodeNetworks {
   }
 
   /** Point a guest at our resolver, unless it has name servers on a bridge of the node, which ours may not reach. */
-  #withResolvers (cards: ReadonlyArray<{ readonly link: GuestLink, readonly network: Network }>): GuestLink[] {
+  #withResolvers(cards: ReadonlyArray<{ readonly link: GuestLink; readonly network: Network }>): GuestLink[] {
     const hasOwn = cards.some(({ network: { bridge, nameServers } }) => bridge !== '' && nameServers.length > 0)
     return cards.map(({ link, network }) => {
       // A guest keeps its name server while it runs, so it would otherwise lack all names long after the repair.
-      const isServed = this.#resolvers.running.some(({ scope }) => scope.clients.includes(link.address)) ||
+      const isServed =
+        this.#resolvers.running.some(({ scope }) => scope.clients.includes(link.address)) ||
         (network.nameServers.length === 0 && this.#resolvers.isAwaitedBy(link.address))
       return isServed && !hasOwn && isVxlan(network)
         ? { ...link, nameServers: [resolverAddress(network)], searchDomain: GUEST_ZONE }
@@ -275,34 +354,38 @@ export class NodeNetworks {
    * Send a gratuitous ARP for each card of a guest. A container sends none when it starts on another node, so the
    * bridges would keep sending its frames to the former node.
    */
-  async announce (vm: Declared): Promise<void> {
+  async announce(vm: Declared): Promise<void> {
     // A failure is harmless: the bridges find the guest as soon as it sends something.
     if (vm.networks.length > 0) await this.#announcements.add(vm).catch(() => {})
   }
 
-  async #announce (vms: readonly Declared[]): Promise<void> {
+  async #announce(vms: readonly Declared[]): Promise<void> {
     const { self } = this.#state()
     const links = await listLinks()
     const cards = vms.flatMap(({ id, networks }) =>
-      networks.map((card, index) => ({ ...card, port: cardDevices(self, id, index).port })))
+      networks.map((card, index) => ({ ...card, port: cardDevices(self, id, index).port }))
+    )
     for (const [bridge, own] of Map.groupBy(cards, ({ port }) => links.get(links.get(port)?.master ?? ''))) {
       if (bridge === undefined) continue
       await setFdbEntries(own, 'dynamic')
-      await sendFrames(bridge.ifindex, own.map(({ address, mac }) => announcement(address, mac)))
+      await sendFrames(
+        bridge.ifindex,
+        own.map(({ address, mac }) => announcement(address, mac))
+      )
     }
   }
 
-  async detach ({ id }: Pick<Declared, 'id'>): Promise<void> {
+  async detach({ id }: Pick<Declared, 'id'>): Promise<void> {
     await this.#detachments.add(id)
   }
 
   /** Remove the devices of all other guests: a crash may have left them. */
-  async keepOnly (vms: () => Iterable<string>): Promise<void> {
+  async keepOnly(vms: () => Iterable<string>): Promise<void> {
     const choose = (devices: readonly string[]): readonly string[] => otherPorts(devices, this.#state().self, vms())
     await this.#queue.add(async () => await this.#removePorts(choose))
   }
 
-  get #stateKey (): string {
+  get #stateKey(): string {
     const { networks, networkNodes, besideNat, hasResolvers, forwards } = this.#state()
     return JSON.stringify([networks, networkNodes, besideNat, hasResolvers, forwards])
   }
@@ -311,13 +394,13 @@ export class NodeNetworks {
    * Create the missing devices of this node's networks, and remove those of other networks. After each change it plans
    * again, so that the returned links are current.
    */
-  async #reconcileDevices (): Promise<{ readonly links: Links, readonly local: readonly LocalNetwork[] }> {
+  async #reconcileDevices(): Promise<{ readonly links: Links; readonly local: readonly LocalNetwork[] }> {
     const isLeaving = this.#hasLeft
     const { cluster, self, networks, networkNodes } = this.#state()
     const text = this.#stateKey
     for (let attempt = 1; ; attempt++) {
       const found = await listLinks()
-      const needsTunnel = !isLeaving && await this.#connectTunnel(found)
+      const needsTunnel = !isLeaving && (await this.#connectTunnel(found))
       const links = needsTunnel && !this.tunnel.isReadyIn(found) ? await listLinks() : found
       if (!needsTunnel) await this.#tunnelFilter.removeAfterTunnel(links)
       const node = { cluster, self, nameServers: getServers() }
@@ -329,7 +412,11 @@ export class NodeNetworks {
         this.#links = links
       }
       if (commands.length === 0 && text === this.#applied) return { links, local }
-      if (local.length > 0) await this.forwarding.prepare(links, local.some(({ network }) => network.gateway !== ''))
+      if (local.length > 0)
+        await this.forwarding.prepare(
+          links,
+          local.some(({ network }) => network.gateway !== '')
+        )
       try {
         await changeLinks(commands)
       } catch (error) {
@@ -349,7 +436,7 @@ export class NodeNetworks {
   }
 
   /** @returns whether this node needs the tunnel */
-  async #connectTunnel (links: Links): Promise<boolean> {
+  async #connectTunnel(links: Links): Promise<boolean> {
     const { cluster, self, networks, networkNodes, besideNat = [] } = this.#state()
     const members = networkNodes.filter(one => networks.some(({ id, encrypted }) => id === one.network && encrypted))
     return await this.tunnel.connect(cluster, self, [...members, ...besideNat], links)
@@ -358,7 +445,7 @@ export class NodeNetworks {
   /**
    * Run the resolvers of the guests that are connected, and lead their queries and published ports to the right place.
    */
-  async #applyResolversAndPorts (local: readonly LocalNetwork[], links: Links, isRepair = false): Promise<void> {
+  async #applyResolversAndPorts(local: readonly LocalNetwork[], links: Links, isRepair = false): Promise<void> {
     const { cluster, self, hasResolvers, forwards, dns, applications } = this.#state()
     const owner = ownerName(cluster, self)
     const networks = local.map(({ network }) => network)
@@ -372,7 +459,7 @@ export class NodeNetworks {
   }
 
   /** The names of the cluster are collected once, and only if a scope needs them. */
-  #hostsFiles (): (scope: Scope) => string {
+  #hostsFiles(): (scope: Scope) => string {
     const { names, networks } = this.#state()
     let records: readonly NameRecord[] | undefined
     return scope => {
@@ -382,13 +469,18 @@ export class NodeNetworks {
   }
 
   /** The bridge for a card. @throws when there is none, or the card has no address yet */
-  #bridgeFor (
-    { network: name, address, mac }: NetworkCard, local: readonly LocalNetwork[], links: Links
-  ): { readonly network: Network, readonly bridge: string, readonly mtu: number } {
+  #bridgeFor(
+    { network: name, address, mac }: NetworkCard,
+    local: readonly LocalNetwork[],
+    links: Links
+  ): { readonly network: Network; readonly bridge: string; readonly mtu: number } {
     const network = this.#state().networks.find(one => one.name === name)
-    if (network === undefined) throw new Error(`there is no network "${name}"; add it with: hivemind network add ${name} 10.20.0.0/16`)
+    if (network === undefined)
+      throw new Error(`there is no network "${name}"; add it with: hivemind network add ${name} 10.20.0.0/16`)
     if (address === '' || mac === '')
-      throw new Error(`it has no address in the network ${name} yet; to see whether one is free: hivemind network show ${name}`)
+      throw new Error(
+        `it has no address in the network ${name} yet; to see whether one is free: hivemind network show ${name}`
+      )
     if (!isVxlan(network)) {
       const problem = ownBridgeProblem(network)
       if (problem !== null) throw new Error(`network ${name}: ${problem}`)
@@ -403,7 +495,7 @@ export class NodeNetworks {
     throw new Error(problem ?? `this node has no address in the network ${name} yet`)
   }
 
-  async #removePorts (choose: (devices: readonly string[]) => readonly string[]): Promise<void> {
+  async #removePorts(choose: (devices: readonly string[]) => readonly string[]): Promise<void> {
     const ports = choose(await listDeviceNames())
     if (ports.length === 0) return
     await changeDevices(links => ports.filter(port => links.has(port)).map(port => `link delete ${port}`))
@@ -421,16 +513,22 @@ export class NodeNetworks {
  */
 const ATTEMPTS_MAX = 3
 
-async function changeDevices (plan: (links: Links) => readonly string[]): Promise<void> {
+async function changeDevices(plan: (links: Links) => readonly string[]): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const commands = plan(await listLinks())
-    try { return await changeLinks(commands) } catch (error) { if (attempt === ATTEMPTS_MAX) throw error }
+    try {
+      return await changeLinks(commands)
+    } catch (error) {
+      if (attempt === ATTEMPTS_MAX) throw error
+    }
   }
 }
 
 /** Apply the settings of networks that ip(8) does not cover. */
-async function configureDevices (local: readonly LocalNetwork[]): Promise<void> {
-  for (const { devices: { bridge, gateway } } of local) {
+async function configureDevices(local: readonly LocalNetwork[]): Promise<void> {
+  for (const {
+    devices: { bridge, gateway }
+  } of local) {
     await disableIpv6(bridge) // This node would believe a guest that says it is a router.
     // Each address answers with the MAC of its own device: the gateway's is the same on all nodes, unlike the node's.
     writeDeviceSysctls(bridge, { arp_ignore: 1, arp_announce: 2 })
@@ -438,6 +536,9 @@ async function configureDevices (local: readonly LocalNetwork[]): Promise<void> 
     writeDeviceSysctls(gateway, { arp_ignore: 1, rp_filter: 2 })
   }
   await setFlooding(local.map(({ devices: { vxlan }, hosts, tunnel }) => ({ vxlan, hosts, tunnel })))
-  await setFdbEntries(local.map(({ devices }) => ({ mac: GATEWAY_MAC, port: devices.gatewayPort })), 'static')
+  await setFdbEntries(
+    local.map(({ devices }) => ({ mac: GATEWAY_MAC, port: devices.gatewayPort })),
+    'static'
+  )
   if (local.some(({ network }) => network.gateway !== '')) await writeIpv4Sysctl('ip_forward', 1)
 }

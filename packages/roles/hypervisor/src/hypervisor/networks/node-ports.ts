@@ -10,7 +10,7 @@ const LISTENING = { tcp: '0A', udp: '07' } as const
 const MAPPED = '0000000000000000FFFF0000'
 
 /** The listening sockets that other machines can reach over IPv4. The table's addresses are little-endian. */
-export function parseSockets (table: string, protocol: NodePort['protocol']): readonly NodePort[] {
+export function parseSockets(table: string, protocol: NodePort['protocol']): readonly NodePort[] {
   return table.split('\n').flatMap(line => {
     const [, host = '', number = '', state] = /^ *\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ (\w\w) /.exec(line) ?? []
     const port = Number.parseInt(number, 16)
@@ -21,10 +21,14 @@ export function parseSockets (table: string, protocol: NodePort['protocol']): re
   })
 }
 
-export function readNodePorts (permitted: readonly number[]): NodePorts {
-  const sockets = (['tcp', 'udp'] as const).flatMap(protocol => [`/proc/net/${protocol}`, `/proc/net/${protocol}6`]
-    .filter(existsSync).flatMap(file => parseSockets(readFileSync(file, 'utf8'), protocol)))
-  const addresses = Object.entries(networkInterfaces()).filter(([name]) => !isManagedDevice(name))
+export function readNodePorts(permitted: readonly number[]): NodePorts {
+  const sockets = (['tcp', 'udp'] as const).flatMap(protocol =>
+    [`/proc/net/${protocol}`, `/proc/net/${protocol}6`]
+      .filter(existsSync)
+      .flatMap(file => parseSockets(readFileSync(file, 'utf8'), protocol))
+  )
+  const addresses = Object.entries(networkInterfaces())
+    .filter(([name]) => !isManagedDevice(name))
     .flatMap(([, rows = []]) => rows.filter(({ family }) => family === 'IPv4').map(({ address }) => address))
   const taken = [...new Map(sockets.map(one => [portText(one), one])).values()]
   return { taken: taken.sort((one, other) => one.port - other.port), permitted: [...permitted], addresses }
@@ -36,7 +40,7 @@ const OFFERED_MAX = 32
 const FIRST_EPHEMERAL_PORT = 32_768
 
 /** What `placement` learns: only the ports that a guest could get otherwise. */
-export function offeredPorts ({ taken, permitted, addresses }: NodePorts): NodePorts {
+export function offeredPorts({ taken, permitted, addresses }: NodePorts): NodePorts {
   const lasting = taken.filter(({ port, protocol }) => protocol === 'tcp' || port < FIRST_EPHEMERAL_PORT)
   const contested = lasting.filter(one => reservedProblem(one, permitted) === null)
   return { taken: contested.slice(0, OFFERED_MAX), permitted, addresses: addresses.slice(0, 16) }

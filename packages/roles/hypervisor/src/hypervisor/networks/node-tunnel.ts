@@ -25,14 +25,21 @@ export interface TunnelNode extends Pick<NetworkNode, 'node' | 'hosts' | 'observ
  * All hypervisors if one is behind NAT, and otherwise none. They need the tunnel even without a network: transfers go
  * through it, and `placement` has to know beforehand which pairs it connects.
  */
-export function nodesBesideNat ({ members, reports }: NetworkView): readonly TunnelNode[] {
+export function nodesBesideNat({ members, reports }: NetworkView): readonly TunnelNode[] {
   const hypervisors = members.filter(member => hasNetworkTopics(member) && member.isShutOut !== true)
   if (hypervisors.length < 2 || !hypervisors.some(({ isBehindNat }) => isBehindNat)) return []
-  const ports = new Map(hypervisors.filter(({ reachable }) => reachable)
-    .flatMap(({ id }) => Object.entries(reports.get(id)?.observedPorts ?? {})))
+  const ports = new Map(
+    hypervisors
+      .filter(({ reachable }) => reachable)
+      .flatMap(({ id }) => Object.entries(reports.get(id)?.observedPorts ?? {}))
+  )
   return hypervisors.map(({ id, addresses, observedAddress, reachable }) => ({
-    node: id, hosts: addressesOf({ addresses }), observedAddress, reachable,
-    publicKey: reports.get(id)?.publicKey, observedPort: ports.get(id)
+    node: id,
+    hosts: addressesOf({ addresses }),
+    observedAddress,
+    reachable,
+    publicKey: reports.get(id)?.publicKey,
+    observedPort: ports.get(id)
   }))
 }
 
@@ -46,15 +53,21 @@ export class NodeTunnel {
   /** By node and advertised address: since when it is known. */
   #hostsSinceMs: ReadonlyMap<string, number> = new Map()
 
-  constructor (filter: TunnelFilter) { this.#filter = filter }
+  constructor(filter: TunnelFilter) {
+    this.#filter = filter
+  }
 
-  get device (): ConnectedTunnel | null { return this.#device }
+  get device(): ConnectedTunnel | null {
+    return this.#device
+  }
 
   /** Why there is no tunnel although one is needed. */
-  get failure (): string | null { return this.#failure }
+  get failure(): string | null {
+    return this.#failure
+  }
 
   /** A public node sees which ports routers have chosen, and tells the nodes behind other routers. */
-  get observedPorts (): Readonly<Record<string, number>> | undefined {
+  get observedPorts(): Readonly<Record<string, number>> | undefined {
     if (this.#own?.observedAddress !== undefined) return undefined
     const ports = this.#others.flatMap(({ node, observedAddress }) => {
       const [host = '', port] = this.#device?.peers.get(node)?.endpoint?.split(':') ?? []
@@ -64,7 +77,7 @@ export class NodeTunnel {
   }
 
   /** The address of this or another node inside of the tunnel, with its zone, as sockets take it. */
-  addressOf (node: string): string | undefined {
+  addressOf(node: string): string | undefined {
     const address = (node === this.#own?.node ? this.#device : this.#device?.peers.get(node))?.address
     return address && `${address}%${this.#device?.device}`
   }
@@ -75,7 +88,7 @@ export class NodeTunnel {
    * @param members - the nodes that need the tunnel; of several entries for a node, the last counts
    * @returns whether this node is among them
    */
-  async connect (cluster: string, self: string, members: readonly TunnelNode[], links: Links): Promise<boolean> {
+  async connect(cluster: string, self: string, members: readonly TunnelNode[], links: Links): Promise<boolean> {
     const nodes = new Map(members.map(one => [one.node, one]))
     const own = nodes.get(self)
     this.#own = own
@@ -100,21 +113,23 @@ export class NodeTunnel {
   }
 
   /** Whether `connect` has had no reason to change these devices. */
-  isReadyIn (links: Links): boolean {
+  isReadyIn(links: Links): boolean {
     return this.#failure === null && this.#device !== null && isSetUp(this.#device, links)
   }
 
   /** @returns whether there is news, for `connect` and for other nodes */
-  async probe (): Promise<boolean> {
+  async probe(): Promise<boolean> {
     const own = this.#own ?? { observedAddress: undefined }
-    return await this.probes.round(this.#others.flatMap(peer => {
-      const { node, reachable, observedAddress = own.observedAddress } = peer
-      const address = reachable && observedAddress !== undefined ? this.addressOf(node) : undefined
-      return address === undefined ? [] : { node, address, needsHole: haveDifferentRouters(own, peer) }
-    }))
+    return await this.probes.round(
+      this.#others.flatMap(peer => {
+        const { node, reachable, observedAddress = own.observedAddress } = peer
+        const address = reachable && observedAddress !== undefined ? this.addressOf(node) : undefined
+        return address === undefined ? [] : { node, address, needsHole: haveDifferentRouters(own, peer) }
+      })
+    )
   }
 
-  #peersOf (own: TunnelNode, links: Links): readonly TunnelPeer[] {
+  #peersOf(own: TunnelNode, links: Links): readonly TunnelPeer[] {
     const { hostsOf } = underlayOf(own, links)
     const [nowMs, before, known] = [performance.now(), this.#hostsSinceMs, new Map<string, number>()]
     this.#hostsSinceMs = known

@@ -29,9 +29,9 @@ export interface PresentGuest {
 }
 
 /** Several checks list the guests every few seconds, and the records of a guest are replaced when they change. */
-const started = new WeakMap<Declared, { readonly networks: unknown, readonly vm: Declared }>()
+const started = new WeakMap<Declared, { readonly networks: unknown; readonly vm: Declared }>()
 
-function withNetworks (logged: Declared, networks: unknown): Declared {
+function withNetworks(logged: Declared, networks: unknown): Declared {
   const known = started.get(logged)
   if (known !== undefined && known.networks === networks) return known.vm
   const vm = withDefinition(logged, { networks, volumes: logged.volumes })
@@ -39,7 +39,7 @@ function withNetworks (logged: Declared, networks: unknown): Declared {
   return vm
 }
 
-export function presentGuests (guests: readonly KnownGuest[], self: string): readonly PresentGuest[] {
+export function presentGuests(guests: readonly KnownGuest[], self: string): readonly PresentGuest[] {
   return guests.flatMap(({ vm: logged, fact, move, startedWith }): readonly PresentGuest[] => {
     if (logged.parent !== self) return []
     const vm = withNetworks(logged, startedWith['networks'])
@@ -61,13 +61,16 @@ const addressesOf = ({ networks }: Declared): string[] =>
   networks.map(({ address }) => address).filter(one => one !== '')
 
 /** A replica is listed even without an address, because others wait for it after a reboot. */
-export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGuest[] => guests
-  .filter(({ vm }) => isReplica(vm) || addressesOf(vm).length > 0)
-  .map(({ vm, isConfirmed, health }) => ({
-    id: vm.id, names: guestNames(vm.name, vm.aliases), addresses: addressesOf(vm),
-    // Only ready replicas are confirmed, so a service's name leads to the others only while none is ready.
-    isConfirmed: isConfirmed && (!isReplica(vm) || (vm.ready === true && health === 'passing'))
-  }))
+export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGuest[] =>
+  guests
+    .filter(({ vm }) => isReplica(vm) || addressesOf(vm).length > 0)
+    .map(({ vm, isConfirmed, health }) => ({
+      id: vm.id,
+      names: guestNames(vm.name, vm.aliases),
+      addresses: addressesOf(vm),
+      // Only ready replicas are confirmed, so a service's name leads to the others only while none is ready.
+      isConfirmed: isConfirmed && (!isReplica(vm) || (vm.ready === true && health === 'passing'))
+    }))
 
 const isSoleWriter = ({ replica, volumes = [] }: Declared): boolean =>
   replica !== undefined && replica.concurrent !== true && volumes.some(({ readOnly }) => !readOnly)
@@ -80,10 +83,13 @@ const isSoleWriter = ({ replica, volumes = [] }: Declared): boolean =>
  * @param before - the guests whose services were published last
  */
 export const withDyingWriters = (
-  present: readonly PresentGuest[], before: readonly PresentGuest[], isDying: (id: string) => boolean
+  present: readonly PresentGuest[],
+  before: readonly PresentGuest[],
+  isDying: (id: string) => boolean
 ): readonly PresentGuest[] => [
   ...present,
-  ...before.filter(({ vm }) => isSoleWriter(vm) && isDying(vm.id))
+  ...before
+    .filter(({ vm }) => isSoleWriter(vm) && isDying(vm.id))
     .map(({ vm }): PresentGuest => ({ vm, health: 'failing', isConfirmed: false }))
 ]
 

@@ -17,14 +17,17 @@ export interface Forwards {
 }
 
 /** `placement` avoids all of these conflicts, but a program may have begun to listen since. The node always wins. */
-export function planForwards (vms: readonly Declared[], networks: readonly Network[], node: NodePorts): Forwards {
+export function planForwards(vms: readonly Declared[], networks: readonly Network[], node: NodePorts): Forwards {
   const forwards: Forward[] = []
   const refused = new Map<string, string>()
-  for (const vm of vms.toSorted((one, other) => one.id < other.id ? -1 : 1)) {
+  for (const vm of vms.toSorted((one, other) => (one.id < other.id ? -1 : 1))) {
     const to = routedAddress(vm, networks)
     for (const port of vm.ports ?? []) {
-      const problem = to === null ? NO_ROUTED_CARD : portProblem(port, node) ??
-        (forwards.some(one => collides(one, port)) ? `another guest has the port ${portText(port)}` : null)
+      const problem =
+        to === null
+          ? NO_ROUTED_CARD
+          : (portProblem(port, node) ??
+            (forwards.some(one => collides(one, port)) ? `another guest has the port ${portText(port)}` : null))
       if (problem !== null) refused.set(vm.name, problem)
       else if (to !== null) forwards.push({ ...port, to })
     }
@@ -32,7 +35,7 @@ export function planForwards (vms: readonly Declared[], networks: readonly Netwo
   return { forwards, refused }
 }
 
-function routedAddress (vm: Declared, networks: readonly Network[]): string | null {
+function routedAddress(vm: Declared, networks: readonly Network[]): string | null {
   const address = routedCard(vm, networks)?.address ?? ''
   return address === '' ? null : address
 }
@@ -41,11 +44,14 @@ function routedAddress (vm: Declared, networks: readonly Network[]): string | nu
  * The UDP ports of stopped guests, which must reject packets. Otherwise conntrack would remember that a sender's
  * packets are for the node itself, even after the guest has started, for as long as they keep coming.
  */
-export function closedPorts (
-  idle: readonly Declared[], networks: readonly Network[], node: NodePorts, open: readonly Forward[]
+export function closedPorts(
+  idle: readonly Declared[],
+  networks: readonly Network[],
+  node: NodePorts,
+  open: readonly Forward[]
 ): readonly Forward[] {
-  return planForwards(idle, networks, node).forwards
-    .filter(port => port.protocol === 'udp' && !open.some(one => collides(one, port)))
+  return planForwards(idle, networks, node)
+    .forwards.filter(port => port.protocol === 'udp' && !open.some(one => collides(one, port)))
     .map(port => ({ ...port, isClosed: true }))
 }
 

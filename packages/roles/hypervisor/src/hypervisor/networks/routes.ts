@@ -6,18 +6,23 @@ import { addressOf, overlaps, type Subnet } from './../../shared/subnet.ts'
 import { isManagedDevice } from './names.ts'
 
 /** `text` is the route as ip(8) takes it. */
-export interface Route extends Subnet { readonly device: string, readonly text: string }
+export interface Route extends Subnet {
+  readonly device: string
+  readonly text: string
+}
 
 const numberIn = (hex: string): number => Buffer.from(hex, 'hex')[`readUInt32${endianness()}`]()
 
 /** @returns null if the process has ended */
-export function routesOf (pid: number): readonly Route[] | null {
-  try { return readFileSync(`/proc/${pid}/net/route`, 'utf8').trim().split('\n').slice(1).map(parseRoute) } catch {
+export function routesOf(pid: number): readonly Route[] | null {
+  try {
+    return readFileSync(`/proc/${pid}/net/route`, 'utf8').trim().split('\n').slice(1).map(parseRoute)
+  } catch {
     return null
   }
 }
 
-function parseRoute (line: string): Route {
+function parseRoute(line: string): Route {
   const [device = '', destination = '', gateway = '', , , , , mask = ''] = line.split('\t')
   const [first, via, prefix] = [numberIn(destination), numberIn(gateway), Math.clz32(~numberIn(mask))]
   const way = `${via === 0 ? '' : ` via ${addressOf(via)}`}${device === '*' ? '' : ` dev ${device}`}`
@@ -32,8 +37,9 @@ export const foreignRoutes = (subnet: Subnet, routes: readonly Route[]): readonl
 const PREFIX_MIN = 8
 
 /** The networks that the node reaches by routes of others, the widest first. A new network should hide none of them. */
-export function routedSubnets (routes: readonly Route[]): readonly string[] {
-  const foreign = routes.filter(({ prefix, device }) => prefix >= PREFIX_MIN && !isManagedDevice(device))
+export function routedSubnets(routes: readonly Route[]): readonly string[] {
+  const foreign = routes
+    .filter(({ prefix, device }) => prefix >= PREFIX_MIN && !isManagedDevice(device))
     .sort((one, other) => one.prefix - other.prefix)
   return [...new Set(foreign.map(({ first, prefix }) => `${addressOf(first)}/${prefix}`))].slice(0, NODE_ROUTES_MAX)
 }

@@ -18,7 +18,10 @@ print $generation`
 
 /** An unknown generation is NaN, which equals no other. */
 const readGeneration = async (): Promise<number> =>
-  await run('perl', ['-e', ASK_GENERATION], { timeoutMs: 10_000 }).then(({ stdout }) => Number(stdout), () => NaN)
+  await run('perl', ['-e', ASK_GENERATION], { timeoutMs: 10_000 }).then(
+    ({ stdout }) => Number(stdout),
+    () => NaN
+  )
 
 /** Its calls must not overlap. */
 export class Ruleset {
@@ -29,15 +32,17 @@ export class Ruleset {
   #repaired: string[] | null = null
 
   /** During this work, `apply` skips scripts for as long as they repeat those that are in place. */
-  async repair (work: () => Promise<void>): Promise<void> {
+  async repair(work: () => Promise<void>): Promise<void> {
     this.#repaired = []
-    try { await work() } finally {
+    try {
+      await work()
+    } finally {
       this.#inPlace = this.#repaired
       this.#repaired = null
     }
   }
 
-  async apply (script: readonly string[]): Promise<void> {
+  async apply(script: readonly string[]): Promise<void> {
     const [repaired, text] = [this.#repaired, script.join('\n')]
     if (repaired === null) return await applyNftScript(script)
     if (repaired.length === 0) {

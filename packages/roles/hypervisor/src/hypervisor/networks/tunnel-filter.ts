@@ -17,13 +17,15 @@ export interface FilterState {
   readonly transferPort: number
 }
 
-const deleteRules = (cluster: string): readonly string[] =>
-  [`add table ip6 ${tableOf(cluster)}`, `delete table ip6 ${tableOf(cluster)}`]
+const deleteRules = (cluster: string): readonly string[] => [
+  `add table ip6 ${tableOf(cluster)}`,
+  `delete table ip6 ${tableOf(cluster)}`
+]
 
 /** The rules track no connections, so transfers that began before them go on. */
-function filterRules ({ cluster, transferPort }: FilterState): readonly string[] {
+function filterRules({ cluster, transferPort }: FilterState): readonly string[] {
   const table = `ip6 ${tableOf(cluster)}`
-  const tcpPorts = [PROBE_PORT, MIGRATION_PORTS.join('-'), ...transferPort === 0 ? [] : [transferPort]]
+  const tcpPorts = [PROBE_PORT, MIGRATION_PORTS.join('-'), ...(transferPort === 0 ? [] : [transferPort])]
   const rules = [
     `iifname != "${tunnelPrefix(cluster)}*" accept`,
     `udp dport ${VXLAN_PORT} accept`,
@@ -34,7 +36,8 @@ function filterRules ({ cluster, transferPort }: FilterState): readonly string[]
     'drop'
   ]
   return [
-    ...deleteRules(cluster), `add table ${table}`,
+    ...deleteRules(cluster),
+    `add table ${table}`,
     `add chain ${table} tunnel { type filter hook input priority filter; policy accept; }`,
     ...rules.map(rule => `add rule ${table} tunnel ${rule}`)
   ]
@@ -49,17 +52,17 @@ export class TunnelFilter {
   /** A node that never had a tunnel needs neither root nor nft. */
   #hasHadTunnel = false
 
-  constructor (rules: Ruleset, state: () => FilterState) {
+  constructor(rules: Ruleset, state: () => FilterState) {
     this.#rules = rules
     this.#state = state
   }
 
-  isNeededFor (links: Links): boolean {
+  isNeededFor(links: Links): boolean {
     const prefix = tunnelPrefix(this.#state().cluster)
     return [...links.keys()].some(name => name.startsWith(prefix))
   }
 
-  async apply (): Promise<void> {
+  async apply(): Promise<void> {
     const script = filterRules(this.#state())
     if (script.join() === this.#applied) return
     await this.#rules.apply(script)
@@ -68,15 +71,17 @@ export class TunnelFilter {
   }
 
   /** Let rules that are in place follow the state. */
-  async refresh (): Promise<void> {
+  async refresh(): Promise<void> {
     if (this.#applied !== null) await this.apply()
   }
 
   /** Make the next `apply` write the rules again, because another program may have removed them. */
-  invalidate (): void { this.#applied = null }
+  invalidate(): void {
+    this.#applied = null
+  }
 
   /** Call this before and after the tunnel is deleted. The rules may be those of an earlier process. */
-  async removeAfterTunnel (links: Links): Promise<void> {
+  async removeAfterTunnel(links: Links): Promise<void> {
     const hadTunnel = this.#hasHadTunnel
     this.#hasHadTunnel = this.isNeededFor(links)
     if (!hadTunnel || this.#hasHadTunnel) return

@@ -13,14 +13,14 @@ export const isVersion2 = (): boolean => existsSync(join(CGROUPS, 'cgroup.contro
 const directoryOf = (group: string): string => join(CGROUPS, isVersion2() ? '' : 'memory', group)
 
 /** A group may be removed at any time, and its files then count as empty. */
-function read (group: string, file: string): string {
+function read(group: string, file: string): string {
   return readOrEmpty(join(directoryOf(group), file))
 }
 
-const limitFile = (): string => isVersion2() ? 'memory.max' : 'memory.limit_in_bytes'
+const limitFile = (): string => (isVersion2() ? 'memory.max' : 'memory.limit_in_bytes')
 
 /** @returns 0 for a group that is missing or has no limit, which version 1 shows as nearly 2 ** 63 */
-export function memoryLimitOf (group: string): number {
+export function memoryLimitOf(group: string): number {
   const bytes = Number(read(group, limitFile()))
   return Number.isSafeInteger(bytes) ? bytes : 0
 }
@@ -32,19 +32,22 @@ export function memoryLimitOf (group: string): number {
  * @param group - two levels below the root
  * @returns false if the kernel has refused for that reason
  */
-export async function limitMemory (group: string, bytes: number): Promise<boolean> {
+export async function limitMemory(group: string, bytes: number): Promise<boolean> {
   const [directory, file] = [directoryOf(group), limitFile()]
   const present = read(group, file)
   if (present === `${bytes}\n`) return true
   if (present === '') createGroup(directory)
-  return await writeFile(join(directory, file), String(bytes)).then(() => true, (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EBUSY') return false
-    throw error
-  })
+  return await writeFile(join(directory, file), String(bytes)).then(
+    () => true,
+    (error: NodeJS.ErrnoException) => {
+      if (error.code === 'EBUSY') return false
+      throw error
+    }
+  )
 }
 
 /** Let a group swap out as much as its limit of memory, as Docker does. A kernel that counts no swap lacks the file. */
-export function limitSwap (group: string, memoryBytes: number): void {
+export function limitSwap(group: string, memoryBytes: number): void {
   // Version 1 limits the sum of memory and swap.
   const [file, bytes] = isVersion2()
     ? ['memory.swap.max', memoryBytes]
@@ -52,7 +55,7 @@ export function limitSwap (group: string, memoryBytes: number): void {
   if (read(group, file) !== '') writeFileSync(join(directoryOf(group), file), String(bytes))
 }
 
-function createGroup (directory: string): void {
+function createGroup(directory: string): void {
   mkdirSync(directory, { recursive: true })
   if (isVersion2())
     for (const parent of [CGROUPS, dirname(directory)]) writeFileSync(join(parent, 'cgroup.subtree_control'), '+memory')
@@ -62,16 +65,20 @@ function createGroup (directory: string): void {
 /**
  * Remove a group from all hierarchies, in which runc has made it too. The kernel keeps a group that is still in use.
  */
-export function removeGroup (group: string): void {
+export function removeGroup(group: string): void {
   if (!existsSync(directoryOf(group))) return
   for (const hierarchy of isVersion2() ? [''] : readdirSync(CGROUPS))
-    try { rmdirSync(join(CGROUPS, hierarchy, group)) } catch {}
+    try {
+      rmdirSync(join(CGROUPS, hierarchy, group))
+    } catch {}
 }
 
-export const groupsBelow = (group: string): readonly string[] => existsSync(directoryOf(group))
-  ? readdirSync(directoryOf(group), { withFileTypes: true })
-      .filter(entry => entry.isDirectory()).map(({ name }) => join(group, name))
-  : []
+export const groupsBelow = (group: string): readonly string[] =>
+  existsSync(directoryOf(group))
+    ? readdirSync(directoryOf(group), { withFileTypes: true })
+        .filter(entry => entry.isDirectory())
+        .map(({ name }) => join(group, name))
+    : []
 
 /** The group's inode, which differs for each run of a container; undefined if the group is missing. */
 export const identityOf = (group: string): number | undefined =>
@@ -84,36 +91,50 @@ export const countKills = (group: string): number =>
 /** The same for all groups; see proc_vmstat(5). Without that counter it is NaN, and so never seems to stand still. */
 export const countAllKills = (): number => numberIn('/proc/vmstat', /^oom_kill (\d+)/m)
 
-export const isFrozen = (group: string): boolean => isVersion2()
-  ? /^frozen 1/m.test(read(group, 'cgroup.events'))
-  : readOrEmpty(join(CGROUPS, 'freezer', group, 'freezer.state')) === 'FROZEN\n'
+export const isFrozen = (group: string): boolean =>
+  isVersion2()
+    ? /^frozen 1/m.test(read(group, 'cgroup.events'))
+    : readOrEmpty(join(CGROUPS, 'freezer', group, 'freezer.state')) === 'FROZEN\n'
 
 /** The file that thaws a group, also one that is still freezing, and the text to write to it. */
-export const thawingOf = (group: string): readonly [file: string, text: string] => isVersion2()
-  ? [join(CGROUPS, group, 'cgroup.freeze'), '0']
-  : [join(CGROUPS, 'freezer', group, 'freezer.state'), 'THAWED']
+export const thawingOf = (group: string): readonly [file: string, text: string] =>
+  isVersion2()
+    ? [join(CGROUPS, group, 'cgroup.freeze'), '0']
+    : [join(CGROUPS, 'freezer', group, 'freezer.state'), 'THAWED']
 
 /** A group that has ended needs nothing. */
-export function thaw (group: string): void {
+export function thaw(group: string): void {
   const [file, text] = thawingOf(group)
-  try { writeFileSync(file, text, { flag: 'r+' }) } catch (error) { if (existsSync(file)) throw error }
+  try {
+    writeFileSync(file, text, { flag: 'r+' })
+  } catch (error) {
+    if (existsSync(file)) throw error
+  }
 }
 
 export const processesOf = (group: string): readonly number[] =>
-  read(group, 'cgroup.procs').split('\n').map(Number).filter(pid => pid > 0)
+  read(group, 'cgroup.procs')
+    .split('\n')
+    .map(Number)
+    .filter(pid => pid > 0)
 
-export function killProcesses (group: string): void {
-  for (const pid of processesOf(group)) try { process.kill(pid, 'SIGKILL') } catch {} // The process may have ended.
+export function killProcesses(group: string): void {
+  for (const pid of processesOf(group))
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch {} // The process may have ended.
 }
 
 const FIRST_VICTIM = '1000\n'
 
 /** Make the kernel kill the processes of a group before larger ones, or undo that; see proc_pid_oom_score_adj(5). */
-export function markAsFirstVictim (group: string, isMarked: boolean): void {
+export function markAsFirstVictim(group: string, isMarked: boolean): void {
   for (const pid of processesOf(group)) {
     const path = `/proc/${pid}/oom_score_adj`
     if ((readOrEmpty(path) === FIRST_VICTIM) === isMarked) continue
-    try { writeFileSync(path, isMarked ? FIRST_VICTIM : '0') } catch {} // The process may have ended.
+    try {
+      writeFileSync(path, isMarked ? FIRST_VICTIM : '0')
+    } catch {} // The process may have ended.
   }
 }
 
@@ -125,14 +146,14 @@ export interface Paging {
   readonly majorFaults: number
 }
 
-export function pagingOf (group: string): Paging {
+export function pagingOf(group: string): Paging {
   const [stat, prefix] = [read(group, 'memory.stat'), isVersion2() ? '' : 'total_']
   const counter = (name: string): number => Number(new RegExp(`^${prefix}${name} (\\d+)`, 'm').exec(stat)?.[1])
   return { refaults: counter('workingset_refault_file'), majorFaults: counter('pgmajfault') }
 }
 
 /** The file by which another process joins the group that counts the memory of a process. */
-export function memberFileOf (pid: number): string {
+export function memberFileOf(pid: number): string {
   const [, group] =
     (isVersion2() ? /(?:^|\n)0::([^\n]+)/ : /(?:^|\n)\d+:memory:([^\n]+)/).exec(readOrEmpty(`/proc/${pid}/cgroup`)) ??
     []
@@ -141,8 +162,12 @@ export function memberFileOf (pid: number): string {
 }
 
 /** A guest may end at any time. */
-export function readOrEmpty (path: string): string {
-  try { return readFileSync(path, 'utf8') } catch { return '' }
+export function readOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
 }
 
 const numberIn = (path: string, pattern = /^(\d+)/): number => Number(pattern.exec(readOrEmpty(path))?.[1])
@@ -151,7 +176,7 @@ const usageOf = (cpuSeconds: number, memoryBytes: number): Usage | null =>
   Number.isNaN(cpuSeconds + memoryBytes) ? null : { cpuSeconds, memoryBytes }
 
 /** The memory of a group without the caches that the kernel can drop. Files in a tmpfs count. Null if it is missing. */
-export function unreclaimableBytes (group: string): number | null {
+export function unreclaimableBytes(group: string): number | null {
   const stat = read(group, 'memory.stat')
   const sumOf = (...names: readonly string[]): number =>
     names.reduce((sum, name) => sum + Number(new RegExp(`^${name} (\\d+)`, 'm').exec(stat)?.[1]), 0)
@@ -163,12 +188,13 @@ export function unreclaimableBytes (group: string): number | null {
 }
 
 /** The CPU time and memory of a group. */
-export const cgroupUsage = (group: string): Usage | null => isVersion2()
-  ? usageOf(
-      numberIn(`${CGROUPS}${group}/cpu.stat`, /^usage_usec (\d+)/m) / 1e6,
-      numberIn(`${CGROUPS}${group}/memory.current`)
-    )
-  : usageOf(
-      numberIn(`${CGROUPS}/cpuacct${group}/cpuacct.usage`) / 1e9,
-      numberIn(`${CGROUPS}/memory${group}/memory.usage_in_bytes`)
-    )
+export const cgroupUsage = (group: string): Usage | null =>
+  isVersion2()
+    ? usageOf(
+        numberIn(`${CGROUPS}${group}/cpu.stat`, /^usage_usec (\d+)/m) / 1e6,
+        numberIn(`${CGROUPS}${group}/memory.current`)
+      )
+    : usageOf(
+        numberIn(`${CGROUPS}/cpuacct${group}/cpuacct.usage`) / 1e9,
+        numberIn(`${CGROUPS}/memory${group}/memory.usage_in_bytes`)
+      )

@@ -13,7 +13,7 @@ const extents = z.array(z.object({ start: z.int().min(0), length: z.int().min(1)
 const ALIGN = 1_048_576
 
 /** @returns everything that is not zero, and perhaps some that is */
-export async function dataRanges (path: string): Promise<readonly DataRange[]> {
+export async function dataRanges(path: string): Promise<readonly DataRange[]> {
   const { size } = await stat(path)
   if (size === 0) return []
   const whole: readonly DataRange[] = [[0, size]]
@@ -22,10 +22,12 @@ export async function dataRanges (path: string): Promise<readonly DataRange[]> {
   try {
     const { stdout } = await run('qemu-img', ['map', '--force-share', '--format=raw', '--output=json', path])
     return alignRanges(extents.parse(JSON.parse(stdout)), size)
-  } catch { return whole } // Without qemu-img zeros are sent, but still not written.
+  } catch {
+    return whole
+  } // Without qemu-img zeros are sent, but still not written.
 }
 
-function alignRanges (found: z.output<typeof extents>, size: number): readonly DataRange[] {
+function alignRanges(found: z.output<typeof extents>, size: number): readonly DataRange[] {
   const ranges: Array<[number, number]> = []
   for (const { start, length, data } of found) {
     if (!data) continue

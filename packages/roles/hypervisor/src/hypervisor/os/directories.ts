@@ -27,18 +27,20 @@ export class Directories {
   #present: Remembered
 
   /** @param home - working directory of the role */
-  constructor (home = resolve('.')) {
+  constructor(home = resolve('.')) {
     this.#home = home
     this.#present = read(join(home, FILE)) ?? { main: home, marked: [] }
   }
 
-  get main (): string { return this.#present.main }
+  get main(): string {
+    return this.#present.main
+  }
 
   /**
    * The id that network devices are named after. When a new cluster adopts the guests, it must find the bridges that
    * they are connected to.
    */
-  firstCluster (present: string): string {
+  firstCluster(present: string): string {
     if (this.#present.cluster === undefined) this.#remember({ ...this.#present, cluster: present })
     return this.#present.cluster ?? present
   }
@@ -49,7 +51,7 @@ export class Directories {
    * @returns whether it is used now
    * @throws as `use`
    */
-  change (wanted = this.#home): boolean {
+  change(wanted = this.#home): boolean {
     const { main } = this.#present
     this.use(main)
     if (main === wanted) return true
@@ -61,14 +63,16 @@ export class Directories {
   }
 
   /** Make a directory, or find it again. @throws when it was used before, and has lost its content */
-  use (path: string): void {
+  use(path: string): void {
     if (path === this.#home) return
     const mark = join(path, MARK)
     const { marked } = this.#present
     if (marked.includes(path)) {
       if (existsSync(mark)) return
-      throw new Error(`${path} had guests, and is empty: is its disk mounted? If its content is lost for good, make the ` +
-        `file ${mark}; then install its guests afresh with hivemind vm provision`)
+      throw new Error(
+        `${path} had guests, and is empty: is its disk mounted? If its content is lost for good, make the ` +
+          `file ${mark}; then install its guests afresh with hivemind vm provision`
+      )
     }
     mkdirSync(path, { recursive: true, mode: 0o700 })
     closeSync(openSync(mark, 'a', 0o600))
@@ -76,13 +80,13 @@ export class Directories {
     this.#remember({ ...this.#present, marked: [...marked, path] })
   }
 
-  #remember (next: Remembered): void {
+  #remember(next: Remembered): void {
     replaceFileSync(join(this.#home, FILE), JSON.stringify(next))
     this.#present = next
   }
 }
 
 /** @throws when the file is there, and cannot be read */
-function read (path: string): Remembered | null {
+function read(path: string): Remembered | null {
   return existsSync(path) ? remembered.parse(JSON.parse(readFileSync(path, 'utf8'))) : null
 }

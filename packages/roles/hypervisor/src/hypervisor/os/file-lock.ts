@@ -6,14 +6,19 @@ const queues = new Map<string, Promise<unknown>>()
  * Run the work once all earlier work on the file has ended. Two concurrent mounts of a volume could create two loop
  * devices for it, which would corrupt it. The lock is not reentrant.
  */
-export async function withFileLock<Result> (file: string, work: () => Promise<Result>): Promise<Result> {
+export async function withFileLock<Result>(file: string, work: () => Promise<Result>): Promise<Result> {
   const task = (queues.get(file) ?? Promise.resolve()).then(work, work)
   queues.set(file, task)
-  try { return await task } finally { if (queues.get(file) === task) queues.delete(file) }
+  try {
+    return await task
+  } finally {
+    if (queues.get(file) === task) queues.delete(file)
+  }
 }
 
 /** Take several locks. All callers must give the files in the same order, or two of them could deadlock. */
 export const withFileLocks = async <Result>(
-  [first, ...rest]: readonly string[], work: () => Promise<Result>
+  [first, ...rest]: readonly string[],
+  work: () => Promise<Result>
 ): Promise<Result> =>
   first === undefined ? await work() : await withFileLock(first, async () => await withFileLocks(rest, work))

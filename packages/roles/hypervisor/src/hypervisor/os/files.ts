@@ -15,16 +15,20 @@ const CHECK_BYTES = 64 * MIB
 export type Count = (bytes: number) => void
 
 /** @throws when writing this many bytes to the path would leave too little space on its disk */
-export async function checkSpace (path: string, bytes = 0): Promise<void> {
+export async function checkSpace(path: string, bytes = 0): Promise<void> {
   const { bavail, bsize } = await statfs(dirname(path))
   if (bavail * bsize - bytes < FREE_MIN_BYTES)
-    throw new Error(`the disk with ${dirname(path)} would have less than 1 GiB free; make space, or choose another ` +
-      'place with the setting "directory"')
+    throw new Error(
+      `the disk with ${dirname(path)} would have less than 1 GiB free; make space, or choose another ` +
+        'place with the setting "directory"'
+    )
 }
 
 /** Write and hash a stream, with holes in place of zeros. The file is on the disk when this resolves. */
-export async function copyToFile (
-  chunks: AsyncIterable<Buffer>, path: string, count: Count = () => {}
+export async function copyToFile(
+  chunks: AsyncIterable<Buffer>,
+  path: string,
+  count: Count = () => {}
 ): Promise<Digest> {
   const hash = createHash('sha256')
   const file = await open(path, 'w', 0o600)
@@ -46,14 +50,16 @@ export async function copyToFile (
     }
     await file.truncate(bytes)
     await file.sync()
-  } finally { await file.close() }
+  } finally {
+    await file.close()
+  }
   return { sha256: hash.digest('hex'), bytes }
 }
 
 /**
  * Make a file read-only, and give it its final name. It is synced first, because that name says that it is complete.
  */
-export async function keepFile (path: string, to: string): Promise<void> {
+export async function keepFile(path: string, to: string): Promise<void> {
   await chmod(path, 0o400)
   await syncFile(path)
   await rename(path, to)
@@ -61,11 +67,11 @@ export async function keepFile (path: string, to: string): Promise<void> {
 }
 
 /** Remove a tree, if it exists. This uses rm(1), because an image can have paths that are too long for Node. */
-export async function removeTree (path: string): Promise<void> {
+export async function removeTree(path: string): Promise<void> {
   if (existsSync(path)) await run('rm', ['--recursive', '--force', '--one-file-system', '--', path])
 }
 
-async function writeAll (file: Awaited<ReturnType<typeof open>>, part: Buffer, position: number): Promise<void> {
+async function writeAll(file: Awaited<ReturnType<typeof open>>, part: Buffer, position: number): Promise<void> {
   let done = 0
   while (done < part.length) done += (await file.write(part, done, part.length - done, position + done)).bytesWritten
 }
@@ -77,9 +83,10 @@ export const readFrom = (path: string, signal: AbortSignal, start = 0): ReadStre
 const MEASURE_MS = 30_000
 
 /** What files take on the disk; 0 if that is unknown. Some may vanish meanwhile, which `du` complains about. */
-export async function usedBytes (directory: string): Promise<number> {
-  const { stdout = '' } = await run('du', ['-s', '-x', '-k', '--', directory], { timeoutMs: MEASURE_MS })
-    .catch((error: ProgramError) => error)
+export async function usedBytes(directory: string): Promise<number> {
+  const { stdout = '' } = await run('du', ['-s', '-x', '-k', '--', directory], { timeoutMs: MEASURE_MS }).catch(
+    (error: ProgramError) => error
+  )
   return (Number.parseInt(stdout, 10) || 0) * 1_024
 }
 
@@ -89,8 +96,10 @@ const NO_WRITES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS'])
  * Ignore a full or read-only disk, for a write whose loss is harmless. A guest must be stoppable on such a disk,
  * because it may be the one that has filled it.
  */
-export function unlessFull (write: () => void): void {
-  try { write() } catch (error) {
+export function unlessFull(write: () => void): void {
+  try {
+    write()
+  } catch (error) {
     if (!NO_WRITES.has((error as NodeJS.ErrnoException).code ?? '')) throw error
   }
 }

@@ -22,20 +22,25 @@ export interface Holder {
 }
 
 /** @param failure - begins the error for a script that ends before its line */
-export function startHolder (script: string, args: readonly string[], failure: string): Holder {
+export function startHolder(script: string, args: readonly string[], failure: string): Holder {
   const child = spawn('sh', ['-c', `trap '' HUP INT PIPE TERM\n${script}`, 'holder', ...args], { detached: true })
   const complaint = text(child.stderr).catch(() => '')
-  const ended = once(child, 'close').then(([code]) => code === 0, () => false)
+  const ended = once(child, 'close').then(
+    ([code]) => code === 0,
+    () => false
+  )
   child.stdin.on('error', () => {})
-  const failed = ended.then(async () => { throw new Error(`${failure}: ${(await complaint).trim()}`) })
+  const failed = ended.then(async () => {
+    throw new Error(`${failure}: ${(await complaint).trim()}`)
+  })
   return {
     ready: Promise.race([once(child.stdout, 'data').then(() => {}), failed]),
     ended,
-    async release () {
+    async release() {
       child.stdin.end()
       return await ended
     },
-    unref () {
+    unref() {
       child.unref()
       for (const pipe of child.stdio) if (pipe instanceof Socket) pipe.unref()
     }

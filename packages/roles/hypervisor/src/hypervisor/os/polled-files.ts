@@ -7,7 +7,7 @@ const TEXTS_MAX = 512
 const RECENT_MS = 2_000
 
 /** @returns a test of whether a file or a directory's list of entries may have changed, since just before this call */
-export function watchPath (path: string): () => boolean {
+export function watchPath(path: string): () => boolean {
   const changedAt = (): number | undefined => statSync(path, { throwIfNoEntry: false })?.ctimeMs
   const before = changedAt()
   const isRecent = before !== undefined && Math.abs(Date.now() - before) < RECENT_MS
@@ -15,7 +15,7 @@ export function watchPath (path: string): () => boolean {
 }
 
 /** Unlike `mkdir`, a lookup takes no lock on the parent. The slash makes it fail for a file. */
-export function ensureDirectory (path: string): void {
+export function ensureDirectory(path: string): void {
   if (!existsSync(`${path}/`)) mkdirSync(path, { recursive: true, mode: 0o700 })
 }
 
@@ -23,7 +23,7 @@ export function ensureDirectory (path: string): void {
  * A reader of JSON files that validates each text only once. Its callers share the values, and must not change them.
  * It returns null for a file that is missing or invalid.
  */
-export function jsonReader<Value> (schema: z.ZodType<Value>): (path: string) => Readonly<Value> | null {
+export function jsonReader<Value>(schema: z.ZodType<Value>): (path: string) => Readonly<Value> | null {
   const values = new Map<string, Value>()
   return path => {
     try {
@@ -32,6 +32,8 @@ export function jsonReader<Value> (schema: z.ZodType<Value>): (path: string) => 
       if (values.size >= TEXTS_MAX) values.clear()
       values.set(text, value)
       return value
-    } catch { return null }
+    } catch {
+      return null
+    }
   }
 }

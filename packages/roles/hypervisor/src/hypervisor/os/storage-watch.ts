@@ -26,13 +26,16 @@ const PROBE = `
     try { process.getBuiltinModule('node:fs').statfsSync(path) } catch {}
   }`
 
-interface Probe { readonly state: Int32Array, answeredMs: number }
+interface Probe {
+  readonly state: Int32Array
+  answeredMs: number
+}
 
 export class StorageWatch {
   readonly #probes = new Map<string, Probe>()
 
   /** @throws when the storage does not answer in time, or still has not answered the previous probe */
-  expectAnswer (path: string): void {
+  expectAnswer(path: string): void {
     const probe = this.#probes.get(path) ?? this.#start(path)
     if (performance.now() - probe.answeredMs < FRESH_MS) return
     const { state } = probe
@@ -44,7 +47,7 @@ export class StorageWatch {
     probe.answeredMs = performance.now()
   }
 
-  #start (path: string): Probe {
+  #start(path: string): Probe {
     const probe = { state: new Int32Array(new SharedArrayBuffer(4)).fill(BUSY), answeredMs: -Infinity }
     new Worker(PROBE, { eval: true, execArgv: [], workerData: { path, state: probe.state } }).unref()
     this.#probes.set(path, probe)
@@ -54,7 +57,7 @@ export class StorageWatch {
 }
 
 /** This waits in a loop, because the notification of the previous answer may arrive late. */
-function awaitIdle (state: Int32Array, ms: number): void {
+function awaitIdle(state: Int32Array, ms: number): void {
   const endMs = performance.now() + ms
   while (Atomics.wait(state, 0, BUSY, Math.max(0, endMs - performance.now())) === 'ok');
 }

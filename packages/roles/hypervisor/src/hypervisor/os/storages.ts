@@ -4,7 +4,10 @@ import { formatSize } from '@hivemind/system'
 import type { HypervisorFact } from '../../shared/facts.ts'
 import { MIB } from './files.ts'
 
-export interface Storage { readonly path: string, readonly isShared: boolean }
+export interface Storage {
+  readonly path: string
+  readonly isShared: boolean
+}
 
 /** The disks of guests grow as they write, so a full storage stops all of them. */
 export const NEARLY_FULL_PERCENT = 95
@@ -21,18 +24,21 @@ export const floorMiB = (diskMiB: number): number =>
   Math.min(FLOOR_MIB.most, Math.max(FLOOR_MIB.least, Math.floor(diskMiB / 10)))
 
 /** @throws when a copy does not fit into the storage that has this directory */
-export function checkRoomForCopy (directory: string, storage: string, bytes: number, isKept: boolean): void {
+export function checkRoomForCopy(directory: string, storage: string, bytes: number, isKept: boolean): void {
   const { bavail, bsize } = statfsSync(directory)
   const [free, spare] = [bavail * bsize, isKept ? SPARE_BYTES : 0]
   if (bytes + spare <= free) return
-  throw new Error(`the copy of its disks takes ${formatSize(bytes)}, and the storage ${storage} has ${formatSize(free)} ` +
-    `free${isKept ? `, of which ${formatSize(spare)} stay for its guests` : ''}; remove snapshots, or make space`)
+  throw new Error(
+    `the copy of its disks takes ${formatSize(bytes)}, and the storage ${storage} has ${formatSize(free)} ` +
+      `free${isKept ? `, of which ${formatSize(spare)} stay for its guests` : ''}; remove snapshots, or make space`
+  )
 }
 
 /** @returns the storages that can be used, why the others cannot, and which are nearly full */
-export function measureStorages (
-  names: readonly string[], open: (name: string) => Storage
-): Pick<HypervisorFact, 'storages'> & { readonly failures: ReadonlyMap<string, string>, readonly full: string[] } {
+export function measureStorages(
+  names: readonly string[],
+  open: (name: string) => Storage
+): Pick<HypervisorFact, 'storages'> & { readonly failures: ReadonlyMap<string, string>; readonly full: string[] } {
   const storages: HypervisorFact['storages'] = {}
   const failures = new Map<string, string>()
   const full: string[] = []
@@ -41,11 +47,13 @@ export function measureStorages (
       const { path, isShared } = open(name)
       const { bavail, bfree, blocks, bsize } = statfsSync(path)
       // As df(1) counts it.
-      if (100 * (blocks - bfree) / (blocks - bfree + bavail) >= NEARLY_FULL_PERCENT) full.push(name)
+      if ((100 * (blocks - bfree)) / (blocks - bfree + bavail) >= NEARLY_FULL_PERCENT) full.push(name)
       // The value is rounded, so that the fact does not change with every written block.
       const freeMiB = Math.floor((bavail * bsize) / MIB / 256) * 256
-      storages[name] = { freeMiB, floorMiB: floorMiB(blocks * bsize / MIB), shared: isShared }
-    } catch (error) { failures.set(name, (error as Error).message) }
+      storages[name] = { freeMiB, floorMiB: floorMiB((blocks * bsize) / MIB), shared: isShared }
+    } catch (error) {
+      failures.set(name, (error as Error).message)
+    }
   }
   return { storages, failures, full }
 }

@@ -18,28 +18,39 @@ const UNMANAGED = 'freezer'
 export const maySystemdMoveProcesses = (): boolean => existsSync('/run/systemd/system') && !isVersion2()
 
 /** Start a unit that needs every controller until the next boot. That is itself a change, which moves processes. */
-export async function holdControllers (): Promise<void> {
+export async function holdControllers(): Promise<void> {
   if (existsSync(join('/run/systemd/transient', UNIT))) return
   await run('systemd-run', [
-    `--unit=${UNIT}`, '--description=Controllers for the limits of hivemind containers', '--remain-after-exit',
-    '--property=Delegate=yes', '--property=DefaultDependencies=no', '--property=IgnoreOnIsolate=yes', 'true'
+    `--unit=${UNIT}`,
+    '--description=Controllers for the limits of hivemind containers',
+    '--remain-after-exit',
+    '--property=Delegate=yes',
+    '--property=DefaultDependencies=no',
+    '--property=IgnoreOnIsolate=yes',
+    'true'
   ])
 }
 
 /** The controllers in which a process of a group is no longer in that group or below it. */
-export function lostControllers (group: string, pid: number): readonly string[] {
-  const isInside = new Map(readOrEmpty(`/proc/${pid}/cgroup`).split('\n').flatMap(line => {
-    const [, names = '', path = ''] = line.split(':')
-    return names.split(',').map(name => [name, path.includes(group)] as const)
-  }))
+export function lostControllers(group: string, pid: number): readonly string[] {
+  const isInside = new Map(
+    readOrEmpty(`/proc/${pid}/cgroup`)
+      .split('\n')
+      .flatMap(line => {
+        const [, names = '', path = ''] = line.split(':')
+        return names.split(',').map(name => [name, path.includes(group)] as const)
+      })
+  )
   return isInside.get(UNMANAGED) === true ? MANAGED.filter(name => isInside.get(name) === false) : []
 }
 
 /** Put the processes of a group back. A group that was removed is not made again, because it would have no limits. */
-export function returnProcesses (group: string): void {
+export function returnProcesses(group: string): void {
   const lists = globSync(join(CGROUPS, UNMANAGED, group, '**/cgroup.procs'))
   for (const pid of lists.flatMap(list => readOrEmpty(list).match(/\d+/g) ?? [])) {
     for (const name of lostControllers(group, Number(pid)))
-      try { writeFileSync(join(CGROUPS, name, group, 'cgroup.procs'), pid) } catch {} // The process or group is gone.
+      try {
+        writeFileSync(join(CGROUPS, name, group, 'cgroup.procs'), pid)
+      } catch {} // The process or group is gone.
   }
 }

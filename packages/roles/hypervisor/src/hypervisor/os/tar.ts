@@ -23,8 +23,12 @@ type Archive = AsyncGenerator<Buffer, void, void>
 /** tar or btrfs has refused an archive, or has not found room for it. */
 export class UnpackError extends Error {}
 
-const treeOptions = (directory: string, file = '-'): readonly string[] =>
-  ['--sparse', `--directory=${directory}`, `--file=${file}`, '.']
+const treeOptions = (directory: string, file = '-'): readonly string[] => [
+  '--sparse',
+  `--directory=${directory}`,
+  `--file=${file}`,
+  '.'
+]
 
 /** @param prefix - a command that runs tar. @returns the archive; it fails when tar does */
 export const packTree = (directory: string, signal: AbortSignal, prefix: readonly string[] = []): Archive =>
@@ -39,7 +43,7 @@ export const packListed = (directory: string, list: string, signal: AbortSignal)
   pack([...EXACT, '--sparse', `--directory=${directory}`, '--file=-', '--null', `--files-from=${list}`], signal)
 
 /** Like `packTree`, as fast as it can be: the file is neither hashed nor synced. */
-export async function packTreeInto (path: string, directory: string, signal: AbortSignal): Promise<void> {
+export async function packTreeInto(path: string, directory: string, signal: AbortSignal): Promise<void> {
   const options = ['--blocking-factor=512', ...ATTRIBUTES, ...treeOptions(directory, path)]
   await run('tar', ['--create', ...options], { signal, env })
 }
@@ -52,13 +56,19 @@ const pack = (options: readonly string[], signal: AbortSignal, prefix: readonly 
   outputOf(['tar', '--create', ...options], signal, prefix)
 
 /** Stream the stdout of a program. The stream ends only when the program has ended, and fails if the program does. */
-export async function * outputOf (
-  command: readonly string[], signal: AbortSignal, prefix: readonly string[] = []
+export async function* outputOf(
+  command: readonly string[],
+  signal: AbortSignal,
+  prefix: readonly string[] = []
 ): Archive {
   const [program = '', ...words] = [...prefix, ...command]
   const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], signal, env })
   const ended = awaitExit(child)
-  try { yield * child.stdout } finally { await ended }
+  try {
+    yield* child.stdout
+  } finally {
+    await ended
+  }
   const { error, code, stderr } = await ended
   signal.throwIfAborted()
   if (error !== undefined) throw error
@@ -66,12 +76,12 @@ export async function * outputOf (
 }
 
 /** Attributes that the disk cannot store are left out. */
-export async function unpackTree (archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
+export async function unpackTree(archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
   await unpack(archive, [...ATTRIBUTES, `--directory=${directory}`], signal)
 }
 
 /** @throws also when an attribute is lost, of which tar only warns */
-export async function unpackExactly (archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
+export async function unpackExactly(archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
   const stderr = await unpack(archive, [...EXACT, '--warning=no-timestamp', `--directory=${directory}`], signal)
   if (stderr !== '') throw new UnpackError(`cannot unpack all files as they were: ${stderr}`)
 }
@@ -81,12 +91,18 @@ const unpack = async (archive: Readable, options: readonly string[], signal: Abo
   await pipeInto(['tar', '--extract', '--ignore-zeros', '--preserve-permissions', ...options], archive, signal)
 
 /** Pipe an archive into a program, and wait for its end, because it writes files until then. @returns its warnings */
-export async function pipeInto (
-  command: readonly string[], archive: Readable, signal: AbortSignal, prefix: readonly string[] = []
+export async function pipeInto(
+  command: readonly string[],
+  archive: Readable,
+  signal: AbortSignal,
+  prefix: readonly string[] = []
 ): Promise<string> {
   const [program = '', ...words] = [...prefix, ...command]
   const child = spawn(program, words, { stdio: ['pipe', 'ignore', 'pipe'], signal, env })
-  const fed = pipeline(archive, child.stdin).then(() => undefined, (error: NodeJS.ErrnoException) => error)
+  const fed = pipeline(archive, child.stdin).then(
+    () => undefined,
+    (error: NodeJS.ErrnoException) => error
+  )
   const [{ error, code, stderr }, failure] = await Promise.all([awaitExit(child), fed])
   signal.throwIfAborted()
   if (error !== undefined) throw error
@@ -98,7 +114,7 @@ export async function pipeInto (
 }
 
 /** Everything in the directory is on the disk when this resolves. Node has no function for a whole file system. */
-export async function syncTree (directory: string): Promise<void> {
+export async function syncTree(directory: string): Promise<void> {
   await run('sync', ['--file-system', directory])
 }
 
@@ -109,12 +125,15 @@ interface End {
   readonly stderr: string
 }
 
-async function awaitExit (child: ChildProcess): Promise<End> {
+async function awaitExit(child: ChildProcess): Promise<End> {
   let stderr = ''
   let error: Error | undefined
-  child.stderr?.setEncoding('utf8').on('data', (text: string) => { stderr = lastLines(stderr + text) })
-  child.on('error', cause => { error = cause })
-  const code = await new Promise<End['code']>(resolve =>
-    child.once('close', (code, signal) => resolve(code ?? signal)))
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    stderr = lastLines(stderr + text)
+  })
+  child.on('error', cause => {
+    error = cause
+  })
+  const code = await new Promise<End['code']>(resolve => child.once('close', (code, signal) => resolve(code ?? signal)))
   return { error, code, stderr: quoteOutput(stderr) }
 }

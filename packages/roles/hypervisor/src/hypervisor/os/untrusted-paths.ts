@@ -19,7 +19,7 @@ export const changedDisk = (found: string): Error =>
   new ChangedDiskError(`${found}: somebody has changed this disk, perhaps on the node that it came from`)
 
 /** Whether a plain file or a directory exists. @throws when something else is there, such as a link */
-export function exists (kind: Kind, path: string): boolean {
+export function exists(kind: Kind, path: string): boolean {
   const found = lstatSync(path, { throwIfNoEntry: false })
   if (found === undefined) return false
   if (kind === 'directory' ? found.isDirectory() : found.isFile()) return true
@@ -29,7 +29,7 @@ export function exists (kind: Kind, path: string): boolean {
 }
 
 /** What is in a directory that only the hypervisor writes to. @throws for anything but files and directories */
-export function ownEntries (directory: string): readonly Dirent[] {
+export function ownEntries(directory: string): readonly Dirent[] {
   const entries = readdirSync(directory, { withFileTypes: true })
   const other = entries.find(entry => !entry.isFile() && !entry.isDirectory())
   if (other === undefined) return entries
@@ -38,7 +38,7 @@ export function ownEntries (directory: string): readonly Dirent[] {
 }
 
 /** Make what is missing, and follow no link below `base`. @returns the path of the last directory */
-export function ownDirectory (base: string, ...names: readonly string[]): string {
+export function ownDirectory(base: string, ...names: readonly string[]): string {
   let path = base
   for (const name of names) {
     path = join(path, name)

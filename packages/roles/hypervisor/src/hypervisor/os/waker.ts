@@ -4,12 +4,12 @@ export class Waker {
   #end: (() => void) | null = null
 
   /** Ends the present sleep, or the next one before it begins. */
-  wake (): void {
+  wake(): void {
     this.#isAwake = true
     this.#end?.()
   }
 
-  async sleep (ms: number, signal: AbortSignal): Promise<void> {
+  async sleep(ms: number, signal: AbortSignal): Promise<void> {
     if (!this.#isAwake && !signal.aborted) {
       const { promise, resolve } = Promise.withResolvers<void>()
       const timer = setTimeout(resolve, ms)

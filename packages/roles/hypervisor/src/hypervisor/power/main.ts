@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs'
 import { shutDownGuests } from './shut-down.ts'
 
-async function main (): Promise<void> {
+async function main(): Promise<void> {
   // The saved settings name modules to load. These must run with the rights of the role that saved them, not root's.
   const { uid, gid } = statSync('.')
   if (process.getuid?.() === 0 && uid !== 0) {

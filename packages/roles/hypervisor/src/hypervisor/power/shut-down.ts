@@ -28,19 +28,24 @@ const STOP_MS = 120_000
 const REMOVED_SECONDS_MAX = 10
 
 /** `problem` is empty for a guest that has shut down. */
-export interface Outcome { readonly name: string, readonly problem: string }
+export interface Outcome {
+  readonly name: string
+  readonly problem: string
+}
 
 /** @returns the guests that were running */
-export const shutDownGuests = async (): Promise<readonly Outcome[]> =>
-  [...(await visitGuests(() => true, shutDown)).values()]
+export const shutDownGuests = async (): Promise<readonly Outcome[]> => [
+  ...(await visitGuests(() => true, shutDown)).values()
+]
 
 /** @returns the replicas that were running */
-export const shutDownReplicas = async (): Promise<readonly Outcome[]> =>
-  [...(await visitGuests(({ isReplica }) => isReplica === true, shutDown, REMOVED_SECONDS_MAX)).values()]
+export const shutDownReplicas = async (): Promise<readonly Outcome[]> => [
+  ...(await visitGuests(({ isReplica }) => isReplica === true, shutDown, REMOVED_SECONDS_MAX)).values()
+]
 
 /** @returns the ids of the guests other than replicas that have a process, or whose state cannot be read */
-export async function remainingGuests (): Promise<readonly string[]> {
-  const look: Visit = async (place, driver) => (await driver.status(place)).process === 'none' ? null : ''
+export async function remainingGuests(): Promise<readonly string[]> {
+  const look: Visit = async (place, driver) => ((await driver.status(place)).process === 'none' ? null : '')
   return [...(await visitGuests(({ isReplica }) => isReplica !== true, look)).keys()]
 }
 
@@ -48,8 +53,10 @@ export async function remainingGuests (): Promise<readonly string[]> {
 type Visit = (place: GuestPlace, driver: Driver, file: GuestFile, seconds: number) => Promise<string | null>
 
 /** The chosen guests are visited at once, so this takes as long as the slowest. */
-async function visitGuests (
-  isChosen: (record: GuestRecord) => boolean, visit: Visit, secondsMax = Infinity
+async function visitGuests(
+  isChosen: (record: GuestRecord) => boolean,
+  visit: Visit,
+  secondsMax = Infinity
 ): Promise<ReadonlyMap<string, Outcome>> {
   const { main } = new Directories()
   const guests = join(main, 'guests')
@@ -58,43 +65,50 @@ async function visitGuests (
   preferChosenRunc()
   const drivers = new Drivers()
   await drivers.import(settings.drivers)
-  const outcomes = await Promise.all(ids.map(async (id): Promise<Array<[string, Outcome]>> => {
-    const file = new GuestFile(join(guests, id))
-    let name = id
-    try {
-      // Skip guests that were never started on this node, such as volumes.
-      if (file.present === null || Object.keys(file.present.definition).length === 0) return []
-      if (!isChosen(file.present)) return []
-      const { definition, driver, storage } = file.present
-      name = file.present.name
-      const vm = restoreVm(id, name, { ...definition, driver, storage })
-      const disks = join(settings.storages[storage]?.path ?? join(main, 'disks'), id)
-      const seconds = Math.min(vm.stopSeconds ?? settings.shutdownSeconds, secondsMax)
-      const problem = await Promise.race([
-        visit({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, seconds),
-        delay(seconds * 1_000 + STOP_MS, 'it could not be stopped: does its storage hang?', { ref: false })
-      ])
-      return problem === null ? [] : [[id, { name, problem }]]
-    } catch (error) { return [[id, { name, problem: (error as Error).message }]] }
-  }))
+  const outcomes = await Promise.all(
+    ids.map(async (id): Promise<Array<[string, Outcome]>> => {
+      const file = new GuestFile(join(guests, id))
+      let name = id
+      try {
+        // Skip guests that were never started on this node, such as volumes.
+        if (file.present === null || Object.keys(file.present.definition).length === 0) return []
+        if (!isChosen(file.present)) return []
+        const { definition, driver, storage } = file.present
+        name = file.present.name
+        const vm = restoreVm(id, name, { ...definition, driver, storage })
+        const disks = join(settings.storages[storage]?.path ?? join(main, 'disks'), id)
+        const seconds = Math.min(vm.stopSeconds ?? settings.shutdownSeconds, secondsMax)
+        const problem = await Promise.race([
+          visit({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, seconds),
+          delay(seconds * 1_000 + STOP_MS, 'it could not be stopped: does its storage hang?', { ref: false })
+        ])
+        return problem === null ? [] : [[id, { name, problem }]]
+      } catch (error) {
+        return [[id, { name, problem: (error as Error).message }]]
+      }
+    })
+  )
   removeGroup(sharedCgroupOf(guests))
   return new Map(outcomes.flat())
 }
 
 /** @returns null if the guest did not run, or else why its end was not clean */
-async function shutDown (place: GuestPlace, driver: Driver, file: GuestFile, seconds: number): Promise<string | null> {
+async function shutDown(place: GuestPlace, driver: Driver, file: GuestFile, seconds: number): Promise<string | null> {
   const { process, run } = await driver.status(place)
   if (process === 'none') return null
   // Without this record, the guest would seem to have shut itself down, and would stay off.
   unlessFull(() => file.write(place.vm, { asked: run }))
-  const problem = process !== 'running'
-    ? 'it was stopped in the middle of a move'
-    : await askUntilEnded(place, driver, seconds * 1_000) ? '' : `it did not shut down in ${seconds} s, and was stopped`
+  const problem =
+    process !== 'running'
+      ? 'it was stopped in the middle of a move'
+      : (await askUntilEnded(place, driver, seconds * 1_000))
+        ? ''
+        : `it did not shut down in ${seconds} s, and was stopped`
   await driver.stop(place)
   return problem
 }
 
-async function askUntilEnded (place: GuestPlace, driver: Driver, limitMs: number): Promise<boolean> {
+async function askUntilEnded(place: GuestPlace, driver: Driver, limitMs: number): Promise<boolean> {
   const requests = new ShutdownRequests()
   for (let next = requests.next(0, limitMs); next !== 'give-up'; next = requests.next(0, limitMs)) {
     try {
@@ -108,7 +122,7 @@ async function askUntilEnded (place: GuestPlace, driver: Driver, limitMs: number
 
 const FILE = 'settings.json'
 
-export function saveSettings ({ drivers, storages, shutdownSeconds }: Config): void {
+export function saveSettings({ drivers, storages, shutdownSeconds }: Config): void {
   const text = JSON.stringify({ drivers, storages, shutdownSeconds })
   if (readIfAny(FILE) !== text) unlessFull(() => replaceFileSync(FILE, text))
 }

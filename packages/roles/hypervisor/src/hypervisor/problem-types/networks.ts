@@ -1,8 +1,14 @@
 /** The types of problems of the guests' networks. Pure. */
 import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
 
-export interface OfNetwork { readonly network: string, readonly node: string }
-export interface ForeignRoutes { readonly routes: ReadonlyArray<{ readonly text: string }>, readonly isInUse: boolean }
+export interface OfNetwork {
+  readonly network: string
+  readonly node: string
+}
+export interface ForeignRoutes {
+  readonly routes: ReadonlyArray<{ readonly text: string }>
+  readonly isInUse: boolean
+}
 
 export interface BrokenTunnel {
   readonly ends: readonly string[]
@@ -14,7 +20,7 @@ export interface BrokenTunnel {
   readonly mtu: number | null
 }
 
-function tunnelCause ({ ends, behindNat, isEncrypted, port, mtu }: BrokenTunnel): string {
+function tunnelCause({ ends, behindNat, isEncrypted, port, mtu }: BrokenTunnel): string {
   const tunnel = `the tunnel between ${ends.join(' and ')}`
   if (mtu !== null) return `${tunnel} loses large packets, so large answers hang; an MTU of ${mtu} works between them`
   const silence = `no packet passes ${tunnel} on UDP port ${port}`
@@ -24,33 +30,40 @@ function tunnelCause ({ ends, behindNat, isEncrypted, port, mtu }: BrokenTunnel)
   return `${nat}, and ${behindNat.length > 1 ? 'their routers allow no direct path' : 'gets no answer'}`
 }
 
-function natRemedy ({ ends, behindNat, isEncrypted, port }: BrokenTunnel): readonly Step[] {
+function natRemedy({ ends, behindNat, isEncrypted, port }: BrokenTunnel): readonly Step[] {
   if (!isEncrypted)
     return [step('Move the guests to an encrypted network: ', hivemind`network add NAME SUBNET --encrypted`)]
   const open = ends.find(end => !behindNat.includes(end))
   return [
-    step(open === undefined
-      ? `Forward UDP port ${port} to one of the two nodes on its router.`
-      : `Open UDP port ${port} of ${open} for the router of ${behindNat[0]}, and let that router send to it.`),
+    step(
+      open === undefined
+        ? `Forward UDP port ${port} to one of the two nodes on its router.`
+        : `Open UDP port ${port} of ${open} for the router of ${behindNat[0]}, and let that router send to it.`
+    ),
     step('Until then, new guests are placed only where they do not need this tunnel.')
   ]
 }
 
-function tunnelRemedy (tunnel: BrokenTunnel): readonly Step[] {
+function tunnelRemedy(tunnel: BrokenTunnel): readonly Step[] {
   const { ends, behindNat, port, mtu } = tunnel
   if (behindNat.length > 0) return natRemedy(tunnel)
   const both = ends.join(' and ')
   return mtu === null
     ? [
-        step(`Open UDP port ${port} between ${both} in both directions, in the firewalls of the nodes and of their ` +
-          'provider.'),
+        step(
+          `Open UDP port ${port} between ${both} in both directions, in the firewalls of the nodes and of their ` +
+            'provider.'
+        ),
         step('The firewall of a node must also accept what arrives on the devices hn*.'),
         step('If the port is open, look for lost packets with ping.')
       ]
     : [
         step('Repair the network between them.'),
-        step(`Or give the network cards of ${both} that MTU (`, ['ip', 'link', 'set', 'DEVICE', 'mtu', String(mtu)],
-          '), also in their network configuration, and restart the guests that are then reported.')
+        step(
+          `Or give the network cards of ${both} that MTU (`,
+          ['ip', 'link', 'set', 'DEVICE', 'mtu', String(mtu)],
+          '), also in their network configuration, and restart the guests that are then reported.'
+        )
       ]
 }
 
@@ -66,40 +79,50 @@ export const networkProblemTypes = {
     meaning: 'The node cannot set up a network of guests, or a foreign route covers a part of it.',
     advice: 'Remove the cause. The node tries again every 30 seconds.',
     cause: (found: OfNetwork & (ForeignRoutes | { why: string })) => {
-      const why = 'routes' in found
-        ? 'a more specific route leads a part of its addresses elsewhere: ' +
-          found.routes.slice(0, 3).map(({ text }) => text).join(', ')
-        : found.why
+      const why =
+        'routes' in found
+          ? 'a more specific route leads a part of its addresses elsewhere: ' +
+            found.routes
+              .slice(0, 3)
+              .map(({ text }) => text)
+              .join(', ')
+          : found.why
       return `network ${found.network} on ${found.node}: ${why}`
     },
-    remedy: found => 'routes' in found
-      ? [
-          step(`Find what adds it on ${found.node}, such as a VPN.`),
-          step('Remove it there (', ['ip', 'route', 'delete', ...found.routes[0]?.text.split(' ') ?? []],
-            '), or give the guests another subnet.')
-        ]
-      : [step('Correct that on the node. It tries again every 30 seconds.')],
+    remedy: found =>
+      'routes' in found
+        ? [
+            step(`Find what adds it on ${found.node}, such as a VPN.`),
+            step(
+              'Remove it there (',
+              ['ip', 'route', 'delete', ...(found.routes[0]?.text.split(' ') ?? [])],
+              '), or give the guests another subnet.'
+            )
+          ]
+        : [step('Correct that on the node. It tries again every 30 seconds.')],
     severity: {
       rule: 'warning, or critical if a route covers an address in use',
-      of: found => 'routes' in found && found.isInUse ? 'critical' : 'warning'
+      of: found => ('routes' in found && found.isInUse ? 'critical' : 'warning')
     }
   }),
 
   'tunnel-fails': defineProblem({
     about: ['tunnel'],
     meaning: 'No packets, or only small ones, pass between two hypervisors.',
-    advice: 'Open the named port in the firewalls between them, forward it on a router with NAT, or [give their ' +
+    advice:
+      'Open the named port in the firewalls between them, forward it on a router with NAT, or [give their ' +
       'network devices the named MTU](../how-to/nodes.md#use-a-vpn-or-a-private-network).',
     cause: (tunnel: BrokenTunnel & { isInUse: boolean }) => tunnelCause(tunnel),
     remedy: tunnelRemedy,
     severity: {
       rule: 'critical if a guest may need it, otherwise warning',
-      of: ({ isInUse }) => isInUse ? 'critical' : 'warning'
+      of: ({ isInUse }) => (isInUse ? 'critical' : 'warning')
     }
   }),
 
   'network-split': defineProblem({
-    about: ['network'], severity: 'critical',
+    about: ['network'],
+    severity: 'critical',
     meaning: 'A network with guests uses such a tunnel.',
     advice: 'Follow the remedy of `tunnel-fails`.',
     cause: ({ network, ends }: BrokenTunnel & { network: string }) =>
@@ -120,38 +143,47 @@ export const networkProblemTypes = {
     ],
     severity: {
       rule: 'critical, or warning for traffic to the outside',
-      of: ({ flow }) => flow === 'outside' ? 'warning' : 'critical'
+      of: ({ flow }) => (flow === 'outside' ? 'warning' : 'critical')
     }
   }),
 
   'name-servers-silent': defineProblem({
-    about: ['node'], severity: 'warning',
+    about: ['node'],
+    severity: 'warning',
     meaning: "Guests have asked for outside names within five minutes, and none of the node's name servers answers.",
     advice: 'Repair them, or name others in `/etc/resolv.conf`.',
-    cause: ({ node, silent }: { node: string, silent: readonly string[] }) =>
+    cause: ({ node, silent }: { node: string; silent: readonly string[] }) =>
       `no name server in /etc/resolv.conf of ${node} answers (${silent.join(', ')}), so its guests cannot resolve ` +
       'outside names',
     remedy: ({ node }) => [
-      step(`Repair those servers or the way to their port 53, or name others on ${node} (`, ['cat', '/etc/resolv.conf'],
-        ' usually says which program writes that file). Guests need no restart.')
+      step(
+        `Repair those servers or the way to their port 53, or name others on ${node} (`,
+        ['cat', '/etc/resolv.conf'],
+        ' usually says which program writes that file). Guests need no restart.'
+      )
     ]
   }),
 
   // It is a warning because the history of problems keeps none of the severity `info`.
   'network-repaired': defineProblem({
-    about: ['node'], severity: 'warning',
+    about: ['node'],
+    severity: 'warning',
     meaning: 'The node has just restored rules, devices or programs of its networks.',
     advice: 'If it returns, find the program that removes them.',
-    cause: ({ node, restored }: { node: string, restored: readonly string[] }) =>
+    cause: ({ node, restored }: { node: string; restored: readonly string[] }) =>
       `${node} has restored what something else had removed, changed or stopped: ${restored.join('; ')}`,
     remedy: () => [
-      step('This ends by itself. If it returns, find the program that does it, such as a firewall that runs ' +
-        '"flush ruleset", or a network manager that takes over the devices hn* and hg*.')
+      step(
+        'This ends by itself. If it returns, find the program that does it, such as a firewall that runs ' +
+          '"flush ruleset", or a network manager that takes over the devices hn* and hg*.'
+      )
     ]
   }),
 
   'forwarding-unfiltered': defineProblem({
-    about: ['node'], severity: 'info', adminOnly: true,
+    about: ['node'],
+    severity: 'info',
+    adminOnly: true,
     meaning: 'The node forwards packets between other hosts.',
     advice: 'Unless it is a router, turn [forwarding](../how-to/guest-networks.md#forwarding) off once.',
     cause: (node: string) =>

@@ -5,7 +5,10 @@ import { formatSize } from '@hivemind/system'
 import { MIB } from '../os/files.ts'
 import { NEARLY_FULL_PERCENT } from '../os/storages.ts'
 
-export interface Fault { readonly node: string, readonly why: string }
+export interface Fault {
+  readonly node: string
+  readonly why: string
+}
 
 /** The replica that has grown most when shared memory runs out. */
 export interface Suspect extends Readonly<Record<'id' | 'application' | 'service', string>> {
@@ -23,37 +26,46 @@ const LARGEST_SHOWN = 3
 
 export const serviceOf = ({ application, service }: Suspect): string => `${application}/${service}`
 
-function shortageText ({ node, capMiB, consumers, suspect }: MemoryShortage): string {
+function shortageText({ node, capMiB, consumers, suspect }: MemoryShortage): string {
   const largest = [...Map.groupBy(consumers, serviceOf)]
     .map(([name, replicas]) => ({ name, mib: replicas.reduce((sum, { usedMiB }) => sum + usedMiB, 0) }))
-    .sort((one, other) => other.mib - one.mib).slice(0, LARGEST_SHOWN)
+    .sort((one, other) => other.mib - one.mib)
+    .slice(0, LARGEST_SHOWN)
     .map(({ name, mib }) => `${name} ${formatSize(mib * MIB)}`)
-  const growth = suspect && `; ${serviceOf(suspect)} has grown by ${formatSize(suspect.grownMiB * MIB)}, and is ` +
-    'killed first'
-  return `the services without mem_limit on ${node} use nearly all of their ${formatSize(capMiB * MIB)} of memory ` +
+  const growth =
+    suspect && `; ${serviceOf(suspect)} has grown by ${formatSize(suspect.grownMiB * MIB)}, and is ` + 'killed first'
+  return (
+    `the services without mem_limit on ${node} use nearly all of their ${formatSize(capMiB * MIB)} of memory ` +
     `(largest: ${largest.join(', ')})${growth ?? ''}`
+  )
 }
 
 export const nodeProblemTypes = {
   'storage-full': defineProblem({
-    about: ['storage'], severity: 'warning',
+    about: ['storage'],
+    severity: 'warning',
     meaning: 'A storage is at least 95 % full.',
     advice: '[Remove snapshots, images or kept disks](../how-to/disk-space.md#a-node-is-full), or enlarge it.',
-    cause: ({ name, node }: { name: string, node: string }) =>
+    cause: ({ name, node }: { name: string; node: string }) =>
       `storage ${name} on ${node} is at least ${NEARLY_FULL_PERCENT} % full; when it is full, its guests cannot write`,
     remedy: () => [
       step('Remove snapshots, images (', hivemind`image list`, ')'),
       step('or kept disks of volumes (', hivemind`volume disks`, ')'),
-      step('and of guests (', hivemind`vm disks`,
-        ') that you do not need, move a guest away, or make the storage larger.')
+      step(
+        'and of guests (',
+        hivemind`vm disks`,
+        ') that you do not need, move a guest away, or make the storage larger.'
+      )
     ]
   }),
 
   'directory-unused': defineProblem({
-    about: ['node'], severity: 'warning', adminOnly: true,
+    about: ['node'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'The setting `directory` has changed, and the node still has guests or kept disks in the former one.',
     advice: 'Drain the node, and discard its kept disks.',
-    cause: ({ node, present }: { node: string, present: string }) =>
+    cause: ({ node, present }: { node: string; present: string }) =>
       `${node} does not follow the setting "directory" yet, because it has guests or kept disks in ${present}`,
     remedy: ({ node }) => [
       step('Move its guests away (', hivemind`node drain ${node}`, '),'),
@@ -63,15 +75,17 @@ export const nodeProblemTypes = {
   }),
 
   'storage-fails': defineProblem({
-    about: ['storage'], severity: 'warning',
+    about: ['storage'],
+    severity: 'warning',
     meaning: 'A storage cannot be used, or has hung for two seconds. Only the commands for its own guests wait.',
     advice: 'Mount it, or correct the setting `storages`.',
-    cause: ({ name, why }: { name: string, why: string }) => `storage ${name} cannot be used: ${why}`,
+    cause: ({ name, why }: { name: string; why: string }) => `storage ${name} cannot be used: ${why}`,
     remedy: () => [step('Mount it, or correct the setting "storages": ', hivemind`role show hypervisor`)]
   }),
 
   'driver-fails': defineProblem({
-    about: ['node'], severity: 'warning',
+    about: ['node'],
+    severity: 'warning',
     meaning: 'The node has lost something that the driver of its running guests needs, such as runc.',
     advice: 'Install it again.',
     cause: ({ node, driver, why }: Fault & { driver: string }) =>
@@ -80,30 +94,37 @@ export const nodeProblemTypes = {
   }),
 
   'memory-pressure': defineProblem({
-    about: ['node'], severity: 'warning',
+    about: ['node'],
+    severity: 'warning',
     meaning: 'The services without `mem_limit` use more than 85 % of the memory that they share.',
     advice: 'Limit [the service that has grown](../concepts/healing.md#memory-runs-out), or add memory.',
     cause: shortageText,
     remedy: ({ suspect }) => [
-      step(suspect === undefined
-        ? 'Stop a service that you can do without.'
-        : `If ${serviceOf(suspect)} leaks, give it a mem_limit and deploy.update_config.order: stop-first in the ` +
-          'Compose file, and apply the file again.'),
+      step(
+        suspect === undefined
+          ? 'Stop a service that you can do without.'
+          : `If ${serviceOf(suspect)} leaks, give it a mem_limit and deploy.update_config.order: stop-first in the ` +
+              'Compose file, and apply the file again.'
+      ),
       step("Otherwise add memory or a node, or lower the hypervisor's setting reservedMiB.")
     ]
   }),
 
   'shared-memory-fails': defineProblem({
-    about: ['node'], severity: 'critical',
+    about: ['node'],
+    severity: 'critical',
     meaning: 'The node cannot cap the services without `mem_limit`.',
     advice: 'Let the agent write to the memory controller, or give each service a `mem_limit`.',
     cause: ({ node, why }: Fault) => `${node} cannot cap the memory of its services without mem_limit: ${why}`,
-    remedy: () =>
-      [step('Let the agent write to the memory controller in /sys/fs/cgroup, or give these services a mem_limit.')]
+    remedy: () => [
+      step('Let the agent write to the memory controller in /sys/fs/cgroup, or give these services a mem_limit.')
+    ]
   }),
 
   'runc-unusable': defineProblem({
-    about: ['node'], severity: 'warning', adminOnly: true,
+    about: ['node'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'The program in the setting `runc` does not work.',
     advice: 'Install it, or correct the setting.',
     cause: ({ node, why }: Fault) => `${node} uses the runc of its system, and not that of the setting "runc": ${why}`,

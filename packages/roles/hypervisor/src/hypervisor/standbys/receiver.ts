@@ -37,10 +37,10 @@ interface Group {
 }
 
 /** The complete groups, by the ids of their standbys. A group lacks a member from the start of a promotion. */
-function completeGroups (standbys: readonly Standby[]): ReadonlyMap<string, readonly Standby[]> {
+function completeGroups(standbys: readonly Standby[]): ReadonlyMap<string, readonly Standby[]> {
   const groups = [...Map.groupBy(standbys, one => linkOf(one).group.join(' ')).values()]
     .filter(members => members[0] && linkOf(members[0]).group.every(id => members.some(one => linkOf(one).id === id)))
-    .map(members => members.toSorted((one, other) => one.id < other.id ? -1 : 1))
+    .map(members => members.toSorted((one, other) => (one.id < other.id ? -1 : 1)))
   return new Map(groups.map(members => [members.map(({ id }) => id).join(' '), members]))
 }
 
@@ -56,15 +56,17 @@ export class Receiver {
   /** The secret with which this node proves its identity to each sender, by the sender's id. */
   readonly #tickets = new Map<string, string>()
 
-  constructor (node: ReceiverOptions, signal: AbortSignal) {
+  constructor(node: ReceiverOptions, signal: AbortSignal) {
     this.#node = node
     this.#signal = signal
   }
 
-  get ticketHashes (): readonly string[] { return [...this.#tickets].map(([node, ticket]) => ticketHash(ticket, node)) }
+  get ticketHashes(): readonly string[] {
+    return [...this.#tickets].map(([node, ticket]) => ticketHash(ticket, node))
+  }
 
   /** @param vms - the guests that the log puts on this node */
-  update (vms: readonly Vm[]): void {
+  update(vms: readonly Vm[]): void {
     const wanted = completeGroups(vms.filter(vm => this.#isFollowing(vm)))
     for (const [key, group] of this.#groups) {
       group.standbys = wanted.get(key) ?? group.standbys
@@ -83,15 +85,17 @@ export class Receiver {
   }
 
   /** Resolves when no file is written any more, after the signal was aborted. */
-  async ended (): Promise<void> { await Promise.all(this.#work) }
+  async ended(): Promise<void> {
+    await Promise.all(this.#work)
+  }
 
   /** Why the last transfer of a standby has failed; empty if it has not. */
-  failureOf (id: string): string {
+  failureOf(id: string): string {
     return [...this.#groups.values()].find(({ standbys }) => standbys.some(one => one.id === id))?.failure ?? ''
   }
 
   /** Promote a standby that no longer follows a volume. The file lock makes this wait for its last transfer. */
-  async promoteIfOrdered (place: DiskPlace): Promise<void> {
+  async promoteIfOrdered(place: DiskPlace): Promise<void> {
     const { vm } = place
     if (isStandby(vm) || !this.#isHere(vm) || readStandby(place) === undefined) return
     await withFileLock(volumeFile(place), async () => {
@@ -101,13 +105,17 @@ export class Receiver {
     this.#node.log('info', `${vm.name}: the standby has become a volume`)
   }
 
-  #isHere (vm: Vm): boolean { return vm.parent === this.#node.self && hasDisks(vm) }
-  #isFollowing (vm: Vm | null): vm is Standby { return vm !== null && isStandby(vm) && this.#isHere(vm) }
+  #isHere(vm: Vm): boolean {
+    return vm.parent === this.#node.self && hasDisks(vm)
+  }
+  #isFollowing(vm: Vm | null): vm is Standby {
+    return vm !== null && isStandby(vm) && this.#isHere(vm)
+  }
 
   /** An interval counts from the start of a transfer, so a copy is at most one interval and one transfer old. */
-  async #follow (group: Group): Promise<void> {
+  async #follow(group: Group): Promise<void> {
     const signal = AbortSignal.any([this.#signal, group.end.signal])
-    for (let failures = 0; !signal.aborted;) {
+    for (let failures = 0; !signal.aborted; ) {
       const [beganMs, handovers] = [performance.now(), handoversOf(group)]
       failures = (await this.#attempt(group, signal)) ? 0 : failures + 1
       const retryAtMs =
@@ -119,7 +127,7 @@ export class Receiver {
   }
 
   /** @returns whether the group has a new copy */
-  async #attempt (group: Group, signal: AbortSignal): Promise<boolean> {
+  async #attempt(group: Group, signal: AbortSignal): Promise<boolean> {
     try {
       const places = this.#placesOf(group)
       if (places === null) return false
@@ -137,7 +145,7 @@ export class Receiver {
   }
 
   /** @returns null unless the workers have found that the log describes the disks of this node */
-  #placesOf ({ standbys }: Group): readonly DiskPlace[] | null {
+  #placesOf({ standbys }: Group): readonly DiskPlace[] | null {
     const places = standbys.flatMap(vm => {
       const worker = this.#node.guests.get(vm.id)
       const { state, kept } = worker?.fact ?? {}
@@ -147,20 +155,25 @@ export class Receiver {
     return places.length === standbys.length ? places : null
   }
 
-  async #transfer (group: Group, places: readonly DiskPlace[], signal: AbortSignal): Promise<string> {
+  async #transfer(group: Group, places: readonly DiskPlace[], signal: AbortSignal): Promise<string> {
     const sender = this.#senderOf(group)
     const ticket = this.#ticketFor(sender.id)
     const client = await this.#node.transfer.connectStandby(sender, signal)
     try {
       return await new Transfer({
-        places, signal, journal: this.#node.journal, needsNewFiles: group.needsNewFiles,
+        places,
+        signal,
+        journal: this.#node.journal,
+        needsNewFiles: group.needsNewFiles,
         ask: async request => await client.stream(requestPath({ ...request, ticket })),
         committed: () => this.#wake(group)
       }).run()
-    } finally { client.close() }
+    } finally {
+      client.close()
+    }
   }
 
-  #senderOf ({ standbys: [first] }: Group): OtherNode & Source {
+  #senderOf({ standbys: [first] }: Group): OtherNode & Source {
     const volume = this.#node.find(first === undefined ? '' : linkOf(first).id)
     if (volume === null) throw new Error('its volume is gone')
     const node = this.#node.others().find(({ id }) => id === volume.parent)
@@ -170,19 +183,21 @@ export class Receiver {
     return { ...node, ...source }
   }
 
-  #ticketFor (sender: string): string {
+  #ticketFor(sender: string): string {
     const ticket = this.#tickets.get(sender) ?? randomUUID()
     this.#tickets.set(sender, ticket)
     this.#node.changed()
     return ticket
   }
 
-  #report (group: Group, failure: string): void {
+  #report(group: Group, failure: string): void {
     if (failure !== '' && failure !== group.failure)
       this.#node.log('warn', `${group.standbys.map(({ name }) => name).join(', ')}: ${failure}`)
     group.failure = failure
     this.#wake(group)
   }
 
-  #wake ({ standbys }: Group): void { for (const { id } of standbys) this.#node.guests.get(id)?.wake() }
+  #wake({ standbys }: Group): void {
+    for (const { id } of standbys) this.#node.guests.get(id)?.wake()
+  }
 }

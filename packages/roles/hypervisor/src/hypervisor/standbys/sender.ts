@@ -35,7 +35,9 @@ export interface SenderOptions extends VolumeFinder, Pick<NodeServices, 'self' |
 
 type Asked = StandbyRequest['standbys'][number]
 /** A standby of a request, with its volume. */
-interface Source extends Asked, VolumePlace { readonly volumeName: string }
+interface Source extends Asked, VolumePlace {
+  readonly volumeName: string
+}
 
 export class Sender {
   readonly #node: SenderOptions
@@ -44,10 +46,12 @@ export class Sender {
    */
   readonly #sends = new Map<string, AbortController>()
 
-  constructor (node: SenderOptions) { this.#node = node }
+  constructor(node: SenderOptions) {
+    this.#node = node
+  }
 
   /** @param send - is called only for the step `send` */
-  async answer (request: StandbyRequest, send: SendStream, signal: AbortSignal): Promise<void> {
+  async answer(request: StandbyRequest, send: SendStream, signal: AbortSignal): Promise<void> {
     const sources = await this.#awaitSources(request, signal)
     const [first] = sources
     for (const { id } of sources) this.#sends.get(id)?.abort()
@@ -57,7 +61,7 @@ export class Sender {
   }
 
   /** Delete the parents of standbys that are gone, and those of silent ones if they make the volume count as full. */
-  async dropParents (place: DiskPlace): Promise<void> {
+  async dropParents(place: DiskPlace): Promise<void> {
     const { id, name, standbySeconds = 0 } = place.vm
     const parents = parentsOf(volumeFile(place))
     for (const [standby, heardMs] of parents?.owners ?? []) {
@@ -71,14 +75,14 @@ export class Sender {
     }
   }
 
-  #volumeOf (id: string): Volume | undefined {
+  #volumeOf(id: string): Volume | undefined {
     const standby = this.#node.find(id)
     if (standby === null || !isStandby(standby) || !hasDisks(standby)) return undefined
     const vm = this.#node.find(linkOf(standby).id)
     return vm !== null && isVolume(vm) && matchesInstallation(vm, linkOf(standby)) ? vm : undefined
   }
 
-  async #awaitSources ({ step, standbys, ticket }: StandbyRequest, signal: AbortSignal): Promise<readonly Source[]> {
+  async #awaitSources({ step, standbys, ticket }: StandbyRequest, signal: AbortSignal): Promise<readonly Source[]> {
     if (new Set(standbys.map(({ id }) => id)).size < standbys.length) throw new Error('it names a standby twice')
     for (const endMs = performance.now() + WAIT.limitMs; ; await delay(WAIT.pollMs, undefined, { signal })) {
       try {
@@ -92,10 +96,12 @@ export class Sender {
   }
 
   /** @throws unless the log has this standby on the node that asks, and its volume is ready on this one */
-  #sourceOf (asked: Asked, ticket: string): Source {
+  #sourceOf(asked: Asked, ticket: string): Source {
     const { self, find, guests, others } = this.#node
     const [standby, volume] = [find(asked.id), this.#volumeOf(asked.id)]
-    const isItsNode = others().find(({ id }) => id === standby?.parent)?.tickets.includes(ticketHash(ticket, self))
+    const isItsNode = others()
+      .find(({ id }) => id === standby?.parent)
+      ?.tickets.includes(ticketHash(ticket, self))
     if (isItsNode !== true || volume?.parent !== self)
       throw new Error('the log has no such standby of a volume of this node on the node that asks')
     const { volumeName } = volume
@@ -106,7 +112,7 @@ export class Sender {
   }
 
   /** The last snapshot before a promotion must have all writes, so it waits until the replicas have shut down. */
-  #expectHandover ({ id, handover, volumeName }: Source): void {
+  #expectHandover({ id, handover, volumeName }: Source): void {
     if (handover === undefined) return
     const standby = this.#node.find(id)
     if (standby === null || handover !== linkOf(standby)?.handover) throw new Error('the log has no such handover')
@@ -115,11 +121,11 @@ export class Sender {
   }
 
   /** Only the mounting locks the file, so a slow standby keeps no container from starting. */
-  async #mount ({ id, file }: Source, { ticket }: StandbyRequest): Promise<HeldMount> {
+  async #mount({ id, file }: Source, { ticket }: StandbyRequest): Promise<HeldMount> {
     return await withFileLock(file, async () => await holdMount(this.#sourceOf({ id }, ticket)))
   }
 
-  async #take (sources: readonly Source[], request: StandbyRequest, signal: AbortSignal): Promise<void> {
+  async #take(sources: readonly Source[], request: StandbyRequest, signal: AbortSignal): Promise<void> {
     await using mounts = new AsyncDisposableStack()
     const tops = new Map<Source, string>()
     for (const source of sources) {
@@ -143,7 +149,7 @@ export class Sender {
     })
   }
 
-  async #send (source: Source, request: StandbyRequest, send: SendStream, closed: AbortSignal): Promise<void> {
+  async #send(source: Source, request: StandbyRequest, send: SendStream, closed: AbortSignal): Promise<void> {
     const { id, parent = '' } = source
     await using top = await this.#mount(source, request)
     const pathOf = (transfer: string): string => join(top.path, parentName(id, transfer))
@@ -151,18 +157,22 @@ export class Sender {
     const [end, givenUp] = [new AbortController(), watchParents(source, id).signal]
     const signal = AbortSignal.any([closed, end.signal, givenUp])
     const options = existsSync(pathOf(parent)) ? ['-p', pathOf(parent)] : []
-    async function * stream (): AsyncGenerator<Buffer, void, void> {
+    async function* stream(): AsyncGenerator<Buffer, void, void> {
       for await (const chunk of outputOf(['btrfs', 'send', '--quiet', ...options, pathOf(request.transfer)], signal)) {
         watchParents(source, id) // A standby that reads is not silent.
         yield chunk
       }
     }
     this.#sends.set(id, end)
-    try { await send(stream(), signal) } catch (error) {
+    try {
+      await send(stream(), signal)
+    } catch (error) {
       // Log the reason here, because the other node sees only a broken connection.
       const { message } = (givenUp.reason ?? error) as Error
       this.#node.log('warn', `the volume ${source.volumeName} was not sent to its standby: ${message}`)
       throw error
-    } finally { if (this.#sends.get(id) === end) this.#sends.delete(id) }
+    } finally {
+      if (this.#sends.get(id) === end) this.#sends.delete(id)
+    }
   }
 }

@@ -46,7 +46,7 @@ export class StandbyFile implements AsyncDisposable {
   readonly #file: string
   readonly #top: HeldMount
 
-  private constructor (place: DiskPlace, transfer: string, file: string, top: HeldMount) {
+  private constructor(place: DiskPlace, transfer: string, file: string, top: HeldMount) {
     this.#place = place
     this.#transfer = transfer
     this.#file = file
@@ -54,7 +54,7 @@ export class StandbyFile implements AsyncDisposable {
   }
 
   /** @param isNew - the transfer fills a new file, which replaces the present one when it is committed */
-  static async open (place: DiskPlace, transfer: string, isNew: boolean): Promise<StandbyFile> {
+  static async open(place: DiskPlace, transfer: string, isNew: boolean): Promise<StandbyFile> {
     const file = isNew ? stagedName(volumeFile(place), transfer) : volumeFile(place)
     if (isNew) {
       await writeFile(file, '', { mode: 0o600 })
@@ -64,13 +64,17 @@ export class StandbyFile implements AsyncDisposable {
     return new StandbyFile(place, transfer, file, await holdMount({ file, directory: place.directory }))
   }
 
-  async [Symbol.asyncDispose] (): Promise<void> { await this.#top[Symbol.asyncDispose]() }
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#top[Symbol.asyncDispose]()
+  }
 
   /** The log gives the size, and never the sender. @returns why it cannot grow; empty if it can */
-  async grow (): Promise<string> { return await growFileSystem(this.#file, sizeOf(this.#place.vm)) }
+  async grow(): Promise<string> {
+    return await growFileSystem(this.#file, sizeOf(this.#place.vm))
+  }
 
   /** Make a new copy beside the valid one. @returns the renames that make it the valid one */
-  async receive (open: () => Promise<Readable>, received: Received, signal: AbortSignal): Promise<Renames> {
+  async receive(open: () => Promise<Readable>, received: Received, signal: AbortSignal): Promise<Renames> {
     const [place, transfer] = [this.#place, this.#transfer]
     await using incoming = await holdMount({ file: this.#file, directory: place.directory }, INCOMING)
     await receiveWithinLimits(await open(), incoming.path, STREAM_FILES_MAX * statSync(this.#file).size, signal)
@@ -88,7 +92,7 @@ export class StandbyFile implements AsyncDisposable {
   }
 
   /** Delete all but the valid copy and its snapshot. @returns whether there was anything else */
-  async prune (): Promise<boolean> {
+  async prune(): Promise<boolean> {
     const { transfer = '' } = readStandby(this.#place) ?? {}
     return await deleteSubvolumes(
       this.#top.path,
@@ -100,20 +104,23 @@ export class StandbyFile implements AsyncDisposable {
   /**
    * btrfs frees the blocks of deleted subvolumes only while it is mounted. The first sync wakes the thread for that.
    */
-  async awaitFreeBlocks (signal: AbortSignal): Promise<void> {
+  async awaitFreeBlocks(signal: AbortSignal): Promise<void> {
     await btrfs('filesystem', 'sync', this.#top.path)
     await run('btrfs', ['subvolume', 'sync', this.#top.path], { signal })
   }
 }
 
 /** A sender can make a stream endless, or make `btrfs receive` wait for ever by naming a pipe. */
-async function receiveWithinLimits (
-  stream: Readable, point: string, bytesMax: number, signal: AbortSignal
+async function receiveWithinLimits(
+  stream: Readable,
+  point: string,
+  bytesMax: number,
+  signal: AbortSignal
 ): Promise<void> {
   const stalled = new AbortController()
   const timer = setTimeout(() => stalled.abort(new Error('the transfer makes no progress')), STALL_MS)
   const tooLong = (): Error => new UnpackError('the stream is much longer than the volume')
-  async function * watched (): AsyncGenerator<Buffer, void, void> {
+  async function* watched(): AsyncGenerator<Buffer, void, void> {
     for await (const chunk of limitBytes<Buffer>(stream, bytesMax, tooLong)) {
       timer.refresh()
       yield chunk
@@ -121,28 +128,32 @@ async function receiveWithinLimits (
   }
   try {
     await receiveAt(Readable.from(watched()), point, AbortSignal.any([signal, stalled.signal]))
-  } finally { clearTimeout(timer) }
+  } finally {
+    clearTimeout(timer)
+  }
 }
 
 /** This follows no link, which could lead to another volume of this node. */
-function isSubvolume (path: string): boolean {
+function isSubvolume(path: string): boolean {
   const found = lstatSync(path, { throwIfNoEntry: false })
   return found?.isDirectory() === true && found.ino === SUBVOLUME_INODE
 }
 
 const subvolumesIn = (directory: string, except: readonly string[]): readonly string[] =>
   (existsSync(directory) ? readdirSync(directory) : [])
-    .filter(name => !except.includes(name)).map(name => join(directory, name)).filter(isSubvolume)
+    .filter(name => !except.includes(name))
+    .map(name => join(directory, name))
+    .filter(isSubvolume)
 
 /** @returns whether it has deleted any */
-async function deleteSubvolumes (top: string, kept: readonly string[], keptParent = ''): Promise<boolean> {
+async function deleteSubvolumes(top: string, kept: readonly string[], keptParent = ''): Promise<boolean> {
   const paths = [...subvolumesIn(join(top, INCOMING), [keptParent]), ...subvolumesIn(top, kept)]
   if (paths.length > 0) await btrfs('subvolume', 'delete', ...paths)
   return paths.length > 0
 }
 
 /** Remove the files of transfers that were not committed. Replay the journal first. */
-export async function removeStaged ({ disks }: DiskPlace): Promise<void> {
+export async function removeStaged({ disks }: DiskPlace): Promise<void> {
   for (const name of readdirSync(disks)) if (name.includes(PARTIAL_SUFFIX)) await rm(join(disks, name))
 }
 
@@ -151,7 +162,7 @@ export async function removeStaged ({ disks }: DiskPlace): Promise<void> {
  *
  * @param warn - gets failures that only waste space. A forged stream can leave subvolumes that cannot be deleted
  */
-export async function promote (place: DiskPlace, warn: (error: Error) => void): Promise<void> {
+export async function promote(place: DiskPlace, warn: (error: Error) => void): Promise<void> {
   const record = readStandby(place)
   if (record === undefined) return
   await removeStaged(place)

@@ -41,10 +41,12 @@ export class Transfer {
   readonly #targets: Target[] = []
   #growthFailure = ''
 
-  constructor (order: TransferOrder) { this.#order = order }
+  constructor(order: TransferOrder) {
+    this.#order = order
+  }
 
   /** Call this with the locks of all files. @returns why one of them cannot grow; empty if all can */
-  async run (): Promise<string> {
+  async run(): Promise<string> {
     const { places, journal, committed, signal } = this.#order
     await using cleanup = new AsyncDisposableStack()
     await this.#removeStaged()
@@ -56,23 +58,23 @@ export class Transfer {
     await this.#request('confirm').catch(() => {}) // The next `take` deletes the old parents too.
     for (const { file, asked } of this.#targets) {
       // During a handover, the service may be waiting for the next transfer.
-      if (await file.prune() && asked.handover === undefined) await file.awaitFreeBlocks(signal)
+      if ((await file.prune()) && asked.handover === undefined) await file.awaitFreeBlocks(signal)
     }
     return this.#growthFailure
   }
 
-  async #prepare (place: DiskPlace, cleanup: AsyncDisposableStack): Promise<void> {
+  async #prepare(place: DiskPlace, cleanup: AsyncDisposableStack): Promise<void> {
     const [{ id }, link] = [place.vm, linkOf(place.vm)]
     const record = readStandby(place)
     const isNew = this.#order.needsNewFiles || record === undefined || !existsSync(volumeFile(place))
     const file = cleanup.use(await StandbyFile.open(place, this.#id, isNew))
     if (await file.prune()) await file.awaitFreeBlocks(this.#order.signal)
-    this.#growthFailure = await file.grow() || this.#growthFailure
+    this.#growthFailure = (await file.grow()) || this.#growthFailure
     const handover = link?.handover === record?.received.handover ? undefined : link?.handover
     this.#targets.push({ place, file, asked: { id, parent: isNew ? undefined : record.transfer, handover } })
   }
 
-  async #receive (): Promise<Renames> {
+  async #receive(): Promise<Renames> {
     const { ask, signal } = this.#order
     const at = earliestNow()
     await this.#request('take')
@@ -80,18 +82,18 @@ export class Transfer {
     for (const { place, file, asked } of this.#targets) {
       const open = async (): Promise<Readable> => await ask({ step: 'send', transfer: this.#id, standbys: [asked] })
       const received = { at, handover: linkOf(place.vm)?.handover }
-      renames.push(...await file.receive(open, received, signal))
+      renames.push(...(await file.receive(open, received, signal)))
     }
     return renames
   }
 
   /** Request a step whose answer must be empty. */
-  async #request (step: 'take' | 'confirm'): Promise<void> {
+  async #request(step: 'take' | 'confirm'): Promise<void> {
     const answer = await this.#order.ask({ step, transfer: this.#id, standbys: this.#targets.map(one => one.asked) })
     await finished(answer.once('data', () => answer.destroy(new Error(`the answer to "${step}" is not empty`))))
   }
 
-  async #removeStaged (): Promise<void> {
+  async #removeStaged(): Promise<void> {
     await this.#order.journal.replay()
     for (const place of this.#order.places) await removeStaged(place)
   }

@@ -29,8 +29,11 @@ import { type DiskList, type DiskTarget, diskList } from './protocol.ts'
  * @param source - path of the disks on the other node
  * @param directory - is empty, or has what an interrupted copy of the same disks has left
  */
-export async function fetchDisks (
-  client: FileClient, source: string, { directory, fileSystem }: DiskTarget, signal: AbortSignal
+export async function fetchDisks(
+  client: FileClient,
+  source: string,
+  { directory, fileSystem }: DiskTarget,
+  signal: AbortSignal
 ): Promise<void> {
   const disks = await client.json(source, diskList)
   await removeOthers(directory, disks.flatMap(resumableNames))
@@ -49,11 +52,16 @@ export async function fetchDisks (
       await fetchFileSystem(client, from, { sizeMiB: fileSystemMiB, format: isProtected ? BTRFS : EXT4 }, target)
     else if (fileSystem.mayBeWhole) await fetchWholeFileSystem(client, from, target)
     else {
-      throw new MoveRefusedError(`the other node sends ${name} as release 0.1.2 did, and not as files. That has ended ` +
-        'with hivemind upgrade finish; upgrade that node')
+      throw new MoveRefusedError(
+        `the other node sends ${name} as release 0.1.2 did, and not as files. That has ended ` +
+          'with hivemind upgrade finish; upgrade that node'
+      )
     }
   }
-  await removeOthers(directory, disks.map(({ name }) => name))
+  await removeOthers(
+    directory,
+    disks.map(({ name }) => name)
+  )
   await syncFile(directory)
 }
 
@@ -61,16 +69,15 @@ export async function fetchDisks (
  * The files of an interrupted copy that can be resumed. A part of a whole file system is useless if the other node has
  * been upgraded since, and sends its files instead.
  */
-const resumableNames = ({ name, fileSystemMiB }: DiskList[number]): readonly string[] => fileSystemMiB === undefined
-  ? [name, uncheckedName(name)].flatMap(one => [one, `${one}${PARTIAL_SUFFIX}`])
-  : [name]
+const resumableNames = ({ name, fileSystemMiB }: DiskList[number]): readonly string[] =>
+  fileSystemMiB === undefined ? [name, uncheckedName(name)].flatMap(one => [one, `${one}${PARTIAL_SUFFIX}`]) : [name]
 
-async function removeOthers (directory: string, names: readonly string[]): Promise<void> {
+async function removeOthers(directory: string, names: readonly string[]): Promise<void> {
   const kept = new Set(names)
   for (const name of await readdir(directory)) if (!kept.has(name)) await removeTree(join(directory, name))
 }
 
-async function fetchTree (client: FileClient, source: string, path: string, signal: AbortSignal): Promise<void> {
+async function fetchTree(client: FileClient, source: string, path: string, signal: AbortSignal): Promise<void> {
   const partial = `${path}${PARTIAL_SUFFIX}`
   await client.retry(async () => {
     await removeTree(partial) // tar is only safe against links that it has made itself.
@@ -94,7 +101,7 @@ export interface FileSystemTarget {
 }
 
 /** @param make - unpacks files into a new file system; it gets a larger size if they do not fit */
-export async function withEnoughRoom (sizeMiB: number, make: (sizeMiB: number) => Promise<void>): Promise<void> {
+export async function withEnoughRoom(sizeMiB: number, make: (sizeMiB: number) => Promise<void>): Promise<void> {
   await make(sizeMiB).catch(async (error: Error) => {
     if (!(error instanceof UnpackError && NO_ROOM.test(error.message))) throw error
     await make(Math.ceil(sizeMiB * MORE_ROOM))
@@ -102,34 +109,48 @@ export async function withEnoughRoom (sizeMiB: number, make: (sizeMiB: number) =
 }
 
 /** Send the files of a volume. Its lock keeps containers from mounting it meanwhile. */
-export async function sendFileSystem (
-  volume: VolumePlace, signal: AbortSignal, send: (archive: AsyncIterable<Buffer>) => Promise<void>
+export async function sendFileSystem(
+  volume: VolumePlace,
+  signal: AbortSignal,
+  send: (archive: AsyncIterable<Buffer>) => Promise<void>
 ): Promise<void> {
   const { file } = volume
   const sendAll = async (archive: AsyncGenerator<Buffer, void, void>): Promise<void> => {
-    try { await send(archive) } finally { await archive.return() }
+    try {
+      await send(archive)
+    } finally {
+      await archive.return()
+    }
   }
   await withFileLock(file, async () => await formatOf(file).pack(volume, signal, sendAll))
 }
 
 /** The file gets its name when it is complete. An interrupted copy begins again. */
-async function fetchFileSystem (
-  client: FileClient, source: string, { sizeMiB, format }: NewFileSystem, { path, point, signal }: FileSystemTarget
+async function fetchFileSystem(
+  client: FileClient,
+  source: string,
+  { sizeMiB, format }: NewFileSystem,
+  { path, point, signal }: FileSystemTarget
 ): Promise<void> {
   const made = rebuiltName(path)
-  const make = async (sizeMiB: number): Promise<void> => await client.retry(async () =>
-    await makeFileSystem(made, { sizeMiB, format }, point, async root => {
-      await format.unpack(await client.stream(`${source}?tree`), root, signal)
-      ownEntries(root)
-    }))
+  const make = async (sizeMiB: number): Promise<void> =>
+    await client.retry(
+      async () =>
+        await makeFileSystem(made, { sizeMiB, format }, point, async root => {
+          await format.unpack(await client.stream(`${source}?tree`), root, signal)
+          ownEntries(root)
+        })
+    )
   await withEnoughRoom(sizeMiB, make)
   await rename(made, path)
   syncDirectory(dirname(path))
 }
 
 /** Release 0.1.2 sends the file as it is. The kernel sees it only after e2fsck has. */
-async function fetchWholeFileSystem (
-  client: FileClient, source: string, { path, point, signal }: FileSystemTarget
+async function fetchWholeFileSystem(
+  client: FileClient,
+  source: string,
+  { path, point, signal }: FileSystemTarget
 ): Promise<void> {
   const unchecked = uncheckedName(path)
   await unmountAt(point)
@@ -139,7 +160,11 @@ async function fetchWholeFileSystem (
     throw new MoveRefusedError(`its file system is damaged: ${error.message}`)
   })
   await mountAt(unchecked, point)
-  try { ownEntries(point) } finally { await unmountAt(point) }
+  try {
+    ownEntries(point)
+  } finally {
+    await unmountAt(point)
+  }
   await rename(unchecked, path)
   syncDirectory(dirname(path))
 }

@@ -38,8 +38,11 @@ export class FileClient {
   readonly #signal: AbortSignal
   readonly #idleMs: number
 
-  constructor (
-    { host, port }: { readonly host: string, readonly port: number }, key: Buffer, signal: AbortSignal, idleMs = IDLE_MS
+  constructor(
+    { host, port }: { readonly host: string; readonly port: number },
+    key: Buffer,
+    signal: AbortSignal,
+    idleMs = IDLE_MS
   ) {
     this.#agent = new Agent({ ...clientOptions(key), keepAlive: true, maxSockets: CONNECTIONS })
     this.#host = host
@@ -48,19 +51,23 @@ export class FileClient {
     this.#idleMs = idleMs
   }
 
-  close (): void { this.#agent.destroy() }
-
-  /** @throws unless the other node answers. It serves nothing at this path, but a refusal proves route and key too */
-  async probe (): Promise<void> {
-    await this.#open('/', {}).catch((error: Error) => { if (!(error instanceof RefusedError)) throw error })
+  close(): void {
+    this.#agent.destroy()
   }
 
-  async json<Schema extends z.ZodType> (path: string, schema: Schema): Promise<z.output<Schema>> {
+  /** @throws unless the other node answers. It serves nothing at this path, but a refusal proves route and key too */
+  async probe(): Promise<void> {
+    await this.#open('/', {}).catch((error: Error) => {
+      if (!(error instanceof RefusedError)) throw error
+    })
+  }
+
+  async json<Schema extends z.ZodType>(path: string, schema: Schema): Promise<z.output<Schema>> {
     return schema.parse(JSON.parse((await this.retry(async () => await this.#read(path, {}, false))).toString()))
   }
 
   /** Read some bytes of a file. */
-  async part (path: string, start: number, end: number): Promise<Buffer> {
+  async part(path: string, start: number, end: number): Promise<Buffer> {
     return await this.retry(async () => {
       const part = await this.#read(path, { range: `bytes=${start}-${end - 1}` }, true)
       if (part.length !== end - start) throw new RefusedError(`${path} has changed while it was read`)
@@ -69,12 +76,12 @@ export class FileClient {
   }
 
   /** Read something once, from its beginning. The stream fails when it is not complete. */
-  async stream (path: string): Promise<Readable> {
+  async stream(path: string): Promise<Readable> {
     return Readable.from(hashed(await this.#open(path, {})))
   }
 
   /** Repeat something that a broken connection interrupts. */
-  async retry<Result> (read: () => Promise<Result>): Promise<Result> {
+  async retry<Result>(read: () => Promise<Result>): Promise<Result> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await read()
@@ -86,11 +93,11 @@ export class FileClient {
     }
   }
 
-  async #read (path: string, headers: Readonly<Record<string, string>>, isHashed: boolean): Promise<Buffer> {
+  async #read(path: string, headers: Readonly<Record<string, string>>, isHashed: boolean): Promise<Buffer> {
     const response = await this.#open(path, headers)
     const chunks: Buffer[] = []
     let size = 0
-    for await (const chunk of isHashed ? hashed(response) : response as AsyncIterable<Buffer>) {
+    for await (const chunk of isHashed ? hashed(response) : (response as AsyncIterable<Buffer>)) {
       size += chunk.length
       if (size > ANSWER_MAX) throw new RefusedError(`${path}: more than ${ANSWER_MAX} bytes`)
       chunks.push(chunk)
@@ -98,22 +105,27 @@ export class FileClient {
     return Buffer.concat(chunks)
   }
 
-  async #open (path: string, headers: Readonly<Record<string, string>>): Promise<IncomingMessage> {
+  async #open(path: string, headers: Readonly<Record<string, string>>): Promise<IncomingMessage> {
     const sent = request({
-      agent: this.#agent, host: this.#host, port: this.#port, path, headers, signal: this.#signal,
+      agent: this.#agent,
+      host: this.#host,
+      port: this.#port,
+      path,
+      headers,
+      signal: this.#signal,
       timeout: this.#idleMs
     })
     sent.once('timeout', () => sent.destroy(new Error(`${this.#host}:${this.#port} sends nothing`)))
     sent.end()
-    const [response] = await once(sent, 'response') as [IncomingMessage]
+    const [response] = (await once(sent, 'response')) as [IncomingMessage]
     if (response.statusCode === 200) return response
     // Only the first chunk is read, because the rest may be endless.
-    const [text = ''] = await response.setEncoding('utf8').take(1).toArray() as string[]
+    const [text = ''] = (await response.setEncoding('utf8').take(1).toArray()) as string[]
     throw new RefusedError(`${this.#host}: ${text.slice(0, 500)}`)
   }
 }
 
-async function * hashed (response: IncomingMessage): AsyncGenerator<Buffer, void, void> {
+async function* hashed(response: IncomingMessage): AsyncGenerator<Buffer, void, void> {
   const hash = createHash('sha256')
   try {
     for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -146,8 +158,10 @@ export interface FileTarget {
   readonly progress?: ((doneBytes: number, bytes: number) => void) | undefined
 }
 
-export async function fetchFile (
-  client: FileClient, source: string, { path, sha256, progress }: FileTarget
+export async function fetchFile(
+  client: FileClient,
+  source: string,
+  { path, sha256, progress }: FileTarget
 ): Promise<void> {
   const { size, ranges } = await client.json(`${source}?ranges`, fileMap)
   const partial = new PartialFile(path)
@@ -170,7 +184,9 @@ export async function fetchFile (
     await file.datasync()
     await file.truncate(size)
     await file.sync()
-  } finally { await file.close() }
+  } finally {
+    await file.close()
+  }
   if (sha256 !== undefined && !(await partial.verify(sha256)).isIntact)
     throw new Error(`what the other node sent is not the file ${sha256}`)
   await partial.commit({ durable: true })
@@ -178,9 +194,9 @@ export async function fetchFile (
 }
 
 /** Cut ranges at multiples of `PART`, so that no part crosses a multiple of `SYNC`. */
-export function * partsOf (ranges: readonly DataRange[], from: number): Generator<DataRange, void, void> {
+export function* partsOf(ranges: readonly DataRange[], from: number): Generator<DataRange, void, void> {
   for (const [first, end] of ranges) {
-    for (let start = Math.max(first, from); start < end;) {
+    for (let start = Math.max(first, from); start < end; ) {
       const next = Math.min((Math.floor(start / PART) + 1) * PART, end)
       yield [start, next]
       start = next
@@ -188,11 +204,16 @@ export function * partsOf (ranges: readonly DataRange[], from: number): Generato
   }
 }
 
-interface Part { readonly start: number, readonly bytes: Buffer }
+interface Part {
+  readonly start: number
+  readonly bytes: Buffer
+}
 
 /** Yield the parts in their order, with the next ones requested ahead. */
-async function * readAhead (
-  client: FileClient, source: string, parts: Iterator<DataRange, void, void>
+async function* readAhead(
+  client: FileClient,
+  source: string,
+  parts: Iterator<DataRange, void, void>
 ): AsyncGenerator<Part, void, void> {
   const coming: Array<Promise<Part>> = []
   for (;;) {
@@ -210,7 +231,7 @@ async function * readAhead (
   }
 }
 
-async function writeSparse (file: FileHandle, bytes: Buffer, position: number): Promise<void> {
+async function writeSparse(file: FileHandle, bytes: Buffer, position: number): Promise<void> {
   let from = 0
   const write = async (to: number): Promise<void> => {
     while (from < to) from += (await file.write(bytes, from, to - from, position + from)).bytesWritten

@@ -50,7 +50,7 @@ export interface ServedFiles {
 
 class NotHere extends Error {}
 
-export function makeFileServer (files: ServedFiles, key: () => Buffer | null): Server {
+export function makeFileServer(files: ServedFiles, key: () => Buffer | null): Server {
   const provenKeys = new WeakMap<object, Buffer | null>()
   const anonymous = new AnonymousConnections(ANONYMOUS_LIMITS)
   const options = serverOptions(socket => {
@@ -80,13 +80,17 @@ export function makeFileServer (files: ServedFiles, key: () => Buffer | null): S
  * `?ranges` tells where a file has data, and `?tree` is the archive of a directory or a file system. All else is read
  * in parts.
  */
-async function answer (
-  { url = '', headers }: IncomingMessage, response: ServerResponse, files: ServedFiles
+async function answer(
+  { url = '', headers }: IncomingMessage,
+  response: ServerResponse,
+  files: ServedFiles
 ): Promise<void> {
   const { pathname, search } = new URL(url, 'https://node')
   const end = new AbortController()
   // A complete answer is closed too, and that comes before `pipeline` has seen its end.
-  response.once('close', () => { if (!response.writableFinished) end.abort() })
+  response.once('close', () => {
+    if (!response.writableFinished) end.abort()
+  })
   if (pathname === STANDBY_PATH) return await answerStandby(search, response, end.signal, files)
   const path = find(pathname, search === '?tree', files)
   if (typeof path !== 'string') return sendJson(response, await listDisks(path))
@@ -100,7 +104,7 @@ async function answer (
   await sendHashed(response, createReadStream(path, { start: Number(range[1]), end: Number(range[2]) }))
 }
 
-async function answerStandby (
+async function answerStandby(
   search: string,
   response: ServerResponse,
   closed: AbortSignal,
@@ -117,28 +121,43 @@ async function answerStandby (
  * Send the files of a file system. Its container cannot start meanwhile, so this is aborted when the move is called
  * off, however slowly the other node reads.
  */
-async function sendFilesIn (
-  file: string, pathname: string, response: ServerResponse, signal: AbortSignal, files: ServedFiles
+async function sendFilesIn(
+  file: string,
+  pathname: string,
+  response: ServerResponse,
+  signal: AbortSignal,
+  files: ServedFiles
 ): Promise<void> {
   const { copy = null, name } = readPath(pathname) ?? {}
   const isOffered = (): boolean => {
-    try { return copy !== null && files.disksOf(copy)?.fileSystem === name } catch { return false }
+    try {
+      return copy !== null && files.disksOf(copy)?.fileSystem === name
+    } catch {
+      return false
+    }
   }
   const directory = copy === null ? undefined : files.disksOf(copy)?.guestDirectory
   if (directory === undefined || !isOffered()) throw new NotHere(`${pathname} is no file system`)
-  const watch = setInterval(() => { if (!isOffered()) response.destroy() }, OFFER_MS)
+  const watch = setInterval(() => {
+    if (!isOffered()) response.destroy()
+  }, OFFER_MS)
   try {
-    await sendFileSystem({ file, directory }, signal, async archive =>
-      await sendHashed(response, Readable.from(archive)))
+    await sendFileSystem(
+      { file, directory },
+      signal,
+      async archive => await sendHashed(response, Readable.from(archive))
+    )
   } catch (error) {
     // Log the reason here, because the other node sees only a broken connection.
     files.log('warn', `the files of ${file} were not sent: ${(error as Error).message}`)
     throw error
-  } finally { clearInterval(watch) }
+  } finally {
+    clearInterval(watch)
+  }
 }
 
 /** @returns a file or a directory, or all disks of a guest */
-function find (pathname: string, isTree: boolean, files: ServedFiles): string | OfferedDisks {
+function find(pathname: string, isTree: boolean, files: ServedFiles): string | OfferedDisks {
   const { image = null, copy = null, name = '' } = readPath(pathname) ?? {}
   const file = image === null ? null : files.imageFile(image)
   if (file !== null) return file
@@ -150,16 +169,18 @@ function find (pathname: string, isTree: boolean, files: ServedFiles): string | 
   return join(disks.directory, name)
 }
 
-async function listDisks ({ directory, isRunning, fileSystem }: OfferedDisks): Promise<DiskList> {
+async function listDisks({ directory, isRunning, fileSystem }: OfferedDisks): Promise<DiskList> {
   const entries = await readdir(directory, { withFileTypes: true })
   return entries
     .filter(entry => (entry.isFile() && !isRunning) || entry.isDirectory())
     .filter(({ name }) => !name.endsWith(PARTIAL_SUFFIX))
     .map(entry => ({
-      name: entry.name, isTree: entry.isDirectory(),
-      ...entry.name === fileSystem && {
-        fileSystemMiB: sizeMiBOf(join(directory, entry.name)), isProtected: isProtected(join(directory, entry.name))
-      }
+      name: entry.name,
+      isTree: entry.isDirectory(),
+      ...(entry.name === fileSystem && {
+        fileSystemMiB: sizeMiBOf(join(directory, entry.name)),
+        isProtected: isProtected(join(directory, entry.name))
+      })
     }))
 }
 
@@ -168,14 +189,19 @@ const sendJson = (response: ServerResponse, value: unknown): void => {
 }
 
 /** The hash follows the data, so that a file is read once. */
-async function sendHashed (response: ServerResponse, content: Readable, signal?: AbortSignal): Promise<void> {
+async function sendHashed(response: ServerResponse, content: Readable, signal?: AbortSignal): Promise<void> {
   response.writeHead(200, { 'content-type': 'application/octet-stream', trailer: HASH_TRAILER })
-  await pipeline(content, async function * (chunks: AsyncIterable<Buffer>) {
-    const hash = createHash('sha256')
-    for await (const chunk of chunks) {
-      hash.update(chunk)
-      yield chunk
-    }
-    response.addTrailers({ [HASH_TRAILER]: hash.digest('hex') })
-  }, response, { signal })
+  await pipeline(
+    content,
+    async function* (chunks: AsyncIterable<Buffer>) {
+      const hash = createHash('sha256')
+      for await (const chunk of chunks) {
+        hash.update(chunk)
+        yield chunk
+      }
+      response.addTrailers({ [HASH_TRAILER]: hash.digest('hex') })
+    },
+    response,
+    { signal }
+  )
 }

@@ -47,17 +47,21 @@ export class PeerTransfer {
   #server: Server | null = null
   /** Where the server listens, or tries to. */
   #wanted = ''
-  #inTunnel: { readonly address: string, readonly server: Server } | null = null
+  #inTunnel: { readonly address: string; readonly server: Server } | null = null
   #key: Buffer | null = null
   #problem = ''
 
-  constructor (node: PeerTransferOptions) { this.#node = node }
+  constructor(node: PeerTransferOptions) {
+    this.#node = node
+  }
 
   /** Where others fetch files; 0 while they cannot. */
-  get port (): number { return (this.#server?.address() as AddressInfo | null)?.port ?? 0 }
+  get port(): number {
+    return (this.#server?.address() as AddressInfo | null)?.port ?? 0
+  }
 
   /** Serve files at this address. Does nothing when that is so already. */
-  async serve (address: string, port: number): Promise<void> {
+  async serve(address: string, port: number): Promise<void> {
     const wanted = `${address} ${port}`
     if (wanted === this.#wanted) return
     this.close()
@@ -77,7 +81,7 @@ export class PeerTransfer {
   }
 
   /** Also serve at this node's address in the tunnel, under the port that `serve` has got. Undefined ends that. */
-  serveInTunnel (address: string | undefined): void {
+  serveInTunnel(address: string | undefined): void {
     if (address === this.#inTunnel?.address) return
     closeServer(this.#inTunnel?.server)
     this.#inTunnel = null
@@ -92,11 +96,11 @@ export class PeerTransfer {
   }
 
   /** Derive the key of the server again, because the secret may have changed. */
-  async refreshKey (): Promise<void> {
+  async refreshKey(): Promise<void> {
     if (this.#server !== null) this.#key = await this.keyFor(SERVER_PURPOSE).catch(() => this.#key)
   }
 
-  close (): void {
+  close(): void {
     this.#wanted = ''
     this.serveInTunnel(undefined)
     closeServer(this.#server)
@@ -104,15 +108,19 @@ export class PeerTransfer {
   }
 
   /** @throws unless the source answers. Where packets vanish, a fetch with its retries takes a minute to find that */
-  async probe (source: Source, signal: AbortSignal): Promise<void> {
+  async probe(source: Source, signal: AbortSignal): Promise<void> {
     const { name, port, isBehindNat } = source
     if (port === 0) throw new Error(`${name} does not serve its disks yet`)
     const client = new FileClient(source, await this.keyFor(SERVER_PURPOSE), signal, PROBE_MS)
-    try { await client.probe() } catch (error) {
+    try {
+      await client.probe()
+    } catch (error) {
       signal.throwIfAborted()
       const path = isBehindNat ? ', which is behind NAT, through the tunnel' : ` at TCP port ${port}`
       throw new Error(`cannot fetch from ${name}${path}: ${(error as Error).message}`, { cause: error })
-    } finally { client.close() }
+    } finally {
+      client.close()
+    }
   }
 
   /**
@@ -120,18 +128,21 @@ export class PeerTransfer {
    *
    * @throws when no other node has it, or all of them fail
    */
-  async fetchImage ({ sha256, partOf = [sha256], path, signal, progress }: ImageRequest): Promise<void> {
+  async fetchImage({ sha256, partOf = [sha256], path, signal, progress }: ImageRequest): Promise<void> {
     const sources = new Map(partOf.flatMap(image => this.#node.imageSources(image)).map(one => [one.name, one]))
     // The order is random, so that not all nodes ask the same one.
     const shuffled = [...sources.values()].sort(() => Math.random() - 0.5)
-    const { direct = [], hidden = [] } = Object.groupBy(shuffled, one => one.isBehindNat ? 'hidden' : 'direct')
+    const { direct = [], hidden = [] } = Object.groupBy(shuffled, one => (one.isBehindNat ? 'hidden' : 'direct'))
     await fetchFromAny([...direct, ...hidden], {
       fetchFrom: async source => {
         if (source.isBehindNat) await this.probe(source, signal)
-        await this.#fetch(source, signal, async client =>
-          await fetchFile(client, imagePath(sha256), { path, sha256, progress }))
+        await this.#fetch(
+          source,
+          signal,
+          async client => await fetchFile(client, imagePath(sha256), { path, sha256, progress })
+        )
       },
-      describeFailure ({ name }, { message }) {
+      describeFailure({ name }, { message }) {
         signal.throwIfAborted()
         return `${name}: ${message}`
       },
@@ -139,7 +150,7 @@ export class PeerTransfer {
     })
   }
 
-  async fetchDisks (vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal): Promise<void> {
+  async fetchDisks(vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal): Promise<void> {
     if (port === 0) throw new Error(`${host} does not serve its disks yet`)
     const { install } = diskLabelOf(vm)
     const source = diskUrlPath({ vm: vm.id, install, move: moveLabelOf(vm), node: this.#node.self() })
@@ -147,29 +158,40 @@ export class PeerTransfer {
   }
 
   /** A standby does not queue behind images and moves, because it would fall behind. Close the client afterwards. */
-  async connectStandby (source: Source, signal: AbortSignal): Promise<FileClient> {
+  async connectStandby(source: Source, signal: AbortSignal): Promise<FileClient> {
     if (source.isBehindNat) await this.probe(source, signal)
     return new FileClient(source, await this.keyFor(SERVER_PURPOSE), signal, STALL_MS)
   }
 
-  async keyFor (purpose: string): Promise<Buffer> { return deriveKey(await this.#node.secret(), purpose) }
-
-  async #fetch (
-    from: Pick<Source, 'host' | 'port'>, signal: AbortSignal, run: (client: FileClient) => Promise<void>
-  ): Promise<void> {
-    await this.#queue.add(async () => {
-      // The key is replaced when a node is removed, which is just when others fetch the images of its replicas.
-      for (;;) {
-        const key = await this.keyFor(SERVER_PURPOSE)
-        const client = new FileClient(from, key, signal)
-        try { return await run(client) } catch (error) {
-          if (signal.aborted || key.equals(await this.keyFor(SERVER_PURPOSE).catch(() => key))) throw error
-        } finally { client.close() }
-      }
-    }, { signal })
+  async keyFor(purpose: string): Promise<Buffer> {
+    return deriveKey(await this.#node.secret(), purpose)
   }
 
-  #warnOnce ({ code, message }: NodeJS.ErrnoException): void {
+  async #fetch(
+    from: Pick<Source, 'host' | 'port'>,
+    signal: AbortSignal,
+    run: (client: FileClient) => Promise<void>
+  ): Promise<void> {
+    await this.#queue.add(
+      async () => {
+        // The key is replaced when a node is removed, which is just when others fetch the images of its replicas.
+        for (;;) {
+          const key = await this.keyFor(SERVER_PURPOSE)
+          const client = new FileClient(from, key, signal)
+          try {
+            return await run(client)
+          } catch (error) {
+            if (signal.aborted || key.equals(await this.keyFor(SERVER_PURPOSE).catch(() => key))) throw error
+          } finally {
+            client.close()
+          }
+        }
+      },
+      { signal }
+    )
+  }
+
+  #warnOnce({ code, message }: NodeJS.ErrnoException): void {
     if (code === 'HIVE_SECRET_UNKNOWN') return // `placement` writes the secret in a moment.
     const problem = `cannot serve images and disks to other nodes: ${message}`
     if (problem !== this.#problem) this.#node.log('warn', problem)
@@ -177,12 +199,12 @@ export class PeerTransfer {
   }
 }
 
-function closeServer (server: Server | null | undefined): void {
+function closeServer(server: Server | null | undefined): void {
   server?.close()
   server?.closeAllConnections()
 }
 
-async function listen (server: Server, address: string, port: number): Promise<void> {
+async function listen(server: Server, address: string, port: number): Promise<void> {
   try {
     server.listen({ port, host: address })
     await once(server, 'listening')

@@ -34,7 +34,7 @@ export interface FilePath {
 }
 
 /** @returns null for any other path */
-export function readPath (path: string): FilePath | null {
+export function readPath(path: string): FilePath | null {
   const [, kind, first = '', install, move, node = '', name = '', ...rest] = path.split('/').map(decodeURIComponent)
   if (rest.length > 0) return null
   if (kind === 'images' && install === undefined) return { image: first, copy: null, name: '' }
@@ -55,21 +55,25 @@ export const fileMap = z.object({
   ranges: z.array(z.tuple([z.int().min(0), z.int().min(1)]))
 })
 
-export const diskList = z.array(z.object({
-  name: z.string().min(1).max(255).refine(isEntry, 'expected the name of a file'),
-  isTree: z.boolean(),
-  /** Size of a file system whose files can be fetched as a tree. Release 0.1.2 neither says nor reads it. */
-  fileSystemMiB: z.int().min(0).optional(),
-  /** If this is set, the tree is a stream of `btrfs send`. */
-  isProtected: z.boolean().optional()
-})).max(10_000)
+export const diskList = z
+  .array(
+    z.object({
+      name: z.string().min(1).max(255).refine(isEntry, 'expected the name of a file'),
+      isTree: z.boolean(),
+      /** Size of a file system whose files can be fetched as a tree. Release 0.1.2 neither says nor reads it. */
+      fileSystemMiB: z.int().min(0).optional(),
+      /** If this is set, the tree is a stream of `btrfs send`. */
+      isProtected: z.boolean().optional()
+    })
+  )
+  .max(10_000)
 export type DiskList = z.output<typeof diskList>
 
 /** Where the disks of a guest arrive. */
 export interface DiskTarget {
   readonly directory: string
   /** The file that this node would mount, and whether it is taken as release 0.1.2 sends it. */
-  readonly fileSystem?: { readonly name: string, readonly point: string, readonly mayBeWhole: boolean } | undefined
+  readonly fileSystem?: { readonly name: string; readonly point: string; readonly mayBeWhole: boolean } | undefined
 }
 
 const IDENTITY = 'hypervisor'
@@ -77,7 +81,9 @@ const KEY_BYTES = 32
 
 /** A pre-shared key is tied to the hash function of the cipher suite, which is SHA-256 in these. */
 const SUITES = {
-  minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256'
+  minVersion: 'TLSv1.3',
+  maxVersion: 'TLSv1.3',
+  ciphers: 'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256'
 } as const satisfies TlsOptions
 
 /** Derive a key for one purpose. If it leaks, it reveals neither the secret nor the other keys. */
@@ -86,7 +92,8 @@ export const deriveKey = (secret: Uint8Array, purpose: string): Buffer =>
 
 /** @param key - returns the current key; while it returns null, every connection is refused */
 export const serverOptions = (key: (socket: TLSSocket) => Buffer | null): TlsOptions => ({
-  ...SUITES, pskCallback: (socket, identity) => identity === IDENTITY ? key(socket) : null
+  ...SUITES,
+  pskCallback: (socket, identity) => (identity === IDENTITY ? key(socket) : null)
 })
 
 export const clientOptions = (psk: Buffer) => ({

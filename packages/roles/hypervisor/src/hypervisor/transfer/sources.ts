@@ -12,13 +12,17 @@ export interface Source {
 }
 
 /** @param tunnelAddress - of the other node, if this one has a tunnel to it */
-export function sourceOf (
+export function sourceOf(
   other: Pick<OtherNode, 'name' | 'port' | 'addresses' | 'observedAddress'>,
   own: Pick<View, 'observedAddress'>,
   tunnelAddress: string | undefined
 ): Source | undefined {
-  const { name, port, addresses: [advertised] } = other
+  const {
+    name,
+    port,
+    addresses: [advertised]
+  } = other
   const isBehindNat = separatedByNat(own, other)
-  const host = isBehindNat ? tunnelAddress ?? advertised : advertised
+  const host = isBehindNat ? (tunnelAddress ?? advertised) : advertised
   return host === undefined ? undefined : { name, host, port, isBehindNat }
 }

@@ -20,13 +20,17 @@ const standbyRequest = z.object({
   ticket: z.string(),
   /** Names the new snapshots. */
   transfer: z.uuid(),
-  standbys: z.array(z.object({
-    id: z.string(),
-    /** The last transfer that the standby has received. */
-    parent: z.uuid().optional(),
-    /** The value of `follows.handover`, if this is the first transfer for it. */
-    handover: z.string().optional()
-  })).min(1)
+  standbys: z
+    .array(
+      z.object({
+        id: z.string(),
+        /** The last transfer that the standby has received. */
+        parent: z.uuid().optional(),
+        /** The value of `follows.handover`, if this is the first transfer for it. */
+        handover: z.string().optional()
+      })
+    )
+    .min(1)
 })
 export type StandbyRequest = z.output<typeof standbyRequest>
 

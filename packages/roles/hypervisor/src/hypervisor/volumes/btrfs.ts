@@ -32,63 +32,77 @@ export const BTRFS_MOUNT = `loop,${BTRFS_OPTIONS}`
 export const SYSFS = '/sys/fs/btrfs'
 
 const PACKAGES = { 'mkfs.btrfs': 'btrfs-progs', btrfs: 'btrfs-progs', restic: 'restic' }
-const EXT4_MAGIC = { at: 0x438, value: 0xEF53 } as const
+const EXT4_MAGIC = { at: 0x438, value: 0xef53 } as const
 /** See `struct btrfs_super_block` in include/uapi/linux/btrfs_tree.h of Linux. */
 const SUPERBLOCK = { at: 0x1_0000, uuid: 0x20, magic: 0x40, totalBytes: 0x70, usedBytes: 0x78, end: 0x80 } as const
 
 /** @returns why a node that can have volumes cannot have protected ones; null if it can */
-export async function protectionProblem (): Promise<string | null> {
+export async function protectionProblem(): Promise<string | null> {
   const missing = Object.entries(PACKAGES).find(([program]) => findProgram(program) === undefined)
   if (missing !== undefined) return `this node lacks ${missing[0]}: apt-get install ${missing[1]}`
   if (/\bbtrfs$/m.test(readFileSync('/proc/filesystems', 'utf8')))
-    return existsSync(SYSFS) ? null : `this node does not show ${SYSFS}, as in a container, so no snapshot can be watched`
+    return existsSync(SYSFS)
+      ? null
+      : `this node does not show ${SYSFS}, as in a container, so no snapshot can be watched`
   // The first mount loads the module.
-  return await run('modprobe', ['--dry-run', 'btrfs']).then(() => null, () => 'the kernel of this node has no btrfs')
+  return await run('modprobe', ['--dry-run', 'btrfs']).then(
+    () => null,
+    () => 'the kernel of this node has no btrfs'
+  )
 }
 
-export async function expectProtection (): Promise<void> {
+export async function expectProtection(): Promise<void> {
   const problem = await protectionProblem()
   if (problem !== null) throw new Error(problem)
 }
 
-export async function btrfs (...words: readonly string[]): Promise<string> { return (await run('btrfs', words)).stdout }
+export async function btrfs(...words: readonly string[]): Promise<string> {
+  return (await run('btrfs', words)).stdout
+}
 
 /** Mount all subvolumes of a protected volume. Without `noatime`, reading a snapshot would copy its metadata. */
-export async function mountTopLevel (file: string, point: string): Promise<void> {
+export async function mountTopLevel(file: string, point: string): Promise<void> {
   await mount('btrfs', `${BTRFS_MOUNT},subvol=/,noatime`, file, point)
 }
 
 /** Run a script that has the top level at `$1`. The mount is in a private namespace, and ends with the script. */
-export async function runMounted (file: string, script: string): Promise<void> {
+export async function runMounted(file: string, script: string): Promise<void> {
   const mounting = `mount -t btrfs -o ${BTRFS_MOUNT} "$0" "$1"`
   await run('unshare', ['--mount', 'sh', '-c', `${mounting} && ${script}`, file, dirname(file)], { detached: true })
 }
 
 /** Make a file system with one empty subvolume. */
-export async function formatBtrfs (file: string, subvolume: string): Promise<void> {
+export async function formatBtrfs(file: string, subvolume: string): Promise<void> {
   await expectProtection()
   await run('mkfs.btrfs', [...MKFS, file])
   await runMounted(file, `${ENLARGE_METADATA} && btrfs subvolume create "$1/${subvolume}"`)
 }
 
 /** Write what waits in memory, so that a snapshot has little to do. The second round has what came during the first. */
-export async function flush (point: string): Promise<void> {
+export async function flush(point: string): Promise<void> {
   for (let round = 0; round < 2; round++) await btrfs('filesystem', 'sync', point)
 }
 
 /** Docker makes subvolumes when it runs in a container, and a snapshot shows them as empty directories. */
-export async function expectNoNested (top: string): Promise<void> {
+export async function expectNoNested(top: string): Promise<void> {
   const [, nested] = / path (.*)/.exec(await btrfs('subvolume', 'list', '-o', join(top, SUBVOLUME))) ?? []
   if (nested === undefined) return
-  throw new Error(`a snapshot would lack ${JSON.stringify(nested)}, which a program has made as a subvolume of ` +
-    'btrfs; replace it with a plain directory')
+  throw new Error(
+    `a snapshot would lack ${JSON.stringify(nested)}, which a program has made as a subvolume of ` +
+      'btrfs; replace it with a plain directory'
+  )
 }
 
-export interface BtrfsUsage { readonly totalBytes: number, readonly usedBytes: number }
-interface Superblock extends BtrfsUsage { readonly uuid: string }
+export interface BtrfsUsage {
+  readonly totalBytes: number
+  readonly usedBytes: number
+}
+interface Superblock extends BtrfsUsage {
+  readonly uuid: string
+}
 
 /** `usedBytes` lags behind while the file is mounted. @returns null if the file has another file system */
-export function readBtrfs (file: string): Superblock | null {
+export function readBtrfs(file: string): Superblock | null {
   const [magic, block] = [Buffer.alloc(2), Buffer.alloc(SUPERBLOCK.end)]
   const opened = openSync(file, 'r')
   try {
@@ -96,7 +110,9 @@ export function readBtrfs (file: string): Superblock | null {
     readSync(opened, magic, { position: EXT4_MAGIC.at })
     if (magic.readUInt16LE() === EXT4_MAGIC.value) return null
     readSync(opened, block, { position: SUPERBLOCK.at })
-  } finally { closeSync(opened) }
+  } finally {
+    closeSync(opened)
+  }
   if (block.toString('latin1', SUPERBLOCK.magic, SUPERBLOCK.magic + 8) !== '_BHRfS_M') return null
   return {
     uuid: block

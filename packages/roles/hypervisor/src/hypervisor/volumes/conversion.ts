@@ -22,17 +22,19 @@ const pointOf = ({ directory }: VolumePlace): string => join(directory, 'convert
 const sizeToConvert = ({ file, sizeMiB }: VolumeFile): number => Math.max(sizeMiB, sizeMiBOf(file))
 
 /** Reserve the space, before any container is stopped. @throws when the node lacks a program, or the space */
-export async function prepareConversion (volume: VolumeFile): Promise<void> {
+export async function prepareConversion(volume: VolumeFile): Promise<void> {
   await expectProtection()
-  await withFileLock(volume.file, async () =>
-    await reserveFor(volume.file, BTRFS.fileMiBFor(sizeToConvert(volume)) * MIB))
+  await withFileLock(
+    volume.file,
+    async () => await reserveFor(volume.file, BTRFS.fileMiBFor(sizeToConvert(volume)) * MIB)
+  )
 }
 
 /**
  * @param find - throws unless the volume is on this node, and stays there
  * @returns false while the volume is still mounted
  */
-export async function convertVolume (find: () => VolumeFile, signal: AbortSignal): Promise<boolean> {
+export async function convertVolume(find: () => VolumeFile, signal: AbortSignal): Promise<boolean> {
   return await withFileLock(find().file, async () => {
     const volume = find()
     const { file } = volume
@@ -40,7 +42,11 @@ export async function convertVolume (find: () => VolumeFile, signal: AbortSignal
     if (deviceOf(file) !== null) return false
     await makeFileSystem(file, { sizeMiB: sizeToConvert(volume), format: BTRFS }, pointOf(volume), async root => {
       await EXT4.pack(volume, signal, async archive => {
-        try { await unpackExactly(Readable.from(archive), root, signal) } finally { await archive.return() }
+        try {
+          await unpackExactly(Readable.from(archive), root, signal)
+        } finally {
+          await archive.return()
+        }
       })
       find() // On a shared storage, another node may have it by now.
     })
@@ -49,12 +55,12 @@ export async function convertVolume (find: () => VolumeFile, signal: AbortSignal
 }
 
 /** After a crash, the new file may still be mounted. */
-export async function unmountConversion (volume: VolumePlace): Promise<void> {
+export async function unmountConversion(volume: VolumePlace): Promise<void> {
   await withFileLock(volume.file, async () => await unmountAt(pointOf(volume)))
 }
 
 /** Give back the space of a conversion that was not completed. */
-export async function dropConversion (volume: VolumePlace): Promise<void> {
+export async function dropConversion(volume: VolumePlace): Promise<void> {
   await unmountConversion(volume)
   await rm(`${volume.file}${PARTIAL_SUFFIX}`, { force: true })
 }

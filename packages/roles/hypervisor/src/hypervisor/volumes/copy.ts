@@ -23,9 +23,13 @@ import { receiveSnapshot, sendSnapshot, type VolumeSnapshot } from './protected/
 const CHUNK_BYTES = 4 * 1_048_576
 const ZEROS = Buffer.alloc(CHUNK_BYTES)
 
-async function withFile (path: string, flags: string, work: (file: FileHandle) => Promise<void>): Promise<void> {
+async function withFile(path: string, flags: string, work: (file: FileHandle) => Promise<void>): Promise<void> {
   const file = await open(path, flags)
-  try { await work(file) } finally { await file.close() }
+  try {
+    await work(file)
+  } finally {
+    await file.close()
+  }
 }
 
 /** Only `fill` needs the original to be frozen. The copy appears when it is complete. */
@@ -34,19 +38,19 @@ export class FileCopy {
   readonly #target: string
   readonly #partial: string
 
-  constructor (original: string, target: string) {
+  constructor(original: string, target: string) {
     this.original = original
     this.#target = target
     this.#partial = `${target}${PARTIAL_SUFFIX}`
   }
 
   /** @throws when the copy does not fit the disk */
-  async reserve (): Promise<void> {
+  async reserve(): Promise<void> {
     await reserveFor(this.#target, (await stat(this.original)).size)
   }
 
   /** @param expectWanted - is called for each chunk, and throws to cancel the copy */
-  async fill (expectWanted: () => void): Promise<void> {
+  async fill(expectWanted: () => void): Promise<void> {
     expectWanted()
     if (formatOf(this.original) !== EXT4) throw new Error('its original has just been converted; try again')
     // XFS and btrfs can clone the file instantly. A failed clone removes its target, so that is not the reserved file.
@@ -58,30 +62,37 @@ export class FileCopy {
     await (isShared ? rename(shared, this.#partial) : this.#copyData(expectWanted))
   }
 
-  async #copyData (expectWanted: () => void): Promise<void> {
+  async #copyData(expectWanted: () => void): Promise<void> {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     const ranges = await dataRanges(this.original)
-    await withFile(this.original, 'r', async from => await withFile(this.#partial, 'r+', async to => {
-      for (const [start, end] of ranges) {
-        for (let offset = start; offset < end;) {
-          expectWanted()
-          const { bytesRead } = await from.read(buffer, 0, Math.min(CHUNK_BYTES, end - offset), offset)
-          if (bytesRead === 0) throw new Error(`${this.original} has become shorter`)
-          const isEmpty = ZEROS.compare(buffer, 0, bytesRead, 0, bytesRead) === 0
-          offset += isEmpty ? bytesRead : (await to.write(buffer, 0, bytesRead, offset)).bytesWritten
-        }
-      }
-      await to.truncate((await from.stat()).size)
-    }))
+    await withFile(
+      this.original,
+      'r',
+      async from =>
+        await withFile(this.#partial, 'r+', async to => {
+          for (const [start, end] of ranges) {
+            for (let offset = start; offset < end; ) {
+              expectWanted()
+              const { bytesRead } = await from.read(buffer, 0, Math.min(CHUNK_BYTES, end - offset), offset)
+              if (bytesRead === 0) throw new Error(`${this.original} has become shorter`)
+              const isEmpty = ZEROS.compare(buffer, 0, bytesRead, 0, bytesRead) === 0
+              offset += isEmpty ? bytesRead : (await to.write(buffer, 0, bytesRead, offset)).bytesWritten
+            }
+          }
+          await to.truncate((await from.stat()).size)
+        })
+    )
   }
 
-  async complete (): Promise<void> {
+  async complete(): Promise<void> {
     await syncFile(this.#partial)
     await rename(this.#partial, this.#target)
     syncDirectory(dirname(this.#target))
   }
 
-  async discard (): Promise<void> { await rm(this.#partial, { force: true }) }
+  async discard(): Promise<void> {
+    await rm(this.#partial, { force: true })
+  }
 }
 
 /** The copy appears when it is complete. */
@@ -90,27 +101,31 @@ export class SnapshotCopy {
   readonly place: DiskPlace
 
   /** @param snapshot - of the original. @param place - of the copy */
-  constructor (snapshot: VolumeSnapshot, place: DiskPlace) {
+  constructor(snapshot: VolumeSnapshot, place: DiskPlace) {
     this.snapshot = snapshot
     this.place = place
   }
 
   /** @throws when the copy does not fit the disk */
-  async reserve (): Promise<void> {
+  async reserve(): Promise<void> {
     await reserveFor(volumeFile(this.place), statSync(this.snapshot.file).size)
     await this.snapshot.flush()
   }
 
   /** Call this after the snapshot was taken. */
-  async complete (signal: AbortSignal): Promise<void> {
+  async complete(signal: AbortSignal): Promise<void> {
     const { snapshot, place } = this
     const fileSystem = { sizeMiB: sizeMiBOf(snapshot.file), format: BTRFS }
-    await makeFileSystem(volumeFile(place), fileSystem, pointOf(place), async root =>
-      await receiveSnapshot(Readable.from(sendSnapshot(snapshot, signal)), root, signal))
+    await makeFileSystem(
+      volumeFile(place),
+      fileSystem,
+      pointOf(place),
+      async root => await receiveSnapshot(Readable.from(sendSnapshot(snapshot, signal)), root, signal)
+    )
     await snapshot.release()
   }
 
-  async discard (): Promise<void> {
+  async discard(): Promise<void> {
     await this.snapshot.release()
     await rm(`${volumeFile(this.place)}${PARTIAL_SUFFIX}`, { force: true })
   }

@@ -13,27 +13,29 @@ import { basename } from 'node:path'
 import { run } from '@hivemind/system'
 
 /** As statfs(2) names the types. */
-const WITHOUT_CHECKSUMS = { ext4: 0xEF53, xfs: 0x5846_5342 }
+const WITHOUT_CHECKSUMS = { ext4: 0xef53, xfs: 0x5846_5342 }
 
 const isSet = (flag: string): boolean => existsSync(flag) && readFileSync(flag, 'utf8') === '1\n'
 
 /** Switch a device to direct I/O if its file allows that. Otherwise the device works as before. */
-export async function tryDirectIo (device: string, file: string): Promise<void> {
+export async function tryDirectIo(device: string, file: string): Promise<void> {
   try {
-    if (isSet(`/sys/block/${basename(device)}/loop/dio`) || await needsStablePages(file)) return
+    if (isSet(`/sys/block/${basename(device)}/loop/dio`) || (await needsStablePages(file))) return
     await run('losetup', ['--direct-io=on', device])
     await run('dd', [`if=${file}`, 'iflag=nocache', 'count=0']) // This drops what was cached before the switch.
-  } catch { /* The kernel refuses if the node's disk has larger sectors than the device. */ }
+  } catch {
+    /* The kernel refuses if the node's disk has larger sectors than the device. */
+  }
 }
 
 /**
  * ext4 lets a program change a page while it is being written. A file system or disk below that computes a checksum
  * from that very page, as btrfs does, would store a wrong one, and fail to read the block.
  */
-async function needsStablePages (file: string): Promise<boolean> {
+async function needsStablePages(file: string): Promise<boolean> {
   if (!Object.values(WITHOUT_CHECKSUMS).includes((await statfs(file)).type)) return true
   const { dev } = await stat(file)
-  const [major, minor] = [(dev >>> 8) & 0xFFF, (dev & 0xFF) | ((dev >>> 12) & 0xF_FF00)]
+  const [major, minor] = [(dev >>> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xf_ff00)]
   // A partition has the queue of its parent.
   return ['queue', '../queue'].some(queue => isSet(`/sys/dev/block/${major}:${minor}/${queue}/stable_writes`))
 }

@@ -34,13 +34,17 @@ const FILE = 'volume.ext4'
 export const volumeFile = ({ disks }: Pick<DiskPlace, 'disks'>): string => join(disks, FILE)
 /** The directory that containers see. It is not the root of the file system, which has `lost+found`. */
 export const contentOf = (point: string): string => join(point, 'data')
-export const volumePlaceOf = (place: DiskPlace): VolumePlace =>
-  ({ file: volumeFile(place), directory: place.directory })
+export const volumePlaceOf = (place: DiskPlace): VolumePlace => ({
+  file: volumeFile(place),
+  directory: place.directory
+})
 export const pointOf = ({ directory }: DiskPlace): string => join(directory, 'mount')
 
 /** @param fill - writes its first content into a directory */
-export async function makeVolume (
-  place: DiskPlace, fill: (content: string) => Promise<void>, sizeMiB = sizeOf(place.vm)
+export async function makeVolume(
+  place: DiskPlace,
+  fill: (content: string) => Promise<void>,
+  sizeMiB = sizeOf(place.vm)
 ): Promise<void> {
   const format = needsProtection(place.vm) ? BTRFS : EXT4
   await makeFileSystem(volumeFile(place), { sizeMiB, format }, pointOf(place), async root => {
@@ -50,12 +54,12 @@ export async function makeVolume (
   })
 }
 
-function expectUnmounted (file: string): void {
+function expectUnmounted(file: string): void {
   if (deviceOf(file) !== null) throw new Error('a container still uses it')
 }
 
 /** End the mounts that no container has made. A snapshot that is being read takes a moment longer. */
-async function releaseOwnMounts (place: DiskPlace): Promise<void> {
+async function releaseOwnMounts(place: DiskPlace): Promise<void> {
   const file = volumeFile(place)
   giveUpSnapshots(file, 'the volume is removed')
   await unmountAt(pointOf(place))
@@ -65,13 +69,15 @@ async function releaseOwnMounts (place: DiskPlace): Promise<void> {
 }
 
 /** Empty if the volume has enough space, or will get more. */
-function spaceProblem (vm: Vm, file: string, fill: Fill): string {
+function spaceProblem(vm: Vm, file: string, fill: Fill): string {
   if (vm.grows === true) return floorProblem('it', file, fill)
   if (fill.usedPercent < FULL_PERCENT) return ''
   const command = `hivemind volume define ${volumeNameOf(vm)} --size`
   if (fill.isByInodes !== true) return `it is full; enlarge it: ${command} SIZE`
-  return 'it is running out of inodes, because it has too many files; delete some, or enlarge it enough to add ' +
+  return (
+    'it is running out of inodes, because it has too many files; delete some, or enlarge it enough to add ' +
     `inodes: ${command} ${sizeForMoreInodesMiB(fill.sizeMiB)}m`
+  )
 }
 
 interface Measured {
@@ -87,13 +93,19 @@ class VolumeDriver implements Driver {
   /** The last measurement of each file. */
   readonly #measured = new Map<string, Measured>()
 
-  async problem (): Promise<string | null> { return fileSystemProblem() }
+  async problem(): Promise<string | null> {
+    return fileSystemProblem()
+  }
 
-  isInUse (place: DiskPlace): boolean { return deviceOf(volumeFile(place)) !== null }
+  isInUse(place: DiskPlace): boolean {
+    return deviceOf(volumeFile(place)) !== null
+  }
 
-  async provision (guest: Guest): Promise<void> { await makeVolume(guest, async () => {}) }
+  async provision(guest: Guest): Promise<void> {
+    await makeVolume(guest, async () => {})
+  }
 
-  async deprovision (place: DiskPlace): Promise<void> {
+  async deprovision(place: DiskPlace): Promise<void> {
     const file = volumeFile(place)
     await releaseOwnMounts(place)
     await withFileLock(file, async () => {
@@ -107,15 +119,17 @@ class VolumeDriver implements Driver {
    * Every deletion begins with this, so a volume in use is refused here. Later, it would already be marked as
    * incomplete, and would be deleted as soon as its container stops.
    */
-  async stop (place: DiskPlace): Promise<void> {
+  async stop(place: DiskPlace): Promise<void> {
     await thawLeftOver(volumeFile(place), pointOf(place))
     await releaseOwnMounts(place)
     expectUnmounted(volumeFile(place))
   }
 
-  async undefine (place: DiskPlace): Promise<void> { await releaseOwnMounts(place) }
+  async undefine(place: DiskPlace): Promise<void> {
+    await releaseOwnMounts(place)
+  }
 
-  async status (place: DiskPlace): Promise<Process> {
+  async status(place: DiskPlace): Promise<Process> {
     const move = moveOf(place.vm)?.number
     const file = volumeFile(place)
     await unmountAbandoned(volumePlaceOf(place)).catch(() => {}) // The next status check tries again.
@@ -125,17 +139,19 @@ class VolumeDriver implements Driver {
     if (received !== undefined) return { ...NONE, isProtected: true, sizeMiB: sizeMiBOf(file), received }
     await thawLeftOver(file, pointOf(place))
     const { snapshots } = formatOf(file)
-    const idle = { ...NONE, ...snapshots !== null && { isProtected: true } }
+    const idle = { ...NONE, ...(snapshots !== null && { isProtected: true }) }
     // A failure must not keep containers from their data. It is tried again, and the next snapshot reports it.
     await snapshots?.sweep(volumePlaceOf(place)).catch(() => {})
     if (move === undefined) return { ...idle, ...(await this.#measure(place)).found }
     giveUpSnapshots(file, 'the volume moves')
     // `sending` holds the move up until all containers have unmounted the volume. No other one mounts it from now on.
-    return await withFileLock(file, async () => deviceOf(file) === null ? idle : { ...idle, process: 'sending', move })
+    return await withFileLock(file, async () =>
+      deviceOf(file) === null ? idle : { ...idle, process: 'sending', move }
+    )
   }
 
   /** Whatever `status` reads needs a test here, except for the names of the files beside the volume. */
-  watchStatus (place: DiskPlace, { isProtected }: Process): (() => boolean) | null {
+  watchStatus(place: DiskPlace, { isProtected }: Process): (() => boolean) | null {
     const file = volumeFile(place)
     const measured = this.#measured.get(file)
     // The snapshots of a protected volume are swept whenever it was mounted anew. To find the device of one that had
@@ -143,12 +159,16 @@ class VolumeDriver implements Driver {
     const device = isProtected === true ? deviceOf(file) : null
     if (measured === undefined || !existsSync(file)) return null
     const [{ size }, hasOtherMounts] = [statSync(file), watchPath(place.directory)]
-    return () => performance.now() - measured.atMs >= MEASURE_MS || statSync(file).size !== size || hasOtherMounts() ||
-      parentsOf(file) !== undefined || (device !== null && deviceOf(file) !== device)
+    return () =>
+      performance.now() - measured.atMs >= MEASURE_MS ||
+      statSync(file).size !== size ||
+      hasOtherMounts() ||
+      parentsOf(file) !== undefined ||
+      (device !== null && deviceOf(file) !== device)
   }
 
   /** Measure how full the volume is. A volume is never started, so this is also where a mounted one is enlarged. */
-  async #measure ({ vm, disks }: DiskPlace): Promise<Measured> {
+  async #measure({ vm, disks }: DiskPlace): Promise<Measured> {
     const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
     const last = this.#measured.get(file)
     const isSameSize = last?.wantedMiB === wantedMiB && last.found.sizeMiB === sizeMiBOf(file)
@@ -157,20 +177,24 @@ class VolumeDriver implements Driver {
     const next = await withFileLock(file, async () => {
       // Grow it only if it is mounted here. Otherwise another node may have mounted it, on a shared storage.
       const failure = deviceOf(file) === null ? '' : await growFileSystem(file, wantedMiB)
-      const fill = { ...await measureFill(file), sizeMiB: sizeMiBOf(file) }
+      const fill = { ...(await measureFill(file)), sizeMiB: sizeMiBOf(file) }
       const { sizeMiB, usedPercent } = fill
       const problem = failure || spaceProblem(vm, file, fill)
-      return { atMs: performance.now(), wantedMiB, found: { sizeMiB, usedPercent, ...problem && { problem } } }
+      return { atMs: performance.now(), wantedMiB, found: { sizeMiB, usedPercent, ...(problem && { problem }) } }
     })
     this.#measured.set(file, next)
     return next
   }
 
-  async define (): Promise<void> {}
-  async shutdown (): Promise<void> {}
-  async resume (): Promise<void> {}
-  async start (): Promise<never> { throw new Error('a volume does not run; a container mounts it') }
-  async console (): Promise<never> { throw new Error('a volume has no console') }
+  async define(): Promise<void> {}
+  async shutdown(): Promise<void> {}
+  async resume(): Promise<void> {}
+  async start(): Promise<never> {
+    throw new Error('a volume does not run; a container mounts it')
+  }
+  async console(): Promise<never> {
+    throw new Error('a volume has no console')
+  }
 }
 
 export const volume: Driver = new VolumeDriver()

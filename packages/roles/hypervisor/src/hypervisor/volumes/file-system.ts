@@ -25,14 +25,17 @@ const SPARE_BYTES = 512 * MIB
 const PACKAGES = { 'mkfs.ext4': 'e2fsprogs', resize2fs: 'e2fsprogs', losetup: 'mount', fallocate: 'util-linux' }
 
 /** @returns why this node cannot have such file systems; null if it can */
-export function fileSystemProblem (): string | null {
+export function fileSystemProblem(): string | null {
   if (process.getuid?.() !== 0) return 'volumes need an agent that runs as root'
   const missing = Object.entries(PACKAGES).find(([program]) => findProgram(program) === undefined)
   if (missing !== undefined) return `this node lacks ${missing[0]}: apt-get install ${missing[1]}`
   return existsSync('/dev/loop-control') ? null : 'this node has no loop devices: modprobe loop'
 }
 
-export interface NewFileSystem { readonly sizeMiB: number, readonly format: Format }
+export interface NewFileSystem {
+  readonly sizeMiB: number
+  readonly format: Format
+}
 
 /**
  * Make and fill a file system. It gets the name `file`, and replaces an older one, only when it is complete.
@@ -41,8 +44,11 @@ export interface NewFileSystem { readonly sizeMiB: number, readonly format: Form
  * @param fill - writes its first content into what will be its root; or, only for ext4, a directory to copy, or
  * nothing
  */
-export async function makeFileSystem (
-  file: string, { sizeMiB, format }: NewFileSystem, point: string, fill?: string | ((root: string) => Promise<void>)
+export async function makeFileSystem(
+  file: string,
+  { sizeMiB, format }: NewFileSystem,
+  point: string,
+  fill?: string | ((root: string) => Promise<void>)
 ): Promise<void> {
   const partial = `${file}${PARTIAL_SUFFIX}`
   await unmountAt(point)
@@ -53,7 +59,9 @@ export async function makeFileSystem (
       try {
         await fill(await format.make(partial, point))
         await run('sync', ['--file-system', point])
-      } finally { await unmountAt(point) }
+      } finally {
+        await unmountAt(point)
+      }
     }
   } catch (error) {
     await rm(partial, { force: true })
@@ -64,7 +72,7 @@ export async function makeFileSystem (
 }
 
 /** Take the space for a file that is about to be made, under the name that it has until it is complete. */
-export async function reserveFor (file: string, bytes: number): Promise<void> {
+export async function reserveFor(file: string, bytes: number): Promise<void> {
   const partial = `${file}${PARTIAL_SUFFIX}`
   await rm(partial, { force: true }) // A program that has outlived a crash may still write to it.
   await (await open(partial, 'w', 0o600)).close()
@@ -72,7 +80,7 @@ export async function reserveFor (file: string, bytes: number): Promise<void> {
 }
 
 /** Take the space now, so that filling the file system later cannot fill the disk of the node. */
-export async function reserve (file: string, bytes: number): Promise<void> {
+export async function reserve(file: string, bytes: number): Promise<void> {
   const { size, blocks } = await stat(file)
   const lacking = bytes - blocks * 512
   if (lacking <= 0 && size >= bytes) return
@@ -90,15 +98,17 @@ export async function reserve (file: string, bytes: number): Promise<void> {
  * Configure the devices of the file systems below a directory, and take back the space that they have lost to `fstrim`.
  * They may have been mounted by release 0.1.3, or just before a crash.
  */
-export async function keepReservations (directory: string): Promise<void> {
+export async function keepReservations(directory: string): Promise<void> {
   if (!existsSync(directory)) return
   const below = `${realpathSync(directory)}/`
   const own = mounts().filter(({ device, point }) => device.startsWith('/dev/loop') && point.startsWith(below))
-  await Promise.all([...new Set(own.map(({ device }) => device))].map(async device => {
-    const file = backingFileOf(device).trimEnd()
-    await configureDevice(device)
-    await withFileLock(file, async () => await reserve(file, (await stat(file)).size))
-  }))
+  await Promise.all(
+    [...new Set(own.map(({ device }) => device))].map(async device => {
+      const file = backingFileOf(device).trimEnd()
+      await configureDevice(device)
+      await withFileLock(file, async () => await reserve(file, (await stat(file)).size))
+    })
+  )
 }
 
 /**
@@ -106,7 +116,7 @@ export async function keepReservations (directory: string): Promise<void> {
  *
  * @returns why it cannot grow; empty if it can. That is no error, because its data must stay reachable
  */
-export async function mountFileSystem (file: string, point: string, sizeMiB: number): Promise<string> {
+export async function mountFileSystem(file: string, point: string, sizeMiB: number): Promise<string> {
   if (!exists('file', file)) throw new Error(`${file} is missing`)
   await reserve(file, (await stat(file)).size).catch(() => {}) // A move from release 0.1.2 leaves holes.
   const format = formatOf(file)
@@ -115,14 +125,14 @@ export async function mountFileSystem (file: string, point: string, sizeMiB: num
   return format.growsInUse() ? await growFileSystem(file, sizeMiB) : problem
 }
 
-export async function mountAt (file: string, point: string): Promise<void> {
+export async function mountAt(file: string, point: string): Promise<void> {
   await formatOf(file).mount(file, point)
 }
 
 /** Call it inside `withFileLock`. A file system never shrinks. @returns why it cannot grow; empty if it can */
-export async function growFileSystem (file: string, sizeMiB: number): Promise<string> {
+export async function growFileSystem(file: string, sizeMiB: number): Promise<string> {
   const format = formatOf(file)
-  if (await fileSystemMiB(file) + format.unusedMiBMax >= sizeMiB) return ''
+  if ((await fileSystemMiB(file)) + format.unusedMiBMax >= sizeMiB) return ''
   const device = deviceOf(file)
   let held: number | undefined
   try {
@@ -133,8 +143,10 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
       if (device === null) return '' // It grows when it is mounted.
       await run('losetup', ['--set-capacity', device])
     } else if (device !== null) {
-      return 'on this node it only grows while no container uses it, so restart its containers, ' +
+      return (
+        'on this node it only grows while no container uses it, so restart its containers, ' +
         'as with: hivemind app restart APP SERVICE'
+      )
     }
     await format.grow(file, device)
     // ext4 zeroes its new inode tables, which makes holes unless the device refuses discards. Each mount tries again.
@@ -142,30 +154,32 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
     return ''
   } catch (error) {
     return `it cannot grow: ${(error as Error).message}`
-  } finally { if (held !== undefined) closeSync(held) }
+  } finally {
+    if (held !== undefined) closeSync(held)
+  }
 }
 
 /** How full the file system at a path is, with the writes that still wait in memory. */
-export function fillAt (point: string): Fill {
+export function fillAt(point: string): Fill {
   const stats = statfsSync(point)
   const format = formatOfMount(stats)
   return { ...format.measureMount(stats, format.unwrittenBytes?.(point)), growsInUse: format.growsInUse() }
 }
 
 /** Most writes of a database replace its blocks, so a report that counted them would call its volume full too early. */
-function storedFillAt (point: string): Fill {
+function storedFillAt(point: string): Fill {
   const stats = statfsSync(point)
   return formatOfMount(stats).measureMount(stats)
 }
 
 /** How full the file system in a file is. It need not be mounted. */
-export async function measureFill (file: string, measure = storedFillAt): Promise<Fill> {
+export async function measureFill(file: string, measure = storedFillAt): Promise<Fill> {
   const point = mountPointOf(file)
   return point === undefined ? await formatOf(file).measureFile(file) : measure(point)
 }
 
 /** The real size, which exceeds that of the definition once it has grown. */
-export function sizeMiBOf (file: string): number {
+export function sizeMiBOf(file: string): number {
   const fileMiB = Math.ceil(statSync(file).size / MIB)
   return formatOf(file).sizeMiBFor(fileMiB)
 }

@@ -29,9 +29,12 @@ fsfreeze --unfreeze . && exit $held`
 const markOf = (file: string): string => `${file}.frozen`
 
 /** @property device - the number that stat(2) gives for its files */
-interface Mount { readonly point: string, readonly device: number }
+interface Mount {
+  readonly point: string
+  readonly device: number
+}
 
-function freeze ({ point, device }: Mount, seconds: number, thawed: AbortController): Holder {
+function freeze({ point, device }: Mount, seconds: number, thawed: AbortController): Holder {
   const freezer = startHolder(FREEZER, [point, String(seconds), String(device)], 'a volume cannot be frozen')
   void freezer.ended.then(() => thawed.abort())
   return freezer
@@ -41,8 +44,10 @@ function freeze ({ point, device }: Mount, seconds: number, thawed: AbortControl
  * @param work - its signal says that the time is over
  * @throws when the file systems did not stay frozen until the work was done
  */
-export async function whileFrozen (
-  files: readonly string[], seconds: number, work: (signal: AbortSignal) => Promise<void>
+export async function whileFrozen(
+  files: readonly string[],
+  seconds: number,
+  work: (signal: AbortSignal) => Promise<void>
 ): Promise<void> {
   await withFileLocks([...new Set(files)].sort(), async () => {
     const mounts = mountsInUse(files)
@@ -71,13 +76,15 @@ export async function whileFrozen (
 }
 
 /** The mount of each file that is in use. */
-function mountsInUse (files: readonly string[]): ReadonlyMap<string, Mount> {
-  return new Map(files.flatMap(file => {
-    const [device, point] = [deviceOf(file), mountPointOf(file)]
-    if (device === null) return []
-    if (point === undefined) throw new Error('a container has just stopped, and its volume is still in use')
-    return [[file, { point, device: statSync(device).rdev }]]
-  }))
+function mountsInUse(files: readonly string[]): ReadonlyMap<string, Mount> {
+  return new Map(
+    files.flatMap(file => {
+      const [device, point] = [deviceOf(file), mountPointOf(file)]
+      if (device === null) return []
+      if (point === undefined) throw new Error('a container has just stopped, and its volume is still in use')
+      return [[file, { point, device: statSync(device).rdev }]]
+    })
+  )
 }
 
 /**
@@ -85,7 +92,7 @@ function mountsInUse (files: readonly string[]): ReadonlyMap<string, Mount> {
  *
  * @param spare - a mount point for it, because a frozen file system outlives its last mount
  */
-export async function thawLeftOver (file: string, spare: string): Promise<void> {
+export async function thawLeftOver(file: string, spare: string): Promise<void> {
   if (!existsSync(markOf(file))) return
   await withFileLock(file, async () => {
     if (!existsSync(markOf(file))) return
@@ -93,7 +100,9 @@ export async function thawLeftOver (file: string, spare: string): Promise<void> 
       await mountAt(file, spare)
       // EINVAL: it is not frozen.
       await run('fsfreeze', ['--unfreeze', spare], { env: { ...process.env, LC_ALL: 'C' } })
-        .catch((error: ProgramError) => { if (!/Invalid argument/.test(error.stderr)) throw error })
+        .catch((error: ProgramError) => {
+          if (!/Invalid argument/.test(error.stderr)) throw error
+        })
         .finally(async () => await unmountAt(spare))
     }
     rmSync(markOf(file))

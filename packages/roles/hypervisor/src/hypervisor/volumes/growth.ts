@@ -39,9 +39,9 @@ const takesSmallSteps = ({ sizeMiB, growsInUse = false }: Fill): boolean =>
   growsInUse && sizeMiB >= GROWTH_MARGINS.small.fromMiB
 
 /** What stays free in a file system, so that a fast writer does not reach the end before the next step. */
-function headroomMiB (fill: Fill): number {
+function headroomMiB(fill: Fill): number {
   const [{ sizeMiB }, { small, large }] = [fill, GROWTH_MARGINS]
-  if (growsEarly(sizeMiB)) return sizeMiB * 3 / 4
+  if (growsEarly(sizeMiB)) return (sizeMiB * 3) / 4
   const margins = takesSmallSteps(fill) ? [small, large] : [large]
   return Math.min(sizeMiB / 2, ...margins.map(({ mib, share }) => Math.max(mib, sizeMiB * share)))
 }
@@ -55,7 +55,7 @@ export const marginMiB = (fill: Fill): number => freeMiB(fill) - headroomMiB(fil
  * A mounted ext4 shows less than its whole size, so its percentage overstates what is free in the whole. With a margin
  * of only 1 GiB, a fast writer would reach the end while the step is put off for that difference.
  */
-export function withWholeSize (measured: Fill, sizeMiB: number): Fill {
+export function withWholeSize(measured: Fill, sizeMiB: number): Fill {
   const whole = { ...measured, sizeMiB }
   const isTight = takesSmallSteps(measured) && freeMiB(measured) < GROWTH_MARGINS.small.mib
   return isTight ? { ...whole, usedPercent: 100 * (1 - freeMiB(measured) / sizeMiB) } : whole
@@ -64,7 +64,7 @@ export function withWholeSize (measured: Fill, sizeMiB: number): Fill {
 export const isDue = (fill: Fill): boolean => marginMiB(fill) < 0
 
 /** A step takes only half of the room above the floor, which leaves some for the others that grow. */
-export function nextSizeMiB (fill: Fill, roomMiB: number): number {
+export function nextSizeMiB(fill: Fill, roomMiB: number): number {
   const { sizeMiB } = fill
   if (!isDue(fill) || roomMiB < STEP_MIN_MIB) return sizeMiB
   const wantedMiB = (takesSmallSteps(fill) ? 1 : 2) * headroomMiB(fill)
@@ -73,16 +73,16 @@ export function nextSizeMiB (fill: Fill, roomMiB: number): number {
 }
 
 /** Holes in the file count as taken, and what an interrupted step has reserved beyond `sizeMiB` as free. */
-function measureRoom (file: string, sizeMiB: number): { readonly roomMiB: number, readonly keptMiB: number } {
+function measureRoom(file: string, sizeMiB: number): { readonly roomMiB: number; readonly keptMiB: number } {
   const { bavail, blocks, bsize } = statfsSync(file)
-  const keptMiB = floorMiB(blocks * bsize / MIB)
+  const keptMiB = floorMiB((blocks * bsize) / MIB)
   const fileMiBMax = (bavail * bsize + statSync(file).blocks * 512) / MIB - keptMiB
   return { keptMiB, roomMiB: formatOf(file).sizeMiBFor(fileMiBMax) - sizeMiB }
 }
 
 /** @returns the size to which the file system should grow now; 0 if it need not, or cannot */
-export async function planGrowth (file: string): Promise<number> {
-  const measured = { ...await measureFill(file, fillAt), growsInUse: formatOf(file).growsInUse() }
+export async function planGrowth(file: string): Promise<number> {
+  const measured = { ...(await measureFill(file, fillAt)), growsInUse: formatOf(file).growsInUse() }
   const fill = withWholeSize(measured, await fileSystemMiB(file))
   const nextMiB = nextSizeMiB(fill, measureRoom(file, fill.sizeMiB).roomMiB)
   return nextMiB > fill.sizeMiB ? nextMiB : 0
@@ -94,18 +94,20 @@ export async function planGrowth (file: string): Promise<number> {
  *
  * @throws if the floor leaves no room
  */
-export function sizeAfterOverflow (file: string, sizeMiB: number): number {
+export function sizeAfterOverflow(file: string, sizeMiB: number): number {
   const { roomMiB, keptMiB } = measureRoom(file, sizeMiB)
   if (roomMiB >= STEP_MIN_MIB) return sizeMiB + Math.min(Math.max(sizeMiB, STEP_MIN_MIB), roomMiB)
-  throw new Error(`its files need more than ${formatSize(sizeMiB * MIB)}, and it cannot grow, because its node keeps ` +
-    `${formatSize(keptMiB * MIB)} free; make space on the node`)
+  throw new Error(
+    `its files need more than ${formatSize(sizeMiB * MIB)}, and it cannot grow, because its node keeps ` +
+      `${formatSize(keptMiB * MIB)} free; make space on the node`
+  )
 }
 
 /**
  * Plan the growth, and reserve its space. Call this inside `withFileLock`. It also locks the storage, so that several
  * files do not count on the same free space.
  */
-export async function reserveGrowth (file: string): Promise<number> {
+export async function reserveGrowth(file: string): Promise<number> {
   return await withFileLock(dirname(dirname(file)), async () => {
     const sizeMiB = await planGrowth(file)
     await reserve(file, formatOf(file).fileMiBFor(sizeMiB) * MIB)
@@ -117,20 +119,22 @@ export async function reserveGrowth (file: string): Promise<number> {
  * The size with which to mount a file system. It grows first, so that a program that has died of a full disk finds
  * space when it restarts. Call this inside `withFileLock`.
  */
-export async function sizeToMount ({ file, sizeMiB, grows }: Omit<VolumeFile, 'directory'>): Promise<number> {
+export async function sizeToMount({ file, sizeMiB, grows }: Omit<VolumeFile, 'directory'>): Promise<number> {
   const canGrow = grows === true && exists('file', file) && (formatOf(file).growsInUse() || deviceOf(file) === null)
   // Its data must be reachable also if it cannot grow.
   return canGrow ? Math.max(sizeMiB, await reserveGrowth(file).catch(() => 0)) : sizeMiB
 }
 
 /** @param subject - of the sentence. @returns empty unless the floor keeps it from growing */
-export function floorProblem (subject: string, file: string, fill: Fill): string {
+export function floorProblem(subject: string, file: string, fill: Fill): string {
   if (fill.usedPercent < URGENT_PERCENT || !isDue(fill)) return ''
   const { roomMiB, keptMiB } = measureRoom(file, fill.sizeMiB)
   if (roomMiB >= STEP_MIN_MIB) return ''
   const lack = fill.isByInodes === true ? 'inodes, which limit the number of its files' : 'space'
-  return `${subject} is running out of ${lack}, and cannot grow beyond ${formatSize(fill.sizeMiB * MIB)}, because ` +
+  return (
+    `${subject} is running out of ${lack}, and cannot grow beyond ${formatSize(fill.sizeMiB * MIB)}, because ` +
     `its node keeps ${formatSize(keptMiB * MIB)} free; delete files in it, or make space on the node`
+  )
 }
 
 /** Whether a file system is mostly empty, while its node has no space left for others to grow. */

@@ -13,11 +13,13 @@ type Place = Pick<DiskPlace, 'directory' | 'disks'>
 
 const noteOf = ({ directory }: Pick<Place, 'directory'>): string => join(directory, 'last-write')
 
-const modifiedAt = ({ disks }: Place): number => Math.floor(Math.max(0, ...readdirSync(disks)
-  .map(name => statSync(join(disks, name), { throwIfNoEntry: false })?.mtimeMs ?? 0)))
+const modifiedAt = ({ disks }: Place): number =>
+  Math.floor(
+    Math.max(0, ...readdirSync(disks).map(name => statSync(join(disks, name), { throwIfNoEntry: false })?.mtimeMs ?? 0))
+  )
 
 /** In milliseconds since 1970. */
-export function lastWriteAt (place: Place): number {
+export function lastWriteAt(place: Place): number {
   const note = hasLastWriteNote(place) ? readFileSync(noteOf(place), 'utf8') : ''
   return /^\d{1,15}$/.test(note) ? Number(note) : modifiedAt(place)
 }
@@ -25,11 +27,13 @@ export function lastWriteAt (place: Place): number {
 export const hasLastWriteNote = (place: Place): boolean => existsSync(noteOf(place))
 
 /** Call this only for a volume that is not mounted. */
-export function noteLastWrite (place: Place): void {
+export function noteLastWrite(place: Place): void {
   if (hasLastWriteNote(place)) return
   try {
     replaceFileSync(noteOf(place), String(modifiedAt(place)))
-  } catch { /* A full disk must not stop the volume. Without the note, the time can only be too late. */ }
+  } catch {
+    /* A full disk must not stop the volume. Without the note, the time can only be too late. */
+  }
 }
 
 /** Call this when a container has mounted the volume. */

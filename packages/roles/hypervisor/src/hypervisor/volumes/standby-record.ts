@@ -25,7 +25,7 @@ export type Renames = z.output<typeof renames>
 export const recordFile = ({ disks }: Place): string => join(disks, 'standby.json')
 
 /** @returns undefined for an ordinary volume, and for a standby without a complete copy */
-export function readStandby (place: Place): StandbyRecord | undefined {
+export function readStandby(place: Place): StandbyRecord | undefined {
   const text = readIfAny(recordFile(place))
   return text === null ? undefined : standbyRecord.parse(JSON.parse(text))
 }
@@ -34,10 +34,12 @@ export class Journal {
   readonly #file: string
 
   /** @param directory - of the role */
-  constructor (directory: string) { this.#file = join(directory, 'standby-journal.json') }
+  constructor(directory: string) {
+    this.#file = join(directory, 'standby-journal.json')
+  }
 
   /** @param renamed - is called at the moment at which the records change */
-  async commit (all: Renames, renamed: () => void): Promise<void> {
+  async commit(all: Renames, renamed: () => void): Promise<void> {
     await withFileLock(this.#file, async () => {
       await this.#apply()
       await replaceFile(this.#file, JSON.stringify(all))
@@ -46,9 +48,11 @@ export class Journal {
   }
 
   /** Finish a commit that was interrupted. */
-  async replay (): Promise<void> { await withFileLock(this.#file, async () => await this.#apply()) }
+  async replay(): Promise<void> {
+    await withFileLock(this.#file, async () => await this.#apply())
+  }
 
-  async #apply (renamed = (): void => {}): Promise<void> {
+  async #apply(renamed = (): void => {}): Promise<void> {
     const text = readIfAny(this.#file)
     if (text === null) return
     const all = renames.parse(JSON.parse(text))

@@ -16,7 +16,7 @@ const partsOf = (vm: Vm): readonly string[] => [
 ]
 
 /** The application that owns each volume and network, as told by its tag or by a replica that uses it. */
-function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined> {
+function ownersIn({ vms, rows }: View): ReadonlyMap<string, string | undefined> {
   const networks = [...rows.values()].filter(({ kind }) => kind === NETWORK_KIND)
   const guests = [...vms.values()]
   return new Map([
@@ -29,7 +29,7 @@ function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined>
 /**
  * Why only an admin may write this resource, or null. Volumes and networks that a guest has already are not checked.
  */
-export function applicationProblem (row: ResourceRow, view: View): string | null {
+export function applicationProblem(row: ResourceRow, view: View): string | null {
   const vm = row.kind === VM_KIND ? readVm(row) : 'another kind'
   if (typeof vm === 'string' || vm.type === 'replica') return null
   const before = view.vms.get(vm.id)
@@ -41,25 +41,25 @@ export function applicationProblem (row: ResourceRow, view: View): string | null
   return taken === undefined
     ? null
     : `the ${taken} belongs to the application ${owners.get(taken)}; only an admin gives it to a guest, with ` +
-      'hivemind vm define'
+        'hivemind vm define'
 }
 
 /** Why an operator may not change or remove a resource by hand: it is a volume that an application has or mounts. */
-export function ownedVolumeProblem ({ id }: ResourceRow, view: View): string | null {
+export function ownedVolumeProblem({ id }: ResourceRow, view: View): string | null {
   const volume = view.vms.get(id)
   if (volume === undefined || !isVolume(volume)) return null
   const owner = ownersIn(view).get(`volume ${volume.volumeName}`)
   return owner === undefined
     ? null
     : `the volume ${volume.volumeName} belongs to the application ${owner}; only an admin writes its resource, so ` +
-      'use hivemind volume define or hivemind volume remove'
+        'use hivemind volume define or hivemind volume remove'
 }
 
 /**
  * Why an operator's command may not give a guest or volume these tags. An external volume has no tag of an application,
  * and with one it would be open to the operator's own application of that name.
  */
-export function tagsProblem ({ id, tags }: ResourceRow, view: View): string | null {
+export function tagsProblem({ id, tags }: ResourceRow, view: View): string | null {
   const before = view.vms.get(id)
   const closed = closedTagIn(tags, before?.tags)
   if (closed !== undefined) return `only an admin sets or removes the tag ${closed}`
@@ -71,7 +71,7 @@ export function tagsProblem ({ id, tags }: ResourceRow, view: View): string | nu
 }
 
 /** Another schedule could end the backups or standbys of an application, or stop its replicas to convert the volume. */
-function scheduleProblem ({ volumeName, backup, standbySeconds }: Volume, next: Vm, view: View): string | null {
+function scheduleProblem({ volumeName, backup, standbySeconds }: Volume, next: Vm, view: View): string | null {
   const isSame = backup === next.backup && standbySeconds === next.standbySeconds
   const owner = isSame ? undefined : ownersIn(view).get(`volume ${volumeName}`)
   return owner === undefined
@@ -80,10 +80,12 @@ function scheduleProblem ({ volumeName, backup, standbySeconds }: Volume, next: 
 }
 
 /** Under another name, or without its tag, the volume of an application would be open to every guest. */
-function ownershipProblem (before: Volume, { name, tags, driver }: Vm): string | null {
+function ownershipProblem(before: Volume, { name, tags, driver }: Vm): string | null {
   const owner = before.tags[APPLICATION_TAG]
   if (owner === undefined || (name === before.name && driver === before.driver && tags[APPLICATION_TAG] === owner))
     return null
-  return `the volume ${before.volumeName} belongs to the application ${owner}; only an admin takes it from there, ` +
+  return (
+    `the volume ${before.volumeName} belongs to the application ${owner}; only an admin takes it from there, ` +
     `by giving it other tags with hivemind vm define ${before.name}`
+  )
 }

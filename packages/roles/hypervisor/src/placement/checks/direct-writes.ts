@@ -11,8 +11,10 @@ import { guestsIn } from './networks.ts'
 import { resourceProblem } from './resources.ts'
 
 /** @returns why the write is refused, or null */
-export function directWriteProblem (
-  row: ResourceRow, view: PlacementView, { isAdmin, isRemoval }: ResourceWrite
+export function directWriteProblem(
+  row: ResourceRow,
+  view: PlacementView,
+  { isAdmin, isRemoval }: ResourceWrite
 ): string | null {
   if (isRemoval === true) return ownedVolumeProblem(row, view) ?? inUseProblem(row, view) ?? closedProblem(row, view)
   const problem = resourceProblem(row, view) ?? applicationProblem(row, view)
@@ -21,12 +23,12 @@ export function directWriteProblem (
 }
 
 /** Guests name their images, networks and volumes, so whatever took the name of a removed one would become theirs. */
-function inUseProblem ({ id, kind, name }: ResourceRow, view: PlacementView): string | null {
+function inUseProblem({ id, kind, name }: ResourceRow, view: PlacementView): string | null {
   if (kind === IMAGE_KIND) return imageRemovalProblem(name, view)
   const [network, vm] = [view.networks.find(one => one.id === id), view.vms.get(id)]
   const [user] = [
-    ...network === undefined ? [] : guestsIn(network, view),
-    ...vm !== undefined && isVolume(vm) ? containersOf(vm, view) : []
+    ...(network === undefined ? [] : guestsIn(network, view)),
+    ...(vm !== undefined && isVolume(vm) ? containersOf(vm, view) : [])
   ]
   return user === undefined ? null : `it is used by ${user.name}`
 }

@@ -8,7 +8,14 @@ import { addressesOf, type ResourceRow } from '@hivemind/role'
 import { supportsGuestNetworks } from '../../compat.ts'
 import { collides, portText, reservedProblem } from '../../shared/exposure.ts'
 import {
-  addressProblem, isVxlan, LINK_LOCAL, type Network, NO_ROUTED_CARD, ownBridgeProblem, readNetwork, routedCard,
+  addressProblem,
+  isVxlan,
+  LINK_LOCAL,
+  type Network,
+  NO_ROUTED_CARD,
+  ownBridgeProblem,
+  readNetwork,
+  routedCard,
   subnetText
 } from '../../shared/network.ts'
 import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
@@ -25,14 +32,15 @@ export const guestsIn = ({ name }: Network, { vms }: NetworkView): readonly Vm[]
   [...vms.values()].filter(vm => declared(vm).networks.some(({ network }) => network === name))
 
 /** A network must not collide with other networks or with the nodes, and keeps its identity while guests use it. */
-export function checkNetwork (row: Checked, view: NetworkView): string | null {
+export function checkNetwork(row: Checked, view: NetworkView): string | null {
   const network = readNetwork(row)
   if (typeof network === 'string') return network
   const own = ownBridgeProblem(network)
   if (own !== null) return own
   const others = view.networks.filter(({ id }) => id !== network.id)
   const near = others.find(({ subnet }) => overlaps(subnet, network.subnet))
-  if (near !== undefined) return `subnet: ${subnetText(network)} overlaps with network ${near.name}, ${subnetText(near)}`
+  if (near !== undefined)
+    return `subnet: ${subnetText(network)} overlaps with network ${near.name}, ${subnetText(near)}`
   const isSame = ({ bridge, vxlan }: Network): boolean =>
     network.bridge === bridge && (bridge !== '' || vxlan === network.vxlan)
   const same = isVxlan(network) ? others.find(isSame) : undefined
@@ -46,7 +54,10 @@ export function checkNetwork (row: Checked, view: NetworkView): string | null {
   const pending = isEncrypted && before?.encrypted !== true ? upgradeProblem('encrypted', view) : null
   if (before === undefined || pending !== null) return pending
   const { length } = guestsIn(before, view)
-  const isMoved = before.name !== network.name || !isSameSubnet(before, network) || !isSame(before) ||
+  const isMoved =
+    before.name !== network.name ||
+    !isSameSubnet(before, network) ||
+    !isSame(before) ||
     isEncrypted !== (before.encrypted === true)
   return length > 0 && isMoved
     ? `${length} guests use the network ${before.name}, so its name, subnet, vxlan, bridge and encryption cannot be changed`
@@ -56,13 +67,13 @@ export function checkNetwork (row: Checked, view: NetworkView): string | null {
 const isSameSubnet = (one: Network, other: Network): boolean => subnetText(one) === subnetText(other)
 
 /** With a VXLAN in the link-local range, nodes would send their requests for cloud metadata to a guest. */
-function takesLinkLocal ({ subnet, bridge }: Network): boolean {
+function takesLinkLocal({ subnet, bridge }: Network): boolean {
   const linkLocal = parseSubnet(LINK_LOCAL)
   return bridge === '' && linkLocal !== null && overlaps(subnet, linkLocal)
 }
 
 /** Describes a node whose address is in the subnet. Other nodes would route its traffic to the guests, and lose it. */
-function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkView): string | null {
+function memberIn({ subnet: { first, last } }: Network, { members }: NetworkView): string | null {
   for (const member of members.values()) {
     const found = addressesOf(member).find(address => {
       const number = numberOf(address)
@@ -74,21 +85,25 @@ function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkVie
 }
 
 /** Check the network cards of a guest, and then its exposure. Cards that it has already are not checked again. */
-export function cardsProblem (vm: Declared, view: PlacementView): string | null {
+export function cardsProblem(vm: Declared, view: PlacementView): string | null {
   const { vms, networks, nodeAddresses } = view
   const present = vms.get(vm.id)
   const before = present === undefined ? [] : declared(present).networks
   for (const { network: name, address } of vm.networks) {
     if (before.some(card => card.network === name && card.address === address)) continue
     const network = networks.find(one => one.name === name)
-    const problem = network === undefined
-      ? `there is no network "${name}"; hivemind network list shows all`
-      : address === '' ? null : addressProblem(network, address)
+    const problem =
+      network === undefined
+        ? `there is no network "${name}"; hivemind network list shows all`
+        : address === ''
+          ? null
+          : addressProblem(network, address)
     if (problem !== null) return `networks: ${problem}`
     if (address !== '' && nodeAddresses.some(one => one.address === address))
       return `networks: ${address} is the address of a node in the network ${name}`
-    const holder = [...vms.values()].find(other =>
-      other.id !== vm.id && address !== '' && declared(other).networks.some(card => card.address === address))
+    const holder = [...vms.values()].find(
+      other => other.id !== vm.id && address !== '' && declared(other).networks.some(card => card.address === address)
+    )
     if (holder !== undefined) return `networks: ${address} is the address of ${holder.name}`
     const kept = network && reservationsOf(network, view).find(one => one.address === address)
     if (kept) return `networks: ${address} is reserved for the service ${kept.service} of ${kept.application}`
@@ -103,7 +118,7 @@ export const upgradeProblem = (what: string, { hosts }: Pick<PlacementView, 'hos
     : `${what}: no hypervisor has reported that it can do this; after an upgrade, run: hivemind upgrade finish`
 
 /** Check the aliases, services and published ports of a guest, unless they and its networks are unchanged. */
-function exposureProblem (vm: Declared, view: NetworkView): string | null {
+function exposureProblem(vm: Declared, view: NetworkView): string | null {
   const [field] = Object.entries(exposureOf(vm)).find(([, list]) => list.length > 0) ?? []
   if (field === undefined) return null
   const before = view.vms.get(vm.id)
@@ -118,7 +133,7 @@ function exposureProblem (vm: Declared, view: NetworkView): string | null {
   return problem === null ? pending : `ports: ${problem}`
 }
 
-function portsProblem (vm: Declared, { vms, hosts, networks }: NetworkView): string | null {
+function portsProblem(vm: Declared, { vms, hosts, networks }: NetworkView): string | null {
   const { ports = [] } = vm
   if (ports.length === 0) return null
   if (routedCard(vm, networks) === undefined) return NO_ROUTED_CARD
@@ -127,9 +142,11 @@ function portsProblem (vm: Declared, { vms, hosts, networks }: NetworkView): str
   const permitted = [...hosts.values()].flatMap(({ offer }) => offer?.ports?.permitted ?? [])
   const [reserved] = ports.flatMap(port => reservedProblem(port, permitted) ?? [])
   if (reserved !== undefined) return reserved
-  const [refusal] = nodesOf(vm).flatMap(node => hosts.get(node) ?? []).flatMap(host => {
-    const neighbours = [...vms.values()].filter(one => nodesOf(one).includes(host.id)).map(declared)
-    return portRefusals(vm, host, neighbours).map(why => `on its node ${host.name}, ${why}`)
-  })
+  const [refusal] = nodesOf(vm)
+    .flatMap(node => hosts.get(node) ?? [])
+    .flatMap(host => {
+      const neighbours = [...vms.values()].filter(one => nodesOf(one).includes(host.id)).map(declared)
+      return portRefusals(vm, host, neighbours).map(why => `on its node ${host.name}, ${why}`)
+    })
   return refusal ?? null
 }

@@ -17,15 +17,19 @@ import { cardsProblem, checkNetwork } from './networks.ts'
 import { volumeProblem } from './volumes.ts'
 
 /** @returns why the resource must not be written, or null if it may be */
-export function resourceProblem (row: ResourceRow, view: PlacementView): string | null {
+export function resourceProblem(row: ResourceRow, view: PlacementView): string | null {
   if (row.kind === NETWORK_KIND) return checkNetwork(row, view)
   if (row.kind === IMAGE_KIND) return imageChangeProblem(row, view)
   if (row.kind !== VM_KIND) return null
   const vm = readVm(row)
   if (typeof vm === 'string') return vm
   return (
-    cardsProblem(declared(vm), view) ?? guestImageProblem(declared(vm), view) ?? installationProblem(vm, view) ??
-    volumeProblem(vm, view) ?? runOptionsProblem(vm, view) ?? backupProblem(vm, view)
+    cardsProblem(declared(vm), view) ??
+    guestImageProblem(declared(vm), view) ??
+    installationProblem(vm, view) ??
+    volumeProblem(vm, view) ??
+    runOptionsProblem(vm, view) ??
+    backupProblem(vm, view)
   )
 }
 
@@ -34,7 +38,7 @@ export function resourceProblem (row: ResourceRow, view: PlacementView): string 
  * abandon the present ones. Nor can a disk shrink: the target of a live migration would make it smaller than it really
  * is.
  */
-function installationProblem (vm: Vm, view: PlacementView): string | null {
+function installationProblem(vm: Vm, view: PlacementView): string | null {
   const before = view.vms.get(vm.id)
   if (before === undefined) return null
   const { driver, storage, name } = before
@@ -51,17 +55,18 @@ function installationProblem (vm: Vm, view: PlacementView): string | null {
 }
 
 /** Refuse run options that the guest's driver, or the release on its node, would silently ignore. */
-function runOptionsProblem (vm: Vm, { hosts }: PlacementView): string | null {
+function runOptionsProblem(vm: Vm, { hosts }: PlacementView): string | null {
   const foreign = CONTAINER_FIELDS.find(name => declared(vm)[name] !== undefined)
   if (isQemuMachine(vm) && foreign !== undefined)
     return `${foreign} is for containers, and ${vm.name} is a virtual machine; a container needs --driver container`
-  const refusals = nodesOf(vm).flatMap(id => hosts.get(id) ?? [])
+  const refusals = nodesOf(vm)
+    .flatMap(id => hosts.get(id) ?? [])
     .flatMap(host => runRefusals(vm, host).map(refusal => `${refusal} on ${host.name}; upgrade that node first`))
   return refusals[0] ?? null
 }
 
 /** Check the backup and standby settings. Users cannot change a standby or an unfinished replacement at all. */
-function backupProblem (vm: Vm, { vms, hosts, capabilities = [] }: PlacementView): string | null {
+function backupProblem(vm: Vm, { vms, hosts, capabilities = [] }: PlacementView): string | null {
   const before = vms.get(vm.id)
   if (before !== undefined && !permits(before, 'order')) return whyRefused(before, 'order')
   if (linkOf(vm) !== undefined) return 'only placement makes standbys: hivemind volume define NAME --standby 1m'

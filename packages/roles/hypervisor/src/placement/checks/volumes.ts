@@ -10,10 +10,13 @@ import { volumeResource } from '../cluster/lookup.ts'
 import type { PlacementView } from '../view.ts'
 
 /** @throws if a volume is to be removed while a container that mounts it stays */
-export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 'vms'>): void {
+export function expectUnused(removed: readonly Vm[], view: Pick<PlacementView, 'vms'>): void {
   const ids = new Set(removed.map(({ id }) => id))
   for (const volume of removed.filter(isVolume)) {
-    const users = containersOf(volume, view).filter(({ id }) => !ids.has(id)).slice(0, 10).map(({ name }) => name)
+    const users = containersOf(volume, view)
+      .filter(({ id }) => !ids.has(id))
+      .slice(0, 10)
+      .map(({ name }) => name)
     if (users.length > 0)
       throw new Error(`the volume ${volume.volumeName} is used by ${users.join(', ')}. Nothing was changed`)
   }
@@ -22,7 +25,7 @@ export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 
 const CHECKED = ['driver', 'disks', 'volumes', 'whenLost', 'storage'] as const
 
 /** Why a resource cannot have these disks or mounts; null if it can, or if they are unchanged. */
-export function volumeProblem (vm: Vm, view: PlacementView): string | null {
+export function volumeProblem(vm: Vm, view: PlacementView): string | null {
   const before = view.vms.get(vm.id)
   if (CHECKED.every(field => isDeepStrictEqual(before && declared(before)[field], declared(vm)[field]))) return null
   if (vm.type !== 'machine') {
@@ -36,12 +39,15 @@ export function volumeProblem (vm: Vm, view: PlacementView): string | null {
   if (!isContainer(vm)) return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
   const twice = volumes.find(({ path }, index) => volumes.findIndex(one => one.path === path) !== index)
   if (twice !== undefined) return `two volumes have the path ${twice.path}`
-  return volumeUpgradeProblem(view.hosts.values()) ??
-    volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ?? null
+  return (
+    volumeUpgradeProblem(view.hosts.values()) ??
+    volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ??
+    null
+  )
 }
 
 /** Why a container cannot mount the volume of this name. A volume that does not exist yet is fine. */
-function mountProblem (vm: Container | Replica, name: string, view: PlacementView): string | null {
+function mountProblem(vm: Container | Replica, name: string, view: PlacementView): string | null {
   const volume = volumeResource(name, view)
   if (volume === undefined) return null
   if (!permits(volume, 'order')) return whyRefused(volume, 'order')
@@ -58,7 +64,7 @@ function mountProblem (vm: Container | Replica, name: string, view: PlacementVie
 }
 
 /** What to tell the user about each `VOLUME` of the image that no volume covers. */
-export function unprotectedPaths (vm: Vm, { images }: Pick<PlacementView, 'images'>): string[] {
+export function unprotectedPaths(vm: Vm, { images }: Pick<PlacementView, 'images'>): string[] {
   const { image, volumes = [] } = declared(vm)
   return (images.find(({ name }) => name === image)?.volumes ?? [])
     .map(path => posix.join('/', path, '.'))

@@ -17,7 +17,7 @@ export type Group = readonly Vm[]
 const cache = new WeakMap<View['vms'], ReadonlyMap<string, Group>>()
 
 /** The group of a guest or volume, including itself. It is empty if nothing has to stay with it. */
-export function groupOf ({ id }: Pick<Vm, 'id'>, { vms }: Pick<View, 'vms'>): Group {
+export function groupOf({ id }: Pick<Vm, 'id'>, { vms }: Pick<View, 'vms'>): Group {
   const groups = cache.get(vms) ?? findGroups([...vms.values()])
   cache.set(vms, groups)
   return groups.get(id) ?? []
@@ -28,7 +28,7 @@ export const namespaceOf = ({ replica }: Vm): string | undefined =>
   replica?.runtime?.networkOf === undefined ? undefined : `${replica.application}/${replica.runtime.networkOf}`
 
 /** The group of each id: the connected components of the graph of mounts and shared namespaces. */
-function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
+function findGroups(vms: readonly Vm[]): ReadonlyMap<string, Group> {
   const volumes = new Map(vms.filter(isVolume).map(vm => [vm.name, vm]))
   const groups = new Map<string, Vm[]>()
   const connect = (vm: Vm, partner: Vm | undefined): void => {
@@ -43,7 +43,7 @@ function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
   // A replica whose node has left never runs again, and must not keep its successors from getting a node.
   const sharing = vms.filter(vm => namespaceOf(vm) !== undefined && !isLost(vm))
   for (const members of Map.groupBy(sharing, namespaceOf).values()) for (const vm of members) connect(vm, members[0])
-  for (const group of new Set(groups.values())) group.sort((one, other) => one.id < other.id ? -1 : 1)
+  for (const group of new Set(groups.values())) group.sort((one, other) => (one.id < other.id ? -1 : 1))
   return groups
 }
 
@@ -53,14 +53,16 @@ function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
  *
  * @returns undefined while no container has a node
  */
-export function leaderOf (group: Group, view: View): Vm | undefined {
+export function leaderOf(group: Group, view: View): Vm | undefined {
   const placed = group.filter(vm => isGuest(vm) && isPlaced(vm))
   const working = placed.filter(({ parent }) => !isOff(parent, view))
   const containers = working.length > 0 ? working : placed
-  return containers.find(vm => isMoving(vm) && !isFollowing(vm)) ??
+  return (
+    containers.find(vm => isMoving(vm) && !isFollowing(vm)) ??
     containers.find(({ parent }) => group.some(vm => isFollowing(vm) && movesTo(vm, parent))) ??
     containers.find(({ parent }) => group.some(vm => isVolume(vm) && vm.parent === parent)) ??
     containers[0]
+  )
 }
 
 /** Whether a guest or volume decides where its group goes, or has no group. */

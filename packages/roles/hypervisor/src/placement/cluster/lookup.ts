@@ -9,15 +9,15 @@ import { resourceNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
 
 export const guestName = z.string().min(1).max(128)
-export const guestNames = z.array(guestName).min(1).max(10_000)
-  .describe('Names of guests; * is a wildcard.')
+export const guestNames = z.array(guestName).min(1).max(10_000).describe('Names of guests; * is a wildcard.')
 
-const invalidVm = (name: string, problem: string): Error => new Error(
-  `the definition of ${name} cannot be used: ${problem}. Correct it with: hivemind resource change vm/${name}, ` +
-  `or remove it: hivemind resource remove vm/${name}. Nothing was changed`
-)
+const invalidVm = (name: string, problem: string): Error =>
+  new Error(
+    `the definition of ${name} cannot be used: ${problem}. Correct it with: hivemind resource change vm/${name}, ` +
+      `or remove it: hivemind resource remove vm/${name}. Nothing was changed`
+  )
 
-export function expectVm (row: ResourceRow): Vm {
+export function expectVm(row: ResourceRow): Vm {
   const vm = readVm(row)
   if (typeof vm === 'string') throw invalidVm(row.name, vm)
   return vm
@@ -32,14 +32,17 @@ const isOrdinary = (vm: Vm): boolean =>
  *
  * @throws if a name matches nothing, and suggests a similar name
  */
-export function findVms (names: readonly string[], { vms, invalid }: PlacementView): readonly Vm[] {
+export function findVms(names: readonly string[], { vms, invalid }: PlacementView): readonly Vm[] {
   const byName = new Map([...vms.values()].map(vm => [vm.name, vm]))
   const found = new Map<string, Vm>()
   for (const name of names) {
     const one = byName.get(name) ?? vms.get(name)
-    const matches = one !== undefined
-      ? [one]
-      : name.includes('*') ? [...vms.values()].filter(vm => isOrdinary(vm) && matcherOf(name)(vm.name)) : []
+    const matches =
+      one !== undefined
+        ? [one]
+        : name.includes('*')
+          ? [...vms.values()].filter(vm => isOrdinary(vm) && matcherOf(name)(vm.name))
+          : []
     if (matches.length === 0) {
       const unusable = invalid.find(vm => vm.name === name || vm.id === name)
       if (unusable !== undefined) throw invalidVm(unusable.name, unusable.problem)
@@ -51,7 +54,7 @@ export function findVms (names: readonly string[], { vms, invalid }: PlacementVi
   return [...found.values()]
 }
 
-export function findVm (name: string, view: PlacementView): Vm {
+export function findVm(name: string, view: PlacementView): Vm {
   const [vm, ...others] = findVms([name], view)
   if (vm === undefined || others.length > 0)
     throw new Error(`expected the name of one guest; "${name}" matches several`)

@@ -26,8 +26,8 @@ export const currentFact = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView):
  * The guest or volume with the disk size that its node reports. The log has only the initial size of a disk that grows.
  * The result is for scheduling and display, and is not written back.
  */
-export function withRealSize (vm: Vm, hosts: PlacementView['hosts']): Vm {
+export function withRealSize(vm: Vm, hosts: PlacementView['hosts']): Vm {
   const { sizeMiB = 0 } = lastFact(vm, { hosts }) ?? {}
   if (sizeMiB <= sizeOf(vm)) return vm
-  return { ...vm, disks: vm.disks.map((disk, index) => index === 0 ? { ...disk, sizeMiB } : disk) }
+  return { ...vm, disks: vm.disks.map((disk, index) => (index === 0 ? { ...disk, sizeMiB } : disk)) }
 }

@@ -9,16 +9,18 @@ import { groupOf } from './groups.ts'
 
 type View = Pick<PlacementView, 'rows' | 'vms' | 'hosts'>
 
-const partsByVolume = (rows: View['rows']) => Map.groupBy(
-  readRows(RELEASE_SNAPSHOT, [...rows.values()]).flatMap(({ definition: { app, release, state, volumes } }) =>
-    state === 'wanted' || state === 'taken' ? volumes.map(({ id, node }) => ({ id, node, app, release })) : []),
-  ({ id }) => id
-)
+const partsByVolume = (rows: View['rows']) =>
+  Map.groupBy(
+    readRows(RELEASE_SNAPSHOT, [...rows.values()]).flatMap(({ definition: { app, release, state, volumes } }) =>
+      state === 'wanted' || state === 'taken' ? volumes.map(({ id, node }) => ({ id, node, app, release })) : []
+    ),
+    ({ id }) => id
+  )
 
 const cache = new WeakMap<View['rows'], ReturnType<typeof partsByVolume>>()
 
 /** The titles of the snapshots that only these volumes have. */
-export function unsavedSnapshots (vms: readonly Vm[], { rows }: View): readonly string[] {
+export function unsavedSnapshots(vms: readonly Vm[], { rows }: View): readonly string[] {
   const parts = cache.get(rows) ?? partsByVolume(rows)
   cache.set(rows, parts)
   const own = vms.flatMap(({ id, parent }) => parts.get(id)?.filter(({ node }) => node === parent) ?? [])
@@ -26,10 +28,13 @@ export function unsavedSnapshots (vms: readonly Vm[], { rows }: View): readonly 
 }
 
 /** Why a drain does not begin to move a guest with its group; undefined if no snapshot holds it back. */
-export function uploadDelay (vm: Vm, view: View): string | undefined {
+export function uploadDelay(vm: Vm, view: View): string | undefined {
   const group = groupOf(vm, view)
   const [snapshot] = unsavedSnapshots([vm, ...group], view)
   const volume = [vm, ...group].find(isVolume)
-  return snapshot && volume &&
+  return (
+    snapshot &&
+    volume &&
     `it waits for the upload of ${snapshot}; to move without that: hivemind volume migrate ${volume.volumeName}`
+  )
 }

@@ -15,7 +15,7 @@ export type RowSet = ReplacementSet<ResourceRow>
 const cache = new WeakMap<PlacementView['rows'], readonly RowSet[]>()
 
 /** All sets in the log, the oldest first. */
-export function setsIn ({ rows }: Pick<PlacementView, 'rows'>): readonly RowSet[] {
+export function setsIn({ rows }: Pick<PlacementView, 'rows'>): readonly RowSet[] {
   const sets = cache.get(rows) ?? replacementSets([...rows.values()])
   cache.set(rows, sets)
   return sets

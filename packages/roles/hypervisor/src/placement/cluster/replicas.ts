@@ -26,16 +26,20 @@ export const stopsToMove = (vm: Vm): boolean => isGuest(vm) && isService(vm) && 
 export const isPendingJob = (vm: Vm): boolean => isJob(vm) && (vm.wanted === 'running' || vm.run === 0)
 
 /** @throws when a job has to move with that guest or volume */
-export function expectNoPendingJob (vm: Vm, view: Pick<PlacementView, 'vms'>): void {
+export function expectNoPendingJob(vm: Vm, view: Pick<PlacementView, 'vms'>): void {
   const job = groupOf(vm, view).find(isPendingJob)
   if (job === undefined) return
-  throw new Error(`the job ${job.name} would move with ${vm.name}, which ends it for good. Wait until it has ended. ` +
-    'Nothing was changed')
+  throw new Error(
+    `the job ${job.name} would move with ${vm.name}, which ends it for good. Wait until it has ended. ` +
+      'Nothing was changed'
+  )
 }
 
 /** @throws for a replica */
-export function expectNoReplica ({ name, replica }: Vm): void {
+export function expectNoReplica({ name, replica }: Vm): void {
   if (replica === undefined) return
-  throw new Error(`${name} is a replica of the application ${replica.application}; change that with hivemind apply, ` +
-    'or hivemind app restart, scale or remove. Nothing was changed')
+  throw new Error(
+    `${name} is a replica of the application ${replica.application}; change that with hivemind apply, ` +
+      'or hivemind app restart, scale or remove. Nothing was changed'
+  )
 }

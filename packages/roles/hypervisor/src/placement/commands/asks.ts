@@ -17,6 +17,6 @@ export const WRITE_ONE = { ...WRITE, audit: ({ name }: { readonly name: string }
 export const WRITE_GUESTS = { ...WRITE, audit: ({ names }: { readonly names: readonly string[] }) => names.join() }
 
 /** Fail a command before its first write, if a check has found a problem. */
-export function refuse (problem: string | null): void {
+export function refuse(problem: string | null): void {
   if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }

@@ -11,16 +11,28 @@ import { type PublishedPort, portText } from '../../shared/exposure.ts'
 import { BEST, PROCESSOR_NAMES } from '../../shared/processors.ts'
 import { healthCheck, RESTART_POLICIES, type RunFields, runFields } from '../../shared/run-options.ts'
 import {
-  type Declared, type Disk, declared, type NetworkCard, newVm, type Vm, type VmSettings, withChange
+  type Declared,
+  type Disk,
+  declared,
+  type NetworkCard,
+  newVm,
+  type Vm,
+  type VmSettings,
+  withChange
 } from '../../shared/vm.ts'
 import { parseMount } from '../../shared/volume.ts'
 import type { Card } from '../addresses.ts'
 
 const machineOptions = {
-  processor: z.enum([BEST, ...PROCESSOR_NAMES]).optional()
+  processor: z
+    .enum([BEST, ...PROCESSOR_NAMES])
+    .optional()
     .describe('CPU model of a virtual machine; for a new one the best that all hypervisors support.'),
   firmware: z.enum(['bios', 'uefi']).optional().describe('Firmware of a virtual machine on x86; bios for a new one.'),
-  'data-disk': z.array(z.string().max(64)).max(15).optional()
+  'data-disk': z
+    .array(z.string().max(64))
+    .max(15)
+    .optional()
     .describe('Another disk of a virtual machine, such as data=100G. It is added or grown; data=none removes it.')
 }
 
@@ -30,7 +42,7 @@ const machineOptions = {
  * @param given - such as `data=100G`
  * @param present - the guest, with the driver that it is to have
  */
-function dataDisks (given: readonly string[], present: Vm): Disk[] {
+function dataDisks(given: readonly string[], present: Vm): Disk[] {
   const [root, ...others] = present.disks
   const disks = new Map(others.map(disk => [disk.name, disk]))
   for (const text of given) {
@@ -42,67 +54,88 @@ function dataDisks (given: readonly string[], present: Vm): Disk[] {
       if (present.driver === 'container') throw new Error('--data-disk is for virtual machines, and not for containers')
       disks.set(name, { name, sizeMiB: parseMiB(size) })
     } else if (disks.delete(name) && hasDisks(present))
-      throw new Error(`the disk ${name} of ${present.name} may have data, which would be lost when it moves. To remove ` +
-        `it, wipe all disks first: hivemind vm deprovision ${present.name}. Nothing was changed`)
+      throw new Error(
+        `the disk ${name} of ${present.name} may have data, which would be lost when it moves. To remove ` +
+          `it, wipe all disks first: hivemind vm deprovision ${present.name}. Nothing was changed`
+      )
   }
   return [...disks.values()]
 }
 
 const exposureOptions = {
-  alias: z.array(z.string().max(63)).max(16).optional()
+  alias: z
+    .array(z.string().max(63))
+    .max(16)
+    .optional()
     .describe('More names in its networks, which several guests can share; "" for none.'),
-  service: z.array(z.string().max(70)).max(8).optional()
+  service: z
+    .array(z.string().max(70))
+    .max(8)
+    .optional()
     .describe('Services of which it is an instance, for routes and DNS: NAME:PORT; "" for none.'),
-  publish: z.array(z.string().max(40)).max(32).optional()
+  publish: z
+    .array(z.string().max(40))
+    .max(32)
+    .optional()
     .describe('Ports to publish on its node: [ADDRESS:]PORT:PORT[/udp]; "" for none.')
 }
 
 type Exposure = Pick<VmSettings, 'aliases' | 'services' | 'ports'>
 
-function readExposure ({ alias, service, publish }: z.output<z.ZodObject<typeof exposureOptions>>): Exposure {
+function readExposure({ alias, service, publish }: z.output<z.ZodObject<typeof exposureOptions>>): Exposure {
   const given = (texts?: readonly string[]): string[] | undefined => texts?.filter(text => text !== '')
   return { aliases: given(alias), services: given(service)?.map(parseService), ports: given(publish)?.map(parsePort) }
 }
 
-function parseService (text: string): { name: string, port: number } {
+function parseService(text: string): { name: string; port: number } {
   const [, name, port] = /^([^:]+):(\d+)$/.exec(text) ?? []
-  if (name === undefined) throw new Error(`--service: expected NAME:PORT, such as shop:80; found ${JSON.stringify(text)}`)
+  if (name === undefined)
+    throw new Error(`--service: expected NAME:PORT, such as shop:80; found ${JSON.stringify(text)}`)
   return { name, port: Number(port) }
 }
 
 /** Parse a port in the syntax of `docker run --publish`. */
-export function parsePort (text: string): PublishedPort {
+export function parsePort(text: string): PublishedPort {
   const [, address = '0.0.0.0', port, target, protocol] =
     /^(?:(\d+(?:\.\d+){3}):)?(\d+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? []
   if (port === undefined)
     throw new Error(`--publish: expected [ADDRESS:]PORT:PORT[/udp], such as 8080:80; found ${JSON.stringify(text)}`)
   return {
-    ...address === '0.0.0.0' ? {} : { address }, port: Number(port), target: Number(target),
+    ...(address === '0.0.0.0' ? {} : { address }),
+    port: Number(port),
+    target: Number(target),
     protocol: protocol === 'udp' ? 'udp' : 'tcp'
   }
 }
 
 /** What each option has listed, to tell what a new list removes. */
-const exposureLists = ({ aliases = [], services = [], ports = [] }: Exposure): Record<string, string[]> =>
-  ({ alias: aliases, service: services.map(({ name }) => name), 'published port': ports.map(portText) })
+const exposureLists = ({ aliases = [], services = [], ports = [] }: Exposure): Record<string, string[]> => ({
+  alias: aliases,
+  service: services.map(({ name }) => name),
+  'published port': ports.map(portText)
+})
 
 /** Whether a running guest needs no restart for these options. */
 export const appliesAtOnce = (options: object): boolean => Object.keys(options).every(name => name in exposureOptions)
 
 const MIB = 1_048_576
 
-function exactMiB (text: string): number {
+function exactMiB(text: string): number {
   try {
     return parseSize(text.trim().replace(/^([\d.]+\s*[kmgt])$/i, '$1iB')) / MIB
-  } catch (error) { throw new Error(`expected ${(error as Error).message}`) }
+  } catch (error) {
+    throw new Error(`expected ${(error as Error).message}`)
+  }
 }
 
 /** Parse `2G`, which means GiB for memory and disks, or any other size. @returns whole MiB; see `roundingNotes` */
 export const parseMiB = (text: string): number => Math.ceil(exactMiB(text))
 
 /** What to tell the user about the sizes that `parseMiB` has rounded. */
-export const roundingNotes = (sizes: ReadonlyArray<string | undefined>): string[] => sizes.flatMap(text =>
-  text === undefined || Number.isInteger(exactMiB(text)) ? [] : [`${text} is rounded up to ${parseMiB(text)} MiB`])
+export const roundingNotes = (sizes: ReadonlyArray<string | undefined>): string[] =>
+  sizes.flatMap(text =>
+    text === undefined || Number.isInteger(exactMiB(text)) ? [] : [`${text} is rounded up to ${parseMiB(text)} MiB`]
+  )
 
 const size = (about: string) => z.string().max(32).optional().describe(about)
 const word = z.string().min(1).max(63)
@@ -113,23 +146,40 @@ export const definitionOptions = {
   memory: size('Memory, such as 2G; 512M for a new guest.'),
   ...machineOptions,
   disk: size('Size of its first disk, such as 20G; by default that of the image, and no limit for a container.'),
-  volume: z.array(z.string().max(400)).max(16).optional()
+  volume: z
+    .array(z.string().max(400))
+    .max(16)
+    .optional()
     .describe('Volumes of a container, as NAME:PATH or NAME:PATH:ro. They replace the existing ones; "" for none.'),
-  network: z.array(z.string().min(1).max(80)).max(8).optional()
+  network: z
+    .array(z.string().min(1).max(80))
+    .max(8)
+    .optional()
     .describe('Networks that it is connected to; NETWORK:ADDRESS for an address of your choice.'),
   ...exposureOptions,
   'user-data': z.string().max(12_000).optional().describe('File with user data for cloud-init.'),
-  command: z.array(z.string().max(4_096)).max(256).optional()
+  command: z
+    .array(z.string().max(4_096))
+    .max(256)
+    .optional()
     .describe('Program and arguments of a container, as JSON, instead of those of its image.'),
-  environment: z.array(z.string().max(4_224)).max(256).optional()
+  environment: z
+    .array(z.string().max(4_224))
+    .max(256)
+    .optional()
     .describe('Environment variable of a container; repeat it for each. They replace the existing ones.'),
   driver: word.optional().describe('Driver that runs it; qemu for a new guest.'),
   storage: word.optional().describe('Storage of its disks; local for a new guest.'),
-  tags: z.array(z.string().max(200)).max(64).optional()
+  tags: z
+    .array(z.string().max(200))
+    .max(64)
+    .optional()
     .describe('Tags, such as service=web. Guests with the same tag are spread over nodes.'),
   hint: word.optional().describe('Preferred node, used if the guest fits there.'),
   'node-tags': z.string().max(500).optional().describe('Only nodes with these tags, such as zone=ams.'),
-  'when-lost': z.enum(['wait', 'restart']).optional()
+  'when-lost': z
+    .enum(['wait', 'restart'])
+    .optional()
     .describe('What happens when its node is lost: restart needs a shared storage.')
 }
 /** How the command line treats commas and repetitions in these options. */
@@ -140,84 +190,131 @@ export type DefinitionOptions = z.output<z.ZodObject<typeof definitionOptions>>
 /** @returns undefined if none are given */
 export const tagsOf = ({ tags }: DefinitionOptions): Tags | undefined => tags && pairsOf(tags)
 
-const pairsOf = (texts: readonly string[]): Readonly<Record<string, string>> => Object.fromEntries(texts.map(text => {
-  const [key = '', ...value] = text.split('=')
-  return [key, value.join('=')]
-}))
+const pairsOf = (texts: readonly string[]): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    texts.map(text => {
+      const [key = '', ...value] = text.split('=')
+      return [key, value.join('=')]
+    })
+  )
 
 /**
  * The fields that the options change.
  *
  * @param present - the guest; null for a new one
  */
-export function readOptions (options: DefinitionOptions, present: Vm | null): Partial<VmSettings> {
+export function readOptions(options: DefinitionOptions, present: Vm | null): Partial<VmSettings> {
   const {
-    image, cpus, memory, disk, network, command, environment, driver, storage, hint,
-    'user-data': userData, 'when-lost': whenLost, 'node-tags': nodeTags
+    image,
+    cpus,
+    memory,
+    disk,
+    network,
+    command,
+    environment,
+    driver,
+    storage,
+    hint,
+    'user-data': userData,
+    'when-lost': whenLost,
+    'node-tags': nodeTags
   } = options
   const vm = withChange(present ?? newVm(''), driver === undefined ? {} : { driver })
   const [root = { name: 'root', sizeMiB: 0 }] = vm.disks
   const all = {
-    processor: options.processor, firmware: options.firmware,
-    image, cpus, command, driver, storage, hint, userData, whenLost, nodeTags,
+    processor: options.processor,
+    firmware: options.firmware,
+    image,
+    cpus,
+    command,
+    driver,
+    storage,
+    hint,
+    userData,
+    whenLost,
+    nodeTags,
     ...readExposure(options),
     environment: environment && pairsOf(environment),
     volumes: options.volume?.filter(text => text !== '').map(parseMount),
     memoryMiB: memory === undefined ? undefined : parseMiB(memory),
-    disks: disk === undefined && options['data-disk'] === undefined ? undefined : [
-      disk === undefined ? root : { ...root, sizeMiB: parseMiB(disk) },
-      ...dataDisks(options['data-disk'] ?? [], vm)
-    ],
+    disks:
+      disk === undefined && options['data-disk'] === undefined
+        ? undefined
+        : [
+            disk === undefined ? root : { ...root, sizeMiB: parseMiB(disk) },
+            ...dataDisks(options['data-disk'] ?? [], vm)
+          ],
     networks: network?.map(text => readCard(text, vm.networks))
   }
   return withValues(all) as Partial<VmSettings>
 }
 
 /** Parse `NETWORK[:ADDRESS]`. If the guest is in that network already, it keeps its MAC, and by default its address. */
-function readCard (text: string, present: readonly NetworkCard[]): Card {
+function readCard(text: string, present: readonly NetworkCard[]): Card {
   const [network = '', given = ''] = text.split(/:(.*)/)
   const { address = '', mac = '' } = present.find(card => card.network === network) ?? {}
   const wanted = given || address
-  return { network, ...wanted === '' ? {} : { address: wanted }, ...mac === '' ? {} : { mac } }
+  return { network, ...(wanted === '' ? {} : { address: wanted }), ...(mac === '' ? {} : { mac }) }
 }
 
 /** What a guest loses, because an option replaces its whole list. */
-export function describeRemoved (before: Vm, after: Vm): string[] {
-  const lists = ({ environment, tags, networks, volumes = [], ...others }: Declared) => Object.entries({
-    'environment variable': Object.keys(environment), tag: Object.keys(tags),
-    'mount of the volume': volumes.map(({ name }) => name),
-    network: networks.map(({ network }) => network), ...exposureLists(others)
-  })
+export function describeRemoved(before: Vm, after: Vm): string[] {
+  const lists = ({ environment, tags, networks, volumes = [], ...others }: Declared) =>
+    Object.entries({
+      'environment variable': Object.keys(environment),
+      tag: Object.keys(tags),
+      'mount of the volume': volumes.map(({ name }) => name),
+      network: networks.map(({ network }) => network),
+      ...exposureLists(others)
+    })
   const kept = new Map(lists(declared(after)))
   return lists(declared(before)).flatMap(([what, names]) =>
-    names.filter(name => kept.get(what)?.includes(name) !== true).map(name => `removed the ${what} ${name}`))
+    names.filter(name => kept.get(what)?.includes(name) !== true).map(name => `removed the ${what} ${name}`)
+  )
 }
 
 /** The field that `--unset` removes for each of its words. */
 const UNSET_FIELDS = {
-  entrypoint: 'entrypoint', user: 'runAs', workdir: 'workdir', 'stop-signal': 'stopSignal',
-  'stop-timeout': 'stopSeconds', restart: 'restartPolicy', health: 'healthCheck', 'shm-size': 'shmMiB'
+  entrypoint: 'entrypoint',
+  user: 'runAs',
+  workdir: 'workdir',
+  'stop-signal': 'stopSignal',
+  'stop-timeout': 'stopSeconds',
+  restart: 'restartPolicy',
+  health: 'healthCheck',
+  'shm-size': 'shmMiB'
 } as const satisfies Record<string, keyof RunFields>
 
 const { intervalSeconds, timeoutSeconds, retries, startSeconds } = healthCheck.shape
 
 export const runOptions = {
-  entrypoint: runFields.entrypoint.describe('Program of a container, or JSON with its arguments, instead of the ' +
-    'entry point and the command of its image.'),
+  entrypoint: runFields.entrypoint.describe(
+    'Program of a container, or JSON with its arguments, instead of the ' + 'entry point and the command of its image.'
+  ),
   user: runFields.runAs.describe('USER or USER:GROUP of a container, instead of that of its image.'),
   workdir: runFields.workdir.describe('Working directory of a container, instead of that of its image.'),
   stopSignal: runFields.stopSignal.describe('Signal that shuts a container down, instead of that of its image.'),
   stopTimeoutSeconds: runFields.stopSeconds,
-  restart: z.enum(RESTART_POLICIES).optional()
-    .describe('Restart policy of a container; on-failure for a new guest.'),
-  healthCommand: z.string().trim().min(1).max(4_096).optional().describe('Health check of a container: a line for ' +
-    '/bin/sh, JSON with a program and its arguments, or none. By default that of its image.'),
+  restart: z.enum(RESTART_POLICIES).optional().describe('Restart policy of a container; on-failure for a new guest.'),
+  healthCommand: z
+    .string()
+    .trim()
+    .min(1)
+    .max(4_096)
+    .optional()
+    .describe(
+      'Health check of a container: a line for ' +
+        '/bin/sh, JSON with a program and its arguments, or none. By default that of its image.'
+    ),
   healthIntervalSeconds: intervalSeconds.describe('Time between health checks; by default as in the image, or 30s.'),
   healthTimeoutSeconds: timeoutSeconds.describe('Time limit of a health check; by default as in the image, or 30s.'),
   healthRetries: retries.describe('Failed checks in a row that make it unhealthy; by default as in the image, or 3.'),
   healthStartPeriodSeconds: startSeconds.describe('Time after a start in which failed checks do not count.'),
   shmSize: z.string().max(32).optional().describe('Size of /dev/shm of a container, such as 1G; 64M for a new guest.'),
-  unset: z.array(z.enum(Object.keys(UNSET_FIELDS) as [keyof typeof UNSET_FIELDS])).max(8).optional()
+  unset: z
+    .array(z.enum(Object.keys(UNSET_FIELDS) as [keyof typeof UNSET_FIELDS]))
+    .max(8)
+    .optional()
     .describe(`Reset these options to their defaults: ${Object.keys(UNSET_FIELDS).join(', ')}.`)
 }
 export type RunOptions = z.output<z.ZodObject<typeof runOptions>>
@@ -233,56 +330,76 @@ const withValues = (fields: object): object =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
 
 /** @returns the definition with these options */
-export function withRunOptions (
-  definition: Readonly<Record<string, unknown>>, options: RunOptions
+export function withRunOptions(
+  definition: Readonly<Record<string, unknown>>,
+  options: RunOptions
 ): Readonly<Record<string, unknown>> {
   const { entrypoint, user, workdir, stopSignal, stopTimeoutSeconds, restart, healthCommand, shmSize } = options
   const unset: readonly string[] = (options.unset ?? []).map(word => UNSET_FIELDS[word])
   const kept = Object.fromEntries(Object.entries(definition).filter(([name]) => !unset.includes(name)))
   const check = withValues({
-    command: healthCommand === undefined ? undefined : readHealthCommand(healthCommand), retries: options.healthRetries,
-    intervalSeconds: options.healthIntervalSeconds, timeoutSeconds: options.healthTimeoutSeconds,
+    command: healthCommand === undefined ? undefined : readHealthCommand(healthCommand),
+    retries: options.healthRetries,
+    intervalSeconds: options.healthIntervalSeconds,
+    timeoutSeconds: options.healthTimeoutSeconds,
     startSeconds: options.healthStartPeriodSeconds
   })
   return {
     ...kept,
     ...withValues({
-      entrypoint, runAs: user, workdir, stopSignal, stopSeconds: stopTimeoutSeconds, restartPolicy: restart,
+      entrypoint,
+      runAs: user,
+      workdir,
+      stopSignal,
+      stopSeconds: stopTimeoutSeconds,
+      restartPolicy: restart,
       shmMiB: shmSize === undefined ? undefined : parseMiB(shmSize),
-      healthCheck: Object.keys(check).length === 0 ? undefined : { ...kept['healthCheck'] as object, ...check }
+      healthCheck: Object.keys(check).length === 0 ? undefined : { ...(kept['healthCheck'] as object), ...check }
     })
   }
 }
 
 /** A line for the shell may begin with a bracket, too: `[ -e /ready ]`. */
-function readHealthCommand (text: string): unknown {
+function readHealthCommand(text: string): unknown {
   if (text.toLowerCase() === 'none') return []
   if (!/^\[("|\s+"[^"]*",)/.test(text)) return ['/bin/sh', '-c', text]
-  try { return JSON.parse(text) } catch {
+  try {
+    return JSON.parse(text)
+  } catch {
     throw new Error('--health-command: expected JSON such as ["curl", "-f", "http://localhost/"]. Nothing was changed')
   }
 }
 
 const NONE = 'none'
 
-export const backupOption = z.string().max(32)
-  .refine(text => text === NONE || backupSchedule.safeParse(text).success,
-    'expected hourly, daily, weekly, an interval from 1m to 31d, or none')
-  .optional().describe('How often it is backed up: hourly, daily, weekly, an interval such as 15m, or none.')
+export const backupOption = z
+  .string()
+  .max(32)
+  .refine(
+    text => text === NONE || backupSchedule.safeParse(text).success,
+    'expected hourly, daily, weekly, an interval from 1m to 31d, or none'
+  )
+  .optional()
+  .describe('How often it is backed up: hourly, daily, weekly, an interval such as 15m, or none.')
 
-export function withBackup<Definition extends Readonly<Record<string, unknown>>> (
-  definition: Definition, backup: string | undefined
+export function withBackup<Definition extends Readonly<Record<string, unknown>>>(
+  definition: Definition,
+  backup: string | undefined
 ): Omit<Definition, 'backup'> {
   const { backup: _before, ...others } = definition
   return backup === undefined ? definition : backup === NONE ? others : { ...others, backup }
 }
 
-export const standbyOption = z.string().max(32)
+export const standbyOption = z
+  .string()
+  .max(32)
   .refine(text => text === NONE || parseStandby(text) !== undefined, `${STANDBY_EXPECTED}, or none`)
-  .optional().describe('How often it is replicated to another node: an interval such as 1m, or none.')
+  .optional()
+  .describe('How often it is replicated to another node: an interval such as 1m, or none.')
 
-export function withStandby (
-  definition: Readonly<Record<string, unknown>>, standby: string | undefined
+export function withStandby(
+  definition: Readonly<Record<string, unknown>>,
+  standby: string | undefined
 ): Readonly<Record<string, unknown>> {
   if (standby === undefined) return definition
   const { standbySeconds: _before, ...others } = definition

@@ -15,11 +15,21 @@ import { undefine } from '../kept/removal.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 import { type Asks, type Commands, refuse, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
 import {
-  appliesAtOnce, backupOption, type DefinitionOptions, definitionOptionStyles, definitionOptions, describeRemoved,
-  needsAdmin, readOptions, roundingNotes, runOptions, tagsOf, withBackup, withRunOptions
+  appliesAtOnce,
+  backupOption,
+  type DefinitionOptions,
+  definitionOptionStyles,
+  definitionOptions,
+  describeRemoved,
+  needsAdmin,
+  readOptions,
+  roundingNotes,
+  runOptions,
+  tagsOf,
+  withBackup,
+  withRunOptions
 } from './definition-options.ts'
 import { createMissingVolumes } from './disks/volumes.ts'
-
 
 const NEW = { id: '', kind: VM_KIND, parent: '', keys: [], version: 1 }
 
@@ -27,8 +37,10 @@ const NEW = { id: '', kind: VM_KIND, parent: '', keys: [], version: 1 }
  * @returns the tags to write
  * @throws when the guest is invalid, or cannot have its image, its networks, its addresses or its storage
  */
-function admitGuest (
-  draft: ResourceRow, options: DefinitionOptions, { view, caller }: PlacementAskContext
+function admitGuest(
+  draft: ResourceRow,
+  options: DefinitionOptions,
+  { view, caller }: PlacementAskContext
 ): ResourceRow['tags'] {
   const row = { ...draft, tags: tagsOf(options) ?? draft.tags }
   refuse(resourceProblem(row, view))
@@ -47,7 +59,7 @@ const volumeNotes = async (
   ...(volume === undefined && image === undefined ? [] : unprotectedPaths(vm, context.view))
 ]
 
-function sizeNotes (options: DefinitionOptions & { readonly shmSize?: string | undefined }): string[] {
+function sizeNotes(options: DefinitionOptions & { readonly shmSize?: string | undefined }): string[] {
   const dataSizes = (options['data-disk'] ?? []).map(text => text.split('=')[1]).filter(size => size !== 'none')
   return roundingNotes([options.memory, options.disk, options.shmSize, ...dataSizes])
 }
@@ -57,7 +69,7 @@ function sizeNotes (options: DefinitionOptions & { readonly shmSize?: string | u
  *
  * @param image - the value of `--image`, if it was given
  */
-function delayedEffectNote (row: ResourceRow, image: string | undefined, { images }: PlacementView): string {
+function delayedEffectNote(row: ResourceRow, image: string | undefined, { images }: PlacementView): string {
   const { name, definition } = row
   const isDisk = images.some(one => one.name === image && one.format !== 'kernel')
   if (isDisk && hasDisks(lifeOf(row)) && definition['image'] !== image)
@@ -66,58 +78,71 @@ function delayedEffectNote (row: ResourceRow, image: string | undefined, { image
 }
 
 export const definitionAsks: Asks = {
-  'vm-define': defineAsk(z.strictObject({
-    name: guestName.describe('Name of the guest.'), ...definitionOptions, ...runOptions, backup: backupOption
-  }), async ({ name, backup, ...options }, context) => {
-    const present = await context.resources.find(VM_KIND, name)
-    if (present === null) {
-      const definition = withBackup(withRunOptions(readOptions(options, null), options), backup)
-      const tags = admitGuest({ ...NEW, name, definition, tags: {} }, options, context)
-      const keys = vmKeys({ keys: [], definition: {} }, definition)
-      const notes = [...sizeNotes(options), ...await volumeNotes(restoreVm('', name, definition), options, context)]
-      await context.resources.create(VM_KIND, name, { definition, keys, tags })
-      return { name, state: 'defined', note: notes.join('; '), removed: [] }
+  'vm-define': defineAsk(
+    z.strictObject({
+      name: guestName.describe('Name of the guest.'),
+      ...definitionOptions,
+      ...runOptions,
+      backup: backupOption
+    }),
+    async ({ name, backup, ...options }, context) => {
+      const present = await context.resources.find(VM_KIND, name)
+      if (present === null) {
+        const definition = withBackup(withRunOptions(readOptions(options, null), options), backup)
+        const tags = admitGuest({ ...NEW, name, definition, tags: {} }, options, context)
+        const keys = vmKeys({ keys: [], definition: {} }, definition)
+        const notes = [...sizeNotes(options), ...(await volumeNotes(restoreVm('', name, definition), options, context))]
+        await context.resources.create(VM_KIND, name, { definition, keys, tags })
+        return { name, state: 'defined', note: notes.join('; '), removed: [] }
+      }
+      let before = present
+      // The reconcile loop may assign a node or an address at the same time, so the change is made to the latest row.
+      const row = await context.resources.change({ id: present.id }, now => {
+        before = now
+        expectNoReplica(expectVm(now))
+        const changed = { ...now.definition, ...readOptions(options, expectVm(now)) }
+        const definition = withBackup(withRunOptions(changed, options), backup)
+        const tags = admitGuest({ ...now, definition }, options, context)
+        return { definition, keys: vmKeys(now, definition), tags }
+      })
+      const notes = [...sizeNotes(options), ...(await volumeNotes(expectVm(row), options, context))]
+      if (row.version === before.version) return { name, state: 'unchanged', note: notes.join('; '), removed: [] }
+      const removed = describeRemoved(expectVm(before), expectVm(row))
+      const later = appliesAtOnce(options) ? '' : delayedEffectNote(before, options.image, context.view)
+      const note = [...notes, later].filter(text => text !== '').join('; ')
+      return { name, state: 'changed', note, removed }
+    },
+    {
+      ...WRITE_ONE,
+      stricter: {
+        needs: 'admin',
+        about: 'with what runs in the guest, its user, its environment or user data',
+        when: input => 'command' in input || 'environment' in input || 'user-data' in input || needsAdmin(input)
+      }
     }
-    let before = present
-    // The reconcile loop may assign a node or an address at the same time, so the change is made to the latest row.
-    const row = await context.resources.change({ id: present.id }, now => {
-      before = now
-      expectNoReplica(expectVm(now))
-      const changed = { ...now.definition, ...readOptions(options, expectVm(now)) }
-      const definition = withBackup(withRunOptions(changed, options), backup)
-      const tags = admitGuest({ ...now, definition }, options, context)
-      return { definition, keys: vmKeys(now, definition), tags }
-    })
-    const notes = [...sizeNotes(options), ...await volumeNotes(expectVm(row), options, context)]
-    if (row.version === before.version) return { name, state: 'unchanged', note: notes.join('; '), removed: [] }
-    const removed = describeRemoved(expectVm(before), expectVm(row))
-    const later = appliesAtOnce(options) ? '' : delayedEffectNote(before, options.image, context.view)
-    const note = [...notes, later].filter(text => text !== '').join('; ')
-    return { name, state: 'changed', note, removed }
-  }, {
-    ...WRITE_ONE,
-    stricter: {
-      needs: 'admin', about: 'with what runs in the guest, its user, its environment or user data',
-      when: input => 'command' in input || 'environment' in input || 'user-data' in input || needsAdmin(input)
-    }
-  }),
-  'vm-undefine': defineAsk(z.strictObject({ names: guestNames }), async ({ names }, context) => {
-    await context.refresh()
-    const { view } = context
-    const vms = findVms(names, view)
-    for (const vm of vms) expectNoReplica(vm)
-    for (const vm of vms) expectStopped(vm, view)
-    expectUnused(vms, view)
-    expectOpen(vms, context)
-    const notes = await undefine(vms, context)
-    return vms.map(({ name }, index) => ({ name, state: 'undefined', note: notes[index] ?? '' }))
-  }, { ...WRITE_GUESTS, announces: true })
+  ),
+  'vm-undefine': defineAsk(
+    z.strictObject({ names: guestNames }),
+    async ({ names }, context) => {
+      await context.refresh()
+      const { view } = context
+      const vms = findVms(names, view)
+      for (const vm of vms) expectNoReplica(vm)
+      for (const vm of vms) expectStopped(vm, view)
+      expectUnused(vms, view)
+      expectOpen(vms, context)
+      const notes = await undefine(vms, context)
+      return vms.map(({ name }, index) => ({ name, state: 'undefined', note: notes[index] ?? '' }))
+    },
+    { ...WRITE_GUESTS, announces: true }
+  )
 }
 
 export const definitionCommands: Commands = {
   'vm define': {
     about: 'Define a virtual machine or container, or change its definition.',
-    details: 'A running guest uses a changed definition from its next start on, and another image when it is ' +
+    details:
+      'A running guest uses a changed definition from its next start on, and another image when it is ' +
       'installed afresh. ' +
       'Its driver and storage cannot change while it has disks. --network and --tags replace the whole list. A disk ' +
       'without a size has that of the image, or 1 GiB. A virtual machine sees a data disk as ' +
@@ -126,8 +151,11 @@ export const definitionCommands: Commands = {
       'once. A change of a published port does not affect open connections, or a UDP client that keeps sending ' +
       'from the same port. Without --stop-timeout, only a reboot or a move cuts the shutdown of a container ' +
       'short, after the setting shutdownSeconds.',
-    arguments: ['name'], files: ['user-data'], options: definitionOptionStyles,
-    columns: ['name', 'state', 'note'], notes: 'removed',
+    arguments: ['name'],
+    files: ['user-data'],
+    options: definitionOptionStyles,
+    columns: ['name', 'state', 'note'],
+    notes: 'removed',
     examples: [
       'hivemind vm define web --image debian-12 --cpus 2 --memory 2G --disk 20G --network lan --user-data web.yaml',
       'hivemind vm define web --memory 4G',
@@ -139,9 +167,12 @@ export const definitionCommands: Commands = {
   },
   'vm undefine': {
     about: 'Remove the definitions of stopped guests.',
-    details: 'Their disks are kept for some days, in which hivemind vm adopt brings them back. ' +
+    details:
+      'Their disks are kept for some days, in which hivemind vm adopt brings them back. ' +
       'To wipe them at once, run hivemind vm deprovision first.',
-    arguments: ['names'], columns: ['name', 'state', 'note'], confirm: 'remove the definitions of the guests',
+    arguments: ['names'],
+    columns: ['name', 'state', 'note'],
+    confirm: 'remove the definitions of the guests',
     examples: ['hivemind vm undefine web']
   }
 }

@@ -18,63 +18,93 @@ const stateOf = ({ reachable, isDraining, offer }: Host): string =>
   !reachable ? 'unreachable' : offer === null ? 'unknown' : isDraining ? 'drained' : 'ready'
 
 export const hypervisorAsks: Asks = {
-  'vm-nodes': defineAsk(z.strictObject({}), (_, { view }) => {
-    const capacity = capacityOf(view)
-    const guests = Map.groupBy([...view.vms.values()].filter(isGuest), ({ parent }) => parent)
-    return [...view.hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1).map(host => {
-      const { id, name, offer } = host
-      const freeMemoryMiB = offer === null ? null : Math.max(0, capacity.freeMemoryMiB(id) ?? 0)
-      return {
-        id, name, state: stateOf(host), guests: guests.get(id)?.length ?? 0, cpus: offer?.cpus ?? null,
-        memoryMiB: offer?.memoryMiB ?? null, freeMemoryMiB, drivers: offer?.drivers ?? [],
-        virtualization: accelerationOf(offer?.features) ?? null, architecture: offer?.architecture ?? null,
-        memory: offer === null ? '' : `${sizeText(freeMemoryMiB ?? 0)} of ${sizeText(offer.memoryMiB)} free`
-      }
-    })
-  }, { reads: true }),
-  'drain-forecast': defineAsk(z.strictObject({
-    node: z.string().max(128),
-    awaited: z.array(z.strictObject({ title: z.string().max(256), guests: z.int() })).max(LINES_MAX).optional()
-  }), ({ node, awaited }, { view }) => {
-    const id = [...view.hosts.values()].find(({ name }) => name === node)?.id ?? node
-    return { ...forecastDrain(id, view, scorers.present), ...awaited && { starting: stillStarting(awaited, view) } }
-  }, { reads: true }),
+  'vm-nodes': defineAsk(
+    z.strictObject({}),
+    (_, { view }) => {
+      const capacity = capacityOf(view)
+      const guests = Map.groupBy([...view.vms.values()].filter(isGuest), ({ parent }) => parent)
+      return [...view.hosts.values()]
+        .sort((one, other) => (one.name < other.name ? -1 : 1))
+        .map(host => {
+          const { id, name, offer } = host
+          const freeMemoryMiB = offer === null ? null : Math.max(0, capacity.freeMemoryMiB(id) ?? 0)
+          return {
+            id,
+            name,
+            state: stateOf(host),
+            guests: guests.get(id)?.length ?? 0,
+            cpus: offer?.cpus ?? null,
+            memoryMiB: offer?.memoryMiB ?? null,
+            freeMemoryMiB,
+            drivers: offer?.drivers ?? [],
+            virtualization: accelerationOf(offer?.features) ?? null,
+            architecture: offer?.architecture ?? null,
+            memory: offer === null ? '' : `${sizeText(freeMemoryMiB ?? 0)} of ${sizeText(offer.memoryMiB)} free`
+          }
+        })
+    },
+    { reads: true }
+  ),
+  'drain-forecast': defineAsk(
+    z.strictObject({
+      node: z.string().max(128),
+      awaited: z
+        .array(z.strictObject({ title: z.string().max(256), guests: z.int() }))
+        .max(LINES_MAX)
+        .optional()
+    }),
+    ({ node, awaited }, { view }) => {
+      const id = [...view.hosts.values()].find(({ name }) => name === node)?.id ?? node
+      return { ...forecastDrain(id, view, scorers.present), ...(awaited && { starting: stillStarting(awaited, view) }) }
+    },
+    { reads: true }
+  ),
   warnings: defineAsk(z.strictObject({}), (_, { view }) => runcWarnings(view), { reads: true })
 }
 
 export const hypervisorCommands: Commands = {
   'vm nodes': {
-    about: 'List the nodes that run guests, and their free capacity.', examples: ['hivemind vm nodes'],
-    details: 'Virtualization is "kvm", or "emulated" on a node without a usable /dev/kvm, where virtual machines are ' +
+    about: 'List the nodes that run guests, and their free capacity.',
+    examples: ['hivemind vm nodes'],
+    details:
+      'Virtualization is "kvm", or "emulated" on a node without a usable /dev/kvm, where virtual machines are ' +
       'many times slower. It does not affect containers.',
     columns: ['name', 'state', 'guests', 'cpus', 'memory', 'drivers', 'architecture', 'virtualization']
   }
 }
 
 export const fenceAsks: Asks = {
-  'vm-fence': defineAsk(z.strictObject({
-    node: z.string().min(1).max(128).describe('Name or id of an unreachable node.'),
-    reason: z.string().min(1).max(400).describe('How you know that it is off. It is kept in the log.')
-  }), async ({ node, reason }, context) => {
-    await context.refresh()
-    const hosts = [...context.view.hosts.values()]
-    const host = hosts.find(({ id, name }) => id === node || name === node)
-    if (host === undefined) throw notFound(`there is no node "${node}" with the role hypervisor. Nothing was changed`)
-    if (host.reachable)
-      throw new Error(`${host.name} is reachable, so its guests run; move them with: hivemind node drain ${host.name}`)
-    const ordered = await orderFence(host, reason, context)
-    if (!context.dryRun) await confirmFence(ordered, reason, context)
-    const note = 'guests with --when-lost restart and a shared storage start elsewhere'
-    return { node: host.name, state: 'fenced', note }
-  }, { ...WRITE, audit: ({ node }) => node })
+  'vm-fence': defineAsk(
+    z.strictObject({
+      node: z.string().min(1).max(128).describe('Name or id of an unreachable node.'),
+      reason: z.string().min(1).max(400).describe('How you know that it is off. It is kept in the log.')
+    }),
+    async ({ node, reason }, context) => {
+      await context.refresh()
+      const hosts = [...context.view.hosts.values()]
+      const host = hosts.find(({ id, name }) => id === node || name === node)
+      if (host === undefined) throw notFound(`there is no node "${node}" with the role hypervisor. Nothing was changed`)
+      if (host.reachable)
+        throw new Error(
+          `${host.name} is reachable, so its guests run; move them with: hivemind node drain ${host.name}`
+        )
+      const ordered = await orderFence(host, reason, context)
+      if (!context.dryRun) await confirmFence(ordered, reason, context)
+      const note = 'guests with --when-lost restart and a shared storage start elsewhere'
+      return { node: host.name, state: 'fenced', note }
+    },
+    { ...WRITE, audit: ({ node }) => node }
+  )
 }
 
 export const fenceCommands: Commands = {
   'vm fence': {
     about: 'Declare an unreachable node powered off, so that its guests start elsewhere.',
-    details: 'If it still runs, two nodes write to the same disks and destroy them. Switch it off first. The fence ' +
+    details:
+      'If it still runs, two nodes write to the same disks and destroy them. Switch it off first. The fence ' +
       'ends when the node is back. It promotes no standby: hivemind volume promote does that.',
-    arguments: ['node'], columns: ['node', 'state', 'note'],
+    arguments: ['node'],
+    columns: ['node', 'state', 'note'],
     examples: ['hivemind vm fence px-09 --reason "its power supply is unplugged"']
   }
 }

@@ -11,35 +11,48 @@ import { checkNetwork, guestsIn } from '../checks/networks.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 import { type Asks, type Commands, refuse, WRITE_ONE } from './asks.ts'
 
-
 const name = z.string().min(1).max(63).describe('Name of the network.')
 
-function find (name: string, { view: { networks } }: PlacementAskContext): Network {
+function find(name: string, { view: { networks } }: PlacementAskContext): Network {
   const found = networks.find(one => one.name === name)
   if (found === undefined) throw notFound(`there is no network "${name}"; hivemind network list shows all`)
   return found
 }
 
 /** The number of addresses that can still be assigned automatically. */
-function countFree (network: Network, { vms, nodeAddresses, rows }: PlacementView): number {
-  const { id, gateway, range: [first, last] } = network
+function countFree(network: Network, { vms, nodeAddresses, rows }: PlacementView): number {
+  const {
+    id,
+    gateway,
+    range: [first, last]
+  } = network
   const isInRange = (address: string): boolean => {
     const number = numberOf(address) ?? 0
     return number >= first && number <= last
   }
-  const used = new Set([
-    gateway, ...nodeAddresses.filter(one => one.network === id).map(({ address }) => address),
-    ...reservationsOf(network, { rows }).map(({ address }) => address),
-    ...[...vms.values()].flatMap(vm => declared(vm).networks.map(({ address }) => address))
-  ].filter(isInRange))
+  const used = new Set(
+    [
+      gateway,
+      ...nodeAddresses.filter(one => one.network === id).map(({ address }) => address),
+      ...reservationsOf(network, { rows }).map(({ address }) => address),
+      ...[...vms.values()].flatMap(vm => declared(vm).networks.map(({ address }) => address))
+    ].filter(isInRange)
+  )
   return last - first + 1 - used.size
 }
 
-function describeNetwork (network: Network, view: PlacementView) {
+function describeNetwork(network: Network, view: PlacementView) {
   const { name, vxlan, bridge, gateway, nameServers, encrypted = false } = network
   return {
-    name, subnet: subnetText(network), gateway, dns: nameServers, vxlan: bridge === '' ? vxlan : null, bridge,
-    encrypted, guests: guestsIn(network, view).length, free: countFree(network, view)
+    name,
+    subnet: subnetText(network),
+    gateway,
+    dns: nameServers,
+    vxlan: bridge === '' ? vxlan : null,
+    bridge,
+    encrypted,
+    guests: guestsIn(network, view).length,
+    free: countFree(network, view)
   }
 }
 
@@ -111,13 +124,18 @@ export const networkAsks: Asks = {
         .filter(one => one.network === network.id)
         .map(({ node, address }) => ({ address, type: 'node', name: view.members.get(node)?.name ?? node, mac: '' }))
       const cards = guestsIn(network, view).flatMap(vm =>
-        declared(vm).networks
-          .filter(card => card.network === name)
+        declared(vm)
+          .networks.filter(card => card.network === name)
           .map(({ address, mac }) => ({ address, type: 'guest', name: vm.name, mac }))
       )
-      const reserved = reservationsOf(network, view).filter(one => !cards.some(card => card.address === one.address))
-        .map(({ address, application, service, mac }) =>
-          ({ address, type: 'reserved', name: `${application}.${service}`, mac }))
+      const reserved = reservationsOf(network, view)
+        .filter(one => !cards.some(card => card.address === one.address))
+        .map(({ address, application, service, mac }) => ({
+          address,
+          type: 'reserved',
+          name: `${application}.${service}`,
+          mac
+        }))
       return [...nodes.sort(byName), ...cards.sort(byName), ...reserved.sort(byName)]
     },
     { fromLog: true }
@@ -152,7 +170,8 @@ const NETWORK_COLUMNS = ['name', 'subnet', 'gateway', 'vxlan', 'bridge', 'encryp
 
 export const networkCommands: Commands = {
   'network add': {
-    about: 'Add a network for virtual machines and containers that spans all nodes.', arguments: ['name', 'subnet'],
+    about: 'Add a network for virtual machines and containers that spans all nodes.',
+    arguments: ['name', 'subnet'],
     columns: NETWORK_COLUMNS,
     examples: [
       'hivemind network add lan 10.20.0.0/16',
@@ -161,15 +180,20 @@ export const networkCommands: Commands = {
     ]
   },
   'network list': {
-    about: 'List the networks of guests.', columns: NETWORK_COLUMNS, examples: ['hivemind network list']
+    about: 'List the networks of guests.',
+    columns: NETWORK_COLUMNS,
+    examples: ['hivemind network list']
   },
   'network show': {
     about: 'Show the assigned addresses of a network.',
-    arguments: ['name'], columns: ['address', 'type', 'name', 'mac'],
+    arguments: ['name'],
+    columns: ['address', 'type', 'name', 'mac'],
     examples: ['hivemind network show lan']
   },
   'network remove': {
-    about: 'Remove a network that no guest uses.', arguments: ['name'], columns: ['name', 'state'],
+    about: 'Remove a network that no guest uses.',
+    arguments: ['name'],
+    columns: ['name', 'state'],
     examples: ['hivemind network remove lan']
   }
 }

@@ -11,7 +11,16 @@ import { findVms, guestNames, rowsOf } from '../cluster/lookup.ts'
 import { expectNoPendingJob } from '../cluster/replicas.ts'
 import { awaitGuests, describeProgress, giveOrder, type Progress } from '../guests/order-execution.ts'
 import {
-  cancelMove, deprovision, migrate, type Order, provision, reboot, shutdown, start, stop, withProcessor
+  cancelMove,
+  deprovision,
+  migrate,
+  type Order,
+  provision,
+  reboot,
+  shutdown,
+  start,
+  stop,
+  withProcessor
 } from '../guests/orders.ts'
 import { expectStopped, guestState } from '../guests/state.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
@@ -25,15 +34,20 @@ const waitOptions = {
   wait: z.string().max(32).default('10m').describe('Maximum time to wait, such as 90s.')
 }
 
-interface OrderInput { readonly names: readonly string[], readonly detach: boolean, readonly wait: string }
+interface OrderInput {
+  readonly names: readonly string[]
+  readonly detach: boolean
+  readonly wait: string
+}
 
 /**
  * Give an order to the named guests, and yield their progress.
  *
  * @param prepare - makes the order, or throws if it cannot be given
  */
-async function * executeOrder (
-  { names, detach, wait }: OrderInput, context: PlacementAskContext,
+async function* executeOrder(
+  { names, detach, wait }: OrderInput,
+  context: PlacementAskContext,
   prepare: (view: PlacementView, vms: readonly Vm[]) => Order
 ): AsyncGenerator<Progress, void, void> {
   const waitMs = parseDuration(wait, 's')
@@ -41,7 +55,7 @@ async function * executeOrder (
   const { view } = context
   const vms = findVms(names, view)
   const ordered = await giveOrder(withProcessor(prepare(view, vms), view), rowsOf(vms, view), context)
-  if (!detach && !context.dryRun) return yield * awaitGuests(ordered, waitMs, context)
+  if (!detach && !context.dryRun) return yield* awaitGuests(ordered, waitMs, context)
   for (const after of ordered) {
     const vm = context.view.vms.get(after.id)
     if (vm === undefined) continue
@@ -51,7 +65,7 @@ async function * executeOrder (
 }
 
 /** Describe the effect of an order, for `--dry-run`. */
-function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string {
+function describeOrder(before: Vm, after: Vm, { hosts }: PlacementView): string {
   const move = moveOf(after)
   const steps = [
     move !== undefined && !movesTo(before, move.to) && `move to ${hosts.get(move.to)?.name}`,
@@ -65,30 +79,39 @@ function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string
 }
 
 const orderAsk = (prepare: (view: PlacementView) => Order): PlacementAsk =>
-  defineAsk(z.strictObject({ names: guestNames, ...waitOptions }), (input, context: PlacementAskContext) =>
-    executeOrder(input, context, prepare), WRITE_GUESTS)
+  defineAsk(
+    z.strictObject({ names: guestNames, ...waitOptions }),
+    (input, context: PlacementAskContext) => executeOrder(input, context, prepare),
+    WRITE_GUESTS
+  )
 
 const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
 /** A command that deletes data must have the right to, and repeat the names of the guests in `--name`. */
-function checkWipe (
-  vms: readonly Vm[], confirmed: readonly string[], command: string, context: PlacementAskContext
+function checkWipe(
+  vms: readonly Vm[],
+  confirmed: readonly string[],
+  command: string,
+  context: PlacementAskContext
 ): void {
   expectOpen(vms, context)
   const missing = vms.filter(vm => hasDisks(vm) && !confirmed.includes(vm.name)).map(({ name }) => name)
   if (missing.length === 0) return
   const names = missing.slice(0, 10).join(',')
-  throw new Error(`this deletes all data of ${names}. To confirm it, repeat the names: ` +
-    `hivemind vm ${command} ${names.replaceAll(',', ' ')} --name ${names}. Nothing was changed`)
+  throw new Error(
+    `this deletes all data of ${names}. To confirm it, repeat the names: ` +
+      `hivemind vm ${command} ${names.replaceAll(',', ' ')} --name ${names}. Nothing was changed`
+  )
 }
 
 const moveInput = z.strictObject({
-  names: guestNames, to: z.string().min(1).max(128).optional().describe('Target node; by default the best one.'),
+  names: guestNames,
+  to: z.string().min(1).max(128).optional().describe('Target node; by default the best one.'),
   cancel: z.boolean().default(false).describe('Cancel the migration, and leave the guests where they are.'),
   ...waitOptions
 })
 
-function move ({ to, cancel, ...input }: z.output<typeof moveInput>, context: PlacementAskContext) {
+function move({ to, cancel, ...input }: z.output<typeof moveInput>, context: PlacementAskContext) {
   const { view } = context
   const leaders = cancel ? leadersOf(findVms(input.names, view), view) : []
   return executeOrder({ ...input, names: [...input.names, ...leaders] }, context, (view, vms) => {
@@ -104,31 +127,47 @@ export const orderAsks: Asks = {
   'vm-shutdown': orderAsk(() => shutdown),
   'vm-reboot': orderAsk(() => reboot),
   'vm-migrate': defineAsk(moveInput, move, { ...WRITE_GUESTS, announces: true }),
-  'volume-migrate': defineAsk(moveInput.omit({ names: true }).extend({
-    name: volumeName.describe('Name of the volume.'),
-    cancel: z.boolean().default(false).describe('Cancel the migration, and leave the volume where it is.')
-  }), async function * ({ name, ...input }, context: PlacementAskContext) {
-    await context.refresh()
-    const volume = findVolume(name, context.view)
-    // A volume follows its containers, so the order goes to their leader.
-    const leader = leaderOf(groupOf(volume, context.view), context.view) ?? volume
-    yield * move({ ...input, names: [leader.name] }, context)
-  }, { ...WRITE_ONE, announces: true }),
-  'vm-provision': defineAsk(z.strictObject({
-    names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
-    ...waitOptions
-  }), ({ name, ...input }, context) => executeOrder(input, context, (_, vms) => {
-    checkWipe(vms, name, 'provision', context)
-    return provision
-  }), WRITE_GUESTS),
-  'vm-deprovision': defineAsk(z.strictObject({
-    names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
-    ...waitOptions
-  }), ({ name, ...input }, context) => executeOrder(input, context, (view, vms) => {
-    for (const vm of vms) if (isPlaced(vm)) expectStopped(vm, view)
-    checkWipe(vms, name, 'deprovision', context)
-    return deprovision
-  }), WRITE_GUESTS)
+  'volume-migrate': defineAsk(
+    moveInput.omit({ names: true }).extend({
+      name: volumeName.describe('Name of the volume.'),
+      cancel: z.boolean().default(false).describe('Cancel the migration, and leave the volume where it is.')
+    }),
+    async function* ({ name, ...input }, context: PlacementAskContext) {
+      await context.refresh()
+      const volume = findVolume(name, context.view)
+      // A volume follows its containers, so the order goes to their leader.
+      const leader = leaderOf(groupOf(volume, context.view), context.view) ?? volume
+      yield* move({ ...input, names: [leader.name] }, context)
+    },
+    { ...WRITE_ONE, announces: true }
+  ),
+  'vm-provision': defineAsk(
+    z.strictObject({
+      names: guestNames,
+      name: confirmation.describe('The same names, to confirm that their data is deleted.'),
+      ...waitOptions
+    }),
+    ({ name, ...input }, context) =>
+      executeOrder(input, context, (_, vms) => {
+        checkWipe(vms, name, 'provision', context)
+        return provision
+      }),
+    WRITE_GUESTS
+  ),
+  'vm-deprovision': defineAsk(
+    z.strictObject({
+      names: guestNames,
+      name: confirmation.describe('The same names, to confirm that their data is deleted.'),
+      ...waitOptions
+    }),
+    ({ name, ...input }, context) =>
+      executeOrder(input, context, (view, vms) => {
+        for (const vm of vms) if (isPlaced(vm)) expectStopped(vm, view)
+        checkWipe(vms, name, 'deprovision', context)
+        return deprovision
+      }),
+    WRITE_GUESTS
+  )
 }
 
 const progress = { arguments: ['names'], columns: ['message'], explain: { role: 'hypervisor', ask: 'logs' } }
@@ -137,16 +176,20 @@ export const orderCommands: Commands = {
   'vm start': {
     about: 'Start guests, after scheduling those without a node and installing those without disks.',
     details: 'Exit code 1 means that a guest does not run. The cluster keeps trying to start it.',
-    ...progress, examples: ['hivemind vm start web', 'hivemind vm start web db "test-*" --detach']
+    ...progress,
+    examples: ['hivemind vm start web', 'hivemind vm start web db "test-*" --detach']
   },
   'vm shutdown': { about: 'Shut down guests gracefully.', ...progress, examples: ['hivemind vm shutdown web db'] },
   'vm stop': {
-    about: 'Stop guests at once, as if their power was cut.', ...progress, examples: ['hivemind vm stop web']
+    about: 'Stop guests at once, as if their power was cut.',
+    ...progress,
+    examples: ['hivemind vm stop web']
   },
   'vm reboot': { about: 'Shut guests down, and start them again.', ...progress, examples: ['hivemind vm reboot web'] },
   'vm migrate': {
     about: 'Move guests to another node, with their disks. The migration is live if their driver supports it.',
-    details: 'The target node first gets the image, and checks its space and the networks. ' +
+    details:
+      'The target node first gets the image, and checks its space and the networks. ' +
       'It compares a container and each of its volumes with the free space separately, so together they may still ' +
       'not fit. A moved volume reserves its space only at its next mount.',
     ...progress,
@@ -154,17 +197,22 @@ export const orderCommands: Commands = {
   },
   'volume migrate': {
     about: 'Move a volume to another node, with its containers and their other volumes.',
-    details: 'The containers stop while the files are copied. If the volume has a standby, hivemind volume promote ' +
+    details:
+      'The containers stop while the files are copied. If the volume has a standby, hivemind volume promote ' +
       'takes a much shorter pause.',
-    ...progress, arguments: ['name'], examples: ['hivemind volume migrate shop_data --to b']
+    ...progress,
+    arguments: ['name'],
+    examples: ['hivemind volume migrate shop_data --to b']
   },
   'vm provision': {
     about: 'Reinstall guests from their images.',
     details: 'The names of guests that have data must be repeated in --name. A running guest runs again afterwards.',
-    ...progress, examples: ['hivemind vm provision web --name web']
+    ...progress,
+    examples: ['hivemind vm provision web --name web']
   },
   'vm deprovision': {
-    about: 'Wipe the disks of stopped guests. Their definitions stay.', ...progress,
+    about: 'Wipe the disks of stopped guests. Their definitions stay.',
+    ...progress,
     examples: ['hivemind vm deprovision web --name web']
   }
 }

@@ -20,24 +20,29 @@ import type { PlacementAskContext } from '../view.ts'
 import type { Asks, Commands } from './asks.ts'
 import { definitionOptionStyles, definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
-
 const addressesOf = (vm: Vm): string =>
-  declared(vm).networks.map(({ address }) => address).filter(address => address !== '').join(' ')
+  declared(vm)
+    .networks.map(({ address }) => address)
+    .filter(address => address !== '')
+    .join(' ')
 
-function describeGuest (vm: Vm, { view, isHolder }: PlacementAskContext) {
+function describeGuest(vm: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
-  const cause = problem === '' && isHolder ? problemOf(vm, view, steadyNow())?.cause ?? '' : problem
+  const cause = problem === '' && isHolder ? (problemOf(vm, view, steadyNow())?.cause ?? '') : problem
   return { name: vm.name, state, node, address: addressesOf(vm), problem: cause }
 }
 
 /** Health and usage for `vm list`. Unknown values are omitted, because the size of an answer is limited. */
-const measuresOf = ({ health, usage }: Partial<GuestFact>): { health?: string, cpu?: string, memory?: string } => ({
-  ...health !== undefined && { health }, ...usage?.cpuPercent !== undefined && { cpu: `${usage.cpuPercent}%` },
-  ...usage !== undefined && { memory: sizeText(usage.memoryMiB) }
+const measuresOf = ({ health, usage }: Partial<GuestFact>): { health?: string; cpu?: string; memory?: string } => ({
+  ...(health !== undefined && { health }),
+  ...(usage?.cpuPercent !== undefined && { cpu: `${usage.cpuPercent}%` }),
+  ...(usage !== undefined && { memory: sizeText(usage.memoryMiB) })
 })
 
-const listedGuest = (vm: Vm, context: PlacementAskContext) =>
-  ({ ...describeGuest(vm, context), ...measuresOf(currentFact(vm, context.view) ?? {}) })
+const listedGuest = (vm: Vm, context: PlacementAskContext) => ({
+  ...describeGuest(vm, context),
+  ...measuresOf(currentFact(vm, context.view) ?? {})
+})
 
 export const queryAsks: Asks = {
   'vm-list': defineAsk(
@@ -59,7 +64,7 @@ export const queryAsks: Asks = {
         .filter(vm => isGuest(vm) && isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
         .map(vm => listedGuest(vm, context))
         .filter(one => state === undefined || one.state === state)
-      return [...valid, ...(state === undefined ? invalid : [])].sort((one, other) => one.name < other.name ? -1 : 1)
+      return [...valid, ...(state === undefined ? invalid : [])].sort((one, other) => (one.name < other.name ? -1 : 1))
     },
     { fromLog: true }
   ),
@@ -67,11 +72,12 @@ export const queryAsks: Asks = {
     z.strictObject({ name: applicationName.optional().describe('Name of the application; by default all.') }),
     ({ name }, context) => {
       const { view } = context
-      const replicas = [...view.vms.values()].filter(isReplica)
+      const replicas = [...view.vms.values()]
+        .filter(isReplica)
         .filter(({ replica }) => name === undefined || replica.application === name)
       if (name !== undefined && replicas.length === 0)
         throw notFound(`"${name}" has no replicas; hivemind app list shows all applications`)
-      return replicas.map(vm => listedGuest(vm, context)).sort((one, other) => one.name < other.name ? -1 : 1)
+      return replicas.map(vm => listedGuest(vm, context)).sort((one, other) => (one.name < other.name ? -1 : 1))
     },
     { fromLog: true }
   ),
@@ -84,14 +90,36 @@ export const queryAsks: Asks = {
       const { health, usage, exit } = currentFact(vm, view) ?? {}
       const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
       return {
-        ...describeGuest(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
-        changed: fact?.changed === true, driver, image, cpus, memoryMiB,
-        ...vm.replica?.sharesMemory === true && { memoryLimit: 'none; placement counts the memory as an estimate' },
-        ...isQemuMachine(vm) && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) },
-        disks, networks, storage, tags, nodeTags, hint,
-        volumes: (vm.volumes ?? []).map(formatMount), whenLost, command: vm.command, environment: vm.environment,
-        processor: vm.processor, firmware: vm.firmware, aliases: vm.aliases, services: vm.services, ports: vm.ports,
-        ...runFieldsOf(vm), nodeId: vm.parent, health, usage, exit: exit && { code: exit.code, outcome: exit.outcome }
+        ...describeGuest(vm, context),
+        id,
+        since: fact === undefined ? null : new Date(fact.since).toISOString(),
+        changed: fact?.changed === true,
+        driver,
+        image,
+        cpus,
+        memoryMiB,
+        ...(vm.replica?.sharesMemory === true && { memoryLimit: 'none; placement counts the memory as an estimate' }),
+        ...(isQemuMachine(vm) && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) }),
+        disks,
+        networks,
+        storage,
+        tags,
+        nodeTags,
+        hint,
+        volumes: (vm.volumes ?? []).map(formatMount),
+        whenLost,
+        command: vm.command,
+        environment: vm.environment,
+        processor: vm.processor,
+        firmware: vm.firmware,
+        aliases: vm.aliases,
+        services: vm.services,
+        ports: vm.ports,
+        ...runFieldsOf(vm),
+        nodeId: vm.parent,
+        health,
+        usage,
+        exit: exit && { code: exit.code, outcome: exit.outcome }
       }
     },
     { fromLog: true }
@@ -140,7 +168,8 @@ export const queryAsks: Asks = {
 export const queryCommands: Commands = {
   'vm list': {
     about: 'List guests with their nodes and states, and why any is not in its desired state.',
-    details: 'Like vm show, it works even while no node holds placement. ' +
+    details:
+      'Like vm show, it works even while no node holds placement. ' +
       'CPU (100% is one CPU) and memory are updated at most every 15 seconds, and only when they change by more ' +
       'than a tenth; metrics have the exact counters. A list of more than about 4,000 guests omits them. The reason ' +
       'for a failed move is shown for ten minutes.',
@@ -151,15 +180,20 @@ export const queryCommands: Commands = {
   'app stats': {
     about: 'Show the CPU and memory that each replica uses.',
     details: '100% is one CPU. The numbers are updated at most every 15 seconds.',
-    arguments: ['name'], columns: ['name', 'state', 'node', 'health', 'cpu', 'memory'],
+    arguments: ['name'],
+    columns: ['name', 'state', 'node', 'health', 'cpu', 'memory'],
     examples: ['hivemind app stats', 'hivemind app stats shop -w']
   },
   'vm show': {
-    about: 'Show everything about a guest.', arguments: ['name'], examples: ['hivemind vm show web']
+    about: 'Show everything about a guest.',
+    arguments: ['name'],
+    examples: ['hivemind vm show web']
   },
   'vm place': {
     about: 'Show on which node a guest fits best, without changing anything.',
-    arguments: ['name'], files: ['user-data'], options: definitionOptionStyles,
+    arguments: ['name'],
+    files: ['user-data'],
+    options: definitionOptionStyles,
     columns: ['node', 'has', 'score', 'reasons'],
     examples: ['hivemind vm place web --explain', 'hivemind vm place new --memory 64G --node-tags zone=ams --explain']
   }

@@ -39,9 +39,12 @@ const isVerifiedOff = ({ id, fence }: Host, { members }: PlacementView): boolean
   fence?.isOff === true && fence.verified !== undefined && fence.verified === members.get(id)?.failedIndex
 
 /** The nodes whose loss calls for a fence: those with guests that restart elsewhere, and those with standbys. */
-interface Dependents { readonly restarts: ReadonlySet<string>, readonly promotes: ReadonlySet<string> }
+interface Dependents {
+  readonly restarts: ReadonlySet<string>
+  readonly promotes: ReadonlySet<string>
+}
 
-function dependentsIn ({ vms, hosts }: PlacementView, { promote, command, providers }: FenceSettings): Dependents {
+function dependentsIn({ vms, hosts }: PlacementView, { promote, command, providers }: FenceSettings): Dependents {
   const [restarts, promotes] = [new Set<string>(), new Set<string>()]
   const canFence = command.length > 0 || providers !== undefined
   for (const vm of vms.values()) {
@@ -53,7 +56,7 @@ function dependentsIn ({ vms, hosts }: PlacementView, { promote, command, provid
 }
 
 /** The nodes that would be switched off if they were lost. */
-export function guardedHosts (view: PlacementView, settings: FenceSettings): readonly Host[] {
+export function guardedHosts(view: PlacementView, settings: FenceSettings): readonly Host[] {
   if (needsConfirmation(settings, view)) return []
   const { restarts, promotes } = dependentsIn(view, settings)
   return [...view.hosts.values()].filter(({ id }) => restarts.has(id) || promotes.has(id))
@@ -62,7 +65,7 @@ export function guardedHosts (view: PlacementView, settings: FenceSettings): rea
 const NOTHING: FailoverPlan = { switchesOff: false, promotions: [], obstacles: [] }
 
 /** Decide what to do now about a node. The plan is empty if the node is reachable, or if nothing could fail over. */
-export function planFailover (node: string, view: PlacementView, settings: FenceSettings, now: number): FailoverPlan {
+export function planFailover(node: string, view: PlacementView, settings: FenceSettings, now: number): FailoverPlan {
   const host = view.hosts.get(node)
   if (host === undefined || host.reachable || needsConfirmation(settings, view)) return NOTHING
   const { failedAt = 0, isStopped = false } = view.members.get(node) ?? {}
@@ -79,7 +82,8 @@ export function planFailover (node: string, view: PlacementView, settings: Fence
   }
   const ready = candidates.filter(one => obstacleOf(one) === null)
   return {
-    switchesOff: restarts || (!isOff && ready.length > 0), promotions: isOff ? ready : [],
+    switchesOff: restarts || (!isOff && ready.length > 0),
+    promotions: isOff ? ready : [],
     obstacles: [...new Set(candidates.flatMap(one => obstacleOf(one) ?? []))]
   }
 }
@@ -88,7 +92,7 @@ export function planFailover (node: string, view: PlacementView, settings: Fence
  * Why a standby is too old for an automatic promotion, or null. Its age is taken at the time of the failure, because
  * the wait for the fence would make every standby too old.
  */
-function ageObstacle ({ volumes, receivedAt, everySeconds }: Promotion, failedAt: number, now: number): string | null {
+function ageObstacle({ volumes, receivedAt, everySeconds }: Promotion, failedAt: number, now: number): string | null {
   const standby = `the standby of ${volumes.map(({ volumeName }) => volumeName).join(', ')}`
   if (receivedAt > now + everySeconds * 1_000) return `${standby} has a time in the future, so its age is unknown`
   if (failedAt - receivedAt <= BEHIND_INTERVALS * everySeconds * 1_000) return null
@@ -96,7 +100,7 @@ function ageObstacle ({ volumes, receivedAt, everySeconds }: Promotion, failedAt
 }
 
 /** Whether most hypervisors are unreachable. Nodes that are known to be off or stopped are not counted. */
-function hasLostMost ({ hosts, members }: PlacementView): boolean {
+function hasLostMost({ hosts, members }: PlacementView): boolean {
   const expected = [...hosts.values()].filter(({ id, fence }) => !fence?.isOff && !members.get(id)?.isStopped)
   return expected.filter(({ reachable }) => !reachable).length * 2 > expected.length
 }

@@ -13,14 +13,14 @@ export class FailedMoves {
   /** When a guest was last told to move, by its id. */
   readonly #triedMs = new Map<string, number>()
   /** When a failure was first seen, by the id of the guest. */
-  readonly #failed = new Map<string, { readonly move: number, readonly atMs: number }>()
+  readonly #failed = new Map<string, { readonly move: number; readonly atMs: number }>()
 
   /**
    * Apply the timers to the revision that is due for a guest.
    *
    * @returns that revision, null while a move is backing off, or a revision that clears an expired problem
    */
-  allow (vm: Vm, revision: Revision | null, again: (atMs: number) => void): Revision | null {
+  allow(vm: Vm, revision: Revision | null, again: (atMs: number) => void): Revision | null {
     if (revision === null) return this.#forget(vm, again)
     if (revision.type !== 'begin-move') return revision
     const nowMs = performance.now()
@@ -33,7 +33,7 @@ export class FailedMoves {
     return revision
   }
 
-  #forget (vm: Vm, again: (atMs: number) => void): Revision | null {
+  #forget(vm: Vm, again: (atMs: number) => void): Revision | null {
     const [{ id }, move] = [vm, moveLabelOf(vm)]
     if (isMoving(vm) || storedReason(vm).code !== 'move-failed') {
       this.#failed.delete(id)

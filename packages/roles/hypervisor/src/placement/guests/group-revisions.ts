@@ -6,8 +6,18 @@
  */
 
 import {
-  beginFollowing, destinationOf, dropMove, hasDisks, isFollowing, isLost, isMoving, isPlaced, joinMove, moveOf,
-  movesTo, nextInstallation
+  beginFollowing,
+  destinationOf,
+  dropMove,
+  hasDisks,
+  isFollowing,
+  isLost,
+  isMoving,
+  isPlaced,
+  joinMove,
+  moveOf,
+  movesTo,
+  nextInstallation
 } from '@hivemind/contracts'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { newStamp } from '../../shared/kept.ts'
@@ -30,7 +40,7 @@ interface GroupContext {
 }
 
 /** `reviseVm` for guests with and without a group. */
-export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity): Revision | null {
+export function reviseWithGroup(vm: Vm, view: View, capacity: ClusterCapacity): Revision | null {
   const reviseAlone = (one: Vm): Revision | null => reviseVm(one, view, capacity)
   const group = groupOf(vm, view)
   if (group.length === 0 || isLost(vm)) return reviseAlone(vm)
@@ -50,16 +60,16 @@ const hasArrived = (revision: Revision | null): boolean => revision?.type === 'c
 const cancelMove = (reason: string): Revision => ({ type: 'drop-move', change: dropMove(), reason })
 
 /** Revise the leader. Its move is completed only when all other members are copied, and fails if one of them fails. */
-function reviseLeader (vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | null {
+function reviseLeader(vm: Vm, { group, view, reviseAlone }: GroupContext): Revision | null {
   if (isFollowing(vm)) return cancelMove('its group stays')
   const revision = reviseAlone(vm)
   if (revision?.type === 'begin-move' && group.some(isPendingJob)) return null
   const others = group.filter(one => one.id !== vm.id && isPlaced(one))
-  if (revision?.type === 'reassign')
-    return others.every(one => canLeaveLostNode(one, view)) ? revision : null
+  if (revision?.type === 'reassign') return others.every(one => canLeaveLostNode(one, view)) ? revision : null
   const move = moveOf(vm)
   if (move === undefined || (revision !== null && !hasArrived(revision))) return revision
-  const moves = others.filter(({ parent }) => parent !== move.to)
+  const moves = others
+    .filter(({ parent }) => parent !== move.to)
     .map(one => ({ name: one.name, next: movesTo(one, move.to) ? reviseAlone(one) : null }))
   const failed = moves.find(({ next }) => next?.type === 'drop-move' || next?.type === 'reassign')
   if (failed === undefined) return moves.every(({ next }) => hasArrived(next)) ? revision : null
@@ -67,7 +77,7 @@ function reviseLeader (vm: Vm, { group, view, reviseAlone }: GroupContext): Revi
 }
 
 /** Revise any other member: it moves to where the leader is or is going, and arrives only after the leader. */
-function reviseFollower (vm: Vm, leader: Vm, { view, reviseAlone }: GroupContext): Revision | null {
+function reviseFollower(vm: Vm, leader: Vm, { view, reviseAlone }: GroupContext): Revision | null {
   const target = isFollowing(leader) ? leader.parent : destinationOf(leader)
   const reason = `it follows ${leader.name}`
   if (vm.parent !== target && !isMoving(leader) && isOff(vm.parent, view) && canLeaveLostNode(vm, view))
@@ -88,19 +98,21 @@ function reviseFollower (vm: Vm, leader: Vm, { view, reviseAlone }: GroupContext
   return revision !== null && affectsNode(revision) ? null : revision
 }
 
-function canLeaveLostNode (vm: Vm, { hosts }: View): boolean {
+function canLeaveLostNode(vm: Vm, { hosts }: View): boolean {
   const isShared = hosts.get(vm.parent)?.offer?.storages[vm.storage]?.shared === true
   return isVolume(vm) || vm.wanted === 'stopped' ? isShared : mayRestartElsewhere(vm, isShared)
 }
 
 /** A volume gets its disk when a container needs it. */
-function installVolume (volume: Vm, leader: Vm, { group, view }: GroupContext): Revision | null {
+function installVolume(volume: Vm, leader: Vm, { group, view }: GroupContext): Revision | null {
   if (isMoving(leader) || !group.some(({ wanted }) => wanted === 'running')) return null
   // A node keeps data of this volume that the log does not know. A new, empty disk would hide that data.
   if (!hasNode(volume) && keeperOf(volume, view.hosts.values()) !== undefined) return null
   const { parent } = leader
   return {
-    type: 'install', change: { ...nextInstallation({ ...volume, parent }, newStamp()), ...dropMove(), problem: '' },
-    parent, reason: `${leader.name} needs it`
+    type: 'install',
+    change: { ...nextInstallation({ ...volume, parent }, newStamp()), ...dropMove(), problem: '' },
+    parent,
+    reason: `${leader.name} needs it`
   }
 }

@@ -13,8 +13,10 @@ import type { PlacementView } from '../view.ts'
 import { checkOrder, type Order, orderText } from './orders.ts'
 import { type GuestState, guestState } from './state.ts'
 
-const revised = (row: ResourceRow, order: Order): ResourceRow['definition'] =>
-  ({ ...row.definition, ...order(expectVm(row)) })
+const revised = (row: ResourceRow, order: Order): ResourceRow['definition'] => ({
+  ...row.definition,
+  ...order(expectVm(row))
+})
 
 /**
  * Give an order to guests. If it is refused for one of them, nothing is written.
@@ -22,19 +24,26 @@ const revised = (row: ResourceRow, order: Order): ResourceRow['definition'] =>
  * @param rows - the resources of the guests, from the view
  * @returns the guests as they are in the log after the order
  */
-export async function giveOrder (
-  order: Order, rows: readonly ResourceRow[], { proposeAll, resources, refresh }: Context<unknown>
+export async function giveOrder(
+  order: Order,
+  rows: readonly ResourceRow[],
+  { proposeAll, resources, refresh }: Context<unknown>
 ): Promise<readonly Vm[]> {
   const changes = rows.map(row => ({ row, change: order(expectVm(row)) }))
   for (const { row, change } of changes) checkOrder(expectVm(row), change)
   const changed = changes.filter(({ change }) => Object.keys(change).length > 0)
   // Only a few batches can be in flight at once. So a single change is not sent as a batch, but in the loop below.
-  const results = changed.length === 1 ? [] : await proposeAll(changed.map(({ row, change }) => {
-    const { id, version: from, name, tags, parent, keys } = row
-    const definition = { ...row.definition, ...change }
-    const body = { id, from, name, definition, tags, parent, keys }
-    return { type: 'resource-changed' as const, body, reason: orderText(change) }
-  }))
+  const results =
+    changed.length === 1
+      ? []
+      : await proposeAll(
+          changed.map(({ row, change }) => {
+            const { id, version: from, name, tags, parent, keys } = row
+            const definition = { ...row.definition, ...change }
+            const body = { id, from, name, definition, tags, parent, keys }
+            return { type: 'resource-changed' as const, body, reason: orderText(change) }
+          })
+        )
   const ordered = new Map<string, Vm>(changes.map(({ row, change }) => [row.id, withChange(expectVm(row), change)]))
   for (const [index, { row, change }] of changed.entries()) {
     const result = results[index]
@@ -66,12 +75,15 @@ export interface Progress {
 }
 
 export const describeProgress = (name: string, { state, node, problem }: GuestState): Progress => ({
-  name, state, node, problem,
+  name,
+  state,
+  node,
+  problem,
   message: `${name}: ${state}${node === '' ? '' : ` on ${node}`}${problem === '' ? '' : `: ${problem}`}`
 })
 
 /** Why an order can no longer be fulfilled; empty while it still can. */
-export function failureOf (ordered: Vm, now: Vm | undefined): string {
+export function failureOf(ordered: Vm, now: Vm | undefined): string {
   if (now === undefined) return 'it was undefined meanwhile'
   const move = moveOf(ordered)
   if (move !== undefined && !isMoving(now) && !hasCompletedMove(now, move))
@@ -86,9 +98,16 @@ export function failureOf (ordered: Vm, now: Vm | undefined): string {
  */
 const hasFailure = ({ state, problem }: GuestState): boolean => problem !== '' && state !== 'migrating'
 
-interface Waiting { readonly ordered: Vm, message: string, sinceMs: number }
+interface Waiting {
+  readonly ordered: Vm
+  message: string
+  sinceMs: number
+}
 
-export interface WatchContext { readonly view: PlacementView, readonly signal: AbortSignal }
+export interface WatchContext {
+  readonly view: PlacementView
+  readonly signal: AbortSignal
+}
 
 /**
  * Yield each change in the state of the guests, until all have reached their desired state or have failed.
@@ -96,8 +115,10 @@ export interface WatchContext { readonly view: PlacementView, readonly signal: A
  * @param ordered - the result of `giveOrder`
  * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that have failed
  */
-export async function * awaitGuests (
-  ordered: readonly Vm[], limitMs: number, context: WatchContext
+export async function* awaitGuests(
+  ordered: readonly Vm[],
+  limitMs: number,
+  context: WatchContext
 ): AsyncGenerator<Progress, void, void> {
   const endMs = performance.now() + limitMs
   const waiting = new Map(ordered.map((vm): [string, Waiting] => [vm.id, { ordered: vm, message: '', sinceMs: 0 }]))
@@ -138,8 +159,11 @@ export async function * awaitGuests (
 }
 
 /** Errors have a limited length. */
-function summarize (failures: readonly string[]): string {
-  const shown = failures.slice(0, 10).map(text => text.slice(0, 300)).join('; ')
+function summarize(failures: readonly string[]): string {
+  const shown = failures
+    .slice(0, 10)
+    .map(text => text.slice(0, 300))
+    .join('; ')
   const more = failures.length > 10 ? `; and ${failures.length - 10} more` : ''
   return `${shown}${more}`
 }
@@ -149,7 +173,7 @@ const LAST_LINES = 20
 export interface EarlyEnd {
   readonly text: string
   /** Set after a crash: the request with which the command line gets the last lines of output from the node. */
-  readonly explain?: { readonly on: string, readonly vm: string, readonly tail: number }
+  readonly explain?: { readonly on: string; readonly vm: string; readonly tail: number }
 }
 
 /**
@@ -157,7 +181,7 @@ export interface EarlyEnd {
  *
  * @returns null if the program has not ended, or runs again
  */
-function earlyEndOf (ordered: Vm, { vms, hosts }: PlacementView): EarlyEnd | null {
+function earlyEndOf(ordered: Vm, { vms, hosts }: PlacementView): EarlyEnd | null {
   const vm = vms.get(ordered.id)
   if (vm === undefined || ordered.wanted !== 'running' || isMoving(ordered)) return null
   const { state, exit, ended } = lastFact(vm, { hosts }) ?? {}

@@ -6,8 +6,20 @@
  */
 
 import {
-  beginMove, beginsMove, destinationOf, dropMove, expectPermitted, hasDisks, isMoving, isSuspended, nextInstallation,
-  onlyMoves, reasonsAgainst, refusalText, revokeSuspension, wipeDisks
+  beginMove,
+  beginsMove,
+  destinationOf,
+  dropMove,
+  expectPermitted,
+  hasDisks,
+  isMoving,
+  isSuspended,
+  nextInstallation,
+  onlyMoves,
+  reasonsAgainst,
+  refusalText,
+  revokeSuspension,
+  wipeDisks
 } from '@hivemind/contracts'
 import { notFound, parseSelector, selects } from '@hivemind/role'
 import { hasFeature } from '../../shared/facts.ts'
@@ -37,8 +49,10 @@ export const start = (capacity: ClusterCapacity): Order => {
     const free = capacity.freeMemoryMiB(parent)
     if (free !== null && !counted.has(id)) {
       if (free < memoryMiB)
-        throw new Error(`the node of ${name} has ${Math.max(0, free)} MiB of memory left, and it needs ${memoryMiB}. ` +
-          `Move it first: hivemind vm migrate ${name}. Nothing was changed`)
+        throw new Error(
+          `the node of ${name} has ${Math.max(0, free)} MiB of memory left, and it needs ${memoryMiB}. ` +
+            `Move it first: hivemind vm migrate ${name}. Nothing was changed`
+        )
       capacity.add(parent, { ...vm, wanted: 'running' })
       counted.add(id)
     }
@@ -49,13 +63,13 @@ export const start = (capacity: ClusterCapacity): Order => {
 
 /** Stop a guest at once, without asking it to shut down. */
 export const stop: Order = (vm): VmChange => ({
-  ...vm.wanted === 'stopped' && vm.force ? {} : { wanted: 'stopped', force: true, problem: '' },
-  ...isSuspended(vm) && revokeSuspension()
+  ...(vm.wanted === 'stopped' && vm.force ? {} : { wanted: 'stopped', force: true, problem: '' }),
+  ...(isSuspended(vm) && revokeSuspension())
 })
 
 export const shutdown: Order = (vm): VmChange => ({
-  ...vm.wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' },
-  ...isSuspended(vm) && revokeSuspension()
+  ...(vm.wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' }),
+  ...(isSuspended(vm) && revokeSuspension())
 })
 
 export const reboot: Order = ({ name, wanted, run }): VmChange => {
@@ -65,8 +79,10 @@ export const reboot: Order = ({ name, wanted, run }): VmChange => {
 
 /** Reinstall a guest. A running guest is restarted, and a move is cancelled, since the old data is not needed. */
 export const provision: Order = (vm): VmChange => ({
-  ...nextInstallation(vm, newStamp()), problem: '', ...vm.wanted === 'running' ? { run: vm.run + 1 } : {},
-  ...isMoving(vm) && dropMove()
+  ...nextInstallation(vm, newStamp()),
+  problem: '',
+  ...(vm.wanted === 'running' ? { run: vm.run + 1 } : {}),
+  ...(isMoving(vm) && dropMove())
 })
 
 /** Wipe the disks of a stopped guest. */
@@ -76,66 +92,78 @@ export const deprovision: Order = ({ name, wanted }): VmChange => {
 }
 
 /** @param to - name or id of a node; by default the best one */
-export const migrate = (
-  to: string | undefined, { hosts }: PlacementView, capacity: ClusterCapacity
-): Order => (vm): VmChange => {
-  const reasons = reasonsAgainst(vm, 'move') // `checkOrder` refuses for the remaining ones.
-  if (reasons.includes('no-node')) throw new Error(refusalText(vm, 'no-node'))
-  if (reasons.includes('moving')) {
-    const next = destinationOf(vm)
-    if (to === undefined || isNode(hosts, next, to)) return {}
-    throw new Error(`${vm.name} moves already, to ${hosts.get(next)?.name ?? next}`)
+export const migrate =
+  (to: string | undefined, { hosts }: PlacementView, capacity: ClusterCapacity): Order =>
+  (vm): VmChange => {
+    const reasons = reasonsAgainst(vm, 'move') // `checkOrder` refuses for the remaining ones.
+    if (reasons.includes('no-node')) throw new Error(refusalText(vm, 'no-node'))
+    if (reasons.includes('moving')) {
+      const next = destinationOf(vm)
+      if (to === undefined || isNode(hosts, next, to)) return {}
+      throw new Error(`${vm.name} moves already, to ${hosts.get(next)?.name ?? next}`)
+    }
+    if (to !== undefined && isNode(hosts, vm.parent, to)) return {}
+    const nodes = capacity.rank(vm).filter(({ id }) => id !== vm.parent)
+    const target =
+      to === undefined
+        ? nodes.find(({ score }) => score !== null)
+        : nodes.find(({ id, name }) => id === to || name === to)
+    if (target === undefined)
+      throw to === undefined
+        ? new Error(`no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`)
+        : notFound(
+            `there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`
+          )
+    if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
+    return { ...beginMove(vm, target.id), problem: '' }
   }
-  if (to !== undefined && isNode(hosts, vm.parent, to)) return {}
-  const nodes = capacity.rank(vm).filter(({ id }) => id !== vm.parent)
-  const target = to === undefined
-    ? nodes.find(({ score }) => score !== null)
-    : nodes.find(({ id, name }) => id === to || name === to)
-  if (target === undefined) throw to === undefined
-    ? new Error(`no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`)
-    : notFound(`there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
-  if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
-  return { ...beginMove(vm, target.id), problem: '' }
-}
 
 /**
  * Cancel a move, or clear the problem of a failed one. A drained node would begin the next move at once. So there the
  * cancellation is recorded as a failure, which delays the next move until a minute after this one began.
  */
-export const cancelMove = ({ hosts }: Pick<PlacementView, 'hosts'>): Order => (vm): VmChange => {
-  if (!isMoving(vm)) return storedReason(vm).code === 'move-failed' ? { problem: '' } : {}
-  const isDrained = hosts.get(vm.parent)?.isDraining === true
-  return { ...dropMove(), problem: isDrained ? failedMoveText('somebody cancelled it') : '' }
-}
+export const cancelMove =
+  ({ hosts }: Pick<PlacementView, 'hosts'>): Order =>
+  (vm): VmChange => {
+    if (!isMoving(vm)) return storedReason(vm).code === 'move-failed' ? { problem: '' } : {}
+    const isDrained = hosts.get(vm.parent)?.isDraining === true
+    return { ...dropMove(), problem: isDrained ? failedMoveText('somebody cancelled it') : '' }
+  }
 
 const isNode = (hosts: PlacementView['hosts'], id: string, text: string): boolean =>
   id === text || hosts.get(id)?.name === text
 
 /** The best processor that is offered by all nodes to which the guest might move; empty if there is none. */
-function commonProcessorOf ({ nodeTags, parent }: Vm, hosts: PlacementView['hosts']): string {
+function commonProcessorOf({ nodeTags, parent }: Vm, hosts: PlacementView['hosts']): string {
   const selector = nodeTags === '' ? null : parseSelector(nodeTags)
   if (hosts.get(parent)?.offer === null) return '' // Nothing is known of its own node.
-  const possible = [...hosts.values()].filter(({ id, offer, tags }) =>
-    offer?.drivers.includes(QEMU_DRIVER) === true && (id === parent || selector === null || selects(selector, tags)))
+  const possible = [...hosts.values()].filter(
+    ({ id, offer, tags }) =>
+      offer?.drivers.includes(QEMU_DRIVER) === true && (id === parent || selector === null || selects(selector, tags))
+  )
   if (possible.length === 0) return ''
   return PROCESSOR_NAMES.find(name => possible.every(host => hasFeature(host.offer, processorFeature(name)))) ?? ''
 }
 
 /** Extend an order so that a start also chooses the machine's processor, which it keeps until its next start. */
-export const withProcessor = (order: Order, { hosts }: Pick<PlacementView, 'hosts'>): Order => (vm): VmChange => {
-  const change = order(vm)
-  if (change.run === undefined || vm.type !== 'machine' || !isQemuMachine(vm)) return change
-  const commonProcessor = (vm.processor ?? BEST) === BEST ? commonProcessorOf(vm, hosts) : ''
-  const host = hosts.get(vm.parent)
-  const refusals = host === undefined ? [] : machineRefusals(declared({ ...vm, commonProcessor }), host)
-  if (refusals.length > 0)
-    throw new Error(`${host?.name} cannot start ${vm.name}: ${refusals.join(', ')}. Change the guest, or move it ` +
-      `first: hivemind vm migrate ${vm.name}. Nothing was changed`)
-  return commonProcessor === (vm.commonProcessor ?? '') ? change : { ...change, commonProcessor }
-}
+export const withProcessor =
+  (order: Order, { hosts }: Pick<PlacementView, 'hosts'>): Order =>
+  (vm): VmChange => {
+    const change = order(vm)
+    if (change.run === undefined || vm.type !== 'machine' || !isQemuMachine(vm)) return change
+    const commonProcessor = (vm.processor ?? BEST) === BEST ? commonProcessorOf(vm, hosts) : ''
+    const host = hosts.get(vm.parent)
+    const refusals = host === undefined ? [] : machineRefusals(declared({ ...vm, commonProcessor }), host)
+    if (refusals.length > 0)
+      throw new Error(
+        `${host?.name} cannot start ${vm.name}: ${refusals.join(', ')}. Change the guest, or move it ` +
+          `first: hivemind vm migrate ${vm.name}. Nothing was changed`
+      )
+    return commonProcessor === (vm.commonProcessor ?? '') ? change : { ...change, commonProcessor }
+  }
 
 /** @throws unless users may give this order. Of the replicas, they may only move those in a group, and stop jobs */
-export function checkOrder (vm: Vm, change: VmChange): void {
+export function checkOrder(vm: Vm, change: VmChange): void {
   expectPermitted(vm, beginsMove(change) ? 'move' : 'order')
   if (isJob(vm) && change.wanted === 'stopped') return // Nothing else ends a job that hangs.
   const { problem: _problem, task: _task, ...effect } = change
@@ -143,7 +171,7 @@ export function checkOrder (vm: Vm, change: VmChange): void {
 }
 
 /** The reason that the log records for an order; undefined if the changed fields say enough. */
-export function orderText (change: VmChange): string | undefined {
+export function orderText(change: VmChange): string | undefined {
   if (beginsMove(change)) return 'it is to move'
   return change.wanted && `it is to be ${change.wanted}`
 }

@@ -23,7 +23,7 @@ export const failedMoveText = (why: string): string => `${MOVE_FAILED}: ${why}`
  * The state of a resource tells what its field `problem` is about. A replica without a node has the scheduler's
  * refusal there, the head of a restore its obstacle, and a standby its failed promotion. All others have a failed move.
  */
-export function storedReason (vm: Vm): Reason {
+export function storedReason(vm: Vm): Reason {
   const { problem: text } = vm
   if (text === '') return NO_REASON
   const isOther = (isReplica(vm) && !hasNode(vm)) || membershipOf(vm)?.head !== undefined || isStandby(vm)

@@ -1,7 +1,13 @@
 /** The state of a guest as users see it: what was ordered, and what its node says. Pure. */
 
 import {
-  hasDisks, hasOrderedDisks, isMoving, matchesInstallation, nodesOf, wasCompleted, wasEverPlaced
+  hasDisks,
+  hasOrderedDisks,
+  isMoving,
+  matchesInstallation,
+  nodesOf,
+  wasCompleted,
+  wasEverPlaced
 } from '@hivemind/contracts'
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { hasNode, type Vm } from '../../shared/vm.ts'
@@ -14,9 +20,18 @@ import { whyBlocked } from './revisions.ts'
 
 /** `placing`: it has no node yet. `unknown`: its node does not say, or is unreachable. */
 export const STATES = [
-  'running', 'stopped', 'installing', 'starting', 'restarting', 'stopping', 'migrating', 'wiping', 'placing', 'unknown'
+  'running',
+  'stopped',
+  'installing',
+  'starting',
+  'restarting',
+  'stopping',
+  'migrating',
+  'wiping',
+  'placing',
+  'unknown'
 ] as const
-export type ShownState = typeof STATES[number]
+export type ShownState = (typeof STATES)[number]
 
 export interface GuestState {
   readonly state: ShownState
@@ -29,7 +44,7 @@ export interface GuestState {
   readonly isSettled: boolean
 }
 
-export function guestState (vm: Vm, view: PlacementView): GuestState {
+export function guestState(vm: Vm, view: PlacementView): GuestState {
   const { hosts } = view
   const host = hosts.get(vm.parent)
   if (!hasNode(vm)) {
@@ -37,22 +52,32 @@ export function guestState (vm: Vm, view: PlacementView): GuestState {
     const { code, text: problem } = whyBlocked(vm, view, capacityOf(view))
     return { state: isSettled ? 'stopped' : 'placing', node: '', problem, code, isSettled }
   }
-  const unknown = (problem: string): GuestState =>
-    ({ state: 'unknown', node: host?.name ?? '', problem, code: 'other', isSettled: false })
+  const unknown = (problem: string): GuestState => ({
+    state: 'unknown',
+    node: host?.name ?? '',
+    problem,
+    code: 'other',
+    isSettled: false
+  })
   if (host === undefined) return unknown('its node does not run the role hypervisor')
   if (!host.reachable) return unknown(`${host.name} is unreachable`)
   const fact = host.guests.get(factName(vm.id))
   if (fact === undefined && vm.wanted === 'stopped') return unknown(`${host.name} has not reported it yet`)
   const { code, text: problem } = reasonOf(vm, view)
   return {
-    state: fact === undefined ? 'starting' : nextState(vm, fact), node: host.name, problem, code,
+    state: fact === undefined ? 'starting' : nextState(vm, fact),
+    node: host.name,
+    problem,
+    code,
     isSettled: fact !== undefined && isAsOrdered(vm, fact)
   }
 }
 
-function reasonOf (vm: Vm, view: PlacementView): Reason {
+function reasonOf(vm: Vm, view: PlacementView): Reason {
   // During a move, the target node reports the progress.
-  const reported = nodesOf(vm).map(node => view.hosts.get(node)?.guests.get(factName(vm.id))?.problem).find(Boolean)
+  const reported = nodesOf(vm)
+    .map(node => view.hosts.get(node)?.guests.get(factName(vm.id))?.problem)
+    .find(Boolean)
   if (reported !== undefined) return otherReason(reported)
   if (vm.problem !== '') return storedReason(vm)
   const reason = whyBlocked(vm, view, capacityOf(view))
@@ -64,7 +89,7 @@ const NO_HOLDER = 'the role placement does not answer'
 /**
  * The state as told by a process that answers in place of the holder. It has the log, but may lack the nodes' facts.
  */
-export function stateWithoutHolder (vm: Vm, view: PlacementView): GuestState {
+export function stateWithoutHolder(vm: Vm, view: PlacementView): GuestState {
   if (!hasNode(vm) && hasDisks(vm))
     return { state: 'placing', node: '', problem: NO_HOLDER, code: 'other', isSettled: false }
   if (!hasNode(vm) || view.hosts.get(vm.parent)?.guests.has(factName(vm.id)) === true) return guestState(vm, view)
@@ -73,7 +98,7 @@ export function stateWithoutHolder (vm: Vm, view: PlacementView): GuestState {
 }
 
 /** A node learns of an order with a delay. Until then, show the state that the guest is about to enter. */
-function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownState {
+function nextState(vm: Vm, { state, run, install, ended }: GuestFact): ShownState {
   if (isMoving(vm)) return 'migrating'
   if (state === 'running') {
     if (vm.wanted === 'stopped' || !hasDisks(vm)) return 'stopping'
@@ -85,7 +110,7 @@ function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownSta
   return vm.wanted === 'running' && ended !== vm.run ? 'starting' : 'stopped'
 }
 
-function isAsOrdered (vm: Vm, { state, run, install, young }: GuestFact): boolean {
+function isAsOrdered(vm: Vm, { state, run, install, young }: GuestFact): boolean {
   if (isMoving(vm) || !hasOrderedDisks(vm, { install })) return false
   return vm.wanted === 'running' ? state === 'running' && run === vm.run && young !== true : state === 'stopped'
 }
@@ -94,7 +119,7 @@ function isAsOrdered (vm: Vm, { state, run, install, young }: GuestFact): boolea
 const WITHOUT_PROCESS: ReadonlySet<ShownState> = new Set(['stopped', 'placing', 'installing', 'wiping'])
 
 /** @throws {Error} with what to do first, unless a guest is stopped, or its node is certainly off */
-export function expectStopped (vm: Vm, view: PlacementView): void {
+export function expectStopped(vm: Vm, view: PlacementView): void {
   const { name, wanted } = vm
   const { state, node, problem } = guestState(vm, view)
   // Without an installation, no node has ever run it.

@@ -13,10 +13,10 @@ export class UndoneDrains {
    * The log does not say who ordered a move, so a move belongs to a drain if its node was drained when it was first
    * seen. A holder that begins after the end of the drain lets the move finish or fail.
    */
-  readonly #moves = new Map<string, { readonly number: number, readonly isOfDrain: boolean }>()
+  readonly #moves = new Map<string, { readonly number: number; readonly isOfDrain: boolean }>()
 
   /** @returns the revision that cancels the move of a guest, if one is due */
-  revise (vm: Vm, view: View): Revision | null {
+  revise(vm: Vm, view: View): Revision | null {
     const move = moveOf(vm)
     if (move === undefined || move.isFollower) {
       this.#moves.delete(vm.id)

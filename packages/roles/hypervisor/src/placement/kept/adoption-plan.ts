@@ -21,7 +21,7 @@ export interface Adoption {
 }
 
 /** The guest as its node has saved it. An unreadable guest fails later, so that the others are still adopted. */
-function savedVm ({ id, name, host }: KeptDisks): Vm {
+function savedVm({ id, name, host }: KeptDisks): Vm {
   const saved = readSaved(id, host.facts ?? {})
   const vm = saved === null ? 'missing' : readVm({ ...saved.row, parent: '', keys: [], version: 1 })
   return typeof vm === 'string' ? newVm(name) : vm
@@ -31,7 +31,7 @@ function savedVm ({ id, name, host }: KeptDisks): Vm {
  * @param as - a new name, if only one guest is named
  * @returns the adoptions in their order: volumes before containers
  */
-export function planAdoptions (named: readonly KeptDisks[], as: string | undefined, view: View): readonly Adoption[] {
+export function planAdoptions(named: readonly KeptDisks[], as: string | undefined, view: View): readonly Adoption[] {
   const all = allKept(view)
   const volumes = new Map<string, Adoption>()
   const guests: Adoption[] = []
@@ -48,24 +48,28 @@ export function planAdoptions (named: readonly KeptDisks[], as: string | undefin
       volumes.set(own.id, { kept: chosen, name })
       return name === undefined ? mount : { ...mount, name: volumeNameOf({ name }) }
     })
-    guests.push({ kept, name: as, ...mounts && { change: { volumes: mounts } } })
+    guests.push({ kept, name: as, ...(mounts && { change: { volumes: mounts } }) })
   }
   return [...volumes.values(), ...guests]
 }
 
 /** Validate the name of a volume, and return the name of its resource. */
-function checkedName (name: string): string {
+function checkedName(name: string): string {
   const { error } = volumeName.safeParse(name)
   if (error === undefined) return resourceNameOf(name)
   throw new Error(`no volume can have the name "${name}": ${error.issues[0]?.message}. Nothing was changed`)
 }
 
 /** The kept volume that a kept container has used; undefined if it is to use the one that the log has. */
-function keptVolumeOf (
-  container: KeptDisks, name: string, all: readonly KeptDisks[], view: View
+function keptVolumeOf(
+  container: KeptDisks,
+  name: string,
+  all: readonly KeptDisks[],
+  view: View
 ): KeptDisks | undefined {
   const { host } = container
-  const [newest] = all.filter(one => one.host === host && one.name === resourceNameOf(name))
+  const [newest] = all
+    .filter(one => one.host === host && one.name === resourceNameOf(name))
     .sort((one, other) => expiryOf(other) - expiryOf(one))
   const present = volumeResource(name, view)
   if (newest === undefined || present === undefined) return newest

@@ -1,7 +1,12 @@
 /** Defines a guest again from what its node has saved, with the image and the networks that the log lacks. */
 
 import {
-  adoptDisks, commandLineFor, hasDisks, matchesInstallation, vmKeys, withoutRelations
+  adoptDisks,
+  commandLineFor,
+  hasDisks,
+  matchesInstallation,
+  vmKeys,
+  withoutRelations
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
@@ -22,8 +27,10 @@ import type { PlacementAskContext, PlacementView } from '../view.ts'
  * @param saved - the guest as its node saw it last
  * @param present - the guest in the log, if any, whose move numbers must not be used again
  */
-export function adoptionOrder (
-  { install, origin, run }: Pick<KeptFact, 'install' | 'origin' | 'run'>, saved: Vm, present: Vm | undefined,
+export function adoptionOrder(
+  { install, origin, run }: Pick<KeptFact, 'install' | 'origin' | 'run'>,
+  saved: Vm,
+  present: Vm | undefined,
   lineage: string
 ): VmChange {
   return {
@@ -37,15 +44,22 @@ export function adoptionOrder (
 
 const NEW = { parent: '', keys: [], version: 1 }
 
-export interface Adopted { readonly name: string, readonly node: string, readonly note: string }
+export interface Adopted {
+  readonly name: string
+  readonly node: string
+  readonly note: string
+}
 
 /**
  * Write the resource for kept disks, after the image and networks that it needs.
  *
  * @param wanted - a new name for the guest
  */
-export async function adopt (
-  kept: KeptDisks, wanted: string | undefined, context: PlacementAskContext, change: VmChange = {}
+export async function adopt(
+  kept: KeptDisks,
+  wanted: string | undefined,
+  context: PlacementAskContext,
+  change: VmChange = {}
 ): Promise<Adopted> {
   const { id, host } = kept
   const saved = expectSavedGuest(kept)
@@ -58,15 +72,17 @@ export async function adopt (
   const { view } = context
   const vm = declared(expectVm({ ...saved.row, ...NEW, id, name }))
   const order = adoptionOrder(kept, vm, view.vms.get(id), view.lineage ?? '')
-  const networks = vm.networks.map(card => isTaken(card, id, view) ? { network: card.network } : card)
-  const definition = { ...saved.row.definition, ...change, ...order, ...networks.length === 0 ? {} : { networks } }
+  const networks = vm.networks.map(card => (isTaken(card, id, view) ? { network: card.network } : card))
+  const definition = { ...saved.row.definition, ...change, ...order, ...(networks.length === 0 ? {} : { networks }) }
   const keys = vmKeys(present ?? { keys: [], definition: {} }, definition)
   const body = { id, name, parent: host.id, tags: saved.row.tags, definition, keys }
-  const fact: RoleFact = present === undefined
-    ? { type: 'resource-created', body: { ...body, kind: VM_KIND } }
-    : { type: 'resource-changed', body: { ...body, from: present.version } }
+  const fact: RoleFact =
+    present === undefined
+      ? { type: 'resource-created', body: { ...body, kind: VM_KIND } }
+      : { type: 'resource-changed', body: { ...body, from: present.version } }
   await context.propose(fact)
-  const lacking = vm.networks.map(({ network }) => network)
+  const lacking = vm.networks
+    .map(({ network }) => network)
     .filter(network => !added.includes(`network ${network}`) && !view.networks.some(one => one.name === network))
   const notes = [
     added.length > 0 && `with ${added.join(', ')}`,
@@ -76,28 +92,34 @@ export async function adopt (
   return { name, node: host.name, note: notes.filter(note => note !== false).join('; ') }
 }
 
-function expectSavedGuest ({ id, name, host }: KeptDisks): SavedGuest {
+function expectSavedGuest({ id, name, host }: KeptDisks): SavedGuest {
   const told = readSaved(id, host.facts ?? {})
   const saved = told && { ...told, row: { ...told.row, definition: withoutRelations(told.row.definition) } }
   // An honest node never keeps a replica. A forged one would give the node whichever secret it names.
   if (saved !== null && ['replica', 'secret'].some(field => field in saved.row.definition))
     throw new Error(`${host.name} says that ${name} is a replica of an application, which cannot be adopted`)
   if (saved !== null) return saved
-  throw new Error(`${host.name} has not told how ${name} was defined. It tells that for some hundred guests at a time: ` +
-    'adopt or discard others first')
+  throw new Error(
+    `${host.name} has not told how ${name} was defined. It tells that for some hundred guests at a time: ` +
+      'adopt or discard others first'
+  )
 }
 
 /** A node can report any id under any name, so the guest of another node is replaced only under its present name. */
-function expectSameGuest (
-  { name, host }: KeptDisks, present: ResourceRow | undefined, wanted: string | undefined
+function expectSameGuest(
+  { name, host }: KeptDisks,
+  present: ResourceRow | undefined,
+  wanted: string | undefined
 ): void {
   if (present === undefined || present.parent === host.id || [name, wanted].includes(present.name)) return
-  throw new Error(`${host.name} calls these disks ${name}, but they would replace those of ${present.name}. Only if ` +
-    `that is the same guest under another name, use --as ${present.name}. Nothing was changed`)
+  throw new Error(
+    `${host.name} calls these disks ${name}, but they would replace those of ${present.name}. Only if ` +
+      `that is the same guest under another name, use --as ${present.name}. Nothing was changed`
+  )
 }
 
 /** @throws if the name is taken, or if the guest may be running on another node that the log names */
-function checkFree ({ id, host }: KeptDisks, name: string, view: PlacementView): void {
+function checkFree({ id, host }: KeptDisks, name: string, view: PlacementView): void {
   const row = view.rows.get(id)
   if (row !== undefined && row.kind !== VM_KIND) throw new Error(`${id} is no guest`)
   if ([...view.rows.values()].some(one => one.kind === VM_KIND && one.name === name && one.id !== id))
@@ -111,29 +133,32 @@ function checkFree ({ id, host }: KeptDisks, name: string, view: PlacementView):
 }
 
 /** @throws if the guest has intact disks on another node, because the kept disks are then probably an old copy */
-export function expectNoRollback ({ id, name, host, isShared }: KeptDisks, { vms, hosts }: PlacementView): void {
+export function expectNoRollback({ id, name, host, isShared }: KeptDisks, { vms, hosts }: PlacementView): void {
   const vm = vms.get(id)
   const parent = hosts.get(vm?.parent ?? '')
   if (vm === undefined || !hasDisks(vm) || parent === undefined || parent.id === host.id) return
   const fact = parent.guests.get(factName(id))
   if (fact?.kept !== undefined || !matchesInstallation(vm, fact)) return
   if (isShared && parent.offer?.storages[vm.storage]?.shared === true) return
-  throw new Error(`${name} has its disks on ${parent.name}. To use the copy on ${host.name} instead, which may be ` +
-    `older: ${commandLineFor('adopt', name)} --node ${host.name}`)
+  throw new Error(
+    `${name} has its disks on ${parent.name}. To use the copy on ${host.name} instead, which may be ` +
+      `older: ${commandLineFor('adopt', name)} --node ${host.name}`
+  )
 }
 
 /** Release the guest's addresses where a node has got them in the meantime. A node can easily take another address. */
-async function freeAddresses ({ addresses }: KeptDisks, { view, resources }: PlacementAskContext): Promise<void> {
+async function freeAddresses({ addresses }: KeptDisks, { view, resources }: PlacementAskContext): Promise<void> {
   for (const { id, address } of view.nodeAddresses) {
     const row = view.rows.get(id)
     if (row !== undefined && addresses.includes(address)) await resources.remove(row)
   }
 }
 
-function isTaken ({ address, mac }: NetworkCard, id: string, { rows }: PlacementView): boolean {
+function isTaken({ address, mac }: NetworkCard, id: string, { rows }: PlacementView): boolean {
   const keys = [`ip-${address}`, `mac-${mac}`]
-  return [...rows.values()].some(row =>
-    row.id !== id && row.kind !== NODE_ADDRESS_KIND && row.keys.some(key => keys.includes(key)))
+  return [...rows.values()].some(
+    row => row.id !== id && row.kind !== NODE_ADDRESS_KIND && row.keys.some(key => keys.includes(key))
+  )
 }
 
 /**
@@ -141,7 +166,7 @@ function isTaken ({ address, mac }: NetworkCard, id: string, { rows }: Placement
  *
  * @returns what was added, such as `network lan`
  */
-async function addDependencies ({ needs }: SavedGuest, context: PlacementAskContext): Promise<readonly string[]> {
+async function addDependencies({ needs }: SavedGuest, context: PlacementAskContext): Promise<readonly string[]> {
   const added: string[] = []
   for (const need of needs.filter(({ kind }) => kind === IMAGE_KIND || kind === NETWORK_KIND)) {
     if (isInLog(need, context.view)) continue

@@ -19,16 +19,14 @@ export type Listed = ReadonlyArray<Pick<Problem, 'type' | 'object' | 'dependsOn'
 const ANSWER_MS = 1_000
 
 /** Ask only if there is a remedy to choose. A muted problem counts, because it still exists. */
-export async function readListed (
-  context: Pick<Context<unknown, PlacementView>, 'view' | 'problems'>
-): Promise<Listed> {
+export async function readListed(context: Pick<Context<unknown, PlacementView>, 'view' | 'problems'>): Promise<Listed> {
   if (!allKept(context.view).some(neverExpires)) return null
   const answer = await Promise.race([context.problems().catch(() => null), delay(ANSWER_MS, null, { ref: false })])
   return answer?.complete === true ? answer.problems.filter(one => (one.muted ?? one).severity !== 'info') : null
 }
 
 /** @returns why the kept disks of a guest or volume should stay; empty if nothing speaks for that. Pure. */
-export function discardObstacle (name: string, view: PlacementView, listed: Listed): string {
+export function discardObstacle(name: string, view: PlacementView, listed: Listed): string {
   if (listed === null) return 'not all problems of the cluster are known'
   const all = [...view.vms.values()]
   const owner = all.find(vm => vm.name === name)
@@ -44,11 +42,18 @@ export function discardObstacle (name: string, view: PlacementView, listed: List
     return kind === 'app' ? apps.has(part) : kind === 'vm' && names.has(part)
   }
   // The problem of a route that names no provider may be about this application.
-  const other = listed.find(({ type, object, dependsOn }) => type !== 'kept-disks' &&
-    (isRelated(object) || (dependsOn?.some(isRelated) ?? (apps.size > 0 && object.startsWith('route/')))))
+  const other = listed.find(
+    ({ type, object, dependsOn }) =>
+      type !== 'kept-disks' &&
+      (isRelated(object) || (dependsOn?.some(isRelated) ?? (apps.size > 0 && object.startsWith('route/'))))
+  )
   if (other !== undefined) return `${other.object} has the problem ${other.type}`
   // A fault is listed only after it has lasted.
-  const down = guests.find(vm => vm.wanted === 'running' && !(isReplica(vm) && vm.exit?.run === vm.run) &&
-    (!guestState(vm, view).isSettled || (currentFact(vm, view)?.health ?? 'healthy') !== 'healthy'))
+  const down = guests.find(
+    vm =>
+      vm.wanted === 'running' &&
+      !(isReplica(vm) && vm.exit?.run === vm.run) &&
+      (!guestState(vm, view).isSettled || (currentFact(vm, view)?.health ?? 'healthy') !== 'healthy')
+  )
   return down === undefined ? '' : `${down.name} does not work`
 }

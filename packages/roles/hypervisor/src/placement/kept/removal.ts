@@ -18,7 +18,7 @@ const POLL_MS = 20
 const WAIT_MS = 10_000
 
 /** Only a reachable node that knows kept disks can save the mark. */
-function needsMark ({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): boolean {
+function needsMark({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): boolean {
   const host = hosts.get(parent)
   return host?.reachable === true && supportsKeptDisks(host.offer)
 }
@@ -32,16 +32,20 @@ const isMarkSaved = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolea
  * @returns a note for each on what happens to its disks; empty if it has none
  * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time
  */
-export async function undefine (vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
+export async function undefine(vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
   for (const vm of vms) expectPermitted(vm, 'remove')
   const before = rowsOf(vms, context.view)
   const rows = context.dryRun ? before : await markForExpiry(before, context)
   const notes = vms.map(vm => retentionNote(vm, context))
-  const results = await context.proposeAll(rows.map(({ id, version: from }) => ({
-    type: 'resource-removed' as const, body: { id, from }
-  })))
+  const results = await context.proposeAll(
+    rows.map(({ id, version: from }) => ({
+      type: 'resource-removed' as const,
+      body: { id, from }
+    }))
+  )
   const left = results.flatMap(({ error }, index) =>
-    error === undefined ? [] : [`${rows[index]?.name}: ${error.message}`])
+    error === undefined ? [] : [`${rows[index]?.name}: ${error.message}`]
+  )
   if (left.length > 0)
     throw incomplete(`${left.length} of ${rows.length} guests were not removed: ${left.slice(0, 5).join('; ')}`)
   return notes
@@ -52,8 +56,9 @@ export async function undefine (vms: readonly Vm[], context: PlacementAskContext
  *
  * @returns the rows with the versions to remove
  */
-async function markForExpiry (
-  rows: readonly ResourceRow[], context: PlacementAskContext
+async function markForExpiry(
+  rows: readonly ResourceRow[],
+  context: PlacementAskContext
 ): Promise<readonly ResourceRow[]> {
   const wanted = rows.filter(row => needsMark(row, context.view))
   if (wanted.length === 0) return rows
@@ -67,10 +72,10 @@ async function markForExpiry (
   const endMs = performance.now() + WAIT_MS
   while (performance.now() < endMs && [...marked].some(row => !isMarkSaved(row, context.view)))
     await delay(POLL_MS, undefined, { signal: context.signal })
-  return rows.map(row => marked.has(row) ? { ...row, version: row.version + 1 } : row)
+  return rows.map(row => (marked.has(row) ? { ...row, version: row.version + 1 } : row))
 }
 
-function retentionNote (vm: Vm, { view, dryRun }: PlacementAskContext): string {
+function retentionNote(vm: Vm, { view, dryRun }: PlacementAskContext): string {
   const host = view.hosts.get(vm.parent)
   if (!hasDisks(vm) || host === undefined) return ''
   const isOld = !supportsKeptDisks(host.offer)

@@ -15,10 +15,13 @@ import { volumeResource } from '../cluster/lookup.ts'
 import { successorOf } from '../cluster/replacement-sets.ts'
 import type { PlacementView } from '../view.ts'
 
-interface Adoption { readonly name: string, readonly fact: RoleFact }
+interface Adoption {
+  readonly name: string
+  readonly fact: RoleFact
+}
 
 /** The resources to create. Each gets its former id, by which the node knows the guest. */
-export function automaticAdoptions (view: PlacementView): readonly Adoption[] {
+export function automaticAdoptions(view: PlacementView): readonly Adoption[] {
   const { hosts, rows, vms } = view
   // The setting belongs to the role `hypervisor`, so it is known only from reports. No single node can switch it on.
   if ([...hosts.values()].some(({ reachable, offer }) => reachable && (offer === null || offer.adopts === false)))
@@ -52,7 +55,7 @@ export function automaticAdoptions (view: PlacementView): readonly Adoption[] {
  * A node must gain nothing by reporting a guest. So it must have the volumes of the guest already, and an operator must
  * be allowed to give the guest those volumes and its networks.
  */
-function isSafeToAdopt (reported: Vm, row: ResourceRow, view: PlacementView): boolean {
+function isSafeToAdopt(reported: Vm, row: ResourceRow, view: PlacementView): boolean {
   const { volumes = [], parent } = reported
   const hasVolumes = volumes.every(({ name }) => volumeResource(name, view)?.parent === parent)
   if (!isGuest(reported) || !hasVolumes) return false

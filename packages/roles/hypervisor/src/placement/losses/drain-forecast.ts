@@ -18,7 +18,10 @@ import { leavesByStandby } from '../standbys/promotion.ts'
 import type { PlacementView } from '../view.ts'
 import { interruptions, serviceTitle } from './moves.ts'
 
-interface Obstacle { readonly name: string, readonly reason: string }
+interface Obstacle {
+  readonly name: string
+  readonly reason: string
+}
 
 export const LINES_MAX = 100
 
@@ -27,11 +30,12 @@ const needsNode = (vm: Vm): boolean =>
   !isStandby(vm) && !(isReplaceable(vm) && (vm.wanted === 'stopped' || isJob(vm) || isGlobal(vm)))
 
 /** Place the guests of a node one after the other. The result is a `DrainForecast` of `@hivemind/command`. */
-export function forecastDrain (node: string, present: PlacementView, score: Scorer) {
+export function forecastDrain(node: string, present: PlacementView, score: Scorer) {
   const view = withDrain(node, present)
   const capacity = new ClusterCapacity(view, score)
   const here = [...view.vms.values()].filter(vm => vm.parent === node && isPlaced(vm))
-  const leaders = here.filter(vm => !isMoving(vm) && needsNode(vm) && leads(vm, view))
+  const leaders = here
+    .filter(vm => !isMoving(vm) && needsNode(vm) && leads(vm, view))
     .sort((one, other) => Number(other.wanted === 'running') - Number(one.wanted === 'running'))
   const [stranded, delayed, staying] = [strandedStandbys(node, view), keptDisks(node, view), new Set<Vm>()]
   const undrained = new Map<string, string>()
@@ -49,14 +53,22 @@ export function forecastDrain (node: string, present: PlacementView, score: Scor
   }
   const leaving = isReachable(node, view) ? here.filter(vm => !staying.has(vm)) : []
   const stopping = new Set(leaving.filter(stopsToMove).map(serviceTitle))
-  const awaited = [...servicesIn(view)].filter(([title]) => stopping.has(title))
+  const awaited = [...servicesIn(view)]
+    .filter(([title]) => stopping.has(title))
     .map(([title, guests]) => ({ title, guests: guests.length }))
   return {
-    ...awaited.length > 0 && { awaited: awaited.slice(0, LINES_MAX) },
-    ...leaving.length > 0 && undrained.size > 0 &&
-      { undrained: [...undrained].slice(0, LINES_MAX).map(([title, to]) => ({ title, node: to })) },
-    stranded: stranded.slice(0, LINES_MAX), delayed: delayed.slice(0, LINES_MAX),
-    interrupted: leaving.filter(stopsToMove).map(({ name }) => name).sort().slice(0, LINES_MAX),
+    ...(awaited.length > 0 && { awaited: awaited.slice(0, LINES_MAX) }),
+    ...(leaving.length > 0 &&
+      undrained.size > 0 && {
+        undrained: [...undrained].slice(0, LINES_MAX).map(([title, to]) => ({ title, node: to }))
+      }),
+    stranded: stranded.slice(0, LINES_MAX),
+    delayed: delayed.slice(0, LINES_MAX),
+    interrupted: leaving
+      .filter(stopsToMove)
+      .map(({ name }) => name)
+      .sort()
+      .slice(0, LINES_MAX),
     losses: interruptions(leaving, view).slice(0, LINES_MAX)
   }
 }
@@ -68,8 +80,9 @@ const servicesIn = ({ vms }: PlacementView): ReadonlyMap<string, readonly Vm[]> 
  * The interrupted services that do not work again yet. It counts working guests, because a switchover removes a replica
  * seconds before its successor exists.
  */
-export function stillStarting (
-  awaited: ReadonlyArray<{ readonly title: string, readonly guests: number }>, view: PlacementView
+export function stillStarting(
+  awaited: ReadonlyArray<{ readonly title: string; readonly guests: number }>,
+  view: PlacementView
 ): readonly string[] {
   const services = servicesIn(view)
   return awaited
@@ -77,19 +90,19 @@ export function stillStarting (
     .map(({ title }) => title)
 }
 
-function withDrain (node: string, view: PlacementView): PlacementView {
+function withDrain(node: string, view: PlacementView): PlacementView {
   const host = view.hosts.get(node)
   return host === undefined ? view : { ...view, hosts: new Map(view.hosts).set(node, { ...host, isDraining: true }) }
 }
 
 /** Where a switchover takes a guest, which then needs no more space for its volumes. */
-function standbyNodeOf (vm: Vm, view: PlacementView): string | undefined {
+function standbyNodeOf(vm: Vm, view: PlacementView): string | undefined {
   const group = isReplaceable(vm) ? undefined : standbyGroupOf(vm, view)
   return group !== undefined && leavesByStandby(group, view) ? group.sites[0]?.host.id : undefined
 }
 
 /** Why a guest that fits elsewhere does not leave now. */
-function delayOf (vm: Vm, hasStandby: boolean, view: PlacementView): string | undefined {
+function delayOf(vm: Vm, hasStandby: boolean, view: PlacementView): string | undefined {
   if (isReplaceable(vm)) return undefined
   if (!isReachable(vm.parent, view)) return 'its node is unreachable'
   const job = groupOf(vm, view).find(isPendingJob)
@@ -99,7 +112,7 @@ function delayOf (vm: Vm, hasStandby: boolean, view: PlacementView): string | un
   return fact?.problem || `it should be ${vm.wanted} with complete disks first, and is ${fact?.state ?? 'not reported'}`
 }
 
-function strandedStandbys (node: string, view: PlacementView): Obstacle[] {
+function strandedStandbys(node: string, view: PlacementView): Obstacle[] {
   return standbyGroups(view).flatMap(group => {
     const [site, ...others] = group.sites
     if (site?.host.id !== node || others.length > 0 || group.followed.length === 0) return []
@@ -108,6 +121,7 @@ function strandedStandbys (node: string, view: PlacementView): Obstacle[] {
   })
 }
 
-const keptDisks = (node: string, view: PlacementView): Obstacle[] => allKept(view)
-  .filter(kept => kept.host.id === node && neverExpires(kept))
-  .map(({ name }) => ({ name, reason: `its kept disks wait for a decision: ${disksLine(name)}` }))
+const keptDisks = (node: string, view: PlacementView): Obstacle[] =>
+  allKept(view)
+    .filter(kept => kept.host.id === node && neverExpires(kept))
+    .map(({ name }) => ({ name, reason: `its kept disks wait for a decision: ${disksLine(name)}` }))

@@ -30,20 +30,23 @@ interface Pause {
   readonly downAt: number
 }
 
-const isLeaving = (vm: Vm, view: PlacementView): boolean => view.hosts.get(vm.parent)?.isDraining === true &&
+const isLeaving = (vm: Vm, view: PlacementView): boolean =>
+  view.hosts.get(vm.parent)?.isDraining === true &&
   (isMoving(vm) || setsOf([vm], view).some(({ promotion }) => promotion === 'switchover'))
 
 const objectOf = ({ name, replica }: Vm) =>
-  replica === undefined ? `vm/${name}` as const : `app/${replica.application}/${replica.service}` as const
+  replica === undefined ? (`vm/${name}` as const) : (`app/${replica.application}/${replica.service}` as const)
 
 export class DrainPauses {
   /** By the title of the service. */
   readonly #pauses = new Map<string, Pause>()
 
-  get isEmpty (): boolean { return this.#pauses.size === 0 }
+  get isEmpty(): boolean {
+    return this.#pauses.size === 0
+  }
 
   /** Call this with each view, because a move may be over within seconds. */
-  observe (view: PlacementView, now: number): void {
+  observe(view: PlacementView, now: number): void {
     if (this.isEmpty && ![...view.hosts.values()].some(({ isDraining }) => isDraining)) return
     const stopping = [...view.vms.values()].filter(stopsToMove)
     for (const vm of stopping.filter(one => isLeaving(one, view))) {
@@ -53,7 +56,10 @@ export class DrainPauses {
       this.#pauses.set(title, { vm, node, guests, since, leavingAt: now, downAt: now })
     }
     const starting = [
-      ...stillStarting([...this.#pauses].map(([title, { guests }]) => ({ title, guests })), view),
+      ...stillStarting(
+        [...this.#pauses].map(([title, { guests }]) => ({ title, guests })),
+        view
+      ),
       ...stopping.filter(vm => currentFact(vm, view)?.health === 'starting').map(serviceTitle)
     ]
     for (const [title, pause] of this.#pauses) {
@@ -63,9 +69,10 @@ export class DrainPauses {
   }
 
   /** A voter of release 0.1.5 lists these. They depend on the drained node, so that it sends no notice of them. */
-  problems (view: PlacementView, now: number): readonly Problem[] {
+  problems(view: PlacementView, now: number): readonly Problem[] {
     this.observe(view, now)
     return [...this.#pauses].map(([title, { vm, node, since }]) =>
-      problem('drain-pause', objectOf(vm), { vm, node, title }, { since, dependsOn: [`node/${node}`] }))
+      problem('drain-pause', objectOf(vm), { vm, node, title }, { since, dependsOn: [`node/${node}`] })
+    )
   }
 }

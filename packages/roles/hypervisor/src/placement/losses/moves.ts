@@ -10,15 +10,25 @@ export const serviceTitle = ({ name, replica }: Vm): string =>
 
 /** What the clients of these guests lose when the guests leave their node. */
 export const interruptions = (vms: readonly Vm[], { hosts }: PlacementView): readonly string[] =>
-  [...new Set(vms.filter(isService).flatMap(vm => [
-    ...stopsToMove(vm) ? [`interrupts ${serviceTitle(vm)} while it moves`] : [],
-    ...(declared(vm).ports ?? []).map(port =>
-      `closes the port ${portText(port)} of ${serviceTitle(vm)} on ${hosts.get(vm.parent)?.name ?? 'its node'}`)
-  ]))].sort()
+  [
+    ...new Set(
+      vms
+        .filter(isService)
+        .flatMap(vm => [
+          ...(stopsToMove(vm) ? [`interrupts ${serviceTitle(vm)} while it moves`] : []),
+          ...(declared(vm).ports ?? []).map(
+            port =>
+              `closes the port ${portText(port)} of ${serviceTitle(vm)} on ${hosts.get(vm.parent)?.name ?? 'its node'}`
+          )
+        ])
+    )
+  ].sort()
 
 export const droppedSnapshots = (vms: readonly Vm[], view: PlacementView): readonly string[] =>
   unsavedSnapshots(vms, view).map(snapshot => `drops ${snapshot}, which is not uploaded yet`)
 
 /** The losses of a move or promotion that a user orders. Unlike a drain, it waits for no upload. */
-export const moveLosses = (vms: readonly Vm[], view: PlacementView): readonly string[] =>
-  [...interruptions(vms, view), ...droppedSnapshots(vms, view)]
+export const moveLosses = (vms: readonly Vm[], view: PlacementView): readonly string[] => [
+  ...interruptions(vms, view),
+  ...droppedSnapshots(vms, view)
+]

@@ -6,22 +6,27 @@ import { matchesTags } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
 import { serviceTitle } from './moves.ts'
 
-export function nodeLosses (
-  { id, tags }: { readonly id: string, readonly tags: Tags | null }, { hosts, vms }: PlacementView
+export function nodeLosses(
+  { id, tags }: { readonly id: string; readonly tags: Tags | null },
+  { hosts, vms }: PlacementView
 ): readonly string[] {
   const host = hosts.get(id)
   if (host === undefined) return []
   const others = [...hosts.values()].filter(one => one !== host)
-  return [...vms.values()].filter(vm => vm.parent === id && isGuest(vm)).map(declared).flatMap(vm => {
-    const title = `${serviceTitle(vm)} on ${host.name}`
-    if (tags === null) return host.reachable && vm.replica !== undefined && isService(vm) ? `stops ${title}` : []
-    if (!matchesTags(vm, host) || matchesTags(vm, { ...host, tags })) return []
-    const fitsElsewhere = others.some(other => matchesTags(vm, other))
-    // The last replica of a global service stays.
-    if (isGlobal(vm) && fitsElsewhere) return `stops ${title}, because it needs ${vm.nodeTags}`
-    const broken = `breaks the constraint ${vm.nodeTags} of ${title}`
-    if (vm.replica === undefined) return broken
-    if (!fitsElsewhere) return `${broken}; no other node meets it, so its next update or restart fails`
-    return isReplaceable(vm) ? [] : `${broken}; its next update or restart fails until you move it`
-  }).sort()
+  return [...vms.values()]
+    .filter(vm => vm.parent === id && isGuest(vm))
+    .map(declared)
+    .flatMap(vm => {
+      const title = `${serviceTitle(vm)} on ${host.name}`
+      if (tags === null) return host.reachable && vm.replica !== undefined && isService(vm) ? `stops ${title}` : []
+      if (!matchesTags(vm, host) || matchesTags(vm, { ...host, tags })) return []
+      const fitsElsewhere = others.some(other => matchesTags(vm, other))
+      // The last replica of a global service stays.
+      if (isGlobal(vm) && fitsElsewhere) return `stops ${title}, because it needs ${vm.nodeTags}`
+      const broken = `breaks the constraint ${vm.nodeTags} of ${title}`
+      if (vm.replica === undefined) return broken
+      if (!fitsElsewhere) return `${broken}; no other node meets it, so its next update or restart fails`
+      return isReplaceable(vm) ? [] : `${broken}; its next update or restart fails until you move it`
+    })
+    .sort()
 }

@@ -7,9 +7,12 @@ import { groupOf } from '../cluster/groups.ts'
 import type { PlacementView } from '../view.ts'
 import { droppedSnapshots, moveLosses } from './moves.ts'
 
-interface Write { readonly before: ResourceRow | null, readonly after: ResourceRow | null }
+interface Write {
+  readonly before: ResourceRow | null
+  readonly after: ResourceRow | null
+}
 
-export function resourceLosses ({ before, after }: Write, view: PlacementView): readonly string[] {
+export function resourceLosses({ before, after }: Write, view: PlacementView): readonly string[] {
   if (after?.kind === NETWORK_KIND)
     return before?.definition['subnet'] === after.definition['subnet'] ? [] : subnetLosses(after, view)
   const vm = view.vms.get(before?.id ?? '')
@@ -21,24 +24,31 @@ export function resourceLosses ({ before, after }: Write, view: PlacementView): 
 }
 
 /** The volume of a service that is scaled to 0 looks unused. An application has its networks until it is removed. */
-function applicationLosses (vm: Vm, { networks, rows }: PlacementView): readonly string[] {
+function applicationLosses(vm: Vm, { networks, rows }: PlacementView): readonly string[] {
   const app = vm.tags[APPLICATION_TAG]
   if (app === undefined || !isVolume(vm) || !hasDisks(vm)) return []
   return networks.some(({ id }) => rows.get(id)?.tags[APPLICATION_TAG] === app)
-    ? [`takes the volume ${vm.volumeName} from the deployed application ${app}, whose jobs or stopped services may need it`]
+    ? [
+        `takes the volume ${vm.volumeName} from the deployed application ${app}, whose jobs or stopped services may need it`
+      ]
     : []
 }
 
-function subnetLosses (row: ResourceRow, { hosts, networks }: PlacementView): readonly string[] {
+function subnetLosses(row: ResourceRow, { hosts, networks }: PlacementView): readonly string[] {
   const network = readNetwork(row)
   if (typeof network === 'string' || !isVxlan(network)) return []
   const nodes = [...hosts.values()].flatMap(({ name, offer, routes, observedAddress }) =>
-    offer === null ? [] : { name, routes, observedAddress, features: offer.features })
+    offer === null ? [] : { name, routes, observedAddress, features: offer.features }
+  )
   const [neighbour, ...others] = isOpen(network) ? networks.filter(one => one.id !== row.id && isOpen(one)) : []
   return [
     ...newNetworkLosses(row.name, row.definition, nodes),
-    ...neighbour === undefined ? [] : [`opens the network ${neighbour.name}${others.length > 0 ? ' and others' : ''} ` +
-      `to the guests of ${row.name}; only a network that is encrypted or has no gateway is isolated`]
+    ...(neighbour === undefined
+      ? []
+      : [
+          `opens the network ${neighbour.name}${others.length > 0 ? ' and others' : ''} ` +
+            `to the guests of ${row.name}; only a network that is encrypted or has no gateway is isolated`
+        ])
   ]
 }
 

@@ -5,27 +5,30 @@ import { TRANSFER_SECRET } from '../../shared/transfer-secret.ts'
 
 const NAMES_SHOWN = 3
 
-export interface OfNodes { readonly nodes: readonly string[] }
+export interface OfNodes {
+  readonly nodes: readonly string[]
+}
 
 export const clusterProblemTypes = {
   'fence-fails': defineProblem({
     about: ['node'],
     meaning: 'The node cannot be switched off.',
     advice: "Correct [the provider's token or the setting `fence`](../how-to/fencing.md).",
-    cause: ({ name, reachable, error }: { name: string, reachable: boolean, error: string }) =>
+    cause: ({ name, reachable, error }: { name: string; reachable: boolean; error: string }) =>
       `${name} ${reachable ? 'could not be switched off if it were lost' : 'cannot be switched off'}: ${error}`,
     remedy: () => [step('Correct the token of the provider, or the setting "fence": ', hivemind`role show placement`)],
     severity: {
       rule: 'critical if the node is lost, otherwise warning',
-      of: ({ reachable }) => reachable ? 'warning' : 'critical'
+      of: ({ reachable }) => (reachable ? 'warning' : 'critical')
     }
   }),
 
   'failover-withheld': defineProblem({
-    about: ['node'], severity: 'warning',
+    about: ['node'],
+    severity: 'warning',
     meaning: 'A lost node does not fail over by itself.',
     advice: 'Switch it off, then run `volume promote` or `vm fence`.',
-    cause: ({ name, obstacles }: { name: string, obstacles: readonly string[] }) =>
+    cause: ({ name, obstacles }: { name: string; obstacles: readonly string[] }) =>
       `${name} does not fail over by itself: ${obstacles.join('; ')}`,
     remedy: ({ name }) => [
       step('Bring it back, or switch it off yourself.'),
@@ -35,57 +38,79 @@ export const clusterProblemTypes = {
   }),
 
   'fence-unconfirmed': defineProblem({
-    about: ['role'], severity: 'warning', adminOnly: true,
+    about: ['role'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: 'A restored or recovered cluster switches no node off.',
     advice: 'Set `fence.lineage` to the value in the remedy.',
     cause: (_lineage: string) =>
       'this cluster was restored or recovered, so it switches no node off and promotes no standby by itself',
-    remedy: lineage =>
-      [step('If no other cluster uses its machines: ', hivemind`role update placement --set fence.lineage=${lineage}`)]
+    remedy: lineage => [
+      step('If no other cluster uses its machines: ', hivemind`role update placement --set fence.lineage=${lineage}`)
+    ]
   }),
 
   'network-unencrypted': defineProblem({
-    about: ['network'], severity: 'warning', impact: 'aside', adminOnly: true,
+    about: ['network'],
+    severity: 'warning',
+    impact: 'aside',
+    adminOnly: true,
     meaning: 'A network without encryption crosses public addresses.',
     advice: 'Move its guests to an [encrypted network](../how-to/guest-networks.md#encryption).',
-    cause: ({ name, nodes }: OfNodes & { name: string, isIsolated: boolean }) =>
+    cause: ({ name, nodes }: OfNodes & { name: string; isIsolated: boolean }) =>
       `network ${name} is not encrypted, and crosses the public addresses of ${nodes.slice(0, 5).join(', ')}` +
       `${nodes.length > 5 ? ' and others' : ''}: anyone on the path can read and forge its frames`,
-    remedy: ({ isIsolated }) => isIsolated
-      ? [step('Install wireguard-tools on the hypervisors, and give its services a new network in their Compose file.')]
-      : [step('Move its guests to an encrypted one: ', hivemind`network add NAME SUBNET --encrypted`)]
+    remedy: ({ isIsolated }) =>
+      isIsolated
+        ? [
+            step(
+              'Install wireguard-tools on the hypervisors, and give its services a new network in their Compose file.'
+            )
+          ]
+        : [step('Move its guests to an encrypted one: ', hivemind`network add NAME SUBNET --encrypted`)]
   }),
 
   'transfer-key-fails': defineProblem({
-    about: ['secret'], severity: 'warning', adminOnly: true,
+    about: ['secret'],
+    severity: 'warning',
+    adminOnly: true,
     meaning: "The hypervisors' transfer key cannot be read, made or replaced, so a removed node may still have it.",
     advice: 'Remove the named cause, or set `placement.transfer` again.',
-    cause: (why: string) => 'the key with which hypervisors exchange images and disks cannot be kept up to date, ' +
+    cause: (why: string) =>
+      'the key with which hypervisors exchange images and disks cannot be kept up to date, ' +
       `so it may be missing, or known to a removed node: ${why}`,
     remedy: () => [
       step('It is tried again every ten seconds.'),
-      step('If the key cannot be read, pipe 32 random bytes into: ',
-        hivemind`secret set ${TRANSFER_SECRET} --roles placement,hypervisor`)
+      step(
+        'If the key cannot be read, pipe 32 random bytes into: ',
+        hivemind`secret set ${TRANSFER_SECRET} --roles placement,hypervisor`
+      )
     ]
   }),
 
   'runc-escapes': defineProblem({
-    about: ['runc'], severity: 'warning', adminOnly: true,
-    meaning: 'The cluster has operators or deployer tokens, and a prepared image could escape from this version of ' +
-      'runc.',
-    advice: '[Install a newer runc](../how-to/containers.md#a-runc-without-known-escapes), and name it in the ' +
+    about: ['runc'],
+    severity: 'warning',
+    adminOnly: true,
+    meaning:
+      'The cluster has operators or deployer tokens, and a prepared image could escape from this version of ' + 'runc.',
+    advice:
+      '[Install a newer runc](../how-to/containers.md#a-runc-without-known-escapes), and name it in the ' +
       'setting `runc`.',
-    cause: ({ version, escapes, nodes }: OfNodes & { version: string, escapes: readonly string[] }) => {
+    cause: ({ version, escapes, nodes }: OfNodes & { version: string; escapes: readonly string[] }) => {
       const more = nodes.length > NAMES_SHOWN ? ` and ${nodes.length - NAMES_SHOWN} more` : ''
-      const found = version === UNKNOWN_RUNC
-        ? '"runc --version" gives no version that rules out known escapes'
-        : `runc ${version} has known escapes (${escapes.join(', ')})`
+      const found =
+        version === UNKNOWN_RUNC
+          ? '"runc --version" gives no version that rules out known escapes'
+          : `runc ${version} has known escapes (${escapes.join(', ')})`
       return `${found}, so a prepared image may become root on ${nodes.slice(0, NAMES_SHOWN).join(', ')}${more}`
     },
     remedy: () => [
-      step('Put runc 1.4.3 or later from https://github.com/opencontainers/runc/releases on each hypervisor as ' +
-        '/usr/local/sbin/runc, make it executable, and run: ',
-      hivemind`role update hypervisor --set runc=/usr/local/sbin/runc`)
+      step(
+        'Put runc 1.4.3 or later from https://github.com/opencontainers/runc/releases on each hypervisor as ' +
+          '/usr/local/sbin/runc, make it executable, and run: ',
+        hivemind`role update hypervisor --set runc=/usr/local/sbin/runc`
+      )
     ]
   })
 }

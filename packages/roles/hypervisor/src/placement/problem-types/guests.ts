@@ -15,23 +15,27 @@ export interface UnmetOrder {
   readonly recovery: readonly Step[] | undefined
 }
 
-function orderRemedy ({ vm, absentNode, recovery }: UnmetOrder): readonly Step[] {
+function orderRemedy({ vm, absentNode, recovery }: UnmetOrder): readonly Step[] {
   if (recovery !== undefined) return recovery
   if (absentNode !== undefined) return [step(`Bring ${absentNode} back.`), step('For its state: ', showCommand(vm))]
   if (vm.type === 'replica' || vm.type === 'volume') return [step('See its state: ', showCommand(vm))]
   return [
-    step('See its state (', showCommand(vm), '),'), step('and where it fits: ', hivemind`vm place ${vm.name} --explain`)
+    step('See its state (', showCommand(vm), '),'),
+    step('and where it fits: ', hivemind`vm place ${vm.name} --explain`)
   ]
 }
 
-function placingRemedy (order: UnmetOrder): readonly Step[] {
+function placingRemedy(order: UnmetOrder): readonly Step[] {
   const { vm, absentNode, recovery } = order
   if (vm.type !== 'replica' || absentNode !== undefined || recovery !== undefined) return orderRemedy(order)
   const tags = vm.nodeTags ? ` and tags that match ${vm.nodeTags}` : ''
   return [
     step(`It needs a hypervisor with enough room${tags} (`, hivemind`node list`, ').'),
-    step(`Provide one, or change what the service ${vm.replica.service} asks for in the Compose file (`,
-      hivemind`apply`, ').'),
+    step(
+      `Provide one, or change what the service ${vm.replica.service} asks for in the Compose file (`,
+      hivemind`apply`,
+      ').'
+    ),
     ...orderRemedy(order)
   ]
 }
@@ -52,20 +56,21 @@ export interface KeptCopy {
   readonly others: readonly string[]
 }
 
-function keptRemedy ({ id, name, node, isReplaced, hasLateWrites, obstacle }: KeptCopy): readonly Step[] {
+function keptRemedy({ id, name, node, isReplaced, hasLateWrites, obstacle }: KeptCopy): readonly Step[] {
   const { noun, name: typed } = typedNameOf(name)
   const which = isReplaced ? id : typed
-  const { adopt, adoptAs, discard } = noun === 'volume'
-    ? {
-        adopt: hivemind`volume adopt ${which} --node ${node}`,
-        adoptAs: hivemind`volume adopt ${which} --node ${node} --as NAME`,
-        discard: hivemind`volume discard ${which} --node ${node}`
-      }
-    : {
-        adopt: hivemind`vm adopt ${which} --node ${node}`,
-        adoptAs: hivemind`vm adopt ${which} --node ${node} --as NAME`,
-        discard: hivemind`vm discard ${which} --node ${node} --name ${name}`
-      }
+  const { adopt, adoptAs, discard } =
+    noun === 'volume'
+      ? {
+          adopt: hivemind`volume adopt ${which} --node ${node}`,
+          adoptAs: hivemind`volume adopt ${which} --node ${node} --as NAME`,
+          discard: hivemind`volume discard ${which} --node ${node}`
+        }
+      : {
+          adopt: hivemind`vm adopt ${which} --node ${node}`,
+          adoptAs: hivemind`vm adopt ${which} --node ${node} --as NAME`,
+          discard: hivemind`vm discard ${which} --node ${node} --name ${name}`
+        }
   const keep = step(`Keep them while ${obstacle}, because they may be the only good copy.`)
   if (hasLateWrites) {
     return [
@@ -88,7 +93,7 @@ export const guestProblemTypes = {
     remedy: placingRemedy,
     severity: {
       rule: 'critical if it should run, otherwise warning',
-      of: ({ isDown }) => isDown ? 'critical' : 'warning'
+      of: ({ isDown }) => (isDown ? 'critical' : 'warning')
     }
   }),
 
@@ -96,58 +101,71 @@ export const guestProblemTypes = {
     about: ['vm'],
     meaning: 'Its node is unreachable, it cannot move, or an order takes over ten minutes.',
     advice: 'Bring the node back, or remove the named obstacle.',
-    cause: (order: UnmetOrder & { state: string, node: string, isSettled: boolean, isPast: boolean }) => {
+    cause: (order: UnmetOrder & { state: string; node: string; isSettled: boolean; isPast: boolean }) => {
       const { vm, why, state, node, isSettled } = order
       // A volume never runs, so its wanted state says nothing.
-      const found = vm.type === 'volume' ? `is on ${node}`
-        : isSettled ? `is ${state} on ${node}` : `should be ${vm.wanted}, and is ${state}`
+      const found =
+        vm.type === 'volume'
+          ? `is on ${node}`
+          : isSettled
+            ? `is ${state} on ${node}`
+            : `should be ${vm.wanted}, and is ${state}`
       return `${titleOf(vm)} ${found}${why && `: ${why}`}`
     },
     remedy: orderRemedy,
     severity: {
       rule: 'critical if it should run and does not, info for a move that was given up without harm, otherwise warning',
-      of: ({ isPast, isDown }) => isPast ? 'info' : isDown ? 'critical' : 'warning'
+      of: ({ isPast, isDown }) => (isPast ? 'info' : isDown ? 'critical' : 'warning')
     }
   }),
 
   'drain-pause': defineProblem({
-    about: ['app', 'vm'], severity: 'info', afterMs: 0,
-    meaning: 'A drain moves a service that has to stop for that. This is not listed by itself: the errors that begin ' +
+    about: ['app', 'vm'],
+    severity: 'info',
+    afterMs: 0,
+    meaning:
+      'A drain moves a service that has to stop for that. This is not listed by itself: the errors that begin ' +
       'meanwhile [name the drain](../how-to/monitoring.md#drained-nodes), and keep their severity.',
     advice: 'Wait until the service works on its new node.',
-    cause: ({ node, title }: { vm: Vm, node: string, title: string }) =>
+    cause: ({ node, title }: { vm: Vm; node: string; title: string }) =>
       `the drain of ${node} has interrupted ${title}`,
     remedy: ({ vm }) => [step('This should end when the service works on its new node: ', showCommand(vm), '.')]
   }),
 
   'invalid-guest': defineProblem({
-    about: ['vm'], severity: 'warning',
+    about: ['vm'],
+    severity: 'warning',
     meaning: 'Its definition cannot be read.',
     advice: 'Correct the resource.',
-    cause: ({ name, why }: { name: string, why: string }) => `guest ${name} is left alone: ${why}`,
+    cause: ({ name, why }: { name: string; why: string }) => `guest ${name} is left alone: ${why}`,
     remedy: ({ name }) => [step('Correct it: ', hivemind`resource change vm/${name} -d JSON`)]
   }),
 
   'kept-disks': defineProblem({
-    about: ['vm'], impact: 'aside',
+    about: ['vm'],
+    impact: 'aside',
     severity: {
       rule: 'info if a restore has replaced them while their node was up, otherwise warning',
-      of: ({ isLeftOver }) => isLeftOver ? 'info' : 'warning'
+      of: ({ isLeftOver }) => (isLeftOver ? 'info' : 'warning')
     },
-    meaning: 'A node keeps disks that the log does not describe. If they were written after their replacement, the ' +
+    meaning:
+      'A node keeps disks that the log does not describe. If they were written after their replacement, the ' +
       'problem names the period.',
-    advice: 'Run `volume adopt` or `volume discard`; for a guest, `vm` has the same verbs. While their application ' +
+    advice:
+      'Run `volume adopt` or `volume discard`; for a guest, `vm` has the same verbs. While their application ' +
       'has another problem, the remedy says to keep them.',
     cause: ({ name, node, isRunning, why, others }: KeptCopy) =>
       `${node} keeps disks of ${name}${isRunning ? ', which runs there' : ''}: ${why}` +
       (others.length === 0 ? '' : `; there are more on ${others.join(', ')}`),
     remedy: kept => [
-      ...kept.others.length === 0 ? [] : [step('See all of them (', disksCommand(kept.name), ').')], ...keptRemedy(kept)
+      ...(kept.others.length === 0 ? [] : [step('See all of them (', disksCommand(kept.name), ').')]),
+      ...keptRemedy(kept)
     ]
   }),
 
   'restore-lacks-space': defineProblem({
-    about: ['vm'], severity: 'warning',
+    about: ['vm'],
+    severity: 'warning',
     meaning: 'No node has the disk space to restore the newest backup of a volume.',
     advice: '[Free](../how-to/disk-space.md#a-node-is-full) or add as much space as the problem says.',
     cause: ({ subject, lack }: Record<'subject' | 'lack' | 'addition', string>) =>
@@ -162,15 +180,15 @@ export const guestProblemTypes = {
     about: ['vm'],
     meaning: 'A restore or promotion cannot go on.',
     advice: 'Remove the cause, or [cancel the restore](../how-to/restores.md#when-a-restore-is-stuck).',
-    cause: ({ name, kind, why }: { name: string, kind: 'restore' | 'promotion', why: string, isSwitching: boolean }) =>
+    cause: ({ name, kind, why }: { name: string; kind: 'restore' | 'promotion'; why: string; isSwitching: boolean }) =>
       `the ${kind} of ${name} waits: ${why}`,
     remedy: ({ kind }) => [
       step('It goes on by itself once that is solved.'),
-      ...kind === 'restore' ? [step('To give it up, repeat its command with --cancel.')] : []
+      ...(kind === 'restore' ? [step('To give it up, repeat its command with --cancel.')] : [])
     ],
     severity: {
       rule: 'critical while it switches, otherwise warning',
-      of: ({ isSwitching }) => isSwitching ? 'critical' : 'warning'
+      of: ({ isSwitching }) => (isSwitching ? 'critical' : 'warning')
     }
   })
 }

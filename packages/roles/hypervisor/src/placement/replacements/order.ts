@@ -5,8 +5,16 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
-  disksLine, hasDamagedBackup, isSalvaged, isSuspended, type ReplacementDraft, replacementRows, restoreStatus,
-  restoreText, salvageLines, stallWatch
+  disksLine,
+  hasDamagedBackup,
+  isSalvaged,
+  isSuspended,
+  type ReplacementDraft,
+  replacementRows,
+  restoreStatus,
+  restoreText,
+  salvageLines,
+  stallWatch
 } from '@hivemind/contracts'
 import { incomplete, type ResourceRow, steadyNow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
@@ -26,8 +34,10 @@ export type Messages = AsyncGenerator<{ readonly message: string }, void, void>
 export const newSetId = (): string => randomBytes(6).toString('hex')
 
 /** Create the replacements, wait for the switch, and then wait until the affected guests are in their desired state. */
-export async function * orderReplacements (
-  given: readonly ReplacementDraft[], set: string, context: PlacementAskContext
+export async function* orderReplacements(
+  given: readonly ReplacementDraft[],
+  set: string,
+  context: PlacementAskContext
 ): Messages {
   const containers = strandedContainers(new Set(given.map(({ name }) => name)), context.view)
   for (const { name } of containers) yield { message: `${name}: its node is away, so it is installed afresh` }
@@ -38,12 +48,17 @@ export async function * orderReplacements (
   for (const body of rows) await context.propose({ type: 'resource-created', body }, { reason: 'a restore needs it' })
   if (context.dryRun) return
   await context.refresh()
-  yield * awaitSwitch(rows.map(({ id }) => id), context)
-  const guests = (): readonly Vm[] => [...context.view.vms.values()].filter(vm =>
-    isGuest(vm) && vm.type !== 'replica' && [vm.name, ...mountedBy(vm)].some(name => names.has(name)))
+  yield* awaitSwitch(
+    rows.map(({ id }) => id),
+    context
+  )
+  const guests = (): readonly Vm[] =>
+    [...context.view.vms.values()].filter(
+      vm => isGuest(vm) && vm.type !== 'replica' && [vm.name, ...mountedBy(vm)].some(name => names.has(name))
+    )
   while (guests().some(isSuspended)) await delay(POLL_MS, undefined, { signal: context.signal })
-  yield * awaitGuests(guests(), START_MS, context)
-  yield * awaitSuccessors(retired, names, context)
+  yield* awaitGuests(guests(), START_MS, context)
+  yield* awaitSuccessors(retired, names, context)
   yield { message: `restored ${[...names].join(', ')}; ${disksLine(...names)} lists the data that this has replaced` }
 }
 
@@ -56,8 +71,10 @@ const readyReplicas = (names: ReadonlySet<string>, { view }: PlacementAskContext
 /**
  * The deployer retires the replicas of a replaced volume, and makes new ones. The data is restored even if they fail.
  */
-async function * awaitSuccessors (
-  retired: readonly string[], names: ReadonlySet<string>, context: PlacementAskContext
+async function* awaitSuccessors(
+  retired: readonly string[],
+  names: ReadonlySet<string>,
+  context: PlacementAskContext
 ): Messages {
   const endMs = performance.now() + SUCCESSORS_MS
   while (readyReplicas(names, context).filter(id => !retired.includes(id)).length < retired.length) {
@@ -66,14 +83,14 @@ async function * awaitSuccessors (
   }
 }
 
-async function * awaitSwitch (ids: readonly string[], context: PlacementAskContext): Messages {
+async function* awaitSwitch(ids: readonly string[], context: PlacementAskContext): Messages {
   const isStalled = stallWatch()
   for (let shown = ''; ; await delay(POLL_MS, undefined, { signal: context.signal })) {
     const { view } = context
     const rows = ids.flatMap(id => view.rows.get(id) ?? [])
     const status = restoreStatus(rows, row => currentFact(row, view) ?? undefined)
     if (status === undefined) throw incomplete('the restore was cancelled, or a later one has superseded it')
-    if (status.phase === 'done') return yield * listUnreadable(rows, context)
+    if (status.phase === 'done') return yield* listUnreadable(rows, context)
     const message = restoreText(status)
     if (message !== shown) yield { message }
     shown = message
@@ -82,7 +99,7 @@ async function * awaitSwitch (ids: readonly string[], context: PlacementAskConte
   }
 }
 
-async function * listUnreadable (rows: readonly ResourceRow[], { view }: PlacementAskContext): Messages {
+async function* listUnreadable(rows: readonly ResourceRow[], { view }: PlacementAskContext): Messages {
   for (const row of rows.filter(isSalvaged)) {
     const node = view.members.get(row.parent)?.name ?? 'its node'
     for (const message of salvageLines({ volume: row.name, node, unreadable: currentFact(row, view)?.unreadable }))

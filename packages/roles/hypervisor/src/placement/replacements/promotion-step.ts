@@ -6,8 +6,20 @@
  * the containers start again where they were. A switchover never becomes a failover.
  */
 import {
-  advanceSet, beginMove, destinationOf, hasDisks, isMisdated, isPlaced, linkOf, linkStandby,
-  type Replacement, reasonsAgainst,replacementRows, rulesDuring, type SetHead, wasEverPlaced
+  advanceSet,
+  beginMove,
+  destinationOf,
+  hasDisks,
+  isMisdated,
+  isPlaced,
+  linkOf,
+  linkStandby,
+  type Replacement,
+  reasonsAgainst,
+  replacementRows,
+  rulesDuring,
+  type SetHead,
+  wasEverPlaced
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { isStandby, type Standby, type Vm } from '../../shared/vm.ts'
@@ -27,7 +39,10 @@ const FAILURE_MS = 30_000
 const LAST_TRANSFER_MS = 60_000
 const STOP_SECONDS_DEFAULT = 15
 
-interface Participants { readonly group: StandbyGroup, readonly site: Site }
+interface Participants {
+  readonly group: StandbyGroup
+  readonly site: Site
+}
 
 export class PromotionStep {
   readonly #set: RowSet
@@ -36,7 +51,7 @@ export class PromotionStep {
   readonly #now: number
   readonly #writes: Writes
 
-  constructor (set: RowSet, head: Replacement<ResourceRow>, view: PlacementView, now: number, writes: Writes) {
+  constructor(set: RowSet, head: Replacement<ResourceRow>, view: PlacementView, now: number, writes: Writes) {
     this.#set = set
     this.#head = head
     this.#view = view
@@ -45,12 +60,14 @@ export class PromotionStep {
   }
 
   /** Complete the set, and begin the switch when all its members are ready. */
-  prepare (): void {
+  prepare(): void {
     const participants = this.#participantsOrCancel()
     if (participants === undefined) return
     const { id, at, promotion, members } = this.#set
     const isSwitchover = promotion === 'switchover'
-    const isReady = this.#addMembers(participants) && participants.site.receivedAt !== null &&
+    const isReady =
+      this.#addMembers(participants) &&
+      participants.site.receivedAt !== null &&
       (!isSwitchover || this.#transfer(participants.site, id, 'it catches up before the containers stop'))
     const failure = transferFailure(participants.site, this.#view)
     if (isReady) {
@@ -64,7 +81,7 @@ export class PromotionStep {
   }
 
   /** Make a tentative switch final, or cancel it. @param busy - a container that has not stopped yet */
-  confirm (busy: Vm | undefined): void {
+  confirm(busy: Vm | undefined): void {
     const participants = this.#participantsOrCancel()
     if (participants === undefined) return
     const { group, site } = participants
@@ -84,7 +101,7 @@ export class PromotionStep {
    *
    * @returns whether no container needs that order any more
    */
-  bringAlong (users: readonly Vm[]): boolean {
+  bringAlong(users: readonly Vm[]): boolean {
     const { parent: node } = this.#head.row
     if (node === '') return true
     const left = users.filter(vm => isPlaced(vm) && !this.#set.names.has(vm.name) && destinationOf(vm) !== node)
@@ -92,7 +109,7 @@ export class PromotionStep {
     return left.length === 0
   }
 
-  #participantsOrCancel (): Participants | undefined {
+  #participantsOrCancel(): Participants | undefined {
     const head = this.#view.vms.get(this.#head.row.id)
     const group = head !== undefined && isStandby(head) ? standbyGroupOf(linkOf(head), this.#view) : undefined
     const site = group?.sites.find(({ standbys }) => standbys.some(one => one === head))
@@ -103,7 +120,7 @@ export class PromotionStep {
     return undefined
   }
 
-  #obstacleOf ({ group: { volumes, guests, node }, site }: Participants): string {
+  #obstacleOf({ group: { volumes, guests, node }, site }: Participants): string {
     if (!site.host.reachable) return `${site.host.name} is unreachable`
     const hasRival = setsOf(volumes, this.#view).some(set => set !== this.#set && set.phase !== 'cancelled')
     if (hasRival && rulesDuring(this.#set).restore === 'wins') return 'another restore or promotion was ordered'
@@ -122,7 +139,7 @@ export class PromotionStep {
    *
    * @returns whether the set was complete already
    */
-  #addMembers ({ group: { volumes, guests }, site }: Participants): boolean {
+  #addMembers({ group: { volumes, guests }, site }: Participants): boolean {
     const { id: set, at, names } = this.#set
     const missing = volumes.filter(({ name }) => !names.has(name))
     for (const volume of missing) {
@@ -143,19 +160,20 @@ export class PromotionStep {
    *
    * @returns whether all standbys have done so
    */
-  #transfer ({ standbys }: Site, handover: string, reason: string): boolean {
+  #transfer({ standbys }: Site, handover: string, reason: string): boolean {
     for (const standby of standbys.filter(one => linkOf(one).handover !== handover))
       this.#writes.change(standby, linkStandby({ ...linkOf(standby), handover }), reason)
-    return standbys.every(one =>
-      linkOf(one).handover === handover && currentFact(one, this.#view)?.received?.handover === handover)
+    return standbys.every(
+      one => linkOf(one).handover === handover && currentFact(one, this.#view)?.received?.handover === handover
+    )
   }
 
-  #advance (change: Partial<SetHead>, reason: string, problem = ''): void {
+  #advance(change: Partial<SetHead>, reason: string, problem = ''): void {
     const { row, membership } = this.#head
     this.#writes.change(row, { ...advanceSet(membership, change), problem }, reason)
   }
 
-  #cancel (obstacle: string): void {
+  #cancel(obstacle: string): void {
     const problem = `its promotion was given up: ${obstacle}`.slice(0, 500)
     this.#advance({ phase: 'cancelled' }, problem, problem)
   }

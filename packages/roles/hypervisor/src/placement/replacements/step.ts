@@ -12,9 +12,31 @@
  */
 
 import {
-  advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, isMoving, isSuspended,
-  leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replacement, rulesDuring, suspendGuest, takeOver,
-  unassignNode, vmKeys, volumeStateOf, wasAdopted, wasCompleted, wasEverCompleted, wasEverPlaced
+  advanceSet,
+  allowExpiry,
+  assignNode,
+  completeDisks,
+  dropMove,
+  endSuspension,
+  expiresWith,
+  isMoving,
+  isSuspended,
+  leaveSet,
+  lifeOf,
+  matchesInstallation,
+  moveOf,
+  NO_RESTORE,
+  type Replacement,
+  rulesDuring,
+  suspendGuest,
+  takeOver,
+  unassignNode,
+  vmKeys,
+  volumeStateOf,
+  wasAdopted,
+  wasCompleted,
+  wasEverCompleted,
+  wasEverPlaced
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { declared, hasNode, isGuest, isReplica, readVm, type Vm, withChange } from '../../shared/vm.ts'
@@ -40,7 +62,7 @@ type Member = Replacement<ResourceRow>
 const SHUTDOWN_MS = 30_000
 
 /** @param now - in milliseconds since 1970 */
-export function stepReplacements (view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
+export function stepReplacements(view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
   const step = new ReplacementStep(view, now, scorer)
   for (const set of setsIn(view)) {
     if (set.head === undefined || set.phase === 'cancelled') step.discard(set)
@@ -62,7 +84,7 @@ class ReplacementStep {
   /** A step places only one member, because the next choice must count the space that this member takes. */
   #hasPlaced = false
 
-  constructor (view: PlacementView, now: number, scorer: Scorer | undefined) {
+  constructor(view: PlacementView, now: number, scorer: Scorer | undefined) {
     this.writes = new Writes(view)
     this.#view = view
     this.#now = now
@@ -70,17 +92,19 @@ class ReplacementStep {
   }
 
   /** Give each member a node, and decide on the switch when all are complete. Nothing that runs is touched. */
-  fill (set: RowSet, head: Member): void {
-    const rivals = setsIn(this.#view)
-      .filter(other => rulesDuring(other).restore !== 'yes' && [...set.names].some(name => other.names.has(name)))
+  fill(set: RowSet, head: Member): void {
+    const rivals = setsIn(this.#view).filter(
+      other => rulesDuring(other).restore !== 'yes' && [...set.names].some(name => other.names.has(name))
+    )
     if (rulesDuring(set).restore === 'wins' && rivals.slice(rivals.indexOf(set) + 1).some(hasAllMembers)) {
       this.writes.change(head.row, advanceSet(head.membership, { phase: 'cancelled' }), 'a later restore supersedes it')
       return
     }
     const members = set.members.flatMap(({ row }) => this.#view.vms.get(row.id) ?? [])
-    const obstacle = members.length === head.membership.head?.count
-      ? this.#place(members, set) || this.#obstacleOf(members, set)
-      : 'its order is incomplete; if it was interrupted, repeat it'
+    const obstacle =
+      members.length === head.membership.head?.count
+        ? this.#place(members, set) || this.#obstacleOf(members, set)
+        : 'its order is incomplete; if it was interrupted, repeat it'
     if (obstacle === '' && rivals[0] === set && members.every(vm => this.#isComplete(vm))) this.#commit(members, head)
     else this.#note(head, obstacle)
   }
@@ -89,7 +113,7 @@ class ReplacementStep {
    * Begin the switch. A delayed write could still take a member from its node, so each member is first bound to that
    * node by a write of its own, which makes the delayed write outdated.
    */
-  #commit (members: readonly Vm[], head: Member): void {
+  #commit(members: readonly Vm[], head: Member): void {
     const unbound = members.filter(vm => !wasCompleted(vm))
     for (const vm of unbound) this.writes.change(vm, completeDisks(vm), 'its disks are complete')
     if (unbound.length > 0) return
@@ -102,7 +126,7 @@ class ReplacementStep {
    *
    * @returns why no node fits, or an empty string
    */
-  #place (members: readonly Vm[], set: RowSet): string {
+  #place(members: readonly Vm[], set: RowSet): string {
     const orphans = members.filter(vm => wasEverPlaced(vm) && !isReachable(vm.parent, this.#view) && this.#mayLeave(vm))
     for (const vm of orphans) this.writes.change(vm, unassignNode(), 'its node is away', { parent: '' })
     const vm = members.find(one => !wasEverPlaced(one))
@@ -118,14 +142,14 @@ class ReplacementStep {
    * Whether a member can start over on another node. It cannot if its archive or its complete disks are on the first
    * node, or if that node may still write to a shared storage.
    */
-  #mayLeave (vm: Vm): boolean {
+  #mayLeave(vm: Vm): boolean {
     const { imported, parent, storage } = vm
     const isLocal = this.#view.hosts.get(parent)?.offer?.storages[storage]?.shared === false
     return isLocal && imported === undefined && !wasEverCompleted(vm)
   }
 
   /** Why the containers could not run after a switch, or must not stop now; empty if the switch may begin. */
-  #obstacleOf (members: readonly Vm[], set: RowSet): string {
+  #obstacleOf(members: readonly Vm[], set: RowSet): string {
     const { names } = set
     const isAway = ({ parent }: Vm): boolean => !isReachable(parent, this.#view)
     const away = members.find(vm => wasEverPlaced(vm) && isAway(vm))
@@ -141,13 +165,13 @@ class ReplacementStep {
     return job === undefined ? '' : `the job ${job.name} has not ended`
   }
 
-  #isComplete (vm: Vm): boolean {
+  #isComplete(vm: Vm): boolean {
     const fact = currentFact(vm, this.#view)
     return fact?.state === 'stopped' && fact.kept === undefined && matchesInstallation(vm, fact)
   }
 
   /** No container may see old volumes beside new ones, so all have stopped before the first name changes hands. */
-  switchOver (set: RowSet, head: Member): void {
+  switchOver(set: RowSet, head: Member): void {
     const old = [...this.#view.vms.values()].filter(({ name }) => set.names.has(name))
     const guests = new Set([...usersOf(set.names, this.#view), ...old.filter(isGuest)])
     const isLate = Math.abs(this.#now - (head.membership.head?.since ?? 0)) > SHUTDOWN_MS
@@ -157,7 +181,12 @@ class ReplacementStep {
     if (set.isTentative) promotion?.confirm(busy)
     else if (busy === undefined && promotion?.bringAlong([...guests]) !== false) {
       for (const member of others.length > 0 ? others : [head])
-        this.#takeName(member, old.find(({ name }) => name === member.membership.name), set, isLate)
+        this.#takeName(
+          member,
+          old.find(({ name }) => name === member.membership.name),
+          set,
+          isLate
+        )
     }
     if (isLate) this.#note(head, busy === undefined ? 'its switch has not ended' : `${busy.name} has not stopped`)
   }
@@ -167,7 +196,7 @@ class ReplacementStep {
    *
    * @returns whether the switch need not wait for it any more
    */
-  #stop (vm: Vm, { names, promotion, head }: RowSet, isLate: boolean): boolean {
+  #stop(vm: Vm, { names, promotion, head }: RowSet, isLate: boolean): boolean {
     if (vm.type === 'replica') return false // The deployer withdraws it from its routes, and removes it.
     if (!hasNode(vm)) return true
     if (vm.wanted === 'running') {
@@ -185,7 +214,7 @@ class ReplacementStep {
   }
 
   /** Give a member its final name, in three steps: record the old resource, remove that, and rename the member. */
-  #takeName ({ row, membership }: Member, old: Vm | undefined, { promotion }: RowSet, isLate: boolean): void {
+  #takeName({ row, membership }: Member, old: Vm | undefined, { promotion }: RowSet, isLate: boolean): void {
     const { set, at, name, fields } = membership
     const { replaced = { set, at, ids: [] }, type } = this.#view.vms.get(row.id) ?? {}
     if (old !== undefined) {
@@ -193,7 +222,7 @@ class ReplacementStep {
       if (wasEverPlaced(old) && !replaced.ids.includes(old.id)) {
         const next = withPredecessor(replaced, old, { row, membership }, this.#view, this.#now)
         // A switchover leaves nothing to undo, so `--undo` still concerns the restore before it.
-        const noted = isSameData ? { ...old.replaced ?? NO_RESTORE, ids: next.ids } : next
+        const noted = isSameData ? { ...(old.replaced ?? NO_RESTORE), ids: next.ids } : next
         const lostAfter = promotion === 'failover' ? this.#lostAfter(row, old) : undefined
         if (lostAfter === undefined) this.writes.change(row, { replaced: noted }, `it replaces ${name}`)
         else
@@ -211,11 +240,15 @@ class ReplacementStep {
     const taken = new Set([...this.#view.rows.values()].flatMap(({ keys }) => keys))
     const isFree = (card: Card): boolean => !vmKeys(row, { networks: [card] }).some(key => taken.has(key))
     const change: RowChange = {
-      ...others, replaced, problem: '', secret: undefined, ...takeOver(),
-      networks: networks?.map(card => isFree(card) ? card : { network: card.network }),
+      ...others,
+      replaced,
+      problem: '',
+      secret: undefined,
+      ...takeOver(),
+      networks: networks?.map(card => (isFree(card) ? card : { network: card.network })),
       // `resumeGuests` starts the guest later, because its volumes may not have their names yet.
-      ...wanted === 'running' ? suspendGuest() : endSuspension(),
-      ...type === 'volume' && promotion === undefined && { nodeTags: undefined, architecture: undefined }
+      ...(wanted === 'running' ? suspendGuest() : endSuspension()),
+      ...(type === 'volume' && promotion === undefined && { nodeTags: undefined, architecture: undefined })
     }
     this.writes.change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
   }
@@ -223,7 +256,7 @@ class ReplacementStep {
   /**
    * The time of a standby's data, if the cluster has switched the old node off. `volume promote` tells it by itself.
    */
-  #lostAfter ({ id }: ResourceRow, old: Vm): number | undefined {
+  #lostAfter({ id }: ResourceRow, old: Vm): number | undefined {
     const standby = this.#view.vms.get(id)
     const isAutomatic = this.#view.hosts.get(old.parent)?.fence?.verified !== undefined
     const received = isAutomatic && standby !== undefined ? currentFact(standby, this.#view)?.received : undefined
@@ -235,7 +268,7 @@ class ReplacementStep {
    *
    * @returns whether its resource can be removed
    */
-  #letExpire (old: Vm, isLate: boolean): boolean {
+  #letExpire(old: Vm, isLate: boolean): boolean {
     const { version = 0 } = this.#view.rows.get(old.id) ?? {}
     if (expiresWith(old, version))
       return isLate || !isReachable(old.parent, this.#view) || currentFact(old, this.#view)?.mayExpire === true
@@ -244,7 +277,7 @@ class ReplacementStep {
   }
 
   /** Start the guests that a switch has stopped or created, once all their volumes have their names. */
-  resumeGuests (): void {
+  resumeGuests(): void {
     const switching = setsIn(this.#view).filter(set => rulesDuring(set).start === 'waits')
     for (const vm of this.#view.vms.values()) {
       if (!isSuspended(vm) || isMoving(vm)) continue
@@ -255,7 +288,7 @@ class ReplacementStep {
   }
 
   /** Clean up a cancelled set. Downloaded disks are wiped, adopted disks are kept again, and a standby stays one. */
-  discard ({ members }: RowSet): void {
+  discard({ members }: RowSet): void {
     const reason = 'its restore was cancelled'
     for (const { row } of members) {
       const member = lifeOf(row)
@@ -267,7 +300,7 @@ class ReplacementStep {
   }
 
   /** Record on the head what the set waits for, where the deployer and the commands can read it. */
-  #note ({ row }: Member, text: string): void {
+  #note({ row }: Member, text: string): void {
     const problem = text.slice(0, 500)
     if (!isSameRefusal(problem, String(row.definition['problem'] ?? '')))
       this.writes.change(row, { problem }, problem || 'its restore goes on')
@@ -275,13 +308,16 @@ class ReplacementStep {
 }
 
 /** The cluster as it will be after the switch: the members have their names, and the affected replicas need a node. */
-function afterSwitch ({ names, members }: RowSet, view: PlacementView): PlacementView {
+function afterSwitch({ names, members }: RowSet, view: PlacementView): PlacementView {
   const replicas = new Set<Vm>(usersOf(names, view).filter(isReplica))
   const namespaces = new Set([...replicas].flatMap(vm => namespaceOf(vm) ?? []))
-  const staying = [...view.vms.values()].filter(({ name }) => !names.has(name)).map(vm =>
-    replicas.has(vm) || namespaces.has(namespaceOf(vm) ?? '')
-      ? successorOf(withChange(vm, { ...dropMove(), ...unassignNode() }, ''), vm.parent, view.hosts)
-      : vm)
+  const staying = [...view.vms.values()]
+    .filter(({ name }) => !names.has(name))
+    .map(vm =>
+      replicas.has(vm) || namespaces.has(namespaceOf(vm) ?? '')
+        ? successorOf(withChange(vm, { ...dropMove(), ...unassignNode() }, ''), vm.parent, view.hosts)
+        : vm
+    )
   const renamed = members
     .map(({ row, membership: { name, fields } }) =>
       readVm({ ...row, name, definition: { ...row.definition, ...fields } })
@@ -290,17 +326,19 @@ function afterSwitch ({ names, members }: RowSet, view: PlacementView): Placemen
   return { ...view, vms: new Map([...staying, ...renamed].map(vm => [vm.id, vm])) }
 }
 
-export type Choice = { readonly node: string, readonly reason: string } | { readonly refusal: string }
+export type Choice = { readonly node: string; readonly reason: string } | { readonly refusal: string }
 
 /**
  * Choose the node of a member, by ranking the nodes as they will be after the switch. The node of the old disks is
  * preferred, because it has the images, and then the node of another member.
  */
-function chooseNode (member: Vm, set: RowSet, view: PlacementView, scorer: Scorer | undefined): Choice {
+function chooseNode(member: Vm, set: RowSet, view: PlacementView, scorer: Scorer | undefined): Choice {
   const future = afterSwitch(set, view)
   const vm = future.vms.get(member.id) ?? member
   // The rank of a container covers its volumes too.
-  const [largest = vm] = groupOf(vm, future).filter(isGuest).filter(one => !hasNode(one) && !wasEverPlaced(one))
+  const [largest = vm] = groupOf(vm, future)
+    .filter(isGuest)
+    .filter(one => !hasNode(one) && !wasEverPlaced(one))
     .sort((one, other) => other.memoryMiB - one.memoryMiB)
   const capacity = new ClusterCapacity(future, scorer)
   const possible = capacity.rank(largest).filter(({ score }) => score !== null)

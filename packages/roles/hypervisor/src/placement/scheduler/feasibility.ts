@@ -6,7 +6,15 @@
  */
 
 import {
-  destinationOf, fitsArchitecture, isLost, isPlaced, type Memory, membershipOf, NO_MEMORY, nodesOf, subtractMemory,
+  destinationOf,
+  fitsArchitecture,
+  isLost,
+  isPlaced,
+  type Memory,
+  membershipOf,
+  NO_MEMORY,
+  nodesOf,
+  subtractMemory,
   wasEverPlaced
 } from '@hivemind/contracts'
 import { parseSelector, type Selector, selects } from '@hivemind/role'
@@ -18,7 +26,16 @@ import type { Network } from '../../shared/network.ts'
 import { processorFeature, processorOf, UEFI_FEATURE } from '../../shared/processors.ts'
 import { RUN_FIELDS } from '../../shared/run-options.ts'
 import {
-  type Declared, declared, hasNode, isContainer, isJob, isProtected, isQemuMachine, isReplica, isVolume, QEMU_DRIVER,
+  type Declared,
+  declared,
+  hasNode,
+  isContainer,
+  isJob,
+  isProtected,
+  isQemuMachine,
+  isReplica,
+  isVolume,
+  QEMU_DRIVER,
   type Vm
 } from '../../shared/vm.ts'
 import { PROTECTION_FEATURE, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
@@ -30,8 +47,10 @@ import { memoryRefusals, memoryToPlace } from './memory.ts'
 import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeText } from './scoring.ts'
 
 /** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
-export function refusalsOf (vm: Declared, memory: Memory, capacity: NodeCapacity): readonly string[] {
-  const { host: { reachable, isDraining, offer } } = capacity
+export function refusalsOf(vm: Declared, memory: Memory, capacity: NodeCapacity): readonly string[] {
+  const {
+    host: { reachable, isDraining, offer }
+  } = capacity
   if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
   if (!reachable) return ['it is unreachable']
   if (offer === null) return ['it has not reported yet']
@@ -65,7 +84,7 @@ export const matchesTags = ({ nodeTags }: Declared, { tags }: Host): boolean =>
 
 const selectors = new Map<string, Selector>()
 
-function selectorOf (text: string): Selector {
+function selectorOf(text: string): Selector {
   const known = selectors.get(text) ?? parseSelector(text)
   if (selectors.size > 1_000) selectors.clear()
   selectors.set(text, known)
@@ -73,26 +92,26 @@ function selectorOf (text: string): Selector {
 }
 
 /** Check that a node has the processor and the firmware of a machine. */
-export function machineRefusals (vm: Declared, host: Pick<Host, 'offer'>): readonly string[] {
+export function machineRefusals(vm: Declared, host: Pick<Host, 'offer'>): readonly string[] {
   if (!isQemuMachine(vm) || host.offer?.drivers.includes(QEMU_DRIVER) !== true) return []
   // A stopped machine chooses its common processor again when it starts, so the last choice does not matter.
   const processor = processorOf(vm.wanted === 'running' ? vm : { ...vm, commonProcessor: '' })
   const hasProcessor = processor === '' || hasFeature(host.offer, processorFeature(processor))
   return [
-    ...hasProcessor ? [] : [`it lacks the processor ${processor}`],
-    ...vm.firmware !== 'uefi' || hasFeature(host.offer, UEFI_FEATURE) ? [] : ['it lacks UEFI (apt-get install ovmf)']
+    ...(hasProcessor ? [] : [`it lacks the processor ${processor}`]),
+    ...(vm.firmware !== 'uefi' || hasFeature(host.offer, UEFI_FEATURE) ? [] : ['it lacks UEFI (apt-get install ovmf)'])
   ]
 }
 
 /** Why the release of a node cannot run a replica, or a guest with these run options. */
-export function runRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
+export function runRefusals(vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
   if (isReplica(vm) && predatesReplicas(offer)) return ['a replica needs a newer release, and: hivemind upgrade finish']
   const field = RUN_FIELDS.find(name => declared(vm)[name] !== undefined)
   return field !== undefined && predatesRunOptions(offer) ? [`${field} needs a newer release`] : []
 }
 
 /** Check that a node can make and restore backups, if the guest or volume needs that. */
-export function backupRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
+export function backupRefusals(vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
   const isNeeded = isProtected(vm) || vm.backup !== undefined || (membershipOf(vm) && vm.restored) !== undefined
   if (!isNeeded || offer === null || hasFeature(offer, PROTECTION_FEATURE)) return []
   const task = vm.standbySeconds === undefined ? 'make or restore backups' : 'have volumes with standbys'
@@ -100,7 +119,7 @@ export function backupRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonl
 }
 
 /** Check that a node has the processor that the image of a guest needs, or the future replicas of a volume. */
-export function architectureRefusals (vm: Declared, image: Image | undefined, { offer }: Host): readonly string[] {
+export function architectureRefusals(vm: Declared, image: Image | undefined, { offer }: Host): readonly string[] {
   const needed = vm.driver === VOLUME_DRIVER ? vm.architecture : image?.architecture
   return fitsArchitecture(needed, offer?.architecture)
     ? []
@@ -115,8 +134,11 @@ export const exposureOf = ({ aliases = [], services = [], ports = [] }: Declared
 export const networkNames = ({ networks }: Declared): readonly string[] => networks.map(({ network }) => network)
 
 /** Check that a node supports the networks of a guest, and that its published ports are free there. */
-export function networkRefusals (
-  vm: Declared, host: Host, neighbours: readonly Declared[], networks: readonly Network[]
+export function networkRefusals(
+  vm: Declared,
+  host: Host,
+  neighbours: readonly Declared[],
+  networks: readonly Network[]
 ): readonly string[] {
   const encrypted = networks.find(({ name, encrypted }) => encrypted === true && networkNames(vm).includes(name))
   const needsFeature = encrypted !== undefined || Object.values(exposureOf(vm)).some(list => list.length > 0)
@@ -124,14 +146,16 @@ export function networkRefusals (
   if (!supportsGuestNetworks(host.offer)) return ['its release has no aliases, services, ports or encrypted networks']
   const lacksWireGuard = encrypted !== undefined && !hasFeature(host.offer, WIREGUARD_FEATURE)
   return [
-    ...lacksWireGuard ? [`network ${encrypted.name} is encrypted, and it lacks the package wireguard-tools`] : [],
+    ...(lacksWireGuard ? [`network ${encrypted.name} is encrypted, and it lacks the package wireguard-tools`] : []),
     ...portRefusals(vm, host, neighbours)
   ]
 }
 
 /** @param neighbours - all guests of the node. Stopped guests keep their ports, so that they can always start */
-export function portRefusals (
-  { id, ports = [] }: Declared, { offer }: Host, neighbours: readonly Declared[]
+export function portRefusals(
+  { id, ports = [] }: Declared,
+  { offer }: Host,
+  neighbours: readonly Declared[]
 ): readonly string[] {
   const node = offer?.ports
   const refusalOf = (port: PublishedPort): string | null => {
@@ -150,15 +174,19 @@ export function portRefusals (
  *
  * @param more - further checks for each other member
  */
-export function groupRefusals (
-  vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>,
+export function groupRefusals(
+  vm: Vm,
+  capacity: NodeCapacity,
+  view: Pick<PlacementView, 'vms' | 'hosts'>,
   more: (other: Declared) => readonly string[]
 ): readonly string[] {
   const { id: node, offer } = capacity.host
   const needsFileSystem = isContainer(vm) && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
   if (needsFileSystem && offer?.drivers.includes(VOLUME_DRIVER) !== true)
     return [`it has no volumes or limits for disks: ${offer?.problems[VOLUME_DRIVER] ?? 'it runs an older release'}`]
-  const others = groupOf(vm, view).filter(({ id }) => id !== vm.id).map(other => withRealSize(other, view.hosts))
+  const others = groupOf(vm, view)
+    .filter(({ id }) => id !== vm.id)
+    .map(other => withRealSize(other, view.hosts))
   if (!hasNode(vm)) {
     const lost = others.find(one => isVolume(one) && isLost(one))
     if (lost !== undefined) return [`${lost.name} was on a node that has left the cluster`]
@@ -167,7 +195,7 @@ export function groupRefusals (
     if (home !== undefined && home !== node) return [`${anchor?.name} is on ${view.hosts.get(home)?.name ?? home}`]
   }
   const isFirst = ![vm, ...others].some(isPlaced)
-  const memoryOf = (one: Vm): Memory => isVolume(one) ? NO_MEMORY : memoryToPlace(one, view.hosts)
+  const memoryOf = (one: Vm): Memory => (isVolume(one) ? NO_MEMORY : memoryToPlace(one, view.hosts))
   let left = capacityAfter(capacity, vm, memoryOf(vm))
   for (const other of others.map(declared)) {
     const needsRoom = isPlaced(other) || isVolume(other) || (isFirst && isWaitingPartner(other, vm))
@@ -187,6 +215,7 @@ const isWaitingPartner = (other: Vm, vm: Vm): boolean =>
   namespaceOf(vm) !== undefined && namespaceOf(other) === namespaceOf(vm) && !wasEverPlaced(other)
 
 const capacityAfter = (capacity: NodeCapacity, vm: Vm, memory: Memory): NodeCapacity => ({
-  ...capacity, freeMemory: subtractMemory(capacity.freeMemory, memory),
+  ...capacity,
+  freeMemory: subtractMemory(capacity.freeMemory, memory),
   reservedMiB: new Map(capacity.reservedMiB).set(vm.storage, (capacity.reservedMiB.get(vm.storage) ?? 0) + diskMiB(vm))
 })

@@ -11,7 +11,7 @@ import { diskMiB, freeDisk, type NodeCapacity, type Score } from './scoring.ts'
 const PENALTY = 500
 
 /** @param vm - a guest whose service has no replica that serves */
-export function withFloor (given: Score, vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms'>): Score {
+export function withFloor(given: Score, vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms'>): Score {
   const floorMiB = capacity.host.offer?.storages[vm.storage]?.floorMiB
   if (floorMiB === undefined || !isReplica(vm) || hasNode(vm)) return given
   const volumes = groupOf(vm, view).filter(one => isVolume(one) && !hasNode(one))

@@ -8,8 +8,11 @@ import type { NodeCapacity, Score } from './scoring.ts'
 const POINTS = 100
 
 /** Related guests on the node still count more, because the members of a database cluster must stay apart. */
-export function withMaintenance (
-  scored: Score, vm: Vm, { host, related }: NodeCapacity, hosts: PlacementView['hosts']
+export function withMaintenance(
+  scored: Score,
+  vm: Vm,
+  { host, related }: NodeCapacity,
+  hosts: PlacementView['hosts']
 ): Score {
   const isEvacuated = hosts.get(vm.parent)?.isDraining === true && !isReplaceable(vm)
   if (!isEvacuated || host.offer?.wasDrained !== true || related.count > 0) return scored

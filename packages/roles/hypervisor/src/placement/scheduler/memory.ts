@@ -16,7 +16,7 @@ export const neededMemory = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
 export const memoryToPlace = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
   memoryToEnter(neededMemory(vm, hosts), vm.replica)
 
-function largestText ({ countedMiB }: NodeCapacity): string {
+function largestText({ countedMiB }: NodeCapacity): string {
   const largest = [...countedMiB].sort(([, one], [, other]) => other - one).slice(0, LARGEST_SHOWN)
   return largest.length === 0 ? '' : `; largest: ${largest.map(([name, mib]) => `${name} ${sizeText(mib)}`).join(', ')}`
 }
@@ -26,12 +26,16 @@ function largestText ({ countedMiB }: NodeCapacity): string {
  * successor and a copy may use them. A failover may not, because it adds a service to a node that is full.
  */
 const mayUseMargins = ({ replica }: Vm, { hasPredecessor }: NodeCapacity): boolean =>
-  replica?.sharesMemory === true && replica.isFailover !== true &&
+  replica?.sharesMemory === true &&
+  replica.isFailover !== true &&
   (replica.job || replica.isReturning === true || replica.isClone === true || hasPredecessor)
 
 /** The numbers are those of the measured count, which is the estimated one on a node that measures nothing. */
-export function memoryRefusals (vm: Vm, needed: Memory, capacity: NodeCapacity): readonly string[] {
-  const { freeMemory: free, host: { offer } } = capacity
+export function memoryRefusals(vm: Vm, needed: Memory, capacity: NodeCapacity): readonly string[] {
+  const {
+    freeMemory: free,
+    host: { offer }
+  } = capacity
   if (fitsMemory(needed, free, vm.replica?.isFailover)) return []
   const freeMiB = mayUseMargins(vm, capacity) ? unusedMiB(free) : free.measuredMiB
   if (freeMiB >= needed.measuredMiB) return []
@@ -40,12 +44,12 @@ export function memoryRefusals (vm: Vm, needed: Memory, capacity: NodeCapacity):
   const starting = free.settledMiB > free.measuredMiB ? ' until all are measured' : ''
   return [
     `${lack} (guests count as ${sizeText(offer.memoryMiB - freeMiB)}${starting}, and the hypervisor's ` +
-    `setting reservedMiB keeps ${sizeText(offer.reservedMiB)}${largestText(capacity)})`
+      `setting reservedMiB keeps ${sizeText(offer.reservedMiB)}${largestText(capacity)})`
   ]
 }
 
 /** The replica that will take the place of this one on its node. It is expected to use what this one does. */
-export function successorOf (vm: Vm, node: string, hosts: PlacementView['hosts']): Vm {
+export function successorOf(vm: Vm, node: string, hosts: PlacementView['hosts']): Vm {
   const host = hosts.get(node)
   const report = host?.reachable === true ? host.guests.get(factName(vm.id))?.memory : undefined
   if (!isReplica(vm) || report === undefined) return vm
@@ -54,7 +58,7 @@ export function successorOf (vm: Vm, node: string, hosts: PlacementView['hosts']
 }
 
 /** A node that has enough memory only by the estimates or the margins is the last choice. */
-export function withMeasuredUse (given: Score, needed: Memory, { freeMemory }: NodeCapacity): Score {
+export function withMeasuredUse(given: Score, needed: Memory, { freeMemory }: NodeCapacity): Score {
   if (freeMemory.measuredMiB >= needed.measuredMiB) return given
   return { score: given.score - PENALTY, reasons: ['its replicas use most of its memory', ...given.reasons] }
 }

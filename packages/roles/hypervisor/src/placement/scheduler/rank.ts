@@ -4,8 +4,17 @@
  */
 
 import {
-  addMemory, destinationOf, fixedMemory, hasDisks, holdsMemory, isMoving, largestFitMiB, type Memory,
-  matchesInstallation, NO_MEMORY, subtractMemory
+  addMemory,
+  destinationOf,
+  fixedMemory,
+  hasDisks,
+  holdsMemory,
+  isMoving,
+  largestFitMiB,
+  type Memory,
+  matchesInstallation,
+  NO_MEMORY,
+  subtractMemory
 } from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
@@ -26,8 +35,10 @@ import { moveRefusals } from './transfers.ts'
 const NAMES_SHOWN = 4
 
 const namesOf = (nodes: readonly RankedNode[]): string =>
-  nodes.slice(0, NAMES_SHOWN).map(({ name }) => name).join(', ') +
-  (nodes.length > NAMES_SHOWN ? ` and ${nodes.length - NAMES_SHOWN} more` : '')
+  nodes
+    .slice(0, NAMES_SHOWN)
+    .map(({ name }) => name)
+    .join(', ') + (nodes.length > NAMES_SHOWN ? ` and ${nodes.length - NAMES_SHOWN} more` : '')
 
 export interface RankedNode {
   readonly id: string
@@ -53,7 +64,7 @@ interface Allocation {
   /** By service: the memory that a running replica frees for its successor (see `stopsFirst`). */
   readonly handedOver: Map<string, Memory>
   /** The replicas that run, without jobs. */
-  readonly running: Array<{ readonly vm: Vm, readonly memory: Memory }>
+  readonly running: Array<{ readonly vm: Vm; readonly memory: Memory }>
   /** By service: the revisions of those replicas. */
   readonly revisions: Map<string, Set<string>>
   readonly countedMiB: Map<string, number>
@@ -74,7 +85,7 @@ type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, '
 const serviceOf = ({ replica }: Vm): string => `${replica?.application}/${replica?.service}`
 
 /** The keys for anti-affinity: guests that have one of them in common are spread over the nodes. */
-function spreadTags (vm: Vm): readonly string[] {
+function spreadTags(vm: Vm): readonly string[] {
   if (vm.type !== 'replica') return Object.entries(vm.tags).map(([key, value]) => `${key}=${value}`)
   const { application, revision } = vm.replica
   // Such replicas may form a cluster of their own. Those that share a volume stay together whatever their score is.
@@ -86,23 +97,25 @@ function spreadTags (vm: Vm): readonly string[] {
 const stopsFirst = (vm: Vm): boolean => isReplica(vm) && !isJob(vm) && !vm.replica.concurrent && !isReplaceable(vm)
 
 /** The memory that the predecessors of a new replica give up before it starts. */
-function freedFor (vm: Vm, { handedOver, running }: Allocation): Memory {
+function freedFor(vm: Vm, { handedOver, running }: Allocation): Memory {
   if (vm.run !== 0) return NO_MEMORY
   if (stopsFirst(vm)) return handedOver.get(serviceOf(vm)) ?? NO_MEMORY
   if (vm.replica?.stopsFirst !== true) return NO_MEMORY
-  return running.filter(old => serviceOf(old.vm) === serviceOf(vm) && old.vm.replica?.revision !== vm.replica?.revision)
-    .map(({ memory }) => memory).reduce(addMemory, NO_MEMORY)
+  return running
+    .filter(old => serviceOf(old.vm) === serviceOf(vm) && old.vm.replica?.revision !== vm.replica?.revision)
+    .map(({ memory }) => memory)
+    .reduce(addMemory, NO_MEMORY)
 }
 
 /** The part of a replica's disk that is already reserved: as an open disk, or for others that arrive with it. */
-function sharedMiB (vm: Vm, { joining, openPlaces }: Allocation): number {
+function sharedMiB(vm: Vm, { joining, openPlaces }: Allocation): number {
   const group = vm.replica?.diskGroup ?? ''
   const onNewDisks = (joining.get(group) ?? 0) - (openPlaces.get(group) ?? 0)
   return onNewDisks >= 0 && onNewDisks % SHARED_DISK_REPLICAS_MAX === 0 ? 0 : diskMiB(vm)
 }
 
 /** The shared disks that take more replicas, according to the facts of the replicas on them. */
-function openDisks ({ hosts, vms }: View): readonly SharedDisk[] {
+function openDisks({ hosts, vms }: View): readonly SharedDisk[] {
   const disks = new Map<string, SharedDisk>()
   for (const vm of vms.values()) {
     const [node, group] = [vm.parent, vm.replica?.diskGroup]
@@ -133,7 +146,7 @@ export class ClusterCapacity {
   readonly #connectivity: Connectivity
   readonly #score: Scorer
 
-  constructor (view: View, score: Scorer = scoreNode) {
+  constructor(view: View, score: Scorer = scoreNode) {
     const { hosts, vms, images = [], networks = [] } = view
     this.#connectivity = new Connectivity(view)
     this.#hosts = hosts
@@ -153,12 +166,22 @@ export class ClusterCapacity {
     }
   }
 
-  #of (node: string): Allocation {
+  #of(node: string): Allocation {
     const known = this.#used.get(node)
     if (known !== undefined) return known
     const used = {
-      memory: NO_MEMORY, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: [],
-      handedOver: new Map(), joining: new Map(), openPlaces: new Map(), running: [], revisions: new Map(),
+      memory: NO_MEMORY,
+      cpus: 0,
+      guests: 0,
+      leaving: 0,
+      reservedMiB: new Map(),
+      tags: new Map(),
+      publishing: [],
+      handedOver: new Map(),
+      joining: new Map(),
+      openPlaces: new Map(),
+      running: [],
+      revisions: new Map(),
       countedMiB: new Map()
     }
     this.#used.set(node, used)
@@ -166,7 +189,7 @@ export class ClusterCapacity {
   }
 
   /** Count a guest on a node. */
-  add (node: string, guest: Vm): void {
+  add(node: string, guest: Vm): void {
     if (node === '') return
     const vm = declared(guest)
     const used = this.#of(node)
@@ -200,29 +223,34 @@ export class ClusterCapacity {
   }
 
   /** Whether a node has a storage that others use, too. */
-  sharesStorage (node: string, storage: string): boolean {
+  sharesStorage(node: string, storage: string): boolean {
     return this.#hosts.get(node)?.offer?.storages[storage]?.shared === true
   }
 
   /** Memory that a node has for more guests; null if it has not reported yet. */
-  freeMemoryMiB (node: string): number | null {
+  freeMemoryMiB(node: string): number | null {
     const offer = this.#hosts.get(node)?.offer ?? null
     return offer === null ? null : largestFitMiB(subtractMemory(fixedMemory(offer.memoryMiB), this.#of(node).memory))
   }
 
   /** Guests that are moving away from a node. */
-  leaving (node: string): number { return this.#of(node).leaving }
+  leaving(node: string): number {
+    return this.#of(node).leaving
+  }
 
   /** Count a move that begins. */
-  move ({ parent }: Vm): void { this.#of(parent).leaving++ }
+  move({ parent }: Vm): void {
+    this.#of(parent).leaving++
+  }
 
-  #capacityOf (host: Host, vm: Declared): NodeCapacity {
+  #capacityOf(host: Host, vm: Declared): NodeCapacity {
     const used = this.#of(host.id)
     const { memory, cpus, guests, tags, countedMiB } = used
     const ownMiB = sharedMiB(vm, used)
-    const reservedMiB = ownMiB === 0
-      ? used.reservedMiB
-      : new Map(used.reservedMiB).set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) - ownMiB)
+    const reservedMiB =
+      ownMiB === 0
+        ? used.reservedMiB
+        : new Map(used.reservedMiB).set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) - ownMiB)
     const freed = freedFor(vm, used)
     const { offer } = host
     const freeMemory = subtractMemory(addMemory(fixedMemory(offer?.memoryMiB ?? 0), freed), memory)
@@ -233,22 +261,29 @@ export class ClusterCapacity {
       if (share > related.share) related = { share, count, tag }
     }
     return {
-      host, guests, related, reservedMiB, countedMiB,
-      hasPredecessor: [...used.revisions.get(serviceOf(vm)) ?? []].some(one => one !== vm.replica?.revision),
-      freeMemory, freeMemoryMiB: largestFitMiB(freeMemory), cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
+      host,
+      guests,
+      related,
+      reservedMiB,
+      countedMiB,
+      hasPredecessor: [...(used.revisions.get(serviceOf(vm)) ?? [])].some(one => one !== vm.replica?.revision),
+      freeMemory,
+      freeMemoryMiB: largestFitMiB(freeMemory),
+      cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
       hasImage: offer?.images.includes(this.#images.get(vm.image)?.sha256 ?? '') === true
     }
   }
 
   /** All nodes for a guest, the best one first. */
-  rank (vm: Vm): readonly RankedNode[] {
+  rank(vm: Vm): readonly RankedNode[] {
     const grown = declared(withRealSize(vm, this.#hosts))
     const memory = memoryToPlace(vm, this.#hosts)
-    return [...this.#hosts.values()].map(host => this.#rankHost(grown, memory, host)).sort((one, other) =>
-      (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
+    return [...this.#hosts.values()]
+      .map(host => this.#rankHost(grown, memory, host))
+      .sort((one, other) => (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
   }
 
-  #rankHost (vm: Declared, memory: Memory, host: Host): RankedNode {
+  #rankHost(vm: Declared, memory: Memory, host: Host): RankedNode {
     const { id, name } = host
     const capacity = this.#capacityOf(host, vm)
     const byResources = (one: Declared): readonly string[] => [
@@ -269,16 +304,20 @@ export class ClusterCapacity {
     const { score, reasons } = isNew ? withFloor(scored, vm, capacity, { vms: this.#vms }) : scored
     const isHinted = vm.hint === id || vm.hint === name
     return {
-      id, name, score: Math.round(10 * score) / 10 + (isHinted ? 1_000 : 0),
+      id,
+      name,
+      score: Math.round(10 * score) / 10 + (isHinted ? 1_000 : 0),
       reasons: isHinted ? ['it was asked for', ...reasons] : reasons
     }
   }
 
   /** Why no node can run a guest, besides the one that it leaves. */
-  explainRefusal (vm: Vm): string {
+  explainRefusal(vm: Vm): string {
     const nodes = this.rank(vm).filter(({ id }) => id !== vm.parent)
     const byReason = [...Map.groupBy(nodes, ({ reasons }) => reasons.join(', '))]
-    return byReason.map(([reason, same]) => `${namesOf(same)}: ${reason}`).join('; ') ||
+    return (
+      byReason.map(([reason, same]) => `${namesOf(same)}: ${reason}`).join('; ') ||
       (!hasNode(vm) ? 'no node has the role hypervisor' : 'there is no other node')
+    )
   }
 }

@@ -11,7 +11,6 @@ import { type Declared, isProtected, type PublishedVm, type Vm } from '../../sha
 import { protectedFileMiB } from '../../shared/volume.ts'
 import type { Host } from '../view.ts'
 
-
 /** What a node has left for guests. */
 export interface NodeCapacity {
   readonly host: Host
@@ -34,7 +33,7 @@ export interface NodeCapacity {
    * which share of all such guests that is. For a replica, both are the number of replicas of its revision here,
    * or, if it writes to a volume, of all such replicas with its application and image.
    */
-  readonly related: { readonly share: number, readonly count: number, readonly tag: string }
+  readonly related: { readonly share: number; readonly count: number; readonly tag: string }
   /** Whether it has the image already. */
   readonly hasImage: boolean
 }
@@ -62,7 +61,7 @@ export const freeDisk = (vm: Vm, { host: { offer }, reservedMiB }: NodeCapacity)
   (offer?.storages[vm.storage]?.freeMiB ?? 0) - (reservedMiB.get(vm.storage) ?? 0)
 
 /** A replica without a CPU limit counts as an eighth, because it is promised nothing, and most replicas are idle. */
-export const cpusOf = ({ cpus, replica }: Declared): number => replica?.hasCpuLimit === false ? cpus / 8 : cpus
+export const cpusOf = ({ cpus, replica }: Declared): number => (replica?.hasCpuLimit === false ? cpus / 8 : cpus)
 
 export const cpuLoadWith = (vm: Declared, { cpuLoad, host: { offer } }: NodeCapacity): number =>
   cpuLoad + cpusOf(vm) / Math.max(1, offer?.cpus ?? 1)
@@ -70,18 +69,24 @@ export const cpuLoadWith = (vm: Declared, { cpuLoad, host: { offer } }: NodeCapa
 const shareOf = (part: number, whole: number): number => Math.min(1, Math.max(0, part / Math.max(1, whole)))
 
 export const scoreNode = (vm: Declared, capacity: NodeCapacity): Score => {
-  const { host: { offer }, freeMemoryMiB, guests, related, hasImage } = capacity
+  const {
+    host: { offer },
+    freeMemoryMiB,
+    guests,
+    related,
+    hasImage
+  } = capacity
   const memory = shareOf(freeMemoryMiB - vm.memoryMiB, offer?.memoryMiB ?? 0)
   const cpus = 1 - cpuLoadWith(vm, capacity) / CPU_LOAD_MAX
   const free = freeDisk(vm, capacity)
   const disk = shareOf(free - diskMiB(vm), free)
-  const average = 100 * (memory + cpus + disk) / 3
+  const average = (100 * (memory + cpus + disk)) / 3
   return {
     score: average - 100 * related.share + (hasImage ? IMAGE_POINTS : 0) - guests / 1_000,
     reasons: [
-      ...related.count === 0 ? [] : [`it has ${related.count} of the guests with ${related.tag}`],
+      ...(related.count === 0 ? [] : [`it has ${related.count} of the guests with ${related.tag}`]),
       `${percent(memory)} of its memory and ${percent(cpus)} of its CPUs would stay free`,
-      ...hasImage ? ['it has the image'] : []
+      ...(hasImage ? ['it has the image'] : [])
     ]
   }
 }

@@ -9,7 +9,7 @@ import { obstacleBetween } from './connectivity.ts'
 
 type View = Pick<PlacementView, 'hosts'>
 
-function dialObstacle (dialler: Host, listener: Host, view: View): string | null {
+function dialObstacle(dialler: Host, listener: Host, view: View): string | null {
   if (!dialler.reachable || !listener.reachable || !separatedByNat(dialler, listener)) return null
   const lacking = [listener, dialler].find(({ offer }) => offer !== null && !hasFeature(offer, WIREGUARD_FEATURE))
   return lacking === undefined
@@ -18,14 +18,14 @@ function dialObstacle (dialler: Host, listener: Host, view: View): string | null
 }
 
 /** Why a node cannot fetch data from the node `from`. As in `feasibility.ts`, "it" is the former. */
-export function fetchRefusal (host: Host, from: string, view: View): string | undefined {
+export function fetchRefusal(host: Host, from: string, view: View): string | undefined {
   const source = view.hosts.get(from)
   const obstacle = source && dialObstacle(host, source, view)
   return obstacle ? `it cannot fetch data from ${source.name}: ${obstacle}` : undefined
 }
 
 /** The next node fetches the disks of a guest, whereas a running machine is sent by its present node. */
-export function moveRefusals (vm: Vm, host: Host, view: View): readonly string[] {
+export function moveRefusals(vm: Vm, host: Host, view: View): readonly string[] {
   const source = view.hosts.get(vm.parent)
   if (source === undefined || !isPlaced(vm) || isReplaceable(vm)) return []
   const refusal = source.offer?.storages[vm.storage]?.shared ? undefined : fetchRefusal(host, source.id, view)

@@ -5,7 +5,13 @@
  * volumes on one node, so the standbys of a group are placed and promoted together.
  */
 import {
-  hasDisks, linkOf, matchesInstallation, permits, STANDBY_SECONDS_MAX, wasCompleted, wasGivenToNode
+  hasDisks,
+  linkOf,
+  matchesInstallation,
+  permits,
+  STANDBY_SECONDS_MAX,
+  wasCompleted,
+  wasGivenToNode
 } from '@hivemind/contracts'
 import { isGuest, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
 import { groupOf } from '../cluster/groups.ts'
@@ -39,7 +45,7 @@ const canFailOver = (vm: Vm): vm is Volume =>
   isVolume(vm) && permits(vm, 'failover') && wasGivenToNode(vm) && vm.copy === undefined
 
 /** The volume that a standby copies; undefined if that volume was removed, replaced or wiped. */
-export function volumeOf (standby: Standby, { vms }: PlacementView): Volume | undefined {
+export function volumeOf(standby: Standby, { vms }: PlacementView): Volume | undefined {
   const link = linkOf(standby)
   const volume = vms.get(link.id)
   return volume !== undefined && canFailOver(volume) && matchesInstallation(volume, link) ? volume : undefined
@@ -49,14 +55,14 @@ export const standbyAt = (site: Pick<Site, 'standbys'> | undefined, { id }: Volu
   site?.standbys.find(one => linkOf(one).id === id)
 
 /** The time up to which a standby has the data; undefined unless its node has reported a complete copy. */
-export function receivedAtOf (standby: Standby, view: PlacementView): number | undefined {
+export function receivedAtOf(standby: Standby, view: PlacementView): number | undefined {
   const fact = lastFact(standby, view)
   return matchesInstallation(standby, fact) && fact?.kept === undefined ? fact?.received?.at : undefined
 }
 
 const cache = new WeakMap<PlacementView, readonly StandbyGroup[]>()
 
-export function standbyGroups (view: PlacementView): readonly StandbyGroup[] {
+export function standbyGroups(view: PlacementView): readonly StandbyGroup[] {
   const groups = cache.get(view) ?? findGroups(view)
   cache.set(view, groups)
   return groups
@@ -66,7 +72,7 @@ export function standbyGroups (view: PlacementView): readonly StandbyGroup[] {
 export const standbyGroupOf = ({ id }: Pick<Vm, 'id'>, view: PlacementView): StandbyGroup | undefined =>
   standbyGroups(view).find(({ volumes, guests }) => [...volumes, ...guests].some(vm => vm.id === id))
 
-function findGroups (view: PlacementView): readonly StandbyGroup[] {
+function findGroups(view: PlacementView): readonly StandbyGroup[] {
   const all = [...view.vms.values()]
   const standbys = all.filter(isStandby).filter(one => hasDisks(one) && volumeOf(one, view) !== undefined)
   const byVolume = Map.groupBy(standbys, one => linkOf(one).id)
@@ -74,16 +80,23 @@ function findGroups (view: PlacementView): readonly StandbyGroup[] {
   for (const volume of all.filter(canFailOver)) {
     if (volume.standbySeconds === undefined && !byVolume.has(volume.id)) continue
     const partners = partnersOf(volume, byVolume.get(volume.id) ?? [], view)
-    const members = new Set(partners.flatMap(vm => [...groups.get(vm) ?? [vm]]))
+    const members = new Set(partners.flatMap(vm => [...(groups.get(vm) ?? [vm])]))
     for (const vm of members) groups.set(vm, members)
   }
   return [...new Set(groups.values())].map(members => {
-    const volumes = [...members].filter(canFailOver).sort((one, other) => one.id < other.id ? -1 : 1) as [Volume]
+    const volumes = [...members].filter(canFailOver).sort((one, other) => (one.id < other.id ? -1 : 1)) as [Volume]
     const followed = volumes.filter(({ standbySeconds }) => standbySeconds !== undefined)
     return {
-      volumes, followed, guests: [...members].filter(isGuest), node: volumes[0].parent,
+      volumes,
+      followed,
+      guests: [...members].filter(isGuest),
+      node: volumes[0].parent,
       everySeconds: Math.min(...volumes.map(({ standbySeconds = STANDBY_SECONDS_MAX }) => standbySeconds)),
-      sites: sitesOf(volumes.flatMap(({ id }) => byVolume.get(id) ?? []), followed, view)
+      sites: sitesOf(
+        volumes.flatMap(({ id }) => byVolume.get(id) ?? []),
+        followed,
+        view
+      )
     }
   })
 }
@@ -92,21 +105,25 @@ function findGroups (view: PlacementView): readonly StandbyGroup[] {
  * The volumes and containers that run together with a volume. Normally the mounts tell that. While there is no
  * container, or the node is lost, the group that the standbys have recorded counts too.
  */
-function partnersOf (volume: Volume, standbys: readonly Standby[], view: PlacementView): readonly Vm[] {
+function partnersOf(volume: Volume, standbys: readonly Standby[], view: PlacementView): readonly Vm[] {
   const present = groupOf(volume, view)
   if (present.length > 0 && isReachable(volume.parent, view)) return present
-  const earlier = standbys.flatMap(one => linkOf(one).group).flatMap(id => view.vms.get(id) ?? [])
+  const earlier = standbys
+    .flatMap(one => linkOf(one).group)
+    .flatMap(id => view.vms.get(id) ?? [])
     .filter(({ parent, standbySeconds }) => parent === volume.parent && standbySeconds !== undefined)
   return [volume, ...present, ...earlier]
 }
 
-function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: PlacementView): readonly Site[] {
-  return [...Map.groupBy(all, ({ parent }) => parent)].flatMap(([node, standbys]): Site[] => {
-    const host = view.hosts.get(node)
-    const times = standbys.filter(wasCompleted).flatMap(one => receivedAtOf(one, view) ?? [])
-    const isComplete = times.length === standbys.length && followed.every(one => standbyAt({ standbys }, one))
-    return host === undefined ? [] : [{ host, standbys, receivedAt: isComplete ? Math.min(...times) : null }]
-  }).sort((one, other) => (other.receivedAt ?? -1) - (one.receivedAt ?? -1) || (one.host.id < other.host.id ? -1 : 1))
+function sitesOf(all: readonly Standby[], followed: readonly Volume[], view: PlacementView): readonly Site[] {
+  return [...Map.groupBy(all, ({ parent }) => parent)]
+    .flatMap(([node, standbys]): Site[] => {
+      const host = view.hosts.get(node)
+      const times = standbys.filter(wasCompleted).flatMap(one => receivedAtOf(one, view) ?? [])
+      const isComplete = times.length === standbys.length && followed.every(one => standbyAt({ standbys }, one))
+      return host === undefined ? [] : [{ host, standbys, receivedAt: isComplete ? Math.min(...times) : null }]
+    })
+    .sort((one, other) => (other.receivedAt ?? -1) - (one.receivedAt ?? -1) || (one.host.id < other.host.id ? -1 : 1))
 }
 
 /** Whether one reachable node has all volumes intact and none is moving, so that new standbys could be made. */
@@ -118,6 +135,7 @@ export const setsOf = (vms: readonly Vm[], view: PlacementView): readonly RowSet
   setsIn(view).filter(({ names }) => vms.some(vm => [vm.name, ...mountedBy(vm)].some(name => names.has(name))))
 
 /** Why the transfers to a node fail; empty if it does not say so. */
-export const transferFailure = ({ host, standbys }: Site, view: PlacementView): string => host.reachable
-  ? standbys.map(one => currentFact(one, view)?.problem).find(Boolean) ?? ''
-  : `${host.name} is unreachable`
+export const transferFailure = ({ host, standbys }: Site, view: PlacementView): string =>
+  host.reachable
+    ? (standbys.map(one => currentFact(one, view)?.problem).find(Boolean) ?? '')
+    : `${host.name} is unreachable`

@@ -18,13 +18,13 @@ const refusalsIn = (ranks: readonly RankedNode[]): ReadonlyMap<string, string> =
   new Map(ranks.filter(({ score }) => score === null).map(({ id, reasons }) => [id, reasons.join(', ')]))
 
 /** The containers that are to run on the volumes. A replica that waits for a node has not been ordered to run yet. */
-export function servicesOf ({ guests }: StandbyGroup): StandbyGroup['guests'] {
+export function servicesOf({ guests }: StandbyGroup): StandbyGroup['guests'] {
   const running = guests.filter(isService)
   return running.length > 0 ? running : guests.filter(vm => isReplica(vm) && !isJob(vm) && !wasEverPlaced(vm))
 }
 
 /** By the id of a node, why it could not run the containers of a group now. */
-export function serviceRefusals (group: StandbyGroup, view: PlacementView): ReadonlyMap<string, string> {
+export function serviceRefusals(group: StandbyGroup, view: PlacementView): ReadonlyMap<string, string> {
   const running = servicesOf(group)
   const memoryMiB = running.reduce((sum, vm) => sum + vm.memoryMiB, 0)
   return refusalsIn(running.flatMap(vm => rankAlone({ ...vm, memoryMiB }, view)))
@@ -32,7 +32,8 @@ export function serviceRefusals (group: StandbyGroup, view: PlacementView): Read
 
 /** The processor that a container of the group needs, if the node has another. */
 export const lackedArchitecture = (host: Host, { guests }: StandbyGroup, view: PlacementView): string | undefined =>
-  guests.filter(vm => !isJob(vm))
+  guests
+    .filter(vm => !isJob(vm))
     .map(vm => view.images.find(({ name }) => name === declared(vm).image)?.architecture)
     .find(needed => !fitsArchitecture(needed, host.offer?.architecture))
 
@@ -44,9 +45,9 @@ export const isForbidden = (host: Host, group: StandbyGroup, view: PlacementView
 /**
  * Rates nodes: 0 could run the containers, 1 could not now, and 2 is forbidden, where a standby only saves the data.
  */
-export function unfitnessFor (group: StandbyGroup, view: PlacementView): (host: Host) => number {
+export function unfitnessFor(group: StandbyGroup, view: PlacementView): (host: Host) => number {
   const refusals = serviceRefusals(group, view)
-  return host => isForbidden(host, group, view) ? 2 : Number(refusals.has(host.id))
+  return host => (isForbidden(host, group, view) ? 2 : Number(refusals.has(host.id)))
 }
 
 export interface Candidates {
@@ -57,7 +58,7 @@ export interface Candidates {
 }
 
 /** The nodes that could take new standbys of a group. */
-export function candidatesFor (group: StandbyGroup, view: PlacementView): Candidates {
+export function candidatesFor(group: StandbyGroup, view: PlacementView): Candidates {
   const volumes = group.followed.map(vm => withRealSize(vm, view.hosts))
   const ranks = volumes.flatMap(vm => {
     const disks = volumes.filter(({ storage }) => storage === vm.storage).flatMap(one => one.disks)
@@ -67,13 +68,17 @@ export function candidatesFor (group: StandbyGroup, view: PlacementView): Candid
   const refusalOf = (host: Host): string | undefined =>
     volumes.some(({ storage }) => host.offer?.storages[storage]?.shared)
       ? 'its storage is shared'
-      : refusals.get(host.id) ?? fetchRefusal(host, group.node, view)
+      : (refusals.get(host.id) ?? fetchRefusal(host, group.node, view))
   const zone = view.hosts.get(group.node)?.tags['zone']
   const drawbacks = (host: Host): number => 2 * unfitness(host) + Number(host.tags['zone'] === zone)
-  const others = [...new Set(ranks.flatMap(({ id }) => id === group.node ? [] : view.hosts.get(id) ?? []))]
-  const { hosts = [], refused = [] } = Object.groupBy(others, host => refusalOf(host) ? 'refused' : 'hosts')
+  const others = [...new Set(ranks.flatMap(({ id }) => (id === group.node ? [] : (view.hosts.get(id) ?? []))))]
+  const { hosts = [], refused = [] } = Object.groupBy(others, host => (refusalOf(host) ? 'refused' : 'hosts'))
   return {
     hosts: hosts.sort((one, other) => drawbacks(one) - drawbacks(other)),
-    refusal: refused.slice(0, 4).map(host => `${host.name}: ${refusalOf(host)}`).join('; ') || 'there is no other node'
+    refusal:
+      refused
+        .slice(0, 4)
+        .map(host => `${host.name}: ${refusalOf(host)}`)
+        .join('; ') || 'there is no other node'
   }
 }

@@ -6,7 +6,14 @@
  */
 import { hash } from 'node:crypto'
 import {
-  enterSet, isMisdated, isMoving, type Membership, nextSetTime, type PromotionMode, refusalText, rulesDuring
+  enterSet,
+  isMisdated,
+  isMoving,
+  type Membership,
+  nextSetTime,
+  type PromotionMode,
+  refusalText,
+  rulesDuring
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { definedFields, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
@@ -35,9 +42,11 @@ export interface Promotion {
  * @param needsRoom - false to accept a node that cannot run the containers now
  * @returns the possible promotion with the newest data, or the reason why there is none
  */
-export function promotionOf (group: StandbyGroup, view: PlacementView, needsRoom = true): Promotion | string {
+export function promotionOf(group: StandbyGroup, view: PlacementView, needsRoom = true): Promotion | string {
   const { volumes, everySeconds, node } = group
-  const refusal = setsOf(volumes, view).map(set => rulesDuring(set).promote).find(verdict => verdict !== 'yes')
+  const refusal = setsOf(volumes, view)
+    .map(set => rulesDuring(set).promote)
+    .find(verdict => verdict !== 'yes')
   if (refusal !== undefined) return refusalText(volumes[0], refusal)
   const sites = group.sites.filter(({ host }) => host.id !== node)
   if (sites.length === 0) return 'it has no standby on another node'
@@ -58,8 +67,11 @@ export function promotionOf (group: StandbyGroup, view: PlacementView, needsRoom
 }
 
 /** All promotions that are possible now for the volumes of a node. */
-export const promotionsFrom = (node: string, view: PlacementView): readonly Promotion[] => standbyGroups(view)
-  .filter(group => group.node === node).map(group => promotionOf(group, view)).filter(one => typeof one !== 'string')
+export const promotionsFrom = (node: string, view: PlacementView): readonly Promotion[] =>
+  standbyGroups(view)
+    .filter(group => group.node === node)
+    .map(group => promotionOf(group, view))
+    .filter(one => typeof one !== 'string')
 
 /**
  * Make a standby a member of a set of replacements. It gets the tags of its volume, so that the deployer sees the
@@ -72,8 +84,9 @@ export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Membership, 
   )
 
 const settingsOf = (volume: Volume): ResourceRow['definition'] => ({
-  ...definedFields(volume), ...volume.grows === true && { grows: true },
-  ...volume.hostNames && { hostNames: volume.hostNames }
+  ...definedFields(volume),
+  ...(volume.grows === true && { grows: true }),
+  ...(volume.hostNames && { hostNames: volume.hostNames })
 })
 
 /**
@@ -84,30 +97,39 @@ export const lossBeginOf = (receivedAt: number, lostNode: string, { members }: P
   isMisdated(receivedAt, Math.min(now, members.get(lostNode)?.failedAt ?? now)) ? 0 : receivedAt
 
 /** The write that begins a promotion, by making its first standby the head of a new set. */
-export function promotionOrder (
-  { volumes, standbys }: Promotion, view: PlacementView, now: number, promotion: PromotionMode = 'failover'
+export function promotionOrder(
+  { volumes, standbys }: Promotion,
+  view: PlacementView,
+  now: number,
+  promotion: PromotionMode = 'failover'
 ): RoleFact {
   const row = view.rows.get(standbys[0]?.id ?? '') as ResourceRow
   return joinSet(row, volumes[0] as Volume, {
-    set: hash('sha256', `${row.id} ${row.version} ${now}`).slice(0, 12), at: nextSetTime(now, [...view.rows.values()]),
+    set: hash('sha256', `${row.id} ${row.version} ${now}`).slice(0, 12),
+    at: nextSetTime(now, [...view.rows.values()]),
     head: { count: standbys.length, phase: 'filling', promotion }
   })
 }
 
 /** Whether a group leaves its drained node by a switchover, now or after the first copy. If not, it is moved. */
-export function leavesByStandby (group: StandbyGroup, view: PlacementView): boolean {
+export function leavesByStandby(group: StandbyGroup, view: PlacementView): boolean {
   const { node, volumes, followed, guests, sites } = group
   if (view.hosts.get(node)?.isDraining !== true || followed.length < volumes.length) return false
   if ([...volumes, ...guests].some(vm => isMoving(vm) || (vm.parent || node) !== node)) return false
   if (sites.some(({ standbys }) => standbys.some(({ problem }) => problem !== ''))) return false
   const refusals = serviceRefusals(group, view)
-  return sites.some(site => site.host.reachable && !site.host.isDraining && !refusals.has(site.host.id) &&
-    fetchRefusal(site.host, node, view) === undefined &&
-    (site.receivedAt !== null || transferFailure(site, view) === ''))
+  return sites.some(
+    site =>
+      site.host.reachable &&
+      !site.host.isDraining &&
+      !refusals.has(site.host.id) &&
+      fetchRefusal(site.host, node, view) === undefined &&
+      (site.receivedAt !== null || transferFailure(site, view) === '')
+  )
 }
 
 /** Whether a revision has to wait, because it would move what a promotion brings to another node. */
-export function yieldsToPromotion (vm: Vm, revision: Revision, view: PlacementView): boolean {
+export function yieldsToPromotion(vm: Vm, revision: Revision, view: PlacementView): boolean {
   if (!affectsNode(revision)) return false
   const rules = setsOf([vm, ...groupOf(vm, view)], view).map(rulesDuring)
   if (revision.type !== 'begin-move') return rules.some(({ endMove }) => endMove === 'waits')

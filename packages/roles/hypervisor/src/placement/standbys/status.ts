@@ -26,14 +26,14 @@ export interface StandbyStatus {
 /** The site to show. A move can leave a standby on the node of its volume, where it protects nothing and is skipped. */
 const siteOf = ({ sites, node }: StandbyGroup): Site | undefined => sites.find(({ host }) => host.id !== node)
 
-function statusOf (site: Site | undefined, everySeconds: number, now: number): StandbyStatus {
+function statusOf(site: Site | undefined, everySeconds: number, now: number): StandbyStatus {
   const { host, receivedAt = null } = site ?? {}
   const isBehind = receivedAt !== null && now - receivedAt > BEHIND_INTERVALS * everySeconds * 1_000
   return { node: host?.name ?? '', receivedAt, everySeconds, isBehind }
 }
 
 /** @returns undefined for a volume that is not configured to have a standby */
-export function standbyStatus (volume: Volume, view: PlacementView, now: number): StandbyStatus | undefined {
+export function standbyStatus(volume: Volume, view: PlacementView, now: number): StandbyStatus | undefined {
   if (volume.standbySeconds === undefined) return undefined
   const group = standbyGroupOf(volume, view)
   return statusOf(group && siteOf(group), group?.everySeconds ?? volume.standbySeconds, now)
@@ -41,7 +41,7 @@ export function standbyStatus (volume: Volume, view: PlacementView, now: number)
 
 const ageSeconds = (at: number, now: number): number => Math.max(0, Math.round((now - at) / 1_000))
 
-export function standbyText ({ node, receivedAt, isBehind }: StandbyStatus, now: number): string {
+export function standbyText({ node, receivedAt, isBehind }: StandbyStatus, now: number): string {
   if (receivedAt === null) return node === '' ? 'no node' : `${node}, no copy yet`
   const seconds = ageSeconds(receivedAt, now)
   const age = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`
@@ -49,14 +49,15 @@ export function standbyText ({ node, receivedAt, isBehind }: StandbyStatus, now:
 }
 
 /** The age of each standby's data in seconds, by the name of its volume. */
-export const standbyAges = (view: PlacementView, now: number): ReadonlyMap<string, number> => new Map(
-  standbyGroups(view).flatMap(group => {
-    const at = siteOf(group)?.receivedAt ?? null
-    return at === null ? [] : group.followed.map(one => [one.volumeName, ageSeconds(at, now)] as const)
-  })
-)
+export const standbyAges = (view: PlacementView, now: number): ReadonlyMap<string, number> =>
+  new Map(
+    standbyGroups(view).flatMap(group => {
+      const at = siteOf(group)?.receivedAt ?? null
+      return at === null ? [] : group.followed.map(one => [one.volumeName, ageSeconds(at, now)] as const)
+    })
+  )
 
-const lossBeginText = (at: number): string => at === 0 ? MISDATED_TRANSFER : formatMoment(at)
+const lossBeginText = (at: number): string => (at === 0 ? MISDATED_TRANSFER : formatMoment(at))
 
 /** The end is rounded up, so that the period contains every lost write. */
 export const lossText = (from: number, to: number): string =>
@@ -65,7 +66,7 @@ export const lossText = (from: number, to: number): string =>
 const LOSS_REPORTED_MS = 86_400_000
 
 /** Nobody has ordered an automatic failover, so nobody has read what it cost. The volume works, hence `info`. */
-export function lostWritesProblems (vm: Vm, now: number): readonly Problem[] {
+export function lostWritesProblems(vm: Vm, now: number): readonly Problem[] {
   const { at = 0, lostAfter, lostUntil = at } = vm.replaced ?? {}
   if (lostAfter === undefined || !isVolume(vm) || isStandby(vm)) return []
   if (Math.abs(now - lostUntil) > LOSS_REPORTED_MS) return []
@@ -75,34 +76,44 @@ export function lostWritesProblems (vm: Vm, now: number): readonly Problem[] {
 
 const objectOf = (volume: string) => `vm/${resourceNameOf(volume)}` as const
 
-export const standbyProblems = (view: PlacementView, now: number): readonly Problem[] => standbyGroups(view)
-  .filter(({ volumes }) => setsOf(volumes, view).length === 0)
-  .flatMap(group => {
-    const [{ volumeName } = group.volumes[0]] = group.followed
-    return isReachable(group.node, view)
-      ? [...copyProblems(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
-      : [lostNodeProblem(volumeName, group, view, now)]
-  })
+export const standbyProblems = (view: PlacementView, now: number): readonly Problem[] =>
+  standbyGroups(view)
+    .filter(({ volumes }) => setsOf(volumes, view).length === 0)
+    .flatMap(group => {
+      const [{ volumeName } = group.volumes[0]] = group.followed
+      return isReachable(group.node, view)
+        ? [...copyProblems(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
+        : [lostNodeProblem(volumeName, group, view, now)]
+    })
 
 /** The problem of a group whose node is unreachable or has left, with the best way to get the data back. */
-function lostNodeProblem (volume: string, group: StandbyGroup, view: PlacementView, now: number): Problem {
+function lostNodeProblem(volume: string, group: StandbyGroup, view: PlacementView, now: number): Problem {
   const promotion = promotionOf(group, view, false)
   const node = view.hosts.get(group.node)?.name
   const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== volume)
   const isRefused = typeof promotion === 'string'
   // One volume's standby is of no use if another volume of the group has none.
-  const sources = sourcesOf(group.volumes.map(identifierOf), view, now)
-    .map(one => isRefused && one.standby?.node.reachable === true ? { ...one, standby: undefined } : one)
+  const sources = sourcesOf(group.volumes.map(identifierOf), view, now).map(one =>
+    isRefused && one.standby?.node.reachable === true ? { ...one, standby: undefined } : one
+  )
   const obstacle = isRefused ? undefined : promotion.obstacle
   const afterForce = isRefused || obstacle === undefined ? undefined : stepsAfterForce(promotion.host, group, view)
-  return problem('volume-lost', objectOf(volume), {
-    volume, others, node, standby: isRefused ? promotion : { node: promotion.host.name, obstacle },
-    recovery: recoveryAdvice(sources, afterForce)?.steps
-  }, { dependsOn: node ? [`node/${node}`] : [] })
+  return problem(
+    'volume-lost',
+    objectOf(volume),
+    {
+      volume,
+      others,
+      node,
+      standby: isRefused ? promotion : { node: promotion.host.name, obstacle },
+      recovery: recoveryAdvice(sources, afterForce)?.steps
+    },
+    { dependsOn: node ? [`node/${node}`] : [] }
+  )
 }
 
 /** The problem of a standby that has no node, is incomplete, or is behind. */
-function copyProblems (volume: string, group: StandbyGroup, view: PlacementView, now: number): readonly Problem[] {
+function copyProblems(volume: string, group: StandbyGroup, view: PlacementView, now: number): readonly Problem[] {
   const site = siteOf(group)
   if (group.followed.length === 0) return []
   if (site === undefined) {
@@ -116,7 +127,7 @@ function copyProblems (volume: string, group: StandbyGroup, view: PlacementView,
 }
 
 /** Warn of what would prevent a promotion, while the volume's own node still works. */
-function obstacles (volume: string, group: StandbyGroup, view: PlacementView): readonly Problem[] {
+function obstacles(volume: string, group: StandbyGroup, view: PlacementView): readonly Problem[] {
   const site = siteOf(group)
   if (site?.host.reachable !== true || group.followed.length === 0) return []
   const { host, standbys } = site

@@ -13,12 +13,12 @@ import { promotionOf } from './promotion.ts'
 const promoteCommand = ({ volumes }: StandbyGroup): CommandWords => hivemind`volume promote ${volumes[0].volumeName}`
 
 /** The node that would get the next standby, if it could run the containers. */
-function fitNodeFor (group: StandbyGroup, view: PlacementView): Host | undefined {
+function fitNodeFor(group: StandbyGroup, view: PlacementView): Host | undefined {
   const unfitness = unfitnessFor(group, view)
   return candidatesFor(group, view).hosts.find(host => unfitness(host) === 0)
 }
 
-function correctionOf (host: Host, group: StandbyGroup, view: PlacementView): Step {
+function correctionOf(host: Host, group: StandbyGroup, view: PlacementView): Step {
   const lacked = lackedArchitecture(host, group, view)
   if (lacked !== undefined)
     return step(`Add a node with an ${lacked} processor, or make room on one: `, hivemind`node list`)
@@ -28,16 +28,17 @@ function correctionOf (host: Host, group: StandbyGroup, view: PlacementView): St
 }
 
 /** For a standby on such a node, while the node of its volume works. */
-export function unfitStandbyRemedy (host: Host, group: StandbyGroup, view: PlacementView): readonly Step[] {
-  const fit = group.sites.map(site => site.host)
-    .find(one => one.id !== group.node && unfitnessFor(group, view)(one) === 0) ?? fitNodeFor(group, view)
+export function unfitStandbyRemedy(host: Host, group: StandbyGroup, view: PlacementView): readonly Step[] {
+  const fit =
+    group.sites.map(site => site.host).find(one => one.id !== group.node && unfitnessFor(group, view)(one) === 0) ??
+    fitNodeFor(group, view)
   return fit === undefined
     ? [correctionOf(host, group, view)]
     : [step(`Wait until the standby has moved to ${fit.name}: `, hivemind`volume list`)]
 }
 
 /** What has to follow a forced promotion on such a node. */
-export function stepsAfterForce (host: Host, group: StandbyGroup, view: PlacementView): readonly Step[] {
+export function stepsAfterForce(host: Host, group: StandbyGroup, view: PlacementView): readonly Step[] {
   // The node that the volume leaves may get its next standby.
   const fit = fitNodeFor({ ...group, node: host.id }, view)
   return fit === undefined
@@ -46,7 +47,7 @@ export function stepsAfterForce (host: Host, group: StandbyGroup, view: Placemen
 }
 
 /** For a promotion that is refused only because of such a node. */
-export function refusedPromotionRemedy (host: Host, group: StandbyGroup, view: PlacementView): readonly Step[] {
+export function refusedPromotionRemedy(host: Host, group: StandbyGroup, view: PlacementView): readonly Step[] {
   if (host.isDraining) return [step('End the drain first: ', hivemind`node drain ${host.name} --undo`)]
   if (isReachable(group.node, view)) return unfitStandbyRemedy(host, group, view)
   const forced = hivemind`volume promote ${group.volumes[0].volumeName} --force`
@@ -54,7 +55,7 @@ export function refusedPromotionRemedy (host: Host, group: StandbyGroup, view: P
 }
 
 /** @returns undefined unless a container waits for the node of its volumes, and could run beside their standbys */
-export function strandedRemedy (vm: Vm, view: PlacementView): readonly Step[] | undefined {
+export function strandedRemedy(vm: Vm, view: PlacementView): readonly Step[] | undefined {
   const group = hasNode(vm) ? undefined : standbyGroupOf(vm, view)
   if (group === undefined || !isReachable(group.node, view)) return undefined
   const promotion = promotionOf(group, view)

@@ -23,15 +23,22 @@ const signal = new AbortController().signal
 const fresh = (): string => mkdtempSync(join(root, 'work-'))
 
 const ABOUT = description.parse({
-  format: 1, createdAt: '', name: 'db', tags: {}, definition: {}, volumes: [], disks: ['root']
+  format: 1,
+  createdAt: '',
+  name: 'db',
+  tags: {},
+  definition: {},
+  volumes: [],
+  disks: ['root']
 })
 const first: TarEntry = { type: 'file', name: 'guest.json', text: JSON.stringify(ABOUT) }
 const disk: TarEntry = { type: 'file', name: 'disk-root.qcow2', text: randomBytes(300_000) }
 
-async function unpack (archive: Buffer): Promise<Buffer> {
+async function unpack(archive: Buffer): Promise<Buffer> {
   const directory = fresh()
   const chunks = Array.from({ length: Math.ceil(archive.length / 50_000) }, (_, at) =>
-    archive.subarray(at * 50_000, (at + 1) * 50_000))
+    archive.subarray(at * 50_000, (at + 1) * 50_000)
+  )
   await unpackArchive(Readable.from(chunks), directory, () => {})
   return readFileSync(join(directory, disk.name))
 }
@@ -68,7 +75,10 @@ t.test('only plain files with known names are taken', async t => {
   for (const [name, entries] of Object.entries(cases))
     await t.rejects(unpack(gzipSync(tarArchive(entries))), /no intact archive/, name)
   await t.rejects(unpack(gzipSync(tarArchive([first, disk]).subarray(0, 100_000))), /no intact archive/, 'half a file')
-  t.same(readdirSync(root).filter(name => !name.startsWith('work-')), [])
+  t.same(
+    readdirSync(root).filter(name => !name.startsWith('work-')),
+    []
+  )
 })
 
 t.test('an archive that is compressed twice is refused', async t => {
@@ -77,26 +87,30 @@ t.test('an archive that is compressed twice is refused', async t => {
 
 const skip = findProgram('qemu-img') === undefined && 'qemu-utils is not installed'
 
-t.test('the disks of a machine need no image afterwards, and one that needs another file is refused', { skip }, async t => {
-  const [directory, archive] = [fresh(), fresh()]
-  const path = join(directory, 'image')
-  writeFileSync(path, randomBytes(2 * 1_048_576))
-  const image = { sha256: 'a'.repeat(64), format: 'raw', path, parameters: '' } as const
-  const vm = restoreVm('db', 'db', {})
-  const guest = { vm, disks: fresh(), directory, image, links: [], signal, log: () => {} }
-  await createDisks(guest)
-  const own = join(guest.disks, 'root.qcow2')
-  execFileSync('qemu-io', ['-c', 'write -P 7 4096 4096', own])
-  const snapshotted = { place: guest, snapshots, startedWith: {}, snapshotting: new Set<string>(), wake: () => {} }
-  t.same(await copyMachine(snapshotted, image, archive, signal), { disks: ['root'] })
-  t.same(await snapshots.list(guest), [])
-  t.same(await checkDisks(vm, ABOUT, archive, signal), [{ name: 'root', sizeMiB: 2 }])
-  const clone = { ...guest, disks: fresh(), image: null }
-  await restoreMachine(clone, archive)
-  execFileSync('qemu-img', ['compare', own, join(clone.disks, 'root.qcow2')])
-  writeFileSync(join(archive, disk.name), readFileSync(own))
-  await t.rejects(checkDisks(vm, ABOUT, archive, signal), /no intact archive.*disk root: .*(other|another) file/)
-})
+t.test(
+  'the disks of a machine need no image afterwards, and one that needs another file is refused',
+  { skip },
+  async t => {
+    const [directory, archive] = [fresh(), fresh()]
+    const path = join(directory, 'image')
+    writeFileSync(path, randomBytes(2 * 1_048_576))
+    const image = { sha256: 'a'.repeat(64), format: 'raw', path, parameters: '' } as const
+    const vm = restoreVm('db', 'db', {})
+    const guest = { vm, disks: fresh(), directory, image, links: [], signal, log: () => {} }
+    await createDisks(guest)
+    const own = join(guest.disks, 'root.qcow2')
+    execFileSync('qemu-io', ['-c', 'write -P 7 4096 4096', own])
+    const snapshotted = { place: guest, snapshots, startedWith: {}, snapshotting: new Set<string>(), wake: () => {} }
+    t.same(await copyMachine(snapshotted, image, archive, signal), { disks: ['root'] })
+    t.same(await snapshots.list(guest), [])
+    t.same(await checkDisks(vm, ABOUT, archive, signal), [{ name: 'root', sizeMiB: 2 }])
+    const clone = { ...guest, disks: fresh(), image: null }
+    await restoreMachine(clone, archive)
+    execFileSync('qemu-img', ['compare', own, join(clone.disks, 'root.qcow2')])
+    writeFileSync(join(archive, disk.name), readFileSync(own))
+    await t.rejects(checkDisks(vm, ABOUT, archive, signal), /no intact archive.*disk root: .*(other|another) file/)
+  }
+)
 
 t.test('a cron job keeps the last archives of each guest, and deletes none when it fails', async t => {
   const exports = { directory: join(root, 'work-exports'), keep: 2 }
@@ -107,7 +121,22 @@ t.test('a cron job keeps the last archives of each guest, and deletes none when 
   writeFileSync(join(exports.directory, 'db@notes'), '')
   await at('db-2', 1)
   for (const day of [1, 2, 3]) await at('db', day)
-  await t.rejects(at('db', 4, new Readable({ read () { this.destroy(new Error('it moves')) } })), /it moves/)
-  t.same(readdirSync(exports.directory).sort(),
-    ['db-2@20300101T000000Z.tar.gz', 'db@20300102T000000Z.tar.gz', 'db@20300103T000000Z.tar.gz', 'db@notes'])
+  await t.rejects(
+    at(
+      'db',
+      4,
+      new Readable({
+        read() {
+          this.destroy(new Error('it moves'))
+        }
+      })
+    ),
+    /it moves/
+  )
+  t.same(readdirSync(exports.directory).sort(), [
+    'db-2@20300101T000000Z.tar.gz',
+    'db@20300102T000000Z.tar.gz',
+    'db@20300103T000000Z.tar.gz',
+    'db@notes'
+  ])
 })

@@ -40,7 +40,10 @@ import { tarArchive } from '../../support/tar-archive.ts'
 import { StoreNode } from '../images/image-node.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? fileSystemProblem() ?? await protectionProblem() ??
+const skip =
+  (await container.problem()) ??
+  fileSystemProblem() ??
+  (await protectionProblem()) ??
   (existsSync(BUSYBOX) ? false : 'busybox is missing')
 if (skip !== false) {
   t.pass('', { skip })
@@ -50,17 +53,21 @@ if (skip !== false) {
 const home = mkdtempSync(join(tmpdir(), 'hm-backup-jobs-'))
 process.chdir(home) // As the agent starts a role.
 
-function store (directory: string, content: Buffer | string): { readonly sha256: string, readonly bytes: number } {
+function store(directory: string, content: Buffer | string): { readonly sha256: string; readonly bytes: number } {
   const sha256 = createHash('sha256').update(content).digest('hex')
   mkdirSync(directory, { recursive: true })
   writeFileSync(join(directory, sha256), content)
   return { sha256, bytes: content.length }
 }
 
-const layer = store('images/layers', tarArchive([
-  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name: 'bin/sh', text: 'busybox' },
-  { type: 'file', name: 'two/seeded', text: 'from the image' }
-]))
+const layer = store(
+  'images/layers',
+  tarArchive([
+    { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+    { type: 'link', name: 'bin/sh', text: 'busybox' },
+    { type: 'file', name: 'two/seeded', text: 'from the image' }
+  ])
+)
 const image = store('images', writeManifest({ config: {}, layers: [layer] }))
 
 const silent = createServer(socket => socket.resume().on('error', () => {})).listen(0, '127.0.0.1')
@@ -71,7 +78,8 @@ const secrets = {
   [SECRET]: JSON.stringify(access),
   [WRONG]: JSON.stringify({ ...access, password: 'wrong' }),
   [SILENT]: JSON.stringify({
-    ...access, repository: `s3:http://127.0.0.1:${(silent.address() as AddressInfo).port}/bucket`,
+    ...access,
+    repository: `s3:http://127.0.0.1:${(silent.address() as AddressInfo).port}/bucket`,
     keys: { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key' }
   })
 }
@@ -91,7 +99,7 @@ const INSTALLED = { installed: true, install: 1 }
 const VOLUME = { ...volumeDefinition(16), ...INSTALLED }
 
 /** Adds the fields to those that it has. */
-function put (id: string, fields: object, kind = 'vm'): void {
+function put(id: string, fields: object, kind = 'vm'): void {
   const definition = { ...rows.get(id)?.definition, ...fields }
   const name = definition['driver'] === VOLUME_DRIVER ? `volume.${id}` : id
   rows.set(id, {
@@ -107,7 +115,7 @@ function put (id: string, fields: object, kind = 'vm'): void {
   node.apply({ resources: [...rows.values()] })
 }
 
-function drop (id: string): void {
+function drop(id: string): void {
   rows.delete(id)
   node.apply({ resources: [...rows.values()] })
 }
@@ -124,7 +132,7 @@ const order = (id: string, fields: object): void =>
   put(id, { subject: 'app/shop', secret: SECRET, ...fields }, BACKUP_JOB.name)
 
 /** @throws the problem that the node reports */
-async function install (id: string, fields: object): Promise<void> {
+async function install(id: string, fields: object): Promise<void> {
   put(id, fields)
   const hasFailed = (): boolean => !/^$|^restoring/.test(factOf(id).problem ?? '')
   await until(() => factOf(id).install === 1 || hasFailed())
@@ -135,7 +143,7 @@ async function install (id: string, fields: object): Promise<void> {
 }
 
 /** @throws the problem that the node reports */
-async function backUp (fields: object): Promise<readonly BackupPart[]> {
+async function backUp(fields: object): Promise<readonly BackupPart[]> {
   order('job', fields)
   await until(() => (jobOf('job')?.state ?? 'running') !== 'running')
   const fact = jobOf('job')
@@ -145,10 +153,12 @@ async function backUp (fields: object): Promise<readonly BackupPart[]> {
   throw new Error(JSON.stringify(fact))
 }
 
-const from = (part?: Pick<BackupPart, 'snapshot'>): object =>
-  ({ secret: SECRET, restored: { subject: 'app/shop', snapshot: part?.snapshot, at: 1 } })
+const from = (part?: Pick<BackupPart, 'snapshot'>): object => ({
+  secret: SECRET,
+  restored: { subject: 'app/shop', snapshot: part?.snapshot, at: 1 }
+})
 
-function start (id: string, script: string, volumes: readonly string[], job = false): void {
+function start(id: string, script: string, volumes: readonly string[], job = false): void {
   const spec = {
     container: { command: ['/bin/sh', '-c', `trap exit TERM; ${script}`], memoryMiB: 64, diskMiB: 16 },
     job
@@ -183,33 +193,44 @@ t.test('odd files come back alike from a converted volume, and a second backup s
   t.same([snapshotsOf('odd'), readdirSync('backups')], [[], []])
 })
 
-t.test('a replica restarts for a conversion, after which backups and copies of its volumes show one moment', async t => {
-  for (const name of ['one', 'plain']) await install(name, VOLUME)
-  await install('two', { ...VOLUME, backup: 'hourly' })
-  start('db', `echo | tee /one/log /two/log > /plain/log; echo >> /one/starts
-    while :; do echo >> /one/log; echo >> /two/log; echo >> /plain/log; usleep 2000; done`, ['one', 'two', 'plain'])
-  await until(() => existsSync('guests/db/container/mounts/volume-one/data/starts'))
-  put('one', { backup: 'hourly' })
-  await until(() => factOf('one').isProtected === true && factOf('db').state === 'running')
-  const lines = async (id: string, name = 'log'): Promise<number> =>
-    await inFiles(id, files => readFileSync(join(files, name)).length)
-  const expectOneMoment = async (ids: readonly string[]): Promise<void> => {
-    const counts = await Promise.all(ids.map(async id => await lines(id)))
-    t.ok(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 1, counts.join(' '))
+t.test(
+  'a replica restarts for a conversion, after which backups and copies of its volumes show one moment',
+  async t => {
+    for (const name of ['one', 'plain']) await install(name, VOLUME)
+    await install('two', { ...VOLUME, backup: 'hourly' })
+    start(
+      'db',
+      `echo | tee /one/log /two/log > /plain/log; echo >> /one/starts
+    while :; do echo >> /one/log; echo >> /two/log; echo >> /plain/log; usleep 2000; done`,
+      ['one', 'two', 'plain']
+    )
+    await until(() => existsSync('guests/db/container/mounts/volume-one/data/starts'))
+    put('one', { backup: 'hourly' })
+    await until(() => factOf('one').isProtected === true && factOf('db').state === 'running')
+    const lines = async (id: string, name = 'log'): Promise<number> =>
+      await inFiles(id, files => readFileSync(join(files, name)).length)
+    const expectOneMoment = async (ids: readonly string[]): Promise<void> => {
+      const counts = await Promise.all(ids.map(async id => await lines(id)))
+      t.ok(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 1, counts.join(' '))
+    }
+    await until(async () => (await lines('one', 'starts')) >= 2)
+    const parts = await backUp({ guests: ['one', 'two'] })
+    await Promise.all(
+      ['one', 'two', 'plain'].map(
+        async of =>
+          await install(`${of}-copy`, { ...VOLUME, copy: { set: 'shadow', count: 3, of, freezeSeconds: 600 } })
+      )
+    )
+    drop('db')
+    await until(() => !existsSync('guests/db'))
+    for (const part of parts) await install(`${part.name}-again`, { ...VOLUME, ...from(part) })
+    await expectOneMoment(['one-again', 'two-again'])
+    await expectOneMoment(['one-copy', 'two-copy', 'plain-copy'])
+    t.equal(await lines('one', 'starts'), 2)
+    t.equal(await lines('two-again', 'seeded'), 'from the image'.length)
+    t.same(['one', 'two'].flatMap(snapshotsOf), [])
   }
-  await until(async () => await lines('one', 'starts') >= 2)
-  const parts = await backUp({ guests: ['one', 'two'] })
-  await Promise.all(['one', 'two', 'plain'].map(async of =>
-    await install(`${of}-copy`, { ...VOLUME, copy: { set: 'shadow', count: 3, of, freezeSeconds: 600 } })))
-  drop('db')
-  await until(() => !existsSync('guests/db'))
-  for (const part of parts) await install(`${part.name}-again`, { ...VOLUME, ...from(part) })
-  await expectOneMoment(['one-again', 'two-again'])
-  await expectOneMoment(['one-copy', 'two-copy', 'plain-copy'])
-  t.equal(await lines('one', 'starts'), 2)
-  t.equal(await lines('two-again', 'seeded'), 'from the image'.length)
-  t.same(['one', 'two'].flatMap(snapshotsOf), [])
-})
+)
 
 t.test('a conversion waits for a job, and says so', async t => {
   await install('busy', VOLUME)
@@ -217,7 +238,10 @@ t.test('a conversion waits for a job, and says so', async t => {
   await until(() => factOf('dump').state === 'running')
   put('busy', { backup: 'daily' })
   await t.rejects(backUp({ guests: ['busy'] }), /not converted for backups: dump still uses it/)
-  t.match((await node.problems()).find(({ type }) => type === 'conversion-fails'), { cause: /dump still uses it/ })
+  t.match(
+    (await node.problems()).find(({ type }) => type === 'conversion-fails'),
+    { cause: /dump still uses it/ }
+  )
   writeFileSync('guests/dump/container/mounts/volume-busy/data/end', '')
   await until(() => factOf('busy').isProtected === true)
   t.has(factOf('dump').exit, { code: 0 })
@@ -242,8 +266,11 @@ t.test('a backup and a restore that wait for a silent server leave nothing when 
 })
 
 t.test('a backup whose links or lists lead out of the volume is refused', async t => {
-  shell(`mkdir -p outside forged/volume/data/sub links/data; echo new > forged/volume/data/sub/file
-    ln -s "$PWD/outside" links/data/sub; printf 'data/../../../x\\0' > forged/holes`, home)
+  shell(
+    `mkdir -p outside forged/volume/data/sub links/data; echo new > forged/volume/data/sub/file
+    ln -s "$PWD/outside" links/data/sub; printf 'data/../../../x\\0' > forged/holes`,
+    home
+  )
   const paths = ['volume', 'rest.tar', 'holes']
   const cases = [
     ['-C links data', /too many levels of symbolic links|file exists/],

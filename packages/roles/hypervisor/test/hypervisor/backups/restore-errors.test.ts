@@ -9,19 +9,24 @@ import { restoreVm } from '../../../src/shared/vm.ts'
 
 const WRONG = 'ciphertext verification failed'
 const DAMAGE = [
-  WRONG, `decrypting blob <data/eb699b4f> from 223742e4 failed: ${WRONG}`, 'StreamPack: ReadFull: unexpected EOF',
-  'ReadFull(<data/223742e430>): file is too short', 'StreamPack: open /r/data/22/2237: no such file or directory',
+  WRONG,
+  `decrypting blob <data/eb699b4f> from 223742e4 failed: ${WRONG}`,
+  'StreamPack: ReadFull: unexpected EOF',
+  'ReadFull(<data/223742e430>): file is too short',
+  'StreamPack: open /r/data/22/2237: no such file or directory',
   'ReadFull(<data/223742e430>): The specified key does not exist.'
 ]
 const OTHERS = [
   'StreamPack: Get "http://127.0.0.1:1/b": dial tcp 127.0.0.1:1: connect: connection refused',
-  'StreamPack: Get "http://127.0.0.1:1/b": unexpected EOF', 'StreamPack: Access Denied.',
-  'StreamPack: The specified bucket does not exist', 'write /target/b: no space left on device',
+  'StreamPack: Get "http://127.0.0.1:1/b": unexpected EOF',
+  'StreamPack: Access Denied.',
+  'StreamPack: The specified bucket does not exist',
+  'write /target/b: no space left on device',
   'ReadFull(<data/223742e430>): circuit breaker open for file <data/223742e430>'
 ]
 const RETRY = 'Load(<data/223742e430>, 44, 749040) failed: file is too short\n'
 
-function read (errors: readonly string[], end = `Fatal: There were ${errors.length} errors\n\n`, pieceBytes = 64) {
+function read(errors: readonly string[], end = `Fatal: There were ${errors.length} errors\n\n`, pieceBytes = 64) {
   const stderr = Buffer.from(errors.map(error => `ignoring error for ${error}\n`).join(RETRY) + end, 'latin1')
   const reader = new RestoreErrors('/target')
   for (let at = 0; at < stderr.length; at += pieceBytes) reader.write(stderr.subarray(at, at + pieceBytes))
@@ -34,15 +39,33 @@ const path = fc
 
 t.test('each damaged file is found, whatever its name is', async t => {
   const errors = fc.array(fc.tuple(path, fc.constantFrom(...DAMAGE)), { minLength: 1 })
-  t.doesNotThrow(() => fc.assert(fc.property(errors, fc.integer({ min: 1, max: 500 }), (all, pieceBytes) => {
-    const found = read(all.map(one => one.join(': ')), undefined, pieceBytes)?.flat() ?? []
-    return all.every(([name]) => found.includes(name))
-  }), { seed: 1 }))
+  t.doesNotThrow(() =>
+    fc.assert(
+      fc.property(errors, fc.integer({ min: 1, max: 500 }), (all, pieceBytes) => {
+        const found =
+          read(
+            all.map(one => one.join(': ')),
+            undefined,
+            pieceBytes
+          )?.flat() ?? []
+        return all.every(([name]) => found.includes(name))
+      }),
+      { seed: 1 }
+    )
+  )
 })
 
 t.test('one outage or full disk among the damage spoils the result, whatever its file is called', async t => {
-  t.doesNotThrow(() => fc.assert(fc.property(path, fc.constantFrom(...OTHERS), (name, cause) =>
-    read([`${name}: ${cause}`, `/a: ${WRONG}`]) === undefined), { seed: 1 }))
+  t.doesNotThrow(() =>
+    fc.assert(
+      fc.property(
+        path,
+        fc.constantFrom(...OTHERS),
+        (name, cause) => read([`${name}: ${cause}`, `/a: ${WRONG}`]) === undefined
+      ),
+      { seed: 1 }
+    )
+  )
 })
 
 t.test('there is no result unless restic ends with the same count', async t => {
@@ -51,8 +74,9 @@ t.test('there is no result unless restic ends with the same count', async t => {
 })
 
 t.test('the other names of a file that was never created are lost too', async t => {
-  const later = ['/a: UtimesNano', '/a: lchown /target/a', '/b: CreateHardlink: link /target/a /target/b']
-    .map(error => `${error}: no such file or directory`)
+  const later = ['/a: UtimesNano', '/a: lchown /target/a', '/b: CreateHardlink: link /target/a /target/b'].map(
+    error => `${error}: no such file or directory`
+  )
   t.strictSame(read([`/a: ${WRONG}`, ...later]), [['/a'], ['/b']])
   t.equal(read(later), undefined)
 })

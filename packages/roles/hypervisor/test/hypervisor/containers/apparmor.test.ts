@@ -20,8 +20,9 @@ t.test('the parser compiles the profile', { skip }, async t => {
 })
 
 const USUAL = { application: 'shop', service: 'web', revision: 'r', image: '0'.repeat(64), appArmor: true }
-const profilesOf = (...all: readonly object[]) =>
-  [...new Set(all.map(fields => profileOf(replicaFields.parse({ ...USUAL, ...fields }))))]
+const profilesOf = (...all: readonly object[]) => [
+  ...new Set(all.map(fields => profileOf(replicaFields.parse({ ...USUAL, ...fields }))))
+]
 
 t.test('a container without extra rights gets the usual profile', async t => {
   t.equal(profileOf(undefined), PROFILE)
@@ -51,7 +52,8 @@ t.test('the profile is loaded once, and again when the kernel has lost it', asyn
   const labelled = (current: string) => ({ attr: { apparmor: { current } } })
   const root = t.testdir({
     sys: {
-      kernel: { security: { apparmor: { profiles: '' } } }, module: { apparmor: { parameters: { enabled: 'Y\n' } } }
+      kernel: { security: { apparmor: { profiles: '' } } },
+      module: { apparmor: { parameters: { enabled: 'Y\n' } } }
     },
     proc: { 1: labelled('unconfined\n'), 2: labelled(`${PROFILE}//&runc (mixed)\n`) }
   })
@@ -62,7 +64,9 @@ t.test('the profile is loaded once, and again when the kernel has lost it', asyn
   }
   const path = process.env['PATH']
   process.env['PATH'] = root
-  t.teardown(() => { process.env['PATH'] = path })
+  t.teardown(() => {
+    process.env['PATH'] = path
+  })
 
   install('echo Permission denied >&2; exit 1')
   t.equal(await node.load(), 'apparmor_parser exited with 1: Permission denied')
@@ -72,11 +76,14 @@ t.test('the profile is loaded once, and again when the kernel has lost it', asyn
   const listed = `${PROFILE} (enforce)\n${PERMISSIVE_PROFILE} (enforce)\n`
   install(`printf '${listed}' >> '${profiles}'`)
   for (const moment of ['at first', 'after a teardown']) {
-    t.same([...await Promise.all([node.load(), node.load()]), await node.load()], ['', '', ''])
+    t.same([...(await Promise.all([node.load(), node.load()])), await node.load()], ['', '', ''])
     t.equal(readFileSync(profiles, 'utf8'), listed, moment)
     writeFileSync(profiles, '')
   }
-  t.same([1, 2, 3].map(pid => node.isUnconfined(pid)), [true, false, false])
+  t.same(
+    [1, 2, 3].map(pid => node.isUnconfined(pid)),
+    [true, false, false]
+  )
   t.ok(node.isEnabled)
   rmSync(profiles)
   t.notOk(node.isEnabled, 'a container without securityfs')

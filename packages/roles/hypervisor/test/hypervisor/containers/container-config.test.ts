@@ -7,8 +7,17 @@ import { NO_CONFIG } from '../../../src/hypervisor/images/formats/image-config.t
 
 const vm = { name: 'web', cpus: 2, memoryMiB: 64, command: [], environment: {} }
 const input = {
-  vm, image: NO_CONFIG, ids: { uid: 0, gid: 0, additionalGids: [] }, init: '/bin/sh', files: '/files', etc: '/etc',
-  cgroup: '/hivemind/x', filesMax: 512, seccomp: 'x64', hostname: 'web', network: { type: 'own' } as const
+  vm,
+  image: NO_CONFIG,
+  ids: { uid: 0, gid: 0, additionalGids: [] },
+  init: '/bin/sh',
+  files: '/files',
+  etc: '/etc',
+  cgroup: '/hivemind/x',
+  filesMax: 512,
+  seccomp: 'x64',
+  hostname: 'web',
+  network: { type: 'own' } as const
 }
 
 t.test('the guest replaces the command of the image, and adds to its environment', async t => {

@@ -2,7 +2,14 @@
 import { deepStrictEqual } from 'node:assert'
 import { execFileSync } from 'node:child_process'
 import {
-  existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -33,7 +40,7 @@ const { signal } = new AbortController()
 const unpack = async (archive: Buffer) => await images.get(imageFile(join(directory, 'image.tar'), archive), signal)
 
 /** Unpack layers one by one, and read them through an overlay, as containers do. */
-async function withOverlay<Result> (archives: readonly Buffer[], look: (files: string) => Result): Promise<Result> {
+async function withOverlay<Result>(archives: readonly Buffer[], look: (files: string) => Result): Promise<Result> {
   const [place, files] = [join(directory, 'unpacked'), join(directory, 'unpacked/mounted')]
   for (const path of [files, join(place, 'empty')]) mkdirSync(path, { recursive: true })
   const layers = archives.map((archive, at) => ({ ...imageFile(join(place, `${at}.tar`), archive), bytes: 0 }))
@@ -44,23 +51,31 @@ async function withOverlay<Result> (archives: readonly Buffer[], look: (files: s
   )
   const options = `ro,nodev,lowerdir=${[...stack, join(place, 'empty')].join(':')}`
   execFileSync('mount', ['-t', 'overlay', '-o', options, 'overlay', files])
-  try { return look(files) } finally { execFileSync('umount', [files]) }
+  try {
+    return look(files)
+  } finally {
+    execFileSync('umount', [files])
+  }
 }
 
 const listing = (files: string): readonly string[] =>
   execFileSync('find', [files, '-mindepth', '1', '-printf', '/%P %y %m %U\n'], { encoding: 'utf8' })
-    .split('\n').filter(Boolean).sort()
+    .split('\n')
+    .filter(Boolean)
+    .sort()
 
 /** The listings of both ways to put layers together. */
 const bothWays = async (archives: readonly Buffer[]): Promise<ReadonlyArray<readonly string[]>> => [
-  await withOverlay(archives, listing), listing((await unpack(dockerArchive({}, archives))).files)
+  await withOverlay(archives, listing),
+  listing((await unpack(dockerArchive({}, archives))).files)
 ]
 
 const ROOT = { skip: !isRoot && 'needs root' }
 
 t.test('a layer without its parent directories keeps their modes and owners', ROOT, async t => {
   const lower = tarArchive([
-    { type: 'directory', name: 'run', mode: 0o1777 }, { type: 'directory', name: 'run/a', mode: 0o700, uid: 7 }
+    { type: 'directory', name: 'run', mode: 0o1777 },
+    { type: 'directory', name: 'run/a', mode: 0o700, uid: 7 }
   ])
   const upper = tarArchive([{ type: 'file', name: './run/a/b/c' }])
   for (const found of await bothWays([lower, tarArchive([]), upper]))
@@ -117,14 +132,18 @@ t.test('one overlay takes as many layers as an image may have', ROOT, async t =>
   for (const { unpacked } of layers) mkdirSync(join(unpacked, 'files'), { recursive: true })
   const disks = join(place, 'disks')
   await createDisk({
-    image: { sha256: '0'.repeat(64), format: 'rootfs', layers }, vm: { name: 'box' }, signal, disks,
-    directory: join(place, 'guests/box'), log: (_: string, message: string) => t.fail(message)
+    image: { sha256: '0'.repeat(64), format: 'rootfs', layers },
+    vm: { name: 'box' },
+    signal,
+    disks,
+    directory: join(place, 'guests/box'),
+    log: (_: string, message: string) => t.fail(message)
   } as unknown as Guest)
   t.same(readdirSync(join(disks, 'root')).sort(), ['image.json', 'upper', 'work'])
 })
 
 t.test('the files of a container arrive when their stream ends later than their archive', async t => {
-  async function * late (): AsyncGenerator<Buffer> {
+  async function* late(): AsyncGenerator<Buffer> {
     yield Buffer.concat([tarArchive([{ type: 'file', name: 'a' }])], 10_240)
     await delay(300) // Time for tar to exit, at which Node would close its input.
   }
@@ -134,7 +153,12 @@ t.test('the files of a container arrive when their stream ends later than their 
 })
 
 t.test('a device of a layer is left out', ROOT, async t => {
-  const layers = [tarArchive([{ type: 'file', name: 'a' }, { type: 'device', name: 'b' }])]
+  const layers = [
+    tarArchive([
+      { type: 'file', name: 'a' },
+      { type: 'device', name: 'b' }
+    ])
+  ]
   t.same(await withOverlay(layers, listing), ['/a f 755 0'])
 })
 
@@ -160,31 +184,50 @@ t.test('an overlay shows the same files as layers that are put into one director
   const name = fc
     .tuple(fc.constantFrom('', 'a/', 'a/', 'a/b/'), fc.constantFrom('a', 'b', '.wh.a', '.wh.b', '.wh..wh..opq'))
     .map(parts => parts.join(''))
-  const entry = fc.record({
-    name, type: fc.constantFrom<TarEntry['type']>('file', 'directory'), mode: fc.constantFrom(0o700, 0o1777)
-  }).map(one => one.name.includes('.wh.') ? { ...one, type: 'file' as const } : one)
-  const isPossible = (entries: readonly TarEntry[]): boolean => !entries.some(({ type, name }) =>
-    type === 'file' && entries.some(other => other.name.startsWith(`${name}/`)))
+  const entry = fc
+    .record({
+      name,
+      type: fc.constantFrom<TarEntry['type']>('file', 'directory'),
+      mode: fc.constantFrom(0o700, 0o1777)
+    })
+    .map(one => (one.name.includes('.wh.') ? { ...one, type: 'file' as const } : one))
+  const isPossible = (entries: readonly TarEntry[]): boolean =>
+    !entries.some(({ type, name }) => type === 'file' && entries.some(other => other.name.startsWith(`${name}/`)))
   const layer = fc.uniqueArray(entry, { selector: one => one.name, minLength: 1, maxLength: 4 }).filter(isPossible)
-  await fc.assert(fc.asyncProperty(fc.array(layer, { minLength: 2, maxLength: 4 }), async layers => {
-    const [stacked, flat] = await bothWays(layers.map(entries => tarArchive(entries)))
-    deepStrictEqual(stacked, flat)
-  }), { seed: 49, numRuns: Number(process.env['HIVEMIND_TEST_ROUNDS'] ?? 15) })
+  await fc.assert(
+    fc.asyncProperty(fc.array(layer, { minLength: 2, maxLength: 4 }), async layers => {
+      const [stacked, flat] = await bothWays(layers.map(entries => tarArchive(entries)))
+      deepStrictEqual(stacked, flat)
+    }),
+    { seed: 49, numRuns: Number(process.env['HIVEMIND_TEST_ROUNDS'] ?? 15) }
+  )
   t.pass('all rounds')
 })
 
 t.test('layers replace, hide and remove what is below them', { skip: !isRoot && 'needs root' }, async t => {
   const file = (name: string, text = name): TarEntry => ({ type: 'file', name, text })
-  const { files, config } = await unpack(dockerArchive({ Cmd: ['/bin/a'], User: 'www' }, [
-    [
-      file('bin/a'), file('bin/b'), file('etc/old/x'), file('etc/keep'), file('was-file'), file('was-directory/x'),
-      { type: 'link', name: 'lib', text: '/bin' }, { type: 'directory', name: 'tmp', mode: 0o1777 }
-    ],
-    [
-      file('bin/.wh.b', ''), file('etc/old/.wh..wh..opq', ''), file('etc/old/y'), file('was-file/x'),
-      file('was-directory'), { type: 'file', name: 'bin/su', mode: 0o4755, uid: 7 }
-    ]
-  ]))
+  const { files, config } = await unpack(
+    dockerArchive({ Cmd: ['/bin/a'], User: 'www' }, [
+      [
+        file('bin/a'),
+        file('bin/b'),
+        file('etc/old/x'),
+        file('etc/keep'),
+        file('was-file'),
+        file('was-directory/x'),
+        { type: 'link', name: 'lib', text: '/bin' },
+        { type: 'directory', name: 'tmp', mode: 0o1777 }
+      ],
+      [
+        file('bin/.wh.b', ''),
+        file('etc/old/.wh..wh..opq', ''),
+        file('etc/old/y'),
+        file('was-file/x'),
+        file('was-directory'),
+        { type: 'file', name: 'bin/su', mode: 0o4755, uid: 7 }
+      ]
+    ])
+  )
   t.same(readdirSync(files).sort(), ['bin', 'etc', 'lib', 'tmp', 'was-directory', 'was-file'])
   t.same(readdirSync(join(files, 'bin')).sort(), ['a', 'su'])
   t.same(readdirSync(join(files, 'etc/old')), ['y'])
@@ -211,21 +254,38 @@ t.test('no archive changes or reads a file outside', { skip: !isRoot && 'needs r
   const layer = fc.array(entry, { minLength: 1, maxLength: 6 })
   const throughLink: Array<Array<TarEntry & { readonly text: string }>> = [
     [{ type: 'link', name: 'a', text: outside }],
-    [{ type: 'file', name: 'a/secret', text: '' }, { type: 'file', name: 'a/new', text: '' }],
+    [
+      { type: 'file', name: 'a/secret', text: '' },
+      { type: 'file', name: 'a/new', text: '' }
+    ],
     [{ type: 'link', name: 'a', text: outside }],
     [{ type: 'file', name: 'a/.wh.secret', text: '' }]
   ]
   const layers = fc.array(layer, { maxLength: 3 })
-  await fc.assert(fc.asyncProperty(layers, fc.boolean(), async (layers, isFlat) => {
-    const unpacked = await unpack(isFlat ? tarArchive(layers.flat()) : dockerArchive({}, layers)).catch(() => null)
-    if (!isFlat) await withOverlay(layers.map(entries => tarArchive(entries)), listing).catch(() => null)
-    t.same(readdirSync(outside), ['secret'])
-    const { nlink, mode } = lstatSync(join(outside, 'secret'))
-    t.same([nlink, mode & 0o777], [1, 0o644])
-    t.equal(readFileSync(join(outside, 'secret'), 'utf8'), 'secret')
-    t.same(readdirSync(directory).sort(), ['image.tar', 'outside', 'unpacked'])
-    if (unpacked !== null) t.ok(existsSync(unpacked.files))
-  }), { seed: 37, numRuns: 30, examples: [[throughLink, false], [throughLink, true]] })
+  await fc.assert(
+    fc.asyncProperty(layers, fc.boolean(), async (layers, isFlat) => {
+      const unpacked = await unpack(isFlat ? tarArchive(layers.flat()) : dockerArchive({}, layers)).catch(() => null)
+      if (!isFlat)
+        await withOverlay(
+          layers.map(entries => tarArchive(entries)),
+          listing
+        ).catch(() => null)
+      t.same(readdirSync(outside), ['secret'])
+      const { nlink, mode } = lstatSync(join(outside, 'secret'))
+      t.same([nlink, mode & 0o777], [1, 0o644])
+      t.equal(readFileSync(join(outside, 'secret'), 'utf8'), 'secret')
+      t.same(readdirSync(directory).sort(), ['image.tar', 'outside', 'unpacked'])
+      if (unpacked !== null) t.ok(existsSync(unpacked.files))
+    }),
+    {
+      seed: 37,
+      numRuns: 30,
+      examples: [
+        [throughLink, false],
+        [throughLink, true]
+      ]
+    }
+  )
 })
 
 t.test('images say what runs, in both forms', async t => {
@@ -243,10 +303,14 @@ t.test('images say what runs, in both forms', async t => {
     [blob('c')]: { config: { digest: digest('d') }, layers: [{ digest: digest('e') }] }
   }
   t.same(await findImage(async path => files[path] ?? null, 'x64'), { config: blob('d'), layers: [blob('e')] })
-  await t.rejects(findImage(async path => files[path] ?? null, 'riscv64'),
-    { message: /0 images for riscv64/, details: { issue: { field: 'architecture' } } })
+  await t.rejects(
+    findImage(async path => files[path] ?? null, 'riscv64'),
+    { message: /0 images for riscv64/, details: { issue: { field: 'architecture' } } }
+  )
   t.equal(await findImage(async () => null, 'x64'), null)
   t.match(readImageConfig({ config: { Env: null, Entrypoint: ['/e'], StopSignal: 'SIGQUIT' } }), {
-    entrypoint: ['/e'], environment: { length: 0 }, stopSignal: 'SIGQUIT'
+    entrypoint: ['/e'],
+    environment: { length: 0 },
+    stopSignal: 'SIGQUIT'
   })
 })

@@ -8,8 +8,12 @@ t.test('the links of an image lead to its own files, and never to those of the n
   const directory = t.testdir({ node: { init: '' }, root: { own: { init: '' } } })
   const root = join(directory, 'root')
   for (const [name, target, exists] of [
-    ['relative', 'own', true], ['absolute', '/own', true], ['above', '../node', false],
-    ['outside', join(directory, 'node'), false], ['loop', 'loop', false], ['file', 'own/init', false]
+    ['relative', 'own', true],
+    ['absolute', '/own', true],
+    ['above', '../node', false],
+    ['outside', join(directory, 'node'), false],
+    ['loop', 'loop', false],
+    ['file', 'own/init', false]
   ] as const) {
     symlinkSync(target, join(root, name))
     t.equal(existsInside(root, `/${name}/init`), exists, name)

@@ -17,22 +17,31 @@ import { begin, ContainerNode, ended, shell, until } from '../../support/contain
 import { dockerArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
+const skip = (await container.problem()) ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
 }
 
-const node = new ContainerNode(dockerArchive({
-  Entrypoint: ['/bin/sh', '-c'], Cmd: ['sleep 600'], Env: ['GREETING=a $(b) `c`\nEND'],
-  Healthcheck: { Test: ['CMD-SHELL', 'test -e /dev/shm/well'], Interval: 1e9, Retries: 1 }
-}, [[
-  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
-  { type: 'link', name: 'bin/sh', text: '/bin/busybox' },
-  { type: 'file', name: 'sbin/init', text: '#!/bin/sh\nexec /bin/busybox sleep 600\n' },
-  { type: 'link', name: 'sbin/poweroff', text: 'init' },
-  { type: 'file', name: 'etc/passwd', text: 'www:x:33:34::/:/bin/sh\n' }
-]]))
+const node = new ContainerNode(
+  dockerArchive(
+    {
+      Entrypoint: ['/bin/sh', '-c'],
+      Cmd: ['sleep 600'],
+      Env: ['GREETING=a $(b) `c`\nEND'],
+      Healthcheck: { Test: ['CMD-SHELL', 'test -e /dev/shm/well'], Interval: 1e9, Retries: 1 }
+    },
+    [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+        { type: 'link', name: 'bin/sh', text: '/bin/busybox' },
+        { type: 'file', name: 'sbin/init', text: '#!/bin/sh\nexec /bin/busybox sleep 600\n' },
+        { type: 'link', name: 'sbin/poweroff', text: 'init' },
+        { type: 'file', name: 'etc/passwd', text: 'www:x:33:34::/:/bin/sh\n' }
+      ]
+    ]
+  )
+)
 t.teardown(async () => await node.remove())
 
 const started = async (id: string, definition: object): Promise<Guest> =>
@@ -55,7 +64,11 @@ t.test('the output of all runs is kept, also after a crash and a stop, and its s
     await begin(loud, run)
   }
   await ended(loud)
-  const files = new Map(outputFiles(loud).paths.map(path => statSync(path)).map(({ ino, size }) => [ino, size]))
+  const files = new Map(
+    outputFiles(loud)
+      .paths.map(path => statSync(path))
+      .map(({ ino, size }) => [ino, size])
+  )
   t.ok([...files.values()].reduce((sum, size) => sum + size) < 4 * 1_048_576, 'of more than 5 MiB')
   t.ok((await linesOf(loud)).length > 1_400, 'at least 1 MiB is left')
   t.same(await linesOf(loud, 1), ['last'])
@@ -78,7 +91,9 @@ t.test('lines are not lost when conmon replaces its file', async t => {
 t.test('a program gets its arguments and stdin as they are, and has two outputs and an exit code', async t => {
   const guest = await started('host', { runAs: 'www', workdir: '/etc', shmMiB: 8 })
   t.same(await shell(guest, 'echo "$GREETING $(id -u):$(id -g) $PWD"; echo no >&2; exit 7'), {
-    stdout: 'a $(b) `c`\nEND 33:34 /etc\n', stderr: 'no\n', code: 7
+    stdout: 'a $(b) `c`\nEND 33:34 /etc\n',
+    stderr: 'no\n',
+    code: 7
   })
   t.match(await shell(guest, 'grep /dev/shm /proc/mounts'), { stdout: /size=8192k/ })
   t.match(await shell(guest, 'touch /file'), { code: 1 })
@@ -141,14 +156,17 @@ const NOTING_CHECK = `cd /dev/shm; echo $PPID $(
   cat /proc/self/cgroup /proc/self/oom_score_adj; for name in /proc/self/ns/*; do readlink $name; done; echo "$GREETING"
 ) >> checks; eval "$(cat next)"`
 
-const noting = async (id: string, more: object = {}): Promise<Guest> => await started(id, {
-  runAs: 'www', healthCheck: { command: [BUSYBOX, 'sh', '-c', NOTING_CHECK], retries: 2 }, ...more
-})
+const noting = async (id: string, more: object = {}): Promise<Guest> =>
+  await started(id, {
+    runAs: 'www',
+    healthCheck: { command: [BUSYBOX, 'sh', '-c', NOTING_CHECK], retries: 2 },
+    ...more
+  })
 
 /** Waits until there are so many. */
-async function checksOf (guest: Guest, count: number): Promise<ReadonlyArray<readonly string[]>> {
+async function checksOf(guest: Guest, count: number): Promise<ReadonlyArray<readonly string[]>> {
   const path = `/proc/${readRun(guest)?.pid}/root/dev/shm/checks`
-  const read = (): string[] => existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : []
+  const read = (): string[] => (existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : [])
   await until(async () => (await container.status(guest)).process === 'running' && read().length >= count)
   return read().map(line => line.split(' '))
 }
@@ -206,13 +224,18 @@ t.test('a container with a shell for its checks can be paused, and ends with its
 t.test('of a health check that prints without end, only the beginning is kept', async t => {
   const guest = await started('noisy', { healthCheck: { command: [BUSYBOX, 'yes'], timeoutSeconds: 1 } })
   const { failedCheck = '' } = outputFiles(guest)
-  await until(async () =>
-    (await container.status(guest)).program?.health === 'unhealthy' && statSync(failedCheck).size >= 4_096)
+  await until(
+    async () => (await container.status(guest)).program?.health === 'unhealthy' && statSync(failedCheck).size >= 4_096
+  )
   t.equal(readFileSync(failedCheck, 'utf8').match(/^y$/gm)?.length, 2_048)
 })
 
 t.test('a container gets its stop signal once, and its policy says whether it starts again', async t => {
-  const entrypoint = ['/bin/sh', '-c', 'trap "echo quit; trap - QUIT" QUIT; echo up; until [ -e /end ]; do sleep 0.02; done']
+  const entrypoint = [
+    '/bin/sh',
+    '-c',
+    'trap "echo quit; trap - QUIT" QUIT; echo up; until [ -e /end ]; do sleep 0.02; done'
+  ]
   const guest = await started('graceful', { entrypoint, stopSignal: 'quit' })
   for (const line of ['up', 'quit']) {
     await until(async () => (await linesOf(guest)).includes(line))

@@ -19,7 +19,7 @@ import { restoreVm } from '../../../src/shared/vm.ts'
 import { dockerArchive, imageFile, type TarEntry, tarArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
+const skip = (await container.problem()) ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
@@ -34,38 +34,65 @@ t.teardown(async () => {
 
 const program: TarEntry = { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }
 const shell: TarEntry = { type: 'link', name: 'bin/sh', text: '/bin/busybox' }
-const system = imageFile(join(directory, 'system.tar'), tarArchive([
-  program, shell, { type: 'file', name: 'srv/index.html', text: 'hello from a container\n' },
-  { type: 'file', name: 'old/x' }, { type: 'file', name: 'old/y' }
-]))
-const image = imageFile(join(directory, 'image.tar'), dockerArchive({
-  Entrypoint: ['/bin/sh', '-c'], Cmd: ['echo "$GREETING $(id -u) $PWD $(hostname)"; exit 3'], User: 'www:34',
-  Env: ['GREETING=hello'], WorkingDir: '/srv'
-}, [[program, shell], [{ type: 'file', name: 'etc/passwd', text: 'www:x:33:33::/:/bin/sh\n' }]]))
+const system = imageFile(
+  join(directory, 'system.tar'),
+  tarArchive([
+    program,
+    shell,
+    { type: 'file', name: 'srv/index.html', text: 'hello from a container\n' },
+    { type: 'file', name: 'old/x' },
+    { type: 'file', name: 'old/y' }
+  ])
+)
+const image = imageFile(
+  join(directory, 'image.tar'),
+  dockerArchive(
+    {
+      Entrypoint: ['/bin/sh', '-c'],
+      Cmd: ['echo "$GREETING $(id -u) $PWD $(hostname)"; exit 3'],
+      User: 'www:34',
+      Env: ['GREETING=hello'],
+      WorkingDir: '/srv'
+    },
+    [[program, shell], [{ type: 'file', name: 'etc/passwd', text: 'www:x:33:33::/:/bin/sh\n' }]]
+  )
+)
 
-function guestOf (id: string, image: ImageFile, definition: object, links: readonly GuestLink[] = []): Guest {
+function guestOf(id: string, image: ImageFile, definition: object, links: readonly GuestLink[] = []): Guest {
   const vm = restoreVm(id, id, { driver: 'container', memoryMiB: 32, install: 1, ...definition })
   const guest = {
-    vm, image, links, disks: join(directory, 'disks', id), directory: join(directory, 'guests', id),
-    signal: AbortSignal.timeout(60_000), log: () => {}
+    vm,
+    image,
+    links,
+    disks: join(directory, 'disks', id),
+    directory: join(directory, 'guests', id),
+    signal: AbortSignal.timeout(60_000),
+    log: () => {}
   }
   for (const path of [guest.disks, guest.directory]) mkdirSync(path, { recursive: true })
   guests.push(guest)
   return guest
 }
 
-async function begin (guest: Guest): Promise<void> {
+async function begin(guest: Guest): Promise<void> {
   await container.define(guest)
   await container.start(guest)
 }
 
-const reaches = async (guest: Guest, state: Process['process']): Promise<Process> => await until(state, async () => {
-  const found = await container.status(guest)
-  return found.process === state && found
-})
+const reaches = async (guest: Guest, state: Process['process']): Promise<Process> =>
+  await until(state, async () => {
+    const found = await container.status(guest)
+    return found.process === state && found
+  })
 
 const NEW_RUN = {
-  startedAt: 0, pid: 0, ticks: '', failures: 0, isSystem: false, stopSignal: '', isAsked: false
+  startedAt: 0,
+  pid: 0,
+  ticks: '',
+  failures: 0,
+  isSystem: false,
+  stopSignal: '',
+  isAsked: false
 } as const
 
 const busybox = (...command: readonly string[]) => ({ command: [BUSYBOX, ...command], run: 1 })
@@ -73,11 +100,19 @@ const busybox = (...command: readonly string[]) => ({ command: [BUSYBOX, ...comm
 t.test('containers answer each other on their network', async t => {
   const [one, other] = [`hmc${process.pid}a`, `hmc${process.pid}b`]
   // It is gone with the containers, unless something fails.
-  t.teardown(() => { if (existsSync(`/sys/class/net/${one}`)) execFileSync('ip', ['link', 'delete', one]) })
+  t.teardown(() => {
+    if (existsSync(`/sys/class/net/${one}`)) execFileSync('ip', ['link', 'delete', one])
+  })
   execFileSync('ip', ['link', 'add', one, 'type', 'veth', 'peer', 'name', other])
   const link = (device: string, last: number): GuestLink => ({
-    device, mac: `02:00:00:00:00:0${last}`, address: `10.9.8.${last}`, prefix: 24, gateway: '10.9.8.1', mtu: 1_400,
-    network: 'lan', nameServers: ['10.9.8.1']
+    device,
+    mac: `02:00:00:00:00:0${last}`,
+    address: `10.9.8.${last}`,
+    prefix: 24,
+    gateway: '10.9.8.1',
+    mtu: 1_400,
+    network: 'lan',
+    nameServers: ['10.9.8.1']
   })
   const server = guestOf('server', system, busybox('httpd', '-f', '-h', '/srv'), [link(one, 2)])
   const client = guestOf('client', system, busybox('wget', '-q', '-O', '/answer', 'http://10.9.8.2/'), [link(other, 3)])
@@ -99,7 +134,10 @@ t.test('the image says what runs, and a container that fails is started again af
   await t.rejects(container.start(guest), failure)
   for (;;) {
     await container.define(guest)
-    const problem = await container.start(guest).then(() => '', (error: Error) => error.message)
+    const problem = await container.start(guest).then(
+      () => '',
+      (error: Error) => error.message
+    )
     if (problem === '') break
     t.equal(problem, failure.message)
     await delay(100)

@@ -16,15 +16,20 @@ import { ContainerNode, ended, until } from '../../support/container-node.ts'
 import { dockerArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? fileSystemProblem() ?? (!existsSync(BUSYBOX) && 'needs busybox-static')
+const skip = (await container.problem()) ?? fileSystemProblem() ?? (!existsSync(BUSYBOX) && 'needs busybox-static')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
 }
 
-const node = new ContainerNode(dockerArchive({ Cmd: [BUSYBOX, 'sleep', '600'] }, [[
-  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name: 'alias', text: '/data' }
-]]))
+const node = new ContainerNode(
+  dockerArchive({ Cmd: [BUSYBOX, 'sleep', '600'] }, [
+    [
+      { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+      { type: 'link', name: 'alias', text: '/data' }
+    ]
+  ])
+)
 t.teardown(async () => await node.remove())
 const source = t.testdir({ file: 'new', inner: {} })
 linkSync(`${source}/file`, `${source}/inner/again`)
@@ -40,7 +45,7 @@ const REQUEST = {
 let count = 0
 
 /** A container with a new volume at each path. Each volume has the file `old`. */
-async function withVolumes (...paths: readonly string[]) {
+async function withVolumes(...paths: readonly string[]) {
   const volumes = paths.map(path => ({ name: `v${++count}`, path, readOnly: false }))
   for (const { name } of volumes) await node.addVolume(name)
   const guest = await node.start(`box${count}`, { volumes })
@@ -51,7 +56,7 @@ async function withVolumes (...paths: readonly string[]) {
 
 const archive = (): Buffer[] => [...sendFiles(localTree, source, false, { exact: true })]
 
-async function copy (guest: Guest, request: CopyRequest, chunks: Iterable<Buffer> | AsyncIterable<Buffer> = archive()) {
+async function copy(guest: Guest, request: CopyRequest, chunks: Iterable<Buffer> | AsyncIterable<Buffer> = archive()) {
   const stream = Duplex.from({ readable: Readable.from(chunks), writable: new PassThrough() })
   return await copyFiles(guest, request, { data: stream, signal: guest.signal })
 }
@@ -69,7 +74,10 @@ t.test('it empties only its own volume, also if a link of the image leads there'
   t.strictSame(lists(), ['file,inner', 'old'])
 })
 
-for (const [what, link] of [['another volume', '/other'], ['the top of its volume', '.']] as const) {
+for (const [what, link] of [
+  ['another volume', '/other'],
+  ['the top of its volume', '.']
+] as const) {
   t.test(`it follows no link of the service to ${what}`, async t => {
     const { guest, folders, lists } = await withVolumes('/data', '/other')
     symlinkSync(link, `${folders[0]}/uploads`)
@@ -105,12 +113,12 @@ t.test('it refuses a volume that another container mounts, even only to read it'
 t.test('it deletes nothing if another container has mounted the volume during the transfer', async t => {
   const { guest, volumes, folders, lists } = await withVolumes('/data')
   mkdirSync(`${folders[0]}/extra`)
-  async function * startingMeanwhile (): AsyncGenerator<Buffer> {
+  async function* startingMeanwhile(): AsyncGenerator<Buffer> {
     const chunks = archive()
-    yield * chunks.slice(0, -1)
+    yield* chunks.slice(0, -1)
     await until(() => existsSync(`${folders[0]}/file`))
     await node.start('late', { volumes })
-    yield * chunks.slice(-1)
+    yield* chunks.slice(-1)
   }
   await t.rejects(copy(guest, { ...REQUEST, path: '/data' }, startingMeanwhile()), /another container mounts/)
   t.strictSame(lists(), ['extra,file,inner,old'])

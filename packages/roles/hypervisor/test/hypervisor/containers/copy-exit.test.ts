@@ -14,7 +14,7 @@ import { ContainerNode, ended } from '../../support/container-node.ts'
 import { dockerArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? fileSystemProblem() ?? (!existsSync(BUSYBOX) && 'needs busybox-static')
+const skip = (await container.problem()) ?? fileSystemProblem() ?? (!existsSync(BUSYBOX) && 'needs busybox-static')
 
 const CASES = [
   { what: 'breaks off within a file', path: '/data', bytes: 4_096, exit: 'broken' },
@@ -23,9 +23,11 @@ const CASES = [
 ] as const
 
 t.test('a copy into a stopped service', { skip }, async t => {
-  const node = new ContainerNode(dockerArchive({ Cmd: [BUSYBOX, 'sleep', '600'] }, [[
-    { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }
-  ]]))
+  const node = new ContainerNode(
+    dockerArchive({ Cmd: [BUSYBOX, 'sleep', '600'] }, [
+      [{ type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }]
+    ])
+  )
   t.teardown(async () => await node.remove())
   await node.addVolume('data')
   const chunks = sendFiles(localTree, `${t.testdir({ file: 'x'.repeat(10_000) })}/file`, false)

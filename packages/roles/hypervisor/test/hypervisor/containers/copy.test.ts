@@ -13,15 +13,20 @@ import { ContainerNode, shell, until } from '../../support/container-node.ts'
 import { dockerArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
+const skip = (await container.problem()) ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
 }
 
-const node = new ContainerNode(dockerArchive({ Cmd: [BUSYBOX, 'sleep', '600'] }, [[
-  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name: 'bin/sh', text: BUSYBOX }
-]]))
+const node = new ContainerNode(
+  dockerArchive({ Cmd: [BUSYBOX, 'sleep', '600'] }, [
+    [
+      { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+      { type: 'link', name: 'bin/sh', text: BUSYBOX }
+    ]
+  ])
+)
 t.teardown(async () => await node.remove())
 const guest = await node.start('box', { memoryMiB: 32 })
 const large = randomBytes(60_000_001)
@@ -31,16 +36,16 @@ const { signal: never } = new AbortController()
 const inside = async (line: string): Promise<string> => (await shell(guest, line)).stdout
 const archiveOf = (name: string) => sendFiles(tree, `${home}/${name}`, false)
 
-async function copyIn (archive: Iterable<Buffer> | AsyncIterable<Buffer>, path: string, more = {}, signal = never) {
+async function copyIn(archive: Iterable<Buffer> | AsyncIterable<Buffer>, path: string, more = {}, signal = never) {
   const stream = Duplex.from({ readable: Readable.from(archive), writable: new PassThrough() })
   return await copyFiles(guest, { vm: 'box', direction: 'in', path, name: 'copy', ...more }, { data: stream, signal })
 }
 
-async function copyOut (path: string, name: string, more = {}) {
+async function copyOut(path: string, name: string, more = {}) {
   const chunks: Buffer[] = []
   const stream = new Duplex({
-    read () {},
-    write (chunk, _, done) {
+    read() {},
+    write(chunk, _, done) {
       chunks.push(chunk)
       done()
     }
@@ -77,7 +82,7 @@ t.test('a folder that is swapped for a link all the time never leads to the node
   const swapping = inside('cd /race; until test -e end; do mv folder x; mv x folder; mv link x; mv x link; done')
   const root = openSync(`/proc/${readRun(guest)?.pid}/root`, 'r')
   const [files, seen] = [containerTree(root), new Set<string>()]
-  for (let [changes, last] = [0, '']; changes < 200;) {
+  for (let [changes, last] = [0, '']; changes < 200; ) {
     try {
       last = files.pin('/race/x', folder => readFileSync(`${folder}/secret`, 'utf8'))
       seen.add(last)
@@ -108,12 +113,15 @@ t.test('a copy has the rights of its user, who owns the new files', async t => {
 })
 
 /** Begin to replace a file, and send only a part. */
-async function stalledCopy (signal: AbortSignal) {
+async function stalledCopy(signal: AbortSignal) {
   await inside('mkdir -p /kept; echo old > /kept/copy')
   const archive = new PassThrough()
   const [header, start] = archiveOf('large')
   for (const chunk of [header, start]) archive.write(chunk)
-  const error = copyIn(archive, '/kept', {}, signal).then(() => '', ({ message }: Error) => message)
+  const error = copyIn(archive, '/kept', {}, signal).then(
+    () => '',
+    ({ message }: Error) => message
+  )
   await until(async () => (await inside('ls -A /kept')).includes('partial'))
   return { error }
 }

@@ -14,7 +14,8 @@ import { ContainerNode, ended, shell, until } from '../../support/container-node
 import { dockerArchive } from '../../support/tar-archive.ts'
 
 const [BUSYBOX, JOURNALD] = ['/bin/busybox', '/lib/systemd/systemd-journald']
-const skip = await container.problem() ?? ([BUSYBOX, JOURNALD].every(existsSync) ? false : 'needs busybox and systemd')
+const skip =
+  (await container.problem()) ?? ([BUSYBOX, JOURNALD].every(existsSync) ? false : 'needs busybox and systemd')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
@@ -35,23 +36,26 @@ execFileSync('mount', ['--bind', '/run/machine-id', '/etc/machine-id'])
 const node = new ContainerNode(dockerArchive({}, [[{ type: 'file', name: 'bin/sh', text: readFileSync(BUSYBOX) }]]))
 t.teardown(async () => await node.remove())
 
-async function startReplica (name: string, line: string, journald?: object) {
+async function startReplica(name: string, line: string, journald?: object) {
   const replica = { application: 'shop', service: 'web', revision: '1', image: 'a'.repeat(64), runtime: { journald } }
   return await node.start(name, { replica, command: ['/bin/sh', '-c', line] })
 }
 
 /** @returns the lines that `app logs` would show */
-async function runReplica (name: string, journald?: object): Promise<string[]> {
+async function runReplica(name: string, journald?: object): Promise<string[]> {
   const guest = await startReplica(name, 'echo good; echo bad >&2', journald)
   await ended(guest)
   const lines = new NodeLogs(() => dirname(dirname(guest.directory))).readReplica(name, {})
   return (await Readable.from(lines).toArray()).map(({ text }) => text).sort()
 }
 
-function entries (): string[] {
+function entries(): string[] {
   const json = execFileSync('journalctl', ['--directory=/run/log/journal', '--output=json', '--quiet'])
-  return (String(json).match(/.+/g) ?? []).map(line => JSON.parse(line)).filter(one => 'CONTAINER_ID' in one)
-    .map(one => `${one.SYSLOG_IDENTIFIER} ${one.CONTAINER_NAME} ${one.PRIORITY} ${one.MESSAGE.trim()}`).sort()
+  return (String(json).match(/.+/g) ?? [])
+    .map(line => JSON.parse(line))
+    .filter(one => 'CONTAINER_ID' in one)
+    .map(one => `${one.SYSLOG_IDENTIFIER} ${one.CONTAINER_NAME} ${one.PRIORITY} ${one.MESSAGE.trim()}`)
+    .sort()
 }
 
 t.test('on a node without a journal, the replica runs and keeps its log', async t => {

@@ -44,15 +44,23 @@ t.test('neither a quiet moment nor the end of the stored peaks lowers a cap that
   t.equal(sharedCapMiB({ leftMiB: 100, keptMiB: 700, needed, hasChanged: false }), 700)
 })
 
-t.test('until the upgrade is finished, the peaks of release 0.1.6 are reported for as long as it kept them', async t => {
-  const report = { peakMiB: 8, usedMiB: 8, isSettled: true }
-  const peaks = { periodAt: 0, presentMiB: 12, previousMiB: 92 }
-  t.strictSame([23, 24, 47, 48].map(hours => withStoredPeaks(report, peaks, hours * 3_600_000)),
-    [92, 12, 12, 8].map(peakMiB => ({ peakMiB, isSettled: true })))
-})
+t.test(
+  'until the upgrade is finished, the peaks of release 0.1.6 are reported for as long as it kept them',
+  async t => {
+    const report = { peakMiB: 8, usedMiB: 8, isSettled: true }
+    const peaks = { periodAt: 0, presentMiB: 12, previousMiB: 92 }
+    t.strictSame(
+      [23, 24, 47, 48].map(hours => withStoredPeaks(report, peaks, hours * 3_600_000)),
+      [92, 12, 12, 8].map(peakMiB => ({ peakMiB, isSettled: true }))
+    )
+  }
+)
 
 t.test('until the upgrade is finished, an overbooked node still gives the estimates', async t => {
-  t.same([700, -50].map(leftMiB => promisedCapMiB(leftMiB, memoryOf(WEB))), [700, 128])
+  t.same(
+    [700, -50].map(leftMiB => promisedCapMiB(leftMiB, memoryOf(WEB))),
+    [700, 128]
+  )
 })
 
 t.test('the default reserve grows with the node, up to 1 GiB', async t => {
@@ -66,14 +74,71 @@ type Reading = readonly [atMs: number, mib: number | null, fact?: Partial<GuestF
 type Report = readonly [countedMiB: number, usedMiB: number, isSettled: boolean]
 
 const USES: ReadonlyArray<readonly [string, expectedMiB: number, readonly Reading[], Report]> = [
-  ['a young program has not settled', 0, [[0, 1], [19 * SECOND, 9]], [12, 12, false]],
-  ['a spike is forgotten at once', 0, [[0, 250], [20 * SECOND, 9]], [12, 12, true]],
-  ['a slight fall causes no report', 0, [[0, 200], [HOUR, 190]], [200, 200, true]],
+  [
+    'a young program has not settled',
+    0,
+    [
+      [0, 1],
+      [19 * SECOND, 9]
+    ],
+    [12, 12, false]
+  ],
+  [
+    'a spike is forgotten at once',
+    0,
+    [
+      [0, 250],
+      [20 * SECOND, 9]
+    ],
+    [12, 12, true]
+  ],
+  [
+    'a slight fall causes no report',
+    0,
+    [
+      [0, 200],
+      [HOUR, 190]
+    ],
+    [200, 200, true]
+  ],
   ['a health check without a result keeps it from settling', 0, [[HOUR, 9, { health: 'starting' }]], [12, 12, false]],
-  ['a program that has crashed keeps its last use', 0, [[HOUR, 90], [2 * HOUR, null]], [92, 92, false]],
-  ['after a restart it counts as its last use', 0, [[HOUR, 90], [2 * HOUR, 1, AGAIN]], [92, 4, false]],
-  ['that ends after three minutes', 0, [[0, 90], [HOUR, 1, AGAIN], [HOUR + 180 * SECOND, 1, AGAIN]], [4, 4, true]],
-  ['a kill for memory voids it', 200, [[0, 900], [SECOND, 9, { ...AGAIN, memoryKills: 1 }]], [12, 12, false]],
+  [
+    'a program that has crashed keeps its last use',
+    0,
+    [
+      [HOUR, 90],
+      [2 * HOUR, null]
+    ],
+    [92, 92, false]
+  ],
+  [
+    'after a restart it counts as its last use',
+    0,
+    [
+      [HOUR, 90],
+      [2 * HOUR, 1, AGAIN]
+    ],
+    [92, 4, false]
+  ],
+  [
+    'that ends after three minutes',
+    0,
+    [
+      [0, 90],
+      [HOUR, 1, AGAIN],
+      [HOUR + 180 * SECOND, 1, AGAIN]
+    ],
+    [4, 4, true]
+  ],
+  [
+    'a kill for memory voids it',
+    200,
+    [
+      [0, 900],
+      [SECOND, 9, { ...AGAIN, memoryKills: 1 }]
+    ],
+    [12, 12, false]
+  ],
   ['a replacement counts as its predecessor', 200, [[179 * SECOND, 9]], [200, 12, true]],
   ['after three minutes it counts as itself', 200, [[180 * SECOND, 9]], [12, 12, true]]
 ]
@@ -135,12 +200,18 @@ t.test('an ext4 that is due by its mounted size gets its step at once', async t 
 })
 
 t.test('a volume that is restored at the size of its data need not grow yet', async t => {
-  t.strictSame(SIZES_MIB.filter(dataMiB => {
-    const sizeMiB = sizeWithMarginMiB(dataMiB)
-    return isDue({ sizeMiB, usedPercent: 100 * dataMiB / sizeMiB, growsInUse: true })
-  }), [])
+  t.strictSame(
+    SIZES_MIB.filter(dataMiB => {
+      const sizeMiB = sizeWithMarginMiB(dataMiB)
+      return isDue({ sizeMiB, usedPercent: (100 * dataMiB) / sizeMiB, growsInUse: true })
+    }),
+    []
+  )
 })
 
 t.test('the floor is a tenth of the disk, from 2 to 10 GiB', async t => {
-  t.same([5, 40, 4_000].map(disk => floorMiB(disk * GIB) / GIB), [2, 4, 10])
+  t.same(
+    [5, 40, 4_000].map(disk => floorMiB(disk * GIB) / GIB),
+    [2, 4, 10]
+  )
 })

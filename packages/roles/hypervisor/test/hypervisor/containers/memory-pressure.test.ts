@@ -2,7 +2,12 @@
 import t from 'tap'
 import { firstUse, nextUse, normalMiBOf } from '../../../src/hypervisor/controllers/memory-meter.ts'
 import {
-  firstVictimOf, isStalled, nextGrowth, nextPressure, type Pressure, suspectAmong
+  firstVictimOf,
+  isStalled,
+  nextGrowth,
+  nextPressure,
+  type Pressure,
+  suspectAmong
 } from '../../../src/hypervisor/controllers/memory-pressure.ts'
 
 type Period = readonly [seconds: number, share: number, refaultsPerSecond: number, majorFaultsPerSecond: number]
@@ -10,26 +15,63 @@ type Period = readonly [seconds: number, share: number, refaultsPerSecond: numbe
 const COURSES: ReadonlyArray<readonly [string, readonly Period[], isNearlyFull: boolean, isStalled: boolean]> = [
   ['a full group that thrashes for five seconds stalls', [[6, 0.95, 9_000, 300]], true, true],
   ['four seconds are not enough', [[5, 0.95, 9_000, 300]], true, false],
-  ['a break begins them again', [[5, 0.95, 9_000, 300], [1, 0.95, 0, 0], [4, 0.95, 9_000, 300]], true, false],
+  [
+    'a break begins them again',
+    [
+      [5, 0.95, 9_000, 300],
+      [1, 0.95, 0, 0],
+      [4, 0.95, 9_000, 300]
+    ],
+    true,
+    false
+  ],
   ['a full group that does not page is only reported', [[60, 0.99, 0, 0]], true, false],
   ['so is one that reads large files', [[60, 0.95, 90_000, 1]], true, false],
   ['so is one whose kernel counts no refaults', [[60, 0.99, Number.NaN, 300]], true, false],
   ['a group with room for caches never stalls', [[60, 0.84, 90_000, 300]], false, false],
-  ['the report outlasts a slight fall', [[1, 0.86, 0, 0], [1, 0.82, 0, 0]], true, false],
-  ['it ends at four fifths', [[1, 0.86, 0, 0], [1, 0.8, 0, 0]], false, false]
+  [
+    'the report outlasts a slight fall',
+    [
+      [1, 0.86, 0, 0],
+      [1, 0.82, 0, 0]
+    ],
+    true,
+    false
+  ],
+  [
+    'it ends at four fifths',
+    [
+      [1, 0.86, 0, 0],
+      [1, 0.8, 0, 0]
+    ],
+    false,
+    false
+  ]
 ]
 for (const [title, periods, ...expected] of COURSES) {
   t.test(title, async t => {
     const seconds = periods.flatMap(period => new Array<Period>(period[0]).fill(period))
-    const end = seconds.reduce<Pressure>((last, [, share, refaults, majorFaults]) => nextPressure(last, {
-      share, atMs: last.atMs + 1_000, refaults: last.refaults + refaults, majorFaults: last.majorFaults + majorFaults
-    }), nextPressure(undefined, { share: 0, atMs: 0, refaults: 0, majorFaults: 0 }))
+    const end = seconds.reduce<Pressure>(
+      (last, [, share, refaults, majorFaults]) =>
+        nextPressure(last, {
+          share,
+          atMs: last.atMs + 1_000,
+          refaults: last.refaults + refaults,
+          majorFaults: last.majorFaults + majorFaults
+        }),
+      nextPressure(undefined, { share: 0, atMs: 0, refaults: 0, majorFaults: 0 })
+    )
     t.strictSame([end.isNearlyFull, isStalled(end)], expected)
   })
 }
 
-const consumer = (id: string, usedMiB: number, grownMiB: number) =>
-  ({ id, application: 'shop', service: id, usedMiB, grownMiB })
+const consumer = (id: string, usedMiB: number, grownMiB: number) => ({
+  id,
+  application: 'shop',
+  service: id,
+  usedMiB,
+  grownMiB
+})
 
 t.test('the suspect has grown most, and by at least 64 MiB', async t => {
   t.equal(suspectAmong([consumer('db', 900, 70), consumer('web', 200, 150)])?.id, 'web')
@@ -53,13 +95,51 @@ t.test('a killed replica that regains its memory before it settles has still gro
 type Change = readonly [seconds: number, mib: number, isNearlyFull?: true]
 
 const HISTORIES: ReadonlyArray<readonly [string, readonly Change[], grownMiB: number]> = [
-  ['a database that has filled its buffers has not grown, once it is steady', [[10, 320], [60, 0]], 0],
-  ['until then it has', [[10, 320], [55, 0]], 320],
-  ['so has one that has left its node nearly full', [[10, 320], [600, 0, true]], 320],
+  [
+    'a database that has filled its buffers has not grown, once it is steady',
+    [
+      [10, 320],
+      [60, 0]
+    ],
+    0
+  ],
+  [
+    'until then it has',
+    [
+      [10, 320],
+      [55, 0]
+    ],
+    320
+  ],
+  [
+    'so has one that has left its node nearly full',
+    [
+      [10, 320],
+      [600, 0, true]
+    ],
+    320
+  ],
   ['a fast leak is never accepted', [[600, 600]], 600],
   ['nor is a slow one', [[30_000, 600]], 600],
-  ['a leak counts from where the last burst has ended', [[10, 320], [60, 0], [100, 100]], 100],
-  ['memory that was given back is no credit for a later leak', [[10, 320], [60, 0], [5, -320], [100, 100]], 100]
+  [
+    'a leak counts from where the last burst has ended',
+    [
+      [10, 320],
+      [60, 0],
+      [100, 100]
+    ],
+    100
+  ],
+  [
+    'memory that was given back is no credit for a later leak',
+    [
+      [10, 320],
+      [60, 0],
+      [5, -320],
+      [100, 100]
+    ],
+    100
+  ]
 ]
 for (const [title, changes, grownMiB] of HISTORIES) {
   t.test(title, async t => {
@@ -69,7 +149,7 @@ for (const [title, changes, grownMiB] of HISTORIES) {
       const fromMiB = use.usedMiB
       for (let second = 5; second <= seconds; second += 5) {
         now += 5_000
-        use = nextUse(use, { fact, mib: fromMiB + mib * second / seconds, now, isNearlyFull })
+        use = nextUse(use, { fact, mib: fromMiB + (mib * second) / seconds, now, isNearlyFull })
       }
     }
     t.equal(use.usedMiB - normalMiBOf(use), grownMiB)

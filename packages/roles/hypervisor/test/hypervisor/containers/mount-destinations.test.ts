@@ -8,10 +8,19 @@ const links = (targets: Readonly<Record<string, string>>) =>
 
 const directory = t.testdir({
   image: {
-    var: links({ run: '../run' }), data: links({ hidden: '/' }),
+    var: links({ run: '../run' }),
+    data: links({ hidden: '/' }),
     ...links({
-      top: '/', above: '../../..', detour: 'missing/../top', loop: 'loop', alias: '/data', devices: '/dev',
-      log: '/dev/stdout', kernel: '/proc/sys', shm: '/dev/shm', state: '/var'
+      top: '/',
+      above: '../../..',
+      detour: 'missing/../top',
+      loop: 'loop',
+      alias: '/data',
+      devices: '/dev',
+      log: '/dev/stdout',
+      kernel: '/proc/sys',
+      shm: '/dev/shm',
+      state: '/var'
     })
   },
   file: '',
@@ -19,32 +28,54 @@ const directory = t.testdir({
 })
 
 /** Mounts the volume at each path. @returns where the last mount lands */
-const lastOf = (paths: string): string | undefined => resolveMounts(
-  join(directory, 'image'),
-  paths.split(' ').map(destination => ({ destination, type: 'bind', source: join(directory, 'volume'), options: [] }))
-).at(-1)?.destination
+const lastOf = (paths: string): string | undefined =>
+  resolveMounts(
+    join(directory, 'image'),
+    paths.split(' ').map(destination => ({ destination, type: 'bind', source: join(directory, 'volume'), options: [] }))
+  ).at(-1)?.destination
 
 t.test('a mount lands where the links of the image and of earlier mounts lead', async t => {
   for (const [paths, destination] of Object.entries({
-    '/new/path': '/new/path', '/var/run/app': '/run/app', '/above/etc': '/etc', '/log': '/dev/stdout',
-    '/data /data/hidden': '/data/hidden', '/data /alias/current': '/data/v2', '/data /database/up': '/database/up',
-    '/dev /dev/shm': '/dev/shm', '/data/in /data /data/in/current': '/data/in/v2'
-  })) t.equal(lastOf(paths), destination, paths)
+    '/new/path': '/new/path',
+    '/var/run/app': '/run/app',
+    '/above/etc': '/etc',
+    '/log': '/dev/stdout',
+    '/data /data/hidden': '/data/hidden',
+    '/data /alias/current': '/data/v2',
+    '/data /database/up': '/database/up',
+    '/dev /dev/shm': '/dev/shm',
+    '/data/in /data /data/in/current': '/data/in/v2'
+  }))
+    t.equal(lastOf(paths), destination, paths)
 })
 
 t.test('no link makes a mount the root, or leads it into a file system of the kernel', async t => {
   for (const [paths, reason] of Object.entries({
-    '/top': /root directory/, '/above': /root directory/, '/detour': /root directory/, '/loop': /too many links/,
-    '/data /data/up': /root directory/, '/alias /data/up': /root directory/, '/devices': /into \/dev/,
-    '/dev /log': /into \/dev/, '/kernel/net': /into \/proc/, '/data /data/system': /into \/sys/
-  })) t.throws(() => lastOf(paths), reason, paths)
+    '/top': /root directory/,
+    '/above': /root directory/,
+    '/detour': /root directory/,
+    '/loop': /too many links/,
+    '/data /data/up': /root directory/,
+    '/alias /data/up': /root directory/,
+    '/devices': /into \/dev/,
+    '/dev /log': /into \/dev/,
+    '/kernel/net': /into \/proc/,
+    '/data /data/system': /into \/sys/
+  }))
+    t.throws(() => lastOf(paths), reason, paths)
 })
 
 /** Takes mounts as `SOURCE:PATH`. @returns where they land, in the order in which they are made */
-const orderOf = (mounts: string): string => resolveMounts(join(directory, 'image'), mounts.split(' ').map(mount => {
-  const [source = '', destination = ''] = mount.split(':')
-  return { destination, type: source === 'tmpfs' ? source : 'bind', source: join(directory, source), options: [] }
-})).map(({ destination }) => destination).join(' ')
+const orderOf = (mounts: string): string =>
+  resolveMounts(
+    join(directory, 'image'),
+    mounts.split(' ').map(mount => {
+      const [source = '', destination = ''] = mount.split(':')
+      return { destination, type: source === 'tmpfs' ? source : 'bind', source: join(directory, source), options: [] }
+    })
+  )
+    .map(({ destination }) => destination)
+    .join(' ')
 
 t.test('an outer mount comes first, wherever links lead it', async t => {
   for (const [mounts, order] of Object.entries({
@@ -55,7 +86,8 @@ t.test('an outer mount comes first, wherever links lead it', async t => {
     'tmpfs:/run tmpfs:/var/run': '/run /run',
     'tmpfs:/run tmpfs:/run/lock volume:/run': '/run /run /run/lock',
     'file:/log tmpfs:/dev': '/dev/stdout /dev'
-  })) t.equal(orderOf(mounts), order, mounts)
+  }))
+    t.equal(orderOf(mounts), order, mounts)
 })
 
 t.test('mounts are refused if no order is safe and shows each volume', async t => {
@@ -64,5 +96,6 @@ t.test('mounts are refused if no order is safe and shows each volume', async t =
     'volume:/shm tmpfs:/dev': /at \/shm, which the mount at \/dev would hide/,
     'volume:/data/in tmpfs:/data/in/up': /hides another mount/,
     'tmpfs:/run/up volume:/var/run': /root directory/
-  })) t.throws(() => orderOf(mounts), reason, mounts)
+  }))
+    t.throws(() => orderOf(mounts), reason, mounts)
 })

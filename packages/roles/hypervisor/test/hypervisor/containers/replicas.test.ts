@@ -16,7 +16,13 @@ import {
 import { hostname, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
 import {
-  copyStatus, type ObservedReplica, type ReplicaOrder, replicaStatus, startedReplica, stoppedReplica, volumeDefinition
+  copyStatus,
+  type ObservedReplica,
+  type ReplicaOrder,
+  replicaStatus,
+  startedReplica,
+  stoppedReplica,
+  volumeDefinition
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
@@ -37,7 +43,7 @@ import { shell } from '../../support/container-node.ts'
 import { imageFile, type TarEntry, tarArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? fileSystemProblem() ?? (existsSync(BUSYBOX) ? false : 'busybox is missing')
+const skip = (await container.problem()) ?? fileSystemProblem() ?? (existsSync(BUSYBOX) ? false : 'busybox is missing')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
@@ -48,20 +54,23 @@ process.chdir(home) // As the agent starts a role.
 mkdirSync('images')
 
 /** No resource names it: replicas have their images by content. */
-function addImage (entries: readonly TarEntry[]): { readonly sha256: string } {
+function addImage(entries: readonly TarEntry[]): { readonly sha256: string } {
   const { path, sha256 } = imageFile(join(home, 'image.tar'), tarArchive(entries))
   renameSync(path, join('images', sha256))
   return { sha256 }
 }
 
 const image = addImage([
-  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name: 'bin/sh', text: 'busybox' },
+  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+  { type: 'link', name: 'bin/sh', text: 'busybox' },
   { type: 'file', name: 'store/passwd', text: 'root:x:0:0::/:/bin/sh\napp:x:70:70::/:/bin/sh\n' },
-  { type: 'link', name: 'etc/passwd', text: '/store/passwd' }, { type: 'file', name: 'etc/group', text: 'audio:x:29:' },
+  { type: 'link', name: 'etc/passwd', text: '/store/passwd' },
+  { type: 'file', name: 'etc/group', text: 'audio:x:29:' },
   { type: 'file', name: 'setuid/su', text: readFileSync(BUSYBOX), mode: 0o4755 }
 ])
 const filesImage = addImage([
-  { type: 'file', name: 'site/index.html', text: 'hello' }, { type: 'file', name: 'app.conf', text: 'conf' },
+  { type: 'file', name: 'site/index.html', text: 'hello' },
+  { type: 'file', name: 'app.conf', text: 'conf' },
   { type: 'link', name: 'escape', text: '/etc' }
 ])
 
@@ -72,7 +81,7 @@ const secrets = { [SECRET]: PRIVATE, 'hivemind-deployer.bad': `{"environment": $
 const node = harness(role, { config: { port: 0 }, self: { id: 'A', name: 'a' }, secrets })
 const rows = new Map<string, ResourceRow>()
 
-function put (id: string, definition: ResourceRow['definition'], name = id): void {
+function put(id: string, definition: ResourceRow['definition'], name = id): void {
   const version = (rows.get(id)?.version ?? 0) + 1
   rows.set(id, { id, kind: 'vm', name, parent: 'A', tags: {}, keys: [], version, definition })
   node.apply({ resources: [...rows.values()] })
@@ -85,21 +94,25 @@ const reaches = async (id: string, phase: ObservedReplica['phase']) => await unt
 const hasEnded = (id: string): boolean =>
   (facts()[id] as GuestFact | undefined)?.ended === rows.get(id)?.definition['run']
 
-function drop (id: string): void {
+function drop(id: string): void {
   rows.delete(id)
   node.apply({ resources: [...rows.values()] })
 }
 
 const WAIT = 'while :; do sleep 0.05; done'
 
-function define (id: string, script: string, spec: { container?: object } & Record<string, unknown> = {},
-  order: Partial<ReplicaOrder> = {}): void {
+function define(
+  id: string,
+  script: string,
+  spec: { container?: object } & Record<string, unknown> = {},
+  order: Partial<ReplicaOrder> = {}
+): void {
   const own = { command: ['/bin/sh', '-c', script], memoryMiB: 64, diskMiB: 16, ...spec.container }
   const given = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined))
   put(id, replicaOf({ ...spec, container: given }, { images: { image, filesImage }, ...order }))
 }
 
-async function start (id: string, spec = {}, order = {}): Promise<void> {
+async function start(id: string, spec = {}, order = {}): Promise<void> {
   define(id, `trap exit TERM; ${WAIT}`, spec, order)
   change(id, startedReplica)
   await until(() => (facts()[id] as GuestFact | undefined)?.state === 'running')
@@ -111,16 +124,18 @@ const inside = async (id: string, line: string): Promise<string> =>
 /** A directory of the node in which containers leave their traces. */
 const traces = join(home, 'traces')
 const TRACED = { hostPaths: [{ source: traces, path: '/traces', readOnly: false }] }
-const trace = (name: string): string => existsSync(join(traces, name)) ? readFileSync(join(traces, name), 'utf8') : ''
+const trace = (name: string): string => (existsSync(join(traces, name)) ? readFileSync(join(traces, name), 'utf8') : '')
 
 /** The role ends, and with `isReboot` also all guests and what need not survive a power cut. */
-async function restart (isReboot = false): Promise<void> {
+async function restart(isReboot = false): Promise<void> {
   await node.revoke('stopping')
   if (isReboot) await shutDownGuests()
   node.grant()
 }
 
-t.before(() => { node.grant() })
+t.before(() => {
+  node.grant()
+})
 t.afterEach(async () => {
   for (const [id, { definition }] of rows) if ('replica' in definition) drop(id)
   await until(() => readdirSync('guests').every(id => rows.has(id)))
@@ -142,7 +157,7 @@ t.test('a replica gets its secret, also after a reboot, and no disk, fact or mes
   await restart(true)
   await until(() => existsSync('guests/web/container/run.json'))
   await reaches('web', 'running')
-  await until(async () => await inside('web', SHOW) === `${PASSWORD} ${KEY} 400 33`)
+  await until(async () => (await inside('web', SHOW)) === `${PASSWORD} ${KEY} 400 33`)
   change('web', stoppedReplica)
   await reaches('web', 'stopped')
   t.notMatch(readFileSync('/proc/self/mounts', 'utf8'), home, 'its tmpfs goes with it')
@@ -153,22 +168,31 @@ t.test('a replica gets its secret, also after a reboot, and no disk, fact or mes
   t.notMatch(JSON.stringify([[...node.published], node.said]), new RegExp(`${PASSWORD}|${KEY}`))
 })
 
-t.test('a replica changes the files of its project only for itself, and cannot leave them or fill its node', async t => {
-  const files = [{ source: 'site', path: '/srv' }, { source: 'app.conf', path: '/etc/app.conf', readOnly: true }]
-  for (const id of ['one', 'two']) await start(id, { files, filesImage: 'files' })
-  t.equal(await inside('one', 'echo changed > /srv/index.html; cat /srv/index.html /etc/app.conf'), 'changed\nconf')
-  t.equal(await inside('two', 'cat /srv/index.html'), 'hello')
-  t.match(await inside('two', 'echo > /etc/app.conf'), /Read-only/)
-  t.match(await inside('two', 'dd if=/dev/zero of=/srv/large bs=1M count=20'), /No space left/)
-  define('link', WAIT, { files: [{ source: 'escape', path: '/node' }], filesImage: 'files' })
-  change('link', startedReplica)
-  await until(() => /a link that leaves them/.test(status('link').problem))
-})
+t.test(
+  'a replica changes the files of its project only for itself, and cannot leave them or fill its node',
+  async t => {
+    const files = [
+      { source: 'site', path: '/srv' },
+      { source: 'app.conf', path: '/etc/app.conf', readOnly: true }
+    ]
+    for (const id of ['one', 'two']) await start(id, { files, filesImage: 'files' })
+    t.equal(await inside('one', 'echo changed > /srv/index.html; cat /srv/index.html /etc/app.conf'), 'changed\nconf')
+    t.equal(await inside('two', 'cat /srv/index.html'), 'hello')
+    t.match(await inside('two', 'echo > /etc/app.conf'), /Read-only/)
+    t.match(await inside('two', 'dd if=/dev/zero of=/srv/large bs=1M count=20'), /No space left/)
+    define('link', WAIT, { files: [{ source: 'escape', path: '/node' }], filesImage: 'files' })
+    change('link', startedReplica)
+    await until(() => /a link that leaves them/.test(status('link').problem))
+  }
+)
 
 t.test('a replica has the restrictions and the rights that its service says', async t => {
   await start('tight', {
     container: {
-      readOnly: true, tmpfs: [{ path: '/scratch', sizeMiB: 1 }], capDrop: ['ALL'], hostname: 'mine',
+      readOnly: true,
+      tmpfs: [{ path: '/scratch', sizeMiB: 1 }],
+      capDrop: ['ALL'],
+      hostname: 'mine',
       extraHosts: [{ name: 'old_db', address: '192.0.2.7' }]
     }
   })
@@ -287,9 +311,13 @@ t.test('a shared volume grows for inodes, and the disk of a replica for bytes', 
   const spec = { volumes: [{ name: 'many', path: '/data' }], rights: TRACED }
   await start('reader', spec)
   // At first, each has 1,024 inodes and about 11 MiB.
-  define('writer', `trap exit TERM; echo -n x >> /traces/runs; cd /data
+  define(
+    'writer',
+    `trap exit TERM; echo -n x >> /traces/runs; cd /data
     until touch $(seq 1500) 2> /dev/null; do sleep 0.2; done
-    until head -c 30000000 /dev/zero > /large; do sleep 0.2; done; echo yes > /traces/grown; ${WAIT}`, spec)
+    until head -c 30000000 /dev/zero > /large; do sleep 0.2; done; echo yes > /traces/grown; ${WAIT}`,
+    spec
+  )
   change('writer', one => startedReplica({ ...one, grows: true }))
   await until(() => trace('grown') !== '' && status('reader').phase === 'running')
   t.equal(await inside('reader', 'ls /data | wc -l'), '1500')
@@ -303,7 +331,9 @@ t.test('a writer that is faster than a step of growth waits for it', { skip: !fi
   const slow = `#!/bin/sh\nPATH='${PATH}'; [ "$1" = --set-capacity ] && mkdir "$0.once" && sleep 6; exec losetup "$@"`
   writeFileSync(join(home, 'losetup'), slow, { mode: 0o755 })
   process.env['PATH'] = `${home}:${PATH}`
-  t.teardown(() => { process.env['PATH'] = PATH })
+  t.teardown(() => {
+    process.env['PATH'] = PATH
+  })
   // Only btrfs grows in use on every host.
   put('fast', { ...volumeDefinition(384), backup: 'daily', grows: true, installed: true, install: 1 }, 'volume.fast')
   await start('copier', { volumes: [{ name: 'fast', path: '/data' }] })
@@ -330,11 +360,13 @@ t.test('a clone writes neither to a volume nor to its node, and its copy goes wi
   await until(() => copyStatus(facts()['copy']).copiedAt !== undefined)
   const hostPaths = [...TRACED.hostPaths, { source: join(traces, 'rows'), path: '/rows', readOnly: false }]
   define('clone', `trap exit TERM; ${WAIT}`, { ...mounting('copy'), rights: { hostPaths, privileged: true } })
-  change('clone', one => startedReplica({ ...one, replica: { ...one['replica'] as object, isClone: true } }))
+  change('clone', one => startedReplica({ ...one, replica: { ...(one['replica'] as object), isClone: true } }))
   await reaches('clone', 'running')
   const files = '/data/rows /traces/rows /rows'
-  t.equal(await inside('clone', `echo second | tee -a ${files} > /dev/null; echo $(cat ${files})`),
-    'first second first second first second')
+  t.equal(
+    await inside('clone', `echo second | tee -a ${files} > /dev/null; echo $(cat ${files})`),
+    'first second first second first second'
+  )
   t.match(await inside('clone', 'mount -t tmpfs none /bin'), /permi/i)
   drop('clone')
   drop('copy')
@@ -361,7 +393,11 @@ t.test('as under Docker, a replica has pipes and an empty input, unless it asks 
 
 t.test('a replica has the first process, groups and limits of its runtime options', async t => {
   const runtime = {
-    init: true, groupAdd: ['audio', '500'], pidsLimit: 99, cpuLimit: 0.75, sysctls: { 'net.core.somaxconn': '777' },
+    init: true,
+    groupAdd: ['audio', '500'],
+    pidsLimit: 99,
+    cpuLimit: 0.75,
+    sysctls: { 'net.core.somaxconn': '777' },
     ulimits: { nofile: { soft: 300, hard: 400 }, fsize: { soft: -1, hard: -1 } },
     tmpfsOptions: { '/b': ['exec'] }
   }
@@ -374,8 +410,10 @@ t.test('a replica has the first process, groups and limits of its runtime option
   t.equal(await inside('set', SHOW), 'docker-init 777 70 29 500 400 unlimited')
   // `runc exec` may raise the soft limit of its own program to the hard one: opencontainers/runc#4195.
   t.match(await inside('set', 'cat /proc/1/limits'), /^Max open files +300 +400 /m)
-  t.match(await inside('set', 'cd /sys/fs/cgroup; cat pids.max pids/pids.max cpu.max cpu/cpu.cfs_quota_us'),
-    /^99$.*^75000\b/ms)
+  t.match(
+    await inside('set', 'cd /sys/fs/cgroup; cat pids.max pids/pids.max cpu.max cpu/cpu.cfs_quota_us'),
+    /^99$.*^75000\b/ms
+  )
 })
 
 t.test('setuid works in a replica unless it forbids that, and only root of the node reaches such files', async t => {
@@ -399,7 +437,8 @@ t.test('a replica can make harmless devices among its files, and opens no others
 t.test('a temporary server does not make a replica healthy, and a worker needs no open port', async t => {
   const order = { services: [{ name: 'db', port: 5_432 }] }
   const specOf = (check: string, intervalSeconds: number) => ({
-    runtime: {}, rights: TRACED,
+    runtime: {},
+    rights: TRACED,
     container: { ...BRIEF, healthCheck: { command: ['/bin/sh', '-c', check], intervalSeconds, retries: 100 } }
   })
   const entry = 'httpd -p 127.0.0.1:5433; touch /up; until [ -e /done ]; do sleep 0.05; done; exec httpd -f -p 5432'
@@ -453,7 +492,7 @@ t.test('a replica can use the network of its node and all system calls, but its 
   t.equal(await inside('host', NETWORK), `${namespace}\n${hostname()}\n${readFileSync('/etc/resolv.conf')}`.trim())
   t.notMatch(await inside('apart', NETWORK), namespace)
   const filtersOf = async (id: string) => Number(await inside(id, 'grep Seccomp_filters /proc/1/status | cut -f 2'))
-  t.equal(await filtersOf('apart') - await filtersOf('host'), 1)
+  t.equal((await filtersOf('apart')) - (await filtersOf('host')), 1)
 })
 
 t.test('a replica waits for the service whose network it uses, and follows it without a crash', async t => {
@@ -472,8 +511,10 @@ t.test('a replica waits for the service whose network it uses, and follows it wi
 })
 
 t.test('lost routes, an emptied image and an emptied volume are named, and the image is unpacked again', async t => {
-  const named = async (cause: RegExp) => await until(String(cause), async () =>
-    (await node.problems()).find(one => one.object === 'vm/harmed' && cause.test(one.cause)))
+  const named = async (cause: RegExp) =>
+    await until(String(cause), async () =>
+      (await node.problems()).find(one => one.object === 'vm/harmed' && cause.test(one.cause))
+    )
   put('rows', { ...volumeDefinition(16), installed: true, install: 1 }, 'volume.rows')
   await start('harmed', { volumes: [{ name: 'rows', path: '/data' }], container: BRIEF })
   const place = { directory: join(home, 'guests/harmed') }
@@ -482,7 +523,7 @@ t.test('lost routes, an emptied image and an emptied volume are named, and the i
   const ip = (input: string) => execFileSync('nsenter', ['-t', `${run.pid}`, '-n', 'ip', '-batch', '-'], { input })
   // This node has no networks, so the container gets its routes by hand.
   ip('link add v up type bridge\na add 10.0.0.1/8 dev v\nr add 10.208.0.0/23 via 10.0.0.254\n')
-  const subnet = { first: 0x0AD0_0000, last: 0x0AD0_03FF, prefix: 22 }
+  const subnet = { first: 0x0ad0_0000, last: 0x0ad0_03ff, prefix: 22 }
   const routes = foreignRoutes(subnet, routesOf(run.pid) ?? []).map(({ text }) => text)
   t.strictSame(routes, ['10.208.0.0/23 via 10.0.0.254 dev v'])
   writeRun(place, { ...run, routes })
@@ -494,5 +535,8 @@ t.test('lost routes, an emptied image and an emptied volume are named, and the i
   t.equal((await named(/the files of its image were deleted/)).type, 'guest-impaired')
   rmSync(join(place.directory, 'container/mounts/volume-rows/data'), { recursive: true })
   t.match(await named(/has lost the directory/), { type: 'disk-deleted', remedy: /volume restore rows --empty rows$/ })
-  t.strictSame((await node.problems()).filter(({ object }) => object === 'vm/next'), [])
+  t.strictSame(
+    (await node.problems()).filter(({ object }) => object === 'vm/next'),
+    []
+  )
 })

@@ -1,7 +1,14 @@
 /** The options that containers share with `docker run`, their health, and what `placement` shows of them. */
 import t, { type Test } from 'tap'
 import {
-  afterCheck, effectiveCheck, newRound, nextCheckMs, postponeIfEarly, roundAfterCheck, STARTING, servedPorts
+  afterCheck,
+  effectiveCheck,
+  newRound,
+  nextCheckMs,
+  postponeIfEarly,
+  roundAfterCheck,
+  STARTING,
+  servedPorts
 } from '../../../src/hypervisor/drivers/container/health/rules.ts'
 import { UsageHistory, UsageMeter } from '../../../src/hypervisor/guests/usage-meter.ts'
 import { factName } from '../../../src/shared/facts.ts'
@@ -9,7 +16,7 @@ import { RUN_OPTIONS, runFieldsOf, signalNumber } from '../../../src/shared/run-
 import { Cluster, OFFER } from '../../placement/placement-cluster.ts'
 
 /** Only `c` has this release. */
-function clusterOf (t: Test): Cluster {
+function clusterOf(t: Test): Cluster {
   const cluster = new Cluster()
   t.teardown(async () => await cluster.role.stop())
   const old = { ...OFFER, drivers: ['container'] }
@@ -25,17 +32,24 @@ t.test('options change one at a time, and can be unset', async t => {
     return runFieldsOf(cluster.vm('db'))
   }
   t.same(await define({ user: 'www:34', shmSize: '1G', healthCommand: '[ "$A" ]; [ -e /ready ]' }), {
-    runAs: 'www:34', shmMiB: 1_024, healthCheck: { command: ['/bin/sh', '-c', '[ "$A" ]; [ -e /ready ]'] }
+    runAs: 'www:34',
+    shmMiB: 1_024,
+    healthCheck: { command: ['/bin/sh', '-c', '[ "$A" ]; [ -e /ready ]'] }
   })
   await define({ healthCommand: '["true"]', unset: ['user', 'shm-size'] })
   t.same(await define({ healthRetries: 5 }), { healthCheck: { command: ['true'], retries: 5 } })
   t.same(await define({ unset: ['health'], healthCommand: 'none' }), { healthCheck: { command: [] } })
   const { length } = cluster.role.written
   for (const [options, error] of [
-    [{ stopSignal: 'SIGNONE' }, /expected a signal/], [{ workdir: 'srv' }, /absolute path/], [{ user: 'a b' }, /USER/],
-    [{ healthCommand: '["a", 1]' }, /healthCheck/], [{ healthCommand: '["a",' }, /expected JSON/],
-    [{ shmSize: '0' }, /shmMiB|size/], [{ name: 'vm', driver: 'qemu', restart: 'no' }, /is for containers/]
-  ] as const) await t.rejects(define(options), error)
+    [{ stopSignal: 'SIGNONE' }, /expected a signal/],
+    [{ workdir: 'srv' }, /absolute path/],
+    [{ user: 'a b' }, /USER/],
+    [{ healthCommand: '["a", 1]' }, /healthCheck/],
+    [{ healthCommand: '["a",' }, /expected JSON/],
+    [{ shmSize: '0' }, /shmMiB|size/],
+    [{ name: 'vm', driver: 'qemu', restart: 'no' }, /is for containers/]
+  ] as const)
+    await t.rejects(define(options), error)
   t.equal(cluster.role.written.length, length)
 })
 
@@ -72,19 +86,31 @@ t.test('a start is confirmed after the first second; the list shows health and u
 })
 
 t.test('signals are understood by the names that images use', async t => {
-  t.same(['SIGQUIT', 'term', '9', 'SIGRTMIN+3', 'RTMAX-1', '0', '65', 'SIGRTMAX+1', '', '-9'].map(signalNumber),
-    [3, 15, 9, 37, 63, null, null, null, null, null])
+  t.same(['SIGQUIT', 'term', '9', 'SIGRTMIN+3', 'RTMAX-1', '0', '65', 'SIGRTMAX+1', '', '-9'].map(signalNumber), [
+    3,
+    15,
+    9,
+    37,
+    63,
+    null,
+    null,
+    null,
+    null,
+    null
+  ])
 })
 
 t.test('failed checks count as in Docker, although a container that starts is checked each second', async t => {
   const check = effectiveCheck({ command: ['true'], intervalSeconds: 3, retries: 2, startSeconds: 4 })
   /** A check each second, which passes at `+`. @returns the first letter of the state after each */
-  function statesOf (results: string): string {
+  function statesOf(results: string): string {
     let health = STARTING
-    return [...results].map((result, at) => {
-      if (check !== undefined) health = afterCheck(health, check, result === '+' ? '' : 'failed', at * 1_000)
-      return health.state[0]
-    }).join('')
+    return [...results]
+      .map((result, at) => {
+        if (check !== undefined) health = afterCheck(health, check, result === '+' ? '' : 'failed', at * 1_000)
+        return health.state[0]
+      })
+      .join('')
   }
   t.equal(statesOf('--------+'), 'sssssssuh')
   t.equal(statesOf('-+-+--+'), 'shhhhuh')
@@ -109,7 +135,10 @@ t.test('a round of tests brings a check at once, and a limited number of them wh
   const healthy = { ...STARTING, state: 'healthy', nextMs: 30_000 } as const
   const failed = (checks: number) => roundAfterCheck({ ...newRound('a'), checks }, 'failed', 100)
   const rounds = [undefined, newRound('a'), roundAfterCheck(newRound('a'), '', 100), failed(0), failed(29)]
-  t.same(rounds.map(round => nextCheckMs(healthy, round)), [30_000, 0, 30_000, 2_100, 30_000])
+  t.same(
+    rounds.map(round => nextCheckMs(healthy, round)),
+    [30_000, 0, 30_000, 2_100, 30_000]
+  )
   t.equal(nextCheckMs({ ...STARTING, nextMs: 500 }, newRound('a')), 500)
 })
 

@@ -9,16 +9,27 @@ import { forgetLastWrite, lastWriteAt, noteLastWrite } from '../../../src/hyperv
 const DB = { volumes: [{ name: 'data', path: '/data', readOnly: false }] }
 const FAILOVER = { set: '1', at: 1, name: 'volume.data', head: { count: 1, phase: 'switching', promotion: 'failover' } }
 
-const volume = (id: string, fields: object): readonly [string, ResourceRow] => [id, {
-  id, kind: 'vm', name: `volume.${id}`, parent: 'a', tags: {}, keys: [], version: 1,
-  definition: { driver: 'hivemind-volume', diskMiB: 64, ...fields }
-}]
+const volume = (id: string, fields: object): readonly [string, ResourceRow] => [
+  id,
+  {
+    id,
+    kind: 'vm',
+    name: `volume.${id}`,
+    parent: 'a',
+    tags: {},
+    keys: [],
+    version: 1,
+    definition: { driver: 'hivemind-volume', diskMiB: 64, ...fields }
+  }
+]
 
-function open ({ hasStandby = true, hasCaughtUp = false, isFenced = false, isFailingOver = false } = {}) {
+function open({ hasStandby = true, hasCaughtUp = false, isFenced = false, isFailingOver = false } = {}) {
   const here = new Map([volume('data', hasStandby ? { standbySeconds: 10 } : {})])
   const vms = new Map([...here, volume('copy', isFailingOver ? { replaces: FAILOVER } : {})])
   return new VolumeConfirmations({
-    view: () => ({ here, vms, isFenced }), storages: () => ({}), hasCaughtUp: () => hasCaughtUp
+    view: () => ({ here, vms, isFenced }),
+    storages: () => ({}),
+    hasCaughtUp: () => hasCaughtUp
   })
 }
 

@@ -8,7 +8,7 @@ t.test('a kept disk is examined until it is unused, and again once the log has h
   let looks = 0
   const status = async () => ({ ...found, looks: ++looks })
   const driver = { status, isInUse: () => found.isMounted } as unknown as Driver
-  const check = async () => ({ ...await use.check({} as GuestPlace, driver, true), looks })
+  const check = async () => ({ ...(await use.check({} as GuestPlace, driver, true)), looks })
 
   t.strictSame(await check(), { run: 3, isMounted: false, looks: 1 })
   Object.assign(found, { process: 'none', isMounted: true })

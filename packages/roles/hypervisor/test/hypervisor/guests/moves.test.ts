@@ -34,7 +34,7 @@ t.teardown(async () => {
 
 const started = { driver: 'sleeper', installed: true, install: 1, wanted: 'running', run: 1 }
 
-function order (change: object, parent = 'A'): void {
+function order(change: object, parent = 'A'): void {
   const row = { id: 'V1', kind: 'vm', name: 'web', parent, tags: {}, keys: [], version: 1, changedIndex: 1 }
   node.apply({ resources: [{ ...row, definition: { ...started, ...change } }] })
 }
@@ -62,7 +62,7 @@ t.test('a guest begins to move when its snapshot is complete', async t => {
   await until(() => fact()?.state === 'running')
   order({ disks: [{ name: 'root' }] })
   await until(() => fact()?.changed === true)
-  const ask = async () => await node.ask('snapshot', { vm: 'V1', snapshot: 'one' }) as AsyncGenerator<unknown, void>
+  const ask = async () => (await node.ask('snapshot', { vm: 'V1', snapshot: 'one' })) as AsyncGenerator<unknown, void>
   const [first, second, late] = [await ask(), await ask(), await ask()]
   for (const one of [first, second, late]) await one.next()
   const taken = first.next()
@@ -80,26 +80,37 @@ t.test('a guest begins to move when its snapshot is complete', async t => {
 })
 
 /** @param started - what the other node says of a guest that runs. @returns the steps of the next node */
-async function arrive (
-  action: 'prepare' | 'receive' | 'fetch', definition: Record<string, unknown>, started: object = {}, isLive = true
+async function arrive(
+  action: 'prepare' | 'receive' | 'fetch',
+  definition: Record<string, unknown>,
+  started: object = {},
+  isLive = true
 ): Promise<readonly string[]> {
   const steps: string[] = []
-  const step = (name: string) => async () => { steps.push(name) }
+  const step = (name: string) => async () => {
+    steps.push(name)
+  }
   const [disks, run] = [mkdtempSync(join(directory, 'disks-')), mkdtempSync(join(directory, 'run-'))]
   const fact = { move: 1, source: 'running', started: { run: 1, definition: started } }
   const services = {
-    self: 'B', peerOf: () => ({ fact, host: '127.0.0.1', port: 1 }),
+    self: 'B',
+    peerOf: () => ({ fact, host: '127.0.0.1', port: 1 }),
     storage: () => ({ path: directory, isShared: false }),
-    volumes: { find: () => { throw new Error('there are no volumes') } },
+    volumes: {
+      find: () => {
+        throw new Error('there are no volumes')
+      }
+    },
     transfer: { probe: step('probe'), fetchDisks: step('fetch'), keyFor: async () => Buffer.alloc(32) }
   } as unknown as NodeServices
   const driver = {
-    stop: step('stop'), deprovision: step('wipe'), define: step('define'), provision: step('install'),
-    ...isLive && { migration: { receive: step('receive') } }
+    stop: step('stop'),
+    deprovision: step('wipe'),
+    define: step('define'),
+    provision: step('install'),
+    ...(isLive && { migration: { receive: step('receive') } })
   } as unknown as Driver
-  const mover = new Mover(
-    new GuestFile(run), services, new AbortController().signal, async place => place as Guest
-  )
+  const mover = new Mover(new GuestFile(run), services, new AbortController().signal, async place => place as Guest)
   await mover.run(action, { vm: restoreVm('V3', 'db', definition), disks, directory }, driver)
   return steps
 }

@@ -4,7 +4,15 @@
 
 import { execFileSync } from 'node:child_process'
 import {
-  closeSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync
+  closeSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -22,7 +30,7 @@ import { resourceNameOf, volumeDefinition } from '../../../src/shared/volume.ts'
 import { imageFile, tarArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
+const skip = (await container.problem()) ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
@@ -43,8 +51,13 @@ const SECRET = Buffer.alloc(32, 1)
 const node = harness(role, { config, self: { id: 'A', name: 'a' }, secrets: { [TRANSFER_SECRET]: SECRET } })
 /** The file server of the other node, which this one must reach before it is prepared for a move. */
 const other = new PeerTransfer({
-  self: () => 'B', secret: async () => SECRET, imageSources: () => [], imageFile: () => null, disksOf: () => null,
-  changed: () => {}, log: () => {}
+  self: () => 'B',
+  secret: async () => SECRET,
+  imageSources: () => [],
+  imageFile: () => null,
+  disksOf: () => null,
+  changed: () => {},
+  log: () => {}
 })
 const ROW = { tags: {}, keys: [], version: 1, changedIndex: 1 }
 const image = {
@@ -67,11 +80,11 @@ const DEFINITION = {
   wanted: 'running',
   run: 1
 }
-const guests = new Map<string, { readonly parent: string, readonly definition: Record<string, unknown> }>()
+const guests = new Map<string, { readonly parent: string; readonly definition: Record<string, unknown> }>()
 
-const nameOf = (id: string): string => id === 'data' ? resourceNameOf(id) : id
+const nameOf = (id: string): string => (id === 'data' ? resourceNameOf(id) : id)
 
-function order (id: string, change: object, parent = 'A'): void {
+function order(id: string, change: object, parent = 'A'): void {
   guests.set(id, { parent, definition: { ...(guests.get(id)?.definition ?? DEFINITION), ...change } })
   node.apply({
     resources: [image, ...[...guests].map(([id, guest]) => ({ ...ROW, id, kind: 'vm', name: nameOf(id), ...guest }))]
@@ -80,7 +93,7 @@ function order (id: string, change: object, parent = 'A'): void {
 
 let seq = 0
 /** What the other node says about moves. */
-function hear (moves: Record<string, MoveFact>): void {
+function hear(moves: Record<string, MoveFact>): void {
   const facts = { ...moves, [PORT_FACT]: other.port }
   const members = ['A', 'B'].map(id => ({ id, name: id, reachable: true, addresses: ['127.0.0.1:1'] }))
   node.apply({ members, feeds: [{ topic: MOVES, origin: 'B', boot: 1, seq: ++seq, at: 0, facts }] })
@@ -92,7 +105,7 @@ const move = (id: string): MoveFact | undefined => node.published.get(MOVES)?.[i
 const fileOf = (id: string, name: string): string =>
   execFileSync('find', [join(home, 'disks', id), '-name', name], { encoding: 'utf8' }).trim()
 
-async function start (id: string, run: number): Promise<void> {
+async function start(id: string, run: number): Promise<void> {
   order(id, { wanted: 'running', run, force: false })
   await until(() => fact(id)?.state === 'running' && fact(id)?.run === run)
 }
@@ -167,7 +180,10 @@ t.test('a guest shuts down with its node, and comes back with it', async t => {
   await until(() => fileOf('web', 'ready') !== '')
 })
 
-for (const [run, force] of [[2, true], [3, false]] as const) {
+for (const [run, force] of [
+  [2, true],
+  [3, false]
+] as const) {
   t.test(`a guest ${force ? 'is stopped' : 'shuts down'} although the disk of its node is full`, async t => {
     await start('web', run)
     execFileSync('mount', ['-o', 'remount,size=16m', home])
@@ -179,25 +195,35 @@ for (const [run, force] of [[2, true], [3, false]] as const) {
   })
 }
 
-t.test('a storage that hangs is a problem of its guests, and others go on', {
-  skip: !existsSync('/dev/fuse') && 'needs FUSE'
-}, async t => {
-  order('far', { storage: 'nfs' })
-  await until(() => fact('far')?.state === 'running')
-  // A file system whose server never answers. Guests are only looked at between these statements.
-  const server = openSync('/dev/fuse', 'r+')
-  execFileSync('sh', ['-c', 'mount -i -c -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 hung "$0"; sleep 0.02', nfs], {
-    stdio: ['ignore', 'inherit', 'inherit', server]
-  })
-  try {
-    await until(() => fact('far')?.problem.includes('does not answer') === true)
-    await start('web', 4)
-    await node.run('every.drivers')
-    t.match((await node.problems()).map(({ type, object }) => `${type} ${object}`).sort(),
-      ['guest-fails vm/far', 'storage-fails storage/nfs'])
-  } finally {
-    execFileSync('umount', ['--lazy', '-c', nfs])
-    closeSync(server)
+t.test(
+  'a storage that hangs is a problem of its guests, and others go on',
+  {
+    skip: !existsSync('/dev/fuse') && 'needs FUSE'
+  },
+  async t => {
+    order('far', { storage: 'nfs' })
+    await until(() => fact('far')?.state === 'running')
+    // A file system whose server never answers. Guests are only looked at between these statements.
+    const server = openSync('/dev/fuse', 'r+')
+    execFileSync(
+      'sh',
+      ['-c', 'mount -i -c -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 hung "$0"; sleep 0.02', nfs],
+      {
+        stdio: ['ignore', 'inherit', 'inherit', server]
+      }
+    )
+    try {
+      await until(() => fact('far')?.problem.includes('does not answer') === true)
+      await start('web', 4)
+      await node.run('every.drivers')
+      t.match((await node.problems()).map(({ type, object }) => `${type} ${object}`).sort(), [
+        'guest-fails vm/far',
+        'storage-fails storage/nfs'
+      ])
+    } finally {
+      execFileSync('umount', ['--lazy', '-c', nfs])
+      closeSync(server)
+    }
+    await until(() => fact('far')?.problem === '')
   }
-  await until(() => fact('far')?.problem === '')
-})
+)

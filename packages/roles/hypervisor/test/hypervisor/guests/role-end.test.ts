@@ -14,7 +14,10 @@ t.test('guests stay listed when the role has ended', async t => {
   const guests = new Guests(directory, node, AbortSignal.abort())
   guests.begin()
   await guests.ended()
-  t.same([...guests.all].map(({ id }) => id), ['V1'])
+  t.same(
+    [...guests.all].map(({ id }) => id),
+    ['V1']
+  )
 })
 
 t.test('on a removed node, a guest whose start was cut short loses its port', async t => {
@@ -24,7 +27,9 @@ t.test('on a removed node, a guest whose start was cut short loses its port', as
   const all = Object.keys(guests).map(id => ({ id }))
   const networks = new GuestNetworks({ guests: () => ({ all }) } as unknown as NetworkSources)
   const kept: string[] = []
-  networks.node.keepOnly = async ids => { kept.push(...ids()) }
+  networks.node.keepOnly = async ids => {
+    kept.push(...ids())
+  }
   networks.node.leave = async () => {}
   await networks.leave(await remainingGuests())
   t.same(kept, ['unreadable'])

@@ -6,30 +6,39 @@ import { ROUND_MS, Rounds } from '../../../src/hypervisor/guests/rounds.ts'
 mock.timers.enable({ apis: ['setTimeout'] })
 mock.method(performance, 'now', () => 0)
 
-function fail (): never { throw new Error('it does not answer') }
+function fail(): never {
+  throw new Error('it does not answer')
+}
 
 /** The guests a and b rest on the storage `local`, and c on `nfs`. */
-async function restingNode () {
+async function restingNode() {
   const node = { input: 1, hanging: '', changed: '', unreadable: '' }
   const seen = { opened: '', tested: '', woken: '' }
   const rounds = new Rounds({
-    inputs: () => [node.input], storage: name => { seen.opened += name === node.hanging ? fail() : `${name} ` }
+    inputs: () => [node.input],
+    storage: name => {
+      seen.opened += name === node.hanging ? fail() : `${name} `
+    }
   })
-  function rest (name: string, generation = rounds.generation): void {
+  function rest(name: string, generation = rounds.generation): void {
     const sleep = Promise.withResolvers<void>()
-    void rounds.watch({
-      generation, storage: name === 'c' ? 'nfs' : 'local',
-      hasChanged () {
-        seen.tested += name
-        return name === node.unreadable ? fail() : name === node.changed
+    void rounds.watch(
+      {
+        generation,
+        storage: name === 'c' ? 'nfs' : 'local',
+        hasChanged() {
+          seen.tested += name
+          return name === node.unreadable ? fail() : name === node.changed
+        },
+        wake() {
+          seen.woken += name
+          sleep.resolve()
+        }
       },
-      wake () {
-        seen.woken += name
-        sleep.resolve()
-      }
-    }, sleep.promise)
+      sleep.promise
+    )
   }
-  async function round (): Promise<typeof seen> {
+  async function round(): Promise<typeof seen> {
     Object.assign(seen, { opened: '', tested: '', woken: '' })
     mock.timers.tick(ROUND_MS)
     return seen

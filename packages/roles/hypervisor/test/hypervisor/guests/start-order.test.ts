@@ -6,7 +6,11 @@ import { type Declared, newVm } from '../../../src/shared/vm.ts'
 
 t.test('after a power cut, guests start a few at a time, and new orders do not wait for them', async t => {
   const ids = ['a', 'b', 'c', 'd', 'e']
-  const pace = new StartPace(ids.map(id => ({ id, definition: { run: 3 } })), 2, 0)
+  const pace = new StartPace(
+    ids.map(id => ({ id, definition: { run: 3 } })),
+    2,
+    0
+  )
   const starting = (nowMs: number, some: readonly string[], run = 3): string =>
     some.filter(id => pace.mayStart({ id, run, driver: 'qemu' }, nowMs, () => true)).join('')
   t.equal(starting(0, ids), 'ab')
@@ -20,7 +24,10 @@ t.test('the wait for dependencies begins anew while a volume of the application 
   const pace = new StartPace([], 2, 0)
   pace.noteHeldBack({ replica }, 500_000)
   const web = { id: 'web', run: 1, driver: 'container', replica }
-  t.same([679_999, 680_000].map(nowMs => pace.mayStart(web, nowMs, () => false)), [false, true])
+  t.same(
+    [679_999, 680_000].map(nowMs => pace.mayStart(web, nowMs, () => false)),
+    [false, true]
+  )
 })
 
 t.test('a replica that comes back waits three minutes for what it depends on, and a new order does not', async t => {
@@ -37,16 +44,22 @@ t.test('the successor of a replica whose node is late waits as long', async t =>
   t.same([mayStart(180_999, false), mayStart(2_000, true), mayStart(181_000, false)], [false, true, true])
 })
 
-const replicaOf = (service: string, more = {}): Declared => ({
-  ...newVm(service), type: 'replica', id: service, wanted: 'running', ready: true,
-  replica: { application: 'shop', service, ...more }
-}) as Declared
+const replicaOf = (service: string, more = {}): Declared =>
+  ({
+    ...newVm(service),
+    type: 'replica',
+    id: service,
+    wanted: 'running',
+    ready: true,
+    replica: { application: 'shop', service, ...more }
+  }) as Declared
 const [db, web] = [replicaOf('db'), replicaOf('web', { after: [{ service: 'db', mustBeHealthy: true }] })]
 
 /** @param earlier - the guests from before the boot */
-const mayWebStart = (earlier: readonly string[], health: 'passing' | 'unknown'): boolean => areDependenciesUp(
-  web, [{ id: 'db', definition: { ...db } }], new Set(earlier),
-  () => namedGuests([{ vm: db, health, isConfirmed: true }]))
+const mayWebStart = (earlier: readonly string[], health: 'passing' | 'unknown'): boolean =>
+  areDependenciesUp(web, [{ id: 'db', definition: { ...db } }], new Set(earlier), () =>
+    namedGuests([{ vm: db, health, isConfirmed: true }])
+  )
 
 t.test('a replica waits for its database, unless both are new', async t => {
   for (const earlier of [['web', 'db'], ['db'], ['web']]) t.notOk(mayWebStart(earlier, 'unknown'), earlier.join())

@@ -1,7 +1,10 @@
 /** What keeps a guest from starting, or from using its disks. */
 import t from 'tap'
 import {
-  isCurrent, type StartConditions, type StartObstacle, startObstacle
+  isCurrent,
+  type StartConditions,
+  type StartObstacle,
+  startObstacle
 } from '../../../src/hypervisor/controllers/start-rules.ts'
 import type { Vm } from '../../../src/shared/vm.ts'
 
@@ -11,7 +14,10 @@ const plain: Guest = {}
 const withVolume = { volumes: [{ name: 'data' }] } as Guest
 const withBackups = { backup: 'daily' } as Guest
 const CLEAR: StartConditions = {
-  isVolumeHeld: false, isMemoryLimited: true, mustUnmount: false, mayBePromoted: false,
+  isVolumeHeld: false,
+  isMemoryLimited: true,
+  mustUnmount: false,
+  mayBePromoted: false,
   log: { isDone: true, elapsedMs: 0 }
 }
 const oldLog = (elapsedMs: number): Partial<StartConditions> => ({ log: { isDone: false, elapsedMs } })
@@ -30,7 +36,9 @@ const STARTS: ReadonlyArray<readonly [string, Guest, Partial<StartConditions>, S
 ]
 
 for (const [title, guest, conditions, obstacle] of STARTS)
-  t.test(title, async t => { t.equal(startObstacle(guest, { ...CLEAR, ...conditions }), obstacle) })
+  t.test(title, async t => {
+    t.equal(startObstacle(guest, { ...CLEAR, ...conditions }), obstacle)
+  })
 
 t.test('shared disks need a fresh log and a node that is not fenced, and local disks need neither', async t => {
   const rows = [

@@ -15,7 +15,8 @@ t.test('others see all images of a node, however many there are', async t => {
   const member = { id: 'B', name: 'b', addresses: [], reachable: true } as unknown as MemberRow
   const feed = { topic: 'guest-moves', origin: 'B', boot: 1, seq: 1, at: 1, facts: { port: 7_456, ...facts } }
   tracker.apply({
-    members: { put: [member], drop: [] }, resources: { put: [], drop: [] },
+    members: { put: [member], drop: [] },
+    resources: { put: [], drop: [] },
     feeds: { put: [feed], drop: [] }
   })
   t.same(tracker.view({ self: { id: 'A', name: 'a' }, degraded: false }).others[0]?.images, images)
@@ -35,12 +36,18 @@ t.test('volumes must arrive as files once the log has the manifest of this relea
 t.test('a node that is shut out is in no network and has no ticket for standbys, until it is approved', async t => {
   const [tracker, none] = [trackView(), { put: [], drop: [] }]
   const address = {
-    id: 'R1', kind: 'network-address', name: 'lan-b', definition: { network: 'lan', node: 'B', address: '10.20.0.2' },
-    tags: {}, parent: '', keys: [], version: 1
+    id: 'R1',
+    kind: 'network-address',
+    name: 'lan-b',
+    definition: { network: 'lan', node: 'B', address: '10.20.0.2' },
+    tags: {},
+    parent: '',
+    keys: [],
+    version: 1
   }
   const feed = { topic: 'guest-moves', origin: 'B', boot: 1, seq: 1, at: 1, facts: hashFacts('tickets', ['hash']) }
   tracker.apply({ members: none, resources: { put: [address], drop: [] }, feeds: { put: [feed], drop: [] } })
-  function grantedIf (isShutOut: boolean): readonly string[] {
+  function grantedIf(isShutOut: boolean): readonly string[] {
     const member = { id: 'B', name: 'b', addresses: ['10.0.0.2:7400'], reachable: false, isShutOut }
     tracker.apply({ members: { put: [member], drop: [] }, resources: none, feeds: none })
     const { networkNodes, others } = tracker.view({ self: { id: 'A', name: 'a' }, degraded: false })
@@ -52,11 +59,22 @@ t.test('a node that is shut out is in no network and has no ticket for standbys,
 
 t.test('damage is published only once the manifest in the log has its topic', async t => {
   const [tracker, none, sightings] = [trackView(), { put: [], drop: [] }, new DamageSightings()]
-  for (const [capabilities, expected] of [[[PROTECTED_VOLUMES], 0], [role.manifest.performs, 1]] as const) {
+  for (const [capabilities, expected] of [
+    [[PROTECTED_VOLUMES], 0],
+    [role.manifest.performs, 1]
+  ] as const) {
     tracker.apply({ members: none, resources: none, feeds: none, capabilities })
     const view = tracker.view({ self: { id: 'A', name: 'a' }, degraded: false })
     let published = 0
-    sightings.report({ view, publish: () => { published++ } }, 'secret')
+    sightings.report(
+      {
+        view,
+        publish: () => {
+          published++
+        }
+      },
+      'secret'
+    )
     t.equal(published, expected)
   }
 })

@@ -24,7 +24,8 @@ t.test('references mean what they mean to Docker', async t => {
     ['[::1]:5000/a', '[::1]:5000/a:latest', 'a'],
     [`Example.org/a@${DIGEST}`, `example.org/a@${DIGEST}`, 'a-0123456789ab'],
     [`a.b/c:v1@${DIGEST}`, `a.b/c:v1@${DIGEST}`, 'c-v1']
-  ] as const) t.same([formatReference(parseReference(text)), defaultName(parseReference(text))], [whole, name])
+  ] as const)
+    t.same([formatReference(parseReference(text)), defaultName(parseReference(text))], [whole, name])
   for (const text of ['', 'Nginx', 'https://a.b/c', 'a.b/../c', 'a:', 'a@sha256:1', 'a.b:99999/c', 'u:p@a.b/c', 'a?b'])
     t.throws(() => parseReference(text), { message: /is no reference of an image/ }, text)
 })
@@ -49,14 +50,23 @@ t.test('a reference is refused, or stays inside its repository and means the sam
     '\n'
   )
   let accepted = 0
-  fc.assert(fc.property(fc.array(piece, { maxLength: 7 }), pieces => {
-    let reference: ReturnType<typeof parseReference>
-    try { reference = parseReference(pieces.join('')) } catch (error) { return /is no reference/.test(String(error)) }
-    accepted++
-    const [written, path] = [formatReference(reference), `/v2/${reference.repository}/manifests/${reference.tag}`]
-    return new URL(`https://${reference.registry}${path}`).pathname === path &&
-      formatReference(parseReference(written)) === written
-  }), { seed: 49, numRuns: 3_000 })
+  fc.assert(
+    fc.property(fc.array(piece, { maxLength: 7 }), pieces => {
+      let reference: ReturnType<typeof parseReference>
+      try {
+        reference = parseReference(pieces.join(''))
+      } catch (error) {
+        return /is no reference/.test(String(error))
+      }
+      accepted++
+      const [written, path] = [formatReference(reference), `/v2/${reference.repository}/manifests/${reference.tag}`]
+      return (
+        new URL(`https://${reference.registry}${path}`).pathname === path &&
+        formatReference(parseReference(written)) === written
+      )
+    }),
+    { seed: 49, numRuns: 3_000 }
+  )
   t.ok(accepted > 100)
 })
 
@@ -65,15 +75,23 @@ t.test('each registry gets only its own credentials', async t => {
     auths: { 'https://index.docker.io/v1/': { auth: btoa('hub:1') }, 'a.b:5000': { username: 'ann', password: 'x:y' } }
   })
   const registries = ['docker.io', 'a.b:5000', 'a.b', 'a.b:5001', 'docker.io.a.b', 'constructor']
-  t.same(await Promise.all(registries.map(one => credentialsFor(one, secret))),
-    [btoa('hub:1'), btoa('ann:x:y'), null, null, null, null])
+  t.same(await Promise.all(registries.map(one => credentialsFor(one, secret))), [
+    btoa('hub:1'),
+    btoa('ann:x:y'),
+    null,
+    null,
+    null,
+    null
+  ])
   await t.rejects(credentialsFor('a.b', 'ann:hunter2'), { message: /^(?!.*hunter2).*is not like/ })
 })
 
 t.test('a credential helper of the node gives the password of its registry', async t => {
   const bin = t.testdir({})
   const scripts = {
-    good: `printf '{"Username":"%s","Secret":"%s"}' "$1" "$(cat)"`, odd: 'echo hunter2', bad: 'echo no token; exit 1',
+    good: `printf '{"Username":"%s","Secret":"%s"}' "$1" "$(cat)"`,
+    odd: 'echo hunter2',
+    bad: 'echo no token; exit 1',
     home: `printf '{"Username":"%s","Secret":"%s"}' "$HOME" "$HTTPS_PROXY"`
   }
   for (const [name, script] of Object.entries(scripts))
@@ -85,13 +103,14 @@ t.test('a credential helper of the node gives the password of its registry', asy
   await t.rejects(ask('odd'), { message: /^(?!.*hunter2).*has printed no JSON/ })
   await t.rejects(ask('bad'), /docker-credential-bad exited with 1: no token/)
   Object.assign(process.env, { HOME: bin, HIVEMIND_PROXY: 'http://proxy.test/' })
-  t.equal(atob(await ask('home') ?? ''), `${userInfo().homedir}:http://proxy.test/`, "it has the account's home")
+  t.equal(atob((await ask('home')) ?? ''), `${userInfo().homedir}:http://proxy.test/`, "it has the account's home")
 })
 
 t.test('the driver learns the volumes, ports and health check of an image', async t => {
   const Healthcheck = { Test: ['CMD-SHELL', 'true'], Interval: 5e9 }
   t.match(readImageConfig({ config: { Volumes: { '/data': {} }, ExposedPorts: { '80/tcp': {} }, Healthcheck } }), {
-    volumes: ['/data'], ports: ['80/tcp'],
+    volumes: ['/data'],
+    ports: ['80/tcp'],
     healthCheck: { command: ['/bin/sh', '-c', 'true'], intervalMs: 5_000, timeoutMs: 30_000, retries: 3 }
   })
   t.equal(readImageConfig({ config: { Healthcheck: { Test: ['NONE'] } } }).healthCheck, null)
@@ -119,15 +138,21 @@ t.test('files and links are found in each format of tar', async t => {
 })
 
 t.test('damaged headers end the search, with a result or a clear error', async t => {
-  const whole = tarArchive([{ type: 'file', name: 'a', text: 'a' }, { type: 'link', name: 'b', text: 'a' }])
+  const whole = tarArchive([
+    { type: 'file', name: 'a', text: 'a' },
+    { type: 'link', name: 'b', text: 'a' }
+  ])
   const damage = fc.tuple(fc.constantFrom(0, 124, 125, 130, 134, 156, 1_148, 1_180), fc.constantFrom(...'-07xL \x80'))
-  await fc.assert(fc.asyncProperty(fc.array(damage), async damages => {
-    const archive = Buffer.from(whole)
-    for (const [at, character] of damages) archive.write(character, at, 'latin1')
-    const found = await indexOf(archive).catch((error: Error) => error)
-    return found instanceof Error
-      ? /is damaged/.test(found.message)
-      : [...found?.values() ?? []].every(({ start, bytes }) => start > 0 && bytes >= 0)
-  }), { seed: 49, numRuns: 300 })
+  await fc.assert(
+    fc.asyncProperty(fc.array(damage), async damages => {
+      const archive = Buffer.from(whole)
+      for (const [at, character] of damages) archive.write(character, at, 'latin1')
+      const found = await indexOf(archive).catch((error: Error) => error)
+      return found instanceof Error
+        ? /is damaged/.test(found.message)
+        : [...(found?.values() ?? [])].every(({ start, bytes }) => start > 0 && bytes >= 0)
+    }),
+    { seed: 49, numRuns: 300 }
+  )
   t.pass('all rounds')
 })

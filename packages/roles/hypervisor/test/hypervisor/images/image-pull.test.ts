@@ -39,8 +39,21 @@ await push(`oci:${layout.path}:small`, open, 'team/app:small')
 
 const [key, certificate] = [join(directory, 'key.pem'), join(directory, 'certificate.pem')]
 await run('openssl', [
-  'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc', '-keyout', key, '-out', certificate,
-  '-subj', '/CN=registry', '-addext', 'subjectAltName=IP:127.0.0.1'
+  'req',
+  '-x509',
+  '-newkey',
+  'ec',
+  '-pkeyopt',
+  'ec_paramgen_curve:P-256',
+  '-noenc',
+  '-keyout',
+  key,
+  '-out',
+  certificate,
+  '-subj',
+  '/CN=registry',
+  '-addext',
+  'subjectAltName=IP:127.0.0.1'
 ])
 writeFileSync(join(directory, 'htpasswd'), HTPASSWD)
 const BASIC = { htpasswd: { realm: 'test', path: join(directory, 'htpasswd') } }
@@ -50,17 +63,30 @@ const manifests = new ManifestCache()
 let nodes = 0
 const newNode = (): StoreNode => new StoreNode(`N${nodes++}`, directory, images)
 
-interface How extends Partial<RegistryAccess> { readonly node?: StoreNode, readonly bytesMax?: number }
+interface How extends Partial<RegistryAccess> {
+  readonly node?: StoreNode
+  readonly bytesMax?: number
+}
 
-async function pull (
-  { port }: { readonly port: number }, name: string, { node = newNode(), bytesMax = 1e9, ...more }: How = {}
+async function pull(
+  { port }: { readonly port: number },
+  name: string,
+  { node = newNode(), bytesMax = 1e9, ...more }: How = {}
 ): Promise<Image> {
   const access = { plainHttp: true, credentials: async () => null, ...more }
   const request = { reference: parseReference(`127.0.0.1:${port}/${name}`), access, manifests, bytesMax }
-  return { id: name, name, ...await node.store.make(async tools => await pullImage(request, tools), signal, () => {}) }
+  return {
+    id: name,
+    name,
+    ...(await node.store.make(
+      async tools => await pullImage(request, tools),
+      signal,
+      () => {}
+    ))
+  }
 }
 
-async function serve (t: Test, answer: RequestListener): Promise<{ readonly port: number, readonly url: string }> {
+async function serve(t: Test, answer: RequestListener): Promise<{ readonly port: number; readonly url: string }> {
   const server = createServer(answer).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')
@@ -68,7 +94,7 @@ async function serve (t: Test, answer: RequestListener): Promise<{ readonly port
   return { port, url: `http://127.0.0.1:${port}` }
 }
 
-async function registryWith (t: Test, settings: Readonly<Record<string, object>>) {
+async function registryWith(t: Test, settings: Readonly<Record<string, object>>) {
   const registry = await startRegistry(directory, settings)
   t.teardown(registry.stop)
   return registry
@@ -79,12 +105,19 @@ void t.test('an image is the same by tag, by digest, in the format of Docker and
   const image = await pull(open, 'team/app:small', { node })
   t.equal(image.source, `127.0.0.1:${open.port}/team/app:small@${smallImage.digest}`)
   const { layers = [], config } = await node.store.get(image.sha256, signal)
-  t.same(layers.map(({ path }) => readFileSync(path)), [small])
+  t.same(
+    layers.map(({ path }) => readFileSync(path)),
+    [small]
+  )
   t.same(config, { config: { Cmd: ['/small'] } })
   await push(`oci:${layout.path}:small`, open, 'docker:latest', '--format=v2s2')
   // From a layer that the registry has, skopeo would keep the compression.
   await run('skopeo', [
-    '--insecure-policy', 'copy', '--dest-compress-format=zstd', `oci:${layout.path}:small`, `oci:${directory}/zstd:one`
+    '--insecure-policy',
+    'copy',
+    '--dest-compress-format=zstd',
+    `oci:${layout.path}:small`,
+    `oci:${directory}/zstd:one`
   ])
   await push(`oci:${directory}/zstd:one`, open, 'zstd:latest', '--preserve-digests')
   t.match((await run('skopeo', ['inspect', '--raw', `oci:${directory}/zstd:one`])).stdout, /tar\+zstd/)
@@ -105,12 +138,19 @@ void t.test('a deployer gets a layer by its hash only from an image of its own a
   const logged: Image[] = []
   const node = new StoreNode('scoped', directory, logged)
   const image = await pull(open, 'team/app:small', { node })
-  const unsent = (): never => { throw new Error('it must send the layer') }
+  const unsent = (): never => {
+    throw new Error('it must send the layer')
+  }
   const parts = { config: { rootfs: { diff_ids: [digestOf(small)] } }, layers: [unsent] }
   const scope = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
   const caller = { author: 'token:ci@a', isAdmin: false, scope }
   const make = async (): Promise<unknown> =>
-    await node.store.make(async tools => await assemble(parts, 1e9, tools), signal, () => {}, caller)
+    await node.store.make(
+      async tools => await assemble(parts, 1e9, tools),
+      signal,
+      () => {},
+      caller
+    )
   logged.push({ ...image, name: imageNameOf('bank', image.sha256) }, { ...image, name: 'imported' })
   await t.rejects(make(), /must send the layer/)
   logged.push({ ...image, name: imageNameOf('shop', image.sha256) })
@@ -142,15 +182,20 @@ void t.test('a password goes to the registry, and not to the storage to which th
 })
 
 /** See https://distribution.github.io/distribution/spec/auth/jwt/ */
-function tokenFor (audience: string | null, repository: string | undefined): string {
+function tokenFor(audience: string | null, repository: string | undefined): string {
   const now = Math.floor(Date.now() / 1_000)
   const signed = [
     { alg: 'ES256', typ: 'JWT', x5c: [new X509Certificate(readFileSync(certificate)).raw.toString('base64')] },
     {
-      iss: 'test', aud: audience, nbf: now - 60, exp: now + 3_600,
+      iss: 'test',
+      aud: audience,
+      nbf: now - 60,
+      exp: now + 3_600,
       access: [{ type: 'repository', name: repository, actions: ['pull'] }]
     }
-  ].map(part => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')
+  ]
+    .map(part => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.')
   const signature = sign('sha256', Buffer.from(signed), { key: readFileSync(key), dsaEncoding: 'ieee-p1363' })
   return `${signed}.${signature.toString('base64url')}`
 }
@@ -170,15 +215,21 @@ void t.test('a token opens public images for everybody, and private ones for an 
 })
 
 /** Pass requests on to the open registry. @param isCut - whether only half of the answer arrives */
-const relay = (isCut: (asked: IncomingMessage) => boolean): RequestListener => (asked, answer) => {
-  const cuts = isCut(asked)
-  const { url: path, method, headers } = asked
-  request({ host: '127.0.0.1', port: open.port, path, method, headers }, found => void buffer(found).then(body => {
-    answer.writeHead(found.statusCode ?? 500, found.headers)
-    if (cuts) answer.write(body.subarray(0, body.length >> 1), () => answer.destroy())
-    else answer.end(body)
-  })).end()
-}
+const relay =
+  (isCut: (asked: IncomingMessage) => boolean): RequestListener =>
+  (asked, answer) => {
+    const cuts = isCut(asked)
+    const { url: path, method, headers } = asked
+    request(
+      { host: '127.0.0.1', port: open.port, path, method, headers },
+      found =>
+        void buffer(found).then(body => {
+          answer.writeHead(found.statusCode ?? 500, found.headers)
+          if (cuts) answer.write(body.subarray(0, body.length >> 1), () => answer.destroy())
+          else answer.end(body)
+        })
+    ).end()
+  }
 
 void t.test('a pull outlasts a 503, a lost connection and a 429, and waits as long as it is told', async t => {
   const times: number[] = []
@@ -200,11 +251,14 @@ void t.test('a pull outlasts a 503, a lost connection and a 429, and waits as lo
 for (const knowsRanges of [true, false]) {
   void t.test(`a cut download goes on at a server that ${knowsRanges ? 'knows' : 'ignores'} ranges`, async t => {
     const hasRange: boolean[] = []
-    const front = await serve(t, relay(({ headers }) => {
-      hasRange.push(headers.range !== undefined)
-      if (!knowsRanges) delete headers.range
-      return hasRange.length % 2 === 1
-    }))
+    const front = await serve(
+      t,
+      relay(({ headers }) => {
+        hasRange.push(headers.range !== undefined)
+        if (!knowsRanges) delete headers.range
+        return hasRange.length % 2 === 1
+      })
+    )
     t.match(await pull(front, 'team/app:small'), { source: smallImage.digest })
     t.equal(hasRange.length, 6, 'the manifest, the configuration and the layer, twice each')
     t.same(hasRange.slice(0, 4), [false, false, false, true])
@@ -212,7 +266,11 @@ for (const knowsRanges of [true, false]) {
 }
 
 void t.test('a failure that lasts says whether a later pull may work', async t => {
-  const table = [[503, '', 5, 'yes'], [429, '3600', 1, 'yes'], [403, '', 1, undefined]] as const
+  const table = [
+    [503, '', 5, 'yes'],
+    [429, '3600', 1, 'yes'],
+    [403, '', 1, undefined]
+  ] as const
   for (const [status, wait, attempts, retry] of table) {
     let requests = 0
     const front = await serve(t, (_, answer) => answer.writeHead(status, { 'retry-after': wait }).end(`${++requests}`))
@@ -223,10 +281,13 @@ void t.test('a failure that lasts says whether a later pull may work', async t =
 
 void t.test('a known manifest costs only a HEAD, until its tag moves or the caller may not read it', async t => {
   const methods: unknown[] = []
-  const front = await serve(t, relay(({ method, url = '' }) => {
-    if (url.includes('/manifests/')) methods.push(method)
-    return false
-  }))
+  const front = await serve(
+    t,
+    relay(({ method, url = '' }) => {
+      if (url.includes('/manifests/')) methods.push(method)
+      return false
+    })
+  )
   await push(`oci:${layout.path}:both`, open, 'moving:latest', '--all')
   t.same(await pull(front, 'moving'), await pull(front, 'moving'))
   t.same(methods, ['GET', 'GET', 'HEAD', 'HEAD'])
@@ -250,9 +311,13 @@ void t.test('what goes wrong is said, and leaves no image', async t => {
   await t.rejects(pull(open, 'bomb', { node, bytesMax: MB }), { message: /larger than the setting "imageMaxMiB"/ })
   const stored = (digest: string): string =>
     join(directory, 'storage/docker/registry/v2/blobs/sha256', digest.slice(7, 9), digest.slice(7), 'data')
-  const { layers: [{ digest }] } = await (await fetch(`http://127.0.0.1:${open.port}/v2/bomb/manifests/latest`, {
-    headers: { accept: smallImage.mediaType }
-  })).json() as { readonly layers: [{ readonly digest: string }] }
+  const {
+    layers: [{ digest }]
+  } = (await (
+    await fetch(`http://127.0.0.1:${open.port}/v2/bomb/manifests/latest`, {
+      headers: { accept: smallImage.mediaType }
+    })
+  ).json()) as { readonly layers: [{ readonly digest: string }] }
   writeFileSync(stored(digest), small)
   await t.rejects(pull(open, 'bomb', { node }), { message: /a layer is damaged/ })
   t.same(readdirSync(join(directory, node.id, 'images'), { recursive: true }), ['layers'])
@@ -278,15 +343,29 @@ void t.test('a new version moves only its new layer, and layers stay as long as 
   }
   moved['pull on another node'] = await registry.during(async () => await pull(registry, 'large:v2', { node: third }))
   t.comment(JSON.stringify(moved))
-  t.same(Object.values(moved).map(bytes => bytes > BASE_BYTES), [true, true, false, false, false])
-  t.ok(Object.values(moved).slice(2).every(bytes => bytes < 1.1 * MB))
+  t.same(
+    Object.values(moved).map(bytes => bytes > BASE_BYTES),
+    [true, true, false, false, false]
+  )
+  t.ok(
+    Object.values(moved)
+      .slice(2)
+      .every(bytes => bytes < 1.1 * MB)
+  )
 
   const [old, current] = [await second.store.get('large:v1', signal), await second.store.get('large:v2', signal)]
   const files = [old, current].map(({ layers = [] }) => layers.flatMap(({ path, unpacked }) => [path, unpacked]))
-  for (const { unpacked } of [...old.layers ?? [], ...current.layers ?? []]) mkdirSync(unpacked, { recursive: true })
+  for (const { unpacked } of [...(old.layers ?? []), ...(current.layers ?? [])])
+    mkdirSync(unpacked, { recursive: true })
   images.length = 0
   writeFileSync(join(directory, second.id, 'disks/image.json'), current.sha256)
   for (const path of [old.path, current.path, ...files.flat()]) utimesSync(path, 0, 0)
   await second.store.tend(signal)
-  t.same(files.map(paths => paths.map(existsSync)), [[true, true, false, false], [true, true, true, true]])
+  t.same(
+    files.map(paths => paths.map(existsSync)),
+    [
+      [true, true, false, false],
+      [true, true, true, true]
+    ]
+  )
 })

@@ -30,7 +30,7 @@ second.peers.push(first)
 t.before(async () => await first.transfer.serve(HOST, 0))
 t.teardown(() => first.transfer.close())
 
-async function add (name: string, content: Buffer): Promise<Image> {
+async function add(name: string, content: Buffer): Promise<Image> {
   const source = join(directory, name)
   writeFileSync(source, content)
   const facts = await first.store.import({ source, initrd: '', parameters: '', sha256: '' }, signal, () => {})
@@ -43,8 +43,9 @@ void t.test('guests that need an image at the same time fetch it once', async t 
   const { sha256 } = await add('files', archive)
   t.equal(sha256, createHash('sha256').update(archive).digest('hex'))
   const said = new Set<string>()
-  const files = await Promise.all([1, 2, 3].map(async () =>
-    await second.store.get('files', signal, text => said.add(text))))
+  const files = await Promise.all(
+    [1, 2, 3].map(async () => await second.store.get('files', signal, text => said.add(text)))
+  )
   t.equal(second.fetches, 1)
   t.ok(said.has('fetching the image, 100 %'))
   t.same(new Set(files.map(({ path }) => path)), new Set([join(directory, 'B/images', sha256)]))
@@ -64,19 +65,27 @@ void t.test('the copies of removed images do not crowd out those in the log, or 
   t.equal(store.announced(10).length, 10)
 })
 
-void t.test('a raw disk is converted, also a compressed one, and the file of the user stays', {
-  skip: lacksForGuests()
-}, async t => {
-  const disk = Buffer.alloc(1_048_576, 'data')
-  disk.write('\x55\xaa', 510, 'latin1')
-  const raw = await add('disk.raw', disk)
-  t.match(raw, { format: 'qcow2', sizeMiB: 1 })
-  t.ok(readFileSync(join(directory, 'disk.raw')).equals(disk))
-  const frames = [disk.subarray(0, 600_000), disk.subarray(600_000)].map(part => zstdCompressSync(part))
-  const packed = [await add('disk.gz', gzipSync(disk)), await add('disk.zst', Buffer.concat(frames))]
-  t.same(packed.map(({ sha256 }) => sha256), [raw.sha256, raw.sha256], 'the same content has the same hash')
-  images.length -= 3
-})
+void t.test(
+  'a raw disk is converted, also a compressed one, and the file of the user stays',
+  {
+    skip: lacksForGuests()
+  },
+  async t => {
+    const disk = Buffer.alloc(1_048_576, 'data')
+    disk.write('\x55\xaa', 510, 'latin1')
+    const raw = await add('disk.raw', disk)
+    t.match(raw, { format: 'qcow2', sizeMiB: 1 })
+    t.ok(readFileSync(join(directory, 'disk.raw')).equals(disk))
+    const frames = [disk.subarray(0, 600_000), disk.subarray(600_000)].map(part => zstdCompressSync(part))
+    const packed = [await add('disk.gz', gzipSync(disk)), await add('disk.zst', Buffer.concat(frames))]
+    t.same(
+      packed.map(({ sha256 }) => sha256),
+      [raw.sha256, raw.sha256],
+      'the same content has the same hash'
+    )
+    images.length -= 3
+  }
+)
 
 void t.test('disks get the image that they need by its hash, when its name is gone', async t => {
   const { sha256 } = await add('former', Buffer.concat([archive, Buffer.from('former')]))
@@ -102,10 +111,14 @@ void t.test('a download follows redirects, and keeps the bytes that the publishe
     await first.store.import({ source: `${base}${path}`, initrd: '', parameters: '', sha256 }, signal, () => {})
   t.match(await get('/latest?key=secret', sha256), { format: 'rootfs', bytes: archive.length })
   await t.rejects(get('/latest?key=secret', ''), { message: /latest brings; use https:, or add --sha256/ })
-  await t.rejects(get('/1.tgz', 'a'.repeat(64)), { message: `the file has the SHA-256 ${sha256}, expected ` +
-    `${'a'.repeat(64)}. Nothing was imported` })
+  await t.rejects(get('/1.tgz', 'a'.repeat(64)), {
+    message: `the file has the SHA-256 ${sha256}, expected ` + `${'a'.repeat(64)}. Nothing was imported`
+  })
   await t.rejects(get('/broken', sha256), { message: /the download of .*\/broken broke off: .*; try again/ })
-  t.same(readdirSync(join(directory, 'A/images')).filter(name => name.startsWith('import-')), [])
+  t.same(
+    readdirSync(join(directory, 'A/images')).filter(name => name.startsWith('import-')),
+    []
+  )
 })
 
 void t.test('an image that refers to other files is not taken from another node', async t => {
@@ -162,10 +175,14 @@ void t.test('two nodes always keep an image, whatever they know of each other', 
       // All decide at the same time.
       const before = new Set(holders)
       for (const id of ids) {
-        const others: ImageNode[] = ids.filter(one => one !== id)
+        const others: ImageNode[] = ids
+          .filter(one => one !== id)
           .map(one => ({ id: one, reachable: next() < 0.9, images: before.has(one) ? ['I'] : [] }))
         const here = {
-          self: id, others, wanted: new Set(['I']), present: new Map(before.has(id) ? [['I', 0]] : []),
+          self: id,
+          others,
+          wanted: new Set(['I']),
+          present: new Map(before.has(id) ? [['I', 0]] : []),
           nowMs: 10 * DAY_MS + round * 60_000
         }
         if (unusedImages(here).length > 0) holders.delete(id)
@@ -179,10 +196,17 @@ void t.test('two nodes always keep an image, whatever they know of each other', 
 
 void t.test('a node keeps its copy of an image while the other copies cannot be reached', async t => {
   const ids = ['a', 'b', 'c', 'd']
-  const deleting = (reachable: boolean): string[] => ids.filter(self => unusedImages({
-    self, others: ids.filter(id => id !== self).map(id => ({ id, reachable, images: ['I'] })),
-    wanted: new Set(['I']), present: new Map([['I', 0]]), nowMs: 10 * DAY_MS
-  }).length > 0)
+  const deleting = (reachable: boolean): string[] =>
+    ids.filter(
+      self =>
+        unusedImages({
+          self,
+          others: ids.filter(id => id !== self).map(id => ({ id, reachable, images: ['I'] })),
+          wanted: new Set(['I']),
+          present: new Map([['I', 0]]),
+          nowMs: 10 * DAY_MS
+        }).length > 0
+    )
   t.equal(deleting(true).length, 2)
   t.same(deleting(false), [])
 })

@@ -12,10 +12,14 @@ const { signal } = new AbortController()
 // Its name begins as a file of bzip2 does.
 const layer = tarArchive([{ type: 'file', name: 'BZh9', text: 'a' }])
 
-async function upload (archive: Buffer, anyPlatform = false): Promise<readonly Buffer[]> {
+async function upload(archive: Buffer, anyPlatform = false): Promise<readonly Buffer[]> {
   const request = { content: 'archive', tag: '', hasInitrd: false, anyPlatform, parameters: '', bytesMax: 1e6 } as const
   const read = async (_: string, start: number, bytes: number) => archive.subarray(start, start + bytes)
-  const { sha256 } = await store.make(async tools => await uploadImage(request, read, tools), signal, () => {})
+  const { sha256 } = await store.make(
+    async tools => await uploadImage(request, read, tools),
+    signal,
+    () => {}
+  )
   const { layers = [] } = await store.get(sha256, signal)
   return layers.map(({ path }) => readFileSync(path))
 }

@@ -9,13 +9,15 @@ import { HEAD_BYTES, recognize } from '../../../src/hypervisor/images/formats/re
 import { lacksForGuests } from '../../support/guest-image.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-images-'))
-t.teardown(() => { rmSync(directory, { recursive: true }) })
+t.teardown(() => {
+  rmSync(directory, { recursive: true })
+})
 
 const NONE = Buffer.alloc(0)
 const recognized = (head: Buffer, tail = NONE) => recognize({ head, tail })
 
 /** A file that begins with zeros and has these bytes at some places. */
-function bytes (parts: Readonly<Record<number, string>>): Buffer {
+function bytes(parts: Readonly<Record<number, string>>): Buffer {
   const head = Buffer.alloc(HEAD_BYTES)
   for (const [at, text] of Object.entries(parts)) head.write(text, Number(at), 'latin1')
   return head
@@ -34,28 +36,32 @@ void t.test('formats are recognized by their content', async t => {
   t.throws(() => recognized(NONE), { message: /empty/ })
 })
 
-void t.test('qemu-img makes disks that are recognized, and refused when they need other files', {
-  skip: lacksForGuests()
-}, async t => {
-  const base = join(directory, 'base.qcow2')
-  const make = (name: string, ...args: readonly string[]): string => {
-    const path = join(directory, name)
-    const { status, stderr } = spawnSync('qemu-img', ['create', '-q', ...args, path, '64M'], { encoding: 'utf8' })
-    t.equal(status, 0, stderr)
-    return path
+void t.test(
+  'qemu-img makes disks that are recognized, and refused when they need other files',
+  {
+    skip: lacksForGuests()
+  },
+  async t => {
+    const base = join(directory, 'base.qcow2')
+    const make = (name: string, ...args: readonly string[]): string => {
+      const path = join(directory, name)
+      const { status, stderr } = spawnSync('qemu-img', ['create', '-q', ...args, path, '64M'], { encoding: 'utf8' })
+      t.equal(status, 0, stderr)
+      return path
+    }
+    make('base.qcow2', '-f', 'qcow2')
+    t.same(await examine(base), { type: 'qcow2', sizeMiB: 64 })
+    for (const format of ['vmdk', 'vdi', 'vhdx', 'vpc'])
+      t.same(await examine(make(`disk.${format}`, '-f', format)), { type: 'disk', format })
+    const refused = [
+      make('overlay.qcow2', '-f', 'qcow2', '-b', base, '-F', 'qcow2'),
+      make('data.qcow2', '-f', 'qcow2', '-o', `data_file=${join(directory, 'data')}`),
+      make('flat.vmdk', '-f', 'vmdk', '-o', 'subformat=monolithicFlat'),
+      make('child.vmdk', '-f', 'vmdk', '-b', join(directory, 'disk.vmdk'), '-F', 'vmdk')
+    ]
+    for (const path of refused) await t.rejects(examine(path), { message: /qemu-img convert/ }, path)
+    const short = join(directory, 'short.qcow2')
+    writeFileSync(short, readFileSync(base).subarray(0, 60))
+    await t.rejects(examine(short), { message: /damaged/ })
   }
-  make('base.qcow2', '-f', 'qcow2')
-  t.same(await examine(base), { type: 'qcow2', sizeMiB: 64 })
-  for (const format of ['vmdk', 'vdi', 'vhdx', 'vpc'])
-    t.same(await examine(make(`disk.${format}`, '-f', format)), { type: 'disk', format })
-  const refused = [
-    make('overlay.qcow2', '-f', 'qcow2', '-b', base, '-F', 'qcow2'),
-    make('data.qcow2', '-f', 'qcow2', '-o', `data_file=${join(directory, 'data')}`),
-    make('flat.vmdk', '-f', 'vmdk', '-o', 'subformat=monolithicFlat'),
-    make('child.vmdk', '-f', 'vmdk', '-b', join(directory, 'disk.vmdk'), '-F', 'vmdk')
-  ]
-  for (const path of refused) await t.rejects(examine(path), { message: /qemu-img convert/ }, path)
-  const short = join(directory, 'short.qcow2')
-  writeFileSync(short, readFileSync(base).subarray(0, 60))
-  await t.rejects(examine(short), { message: /damaged/ })
-})
+)

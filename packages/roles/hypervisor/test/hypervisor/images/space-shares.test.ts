@@ -23,7 +23,7 @@ const token = (app: string): Caller => ({
 const [SHOP, BLOG, ADMIN] = [token('shop'), token('blog'), { author: 'person:ann@a', isAdmin: true }]
 const { signal } = new AbortController()
 
-async function upload ({ store }: StoreNode, caller: Caller, text: string) {
+async function upload({ store }: StoreNode, caller: Caller, text: string) {
   const archive = dockerArchive({}, [tarArchive([{ type: 'file', name: 'file', text }])])
   const request = {
     content: 'archive',
@@ -34,7 +34,12 @@ async function upload ({ store }: StoreNode, caller: Caller, text: string) {
     bytesMax: 1e6
   } as const
   const read = async (_: string, start: number, bytes: number) => archive.subarray(start, start + bytes)
-  return await store.make(async tools => await uploadImage(request, read, tools), signal, () => {}, caller)
+  return await store.make(
+    async tools => await uploadImage(request, read, tools),
+    signal,
+    () => {},
+    caller
+  )
 }
 
 t.test('the uploads of a token do not push out the receipt of another one', async t => {

@@ -28,7 +28,9 @@ t.test('lines are the same wherever conmon and the reader cut them', async t => 
     ] as const
     return forms.some(([decode, records]) => {
       const joiner = new LineJoiner(decode)
-      const read = cut(records.join('')).flatMap(bytes => joiner.push(bytes)).map(({ text }) => text)
+      const read = cut(records.join(''))
+        .flatMap(bytes => joiner.push(bytes))
+        .map(({ text }) => text)
       return JSON.stringify(read) !== JSON.stringify(lines)
     })
   })
@@ -47,8 +49,11 @@ t.test('a line without an end does not fill the memory', async t => {
 t.test('a line of 20 kB stays whole, and a longer one is cut between characters and marked', async t => {
   const [long, start] = ['x'.repeat(20_000), 'x'.repeat(LINE_BYTES_MAX - 1)]
   const paths = [`${t.testdir({ 'console.log': `${long}\n${start}€ end\n` })}/console.log`]
-  t.strictSame(await Readable.from(readOutput({ paths }, {})).toArray(),
-    [{ text: long }, { text: start, partial: true }, { text: '€ end' }])
+  t.strictSame(await Readable.from(readOutput({ paths }, {})).toArray(), [
+    { text: long },
+    { text: start, partial: true },
+    { text: '€ end' }
+  ])
 })
 
 t.test('sequences for a terminal are left out, also those without an end', async t => {

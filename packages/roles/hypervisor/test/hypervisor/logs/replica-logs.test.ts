@@ -17,26 +17,26 @@ import { randomFrom } from '../../model/random.ts'
 const timeAt = (second: number): string => new Date(second * 1_000).toISOString()
 const record = (second: number, text: string, part = 'F'): string => `${timeAt(second)} stdout ${part} ${text}\n`
 
-function newNode (t: Test) {
+function newNode(t: Test) {
   const directory = t.testdir()
   const logs = new NodeLogs(() => directory)
   const rows = (request: object) =>
     logs.readApplication(logRequest.parse({ app: 'shop', ...request }), new AbortController().signal)
   const texts = async (request: object = {}): Promise<string[]> =>
     (await Readable.from(rows(request)).toArray()).map(({ text }) => text)
-  function replica (id: string, fields: object = {}, tags = {}) {
+  function replica(id: string, fields: object = {}, tags = {}) {
     const replica = { application: 'shop', service: 'web', revision: 'web.1', image: 'a'.repeat(64), ...fields }
     const vm = { ...restoreVm(id, id, { driver: 'container', replica }), tags }
     const place = { vm, disks: '', directory: join(directory, 'guests', id) }
     mkdirSync(bundleOf(place), { recursive: true })
     return {
       file: outputOf(place),
-      write (records: string) {
+      write(records: string) {
         appendFileSync(this.file, records)
         keepOutput(place)
         return this
       },
-      rotate () {
+      rotate() {
         rmSync(this.file)
         return this
       },
@@ -47,8 +47,12 @@ function newNode (t: Test) {
 }
 
 t.test('times of any zone compare as texts', async t => {
-  t.same(['2027-01-01T00:30:00.000000007+01:00', '2027-01-01T00:00:00Z', '2027-13-01T00:00:00Z', 'T'].map(logTime),
-    ['2026-12-31T23:30:00.000000007Z', '2027-01-01T00:00:00.000000000Z', '', ''])
+  t.same(['2027-01-01T00:30:00.000000007+01:00', '2027-01-01T00:00:00Z', '2027-13-01T00:00:00Z', 'T'].map(logTime), [
+    '2026-12-31T23:30:00.000000007Z',
+    '2027-01-01T00:00:00.000000000Z',
+    '',
+    ''
+  ])
 })
 
 t.test('any window has the lines that a plain filter finds, wherever lines and files are cut or damaged', async t => {
@@ -72,9 +76,11 @@ t.test('any window has the lines that a plain filter finds, wherever lines and f
     })
     for (let round = 0; round < 5; round++) {
       const [since, until, tail] = [below(2) * below(200), below(500), below(2) === 0 ? undefined : below(40)]
-      const wanted = replicas.map(lines => lines.filter(({ second }) => second >= since && second < until))
+      const wanted = replicas
+        .map(lines => lines.filter(({ second }) => second >= since && second < until))
         .flatMap(lines => lines.filter((_, at) => lines.length - at <= (tail ?? Infinity)))
-        .sort((one, other) => one.second - other.second).map(({ text }) => text)
+        .sort((one, other) => one.second - other.second)
+        .map(({ text }) => text)
       const found = await node.texts({ app, since: timeAt(since), until: timeAt(until), tail })
       t.ok(found.join() === wanted.join(), `seed ${seed}, round ${round}`)
     }
@@ -90,7 +96,7 @@ t.test('the last minute of a log that is ten times as long takes less than twice
     t.equal((await node.texts({ replica: `of-${length}`, since: timeAt(length - 60) })).length, 60)
     return readBytes() - before
   }
-  t.ok(2 * await costOf(5_000) > await costOf(50_000))
+  t.ok(2 * (await costOf(5_000)) > (await costOf(50_000)))
 })
 
 t.test('a request selects by application, service and release, and gets former replicas if it asks', async t => {
@@ -99,7 +105,9 @@ t.test('a request selects by application, service and release, and gets former r
   replica('namesake', {}, made(1, 'earlier')).write(record(0, 'namesake')).remove()
   replica('bank', { application: 'bank' }).write(record(0, 'bank'))
   replica('db', { service: 'db', revision: 'db.1' }, made(1)).write(record(1, 'db'))
-  replica('job', { service: 'job', revision: 'job.1', job: true }, made(1)).write(record(2, 'job', 'P')).remove()
+  replica('job', { service: 'job', revision: 'job.1', job: true }, made(1))
+    .write(record(2, 'job', 'P'))
+    .remove()
   replica('old', {}, made(1)).write(record(3, 'old')).remove()
   replica('new', { revision: 'web.2' }, made(2)).write(record(4, 'new'))
   const all = { former: true, appId: 'ours' }
@@ -117,8 +125,14 @@ t.test('a reader follows through a new file, and gets a replica that comes and g
   t.equal(await next(), 'second')
   t.match(await rows.next(), { value: { caughtUpAt: String } })
   const now = Date.now() / 1_000
-  web.write(record(now + 1, 'thi', 'P')).rotate().write(record(now + 1, 'rd'))
-  node.replica('job').write(record(now + 2, 'job')).remove()
+  web
+    .write(record(now + 1, 'thi', 'P'))
+    .rotate()
+    .write(record(now + 1, 'rd'))
+  node
+    .replica('job')
+    .write(record(now + 2, 'job'))
+    .remove()
   t.same([await next(), await next()], ['third', 'job'])
   web.write(record(now + 3, 'last', 'P')).remove()
   t.equal(await next(), 'last')
@@ -138,7 +152,10 @@ t.test('a replica that prints without end stays within its size', async t => {
   const node = newNode(t)
   const web = node.replica('web').write('')
   for (let count = 0; count < 40; count++) truncateSync(web.rotate().write('').file, SEGMENT_BYTES)
-  t.equal(listSegments(join(node.directory, 'web')).reduce((sum, { bytes }) => sum + bytes, 0), REPLICA_BYTES_MAX)
+  t.equal(
+    listSegments(join(node.directory, 'web')).reduce((sum, { bytes }) => sum + bytes, 0),
+    REPLICA_BYTES_MAX
+  )
 })
 
 t.test('after seven days only the file that a replica still writes is left', async t => {

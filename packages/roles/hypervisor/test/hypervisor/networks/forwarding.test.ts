@@ -6,20 +6,28 @@ import { NETWORKS, siteUnavailable } from './network-site.ts'
 const skip = siteUnavailable()
 const FORWARDING = '/proc/sys/net/ipv4/ip_forward'
 const state = {
-  cluster: 'C', self: 'a', networks: NETWORKS.filter(({ id }) => id === 'lan'),
+  cluster: 'C',
+  self: 'a',
+  networks: NETWORKS.filter(({ id }) => id === 'lan'),
   networkNodes: [{ id: 'one', network: 'lan', node: 'a', address: '10.21.0.2', hosts: ['198.18.1.1'] }]
 }
 
 /** A node between two hosts, which then joins a network. */
-async function start (t: Test, forwarding: 0 | 1) {
+async function start(t: Test, forwarding: 0 | 1) {
   const hosts = [new Host(), new Host(), new Host()] as const
   const [node, left, right] = hosts
   t.teardown(async () => await Promise.all(hosts.map(async host => await host.stop())))
   await Promise.all(hosts.map(async host => await host.ready()))
-  for (const [at, host] of [[1, left], [2, right]] as const) {
+  for (const [at, host] of [
+    [1, left],
+    [2, right]
+  ] as const) {
     await node.call('ip', `link add eth${at} up type veth peer name eth0 netns ${host.pid}`)
     await node.call('ip', `address add 198.18.${at}.1/24 dev eth${at}`)
-    await host.call('ip', `address add 198.18.${at}.2/24 dev eth0\nlink set eth0 up\nroute add default via 198.18.${at}.1`)
+    await host.call(
+      'ip',
+      `address add 198.18.${at}.2/24 dev eth0\nlink set eth0 up\nroute add default via 198.18.${at}.1`
+    )
   }
   await node.call('shell', `echo ${forwarding} > ${FORWARDING}`)
   await node.call('update', state)
@@ -35,8 +43,11 @@ t.test('packets between other hosts are dropped, also after the role or firewall
   await node.call('restart')
   await node.call('repair')
   t.notOk(await isRouted(false))
-  await node.call('ip', 'link add docker0 up type bridge\nlink set eth1 master docker0\naddress flush dev eth1\n' +
-    'address add 198.18.1.1/24 dev docker0')
+  await node.call(
+    'ip',
+    'link add docker0 up type bridge\nlink set eth1 master docker0\naddress flush dev eth1\n' +
+      'address add 198.18.1.1/24 dev docker0'
+  )
   await node.call('shell', 'ping -c 1 198.18.1.2') // It learns the MAC of the bridge.
   await node.call('repair')
   t.ok(await isRouted(true), 'the guest of another program is no stranger')
@@ -64,20 +75,24 @@ t.test('a node of an earlier release is left alone and reported, until forwardin
   t.equal(await node.call('shell', `cat ${FORWARDING}`), '1\n')
 })
 
-t.test('the periodic check writes the rules again only after a change, of which it needs no event', { skip }, async t => {
-  const { node } = await start(t, 0)
-  /** A rule that is written again gets a new handle. */
-  const check = async (): Promise<string> => {
-    await node.call('check')
-    return await node.call('shell', 'nft --handle --stateless list ruleset')
+t.test(
+  'the periodic check writes the rules again only after a change, of which it needs no event',
+  { skip },
+  async t => {
+    const { node } = await start(t, 0)
+    /** A rule that is written again gets a new handle. */
+    const check = async (): Promise<string> => {
+      await node.call('check')
+      return await node.call('shell', 'nft --handle --stateless list ruleset')
+    }
+    const first = await check()
+    t.equal(await check(), first)
+    await node.call('shell', 'nft insert rule ip hivemind-forwarding strangers ip ttl 77 accept')
+    t.match(await node.call('nft'), 'ttl 77')
+    const repaired = await check()
+    t.notMatch(repaired, 'ttl 77')
+    t.equal(await check(), repaired)
+    await node.call('ip', 'link add outer up type bridge\nlink add uplink master outer type vxlan id 9 dstport 9')
+    t.match(await check(), 'iifname "outer" drop', 'a new device changes the rules that are wanted')
   }
-  const first = await check()
-  t.equal(await check(), first)
-  await node.call('shell', 'nft insert rule ip hivemind-forwarding strangers ip ttl 77 accept')
-  t.match(await node.call('nft'), 'ttl 77')
-  const repaired = await check()
-  t.notMatch(repaired, 'ttl 77')
-  t.equal(await check(), repaired)
-  await node.call('ip', 'link add outer up type bridge\nlink add uplink master outer type vxlan id 9 dstport 9')
-  t.match(await check(), 'iifname "outer" drop', 'a new device changes the rules that are wanted')
-})
+)

@@ -6,10 +6,18 @@ import { fileURLToPath } from 'node:url'
 import { processIds, sendSignal } from '@hivemind/system'
 import type { HostCalls } from './network-host.ts'
 
-interface Answer { readonly id: number, readonly result?: unknown, readonly error?: string }
+interface Answer {
+  readonly id: number
+  readonly result?: unknown
+  readonly error?: string
+}
 
-function namespaceOf (pid: number): string | null {
-  try { return readlinkSync(`/proc/${pid}/ns/net`) } catch { return null }
+function namespaceOf(pid: number): string | null {
+  try {
+    return readlinkSync(`/proc/${pid}/ns/net`)
+  } catch {
+    return null
+  }
 }
 
 export class Host {
@@ -17,7 +25,7 @@ export class Host {
   readonly #waiting = new Map<number, (answer: Answer) => void>()
   #last = 0
 
-  constructor () {
+  constructor() {
     const program = fileURLToPath(import.meta.resolve('./network-host.ts'))
     this.#process = spawn('unshare', ['--net', '--mount', process.execPath, ...process.execArgv, program], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc']
@@ -25,15 +33,18 @@ export class Host {
     this.#process.on('message', (answer: Answer) => this.#waiting.get(answer.id)?.(answer))
   }
 
-  get pid (): number { return this.#process.pid ?? 0 }
+  get pid(): number {
+    return this.#process.pid ?? 0
+  }
 
-  async ready (): Promise<this> {
+  async ready(): Promise<this> {
     await new Promise(resolve => this.#waiting.set(0, resolve))
     return this
   }
 
-  async call<Name extends keyof HostCalls> (
-    name: Name, ...given: Parameters<HostCalls[Name]>
+  async call<Name extends keyof HostCalls>(
+    name: Name,
+    ...given: Parameters<HostCalls[Name]>
   ): Promise<Awaited<ReturnType<HostCalls[Name]>>> {
     const id = ++this.#last
     const { result, error } = await new Promise<Answer>(resolve => {
@@ -45,13 +56,13 @@ export class Host {
   }
 
   /** Those that were started on this host. */
-  get processes (): readonly number[] {
+  get processes(): readonly number[] {
     const own = namespaceOf(this.pid)
     if (own === null || own === namespaceOf(process.pid)) return []
     return processIds().filter(pid => pid !== this.pid && namespaceOf(pid) === own)
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     if (this.#process.exitCode !== null) return
     for (const pid of this.processes) sendSignal(pid, 'SIGKILL')
     const end = once(this.#process, 'exit')

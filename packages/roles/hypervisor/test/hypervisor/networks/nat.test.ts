@@ -3,7 +3,11 @@ import t from 'tap'
 import type { Links } from '../../../src/hypervisor/networks/links.ts'
 import { underlayOf } from '../../../src/hypervisor/networks/plan.ts'
 import {
-  addressOf, chooseEndpoint, type DevicePeer, planPeers, type TunnelPeer
+  addressOf,
+  chooseEndpoint,
+  type DevicePeer,
+  planPeers,
+  type TunnelPeer
 } from '../../../src/hypervisor/networks/tunnel/peers.ts'
 import { NatProbes } from '../../../src/hypervisor/networks/watch/nat-probes.ts'
 import { type PathEnd, tunnelProblems } from '../../../src/hypervisor/networks/watch/problems.ts'
@@ -11,7 +15,11 @@ import { type PathEnd, tunnelProblems } from '../../../src/hypervisor/networks/w
 const [ADVERTISED, OBSERVED, LEARNED] = ['192.168.1.2:7457', '192.0.2.1:7457', '192.0.2.1:40000']
 const PEER: TunnelPeer = { node: 'b', publicKey: 'KEY', host: '192.168.1.2', isHostNew: false }
 const PRESENT: DevicePeer = {
-  publicKey: 'KEY', endpoint: LEARNED, allowedIps: [`${addressOf('KEY')}/128`], hasSession: true, keepaliveSeconds: 0
+  publicKey: 'KEY',
+  endpoint: LEARNED,
+  allowedIps: [`${addressOf('KEY')}/128`],
+  hasSession: true,
+  keepaliveSeconds: 0
 }
 
 t.test('a learned endpoint is kept while it works', async t => {
@@ -44,27 +52,47 @@ t.test('a peer whose role is down keeps its key, and another node at the same ad
 
 t.test('silence leads to the other address, and later counts as a failure', async t => {
   for (const [answers, needsHole, state, attempt] of [
-    ['-', true, 'trying', 'observed'], ['-+', true, 'working', undefined], ['+-', true, 'working', undefined],
-    ['+--', true, 'working', 'observed'], ['+------', true, 'failing', 'observed'],
-    ['----------', true, 'failing', 'advertised'], ['------------', true, 'failing', 'observed'],
-    ['------+', true, 'working', undefined], ['------', false, 'failing', undefined]
+    ['-', true, 'trying', 'observed'],
+    ['-+', true, 'working', undefined],
+    ['+-', true, 'working', undefined],
+    ['+--', true, 'working', 'observed'],
+    ['+------', true, 'failing', 'observed'],
+    ['----------', true, 'failing', 'advertised'],
+    ['------------', true, 'failing', 'observed'],
+    ['------+', true, 'working', undefined],
+    ['------', false, 'failing', undefined]
   ] as const) {
     const left = [...answers]
     const probes = new NatProbes(async () => left.shift() === '+')
     while (left.length > 0) await probes.round([{ node: 'b', address: 'fe80::1', needsHole }])
-    const fact = { working: [], failing: [], ...state !== 'trying' && { [state]: ['b'] } }
+    const fact = { working: [], failing: [], ...(state !== 'trying' && { [state]: ['b'] }) }
     t.strictSame([probes.stateOf('b'), probes.attemptFor('b'), probes.fact], [state, attempt, fact], answers)
   }
 })
 
-const linksWith = (mtu: number): Links => new Map([['eth0', {
-  ifindex: 2, ifname: 'eth0', mtu, flags: [], hasDefaultRoute: true, addr_info: [{ local: '10.0.0.2', prefixlen: 24 }]
-}]])
+const linksWith = (mtu: number): Links =>
+  new Map([
+    [
+      'eth0',
+      {
+        ifindex: 2,
+        ifname: 'eth0',
+        mtu,
+        flags: [],
+        hasDefaultRoute: true,
+        addr_info: [{ local: '10.0.0.2', prefixlen: 24 }]
+      }
+    ]
+  ])
 
 t.test('a node whose address is on its router takes the MTU of its default route, up to 1500', async t => {
   for (const [host, mtu, expected] of [
-    ['192.0.2.1', 1_460, 1_460], ['192.0.2.1', 9_001, 1_500], ['10.0.0.2', 9_000, 9_000], ['127.0.0.1', 1_460, 1_500]
-  ] as const) t.equal(underlayOf({ hosts: [host] }, linksWith(mtu)).mtu, expected)
+    ['192.0.2.1', 1_460, 1_460],
+    ['192.0.2.1', 9_001, 1_500],
+    ['10.0.0.2', 9_000, 9_000],
+    ['127.0.0.1', 1_460, 1_500]
+  ] as const)
+    t.equal(underlayOf({ hosts: [host] }, linksWith(mtu)).mtu, expected)
 })
 
 t.test('a node with the same address behind another router is another machine', async t => {
@@ -74,8 +102,11 @@ t.test('a node with the same address behind another router is another machine', 
 })
 
 t.test('a missing tunnel names NAT, and is critical only if a guest or a public balancer needs it', async t => {
-  const end = (name: string, ...networks: string[]): PathEnd =>
-    ({ name, networks, observedAddress: name === 'a' ? undefined : `router of ${name}` })
+  const end = (name: string, ...networks: string[]): PathEnd => ({
+    name,
+    networks,
+    observedAddress: name === 'a' ? undefined : `router of ${name}`
+  })
   for (const [own, peer, isEncrypted, expected] of [
     [end('b', 'shop'), end('c', 'blog'), true, /^warning .*both are behind NAT[^;]*$/],
     [end('b', 'shop'), end('c', 'shop'), true, /^critical .*both are behind NAT.*;critical the network shop/],

@@ -3,7 +3,7 @@ import PQueue from 'p-queue'
 import t from 'tap'
 import { Batches } from '../../../src/hypervisor/networks/batches.ts'
 
-async function attach (names: readonly string[]) {
+async function attach(names: readonly string[]) {
   const runs: string[] = []
   const batches = new Batches<string, string>(new PQueue({ concurrency: 1 }), async some => {
     runs.push(some.join())

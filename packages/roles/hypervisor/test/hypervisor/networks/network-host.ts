@@ -16,17 +16,23 @@ const PORT = 7_000
 
 /** As it can be sent to this process. */
 export type HostState = Pick<NetworkState, 'cluster' | 'self' | 'networks' | 'networkNodes'> &
-  Partial<Pick<NetworkState, 'hasResolvers' | 'forwards' | 'besideNat' | 'transferPort'>> &
-  { readonly names?: readonly NameRecord[], readonly dns?: ChosenServers }
+  Partial<Pick<NetworkState, 'hasResolvers' | 'forwards' | 'besideNat' | 'transferPort'>> & {
+    readonly names?: readonly NameRecord[]
+    readonly dns?: ChosenServers
+  }
 
 let state: HostState = { cluster: 'C', self: '', networks: [], networkNodes: [] }
 let present: NodeNetworks | null = null
 /** Only nodes need it, and to load it takes most of their start. */
-async function networks (): Promise<NodeNetworks> {
+async function networks(): Promise<NodeNetworks> {
   const { NodeNetworks } = await import('../../../src/hypervisor/networks/node-networks.ts')
   present ??= new NodeNetworks(() => ({
-    hasResolvers: false, forwards: [], transferPort: 0, ...state,
-    names: () => state.names ?? [], dns: () => state.dns ?? {}
+    hasResolvers: false,
+    forwards: [],
+    transferPort: 0,
+    ...state,
+    names: () => state.names ?? [],
+    dns: () => state.dns ?? {}
   }))
   return present
 }
@@ -34,11 +40,13 @@ const socket = createSocket('udp4')
 const answers = new Map<string, (from: string) => void>()
 
 /** Answers each question with the address that it came from. */
-socket.on('message', (message, { address, port }) => {
-  const [kind = '', id = '', from = ''] = String(message).split(' ')
-  if (kind === 'answer') answers.get(id)?.(from)
-  else socket.send(`answer ${id} ${address}`, port, address, () => {})
-}).on('error', () => {})
+socket
+  .on('message', (message, { address, port }) => {
+    const [kind = '', id = '', from = ''] = String(message).split(' ')
+    if (kind === 'answer') answers.get(id)?.(from)
+    else socket.send(`answer ${id} ${address}`, port, address, () => {})
+  })
+  .on('error', () => {})
 
 let last = 0
 const calls = {
@@ -66,18 +74,24 @@ const calls = {
   tunnelAddressOf: async (node: string) => (await networks()).tunnelAddressOf(node),
   admitTransfers: async () => await (await networks()).admitTransfers(),
   /** Take TCP connections at a port of all addresses. */
-  listen: async (port: number) => { await once(createServer(one => one.destroy()).listen(port, '::'), 'listening') },
+  listen: async (port: number) => {
+    await once(createServer(one => one.destroy()).listen(port, '::'), 'listening')
+  },
   /** @returns `open`, `silent`, or the code of the error */
   connect: async (host: string, port: number, timeout: number): Promise<string | undefined> => {
     const client = connect({ host, port, timeout })
     return await new Promise<string | undefined>(resolve => {
-      client.on('connect', () => resolve('open')).on('timeout', () => resolve('silent'))
+      client
+        .on('connect', () => resolve('open'))
+        .on('timeout', () => resolve('silent'))
         .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))
     }).finally(() => client.destroy())
   },
   failures: async () => Object.fromEntries((await networks()).failures),
   isUnfiltered: async () => (await networks()).forwarding.isUnfiltered,
-  setPath: async (path: string) => { process.env['PATH'] = path },
+  setPath: async (path: string) => {
+    process.env['PATH'] = path
+  },
   /** @returns what a command prints, also if it fails */
   shell: async (line: string) => spawnSync('sh', ['-c', line], { encoding: 'utf8' }).stdout,
   /** Send one datagram, given in hexadecimal digits. */
@@ -111,7 +125,7 @@ const calls = {
 }
 export type HostCalls = typeof calls
 
-process.on('message', ({ id, name, given }: { id: number, name: keyof HostCalls, given: readonly unknown[] }) => {
+process.on('message', ({ id, name, given }: { id: number; name: keyof HostCalls; given: readonly unknown[] }) => {
   const call = calls[name] as (...given: readonly unknown[]) => Promise<unknown>
   call(...given).then(
     result => process.send?.({ id, result }),

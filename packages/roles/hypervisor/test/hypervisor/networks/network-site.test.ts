@@ -25,25 +25,40 @@ const NAME_SERVER = 'dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --pid-
 await outside.call('shell', `${NAME_SERVER} --host-record=example.test,192.0.2.1`)
 // Node a has a stub resolver as that of systemd, which also takes port 53 of all addresses.
 await a.call('ip', 'address add 127.0.0.53/8 dev lo')
-await a.call('shell', `${NAME_SERVER} --host-record=example.test,192.0.2.2; echo nameserver 127.0.0.53 > /etc/resolv.conf`)
+await a.call(
+  'shell',
+  `${NAME_SERVER} --host-record=example.test,192.0.2.2; echo nameserver 127.0.0.53 > /etc/resolv.conf`
+)
 await b.call('shell', `echo nameserver ${OUTSIDE} > /etc/resolv.conf`)
 
-const record = (name: string, address: string, type: NameRecord['type'] = 'guest'): NameRecord =>
-  ({ type, name, address, isConfirmed: true })
+const record = (name: string, address: string, type: NameRecord['type'] = 'guest'): NameRecord => ({
+  type,
+  name,
+  address,
+  isConfirmed: true
+})
 const NAMES = [
-  record('web', '10.21.0.10'), record('both', '10.21.0.11'), record('both', '10.22.0.11'), record('db', '10.22.0.12'),
-  record('lonely', '10.23.0.13'), record('pool', '10.21.0.10'), record('pool', '10.21.0.11'),
-  record('api', OUTSIDE, 'service'), record('sql', '10.22.0.12', 'service')
+  record('web', '10.21.0.10'),
+  record('both', '10.21.0.11'),
+  record('both', '10.22.0.11'),
+  record('db', '10.22.0.12'),
+  record('lonely', '10.23.0.13'),
+  record('pool', '10.21.0.10'),
+  record('pool', '10.21.0.11'),
+  record('api', OUTSIDE, 'service'),
+  record('sql', '10.22.0.12', 'service')
 ]
 await site.update({ names: NAMES })
 const [web, both, db, lonely, own] = await Promise.all([
-  site.boot(a, 'web', { lan: '10.21.0.10' }), site.boot(b, 'both', { lan: '10.21.0.11', secret: '10.22.0.11' }),
-  site.boot(a, 'db', { secret: '10.22.0.12' }), site.boot(a, 'lonely', { closed: '10.23.0.13' }),
+  site.boot(a, 'web', { lan: '10.21.0.10' }),
+  site.boot(b, 'both', { lan: '10.21.0.11', secret: '10.22.0.11' }),
+  site.boot(a, 'db', { secret: '10.22.0.12' }),
+  site.boot(a, 'lonely', { closed: '10.23.0.13' }),
   site.boot(a, 'own', { named: '10.24.0.14' })
 ])
 
 /** Ask the name server that the guest was given. @returns the addresses, or else the status */
-async function look ({ host, links }: Guest, name: string, options = ''): Promise<string> {
+async function look({ host, links }: Guest, name: string, options = ''): Promise<string> {
   const text = await host.call('shell', `kdig @${links.at(-1)?.nameServers[0]} ${name} ${options}`)
   const addresses = [...text.matchAll(/\sIN\s+A\s+([\d.]+)$/gm)].map(([, address]) => address)
   return addresses.sort().join(' ') || (/status: (\w+)/.exec(text)?.[1] ?? 'no answer')
@@ -146,11 +161,20 @@ t.test('a node does not route between networks that must stay apart', async t =>
   await lonely.host.call('ip', 'route add default via 10.23.0.2')
   await outside.call('ip', `route add 10.20.0.0/14 via ${A}`)
   const tries = [
-    [web.host, '10.22.0.12'], [web.host, '10.22.0.11'], [web.host, '10.22.0.2'], [web.host, '10.22.0.3'],
-    [db.host, '10.21.0.10'], [lonely.host, '10.21.0.10'], [lonely.host, OUTSIDE], [outside, '10.21.0.10']
+    [web.host, '10.22.0.12'],
+    [web.host, '10.22.0.11'],
+    [web.host, '10.22.0.2'],
+    [web.host, '10.22.0.3'],
+    [db.host, '10.21.0.10'],
+    [lonely.host, '10.21.0.10'],
+    [lonely.host, OUTSIDE],
+    [outside, '10.21.0.10']
   ] as const
   const answers = await Promise.all(tries.map(async ([host, address]) => await host.call('ask', address, 15)))
-  t.same(answers, tries.map(() => null))
+  t.same(
+    answers,
+    tries.map(() => null)
+  )
 })
 
 t.test('an isolated network is reached by the nodes, and by no other network', async t => {
@@ -190,7 +214,12 @@ t.test('a sealed network is reached by the nodes, and reaches nothing of them bu
 
 t.test('a published port leads to its guest from outside, from its node, and from guests', async t => {
   const port = { protocol: 'udp', target: 7_000, to: '10.21.0.10' } as const
-  await site.update({ forwards: [{ ...port, port: 8_080 }, { ...port, port: 8_081, address: '198.18.0.9' }] })
+  await site.update({
+    forwards: [
+      { ...port, port: 8_080 },
+      { ...port, port: 8_081, address: '198.18.0.9' }
+    ]
+  })
   t.equal(await outside.call('ask', A, 100, 8_080), OUTSIDE, 'the guest sees the client')
   for (const host of [a, both.host, db.host]) t.type(await host.call('ask', A, 100, 8_080), 'string')
   t.equal(await outside.call('ask', A, 10, 8_081), null, 'that one is at another address')
@@ -237,7 +266,7 @@ t.test('nodes take VXLAN from no guest, and clear text for no encrypted network'
 })
 
 /** What the switch sees while a guest of each network sends a word to the other node. */
-async function tap (): Promise<{ readonly plain: boolean, readonly secret: boolean }> {
+async function tap(): Promise<{ readonly plain: boolean; readonly secret: boolean }> {
   const packets = await site.capture(outside, 'to-a', 'ip or ip6', async () => {
     await db.host.call('send', '10.22.0.11', 9, hex('secret-payload'))
     await web.host.call('send', '10.21.0.11', 9, hex('plain-payload'))
@@ -254,7 +283,10 @@ t.test('a capture between the nodes shows the payload of a plain network, and no
 
 t.test('the largest packet of an encrypted network fits between the nodes', async t => {
   t.equal(db.links[0]?.mtu, 1_370)
-  await outside.call('shell', 'nft add table bridge t; nft add chain bridge t c "{ type filter hook forward priority 0; }"')
+  await outside.call(
+    'shell',
+    'nft add table bridge t; nft add chain bridge t c "{ type filter hook forward priority 0; }"'
+  )
   await outside.call('shell', 'nft add rule bridge t c ip frag-off "&" 0x3fff != 0 drop')
   t.match(await db.host.call('shell', 'ping -c 1 -M do -s 1342 10.22.0.11'), /1 received/)
 })
@@ -280,7 +312,7 @@ t.test('a guest that starts while its resolver fails has names after the repair'
 })
 
 /** Let node a find only the programs that release 0.1.1 needed. */
-async function hideNewPrograms (): Promise<void> {
+async function hideNewPrograms(): Promise<void> {
   await a.call('shell', 'mkdir /run/bin; for name in ip bridge nft; do ln -s $(command -v $name) /run/bin; done')
   await a.call('setPath', '/run/bin')
 }
@@ -290,7 +322,10 @@ t.test('a node without dnsmasq and wg starts guests, keeps its tunnel, and says 
   await hideNewPrograms()
   await a.call('repair')
   const late = await site.boot(a, 'late', { named: '10.24.0.15', closed: '10.23.0.15' })
-  t.same(late.links.map(({ nameServers }) => nameServers), [[OUTSIDE], []])
+  t.same(
+    late.links.map(({ nameServers }) => nameServers),
+    [[OUTSIDE], []]
+  )
   t.equal(await late.host.call('ask', OUTSIDE), A)
   t.same([await a.call('publicKey'), await look(db, 'db')], [key, '10.22.0.12'])
   t.match(await a.call('failures'), { closed: /apt install dnsmasq-base/, secret: /apt install wireguard-tools/ })

@@ -22,13 +22,17 @@ export const NETWORKS = Object.entries(DEFINITIONS).map(
   ([name, definition], at) => readNetwork({ id: name, name, definition: { ...definition, vxlan: at + 1 } }) as Network
 )
 
-export function siteUnavailable (): string | false {
+export function siteUnavailable(): string | false {
   const lacking = ['dnsmasq', 'kdig', 'tcpdump', 'wg', 'wireguard-go', 'ping'].filter(name => !findProgram(name))
   if (lacking.length > 0) return `needs ${lacking.join(', ')}`
   return spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0 ? false : 'needs root'
 }
 
-export interface Guest { readonly host: Host, readonly vm: PublishedVm, readonly links: readonly GuestLink[] }
+export interface Guest {
+  readonly host: Host
+  readonly vm: PublishedVm
+  readonly links: readonly GuestLink[]
+}
 
 export class Site {
   readonly #hosts: Host[] = []
@@ -39,16 +43,19 @@ export class Site {
   readonly outside = this.#start()
   #more: Partial<HostState> = {}
 
-  #start (): Host {
+  #start(): Host {
     const host = new Host()
     this.#hosts.push(host)
     return host
   }
 
-  async start (): Promise<void> {
+  async start(): Promise<void> {
     await Promise.all(this.#hosts.map(async host => await host.ready()))
     await this.outside.call('ip', `link add br0 type bridge\naddress add ${OUTSIDE}/24 dev br0\nlink set br0 up`)
-    for (const [name, host, address] of [['a', this.a, A], ['b', this.b, B]] as const) {
+    for (const [name, host, address] of [
+      ['a', this.a, A],
+      ['b', this.b, B]
+    ] as const) {
       await this.outside.call('ip', `link add to-${name} type veth peer name eth0 netns ${host.pid}`)
       await this.outside.call('ip', `link set to-${name} master br0 up`)
       await host.call('ip', `address add ${address}/24 dev eth0\nlink set eth0 up`)
@@ -57,10 +64,12 @@ export class Site {
     await this.exchangeKeys()
   }
 
-  async stop (): Promise<void> { await Promise.all(this.#hosts.map(async host => await host.stop())) }
+  async stop(): Promise<void> {
+    await Promise.all(this.#hosts.map(async host => await host.stop()))
+  }
 
   /** Tell both nodes about the cluster. */
-  async update (more: Partial<HostState> = {}): Promise<void> {
+  async update(more: Partial<HostState> = {}): Promise<void> {
     this.#more = { ...this.#more, ...more }
     const networkNodes = NETWORKS.flatMap(({ id }, at) =>
       Object.entries({ a: A, b: B }).map(([node, host], number) => ({
@@ -89,14 +98,14 @@ export class Site {
   }
 
   /** @param silent - a node whose role does not run, and so publishes no key */
-  async exchangeKeys (silent?: 'a' | 'b'): Promise<void> {
+  async exchangeKeys(silent?: 'a' | 'b'): Promise<void> {
     for (const node of ['a', 'b'] as const)
       this.#keys[node] = node === silent ? undefined : await this[node].call('publicKey')
     await this.update()
   }
 
   /** Start a guest with new MACs, as a driver does. @param addresses - by network */
-  async boot (node: Host, id: string, addresses: Readonly<Record<string, string>>): Promise<Guest> {
+  async boot(node: Host, id: string, addresses: Readonly<Record<string, string>>): Promise<Guest> {
     const serial = this.#hosts.length.toString(16).padStart(2, '0')
     const host = await this.#start().ready()
     const networks = Object.entries(addresses).map(([network, address]) => ({
@@ -125,7 +134,7 @@ export class Site {
   }
 
   /** The packets that pass a device while something happens, as Latin-1. It must end with a packet that has `END`. */
-  async capture (host: Host, device: string, filter: string, work: () => Promise<void>): Promise<string> {
+  async capture(host: Host, device: string, filter: string, work: () => Promise<void>): Promise<string> {
     const given = ['-i', device, '--immediate-mode', '-U', '-w', '-', '-Z', 'root', filter]
     const child = spawn('nsenter', ['--net', '--target', String(host.pid), 'tcpdump', ...given])
     await once(child.stderr, 'data') // It listens.

@@ -14,22 +14,37 @@ const NAMES = ['a', 'b', 'c'] as const
 const hostOf = (name: string): string => `198.18.0.${name.charCodeAt(0)}`
 
 const network = readNetwork({
-  id: 'N1', name: 'lan', definition: { subnet: '10.20.0.0/16', gateway: '10.20.0.1', vxlan: 7 }
+  id: 'N1',
+  name: 'lan',
+  definition: { subnet: '10.20.0.0/16', gateway: '10.20.0.1', vxlan: 7 }
 }) as Network
 const networkNodes: readonly NetworkNode[] = NAMES.map((node, at) => ({
-  id: `R${node}`, network: 'N1', node, address: `10.20.0.${at + 2}`, hosts: [hostOf(node)]
+  id: `R${node}`,
+  network: 'N1',
+  node,
+  address: `10.20.0.${at + 2}`,
+  hosts: [hostOf(node)]
 }))
-const guest = (id: string, at: number): PublishedVm => readVm({
-  id, kind: 'vm', name: id, tags: {}, parent: '', keys: [], version: 1,
-  definition: { networks: [{ network: 'lan', address: `10.20.1.${at}`, mac: `02:00:00:00:01:0${at}` }] }
-}) as PublishedVm
+const guest = (id: string, at: number): PublishedVm =>
+  readVm({
+    id,
+    kind: 'vm',
+    name: id,
+    tags: {},
+    parent: '',
+    keys: [],
+    version: 1,
+    definition: { networks: [{ network: 'lan', address: `10.20.1.${at}`, mac: `02:00:00:00:01:0${at}` }] }
+  }) as PublishedVm
 
 const missing =
   spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0 ? false : 'needs root and nftables'
 
 t.test('guests of three nodes reach each other, the nodes and the outside', { skip: missing }, async t => {
   const all: Host[] = []
-  t.teardown(async () => { await Promise.all(all.map(async host => await host.stop())) })
+  t.teardown(async () => {
+    await Promise.all(all.map(async host => await host.stop()))
+  })
   const start = (): Host => {
     const host = new Host()
     all.push(host)

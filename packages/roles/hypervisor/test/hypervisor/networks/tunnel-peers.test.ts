@@ -21,7 +21,7 @@ const [a, b] = await Promise.all([new Host().ready(), new Host().ready()])
 t.teardown(async () => await Promise.all([a.stop(), b.stop()]))
 
 /** Tell both nodes about each other, and about a third one with the key that it has reported. */
-async function update ({ reportedKey = VALID_KEY, transferPort = TRANSFERS } = {}): Promise<void> {
+async function update({ reportedKey = VALID_KEY, transferPort = TRANSFERS } = {}): Promise<void> {
   const besideNat = [
     { node: 'a', hosts: [A], publicKey: await a.call('publicKey') },
     { node: 'b', hosts: [B], publicKey: await b.call('publicKey') },
@@ -32,11 +32,14 @@ async function update ({ reportedKey = VALID_KEY, transferPort = TRANSFERS } = {
 }
 
 const connect = async (port: number, timeoutMs: number): Promise<string | undefined> =>
-  await a.call('connect', await a.call('tunnelAddressOf', 'b') ?? B, port, timeoutMs)
+  await a.call('connect', (await a.call('tunnelAddressOf', 'b')) ?? B, port, timeoutMs)
 
 t.before(async () => {
   await a.call('ip', `link add eth0 type veth peer name eth0 netns ${b.pid}`)
-  for (const [host, address] of [[a, A], [b, B]] as const)
+  for (const [host, address] of [
+    [a, A],
+    [b, B]
+  ] as const)
     await host.call('ip', `address add ${address}/24 dev eth0\nlink set eth0 up`)
   for (const port of [TRANSFERS, MIGRATION, DATABASE]) await b.call('listen', port)
   await update() // This makes the keys.
@@ -44,7 +47,7 @@ t.before(async () => {
 })
 
 t.test('no reported key keeps a node from updating its peers', async t => {
-  for (const reportedKey of [`${'B'.repeat(43)}=`, `${'A'.repeat(43)}=`, await a.call('publicKey') ?? '']) {
+  for (const reportedKey of [`${'B'.repeat(43)}=`, `${'A'.repeat(43)}=`, (await a.call('publicKey')) ?? '']) {
     await update({ reportedKey })
     t.equal(await a.call('tunnelFailure'), null, reportedKey)
   }
@@ -52,7 +55,10 @@ t.test('no reported key keeps a node from updating its peers', async t => {
 
 t.test('every valid key is taken', async t => {
   const keys = Array.from({ length: 16 }, (_, byte) => Buffer.alloc(32, byte).toString('base64'))
-  t.strictSame(keys.map(publicKey => GUEST_NETWORKS.schema.parse({ node: { publicKey } }).publicKey), keys)
+  t.strictSame(
+    keys.map(publicKey => GUEST_NETWORKS.schema.parse({ node: { publicKey } }).publicKey),
+    keys
+  )
 })
 
 t.test('transfers, migrations and probes pass the tunnel', async t => {
@@ -81,7 +87,7 @@ t.test('the filter follows the port of transfers', async t => {
 })
 
 /** Let node b find all its programs but one. */
-async function hide (program: 'wg' | 'nft'): Promise<void> {
+async function hide(program: 'wg' | 'nft'): Promise<void> {
   await b.call('setPath', process.env['PATH'] ?? '')
   const [directory, names] = [`/run/without-${program}`, 'ip nft wg wireguard-go setsid sh'.replace(program, '')]
   await b.call('shell', `mkdir ${directory}; for name in ${names}; do ln -s $(command -v $name) ${directory}; done`)

@@ -7,17 +7,20 @@ import { PATHS_PER_ROUND, type Path, PathProbes } from '../../../src/hypervisor/
 const asked = new Set<string>()
 
 const pathTo = (name: string, passing: number, { peerMtu = 1_370, hasKernel = false } = {}): Path => ({
-  peer: { id: name, name }, isEncrypted: true, address: name, mtu: 1_370,
+  peer: { id: name, name },
+  isEncrypted: true,
+  address: name,
+  mtu: 1_370,
   echo: {
     reachesKernel: async () => hasKernel,
-    async ask (address, bytes) {
+    async ask(address, bytes) {
       asked.add(address)
       return bytes <= passing ? peerMtu : null
     }
   }
 })
 
-async function brokenAfter (...rounds: ReadonlyArray<readonly Path[]>): Promise<readonly number[]> {
+async function brokenAfter(...rounds: ReadonlyArray<readonly Path[]>): Promise<readonly number[]> {
   const probes = new PathProbes(0)
   for (const paths of rounds) await probes.round(paths)
   return probes.broken.map(({ passingBytes }) => passingBytes)
@@ -53,10 +56,22 @@ t.test('a round probes a bounded number of peers, and all get their turn', async
 t.test('a flow is blocked while nothing of it passes', async t => {
   const drops = new Drops()
   for (const [seconds, before, after, blocked] of [
-    [0, 50, 0, false], [5, 51, 0, false], [10, 52, 0, true], [15, 60, 1, false], [20, 70, 1, true], [25, 70, 1, true],
-    [90, 70, 1, false], [95, 0, 0, false]
+    [0, 50, 0, false],
+    [5, 51, 0, false],
+    [10, 52, 0, true],
+    [15, 60, 1, false],
+    [20, 70, 1, true],
+    [25, 70, 1, true],
+    [90, 70, 1, false],
+    [95, 0, 0, false]
   ] as const) {
-    drops.update(new Map([['inside-before', before], ['inside-after', after]]), seconds * 1_000)
+    drops.update(
+      new Map([
+        ['inside-before', before],
+        ['inside-after', after]
+      ]),
+      seconds * 1_000
+    )
     t.strictSame(drops.blocked, blocked ? ['inside'] : [], `after ${seconds} s`)
   }
 })
@@ -64,9 +79,14 @@ t.test('a flow is blocked while nothing of it passes', async t => {
 t.test('only the transactions of other programs are events', async t => {
   const read = ruleEventReader()
   for (const [line, event] of [
-    ['add table ip hivemind-signature', null], ['delete table bridge hivemind-hnabcd', null],
-    ['# new generation 7 by process 1 (nft)', null], ['delete rule ip hivemind-hnabcd routed handle 4', 'rules'],
-    ['add rule inet filter forward drop', 'firewall'], ['add element inet filter banned { 192.0.2.1 }', null],
-    ['# ERROR: We lost some netlink events!', null], ['delete table ip hivemind-forwarding', null]
-  ] as const) t.equal(read(line), event, line)
+    ['add table ip hivemind-signature', null],
+    ['delete table bridge hivemind-hnabcd', null],
+    ['# new generation 7 by process 1 (nft)', null],
+    ['delete rule ip hivemind-hnabcd routed handle 4', 'rules'],
+    ['add rule inet filter forward drop', 'firewall'],
+    ['add element inet filter banned { 192.0.2.1 }', null],
+    ['# ERROR: We lost some netlink events!', null],
+    ['delete table ip hivemind-forwarding', null]
+  ] as const)
+    t.equal(read(line), event, line)
 })

@@ -18,15 +18,15 @@ import { restoreVm } from '../../../src/shared/vm.ts'
 import { CHECKS_MEMORY, writingGuest } from '../../support/writing-guest.ts'
 
 const MOVES = Number(process.env['MOVES'] ?? 2)
-const skip = await driver.problem() ?? false
-const features = skip === false ? await driver.features?.() ?? [] : []
+const skip = (await driver.problem()) ?? false
+const features = skip === false ? ((await driver.features?.()) ?? []) : []
 const key = Buffer.alloc(32, 1)
 const base = mkdtempSync(join(tmpdir(), 'hm-machines-'))
 const image = writingGuest(base, CHECKS_MEMORY)
 t.teardown(() => rmSync(base, { recursive: true }))
 
 /** The places of a guest on two nodes. It runs on the first one. */
-async function startGuest (t: Test, definition: object): Promise<[Guest, Guest]> {
+async function startGuest(t: Test, definition: object): Promise<[Guest, Guest]> {
   const vm = { ...restoreVm('V1', 'web', { memoryMiB: 32, ...definition }), install: 1, run: 1, move: 1 }
   const makeGuest = (): Guest => {
     const directory = mkdtempSync(join(base, 'node-'))
@@ -44,11 +44,11 @@ async function startGuest (t: Test, definition: object): Promise<[Guest, Guest]>
 }
 
 /** @returns what it has said about its progress */
-async function move (from: Guest, to: Guest): Promise<readonly string[]> {
+async function move(from: Guest, to: Guest): Promise<readonly string[]> {
   const said: string[] = []
   await driver.deprovision(to)
   await driver.define(to)
-  const ports = await driver.migration?.receive(to, key, driver.migration.machineOf?.(from)) ?? {}
+  const ports = (await driver.migration?.receive(to, key, driver.migration.machineOf?.(from))) ?? {}
   await driver.migration?.send(from, { host: '127.0.0.1', ports, key }, text => said.push(text))
   await until(async () => (await driver.status(to)).process === 'held')
   await driver.stop(from)
@@ -57,7 +57,7 @@ async function move (from: Guest, to: Guest): Promise<readonly string[]> {
 }
 
 /** Whether the guest has checked all of its memory from now on, and found it intact. */
-async function isIntact (guest: Guest): Promise<boolean> {
+async function isIntact(guest: Guest): Promise<boolean> {
   const read = (): string => readFileSync(join(guest.directory, 'console.log'), 'latin1')
   const from = read().length
   await until(() => read().length >= from + 2)
@@ -68,7 +68,7 @@ const ask = async (guest: Guest, command: string, input = {}): Promise<unknown> 
   await (await findProcess(guest))?.qmp.execute(command, input)
 
 /** Let the memory need several rounds, as over a real network: QEMU only loses what is written between later ones. */
-async function slowDown (guest: Guest): Promise<void> {
+async function slowDown(guest: Guest): Promise<void> {
   const qmp = (await findProcess(guest))?.qmp
   const limit = (bytes: number): void =>
     void qmp?.execute('migrate-set-parameters', { 'max-bandwidth': bytes }).catch(() => {})
@@ -90,49 +90,62 @@ for (const [which, definition] of Object.entries({ new: { commonProcessor: 'west
   })
 }
 
-t.test('a guest keeps its processor, its other disks and the variables of UEFI when it moves', {
-  skip: skip || (!['uefi', 'processor x86-64-v3'].every(one => features.includes(one)) && 'needs ovmf and QEMU 7.2')
-}, async t => {
-  const disks = [{ name: 'root' }, { name: 'data', sizeMiB: 8 }]
-  const [from, to] = await startGuest(t, { memoryMiB: 128, processor: 'x86-64-v3', firmware: 'uefi', disks })
-  const variablesOf = (directory: string): Buffer => {
-    execFileSync('qemu-img', ['convert', '-U', join(directory, 'uefi_variables.qcow2'), join(base, 'variables')])
-    return readFileSync(join(base, 'variables'))
+t.test(
+  'a guest keeps its processor, its other disks and the variables of UEFI when it moves',
+  {
+    skip: skip || (!['uefi', 'processor x86-64-v3'].every(one => features.includes(one)) && 'needs ovmf and QEMU 7.2')
+  },
+  async t => {
+    const disks = [{ name: 'root' }, { name: 'data', sizeMiB: 8 }]
+    const [from, to] = await startGuest(t, { memoryMiB: 128, processor: 'x86-64-v3', firmware: 'uefi', disks })
+    const variablesOf = (directory: string): Buffer => {
+      execFileSync('qemu-img', ['convert', '-U', join(directory, 'uefi_variables.qcow2'), join(base, 'variables')])
+      return readFileSync(join(base, 'variables'))
+    }
+    const name = Buffer.from('BootOrder', 'utf16le')
+    t.notOk(readFileSync('/usr/share/OVMF/OVMF_VARS_4M.fd').includes(name))
+    // The firmware tries the disks after it has written their order.
+    await until(() => readFileSync(join(from.directory, 'console.log'), 'latin1').includes('BdsDxe'))
+    await driver.snapshots?.create(from, 'one')
+    t.ok(variablesOf(join(from.disks, 'snapshots', 'one')).includes(name), 'a snapshot has them')
+    t.match((await move(from, to)).join('\n'), /copying its memory: .* left in round/)
+    const processor = async (property: string) =>
+      await ask(to, 'qom-get', { path: '/machine/unattached/device[0]', property })
+    t.equal(await processor('avx2'), true)
+    t.equal(await processor('level'), 13, 'CPUID has the leaf that describes the registers of AVX')
+    await driver.stop(to)
+    t.ok(variablesOf(to.disks).includes(name))
+    t.match(execFileSync('qemu-img', ['info', join(to.disks, 'data.qcow2')]).toString(), /virtual size: 8 MiB/)
   }
-  const name = Buffer.from('BootOrder', 'utf16le')
-  t.notOk(readFileSync('/usr/share/OVMF/OVMF_VARS_4M.fd').includes(name))
-  // The firmware tries the disks after it has written their order.
-  await until(() => readFileSync(join(from.directory, 'console.log'), 'latin1').includes('BdsDxe'))
-  await driver.snapshots?.create(from, 'one')
-  t.ok(variablesOf(join(from.disks, 'snapshots', 'one')).includes(name), 'a snapshot has them')
-  t.match((await move(from, to)).join('\n'), /copying its memory: .* left in round/)
-  const processor = async (property: string) =>
-    await ask(to, 'qom-get', { path: '/machine/unattached/device[0]', property })
-  t.equal(await processor('avx2'), true)
-  t.equal(await processor('level'), 13, 'CPUID has the leaf that describes the registers of AVX')
-  await driver.stop(to)
-  t.ok(variablesOf(to.disks).includes(name))
-  t.match(execFileSync('qemu-img', ['info', join(to.disks, 'data.qcow2')]).toString(), /virtual size: 8 MiB/)
-})
+)
 
-t.test('a guest does not start if a feature of its processor is missing', {
-  skip: skip || (features.includes('processor icelake') && 'this machine can run guests with that processor')
-}, async t => {
-  await t.rejects(startGuest(t, { processor: 'icelake' }), { message: /doesn't support requested features/ })
-})
+t.test(
+  'a guest does not start if a feature of its processor is missing',
+  {
+    skip: skip || (features.includes('processor icelake') && 'this machine can run guests with that processor')
+  },
+  async t => {
+    await t.rejects(startGuest(t, { processor: 'icelake' }), { message: /doesn't support requested features/ })
+  }
+)
 
 t.test('QEMU is told only once where to listen, and not at a port that is taken', async t => {
   const taken = await listenAtFreePort(async port => {
     const server = createServer().listen(port)
-    t.teardown(() => { server.close() })
+    t.teardown(() => {
+      server.close()
+    })
     await once(server, 'listening')
   })
   t.capture(Math, 'random', () => (taken - PORTS.first) / PORTS.count)
   const tried: number[] = []
-  await t.rejects(listenAtFreePort(async port => {
-    tried.push(port)
-    throw new Error('refused')
-  }), { message: 'refused' })
+  await t.rejects(
+    listenAtFreePort(async port => {
+      tried.push(port)
+      throw new Error('refused')
+    }),
+    { message: 'refused' }
+  )
   t.equal(tried.length, 1)
   t.not(tried[0], taken)
 })

@@ -15,17 +15,23 @@ import type { Guest } from '../../../src/hypervisor/own-driver.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
 import { lastNumber, missingNumbers, writingGuest } from '../../support/writing-guest.ts'
 
-const skip = await driver.problem() ?? false
+const skip = (await driver.problem()) ?? false
 const key = Buffer.alloc(32, 1)
 const base = mkdtempSync(join(tmpdir(), 'hm-migration-'))
 const image = writingGuest(base)
 const vm = { ...restoreVm('V1', 'web', { memoryMiB: 32 }), install: 1, run: 4, move: 2 }
 
-function makeGuest (name: string): Guest {
+function makeGuest(name: string): Guest {
   const [disks, directory] = [join(base, name, 'disks'), join(base, name, 'run')]
   for (const path of [disks, directory]) mkdirSync(path, { recursive: true })
   return {
-    vm, disks, directory, image, links: [], signal: AbortSignal.timeout(300_000), log: (_level, text) => t.comment(text)
+    vm,
+    disks,
+    directory,
+    image,
+    links: [],
+    signal: AbortSignal.timeout(300_000),
+    log: (_level, text) => t.comment(text)
   }
 }
 
@@ -37,7 +43,7 @@ t.teardown(async () => {
 })
 
 /** Wait until the guest has told a greater number. */
-async function numberAbove (guest: Guest, least: number): Promise<number> {
+async function numberAbove(guest: Guest, least: number): Promise<number> {
   const serial = await driver.console(guest)
   let output = ''
   for await (const text of serial) {
@@ -50,10 +56,10 @@ async function numberAbove (guest: Guest, least: number): Promise<number> {
 const states = async (): Promise<ReadonlyArray<Process['process']>> =>
   await Promise.all([present, next].map(async guest => (await driver.status(guest)).process))
 
-async function receive (): Promise<Readonly<Record<string, number>>> {
+async function receive(): Promise<Readonly<Record<string, number>>> {
   await driver.deprovision(next)
   await driver.define(next)
-  const ports = await driver.migration?.receive(next, key) ?? {}
+  const ports = (await driver.migration?.receive(next, key)) ?? {}
   t.same(await states(), ['running', 'incoming'])
   return ports
 }
@@ -89,7 +95,7 @@ t.test('a guest that was paused when the role ended is resumed', { skip }, async
 })
 
 /** Let a guest go on that was sent completely, and end it. @returns numbers that its disk lacks */
-async function finish (from: Guest, to: Guest): Promise<readonly number[]> {
+async function finish(from: Guest, to: Guest): Promise<readonly number[]> {
   t.same([(await driver.status(from)).process, (await driver.status(to)).process], ['held', 'held'])
   await driver.stop(from)
   await driver.resume(to)
@@ -127,7 +133,11 @@ t.test('a guest moves while it writes, and loses nothing', { skip }, async t => 
   const qmp = (await findProcess(present))?.qmp
   await qmp?.execute('blockdev-add', { driver: 'null-co', 'node-name': 'snapshot-0', size: 65_540 * 512 })
   await qmp?.execute('blockdev-backup', {
-    'job-id': 'snapshot-0', device: 'disk0', target: 'snapshot-0', sync: 'full', speed: 65_536
+    'job-id': 'snapshot-0',
+    device: 'disk0',
+    target: 'snapshot-0',
+    sync: 'full',
+    speed: 65_536
   })
   await send(ports)
   t.same(await qmp?.execute('query-block-jobs'), [], 'all that it has written is on the disk of the other node')
@@ -140,7 +150,7 @@ t.test('a guest on a shared storage keeps its disks', { skip }, async t => {
   await numberAbove(present, 0)
   const other = { ...next, disks: present.disks }
   await driver.define(other)
-  const ports = await driver.migration?.receive(other, key) ?? {}
+  const ports = (await driver.migration?.receive(other, key)) ?? {}
   t.same(Object.keys(ports), ['memory'])
   await send(ports)
   t.same(await finish(present, other), [])

@@ -12,7 +12,8 @@ t.test('a guest has halted only if the end of a panic is its last output', async
     [`---[ end ${REASON} ]---\r\nroot@web:~# `, false],
     [`${REASON}\r\nRebooting in 10 seconds..\r\n`, false],
     ['', false]
-  ] as const) t.equal(endsInPanic(output), expected, JSON.stringify(output))
+  ] as const)
+    t.equal(endsInPanic(output), expected, JSON.stringify(output))
 })
 
 t.test('two panics within ten minutes are a loop, until the guest has run for twice as long', async t => {

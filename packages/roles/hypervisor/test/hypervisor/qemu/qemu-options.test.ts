@@ -11,26 +11,41 @@ import { Qmp } from '../../../src/hypervisor/drivers/qemu/qmp.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
 
 const link: GuestLink = {
-  network: 'lan', mac: '02:00:00:00:00:0A', address: '10.20.0.5', prefix: 20, gateway: '10.20.0.1',
-  nameServers: ['10.20.0.1'], device: 'tap7', mtu: 1_450
+  network: 'lan',
+  mac: '02:00:00:00:00:0A',
+  address: '10.20.0.5',
+  prefix: 20,
+  gateway: '10.20.0.1',
+  nameServers: ['10.20.0.1'],
+  device: 'tap7',
+  mtu: 1_450
 }
 const kernel: ImageFile = { sha256: 'a', format: 'kernel', path: '/images/a', parameters: 'quiet init=/x' }
 const architecture = ARCHITECTURES['x64'] as Architecture
 
-function optionsOf (name: string, image: ImageFile | null, definition: object = {}): readonly string[] {
+function optionsOf(name: string, image: ImageFile | null, definition: object = {}): readonly string[] {
   const vm = restoreVm('V1', name, { networks: [{ network: 'lan' }], ...definition })
-  return commandLine({ vm, disks: '/disks, old/V1', directory: '/run/V1', image, links: [link] }, {
-    architecture, accelerator: 'tcg', vhost: false
-  })
+  return commandLine(
+    { vm, disks: '/disks, old/V1', directory: '/run/V1', image, links: [link] },
+    {
+      architecture,
+      accelerator: 'tcg',
+      vhost: false
+    }
+  )
 }
 
 const valuesOf = (options: readonly string[], name: string): readonly string[] =>
-  options.flatMap((option, at) => option === name ? [options[at + 1] ?? ''] : [])
+  options.flatMap((option, at) => (option === name ? [options[at + 1] ?? ''] : []))
 
 t.test('names and paths never become options', async t => {
-  const options = optionsOf('web,process=x -S', { ...kernel, format: 'raw', path: '/images/a,b' }, {
-    disks: [{ name: 'root' }, { name: 'a-disk-with-a-long-name' }]
-  })
+  const options = optionsOf(
+    'web,process=x -S',
+    { ...kernel, format: 'raw', path: '/images/a,b' },
+    {
+      disks: [{ name: 'root' }, { name: 'a-disk-with-a-long-name' }]
+    }
+  )
   t.same(valuesOf(options, '-name'), ['guest=web,,process=x -S'])
   const [root, second] = valuesOf(options, '-blockdev').map(value => JSON.parse(value))
   t.match(root, {
@@ -60,11 +75,18 @@ t.test('cloud-init gets the networks by MAC address, and a new instance with eac
     version: 2,
     ethernets: {
       eth0: {
-        match: { macaddress: '02:00:00:00:00:0a' }, 'set-name': 'eth0', mtu: 1_450, addresses: ['10.20.0.5/20'],
-        routes: [{ to: '0.0.0.0/0', via: '10.20.0.1' }], nameservers: { addresses: ['10.20.0.1'] }
+        match: { macaddress: '02:00:00:00:00:0a' },
+        'set-name': 'eth0',
+        mtu: 1_450,
+        addresses: ['10.20.0.5/20'],
+        routes: [{ to: '0.0.0.0/0', via: '10.20.0.1' }],
+        nameservers: { addresses: ['10.20.0.1'] }
       },
       eth1: {
-        match: { macaddress: '02:00:00:00:00:0b' }, 'set-name': 'eth1', mtu: 1_450, addresses: ['10.30.0.5/20']
+        match: { macaddress: '02:00:00:00:00:0b' },
+        'set-name': 'eth1',
+        mtu: 1_450,
+        addresses: ['10.30.0.5/20']
       }
     }
   })
@@ -76,15 +98,17 @@ t.test('cloud-init gets the search domain, without which systemd-resolved finds 
 })
 
 /** A stream whose other end writes what a test says. */
-function connection (): { readonly stream: PassThrough, readonly say: (message: object) => void } {
+function connection(): { readonly stream: PassThrough; readonly say: (message: object) => void } {
   const stream = new PassThrough()
-  const say = (message: object): void => { stream.push(`${JSON.stringify(message)}\r\n`) }
+  const say = (message: object): void => {
+    stream.push(`${JSON.stringify(message)}\r\n`)
+  }
   // What the client writes does not come back.
   stream._transform = (_chunk, _encoding, done) => done()
   return { stream, say }
 }
 
-async function opened () {
+async function opened() {
   const { stream, say } = connection()
   const opening = Qmp.open(stream)
   say({ QMP: { version: {} } })
@@ -94,26 +118,32 @@ async function opened () {
 }
 
 t.test('answers and events are read however they are cut into pieces', async t => {
-  await fc.assert(fc.asyncProperty(
-    fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 5 }), fc.array(fc.nat(60), { maxLength: 20 }),
-    async (texts, cuts) => {
-      const { qmp, stream } = await opened()
-      const events: unknown[] = []
-      qmp.listen(({ data }) => events.push(data['text']))
-      const answers = texts.map(async () => await qmp.execute('query'))
-      const lines = texts.map((text, at) =>
-        `${JSON.stringify({ event: 'E', data: { text } })}\n${JSON.stringify({ return: text, id: at + 2 })}\n`)
-      let rest = Buffer.from(lines.join(''))
-      for (const cut of cuts) {
-        stream.push(rest.subarray(0, cut + 1))
-        rest = rest.subarray(cut + 1)
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 5 }),
+      fc.array(fc.nat(60), { maxLength: 20 }),
+      async (texts, cuts) => {
+        const { qmp, stream } = await opened()
+        const events: unknown[] = []
+        qmp.listen(({ data }) => events.push(data['text']))
+        const answers = texts.map(async () => await qmp.execute('query'))
+        const lines = texts.map(
+          (text, at) =>
+            `${JSON.stringify({ event: 'E', data: { text } })}\n${JSON.stringify({ return: text, id: at + 2 })}\n`
+        )
+        let rest = Buffer.from(lines.join(''))
+        for (const cut of cuts) {
+          stream.push(rest.subarray(0, cut + 1))
+          rest = rest.subarray(cut + 1)
+        }
+        stream.push(rest)
+        t.same(await Promise.all(answers), texts)
+        t.same(events, texts)
+        qmp.close()
       }
-      stream.push(rest)
-      t.same(await Promise.all(answers), texts)
-      t.same(events, texts)
-      qmp.close()
-    }
-  ), { seed: 1, numRuns: 50 })
+    ),
+    { seed: 1, numRuns: 50 }
+  )
 })
 
 t.test('the end of a migration is seen, although QEMU tells nothing about it', async t => {

@@ -25,16 +25,21 @@ import { type PublishedVm, restoreVm } from '../../../src/shared/vm.ts'
 import { guestImage, lacksForGuests } from '../../support/guest-image.ts'
 import { storedVm } from '../../support/records.ts'
 
-const skip = lacksForGuests() || await driver.problem() || false
+const skip = lacksForGuests() || (await driver.problem()) || false
 
 /** Its path is longer than that of a unix socket can be. */
-function makeGuest (t: Test, image: ImageFile, definition: Partial<PublishedVm> = {}): Guest {
+function makeGuest(t: Test, image: ImageFile, definition: Partial<PublishedVm> = {}): Guest {
   const base = mkdtempSync(join(tmpdir(), `hm-qemu-${'x'.repeat(100)}-`))
   const [disks, directory] = [join(base, 'disks'), join(base, 'run')]
   for (const path of [disks, directory]) mkdirSync(path)
   const guest: Guest = {
     vm: storedVm(restoreVm('V1', 'web, first', { memoryMiB: 128 }), { install: 1, run: 1, ...definition }),
-    disks, directory, image, links: [], signal: AbortSignal.timeout(300_000), log: (_level, text) => t.comment(text)
+    disks,
+    directory,
+    image,
+    links: [],
+    signal: AbortSignal.timeout(300_000),
+    log: (_level, text) => t.comment(text)
   }
   t.teardown(async () => {
     await driver.stop(guest)
@@ -43,23 +48,25 @@ function makeGuest (t: Test, image: ImageFile, definition: Partial<PublishedVm> 
   return guest
 }
 
-const reaches = async (guest: Guest, state: Process['process']): Promise<Process> => await until(state, async () => {
-  const found = await driver.status(guest)
-  return found.process === state && found
-})
+const reaches = async (guest: Guest, state: Process['process']): Promise<Process> =>
+  await until(state, async () => {
+    const found = await driver.status(guest)
+    return found.process === state && found
+  })
 
 /** Wait until a guest writes something, from now on. */
-const written = (console: Duplex, text: RegExp): Promise<void> => new Promise((resolve, reject) => {
-  let all = ''
-  const read = (chunk: Buffer): void => {
-    all += chunk.toString()
-    if (!text.test(all)) return
-    console.off('data', read)
-    resolve()
-  }
-  console.on('data', read)
-  console.once('end', () => reject(new Error(`the guest ended after: ${all}`)))
-})
+const written = (console: Duplex, text: RegExp): Promise<void> =>
+  new Promise((resolve, reject) => {
+    let all = ''
+    const read = (chunk: Buffer): void => {
+      all += chunk.toString()
+      if (!text.test(all)) return
+      console.off('data', read)
+      resolve()
+    }
+    console.on('data', read)
+    console.once('end', () => reject(new Error(`the guest ended after: ${all}`)))
+  })
 
 /** The shell asks for the position of the cursor when it is ready. What is typed before that can be lost. */
 const PROMPT = /# .\[6n/
@@ -68,7 +75,12 @@ const DONE = /done.*# .\[6n/s
 t.test('a guest outlives the role, shuts down by itself, and goes back to a snapshot', { skip }, async t => {
   const { kernel, parameters } = await guestImage(t)
   const image = { sha256: 'k', format: 'kernel', path: join(kernel, '..'), parameters } as const
-  const guest = makeGuest(t, image, { disks: [{ name: 'root', sizeMiB: 0 }, { name: 'data', sizeMiB: 10 }] })
+  const guest = makeGuest(t, image, {
+    disks: [
+      { name: 'root', sizeMiB: 0 },
+      { name: 'data', sizeMiB: 10 }
+    ]
+  })
   await driver.provision(guest)
   await driver.define(guest)
   await driver.start(guest)
@@ -113,12 +125,14 @@ t.test('a guest outlives the role, shuts down by itself, and goes back to a snap
 const PROGRAM = Buffer.from('baf803b06feeb06beeebf8', 'hex')
 
 /** A disk that boots at once. */
-function bootSector (t: Test): ImageFile {
+function bootSector(t: Test): ImageFile {
   const directory = mkdtempSync(join(tmpdir(), 'hm-qemu-image-'))
-  t.teardown(() => { rmSync(directory, { recursive: true }) })
+  t.teardown(() => {
+    rmSync(directory, { recursive: true })
+  })
   const content = Buffer.alloc(1_048_576)
   PROGRAM.copy(content)
-  content.writeUInt16LE(0xAA55, 510)
+  content.writeUInt16LE(0xaa55, 510)
   const path = join(directory, 'image, raw')
   writeFileSync(path, content)
   return { sha256: createHash('sha256').update(content).digest('hex'), format: 'raw', path, parameters: '' }
@@ -164,7 +178,12 @@ t.test('a crashed guest can be started again, and the image stays as it is', { s
 })
 
 const WITH_DATA = {
-  wanted: 'running', installed: true, disks: [{ name: 'root', sizeMiB: 0 }, { name: 'data', sizeMiB: 1 }]
+  wanted: 'running',
+  installed: true,
+  disks: [
+    { name: 'root', sizeMiB: 0 },
+    { name: 'data', sizeMiB: 1 }
+  ]
 } satisfies Partial<PublishedVm>
 
 t.test('a deleted disk is reported, is saved by a snapshot, and is not replaced by an empty one', { skip }, async t => {
@@ -202,7 +221,10 @@ t.test('a deleted disk is reported, is saved by a snapshot, and is not replaced 
   process.kill(pid, 'SIGKILL')
 })
 
-for (const [panic, problem] of [[0, 'has halted in a kernel panic'], [-1, 'keeps rebooting after a kernel panic']]) {
+for (const [panic, problem] of [
+  [0, 'has halted in a kernel panic'],
+  [-1, 'keeps rebooting after a kernel panic']
+]) {
   t.test(`a guest that ${problem} is reported, until it gets another order`, { skip }, async t => {
     const { kernel, parameters: usual } = await guestImage(t)
     const parameters = `${usual} rdinit=/bin/false panic=${panic}`
@@ -231,7 +253,7 @@ t.test('snapshots are taken, listed, restored and removed with asks', { skip }, 
     }
   }
   const ask = async (name: string, snapshot?: string): Promise<unknown> => {
-    const answer = await node.ask(name, { vm: 'V1', ...snapshot === undefined ? {} : { snapshot } })
+    const answer = await node.ask(name, { vm: 'V1', ...(snapshot === undefined ? {} : { snapshot }) })
     if (snapshot === undefined) return answer
     const values: unknown[] = []
     for await (const value of answer as AsyncIterable<unknown>) values.push(value)

@@ -21,7 +21,7 @@ import { volumeDefinition } from '../../../src/shared/volume.ts'
 import { inVolume, MovingNode } from '../../support/moving-node.ts'
 import { shell } from '../../support/odd-files.ts'
 
-const skip = await volume.problem() ?? await protectionProblem()
+const skip = (await volume.problem()) ?? (await protectionProblem())
 if (skip !== null) {
   t.pass('', { skip })
   process.exit()
@@ -58,31 +58,46 @@ const COMMANDS = {
   end: 21
 }
 const ATTRIBUTES = {
-  uuid: 1, transid: 2, inode: 3, mode: 5, device: 8, path: 15, to: 16, target: 17, offset: 18, data: 19,
-  cloneUuid: 20, cloneTransid: 21, clonePath: 22, cloneOffset: 23, cloneLength: 24
+  uuid: 1,
+  transid: 2,
+  inode: 3,
+  mode: 5,
+  device: 8,
+  path: 15,
+  to: 16,
+  target: 17,
+  offset: 18,
+  data: 19,
+  cloneUuid: 20,
+  cloneTransid: 21,
+  clonePath: 22,
+  cloneOffset: 23,
+  cloneLength: 24
 }
 type Attributes = Partial<Record<keyof typeof ATTRIBUTES, string | number | Buffer>>
 
-function integer (value: number, bytes: number): Buffer {
+function integer(value: number, bytes: number): Buffer {
   const buffer = Buffer.alloc(8)
   buffer.writeBigUInt64LE(BigInt(value))
   return buffer.subarray(0, bytes)
 }
 
-function crc32c (bytes: Buffer): number {
+function crc32c(bytes: Buffer): number {
   let crc = 0
   for (const byte of bytes) {
     crc ^= byte
-    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82F6_3B78 : 0)
+    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0x82f6_3b78 : 0)
   }
   return crc >>> 0
 }
 
-function command (name: keyof typeof COMMANDS, attributes: Attributes = {}): Buffer {
-  const body = Buffer.concat(Object.entries({ inode: 1, offset: 0, ...attributes }).flatMap(([key, value]) => {
-    const bytes = typeof value === 'number' ? integer(value, 8) : Buffer.from(value)
-    return [integer(ATTRIBUTES[key as keyof Attributes], 2), integer(bytes.length, 2), bytes]
-  }))
+function command(name: keyof typeof COMMANDS, attributes: Attributes = {}): Buffer {
+  const body = Buffer.concat(
+    Object.entries({ inode: 1, offset: 0, ...attributes }).flatMap(([key, value]) => {
+      const bytes = typeof value === 'number' ? integer(value, 8) : Buffer.from(value)
+      return [integer(ATTRIBUTES[key as keyof Attributes], 2), integer(bytes.length, 2), bytes]
+    })
+  )
   const whole = Buffer.concat([integer(body.length, 4), integer(COMMANDS[name], 2), integer(0, 4), body])
   whole.writeUInt32LE(crc32c(whole), 6)
   return whole
@@ -117,9 +132,13 @@ const cloning =
     ]
   }
 
-async function transfer (standby: Guest, forgery: Forgery, signal = standby.signal): Promise<void> {
+async function transfer(standby: Guest, forgery: Forgery, signal = standby.signal): Promise<void> {
   await new Transfer({
-    places: [standby], journal, signal, needsNewFiles: false, committed: () => {},
+    places: [standby],
+    journal,
+    signal,
+    needsNewFiles: false,
+    committed: () => {},
     ask: async ({ step, transfer, standbys: [asked] }) =>
       Readable.from(step === 'send' ? forgery(parentName('V', transfer), parentName('V', asked?.parent ?? '')) : [])
   }).run()
@@ -141,21 +160,37 @@ const FORGERIES: ReadonlyArray<readonly [string, RegExp, Forgery, AbortSignal?]>
   ['writes to its parent', /Read-only/, (name, parent) => [begin(name), write(`../${parent}/data/row`), END]],
   ['has a link for its files', /data is a link/, name => [begin(name), symlink('data', root), END]],
   ['has a link for its snapshot', /is a link/, name => [begin('other'), symlink(`../${name}`, root), END]],
-  ['has a link for its parent', /is a link/, (name, parent) =>
-    [begin(name), ROW, rename(`../${parent}`, '../hidden'), symlink(`../${parent}`, root), END]],
+  [
+    'has a link for its parent',
+    /is a link/,
+    (name, parent) => [begin(name), ROW, rename(`../${parent}`, '../hidden'), symlink(`../${parent}`, root), END]
+  ],
   ['has another snapshot', /exactly the snapshot/, () => [begin('volume'), ROW, END]],
-  ['breaks after a whole snapshot', /damaged/, function * (name) {
-    yield * [begin(name), ROW, END]
-    throw new Error('what has arrived is damaged')
-  }],
-  ['has no end', /much longer than the volume/, function * (name) {
-    yield * [begin(name), ROW]
-    for (const again = Buffer.concat(Array(20).fill(write('data/row', 'x'.repeat(49_152)))); ;) yield again
-  }],
-  ['waits for a pipe', /it is promoted/, function * (name) {
-    yield * cloning('pipe')(name)
-    setTimeout(() => halt.abort(new Error('it is promoted')), 300)
-  }, halt.signal]
+  [
+    'breaks after a whole snapshot',
+    /damaged/,
+    function* (name) {
+      yield* [begin(name), ROW, END]
+      throw new Error('what has arrived is damaged')
+    }
+  ],
+  [
+    'has no end',
+    /much longer than the volume/,
+    function* (name) {
+      yield* [begin(name), ROW]
+      for (const again = Buffer.concat(Array(20).fill(write('data/row', 'x'.repeat(49_152)))); ; ) yield again
+    }
+  ],
+  [
+    'waits for a pipe',
+    /it is promoted/,
+    function* (name) {
+      yield* cloning('pipe')(name)
+      setTimeout(() => halt.abort(new Error('it is promoted')), 300)
+    },
+    halt.signal
+  ]
 ]
 
 for (const [what, refusal, forgery, signal] of FORGERIES) {
@@ -192,8 +227,14 @@ t.test('a commit that has renamed only one record of its group is finished by th
     to: join(directory, name)
   }))
   for (const { from } of renames) writeFileSync(from, 'new')
-  await t.rejects(journal.commit(renames, () => {}), { code: 'ENOENT' })
+  await t.rejects(
+    journal.commit(renames, () => {}),
+    { code: 'ENOENT' }
+  )
   mkdirSync(join(directory, 'later'))
   await new Journal(directory).replay()
-  t.same(renames.map(({ to }) => readFileSync(to, 'utf8')), ['new', 'new'])
+  t.same(
+    renames.map(({ to }) => readFileSync(to, 'utf8')),
+    ['new', 'new']
+  )
 })

@@ -13,17 +13,23 @@ import { requestPath } from '../../../src/hypervisor/transfer/standby-protocol.t
 const [HOST, KEY] = ['127.0.0.1', deriveKey(Buffer.from('secret'), 'files')]
 
 /** A stream whose first bytes are on their way. `sent` is what the sender learns. */
-async function begin (
-  t: Test, idleConnections = 0
-): Promise<{ content: PassThrough, received: Readable, sent: Promise<void> }> {
+async function begin(
+  t: Test,
+  idleConnections = 0
+): Promise<{ content: PassThrough; received: Readable; sent: Promise<void> }> {
   const [content, { promise: sent, resolve }] = [new PassThrough(), Promise.withResolvers<void>()]
-  const server = makeFileServer({
-    imageFile: () => null, disksOf: () => null, log: () => {},
-    async answerStandby (_, send, closed) {
-      resolve(send(content, closed))
-      await sent
-    }
-  }, () => KEY)
+  const server = makeFileServer(
+    {
+      imageFile: () => null,
+      disksOf: () => null,
+      log: () => {},
+      async answerStandby(_, send, closed) {
+        resolve(send(content, closed))
+        await sent
+      }
+    },
+    () => KEY
+  )
   await once(server.listen(0, HOST), 'listening')
   const to = { host: HOST, port: (server.address() as AddressInfo).port }
   const idle = Array.from({ length: idleConnections }, () => connect({ ...to, localAddress: '127.0.0.2' }))

@@ -30,7 +30,9 @@ import { dockerArchive, imageFile, type TarEntry, tarArchive } from '../../suppo
 import { DISK_TRAPS, SECRET, TRAPS, Traps } from '../../support/traps.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? await volume.problem() ??
+const skip =
+  (await container.problem()) ??
+  (await volume.problem()) ??
   (existsSync(BUSYBOX) && findProgram('qemu-img') !== undefined ? null : 'it needs busybox-static and qemu-utils')
 if (skip !== null) {
   t.pass('', { skip })
@@ -47,7 +49,11 @@ t.teardown(() => {
 })
 
 const fresh = (): string => mkdtempSync(join(traps.root, 'work-'))
-const works = async (work: Promise<unknown>): Promise<boolean> => await work.then(() => true, () => false)
+const works = async (work: Promise<unknown>): Promise<boolean> =>
+  await work.then(
+    () => true,
+    () => false
+  )
 const expectUntouched = (t: Test, what: string): boolean => t.equal(traps.state, untouched, what)
 const SHELL: TarEntry = { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }
 
@@ -66,15 +72,19 @@ t.test('no order of entries leads tar out of a layer, a tree or a volume', async
   }
   let unpacked = 0
   for (let round = 0; round < 40; round++) {
-    const layers = [2, 2 + round % 4].map(length => Array.from({ length }, entry))
+    const layers = [2, 2 + (round % 4)].map(length => Array.from({ length }, entry))
     const place = fresh()
-    const stack = layers.map((entries, at) =>
-      ({ ...imageFile(join(place, `${at}.tar`), tarArchive(entries)), unpacked: join(place, `${at}`) }))
+    const stack = layers.map((entries, at) => ({
+      ...imageFile(join(place, `${at}.tar`), tarArchive(entries)),
+      unpacked: join(place, `${at}`)
+    }))
     const unpack = round % 2 === 0 ? unpackTree : unpackExactly
     if (await works(unpack(Readable.from([tarArchive(layers.flat())]), fresh(), signal))) unpacked++
-    await works(round % 4 < 2
-      ? stackLayers(stack, signal)
-      : new UnpackedImages(fresh()).get(imageFile(join(place, 'image.tar'), dockerArchive({}, layers)), signal))
+    await works(
+      round % 4 < 2
+        ? stackLayers(stack, signal)
+        : new UnpackedImages(fresh()).get(imageFile(join(place, 'image.tar'), dockerArchive({}, layers)), signal)
+    )
     if (traps.state !== untouched) return void expectUntouched(t, JSON.stringify(layers))
   }
   t.ok(unpacked > 0, `${unpacked} were unpacked`)
@@ -82,14 +92,26 @@ t.test('no order of entries leads tar out of a layer, a tree or a volume', async
 
 t.test('an archive has no trap in place of a file, and no disk that names another file', async t => {
   const about = description.parse({
-    format: 1, createdAt: '', name: 'v', tags: {}, definition: {}, volumes: [{ name: 'data', sizeMiB: 16 }],
-    disks: ['root'], parameters: '', config: {}
+    format: 1,
+    createdAt: '',
+    name: 'v',
+    tags: {},
+    definition: {},
+    volumes: [{ name: 'data', sizeMiB: 16 }],
+    disks: ['root'],
+    parameters: '',
+    config: {}
   })
-  const files = ['guest.json', ...entriesOf(about)]
-    .map((name): TarEntry => ({ type: 'file', name, text: JSON.stringify(about) }))
+  const files = ['guest.json', ...entriesOf(about)].map(
+    (name): TarEntry => ({ type: 'file', name, text: JSON.stringify(about) })
+  )
   for (const [at, { name }] of files.entries()) {
     const archive = gzipSync(tarArchive(files.with(at, traps.entry(name, traps.pick(TRAPS)))))
-    await t.rejects(unpackArchive(Readable.from([archive]), fresh(), () => {}), /no intact archive/, name)
+    await t.rejects(
+      unpackArchive(Readable.from([archive]), fresh(), () => {}),
+      /no intact archive/,
+      name
+    )
   }
   for (const trap of DISK_TRAPS) {
     const directory = fresh()
@@ -144,10 +166,16 @@ t.test('a container with traps in its image, its changes and its volume stays in
       if (round % 2 === 0) traps.plant(join(root, 'data/planted'), traps.pick(TRAPS)) // Or it is filled from the image.
     })
     const moved = node.next(oldVolume)
-    const from = node.guest({
-      driver: 'container', run: 1, command: [BUSYBOX, 'sh', '-c', `${script}; echo has-run`], workdir: '/srv',
-      volumes: [{ name: 'data', path: '/in' }]
-    }, { image, volume: () => ({ file: volumeFile(moved), directory: moved.directory, sizeMiB: 16 }) })
+    const from = node.guest(
+      {
+        driver: 'container',
+        run: 1,
+        command: [BUSYBOX, 'sh', '-c', `${script}; echo has-run`],
+        workdir: '/srv',
+        volumes: [{ name: 'data', path: '/in' }]
+      },
+      { image, volume: () => ({ file: volumeFile(moved), directory: moved.directory, sizeMiB: 16 }) }
+    )
     await container.provision(from)
     for (const name of chosen.filter(name => !inImage.includes(name)))
       traps.plant(join(from.disks, 'root/upper', name), traps.pick(TRAPS))
@@ -162,7 +190,10 @@ t.test('a container with traps in its image, its changes and its volume stays in
     const archive = fresh()
     await works(copyContainer(to, ['data'], [], archive))
     const seen = [printed, ...readdirSync(archive).map(name => readFileSync(join(archive, name), 'latin1'))]
-    t.notOk(seen.some(one => one.includes(SECRET)), 'neither its output nor its export has a file of the node')
+    t.notOk(
+      seen.some(one => one.includes(SECRET)),
+      'neither its output nor its export has a file of the node'
+    )
     await container.undefine(to)
     await container.deprovision(to)
     expectUntouched(t, chosen.join(' '))
@@ -171,13 +202,18 @@ t.test('a container with traps in its image, its changes and its volume stays in
 })
 
 const DISKS = [
-  'root.qcow2', 'data.qcow2', 'uefi_variables.qcow2', 'snapshots/one/root.qcow2', 'snapshots/one/data.qcow2',
-  'restore/root.qcow2', 'restore/data.qcow2'
+  'root.qcow2',
+  'data.qcow2',
+  'uefi_variables.qcow2',
+  'snapshots/one/root.qcow2',
+  'snapshots/one/data.qcow2',
+  'restore/root.qcow2',
+  'restore/data.qcow2'
 ]
 const BESIDE = ['image.json', 'snapshots', 'snapshots/one', 'snapshots/one/snapshot.json', 'restore', 'restore.new']
 
 /** All that opens the disks of a stopped machine. @returns whether it was exported */
-async function useMachine (guest: Guest): Promise<boolean> {
+async function useMachine(guest: Guest): Promise<boolean> {
   const larger = { ...guest.vm, disks: guest.vm.disks.map(({ name }) => ({ name, sizeMiB: 2 })) }
   const snapshotted = { place: guest, snapshots, startedWith: {}, snapshotting: new Set<string>(), wake: () => {} }
   const isExported = await works(copyMachine(snapshotted, guest.image, fresh(), signal))

@@ -2,8 +2,19 @@
 import { execFileSync } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
 import {
-  closeSync, existsSync, linkSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync,
-  truncateSync, writeFileSync, writeSync
+  closeSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+  writeSync
 } from 'node:fs'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
@@ -50,14 +61,14 @@ t.before(async () => await source.serve(HOST, 0))
 t.teardown(() => source.close())
 
 /** An empty directory for a test. */
-function target (name: string): string {
+function target(name: string): string {
   const path = join(directory, 'next', name)
   mkdirSync(path)
   return path
 }
 
 /** Forwards to the source, and breaks the connections after so many bytes, the first times. */
-async function breaking (bytes: number, times: number): Promise<{ readonly port: number, readonly server: Server }> {
+async function breaking(bytes: number, times: number): Promise<{ readonly port: number; readonly server: Server }> {
   let left = times
   const end = (socket: Socket) => () => socket.destroy()
   const server = createServer(socket => {
@@ -165,7 +176,7 @@ t.test('an image is fetched from any node that has it, and checked', async t => 
 })
 
 /** A server of its own, whose secret can be replaced. */
-async function rekeyable (t: Test) {
+async function rekeyable(t: Test) {
   let value = 'secret'
   const secret = async (): Promise<Buffer> => Buffer.from(value)
   const server = transfer('A', { secret })
@@ -198,11 +209,14 @@ t.test('a fetch that has begun with a replaced key goes on with the new one', as
 
 t.test('only a node behind another router is dialled through the tunnel', async t => {
   const rows = [
-    [undefined, undefined, 'advertised'], ['home', undefined, 'advertised'], ['home', 'home', 'advertised'],
-    [undefined, 'home', 'tunnel'], ['office', 'home', 'tunnel']
+    [undefined, undefined, 'advertised'],
+    ['home', undefined, 'advertised'],
+    ['home', 'home', 'advertised'],
+    [undefined, 'home', 'tunnel'],
+    ['office', 'home', 'tunnel']
   ] as const
   for (const [own, observedAddress, host] of rows) {
-    const other = { name: 'b', port: 1, addresses: ['advertised'], ...observedAddress && { observedAddress } }
+    const other = { name: 'b', port: 1, addresses: ['advertised'], ...(observedAddress && { observedAddress }) }
     t.equal(sourceOf(other, { observedAddress: own }, 'tunnel')?.host, host, `${own} to ${observedAddress}`)
   }
 })

@@ -7,7 +7,10 @@ import { findProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { MIB } from '../../../src/hypervisor/os/files.ts'
 import {
-  fileSystemProblem, keepReservations, makeFileSystem, mountAt
+  fileSystemProblem,
+  keepReservations,
+  makeFileSystem,
+  mountAt
 } from '../../../src/hypervisor/volumes/file-system.ts'
 import { BTRFS } from '../../../src/hypervisor/volumes/formats/btrfs.ts'
 import { EXT4 } from '../../../src/hypervisor/volumes/formats/ext4.ts'
@@ -20,7 +23,7 @@ const output = (program: string, ...words: readonly string[]): string =>
 const cachedBytes = (file: string): number => Number(output('fincore', '--bytes', '--noheadings', '--output=RES', file))
 
 /** A volume with `ROWS`, on a node's disk of its own. */
-async function createVolume (t: Test, { format = EXT4, type = 'ext4', sectorBytes = 512, stableWrites = 0 } = {}) {
+async function createVolume(t: Test, { format = EXT4, type = 'ext4', sectorBytes = 512, stableWrites = 0 } = {}) {
   const directory = mkdtempSync('/var/tmp/hm-')
   const [disk, node, point] = [join(directory, 'disk'), join(directory, 'node'), join(directory, 'guests/mount')]
   const [file, table] = [join(node, 'volume'), join(point, 'table')]
@@ -45,7 +48,8 @@ async function createVolume (t: Test, { format = EXT4, type = 'ext4', sectorByte
   return { guests: join(directory, 'guests'), file, point, table, copiesAfterReading }
 }
 
-const skip = fileSystemProblem() ??
+const skip =
+  fileSystemProblem() ??
   (['mkfs.btrfs', 'fincore'].some(name => findProgram(name) === undefined) && 'needs btrfs-progs and util-linux-extra')
 
 for (const [name, format] of Object.entries({ ext4: EXT4, btrfs: BTRFS })) {
@@ -57,7 +61,9 @@ for (const [name, format] of Object.entries({ ext4: EXT4, btrfs: BTRFS })) {
 }
 
 for (const [name, disk] of Object.entries({
-  'sectors of 4 KiB': { sectorBytes: 4_096 }, btrfs: { type: 'btrfs' }, 'stable writes': { stableWrites: 1 }
+  'sectors of 4 KiB': { sectorBytes: 4_096 },
+  btrfs: { type: 'btrfs' },
+  'stable writes': { stableWrites: 1 }
 })) {
   t.test(`on a disk with ${name}, a volume works without direct I/O`, { skip }, async t => {
     const { file, point, table } = await createVolume(t, disk)

@@ -10,10 +10,14 @@ const GAPS_MS = { 256: 132, 640: 260, 1024: 356, 8192: 500 }
 
 t.test('each disk is checked in time for the fastest writer, and not as often as its smallest neighbour', async t => {
   const checks = new Map(Object.keys(GAPS_MS).map(id => [id, [] as number[]]))
-  let [nowMs, timer] = [1, { run () {}, ms: 0 }]
+  let [nowMs, timer] = [1, { run() {}, ms: 0 }]
   const fakes = [
     t.capture(performance, 'now', () => nowMs),
-    t.capture(globalThis, 'setTimeout', (run: () => void, ms: number) => ({ unref () { timer = { run, ms } } })),
+    t.capture(globalThis, 'setTimeout', (run: () => void, ms: number) => ({
+      unref() {
+        timer = { run, ms }
+      }
+    })),
     t.capture(fs, 'statfsSync', (point: string) => {
       const [, id = ''] = point.split('/')
       checks.get(id)?.push(nowMs)
@@ -23,15 +27,16 @@ t.test('each disk is checked in time for the fastest writer, and not as often as
   syncBuiltinESMExports()
   const guests = { get: () => undefined, directoryOf: (id: string) => `/${id}` }
   const definition = { driver: 'container', wanted: 'running', installed: true, install: 1, grows: true }
-  new GrowthWatch({ self: 'a' } as never, guests, new AbortController().signal)
-    .update([...checks.keys()].map(id => ({ ...restoreVm(id, id, definition), parent: 'a' })))
+  new GrowthWatch({ self: 'a' } as never, guests, new AbortController().signal).update(
+    [...checks.keys()].map(id => ({ ...restoreVm(id, id, definition), parent: 'a' }))
+  )
   while (nowMs < 5_000 && timer.ms > 0) {
     nowMs += timer.ms
     timer.run()
   }
   for (const fake of fakes) fake.restore()
   for (const [id, mostMs] of Object.entries(GAPS_MS)) {
-    const longestMs = Math.max(...checks.get(id)?.map((atMs, index, all) => (all[index + 1] ?? nowMs) - atMs) ?? [])
+    const longestMs = Math.max(...(checks.get(id)?.map((atMs, index, all) => (all[index + 1] ?? nowMs) - atMs) ?? []))
     t.ok(longestMs > mostMs / 2 && longestMs <= mostMs, `${id} MiB wait for ${longestMs} ms`)
   }
 })

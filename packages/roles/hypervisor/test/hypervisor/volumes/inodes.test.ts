@@ -17,9 +17,9 @@ import { isMounted, unmountAt } from '../../../src/hypervisor/volumes/mounts.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
 import { volumeDefinition } from '../../../src/shared/volume.ts'
 
-const skip = await volume.problem() ?? false
+const skip = (await volume.problem()) ?? false
 
-function guestOf (t: Test, name: string, definition: Record<string, unknown>): Guest {
+function guestOf(t: Test, name: string, definition: Record<string, unknown>): Guest {
   const home = mkdtempSync(join(tmpdir(), 'hm-inodes-'))
   const guest = { vm: restoreVm(name, name, definition), disks: home, directory: home } as Guest
   mkdirSync(rootOf(guest), { recursive: true })
@@ -30,11 +30,16 @@ function guestOf (t: Test, name: string, definition: Record<string, unknown>): G
   return guest
 }
 
-async function mountWithoutInodes (t: Test, file: string, point: string): Promise<void> {
+async function mountWithoutInodes(t: Test, file: string, point: string): Promise<void> {
   await makeFileSystem(file, { sizeMiB: 16, format: EXT4 }, point)
   await mountAt(file, point)
   if (!isMounted(point)) throw new Error(`${point} is not mounted`)
-  t.throws(() => { for (let name = 0; ; name++) writeFileSync(join(point, `${name}`), '') }, { code: 'ENOSPC' })
+  t.throws(
+    () => {
+      for (let name = 0; ; name++) writeFileSync(join(point, `${name}`), '')
+    },
+    { code: 'ENOSPC' }
+  )
 }
 
 for (const state of ['mounted', 'unmounted']) {

@@ -22,7 +22,9 @@ import { isProtected } from '../../../src/hypervisor/volumes/formats/recognize.t
 import { reserveGrowth } from '../../../src/hypervisor/volumes/growth.ts'
 import { deviceOf } from '../../../src/hypervisor/volumes/mounts.ts'
 import {
-  openSnapshot, receiveSnapshot, type VolumeSnapshot
+  openSnapshot,
+  receiveSnapshot,
+  type VolumeSnapshot
 } from '../../../src/hypervisor/volumes/protected/snapshots.ts'
 import { protectedFileMiB, protectedSizeMiB, sizeOf, volumeDefinition } from '../../../src/shared/volume.ts'
 import { until } from '../../support/container-node.ts'
@@ -30,7 +32,7 @@ import { inVolume, MovingNode } from '../../support/moving-node.ts'
 import { ATTRIBUTES, addAttributes, describeFiles, FILES, shell } from '../../support/odd-files.ts'
 import { storedVm } from '../../support/records.ts'
 
-const skip = await volume.problem() ?? await protectionProblem()
+const skip = (await volume.problem()) ?? (await protectionProblem())
 if (skip !== null) {
   t.pass('', { skip })
   process.exit()
@@ -55,13 +57,13 @@ const snapshotsAt = (root: string): string => shell('btrfs subvolume list -s .',
 const write = async (root: string, name: string, mebibytes: number): Promise<unknown> =>
   await run('dd', ['if=/dev/zero', `of=${join(root, 'data', name)}`, 'bs=1M', `count=${mebibytes}`, 'conv=notrunc'])
 
-async function made (sizeMiB: number, fields: object = { backup: 'daily' }): Promise<Guest> {
+async function made(sizeMiB: number, fields: object = { backup: 'daily' }): Promise<Guest> {
   const guest = node.guest({ ...volumeDefinition(sizeMiB), ...fields })
   await volume.provision(guest)
   return guest
 }
 
-async function withOddFiles (): Promise<Guest> {
+async function withOddFiles(): Promise<Guest> {
   const guest = await made(16, {})
   await inVolume(guest, root => shell(FILES, join(root, 'data')))
   await unused(guest)
@@ -69,14 +71,14 @@ async function withOddFiles (): Promise<Guest> {
   return guest
 }
 
-async function taken (guest: Guest): Promise<VolumeSnapshot> {
+async function taken(guest: Guest): Promise<VolumeSnapshot> {
   const snapshot = await openSnapshot(() => fileOf(guest), 'backup')
   await snapshot.take()
   return snapshot
 }
 
 /** Another process of the role, whose code has `module` and `volume`. */
-function startRole (name: string, guest: Guest, code: string): ChildProcess {
+function startRole(name: string, guest: Guest, code: string): ChildProcess {
   const path = JSON.stringify(import.meta.resolve(`../../../src/hypervisor/volumes/${name}.ts`))
   const head = `const module = await import(${path}), volume = ${JSON.stringify(fileOf(guest))}\n`
   const words = ['--conditions=hivemind-src', '--input-type=module', '-e', head + code]
@@ -85,7 +87,10 @@ function startRole (name: string, guest: Guest, code: string): ChildProcess {
 
 t.test('the size of a volume follows from the length of its file', async t => {
   const sizes = [...Array(20_000).keys(), 67_108_863].map(at => at + 1)
-  t.same(sizes.filter(size => protectedSizeMiB(protectedFileMiB(size)) !== size), [])
+  t.same(
+    sizes.filter(size => protectedSizeMiB(protectedFileMiB(size)) !== size),
+    []
+  )
   t.same([2_048, 8_192, 102_400].map(protectedFileMiB), [4_352, 16_640, 134_400])
 })
 
@@ -96,13 +101,23 @@ t.test('all files survive a killed conversion, its repetition, and a move', asyn
   // It starts fallocate, mkfs, btrfs, mount, two tars, sync and umount, and dies right after starting one of them.
   for (const step of [2, 3, 6, 8]) {
     await unused(guest)
-    const role = startRole('conversion', guest, `let started = 0
+    const role = startRole(
+      'conversion',
+      guest,
+      `let started = 0
       process.getBuiltinModule('diagnostics_channel').subscribe('child_process', () => {
         if (++started === ${step}) queueMicrotask(() => process.kill(process.pid, 'SIGKILL'))
       })
-      await module.convertVolume(() => volume, new AbortController().signal)`)
+      await module.convertVolume(() => volume, new AbortController().signal)`
+    )
     t.same(await once(role, 'exit'), [null, 'SIGKILL'])
-    await until(async () => await dropConversion(fileOf(guest)).then(() => true, () => false))
+    await until(
+      async () =>
+        await dropConversion(fileOf(guest)).then(
+          () => true,
+          () => false
+        )
+    )
     t.same([readdirSync(guest.disks), await filesOf(guest)], [['volume.ext4'], before], `killed at program ${step}`)
   }
   await unused(guest)
@@ -128,13 +143,24 @@ t.test('a volume is not converted while it is mounted, or without the space', as
 
 t.test('a stream that is damaged or cut leaves no volume', async t => {
   const guest = await made(16)
-  const stream = Buffer.from(await inVolume(guest, root =>
-    shell('echo row > data/table; btrfs -q subvolume snapshot -r . sent; btrfs -q send sent', root)), 'latin1')
+  const stream = Buffer.from(
+    await inVolume(guest, root =>
+      shell('echo row > data/table; btrfs -q subvolume snapshot -r . sent; btrfs -q send sent', root)
+    ),
+    'latin1'
+  )
   const next = node.next(guest)
   const damaged = Buffer.from(stream.toString('latin1').replace('row', 'cow'), 'latin1')
   for (const bytes of [damaged, stream.subarray(0, -15), Buffer.alloc(0)]) {
-    await t.rejects(makeFileSystem(volumeFile(next), { sizeMiB: 16, format: BTRFS }, pointOf(next), async root =>
-      await receiveSnapshot(Readable.from([bytes]), root, next.signal)), /btrfs ended with/)
+    await t.rejects(
+      makeFileSystem(
+        volumeFile(next),
+        { sizeMiB: 16, format: BTRFS },
+        pointOf(next),
+        async root => await receiveSnapshot(Readable.from([bytes]), root, next.signal)
+      ),
+      /btrfs ended with/
+    )
     t.same(readdirSync(next.disks), [])
   }
 })
@@ -182,7 +208,9 @@ t.test('a service overwrites its full volume twice during a backup', async t => 
     snapshot.signal.addEventListener('abort', () => void snapshot.release())
     try {
       for (let round = 0; round < 2; round++) await t.resolves(write(root, 'table', 300))
-    } finally { await snapshot.release() }
+    } finally {
+      await snapshot.release()
+    }
   })
 })
 
@@ -207,9 +235,12 @@ t.test('a snapshot is given up before the file is full, and the service gets its
 t.test('a snapshot is deleted when the role is killed, or by the next check if its shell dies too', async t => {
   const guest = await made(16)
   for (const isHolderKilled of [false, true]) {
-    const role = startRole('protected/snapshots', guest,
+    const role = startRole(
+      'protected/snapshots',
+      guest,
       `await (await module.openSnapshot(() => volume, 'backup')).take()
-      console.log('taken')`)
+      console.log('taken')`
+    )
     await once(role.stdout as Readable, 'data')
     t.not(await inVolume(guest, snapshotsAt), '')
     const holder = Number(readFileSync(`/proc/${role.pid}/task/${role.pid}/children`, 'utf8'))
@@ -222,19 +253,25 @@ t.test('a snapshot is deleted when the role is killed, or by the next check if i
   t.same(readdirSync(guest.directory), [])
 })
 
-t.test('a file that was written just before its snapshot looks changed to the next backup, and others do not', async t => {
-  const guest = await made(16)
-  await inVolume(guest, async root => await write(root, 'table', 1))
-  const snapshot = await taken(guest)
-  t.teardown(async () => await snapshot.release())
-  const changedAt = (): number => statSync(join(snapshot.path, 'data/table')).ctimeMs
-  const written = changedAt()
-  for (const [ageMs, isMarked] of [[3_600_000, false], [100, true]] as const) {
-    const options = { at: written + ageMs, holeBytesMax: 0, signal: guest.signal, found: async () => {} }
-    await new Survey(snapshot.path, options).visit('data')
-    t.equal(changedAt() !== written, isMarked)
+t.test(
+  'a file that was written just before its snapshot looks changed to the next backup, and others do not',
+  async t => {
+    const guest = await made(16)
+    await inVolume(guest, async root => await write(root, 'table', 1))
+    const snapshot = await taken(guest)
+    t.teardown(async () => await snapshot.release())
+    const changedAt = (): number => statSync(join(snapshot.path, 'data/table')).ctimeMs
+    const written = changedAt()
+    for (const [ageMs, isMarked] of [
+      [3_600_000, false],
+      [100, true]
+    ] as const) {
+      const options = { at: written + ageMs, holeBytesMax: 0, signal: guest.signal, found: async () => {} }
+      await new Survey(snapshot.path, options).visit('data')
+      t.equal(changedAt() !== written, isMarked)
+    }
   }
-})
+)
 
 t.test('a move does not wait for a backup', async t => {
   const guest = await made(16)

@@ -2,7 +2,14 @@
 
 import { execFileSync } from 'node:child_process'
 import {
-  mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import t, { type Test } from 'tap'
@@ -22,9 +29,9 @@ import { replicaOf } from '../../placement/replica-order.ts'
 const skip = fileSystemProblem() ?? false
 
 /** Two replicas that have their disk mounted, which by default is the same. */
-async function createPair (t: Test, order: { diskGroup?: string } = { diskGroup: 'previews' }) {
+async function createPair(t: Test, order: { diskGroup?: string } = { diskGroup: 'previews' }) {
   const home = mkdtempSync('/var/tmp/hm-')
-  function guestOf (id: string, storage = 'disks'): Guest {
+  function guestOf(id: string, storage = 'disks'): Guest {
     const [directory, disks] = [join(home, 'guests', id), join(home, storage, id)]
     for (const path of [directory, disks]) mkdirSync(path, { recursive: true })
     const vm = declared(restoreVm(id, id, replicaOf({ container: { diskMiB: 64 } }, order)))
@@ -42,21 +49,30 @@ async function createPair (t: Test, order: { diskGroup?: string } = { diskGroup:
   return { home, guestOf, one, other, folder, file }
 }
 
-t.test('in a storage with a new path, a replica keeps its files, and the last one frees the disk', { skip }, async t => {
-  const { home, guestOf, one, other, file } = await createPair(t)
-  for (const guest of [one, other]) await unmount(guest)
-  renameSync(join(home, 'disks'), join(home, 'moved'))
-  await mountChanges(guestOf('one', 'moved'))
-  t.equal(readFileSync(file, 'utf8'), 'kept')
-  await container.deprovision(guestOf('one', 'moved'))
-  t.strictSame(readdirSync(join(home, 'moved/shared-disks')), [basename(sharedDiskOf(other) ?? '')])
-  await container.deprovision(guestOf('other', 'moved'))
-  t.strictSame(readdirSync(join(home, 'moved/shared-disks')), [])
-})
+t.test(
+  'in a storage with a new path, a replica keeps its files, and the last one frees the disk',
+  { skip },
+  async t => {
+    const { home, guestOf, one, other, file } = await createPair(t)
+    for (const guest of [one, other]) await unmount(guest)
+    renameSync(join(home, 'disks'), join(home, 'moved'))
+    await mountChanges(guestOf('one', 'moved'))
+    t.equal(readFileSync(file, 'utf8'), 'kept')
+    await container.deprovision(guestOf('one', 'moved'))
+    t.strictSame(readdirSync(join(home, 'moved/shared-disks')), [basename(sharedDiskOf(other) ?? '')])
+    await container.deprovision(guestOf('other', 'moved'))
+    t.strictSame(readdirSync(join(home, 'moved/shared-disks')), [])
+  }
+)
 
 t.test('on a full disk, a start names the remedy, and works once the writer is removed', { skip }, async t => {
   const { home, one, other, folder } = await createPair(t)
-  t.throws(() => { for (let count = 0; ; count++) writeFileSync(join(folder, String(count)), '.') }, { code: 'ENOSPC' })
+  t.throws(
+    () => {
+      for (let count = 0; ; count++) writeFileSync(join(folder, String(count)), '.')
+    },
+    { code: 'ENOSPC' }
+  )
   mkdirSync(join(home, 'image'))
   const start = explainingFullDisk(async guest => {
     await unmount(guest)
@@ -73,11 +89,19 @@ for (const [kind, order, remedy] of [
 ] as const) {
   t.test(`a start on a ${kind} disk without inodes names cause and remedy, and leaves no mount`, { skip }, async t => {
     const { home, one, folder } = await createPair(t, order)
-    t.throws(() => { for (let name = 0; ; name++) writeFileSync(join(folder, `${name}`), '') }, { code: 'ENOSPC' })
+    t.throws(
+      () => {
+        for (let name = 0; ; name++) writeFileSync(join(folder, `${name}`), '')
+      },
+      { code: 'ENOSPC' }
+    )
     const image = { sha256: 'a'.repeat(64), format: 'rootfs', path: join(home, 'image.tar'), parameters: '' } as const
     execFileSync('tar', ['-cf', image.path, '-C', join(folder, 'upper'), '.'])
     writeFileSync(join(one.disks, 'root/image.json'), JSON.stringify(image))
-    const error = await container.define({ ...one, image }).then(() => undefined, (error: Error) => error)
+    const error = await container.define({ ...one, image }).then(
+      () => undefined,
+      (error: Error) => error
+    )
     const failure = error?.message ?? ''
     t.match(failure, /is full.* It lacks inodes.* hivemind app restart shop web /)
     const guest = { name: 'one', vm: one.vm, shouldRun: true, failure, code: problemCodeOf(error) }

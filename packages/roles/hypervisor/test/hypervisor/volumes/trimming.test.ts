@@ -5,7 +5,11 @@ import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import {
-  fileSystemProblem, keepReservations, makeFileSystem, mountFileSystem, reserve
+  fileSystemProblem,
+  keepReservations,
+  makeFileSystem,
+  mountFileSystem,
+  reserve
 } from '../../../src/hypervisor/volumes/file-system.ts'
 import { BTRFS } from '../../../src/hypervisor/volumes/formats/btrfs.ts'
 import { EXT4 } from '../../../src/hypervisor/volumes/formats/ext4.ts'
@@ -16,12 +20,12 @@ import { holdMount } from '../../../src/hypervisor/volumes/protected/held-mounts
 const SIZE_MIB = 64
 
 /** The setting outlives a mount, so only a new device shows who has set it. */
-const DEVICE_NUMBER = 10_000 + process.pid % 10_000
+const DEVICE_NUMBER = 10_000 + (process.pid % 10_000)
 const DEVICE = `/dev/loop${DEVICE_NUMBER}`
 /** LOOP_CTL_REMOVE of loop(4). */
 const REMOVE_DEVICE = `open(C, "/dev/loop-control"); ioctl(C, 0x4C81, ${DEVICE_NUMBER})`
 
-async function createVolume (t: Test, format: Format) {
+async function createVolume(t: Test, format: Format) {
   const directory = mkdtempSync('/var/tmp/hm-')
   const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
   await makeFileSystem(file, { sizeMiB: SIZE_MIB, format }, point, async () => {})
@@ -67,21 +71,25 @@ t.test('a volume takes back the space that its growth has zeroed', { skip }, asy
   t.ok(statSync(file).blocks * 512 >= 2 * SIZE_MIB * 2 ** 20)
 })
 
-t.test('a volume is unused once it is unmounted, although another program was probing its device', { skip }, async t => {
-  const directory = mkdtempSync('/var/tmp/hm-')
-  const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
-  t.teardown(() => rmSync(directory, { recursive: true }))
-  await makeFileSystem(file, { sizeMiB: SIZE_MIB, format: EXT4 }, point)
-  await mountFileSystem(file, point, SIZE_MIB)
-  const probe = openSync(deviceOf(file) ?? '', 'r')
-  const watch = setInterval(() => {
-    if (existsSync(point)) return
-    clearInterval(watch)
-    closeSync(probe)
-  })
-  await unmountAt(point)
-  t.equal(deviceOf(file), null)
-})
+t.test(
+  'a volume is unused once it is unmounted, although another program was probing its device',
+  { skip },
+  async t => {
+    const directory = mkdtempSync('/var/tmp/hm-')
+    const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
+    t.teardown(() => rmSync(directory, { recursive: true }))
+    await makeFileSystem(file, { sizeMiB: SIZE_MIB, format: EXT4 }, point)
+    await mountFileSystem(file, point, SIZE_MIB)
+    const probe = openSync(deviceOf(file) ?? '', 'r')
+    const watch = setInterval(() => {
+      if (existsSync(point)) return
+      clearInterval(watch)
+      closeSync(probe)
+    })
+    await unmountAt(point)
+    t.equal(deviceOf(file), null)
+  }
+)
 
 t.test('a standby keeps its space', { skip }, async t => {
   const volume = await createVolume(t, BTRFS)

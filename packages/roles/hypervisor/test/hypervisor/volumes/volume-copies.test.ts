@@ -36,7 +36,7 @@ t.teardown(async () => {
   rmSync(home, { recursive: true })
 })
 
-function define (id: string, parent: string, copy?: object): GuestPlace {
+function define(id: string, parent: string, copy?: object): GuestPlace {
   const definition = { ...volumeDefinition(16), copy }
   const row = { id, kind: 'vm', name: id, parent, tags: {}, keys: [], version: 1, definition }
   const place = { vm: readVm(row) as PublishedVm, disks: join(home, id, 'disks'), directory: join(home, id) }
@@ -45,7 +45,7 @@ function define (id: string, parent: string, copy?: object): GuestPlace {
   return place
 }
 
-async function mount (place: GuestPlace): Promise<string> {
+async function mount(place: GuestPlace): Promise<string> {
   const point = join(place.directory, 'used')
   await mountAt(volumeFile(place), point)
   points.push(point)
@@ -58,23 +58,34 @@ const [one = '', two = '', far = ''] = await Promise.all(Object.values(originals
 
 const fileOf = (place: GuestPlace): VolumeFile => ({ file: volumeFile(place), directory: place.directory, sizeMiB: 16 })
 const pauseNobody: PauseUsers = async (_names, seconds, work) => await pauseUsers([], seconds, work)
-const nodeOf = (others: () => readonly OtherNode[] = () => []): VolumeCopies => new VolumeCopies({
-  view: () => ({ vms, get others () { return others() } }), changed: () => {},
-  volume: name => fileOf(originals[name as keyof typeof originals]), pauseUsers: pauseNobody
-})
+const nodeOf = (others: () => readonly OtherNode[] = () => []): VolumeCopies =>
+  new VolumeCopies({
+    view: () => ({
+      vms,
+      get others() {
+        return others()
+      }
+    }),
+    changed: () => {},
+    volume: name => fileOf(originals[name as keyof typeof originals]),
+    pauseUsers: pauseNobody
+  })
 const seen = (id: string, node: VolumeCopies): OtherNode => ({ id, moves: node.facts() }) as OtherNode
 
 t.test('volumes on two nodes are copied as they were at one instant', async t => {
   const count = 'i=0; while :; do i=$((i + 1)); for point; do echo $i >> $point/log; done; sleep 0.002; done'
   const writer = spawn('sh', ['-c', count, 'writer', one, two, far])
-  t.teardown(async () => { await Promise.all([once(writer, 'exit'), writer.kill()]) })
+  t.teardown(async () => {
+    await Promise.all([once(writer, 'exit'), writer.kill()])
+  })
   const linesAt = (point: string): number => readFileSync(join(point, 'log'), 'utf8').split('\n').length
   // The shell creates the file before it writes the first line.
   while (!existsSync(join(far, 'log')) || linesAt(far) === 1) await delay(5)
   const a: VolumeCopies = nodeOf(() => [seen('b', b)])
   const b: VolumeCopies = nodeOf(() => [seen('a', a)])
-  const copies = Object.entries(originals)
-    .map(([of, { vm }]) => define(`${of}-1`, vm.parent, { set: '1', count: 3, of, freezeSeconds: 600 }))
+  const copies = Object.entries(originals).map(([of, { vm }]) =>
+    define(`${of}-1`, vm.parent, { set: '1', count: 3, of, freezeSeconds: 600 })
+  )
   await Promise.all(copies.map(async place => await (place.vm.parent === 'a' ? a : b).take(place, signal)))
   const [first = 0, second = 0, third = 0] = (await Promise.all(copies.map(mount))).map(linesAt)
   t.ok(third > 1 && first >= second && second >= third && first - third <= 1, `${first}, ${second} and ${third} lines`)
@@ -97,8 +108,12 @@ t.test('a node whose peer never freezes thaws its volumes, leaves no copy, and d
 t.test('a copy that is called off while its original is frozen ends at once', async t => {
   const place = define('one-3', 'a', { set: '3', count: 1, of: 'one', freezeSeconds: 600 })
   const node: VolumeCopies = new VolumeCopies({
-    view: () => ({ vms, others: [] }), volume: () => fileOf(originals.one), pauseUsers: pauseNobody,
-    changed: () => { if (node.facts()['copy-one-3']?.copying === 'frozen') vms.delete('one-3') }
+    view: () => ({ vms, others: [] }),
+    volume: () => fileOf(originals.one),
+    pauseUsers: pauseNobody,
+    changed: () => {
+      if (node.facts()['copy-one-3']?.copying === 'frozen') vms.delete('one-3')
+    }
   })
   await t.rejects(node.take(place, signal), /no longer wanted/)
   await writeFile(join(one, 'after'), '')
@@ -107,8 +122,13 @@ t.test('a copy that is called off while its original is frozen ends at once', as
 
 t.test('another file system that has taken the place of a volume is not frozen', async t => {
   await mountAt(volumeFile(originals.two), one)
-  t.teardown(() => { execFileSync('umount', [one]) })
-  await t.rejects(whileFrozen([volumeFile(originals.one)], 600, async () => {}), /no longer mounted/)
+  t.teardown(() => {
+    execFileSync('umount', [one])
+  })
+  await t.rejects(
+    whileFrozen([volumeFile(originals.one)], 600, async () => {}),
+    /no longer mounted/
+  )
 })
 
 t.test('a volume thaws when the process that has frozen it is killed with its whole group', async t => {
@@ -126,7 +146,9 @@ t.test('a volume thaws when the process that has frozen it is killed with its wh
 
 t.test('the next status check thaws a volume whose freezer was killed', async t => {
   const file = volumeFile(originals.far)
-  await whileFrozen([file], 600, async () => { t.ok(existsSync(`${file}.frozen`)) })
+  await whileFrozen([file], 600, async () => {
+    t.ok(existsSync(`${file}.frozen`))
+  })
   writeFileSync(`${file}.frozen`, '')
   execFileSync('fsfreeze', ['--freeze', far])
   await volume.status(originals.far)

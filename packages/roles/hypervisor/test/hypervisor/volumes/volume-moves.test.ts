@@ -31,16 +31,21 @@ t.teardown(() => {
 
 const uuidOf = (guest: Guest): string | undefined => /UUID: +(\S+)/.exec(debugfs(guest, 'stats -h'))?.[1]
 
-async function volumeWith (script: string, sizeMiB = 16): Promise<Guest> {
+async function volumeWith(script: string, sizeMiB = 16): Promise<Guest> {
   const made = node.guest(volumeDefinition(sizeMiB, 'local'))
   await volume.provision(made)
   await inVolume(made, root => shell(script, join(root, 'data')))
   return made
 }
 
-const attributesOf = (guest: Guest): readonly string[] => ['db/table', 'opaque', 'shared', 'shared/older']
-  .flatMap(path => debugfs(guest, `ea_list data/${path}`).split('\n').filter(line => /^ {2}\S/.test(line))
-    .map(line => `${path} ${line}`).sort())
+const attributesOf = (guest: Guest): readonly string[] =>
+  ['db/table', 'opaque', 'shared', 'shared/older'].flatMap(path =>
+    debugfs(guest, `ea_list data/${path}`)
+      .split('\n')
+      .filter(line => /^ {2}\S/.test(line))
+      .map(line => `${path} ${line}`)
+      .sort()
+  )
 
 t.test('owners, modes, times, attributes, links, holes and whiteouts arrive in a new file system', async t => {
   const from = await volumeWith(FILES)

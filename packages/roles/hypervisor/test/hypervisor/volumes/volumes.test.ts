@@ -1,7 +1,15 @@
 /** Volumes and limited disks, with real containers and file systems. */
 
 import {
-  existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,7 +33,9 @@ import { storedVm } from '../../support/records.ts'
 import { imageFile, tarArchive } from '../../support/tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
-const skip = await container.problem() ?? await volume.problem() ??
+const skip =
+  (await container.problem()) ??
+  (await volume.problem()) ??
   (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
 if (skip !== false) {
   t.pass('', { skip })
@@ -41,17 +51,27 @@ t.teardown(async () => {
   rmSync(directory, { recursive: true })
 })
 
-const image = imageFile(join(directory, 'system.tar'), tarArchive([
-  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
-  { type: 'directory', name: 'var/db', uid: 70, mode: 0o700 }, { type: 'file', name: 'var/db/first', uid: 71 },
-  { type: 'link', name: 'db', text: '/var/db' }, { type: 'link', name: 'node', text: directory }
-]))
+const image = imageFile(
+  join(directory, 'system.tar'),
+  tarArchive([
+    { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+    { type: 'directory', name: 'var/db', uid: 70, mode: 0o700 },
+    { type: 'file', name: 'var/db/first', uid: 71 },
+    { type: 'link', name: 'db', text: '/var/db' },
+    { type: 'link', name: 'node', text: directory }
+  ])
+)
 
-function guestOf (id: string, definition: Record<string, unknown>): Guest {
+function guestOf(id: string, definition: Record<string, unknown>): Guest {
   const guest: Guest = {
-    vm: restoreVm(id, id, definition), image, links: [], log: () => {}, signal: AbortSignal.timeout(120_000),
-    disks: join(directory, 'disks', id), directory: join(directory, 'guests', id),
-    volume (name) {
+    vm: restoreVm(id, id, definition),
+    image,
+    links: [],
+    log: () => {},
+    signal: AbortSignal.timeout(120_000),
+    disks: join(directory, 'disks', id),
+    directory: join(directory, 'guests', id),
+    volume(name) {
       const found = volumes.get(name)!
       return { file: volumeFile(found), directory: found.directory, sizeMiB: sizeOf(found.vm) }
     }
@@ -63,14 +83,14 @@ function guestOf (id: string, definition: Record<string, unknown>): Guest {
 const changed = (guest: Guest, change: Partial<PublishedVm>): Guest => ({ ...guest, vm: storedVm(guest.vm, change) })
 const sized = (guest: Guest, sizeMiB: number): Guest => changed(guest, { disks: [{ name: 'root', sizeMiB }] })
 
-async function makeVolume (name: string, fields: object = {}): Promise<Guest> {
+async function makeVolume(name: string, fields: object = {}): Promise<Guest> {
   const made = guestOf(`volume.${name}`, { ...volumeDefinition(16, 'local'), ...fields })
   volumes.set(name, made)
   await volume.provision(made)
   return made
 }
 
-async function makeContainer (id: string, ...mounts: readonly string[]): Promise<Guest> {
+async function makeContainer(id: string, ...mounts: readonly string[]): Promise<Guest> {
   const guest = guestOf(id, { driver: 'container', memoryMiB: 64, volumes: mounts.map(parseMount) })
   containers.push(guest)
   await container.provision(guest)
@@ -78,14 +98,14 @@ async function makeContainer (id: string, ...mounts: readonly string[]): Promise
 }
 
 let runs = 0
-async function begin (guest: Guest, script: string): Promise<void> {
+async function begin(guest: Guest, script: string): Promise<void> {
   const started = changed(guest, { command: [BUSYBOX, 'sh', '-c', script], run: ++runs })
   await container.define(started)
   await container.start(started)
 }
 
 /** @returns what it has printed */
-async function execute (guest: Guest, script: string): Promise<string> {
+async function execute(guest: Guest, script: string): Promise<string> {
   await begin(guest, `echo BEGIN; ${script}; true`)
   await until(async () => (await container.status(guest)).process === 'none')
   return (await text(await container.console(guest))).split('BEGIN').at(-1)?.replaceAll('\r', '').trim() ?? ''
@@ -94,8 +114,10 @@ async function execute (guest: Guest, script: string): Promise<string> {
 t.test('an empty volume gets the files and the owner of the image, and outlives its container', async t => {
   await makeVolume('db')
   const first = await makeContainer('first', 'db:/db')
-  t.equal(await execute(first, 'ls -A /db/; stat -c %u:%a /var/db /db/first; rm /db/first; echo row > /db/table'),
-    'first\n70:700\n71:755')
+  t.equal(
+    await execute(first, 'ls -A /db/; stat -c %u:%a /var/db /db/first; rm /db/first; echo row > /db/table'),
+    'first\n70:700\n71:755'
+  )
   await container.deprovision(first)
   const second = await makeContainer('second', 'db:/var/db:ro')
   t.match(await execute(second, 'ls -A /db/; cat /db/table; touch /db/more'), /^table\nrow\n.*Read-only file system$/)
@@ -107,7 +129,7 @@ t.test('a link in the image brings no files of the node into a volume', async t 
 })
 
 /** A directory of the node with one file, which no container may read or change. */
-function markedDirectory (file = 'marker'): { readonly path: string, readonly isUntouched: () => boolean } {
+function markedDirectory(file = 'marker'): { readonly path: string; readonly isUntouched: () => boolean } {
   const path = mkdtempSync(join(directory, 'node-'))
   writeFileSync(join(path, file), 'of the node')
   const holdsMarker = (): boolean =>
@@ -115,7 +137,7 @@ function markedDirectory (file = 'marker'): { readonly path: string, readonly is
   return { path, isUntouched: () => readdirSync(path).join() === file && holdsMarker() }
 }
 
-function replaceByLink (path: string, target: string): void {
+function replaceByLink(path: string, target: string): void {
   rmSync(path, { recursive: true, force: true })
   symlinkSync(target, path)
 }
@@ -145,9 +167,13 @@ for (const name of ['upper', 'work', 'files']) {
 for (const name of ['dev', 'proc', 'sys']) {
   t.test(`an image whose /${name} is a link to a directory of the node runs, and changes nothing there`, async t => {
     const marked = markedDirectory('ptmx')
-    const linked = imageFile(join(directory, `${name}.tar`), tarArchive([
-      { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name, text: marked.path }
-    ]))
+    const linked = imageFile(
+      join(directory, `${name}.tar`),
+      tarArchive([
+        { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+        { type: 'link', name, text: marked.path }
+      ])
+    )
     const guest = { ...guestOf(`linked-${name}`, { driver: 'container', memoryMiB: 64 }), image: linked }
     containers.push(guest)
     await container.provision(guest)
@@ -215,7 +241,9 @@ t.test(
 t.test('a pause ends after its time, whatever this process does', async t => {
   const guest = await makeContainer('limited-pause')
   await begin(guest, 'sleep 600')
-  const work = async (): Promise<void> => { await until(async () => (await findContainer(guest))?.status !== 'paused') }
+  const work = async (): Promise<void> => {
+    await until(async () => (await findContainer(guest))?.status !== 'paused')
+  }
   await t.rejects(whilePaused([guest], work, 0.05), /went on while its files were copied/)
 })
 
@@ -226,7 +254,10 @@ t.test('a container runs on when runc gives up on its pause, and can no longer t
   const stalled = `case "$*" in *pause*) PATH='${path}' runc "$@";; esac; echo timeout of 10s reached >&2; exit 1`
   writeFileSync(join(folder, 'runc'), `#!/bin/sh\n${stalled}\n`, { mode: 0o755 })
   process.env['PATH'] = `${folder}:${path}`
-  await t.rejects(whilePaused([guest], async () => {}), /cannot be paused: timeout of 10s reached/)
+  await t.rejects(
+    whilePaused([guest], async () => {}),
+    /cannot be paused: timeout of 10s reached/
+  )
   process.env['PATH'] = path
   t.match(await findContainer(guest), { status: 'running' })
 })
@@ -234,11 +265,14 @@ t.test('a container runs on when runc gives up on its pause, and can no longer t
 t.test('a container that an export has left paused is resumed by the next status check', async t => {
   const guest = await makeContainer('paused')
   await begin(guest, 'sleep 600')
-  await t.rejects(whilePaused([guest], async () => {
-    t.match(await findContainer(guest), { status: 'paused' })
-    await container.status(guest) // As the next process of the role does after a crash.
-    t.match(await findContainer(guest), { status: 'running' })
-  }), /went on while its files were copied/)
+  await t.rejects(
+    whilePaused([guest], async () => {
+      t.match(await findContainer(guest), { status: 'paused' })
+      await container.status(guest) // As the next process of the role does after a crash.
+      t.match(await findContainer(guest), { status: 'running' })
+    }),
+    /went on while its files were copied/
+  )
 })
 
 t.test('a full volume takes no more of the disk, is reported, and grows', async t => {

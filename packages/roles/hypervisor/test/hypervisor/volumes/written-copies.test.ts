@@ -2,7 +2,7 @@
 import t from 'tap'
 import { hasData } from '../../../src/hypervisor/drivers/container/mounts/written-copies.ts'
 
-const CACHES = { '__pycache__': { 'app.cpython-313.pyc.123': 'x' }, 'old.pyc': 'x', '.cache': { index: 'x' } }
+const CACHES = { __pycache__: { 'app.cpython-313.pyc.123': 'x' }, 'old.pyc': 'x', '.cache': { index: 'x' } }
 
 t.test('the caches of a large project are no data', async t => {
   const packages = Array.from({ length: 100 }, (_, index) => [index, structuredClone(CACHES)])

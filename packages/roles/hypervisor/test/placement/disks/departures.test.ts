@@ -9,7 +9,7 @@ import { Cluster } from '../placement-cluster.ts'
 const INTERRUPTS = 'interrupts the guest db while it moves'
 const DROPS = 'drops the snapshot of shop from before release 4, which is not uploaded yet'
 
-async function settle (cluster: Cluster, stateOfB: object = {}): Promise<void> {
+async function settle(cluster: Cluster, stateOfB: object = {}): Promise<void> {
   Object.assign(cluster.nodes[1] ?? {}, stateOfB)
   for (let round = 0; round < 6; round++) {
     cluster.update()
@@ -18,7 +18,7 @@ async function settle (cluster: Cluster, stateOfB: object = {}): Promise<void> {
 }
 
 /** The container `db` runs on b with the volume `data`, beside a virtual machine. */
-async function running (t: Test): Promise<Cluster> {
+async function running(t: Test): Promise<Cluster> {
   const cluster = new Cluster()
   t.teardown(async () => await cluster.role.stop())
   await cluster.run('define', { name: 'db', driver: 'container', volume: ['data:/data'], hint: 'b' })
@@ -29,7 +29,11 @@ async function running (t: Test): Promise<Cluster> {
 }
 
 const forecastOf = async ({ role }: Cluster): Promise<unknown> => await role.ask('drain-forecast', { node: 'b' })
-const onB = ({ rows }: Cluster): string[] => rows.filter(({ parent }) => parent === 'b').map(({ name }) => name).sort()
+const onB = ({ rows }: Cluster): string[] =>
+  rows
+    .filter(({ parent }) => parent === 'b')
+    .map(({ name }) => name)
+    .sort()
 
 t.test('a drain and a move name the same interruption, and none for a virtual machine', async t => {
   const cluster = await running(t)
@@ -50,7 +54,10 @@ t.test('the forecast names a failing guest, which the drain does not move', asyn
 
 t.test('an interrupted service is awaited until it works, also while its guest does not exist', async t => {
   const cluster = await running(t)
-  const awaited = [{ title: 'the guest db', guests: 1 }, { title: 'the service db of shop', guests: 1 }]
+  const awaited = [
+    { title: 'the guest db', guests: 1 },
+    { title: 'the service db of shop', guests: 1 }
+  ]
   const ask = () => cluster.role.ask('drain-forecast', { node: 'a', awaited })
   const empty = { stranded: [], delayed: [], interrupted: [], losses: [] }
   t.strictSame(await ask(), { ...empty, starting: ['the service db of shop'] })
@@ -111,7 +118,8 @@ t.test('nothing leaves a node behind NAT for one that cannot fetch its disks', a
   Object.assign(cluster.offers, { b: offer, c: offer })
   Object.assign(cluster.nodes[2] ?? {}, { observedAddress: '203.0.113.3' })
   await settle(cluster, { observedAddress: '203.0.113.2', isDraining: true })
-  const reason = 'a: it cannot fetch data from b: b is behind NAT, and a lacks the package wireguard-tools; ' +
+  const reason =
+    'a: it cannot fetch data from b: b is behind NAT, and a lacks the package wireguard-tools; ' +
     'c: it cannot fetch data from b: b and c are behind NAT, and no tunnel between them works yet'
   const stranded = ['db', 'machine'].map(name => ({ name, reason }))
   t.same(await forecastOf(cluster), { stranded, delayed: [], interrupted: [], losses: [] })
@@ -119,7 +127,10 @@ t.test('nothing leaves a node behind NAT for one that cannot fetch its disks', a
   t.same(onB(cluster), ['db', 'machine', 'volume.data'])
   cluster.offers['a'] = offer
   await settle(cluster)
-  t.same(cluster.rows.map(({ parent }) => parent), ['a', 'a', 'a'])
+  t.same(
+    cluster.rows.map(({ parent }) => parent),
+    ['a', 'a', 'a']
+  )
 })
 
 t.test('a running machine needs a path to a node behind NAT, which fetches other disks without one', async t => {
@@ -163,7 +174,10 @@ for (const patched of ['a', 'c']) {
 t.test('a drain keeps related guests apart, even if one of them is on the drained node', async t => {
   const cluster = await running(t)
   cluster.offers['a'] = { wasDrained: true }
-  for (const [name, hint] of [['one', 'a'], ['two', 'b']])
+  for (const [name, hint] of [
+    ['one', 'a'],
+    ['two', 'b']
+  ])
     await cluster.run('define', { name, hint, driver: 'container', tags: ['group=pair'] })
   await cluster.run('start', { names: ['one', 'two'] })
   await settle(cluster, { isDraining: true })
@@ -178,11 +192,14 @@ t.test('the forecast names a service that would move to a node which has not had
 })
 
 /** The pauses at some seconds after the drain began, with a fact about the guest on each node that may get it. */
-async function pausesAt (t: Test, seconds: readonly number[], fact?: object): Promise<readonly string[]> {
+async function pausesAt(t: Test, seconds: readonly number[], fact?: object): Promise<readonly string[]> {
   const cluster = await running(t)
   const pauses = new DrainPauses()
   const at = (now: number): string =>
-    pauses.problems(cluster.view, now * 1_000).map(({ object, cause }) => `${object}: ${cause}`).join()
+    pauses
+      .problems(cluster.view, now * 1_000)
+      .map(({ object, cause }) => `${object}: ${cause}`)
+      .join()
   const before = at(0)
   Object.assign(cluster.nodes[1] ?? {}, { isDraining: true })
   cluster.update()

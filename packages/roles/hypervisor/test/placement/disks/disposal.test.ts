@@ -1,6 +1,12 @@
 /** Goal: of all disks that restores have left, a refresh may delete only those that earlier refreshes have replaced. */
 import {
-  ADMIN_ONLY_MARK, disposableDisk, type GuestRow, isDiscardedBy, isDueForDeletion, type Replaced, volumeDefinition
+  ADMIN_ONLY_MARK,
+  disposableDisk,
+  type GuestRow,
+  isDiscardedBy,
+  isDueForDeletion,
+  type Replaced,
+  volumeDefinition
 } from '@hivemind/contracts'
 import t from 'tap'
 import { withPredecessor } from '../../../src/placement/replacements/history.ts'
@@ -23,11 +29,15 @@ class History {
   row = rowOf('D0')
   readonly kept = new Set<string>()
 
-  get replaced (): Replaced { return this.row.definition['replaced'] as Replaced }
-  get disposable (): string[] { return [...this.kept].filter(id => disposableDisk(this.row, reportOf(id))) }
+  get replaced(): Replaced {
+    return this.row.definition['replaced'] as Replaced
+  }
+  get disposable(): string[] {
+    return [...this.kept].filter(id => disposableDisk(this.row, reportOf(id)))
+  }
 
   /** @param discards - makes it a refresh */
-  replace (id: string, discards?: string[], reachable = true): this {
+  replace(id: string, discards?: string[], reachable = true): this {
     const guests = new Map([...this.kept].map(id => [id.toLowerCase(), { kept: reportOf(id) }]))
     const host = { id: 'a', reachable, guests }
     const view = { hosts: new Map([['a', host]]), members: new Map([['a', host]]) } as unknown as PlacementView
@@ -38,15 +48,17 @@ class History {
     return this
   }
 
-  refresh (id: string): this { return this.replace(id, this.disposable) }
+  refresh(id: string): this {
+    return this.replace(id, this.disposable)
+  }
 
-  succeed (): this {
+  succeed(): this {
     const { discards } = this.replaced
-    this.row = rowOf(this.row.id, { ...this.replaced, ...discards && { discards: { ...discards, isDue: true } } })
+    this.row = rowOf(this.row.id, { ...this.replaced, ...(discards && { discards: { ...discards, isDue: true } }) })
     return this.delete()
   }
 
-  delete (): this {
+  delete(): this {
     for (const id of this.kept) if (isDueForDeletion(this.row, reportOf(id))) this.kept.delete(id)
     return this
   }
@@ -100,7 +112,13 @@ t.test('a disk stays if it has late writes, is in use, has another name or is on
   const { row } = new History().replace('D1', [], false).refresh('D2')
   t.equal(isDiscardedBy(row, reportOf('D0', { writtenAt: 10 })), true)
   for (const more of [
-    { writtenAt: 11 }, { writtenAt: undefined }, { isMounted: true }, { run: 1 }, { holder: 'b' },
-    { name: 'volume.rescued' }, { sizeMiB: undefined }
-  ]) t.equal(isDiscardedBy(row, reportOf('D0', more)), false, Object.keys(more).join())
+    { writtenAt: 11 },
+    { writtenAt: undefined },
+    { isMounted: true },
+    { run: 1 },
+    { holder: 'b' },
+    { name: 'volume.rescued' },
+    { sizeMiB: undefined }
+  ])
+    t.equal(isDiscardedBy(row, reportOf('D0', more)), false, Object.keys(more).join())
 })

@@ -10,13 +10,19 @@ import { type KeptFact, savedFacts } from '../../../src/shared/kept.ts'
 type Facts = Readonly<Record<string, unknown>>
 
 const row = (id: string, name: string, parent: string, more: object = {}): ResourceRow => ({
-  id, kind: 'vm', name, parent, tags: {}, keys: [], version: 1,
+  id,
+  kind: 'vm',
+  name,
+  parent,
+  tags: {},
+  keys: [],
+  version: 1,
   definition: { driver: 'container', installed: true, install: 1, placed: 1, made: 1, ...more }
 })
 const db = row('V1', 'db', 'B')
 const stopped = { state: 'stopped', install: 1 }
 
-function kept (saved: ResourceRow, more: Partial<KeptFact> = {}): Facts {
+function kept(saved: ResourceRow, more: Partial<KeptFact> = {}): Facts {
   const { id, name } = saved
   const fact = { id, name, why: '', install: 1, origin: 0, run: null, isShared: false, addresses: [], deleteAt: 0 }
   const parts = Object.fromEntries(savedFacts({ row: saved, needs: [] }))
@@ -24,15 +30,22 @@ function kept (saved: ResourceRow, more: Partial<KeptFact> = {}): Facts {
 }
 
 /** @param said - by the nodes A and B; null for one that is unreachable. @returns a dry run of a command */
-function cluster (resources: readonly ResourceRow[], said: Record<'A' | 'B', Facts | null>) {
+function cluster(resources: readonly ResourceRow[], said: Record<'A' | 'B', Facts | null>) {
   const log = harness(placement, { self: { id: 'A', name: 'a' }, secrets: {} })
   const nodes = Object.entries(said)
-  log.apply({
-    resources,
-    members: nodes.map(([id, facts]) =>
-      ({ id, name: id.toLowerCase(), addresses: [], reachable: facts !== null, publishes: [HYPERVISORS] })),
-    feeds: nodes.map(([origin, facts]) => ({ topic: GUESTS, origin, boot: 1, seq: 1, at: 0, facts: facts ?? {} }))
-  }).grant()
+  log
+    .apply({
+      resources,
+      members: nodes.map(([id, facts]) => ({
+        id,
+        name: id.toLowerCase(),
+        addresses: [],
+        reachable: facts !== null,
+        publishes: [HYPERVISORS]
+      })),
+      feeds: nodes.map(([origin, facts]) => ({ topic: GUESTS, origin, boot: 1, seq: 1, at: 0, facts: facts ?? {} }))
+    })
+    .grant()
   t.teardown(async () => await log.revoke('stopping'))
   return async (command: string, input: object, noun = 'vm') =>
     await log.ask(`${noun}-${command}`, input, { dryRun: command !== 'disks' })
@@ -49,7 +62,10 @@ t.test('among several kept disks of one name, the list marks those to which --un
 
 t.test('the commands of volumes take their own names or ids, and never the disks of a guest', async t => {
   const run = cluster([], { A: kept(db), B: kept(row('V2', 'volume.data', 'B', volumeDefinition())) })
-  t.same((await run('disks', {}, 'volume') as ReadonlyArray<{ name: string }>).map(({ name }) => name), ['data'])
+  t.same(
+    ((await run('disks', {}, 'volume')) as ReadonlyArray<{ name: string }>).map(({ name }) => name),
+    ['data']
+  )
   for (const name of ['data', 'volume.data', 'V2']) {
     t.same(await run('discard', { name }, 'volume'), { on: 'B', vm: 'V2', force: false })
     t.same(await run('adopt', { names: [name] }, 'volume'), [{ name: 'data', node: 'b', note: '' }])

@@ -27,7 +27,7 @@ class Cluster {
   readonly #timer = setInterval(() => this.#pass(), 10)
   #seq = 0
 
-  constructor (id: string, resources: readonly ResourceRow[] = [], keepRemovedDays = 7, settings = {}) {
+  constructor(id: string, resources: readonly ResourceRow[] = [], keepRemovedDays = 7, settings = {}) {
     const cluster = { id, name: id }
     const config = { drivers: { sleeper }, port: 0, reservedMiB: 0, storages, keepRemovedDays, ...settings }
     this.node = harness(hypervisor, { config, self, cluster })
@@ -35,7 +35,7 @@ class Cluster {
     for (const role of [this.node, this.log]) role.apply({ resources }).grant()
   }
 
-  #pass (): void {
+  #pass(): void {
     const said = { origin: 'A', boot: 1, seq: ++this.#seq, at: 0 }
     const feeds = [GUESTS, HYPERVISORS].map(topic => ({ topic, ...said, facts: this.node.published.get(topic) ?? {} }))
     this.log.apply({ members: [{ ...self, addresses: [], reachable: true, publishes: [HYPERVISORS] }], feeds })
@@ -43,19 +43,19 @@ class Cluster {
     this.node.apply({ resources: this.log.resources.filter(({ kind }) => kind === 'vm' || kind === 'image') })
   }
 
-  async run (command: string, input: object = {}): Promise<unknown> {
+  async run(command: string, input: object = {}): Promise<unknown> {
     return await lines(await this.log.ask(`vm-${command}`, input))
   }
 
-  async kept (count: number): Promise<unknown> {
-    for (;; await delay(10)) {
-      const all = await this.run('disks') as readonly unknown[]
+  async kept(count: number): Promise<unknown> {
+    for (; ; await delay(10)) {
+      const all = (await this.run('disks')) as readonly unknown[]
       if (all.length === count) return all
     }
   }
 
   /** @returns the file that it writes to */
-  async install (name: string, more: object = {}): Promise<string> {
+  async install(name: string, more: object = {}): Promise<string> {
     await this.run('define', { name, driver: 'sleeper', memory: '8M', disk: '1M', ...more })
     await this.run('provision', { names: [name] })
     const { id, definition } = this.row(name)
@@ -64,24 +64,24 @@ class Cluster {
     return path
   }
 
-  row (name: string): ResourceRow {
+  row(name: string): ResourceRow {
     const row = this.log.resources.find(one => one.name === name)
     if (row === undefined) throw new Error(`the log has no ${name}`)
     return row
   }
 
-  async discard (guest: string): Promise<void> {
-    const { on: _, ...input } = await this.run('discard', { guest, name: guest, force: true }) as { on: string }
+  async discard(guest: string): Promise<void> {
+    const { on: _, ...input } = (await this.run('discard', { guest, name: guest, force: true })) as { on: string }
     await lines(await this.node.ask('discard', input))
   }
 
-  async stop (): Promise<void> {
+  async stop(): Promise<void> {
     clearInterval(this.#timer)
     for (const role of [this.node, this.log]) await role.revoke('stopping')
   }
 }
 
-async function lines (answer: unknown): Promise<unknown> {
+async function lines(answer: unknown): Promise<unknown> {
   if (!(Symbol.asyncIterator in Object(answer))) return answer
   const all: unknown[] = []
   for await (const line of answer as AsyncIterable<unknown>) all.push(line)
@@ -101,7 +101,7 @@ t.teardown(async () => {
   rmSync(directory, { recursive: true })
 })
 
-async function replaceLog (id: string, rows: readonly ResourceRow[], keepRemovedDays = 7): Promise<void> {
+async function replaceLog(id: string, rows: readonly ResourceRow[], keepRemovedDays = 7): Promise<void> {
   await cluster.stop()
   cluster = new Cluster(id, rows, keepRemovedDays)
 }
@@ -127,7 +127,10 @@ t.test('a new cluster adopts the guests of a node, also stopped ones and shared 
   const pidFile = join(directory, 'guests', cluster.row('db').id, 'pid')
   const pid = text(pidFile)
   await replaceLog('second', [], 0)
-  t.match(await cluster.kept(2), [{ name: 'db', state: 'running', expiresAt: null }, { name: 'shop', expiresAt: null }])
+  t.match(await cluster.kept(2), [
+    { name: 'db', state: 'running', expiresAt: null },
+    { name: 'shop', expiresAt: null }
+  ])
   t.match(await cluster.log.problems(), [{ type: 'kept-disks' }, { type: 'kept-disks' }])
   t.same((cluster.node.observed['A'] as { data: string[] }).data.toSorted(), ['vm/db', 'vm/shop'], 'the node must stay')
   await cluster.run('adopt', { names: ['*'] })
@@ -137,7 +140,10 @@ t.test('a new cluster adopts the guests of a node, also stopped ones and shared 
   await cluster.run('stop', { names: ['db', 'shop'] })
 })
 
-for (const [title, id] of [['another log', 'third'], ['a log that was put back', 'third']] as const) {
+for (const [title, id] of [
+  ['another log', 'third'],
+  ['a log that was put back', 'third']
+] as const) {
   t.test(`${title} does not install over newer disks`, async t => {
     const backup = cluster.log.resources
     await cluster.run('provision', { names: ['shop'], name: ['shop'] })
@@ -153,7 +159,11 @@ for (const [title, id] of [['another log', 'third'], ['a log that was put back',
 
 t.test('disks expire after vm undefine, and not because their resource is gone', async t => {
   const [db, shop] = [cluster.row('db'), cluster.row('shop')]
-  await replaceLog('third', cluster.log.resources.filter(one => one.id !== shop.id), 0)
+  await replaceLog(
+    'third',
+    cluster.log.resources.filter(one => one.id !== shop.id),
+    0
+  )
   await cluster.kept(1)
   await cluster.run('undefine', { names: ['db'] })
   await until(() => !existsSync(join(directory, 'guests', db.id)))
@@ -175,8 +185,14 @@ t.test('disks of release 0.1.1 are used if the log describes them, and kept if i
       writeFileSync(join(directory, path), content)
     }
   }
-  const old = (id: string, install: number): ResourceRow =>
-    ({ ...row, id, kind: 'vm', name: id, parent: 'A', definition: { driver: 'sleeper', installed: true, install } })
+  const old = (id: string, install: number): ResourceRow => ({
+    ...row,
+    id,
+    kind: 'vm',
+    name: id,
+    parent: 'A',
+    definition: { driver: 'sleeper', installed: true, install }
+  })
   await replaceLog('third', [old('V1', 2), old('V2', 1)], 0)
   t.match(await cluster.kept(2), [{ name: 'V2' }, { name: 'V3', expiresAt: null }])
   await cluster.run('adopt', { names: ['*'] })
@@ -185,7 +201,10 @@ t.test('disks of release 0.1.1 are used if the log describes them, and kept if i
   for (const id of ['V1', 'V2', 'V3']) t.equal(text(join(directory, 'disks', id, 'root')), id)
 })
 
-for (const [name, isRestored] of [['lost', false], ['restored', true]] as const) {
+for (const [name, isRestored] of [
+  ['lost', false],
+  ['restored', true]
+] as const) {
   t.test(`shared guests of release 0.1.1 stay when their node has another id, and the log is ${name}`, async t => {
     const [up, down] = [`${name}-up`, `${name}-down`]
     for (const guest of [up, down]) await cluster.install(guest, { storage: 'san' })
@@ -200,14 +219,20 @@ for (const [name, isRestored] of [['lost', false], ['restored', true]] as const)
       rmSync(join(directory, 'san', `${id}.json`))
     }
     cluster = new Cluster('third', isRestored ? [...others, ...rows] : others)
-    t.match(await cluster.kept(2), [{ name: down, state: 'stopped' }, { name: up, state: 'running' }])
+    t.match(await cluster.kept(2), [
+      { name: down, state: 'stopped' },
+      { name: up, state: 'running' }
+    ])
     await cluster.run('adopt', { names: [up] })
     const refusal = /the id FORMER has used the shared disks of .* last, and may still write/
     await t.rejects(cluster.run('adopt', { names: [down] }), refusal)
     await t.rejects(cluster.run('discard', { guest: down, name: down }), refusal)
     await cluster.run('adopt', { names: [down], force: true })
     await cluster.run('stop', { names: [up] })
-    t.same(rows.map(({ id }) => text(join(directory, 'san', id, 'root'))), [`rows of ${up}`, `rows of ${down}`])
+    t.same(
+      rows.map(({ id }) => text(join(directory, 'san', id, 'root'))),
+      [`rows of ${up}`, `rows of ${down}`]
+    )
   })
 }
 

@@ -17,11 +17,17 @@ const member = (id: string, tags: Tags) => ({
   tags
 })
 const replica = (spec: object = {}, more: object = {}): ResourceRow => ({
-  id: 'R', kind: 'vm', name: 'shop.web.1', tags: {}, parent: 'a', keys: [], version: 1,
+  id: 'R',
+  kind: 'vm',
+  name: 'shop.web.1',
+  tags: {},
+  parent: 'a',
+  keys: [],
+  version: 1,
   definition: { ...replicaOf(spec), wanted: 'running', nodeTags: 'disk=ssd', ...more }
 })
 
-function lossesOf (row: ResourceRow, tags: Tags | null, tagsOfOther: Tags): readonly string[] {
+function lossesOf(row: ResourceRow, tags: Tags | null, tagsOfOther: Tags): readonly string[] {
   const tracker = trackPlacement()
   const members = { put: [member('a', SSD), member('b', tagsOfOther)], drop: [] }
   tracker.apply({ members, resources: { put: [row], drop: [] }, feeds: { put: [], drop: [] } })
@@ -55,11 +61,13 @@ for (const [title, row, tags, other, expected] of [
     [`stops ${WEB}, because it needs disk=ssd`]
   ],
   ['a removed node stops its replicas', replica(), null, SSD, [`stops ${WEB}`]]
-] as const) t.test(title, async t => t.strictSame(lossesOf(row, tags, other), expected))
+] as const)
+  t.test(title, async t => t.strictSame(lossesOf(row, tags, other), expected))
 
 t.test('a node that loses its hypervisor is named if it has guests', async t => {
   const net = { isUpgraded: true, members: [member('a', {}), member('b', {})], reports: new Map(), services: [] }
   const view = { vms: new Map([['R', replica()]]), net }
-  t.strictSame(abandonedGuests({ type: 'disabled', nodes: ['a', 'b'], isLast: false }, view),
-    ['leaves shop.web.1 on a without a hypervisor; to move them first: hivemind node drain a'])
+  t.strictSame(abandonedGuests({ type: 'disabled', nodes: ['a', 'b'], isLast: false }, view), [
+    'leaves shop.web.1 on a without a hypervisor; to move them first: hivemind node drain a'
+  ])
 })

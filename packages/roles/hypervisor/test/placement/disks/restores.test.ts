@@ -12,22 +12,35 @@ import { replicaOf } from '../replica-order.ts'
 
 const ADMIN = { asker: { permission: 'admin' } } as const
 
-async function follow (cluster: Cluster, ask: string, input: object): Promise<void> {
+async function follow(cluster: Cluster, ask: string, input: object): Promise<void> {
   const timer = setInterval(() => cluster.update(), 10)
   try {
-    await Readable.from(await cluster.role.ask(ask, input, ADMIN) as AsyncIterable<unknown>).toArray()
-  } finally { clearInterval(timer) }
+    await Readable.from((await cluster.role.ask(ask, input, ADMIN)) as AsyncIterable<unknown>).toArray()
+  } finally {
+    clearInterval(timer)
+  }
 }
 
 /** The container `db` with two volumes and the machine `web` run on the node b. */
-async function running (t: Test): Promise<Cluster> {
+async function running(t: Test): Promise<Cluster> {
   const cluster = new Cluster()
   t.teardown(async () => await cluster.role.stop())
   for (const { id } of cluster.nodes) cluster.offers[id] = { features: [PROTECTION_FEATURE], keptDisks: 0 }
-  const resources = [['volume', 'volume', 'data'], ['vm', 'machine', 'web']].map(([subject, type, name = '']) => ({
-    id: `R${name}`, kind: BACKUP_RECORD.name, name, parent: '', tags: {}, keys: [], version: 1,
+  const resources = [
+    ['volume', 'volume', 'data'],
+    ['vm', 'machine', 'web']
+  ].map(([subject, type, name = '']) => ({
+    id: `R${name}`,
+    kind: BACKUP_RECORD.name,
+    name,
+    parent: '',
+    tags: {},
+    keys: [],
+    version: 1,
     definition: {
-      subject: `${subject}/${name}`, at: 1, secret: 'hivemind-backup.a',
+      subject: `${subject}/${name}`,
+      at: 1,
+      secret: 'hivemind-backup.a',
       parts: [{ type, name, snapshot: 'a'.repeat(64), files: 1, bytes: 1, addedBytes: 1 }]
     }
   }))
@@ -42,7 +55,7 @@ async function running (t: Test): Promise<Cluster> {
   return cluster
 }
 
-function loseB (cluster: Cluster): void {
+function loseB(cluster: Cluster): void {
   for (const node of cluster.nodes) node.reachable = node.id !== 'b'
   cluster.update()
 }
@@ -76,7 +89,10 @@ t.test('a container on a lost node is reinstalled at its volumes, but only if al
   cluster.update()
   await t.rejects(follow(cluster, 'volume-restore', { names: ['data'] }), /db also needs the volume logs/)
   await follow(cluster, 'volume-restore', { names: ['data'], empty: ['logs'] })
-  t.same(['db', 'volume.data', 'volume.logs'].map(name => cluster.vm(name).parent), ['c', 'c', 'c'])
+  t.same(
+    ['db', 'volume.data', 'volume.logs'].map(name => cluster.vm(name).parent),
+    ['c', 'c', 'c']
+  )
   t.equal(cluster.vm('db').wanted, 'running')
 })
 
@@ -95,7 +111,7 @@ t.test('a restore that finds no node changes nothing, takes no other order, and 
   const before = cluster.vm('web')
   for (const { id } of cluster.nodes) cluster.offers[id] = {}
   cluster.update()
-  const messages = await cluster.role.ask('vm-restore-backup', { name: 'web' }) as AsyncIterable<{ message: string }>
+  const messages = (await cluster.role.ask('vm-restore-backup', { name: 'web' })) as AsyncIterable<{ message: string }>
   for await (const { message } of messages) if (/no node can take web: .*cannot make or restore/.test(message)) break
   const name = cluster.rows.find(row => row.name.startsWith('web.new-'))?.name
   for (const verb of ['start', 'undefine']) await t.rejects(cluster.run(verb, { names: [name] }), /part of a restore/)
@@ -146,11 +162,17 @@ t.test('an archive takes effect only on a node that can run the replicas of its 
   const guest = { name: replica.name, tags, definition: {}, volumes: [{ name: 'shop_data', sizeMiB: 64 }] }
   const messages = await cluster.role.ask('vm-import', { node: 'c', id: randomUUID(), guest, replace: true }, ADMIN)
   for await (const { message } of messages as AsyncIterable<{ message: string }>) if (/no node can/.test(message)) break
-  for (const [features, phase] of [[[], 'filling'], [['replicas', RUN_OPTIONS], 'switching']]) {
+  for (const [features, phase] of [
+    [[], 'filling'],
+    [['replicas', RUN_OPTIONS], 'switching']
+  ]) {
     cluster.offers['c'] = { features }
     cluster.update()
     await cluster.role.settled()
-    t.match(cluster.rows.find(({ name }) => name.includes('.new-')), { definition: { replaces: { head: { phase } } } })
+    t.match(
+      cluster.rows.find(({ name }) => name.includes('.new-')),
+      { definition: { replaces: { head: { phase } } } }
+    )
   }
 })
 
@@ -159,8 +181,10 @@ t.test('a restore that fits on no node is refused at once, and its numbers inclu
   for (const { id } of cluster.nodes)
     cluster.offers[id] = { ...cluster.offers[id], storages: { local: { freeMiB: 3_072 } } }
   cluster.update()
-  await t.rejects(follow(cluster, 'volume-restore', { names: ['data'] }),
-    /needs 4.3 GiB of disk, but no node has more than 3.0 GiB free. Free or add 2 GiB .* Nothing was changed/)
+  await t.rejects(
+    follow(cluster, 'volume-restore', { names: ['data'] }),
+    /needs 4.3 GiB of disk, but no node has more than 3.0 GiB free. Free or add 2 GiB .* Nothing was changed/
+  )
 })
 
 t.test('only the space of nodes that can take a restore counts', async t => {

@@ -17,44 +17,56 @@ class StandbyCluster extends Cluster {
   /** The moment of the data that standbys report. */
   receivedAt = Date.now()
 
-  get standbys (): readonly PublishedVm[] { return this.rows.map(({ name }) => this.vm(name)).filter(isStandby) }
+  get standbys(): readonly PublishedVm[] {
+    return this.rows.map(({ name }) => this.vm(name)).filter(isStandby)
+  }
   /** The nodes of the standbys, with a question mark for an incomplete one. */
-  get sites (): string { return this.standbys.map(({ parent, made }) => made ? parent : `${parent}?`).join() }
+  get sites(): string {
+    return this.standbys.map(({ parent, made }) => (made ? parent : `${parent}?`)).join()
+  }
 
-  set (node: string, state: object): void {
+  set(node: string, state: object): void {
     Object.assign(this.nodes.find(({ id }) => id === node) ?? {}, state)
     this.update()
   }
 
   /** Let the nodes make their transfers. */
-  async until (isSo: () => boolean): Promise<void> {
+  async until(isSo: () => boolean): Promise<void> {
     const endMs = performance.now() + 60_000
     do {
       if (performance.now() > endMs) throw new Error(`never: ${isSo}\n${JSON.stringify(this.rows)}`)
       const vms = this.rows.map(({ name }) => this.vm(name)).filter(vm => vm.installed && (vm.follows ?? vm.removed))
       for (const { id: node } of this.nodes) {
-        this.more[node] = Object.fromEntries(vms.filter(({ parent }) => parent === node).map(({ id, follows }) => {
-          const received = { at: this.receivedAt, handover: follows?.handover }
-          return [factName(id), { state: 'stopped', install: 1, ...follows ? { received } : { mayExpire: true } }]
-        }))
+        this.more[node] = Object.fromEntries(
+          vms
+            .filter(({ parent }) => parent === node)
+            .map(({ id, follows }) => {
+              const received = { at: this.receivedAt, handover: follows?.handover }
+              return [factName(id), { state: 'stopped', install: 1, ...(follows ? { received } : { mayExpire: true }) }]
+            })
+        )
       }
       this.update()
       await delay(5)
     } while (!isSo())
   }
 
-  async runsOn (node: string): Promise<void> {
-    await this.until(() => ['db', 'volume.data', 'volume.logs'].every(name => this.rows.some(row =>
-      row.name === name && row.parent === node && !row.definition['moveTo'])) && this.vm('db').wanted === 'running')
+  async runsOn(node: string): Promise<void> {
+    await this.until(
+      () =>
+        ['db', 'volume.data', 'volume.logs'].every(name =>
+          this.rows.some(row => row.name === name && row.parent === node && !row.definition['moveTo'])
+        ) && this.vm('db').wanted === 'running'
+    )
   }
 
-  async problems (): Promise<readonly unknown[]> {
+  async problems(): Promise<readonly unknown[]> {
     return (await this.role.problems()).filter(({ type }) => type !== 'not-as-ordered' && type !== 'drain-pause')
   }
 }
 
 /** The container `db` runs on b with two volumes. Only c is in another zone. */
-async function running (t: Test, offerOfC: object = {}): Promise<StandbyCluster> {
+async function running(t: Test, offerOfC: object = {}): Promise<StandbyCluster> {
   const cluster = new StandbyCluster()
   t.teardown(async () => await cluster.role.stop())
   Object.assign(cluster.offers, { a: OFFER, b: OFFER, c: { ...OFFER, ...offerOfC } })
@@ -72,7 +84,7 @@ async function running (t: Test, offerOfC: object = {}): Promise<StandbyCluster>
 t.test('placement sleeps only while all guests are as ordered and no standby ages', async t => {
   const sleeps = async ({ role }: Cluster): Promise<boolean> => {
     await role.settled()
-    return await role.sleepsUntil() > 0
+    return (await role.sleepsUntil()) > 0
   }
   t.notOk(await sleeps(await running(t)))
   const plain = new StandbyCluster()
@@ -88,8 +100,11 @@ t.test('placement sleeps only while all guests are as ordered and no standby age
 t.test('standbys go to another zone, unless only a node of the same zone has room for the container', async t => {
   const cluster = await running(t)
   const standby = { node: 'c', receivedAt: cluster.receivedAt, everySeconds: 3_600, isBehind: false }
-  const listed = await cluster.role.ask('volume-list', {}) as ReadonlyArray<{ standby: unknown }>
-  t.same(listed.map(one => one.standby), [standby, standby])
+  const listed = (await cluster.role.ask('volume-list', {})) as ReadonlyArray<{ standby: unknown }>
+  t.same(
+    listed.map(one => one.standby),
+    [standby, standby]
+  )
   t.same(await cluster.problems(), [])
   t.equal((await running(t, { memoryMiB: 100 })).sites, 'a,a')
 })
@@ -123,10 +138,13 @@ t.test('the problem of a lost node suggests a promotion, which reinstalls the co
   const cluster = await running(t)
   const { id } = cluster.vm('volume.data')
   cluster.set('b', { reachable: false })
-  t.match(await cluster.problems(), [{
-    type: 'volume-lost', cause: /volume (data|logs), together with (logs|data), is on b/,
-    remedy: /written after .*Z: hivemind volume promote/
-  }])
+  t.match(await cluster.problems(), [
+    {
+      type: 'volume-lost',
+      cause: /volume (data|logs), together with (logs|data), is on b/,
+      remedy: /written after .*Z: hivemind volume promote/
+    }
+  ])
   await t.rejects(cluster.role.ask('volume-promote', { name: 'data', lossless: true }), /would be lost/)
   const plan = { from: 'b', to: 'c', losesAfter: cluster.receivedAt, reinstalls: ['db'] }
   t.match(await cluster.role.ask('volume-promote', { name: 'data' }, { dryRun: true }), plan)
@@ -140,7 +158,8 @@ t.test('the problem of a lost node suggests a promotion, which reinstalls the co
 t.test('an operator drops the last changes of an admin-only volume only if its node is away', async t => {
   const cluster = await running(t)
   const resources = cluster.role.resources.map(row =>
-    row.name === 'volume.logs' ? { ...row, version: row.version + 1, tags: { ...row.tags, ...ADMIN_ONLY_MARK } } : row)
+    row.name === 'volume.logs' ? { ...row, version: row.version + 1, tags: { ...row.tags, ...ADMIN_ONLY_MARK } } : row
+  )
   cluster.role.apply({ resources })
   const promote = async (force: boolean, permission: 'operator' | 'admin' = 'operator'): Promise<unknown> =>
     await cluster.role.ask('volume-promote', { name: 'data', force }, { dryRun: true, asker: { permission } })
@@ -154,9 +173,11 @@ t.test('an operator drops the last changes of an admin-only volume only if its n
 t.test('a promoted standby has the host names of its volume, and so will the old disk after an undo', async t => {
   const cluster = await running(t)
   const hostNames = [{ service: 'db', name: '0123456789ab' }]
-  const resources = cluster.role.resources.map(row => row.name === 'volume.data'
-    ? { ...row, version: row.version + 1, definition: { ...row.definition, hostNames } }
-    : row)
+  const resources = cluster.role.resources.map(row =>
+    row.name === 'volume.data'
+      ? { ...row, version: row.version + 1, definition: { ...row.definition, hostNames } }
+      : row
+  )
   cluster.role.apply({ resources })
   cluster.set('b', { reachable: false })
   await cluster.role.ask('volume-promote', { name: 'data' })
@@ -181,16 +202,20 @@ t.test('a failover from a node that the cluster has switched off names each volu
   const fence = { id: 'Rfence', kind: FENCE_KIND, name: 'b', parent: '', tags: {}, keys: [], version: 1, definition }
   // An earlier restore under a wrong clock moves the stamps of all later sets into the future.
   const replaced = { set: 'earlier', at: Date.now() + YEAR_MS, ids: [] }
-  const rows = cluster.role.resources.map(row => row.name === 'volume.data'
-    ? { ...row, version: row.version + 1, definition: { ...row.definition, replaced } }
-    : row)
+  const rows = cluster.role.resources.map(row =>
+    row.name === 'volume.data' ? { ...row, version: row.version + 1, definition: { ...row.definition, replaced } } : row
+  )
   cluster.role.apply({ resources: [...rows, fence] })
   await cluster.role.ask('volume-promote', { name: 'data' })
   await cluster.runsOn('c')
   const from = new Date(cluster.receivedAt).toISOString().replace(/\.\d+/, '')
   const losses = (await cluster.role.problems()).filter(({ type }) => type === 'writes-lost')
-  t.same(losses.map(({ cause }) => cause.replace(/ and \S+Z$/, '')), ['data', 'logs'].map(name =>
-    `the volume ${name} has failed over to its standby, and has lost what was written between ${from}`))
+  t.same(
+    losses.map(({ cause }) => cause.replace(/ and \S+Z$/, '')),
+    ['data', 'logs'].map(
+      name => `the volume ${name} has failed over to its standby, and has lost what was written between ${from}`
+    )
+  )
 })
 
 t.test('a drain promotes the standbys, and the container moves there with its own disk', async t => {
@@ -199,9 +224,18 @@ t.test('a drain promotes the standbys, and the container moves there with its ow
   cluster.set('b', { isDraining: true })
   await cluster.runsOn('c')
   await cluster.until(() => cluster.sites === 'a,a')
-  t.same(cluster.rows.filter(({ parent }) => parent !== 'a').map(({ id }) => id).sort(), ids.sort())
+  t.same(
+    cluster.rows
+      .filter(({ parent }) => parent !== 'a')
+      .map(({ id }) => id)
+      .sort(),
+    ids.sort()
+  )
   t.equal(cluster.vm('volume.data').move, 0)
-  t.match((await cluster.role.problems()).find(({ type }) => type === 'drain-pause'), { object: 'vm/db' })
+  t.match(
+    (await cluster.role.problems()).find(({ type }) => type === 'drain-pause'),
+    { object: 'vm/db' }
+  )
 })
 
 t.test('a drain moves the volumes while their standbys are away', async t => {
@@ -236,11 +270,16 @@ t.test('a standby leaves a node with another processor, and the advice names the
 t.test('a switchover says what it takes away, and that of a drain waits for the upload of a snapshot', async t => {
   const cluster = await running(t)
   cluster.snapshot('taken')
-  t.match(await cluster.role.lossesOfAsk('volume-promote', { name: 'data' }),
-    ['interrupts the guest db while it moves', /^drops the snapshot of shop/])
+  t.match(await cluster.role.lossesOfAsk('volume-promote', { name: 'data' }), [
+    'interrupts the guest db while it moves',
+    /^drops the snapshot of shop/
+  ])
   cluster.set('b', { isDraining: true })
   await cluster.role.settled()
-  t.same(cluster.standbys.map(({ replaces }) => replaces), [undefined, undefined])
+  t.same(
+    cluster.standbys.map(({ replaces }) => replaces),
+    [undefined, undefined]
+  )
   cluster.snapshot('saved')
   await cluster.runsOn('c')
 })

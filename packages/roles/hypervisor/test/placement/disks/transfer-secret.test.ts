@@ -19,10 +19,17 @@ for (const isSameHolder of [true, false]) {
   t.test(`the key follows the nodes with ${isSameHolder ? 'one holder' : 'a new holder at each step'}`, async t => {
     const secrets = new Map([[TRANSFER_SECRET, Buffer.from('of an earlier release')]])
     const context: Parameters<TransferSecret['ensure']>[1] = {
-      degraded: false, signal: new AbortController().signal, again () {}, async refresh () {},
-      log: (_level, message) => { t.fail(message) },
-      secretBytes: async name => secrets.get(name) ?? await Promise.reject({ code: 'HIVE_SECRET_UNKNOWN' }),
-      writeSecret: async (name, value) => { secrets.set(name, Buffer.from(value)) }
+      degraded: false,
+      signal: new AbortController().signal,
+      again() {},
+      async refresh() {},
+      log: (_level, message) => {
+        t.fail(message)
+      },
+      secretBytes: async name => secrets.get(name) ?? (await Promise.reject({ code: 'HIVE_SECRET_UNKNOWN' })),
+      writeSecret: async (name, value) => {
+        secrets.set(name, Buffer.from(value))
+      }
     }
     const first = new TransferSecret()
     for (const { title, members, hosts, shutOut, isReplaced } of STEPS) {
@@ -40,11 +47,20 @@ t.test('a key that cannot be written is a problem until a later attempt succeeds
   t.capture(performance, 'now', () => nowMs)
   const holder = new TransferSecret()
   const attempt = async (): Promise<readonly string[]> => {
-    holder.ensure({ members: new Map(), hosts: new Map() }, {
-      degraded: false, signal: new AbortController().signal, again () {}, async refresh () {}, log () {},
-      secretBytes: async () => await Promise.reject({ code: 'HIVE_SECRET_UNKNOWN' }),
-      writeSecret: async () => { if (isFull) throw new Error('too many secrets') }
-    })
+    holder.ensure(
+      { members: new Map(), hosts: new Map() },
+      {
+        degraded: false,
+        signal: new AbortController().signal,
+        again() {},
+        async refresh() {},
+        log() {},
+        secretBytes: async () => await Promise.reject({ code: 'HIVE_SECRET_UNKNOWN' }),
+        writeSecret: async () => {
+          if (isFull) throw new Error('too many secrets')
+        }
+      }
+    )
     await settled()
     nowMs += 10_000
     return transferKeyProblems(holder.failure).map(({ cause }) => cause)

@@ -12,9 +12,9 @@ t.teardown(async () => await cluster.role.stop())
 const define = async (name: string, ...volume: readonly string[]): Promise<unknown> =>
   await cluster.run('define', { name, driver: 'container', volume })
 const nodesOf = (names: readonly string[]): string => [...new Set(names.map(name => cluster.vm(name).parent))].join()
-const otherThan = (node: string): string => node === 'a' ? 'b' : 'a'
+const otherThan = (node: string): string => (node === 'a' ? 'b' : 'a')
 
-async function settle (): Promise<void> {
+async function settle(): Promise<void> {
   for (let round = 0; round < 8; round++) {
     cluster.update()
     await cluster.role.settled()
@@ -32,8 +32,10 @@ t.test('a mount is written as for Docker', async t => {
   const random = randomFrom(1)
   const parts = ['a', 'a:/', ':', '/', '..', '.', 'ro', 'proc', '\0', '-']
   for (let round = 0; round < 5_000; round++) {
-    const text = Array.from({ length: 1 + round % 6 }, () => parts[Math.floor(random() * parts.length)]).join('')
-    const mount = await Promise.resolve(text).then(parseMount).catch(() => null)
+    const text = Array.from({ length: 1 + (round % 6) }, () => parts[Math.floor(random() * parts.length)]).join('')
+    const mount = await Promise.resolve(text)
+      .then(parseMount)
+      .catch(() => null)
     if (mount === null) continue
     const isSafe = !/^\W|\//.test(mount.name) && !/\/\.\.?(\/|$)|\0|^\/proc(\/|$)/.test(mount.path)
     if (!isSafe || formatMount(parseMount(formatMount(mount))) !== formatMount(mount)) t.fail(text)
@@ -46,9 +48,13 @@ t.test('containers that share volumes start on one node, and volumes are no gues
   await cluster.run('start', { names: ['*'] })
   await settle()
   t.match(nodesOf(GROUP), /^[abc]$/)
-  t.same((await cluster.run('list', {}) as Array<{ name: string }>).map(({ name }) => name), ['app', 'web'])
+  t.same(
+    ((await cluster.run('list', {})) as Array<{ name: string }>).map(({ name }) => name),
+    ['app', 'web']
+  )
   t.match(await cluster.role.ask('volume-list', {}), [
-    { name: 'cache', state: 'ready', containers: ['app'] }, { name: 'files', containers: ['app', 'web'] }
+    { name: 'cache', state: 'ready', containers: ['app'] },
+    { name: 'files', containers: ['app', 'web'] }
   ])
 })
 
@@ -75,11 +81,17 @@ t.test('nothing arrives before all volumes are copied, and all stay if one canno
   cluster.more[to] = { [factName(id)]: { state: 'migrating' } }
   await cluster.run('migrate', { names: ['web'], to, detach: true })
   await settle()
-  t.same(GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]), GROUP.map(() => [from, to]))
+  t.same(
+    GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]),
+    GROUP.map(() => [from, to])
+  )
   cluster.more[to] = { [factName(id)]: { state: 'migrating', refused: move + 1, problem: 'no space' } }
   await settle()
   delete cluster.more[to]
-  t.same(GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]), GROUP.map(() => [from, '']))
+  t.same(
+    GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]),
+    GROUP.map(() => [from, ''])
+  )
   t.match(cluster.vm('web').problem, /did not move: volume.cache: no space/)
 })
 
@@ -92,7 +104,10 @@ t.test('a move is cancelled with any container of the group', async t => {
   await cluster.run('migrate', { names: ['app'], cancel: true, detach: true })
   await settle()
   delete cluster.more[to]
-  t.same(GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]), GROUP.map(() => [from, '']))
+  t.same(
+    GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]),
+    GROUP.map(() => [from, ''])
+  )
 })
 
 t.test('a volume outlives its containers, and the next container is placed on its node', async t => {
@@ -136,14 +151,14 @@ t.test('vm define names the directories in which an image keeps data, unless the
 })
 
 /** Let the node `c` keep disks. */
-function keep (id: string, name: string, definition: Record<string, unknown>): void {
+function keep(id: string, name: string, definition: Record<string, unknown>): void {
   const kept = { id, name, why: '', install: 1, origin: 0, run: null, isShared: false, addresses: [], deleteAt: 0 }
   const saved = savedFacts({ row: { id, kind: 'vm', name, definition, tags: {} }, needs: [] })
   cluster.more['c'] = { ...cluster.more['c'], ...Object.fromEntries(saved), [factName(id)]: { state: 'stopped', kept } }
   cluster.update()
 }
 
-async function adopt (input: Record<string, unknown>): Promise<void> {
+async function adopt(input: Record<string, unknown>): Promise<void> {
   const before = cluster.rows.length
   const timer = setInterval(() => {
     if (cluster.rows.length > before) delete cluster.more['c']
@@ -158,7 +173,10 @@ t.test('a container is adopted with its own volumes, also when another one has t
   keep('K3', 'volume.files', volumeDefinition(16, 'local'))
   await adopt({ names: ['shop'] })
   t.same(cluster.vm('shop').volumes?.map(formatMount), ['orders:/orders', 'shop-files:/srv'])
-  t.same(['volume.orders', 'volume.shop-files'].map(name => cluster.vm(name).id), ['K2', 'K3'])
+  t.same(
+    ['volume.orders', 'volume.shop-files'].map(name => cluster.vm(name).id),
+    ['K2', 'K3']
+  )
 })
 
 t.test('a new volume mentions a kept one of its name, which can be adopted as another volume', async t => {
@@ -177,7 +195,12 @@ t.test('a volume is not made afresh while a node keeps what was written since th
 
 t.test('on a shared storage, a container restarts elsewhere with its volume when its node is off', async t => {
   await cluster.run('define', {
-    name: 'mail', driver: 'container', volume: ['spool:/spool'], storage: 'san', 'when-lost': 'restart', hint: 'b'
+    name: 'mail',
+    driver: 'container',
+    volume: ['spool:/spool'],
+    storage: 'san',
+    'when-lost': 'restart',
+    hint: 'b'
   })
   await cluster.run('start', { names: ['mail'] })
   await settle()

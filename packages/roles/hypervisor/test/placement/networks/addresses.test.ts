@@ -49,18 +49,22 @@ const written = (
   ...added.map(one => row('network-address', `${one.network}.${one.node}`, one))
 ]
 
-const allAddresses = (rows: readonly ResourceRow[]): readonly string[] => rows.flatMap(({ kind, definition }) =>
-  kind === 'vm'
-    ? (definition['networks'] as ReadonlyArray<{ readonly address: string }>).map(({ address }) => address)
-    : [definition['address'], definition['gateway']].filter(one => typeof one === 'string'))
+const allAddresses = (rows: readonly ResourceRow[]): readonly string[] =>
+  rows.flatMap(({ kind, definition }) =>
+    kind === 'vm'
+      ? (definition['networks'] as ReadonlyArray<{ readonly address: string }>).map(({ address }) => address)
+      : [definition['address'], definition['gateway']].filter(one => typeof one === 'string')
+  )
 
 t.test('neither a guest nor a node gets the address that a stopped service keeps', async t => {
   const reservations = [{ application: 'shop', service: 'db', address: '10.20.0.2', mac: '02:00:00:00:00:01' }]
   const network = row('network', 'lan', { ...lan.definition, range: '10.20.0.2-10.20.0.3', reservations })
   const { cards, added } = new AddressAssigner().assign(view([network, guest('web', {})], ['A']))
   t.strictSame([added[0]?.address, cards.get('web')?.[0]?.address], ['10.20.0.3', undefined])
-  t.equal(resourceProblem(guest('web', { address: '10.20.0.2' }), view([network])),
-    'networks: 10.20.0.2 is reserved for the service db of shop')
+  t.equal(
+    resourceProblem(guest('web', { address: '10.20.0.2' }), view([network])),
+    'networks: 10.20.0.2 is reserved for the service db of shop'
+  )
 })
 
 t.test('5,000 new guests get addresses and MACs in one pass', async t => {
@@ -95,18 +99,22 @@ t.test('whatever is there already, no address is given twice or outside its rang
     })
     const { gateway, range } = readNetwork(network) as Network
     const taken = new Set([gateway])
-    let rows: readonly ResourceRow[] = [network, ...Array.from({ length: below(size) }, (_, at) => {
-      const address = addressOf(first + 1 + below(size - 2))
-      const isOwn = random() < 0.3 && !taken.has(address)
-      taken.add(address)
-      return guest(`v${at}`, isOwn ? { address } : {})
-    })]
+    let rows: readonly ResourceRow[] = [
+      network,
+      ...Array.from({ length: below(size) }, (_, at) => {
+        const address = addressOf(first + 1 + below(size - 2))
+        const isOwn = random() < 0.3 && !taken.has(address)
+        taken.add(address)
+        return guest(`v${at}`, isOwn ? { address } : {})
+      })
+    ]
     const assigner = new AddressAssigner()
     for (let pass = 0; pass < 3; pass++) {
       rows = written(rows, assigner.assign(view(rows, ['A', 'B', 'C'])))
       const addresses = allAddresses(rows).filter(one => one !== undefined)
       const numbers = addresses.map(numberOf)
-      const isFine = new Set(addresses).size === addresses.length &&
+      const isFine =
+        new Set(addresses).size === addresses.length &&
         numbers.every(number => number !== null && number >= range[0] && number <= range[1])
       t.ok(isFine, `seed ${seed}`, { addresses })
       // Some guests are removed, and others come.
@@ -122,13 +130,23 @@ t.test('a released address is assigned again only after all others', async t => 
     const { cards } = assigner.assign(view([small, guest(`v${at}`, {})]))
     return cards.get(`v${at}`)?.[0]?.address
   })
-  t.same(given, [1, 2, 3, 4, 5, 6, 1, 2].map(last => `10.0.0.${last}`))
+  t.same(
+    given,
+    [1, 2, 3, 4, 5, 6, 1, 2].map(last => `10.0.0.${last}`)
+  )
 })
 
 t.test('a full or unknown network keeps nobody else waiting, and is not written again and again', async t => {
   const small = row('network', 'small', { subnet: '10.0.0.0/30' })
-  const rows = [lan, small, guest('a', { network: 'small' }), guest('b', { network: 'small' }, {}),
-    guest('c', { network: 'small' }), guest('d', { network: 'none' }), guest('e', {})]
+  const rows = [
+    lan,
+    small,
+    guest('a', { network: 'small' }),
+    guest('b', { network: 'small' }, {}),
+    guest('c', { network: 'small' }),
+    guest('d', { network: 'none' }),
+    guest('e', {})
+  ]
   const assigner = new AddressAssigner()
   const first = assigner.assign(view(rows))
   t.match(first.cards.get('b')?.[1]?.address, /^10\.20/)
@@ -143,8 +161,22 @@ t.test('a node has an address in each network with guests, until the node or the
   const rows = [lan, unused, bridged, guest('v', {}, { network: 'office' })]
   const assigner = new AddressAssigner()
   const first = assigner.assign(view(rows, ['A', 'B']))
-  t.same(first.added.map(({ network, node }) => `${network} ${node}`), ['lan A', 'lan B'])
+  t.same(
+    first.added.map(({ network, node }) => `${network} ${node}`),
+    ['lan A', 'lan B']
+  )
   const after = written(rows, first)
-  t.same(assigner.assign(view(after, ['B'])).removed.map(({ node }) => node), ['A'])
-  t.equal(assigner.assign(view(after.filter(({ id }) => id !== 'lan'), ['A', 'B'])).removed.length, 2)
+  t.same(
+    assigner.assign(view(after, ['B'])).removed.map(({ node }) => node),
+    ['A']
+  )
+  t.equal(
+    assigner.assign(
+      view(
+        after.filter(({ id }) => id !== 'lan'),
+        ['A', 'B']
+      )
+    ).removed.length,
+    2
+  )
 })

@@ -11,28 +11,54 @@ import { readVm, type Vm } from '../../../src/shared/vm.ts'
 import { OFFER } from '../placement-cluster.ts'
 import { replicaOf } from '../replica-order.ts'
 
-const offer =
-  hypervisorFact.parse({ ...OFFER, features: [REPLICAS_FEATURE, RUN_OPTIONS, NETWORKS_FEATURE, WIREGUARD_FEATURE] })
+const offer = hypervisorFact.parse({
+  ...OFFER,
+  features: [REPLICAS_FEATURE, RUN_OPTIONS, NETWORKS_FEATURE, WIREGUARD_FEATURE]
+})
 
-const row = (name: string, definition: Readonly<Record<string, unknown>>, parent = '') =>
-  ({ id: name, kind: 'vm', name, parent, tags: { [APPLICATION_TAG]: 'shop' }, keys: [], version: 1, definition })
+const row = (name: string, definition: Readonly<Record<string, unknown>>, parent = '') => ({
+  id: name,
+  kind: 'vm',
+  name,
+  parent,
+  tags: { [APPLICATION_TAG]: 'shop' },
+  keys: [],
+  version: 1,
+  definition
+})
 const replica = (service: string, node = '', order = {}): Vm =>
   readVm(row(service + node, startedReplica(replicaOf({}, { service, networks: ['net'], ...order })), node)) as Vm
 const volume = (node = ''): Vm => readVm(row('volume.data', volumeDefinition(16), node)) as Vm
 
 type Changes = Readonly<Record<string, Partial<Host>>>
 
-function refusals (vm: Vm, placed: readonly Vm[], changes: Changes = {}, encrypted = true): string {
-  const hosts = ['a', 'b', 'c'].map((id): Host => ({
-    id, name: id, reachable: true, isDraining: false, tags: {}, fence: null, offer, guests: new Map(),
-    observedAddress: id === 'a' ? undefined : id, ...changes[id]
-  }))
+function refusals(vm: Vm, placed: readonly Vm[], changes: Changes = {}, encrypted = true): string {
+  const hosts = ['a', 'b', 'c'].map(
+    (id): Host => ({
+      id,
+      name: id,
+      reachable: true,
+      isDraining: false,
+      tags: {},
+      fence: null,
+      offer,
+      guests: new Map(),
+      observedAddress: id === 'a' ? undefined : id,
+      ...changes[id]
+    })
+  )
   const network = row('net', { subnet: '10.208.0.0/22', encrypted })
   const capacity = new ClusterCapacity({
-    hosts: new Map(hosts.map(host => [host.id, host])), vms: new Map(placed.map(one => [one.id, one])),
-    networks: [readNetwork(network) as Network], rows: new Map([['net', network]])
+    hosts: new Map(hosts.map(host => [host.id, host])),
+    vms: new Map(placed.map(one => [one.id, one])),
+    networks: [readNetwork(network) as Network],
+    rows: new Map([['net', network]])
   })
-  return capacity.rank(vm).filter(({ score }) => score === null).map(one => `${one.name}: ${one.reasons}`).join('; ')
+  return capacity
+    .rank(vm)
+    .filter(({ score }) => score === null)
+    .map(one => `${one.name}: ${one.reasons}`)
+    .join('; ')
 }
 
 const failing = (node: string) => ({ tunnels: { working: [], failing: [node] } })
@@ -73,8 +99,10 @@ t.test('a replica of a split application still gets the node of its volume', asy
 
 t.test('a replica with a route stays where the public balancers reach it', async t => {
   const routed = replica('web', '', { services: [{ name: 'web', port: 80 }] })
-  t.equal(refusals(routed, [], { a: failing('b') }),
-    'b: a balancer on a would not reach it: b is behind NAT, and no tunnel between a and b works')
+  t.equal(
+    refusals(routed, [], { a: failing('b') }),
+    'b: a balancer on a would not reach it: b is behind NAT, and no tunnel between a and b works'
+  )
   t.match(refusals(routed, [], {}, false), /^b: .*only encrypted networks cross; c: /)
 })
 

@@ -13,7 +13,7 @@ import { Cluster } from '../placement-cluster.ts'
 const PORTS = { taken: [{ port: 5_432, protocol: 'tcp' }], permitted: [80], addresses: [] }
 const NEW = { features: ['guest-networks', 'wireguard'], ports: PORTS }
 
-async function start (t: { teardown: (end: () => unknown) => void }, offers: Cluster['offers']) {
+async function start(t: { teardown: (end: () => unknown) => void }, offers: Cluster['offers']) {
   const cluster = new Cluster()
   t.teardown(async () => await cluster.role.stop())
   Object.assign(cluster.offers, offers)
@@ -35,22 +35,28 @@ t.test('a definition that cannot work is refused, and nothing is written', async
   await cluster.role.ask('network-add', { name: 'closed', subnet: '10.21.0.0/24', gateway: 'none' })
   for (const [options, error] of [
     [{ publish: ['22:22'] }, /port 22 is below 1024: an admin must add it to the setting "lowPorts"/],
-    [{ publish: ['7400:80'] }, /port 7400 is reserved/], [{ publish: ['4789:80/udp'] }, /port 4789 is reserved/],
+    [{ publish: ['7400:80'] }, /port 7400 is reserved/],
+    [{ publish: ['4789:80/udp'] }, /port 4789 is reserved/],
     [{ publish: ['8080:80', '10.0.0.1:8080:81'] }, /10\.0\.0\.1:8080\/tcp is given twice/],
-    [{ publish: ['8080'] }, /expected \[ADDRESS:\]PORT:PORT/], [{ publish: ['70000:80'] }, /ports\.0\.port/],
+    [{ publish: ['8080'] }, /expected \[ADDRESS:\]PORT:PORT/],
+    [{ publish: ['70000:80'] }, /ports\.0\.port/],
     [{ publish: ['127.0.0.1:8080:80'] }, /an address that other machines reach/],
     [{ publish: ['8080:80'], network: ['closed'] }, /needs a network whose gateway is on its node/],
-    [{ alias: ['db'], network: [] }, /aliases: it needs a network/], [{ alias: ['a b'] }, /expected a DNS label/],
-    [{ service: ['shop'] }, /expected NAME:PORT/], [{ service: ['a:80', 'a:81'] }, /a is given twice/]
-  ] as const) await t.rejects(define('web', options), error)
+    [{ alias: ['db'], network: [] }, /aliases: it needs a network/],
+    [{ alias: ['a b'] }, /expected a DNS label/],
+    [{ service: ['shop'] }, /expected NAME:PORT/],
+    [{ service: ['a:80', 'a:81'] }, /a is given twice/]
+  ] as const)
+    await t.rejects(define('web', options), error)
   t.same(cluster.rows, [])
 })
 
 t.test('an option replaces its list, and the command says what that removes', async t => {
   const { define } = await start(t, { a: NEW })
   await define('web', { publish: ['80:80', '8053:53/udp'], alias: ['www'] })
-  t.match(await define('web', { publish: ['80:80'], alias: [''] }),
-    { removed: ['removed the alias www', 'removed the published port 8053/udp'] })
+  t.match(await define('web', { publish: ['80:80'], alias: [''] }), {
+    removed: ['removed the alias www', 'removed the published port 8053/udp']
+  })
 })
 
 t.test('guests with the same port get different nodes, and none where a program has it', async t => {
@@ -92,8 +98,11 @@ t.test('a node keeps its own ports, whatever the log says', async t => {
   const guest = (name: string, port: string) =>
     restoreVm(name, name, { networks: [{ network: 'lan', address: '10.20.0.9' }], ports: [parsePort(port)] })
   const guests = [guest('a', '8080:80'), guest('b', '8080:80'), guest('c', '22:22'), guest('d', '9000:80')]
-  const { forwards, refused } =
-    planForwards(guests, [lan()], { taken: [{ port: 9_000, protocol: 'tcp' }], permitted: [], addresses: [] })
+  const { forwards, refused } = planForwards(guests, [lan()], {
+    taken: [{ port: 9_000, protocol: 'tcp' }],
+    permitted: [],
+    addresses: []
+  })
   t.same(forwards, [{ port: 8_080, target: 80, protocol: 'tcp', to: '10.20.0.9' }])
   t.match(Object.fromEntries(refused), { b: /another guest/, c: /below 1024/, d: /a program of the node/ })
 })
@@ -108,33 +117,48 @@ t.test('only the UDP ports of a stopped guest are closed, and none that somebody
 
 t.test('ports that listen at loopback or only for IPv6 are not taken', async t => {
   const table = [
-    '00000000:0016 00000000:0000 0A', '0100007F:1538 00000000:0000 0A', '0500000A:1F90 00000000:0000 0A',
-    '0500000A:1F91 0600000A:0050 01', `${'0'.repeat(32)}:0050 ${'0'.repeat(32)}:0000 0A`,
+    '00000000:0016 00000000:0000 0A',
+    '0100007F:1538 00000000:0000 0A',
+    '0500000A:1F90 00000000:0000 0A',
+    '0500000A:1F91 0600000A:0050 01',
+    `${'0'.repeat(32)}:0050 ${'0'.repeat(32)}:0000 0A`,
     `${'0'.repeat(24)}01000000:0051 ${'0'.repeat(32)}:0000 0A`
-  ].map((line, at) => `   ${at}: ${line} 00000000:00000000`).join('\n')
+  ]
+    .map((line, at) => `   ${at}: ${line} 00000000:00000000`)
+    .join('\n')
   t.same(parseSockets(table, 'tcp').map(portText), ['22/tcp', '10.0.0.5:8080/tcp', '80/tcp'])
 })
 
 t.test('a published port is read as it was written, and other text is refused', async t => {
   const next = randomFrom(1)
   const below = (limit: number): number => Math.floor(next() * limit)
-  const wrong = Array.from({ length: 500 }, () => ({
-    ...below(2) === 0 ? {} : { address: `10.0.${below(256)}.${below(256)}` },
-    port: 1 + below(65_535), target: 1 + below(65_535), protocol: below(2) === 0 ? 'tcp' : 'udp'
-  } as const)).filter(port => {
+  const wrong = Array.from(
+    { length: 500 },
+    () =>
+      ({
+        ...(below(2) === 0 ? {} : { address: `10.0.${below(256)}.${below(256)}` }),
+        port: 1 + below(65_535),
+        target: 1 + below(65_535),
+        protocol: below(2) === 0 ? 'tcp' : 'udp'
+      }) as const
+  ).filter(port => {
     const text = portText(port).replace('/', `:${port.target}/`)
     const at = below(text.length)
-    try { return parsePort(`${text.slice(0, at)}${' \n;"-x'[below(6)]}${text.slice(at)}`) } catch {}
+    try {
+      return parsePort(`${text.slice(0, at)}${' \n;"-x'[below(6)]}${text.slice(at)}`)
+    } catch {}
     return JSON.stringify(parsePort(text)) !== JSON.stringify(port)
   })
   t.same(wrong, [])
 })
 
 t.test('an unencrypted network between public addresses is a problem', async t => {
-  const problems = (network: Network, ...hosts: string[]) => clearNetworkProblems({
-    networks: [network], nodeAddresses: hosts.map(node => ({ id: node, network: 'N', node, address: '' })),
-    members: new Map(hosts.map(id => [id, { id, name: id, addresses: [`${id}:7400`], reachable: true }]))
-  })
+  const problems = (network: Network, ...hosts: string[]) =>
+    clearNetworkProblems({
+      networks: [network],
+      nodeAddresses: hosts.map(node => ({ id: node, network: 'N', node, address: '' })),
+      members: new Map(hosts.map(id => [id, { id, name: id, addresses: [`${id}:7400`], reachable: true }]))
+    })
   t.match(problems(lan(), '10.0.0.1', '203.0.113.5'), [{ type: 'network-unencrypted', cause: /of 203\.0\.113\.5:/ }])
   t.same(problems(lan({ encrypted: true }), '10.0.0.1', '203.0.113.5'), [])
   t.same(problems(lan(), '10.0.0.1', '172.31.0.1', '100.64.0.1'), [])

@@ -6,26 +6,47 @@ import { role } from '../../../src/placement/index.ts'
 import { trackPlacement } from '../../../src/placement/view.ts'
 
 const members: readonly MemberRow[] = ['A', 'B'].map(id => ({
-  id, name: `node-${id.toLowerCase()}`, addresses: ['192.0.2.7:7946'], reachable: true, publishes: ['hypervisors']
+  id,
+  name: `node-${id.toLowerCase()}`,
+  addresses: ['192.0.2.7:7946'],
+  reachable: true,
+  publishes: ['hypervisors']
 }))
-const vm = (name: string, ...networks: readonly object[]): ResourceRow =>
-  ({ id: `V-${name}`, kind: 'vm', name, definition: { networks }, tags: {}, parent: '', keys: [], version: 1 })
+const vm = (name: string, ...networks: readonly object[]): ResourceRow => ({
+  id: `V-${name}`,
+  kind: 'vm',
+  name,
+  definition: { networks },
+  tags: {},
+  parent: '',
+  keys: [],
+  version: 1
+})
 
 t.test('a network is added, used, shown and removed', async t => {
   const cluster = harness(role)
   t.teardown(() => cluster.stop())
   await cluster.apply({ members }).grant().settled()
   t.match(await cluster.ask('network-add', { name: 'lan', subnet: '10.20.0.0/24' }), {
-    name: 'lan', subnet: '10.20.0.0/24', gateway: '10.20.0.1', vxlan: 1, guests: 0, free: 253
+    name: 'lan',
+    subnet: '10.20.0.0/24',
+    gateway: '10.20.0.1',
+    vxlan: 1,
+    guests: 0,
+    free: 253
   })
   const inner = { name: 'inner', subnet: '10.21.0.0/24', gateway: 'none' }
   t.match(await cluster.ask('network-add', inner), { gateway: '', vxlan: 2 })
   const networks = cluster.written.map(({ fact: { body } }) => ({ version: 1, ...body }) as ResourceRow)
   const guests = [vm('web', { network: 'lan' }), vm('db', { network: 'lan' })]
   await cluster.apply({ resources: [...networks, ...guests] }).settled()
-  t.match(await cluster.ask('network-list'), [{ name: 'inner', guests: 0 }, { name: 'lan', guests: 2, free: 249 }])
+  t.match(await cluster.ask('network-list'), [
+    { name: 'inner', guests: 0 },
+    { name: 'lan', guests: 2, free: 249 }
+  ])
   t.match(await cluster.ask('network-show', { name: 'lan' }), [
-    { address: '10.20.0.2', type: 'node', name: 'node-a' }, { address: '10.20.0.3', type: 'node', name: 'node-b' },
+    { address: '10.20.0.2', type: 'node', name: 'node-a' },
+    { address: '10.20.0.3', type: 'node', name: 'node-b' },
     { address: /^10\.20\.0\.[45]$/, type: 'guest', name: 'db', mac: /^02:/ },
     { address: /^10\.20\.0\.[45]$/, type: 'guest', name: 'web', mac: /^02:/ }
   ])
@@ -55,8 +76,16 @@ t.test('errors say what is wrong, and nothing is written', async t => {
 })
 
 t.test('a user can choose the address of a guest, but none that something else needs', t => {
-  const lan = { id: 'N', kind: 'network', name: 'lan', tags: {}, parent: '', keys: [], version: 1,
-    definition: { subnet: '10.20.0.0/16', gateway: '10.20.0.1' } }
+  const lan = {
+    id: 'N',
+    kind: 'network',
+    name: 'lan',
+    tags: {},
+    parent: '',
+    keys: [],
+    version: 1,
+    definition: { subnet: '10.20.0.0/16', gateway: '10.20.0.1' }
+  }
   const definition = { network: 'N', node: 'A', address: '10.20.0.2' }
   const node = { ...lan, id: 'R', kind: 'network-address', definition }
   const present = vm('old', { network: 'gone', address: '10.9.9.9' })
@@ -86,8 +115,11 @@ t.test('hivemind vm define takes networks with and without an address', async t 
   await cluster.grant().settled()
   await cluster.ask('network-add', { name: 'lan', subnet: '10.20.0.0/16' })
   const define = async (...network: readonly string[]) => await cluster.ask('vm-define', { name: 'web', network })
-  const cards = () => cluster.written.map(({ fact: { body } }) => body as unknown as ResourceRow)
-    .filter(({ name }) => name === 'web').map(({ definition }) => definition['networks'])
+  const cards = () =>
+    cluster.written
+      .map(({ fact: { body } }) => body as unknown as ResourceRow)
+      .filter(({ name }) => name === 'web')
+      .map(({ definition }) => definition['networks'])
   await define('lan')
   t.same(cards()[0], [{ network: 'lan' }], 'the log would take an empty address for a unique key, and refuse it')
   await cluster.settled()

@@ -15,8 +15,13 @@ t.test('a network of guests does not cut a node off from its name server', async
 })
 
 t.test('a node reports neither its default routes nor those to guests', async t => {
-  const route = (byte: number, prefix: number, device: string) =>
-    ({ first: byte * 2 ** 24, last: 0, prefix, device, text: '' })
+  const route = (byte: number, prefix: number, device: string) => ({
+    first: byte * 2 ** 24,
+    last: 0,
+    prefix,
+    device,
+    text: ''
+  })
   const routes = [route(0, 0, 'eth0'), route(128, 1, 'tun0'), route(10, 22, 'hn1234b12345678'), route(10, 16, 'tun0')]
   t.same(routedSubnets(routes), ['10.0.0.0/16'])
 })

@@ -3,7 +3,7 @@ import t from 'tap'
 import { findSwitch } from '../../../src/placement/fencing/power-switch.ts'
 import type { Host, PlacementContext } from '../../../src/placement/view.ts'
 
-async function switchWith (argument: string, router?: string, ownRouter?: string) {
+async function switchWith(argument: string, router?: string, ownRouter?: string) {
   const host = { id: 'b', name: 'home', observedAddress: router } as Host
   const view = { rows: new Map(), members: new Map([['a', { observedAddress: ownRouter }]]) }
   const context = { self: { id: 'a' }, config: { fence: { command: ['power-off', argument] } }, view }

@@ -15,7 +15,11 @@ const WAIT_MS = 2_000
 /** Above these limits, all waiting requests are released. */
 const [WAITING_MAX, BODY_BYTES_MAX] = [5_000, 16 * 1_024 * 1_024]
 
-interface Waiting { readonly request: TappedRequest, readonly turn: number, readonly sinceMs: number }
+interface Waiting {
+  readonly request: TappedRequest
+  readonly turn: number
+  readonly sinceMs: number
+}
 
 const bytesOf = ({ request: { body = '', answer } }: Waiting): number => body.length + (answer?.body?.length ?? 0)
 
@@ -26,14 +30,17 @@ export class EndOrder {
   #settled = 0
   readonly #arrived = new Set<number>()
 
-  constructor (tap: string) { this.#tap = tap }
+  constructor(tap: string) {
+    this.#tap = tap
+  }
 
   /** @returns the requests that no other one precedes any more */
-  add (requests: readonly TappedRequest[], nowMs: number): readonly TappedRequest[] {
+  add(requests: readonly TappedRequest[], nowMs: number): readonly TappedRequest[] {
     const added = requests.map(request => ({ request, turn: request.turns[this.#tap] ?? 0, sinceMs: nowMs }))
     for (const { turn } of added) this.#arrived.add(turn)
-    const all = [...this.#waiting, ...added]
-      .sort((one, other) => one.request.endMs - other.request.endMs || one.turn - other.turn)
+    const all = [...this.#waiting, ...added].sort(
+      (one, other) => one.request.endMs - other.request.endMs || one.turn - other.turn
+    )
     const isFull = all.length > WAITING_MAX || all.reduce((sum, one) => sum + bytesOf(one), 0) > BODY_BYTES_MAX
     for (const { turn, sinceMs } of all)
       if (isFull || nowMs - sinceMs >= WAIT_MS) this.#settled = Math.max(this.#settled, turn)
@@ -45,5 +52,7 @@ export class EndOrder {
   }
 
   /** Turns begin again after a restart of nginx. */
-  restart (): void { this.#settled = 0 }
+  restart(): void {
+    this.#settled = 0
+  }
 }

@@ -25,7 +25,7 @@ const isMixed = (word: string): boolean =>
   /\d|[a-z][A-Z].*[a-z][A-Z]/.test(word)
 
 /** Whether two differing words both look like random IDs or tokens. */
-export function lookGenerated (old: string, own: string, isWrite: boolean): boolean {
+export function lookGenerated(old: string, own: string, isWrite: boolean): boolean {
   const length = Math.min(old.length, own.length)
   if (length < (isWrite ? LIKELY_LENGTH : SURE_LENGTH) || !(isMixed(old) || isMixed(own))) return false
   if (length >= SURE_LENGTH) return haveSimilarLengths(old, own)
@@ -37,14 +37,21 @@ export class OwnIds {
   readonly #pairs = new Map<string, string>()
   #characters = 0
 
-  isPair (old: string, own: string): boolean { return this.#pairs.get(old) === own }
-
-  /** Whether a path ends with an id that each side has made for itself, and so leads to something new. */
-  endsWithPair (target: string): boolean {
-    return this.#pairs.has(target.replace(/\?.*/s, '').split('/').findLast(segment => segment !== '') ?? '')
+  isPair(old: string, own: string): boolean {
+    return this.#pairs.get(old) === own
   }
 
-  add (old: string, own: string): void {
+  /** Whether a path ends with an id that each side has made for itself, and so leads to something new. */
+  endsWithPair(target: string): boolean {
+    return this.#pairs.has(
+      target
+        .replace(/\?.*/s, '')
+        .split('/')
+        .findLast(segment => segment !== '') ?? ''
+    )
+  }
+
+  add(old: string, own: string): void {
     if (old === own || old.length + own.length > 2 * ID_MAX) return
     this.#remove(old)
     // The strings are copied, because V8 keeps the whole answer in memory for a slice of it.
@@ -59,7 +66,7 @@ export class OwnIds {
   /**
    * Pair the cookies that both sides have set. The bare values are paired too, because scripts send them in headers.
    */
-  addCookies (old: Answer, candidate: Answer): void {
+  addCookies(old: Answer, candidate: Answer): void {
     const own = readCookies(candidate.cookies)
     for (const [name, { value }] of readCookies(old.cookies)) {
       const twin = own.get(name)?.value
@@ -70,26 +77,33 @@ export class OwnIds {
   }
 
   /** Pair the ETags of two answers, because a later write may name one in `If-Match`. */
-  addTag ({ headers: { etag: old } }: Answer, { headers: { etag: own } }: Answer): void {
+  addTag({ headers: { etag: old } }: Answer, { headers: { etag: own } }: Answer): void {
     if (old !== undefined && own !== undefined) this.add(`ETag ${old}`, own)
   }
 
-  translateTag (header: string): string { return this.#pairs.get(`ETag ${header}`) ?? this.translate(header) }
+  translateTag(header: string): string {
+    return this.#pairs.get(`ETag ${header}`) ?? this.translate(header)
+  }
 
-  translate (text: string): string {
+  translate(text: string): string {
     const own = this.serials.translate(text)
     if (this.#pairs.size === 0) return own
     return this.#pairs.get(text) ?? own.replace(WORDS, word => this.#pairs.get(word) ?? this.#translateParts(word))
   }
 
   /** Translate an ID that is only a part of a word, as in `ID.json`. */
-  #translateParts (word: string): string { return word.replace(/[\w-]+/g, part => this.#pairs.get(part) ?? part) }
-
-  translateCookies (header: string): string {
-    return header.split(/;\s*/).map(cookie => this.#pairs.get(cookie) ?? cookie).join('; ')
+  #translateParts(word: string): string {
+    return word.replace(/[\w-]+/g, part => this.#pairs.get(part) ?? part)
   }
 
-  #remove (old: string): void {
+  translateCookies(header: string): string {
+    return header
+      .split(/;\s*/)
+      .map(cookie => this.#pairs.get(cookie) ?? cookie)
+      .join('; ')
+  }
+
+  #remove(old: string): void {
     const own = this.#pairs.get(old)
     if (own !== undefined) this.#characters -= old.length + own.length
     this.#pairs.delete(old)

@@ -24,21 +24,26 @@ interface Write extends WriteOutcome, Pick<TappedRequest, 'name' | 'endMs'> {
 
 /** Two texts, by which the first and the second write of a race can be recognised in an answer. */
 type Marks = readonly [string, string]
-interface Race { readonly old: Marks, readonly own: Marks }
+interface Race {
+  readonly old: Marks
+  readonly own: Marks
+}
 
 /** A recognisable text from each field of a form or JSON object, by the name of the field. */
-function textsOf (body: string): ReadonlyMap<string, string> {
+function textsOf(body: string): ReadonlyMap<string, string> {
   const json = parseJson(body)
   const entries = json === undefined ? [...new URLSearchParams(body)] : Object.entries(json ?? {})
-  return new Map(entries.slice(0, VALUES_MAX).flatMap(([name, value]) => {
-    const text = /csrf|token|pass/i.test(name) ? undefined : PLAIN_TEXT.exec(String(value))?.[0]
-    // The strings are copied, because V8 keeps the whole body in memory for a slice of it.
-    return text === undefined ? [] : [structuredClone([name, text] as const)]
-  }))
+  return new Map(
+    entries.slice(0, VALUES_MAX).flatMap(([name, value]) => {
+      const text = /csrf|token|pass/i.test(name) ? undefined : PLAIN_TEXT.exec(String(value))?.[0]
+      // The strings are copied, because V8 keeps the whole body in memory for a slice of it.
+      return text === undefined ? [] : [structuredClone([name, text] as const)]
+    })
+  )
 }
 
 /** The order in which the marks occur in a text: `010` for the first mark, the second, and the first again. */
-function sequenceOf (text: string, marks: Marks): string {
+function sequenceOf(text: string, marks: Marks): string {
   if (!marks.some(mark => text.includes(mark))) return ''
   const longestFirst = marks.toSorted((one, other) => other.length - one.length)
   // A part of a time or a price is no ID.
@@ -55,7 +60,7 @@ export class Races {
    *
    * @returns whether the clone has let the other of two writes win, such as two orders of the last item
    */
-  add ({ name, startMs, endMs, body = '' }: TappedRequest, outcome: WriteOutcome): boolean {
+  add({ name, startMs, endMs, body = '' }: TappedRequest, outcome: WriteOutcome): boolean {
     const { id, oldStatus, ownStatus } = outcome
     const texts = textsOf(body)
     const rivals = this.#writes.filter(other => other.name === name && other.endMs >= startMs)
@@ -73,7 +78,7 @@ export class Races {
   }
 
   /** Whether two bodies show the writes of a race in different orders, or show different winners. */
-  showIn (old: string, candidate: string): boolean {
+  showIn(old: string, candidate: string): boolean {
     return this.#races.some(race => {
       const [one, other] = [sequenceOf(old, race.old), sequenceOf(candidate, race.own)]
       return one !== other && one !== '' && other !== '' && new Set(one + other).size === 2

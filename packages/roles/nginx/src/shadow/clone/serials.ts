@@ -21,33 +21,49 @@ const NUMBER = /^"?([1-9]\d{0,14})"?$/
 const WRAPPER = /^(|data|results?|content|rows)$/
 
 /** The kind of row that a name stands for. `order_items` and `orderItem` give the same result. */
-const entityOf = (name: string): string => name.toLowerCase().replace(/[_-]/g, '').replace(/(ies|y|[es]{1,4})$/, '')
+const entityOf = (name: string): string =>
+  name
+    .toLowerCase()
+    .replace(/[_-]/g, '')
+    .replace(/(ies|y|[es]{1,4})$/, '')
 const entityOfPath = (target: string): string =>
-  entityOf(target.replace(/\?.*/s, '').split('/').findLast(segment => /^[a-z_-]{1,40}$/i.test(segment)) ?? '')
+  entityOf(
+    target
+      .replace(/\?.*/s, '')
+      .split('/')
+      .findLast(segment => /^[a-z_-]{1,40}$/i.test(segment)) ?? ''
+  )
 
 /** @returns undefined for a field of JSON that is no id */
-function entityOfField (field: string, target: string): string | undefined {
+function entityOfField(field: string, target: string): string | undefined {
   const [key = '', parent = ''] = field.replaceAll('[]', '').split('.').reverse()
   if (/^(id|pk)$/i.test(key)) return WRAPPER.test(parent) ? entityOfPath(target) : entityOf(parent)
   const [, name] = /^(.+)(?:_id|Id|ID)$/.exec(key) ?? []
   return name === undefined ? undefined : entityOf(name)
 }
 
-interface Id { readonly entity: string, readonly number: number }
-export interface IdPair extends Id { readonly own: number }
+interface Id {
+  readonly entity: string
+  readonly number: number
+}
+export interface IdPair extends Id {
+  readonly own: number
+}
 
 const idsIn = (text: string): readonly Id[] =>
   [...text.matchAll(NAMED_ID)].map(([, name = '', , number]) => ({ entity: entityOf(name), number: Number(number) }))
 
 /** @returns the ids that differ in a place; none if anything else does */
-function pairsOf (field: string, values: Values, target: string): readonly IdPair[] {
+function pairsOf(field: string, values: Values, target: string): readonly IdPair[] {
   const { old, candidate } = values
   const [entity, number, own] = [entityOfField(field, target), NUMBER.exec(old)?.[1], NUMBER.exec(candidate)?.[1]]
   if (entity !== undefined && number !== undefined && own !== undefined)
     return [{ entity, number: Number(number), own: Number(own) }]
   if (!isWhole(values) || old.replace(NAMED_ID, '$1$2') !== candidate.replace(NAMED_ID, '$1$2')) return []
   const owns = idsIn(candidate)
-  return idsIn(old).map((id, index) => ({ ...id, own: owns[index]?.number ?? NaN })).filter(id => id.number !== id.own)
+  return idsIn(old)
+    .map((id, index) => ({ ...id, own: owns[index]?.number ?? NaN }))
+    .filter(id => id.number !== id.own)
 }
 
 /** Such as `35` or `INV-0035`. */
@@ -55,7 +71,7 @@ const NUMBERED = /^(|.*\D)(\d{1,15})$/
 
 export class Serials {
   /** By `keyOf` the old ID. */
-  readonly #pairs = new Map<string, IdPair & { readonly maker: string, isRefuted?: true }>()
+  readonly #pairs = new Map<string, IdPair & { readonly maker: string; isRefuted?: true }>()
   /** The keys of the clone's IDs, and both numbers of each pair. */
   readonly #taken = new Set<string>()
   readonly #numbers = new Set<string>()
@@ -64,7 +80,7 @@ export class Serials {
    * Discard a pair that the same kind of write shows again. A row is created only once, so that number is a page or a
    * user.
    */
-  #refuteRepeated (found: Differences, target: string, maker: string): void {
+  #refuteRepeated(found: Differences, target: string, maker: string): void {
     const values = found.get(LOCATION_FIELD)
     const pair = values && pairsOf(LOCATION_FIELD, values, target).at(-1)
     const key = pair === undefined ? '' : keyOf(pair.entity, pair.number)
@@ -78,9 +94,10 @@ export class Serials {
    * @param maker - the kind of request
    * @param mayBeSwapped - whether the write overlapped another, which alone can give the clone the lower ID
    */
-  learn (found: Differences, target: string, maker: string, mayBeSwapped: boolean): IdPair | undefined {
+  learn(found: Differences, target: string, maker: string, mayBeSwapped: boolean): IdPair | undefined {
     this.#refuteRepeated(found, target, maker)
-    const isOfRow = (field: string): boolean => field === LOCATION_FIELD ||
+    const isOfRow = (field: string): boolean =>
+      field === LOCATION_FIELD ||
       (/^(\w+\.)?(id|pk)$/i.test(field) && entityOfField(field, target) === entityOfPath(target))
     const pairs = [...found]
       .flatMap(([field, values]) => (isOfRow(field) ? pairsOf(field, values, target).slice(-1) : []))
@@ -92,36 +109,42 @@ export class Serials {
   }
 
   /** Whether paired IDs are all that differs in a place. A page may show an ID without saying of what. */
-  explains (field: string, values: Values, target: string): boolean {
+  explains(field: string, values: Values, target: string): boolean {
     const pairs = pairsOf(field, values, target)
     if (pairs.length > 0 && pairs.every(id => this.#ownOf(id) === id.own)) return true
-    const [old, own] = field.includes('(text') ? values.bare?.map(word => NUMBERED.exec(word)) ?? [] : []
+    const [old, own] = field.includes('(text') ? (values.bare?.map(word => NUMBERED.exec(word)) ?? []) : []
     return old != null && old[1] === own?.[1] && this.#numbers.has(`${Number(old[2])} ${Number(own?.[2])}`)
   }
 
   /** Whether a place may show new rows whose IDs no write has answered. It may as well show the wrong rows. */
-  mayBeNew (field: string, values: Values, target: string): boolean {
+  mayBeNew(field: string, values: Values, target: string): boolean {
     const pairs = pairsOf(field, values, target)
     return pairs.length > 0 && pairs.every(pair => this.#ownOf(pair) === pair.own || this.#isFree(pair))
   }
 
-  translate (text: string): string {
+  translate(text: string): string {
     if (this.#pairs.size === 0) return text
-    return text.replace(NAMED_ID, (_, name: string, between: string, number: string) =>
-      `${name}${between}${this.#ownOf({ entity: entityOf(name), number: Number(number) })}`)
+    return text.replace(
+      NAMED_ID,
+      (_, name: string, between: string, number: string) =>
+        `${name}${between}${this.#ownOf({ entity: entityOf(name), number: Number(number) })}`
+    )
   }
 
-  #ownOf ({ entity, number }: Id): number {
+  #ownOf({ entity, number }: Id): number {
     const pair = this.#pairs.get(keyOf(entity, number))
     return pair === undefined || pair.isRefuted ? number : pair.own
   }
 
-  #isFree ({ entity, number, own }: IdPair): boolean {
-    return Math.abs(own - number) <= DISTANCE_MAX && !this.#pairs.has(keyOf(entity, number)) &&
+  #isFree({ entity, number, own }: IdPair): boolean {
+    return (
+      Math.abs(own - number) <= DISTANCE_MAX &&
+      !this.#pairs.has(keyOf(entity, number)) &&
       !this.#taken.has(keyOf(entity, own))
+    )
   }
 
-  #add (pair: IdPair, maker: string): void {
+  #add(pair: IdPair, maker: string): void {
     this.#pairs.set(keyOf(pair.entity, pair.number), { ...pair, maker })
     this.#taken.add(keyOf(pair.entity, pair.own))
     this.#numbers.add(`${pair.number} ${pair.own}`)

@@ -17,10 +17,24 @@ export const STATUS_FIELD = '(status)'
  * The headers that are always compared. Others, such as `Date` and `ETag`, only say when and how an answer was made.
  */
 export const USUAL_HEADERS = [
-  'content-type', 'location', 'cache-control', 'content-disposition', 'content-language', 'www-authenticate',
-  'access-control-allow-origin', 'access-control-allow-credentials', 'content-security-policy',
-  'strict-transport-security', 'x-frame-options', 'x-content-type-options', 'referrer-policy', 'permissions-policy',
-  'cross-origin-opener-policy', 'cross-origin-embedder-policy', 'cross-origin-resource-policy', 'vary'
+  'content-type',
+  'location',
+  'cache-control',
+  'content-disposition',
+  'content-language',
+  'www-authenticate',
+  'access-control-allow-origin',
+  'access-control-allow-credentials',
+  'content-security-policy',
+  'strict-transport-security',
+  'x-frame-options',
+  'x-content-type-options',
+  'referrer-policy',
+  'permissions-policy',
+  'cross-origin-opener-policy',
+  'cross-origin-embedder-policy',
+  'cross-origin-resource-policy',
+  'vary'
 ]
 
 export const BODY_BYTES_MAX = 4 * 1_024 * 1_024
@@ -61,13 +75,15 @@ const DECODERS: ReadonlyMap<string, (body: Buffer) => Buffer> = new Map([
 ])
 
 /** A body that cannot be decompressed is returned as it is, and so shows as a difference. */
-function decompressed (body: Buffer, encoding = ''): Buffer {
+function decompressed(body: Buffer, encoding = ''): Buffer {
   try {
     return DECODERS.get(encoding.toLowerCase())?.(body) ?? body
-  } catch (error) { return (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE' ? TOO_LARGE : body }
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE' ? TOO_LARGE : body
+  }
 }
 
-export function readAnswer (raw: RawAnswer): Answer {
+export function readAnswer(raw: RawAnswer): Answer {
   const body = raw.body === null ? null : decompressed(raw.body, raw.headers['content-encoding'])
   const type = raw.headers['content-type'] ?? ''
   const isText = body !== null && body.length <= PARSED_BYTES_MAX && !body.includes(0)
@@ -78,12 +94,17 @@ export function readAnswer (raw: RawAnswer): Answer {
 
 /** Bodies are compared after decompression, so `Accept-Encoding` does not count. */
 const variesBy = (value: string): string =>
-  value.toLowerCase().split(/\s*,\s*/).filter(name => !['(none)', 'accept-encoding'].includes(name)).sort().join()
+  value
+    .toLowerCase()
+    .split(/\s*,\s*/)
+    .filter(name => !['(none)', 'accept-encoding'].includes(name))
+    .sort()
+    .join()
 
 /** In these formats, unlike in HTML, a line break is no mere white space. */
 const HAS_LINES = /^text\/(csv|tab-separated-values|plain|calendar)|ndjson/i
 
-function compareLines ({ text, headers }: Answer, candidate: Answer, found: Differences): void {
+function compareLines({ text, headers }: Answer, candidate: Answer, found: Differences): void {
   if (text === null || candidate.text === null || !HAS_LINES.test(headers['content-type'] ?? '')) return
   const [one, other] = [text, candidate.text].map(body => `${body.trim().split('\n').length} lines`) as [string, string]
   if (one !== other) note(found, '(body) (lines)', one, other)
@@ -93,15 +114,16 @@ function compareLines ({ text, headers }: Answer, candidate: Answer, found: Diff
  * Normalise a header, and split it into parts that are compared separately. The query of a redirect often has a random
  * state, and a policy a nonce. Neither must hide the rest.
  */
-function partsOf (header: string, value: string): readonly [value: string, query: string] {
+function partsOf(header: string, value: string): readonly [value: string, query: string] {
   if (header === 'content-security-policy') return [withoutNonces(value), '']
   if (header === 'vary') return [variesBy(value), '']
   const index = header === 'location' ? value.indexOf('?') : -1
-  return index >= 0 ? [value.slice(0, index), value.slice(index)]
+  return index >= 0
+    ? [value.slice(0, index), value.slice(index)]
     : [header === 'content-type' ? value.toLowerCase() : value, '']
 }
 
-function compareNonces (old: Answer, candidate: Answer, found: Differences): void {
+function compareNonces(old: Answer, candidate: Answer, found: Differences): void {
   if (old.text === null || candidate.text === null) return
   const stateOf = (page: string, { headers }: Answer): string =>
     hasRefusedNonce(page, headers['content-security-policy']) ? 'refuses a nonce of the page' : 'fits the page'
@@ -112,7 +134,7 @@ function compareNonces (old: Answer, candidate: Answer, found: Differences): voi
 /**
  * The differences between two answers. If the status differs, only that is reported, because all else follows from it.
  */
-export function compareAnswers (old: Answer, candidate: Answer, headers: readonly string[], alike: Alike): Differences {
+export function compareAnswers(old: Answer, candidate: Answer, headers: readonly string[], alike: Alike): Differences {
   const found: Differences = new Map()
   if (old.status !== candidate.status) {
     note(found, STATUS_FIELD, String(old.status), String(candidate.status))
@@ -140,12 +162,14 @@ export function compareAnswers (old: Answer, candidate: Answer, headers: readonl
 }
 
 /** @param patterns - fields with all below them; one that begins with `*` is at any depth */
-export const isIgnoredField = (field: string, patterns: readonly string[]): boolean => patterns.some(pattern => {
-  const start = pattern.replace(/^\*\.?/, '').replace(` ${UNPAIRED_ID}`, '')
-  const ends = !pattern.startsWith('*') ? [field]
-    : field.split('.').map((_, index, parts) => parts.slice(index).join('.'))
-  return ends.some(end => end.startsWith(start) && /^($|[.[ ])/.test(end.slice(start.length)))
-})
+export const isIgnoredField = (field: string, patterns: readonly string[]): boolean =>
+  patterns.some(pattern => {
+    const start = pattern.replace(/^\*\.?/, '').replace(` ${UNPAIRED_ID}`, '')
+    const ends = !pattern.startsWith('*')
+      ? [field]
+      : field.split('.').map((_, index, parts) => parts.slice(index).join('.'))
+    return ends.some(end => end.startsWith(start) && /^($|[.[ ])/.test(end.slice(start.length)))
+  })
 
 const NONCE_ATTRIBUTE = /\snonce=["']?([^"'\s>]*)/gi
 /** Some templates escape the signs of base64, such as `+` as `&#x2B;`. */
@@ -157,5 +181,6 @@ const unescaped = (value: string): string =>
 const withoutNonces = (policy: string): string => policy.replace(/'nonce-[^']{8,}'/g, "'nonce'")
 
 /** Whether a policy asks for nonces, and the page has one that it does not name. */
-const hasRefusedNonce = (page: string, policy = ''): boolean => policy.includes("'nonce-") &&
+const hasRefusedNonce = (page: string, policy = ''): boolean =>
+  policy.includes("'nonce-") &&
   [...page.matchAll(NONCE_ATTRIBUTE)].some(([, value = '']) => !policy.includes(`'nonce-${unescaped(value)}'`))

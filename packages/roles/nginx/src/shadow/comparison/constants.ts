@@ -9,14 +9,17 @@ const TOKEN = /^\S{16,}$/
 const ANSWERS_MIN = 20
 const FIELDS_MAX = 500
 
-interface Series { readonly candidate: string, readonly old: Set<string> }
+interface Series {
+  readonly candidate: string
+  readonly old: Set<string>
+}
 
 export class Constants {
   /** By field; null once an old value has come again. */
   readonly #series = new Map<string, Series | null>()
 
   /** @param between - the two old answers to a request @param fromBefore - the first of them and the candidate */
-  observe (between: Differences, fromBefore: Differences): void {
+  observe(between: Differences, fromBefore: Differences): void {
     for (const [field, { bare: old = [] }] of between) {
       const [known, [, candidate = ''] = []] = [this.#series.get(field), fromBefore.get(field)?.bare]
       if (known === null || ![...old, candidate].every(value => TOKEN.test(value))) continue
@@ -29,11 +32,13 @@ export class Constants {
   }
 
   /** The differences in which the candidate has answered with its constant. */
-  among (found: Differences): Differences {
-    return new Map([...found].flatMap(([field, values]) => {
-      const series = this.#series.get(field)
-      const isConstant = series != null && series.old.size >= 2 * ANSWERS_MIN && series.candidate === values.bare?.[1]
-      return isConstant ? [[`${field} (constant)`, values]] : []
-    }))
+  among(found: Differences): Differences {
+    return new Map(
+      [...found].flatMap(([field, values]) => {
+        const series = this.#series.get(field)
+        const isConstant = series != null && series.old.size >= 2 * ANSWERS_MIN && series.candidate === values.bare?.[1]
+        return isConstant ? [[`${field} (constant)`, values]] : []
+      })
+    )
   }
 }

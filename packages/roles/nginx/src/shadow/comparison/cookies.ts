@@ -7,23 +7,32 @@ export const SESSION_LENGTH = 6
 /** A cookie may carry the rest of a lifetime, which the two sides compute at different moments. */
 const LIFETIME_VARIES_BY = 0.05
 
-interface Cookie { readonly value: string, readonly attributes: ReadonlyMap<string, string> }
+interface Cookie {
+  readonly value: string
+  readonly attributes: ReadonlyMap<string, string>
+}
 
-function pairOf (text: string): readonly [name: string, value: string] {
+function pairOf(text: string): readonly [name: string, value: string] {
   const [name = '', ...value] = text.split('=')
   return [name.trim(), value.join('=').trim()]
 }
 
 /** @param lines - the values of `Set-Cookie` @returns the cookies by their names */
-export const readCookies = (lines: readonly string[]): ReadonlyMap<string, Cookie> => new Map(lines.map(line => {
-  const [[name, value] = ['', ''], ...rest] = line.split(';').filter(part => part.trim() !== '').map(pairOf)
-  const attributes = new Map(rest.map(([key, text]) => [key.toLowerCase(), text]))
-  // Browsers ignore the date if there is a lifetime.
-  if (attributes.has('max-age')) attributes.delete('expires')
-  return [name, { value, attributes }]
-}))
+export const readCookies = (lines: readonly string[]): ReadonlyMap<string, Cookie> =>
+  new Map(
+    lines.map(line => {
+      const [[name, value] = ['', ''], ...rest] = line
+        .split(';')
+        .filter(part => part.trim() !== '')
+        .map(pairOf)
+      const attributes = new Map(rest.map(([key, text]) => [key.toLowerCase(), text]))
+      // Browsers ignore the date if there is a lifetime.
+      if (attributes.has('max-age')) attributes.delete('expires')
+      return [name, { value, attributes }]
+    })
+  )
 
-function isSameAttribute (name: string, old: string | undefined, own: string | undefined, alike: Alike): boolean {
+function isSameAttribute(name: string, old: string | undefined, own: string | undefined, alike: Alike): boolean {
   if (old === own || old === undefined || own === undefined || name === 'path') return old === own
   if (name === 'max-age') return Math.abs(Number(old) - Number(own)) <= LIFETIME_VARIES_BY * Number(old)
   if (name === 'expires') return alike(new Date(old).toJSON() ?? old, new Date(own).toJSON() ?? own)
@@ -31,18 +40,26 @@ function isSameAttribute (name: string, old: string | undefined, own: string | u
 }
 
 const attributesText = ({ attributes }: Cookie): string =>
-  [...attributes].map(([name, value]) => value === '' ? name : `${name}=${value}`).join('; ')
+  [...attributes].map(([name, value]) => (value === '' ? name : `${name}=${value}`)).join('; ')
 
 /**
  * The cookies by their field in the report. IDs in their names are masked: they differ between the sides, and are
  * private.
  */
-const byField = (lines: readonly string[]): ReadonlyMap<string, Cookie> => new Map([...readCookies(lines)]
-  .map(([name, cookie]) => [`(cookie ${name.replace(/[^._-]+/g, part => /^[a-z]{1,20}\d?$/i.test(part) ? part : '*')})`, cookie]))
+const byField = (lines: readonly string[]): ReadonlyMap<string, Cookie> =>
+  new Map(
+    [...readCookies(lines)].map(([name, cookie]) => [
+      `(cookie ${name.replace(/[^._-]+/g, part => (/^[a-z]{1,20}\d?$/i.test(part) ? part : '*'))})`,
+      cookie
+    ])
+  )
 
 /** Add the differences between the cookies to `found`. A value that may be a session is never included. */
-export function compareCookies (
-  old: readonly string[], candidate: readonly string[], alike: Alike, found: Differences
+export function compareCookies(
+  old: readonly string[],
+  candidate: readonly string[],
+  alike: Alike,
+  found: Differences
 ): void {
   const [ofOld, ofCandidate] = [byField(old), byField(candidate)]
   for (const field of ofCandidate.keys()) if (!ofOld.has(field)) note(found, `${field} (added)`, '(none)', '(set)')

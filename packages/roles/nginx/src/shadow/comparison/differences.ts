@@ -16,7 +16,9 @@ export interface Values {
 }
 
 /** `later` are the further places of the same field. */
-interface Difference extends Values { readonly later?: Values[] }
+interface Difference extends Values {
+  readonly later?: Values[]
+}
 
 /** By field. The name of a field has no value of an answer, since every viewer sees it. */
 export type Differences = Map<string, Difference>
@@ -30,7 +32,7 @@ const FIELD_MAX = 160
 const OTHER_FIELDS = '(other fields)'
 
 /** Record a difference. The first place of a field becomes its example. */
-export function note (found: Differences, field: string, old: string, candidate: string, bare?: Values['bare']): void {
+export function note(found: Differences, field: string, old: string, candidate: string, bare?: Values['bare']): void {
   const own = field.slice(0, FIELD_MAX)
   const name = found.has(own) || found.size < FIELDS_MAX - 1 ? own : OTHER_FIELDS
   const values = {
@@ -44,13 +46,13 @@ export function note (found: Differences, field: string, old: string, candidate:
 }
 
 const placesOf = (first: Difference | undefined): readonly Values[] =>
-  first === undefined ? [] : [first, ...first.later ?? []]
+  first === undefined ? [] : [first, ...(first.later ?? [])]
 
 /** Whether both values are complete, and were not cut to `VALUE_MAX`. */
 export const isWhole = ({ old, candidate }: Values): boolean => Math.max(old.length, candidate.length) < VALUE_MAX
 
 /** Remove some places. A field stays as long as it has any place left. */
-export function withoutPlaces (found: Differences, isLeftOut: (field: string, place: Values) => boolean): Differences {
+export function withoutPlaces(found: Differences, isLeftOut: (field: string, place: Values) => boolean): Differences {
   const rest: Differences = new Map()
   for (const [field, first] of found)
     for (const place of placesOf(first))
@@ -80,7 +82,7 @@ export interface Weighed {
  * @param fromBefore - those between the first old answer and the candidate
  * @param fromAfter - those between the second old answer and the candidate
  */
-export function weigh (between: Differences, fromBefore: Differences, fromAfter: Differences, nowMs: number): Weighed {
+export function weigh(between: Differences, fromBefore: Differences, fromAfter: Differences, nowMs: number): Weighed {
   const odd: Differences = new Map()
   const noise = [...between.keys()]
   let isUnsteady = noise.some(field => fromAfter.has(field) && !fromBefore.has(field))

@@ -9,29 +9,34 @@ const SHORT_STRING = 60
 const NAME = /^[A-Za-z_$@][A-Za-z_-]{0,39}\d{0,2}$/
 
 type Fields = Readonly<Record<string, unknown>>
-interface Comparison { readonly alike: Alike, readonly found: Differences }
+interface Comparison {
+  readonly alike: Alike
+  readonly found: Differences
+}
 
 /** An ID of 64 bits has more digits than a number keeps, so it is read as a string. */
 const keepDigits = (_key: string, value: unknown, context?: { readonly source?: string }): unknown =>
   Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source : value
 
 /** @returns undefined for what is no JSON */
-export function parseJson (text: string): unknown {
+export function parseJson(text: string): unknown {
   try {
     return /\d{16}/.test(text) ? JSON.parse(text, keepDigits) : JSON.parse(text)
-  } catch { return undefined }
+  } catch {
+    return undefined
+  }
 }
 
-const typeOf = (value: unknown): string => value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value
+const typeOf = (value: unknown): string => (value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value)
 const isScalar = (value: unknown): boolean => value === null || typeof value !== 'object'
-const shown = (value: unknown): string => isScalar(value) ? JSON.stringify(value) ?? '(none)' : `(${typeOf(value)})`
+const shown = (value: unknown): string => (isScalar(value) ? (JSON.stringify(value) ?? '(none)') : `(${typeOf(value)})`)
 const spacesOf = (value: unknown): string => String(value).replace(/\S+/g, '.')
-const about = (path: string, what: string): string => path === '' ? `(${what})` : `${path} (${what})`
+const about = (path: string, what: string): string => (path === '' ? `(${what})` : `${path} (${what})`)
 
 export const compareJson = (old: unknown, candidate: unknown, alike: Alike, found: Differences): void =>
   compareValues(old, candidate, '', 0, { alike, found })
 
-function compareValues (old: unknown, candidate: unknown, path: string, depth: number, comparison: Comparison): void {
+function compareValues(old: unknown, candidate: unknown, path: string, depth: number, comparison: Comparison): void {
   if (old === candidate || depth > DEPTH_MAX) return
   const { alike, found } = comparison
   if (typeOf(old) !== typeOf(candidate)) {
@@ -45,7 +50,7 @@ function compareValues (old: unknown, candidate: unknown, path: string, depth: n
     note(found, path || '(body)', shown(old), shown(candidate), [String(old), String(candidate)])
 }
 
-function compareObjects (old: Fields, candidate: Fields, path: string, depth: number, comparison: Comparison): void {
+function compareObjects(old: Fields, candidate: Fields, path: string, depth: number, comparison: Comparison): void {
   const below = (key: string): string => `${path}${path === '' ? '' : '.'}${NAME.test(key) ? key : '*'}`
   const added = Object.keys(candidate).filter(key => !Object.hasOwn(old, key))
   let paired = 0
@@ -61,9 +66,7 @@ function compareObjects (old: Fields, candidate: Fields, path: string, depth: nu
   for (const key of added.slice(paired)) compareValues(undefined, candidate[key], below(key), depth, comparison)
 }
 
-function compareLists (
-  old: unknown[], candidate: unknown[], path: string, depth: number, comparison: Comparison
-): void {
+function compareLists(old: unknown[], candidate: unknown[], path: string, depth: number, comparison: Comparison): void {
   if (old.length !== candidate.length) {
     // An empty list has another shape than a list of any other length.
     const bare = [String(old.length || ''), String(candidate.length || '')] as const
@@ -81,13 +84,17 @@ const IDENTITY = /^_?(id|uuid|key|sku|slug|name)$/i
 const KEYS_TRIED_MAX = 8
 
 /** @returns where each old item is in the other list, by a field that tells items apart; null if there is none */
-function orderOf (old: readonly unknown[], candidate: readonly unknown[]): readonly number[] | null {
+function orderOf(old: readonly unknown[], candidate: readonly unknown[]): readonly number[] | null {
   const [first] = old
   if (old.length < 2) return null
-  const keys = typeOf(first) !== 'object' ? [null] : Object.keys(first as Fields)
-    .sort((one, other) => Number(IDENTITY.test(other)) - Number(IDENTITY.test(one))).slice(0, KEYS_TRIED_MAX)
+  const keys =
+    typeOf(first) !== 'object'
+      ? [null]
+      : Object.keys(first as Fields)
+          .sort((one, other) => Number(IDENTITY.test(other)) - Number(IDENTITY.test(one)))
+          .slice(0, KEYS_TRIED_MAX)
   for (const key of keys) {
-    const identityOf = (item: unknown): unknown => key === null ? item : (item as Fields | null)?.[key]
+    const identityOf = (item: unknown): unknown => (key === null ? item : (item as Fields | null)?.[key])
     const places = Map.groupBy(candidate.keys(), index => identityOf(candidate[index]))
     if (key !== null && places.size < old.length) continue
     const order = old.map(item => places.get(identityOf(item))?.shift() ?? -1)

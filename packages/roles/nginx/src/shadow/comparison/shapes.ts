@@ -13,11 +13,11 @@ const ORIGIN = /^https?:\/\/[^/?#]*/i
 /** From this length on, digits may be a random ID that happens to have no letter. */
 const ID_LENGTH = 6
 
-export function haveSimilarLengths (one: string, other: string): boolean {
+export function haveSimilarLengths(one: string, other: string): boolean {
   return Math.max(one.length, other.length) <= 1.25 * Math.min(one.length, other.length) + 2
 }
 
-export function haveSameShape (one: string, other: string, nowMs: number): boolean {
+export function haveSameShape(one: string, other: string, nowMs: number): boolean {
   if (NOTHING.test(one) || NOTHING.test(other)) return one === other
   if (ORIGIN.exec(one)?.[0] !== ORIGIN.exec(other)?.[0]) return false
   const isTime = (value: string): boolean => areCloseTimes(value, value, 0, nowMs)
@@ -35,7 +35,7 @@ const TIMESTAMP_RANGE_SECONDS = 31 * DAY_SECONDS
 /** Seconds, milliseconds, microseconds and nanoseconds since 1970. */
 const UNITS = [1, 1e3, 1e6, 1e9]
 
-export function areCloseTimes (one: string, other: string, toleranceSeconds: number, nowMs: number): boolean {
+export function areCloseTimes(one: string, other: string, toleranceSeconds: number, nowMs: number): boolean {
   const [first, second] = [CLOCK.exec(one), CLOCK.exec(other)]
   if (first === null || second === null) {
     const unit = UNITS.find(unit => Math.abs(Number(one) / unit - nowMs / 1_000) < TIMESTAMP_RANGE_SECONDS)
@@ -44,7 +44,7 @@ export function areCloseTimes (one: string, other: string, toleranceSeconds: num
   const secondsOf = ([, , hours, minutes, seconds = '0']: RegExpExecArray): number =>
     Number(hours) * 3_600 + Number(minutes) * 60 + Number(seconds)
   if (first[5] !== second[5] || (first[1] === undefined) !== (second[1] === undefined)) return false
-  const dayOf = ([, date]: RegExpExecArray): number => date === undefined ? 0 : Date.parse(`${date}00:00Z`) / 1_000
+  const dayOf = ([, date]: RegExpExecArray): number => (date === undefined ? 0 : Date.parse(`${date}00:00Z`) / 1_000)
   const apart = Math.abs(dayOf(first) + secondsOf(first) - dayOf(second) - secondsOf(second))
   const allowed = first[4] === undefined ? Math.ceil(toleranceSeconds / 60) * 60 : toleranceSeconds
   // Without a date, midnight may lie between the two.

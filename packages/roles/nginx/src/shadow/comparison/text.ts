@@ -25,13 +25,17 @@ const DISTANCE_MAX = 9
 const SHOWN_BEFORE = 4
 
 /** The candidate has replaced `length` old tokens, from the index `at`, with the tokens in `candidate`. */
-interface Change { readonly at: number, readonly length: number, readonly candidate: readonly string[] }
+interface Change {
+  readonly at: number
+  readonly length: number
+  readonly candidate: readonly string[]
+}
 
 type Tokens = readonly string[]
 const tokensOf = (text: string): Tokens => text.match(TOKENS) ?? []
 
 /** @returns how many tokens each side must skip until they agree again; null if they do not soon */
-function skipsToAgreement (old: Tokens, candidate: Tokens, from: number, to: number): readonly [number, number] | null {
+function skipsToAgreement(old: Tokens, candidate: Tokens, from: number, to: number): readonly [number, number] | null {
   const agrees = (one: number, other: number, length: number): boolean => {
     for (let [index, weight] = [0, 0]; weight < length; index++) {
       const token = old[from + one + index]
@@ -48,7 +52,7 @@ function skipsToAgreement (old: Tokens, candidate: Tokens, from: number, to: num
   return null
 }
 
-function * changesOf (old: Tokens, candidate: Tokens, alike: Alike): Generator<Change, void, void> {
+function* changesOf(old: Tokens, candidate: Tokens, alike: Alike): Generator<Change, void, void> {
   let [from, to, steps] = [0, 0, 0]
   while (from < old.length || to < candidate.length) {
     const [one, other] = [old[from], candidate[to]]
@@ -74,7 +78,7 @@ const LOOK_BACK = 200
  *
  * @param changed - the indexes of earlier tokens that differ, which cannot serve as landmarks
  */
-function placeOf (old: Tokens, at: number, changed: ReadonlySet<number>): string {
+function placeOf(old: Tokens, at: number, changed: ReadonlySet<number>): string {
   const from = Math.max(0, at - LOOK_BACK)
   const before = old.slice(from, at)
   const wordAt = before.findLastIndex((token, index) => /^\p{L}+$/u.test(token) && !changed.has(from + index))
@@ -87,14 +91,14 @@ function placeOf (old: Tokens, at: number, changed: ReadonlySet<number>): string
 const [ID_VARIES_BY, ID_TOKENS_MAX] = [3, 12]
 
 /** Classify a change by its size. A long change that begins at an ID would otherwise pass for the noise of that ID. */
-function extentOf ({ at, length, candidate }: Change, old: Tokens): string {
+function extentOf({ at, length, candidate }: Change, old: Tokens): string {
   if (length > ID_TOKENS_MAX && at + length === old.length) return 'rest'
   const isShort = Math.max(length, candidate.length) <= ID_TOKENS_MAX
   return isShort && Math.abs(length - candidate.length) <= ID_VARIES_BY ? 'text' : 'passage'
 }
 
 /** @param field - of the whole text, followed by a space; empty for a body */
-export function compareTexts (old: string, candidate: string, alike: Alike, found: Differences, field = ''): void {
+export function compareTexts(old: string, candidate: string, alike: Alike, found: Differences, field = ''): void {
   if (old === candidate) return
   const tokens = tokensOf(old)
   const changed = new Set<number>()

@@ -22,40 +22,51 @@ const input = z.strictObject({
 })
 
 /** A requested change, with the existing user of that name, if any. */
-type Step = z.output<typeof order> & { readonly user: User | undefined, readonly row: ResourceRow | undefined }
+type Step = z.output<typeof order> & { readonly user: User | undefined; readonly row: ResourceRow | undefined }
 
-export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (given, context) => {
-  await context.refresh()
-  const { users, rows, expectSupported } = context.view
-  expectSupported(given.users.map(({ settings }) => settings))
-  const byName = new Map(users.map(user => [user.name, user]))
-  const steps = given.users.map((one): Step => {
-    const user = byName.get(one.name)
-    return { ...one, user, row: rows.get(user?.id ?? '') }
-  })
-  const problems = problemsOf(steps, users)
-  if (problems.length > 0 || context.dryRun) return { refused: problems, isWritten: false } satisfies UserBatchAnswer
-  await resetUsage(steps.filter(({ user }) => user === undefined).map(({ name }) => name), context)
-  const results = await context.proposeAll(steps.map(step => userWriteOf(step, given.tags)))
-  const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
-  if (unknown !== undefined) throw unknown // These may be written, so they must not be listed as refused.
-  await announceWithdrawn(steps.flatMap(({ row, settings }, index) =>
-    row === undefined || settings?.enabled === true || results[index]?.error !== undefined
-      ? []
-      : [{ id: row.id, version: row.version + 1 }]), context)
-  const refused = steps.flatMap(({ name }, index) => {
-    const error = results[index]?.error
-    return error === undefined ? [] : [{ name, problem: error.message }]
-  })
-  const changes = steps.map(({ user = null, settings }) => ({ before: user, fields: settings }))
-  return { refused, isWritten: true, notes: await confirmBatch(changes, results, context) } satisfies UserBatchAnswer
-}, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ users }) => `${users.length} users` })
+export const applyAsk: Ask<unknown, AccountsView> = defineAsk(
+  input,
+  async (given, context) => {
+    await context.refresh()
+    const { users, rows, expectSupported } = context.view
+    expectSupported(given.users.map(({ settings }) => settings))
+    const byName = new Map(users.map(user => [user.name, user]))
+    const steps = given.users.map((one): Step => {
+      const user = byName.get(one.name)
+      return { ...one, user, row: rows.get(user?.id ?? '') }
+    })
+    const problems = problemsOf(steps, users)
+    if (problems.length > 0 || context.dryRun) return { refused: problems, isWritten: false } satisfies UserBatchAnswer
+    await resetUsage(
+      steps.filter(({ user }) => user === undefined).map(({ name }) => name),
+      context
+    )
+    const results = await context.proposeAll(steps.map(step => userWriteOf(step, given.tags)))
+    const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
+    if (unknown !== undefined) throw unknown // These may be written, so they must not be listed as refused.
+    await announceWithdrawn(
+      steps.flatMap(({ row, settings }, index) =>
+        row === undefined || settings?.enabled === true || results[index]?.error !== undefined
+          ? []
+          : [{ id: row.id, version: row.version + 1 }]
+      ),
+      context
+    )
+    const refused = steps.flatMap(({ name }, index) => {
+      const error = results[index]?.error
+      return error === undefined ? [] : [{ name, problem: error.message }]
+    })
+    const changes = steps.map(({ user = null, settings }) => ({ before: user, fields: settings }))
+    return { refused, isWritten: true, notes: await confirmBatch(changes, results, context) } satisfies UserBatchAnswer
+  },
+  { needs: 'operator', ownNode: true, dryRun: true, audit: ({ users }) => `${users.length} users` }
+)
 
 /**
  * Run the checks of the single-user commands on a whole batch. Keys are checked against the state after the batch, so
  * that a key can pass from one user to another.
  */
-export function problemsOf (steps: readonly Step[], users: readonly User[]): UserBatchAnswer['refused'] {
+export function problemsOf(steps: readonly Step[], users: readonly User[]): UserBatchAnswer['refused'] {
   const named = new Set(steps.map(({ name }) => name))
   const owners = new Map<string, string>()
   for (const user of users) if (!named.has(user.name)) claimKeys(user, owners)
@@ -65,7 +76,7 @@ export function problemsOf (steps: readonly Step[], users: readonly User[]): Use
     if (settings === null) return user === undefined ? 'there is no such user' : null
     const next = { ...NEW_USER, id: '', name, ...user, ...settings }
     const [keyProblem = null] = claimKeys(next, owners).problems
-    return onlyDisables(next, user) ? null : problemOfName(next) ?? fieldProblem(next) ?? keyProblem
+    return onlyDisables(next, user) ? null : (problemOfName(next) ?? fieldProblem(next) ?? keyProblem)
   }
   return steps.flatMap(step => {
     const problem = problemOf(step)
@@ -73,7 +84,7 @@ export function problemsOf (steps: readonly Step[], users: readonly User[]): Use
   })
 }
 
-function userWriteOf ({ name, settings, user, row }: Step, newTags: Readonly<Record<string, string>>): RoleFact {
+function userWriteOf({ name, settings, user, row }: Step, newTags: Readonly<Record<string, string>>): RoleFact {
   if (user === undefined || row === undefined) {
     const id = `R${randomBytes(8).toString('hex')}`
     const body = { id, kind: USER.name, name, definition: { ...settings }, tags: newTags, parent: '', keys: [] }

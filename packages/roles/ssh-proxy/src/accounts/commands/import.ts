@@ -13,45 +13,65 @@ import { confirmBatch } from './withdrawal.ts'
 /** The answer lists at most this many refused lines, and as many notes. */
 const LISTED_MAX = 1_000
 
-export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
-  file: z.string().max(4 * 1_048_576).describe('A table (CSV) or authorized_keys; - for stdin.'),
-  'name': z.string().max(63).optional()
-    .describe('User of all keys in authorized_keys; by default taken from their comments.'),
-  ignore: z.array(z.string().max(200)).max(64).default([])
-    .describe('Unknown columns to skip: the heading, or the number if it has none.'),
-  'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
-}), async ({ file, name, ignore, 'dry-run': isTrial }, context) => {
-  const dryRun = isTrial || context.dryRun
-  const read = readUserFile(file, name, ignore)
-  await context.refresh() // The view must have what an interrupted import has written.
-  const { users, rows } = context.view
-  const plan = planImport(read, users)
-  context.view.expectSupported(plan.steps.map(({ fields }) => fields))
-  const refused: FileProblem[] = [...plan.refused]
-  const count = { created: 0, changed: 0 }
-  if (!dryRun) await resetUsage(plan.steps.filter(({ user }) => user === null).map(({ name }) => name), context)
-  const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => userWriteOf(step, rows)))
-  // These users may exist, or the next attempt will write them, so they must not be listed as refused.
-  for (const { error } of results) {
-    if (error !== undefined && (error.details.changed === 'unknown' || isFailover(error))) throw error
-  }
-  for (const [index, { line, name, user }] of plan.steps.entries()) {
-    const error = results[index]?.error
-    if (error !== undefined) refused.push({ line, name, problem: error.message })
-    else count[user === null ? 'created' : 'changed']++
-  }
-  const changes = plan.steps.map(({ user, fields }) => ({ before: user, fields }))
-  const warnings = await confirmBatch(changes, results, { ...context, dryRun })
-  const more = plan.notes.length - LISTED_MAX
-  return {
-    ...count, unchanged: plan.unchanged, refused: refused.length, dryRun,
-    problems: refused.sort((one, other) => one.line - other.line).slice(0, LISTED_MAX),
-    notes: [...plan.notes.slice(0, LISTED_MAX), ...more > 0 ? [`and ${more} more`] : [], ...warnings]
-  }
-}, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name })
+export const importAsk: Ask<unknown, AccountsView> = defineAsk(
+  z.strictObject({
+    file: z
+      .string()
+      .max(4 * 1_048_576)
+      .describe('A table (CSV) or authorized_keys; - for stdin.'),
+    name: z
+      .string()
+      .max(63)
+      .optional()
+      .describe('User of all keys in authorized_keys; by default taken from their comments.'),
+    ignore: z
+      .array(z.string().max(200))
+      .max(64)
+      .default([])
+      .describe('Unknown columns to skip: the heading, or the number if it has none.'),
+    'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
+  }),
+  async ({ file, name, ignore, 'dry-run': isTrial }, context) => {
+    const dryRun = isTrial || context.dryRun
+    const read = readUserFile(file, name, ignore)
+    await context.refresh() // The view must have what an interrupted import has written.
+    const { users, rows } = context.view
+    const plan = planImport(read, users)
+    context.view.expectSupported(plan.steps.map(({ fields }) => fields))
+    const refused: FileProblem[] = [...plan.refused]
+    const count = { created: 0, changed: 0 }
+    if (!dryRun)
+      await resetUsage(
+        plan.steps.filter(({ user }) => user === null).map(({ name }) => name),
+        context
+      )
+    const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => userWriteOf(step, rows)))
+    // These users may exist, or the next attempt will write them, so they must not be listed as refused.
+    for (const { error } of results) {
+      if (error !== undefined && (error.details.changed === 'unknown' || isFailover(error))) throw error
+    }
+    for (const [index, { line, name, user }] of plan.steps.entries()) {
+      const error = results[index]?.error
+      if (error !== undefined) refused.push({ line, name, problem: error.message })
+      else count[user === null ? 'created' : 'changed']++
+    }
+    const changes = plan.steps.map(({ user, fields }) => ({ before: user, fields }))
+    const warnings = await confirmBatch(changes, results, { ...context, dryRun })
+    const more = plan.notes.length - LISTED_MAX
+    return {
+      ...count,
+      unchanged: plan.unchanged,
+      refused: refused.length,
+      dryRun,
+      problems: refused.sort((one, other) => one.line - other.line).slice(0, LISTED_MAX),
+      notes: [...plan.notes.slice(0, LISTED_MAX), ...(more > 0 ? [`and ${more} more`] : []), ...warnings]
+    }
+  },
+  { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name }
+)
 
 /** The write for one user. The log refuses it after a concurrent change, and repeating the import then applies it. */
-function userWriteOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {
+function userWriteOf({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {
   const row = rows.get(user?.id ?? '')
   if (row === undefined) {
     const id = `R${randomBytes(8).toString('hex')}`
@@ -60,23 +80,29 @@ function userWriteOf ({ name, user, fields }: ImportStep, rows: AccountsView['ro
   }
   const { id, version: from, definition, tags, parent, keys } = row
   return {
-    type: 'resource-changed', body: { id, from, name, definition: { ...definition, ...fields }, tags, parent, keys }
+    type: 'resource-changed',
+    body: { id, from, name, definition: { ...definition, ...fields }, tags, parent, keys }
   }
 }
 
 export const importCommand: CommandInput = {
   about: 'Import users from a table (CSV) or from authorized_keys.',
-  details: 'A table has the columns name, key, groups (or teams, or roles), expires, quota, and enabled or disabled; only the name is ' +
+  details:
+    'A table has the columns name, key, groups (or teams, or roles), expires, quota, and enabled or disabled; only the name is ' +
     'required. What the file does not have, and empty cells, change nothing: write "none" to clear a field. Users that ' +
     'are not in the file stay, and a repeated import changes nothing. A table replaces the keys of its users, and ' +
     'authorized_keys add to them. Lines that cannot be used are listed, and the others imported. ' +
     'One bad row leaves its user unchanged, and if any row lacks a valid name, no key is removed. Ambiguous names ' +
     'and numbers, such as 1,000, are refused. An unknown column is skipped, unless it has dates or amounts, or seems ' +
     'to be about access: then nothing is imported until you rename or --ignore it.',
-  arguments: ['file'], files: ['file'], columns: ['created', 'changed', 'unchanged', 'refused'], problems: 'problems',
+  arguments: ['file'],
+  files: ['file'],
+  columns: ['created', 'changed', 'unchanged', 'refused'],
+  problems: 'problems',
   notes: 'notes',
   examples: [
-    'hivemind user import users.csv --dry-run', 'hivemind user import ~/.ssh/authorized_keys',
+    'hivemind user import users.csv --dry-run',
+    'hivemind user import ~/.ssh/authorized_keys',
     'hivemind user import deploy.keys --name deploy'
   ]
 }

@@ -14,53 +14,72 @@ import type { AccountsView } from '../view.ts'
 const MISSING_MAX = 8
 const HOUR_MS = 3_600_000
 
-interface Report { readonly rows: readonly object[], readonly notes: readonly string[] }
+interface Report {
+  readonly rows: readonly object[]
+  readonly notes: readonly string[]
+}
 
 /** The traffic of a user in the current period, and how much of the quota is left. */
-function usageRow (user: User, { usage }: AccountsView, now: number) {
+function usageRow(user: User, { usage }: AccountsView, now: number) {
   const days = usage.usageOf(user)
   const quota = user.quota === '' ? null : parseQuota(user.quota)
   const period = quota?.period ?? 'month'
   const bytes = bytesIn(period, days, now)
   const oldest = oldestSingleDay(now)
   return {
-    name: user.name, used: formatDecimalSize(bytes), bytes, quota: user.quota, quotaBytes: quota?.bytes ?? null,
-    left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)), period,
+    name: user.name,
+    used: formatDecimalSize(bytes),
+    bytes,
+    quota: user.quota,
+    quotaBytes: quota?.bytes ?? null,
+    left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)),
+    period,
     until: new Date(periodAt(period, now).end).toISOString().slice(0, 10),
     'reported-by': reportersText(usage.reportersOf(user, period, now)),
-    days: Object.fromEntries(Object.entries(days).filter(([day]) => day >= oldest).sort())
+    days: Object.fromEntries(
+      Object.entries(days)
+        .filter(([day]) => day >= oldest)
+        .sort()
+    )
   }
 }
 
-const missingNotes = (proxies: readonly string[]): readonly string[] => proxies.length === 0 ? []
-  : [`incomplete: counts of ${proxies.join(', ')} are missing, and are added when they arrive`]
+const missingNotes = (proxies: readonly string[]): readonly string[] =>
+  proxies.length === 0
+    ? []
+    : [`incomplete: counts of ${proxies.join(', ')} are missing, and are added when they arrive`]
 
-const lostNotes = (proxies: readonly string[]): readonly string[] => proxies.length === 0 ? []
-  : [`incomplete: the last counts of ${proxies.join(', ')} did not arrive before removal`]
+const lostNotes = (proxies: readonly string[]): readonly string[] =>
+  proxies.length === 0 ? [] : [`incomplete: the last counts of ${proxies.join(', ')} did not arrive before removal`]
 
 /** A reset subtracts only the counts that have arrived. Those of a day cannot be split at its time later. */
-export function resetWarnings (user: string, { usage }: AccountsView): readonly string[] {
+export function resetWarnings(user: string, { usage }: AccountsView): readonly string[] {
   const proxies = usage.missing().map(({ name }) => name)
-  return proxies.length === 0 ? [] : [
-    `warning: counts of ${proxies.join(', ')} are missing, ` +
-    `so traffic from before this reset will count against ${user} when they arrive`,
-    `When "hivemind user usage" no longer misses them, run again: hivemind user reset ${user}`
-  ]
+  return proxies.length === 0
+    ? []
+    : [
+        `warning: counts of ${proxies.join(', ')} are missing, ` +
+          `so traffic from before this reset will count against ${user} when they arrive`,
+        `When "hivemind user usage" no longer misses them, run again: hivemind user reset ${user}`
+      ]
 }
 
 /** Counts that are in the report, but have waited for the log for more than an hour. */
-function backlogNotes ({ writer }: AccountsView, now: number): readonly string[] {
+function backlogNotes({ writer }: AccountsView, now: number): readonly string[] {
   const backlog = writer.backlog(now)
   if (backlog === null) return []
   const hours = Math.ceil((now - backlog.since) / HOUR_MS)
-  return [`unsaved: ${formatDecimalSize(backlog.bytes)} of all users' traffic, up to ${hours} hours old, can still be lost ` +
-    `with its proxy, because counts take at most ${formatDecimalSize(DAY_BYTES_MAX)} of the log a day`]
+  return [
+    `unsaved: ${formatDecimalSize(backlog.bytes)} of all users' traffic, up to ${hours} hours old, can still be lost ` +
+      `with its proxy, because counts take at most ${formatDecimalSize(DAY_BYTES_MAX)} of the log a day`
+  ]
 }
 
-function periodReport (name: string | undefined, view: AccountsView, now: number): Report {
-  const rows = view.users.filter(user => name === undefined || user.name === name)
-    .sort((one, other) => one.name < other.name ? -1 : 1)
-    .map(user => ({ ...usageRow(user, view, now), ...name === undefined && { days: undefined } }))
+function periodReport(name: string | undefined, view: AccountsView, now: number): Report {
+  const rows = view.users
+    .filter(user => name === undefined || user.name === name)
+    .sort((one, other) => (one.name < other.name ? -1 : 1))
+    .map(user => ({ ...usageRow(user, view, now), ...(name === undefined && { days: undefined }) }))
   // A week, or a month from another day than the first, may have begun in the previous month.
   const starts = Array.from(new Set(rows.map(({ period }) => period)), period => periodAt(period, now).start)
   const lost = new Set([now, ...starts].flatMap(time => view.usage.history.lost(monthOf(time))))
@@ -69,7 +88,7 @@ function periodReport (name: string | undefined, view: AccountsView, now: number
 }
 
 /** The names that may have traffic in a month, and the total of each. A closed month no longer knows its proxies. */
-function totalsIn (month: string, usage: UsageTable, now: number) {
+function totalsIn(month: string, usage: UsageTable, now: number) {
   if (month < previousMonth(now)) {
     const totals = usage.history.totals(month)
     return { names: [...totals.keys()], totalOf: (name: string) => ({ bytes: totals.get(name) ?? 0, reporters: [] }) }
@@ -82,13 +101,15 @@ function totalsIn (month: string, usage: UsageTable, now: number) {
 }
 
 /** All present users, and the removed ones with traffic. Quotas are left out, since they may have been others then. */
-function monthReport (month: string, wanted: string | undefined, view: AccountsView, now: number): Report {
+function monthReport(month: string, wanted: string | undefined, view: AccountsView, now: number): Report {
   const { users, usage } = view
   const kept = [...usage.history.months(now), monthOf(now)]
   if (!kept.includes(month)) throw notFound(`usage is known from ${kept[0]} to ${kept.at(-1)}, and not for ${month}`)
   const present = new Set(users.map(({ name }) => name))
   const { names, totalOf } = totalsIn(month, usage, now)
-  const totals = [...new Set([...present, ...names])].filter(name => wanted === undefined || name === wanted).sort()
+  const totals = [...new Set([...present, ...names])]
+    .filter(name => wanted === undefined || name === wanted)
+    .sort()
     .map(name => ({ name, ...totalOf(name) }))
     .filter(({ name, bytes }) => bytes > 0 || present.has(name) || name === wanted)
   const hasEnded = month < monthOf(now)
@@ -98,32 +119,49 @@ function monthReport (month: string, wanted: string | undefined, view: AccountsV
   if (hasEnded && usage.history.isEarlier(month))
     notes.push(`incomplete: the history began after ${month}, so it has only what the proxies still knew then`)
   const shared = {
-    month, until: `${addMonths(month, 1)}-01`, complete: hasEnded && notes.length === 0,
+    month,
+    until: `${addMonths(month, 1)}-01`,
+    complete: hasEnded && notes.length === 0,
     missing: [...missing, ...lost].slice(0, MISSING_MAX)
   }
-  const rows = totals.map(({ name, bytes, reporters }) =>
-    ({ name, used: formatDecimalSize(bytes), bytes, ...shared, 'reported-by': reportersText(reporters) }))
-  return { rows, notes: [...notes, ...month < previousMonth(now) ? [] : backlogNotes(view, now)] }
+  const rows = totals.map(({ name, bytes, reporters }) => ({
+    name,
+    used: formatDecimalSize(bytes),
+    bytes,
+    ...shared,
+    'reported-by': reportersText(reporters)
+  }))
+  return { rows, notes: [...notes, ...(month < previousMonth(now) ? [] : backlogNotes(view, now))] }
 }
 
-export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
-  name: z.string().max(63).optional().describe('Name of the user; by default all.'),
-  month: z.string().regex(MONTH_PATTERN, 'expected a month such as 2030-01').optional()
-    .describe(`Show the totals of a calendar month, such as 2030-01: this one, or one of the last ${MONTHS_KEPT}.`)
-}), ({ name, month }, { view }) => {
-  const now = steadyNow()
-  const isRemoved = name !== undefined && !view.users.some(user => user.name === name)
-  const { rows, notes } = month !== undefined || isRemoved
-    ? monthReport(month ?? monthOf(now), name, view, now)
-    : periodReport(name, view, now)
-  const answer = rows.map((row, index) => index === 0 && notes.length > 0 ? { ...row, notes } : row)
-  if (name === undefined) return answer
-  if (answer.length === 0) throw unknownUser(name)
-  return answer[0]
-}, { reads: true })
+export const usageAsk: Ask<unknown, AccountsView> = defineAsk(
+  z.strictObject({
+    name: z.string().max(63).optional().describe('Name of the user; by default all.'),
+    month: z
+      .string()
+      .regex(MONTH_PATTERN, 'expected a month such as 2030-01')
+      .optional()
+      .describe(`Show the totals of a calendar month, such as 2030-01: this one, or one of the last ${MONTHS_KEPT}.`)
+  }),
+  ({ name, month }, { view }) => {
+    const now = steadyNow()
+    const isRemoved = name !== undefined && !view.users.some(user => user.name === name)
+    const { rows, notes } =
+      month !== undefined || isRemoved
+        ? monthReport(month ?? monthOf(now), name, view, now)
+        : periodReport(name, view, now)
+    const answer = rows.map((row, index) => (index === 0 && notes.length > 0 ? { ...row, notes } : row))
+    if (name === undefined) return answer
+    if (answer.length === 0) throw unknownUser(name)
+    return answer[0]
+  },
+  { reads: true }
+)
 
 export const usageCommand: CommandInput = {
-  about: 'Show the traffic and quotas of users.', arguments: ['name'], notes: 'notes',
+  about: 'Show the traffic and quotas of users.',
+  arguments: ['name'],
+  notes: 'notes',
   columns: ['name', 'used', 'quota', 'left', 'until', 'reported-by'],
   examples: ['hivemind user usage', 'hivemind user usage ada -o json', 'hivemind user usage --month 2030-01 -o csv']
 }

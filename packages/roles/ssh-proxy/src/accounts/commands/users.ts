@@ -10,7 +10,13 @@ import { expiryNotes, parseExpiry } from '../../shared/expiry.ts'
 import { parsePublicKeys } from '../../shared/public-key.ts'
 import { parseQuota, quotaText } from '../../shared/quota.ts'
 import {
-  hasQuotaSuspension, NEW_USER, userName as name, USER_COLUMNS, type User, unknownUser, userOf
+  hasQuotaSuspension,
+  NEW_USER,
+  userName as name,
+  USER_COLUMNS,
+  type User,
+  unknownUser,
+  userOf
 } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { dueSuspension, resetUsage } from '../enforcement.ts'
@@ -24,24 +30,27 @@ import { confirmChange, confirmWithdrawal, takesAccess } from './withdrawal.ts'
 
 const key = z.string().min(1).max(100_000).describe('Public key, as in a .pub file; several on lines of their own.')
 const groups = z.array(z.string().max(63)).max(64)
-const expires = z.string().max(40).describe(
-  'When access ends: at the beginning of a day such as 2030-01-31, or a time such as "2030-01-31 24:00". In UTC.'
-)
+const expires = z
+  .string()
+  .max(40)
+  .describe(
+    'When access ends: at the beginning of a day such as 2030-01-31, or a time such as "2030-01-31 24:00". In UTC.'
+  )
 
-async function findUser (name: string, { resources }: AccountsContext) {
+async function findUser(name: string, { resources }: AccountsContext) {
   const row = await resources.find(USER.name, name)
   if (row === null) throw unknownUser(name)
   return row
 }
 
 /** Describe a user without targets. Those are settings of the proxies, and this role only knows who has any. */
-function answerFor (user: User, context: AccountsContext) {
+function answerFor(user: User, context: AccountsContext) {
   const { users, proxies } = context.view
   const { targets: _targets, ...answer } = describeUser(user, users, proxies.targets(), steadyNow())
   return answer
 }
 
-async function editUser (name: string, context: WriteContext, revise: (user: User) => Partial<UserDefinition>) {
+async function editUser(name: string, context: WriteContext, revise: (user: User) => Partial<UserDefinition>) {
   let [removed, isWithdrawal] = [[] as readonly string[], false]
   const row = await context.resources.change(await findUser(name, context), present => {
     const user = userOf(present)
@@ -53,7 +62,7 @@ async function editUser (name: string, context: WriteContext, revise: (user: Use
     // A quota that is used up already takes effect with this write, so that the answer and the next command show it.
     const isNewLimit = fields.quota !== undefined || fields.enabled === true
     const suspension = isNewLimit ? dueSuspension({ ...user, ...fields }, context.view, false) : null
-    const all = { ...fields, ...suspension !== null && hasQuotaSuspension(suspension) && suspension }
+    const all = { ...fields, ...(suspension !== null && hasQuotaSuspension(suspension) && suspension) }
     isWithdrawal = takesAccess(user, { ...user, ...all }, steadyNow())
     return { definition: { ...present.definition, ...all } }
   })
@@ -64,18 +73,23 @@ async function editUser (name: string, context: WriteContext, revise: (user: Use
 }
 
 /** The groups and keys that a change takes from a user, as sentences. */
-function removedBy ({ groups, keys }: Partial<UserDefinition>, user: User): readonly string[] {
+function removedBy({ groups, keys }: Partial<UserDefinition>, user: User): readonly string[] {
   const left = new Set(keys?.flatMap(fingerprintsOf))
   return [
     ...user.groups.filter(group => groups?.includes(group) === false).map(group => `removes the group: ${group}`),
-    ...user.keys.flatMap(line => keys === undefined ? [] : fingerprintsOf(line)).filter(one => !left.has(one))
+    ...user.keys
+      .flatMap(line => (keys === undefined ? [] : fingerprintsOf(line)))
+      .filter(one => !left.has(one))
       .map(one => `removes the key: ${one}`)
   ]
 }
 
 /** The role works only on voters, and on nodes that an admin trusts with users. */
 const WRITE = {
-  needs: 'operator', ownNode: true, dryRun: true, audit: ({ name }: { readonly name: string }) => name
+  needs: 'operator',
+  ownNode: true,
+  dryRun: true,
+  audit: ({ name }: { readonly name: string }) => name
 } as const
 
 export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
@@ -101,7 +115,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       expectSupported([definition])
       const problem = userProblem({ ...NEW_USER, id: '', name, ...definition }, users)
       if (problem !== null) throw new Error(problem)
-      if (await context.resources.find(USER.name, name) === null) await resetUsage([name], context)
+      if ((await context.resources.find(USER.name, name)) === null) await resetUsage([name], context)
       const row = await context.resources.create(USER.name, name, { definition })
       return { ...answerFor(userOf(row), context), notes: expiryNotes(definition.expires) }
     },
@@ -119,7 +133,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
         const limit = expires === undefined ? {} : { expires: parseField(() => parseExpiry(expires)) }
         return withImpliedFields({ enabled: true, ...limit }, user)
       })
-      return { ...answer, notes: [...expires === undefined ? [] : expiryNotes(answer.expires), ...answer.notes] }
+      return { ...answer, notes: [...(expires === undefined ? [] : expiryNotes(answer.expires)), ...answer.notes] }
     },
     WRITE
   ),
@@ -143,7 +157,8 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     }),
     async ({ name, quota }, context) =>
       await editUser(name, context, user =>
-        withImpliedFields({ quota: parseField(() => quotaText(parseQuota(quota))) }, user)),
+        withImpliedFields({ quota: parseField(() => quotaText(parseQuota(quota))) }, user)
+      ),
     WRITE
   ),
   'user-disable': defineAsk(
@@ -190,10 +205,12 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   )
 }
 
-function fingerprintsOf (line: string): readonly string[] {
+function fingerprintsOf(line: string): readonly string[] {
   try {
     return parsePublicKeys(line).map(({ fingerprint }) => fingerprint)
-  } catch { return [] }
+  } catch {
+    return []
+  }
 }
 
 const isAmong = (fingerprints: readonly string[], all: ReadonlySet<string>): boolean =>
@@ -203,37 +220,61 @@ const KEY = '"$(cat ada.pub)"'
 
 export const userCommands: Readonly<Record<string, CommandInput>> = {
   'user add': {
-    about: 'Add a user of the ssh proxies.', arguments: ['name', 'key'], columns: USER_COLUMNS, notes: 'notes',
+    about: 'Add a user of the ssh proxies.',
+    arguments: ['name', 'key'],
+    columns: USER_COLUMNS,
+    notes: 'notes',
     examples: [`hivemind user add ada ${KEY}`, `hivemind user add ada ${KEY} --groups dba --expires 2030-01-31`]
   },
   'user import': importCommand,
   'user usage': usageCommand,
   'user enable': {
-    about: 'Enable a user again.', arguments: ['name'], columns: USER_COLUMNS, notes: 'notes',
+    about: 'Enable a user again.',
+    arguments: ['name'],
+    columns: USER_COLUMNS,
+    notes: 'notes',
     examples: ['hivemind user enable ada', 'hivemind user enable ada --expires 2031-01-31']
   },
   'user disable': {
-    about: 'Disable a user, and end the sessions.', arguments: ['name'], columns: USER_COLUMNS, notes: 'notes',
+    about: 'Disable a user, and end the sessions.',
+    arguments: ['name'],
+    columns: USER_COLUMNS,
+    notes: 'notes',
     examples: ['hivemind user disable ada --reason "left the team"']
   },
   'user key': {
-    about: 'Add or remove a key of a user.', arguments: ['name', 'key'], columns: USER_COLUMNS, notes: 'notes',
+    about: 'Add or remove a key of a user.',
+    arguments: ['name', 'key'],
+    columns: USER_COLUMNS,
+    notes: 'notes',
     examples: [`hivemind user key ada ${KEY}`, 'hivemind user key ada --remove SHA256:...']
   },
   'user group': {
-    about: 'Set the groups of a user.', arguments: ['name', 'groups'], columns: USER_COLUMNS, notes: 'notes',
+    about: 'Set the groups of a user.',
+    arguments: ['name', 'groups'],
+    columns: USER_COLUMNS,
+    notes: 'notes',
     examples: ['hivemind user group ada dba,ops']
   },
   'user quota': {
-    about: 'Limit the traffic of a user per day, week or month.', arguments: ['name', 'quota'], columns: USER_COLUMNS,
-    notes: 'notes', examples: ['hivemind user quota ada 50GB/month', 'hivemind user quota ada none']
+    about: 'Limit the traffic of a user per day, week or month.',
+    arguments: ['name', 'quota'],
+    columns: USER_COLUMNS,
+    notes: 'notes',
+    examples: ['hivemind user quota ada 50GB/month', 'hivemind user quota ada none']
   },
   'user reset': {
-    about: 'Set the usage of a user to zero, so that the whole quota is left.', arguments: ['name'],
-    columns: USER_COLUMNS, notes: 'notes', examples: ['hivemind user reset ada']
+    about: 'Set the usage of a user to zero, so that the whole quota is left.',
+    arguments: ['name'],
+    columns: USER_COLUMNS,
+    notes: 'notes',
+    examples: ['hivemind user reset ada']
   },
   'user remove': {
-    about: 'Remove a user, and end the sessions.', arguments: ['name'], columns: ['name', 'access'], notes: 'notes',
+    about: 'Remove a user, and end the sessions.',
+    arguments: ['name'],
+    columns: ['name', 'access'],
+    notes: 'notes',
     examples: ['hivemind user remove ada']
   }
 }

@@ -15,18 +15,27 @@ const NAMED_MAX = 8
 
 /** Whether a proxy that misses a change admits more than it should. A repeated order counts too, to be told again. */
 export const takesAccess = (before: User, after: User, now: number): boolean =>
-  !after.enabled || isSuspended(after, now) || expiryTime(after.expires) < expiryTime(before.expires) ||
-  before.keys.some(key => !after.keys.includes(key)) || before.groups.some(group => !after.groups.includes(group))
+  !after.enabled ||
+  isSuspended(after, now) ||
+  expiryTime(after.expires) < expiryTime(before.expires) ||
+  before.keys.some(key => !after.keys.includes(key)) ||
+  before.groups.some(group => !after.groups.includes(group))
 
 /**
  * @param who - the user or users, for the sentences
  * @param index - of the entry that takes the access away; Infinity while that is unknown
  * @returns sentences about the proxies that may still admit them
  */
-export async function confirmWithdrawal (
-  who: string, index: () => number, { view: { proxies }, dryRun, signal }: WriteContext
+export async function confirmWithdrawal(
+  who: string,
+  index: () => number,
+  { view: { proxies }, dryRun, signal }: WriteContext
 ): Promise<readonly string[]> {
-  if (dryRun) return warningsAbout(proxies.lagging(Infinity).filter(({ isAwaited }) => !isAwaited), who)
+  if (dryRun)
+    return warningsAbout(
+      proxies.lagging(Infinity).filter(({ isAwaited }) => !isAwaited),
+      who
+    )
   const endMs = performance.now() + CONFIRM_MS
   while (proxies.lagging(index()).some(({ isAwaited }) => isAwaited) && performance.now() < endMs)
     await delay(POLL_MS, undefined, { signal })
@@ -34,19 +43,28 @@ export async function confirmWithdrawal (
 }
 
 /** The same for a user who has just been written. Only the view knows the index of that, once it has the change. */
-export async function confirmChange (written: ResourceRow, context: WriteContext): Promise<readonly string[]> {
-  return await confirmWithdrawal(written.name, () => {
-    const row = context.view.rows.get(written.id)
-    return row === undefined || row.version < written.version ? Infinity : row.changedIndex ?? context.index
-  }, context)
+export async function confirmChange(written: ResourceRow, context: WriteContext): Promise<readonly string[]> {
+  return await confirmWithdrawal(
+    written.name,
+    () => {
+      const row = context.view.rows.get(written.id)
+      return row === undefined || row.version < written.version ? Infinity : (row.changedIndex ?? context.index)
+    },
+    context
+  )
 }
 
 /** `before` is null for a new user, and `fields` for a removal. */
-interface UserChange { readonly before: User | null, readonly fields: Partial<UserDefinition> | null }
+interface UserChange {
+  readonly before: User | null
+  readonly fields: Partial<UserDefinition> | null
+}
 
 /** The same for many users. @param results - of the write of each change; none in a dry run */
-export async function confirmBatch (
-  changes: readonly UserChange[], results: readonly WriteResult[], context: WriteContext
+export async function confirmBatch(
+  changes: readonly UserChange[],
+  results: readonly WriteResult[],
+  context: WriteContext
 ): Promise<readonly string[]> {
   const now = steadyNow()
   const withdrawn = changes.flatMap(({ before, fields }, at) => {
@@ -61,14 +79,18 @@ export async function confirmBatch (
   return await confirmWithdrawal(who, () => lastIndex, context)
 }
 
-function warningsAbout (proxies: readonly LaggingProxy[], who: string): readonly string[] {
+function warningsAbout(proxies: readonly LaggingProxy[], who: string): readonly string[] {
   if (proxies.length === 0) return []
   const more = proxies.length - NAMED_MAX
   return [
-    ...proxies.slice(0, NAMED_MAX).map(({ name, isReachable }) =>
-      `warning: the proxy ${name} ${isReachable ? 'has not confirmed this' : 'is unreachable'}, ` +
-      `and may still admit ${who} as before`),
-    ...more > 0 ? [`warning: so may ${more} more`] : [],
+    ...proxies
+      .slice(0, NAMED_MAX)
+      .map(
+        ({ name, isReachable }) =>
+          `warning: the proxy ${name} ${isReachable ? 'has not confirmed this' : 'is unreachable'}, ` +
+          `and may still admit ${who} as before`
+      ),
+    ...(more > 0 ? [`warning: so may ${more} more`] : []),
     'Follow it with "hivemind user sync". To close a proxy now, run there: hivemind agent stop --processes'
   ]
 }

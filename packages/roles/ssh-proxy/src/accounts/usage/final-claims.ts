@@ -19,17 +19,20 @@ export class FinalClaims {
   readonly #believed = new Map<string, FeedRow['facts']>()
   readonly #revokedAt = new Map<string, number>()
 
-  apply ({ members, resources: { put, drop } }: StateChanges): void {
+  apply({ members, resources: { put, drop } }: StateChanges): void {
     for (const id of members.drop) for (const byNode of [this.#believed, this.#revokedAt]) byNode.delete(id)
     for (const id of drop) this.#leaving.delete(id)
-    for (const { row: { id, name }, definition } of readRows(MACHINE_STATE, put)) {
+    for (const {
+      row: { id, name },
+      definition
+    } of readRows(MACHINE_STATE, put)) {
       if (isLeaving(definition)) this.#leaving.set(id, name)
       else this.#leaving.delete(id)
     }
   }
 
   /** Whether a report is final. The answer is remembered, so that a later change of that report is noticed. */
-  accept ({ origin, facts }: FeedRow, member: MemberRow | undefined, now: number): boolean {
+  accept({ origin, facts }: FeedRow, member: MemberRow | undefined, now: number): boolean {
     const isClaimed = facts[IS_FINAL] === true && member !== undefined && this.#isDrained(member)
     const before = this.#believed.get(origin)
     if (before !== undefined && !(isClaimed && isDeepStrictEqual(before, facts))) this.#revokedAt.set(origin, now)
@@ -39,7 +42,7 @@ export class FinalClaims {
     return isFinal
   }
 
-  #isDrained ({ name, isDraining }: MemberRow): boolean {
+  #isDrained({ name, isDraining }: MemberRow): boolean {
     return isDraining === true || [...this.#leaving.values()].includes(name)
   }
 }

@@ -67,9 +67,11 @@ export class MonthLog {
   /** The names of the lost proxies that this holder has seen go, by month. */
   readonly #seenLosses = new Map<string, readonly string[]>()
 
-  constructor (recent: RecentUsage) { this.#recent = recent }
+  constructor(recent: RecentUsage) {
+    this.#recent = recent
+  }
 
-  apply ({ put, drop }: StateChanges['resources']): void {
+  apply({ put, drop }: StateChanges['resources']): void {
     for (const id of drop) for (const rows of [this.#headers, this.#parts, this.#losses]) rows.delete(id)
     for (const row of put.filter(({ kind, name }) => kind === USAGE_KIND && name.startsWith('month.'))) {
       const [asHeader, asPart] = [header.safeParse(row.definition).data, part.safeParse(row.definition).data]
@@ -81,53 +83,58 @@ export class MonthLog {
   }
 
   /** A proxy is gone, and may have taken counts of the present month with it. */
-  noteLoss (name: string, now: number): void {
+  noteLoss(name: string, now: number): void {
     // Until the previous month has its header, nothing else remembers that this proxy was to deliver it.
     const isUnrecorded = this.#headers.size > 0 && this.#headerOf(previousMonth(now)) === undefined
-    for (const month of [monthOf(now), ...isUnrecorded ? [previousMonth(now)] : []])
+    for (const month of [monthOf(now), ...(isUnrecorded ? [previousMonth(now)] : [])])
       this.#seenLosses.set(month, firstNames([...this.#lostDuring(month), name]))
   }
 
   /** The months of the history that have ended, in order. */
-  months (now: number): readonly string[] {
+  months(now: number): readonly string[] {
     const [first = ''] = [previousMonth(now), ...Array.from(this.#headers.values(), ({ month }) => month)].sort()
     return pastMonths(first, now)
   }
 
   /** Whether a month is due to be closed. Until that is done, the saved usage must keep its traffic. */
-  isClosing (now: number): boolean {
-    return this.months(now).slice(0, -1).some(month => this.#headerOf(month)?.isClosed !== true)
+  isClosing(now: number): boolean {
+    return this.months(now)
+      .slice(0, -1)
+      .some(month => this.#headerOf(month)?.isClosed !== true)
   }
 
   /** Whether a month had ended before the history began, so that some of its traffic may have been deleted. */
-  isEarlier (month: string): boolean { return this.#headerOf(month)?.isEarlier ?? this.#headers.size === 0 }
+  isEarlier(month: string): boolean {
+    return this.#headerOf(month)?.isEarlier ?? this.#headers.size === 0
+  }
 
   /** The months whose header waits for a node. */
-  awaiting (node: string): readonly string[] {
+  awaiting(node: string): readonly string[] {
     return [...this.#headers.values()].filter(({ awaited }) => awaited.includes(node)).map(({ month }) => month)
   }
 
   /** The proxies whose counts for a past month are missing. */
-  missing (month: string): readonly string[] {
+  missing(month: string): readonly string[] {
     const counters = this.#recent.counters()
-    return (this.#headerOf(month)?.awaited ?? counters)
-      .filter(node => counters.includes(node) && !this.#recent.hasDelivered(node, month))
+    return (this.#headerOf(month)?.awaited ?? counters).filter(
+      node => counters.includes(node) && !this.#recent.hasDelivered(node, month)
+    )
   }
 
   /** The names of the first few proxies that were removed before they had delivered a month. */
-  lost (month: string): readonly string[] {
+  lost(month: string): readonly string[] {
     const { awaited = [], lost = [] } = this.#headerOf(month) ?? {}
     const counters = this.#recent.counters()
     const removed = awaited.filter(node => !counters.includes(node) && !this.#recent.hasDelivered(node, month))
     return firstNames([...lost, ...this.#lostDuring(month), ...removed.map(node => this.#recent.nameOf(node))])
   }
 
-  #lostDuring (month: string): readonly string[] {
-    return firstNames([...this.#lossesOf(month)?.proxies ?? [], ...this.#seenLosses.get(month) ?? []])
+  #lostDuring(month: string): readonly string[] {
+    return firstNames([...(this.#lossesOf(month)?.proxies ?? []), ...(this.#seenLosses.get(month) ?? [])])
   }
 
   /** The totals of a month before the previous one, including what is about to be written. */
-  totals (month: string): ReadonlyMap<string, number> {
+  totals(month: string): ReadonlyMap<string, number> {
     const stored = this.#stored(month)
     const all: Totals = new Map()
     for (const totals of [...stored.values(), ...this.#unstored(month, stored).values()])
@@ -136,7 +143,7 @@ export class MonthLog {
   }
 
   /** The writes that are due. Make them one after the other, and stop at the first that fails. */
-  plan (now: number): readonly RoleFact[] {
+  plan(now: number): readonly RoleFact[] {
     if (this.#headers.size === 0 && this.#recent.isEmpty()) return this.#planLosses(now)
     // A clock that was ahead leaves headers of months that have not ended.
     const premature = [...this.#headers.values()].filter(({ month }) => month >= monthOf(now))
@@ -144,7 +151,7 @@ export class MonthLog {
     return [...this.#planLosses(now), ...writes, ...[...this.#expired(now), ...premature].map(removalOf)]
   }
 
-  #planLosses (now: number): readonly RoleFact[] {
+  #planLosses(now: number): readonly RoleFact[] {
     return [previousMonth(now), monthOf(now)].flatMap(month => {
       const [before, proxies] = [this.#lossesOf(month), this.#lostDuring(month)]
       const isSaved = proxies.length <= (before?.proxies.length ?? 0)
@@ -153,27 +160,29 @@ export class MonthLog {
   }
 
   /** Old totals make way only for newer ones, so that a clock that is years ahead does not delete the history. */
-  #expired (now: number): ReadonlyArray<Header | Part | Losses> {
+  #expired(now: number): ReadonlyArray<Header | Part | Losses> {
     const latest = [...new Set(Array.from(this.#parts.values(), ({ month }) => month))].sort().slice(-CLOSED_MAX)
     const oldest = oldestKeptMonth(now)
-    return [...this.#parts.values(), ...this.#losses.values(), ...this.#headers.values()]
-      .filter(({ month }) => month < oldest && !latest.includes(month))
+    return [...this.#parts.values(), ...this.#losses.values(), ...this.#headers.values()].filter(
+      ({ month }) => month < oldest && !latest.includes(month)
+    )
   }
 
-  #planMonth (month: string, isClosed: boolean): readonly RoleFact[] {
+  #planMonth(month: string, isClosed: boolean): readonly RoleFact[] {
     const before = this.#headerOf(month)
     const [missing, lost] = [this.missing(month), this.lost(month)]
     const awaited = (before?.awaited ?? this.#recent.counters())
-      .filter(node => missing.includes(node) || !(isClosed || this.#recent.isSaved(node, month))).slice(0, AWAITED_MAX)
+      .filter(node => missing.includes(node) || !(isClosed || this.#recent.isSaved(node, month)))
+      .slice(0, AWAITED_MAX)
     const write = (isClosed: boolean): RoleFact =>
       writeOf(before?.row, `month.${month}`, { month, awaited, lost, isClosed, isEarlier: this.isEarlier(month) })
     // The header decides which nodes get parts of their own, so it must be in the log before any part.
     if (before === undefined) return [write(false)]
     if (before.isClosed === isClosed && before.awaited.length === awaited.length) return []
-    return [...isClosed ? this.#planParts(month) : [], write(isClosed)]
+    return [...(isClosed ? this.#planParts(month) : []), write(isClosed)]
   }
 
-  * #planParts (month: string): Generator<RoleFact> {
+  *#planParts(month: string): Generator<RoleFact> {
     let next = Math.max(-1, ...this.#partsOf(month).map(({ row }) => Number(row.name.split('.')[2]))) + 1
     for (const [source, users] of this.#unstored(month, this.#stored(month))) {
       const words = Array.from(users, ([name, bytes]) => `${name}=${bytes}`)
@@ -185,7 +194,7 @@ export class MonthLog {
   }
 
   /** What the parts of a month have, by source. */
-  #stored (month: string): ReadonlyMap<string, Totals> {
+  #stored(month: string): ReadonlyMap<string, Totals> {
     const bySource = new Map<string, Totals>()
     for (const { source, totals } of this.#partsOf(month)) {
       for (const [name = '', bytes] of totals.split(' ').map(word => word.split('=')))
@@ -195,7 +204,7 @@ export class MonthLog {
   }
 
   /** What the recent usage has beyond the parts of a month, by source. */
-  #unstored (month: string, stored: ReadonlyMap<string, Totals>): ReadonlyMap<string, Totals> {
+  #unstored(month: string, stored: ReadonlyMap<string, Totals>): ReadonlyMap<string, Totals> {
     const { awaited = [], isClosed = false } = this.#headerOf(month) ?? {}
     const bySource = new Map<string, Totals>()
     if (isClosed && awaited.length === 0) return bySource
@@ -214,20 +223,26 @@ export class MonthLog {
     return bySource
   }
 
-  #headerOf (month: string): Header | undefined { return [...this.#headers.values()].find(one => one.month === month) }
+  #headerOf(month: string): Header | undefined {
+    return [...this.#headers.values()].find(one => one.month === month)
+  }
 
-  #lossesOf (month: string): Losses | undefined { return [...this.#losses.values()].find(one => one.month === month) }
+  #lossesOf(month: string): Losses | undefined {
+    return [...this.#losses.values()].find(one => one.month === month)
+  }
 
-  #partsOf (month: string): readonly Part[] { return [...this.#parts.values()].filter(one => one.month === month) }
+  #partsOf(month: string): readonly Part[] {
+    return [...this.#parts.values()].filter(one => one.month === month)
+  }
 }
 
 const firstNames = (names: readonly string[]): readonly string[] => [...new Set(names)].slice(0, LOST_MAX)
 
-function add (sums: Map<string, number>, key: string, bytes: number): void {
+function add(sums: Map<string, number>, key: string, bytes: number): void {
   sums.set(key, (sums.get(key) ?? 0) + bytes)
 }
 
-function totalsOf (bySource: Map<string, Totals>, source: string): Totals {
+function totalsOf(bySource: Map<string, Totals>, source: string): Totals {
   const totals = bySource.get(source) ?? new Map()
   bySource.set(source, totals)
   return totals

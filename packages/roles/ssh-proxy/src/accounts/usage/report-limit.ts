@@ -19,13 +19,19 @@ export class ReportLimit {
   readonly #usedUntil = new Map<string, number>()
   readonly #held = new Set<string>()
 
-  constructor (megabits: number) { this.#bytesPerMs = megabits * 125 }
+  constructor(megabits: number) {
+    this.#bytesPerMs = megabits * 125
+  }
 
   /** Ids of the nodes whose latest report is held back. */
-  get held (): ReadonlySet<string> { return this.#held }
+  get held(): ReadonlySet<string> {
+    return this.#held
+  }
 
   /** What a node can move in a month. It may report a past month at once, as after an upgrade, so no rate applies. */
-  get monthBytesMax (): number { return this.#bytesPerMs * MONTH_MS }
+  get monthBytesMax(): number {
+    return this.#bytesPerMs * MONTH_MS
+  }
 
   /**
    * Whether a report counts now, or is held back.
@@ -33,11 +39,15 @@ export class ReportLimit {
    * @param bytes - what the report adds to the last one that counted
    * @param savedAt - for a node's first report, when its usage was last saved in the log; null for never
    */
-  admits (node: string, bytes: number, savedAt: number | null, now: number): boolean {
+  admits(node: string, bytes: number, savedAt: number | null, now: number): boolean {
     const known = this.#usedUntil.get(node)
     // An idle node accumulates no more credit than one burst. A time in the future shows that the clock was set back.
-    const from = known === undefined || known > now ? Math.min(savedAt ?? now, now) - BURST_MS
-      : this.#held.has(node) ? known : Math.max(known, now - BURST_MS)
+    const from =
+      known === undefined || known > now
+        ? Math.min(savedAt ?? now, now) - BURST_MS
+        : this.#held.has(node)
+          ? known
+          : Math.max(known, now - BURST_MS)
     const until = from + bytes / this.#bytesPerMs
     const isAdmitted = until <= now
     this.#usedUntil.set(node, isAdmitted ? until : from)
@@ -46,7 +56,7 @@ export class ReportLimit {
     return isAdmitted
   }
 
-  forget (node: string): void {
+  forget(node: string): void {
     this.#usedUntil.delete(node)
     this.#held.delete(node)
   }

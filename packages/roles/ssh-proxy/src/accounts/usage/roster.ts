@@ -16,7 +16,7 @@ export class Roster {
   /** By the id of the node. */
   readonly #entries = new Map<string, RosterEntry & { readonly row: ResourceRow }>()
 
-  apply ({ put, drop }: StateChanges['resources']): void {
+  apply({ put, drop }: StateChanges['resources']): void {
     const dropped = new Set(drop)
     for (const { proxy, row } of this.#entries.values()) if (dropped.has(row.id)) this.#entries.delete(proxy)
     for (const row of put.filter(({ kind }) => kind === USAGE_KIND)) {
@@ -25,18 +25,22 @@ export class Roster {
     }
   }
 
-  get (node: string): RosterEntry | undefined { return this.#entries.get(node) }
+  get(node: string): RosterEntry | undefined {
+    return this.#entries.get(node)
+  }
 
-  entries (): readonly RosterEntry[] { return [...this.#entries.values()] }
+  entries(): readonly RosterEntry[] {
+    return [...this.#entries.values()]
+  }
 
   /** The write that gives the roster this entry, unless it has it. */
-  enter (wanted: RosterEntry): readonly RoleFact[] {
+  enter(wanted: RosterEntry): readonly RoleFact[] {
     const before = this.#entries.get(wanted.proxy)
     const isSame = before?.name === wanted.name && before.isFinal === wanted.isFinal
     return isSame ? [] : [writeOf(before?.row, `proxy.${wanted.proxy}`, wanted)]
   }
 
-  strike (node: string): readonly RoleFact[] {
+  strike(node: string): readonly RoleFact[] {
     const before = this.#entries.get(node)
     return before === undefined ? [] : [removalOf(before)]
   }

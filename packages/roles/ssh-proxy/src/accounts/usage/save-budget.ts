@@ -38,13 +38,15 @@ export class Budget {
   readonly #now: number
   #usedUntil: number
 
-  constructor (usedUntil: number, now: number) {
+  constructor(usedUntil: number, now: number) {
     this.#now = now
     this.#usedUntil = Math.max(usedUntil, now - HOUR_MS)
   }
 
   /** It is negative while the budget is overdrawn. */
-  get bytesLeft (): number { return (this.#now - this.#usedUntil) / HOUR_MS * HOUR_BYTES }
+  get bytesLeft(): number {
+    return ((this.#now - this.#usedUntil) / HOUR_MS) * HOUR_BYTES
+  }
 
   /** @returns the write with the state of the budget after it */
   readonly spend = (fact: RoleFact): RoleFact => {
@@ -54,20 +56,22 @@ export class Budget {
   }
 
   /** The write that `spend` would return. Nothing is charged. */
-  mark (fact: RoleFact): RoleFact {
+  mark(fact: RoleFact): RoleFact {
     if (fact.type !== 'resource-created' && fact.type !== 'resource-changed') return fact
     const definition = { ...fact.body.definition, budget: { at: this.#now, usedUntil: this.#usedUntilAfter(fact) } }
     return { ...fact, body: { ...fact.body, definition } } as RoleFact
   }
 
-  #usedUntilAfter (fact: RoleFact): number { return this.#usedUntil + Math.ceil(costOf(fact) / HOUR_BYTES * HOUR_MS) }
+  #usedUntilAfter(fact: RoleFact): number {
+    return this.#usedUntil + Math.ceil((costOf(fact) / HOUR_BYTES) * HOUR_MS)
+  }
 }
 
 /** What the resources in the log say about the budget. */
 export class BudgetMarks {
   readonly #marks = new Map<string, Mark>()
 
-  apply ({ put, drop }: StateChanges['resources']): void {
+  apply({ put, drop }: StateChanges['resources']): void {
     for (const id of drop) this.#marks.delete(id)
     for (const { id, kind, definition } of put) {
       const mark = kind === USAGE_KIND ? marked.safeParse(definition).data?.budget : undefined
@@ -76,7 +80,7 @@ export class BudgetMarks {
   }
 
   /** Marks from the future are skipped, because a clock that was a year ahead would stop all saves for that year. */
-  budgetAt (now: number): Budget {
+  budgetAt(now: number): Budget {
     let latest = -Infinity
     for (const { at, usedUntil } of this.#marks.values()) if (at <= now + SKEW_MS) latest = Math.max(latest, usedUntil)
     return new Budget(latest, now)

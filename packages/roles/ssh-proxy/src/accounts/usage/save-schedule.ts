@@ -31,9 +31,9 @@ export interface Candidate extends UnsavedPart {
 
 /** Why a part is to be saved, from the most pressing reason on. */
 const REASONS = ['gone', 'endangered', 'due', 'month', 'spare'] as const
-type Reason = typeof REASONS[number]
+type Reason = (typeof REASONS)[number]
 
-function reasonOf ({ state, isUrgent, endsMonth, isNew, since }: Candidate, now: number): Reason | null {
+function reasonOf({ state, isUrgent, endsMonth, isNew, since }: Candidate, now: number): Reason | null {
   const ageMs = isNew ? Infinity : Math.abs(now - since)
   if (state === 'gone') return 'gone'
   if (isUrgent || (state === 'silent' && ageMs >= LEAVING_MS)) return 'endangered'
@@ -42,7 +42,7 @@ function reasonOf ({ state, isUrgent, endsMonth, isNew, since }: Candidate, now:
   return state === 'draining' && ageMs >= LEAVING_MS ? 'spare' : null
 }
 
-function * inOrder (candidates: readonly Candidate[], now: number): Generator<readonly [Reason, Candidate]> {
+function* inOrder(candidates: readonly Candidate[], now: number): Generator<readonly [Reason, Candidate]> {
   const isTurnOfOldest = now % HOUR_MS >= HOUR_MS - OLDEST_FIRST_MS
   const byReason = Map.groupBy(candidates, one => {
     const reason = reasonOf(one, now)
@@ -51,8 +51,9 @@ function * inOrder (candidates: readonly Candidate[], now: number): Generator<re
   for (const reason of REASONS) {
     // Parts that are saved early go by age too, since the oldest of them is the next to be due.
     const isByAge = isTurnOfOldest || reason === 'month' || reason === 'spare'
-    const sorted = byReason.get(reason)
-      ?.sort((one, other) => isByAge ? one.since - other.since : other.bytes - one.bytes)
+    const sorted = byReason
+      .get(reason)
+      ?.sort((one, other) => (isByAge ? one.since - other.since : other.bytes - one.bytes))
     for (const candidate of sorted ?? []) yield [reason, candidate]
   }
 }
@@ -64,8 +65,11 @@ export interface Schedule {
 }
 
 /** The counts of a node that is gone exist nowhere else, so they are written even if that overdraws the budget. */
-export function scheduleSaves (
-  candidates: readonly Candidate[], budget: Budget, now: number, periods?: OwnPeriods
+export function scheduleSaves(
+  candidates: readonly Candidate[],
+  budget: Budget,
+  now: number,
+  periods?: OwnPeriods
 ): Schedule {
   const [writes, waiting] = [[] as RoleFact[], new Set(candidates)]
   for (const [reason, candidate] of inOrder(candidates, now)) {

@@ -39,7 +39,10 @@ const definition = z.object({
 type UsageDefinition = z.output<typeof definition>
 
 /** The traffic of a user: the total, and the bytes by day. */
-export interface UserBytes { readonly bytes: number, readonly days: DailyBytes }
+export interface UserBytes {
+  readonly bytes: number
+  readonly days: DailyBytes
+}
 export type NodeUsage = ReadonlyMap<string, UserBytes>
 
 /** The saved usage of a node, or a sum. */
@@ -52,7 +55,7 @@ export interface SavedUsage extends Pick<UsageDefinition, 'node' | 'nodeName' | 
 const isSum = ({ node }: SavedUsage): boolean => node === ''
 
 /** @returns null for a resource of another form, such as a reset */
-export function readUsage (row: ResourceRow): SavedUsage | null {
+export function readUsage(row: ResourceRow): SavedUsage | null {
   const { data } = definition.safeParse(row.definition)
   if (data === undefined) return null
   return { ...data, row, users: new Map(data.users.map(([name, bytes, days]) => [name, { bytes, days }])) }
@@ -77,8 +80,10 @@ export interface UnsavedPart {
  *
  * @param saved - the existing resources of that node
  */
-export function unsavedParts (
-  origin: { readonly node: string, readonly nodeName?: string }, usage: NodeUsage, saved: readonly SavedUsage[],
+export function unsavedParts(
+  origin: { readonly node: string; readonly nodeName?: string },
+  usage: NodeUsage,
+  saved: readonly SavedUsage[],
   now: number
 ): readonly UnsavedPart[] {
   const month = previousMonth(now)
@@ -96,10 +101,16 @@ export function unsavedParts (
     }
     if (!hasGrown) return []
     const name = before?.row.name ?? freeName(origin.node, taken)
-    return [{
-      names, bytes, hasPreviousMonth, isNew: before === null, since: before?.at ?? firstDayOf(users),
-      write: (at, periods) => usageWriteOf(before, name, { ...origin, added: [] }, users, at, periods)
-    }]
+    return [
+      {
+        names,
+        bytes,
+        hasPreviousMonth,
+        isNew: before === null,
+        since: before?.at ?? firstDayOf(users),
+        write: (at, periods) => usageWriteOf(before, name, { ...origin, added: [] }, users, at, periods)
+      }
+    ]
   })
 }
 
@@ -110,11 +121,14 @@ type Growth = Record<'previous' | 'present' | 'later', number>
  *
  * @returns the function that does it for one user
  */
-function growthByMonth (now: number): (logged: DailyBytes, counted: DailyBytes) => Growth {
+function growthByMonth(now: number): (logged: DailyBytes, counted: DailyBytes) => Growth {
   const [previous, present, next] = [previousMonth(now), monthOf(now), nextMonth(now)]
   return (logged, counted) => {
     const growth = { previous: 0, present: 0, later: 0 }
-    for (const [days, sign] of [[counted, 1], [logged, -1]] as const) {
+    for (const [days, sign] of [
+      [counted, 1],
+      [logged, -1]
+    ] as const) {
       for (const [day, bytes] of Object.entries(days))
         if (day >= previous) growth[day >= next ? 'later' : day >= present ? 'present' : 'previous'] += sign * bytes
     }
@@ -128,11 +142,13 @@ const nextMonth = (now: number): string => addMonths(monthOf(now), 1)
  * Users never change their resource, so that nobody is missing if only some of the writes succeed. New ones are placed
  * by their traffic, so that a few writes save most of it.
  */
-function partsOf (usage: NodeUsage, saved: readonly SavedUsage[]) {
+function partsOf(usage: NodeUsage, saved: readonly SavedUsage[]) {
   const parts = saved.map(one => ({ before: one as SavedUsage | null, names: [...one.users.keys()] }))
   const placed = new Set(parts.flatMap(({ names }) => names))
-  const unplaced = [...usage].filter(([name]) => !placed.has(name))
-    .sort(([, one], [, other]) => other.bytes - one.bytes).map(([name]) => name)
+  const unplaced = [...usage]
+    .filter(([name]) => !placed.has(name))
+    .sort(([, one], [, other]) => other.bytes - one.bytes)
+    .map(([name]) => name)
   for (const { names } of parts) names.push(...unplaced.splice(0, Math.max(0, USERS_MAX - names.length)))
   while (unplaced.length > 0) parts.push({ before: null, names: unplaced.splice(0, USERS_MAX) })
   return parts
@@ -141,15 +157,14 @@ function partsOf (usage: NodeUsage, saved: readonly SavedUsage[]) {
 const firstDayOf = (users: ReadonlyArray<readonly [string, UserBytes]>): number =>
   Date.parse(users.flatMap(([, { days }]) => Object.keys(days)).sort()[0] ?? '') || 0
 
-function freeName (node: string, taken: Set<string>): string {
+function freeName(node: string, taken: Set<string>): string {
   let part = 0
   while (taken.has(`${node}.${part}`)) part++
   taken.add(`${node}.${part}`)
   return `${node}.${part}`
 }
 
-const isKept = (days: DailyBytes, firstMonth: string): boolean =>
-  Object.keys(days).some(day => day >= firstMonth)
+const isKept = (days: DailyBytes, firstMonth: string): boolean => Object.keys(days).some(day => day >= firstMonth)
 
 const lastMonthIn = (days: DailyBytes): string => Object.keys(days).sort().at(-1)?.slice(0, 7) ?? ''
 
@@ -160,8 +175,10 @@ const lastMonthIn = (days: DailyBytes): string => Object.keys(days).sort().at(-1
  * @param published - what nodes have published about the user
  * @param combine - makes one of two counts of the same node
  */
-export function usageByNode (
-  user: string, saved: readonly SavedUsage[], published: ReadonlyArray<readonly [node: string, UserBytes]>,
+export function usageByNode(
+  user: string,
+  saved: readonly SavedUsage[],
+  published: ReadonlyArray<readonly [node: string, UserBytes]>,
   combine: typeof newer = newer
 ): NodeUsage {
   const added = new Set(saved.find(isSum)?.added)
@@ -176,18 +193,19 @@ export const addUp = (...given: Parameters<typeof usageByNode>): DailyBytes =>
   sumOfDays([...usageByNode(...given).values()].map(({ days }) => days))
 
 /** The same for one month, in bytes by node. Of two counts of a node, either may have dropped that month. */
-export function monthByNode (
-  month: string, ...[user, saved, published]: Parameters<typeof usageByNode>
+export function monthByNode(
+  month: string,
+  ...[user, saved, published]: Parameters<typeof usageByNode>
 ): ReadonlyMap<string, number> {
   const bytesOf = ({ days }: UserBytes): number => bytesInMonth(month, days)
-  const larger: typeof newer = (one = NOTHING, other) => other && bytesOf(other) > bytesOf(one) ? other : one
+  const larger: typeof newer = (one = NOTHING, other) => (other && bytesOf(other) > bytesOf(one) ? other : one)
   return new Map(Array.from(usageByNode(user, saved, published, larger), ([node, usage]) => [node, bytesOf(usage)]))
 }
 
 const NOTHING: UserBytes = { bytes: 0, days: {} }
 
 /** The counts of a node only grow, except that it forgets a removed user after more than a month. */
-function newer (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
+function newer(one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
   const [month, otherMonth] = [lastMonthIn(one.days), lastMonthIn(other.days)]
   return (month === otherMonth ? one.bytes >= other.bytes : month > otherMonth) ? one : other
 }
@@ -196,7 +214,7 @@ function newer (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes
  * The newer of two counts of a node, with the whole total of a month. A node drops old days, so what only the older
  * count still has is booked on the first day of that month.
  */
-function keepingMonth (month: string, one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
+function keepingMonth(month: string, one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
   const { bytes, days } = newer(one, other)
   const dropped = Math.max(bytesInMonth(month, one.days), bytesInMonth(month, other.days)) - bytesInMonth(month, days)
   return { bytes, days: dropped === 0 ? days : sumOfDays([days, { [`${month}-01`]: dropped }]) }
@@ -206,7 +224,10 @@ function keepingMonth (month: string, one: UserBytes = NOTHING, other: UserBytes
 const sumNameOf = (user: string): string => `gone.${createHash('sha256').update(user).digest('hex').slice(0, 2)}`
 
 /** What to do about the usage of nodes that are gone: first write sums, then remove what they contain. */
-export interface Compaction { readonly sums: readonly RoleFact[], readonly removals: readonly RoleFact[] }
+export interface Compaction {
+  readonly sums: readonly RoleFact[]
+  readonly removals: readonly RoleFact[]
+}
 
 /**
  * Add up the usage of nodes that are gone. It can be interrupted at any time: each sum says which nodes it contains.
@@ -214,8 +235,11 @@ export interface Compaction { readonly sums: readonly RoleFact[], readonly remov
  * @param all - all resources of the kind
  * @param isGone - whether a node is gone and everything it has published is saved
  */
-export function planCompaction (
-  all: readonly SavedUsage[], isGone: (node: string) => boolean, now: number, periods?: OwnPeriods
+export function planCompaction(
+  all: readonly SavedUsage[],
+  isGone: (node: string) => boolean,
+  now: number,
+  periods?: OwnPeriods
 ): Compaction {
   const month = previousMonth(now)
   const isOld = ({ users }: SavedUsage): boolean => ![...users.values()].some(({ days }) => isKept(days, month))
@@ -230,14 +254,14 @@ export function planCompaction (
       const name = sumNameOf(user)
       if (sums.get(name)?.added.includes(node) === true) continue
       const byUser = added.get(name) ?? new Map<string, DailyBytes[]>()
-      added.set(name, byUser.set(user, [...byUser.get(user) ?? [], days]))
+      added.set(name, byUser.set(user, [...(byUser.get(user) ?? []), days]))
     }
   }
   const writes = [...added].map(([name, users]) => {
     const before = sums.get(name) ?? null
-    const names = new Set([...before?.users.keys() ?? [], ...users.keys()])
+    const names = new Set([...(before?.users.keys() ?? []), ...users.keys()])
     const rows = [...names].map(user => {
-      const days = sumOfDays([before?.users.get(user)?.days ?? {}, ...users.get(user) ?? []])
+      const days = sumOfDays([before?.users.get(user)?.days ?? {}, ...(users.get(user) ?? [])])
       return [user, { bytes: 0, days }] as const
     })
     return usageWriteOf(before, name, { node: '', added: [...ids] }, rows, now, periods)
@@ -246,26 +270,32 @@ export function planCompaction (
 }
 
 /** A write that arrives after its timeout can leave a user in two parts of a node. She counts once. */
-function usageIn (parts: readonly SavedUsage[], month: string): NodeUsage {
+function usageIn(parts: readonly SavedUsage[], month: string): NodeUsage {
   const all = new Map<string, UserBytes>()
   for (const { users } of parts)
     for (const [name, usage] of users) all.set(name, keepingMonth(month, usage, all.get(name)))
   return all
 }
 
-function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
+function sumOfDays(all: readonly DailyBytes[]): DailyBytes {
   const sums = new Map<string, number>()
   for (const days of all) for (const [day, bytes] of Object.entries(days)) sums.set(day, (sums.get(day) ?? 0) + bytes)
   return Object.fromEntries(sums)
 }
 
-export const removalOf = ({ row: { id, version: from } }: { readonly row: ResourceRow }): RoleFact =>
-  ({ type: 'resource-removed', body: { id, from } })
+export const removalOf = ({ row: { id, version: from } }: { readonly row: ResourceRow }): RoleFact => ({
+  type: 'resource-removed',
+  body: { id, from }
+})
 
 /** Create or change a resource, without users who have moved nothing since the previous month began. */
-function usageWriteOf (
-  before: SavedUsage | null, name: string, of: Pick<UsageDefinition, 'node' | 'nodeName' | 'added'>,
-  users: ReadonlyArray<readonly [string, UserBytes]>, now: number, periods: OwnPeriods | undefined
+function usageWriteOf(
+  before: SavedUsage | null,
+  name: string,
+  of: Pick<UsageDefinition, 'node' | 'nodeName' | 'added'>,
+  users: ReadonlyArray<readonly [string, UserBytes]>,
+  now: number,
+  periods: OwnPeriods | undefined
 ): RoleFact {
   const sumsOf = sumsSince(previousMonth(now), now, nextMonth(now))
   const rows = users
@@ -275,7 +305,7 @@ function usageWriteOf (
 }
 
 /** Create or change a resource of the kind. */
-export function writeOf (before: ResourceRow | undefined, name: string, content: ResourceRow['definition']): RoleFact {
+export function writeOf(before: ResourceRow | undefined, name: string, content: ResourceRow['definition']): RoleFact {
   const fields: ResourceFields = { name, definition: content, tags: {}, parent: '', keys: [] }
   const id = `R${createHash('sha256').update(name).digest('hex').slice(0, 16)}`
   return before === undefined
@@ -288,16 +318,18 @@ const NODES_MAX = 64
 
 const days = z.record(z.string(), z.number().min(0))
 const resetDefinition = z.object({ user: z.string(), days, nodes: z.record(z.string(), days) })
-export interface Reset extends z.output<typeof resetDefinition> { readonly row: ResourceRow }
+export interface Reset extends z.output<typeof resetDefinition> {
+  readonly row: ResourceRow
+}
 
 /** @returns null for another resource of the kind */
-export function readReset (row: ResourceRow): Reset | null {
+export function readReset(row: ResourceRow): Reset | null {
   const { data } = resetDefinition.safeParse(row.definition)
   return data === undefined ? null : { ...data, row }
 }
 
 /** @returns what to write so that this usage no longer counts; nothing if there is none */
-export function planReset (
+export function planReset(
   user: string,
   usage: NodeUsage,
   before: Reset | undefined,
@@ -306,7 +338,9 @@ export function planReset (
 ): readonly RoleFact[] {
   const days = sumOfDays([...usage.values()].map(({ days }) => days))
   if (!mayAffectQuota(days, now)) return []
-  const nodes = [...usage].sort(([, one], [, other]) => other.bytes - one.bytes).slice(0, NODES_MAX)
+  const nodes = [...usage]
+    .sort(([, one], [, other]) => other.bytes - one.bytes)
+    .slice(0, NODES_MAX)
     .map(([node, { days }]) => [node, sumsByPeriod(days, now, own)])
   const digest = createHash('sha256').update(`reset/${user}`).digest('hex').slice(0, 16)
   const fields = {
@@ -316,13 +350,15 @@ export function planReset (
     parent: '',
     keys: []
   }
-  return [before === undefined
-    ? { type: 'resource-created', body: { id: `R${digest}`, kind: USAGE_KIND, ...fields } }
-    : { type: 'resource-changed', body: { id: before.row.id, from: before.row.version, ...fields } }]
+  return [
+    before === undefined
+      ? { type: 'resource-created', body: { id: `R${digest}`, kind: USAGE_KIND, ...fields } }
+      : { type: 'resource-changed', body: { id: before.row.id, from: before.row.version, ...fields } }
+  ]
 }
 
 /** Subtract a reset from the usage. If only one of them has summed up several days, the result is summed up too. */
-export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now: number, own?: Period): DailyBytes {
+export function usageSince(all: DailyBytes, before: DailyBytes | undefined, now: number, own?: Period): DailyBytes {
   if (before === undefined) return all
   const negated = Object.fromEntries(Object.entries(before).map(([day, bytes]) => [day, -bytes]))
   const left = sumOfDays([all, negated])
@@ -331,6 +367,5 @@ export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now
 }
 
 /** The removals of resets that are too old to affect any quota period. */
-export const expiredResets = (resets: Iterable<Reset>, now: number): readonly RoleFact[] => [...resets]
-  .filter(({ days }) => !mayAffectQuota(days, now))
-  .map(removalOf)
+export const expiredResets = (resets: Iterable<Reset>, now: number): readonly RoleFact[] =>
+  [...resets].filter(({ days }) => !mayAffectQuota(days, now)).map(removalOf)

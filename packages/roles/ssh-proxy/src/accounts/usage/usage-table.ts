@@ -1,7 +1,13 @@
 /** The traffic of all users: it combines the reports of the proxies with the saved usage and the resets. Pure. */
 import { USER } from '@hivemind/contracts'
 import {
-  type FeedRow, type MemberRow, type MissingFacts, missing, type RoleFact, type StateChanges, steadyNow
+  type FeedRow,
+  type MemberRow,
+  type MissingFacts,
+  missing,
+  type RoleFact,
+  type StateChanges,
+  steadyNow
 } from '@hivemind/role'
 import { monthOf, previousMonth } from '@hivemind/system'
 import * as z from 'zod'
@@ -17,11 +23,23 @@ import { growthOf, largestMonth, namesIn, publishedBy } from './reports.ts'
 import { Roster } from './roster.ts'
 import { SavedIndex } from './saved-index.ts'
 import {
-  addUp, monthByNode, type NodeUsage, planReset, type Reset, readReset, readUsage, USAGE_KIND, type UserBytes,
-  usageByNode, usageSince
+  addUp,
+  monthByNode,
+  type NodeUsage,
+  planReset,
+  type Reset,
+  readReset,
+  readUsage,
+  USAGE_KIND,
+  type UserBytes,
+  usageByNode,
+  usageSince
 } from './usage-log.ts'
 
-export interface Reporter { readonly node: string, readonly bytes: number }
+export interface Reporter {
+  readonly node: string
+  readonly bytes: number
+}
 
 const DAY_MS = 86_400_000
 const wholeMonths = z.tuple([z.string(), z.string()])
@@ -51,21 +69,31 @@ export class UsageTable implements RecentUsage {
   readonly #megabits: number
   readonly #limit: ReportLimit
 
-  constructor (users: ReadonlyMap<string, User>, megabits: number) {
+  constructor(users: ReadonlyMap<string, User>, megabits: number) {
     this.#users = users
     this.#megabits = megabits
     this.#limit = new ReportLimit(megabits)
   }
 
-  get members (): ReadonlyMap<string, MemberRow> { return this.#members }
+  get members(): ReadonlyMap<string, MemberRow> {
+    return this.#members
+  }
   /** The last usage that each node has published. It stays when a node withdraws it, until the log has it. */
-  get reports (): ReadonlyMap<string, FeedRow> { return this.#last }
-  get resets (): Iterable<Reset> { return this.#resets.values() }
-  get periods (): OwnPeriods { return this.#periods }
+  get reports(): ReadonlyMap<string, FeedRow> {
+    return this.#last
+  }
+  get resets(): Iterable<Reset> {
+    return this.#resets.values()
+  }
+  get periods(): OwnPeriods {
+    return this.#periods
+  }
   /** It stays the same set until a user changes. */
-  get userNames (): ReadonlySet<string> { return this.#userNames }
+  get userNames(): ReadonlySet<string> {
+    return this.#userNames
+  }
 
-  apply ({ members, resources, feeds }: StateChanges): void {
+  apply({ members, resources, feeds }: StateChanges): void {
     for (const { topic, origin } of feeds.drop) if (topic === USAGE) this.#published.delete(origin)
     for (const row of feeds.put) if (row.topic === USAGE) this.#published.set(row.origin, row)
     this.#applyResources(resources)
@@ -84,7 +112,7 @@ export class UsageTable implements RecentUsage {
   }
 
   /** Find the proxies that went away before this holder began. Call it only when the whole state has been applied. */
-  checkRoster (now: number): void {
+  checkRoster(now: number): void {
     for (const { proxy, name } of this.roster.entries()) {
       const member = this.#members.get(proxy)
       const isAway = member === undefined || (!isCounter(member) && !member.reachable)
@@ -103,9 +131,11 @@ export class UsageTable implements RecentUsage {
     return isProxy && !member.reachable && !last.facts[IS_FINAL]
   }
 
-  keepName (user: string, now: number): void { this.#formerUsers.set(user, monthOf(now)) }
+  keepName(user: string, now: number): void {
+    this.#formerUsers.set(user, monthOf(now))
+  }
 
-  #applyResources (resources: StateChanges['resources']): void {
+  #applyResources(resources: StateChanges['resources']): void {
     const { put, drop } = resources
     if (drop.length > 0 || put.some(({ kind }) => kind === USER.name)) {
       const users = [...this.#users.values()]
@@ -127,11 +157,12 @@ export class UsageTable implements RecentUsage {
   }
 
   /** Count the report of a node, unless it has grown faster than `ReportLimit` allows. */
-  #admit (row: FeedRow): void {
+  #admit(row: FeedRow): void {
     const { origin } = row
     const last = this.#last.get(origin)
     const saved = last === undefined ? this.saved.ofNode(origin) : []
-    const before = last?.facts ??
+    const before =
+      last?.facts ??
       Object.fromEntries(saved.flatMap(({ users }) => [...users].map(([name, usage]) => [usageFact(name), usage])))
     const savedAt = saved.length === 0 ? null : Math.min(...saved.map(({ at }) => at))
     const now = steadyNow()
@@ -151,7 +182,7 @@ export class UsageTable implements RecentUsage {
    * The time, and the times of the proxies whose clocks are on the day before or after. They book traffic on that day.
    * A report cannot claim a time further away, or a forged one could suspend users for years.
    */
-  clocks (now: number): readonly number[] {
+  clocks(now: number): readonly number[] {
     const byDay = new Map<number, number>()
     for (const ms of [...this.#aheadMs.values(), 0])
       if (Math.abs(ms) <= DAY_MS) byDay.set(Math.floor((now + ms) / DAY_MS), now + ms)
@@ -159,7 +190,7 @@ export class UsageTable implements RecentUsage {
   }
 
   /** The users with a quota about whom a node has reported something since the last call. */
-  takeReported (): readonly User[] {
+  takeReported(): readonly User[] {
     if (this.#reported.size === 0) return []
     const users = [...this.#users.values()].filter(
       ({ name, quota }) => quota !== '' && this.#reported.has(usageFact(name))
@@ -169,15 +200,20 @@ export class UsageTable implements RecentUsage {
   }
 
   /** Count the reports that were held back, if their time has come. */
-  admitHeld (): void { for (const row of this.#heldRows()) this.#admit(row) }
+  admitHeld(): void {
+    for (const row of this.#heldRows()) this.#admit(row)
+  }
 
-  #heldRows (): readonly FeedRow[] { return [...this.#limit.held].flatMap(node => this.#published.get(node) ?? []) }
+  #heldRows(): readonly FeedRow[] {
+    return [...this.#limit.held].flatMap(node => this.#published.get(node) ?? [])
+  }
 
-  reportHealth (): ReportHealth {
+  reportHealth(): ReportHealth {
     const hasQuotas = [...this.#users.values()].some(({ quota }) => quota !== '')
     return {
       missing: hasQuotas ? this.missing().map(({ name }) => name) : [],
-      exaggerating: this.#heldRows().map(({ origin }) => this.nameOf(origin)), megabits: this.#megabits
+      exaggerating: this.#heldRows().map(({ origin }) => this.nameOf(origin)),
+      megabits: this.#megabits
     }
   }
 
@@ -186,49 +222,55 @@ export class UsageTable implements RecentUsage {
     this.#members.get(node)?.name ?? this.#nodeNames.get(node) ?? (node || 'removed nodes')
 
   /** The traffic of a user on all nodes since the last reset, by day. */
-  usageOf ({ name }: Pick<User, 'name'>): DailyBytes {
+  usageOf({ name }: Pick<User, 'name'>): DailyBytes {
     const all = addUp(...this.#knownAbout(name))
     return usageSince(all, this.#resets.get(name)?.days, steadyNow(), this.#periods.get(name))
   }
 
   /** The writes that set the usage under a name to zero. */
-  reset (name: string, now: number): readonly RoleFact[] {
+  reset(name: string, now: number): readonly RoleFact[] {
     return planReset(name, usageByNode(...this.#knownAbout(name)), this.#resets.get(name), now, this.#periods.get(name))
   }
 
   /** The nodes that have reported traffic of a user in a period, the largest share first. */
-  reportersOf ({ name }: Pick<User, 'name'>, period: Period, now: number): readonly Reporter[] {
+  reportersOf({ name }: Pick<User, 'name'>, period: Period, now: number): readonly Reporter[] {
     return [...usageByNode(...this.#knownAbout(name))]
       .map(([node, { days }]) => [node, usageSince(days, this.#resets.get(name)?.nodes[node], now, period)] as const)
       .map(([node, days]) => ({ node: this.nameOf(node), bytes: bytesIn(period, days, now) }))
-      .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
+      .filter(({ bytes }) => bytes > 0)
+      .sort((one, other) => other.bytes - one.bytes)
   }
 
   /** The same for this or the previous calendar month. A reset only restores a quota, so it is not subtracted. */
-  reportersIn (month: string, name: string): readonly Reporter[] {
+  reportersIn(month: string, name: string): readonly Reporter[] {
     return Array.from(this.bytesByNode(month, name), ([node, bytes]) => ({ node: this.nameOf(node), bytes }))
-      .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
+      .filter(({ bytes }) => bytes > 0)
+      .sort((one, other) => other.bytes - one.bytes)
   }
 
-  bytesByNode (month: string, name: string): ReadonlyMap<string, number> {
+  bytesByNode(month: string, name: string): ReadonlyMap<string, number> {
     return monthByNode(month, ...this.#knownAbout(name))
   }
 
   /** The names of all users, and of the removed ones whose usage is saved or may still arrive. */
-  names (): readonly string[] {
+  names(): readonly string[] {
     return [...new Set([...this.#userNames, ...this.#formerUsers.keys(), ...this.saved.users()])]
   }
 
   /** The removed users whom the log does not know any more, so that only this holder can save their traffic. */
-  unsavedFormerUsers (): readonly string[] {
+  unsavedFormerUsers(): readonly string[] {
     return [...this.#formerUsers.keys()].filter(name => this.saved.ofUser(name).length === 0)
   }
 
-  isEmpty (): boolean { return this.#last.size === 0 && this.saved.all().length === 0 }
+  isEmpty(): boolean {
+    return this.#last.size === 0 && this.saved.all().length === 0
+  }
 
-  counters (): readonly string[] { return [...this.#members.values()].filter(isCounter).map(({ id }) => id) }
+  counters(): readonly string[] {
+    return [...this.#members.values()].filter(isCounter).map(({ id }) => id)
+  }
 
-  hasDelivered (node: string, month: string): boolean {
+  hasDelivered(node: string, month: string): boolean {
     const row = this.#last.get(node)
     if (row === undefined) return false
     const isPresent = this.#members.get(node)?.reachable === true && this.#published.get(node) === row
@@ -237,18 +279,22 @@ export class UsageTable implements RecentUsage {
     return first <= month && month < next
   }
 
-  isSaved (node: string, month: string): boolean {
+  isSaved(node: string, month: string): boolean {
     const row = this.#last.get(node)
     if (row === undefined) return true
     return namesIn(row).every(name => {
       const reported = this.#isKnown(name) ? bytesInMonth(month, publishedBy(row, name)?.days ?? {}) : 0
-      return reported === 0 || this.saved.ofUser(name)
-        .some(one => one.node === node && reported <= bytesInMonth(month, one.users.get(name)?.days ?? {}))
+      return (
+        reported === 0 ||
+        this.saved
+          .ofUser(name)
+          .some(one => one.node === node && reported <= bytesInMonth(month, one.users.get(name)?.days ?? {}))
+      )
     })
   }
 
   /** What a report says about the users of `names`. A proxy cannot fill the log with others. */
-  usageIn (row: FeedRow): NodeUsage {
+  usageIn(row: FeedRow): NodeUsage {
     const usage = new Map<string, UserBytes>()
     for (const name of namesIn(row)) {
       const published = this.#isKnown(name) ? publishedBy(row, name) : undefined
@@ -257,11 +303,11 @@ export class UsageTable implements RecentUsage {
     return usage
   }
 
-  #isKnown (name: string): boolean {
+  #isKnown(name: string): boolean {
     return this.#userNames.has(name) || this.#formerUsers.has(name) || this.saved.ofUser(name).length > 0
   }
 
-  #knownAbout (name: string): Parameters<typeof addUp> {
+  #knownAbout(name: string): Parameters<typeof addUp> {
     const published = [...this.#last].flatMap(([node, row]): Array<[string, UserBytes]> => {
       const usage = publishedBy(row, name)
       return usage === undefined ? [] : [[node, usage]]
@@ -270,13 +316,15 @@ export class UsageTable implements RecentUsage {
   }
 
   /** Nodes whose usage is unknown or may be out of date. */
-  missing (): readonly MissingFacts[] {
+  missing(): readonly MissingFacts[] {
     return missing({ members: [...this.#members.values()], feeds: [...this.#published.values()] }, USAGE)
   }
 
-  forgetReport (node: string): void { this.#last.delete(node) }
+  forgetReport(node: string): void {
+    this.#last.delete(node)
+  }
 
-  forgetOldNames (now: number): void {
+  forgetOldNames(now: number): void {
     for (const node of this.#nodeNames.keys())
       if (!this.#last.has(node) && this.saved.ofNode(node).length === 0) this.#nodeNames.delete(node)
     for (const [name, month] of this.#formerUsers) if (month < previousMonth(now)) this.#formerUsers.delete(name)

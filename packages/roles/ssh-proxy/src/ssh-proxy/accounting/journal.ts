@@ -21,8 +21,10 @@ import { connectionName, measureSockets } from './socket-counters.ts'
 const DIRECTORY = 'accounting'
 const LEDGER = 'usage.json'
 const amount = z.number().min(0)
-const usersSchema =
-  z.record(z.string(), z.object({ days: z.record(z.string(), amount), sessions: amount, bytes: amount }))
+const usersSchema = z.record(
+  z.string(),
+  z.object({ days: z.record(z.string(), amount), sessions: amount, bytes: amount })
+)
 const ledgerSchema = z.object({
   users: usersSchema,
   counted: z.record(z.string(), amount),
@@ -40,12 +42,17 @@ interface NodeLedger extends Ledger {
 }
 
 /** The id of this node, and whether what it publishes now reaches the cluster. */
-interface Reporter { readonly node: string, readonly isHeard: boolean }
+interface Reporter {
+  readonly node: string
+  readonly isHeard: boolean
+}
 
 /** File of a session. Its lines are JSON objects with `user` or `bytes`, in any order. */
 export const sessionFile = (id: string): string => join(DIRECTORY, id)
 
-export const makeSessionDirectory = (): void => { mkdirSync(DIRECTORY, { recursive: true, mode: 0o700 }) }
+export const makeSessionDirectory = (): void => {
+  mkdirSync(DIRECTORY, { recursive: true, mode: 0o700 })
+}
 
 export const recordUser = (id: string, user: string): void =>
   appendFileSync(sessionFile(id), `${JSON.stringify({ user })}\n`, { mode: 0o600 })
@@ -54,17 +61,22 @@ const recordSchema = z.object({ user: z.string().optional(), bytes: amount.optio
 type SessionRecord = z.output<typeof recordSchema>
 
 /** @returns what the lines say, and whether some cannot be read, as a crash of the machine may leave them */
-function readRecord (text: string): SessionRecord & { readonly isDamaged: boolean } {
-  const lines = text.split('\n').slice(0, -1).map(line => {
-    try {
-      return recordSchema.parse(JSON.parse(line))
-    } catch { return null }
-  })
+function readRecord(text: string): SessionRecord & { readonly isDamaged: boolean } {
+  const lines = text
+    .split('\n')
+    .slice(0, -1)
+    .map(line => {
+      try {
+        return recordSchema.parse(JSON.parse(line))
+      } catch {
+        return null
+      }
+    })
   return Object.assign({ isDamaged: lines.includes(null) }, ...lines)
 }
 
 /** @throws when the file is damaged, because counting from zero would give everybody a new quota */
-function readLedger (node: string): NodeLedger {
+function readLedger(node: string): NodeLedger {
   const text = readIfAny(LEDGER)
   if (text === null) return { ...EMPTY_LEDGER, node, unreported: {} }
   try {
@@ -79,7 +91,7 @@ function readLedger (node: string): NodeLedger {
  * sshd goes on while the role is stopped, so a session may have ended on an earlier day, when its file was last
  * written. A time before the last count or in the future comes from a wrong clock.
  */
-async function withEndDay (session: Measurement, lastCount: string, today: string): Promise<Measurement> {
+async function withEndDay(session: Measurement, lastCount: string, today: string): Promise<Measurement> {
   const day = dayOf((await stat(sessionFile(session.id))).mtimeMs)
   return day >= lastCount && day < today ? { ...session, day } : session
 }
@@ -93,8 +105,11 @@ export class Accounting {
   #complete: ReadonlySet<string> = new Set()
 
   /** Add the traffic of all sessions up to now to the ledger. */
-  async count (
-    { node, isHeard }: Reporter, users: ReadonlySet<string>, now: number, log: Context<unknown>['log']
+  async count(
+    { node, isHeard }: Reporter,
+    users: ReadonlySet<string>,
+    now: number,
+    log: Context<unknown>['log']
   ): Promise<Ledger> {
     this.#ledger ??= readLedger(node)
     // List the files before the connections: a session that has a file, and is not open afterwards, is complete.
@@ -103,10 +118,15 @@ export class Accounting {
     const ended = ids.filter(id => !connections.has(id))
     const today = dayOf(now)
     const { counted, unreported, day = today } = this.#ledger
-    const measured = await Promise.all((await this.#measure(ids, connections, log))
-      .map(async one => day === today || connections.has(one.id) ? one : await withEndDay(one, day, today)))
+    const measured = await Promise.all(
+      (await this.#measure(ids, connections, log)).map(async one =>
+        day === today || connections.has(one.id) ? one : await withEndDay(one, day, today)
+      )
+    )
     this.#ledger = {
-      ...forgetUsers(countUsage(this.#ledger, measured, now), users), node, day: today,
+      ...forgetUsers(countUsage(this.#ledger, measured, now), users),
+      node,
+      day: today,
       unreported: isHeard ? {} : countUsage({ users: unreported, counted }, measured, now).users
     }
     this.#complete = new Set(ended)
@@ -114,7 +134,7 @@ export class Accounting {
   }
 
   /** The traffic of some users since the last count, by name. This is cheap enough to run several times a second. */
-  async uncounted (isWanted: (user: string) => boolean, log: Context<unknown>['log']): Promise<Map<string, number>> {
+  async uncounted(isWanted: (user: string) => boolean, log: Context<unknown>['log']): Promise<Map<string, number>> {
     const moved = new Map<string, number>()
     if (this.#ledger === null) return moved
     const { counted } = this.#ledger
@@ -122,21 +142,33 @@ export class Accounting {
     const open = readState()?.connections ?? []
     const others = new Set(open.filter(({ user }) => !isWanted(user)).map(({ id }) => id))
     const connections = new Map(open.filter(({ id }) => !others.has(id)).map(one => [one.id, one]))
-    const measured = await this.#measure(ids.filter(id => !this.#complete.has(id) && !others.has(id)), connections, log)
+    const measured = await this.#measure(
+      ids.filter(id => !this.#complete.has(id) && !others.has(id)),
+      connections,
+      log
+    )
     for (const { id, user, bytes } of measured)
       if (isWanted(user)) moved.set(user, (moved.get(user) ?? 0) + Math.max(0, bytes - (counted[id] ?? 0)))
     return moved
   }
 
   /** Whether the session of a user has ended since the last count. */
-  async hasEndedSession (log: Context<unknown>['log']): Promise<boolean> {
+  async hasEndedSession(log: Context<unknown>['log']): Promise<boolean> {
     const ids = await readdir(DIRECTORY).catch(() => [])
     const open = new Set(readState()?.connections.map(({ id }) => id))
-    return (await this.#measure(ids.filter(id => !open.has(id) && !this.#complete.has(id)), new Map(), log)).length > 0
+    return (
+      (
+        await this.#measure(
+          ids.filter(id => !open.has(id) && !this.#complete.has(id)),
+          new Map(),
+          log
+        )
+      ).length > 0
+    )
   }
 
   /** Call this after each report, because a new id would report again what the saved ledger lacks. */
-  async save (): Promise<void> {
+  async save(): Promise<void> {
     if (this.#ledger === null) return
     const text = JSON.stringify(this.#ledger)
     if (text !== this.#saved) await replaceFile(LEDGER, text)
@@ -148,8 +180,10 @@ export class Accounting {
   }
 
   /** The total of a session is in its file when it has ended; until then the kernel knows it. */
-  async #measure (
-    ids: readonly string[], connections: ReadonlyMap<string, Connection>, log: Context<unknown>['log']
+  async #measure(
+    ids: readonly string[],
+    connections: ReadonlyMap<string, Connection>,
+    log: Context<unknown>['log']
   ): Promise<readonly Measurement[]> {
     const ports = new Set([...connections.values()].map(({ local }) => Number(local.split(' ')[1])))
     const sockets = await measureSockets(ports)

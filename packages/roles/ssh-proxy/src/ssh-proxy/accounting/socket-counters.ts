@@ -29,8 +29,19 @@ exec ${PERL} -e "$report" >> "$file"`
  *
  * @param prefix - the command that starts sshd, if any
  */
-export const sessionArguments = (prefix: readonly string[], sshd: string, config: string, file: string): string[] =>
-  ['-c', SCRIPT, 'ssh-session', resolve(file), REPORT, ...prefix, resolve(sshd), '-i', '-e', '-f', resolve(config)]
+export const sessionArguments = (prefix: readonly string[], sshd: string, config: string, file: string): string[] => [
+  '-c',
+  SCRIPT,
+  'ssh-session',
+  resolve(file),
+  REPORT,
+  ...prefix,
+  resolve(sshd),
+  '-i',
+  '-e',
+  '-f',
+  resolve(config)
+]
 
 /** One end of a connection, in the same form whether Node or `ss` tells it. */
 export const endpointOf = (address: string, port: number | string): string =>
@@ -40,21 +51,23 @@ export const endpointOf = (address: string, port: number | string): string =>
 export const connectionName = (local: string, remote: string): string => `${local} > ${remote}`
 
 /** @returns the lines of `ss`, by the name of their connection */
-function socketLines (output: string): ReadonlyMap<string, string> {
-  return new Map(output.split('\n').flatMap((line): Array<[string, string]> => {
-    const [, , , local, remote] = line.split(/\s+/)
-    if (local === undefined || remote === undefined) return []
-    const [one, other] = [local, remote].map(text => {
-      const colon = text.lastIndexOf(':')
-      return endpointOf(text.slice(0, colon), text.slice(colon + 1))
-    }) as [string, string]
-    return [[connectionName(one, other), line]]
-  }))
+function socketLines(output: string): ReadonlyMap<string, string> {
+  return new Map(
+    output.split('\n').flatMap((line): Array<[string, string]> => {
+      const [, , , local, remote] = line.split(/\s+/)
+      if (local === undefined || remote === undefined) return []
+      const [one, other] = [local, remote].map(text => {
+        const colon = text.lastIndexOf(':')
+        return endpointOf(text.slice(0, colon), text.slice(colon + 1))
+      }) as [string, string]
+      return [[connectionName(one, other), line]]
+    })
+  )
 }
 
-async function runSs (ports: ReadonlySet<number>): Promise<string> {
+async function runSs(ports: ReadonlySet<number>): Promise<string> {
   if (ports.size === 0) return ''
-  const filter = [...ports].flatMap((port, index) => [...index === 0 ? [] : ['or'], 'sport', '=', `:${port}`])
+  const filter = [...ports].flatMap((port, index) => [...(index === 0 ? [] : ['or']), 'sport', '=', `:${port}`])
   return (await run(SS, ['-tnioHO', ...filter])).stdout
 }
 
@@ -62,8 +75,11 @@ async function runSs (ports: ReadonlySet<number>): Promise<string> {
 export const listSockets = async (ports: ReadonlySet<number>): Promise<ReadonlyMap<string, string>> =>
   socketLines(await runSs(ports))
 
-const bytesOf = (line: string): number => ['bytes_acked', 'bytes_received']
-  .reduce((sum, name) => sum + Number(new RegExp(` ${name}:(\\d+)`).exec(line)?.[1] ?? 0), 0)
+const bytesOf = (line: string): number =>
+  ['bytes_acked', 'bytes_received'].reduce(
+    (sum, name) => sum + Number(new RegExp(` ${name}:(\\d+)`).exec(line)?.[1] ?? 0),
+    0
+  )
 
 /** @returns bytes in both directions, by the name of the connection */
 export const parseSockets = (output: string): ReadonlyMap<string, number> =>

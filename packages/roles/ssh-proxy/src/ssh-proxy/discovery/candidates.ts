@@ -25,8 +25,11 @@ export interface Candidate extends Omit<Load, 'accepting'> {
 }
 
 /** @param own - the present load of this node */
-export function candidatesOf (
-  members: readonly MemberRow[], published: ReadonlyMap<string, FeedRow>, self: string, own: Load
+export function candidatesOf(
+  members: readonly MemberRow[],
+  published: ReadonlyMap<string, FeedRow>,
+  self: string,
+  own: Load
 ): readonly Candidate[] {
   return members.flatMap(({ id, reachable, isVoter = false, joinedIndex = 0 }) => {
     const load = id === self ? own : reachable ? loadOf(published.get(id)) : null
@@ -36,10 +39,10 @@ export function candidatesOf (
 
 /** Nodes with lower numbers are preferred; those with equal ones are chosen together. */
 const RANKS: Readonly<Record<Config['order'], (node: Candidate) => readonly [number, number]>> = {
-  'any': () => [0, 0],
+  any: () => [0, 0],
   'newest-first': ({ joinedIndex }) => [-joinedIndex, 0],
   // In tenths, so that a single client does not change DNS.
-  'least-used': ({ used, capacity }) => [Math.floor(used / capacity * 10), 0],
+  'least-used': ({ used, capacity }) => [Math.floor((used / capacity) * 10), 0],
   // Among equally full nodes the oldest comes first, so that the newest become empty and can be deleted.
   'fill-first': ({ used, capacity, joinedIndex }) => [-used / capacity, joinedIndex]
 }
@@ -52,7 +55,7 @@ const headroomOf = ({ used, capacity }: Candidate): number => Math.floor(capacit
  * DNS spreads a burst of clients evenly over the chosen nodes. So leave out the nodes that their share would overload,
  * unless the remaining nodes could then take even fewer clients.
  */
-function withRoomForShare (nodes: readonly Candidate[], room: number): readonly Candidate[] {
+function withRoomForShare(nodes: readonly Candidate[], room: number): readonly Candidate[] {
   const headrooms = nodes.map(headroomOf).sort((one, other) => other - one)
   const bursts = headrooms.map((headroom, index) => Math.min(room, headroom * (index + 1)))
   const least = headrooms[bursts.lastIndexOf(Math.max(...bursts))] ?? 0
@@ -64,8 +67,9 @@ function withRoomForShare (nodes: readonly Candidate[], room: number): readonly 
  *
  * @param room - how many new clients the chosen nodes must have room for
  */
-export function chooseCandidates (
-  nodes: readonly Candidate[], { order, room }: Pick<Config, 'order' | 'room'>
+export function chooseCandidates(
+  nodes: readonly Candidate[],
+  { order, room }: Pick<Config, 'order' | 'room'>
 ): ReadonlySet<string> {
   const others = nodes.filter(({ isVoter }) => !isVoter)
   const ranked = withRoomForShare(others.length > 0 ? others : nodes, room)

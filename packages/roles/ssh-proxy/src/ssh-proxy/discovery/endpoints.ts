@@ -7,7 +7,10 @@ import { isPublicAddress } from '../gate/targets.ts'
 /** These texts come from other nodes, and go into a customer's command line and known_hosts. */
 const endpointSchema = z.object({
   /** Null if the node advertises nothing that ssh could use. */
-  host: z.string().refine(text => ipFamily(text) !== 0 || /^[A-Za-z0-9][\w.-]{0,252}$/.test(text)).nullable(),
+  host: z
+    .string()
+    .refine(text => ipFamily(text) !== 0 || /^[A-Za-z0-9][\w.-]{0,252}$/.test(text))
+    .nullable(),
   /** Type and key, as in a .pub file. */
   hostKey: z.string().regex(/^[\w@.-]{1,64} [A-Za-z0-9+/=]{1,3000}$/),
   /** Whether that key comes from the secret. */
@@ -30,12 +33,17 @@ export interface RunningProxy extends Pick<Endpoint, 'isHidden' | 'isDraining'> 
 }
 
 /** @param published - its facts about users */
-export function proxyOf (member: MemberRow, published: FeedRow | undefined, hasRoom: boolean): RunningProxy {
+export function proxyOf(member: MemberRow, published: FeedRow | undefined, hasRoom: boolean): RunningProxy {
   const { id, name, isVoter = false, isBehindNat = false, isDraining = false } = member
   const { data } = endpointSchema.safeParse(published?.facts['endpoint'])
   const endpoint = data !== undefined && mayClaim(member, data.host) ? data : null
   return {
-    id, name, isVoter, hasRoom, endpoint, isHidden: isBehindNat && endpoint?.isHidden !== false,
+    id,
+    name,
+    isVoter,
+    hasRoom,
+    endpoint,
+    isHidden: isBehindNat && endpoint?.isHidden !== false,
     isDraining: isDraining || endpoint?.isDraining === true
   }
 }
@@ -57,21 +65,23 @@ export interface Place {
 }
 
 /** A public IP address, or else any, or else a name. */
-export function bestHostOf ({ addresses }: Pick<MemberRow, 'addresses'>): string | undefined {
+export function bestHostOf({ addresses }: Pick<MemberRow, 'addresses'>): string | undefined {
   const hosts = addresses.flatMap(hostIn).filter(host => !isWildcard(host))
   return hosts.find(isPublicAddress) ?? hosts.find(host => ipFamily(host) !== 0) ?? hosts[0]
 }
 
-function hostIn (address: string): readonly string[] {
+function hostIn(address: string): readonly string[] {
   try {
     return [parseHostPort(address).host]
-  } catch { return [] } // A multiaddress.
+  } catch {
+    return []
+  } // A multiaddress.
 }
 
 const isWildcard = (address: string): boolean => /^[0.:]+$/.test(address)
 
 /** The only address of a proxy; undefined if it listens on all of its node. */
-export function onlyAddressOf (config: Pick<Config, 'address'>, node: string, place: Place): string | undefined {
+export function onlyAddressOf(config: Pick<Config, 'address'>, node: string, place: Place): string | undefined {
   const address = addressOf(config, node, place.address)
   return address === undefined || isWildcard(address) ? undefined : address
 }

@@ -16,18 +16,23 @@ export interface RequestHandlers {
   readonly connect: (pid: number, to: Target) => Promise<boolean>
 }
 
-export function serveRequests (handlers: RequestHandlers): void {
+export function serveRequests(handlers: RequestHandlers): void {
   rmSync(FILES.socket, { force: true })
   createServer(socket => {
-    createInterface({ input: socket }).on('error', () => {}).once('line', line => {
-      answer(line, handlers).then(text => socket.end(text), () => socket.destroy())
-    })
+    createInterface({ input: socket })
+      .on('error', () => {})
+      .once('line', line => {
+        answer(line, handlers).then(
+          text => socket.end(text),
+          () => socket.destroy()
+        )
+      })
     socket.on('error', () => {})
   }).listen(FILES.socket, () => chmodSync(FILES.socket, 0o600))
 }
 
-async function answer (line: string, { login, connect }: RequestHandlers): Promise<string> {
+async function answer(line: string, { login, connect }: RequestHandlers): Promise<string> {
   const [request, pid, host = '', port = ''] = line.split(' ')
-  if (request === 'login') return await login(Number(pid)) ?? ''
-  return await connect(Number(pid), { host, port }) ? 'yes\n' : 'no\n'
+  if (request === 'login') return (await login(Number(pid))) ?? ''
+  return (await connect(Number(pid), { host, port })) ? 'yes\n' : 'no\n'
 }

@@ -20,10 +20,21 @@ import { matchesFromOption, plainAddress, sourceOf } from '../../shared/address-
 import { recordUser, sessionFile } from '../accounting/journal.ts'
 import { endpointOf, SHELL, sessionArguments } from '../accounting/socket-counters.ts'
 import {
-  type Client, DEFAULT_LIMITS, decideConnection, isLoggedIn, type Limits, limitsSessions, sessionRefusal
+  type Client,
+  DEFAULT_LIMITS,
+  decideConnection,
+  isLoggedIn,
+  type Limits,
+  limitsSessions,
+  sessionRefusal
 } from '../limits.ts'
 import {
-  type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startTimeOf
+  type Connection,
+  endSession,
+  FILES,
+  type ListenerSettings,
+  makeRuntimeDirectory,
+  startTimeOf
 } from '../sessions.ts'
 import { asksListener, explainsRefusals, type PamService } from '../system-accounts/pam.ts'
 import type { RequestHandlers } from './control-socket.ts'
@@ -33,7 +44,15 @@ import { findDead } from './liveness.ts'
 import { hasAuthenticated } from './login-proof.ts'
 import { logForward, logLogin } from './logs.ts'
 import {
-  denies, hasManyHosts, hasPort, isPattern, lostTargets, parseTarget, permits, sshdPermitsAnyHost, type Target
+  denies,
+  hasManyHosts,
+  hasPort,
+  isPattern,
+  lostTargets,
+  parseTarget,
+  permits,
+  sshdPermitsAnyHost,
+  type Target
 } from './targets.ts'
 
 /** The sessions of an earlier listener are not child processes, so their end is detected by polling this often. */
@@ -53,7 +72,9 @@ const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 const NO_ROOM = 'the disk has no room to record the session'
 
 /** Output of a program is kept by the agent. */
-export const log = (line: string): void => { process.stdout.write(`${line}\n`) }
+export const log = (line: string): void => {
+  process.stdout.write(`${line}\n`)
+}
 
 interface Session extends Connection, Client {
   /** Whether a guard checks where it connects to. */
@@ -94,15 +115,21 @@ export class Gate implements RequestHandlers {
   readonly #changed: () => boolean
 
   /** @param changed - saves the connections, and returns whether it could */
-  constructor (changed: () => boolean) { this.#changed = changed }
+  constructor(changed: () => boolean) {
+    this.#changed = changed
+  }
 
-  get connections (): readonly Connection[] { return [...this.#sessions.values()] }
+  get connections(): readonly Connection[] {
+    return [...this.#sessions.values()]
+  }
 
   /** Only a guard sees where a session connects to. */
-  get #needsGuards (): boolean { return this.#denied.length > 0 || this.#logsForwards }
+  get #needsGuards(): boolean {
+    return this.#denied.length > 0 || this.#logsForwards
+  }
 
   /** Take over the sessions of an earlier listener. Pending logins are ended, because their output cannot be read. */
-  adopt (connections: readonly Connection[]): void {
+  adopt(connections: readonly Connection[]): void {
     for (const connection of connections) {
       if (startTimeOf(connection.pid) !== connection.start) continue
       this.#sessions.set(connection.pid, { ...connection, source: sourceOf(connection.from) })
@@ -112,7 +139,7 @@ export class Gate implements RequestHandlers {
   }
 
   /** End what authorized_keys does not permit any more. Lower limits end no session. */
-  apply (keys: string, settings: ListenerSettings): void {
+  apply(keys: string, settings: ListenerSettings): void {
     this.#limits = { ...DEFAULT_LIMITS, ...settings }
     this.#sshd = settings.sshd ?? FILES.sshd
     this.#denied = settings.deny?.map(parseTarget) ?? []
@@ -133,12 +160,12 @@ export class Gate implements RequestHandlers {
     }
   }
 
-  stop (): void {
+  stop(): void {
     for (const session of this.#sessions.values()) this.#end(session, 'the proxy stops')
   }
 
   /** The socket is passed on before anything is read from it. */
-  accept (socket: Socket): void {
+  accept(socket: Socket): void {
     const from = socket.remoteAddress
     const isWelcome = from !== undefined && this.#applyConnectionLimits(from) && this.#canRecord(from)
     const pid = isWelcome ? this.#start(socket, from) : undefined
@@ -160,9 +187,8 @@ export class Gate implements RequestHandlers {
     if (!this.#sessions.has(pid) || this.#dismissed.has(pid)) return null
     const key = session.offered ?? offered
     const line = this.#lineOf(key)
-    const refusal = line === undefined
-      ? remarkOnRefused(key)
-      : this.#keyRefusal(session, line) ?? this.#limitRefusal(session, line)
+    const refusal =
+      line === undefined ? remarkOnRefused(key) : (this.#keyRefusal(session, line) ?? this.#limitRefusal(session, line))
     if (refusal === null) {
       session.approvedUser = grantOf(line ?? '').user
       return null
@@ -175,23 +201,25 @@ export class Gate implements RequestHandlers {
   readonly connect = async (pid: number, to: Target): Promise<boolean> => {
     const session = this.#sessions.get(pid)
     if (session === undefined || !isLoggedIn(session) || this.#dismissed.has(pid)) return false
-    const refusal = await this.#forwardRefusal(session, to) ??
-      (this.#logsForwards ? logForward(session, to, Date.now()) : null)
+    const refusal =
+      (await this.#forwardRefusal(session, to)) ?? (this.#logsForwards ? logForward(session, to, Date.now()) : null)
     if (refusal !== null) log(`${pid}: ${session.user} may not connect to ${to.host} port ${to.port}: ${refusal}`)
     return refusal === null
   }
 
-  async #forwardRefusal ({ line, key }: Session, to: Target): Promise<string | null> {
+  async #forwardRefusal({ line, key }: Session, to: Target): Promise<string | null> {
     if (denies(this.#denied, to)) return 'the setting "deny" names it'
     // Unless a pattern covers this port, sshd itself has already matched the destination against the key's targets.
     if (!sshdPermitsAnyHost(grantOf(line).targets, to.port)) return null
     const { targets } = grantOf(this.#lines.get(key) ?? '')
-    return await mayConnect(targets, to, this.#networks) ? null : 'no target names it'
+    return (await mayConnect(targets, to, this.#networks)) ? null : 'no target names it'
   }
 
-  #clients (): readonly Session[] { return [...this.#sessions.values()].filter(({ pid }) => !this.#dismissed.has(pid)) }
+  #clients(): readonly Session[] {
+    return [...this.#sessions.values()].filter(({ pid }) => !this.#dismissed.has(pid))
+  }
 
-  #applyConnectionLimits (from: string): boolean {
+  #applyConnectionLimits(from: string): boolean {
     const decision = decideConnection(sourceOf(from), this.#clients(), this.#limits)
     if ('refusal' in decision) logLogin('refused', from, decision.refusal)
     else if (decision.displaces !== null) this.#dismiss(decision.displaces, 'too many pending connections')
@@ -199,14 +227,14 @@ export class Gate implements RequestHandlers {
   }
 
   /** `#admit` would be too late for this check: sshd forwards bytes, uncounted, before its log has been read. */
-  #canRecord (from: string): boolean {
+  #canRecord(from: string): boolean {
     const isSaved = this.#changed()
     if (!isSaved) logLogin('refused', from, NO_ROOM)
     return isSaved
   }
 
   /** @returns the pid of the session, if it has started */
-  #start (socket: Socket, from: string): number | undefined {
+  #start(socket: Socket, from: string): number | undefined {
     const id = randomUUID()
     const local = endpointOf(socket.localAddress ?? '', socket.localPort ?? 0)
     const remote = endpointOf(from, socket.remotePort ?? 0)
@@ -224,18 +252,29 @@ export class Gate implements RequestHandlers {
     const { pid } = child
     if (pid === undefined) return undefined
     this.#follow(child, {
-      id, pid, start: startTimeOf(pid) ?? '', from, source: sourceOf(from), local, remote, since: Date.now(), isGuarded,
-      user: '', key: '', line: ''
+      id,
+      pid,
+      start: startTimeOf(pid) ?? '',
+      from,
+      source: sourceOf(from),
+      local,
+      remote,
+      since: Date.now(),
+      isGuarded,
+      user: '',
+      key: '',
+      line: ''
     })
     return pid
   }
 
-  #follow (child: ChildProcess, session: Session): void {
+  #follow(child: ChildProcess, session: Session): void {
     const { pid } = session
     this.#versions.set(pid, [this.#lines])
     this.#sessions.set(pid, session)
     this.#changed()
-    child.on('close', () => { // This event comes after the last line of output.
+    child.on('close', () => {
+      // This event comes after the last line of output.
       if (!this.#dismissed.delete(pid) && this.#sessions.get(pid)?.user === '')
         logLogin('failed', session.from, 'closed without a login')
       this.#sessions.delete(pid)
@@ -256,12 +295,12 @@ export class Gate implements RequestHandlers {
   }
 
   /** The line of a key in the file on disk, which sshd may have read before the listener was told to reload. */
-  #lineOf (key: string): string | undefined {
+  #lineOf(key: string): string | undefined {
     const keys = readFileSync(FILES.authorizedKeys, 'utf8')
     return (keys === this.#keys ? this.#lines : readLines(keys, this.#lines)).get(key)
   }
 
-  #keyRefusal (session: Session, line: string): string | null {
+  #keyRefusal(session: Session, line: string): string | null {
     const { targets, from } = grantOf(line)
     if (from !== null && !matchesFromOption(from, session.from)) return 'this key may not be used from your address'
     if (session.isGuarded !== true && (this.#needsGuards || targets.some(isPattern)))
@@ -269,8 +308,9 @@ export class Gate implements RequestHandlers {
     return null
   }
 
-  #limitRefusal ({ pid, source }: Session, line: string): string | null {
-    const others = this.#clients().filter(one => one.pid !== pid)
+  #limitRefusal({ pid, source }: Session, line: string): string | null {
+    const others = this.#clients()
+      .filter(one => one.pid !== pid)
       .map(one => ({ source: one.source, user: one.user || (one.approvedUser ?? '') }))
     return sessionRefusal({ source, user: grantOf(line).user }, others, this.#limits)
   }
@@ -280,7 +320,7 @@ export class Gate implements RequestHandlers {
    *
    * @param ownsKey - whether the client has proved this key. It is asked after the search, when sshd's log is complete
    */
-  async #endDeadSessions (login: Session, line: string | undefined, ownsKey: () => boolean): Promise<void> {
+  async #endDeadSessions(login: Session, line: string | undefined, ownsKey: () => boolean): Promise<void> {
     if (line === undefined || this.#keyRefusal(login, line) !== null || this.#limitRefusal(login, line) === null) return
     const { user } = grantOf(line)
     const search = this.#searches.get(user) ?? this.#search(user).finally(() => this.#searches.delete(user))
@@ -293,9 +333,12 @@ export class Gate implements RequestHandlers {
     }
   }
 
-  async #search (user: string): Promise<readonly Session[]> {
+  async #search(user: string): Promise<readonly Session[]> {
     try {
-      return await findDead(this.#clients().filter(one => one.user === user), this.#sockets)
+      return await findDead(
+        this.#clients().filter(one => one.user === user),
+        this.#sockets
+      )
     } catch (error) {
       log(`cannot probe the sessions of ${user}: ${(error as Error).message}`)
       return []
@@ -303,7 +346,7 @@ export class Gate implements RequestHandlers {
   }
 
   /** Without PAM a login cannot wait. It lives until it is proved, and then makes room for the next one. */
-  async #dismissAtLimit (pending: Session, line: string, refusal: string): Promise<void> {
+  async #dismissAtLimit(pending: Session, line: string, refusal: string): Promise<void> {
     this.#refuse(pending, aboutUser(line, refusal))
     const isAuthenticated = await hasAuthenticated(pending.pid)
     endSession(pending)
@@ -311,7 +354,7 @@ export class Gate implements RequestHandlers {
   }
 
   /** Accept or end a session whose sshd has logged a login. PAM only explains refusals; they are enforced here. */
-  #admit (pending: Session, key: string): void {
+  #admit(pending: Session, key: string): void {
     const versions = this.#versions.get(pending.pid)
     this.#versions.delete(pending.pid)
     if (versions === undefined) return this.#dismiss(pending, 'a second login was reported, so one is forged')
@@ -340,7 +383,7 @@ export class Gate implements RequestHandlers {
   }
 
   /** End a session unless its key still permits all that it did at the login. */
-  #endIfWithdrawn (session: Session): void {
+  #endIfWithdrawn(session: Session): void {
     const line = this.#lines.get(session.key)
     if (line === session.line) return
     const withdraw = (): void => this.#end(session, 'access was withdrawn')
@@ -349,26 +392,28 @@ export class Gate implements RequestHandlers {
     const lost = lostTargets(targets, grantOf(session.line).targets, ownAddresses(), this.#networks)
     if (lost.length === 0) return
     if (lost.some(hasManyHosts) || !targets.some(isPattern)) return withdraw()
-    void coverNames(targets, lost, this.#networks).then(isCovered => { if (!isCovered) withdraw() })
+    void coverNames(targets, lost, this.#networks).then(isCovered => {
+      if (!isCovered) withdraw()
+    })
   }
 
-  #refuse ({ pid, from }: Session, reason: string): void {
+  #refuse({ pid, from }: Session, reason: string): void {
     this.#dismissed.add(pid)
     logLogin('refused', from, reason)
     log(`refused ${pid} from ${plainAddress(from)}: ${reason}`)
   }
 
-  #dismiss (session: Session, reason: string): void {
+  #dismiss(session: Session, reason: string): void {
     this.#refuse(session, reason)
     endSession(session)
   }
 
-  #end (connection: Connection, reason: string): void {
+  #end(connection: Connection, reason: string): void {
     const { pid, user } = connection
     if (endSession(connection)) log(`ended ${pid}${user === '' ? '' : ` of ${user}`}: ${reason}`)
   }
 
-  #dropEnded (): void {
+  #dropEnded(): void {
     const ended = this.connections.filter(({ pid, start }) => startTimeOf(pid) !== start)
     for (const { pid } of ended) {
       this.#sessions.delete(pid)
@@ -392,17 +437,17 @@ const resolved = async ({ host, port }: Target): Promise<readonly Target[]> =>
   (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => ({ host: address, port }))
 
 /** Whether the targets permit an address, either directly or because one of their names resolves to it. */
-async function mayConnect (
-  targets: readonly Target[], to: Target, networks: readonly AdminNetwork[]
-): Promise<boolean> {
+async function mayConnect(targets: readonly Target[], to: Target, networks: readonly AdminNetwork[]): Promise<boolean> {
   if (permits(targets, to, ownAddresses(), networks)) return true
   const named = targets.filter(target => !hasManyHosts(target) && hasPort(target, to.port))
   return permits((await Promise.all(named.map(resolved))).flat(), to, [])
 }
 
 /** Whether the patterns among targets permit all addresses of some names. */
-async function coverNames (
-  targets: readonly Target[], names: readonly Target[], networks: readonly AdminNetwork[]
+async function coverNames(
+  targets: readonly Target[],
+  names: readonly Target[],
+  networks: readonly AdminNetwork[]
 ): Promise<boolean> {
   const [found, own] = [await Promise.all(names.map(resolved)), ownAddresses()]
   return found.every(addresses => addresses.length > 0 && addresses.every(to => permits(targets, to, own, networks)))

@@ -13,7 +13,8 @@ import { FILES } from '../sessions.ts'
 
 /** AUDIT_ARCH of linux/audit.h, and the numbers of connect, prctl and seccomp. */
 const SYSTEM_CALLS: Partial<Record<NodeJS.Architecture, readonly number[]>> = {
-  x64: [0xc000_003e, 42, 157, 317], arm64: [0xc000_00b7, 203, 167, 277]
+  x64: [0xc000_003e, 42, 157, 317],
+  arm64: [0xc000_00b7, 203, 167, 277]
 }
 
 const GUARD = String.raw`use strict; use Socket qw(:DEFAULT inet_ntop);
@@ -75,5 +76,7 @@ socket(my $socket, AF_INET, SOCK_DGRAM, 0); connect($socket, "\0" x 16) or die "
 
 /** @returns why no guard works on this machine; empty if it does */
 export const probeGuard = async (): Promise<string> =>
-  await run(PERL, [...GUARD_COMMAND.slice(1), PERL, '-e', PROBE], { timeoutMs: 30_000 })
-    .then(() => '', (error: Error) => error.message)
+  await run(PERL, [...GUARD_COMMAND.slice(1), PERL, '-e', PROBE], { timeoutMs: 30_000 }).then(
+    () => '',
+    (error: Error) => error.message
+  )

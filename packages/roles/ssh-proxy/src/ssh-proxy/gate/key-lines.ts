@@ -14,23 +14,22 @@ export interface Grant {
 export type Lines = ReadonlyMap<string, string>
 
 /** @param before - the lines that were read last, since most stay as they are */
-export function readLines (text: string, before: Lines): Lines {
+export function readLines(text: string, before: Lines): Lines {
   const keys = new Map([...before].map(([key, line]) => [line, key]))
   const lines = text.split('\n').filter(line => line !== '')
   return new Map(lines.map(line => [keys.get(line) ?? fingerprintOf(line.split(' ')[2] ?? ''), line]))
 }
 
-export function fingerprintOf (blob: string): string {
+export function fingerprintOf(blob: string): string {
   const digest = createHash('sha256').update(Buffer.from(blob, 'base64')).digest('base64')
   return `SHA256:${digest.replace(/=+$/, '')}`
 }
 
 /** The remark has the targets if the options cannot express them. */
-export function grantOf (line: string): Grant {
+export function grantOf(line: string): Grant {
   const [options = '', , , user = '', remark = ''] = line.split(' ')
-  const targets = remark === ''
-    ? [...options.matchAll(/permitopen="([^"]+)"/g)].map(([, target = '']) => target)
-    : remark.split(',')
+  const targets =
+    remark === '' ? [...options.matchAll(/permitopen="([^"]+)"/g)].map(([, target = '']) => target) : remark.split(',')
   return { user, targets: targets.map(parseTarget), from: /from="([^"]+)"/.exec(options)?.[1] ?? null }
 }
 

@@ -37,7 +37,7 @@ export const trafficOf = (line: string): Traffic => ({
  *
  * @param samples - the oldest first
  */
-export function judge (samples: readonly Traffic[]): 'alive' | 'dead' | 'unknown' {
+export function judge(samples: readonly Traffic[]): 'alive' | 'dead' | 'unknown' {
   if (samples.some(({ received }) => received !== samples[0]?.received)) return 'alive'
   return samples.some(({ unanswered }) => unanswered >= UNANSWERED_MIN) ? 'dead' : 'unknown'
 }
@@ -66,11 +66,12 @@ setsockopt($_->[0], $TCP, $_->[1], $_->[2]) for @before;`
  * @param sockets - by the pid of their session; those of an earlier listener are missing
  * @returns the sessions whose clients have answered nothing for `SILENCE_MS`
  */
-export async function findDead<One extends Connection> (
-  sessions: readonly One[], sockets: ReadonlyMap<number, Socket>
+export async function findDead<One extends Connection>(
+  sessions: readonly One[],
+  sockets: ReadonlyMap<number, Socket>
 ): Promise<readonly One[]> {
   const running = sessions.filter(isRunning)
-  const prober = spawn(PERL, ['-e', PROBE, '--', ...running.map(({ pid }) => sockets.has(pid) ? '-' : String(pid))], {
+  const prober = spawn(PERL, ['-e', PROBE, '--', ...running.map(({ pid }) => (sockets.has(pid) ? '-' : String(pid)))], {
     stdio: ['pipe', 'ignore', 'inherit', ...running.flatMap(({ pid }) => sockets.get(pid) ?? [])]
   })
   const ended = new Promise(resolve => prober.on('close', resolve).on('error', resolve))
@@ -84,7 +85,7 @@ export async function findDead<One extends Connection> (
 
 const isRunning = ({ pid, start }: Connection): boolean => startTimeOf(pid) === start
 
-async function watch<One extends Connection> (sessions: readonly One[]): Promise<readonly One[]> {
+async function watch<One extends Connection>(sessions: readonly One[]): Promise<readonly One[]> {
   const silent = new Map(sessions.map((session): [One, Traffic[]] => [session, []]))
   const ports = new Set(sessions.map(({ local }) => Number(local.split(' ')[1])))
   let lines = await listSockets(ports)

@@ -14,7 +14,7 @@ const hasTitle = (pid: number): boolean =>
   childrenOf(pid).some(child => TITLE.test(commandLineOf(child).join(' ')) || hasTitle(child))
 
 /** @param pid - the first process of a session */
-export async function hasAuthenticated (pid: number): Promise<boolean> {
+export async function hasAuthenticated(pid: number): Promise<boolean> {
   const endMs = performance.now() + WAIT_MS
   while (!hasTitle(pid)) {
     if (performance.now() > endMs) return false

@@ -8,7 +8,13 @@
  * that happens to contain them does not permit them.
  */
 import {
-  type AddressRange, type AdminNetwork, closedRangeOf, closedRanges, containsRange, parseRange, throughNat64
+  type AddressRange,
+  type AdminNetwork,
+  closedRangeOf,
+  closedRanges,
+  containsRange,
+  parseRange,
+  throughNat64
 } from '@hivemind/contracts'
 
 export interface Target {
@@ -20,7 +26,7 @@ export interface Target {
 
 const TARGET = /^(\*|[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\])(\/\d{1,3})?:(\*|\d{1,5}(?:-\d{1,5})?)$/
 
-export function parseTarget (text: string): Target {
+export function parseTarget(text: string): Target {
   const colon = text.lastIndexOf(':')
   const port = text.slice(colon + 1)
   return { host: text.slice(0, colon).replace(/[[\]]/g, ''), port: port.replace(/\b0+(?=\d)/g, '') }
@@ -28,12 +34,12 @@ export function parseTarget (text: string): Target {
 
 const PORT_MAX = 65_535
 
-function portsOf (port: string): readonly [first: number, last: number] {
+function portsOf(port: string): readonly [first: number, last: number] {
   const [first = 0, last = first] = port === '*' ? [1, PORT_MAX] : port.split('-').map(Number)
   return [first, last]
 }
 
-export function isTarget (text: string): boolean {
+export function isTarget(text: string): boolean {
   const [, , length, port = ''] = TARGET.exec(text) ?? []
   if (length !== undefined && parseRange(parseTarget(text).host) === null) return false
   const [first, last] = portsOf(port)
@@ -45,13 +51,13 @@ const hasPortRange = ({ port }: Target): boolean => port.includes('-')
 export const isPattern = (target: Target): boolean => hasManyHosts(target) || hasPortRange(target)
 
 /** As `PermitOpen` of sshd_config(5) takes it. */
-export function permitOpenOf (text: string): string {
+export function permitOpenOf(text: string): string {
   const target = parseTarget(text)
   return hasPortRange(target) ? '*:*' : text.includes('/') ? `*:${target.port}` : text
 }
 
 /** Whether a target has a port, or all of a range. */
-export function hasPort (target: Target, port: string): boolean {
+export function hasPort(target: Target, port: string): boolean {
   const [[first, last], [from, to]] = [portsOf(target.port), portsOf(port)]
   return target.port === '*' || (first <= from && to <= last)
 }
@@ -65,24 +71,43 @@ export const isDeniable = (text: string): boolean =>
   isTarget(text) && (text.startsWith('*:') || parseRange(parseTarget(text).host) !== null)
 
 /** Whether the setting `deny` covers a destination. Here `*` is every address, and IPv4 includes its NAT64 form. */
-export const denies = (denied: readonly Target[], to: Target): boolean => denied.some(target => {
-  const { host } = target
-  const ranges = host.includes(':') ? [host] : [host, throughNat64(host.includes('/') ? host : `${host}/32`)]
-  return hasPort(target, to.port) &&
-    (host === '*' || ranges.some(range => containsRange(parseRange(range), parseRange(to.host))))
-})
+export const denies = (denied: readonly Target[], to: Target): boolean =>
+  denied.some(target => {
+    const { host } = target
+    const ranges = host.includes(':') ? [host] : [host, throughNat64(host.includes('/') ? host : `${host}/32`)]
+    return (
+      hasPort(target, to.port) &&
+      (host === '*' || ranges.some(range => containsRange(parseRange(range), parseRange(to.host))))
+    )
+  })
 
 /** The machine itself, networks behind it, and the metadata services of providers (RFC 6890). */
 const NOT_PUBLIC_IPV4 = [
-  '0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '127.0.0.0/8', '168.63.129.16/32', '169.254.0.0/16', '172.16.0.0/12',
-  '192.0.0.0/24', '192.168.0.0/16', '198.18.0.0/15', '224.0.0.0/3'
+  '0.0.0.0/8',
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '168.63.129.16/32',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.0.0.0/24',
+  '192.168.0.0/16',
+  '198.18.0.0/15',
+  '224.0.0.0/3'
 ]
 const NOT_PUBLIC: ReadonlyArray<AddressRange | null> = [
-  ...NOT_PUBLIC_IPV4, ...NOT_PUBLIC_IPV4.map(throughNat64),
-  '::/96', '64:ff9b:1::/48', '2002::/16', 'fc00::/7', 'fe80::/10', 'fec0::/10', 'ff00::/8'
+  ...NOT_PUBLIC_IPV4,
+  ...NOT_PUBLIC_IPV4.map(throughNat64),
+  '::/96',
+  '64:ff9b:1::/48',
+  '2002::/16',
+  'fc00::/7',
+  'fe80::/10',
+  'fec0::/10',
+  'ff00::/8'
 ].map(parseRange)
 
-export function isPublicAddress (address: string): boolean {
+export function isPublicAddress(address: string): boolean {
   const range = parseRange(address)
   return range !== null && !NOT_PUBLIC.some(one => containsRange(one, range))
 }
@@ -94,24 +119,30 @@ export function isPublicAddress (address: string): boolean {
  *
  * @param own - the addresses of this machine: from inside, they bypass the firewall of a provider
  */
-export function permits (
-  targets: readonly Target[], { host, port }: Target, own: readonly string[], networks: readonly AdminNetwork[] = []
+export function permits(
+  targets: readonly Target[],
+  { host, port }: Target,
+  own: readonly string[],
+  networks: readonly AdminNetwork[] = []
 ): boolean {
   const wanted = parseRange(host)
   const closed = closedRangeOf(host, networks)
-  const isPublic = wanted !== null && closed === undefined &&
+  const isPublic =
+    wanted !== null &&
+    closed === undefined &&
     ![...NOT_PUBLIC, ...own.map(parseRange)].some(one => containsRange(one, wanted) || containsRange(wanted, one))
   const opens = (range: AddressRange | null): boolean =>
     containsRange(range, wanted) && (closed === undefined || containsRange(closed.range, range))
-  return targets.some(target =>
-    hasPort(target, port) && (target.host === '*' ? isPublic : opens(parseRange(target.host))))
+  return targets.some(
+    target => hasPort(target, port) && (target.host === '*' ? isPublic : opens(parseRange(target.host)))
+  )
 }
 
 /**
  * The targets that deserve a notice, because their range contains closed addresses that it does not open. There is no
  * notice if another target names such an address, since the admin then knows the rule.
  */
-export function partlyClosed (texts: readonly string[], networks: readonly AdminNetwork[]): readonly string[] {
+export function partlyClosed(texts: readonly string[], networks: readonly AdminNetwork[]): readonly string[] {
   const ranges = texts.map(text => parseRange(parseTarget(text).host))
   return texts.filter((_, index) => {
     const inside = closedRanges(networks).filter(({ range }) => containsRange(ranges[index] ?? null, range))
@@ -121,6 +152,12 @@ export function partlyClosed (texts: readonly string[], networks: readonly Admin
 
 /** The earlier targets that the present ones do not contain, as far as that is known without resolving names. */
 export const lostTargets = (
-  now: readonly Target[], earlier: readonly Target[], own: readonly string[], networks: readonly AdminNetwork[] = []
-): Target[] => earlier.filter(one =>
-  !now.some(target => target.host === one.host && hasPort(target, one.port)) && !permits(now, one, own, networks))
+  now: readonly Target[],
+  earlier: readonly Target[],
+  own: readonly string[],
+  networks: readonly AdminNetwork[] = []
+): Target[] =>
+  earlier.filter(
+    one =>
+      !now.some(target => target.host === one.host && hasPort(target, one.port)) && !permits(now, one, own, networks)
+  )

@@ -17,13 +17,16 @@ export interface Login {
   /** The account that all users share; null if each user has an account. */
   readonly account: string | null
   /** Null without PAM. Some releases of sshd have a setting for the name of the service. */
-  readonly pam: { readonly service: PamService, readonly hasSetting: boolean } | null
+  readonly pam: { readonly service: PamService; readonly hasSetting: boolean } | null
   /** Whether PAM tells the owner of a key the reason for a refusal. */
   readonly explains: boolean
 }
 
 /** What sshd permits at all. */
-export interface SshdRules { readonly targets: readonly string[], readonly loginSeconds: number }
+export interface SshdRules {
+  readonly targets: readonly string[]
+  readonly loginSeconds: number
+}
 
 /** An ssh-agent offers all its keys in turn, and by default sshd would give up after six. */
 const KEYS_OFFERED_MAX = 32
@@ -41,43 +44,60 @@ const written = new WeakMap<Access, string>()
  * The lines of authorized_keys, as one string for each user. A line has options, type, key, user and a remark, and
  * permits only forwarding to the user's targets. sshd knows no ranges, so the remark has them for the listener.
  */
-export const authorizedKeys = (access: readonly Access[]): readonly string[] => access.map(one => {
-  const before = written.get(one)
-  if (before !== undefined) return before
-  const { name, keys, targets, refusal } = one
-  const permitted = new Set(targets.map(target => `permitopen="${permitOpenOf(target)}"`))
-  const remark = targets.some(target => target !== permitOpenOf(target)) ? targets.join() : ''
-  const lines = refusal !== null ? '' : keys.map(({ type, blob, from }) => {
-    const options = ['restrict', 'port-forwarding', ...permitted, ...from === undefined ? [] : [`from="${from}"`]]
-    return `${options.join()} ${type} ${blob} ${name} ${remark}\n`
-  }).join('')
-  written.set(one, lines)
-  return lines
-})
+export const authorizedKeys = (access: readonly Access[]): readonly string[] =>
+  access.map(one => {
+    const before = written.get(one)
+    if (before !== undefined) return before
+    const { name, keys, targets, refusal } = one
+    const permitted = new Set(targets.map(target => `permitopen="${permitOpenOf(target)}"`))
+    const remark = targets.some(target => target !== permitOpenOf(target)) ? targets.join() : ''
+    const lines =
+      refusal !== null
+        ? ''
+        : keys
+            .map(({ type, blob, from }) => {
+              const options = [
+                'restrict',
+                'port-forwarding',
+                ...permitted,
+                ...(from === undefined ? [] : [`from="${from}"`])
+              ]
+              return `${options.join()} ${type} ${blob} ${name} ${remark}\n`
+            })
+            .join('')
+    written.set(one, lines)
+    return lines
+  })
 
 /**
  * Drop the patterns from the targets, on a machine where no guard works. Through a pattern, sshd would permit the
  * targets of other users. A user who has only patterns keeps them, so that the listener refuses the login with a
  * reason.
  */
-export const withoutPatterns = (access: readonly Access[]): readonly Access[] => access.map(one => {
-  const targets = one.targets.filter(target => !isPattern(parseTarget(target)))
-  return targets.length === 0 || targets.length === one.targets.length ? one : { ...one, targets }
-})
+export const withoutPatterns = (access: readonly Access[]): readonly Access[] =>
+  access.map(one => {
+    const targets = one.targets.filter(target => !isPattern(parseTarget(target)))
+    return targets.length === 0 || targets.length === one.targets.length ? one : { ...one, targets }
+  })
 
 /**
  * Lines for refused keys, which permit nothing and have the reason as their remark. They let sshd verify that a client
  * owns the key before PAM reveals the reason. A key with `from=` has such a line too, for logins from elsewhere.
  */
-export const refusedKeys = (access: readonly Access[]): string => access.flatMap(({ name, keys, refusal }) => keys
-  .filter(({ from }) => (refusal !== null || from !== undefined) && !/[^\w.-]/.test(name))
-  .map(({ type, blob }) => `restrict ${type} ${blob} ${name} ${reasonFor(name, refusal)}\n`)).join('')
+export const refusedKeys = (access: readonly Access[]): string =>
+  access
+    .flatMap(({ name, keys, refusal }) =>
+      keys
+        .filter(({ from }) => (refusal !== null || from !== undefined) && !/[^\w.-]/.test(name))
+        .map(({ type, blob }) => `restrict ${type} ${blob} ${name} ${reasonFor(name, refusal)}\n`)
+    )
+    .join('')
 
 /**
  * The reason as a client sees it: without the notes of admins, their settings, and the names of nodes. The pattern
  * matches the texts of `shared/admission.ts` and `shared/access.ts`.
  */
-function reasonFor (name: string, refusal: string | null): string {
+function reasonFor(name: string, refusal: string | null): string {
   const [known] =
     /^(?:disabled|expired on [\w:.+-]+|quota of [\w./ ]+? used up|has no target)/.exec(refusal ?? '') ?? []
   return `user ${name}: ${known ?? 'no access'}`
@@ -88,13 +108,18 @@ function reasonFor (name: string, refusal: string | null): string {
  *
  * @returns `next` itself if no line is left out
  */
-export function linesOfPresentKeys (next: readonly string[], present: readonly string[]): readonly string[] {
+export function linesOfPresentKeys(next: readonly string[], present: readonly string[]): readonly string[] {
   const [before, after] = [new Set(present), new Set(next)]
-  const replaced =
-    new Set(present.filter(lines => !after.has(lines)).flatMap(lines => splitLines(lines).map(keyAndUser)))
-  const left = next.map(lines => before.has(lines)
-    ? lines
-    : splitLines(lines).filter(line => replaced.has(keyAndUser(line))).join(''))
+  const replaced = new Set(
+    present.filter(lines => !after.has(lines)).flatMap(lines => splitLines(lines).map(keyAndUser))
+  )
+  const left = next.map(lines =>
+    before.has(lines)
+      ? lines
+      : splitLines(lines)
+          .filter(line => replaced.has(keyAndUser(line)))
+          .join('')
+  )
   return left.every((lines, index) => lines === next[index]) ? next : left
 }
 
@@ -108,7 +133,10 @@ const keyAndUser = (line: string): string => line.split(' ').slice(2, 4).join(' 
  * @param owner - the account that may read the files
  */
 export const sshdConfigText = (
-  { targets, loginSeconds }: SshdRules, paths: SshdPaths, login: Login, owner: string
+  { targets, loginSeconds }: SshdRules,
+  paths: SshdPaths,
+  login: Login,
+  owner: string
 ): string => `HostKey "${paths.hostKey}"
 AuthorizedKeysFile none
 AuthorizedKeysCommand ${paths.grep} -hF -- ${patternFor(login)} ${keyFiles(paths)}
@@ -145,10 +173,11 @@ const keyFiles = ({ authorizedKeys, refusedKeys }: SshdPaths): string =>
 /**
  * The search pattern for a key. If users have their own accounts, it includes the name, so a key opens only that one.
  */
-const patternFor = ({ account }: Login): string => account === null ? '"%k %u "' : '%k'
+const patternFor = ({ account }: Login): string => (account === null ? '"%k %u "' : '%k')
 
-const loginLines = ({ account, pam }: Login): string => [
-  ...account === null ? [] : [`AllowUsers ${account}`],
-  `UsePAM ${pam === null ? 'no' : 'yes'}`,
-  ...pam?.hasSetting === true ? [`PAMServiceName ${pam.service}`] : []
-].join('\n')
+const loginLines = ({ account, pam }: Login): string =>
+  [
+    ...(account === null ? [] : [`AllowUsers ${account}`]),
+    `UsePAM ${pam === null ? 'no' : 'yes'}`,
+    ...(pam?.hasSetting === true ? [`PAMServiceName ${pam.service}`] : [])
+  ].join('\n')

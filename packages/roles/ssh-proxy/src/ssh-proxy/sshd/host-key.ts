@@ -20,10 +20,10 @@ export class HostKey {
   isShared = false
   /** The text that sshd is known to accept. */
   #working: string | null = null
-  #public: { readonly of: string | null, readonly key: string } | null = null
+  #public: { readonly of: string | null; readonly key: string } | null = null
 
   /** Type and public key of the file that `write` has left. A key from the secret has no .pub file. */
-  async readPublicKey (): Promise<string> {
+  async readPublicKey(): Promise<string> {
     if (this.#public?.of !== this.#working) {
       const { stdout } = await run(SSH_KEYGEN, ['-y', '-P', '', '-f', FILES.hostKey])
       this.#public = { of: this.#working, key: stdout.trim().split(' ').slice(0, 2).join(' ') }
@@ -32,20 +32,20 @@ export class HostKey {
   }
 
   /** Make sure that the file has a working key: that of the secret, or else the present one, or else a new one. */
-  async write ({ secret }: Pick<Context<unknown>, 'secret'>): Promise<void> {
+  async write({ secret }: Pick<Context<unknown>, 'secret'>): Promise<void> {
     const present = readIfAny(FILES.hostKey)
     try {
       this.problem = await this.#install(await secret(HOST_KEY_SECRET))
       this.isShared = this.problem === ''
     } catch (error) {
-      const { code = '', message } = error as { readonly code?: string, readonly message: string }
+      const { code = '', message } = error as { readonly code?: string; readonly message: string }
       if (code === 'HIVE_SECRET_UNKNOWN' || LASTING.has(code)) this.isShared = false
       if (code === 'HIVE_SECRET_UNKNOWN') this.problem = ''
       else if (LASTING.has(code)) this.problem = code === 'HIVE_SECRET_BINARY' ? 'it is no text in UTF-8' : message
       else if (present === null) throw error // With a generated key, clients would see the host key change.
     }
     if (this.#working !== null && readIfAny(FILES.hostKey) === this.#working) return
-    if (present !== null && await this.#install(present) === '') return
+    if (present !== null && (await this.#install(present)) === '') return
     await rm(FILES.hostKey, { force: true })
     await run(SSH_KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', 'ssh-proxy', '-f', FILES.hostKey])
     for (const path of [FILES.hostKey, `${FILES.hostKey}.pub`]) await syncFile(path)
@@ -53,9 +53,12 @@ export class HostKey {
   }
 
   /** @returns why sshd cannot use it; empty when it is the host key now */
-  async #install (given: string): Promise<string> {
+  async #install(given: string): Promise<string> {
     // Editors and Windows add byte order marks, carriage returns and indentation, which OpenSSH does not read.
-    const text = `${given.trim().split(/\s*[\r\n]\s*/).join('\n')}\n`
+    const text = `${given
+      .trim()
+      .split(/\s*[\r\n]\s*/)
+      .join('\n')}\n`
     if (text === this.#working && text === readIfAny(FILES.hostKey)) return ''
     if (/^PuTTY-User-Key-File/.test(text)) return 'it is a key of PuTTY; export it in the format of OpenSSH'
     if (!text.includes('PRIVATE KEY-----'))
@@ -70,7 +73,7 @@ export class HostKey {
   }
 }
 
-async function problemOfFile (path: string): Promise<string> {
+async function problemOfFile(path: string): Promise<string> {
   try {
     await run(SSH_KEYGEN, ['-y', '-P', '', '-f', path])
     await run(SSHD, ['-t', '-f', '/dev/null', '-h', path])

@@ -19,7 +19,7 @@ const AMPLE_BYTES = 1024 * 1024
 const TEST_FILE = 'space-test'
 
 /** Each login needs a new file, in which its traffic is counted, and a new copy of the listener's state. */
-export function hasSpaceForLogins (): boolean {
+export function hasSpaceForLogins(): boolean {
   const { bavail, bsize, ffree } = statfsSync('.')
   const stateBytes = statSync(FILES.state, { throwIfNoEntry: false })?.size ?? 0
   if (bavail * bsize >= AMPLE_BYTES + stateBytes && ffree > 0) return true
@@ -32,16 +32,20 @@ export class ProxyProbe {
   #testedMs = -Infinity
 
   /** @returns why nobody can log in; empty if the probe has passed */
-  async run (): Promise<string> {
+  async run(): Promise<string> {
     try {
       await firstAnswer({ path: FILES.socket }, QUESTION)
-    } catch (error) { return `its listener (pid ${readState()?.pid}) does not answer: ${(error as Error).message}` }
+    } catch (error) {
+      return `its listener (pid ${readState()?.pid}) does not answer: ${(error as Error).message}`
+    }
     if (performance.now() - this.#testedMs < SSHD_EVERY_MS) return ''
     try {
       makeRuntimeDirectory()
       await run(SSHD, ['-t', '-f', resolve(FILES.sshdConfig)], { timeoutMs: SSHD_TIMEOUT_MS })
       this.#testedMs = performance.now()
       return ''
-    } catch (error) { return `sshd cannot start: ${(error as Error).message}` }
+    } catch (error) {
+      return `sshd cannot start: ${(error as Error).message}`
+    }
   }
 }

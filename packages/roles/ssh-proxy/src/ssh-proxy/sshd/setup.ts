@@ -31,12 +31,12 @@ export class SshdSetup {
   #guardProblem = ''
 
   /** Why the shared host key is not used, and why targets with a pattern are closed; empty for what works. */
-  get problems (): { readonly hostKey: string, readonly guard: string } {
+  get problems(): { readonly hostKey: string; readonly guard: string } {
     return { hostKey: this.#hostKey.problem, guard: this.#guardProblem }
   }
 
   /** @param refused - the lines of the keys without access */
-  async write (refused: string, context: Context<Config, View>): Promise<Pick<ListenerSettings, 'sshd' | 'canGuard'>> {
+  async write(refused: string, context: Context<Config, View>): Promise<Pick<ListenerSettings, 'sshd' | 'canGuard'>> {
     const { config, self, view } = context
     makeRuntimeDirectory()
     await this.#hostKey.write(context)
@@ -46,26 +46,31 @@ export class SshdSetup {
     replaceFileSync(FILES.refusedKeys, login.explains ? refused : '', { durable: false })
     if (view.isDraining) replaceFileSync(FILES.notice, noticeText(self.name), { durable: false })
     const paths = {
-      hostKey: resolve(FILES.hostKey), authorizedKeys: resolve(FILES.authorizedKeys), grep: GREP,
-      refusedKeys: resolve(FILES.refusedKeys), notice: view.isDraining ? resolve(FILES.notice) : null
+      hostKey: resolve(FILES.hostKey),
+      authorizedKeys: resolve(FILES.authorizedKeys),
+      grep: GREP,
+      refusedKeys: resolve(FILES.refusedKeys),
+      notice: view.isDraining ? resolve(FILES.notice) : null
     }
     const rules = { targets: await this.#usableTargets(config), loginSeconds: config.loginSeconds ?? LOGIN_SECONDS }
     await this.#writeConfig(sshdConfigText(rules, paths, login, userInfo().username))
     this.identity = {
-      hostKey: await this.#hostKey.readPublicKey(), isKeyShared: this.#hostKey.isShared, account: login.account
+      hostKey: await this.#hostKey.readPublicKey(),
+      isKeyShared: this.#hostKey.isShared,
+      account: login.account
     }
-    return { sshd, canGuard: this.#guardProblem === '' && await this.#canGuardLimits(config) }
+    return { sshd, canGuard: this.#guardProblem === '' && (await this.#canGuardLimits(config)) }
   }
 
   /** Session limits use a guard where one works. They hold without it, so its lack is no problem. */
-  async #canGuardLimits (config: Config): Promise<boolean> {
+  async #canGuardLimits(config: Config): Promise<boolean> {
     if (!limitsSessions(config) || this.#isGuardProbed) return true
-    this.#isGuardProbed = await probeGuard() === ''
+    this.#isGuardProbed = (await probeGuard()) === ''
     return this.#isGuardProbed
   }
 
   /** Patterns stay closed unless a guard checks them. */
-  async #usableTargets (config: Config): Promise<readonly string[]> {
+  async #usableTargets(config: Config): Promise<readonly string[]> {
     const all = allTargets(config)
     const named = all.filter(target => !isPattern(parseTarget(target)))
     const needsGuard = named.length < all.length || guardsAll(config)
@@ -75,7 +80,7 @@ export class SshdSetup {
     return all
   }
 
-  async #writeConfig (text: string): Promise<void> {
+  async #writeConfig(text: string): Promise<void> {
     if (text === this.#tested && existsSync(FILES.sshdConfig)) return
     const next = `${FILES.sshdConfig}.next`
     replaceFileSync(next, text, { durable: false })
@@ -96,19 +101,22 @@ export interface PreparedAccounts extends Pick<SyncedAccounts, 'problem'> {
 }
 
 /** Create and remove accounts. A problem is returned, since it must not keep the role from withdrawing access. */
-export async function prepareAccounts (
-  users: readonly string[], { accounts }: Pick<Config, 'accounts'>
+export async function prepareAccounts(
+  users: readonly string[],
+  { accounts }: Pick<Config, 'accounts'>
 ): Promise<PreparedAccounts> {
   const synced = accounts === 'shared' ? null : await syncAccounts(users)
   try {
     if (synced === null) await removeAccounts()
     else writePamService()
     return synced ?? { names: null, problem: '' }
-  } catch (error) { return { names: synced?.names ?? null, problem: (error as Error).message } }
+  } catch (error) {
+    return { names: synced?.names ?? null, problem: (error as Error).message }
+  }
 }
 
 /** Remove the accounts of users, and their PAM service. */
-export async function removeAccounts (): Promise<void> {
+export async function removeAccounts(): Promise<void> {
   const { problem } = await syncAccounts([])
   if (problem !== '') throw new Error(`cannot remove the accounts of users: ${problem}`)
   await removePamService()
@@ -118,7 +126,7 @@ class Logins {
   #hasPamSetting: boolean | null = null
 
   /** A shared account needs PAM only to explain refusals, and does without where the role cannot write its rules. */
-  async prepare (config: Pick<Config, 'accounts' | 'login'>): Promise<Login> {
+  async prepare(config: Pick<Config, 'accounts' | 'login'>): Promise<Login> {
     const account = config.accounts === 'shared' ? loginOf(config) : null
     if (account !== null && !writeSharedService()) return { account, pam: null, explains: false }
     const service = account === null ? FILES.sshd : FILES.sharedSshd
@@ -127,15 +135,17 @@ class Logins {
   }
 }
 
-function writeSharedService (): boolean {
+function writeSharedService(): boolean {
   if (process.getuid?.() !== 0) return false
   try {
     writePamService(FILES.sharedSshd)
     return true
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
-async function hasPamSetting (): Promise<boolean> {
+async function hasPamSetting(): Promise<boolean> {
   // Older versions of OpenSSH do not know `-V`, but print their version with the error.
   const output = await run(SSHD, ['-V']).catch((error: { readonly stderr: string }) => error)
   const [, major = 0, minor = 0] = /OpenSSH_(\d+)\.(\d+)/.exec(output.stderr) ?? []

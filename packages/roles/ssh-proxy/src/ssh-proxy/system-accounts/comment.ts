@@ -6,7 +6,7 @@ import { unescape as decode } from 'node:querystring'
 export const ownerComment = (): string => `hivemind ssh-proxy ${encodeURI(resolve('.')).replaceAll(':', '%3A')}`
 
 /** @returns the directory that a line with such a comment names; null for another line */
-export function directoryOf (line: string): string | null {
+export function directoryOf(line: string): string | null {
   const [, encoded] = /hivemind ssh-proxy (\S+)$/.exec(line) ?? []
   return encoded === undefined ? null : decode(encoded)
 }

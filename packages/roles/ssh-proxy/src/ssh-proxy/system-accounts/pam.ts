@@ -24,7 +24,9 @@ const ASK = [
   'socket(S, AF_UNIX, SOCK_STREAM, 0)',
   `connect(S, pack_sockaddr_un("/proc/$session/cwd/${FILES.socket}")) or exit`,
   String.raw`syswrite(S, "login $session\n")`,
-  '$refusal = <S> or exit', 'print $refusal', 'exit 1'
+  '$refusal = <S> or exit',
+  'print $refusal',
+  'exit 1'
 ].join('; ')
 const EXPLAIN = `account  [system_err=die default=ignore] pam_exec.so quiet stdout ${PERL} -MSocket -e [${ASK}]`
 
@@ -47,14 +49,14 @@ session  required pam_permit.so
 /** The second line names the directory of the role, since several agents of a computer use the same service. */
 const headOf = (): string => `${FIRST_LINE}\n# ${ownerComment()}\n`
 
-export function writePamService (service: PamService = FILES.sshd): void {
+export function writePamService(service: PamService = FILES.sshd): void {
   const present = readIfAny(fileOf(service))
   if (present === null || (present.startsWith(FIRST_LINE) && (!present.endsWith(RULES[service]) || isOrphan(present))))
     replaceFileSync(fileOf(service), `${headOf()}${RULES[service]}`)
 }
 
 /** Whether the role that has written a file is gone, so that nobody would remove it. */
-function isOrphan (text: string): boolean {
+function isOrphan(text: string): boolean {
   const directory = directoryOf(text.split('\n')[1] ?? '')
   return directory !== null && !existsSync(directory)
 }
@@ -66,8 +68,10 @@ export const explainsRefusals = (service: PamService): boolean => readIfAny(file
 export const asksListener = (service: PamService): boolean => process.getuid?.() === 0 && explainsRefusals(service)
 
 /** Remove the file if this role has written it. One that it may not read is that of another agent, which is root. */
-export async function removePamService (service: PamService = FILES.sshd): Promise<void> {
+export async function removePamService(service: PamService = FILES.sshd): Promise<void> {
   try {
     if (readIfAny(fileOf(service))?.startsWith(headOf()) === true) await rm(fileOf(service))
-  } catch (error) { if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error }
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error
+  }
 }

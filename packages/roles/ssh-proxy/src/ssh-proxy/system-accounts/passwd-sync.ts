@@ -23,11 +23,13 @@ export interface SyncedAccounts {
 }
 
 /** Create and remove accounts, so that these users have one and no others. */
-export async function syncAccounts (names: readonly string[]): Promise<SyncedAccounts> {
+export async function syncAccounts(names: readonly string[]): Promise<SyncedAccounts> {
   let problem = ''
   try {
     await editPasswd(names)
-  } catch (error) { problem = (error as Error).message }
+  } catch (error) {
+    problem = (error as Error).message
+  }
   const present = ownAccounts(readFileSync(PASSWD, 'utf8'), ownerComment())
   const missing = names.filter(name => !present.has(name))
   if (missing.length === 0) return { names: present, problem }
@@ -37,7 +39,7 @@ export async function syncAccounts (names: readonly string[]): Promise<SyncedAcc
   return { names: present, problem: `there is no account for ${who}: ${reason}` }
 }
 
-async function editPasswd (names: readonly string[]): Promise<void> {
+async function editPasswd(names: readonly string[]): Promise<void> {
   const comment = ownerComment()
   const present = ownAccounts(readFileSync(PASSWD, 'utf8'), comment)
   const possible = names.filter(name => NAMES.account.pattern.test(name))
@@ -49,9 +51,13 @@ async function editPasswd (names: readonly string[]): Promise<void> {
   await run(VIPW, ['-q'], {
     timeoutMs: TIMEOUT_MS,
     env: {
-      PATH: process.env['PATH'], EDITOR: '"$ACCOUNTS_NODE" "$ACCOUNTS_EDITOR" "$ACCOUNTS_COMMENT" "$ACCOUNTS_NAMES"',
-      ACCOUNTS_NODE: process.execPath, ACCOUNTS_EDITOR: EDITOR, ACCOUNTS_COMMENT: comment,
-      ACCOUNTS_NAMES: resolve(WANTED_FILE), NODE_OPTIONS: NODE_OPTIONS.join(' ')
+      PATH: process.env['PATH'],
+      EDITOR: '"$ACCOUNTS_NODE" "$ACCOUNTS_EDITOR" "$ACCOUNTS_COMMENT" "$ACCOUNTS_NAMES"',
+      ACCOUNTS_NODE: process.execPath,
+      ACCOUNTS_EDITOR: EDITOR,
+      ACCOUNTS_COMMENT: comment,
+      ACCOUNTS_NAMES: resolve(WANTED_FILE),
+      NODE_OPTIONS: NODE_OPTIONS.join(' ')
     }
   })
 }
@@ -59,14 +65,15 @@ async function editPasswd (names: readonly string[]): Promise<void> {
 /**
  * The names that other accounts have already. getent also finds those of a directory service, which ours would hide.
  */
-async function foreignAccounts (names: readonly string[]): Promise<ReadonlySet<string>> {
+async function foreignAccounts(names: readonly string[]): Promise<ReadonlySet<string>> {
   const found = new Set<string>()
   for (let at = 0; at < names.length; at += 500) {
-    const { stdout } = await run('getent', ['passwd', '--', ...names.slice(at, at + 500)], { timeoutMs: TIMEOUT_MS })
-      .catch((error: ProgramError) => {
-        if (error.exitCode !== 2) throw error // 2: some were not found.
-        return error
-      })
+    const { stdout } = await run('getent', ['passwd', '--', ...names.slice(at, at + 500)], {
+      timeoutMs: TIMEOUT_MS
+    }).catch((error: ProgramError) => {
+      if (error.exitCode !== 2) throw error // 2: some were not found.
+      return error
+    })
     for (const line of stdout.split('\n')) found.add(line.slice(0, line.indexOf(':')))
   }
   return found

@@ -13,40 +13,50 @@ const httpsBody = z.strictObject({
   monitors: z.array(z.string().min(1).max(64)).max(64).optional()
 })
 
-const https = z.object({
-  on: z.boolean(),
-  turnedOff: z.boolean().optional().meta({ description: 'True if the port is off because an admin has closed it.' }),
-  listen: z.string().meta({ description: 'host:port; empty when the port is off.' }),
-  url: z.string().meta({ description: 'Where other machines reach it.' }),
-  certificate: z.string().meta({ description: 'PEM.' }),
-  pin: z.string().meta({
-    description: 'SHA-256 of the certificate in base64url. Empty if an authority signed it, which clients then trust.'
-  }),
-  certificateFile: z.string().meta({ description: 'Empty for a certificate that the agent made for itself.' }),
-  keyFile: z.string(),
-  monitors: z.array(z.string()).meta({ description: 'Networks that read metrics and health without a token.' }),
-  problem: z.string().meta({ description: 'Why the port is not open; empty when it is.' })
-}).meta({ id: 'Https' })
+const https = z
+  .object({
+    on: z.boolean(),
+    turnedOff: z.boolean().optional().meta({ description: 'True if the port is off because an admin has closed it.' }),
+    listen: z.string().meta({ description: 'host:port; empty when the port is off.' }),
+    url: z.string().meta({ description: 'Where other machines reach it.' }),
+    certificate: z.string().meta({ description: 'PEM.' }),
+    pin: z.string().meta({
+      description: 'SHA-256 of the certificate in base64url. Empty if an authority signed it, which clients then trust.'
+    }),
+    certificateFile: z.string().meta({ description: 'Empty for a certificate that the agent made for itself.' }),
+    keyFile: z.string(),
+    monitors: z.array(z.string()).meta({ description: 'Networks that read metrics and health without a token.' }),
+    problem: z.string().meta({ description: 'Why the port is not open; empty when it is.' })
+  })
+  .meta({ id: 'Https' })
 export type Https = z.output<typeof https>
 
-const voterPort = z.object({
-  id: z.string(),
-  name: z.string(),
-  state: z.enum(['open', 'closed', 'unknown'])
-    .meta({ description: 'Unknown if the voter does not tell, and closed if it is shut out.' }),
-  url: z.string().meta({ description: 'Empty unless the port is open.' }),
-  certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, whoever has signed it.' }),
-  ownCertificate: z.string().optional().meta({
-    description: 'PEM of the certificate that the agent has made, if it shows another by default. It is never renewed. ' +
-      'A client gets it by offering `hivemind-pin/PIN` in ALPN, where PIN is its SHA-256 in base64url.'
+const voterPort = z
+  .object({
+    id: z.string(),
+    name: z.string(),
+    state: z
+      .enum(['open', 'closed', 'unknown'])
+      .meta({ description: 'Unknown if the voter does not tell, and closed if it is shut out.' }),
+    url: z.string().meta({ description: 'Empty unless the port is open.' }),
+    certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, whoever has signed it.' }),
+    ownCertificate: z
+      .string()
+      .optional()
+      .meta({
+        description:
+          'PEM of the certificate that the agent has made, if it shows another by default. It is never renewed. ' +
+          'A client gets it by offering `hivemind-pin/PIN` in ALPN, where PIN is its SHA-256 in base64url.'
+      })
   })
-}).meta({ id: 'VoterPort' })
+  .meta({ id: 'VoterPort' })
 export type VoterPort = z.output<typeof voterPort>
 
 export const routes = {
   'https-show': {
     about: 'Show the HTTPS port of this agent, with its certificate.',
-    method: 'GET', path: '/v1/https',
+    method: 'GET',
+    path: '/v1/https',
     permission: 'viewer',
     response: one('Https', https),
     errors: []
@@ -54,16 +64,20 @@ export const routes = {
 
   'https-list': {
     about: 'List the HTTPS ports of the voters, so that a client can turn to another one.',
-    method: 'GET', path: '/v1/https/voters',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/https/voters',
+    permission: 'viewer',
+    openToDeployers: true,
     response: list('VoterPortList', voterPort),
     errors: []
   },
 
   'https-set': {
     about: 'Open, change or close the HTTPS port of this agent.',
-    method: 'POST', path: '/v1/https',
-    permission: 'admin', needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/https',
+    permission: 'admin',
+    needsNoVoter: true,
     body: httpsBody,
     response: one('HttpsChanged', https),
     errors: ['HIVE_API_LISTEN', 'HIVE_API_CERTIFICATE']

@@ -8,7 +8,10 @@ import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 export const loginBody = z.strictObject({
   login: z.string().min(1).max(256).meta({ description: 'hml_..., from a login link.' }),
   hash: sha256.meta({ description: 'Hash of the new access token, which the client makes and keeps.' }),
-  ttlMs: z.int().min(1_000).optional()
+  ttlMs: z
+    .int()
+    .min(1_000)
+    .optional()
     .meta({ description: 'End the token after this time, if the login allows longer.' })
 })
 
@@ -16,49 +19,69 @@ const permission = z.enum(['viewer', 'operator', 'admin'])
 const tokenPermission = z.enum([...permission.options, 'deployer'])
 const names = z.array(z.string()).readonly()
 
-const access = z.object({
-  actor: z.string().meta({ description: 'Who the log names for changes: person:ann, token:ci or account:root.' }),
-  permission: tokenPermission.nullable(),
-  scope: z.object({ apps: names, hosts: names, grants: names, memoryMiB: z.int(), diskMiB: z.int() }).optional()
-    .meta({ description: 'What a deployer is limited to.' }),
-  node: z.string().meta({ description: 'The agent that answers.' }),
-  votes: z.boolean().meta({ description: 'Whether that node may change everything by itself.' }),
-  token: z.object({
-    name: z.string(),
-    expiresAt: time,
-    permission: tokenPermission.nullable().optional().meta({
-      description: 'What the token itself permits, also on the socket; null if it is not valid.'
+const access = z
+  .object({
+    actor: z.string().meta({ description: 'Who the log names for changes: person:ann, token:ci or account:root.' }),
+    permission: tokenPermission.nullable(),
+    scope: z
+      .object({ apps: names, hosts: names, grants: names, memoryMiB: z.int(), diskMiB: z.int() })
+      .optional()
+      .meta({ description: 'What a deployer is limited to.' }),
+    node: z.string().meta({ description: 'The agent that answers.' }),
+    votes: z.boolean().meta({ description: 'Whether that node may change everything by itself.' }),
+    token: z
+      .object({
+        name: z.string(),
+        expiresAt: time,
+        permission: tokenPermission.nullable().optional().meta({
+          description: 'What the token itself permits, also on the socket; null if it is not valid.'
+        })
+      })
+      .nullable(),
+    decision: z.object({ allowed: z.boolean(), reason: z.string() }).nullable().meta({
+      description: 'About the route in the query; null without one.'
     })
-  }).nullable(),
-  decision: z.object({ allowed: z.boolean(), reason: z.string() }).nullable().meta({
-    description: 'About the route in the query; null without one.'
   })
-}).meta({ id: 'Access' })
+  .meta({ id: 'Access' })
 export type Access = z.output<typeof access>
 
-export const signedIn = written.extend({
-  name: z.string().meta({ description: 'Name of the access token.' }),
-  person: z.string(),
-  permission,
-  expiresAt: time
-}).meta({ id: 'SignedIn' })
+export const signedIn = written
+  .extend({
+    name: z.string().meta({ description: 'Name of the access token.' }),
+    person: z.string(),
+    permission,
+    expiresAt: time
+  })
+  .meta({ id: 'SignedIn' })
 
-const signedOut = z.object({
-  revoked: z.string().nullable().meta({ description: 'Name of the token; null if the caller showed none of a person.' })
-}).meta({ id: 'SignedOut' })
+const signedOut = z
+  .object({
+    revoked: z
+      .string()
+      .nullable()
+      .meta({ description: 'Name of the token; null if the caller showed none of a person.' })
+  })
+  .meta({ id: 'SignedOut' })
 
 export const routes = {
   'access-show': {
     about: 'Show who the caller is, and whether a route is allowed.',
-    method: 'GET', path: '/v1/access',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/access',
+    permission: 'viewer',
+    openToDeployers: true,
     query: z.strictObject({
-      route: z.enum(Object.keys(PATHS) as [RouteName, ...RouteName[]]).optional().meta({
-        description: 'Also say whether the caller may use this route.'
-      }),
+      route: z
+        .enum(Object.keys(PATHS) as [RouteName, ...RouteName[]])
+        .optional()
+        .meta({
+          description: 'Also say whether the caller may use this route.'
+        }),
       kind: z.string().min(1).max(63).optional().meta({ description: 'For routes of resources: their kind.' }),
       role: z.string().min(1).max(63).optional().meta({ description: 'For role-ask: the role.' }),
-      needs: z.enum(['operator', 'admin', 'root']).optional()
+      needs: z
+        .enum(['operator', 'admin', 'root'])
+        .optional()
         .meta({ description: 'For role-ask: what the ask declares.' }),
       ownNode: z.enum(['true', 'false']).optional().meta({ description: 'For role-ask: what the ask declares.' })
     }),
@@ -66,19 +89,24 @@ export const routes = {
     errors: []
   },
 
-  'login': {
+  login: {
     about: 'Get an access token with the login of a person. Each login works once, for ten minutes.',
-    method: 'POST', path: '/v1/login',
-    permission: 'none', needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/login',
+    permission: 'none',
+    needsNoVoter: true,
     body: loginBody,
     response: one('SignedIn', signedIn),
     errors: LEADER_ERRORS
   },
 
-  'logout': {
+  logout: {
     about: 'Revoke the access token that the caller shows, if it is that of a person.',
-    method: 'POST', path: '/v1/logout',
-    permission: 'viewer', openToDeployers: true, needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/logout',
+    permission: 'viewer',
+    openToDeployers: true,
+    needsNoVoter: true,
     body: z.strictObject({}),
     response: one('SignedOut', signedOut),
     errors: LEADER_ERRORS

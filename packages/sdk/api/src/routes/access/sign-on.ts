@@ -5,22 +5,27 @@ import { time } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { loginBody, signedIn } from './sessions.ts'
 
-const signOnBegun = z.object({
-  id: z.string(),
-  name: z.string().meta({ description: 'Name of the access token that the person will get.' }),
-  url: z.string().meta({ description: 'The page of the provider on which the person signs in.' }),
-  code: z.string().meta({ description: 'The code that the page shows or asks for.' }),
-  expiresAt: time
-}).meta({ id: 'SignOnBegun' })
+const signOnBegun = z
+  .object({
+    id: z.string(),
+    name: z.string().meta({ description: 'Name of the access token that the person will get.' }),
+    url: z.string().meta({ description: 'The page of the provider on which the person signs in.' }),
+    code: z.string().meta({ description: 'The code that the page shows or asks for.' }),
+    expiresAt: time
+  })
+  .meta({ id: 'SignOnBegun' })
 
-const signOnFinished = z.object({
-  token: signedIn.nullable().meta({ description: 'Null while the person has not signed in yet; ask again.' })
-}).meta({ id: 'SignOnFinished' })
+const signOnFinished = z
+  .object({
+    token: signedIn.nullable().meta({ description: 'Null while the person has not signed in yet; ask again.' })
+  })
+  .meta({ id: 'SignOnFinished' })
 
 export const routes = {
   'sign-on-begin': {
     about: 'Begin to sign in at the OpenID provider of the cluster.',
-    method: 'POST', path: '/v1/sign-on',
+    method: 'POST',
+    path: '/v1/sign-on',
     permission: 'none',
     body: z.strictObject({}),
     response: one('SignOnBegun', signOnBegun),
@@ -29,7 +34,8 @@ export const routes = {
 
   'sign-on-finish': {
     about: 'Wait until the person has signed in, and get an access token.',
-    method: 'POST', path: '/v1/sign-on/{id}',
+    method: 'POST',
+    path: '/v1/sign-on/{id}',
     permission: 'none',
     params: z.strictObject({ id: z.string().regex(/^[A-Za-z0-9_-]{43}$/) }),
     body: loginBody.pick({ hash: true }),

@@ -7,16 +7,19 @@ import type { Routes } from '../../schemas/route.ts'
 export const routes = {
   'agent-stop': {
     about: 'Stop this agent, as SIGTERM does. It remains a member.',
-    method: 'POST', path: '/v1/agent/stop',
-    permission: 'admin', needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/agent/stop',
+    permission: 'admin',
+    needsNoVoter: true,
     body: reasonBody,
     response: one('AgentStopping', z.object({ pid: z.int() })),
     errors: []
   },
 
-  'openapi': {
+  openapi: {
     about: 'Get this contract as OpenAPI 3.1.',
-    method: 'GET', path: '/v1/openapi.json',
+    method: 'GET',
+    path: '/v1/openapi.json',
     permission: 'viewer',
     response: z.looseObject({ openapi: z.string() }),
     errors: []

@@ -23,8 +23,10 @@ export type Broadcast = z.output<typeof broadcast>
 export const routes = {
   'broadcast-send': {
     about: 'Send a value to all nodes on a topic. It may be lost.',
-    method: 'POST', path: '/v1/broadcasts',
-    permission: 'operator', needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/broadcasts',
+    permission: 'operator',
+    needsNoVoter: true,
     body: z.strictObject({ topic, value: jsonValue.default(null) }),
     response: one('BroadcastSent', sent),
     errors: ['HIVE_BUSY', 'HIVE_API_TOO_LARGE']
@@ -32,7 +34,8 @@ export const routes = {
 
   'broadcast-watch': {
     about: 'Stream the broadcasts of a topic that reach this node.',
-    method: 'GET', path: '/v1/broadcasts/{topic}',
+    method: 'GET',
+    path: '/v1/broadcasts/{topic}',
     permission: 'viewer',
     params: z.strictObject({ topic }),
     response: broadcast,

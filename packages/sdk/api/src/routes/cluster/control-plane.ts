@@ -5,58 +5,69 @@ import { byName, count, index, nodeId, reason, reasonBody, reasonQuery } from '.
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { condition, memberWritten } from './members.ts'
 
-const controlPlanePeer = z.object({
-  id: nodeId,
-  name: z.string(),
-  raft: z.enum(['voter', 'learner', 'none']),
-  wanted: z.enum(['voter', 'member']),
-  standing: z.enum(['leader', 'follower', 'pre-candidate', 'candidate', 'learner', 'unknown']),
-  condition,
-  match: index.nullable().meta({
-    description: 'Last index known to match the log of the leader; null unless this agent is the leader.'
-  }),
-  lag: z.int().min(0).nullable().meta({ description: 'Number of missing entries; null if `match` is null.' }),
-  self: z.boolean(),
-  connected: z.boolean().optional().meta({
-    description: 'Whether this agent has a connection to it. Releases before 0.1.5 do not send it.'
-  }),
-  cutOff: z.array(z.object({ id: nodeId, name: z.string() })).optional().meta({
-    description: 'Running members to which its link is broken, as far as this agent knows; absent if there are none.'
+const controlPlanePeer = z
+  .object({
+    id: nodeId,
+    name: z.string(),
+    raft: z.enum(['voter', 'learner', 'none']),
+    wanted: z.enum(['voter', 'member']),
+    standing: z.enum(['leader', 'follower', 'pre-candidate', 'candidate', 'learner', 'unknown']),
+    condition,
+    match: index.nullable().meta({
+      description: 'Last index known to match the log of the leader; null unless this agent is the leader.'
+    }),
+    lag: z.int().min(0).nullable().meta({ description: 'Number of missing entries; null if `match` is null.' }),
+    self: z.boolean(),
+    connected: z.boolean().optional().meta({
+      description: 'Whether this agent has a connection to it. Releases before 0.1.5 do not send it.'
+    }),
+    cutOff: z
+      .array(z.object({ id: nodeId, name: z.string() }))
+      .optional()
+      .meta({
+        description:
+          'Running members to which its link is broken, as far as this agent knows; absent if there are none.'
+      })
   })
-}).meta({ id: 'ControlPlanePeer' })
+  .meta({ id: 'ControlPlanePeer' })
 export type ControlPlanePeer = z.output<typeof controlPlanePeer>
 
-const controlPlaneLoad = z.object({
-  id: nodeId,
-  name: z.string(),
-  members: count.meta({ description: 'Reachable members assigned to this voter by rendezvous hashing.' }),
-  followers: count.nullable().meta({
-    description: 'Members that currently replicate from it; null for voters other than this agent.'
+const controlPlaneLoad = z
+  .object({
+    id: nodeId,
+    name: z.string(),
+    members: count.meta({ description: 'Reachable members assigned to this voter by rendezvous hashing.' }),
+    followers: count.nullable().meta({
+      description: 'Members that currently replicate from it; null for voters other than this agent.'
+    })
   })
-}).meta({ id: 'ControlPlaneLoad' })
+  .meta({ id: 'ControlPlaneLoad' })
 export type ControlPlaneLoad = z.output<typeof controlPlaneLoad>
 
-const added = memberWritten.extend({
-  warnings: z.array(z.string()).optional().meta({
-    description: 'Present if the new voter is behind NAT, or has no connection to another voter.'
+const added = memberWritten
+  .extend({
+    warnings: z.array(z.string()).optional().meta({
+      description: 'Present if the new voter is behind NAT, or has no connection to another voter.'
+    })
   })
-}).meta({ id: 'VoterAdded' })
+  .meta({ id: 'VoterAdded' })
 
 /** `member` is the old voter, `by` the new one. */
-const replaced = added
-  .extend({ by: z.object({ id: nodeId, name: z.string() }) })
-  .meta({ id: 'VoterReplaced' })
+const replaced = added.extend({ by: z.object({ id: nodeId, name: z.string() }) }).meta({ id: 'VoterReplaced' })
 
-const transferred = z.object({
-  leader: z.object({ id: nodeId, name: z.string() }),
-  unchanged: z.boolean().optional().meta({ description: 'True if the node was the leader already.' })
-}).meta({ id: 'Transferred' })
+const transferred = z
+  .object({
+    leader: z.object({ id: nodeId, name: z.string() }),
+    unchanged: z.boolean().optional().meta({ description: 'True if the node was the leader already.' })
+  })
+  .meta({ id: 'Transferred' })
 export type Transferred = z.output<typeof transferred>
 
 export const routes = {
   'control-plane-list': {
     about: 'List voters, and members that are becoming or ceasing to be voters.',
-    method: 'GET', path: '/v1/control-plane',
+    method: 'GET',
+    path: '/v1/control-plane',
     permission: 'viewer',
     query: z.object({
       lag: z.enum(['true', 'false']).optional().describe('Ask the leader for `match` and `lag`, which only it knows.')
@@ -67,7 +78,8 @@ export const routes = {
 
   'control-plane-load': {
     about: 'Show how members are distributed over the voters.',
-    method: 'GET', path: '/v1/control-plane/load',
+    method: 'GET',
+    path: '/v1/control-plane/load',
     permission: 'viewer',
     response: list('ControlPlaneLoadList', controlPlaneLoad),
     errors: []
@@ -75,7 +87,8 @@ export const routes = {
 
   'control-plane-add': {
     about: 'Add a member to the control plane. It becomes a voter when it has caught up.',
-    method: 'POST', path: '/v1/control-plane/{name}',
+    method: 'POST',
+    path: '/v1/control-plane/{name}',
     permission: 'admin',
     params: byName,
     body: reasonBody,
@@ -85,7 +98,8 @@ export const routes = {
 
   'control-plane-remove': {
     about: 'Remove a voter from the control plane. It remains a member.',
-    method: 'DELETE', path: '/v1/control-plane/{name}',
+    method: 'DELETE',
+    path: '/v1/control-plane/{name}',
     permission: 'admin',
     params: byName,
     query: reasonQuery,
@@ -95,7 +109,8 @@ export const routes = {
 
   'control-plane-replace': {
     about: 'Replace a voter with another member, in a single configuration change.',
-    method: 'POST', path: '/v1/control-plane/{name}/replace',
+    method: 'POST',
+    path: '/v1/control-plane/{name}/replace',
     permission: 'admin',
     params: byName,
     body: z.strictObject({ by: z.string().min(1).max(128), reason: reason.optional() }),
@@ -105,7 +120,8 @@ export const routes = {
 
   'control-plane-transfer': {
     about: 'Transfer leadership to a voter; by default to the one with the most complete log.',
-    method: 'POST', path: '/v1/control-plane/transfer',
+    method: 'POST',
+    path: '/v1/control-plane/transfer',
     permission: 'admin',
     body: z.strictObject({ to: z.string().min(1).max(128).optional() }),
     response: one('LeadershipTransferred', transferred),

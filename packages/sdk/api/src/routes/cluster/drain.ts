@@ -4,22 +4,27 @@ import { one, place } from '../../schemas/envelope.ts'
 import { byName, nodeId, reason } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
-const drained = z.object({
-  place,
-  member: z.object({ id: nodeId, name: z.string() }),
-  draining: z.boolean(),
-  roles: z.array(z.string()).meta({ description: 'Roles that are to move to other members.' }),
-  staying: z.array(z.string()).optional().meta({ description: 'Those of them that no other member can take.' })
-}).meta({ id: 'MemberDrained' })
+const drained = z
+  .object({
+    place,
+    member: z.object({ id: nodeId, name: z.string() }),
+    draining: z.boolean(),
+    roles: z.array(z.string()).meta({ description: 'Roles that are to move to other members.' }),
+    staying: z.array(z.string()).optional().meta({ description: 'Those of them that no other member can take.' })
+  })
+  .meta({ id: 'MemberDrained' })
 
 export const routes = {
   'member-drain': {
     about: 'Drain a member and move its roles, or cancel the drain.',
-    method: 'POST', path: '/v1/members/{name}/drain',
+    method: 'POST',
+    path: '/v1/members/{name}/drain',
     permission: 'operator',
     params: byName,
     body: z.strictObject({
-      draining: z.boolean().default(true), dryRun: z.boolean().default(false), reason: reason.optional()
+      draining: z.boolean().default(true),
+      dryRun: z.boolean().default(false),
+      reason: reason.optional()
     }),
     response: one('MemberDrained', drained),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']

@@ -4,25 +4,30 @@ import { one, problem } from '../../schemas/envelope.ts'
 import { index } from '../../schemas/primitive.ts'
 import type { Routes } from '../../schemas/route.ts'
 
-export const joining = z.object({
-  step: z.enum(['reach', 'cluster', 'approval', 'catch-up', 'requires', 'ready', 'refused']),
-  peer: z.string(),
-  clusterName: z.string(),
-  request: z.string().meta({ description: 'ID of the join request, if there is one.' }),
-  appliedIndex: index,
-  targetIndex: index,
-  lacks: z.array(z.object({ role: z.string(), capability: z.string() })).default([])
-    .meta({
-      description: 'Capabilities that roles on this node need to start and that no other reachable member provides.'
-    }),
-  refusal: problem.nullable()
-}).meta({ id: 'Joining' })
+export const joining = z
+  .object({
+    step: z.enum(['reach', 'cluster', 'approval', 'catch-up', 'requires', 'ready', 'refused']),
+    peer: z.string(),
+    clusterName: z.string(),
+    request: z.string().meta({ description: 'ID of the join request, if there is one.' }),
+    appliedIndex: index,
+    targetIndex: index,
+    lacks: z
+      .array(z.object({ role: z.string(), capability: z.string() }))
+      .default([])
+      .meta({
+        description: 'Capabilities that roles on this node need to start and that no other reachable member provides.'
+      }),
+    refusal: problem.nullable()
+  })
+  .meta({ id: 'Joining' })
 export type Joining = z.output<typeof joining>
 
 export const routes = {
   'joining-show': {
     about: 'Show the progress of the join of this agent.',
-    method: 'GET', path: '/v1/joining',
+    method: 'GET',
+    path: '/v1/joining',
     permission: 'viewer',
     response: one('Joining', joining),
     errors: []
@@ -30,7 +35,8 @@ export const routes = {
 
   'joining-follow': {
     about: 'Stream the progress of the join, until the node is ready or rejected.',
-    method: 'GET', path: '/v1/joining/follow',
+    method: 'GET',
+    path: '/v1/joining/follow',
     permission: 'viewer',
     response: joining,
     stream: { media: 'text/event-stream', row: joining, when: 'always' },

@@ -3,7 +3,17 @@ import * as z from 'zod'
 import { API_LIMITS } from '../../limits.ts'
 import { list, one, problem, written } from '../../schemas/envelope.ts'
 import {
-  dryRun, epoch, eventType, index, queryNumber, reason, session, sha256, term, time, txid
+  dryRun,
+  epoch,
+  eventType,
+  index,
+  queryNumber,
+  reason,
+  session,
+  sha256,
+  term,
+  time,
+  txid
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
@@ -13,40 +23,58 @@ export type Consistency = z.output<typeof consistency>
 const newEvent = z.strictObject({ type: eventType, payload: z.unknown() })
 export type NewEvent = z.output<typeof newEvent>
 
-const logRow = z.object({
-  index,
-  term,
-  epoch: epoch.meta({ description: 'Epoch in force after the entry.' }),
-  kind: z.enum(['event', 'decision', 'configuration', 'noop']),
-  type: z.string().meta({ description: 'Type of the event, or of the internal entry.' }),
-  payload: z.unknown(),
-  hash: sha256.meta({ description: 'SHA-256 hash chain over the log up to this entry.' }),
-  at: time.nullable().meta({ description: 'Time by the clock of the leader that appended it.' }),
-  txid: txid.nullable().meta({ description: 'Transaction ID. A repeated request keeps it.' }),
-  actor: z.string().nullable(),
-  cause: z.string().optional().meta({
-    description: 'Index or transaction ID of the entry that led to this one, the task or cron job, or removed ' +
-      'KIND/NAME.'
-  }),
-  reason: z.string(),
-  outcome: z.enum(['refused', 'repeated', 'unknown']).optional().meta({
-    description: 'Absent if the entry took effect, and in an export. A refused entry and the second copy of a ' +
-      'repeated command had no effect. It is unknown for an entry of which this node has no record.'
-  }),
-  position: z.string().optional().meta({ description: 'In a stream with positions: the value for `after`.' })
-}).meta({ id: 'LogRow' })
+const logRow = z
+  .object({
+    index,
+    term,
+    epoch: epoch.meta({ description: 'Epoch in force after the entry.' }),
+    kind: z.enum(['event', 'decision', 'configuration', 'noop']),
+    type: z.string().meta({ description: 'Type of the event, or of the internal entry.' }),
+    payload: z.unknown(),
+    hash: sha256.meta({ description: 'SHA-256 hash chain over the log up to this entry.' }),
+    at: time.nullable().meta({ description: 'Time by the clock of the leader that appended it.' }),
+    txid: txid.nullable().meta({ description: 'Transaction ID. A repeated request keeps it.' }),
+    actor: z.string().nullable(),
+    cause: z
+      .string()
+      .optional()
+      .meta({
+        description:
+          'Index or transaction ID of the entry that led to this one, the task or cron job, or removed ' + 'KIND/NAME.'
+      }),
+    reason: z.string(),
+    outcome: z
+      .enum(['refused', 'repeated', 'unknown'])
+      .optional()
+      .meta({
+        description:
+          'Absent if the entry took effect, and in an export. A refused entry and the second copy of a ' +
+          'repeated command had no effect. It is unknown for an entry of which this node has no record.'
+      }),
+    position: z.string().optional().meta({ description: 'In a stream with positions: the value for `after`.' })
+  })
+  .meta({ id: 'LogRow' })
 export type LogRow = z.output<typeof logRow>
 
 /** How far a filtered stream has read. */
-export interface FollowProgress { readonly index: number, readonly position: string }
+export interface FollowProgress {
+  readonly index: number
+  readonly position: string
+}
 
 /** Whether the node of a stream is cut off, and the time since its last contact with a leader. */
-export interface FollowStatus { readonly stale: boolean, readonly ageMs: number }
+export interface FollowStatus {
+  readonly stale: boolean
+  readonly ageMs: number
+}
 
-const typeList = z.string().max(4_096).refine(
-  text => text.split(',').every(type => eventType.safeParse(type).success),
-  'expected types of entries, separated by commas'
-)
+const typeList = z
+  .string()
+  .max(4_096)
+  .refine(
+    text => text.split(',').every(type => eventType.safeParse(type).success),
+    'expected types of entries, separated by commas'
+  )
 
 const logPage = list('LogRowList', logRow).extend({
   page: z.object({
@@ -61,55 +89,70 @@ const logMatches = list(
   'LogMatchList',
   logRow
     .extend({
-      object: z.string().optional()
+      object: z
+        .string()
+        .optional()
         .meta({ description: 'KIND/NAME of the resource that the entry writes, if it is known.' }),
       member: z.string().optional().meta({ description: 'Name of the removed node that the entry is about.' })
     })
     .meta({ id: 'LogMatch' })
 ).extend({
   page: z.object({
-    next: index.nullable()
+    next: index
+      .nullable()
       .meta({ description: '`through` of the next page; null after the last. A page may be empty.' }),
     ids: z.string().meta({ description: 'Removed resources that had the name of the object.' })
   })
 })
 
 /** The log position of an event, or its error. */
-const appendResult = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('appended'), index, term, epoch, txid, dryRun: written.shape.dryRun }),
-  z.object({ type: z.literal('refused'), problem })
-]).meta({ id: 'AppendResult' })
+const appendResult = z
+  .discriminatedUnion('type', [
+    z.object({ type: z.literal('appended'), index, term, epoch, txid, dryRun: written.shape.dryRun }),
+    z.object({ type: z.literal('refused'), problem })
+  ])
+  .meta({ id: 'AppendResult' })
 export type AppendResult = z.output<typeof appendResult>
 
 export const routes = {
   'log-append': {
-    about: 'Append events. The response has a log position or an error for each event, in the same order. ' +
+    about:
+      'Append events. The response has a log position or an error for each event, in the same order. ' +
       'A declared type can refuse an event with HIVE_EVENT_INVALID or HIVE_EVENT_FORBIDDEN.',
-    method: 'POST', path: '/v1/log',
-    permission: 'operator', needsNoVoter: true,
-    body: z.strictObject({
-      events: z.array(newEvent).min(1).max(API_LIMITS.batchEventsMax),
-      session: session.optional().meta({
-        description: 'Together with `sequence`, prevents duplicates when a request is repeated.'
-      }),
-      sequence: z.int().min(1).optional()
-        .meta({ description: 'Sequence number of the first event. The others follow consecutively.' }),
-      dryRun: dryRun.optional(),
-      reason: reason.optional()
-    }).refine(
-      body => (body.session === undefined) === (body.sequence === undefined),
-      'session and sequence must be used together'
-    ),
+    method: 'POST',
+    path: '/v1/log',
+    permission: 'operator',
+    needsNoVoter: true,
+    body: z
+      .strictObject({
+        events: z.array(newEvent).min(1).max(API_LIMITS.batchEventsMax),
+        session: session.optional().meta({
+          description: 'Together with `sequence`, prevents duplicates when a request is repeated.'
+        }),
+        sequence: z
+          .int()
+          .min(1)
+          .optional()
+          .meta({ description: 'Sequence number of the first event. The others follow consecutively.' }),
+        dryRun: dryRun.optional(),
+        reason: reason.optional()
+      })
+      .refine(
+        body => (body.session === undefined) === (body.sequence === undefined),
+        'session and sequence must be used together'
+      ),
     response: list('AppendResultList', appendResult),
     errors: [...LEADER_ERRORS, 'HIVE_API_TOO_LARGE', 'HIVE_LOW_SPACE']
   },
 
   'log-read': {
     about: 'Read a page of the log; with Accept: application/x-ndjson, all entries from an index on.',
-    method: 'GET', path: '/v1/log',
+    method: 'GET',
+    path: '/v1/log',
     permission: 'viewer',
     query: z.strictObject({
-      from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional()
+      from: queryNumber(1, Number.MAX_SAFE_INTEGER)
+        .optional()
         .meta({ description: 'First index. The default is the first one on disk.' }),
       tail: queryNumber(1, 10_000).optional().meta({
         description: 'Instead of `from`: number of entries at the end of the log.'
@@ -125,12 +168,17 @@ export const routes = {
 
   'log-follow': {
     about: 'Stream new entries of the log. The event ID is the index or the position; Last-Event-ID resumes after it.',
-    method: 'GET', path: '/v1/log/follow',
+    method: 'GET',
+    path: '/v1/log/follow',
     permission: 'viewer',
     query: z.strictObject({
-      from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional()
+      from: queryNumber(1, Number.MAX_SAFE_INTEGER)
+        .optional()
         .meta({ description: 'First index. The default is the next new entry.' }),
-      after: z.string().max(64).optional()
+      after: z
+        .string()
+        .max(64)
+        .optional()
         .meta({ description: 'Instead of `from`: continue after this position. It implies `positions`.' }),
       positions: z.enum(['true', 'false']).optional().meta({ description: 'Use positions as event IDs.' }),
       type: typeList.optional().meta({ description: 'Send only entries of these types, separated by commas.' })
@@ -142,7 +190,8 @@ export const routes = {
 
   'log-search': {
     about: 'Find entries on the disk of this agent by actor and object, the latest first.',
-    method: 'GET', path: '/v1/log-search',
+    method: 'GET',
+    path: '/v1/log-search',
     permission: 'viewer',
     query: z.strictObject({
       actor: z.string().max(256).optional().meta({ description: 'KIND:NAME, or another part of the actor.' }),
@@ -158,7 +207,8 @@ export const routes = {
 
   'log-show': {
     about: 'Show an entry of the log.',
-    method: 'GET', path: '/v1/log/{index}',
+    method: 'GET',
+    path: '/v1/log/{index}',
     permission: 'viewer',
     params: z.strictObject({ index: queryNumber(1, Number.MAX_SAFE_INTEGER) }),
     query: z.strictObject({ consistency: consistency.optional() }),

@@ -3,60 +3,80 @@ import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import { hostFacts } from '../../schemas/facts.ts'
 import {
-  byName, epoch, index, milliseconds, nodeId, reason, reasonBody, reasonQuery, tags, time
+  byName,
+  epoch,
+  index,
+  milliseconds,
+  nodeId,
+  reason,
+  reasonBody,
+  reasonQuery,
+  tags,
+  time
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
 const FORCE = 'Also while the member has data, such as guests.'
 export const condition = z.enum(['self', 'alive', 'suspect', 'unreachable', 'unknown'])
 
-const member = z.object({
-  id: nodeId,
-  name: z.string(),
-  addresses: z.array(z.string()),
-  version: z.string(),
-  role: z.string().meta({ description: 'The label that it got when it joined. It starts no role.' }),
-  roles: z.array(z.string()).optional()
-    .meta({ description: 'The roles that it holds; absent if the agent is older than 0.1.4.' }),
-  tags: z.record(z.string(), z.string()).optional()
-    .meta({ description: 'Tags for selectors; absent if there are none.' }),
-  draining: z.boolean().optional()
-    .meta({ description: 'Whether the member is draining; absent if not.' }),
-  wanted: z.enum(['voter', 'member']).meta({ description: 'The desired membership.' }),
-  raft: z.enum(['voter', 'learner', 'none']).meta({ description: 'The membership in the Raft configuration.' }),
-  condition: condition.meta({
-    description: 'Unreachable if the leader declared it so; otherwise the result of this agent\'s own probes.'
-  }),
-  stopped: z.boolean().meta({ description: 'Whether it is unreachable because it was shut down cleanly.' }),
-  shutOut: z.boolean().optional().meta({ description: 'True if it is shut out, and waits for an approval.' }),
-  sinceMs: milliseconds.meta({ description: 'Duration of the current condition.' }),
-  connected: z.boolean(),
-  remoteAddress: z.string(),
-  rttMs: milliseconds.nullable(),
-  addressError: z.string().optional().meta({
-    description: 'Why this agent cannot reach the advertised addresses, although the member is connected.'
-  }),
-  behindNat: z.boolean().optional().meta({ description: 'True if it is behind NAT, and cannot be dialled.' }),
-  observedAddress: z.string().optional().meta({ description: 'Behind NAT: the IP address of its router.' }),
-  joinedIndex: index,
-  joinedEpoch: epoch,
-  joinedAt: time
-}).meta({ id: 'Member' })
+const member = z
+  .object({
+    id: nodeId,
+    name: z.string(),
+    addresses: z.array(z.string()),
+    version: z.string(),
+    role: z.string().meta({ description: 'The label that it got when it joined. It starts no role.' }),
+    roles: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'The roles that it holds; absent if the agent is older than 0.1.4.' }),
+    tags: z
+      .record(z.string(), z.string())
+      .optional()
+      .meta({ description: 'Tags for selectors; absent if there are none.' }),
+    draining: z.boolean().optional().meta({ description: 'Whether the member is draining; absent if not.' }),
+    wanted: z.enum(['voter', 'member']).meta({ description: 'The desired membership.' }),
+    raft: z.enum(['voter', 'learner', 'none']).meta({ description: 'The membership in the Raft configuration.' }),
+    condition: condition.meta({
+      description: "Unreachable if the leader declared it so; otherwise the result of this agent's own probes."
+    }),
+    stopped: z.boolean().meta({ description: 'Whether it is unreachable because it was shut down cleanly.' }),
+    shutOut: z.boolean().optional().meta({ description: 'True if it is shut out, and waits for an approval.' }),
+    sinceMs: milliseconds.meta({ description: 'Duration of the current condition.' }),
+    connected: z.boolean(),
+    remoteAddress: z.string(),
+    rttMs: milliseconds.nullable(),
+    addressError: z.string().optional().meta({
+      description: 'Why this agent cannot reach the advertised addresses, although the member is connected.'
+    }),
+    behindNat: z.boolean().optional().meta({ description: 'True if it is behind NAT, and cannot be dialled.' }),
+    observedAddress: z.string().optional().meta({ description: 'Behind NAT: the IP address of its router.' }),
+    joinedIndex: index,
+    joinedEpoch: epoch,
+    joinedAt: time
+  })
+  .meta({ id: 'Member' })
 export type Member = z.output<typeof member>
 
 const seen = z.object({
-  resource: z.string().meta({ description: 'Kind and name.' }), id: z.string(), role: z.string(), at: time,
-  ageMs: milliseconds, value: z.json()
+  resource: z.string().meta({ description: 'Kind and name.' }),
+  id: z.string(),
+  role: z.string(),
+  at: time,
+  ageMs: milliseconds,
+  value: z.json()
 })
 export type Seen = z.output<typeof seen>
 
-const memberShown = member.extend({
-  facts: hostFacts.nullable().meta({
-    description: 'Facts about its host; null if unknown.'
-  }),
-  observed: z.array(seen).default([]).meta({ description: 'Observations of resources by its roles.' }),
-  data: z.array(z.string()).optional().meta({ description: 'What it has the data of, such as vm/db.' })
-}).meta({ id: 'MemberShown' })
+const memberShown = member
+  .extend({
+    facts: hostFacts.nullable().meta({
+      description: 'Facts about its host; null if unknown.'
+    }),
+    observed: z.array(seen).default([]).meta({ description: 'Observations of resources by its roles.' }),
+    data: z.array(z.string()).optional().meta({ description: 'What it has the data of, such as vm/db.' })
+  })
+  .meta({ id: 'MemberShown' })
 export type MemberShown = z.output<typeof memberShown>
 
 const accuser = z.object({
@@ -68,28 +88,37 @@ const accuser = z.object({
   connected: z.boolean().meta({ description: 'Whether the observer had an open connection to the member.' })
 })
 
-const memberWhy = z.object({
-  id: nodeId,
-  name: z.string(),
-  condition,
-  failure: z.object({
-    index,
-    at: time,
-    observers: z.int().min(1).meta({ description: 'Observers that were reachable for the leader.' }),
-    accusers: z.array(accuser),
-    stopped: z.boolean().meta({ description: 'Whether most of them had received its shutdown notice.' }),
-    returned: z.object({ index, at: time }).nullable()
-  }).nullable().meta({ description: 'The latest time it was declared unreachable.' }),
-  accusations: z.array(accuser.extend({
-    unreachable: z.boolean().meta({
-      description: 'Whether the suspicion timeout has passed; until then, the member is suspect.'
-    }),
-    ageMs: milliseconds
-  })).meta({ description: 'Current reports that are not sufficient to declare it unreachable.' }),
-  complete: z.boolean().meta({
-    description: 'Whether these are all reports. Only the leader has them; other agents know their own.'
+const memberWhy = z
+  .object({
+    id: nodeId,
+    name: z.string(),
+    condition,
+    failure: z
+      .object({
+        index,
+        at: time,
+        observers: z.int().min(1).meta({ description: 'Observers that were reachable for the leader.' }),
+        accusers: z.array(accuser),
+        stopped: z.boolean().meta({ description: 'Whether most of them had received its shutdown notice.' }),
+        returned: z.object({ index, at: time }).nullable()
+      })
+      .nullable()
+      .meta({ description: 'The latest time it was declared unreachable.' }),
+    accusations: z
+      .array(
+        accuser.extend({
+          unreachable: z.boolean().meta({
+            description: 'Whether the suspicion timeout has passed; until then, the member is suspect.'
+          }),
+          ageMs: milliseconds
+        })
+      )
+      .meta({ description: 'Current reports that are not sufficient to declare it unreachable.' }),
+    complete: z.boolean().meta({
+      description: 'Whether these are all reports. Only the leader has them; other agents know their own.'
+    })
   })
-}).meta({ id: 'MemberWhy' })
+  .meta({ id: 'MemberWhy' })
 export type MemberWhy = z.output<typeof memberWhy>
 
 /** The result of a change to a member. */
@@ -104,8 +133,10 @@ const renamed = memberWritten.extend({ before: z.string() }).meta({ id: 'MemberR
 export const routes = {
   'member-list': {
     about: 'List members, optionally by tags.',
-    method: 'GET', path: '/v1/members',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/members',
+    permission: 'viewer',
+    openToDeployers: true,
     query: z.strictObject({ selector: z.string().max(1_024).optional() }),
     response: list('MemberList', member),
     errors: []
@@ -113,7 +144,8 @@ export const routes = {
 
   'member-show': {
     about: 'Show a member, with facts about its host.',
-    method: 'GET', path: '/v1/members/{name}',
+    method: 'GET',
+    path: '/v1/members/{name}',
     permission: 'viewer',
     params: byName,
     response: one('Member', memberShown),
@@ -122,7 +154,8 @@ export const routes = {
 
   'member-why': {
     about: 'Show which observers reported a member unreachable, when and with what evidence.',
-    method: 'GET', path: '/v1/members/{name}/why',
+    method: 'GET',
+    path: '/v1/members/{name}/why',
     permission: 'viewer',
     params: byName,
     response: one('MemberWhy', memberWhy),
@@ -131,7 +164,8 @@ export const routes = {
 
   'member-rename': {
     about: 'Rename a member.',
-    method: 'POST', path: '/v1/members/{name}/rename',
+    method: 'POST',
+    path: '/v1/members/{name}/rename',
     permission: 'admin',
     params: byName,
     body: z.strictObject({ name: z.string().min(1).max(63), reason: reason.optional() }),
@@ -141,7 +175,8 @@ export const routes = {
 
   'member-tag': {
     about: 'Add and remove tags of a member.',
-    method: 'POST', path: '/v1/members/{name}/tags',
+    method: 'POST',
+    path: '/v1/members/{name}/tags',
     permission: 'admin',
     params: byName,
     body: z.strictObject({
@@ -155,7 +190,8 @@ export const routes = {
 
   'member-remove': {
     about: 'Remove a member permanently.',
-    method: 'DELETE', path: '/v1/members/{name}',
+    method: 'DELETE',
+    path: '/v1/members/{name}',
     permission: 'admin',
     params: byName,
     query: reasonQuery.extend({ force: z.enum(['true', 'false']).optional().describe(FORCE) }),
@@ -163,10 +199,12 @@ export const routes = {
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
   },
 
-  'leave': {
+  leave: {
     about: 'Leave the cluster with this agent.',
-    method: 'POST', path: '/v1/leave',
-    permission: 'admin', needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/leave',
+    permission: 'admin',
+    needsNoVoter: true,
     body: reasonBody.extend({ force: z.boolean().optional().describe(FORCE) }),
     response: one('MemberLeft', memberWritten),
     errors: LEADER_ERRORS

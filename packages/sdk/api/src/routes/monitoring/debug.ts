@@ -12,10 +12,16 @@ const node = label.optional().meta({ description: 'Name or ID of a member. The d
 const debugQuery = z.strictObject({ node })
 
 const debugChange = z.strictObject({
-  logLevel: z.enum(['trace', 'debug', 'info', 'warn', 'error', 'reset']).optional()
+  logLevel: z
+    .enum(['trace', 'debug', 'info', 'warn', 'error', 'reset'])
+    .optional()
     .meta({ description: '`reset` is the level of agent.json.' }),
   trace: z.boolean().optional().meta({ description: 'Whether to write the Raft trace.' }),
-  forMs: z.int().min(0).max(FOR_MS_MAX).default(0)
+  forMs: z
+    .int()
+    .min(0)
+    .max(FOR_MS_MAX)
+    .default(0)
     .meta({ description: 'When the change ends by itself; with 0 it lasts until the agent stops.' }),
   reason: reason.optional()
 })
@@ -23,72 +29,84 @@ export type DebugChange = z.output<typeof debugChange>
 
 const until = time.nullable().meta({ description: 'When it ends by itself; null if it does not.' })
 
-const debugSettings = z.object({
-  node: z.string(),
-  log: z.object({
-    level: z.string(), configured: z.string().meta({ description: 'The level of agent.json.' }), until
-  }),
-  trace: z.object({
-    on: z.boolean(),
-    file: z.string().meta({ description: 'Its path on that node.' }),
-    until,
-    inRaft: z.boolean()
-      .meta({ description: 'Whether the node takes part in Raft; otherwise it has nothing to trace.' }),
-    problem: z.string().meta({ description: 'Why the last trace ended early, or empty.' })
+const debugSettings = z
+  .object({
+    node: z.string(),
+    log: z.object({
+      level: z.string(),
+      configured: z.string().meta({ description: 'The level of agent.json.' }),
+      until
+    }),
+    trace: z.object({
+      on: z.boolean(),
+      file: z.string().meta({ description: 'Its path on that node.' }),
+      until,
+      inRaft: z
+        .boolean()
+        .meta({ description: 'Whether the node takes part in Raft; otherwise it has nothing to trace.' }),
+      problem: z.string().meta({ description: 'Why the last trace ended early, or empty.' })
+    })
   })
-}).meta({ id: 'DebugSettings' })
+  .meta({ id: 'DebugSettings' })
 export type DebugSettings = z.output<typeof debugSettings>
 
 /** Internal state for checkers. The hashes are equal on all members at the same applied index. */
-const debugState = z.object({
-  id: nodeId,
-  name: z.string(),
-  cluster: z.string().nullable(),
-  epoch,
-  lineage: count,
-  term,
-  firstIndex: index,
-  commitIndex: index,
-  appliedIndex: index,
-  appliedTerm: term,
-  lastIndex: index,
-  snapshotIndex: index,
-  stateHash: z.string(),
-  chain: z
-    .object({ index, hash: z.string() }).nullable()
-    .meta({ description: 'Chain hash of the last applied entry.' }),
-  standing: z.string(),
-  voters: z.array(nodeId),
-  learners: z.array(nodeId),
-  outgoing: z.array(nodeId).meta({
-    description: 'Voters of the old configuration during a joint change. They vote as well.'
-  }),
-  leaders: z.array(z.object({ term, leader: nodeId }))
-    .meta({ description: 'Leaders seen by this agent, newest last.' }),
-  tombstones: z.array(
-    z.object({ id: nodeId, name: z.string(), how: z.enum(['left', 'removed']), index, epoch, reason: z.string() })
-  ),
-  events: count,
-  unknownEntries: count,
-  sessions: count
-}).meta({ id: 'DebugState' })
+const debugState = z
+  .object({
+    id: nodeId,
+    name: z.string(),
+    cluster: z.string().nullable(),
+    epoch,
+    lineage: count,
+    term,
+    firstIndex: index,
+    commitIndex: index,
+    appliedIndex: index,
+    appliedTerm: term,
+    lastIndex: index,
+    snapshotIndex: index,
+    stateHash: z.string(),
+    chain: z
+      .object({ index, hash: z.string() })
+      .nullable()
+      .meta({ description: 'Chain hash of the last applied entry.' }),
+    standing: z.string(),
+    voters: z.array(nodeId),
+    learners: z.array(nodeId),
+    outgoing: z.array(nodeId).meta({
+      description: 'Voters of the old configuration during a joint change. They vote as well.'
+    }),
+    leaders: z
+      .array(z.object({ term, leader: nodeId }))
+      .meta({ description: 'Leaders seen by this agent, newest last.' }),
+    tombstones: z.array(
+      z.object({ id: nodeId, name: z.string(), how: z.enum(['left', 'removed']), index, epoch, reason: z.string() })
+    ),
+    events: count,
+    unknownEntries: count,
+    sessions: count
+  })
+  .meta({ id: 'DebugState' })
 export type DebugState = z.output<typeof debugState>
 
-const debugReport = z.object({
-  status,
-  state: debugState,
-  peers: z.array(z.object({ id: nodeId, connected: z.boolean(), rttMs: milliseconds.nullable() })),
-  metrics: z.string().meta({ description: 'Those of the agent, without those of roles and problems.' }),
-  log: z.array(z.record(z.string(), z.json())).nullable().meta({
-    description: 'The end of the agent\'s log, with known messages and fields only; null if it cannot read its log.'
+const debugReport = z
+  .object({
+    status,
+    state: debugState,
+    peers: z.array(z.object({ id: nodeId, connected: z.boolean(), rttMs: milliseconds.nullable() })),
+    metrics: z.string().meta({ description: 'Those of the agent, without those of roles and problems.' }),
+    log: z.array(z.record(z.string(), z.json())).nullable().meta({
+      description: "The end of the agent's log, with known messages and fields only; null if it cannot read its log."
+    })
   })
-}).meta({ id: 'DebugReport' })
+  .meta({ id: 'DebugReport' })
 export type DebugReport = z.output<typeof debugReport>
 
 export const routes = {
   'debug-state': {
     about: 'Show the internal state for checkers and bug reports.',
-    method: 'GET', path: '/v1/debug/state',
+    method: 'GET',
+    path: '/v1/debug/state',
     permission: 'viewer',
     response: one('DebugState', debugState),
     errors: []
@@ -96,7 +114,8 @@ export const routes = {
 
   'debug-show': {
     about: 'Show the log level and the trace of an agent.',
-    method: 'GET', path: '/v1/debug/settings',
+    method: 'GET',
+    path: '/v1/debug/settings',
     permission: 'viewer',
     query: debugQuery,
     response: one('DebugSettings', debugSettings),
@@ -105,8 +124,10 @@ export const routes = {
 
   'debug-set': {
     about: 'Change the log level of an agent, or switch its trace on or off, until it stops at the latest.',
-    method: 'POST', path: '/v1/debug/settings',
-    permission: 'admin', needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/debug/settings',
+    permission: 'admin',
+    needsNoVoter: true,
     body: debugChange.extend({ node }),
     response: one('DebugSettings', debugSettings),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
@@ -114,7 +135,8 @@ export const routes = {
 
   'debug-report': {
     about: 'Get the state, the metrics and the filtered log of an agent, for a bug report.',
-    method: 'GET', path: '/v1/debug/report',
+    method: 'GET',
+    path: '/v1/debug/report',
     permission: 'viewer',
     query: debugQuery,
     response: one('DebugReport', debugReport),

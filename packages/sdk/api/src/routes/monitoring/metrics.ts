@@ -25,24 +25,32 @@ const serviceTargetsQuery = z.strictObject({
   service: z.string().max(63).optional().meta({ description: 'Only the instances of this service.' })
 })
 
-const nodeUsage = z.object({
-  node: z.string(),
-  samples: z.array(usageSample).meta({ description: 'The oldest first. They begin anew when the agent starts.' }),
-  problem: z.string().optional().meta({ description: 'Why the node did not answer.' })
-}).meta({ id: 'NodeUsage' })
+const nodeUsage = z
+  .object({
+    node: z.string(),
+    samples: z.array(usageSample).meta({ description: 'The oldest first. They begin anew when the agent starts.' }),
+    problem: z.string().optional().meta({ description: 'Why the node did not answer.' })
+  })
+  .meta({ id: 'NodeUsage' })
 export type NodeUsage = z.output<typeof nodeUsage>
 
 const usageList = list('NodeUsageList', nodeUsage)
 
-const serviceInstance = z.object({
-  service: z.string(), node: z.string(), address: z.string(), port: count, protocol: z.enum(['tcp', 'udp']),
-  tags: z.array(z.string()),
-  instance: z.string().optional().meta({ description: 'The ID of its guest, or that of its registration.' }),
-  registered: z.boolean().optional().meta({ description: 'True if it comes from service register; since 0.1.7.' }),
-  standby: z.boolean().meta({ description: 'Whether it gets traffic only while no other instance can.' }),
-  health: z.enum(['unknown', 'passing', 'failing']),
-  reason: z.string().meta({ description: 'Why it does not pass, if that is known.' })
-}).meta({ id: 'ServiceInstance' })
+const serviceInstance = z
+  .object({
+    service: z.string(),
+    node: z.string(),
+    address: z.string(),
+    port: count,
+    protocol: z.enum(['tcp', 'udp']),
+    tags: z.array(z.string()),
+    instance: z.string().optional().meta({ description: 'The ID of its guest, or that of its registration.' }),
+    registered: z.boolean().optional().meta({ description: 'True if it comes from service register; since 0.1.7.' }),
+    standby: z.boolean().meta({ description: 'Whether it gets traffic only while no other instance can.' }),
+    health: z.enum(['unknown', 'passing', 'failing']),
+    reason: z.string().meta({ description: 'Why it does not pass, if that is known.' })
+  })
+  .meta({ id: 'ServiceInstance' })
 export type ServiceInstance = z.output<typeof serviceInstance>
 
 const serviceList = list('ServiceInstanceList', serviceInstance).extend({
@@ -50,15 +58,18 @@ const serviceList = list('ServiceInstanceList', serviceInstance).extend({
 })
 
 /** The format of Prometheus's `http_sd_configs`. */
-const targetGroup =
-  z.object({ targets: z.array(z.string()), labels: z.record(z.string(), z.string()) }).meta({ id: 'TargetGroup' })
+const targetGroup = z
+  .object({ targets: z.array(z.string()), labels: z.record(z.string(), z.string()) })
+  .meta({ id: 'TargetGroup' })
 export type TargetGroup = z.output<typeof targetGroup>
 
 export const routes = {
-  'metrics': {
+  metrics: {
     about: 'Get the metrics of this node or of another one, in the OpenMetrics text format.',
-    method: 'GET', path: '/metrics',
-    permission: 'viewer', openToMonitors: true,
+    method: 'GET',
+    path: '/metrics',
+    permission: 'viewer',
+    openToMonitors: true,
     query: metricsQuery,
     response: z.string(),
     media: METRICS_MEDIA,
@@ -67,7 +78,8 @@ export const routes = {
 
   'service-list': {
     about: 'List all instances of services, with their health.',
-    method: 'GET', path: '/v1/services',
+    method: 'GET',
+    path: '/v1/services',
     permission: 'viewer',
     query: serviceTargetsQuery,
     response: serviceList,
@@ -76,7 +88,8 @@ export const routes = {
 
   'usage-list': {
     about: 'Show the present CPU, memory and disk of up to 100 nodes, or the last hour of one node.',
-    method: 'GET', path: '/v1/usage',
+    method: 'GET',
+    path: '/v1/usage',
     permission: 'viewer',
     query: z.strictObject({
       node: z.string().max(128).optional().meta({ description: 'Only this node, with its last hour.' })
@@ -87,16 +100,20 @@ export const routes = {
 
   'prometheus-nodes': {
     about: 'List the agents as targets for Prometheus.',
-    method: 'GET', path: '/v1/prometheus/nodes',
-    permission: 'viewer', openToMonitors: true,
+    method: 'GET',
+    path: '/v1/prometheus/nodes',
+    permission: 'viewer',
+    openToMonitors: true,
     response: z.array(targetGroup),
     errors: ['HIVE_API_NOT_KNOWN']
   },
 
   'prometheus-services': {
     about: 'List the instances of services as targets for Prometheus.',
-    method: 'GET', path: '/v1/prometheus/services',
-    permission: 'viewer', openToMonitors: true,
+    method: 'GET',
+    path: '/v1/prometheus/services',
+    permission: 'viewer',
+    openToMonitors: true,
     query: serviceTargetsQuery,
     response: z.array(targetGroup),
     errors: ['HIVE_API_NOT_KNOWN']

@@ -13,9 +13,14 @@ const identity = z.object({ role: z.string(), type: z.string(), object: z.string
 
 const step = z.object({
   text: z.string().meta({ description: 'Includes the command.' }),
-  command: z.array(z.string()).readonly().optional()
+  command: z
+    .array(z.string())
+    .readonly()
+    .optional()
     .meta({ description: 'Its words, beginning with the program. A word in capitals stands for a value.' }),
-  needs: z.enum(['operator', 'admin', 'root']).optional()
+  needs: z
+    .enum(['operator', 'admin', 'root'])
+    .optional()
     .meta({ description: 'Who may run the command, if the caller may not. root: on the node itself.' })
 })
 
@@ -28,28 +33,36 @@ export const clusterProblem = z
     cause: z.string(),
     remedy: z.string(),
     steps: z.array(step).readonly().optional().meta({ description: 'The remedy in parts, if its type is declared.' }),
-    impact: z.enum(['outage', 'aside']).optional()
+    impact: z
+      .enum(['outage', 'aside'])
+      .optional()
       .meta({ description: 'outage: its node or role does not work. aside: it is never why something else fails.' }),
     hidesOthers: z.boolean().optional().meta({ description: 'Other problems of its object may be unlisted.' }),
     since: time,
-    nodes: z.array(z.string())
+    nodes: z
+      .array(z.string())
       .meta({ description: 'Nodes that report it, at most 16; none if it follows from the log.' }),
     nodeCount: count,
     dependsOn: z.array(z.string()).optional().meta({ description: 'Objects whose problems would explain this one.' }),
     causedBy: identity.optional().meta({ description: 'The listed problem from which this one follows.' }),
-    isCauseInferred: z.boolean().optional()
+    isCauseInferred: z
+      .boolean()
+      .optional()
       .meta({ description: 'causedBy follows from what the object needs, not from dependsOn. It spreads no mute.' }),
     adminOnly: z.boolean().optional().meta({ description: 'It is about security or backups: only admins mute it.' }),
-    muted: z.object({ severity, until: time, reason: z.string(), by: z.enum(['order', 'cause', 'drain']) }).optional()
+    muted: z
+      .object({ severity, until: time, reason: z.string(), by: z.enum(['order', 'cause', 'drain']) })
+      .optional()
       .meta({
-        description: 'A muted problem sends no notices. Its severity is info, and this has the real one; but what ' +
+        description:
+          'A muted problem sends no notices. Its severity is info, and this has the real one; but what ' +
           'follows from the absence of a drained node stays critical if it is.'
       })
   })
   .meta({ id: 'ClusterProblem' })
 export type ClusterProblem = z.output<typeof clusterProblem>
 
-const complete = z.boolean().meta({ description: 'False if no voter answered, so that other nodes\' are missing.' })
+const complete = z.boolean().meta({ description: "False if no voter answered, so that other nodes' are missing." })
 const problemList = list('ProblemList', clusterProblem).extend({
   complete,
   apps: z
@@ -64,32 +77,42 @@ export type ProblemGroup = z.output<typeof problemGroup>
 
 export const endedProblem = clusterProblem
   .pick({ role: true, type: true, object: true, severity: true, cause: true, since: true, nodes: true })
-  .extend({ endedAt: time }).meta({ id: 'EndedProblem', description: 'Severity and cause are those at its worst.' })
+  .extend({ endedAt: time })
+  .meta({ id: 'EndedProblem', description: 'Severity and cause are those at its worst.' })
 export type EndedProblem = z.output<typeof endedProblem>
 
 const endedProblemList = list('EndedProblemList', endedProblem).extend({ complete })
 
-export const problemSummary = z.object({
-  critical: count, warning: count, info: count, complete,
-  worst: z.array(clusterProblem).meta({ description: 'The worst five.' }),
-  groups: z.array(problemGroup).optional()
-    .meta({ description: 'The worst five causes, each with its worst two effects. Absent if no problem has a cause.' }),
-  muted: z.array(identity).optional().meta({ description: 'The muted problems, if there are any.' })
-}).meta({ id: 'ProblemSummary' })
+export const problemSummary = z
+  .object({
+    critical: count,
+    warning: count,
+    info: count,
+    complete,
+    worst: z.array(clusterProblem).meta({ description: 'The worst five.' }),
+    groups: z.array(problemGroup).optional().meta({
+      description: 'The worst five causes, each with its worst two effects. Absent if no problem has a cause.'
+    }),
+    muted: z.array(identity).optional().meta({ description: 'The muted problems, if there are any.' })
+  })
+  .meta({ id: 'ProblemSummary' })
 export type ProblemSummary = z.output<typeof problemSummary>
 
 export const routes = {
   'problem-list': {
     about: 'List the problems of the cluster, worst first.',
-    method: 'GET', path: '/v1/problems',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/problems',
+    permission: 'viewer',
+    openToDeployers: true,
     response: problemList,
     errors: []
   },
 
   'problem-mute': {
     about: 'Mute a listed problem for a time. One of security or backups needs an admin.',
-    method: 'POST', path: '/v1/problems/mute',
+    method: 'POST',
+    path: '/v1/problems/mute',
     permission: 'operator',
     body: problemRef.extend({
       forMs: z.int().min(1_000).max(MUTE_MS_MAX, 'expected at most 365 days'),
@@ -101,7 +124,8 @@ export const routes = {
 
   'problem-unmute': {
     about: 'Let a muted problem count again.',
-    method: 'POST', path: '/v1/problems/unmute',
+    method: 'POST',
+    path: '/v1/problems/unmute',
     permission: 'operator',
     body: problemRef.extend({ reason: reason.optional() }),
     response: one('ProblemUnmuted', written),
@@ -110,10 +134,14 @@ export const routes = {
 
   'problem-history': {
     about: 'List the problems that have ended within 30 days, the latest first.',
-    method: 'GET', path: '/v1/problems/history',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/problems/history',
+    permission: 'viewer',
+    openToDeployers: true,
     query: z.strictObject({
-      since: z.iso.datetime({ offset: true }).optional()
+      since: z.iso
+        .datetime({ offset: true })
+        .optional()
         .meta({ description: 'Only those that ended after it. RFC 3339.' })
     }),
     response: endedProblemList,

@@ -6,106 +6,134 @@ import type { Routes } from '../../schemas/route.ts'
 import { joining } from '../cluster/joining.ts'
 import { problemSummary } from './problems.ts'
 
-const agentFacts = z.object({
-  version: z.string(),
-  nodeVersion: z.string(),
-  pid: z.int(),
-  startedAt: time,
-  dataDirectory: z.string(),
-  listen: z.array(z.string()),
-  advertise: z.array(z.string()).default([]).meta({ description: 'Addresses at which other nodes reach this one.' }),
-  tickMs: milliseconds,
-  rssBytes: count,
-  logBytes: count,
-  eventLoopDelayMs: milliseconds.meta({ description: '99th percentile since the agent started.' }),
-  diskNotes: z.array(z.string())
-    .meta({ description: 'Problems of the data directory, such as repaired damage or a full disk.' }),
-  diskFull: z.string().optional().meta({ description: 'The one of these notes which says that the disk is full.' }),
-  clockStep: z.object({
-    at: time, byMs: z.int(),
-    used: z.boolean().meta({ description: 'Whether jobs and log entries use the new time.' })
-  }).nullable().optional().meta({
-    description: 'Latest step of the system clock by ten seconds or more. Releases before 0.1.1 do not send it.'
+const agentFacts = z
+  .object({
+    version: z.string(),
+    nodeVersion: z.string(),
+    pid: z.int(),
+    startedAt: time,
+    dataDirectory: z.string(),
+    listen: z.array(z.string()),
+    advertise: z.array(z.string()).default([]).meta({ description: 'Addresses at which other nodes reach this one.' }),
+    tickMs: milliseconds,
+    rssBytes: count,
+    logBytes: count,
+    eventLoopDelayMs: milliseconds.meta({ description: '99th percentile since the agent started.' }),
+    diskNotes: z
+      .array(z.string())
+      .meta({ description: 'Problems of the data directory, such as repaired damage or a full disk.' }),
+    diskFull: z.string().optional().meta({ description: 'The one of these notes which says that the disk is full.' }),
+    clockStep: z
+      .object({
+        at: time,
+        byMs: z.int(),
+        used: z.boolean().meta({ description: 'Whether jobs and log entries use the new time.' })
+      })
+      .nullable()
+      .optional()
+      .meta({
+        description: 'Latest step of the system clock by ten seconds or more. Releases before 0.1.1 do not send it.'
+      })
   })
-}).meta({ id: 'AgentFacts' })
+  .meta({ id: 'AgentFacts' })
 
-const quorum = z.object({
-  voters: count,
-  needed: count,
-  reachable: count.meta({ description: 'Voters that are reachable for this agent, including itself.' }),
-  tolerates: count.meta({ description: 'Number of voters that can still fail without losing the quorum.' }),
-  brokenLinks: z.array(z.array(z.string())).optional().meta({
-    description: 'Names of each pair of running voters that have no connection; absent if there is none.'
+const quorum = z
+  .object({
+    voters: count,
+    needed: count,
+    reachable: count.meta({ description: 'Voters that are reachable for this agent, including itself.' }),
+    tolerates: count.meta({ description: 'Number of voters that can still fail without losing the quorum.' }),
+    brokenLinks: z.array(z.array(z.string())).optional().meta({
+      description: 'Names of each pair of running voters that have no connection; absent if there is none.'
+    })
   })
-}).meta({ id: 'Quorum' })
+  .meta({ id: 'Quorum' })
 
-export const status = z.object({
-  id: nodeId,
-  name: z.string(),
-  phase: z.enum(['joining', 'member', 'fenced']),
-  health: z.enum(['healthy', 'degraded', 'repairing', 'joining', 'fenced']),
-  cluster: z.object({ id: z.string(), name: z.string() }).nullable(),
-  epoch,
-  lineage: count,
-  degraded: z.boolean(),
-  degradedReason: z.string(),
-  leader: z.object({ id: nodeId, name: z.string() }).nullable(),
-  term,
-  firstIndex: index.meta({ description: 'First entry on the disk of this agent.' }),
-  commitIndex: index,
-  appliedIndex: index,
-  lastIndex: index,
-  snapshotIndex: index,
-  stateHash: z.string(),
-  source: z.object({
-    mode: z.enum(['raft', 'follow']),
-    standing: z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'none']),
-    from: nodeId.nullable()
-  }),
-  quorum,
-  members: z.object({
-    total: count,
-    alive: count,
-    suspect: count,
-    unreachable: count,
-    unknown: count,
-    draining: count.optional().meta({ description: 'Number of draining members; absent if there are none.' }),
-    names: z.array(z.string()).meta({ description: 'Names of unreachable members, at most 16.' })
-  }),
-  unmet: z.array(z.object({ role: z.string(), capability: z.string() })).default([]).meta({
-    description: 'Required capabilities that no reachable member provides, at most 16.'
-  }),
-  addressErrors: z.array(z.object({ name: z.string(), addresses: z.array(z.string()), error: z.string() })).default([])
-    .meta({
-      description: 'Connected members that this agent cannot reach at their advertised addresses, and this one if ' +
-        'others cannot reach it; at most 16.'
+export const status = z
+  .object({
+    id: nodeId,
+    name: z.string(),
+    phase: z.enum(['joining', 'member', 'fenced']),
+    health: z.enum(['healthy', 'degraded', 'repairing', 'joining', 'fenced']),
+    cluster: z.object({ id: z.string(), name: z.string() }).nullable(),
+    epoch,
+    lineage: count,
+    degraded: z.boolean(),
+    degradedReason: z.string(),
+    leader: z.object({ id: nodeId, name: z.string() }).nullable(),
+    term,
+    firstIndex: index.meta({ description: 'First entry on the disk of this agent.' }),
+    commitIndex: index,
+    appliedIndex: index,
+    lastIndex: index,
+    snapshotIndex: index,
+    stateHash: z.string(),
+    source: z.object({
+      mode: z.enum(['raft', 'follow']),
+      standing: z.enum(['follower', 'pre-candidate', 'candidate', 'leader', 'none']),
+      from: nodeId.nullable()
     }),
-  observedAddress: z.string().optional()
-    .meta({ description: 'The IP address of the router of this node; absent unless it is behind NAT.' }),
-  problems: problemSummary.optional().meta({ description: 'Releases before 0.1.2 do not send it.' }),
-  joinsWaiting: count,
-  events: count,
-  unknownEntries: count,
-  shutOut: z.array(z.string()).optional()
-    .meta({ description: 'Names of the members that are shut out, if any. They also count in joinsWaiting.' }),
-  heldBack: z.array(z.object({ name: z.string(), since: z.string(), behind: z.array(z.string()) })).optional()
-    .meta({ description: 'Features that wait until the nodes in `behind` run release `since`.' }),
-  neededReleases: z.array(z.object({ version: z.string(), feature: z.string(), index })).optional()
-    .meta({ description: 'Releases that every node needs, since entry `index` uses a feature of them.' }),
-  sessions: count,
-  repair: z
-    .object({ index, term }).nullable()
-    .meta({ description: 'Set while the agent fetches entries that its disk has lost. It cannot lead until then.' }),
-  joining: joining.nullable(),
-  refusedFrames: counts,
-  agent: agentFacts
-}).meta({ id: 'Status' })
+    quorum,
+    members: z.object({
+      total: count,
+      alive: count,
+      suspect: count,
+      unreachable: count,
+      unknown: count,
+      draining: count.optional().meta({ description: 'Number of draining members; absent if there are none.' }),
+      names: z.array(z.string()).meta({ description: 'Names of unreachable members, at most 16.' })
+    }),
+    unmet: z
+      .array(z.object({ role: z.string(), capability: z.string() }))
+      .default([])
+      .meta({
+        description: 'Required capabilities that no reachable member provides, at most 16.'
+      }),
+    addressErrors: z
+      .array(z.object({ name: z.string(), addresses: z.array(z.string()), error: z.string() }))
+      .default([])
+      .meta({
+        description:
+          'Connected members that this agent cannot reach at their advertised addresses, and this one if ' +
+          'others cannot reach it; at most 16.'
+      }),
+    observedAddress: z
+      .string()
+      .optional()
+      .meta({ description: 'The IP address of the router of this node; absent unless it is behind NAT.' }),
+    problems: problemSummary.optional().meta({ description: 'Releases before 0.1.2 do not send it.' }),
+    joinsWaiting: count,
+    events: count,
+    unknownEntries: count,
+    shutOut: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'Names of the members that are shut out, if any. They also count in joinsWaiting.' }),
+    heldBack: z
+      .array(z.object({ name: z.string(), since: z.string(), behind: z.array(z.string()) }))
+      .optional()
+      .meta({ description: 'Features that wait until the nodes in `behind` run release `since`.' }),
+    neededReleases: z
+      .array(z.object({ version: z.string(), feature: z.string(), index }))
+      .optional()
+      .meta({ description: 'Releases that every node needs, since entry `index` uses a feature of them.' }),
+    sessions: count,
+    repair: z
+      .object({ index, term })
+      .nullable()
+      .meta({ description: 'Set while the agent fetches entries that its disk has lost. It cannot lead until then.' }),
+    joining: joining.nullable(),
+    refusedFrames: counts,
+    agent: agentFacts
+  })
+  .meta({ id: 'Status' })
 export type Status = z.output<typeof status>
 
 export const routes = {
-  'status': {
+  status: {
     about: 'Show the status of this agent and its cluster.',
-    method: 'GET', path: '/v1/status',
+    method: 'GET',
+    path: '/v1/status',
     permission: 'viewer',
     response: one('Status', status),
     errors: []

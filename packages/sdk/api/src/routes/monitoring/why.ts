@@ -5,47 +5,66 @@ import { index, time } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { clusterProblem, endedProblem } from './problems.ts'
 
-const story = z.object({
-  steps: z.array(z.object({
-    text: z.string().meta({ description: 'One sentence for people. Its wording may change.' }),
-    index: index.meta({ description: 'The entry of the log that it tells of.' }),
-    at: time
-  })).meta({ description: 'A change of the object, then what led to it.' }),
-  origin: z.object({
-    type: z.enum(['person', 'measurement', 'unknown']).meta({ description: 'A token counts as a person.' }),
-    name: z.string().meta({ description: 'The actor of the last step without its node: `person:ann`, `role:fleet`.' })
+const story = z
+  .object({
+    steps: z
+      .array(
+        z.object({
+          text: z.string().meta({ description: 'One sentence for people. Its wording may change.' }),
+          index: index.meta({ description: 'The entry of the log that it tells of.' }),
+          at: time
+        })
+      )
+      .meta({ description: 'A change of the object, then what led to it.' }),
+    origin: z.object({
+      type: z.enum(['person', 'measurement', 'unknown']).meta({ description: 'A token counts as a person.' }),
+      name: z.string().meta({ description: 'The actor of the last step without its node: `person:ann`, `role:fleet`.' })
+    })
   })
-}).meta({ id: 'Story' })
+  .meta({ id: 'Story' })
 export type Story = z.output<typeof story>
 
-const cause = clusterProblem.pick({ object: true, severity: true, cause: true, remedy: true, steps: true }).extend({
-  type: z.string().meta({ description: 'That of a problem; or missing, halted or silent for a state that is none.' }),
-  since: time.optional(),
-  nodes: clusterProblem.shape.nodes.optional(),
-  nodeCount: clusterProblem.shape.nodeCount.optional(),
-  path: z.array(z.string()).meta({ description: 'The dependencies that lead to it, from the object of the question.' })
-}).meta({ id: 'Cause' })
+const cause = clusterProblem
+  .pick({ object: true, severity: true, cause: true, remedy: true, steps: true })
+  .extend({
+    type: z.string().meta({ description: 'That of a problem; or missing, halted or silent for a state that is none.' }),
+    since: time.optional(),
+    nodes: clusterProblem.shape.nodes.optional(),
+    nodeCount: clusterProblem.shape.nodeCount.optional(),
+    path: z
+      .array(z.string())
+      .meta({ description: 'The dependencies that lead to it, from the object of the question.' })
+  })
+  .meta({ id: 'Cause' })
 export type Cause = z.output<typeof cause>
 
 /** An agent of release 0.1.2 sends none of the optional fields. */
-const explanation = z.object({
-  object: z.string().meta({ description: 'KIND/NAME, or node/NAME.' }),
-  exists: z.boolean(),
-  causes: z.array(cause).optional()
-    .meta({ description: 'What is wrong now with it and with what it depends on, the deepest cause first.' }),
-  leads: z.array(story).optional().meta({ description: 'Changes of its dependencies just before the first cause.' }),
-  ended: z.array(endedProblem).optional()
-    .meta({ description: 'The last five problems of it and of its dependencies that have ended within a day.' }),
-  stories: z.array(story).meta({ description: 'Its latest changes, the newest first, and then its creation.' }),
-  notes: z.array(z.string()).meta({ description: 'Sentences about what is missing.' })
-}).meta({ id: 'Explanation' })
+const explanation = z
+  .object({
+    object: z.string().meta({ description: 'KIND/NAME, or node/NAME.' }),
+    exists: z.boolean(),
+    causes: z
+      .array(cause)
+      .optional()
+      .meta({ description: 'What is wrong now with it and with what it depends on, the deepest cause first.' }),
+    leads: z.array(story).optional().meta({ description: 'Changes of its dependencies just before the first cause.' }),
+    ended: z
+      .array(endedProblem)
+      .optional()
+      .meta({ description: 'The last five problems of it and of its dependencies that have ended within a day.' }),
+    stories: z.array(story).meta({ description: 'Its latest changes, the newest first, and then its creation.' }),
+    notes: z.array(z.string()).meta({ description: 'Sentences about what is missing.' })
+  })
+  .meta({ id: 'Explanation' })
 export type Explanation = z.output<typeof explanation>
 
 export const routes = {
-  'why': {
+  why: {
     about: 'Tell what is wrong with each object of a name, and how it came to its state, even if it was removed.',
-    method: 'GET', path: '/v1/why',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/why',
+    permission: 'viewer',
+    openToDeployers: true,
     query: z.strictObject({
       object: z.string().min(1).max(256).meta({ description: 'NAME, KIND/NAME, node/NAME, or an ID.' }),
       zone: z.string().max(64).optional().meta({ description: 'IANA time zone of the sentences. The default is UTC.' })

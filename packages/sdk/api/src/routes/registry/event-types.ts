@@ -7,27 +7,30 @@ import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
 const byType = z.strictObject({ type: eventType })
 
-const declaredType = z.object({
-  type: z.string(),
-  role: z.string().meta({ description: 'The role that owns it.' }),
-  enabled: z.boolean().meta({
-    description: 'Whether an enabled version of that role declares it. Appends are checked either way.'
-  }),
-  needs: z.enum(EVENT_AUTHORS).nullable().meta({
-    description: 'Who may append it besides its owner; null for every node and operator.'
-  }),
-  restrictedIndex: index.nullable().meta({ description: 'The entry after which authors were checked.' }),
-  schema: z.record(z.string(), jsonValue).meta({ description: 'Of its payload, in a subset of JSON Schema.' }),
-  producers: strings.meta({ description: 'Enabled roles that list it among the events that they append.' }),
-  consumers: strings.meta({ description: 'Enabled roles that consume it.' }),
-  declaredIndex: index
-}).meta({ id: 'DeclaredEventType' })
+const declaredType = z
+  .object({
+    type: z.string(),
+    role: z.string().meta({ description: 'The role that owns it.' }),
+    enabled: z.boolean().meta({
+      description: 'Whether an enabled version of that role declares it. Appends are checked either way.'
+    }),
+    needs: z.enum(EVENT_AUTHORS).nullable().meta({
+      description: 'Who may append it besides its owner; null for every node and operator.'
+    }),
+    restrictedIndex: index.nullable().meta({ description: 'The entry after which authors were checked.' }),
+    schema: z.record(z.string(), jsonValue).meta({ description: 'Of its payload, in a subset of JSON Schema.' }),
+    producers: strings.meta({ description: 'Enabled roles that list it among the events that they append.' }),
+    consumers: strings.meta({ description: 'Enabled roles that consume it.' }),
+    declaredIndex: index
+  })
+  .meta({ id: 'DeclaredEventType' })
 export type DeclaredEventType = z.output<typeof declaredType>
 
 export const routes = {
   'event-type-list': {
     about: 'List the declared types of events.',
-    method: 'GET', path: '/v1/event-types',
+    method: 'GET',
+    path: '/v1/event-types',
     permission: 'viewer',
     response: list('EventTypeList', declaredType),
     errors: []
@@ -35,7 +38,8 @@ export const routes = {
 
   'event-type-show': {
     about: 'Show a declared type of events. Write a slash in its name as %2F.',
-    method: 'GET', path: '/v1/event-types/{type}',
+    method: 'GET',
+    path: '/v1/event-types/{type}',
     permission: 'viewer',
     params: byType,
     response: one('EventType', declaredType),
@@ -44,7 +48,8 @@ export const routes = {
 
   'event-type-remove': {
     about: 'Remove a declaration that no enabled role has. Events of that type are no longer checked.',
-    method: 'DELETE', path: '/v1/event-types/{type}',
+    method: 'DELETE',
+    path: '/v1/event-types/{type}',
     permission: 'admin',
     params: byType,
     query: reasonQuery,

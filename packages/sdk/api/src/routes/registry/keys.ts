@@ -9,13 +9,15 @@ export const key = named(NAMES.key)
 const holder = z.string().regex(/^[\x21-\x7e]{1,128}$/)
 const byKey = z.strictObject({ key: key })
 
-const keyClaim = z.object({
-  key: z.string(),
-  holder: z.string().meta({ description: 'Any text, or the kind and name of a resource.' }),
-  resource: z.string().nullable().meta({ description: 'ID of the resource that holds it.' }),
-  index,
-  at: time
-}).meta({ id: 'KeyClaim' })
+const keyClaim = z
+  .object({
+    key: z.string(),
+    holder: z.string().meta({ description: 'Any text, or the kind and name of a resource.' }),
+    resource: z.string().nullable().meta({ description: 'ID of the resource that holds it.' }),
+    index,
+    at: time
+  })
+  .meta({ id: 'KeyClaim' })
 export type KeyClaim = z.output<typeof keyClaim>
 
 const keyWritten = written.extend({ key: z.string(), holder: z.string() }).meta({ id: 'KeyWritten' })
@@ -23,13 +25,16 @@ const keyWritten = written.extend({ key: z.string(), holder: z.string() }).meta(
 export const routes = {
   'key-list': {
     about: 'List unique keys and their holders.',
-    method: 'GET', path: '/v1/keys',
+    method: 'GET',
+    path: '/v1/keys',
     permission: 'viewer',
     query: z.strictObject({
-      family: named(NAMES.family).optional()
-        .meta({ description: 'Filter by family, the part before the dash: `ip`.' }),
+      family: named(NAMES.family).optional().meta({ description: 'Filter by family, the part before the dash: `ip`.' }),
       holder: z.string().max(256).optional(),
-      selector: z.string().max(2_048).optional()
+      selector: z
+        .string()
+        .max(2_048)
+        .optional()
         .meta({ description: 'Filter by tags of the resource that holds the key.' })
     }),
     response: list('KeyList', keyClaim),
@@ -38,7 +43,8 @@ export const routes = {
 
   'key-show': {
     about: 'Show the holder of a unique key.',
-    method: 'GET', path: '/v1/keys/{key}',
+    method: 'GET',
+    path: '/v1/keys/{key}',
     permission: 'viewer',
     params: byKey,
     response: one('KeyClaim', keyClaim),
@@ -47,8 +53,10 @@ export const routes = {
 
   'key-claim': {
     about: 'Claim a unique key. If it is taken, the error names the holder.',
-    method: 'POST', path: '/v1/keys',
-    permission: 'operator', needsNoVoter: true,
+    method: 'POST',
+    path: '/v1/keys',
+    permission: 'operator',
+    needsNoVoter: true,
     body: z.strictObject({ key, holder, reason: reason.optional() }),
     response: one('KeyClaimed', keyWritten),
     errors: LEADER_ERRORS
@@ -56,8 +64,10 @@ export const routes = {
 
   'key-release': {
     about: 'Release a unique key.',
-    method: 'DELETE', path: '/v1/keys/{key}',
-    permission: 'operator', needsNoVoter: true,
+    method: 'DELETE',
+    path: '/v1/keys/{key}',
+    permission: 'operator',
+    needsNoVoter: true,
     params: byKey,
     query: z.strictObject({ holder, reason: reason.optional() }),
     response: one('KeyReleased', keyWritten),

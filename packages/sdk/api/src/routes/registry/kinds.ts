@@ -9,19 +9,21 @@ export const kind = named(NAMES.word)
 const schema = z.record(z.string(), jsonValue)
 const kindParams = z.strictObject({ name: kind })
 
-const kindShown = z.object({
-  name: z.string(),
-  schema: schema.meta({
-    description: 'A subset of JSON Schema. A field with `key` claims a unique key of that family.'
-  }),
-  role: z.string().nullable().default(null).meta({
-    description: 'The role that defined it; null if an operator did.'
-  }),
-  revision: z.int().min(1),
-  resources: z.int().min(0).meta({ description: 'Number of resources of this kind.' }),
-  changedIndex: index,
-  changedAt: time
-}).meta({ id: 'Kind' })
+const kindShown = z
+  .object({
+    name: z.string(),
+    schema: schema.meta({
+      description: 'A subset of JSON Schema. A field with `key` claims a unique key of that family.'
+    }),
+    role: z.string().nullable().default(null).meta({
+      description: 'The role that defined it; null if an operator did.'
+    }),
+    revision: z.int().min(1),
+    resources: z.int().min(0).meta({ description: 'Number of resources of this kind.' }),
+    changedIndex: index,
+    changedAt: time
+  })
+  .meta({ id: 'Kind' })
 export type Kind = z.output<typeof kindShown>
 
 const kindWritten = written
@@ -31,7 +33,8 @@ const kindWritten = written
 export const routes = {
   'kind-list': {
     about: 'List resource kinds with a schema.',
-    method: 'GET', path: '/v1/kinds',
+    method: 'GET',
+    path: '/v1/kinds',
     permission: 'viewer',
     response: list('KindList', kindShown),
     errors: []
@@ -39,7 +42,8 @@ export const routes = {
 
   'kind-show': {
     about: 'Show a resource kind and its schema.',
-    method: 'GET', path: '/v1/kinds/{name}',
+    method: 'GET',
+    path: '/v1/kinds/{name}',
     permission: 'viewer',
     params: kindParams,
     response: one('Kind', kindShown),
@@ -48,7 +52,8 @@ export const routes = {
 
   'kind-define': {
     about: 'Define or replace the schema of a resource kind.',
-    method: 'POST', path: '/v1/kinds',
+    method: 'POST',
+    path: '/v1/kinds',
     permission: 'admin',
     body: z.strictObject({
       name: kind,
@@ -65,7 +70,8 @@ export const routes = {
 
   'kind-remove': {
     about: 'Remove the schema of a resource kind.',
-    method: 'DELETE', path: '/v1/kinds/{name}',
+    method: 'DELETE',
+    path: '/v1/kinds/{name}',
     permission: 'admin',
     params: kindParams,
     query: reasonQuery,

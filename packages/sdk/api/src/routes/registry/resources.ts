@@ -7,7 +7,17 @@ import * as z from 'zod'
 import { API_LIMITS } from '../../limits.ts'
 import { list, one, problem, written } from '../../schemas/envelope.ts'
 import {
-  count, dryRun, index, jsonValue, label, milliseconds, named, nodeId, reason, tags, time
+  count,
+  dryRun,
+  index,
+  jsonValue,
+  label,
+  milliseconds,
+  named,
+  nodeId,
+  reason,
+  tags,
+  time
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { key } from './keys.ts'
@@ -25,41 +35,47 @@ const parent = z.union([resourceRef, z.literal('')])
 
 const byResource = z.strictObject({ name: resourceRef })
 
-const resource = z.object({
-  id: z.string(),
-  kind: z.string(),
-  name: z.string(),
-  definition,
-  tags,
-  parent: z.string().meta({ description: 'ID of the parent resource or member, or empty.' }),
-  parentName: z.string().meta({ description: 'Name of the parent: `vm/web`, or the name of a member.' }),
-  keys: z.array(z.string()).meta({
-    description: 'Unique keys of the resource; those from the schema of its kind come last.'
-  }),
-  version: z.int().min(1),
-  createdIndex: index,
-  createdAt: time,
-  changedIndex: index,
-  changedAt: time
-}).meta({ id: 'Resource' })
+const resource = z
+  .object({
+    id: z.string(),
+    kind: z.string(),
+    name: z.string(),
+    definition,
+    tags,
+    parent: z.string().meta({ description: 'ID of the parent resource or member, or empty.' }),
+    parentName: z.string().meta({ description: 'Name of the parent: `vm/web`, or the name of a member.' }),
+    keys: z.array(z.string()).meta({
+      description: 'Unique keys of the resource; those from the schema of its kind come last.'
+    }),
+    version: z.int().min(1),
+    createdIndex: index,
+    createdAt: time,
+    changedIndex: index,
+    changedAt: time
+  })
+  .meta({ id: 'Resource' })
 export type Resource = z.output<typeof resource>
 
-const observation = z.object({
-  member: z.string().meta({ description: 'Name of the member that reported it.' }),
-  memberId: nodeId,
-  role: z.string(),
-  at: time.meta({ description: 'Time of the last change, by the clock of that member.' }),
-  ageMs: milliseconds,
-  reachable: z.boolean().meta({ description: 'Whether the member is reachable. If not, this is its last report.' }),
-  boot: count,
-  seq: count.meta({ description: 'Sequence number of the report since start number `boot` of the agent.' }),
-  value: z.json()
-}).meta({ id: 'Observation' })
+const observation = z
+  .object({
+    member: z.string().meta({ description: 'Name of the member that reported it.' }),
+    memberId: nodeId,
+    role: z.string(),
+    at: time.meta({ description: 'Time of the last change, by the clock of that member.' }),
+    ageMs: milliseconds,
+    reachable: z.boolean().meta({ description: 'Whether the member is reachable. If not, this is its last report.' }),
+    boot: count,
+    seq: count.meta({ description: 'Sequence number of the report since start number `boot` of the agent.' }),
+    value: z.json()
+  })
+  .meta({ id: 'Observation' })
 export type Observation = z.output<typeof observation>
 
-const resourceShown = resource.extend({
-  observed: z.array(observation).default([]).meta({ description: 'Observations by roles, newest first.' })
-}).meta({ id: 'ResourceShown' })
+const resourceShown = resource
+  .extend({
+    observed: z.array(observation).default([]).meta({ description: 'Observations by roles, newest first.' })
+  })
+  .meta({ id: 'ResourceShown' })
 
 const resourceWritten = written
   .extend({ resource: z.object({ id: z.string(), kind: z.string(), name: z.string(), version: z.int().min(0) }) })
@@ -67,16 +83,19 @@ const resourceWritten = written
 
 const kindAndName = { kind: z.string(), name: z.string() }
 
-const resourceOutcome = z.discriminatedUnion('outcome', [
-  z.object({ ...kindAndName, outcome: z.enum(['created', 'changed', 'unchanged']) }),
-  z.object({ ...kindAndName, outcome: z.literal('refused'), problem })
-]).meta({ id: 'ResourceOutcome' })
+const resourceOutcome = z
+  .discriminatedUnion('outcome', [
+    z.object({ ...kindAndName, outcome: z.enum(['created', 'changed', 'unchanged']) }),
+    z.object({ ...kindAndName, outcome: z.literal('refused'), problem })
+  ])
+  .meta({ id: 'ResourceOutcome' })
 export type ResourceOutcome = z.output<typeof resourceOutcome>
 
 export const routes = {
   'resource-list': {
     about: 'List resources, optionally by kind, tags or parent.',
-    method: 'GET', path: '/v1/resources',
+    method: 'GET',
+    path: '/v1/resources',
     permission: 'viewer',
     query: z.strictObject({
       kind: kind.optional(),
@@ -92,7 +111,8 @@ export const routes = {
 
   'resource-show': {
     about: 'Show a resource. The name can be NAME, KIND/NAME or an ID.',
-    method: 'GET', path: '/v1/resources/{name}',
+    method: 'GET',
+    path: '/v1/resources/{name}',
     permission: 'viewer',
     params: byResource,
     response: one('Resource', resourceShown),
@@ -101,7 +121,8 @@ export const routes = {
 
   'resource-create': {
     about: 'Create a resource and claim its unique keys.',
-    method: 'POST', path: '/v1/resources',
+    method: 'POST',
+    path: '/v1/resources',
     permission: 'operator',
     body: z.strictObject({
       id: label.max(64).optional(),
@@ -120,12 +141,12 @@ export const routes = {
 
   'resource-change': {
     about: 'Change a resource. Omitted fields stay the same.',
-    method: 'POST', path: '/v1/resources/{name}',
+    method: 'POST',
+    path: '/v1/resources/{name}',
     permission: 'operator',
     params: byResource,
     body: z.strictObject({
-      version: z.int().min(1).optional()
-        .meta({ description: 'Expected current version. The default is any version.' }),
+      version: z.int().min(1).optional().meta({ description: 'Expected current version. The default is any version.' }),
       name: name.optional(),
       definition: definition.optional(),
       tags: tags.optional(),
@@ -140,11 +161,13 @@ export const routes = {
 
   'resource-remove': {
     about: 'Remove a resource and release its unique keys.',
-    method: 'DELETE', path: '/v1/resources/{name}',
+    method: 'DELETE',
+    path: '/v1/resources/{name}',
     permission: 'operator',
     params: byResource,
     query: z.strictObject({
-      version: z.coerce.number<number>().int().min(1).optional(), reason: reason.optional()
+      version: z.coerce.number<number>().int().min(1).optional(),
+      reason: reason.optional()
     }),
     response: one('ResourceRemoved', resourceWritten),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
@@ -152,7 +175,8 @@ export const routes = {
 
   'resource-batch': {
     about: 'Create resources, or change their definitions. The response has an outcome for each, in the same order.',
-    method: 'POST', path: '/v1/resource-batches',
+    method: 'POST',
+    path: '/v1/resource-batches',
     permission: 'operator',
     body: z.strictObject({
       resources: z.array(z.strictObject({ kind, name, definition })).min(1).max(API_LIMITS.batchEventsMax),

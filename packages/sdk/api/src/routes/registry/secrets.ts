@@ -10,17 +10,19 @@ const secretParams = z.strictObject({ name })
 /** The length of the largest secret in base64. */
 const TEXT_MAX = Math.ceil(LIMITS.secretBytesMax / 3) * 4
 
-const secret = z.object({
-  name: z.string(),
-  version: z.int().min(1),
-  roles: z.array(z.string()).meta({ description: 'Roles that may read it.' }),
-  readable: z.boolean().nullable().meta({
-    description: 'Whether voters have the key that it is encrypted with; null when no voter answered.'
-  }),
-  needsOldKey: z.boolean().optional().meta({ description: 'Whether the last rotation has not reached it yet.' }),
-  changedIndex: index,
-  changedAt: time
-}).meta({ id: 'Secret' })
+const secret = z
+  .object({
+    name: z.string(),
+    version: z.int().min(1),
+    roles: z.array(z.string()).meta({ description: 'Roles that may read it.' }),
+    readable: z.boolean().nullable().meta({
+      description: 'Whether voters have the key that it is encrypted with; null when no voter answered.'
+    }),
+    needsOldKey: z.boolean().optional().meta({ description: 'Whether the last rotation has not reached it yet.' }),
+    changedIndex: index,
+    changedAt: time
+  })
+  .meta({ id: 'Secret' })
 export type Secret = z.output<typeof secret>
 
 const recoveryKey = z.string().nullable().meta({
@@ -31,20 +33,23 @@ const secretWritten = written
   .extend({
     secret: z.object({ name: z.string(), version: z.int().min(0) }),
     recoveryKey,
-    isNewKey: z.boolean().optional()
-      .meta({ description: 'At the first use of a key: false if it is that of secret-found, which is not shown again.' })
+    isNewKey: z.boolean().optional().meta({
+      description: 'At the first use of a key: false if it is that of secret-found, which is not shown again.'
+    })
   })
   .meta({ id: 'SecretWritten' })
 
 const secretRemoved = written.extend({ secret: z.object({ name: z.string() }) }).meta({ id: 'SecretRemoved' })
 
-const secretKeyRotated = z.object({
-  index,
-  secrets: z.int().min(0),
-  unreadable: z.array(z.string()).meta({ description: 'Secrets whose key is lost. Set them again.' }),
-  left: z.array(z.string()).meta({ description: 'Secrets that still need the old key. Rotate again.' }),
-  recoveryKey: z.string()
-}).meta({ id: 'SecretKeyRotated' })
+const secretKeyRotated = z
+  .object({
+    index,
+    secrets: z.int().min(0),
+    unreadable: z.array(z.string()).meta({ description: 'Secrets whose key is lost. Set them again.' }),
+    left: z.array(z.string()).meta({ description: 'Secrets that still need the old key. Rotate again.' }),
+    recoveryKey: z.string()
+  })
+  .meta({ id: 'SecretKeyRotated' })
 
 const secretKeyFounded = z.object({ recoveryKey }).meta({ id: 'SecretKeyFounded' })
 const secretsUnlocked = z.object({ secrets: z.int().min(0) }).meta({ id: 'SecretsUnlocked' })
@@ -52,7 +57,8 @@ const secretsUnlocked = z.object({ secrets: z.int().min(0) }).meta({ id: 'Secret
 export const routes = {
   'secret-list': {
     about: 'List secrets, without their values.',
-    method: 'GET', path: '/v1/secrets',
+    method: 'GET',
+    path: '/v1/secrets',
     permission: 'viewer',
     response: list('SecretList', secret),
     errors: []
@@ -60,7 +66,8 @@ export const routes = {
 
   'secret-show': {
     about: 'Show a secret, without its value.',
-    method: 'GET', path: '/v1/secrets/{name}',
+    method: 'GET',
+    path: '/v1/secrets/{name}',
     permission: 'viewer',
     params: secretParams,
     response: one('Secret', secret),
@@ -69,14 +76,21 @@ export const routes = {
 
   'secret-set': {
     about: 'Set the value of a secret, or the roles that may read it.',
-    method: 'POST', path: '/v1/secrets',
+    method: 'POST',
+    path: '/v1/secrets',
     permission: 'admin',
     body: z.strictObject({
       name,
-      value: z.string().max(TEXT_MAX, `expected at most ${LIMITS.secretBytesMax} bytes`)
-        .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'expected base64').optional()
+      value: z
+        .string()
+        .max(TEXT_MAX, `expected at most ${LIMITS.secretBytesMax} bytes`)
+        .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'expected base64')
+        .optional()
         .meta({ description: 'The value in base64. Without it the secret keeps its value.' }),
-      roles: z.array(z.string().regex(/^[a-z][a-z0-9-]{0,62}$/)).max(LIMITS.roleWordsMax).optional()
+      roles: z
+        .array(z.string().regex(/^[a-z][a-z0-9-]{0,62}$/))
+        .max(LIMITS.roleWordsMax)
+        .optional()
         .meta({ description: 'Roles that may read it. Without them they stay the same; a new secret has none.' }),
       reason: reason.optional()
     }),
@@ -86,7 +100,8 @@ export const routes = {
 
   'secret-remove': {
     about: 'Remove a secret.',
-    method: 'DELETE', path: '/v1/secrets/{name}',
+    method: 'DELETE',
+    path: '/v1/secrets/{name}',
     permission: 'admin',
     params: secretParams,
     query: reasonQuery,
@@ -96,13 +111,19 @@ export const routes = {
 
   'secret-rotate': {
     about: 'Encrypt all secrets with a new key. Only this response contains the new recovery key.',
-    method: 'POST', path: '/v1/secret-keys/rotate',
+    method: 'POST',
+    path: '/v1/secret-keys/rotate',
     permission: 'admin',
     body: z.strictObject({
-      recoveryKey: z.string().max(256).optional().meta({
-        description: 'The new key, which the caller has made and kept. Only with it does an interrupted ' +
-          'rotation finish by itself.'
-      }),
+      recoveryKey: z
+        .string()
+        .max(256)
+        .optional()
+        .meta({
+          description:
+            'The new key, which the caller has made and kept. Only with it does an interrupted ' +
+            'rotation finish by itself.'
+        }),
       reason: reason.optional()
     }),
     response: one('SecretKeyRotated', secretKeyRotated),
@@ -111,7 +132,8 @@ export const routes = {
 
   'secret-found': {
     about: 'Make the first key of a new cluster. Only the first response contains the recovery key.',
-    method: 'POST', path: '/v1/secret-keys/found',
+    method: 'POST',
+    path: '/v1/secret-keys/found',
     permission: 'admin',
     body: z.strictObject({}),
     response: one('SecretKeyFounded', secretKeyFounded),
@@ -120,7 +142,8 @@ export const routes = {
 
   'secret-unlock': {
     about: 'Make secrets readable with a recovery key, after all voters that had the key are lost.',
-    method: 'POST', path: '/v1/secret-keys/unlock',
+    method: 'POST',
+    path: '/v1/secret-keys/unlock',
     permission: 'admin',
     body: z.strictObject({ recoveryKey: z.string().max(256) }),
     response: one('SecretsUnlocked', secretsUnlocked),

@@ -3,7 +3,17 @@ import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import {
-  byName, count, dryRun, index, label, milliseconds, named, reason, reasonBody, reasonQuery, time
+  byName,
+  count,
+  dryRun,
+  index,
+  label,
+  milliseconds,
+  named,
+  reason,
+  reasonBody,
+  reasonQuery,
+  time
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { taskBody, taskState, taskWritten } from './tasks.ts'
@@ -20,51 +30,73 @@ const result = z.object({
   problem: z.string().meta({ description: 'Why the task has failed, or an empty string.' })
 })
 
-const cronJob = z.object({
-  name: jobName,
-  schedule: z.string(),
-  zone: z.string(),
-  task: z.object({
-    role: z.string(), action: z.string(), input: z.record(z.string(), z.json()), members: z.array(z.string()),
-    any: z.boolean(), queue: z.string(), holds: z.boolean(), triesMax: z.int().min(1),
-    selector: z.string().optional().meta({ description: 'Run only on holders with these tags, evaluated at each run.' })
-  }),
-  catchUp,
-  overlaps: z.boolean().meta({ description: 'Whether to run the job while the task of an earlier run is open.' }),
-  jitterMs: milliseconds,
-  paused: z.boolean(),
-  nextAt: time.nullable().meta({ description: 'Next scheduled run, without jitter; null while it is paused.' }),
-  nextRuns: z.array(time).optional().meta({
-    description: 'Next scheduled runs: five of a single job, one in a list. Releases before 0.1.1 send none.'
-  }),
-  actor: z.string(),
-  addedIndex: index,
-  addedAt: time,
-  tickedAt: time.meta({ description: 'Time of the latest run, or when the job was added or resumed.' }),
-  runs: count.meta({ description: 'Number of runs that added a task.' }),
-  lastResult: result.optional().meta({
-    description: 'The last run that succeeded or failed, scheduled or not, while its task is kept. Since 0.1.5.'
-  }),
-  history: z.array(z.object({
-    scheduled: time, at: time, index, task: z.string(),
-    result: result.optional().meta({ description: 'Present while its task is kept. Since 0.1.5.' }),
-    missed: count.meta({ description: 'Missed runs before this one that were skipped.' }),
-    note: z.string().meta({ description: 'Why the run added no task, or an empty string.' })
-  })).max(LIMITS.jobHistoryMax).meta({ description: 'The latest runs, newest last.' })
-}).meta({ id: 'CronJob' })
+const cronJob = z
+  .object({
+    name: jobName,
+    schedule: z.string(),
+    zone: z.string(),
+    task: z.object({
+      role: z.string(),
+      action: z.string(),
+      input: z.record(z.string(), z.json()),
+      members: z.array(z.string()),
+      any: z.boolean(),
+      queue: z.string(),
+      holds: z.boolean(),
+      triesMax: z.int().min(1),
+      selector: z
+        .string()
+        .optional()
+        .meta({ description: 'Run only on holders with these tags, evaluated at each run.' })
+    }),
+    catchUp,
+    overlaps: z.boolean().meta({ description: 'Whether to run the job while the task of an earlier run is open.' }),
+    jitterMs: milliseconds,
+    paused: z.boolean(),
+    nextAt: time.nullable().meta({ description: 'Next scheduled run, without jitter; null while it is paused.' }),
+    nextRuns: z.array(time).optional().meta({
+      description: 'Next scheduled runs: five of a single job, one in a list. Releases before 0.1.1 send none.'
+    }),
+    actor: z.string(),
+    addedIndex: index,
+    addedAt: time,
+    tickedAt: time.meta({ description: 'Time of the latest run, or when the job was added or resumed.' }),
+    runs: count.meta({ description: 'Number of runs that added a task.' }),
+    lastResult: result.optional().meta({
+      description: 'The last run that succeeded or failed, scheduled or not, while its task is kept. Since 0.1.5.'
+    }),
+    history: z
+      .array(
+        z.object({
+          scheduled: time,
+          at: time,
+          index,
+          task: z.string(),
+          result: result.optional().meta({ description: 'Present while its task is kept. Since 0.1.5.' }),
+          missed: count.meta({ description: 'Missed runs before this one that were skipped.' }),
+          note: z.string().meta({ description: 'Why the run added no task, or an empty string.' })
+        })
+      )
+      .max(LIMITS.jobHistoryMax)
+      .meta({ description: 'The latest runs, newest last.' })
+  })
+  .meta({ id: 'CronJob' })
 export type CronJob = z.output<typeof cronJob>
 
-const cronAdded = written.extend({
-  job: z.object({ name: label }),
-  nextAt: time.optional().meta({ description: 'First scheduled run. Releases before 0.1.1 do not send it.' })
-}).meta({ id: 'CronJobAdded' })
+const cronAdded = written
+  .extend({
+    job: z.object({ name: label }),
+    nextAt: time.optional().meta({ description: 'First scheduled run. Releases before 0.1.1 do not send it.' })
+  })
+  .meta({ id: 'CronJobAdded' })
 
 const cronWritten = written.extend({ job: z.object({ name: label }) }).meta({ id: 'CronJobWritten' })
 
 export const routes = {
   'cron-list': {
     about: 'List scheduled jobs.',
-    method: 'GET', path: '/v1/cron',
+    method: 'GET',
+    path: '/v1/cron',
     permission: 'viewer',
     response: list('CronJobList', cronJob),
     errors: []
@@ -72,7 +104,8 @@ export const routes = {
 
   'cron-show': {
     about: 'Show a job and its latest runs.',
-    method: 'GET', path: '/v1/cron/{name}',
+    method: 'GET',
+    path: '/v1/cron/{name}',
     permission: 'viewer',
     params: byName,
     response: one('CronJob', cronJob),
@@ -81,11 +114,15 @@ export const routes = {
 
   'cron-add': {
     about: 'Schedule a task.',
-    method: 'POST', path: '/v1/cron',
+    method: 'POST',
+    path: '/v1/cron',
     permission: 'operator',
     body: z.strictObject({
       name: jobName,
-      schedule: z.string().min(1).max(128)
+      schedule: z
+        .string()
+        .min(1)
+        .max(128)
         .meta({ description: 'Cron expression with five fields, or six with seconds first, or @daily and similar.' }),
       zone: z.string().min(1).max(64).default('UTC').meta({ description: 'IANA time zone.' }),
       task: taskBody.omit({ id: true, reason: true }),
@@ -101,7 +138,8 @@ export const routes = {
 
   'cron-remove': {
     about: 'Remove a job. Its open tasks continue.',
-    method: 'DELETE', path: '/v1/cron/{name}',
+    method: 'DELETE',
+    path: '/v1/cron/{name}',
     permission: 'operator',
     params: byName,
     query: reasonQuery,
@@ -111,7 +149,8 @@ export const routes = {
 
   'cron-pause': {
     about: 'Pause or resume a job. Runs that are missed meanwhile are not made up for.',
-    method: 'POST', path: '/v1/cron/{name}/pause',
+    method: 'POST',
+    path: '/v1/cron/{name}/pause',
     permission: 'operator',
     params: byName,
     body: z.strictObject({ paused: z.boolean(), reason: reason.optional() }),
@@ -121,7 +160,8 @@ export const routes = {
 
   'cron-run': {
     about: 'Run a job now.',
-    method: 'POST', path: '/v1/cron/{name}/run',
+    method: 'POST',
+    path: '/v1/cron/{name}/run',
     permission: 'operator',
     params: byName,
     body: reasonBody,

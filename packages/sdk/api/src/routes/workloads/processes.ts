@@ -21,62 +21,70 @@ const states = ['STARTING', 'ONLINE', 'STOPPING', 'OFFLINE', 'FAILED', 'UNKNOWN'
 const state = z.enum(states)
 export type ProcessState = z.output<typeof state>
 
-const process = z.object({
-  id: z.string().meta({ description: 'Empty in a dry run.' }),
-  name: z.string(),
-  node: z.string().meta({ description: 'Name of its node; empty if the node was removed.' }),
-  nodeId: z.string(),
-  role: roleName,
-  template,
-  instance: z.int().min(1),
-  managed: z.boolean().meta({ description: 'Whether hivemind starts and stops it, or only watches it.' }),
-  wanted: z.enum(['online', 'offline', 'watched']),
-  state: state.meta({
-    description: 'The actual state; UNKNOWN while the node is unreachable or has not reported it yet.'
-  }),
-  last: state.meta({ description: 'The last reported state, even if the node is unreachable.' }),
-  settled: z.boolean().meta({ description: 'Whether the node has acted on the current desired state.' }),
-  since: time.nullable(),
-  pid: z.int().nullable(),
-  ends: count.meta({ description: 'Consecutive exits within a minute of their start.' }),
-  restarts: count.optional().meta({
-    description: 'Restarts after an exit, since it was last started on request. Nodes before 0.1.5 report none.'
-  }),
-  problem: z.string(),
-  endpoints: z.array(z.object({ name: z.string(), port: z.int() })),
-  command: z.array(z.string()).meta({ description: 'Program and arguments; empty if it is not managed.' }),
-  environment: z.record(z.string(), z.string()),
-  settings: z.record(z.string(), z.string()),
-  stop: z.object({ signal: z.string(), ms: z.int(), kills: z.boolean() }),
-  user: z.string().nullable().default(null).meta({
-    description: 'Account to run as; null for the account of the agent.'
-  }),
-  keys: z.array(z.string()),
-  version: z.int().min(0),
-  changedIndex: index,
-  changedAt: time
-}).meta({ id: 'Process' })
+const process = z
+  .object({
+    id: z.string().meta({ description: 'Empty in a dry run.' }),
+    name: z.string(),
+    node: z.string().meta({ description: 'Name of its node; empty if the node was removed.' }),
+    nodeId: z.string(),
+    role: roleName,
+    template,
+    instance: z.int().min(1),
+    managed: z.boolean().meta({ description: 'Whether hivemind starts and stops it, or only watches it.' }),
+    wanted: z.enum(['online', 'offline', 'watched']),
+    state: state.meta({
+      description: 'The actual state; UNKNOWN while the node is unreachable or has not reported it yet.'
+    }),
+    last: state.meta({ description: 'The last reported state, even if the node is unreachable.' }),
+    settled: z.boolean().meta({ description: 'Whether the node has acted on the current desired state.' }),
+    since: time.nullable(),
+    pid: z.int().nullable(),
+    ends: count.meta({ description: 'Consecutive exits within a minute of their start.' }),
+    restarts: count.optional().meta({
+      description: 'Restarts after an exit, since it was last started on request. Nodes before 0.1.5 report none.'
+    }),
+    problem: z.string(),
+    endpoints: z.array(z.object({ name: z.string(), port: z.int() })),
+    command: z.array(z.string()).meta({ description: 'Program and arguments; empty if it is not managed.' }),
+    environment: z.record(z.string(), z.string()),
+    settings: z.record(z.string(), z.string()),
+    stop: z.object({ signal: z.string(), ms: z.int(), kills: z.boolean() }),
+    user: z.string().nullable().default(null).meta({
+      description: 'Account to run as; null for the account of the agent.'
+    }),
+    keys: z.array(z.string()),
+    version: z.int().min(0),
+    changedIndex: index,
+    changedAt: time
+  })
+  .meta({ id: 'Process' })
 export type Process = z.output<typeof process>
 
-const processesWritten = z.object({
-  place,
-  node: z.object({ id: nodeId, name: z.string() }),
-  enabled: z.array(z.string()).meta({ description: 'Roles that were newly enabled on the node.' }),
-  processes: z.array(process)
-}).meta({ id: 'ProcessesWritten' })
+const processesWritten = z
+  .object({
+    place,
+    node: z.object({ id: nodeId, name: z.string() }),
+    enabled: z.array(z.string()).meta({ description: 'Roles that were newly enabled on the node.' }),
+    processes: z.array(process)
+  })
+  .meta({ id: 'ProcessesWritten' })
 export type ProcessesWritten = z.output<typeof processesWritten>
 
 const processWritten = z.object({ place, process }).meta({ id: 'ProcessWritten' })
 export type ProcessWritten = z.output<typeof processWritten>
 
-const printed = z.object({
-  name: z.string(), lines: z.array(z.string()).meta({ description: 'Oldest first.' })
-}).meta({ id: 'ProcessLines' })
+const printed = z
+  .object({
+    name: z.string(),
+    lines: z.array(z.string()).meta({ description: 'Oldest first.' })
+  })
+  .meta({ id: 'ProcessLines' })
 
 export const routes = {
   'process-list': {
     about: 'List processes, optionally by node, role or tags.',
-    method: 'GET', path: '/v1/processes',
+    method: 'GET',
+    path: '/v1/processes',
     permission: 'viewer',
     query: z.strictObject({
       node: node.optional(),
@@ -91,7 +99,8 @@ export const routes = {
 
   'process-show': {
     about: 'Show a process.',
-    method: 'GET', path: '/v1/processes/{name}',
+    method: 'GET',
+    path: '/v1/processes/{name}',
     permission: 'viewer',
     params: byProcess,
     response: one('Process', process),
@@ -100,19 +109,27 @@ export const routes = {
 
   'process-add': {
     about: 'Add roles and their processes to a node and allocate ports, all or nothing.',
-    method: 'POST', path: '/v1/processes',
+    method: 'POST',
+    path: '/v1/processes',
     permission: 'operator',
     body: z.strictObject({
       node,
-      roles: z.array(z.strictObject({
-        role: z.string().min(1).max(1_024).meta({ description: 'Name of a role.' }),
-        source: localSource.optional().meta({ description: 'Location of its code if the role is not enabled yet.' }),
-        template: template.optional().meta({ description: 'Template of the role. The default is all templates.' }),
-        settings: templateSettings.default({}),
-        bare: z.boolean().default(false).meta({
-          description: 'Whether a role without templates is allowed; it is only enabled.'
-        })
-      })).min(1).max(LIMITS.rolesAtOnceMax),
+      roles: z
+        .array(
+          z.strictObject({
+            role: z.string().min(1).max(1_024).meta({ description: 'Name of a role.' }),
+            source: localSource
+              .optional()
+              .meta({ description: 'Location of its code if the role is not enabled yet.' }),
+            template: template.optional().meta({ description: 'Template of the role. The default is all templates.' }),
+            settings: templateSettings.default({}),
+            bare: z.boolean().default(false).meta({
+              description: 'Whether a role without templates is allowed; it is only enabled.'
+            })
+          })
+        )
+        .min(1)
+        .max(LIMITS.rolesAtOnceMax),
       dryRun: z.boolean().default(false),
       reason: reason.optional()
     }),
@@ -122,14 +139,16 @@ export const routes = {
 
   'process-want': {
     about: 'Start, stop or restart a managed process.',
-    method: 'POST', path: '/v1/processes/{name}/wanted',
+    method: 'POST',
+    path: '/v1/processes/{name}/wanted',
     permission: 'operator',
     params: byProcess,
     body: z.strictObject({
       wanted: z.enum(['online', 'offline', 'restarted']).meta({
         description: 'The desired state. `restarted` means online, after stopping the current process.'
       }),
-      dryRun: z.boolean().default(false), reason: reason.optional()
+      dryRun: z.boolean().default(false),
+      reason: reason.optional()
     }),
     response: one('ProcessWanted', processWritten),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
@@ -137,7 +156,8 @@ export const routes = {
 
   'process-remove': {
     about: 'Remove a stopped process and release its ports.',
-    method: 'DELETE', path: '/v1/processes/{name}',
+    method: 'DELETE',
+    path: '/v1/processes/{name}',
     permission: 'operator',
     params: byProcess,
     query: z.strictObject({ force: flag, dryRun: flag, reason: reason.optional() }),
@@ -147,7 +167,8 @@ export const routes = {
 
   'process-lines': {
     about: 'Show the latest output of a process. A node that does not vote needs a token for that of another node.',
-    method: 'GET', path: '/v1/processes/{name}/lines',
+    method: 'GET',
+    path: '/v1/processes/{name}/lines',
     permission: 'viewer',
     params: byProcess,
     query: z.strictObject({ lines: z.coerce.number<number>().int().min(1).max(10_000).default(100) }),

@@ -8,43 +8,58 @@ import { roleName } from './roles.ts'
 
 const askParams = z.strictObject({ name: roleName, ask: named(NAMES.role) })
 
-const on = z.string().min(1).max(128).optional().meta({
-  description: 'Name or ID of the holder to ask, or `all`. By default this member answers if it holds the role, ' +
-    'otherwise a holder that can be reached.'
-})
+const on = z
+  .string()
+  .min(1)
+  .max(128)
+  .optional()
+  .meta({
+    description:
+      'Name or ID of the holder to ask, or `all`. By default this member answers if it holds the role, ' +
+      'otherwise a holder that can be reached.'
+  })
 
 const lastWrite = written.optional().meta({ description: 'The last entry that the role has written for the request.' })
 
 /** The answer of one node, or one value of a streamed answer. If the node failed, the row has `problem` instead. */
-const roleAnswerRow = z.object({
-  node: z.string().meta({ description: 'Name of the member that answers.' }),
-  value: z.json().optional(),
-  written: lastWrite,
-  problem: problem.optional()
-}).meta({ id: 'RoleAnswerRow' })
+const roleAnswerRow = z
+  .object({
+    node: z.string().meta({ description: 'Name of the member that answers.' }),
+    value: z.json().optional(),
+    written: lastWrite,
+    problem: problem.optional()
+  })
+  .meta({ id: 'RoleAnswerRow' })
 export type RoleAnswerRow = z.output<typeof roleAnswerRow>
 
-const roleAnswer = z.object({
-  role: roleName,
-  ask: z.string(),
-  answer: z.json().meta({ description: 'The answer; a list of its values if it is streamed; null with `on=all`.' }),
-  node: z.string().optional().meta({ description: 'Name of the member that answered.' }),
-  written: lastWrite,
-  losses: z.array(z.string()).optional()
-    .meta({ description: 'What a dry run has found that the request takes away. Each text completes "this ...".' }),
-  fromLog: z.boolean().optional().meta({ description: 'True if no holder has answered: this is what the log says.' }),
-  answers: z.array(roleAnswerRow).optional().meta({ description: 'The answers of all holders, with `on=all`.' })
-}).meta({ id: 'RoleAnswer' })
+const roleAnswer = z
+  .object({
+    role: roleName,
+    ask: z.string(),
+    answer: z.json().meta({ description: 'The answer; a list of its values if it is streamed; null with `on=all`.' }),
+    node: z.string().optional().meta({ description: 'Name of the member that answered.' }),
+    written: lastWrite,
+    losses: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'What a dry run has found that the request takes away. Each text completes "this ...".' }),
+    fromLog: z.boolean().optional().meta({ description: 'True if no holder has answered: this is what the log says.' }),
+    answers: z.array(roleAnswerRow).optional().meta({ description: 'The answers of all holders, with `on=all`.' })
+  })
+  .meta({ id: 'RoleAnswer' })
 export type RoleAnswer = z.output<typeof roleAnswer>
 
 export const routes = {
   'role-look': {
     about: 'Send a read-only query to a role; with Accept: application/x-ndjson, get a streamed answer as it comes.',
-    method: 'GET', path: '/v1/roles/{name}/asks/{ask}',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/roles/{name}/asks/{ask}',
+    permission: 'viewer',
+    openToDeployers: true,
     params: askParams,
     query: z.strictObject({
-      input: z.string().max(8_192).default('{}').meta({ description: 'Input as JSON.' }), on
+      input: z.string().max(8_192).default('{}').meta({ description: 'Input as JSON.' }),
+      on
     }),
     response: one('RoleAnswer', roleAnswer),
     stream: { media: 'application/x-ndjson', row: roleAnswerRow, when: 'accepted' },
@@ -53,11 +68,16 @@ export const routes = {
 
   'role-ask': {
     about: 'Send a request to a role. The answer is that of a query.',
-    method: 'POST', path: '/v1/roles/{name}/asks/{ask}',
-    permission: 'operator', openToDeployers: true,
+    method: 'POST',
+    path: '/v1/roles/{name}/asks/{ask}',
+    permission: 'operator',
+    openToDeployers: true,
     params: askParams,
     body: z.strictObject({
-      input: jsonValue.default({}), on, reason: reason.optional(), dryRun: dryRun.optional()
+      input: jsonValue.default({}),
+      on,
+      reason: reason.optional(),
+      dryRun: dryRun.optional()
     }),
     response: one('RoleAnswer', roleAnswer),
     stream: { media: 'application/x-ndjson', row: roleAnswerRow, when: 'accepted' },

@@ -6,22 +6,30 @@ import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
 const codeParams = z.strictObject({ sha256: z.string().regex(/^[0-9a-f]{64}$/) })
 
-const codeReceived = z.object({
-  sha256: z.string(), bytes: count, received: count.meta({ description: 'Bytes that this agent has.' })
-}).meta({ id: 'RoleCodeReceived' })
+const codeReceived = z
+  .object({
+    sha256: z.string(),
+    bytes: count,
+    received: count.meta({ description: 'Bytes that this agent has.' })
+  })
+  .meta({ id: 'RoleCodeReceived' })
 
-const codeShared = z.object({
-  sha256: z.string(),
-  bytes: count,
-  enough: z.boolean().meta({ description: 'Whether a majority of the voters has all of it.' }),
-  copies: z.array(z.object({ name: z.string(), received: count, problem: z.string() }))
-    .meta({ description: 'What each voter has.' })
-}).meta({ id: 'RoleCodeShared' })
+const codeShared = z
+  .object({
+    sha256: z.string(),
+    bytes: count,
+    enough: z.boolean().meta({ description: 'Whether a majority of the voters has all of it.' }),
+    copies: z
+      .array(z.object({ name: z.string(), received: count, problem: z.string() }))
+      .meta({ description: 'What each voter has.' })
+  })
+  .meta({ id: 'RoleCodeShared' })
 
 export const routes = {
   'role-code-send': {
     about: 'Send a part of an archive with the code of a role to this agent.',
-    method: 'POST', path: '/v1/role-code/{sha256}',
+    method: 'POST',
+    path: '/v1/role-code/{sha256}',
     permission: 'admin',
     params: codeParams,
     body: z.strictObject({
@@ -35,7 +43,8 @@ export const routes = {
 
   'role-code-share': {
     about: 'Distribute an archive to the voters. A role can be enabled when a majority of them has its code.',
-    method: 'POST', path: '/v1/role-code/{sha256}/copies',
+    method: 'POST',
+    path: '/v1/role-code/{sha256}/copies',
     permission: 'admin',
     params: codeParams,
     body: z.strictObject({

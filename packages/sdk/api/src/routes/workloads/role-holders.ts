@@ -16,7 +16,8 @@ const roleOnNode = {
 export const routes = {
   'role-restart': {
     about: 'Restart the process of a role on one node. The role is not ready there until the new process is.',
-    method: 'POST', path: '/v1/roles/{name}/restart',
+    method: 'POST',
+    path: '/v1/roles/{name}/restart',
     permission: 'admin',
     params: byRole,
     body: z.strictObject({ on: holder, reason: reason.optional() }),
@@ -26,11 +27,14 @@ export const routes = {
 
   'role-move': {
     about: 'Give a role with a limited number of holders to another node.',
-    method: 'POST', path: '/v1/roles/{name}/move',
+    method: 'POST',
+    path: '/v1/roles/{name}/move',
     permission: 'admin',
     params: byRole,
     body: z.strictObject({
-      to: member.meta({ description: 'Name or ID of the new holder.' }), from: holder, reason: reason.optional()
+      to: member.meta({ description: 'Name or ID of the new holder.' }),
+      from: holder,
+      reason: reason.optional()
     }),
     response: one('RoleMoved', written.extend(roleOnNode).meta({ id: 'RoleMoved' })),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']

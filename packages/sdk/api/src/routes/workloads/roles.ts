@@ -29,12 +29,20 @@ const source = z.object({
 
 const roleBody = z.strictObject({
   source,
-  members: z.array(z.string().min(1).max(128)).max(1_000).default([])
+  members: z
+    .array(z.string().min(1).max(128))
+    .max(1_000)
+    .default([])
     .meta({ description: 'Names or IDs of members that may run it; empty for all.' }),
-  selector: z.string().max(1_024).default('').meta({
-    description: 'Use members with these tags, also those that join or get them later. With `members`, use those of ' +
-      'them that have the tags now.'
-  }),
+  selector: z
+    .string()
+    .max(1_024)
+    .default('')
+    .meta({
+      description:
+        'Use members with these tags, also those that join or get them later. With `members`, use those of ' +
+        'them that have the tags now.'
+    }),
   config: settings.default({}),
   user: named(NAMES.account).optional().meta({
     description: 'Account to run as. The default is the account of the agent.'
@@ -61,141 +69,206 @@ const roleConsumer = z
   .meta({ id: 'RoleConsumer' })
 export type RoleConsumer = z.output<typeof roleConsumer>
 
-export const roleHere = z.object({
-  state: z.enum(['starting', 'working', 'ready', 'failing', 'waiting', 'suspended', 'stopping', 'refused']),
-  pid: z.int().nullable(),
-  asleep: z.boolean().optional().meta({ description: 'It has nothing to do, and has no process until it has.' }),
-  fence: index.nullable(),
-  crashes: count.meta({ description: 'Consecutive exits of its process within a minute of their start.' }),
-  lastEnd: z.string(),
-  againMs: milliseconds.nullable().meta({
-    description: 'Time until the next start; null if it is running or should not run.'
-  }),
-  reconciledIndex: index.meta({ description: 'Applied index of the last state that the role has reconciled.' }),
-  reconcilingMs: milliseconds.default(0).meta({
-    description: 'How long the role has been working on the present state; 0 if it has finished.'
-  }),
-  stalled: z.boolean().optional().meta({ description: 'Its work on the present state makes no progress.' }),
-  problem: z.string(),
-  report: z.string().meta({ description: 'Status text of the role.' }),
-  rssBytes: count,
-  revision: count.optional().meta({ description: 'The revision of the role that its process runs.' }),
-  missingPackages: strings.default([]).meta({ description: 'System packages that it needs and the node lacks.' }),
-  missingSecrets: strings.default([]).meta({ description: 'Secrets that it asked for and did not get.' }),
-  consumers: z.array(roleConsumer).optional().meta({ description: 'Absent for a role without consumers.' }),
-  words: strings.meta({ description: 'The latest lines of output.' })
-}).meta({ id: 'RoleHere' })
+export const roleHere = z
+  .object({
+    state: z.enum(['starting', 'working', 'ready', 'failing', 'waiting', 'suspended', 'stopping', 'refused']),
+    pid: z.int().nullable(),
+    asleep: z.boolean().optional().meta({ description: 'It has nothing to do, and has no process until it has.' }),
+    fence: index.nullable(),
+    crashes: count.meta({ description: 'Consecutive exits of its process within a minute of their start.' }),
+    lastEnd: z.string(),
+    againMs: milliseconds.nullable().meta({
+      description: 'Time until the next start; null if it is running or should not run.'
+    }),
+    reconciledIndex: index.meta({ description: 'Applied index of the last state that the role has reconciled.' }),
+    reconcilingMs: milliseconds.default(0).meta({
+      description: 'How long the role has been working on the present state; 0 if it has finished.'
+    }),
+    stalled: z.boolean().optional().meta({ description: 'Its work on the present state makes no progress.' }),
+    problem: z.string(),
+    report: z.string().meta({ description: 'Status text of the role.' }),
+    rssBytes: count,
+    revision: count.optional().meta({ description: 'The revision of the role that its process runs.' }),
+    missingPackages: strings.default([]).meta({ description: 'System packages that it needs and the node lacks.' }),
+    missingSecrets: strings.default([]).meta({ description: 'Secrets that it asked for and did not get.' }),
+    consumers: z.array(roleConsumer).optional().meta({ description: 'Absent for a role without consumers.' }),
+    words: strings.meta({ description: 'The latest lines of output.' })
+  })
+  .meta({ id: 'RoleHere' })
 export type RoleHere = z.output<typeof roleHere>
 
-const roleUpdate = z.object({
-  version: z.string(),
-  source,
-  revision: z.int().min(1).meta({ description: 'The new revision.' }),
-  done: count.meta({ description: 'Holders with the new version.' }),
-  left: count.meta({ description: 'Reachable holders that do not have it yet.' }),
-  turn: z.string().nullable().meta({ description: 'Name of the member that is updating.' }),
-  failed: z.object({ member: z.string(), problem: z.string() }).nullable()
-    .meta({ description: 'Where the update failed. It is stopped until it is resumed or aborted.' })
-}).meta({ id: 'RoleUpdate' })
+const roleUpdate = z
+  .object({
+    version: z.string(),
+    source,
+    revision: z.int().min(1).meta({ description: 'The new revision.' }),
+    done: count.meta({ description: 'Holders with the new version.' }),
+    left: count.meta({ description: 'Reachable holders that do not have it yet.' }),
+    turn: z.string().nullable().meta({ description: 'Name of the member that is updating.' }),
+    failed: z
+      .object({ member: z.string(), problem: z.string() })
+      .nullable()
+      .meta({ description: 'Where the update failed. It is stopped until it is resumed or aborted.' })
+  })
+  .meta({ id: 'RoleUpdate' })
 export type RoleUpdate = z.output<typeof roleUpdate>
 
-const role = z.object({
-  name: roleName,
-  version: z.string(),
-  source,
-  holders: z.int().min(0).meta({ description: 'Number of holders; 0 for all members.' }),
-  members: strings
-    .meta({ description: 'Members that may run it; empty for all, or for those with the tags of `selector`.' }),
-  selector: z.string().nullable().default(null).meta({
-    description: 'Tags of members that may run it, also of those that join later; null for none.'
-  }),
-  user: z.string().nullable().default(null).meta({
-    description: 'Account to run as; null for the account of the agent.'
-  }),
-  performs: strings,
-  requires: strings,
-  observes: strings.default([]).meta({ description: 'Resource kinds that it observes.' }),
-  bootstrapRequires: strings,
-  unmet: strings.meta({ description: 'Required capabilities that no reachable member provides.' }),
-  degraded: z.enum(['continue', 'stop']),
-  config: settings,
-  actions: z.array(z.object({
-    name: z.string(), about: z.string(), repeatable: z.boolean(),
-    needs: z.literal('admin').optional().meta({ description: 'Absent if operators may run it.' })
-  }))
-    .meta({ description: 'Actions for tasks.' }),
-  consumes: z.array(z.object({
-    name: z.string(), events: strings, from: z.enum(['now', 'oldest']),
-    resumes: z.boolean().meta({ description: 'Whether the role keeps the position in a store of its own.' })
-  })).optional().meta({ description: 'Its consumers of events; absent for none.' }),
-  eventTypes: z.array(z.object({ type: z.string(), needs: z.enum(EVENT_AUTHORS).nullable() })).optional()
-    .meta({ description: 'The types of events that it declares. Since 0.1.7.' }),
-  warnings: strings.optional()
-    .meta({ description: 'Likely mistakes in its definition; each completes "this role ...". Since 0.1.7.' }),
-  templates: z.array(z.object({
-    name: z.string(), about: z.string(), multiplicity: count, opens: strings, managed: z.boolean()
-  })).meta({ description: 'Templates for processes.' }),
-  code: z.object({
-    bytes: count.meta({ description: 'Size of its archive on this node; 0 if it is not here.' }),
-    storedBytes: count.meta({ description: 'Size of all archives on this node.' })
-  }).nullable().default(null).meta({ description: 'Its code, if that is distributed in an archive.' }),
-  kinds: z.array(z.object({
-    name: z.string(), fields: strings,
-    alike: z.boolean().meta({ description: 'Whether the current schema matches this version of the role.' })
-  })).default([]).meta({ description: 'Resource kinds that it defines.' }),
-  revision: z.int().min(1),
-  update: roleUpdate.nullable().default(null).meta({ description: 'The rolling update in progress, if any.' }),
-  previous: z.object({ version: z.string(), source, config: settings }).nullable().default(null)
-    .meta({ description: 'The version before, if its code is kept.' }),
-  changedIndex: index,
-  changedAt: time,
-  holding: z.array(z.object({
-    id: nodeId, name: z.string(), fence: index, reachable: z.boolean()
-  })).meta({ description: 'Its holders, at most 100.' }),
-  holdingCount: count.meta({ description: 'Number of reachable holders.' }),
-  here: roleHere.nullable().meta({ description: 'Its state on this node; null if it does not run here.' })
-}).meta({ id: 'Role' })
+const role = z
+  .object({
+    name: roleName,
+    version: z.string(),
+    source,
+    holders: z.int().min(0).meta({ description: 'Number of holders; 0 for all members.' }),
+    members: strings.meta({
+      description: 'Members that may run it; empty for all, or for those with the tags of `selector`.'
+    }),
+    selector: z.string().nullable().default(null).meta({
+      description: 'Tags of members that may run it, also of those that join later; null for none.'
+    }),
+    user: z.string().nullable().default(null).meta({
+      description: 'Account to run as; null for the account of the agent.'
+    }),
+    performs: strings,
+    requires: strings,
+    observes: strings.default([]).meta({ description: 'Resource kinds that it observes.' }),
+    bootstrapRequires: strings,
+    unmet: strings.meta({ description: 'Required capabilities that no reachable member provides.' }),
+    degraded: z.enum(['continue', 'stop']),
+    config: settings,
+    actions: z
+      .array(
+        z.object({
+          name: z.string(),
+          about: z.string(),
+          repeatable: z.boolean(),
+          needs: z.literal('admin').optional().meta({ description: 'Absent if operators may run it.' })
+        })
+      )
+      .meta({ description: 'Actions for tasks.' }),
+    consumes: z
+      .array(
+        z.object({
+          name: z.string(),
+          events: strings,
+          from: z.enum(['now', 'oldest']),
+          resumes: z.boolean().meta({ description: 'Whether the role keeps the position in a store of its own.' })
+        })
+      )
+      .optional()
+      .meta({ description: 'Its consumers of events; absent for none.' }),
+    eventTypes: z
+      .array(z.object({ type: z.string(), needs: z.enum(EVENT_AUTHORS).nullable() }))
+      .optional()
+      .meta({ description: 'The types of events that it declares. Since 0.1.7.' }),
+    warnings: strings
+      .optional()
+      .meta({ description: 'Likely mistakes in its definition; each completes "this role ...". Since 0.1.7.' }),
+    templates: z
+      .array(
+        z.object({
+          name: z.string(),
+          about: z.string(),
+          multiplicity: count,
+          opens: strings,
+          managed: z.boolean()
+        })
+      )
+      .meta({ description: 'Templates for processes.' }),
+    code: z
+      .object({
+        bytes: count.meta({ description: 'Size of its archive on this node; 0 if it is not here.' }),
+        storedBytes: count.meta({ description: 'Size of all archives on this node.' })
+      })
+      .nullable()
+      .default(null)
+      .meta({ description: 'Its code, if that is distributed in an archive.' }),
+    kinds: z
+      .array(
+        z.object({
+          name: z.string(),
+          fields: strings,
+          alike: z.boolean().meta({ description: 'Whether the current schema matches this version of the role.' })
+        })
+      )
+      .default([])
+      .meta({ description: 'Resource kinds that it defines.' }),
+    revision: z.int().min(1),
+    update: roleUpdate.nullable().default(null).meta({ description: 'The rolling update in progress, if any.' }),
+    previous: z
+      .object({ version: z.string(), source, config: settings })
+      .nullable()
+      .default(null)
+      .meta({ description: 'The version before, if its code is kept.' }),
+    changedIndex: index,
+    changedAt: time,
+    holding: z
+      .array(
+        z.object({
+          id: nodeId,
+          name: z.string(),
+          fence: index,
+          reachable: z.boolean()
+        })
+      )
+      .meta({ description: 'Its holders, at most 100.' }),
+    holdingCount: count.meta({ description: 'Number of reachable holders.' }),
+    here: roleHere.nullable().meta({ description: 'Its state on this node; null if it does not run here.' })
+  })
+  .meta({ id: 'Role' })
 export type Role = z.output<typeof role>
 
-const described = z.object({
-  name: roleName,
-  version: z.string(),
-  enabled: z.string().meta({ description: 'The enabled version.' }),
-  fits: z.boolean().meta({ description: 'Whether this code can run in place of the enabled version.' }),
-  differs: strings.meta({ description: 'Fields of the manifest that differ from the enabled version.' }),
-  undeclared: strings.optional().meta({ description: 'Asks and actions that do not say who may use them.' })
-}).meta({ id: 'RoleDescribed' })
+const described = z
+  .object({
+    name: roleName,
+    version: z.string(),
+    enabled: z.string().meta({ description: 'The enabled version.' }),
+    fits: z.boolean().meta({ description: 'Whether this code can run in place of the enabled version.' }),
+    differs: strings.meta({ description: 'Fields of the manifest that differ from the enabled version.' }),
+    undeclared: strings.optional().meta({ description: 'Asks and actions that do not say who may use them.' })
+  })
+  .meta({ id: 'RoleDescribed' })
 
 const roleWritten = written
-  .extend({ role: z.object({
-    name: z.string(), version: z.string(), revision: z.int().min(0),
-    selector: z.string().optional().meta({
-      description: 'The selector that it keeps. Absent when it was applied to the present members only.'
-    }),
-    config: settings.optional().meta({ description: 'Its settings with their defaults, when they were written.' }),
-    actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
-    consumers: z.array(z.object({ name: z.string(), events: strings })).optional()
-      .meta({ description: 'The consumers of the new version. Since 0.1.6.' }),
-    warnings: strings.optional()
-      .meta({ description: 'What the change means for events; each completes "this ...". Since 0.1.7.' }),
-    companion: z.string().optional().meta({ description: 'A role that it needs, and that was enabled with it.' }),
-    adopts: strings.optional()
-      .meta({ description: 'Kinds whose schema was defined by an operator, and is now its own.' })
-  }) })
+  .extend({
+    role: z.object({
+      name: z.string(),
+      version: z.string(),
+      revision: z.int().min(0),
+      selector: z.string().optional().meta({
+        description: 'The selector that it keeps. Absent when it was applied to the present members only.'
+      }),
+      config: settings.optional().meta({ description: 'Its settings with their defaults, when they were written.' }),
+      actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
+      consumers: z
+        .array(z.object({ name: z.string(), events: strings }))
+        .optional()
+        .meta({ description: 'The consumers of the new version. Since 0.1.6.' }),
+      warnings: strings
+        .optional()
+        .meta({ description: 'What the change means for events; each completes "this ...". Since 0.1.7.' }),
+      companion: z.string().optional().meta({ description: 'A role that it needs, and that was enabled with it.' }),
+      adopts: strings
+        .optional()
+        .meta({ description: 'Kinds whose schema was defined by an operator, and is now its own.' })
+    })
+  })
   .meta({ id: 'RoleWritten' })
 
 export const routes = {
   'role-list': {
     about: 'List enabled roles, their holders, and their state on this node.',
-    method: 'GET', path: '/v1/roles',
-    permission: 'viewer', openToDeployers: true,
+    method: 'GET',
+    path: '/v1/roles',
+    permission: 'viewer',
+    openToDeployers: true,
     response: list('RoleList', role),
     errors: []
   },
 
   'role-show': {
     about: 'Show a role.',
-    method: 'GET', path: '/v1/roles/{name}',
+    method: 'GET',
+    path: '/v1/roles/{name}',
     permission: 'viewer',
     params: byRole,
     response: one('Role', role),
@@ -204,7 +277,8 @@ export const routes = {
 
   'role-enable': {
     about: 'Enable a role, or change its settings, members or version. This agent reads its code.',
-    method: 'POST', path: '/v1/roles',
+    method: 'POST',
+    path: '/v1/roles',
     permission: 'admin',
     body: roleBody,
     response: one('RoleEnabled', roleWritten),
@@ -212,9 +286,11 @@ export const routes = {
   },
 
   'role-update': {
-    about: 'Start a rolling update of a role, one holder at a time. It stops at the first failure. Or ' +
+    about:
+      'Start a rolling update of a role, one holder at a time. It stops at the first failure. Or ' +
       'change its members.',
-    method: 'POST', path: '/v1/roles/{name}/update',
+    method: 'POST',
+    path: '/v1/roles/{name}/update',
     permission: 'admin',
     params: byRole,
     body: z.strictObject({
@@ -234,7 +310,8 @@ export const routes = {
 
   'role-update-decide': {
     about: 'Resume a stopped update, or return to the previous version.',
-    method: 'POST', path: '/v1/roles/{name}/update/decide',
+    method: 'POST',
+    path: '/v1/roles/{name}/update/decide',
     permission: 'admin',
     params: byRole,
     body: z.strictObject({
@@ -247,7 +324,8 @@ export const routes = {
 
   'role-describe': {
     about: 'Compare the code of a role on this node with the enabled version.',
-    method: 'POST', path: '/v1/roles/{name}/describe',
+    method: 'POST',
+    path: '/v1/roles/{name}/describe',
     permission: 'admin',
     params: byRole,
     body: z.strictObject({}),
@@ -257,7 +335,8 @@ export const routes = {
 
   'role-disable': {
     about: 'Disable a role, on all members or on one.',
-    method: 'DELETE', path: '/v1/roles/{name}',
+    method: 'DELETE',
+    path: '/v1/roles/{name}',
     permission: 'admin',
     params: byRole,
     query: z.strictObject({

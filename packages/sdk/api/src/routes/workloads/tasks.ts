@@ -42,39 +42,43 @@ export const taskBody = z.strictObject({
   reason: reason.optional()
 })
 
-const task = z.object({
-  id: z.string(),
-  role: z.string(),
-  action: z.string(),
-  input,
-  queue: z.string().meta({ description: 'Name of the queue, or empty.' }),
-  holds: z.boolean().meta({
-    description: 'Whether a failure blocks the queue until the task is retried or cancelled.'
-  }),
-  triesMax: z.int().min(1),
-  state: taskState,
-  waitsFor: z.string().meta({ description: 'Why the task is not running, or an empty string.' }),
-  targets: z.record(targetState, count).meta({ description: 'Number of targets in each state.' }),
-  open: count.meta({ description: 'Number of targets without a final state.' }),
-  actor: z.string(),
-  cause: z.string().meta({ description: 'What caused the task, or an empty string if an operator added it.' }),
-  addedIndex: index,
-  addedAt: time,
-  endedIndex: index,
-  endedAt: time.nullable()
-}).meta({ id: 'Task' })
+const task = z
+  .object({
+    id: z.string(),
+    role: z.string(),
+    action: z.string(),
+    input,
+    queue: z.string().meta({ description: 'Name of the queue, or empty.' }),
+    holds: z.boolean().meta({
+      description: 'Whether a failure blocks the queue until the task is retried or cancelled.'
+    }),
+    triesMax: z.int().min(1),
+    state: taskState,
+    waitsFor: z.string().meta({ description: 'Why the task is not running, or an empty string.' }),
+    targets: z.record(targetState, count).meta({ description: 'Number of targets in each state.' }),
+    open: count.meta({ description: 'Number of targets without a final state.' }),
+    actor: z.string(),
+    cause: z.string().meta({ description: 'What caused the task, or an empty string if an operator added it.' }),
+    addedIndex: index,
+    addedAt: time,
+    endedIndex: index,
+    endedAt: time.nullable()
+  })
+  .meta({ id: 'Task' })
 export type Task = z.output<typeof task>
 
 const taskShown = task.extend({ ledger: z.array(ledgerRow) }).meta({ id: 'TaskShown' })
 export type TaskShown = z.output<typeof taskShown>
 
-export const taskWritten = written.extend({ task: z.object({ id: z.string(), targets: count }) })
+export const taskWritten = written
+  .extend({ task: z.object({ id: z.string(), targets: count }) })
   .meta({ id: 'TaskWritten' })
 
 export const routes = {
   'task-list': {
     about: 'List open tasks in the order of execution, then completed ones, newest last.',
-    method: 'GET', path: '/v1/tasks',
+    method: 'GET',
+    path: '/v1/tasks',
     permission: 'viewer',
     query: z.strictObject({
       state: taskState.optional(),
@@ -91,14 +95,18 @@ export const routes = {
 
   'task-show': {
     about: 'Show a task and its results. With `open`, wait until the number of open targets changes.',
-    method: 'GET', path: '/v1/tasks/{id}',
+    method: 'GET',
+    path: '/v1/tasks/{id}',
     permission: 'viewer',
     params: byId,
     query: z.strictObject({
-      open: queryNumber(0, LIMITS.taskTargetsMax).optional().meta({
-        description: 'Long polling: respond when the number of open targets differs from this one, or shortly ' +
-          'before the deadline.'
-      })
+      open: queryNumber(0, LIMITS.taskTargetsMax)
+        .optional()
+        .meta({
+          description:
+            'Long polling: respond when the number of open targets differs from this one, or shortly ' +
+            'before the deadline.'
+        })
     }),
     response: one('Task', taskShown),
     errors: ['HIVE_NOT_FOUND']
@@ -106,7 +114,8 @@ export const routes = {
 
   'task-add': {
     about: 'Run an action of a role on its holders.',
-    method: 'POST', path: '/v1/tasks',
+    method: 'POST',
+    path: '/v1/tasks',
     permission: 'operator',
     body: taskBody,
     response: one('TaskAdded', taskWritten),
@@ -115,7 +124,8 @@ export const routes = {
 
   'task-retry': {
     about: 'Retry a task where it failed, was cancelled or was lost.',
-    method: 'POST', path: '/v1/tasks/{id}/retry',
+    method: 'POST',
+    path: '/v1/tasks/{id}/retry',
     permission: 'operator',
     params: byId,
     body: reasonBody,
@@ -125,7 +135,8 @@ export const routes = {
 
   'task-cancel': {
     about: 'Cancel a task and ask running actions to stop.',
-    method: 'POST', path: '/v1/tasks/{id}/cancel',
+    method: 'POST',
+    path: '/v1/tasks/{id}/cancel',
     permission: 'operator',
     params: byId,
     body: reasonBody,

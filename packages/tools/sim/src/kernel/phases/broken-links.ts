@@ -29,11 +29,13 @@ const SETTLED_TICKS = 3_000
 const STEP_TICKS = 150
 
 const UNREST = {
-  ...NO_FAULTS, crashPermille: 2, transferPermille: 4,
+  ...NO_FAULTS,
+  crashPermille: 2,
+  transferPermille: 4,
   machine: { ...NO_FAULTS.machine, pausePermille: 1, pauseTicksMax: 100 }
 }
 
-export async function breakLinks (sim: KernelSimulation): Promise<void> {
+export async function breakLinks(sim: KernelSimulation): Promise<void> {
   enableRoles(sim)
   await runFor(sim, STEP_TICKS)
   for (let round = 0; round < ROUNDS && !hasFailed(sim); round++) {
@@ -53,28 +55,42 @@ const kernelsOf = (sim: KernelSimulation): readonly Kernel[] => members(sim).fla
 const leaderOf = (sim: KernelSimulation): Kernel | undefined => kernelsOf(sim).find(({ leadsFrom }) => leadsFrom > 0)
 
 /** Roles with and without a lease, each for some of the nodes. */
-function enableRoles (sim: KernelSimulation): void {
+function enableRoles(sim: KernelSimulation): void {
   for (const degraded of ['stop', 'continue']) {
-    const chosen = members(sim).map(({ id }) => id).filter(() => percent(sim, 60))
+    const chosen = members(sim)
+      .map(({ id }) => id)
+      .filter(() => percent(sim, 60))
     const body = { ...ROLE, role: `some-${degraded}`, holders: 1, degraded, members: chosen }
     sim.operator.commands.push({ type: 'role-enabled', body, tries: 0 })
   }
 }
 
 /** The links between the leader and holders break most often. */
-function drawLinks (sim: KernelSimulation): void {
+function drawLinks(sim: KernelSimulation): void {
   const ids = members(sim).map(({ id }) => id)
   const leader = leaderOf(sim)
-  const holders = [...leader?.control.grants.values() ?? []].map(({ member }) => member)
+  const holders = [...(leader?.control.grants.values() ?? [])].map(({ member }) => member)
   const matters = (one: NodeId, other: NodeId): boolean => one === leader?.self && holders.includes(other)
-  const pairs = ids.flatMap((one, at) => ids.slice(at + 1).map((other): Link => [one, other]))
+  const pairs = ids
+    .flatMap((one, at) => ids.slice(at + 1).map((other): Link => [one, other]))
     .filter(([one, other]) => percent(sim, matters(one, other) || matters(other, one) ? 45 : 8))
   heal(sim, sim.net)
-  cut(sim, sim.net, pairs.flatMap(([one, other]) => {
-    const links = pick<readonly Link[]>(sim, [[[one, other]], [[other, one]], [[one, other], [other, one]]])
-    tally(sim, links.length === 1 ? 'links broken in one direction' : 'links broken in both directions')
-    return links
-  }))
+  cut(
+    sim,
+    sim.net,
+    pairs.flatMap(([one, other]) => {
+      const links = pick<readonly Link[]>(sim, [
+        [[one, other]],
+        [[other, one]],
+        [
+          [one, other],
+          [other, one]
+        ]
+      ])
+      tally(sim, links.length === 1 ? 'links broken in one direction' : 'links broken in both directions')
+      return links
+    })
+  )
   sim.dialOnly.clear()
   for (const id of ids.filter(id => percent(sim, leader?.control.voters.includes(id) ? 20 : 60))) {
     sim.dialOnly.add(id)
@@ -83,7 +99,7 @@ function drawLinks (sim: KernelSimulation): void {
   }
 }
 
-async function runFor (sim: KernelSimulation, ticks: number): Promise<void> {
+async function runFor(sim: KernelSimulation, ticks: number): Promise<void> {
   for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); await runTick(sim)) {
     guarded(sim, () => {
       injectNodeFaults(sim)
@@ -94,8 +110,8 @@ async function runFor (sim: KernelSimulation, ticks: number): Promise<void> {
   }
 }
 
-async function settle (sim: KernelSimulation): Promise<void> {
-  for (const end = sim.tick + SETTLED_TICKS; !hasFailed(sim);) {
+async function settle(sim: KernelSimulation): Promise<void> {
+  for (const end = sim.tick + SETTLED_TICKS; !hasFailed(sim); ) {
     await runFor(sim, STEP_TICKS)
     const [unmet] = unmetPromises(sim)
     if (unmet === undefined) return tally(sim, `broken links ${leaderOf(sim) ? 'with' : 'without'} a leader`)
@@ -105,7 +121,7 @@ async function settle (sim: KernelSimulation): Promise<void> {
 
 const reaches = (sim: KernelSimulation, one: NodeId, other: NodeId): boolean => one === other || isOpen(sim, one, other)
 
-function * unmetPromises (sim: KernelSimulation): Generator<string> {
+function* unmetPromises(sim: KernelSimulation): Generator<string> {
   const leader = leaderOf(sim)
   if (leader === undefined) {
     const couldLead = ({ self, control: { voters } }: Kernel): boolean =>
@@ -115,15 +131,18 @@ function * unmetPromises (sim: KernelSimulation): Generator<string> {
   }
   const following = leader.control.voters.filter(id => reaches(sim, leader.self, id))
   const informed = kernelsOf(sim).filter(({ self }) => following.some(id => reaches(sim, self, id)))
-  for (const role of leader.control.roles.values()) if (role.holders > 0) yield * unmetFor(sim, role, leader, informed)
+  for (const role of leader.control.roles.values()) if (role.holders > 0) yield* unmetFor(sim, role, leader, informed)
   const named = cutOffFrom(brokenLinks(leader), leader.self)
   for (const { self } of informed.filter(({ self }) => !isUnreachable(leader.control, self)))
     if (named.includes(self) === reaches(sim, leader.self, self)) yield `the leader knows its link to ${self}`
 }
 
 /** @param informed - the nodes that reach the leader or one of its voters */
-function * unmetFor (
-  sim: KernelSimulation, role: Role, { self: leader, control }: Kernel, informed: readonly Kernel[]
+function* unmetFor(
+  sim: KernelSimulation,
+  role: Role,
+  { self: leader, control }: Kernel,
+  informed: readonly Kernel[]
 ): Generator<string> {
   const able = informed.map(({ self }) => self).filter(id => runsOn(control, role, id) && reaches(sim, leader, id))
   if (able.length > 0 && !grantsOf(control, role.id).some(({ member }) => able.includes(member)))

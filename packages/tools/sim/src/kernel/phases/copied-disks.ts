@@ -14,7 +14,9 @@ import type { KernelSimulation } from '../simulation.ts'
 import { newStorage } from '../storage.ts'
 import { copyOf } from './restored-disks.ts'
 
-interface Chance { prng: Prng }
+interface Chance {
+  prng: Prng
+}
 
 /** Long enough for the copy to be known, and for some writes. */
 const PHASE_TICKS = [100, 400] as const
@@ -23,14 +25,15 @@ const NOTICE_TICKS = 50
 const TOGETHER_TICKS = 600
 
 /** Start a copy of a member while that is frozen. The member then continues, and must stop. */
-export async function copyDisks (sim: KernelSimulation): Promise<void> {
+export async function copyDisks(sim: KernelSimulation): Promise<void> {
   const chance: Chance = { prng: prng(sim.seed ^ 0x636f_7079) }
   const running = members(sim)
   if (running.length < 3 || hasFailed(sim)) return
   const original = pick(chance, running)
   const copy = {
     ...newNode({ ...newStorage(original.id), ...copyOf(original.disk) }, original.plan, original.founding),
-    address: original.address, boot: original.boot
+    address: original.address,
+    boot: original.boot
   }
   tally(sim, 'disks that were copied')
   note(sim, `a copy of ${original.id}'s disk is started beside it`)
@@ -45,16 +48,18 @@ export async function copyDisks (sim: KernelSimulation): Promise<void> {
 }
 
 /** Its connections are lost meanwhile. */
-function freeze (sim: KernelSimulation, node: KernelNode): void {
+function freeze(sim: KernelSimulation, node: KernelNode): void {
   node.disk.pausedUntil = Number.POSITIVE_INFINITY
   for (const peer of node.kernel?.open ?? []) deliver(sim, node, { type: 'closed', peer })
 }
 
-async function untilNoticed (sim: KernelSimulation, original: KernelNode): Promise<void> {
+async function untilNoticed(sim: KernelSimulation, original: KernelNode): Promise<void> {
   const { id, boot, kernel } = original
   const knowsBetter = (peer: KernelNode): boolean =>
-    peer.id !== id && peer.kernel?.phase === 'member' &&
-    peer.kernel.open.has(id) && kernel?.open.has(peer.id) === true &&
+    peer.id !== id &&
+    peer.kernel?.phase === 'member' &&
+    peer.kernel.open.has(id) &&
+    kernel?.open.has(peer.id) === true &&
     (peer.kernel.advertised.get(id)?.advertised.boot ?? 0) > boot
   let reached = 0
   for (const end = sim.tick + TOGETHER_TICKS; sim.tick < end && !hasFailed(sim); await runTick(sim)) {
@@ -65,6 +70,6 @@ async function untilNoticed (sim: KernelSimulation, original: KernelNode): Promi
   }
 }
 
-async function runTicks (sim: KernelSimulation, ticks: number): Promise<void> {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) await runTick(sim)
+async function runTicks(sim: KernelSimulation, ticks: number): Promise<void> {
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) await runTick(sim)
 }

@@ -18,16 +18,21 @@ import type { KernelSimulation } from '../simulation.ts'
 import { newStorage } from '../storage.ts'
 import { createToken, type OperatorCommand } from '../workload/operator.ts'
 
-interface Chance { prng: Prng }
+interface Chance {
+  prng: Prng
+}
 
 const ROUNDS = 2
 /** Voters know for certain who was never ready when they have known a leader for ten seconds before. */
 const WATCHING_TICKS = 600
 const LIMIT_TICKS = 3_000
-const REMOVE_SOON: OperatorCommand =
-  { type: 'setting-changed', body: { key: 'members.failed', value: 'remove-after=5s' }, tries: 0 }
+const REMOVE_SOON: OperatorCommand = {
+  type: 'setting-changed',
+  body: { key: 'members.failed', value: 'remove-after=5s' },
+  tries: 0
+}
 
-export async function failJoins (sim: KernelSimulation): Promise<void> {
+export async function failJoins(sim: KernelSimulation): Promise<void> {
   const chance: Chance = { prng: prng(sim.seed ^ 0x6a6f_696e) }
   sim.faults = NO_FAULTS // A disk that fails restarts its voter, which then does not know who was ready.
   for (const { disk } of sim.nodes.values()) disk.device.capacityBytes = Number.POSITIVE_INFINITY
@@ -54,17 +59,22 @@ export async function failJoins (sim: KernelSimulation): Promise<void> {
 }
 
 /** The latest applied state. */
-const stateOf = (sim: KernelSimulation): Control | undefined => members(sim)
-  .flatMap(({ kernel }) => kernel === null ? [] : [kernel.control])
-  .sort((one, other) => other.appliedIndex - one.appliedIndex)[0]
+const stateOf = (sim: KernelSimulation): Control | undefined =>
+  members(sim)
+    .flatMap(({ kernel }) => (kernel === null ? [] : [kernel.control]))
+    .sort((one, other) => other.appliedIndex - one.appliedIndex)[0]
 
-function join (sim: KernelSimulation, name: string, token: string): KernelNode {
+function join(sim: KernelSimulation, name: string, token: string): KernelNode {
   const voters = stateOf(sim)?.voters ?? []
   const cluster = stateOf(sim)?.cluster?.id
   if (cluster === undefined) throw new Error('the cluster was founded long ago')
   const id: NodeId = nodeId(name)
   const plan: JoinPlan = {
-    addresses: voters.map(homeOf), name, listen: [homeOf(id)], version: sim.release, voter: false,
+    addresses: voters.map(homeOf),
+    name,
+    listen: [homeOf(id)],
+    version: sim.release,
+    voter: false,
     token: { id: token, secretHash: `secret of ${token}`, cluster, voters }
   }
   const node = newNode(newStorage(id), plan, [])
@@ -74,12 +84,15 @@ function join (sim: KernelSimulation, name: string, token: string): KernelNode {
   return node
 }
 
-function transfer (sim: KernelSimulation): void {
+function transfer(sim: KernelSimulation): void {
   const leader = members(sim).find(({ kernel }) => (kernel?.leadsFrom ?? 0) > 0)
   if (leader === undefined) return
   tally(sim, 'leaders that changed after a failed join')
   deliver(sim, leader, {
-    type: 'request', id: sim.nextNumber++, deadlineTicks: 60, request: { type: 'transfer', to: null }
+    type: 'request',
+    id: sim.nextNumber++,
+    deadlineTicks: 60,
+    request: { type: 'transfer', to: null }
   })
 }
 
@@ -88,7 +101,7 @@ const runTicks = (sim: KernelSimulation, ticks: number): Promise<void> => {
   return runUntil(sim, 'time passes', () => sim.tick >= end)
 }
 
-async function runUntil (sim: KernelSimulation, what: string, holds: () => boolean): Promise<void> {
+async function runUntil(sim: KernelSimulation, what: string, holds: () => boolean): Promise<void> {
   for (const end = sim.tick + LIMIT_TICKS; !hasFailed(sim); await runTick(sim)) {
     for (const node of sim.nodes.values())
       if (sim.tick >= node.upAt && node.kernel === null && !node.opening && node.fenced === null) bootNode(sim, node)

@@ -22,7 +22,7 @@ import { needsManualRecovery } from './manual-recovery.ts'
 const COMMIT_TICKS = 400
 const SETTLED_TICKS = 3_000
 
-export async function runLivenessPhase (sim: KernelSimulation): Promise<void> {
+export async function runLivenessPhase(sim: KernelSimulation): Promise<void> {
   sim.faults = NO_FAULTS
   note(sim, 'calm')
   heal(sim, sim.net)
@@ -30,19 +30,19 @@ export async function runLivenessPhase (sim: KernelSimulation): Promise<void> {
   for (const one of sim.clients) retryNow(one)
   const before = Math.max(...[...sim.nodes.values()].map(appliedBy))
   const progress = (): boolean => appliedBy(leaderOf(sim)) > before
-  if (!await runUntil(sim, COMMIT_TICKS, progress)) {
+  if (!(await runUntil(sim, COMMIT_TICKS, progress))) {
     if (needsManualRecovery(sim)) return tally(sim, 'clusters that need manual recovery')
     return failLiveness(sim, `an entry is committed within ${COMMIT_TICKS} ticks`)
   }
   const answered = sim.clients.map(({ sequence }) => sequence + 1)
   const busy = (): boolean => sim.clients.some(({ sequence }, at) => sequence <= (answered[at] ?? 0))
-  if (!await runUntil(sim, SETTLED_TICKS, () => !busy()))
+  if (!(await runUntil(sim, SETTLED_TICKS, () => !busy())))
     return failLiveness(sim, `new commands are answered within ${SETTLED_TICKS} ticks`)
   for (const one of sim.clients) one.nextAt = Number.POSITIVE_INFINITY
   if (sim.tasks !== null) sim.tasks.over = true
   const quiet = (): boolean =>
     sim.operator.commands.length === 0 && sim.clients.every(({ attempt }) => attempt === null)
-  if (!await runUntil(sim, SETTLED_TICKS, () => quiet() && hasConverged(sim) && isIdle(sim, membersOf(sim))))
+  if (!(await runUntil(sim, SETTLED_TICKS, () => quiet() && hasConverged(sim) && isIdle(sim, membersOf(sim)))))
     return failLiveness(sim, `all members have the same state within ${SETTLED_TICKS} ticks`)
   if (hasFailed(sim)) return
   checkRemovals(sim)
@@ -53,7 +53,7 @@ export async function runLivenessPhase (sim: KernelSimulation): Promise<void> {
 }
 
 /** The answer may be lost: retry at once. */
-function retryNow (one: Client): void {
+function retryNow(one: Client): void {
   if (one.attempt !== null) one.unknown = true
   one.attempt = null
 }
@@ -61,7 +61,7 @@ function retryNow (one: Client): void {
 const appliedBy = (node: KernelNode | undefined): number => node?.kernel?.control.appliedIndex ?? 0
 
 /** End all faults of a node. */
-function endFaults (sim: KernelSimulation, node: KernelNode): void {
+function endFaults(sim: KernelSimulation, node: KernelNode): void {
   if (node.disk.mounted !== null) node.disk.mounted.hangsUntil = 0
   node.disk.device.capacityBytes = Number.POSITIVE_INFINITY
   node.disk.pausedUntil = Math.min(node.disk.pausedUntil, sim.tick)
@@ -71,9 +71,11 @@ function endFaults (sim: KernelSimulation, node: KernelNode): void {
   if (!node.opening && node.kernel === null && node.upAt < Number.POSITIVE_INFINITY) restart(sim, node)
 }
 
-async function runUntil (sim: KernelSimulation, ticks: number, holds: () => boolean): Promise<boolean> {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) {
-    guarded(sim, () => { startStoppedNodes(sim) })
+async function runUntil(sim: KernelSimulation, ticks: number, holds: () => boolean): Promise<boolean> {
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) {
+    guarded(sim, () => {
+      startStoppedNodes(sim)
+    })
     await runTick(sim)
     if (sim.tick % 10 === 0 && holds()) return true
   }
@@ -81,7 +83,7 @@ async function runUntil (sim: KernelSimulation, ticks: number, holds: () => bool
 }
 
 /** Start nodes that join late or were stopped. */
-function startStoppedNodes (sim: KernelSimulation): void {
+function startStoppedNodes(sim: KernelSimulation): void {
   for (const node of sim.nodes.values()) {
     if (sim.withoutPower.delete(node.id)) crash(sim, node, true)
     if (!node.opening && node.kernel === null && sim.tick >= node.upAt) restart(sim, node)
@@ -89,28 +91,28 @@ function startStoppedNodes (sim: KernelSimulation): void {
 }
 
 /** One last read, when no other request is pending. */
-function finalRead (sim: KernelSimulation): void {
+function finalRead(sim: KernelSimulation): void {
   const operation = sim.nextNumber++
   observe(sim, { type: 'invoked', operation, wrote: null })
-  observe(sim, { type: 'returned', operation, read: [...leaderOf(sim)?.values ?? []] })
+  observe(sim, { type: 'returned', operation, read: [...(leaderOf(sim)?.values ?? [])] })
 }
 
-function leaderOf (sim: KernelSimulation): KernelNode | undefined {
+function leaderOf(sim: KernelSimulation): KernelNode | undefined {
   const leaders = [...sim.nodes.values()].filter(({ kernel }) => kernel !== null && kernel.leadsFrom > 0)
   return leaders.length === 1 ? leaders[0] : undefined
 }
 
 /** Members that can still take part: a node that was fenced for an old epoch stays a member, but is gone. */
 const membersOf = (sim: KernelSimulation): readonly NodeId[] =>
-  [...leaderOf(sim)?.kernel?.control.members.keys() ?? []].filter(id => !isLost(sim, id))
+  [...(leaderOf(sim)?.kernel?.control.members.keys() ?? [])].filter(id => !isLost(sim, id))
 
-function isLost (sim: KernelSimulation, id: NodeId): boolean {
+function isLost(sim: KernelSimulation, id: NodeId): boolean {
   const node = sim.nodes.get(id)
   return node === undefined || node.fenced !== null || hasNoJoinAddress(sim, node)
 }
 
 /** The node was admitted without learning of it, and no member listens at its join addresses any more. */
-function hasNoJoinAddress (sim: KernelSimulation, { kernel, plan }: KernelNode): boolean {
+function hasNoJoinAddress(sim: KernelSimulation, { kernel, plan }: KernelNode): boolean {
   if (kernel?.phase !== 'joining' || kernel.joining?.digest !== null) return false
   const opens = (address: string): boolean =>
     [...sim.nodes.values()].some(({ id, kernel: other }) => address === `${id}:1` && other?.phase === 'member')
@@ -121,7 +123,7 @@ function hasNoJoinAddress (sim: KernelSimulation, { kernel, plan }: KernelNode):
  * The voters are those that the log wants, all members have applied the same state, no running node is marked
  * unreachable, and no other node believes to be a member.
  */
-function hasConverged (sim: KernelSimulation): boolean {
+function hasConverged(sim: KernelSimulation): boolean {
   const leader = leaderOf(sim)?.kernel
   if (leader == null) return false
   const { control } = leader
@@ -146,7 +148,7 @@ function hasConverged (sim: KernelSimulation): boolean {
 }
 
 /** Only removed members may be told that they were removed. */
-function checkRemovals (sim: KernelSimulation): void {
+function checkRemovals(sim: KernelSimulation): void {
   for (const { id, fenced } of sim.nodes.values()) {
     if (fenced?.code !== 'HIVE_MEMBER_CUT' && fenced?.code !== 'HIVE_MEMBER_LEFT') continue
     if (!sim.removed.has(id))
@@ -154,12 +156,14 @@ function checkRemovals (sim: KernelSimulation): void {
   }
 }
 
-function failLiveness (sim: KernelSimulation, promise: string): void {
+function failLiveness(sim: KernelSimulation, promise: string): void {
   const shown = [...sim.nodes.values()].map(({ id, kernel, fenced }) => {
     if (kernel === null) return `${id} down${fenced === null ? '' : ` (${fenced.code})`}`
     const { phase, source, term, appliedIndex, repair } = view(kernel)
-    return `${id} ${phase} ${source.mode} ${source.standing} term ${term} applied ${appliedIndex}` +
+    return (
+      `${id} ${phase} ${source.mode} ${source.standing} term ${term} applied ${appliedIndex}` +
       (repair === null ? '' : ' repair')
+    )
   })
   fail(sim, 'liveness', `after the faults end, ${promise}; ${shown.join('; ')}`)
 }

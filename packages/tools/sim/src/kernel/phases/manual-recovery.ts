@@ -12,15 +12,17 @@ import type { KernelSimulation } from '../simulation.ts'
 type Votes = (voter: RaftView, candidate: RaftView) => boolean
 
 /** Whether no node can be elected now, but one could be if damaged voters voted for anybody. */
-export function needsManualRecovery ({ nodes }: KernelSimulation): boolean {
+export function needsManualRecovery({ nodes }: KernelSimulation): boolean {
   const voters = new Map<NodeId, RaftView>()
   for (const { id, kernel } of nodes.values()) if (kernel?.mode === 'raft') voters.set(id, status(kernel.raft))
   const candidates = [...voters.values()].filter(({ repair }) => repair === null)
   const electable = (damaged: Votes): boolean =>
-    candidates.some(candidate => hasQuorum(candidate.configuration, id => {
-      const voter = voters.get(id)
-      return voter !== undefined && (voter.repair === null ? isAsFar : damaged)(voter, candidate)
-    }))
+    candidates.some(candidate =>
+      hasQuorum(candidate.configuration, id => {
+        const voter = voters.get(id)
+        return voter !== undefined && (voter.repair === null ? isAsFar : damaged)(voter, candidate)
+      })
+    )
   return !electable(holdsWhatWasLost) && electable(() => true)
 }
 

@@ -16,7 +16,9 @@ import { stopNode } from '../node-shutdown.ts'
 import type { KernelSimulation } from '../simulation.ts'
 import { newStorage, type Storage } from '../storage.ts'
 
-interface Chance { prng: Prng }
+interface Chance {
+  prng: Prng
+}
 
 /** A disk as it was: the files, and the state beside the log. */
 type Copy = Pick<Storage, 'saved' | 'acquainted'> & { readonly device: SimulatedDisk }
@@ -28,11 +30,12 @@ const PHASE_TICKS = [60, 200] as const
 const ROUNDS = 3
 
 /** After the cluster has three voters: put a disk back several times, then let everybody run. */
-export async function restoreDisks (sim: KernelSimulation): Promise<void> {
+export async function restoreDisks(sim: KernelSimulation): Promise<void> {
   const chance = { prng: prng(sim.seed ^ 0x7265_7374) }
   for (let round = 0; round < ROUNDS && !hasFailed(sim); round++) {
-    const voters = [...sim.nodes.values()].filter(({ id, kernel }) =>
-      kernel?.phase === 'member' && kernel.control.voters.includes(id))
+    const voters = [...sim.nodes.values()].filter(
+      ({ id, kernel }) => kernel?.phase === 'member' && kernel.control.voters.includes(id)
+    )
     if (voters.length < 3) break
     await restoreOne(sim, chance, voters)
     await pass(sim, chance, 4)
@@ -43,9 +46,12 @@ export async function restoreDisks (sim: KernelSimulation): Promise<void> {
 }
 
 /** One voter forgets what only the others know, and these are down when it returns. */
-async function restoreOne (sim: KernelSimulation, chance: Chance, voters: readonly KernelNode[]): Promise<void> {
+async function restoreOne(sim: KernelSimulation, chance: Chance, voters: readonly KernelNode[]): Promise<void> {
   const forgetful = pick(chance, voters)
-  const late = pick(chance, voters.filter(node => node !== forgetful))
+  const late = pick(
+    chance,
+    voters.filter(node => node !== forgetful)
+  )
   const knowing = voters.filter(node => node !== forgetful && node !== late)
   stop(sim, late)
   const copy = copyOf(forgetful.disk)
@@ -65,32 +71,36 @@ async function restoreOne (sim: KernelSimulation, chance: Chance, voters: readon
   for (const node of knowing) start(sim, node)
 }
 
-export const copyOf = ({ device, saved, acquainted }: Storage): Copy =>
-  ({ device: copyDisk(device), saved, acquainted })
+export const copyOf = ({ device, saved, acquainted }: Storage): Copy => ({
+  device: copyDisk(device),
+  saved,
+  acquainted
+})
 
-function stop (sim: KernelSimulation, node: KernelNode): void {
+function stop(sim: KernelSimulation, node: KernelNode): void {
   if (node.kernel === null && !node.opening) return
   observe(sim, { type: 'crashed', node: node.id })
   stopNode(sim, node, Number.POSITIVE_INFINITY, false)
 }
 
-function start (sim: KernelSimulation, node: KernelNode): void {
+function start(sim: KernelSimulation, node: KernelNode): void {
   if (node.kernel === null && !node.opening && node.fenced === null) bootNode(sim, node)
 }
 
 const pass = (sim: KernelSimulation, chance: Chance, phases = 1): Promise<void> =>
   runTicks(sim, phases * between(chance, ...PHASE_TICKS))
 
-async function runTicks (sim: KernelSimulation, ticks: number): Promise<void> {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) {
+async function runTicks(sim: KernelSimulation, ticks: number): Promise<void> {
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) {
     for (const node of sim.nodes.values()) if (sim.tick >= node.upAt) start(sim, node)
     await runTick(sim)
   }
 }
 
 /** Members that believe to work: they have a leader. */
-const followers = ({ nodes }: KernelSimulation): NodeId[] => [...nodes.values()].flatMap(({ id, kernel }) => {
-  if (kernel?.phase !== 'member') return []
-  const { degraded, leader } = view(kernel)
-  return degraded || leader === null ? [] : [id]
-})
+const followers = ({ nodes }: KernelSimulation): NodeId[] =>
+  [...nodes.values()].flatMap(({ id, kernel }) => {
+    if (kernel?.phase !== 'member') return []
+    const { degraded, leader } = view(kernel)
+    return degraded || leader === null ? [] : [id]
+  })

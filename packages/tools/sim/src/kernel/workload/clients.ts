@@ -14,7 +14,12 @@ import type { KernelSimulation } from '../simulation.ts'
 import { operatorAnswered } from './operator.ts'
 import { taskAnswered } from './task-execution.ts'
 
-interface Attempt { readonly id: number, readonly node: NodeId, readonly boot: number, readonly until: number }
+interface Attempt {
+  readonly id: number
+  readonly node: NodeId
+  readonly boot: number
+  readonly until: number
+}
 
 export interface Client {
   readonly name: string
@@ -30,18 +35,29 @@ export interface Client {
   readonly reads: Map<number, PendingRead>
 }
 
-interface PendingRead { readonly node: NodeId, readonly boot: number, index: number | null }
+interface PendingRead {
+  readonly node: NodeId
+  readonly boot: number
+  index: number | null
+}
 
-export const newClient = (name: string): Client =>
-  ({ name, sequence: 0, command: null, unknown: false, attempt: null, nextAt: 30, operation: 0, reads: new Map() })
+export const newClient = (name: string): Client => ({
+  name,
+  sequence: 0,
+  command: null,
+  unknown: false,
+  attempt: null,
+  nextAt: 30,
+  operation: 0,
+  reads: new Map()
+})
 
 /** One tick of a client. */
-export function runClient (sim: KernelSimulation, one: Client): void {
+export function runClient(sim: KernelSimulation, one: Client): void {
   const up = members(sim)
   if (up.length === 0) return
   serveReads(sim, one)
-  if (permille(sim, sim.workload.readPermille) && one.nextAt !== Number.POSITIVE_INFINITY)
-    read(sim, one, pick(sim, up))
+  if (permille(sim, sim.workload.readPermille) && one.nextAt !== Number.POSITIVE_INFINITY) read(sim, one, pick(sim, up))
   if (one.attempt !== null && isLost(sim, one.attempt)) {
     one.attempt = null
     one.unknown = true
@@ -62,7 +78,7 @@ const isLost = (sim: KernelSimulation, { node, boot, until }: Attempt): boolean 
   return sim.tick >= until || there?.kernel == null || there.boot !== boot
 }
 
-function read (sim: KernelSimulation, one: Client, node: KernelNode): void {
+function read(sim: KernelSimulation, one: Client, node: KernelNode): void {
   const id = sim.nextNumber++
   one.reads.set(id, { node: node.id, boot: node.boot, index: null })
   observe(sim, { type: 'asked', read: id })
@@ -71,7 +87,7 @@ function read (sim: KernelSimulation, one: Client, node: KernelNode): void {
 }
 
 /** Serve a read on the node that was asked, once that node has applied the read index. */
-function serveReads (sim: KernelSimulation, one: Client): void {
+function serveReads(sim: KernelSimulation, one: Client): void {
   for (const [id, { node, boot, index }] of one.reads) {
     const there = sim.nodes.get(node)
     if (there === undefined || there.boot !== boot) one.reads.delete(id)
@@ -83,19 +99,27 @@ function serveReads (sim: KernelSimulation, one: Client): void {
   }
 }
 
-function append (sim: KernelSimulation, one: Client, node: KernelNode): void {
+function append(sim: KernelSimulation, one: Client, node: KernelNode): void {
   const id = sim.nextNumber++
   const deadlineTicks = between(sim, 20, 300)
   one.attempt = { id, node: node.id, boot: node.boot, until: sim.tick + between(sim, 10, 400) }
   const draft = {
-    type: 'event-appended', version: 1, txid: one.command ?? '', actor: `client:${one.name}`, cause: '', reason: '',
-    trace: '', session: one.name, sequence: one.sequence, body: { event: 'sim.event', payload: one.sequence }
+    type: 'event-appended',
+    version: 1,
+    txid: one.command ?? '',
+    actor: `client:${one.name}`,
+    cause: '',
+    reason: '',
+    trace: '',
+    session: one.name,
+    sequence: one.sequence,
+    body: { event: 'sim.event', payload: one.sequence }
   }
   deliver(sim, node, { type: 'request', id, deadlineTicks, request: { type: 'propose', drafts: [draft] } })
 }
 
 /** Handle a node's answer to a request. */
-export function answered (sim: KernelSimulation, node: KernelNode, id: number, answer: Answer): void {
+export function answered(sim: KernelSimulation, node: KernelNode, id: number, answer: Answer): void {
   operatorAnswered(sim, id, answer)
   taskAnswered(sim, node, id, answer)
   for (const one of sim.clients) {
@@ -110,7 +134,7 @@ export function answered (sim: KernelSimulation, node: KernelNode, id: number, a
   }
 }
 
-function commandAnswered (sim: KernelSimulation, one: Client, answer: Answer): void {
+function commandAnswered(sim: KernelSimulation, one: Client, answer: Answer): void {
   one.attempt = null
   one.nextAt = sim.tick + draw(sim, 30)
   const result: ProposeResult | undefined = answer.type === 'proposed' ? answer.results[0] : undefined
@@ -124,7 +148,7 @@ function commandAnswered (sim: KernelSimulation, one: Client, answer: Answer): v
   one.command = null
 }
 
-function acknowledged (sim: KernelSimulation, one: Client, { index }: ProposeResult & { type: 'applied' }): void {
+function acknowledged(sim: KernelSimulation, one: Client, { index }: ProposeResult & { type: 'applied' }): void {
   if (one.command !== null) observe(sim, { type: 'acknowledged', command: one.command, index })
   observe(sim, { type: 'returned', operation: one.operation, read: null })
   tally(sim, 'commands acknowledged')

@@ -21,22 +21,26 @@ const TIMES_MAX = 1_000
 const TICK_TIMEOUT_TICKS = 500
 
 /** Ticks that an agent has proposed since it started and that are not answered, by request number. */
-export interface PendingTicks { readonly boot: number, readonly pending: Map<number, string> }
+export interface PendingTicks {
+  readonly boot: number
+  readonly pending: Map<number, string>
+}
 
 const TASK = { role: 'lead', action: 'fill', input: {}, members: [], any: true, queue: '', holds: false, triesMax: 2 }
 const EVERY_MS: Readonly<Record<string, number>> = { beat: 1_000, slow: 3_000, late: 2_000 }
 
 /** One job for each way to treat missed runs. */
-export const cronJobCommands = (): readonly OperatorCommand[] => [
-  { id: 'beat', schedule: '* * * * * *', catchUp: 'all', overlaps: true, jitterMs: 0 },
-  { id: 'slow', schedule: '*/3 * * * * *', catchUp: 'last', overlaps: false, jitterMs: 300 },
-  { id: 'late', schedule: '*/2 * * * * *', catchUp: 'skip', overlaps: true, jitterMs: 5_000 }
-].map(job => ({ type: 'cron-added', tries: 0, body: { ...job, zone: 'UTC', task: TASK } }))
+export const cronJobCommands = (): readonly OperatorCommand[] =>
+  [
+    { id: 'beat', schedule: '* * * * * *', catchUp: 'all', overlaps: true, jitterMs: 0 },
+    { id: 'slow', schedule: '*/3 * * * * *', catchUp: 'last', overlaps: false, jitterMs: 300 },
+    { id: 'late', schedule: '*/2 * * * * *', catchUp: 'skip', overlaps: true, jitterMs: 5_000 }
+  ].map(job => ({ type: 'cron-added', tries: 0, body: { ...job, zone: 'UTC', task: TASK } }))
 
 export const everyMs = (job: string): number => EVERY_MS[job] ?? 0
 
 /** Propose the next tick of each job if this node believes to be the leader. */
-export function proposeTicks (sim: KernelSimulation, tasks: TaskWorkload, node: KernelNode): void {
+export function proposeTicks(sim: KernelSimulation, tasks: TaskWorkload, node: KernelNode): void {
   const { kernel } = node
   if (kernel === null || kernel.leadsFrom === 0 || kernel.control.jobs.size === 0) return
   if (!percent(tasks, CHECK_PERCENT)) return
@@ -56,9 +60,9 @@ export const tickAnswered = (tasks: TaskWorkload, node: KernelNode, id: number):
   pendingTicksOf(tasks, node).pending.delete(id)
 }
 
-function pendingTicksOf (
+function pendingTicksOf(
   { pendingTicks }: TaskWorkload,
-  { id, boot }: { readonly id: NodeId, readonly boot: number }
+  { id, boot }: { readonly id: NodeId; readonly boot: number }
 ): PendingTicks {
   const known = pendingTicks.get(id)
   if (known?.boot === boot) return known
@@ -68,7 +72,7 @@ function pendingTicksOf (
 }
 
 /** Scheduled times since the last tick that are due by a clock. */
-function timesOf ({ id, tickedAt }: CronJob, now: WallMs): readonly WallMs[] {
+function timesOf({ id, tickedAt }: CronJob, now: WallMs): readonly WallMs[] {
   const every = everyMs(id)
   const times: WallMs[] = []
   for (let at = (Math.floor(tickedAt / every) + 1) * every; at <= now && times.length < TIMES_MAX; at += every)

@@ -12,12 +12,16 @@ import { proofHash } from '../kernel-tools.ts'
 import { deliver, type KernelNode, members } from '../node.ts'
 import type { KernelSimulation } from '../simulation.ts'
 
-export interface OperatorCommand { readonly type: string, readonly body: unknown, tries: number }
+export interface OperatorCommand {
+  readonly type: string
+  readonly body: unknown
+  tries: number
+}
 
 export interface Operator {
   readonly commands: OperatorCommand[]
   /** The pending request and its deadline. */
-  pending: { readonly id: number, readonly until: number } | null
+  pending: { readonly id: number; readonly until: number } | null
   sequence: number
 }
 
@@ -25,7 +29,8 @@ const TRIES_MAX = 40
 const TIMEOUT_TICKS = 150
 
 export const createToken = (id: string, uses: number, voter: boolean): OperatorCommand => ({
-  type: 'token-created', tries: 0,
+  type: 'token-created',
+  tries: 0,
   body: { id, secretHash: proofHash(`secret of ${id}`), role: '', uses, expiresAt: wallMs(1e12), voter }
 })
 
@@ -35,7 +40,7 @@ export const newOperator = (): Operator => ({
   sequence: 0
 })
 
-export function runOperator (sim: KernelSimulation): void {
+export function runOperator(sim: KernelSimulation): void {
   const { operator, faults } = sim
   if (sim.tick > 150 && permille(sim, faults.changePermille / 4)) addCommand(sim)
   if (sim.tick > 150 && permille(sim, faults.transferPermille / 2)) transfer(sim)
@@ -47,15 +52,26 @@ export function runOperator (sim: KernelSimulation): void {
   const id = sim.nextNumber++
   operator.pending = { id, until: sim.tick + TIMEOUT_TICKS }
   const draft = {
-    type: next.type, version: 1, txid: `wish-${id}`, actor: 'operator', cause: '', reason: '', trace: '', session: '',
-    sequence: 0, body: next.body
+    type: next.type,
+    version: 1,
+    txid: `wish-${id}`,
+    actor: 'operator',
+    cause: '',
+    reason: '',
+    trace: '',
+    session: '',
+    sequence: 0,
+    body: next.body
   }
   deliver(sim, pick(sim, up), {
-    type: 'request', id, deadlineTicks: TIMEOUT_TICKS, request: { type: 'propose', drafts: [draft] }
+    type: 'request',
+    id,
+    deadlineTicks: TIMEOUT_TICKS,
+    request: { type: 'propose', drafts: [draft] }
   })
 }
 
-function addCommand (sim: KernelSimulation): void {
+function addCommand(sim: KernelSimulation): void {
   const known = members(sim)
   if (known.length === 0) return
   const { control } = pick(sim, known).kernel ?? {}
@@ -82,10 +98,10 @@ const hasLostState = (node: KernelNode | undefined): boolean =>
   node !== undefined && (node.wiped || node.fenced?.code === 'HIVE_AGENT_AMNESIA')
 
 /** Replace a voter by a member in one change. */
-function replaceVoter (
+function replaceVoter(
   sim: KernelSimulation,
   voter: NodeId,
-  known: ReadonlyArray<{ id: NodeId, wanted: string }>
+  known: ReadonlyArray<{ id: NodeId; wanted: string }>
 ): void {
   const spares = known.filter(({ wanted }) => wanted === 'member')
   if (spares.length === 0) return
@@ -95,10 +111,10 @@ function replaceVoter (
 }
 
 /** Remove a voter that will never vote again; replace it first if there would be too few. */
-function replaceLostNode (
+function replaceLostNode(
   sim: KernelSimulation,
   lost: NodeId,
-  known: ReadonlyArray<{ id: NodeId, wanted: string }>
+  known: ReadonlyArray<{ id: NodeId; wanted: string }>
 ): void {
   const voters = known.filter(({ wanted }) => wanted === 'voter')
   const spare = known.find(({ id, wanted }) => wanted === 'member' && id !== lost)
@@ -113,23 +129,27 @@ function replaceLostNode (
 }
 
 /** The smallest number that any member knows, without pending removals: a single member may be behind. */
-function votersLeft ({ operator }: KernelSimulation, known: readonly KernelNode[]): number {
+function votersLeft({ operator }: KernelSimulation, known: readonly KernelNode[]): number {
   const wanted = known.flatMap(({ kernel }) =>
-    kernel === null ? [] : [[...kernel.control.members.values()].filter(({ wanted }) => wanted === 'voter').length])
+    kernel === null ? [] : [[...kernel.control.members.values()].filter(({ wanted }) => wanted === 'voter').length]
+  )
   return Math.min(...wanted) - operator.commands.filter(({ type }) => type === 'voter-unwanted').length
 }
 
-function transfer (sim: KernelSimulation): void {
+function transfer(sim: KernelSimulation): void {
   const up = members(sim)
   if (up.length === 0) return
   const node = pick(sim, up)
   tally(sim, 'transfers requested')
   deliver(sim, node, {
-    type: 'request', id: sim.nextNumber++, deadlineTicks: 60, request: { type: 'transfer', to: null }
+    type: 'request',
+    id: sim.nextNumber++,
+    deadlineTicks: 60,
+    request: { type: 'transfer', to: null }
   })
 }
 
-export function operatorAnswered (sim: KernelSimulation, id: number, answer: Answer): void {
+export function operatorAnswered(sim: KernelSimulation, id: number, answer: Answer): void {
   const { operator } = sim
   if (operator.pending?.id !== id) return
   operator.pending = null

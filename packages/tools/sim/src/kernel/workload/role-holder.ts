@@ -15,13 +15,16 @@ import { errorIn, propose, type TaskWorkload } from './task-workload.ts'
 const WRITE_PERCENT = 4
 const DELAY_TICKS_MAX = 150
 
-export function writeAsHolder (sim: KernelSimulation, tasks: TaskWorkload, node: KernelNode): void {
+export function writeAsHolder(sim: KernelSimulation, tasks: TaskWorkload, node: KernelNode): void {
   const { kernel, boot } = node
   if (kernel === null || !percent(tasks, WRITE_PERCENT)) return
   const fence = fenceOf(kernel.control, 'lead', node.id)
   if (fence === null) return
   const body = {
-    role: 'lead', member: node.id, fence, fact: { type: 'event-appended', body: { event: 'sim.led', payload: fence } }
+    role: 'lead',
+    member: node.id,
+    fence,
+    fact: { type: 'event-appended', body: { event: 'sim.led', payload: fence } }
   }
   schedule(sim, between(tasks, 1, DELAY_TICKS_MAX), () => {
     if (node.kernel !== null && node.boot === boot)
@@ -29,7 +32,7 @@ export function writeAsHolder (sim: KernelSimulation, tasks: TaskWorkload, node:
   })
 }
 
-export function holderAnswered (
+export function holderAnswered(
   sim: KernelSimulation,
   { holderWrites }: TaskWorkload,
   id: number,

@@ -18,13 +18,18 @@ const APPROVAL_PERMILLE = 3
 const MISSED_PERCENT = 10
 
 /** @param reported - the requests of which the checkers know */
-export function runShutOuts (sim: KernelSimulation, reported: Set<string>): void {
-  const [control] = members(sim).flatMap(({ kernel }) => kernel?.control ?? [])
+export function runShutOuts(sim: KernelSimulation, reported: Set<string>): void {
+  const [control] = members(sim)
+    .flatMap(({ kernel }) => kernel?.control ?? [])
     .sort((one, other) => other.appliedIndex - one.appliedIndex)
   if (control === undefined) return
   const { commands } = sim.operator
   const isCalm = sim.faults === NO_FAULTS
-  for (const { id, claim: { id: member }, requestedIndex } of readmissionRequests(control)) {
+  for (const {
+    id,
+    claim: { id: member },
+    requestedIndex
+  } of readmissionRequests(control)) {
     if (!reported.has(id) && reportShutOut(sim, control, member, requestedIndex)) reported.add(id)
     if (commands.length > 0 || !(isCalm || permille(sim, APPROVAL_PERMILLE))) continue
     reported.add(id)
@@ -34,8 +39,9 @@ export function runShutOuts (sim: KernelSimulation, reported: Set<string>): void
   }
   if (isCalm || commands.length > 0 || !permille(sim, BUMP_PERMILLE)) return
   const caller = pick(sim, control.voters)
-  const absent = [...control.members.keys()]
-    .filter(id => id !== caller && (!isOpen(sim, caller, id) || percent(sim, MISSED_PERCENT)))
+  const absent = [...control.members.keys()].filter(
+    id => id !== caller && (!isOpen(sim, caller, id) || percent(sim, MISSED_PERCENT))
+  )
   commands.push({ type: 'epoch-bumped', body: { from: control.epoch, absent }, tries: 0 })
 }
 
@@ -45,7 +51,7 @@ export function runShutOuts (sim: KernelSimulation, reported: Set<string>): void
  *
  * @returns whether the last entry that the member may get is known by now
  */
-function reportShutOut (sim: KernelSimulation, control: Control, member: NodeId, bump: number): boolean {
+function reportShutOut(sim: KernelSimulation, control: Control, member: NodeId, bump: number): boolean {
   const nodes = [...sim.nodes.values()]
   const inRaft = [...control.voters, ...control.learners, ...control.outgoing]
   const votes = inRaft.includes(member) || sim.nodes.get(member)?.kernel?.mode === 'raft'

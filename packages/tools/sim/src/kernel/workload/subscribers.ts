@@ -24,7 +24,7 @@ export const newSubscriber = (name: string): Subscriber => ({ name, node: null, 
 const BATCH = 20
 const MOVES_PERMILLE = 5
 
-export function runSubscriber (sim: KernelSimulation, one: Subscriber): void {
+export function runSubscriber(sim: KernelSimulation, one: Subscriber): void {
   const node = one.node === null ? undefined : sim.nodes.get(one.node)
   if (node?.kernel == null || node.boot !== one.boot || permille(sim, MOVES_PERMILLE)) return resubscribe(sim, one)
   if (sim.tick < node.disk.pausedUntil) return
@@ -35,7 +35,7 @@ export function runSubscriber (sim: KernelSimulation, one: Subscriber): void {
 }
 
 /** The connection is gone: resume after the last entry, on any member. */
-function resubscribe (sim: KernelSimulation, one: Subscriber): void {
+function resubscribe(sim: KernelSimulation, one: Subscriber): void {
   const up = members(sim)
   if (up.length === 0 || !percent(sim, 20)) return
   const node = pick(sim, up)

@@ -6,7 +6,13 @@
  */
 import { draw, type Index, type NodeId } from '@hivemind/base'
 import {
-  type Control, fenceOf, type LedgerRow, openTargets, type RunnableTask, rowKey, taskAssignments
+  type Control,
+  fenceOf,
+  type LedgerRow,
+  openTargets,
+  type RunnableTask,
+  rowKey,
+  taskAssignments
 } from '@hivemind/control'
 import type { Answer } from '@hivemind/kernel'
 import { between, percent, pick } from '../../random.ts'
@@ -40,7 +46,7 @@ export interface NodeAttempts {
   readonly granted: Map<string, Index>
 }
 
-export function runTasks (sim: KernelSimulation, one: TaskWorkload): void {
+export function runTasks(sim: KernelSimulation, one: TaskWorkload): void {
   if (sim.tick > 200 && !one.over && sim.operator.commands.length < 2 && percent(one, 4)) addTasks(sim, one)
   for (const node of members(sim)) {
     if (sim.tick < node.disk.pausedUntil) continue
@@ -51,13 +57,23 @@ export function runTasks (sim: KernelSimulation, one: TaskWorkload): void {
   }
 }
 
-export const ROLE = { version: '1.0.0', source: { type: 'path', at: '/r' }, members: [], performs: [], requires: [],
-  bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] },
-  proposes: { events: [], resources: [], keys: [] }, config: {}, from: 0,
-  actions: [{ name: 'fill', about: '', repeatable: true }] } as const
+export const ROLE = {
+  version: '1.0.0',
+  source: { type: 'path', at: '/r' },
+  members: [],
+  performs: [],
+  requires: [],
+  bootstrapRequires: [],
+  degraded: 'stop',
+  watches: { members: false, resources: [] },
+  proposes: { events: [], resources: [], keys: [] },
+  config: {},
+  from: 0,
+  actions: [{ name: 'fill', about: '', repeatable: true }]
+} as const
 
 /** Add the roles first, then tasks with unique ids. */
-function addTasks (sim: KernelSimulation, one: TaskWorkload): void {
+function addTasks(sim: KernelSimulation, one: TaskWorkload): void {
   const wish = (type: string, body: unknown): void => {
     sim.operator.commands.push({ type, body, tries: 0 } as OperatorCommand)
   }
@@ -70,12 +86,19 @@ function addTasks (sim: KernelSimulation, one: TaskWorkload): void {
   if (one.added >= TASKS) return
   const any = percent(one, 40)
   wish('task-added', {
-    id: `T${++one.added}`, role: any ? 'lead' : 'web', action: 'fill', input: {}, members: [], any,
-    queue: pick(one, ['', 'q', 'q', 'r']), holds: false, triesMax: 2
+    id: `T${++one.added}`,
+    role: any ? 'lead' : 'web',
+    action: 'fill',
+    input: {},
+    members: [],
+    any,
+    queue: pick(one, ['', 'q', 'q', 'r']),
+    holds: false,
+    triesMax: 2
   })
 }
 
-function attemptsOf (one: TaskWorkload, node: KernelNode): NodeAttempts {
+function attemptsOf(one: TaskWorkload, node: KernelNode): NodeAttempts {
   const known = one.attempts.get(node.id)
   if (known?.boot === node.boot) return known
   const hand: NodeAttempts = { boot: node.boot, attempts: new Map(), granted: new Map() }
@@ -85,7 +108,7 @@ function attemptsOf (one: TaskWorkload, node: KernelNode): NodeAttempts {
 
 const attemptKey = ({ task, target, attempt }: Attempt['row']): string => `${rowKey(task, target)}#${attempt}`
 
-function runDuties (sim: KernelSimulation, one: TaskWorkload, node: KernelNode): void {
+function runDuties(sim: KernelSimulation, one: TaskWorkload, node: KernelNode): void {
   const { control } = node.kernel ?? {}
   if (control === undefined) return
   const hand = attemptsOf(one, node)
@@ -98,7 +121,7 @@ function runDuties (sim: KernelSimulation, one: TaskWorkload, node: KernelNode):
   for (const duty of next) if (duty.turn || percent(one, 5)) beginAttempt(sim, node, hand, control, duty)
 }
 
-function beginAttempt (
+function beginAttempt(
   sim: KernelSimulation,
   node: KernelNode,
   hand: NodeAttempts,
@@ -120,7 +143,7 @@ function beginAttempt (
 }
 
 /** An attempt of an earlier process start was interrupted, unless its outcome is on disk. */
-function attemptBegan (
+function attemptBegan(
   sim: KernelSimulation,
   one: TaskWorkload,
   node: KernelNode,
@@ -149,7 +172,7 @@ function attemptBegan (
 }
 
 /** Finish a running attempt, and report it until the log has accepted or refused the report. */
-function continueAttempt (sim: KernelSimulation, one: TaskWorkload, node: KernelNode, attempt: Attempt): void {
+function continueAttempt(sim: KernelSimulation, one: TaskWorkload, node: KernelNode, attempt: Attempt): void {
   if (attempt.phase === 'runs') {
     attempt.phase = 'reports'
     attempt.outcome = percent(one, 10) ? 'failed' : 'done'
@@ -158,16 +181,18 @@ function continueAttempt (sim: KernelSimulation, one: TaskWorkload, node: Kernel
   const { row, outcome } = attempt
   attempt.nextAt = sim.tick + between(one, 20, REPORT_TICKS)
   const body = { ...row, member: node.id, outcome, result: null, problem: '' }
-  propose(sim, node, 'task-reported', body, request => { attempt.request = request })
+  propose(sim, node, 'task-reported', body, request => {
+    attempt.request = request
+  })
 }
 
-function saveOutcome (one: TaskWorkload, { disk }: KernelNode, key: string, outcome: Outcome): void {
+function saveOutcome(one: TaskWorkload, { disk }: KernelNode, key: string, outcome: Outcome): void {
   const kept = one.savedOutcomes.get(disk) ?? new Map<string, Outcome>()
   one.savedOutcomes.set(disk, kept.set(key, outcome))
 }
 
 /** The answer names the entry that began an attempt in this process. */
-export function taskAnswered (sim: KernelSimulation, node: KernelNode, id: number, answer: Answer): void {
+export function taskAnswered(sim: KernelSimulation, node: KernelNode, id: number, answer: Answer): void {
   const { tasks } = sim
   if (tasks === null) return
   tickAnswered(tasks, node, id)
@@ -186,7 +211,8 @@ export function taskAnswered (sim: KernelSimulation, node: KernelNode, id: numbe
 
 /** Whether no running member has an attempt to begin, to run or to report. */
 export const isIdle = (sim: KernelSimulation, members: readonly NodeId[]): boolean =>
-  sim.tasks === null || members.every(id => {
+  sim.tasks === null ||
+  members.every(id => {
     const { control } = sim.nodes.get(id)?.kernel ?? {}
     if (control === undefined) return false
     const { next, running: begun } = taskAssignments(control, id)
@@ -198,15 +224,17 @@ export const isIdle = (sim: KernelSimulation, members: readonly NodeId[]): boole
  *
  * @param there - members that can still act; attempts of others stay begun until they come back or are removed
  */
-export function observeTasks (sim: KernelSimulation, control: Control | undefined, there: readonly NodeId[]): void {
+export function observeTasks(sim: KernelSimulation, control: Control | undefined, there: readonly NodeId[]): void {
   if (sim.tasks === null || control === undefined) return
   const tasks = [...control.tasks.values()].sort((one, other) => one.addedIndex - other.addedIndex)
   tally(sim, 'tasks done', tasks.filter(({ state }) => state === 'done').length)
   tally(sim, 'tasks open at the end', tasks.filter(({ id }) => openTargets(control, id).size > 0).length)
   observe(sim, {
-    type: 'accounted', jobs: [...control.jobs.values()].map(({ id, runs }) => ({ id, runs })),
+    type: 'accounted',
+    jobs: [...control.jobs.values()].map(({ id, runs }) => ({ id, runs })),
     tasks: tasks.map(({ id, queue, targets }) => ({
-      id, queue,
+      id,
+      queue,
       rows: targets.map(target => {
         const { state = 'waiting', attempt = 0, member = '' } = control.ledger.get(rowKey(id, target)) ?? {}
         return { target, state: state === 'begun' && !there.some(id => id === member) ? 'left' : state, attempt }

@@ -11,7 +11,7 @@ import type { KernelSimulation } from '../simulation.ts'
 import { everyMs } from './cron-jobs.ts'
 
 /** Called for each entry that took effect, on every node. */
-export function observeTaskEntry (sim: KernelSimulation, node: KernelNode, index: Index, envelope: Envelope): void {
+export function observeTaskEntry(sim: KernelSimulation, node: KernelNode, index: Index, envelope: Envelope): void {
   const { type, body } = envelope as KnownEnvelope
   const { id, kernel } = node
   if (type === 'role-granted' && kernel !== null) {

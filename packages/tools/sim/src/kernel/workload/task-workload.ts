@@ -29,26 +29,44 @@ export interface TaskWorkload extends RandomSource {
 }
 
 export const newTaskWorkload = (seed: number): TaskWorkload => ({
-  prng: prng(Math.imul(seed, 0x85ebca6b)), attempts: new Map(), savedOutcomes: new WeakMap(), pendingTicks: new Map(),
-  holderWrites: new Set(), lastTicker: null, added: 0, over: false
+  prng: prng(Math.imul(seed, 0x85ebca6b)),
+  attempts: new Map(),
+  savedOutcomes: new WeakMap(),
+  pendingTicks: new Map(),
+  holderWrites: new Set(),
+  lastTicker: null,
+  added: 0,
+  over: false
 })
 
 /** @param expect - gets the request number first, because a busy kernel answers before this function returns */
-export function propose (
-  sim: KernelSimulation, node: KernelNode, type: string, body: unknown, expect: (request: number) => void,
+export function propose(
+  sim: KernelSimulation,
+  node: KernelNode,
+  type: string,
+  body: unknown,
+  expect: (request: number) => void,
   deadlineTicks = TIMEOUT_TICKS
 ): void {
   const id = sim.nextNumber++
   expect(id)
   const draft = {
-    type, version: 1, txid: `work-${id}`, actor: `node:${node.id}`, cause: '', reason: '', trace: '', session: '',
-    sequence: 0, body
+    type,
+    version: 1,
+    txid: `work-${id}`,
+    actor: `node:${node.id}`,
+    cause: '',
+    reason: '',
+    trace: '',
+    session: '',
+    sequence: 0,
+    body
   }
   deliver(sim, node, { type: 'request', id, deadlineTicks, request: { type: 'propose', drafts: [draft] } })
 }
 
 /** The error of a request for one entry; null if the entry was applied. */
-export function errorIn (answer: Answer): ErrorDetails | null {
+export function errorIn(answer: Answer): ErrorDetails | null {
   const [result] = answer.type === 'proposed' ? answer.results : []
   return result?.type === 'refused' ? result.error : answer.type === 'refused' ? answer.error : null
 }

@@ -18,7 +18,7 @@ export interface Workload {
   readonly wipes: boolean
 }
 
-export function drawWorkload (chance: RandomSource): Workload {
+export function drawWorkload(chance: RandomSource): Workload {
   const leaseReads = percent(chance, 33)
   return {
     limits: drawLimits(chance),
@@ -30,11 +30,12 @@ export function drawWorkload (chance: RandomSource): Workload {
 }
 
 /** Frequent snapshots and a short log in memory, so that slow nodes have to fetch history. */
-function drawLimits (chance: RandomSource): Limits {
+function drawLimits(chance: RandomSource): Limits {
   if (percent(chance, 40)) return {}
   const limits = {
     snapshotPauseTicks: 0,
-    snapshotEveryEntries: between(chance, 10, 40), logTrailingEntries: between(chance, 0, 10),
+    snapshotEveryEntries: between(chance, 10, 40),
+    logTrailingEntries: between(chance, 0, 10),
     eventWindowEntries: pick(chance, [LIMITS.eventWindowEntries, between(chance, 1, 3)]),
     appendEntriesMax: pick(chance, [LIMITS.appendEntriesMax, between(chance, 1, 5)]),
     sessionAnswersMax: pick(chance, [LIMITS.sessionAnswersMax, between(chance, 3, 8)])

@@ -16,32 +16,48 @@ const UNKNOWN: Port = { state: 'unknown', url: '', certificate: '' }
 const CLOSED: Port = { ...UNKNOWN, state: 'closed' }
 
 export const handlers: HandlersOf<'https'> = {
-  'https-show' (call) {
+  'https-show'(call) {
     return one(call, 'Https', httpsOf(call))
   },
 
-  async 'https-list' (call) {
+  async 'https-list'(call) {
     const { voters, members } = call.node.control()
-    return list(call, 'VoterPortList', await Promise.all(voters.map(async id =>
-      ({ id, name: members.get(id)?.name ?? id, ...await portOf(call, id) }))))
+    return list(
+      call,
+      'VoterPortList',
+      await Promise.all(
+        voters.map(async id => ({ id, name: members.get(id)?.name ?? id, ...(await portOf(call, id)) }))
+      )
+    )
   },
 
-  async 'https-set' (call) {
-    const { https, body: { on, listen, files, monitors } } = call
+  async 'https-set'(call) {
+    const {
+      https,
+      body: { on, listen, files, monitors }
+    } = call
     const before = https.view()
-    await https.set(!on ? null : {
-      listen: listen === undefined ? before?.listen ?? defaultListen(call) : checked(() => hostPort(listen)),
-      files: files === undefined ? before?.files ?? null : files,
-      monitors: monitors === undefined
-        ? before?.monitors ?? []
-        : checked(() => { networksOf(monitors); return monitors })
-    })
+    await https.set(
+      !on
+        ? null
+        : {
+            listen: listen === undefined ? (before?.listen ?? defaultListen(call)) : checked(() => hostPort(listen)),
+            files: files === undefined ? (before?.files ?? null) : files,
+            monitors:
+              monitors === undefined
+                ? (before?.monitors ?? [])
+                : checked(() => {
+                    networksOf(monitors)
+                    return monitors
+                  })
+          }
+    )
     return one(call, 'HttpsChanged', httpsOf(call))
   }
 }
 
 /** Each voter tells its own certificate, over the authenticated connection between nodes. */
-async function portOf (call: AnyCall, id: NodeId): Promise<Port> {
+async function portOf(call: AnyCall, id: NodeId): Promise<Port> {
   const { node, peers } = call
   if (id === node.view().self) return ownPort(call)
   if (isShutOut(node.control(), id)) return CLOSED // Clients would go on sending their tokens to an unknown one.
@@ -51,31 +67,38 @@ async function portOf (call: AnyCall, id: NodeId): Promise<Port> {
   if (answer === null) return UNKNOWN
   const { state, url, certificate, ownCertificate } = answer
   return {
-    state: state === 'open' ? state : 'closed', url: String(url), certificate: String(certificate),
-    ...typeof ownCertificate === 'string' && { ownCertificate }
+    state: state === 'open' ? state : 'closed',
+    url: String(url),
+    certificate: String(certificate),
+    ...(typeof ownCertificate === 'string' && { ownCertificate })
   }
 }
 
 /** Clients pin one of these certificates, because the names that an authority has signed may lead to other machines. */
-export function ownPort (listener: Listener): Port {
+export function ownPort(listener: Listener): Port {
   const { on, problem, listen, certificate } = httpsOf(listener)
   if (!on || problem !== '') return CLOSED
   const { ownCertificate } = listener.https
-  return { state: 'open', url: urlOf(listener, listen), certificate, ...ownCertificate !== null && { ownCertificate } }
+  return {
+    state: 'open',
+    url: urlOf(listener, listen),
+    certificate,
+    ...(ownCertificate !== null && { ownCertificate })
+  }
 }
 
 /** The address at which the agent listens for other nodes. */
-function defaultListen ({ node }: AnyCall): string {
+function defaultListen({ node }: AnyCall): string {
   const [first = '0.0.0.0'] = node.agentStatus().listen
   return withPort(parsePeerAddress(first, DEFAULT_PORT).host, DEFAULT_PORT)
 }
 
-function hostPort (text: string): string {
+function hostPort(text: string): string {
   const { host, port } = parseHostPort(text, DEFAULT_PORT)
   return withPort(host, port)
 }
 
-function checked<Value> (parse: () => Value): Value {
+function checked<Value>(parse: () => Value): Value {
   try {
     return parse()
   } catch (cause) {
@@ -83,14 +106,22 @@ function checked<Value> (parse: () => Value): Value {
   }
 }
 
-function httpsOf (call: Listener): Https {
+function httpsOf(call: Listener): Https {
   const view = call.https.view()
   const { listen = '', certificate = '', pin = '', problem = '', files, monitors = [] } = view ?? {}
   const { certificateFile = '', keyFile = '' } = files ?? {}
   const url = listen === '' ? '' : urlOf(call, listen, pin === '' ? certificate : '')
   return {
-    on: view !== null, listen, url, certificate, pin, certificateFile, keyFile, monitors: [...monitors], problem,
-    ...call.https.isTurnedOff && { turnedOff: true }
+    on: view !== null,
+    listen,
+    url,
+    certificate,
+    pin,
+    certificateFile,
+    keyFile,
+    monitors: [...monitors],
+    problem,
+    ...(call.https.isTurnedOff && { turnedOff: true })
   }
 }
 
@@ -99,7 +130,7 @@ function httpsOf (call: Listener): Https {
  *
  * @param signed - a certificate of an authority, which has to cover the name in the URL
  */
-function urlOf ({ node }: Listener, listen: string, signed = ''): string {
+function urlOf({ node }: Listener, listen: string, signed = ''): string {
   const { host, port } = parseHostPort(listen)
   const [advertised = '127.0.0.1'] = node.agentStatus().advertise
   const address = ANY_ADDRESS.has(host) ? parsePeerAddress(advertised, port).host : host

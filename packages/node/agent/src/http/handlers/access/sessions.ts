@@ -1,11 +1,25 @@
 /** The handlers for a caller's session: show its identity and permissions, log in with a link, and log out. */
 import {
-  type CallerAccess, errorOf, PATHS, permissionOf, type RouteName, readAccessToken, readLogin
+  type CallerAccess,
+  errorOf,
+  PATHS,
+  permissionOf,
+  type RouteName,
+  readAccessToken,
+  readLogin
 } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import {
-  adminsPartOf, type Control, checkVoterOnly, checkWriter, endOfToken, fenceOf, findLogin, readToken, TOKEN_KIND
+  adminsPartOf,
+  type Control,
+  checkVoterOnly,
+  checkWriter,
+  endOfToken,
+  fenceOf,
+  findLogin,
+  readToken,
+  TOKEN_KIND
 } from '@hivemind/control'
 import { missingRight } from '@hivemind/role/protocol'
 import { WRITES_WITHOUT_VOTER } from '../../../generated/routes.ts'
@@ -20,21 +34,36 @@ type AccessCall = Call<'access-show'>
 
 export const handlers: HandlersOf<'sessions'> = {
   /** Runs the same checks as the routes do, so that `hivemind auth can` predicts what they will answer. */
-  'access-show' (call) {
-    const { caller: { actor, permission, scope, token }, node, query: { route } } = call
+  'access-show'(call) {
+    const {
+      caller: { actor, permission, scope, token },
+      node,
+      query: { route }
+    } = call
     const { self, name } = node.view()
     return one(call, 'Access', {
-      actor, permission, node: name, votes: node.control().voters.includes(self), token: tokenOf(call, token),
-      decision: route === undefined ? null : decide(call, route), ...scope && { scope }
+      actor,
+      permission,
+      node: name,
+      votes: node.control().voters.includes(self),
+      token: tokenOf(call, token),
+      decision: route === undefined ? null : decide(call, route),
+      ...(scope && { scope })
     })
   },
 
-  async 'login' (call) {
-    const { node, body: { login: text, hash, ttlMs = Infinity } } = call
+  async login(call) {
+    const {
+      node,
+      body: { login: text, hash, ttlMs = Infinity }
+    } = call
     const shown = readLogin(text)
     const found = shown === null ? null : findLogin(node.control(), shown.name, shown.hash, node.now())
     if (found === null) throw invalidLogin()
-    const { resource, login: { permission, owner, tokenMs } } = found
+    const {
+      resource,
+      login: { permission, owner, tokenMs }
+    } = found
     const { id, name, tags, parent, keys, version: from } = resource
     const expiresAt = node.now() + Math.min(tokenMs, ttlMs)
     // The login's resource becomes the token. If the login is used twice at once, the version check refuses one use.
@@ -49,7 +78,7 @@ export const handlers: HandlersOf<'sessions'> = {
     return one(call, 'SignedIn', { ...written, name, person: owner, permission, expiresAt: timeText(expiresAt) })
   },
 
-  async 'logout' (call) {
+  async logout(call) {
     const revoked = await revokeOwn(call).catch(async error => {
       // A token's first use of the day is written to its resource. That write may race with this one, so try again.
       if (error instanceof HivemindError && error.code === 'HIVE_RESOURCE_CHANGED') return await revokeOwn(call)
@@ -59,7 +88,7 @@ export const handlers: HandlersOf<'sessions'> = {
   }
 }
 
-function tokenOf ({ node, caller }: AccessCall, text: string): CallerAccess['token'] {
+function tokenOf({ node, caller }: AccessCall, text: string): CallerAccess['token'] {
   const name = readAccessToken(text)?.name ?? ''
   const found = name === '' ? undefined : resourceNamed(node.control(), TOKEN_KIND, name)
   const token = found === undefined ? null : readToken(found)
@@ -69,7 +98,7 @@ function tokenOf ({ node, caller }: AccessCall, text: string): CallerAccess['tok
 }
 
 /** Predict whether the caller may use a route, either on this node or by delegation to a voter. */
-function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['decision']> {
+function decide(call: AccessCall, route: RouteName): NonNullable<CallerAccess['decision']> {
   const { caller, node } = call
   try {
     checkRoute(call, caller, route)
@@ -88,8 +117,12 @@ function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['
 }
 
 /** Predict whether a role would accept an ask that declares the permission `needs`. */
-function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): NonNullable<CallerAccess['decision']> {
-  const { caller: { actor, token, isCutOff }, node, query: { role = '', ownNode } } = call
+function decideAsk(call: AccessCall, needs: 'operator' | 'admin' | 'root'): NonNullable<CallerAccess['decision']> {
+  const {
+    caller: { actor, token, isCutOff },
+    node,
+    query: { role = '', ownNode }
+  } = call
   const [control, { self, name }] = [node.control(), node.view()]
   const { permission, isVoter, isLocal: isRoot = false } = askerOf(call)
   if (permission === 'deployer') return decideScopedAsk(actor, role, needs)
@@ -99,7 +132,9 @@ function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): Non
   const isSignedOut = isRoot && token === '' && permission === 'viewer'
   const who = isSignedOut
     ? `${name} does not vote, and ${actor} is not signed in`
-    : isCutOff === true ? CUT_OFF : `${actor} has the permission ${permission}`
+    : isCutOff === true
+      ? CUT_OFF
+      : `${actor} has the permission ${permission}`
   const advice = isSignedOut && needs !== 'root' ? '; sign in with: hivemind auth login' : ''
   if (missing !== null) return { allowed: false, reason: `${who}, and this needs ${missing}${advice}` }
   const isByPermission = missingRight(declared, { permission }) === null
@@ -107,15 +142,21 @@ function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): Non
 }
 
 /** The query names no ask, so this tells whether the role opens any with that permission to all deployers. */
-function decideScopedAsk (actor: string, role: string, needs: string): NonNullable<CallerAccess['decision']> {
-  const allowed = SHIPPED_ROLES.some(({ name, asks }) => name === role && asks.some(({ permission }) =>
-    permission?.needs === needs && permission.scoped !== undefined && permission.scoped.grant === undefined))
+function decideScopedAsk(actor: string, role: string, needs: string): NonNullable<CallerAccess['decision']> {
+  const allowed = SHIPPED_ROLES.some(
+    ({ name, asks }) =>
+      name === role &&
+      asks.some(
+        ({ permission }) =>
+          permission?.needs === needs && permission.scoped !== undefined && permission.scoped.grant === undefined
+      )
+  )
   const limit = allowed ? 'which holds for its own applications' : `and this needs ${needs}`
   return { allowed, reason: `${actor} has the permission deployer, ${limit}` }
 }
 
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */
-function checkRoute (call: AccessCall, caller: Caller, route: RouteName): void {
+function checkRoute(call: AccessCall, caller: Caller, route: RouteName): void {
   checkAccess(caller, route)
   const [control, { kind }] = [call.node.control(), call.query]
   if (permissionOf(route) !== 'operator' || kind === undefined) return
@@ -126,20 +167,31 @@ function checkRoute (call: AccessCall, caller: Caller, route: RouteName): void {
 }
 
 /** Why this node may not make the write without a voter; null if it may. */
-function deniedHere (call: AccessCall, route: RouteName): string | null {
-  const { node, query: { kind } } = call
+function deniedHere(call: AccessCall, route: RouteName): string | null {
+  const {
+    node,
+    query: { kind }
+  } = call
   const { self } = node.view()
   const control = node.control() as Control
-  const error = kind !== undefined && route.startsWith('resource-')
-    ? checkWriter(control, self, trialCreation(call), node.now() as Parameters<typeof checkWriter>[3])
-    : checkVoterOnly(control, self, 'do this by itself')
+  const error =
+    kind !== undefined && route.startsWith('resource-')
+      ? checkWriter(control, self, trialCreation(call), node.now() as Parameters<typeof checkWriter>[3])
+      : checkVoterOnly(control, self, 'do this by itself')
   return error?.message ?? null
 }
 
 /** An entry that would create a resource of the queried kind. It is only checked, and never proposed. */
-const trialCreation = (call: AccessCall) => draft(call, 'resource-created', {
-  id: '', kind: call.query.kind ?? '', name: '', definition: {}, tags: {}, parent: '', keys: []
-})
+const trialCreation = (call: AccessCall) =>
+  draft(call, 'resource-created', {
+    id: '',
+    kind: call.query.kind ?? '',
+    name: '',
+    definition: {},
+    tags: {},
+    parent: '',
+    keys: []
+  })
 
 /**
  * Revoke the caller's token if it belongs to a person. Several programs may share a token, so none may revoke it.
@@ -147,7 +199,7 @@ const trialCreation = (call: AccessCall) => draft(call, 'resource-created', {
  *
  * @returns the name of the revoked token
  */
-async function revokeOwn (call: Call<'logout'>): Promise<string | null> {
+async function revokeOwn(call: Call<'logout'>): Promise<string | null> {
   const { caller, node } = call
   const shown = readAccessToken(caller.shown?.token ?? caller.token)
   if (shown === null) return null
@@ -162,8 +214,9 @@ async function revokeOwn (call: Call<'logout'>): Promise<string | null> {
   return shown.name
 }
 
-const invalidLogin = (): HivemindError => new HivemindError(
-  errorOf('HIVE_API_UNAUTHENTICATED', 'the login was used, has expired, or is incomplete', {
-    hint: 'An admin makes a new link with: hivemind person link NAME.'
-  })
-)
+const invalidLogin = (): HivemindError =>
+  new HivemindError(
+    errorOf('HIVE_API_UNAUTHENTICATED', 'the login was used, has expired, or is incomplete', {
+      hint: 'An admin makes a new link with: hivemind person link NAME.'
+    })
+  )

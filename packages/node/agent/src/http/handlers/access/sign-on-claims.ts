@@ -26,8 +26,10 @@ export const userNameOf = (claims: Claims): string =>
   String(claims['preferred_username'] || claims['email'] || claims['sub'])
 
 /** Find the person who signs in. A new one gets a valid name that nobody else has. */
-export function identify (
-  { resources, keys }: Pick<Control, 'resources' | 'keys'>, issuer: string, claims: Claims
+export function identify(
+  { resources, keys }: Pick<Control, 'resources' | 'keys'>,
+  issuer: string,
+  claims: Claims
 ): Identity {
   const subject = `${issuer} ${String(claims['sub'])}`
   const userName = userNameOf(claims)
@@ -35,8 +37,12 @@ export function identify (
   const known = [...resources.values()].filter(one => one.kind === PERSON_KIND && one.definition['subject'] === subject)
   const person = known.find(({ name }) => name === userName) ?? known[0]
   if (person !== undefined) return { subject, name: person.name, person }
-  const plain = userName.normalize('NFKD').replace(/\p{M}/gu, '').replace(/[^A-Za-z0-9._-]+/g, '-')
-    .replace(/^[._-]+/, '').slice(0, NAME_MAX)
+  const plain = userName
+    .normalize('NFKD')
+    .replace(/\p{M}/gu, '')
+    .replace(/[^A-Za-z0-9._-]+/g, '-')
+    .replace(/^[._-]+/, '')
+    .slice(0, NAME_MAX)
   const isFree = plain !== '' && !keys.has(nameKey(PERSON_KIND, plain))
   return {
     subject,
@@ -46,20 +52,25 @@ export function identify (
 }
 
 /** Describe the groups that the provider has sent, for the error of a person whose groups give no permission. */
-export function groupsText ({ claim }: SignOnProvider, claims: Claims): string {
+export function groupsText({ claim }: SignOnProvider, claims: Claims): string {
   const groups = groupsIn(claims[claim])
-  return (claim in claims
-    ? `the provider sent ${groups.length === 0 ? 'no groups' : groups.map(one => JSON.stringify(one)).join(', ')}`
-    : `the provider sent no claim "${claim}", only ${Object.keys(claims).join(', ')}`).slice(0, TEXT_MAX)
+  return (
+    claim in claims
+      ? `the provider sent ${groups.length === 0 ? 'no groups' : groups.map(one => JSON.stringify(one)).join(', ')}`
+      : `the provider sent no claim "${claim}", only ${Object.keys(claims).join(', ')}`
+  ).slice(0, TEXT_MAX)
 }
 
 /** An error of openid-client with what caused it: the answer of the provider (RFC 6749, 5.2), or the network. */
-export function failureText (failure: unknown): string {
+export function failureText(failure: unknown): string {
   const { message, cause } = failure as Error
   // The answer is a body, a challenge in a header, a whole response, or an error of the connection.
   const answer = Object(Array.isArray(cause) ? cause[0]?.parameters : cause) as Readonly<Record<string, unknown>>
-  const parts = cause instanceof Response
-    ? [`status ${cause.status}`]
-    : cause instanceof Error ? [cause.message] : [answer['error'], answer['error_description']]
+  const parts =
+    cause instanceof Response
+      ? [`status ${cause.status}`]
+      : cause instanceof Error
+        ? [cause.message]
+        : [answer['error'], answer['error_description']]
   return [message, ...parts.filter(part => typeof part === 'string' && part !== '')].join(': ').slice(0, 2 * TEXT_MAX)
 }

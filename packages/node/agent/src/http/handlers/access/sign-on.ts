@@ -10,7 +10,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import {
-  checkVoterOnly, PERSON_KIND, type Permission, permissionOfGroups, type Resource, readProvider, type SignOnProvider,
+  checkVoterOnly,
+  PERSON_KIND,
+  type Permission,
+  permissionOfGroups,
+  type Resource,
+  readProvider,
+  type SignOnProvider,
   TOKEN_KIND
 } from '@hivemind/control'
 import { fetchOutside } from '@hivemind/system/outside'
@@ -49,7 +55,7 @@ const pending = new Map<string, Pending>()
 let beginning = 0
 
 export const handlers: HandlersOf<'sign-on'> = {
-  async 'sign-on-begin' (call) {
+  async 'sign-on-begin'(call) {
     const { node } = call
     const provider = readProvider(node.control())
     if (provider === null)
@@ -67,7 +73,8 @@ export const handlers: HandlersOf<'sign-on'> = {
       const ms = device.expires_in * 1_000
       const stop = new AbortController()
       const signal = AbortSignal.any([AbortSignal.timeout(ms), stop.signal])
-      const claims = oidc.pollDeviceAuthorizationGrant(configuration, device, undefined, { signal })
+      const claims = oidc
+        .pollDeviceAuthorizationGrant(configuration, device, undefined, { signal })
         .then(tokens => tokens.claims() ?? {})
       claims.catch(() => {}) // The client gets the error with its next poll.
       pending.set(id, { name, provider, claims, stop, askedAt: performance.now() })
@@ -76,11 +83,18 @@ export const handlers: HandlersOf<'sign-on'> = {
       return one(call, 'SignOnBegun', { id, name, url, code, expiresAt: timeText(node.now() + ms) })
     } catch (cause) {
       throw providerError(provider, cause)
-    } finally { beginning-- }
+    } finally {
+      beginning--
+    }
   },
 
-  async 'sign-on-finish' (call) {
-    const { params: { id }, body: { hash }, deadlineMs, node } = call
+  async 'sign-on-finish'(call) {
+    const {
+      params: { id },
+      body: { hash },
+      deadlineMs,
+      node
+    } = call
     const found = pending.get(id)
     // A node that does not vote has delegated the beginning to a voter. This error delegates the poll as well.
     const denied = found === undefined ? checkVoterOnly(node.control(), node.view().self, 'sign people in') : null
@@ -99,7 +113,7 @@ export const handlers: HandlersOf<'sign-on'> = {
 }
 
 /** @throws {HivemindError} HIVE_BUSY */
-function makeRoom (): void {
+function makeRoom(): void {
   if (pending.size + beginning < PENDING_MAX) return
   for (const [id, { askedAt, stop }] of pending) {
     if (performance.now() - askedAt < ABANDONED_MS) continue
@@ -115,19 +129,19 @@ function makeRoom (): void {
 const fetchFromProvider: CustomFetch = async (url, { method, headers, body, signal }) =>
   await fetchOutside(url, { method, headers, body: body?.toString(), signal })
 
-async function configure (oidc: typeof import('openid-client'), provider: SignOnProvider): Promise<Configuration> {
+async function configure(oidc: typeof import('openid-client'), provider: SignOnProvider): Promise<Configuration> {
   const issuer = new URL(provider.issuer)
   const isLocal = issuer.protocol === 'http:' && LOOPBACK.test(issuer.hostname)
   return await oidc.discovery(issuer, provider.clientId, undefined, oidc.None(), {
     // Without our proxy, Node's `fetch` stays, which an admin may have given one with NODE_USE_ENV_PROXY.
-    ...process.env['HIVEMIND_PROXY'] && { [oidc.customFetch]: fetchFromProvider },
+    ...(process.env['HIVEMIND_PROXY'] && { [oidc.customFetch]: fetchFromProvider }),
     // Signatures are checked too, not only the connection to the provider.
-    execute: [oidc.enableNonRepudiationChecks, ...isLocal ? [oidc.allowInsecureRequests] : []]
+    execute: [oidc.enableNonRepudiationChecks, ...(isLocal ? [oidc.allowInsecureRequests] : [])]
   })
 }
 
 /** Create the person or update the permission, then the token. */
-async function admit (call: Call<'sign-on-finish'>, { name, provider }: Pending, claims: Claims, hash: string) {
+async function admit(call: Call<'sign-on-finish'>, { name, provider }: Pending, claims: Claims, hash: string) {
   const { node } = call
   const permission = permissionOfGroups(provider, claims[provider.claim])
   if (permission === null) {
@@ -145,11 +159,17 @@ async function admit (call: Call<'sign-on-finish'>, { name, provider }: Pending,
 }
 
 /** The provider vouches for the person, so the entry needs no other permission. */
-const vouched = (call: Call<'sign-on-finish'>, person: string): Call<'sign-on-finish'> =>
-  ({ ...call, caller: { ...call.caller, actor: `person:${person}`, permission: 'admin' satisfies Permission } })
+const vouched = (call: Call<'sign-on-finish'>, person: string): Call<'sign-on-finish'> => ({
+  ...call,
+  caller: { ...call.caller, actor: `person:${person}`, permission: 'admin' satisfies Permission }
+})
 
-async function write (
-  call: Call<'sign-on-finish'>, person: string, kind: string, name: string, definition: Record<string, string | number>
+async function write(
+  call: Call<'sign-on-finish'>,
+  person: string,
+  kind: string,
+  name: string,
+  definition: Record<string, string | number>
 ) {
   const id = newResourceId()
   const by = vouched(call, person)
@@ -159,8 +179,10 @@ async function write (
   return written
 }
 
-async function change (
-  call: Call<'sign-on-finish'>, { id, name, tags, parent, keys, version: from }: Resource, person: string,
+async function change(
+  call: Call<'sign-on-finish'>,
+  { id, name, tags, parent, keys, version: from }: Resource,
+  person: string,
   definition: Record<string, string>
 ): Promise<void> {
   const by = vouched(call, person)

@@ -6,16 +6,16 @@ import { type HandlersOf, one } from '../../call/call.ts'
 const documents = new Map<string, { openapi: string }>()
 
 export const handlers: HandlersOf<'agent'> = {
-  'agent-stop' (call) {
+  'agent-stop'(call) {
     const answer = one(call, 'AgentStopping', { pid: call.node.agentStatus().pid })
     // A graceful shutdown finishes calls in progress, including this one.
     call.node.stop(call.body.reason || `requested over the API by ${call.caller.name}`)
     return answer
   },
 
-  'openapi' ({ node }) {
+  openapi({ node }) {
     const { version } = node.agentStatus()
-    const document = documents.get(version) ?? openapi(version) as { openapi: string }
+    const document = documents.get(version) ?? (openapi(version) as { openapi: string })
     documents.set(version, document)
     return document
   }

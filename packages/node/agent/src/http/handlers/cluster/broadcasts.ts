@@ -9,19 +9,21 @@ import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/st
 const WAITING_MAX = { count: 1_000, characters: 1024 * 1024 } as const
 
 export const handlers: HandlersOf<'broadcasts'> = {
-  async 'broadcast-send' (call) {
+  async 'broadcast-send'(call) {
     const { topic, value } = call.body
     const peers = await call.node.broadcasts.send(topic, value, call.caller.actor)
     return one(call, 'BroadcastSent', { topic, peers })
   },
 
-  'broadcast-watch' (call) {
+  'broadcast-watch'(call) {
     return new Streamed('text/event-stream', disconnected => events(call, call.params.topic, disconnected))
   }
 }
 
-async function * events (
-  { node }: Service, topic: string, disconnected: AbortSignal
+async function* events(
+  { node }: Service,
+  topic: string,
+  disconnected: AbortSignal
 ): AsyncGenerator<string, void, void> {
   const arrived = new AutoResetEvent()
   const waiting: string[] = []
@@ -40,7 +42,7 @@ async function * events (
     yield eventText('start', { topic })
     while (!disconnected.aborted) {
       if (waiting.length > 0) yield waiting.splice(0).join('')
-      else if (!await arrived.wait(API_TIMES.heartbeatMs)) yield HEARTBEAT
+      else if (!(await arrived.wait(API_TIMES.heartbeatMs))) yield HEARTBEAT
     }
   } finally {
     stopListening()
@@ -48,5 +50,9 @@ async function * events (
   }
 }
 
-const shown = ({ topic, value, from }: Broadcast, atMs: number): ApiBroadcast =>
-  ({ topic, value: value as ApiBroadcast['value'], from, at: timeText(atMs) })
+const shown = ({ topic, value, from }: Broadcast, atMs: number): ApiBroadcast => ({
+  topic,
+  value: value as ApiBroadcast['value'],
+  from,
+  at: timeText(atMs)
+})

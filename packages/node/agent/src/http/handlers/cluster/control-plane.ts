@@ -14,22 +14,40 @@ import { writeMember } from './members.ts'
 const BATCH = 500
 
 export const handlers: HandlersOf<'control-plane'> = {
-  async 'control-plane-list' (call) {
+  async 'control-plane-list'(call) {
     const remote = call.query.lag === 'true' ? await call.reads.fromLeader('control-plane-list', call) : null
     const view = call.node.view()
     const counted = view.members.filter(({ raft, wanted }) => raft !== 'none' || wanted === 'voter')
     const links = call.node.brokenLinks()
-    const open = new Set(call.node.agentStatus().peers.filter(({ connected }) => connected).map(({ id }) => id))
+    const open = new Set(
+      call.node
+        .agentStatus()
+        .peers.filter(({ connected }) => connected)
+        .map(({ id }) => id)
+    )
     const named = (id: NodeId) => ({ id, name: call.node.control().members.get(id)?.name ?? id })
-    return list(call, 'ControlPlanePeerList', counted.map(member => {
-      const peer = peerOf(member, view)
-      const { match, lag, cutOff = cutOffFrom(links, member.id).map(named) } =
-        remote?.items.find(({ id }) => id === peer.id) ?? peer
-      return { ...peer, match, lag, connected: peer.self || open.has(member.id), ...cutOff.length > 0 && { cutOff } }
-    }))
+    return list(
+      call,
+      'ControlPlanePeerList',
+      counted.map(member => {
+        const peer = peerOf(member, view)
+        const {
+          match,
+          lag,
+          cutOff = cutOffFrom(links, member.id).map(named)
+        } = remote?.items.find(({ id }) => id === peer.id) ?? peer
+        return {
+          ...peer,
+          match,
+          lag,
+          connected: peer.self || open.has(member.id),
+          ...(cutOff.length > 0 && { cutOff })
+        }
+      })
+    )
   },
 
-  async 'control-plane-load' (call) {
+  async 'control-plane-load'(call) {
     const { self, voters, members } = call.node.view()
     const isReachable = ({ condition }: MemberView): boolean => condition !== 'unreachable'
     const serving = members.filter(member => voters.includes(member.id) && isReachable(member))
@@ -41,18 +59,26 @@ export const handlers: HandlersOf<'control-plane'> = {
       if (at % BATCH === BATCH - 1) await setImmediate()
     }
     const { followers } = call.node.agentStatus()
-    return list(call, 'ControlPlaneLoadList', serving.map(({ id, name }) =>
-      ({ id, name, members: served.get(id) ?? 0, followers: id === self ? followers : null })))
+    return list(
+      call,
+      'ControlPlaneLoadList',
+      serving.map(({ id, name }) => ({
+        id,
+        name,
+        members: served.get(id) ?? 0,
+        followers: id === self ? followers : null
+      }))
+    )
   },
 
-  async 'control-plane-add' (call) {
+  async 'control-plane-add'(call) {
     const member = await memberNamed(call, call.params.name)
     const warnings = await voterWarnings(call, member)
     const written = await writeMember(call, 'voter-wanted', member, call.body.reason)
     return one(call, 'VoterWanted', { ...written, ...warnings }, 'linearizable')
   },
 
-  async 'control-plane-remove' (call) {
+  async 'control-plane-remove'(call) {
     const member = await memberNamed(call, call.params.name)
     const error = quorumError(member, call.node.view())
     if (error !== null) throw new HivemindError(error)
@@ -60,7 +86,7 @@ export const handlers: HandlersOf<'control-plane'> = {
     return one(call, 'VoterUnwanted', written, 'linearizable')
   },
 
-  async 'control-plane-replace' (call) {
+  async 'control-plane-replace'(call) {
     const member = await memberNamed(call, call.params.name)
     const by = await memberNamed(call, call.body.by)
     // The leader would give up on an unreachable replacement, so do not risk a voter that may still work.
@@ -71,7 +97,7 @@ export const handlers: HandlersOf<'control-plane'> = {
     return one(call, 'VoterReplaced', { ...written, ...warnings, by: { id: by.id, name: by.name } }, 'linearizable')
   },
 
-  async 'control-plane-transfer' (call) {
+  async 'control-plane-transfer'(call) {
     const to = call.body.to === undefined ? null : await memberNamed(call, call.body.to)
     let leader: NodeId
     try {
@@ -90,22 +116,28 @@ export const handlers: HandlersOf<'control-plane'> = {
 }
 
 /** Why a member would be a poor voter. They are no refusal, because even such a voter may save a quorum. */
-async function voterWarnings (
-  call: AnyCall, { id, name }: MemberView, replaced?: MemberView
+async function voterWarnings(
+  call: AnyCall,
+  { id, name }: MemberView,
+  replaced?: MemberView
 ): Promise<{ warnings?: string[] }> {
   const missed = (await votersMissedBy(call, id)).filter(voter => voter !== replaced?.name)
   const warnings: string[] = []
   if (missed.length > 0)
-    warnings.push(`${name} has no connection to ${missed.join(', ')}. Until all voters reach each other, the cluster ` +
-      'may tolerate fewer failures than their number suggests.')
+    warnings.push(
+      `${name} has no connection to ${missed.join(', ')}. Until all voters reach each other, the cluster ` +
+        'may tolerate fewer failures than their number suggests.'
+    )
   if (call.node.behindNat().has(id))
-    warnings.push(`${name} is behind NAT and should not vote, because other nodes cannot connect to it. ` +
-      `To take its vote back: hivemind cp remove ${name}`)
+    warnings.push(
+      `${name} is behind NAT and should not vote, because other nodes cannot connect to it. ` +
+        `To take its vote back: hivemind cp remove ${name}`
+    )
   return warnings.length === 0 ? {} : { warnings }
 }
 
 /** The error when too few of the other voters can be reached to have a quorum without this one. */
-function quorumError (member: MemberView, { members, degraded }: NodeView): ErrorDetails | null {
+function quorumError(member: MemberView, { members, degraded }: NodeView): ErrorDetails | null {
   const others = members.filter(({ id, raft }) => raft === 'voter' && id !== member.id)
   const lost = others.filter(member => !isReached(member)).map(({ name }) => name)
   const [needed, reachable] = [Math.floor(others.length / 2) + 1, others.length - lost.length]
@@ -117,13 +149,18 @@ function quorumError (member: MemberView, { members, degraded }: NodeView): Erro
   }
 }
 
-function peerOf (member: MemberView, view: NodeView): ControlPlanePeer {
+function peerOf(member: MemberView, view: NodeView): ControlPlanePeer {
   const { id, name, raft, wanted, condition } = member
   const self = id === view.self
   const leads = view.source.standing === 'leader'
   const match = leads && self ? view.lastIndex : member.match
   return {
-    id, name, raft, wanted, condition, self,
+    id,
+    name,
+    raft,
+    wanted,
+    condition,
+    self,
     standing: raftRoleOf(member, view),
     match,
     lag: match === null ? null : Math.max(0, view.lastIndex - match)
@@ -131,7 +168,7 @@ function peerOf (member: MemberView, view: NodeView): ControlPlanePeer {
 }
 
 /** The Raft role of a member, as far as this node knows it. */
-function raftRoleOf ({ id, raft, condition }: MemberView, view: NodeView): ControlPlanePeer['standing'] {
+function raftRoleOf({ id, raft, condition }: MemberView, view: NodeView): ControlPlanePeer['standing'] {
   const { standing } = view.source
   if (id === view.self && raft === 'voter' && standing !== 'none') return standing
   if (view.leader?.id === id) return 'leader'
@@ -140,7 +177,7 @@ function raftRoleOf ({ id, raft, condition }: MemberView, view: NodeView): Contr
 }
 
 /** Write that one member replaces another as a voter. */
-async function writeReplacement (
+async function writeReplacement(
   call: AnyCall,
   { id, name }: MemberView,
   by: MemberView,

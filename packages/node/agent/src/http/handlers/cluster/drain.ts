@@ -8,15 +8,19 @@ import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 
-function hasSuccessor ({ node }: AnyCall, name: string, cutOff: readonly NodeId[]): boolean {
+function hasSuccessor({ node }: AnyCall, name: string, cutOff: readonly NodeId[]): boolean {
   const control = node.control()
   const role = control.roles.get(name)
-  return role !== undefined && [...control.members.keys()]
-    .some(id => fenceOf(control, name, id) === null && obstacleToHolding(control, role, id, cutOff) === null)
+  return (
+    role !== undefined &&
+    [...control.members.keys()].some(
+      id => fenceOf(control, name, id) === null && obstacleToHolding(control, role, id, cutOff) === null
+    )
+  )
 }
 
 export const handlers: HandlersOf<'drain'> = {
-  async 'member-drain' (call) {
+  async 'member-drain'(call) {
     const { draining, dryRun, reason } = call.body
     const { id, name } = await memberNamed(call, call.params.name)
     const held = [...call.node.control().grants.values()].filter(({ member }) => member === id).map(({ role }) => role)

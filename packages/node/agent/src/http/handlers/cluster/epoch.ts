@@ -6,7 +6,7 @@ import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
 import { checkOne, draft, proposeOne } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'epoch'> = {
-  'epoch-show' (call) {
+  'epoch-show'(call) {
     const { epoch, lineage, epochs, tombstones } = call.node.view()
     const history = epochs.map(({ epoch, index, at, reason, actor }) => ({
       epoch,
@@ -19,14 +19,15 @@ export const handlers: HandlersOf<'epoch'> = {
   },
 
   /** The default of `from` is the epoch that this node knows, so two operators who do it at once raise it once. */
-  async 'epoch-bump' (call) {
+  async 'epoch-bump'(call) {
     const from = epoch(call.body.from ?? call.node.view().epoch)
     const { reason, requireApproval = false } = call.body
     const absent = requireApproval ? await findAbsent(call, from) : undefined
-    const written = await proposeOne(call, draft(call, 'epoch-bumped', { from, ...absent && { absent } }, { reason }))
+    const written = await proposeOne(call, draft(call, 'epoch-bumped', { from, ...(absent && { absent }) }, { reason }))
     const shutOut = [...call.node.control().members.values()]
       .filter(({ id, shutOutEpoch }) => shutOutEpoch !== undefined || absent?.includes(id))
-      .map(({ name }) => name).sort()
+      .map(({ name }) => name)
+      .sort()
     return one(call, 'EpochBumped', { ...written, shutOut }, 'linearizable')
   }
 }
@@ -37,7 +38,7 @@ export const handlers: HandlersOf<'epoch'> = {
  *
  * @throws {HivemindError} HIVE_WRITE_DENIED, HIVE_UPGRADE_PENDING, HIVE_EPOCH_MISMATCH
  */
-async function findAbsent (call: AnyCall, from: Epoch): Promise<readonly NodeId[]> {
+async function findAbsent(call: AnyCall, from: Epoch): Promise<readonly NodeId[]> {
   await checkOne(call, draft(call, 'epoch-bumped', { from, absent: [] }))
   const denied = checkVoterOnly(call.node.control(), call.node.view().self, 'shut out other nodes')
   if (denied !== null) throw new HivemindError(denied)

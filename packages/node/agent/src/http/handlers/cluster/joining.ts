@@ -5,16 +5,16 @@ import { type HandlersOf, one, type Service } from '../../call/call.ts'
 import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 
 export const handlers: HandlersOf<'joining'> = {
-  'joining-show' (call) {
+  'joining-show'(call) {
     return one(call, 'Joining', joinProgress(call))
   },
 
-  'joining-follow' (call) {
+  'joining-follow'(call) {
     return new Streamed('text/event-stream', disconnected => steps(call, disconnected))
   }
 }
 
-async function * steps (service: Service, disconnected: AbortSignal): AsyncGenerator<string, void, void> {
+async function* steps(service: Service, disconnected: AbortSignal): AsyncGenerator<string, void, void> {
   const changed = new AutoResetEvent()
   const unsubscribe = service.node.onChanged(changed.set)
   disconnected.addEventListener('abort', changed.set)
@@ -26,7 +26,7 @@ async function * steps (service: Service, disconnected: AbortSignal): AsyncGener
       if (text !== sent) yield text
       sent = text
       if (joining.step === 'ready' || joining.step === 'refused') return
-      if (!await changed.wait(API_TIMES.heartbeatMs)) yield HEARTBEAT
+      if (!(await changed.wait(API_TIMES.heartbeatMs))) yield HEARTBEAT
     }
   } finally {
     unsubscribe()

@@ -2,7 +2,12 @@
 import { errorOf, type JoinRequest, type JoinToken } from '@hivemind/api'
 import { HivemindError, wallMs } from '@hivemind/base'
 import {
-  dataOn, type EntryBodies, errorFromCode, readmissionId, type JoinRequest as StoredRequest, type Token
+  dataOn,
+  type EntryBodies,
+  errorFromCode,
+  readmissionId,
+  type JoinRequest as StoredRequest,
+  type Token
 } from '@hivemind/control'
 import { newJoinToken } from '../../../membership/new-join-token.ts'
 import { timeText } from '../../../os/time.ts'
@@ -16,12 +21,16 @@ const DATA_MAX = 100
 const DENIED = 'HIVE_JOIN_DENIED'
 
 export const handlers: HandlersOf<'joins'> = {
-  'join-token-list' (call) {
-    return list(call, 'JoinTokenList', call.node.view().tokens.map(token => tokenOf(token, call.node.now())))
+  'join-token-list'(call) {
+    return list(
+      call,
+      'JoinTokenList',
+      call.node.view().tokens.map(token => tokenOf(token, call.node.now()))
+    )
   },
 
   /** The secret is in this answer only; the log holds its hash. */
-  async 'join-token-create' (call) {
+  async 'join-token-create'(call) {
     const { role, uses, ttlMs, voter, tags, replaces, reason } = call.body
     const expiresAt = wallMs(call.node.now() + ttlMs)
     const { fact, text } = newJoinToken(call.node.control(), { role, uses, voter, tags, replaces, expiresAt })
@@ -35,20 +44,24 @@ export const handlers: HandlersOf<'joins'> = {
     )
   },
 
-  async 'join-token-revoke' (call) {
+  async 'join-token-revoke'(call) {
     const { id } = call.params
     const written = await proposeOne(call, draft(call, 'token-revoked', { id }, { reason: call.query.reason }))
     return one(call, 'JoinTokenRevoked', { ...written, id }, 'linearizable')
   },
 
-  'join-request-list' (call) {
+  'join-request-list'(call) {
     const matching = call.node
       .view()
       .requests.filter(({ status }) => call.query.status === undefined || status === call.query.status)
-    return list(call, 'JoinRequestList', matching.map(request => requestOf(call, request)))
+    return list(
+      call,
+      'JoinRequestList',
+      matching.map(request => requestOf(call, request))
+    )
   },
 
-  'join-request-show' (call) {
+  'join-request-show'(call) {
     const found = call.node.view().requests.find(({ id }) => id === call.params.id)
     if (found !== undefined) return one(call, 'JoinRequest', requestOf(call, found))
     throw new HivemindError(
@@ -58,18 +71,19 @@ export const handlers: HandlersOf<'joins'> = {
     )
   },
 
-  async 'join-request-approve' (call) {
+  async 'join-request-approve'(call) {
     const { id: request } = call.params
     const { reason } = call.body
     const waiting = readmissionOf(call, request)
-    const entry = waiting === undefined
-      ? draft(call, 'join-approved', { request, by: 'operator' }, { reason })
-      : draft(call, 'member-readmitted', waiting, { reason })
+    const entry =
+      waiting === undefined
+        ? draft(call, 'join-approved', { request, by: 'operator' }, { reason })
+        : draft(call, 'member-readmitted', waiting, { reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_REQUEST_DECIDED', decidedAs(call, request, 'approved'))
     return one(call, 'JoinApproved', { ...written, request }, 'linearizable')
   },
 
-  async 'join-request-deny' (call) {
+  async 'join-request-deny'(call) {
     const { id: request } = call.params
     const { reason } = call.body
     if (readmissionOf(call, request) !== undefined) {
@@ -83,10 +97,7 @@ export const handlers: HandlersOf<'joins'> = {
 }
 
 /** The member that is shut out and waits under this ID; undefined for the request of a new node. */
-function readmissionOf (
-  { node }: Pick<Service, 'node'>,
-  request: string
-): EntryBodies['member-readmitted'] | undefined {
+function readmissionOf({ node }: Pick<Service, 'node'>, request: string): EntryBodies['member-readmitted'] | undefined {
   for (const member of node.control().members.values()) {
     const { id, shutOutEpoch } = member
     if (shutOutEpoch !== undefined && readmissionId(member) === request) return { member: id, since: shutOutEpoch }
@@ -95,20 +106,23 @@ function readmissionOf (
 }
 
 /** The index at which a request got this decision; null when it got another one. */
-const decidedAs = ({ node }: Pick<Service, 'node'>, id: string, decision: StoredRequest['status']) => () => {
-  const found = node.view().requests.find(request => request.id === id)
-  return found?.status === decision ? found.decidedIndex : null
-}
+const decidedAs =
+  ({ node }: Pick<Service, 'node'>, id: string, decision: StoredRequest['status']) =>
+  () => {
+    const found = node.view().requests.find(request => request.id === id)
+    return found?.status === decision ? found.decidedIndex : null
+  }
 
-function tokenOf (token: Token, now: number): JoinToken {
+function tokenOf(token: Token, now: number): JoinToken {
   const { id, role, voter, uses, usesLeft, expiresAt, revoked, createdIndex } = token
   const status = revoked ? 'revoked' : usesLeft === 0 ? 'used' : expiresAt <= now ? 'expired' : 'usable'
   return { id, role, voter, uses, usesLeft, expiresAt: timeText(expiresAt), status, createdIndex }
 }
 
 /** The member that approving this request would remove, with the data on its disks. */
-function replacedBy (
-  { node }: Pick<Service, 'node'>, { claim, replaces, status }: StoredRequest
+function replacedBy(
+  { node }: Pick<Service, 'node'>,
+  { claim, replaces, status }: StoredRequest
 ): Pick<JoinRequest, 'replaces'> {
   if (replaces !== true || status !== 'waiting') return {}
   const old = node.view().members.find(({ id, name }) => name === claim.name && id !== claim.id)
@@ -117,17 +131,24 @@ function replacedBy (
   return { replaces: { id: old.id, name: old.name, data: kept } }
 }
 
-function requestOf (call: Pick<Service, 'node'>, stored: StoredRequest): JoinRequest {
-  const {
-    id, claim, voter, token, via, status, code, message, requestedIndex, requestedAt, decidedIndex, decidedBy
-  } = stored
+function requestOf(call: Pick<Service, 'node'>, stored: StoredRequest): JoinRequest {
+  const { id, claim, voter, token, via, status, code, message, requestedIndex, requestedAt, decidedIndex, decidedBy } =
+    stored
   const since = status === 'waiting' ? call.node.control().members.get(claim.id)?.shutOutEpoch : undefined
   return {
-    id, voter, via, status, code, message, requestedIndex, decidedIndex, decidedBy,
+    id,
+    voter,
+    via,
+    status,
+    code,
+    message,
+    requestedIndex,
+    decidedIndex,
+    decidedBy,
     claim: { id: claim.id, name: claim.name, addresses: [...claim.addresses], version: claim.version },
     token: token?.id ?? null,
     ...replacedBy(call, stored),
-    ...since !== undefined && { shutOutEpoch: since },
+    ...(since !== undefined && { shutOutEpoch: since }),
     requestedAt: timeText(requestedAt)
   }
 }

@@ -26,26 +26,26 @@ const PAGE_MS = 1_000
 const IDS_MAX = 30
 
 export const handlers: HandlersOf<'log'> = {
-  async 'log-append' (call) {
+  async 'log-append'(call) {
     const items = await appendEvents(call)
     return { apiVersion: API_VERSION, kind: 'AppendResultList', items, meta: metaOf(call, 'linearizable') }
   },
 
-  async 'log-read' (call) {
+  async 'log-read'(call) {
     const isExport = accepts(call, 'application/x-ndjson')
     // An export shows what is on this node's disk, so by default it needs no quorum.
     const consistency = await ensureConsistency(call, call.query.consistency ?? (isExport ? 'stale' : 'linearizable'))
     if (isExport) return exportRows(call, call.query.from)
     const { node, query } = call
     const [first, end] = [node.firstIndex(), node.readableIndex()]
-    const from = query.tail === undefined ? query.from ?? first : Math.max(first, end - query.tail + 1)
+    const from = query.tail === undefined ? (query.from ?? first) : Math.max(first, end - query.tail + 1)
     checkKept(node, from)
     const limit = query.limit ?? query.tail ?? PAGE_ROWS
     const { rows, next } = await readRows(node, from, end, limit, query.type)
     return { ...list(call, 'LogRowList', rows, consistency), page: { first, next, end } } satisfies LogPage
   },
 
-  async 'log-follow' (call) {
+  async 'log-follow'(call) {
     const { query } = call
     if (query.after !== undefined && query.from !== undefined)
       throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'after and from cannot be used together'))
@@ -56,12 +56,12 @@ export const handlers: HandlersOf<'log'> = {
     return new Streamed('text/event-stream', (disconnected, connection) => stream.pieces(disconnected, connection))
   },
 
-  async 'log-search' (call) {
+  async 'log-search'(call) {
     const { node, deadlineMs, query } = call
     const end = node.readableIndex()
     const { actor = '', object = '', from = 1, through = end, limit = 100 } = query
     const present = idsOf(node, object)
-    const ids = new Set([...present, ...query.ids?.split(',').filter(id => id !== '') ?? []])
+    const ids = new Set([...present, ...(query.ids?.split(',').filter(id => id !== '') ?? [])])
     const lateMs = performance.now() + Math.min(PAGE_MS, deadlineMs / 4)
     const isLate = (): boolean => performance.now() > lateMs
     const { found, next } = await node.searchLog({ actor, object, ids, from, through, end, limit, isLate })
@@ -70,7 +70,7 @@ export const handlers: HandlersOf<'log'> = {
     return { ...list(call, 'LogMatchList', items), page: { next: omitted ?? next, ids: learned.join() } }
   },
 
-  async 'log-show' (call) {
+  async 'log-show'(call) {
     const consistency = await ensureConsistency(call, call.query.consistency)
     const at = call.params.index
     checkKept(call.node, at)
@@ -84,13 +84,13 @@ export const handlers: HandlersOf<'log'> = {
   }
 }
 
-async function readRows (
+async function readRows(
   node: LocalNode,
   from: number,
   end: number,
   limit: number,
   type: string | undefined
-): Promise<{ rows: LogRow[], next: number }> {
+): Promise<{ rows: LogRow[]; next: number }> {
   const rows: LogRow[] = []
   let [next, bytes] = [from, 0]
   const reads = type === undefined ? 1 : READS_MAX
@@ -110,9 +110,10 @@ async function readRows (
 }
 
 /** @returns the rows of a search, and the index of the first match that does not fit into the page any more */
-async function readMatches (
-  node: LocalNode, found: Matches['found']
-): Promise<{ items: Array<LogRow & { object?: string, member?: string }>, omitted: Index | null }> {
+async function readMatches(
+  node: LocalNode,
+  found: Matches['found']
+): Promise<{ items: Array<LogRow & { object?: string; member?: string }>; omitted: Index | null }> {
   const removed = new Map<unknown, string>(node.view().tombstones.map(({ id, name }) => [id, name]))
   const items = []
   let bytes = 0
@@ -122,7 +123,7 @@ async function readMatches (
     for (const stored of await node.readLog(index, 1)) {
       const row = markedRowOf(stored, node.events)
       const member = removed.get(Object(row.payload).member)
-      items.push({ ...row, ...named, ...member !== undefined && { member } })
+      items.push({ ...row, ...named, ...(member !== undefined && { member }) })
       bytes += stored.bytes
     }
   }
@@ -130,12 +131,12 @@ async function readMatches (
 }
 
 /** All rows that are applied now, as NDJSON. They have no marks, so that the exports of all nodes are equal. */
-function exportRows ({ node }: Call<'log-read'>, given: number | undefined): Streamed {
+function exportRows({ node }: Call<'log-read'>, given: number | undefined): Streamed {
   const from = given ?? node.firstIndex()
   checkKept(node, from)
   const end = node.readableIndex()
-  return new Streamed('application/x-ndjson', async function * (disconnected) {
-    for (let next = from; next <= end && !disconnected.aborted;) {
+  return new Streamed('application/x-ndjson', async function* (disconnected) {
+    for (let next = from; next <= end && !disconnected.aborted; ) {
       const { bytes, count } = await exportPage(node, next, end)
       yield bytes
       next += count
@@ -146,20 +147,20 @@ function exportRows ({ node }: Call<'log-read'>, given: number | undefined): Str
 }
 
 /** Only the bytes outlive this call, so a stalled export does not hold the decoded rows as well. */
-async function exportPage (node: LocalNode, from: number, end: number): Promise<{ bytes: Buffer, count: number }> {
+async function exportPage(node: LocalNode, from: number, end: number): Promise<{ bytes: Buffer; count: number }> {
   const rows = await node.readLog(index(from), Math.min(CHUNK.rows, end - from + 1), { ...CHUNK, fromDisk: true })
   if (rows.length === 0) throw new Error(`the log ends before entry ${from}, although ${end} was applied`)
   return { bytes: Buffer.from(rows.map(row => `${JSON.stringify(rowOf(row))}\n`).join('')), count: rows.length }
 }
 
 /** Catch up with the log unless a stale read was requested. */
-async function ensureConsistency (call: AnyCall, wanted: Consistency = 'linearizable'): Promise<Consistency> {
+async function ensureConsistency(call: AnyCall, wanted: Consistency = 'linearizable'): Promise<Consistency> {
   if (wanted === 'linearizable') await catchUp(call)
   return wanted
 }
 
 /** @throws {HivemindError} HIVE_LOG_COMPACTED */
-function checkKept (node: LocalNode, from: number): Index {
+function checkKept(node: LocalNode, from: number): Index {
   const first = node.firstIndex()
   if (from >= first) return index(from)
   throw new HivemindError(
@@ -170,7 +171,7 @@ function checkKept (node: LocalNode, from: number): Index {
 }
 
 /** The IDs of the nodes and resources with this name. A search needs them, because entries refer to objects by ID. */
-function idsOf (node: LocalNode, object: string): readonly string[] {
+function idsOf(node: LocalNode, object: string): readonly string[] {
   if (object === '') return []
   const { members, tombstones } = node.view()
   return [
@@ -180,7 +181,7 @@ function idsOf (node: LocalNode, object: string): readonly string[] {
 }
 
 /** The last index or position that a reconnecting client received. It has priority over the query. */
-function lastEventId ({ request }: Call<'log-follow'>): number | string | undefined {
+function lastEventId({ request }: Call<'log-follow'>): number | string | undefined {
   const given = request.headers['last-event-id']?.toString()
   if (given === undefined || readPosition(given) !== null) return given
   if (/^[0-9]{1,15}$/.test(given)) return Number(given)
@@ -189,13 +190,15 @@ function lastEventId ({ request }: Call<'log-follow'>): number | string | undefi
 }
 
 /** @throws {HivemindError} HIVE_LOG_HISTORY_LOST, HIVE_LOG_COMPACTED */
-async function startOf (
-  call: Call<'log-follow'>, last: number | string | undefined, hasPositions: boolean
+async function startOf(
+  call: Call<'log-follow'>,
+  last: number | string | undefined,
+  hasPositions: boolean
 ): Promise<StreamStart> {
   const { node, query, deadlineMs } = call
   if (typeof last === 'string')
-    return { next: checkKept(node, await node.events.check(last, deadlineMs) + 1), position: last }
-  const next = checkKept(node, last === undefined ? query.from ?? node.readableIndex() + 1 : last + 1)
+    return { next: checkKept(node, (await node.events.check(last, deadlineMs)) + 1), position: last }
+  const next = checkKept(node, last === undefined ? (query.from ?? node.readableIndex() + 1) : last + 1)
   const before = index(next - 1)
   if (before > node.readableIndex()) await checkBeyondEnd(call, before, last !== undefined)
   if (!hasPositions || before > node.readableIndex()) return { next, isImplicit: (last ?? query.from) === undefined }
@@ -208,7 +211,7 @@ async function startOf (
  *
  * @param wasReceived - whether the client says that it has got this entry
  */
-async function checkBeyondEnd ({ node, deadlineMs }: AnyCall, entry: Index, wasReceived: boolean): Promise<void> {
+async function checkBeyondEnd({ node, deadlineMs }: AnyCall, entry: Index, wasReceived: boolean): Promise<void> {
   const wasRestored = node.view().lineage > 0
   if (!wasRestored && !wasReceived) return
   try {

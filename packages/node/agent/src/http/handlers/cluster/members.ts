@@ -14,24 +14,26 @@ import { observationsBy } from '../../call/observations.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'members'> = {
-  'member-list' (call) {
+  'member-list'(call) {
     const selector = parseSelector(call.query.selector)
     const found = call.node.view().members.filter(({ tags = {} }) => selects(selector, tags))
     return list(call, 'MemberList', found.map(memberOf(call)))
   },
 
-  async 'member-show' (call) {
+  async 'member-show'(call) {
     const found = findMember(call, call.params.name)
     if (found === undefined) throw unknownMember(call, call.params.name)
     const published = await call.node.hostFacts(found.id, call.deadlineMs)
     const facts = published === null ? null : readHostFacts(published, Date.now())
     return one(call, 'Member', {
-      ...memberOf(call)(found), facts: facts === null ? null : { ...facts, at: timeText(facts.at) },
-      observed: observationsBy(call, published), data: dataNames(call.node.control(), found.id, published)
+      ...memberOf(call)(found),
+      facts: facts === null ? null : { ...facts, at: timeText(facts.at) },
+      observed: observationsBy(call, published),
+      data: dataNames(call.node.control(), found.id, published)
     })
   },
 
-  'member-why' (call) {
+  'member-why'(call) {
     const view = call.node.view()
     const member = findMember(call, call.params.name)
     if (member === undefined) throw unknownMember(call, call.params.name)
@@ -39,43 +41,62 @@ export const handlers: HandlersOf<'members'> = {
     const nameOf = (one: NodeId): string => view.members.find(other => other.id === one)?.name ?? one
     const failure = view.failures.find(one => one.id === id)
     return one(call, 'MemberWhy', {
-      id, name, condition,
-      failure: failure === undefined ? null : {
-        index: failure.index, at: timeText(failure.at), observers: failure.observers,
-        accusers: failure.accusers.map(accuser => evidenceOf(call, accuser, accuser.id, nameOf)),
-        stopped: failure.stopped === true,
-        returned: failure.returned === null
+      id,
+      name,
+      condition,
+      failure:
+        failure === undefined
           ? null
-          : { index: failure.returned.index, at: timeText(failure.returned.at) }
-      },
-      accusations: view.accusations.filter(({ subject }) => subject === id).map(row => ({
-        ...evidenceOf(call, row, row.accuser, nameOf), unreachable: row.unreachable, ageMs: row.ageTicks * call.tickMs
-      })),
+          : {
+              index: failure.index,
+              at: timeText(failure.at),
+              observers: failure.observers,
+              accusers: failure.accusers.map(accuser => evidenceOf(call, accuser, accuser.id, nameOf)),
+              stopped: failure.stopped === true,
+              returned:
+                failure.returned === null ? null : { index: failure.returned.index, at: timeText(failure.returned.at) }
+            },
+      accusations: view.accusations
+        .filter(({ subject }) => subject === id)
+        .map(row => ({
+          ...evidenceOf(call, row, row.accuser, nameOf),
+          unreachable: row.unreachable,
+          ageMs: row.ageTicks * call.tickMs
+        })),
       complete: view.leader?.id === view.self
     })
   },
 
-  async 'member-rename' (call) {
-    const { params, body: { name, reason } } = call
+  async 'member-rename'(call) {
+    const {
+      params,
+      body: { name, reason }
+    } = call
     const { id, name: before } = await memberNamed(call, params.name)
     const written = await proposeOne(call, draft(call, 'member-renamed', { member: id, name }, { reason }))
     return one(call, 'MemberRenamed', { ...written, member: { id, name }, before }, 'linearizable')
   },
 
-  async 'member-tag' (call) {
-    const { params, body: { put, drop, reason } } = call
+  async 'member-tag'(call) {
+    const {
+      params,
+      body: { put, drop, reason }
+    } = call
     const { id, name } = await memberNamed(call, params.name)
     const written = await proposeOne(call, draft(call, 'member-tagged', { member: id, put, drop }, { reason }))
     return one(call, 'MemberTagged', { ...written, member: { id, name } }, 'linearizable')
   },
 
-  async 'member-remove' (call) {
+  async 'member-remove'(call) {
     const member = await memberNamed(call, call.params.name)
     if (call.query.force !== 'true' && member.raft === 'none') await checkNoData(call, member)
     const processes = processesOf(call.node.control(), member.id)
     // The log refuses to remove a voter, and gives a better reason than this check.
     if (processes.length > 0 && member.raft === 'none') {
-      const names = processes.map(({ resource: { name } }) => name).join(', ').slice(0, 300)
+      const names = processes
+        .map(({ resource: { name } }) => name)
+        .join(', ')
+        .slice(0, 300)
       const found = `"${member.name}" has ${processes.length} processes: ${names}`
       throw new HivemindError(errorOf('HIVE_MEMBER_PROCESSES', found))
     }
@@ -83,7 +104,7 @@ export const handlers: HandlersOf<'members'> = {
     return one(call, 'MemberRemoved', written, 'linearizable')
   },
 
-  async 'leave' (call) {
+  async leave(call) {
     const { self } = call.node.view()
     const member = findMember(call, self)
     if (member === undefined) throw unknownMember(call, self)
@@ -95,20 +116,22 @@ export const handlers: HandlersOf<'members'> = {
 
 type EvidenceRow = NonNullable<MemberWhy['failure']>['accusers'][number]
 
-function evidenceOf (
-  { tickMs }: Service, { missed, denied, silentTicks, connected }: Omit<Accuser, 'id'>, id: NodeId,
+function evidenceOf(
+  { tickMs }: Service,
+  { missed, denied, silentTicks, connected }: Omit<Accuser, 'id'>,
+  id: NodeId,
   nameOf: (id: NodeId) => string
 ): EvidenceRow {
   return { id, name: nameOf(id), missed, denied, silentMs: silentTicks * tickMs, connected }
 }
 
-async function checkNoData ({ node, deadlineMs }: AnyCall, member: MemberView): Promise<void> {
+async function checkNoData({ node, deadlineMs }: AnyCall, member: MemberView): Promise<void> {
   const published = await node.hostFacts(member.id, deadlineMs)
   expectNoData(node.control(), member, published)
 }
 
 /** Write an entry about one member. */
-export async function writeMember (
+export async function writeMember(
   call: AnyCall,
   type: 'member-removed' | 'member-left' | 'voter-wanted' | 'voter-unwanted',
   member: MemberView,
@@ -118,24 +141,52 @@ export async function writeMember (
   return { ...written, member: { id: member.id, name: member.name } }
 }
 
-function memberOf ({ node, tickMs }: Service): (member: MemberView) => Member {
+function memberOf({ node, tickMs }: Service): (member: MemberView) => Member {
   const peers = new Map(node.agentStatus().peers.map(peer => [peer.id, peer]))
   return member => {
     const {
-      id, name, addresses, version, role, wanted, raft, condition, stopped, conditionTicks, joinedIndex, joinedEpoch,
-      joinedAt, tags = {}, drainedIndex, shutOut
+      id,
+      name,
+      addresses,
+      version,
+      role,
+      wanted,
+      raft,
+      condition,
+      stopped,
+      conditionTicks,
+      joinedIndex,
+      joinedEpoch,
+      joinedAt,
+      tags = {},
+      drainedIndex,
+      shutOut
     } = member
     const peer = peers.get(id)
     const observedAddress = node.behindNat().get(id)
     return {
-      id, name, addresses: [...addresses], version, role, roles: rolesHeldBy(node.control(), id),
+      id,
+      name,
+      addresses: [...addresses],
+      version,
+      role,
+      roles: rolesHeldBy(node.control(), id),
       ...(Object.keys(tags).length === 0 ? {} : { tags: { ...tags } }),
-      ...(drainedIndex === undefined ? {} : { draining: true }), wanted, raft, condition, stopped,
-      ...shutOut && { shutOut }, sinceMs: conditionTicks * tickMs,
-      connected: peer?.connected ?? false, remoteAddress: peer?.remoteAddress ?? '', rttMs: peer?.rttMs ?? null,
+      ...(drainedIndex === undefined ? {} : { draining: true }),
+      wanted,
+      raft,
+      condition,
+      stopped,
+      ...(shutOut && { shutOut }),
+      sinceMs: conditionTicks * tickMs,
+      connected: peer?.connected ?? false,
+      remoteAddress: peer?.remoteAddress ?? '',
+      rttMs: peer?.rttMs ?? null,
       ...(peer?.addressError === undefined ? {} : { addressError: peer.addressError }),
-      ...observedAddress && { behindNat: true, observedAddress },
-      joinedIndex, joinedEpoch, joinedAt: timeText(joinedAt)
+      ...(observedAddress && { behindNat: true, observedAddress }),
+      joinedIndex,
+      joinedEpoch,
+      joinedAt: timeText(joinedAt)
     }
   }
 }

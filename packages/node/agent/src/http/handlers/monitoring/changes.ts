@@ -8,12 +8,12 @@ import type { Call, HandlersOf } from '../../call/call.ts'
 import { AutoResetEvent, eventText, Streamed } from '../../streams/streamed.ts'
 
 export const handlers: HandlersOf<'changes'> = {
-  'change-follow' (call) {
+  'change-follow'(call) {
     return new Streamed('text/event-stream', disconnected => events(call, disconnected))
   }
 }
 
-async function * events (call: Call<'change-follow'>, disconnected: AbortSignal): AsyncGenerator<string, void, void> {
+async function* events(call: Call<'change-follow'>, disconnected: AbortSignal): AsyncGenerator<string, void, void> {
   const changed = new AutoResetEvent()
   const waiting = new Set<string>()
   const stopListening = call.changes.within(call.caller.scope).listen(topics => {

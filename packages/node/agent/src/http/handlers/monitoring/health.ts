@@ -20,20 +20,20 @@ const EVENT_LOOP_DELAY_MS_MAX = 1_000
 const APPLY_LAG_MAX = 10_000
 
 export const handlers: HandlersOf<'health'> = {
-  'livez' (call) {
+  livez(call) {
     return health(call, 'agent', call.query.verbose)
   },
 
-  'readyz' (call) {
+  readyz(call) {
     return health(call, 'data', call.query.verbose)
   },
 
-  'healthz' (call) {
+  healthz(call) {
     return health(call, call.query.level ?? 'control', call.query.verbose)
   }
 }
 
-function health (call: AnyCall, level: HealthLevel, verbose: string | undefined): Health {
+function health(call: AnyCall, level: HealthLevel, verbose: string | undefined): Health {
   const included = LEVELS.slice(0, LEVELS.indexOf(level) + 1)
   const checks = checksOf(call).filter(check => included.includes(check.level))
   const ok = checks.every(check => check.ok)
@@ -43,7 +43,7 @@ function health (call: AnyCall, level: HealthLevel, verbose: string | undefined)
   return { status: ok ? 'ok' : 'failing', level, checks: all ? checks : checks.filter(check => !check.ok) }
 }
 
-function checksOf ({ node, stopping, tickMs }: Service): readonly Check[] {
+function checksOf({ node, stopping, tickMs }: Service): readonly Check[] {
   const view = node.view()
   const { phase, repair, leader, degraded } = view
   const { eventLoopDelayMs, diskFull } = node.agentStatus()

@@ -23,23 +23,27 @@ const NODES_MAX = 100
 const NODE_MS = 2_000
 
 export const handlers: HandlersOf<'metrics'> = {
-  async 'metrics' (call) {
+  async metrics(call) {
     const text = await metricsOf(call)
     const isOlder = accepts(call, 'text/plain') && !accepts(call, 'application/openmetrics-text')
     call.reply.header('content-type', isOlder ? 'text/plain; version=0.0.4; charset=utf-8' : METRICS_MEDIA)
     return isOlder ? olderText(text) : text
   },
 
-  async 'service-list' (call) {
-    const { node: { monitor }, query: { service: wanted } } = call
+  async 'service-list'(call) {
+    const {
+      node: { monitor },
+      query: { service: wanted }
+    } = call
     const remote = monitor.knowsAll ? null : await call.reads.fromLeader('service-list', call)
     if (remote !== null) return { ...list(call, 'ServiceInstanceList', remote.items), complete: remote.complete }
-    const items = instancesIn(call.node.control(), monitor.topic(SERVICES))
-      .filter(({ service }) => wanted === undefined || service === wanted)
+    const items = instancesIn(call.node.control(), monitor.topic(SERVICES)).filter(
+      ({ service }) => wanted === undefined || service === wanted
+    )
     return { ...list(call, 'ServiceInstanceList', items), complete: monitor.knowsAll }
   },
 
-  async 'usage-list' (call) {
+  async 'usage-list'(call) {
     const { node: name } = call.query
     if (name === undefined) {
       const members = call.node.view().members.slice(0, NODES_MAX)
@@ -50,18 +54,18 @@ export const handlers: HandlersOf<'metrics'> = {
     return list(call, 'NodeUsageList', [await usageOf(call, member, SAMPLES_MAX)])
   },
 
-  'prometheus-nodes' (call) {
+  'prometheus-nodes'(call) {
     checkKnown(call)
     return nodeTargets(call.node.control(), id => call.node.monitor.httpsOf(id), call.request.headers.host ?? '')
   },
 
-  'prometheus-services' (call): TargetGroup[] {
+  'prometheus-services'(call): TargetGroup[] {
     checkKnown(call)
     return serviceTargets(call.node.control(), call.node.monitor.topic(SERVICES), call.query.service)
   }
 }
 
-async function metricsOf (call: Call<'metrics'>): Promise<string> {
+async function metricsOf(call: Call<'metrics'>): Promise<string> {
   const { node, query, deadlineMs } = call
   const member = query.node === undefined ? null : await memberNamed(call, query.node)
   if (member === null || member.condition === 'self') return await exposition(call)
@@ -75,7 +79,7 @@ async function metricsOf (call: Call<'metrics'>): Promise<string> {
  * Fail unless this agent knows all targets. Prometheus keeps its old targets after an error, whereas an incomplete list
  * would make it drop the missing ones.
  */
-function checkKnown ({ node }: Call<'prometheus-nodes'> | Call<'prometheus-services'>): void {
+function checkKnown({ node }: Call<'prometheus-nodes'> | Call<'prometheus-services'>): void {
   const { phase, degraded, leader } = node.clusterStatus()
   if (phase !== 'member' || degraded || leader === null)
     throw notKnown('this agent has no contact to a quorum, so its targets may be out of date')
@@ -86,8 +90,10 @@ function checkKnown ({ node }: Call<'prometheus-nodes'> | Call<'prometheus-servi
 
 const notKnown = (message: string): HivemindError => new HivemindError(errorOf('HIVE_API_NOT_KNOWN', message))
 
-async function usageOf (
-  { node, deadlineMs }: Call<'usage-list'>, { id, name, condition }: MemberView, count: number
+async function usageOf(
+  { node, deadlineMs }: Call<'usage-list'>,
+  { id, name, condition }: MemberView,
+  count: number
 ): Promise<NodeUsage> {
   const withoutSamples = (problem: string): NodeUsage => ({ node: name, samples: [], problem })
   if (condition === 'unreachable') return withoutSamples('it is unreachable')
@@ -95,5 +101,7 @@ async function usageOf (
     const answer = await node.askUsage(id, count, AbortSignal.timeout(Math.min(NODE_MS, deadlineMs)))
     const { data: samples } = usageSample.array().max(count).safeParse(answer)
     return samples === undefined ? withoutSamples('its answer is invalid') : { node: name, samples }
-  } catch (error) { return withoutSamples((error as Error).message) }
+  } catch (error) {
+    return withoutSamples((error as Error).message)
+  }
 }

@@ -19,15 +19,19 @@ import { catchUp, draft, newResourceId, proposeOne, waitForApplied } from '../..
 type MuteCall = Call<'problem-mute'> | Call<'problem-unmute'>
 
 export const handlers: HandlersOf<'problems'> = {
-  async 'problem-list' (call) {
-    const { node, caller: { scope }, deadlineMs } = call
+  async 'problem-list'(call) {
+    const {
+      node,
+      caller: { scope },
+      deadlineMs
+    } = call
     const { problems, complete } = await node.monitor.problems(deadlineMs)
     const visible = scopedViewOf(scope, node.control())?.problems(problems) ?? problems
     const items = visible.map(shownProblem).map(stepMarker(askerOf(call), node.control()))
-    return { ...list(call, 'ProblemList', items), complete, ...scope && { apps: [...scope.apps] } }
+    return { ...list(call, 'ProblemList', items), complete, ...(scope && { apps: [...scope.apps] }) }
   },
 
-  async 'problem-mute' (call) {
+  async 'problem-mute'(call) {
     await catchUp(call)
     requireMuteSupport(call.node.view().members)
     const { role, type, object, forMs, reason } = call.body
@@ -41,14 +45,15 @@ export const handlers: HandlersOf<'problems'> = {
     const content = { name: muteNameOf(call), definition, tags: {}, parent: '', keys: [] }
     const before = resourceNamed(call.node.control(), MUTE_KIND, content.name)
     const id = before?.id ?? newResourceId()
-    const entry = before === undefined
-      ? draft(call, 'resource-created', { ...content, id, kind: MUTE_KIND }, { reason })
-      : draft(call, 'resource-changed', { ...content, id, from: before.version }, { reason })
+    const entry =
+      before === undefined
+        ? draft(call, 'resource-created', { ...content, id, kind: MUTE_KIND }, { reason })
+        : draft(call, 'resource-changed', { ...content, id, from: before.version }, { reason })
     return one(call, 'ProblemMuted', await writeMute(call, entry), 'linearizable')
   },
 
   /** Unmuting cannot hide a problem, so an operator may also end a mute that an admin has set. */
-  async 'problem-unmute' (call) {
+  async 'problem-unmute'(call) {
     await catchUp(call)
     const { type, object, reason } = call.body
     const stored = resourceNamed(call.node.control(), MUTE_KIND, muteNameOf(call))
@@ -57,8 +62,12 @@ export const handlers: HandlersOf<'problems'> = {
     return one(call, 'ProblemUnmuted', await writeMute(call, entry), 'linearizable')
   },
 
-  async 'problem-history' (call) {
-    const { node, query: { since }, deadlineMs } = call
+  async 'problem-history'(call) {
+    const {
+      node,
+      query: { since },
+      deadlineMs
+    } = call
     const sinceMs = since === undefined ? 0 : Date.parse(since)
     const { ended, complete } = await node.monitor.records.ended(sinceMs, deadlineMs)
     const visible = scopedViewOf(call.caller.scope, node.control())?.ended(ended) ?? ended
@@ -66,10 +75,25 @@ export const handlers: HandlersOf<'problems'> = {
   }
 }
 
-export const shownEnded = (
-  { role, type, object, severity, cause, since, endedAt, nodes }: EndedEpisode
-): EndedProblem =>
-  ({ role, type, object, severity, cause, since: timeText(since), endedAt: timeText(endedAt), nodes: [...nodes] })
+export const shownEnded = ({
+  role,
+  type,
+  object,
+  severity,
+  cause,
+  since,
+  endedAt,
+  nodes
+}: EndedEpisode): EndedProblem => ({
+  role,
+  type,
+  object,
+  severity,
+  cause,
+  since: timeText(since),
+  endedAt: timeText(endedAt),
+  nodes: [...nodes]
+})
 
 /** A mute is stored as a resource. Its name follows from the problem, so each problem has at most one mute. */
 const muteNameOf = ({ body: { role, type, object } }: MuteCall): string =>
@@ -79,7 +103,7 @@ const muteNameOf = ({ body: { role, type, object } }: MuteCall): string =>
  * Write a mute with the rights of an admin. The kind is reserved for admins, so that operators can write mutes only
  * through these handlers, which check the problem first.
  */
-async function writeMute (call: MuteCall, entry: Draft): Promise<Written> {
+async function writeMute(call: MuteCall, entry: Draft): Promise<Written> {
   const written = await proposeOne({ ...call, caller: { ...call.caller, permission: 'admin' } }, entry)
   await waitForApplied(call, written.index)
   return written

@@ -8,7 +8,7 @@ import { type HandlersOf, one } from '../../call/call.ts'
 import { clusterLinks } from '../../call/link-checks.ts'
 
 export const handlers: HandlersOf<'status'> = {
-  async 'status' (call) {
+  async status(call) {
     const problems = await problemSummary(call, stepMarker(askerOf(call), call.node.control()))
     // A broken link is a problem too, so a healthy node asks for none.
     const links = problems.complete && problems.worst.length > 0 ? await clusterLinks(call) : undefined

@@ -27,19 +27,27 @@ const SCOPED = 'This token sees only its own applications. For causes in nodes a
 const OF_CLUSTER: ReadonlySet<string> = new Set(['node', 'role', 'secret', 'cron'])
 
 export const handlers: HandlersOf<'why'> = {
-  async 'why' (call) {
-    const { node, deadlineMs, caller: { scope }, query: { object, zone = 'UTC' } } = call
+  async why(call) {
+    const {
+      node,
+      deadlineMs,
+      caller: { scope },
+      query: { object, zone = 'UTC' }
+    } = call
     const clock = clockIn(zone, node.now())
     await waitForApplied(call, node.clusterStatus().appliedIndex) // The state may be ahead of the disk.
     const own = scopedViewOf(scope, node.control())
     const history = own?.history(node) ?? new History(node)
     const [isIndexed, { problems, complete }, registrations, past] = await Promise.all([
-      node.objects.catchUp(history.end, Math.min(INDEX_WAIT_MS, deadlineMs / 2)), node.monitor.problems(deadlineMs),
-      node.monitor.records.registrations(deadlineMs), node.monitor.records.ended(node.now() - ENDED_MS, deadlineMs)
+      node.objects.catchUp(history.end, Math.min(INDEX_WAIT_MS, deadlineMs / 2)),
+      node.monitor.problems(deadlineMs),
+      node.monitor.records.registrations(deadlineMs),
+      node.monitor.records.ended(node.now() - ENDED_MS, deadlineMs)
     ])
-    const graph = own === undefined
-      ? new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
-      : own.graph({ problems, registrations })
+    const graph =
+      own === undefined
+        ? new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
+        : own.graph({ problems, registrations })
     const ended = (own?.ended(past.ended) ?? past.ended).map(shownEnded)
     const mentioned = [...graph.mentioned(), ...ended.map(one => subjectOf(one.object))]
     const find: Find = async text => await findSubjects(text, history, graph, mentioned)
@@ -49,14 +57,23 @@ export const handlers: HandlersOf<'why'> = {
     // The list does not say to which application an instance belongs, so a scoped token sees none.
     const showsInstances = scope === undefined && subjects.some(({ kind }) => kind === 'service')
     const instances = showsInstances ? (await node.monitor.records.instances(deadlineMs)).items : []
-    const items = await Promise.all(subjects.map(async subject => {
-      const explanation = await explain(subject, { history, graph, ended, clock })
-      return { ...explanation, notes: [...healthNotes(subject, instances), ...explanation.notes] }
-    }))
-    const gaps = [...isIndexed ? [] : [INDEXING], ...complete ? [] : [NO_VOTER], ...scope ? [SCOPED] : []]
+    const items = await Promise.all(
+      subjects.map(async subject => {
+        const explanation = await explain(subject, { history, graph, ended, clock })
+        return { ...explanation, notes: [...healthNotes(subject, instances), ...explanation.notes] }
+      })
+    )
+    const gaps = [...(isIndexed ? [] : [INDEXING]), ...(complete ? [] : [NO_VOTER]), ...(scope ? [SCOPED] : [])]
     const mark = stepMarker(askerOf(call), node.control())
-    return list(call, 'ExplanationList', items.map(one =>
-      ({ ...one, ...one.causes && { causes: one.causes.map(mark) }, notes: [...one.notes, ...gaps] })))
+    return list(
+      call,
+      'ExplanationList',
+      items.map(one => ({
+        ...one,
+        ...(one.causes && { causes: one.causes.map(mark) }),
+        notes: [...one.notes, ...gaps]
+      }))
+    )
   }
 }
 
@@ -66,16 +83,19 @@ type Find = (text: string) => Promise<readonly Subject[]>
  * The nodes that do not answer while the quorum is lost; null while there is a quorum. This node does not probe every
  * non-voter, so a non-voter in an unknown condition is not counted.
  */
-function silentNodes (node: LocalNode): readonly string[] | null {
+function silentNodes(node: LocalNode): readonly string[] | null {
   const { degraded, members } = node.view()
-  return !degraded ? null : members
-    .filter(({ condition, raft }) =>
-      condition === 'unknown' ? raft === 'voter' : !['alive', 'self'].includes(condition))
-    .map(({ name }) => name)
+  return !degraded
+    ? null
+    : members
+        .filter(({ condition, raft }) =>
+          condition === 'unknown' ? raft === 'voter' : !['alive', 'self'].includes(condition)
+        )
+        .map(({ name }) => name)
 }
 
 /** A formatter for times in a time zone. It omits the date of today. */
-function clockIn (timeZone: string, now: number): Clock {
+function clockIn(timeZone: string, now: number): Clock {
   try {
     // Swedish writes times as ISO 8601 does.
     const { format } = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' })
@@ -87,16 +107,24 @@ function clockIn (timeZone: string, now: number): Clock {
   }
 }
 
-const stillIndexing = (object: string): HivemindError => new HivemindError(errorOf(
-  'HIVE_API_NOT_KNOWN', `there is no "${object}" now, and this agent is still reading its log for one that was removed`,
-  { hint: 'Try again in a minute.' }))
+const stillIndexing = (object: string): HivemindError =>
+  new HivemindError(
+    errorOf(
+      'HIVE_API_NOT_KNOWN',
+      `there is no "${object}" now, and this agent is still reading its log for one that was removed`,
+      { hint: 'Try again in a minute.' }
+    )
+  )
 
 /** The error is the same whether or not the object exists elsewhere. */
-const outsideScope = (object: string, { apps }: TokenScope): HivemindError => new HivemindError(errorOf(
-  'HIVE_NOT_FOUND', `there is no "${object}" in the applications of this token: ${apps.join(', ')}`,
-  { hint: 'List them: hivemind app list.' }))
+const outsideScope = (object: string, { apps }: TokenScope): HivemindError =>
+  new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `there is no "${object}" in the applications of this token: ${apps.join(', ')}`, {
+      hint: 'List them: hivemind app list.'
+    })
+  )
 
-async function unknownObject (object: string, history: History, find: Find): Promise<HivemindError> {
+async function unknownObject(object: string, history: History, find: Find): Promise<HivemindError> {
   const name = object.slice(object.indexOf('/') + 1)
   const others = name === object ? [] : (await find(name)).map(one => `${one.kind}/${one.name}`)
   const near =
@@ -112,9 +140,10 @@ async function unknownObject (object: string, history: History, find: Find): Pro
 }
 
 /** Candidates for a mistyped name, by a cheap filter. Edit distances to thousands of names would block the agent. */
-function alike (name: string, { node }: History): readonly string[] {
+function alike(name: string, { node }: History): readonly string[] {
   const { members, resources, roles, secrets } = node.control()
-  const isAlike = (other: string): boolean => Math.abs(other.length - name.length) <= 2 &&
+  const isAlike = (other: string): boolean =>
+    Math.abs(other.length - name.length) <= 2 &&
     (other.startsWith(name.slice(0, name.length / 2)) || other.endsWith(name.slice(name.length / 2)))
   const names = [...members.values(), ...resources.values()].map(one => one.name)
   return [...names, ...roles.keys(), ...secrets.keys()].filter(isAlike).slice(0, NAMES_MAX)

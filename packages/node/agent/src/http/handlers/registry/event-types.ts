@@ -7,19 +7,26 @@ import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'event-types'> = {
-  'event-type-list' (call) {
+  'event-type-list'(call) {
     const names = [...call.node.control().eventTypes.keys()].sort()
-    return list(call, 'EventTypeList', names.map(type => describeType(call, type)))
+    return list(
+      call,
+      'EventTypeList',
+      names.map(type => describeType(call, type))
+    )
   },
 
-  async 'event-type-show' (call) {
+  async 'event-type-show'(call) {
     const { type } = call.params
     if (!call.node.control().eventTypes.has(type)) await catchUp(call)
     return one(call, 'EventType', describeType(call, type))
   },
 
-  async 'event-type-remove' (call) {
-    const { params: { type }, query: { reason } } = call
+  async 'event-type-remove'(call) {
+    const {
+      params: { type },
+      query: { reason }
+    } = call
     await catchUp(call)
     requireType(call, type)
     const written = await proposeOne(call, draft(call, 'event-type-removed', { type }, { reason }))
@@ -28,20 +35,22 @@ export const handlers: HandlersOf<'event-types'> = {
   }
 }
 
-function requireType ({ node }: AnyCall, type: string): EventType {
+function requireType({ node }: AnyCall, type: string): EventType {
   const found = node.control().eventTypes.get(type)
   if (found !== undefined) return found
   const hint = 'List the declared types: hivemind event-type list.'
   throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no role has declared the event type ${type}`, { hint }))
 }
 
-function describeType (call: AnyCall, type: string): DeclaredEventType {
+function describeType(call: AnyCall, type: string): DeclaredEventType {
   const { role, schema, restriction, declaredIndex } = requireType(call, type)
   const control = call.node.control()
   return {
     type,
     role,
-    enabled: versionsOf(control.roles.get(role)).flatMap(declaredBy).some(spec => spec.type === type),
+    enabled: versionsOf(control.roles.get(role))
+      .flatMap(declaredBy)
+      .some(spec => spec.type === type),
     needs: restriction?.needs ?? null,
     restrictedIndex: restriction?.sinceIndex ?? null,
     schema: schema as unknown as DeclaredEventType['schema'],

@@ -7,7 +7,7 @@ import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'keys'> = {
-  'key-list' (call) {
+  'key-list'(call) {
     const { family, holder, selector: text = '' } = call.query
     const selector = parseSelector(text)
     const { resources } = call.node.control()
@@ -27,7 +27,7 @@ export const handlers: HandlersOf<'keys'> = {
     )
   },
 
-  async 'key-show' (call) {
+  async 'key-show'(call) {
     const { key } = call.params
     if (claimsOf(call.node.control(), key).length === 0) await catchUp(call)
     const [found] = claimsOf(call.node.control(), key)
@@ -37,7 +37,7 @@ export const handlers: HandlersOf<'keys'> = {
     )
   },
 
-  async 'key-claim' (call) {
+  async 'key-claim'(call) {
     const { key, holder, reason } = call.body
     const entry = draft(call, 'key-claimed', { key, holder }, { reason })
     const written = await proposeOne(call, entry)
@@ -45,7 +45,7 @@ export const handlers: HandlersOf<'keys'> = {
     return one(call, 'KeyClaimed', { ...written, ...entry.body }, 'linearizable')
   },
 
-  async 'key-release' (call) {
+  async 'key-release'(call) {
     const { holder, reason } = call.query
     const { key } = call.params
     const entry = draft(call, 'key-released', { key, holder }, { reason })
@@ -55,12 +55,15 @@ export const handlers: HandlersOf<'keys'> = {
   }
 }
 
-function keyOf ({ node }: Pick<Call<'key-list'>, 'node'>): (claim: KeyClaim) => ApiKeyClaim {
+function keyOf({ node }: Pick<Call<'key-list'>, 'node'>): (claim: KeyClaim) => ApiKeyClaim {
   const { resources } = node.control()
   return ({ id, resource, holder, index, at }) => {
     const found = resources.get(resource)
     return {
-      key: id, resource: resource === '' ? null : resource, index, at: timeText(at),
+      key: id,
+      resource: resource === '' ? null : resource,
+      index,
+      at: timeText(at),
       holder: found === undefined ? holder : `${found.kind}/${found.name}`
     }
   }

@@ -7,17 +7,21 @@ import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'kinds'> = {
-  'kind-list' (call) {
-    return list(call, 'KindList', [...call.node.control().kinds.values()].map(kind => kindOf(call, kind)))
+  'kind-list'(call) {
+    return list(
+      call,
+      'KindList',
+      [...call.node.control().kinds.values()].map(kind => kindOf(call, kind))
+    )
   },
 
-  async 'kind-show' (call) {
+  async 'kind-show'(call) {
     const { name } = call.params
     if (!call.node.control().kinds.has(name)) await catchUp(call)
     return one(call, 'Kind', kindOf(call, requireKind(call, name)))
   },
 
-  async 'kind-define' (call) {
+  async 'kind-define'(call) {
     const { name: kind, schema, revision, dryRun, reason } = call.body
     await catchUp(call)
     const from = revision ?? call.node.control().kinds.get(kind)?.revision ?? 0
@@ -27,7 +31,7 @@ export const handlers: HandlersOf<'kinds'> = {
     return one(call, 'KindDefined', { ...written, kind: { name: kind, revision: from + 1 } }, 'linearizable')
   },
 
-  async 'kind-remove' (call) {
+  async 'kind-remove'(call) {
     const { name: kind } = call.params
     await catchUp(call)
     const { revision: from } = requireKind(call, kind)
@@ -37,7 +41,7 @@ export const handlers: HandlersOf<'kinds'> = {
   }
 }
 
-function requireKind ({ node }: AnyCall, name: string): Kind {
+function requireKind({ node }: AnyCall, name: string): Kind {
   const found = node.control().kinds.get(name)
   if (found !== undefined) return found
   throw new HivemindError(
@@ -45,10 +49,15 @@ function requireKind ({ node }: AnyCall, name: string): Kind {
   )
 }
 
-function kindOf ({ node }: AnyCall, { id, role, schema, revision, changedIndex, changedAt }: Kind): ApiKind {
+function kindOf({ node }: AnyCall, { id, role, schema, revision, changedIndex, changedAt }: Kind): ApiKind {
   const resources = [...node.control().resources.values()].filter(({ kind }) => kind === id).length
   return {
-    name: id, schema: schema as unknown as ApiKind['schema'], role: role ?? null, revision, resources, changedIndex,
+    name: id,
+    schema: schema as unknown as ApiKind['schema'],
+    role: role ?? null,
+    revision,
+    resources,
+    changedIndex,
     changedAt: timeText(changedAt)
   }
 }

@@ -1,11 +1,16 @@
 /** The handlers for resources, which hold the desired state of everything that the cluster manages by name. */
 import { type Resource as ApiResource, errorOf, problemOf, type ResourceOutcome } from '@hivemind/api'
 import {
-  canonical, type ErrorDetails, HivemindError, type Index, type NodeId, parseSelector, selects, type Tags
+  canonical,
+  type ErrorDetails,
+  HivemindError,
+  type Index,
+  type NodeId,
+  parseSelector,
+  selects,
+  type Tags
 } from '@hivemind/base'
-import {
-  allTokens, type Control, endOfToken, PERSON_KIND, type Resource
-} from '@hivemind/control'
+import { allTokens, type Control, endOfToken, PERSON_KIND, type Resource } from '@hivemind/control'
 import { ROLE_SHARES } from '../../../calls/shares.ts'
 import { timeText } from '../../../os/time.ts'
 import { checkDraft, checkOperation } from '../../auth/authorisation.ts'
@@ -14,30 +19,40 @@ import { findMember, resourceNamed } from '../../call/lookups.ts'
 import { observationsOf } from '../../call/observations.ts'
 import { admitRemoval, admitWrite, type ResourceDraft } from '../../call/resource-admission.ts'
 import {
-  catchUp, checkOne, draft, newResourceId, propose, proposeOne, proposeRepeatable, waitForApplied
+  catchUp,
+  checkOne,
+  draft,
+  newResourceId,
+  propose,
+  proposeOne,
+  proposeRepeatable,
+  waitForApplied
 } from '../../call/write-commands.ts'
 
 /** How often a write is repeated after a version conflict. */
 const CONFLICTS_MAX = 5
 
 export const handlers: HandlersOf<'resources'> = {
-  'resource-list' (call) {
+  'resource-list'(call) {
     const { kind, selector: text = '', inherited, parent } = call.query
     const selector = parseSelector(text)
     const above = parent === undefined ? undefined : parentId(call, parent)
     const tagsOf = inherited === 'true' ? inheritedTags(call.node.control()) : (one: Resource): Tags => one.tags
-    const found = [...call.node.control().resources.values()].filter(one =>
-      (kind === undefined || one.kind === kind) && (above === undefined || one.parent === above) &&
-      selects(selector, tagsOf(one)))
+    const found = [...call.node.control().resources.values()].filter(
+      one =>
+        (kind === undefined || one.kind === kind) &&
+        (above === undefined || one.parent === above) &&
+        selects(selector, tagsOf(one))
+    )
     return list(call, 'ResourceList', found.map(resourceOf(call)))
   },
 
-  async 'resource-show' (call) {
+  async 'resource-show'(call) {
     const found = await findResource(call, call.params.name)
     return one(call, 'Resource', { ...resourceOf(call)(found), observed: await observationsOf(call, found) })
   },
 
-  async 'resource-create' (call) {
+  async 'resource-create'(call) {
     const { id = newResourceId(), kind, name, definition, tags, parent, keys, dryRun, reason } = call.body
     if (call.body.id !== undefined) checkOperation(call.caller, call.node.control(), kind, 'choose-id')
     const fact = { id, kind, name, definition, tags, parent: await findParentId(call, parent), keys }
@@ -53,12 +68,17 @@ export const handlers: HandlersOf<'resources'> = {
     return one(call, 'ResourceCreated', { ...written, resource: { id, kind, name, version: 1 } }, 'linearizable')
   },
 
-  async 'resource-change' (call) {
+  async 'resource-change'(call) {
     const { reason, version, parent, dryRun, ...changes } = call.body
     return await writeLatest(call, call.params.name, version, async before => {
       const { id, name, definition, tags, keys } = before
       const fact = {
-        id, name, definition, tags, keys, from: version ?? before.version,
+        id,
+        name,
+        definition,
+        tags,
+        keys,
+        from: version ?? before.version,
         parent: parent === undefined ? before.parent : parentId(call, parent),
         ...dropUndefined(changes)
       }
@@ -70,7 +90,7 @@ export const handlers: HandlersOf<'resources'> = {
     })
   },
 
-  async 'resource-remove' (call) {
+  async 'resource-remove'(call) {
     const { version, reason } = call.query
     return await writeLatest(call, call.params.name, version, async before => {
       const { id, kind, name } = before
@@ -83,18 +103,21 @@ export const handlers: HandlersOf<'resources'> = {
   },
 
   /** All entries go to the leader in one request. Each has its own outcome, so a refused one affects no other. */
-  async 'resource-batch' (call) {
+  async 'resource-batch'(call) {
     const { resources, dryRun = false } = call.body
     await catchUp(call)
     const { steps, errors } = await checkAll(call)
-    const accepted = steps.flatMap((step, at) => step === null || errors[at] !== null ? [] : [{ at, step }])
+    const accepted = steps.flatMap((step, at) => (step === null || errors[at] !== null ? [] : [{ at, step }]))
     if (dryRun) {
       for (const { at, step } of accepted) {
         checkDraft(call.caller, call.node.control(), step.draft)
         errors[at] = call.node.precheck(step.draft)
       }
     } else if (accepted.length > 0) {
-      const results = await propose(call, accepted.map(({ step }) => step.draft))
+      const results = await propose(
+        call,
+        accepted.map(({ step }) => step.draft)
+      )
       let last = 0 as Index
       for (const [nth, result] of results.entries()) {
         if (result.type === 'refused') {
@@ -117,14 +140,14 @@ export const handlers: HandlersOf<'resources'> = {
 }
 
 /** Tags of a resource together with those of its parents; the nearest wins. */
-function inheritedTags ({ resources, members }: Pick<Control, 'resources' | 'members'>): (one: Resource) => Tags {
+function inheritedTags({ resources, members }: Pick<Control, 'resources' | 'members'>): (one: Resource) => Tags {
   const known = new Map<string, Tags>()
   const tagsOf = (one: Resource): Tags => {
     const before = known.get(one.id)
     if (before !== undefined) return before
     const above = resources.get(one.parent)
     const parentMember = members.get(one.parent as NodeId)
-    const tags = { ...above === undefined ? parentMember?.tags : tagsOf(above), ...one.tags }
+    const tags = { ...(above === undefined ? parentMember?.tags : tagsOf(above)), ...one.tags }
     known.set(one.id, tags)
     return tags
   }
@@ -132,17 +155,25 @@ function inheritedTags ({ resources, members }: Pick<Control, 'resources' | 'mem
 }
 
 /** The fields that a caller sets, as canonical text, by which a repeated request is recognised. */
-const contentOf = (
-  { kind, name, definition, tags, parent, keys }:
-    Pick<Resource, 'kind' | 'name' | 'definition' | 'tags' | 'parent' | 'keys'>
-): string => canonical({ kind, name, definition, tags, parent, keys: keys.toSorted() })
+const contentOf = ({
+  kind,
+  name,
+  definition,
+  tags,
+  parent,
+  keys
+}: Pick<Resource, 'kind' | 'name' | 'definition' | 'tags' | 'parent' | 'keys'>): string =>
+  canonical({ kind, name, definition, tags, parent, keys: keys.toSorted() })
 
 /**
  * Base a write on the latest version of a resource. Roles write to resources at any time, so the write is repeated
  * when another one gets in between, unless the caller expects a version.
  */
-async function writeLatest<Reply> (
-  call: AnyCall, name: string, expectedVersion: number | undefined, write: (latest: Resource) => Promise<Reply>
+async function writeLatest<Reply>(
+  call: AnyCall,
+  name: string,
+  expectedVersion: number | undefined,
+  write: (latest: Resource) => Promise<Reply>
 ): Promise<Reply> {
   await catchUp(call) // It may have been changed through another agent a moment ago.
   const { id } = requireResource(call, name)
@@ -163,22 +194,24 @@ async function writeLatest<Reply> (
  *
  * @returns the index of the last entry
  */
-async function removeTokens (call: Call<'resource-remove'>, person: string, removal: number): Promise<number> {
+async function removeTokens(call: Call<'resource-remove'>, person: string, removal: number): Promise<number> {
   const control = call.node.control()
-  const drafts = allTokens(control).filter(({ definition }) => definition['owner'] === person)
+  const drafts = allTokens(control)
+    .filter(({ definition }) => definition['owner'] === person)
     .map(token => endOfToken(control, token))
     .map(({ type, body }) => draft(call, type, body, { reason: call.query.reason, cause: String(removal) }))
   const results = drafts.length === 0 ? [] : await propose(call, drafts).catch(() => [])
-  return Math.max(removal, ...results.map(result => result.type === 'applied' ? result.index : 0))
+  return Math.max(removal, ...results.map(result => (result.type === 'applied' ? result.index : 0)))
 }
 
 /** Drop undefined fields. */
 const dropUndefined = <Fields extends object>(fields: Fields) =>
-  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as
-    { [Key in keyof Fields]?: Exclude<Fields[Key], undefined> }
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
+    [Key in keyof Fields]?: Exclude<Fields[Key], undefined>
+  }
 
 /** Find a resource. One that is unknown here may have been created through another agent a moment ago. */
-async function findResource (call: AnyCall, name: string): Promise<Resource> {
+async function findResource(call: AnyCall, name: string): Promise<Resource> {
   const known = lookUp(call.node.control(), name)
   if (known.length === 1 && known[0] !== undefined) return known[0]
   await catchUp(call)
@@ -186,7 +219,7 @@ async function findResource (call: AnyCall, name: string): Promise<Resource> {
 }
 
 /** @throws {HivemindError} HIVE_NOT_FOUND, or HIVE_API_BAD_REQUEST when several have the name */
-function requireResource (call: Pick<AnyCall, 'node'>, name: string): Resource {
+function requireResource(call: Pick<AnyCall, 'node'>, name: string): Resource {
   const [found, ...others] = lookUp(call.node.control(), name)
   if (found === undefined) {
     throw new HivemindError(
@@ -200,7 +233,7 @@ function requireResource (call: Pick<AnyCall, 'node'>, name: string): Resource {
 }
 
 /** Find by id, then by KIND/NAME, then by name alone, which several kinds may have. */
-function lookUp (control: Pick<Control, 'resources' | 'keys'>, text: string): readonly Resource[] {
+function lookUp(control: Pick<Control, 'resources' | 'keys'>, text: string): readonly Resource[] {
   const byId = control.resources.get(text)
   if (byId !== undefined) return [byId]
   const [kind = '', name] = text.split('/')
@@ -210,34 +243,41 @@ function lookUp (control: Pick<Control, 'resources' | 'keys'>, text: string): re
 }
 
 /** The id of a parent. A member has priority over a resource of the same name. */
-function parentId (call: Pick<AnyCall, 'node'>, text: string): string {
-  return text === '' ? '' : findMember(call, text)?.id ?? requireResource(call, text).id
+function parentId(call: Pick<AnyCall, 'node'>, text: string): string {
+  return text === '' ? '' : (findMember(call, text)?.id ?? requireResource(call, text).id)
 }
 
-async function findParentId (call: AnyCall, text: string): Promise<string> {
+async function findParentId(call: AnyCall, text: string): Promise<string> {
   if (text === '') return ''
   return findMember(call, text)?.id ?? (await findResource(call, text)).id
 }
 
-function resourceOf (call: Pick<AnyCall, 'node'>): (resource: Resource) => ApiResource {
+function resourceOf(call: Pick<AnyCall, 'node'>): (resource: Resource) => ApiResource {
   const { resources } = call.node.control()
   const memberNames = new Map<string, string>(call.node.view().members.map(({ id, name }) => [id, name]))
   return ({ createdAt, changedAt, definition, tags, keys, claims = [], ...rest }) => {
     const above = resources.get(rest.parent)
     return {
-      ...rest, definition: definition as ApiResource['definition'], tags: { ...tags }, keys: [...keys, ...claims],
-      parentName: above === undefined ? memberNames.get(rest.parent) ?? rest.parent : `${above.kind}/${above.name}`,
-      createdAt: timeText(createdAt), changedAt: timeText(changedAt)
+      ...rest,
+      definition: definition as ApiResource['definition'],
+      tags: { ...tags },
+      keys: [...keys, ...claims],
+      parentName: above === undefined ? (memberNames.get(rest.parent) ?? rest.parent) : `${above.kind}/${above.name}`,
+      createdAt: timeText(createdAt),
+      changedAt: timeText(changedAt)
     }
   }
 }
 
 type BatchCall = Call<'resource-batch'>
 type BatchItem = BatchCall['body']['resources'][number]
-interface Step { readonly outcome: 'created' | 'changed', readonly draft: ResourceDraft }
+interface Step {
+  readonly outcome: 'created' | 'changed'
+  readonly draft: ResourceDraft
+}
 
 /** The entry that creates a resource of a batch or changes its definition; null if the definition is unchanged. */
-function stepOf (call: BatchCall, { kind, name, definition }: BatchItem, before: Resource | undefined): Step | null {
+function stepOf(call: BatchCall, { kind, name, definition }: BatchItem, before: Resource | undefined): Step | null {
   const { reason } = call.body
   if (before === undefined) {
     const fact = { id: newResourceId(), kind, name, definition, tags: {}, parent: '', keys: [] }
@@ -252,24 +292,28 @@ function stepOf (call: BatchCall, { kind, name, definition }: BatchItem, before:
 }
 
 /** Let the roles check what would be written. @returns for each resource a step, an error, or neither */
-async function checkAll (call: BatchCall): Promise<{ steps: Array<Step | null>, errors: Array<ErrorDetails | null> }> {
+async function checkAll(call: BatchCall): Promise<{ steps: Array<Step | null>; errors: Array<ErrorDetails | null> }> {
   const { resources } = call.body
   const steps: Array<Step | null> = resources.map(() => null)
   const errors: Array<ErrorDetails | null> = resources.map(() => null)
   const left = resources.entries()
-  await Promise.all(Array.from({ length: ROLE_SHARES.checks.each }, async () => {
-    for (const [at, given] of left) {
-      try { steps[at] = await checkedStep(call, given) } catch (error) {
-        // Missing rights, or a role that cannot check, fail the whole batch.
-        if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_DECLINED') throw error
-        errors[at] = error.details
+  await Promise.all(
+    Array.from({ length: ROLE_SHARES.checks.each }, async () => {
+      for (const [at, given] of left) {
+        try {
+          steps[at] = await checkedStep(call, given)
+        } catch (error) {
+          // Missing rights, or a role that cannot check, fail the whole batch.
+          if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_DECLINED') throw error
+          errors[at] = error.details
+        }
       }
-    }
-  }))
+    })
+  )
   return { steps, errors }
 }
 
-async function checkedStep (call: BatchCall, given: BatchItem): Promise<Step | null> {
+async function checkedStep(call: BatchCall, given: BatchItem): Promise<Step | null> {
   const before = resourceNamed(call.node.control(), given.kind, given.name)
   const step = stepOf(call, given, before)
   if (step === null) return null

@@ -10,27 +10,34 @@ import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-com
 const READABLE_MS = 2_000
 
 export const handlers: HandlersOf<'secrets'> = {
-  async 'secret-list' (call) {
+  async 'secret-list'(call) {
     const shown = await shownBy(call)
     return list(call, 'SecretList', [...call.node.control().secrets.values()].map(shown))
   },
 
-  async 'secret-show' (call) {
+  async 'secret-show'(call) {
     const { name } = call.params
     if (!call.node.control().secrets.has(name)) await catchUp(call)
     const secret = requireSecret(call, name)
     return one(call, 'Secret', (await shownBy(call))(secret))
   },
 
-  async 'secret-set' (call) {
-    const { body: { name, value = null, roles = null, reason = '' }, caller: { actor } } = call
-    const { recoveryKey, version, name: _name, ...written } =
-      await call.node.askVoter('secret-set', { name, value, roles, reason, actor }, call.deadlineMs)
+  async 'secret-set'(call) {
+    const {
+      body: { name, value = null, roles = null, reason = '' },
+      caller: { actor }
+    } = call
+    const {
+      recoveryKey,
+      version,
+      name: _name,
+      ...written
+    } = await call.node.askVoter('secret-set', { name, value, roles, reason, actor }, call.deadlineMs)
     await waitForApplied(call, written.index)
     return one(call, 'SecretSet', { ...written, secret: { name, version }, recoveryKey }, 'linearizable')
   },
 
-  async 'secret-remove' (call) {
+  async 'secret-remove'(call) {
     const { name } = call.params
     await catchUp(call)
     const { version: from } = requireSecret(call, name)
@@ -39,26 +46,33 @@ export const handlers: HandlersOf<'secrets'> = {
     return one(call, 'SecretRemoved', { ...written, secret: { name } }, 'linearizable')
   },
 
-  async 'secret-rotate' (call) {
+  async 'secret-rotate'(call) {
     const { reason = '', recoveryKey } = call.body
     const { actor } = call.caller
     const rotated = await call.node.askVoter('secret-rotate', { reason, recoveryKey, actor }, call.deadlineMs)
     await waitForApplied(call, rotated.index)
-    return one(call, 'SecretKeyRotated', {
-      ...rotated, unreadable: [...rotated.unreadable], left: [...rotated.left]
-    }, 'linearizable')
+    return one(
+      call,
+      'SecretKeyRotated',
+      {
+        ...rotated,
+        unreadable: [...rotated.unreadable],
+        left: [...rotated.left]
+      },
+      'linearizable'
+    )
   },
 
-  async 'secret-found' (call) {
+  async 'secret-found'(call) {
     return one(call, 'SecretKeyFounded', await call.node.askVoter('secret-found', {}, call.deadlineMs))
   },
 
-  async 'secret-unlock' (call) {
+  async 'secret-unlock'(call) {
     return one(call, 'SecretsUnlocked', await call.node.askVoter('secret-unlock', call.body, call.deadlineMs))
   }
 }
 
-function requireSecret ({ node }: AnyCall, name: string): Secret {
+function requireSecret({ node }: AnyCall, name: string): Secret {
   const found = node.control().secrets.get(name)
   if (found !== undefined) return found
   throw new HivemindError(
@@ -66,13 +80,22 @@ function requireSecret ({ node }: AnyCall, name: string): Secret {
   )
 }
 
-async function shownBy ({ node }: AnyCall): Promise<(secret: Secret) => ApiSecret> {
-  const keys = node.control().secrets.size === 0
-    ? null
-    : await node.askVoter('secret-readable', {}, READABLE_MS).then(answer => new Set(answer.keys), () => null)
+async function shownBy({ node }: AnyCall): Promise<(secret: Secret) => ApiSecret> {
+  const keys =
+    node.control().secrets.size === 0
+      ? null
+      : await node.askVoter('secret-readable', {}, READABLE_MS).then(
+          answer => new Set(answer.keys),
+          () => null
+        )
   const present = presentSecretKey(node.control())
   return ({ id: name, version, roles, key, changedIndex, changedAt }) => ({
-    name, version, roles: [...roles], readable: keys?.has(key) ?? null, needsOldKey: key !== present,
-    changedIndex, changedAt: timeText(changedAt)
+    name,
+    version,
+    roles: [...roles],
+    readable: keys?.has(key) ?? null,
+    needsOldKey: key !== present,
+    changedIndex,
+    changedAt: timeText(changedAt)
   })
 }

@@ -8,8 +8,12 @@ import { type HandlersOf, list } from '../../call/call.ts'
 const WAIT_SHARE = 0.95
 
 export const handlers: HandlersOf<'convergence'> = {
-  async 'convergence-wait' (call) {
-    const { node, readIndex, query: { sinceMs } } = call
+  async 'convergence-wait'(call) {
+    const {
+      node,
+      readIndex,
+      query: { sinceMs }
+    } = call
     const nowMs = performance.now()
     const endMs = nowMs + Math.min(call.deadlineMs, API_TIMES.convergenceMs) * WAIT_SHARE
     await awaitElection(node, TIMES.electionWaitTicks, call.deadlineMs)

@@ -10,7 +10,14 @@
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
-  adoptedKind, type Control, type EntryBodies, isSameSchema, type Kind, type Role, type RoleSpec, type Schema,
+  adoptedKind,
+  type Control,
+  type EntryBodies,
+  isSameSchema,
+  type Kind,
+  type Role,
+  type RoleSpec,
+  type Schema,
   withDroppedFields
 } from '@hivemind/control'
 import type { Call } from '../../call/call.ts'
@@ -22,7 +29,7 @@ type RoleEntry = Pick<EntryBodies['role-enabled'], 'role' | 'kinds'>
 type Sourced = Pick<RoleSpec, 'kinds'> & Pick<Role, 'source'>
 
 /** Shipped roles have exactly the schemas of their release, by which `upgrade finish` tells that they are current. */
-function withFieldsOf<Spec extends Sourced> (spec: Spec, presentOf: (kind: string) => Schema | undefined): Spec {
+function withFieldsOf<Spec extends Sourced>(spec: Spec, presentOf: (kind: string) => Schema | undefined): Spec {
   if (spec.kinds === undefined || shippedRoleAt(spec.source) !== undefined) return spec
   return { ...spec, kinds: withDroppedFields(spec.kinds, presentOf) }
 }
@@ -48,7 +55,7 @@ export const asEnabled = (found: RoleSpec, { source, kinds = [] }: Role): RoleSp
  *
  * @throws {HivemindError} if the role cannot take over one of them; the error says what to change
  */
-export function kindsToAdopt ({ node }: EnableCall, { role, kinds = [] }: RoleEntry): readonly Kind[] {
+export function kindsToAdopt({ node }: EnableCall, { role, kinds = [] }: RoleEntry): readonly Kind[] {
   return kinds.flatMap(one => {
     const found = adoptedKind(node.control(), role, one)
     if (found === null) return []
@@ -67,8 +74,10 @@ export const withoutKinds = <Body extends RoleEntry>(fact: Body, adopted: readon
  * Remove the schemas, and let the role define its own. If this agent dies in between, the kinds have no schema, their
  * resources are as before, and the same command does the rest.
  */
-export async function adoptKinds<Written> (
-  call: EnableCall, kinds: readonly Kind[], enable: () => Promise<Written>
+export async function adoptKinds<Written>(
+  call: EnableCall,
+  kinds: readonly Kind[],
+  enable: () => Promise<Written>
 ): Promise<Written> {
   const reason = 'a role defines the kind from now on'
   for (const { id: kind, revision: from } of kinds)

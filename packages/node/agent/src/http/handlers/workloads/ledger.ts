@@ -9,13 +9,14 @@ import { memberNamed } from '../../call/lookups.ts'
 import { hasWithheldError, replyOfVoter, withErrorsOf, withTaskErrors } from './role-errors.ts'
 
 export const handlers: HandlersOf<'ledger'> = {
-  async 'ledger-list' (call) {
+  async 'ledger-list'(call) {
     const { member, state, limit } = call.query
     const node = member === undefined ? call.node.view().self : (await memberNamed(call, member)).id
     const control = call.node.control()
-    const rowsOf = (task: Task): readonly LedgerRow[] => task.targets
-      .filter(target => placeOf(control, task, target) === node)
-      .map(target => ledgerRowOf(control, task, target))
+    const rowsOf = (task: Task): readonly LedgerRow[] =>
+      task.targets
+        .filter(target => placeOf(control, task, target) === node)
+        .map(target => ledgerRowOf(control, task, target))
     const rows = [...control.tasks.values()]
       .sort((one, other) => one.addedIndex - other.addedIndex)
       .flatMap(rowsOf)
@@ -28,7 +29,7 @@ export const handlers: HandlersOf<'ledger'> = {
 }
 
 /** The node behind a target. A task for any holder belongs to the node that ran it, or waits for the only holder. */
-export function placeOf (control: Applied, task: Task, target: Target): Target {
+export function placeOf(control: Applied, task: Task, target: Target): Target {
   if (target !== ANY_HOLDER) return target
   const row = control.ledger.get(rowKey(task.id, target))
   if (row !== undefined && row.state !== 'waiting' && row.member !== '') return row.member
@@ -40,16 +41,20 @@ export function placeOf (control: Applied, task: Task, target: Target): Target {
 export const targetStateOf = ({ ledger }: Applied, { id, state }: Task, target: Target): TargetState =>
   ledger.get(rowKey(id, target))?.state ?? (state === 'cancelled' ? 'cancelled' : 'waiting')
 
-export function ledgerRowOf (control: Applied, task: Task, target: Target): LedgerRow {
+export function ledgerRowOf(control: Applied, task: Task, target: Target): LedgerRow {
   const row = control.ledger.get(rowKey(task.id, target))
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   return {
-    task: task.id, target: target === ANY_HOLDER ? ANY_HOLDER : nameOf(target),
+    task: task.id,
+    target: target === ANY_HOLDER ? ANY_HOLDER : nameOf(target),
     state: targetStateOf(control, task, target),
     reachable: target === ANY_HOLDER || (control.members.has(target) && !isUnreachable(control, target)),
-    attempt: row?.attempt ?? 0, tries: row?.tries ?? 0,
-    by: row === undefined || row.member === '' ? '' : nameOf(row.member), fence: row?.fence ?? 0,
-    result: (row?.result ?? null) as LedgerRow['result'], problem: row?.problem ?? '',
+    attempt: row?.attempt ?? 0,
+    tries: row?.tries ?? 0,
+    by: row === undefined || row.member === '' ? '' : nameOf(row.member),
+    fence: row?.fence ?? 0,
+    result: (row?.result ?? null) as LedgerRow['result'],
+    problem: row?.problem ?? '',
     beganAt: row === undefined || row.attempt === 0 ? null : timeText(row.beganAt),
     at: row === undefined ? null : timeText(row.at)
   }

@@ -1,11 +1,29 @@
 /** The handlers for processes. The log has the desired state of a process, and its node reports the actual state. */
 import { type Process as ApiProcess, errorOf } from '@hivemind/api'
 import {
-  type ErrorDetails, HivemindError, type NodeId, parseSelector, selects, index as toIndex, wallMs
+  type ErrorDetails,
+  HivemindError,
+  type NodeId,
+  parseSelector,
+  selects,
+  index as toIndex,
+  wallMs
 } from '@hivemind/base'
 import {
-  checkProcessRemoved, checkProcessWanted, errorOf as controlErrorOf, type EntryBodies, environmentOf, isUnreachable,
-  type PlannedProcess, type Process, planProcesses, processesOf, processId, processOf, type Role, runsOn
+  checkProcessRemoved,
+  checkProcessWanted,
+  errorOf as controlErrorOf,
+  type EntryBodies,
+  environmentOf,
+  isUnreachable,
+  type PlannedProcess,
+  type Process,
+  planProcesses,
+  processesOf,
+  processId,
+  processOf,
+  type Role,
+  runsOn
 } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import { timeText } from '../../../os/time.ts'
@@ -20,7 +38,7 @@ import { withKeptFields } from './kind-adoption.ts'
 type Statuses = ReadonlyMap<string, ProcessStatus | null>
 
 export const handlers: HandlersOf<'processes'> = {
-  async 'process-list' (call) {
+  async 'process-list'(call) {
     const { node, role, selector: text = '' } = call.query
     const selector = parseSelector(text)
     const member = node === undefined ? undefined : (await memberNamed(call, node)).id
@@ -33,15 +51,19 @@ export const handlers: HandlersOf<'processes'> = {
     })
     const statuses = await statusesOf(call, found)
     const shown = found.map(process => shownOf(call, process, statuses))
-    return list(call, 'ProcessList', shown.sort((one, other) => one.name < other.name ? -1 : 1))
+    return list(
+      call,
+      'ProcessList',
+      shown.sort((one, other) => (one.name < other.name ? -1 : 1))
+    )
   },
 
-  async 'process-show' (call) {
+  async 'process-show'(call) {
     const found = await findProcess(call, call.params.name)
     return one(call, 'Process', shownOf(call, found, await statusesOf(call, [found])))
   },
 
-  async 'process-add' (call) {
+  async 'process-add'(call) {
     const { node, roles, dryRun, reason } = call.body
     const member = await memberNamed(call, node)
     await catchUp(call)
@@ -65,37 +87,48 @@ export const handlers: HandlersOf<'processes'> = {
     return one(call, 'ProcessesAdded', { place, ...added, processes }, 'linearizable')
   },
 
-  async 'process-want' (call) {
+  async 'process-want'(call) {
     const { wanted, dryRun, reason } = call.body
     await catchUp(call)
     const { resource } = requireProcess(call, call.params.name)
     const fact = { id: resource.id, from: resource.version, wanted }
-    const place = await writeUnlessDryRun(call, dryRun, checkProcessWanted(call.node.control(), fact), async () =>
-      await proposeOne(call, draft(call, 'process-wanted', fact, { reason })))
+    const place = await writeUnlessDryRun(
+      call,
+      dryRun,
+      checkProcessWanted(call.node.control(), fact),
+      async () => await proposeOne(call, draft(call, 'process-wanted', fact, { reason }))
+    )
     const now = requireProcess(call, resource.id)
     const process = shownOf(call, now, await statusesOf(call, [now]))
     return one(call, 'ProcessWanted', { place, process }, 'linearizable')
   },
 
-  async 'process-remove' (call) {
+  async 'process-remove'(call) {
     const { force, dryRun, reason = '' } = call.query
     await catchUp(call)
     const found = requireProcess(call, call.params.name)
     const process = shownOf(call, found, await statusesOf(call, [found]))
     const forced = force === 'true'
     const fact = {
-      id: found.resource.id, from: found.resource.version, forced,
+      id: found.resource.id,
+      from: found.resource.version,
+      forced,
       state: process.settled ? process.state : 'UNKNOWN'
     } as const
     const error = forced ? null : checkStopped(process)
-    const place = await writeUnlessDryRun(call, dryRun === 'true', error ?? checkProcessRemoved(
-      call.node.control(), { body: fact, reason }
-    ), async () => await proposeOne(call, draft(call, 'process-removed', fact, { reason })))
+    const place = await writeUnlessDryRun(
+      call,
+      dryRun === 'true',
+      error ?? checkProcessRemoved(call.node.control(), { body: fact, reason }),
+      async () => await proposeOne(call, draft(call, 'process-removed', fact, { reason }))
+    )
     return one(call, 'ProcessRemoved', { place, process }, 'linearizable')
   },
 
-  async 'process-lines' (call) {
-    const { resource: { id, name, parent } } = await findProcess(call, call.params.name)
+  async 'process-lines'(call) {
+    const {
+      resource: { id, name, parent }
+    } = await findProcess(call, call.params.name)
     const remote = await call.reads.fromNode(parent as NodeId, 'process-lines', call)
     const lines = remote?.item.lines ?? [...call.node.processOutput(id, call.query.lines)]
     return one(call, 'ProcessLines', { name, lines })
@@ -103,8 +136,11 @@ export const handlers: HandlersOf<'processes'> = {
 }
 
 /** Write an entry, except in a dry run. @throws {HivemindError} when it is refused, in a dry run as well */
-async function writeUnlessDryRun (
-  call: AnyCall, dryRun: boolean, error: ErrorDetails | null, write: () => ReturnType<typeof proposeOne>
+async function writeUnlessDryRun(
+  call: AnyCall,
+  dryRun: boolean,
+  error: ErrorDetails | null,
+  write: () => ReturnType<typeof proposeOne>
 ): Promise<Awaited<ReturnType<typeof proposeOne>> | null> {
   if (error !== null) throw new HivemindError(error)
   if (dryRun) return null
@@ -114,7 +150,7 @@ async function writeUnlessDryRun (
 }
 
 /** The error when a process still runs, or may still run, and so cannot be removed. */
-function checkStopped ({ name, node, managed, wanted, state, last, since, settled }: ApiProcess): ErrorDetails | null {
+function checkStopped({ name, node, managed, wanted, state, last, since, settled }: ApiProcess): ErrorDetails | null {
   if (node === '' || (settled && (state === 'OFFLINE' || state === 'FAILED'))) return null
   const what = `process ${name} is ${managed ? '' : 'unmanaged and '}${state}`
   const when = since === null ? '' : ` since ${since}`
@@ -135,8 +171,10 @@ function checkStopped ({ name, node, managed, wanted, state, last, since, settle
 type RequestedRole = Call<'process-add'>['body']['roles'][number]
 
 /** One entry that enables the roles on a node and adds their processes. */
-async function entryBodyOf (
-  call: Call<'process-add'>, member: MemberView, requested: readonly RequestedRole[]
+async function entryBodyOf(
+  call: Call<'process-add'>,
+  member: MemberView,
+  requested: readonly RequestedRole[]
 ): Promise<EntryBodies['processes-added']> {
   const enables: Array<EntryBodies['role-enabled']> = []
   const adds: Array<EntryBodies['processes-added']['adds'][number]> = []
@@ -154,8 +192,11 @@ async function entryBodyOf (
 }
 
 /** Enable a role for the first time, on one node. @throws {HivemindError} HIVE_NOT_FOUND, HIVE_ROLE_* */
-async function describeRole (
-  call: Call<'process-add'>, text: string, source: Role['source'] | undefined, member: NodeId
+async function describeRole(
+  call: Call<'process-add'>,
+  text: string,
+  source: Role['source'] | undefined,
+  member: NodeId
 ): Promise<EntryBodies['role-enabled']> {
   if (source === undefined) {
     const hint = 'List them: hivemind role list; enable one with: hivemind role enable SOURCE.'
@@ -171,7 +212,7 @@ async function describeRole (
 }
 
 /** The entry that enables a role on one more node. It drops removed nodes, of which a role may still list one. */
-function enableOn ({ node }: Pick<AnyCall, 'node'>, role: Role, member: NodeId): EntryBodies['role-enabled'] {
+function enableOn({ node }: Pick<AnyCall, 'node'>, role: Role, member: NodeId): EntryBodies['role-enabled'] {
   const { id, revision, changedIndex: _index, changedAt: _at, grantedIndex: _granted, ...rest } = role
   const present = role.members.filter(id => node.control().members.has(id))
   const members = runsOn(node.control(), role, member) ? role.members : [...present, member]
@@ -181,33 +222,49 @@ function enableOn ({ node }: Pick<AnyCall, 'node'>, role: Role, member: NodeId):
 /** A planned process in the form of an existing one. */
 const plannedProcess = ({ name, definition, keys }: PlannedProcess, parent: NodeId, id = ''): Process => ({
   resource: {
-    id, kind: 'process', name, definition: { ...definition }, tags: {}, parent, keys, version: 0,
-    createdIndex: 0, createdAt: wallMs(0), changedIndex: 0, changedAt: wallMs(0)
+    id,
+    kind: 'process',
+    name,
+    definition: { ...definition },
+    tags: {},
+    parent,
+    keys,
+    version: 0,
+    createdIndex: 0,
+    createdAt: wallMs(0),
+    changedIndex: 0,
+    changedAt: wallMs(0)
   } as unknown as Process['resource'],
   definition
 })
 
 /** Read the status of processes from the facts of their nodes. */
-async function statusesOf (call: Pick<AnyCall, 'node' | 'deadlineMs'>, found: readonly Process[]): Promise<Statuses> {
-  const nodes = [...new Set(found.map(({ resource: { parent } }) => parent as NodeId))]
-    .filter(id => call.node.control().members.has(id))
-  const facts = new Map(await Promise.all(nodes.map(async id =>
-    [id as string, (await call.node.hostFacts(id, call.deadlineMs))?.facts] as const)))
-  return new Map(found.map(({ resource: { id, parent } }) => {
-    const statuses = facts.get(parent)
-    return [id, statuses === undefined ? null : readStatus(statuses, id)]
-  }))
+async function statusesOf(call: Pick<AnyCall, 'node' | 'deadlineMs'>, found: readonly Process[]): Promise<Statuses> {
+  const nodes = [...new Set(found.map(({ resource: { parent } }) => parent as NodeId))].filter(id =>
+    call.node.control().members.has(id)
+  )
+  const facts = new Map(
+    await Promise.all(
+      nodes.map(async id => [id as string, (await call.node.hostFacts(id, call.deadlineMs))?.facts] as const)
+    )
+  )
+  return new Map(
+    found.map(({ resource: { id, parent } }) => {
+      const statuses = facts.get(parent)
+      return [id, statuses === undefined ? null : readStatus(statuses, id)]
+    })
+  )
 }
 
 /** Find a process. One that is unknown here may have been added through another agent a moment ago. */
-async function findProcess (call: AnyCall, text: string): Promise<Process> {
+async function findProcess(call: AnyCall, text: string): Promise<Process> {
   const known = lookUp(call, text)
   if (known !== undefined) return known
   await catchUp(call)
   return requireProcess(call, text)
 }
 
-function requireProcess (call: Pick<AnyCall, 'node'>, text: string): Process {
+function requireProcess(call: Pick<AnyCall, 'node'>, text: string): Process {
   const found = lookUp(call, text)
   if (found !== undefined) return found
   throw new HivemindError(
@@ -220,8 +277,11 @@ const lookUp = ({ node }: Pick<AnyCall, 'node'>, text: string): Process | undefi
   processOf(node.control().resources.get(text)) ??
   processesOf(node.control()).find(({ resource: { name } }) => name === text)
 
-function shownOf ({ node }: Pick<AnyCall, 'node'>, process: Process, statuses: Statuses): ApiProcess {
-  const { resource: { id, name, parent, keys, version, changedIndex, changedAt }, definition } = process
+function shownOf({ node }: Pick<AnyCall, 'node'>, process: Process, statuses: Statuses): ApiProcess {
+  const {
+    resource: { id, name, parent, keys, version, changedIndex, changedAt },
+    definition
+  } = process
   const control = node.control()
   const parentMember = control.members.get(parent as NodeId)
   const observed = statuses.get(id) ?? null
@@ -229,12 +289,32 @@ function shownOf ({ node }: Pick<AnyCall, 'node'>, process: Process, statuses: S
   const away = parentMember === undefined || isUnreachable(control, parentMember.id)
   const { role, template, instance, managed, wanted, endpoints, command, settings, stop, user = null } = definition
   return {
-    id, name, node: parentMember?.name ?? '', nodeId: parent, role, template, instance, managed, wanted,
-    state: away ? 'UNKNOWN' : last, last, settled: !away && observed?.version === version,
-    since: observed === null ? null : timeText(observed.sinceMs), pid: observed?.pid ?? null, ends: observed?.ends ?? 0,
-    problem: observed?.problem ?? '', endpoints: endpoints.map(endpoint => ({ ...endpoint })), command: [...command],
-    environment: { ...environmentOf(process, parentMember?.name ?? '') }, settings: { ...settings }, stop: { ...stop },
-    user, keys: [...keys], version, changedIndex, changedAt: timeText(changedAt),
-    ...observed?.restarts !== undefined && { restarts: observed.restarts }
+    id,
+    name,
+    node: parentMember?.name ?? '',
+    nodeId: parent,
+    role,
+    template,
+    instance,
+    managed,
+    wanted,
+    state: away ? 'UNKNOWN' : last,
+    last,
+    settled: !away && observed?.version === version,
+    since: observed === null ? null : timeText(observed.sinceMs),
+    pid: observed?.pid ?? null,
+    ends: observed?.ends ?? 0,
+    problem: observed?.problem ?? '',
+    endpoints: endpoints.map(endpoint => ({ ...endpoint })),
+    command: [...command],
+    environment: { ...environmentOf(process, parentMember?.name ?? '') },
+    settings: { ...settings },
+    stop: { ...stop },
+    user,
+    keys: [...keys],
+    version,
+    changedIndex,
+    changedAt: timeText(changedAt),
+    ...(observed?.restarts !== undefined && { restarts: observed.restarts })
   }
 }

@@ -24,13 +24,20 @@ type NodePart = FromNode<AnswerPart>
 type Parts = AsyncGenerator<NodePart, void, void>
 
 export const handlers: HandlersOf<'role-asks'> = {
-  async 'role-look' (call) {
-    const { query: { input, on } } = call
+  async 'role-look'(call) {
+    const {
+      query: { input, on }
+    } = call
     return await forwardAsk(call, { input: parseInput(input), readsOnly: true, on })
   },
 
-  async 'role-ask' (call) {
-    const { body: { input, on, reason, dryRun }, caller: { token }, node, params: { name: role } } = call
+  async 'role-ask'(call) {
+    const {
+      body: { input, on, reason, dryRun },
+      caller: { token },
+      node,
+      params: { name: role }
+    } = call
     const [control, { self }] = [node.control(), node.view()]
     // A holder on another node refuses writes from a node that does not vote. This error delegates the call at once.
     const denied = token === '' || fenceOf(control, role, self) !== null ? null : checkAsker(control, self, role)
@@ -39,7 +46,7 @@ export const handlers: HandlersOf<'role-asks'> = {
   }
 }
 
-function parseInput (text: string): unknown {
+function parseInput(text: string): unknown {
   try {
     const input = parseJson(text)
     if (isNestedTooDeeply(input)) throw new SyntaxError('it is nested too deeply')
@@ -50,8 +57,10 @@ function parseInput (text: string): unknown {
 }
 
 /** Send an ask to the role. A streamed answer is passed on as NDJSON if the client accepts that, and else collected. */
-async function forwardAsk (call: AskCall, request: AskRequest) {
-  const { params: { name: role, ask } } = call
+async function forwardAsk(call: AskCall, request: AskRequest) {
+  const {
+    params: { name: role, ask }
+  } = call
   const ended = new AbortController()
   const parts = await partsOf(call, request, ended.signal)
   const isAll = request.on === 'all'
@@ -60,19 +69,24 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
     if (first === undefined) throw new TypeError(`role ${role} gave no answer to ${ask}`)
     delegateIfDenied(call, request, first.error)
     const isStream = isAll || (first.part !== undefined && 'values' in first.part && first.part.isList !== true)
-    if (isStream && accepts(call, NDJSON)) return new Streamed(NDJSON, gone => {
-      // The reader may leave before `rows` has started.
-      if (gone.aborted) ended.abort()
-      gone.addEventListener('abort', () => ended.abort())
-      return rows(call, first, parts, gone, ended)
-    })
+    if (isStream && accepts(call, NDJSON))
+      return new Streamed(NDJSON, gone => {
+        // The reader may leave before `rows` has started.
+        if (gone.aborted) ended.abort()
+        gone.addEventListener('abort', () => ended.abort())
+        return rows(call, first, parts, gone, ended)
+      })
     const { answers, last } = await collect(call, first, parts, ended)
     for (const [, answer] of answers) delegateIfDenied(call, request, answer)
     if (isAll) return one(call, 'RoleAnswer', { role, ask, answer: null, answers: answers.map(rowOf(call)) })
     return one(call, 'RoleAnswer', {
-      role, ask, answer: answers[0]?.[1] as RoleAnswer['answer'], node: nameOf(call, first.node),
-      ...writtenOf(last), ...first.part?.fromLog === true && { fromLog: true },
-      ...Array.isArray(last?.losses) && { losses: last.losses.map(String) }
+      role,
+      ask,
+      answer: answers[0]?.[1] as RoleAnswer['answer'],
+      node: nameOf(call, first.node),
+      ...writtenOf(last),
+      ...(first.part?.fromLog === true && { fromLog: true }),
+      ...(Array.isArray(last?.losses) && { losses: last.losses.map(String) })
     })
   } catch (error) {
     ended.abort()
@@ -84,25 +98,30 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
  * Other holders take the callers of a node that does not vote for viewers. If the token of the caller permits more,
  * this throws the refusal of one of them, so that a voter repeats the query.
  */
-function delegateIfDenied (call: AskCall, { readsOnly }: AskRequest, answer: unknown): void {
+function delegateIfDenied(call: AskCall, { readsOnly }: AskRequest, answer: unknown): void {
   const isDenied = answer instanceof HivemindError && answer.code === 'HIVE_WRITE_DENIED'
   if (isDenied && readsOnly && askerOf(call).permission !== 'viewer') throw answer
 }
 
 /** Add the lost quorum to the error of a role whose lease has expired, since the role does not know that cause. */
-function withLostQuorum (error: unknown, node: AskCall['node']): unknown {
+function withLostQuorum(error: unknown, node: AskCall['node']): unknown {
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') return error
   const { degraded, degradedReason } = node.view()
   if (!degraded) return error
-  const hint = node.clusterStatus().shutOut === true
-    ? 'Until it is approved, run the command on another node.'
-    : kernelErrors.HIVE_DEGRADED.hint
+  const hint =
+    node.clusterStatus().shutOut === true
+      ? 'Until it is approved, run the command on another node.'
+      : kernelErrors.HIVE_DEGRADED.hint
   return new HivemindError({ ...error.details, message: `${error.message}, and ${degradedReason}`, hint })
 }
 
 /** Choose the nodes to ask, and return the parts of their answers as they arrive. */
-async function partsOf (call: AskCall, { on, ...request }: AskRequest, signal: AbortSignal): Promise<Parts> {
-  const { node, deadlineMs, params: { name: role, ask } } = call
+async function partsOf(call: AskCall, { on, ...request }: AskRequest, signal: AbortSignal): Promise<Parts> {
+  const {
+    node,
+    deadlineMs,
+    params: { name: role, ask }
+  } = call
   const { actor: author, isLocal, token, readsOnly, scope } = call.caller
   // Only a delegated call is neither local nor read-only and has no token. The role must know about the delegation,
   // because an ask about the caller's own node must not act on this voter.
@@ -129,8 +148,12 @@ const writtenOf = ({ written }: Pick<AnswerPart, 'written'> = {}): Pick<RoleAnsw
   written === undefined ? {} : { written: { ...written, txid: written.txid ?? '' } }
 
 /** An answer as lines of JSON. An error after the first line is a line as well. */
-async function * rows (
-  call: AskCall, first: NodePart, parts: Parts, gone: AbortSignal, ended: AbortController
+async function* rows(
+  call: AskCall,
+  first: NodePart,
+  parts: Parts,
+  gone: AbortSignal,
+  ended: AbortController
 ): AsyncGenerator<string, void, void> {
   let node = nameOf(call, first.node)
   try {
@@ -142,22 +165,26 @@ async function * rows (
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     if (!gone.aborted) yield `${JSON.stringify({ node, problem: problemOf(error.details, call.request.id) })}\n`
-  } finally { ended.abort() }
+  } finally {
+    ended.abort()
+  }
   // When the agent stops, the client must not take the lines so far for the whole answer.
   if (gone.aborted) throw new Error('the answer was interrupted')
 }
 
-function linesOf (call: AskCall, { node, part, error }: NodePart): string {
+function linesOf(call: AskCall, { node, part, error }: NodePart): string {
   const values = part === undefined ? [error] : 'answer' in part ? [part.answer] : part.values
   return values.map(value => `${JSON.stringify({ ...rowOf(call)([node, value]), ...writtenOf(part) })}\n`).join('')
 }
 
-const rowOf = (call: AskCall) => ([id, value]: readonly [NodeId, unknown]): RoleAnswerRow => {
-  const node = nameOf(call, id)
-  return value instanceof HivemindError
-    ? { node, problem: problemOf(value.details, call.request.id) }
-    : { node, value: value as RoleAnswer['answer'] }
-}
+const rowOf =
+  (call: AskCall) =>
+  ([id, value]: readonly [NodeId, unknown]): RoleAnswerRow => {
+    const node = nameOf(call, id)
+    return value instanceof HivemindError
+      ? { node, problem: problemOf(value.details, call.request.id) }
+      : { node, value: value as RoleAnswer['answer'] }
+  }
 
 /**
  * Read everything into memory.
@@ -165,9 +192,12 @@ const rowOf = (call: AskCall) => ([id, value]: readonly [NodeId, unknown]): Role
  * @returns the answer or the error of each node, a list for a streamed answer; and the last part
  * @throws {HivemindError} HIVE_API_BAD_REQUEST when a stream is too long
  */
-async function collect (
-  { deadlineMs }: AskCall, first: NodePart, parts: Parts, ended: AbortController
-): Promise<{ readonly answers: ReadonlyArray<readonly [NodeId, unknown]>, readonly last: AnswerPart | undefined }> {
+async function collect(
+  { deadlineMs }: AskCall,
+  first: NodePart,
+  parts: Parts,
+  ended: AbortController
+): Promise<{ readonly answers: ReadonlyArray<readonly [NodeId, unknown]>; readonly last: AnswerPart | undefined }> {
   const answers = new Map<NodeId, unknown>()
   const streams = new Map<NodeId, unknown[]>()
   let [count, characters] = [0, 0]
@@ -184,19 +214,26 @@ async function collect (
     if (count > VALUES_MAX && first.part?.isList !== true) throw tooLong(`has more than ${VALUES_MAX} values`)
     if (characters > CHARACTERS_MAX) throw tooLong(`has more than ${CHARACTERS_MAX} characters`)
   }
-  const expire = (): void => { if (streams.size > 0) ended.abort(tooLong(`did not end in ${deadlineMs} ms`)) }
+  const expire = (): void => {
+    if (streams.size > 0) ended.abort(tooLong(`did not end in ${deadlineMs} ms`))
+  }
   const timer = setTimeout(expire, deadlineMs)
   try {
     take(first)
     for await (const from of parts) take(from)
     ended.signal.throwIfAborted()
     return { answers: [...answers], last }
-  } finally { clearTimeout(timer) }
+  } finally {
+    clearTimeout(timer)
+  }
 }
 
 const tooLong = (how: string): HivemindError =>
-  new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `the answer is a stream that ${how}`, {
-    hint: 'Read it as it comes: send the header accept: application/x-ndjson.', changed: 'unknown'
-  }))
+  new HivemindError(
+    errorOf('HIVE_API_BAD_REQUEST', `the answer is a stream that ${how}`, {
+      hint: 'Read it as it comes: send the header accept: application/x-ndjson.',
+      changed: 'unknown'
+    })
+  )
 
 const nameOf = ({ node }: AskCall, id: NodeId): string => node.control().members.get(id)?.name ?? id

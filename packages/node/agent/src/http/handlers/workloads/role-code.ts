@@ -5,8 +5,12 @@ import { roleErrorOf } from '@hivemind/role/protocol'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
 
 export const handlers: HandlersOf<'role-code'> = {
-  async 'role-code-send' (call) {
-    const { params: { sha256 }, body: { bytes, from, data }, node } = call
+  async 'role-code-send'(call) {
+    const {
+      params: { sha256 },
+      body: { bytes, from, data },
+      node
+    } = call
     const entry = { type: 'role-enabled', body: { source: { type: 'archive', at: sha256 } } }
     const pending = checkUnderstood(node.control(), entry)
     if (pending !== null) throw new HivemindError(pending)
@@ -14,8 +18,11 @@ export const handlers: HandlersOf<'role-code'> = {
     return one(call, 'RoleCodeReceived', { sha256, bytes, received })
   },
 
-  async 'role-code-share' (call) {
-    const { params: { sha256 }, body: { waitMs } } = call
+  async 'role-code-share'(call) {
+    const {
+      params: { sha256 },
+      body: { waitMs }
+    } = call
     const { bytes, copies, enough } = await call.node.roleCode.share(sha256, Math.min(waitMs, call.deadlineMs))
     const { members } = call.node.control()
     const shown = copies.map(({ member, ...copy }) => ({ name: members.get(member)?.name ?? member, ...copy }))
@@ -24,14 +31,19 @@ export const handlers: HandlersOf<'role-code'> = {
 }
 
 /** A role is enabled only when a majority of the voters has its code, so that any one node may leave. */
-export async function requireCopies (
-  { node, deadlineMs }: Pick<Call<'role-enable'>, 'node' | 'deadlineMs'>, { type, at }: RoleSource
+export async function requireCopies(
+  { node, deadlineMs }: Pick<Call<'role-enable'>, 'node' | 'deadlineMs'>,
+  { type, at }: RoleSource
 ): Promise<void> {
   if (type !== 'archive') return
   const { copies, bytes, enough } = await node.roleCode.share(at, deadlineMs / 2)
   if (enough) return
   const complete = copies.filter(({ received }) => received === bytes).length
   const problem = copies.find(one => one.problem !== '')?.problem ?? 'the others are still receiving it'
-  throw new HivemindError(roleErrorOf('HIVE_ROLE_CODE',
-    `${complete} of ${copies.length} voters have the code, and a majority must have it: ${problem}`))
+  throw new HivemindError(
+    roleErrorOf(
+      'HIVE_ROLE_CODE',
+      `${complete} of ${copies.length} voters have the code, and a majority must have it: ${problem}`
+    )
+  )
 }

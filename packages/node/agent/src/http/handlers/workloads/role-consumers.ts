@@ -2,7 +2,13 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { followUpSeries, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import {
-  type ConsumerSpec, declaredConsumers, errorOf, fenceOf, highWaterMark, isUnreachable, type Role
+  type ConsumerSpec,
+  declaredConsumers,
+  errorOf,
+  fenceOf,
+  highWaterMark,
+  isUnreachable,
+  type Role
 } from '@hivemind/control'
 import { obstacleFinding } from '../../../roles/consumer-findings.ts'
 import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
@@ -12,9 +18,19 @@ import { chooseHolder } from './role-holders.ts'
 import { requireRole } from './roles.ts'
 
 type Seek = Call<'role-seek'>
-interface Followed { readonly from: number | null, readonly problem: string, readonly remedy: string }
-interface Move { readonly target: Index, readonly skips?: true }
-interface Holder { readonly id: NodeId, readonly name: string }
+interface Followed {
+  readonly from: number | null
+  readonly problem: string
+  readonly remedy: string
+}
+interface Move {
+  readonly target: Index
+  readonly skips?: true
+}
+interface Holder {
+  readonly id: NodeId
+  readonly name: string
+}
 
 const POLL_MS = 100
 const STATUS_MS = 2_000
@@ -22,8 +38,12 @@ const STATUS_MS = 2_000
 const WAITING_SHARE = 0.7
 
 export const handlers: HandlersOf<'role-consumers'> = {
-  async 'role-seek' (call) {
-    const { node, params: { name }, body: { consumer, to, node: named, reason } } = call
+  async 'role-seek'(call) {
+    const {
+      node,
+      params: { name },
+      body: { consumer, to, node: named, reason }
+    } = call
     const untilMs = performance.now() + call.deadlineMs * WAITING_SHARE
     await catchUp(call)
     const role = requireRole(call, name)
@@ -31,37 +51,40 @@ export const handlers: HandlersOf<'role-consumers'> = {
     const chosen = named === undefined ? null : await chooseHolder(call, role, named, '--node')
     const move = to === 'next' ? await pastObstacle(call, role, spec) : { target: await targetOf(call, role, spec, to) }
     const { target } = move
-    const member = role.holders === 0 ? chosen?.id ?? '' : ''
+    const member = role.holders === 0 ? (chosen?.id ?? '') : ''
     const entry = draft(call, 'consumer-moved', { role: name, consumer, member, ...move }, { reason })
     const written = await proposeOne(call, entry)
     await waitForApplied(call, written.index)
-    const holders = [...node.control().members.values()]
-      .filter(({ id }) => member === '' ? fenceOf(node.control(), name, id) !== null : id === member)
-    const nodes = await Promise.all(holders.map(async holder => {
-      // The mark is read first, because the consumer raises it as soon as it goes on.
-      const mark = highWaterMark(node.control(), name, holder.id, followUpSeries(consumer))?.ordinal[0] ?? 0
-      const followed = await whenFollowed(call, holder, written.index, untilMs)
-      const isReplay = (followed.from ?? (target ?? mark) + 1) <= mark
-      return { node: holder.name, ...followed, ...isReplay && { followedUpThrough: mark } }
-    }))
+    const holders = [...node.control().members.values()].filter(({ id }) =>
+      member === '' ? fenceOf(node.control(), name, id) !== null : id === member
+    )
+    const nodes = await Promise.all(
+      holders.map(async holder => {
+        // The mark is read first, because the consumer raises it as soon as it goes on.
+        const mark = highWaterMark(node.control(), name, holder.id, followUpSeries(consumer))?.ordinal[0] ?? 0
+        const followed = await whenFollowed(call, holder, written.index, untilMs)
+        const isReplay = (followed.from ?? (target ?? mark) + 1) <= mark
+        return { node: holder.name, ...followed, ...(isReplay && { followedUpThrough: mark }) }
+      })
+    )
     return one(call, 'ConsumerMoved', { ...written, from: target === null ? null : target + 1, nodes }, 'linearizable')
   }
 }
 
-function requireConsumer (role: Role, name: string): ConsumerSpec {
+function requireConsumer(role: Role, name: string): ConsumerSpec {
   const spec = declaredConsumers(role).findLast(one => one.name === name)
   if (spec !== undefined) return spec
   const hint = `List them: hivemind role show ${role.id}.`
   throw new HivemindError(errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role.id} has no consumer "${name}"`, { hint }))
 }
 
-function impossible ({ id }: Role, message: string): HivemindError {
+function impossible({ id }: Role, message: string): HivemindError {
   const hint = `See where it is: hivemind role show ${id}. See the possible places: hivemind role seek --help.`
   return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
 }
 
 /** The entry after which the consumer is to go on; null for the position in its store. */
-async function targetOf (
+async function targetOf(
   { node }: Seek,
   role: Role,
   { name, resumes }: ConsumerSpec,
@@ -69,8 +92,10 @@ async function targetOf (
 ): Promise<Index | null> {
   const end = node.readableIndex()
   switch (to) {
-    case 'end': return end
-    case 'oldest': return (await node.events.oldest()).index
+    case 'end':
+      return end
+    case 'oldest':
+      return (await node.events.oldest()).index
     case 'stored':
       if (resumes) return null
       throw impossible(role, `consumer ${name} has no function resume, and so no stored position`)
@@ -81,18 +106,18 @@ async function targetOf (
   }
 }
 
-async function pastObstacle (call: Seek, role: Role, { rechecks }: ConsumerSpec): Promise<Move> {
+async function pastObstacle(call: Seek, role: Role, { rechecks }: ConsumerSpec): Promise<Move> {
   const { consumer, node: named } = call.body
   const holder = await chooseHolder(call, role, named, '--node')
-  const { state = 'starting', skipTo = null } = await statusOn(call, holder.id) ?? {}
+  const { state = 'starting', skipTo = null } = (await statusOn(call, holder.id)) ?? {}
   if (state === 'compacted') return { target: (await call.node.events.oldest()).index }
   if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0)
-    return { target: toIndex(skipTo), ...rechecks && state !== 'lost' && { skips: true } }
+    return { target: toIndex(skipTo), ...(rechecks && state !== 'lost' && { skips: true }) }
   throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
 }
 
 /** @throws {HivemindError} if the holder does not answer */
-async function statusOn ({ node, params, body, stopping }: Seek, holder: NodeId): Promise<ConsumerStatus | undefined> {
+async function statusOn({ node, params, body, stopping }: Seek, holder: NodeId): Promise<ConsumerStatus | undefined> {
   const reach = await node.roleReach()
   const input = { role: params.name, withPrograms: true } // The caller is an admin, who may read the errors.
   const parts = reach.askNode(holder, 'role-status', input, STATUS_MS, stopping)
@@ -102,7 +127,7 @@ async function statusOn ({ node, params, body, stopping }: Seek, holder: NodeId)
   return status
 }
 
-async function whenFollowed (call: Seek, { id, name }: Holder, movedIndex: number, untilMs: number): Promise<Followed> {
+async function whenFollowed(call: Seek, { id, name }: Holder, movedIndex: number, untilMs: number): Promise<Followed> {
   while (performance.now() < untilMs && !call.stopping.aborted && !isUnreachable(call.node.control(), id)) {
     const status = await statusOn(call, id).catch(() => undefined)
     if (status !== undefined && status.move.index >= movedIndex) {

@@ -18,20 +18,33 @@ export const mayReadOutput = ({ permission }: Pick<AnyCall['caller'], 'permissio
 type RouteWithOutput = 'role-nodes' | 'role-show' | 'task-show' | 'ledger-list'
 
 /** Nodes give output only to a voter, which checks the token itself. @returns null if this node must ask */
-export async function replyOfVoter<Name extends RouteWithOutput> (
-  route: Name, call: AnyCall & Pick<Call<Name>, 'params' | 'query'>
+export async function replyOfVoter<Name extends RouteWithOutput>(
+  route: Name,
+  call: AnyCall & Pick<Call<Name>, 'params' | 'query'>
 ): Promise<Reply<Name> | null> {
-  const { node, params, query, caller: { token } } = call
+  const {
+    node,
+    params,
+    query,
+    caller: { token }
+  } = call
   const { self, voters } = node.view()
   if (token === '' || voters.includes(self) || !mayReadOutput(askerOf(call))) return null
   const delegated = { route, params, query, token, deadlineMs: Math.ceil(call.deadlineMs / 2) }
-  return await call.delegate(call.caller, delegated, new HivemindError(errorOf('HIVE_TIMEOUT', 'no voter answered')))
-    .then(reply => reply as Reply<Name>, () => null)
+  return await call
+    .delegate(call.caller, delegated, new HivemindError(errorOf('HIVE_TIMEOUT', 'no voter answered')))
+    .then(
+      reply => reply as Reply<Name>,
+      () => null
+    )
 }
 
 /** @returns the errors by subject; none if the caller may not read them, or the node does not give them */
-async function keptErrors (
-  call: AnyCall, node: NodeId | undefined, role: string, subjects: readonly string[]
+async function keptErrors(
+  call: AnyCall,
+  node: NodeId | undefined,
+  role: string,
+  subjects: readonly string[]
 ): Promise<ReadonlyMap<string, string>> {
   if (node === undefined || !mayReadOutput(call.caller) || isUnreachable(call.node.control(), node)) return new Map()
   const query = { role, subjects, count: subjects.length, sinceMs: 0 }
@@ -52,30 +65,32 @@ const KEPT_ERRORS = roleMessage.pick({ text: true }).extend({ subject: roleMessa
 
 export const hasWithheldError = ({ problem }: LedgerRow): boolean => problem === FAILED_ACTION
 
-export async function withTaskErrors (call: AnyCall, rows: readonly LedgerRow[]): Promise<LedgerRow[]> {
+export async function withTaskErrors(call: AnyCall, rows: readonly LedgerRow[]): Promise<LedgerRow[]> {
   const { tasks, members } = call.node.control()
   const roleOf = ({ task }: LedgerRow): string => tasks.get(task)?.role ?? ''
   const subjectOf = ({ task, attempt }: LedgerRow): string => taskSubject(task, attempt)
   const groups = [...Map.groupBy(rows.filter(hasWithheldError), row => `${row.by} ${roleOf(row)}`).values()]
   const errors = new Map<LedgerRow, string | undefined>()
-  await Promise.all(groups.slice(0, QUERIES_MAX).map(async group => {
-    const [first] = group as [LedgerRow]
-    const node = [...members.values()].find(({ name }) => name === first.by)?.id
-    const kept = await keptErrors(call, node, roleOf(first), group.map(subjectOf))
-    for (const row of group) errors.set(row, kept.get(subjectOf(row)))
-  }))
+  await Promise.all(
+    groups.slice(0, QUERIES_MAX).map(async group => {
+      const [first] = group as [LedgerRow]
+      const node = [...members.values()].find(({ name }) => name === first.by)?.id
+      const kept = await keptErrors(call, node, roleOf(first), group.map(subjectOf))
+      for (const row of group) errors.set(row, kept.get(subjectOf(row)))
+    })
+  )
   return rows.map(row => ({ ...row, problem: errors.get(row) ?? row.problem }))
 }
 
 /** Take only the errors from a voter's rows, because that voter may have applied more or less of the log. */
-export function withErrorsOf (ofVoter: readonly LedgerRow[] | undefined, rows: readonly LedgerRow[]): LedgerRow[] {
+export function withErrorsOf(ofVoter: readonly LedgerRow[] | undefined, rows: readonly LedgerRow[]): LedgerRow[] {
   const keyOf = ({ task, target, attempt }: LedgerRow): string => `${task} ${target} ${attempt}`
   const errors = new Map(ofVoter?.map(row => [keyOf(row), row.problem]))
-  return rows.map(row => hasWithheldError(row) ? { ...row, problem: errors.get(keyOf(row)) || row.problem } : row)
+  return rows.map(row => (hasWithheldError(row) ? { ...row, problem: errors.get(keyOf(row)) || row.problem } : row))
 }
 
 /** The role with the whole reason why its update has stopped. */
-export async function withUpdateError (call: AnyCall, role: Role): Promise<Role> {
+export async function withUpdateError(call: AnyCall, role: Role): Promise<Role> {
   const { id, update } = role
   if (update?.failed == null || !isOfTeam(role)) return role
   const subject = updateSubject(update.revision)

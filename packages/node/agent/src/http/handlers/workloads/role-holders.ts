@@ -10,12 +10,22 @@ import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, earlierPosition, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { requireRole } from './roles.ts'
 
-interface Named { readonly id: NodeId, readonly name: string }
+interface Named {
+  readonly id: NodeId
+  readonly name: string
+}
 
 export const handlers: HandlersOf<'role-holders'> = {
   /** It writes nothing to the log, so it works without a quorum. */
-  async 'role-restart' (call) {
-    const { node, caller, deadlineMs, stopping, params: { name }, body: { on, reason } } = call
+  async 'role-restart'(call) {
+    const {
+      node,
+      caller,
+      deadlineMs,
+      stopping,
+      params: { name },
+      body: { on, reason }
+    } = call
     if (!node.control().roles.has(name)) await catchUp(call)
     const role = requireRole(call, name)
     const holder = await chooseHolder(call, role, on, '--on')
@@ -29,8 +39,12 @@ export const handlers: HandlersOf<'role-holders'> = {
     return one(call, 'RoleRestarted', { role: { name, revision: role.revision }, node: holder.name })
   },
 
-  async 'role-move' (call) {
-    const { node, params: { name }, body: { to } } = call
+  async 'role-move'(call) {
+    const {
+      node,
+      params: { name },
+      body: { to }
+    } = call
     await catchUp(call)
     const role = requireRole(call, name)
     if (role.holders === 0) {
@@ -50,8 +64,11 @@ export const handlers: HandlersOf<'role-holders'> = {
   }
 }
 
-async function grant (call: Call<'role-move'>, role: Role, target: Named): Promise<Written> {
-  const { node, body: { from, reason } } = call
+async function grant(call: Call<'role-move'>, role: Role, target: Named): Promise<Written> {
+  const {
+    node,
+    body: { from, reason }
+  } = call
   const { id: name, update, holders, grantedIndex: after } = role
   const fence = fenceOf(node.control(), name, target.id)
   if (fence !== null) {
@@ -66,12 +83,17 @@ async function grant (call: Call<'role-move'>, role: Role, target: Named): Promi
   const isAdded = from === undefined && grantsOf(node.control(), name).length < holders
   const replaces = isAdded ? '' : (await chooseHolder(call, role, from, '--from')).id
   const entry = draft(call, 'role-granted', { role: name, member: target.id, replaces, after }, { reason })
-  return await proposeOne(call, entry).catch((error: unknown) => { throw explainRefusedMove(error) })
+  return await proposeOne(call, entry).catch((error: unknown) => {
+    throw explainRefusedMove(error)
+  })
 }
 
 /** The holder that the caller names with an option, or else the only one. */
-export async function chooseHolder (
-  call: AnyCall, role: Role, named: string | undefined, option: string
+export async function chooseHolder(
+  call: AnyCall,
+  role: Role,
+  named: string | undefined,
+  option: string
 ): Promise<Named> {
   const wanted = named === undefined ? null : await memberNamed(call, named)
   const control = call.node.control()

@@ -3,8 +3,22 @@ import { type Role as ApiRole, errorOf } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
-  copySource, declaredBy, type EntryBodies, errorFromCode, fenceOf, grantsOf, holdersOf, isSameSchema,
-  missingCapabilities, needsLease, type Placement, type Role, type RoleSpec, type RoleUpdate, runsOn, workingHolders
+  copySource,
+  declaredBy,
+  type EntryBodies,
+  errorFromCode,
+  fenceOf,
+  grantsOf,
+  holdersOf,
+  isSameSchema,
+  missingCapabilities,
+  needsLease,
+  type Placement,
+  type Role,
+  type RoleSpec,
+  type RoleUpdate,
+  runsOn,
+  workingHolders
 } from '@hivemind/control'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
@@ -26,22 +40,22 @@ const HOLDERS_SHOWN = 100
 type Settings = Call<'role-enable'>['body']['config']
 
 export const handlers: HandlersOf<'roles'> = {
-  async 'role-list' (call) {
+  async 'role-list'(call) {
     const cutOff = [...call.node.control().roles.values()].some(needsLease) ? await cutOffFromLeader(call) : []
     const roles = [...call.node.control().roles.values()].map(role => roleOf(call, role, cutOff))
     return list(call, 'RoleList', call.caller.scope === undefined ? roles : roles.map(withoutDetails))
   },
 
-  async 'role-show' (call) {
+  async 'role-show'(call) {
     if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
     const cutOff = needsLease(requireRole(call, call.params.name)) ? await cutOffFromLeader(call) : []
     const role = await withUpdateError(call, requireRole(call, call.params.name))
     const ofVoter = role.update?.failed == null ? null : await replyOfVoter('role-show', call)
-    return one(call, 'Role', { ...roleOf(call, role, cutOff), ...ofVoter && { update: ofVoter.item.update } })
+    return one(call, 'Role', { ...roleOf(call, role, cutOff), ...(ofVoter && { update: ofVoter.item.update }) })
   },
 
   /** Also enables the companion of a shipped role, which is a second role that it needs, unless that is enabled. */
-  async 'role-enable' (call) {
+  async 'role-enable'(call) {
     const { source } = call.body
     const placement = await choosePlacement(call, call.body)
     const companion = shippedRoleAt(source)?.companion
@@ -49,9 +63,7 @@ export const handlers: HandlersOf<'roles'> = {
     // Reading code takes most of the time, and happens before anything is written.
     const [first, second] = await Promise.all([
       describe(call, call.body, placement),
-      isMissing
-        ? describe(call, { source: { type: 'package', at: companion }, config: {} }, { members: [] })
-        : null
+      isMissing ? describe(call, { source: { type: 'package', at: companion }, config: {} }, { members: [] }) : null
     ])
     for (const fact of [first, second]) if (fact !== null) kindsToAdopt(call, fact)
     const enabled = await enable(call, first)
@@ -63,7 +75,7 @@ export const handlers: HandlersOf<'roles'> = {
     return one(call, 'RoleEnabled', { ...enabled, role }, 'linearizable')
   },
 
-  async 'role-update' (call) {
+  async 'role-update'(call) {
     const { source, config, nodes, reason, dryRun } = call.body
     if (nodes !== undefined) return await moveRole(call, await choosePlacement(call, nodes))
     await catchUp(call)
@@ -80,49 +92,63 @@ export const handlers: HandlersOf<'roles'> = {
     const manifest = forAllMembers(call.node.control(), name, where, described)
     const fact = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
     const { members, selector } = role
-    const warned = reviewEvents(call, { ...fact, members, ...selector !== undefined && { selector } })
+    const warned = reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) })
     if (dryRun !== true) await requireCopies(call, where)
     const adopted = kindsToAdopt(call, fact)
-    const written = dryRun === true
-      ? await checkOne(call, draft(call, 'role-update-begun', withoutKinds(fact, adopted), { reason }))
-      : await adoptKinds(call, adopted, async () =>
-        await proposeOne(call, draft(call, 'role-update-begun', fact, { reason })))
+    const written =
+      dryRun === true
+        ? await checkOne(call, draft(call, 'role-update-begun', withoutKinds(fact, adopted), { reason }))
+        : await adoptKinds(
+            call,
+            adopted,
+            async () => await proposeOne(call, draft(call, 'role-update-begun', fact, { reason }))
+          )
     await waitForApplied(call, written.index)
     const updated = {
-      name, version: manifest.version, revision: from + 1, config: manifest.config as Settings, ...warned
+      name,
+      version: manifest.version,
+      revision: from + 1,
+      config: manifest.config as Settings,
+      ...warned
     }
     return one(call, 'RoleUpdating', { ...written, role: { ...updated, ...workOf(manifest) } }, 'linearizable')
   },
 
-  async 'role-update-decide' (call) {
+  async 'role-update-decide'(call) {
     const { go, reason } = call.body
     await catchUp(call)
     const { id: name, version, revision, update } = requireRole(call, call.params.name)
     const fact = { role: name, revision: update?.revision ?? revision, go }
     const written = await proposeOne(call, draft(call, 'role-update-decided', fact, { reason }))
     await waitForApplied(call, written.index)
-    const decided = { name, version: go ? update?.to.version ?? version : version, revision }
+    const decided = { name, version: go ? (update?.to.version ?? version) : version, revision }
     return one(call, 'RoleUpdateDecided', { ...written, role: decided }, 'linearizable')
   },
 
-  async 'role-describe' (call) {
+  async 'role-describe'(call) {
     if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
     const role = requireRole(call, call.params.name)
     const { fits, undeclared, ...found } = await call.node.examineRole(role)
     return one(call, 'RoleDescribed', {
-      name: found.name, version: found.version, enabled: role.version,
-      fits, undeclared: [...undeclared],
+      name: found.name,
+      version: found.version,
+      enabled: role.version,
+      fits,
+      undeclared: [...undeclared],
       differs: changedParts(asEnabled(found, role), role)
     })
   },
 
-  async 'role-disable' (call) {
+  async 'role-disable'(call) {
     const { member, reason } = call.query
     await catchUp(call)
     const role = requireRole(call, call.params.name)
-    const written = await proposeOne(call, member === undefined
-      ? draft(call, 'role-disabled', { role: role.id, from: role.revision }, { reason })
-      : draft(call, 'role-enabled', await withoutMember(call, role, member), { reason }))
+    const written = await proposeOne(
+      call,
+      member === undefined
+        ? draft(call, 'role-disabled', { role: role.id, from: role.revision }, { reason })
+        : draft(call, 'role-enabled', await withoutMember(call, role, member), { reason })
+    )
     await waitForApplied(call, written.index)
     const { id: name, version, revision } = role
     return one(call, 'RoleDisabled', { ...written, role: { name, version, revision } }, 'linearizable')
@@ -139,49 +165,68 @@ const workOf = ({ actions = [], consumes = [] }: RoleSpec) => ({
 })
 
 /** Compare a change with the state before it is written. @throws {HivemindError} HIVE_CONSUMER_POSITION */
-function reviewEvents ({ node }: AnyCall, next: NextRole): Pick<ApiRole, 'warnings'> {
+function reviewEvents({ node }: AnyCall, next: NextRole): Pick<ApiRole, 'warnings'> {
   const error = replayError(node.control(), next)
   if (error !== null) throw new HivemindError(error)
   return warningsField(eventWarnings(node.control(), next))
 }
 
-const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => warnings.length === 0 ? {} : { warnings }
+const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => (warnings.length === 0 ? {} : { warnings })
 
 type EnableOptions = Pick<Call<'role-enable'>['body'], 'source' | 'config' | 'user'>
 
 /** Load the code of a role, and make the entry that enables it from its manifest. */
-async function describe (
-  { node }: Call<'role-enable'>, { source, config, user }: EnableOptions, placement: Placement
+async function describe(
+  { node }: Call<'role-enable'>,
+  { source, config, user }: EnableOptions,
+  placement: Placement
 ): Promise<EntryBodies['role-enabled']> {
   const runsHere = runsOn(node.control(), placement, node.view().self)
   const { name: role, ...described } = await node.describeRole(source, config, user, runsHere)
   const manifest = forAllMembers(node.control(), role, source, described)
   const from = node.control().roles.get(role)?.revision ?? 0
   return withKeptFields(node.control(), {
-    role, source: copySource(source), ...placement, ...user === undefined ? {} : { user }, from, ...manifest
+    role,
+    source: copySource(source),
+    ...placement,
+    ...(user === undefined ? {} : { user }),
+    from,
+    ...manifest
   })
 }
 
-async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enabled']) {
+async function enable(call: Call<'role-enable'>, fact: EntryBodies['role-enabled']) {
   const { dryRun, reason } = call.body
   const warned = reviewEvents(call, fact)
   if (dryRun !== true) await requireCopies(call, fact.source)
   const adopted = kindsToAdopt(call, fact)
-  const written = dryRun === true
-    ? await checkOne(call, draft(call, 'role-enabled', withoutKinds(fact, adopted), { reason }))
-    : await adoptKinds(call, adopted, async () => await proposeOne(call, draft(call, 'role-enabled', fact, { reason })))
+  const written =
+    dryRun === true
+      ? await checkOne(call, draft(call, 'role-enabled', withoutKinds(fact, adopted), { reason }))
+      : await adoptKinds(
+          call,
+          adopted,
+          async () => await proposeOne(call, draft(call, 'role-enabled', fact, { reason }))
+        )
   await waitForApplied(call, written.index)
   const { role: name, version, from, selector, config } = fact
   return {
-    ...written, role: {
-      name, version, revision: from + 1, config: config as Settings, ...selector === undefined ? {} : { selector },
-      ...adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }, ...workOf(fact), ...warned
+    ...written,
+    role: {
+      name,
+      version,
+      revision: from + 1,
+      config: config as Settings,
+      ...(selector === undefined ? {} : { selector }),
+      ...(adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }),
+      ...workOf(fact),
+      ...warned
     }
   }
 }
 
 /** Change only the nodes of a role. Its code is not read, so its version and settings stay as they are. */
-async function moveRole (call: Call<'role-update'>, placement: Placement) {
+async function moveRole(call: Call<'role-update'>, placement: Placement) {
   const { source, config, reason, dryRun } = call.body
   if (source !== undefined || config !== undefined)
     throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'nodes cannot be changed together with source or config'))
@@ -197,50 +242,75 @@ async function moveRole (call: Call<'role-update'>, placement: Placement) {
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)
   const { selector } = placement
-  const moved = { name, version, revision: revision + 1, ...selector !== undefined && { selector }, ...warned }
+  const moved = { name, version, revision: revision + 1, ...(selector !== undefined && { selector }), ...warned }
   return one(call, 'RoleUpdating', { ...written, role: moved }, 'linearizable')
 }
 
-export function requireRole ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, name: string): Role {
+export function requireRole({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, name: string): Role {
   const found = node.control().roles.get(name)
   if (found !== undefined) return found
   const failure = node.roleCleanupProblem(name)
   const problem = mayReadOutput(caller) ? failure : withoutStartError(failure)
-  throw new HivemindError(problem === ''
-    ? errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled`, { hint: 'List them: hivemind role list.' })
-    : errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
-      hint: 'Put its code back: the agent tries again by itself. Or clean up by hand.'
-    }))
+  throw new HivemindError(
+    problem === ''
+      ? errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled`, { hint: 'List them: hivemind role list.' })
+      : errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
+          hint: 'Put its code back: the agent tries again by itself. Or clean up by hand.'
+        })
+  )
 }
 
-function updateOf (
-  { to, revision, done, turn, failed }: RoleUpdate, holders: readonly NodeId[], nameOf: (id: NodeId) => string
+function updateOf(
+  { to, revision, done, turn, failed }: RoleUpdate,
+  holders: readonly NodeId[],
+  nameOf: (id: NodeId) => string
 ): ApiRole['update'] {
   return {
-    version: to.version, source: { ...to.source }, revision, done: done.length,
-    left: holders.filter(id => !done.includes(id)).length, turn: turn === '' ? null : nameOf(turn),
+    version: to.version,
+    source: { ...to.source },
+    revision,
+    done: done.length,
+    left: holders.filter(id => !done.includes(id)).length,
+    turn: turn === '' ? null : nameOf(turn),
     failed: failed === null ? null : { member: nameOf(failed.member), problem: failed.problem }
   }
 }
 
-function roleOf ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role, cutOff: readonly NodeId[]): ApiRole {
+function roleOf({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role, cutOff: readonly NodeId[]): ApiRole {
   const control = node.control()
   const {
-    id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
-    feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, consumes, processes = [],
-    kinds = [], events: _events, sdk: _sdk, ...rest
+    id: name,
+    members,
+    update,
+    previous,
+    changedAt,
+    grantedIndex: _granted,
+    watches: _watches,
+    publishes: _publishes,
+    feedKiB: _sizes,
+    observes = [],
+    proposes: _proposes,
+    protects: _protects,
+    consumes,
+    processes = [],
+    kinds = [],
+    events: _events,
+    sdk: _sdk,
+    ...rest
   } = role
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
-  const holders = role.holders > 0
-    ? grantsOf(control, name).map(({ member }) => member)
-    : [...control.members.keys()].filter(id => runsOn(control, role, id)).slice(0, HOLDERS_SHOWN)
+  const holders =
+    role.holders > 0
+      ? grantsOf(control, name).map(({ member }) => member)
+      : [...control.members.keys()].filter(id => runsOn(control, role, id)).slice(0, HOLDERS_SHOWN)
   const working = new Set(workingHolders(control, role, cutOff))
   const here = node.roleStatus(name, mayReadOutput(caller))
   return {
     ...rest,
     name,
     members: members.map(nameOf),
-    selector: role.selector ?? null, user: role.user ?? null,
+    selector: role.selector ?? null,
+    user: role.user ?? null,
     changedAt: timeText(changedAt),
     config: { ...rest.config } as ApiRole['config'],
     performs: [...rest.performs],
@@ -249,22 +319,32 @@ function roleOf ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role,
     ...(consumes && {
       consumes: consumes.map(({ name, events, from, resumes }) => ({ name, events: [...events], from, resumes }))
     }),
-    ...role.events && { eventTypes: declaredBy(role).map(({ type, needs }) => ({ type, needs: needs ?? null })) },
+    ...(role.events && { eventTypes: declaredBy(role).map(({ type, needs }) => ({ type, needs: needs ?? null })) }),
     ...warningsField(entryTypeWarnings(role)),
     actions: (role.actions ?? []).map(action => ({ ...action })),
-    templates: processes.map(({ name: template, about, multiplicity, opens, managed }) =>
-      ({ name: template, about, multiplicity, opens: [...opens], managed })),
+    templates: processes.map(({ name: template, about, multiplicity, opens, managed }) => ({
+      name: template,
+      about,
+      multiplicity,
+      opens: [...opens],
+      managed
+    })),
     kinds: kinds.map(({ kind, schema }) => ({
-      name: kind, fields: Object.keys(schema['properties'] ?? {}), alike: isSameSchema(control.kinds.get(kind), schema)
+      name: kind,
+      fields: Object.keys(schema['properties'] ?? {}),
+      alike: isSameSchema(control.kinds.get(kind), schema)
     })),
     bootstrapRequires: [...rest.bootstrapRequires],
     unmet: [...missingCapabilities(control, role)],
     code: role.source.type === 'archive' ? node.roleCode.usage(role.source.at) : null,
-    previous: previous === undefined ? null : structuredClone(previous) as ApiRole['previous'],
+    previous: previous === undefined ? null : (structuredClone(previous) as ApiRole['previous']),
     update: update === undefined ? null : updateOf(update, holdersOf(control, role), nameOf),
     holdingCount: working.size,
     holding: holders.map(id => ({
-      id, name: nameOf(id), fence: fenceOf(control, name, id) ?? 0, reachable: working.has(id)
+      id,
+      name: nameOf(id),
+      fence: fenceOf(control, name, id) ?? 0,
+      reachable: working.has(id)
     })),
     here: here === null ? null : hereOf(here)
   }
@@ -274,38 +354,46 @@ function roleOf ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role,
  * Choose the members on which a role runs. A selector without names is stored, so that it also applies to later members
  * and tags. Together with names, or while an old member cannot store it, it is resolved to the present members.
  */
-async function choosePlacement (
-  call: AnyCall, { members: names, selector: text }: Pick<Call<'role-enable'>['body'], 'members' | 'selector'>
+async function choosePlacement(
+  call: AnyCall,
+  { members: names, selector: text }: Pick<Call<'role-enable'>['body'], 'members' | 'selector'>
 ): Promise<Placement> {
   const members: NodeId[] = []
   for (const name of names) members.push((await memberNamed(call, name)).id)
   const selector = parseSelector(text)
   await catchUp(call)
   if (selector.length === 0) return { members: [...new Set(members)] }
-  if (names.length === 0 && supportsRoleSelectors(call.node.control()))
-    return { members: [], selector: text.trim() }
-  const found = [...call.node.control().members.values()]
-    .filter(({ id, tags = {} }) => (members.length === 0 || members.includes(id)) && selects(selector, tags))
+  if (names.length === 0 && supportsRoleSelectors(call.node.control())) return { members: [], selector: text.trim() }
+  const found = [...call.node.control().members.values()].filter(
+    ({ id, tags = {} }) => (members.length === 0 || members.includes(id)) && selects(selector, tags)
+  )
   if (found.length > 0) return { members: found.map(({ id }) => id) }
-  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no node has the tags ${text}`, {
-    hint: 'See tags: hivemind node list; set them: hivemind node tag NAME KEY=VALUE.'
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `no node has the tags ${text}`, {
+      hint: 'See tags: hivemind node list; set them: hivemind node tag NAME KEY=VALUE.'
+    })
+  )
 }
 
 /** The entry that enables a role as it is, on other members. */
-function withPlacement ({ node }: AnyCall, role: Role, placement: Placement): EntryBodies['role-enabled'] {
+function withPlacement({ node }: AnyCall, role: Role, placement: Placement): EntryBodies['role-enabled'] {
   const {
-    id, revision, selector: _selector, update: _update, previous: _previous, changedIndex: _index, changedAt: _at,
-    grantedIndex: _granted, ...rest
+    id,
+    revision,
+    selector: _selector,
+    update: _update,
+    previous: _previous,
+    changedIndex: _index,
+    changedAt: _at,
+    grantedIndex: _granted,
+    ...rest
   } = role
   // An aborted update may have left fields in its kinds.
   return withKeptFields(node.control(), { ...rest, role: id, from: revision, ...placement })
 }
 
 /** The entry that disables a role on one member. It lists the remaining members, which replaces any selector. */
-async function withoutMember (
-  call: AnyCall, role: Role, name: string
-): Promise<EntryBodies['role-enabled']> {
+async function withoutMember(call: AnyCall, role: Role, name: string): Promise<EntryBodies['role-enabled']> {
   const { id } = await memberNamed(call, name)
   const control = call.node.control()
   const named = role.members.length > 0 && role.selector === undefined
@@ -313,7 +401,13 @@ async function withoutMember (
   const members = all.filter(one => one !== id)
   if (members.length > 0 && members.length < all.length) return withPlacement(call, role, { members })
   const called = role.id
-  throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', members.length === 0
-    ? `${name} is the only node with role ${called}`
-    : `role ${called} is not enabled on ${name}`, { hint: `Disable it everywhere: hivemind role disable ${called}.` }))
+  throw new HivemindError(
+    errorOf(
+      'HIVE_API_BAD_REQUEST',
+      members.length === 0
+        ? `${name} is the only node with role ${called}`
+        : `role ${called} is not enabled on ${name}`,
+      { hint: `Disable it everywhere: hivemind role disable ${called}.` }
+    )
+  )
 }

@@ -3,8 +3,20 @@ import { randomBytes } from 'node:crypto'
 import { type Task as ApiTask, errorOf, type TargetState } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId, parseSelector, type Selector, selects } from '@hivemind/base'
 import {
-  ANY_HOLDER, blocksQueue, chooseTargets, type EntryBodies, isLeftBehind, isLostTask, isNext, isRepeatable,
-  isUnreachable, openTargets, rowKey, selectHolders, type Target, type Task
+  ANY_HOLDER,
+  blocksQueue,
+  chooseTargets,
+  type EntryBodies,
+  isLeftBehind,
+  isLostTask,
+  isNext,
+  isRepeatable,
+  isUnreachable,
+  openTargets,
+  rowKey,
+  selectHolders,
+  type Target,
+  type Task
 } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
 import type { Applied } from '../../../status/local-node.ts'
@@ -18,20 +30,30 @@ import { hasWithheldError, replyOfVoter, withErrorsOf, withTaskErrors } from './
 const ANSWER_EARLY_MS = 1_000
 
 export const handlers: HandlersOf<'tasks'> = {
-  'task-list' (call) {
+  'task-list'(call) {
     const { state, queue, role, selector: text, limit } = call.query
     const selector = parseSelector(text)
     const control = call.node.control()
     const isOpen = ({ id }: Task): boolean => control.pending.has(id)
-    const rank = (task: Task): number => isOpen(task) ? Number.MAX_SAFE_INTEGER / 2 + task.order : task.endedIndex
+    const rank = (task: Task): number => (isOpen(task) ? Number.MAX_SAFE_INTEGER / 2 + task.order : task.endedIndex)
     const found = [...control.tasks.values()]
-      .filter(task => (state ?? task.state) === task.state && (queue ?? task.queue) === task.queue &&
-        (role ?? task.role) === task.role && matches(control, task, selector))
-      .sort((one, other) => rank(one) - rank(other)).slice(-limit)
-    return list(call, 'TaskList', found.map(task => taskOf(control, task)))
+      .filter(
+        task =>
+          (state ?? task.state) === task.state &&
+          (queue ?? task.queue) === task.queue &&
+          (role ?? task.role) === task.role &&
+          matches(control, task, selector)
+      )
+      .sort((one, other) => rank(one) - rank(other))
+      .slice(-limit)
+    return list(
+      call,
+      'TaskList',
+      found.map(task => taskOf(control, task))
+    )
   },
 
-  async 'task-show' (call) {
+  async 'task-show'(call) {
     const { id } = call.params
     if (!call.node.control().tasks.has(id)) await catchUp(call)
     const { open } = call.query
@@ -39,12 +61,15 @@ export const handlers: HandlersOf<'tasks'> = {
     const control = call.node.control()
     const task = requireTask(control, id)
     const shown = taskOf(control, task)
-    const ledger = await withTaskErrors(call, task.targets.map(target => ledgerRowOf(control, task, target)))
+    const ledger = await withTaskErrors(
+      call,
+      task.targets.map(target => ledgerRowOf(control, task, target))
+    )
     const ofVoter = ledger.some(hasWithheldError) ? await replyOfVoter('task-show', { ...call, query: {} }) : null
     return one(call, 'Task', { ...shown, ledger: withErrorsOf(ofVoter?.item.ledger, ledger) })
   },
 
-  async 'task-add' (call) {
+  async 'task-add'(call) {
     const id = call.body.id ?? `T${randomBytes(5).toString('hex')}`
     const { role, action, input, any, queue, holds, tries, reason } = call.body
     if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
@@ -58,25 +83,25 @@ export const handlers: HandlersOf<'tasks'> = {
     return await answerWith(call, 'TaskAdded', written, id)
   },
 
-  async 'task-retry' (call) {
+  async 'task-retry'(call) {
     const { id } = call.params
     await catchUp(call) // The role may have moved a moment ago.
     const control = call.node.control()
     const task = control.tasks.get(id)
     const moves = task !== undefined && isLeftBehind(control, task)
-    const fact: EntryBodies['task-retried'] = { task: id, ...moves && { any: true } }
+    const fact: EntryBodies['task-retried'] = { task: id, ...(moves && { any: true }) }
     const written = await proposeOne(call, draft(call, 'task-retried', fact, { reason: call.body.reason }))
     return await answerWith(call, 'TaskRetried', written, id)
   },
 
-  async 'task-cancel' (call) {
+  async 'task-cancel'(call) {
     const { id } = call.params
     await catchUp(call) // The task may have been lost a moment ago.
     const control = call.node.control()
     const known = control.tasks.get(id)
     // Every release can cancel a task that blocks its queue.
     const isLost = known !== undefined && !blocksQueue(known) && isLostTask(control, known)
-    const fact: EntryBodies['task-cancelled'] = { task: id, ...isLost && { lost: true } }
+    const fact: EntryBodies['task-cancelled'] = { task: id, ...(isLost && { lost: true }) }
     const entry = draft(call, 'task-cancelled', fact, { reason: call.body.reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_TASK_ENDED', () => {
       const task = call.node.control().tasks.get(id)
@@ -88,16 +113,17 @@ export const handlers: HandlersOf<'tasks'> = {
 
 /** Whether a selector matches a target of a task, by the tags of the node and the fields of the task. */
 const matches = (control: Applied, task: Task, selector: Selector): boolean =>
-  selector.length === 0 || task.targets.some(target => {
+  selector.length === 0 ||
+  task.targets.some(target => {
     const { role, action, queue, state } = task
     const place = placeOf(control, task, target)
     const member = place === ANY_HOLDER ? undefined : control.members.get(place)
-    const own = { node: member?.name ?? target, role, action, state, ...queue === '' ? {} : { queue } }
+    const own = { node: member?.name ?? target, role, action, state, ...(queue === '' ? {} : { queue }) }
     return selects(selector, { ...member?.tags, ...own })
   })
 
 /** Wait until the number of open targets differs, the deadline is near, or the server stops. */
-async function waitForProgress (call: Call<'task-show'>, id: string, open: number): Promise<void> {
+async function waitForProgress(call: Call<'task-show'>, id: string, open: number): Promise<void> {
   const { node, stopping, deadlineMs } = call
   const isSame = (): boolean => {
     const { tasks, pending } = node.control()
@@ -110,7 +136,9 @@ async function waitForProgress (call: Call<'task-show'>, id: string, open: numbe
       stopping.removeEventListener('abort', settle)
       resolve()
     }
-    const off = node.onApplied(() => { if (!isSame()) settle() })
+    const off = node.onApplied(() => {
+      if (!isSame()) settle()
+    })
     const timer = setTimeout(settle, Math.max(0, deadlineMs - ANSWER_EARLY_MS))
     stopping.addEventListener('abort', settle)
     if (!isSame()) settle()
@@ -118,14 +146,14 @@ async function waitForProgress (call: Call<'task-show'>, id: string, open: numbe
 }
 
 /** Whether a task is the requested one. */
-function isSameTask (control: Applied, task: Task, wanted: EntryBodies['task-added']): boolean {
+function isSameTask(control: Applied, task: Task, wanted: EntryBodies['task-added']): boolean {
   const contentOf = ({ role, action, input, queue, holds, triesMax }: Task | EntryBodies['task-added']) =>
     canonical({ role, action, input, queue, holds, triesMax })
   return contentOf(task) === contentOf(wanted) && hasTargets(control, task, wanted)
 }
 
 /** Holders and releases may have changed since, so this accepts all that `chooseTargets` can have made of a request. */
-function hasTargets ({ roles }: Applied, task: Task, { any, members }: EntryBodies['task-added']): boolean {
+function hasTargets({ roles }: Applied, task: Task, { any, members }: EntryBodies['task-added']): boolean {
   const role = roles.get(task.role)
   if (task.targets.includes(ANY_HOLDER)) return any || (members.length === 0 && (role?.holders ?? 1) === 1)
   if (any) return task.targets.length === 1 && !isRepeatable({ roles }, task)
@@ -133,7 +161,7 @@ function hasTargets ({ roles }: Applied, task: Task, { any, members }: EntryBodi
 }
 
 /** The members that a task is for, by name and tags; empty for all holders of the role. */
-async function selectMembers (call: Call<'task-add'>, role: string): Promise<readonly NodeId[]> {
+async function selectMembers(call: Call<'task-add'>, role: string): Promise<readonly NodeId[]> {
   const { members: names, selector: text } = call.body
   const members: NodeId[] = []
   for (const name of names) members.push((await memberNamed(call, name)).id)
@@ -142,13 +170,17 @@ async function selectMembers (call: Call<'task-add'>, role: string): Promise<rea
   await catchUp(call)
   const found = selectHolders(call.node.control(), role, members, selector)
   if (found.length > 0) return found
-  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no node with role ${role} has the tags ${text}`, {
-    hint: 'See tags: hivemind node list; set them: hivemind node tag NAME KEY=VALUE.'
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `no node with role ${role} has the tags ${text}`, {
+      hint: 'See tags: hivemind node list; set them: hivemind node tag NAME KEY=VALUE.'
+    })
+  )
 }
 
-async function answerWith<Kind extends string> (
-  call: Call<'task-add' | 'task-retry' | 'task-cancel'>, kind: Kind, written: Awaited<ReturnType<typeof proposeOne>>,
+async function answerWith<Kind extends string>(
+  call: Call<'task-add' | 'task-retry' | 'task-cancel'>,
+  kind: Kind,
+  written: Awaited<ReturnType<typeof proposeOne>>,
   id: string
 ) {
   await waitForApplied(call, written.index)
@@ -156,27 +188,35 @@ async function answerWith<Kind extends string> (
   return one(call, kind, { ...written, task: { id, targets } }, 'linearizable')
 }
 
-function requireTask ({ tasks }: Applied, id: string): Task {
+function requireTask({ tasks }: Applied, id: string): Task {
   const task = tasks.get(id)
   if (task !== undefined) return task
-  throw new HivemindError(errorOf('HIVE_NOT_FOUND', `there is no task "${id}"; old tasks are deleted`, {
-    hint: 'List them: hivemind task list --all.'
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `there is no task "${id}"; old tasks are deleted`, {
+      hint: 'List them: hivemind task list --all.'
+    })
+  )
 }
 
-function taskOf (control: Applied, task: Task): ApiTask {
+function taskOf(control: Applied, task: Task): ApiTask {
   const { id, targets, addedAt, endedAt, endedIndex, order: _order, input, ...rest } = task
   const counts: Record<TargetState, number> = { waiting: 0, begun: 0, done: 0, failed: 0, gone: 0, cancelled: 0 }
   for (const target of targets) counts[targetStateOf(control, task, target)]++
   return {
-    ...rest, id, input: { ...input } as ApiTask['input'], targets: counts,
-    open: task.state === 'open' ? openTargets(control, id).size : 0, waitsFor: waitsFor(control, task, counts),
-    addedAt: timeText(addedAt), endedIndex, endedAt: endedIndex === 0 ? null : timeText(endedAt)
+    ...rest,
+    id,
+    input: { ...input } as ApiTask['input'],
+    targets: counts,
+    open: task.state === 'open' ? openTargets(control, id).size : 0,
+    waitsFor: waitsFor(control, task, counts),
+    addedAt: timeText(addedAt),
+    endedIndex,
+    endedAt: endedIndex === 0 ? null : timeText(endedAt)
   }
 }
 
 /** Why an open task is not running, as text that follows the words "waits for"; empty if it runs or has ended. */
-function waitsFor (control: Applied, task: Task, counts: Record<TargetState, number>): string {
+function waitsFor(control: Applied, task: Task, counts: Record<TargetState, number>): string {
   if (task.state !== 'open' || counts.begun > 0) return ''
   if (!control.roles.has(task.role)) return `role ${task.role} to be enabled`
   const open = [...openTargets(control, task.id)]
@@ -189,8 +229,9 @@ function waitsFor (control: Applied, task: Task, counts: Record<TargetState, num
 }
 
 /** A failed task that blocks its queue needs an operator, so name it. */
-function turnText ({ tasks, pending }: Applied, { queue, order }: Task): string {
-  const blocking = [...pending.keys()].map(id => tasks.get(id))
+function turnText({ tasks, pending }: Applied, { queue, order }: Task): string {
+  const blocking = [...pending.keys()]
+    .map(id => tasks.get(id))
     .find(other => other !== undefined && other.queue === queue && other.order < order && blocksQueue(other))
   return blocking === undefined
     ? `its turn in queue ${queue}`

@@ -6,13 +6,29 @@ import { EXIT, type ExitCode } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { announce, confirm, parseTags, selectorOption } from '@hivemind/command/input'
 import {
-  ageText, dryRunOption, fields, formatDuration, paint, printable, reasonOf, reasonOption, resultOf, showOrWatch,
-  showWritten, yesOption
+  ageText,
+  dryRunOption,
+  fields,
+  formatDuration,
+  paint,
+  printable,
+  reasonOf,
+  reasonOption,
+  resultOf,
+  showOrWatch,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 import { checkedName } from '../../../agent/first-start.ts'
 import { checkNoData, explainRemoval } from '../../../cluster/node-data.ts'
 import {
-  hasSettled, processPositionText, processTable, type StateOptions, stateOptions, waitForProcesses, waitOptions
+  hasSettled,
+  processPositionText,
+  processTable,
+  type StateOptions,
+  stateOptions,
+  waitForProcesses,
+  waitOptions
 } from '../../../cluster/processes.ts'
 import { membershipText } from '../../../cluster/voters.ts'
 import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
@@ -28,12 +44,15 @@ export const nodeList = defineCommand({
   about: 'List the nodes of the cluster, their state and their roles.',
   details: 'ROLES has the roles that a node holds now. To see whether one works there, use hivemind role show.',
   examples: [
-    'hivemind node list', 'hivemind node list -w', 'hivemind node list -l zone=ams', 'hivemind node list -o ndjson'
+    'hivemind node list',
+    'hivemind node list -w',
+    'hivemind node list -l zone=ams',
+    'hivemind node list -o ndjson'
   ],
   operands: [],
   options: { selector: selectorOption },
   watches: true,
-  async run ({ options: { selector } }, context) {
+  async run({ options: { selector } }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('member-list', { query: { selector } })
@@ -45,46 +64,52 @@ export const nodeList = defineCommand({
 export const nodeShow = defineCommand({
   name: 'node show',
   about: 'Show details of a node: state, connection, hardware and operating system.',
-  details: 'Each agent collects facts about its host when it starts and every minute. For an unreachable node, the ' +
+  details:
+    'Each agent collects facts about its host when it starts and every minute. For an unreachable node, the ' +
     'last known facts are shown. Observations of resources by its roles follow at the end.',
   examples: ['hivemind node show b', 'hivemind node show b --json'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {},
   watches: true,
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('member-show', { params: { name } })
       const member = reply.item
       const state = nodeState(member)
-      const detail = member.shutOut === true
-        ? `; if it may return, run on a voter: hivemind join-request approve ${printable(member.name)}`
-        : member.condition === 'self' ? '' : ` for ${formatDuration(member.sinceMs)}`
-      return resultOf(reply, style => fields(style, [
-        ['name', printable(member.name)],
-        ['id', member.id],
-        ['state', paint(style, state.paint, state.text) + detail],
-        ['membership', membershipText(member)],
-        ['roles', printable(rolesText(member))],
-        ...member.role === '' ? [] : [['label', printable(member.role)] as const],
-        ['tags', tagsText(member.tags)],
-        ['addresses', printable(`${member.addresses.join(', ')}${addressNote(member)}`)],
-        [
-          'connection',
-          member.connected
-            ? printable(`${member.remoteAddress}${member.rttMs === null ? '' : `, ${member.rttMs.toFixed(1)} ms`}`)
-            : 'none'
-        ],
-        ['version', printable(member.version)],
-        ['joined', `${ageText(style, member.joinedAt)}, epoch ${member.joinedEpoch}, index ${member.joinedIndex}`],
-        ...factRows(style, member.facts),
-        ...seenRows(style, member.observed)
-      ]))
+      const detail =
+        member.shutOut === true
+          ? `; if it may return, run on a voter: hivemind join-request approve ${printable(member.name)}`
+          : member.condition === 'self'
+            ? ''
+            : ` for ${formatDuration(member.sinceMs)}`
+      return resultOf(reply, style =>
+        fields(style, [
+          ['name', printable(member.name)],
+          ['id', member.id],
+          ['state', paint(style, state.paint, state.text) + detail],
+          ['membership', membershipText(member)],
+          ['roles', printable(rolesText(member))],
+          ...(member.role === '' ? [] : [['label', printable(member.role)] as const]),
+          ['tags', tagsText(member.tags)],
+          ['addresses', printable(`${member.addresses.join(', ')}${addressNote(member)}`)],
+          [
+            'connection',
+            member.connected
+              ? printable(`${member.remoteAddress}${member.rttMs === null ? '' : `, ${member.rttMs.toFixed(1)} ms`}`)
+              : 'none'
+          ],
+          ['version', printable(member.version)],
+          ['joined', `${ageText(style, member.joinedAt)}, epoch ${member.joinedEpoch}, index ${member.joinedIndex}`],
+          ...factRows(style, member.facts),
+          ...seenRows(style, member.observed)
+        ])
+      )
     })
   }
 })
 
-function addressNote ({ observedAddress, addressError }: Member): string {
+function addressNote({ observedAddress, addressError }: Member): string {
   if (observedAddress !== undefined) return ` (behind NAT, seen as ${observedAddress})`
   return addressError === undefined ? '' : ` (not reached from here: ${addressError})`
 }
@@ -92,20 +117,22 @@ function addressNote ({ observedAddress, addressError }: Member): string {
 export const nodeTree = defineCommand({
   name: 'node tree',
   about: 'Show nodes and their resources as a tree.',
-  details: 'Resources inherit the tags of their parents. With -l, the parents of matching resources are shown as ' +
+  details:
+    'Resources inherit the tags of their parents. With -l, the parents of matching resources are shown as ' +
     'well. With -o json, the output is a list of resources with the ID and name of their parents.',
   examples: ['hivemind node tree', 'hivemind node tree -w', 'hivemind node tree -l zone=ams,!retired'],
   operands: [],
   options: { selector: selectorOption },
   watches: true,
-  async run ({ options: { selector } }, context) {
+  async run({ options: { selector } }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const query = { selector, inherited: 'true' } as const
       const [members, reply] = await Promise.all([client.members(), client.call('resource-list', { query })])
       if (selector === undefined) return resultOf(reply, style => treeText(style, members, reply.items))
       const [machines, all] = await Promise.all([
-        client.call('member-list', { query: { selector } }), client.call('resource-list')
+        client.call('member-list', { query: { selector } }),
+        client.call('resource-list')
       ])
       const chosen = new Set([...machines.items, ...reply.items].map(({ id }) => id))
       return resultOf(reply, style => treeText(style, ...withParents(chosen, members, all.items)))
@@ -123,7 +150,7 @@ export const nodeRename = defineCommand({
     { name: 'NEW', about: 'New name: a DNS label that no other node has.' }
   ],
   options: { reason: reasonOption, yes: yesOption },
-  async run ({ operands: [name = '', wanted = ''], options }, context) {
+  async run({ operands: [name = '', wanted = ''], options }, context) {
     const client = await context.client()
     const body = { name: checkedName(wanted), ...reasonOf(options.reason) }
     await announce(context, await forecastRenaming(context, name, body.name), options)
@@ -143,14 +170,16 @@ export const nodeTag = defineCommand({
     { name: 'TAG', about: 'KEY=VALUE or KEY to add, KEY- to remove.', many: true }
   ],
   options: { reason: reasonOption, yes: yesOption },
-  async run ({ operands: [name = '', ...tags], options }, context) {
+  async run({ operands: [name = '', ...tags], options }, context) {
     const client = await context.client()
     const isDrop = (tag: string): boolean => tag.endsWith('-') && !tag.includes('=')
     const put = parseTags(tags.filter(tag => !isDrop(tag)))
     const drop = tags.filter(isDrop).map(tag => tag.slice(0, -1))
     const body = { put, drop, ...reasonOf(options.reason) }
-    const losses = await forecastNode(context, name, present =>
-      ({ ...Object.fromEntries(Object.entries(present).filter(([key]) => !drop.includes(key))), ...put }))
+    const losses = await forecastNode(context, name, present => ({
+      ...Object.fromEntries(Object.entries(present).filter(([key]) => !drop.includes(key))),
+      ...put
+    }))
     await announce(context, losses, options)
     const reply = await client.call('member-tag', { params: { name }, body })
     showWritten(context, reply, `updated the tags of ${reply.item.member.name}`)
@@ -161,29 +190,35 @@ export const nodeTag = defineCommand({
 export const nodeAdd = defineCommand({
   name: 'node add',
   about: 'Add roles and their processes to a node, all or nothing.',
-  details: 'This enables each role on the node and creates processes from its templates, in one log entry. If a port ' +
+  details:
+    'This enables each role on the node and creates processes from its templates, in one log entry. If a port ' +
     'or a name is taken, or a role cannot be enabled, nothing changes. The node must have joined the cluster. ' +
     'Giving a role to a node cancels a running update of that role.',
-  examples: [
-    'hivemind node add px-09 --role pages,dns',
-    'hivemind node add px-09 --role ./roles/pages --dry-run'
-  ],
+  examples: ['hivemind node add px-09 --role pages,dns', 'hivemind node add px-09 --role ./roles/pages --dry-run'],
   operands: [{ name: 'NODE', about: 'Name or ID of a node.' }],
   options: {
     role: {
-      kind: 'text', value: 'ROLES', repeats: ',',
+      kind: 'text',
+      value: 'ROLES',
+      repeats: ',',
       about: 'Roles, separated by commas: names, or a path or package for a role that is not enabled yet. Required.'
     },
-    'dry-run': dryRunOption, ...waitOptions, reason: reasonOption
+    'dry-run': dryRunOption,
+    ...waitOptions,
+    reason: reasonOption
   },
-  async run ({ operands: [node = ''], options }, context) {
+  async run({ operands: [node = ''], options }, context) {
     const { role, wait, detach, reason } = options
-    const names = (role ?? '').split(',').map(name => name.trim()).filter(name => name !== '')
+    const names = (role ?? '')
+      .split(',')
+      .map(name => name.trim())
+      .filter(name => name !== '')
     if (names.length === 0) throw usageError('--role is missing', 'Example: --role pages,dns.')
     const roles = names.map(text => {
-      const source = /^[./]/.test(text) || (text.includes('/') && existsSync(text))
-        ? { type: 'path', at: resolve(text) } as const
-        : { type: 'package', at: text } as const
+      const source =
+        /^[./]/.test(text) || (text.includes('/') && existsSync(text))
+          ? ({ type: 'path', at: resolve(text) } as const)
+          : ({ type: 'package', at: text } as const)
       return { role: text, source, bare: true }
     })
     const client = await context.client()
@@ -192,16 +227,24 @@ export const nodeAdd = defineCommand({
       body: { node, roles, dryRun: options['dry-run'], ...reasonOf(reason) }
     })
     const { place: position, processes, enabled } = reply.item
-    context.output.show(resultOf(reply, style => [
-      `added ${names.join(', ')} to ` +
-        `${reply.item.node.name}${enabled.length === 0 ? '' : `; newly enabled: ${enabled.join(', ')}`}`,
-      ...processes.length === 0 ? [] : [processTable(processes, style)],
-      processPositionText(style, position)
-    ].join('\n')))
+    context.output.show(
+      resultOf(reply, style =>
+        [
+          `added ${names.join(', ')} to ` +
+            `${reply.item.node.name}${enabled.length === 0 ? '' : `; newly enabled: ${enabled.join(', ')}`}`,
+          ...(processes.length === 0 ? [] : [processTable(processes, style)]),
+          processPositionText(style, position)
+        ].join('\n')
+      )
+    )
     for (const loss of before.filter(({ name }) => enabled.includes(name)).flatMap(cancelledUpdate))
       context.progress.print(`warning: this ${position === null ? 'would' : 'will'} ${loss}`)
     if (detach || position === null) return EXIT.ok
-    return await waitForProcesses(context, processes.map(({ id }) => id), wait)
+    return await waitForProcesses(
+      context,
+      processes.map(({ id }) => id),
+      wait
+    )
   }
 })
 
@@ -210,7 +253,8 @@ const nodeOperands = [{ name: 'NAME', about: 'Name or ID of a node.' }] as const
 export const nodeStart = defineCommand({
   name: 'node start',
   about: 'Start all managed processes of a node.',
-  details: 'This also retries processes that failed. Exit code 1 means that one failed again. To start the agent of a ' +
+  details:
+    'This also retries processes that failed. Exit code 1 means that one failed again. To start the agent of a ' +
     'node, use hivemind agent start there.',
   examples: ['hivemind node start px-09', 'hivemind node start px-09 --detach'],
   operands: nodeOperands,
@@ -221,7 +265,8 @@ export const nodeStart = defineCommand({
 export const nodeStop = defineCommand({
   name: 'node stop',
   about: 'Stop all managed processes of a node.',
-  details: 'They stay stopped, also after a restart of the node, until hivemind node start or hivemind process start. ' +
+  details:
+    'They stay stopped, also after a restart of the node, until hivemind node start or hivemind process start. ' +
     'Roles and the agent keep running; to stop everything on a node, run hivemind agent stop --processes there.',
   examples: ['hivemind node stop px-09 --reason "new disk"', 'hivemind node stop px-09 --dry-run'],
   operands: nodeOperands,
@@ -232,8 +277,10 @@ export const nodeStop = defineCommand({
 const isAsWanted = ({ wanted, state }: Process, next: 'online' | 'offline'): boolean =>
   wanted === next && !(next === 'online' && state === 'FAILED')
 
-async function changeNodeProcesses (
-  context: Context, name: string, wanted: 'online' | 'offline',
+async function changeNodeProcesses(
+  context: Context,
+  name: string,
+  wanted: 'online' | 'offline',
   { wait, detach, reason, 'dry-run': dryRun }: StateOptions
 ): Promise<ExitCode> {
   const client = await context.client()
@@ -247,18 +294,26 @@ async function changeNodeProcesses (
   context.output.show({
     kind: 'NodeProcesses',
     item: { node: { id: node.id, name: node.name }, wanted, processes: names, dryRun },
-    text: () => `${names.length === 0 ? `no process of ${node.name} needs ${verb}` : `${verb} ${names.join(', ')}`}` +
+    text: () =>
+      `${names.length === 0 ? `no process of ${node.name} needs ${verb}` : `${verb} ${names.join(', ')}`}` +
       `${dryRun ? '\n(dry run: nothing was changed)' : ''}`
   })
   // Also wait for changes that an earlier command has requested, or a repeated command would succeed too early.
   const open = items.filter(process => processes.includes(process) || (process.managed && !hasSettled(process)))
-  return detach || dryRun ? EXIT.ok : await waitForProcesses(context, open.map(({ id }) => id), wait)
+  return detach || dryRun
+    ? EXIT.ok
+    : await waitForProcesses(
+        context,
+        open.map(({ id }) => id),
+        wait
+      )
 }
 
 export const nodeDrain = defineCommand({
   name: 'node drain',
   about: 'Drain a node and move its roles and guests.',
-  details: 'A draining node is cordoned: it gets no new work. Its services and its balancer leave routes and DNS, ' +
+  details:
+    'A draining node is cordoned: it gets no new work. Its services and its balancer leave routes and DNS, ' +
     'unless they are the last instance. Roles with a limited number of holders move to other nodes within a second. ' +
     'Roles that run on every node and processes keep running until you stop them. Guests move away, and the command ' +
     'waits for them. Exit code 10 means that the roles or guests that it names are still there; guests go on moving ' +
@@ -269,7 +324,9 @@ export const nodeDrain = defineCommand({
     undo: { kind: 'flag', about: 'Cancel the drain, once its balancer is ready. Roles that have moved do not return.' },
     wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
     'wait-guests': {
-      kind: 'duration', value: 'TIME', default: '10m',
+      kind: 'duration',
+      value: 'TIME',
+      default: '10m',
       about: 'Maximum time to wait for guests after that.'
     },
     detach: { kind: 'flag', about: 'Do not wait for guests, or with --undo for the balancer.' },
@@ -277,7 +334,7 @@ export const nodeDrain = defineCommand({
     'dry-run': dryRunOption,
     reason: reasonOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const { undo, wait, reason, yes } = options
     const client = await context.client()
     if (undo && !options.detach && !options['dry-run'])
@@ -285,7 +342,8 @@ export const nodeDrain = defineCommand({
         await waitUntilReady(context, name)
     const forecast = undo ? undefined : await announceDrain(context, name, { yes, dryRun: options['dry-run'] })
     const reply = await client.call('member-drain', {
-      params: { name }, body: { draining: !undo, dryRun: options['dry-run'], ...reasonOf(reason) }
+      params: { name },
+      body: { draining: !undo, dryRun: options['dry-run'], ...reasonOf(reason) }
     })
     const { member, roles, place: position } = reply.item
     const shown = { ...reply, item: { ...reply.item, ...forecast } }
@@ -305,25 +363,33 @@ export const nodeDrain = defineCommand({
 export const nodeRemove = defineCommand({
   name: 'node remove',
   about: 'Remove a node and its processes from the cluster permanently.',
-  details: 'After confirmation, this stops and removes the processes of the node and releases their ports. Then it ' +
+  details:
+    'After confirmation, this stops and removes the processes of the node and releases their ports. Then it ' +
     'removes the node, which is disconnected within a second and can only join again as a new node, after hivemind ' +
     'agent reset. If the command is interrupted, run it again to continue. Guests and unmanaged processes that may be ' +
     'running prevent removal unless you use --force with --reason. A voter must leave the control plane first: ' +
     'hivemind cp remove.',
   examples: [
-    'hivemind node remove px-09 --reason "disk broken"', 'hivemind node remove px-09 --dry-run',
-    'hivemind node remove px-09 --yes', 'hivemind node remove px-09 --force --reason "it burnt"'
+    'hivemind node remove px-09 --reason "disk broken"',
+    'hivemind node remove px-09 --dry-run',
+    'hivemind node remove px-09 --yes',
+    'hivemind node remove px-09 --force --reason "it burnt"'
   ],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
-    force: { kind: 'flag', about: 'Remove it even if it has guests, or unmanaged processes may run. Requires --reason.' },
+    force: {
+      kind: 'flag',
+      about: 'Remove it even if it has guests, or unmanaged processes may run. Requires --reason.'
+    },
     wait: { kind: 'duration', value: 'TIME', default: '60s', about: 'Maximum time to wait for each process to stop.' },
-    'dry-run': dryRunOption, reason: reasonOption, yes: yesOption
+    'dry-run': dryRunOption,
+    reason: reasonOption,
+    yes: yesOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const { force, wait, reason, yes } = options
-    if (force && (reason ?? '') === '') throw usageError('--force requires --reason TEXT',
-      'The reason is recorded in the log.')
+    if (force && (reason ?? '') === '')
+      throw usageError('--force requires --reason TEXT', 'The reason is recorded in the log.')
     const client = await context.client()
     const { item: member, meta } = await client.call('member-show', { params: { name } })
     checkVoter(member)
@@ -351,7 +417,7 @@ export const nodeRemove = defineCommand({
       throw error
     }
     // Agents of release 0.1.1 name no data, and refuse the option.
-    const query = { ...reasonOf(reason), ...data.length > 0 ? { force: 'true' as const } : {} }
+    const query = { ...reasonOf(reason), ...(data.length > 0 ? { force: 'true' as const } : {}) }
     const reply = await client.call('member-remove', { params: { name: member.id }, query })
     showWritten(context, reply, `removed ${reply.item.member.name}`)
     return EXIT.ok

@@ -9,8 +9,10 @@ import { listNames } from '../../../cluster/node-data.ts'
 import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
 
 /** Say what a drain interrupts. Its dry run comes first, so that nobody is asked about a drain that is refused. */
-export async function announceDrain (
-  context: Context, name: string, options: { readonly yes: boolean, readonly dryRun: boolean }
+export async function announceDrain(
+  context: Context,
+  name: string,
+  options: { readonly yes: boolean; readonly dryRun: boolean }
 ): Promise<DrainForecast | undefined> {
   const client = await context.client()
   const { item } = await client.call('member-drain', { params: { name }, body: { dryRun: true } })
@@ -23,9 +25,12 @@ export async function announceDrain (
 
 /** Draining all nodes in turn would interrupt these services again, unless their new nodes go first. */
 const orderNotes = (undrained: NonNullable<DrainForecast['undrained']>): readonly string[] =>
-  [...Map.groupBy(undrained, ({ node }) => node)].map(([node, services]) => printable(
-    `note: ${listNames(services.map(({ title }) => title))} would move to ${node}, which has not been drained within ` +
-    `the last day. If ${node} needs maintenance too, drain it first, to avoid a second interruption`))
+  [...Map.groupBy(undrained, ({ node }) => node)].map(([node, services]) =>
+    printable(
+      `note: ${listNames(services.map(({ title }) => title))} would move to ${node}, which has not been drained within ` +
+        `the last day. If ${node} needs maintenance too, drain it first, to avoid a second interruption`
+    )
+  )
 
 interface Drain extends Partial<DrainForecast> {
   readonly member: { readonly name: string }
@@ -34,7 +39,7 @@ interface Drain extends Partial<DrainForecast> {
 }
 
 /** What moves, and what does not. */
-export function drainLines ({ member, roles, staying = [], stranded = [], delayed = [] }: Drain): readonly string[] {
+export function drainLines({ member, roles, staying = [], stranded = [], delayed = [] }: Drain): readonly string[] {
   const moving = roles.filter(role => !staying.includes(role))
   return [
     `${member.name} is draining${moving.length === 0 ? '' : `; moving ${moving.join(', ')}`}`,
@@ -47,8 +52,12 @@ export function drainLines ({ member, roles, staying = [], stranded = [], delaye
 const ROLE_POLL_MS = 100
 
 /** Wait until other nodes hold the roles. @returns the roles that stay */
-export async function waitForHandover (
-  { progress, io: { stop } }: Context, client: Client, id: string, roles: readonly string[], waitMs: number
+export async function waitForHandover(
+  { progress, io: { stop } }: Context,
+  client: Client,
+  id: string,
+  roles: readonly string[],
+  waitMs: number
 ): Promise<readonly string[]> {
   const end = performance.now() + waitMs
   let left = [...roles]
@@ -77,25 +86,34 @@ const weightOf = ({ severity, muted, impact }: ClusterProblem): number =>
   2 * SEVERITIES.indexOf(muted?.severity ?? severity) + Number(impact !== 'aside')
 
 /** For each object its worst problem in words, after the root cause of that problem. */
-export function obstaclesOf (problems: readonly ClusterProblem[]): ReadonlyMap<string, string> {
+export function obstaclesOf(problems: readonly ClusterProblem[]): ReadonlyMap<string, string> {
   const roots = new Map(underCauses(problems).flatMap(({ problem, effects }) => effects.map(one => [one, problem])))
-  return new Map(problems.toSorted((one, other) => weightOf(one) - weightOf(other)).map(problem => {
-    const root = roots.get(problem)
-    const noun = problem.object.startsWith('vm/volume.') ? 'volume' : 'vm'
-    const own = problem.type === 'kept-disks' ? `${problem.cause} (hivemind ${noun} disks)` : problem.cause
-    return [problem.object, root === undefined ? own : `${root.object}: ${root.cause}; so ${own}`]
-  }))
+  return new Map(
+    problems
+      .toSorted((one, other) => weightOf(one) - weightOf(other))
+      .map(problem => {
+        const root = roots.get(problem)
+        const noun = problem.object.startsWith('vm/volume.') ? 'volume' : 'vm'
+        const own = problem.type === 'kept-disks' ? `${problem.cause} (hivemind ${noun} disks)` : problem.cause
+        return [problem.object, root === undefined ? own : `${root.object}: ${root.cause}; so ${own}`]
+      })
+  )
 }
 
 /** Wait until a node has no data, or all that is left has a problem. @returns a sentence for each that is left */
-export async function waitForDataToMove (
-  { progress, io: { stop } }: Context, client: Client, id: string, waitMs: number
+export async function waitForDataToMove(
+  { progress, io: { stop } }: Context,
+  client: Client,
+  id: string,
+  waitMs: number
 ): Promise<readonly string[]> {
   const end = performance.now() + waitMs
   let before: readonly string[] = []
   let lastUnblockedAt = performance.now()
   for (;;) {
-    const { item: { name, data = [] } } = await client.call('member-show', { params: { name: id } })
+    const {
+      item: { name, data = [] }
+    } = await client.call('member-show', { params: { name: id } })
     const left = new Set(data)
     for (const one of before) if (!left.has(one)) progress.done(`moved ${one}`)
     if (data.length === 0) return []
@@ -114,9 +132,12 @@ export async function waitForDataToMove (
 const START_MS = 60_000
 
 /** The interruption that a drain has announced ends only when the guests work on their new nodes. */
-export async function waitForStarts (context: Context, id: string, awaited: DrainForecast['awaited']): Promise<void> {
+export async function waitForStarts(context: Context, id: string, awaited: DrainForecast['awaited']): Promise<void> {
   if (awaited === undefined) return
-  const { progress, io: { stop } } = context
+  const {
+    progress,
+    io: { stop }
+  } = context
   const forecast = await ROLE_CLIENTS.soleExtensionOf('node drain')
   const end = performance.now() + START_MS
   for (let shown = ''; !stop.aborted; await pause(DATA_POLL_MS, stop)) {

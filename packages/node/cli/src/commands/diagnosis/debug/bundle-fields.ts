@@ -34,22 +34,31 @@ export const FIELDS = {
 
 /** A copy of a value with the listed fields only. */
 export const pickFields = (value: unknown, fields: string): unknown =>
-  pick(value, fields.trim().split(/\s+/).map(path => path.split('.')))
+  pick(
+    value,
+    fields
+      .trim()
+      .split(/\s+/)
+      .map(path => path.split('.'))
+  )
 
-function pick (value: unknown, paths: ReadonlyArray<readonly string[]>): unknown {
+function pick(value: unknown, paths: ReadonlyArray<readonly string[]>): unknown {
   if (Array.isArray(value)) return value.map(item => pick(item, paths)).filter(item => item !== undefined)
   if (value === null) return null
   if (typeof value !== 'object') return paths.some(path => path.length === 0) ? value : undefined
   const hasNumbers = paths.some(([first]) => first === '*')
-  return Object.fromEntries(Object.entries(value).flatMap(([key, field]) => {
-    if (hasNumbers && typeof field === 'number') return [[key, field]]
-    const below = paths.filter(([first]) => first === key && key !== '*').map(path => path.slice(1))
-    const picked = below.length === 0 ? undefined : pick(field, below)
-    return picked === undefined ? [] : [[key, picked]]
-  }))
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, field]) => {
+      if (hasNumbers && typeof field === 'number') return [[key, field]]
+      const below = paths.filter(([first]) => first === key && key !== '*').map(path => path.slice(1))
+      const picked = below.length === 0 ? undefined : pick(field, below)
+      return picked === undefined ? [] : [[key, picked]]
+    })
+  )
 }
 
-export const NEVER_INCLUDED = 'secrets, tokens and keys; commands, environment and output of processes, roles and tasks; ' +
+export const NEVER_INCLUDED =
+  'secrets, tokens and keys; commands, environment and output of processes, roles and tasks; ' +
   'settings of roles; resources, unique keys and tags; payloads, actors and reasons of entries; texts of errors and ' +
   'problems; the audit log; traces'
 

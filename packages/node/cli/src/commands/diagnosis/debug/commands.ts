@@ -8,43 +8,43 @@ import { NEVER_INCLUDED, NODES_MAX } from './bundle-fields.ts'
 export const debugState = defineCommand({
   name: 'debug state',
   about: 'Show the internal state of this agent: indexes, hashes, and leaders by term.',
-  details: 'At the same applied index, the state hash and the chain hash are the same on all nodes. If they differ, ' +
+  details:
+    'At the same applied index, the state hash and the chain hash are the same on all nodes. If they differ, ' +
     'please report a bug.',
   examples: ['hivemind debug state -o json'],
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('debug-state')
       const state = reply.item
-      return resultOf(reply, style => fields(style, [
-        ['agent', `${state.name} ${state.id}`],
-        ['cluster', state.cluster ?? '-'],
-        ['epoch', state.epoch],
-        ['lineage', state.lineage],
-        ['raft role', state.standing],
-        ['term', state.term],
-        ['first index', state.firstIndex],
-        ['applied', `${state.appliedIndex} (term ${state.appliedTerm})`],
-        ['committed', state.commitIndex],
-        ['last', state.lastIndex],
-        ['snapshot', state.snapshotIndex],
-        ['state hash', state.stateHash],
-        ['chain', state.chain === null ? '-' : `${state.chain.index} ${state.chain.hash}`],
-        ['voters', state.voters.join(' ')],
-        ['learners', state.learners.join(' ') || '-'],
-        ['outgoing', state.outgoing.join(' ') || '-'],
-        ['events', state.events],
-        ['unknown', state.unknownEntries],
-        ['sessions', state.sessions],
-        ['leaders', state.leaders.map(({ term, leader }) => `${term}:${leader.slice(-6)}`).join(' ') || '-'],
-        [
-          'tombstones',
-          state.tombstones.map(({ name, how, index }) => `${name} ${how} at ${index}`).join(', ') || '-'
-        ]
-      ]))
+      return resultOf(reply, style =>
+        fields(style, [
+          ['agent', `${state.name} ${state.id}`],
+          ['cluster', state.cluster ?? '-'],
+          ['epoch', state.epoch],
+          ['lineage', state.lineage],
+          ['raft role', state.standing],
+          ['term', state.term],
+          ['first index', state.firstIndex],
+          ['applied', `${state.appliedIndex} (term ${state.appliedTerm})`],
+          ['committed', state.commitIndex],
+          ['last', state.lastIndex],
+          ['snapshot', state.snapshotIndex],
+          ['state hash', state.stateHash],
+          ['chain', state.chain === null ? '-' : `${state.chain.index} ${state.chain.hash}`],
+          ['voters', state.voters.join(' ')],
+          ['learners', state.learners.join(' ') || '-'],
+          ['outgoing', state.outgoing.join(' ') || '-'],
+          ['events', state.events],
+          ['unknown', state.unknownEntries],
+          ['sessions', state.sessions],
+          ['leaders', state.leaders.map(({ term, leader }) => `${term}:${leader.slice(-6)}`).join(' ') || '-'],
+          ['tombstones', state.tombstones.map(({ name, how, index }) => `${name} ${how} at ${index}`).join(', ') || '-']
+        ])
+      )
     })
   }
 })
@@ -54,7 +54,8 @@ const FOR_MS = { standard: 3_600_000, max: 7 * 24 * 3_600_000 } as const
 
 const switchOptions = {
   for: {
-    kind: 'duration', value: 'TIME',
+    kind: 'duration',
+    value: 'TIME',
     about: 'End the change after TIME: 1h by default, at most 7d. With 0s it lasts until the agent stops.'
   },
   on: { kind: 'text', value: 'NODE', about: 'Target node. The default is this one.' },
@@ -68,11 +69,13 @@ export const debugLogLevel = defineCommand({
   about: 'Show or change the log level of a running agent.',
   details: `The level of agent.json applies again after --for, after reset, and when the agent restarts. ${RIGHTS}`,
   examples: [
-    'hivemind debug log-level debug --for 10m', 'hivemind debug log-level reset --on b', 'hivemind debug log-level'
+    'hivemind debug log-level debug --for 10m',
+    'hivemind debug log-level reset --on b',
+    'hivemind debug log-level'
   ],
   operands: [{ name: 'LEVEL', optional: true, about: `One of ${LEVELS.join(', ')}. Without it, show the level.` }],
   options: switchOptions,
-  async run ({ operands: [word], options }, context) {
+  async run({ operands: [word], options }, context) {
     const logLevel = wordOf(word, LEVELS)
     return await showOrChange(context, options, logLevel && { logLevel }, logLevel !== 'reset')
   }
@@ -81,26 +84,27 @@ export const debugLogLevel = defineCommand({
 export const debugTrace = defineCommand({
   name: 'debug trace',
   about: 'Show or switch the Raft trace of a running agent.',
-  details: 'The agent writes each Raft state transition to trace.ndjson in its data directory, or to the file of ' +
+  details:
+    'The agent writes each Raft state transition to trace.ndjson in its data directory, or to the file of ' +
     'agent run --trace, beginning with the present state (docs/internals/checking.md). It keeps two files of 64 MiB, and ends ' +
     `the trace when the disk has less than 256 MiB free. Only voters and learners have anything to trace. ${RIGHTS}`,
   examples: ['hivemind debug trace on --for 10m', 'hivemind debug trace off --on b', 'hivemind debug trace'],
   operands: [{ name: 'STATE', optional: true, about: 'on or off. Without it, show the state.' }],
   options: switchOptions,
-  async run ({ operands: [word], options }, context) {
+  async run({ operands: [word], options }, context) {
     const state = wordOf(word, ['on', 'off'])
     return await showOrChange(context, options, state && { trace: state === 'on' }, state === 'on')
   }
 })
 
-function wordOf <const Word extends string> (given: string | undefined, words: readonly Word[]): Word | undefined {
+function wordOf<const Word extends string>(given: string | undefined, words: readonly Word[]): Word | undefined {
   const found = words.find(word => word === given?.toLowerCase())
   if (given === undefined || found !== undefined) return found
   throw usageError(`unknown argument "${printable(given)}"`, `Use one of: ${words.join(', ')}.`)
 }
 
 /** @param lasts - whether the change can end by itself */
-async function showOrChange (
+async function showOrChange(
   context: Context,
   { for: forMs, on, reason }: Values<typeof switchOptions>,
   change: Args<'debug-set'>['body'],
@@ -111,19 +115,19 @@ async function showOrChange (
   if ((forMs ?? 0) > FOR_MS.max) throw usageError('--for is longer than 7d', 'Use --for 0s for no limit.')
   const client = await context.client(on === undefined ? 'this-agent' : 'cluster')
   const node = on === undefined ? {} : { node: on }
-  const reply = change === undefined
-    ? await client.call('debug-show', { query: node })
-    : await client.call('debug-set', {
-      body: { ...change, ...node, forMs: Math.ceil(forMs ?? FOR_MS.standard), ...reasonOf(reason) }
-    })
+  const reply =
+    change === undefined
+      ? await client.call('debug-show', { query: node })
+      : await client.call('debug-set', {
+          body: { ...change, ...node, forMs: Math.ceil(forMs ?? FOR_MS.standard), ...reasonOf(reason) }
+        })
   context.output.show(resultOf(reply, style => settingsText(style, reply.item)))
   return EXIT.ok
 }
 
-function settingsText (style: Style, { node, log, trace }: DebugSettings): string {
-  const end = (until: string | null): string => until === null
-    ? 'until the agent stops'
-    : `${style.width === null ? 'until' : 'ends'} ${ageText(style, until)}`
+function settingsText(style: Style, { node, log, trace }: DebugSettings): string {
+  const end = (until: string | null): string =>
+    until === null ? 'until the agent stops' : `${style.width === null ? 'until' : 'ends'} ${ageText(style, until)}`
   const idle = trace.inRaft ? '' : '; nothing is written while this node is no voter or learner'
   const ended = trace.problem === '' ? '' : `; it ended early: ${trace.problem}`
   const rows = [
@@ -132,13 +136,17 @@ function settingsText (style: Style, { node, log, trace }: DebugSettings): strin
     ['trace', trace.on ? `on, ${end(trace.until)}${idle}` : `off${ended}`],
     ['trace file', trace.file]
   ] as const
-  return fields(style, rows.map(([name, text]) => [name, printable(text)]))
+  return fields(
+    style,
+    rows.map(([name, text]) => [name, printable(text)])
+  )
 }
 
 export const debugBundle = defineCommand({
   name: 'debug bundle',
   about: 'Create a support bundle for a bug report, without secrets.',
-  details: 'The file is a tar.gz that only you can read. Its manifest.json lists what it has, and what could not be ' +
+  details:
+    'The file is a tar.gz that only you can read. Its manifest.json lists what it has, and what could not be ' +
     'collected; exit code 10 means that something could not. It works without a quorum, and on a node also when the ' +
     'agent is down or hangs. It has names and addresses of nodes, and names of roles, processes and jobs. It never ' +
     `has: ${NEVER_INCLUDED}.`,
@@ -148,11 +156,13 @@ export const debugBundle = defineCommand({
   ],
   options: {
     on: {
-      kind: 'text', value: 'NODES', repeats: ',',
+      kind: 'text',
+      value: 'NODES',
+      repeats: ',',
       about: `Nodes whose state and log to collect. The default is all, at most ${NODES_MAX}, voters first.`
     }
   },
-  async run ({ operands: [file], options: { on = '' } }, context) {
+  async run({ operands: [file], options: { on = '' } }, context) {
     return await (await import('./bundle.ts')).writeBundle(context, file, on)
   }
 })

@@ -7,7 +7,14 @@ import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import type { StateOptions } from '../../../cluster/processes.ts'
 import {
-  changeProcesses, isControlled, isIncomplete, type Outcome, outcome, reasonFor, showOutcomes, unreachableNodes
+  changeProcesses,
+  isControlled,
+  isIncomplete,
+  type Outcome,
+  outcome,
+  reasonFor,
+  showOutcomes,
+  unreachableNodes
 } from './batch.ts'
 import { type Selection, selectProcesses } from './selection.ts'
 
@@ -17,8 +24,9 @@ import { type Selection, selectProcesses } from './selection.ts'
  */
 const STOP_ALL = 'process stop --all'
 
-export async function stopAll (
-  context: Context, options: StateOptions & Selection & { readonly yes: boolean }
+export async function stopAll(
+  context: Context,
+  options: StateOptions & Selection & { readonly yes: boolean }
 ): Promise<ExitCode> {
   const client = await context.client()
   const selected = await selectProcesses(client, options)
@@ -38,8 +46,9 @@ export async function stopAll (
   return showOutcomes(context, 'stop', [...outcomes, ...uncontrolled(selected)], options['dry-run'])
 }
 
-export async function startAll (
-  context: Context, options: StateOptions & Selection & { readonly stopped: boolean }
+export async function startAll(
+  context: Context,
+  options: StateOptions & Selection & { readonly stopped: boolean }
 ): Promise<ExitCode> {
   const client = await context.client()
   const selected = await selectProcesses(client, options)
@@ -61,11 +70,13 @@ export async function startAll (
 }
 
 /** @returns null for a process that `stop --all` has stopped */
-async function keepStopped (client: Client, process: Process): Promise<Outcome | null> {
+async function keepStopped(client: Client, process: Process): Promise<Outcome | null> {
   const remedy = 'use --stopped to start it'
   try {
     const params = { index: process.changedIndex }
-    const { item: { reason, actor } } = await client.call('log-show', { params, query: { consistency: 'stale' } })
+    const {
+      item: { reason, actor }
+    } = await client.call('log-show', { params, query: { consistency: 'stale' } })
     if (reason === STOP_ALL || reason.startsWith(`${STOP_ALL}: `)) return null
     return outcome(process, 'skipped', `stopped by ${actor}${reason === '' ? '' : ` (${reason})`}; ${remedy}`)
   } catch (error) {
@@ -74,12 +85,14 @@ async function keepStopped (client: Client, process: Process): Promise<Outcome |
   }
 }
 
-const uncontrolled = (selected: readonly Process[]): readonly Outcome[] => selected.flatMap(process =>
-  isControlled(process) ? [] : outcome(process, 'skipped', process.managed ? 'its node was removed' : 'not managed'))
+const uncontrolled = (selected: readonly Process[]): readonly Outcome[] =>
+  selected.flatMap(process =>
+    isControlled(process) ? [] : outcome(process, 'skipped', process.managed ? 'its node was removed' : 'not managed')
+  )
 
-type Options = Selection & Omit<StateOptions, 'detach'> & { readonly force: boolean, readonly yes: boolean }
+type Options = Selection & Omit<StateOptions, 'detach'> & { readonly force: boolean; readonly yes: boolean }
 
-export async function removeAll (context: Context, options: Options): Promise<ExitCode> {
+export async function removeAll(context: Context, options: Options): Promise<ExitCode> {
   const { on, force, yes, 'dry-run': dryRun } = options
   if (on === undefined) throw usageError('--all requires --on NODE', 'Processes are removed node by node.')
   const client = await context.client()
@@ -89,9 +102,13 @@ export async function removeAll (context: Context, options: Options): Promise<Ex
     await confirm(context, yes, on, `stop and remove ${selected.map(({ name }) => name).join(', ')}`)
   const reason = reasonFor('process remove --all', options.reason)
   const batch = { ...options, wanted: 'offline', reason, detach: false, retries: true } as const
-  const stopped = await changeProcesses(context, selected.filter(({ managed }) => managed), batch)
+  const stopped = await changeProcesses(
+    context,
+    selected.filter(({ managed }) => managed),
+    batch
+  )
   const outcomes: Outcome[] = []
-  for (const before of [...stopped, ...selected.flatMap(one => one.managed ? [] : outcome(one, 'unchanged'))]) {
+  for (const before of [...stopped, ...selected.flatMap(one => (one.managed ? [] : outcome(one, 'unchanged')))]) {
     throwIfInterrupted(context.io.stop, 'Run the command again to finish.')
     const { process, note } = before
     if (dryRun) outcomes.push(outcome(process, 'planned', releaseNote(process)))
@@ -104,7 +121,7 @@ export async function removeAll (context: Context, options: Options): Promise<Ex
 /**
  * Refuse before anything is stopped, if a process cannot be known to stop. @throws {HivemindError} HIVE_PROCESS_ONLINE
  */
-async function checkRemovable (client: Client, processes: readonly Process[]): Promise<void> {
+async function checkRemovable(client: Client, processes: readonly Process[]): Promise<void> {
   const away = await unreachableNodes(client, processes)
   for (const { id } of processes.filter(({ managed, nodeId }) => !managed || away.has(nodeId)))
     await client.call('process-remove', { params: { name: id }, query: { dryRun: 'true' } })
@@ -113,10 +130,12 @@ async function checkRemovable (client: Client, processes: readonly Process[]): P
 const releaseNote = ({ endpoints }: Process): string =>
   endpoints.length === 0 ? '' : `releases port ${endpoints.map(({ port }) => port).join(', ')}`
 
-async function remove (client: Client, process: Process, force: boolean, reason: string): Promise<Outcome> {
+async function remove(client: Client, process: Process, force: boolean, reason: string): Promise<Outcome> {
   try {
     const query = { force: force ? 'true' : 'false', reason } as const
-    const { item: { process: removed } } = await client.call('process-remove', { params: { name: process.id }, query })
+    const {
+      item: { process: removed }
+    } = await client.call('process-remove', { params: { name: process.id }, query })
     return outcome(removed, 'done', removed.state === 'OFFLINE' ? releaseNote(removed) : 'removed; it may still run')
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error

@@ -14,10 +14,13 @@ import { listSelected, type Selection } from './selection.ts'
  * `planned`: in a dry run. `requested`: not waited for. `pending`: it is in the log, and its node has not done it yet.
  * `skipped`: left alone on purpose. `blocked`: it could not be requested.
  */
-type Result =
-  'done' | 'unchanged' | 'planned' | 'requested' | 'skipped' | 'pending' | 'failed' | 'blocked'
+type Result = 'done' | 'unchanged' | 'planned' | 'requested' | 'skipped' | 'pending' | 'failed' | 'blocked'
 
-export interface Outcome { readonly process: Process, readonly result: Result, readonly note: string }
+export interface Outcome {
+  readonly process: Process
+  readonly result: Result
+  readonly note: string
+}
 
 interface Batch extends Omit<StateOptions, 'reason'>, Selection {
   readonly wanted: 'online' | 'offline'
@@ -40,8 +43,10 @@ const settledOutcome = (process: Process, result: Result): Outcome =>
   process.state === 'FAILED' ? outcome(process, 'failed', process.problem) : outcome(process, result)
 
 /** @throws {HivemindError} when the first write fails, so that nothing was changed */
-export async function changeProcesses (
-  context: Context, processes: readonly Process[], batch: Batch
+export async function changeProcesses(
+  context: Context,
+  processes: readonly Process[],
+  batch: Batch
 ): Promise<readonly Outcome[]> {
   const client = await context.client()
   const dependencies = dependenciesOf((await client.call('role-list')).items)
@@ -53,11 +58,13 @@ export async function changeProcesses (
     const requested: Outcome[] = []
     for (const process of stage) {
       const lacks = down.find(role => dependencies.get(process.role)?.has(role))
-      requested.push(lacks !== undefined && needsRequest(process, batch)
-        ? outcome(process, 'blocked', `it needs role ${lacks}, of which no process has started`)
-        : await requests.send(process))
+      requested.push(
+        lacks !== undefined && needsRequest(process, batch)
+          ? outcome(process, 'blocked', `it needs role ${lacks}, of which no process has started`)
+          : await requests.send(process)
+      )
     }
-    outcomes.push(...batch.detach || batch['dry-run'] ? requested : await waitForStage(context, requested, batch))
+    outcomes.push(...(batch.detach || batch['dry-run'] ? requested : await waitForStage(context, requested, batch)))
   }
   return outcomes
 }
@@ -75,13 +82,13 @@ class Requests {
   /** An error that the next request would get too. */
   #lasting: HivemindError | null = null
 
-  constructor (client: Client, batch: Batch, stop: AbortSignal) {
+  constructor(client: Client, batch: Batch, stop: AbortSignal) {
     this.#client = client
     this.#batch = batch
     this.#stop = stop
   }
 
-  async send (process: Process): Promise<Outcome> {
+  async send(process: Process): Promise<Outcome> {
     const { wanted, reason, 'dry-run': dryRun } = this.#batch
     if (!needsRequest(process, this.#batch))
       return hasSettled(process) ? settledOutcome(process, 'unchanged') : outcome(process, 'requested')
@@ -103,11 +110,14 @@ class Requests {
 }
 
 /** Wait until each requested process has its state, has failed, or cannot be reached. */
-async function waitForStage (context: Context, stage: readonly Outcome[], batch: Batch): Promise<readonly Outcome[]> {
-  const { progress, io: { stop } } = context
+async function waitForStage(context: Context, stage: readonly Outcome[], batch: Batch): Promise<readonly Outcome[]> {
+  const {
+    progress,
+    io: { stop }
+  } = context
   const client = await context.client()
   const end = performance.now() + batch.wait
-  for (let outcomes = stage; ;) {
+  for (let outcomes = stage; ; ) {
     const open = outcomes.filter(({ result }) => result === 'requested').length
     if (open === 0) return outcomes
     progress.step(`waiting for ${open} of ${stage.length} processes to be ${batch.wanted}`)
@@ -117,18 +127,23 @@ async function waitForStage (context: Context, stage: readonly Outcome[], batch:
     const away = await unreachableNodes(client, [...now.values()])
     const isLate = performance.now() >= end
     outcomes = outcomes.map(before =>
-      before.result === 'requested' ? updatedOutcome(before, now.get(before.process.id), batch, away, isLate) : before)
+      before.result === 'requested' ? updatedOutcome(before, now.get(before.process.id), batch, away, isLate) : before
+    )
   }
 }
 
 /** The IDs of the unreachable nodes. UNKNOWN alone proves nothing: a process also has it before its first report. */
-export async function unreachableNodes (client: Client, processes: readonly Process[]): Promise<ReadonlySet<string>> {
+export async function unreachableNodes(client: Client, processes: readonly Process[]): Promise<ReadonlySet<string>> {
   if (processes.every(({ state }) => state !== 'UNKNOWN')) return new Set()
-  return new Set((await client.members()).flatMap(({ id, condition }) => condition === 'unreachable' ? id : []))
+  return new Set((await client.members()).flatMap(({ id, condition }) => (condition === 'unreachable' ? id : [])))
 }
 
-function updatedOutcome (
-  before: Outcome, process: Process | undefined, { wanted }: Batch, away: ReadonlySet<string>, isLate: boolean
+function updatedOutcome(
+  before: Outcome,
+  process: Process | undefined,
+  { wanted }: Batch,
+  away: ReadonlySet<string>,
+  isLate: boolean
 ): Outcome {
   if (process === undefined) return outcome(before.process, 'blocked', 'it was removed meanwhile')
   const isCurrent = process.version >= before.process.version
@@ -142,25 +157,54 @@ function updatedOutcome (
 }
 
 /** @returns 10 unless all is done that was asked for */
-export function showOutcomes (
-  { output }: Context, action: string, outcomes: readonly Outcome[], dryRun: boolean
+export function showOutcomes(
+  { output }: Context,
+  action: string,
+  outcomes: readonly Outcome[],
+  dryRun: boolean
 ): ExitCode {
   const complete = !outcomes.some(isIncomplete)
   const counts = [...Map.groupBy(outcomes, ({ result }) => result)].map(([result, some]) => `${some.length} ${result}`)
   const summary = `${action}${complete ? '' : ' is incomplete'}: ${counts.join(', ')}`
   output.show({
-    kind: 'ProcessOutcomeList', more: { action, complete, dryRun },
-    items: outcomes.map(({ process: { id, name, node, role, state }, result, note }) =>
-      ({ id, name, node, role, state, result, note })),
-    text: style => outcomes.length === 0 ? `no process to ${action}` : [
-      renderTable({
-        columns: [{ title: 'NAME' }, { title: 'NODE' }, { title: 'STATE' }, { title: 'RESULT' }, { title: 'NOTE' }],
-        rows: outcomes.map(({ process, result, note }) =>
-          [process.name, process.node || '-', stateCell(process), result, note || '-']),
-        empty: ''
-      }, style),
-      summary, ...dryRun ? ['(dry run: nothing was changed)'] : []
-    ].join('\n')
+    kind: 'ProcessOutcomeList',
+    more: { action, complete, dryRun },
+    items: outcomes.map(({ process: { id, name, node, role, state }, result, note }) => ({
+      id,
+      name,
+      node,
+      role,
+      state,
+      result,
+      note
+    })),
+    text: style =>
+      outcomes.length === 0
+        ? `no process to ${action}`
+        : [
+            renderTable(
+              {
+                columns: [
+                  { title: 'NAME' },
+                  { title: 'NODE' },
+                  { title: 'STATE' },
+                  { title: 'RESULT' },
+                  { title: 'NOTE' }
+                ],
+                rows: outcomes.map(({ process, result, note }) => [
+                  process.name,
+                  process.node || '-',
+                  stateCell(process),
+                  result,
+                  note || '-'
+                ]),
+                empty: ''
+              },
+              style
+            ),
+            summary,
+            ...(dryRun ? ['(dry run: nothing was changed)'] : [])
+          ].join('\n')
   })
   return complete ? EXIT.ok : EXIT.partial
 }

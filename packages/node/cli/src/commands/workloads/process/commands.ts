@@ -4,11 +4,25 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand, pause, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {
-  dryRunOption, printable, reasonOf, reasonOption, resultOf, showOrWatch, yesOption
+  dryRunOption,
+  printable,
+  reasonOf,
+  reasonOption,
+  resultOf,
+  showOrWatch,
+  yesOption
 } from '@hivemind/command/output'
 import {
-  changeProcessState, processOperand, processPositionText, processTable, processText, settingsOf, showProcessWritten,
-  stateOptions, waitForProcesses, waitOptions
+  changeProcessState,
+  processOperand,
+  processPositionText,
+  processTable,
+  processText,
+  settingsOf,
+  showProcessWritten,
+  stateOptions,
+  waitForProcesses,
+  waitOptions
 } from '../../../cluster/processes.ts'
 import { removeAll, startAll, stopAll } from './all.ts'
 import { changeProcesses, isControlled, type Outcome, outcome, reasonFor, showOutcomes } from './batch.ts'
@@ -25,12 +39,15 @@ export const processList = defineCommand({
     on: { kind: 'text', value: 'NODE', about: 'Show only processes of this node.' },
     role: { kind: 'text', value: 'ROLE', about: 'Show only processes of this role.' },
     selector: {
-      kind: 'text', short: 'l', value: 'SELECTOR', repeats: ',',
+      kind: 'text',
+      short: 'l',
+      value: 'SELECTOR',
+      repeats: ',',
       about: 'Filter by tags of the node, or by node, role or template: zone=ams,template!=worker.'
     }
   },
   watches: true,
-  async run ({ options: { on: node, role, selector } }, context) {
+  async run({ options: { on: node, role, selector } }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const query = { node, role, selector }
@@ -47,7 +64,7 @@ export const processShow = defineCommand({
   operands: [processOperand],
   options: {},
   watches: true,
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('process-show', { params: { name } })
@@ -59,7 +76,8 @@ export const processShow = defineCommand({
 export const processAdd = defineCommand({
   name: 'process add',
   about: 'Add processes of a role to a node and allocate their ports, all or nothing.',
-  details: 'Processes are created from the templates of the role. Each port is the first free one in the range of ' +
+  details:
+    'Processes are created from the templates of the role. Each port is the first free one in the range of ' +
     'the template; if none is free, nothing changes and the error names the holders. The role is enabled on the node ' +
     'if necessary. To get the configuration of the new processes, use -o env, -o systemd or, later, hivemind process ' +
     'configuration.',
@@ -75,32 +93,42 @@ export const processAdd = defineCommand({
     template: { kind: 'text', value: 'NAME', about: 'Use only this template. The default is all templates.' },
     set: { kind: 'text', value: 'KEY=VALUE', repeats: true, about: 'A setting of the template.' },
     output: {
-      kind: 'text', short: 'o', value: 'FORMAT', choices: ['table', 'wide', 'json', 'ndjson', 'env', 'systemd'],
+      kind: 'text',
+      short: 'o',
+      value: 'FORMAT',
+      choices: ['table', 'wide', 'json', 'ndjson', 'env', 'systemd'],
       about: 'Output format: table, wide, json or ndjson, or the configuration as env or systemd.'
     },
     'dry-run': dryRunOption,
     ...waitOptions,
     reason: reasonOption
   },
-  async run ({ operands: [role = ''], options }, context) {
+  async run({ operands: [role = ''], options }, context) {
     const { on, template, set, output: form, reason, wait, detach } = options
     const client = await context.client(on === undefined ? 'this-agent' : 'cluster')
     const node = on ?? (await client.status()).name
     const reply = await client.call('process-add', {
       body: {
-        node, dryRun: options['dry-run'], ...reasonOf(reason),
-        roles: [{ role, settings: settingsOf(set), ...template === undefined ? {} : { template } }]
+        node,
+        dryRun: options['dry-run'],
+        ...reasonOf(reason),
+        roles: [{ role, settings: settingsOf(set), ...(template === undefined ? {} : { template }) }]
       }
     })
     const { place: position, processes, enabled } = reply.item
     for (const name of enabled) context.progress.hint(`(enabled role ${name} on ${node})`)
     if (form === 'env' || form === 'systemd') context.output.writeFile(configurationText(processes, form))
     else {
-      context.output.show(resultOf(reply, style =>
-        `${processTable(processes, style)}\n${processPositionText(style, position)}`))
+      context.output.show(
+        resultOf(reply, style => `${processTable(processes, style)}\n${processPositionText(style, position)}`)
+      )
     }
     if (detach || position === null) return EXIT.ok
-    return await waitForProcesses(context, processes.map(({ id }) => id), wait)
+    return await waitForProcesses(
+      context,
+      processes.map(({ id }) => id),
+      wait
+    )
   }
 })
 
@@ -116,14 +144,16 @@ export const processConfiguration = defineCommand({
   operands: [{ name: 'NAME', about: 'Name or ID of a process.', many: true }],
   options: {
     output: {
-      kind: 'text', short: 'o', value: 'FORMAT', choices: ['env', 'json', 'systemd', 'table', 'wide', 'ndjson'],
+      kind: 'text',
+      short: 'o',
+      value: 'FORMAT',
+      choices: ['env', 'json', 'systemd', 'table', 'wide', 'ndjson'],
       about: 'Output format: env (default), json, ndjson or systemd.'
     }
   },
-  async run ({ operands: names, options: { output: form } }, context) {
+  async run({ operands: names, options: { output: form } }, context) {
     const client = await context.client()
-    const replies = await Promise.all(names.map(async name =>
-      await client.call('process-show', { params: { name } })))
+    const replies = await Promise.all(names.map(async name => await client.call('process-show', { params: { name } })))
     const processes = replies.map(({ item }) => item)
     if (context.output.form === 'table')
       context.output.writeFile(configurationText(processes, form === 'systemd' ? form : 'env'))
@@ -138,14 +168,17 @@ export const processConfiguration = defineCommand({
 export const processStart = defineCommand({
   name: 'process start',
   about: 'Start a process or all of them, or retry one that failed.',
-  details: 'If the node of the process is unreachable, its agent starts the process when it is back. Exit code 1 ' +
+  details:
+    'If the node of the process is unreachable, its agent starts the process when it is back. Exit code 1 ' +
     'means that the process failed. --all starts what process stop --all has stopped and retries what has failed, ' +
     'each role after those that it requires; exit code 10 means that not all of them are ONLINE. ' +
     'A process that is not done is pending (its node has yet to act), failed or blocked (the request could not be ' +
     'made). With -o json, items has the result for each process, and complete tells whether all are done. The same ' +
     'goes for process stop --all.',
   examples: [
-    'hivemind process start b.web-1', 'hivemind process start b.web-1 --detach', 'hivemind process start --all'
+    'hivemind process start b.web-1',
+    'hivemind process start b.web-1 --detach',
+    'hivemind process start --all'
   ],
   operands: [optionalProcessOperand],
   options: {
@@ -153,7 +186,7 @@ export const processStart = defineCommand({
     stopped: { kind: 'flag', about: 'With --all: also start processes that were stopped in another way.' },
     ...stateOptions
   },
-  async run ({ operands: [given], options }, context) {
+  async run({ operands: [given], options }, context) {
     const name = nameOrAll('process start', given, options)
     if (name === null) return await startAll(context, options)
     if (options.stopped) throw usageError('--stopped needs --all', 'A process that is named is always started.')
@@ -164,17 +197,20 @@ export const processStart = defineCommand({
 export const processStop = defineCommand({
   name: 'process stop',
   about: 'Stop a process, or all of them.',
-  details: 'The process gets its stop signal and, if its template allows it, is killed after a timeout. If it still ' +
+  details:
+    'The process gets its stop signal and, if its template allows it, is killed after a timeout. If it still ' +
     'does not stop, it is FAILED: exit code 1. Unmanaged processes cannot be stopped. --all asks first, and stops ' +
     'each role before those that it requires; exit code 10 means that not all managed processes are known to be ' +
     'OFFLINE. Roles and agents keep running.',
   examples: [
-    'hivemind process stop b.web-1', 'hivemind process stop b.web-1 --reason "new disk" --wait 2m',
-    'hivemind process stop --all --dry-run', 'hivemind process stop --all --yes --reason "power work"'
+    'hivemind process stop b.web-1',
+    'hivemind process stop b.web-1 --reason "new disk" --wait 2m',
+    'hivemind process stop --all --dry-run',
+    'hivemind process stop --all --yes --reason "power work"'
   ],
   operands: [optionalProcessOperand],
   options: { ...selectionOptions, ...stateOptions, yes: yesOption },
-  async run ({ operands: [given], options }, context) {
+  async run({ operands: [given], options }, context) {
     const name = nameOrAll('process stop', given, options)
     if (name === null) return await stopAll(context, options)
     return await changeProcessState(context, name, 'offline', 'stopping', options)
@@ -184,10 +220,12 @@ export const processStop = defineCommand({
 export const processRestart = defineCommand({
   name: 'process restart',
   about: 'Restart a process, or start one that is offline or failed.',
-  details: 'If the node of the process is unreachable, its agent restarts the process when it is back. Exit code 1 ' +
+  details:
+    'If the node of the process is unreachable, its agent restarts the process when it is back. Exit code 1 ' +
     'means that the process failed. Unmanaged processes cannot be restarted.',
   examples: [
-    'hivemind process restart b.web-1', 'hivemind process restart b.web-1 --reason "new certificate" --detach'
+    'hivemind process restart b.web-1',
+    'hivemind process restart b.web-1 --reason "new certificate" --detach'
   ],
   operands: [processOperand],
   options: stateOptions,
@@ -198,13 +236,14 @@ export const processRestart = defineCommand({
 export const processReset = defineCommand({
   name: 'process reset',
   about: 'Clear the FAILED state of a process, without starting it.',
-  details: 'The process becomes OFFLINE, its count of exits is 0, and its problem ends. To try it again instead, use ' +
+  details:
+    'The process becomes OFFLINE, its count of exits is 0, and its problem ends. To try it again instead, use ' +
     'hivemind process start. One that failed because it did not stop gets its stop signal again. Exit code 10 means ' +
     'that a process is still FAILED, or that its node is unreachable.',
   examples: ['hivemind process reset b.web-1', 'hivemind process reset --all', 'hivemind process reset --all --on b'],
   operands: [optionalProcessOperand],
   options: { ...selectionOptions, ...stateOptions },
-  async run ({ operands: [given], options }, context) {
+  async run({ operands: [given], options }, context) {
     const name = nameOrAll('process reset', given, options)
     const client = await context.client()
     const all = await selectProcesses(client, options)
@@ -212,14 +251,16 @@ export const processReset = defineCommand({
     const failed = selected.filter(process => isControlled(process) && process.state === 'FAILED')
     const batch = { ...options, wanted: 'offline', reason: reasonFor('process reset', options.reason) } as const
     const outcomes = await changeProcesses(context, failed, { ...batch, retries: true })
-    const others = selected.filter(process => !failed.includes(process)).map(leftAlone)
+    const others = selected
+      .filter(process => !failed.includes(process))
+      .map(leftAlone)
       .filter(({ result }) => name !== null || result !== 'unchanged')
     return showOutcomes(context, 'reset', [...outcomes, ...others], options['dry-run'])
   }
 })
 
 /** A process on an unreachable node is not touched: the node may have started it again, and would stop it. */
-function leftAlone (process: Process): Outcome {
+function leftAlone(process: Process): Outcome {
   const { state, node, managed } = process
   if (node === '') return outcome(process, 'unchanged', 'its node was removed')
   if (state === 'UNKNOWN') return outcome(process, 'blocked', `${node} does not tell whether it has failed`)
@@ -231,26 +272,32 @@ function leftAlone (process: Process): Outcome {
 export const processRemove = defineCommand({
   name: 'process remove',
   about: 'Remove a stopped process, or all of a node, and release their ports.',
-  details: 'The process must be OFFLINE or FAILED; stop it first with hivemind process stop. With --force and ' +
+  details:
+    'The process must be OFFLINE or FAILED; stop it first with hivemind process stop. With --force and ' +
     '--reason, any process is removed: its node stops it if it is managed, and an unmanaged process keeps running ' +
     'unknown to the cluster. --all --on NODE stops the managed processes of the node first; the node and its roles ' +
     'stay. Exit code 10 means that some processes are left.',
   examples: [
-    'hivemind process remove b.web-1 --yes', 'hivemind process remove b.backup-1 --force --reason "the machine is gone"',
+    'hivemind process remove b.web-1 --yes',
+    'hivemind process remove b.backup-1 --force --reason "the machine is gone"',
     'hivemind process remove --all --on b --dry-run'
   ],
   operands: [optionalProcessOperand],
   options: {
-    ...selectionOptions, all: { kind: 'flag', about: 'All processes of the node of --on, instead of NAME.' },
+    ...selectionOptions,
+    all: { kind: 'flag', about: 'All processes of the node of --on, instead of NAME.' },
     force: { kind: 'flag', about: 'Remove it even if it may be running. Requires --reason.' },
-    'dry-run': dryRunOption, wait: waitOptions.wait, reason: reasonOption, yes: yesOption
+    'dry-run': dryRunOption,
+    wait: waitOptions.wait,
+    reason: reasonOption,
+    yes: yesOption
   },
-  async run ({ operands: [given], options }, context) {
+  async run({ operands: [given], options }, context) {
     const name = nameOrAll('process remove', given, options)
     const { force, reason, yes } = options
     const dryRun = options['dry-run']
-    if (force && (reason ?? '') === '') throw usageError('--force requires --reason TEXT',
-      'The reason is recorded in the log.')
+    if (force && (reason ?? '') === '')
+      throw usageError('--force requires --reason TEXT', 'The reason is recorded in the log.')
     if (name === null) return await removeAll(context, options)
     if (!dryRun) await confirm(context, yes, name, `remove process ${name} and release its ports`)
     const client = await context.client()
@@ -265,11 +312,15 @@ export const processRemove = defineCommand({
       }
       await waitForProcesses(context, [process.id], options.wait)
     }
-    const word = (is: boolean) => is ? 'true' as const : 'false' as const
+    const word = (is: boolean) => (is ? ('true' as const) : ('false' as const))
     const reply = await client.call('process-remove', {
-      params: { name }, query: { force: word(force), dryRun: word(dryRun), ...reasonOf(reason) }
+      params: { name },
+      query: { force: word(force), dryRun: word(dryRun), ...reasonOf(reason) }
     })
-    const { place: position, process: { name: called } } = reply.item
+    const {
+      place: position,
+      process: { name: called }
+    } = reply.item
     showProcessWritten(context, reply, position === null ? `${called} would be removed` : `removed ${called}`)
     return EXIT.ok
   }
@@ -280,7 +331,8 @@ const POLL_MS = 500
 export const processLogs = defineCommand({
   name: 'process logs',
   about: 'Show the output of a process.',
-  details: 'Each node stores the output of its own processes, the latest 4 to 8 MiB. On a node that does not ' +
+  details:
+    'Each node stores the output of its own processes, the latest 4 to 8 MiB. On a node that does not ' +
     'vote, you must be signed in to read that of another node.',
   examples: ['hivemind process logs b.web-1 -n 500', 'hivemind process logs b.web-1 -f'],
   operands: [processOperand],
@@ -288,9 +340,12 @@ export const processLogs = defineCommand({
     number: { kind: 'count', minimum: 1, short: 'n', value: 'N', default: '100', about: 'Number of lines.' },
     follow: { kind: 'flag', short: 'f', about: 'Keep running and show new output.' }
   },
-  async run ({ operands: [name = ''], options: { number, follow } }, context) {
+  async run({ operands: [name = ''], options: { number, follow } }, context) {
     const client = await context.client()
-    const { output, io: { stop } } = context
+    const {
+      output,
+      io: { stop }
+    } = context
     const last = async (lines: number) => await client.call('process-lines', { params: { name }, query: { lines } })
     const first = await last(number)
     if (!follow) {
@@ -311,7 +366,7 @@ export const processLogs = defineCommand({
 const FOLLOWED_LINES = 2_000
 
 /** The index of the first new line in `now`. */
-export function overlap (before: readonly string[], now: readonly string[]): number {
+export function overlap(before: readonly string[], now: readonly string[]): number {
   for (let length = Math.min(before.length, now.length); length > 0; length--) {
     const from = before.length - length
     if (now.slice(0, length).every((line, at) => line === before[from + at])) return length

@@ -7,7 +7,10 @@ export const selectionOptions = {
   on: { kind: 'text', value: 'NODE', about: 'With --all: only processes of this node.' },
   role: { kind: 'text', value: 'ROLE', about: 'With --all: only processes of this role.' },
   selector: {
-    kind: 'text', short: 'l', value: 'SELECTOR', repeats: ',',
+    kind: 'text',
+    short: 'l',
+    value: 'SELECTOR',
+    repeats: ',',
     about: 'With --all: filter by tags of the node, or by node, role or template: zone=ams,template!=worker.'
   }
 } as const
@@ -15,11 +18,13 @@ export const selectionOptions = {
 export type Selection = Values<typeof selectionOptions>
 
 export const optionalProcessOperand = {
-  name: 'NAME', optional: true, about: 'Name or ID of a process. Required without --all.'
+  name: 'NAME',
+  optional: true,
+  about: 'Name or ID of a process. Required without --all.'
 } as const
 
 /** @returns null with `--all` @throws {HivemindError} HIVE_CLI_USAGE */
-export function nameOrAll (command: string, name: string | undefined, selection: Selection): string | null {
+export function nameOrAll(command: string, name: string | undefined, selection: Selection): string | null {
   const { all, on, role, selector } = selection
   const hint = `Usage: hivemind ${command} NAME, or hivemind ${command} --all [--on NODE].`
   const filters = [on, role, selector].filter(filter => filter !== undefined)
@@ -39,7 +44,7 @@ export const listSelected = async (client: Client, { on, role, selector }: Selec
  *
  * @throws {HivemindError} HIVE_DEGRADED without a quorum; HIVE_NOT_FOUND for an unknown node or role
  */
-export async function selectProcesses (client: Client, selection: Selection): Promise<Process[]> {
+export async function selectProcesses(client: Client, selection: Selection): Promise<Process[]> {
   await client.call('log-read', { query: { tail: 1, consistency: 'linearizable' } })
   if (selection.role !== undefined) await client.call('role-show', { params: { name: selection.role } })
   return await listSelected(client, selection)

@@ -7,8 +7,17 @@ import { defineCommand, usageError } from '@hivemind/command'
 import { checksText } from '@hivemind/command/health'
 import { announce, confirm, parseJsonObject, selectorOption, splitWords } from '@hivemind/command/input'
 import {
-  checkOption, dryRunOf, formatDuration, type Result, reasonOf, reasonOption, renderTable, resultOf, showOrWatch,
-  showWritten, yesOption
+  checkOption,
+  dryRunOf,
+  formatDuration,
+  type Result,
+  reasonOf,
+  reasonOption,
+  renderTable,
+  resultOf,
+  showOrWatch,
+  showWritten,
+  yesOption
 } from '@hivemind/command/output'
 import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
 import { knowsProblems } from '../../../compat.ts'
@@ -28,13 +37,14 @@ import { changeNodes, confirmAgain, isInPlace, nextSource, previousOf, resumeOrA
 export const roleList = defineCommand({
   name: 'role list',
   about: 'List enabled roles, their holders, and their state on this node.',
-  details: 'HELD counts reachable holders. UNMET lists required capabilities that no node provides. HERE and REPORT ' +
+  details:
+    'HELD counts reachable holders. UNMET lists required capabilities that no node provides. HERE and REPORT ' +
     'show the role on this node.',
   examples: ['hivemind role list', 'hivemind role list -w'],
   operands: [],
   options: {},
   watches: true,
-  async run (_given, context) {
+  async run(_given, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('role-list')
@@ -51,36 +61,43 @@ export const roleShow = defineCommand({
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: { on: { kind: 'text', value: 'NODE', about: 'Show the process on this node.' } },
   watches: true,
-  async run ({ operands: [name = ''], options: { on } }, context) {
+  async run({ operands: [name = ''], options: { on } }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('role-show', { params: { name } })
       if (on !== undefined) {
         const { items } = await client.call('role-nodes', { params: { name }, query: { on } })
         const item = { ...reply.item, here: items[0]?.here ?? null }
-        return withConsumers(resultOf({ ...reply, item }, style => roleText(style, item, on)), item, items)
+        return withConsumers(
+          resultOf({ ...reply, item }, style => roleText(style, item, on)),
+          item,
+          items
+        )
       }
       const { item: role } = reply
       const isOnlyHere = role.holding.length === 1 && role.here !== null
       const showsNodes = context.output.form === 'table' && !isOnlyHere
       const nodes = showsNodes || role.consumes !== undefined ? await nodesOf(client, role) : []
       const shown = resultOf(reply, style =>
-        [roleText(style, role), ...nodesText(style, showsNodes ? nodes : [])].join('\n'))
+        [roleText(style, role), ...nodesText(style, showsNodes ? nodes : [])].join('\n')
+      )
       return withConsumers(shown, role, nodes)
     })
   }
 })
 
-function withConsumers (shown: Result, role: Role, nodes: readonly RoleNode[]): Result {
+function withConsumers(shown: Result, role: Role, nodes: readonly RoleNode[]): Result {
   const consumers = consumerRows(role, nodes)
   if (consumers.length === 0) return shown
   return {
-    ...shown, item: { ...role, consumers }, text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}`
+    ...shown,
+    item: { ...role, consumers },
+    text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}`
   }
 }
 
 /** Its processes on all holders. An agent of an earlier release does not know them. */
-async function nodesOf (client: Client, { name, holding }: Role): Promise<readonly RoleNode[]> {
+async function nodesOf(client: Client, { name, holding }: Role): Promise<readonly RoleNode[]> {
   if (holding.length === 0) return []
   try {
     return (await client.call('role-nodes', { params: { name } })).items
@@ -91,12 +108,14 @@ async function nodesOf (client: Client, { name, holding }: Role): Promise<readon
 }
 
 const SHIPPED = SHIPPED_ROLES.filter(({ name }) => !SHIPPED_ROLES.some(({ companion }) => companion === name))
-  .map(({ name }) => name).join(', ')
+  .map(({ name }) => name)
+  .join(', ')
 
 export const roleEnable = defineCommand({
   name: 'role enable',
   about: 'Enable a role, or change its settings, nodes or version.',
-  details: 'It waits until the role is ready on its nodes, or says why it is not and exits with 10, or after --wait with 8. If no node matches ' +
+  details:
+    'It waits until the role is ready on its nodes, or says why it is not and exits with 10, or after --wait with 8. If no node matches ' +
     'yet, or a secret is missing, it says so and exits with 0. Settings that are not given get their defaults; hivemind role update changes ' +
     'single ones, or only the nodes, and undoes a reset with --rollback. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
     'need it. So is a tarball (.tgz, .tar.gz or .tar), which must contain those dependencies. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
@@ -115,13 +134,20 @@ export const roleEnable = defineCommand({
   operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, a tarball, or the name of a package.` }],
   options: {
     on: {
-      kind: 'text', value: 'NAMES', repeats: ',',
+      kind: 'text',
+      value: 'NAMES',
+      repeats: ',',
       about: 'Nodes that may run it, separated by commas. The default is all nodes.'
     },
-    selector: { ...selectorOption, about: 'Nodes with these tags may run it, also those that join or get them later. ' +
-        'With --on, only the named nodes that have the tags now.' },
+    selector: {
+      ...selectorOption,
+      about:
+        'Nodes with these tags may run it, also those that join or get them later. ' +
+        'With --on, only the named nodes that have the tags now.'
+    },
     user: {
-      kind: 'text', value: 'USER',
+      kind: 'text',
+      value: 'USER',
       about: 'Account to run as. The default is the account of the agent.'
     },
     config: { kind: 'text', short: 'c', value: 'JSON', about: 'Settings: a JSON object, or @FILE.' },
@@ -134,7 +160,7 @@ export const roleEnable = defineCommand({
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ operands: [text = ''], options }, context) {
+  async run({ operands: [text = ''], options }, context) {
     const { on, selector = '', user, reason, 'dry-run': dryRun } = options
     const members = splitWords(on ?? '')
     const client = await context.client()
@@ -142,7 +168,13 @@ export const roleEnable = defineCommand({
     const config = settingsOf(options, source)
     const { items: enabled } = await client.call('role-list', {})
     const before = (name: string): Role | undefined => enabled.find(role => role.name === name)
-    const body = { source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config } }
+    const body = {
+      source,
+      members,
+      selector,
+      ...(user !== undefined && { user }),
+      ...(config !== undefined && { config })
+    }
     const losses = (name: string): string[] =>
       enabled.filter(role => role.name === name).flatMap(role => lostByEnabling(role, body))
     const write = async (isTried: boolean) =>
@@ -151,10 +183,11 @@ export const roleEnable = defineCommand({
       const role = tried === undefined ? enabled.find(one => isSameOrigin(one.source, source)) : before(tried.name)
       if (role === undefined) return tried?.warnings ?? []
       const change = { config: config ?? {}, isEligible: (node: Node) => isChosen(body, node) }
-      const next = tried ?? await tryQuietly(role, write)
+      const next = tried ?? (await tryQuietly(role, write))
       return [
-        ...await forecastRole(context, role, change), ...await workLosingCode(client, role, next),
-        ...next.warnings ?? []
+        ...(await forecastRole(context, role, change)),
+        ...(await workLosingCode(client, role, next)),
+        ...(next.warnings ?? [])
       ]
     }
     const reply = await writeSettings(context, options, name => before(name)?.config, write, forecast, losses)
@@ -162,16 +195,19 @@ export const roleEnable = defineCommand({
     showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
     for (const setting of before(role.name) === undefined ? initialSettings(source, config, role.config) : [])
       context.progress.hint(`(it begins with ${setting}; hivemind role update ${role.name} --set changes that)`)
-    if (role.companion !== undefined)
-      context.progress.hint(`(with the role ${role.companion}, which it needs)`)
+    if (role.companion !== undefined) context.progress.hint(`(with the role ${role.companion}, which it needs)`)
     for (const kind of role.adopts ?? [])
-      context.progress.hint(`(it ${dryRun ? 'would take' : 'has taken'} over the kind ${kind}, which an operator defined; ` +
-        'its resources stay)')
+      context.progress.hint(
+        `(it ${dryRun ? 'would take' : 'has taken'} over the kind ${kind}, which an operator defined; ` +
+          'its resources stay)'
+      )
     for (const loss of losses(role.name)) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${loss}`)
     if (dryRun) return EXIT.ok
     if (selector !== '' && members.length === 0 && role.selector === undefined)
-      context.progress.hint('(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
-        'others. Enable it again after hivemind upgrade status shows none.)')
+      context.progress.hint(
+        '(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
+          'others. Enable it again after hivemind upgrade status shows none.)'
+      )
     if (options.detach) return EXIT.ok
     const code = await awaitReady(context, role, options.wait)
     if (code !== EXIT.ok || role.companion === undefined) return code
@@ -182,7 +218,8 @@ export const roleEnable = defineCommand({
 export const roleDisable = defineCommand({
   name: 'role disable',
   about: 'Disable a role on all nodes or on one. Its process stops; its side effects remain.',
-  details: 'Disabled on all nodes, a role loses its settings. To use them again, save them first: hivemind role show ' +
+  details:
+    'Disabled on all nodes, a role loses its settings. To use them again, save them first: hivemind role show ' +
     'NAME -o json has them as item.config. Disabling it on one node cancels a running update.',
   examples: ['hivemind role disable pages', 'hivemind role disable pages --on b --yes'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
@@ -191,7 +228,7 @@ export const roleDisable = defineCommand({
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ operands: [name = ''], options: { on, reason, yes } }, context) {
+  async run({ operands: [name = ''], options: { on, reason, yes } }, context) {
     const client = await context.client()
     const role = (await client.call('role-list', {})).items.find(one => one.name === name)
     const losses = role === undefined ? [] : lostByDisabling(role, on)
@@ -213,7 +250,8 @@ export const roleDisable = defineCommand({
 export const roleUpdate = defineCommand({
   name: 'role update',
   about: 'Update a role on one node at a time, change its nodes, or show the progress of its update.',
-  details: 'The agent first validates the new code and its settings. Then each holder replaces its process, and the ' +
+  details:
+    'The agent first validates the new code and its settings. Then each holder replaces its process, and the ' +
     'next one follows when the new process is ready. When a process does not start or exits three times, the update ' +
     'stops with exit code 10 and that node returns to the old version. Use --resume after you have repaired the node. ' +
     'To correct the code or the settings, use --abort, which returns to the old version everywhere, and update again. Unreachable nodes update when they are back. Ctrl-C stops the ' +
@@ -240,7 +278,9 @@ export const roleUpdate = defineCommand({
     set: { ...setOption, about: `${setOption.about} The others stay.` },
     unset: { kind: 'text', value: 'KEYS', repeats: ',', about: 'Reset settings to their defaults.' },
     on: {
-      kind: 'text', value: 'NAMES', repeats: ',',
+      kind: 'text',
+      value: 'NAMES',
+      repeats: ',',
       about: 'All nodes that may run it from now on, separated by commas.'
     },
     selector: { ...selectorOption, about: 'From now on, nodes with these tags may run it; "" for all nodes.' },
@@ -250,7 +290,8 @@ export const roleUpdate = defineCommand({
     'in-place': inPlaceOption,
     'ignore-permissions': ignorePermissionsOption,
     wait: {
-      kind: 'duration', value: 'TIME',
+      kind: 'duration',
+      value: 'TIME',
       about: 'Maximum time to wait. The default is no limit; for new nodes, 2m.'
     },
     detach: { kind: 'flag', about: 'Return without waiting.' },
@@ -258,7 +299,7 @@ export const roleUpdate = defineCommand({
     reason: reasonOption,
     yes: yesOption
   },
-  async run ({ operands: [name = '', source], options }, context) {
+  async run({ operands: [name = '', source], options }, context) {
     const { resume, abort, rollback, wait, detach, reason, 'dry-run': dryRun } = options
     const isNew = [source, options.config, options.set, options.unset].some(given => given !== undefined)
     if ([resume, abort, rollback].filter(Boolean).length > 1)
@@ -279,23 +320,31 @@ export const roleUpdate = defineCommand({
       const text = source ?? (config === undefined ? '' : null)
       const next = rollback
         ? await previousOf(context, role)
-        : { source: await nextSource(context, client, role, text, options), ...config !== undefined && { config } }
+        : { source: await nextSource(context, client, role, text, options), ...(config !== undefined && { config }) }
       if (isInPlace(role) && text !== null && next.source.at === role.source.at) context.progress.hint(codeNote(role))
-      const write = async (isTried: boolean) => await client.call('role-update', {
-        params: { name }, body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
-      })
+      const write = async (isTried: boolean) =>
+        await client.call('role-update', {
+          params: { name },
+          body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
+        })
       const replaced = options.config === undefined ? undefined : role.config
       // A rollback that keeps the code has no other purpose than to change the settings.
       const asked = config ?? (rollback && next.source.at === role.source.at ? {} : role.config)
-      const reply = await writeSettings(context, options, () => replaced, write, async tried => {
-        const version = tried ?? await tryQuietly(role, write)
-        return [
-          ...settingsLosingValue(role, asked, version),
-          ...await forecastRole(context, role, { config: next.config ?? role.config }),
-          ...await workLosingCode(client, role, version),
-          ...version.warnings ?? []
-        ]
-      })
+      const reply = await writeSettings(
+        context,
+        options,
+        () => replaced,
+        write,
+        async tried => {
+          const version = tried ?? (await tryQuietly(role, write))
+          return [
+            ...settingsLosingValue(role, asked, version),
+            ...(await forecastRole(context, role, { config: next.config ?? role.config })),
+            ...(await workLosingCode(client, role, version)),
+            ...(version.warnings ?? [])
+          ]
+        }
+      )
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
     }
@@ -306,14 +355,15 @@ export const roleUpdate = defineCommand({
 export const roleDoctor = defineCommand({
   name: 'role doctor',
   about: 'Check a role and show how to fix problems.',
-  details: 'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior ' +
+  details:
+    'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior ' +
     'without a quorum, its process (state, crashes, memory) on a holder where it fails, or else on this node or any holder, and the ' +
     'problems that it reports. It changes nothing. Exit code 1 means that a check failed or a problem is critical, 5 ' +
     'that there is no such role.',
   examples: ['hivemind role doctor dns', 'hivemind role doctor pages -o json'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {},
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const status = await client.status()
@@ -332,9 +382,9 @@ export const roleAsk = defineCommand({
   about: 'Send a request to a role and show its JSON response.',
   details:
     'The role may work on any node: if this one does not hold it, the agent asks a holder that can be reached. Some ' +
-      'requests are about the node itself, and need --on elsewhere. A streamed answer appears as it comes, until Ctrl-C. ' +
-      'The documentation of a role lists its requests; so does the error about an unknown one. Exit code 10 means ' +
-      'that some nodes did not answer.',
+    'requests are about the node itself, and need --on elsewhere. A streamed answer appears as it comes, until Ctrl-C. ' +
+    'The documentation of a role lists its requests; so does the error about an unknown one. Exit code 10 means ' +
+    'that some nodes did not answer.',
   examples: [
     'hivemind role ask host list',
     'hivemind role ask host list --on all',
@@ -347,7 +397,7 @@ export const roleAsk = defineCommand({
     { name: 'INPUT', about: 'A JSON object, or @FILE. The default is {}.', optional: true }
   ],
   options: { on: onOption, 'dry-run': checkOption, reason: reasonOption },
-  async run ({ operands: [role = '', ask = '', input = '{}'], options }, context) {
+  async run({ operands: [role = '', ask = '', input = '{}'], options }, context) {
     const { on, reason, 'dry-run': dryRun } = options
     // Only the role knows whether the request changes the node that gets it.
     const client = await context.client(on === undefined ? 'this-agent' : 'cluster')
@@ -364,7 +414,7 @@ export const roleFacts = defineCommand({
   operands: [{ name: 'NAME', about: 'Name of a role, or of a topic.' }],
   options: {},
   watches: true,
-  async run ({ operands: [name = ''] }, context) {
+  async run({ operands: [name = ''] }, context) {
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await client.call('role-facts', { params: { name } })
@@ -375,7 +425,10 @@ export const roleFacts = defineCommand({
         return entries.map(([key, value]) => [topic, node, age, key, JSON.stringify(value)])
       })
       const columns = [
-        { title: 'TOPIC' }, { title: 'NODE' }, { title: 'AGE', right: true }, { title: 'KEY' },
+        { title: 'TOPIC' },
+        { title: 'NODE' },
+        { title: 'AGE', right: true },
+        { title: 'KEY' },
         { title: 'VALUE', cut: true }
       ] as const
       return resultOf(reply, style => renderTable({ columns, rows, empty: `${name} publishes no facts` }, style))
@@ -391,11 +444,12 @@ export const roleScaffold = defineCommand({
   operands: [{ name: 'NAME', about: 'Name of the role: lower-case letters, digits and dashes.' }],
   options: {
     dir: {
-      kind: 'text', value: 'DIR',
+      kind: 'text',
+      value: 'DIR',
       about: 'A new or empty directory. The default is ./NAME.'
     }
   },
-  async run ({ operands: [name = ''], options: { dir } }, context) {
+  async run({ operands: [name = ''], options: { dir } }, context) {
     const item = await roleTool<ScaffoldResult>(['scaffold', name, ...(dir === undefined ? [] : [dir])])
     context.output.show({
       kind: 'RoleScaffolded',
@@ -412,12 +466,13 @@ export const roleScaffold = defineCommand({
 export const roleTest = defineCommand({
   name: 'role test',
   about: 'Test a role in isolation: the role contract, and its own tests.',
-  details: 'This works without an agent. The role runs with each of its samples and has real side effects, so choose ' +
+  details:
+    'This works without an agent. The role runs with each of its samples and has real side effects, so choose ' +
     'samples that are safe. Exit code 10 means that a check failed.',
   examples: ['hivemind role test ./pages', 'hivemind role test /opt/roles/pages --json'],
   operands: [{ name: 'PATH', about: 'File, directory or tarball of a role.' }],
   options: {},
-  async run ({ operands: [path = ''] }, context) {
+  async run({ operands: [path = ''] }, context) {
     const item = await testRole(resolve(path))
     context.output.show({
       kind: 'RoleTried',

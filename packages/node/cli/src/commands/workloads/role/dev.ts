@@ -9,7 +9,8 @@ import { setOption, settingsOf } from './settings.ts'
 export const roleDev = defineCommand({
   name: 'role dev',
   about: 'Run a role in a throw-away cluster, show its log, and reload it at each save.',
-  details: 'This needs no root, and never uses your real cluster. It prints the option that sends other commands to its ' +
+  details:
+    'This needs no root, and never uses your real cluster. It prints the option that sends other commands to its ' +
     'own. Resources, events and settings outlast a reload. Code that cannot be loaded leaves the last code running. ' +
     'The role has real side effects on this machine. Ctrl-C removes the role, and deletes the cluster.',
   examples: ['hivemind role dev ./pages', 'hivemind role dev ./pages --inspect --set directory=site'],
@@ -22,7 +23,7 @@ export const roleDev = defineCommand({
     config: { kind: 'text', short: 'c', value: 'JSON', about: 'Settings: a JSON object, or @FILE.' },
     set: setOption
   },
-  async run ({ operands: [dir = ''], options }, context) {
+  async run({ operands: [dir = ''], options }, context) {
     const elsewhere = (['data-dir', 'addr', 'context'] as const).find(name => context.globals[name] !== undefined)
     if (elsewhere !== undefined) throw usageError('role dev starts a cluster of its own', `Remove --${elsewhere}.`)
     if (!ENTRIES.some(name => existsSync(join(dir, name))))
@@ -34,7 +35,10 @@ export const roleDev = defineCommand({
     const config = settingsOf(options, { type: 'path', at: path }) ?? {}
     const { developRole } = await import('@hivemind/lab/role-dev')
     return await developRole(context, {
-      path, config, inspects: options.inspect, spawnAgent: (dataDir, port) => spawnDevAgent(dataDir, path, port)
+      path,
+      config,
+      inspects: options.inspect,
+      spawnAgent: (dataDir, port) => spawnDevAgent(dataDir, path, port)
     })
   }
 })

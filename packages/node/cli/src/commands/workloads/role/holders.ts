@@ -16,7 +16,8 @@ const sharedOptions = {
 export const roleRestart = defineCommand({
   name: 'role restart',
   about: 'Restart the process of a role on one node.',
-  details: `${WAITS} What outlives an update of the role keeps running, such as nginx, ssh sessions and guests. It ` +
+  details:
+    `${WAITS} What outlives an update of the role keeps running, such as nginx, ssh sessions and guests. It ` +
     'needs the permission admin, and is recorded in the audit log of that node.',
   examples: ['hivemind role restart nginx --on b', 'hivemind role restart accounts --reason "it hangs"'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
@@ -24,7 +25,7 @@ export const roleRestart = defineCommand({
     on: { kind: 'text', value: 'NODE', about: 'The node. It is needed if the role has several holders.' },
     ...sharedOptions
   },
-  async run ({ operands: [name = ''], options: { on, wait, detach, reason } }, context) {
+  async run({ operands: [name = ''], options: { on, wait, detach, reason } }, context) {
     const client = await context.client()
     await announceRestart(context, name, on)
     const reply = await client.call('role-restart', { params: { name }, body: { on, ...reasonOf(reason) } })
@@ -37,15 +38,19 @@ export const roleRestart = defineCommand({
 export const roleMove = defineCommand({
   name: 'role move',
   about: 'Move a role with a limited number of holders to another node.',
-  details: `${WAITS} The role moves on if that node is lost or drained, or if the role keeps failing there. It needs ` +
+  details:
+    `${WAITS} The role moves on if that node is lost or drained, or if the role keeps failing there. It needs ` +
     'the permission admin, and the log records who has moved the role.',
   examples: ['hivemind role move accounts c', 'hivemind role move pages c --from b --reason "b gets a new disk"'],
-  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }, { name: 'NODE', about: 'The new holder.' }],
+  operands: [
+    { name: 'NAME', about: 'Name of an enabled role.' },
+    { name: 'NODE', about: 'The new holder.' }
+  ],
   options: {
     from: { kind: 'text', value: 'NODE', about: 'The holder to replace. It is needed if the role has several.' },
     ...sharedOptions
   },
-  async run ({ operands: [name = '', to = ''], options: { from, wait, detach, reason } }, context) {
+  async run({ operands: [name = '', to = ''], options: { from, wait, detach, reason } }, context) {
     const client = await context.client()
     const reply = await client.call('role-move', { params: { name }, body: { to, from, ...reasonOf(reason) } })
     const { role, node } = reply.item

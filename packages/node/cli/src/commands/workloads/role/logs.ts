@@ -11,12 +11,15 @@ const MESSAGES = { latest: 100, all: 10_000 } as const
 export const roleLogs = defineCommand({
   name: 'role logs',
   about: 'Show what a role has logged and printed on its nodes, and why its processes ended.',
-  details: `It shows the last ${MESSAGES.latest} messages of each node, and the last 20 lines of each program of the ` +
+  details:
+    `It shows the last ${MESSAGES.latest} messages of each node, and the last 20 lines of each program of the ` +
     'role. With --since it shows all messages that are kept from that time on, but no lines of programs, which have ' +
     'no times. All this needs an operator; others see the last 20 lines that the role has printed. The whole output ' +
     'of a program is in processes/ROLE.PROGRAM/output.log in the data directory of its node.',
   examples: [
-    'hivemind role logs pages', 'hivemind role logs pages --on b --since 2h -t', 'hivemind role logs pages -w'
+    'hivemind role logs pages',
+    'hivemind role logs pages --on b --since 2h -t',
+    'hivemind role logs pages -w'
   ],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {
@@ -25,11 +28,10 @@ export const roleLogs = defineCommand({
     timestamps: { kind: 'flag', short: 't', about: 'Show the time of each message, in UTC.' }
   },
   watches: true,
-  async run ({ operands: [name = ''], options }, context) {
+  async run({ operands: [name = ''], options }, context) {
     const [params, { on }] = [{ name }, options]
-    const since = options.since === undefined
-      ? undefined
-      : new Date(Math.max(0, timeIn('--since', options.since))).toISOString()
+    const since =
+      options.since === undefined ? undefined : new Date(Math.max(0, timeIn('--since', options.since))).toISOString()
     const query = { on, since, messages: since === undefined ? MESSAGES.latest : MESSAGES.all }
     const client = await context.client()
     return await showOrWatch(context, async () => {
@@ -39,18 +41,23 @@ export const roleLogs = defineCommand({
       })
       const limited = reply.items.filter(({ messages, problem }) => messages === undefined && problem === undefined)
       if (limited.length > 0 && !context.globals.watch) {
-        context.progress.hint(`(of ${limited.map(({ node }) => node).join(', ')} only the last printed lines, whatever ` +
-          'their age: all messages need an operator who is signed in, a voter that answers, and release 0.1.4)')
+        context.progress.hint(
+          `(of ${limited.map(({ node }) => node).join(', ')} only the last printed lines, whatever ` +
+            'their age: all messages need an operator who is signed in, a voter that answers, and release 0.1.4)'
+        )
       }
       const lines = reply.items.flatMap(row => linesOf(row, options).map(line => printable(`${row.node}: ${line}`)))
-      return resultOf(reply, () => lines.length === 0 ? `no output of ${name}` : lines.join('\n'))
+      return resultOf(reply, () => (lines.length === 0 ? `no output of ${name}` : lines.join('\n')))
     })
   }
 })
 
-interface Shown { readonly since: string | undefined, readonly timestamps: boolean }
+interface Shown {
+  readonly since: string | undefined
+  readonly timestamps: boolean
+}
 
-function linesOf (
+function linesOf(
   { here, messages, programs = [], problem }: RoleNode,
   { since, timestamps }: Shown
 ): readonly string[] {
@@ -61,4 +68,4 @@ function linesOf (
 }
 
 const messageLines = (message: RoleMessage, timestamps: boolean): readonly string[] =>
-  roleMessageLines(message).map(line => timestamps ? `${message.at} ${line}` : line)
+  roleMessageLines(message).map(line => (timestamps ? `${message.at} ${line}` : line))

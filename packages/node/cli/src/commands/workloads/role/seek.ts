@@ -4,9 +4,9 @@ import { defineCommand, usageError } from '@hivemind/command'
 import { reasonOf, reasonOption, resultOf, showWritten } from '@hivemind/command/output'
 
 const PLACES = ['next', 'oldest', 'end', 'stored'] as const
-type Place = typeof PLACES[number] | number
+type Place = (typeof PLACES)[number] | number
 
-function readPlace (text: string | undefined): Place {
+function readPlace(text: string | undefined): Place {
   const named = PLACES.find(place => place === text)
   if (named !== undefined) return named
   if (/^[1-9]\d{0,14}$/.test(text ?? '')) return Number(text)
@@ -20,7 +20,7 @@ interface Outcome {
   readonly remedy: string
 }
 
-function outcomeText ({ node, from, problem, remedy }: Outcome, isAhead: boolean): string {
+function outcomeText({ node, from, problem, remedy }: Outcome, isAhead: boolean): string {
   if (from === null) return `has not gone on at ${node}: ${problem}\n${remedy}`.trimEnd()
   if (isAhead) return `was not moved back on ${node}: its store already has the events up to entry ${from - 1}`
   return `goes on from entry ${from} on ${node}`
@@ -29,7 +29,8 @@ function outcomeText ({ node, from, problem, remedy }: Outcome, isAhead: boolean
 export const roleSeek = defineCommand({
   name: 'role seek',
   about: 'Move a consumer of a role to another place in the log.',
-  details: '"next" skips the entry that holds the consumer up, or goes from a lost history to the beginning of the ' +
+  details:
+    '"next" skips the entry that holds the consumer up, or goes from a lost history to the beginning of the ' +
     'new one. "oldest" is the oldest kept event, "end" skips all events so far, and an index is the first entry to ' +
     'deliver. "stored" goes on at the position that the role\'s store has. After a restore or a recovery, any of ' +
     'them lets the consumer take over that store. A consumer with a store never gets an event twice, so reset the ' +
@@ -37,15 +38,19 @@ export const roleSeek = defineCommand({
     'on. It needs the permission admin.',
   examples: [
     'hivemind role seek ledger orders --to next --reason "the order was a test"',
-    'hivemind role seek ledger orders --to stored', 'hivemind role seek cache purges --to 5120 --node b'
+    'hivemind role seek ledger orders --to stored',
+    'hivemind role seek cache purges --to 5120 --node b'
   ],
-  operands: [{ name: 'ROLE', about: 'Name of an enabled role.' }, { name: 'CONSUMER', about: 'One of its consumers.' }],
+  operands: [
+    { name: 'ROLE', about: 'Name of an enabled role.' },
+    { name: 'CONSUMER', about: 'One of its consumers.' }
+  ],
   options: {
     to: { kind: 'text', value: 'PLACE', about: 'Where it goes on: next, oldest, end, stored, or an index.' },
     node: { kind: 'text', value: 'NODE', about: 'One holder of a role that runs on every node; by default all.' },
     reason: reasonOption
   },
-  async run ({ operands: [name = '', consumer = ''], options: { to: place, node, reason } }, context) {
+  async run({ operands: [name = '', consumer = ''], options: { to: place, node, reason } }, context) {
     const to = readPlace(place)
     const client = await context.client()
     const reply = await client.call('role-seek', {
@@ -58,7 +63,9 @@ export const roleSeek = defineCommand({
     const lines = nodes.map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
     for (const { node: holder, followedUpThrough: through } of nodes) {
       if (through === undefined) continue
-      context.progress.print(`warning: on ${holder}, events up to entry ${through} get no follow-ups, not even those that were skipped before`)
+      context.progress.print(
+        `warning: on ${holder}, events up to entry ${through} get no follow-ups, not even those that were skipped before`
+      )
     }
     if (ahead.length === 0 && nodes.every(({ from }) => from !== null)) {
       showWritten(context, reply, lines.join('\n') || `${consumer} goes on when a node holds ${name}`)

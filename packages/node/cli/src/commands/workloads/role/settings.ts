@@ -12,7 +12,9 @@ import type { NextVersion as Written } from '../../../roles/version-forecast.ts'
 type Settings = Role['config']
 
 export const setOption = {
-  kind: 'text', value: 'KEY=VALUE', repeats: true,
+  kind: 'text',
+  value: 'KEY=VALUE',
+  repeats: true,
   about: 'One setting: a text, a number, a list with commas, or JSON. Dots reach into objects, as in smtp.host.'
 } as const
 
@@ -27,8 +29,10 @@ interface SettingOptions {
  *
  * @param base - what --set and --unset change, unless --config replaces it
  */
-export function settingsOf (
-  { config, set, unset }: SettingOptions, source: Role['source'], base: Settings = {}
+export function settingsOf(
+  { config, set, unset }: SettingOptions,
+  source: Role['source'],
+  base: Settings = {}
 ): Settings | undefined {
   if (config === undefined && set === undefined && unset === undefined) return undefined
   let settings: unknown = config === undefined ? base : parseJsonObject(config)
@@ -38,7 +42,11 @@ export function settingsOf (
   }
   for (const [key, text] of Object.entries(parsePairs('--set', set ?? []))) {
     const type = shippedRoleAt(source)?.settings.find(({ name }) => name === key)?.type ?? typeOf(valueAt(base, key))
-    settings = withValue(settings, key.split('.'), parsedBy(`--set ${key}`, () => readValue(key, text, type)))
+    settings = withValue(
+      settings,
+      key.split('.'),
+      parsedBy(`--set ${key}`, () => readValue(key, text, type))
+    )
   }
   return settings as Settings
 }
@@ -50,10 +58,12 @@ export const initialSettings = (source: Role['source'], given: Settings = {}, wr
     .map(({ name }) => `${name}=${String(written[name])}`)
 
 const valueAt = (settings: unknown, key: string): unknown =>
-  key.split('.').reduce((inner, name) => isRow(inner) && Object.hasOwn(inner, name) ? inner[name] : undefined, settings)
+  key
+    .split('.')
+    .reduce((inner, name) => (isRow(inner) && Object.hasOwn(inner, name) ? inner[name] : undefined), settings)
 
 /** @param value - undefined to remove it */
-function withValue (settings: unknown, [name, ...rest]: readonly string[], value: unknown): unknown {
+function withValue(settings: unknown, [name, ...rest]: readonly string[], value: unknown): unknown {
   if (name === undefined) return value
   if (settings != null && !isRow(settings))
     throw usageError(
@@ -75,19 +85,25 @@ const typeOf = (present: unknown): string =>
         ? 'number'
         : ''
 
-function readValue (key: string, text: string, type: string): unknown {
+function readValue(key: string, text: string, type: string): unknown {
   if (type === 'text') return text
   if (/^\s*(\{|\[(?![\da-f]*:))/i.test(text)) return jsonOf(text)
   if (type.startsWith('list') && text !== 'null')
     return splitWords(text).map(word => (/^list of (whole )?number/.test(type) ? amountOf(key, word) : word))
   if (/^(whole )?number/.test(type) && text !== 'null') return amountOf(key, text)
-  try { return parseJson(text) } catch { return text }
-}
-
-function jsonOf (text: string): unknown {
   try {
     return parseJson(text)
-  } catch (cause) { throw new SyntaxError(`valid JSON: ${(cause as Error).message}`) }
+  } catch {
+    return text
+  }
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return parseJson(text)
+  } catch (cause) {
+    throw new SyntaxError(`valid JSON: ${(cause as Error).message}`)
+  }
 }
 
 /**
@@ -98,9 +114,11 @@ function jsonOf (text: string): unknown {
  * @param forecast - what the role says that the write takes away; it gets the role as it was tried, if it was
  * @param losses - what else that role loses, for the same question
  */
-export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }> (
-  context: Context, options: SettingOptions & { readonly 'dry-run': boolean, readonly yes?: boolean },
-  before: (role: string) => Settings | undefined, write: (dryRun: boolean) => Promise<Reply>,
+export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }>(
+  context: Context,
+  options: SettingOptions & { readonly 'dry-run': boolean; readonly yes?: boolean },
+  before: (role: string) => Settings | undefined,
+  write: (dryRun: boolean) => Promise<Reply>,
   forecast: (tried: Written | undefined) => Promise<readonly string[]>,
   losses: (role: string) => readonly string[] = () => []
 ): Promise<Reply> {
@@ -110,16 +128,25 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const tried = keys.length > 0 || dryRun || asks ? await write(true).catch(error => skipTrial(error, dryRun)) : null
   const kept = tried?.item.role.config
   const ignored = keys.find(key => kept !== undefined && valueAt(kept, key) === undefined)
-  if (ignored !== undefined) throw usageError(`the role has no setting ${ignored}${didYouMean(ignored, Object.keys(kept ?? {}))}`)
+  if (ignored !== undefined)
+    throw usageError(`the role has no setting ${ignored}${didYouMean(ignored, Object.keys(kept ?? {}))}`)
   const given = config === undefined ? [] : Object.keys(parseJsonObject(config))
   const named = new Set([...given, ...[...keys, ...splitWords(unset)].map(key => key.split('.')[0])])
   const lostBy = ({ name, config: after }: Written): Array<[string, unknown]> =>
-    Object.entries(after === undefined ? {} : before(name) ?? {})
-      .filter(([key, value]) => !named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
+    Object.entries(after === undefined ? {} : (before(name) ?? {})).filter(
+      ([key, value]) => !named.has(key) && canonical(value) !== canonical(after?.[key] ?? null)
+    )
   const role = tried?.item.role
-  const resets = asks && role !== undefined
-    ? [...resetText(role.name, lostBy(role).map(([key]) => key)), ...losses(role.name)]
-    : []
+  const resets =
+    asks && role !== undefined
+      ? [
+          ...resetText(
+            role.name,
+            lostBy(role).map(([key]) => key)
+          ),
+          ...losses(role.name)
+        ]
+      : []
   const foreseen = await forecast(role)
   await announce(context, foreseen, { yes: !asks || resets.length > 0 })
   await confirm(context, resets.length === 0, role?.name ?? '', resets.join('; and '))
@@ -128,25 +155,40 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   await announce(context, reply.item.role.warnings?.filter(one => !foreseen.includes(one)) ?? [], { yes: true })
   const lost = lostBy(reply.item.role)
   for (const [key, value] of lost)
-    context.progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`)
-  if (lost.length > 0 && !dryRun) warnOfReset(context, reply.item.role.name, lost.map(([key]) => key))
+    context.progress.hint(
+      `(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`
+    )
+  if (lost.length > 0 && !dryRun)
+    warnOfReset(
+      context,
+      reply.item.role.name,
+      lost.map(([key]) => key)
+    )
   return reply
 }
 
-function warnOfReset ({ progress }: Context, role: string, keys: readonly string[]): void {
+function warnOfReset({ progress }: Context, role: string, keys: readonly string[]): void {
   progress.print(`warning: these settings of ${role} were reset: ${keys.join(', ')}`)
-  progress.hint(`To undo it: hivemind role update ${role} --rollback. To keep settings, change single ones with ` +
-    'role update --set, and nodes with role update --on.')
+  progress.hint(
+    `To undo it: hivemind role update ${role} --rollback. To keep settings, change single ones with ` +
+      'role update --set, and nodes with role update --on.'
+  )
 }
 
-const resetText = (role: string, keys: readonly string[]): readonly string[] => keys.length === 0
-  ? []
-  : [`reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`]
+const resetText = (role: string, keys: readonly string[]): readonly string[] =>
+  keys.length === 0
+    ? []
+    : [`reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`]
 
 /** Try a write only to see what it takes away. If it is refused, the write itself reports that. */
 export const tryQuietly = async (
-  { name, version }: Role, write: (dryRun: boolean) => Promise<{ readonly item: { readonly role: Written } }>
-): Promise<Written> => await write(true).then(({ item }) => item.role, (error: unknown) => {
-  if (error instanceof HivemindError) return { name, version }
-  throw error
-})
+  { name, version }: Role,
+  write: (dryRun: boolean) => Promise<{ readonly item: { readonly role: Written } }>
+): Promise<Written> =>
+  await write(true).then(
+    ({ item }) => item.role,
+    (error: unknown) => {
+      if (error instanceof HivemindError) return { name, version }
+      throw error
+    }
+  )

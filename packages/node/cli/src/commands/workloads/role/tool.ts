@@ -16,16 +16,21 @@ const LAST_OUTPUT_MS = 200
  * @param variables - added to its environment
  * @throws {HivemindError} the error of the tool
  */
-export async function roleTool<Result> (words: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<Result> {
+export async function roleTool<Result>(words: readonly string[], variables: NodeJS.ProcessEnv = {}): Promise<Result> {
   const tool = fileURLToPath(import.meta.resolve('@hivemind/role/tool'))
   const child = spawn(process.execPath, [...process.execArgv, tool, ...words], {
-    env: { ...process.env, ...variables }, stdio: ['ignore', 'pipe', 'inherit']
+    env: { ...process.env, ...variables },
+    stdio: ['ignore', 'pipe', 'inherit']
   })
   let text = ''
-  child.stdout.on('data', chunk => { text += String(chunk) })
+  child.stdout.on('data', chunk => {
+    text += String(chunk)
+  })
   const code = await new Promise<number | null>(resolve => {
     // A process that the role started may keep the output open after the tool has exited.
-    child.on('close', resolve).on('exit', code => { setTimeout(resolve, LAST_OUTPUT_MS, code) })
+    child.on('close', resolve).on('exit', code => {
+      setTimeout(resolve, LAST_OUTPUT_MS, code)
+    })
   })
   child.stdout.destroy()
   const last = text.trimEnd().split('\n').at(-1) ?? ''
@@ -35,8 +40,12 @@ export async function roleTool<Result> (words: readonly string[], variables: Nod
   return result
 }
 
-function parsed (text: string): unknown {
-  try { return JSON.parse(text) } catch { return null }
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return null
+  }
 }
 
 const isError = (value: unknown): value is ErrorDetails =>
@@ -55,16 +64,18 @@ export interface RoleTestResult {
   }>
 }
 
-export async function testRole (path: string): Promise<RoleTestResult> {
+export async function testRole(path: string): Promise<RoleTestResult> {
   const directory = temporaryDirectory('role', dirname(path))
   try {
     const code = namesTarball(path) ? await unpack(path, join(directory, 'code')) : path
     return await roleTool<RoleTestResult>(['test', code], { TMPDIR: directory })
-  } finally { rmSync(directory, { recursive: true, force: true }) }
+  } finally {
+    rmSync(directory, { recursive: true, force: true })
+  }
 }
 
 /** Unpack what the nodes would get of a tarball, after the same checks. @returns the directory */
-async function unpack (tarball: string, directory: string): Promise<string> {
+async function unpack(tarball: string, directory: string): Promise<string> {
   const [{ packTarball }, { extract }] = await Promise.all([import('../../../roles/pack-role.ts'), import('tar')])
   const { archive } = await packTarball(tarball)
   mkdirSync(directory)
@@ -72,4 +83,8 @@ async function unpack (tarball: string, directory: string): Promise<string> {
   return directory
 }
 
-export interface ScaffoldResult { readonly name: string, readonly directory: string, readonly files: readonly string[] }
+export interface ScaffoldResult {
+  readonly name: string
+  readonly directory: string
+  readonly files: readonly string[]
+}

@@ -18,22 +18,30 @@ import { distributeSource, type RoleSource, type SourceOptions } from '../../../
 const READY_MS = 120_000
 
 /** @param go - true to resume the update, false to abort it */
-export async function resumeOrAbort (
-  context: Context, role: Role, go: boolean, reason: string | undefined
+export async function resumeOrAbort(
+  context: Context,
+  role: Role,
+  go: boolean,
+  reason: string | undefined
 ): Promise<void> {
   const { name } = role
   const client = await context.client()
   const reply = await client.call('role-update-decide', { params: { name }, body: { go, ...reasonOf(reason) } })
   showWritten(context, reply, go ? `resumed the update of ${name}` : `returned ${name} to ${reply.item.role.version}`)
   if (go && role.update?.source.type === 'archive')
-    context.progress.print('warning: this is the code that was packed when the update began. For changed code, use ' +
-      '--abort and update again.')
+    context.progress.print(
+      'warning: this is the code that was packed when the update began. For changed code, use ' +
+        '--abort and update again.'
+    )
   if (!go && isInPlace(role)) context.progress.hint(codeNote(role))
 }
 
 /** A user who only wants to see an update that is over must not start another one. Scripts go on without a question. */
-export async function confirmAgain (context: Context, yes: boolean, { name, version, source }: Role): Promise<void> {
-  const { io: { stdin, stderr }, output } = context
+export async function confirmAgain(context: Context, yes: boolean, { name, version, source }: Role): Promise<void> {
+  const {
+    io: { stdin, stderr },
+    output
+  } = context
   if (stdin.isTTY !== true || stderr.isTTY !== true || output.form !== 'table') return
   context.progress.print(`No update of ${name} is running; its version is ${version}.`)
   await confirm(context, yes, name, `roll out ${source.packedFrom ?? source.at} again, one node at a time`)
@@ -42,8 +50,11 @@ export async function confirmAgain (context: Context, yes: boolean, { name, vers
 export const isInPlace = ({ source }: Role): boolean => source.type !== 'archive' && shippedRoleAt(source) === undefined
 
 /** @param text - SOURCE; empty for what is in the directory of the role now, null for the same code */
-export async function nextSource (
-  context: Context, client: Client, { source }: Role, text: string | null,
+export async function nextSource(
+  context: Context,
+  client: Client,
+  { source }: Role,
+  text: string | null,
   options: SourceOptions & { readonly 'dry-run': boolean }
 ): Promise<RoleSource> {
   if (text !== null && text !== '') return await distributeSource(context, client, text, options, options['dry-run'])
@@ -57,9 +68,10 @@ export async function nextSource (
  * Choose what `--rollback` restores. If `role enable` has just reset the settings, those come back. Otherwise the
  * previous version of the code is preferred, because rolling back settings twice would only swap them again.
  */
-export async function previousOf (
-  context: Context, role: Role
-): Promise<{ readonly source: RoleSource, readonly config: Role['config'] }> {
+export async function previousOf(
+  context: Context,
+  role: Role
+): Promise<{ readonly source: RoleSource; readonly config: Role['config'] }> {
   const { name, source, previous } = role
   const earlier = await earlierSettings(await context.client(), role).catch((error: unknown) => {
     if (lacksRoute(error)) return null
@@ -68,9 +80,11 @@ export async function previousOf (
   if (earlier !== null && (earlier.wereReset || previous == null)) return { source, config: earlier.config }
   if (previous != null) return { source: previous.source, config: previous.config }
   const problem = `no earlier version of ${name} is kept, and the log of this node has no earlier settings for this one`
-  throw new HivemindError(errorOf('HIVE_CLI_USAGE', problem, {
-    hint: `Name its directory: hivemind role update ${name} DIR. For settings, try a node that has been a member longer.`
-  }))
+  throw new HivemindError(
+    errorOf('HIVE_CLI_USAGE', problem, {
+      hint: `Name its directory: hivemind role update ${name} DIR. For settings, try a node that has been a member longer.`
+    })
+  )
 }
 
 interface NodeOptions {
@@ -83,14 +97,16 @@ interface NodeOptions {
   readonly reason: string | undefined
 }
 
-export async function changeNodes (context: Context, name: string, options: NodeOptions): Promise<ExitCode> {
+export async function changeNodes(context: Context, name: string, options: NodeOptions): Promise<ExitCode> {
   const { on, selector = '', wait = READY_MS, detach, reason, 'dry-run': dryRun } = options
   const members = splitWords(on ?? '')
   if (on !== undefined && members.length === 0) throw usageError('--on names no node', 'For all nodes, use -l "".')
   const client = await context.client()
-  const write = async (isTried: boolean) => await client.call('role-update', {
-    params: { name }, body: { nodes: { members, selector }, ...dryRunOf(isTried), ...reasonOf(reason) }
-  })
+  const write = async (isTried: boolean) =>
+    await client.call('role-update', {
+      params: { name },
+      body: { nodes: { members, selector }, ...dryRunOf(isTried), ...reasonOf(reason) }
+    })
   const trial = await write(true)
   const [{ item: present }, nodes] = await Promise.all([
     client.call('role-show', { params: { name } }),
@@ -125,7 +141,7 @@ interface EarlierSettings {
 }
 
 /** @returns null if the last change was one of the code, or if the log of this node tells of none */
-async function earlierSettings (client: Client, role: Role): Promise<EarlierSettings | null> {
+async function earlierSettings(client: Client, role: Role): Promise<EarlierSettings | null> {
   let later = { from: role.revision, type: '' }
   let isAborted = false
   for await (const { type, payload } of entriesOf(client, role)) {
@@ -134,7 +150,7 @@ async function earlierSettings (client: Client, role: Role): Promise<EarlierSett
       readonly enables?: readonly Revision[]
     }
     if (type === 'role-update-decided' && body.role === role.name && body.go === false) isAborted = true
-    const written = type === 'role-enabled' || type === 'role-update-begun' ? [body as Revision] : body.enables ?? []
+    const written = type === 'role-enabled' || type === 'role-update-begun' ? [body as Revision] : (body.enables ?? [])
     const revision = written.find(one => one.role === role.name)
     if (revision === undefined) continue
     const isVoid = revision.from >= later.from || (isAborted && type === 'role-update-begun')
@@ -150,11 +166,11 @@ async function earlierSettings (client: Client, role: Role): Promise<EarlierSett
 }
 
 /** Entries that name a role, the latest first. */
-async function * entriesOf (client: Client, { name, changedIndex }: Role): AsyncGenerator<LogRow, void, void> {
-  for (let through: number | null = changedIndex; through !== null;) {
-    const query: { object: string, through: number } = { object: name, through }
+async function* entriesOf(client: Client, { name, changedIndex }: Role): AsyncGenerator<LogRow, void, void> {
+  for (let through: number | null = changedIndex; through !== null; ) {
+    const query: { object: string; through: number } = { object: name, through }
     const { items, page } = await client.call('log-search', { query })
-    yield * items.filter(({ kind }) => kind === 'decision')
+    yield* items.filter(({ kind }) => kind === 'decision')
     through = page.next
   }
 }

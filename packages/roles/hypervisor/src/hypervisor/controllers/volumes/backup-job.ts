@@ -3,7 +3,13 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
-  type BackupJob, type BackupPart, expectNotKept, keepsDisks, matchesInstallation, permits, reasonsAgainst,
+  type BackupJob,
+  type BackupPart,
+  expectNotKept,
+  keepsDisks,
+  matchesInstallation,
+  permits,
+  reasonsAgainst,
   refusalText
 } from '@hivemind/contracts'
 import { isQemuMachine, isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
@@ -30,7 +36,10 @@ export interface BackupNode extends NodeAccess {
   readonly conversionFailure: (volume: Volume) => string
 }
 
-export interface Saved { readonly at: number, readonly parts: BackupPart[] }
+export interface Saved {
+  readonly at: number
+  readonly parts: BackupPart[]
+}
 
 /** Where jobs put together what restic reads. @param main - the directory of the role */
 export const backupsIn = (main: string): string => join(main, 'backups')
@@ -39,12 +48,12 @@ export class Job {
   readonly #node: BackupNode
   readonly #repository: Repository
 
-  constructor (node: BackupNode, repository: Repository) {
+  constructor(node: BackupNode, repository: Repository) {
     this.#node = node
     this.#repository = repository
   }
 
-  async run ({ guests, from, images, restoreImages }: BackupJob): Promise<Saved> {
+  async run({ guests, from, images, restoreImages }: BackupJob): Promise<Saved> {
     const repository = this.#repository
     for (const image of restoreImages) await restoreImage(repository, image, this.#node.images)
     const vms: Vm[] = []
@@ -52,14 +61,15 @@ export class Job {
     const machine = vms.find(vm => !isVolume(vm))
     if (machine !== undefined && (!isQemuMachine(machine) || vms.length > 1))
       throw new Error(`${machine.name}: a backup has either volumes or one virtual machine`)
-    const { at, parts } =
-      await (machine === undefined ? this.#saveVolumes(vms.filter(isVolume), from) : this.#saveMachine(machine))
+    const { at, parts } = await (machine === undefined
+      ? this.#saveVolumes(vms.filter(isVolume), from)
+      : this.#saveMachine(machine))
     for (const sha256 of images) parts.push(await saveImage(repository, sha256, this.#node.images))
     return { at, parts: await repository.confirm(parts) }
   }
 
   /** @throws unless the log has the guest on this node, and describes the disks that are here */
-  #find (id: string): Vm {
+  #find(id: string): Vm {
     const [vm, node] = [this.#node.lookup.find(id), this.#node.services()]
     if (vm?.parent !== node.self) throw new Error(`${vm?.name ?? id} is not on this node`)
     // `#awaitReady` gives the other reasons time to pass.
@@ -68,19 +78,19 @@ export class Job {
     return vm
   }
 
-  #isComplete (vm: Vm): boolean {
+  #isComplete(vm: Vm): boolean {
     const fact = this.#node.worker(vm.id)?.fact
     const isIdle = isVolume(vm) ? fact?.state === 'stopped' : fact?.state !== 'unknown'
     return permits(vm, 'backup') && matchesInstallation(vm, fact) && isIdle && this.#node.services().isCurrent(vm)
   }
 
-  #fileOf ({ id, volumeName }: Volume): VolumeFile {
+  #fileOf({ id, volumeName }: Volume): VolumeFile {
     this.#find(id) // A restore may have given the name to another volume.
     return this.#node.volume(volumeName)
   }
 
   /** The first backup of a volume waits for its conversion. */
-  async #awaitReady (id: string): Promise<Vm> {
+  async #awaitReady(id: string): Promise<Vm> {
     const { signal, advance } = this.#repository.use
     for (const endMs = performance.now() + READY_MS; ; await delay(POLL_MS, undefined, { signal })) {
       const vm = this.#find(id)
@@ -96,7 +106,7 @@ export class Job {
   }
 
   /** @returns the time as of which the snapshots have the data */
-  async #take (snapshots: ReadonlyMap<Volume, VolumeSnapshot>, from: BackupJob['from']): Promise<number> {
+  async #take(snapshots: ReadonlyMap<Volume, VolumeSnapshot>, from: BackupJob['from']): Promise<number> {
     const all = [...snapshots.values()]
     if (from !== undefined) {
       // Saving changes a snapshot, and may have to be repeated, so it works on a copy.
@@ -112,7 +122,7 @@ export class Job {
     return at
   }
 
-  async #saveVolumes (volumes: readonly Volume[], from: BackupJob['from']): Promise<Saved> {
+  async #saveVolumes(volumes: readonly Volume[], from: BackupJob['from']): Promise<Saved> {
     const snapshots = new Map<Volume, VolumeSnapshot>()
     try {
       for (const volume of volumes) snapshots.set(volume, await openSnapshot(() => this.#fileOf(volume), 'backup'))
@@ -121,8 +131,12 @@ export class Job {
       const at = await this.#take(snapshots, from)
       const parts: BackupPart[] = []
       for (const [{ id, volumeName: name }, snapshot] of snapshots) {
-        parts.push(await this.#withWork(id, async work =>
-          await saveVolume(this.#repository, { name, snapshot, at, work }, signal)))
+        parts.push(
+          await this.#withWork(
+            id,
+            async work => await saveVolume(this.#repository, { name, snapshot, at, work }, signal)
+          )
+        )
         await snapshot.release()
       }
       return { at, parts }
@@ -130,10 +144,12 @@ export class Job {
       for (const [{ volumeName }, { signal }] of snapshots)
         if (signal.aborted) throw new Error(`${volumeName}: ${(signal.reason as Error).message}`, { cause })
       throw cause
-    } finally { await Promise.all([...snapshots.values()].map(one => one.release())) }
+    } finally {
+      await Promise.all([...snapshots.values()].map(one => one.release()))
+    }
   }
 
-  async #saveMachine (machine: Vm): Promise<Saved> {
+  async #saveMachine(machine: Vm): Promise<Saved> {
     const { signal } = this.#repository.use
     const { images, driver } = this.#node.services()
     return await this.#withWork(machine.id, async work => {
@@ -145,14 +161,13 @@ export class Job {
         return await this.#whileFilling([guest.place.disks, work], copyMachine(guest, image, work, signal))
       })
       const now = this.#node.lookup.find(machine.id)
-      if (!keepsDisks(machine, now))
-        throw new Error(`${machine.name} was wiped while it was copied`)
+      if (!keepsDisks(machine, now)) throw new Error(`${machine.name} was wiped while it was copied`)
       return { at, parts: [await saveMachine(this.#repository, machine, disks, work)] }
     })
   }
 
   /** Report the growth of these directories as the progress of a copy. */
-  async #whileFilling<Result> (directories: readonly string[], copy: Promise<Result>): Promise<Result> {
+  async #whileFilling<Result>(directories: readonly string[], copy: Promise<Result>): Promise<Result> {
     let last = Infinity
     const measure = async (): Promise<void> => {
       const bytes = (await Promise.all(directories.map(usedBytes))).reduce((sum, one) => sum + one)
@@ -160,13 +175,21 @@ export class Job {
       last = bytes
     }
     const watch = setInterval(() => void measure(), MEASURE_MS)
-    try { return await copy } finally { clearInterval(watch) }
+    try {
+      return await copy
+    } finally {
+      clearInterval(watch)
+    }
   }
 
-  async #withWork<Result> (id: string, use: (directory: string) => Promise<Result>): Promise<Result> {
+  async #withWork<Result>(id: string, use: (directory: string) => Promise<Result>): Promise<Result> {
     const directory = join(backupsIn(this.#node.directory()), id)
     await removeTree(directory)
     mkdirSync(directory, { recursive: true, mode: 0o700 })
-    try { return await use(directory) } finally { await removeTree(directory) }
+    try {
+      return await use(directory)
+    } finally {
+      await removeTree(directory)
+    }
   }
 }

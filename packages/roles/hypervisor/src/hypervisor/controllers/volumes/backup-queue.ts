@@ -36,8 +36,10 @@ export class BackupJobs {
   readonly #cleaned: Promise<void>
   #publishedAtMs = 0
 
-  constructor (
-    node: BackupNode, publish: (facts: Readonly<Record<string, BackupJobFact>>) => void, signal: AbortSignal
+  constructor(
+    node: BackupNode,
+    publish: (facts: Readonly<Record<string, BackupJobFact>>) => void,
+    signal: AbortSignal
   ) {
     this.#node = node
     this.#publish = publish
@@ -46,7 +48,7 @@ export class BackupJobs {
   }
 
   /** Queue new jobs, and cancel those whose resource is gone. */
-  update (rows: readonly ResourceRow[]): void {
+  update(rows: readonly ResourceRow[]): void {
     const gone = [...this.#jobs].filter(([id]) => !rows.some(row => row.id === id))
     const added = rows.filter(({ id }) => !this.#jobs.has(id))
     for (const [id, { end }] of gone) {
@@ -62,11 +64,15 @@ export class BackupJobs {
   }
 
   /** Resolves when all snapshots are released, after the signal was aborted. */
-  async ended (): Promise<void> { await Promise.all([this.#cleaned, this.#queue.onIdle()]) }
+  async ended(): Promise<void> {
+    await Promise.all([this.#cleaned, this.#queue.onIdle()])
+  }
 
-  get #cacheDir (): string { return join(this.#node.directory(), 'restic-cache') }
+  get #cacheDir(): string {
+    return join(this.#node.directory(), 'restic-cache')
+  }
 
-  async #run ({ id, definition }: ResourceRow, progress: Progress): Promise<void> {
+  async #run({ id, definition }: ResourceRow, progress: Progress): Promise<void> {
     const signal = AbortSignal.any([this.#signal, progress.end.signal])
     await this.#cleaned
     try {
@@ -90,37 +96,45 @@ export class BackupJobs {
       await pruneCachedSnapshots(this.#cacheDir, Date.now()).catch((error: Error) => this.#warn(error))
   }
 
-  async #carryOut (id: string, job: BackupJob, progress: Progress, signal: AbortSignal): Promise<Saved> {
+  async #carryOut(id: string, job: BackupJob, progress: Progress, signal: AbortSignal): Promise<Saved> {
     signal.throwIfAborted()
     progress.isQueued = false
     const repository = new Repository(await this.#node.services().secret(job.secret), {
       onDamage: () => this.#node.services().reportDamage(job.secret),
-      signal, cacheDir: this.#cacheDir, tags: [`job=${factName(id)}`], advance: bytes => this.#advance(progress, bytes)
+      signal,
+      cacheDir: this.#cacheDir,
+      tags: [`job=${factName(id)}`],
+      advance: bytes => this.#advance(progress, bytes)
     })
     return await new Job(this.#node, repository).run(job)
   }
 
   /** Queued jobs count as advancing too, so that the backup role does not take them for stuck. */
-  #advance (progress: Progress, bytes: number): void {
+  #advance(progress: Progress, bytes: number): void {
     progress.doneBytes += bytes
     if (bytes === 0 || performance.now() - this.#publishedAtMs < PUBLISH_MS) return
     for (const other of this.#jobs.values()) if (other.isQueued) other.doneBytes++
     this.#publishFacts()
   }
 
-  #publishFacts (): void {
+  #publishFacts(): void {
     if (this.#signal.aborted) return
     this.#publishedAtMs = performance.now()
-    const facts = [...this.#jobs].map(([id, { result, doneBytes }]) =>
-      [factName(id), result ?? { state: 'running', doneBytes }] as const)
-    try { this.#publish(Object.fromEntries(facts)) } catch (error) {
+    const facts = [...this.#jobs].map(
+      ([id, { result, doneBytes }]) => [factName(id), result ?? { state: 'running', doneBytes }] as const
+    )
+    try {
+      this.#publish(Object.fromEntries(facts))
+    } catch (error) {
       this.#node.services().log('error', `cannot tell others about backups: ${(error as Error).message}`)
     }
   }
 
-  async #remove (directory: string): Promise<void> {
+  async #remove(directory: string): Promise<void> {
     await removeTree(directory).catch((error: Error) => this.#warn(error))
   }
 
-  #warn ({ message }: Error): void { this.#node.services().log('warn', message) }
+  #warn({ message }: Error): void {
+    this.#node.services().log('warn', message)
+  }
 }

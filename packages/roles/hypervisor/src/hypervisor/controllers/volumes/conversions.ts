@@ -45,16 +45,17 @@ export class Conversions {
   readonly #work = new Map<string, Promise<void>>()
   #vms: readonly Vm[] = []
 
-  constructor (node: Node, guests: Pick<Guests, 'get'>, signal: AbortSignal) {
+  constructor(node: Node, guests: Pick<Guests, 'get'>, signal: AbortSignal) {
     this.#node = node
     this.#guests = guests
     this.#signal = signal
   }
 
   /** @param vms - the guests that the log puts on this node */
-  update (vms: readonly Vm[]): void {
-    this.#vms = vms.filter(vm => vm.parent === this.#node.self)
-      .filter(vm => isVolume(vm) ? permits(vm, 'convert') : !isMoving(vm))
+  update(vms: readonly Vm[]): void {
+    this.#vms = vms
+      .filter(vm => vm.parent === this.#node.self)
+      .filter(vm => (isVolume(vm) ? permits(vm, 'convert') : !isMoving(vm)))
     const volumes = new Map(this.#vms.filter(isVolume).map(one => [keyOf(one), one]))
     for (const [key, { end }] of this.#all) {
       if (volumes.has(key)) continue
@@ -64,31 +65,38 @@ export class Conversions {
     for (const [key, volume] of volumes) {
       if (this.#all.has(key)) continue
       const conversion = { volume, end: new AbortController(), isPrepared: false, failure: '' }
-      const work: Promise<void> = this.#run(conversion, this.#work.get(volume.id))
-        .finally(() => { if (this.#work.get(volume.id) === work) this.#work.delete(volume.id) })
+      const work: Promise<void> = this.#run(conversion, this.#work.get(volume.id)).finally(() => {
+        if (this.#work.get(volume.id) === work) this.#work.delete(volume.id)
+      })
       this.#all.set(key, conversion)
       this.#work.set(volume.id, work)
     }
   }
 
   /** Resolves when no file is written any more, after the signal was aborted. */
-  async ended (): Promise<void> { await Promise.all(this.#work.values()) }
+  async ended(): Promise<void> {
+    await Promise.all(this.#work.values())
+  }
 
   /** Whether the guest must be stopped, because one of its volumes is being converted. */
-  needsStopped (vm: Vm): boolean {
-    return [...this.#all.values()].some(({ volume, isPrepared }) =>
-      isPrepared && uses(vm, volume) && this.#blockerOf(volume) === undefined)
+  needsStopped(vm: Vm): boolean {
+    return [...this.#all.values()].some(
+      ({ volume, isPrepared }) => isPrepared && uses(vm, volume) && this.#blockerOf(volume) === undefined
+    )
   }
 
   /** Why a volume is not being converted; empty if it is, or need not be. */
-  failureOf (volume: Volume): string { return this.#all.get(keyOf(volume))?.failure ?? '' }
+  failureOf(volume: Volume): string {
+    return this.#all.get(keyOf(volume))?.failure ?? ''
+  }
 
-  problems (node: string): readonly Problem[] {
-    return [...this.#all.values()].filter(({ failure }) => failure !== '')
+  problems(node: string): readonly Problem[] {
+    return [...this.#all.values()]
+      .filter(({ failure }) => failure !== '')
       .map(({ volume, failure }) => conversionProblem(volume, node, failure))
   }
 
-  async #run (conversion: Conversion, before: Promise<void> | undefined): Promise<void> {
+  async #run(conversion: Conversion, before: Promise<void> | undefined): Promise<void> {
     await before
     const { volume, end } = conversion
     const signal = AbortSignal.any([this.#signal, end.signal])
@@ -105,7 +113,7 @@ export class Conversions {
     }
   }
 
-  async #attempt (conversion: Conversion, signal: AbortSignal): Promise<void> {
+  async #attempt(conversion: Conversion, signal: AbortSignal): Promise<void> {
     const { volume } = conversion
     const find = (): VolumeFile => {
       signal.throwIfAborted()
@@ -123,17 +131,19 @@ export class Conversions {
       this.#wake(volume)
       await this.#convertOnceUnmounted(conversion, find, signal)
       this.#node.log('info', `${volume.name}: it is converted`)
-    } finally { await dropConversion(found) }
+    } finally {
+      await dropConversion(found)
+    }
   }
 
   /**
    * @throws if the file stays mounted after the replicas have had time to stop. Something else then uses it, and the
    *   replicas must not stay down for that
    */
-  async #convertOnceUnmounted (conversion: Conversion, find: () => VolumeFile, signal: AbortSignal): Promise<void> {
+  async #convertOnceUnmounted(conversion: Conversion, find: () => VolumeFile, signal: AbortSignal): Promise<void> {
     const { volume } = conversion
     const limitMs = unmountLimitMs(this.#usersOf(volume), this.#node.shutdownMs())
-    for (let sinceMs = performance.now(); performance.now() < sinceMs + limitMs;) {
+    for (let sinceMs = performance.now(); performance.now() < sinceMs + limitMs; ) {
       const blocker = this.#blockerOf(volume)
       const hint = blocker?.type === 'container' ? `; restart it: hivemind vm reboot ${blocker.name}` : ''
       conversion.failure = blocker === undefined ? '' : `${blocker.name} still uses it${hint}`
@@ -144,19 +154,24 @@ export class Conversions {
     throw new Error('it stays mounted although its replicas were stopped')
   }
 
-  #settle (conversion: Conversion, failure: string): void {
+  #settle(conversion: Conversion, failure: string): void {
     if (conversion.isPrepared) this.#wake(conversion.volume)
     conversion.isPrepared = false
     conversion.failure = failure
   }
 
-  #usersOf (volume: Volume): readonly Vm[] { return this.#vms.filter(vm => uses(vm, volume)) }
-
-  /** A running container that uses the volume, and that this node may not interrupt. */
-  #blockerOf (volume: Volume): Vm | undefined {
-    return this.#usersOf(volume)
-      .find(vm => !isServiceReplica(vm) && HAS_PROCESS.has(this.#guests.get(vm.id)?.fact?.state))
+  #usersOf(volume: Volume): readonly Vm[] {
+    return this.#vms.filter(vm => uses(vm, volume))
   }
 
-  #wake (volume: Volume): void { for (const { id } of [volume, ...this.#usersOf(volume)]) this.#guests.get(id)?.wake() }
+  /** A running container that uses the volume, and that this node may not interrupt. */
+  #blockerOf(volume: Volume): Vm | undefined {
+    return this.#usersOf(volume).find(
+      vm => !isServiceReplica(vm) && HAS_PROCESS.has(this.#guests.get(vm.id)?.fact?.state)
+    )
+  }
+
+  #wake(volume: Volume): void {
+    for (const { id } of [volume, ...this.#usersOf(volume)]) this.#guests.get(id)?.wake()
+  }
 }

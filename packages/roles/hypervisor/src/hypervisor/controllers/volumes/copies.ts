@@ -55,13 +55,13 @@ export class VolumeCopies {
   readonly #stages: Map<string, Stage>
 
   /** @param before - that of the role's previous run, whose stages other nodes may not have read yet */
-  constructor (node: VolumeCopiesOptions, before?: VolumeCopies) {
+  constructor(node: VolumeCopiesOptions, before?: VolumeCopies) {
     this.#node = node
     this.#stages = new Map(before === undefined ? [] : before.#stages)
   }
 
   /** The stages for the other nodes, which read them in the topic of moves. */
-  facts (): Readonly<Record<string, MoveFact>> {
+  facts(): Readonly<Record<string, MoveFact>> {
     for (const id of this.#stages.keys()) if (!this.#node.view().vms.has(id)) this.#stages.delete(id)
     return Object.fromEntries([...this.#stages].map(([id, copying]) => [nameOf(id), { move: 0, copying }]))
   }
@@ -71,7 +71,7 @@ export class VolumeCopies {
    *
    * @returns when the originals were frozen, in milliseconds since 1970
    */
-  async take (place: DiskPlace, signal: AbortSignal): Promise<number> {
+  async take(place: DiskPlace, signal: AbortSignal): Promise<number> {
     const { id, copy: { set = '' } = {} } = place.vm
     if (existsSync(markOf(place))) {
       this.#publishStage([id], 'failed')
@@ -79,13 +79,13 @@ export class VolumeCopies {
     }
     const places = this.#attempts.get(set)?.places ?? new Map<string, DiskPlace>()
     places.set(id, place)
-    const done = this.#attempts.get(set)?.done ??
-      this.#attempt(place.vm, places, signal).finally(() => this.#attempts.delete(set))
+    const done =
+      this.#attempts.get(set)?.done ?? this.#attempt(place.vm, places, signal).finally(() => this.#attempts.delete(set))
     this.#attempts.set(set, { places, done })
     return await done
   }
 
-  async #attempt (first: Vm, places: ReadonlyMap<string, DiskPlace>, signal: AbortSignal): Promise<number> {
+  async #attempt(first: Vm, places: ReadonlyMap<string, DiskPlace>, signal: AbortSignal): Promise<number> {
     const { count = 0 } = first.copy ?? {}
     await this.#until(first, signal, () => this.#setOf(first).length >= count)
     const members = this.#setOf(first).filter(({ copy }) => copy?.of !== undefined)
@@ -113,7 +113,7 @@ export class VolumeCopies {
     }
   }
 
-  async #begin (place: DiskPlace, signal: AbortSignal): Promise<Copy> {
+  async #begin(place: DiskPlace, signal: AbortSignal): Promise<Copy> {
     const original = await this.#find(place.vm, signal)
     const { snapshots } = formatOf(original)
     if (snapshots === null) return new FileCopy(original, volumeFile(place))
@@ -121,8 +121,12 @@ export class VolumeCopies {
   }
 
   /** Pause, freeze and copy. Writes wait only during this part. @returns when the originals were frozen */
-  async #capture (
-    first: Vm, copies: readonly Copy[], elsewhere: readonly Vm[], signal: AbortSignal, publishFrozen: () => void
+  async #capture(
+    first: Vm,
+    copies: readonly Copy[],
+    elsewhere: readonly Vm[],
+    signal: AbortSignal,
+    publishFrozen: () => void
   ): Promise<number> {
     const { freezeSeconds = 0 } = first.copy ?? {}
     const files = copies.filter(copy => copy instanceof FileCopy)
@@ -132,51 +136,58 @@ export class VolumeCopies {
     let frozenAt = 0
     // Pause before freezing, because a process that waits for a frozen file system cannot be paused.
     await this.#node.pauseUsers(paused, freezeSeconds, async resume => {
-      await whileFrozen(files.map(({ original }) => original), freezeSeconds, async thawed => {
-        frozenAt = Date.now()
-        const either = AbortSignal.any([signal, thawed])
-        const allFrozen = async (): Promise<void> =>
-          await this.#until(first, either, () => this.#haveReached(elsewhere, ['frozen']))
-        publishFrozen()
-        await Promise.all(snapshots.map(({ snapshot }) => snapshot.take()))
-        if (paused.length > 0) await allFrozen().then(resume)
-        for (const copy of files) await copy.fill(() => this.#expectUseful(first, elsewhere, either))
-        await allFrozen()
-      })
+      await whileFrozen(
+        files.map(({ original }) => original),
+        freezeSeconds,
+        async thawed => {
+          frozenAt = Date.now()
+          const either = AbortSignal.any([signal, thawed])
+          const allFrozen = async (): Promise<void> =>
+            await this.#until(first, either, () => this.#haveReached(elsewhere, ['frozen']))
+          publishFrozen()
+          await Promise.all(snapshots.map(({ snapshot }) => snapshot.take()))
+          if (paused.length > 0) await allFrozen().then(resume)
+          for (const copy of files) await copy.fill(() => this.#expectUseful(first, elsewhere, either))
+          await allFrozen()
+        }
+      )
     })
     return frozenAt
   }
 
-  #setOf ({ copy }: Vm): readonly Vm[] {
-    return [...this.#node.view().vms.values()].filter(({ definition }) => 'copy' in definition).map(readVm)
-      .filter(vm => typeof vm !== 'string').filter(vm => vm.copy?.set === copy?.set)
+  #setOf({ copy }: Vm): readonly Vm[] {
+    return [...this.#node.view().vms.values()]
+      .filter(({ definition }) => 'copy' in definition)
+      .map(readVm)
+      .filter(vm => typeof vm !== 'string')
+      .filter(vm => vm.copy?.set === copy?.set)
   }
 
   /** @throws when one of their nodes has given up */
-  #stagesOf (copies: readonly Vm[]): ReadonlyArray<Stage | undefined> {
+  #stagesOf(copies: readonly Vm[]): ReadonlyArray<Stage | undefined> {
     const { others } = this.#node.view()
     const stages = copies.map(({ id, parent }) => others.find(one => one.id === parent)?.moves[nameOf(id)]?.copying)
     if (stages.includes('failed')) throw new Error('another node cannot copy its volumes')
     return stages
   }
 
-  #haveReached (copies: readonly Vm[], wanted: readonly Stage[]): boolean {
+  #haveReached(copies: readonly Vm[], wanted: readonly Stage[]): boolean {
     return this.#stagesOf(copies).every(stage => stage !== undefined && wanted.includes(stage))
   }
 
-  #expectWanted ({ id }: Vm): void {
+  #expectWanted({ id }: Vm): void {
     if (!this.#node.view().vms.has(id)) throw new DisksBusyError('it is no longer wanted')
   }
 
   /** Writes must not wait for a copy that nobody will use. */
-  #expectUseful (first: Vm, elsewhere: readonly Vm[], signal: AbortSignal): void {
+  #expectUseful(first: Vm, elsewhere: readonly Vm[], signal: AbortSignal): void {
     signal.throwIfAborted()
     this.#expectWanted(first)
     this.#stagesOf(elsewhere)
   }
 
   /** @throws when the copy is no longer wanted */
-  async #until (copy: Vm, signal: AbortSignal, condition: () => boolean): Promise<void> {
+  async #until(copy: Vm, signal: AbortSignal, condition: () => boolean): Promise<void> {
     while (!condition()) {
       this.#expectWanted(copy)
       await delay(POLL_MS, undefined, { signal })
@@ -184,15 +195,17 @@ export class VolumeCopies {
   }
 
   /** @returns the file of the original */
-  async #find ({ copy }: Vm, signal: AbortSignal): Promise<string> {
+  async #find({ copy }: Vm, signal: AbortSignal): Promise<string> {
     for (const endMs = performance.now() + ORIGINAL_MS; ; await delay(POLL_MS, undefined, { signal })) {
-      try { return this.#node.volume(copy?.of ?? '').file } catch (error) {
+      try {
+        return this.#node.volume(copy?.of ?? '').file
+      } catch (error) {
         if (!(error instanceof DisksBusyError) || performance.now() > endMs) throw error
       }
     }
   }
 
-  #publishStage (ids: Iterable<string>, stage: Stage): void {
+  #publishStage(ids: Iterable<string>, stage: Stage): void {
     for (const id of ids) this.#stages.set(id, stage)
     this.#node.changed()
   }

@@ -12,16 +12,21 @@ const BRAKING_MIB = 256
 /** Containers that leave this share of the free space during the step are slow enough to go on. */
 const SLOW_SHARE = 0.9
 
-function freeMiBAt (point: string): number {
+function freeMiBAt(point: string): number {
   try {
     const { sizeMiB, usedPercent } = fillAt(point)
     return sizeMiB * (1 - usedPercent / 100)
-  } catch { return Infinity } // Its container does not run.
+  } catch {
+    return Infinity
+  } // Its container does not run.
 }
 
 /** The step never waits for a pause, nor one pause for another, because the worker of a container may be busy. */
-export async function brakeDuring (
-  step: Promise<void>, points: readonly string[], users: readonly VolumeUser[], warn: (message: string) => void
+export async function brakeDuring(
+  step: Promise<void>,
+  points: readonly string[],
+  users: readonly VolumeUser[],
+  warn: (message: string) => void
 ): Promise<void> {
   const freeMiB = (): number => Math.min(...points.map(freeMiBAt))
   const limitMiB = Math.min(BRAKING_MIB, freeMiB() * SLOW_SHARE)
@@ -30,8 +35,9 @@ export async function brakeDuring (
   // The caller reports a step that fails.
   const awaitStep = async (): Promise<void> => await step.catch(() => {})
   for (const user of users) {
-    pauseUsers([user], PAUSE_SECONDS, awaitStep)
-      .catch((error: Error) => warn(`${user.vm.name} may fill its disk before that has grown: ${error.message}`))
+    pauseUsers([user], PAUSE_SECONDS, awaitStep).catch((error: Error) =>
+      warn(`${user.vm.name} may fill its disk before that has grown: ${error.message}`)
+    )
   }
   await ended
 }

@@ -48,34 +48,40 @@ interface Disk {
   readonly points: readonly string[]
 }
 
-interface Attempt { readonly retryAtMs: number, readonly failure: string }
+interface Attempt {
+  readonly retryAtMs: number
+  readonly failure: string
+}
 
 const NO_PAUSE: Attempt = { retryAtMs: 0, failure: '' }
 
 type Node = VolumeFinder & Pick<NodeServices, 'self' | 'storage' | 'shutdownMs' | 'log'>
 
-export const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
-  ? vm.volumes?.some(({ name }) => resourceNameOf(name) === owner.name) === true
-  : vm.id === owner.id
+export const uses = (vm: Vm, owner: Vm): boolean =>
+  isVolume(owner) ? vm.volumes?.some(({ name }) => resourceNameOf(name) === owner.name) === true : vm.id === owner.id
 
 /** How long these containers may take to let go of a file system. */
 export const unmountLimitMs = (users: readonly Vm[], shutdownMs: number): number =>
   Math.max(shutdownMs, ...users.filter(isGuest).map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
 
 /** How long even the fastest writer would take until the file system at a path needs to grow. */
-function slackMsAt (point: string): number {
+function slackMsAt(point: string): number {
   try {
     return Math.max(0, Math.floor(marginMiB(fillAt(point)) / MIB_A_MS))
-  } catch { return 0 } // Its container may start at any moment.
+  } catch {
+    return 0
+  } // Its container may start at any moment.
 }
 
 /** @returns undefined unless the file system at a path should grow now */
-function fillIfDue (point: string): Fill | undefined {
+function fillIfDue(point: string): Fill | undefined {
   try {
     const fill = fillAt(point)
     if (!isDue(fill)) return undefined
     return fill.usedPercent >= URGENT_PERCENT || fill.growsInUse ? fill : undefined
-  } catch { return undefined } // Its container does not run.
+  } catch {
+    return undefined
+  } // Its container does not run.
 }
 
 const needsSpace = (point: string): boolean => fillIfDue(point) !== undefined
@@ -94,32 +100,37 @@ export class GrowthWatch {
   /** When each disk must be checked again at the latest. */
   readonly #dueMs = new WeakMap<Disk, number>()
 
-  constructor (node: Node, guests: Pick<Guests, 'get' | 'directoryOf'>, signal: AbortSignal) {
+  constructor(node: Node, guests: Pick<Guests, 'get' | 'directoryOf'>, signal: AbortSignal) {
     this.#node = node
     this.#guests = guests
     this.#signal = signal
   }
 
   /** @param vms - the guests that the log puts on this node */
-  update (vms: readonly Vm[]): void {
+  update(vms: readonly Vm[]): void {
     const staying = vms.filter(vm => vm.parent === this.#node.self && permits(vm, 'grow'))
-    this.#disks = new Map(staying.filter(({ grows }) => grows === true).map(owner => {
-      const users = staying.filter(vm => vm.wanted === 'running' && uses(vm, owner))
-      const points = users.map(({ id }) => ({ directory: this.#guests.directoryOf(id) }))
-        .map(place => isVolume(owner) ? volumePointOf(place, owner.volumeName) : rootOf(place))
-      return [owner.id, { owner, users, points }]
-    }))
+    this.#disks = new Map(
+      staying
+        .filter(({ grows }) => grows === true)
+        .map(owner => {
+          const users = staying.filter(vm => vm.wanted === 'running' && uses(vm, owner))
+          const points = users
+            .map(({ id }) => ({ directory: this.#guests.directoryOf(id) }))
+            .map(place => (isVolume(owner) ? volumePointOf(place, owner.volumeName) : rootOf(place)))
+          return [owner.id, { owner, users, points }]
+        })
+    )
     for (const key of this.#attempts.keys()) if (this.#disksWith(key).length === 0) this.#attempts.delete(key)
     this.#poll()
   }
 
   /** Whether the guest must be stopped, because one of its file systems can grow only while it is unmounted. */
-  needsStopped (vm: Vm): boolean {
+  needsStopped(vm: Vm): boolean {
     return [...this.#offline].some(owner => uses(vm, owner) || this.#keyOf(vm) === this.#keyOf(owner))
   }
 
   /** A lack of space on the node is not among these. The driver reports it, even while nothing is mounted. */
-  problems (node: string): readonly Problem[] {
+  problems(node: string): readonly Problem[] {
     return [...this.#disks.values()].flatMap(({ owner, points }): Problem[] => {
       const { failure = '' } = this.#attempts.get(this.#keyOf(owner)) ?? {}
       const fill = failure === '' ? undefined : points.map(fillIfDue).find(one => one !== undefined)
@@ -128,7 +139,7 @@ export class GrowthWatch {
   }
 
   /** The replica that has made a shared disk grow may be gone, while its neighbours keep that disk. */
-  #oversized (owner: Vm, node: string): Problem[] {
+  #oversized(owner: Vm, node: string): Problem[] {
     const file = this.#sharedDiskOf(owner)
     if (file === null) return []
     try {
@@ -138,25 +149,31 @@ export class GrowthWatch {
       const sizeMiB = sizeMiBOf(file)
       const isOversized = sizeMiB > sizeOf(owner) && wastesSpace(file, { ...fill, sizeMiB })
       return isOversized ? [oversizedDiskProblem(owner, node, sizeMiB)] : []
-    } catch { return [] } // Its container does not run, or reports that failure itself.
+    } catch {
+      return []
+    } // Its container does not run, or reports that failure itself.
   }
 
-  #sharedDiskOf ({ id, replica }: Vm): string | null {
+  #sharedDiskOf({ id, replica }: Vm): string | null {
     if (replica?.diskGroup === undefined) return null
     try {
       return sharedDiskOf({ directory: this.#guests.directoryOf(id) })
-    } catch { return null } // The replica reports that itself. In a timer, the error would end the role.
+    } catch {
+      return null
+    } // The replica reports that itself. In a timer, the error would end the role.
   }
 
   /** The replicas of a shared disk have the same key, so that one attempt serves them all. */
-  #keyOf (owner: Vm): string { return this.#sharedDiskOf(owner) ?? owner.id }
+  #keyOf(owner: Vm): string {
+    return this.#sharedDiskOf(owner) ?? owner.id
+  }
 
-  #disksWith (key: string): readonly Disk[] {
+  #disksWith(key: string): readonly Disk[] {
     return [...this.#disks.values()].filter(({ owner }) => this.#keyOf(owner) === key)
   }
 
   /** A disk is left out only if it can wait for another pause like the last, so that all share their wake-ups. */
-  #poll (lastPauseMs = 0): void {
+  #poll(lastPauseMs = 0): void {
     clearTimeout(this.#timer)
     if (this.#signal.aborted || this.#disks.size === 0) return
     const nowMs = Math.round(performance.now())
@@ -171,7 +188,7 @@ export class GrowthWatch {
   }
 
   /** Begin to enlarge a disk if that is due. @returns its slack */
-  #check (disk: Disk): number {
+  #check(disk: Disk): number {
     const slackMs = Math.min(...disk.points.map(slackMsAt))
     if (slackMs > 0) return slackMs
     const key = this.#keyOf(disk.owner)
@@ -183,7 +200,7 @@ export class GrowthWatch {
     return 0
   }
 
-  async #attempt (disk: Disk): Promise<Attempt> {
+  async #attempt(disk: Disk): Promise<Attempt> {
     const { owner } = disk
     const retry = (failure: string): Attempt => {
       const pauseMs = failure !== '' && this.#offline.has(owner) ? RETRY_MS.afterRestart : RETRY_MS.usual
@@ -191,14 +208,19 @@ export class GrowthWatch {
     }
     try {
       const file = this.#fileOf(owner)
-      if (deviceOf(file) === null || await planGrowth(file) === 0)
+      if (deviceOf(file) === null || (await planGrowth(file)) === 0)
         return disk.points.some(needsSpace) ? retry('') : NO_PAUSE
       if (!formatOf(file).growsInUse()) await this.#takeOffline(disk, file)
       const step = withFileLock(file, async () => await this.#grow(owner))
-      await brakeDuring(step, disk.points, disk.users.flatMap(vm => {
-        const worker = this.#guests.get(vm.id)
-        return worker === undefined ? [] : { vm, worker }
-      }), message => this.#node.log('warn', message))
+      await brakeDuring(
+        step,
+        disk.points,
+        disk.users.flatMap(vm => {
+          const worker = this.#guests.get(vm.id)
+          return worker === undefined ? [] : { vm, worker }
+        }),
+        message => this.#node.log('warn', message)
+      )
       return NO_PAUSE
     } catch (error) {
       return retry(error instanceof DisksBusyError ? '' : (error as Error).message)
@@ -209,7 +231,7 @@ export class GrowthWatch {
   }
 
   /** @throws unless the disk still belongs to this node */
-  #fileOf (owner: Vm): string {
+  #fileOf(owner: Vm): string {
     if (!this.#disks.has(owner.id)) throw new DisksBusyError('it moves')
     expectNotKept(owner.name, this.#guests.get(owner.id)?.fact, 'grow', DisksBusyError)
     if (isVolume(owner)) return this.#node.volume(owner.volumeName).file
@@ -217,7 +239,7 @@ export class GrowthWatch {
     return this.#sharedDiskOf(owner) ?? join(path, owner.id, ROOT_FILE)
   }
 
-  async #grow (owner: Vm): Promise<void> {
+  async #grow(owner: Vm): Promise<void> {
     const file = this.#fileOf(owner)
     const sizeMiB = await reserveGrowth(file)
     const failure = await growFileSystem(file, sizeMiB)
@@ -225,12 +247,15 @@ export class GrowthWatch {
     if (sizeMiB > 0) this.#node.log('info', `${owner.name}: its disk has grown to ${sizeMiB} MiB`)
   }
 
-  async #takeOffline (disk: Disk, file: string): Promise<void> {
+  async #takeOffline(disk: Disk, file: string): Promise<void> {
     const { owner, users } = disk
     const other = users.find(vm => !isServiceReplica(vm))
     if (other !== undefined) throw new Error(`on this node it cannot grow while ${other.name} runs`)
-    this.#node.log('warn', `${owner.name}: on this node its disk cannot grow while it is in use, so these restart: ` +
-      users.map(({ name }) => name).join(', '))
+    this.#node.log(
+      'warn',
+      `${owner.name}: on this node its disk cannot grow while it is in use, so these restart: ` +
+        users.map(({ name }) => name).join(', ')
+    )
     this.#offline.add(owner)
     this.#wake(disk)
     const endMs = performance.now() + unmountLimitMs(users, this.#node.shutdownMs())
@@ -238,5 +263,7 @@ export class GrowthWatch {
       await delay(POLL_MS, undefined, { signal: this.#signal })
   }
 
-  #wake ({ owner, users }: Disk): void { for (const { id } of [owner, ...users]) this.#guests.get(id)?.wake() }
+  #wake({ owner, users }: Disk): void {
+    for (const { id } of [owner, ...users]) this.#guests.get(id)?.wake()
+  }
 }

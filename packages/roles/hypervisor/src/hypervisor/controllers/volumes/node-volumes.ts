@@ -4,7 +4,13 @@
  */
 
 import {
-  type BackupJobFact, isPlaced, isStrictlyMarked, isValidDisk, moveLabelOf, movesTo, permits
+  type BackupJobFact,
+  isPlaced,
+  isStrictlyMarked,
+  isValidDisk,
+  moveLabelOf,
+  movesTo,
+  permits
 } from '@hivemind/contracts'
 import type { Problem, ResourceRow } from '@hivemind/role'
 import { restoreAdvice } from '../../../shared/advice.ts'
@@ -53,14 +59,19 @@ export class NodeVolumes implements Volumes {
   readonly #releaseSnapshots: ReleaseSnapshots
 
   /** @param before - that of the previous run, which must have ended */
-  constructor (sources: VolumeSources, signal: AbortSignal, before?: NodeVolumes) {
+  constructor(sources: VolumeSources, signal: AbortSignal, before?: NodeVolumes) {
     const { access, guests, journal, transfer, publishBackups } = sources
     const { view } = access
     this.#node = access.services()
     this.#view = view
     this.#guests = guests
     const node = {
-      ...this.#node, guests, view, others: () => view().others, volume: this.find, pauseUsers: this.#pauseUsers
+      ...this.#node,
+      guests,
+      view,
+      others: () => view().others,
+      volume: this.find,
+      pauseUsers: this.#pauseUsers
     }
     this.#copies = new VolumeCopies(node, before === undefined ? undefined : before.#copies)
     this.#sender = new Sender(node)
@@ -70,25 +81,26 @@ export class NodeVolumes implements Volumes {
     this.#releaseSnapshots = new ReleaseSnapshots(node, sources.publishSnapshots, signal)
     this.#backups = new BackupJobs(
       { ...access, pauseUsers: this.#pauseUsers, conversionFailure: volume => this.#conversions.failureOf(volume) },
-      publishBackups, signal
+      publishBackups,
+      signal
     )
   }
 
   /** @param vms - the guests that the log puts on this node */
-  update (vms: readonly Vm[]): void {
+  update(vms: readonly Vm[]): void {
     this.#growth.update(vms)
     this.#conversions.update(vms)
     this.#receiver.update(vms)
   }
 
   /** Begin the new backup jobs and snapshots, and cancel those that are gone. */
-  updateBackups (jobs: readonly ResourceRow[]): void {
+  updateBackups(jobs: readonly ResourceRow[]): void {
     this.#releaseSnapshots.update()
     this.#backups.update(jobs)
   }
 
   /** Resolves when conversions, backups and standbys write no more, after the signal was aborted. */
-  async ended (): Promise<void> {
+  async ended(): Promise<void> {
     const parts = [this.#conversions, this.#backups, this.#releaseSnapshots, this.#receiver]
     await Promise.all(parts.map(one => one.ended()))
   }
@@ -106,9 +118,12 @@ export class NodeVolumes implements Volumes {
     if (worker !== undefined && isOrdered && isComplete) {
       const place = worker.placeOf(vm)
       return {
-        file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows,
-        ...vm.copy === undefined && { advice: restoreAdvice(vm).text },
-        ...isStrictlyMarked(vm) && { isAdminOnly: true }
+        file: volumeFile(place),
+        directory: place.directory,
+        sizeMiB: sizeOf(vm),
+        grows: vm.grows,
+        ...(vm.copy === undefined && { advice: restoreAdvice(vm).text }),
+        ...(isStrictlyMarked(vm) && { isAdminOnly: true })
       }
     }
     const failure = worker?.report.failure ?? ''
@@ -116,48 +131,63 @@ export class NodeVolumes implements Volumes {
   }
 
   /** Whether this node has a guest's volumes, or has found space for them. A volume without a disk needs none. */
-  arePrepared ({ volumes = [] }: Vm): boolean {
+  arePrepared({ volumes = [] }: Vm): boolean {
     const { self } = this.#node
     if (volumes.length === 0) return true
     const names = new Set(volumes.map(({ name }) => resourceNameOf(name)))
-    return [...this.#view().vms.values()].filter(({ name }) => names.has(name)).map(readVm).every(vm => {
-      if (typeof vm === 'string' || !isPlaced(vm) || vm.parent === self) return true
-      const { move, fact } = this.#guests.get(vm.id) ?? {}
-      // A volume that was copied before this role began is not prepared again.
-      return movesTo(vm, self) && move?.move === moveLabelOf(vm) && (move.prepared === true || Boolean(fact?.exchanged))
-    })
+    return [...this.#view().vms.values()]
+      .filter(({ name }) => names.has(name))
+      .map(readVm)
+      .every(vm => {
+        if (typeof vm === 'string' || !isPlaced(vm) || vm.parent === self) return true
+        const { move, fact } = this.#guests.get(vm.id) ?? {}
+        // A volume that was copied before this role began is not prepared again.
+        return (
+          movesTo(vm, self) && move?.move === moveLabelOf(vm) && (move.prepared === true || Boolean(fact?.exchanged))
+        )
+      })
   }
 
-  mustUnmount (vm: Vm): boolean { return this.#growth.needsStopped(vm) || this.#conversions.needsStopped(vm) }
+  mustUnmount(vm: Vm): boolean {
+    return this.#growth.needsStopped(vm) || this.#conversions.needsStopped(vm)
+  }
 
-  async copy (place: DiskPlace, signal: AbortSignal): Promise<number> { return await this.#copies.take(place, signal) }
+  async copy(place: DiskPlace, signal: AbortSignal): Promise<number> {
+    return await this.#copies.take(place, signal)
+  }
 
   /** Serve the node that has standbys of these volumes. */
-  async answerStandby (request: StandbyRequest, send: SendStream, signal: AbortSignal): Promise<void> {
+  async answerStandby(request: StandbyRequest, send: SendStream, signal: AbortSignal): Promise<void> {
     await this.#sender.answer(request, send, signal)
   }
 
-  async tend (place: DiskPlace): Promise<void> {
+  async tend(place: DiskPlace): Promise<void> {
     await this.#receiver.promoteIfOrdered(place)
     await this.#sender.dropParents(place)
     await this.#releaseSnapshots.tend(place)
   }
 
-  needsTending (id: string): boolean {
+  needsTending(id: string): boolean {
     return this.#view().releaseSnapshots.some(({ volumes }) => volumes.some(volume => volume.id === id))
   }
 
-  standbyFailure (id: string): string { return this.#receiver.failureOf(id) }
+  standbyFailure(id: string): string {
+    return this.#receiver.failureOf(id)
+  }
 
-  problems (node: string): readonly Problem[] {
+  problems(node: string): readonly Problem[] {
     return [...this.#growth.problems(node), ...this.#conversions.problems(node)]
   }
 
   /** What other hypervisors read in the topic of moves: the tickets of standbys, and the stages of copies. */
-  facts (): Readonly<Record<string, unknown>> {
+  facts(): Readonly<Record<string, unknown>> {
     return { ...hashFacts('tickets', this.#receiver.ticketHashes), ...this.#copies.facts() }
   }
 
   readonly #pauseUsers: PauseUsers = async (names, seconds, work) =>
-    await pauseUsers(usersOf(names, this.#view(), id => this.#guests.get(id)), seconds, work)
+    await pauseUsers(
+      usersOf(names, this.#view(), id => this.#guests.get(id)),
+      seconds,
+      work
+    )
 }

@@ -22,7 +22,11 @@ import { volumeFile } from '../../volumes/driver.ts'
 import { isProtected } from '../../volumes/formats/recognize.ts'
 import { type HeldMount, holdMount } from '../../volumes/protected/held-mounts.ts'
 import {
-  isReleaseOwner, parentsOf, releaseOwner, releaseSnapshotName, watchParents
+  isReleaseOwner,
+  parentsOf,
+  releaseOwner,
+  releaseSnapshotName,
+  watchParents
 } from '../../volumes/protected/parents.ts'
 
 const RETRY_MS = 100
@@ -47,30 +51,37 @@ export class ReleaseSnapshots {
   /** By the id of the volume. */
   readonly #checkedAtMs = new Map<string, number>()
 
-  constructor (node: Node, publish: PublishSnapshots, signal: AbortSignal) {
+  constructor(node: Node, publish: PublishSnapshots, signal: AbortSignal) {
     this.#node = node
     this.#publish = publish
     this.#signal = signal
   }
 
-  get #ordered (): readonly OrderedSnapshot[] { return this.#node.view().releaseSnapshots }
+  get #ordered(): readonly OrderedSnapshot[] {
+    return this.#node.view().releaseSnapshots
+  }
 
   /** Take the snapshots that are wanted, and stop reporting on those that have ended. */
-  update (): void {
+  update(): void {
     for (const snapshot of this.#ordered) {
       const { id, state } = snapshot
       if (state === 'wanted' && !this.#facts.has(id) && !this.#attempts.has(id))
-        this.#attempts.set(id, this.#attempt(snapshot).finally(() => this.#attempts.delete(id)))
+        this.#attempts.set(
+          id,
+          this.#attempt(snapshot).finally(() => this.#attempts.delete(id))
+        )
     }
     for (const id of this.#facts.keys()) if (!this.#ordered.some(one => one.id === id)) this.#report(id, undefined)
   }
 
-  async ended (): Promise<void> { await Promise.all(this.#attempts.values()) }
+  async ended(): Promise<void> {
+    await Promise.all(this.#attempts.values())
+  }
 
   /** Delete the snapshots of a volume that nobody needs any more, and report those that are needed but gone. */
-  async tend (place: DiskPlace): Promise<void> {
+  async tend(place: DiskPlace): Promise<void> {
     const parents = parentsOf(volumeFile(place))
-    for (const owner of [...parents?.owners.keys() ?? []].filter(isReleaseOwner)) {
+    for (const owner of [...(parents?.owners.keys() ?? [])].filter(isReleaseOwner)) {
       // After a restart, this node's copy of the log may end before the order.
       const { hasCaughtUp } = this.#node.clusterLog.now()
       if (hasCaughtUp && !this.#ordered.some(({ id }) => releaseOwner(id) === owner)) await parents?.drop(owner)
@@ -79,22 +90,26 @@ export class ReleaseSnapshots {
     await this.#check(place.vm.id).catch(() => {})
   }
 
-  async #check (volume: string): Promise<void> {
-    const needed = this.#ordered.filter(({ state }) => state === 'taken')
+  async #check(volume: string): Promise<void> {
+    const needed = this.#ordered
+      .filter(({ state }) => state === 'taken')
       .flatMap(snapshot => snapshot.volumes.filter(({ id }) => id === volume).map(part => ({ snapshot, part })))
     const [first] = needed
     if (first === undefined) return void this.#checkedAtMs.delete(volume)
     if (performance.now() - (this.#checkedAtMs.get(volume) ?? -Infinity) < CHECK_MS) return
     this.#checkedAtMs.set(volume, performance.now())
     await using top = await this.#mount(first.part)
-    for (const { snapshot: { id }, part: { name, takenAt } } of needed) {
+    for (const {
+      snapshot: { id },
+      part: { name, takenAt }
+    } of needed) {
       if (!existsSync(join(top.path, releaseSnapshotName(id, takenAt))))
         this.#report(id, { state: 'dropped', reason: `the volume ${name} needed the space` })
     }
   }
 
   /** It waits for busy volumes, since the role may just have started. The deployer limits that time. */
-  async #attempt (snapshot: OrderedSnapshot): Promise<void> {
+  async #attempt(snapshot: OrderedSnapshot): Promise<void> {
     const { id } = snapshot
     while (!this.#signal.aborted && this.#ordered.some(one => one.id === id && one.state === 'wanted')) {
       try {
@@ -108,7 +123,7 @@ export class ReleaseSnapshots {
   }
 
   /** An earlier attempt stays, because the deployer may have recorded it. @returns the time in its name */
-  async #take ({ id, volumes }: OrderedSnapshot): Promise<number> {
+  async #take({ id, volumes }: OrderedSnapshot): Promise<number> {
     await using mounts = new AsyncDisposableStack()
     const tops = new Map<VolumePlace, string>()
     for (const [part, place] of volumes.map(part => [part, this.#placeOf(part)] as const)) {
@@ -120,17 +135,29 @@ export class ReleaseSnapshots {
     // Flushing only shortens the pause, and a single volume needs none.
     if (tops.size > 1) await Promise.all([...tops.values()].map(flush))
     const takenAt = Date.now()
-    await snapshotTogether(volumes.map(({ name }) => ({ volumeName: name })), this.#node.pauseUsers, async () => {
-      await Promise.all([...tops].map(async ([place, top]) => {
-        await btrfs('subvolume', 'snapshot', '-r', join(top, SUBVOLUME), join(top, releaseSnapshotName(id, takenAt)))
-        watchParents(place, releaseOwner(id)) // The watch has ended if the deployer has given up meanwhile.
-      }))
-    })
+    await snapshotTogether(
+      volumes.map(({ name }) => ({ volumeName: name })),
+      this.#node.pauseUsers,
+      async () => {
+        await Promise.all(
+          [...tops].map(async ([place, top]) => {
+            await btrfs(
+              'subvolume',
+              'snapshot',
+              '-r',
+              join(top, SUBVOLUME),
+              join(top, releaseSnapshotName(id, takenAt))
+            )
+            watchParents(place, releaseOwner(id)) // The watch has ended if the deployer has given up meanwhile.
+          })
+        )
+      }
+    )
     return takenAt
   }
 
   /** @throws unless that very volume is ready on this node */
-  #placeOf ({ id, name }: Part): VolumePlace {
+  #placeOf({ id, name }: Part): VolumePlace {
     const vm = this.#node.find(id)
     if (vm === null || !isVolume(vm) || vm.volumeName !== name) throw new Error(`the volume ${name} was replaced`)
     const place = this.#node.volume(name)
@@ -138,15 +165,17 @@ export class ReleaseSnapshots {
     return place
   }
 
-  async #mount (part: Part): Promise<HeldMount> {
+  async #mount(part: Part): Promise<HeldMount> {
     return await withFileLock(this.#placeOf(part).file, async () => await holdMount(this.#placeOf(part)))
   }
 
-  #report (id: string, fact: ReleaseSnapshotFact | undefined): void {
+  #report(id: string, fact: ReleaseSnapshotFact | undefined): void {
     if (this.#signal.aborted) return
     if (fact === undefined) this.#facts.delete(id)
     else this.#facts.set(id, fact)
-    try { this.#publish(Object.fromEntries([...this.#facts].map(([id, one]) => [factName(id), one]))) } catch (error) {
+    try {
+      this.#publish(Object.fromEntries([...this.#facts].map(([id, one]) => [factName(id), one])))
+    } catch (error) {
       this.#node.log('error', `cannot tell others about snapshots: ${(error as Error).message}`)
     }
   }

@@ -34,7 +34,7 @@ import { findIds, type Ids, withGroups } from './spec/users.ts'
 const CONFIG = 'config.json'
 const SUPERVISION = 'supervision.json'
 
-export async function writeBundle (guest: Guest): Promise<void> {
+export async function writeBundle(guest: Guest): Promise<void> {
   const { vm } = guest
   const bundle = bundleOf(guest)
   const runtime = vm.replica?.runtime
@@ -53,13 +53,23 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const profile = appArmor.isEnabled ? profileOf(vm.replica) : undefined
   const profileFailure = profile !== undefined ? await appArmor.load() : undefined
   const config = runtimeConfig({
-    vm: { ...vm, environment: { ...vm.environment, ...secret?.environment } }, image, files,
-    ...await writeEtc(guest, network), network, tini, idle, ids: idsOf(guest, mounted),
-    init, systemdGroup, cgroup: cgroupOf(guest), filesMax: openFilesMax(),
+    vm: { ...vm, environment: { ...vm.environment, ...secret?.environment } },
+    image,
+    files,
+    ...(await writeEtc(guest, network)),
+    network,
+    tini,
+    idle,
+    ids: idsOf(guest, mounted),
+    init,
+    systemdGroup,
+    cgroup: cgroupOf(guest),
+    filesMax: openFilesMax(),
     rights: vm.replica?.isClone === true ? await cloneRights(guest, mounted) : findRights(vm.replica),
-    binds: [...await mountVolumes(guest, files), ...await mountProject(guest, mounted), ...secret?.binds ?? []],
+    binds: [...(await mountVolumes(guest, files)), ...(await mountProject(guest, mounted)), ...(secret?.binds ?? [])],
     profile: profileFailure === '' ? profile : undefined,
-    hasDiskLimit: sizeOf(vm) > 0, seccomp: isConfined && await hasSeccomp() ? process.arch : null
+    hasDiskLimit: sizeOf(vm) > 0,
+    seccomp: isConfined && (await hasSeccomp()) ? process.arch : null
   })
   const project = mounted.isCopy || guest.filesImage === undefined ? [] : await lowerOf(guest, guest.filesImage)
   recordLower(guest, [...mounted.lower, ...project])
@@ -85,7 +95,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
   )
 }
 
-function idsOf ({ vm: { runAs, replica } }: Guest, { path, config }: ContainerFiles): Ids {
+function idsOf({ vm: { runAs, replica } }: Guest, { path, config }: ContainerFiles): Ids {
   const group = readInRoot(path, '/etc/group')
   const ids = findIds(runAs ?? config.user, readInRoot(path, '/etc/passwd'), group)
   return replica?.runtime === undefined ? ids : withGroups(ids, replica.runtime.groupAdd ?? [], group)
@@ -105,7 +115,7 @@ export const filesOf = (place: Pick<GuestPlace, 'directory'>): string =>
  *
  * @param files - the root of a stopped container, which cannot undo that
  */
-function ensureMountPoints (files: string): void {
+function ensureMountPoints(files: string): void {
   for (const path of KERNEL_DIRECTORIES.map(name => join(files, name))) {
     if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== false) continue // runc makes a missing one.
     unlinkSync(path)
@@ -115,15 +125,15 @@ function ensureMountPoints (files: string): void {
 }
 
 /** Follows links as the container would, for which `root` is `/`. @returns an empty text if there is no such file */
-function readInRoot (root: string, path: string): string {
+function readInRoot(root: string, path: string): string {
   const file = pathInside(root, path)
-  return file === null ? '' : readInside(dirname(file), basename(file)) ?? ''
+  return file === null ? '' : (readInside(dirname(file), basename(file)) ?? '')
 }
 
 const isFree = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) === undefined
 
 /** Programs look for `/.dockerenv` to learn that they are in a container, and older ones read `/etc/mtab`. */
-function addDockerFiles (root: string): void {
+function addDockerFiles(root: string): void {
   const [marker, etc] = [join(root, '.dockerenv'), directoryInside(root, '/etc')]
   unlessFull(() => {
     if (etc !== null && isFree(join(etc, 'mtab'))) symlinkSync('/proc/mounts', join(etc, 'mtab'))

@@ -13,7 +13,7 @@ export const sharedCgroupOf = (guests: string): string => `${ROOT}/shared-${suff
 
 export const guestIdOf = (group: string): string => group.slice(group.lastIndexOf('/') + 1, group.lastIndexOf('-'))
 
-export function cgroupOf ({ vm, directory }: Pick<GuestPlace, 'vm' | 'directory'>): string {
+export function cgroupOf({ vm, directory }: Pick<GuestPlace, 'vm' | 'directory'>): string {
   const parent = vm.replica?.sharesMemory === true ? sharedCgroupOf(dirname(directory)) : ROOT
   return `${parent}/${vm.id}-${suffixOf(directory)}`
 }

@@ -39,10 +39,25 @@ import { bundleOf, diskOf, rootOf, unpackedOf } from './paths.ts'
 import { endPause } from './pause.ts'
 import { exitFactOf, isFinished, mustWait, planRestart } from './restart.ts'
 import {
-  type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, THIS_BOOT, watchRun, writeRun
+  type Exit,
+  forgetExit,
+  forgetRun,
+  isAlive,
+  type RunRecord,
+  readExit,
+  readRun,
+  THIS_BOOT,
+  watchRun,
+  writeRun
 } from './run-record.ts'
 import {
-  createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
+  createContainer,
+  executeInside,
+  findContainer,
+  hasMonitor,
+  removeContainer,
+  signalContainer,
+  startContainer
 } from './runtime.ts'
 import { mayChangeRoutes } from './spec/rights.ts'
 import { limitGroups } from './spec/systemd.ts'
@@ -56,37 +71,50 @@ const healthChecks = new HealthChecks()
 export const container: Driver = {
   device: 'veth',
   problem: findProblem,
-  async provision (guest) {
+  async provision(guest) {
     if (guest.vm.disks.length > 1) throw new Error(`a container has one disk; remove the others of ${guest.vm.name}`)
     mkdirSync(bundleOf(guest), { recursive: true, mode: 0o700 })
     await createDisk(guest)
     if (isReplica(guest.vm)) await prepareReplica(guest)
   },
-  async deprovision (place) {
+  async deprovision(place) {
     await unmount(place)
     await leaveSharedDisk(place)
     for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
   },
   imageOf: place => imageHashOf(diskOf(place)),
   fileSystem: { name: ROOT_FILE, pointOf: rootOf },
-  checkDisks (place) { if (exists('directory', diskOf(place))) ownEntries(diskOf(place)) },
-  async prepare (guest) { if (guest.image !== null) await lowerOf(guest, guest.image) },
-  async undefine (place) {
+  checkDisks(place) {
+    if (exists('directory', diskOf(place))) ownEntries(diskOf(place))
+  },
+  async prepare(guest) {
+    if (guest.image !== null) await lowerOf(guest, guest.image)
+  },
+  async undefine(place) {
     await stop(place)
     await leaveSharedDisk(place) // A guest that has moved within a shared storage was not deprovisioned.
     await new UnpackedImages(unpackedOf(place)).keep(imagesOfContainers(place))
   },
   start: explainingFullDisk(start),
-  define, stop, shutdown, status, watchStatus, execute, attach, dial,
+  define,
+  stop,
+  shutdown,
+  status,
+  watchStatus,
+  execute,
+  attach,
+  dial,
   nextLookMs: place => healthChecks.nextLookMs(place),
   output: outputFiles,
   usage: place => cgroupUsage(cgroupOf(place)),
   listeners: place => endpointsOf(readRun(place)?.pid ?? 0),
-  resume: async () => { throw new Error('a container does not move while it runs') },
+  resume: async () => {
+    throw new Error('a container does not move while it runs')
+  },
   console: async place => new ContainerConsole(place, readRun(place)?.pid ?? 0)
 }
 
-async function define (guest: Guest): Promise<void> {
+async function define(guest: Guest): Promise<void> {
   await removeContainer(guest)
   try {
     await explainingFullDisk(writeBundle)(guest)
@@ -97,7 +125,7 @@ async function define (guest: Guest): Promise<void> {
   }
 }
 
-async function start (guest: Guest): Promise<void> {
+async function start(guest: Guest): Promise<void> {
   const { name, run } = guest.vm
   const [last, exit] = [readRun(guest), readExit(guest)]
   const { failures, atMs, problem } = planRestart(run, last, exit)
@@ -105,7 +133,14 @@ async function start (guest: Guest): Promise<void> {
   if (problem !== '') guest.log('warn', `${name}: ${problem}`)
   forgetExit(guest) // This comes first, so that the old exit code cannot count for the new start.
   const record = {
-    run, failures, startedAt: Date.now(), pid: 0, ticks: '', boot: THIS_BOOT, isAsked: false, ...readSupervision(guest),
+    run,
+    failures,
+    startedAt: Date.now(),
+    pid: 0,
+    ticks: '',
+    boot: THIS_BOOT,
+    isAsked: false,
+    ...readSupervision(guest),
     exit: last === null || exit === null ? last?.exit : exitFactOf(last, exit)
   }
   writeRun(guest, record)
@@ -129,7 +164,7 @@ async function start (guest: Guest): Promise<void> {
 }
 
 /** @returns the routes that it must keep */
-async function connect (guest: Guest, pid: number, record: RunRecord): Promise<RunRecord['routes']> {
+async function connect(guest: Guest, pid: number, record: RunRecord): Promise<RunRecord['routes']> {
   if (record.networkOwner !== undefined || findNamespace(guest).type !== 'own') return undefined
   await attachLinks(pid, guest.links)
   if (guest.vm.replica?.runtime !== undefined) await redirectResolver(pid, guest.links)
@@ -138,7 +173,7 @@ async function connect (guest: Guest, pid: number, record: RunRecord): Promise<R
   return routesOf(pid)?.map(({ text }) => text)
 }
 
-async function stop (place: GuestPlace): Promise<void> {
+async function stop(place: GuestPlace): Promise<void> {
   if (!existsSync(bundleOf(place))) return
   const last = readRun(place)
   if (last !== null) unlessFull(() => writeRun(place, { ...last, isAsked: true }))
@@ -149,12 +184,12 @@ async function stop (place: GuestPlace): Promise<void> {
   healthChecks.forget(place)
 }
 
-async function shutdown (place: GuestPlace): Promise<void> {
+async function shutdown(place: GuestPlace): Promise<void> {
   const last = readRun(place)
   if (last === null || (await status(place)).process !== 'running') return
   unlessFull(() => writeRun(place, { ...last, isAsked: true }))
   // The idle process handles no signal, and passes none on.
-  if (isForClient(place)) return void await signalContainer(place, constants.signals.SIGKILL)
+  if (isForClient(place)) return void (await signalContainer(place, constants.signals.SIGKILL))
   if (last.isSystem && last.stopSignal === '') return await executeInside(place, 'poweroff')
   // Many programs take a second signal as the order to end at once, or no longer handle it.
   if (last.isSignalled === true) return
@@ -167,29 +202,33 @@ async function shutdown (place: GuestPlace): Promise<void> {
 }
 
 /** This also unmounts a container that has ended, so that its files and volumes can be copied. */
-async function status (place: GuestPlace): Promise<Process> {
+async function status(place: GuestPlace): Promise<Process> {
   endPause(place)
   const found = await findProcess(place)
   if (found.process === 'none' && mayBeMounted(place)) await unmount(place)
   const isRunning = found.process === 'running'
-  return { ...found, ...isRunning && fullDisk(place), ...sharedDiskStatus(place, isRunning) }
+  return { ...found, ...(isRunning && fullDisk(place)), ...sharedDiskStatus(place, isRunning) }
 }
 
 /** Whatever `status` reads of a running container needs a test here. */
-function watchStatus (place: GuestPlace, { process, program }: Process): (() => boolean) | null {
+function watchStatus(place: GuestPlace, { process, program }: Process): (() => boolean) | null {
   const last = readRun(place)
   if (last === null || process !== 'running' || program?.young === true || isForClient(place)) return null
   const written = String(program?.writtenCopies ?? [])
   const tests = [
-    watchRun(place, last), () => hasLostOwner(last), () => String(writtenCopiesOf(place)) !== written,
-    watchPath(bundleOf(place)), watchOutput(place), watchFill(rootOf(place)),
+    watchRun(place, last),
+    () => hasLostOwner(last),
+    () => String(writtenCopiesOf(place)) !== written,
+    watchPath(bundleOf(place)),
+    watchOutput(place),
+    watchFill(rootOf(place)),
     healthChecks.watchResult(place, program?.health)
   ]
   return () => tests.some(hasChanged => hasChanged())
 }
 
 /** Whether a nearly full disk is a problem also depends on the node's free space, so it always counts as changed. */
-function watchFill (point: string): () => boolean {
+function watchFill(point: string): () => boolean {
   if (!existsSync(point)) return () => false
   const before = fillAt(point)
   return () => {
@@ -199,29 +238,29 @@ function watchFill (point: string): () => boolean {
 }
 
 /** This may run every second for each guest, so it reads files and avoids starting runc. */
-async function findProcess (place: GuestPlace): Promise<Process> {
+async function findProcess(place: GuestPlace): Promise<Process> {
   const last = readRun(place)
   if (last === null) return NONE
   keepOutput(place)
   if (isAlive(last)) return runningStatus(place, last)
   healthChecks.forget(place)
   // Without `health`, it would count as a container that needs no check.
-  const program = { young: true, ...last.check !== undefined && { health: 'starting' as const } }
+  const program = { young: true, ...(last.check !== undefined && { health: 'starting' as const }) }
   const running: Process = { ...NONE, process: 'running', run: last.run, program }
   const isMonitored = hasMonitor(place) // Check this first, because conmon writes the exit code just before it ends.
   const exit = readExit(place)
   if (exit !== null) return endedStatus(place, last, { ...exit, code: last.programCode ?? exit.code })
   if (last.pid > 0) return isMonitored ? running : NONE // Its exit code is about to be written.
   // The role was interrupted while it started the container, so ask runc.
-  const { status: found, pid = 0 } = await findContainer(place) ?? {}
+  const { status: found, pid = 0 } = (await findContainer(place)) ?? {}
   if (found === 'running') writeRun(place, { ...last, pid, ticks: statOf(pid)?.start ?? '' })
   if (found === 'running' || found === 'paused') return running
   return hasMonitor(place) ? { ...NONE, process: 'incoming' } : NONE
 }
 
-const restartsOf = ({ failures }: RunRecord) => failures === 0 ? {} : { restarts: failures }
+const restartsOf = ({ failures }: RunRecord) => (failures === 0 ? {} : { restarts: failures })
 
-function endedStatus (place: GuestPlace, found: RunRecord, exit: Exit): Process {
+function endedStatus(place: GuestPlace, found: RunRecord, exit: Exit): Process {
   keepOutput(place) // conmon may have replaced its file in its last moment.
   const ended = isFinished(found, exit) ? found.run : 0
   // A program that fails when its network goes away has not crashed.
@@ -230,7 +269,7 @@ function endedStatus (place: GuestPlace, found: RunRecord, exit: Exit): Process 
   return { ...NONE, ended, program: { exit: exitFactOf(last, exit), ...restartsOf(last) } }
 }
 
-function runningStatus (place: GuestPlace, last: RunRecord): Process {
+function runningStatus(place: GuestPlace, last: RunRecord): Process {
   const { startedAt, exit } = last
   // Run 0 matches no order, so a container that has lost its network is restarted. A job is never restarted.
   const run = hasLostOwner(last) && !isJob(place.vm) ? 0 : last.run
@@ -239,28 +278,35 @@ function runningStatus (place: GuestPlace, last: RunRecord): Process {
   const young = !isForClient(place) && Math.abs(Date.now() - startedAt) < YOUNG_MS
   const writtenCopies = writtenCopiesOf(place)
   const program = {
-    ...health, ...young && { young }, ...exit && { exit }, ...restartsOf(last),
-    ...writtenCopies.length > 0 && { writtenCopies }
+    ...health,
+    ...(young && { young }),
+    ...(exit && { exit }),
+    ...restartsOf(last),
+    ...(writtenCopies.length > 0 && { writtenCopies })
   }
   return { ...NONE, process: 'running', run, ...problem, program }
 }
 
-export async function filterRunning (places: readonly GuestPlace[]): Promise<readonly GuestPlace[]> {
+export async function filterRunning(places: readonly GuestPlace[]): Promise<readonly GuestPlace[]> {
   const running: GuestPlace[] = []
   for (const place of places) if ((await container.status(place)).process === 'running') running.push(place)
   return running
 }
 
 /** @returns an empty text if the process has ended */
-function statusOf (pid: number): string {
-  try { return readFileSync(`/proc/${pid}/status`, 'utf8') } catch { return '' }
+function statusOf(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/status`, 'utf8')
+  } catch {
+    return ''
+  }
 }
 
-function handlesSignal (pid: number, number: number): boolean {
+function handlesSignal(pid: number, number: number): boolean {
   const status = statusOf(pid)
   // A blocked signal counts as handled, because the process reads it later, for example with signalfd(2).
   return ['SigCgt', 'SigBlk'].some(field => {
     const mask = new RegExp(`^${field}:\\s*([0-9a-f]+)$`, 'm').exec(status)?.[1] ?? '0'
-    return (BigInt(`0x${mask}`) >> BigInt(number - 1) & 1n) === 1n
+    return ((BigInt(`0x${mask}`) >> BigInt(number - 1)) & 1n) === 1n
   })
 }

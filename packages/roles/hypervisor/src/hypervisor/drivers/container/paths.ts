@@ -28,11 +28,13 @@ export const unpackedOf = ({ directory }: Pick<GuestPlace, 'directory'>): string
   join(dirname(dirname(directory)), 'unpacked-images')
 
 /** @returns the real path of a file in an untrusted directory; null if there is none, or it is outside */
-export function findInside (directory: string, name: string): string | null {
+export function findInside(directory: string, name: string): string | null {
   try {
     const path = realpathSync(join(directory, name))
     return path.startsWith(realpathSync(directory) + sep) ? path : null
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 /**
@@ -40,15 +42,17 @@ export function findInside (directory: string, name: string): string | null {
  *
  * @returns null if there is no such plain file, or it is too large
  */
-export function readInside (directory: string, name: string): string | null {
+export function readInside(directory: string, name: string): string | null {
   const path = findInside(directory, name)
   const found = path === null ? null : statSync(path)
   return path !== null && found?.isFile() === true && found.size <= TEXT_MAX ? readFileSync(path, 'utf8') : null
 }
 
 /** @returns the target of a link; null if something else is there, or nothing */
-export function linkAt (path: string): string | null {
-  try { return readlinkSync(path) } catch (error) {
+export function linkAt(path: string): string | null {
+  try {
+    return readlinkSync(path)
+  } catch (error) {
     if (['EINVAL', 'ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return null
     throw error
   }
@@ -60,7 +64,7 @@ export function linkAt (path: string): string | null {
  * @param targetAt - reads the link at a path of the container whose directories are no links
  * @returns an absolute path without links; null if there are too many
  */
-export function resolveLinks (path: string, targetAt: (path: string) => string | null): string | null {
+export function resolveLinks(path: string, targetAt: (path: string) => string | null): string | null {
   const ahead = path.split('/')
   let passed = '/'
   let links = 0
@@ -78,26 +82,30 @@ export function resolveLinks (path: string, targetAt: (path: string) => string |
 }
 
 /** Follows links as the container would, for which `root` is `/`. @returns the path on the node, if it exists */
-export function pathInside (root: string, path: string): string | null {
+export function pathInside(root: string, path: string): string | null {
   const found = resolveLinks(path, inner => linkAt(join(root, inner)))
   if (found === '/') return root
   return found !== null && existsSync(join(root, found)) ? join(root, found) : null
 }
 
 /** @returns null if the container has no directory at that path */
-export function directoryInside (root: string, path: string): string | null {
+export function directoryInside(root: string, path: string): string | null {
   const found = pathInside(root, path)
   return found !== null && lstatSync(found).isDirectory() ? found : null
 }
 
 /** Whether a container has an entry at a path. A link there counts, since its target may be in a volume. */
-export function existsInside (root: string, path: string): boolean {
+export function existsInside(root: string, path: string): boolean {
   const directory = directoryInside(root, dirname(path))
   return directory !== null && lstatSync(join(directory, basename(path)), { throwIfNoEntry: false }) !== undefined
 }
 
 /** A directory of the node at a path of the container. */
-export interface BindMount { readonly source: string, readonly path: string, readonly readOnly: boolean }
+export interface BindMount {
+  readonly source: string
+  readonly path: string
+  readonly readOnly: boolean
+}
 
 /** A mount in the format of runc's configuration. */
 export interface Mount {

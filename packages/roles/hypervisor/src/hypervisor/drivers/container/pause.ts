@@ -35,11 +35,15 @@ export type PausedWork = (resume: () => Promise<void>) => Promise<void>
  * @param seconds - the time after which the containers resume in any case; 0 for no limit
  * @throws when a container has resumed before the work was done
  */
-export async function whilePaused (places: readonly GuestPlace[], work: PausedWork, seconds = 0): Promise<void> {
+export async function whilePaused(places: readonly GuestPlace[], work: PausedWork, seconds = 0): Promise<void> {
   for (const place of places) writeFileSync(markOf(place), '')
-  const pausers: readonly Holder[] = places.map(place => startHolder(
-    PAUSER, [String(seconds), containerIdOf(place), ...thawingOf(cgroupOf(place)), ...runcOptions(place)],
-    `${place.vm.name} cannot be paused`))
+  const pausers: readonly Holder[] = places.map(place =>
+    startHolder(
+      PAUSER,
+      [String(seconds), containerIdOf(place), ...thawingOf(cgroupOf(place)), ...runcOptions(place)],
+      `${place.vm.name} cannot be paused`
+    )
+  )
   const release = async (): Promise<readonly boolean[]> => await Promise.all(pausers.map(one => one.release()))
   const resume = async (): Promise<void> => {
     const early = places[(await release()).indexOf(false)]
@@ -55,7 +59,7 @@ export async function whilePaused (places: readonly GuestPlace[], work: PausedWo
   }
 }
 
-export function endPause (place: GuestPlace): void {
+export function endPause(place: GuestPlace): void {
   if (!isPausedByRole(place)) return
   thaw(cgroupOf(place))
   rmSync(markOf(place), { force: true })

@@ -11,14 +11,14 @@ const STABLE_MS = 600_000
 const [BOOT_AGAIN, SHUT_DOWN] = [129, 130]
 const KILLED = 137
 
-export function exitFactOf ({ run, isSystem, isAsked }: RunRecord, { code, isOutOfMemory }: Exit): ExitFact {
+export function exitFactOf({ run, isSystem, isAsked }: RunRecord, { code, isOutOfMemory }: Exit): ExitFact {
   if (isAsked || (isSystem && code === BOOT_AGAIN)) return { run, code, outcome: 'asked' }
   if (code === 0 || (isSystem && code === SHUT_DOWN)) return { run, code, outcome: 'finished' }
   return { run, code, outcome: code === KILLED && isOutOfMemory ? 'out-of-memory' : 'failed' }
 }
 
 /** Whether the container has ended by itself, and is not to be started again. */
-export function isFinished (last: RunRecord, exit: Exit): boolean {
+export function isFinished(last: RunRecord, exit: Exit): boolean {
   const { outcome } = exitFactOf(last, exit)
   const hasSucceeded = outcome === 'finished' && last.isServer !== true
   return outcome !== 'asked' && last.restart !== 'always' && (hasSucceeded || last.restart === 'no')
@@ -33,13 +33,14 @@ export interface Restart {
 }
 
 /** @param run - number of the start that is wanted now */
-export function planRestart (run: number, last: RunRecord | null, exit: Exit | null): Restart {
+export function planRestart(run: number, last: RunRecord | null, exit: Exit | null): Restart {
   if (last === null || exit === null || last.run !== run || exitFactOf(last, exit).outcome === 'asked')
     return { failures: 0, atMs: 0, problem: '' }
   const failures = exit.atMs - last.startedAt >= STABLE_MS ? 1 : last.failures + 1
   const pauseMs = backoffMs(failures, PAUSE_MS.first, PAUSE_MS.most)
   return {
-    failures, atMs: exit.atMs + pauseMs,
+    failures,
+    atMs: exit.atMs + pauseMs,
     problem: `${describeExit(exitFactOf(last, exit))}, and is started again after ${pauseMs / 1_000} s`
   }
 }

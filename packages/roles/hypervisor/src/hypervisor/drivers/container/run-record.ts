@@ -10,8 +10,11 @@ import type { GuestPlace } from '../../own-driver.ts'
 import { bundleOf, containerIdOf } from './paths.ts'
 
 export const check = z.object({
-  command: z.array(z.string()).readonly(), intervalMs: z.number(),
-  timeoutMs: z.number(), retries: z.number(), startMs: z.number()
+  command: z.array(z.string()).readonly(),
+  intervalMs: z.number(),
+  timeoutMs: z.number(),
+  retries: z.number(),
+  startMs: z.number()
 })
 
 export type Check = z.output<typeof check>
@@ -96,12 +99,16 @@ export const writeRun = (place: Place, run: RunRecord): void =>
   replaceFileSync(pathOf(place), JSON.stringify(run), { durable: false })
 
 /** One system call, where `isAlive` takes four. A process that has exited has no namespace, even as a zombie. */
-function mountNamespaceOf (pid: number): string | null {
-  try { return readlinkSync(`/proc/${pid}/ns/mnt`) } catch { return null }
+function mountNamespaceOf(pid: number): string | null {
+  try {
+    return readlinkSync(`/proc/${pid}/ns/mnt`)
+  } catch {
+    return null
+  }
 }
 
 /** @returns a test of whether the process has ended, or its record may have changed */
-export function watchRun (place: Place, run: RunRecord): () => boolean {
+export function watchRun(place: Place, run: RunRecord): () => boolean {
   const [namespace, hasNewRecord] = [mountNamespaceOf(run.pid), watchPath(pathOf(place))]
   const isKnown = namespace !== null && isAlive(run)
   return () => hasNewRecord() || !((isKnown && mountNamespaceOf(run.pid) === namespace) || isAlive(run))
@@ -115,16 +122,18 @@ export interface Exit {
 }
 
 /** @returns null while the container runs, and if conmon did not see its end, as after a power cut */
-export function readExit (place: Place): Exit | null {
+export function readExit(place: Place): Exit | null {
   try {
     const text = readFileSync(exitOf(place), 'utf8')
     if (!/^\d{1,3}$/.test(text)) return null
     const { mtimeMs: atMs } = statSync(exitOf(place))
     return { code: Number(text), atMs, isOutOfMemory: existsSync(outOfMemoryOf(place)) }
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 export const forgetRun = (place: Place): void => rmSync(pathOf(place), { force: true })
-export function forgetExit (place: Place): void {
+export function forgetExit(place: Place): void {
   for (const path of [exitOf(place), outOfMemoryOf(place)]) rmSync(path, { force: true })
 }

@@ -5,17 +5,17 @@ import type { Qmp, QmpEvent } from './qmp.ts'
 
 const jobs = z.array(z.object({ device: z.string(), offset: z.int(), len: z.int(), ready: z.boolean() }))
 
-export async function listJobs (qmp: Qmp, prefix: string): Promise<z.output<typeof jobs>> {
+export async function listJobs(qmp: Qmp, prefix: string): Promise<z.output<typeof jobs>> {
   return jobs.parse(await qmp.execute('query-block-jobs')).filter(({ device }) => device.startsWith(prefix))
 }
 
-async function removeNodes (qmp: Qmp, prefix: string): Promise<void> {
+async function removeNodes(qmp: Qmp, prefix: string): Promise<void> {
   for (const name of await nodeNames(qmp, prefix)) await qmp.execute('blockdev-del', { 'node-name': name })
 }
 
 const nodes = z.array(z.object({ 'node-name': z.string().optional() }))
 
-async function nodeNames (qmp: Qmp, prefix: string): Promise<readonly string[]> {
+async function nodeNames(qmp: Qmp, prefix: string): Promise<readonly string[]> {
   const found = nodes.parse(await qmp.execute('query-named-block-nodes', { flat: true }))
   return found.map(({ 'node-name': name = '' }) => name).filter(name => name.startsWith(prefix))
 }
@@ -25,7 +25,7 @@ async function nodeNames (qmp: Qmp, prefix: string): Promise<readonly string[]> 
  *
  * @param prefix - what the names of their jobs and targets begin with
  */
-export async function dropJobs (qmp: Qmp, wait: () => Promise<void>, prefix: string): Promise<void> {
+export async function dropJobs(qmp: Qmp, wait: () => Promise<void>, prefix: string): Promise<void> {
   const names = await nodeNames(qmp, prefix)
   if (names.length === 0) return
   // Close the connections: a job waits for answers to what it has sent.
@@ -43,7 +43,7 @@ export class JobEnds {
   readonly #stop: () => void
   readonly #qmp: Qmp
 
-  constructor (qmp: Qmp) {
+  constructor(qmp: Qmp) {
     this.#qmp = qmp
     this.#stop = qmp.listen(event => {
       if (event.event === 'BLOCK_JOB_COMPLETED' || event.event === 'BLOCK_JOB_CANCELLED')
@@ -51,19 +51,23 @@ export class JobEnds {
     })
   }
 
-  #get (job: string): PromiseWithResolvers<QmpEvent> {
+  #get(job: string): PromiseWithResolvers<QmpEvent> {
     const present = this.#events.get(job) ?? Promise.withResolvers<QmpEvent>()
     this.#events.set(job, present)
     return present
   }
 
   /** @throws when the job has failed */
-  async of (job: string): Promise<void> {
-    const end = this.#qmp.closed.then(() => { throw new Error('the guest ended before the snapshot was complete') })
+  async of(job: string): Promise<void> {
+    const end = this.#qmp.closed.then(() => {
+      throw new Error('the guest ended before the snapshot was complete')
+    })
     const { event, data } = await Promise.race([this.#get(job).promise, end])
     const problem = data['error'] ?? (event === 'BLOCK_JOB_CANCELLED' ? 'it was cancelled' : undefined)
     if (problem !== undefined) throw new Error(`could not copy a disk: ${problem}`)
   }
 
-  stop (): void { this.#stop() }
+  stop(): void {
+    this.#stop()
+  }
 }

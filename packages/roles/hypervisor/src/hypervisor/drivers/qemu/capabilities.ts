@@ -14,21 +14,22 @@ import { ACCELERATION, PROCESSORS, processorFeature, UEFI_FEATURE } from '../../
 import { ARCHITECTURES, type Architecture, type StartOptions } from './command-line.ts'
 
 /** Cache the result of a slow check of this node. After a failure, the next call tries again. */
-function memoize<Result> (find: () => Promise<Result>): () => Promise<Result> {
+function memoize<Result>(find: () => Promise<Result>): () => Promise<Result> {
   let result: Promise<Result> | null = null
-  return () => result ??= find().catch(error => {
-    result = null
-    throw error
-  })
+  return () =>
+    (result ??= find().catch(error => {
+      result = null
+      throw error
+    }))
 }
 
-export function architecture (): Architecture {
+export function architecture(): Architecture {
   const found = ARCHITECTURES[process.arch]
   if (found === undefined) throw new Error(`the driver qemu does not know the processor architecture ${process.arch}`)
   return found
 }
 
-export async function startOptions (): Promise<StartOptions> {
+export async function startOptions(): Promise<StartOptions> {
   const accelerator = await chooseAccelerator()
   return { architecture: architecture(), accelerator, vhost: accelerator === 'kvm' && canOpen('/dev/vhost-net') }
 }
@@ -36,7 +37,7 @@ export async function startOptions (): Promise<StartOptions> {
 export type Accelerator = 'kvm' | 'tcg'
 
 /** mov al, 16; out 0xf4, al; then halt */
-const PROGRAM = [0xB0, 0x10, 0xE6, 0xF4, 0xF4, 0xEB, 0xFD]
+const PROGRAM = [0xb0, 0x10, 0xe6, 0xf4, 0xf4, 0xeb, 0xfd]
 /** How QEMU ends when the program writes 16. */
 const EXIT_CODE = 33
 
@@ -46,11 +47,13 @@ const DISK_BYTES = 1_048_576
 const BOOT_MS = 60_000
 
 /** The file of a device may be there without the device. */
-function canOpen (path: string): boolean {
+function canOpen(path: string): boolean {
   try {
     closeSync(openSync(path, 'r+'))
     return true
-  } catch { return false }
+  } catch {
+    return false
+  }
 }
 
 /**
@@ -64,35 +67,57 @@ export const candidatesFor = (cpuInfo: string): readonly Accelerator[] =>
 
 const chooseAccelerator = memoize(choose)
 
-async function choose (): Promise<Accelerator> {
+async function choose(): Promise<Accelerator> {
   if (!canOpen('/dev/kvm')) return 'tcg'
   if (process.arch !== 'x64') return 'kvm'
   const directory = mkdtempSync(join(tmpdir(), 'hivemind-kvm-'))
   const disk = join(directory, 'disk')
   const content = Buffer.alloc(DISK_BYTES)
   content.set(PROGRAM)
-  content.writeUInt16LE(0xAA55, 510)
+  content.writeUInt16LE(0xaa55, 510)
   writeFileSync(disk, content)
   const end = new AbortController()
   const timer = setTimeout(() => end.abort(), BOOT_MS)
   try {
     const candidates = candidatesFor(readFileSync('/proc/cpuinfo', 'utf8'))
     return await Promise.any(candidates.map(one => boot(one, disk, end.signal)))
-  } catch { return 'tcg' } finally {
+  } catch {
+    return 'tcg'
+  } finally {
     clearTimeout(timer)
     end.abort()
     rmSync(directory, { recursive: true })
   }
 }
 
-async function boot (accelerator: Accelerator, disk: string, signal: AbortSignal): Promise<Accelerator> {
-  const exitCode = await run('qemu-system-x86_64', [
-    '-accel', accelerator, '-m', '32M', '-nodefaults', '-display', 'none',
-    '-blockdev', JSON.stringify({
-      driver: 'raw', 'node-name': 'disk', 'read-only': true, file: { driver: 'file', filename: disk }
-    }),
-    '-device', 'virtio-blk-pci,drive=disk', '-device', 'isa-debug-exit,iobase=0xf4,iosize=4'
-  ], { signal }).then(() => 0, (error: ProgramError) => error.exitCode)
+async function boot(accelerator: Accelerator, disk: string, signal: AbortSignal): Promise<Accelerator> {
+  const exitCode = await run(
+    'qemu-system-x86_64',
+    [
+      '-accel',
+      accelerator,
+      '-m',
+      '32M',
+      '-nodefaults',
+      '-display',
+      'none',
+      '-blockdev',
+      JSON.stringify({
+        driver: 'raw',
+        'node-name': 'disk',
+        'read-only': true,
+        file: { driver: 'file', filename: disk }
+      }),
+      '-device',
+      'virtio-blk-pci,drive=disk',
+      '-device',
+      'isa-debug-exit,iobase=0xf4,iosize=4'
+    ],
+    { signal }
+  ).then(
+    () => 0,
+    (error: ProgramError) => error.exitCode
+  )
   if (exitCode !== EXIT_CODE) throw new Error(`QEMU with ${accelerator} ended with code ${exitCode}`)
   return accelerator
 }
@@ -110,11 +135,26 @@ const models = z.array(z.object({ name: z.string(), 'unavailable-features': z.ar
 const flags = z.object({ model: z.object({ props: z.record(z.string(), z.unknown()) }) })
 
 const findProcessors = memoize(async (): Promise<readonly string[]> => {
-  const { stdout } = await run(architecture().program, [
-    '-machine', 'none', '-accel', await chooseAccelerator(), '-nodefaults', '-no-user-config', '-display', 'none',
-    '-qmp', 'stdio'
-  ], { input: COMMANDS.map(command => `${JSON.stringify(command)}\n`).join(''), timeoutMs: ANSWER_MS })
-  const lines = stdout.trim().split('\n').map(line => JSON.parse(line) as { id?: string, return?: unknown })
+  const { stdout } = await run(
+    architecture().program,
+    [
+      '-machine',
+      'none',
+      '-accel',
+      await chooseAccelerator(),
+      '-nodefaults',
+      '-no-user-config',
+      '-display',
+      'none',
+      '-qmp',
+      'stdio'
+    ],
+    { input: COMMANDS.map(command => `${JSON.stringify(command)}\n`).join(''), timeoutMs: ANSWER_MS }
+  )
+  const lines = stdout
+    .trim()
+    .split('\n')
+    .map(line => JSON.parse(line) as { id?: string; return?: unknown })
   const answer = (wanted: string): unknown => lines.find(({ id }) => id === wanted)?.return
   const usable = models.parse(answer('models')).filter(model => model['unavailable-features']?.length === 0)
   const { props } = flags.parse(answer('flags')).model
@@ -124,10 +164,10 @@ const findProcessors = memoize(async (): Promise<readonly string[]> => {
 })
 
 /** What guests can ask for. Those on arm64 always have UEFI, and the processor of their node. */
-export async function features (): Promise<readonly string[]> {
+export async function features(): Promise<readonly string[]> {
   const { uefi } = architecture()
   const acceleration = ACCELERATION[await chooseAccelerator()]
   if (uefi === undefined) return [acceleration, UEFI_FEATURE]
   const processors = (await findProcessors()).map(processorFeature)
-  return [acceleration, ...processors, ...existsSync(uefi.code) ? [UEFI_FEATURE] : []]
+  return [acceleration, ...processors, ...(existsSync(uefi.code) ? [UEFI_FEATURE] : [])]
 }

@@ -7,7 +7,10 @@ import type { Guest } from '../../own-driver.ts'
 
 /** The names of resources may contain more than those of hosts. */
 export const hostName = (name: string): string =>
-  name.replaceAll(/[^A-Za-z0-9-]+/g, '-').replaceAll(/^-+|-+$/g, '').slice(0, 63) || 'guest'
+  name
+    .replaceAll(/[^A-Za-z0-9-]+/g, '-')
+    .replaceAll(/^-+|-+$/g, '')
+    .slice(0, 63) || 'guest'
 
 const ownInstance = (vm: Vm): string => `${vm.id}-${diskLabelOf(vm).install}`
 
@@ -17,14 +20,15 @@ const ownInstance = (vm: Vm): string => `${vm.id}-${diskLabelOf(vm).install}`
  *
  * @returns empty if it is unknown
  */
-export function instanceOf (vm: Vm): string {
+export function instanceOf(vm: Vm): string {
   if (!isFirstInstallation(vm)) return ownInstance(vm)
-  return vm.restored === undefined ? vm.imported?.instance ?? ownInstance(vm) : ''
+  return vm.restored === undefined ? (vm.imported?.instance ?? ownInstance(vm)) : ''
 }
 
 /** Without this, only the first boot configures the network, and a changed address would never arrive. */
 const NETWORK_AT_EACH_BOOT = {
-  type: 'text/cloud-config', content: JSON.stringify({ updates: { network: { when: ['boot-new-instance', 'boot'] } } })
+  type: 'text/cloud-config',
+  content: JSON.stringify({ updates: { network: { when: ['boot-new-instance', 'boot'] } } })
 }
 /** A hook for a machine whose instance id is unknown. It runs first, and marks as done what earlier instances did. */
 const NO_FIRST_BOOT = {
@@ -33,11 +37,11 @@ const NO_FIRST_BOOT = {
 }
 
 /** The files of the seed disk, by name. They are JSON, which is valid YAML. */
-export function seedFiles ({ vm, links }: Pick<Guest, 'vm' | 'links'>): Readonly<Record<string, string>> {
+export function seedFiles({ vm, links }: Pick<Guest, 'vm' | 'links'>): Readonly<Record<string, string>> {
   // Only the first gateway gets a default route, because several routes would compete.
   const router = links.find(({ gateway }) => gateway !== '')
   const instance = instanceOf(vm)
-  const vendorParts = [NETWORK_AT_EACH_BOOT, ...instance === '' ? [NO_FIRST_BOOT] : []]
+  const vendorParts = [NETWORK_AT_EACH_BOOT, ...(instance === '' ? [NO_FIRST_BOOT] : [])]
   return {
     'meta-data': JSON.stringify({ 'instance-id': instance || ownInstance(vm), 'local-hostname': hostName(vm.name) }),
     // User data takes precedence over vendor data.
@@ -50,13 +54,18 @@ export function seedFiles ({ vm, links }: Pick<Guest, 'vm' | 'links'>): Readonly
   }
 }
 
-function card (
-  { mac, address, prefix, gateway, nameServers, searchDomain, mtu }: GuestLink, index: number, isRouter: boolean
+function card(
+  { mac, address, prefix, gateway, nameServers, searchDomain, mtu }: GuestLink,
+  index: number,
+  isRouter: boolean
 ): object {
   const search = searchDomain === undefined ? {} : { search: [searchDomain] }
   return {
-    match: { macaddress: mac.toLowerCase() }, 'set-name': `eth${index}`, mtu, addresses: [`${address}/${prefix}`],
-    ...isRouter ? { routes: [{ to: '0.0.0.0/0', via: gateway }] } : {},
-    ...nameServers.length === 0 ? {} : { nameservers: { addresses: nameServers, ...search } }
+    match: { macaddress: mac.toLowerCase() },
+    'set-name': `eth${index}`,
+    mtu,
+    addresses: [`${address}/${prefix}`],
+    ...(isRouter ? { routes: [{ to: '0.0.0.0/0', via: gateway }] } : {}),
+    ...(nameServers.length === 0 ? {} : { nameservers: { addresses: nameServers, ...search } })
   }
 }

@@ -8,7 +8,12 @@ import { hostName } from './cloud-init.ts'
 
 /** Names in the directory of a guest. QEMU is started there, since paths of sockets must be short. */
 export const FILES = {
-  pid: 'pid', qmp: 'qmp', console: 'console', consoleLog: 'console.log', seed: 'seed.iso', log: 'qemu.log'
+  pid: 'pid',
+  qmp: 'qmp',
+  console: 'console',
+  consoleLog: 'console.log',
+  seed: 'seed.iso',
+  log: 'qemu.log'
 } as const
 
 /** Names of disks in QEMU, by their position: `vm.disks` may have longer ones. */
@@ -20,11 +25,15 @@ export const diskPath = (disks: string, name: string): string => join(disks, `${
 export const VARIABLES = 'uefi_variables'
 
 /** What a guest writes to, and so what moves with it and is in its snapshots. */
-export interface BlockFile { readonly node: string, readonly name: string, readonly sizeMiB: number }
+export interface BlockFile {
+  readonly node: string
+  readonly name: string
+  readonly sizeMiB: number
+}
 
 export const blockFiles = (vm: Declared, { uefi }: Architecture): readonly BlockFile[] => [
   ...vm.disks.map((disk, index) => ({ ...disk, node: diskNode(index) })),
-  ...vm.firmware === 'uefi' && uefi !== undefined ? [{ node: VARIABLES, name: VARIABLES, sizeMiB: 0 }] : []
+  ...(vm.firmware === 'uefi' && uefi !== undefined ? [{ node: VARIABLES, name: VARIABLES, sizeMiB: 0 }] : [])
 ]
 
 export interface Architecture {
@@ -38,16 +47,23 @@ export interface Architecture {
   /** The firmware file that boots disks; empty for QEMU's own. */
   readonly firmware: string
   /** The firmware for guests that want UEFI, and the template of its variables. */
-  readonly uefi?: { readonly code: string, readonly variables: string }
+  readonly uefi?: { readonly code: string; readonly variables: string }
 }
 
 export const ARCHITECTURES: Readonly<Record<string, Architecture>> = {
   x64: {
-    program: 'qemu-system-x86_64', machine: 'pc-q35-6.2', processor: 'Westmere', console: 'ttyS0', firmware: '',
+    program: 'qemu-system-x86_64',
+    machine: 'pc-q35-6.2',
+    processor: 'Westmere',
+    console: 'ttyS0',
+    firmware: '',
     uefi: { code: '/usr/share/OVMF/OVMF_CODE_4M.fd', variables: '/usr/share/OVMF/OVMF_VARS_4M.fd' }
   },
   arm64: {
-    program: 'qemu-system-aarch64', machine: 'virt-6.2,gic-version=max', processor: 'max', console: 'ttyAMA0',
+    program: 'qemu-system-aarch64',
+    machine: 'virt-6.2,gic-version=max',
+    processor: 'max',
+    console: 'ttyAMA0',
     firmware: '/usr/share/qemu-efi-aarch64/QEMU_EFI.fd'
   }
 }
@@ -65,48 +81,81 @@ export interface StartOptions {
 }
 
 /** With these options, the guest stays paused until QEMU gets the command `cont`. */
-export function commandLine (
-  guest: Pick<Guest, 'vm' | 'disks' | 'directory' | 'image' | 'links'>, options: StartOptions
+export function commandLine(
+  guest: Pick<Guest, 'vm' | 'disks' | 'directory' | 'image' | 'links'>,
+  options: StartOptions
 ): readonly string[] {
   const { vm, directory, image, links } = guest
   const { architecture, accelerator, vhost, paddingKiB = 0, more = [] } = options
   return [
-    '-name', `guest=${escapeComma(vm.name)}`, '-pidfile', join(directory, FILES.pid),
-    '-nodefaults', '-no-user-config', '-display', 'none', '-S', '-action', 'shutdown=pause',
-    '-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny',
-    '-machine', architecture.machine, '-accel', accelerator, '-cpu', processorOption(vm, architecture),
-    '-smp', String(vm.cpus), '-m', `${vm.memoryMiB * 1_024 + paddingKiB}K`, ...uefiOptions(guest, architecture),
-    '-chardev', `socket,id=qmp,path=${FILES.qmp},server=on,wait=off`, '-mon', 'chardev=qmp,mode=control',
-    '-chardev', `socket,id=console,path=${FILES.console},server=on,wait=off,` +
-      `logfile=${FILES.consoleLog},logappend=on`,
-    '-serial', 'chardev:console', '-device', 'virtio-rng-pci',
-    ...diskOptions(guest), ...links.flatMap((link, index) => linkOptions(link, index, vhost)),
-    ...image?.format === 'kernel'
+    '-name',
+    `guest=${escapeComma(vm.name)}`,
+    '-pidfile',
+    join(directory, FILES.pid),
+    '-nodefaults',
+    '-no-user-config',
+    '-display',
+    'none',
+    '-S',
+    '-action',
+    'shutdown=pause',
+    '-sandbox',
+    'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny',
+    '-machine',
+    architecture.machine,
+    '-accel',
+    accelerator,
+    '-cpu',
+    processorOption(vm, architecture),
+    '-smp',
+    String(vm.cpus),
+    '-m',
+    `${vm.memoryMiB * 1_024 + paddingKiB}K`,
+    ...uefiOptions(guest, architecture),
+    '-chardev',
+    `socket,id=qmp,path=${FILES.qmp},server=on,wait=off`,
+    '-mon',
+    'chardev=qmp,mode=control',
+    '-chardev',
+    `socket,id=console,path=${FILES.console},server=on,wait=off,` + `logfile=${FILES.consoleLog},logappend=on`,
+    '-serial',
+    'chardev:console',
+    '-device',
+    'virtio-rng-pci',
+    ...diskOptions(guest),
+    ...links.flatMap((link, index) => linkOptions(link, index, vhost)),
+    ...(image?.format === 'kernel'
       ? kernelOptions(image, vm.name, links, architecture)
-      : architecture.firmware === '' ? [] : ['-bios', architecture.firmware],
+      : architecture.firmware === ''
+        ? []
+        : ['-bios', architecture.firmware]),
     ...more
   ]
 }
 
 /** With `enforce`, QEMU refuses to start if it lacks a feature, which a migrated guest may already be using. */
-function processorOption (vm: Declared, architecture: Architecture): string {
+function processorOption(vm: Declared, architecture: Architecture): string {
   const name = processorOf(vm)
   if (name === '') return architecture.processor
   const known: Readonly<Record<string, Processor>> = PROCESSORS
   const found = Object.hasOwn(known, name) ? known[name] : undefined
-  if (found === undefined) throw new Error(`there is no processor "${name}"; there are: ${Object.keys(known).join(', ')}`)
+  if (found === undefined)
+    throw new Error(`there is no processor "${name}"; there are: ${Object.keys(known).join(', ')}`)
   return [found.model, ...found.flags.map(flag => `${flag}=on`), 'enforce=on'].join(',')
 }
 
-function uefiOptions ({ vm, disks }: Pick<Guest, 'vm' | 'disks'>, { uefi }: Architecture): readonly string[] {
+function uefiOptions({ vm, disks }: Pick<Guest, 'vm' | 'disks'>, { uefi }: Architecture): readonly string[] {
   if (vm.firmware !== 'uefi' || uefi === undefined) return []
   return [
     ...json('-blockdev', { driver: 'file', 'node-name': 'uefi', 'read-only': true, filename: uefi.code }),
     ...json('-blockdev', {
-      driver: 'qcow2', 'node-name': VARIABLES, file: { driver: 'file', filename: diskPath(disks, VARIABLES) },
+      driver: 'qcow2',
+      'node-name': VARIABLES,
+      file: { driver: 'file', filename: diskPath(disks, VARIABLES) },
       backing: null
     }),
-    '-machine', `pflash0=uefi,pflash1=${VARIABLES}`
+    '-machine',
+    `pflash0=uefi,pflash1=${VARIABLES}`
   ]
 }
 
@@ -116,25 +165,35 @@ const escapeComma = (value: string): string => value.replaceAll(',', ',,')
 /** An option with its value as JSON, which needs none of QEMU's escapes. */
 const json = (option: string, value: object): readonly string[] => [option, JSON.stringify(value)]
 
-function diskOptions (
-  { vm, disks, directory, image }: Pick<Guest, 'vm' | 'disks' | 'directory' | 'image'>
-): readonly string[] {
+function diskOptions({
+  vm,
+  disks,
+  directory,
+  image
+}: Pick<Guest, 'vm' | 'disks' | 'directory' | 'image'>): readonly string[] {
   return [
     ...vm.disks.flatMap(({ name }, index) => [
       ...json('-blockdev', {
-        driver: 'qcow2', 'node-name': diskNode(index), discard: 'unmap',
+        driver: 'qcow2',
+        'node-name': diskNode(index),
+        discard: 'unmap',
         file: { driver: 'file', filename: diskPath(disks, name), discard: 'unmap' },
         // The backing file is given here, because the path in the disk's header may be that of another node.
         backing: index === 0 && isDisk(image) ? imageNode(image) : null
       }),
       ...json('-device', {
-        driver: 'virtio-blk-pci', drive: diskNode(index), id: `drive${index}`, serial: name.slice(0, 20),
+        driver: 'virtio-blk-pci',
+        drive: diskNode(index),
+        id: `drive${index}`,
+        serial: name.slice(0, 20),
         bootindex: index + 1
       })
     ]),
     // The seed is the last disk, so that the names of the others do not depend on it.
     ...json('-blockdev', {
-      driver: 'raw', 'node-name': 'seed', 'read-only': true,
+      driver: 'raw',
+      'node-name': 'seed',
+      'read-only': true,
       file: { driver: 'file', filename: join(directory, FILES.seed) }
     }),
     ...json('-device', { driver: 'virtio-blk-pci', drive: 'seed', id: 'seed-drive', serial: 'cidata' })
@@ -145,30 +204,49 @@ function diskOptions (
 export const isDisk = (image: ImageFile | null): image is ImageFile =>
   image?.format === 'qcow2' || image?.format === 'raw'
 
-const imageNode = ({ format, path }: ImageFile): object =>
-  ({ driver: format, 'read-only': true, file: { driver: 'file', filename: path } })
+const imageNode = ({ format, path }: ImageFile): object => ({
+  driver: format,
+  'read-only': true,
+  file: { driver: 'file', filename: path }
+})
 
-function linkOptions ({ device, mac, mtu }: GuestLink, index: number, vhost: boolean): readonly string[] {
+function linkOptions({ device, mac, mtu }: GuestLink, index: number, vhost: boolean): readonly string[] {
   return [
     ...json('-netdev', { type: 'tap', id: `net${index}`, ifname: device, script: 'no', downscript: 'no', vhost }),
     // The empty `romfile` leaves out the firmware for booting from the network.
     ...json('-device', {
-      driver: 'virtio-net-pci', netdev: `net${index}`, id: `card${index}`, mac, host_mtu: mtu, romfile: ''
+      driver: 'virtio-net-pci',
+      netdev: `net${index}`,
+      id: `card${index}`,
+      mac,
+      host_mtu: mtu,
+      romfile: ''
     })
   ]
 }
 
-function kernelOptions (
-  { path, parameters }: ImageFile, name: string, [link]: readonly GuestLink[], { console }: Architecture
+function kernelOptions(
+  { path, parameters }: ImageFile,
+  name: string,
+  [link]: readonly GuestLink[],
+  { console }: Architecture
 ): readonly string[] {
-  const address = link === undefined
-    ? ''
-    : `ip=${link.address}::${link.gateway}:${netmask(link.prefix)}:${hostName(name)}:eth0:off` +
-      link.nameServers.slice(0, 2).map(server => `:${server}`).join('')
+  const address =
+    link === undefined
+      ? ''
+      : `ip=${link.address}::${link.gateway}:${netmask(link.prefix)}:${hostName(name)}:eth0:off` +
+        link.nameServers
+          .slice(0, 2)
+          .map(server => `:${server}`)
+          .join('')
   const all = [parameters.includes('console=') ? '' : `console=${console}`, address, parameters]
   return [
-    '-kernel', join(path, 'kernel'), '-initrd', join(path, 'initrd'),
-    '-append', all.filter(one => one !== '').join(' ')
+    '-kernel',
+    join(path, 'kernel'),
+    '-initrd',
+    join(path, 'initrd'),
+    '-append',
+    all.filter(one => one !== '').join(' ')
   ]
 }
 

@@ -19,22 +19,24 @@ const RECENT_BYTES = 2_048
 const NEW_BYTES_MAX = 65_536
 
 /** The stream begins with the guest's last lines. QEMU serves one connection at a time, so a second one waits. */
-export async function openConsole (place: Place): Promise<Duplex> {
+export async function openConsole(place: Place): Promise<Duplex> {
   try {
     const socket = await connectSocket(place.directory, FILES.console)
     const recent = recentOutput(place)
     if (recent.length > 0) socket.unshift(recent)
     return socket
-  } catch (error) { throw new Error('the guest does not run, so it has no console', { cause: error }) }
+  } catch (error) {
+    throw new Error('the guest does not run, so it has no console', { cause: error })
+  }
 }
 
-export function recentOutput (place: Place): Buffer {
+export function recentOutput(place: Place): Buffer {
   const end = readEnd(join(place.directory, FILES.consoleLog), RECENT_BYTES)
   return end.length < RECENT_BYTES ? end : end.subarray(end.indexOf(10) + 1)
 }
 
 /** @returns a function that reads the end of what the guest has written since its last call, and never throws */
-export function newOutputReader ({ directory }: Place): () => string {
+export function newOutputReader({ directory }: Place): () => string {
   const path = join(directory, FILES.consoleLog)
   let offset = 0
   return () => {
@@ -43,15 +45,18 @@ export function newOutputReader ({ directory }: Place): () => string {
       const bytes = size < offset ? size : size - offset
       offset = size
       return readEnd(path, Math.min(bytes, NEW_BYTES_MAX)).toString('latin1')
-    } catch { return '' }
+    } catch {
+      return ''
+    }
   }
 }
 
-export const consoleFiles = ({ directory }: Place): OutputFiles =>
-  ({ paths: [`${FILES.consoleLog}.old`, FILES.consoleLog].map(name => join(directory, name)) })
+export const consoleFiles = ({ directory }: Place): OutputFiles => ({
+  paths: [`${FILES.consoleLog}.old`, FILES.consoleLog].map(name => join(directory, name))
+})
 
 /** Rotate the log at a start, so that the console does not begin with the output of the previous run. */
-export function beginConsoleLog ({ directory }: Place): void {
+export function beginConsoleLog({ directory }: Place): void {
   const path = join(directory, FILES.consoleLog)
   if (!existsSync(path)) return
   // The first line of the new run would continue an unfinished one, such as a prompt.
@@ -60,7 +65,7 @@ export function beginConsoleLog ({ directory }: Place): void {
 }
 
 /** QEMU appends to its file without a limit. What is written while this copies the end of it may be missing. */
-export function limitConsoleLog ({ directory }: Place, bytesMax = LOG_BYTES_MAX): void {
+export function limitConsoleLog({ directory }: Place, bytesMax = LOG_BYTES_MAX): void {
   const path = join(directory, FILES.consoleLog)
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size <= bytesMax) return
@@ -69,12 +74,18 @@ export function limitConsoleLog ({ directory }: Place, bytesMax = LOG_BYTES_MAX)
   replaceFileSync(`${path}.old`, end, { durable: false })
 }
 
-function readEnd (path: string, bytes: number): Buffer {
+function readEnd(path: string, bytes: number): Buffer {
   let file: number
-  try { file = openSync(path, 'r') } catch { return Buffer.alloc(0) }
+  try {
+    file = openSync(path, 'r')
+  } catch {
+    return Buffer.alloc(0)
+  }
   try {
     const { size } = statSync(path)
     const end = Buffer.alloc(Math.min(bytes, size))
     return end.subarray(0, readSync(file, end, 0, end.length, size - end.length))
-  } finally { closeSync(file) }
+  } finally {
+    closeSync(file)
+  }
 }

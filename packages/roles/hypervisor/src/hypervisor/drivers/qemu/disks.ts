@@ -30,13 +30,13 @@ export const diskInfo = z.object({
 })
 
 /** This also works while QEMU uses the file. */
-async function inspect (path: string, format: string, signal?: AbortSignal): Promise<z.output<typeof diskInfo>> {
+async function inspect(path: string, format: string, signal?: AbortSignal): Promise<z.output<typeof diskInfo>> {
   const { stdout } = await run('qemu-img', ['info', '-U', '--output=json', '-f', format, path], { signal })
   return diskInfo.parse(JSON.parse(stdout))
 }
 
 /** @throws when the image refers to another file, which could be any file of this node */
-async function imageBytes ({ format, path }: ImageFile, signal: AbortSignal): Promise<number> {
+async function imageBytes({ format, path }: ImageFile, signal: AbortSignal): Promise<number> {
   const found = await inspect(path, format, signal)
   const other = found['backing-filename'] ?? found['format-specific']?.data?.['data-file']
   if (other !== undefined)
@@ -45,7 +45,7 @@ async function imageBytes ({ format, path }: ImageFile, signal: AbortSignal): Pr
 }
 
 /** Make all disks of an installation. Files of the same name are replaced. */
-export async function createDisks ({ vm, disks, image, signal }: Guest): Promise<void> {
+export async function createDisks({ vm, disks, image, signal }: Guest): Promise<void> {
   for (const [index, { name, sizeMiB }] of vm.disks.entries()) {
     if (index > 0 || !isDisk(image)) {
       await createEmpty(diskPath(disks, name), sizeMiB, signal)
@@ -60,7 +60,7 @@ export async function createDisks ({ vm, disks, image, signal }: Guest): Promise
 }
 
 /** Before a start, create the UEFI variables beside the disks. The file gets its name only when it is complete. */
-export async function ensureVariables ({ vm, disks, signal }: Guest): Promise<void> {
+export async function ensureVariables({ vm, disks, signal }: Guest): Promise<void> {
   const { uefi } = architecture()
   if (vm.firmware !== 'uefi' || uefi === undefined) return
   if (!existsSync(uefi.code)) throw new Error('it needs UEFI: apt-get install --no-install-recommends ovmf')
@@ -74,15 +74,18 @@ export async function ensureVariables ({ vm, disks, signal }: Guest): Promise<vo
 const createEmpty = async (path: string, sizeMiB: number, signal: AbortSignal): Promise<void> =>
   await createFile(path, (sizeMiB === 0 ? DEFAULT_MIB : sizeMiB) * MIB, [], signal)
 
-async function createFile (
-  path: string, bytes: number, options: readonly string[], signal?: AbortSignal
+async function createFile(
+  path: string,
+  bytes: number,
+  options: readonly string[],
+  signal?: AbortSignal
 ): Promise<void> {
   await run('qemu-img', ['create', '-q', '-f', 'qcow2', ...options, path, String(bytes)], { signal, detached: true })
   await syncFile(path)
 }
 
 /** Make an empty file with the size and backing image of a disk, to receive the disk's differences from that image. */
-export async function createCopyTarget (disk: z.output<typeof diskInfo>, path: string): Promise<void> {
+export async function createCopyTarget(disk: z.output<typeof diskInfo>, path: string): Promise<void> {
   const { 'virtual-size': bytes, 'backing-filename': image, 'backing-filename-format': format = 'raw' } = disk
   await createFile(path, bytes, image === undefined ? [] : ['-u', '-b', image, '-F', format])
 }
@@ -91,24 +94,27 @@ export async function createCopyTarget (disk: z.output<typeof diskInfo>, path: s
  * Set the backing file to this node's image. Call it before qemu-img reads the disk, because another node may have
  * written any path there.
  */
-export async function attachImage (path: string, image: ImageFile | null, signal: AbortSignal): Promise<void> {
+export async function attachImage(path: string, image: ImageFile | null, signal: AbortSignal): Promise<void> {
   if (!isDisk(image)) throw changedDisk(`${path} is said to be made from an image that is no disk`)
   const found = await inspect(path, 'qcow2', signal)
   if (found['backing-filename'] !== image.path || found['backing-filename-format'] !== image.format)
     await run('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', image.path, '-F', image.format, path], {
-      signal, detached: true
+      signal,
+      detached: true
     })
 }
 
 /** Before a start: grow disks, and make those that the definition has gained. */
-export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Promise<void> {
+export async function updateDisks({ vm, disks, image, signal, log }: Guest): Promise<void> {
   const from = originOf({ disks })
   const [first] = vm.disks
   if (from !== null && from.disk !== first?.name)
     throw new Error(`the first disk was "${from.disk}" when ${vm.name} was installed, and must stay the first one`)
   if (from !== null && from.sha256 !== image?.sha256)
-    throw new Error(`${vm.name} was installed from the image ${from.sha256}, and its disk does not work with another ` +
-      `one; set that image again, or install it afresh with: hivemind vm provision ${vm.name}`)
+    throw new Error(
+      `${vm.name} was installed from the image ${from.sha256}, and its disk does not work with another ` +
+        `one; set that image again, or install it afresh with: hivemind vm provision ${vm.name}`
+    )
   expectAllDisks({ vm, disks })
   for (const { name, sizeMiB } of vm.disks) {
     const path = diskPath(disks, name)
@@ -125,7 +131,7 @@ export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Pr
 }
 
 /** Give all blocks back to the file system, which never shows their content again, and delete the files. */
-export function wipeDisks ({ disks }: Pick<GuestPlace, 'disks'>): void {
+export function wipeDisks({ disks }: Pick<GuestPlace, 'disks'>): void {
   if (!existsSync(disks)) return
   truncateFiles(disks)
   for (const name of readdirSync(disks)) rmSync(join(disks, name), { recursive: true })
@@ -133,7 +139,7 @@ export function wipeDisks ({ disks }: Pick<GuestPlace, 'disks'>): void {
 }
 
 /** With `recursive`, `readdirSync` would follow a link that another node has sent. */
-function truncateFiles (directory: string): void {
+function truncateFiles(directory: string): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     if (entry.isDirectory()) truncateFiles(join(directory, entry.name))
     else if (entry.isFile()) truncateSync(join(directory, entry.name))
@@ -148,7 +154,7 @@ export const ORIGIN = 'image.json'
 const origin = z.object({ disk: z.string(), sha256: z.string() })
 
 /** SHA-256 of the image that the guest was installed from; null when its disks were empty. */
-export function originOf ({ disks }: Disks): z.output<typeof origin> | null {
+export function originOf({ disks }: Disks): z.output<typeof origin> | null {
   const path = join(disks, ORIGIN)
   return exists('file', path) ? origin.parse(JSON.parse(readFileSync(path, 'utf8'))) : null
 }
@@ -159,24 +165,27 @@ export function originOf ({ disks }: Disks): z.output<typeof origin> | null {
  *
  * @throws when a file could lead to another one of this node
  */
-export function expectSelfContainedDisks (place: Disks): void {
+export function expectSelfContainedDisks(place: Disks): void {
   const from = originOf(place)
   const check = (directory: string): void => {
     for (const entry of ownEntries(directory)) {
       const path = join(directory, entry.name)
       if (entry.isDirectory()) check(path)
-      else if (entry.name.endsWith('.qcow2'))
-        checkHeader(path, from !== null && entry.name === `${from.disk}.qcow2`)
+      else if (entry.name.endsWith('.qcow2')) checkHeader(path, from !== null && entry.name === `${from.disk}.qcow2`)
     }
   }
   check(place.disks)
 }
 
 /** We read the header ourselves, because `qemu-img info` would open an external data file (CVE-2024-4467). */
-function checkHeader (path: string, isFromImage: boolean): void {
+function checkHeader(path: string, isFromImage: boolean): void {
   const head = Buffer.alloc(QCOW2_HEADER_BYTES)
   const file = openSync(path, 'r')
-  try { readSync(file, head) } finally { closeSync(file) }
+  try {
+    readSync(file, head)
+  } finally {
+    closeSync(file)
+  }
   const { hasBackingFile, hasDataFile } = referencesOf(head)
   if (hasDataFile) throw changedDisk(`${path} has its data in another file`)
   if (hasBackingFile && !isFromImage) throw changedDisk(`${path} has a backing file, and was made from no image`)

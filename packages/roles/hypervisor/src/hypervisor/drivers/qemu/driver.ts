@@ -19,11 +19,13 @@ import { areDisksBusy, finishRestore, snapshots, useDisks } from './snapshots.ts
 
 /** The Debian packages of the programs that it uses. */
 const PACKAGES = {
-  'qemu-system-x86_64': 'qemu-system-x86', 'qemu-system-aarch64': 'qemu-system-arm', 'qemu-img': 'qemu-utils',
+  'qemu-system-x86_64': 'qemu-system-x86',
+  'qemu-system-aarch64': 'qemu-system-arm',
+  'qemu-img': 'qemu-utils',
   genisoimage: 'genisoimage'
 } as const
 
-async function problem (): Promise<string | null> {
+async function problem(): Promise<string | null> {
   const { program, firmware } = architecture()
   const needed = [program, 'qemu-img', 'genisoimage'] as ReadonlyArray<keyof typeof PACKAGES>
   const missing: string[] = needed
@@ -34,18 +36,19 @@ async function problem (): Promise<string | null> {
 }
 
 /** Write the disk for cloud-init. */
-async function define (guest: Guest): Promise<void> {
+async function define(guest: Guest): Promise<void> {
   const source = join(guest.directory, 'seed')
   rmSync(source, { recursive: true, force: true })
   mkdirSync(source, { mode: 0o700 })
   for (const [name, content] of Object.entries(seedFiles(guest))) writeFileSync(join(source, name), content)
-  const { stdout } =
-    await run('genisoimage', ['-quiet', '-volid', 'cidata', '-joliet', '-rock', source], { encoding: 'latin1' })
+  const { stdout } = await run('genisoimage', ['-quiet', '-volid', 'cidata', '-joliet', '-rock', source], {
+    encoding: 'latin1'
+  })
   await replaceFile(join(guest.directory, FILES.seed), Buffer.from(stdout, 'latin1'))
   rmSync(source, { recursive: true })
 }
 
-async function start (guest: Guest): Promise<void> {
+async function start(guest: Guest): Promise<void> {
   if ((await status(guest)).process !== 'none') return
   const started = await useDisks(guest, async () => {
     // A crafted disk could make QEMU open other files of this node. This is checked at each start, because the disks
@@ -67,10 +70,13 @@ async function start (guest: Guest): Promise<void> {
 
 /** Run states of QEMU in which a guest is stopped for a move. */
 const MOVE_STATES: Readonly<Record<string, Process['process']>> = {
-  inmigrate: 'incoming', 'finish-migrate': 'sending', postmigrate: 'held', paused: 'held'
+  inmigrate: 'incoming',
+  'finish-migrate': 'sending',
+  postmigrate: 'held',
+  paused: 'held'
 }
 
-async function status (place: GuestPlace): Promise<Process> {
+async function status(place: GuestPlace): Promise<Process> {
   if (areDisksBusy(place)) throw new DisksBusyError('waiting until a snapshot is copied')
   const found = await findProcess(place)
   const { run, ended, move } = readRun(place)
@@ -92,7 +98,7 @@ async function status (place: GuestPlace): Promise<Process> {
   return { ...running, problem: 'it waits, because its disks cannot be written: is the storage full?' }
 }
 
-async function execute (place: GuestPlace, command: string): Promise<void> {
+async function execute(place: GuestPlace, command: string): Promise<void> {
   const found = await findProcess(place)
   await found?.qmp.execute(command)
 }
@@ -102,7 +108,7 @@ export const driver: Driver = {
   problem,
   features,
   provision: createDisks,
-  async deprovision (place) {
+  async deprovision(place) {
     await endProcess(place)
     wipeDisks(place)
   },

@@ -14,19 +14,19 @@ import { processId, type QemuProcess } from './qemu-process.ts'
 type Fault = Pick<Process, 'problem' | 'problemCode'>
 
 /** It also marks the disks that a restore, a move or an earlier release has made. */
-function checkDisks (place: GuestPlace): string | undefined {
+function checkDisks(place: GuestPlace): string | undefined {
   markDisks(place)
   return describeLostDisk(place)
 }
 
-export function faultOfStopped (place: GuestPlace): Fault {
+export function faultOfStopped(place: GuestPlace): Fault {
   const { vm } = place
   const problem = hasDisks(vm) && wasCompleted(vm) && !isMoving(vm) ? checkDisks(place) : undefined
   return problem === undefined ? {} : { problem, problemCode: 'missing-disk' }
 }
 
 /** @param run - number of the start that the process is for */
-export function faultOfRunning (place: GuestPlace, qemu: QemuProcess, run: number): Fault {
+export function faultOfRunning(place: GuestPlace, qemu: QemuProcess, run: number): Fault {
   const { vm } = place
   if (vm.wanted !== 'running' || vm.run !== run || isMoving(vm)) return {}
   // This comes first, because the restart that cures everything else would lose the data.
@@ -37,7 +37,7 @@ export function faultOfRunning (place: GuestPlace, qemu: QemuProcess, run: numbe
   return problem === undefined ? {} : { problem, problemCode: 'halted' }
 }
 
-function describeHalt (place: GuestPlace, qemu: QemuProcess): string | undefined {
+function describeHalt(place: GuestPlace, qemu: QemuProcess): string | undefined {
   if (isStopped(processId(place) ?? 0)) return 'it is frozen, because a signal has stopped QEMU'
   if (endsInPanic(recentOutput(place).toString('latin1'))) return 'it has halted in a kernel panic'
   return loopOf(place, qemu).lasts(performance.now()) ? 'it keeps rebooting after a kernel panic' : undefined
@@ -45,11 +45,13 @@ function describeHalt (place: GuestPlace, qemu: QemuProcess): string | undefined
 
 const loops = new WeakMap<QemuProcess, PanicLoop>()
 
-function loopOf (place: GuestPlace, qemu: QemuProcess): PanicLoop {
+function loopOf(place: GuestPlace, qemu: QemuProcess): PanicLoop {
   const known = loops.get(qemu)
   if (known !== undefined) return known
   const [loop, readNew] = [new PanicLoop(), newOutputReader(place)]
-  qemu.qmp.listen(({ event }) => { if (event === 'RESET') loop.noteReset(readNew(), performance.now()) })
+  qemu.qmp.listen(({ event }) => {
+    if (event === 'RESET') loop.noteReset(readNew(), performance.now())
+  })
   loops.set(qemu, loop)
   return loop
 }

@@ -19,7 +19,7 @@ const isMarked = (disks: string, name: string): boolean =>
   lstatSync(join(disks, markName(name)), { throwIfNoEntry: false }) !== undefined
 
 /** The first disk needs no mark, because every installation has it. */
-export function markDisks ({ vm, disks }: Disks): void {
+export function markDisks({ vm, disks }: Disks): void {
   for (const { name } of vm.disks.slice(1)) {
     if (isMarked(disks, name) || !existsSync(diskPath(disks, name))) continue
     unlessFull(() => {
@@ -31,14 +31,15 @@ export function markDisks ({ vm, disks }: Disks): void {
 }
 
 /** For an installed machine. @returns a text about the first disk that is lost; undefined if none is */
-export function describeLostDisk ({ vm, disks }: Disks): string | undefined {
-  const lost = vm.disks.find(({ name }, at) =>
-    !existsSync(diskPath(disks, name)) && (at === 0 || isMarked(disks, name)))
+export function describeLostDisk({ vm, disks }: Disks): string | undefined {
+  const lost = vm.disks.find(
+    ({ name }, at) => !existsSync(diskPath(disks, name)) && (at === 0 || isMarked(disks, name))
+  )
   return lost && `the disk "${lost.name}" is missing: expected it at ${diskPath(disks, lost.name)}`
 }
 
 /** @throws if a disk is lost, which a start would hide with an empty one, and a backup by leaving it out */
-export function expectAllDisks (place: Disks): void {
+export function expectAllDisks(place: Disks): void {
   const loss = describeLostDisk(place)
   if (loss !== undefined) throw new CodedError('missing-disk', loss)
 }

@@ -23,12 +23,14 @@ export class PanicLoop {
   #untilMs = -Infinity
 
   /** @param output - the end of what the guest has written since its previous reset */
-  noteReset (output: string, nowMs: number): void {
+  noteReset(output: string, nowMs: number): void {
     if (!output.includes(PANIC)) return
     const gapMs = nowMs - this.#lastMs
     this.#lastMs = nowMs
     if (gapMs < LOOP_MS) this.#untilMs = nowMs + Math.max(RECOVERED_MS, 2 * gapMs)
   }
 
-  lasts (nowMs: number): boolean { return nowMs < this.#untilMs }
+  lasts(nowMs: number): boolean {
+    return nowMs < this.#untilMs
+  }
 }

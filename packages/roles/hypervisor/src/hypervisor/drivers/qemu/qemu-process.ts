@@ -31,7 +31,7 @@ export class QemuProcess {
   #state: 'running' | null = null
   #events = 0
 
-  constructor (qmp: Qmp) {
+  constructor(qmp: Qmp) {
     this.qmp = qmp
     qmp.listen(() => {
       this.#state = null
@@ -43,10 +43,10 @@ export class QemuProcess {
    * QEMU's run state. Only `running` is cached, until the next event: at the end of a migration, the other states
    * change without one.
    */
-  async state (): Promise<string> {
+  async state(): Promise<string> {
     if (this.#state !== null) return this.#state
     const events = this.#events
-    const { status } = await this.qmp.execute('query-status') as { readonly status: string }
+    const { status } = (await this.qmp.execute('query-status')) as { readonly status: string }
     if (events === this.#events && status === 'running') this.#state = status
     return status
   }
@@ -55,7 +55,7 @@ export class QemuProcess {
 const open = new Map<string, Promise<QemuProcess>>()
 
 /** @returns null when there is none */
-export async function findProcess (place: Place): Promise<QemuProcess | null> {
+export async function findProcess(place: Place): Promise<QemuProcess | null> {
   const { directory } = place
   const known = await open.get(directory)
   if (known?.qmp.isOpen === true) return known
@@ -64,7 +64,9 @@ export async function findProcess (place: Place): Promise<QemuProcess | null> {
   open.set(directory, opening)
   try {
     const found = await opening
-    void found.qmp.closed.then(() => { if (open.get(directory) === opening) open.delete(directory) })
+    void found.qmp.closed.then(() => {
+      if (open.get(directory) === opening) open.delete(directory)
+    })
     return found
   } catch (error) {
     open.delete(directory)
@@ -73,7 +75,7 @@ export async function findProcess (place: Place): Promise<QemuProcess | null> {
   }
 }
 
-async function connectTo (place: Place): Promise<QemuProcess> {
+async function connectTo(place: Place): Promise<QemuProcess> {
   const end = performance.now() + LISTEN_MS
   for (;;) {
     try {
@@ -86,13 +88,15 @@ async function connectTo (place: Place): Promise<QemuProcess> {
 }
 
 /** @returns null when no process has this guest */
-export function processId ({ directory }: Place): number | null {
+export function processId({ directory }: Place): number | null {
   const file = join(directory, FILES.pid)
   try {
     const pid = Number(readFileSync(file, 'utf8'))
     // After a restart of the node, another process may have the same pid.
     return commandLineOf(pid).includes(file) ? pid : null
-  } catch { return null }
+  } catch {
+    return null
+  }
 }
 
 /**
@@ -100,17 +104,25 @@ export function processId ({ directory }: Place): number | null {
  *
  * @throws with what QEMU says
  */
-export async function startProcess (
-  place: Place, program: string, options: readonly string[], signal: AbortSignal
+export async function startProcess(
+  place: Place,
+  program: string,
+  options: readonly string[],
+  signal: AbortSignal
 ): Promise<QemuProcess> {
   const log = openSync(join(place.directory, FILES.log), 'w', 0o600)
   // Roles have a low priority, which guests do not inherit.
   const child = spawn('nice', ['-n', String(-getPriority()), program, ...options], {
-    cwd: place.directory, detached: true, stdio: ['ignore', log, log], env: { PATH: process.env['PATH'] }
+    cwd: place.directory,
+    detached: true,
+    stdio: ['ignore', log, log],
+    env: { PATH: process.env['PATH'] }
   })
   closeSync(log)
   let failure: Error | null = null
-  child.once('error', error => { failure = error })
+  child.once('error', error => {
+    failure = error
+  })
   child.unref()
   while (child.pid === undefined || processId(place) !== child.pid) {
     signal.throwIfAborted()
@@ -123,12 +135,12 @@ export async function startProcess (
   return started
 }
 
-function complaint ({ directory }: Place): string {
+function complaint({ directory }: Place): string {
   return quoteOutput(readFileSync(join(directory, FILES.log), 'utf8')) || 'it said nothing'
 }
 
 /** End QEMU, which flushes its disks first. Resolves when the process is gone. */
-export async function endProcess (place: Place): Promise<void> {
+export async function endProcess(place: Place): Promise<void> {
   const since = performance.now()
   let sent: NodeJS.Signals | null = null
   for (let pid = processId(place); pid !== null; pid = processId(place)) {
@@ -150,7 +162,7 @@ export async function endProcess (place: Place): Promise<void> {
  *
  * @throws with the code ENOENT or ECONNREFUSED when nobody listens
  */
-export async function connectSocket (directory: string, name: string): Promise<Socket> {
+export async function connectSocket(directory: string, name: string): Promise<Socket> {
   const opened = openSync(directory, 'r')
   try {
     return await new Promise((resolve, reject) => {
@@ -161,7 +173,9 @@ export async function connectSocket (directory: string, name: string): Promise<S
         resolve(socket)
       })
     })
-  } finally { closeSync(opened) }
+  } finally {
+    closeSync(opened)
+  }
 }
 
 const FILE = 'run.json'
@@ -178,13 +192,15 @@ const record = z.object({
 })
 export type RunRecord = z.output<typeof record>
 
-export function readRun ({ directory }: Pick<GuestPlace, 'directory'>): RunRecord {
+export function readRun({ directory }: Pick<GuestPlace, 'directory'>): RunRecord {
   try {
     return record.parse(JSON.parse(readFileSync(join(directory, FILE), 'utf8')))
-  } catch { return record.parse({}) }
+  } catch {
+    return record.parse({})
+  }
 }
 
 /** Update the given fields. The record is on the disk when this returns. */
-export function writeRun (place: Pick<GuestPlace, 'directory'>, change: Partial<RunRecord>): void {
+export function writeRun(place: Pick<GuestPlace, 'directory'>, change: Partial<RunRecord>): void {
   replaceFileSync(join(place.directory, FILE), JSON.stringify({ ...readRun(place), ...change }))
 }

@@ -4,16 +4,22 @@
  */
 import type { Duplex } from 'node:stream'
 
-export interface QmpEvent { readonly event: string, readonly data: Readonly<Record<string, unknown>> }
+export interface QmpEvent {
+  readonly event: string
+  readonly data: Readonly<Record<string, unknown>>
+}
 
-interface Refusal { readonly class?: string, readonly desc?: string }
+interface Refusal {
+  readonly class?: string
+  readonly desc?: string
+}
 
 /** QEMU refused a command. */
 class QmpError extends Error {
   /** Such as `GenericError` or `DeviceNotFound`. */
   readonly reason: string
 
-  constructor (command: string, { class: reason = '', desc = '' }: Refusal) {
+  constructor(command: string, { class: reason = '', desc = '' }: Refusal) {
     super(`QEMU refused ${command}: ${desc}`)
     this.reason = reason
   }
@@ -51,7 +57,7 @@ export class Qmp {
   #chunks: Buffer[] = []
   #bytes = 0
 
-  private constructor (stream: Duplex) {
+  private constructor(stream: Duplex) {
     this.#stream = stream
     stream.on('data', (chunk: Buffer) => this.#read(chunk))
     stream.on('error', () => {})
@@ -59,38 +65,51 @@ export class Qmp {
   }
 
   /** Negotiate with QEMU, which talks to one client at a time. */
-  static async open (stream: Duplex, answerMs = ANSWER_MS): Promise<Qmp> {
+  static async open(stream: Duplex, answerMs = ANSWER_MS): Promise<Qmp> {
     const qmp = new Qmp(stream)
     const greeting = Promise.withResolvers<void>()
     qmp.#greet = greeting.resolve
     const timer = setTimeout(() => greeting.reject(new Error('QEMU does not answer')), answerMs)
     try {
-      await Promise.race([greeting.promise, qmp.closed.then(() => { throw new Error('QEMU has ended') })])
+      await Promise.race([
+        greeting.promise,
+        qmp.closed.then(() => {
+          throw new Error('QEMU has ended')
+        })
+      ])
       await qmp.execute('qmp_capabilities')
       return qmp
     } catch (error) {
       qmp.close()
       throw error
-    } finally { clearTimeout(timer) }
+    } finally {
+      clearTimeout(timer)
+    }
   }
 
-  get isOpen (): boolean { return this.#isOpen }
+  get isOpen(): boolean {
+    return this.#isOpen
+  }
   /** Resolves when the connection has ended, usually because QEMU has. */
-  get closed (): Promise<void> { return this.#closed.promise }
+  get closed(): Promise<void> {
+    return this.#closed.promise
+  }
 
-  close (): void {
+  close(): void {
     this.#stream.destroy()
     this.#end()
   }
 
   /** @returns a function that removes the listener */
-  listen (listener: (event: QmpEvent) => void): () => void {
+  listen(listener: (event: QmpEvent) => void): () => void {
     this.#listeners.add(listener)
-    return () => { this.#listeners.delete(listener) }
+    return () => {
+      this.#listeners.delete(listener)
+    }
   }
 
   /** @throws {QmpError} when QEMU refuses it */
-  async execute (command: string, input: Readonly<Record<string, unknown>> = {}): Promise<unknown> {
+  async execute(command: string, input: Readonly<Record<string, unknown>> = {}): Promise<unknown> {
     if (!this.#isOpen) throw new Error(`${command}: QEMU has ended`)
     const id = ++this.#lastId
     return await new Promise((resolve, reject) => {
@@ -103,7 +122,7 @@ export class Qmp {
     })
   }
 
-  #read (chunk: Buffer): void {
+  #read(chunk: Buffer): void {
     let from = 0
     for (let lineEnd = chunk.indexOf(10); lineEnd !== -1; lineEnd = chunk.indexOf(10, from)) {
       const line = Buffer.concat([...this.#chunks, chunk.subarray(from, lineEnd)]).toString()
@@ -117,16 +136,20 @@ export class Qmp {
     if (this.#bytes > LINE_BYTES_MAX) this.close()
   }
 
-  #receive (line: string): void {
+  #receive(line: string): void {
     let message: Message
-    try { message = JSON.parse(line) as Message } catch { return this.close() }
+    try {
+      message = JSON.parse(line) as Message
+    } catch {
+      return this.close()
+    }
     if (message.QMP !== undefined) this.#greet?.()
     else if (message.event !== undefined)
       for (const listener of this.#listeners) listener({ event: message.event, data: message.data ?? {} })
     else this.#answer(message)
   }
 
-  #answer ({ id = 0, error, return: value }: Message): void {
+  #answer({ id = 0, error, return: value }: Message): void {
     const pending = this.#pending.get(id)
     if (pending === undefined) return
     this.#pending.delete(id)
@@ -135,7 +158,7 @@ export class Qmp {
     else pending.reject(new QmpError(pending.command, error))
   }
 
-  #end (): void {
+  #end(): void {
     if (!this.#isOpen) return
     this.#isOpen = false
     for (const { command, reject, timer } of this.#pending.values()) {

@@ -32,7 +32,7 @@ const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/
 
 const about = z.object({ createdAt: z.iso.datetime() })
 
-export function snapshotPath ({ disks }: Disks, name: string): string {
+export function snapshotPath({ disks }: Disks, name: string): string {
   if (!NAME.test(name))
     throw new Error(`"${name}" cannot be the name of a snapshot: use up to 63 letters, digits, "-" and "_"`)
   return join(disks, DIRECTORY, name)
@@ -44,16 +44,18 @@ const busy = new Set<string>()
 export const areDisksBusy = ({ disks }: Disks): boolean => busy.has(disks)
 
 /** @throws when the guest runs, or its disks are busy */
-export async function useDisks<Result> (place: GuestPlace, work: () => Promise<Result>): Promise<Result> {
+export async function useDisks<Result>(place: GuestPlace, work: () => Promise<Result>): Promise<Result> {
   if (areDisksBusy(place)) throw new Error(`the disks of ${place.vm.name} are used now; try again in a moment`)
   busy.add(place.disks)
   try {
-    if (await findProcess(place) !== null) throw new Error(`${place.vm.name} runs; stop it first`)
+    if ((await findProcess(place)) !== null) throw new Error(`${place.vm.name} runs; stop it first`)
     return await work()
-  } finally { busy.delete(place.disks) }
+  } finally {
+    busy.delete(place.disks)
+  }
 }
 
-async function create (place: GuestPlace, name: string): Promise<void> {
+async function create(place: GuestPlace, name: string): Promise<void> {
   const path = snapshotPath(place, name)
   if (existsSync(path)) throw new Error(`there is a snapshot "${name}" already; remove it first, or use another name`)
   const next = `${path}.new`
@@ -75,7 +77,7 @@ async function create (place: GuestPlace, name: string): Promise<void> {
 }
 
 /** Remove what interrupted work has left, whichever snapshot it was for. */
-function removeIncomplete ({ disks }: Disks): void {
+function removeIncomplete({ disks }: Disks): void {
   const directory = join(disks, DIRECTORY)
   if (!existsSync(directory)) return
   for (const name of readdirSync(directory)) if (!NAME.test(name)) rmSync(join(directory, name), { recursive: true })
@@ -84,11 +86,11 @@ function removeIncomplete ({ disks }: Disks): void {
 const diskFiles = (directory: string): readonly string[] =>
   readdirSync(directory).filter(name => name.endsWith('.qcow2'))
 
-async function copyDisks (from: string, to: string): Promise<void> {
+async function copyDisks(from: string, to: string): Promise<void> {
   for (const name of diskFiles(from)) await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)
 }
 
-async function copyStopped (place: GuestPlace, directory: string): Promise<void> {
+async function copyStopped(place: GuestPlace, directory: string): Promise<void> {
   expectAllDisks(place)
   await copyDisks(place.disks, directory)
 }
@@ -96,7 +98,7 @@ async function copyStopped (place: GuestPlace, directory: string): Promise<void>
 const blockNodes = z.array(z.object({ 'node-name': z.string(), image: diskInfo }))
 
 /** QEMU copies all disks as they are at one moment, while the guest goes on. That includes deleted files. */
-async function backUp ({ vm }: GuestPlace, directory: string, qmp: Qmp): Promise<void> {
+async function backUp({ vm }: GuestPlace, directory: string, qmp: Qmp): Promise<void> {
   await dropCopies(qmp)
   const open = blockNodes.parse(await qmp.execute('query-named-block-nodes', { flat: true }))
   const copies = blockFiles(vm, architecture()).flatMap(({ name, node }, index) => {
@@ -109,11 +111,15 @@ async function backUp ({ vm }: GuestPlace, directory: string, qmp: Qmp): Promise
       const filename = diskPath(directory, name)
       await createCopyTarget(from, filename)
       await qmp.execute('blockdev-add', {
-        driver: 'qcow2', 'node-name': target, file: { driver: 'file', filename }, backing: null
+        driver: 'qcow2',
+        'node-name': target,
+        file: { driver: 'file', filename },
+        backing: null
       })
     }
     const actions = copies.map(({ device, target }) => ({
-      type: 'blockdev-backup', data: { 'job-id': target, device, target, sync: 'top' }
+      type: 'blockdev-backup',
+      data: { 'job-id': target, device, target, sync: 'top' }
     }))
     await qmp.execute('transaction', { actions, properties: { 'completion-mode': 'grouped' } })
     for (const { target } of copies) await ended.of(target)
@@ -124,10 +130,9 @@ async function backUp ({ vm }: GuestPlace, directory: string, qmp: Qmp): Promise
 }
 
 /** Cancel QEMU's jobs for a snapshot, which an earlier role process may have left running. */
-export const dropCopies = async (qmp: Qmp): Promise<void> =>
-  await dropJobs(qmp, async () => await delay(POLL_MS), COPY)
+export const dropCopies = async (qmp: Qmp): Promise<void> => await dropJobs(qmp, async () => await delay(POLL_MS), COPY)
 
-async function restore (place: GuestPlace, name: string): Promise<void> {
+async function restore(place: GuestPlace, name: string): Promise<void> {
   const path = existingSnapshotPath(place, name)
   await useDisks(place, async () => {
     expectSelfContainedDisks(place)
@@ -144,7 +149,7 @@ async function restore (place: GuestPlace, name: string): Promise<void> {
 /**
  * Complete a restore, also after a crash. It is committed once the directory `restore` exists, with all files in it.
  */
-export function finishRestore ({ disks }: Disks): void {
+export function finishRestore({ disks }: Disks): void {
   const from = join(disks, RESTORE)
   rmSync(`${from}.new`, { recursive: true, force: true })
   if (!existsSync(from)) return
@@ -152,13 +157,13 @@ export function finishRestore ({ disks }: Disks): void {
   rmSync(from, { recursive: true })
 }
 
-function existingSnapshotPath (place: Disks, name: string): string {
+function existingSnapshotPath(place: Disks, name: string): string {
   const path = snapshotPath(place, name)
   if (!exists('directory', dirname(path)) || !existsSync(path)) throw new Error(`there is no snapshot "${name}"`)
   return path
 }
 
-function list (place: Disks): readonly Snapshot[] {
+function list(place: Disks): readonly Snapshot[] {
   expectSelfContainedDisks(place)
   const directory = join(place.disks, DIRECTORY)
   if (!existsSync(directory)) return []
@@ -171,7 +176,7 @@ function list (place: Disks): readonly Snapshot[] {
       const bytes = readdirSync(path).reduce((sum, file) => sum + statSync(join(path, file)).blocks * 512, 0)
       return { name, createdAt, bytes }
     })
-    .sort((one, other) => one.createdAt < other.createdAt ? -1 : 1)
+    .sort((one, other) => (one.createdAt < other.createdAt ? -1 : 1))
 }
 
 export const snapshots: Snapshots = {

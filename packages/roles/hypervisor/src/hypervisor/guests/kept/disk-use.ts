@@ -21,10 +21,12 @@ export class DiskUse {
   #unusedUntilMs = 0
 
   /** Call this whenever the log has the guest. */
-  forget (): void { this.#unusedUntilMs = 0 }
+  forget(): void {
+    this.#unusedUntilMs = 0
+  }
 
   /** @param wasDefined - whether the driver has ever had the guest */
-  async check (place: GuestPlace, driver: Driver, wasDefined: boolean): Promise<Use> {
+  async check(place: GuestPlace, driver: Driver, wasDefined: boolean): Promise<Use> {
     const beganMs = performance.now()
     if (beganMs < this.#unusedUntilMs) return UNUSED
     const { process = 'none', run = null } = wasDefined ? await driver.status(place) : {}
@@ -35,9 +37,10 @@ export class DiskUse {
 }
 
 /** What the disk files of a guest take, without the folders beside them, which may have any number of files. */
-export const bytesOfDisks = ({ disks }: GuestPlace): number => readdirSync(disks, { withFileTypes: true })
-  .filter(entry => entry.isFile())
-  .reduce((sum, { name }) => sum + (statSync(join(disks, name), { throwIfNoEntry: false })?.blocks ?? 0) * 512, 0)
+export const bytesOfDisks = ({ disks }: GuestPlace): number =>
+  readdirSync(disks, { withFileTypes: true })
+    .filter(entry => entry.isFile())
+    .reduce((sum, { name }) => sum + (statSync(join(disks, name), { throwIfNoEntry: false })?.blocks ?? 0) * 512, 0)
 
 /** Undefined for a container without a limit on its disk, whose changes are in a folder. */
 export const sizeOfDisks = (place: GuestPlace): number | undefined => Math.round(bytesOfDisks(place) / MIB) || undefined

@@ -71,7 +71,7 @@ export class Keeper {
   /** Set by a round that has found kept disks which nothing uses: how long the next one can wait. */
   rest: (Pick<Rest, 'storage' | 'hasChanged'> & { readonly ms: number }) | null = null
 
-  constructor (id: string, node: NodeServices, actions: GuestActions, report: GuestReport) {
+  constructor(id: string, node: NodeServices, actions: GuestActions, report: GuestReport) {
     this.#id = id
     this.#node = node
     this.#actions = actions
@@ -79,20 +79,22 @@ export class Keeper {
   }
 
   /** Whether the kept disks were admin-only when they were used last, or belong to something that is so now. */
-  get isAdminOnly (): boolean {
+  get isAdminOnly(): boolean {
     const [vm, successor] = [this.#node.find(this.#id), this.#node.clusterLog.successorOf(this.#id)]
-    return [this.saved?.row, vm].some(one => one != null && isMarked(one)) ||
+    return (
+      [this.saved?.row, vm].some(one => one != null && isMarked(one)) ||
       (successor !== undefined && hasAdminOnlyDisksOf(successor, this.#id))
+    )
   }
 
   /** Delete kept disks in the next round. Resolves when they are gone. */
-  async discard (): Promise<void> {
+  async discard(): Promise<void> {
     this.#discard ??= Promise.withResolvers()
     await this.#discard.promise
   }
 
   /** @returns `use` if the resource may be followed; `gone` if nothing is left of the guest here */
-  async guard (vm: Vm | null): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
+  async guard(vm: Vm | null): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
     const discard = this.#discard
     this.#discard = null
     this.rest = null
@@ -108,7 +110,7 @@ export class Keeper {
     }
   }
 
-  async #withVm (vm: Vm, isDiscarded: boolean): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
+  async #withVm(vm: Vm, isDiscarded: boolean): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
     const log = this.#node.clusterLog.now()
     const rows = this.#node.clusterLog.rowsOf(vm)
     const found = this.#locateDisks(vm)
@@ -133,7 +135,7 @@ export class Keeper {
     return verdict.action === 'unbind' && file.isSaved ? 'again' : 'rest'
   }
 
-  async #bind (vm: Vm, rows: readonly ResourceRow[], found: LocatedDisks, log: Log): Promise<'use' | 'again'> {
+  async #bind(vm: Vm, rows: readonly ResourceRow[], found: LocatedDisks, log: Log): Promise<'use' | 'again'> {
     const { place, disks, file, known } = found
     const [row, ...needs] = rows
     if (row === undefined || (disks.isShared && !this.#claim(vm, place))) return 'use'
@@ -142,12 +144,18 @@ export class Keeper {
     const isUnfinished = isOtherLog && disks.install === 0 && !disks.isShared && this.#actions.file.present !== null
     if (isUnfinished) await this.#dropCopy(place)
     if (isOtherLog && known !== null) await this.#forgetShutdown(place)
-    const isSame = binding.version === known?.binding.version && binding.stamp === known.binding.stamp &&
-      rows.length === this.#rows.length && rows.every((one, index) => one === this.#rows[index])
+    const isSame =
+      binding.version === known?.binding.version &&
+      binding.stamp === known.binding.stamp &&
+      rows.length === this.#rows.length &&
+      rows.every((one, index) => one === this.#rows[index])
     if (isOtherLog || !isSame || !file.isSaved) {
       // The log may have lost an image or a network of the guest. Its saved copy then stays.
-      const lost = known?.saved.needs.filter(({ kind, name }) =>
-        neededNames(vm).includes(`${kind}/${name}`) && !needs.some(one => one.kind === kind && one.name === name)) ?? []
+      const lost =
+        known?.saved.needs.filter(
+          ({ kind, name }) =>
+            neededNames(vm).includes(`${kind}/${name}`) && !needs.some(one => one.kind === kind && one.name === name)
+        ) ?? []
       file.write({ binding, saved: { row: savedRow(row), needs: [...needs.map(savedRow), ...lost] } })
       this.#rows = rows
     }
@@ -156,7 +164,7 @@ export class Keeper {
   }
 
   /** @returns whether this node has the guest, and so its shared disks */
-  #claim (vm: Vm, { disks }: GuestPlace): boolean {
+  #claim(vm: Vm, { disks }: GuestPlace): boolean {
     const { self } = this.#node
     if (vm.parent !== self || !this.#node.isCurrent(vm)) return false
     claimDisks(disks, self)
@@ -165,32 +173,32 @@ export class Keeper {
   }
 
   /** A guest that was paused for a move of another log must not resume: another node may have used its disks since. */
-  async #dropPaused (place: GuestPlace, followedLog: string): Promise<void> {
+  async #dropPaused(place: GuestPlace, followedLog: string): Promise<void> {
     const record = this.#actions.file.present
     if (record === null || record.followedLog === followedLog) return
     const driver = this.#node.driver(place.vm.driver)
     const { process } = await driver.status(place)
     const isOutdated = record.followedLog !== undefined && process !== 'running'
     if (isOutdated && process !== 'none') await driver.stop(place)
-    this.#actions.file.write(place.vm, { followedLog, ...isOutdated ? { copy: '', ports: {} } : {} })
+    this.#actions.file.write(place.vm, { followedLog, ...(isOutdated ? { copy: '', ports: {} } : {}) })
   }
 
   /** Forget that the guest shut itself down. Another log may reuse the number of that start, which must then run. */
-  async #forgetShutdown (place: GuestPlace): Promise<void> {
+  async #forgetShutdown(place: GuestPlace): Promise<void> {
     if (this.#actions.file.present === null) return
     const { process, ended } = await this.#node.driver(place.vm.driver).status(place)
     if (process === 'none' && ended > 0) this.#actions.file.write(place.vm, { asked: ended })
   }
 
   /** A copy that was begun for another log must not be continued: the same number may be that of another move. */
-  async #dropCopy (place: GuestPlace): Promise<void> {
+  async #dropCopy(place: GuestPlace): Promise<void> {
     if (this.#actions.file.present?.copy === '') return
     await this.#node.driver(place.vm.driver).stop(place)
     this.#actions.file.write(place.vm, { copy: '', copied: 0, ports: {} })
   }
 
   /** Handle a guest that the log lacks. That alone deletes no complete disks: only `vm undefine` lets them expire. */
-  async #withoutVm (isDiscarded: boolean): Promise<'again' | 'soon' | 'rest' | 'gone'> {
+  async #withoutVm(isDiscarded: boolean): Promise<'again' | 'soon' | 'rest' | 'gone'> {
     const record = this.#actions.file.present
     if (record === null) {
       this.#actions.forgetDirectory(FILE)
@@ -206,8 +214,8 @@ export class Keeper {
     if (disks.install === 0 || (await this.#isHeldByOtherNode(found)))
       return log.hasCaughtUp ? await this.#abandon(found) : 'rest'
     this.#noteLastWrite(found)
-    const isRemoved = known !== null && hasRemovalMark(known) &&
-      known.binding.log.startsWith(logName(log, disks.isShared))
+    const isRemoved =
+      known !== null && hasRemovalMark(known) && known.binding.log.startsWith(logName(log, disks.isShared))
     if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
       file.write({ ...known, removal: { at: latestNow(), until: latestNow() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
@@ -224,36 +232,36 @@ export class Keeper {
   }
 
   /** @returns whether it has just recorded that a refresh has replaced these disks */
-  #noteRefresh ({ file, known }: LocatedDisks, kept: KeptFact): boolean {
+  #noteRefresh({ file, known }: LocatedDisks, kept: KeptFact): boolean {
     const successor = this.#node.clusterLog.successorOf(this.#id)
     if (known === null || known.isDisposable || !successor || !disposableDisk(successor, kept)) return false
     file.write({ ...known, isDisposable: true })
     return file.isSaved
   }
 
-  #noteLastWrite ({ place, disks }: LocatedDisks): void {
+  #noteLastWrite({ place, disks }: LocatedDisks): void {
     if (disks.install === 0 || !isVolume(place.vm) || hasLastWriteNote(place)) return
     if (this.#node.driver(disks.driver).isInUse?.(place) === false) noteLastWrite(place)
   }
 
   /** A volume also expires after a promotion that has lost nothing. */
-  #whyRemoved (): string {
+  #whyRemoved(): string {
     return this.#node.clusterLog.successorOf(this.#id) ? 'its standby has taken its place' : 'it was undefined'
   }
 
   /** A guest that was restored while this node was away must not run beside its successor. @returns why it is gone */
-  async #stopIfReplaced (found: LocatedDisks): Promise<string> {
+  async #stopIfReplaced(found: LocatedDisks): Promise<string> {
     if (this.#node.clusterLog.successorOf(this.#id) === undefined) return NOT_IN_LOG
     if ((await this.#useOf(found)).run !== null) await this.#node.driver(found.disks.driver).stop(found.place)
     return 'a promotion or a restore has replaced them'
   }
 
-  async #useOf ({ place, disks }: LocatedDisks): Promise<Use> {
+  async #useOf({ place, disks }: LocatedDisks): Promise<Use> {
     return await this.#use.check(place, this.#node.driver(disks.driver), this.#actions.file.present !== null)
   }
 
   /** Neither a replica nor the copy of a volume is ever kept: the data is in the volumes. */
-  async #dropReplica (found: LocatedDisks, { hasCaughtUp }: Log): Promise<'again' | 'soon' | 'rest' | 'gone'> {
+  async #dropReplica(found: LocatedDisks, { hasCaughtUp }: Log): Promise<'again' | 'soon' | 'rest' | 'gone'> {
     if (!hasCaughtUp) return 'rest'
     const driver = this.#node.driver(found.disks.driver)
     const status = await driver.status(found.place)
@@ -263,28 +271,28 @@ export class Keeper {
   }
 
   /** Whether another node has the disks, and nothing of the guest runs here. */
-  async #isHeldByOtherNode ({ place, disks }: LocatedDisks): Promise<boolean> {
+  async #isHeldByOtherNode({ place, disks }: LocatedDisks): Promise<boolean> {
     if (disks.isHolder || disks.mayBeHolder === true) return false
     const driver = this.#node.driver(disks.driver)
     return (await driver.status(place)).process !== 'running' && driver.isInUse?.(place) !== true
   }
 
   /** The guest as this node has started it. */
-  #recordedVm (): Vm {
+  #recordedVm(): Vm {
     const { name = this.#id, definition, driver, storage } = this.#actions.file.present ?? {}
     return restoreVm(this.#id, name, { ...definition, driver, storage })
   }
 
   /** Look at the disks where they are, which may not be where the log expects them. */
-  #locateDisks (vm: Vm): LocatedDisks {
+  #locateDisks(vm: Vm): LocatedDisks {
     const record = this.#actions.file.present
-    const recordDiffers = record !== null && record.install > 0 &&
-      (record.storage !== vm.storage || record.driver !== vm.driver)
+    const recordDiffers =
+      record !== null && record.install > 0 && (record.storage !== vm.storage || record.driver !== vm.driver)
     const other = recordDiffers ? this.#disksOf(this.#recordedVm()) : null
     return other !== null && other.disks.install > 0 && other.disks.isHolder ? other : this.#disksOf(vm)
   }
 
-  #disksOf (vm: Vm): LocatedDisks {
+  #disksOf(vm: Vm): LocatedDisks {
     const record = this.#actions.file.present
     const place = this.#actions.placeOf(vm)
     const { driver, storage } = vm
@@ -302,14 +310,18 @@ export class Keeper {
     if (this.#file?.path !== path) this.#file = new ProvenanceFile(path, isShared)
     const known = this.#file.read()
     const disks = {
-      driver, storage, isShared, origin, install: isOwn ? install : marked.install,
+      driver,
+      storage,
+      isShared,
+      origin,
+      install: isOwn ? install : marked.install,
       isHolder: isOwn || marked.node === this.#node.self || marked.node === claimedAs,
       mayBeHolder: predatesDiskClaims(record, known)
     }
     return { place, disks, holder: marked.node, file: this.#file, known }
   }
 
-  async #publishKept (found: LocatedDisks, why: string, vm: Vm | null): Promise<KeptFact> {
+  async #publishKept(found: LocatedDisks, why: string, vm: Vm | null): Promise<KeptFact> {
     const { place, disks, holder, known } = found
     const { keepMs } = this.#node
     const { install, origin, isShared } = disks
@@ -323,13 +335,13 @@ export class Keeper {
     const saved = known?.saved ?? { row: { id, kind: VM_KIND, name, definition, tags: {} }, needs: [] }
     const addresses = restoreVm(id, name, saved.row.definition).networks.map(({ address }) => address)
     const isHolder = disks.isHolder || (disks.mayBeHolder === true && run !== null)
-    const users = { ...isMounted && { isMounted }, ...!isHolder && { holder } }
+    const users = { ...(isMounted && { isMounted }), ...(!isHolder && { holder }) }
     // These figures would change all the time for disks in use, and each change goes to all nodes.
     const isIdle = run === null && !isMounted && isHolder
     const sizeMiB = isIdle ? sizeOfDisks(place) : undefined
     const writes = (isIdle || this.#node.clusterLog.successorOf(id) !== undefined) && { writtenAt: lastWriteAt(place) }
-    const figures = { ...sizeMiB !== undefined && { sizeMiB }, ...writes }
-    const fate = { deleteAt, ...vm === null && known?.isDisposable && { isDisposable: true } }
+    const figures = { ...(sizeMiB !== undefined && { sizeMiB }), ...writes }
+    const fate = { deleteAt, ...(vm === null && known?.isDisposable && { isDisposable: true }) }
     const kept = { id, name, why, install, origin, run, isShared, addresses, ...fate, ...users, ...figures }
     if (isIdle && !isShared) this.#planRest(found, kept)
     const stamp = known?.binding.stamp || undefined
@@ -342,21 +354,21 @@ export class Keeper {
   }
 
   /** On a shared storage, another node can take the disks without a change that this one would see. */
-  #planRest ({ place, disks: { storage } }: LocatedDisks, kept: KeptFact): void {
+  #planRest({ place, disks: { storage } }: LocatedDisks, kept: KeptFact): void {
     const leftMs = neverExpires(kept) ? Infinity : kept.deleteAt - earliestNow()
     const ms = Math.max(ROUND_MS, Math.min(REST_MS + nextRoundMs(), leftMs))
     this.rest = { storage, hasChanged: watchPath(place.disks), ms }
   }
 
   /** Forget a guest whose disks here are incomplete, or belong to another node. */
-  async #abandon (found: LocatedDisks): Promise<'gone'> {
+  async #abandon(found: LocatedDisks): Promise<'gone'> {
     if (!found.disks.isShared) return await this.#delete(found)
     const driver = this.#node.driver(found.disks.driver)
     await driver.stop(found.place)
     return await this.#forget(found)
   }
 
-  async #delete (found: LocatedDisks): Promise<'gone'> {
+  async #delete(found: LocatedDisks): Promise<'gone'> {
     const { place, disks, file } = found
     const driver = this.#node.driver(disks.driver)
     await driver.stop(place)
@@ -370,7 +382,7 @@ export class Keeper {
     return await this.#forget(found)
   }
 
-  async #forget ({ place, disks }: LocatedDisks): Promise<'gone'> {
+  async #forget({ place, disks }: LocatedDisks): Promise<'gone'> {
     await this.#actions.forget(place, this.#node.driver(disks.driver))
     this.saved = null
     return 'gone'

@@ -28,16 +28,18 @@ export class ProvenanceFile {
   #isSaved = true
 
   /** @param isShared - whether other nodes write it, too */
-  constructor (path: string, isShared: boolean) {
+  constructor(path: string, isShared: boolean) {
     this.path = path
     this.#isShared = isShared
   }
 
   /** Whether the last write has reached the disk. */
-  get isSaved (): boolean { return this.#isSaved }
+  get isSaved(): boolean {
+    return this.#isSaved
+  }
 
   /** Null when there is none. @throws when it cannot be read */
-  read (): Provenance | null {
+  read(): Provenance | null {
     if (this.#present === undefined || this.#isShared) this.#present = readProvenance(this.path)
     return this.#present
   }
@@ -45,7 +47,7 @@ export class ProvenanceFile {
   /**
    * A full disk is no error, because the guest must still be stoppable. An old file is safe: it only keeps more disks.
    */
-  write (next: Provenance): void {
+  write(next: Provenance): void {
     this.#present = next
     try {
       replaceFileSync(this.path, JSON.stringify(next), { mode: 0o600 })
@@ -56,13 +58,13 @@ export class ProvenanceFile {
     }
   }
 
-  remove (): void {
+  remove(): void {
     rmSync(this.path, { force: true })
     this.#present = null
   }
 }
 
-function readProvenance (path: string): Provenance | null {
+function readProvenance(path: string): Provenance | null {
   try {
     return provenance.parse(JSON.parse(readFileSync(path, 'utf8')))
   } catch (error) {

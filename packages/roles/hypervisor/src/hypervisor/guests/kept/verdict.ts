@@ -8,7 +8,12 @@
  */
 
 import {
-  hasDisks, identityOfDisks, isOfLaterInstallation, isOfLaterMove, isValidDisk, matchesInstallation
+  hasDisks,
+  identityOfDisks,
+  isOfLaterInstallation,
+  isOfLaterMove,
+  isValidDisk,
+  matchesInstallation
 } from '@hivemind/contracts'
 import { hasNode, type Vm } from '../../../shared/vm.ts'
 import type { Log } from '../services.ts'
@@ -47,7 +52,7 @@ export type Verdict =
   /** Another node may still be making the disks, for another log. */
   | { readonly action: 'wait' }
   /** Keep the disks unchanged. With `unbind`, they stay kept even when the numbers of this log have caught up. */
-  | { readonly action: 'keep' | 'unbind', readonly why: string }
+  | { readonly action: 'keep' | 'unbind'; readonly why: string }
 
 /** The name includes the node's id, which changes when it joins again. Shared disks belong to no node, and omit it. */
 export const logName = ({ cluster, lineage, self }: Log, isShared: boolean): string =>
@@ -58,7 +63,7 @@ export const bindingName = (log: Log, isShared: boolean, vm: Vm): string =>
   `${logName(log, isShared)}${identityOfDisks(vm).adoption}`
 
 /** @param binding - null for disks of release 0.1.1 */
-export function judgeDisks (vm: Vm, version: number, disks: Disks, binding: Binding | null, log: Log): Verdict {
+export function judgeDisks(vm: Vm, version: number, disks: Disks, binding: Binding | null, log: Log): Verdict {
   const isParent = vm.parent === log.self
   const isOtherLog = binding?.log !== bindingName(log, disks.isShared, vm)
   if (disks.install === 0)
@@ -78,14 +83,14 @@ const OLDER = 'the log is older than they are'
 const USED_ELSEWHERE = 'another node has used them last'
 
 /** Whether no sequence of orders could have led from these disks to that resource. */
-function contradicts (vm: Vm, disks: Disks, self: string): boolean {
+function contradicts(vm: Vm, disks: Disks, self: string): boolean {
   if (isOfLaterInstallation(vm, disks)) return true
   if (disks.isShared) return false
   return isOfLaterMove(vm, disks) || (isValidDisk(vm, disks) && vm.parent !== self && hasNode(vm))
 }
 
 /** @returns null if the resource describes these disks, on this node or on none yet */
-function differenceOf (vm: Vm, disks: Disks, binding: Binding | null, { self, lineage }: Log): string | null {
+function differenceOf(vm: Vm, disks: Disks, binding: Binding | null, { self, lineage }: Log): string | null {
   const { stamp, adoption } = identityOfDisks(vm)
   if (isOfLaterInstallation(vm, disks)) return OLDER
   if (!hasDisks(vm)) return 'the log says that the guest has no disks'
@@ -101,12 +106,15 @@ function differenceOf (vm: Vm, disks: Disks, binding: Binding | null, { self, li
 }
 
 /** What to remember after the verdict `bind`. */
-export function bind (vm: Vm, version: number, disks: Disks, before: Binding | null, log: Log): Binding {
+export function bind(vm: Vm, version: number, disks: Disks, before: Binding | null, log: Log): Binding {
   // While another installation is only ordered, the disks are still those of the last one.
   const isPresent = matchesInstallation(vm, disks) || disks.install === 0
-  const stamp = isPresent ? identityOfDisks(vm).stamp : before?.stamp ?? ''
+  const stamp = isPresent ? identityOfDisks(vm).stamp : (before?.stamp ?? '')
   return {
-    log: bindingName(log, disks.isShared, vm), version, stamp, isInstalled: hasDisks(vm),
+    log: bindingName(log, disks.isShared, vm),
+    version,
+    stamp,
+    isInstalled: hasDisks(vm),
     disks: vm.disks.map(({ name }) => name)
   }
 }

@@ -36,7 +36,11 @@ export type Prepare = (place: GuestPlace, driver: Driver, image?: string) => Pro
 const ATTEMPT = 'attempt'
 
 /** What a running step works with. */
-interface Work { readonly peer: MovePeer, readonly signal: AbortSignal, readonly say: ReportProgress }
+interface Work {
+  readonly peer: MovePeer
+  readonly signal: AbortSignal
+  readonly say: ReportProgress
+}
 
 export class Mover {
   readonly preparation = new Preparation()
@@ -44,14 +48,14 @@ export class Mover {
   readonly #node: NodeServices
   readonly #signal: AbortSignal
   readonly #prepare: Prepare
-  #current: { readonly vm: Vm, readonly end: AbortController } | null = null
+  #current: { readonly vm: Vm; readonly end: AbortController } | null = null
   /** Ports to which the guest was sent completely, as JSON. */
   #sentTo = ''
   readonly #failures = new MoveFailures()
   /** Number of the move that this node has given up. */
   refused = 0
 
-  constructor (file: GuestFile, node: NodeServices, signal: AbortSignal, prepare: Prepare) {
+  constructor(file: GuestFile, node: NodeServices, signal: AbortSignal, prepare: Prepare) {
     this.#file = file
     this.#node = node
     this.#signal = signal
@@ -59,7 +63,7 @@ export class Mover {
   }
 
   /** The order may have changed: end a step that is not wanted any more. */
-  update (): void {
+  update(): void {
     if (this.#current === null) return
     const { vm: before, end } = this.#current
     const vm = this.#node.find(before.id)
@@ -69,19 +73,19 @@ export class Mover {
   /**
    * For a moment, the target still offers the ports on which it has received everything. They must not be used again.
    */
-  withoutOldPorts (fact: MoveFact): MoveFact {
+  withoutOldPorts(fact: MoveFact): MoveFact {
     const { ports, ...rest } = fact
     return JSON.stringify(ports) === this.#sentTo ? rest : fact
   }
 
   /** Count a failure during a move, and give the move up if it keeps failing. */
-  noteFailure (vm: Vm, error: Error): void {
+  noteFailure(vm: Vm, error: Error): void {
     const move = moveLabelOf(vm)
     if (this.#failures.add(move, error, performance.now())) this.refused = move
   }
 
   /** Add what the other node must know besides the state of the move. @returns null while that is not known */
-  complete (fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
+  complete(fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
     const { vm } = place
     if (fact === null) return null
     if (vm.parent !== this.#node.self)
@@ -92,11 +96,13 @@ export class Mover {
     if (told?.source !== 'running') return told
     const machine = driver.migration?.machineOf?.(place) ?? {}
     const definition = shortDefinition(this.#file.present?.definition ?? {}) ?? {}
-    return { ...told, started: { run, definition, machine, ...image === null ? {} : { image } } }
+    return { ...told, started: { run, definition, machine, ...(image === null ? {} : { image }) } }
   }
 
-  async run (
-    action: Extract<Action, 'send' | 'receive' | 'fetch'> | 'prepare', place: GuestPlace, driver: Driver,
+  async run(
+    action: Extract<Action, 'send' | 'receive' | 'fetch'> | 'prepare',
+    place: GuestPlace,
+    driver: Driver,
     say: ReportProgress = () => {}
   ): Promise<void> {
     const { vm } = place
@@ -114,10 +120,12 @@ export class Mover {
       if (end.signal.aborted) return
       if (error instanceof MoveRefusedError) this.refused = moveLabelOf(vm)
       throw error
-    } finally { this.#current = null }
+    } finally {
+      this.#current = null
+    }
   }
 
-  async #getReady (place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
+  async #getReady(place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
     const [{ vm }, { fact }] = [place, peer]
     const { bytes = 0, image } = fact.needs ?? {}
     if (!this.#isShared(vm) && !leavesFilesBehind(vm)) await this.#node.transfer.probe(peer, signal)
@@ -133,7 +141,7 @@ export class Mover {
     this.preparation.ready = moveLabelOf(vm)
   }
 
-  async #send (place: GuestPlace, driver: Driver, { peer: { fact, host }, signal, say }: Work): Promise<void> {
+  async #send(place: GuestPlace, driver: Driver, { peer: { fact, host }, signal, say }: Work): Promise<void> {
     // The running process has the definition of its start, and none of the later changes.
     const vm = withDefinition(place.vm, this.#file.present?.definition ?? {})
     const guest = await this.#prepare({ ...place, vm }, driver)
@@ -143,20 +151,20 @@ export class Mover {
     this.#sentTo = JSON.stringify(fact.ports)
   }
 
-  async #receive (place: GuestPlace, driver: Driver, { peer, signal }: Work): Promise<void> {
+  async #receive(place: GuestPlace, driver: Driver, { peer, signal }: Work): Promise<void> {
     const { run = place.vm.run, definition = {}, image, machine } = peer.fact.started ?? {}
     const vm = { ...startedGuest(place.vm, driver, definition), run }
     await this.#clear(place, driver, 'live')
     // Fetch the directories beside the disks, such as snapshots. They do not change while the guest moves.
     if (!this.#isShared(vm)) await fetchChecked(place, driver, peer, this.#node, signal)
-    const guest = { ...await this.#prepare({ ...place, vm }, driver, image), signal }
+    const guest = { ...(await this.#prepare({ ...place, vm }, driver, image)), signal }
     this.#file.write(vm, { definition: startDefinition(vm) })
     await driver.define(guest)
     const ports = await driver.migration?.receive(guest, await this.#keyOf(vm), machine)
     this.#file.write(vm, { ports: { ...ports, [ATTEMPT]: randomInt(2 ** 47) } })
   }
 
-  async #fetch (place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
+  async #fetch(place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
     const { vm, disks } = place
     const before = this.#file.present
     const { install } = diskLabelOf(vm)
@@ -167,7 +175,7 @@ export class Mover {
     }
     if (leavesFilesBehind(vm)) {
       await this.#clear(place, driver, 'files')
-      await driver.provision({ ...await this.#prepare(place, driver), signal })
+      await driver.provision({ ...(await this.#prepare(place, driver)), signal })
       return this.#file.write(vm, { install })
     }
     // If the path has broken since the preparation, this fails soon enough for `MoveFailures` to give the move up.
@@ -186,7 +194,7 @@ export class Mover {
   }
 
   /** Stop and delete what this node has of the guest, which is out of date. */
-  async #clear (place: GuestPlace, driver: Driver, copy: 'live' | 'files'): Promise<void> {
+  async #clear(place: GuestPlace, driver: Driver, copy: 'live' | 'files'): Promise<void> {
     const { vm } = place
     // This node writes the record before any file, so files without a record are not its own.
     if (this.#file.present === null && !this.#isShared(vm)) checkEmpty(place)
@@ -195,9 +203,11 @@ export class Mover {
     if (!this.#isShared(vm)) await driver.deprovision(place)
   }
 
-  #isShared ({ storage }: Vm): boolean { return this.#node.storage(storage).isShared }
+  #isShared({ storage }: Vm): boolean {
+    return this.#node.storage(storage).isShared
+  }
 
-  async #keyOf (vm: Vm): Promise<Buffer> {
+  async #keyOf(vm: Vm): Promise<Buffer> {
     return await this.#node.transfer.keyFor(`move ${vm.id} ${moveLabelOf(vm)}`)
   }
 }
@@ -205,7 +215,7 @@ export class Mover {
 const PROGRESS_MS = 2_000
 
 /** Each message reaches the whole cluster, so pass on only one in each interval. A short step reports nothing. */
-function throttled (say: ReportProgress): ReportProgress {
+function throttled(say: ReportProgress): ReportProgress {
   let lastMs = performance.now()
   return progress => {
     if (performance.now() - lastMs < PROGRESS_MS) return
@@ -220,20 +230,28 @@ function throttled (say: ReportProgress): ReportProgress {
  * @param point - the mount point of a file system in it, whose space is reserved at once and so shows no progress
  * @param bytes - the size of the complete copy; 0 if that is unknown
  */
-async function showCopy (
-  copy: Promise<void>, directory: string, point: string | undefined, bytes: number, say: ReportProgress
+async function showCopy(
+  copy: Promise<void>,
+  directory: string,
+  point: string | undefined,
+  bytes: number,
+  say: ReportProgress
 ): Promise<void> {
   const end = new AbortController()
   const watch = async (): Promise<void> => {
     for (;;) {
       await delay(PROGRESS_MS, undefined, { signal: end.signal })
-      const done = Math.max(0, await usedBytes(directory) - (point === undefined ? 0 : freeBytesAt(point)))
+      const done = Math.max(0, (await usedBytes(directory)) - (point === undefined ? 0 : freeBytesAt(point)))
       end.signal.throwIfAborted()
       say(`copying its disks: ${formatSize(done)}${bytes === 0 ? '' : ` of ${formatSize(Math.max(done, bytes))}`}`)
     }
   }
   watch().catch(() => {})
-  try { await copy } finally { end.abort() }
+  try {
+    await copy
+  } finally {
+    end.abort()
+  }
 }
 
 /**
@@ -248,7 +266,7 @@ export class MoveFailures {
   #last = { move: 0, count: 0, firstMs: 0, atMs: 0 }
 
   /** @returns whether the next attempt is likely to fail, too */
-  add (move: number, error: Error, atMs: number): boolean {
+  add(move: number, error: Error, atMs: number): boolean {
     if (error instanceof DisksBusyError) return false
     const before = this.#last
     const isFirst = move !== before.move || atMs - before.atMs > FORGET_MS
@@ -259,19 +277,27 @@ export class MoveFailures {
 }
 
 /** @throws when files that this node did not make would be deleted: the other node may use the same directory */
-function checkEmpty ({ vm: { storage }, disks }: GuestPlace): void {
+function checkEmpty({ vm: { storage }, disks }: GuestPlace): void {
   if (readdirSync(disks).length === 0) return
-  throw new MoveRefusedError(`${disks} has files that this node did not make. If all nodes have the same ones there, ` +
-    `set "shared": true for the storage ${storage}; if nobody needs them, delete them`)
+  throw new MoveRefusedError(
+    `${disks} has files that this node did not make. If all nodes have the same ones there, ` +
+      `set "shared": true for the storage ${storage}; if nobody needs them, delete them`
+  )
 }
 
 /** @throws {MoveRefusedError} for disks that could lead to files of this node */
-export async function fetchChecked (
-  place: GuestPlace, driver: Driver, { host, port }: Pick<MovePeer, 'host' | 'port'>,
-  node: Pick<NodeServices, 'transfer' | 'isUpgradeFinished'>, signal: AbortSignal
+export async function fetchChecked(
+  place: GuestPlace,
+  driver: Driver,
+  { host, port }: Pick<MovePeer, 'host' | 'port'>,
+  node: Pick<NodeServices, 'transfer' | 'isUpgradeFinished'>,
+  signal: AbortSignal
 ): Promise<void> {
-  const fileSystem = driver.fileSystem &&
-    { name: driver.fileSystem.name, point: driver.fileSystem.pointOf(place), mayBeWhole: !node.isUpgradeFinished() }
+  const fileSystem = driver.fileSystem && {
+    name: driver.fileSystem.name,
+    point: driver.fileSystem.pointOf(place),
+    mayBeWhole: !node.isUpgradeFinished()
+  }
   try {
     await node.transfer.fetchDisks(place.vm, host, port, { directory: place.disks, fileSystem }, signal)
     driver.checkDisks?.(place)
@@ -287,14 +313,18 @@ export async function fetchChecked (
  *
  * @throws {MoveRefusedError}
  */
-function startedGuest (vm: Declared, driver: Driver, definition: Readonly<Record<string, unknown>>): Declared {
+function startedGuest(vm: Declared, driver: Driver, definition: Readonly<Record<string, unknown>>): Declared {
   if (driver.migration === undefined)
-    throw new MoveRefusedError(`the other node offers it while it runs, and the driver ${vm.driver} moves no such guest`)
+    throw new MoveRefusedError(
+      `the other node offers it while it runs, and the driver ${vm.driver} moves no such guest`
+    )
   const started = { ...withDefinition(vm, definition), driver: vm.driver, storage: vm.storage }
   const other = started.networks.find(({ network }) => !vm.networks.some(card => card.network === network))
   if (other === undefined) return started
-  throw new MoveRefusedError(`it runs in the network ${other.network}, which its definition does not have; ` +
-    `first run: hivemind vm reboot ${vm.name}`)
+  throw new MoveRefusedError(
+    `it runs in the network ${other.network}, which its definition does not have; ` +
+      `first run: hivemind vm reboot ${vm.name}`
+  )
 }
 
 /**

@@ -21,30 +21,34 @@ import { completedTransfer, type LocalGuest, type Step, type StepContext } from 
 const HANDOVER_MS = { serving: 3_000, finishing: 3_000 } as const
 
 /** @throws when the disks do not fit. Their files that are already here count as free: they are replaced or resumed */
-export async function expectRoomForDisks ({ vm, disks }: GuestPlace, bytes: number): Promise<void> {
+export async function expectRoomForDisks({ vm, disks }: GuestPlace, bytes: number): Promise<void> {
   const { bavail, bsize } = await statfs(disks)
   const free = bavail * bsize
-  if (bytes > free && bytes > free + await usedBytes(disks))
-    throw new MoveRefusedError(`its disks take ${formatSize(bytes)}, and the next node has ${formatSize(free)} free ` +
-      `in the storage ${vm.storage}`)
+  if (bytes > free && bytes > free + (await usedBytes(disks)))
+    throw new MoveRefusedError(
+      `its disks take ${formatSize(bytes)}, and the next node has ${formatSize(free)} free ` +
+        `in the storage ${vm.storage}`
+    )
 }
 
-export interface PreparedStep extends Pick<Step, 'state'> { readonly action: Step['action'] | 'prepare' }
+export interface PreparedStep extends Pick<Step, 'state'> {
+  readonly action: Step['action'] | 'prepare'
+}
 
 export class Preparation {
   /** Number of the move for which this node is ready to take the guest. */
   ready = 0
-  #measured: { readonly move: number, bytes: number | null } = { move: 0, bytes: null }
+  #measured: { readonly move: number; bytes: number | null } = { move: 0, bytes: null }
   #handover = { move: 0, sinceMs: 0 }
 
   /** Replace the chosen step while the move is not prepared. Otherwise return it as it is. */
-  before (step: Step, vm: Vm, local: LocalGuest, context: StepContext, nowMs = performance.now()): PreparedStep {
+  before(step: Step, vm: Vm, local: LocalGuest, context: StepContext, nowMs = performance.now()): PreparedStep {
     const { self, peer, refused } = context
     const move = moveOf(vm)
     if (move === undefined || move.to === vm.parent) return step
     if (move.to === self) {
-      const isDue = peer?.needs !== undefined && this.ready !== move.number &&
-        completedTransfer(vm, local, context) === ''
+      const isDue =
+        peer?.needs !== undefined && this.ready !== move.number && completedTransfer(vm, local, context) === ''
       return isDue ? { ...step, action: refused === move.number ? 'rest' : 'prepare' } : step
     }
     const isWaiting = peer === null || isStillPreparing(peer) || refused === move.number
@@ -55,7 +59,7 @@ export class Preparation {
   }
 
   /** @returns the state that the replica shows; `migrating` once it may be shut down */
-  #handOver (move: number, isWaiting: boolean, nowMs: number): Step['state'] {
+  #handOver(move: number, isWaiting: boolean, nowMs: number): Step['state'] {
     if (this.#handover.move !== move) {
       if (isWaiting) return 'running'
       this.#handover = { move, sinceMs: nowMs }
@@ -65,13 +69,16 @@ export class Preparation {
   }
 
   /** On the source node, add the space and image that the guest needs. @returns null while its disks are measured */
-  withNeeds (fact: MoveFact, { disks }: GuestPlace, image: string | null, isShared: boolean): MoveFact | null {
+  withNeeds(fact: MoveFact, { disks }: GuestPlace, image: string | null, isShared: boolean): MoveFact | null {
     if (this.#measured.move !== fact.move) {
-      const measured = { move: fact.move, bytes: isShared ? 0 : null as number | null }
+      const measured = { move: fact.move, bytes: isShared ? 0 : (null as number | null) }
       this.#measured = measured
-      if (!isShared) void usedBytes(disks).then(bytes => { measured.bytes = bytes })
+      if (!isShared)
+        void usedBytes(disks).then(bytes => {
+          measured.bytes = bytes
+        })
     }
     const { bytes } = this.#measured
-    return bytes === null ? null : { ...fact, needs: { bytes, ...image === null ? {} : { image } } }
+    return bytes === null ? null : { ...fact, needs: { bytes, ...(image === null ? {} : { image }) } }
   }
 }

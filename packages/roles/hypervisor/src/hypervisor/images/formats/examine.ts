@@ -8,12 +8,18 @@ import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { lastLines, quoteOutput } from '@hivemind/system'
 import { readFrom } from '../../os/files.ts'
 import {
-  type Compression, compressionIn, type DetectedFormat, HEAD_BYTES, MAGIC_BYTES, recognize, TAIL_BYTES
+  type Compression,
+  compressionIn,
+  type DetectedFormat,
+  HEAD_BYTES,
+  MAGIC_BYTES,
+  recognize,
+  TAIL_BYTES
 } from './recognize.ts'
 import { missingProgram } from './tools.ts'
 
 /** @throws when the file is no image, or refers to other files */
-export async function examine (path: string): Promise<DetectedFormat> {
+export async function examine(path: string): Promise<DetectedFormat> {
   const file = await open(path)
   try {
     const { size } = await file.stat()
@@ -23,27 +29,37 @@ export async function examine (path: string): Promise<DetectedFormat> {
       return buffer.subarray(0, bytesRead)
     }
     return recognize({ head: await read(0, HEAD_BYTES), tail: await read(size - TAIL_BYTES, TAIL_BYTES) })
-  } finally { await file.close() }
+  } finally {
+    await file.close()
+  }
 }
 
-export async function compressionOf (path: string): Promise<Compression | null> {
+export async function compressionOf(path: string): Promise<Compression | null> {
   const file = await open(path)
-  try { return compressionIn((await file.read(Buffer.alloc(MAGIC_BYTES))).buffer) } finally { await file.close() }
+  try {
+    return compressionIn((await file.read(Buffer.alloc(MAGIC_BYTES))).buffer)
+  } finally {
+    await file.close()
+  }
 }
 
 /** Options of the programs for what Node cannot decompress. A file of xz can ask for any amount of memory. */
 const PROGRAMS = { xz: ['--memlimit-decompress=512MiB'], bzip2: [] } as const
 
-export async function * decompress (by: Compression, path: string, signal: AbortSignal): AsyncGenerator<Buffer> {
+export async function* decompress(by: Compression, path: string, signal: AbortSignal): AsyncGenerator<Buffer> {
   try {
-    if (isProgram(by)) return yield * decompressWith(by, path, signal)
+    if (isProgram(by)) return yield* decompressWith(by, path, signal)
     const { size } = await stat(path)
     // Programs that compress in parallel write many frames of zstd, and Node ends after each one.
-    for (let start = 0; start < size;) {
+    for (let start = 0; start < size; ) {
       const source = readFrom(path, signal, start)
       const unzip = by === 'gzip' ? createGunzip() : createZstdDecompress()
       // Reading the result throws its errors.
-      try { yield * pipeline(source, unzip, () => {}) } finally { source.destroy() }
+      try {
+        yield* pipeline(source, unzip, () => {})
+      } finally {
+        source.destroy()
+      }
       if (by === 'gzip') return
       if (unzip.bytesWritten === 0) throw new Error('it is damaged')
       start += unzip.bytesWritten
@@ -57,17 +73,22 @@ export async function * decompress (by: Compression, path: string, signal: Abort
 
 export const isProgram = (by: Compression): by is keyof typeof PROGRAMS => by in PROGRAMS
 
-async function * decompressWith (
-  program: keyof typeof PROGRAMS, path: string, signal: AbortSignal
+async function* decompressWith(
+  program: keyof typeof PROGRAMS,
+  path: string,
+  signal: AbortSignal
 ): AsyncGenerator<Buffer> {
   const child = spawn(program, ['--decompress', '--stdout', ...PROGRAMS[program], '--', path], {
-    stdio: ['ignore', 'pipe', 'pipe'], signal
+    stdio: ['ignore', 'pipe', 'pipe'],
+    signal
   })
   const ended = once(child, 'close') as Promise<[number | null]>
   ended.catch(() => {}) // An early failure must not count as unhandled. It is awaited below.
   let stderr = ''
-  child.stderr.on('data', (chunk: Buffer) => { stderr = lastLines(stderr + chunk.toString()) })
-  yield * child.stdout
+  child.stderr.on('data', (chunk: Buffer) => {
+    stderr = lastLines(stderr + chunk.toString())
+  })
+  yield* child.stdout
   const [code] = await ended
   if (code !== 0) throw new Error(quoteOutput(stderr))
 }

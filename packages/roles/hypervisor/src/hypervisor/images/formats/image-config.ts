@@ -1,18 +1,39 @@
 /** What an image says about its containers. Pure. See https://github.com/opencontainers/image-spec, config.md */
 import * as z from 'zod'
 
-const list = z.array(z.string()).nullish().transform(value => value ?? [])
-const text = z.string().nullish().transform(value => value ?? '')
+const list = z
+  .array(z.string())
+  .nullish()
+  .transform(value => value ?? [])
+const text = z
+  .string()
+  .nullish()
+  .transform(value => value ?? '')
 
-const keys = z.record(z.string(), z.unknown()).nullish().transform(value => Object.keys(value ?? {}))
-const number = z.number().min(0).nullish().transform(value => value ?? 0)
+const keys = z
+  .record(z.string(), z.unknown())
+  .nullish()
+  .transform(value => Object.keys(value ?? {}))
+const number = z
+  .number()
+  .min(0)
+  .nullish()
+  .transform(value => value ?? 0)
 
 const settings = z.object({
-  User: text, Env: list, Entrypoint: list, Cmd: list, WorkingDir: text, StopSignal: text,
-  Volumes: keys.catch([]), ExposedPorts: keys.catch([]),
+  User: text,
+  Env: list,
+  Entrypoint: list,
+  Cmd: list,
+  WorkingDir: text,
+  StopSignal: text,
+  Volumes: keys.catch([]),
+  ExposedPorts: keys.catch([]),
   // Docker's addition, with times in nanoseconds.
-  Healthcheck: z.object({ Test: list, Interval: number, Timeout: number, StartPeriod: number, Retries: number })
-    .nullish().catch(null)
+  Healthcheck: z
+    .object({ Test: list, Interval: number, Timeout: number, StartPeriod: number, Retries: number })
+    .nullish()
+    .catch(null)
 })
 const configFile = z.object({ config: settings.nullish() })
 
@@ -46,12 +67,19 @@ export interface HealthCheck {
 
 /** The configuration of a plain archive of files, which has none of its own. */
 export const NO_CONFIG: ImageConfig = {
-  entrypoint: [], command: [], environment: [], directory: '', user: '', stopSignal: '', volumes: [], ports: [],
+  entrypoint: [],
+  command: [],
+  environment: [],
+  directory: '',
+  user: '',
+  stopSignal: '',
+  volumes: [],
+  ports: [],
   healthCheck: null
 }
 
 /** @throws when no container could start with it */
-export function readImageConfig (json: unknown): ImageConfig {
+export function readImageConfig(json: unknown): ImageConfig {
   const { data, error } = configFile.safeParse(json)
   if (data === undefined)
     throw new Error(`the configuration of the image is not valid: ${z.prettifyError(error).slice(0, 200)}`)
@@ -59,18 +87,34 @@ export function readImageConfig (json: unknown): ImageConfig {
   if (config === undefined || config === null) return NO_CONFIG
   const { Entrypoint, Cmd, Env, WorkingDir, User, StopSignal, Volumes, ExposedPorts, Healthcheck } = config
   return {
-    entrypoint: Entrypoint, command: Cmd, environment: Env, directory: WorkingDir, user: User, stopSignal: StopSignal,
-    volumes: Volumes, ports: ExposedPorts, healthCheck: readHealthCheck(Healthcheck)
+    entrypoint: Entrypoint,
+    command: Cmd,
+    environment: Env,
+    directory: WorkingDir,
+    user: User,
+    stopSignal: StopSignal,
+    volumes: Volumes,
+    ports: ExposedPorts,
+    healthCheck: readHealthCheck(Healthcheck)
   }
 }
 
 /** Missing values get the defaults of Docker. */
-function readHealthCheck (check: z.output<typeof settings>['Healthcheck']): HealthCheck | null {
+function readHealthCheck(check: z.output<typeof settings>['Healthcheck']): HealthCheck | null {
   if (check === undefined || check === null) return null
-  const { Test: [form, ...words], Interval, Timeout, StartPeriod, Retries } = check
+  const {
+    Test: [form, ...words],
+    Interval,
+    Timeout,
+    StartPeriod,
+    Retries
+  } = check
   if ((form !== 'CMD' && form !== 'CMD-SHELL') || words.length === 0) return null
   return {
-    command: form === 'CMD' ? words : ['/bin/sh', '-c', words.join(' ')], intervalMs: Interval / 1e6 || 30_000,
-    timeoutMs: Timeout / 1e6 || 30_000, startMs: StartPeriod / 1e6, retries: Retries || 3
+    command: form === 'CMD' ? words : ['/bin/sh', '-c', words.join(' ')],
+    intervalMs: Interval / 1e6 || 30_000,
+    timeoutMs: Timeout / 1e6 || 30_000,
+    startMs: StartPeriod / 1e6,
+    retries: Retries || 3
   }
 }

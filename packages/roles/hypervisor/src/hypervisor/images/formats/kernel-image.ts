@@ -14,7 +14,7 @@ const EMPTY_INITRD = `070701${'0'.repeat(8 * 11)}0000000b${'0'.repeat(8)}TRAILER
  *
  * @param directory - has `kernel`, and `initrd` if there is one
  */
-export async function packKernel (directory: string, path: string, signal: AbortSignal): Promise<void> {
+export async function packKernel(directory: string, path: string, signal: AbortSignal): Promise<void> {
   const initrd = join(directory, 'initrd')
   if (!existsSync(initrd)) await writeFile(initrd, EMPTY_INITRD)
   const fixed = ['--format=ustar', '--owner=0', '--group=0', '--numeric-owner', '--mode=0400', '--mtime=@0']
@@ -25,7 +25,7 @@ export async function packKernel (directory: string, path: string, signal: Abort
  * The directory gets its name when it is complete. Only the content of the two files is extracted, so no link in the
  * archive can lead elsewhere.
  */
-export async function unpackKernel (path: string, directory: string, signal: AbortSignal): Promise<void> {
+export async function unpackKernel(path: string, directory: string, signal: AbortSignal): Promise<void> {
   if (existsSync(directory)) return
   const work = await mkdtemp(`${directory}.new-`)
   try {
@@ -34,8 +34,12 @@ export async function unpackKernel (path: string, directory: string, signal: Abo
       try {
         await runTool('tar', ['--extract', '--to-stdout', '--file', path, name], { signal, output: file.fd })
         await file.sync()
-      } finally { await file.close() }
+      } finally {
+        await file.close()
+      }
     }
     await rename(work, directory)
-  } finally { await rm(work, { recursive: true, force: true }) }
+  } finally {
+    await rm(work, { recursive: true, force: true })
+  }
 }

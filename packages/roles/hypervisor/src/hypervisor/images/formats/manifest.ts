@@ -13,8 +13,10 @@ const manifest = z.object({
   /** The OCI configuration of the image. */
   config: z.unknown(),
   /** The lowest one first. */
-  layers: z.array(z.object({ sha256: z.string().regex(/^[0-9a-f]{64}$/), bytes: z.int().min(0) }))
-    .min(1).max(LAYERS_MAX)
+  layers: z
+    .array(z.object({ sha256: z.string().regex(/^[0-9a-f]{64}$/), bytes: z.int().min(0) }))
+    .min(1)
+    .max(LAYERS_MAX)
 })
 export type Manifest = z.output<typeof manifest>
 export type Layer = Manifest['layers'][number]
@@ -25,7 +27,7 @@ export const writeManifest = ({ config, layers }: Manifest): string =>
 export const readManifest = (text: string): Manifest => manifest.parse(JSON.parse(text))
 
 /** For each layer, a hash of it and all below it: its files depend on those. OCI calls it the "chain ID". */
-export function chainOf (layers: readonly Layer[]): readonly string[] {
+export function chainOf(layers: readonly Layer[]): readonly string[] {
   let below = ''
   return layers.map(({ sha256 }) => {
     below = createHash('sha256').update(`${below} ${sha256}`).digest('hex')

@@ -7,7 +7,10 @@ import { unmetInput } from '@hivemind/role'
 import * as z from 'zod'
 
 /** Names of files in an archive or a layout. */
-export interface ImageFiles { readonly config: string, readonly layers: readonly string[] }
+export interface ImageFiles {
+  readonly config: string
+  readonly layers: readonly string[]
+}
 
 /** @returns the JSON in a file; null if there is none */
 export type ReadJson = (name: string) => Promise<unknown>
@@ -15,10 +18,17 @@ export type ReadJson = (name: string) => Promise<unknown>
 /** The largest manifest, index or configuration. Registries accept no larger manifests. */
 export const JSON_BYTES_MAX = 4 * 1_048_576
 
-const text = z.string().nullish().transform(value => value ?? '')
-const dockerManifest = z.array(z.object({
-  Config: z.string(), Layers: z.array(z.string()).max(1_000), RepoTags: z.array(z.string()).nullish()
-}))
+const text = z
+  .string()
+  .nullish()
+  .transform(value => value ?? '')
+const dockerManifest = z.array(
+  z.object({
+    Config: z.string(),
+    Layers: z.array(z.string()).max(1_000),
+    RepoTags: z.array(z.string()).nullish()
+  })
+)
 const descriptor = z.object({
   digest: z.string().regex(/^sha(256|512):[0-9a-f]{1,128}$/),
   platform: z.object({ os: text, architecture: text, variant: text }).nullish(),
@@ -41,15 +51,18 @@ export const architectureIn = (config: unknown): string | undefined =>
  * @param asked - the architecture that the client wants; by default that of this node
  * @throws when the configuration of an image says that it is for other machines
  */
-export function checkPlatform (config: unknown, asked: string | undefined): void {
+export function checkPlatform(config: unknown, asked: string | undefined): void {
   const architecture = asked ?? process.arch
   const [found, wanted] = [platformOf.safeParse(config).data, `linux/${goArchitecture(architecture)}`]
   const platform = `${found?.os || 'linux'}/${found?.architecture || goArchitecture(architecture)}`
   if (platform === wanted) return
   if (asked !== undefined)
     throw unmetInput('architecture', `the image is for ${platform.slice(0, 50)}, and not for ${wanted}`)
-  throw unmetInput('architecture', `the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
-    `build it with --platform ${wanted}, or choose another node with --on`)
+  throw unmetInput(
+    'architecture',
+    `the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
+      `build it with --platform ${wanted}, or choose another node with --on`
+  )
 }
 
 /**
@@ -57,20 +70,20 @@ export function checkPlatform (config: unknown, asked: string | undefined): void
  * @param tag - chooses one of several images; empty if there is only one
  * @returns null for an archive that is no image, but a plain root file system
  */
-export async function findImage (read: ReadJson, architecture: string, tag = ''): Promise<ImageFiles | null> {
+export async function findImage(read: ReadJson, architecture: string, tag = ''): Promise<ImageFiles | null> {
   const docker = dockerManifest.safeParse(await read('manifest.json')).data
   if (docker !== undefined) {
     const { Config, Layers } = chooseByTag(docker, tag, ({ RepoTags }) => RepoTags ?? [])
     return { config: Config, layers: Layers }
   }
-  if (await read('oci-layout') === null) return null
+  if ((await read('oci-layout')) === null) return null
   const { manifests } = readIndex(await read('index.json'))
   const chosen = chooseByTag(forPlatform(manifests, architecture), tag, ({ annotations }) => [annotations?.[TAG] ?? ''])
   return await followIndexes(await read(blobOf(chosen)), read, architecture)
 }
 
 /** @param json - a manifest, or an index of those for several platforms */
-export async function followIndexes (json: unknown, read: ReadJson, architecture: string): Promise<ImageFiles> {
+export async function followIndexes(json: unknown, read: ReadJson, architecture: string): Promise<ImageFiles> {
   let next = json
   for (let depth = 0; depth < INDEXES_MAX; depth++) {
     const manifest = ociManifest.safeParse(next).data
@@ -86,7 +99,7 @@ export async function followIndexes (json: unknown, read: ReadJson, architecture
 const variantOf = ({ platform }: Descriptor): string => platform?.variant ?? ''
 const blobOf = ({ digest }: Descriptor): string => `blobs/${digest.replace(':', '/')}`
 
-function readIndex (json: unknown): z.output<typeof ociIndex> {
+function readIndex(json: unknown): z.output<typeof ociIndex> {
   const index = ociIndex.safeParse(json).data
   if (index === undefined)
     throw new Error('the manifest of the image is missing, or neither one of OCI nor one of Docker in schema 2')
@@ -94,22 +107,26 @@ function readIndex (json: unknown): z.output<typeof ociIndex> {
 }
 
 /** @throws when no manifest is for this platform */
-function forPlatform (manifests: readonly Descriptor[], architecture: string): readonly Descriptor[] {
+function forPlatform(manifests: readonly Descriptor[], architecture: string): readonly Descriptor[] {
   const wanted = goArchitecture(architecture)
-  const fitting = manifests.filter(({ platform }) =>
-    (platform?.architecture || wanted) === wanted && (platform?.os || 'linux') === 'linux')
+  const fitting = manifests.filter(
+    ({ platform }) => (platform?.architecture || wanted) === wanted && (platform?.os || 'linux') === 'linux'
+  )
   if (fitting.length > 0) return fitting
   const found = manifests.map(({ platform }) => `${platform?.os}/${platform?.architecture}`)
   throw unmetInput('architecture', `there are 0 images for ${wanted} and Linux; found: ${listOf(found)}`)
 }
 
-function chooseByTag<Item> (items: readonly Item[], tag: string, tagsOf: (item: Item) => readonly string[]): Item {
-  const [item, other] = items.filter(one =>
-    tag === '' || tagsOf(one).some(name => name === tag || name.endsWith(`:${tag}`) || name.endsWith(`/${tag}`)))
+function chooseByTag<Item>(items: readonly Item[], tag: string, tagsOf: (item: Item) => readonly string[]): Item {
+  const [item, other] = items.filter(
+    one => tag === '' || tagsOf(one).some(name => name === tag || name.endsWith(`:${tag}`) || name.endsWith(`/${tag}`))
+  )
   if (item !== undefined && other === undefined) return item
   const found = item === undefined ? 'no image' : 'several images'
-  throw new Error(`it has ${found}${tag === '' ? '' : ` with the tag ${tag}`}; ` +
-    `choose one with --tag: ${listOf(items.flatMap(tagsOf))}`)
+  throw new Error(
+    `it has ${found}${tag === '' ? '' : ` with the tag ${tag}`}; ` +
+      `choose one with --tag: ${listOf(items.flatMap(tagsOf))}`
+  )
 }
 
 const listOf = (names: readonly string[]): string => [...new Set(names)].join(', ').slice(0, 300) || 'none'

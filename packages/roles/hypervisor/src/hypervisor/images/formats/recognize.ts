@@ -24,26 +24,27 @@ const BZIP2 = /^BZh[1-9]1AY&SY/
 export const MAGIC_BYTES = 10
 export type Compression = keyof typeof MAGIC | 'bzip2'
 
-export function compressionIn (head: Buffer): Compression | null {
+export function compressionIn(head: Buffer): Compression | null {
   const start = head.toString('latin1', 0, MAGIC_BYTES)
   if (BZIP2.test(start)) return 'bzip2'
   return (['gzip', 'xz', 'zstd'] as const).find(by => start.startsWith(MAGIC[by])) ?? null
 }
 
 export type DetectedFormat =
-  | { readonly type: 'compressed', readonly by: Compression }
+  | { readonly type: 'compressed'; readonly by: Compression }
   /** A disk that needs no conversion. */
-  | { readonly type: 'qcow2', readonly sizeMiB: number }
+  | { readonly type: 'qcow2'; readonly sizeMiB: number }
   | { readonly type: 'rootfs' }
   | { readonly type: 'kernel' }
   /** A disk that `qemu-img` reads as this format. */
-  | { readonly type: 'disk', readonly format: 'raw' | 'vmdk' | 'vdi' | 'vhdx' | 'vpc' }
+  | { readonly type: 'disk'; readonly format: 'raw' | 'vmdk' | 'vdi' | 'vhdx' | 'vpc' }
 
-const SUPPORTED = 'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files (tar, docker save, OCI) or a Linux ' +
+const SUPPORTED =
+  'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files (tar, docker save, OCI) or a Linux ' +
   'kernel, also compressed with gzip, bzip2, xz or zstd'
 
 /** @throws when the format is unknown, or cannot be used on its own */
-export function recognize ({ head, tail }: Ends): DetectedFormat {
+export function recognize({ head, tail }: Ends): DetectedFormat {
   const has = (offset: number, text: string): boolean => head.toString('latin1', offset, offset + text.length) === text
   const by = compressionIn(head)
   if (by !== null) return { type: 'compressed', by }
@@ -63,7 +64,7 @@ export function recognize ({ head, tail }: Ends): DetectedFormat {
 }
 
 /** Disks are often packed in an archive with a description. */
-function checkArchive (head: Buffer): DetectedFormat {
+function checkArchive(head: Buffer): DetectedFormat {
   const first = head.toString('latin1', 0, 100).replace(/\0.*$/s, '')
   if (/\.(ovf|raw|img|qcow2|vmdk)$/i.test(first))
     throw new Error(`this archive contains a disk, and begins with ${first}; unpack it with tar, and import the disk`)
@@ -77,14 +78,14 @@ const CONVERT = 'make one that is complete: qemu-img convert -O qcow2 OLD NEW'
 export const QCOW2_HEADER_BYTES = 104
 
 /** The other files that QEMU would open for a qcow2 file. */
-export const referencesOf = (head: Buffer): { readonly hasBackingFile: boolean, readonly hasDataFile: boolean } => ({
+export const referencesOf = (head: Buffer): { readonly hasBackingFile: boolean; readonly hasDataFile: boolean } => ({
   hasBackingFile: head.readBigUInt64BE(QCOW2.backingOffset) !== 0n,
   // In version 2, the header ends in front of the features.
   hasDataFile: head.readUInt32BE(QCOW2.version) !== 2 && (head.readBigUInt64BE(QCOW2.features) & EXTERNAL_DATA) !== 0n
 })
 
 /** @returns the size of the disk in MiB */
-function checkQcow2 (head: Buffer): number {
+function checkQcow2(head: Buffer): number {
   const version = head.length < QCOW2_HEADER_BYTES ? 0 : head.readUInt32BE(QCOW2.version)
   if (version !== 2 && version !== 3)
     throw new Error(`its qcow2 header is damaged, or of version ${version}; expected 2 or 3`)
@@ -97,10 +98,10 @@ function checkQcow2 (head: Buffer): number {
 
 const VMDK = { capacity: 12 } as const
 
-function checkVmdk (head: Buffer): DetectedFormat {
+function checkVmdk(head: Buffer): DetectedFormat {
   // Without a capacity of its own, the file only describes others.
-  const isWhole = head.toString('latin1', 0, 4) === 'KDMV' && head.length >= 512 &&
-    head.readBigUInt64LE(VMDK.capacity) !== 0n
+  const isWhole =
+    head.toString('latin1', 0, 4) === 'KDMV' && head.length >= 512 && head.readBigUInt64LE(VMDK.capacity) !== 0n
   if (!isWhole) throw new Error(`this VMDK file refers to others with the data; ${CONVERT}`)
   if (head.includes('parentFileNameHint'))
     throw new Error(`this VMDK file only has the differences to another one; ${CONVERT}`)

@@ -4,7 +4,10 @@
  */
 import { posix } from 'node:path'
 
-export interface TarFile { readonly start: number, readonly bytes: number }
+export interface TarFile {
+  readonly start: number
+  readonly bytes: number
+}
 
 /** @returns fewer bytes at the end of the archive */
 export type ReadRange = (start: number, bytes: number) => Promise<Buffer>
@@ -15,12 +18,17 @@ const EXTENSION_BYTES_MAX = 65_536
 /** Paths that mark a plain root file system, whose thousands of headers are not worth reading. */
 const SYSTEM = /^(bin|boot|dev|etc|home|lib|opt|sbin|srv|usr|var)(\/|$)/
 
-interface Header { readonly type: string, readonly name: string, readonly link: string, readonly bytes: number }
+interface Header {
+  readonly type: string
+  readonly name: string
+  readonly link: string
+  readonly bytes: number
+}
 
 export const normalName = (name: string): string => posix.join('/', name).slice(1)
 
 /** @returns the files by `normalName`, including links to them; null for a plain root file system */
-export async function indexTar (read: ReadRange): Promise<ReadonlyMap<string, TarFile> | null> {
+export async function indexTar(read: ReadRange): Promise<ReadonlyMap<string, TarFile> | null> {
   const [files, links] = [new Map<string, TarFile>(), new Map<string, string>()]
   let extension: Partial<Header> = {}
   for (let [count, offset] = [0, 0]; ; count++) {
@@ -48,7 +56,7 @@ export async function indexTar (read: ReadRange): Promise<ReadonlyMap<string, Ta
 
 const textOf = (field: Buffer): string => field.toString().replace(/\0.*$/s, '')
 
-function readHeader (block: Buffer): Header {
+function readHeader(block: Buffer): Header {
   const text = (start: number, length: number): string => textOf(block.subarray(start, start + length))
   // GNU tar has other fields in the place of the prefix, and writes a size of 8 GiB and more in binary.
   const prefix = text(257, 6) === 'ustar' ? text(345, 155) : ''
@@ -56,11 +64,12 @@ function readHeader (block: Buffer): Header {
   return { type: text(156, 1), name: `${prefix}/${text(0, 100)}`, link: text(157, 100), bytes }
 }
 
-function readPax (records: Buffer): Partial<Header> {
+function readPax(records: Buffer): Partial<Header> {
   const field = (key: string): string | undefined => new RegExp(`^\\d+ ${key}=(.*)$`, 'm').exec(records.toString())?.[1]
   const [name, link, size] = [field('path'), field('linkpath'), field('size')]
   return {
-    ...name !== undefined && { name }, ...link !== undefined && { link },
-    ...size !== undefined && { bytes: Number(size) }
+    ...(name !== undefined && { name }),
+    ...(link !== undefined && { link }),
+    ...(size !== undefined && { bytes: Number(size) })
   }
 }

@@ -18,17 +18,25 @@ export const missingProgram = (program: keyof typeof PACKAGES): Error =>
   new Error(`this node lacks the program ${program}; in Debian and Ubuntu: apt install ${PACKAGES[program]}`)
 
 /** @throws with the program's stderr when it fails, or with the package to install when it is missing */
-export async function runTool (
-  program: keyof typeof PACKAGES, args: readonly string[], { signal, output, onText, good = [0] }: ToolOptions
+export async function runTool(
+  program: keyof typeof PACKAGES,
+  args: readonly string[],
+  { signal, output, onText, good = [0] }: ToolOptions
 ): Promise<void> {
   const child = spawn(program, args, {
-    stdio: ['ignore', output ?? 'pipe', 'pipe'], signal, env: { ...process.env, LC_ALL: 'C' }
+    stdio: ['ignore', output ?? 'pipe', 'pipe'],
+    signal,
+    env: { ...process.env, LC_ALL: 'C' }
   })
   let stderr = ''
-  child.stderr?.on('data', (chunk: Buffer) => { stderr = lastLines(stderr + chunk.toString()) })
-  child.stdout?.on('data', (chunk: Buffer) => { onText?.(chunk.toString()) })
+  child.stderr?.on('data', (chunk: Buffer) => {
+    stderr = lastLines(stderr + chunk.toString())
+  })
+  child.stdout?.on('data', (chunk: Buffer) => {
+    onText?.(chunk.toString())
+  })
   try {
-    const [code] = await once(child, 'close') as [number | null]
+    const [code] = (await once(child, 'close')) as [number | null]
     if (code === null || !good.includes(code))
       throw new Error(`${program} failed${code === null ? '' : ` with exit code ${code}`}: ${quoteOutput(stderr)}`)
   } catch (error) {

@@ -31,10 +31,12 @@ export interface PullRequest {
 }
 
 const imageConfig = z.object({
-  os: z.string(), architecture: z.string(), rootfs: z.object({ diff_ids: z.array(z.string()) })
+  os: z.string(),
+  architecture: z.string(),
+  rootfs: z.object({ diff_ids: z.array(z.string()) })
 })
 
-export async function pullImage (request: PullRequest, tools: LayerTools): Promise<Imported> {
+export async function pullImage(request: PullRequest, tools: LayerTools): Promise<Imported> {
   const { reference, access, manifests, bytesMax, architecture = process.arch } = request
   const client = new RegistryClient(reference, access, tools.signal)
   const readManifest = async (name: string): Promise<unknown> =>
@@ -59,23 +61,31 @@ const digestIn = (name: string): string => name.split('/').slice(1).join(':')
 const digestOf = (bytes: Buffer, algorithm: string): string =>
   `${algorithm}:${createHash(algorithm).update(bytes).digest('hex')}`
 
-function checkedJson (bytes: Buffer, digest: string): unknown {
+function checkedJson(bytes: Buffer, digest: string): unknown {
   if (digestOf(bytes, digest.replace(/:.*/, '')) !== digest)
     throw new Error(`what the registry has sent for ${digest} has another hash`)
   return parseJson(bytes)
 }
 
-function parseJson (bytes: Buffer): unknown {
-  try { return JSON.parse(bytes.toString()) } catch { return null }
+function parseJson(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(bytes.toString())
+  } catch {
+    return null
+  }
 }
 
 const REDIRECTS_MAX = 10
 /** An attempt that has brought this much does not count as a failure, so a large layer also crosses a bad link. */
 const PROGRESS_BYTES = 1_048_576
 const MANIFEST_TYPES = [
-  'oci.image.index.v1', 'oci.image.manifest.v1', 'docker.distribution.manifest.list.v2',
+  'oci.image.index.v1',
+  'oci.image.manifest.v1',
+  'docker.distribution.manifest.list.v2',
   'docker.distribution.manifest.v2'
-].map(type => `application/vnd.${type}+json`).join(', ')
+]
+  .map(type => `application/vnd.${type}+json`)
+  .join(', ')
 
 const tokenAnswer = z.object({ token: z.string().optional(), access_token: z.string().optional() })
 const errorAnswer = z.object({ errors: z.array(z.object({ message: z.string() })) })
@@ -88,7 +98,10 @@ export interface RegistryAccess {
   readonly credentials: () => Promise<string | null>
 }
 
-interface Answer { readonly from: URL, readonly response: IncomingMessage }
+interface Answer {
+  readonly from: URL
+  readonly response: IncomingMessage
+}
 
 class RegistryClient {
   readonly #reference: Reference
@@ -98,7 +111,7 @@ class RegistryClient {
   #authorization: string | null = null
   #hasCredentials = false
 
-  constructor (reference: Reference, access: RegistryAccess, signal: AbortSignal) {
+  constructor(reference: Reference, access: RegistryAccess, signal: AbortSignal) {
     const host = reference.registry === DOCKER_HUB ? 'registry-1.docker.io' : reference.registry
     this.#reference = reference
     this.#access = access
@@ -107,7 +120,7 @@ class RegistryClient {
   }
 
   /** The registry is asked also for a known manifest, so it still decides who may have it. */
-  async manifest (tagOrDigest: string, cache: ManifestCache): Promise<Buffer> {
+  async manifest(tagOrDigest: string, cache: ManifestCache): Promise<Buffer> {
     const url = new URL(`./manifests/${tagOrDigest}`, this.#base)
     const headers = { accept: MANIFEST_TYPES }
     const known = cache.get(url)
@@ -121,10 +134,10 @@ class RegistryClient {
   }
 
   /** A layer or a configuration. Its content cannot change, so a download that breaks off goes on where it ended. */
-  async * blob (digest: string): AsyncGenerator<Buffer, void, void> {
+  async *blob(digest: string): AsyncGenerator<Buffer, void, void> {
     const url = new URL(`./blobs/${digest}`, this.#base)
     let retries = new Retries(this.#signal)
-    for (let received = 0; ;) {
+    for (let received = 0; ; ) {
       const start = received
       const response = await this.#open(url, start === 0 ? {} : { headers: { range: `bytes=${start}-` } })
       if (response.statusCode !== 200 && response.statusCode !== 206) throw await this.#refusal(response)
@@ -140,29 +153,37 @@ class RegistryClient {
       } catch (error) {
         if (received - start >= PROGRESS_BYTES) retries = new Retries(this.#signal)
         await this.#pauseAfterCut(error, retries)
-      } finally { response.destroy() }
+      } finally {
+        response.destroy()
+      }
     }
   }
 
   /** A manifest or a token. It may differ the next time, so a download that breaks off begins anew. */
-  async #readWhole (open: () => Promise<IncomingMessage>): Promise<Buffer> {
-    for (const retries = new Retries(this.#signal); ;) {
+  async #readWhole(open: () => Promise<IncomingMessage>): Promise<Buffer> {
+    for (const retries = new Retries(this.#signal); ; ) {
       const response = await open()
       if (response.statusCode !== 200) throw await this.#refusal(response)
-      try { return await readSmall(response) } catch (error) { await this.#pauseAfterCut(error, retries) }
+      try {
+        return await readSmall(response)
+      } catch (error) {
+        await this.#pauseAfterCut(error, retries)
+      }
     }
   }
 
   /** @throws unless another attempt is worthwhile */
-  async #pauseAfterCut (error: unknown, retries: Retries): Promise<void> {
+  async #pauseAfterCut(error: unknown, retries: Retries): Promise<void> {
     this.#signal.throwIfAborted()
     if (!isTransient(error)) throw error
     if (await retries.pause()) return
-    throw incomplete(`the download from ${this.#reference.registry} broke off: ${(error as Error).message}; ` +
-      'pull it again, which keeps the layers that are complete')
+    throw incomplete(
+      `the download from ${this.#reference.registry} broke off: ${(error as Error).message}; ` +
+        'pull it again, which keeps the layers that are complete'
+    )
   }
 
-  async #open (url: URL, options: OutsideRequest): Promise<IncomingMessage> {
+  async #open(url: URL, options: OutsideRequest): Promise<IncomingMessage> {
     const { from, response } = await this.#follow(url, this.#authorization, options)
     // Sign in, or renew an expired token. A server that we were redirected to never gets the registry's password.
     if (response.statusCode !== 401 || from.origin !== url.origin) return response
@@ -171,7 +192,7 @@ class RegistryClient {
     return (await this.#follow(url, this.#authorization, options)).response
   }
 
-  async #signIn (challenge: string): Promise<string | null> {
+  async #signIn(challenge: string): Promise<string | null> {
     const credentials = await this.#access.credentials()
     this.#hasCredentials = credentials !== null
     const basic = credentials === null ? null : `Basic ${credentials}`
@@ -189,17 +210,21 @@ class RegistryClient {
   }
 
   /** Only the first server gets `authorization`: layers often come from the storage of another company. */
-  async #follow (url: URL, authorization: string | null, options: OutsideRequest = {}): Promise<Answer> {
+  async #follow(url: URL, authorization: string | null, options: OutsideRequest = {}): Promise<Answer> {
     const { plainHttp, ca } = this.#access
     for (let [from, left] = [url, REDIRECTS_MAX]; left >= 0; left--) {
       if (from.protocol !== 'https:' && !(plainHttp && from.protocol === 'http:'))
         throw new Error(`${this.#reference.registry} leads to ${from.protocol}//${from.host}, which is not HTTPS`)
       const headers = {
-        accept: '*/*', ...options.headers,
-        ...authorization !== null && from.origin === url.origin && { authorization }
+        accept: '*/*',
+        ...options.headers,
+        ...(authorization !== null && from.origin === url.origin && { authorization })
       }
       const response = await request(from, this.#signal, { ...options, headers, ca }).catch(explainTls)
-      const { statusCode = 0, headers: { location } } = response
+      const {
+        statusCode = 0,
+        headers: { location }
+      } = response
       if (statusCode < 300 || statusCode > 399 || location === undefined) return { from, response }
       response.destroy()
       const next = URL.parse(location, from.href)
@@ -209,15 +234,20 @@ class RegistryClient {
     throw new Error(`${this.#reference.registry} redirects more than ${REDIRECTS_MAX} times, or to no URL`)
   }
 
-  async #refusal (response: IncomingMessage): Promise<Error> {
-    const { statusCode = 0, headers: { 'retry-after': wait = '' } } = response
+  async #refusal(response: IncomingMessage): Promise<Error> {
+    const {
+      statusCode = 0,
+      headers: { 'retry-after': wait = '' }
+    } = response
     const said = errorAnswer.safeParse(await jsonIn(response)).data?.errors[0]?.message.slice(0, 200)
     const answer = `${this.#reference.registry} answers ${statusCode}${said === undefined ? '' : ` (${said})`}`
     const [image, secret] = [formatReference(this.#reference), `the secret ${REGISTRY_SECRET}`]
     if (statusCode === 404) return new Error(`there is no image ${image}: ${answer}; check its name and its tag`)
     if (statusCode === 429) {
-      return incomplete(`${answer}: too many requests; try again ${/^\d+$/.test(wait) ? `in ${wait} s` : 'later'}` +
-        (this.#hasCredentials ? '' : `, or put an account with a higher limit into ${secret}`))
+      return incomplete(
+        `${answer}: too many requests; try again ${/^\d+$/.test(wait) ? `in ${wait} s` : 'later'}` +
+          (this.#hasCredentials ? '' : `, or put an account with a higher limit into ${secret}`)
+      )
     }
     if (statusCode !== 401 && statusCode !== 403) return failure(response, `cannot pull ${image}: ${answer}`)
     const cause = this.#hasCredentials
@@ -233,7 +263,7 @@ const readSmall = async (chunks: AsyncIterable<Buffer>): Promise<Buffer> =>
 const jsonIn = async (response: IncomingMessage): Promise<unknown> =>
   await readSmall(response).then(parseJson, () => null)
 
-function explainTls (error: Error): never {
+function explainTls(error: Error): never {
   const setting = 'in the setting "registries" of the role hypervisor'
   if (/wrong version number|packet length too long/.test(error.message))
     throw new Error(`the registry does not speak HTTPS; to use it without, give it "plainHttp" ${setting}`)

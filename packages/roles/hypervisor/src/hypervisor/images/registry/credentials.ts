@@ -17,8 +17,10 @@ const entry = z.object({
   username: z.string().optional(),
   password: z.string().optional()
 })
-const file = z.object({ auths: z.record(z.string(), entry), credHelpers: z.record(z.string(), z.string()) })
-  .partial().refine(({ auths, credHelpers }) => (auths ?? credHelpers) !== undefined)
+const file = z
+  .object({ auths: z.record(z.string(), entry), credHelpers: z.record(z.string(), z.string()) })
+  .partial()
+  .refine(({ auths, credHelpers }) => (auths ?? credHelpers) !== undefined)
 const printedAccount = z.object({ Username: z.string(), Secret: z.string() })
 
 const basicAuth = (user: string, password: string): string => Buffer.from(`${user}:${password}`).toString('base64')
@@ -28,9 +30,12 @@ const basicAuth = (user: string, password: string): string => Buffer.from(`${use
  *
  * @returns `USER:PASSWORD` in base64; null if the secret has none for this registry
  */
-export async function credentialsFor (registry: string, secret: string): Promise<string | null> {
-  const { auths = {}, credHelpers = {} } = parseSecret(file, secret,
-    `the secret ${REGISTRY_SECRET} is not like {"auths":{"HOST":{"username":"…","password":"…"}}}`)
+export async function credentialsFor(registry: string, secret: string): Promise<string | null> {
+  const { auths = {}, credHelpers = {} } = parseSecret(
+    file,
+    secret,
+    `the secret ${REGISTRY_SECRET} is not like {"auths":{"HOST":{"username":"…","password":"…"}}}`
+  )
   // Docker writes `https://index.docker.io/v1/` for Docker Hub.
   const isFor = (key: string): boolean => registryName(key.replace(/^https?:\/\/([^/]*).*$/, '$1')) === registry
   const [server = '', suffix = ''] = Object.entries(credHelpers).find(([key]) => isFor(key)) ?? []
@@ -40,7 +45,7 @@ export async function credentialsFor (registry: string, secret: string): Promise
   return username && password ? basicAuth(username, password) : auth || null
 }
 
-async function askForPassword (program: string, server: string): Promise<string> {
+async function askForPassword(program: string, server: string): Promise<string> {
   // A role has a home of its own, but an admin configures the helper in that of the account, as in ~/.aws.
   const env = { ...process.env, ...proxyVariables(), HOME: userInfo().homedir }
   const { stdout } = await run(program, ['get'], { input: server, env, timeoutMs: ANSWER_MS })
@@ -49,6 +54,10 @@ async function askForPassword (program: string, server: string): Promise<string>
 }
 
 /** The parser's own error is dropped, because it could quote the secret. */
-function parseSecret<Schema extends z.ZodType> (schema: Schema, json: string, problem: string): z.output<Schema> {
-  try { return schema.parse(JSON.parse(json)) } catch { throw new Error(problem) }
+function parseSecret<Schema extends z.ZodType>(schema: Schema, json: string, problem: string): z.output<Schema> {
+  try {
+    return schema.parse(JSON.parse(json))
+  } catch {
+    throw new Error(problem)
+  }
 }

@@ -8,9 +8,11 @@ const BYTES_MAX = 32_768
 export class ManifestCache {
   readonly #manifests = new Map<string, Buffer>()
 
-  get (url: URL): Buffer | undefined { return this.#manifests.get(url.href) }
+  get(url: URL): Buffer | undefined {
+    return this.#manifests.get(url.href)
+  }
 
-  set (url: URL, manifest: Buffer): void {
+  set(url: URL, manifest: Buffer): void {
     this.#manifests.delete(url.href)
     if (manifest.length <= BYTES_MAX) this.#manifests.set(url.href, manifest)
     const [oldest = ''] = this.#manifests.keys()

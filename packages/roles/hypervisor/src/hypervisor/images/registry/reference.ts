@@ -22,10 +22,11 @@ export const registryName = (host: string): string =>
   host.toLowerCase().replace(/^(index|registry-1)\.docker\.io$/, DOCKER_HUB)
 
 /** @throws when the text is no valid reference */
-export function parseReference (text: string): Reference {
+export function parseReference(text: string): Reference {
   const fail = (expected: string): never => {
-    throw new Error(`"${text}" is no reference of an image such as nginx:1.27 or example.org:5000/team/app: ` +
-      `expected ${expected}`)
+    throw new Error(
+      `"${text}" is no reference of an image such as nginx:1.27 or example.org:5000/team/app: ` + `expected ${expected}`
+    )
   }
   const [, name = '', tag, digest] = /^([^@]*?)(?::([^:/@\]]*))?(?:@(.*))?$/s.exec(text) ?? []
   if (name.length > NAME_MAX) fail(`a name of at most ${NAME_MAX} characters`)
@@ -37,8 +38,10 @@ export function parseReference (text: string): Reference {
   const [registry, path] = hasHost ? [registryName(first), rest] : [DOCKER_HUB, [first, ...rest]]
   if (!path.every(one => COMPONENT.test(one))) fail('a name of lower-case letters and digits, with . _ - / between')
   return {
-    registry, repository: (registry === DOCKER_HUB && path.length === 1 ? ['library', ...path] : path).join('/'),
-    tag: tag ?? (digest === undefined ? 'latest' : ''), digest: digest ?? ''
+    registry,
+    repository: (registry === DOCKER_HUB && path.length === 1 ? ['library', ...path] : path).join('/'),
+    tag: tag ?? (digest === undefined ? 'latest' : ''),
+    digest: digest ?? ''
   }
 }
 
@@ -46,7 +49,7 @@ export const formatReference = ({ registry, repository, tag, digest }: Reference
   `${registry}/${repository}${tag && `:${tag}`}${digest && `@${digest}`}`
 
 /** A name for the image in the cluster: `nginx` for `nginx:latest`, and `app-1.2` for `example.org/team/app:1.2`. */
-export function defaultName ({ repository, tag, digest }: Reference): string {
+export function defaultName({ repository, tag, digest }: Reference): string {
   const version = tag === '' ? digest.slice('sha256:'.length).slice(0, 12) : tag
   const name = repository.replace(/^.*\//, '')
   return version === 'latest' ? name : `${name}-${version}`

@@ -33,18 +33,20 @@ const configFile = z.object({
 })
 
 /** @param bytesMax - the limit for all layers without compression */
-export async function assemble (parts: ImageParts, bytesMax: number, tools: LayerTools): Promise<Imported> {
+export async function assemble(parts: ImageParts, bytesMax: number, tools: LayerTools): Promise<Imported> {
   const { config, hashes } = readConfig(parts)
   // This also refuses a configuration that no container could start with, before any layer is read.
-  const volumes = readImageConfig(parts.config).volumes
-    .filter(path => Buffer.byteLength(path) <= VOLUME.characters).slice(0, VOLUME.count)
+  const volumes = readImageConfig(parts.config)
+    .volumes.filter(path => Buffer.byteLength(path) <= VOLUME.characters)
+    .slice(0, VOLUME.count)
   const layers: Layer[] = []
   let bytes = 0
   for (const [index, open] of parts.layers.entries()) {
     const say = (text: string): void => tools.say(`layer ${index + 1} of ${parts.layers.length}: ${text}`)
     const sha256 = hashes[index]
-    const layer = (sha256 === undefined ? null : await tools.findLayer(sha256)) ??
-      await readLayer(open(), sha256, Math.max(0, bytesMax - bytes), { ...tools, say })
+    const layer =
+      (sha256 === undefined ? null : await tools.findLayer(sha256)) ??
+      (await readLayer(open(), sha256, Math.max(0, bytesMax - bytes), { ...tools, say }))
     layers.push(layer)
     bytes += layer.bytes
     if (bytes > bytesMax) throw tooLarge()
@@ -57,9 +59,14 @@ export async function assemble (parts: ImageParts, bytesMax: number, tools: Laye
   return {
     path,
     facts: {
-      sha256: createHash('sha256').update(text).digest('hex'), bytes: bytes + Buffer.byteLength(text),
-      format: 'rootfs', sizeMiB: 0, parameters: '', layers: layers.map(({ sha256 }) => layerId(sha256)), volumes,
-      ...architecture && { architecture }
+      sha256: createHash('sha256').update(text).digest('hex'),
+      bytes: bytes + Buffer.byteLength(text),
+      format: 'rootfs',
+      sizeMiB: 0,
+      parameters: '',
+      layers: layers.map(({ sha256 }) => layerId(sha256)),
+      volumes,
+      ...(architecture && { architecture })
     }
   }
 }
@@ -67,7 +74,7 @@ export async function assemble (parts: ImageParts, bytesMax: number, tools: Laye
 export const tooLarge = (): Error =>
   new Error('the image is larger than the setting "imageMaxMiB" of the role hypervisor allows')
 
-function readConfig ({ config, layers }: ImageParts): { readonly config: unknown, readonly hashes: readonly string[] } {
+function readConfig({ config, layers }: ImageParts): { readonly config: unknown; readonly hashes: readonly string[] } {
   if (layers.length === 0 || layers.length > LAYERS_MAX)
     throw new Error(`the image has ${layers.length} layers; expected 1 to ${LAYERS_MAX}`)
   const read = configFile.safeParse(config).data
@@ -78,8 +85,10 @@ function readConfig ({ config, layers }: ImageParts): { readonly config: unknown
   return { config: read.config, hashes: hashes ?? [] }
 }
 
-async function readLayer (
-  chunks: AsyncIterable<Buffer>, expected: string | undefined, bytesMax: number,
+async function readLayer(
+  chunks: AsyncIterable<Buffer>,
+  expected: string | undefined,
+  bytesMax: number,
   { work, signal, say, addLayer, meter }: LayerTools
 ): Promise<Layer> {
   const [received, plain] = [join(work, 'received'), join(work, 'plain')]
@@ -90,7 +99,7 @@ async function readLayer (
     layer = await copyToFile(meter(unpacked), plain, counter('decompressing', null, say))
     await rm(received)
     // The driver would decompress it once more, beyond the limit.
-    if (await compressionOf(plain) !== null) throw new Error('a layer is compressed twice')
+    if ((await compressionOf(plain)) !== null) throw new Error('a layer is compressed twice')
   }
   if (expected !== undefined && layer.sha256 !== expected)
     throw new Error(`a layer is damaged: it has the SHA-256 ${layer.sha256}, expected ${expected}`)

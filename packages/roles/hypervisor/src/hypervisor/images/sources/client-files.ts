@@ -27,20 +27,26 @@ export class Uploads {
   readonly #awaited = new Map<string, (content: string | null) => void>()
 
   /** @param content - compressed with zstd, in base64; null if there is no such file */
-  receive (id: string, content: string | null): void { this.#awaited.get(id)?.(content) }
-
-  /** The answer of an ask that reads files of its caller. It ends with the result of `work`. */
-  during<Result> (
-    signal: AbortSignal, work: (read: ReadPart, say: (text: string) => void) => Promise<Result>
-  ): AsyncGenerator<unknown, void, void> {
-    return withProgress(async (say, send) => await work(async (file, start, bytes) => {
-      const content = await this.#request(id => send({ read: { id, file, start, bytes } }), signal)
-      if (content === null) throw new MissingFileError(`the upload has no "${file}"`)
-      return zstdDecompressSync(Buffer.from(content, 'base64'), { maxOutputLength: Math.max(1, bytes) })
-    }, say))
+  receive(id: string, content: string | null): void {
+    this.#awaited.get(id)?.(content)
   }
 
-  async #request (send: (id: string) => void, signal: AbortSignal): Promise<string | null> {
+  /** The answer of an ask that reads files of its caller. It ends with the result of `work`. */
+  during<Result>(
+    signal: AbortSignal,
+    work: (read: ReadPart, say: (text: string) => void) => Promise<Result>
+  ): AsyncGenerator<unknown, void, void> {
+    return withProgress(
+      async (say, send) =>
+        await work(async (file, start, bytes) => {
+          const content = await this.#request(id => send({ read: { id, file, start, bytes } }), signal)
+          if (content === null) throw new MissingFileError(`the upload has no "${file}"`)
+          return zstdDecompressSync(Buffer.from(content, 'base64'), { maxOutputLength: Math.max(1, bytes) })
+        }, say)
+    )
+  }
+
+  async #request(send: (id: string) => void, signal: AbortSignal): Promise<string | null> {
     signal.throwIfAborted()
     const id = randomUUID()
     const { promise, resolve, reject } = Promise.withResolvers<string | null>()
@@ -49,7 +55,9 @@ export class Uploads {
     signal.addEventListener('abort', giveUp)
     this.#awaited.set(id, resolve)
     send(id)
-    try { return await promise } finally {
+    try {
+      return await promise
+    } finally {
       clearTimeout(timer)
       signal.removeEventListener('abort', giveUp)
       this.#awaited.delete(id)
@@ -58,11 +66,14 @@ export class Uploads {
 }
 
 /** Read a file, or a range of it, with several parts requested ahead. */
-export async function * chunksOf (
-  read: ReadPart, file: string, start = 0, bytes = Number.POSITIVE_INFINITY
+export async function* chunksOf(
+  read: ReadPart,
+  file: string,
+  start = 0,
+  bytes = Number.POSITIVE_INFINITY
 ): AsyncGenerator<Buffer, void, void> {
   const coming: Array<Promise<Buffer>> = []
-  for (let offset = 0; ;) {
+  for (let offset = 0; ; ) {
     for (; coming.length < PARTS_AHEAD && offset < bytes; offset += PART_BYTES) {
       const next = read(file, start + offset, Math.min(PART_BYTES, bytes - offset))
       next.catch(() => {}) // The error is thrown when this part is awaited.
@@ -80,14 +91,19 @@ const PROGRESS_MS = 500
 /** Long work whose progress is streamed. `say` replaces the last message; each value of `send` is delivered at once. */
 export type ReportedWork<Result> = (say: (text: string) => void, send: (value: object) => void) => Promise<Result>
 
-export async function * withProgress<Result> (work: ReportedWork<Result>): AsyncGenerator<unknown, void, void> {
+export async function* withProgress<Result>(work: ReportedWork<Result>): AsyncGenerator<unknown, void, void> {
   const values: object[] = []
   let [text, said, saidMs, isDone] = ['', '', Number.NEGATIVE_INFINITY, false]
   let wake = (): void => {}
-  const result = work(now => { text = now }, value => {
-    values.push(value)
-    wake()
-  }).finally(() => {
+  const result = work(
+    now => {
+      text = now
+    },
+    value => {
+      values.push(value)
+      wake()
+    }
+  ).finally(() => {
     isDone = true
     wake()
   })
@@ -98,9 +114,14 @@ export async function * withProgress<Result> (work: ReportedWork<Result>): Async
       saidMs = performance.now()
       yield said
     }
-    yield * values.splice(0)
+    yield* values.splice(0)
     if (values.length === 0 && !isDone)
-      await Promise.race([new Promise<void>(resolve => { wake = resolve }), delay(PROGRESS_MS)])
+      await Promise.race([
+        new Promise<void>(resolve => {
+          wake = resolve
+        }),
+        delay(PROGRESS_MS)
+      ])
   }
   yield await result
 }

@@ -22,10 +22,8 @@ export interface Download {
   readonly count: (bytes: number) => Count
 }
 
-export async function download (
-  { url, isKnown, count }: Download, path: string, signal: AbortSignal
-): Promise<Digest> {
-  for (const retries = new Retries(signal); ;) {
+export async function download({ url, isKnown, count }: Download, path: string, signal: AbortSignal): Promise<Digest> {
+  for (const retries = new Retries(signal); ; ) {
     const { from, response } = await followRedirects(url, isKnown, signal)
     try {
       if (response.statusCode !== 200)
@@ -37,22 +35,29 @@ export async function download (
       signal.throwIfAborted()
       if (!isTransient(error)) throw error
       // It begins anew, because the file may have changed.
-      if (!await retries.pause())
+      if (!(await retries.pause()))
         throw incomplete(`the download of ${nameOf(from)} broke off: ${(error as Error).message}; try again`)
-    } finally { response.destroy() }
+    } finally {
+      response.destroy()
+    }
   }
 }
 
 /** Follow redirects. Every URL on the way must use HTTPS, unless the hash of the file is known. */
-async function followRedirects (
-  url: string, isKnown: boolean, signal: AbortSignal
-): Promise<{ readonly from: URL, readonly response: IncomingMessage }> {
+async function followRedirects(
+  url: string,
+  isKnown: boolean,
+  signal: AbortSignal
+): Promise<{ readonly from: URL; readonly response: IncomingMessage }> {
   let from = new URL(url)
   for (let left = REDIRECTS_MAX; left >= 0; left--) {
     if (from.protocol === 'http:' && !isKnown)
       throw new Error(`anybody on the way can change what ${nameOf(from)} brings; use https:, or add --sha256`)
     const response = await request(from, signal)
-    const { statusCode = 0, headers: { location } } = response
+    const {
+      statusCode = 0,
+      headers: { location }
+    } = response
     if (statusCode < 300 || statusCode > 399 || location === undefined) return { from, response }
     response.destroy()
     from = new URL(location, from)
@@ -61,15 +66,15 @@ async function followRedirects (
 }
 
 /** One request, without redirects. It is repeated while its failure may pass; the last response is returned. */
-export async function request (url: URL, signal: AbortSignal, options: OutsideRequest = {}): Promise<IncomingMessage> {
-  for (const retries = new Retries(signal); ;) {
+export async function request(url: URL, signal: AbortSignal, options: OutsideRequest = {}): Promise<IncomingMessage> {
+  for (const retries = new Retries(signal); ; ) {
     try {
       const response = await requestOutside(url, { ...options, signal })
-      if (!isTransient(response) || !await retries.pause(response.headers['retry-after'])) return response
+      if (!isTransient(response) || !(await retries.pause(response.headers['retry-after']))) return response
       response.destroy()
     } catch (error) {
       signal.throwIfAborted()
-      if (!isTransient(error) || !await retries.pause())
+      if (!isTransient(error) || !(await retries.pause()))
         throw failure(error, `cannot download ${nameOf(url)}: ${(error as Error).message}`)
     }
   }

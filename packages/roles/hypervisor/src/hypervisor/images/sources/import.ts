@@ -19,7 +19,10 @@ import { download } from './download.ts'
 export type ImageFacts = Omit<Image, 'id' | 'name'>
 
 /** The file with an image, in the work directory, and what is in it. */
-export interface Imported { readonly path: string, readonly facts: ImageFacts }
+export interface Imported {
+  readonly path: string
+  readonly facts: ImageFacts
+}
 
 export interface ImportRequest {
   /** Path or URL; empty for the demo guest. */
@@ -42,13 +45,13 @@ export interface ImportTools {
 /** The unit of `blocks` in stat(2), whatever the file system uses. */
 const BLOCK_BYTES = 512
 
-export async function importImage (request: ImportRequest, tools: ImportTools): Promise<Imported> {
+export async function importImage(request: ImportRequest, tools: ImportTools): Promise<Imported> {
   const { work, signal, say } = tools
   if (request.source === '') return await importDemo(tools)
   const isPlain = `${request.sha256}${request.initrd}${request.parameters}` === ''
   // A raw disk can be large, so it is converted without a copy. That is safe only for this format, which cannot refer
   // to other files even if the source is changed meanwhile.
-  if (isPlain && isFile(request.source) && await isRawDisk(request.source))
+  if (isPlain && isFile(request.source) && (await isRawDisk(request.source)))
     return await convert(request.source, 'raw', tools)
   let path = join(work, 'source')
   let copied = await copySource(request, path, signal, say)
@@ -61,12 +64,18 @@ export async function importImage (request: ImportRequest, tools: ImportTools): 
     found = await examine(path)
   }
   if (found.type !== 'kernel' && (request.initrd !== '' || request.parameters !== ''))
-    throw new Error(`--initrd and --parameters are for kernels, but this is a ${found.type === 'rootfs' ? 'archive of files' : 'disk'}`)
+    throw new Error(
+      `--initrd and --parameters are for kernels, but this is a ${found.type === 'rootfs' ? 'archive of files' : 'disk'}`
+    )
   return await finish(path, found, copied, request, tools)
 }
 
-async function finish (
-  path: string, found: DetectedFormat, copied: Digest, { initrd, parameters }: ImportRequest, tools: ImportTools
+async function finish(
+  path: string,
+  found: DetectedFormat,
+  copied: Digest,
+  { initrd, parameters }: ImportRequest,
+  tools: ImportTools
 ): Promise<Imported> {
   const { work, signal, say } = tools
   if (found.type === 'compressed') throw new Error('it is compressed twice; decompress it first')
@@ -87,15 +96,13 @@ async function finish (
   return await convert(path, found.format, tools)
 }
 
-async function isRawDisk (path: string): Promise<boolean> {
+async function isRawDisk(path: string): Promise<boolean> {
   // Errors are ignored here, because copying the file reports them.
   const found = (await stat(path).catch(() => null))?.isFile() === true ? await examine(path).catch(() => null) : null
   return found?.type === 'disk' && found.format === 'raw'
 }
 
-async function convert (
-  path: string, format: string, { work, signal, say }: ImportTools
-): Promise<Imported> {
+async function convert(path: string, format: string, { work, signal, say }: ImportTools): Promise<Imported> {
   const converted = join(work, 'converted')
   await checkSpace(converted, BLOCK_BYTES * (await stat(path)).blocks)
   const full = new AbortController()
@@ -119,39 +126,45 @@ async function convert (
   }
 }
 
-async function importDemo (tools: ImportTools): Promise<Imported> {
+async function importDemo(tools: ImportTools): Promise<Imported> {
   const files = join(tools.work, 'files')
   const { parameters } = await makeDemoGuest(files)
   return await packKernelImage(files, parameters, tools)
 }
 
-async function packKernelImage (
-  files: string, parameters: string, { work, signal }: ImportTools
-): Promise<Imported> {
+async function packKernelImage(files: string, parameters: string, { work, signal }: ImportTools): Promise<Imported> {
   const path = join(work, 'kernel.tar')
   await packKernel(files, path, signal)
-  return { path, facts: { ...await hashStream(readFrom(path, signal)), format: 'kernel', sizeMiB: 0, parameters } }
+  return { path, facts: { ...(await hashStream(readFrom(path, signal))), format: 'kernel', sizeMiB: 0, parameters } }
 }
 
 /** Whether the source is a path, and not a URL. */
 export const isFile = (source: string): boolean => !/^https?:\/\//i.test(source)
 
 /** @throws when the source cannot be read, or has the wrong hash */
-export async function copySource (
-  { source, sha256 }: { readonly source: string, readonly sha256: string },
-  path: string, signal: AbortSignal, say: ReportProgress
+export async function copySource(
+  { source, sha256 }: { readonly source: string; readonly sha256: string },
+  path: string,
+  signal: AbortSignal,
+  say: ReportProgress
 ): Promise<Digest> {
   const copied = isFile(source)
     ? await copyToFile(await openSource(source, signal), path, counter('copying', (await stat(source)).size, say))
-    : await download({
-      url: source, isKnown: sha256 !== '', count: bytes => counter('downloading', bytes, say)
-    }, path, signal)
+    : await download(
+        {
+          url: source,
+          isKnown: sha256 !== '',
+          count: bytes => counter('downloading', bytes, say)
+        },
+        path,
+        signal
+      )
   if (sha256 !== '' && copied.sha256 !== sha256.toLowerCase())
     throw new Error(`the file has the SHA-256 ${copied.sha256}, expected ${sha256}. Nothing was imported`)
   return copied
 }
 
-async function openSource (source: string, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
+async function openSource(source: string, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
   const found = await stat(source).catch(() => null)
   if (found === null)
     throw new Error(`there is no file ${source} on this node; run the command on the node that has it`)
@@ -161,6 +174,8 @@ async function openSource (source: string, signal: AbortSignal): Promise<AsyncIt
 }
 
 /** Reports progress as a percentage if the total is known, and otherwise as a size. */
-export const counter = (what: string, total: number | null, say: ReportProgress): Count => bytes => {
-  say(total ? `${what}, ${Math.floor(100 * Math.min(1, bytes / total))} %` : `${what}, ${formatSize(bytes)}`)
-}
+export const counter =
+  (what: string, total: number | null, say: ReportProgress): Count =>
+  bytes => {
+    say(total ? `${what}, ${Math.floor(100 * Math.min(1, bytes / total))} %` : `${what}, ${formatSize(bytes)}`)
+  }

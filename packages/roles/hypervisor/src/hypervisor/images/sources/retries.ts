@@ -12,8 +12,8 @@ const TRANSIENT_STATUSES = [408, 429, 500, 502, 503, 504]
 const TRANSIENT_CODES = ['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN', 'ERR_PROXY_TUNNEL']
 
 /** @param outcome - a response, or the error of a connection, which has a status if a proxy has refused it */
-export function isTransient (outcome: unknown): boolean {
-  const { statusCode, code = '' } = outcome as { readonly statusCode?: number, readonly code?: string }
+export function isTransient(outcome: unknown): boolean {
+  const { statusCode, code = '' } = outcome as { readonly statusCode?: number; readonly code?: string }
   return statusCode === undefined ? TRANSIENT_CODES.includes(code) : TRANSIENT_STATUSES.includes(statusCode)
 }
 
@@ -27,7 +27,9 @@ export class Retries {
   readonly #pausesMs = [...PAUSES_MS]
   #endsAt: number | undefined
 
-  constructor (signal: AbortSignal) { this.#signal = signal }
+  constructor(signal: AbortSignal) {
+    this.#signal = signal
+  }
 
   /**
    * Wait after a failure.
@@ -35,7 +37,7 @@ export class Retries {
    * @param retryAfter - the server's header, with seconds or a date
    * @returns whether to try again
    */
-  async pause (retryAfter = ''): Promise<boolean> {
+  async pause(retryAfter = ''): Promise<boolean> {
     this.#signal.throwIfAborted()
     this.#endsAt ??= performance.now() + TOTAL_MS
     const askedMs = /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1_000 : Date.parse(retryAfter) - Date.now() || 0

@@ -29,7 +29,7 @@ export interface UploadRequest {
 
 type Open = (name: string) => AsyncIterable<Buffer>
 
-export async function uploadImage (request: UploadRequest, read: ReadPart, tools: LayerTools): Promise<Imported> {
+export async function uploadImage(request: UploadRequest, read: ReadPart, tools: LayerTools): Promise<Imported> {
   const { content, tag, bytesMax, architecture = process.arch } = request
   if (content === 'any' && tag !== '') throw new Error('--tag is for a tar archive or an OCI layout')
   if (content === 'any') return await uploadAny(request, read, tools)
@@ -50,8 +50,10 @@ export async function uploadImage (request: UploadRequest, read: ReadPart, tools
   return { path, facts: { ...copied, format: 'rootfs', sizeMiB: 0, parameters: '' } }
 }
 
-async function uploadAny (
-  { hasInitrd, parameters }: UploadRequest, read: ReadPart, tools: ImportTools
+async function uploadAny(
+  { hasInitrd, parameters }: UploadRequest,
+  read: ReadPart,
+  tools: ImportTools
 ): Promise<Imported> {
   const receive = async (name: string): Promise<string> => {
     const path = join(tools.work, `uploaded-${name}`)
@@ -63,7 +65,7 @@ async function uploadAny (
 }
 
 /** @returns null for a plain root file system */
-async function openArchive (read: ReadPart): Promise<Open | null> {
+async function openArchive(read: ReadPart): Promise<Open | null> {
   const index = await indexTar(async (start, bytes) => await read(FILE, start, bytes))
   if (index === null) return null
   return name => {
@@ -74,7 +76,7 @@ async function openArchive (read: ReadPart): Promise<Open | null> {
 }
 
 /** Invalid JSON is no error, because a plain root file system may have a file of the same name. */
-async function readJson (open: Open, name: string): Promise<unknown> {
+async function readJson(open: Open, name: string): Promise<unknown> {
   try {
     const chunks = limitBytes(open(name), JSON_BYTES_MAX, () => new SyntaxError('too large'))
     return JSON.parse((await buffer(chunks)).toString())

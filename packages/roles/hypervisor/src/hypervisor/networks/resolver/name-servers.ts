@@ -12,21 +12,31 @@ import { readdirSync, readlinkSync } from 'node:fs'
 const NEEDED_MS = 300_000
 const PROBE = { timeout: 1_000, tries: 2 } as const
 
-function socketsOf (pid: number): readonly string[] {
+function socketsOf(pid: number): readonly string[] {
   const linkOf = (name: string): string => {
-    try { return readlinkSync(`/proc/${pid}/fd/${name}`) } catch { return '' } // It has been closed.
+    try {
+      return readlinkSync(`/proc/${pid}/fd/${name}`)
+    } catch {
+      return ''
+    } // It has been closed.
   }
   try {
-    return readdirSync(`/proc/${pid}/fd`).map(linkOf).filter(link => link.startsWith('socket:'))
-  } catch { return [] } // It has ended.
+    return readdirSync(`/proc/${pid}/fd`)
+      .map(linkOf)
+      .filter(link => link.startsWith('socket:'))
+  } catch {
+    return []
+  } // It has ended.
 }
 
 /** Any answer counts. A server knows `localhost` without asking others, so one without a way out is not silent. */
-async function isSilent (server: string): Promise<boolean> {
+async function isSilent(server: string): Promise<boolean> {
   const resolver = new Resolver(PROBE)
   resolver.setServers([server])
-  return await resolver.resolve4('localhost')
-    .then(() => false, ({ code }: NodeJS.ErrnoException) => code === 'ETIMEOUT' || code === 'ECONNREFUSED')
+  return await resolver.resolve4('localhost').then(
+    () => false,
+    ({ code }: NodeJS.ErrnoException) => code === 'ETIMEOUT' || code === 'ECONNREFUSED'
+  )
 }
 
 export class NameServerWatch {
@@ -37,11 +47,12 @@ export class NameServerWatch {
   silent: readonly string[] = []
 
   /** @param pids - the resolvers that forward to the servers of the node */
-  async round (pids: readonly number[], nowMs = performance.now()): Promise<void> {
+  async round(pids: readonly number[], nowMs = performance.now()): Promise<void> {
     const before = this.#sockets
     this.#sockets = new Map(pids.map(pid => [pid, new Set(socketsOf(pid))]))
     const isWaiting = [...this.#sockets].some(([pid, now]) =>
-      [...now].some(socket => before.get(pid)?.has(socket) === false))
+      [...now].some(socket => before.get(pid)?.has(socket) === false)
+    )
     if (isWaiting) this.#neededUntilMs = nowMs + NEEDED_MS
     const isDue = isWaiting || (this.silent.length > 0 && nowMs < this.#neededUntilMs)
     // Unlike the default resolver, a new one reads the file again.

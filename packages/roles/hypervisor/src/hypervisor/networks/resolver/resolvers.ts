@@ -31,12 +31,12 @@ export interface Resolver {
   readonly pid: number
 }
 
-const readText = (file: string): string => existsSync(file) ? readFileSync(file, 'utf8') : ''
+const readText = (file: string): string => (existsSync(file) ? readFileSync(file, 'utf8') : '')
 const pidIn = (directory: string): number => Number(readText(join(directory, 'pid')))
 const pidOption = (directory: string): string => `--pid-file=${join(directory, 'pid')}`
 
 /** The resolver with this directory; null if it does not run. */
-function findProcess (directory: string): { readonly pid: number, readonly port: number } | null {
+function findProcess(directory: string): { readonly pid: number; readonly port: number } | null {
   const pid = pidIn(directory)
   const words = commandLineOf(pid)
   const port = words.find(word => word.startsWith('--port='))?.slice('--port='.length)
@@ -48,20 +48,28 @@ export class Resolvers {
   #failures: ReadonlyMap<Scope, string> = new Map()
   #awaited: readonly Scope[] = []
 
-  get running (): readonly Resolver[] { return this.#running }
+  get running(): readonly Resolver[] {
+    return this.#running
+  }
   /** Why a scope has no running resolver. */
-  get failures (): ReadonlyMap<Scope, string> { return this.#failures }
+  get failures(): ReadonlyMap<Scope, string> {
+    return this.#failures
+  }
 
   /** Whether the resolver of a guest has failed although dnsmasq is installed, so that a repair may bring it back. */
-  isAwaitedBy (address: string): boolean { return this.#awaited.some(({ clients }) => clients.includes(address)) }
+  isAwaitedBy(address: string): boolean {
+    return this.#awaited.some(({ clients }) => clients.includes(address))
+  }
 
   /** Run the resolvers of exactly these scopes. @param owner - tells the nodes of one machine apart */
-  async keep (owner: string, scopes: readonly Scope[], hostsOf: (scope: Scope) => string): Promise<void> {
-    const wanted = new Map(scopes.map(scope => {
-      const ids = scope.networks.map(({ id }) => id)
-      const text = JSON.stringify([ids, resolverOptions(scope), ...visitingApplication(scope)])
-      return [`${owner}-${createHash('sha256').update(text).digest('hex').slice(0, 12)}`, scope]
-    }))
+  async keep(owner: string, scopes: readonly Scope[], hostsOf: (scope: Scope) => string): Promise<void> {
+    const wanted = new Map(
+      scopes.map(scope => {
+        const ids = scope.networks.map(({ id }) => id)
+        const text = JSON.stringify([ids, resolverOptions(scope), ...visitingApplication(scope)])
+        return [`${owner}-${createHash('sha256').update(text).digest('hex').slice(0, 12)}`, scope]
+      })
+    )
     const present = existsSync(RESOLVERS_DIRECTORY) ? readdirSync(RESOLVERS_DIRECTORY) : []
     for (const name of present) if (name.startsWith(`${owner}-`) && !wanted.has(name)) stop(name)
     const running: Resolver[] = []
@@ -73,7 +81,7 @@ export class Resolvers {
         writeHosts(directory, hostsOf(scope))
         const found = findProcess(directory)
         if (found !== null) closeResolverDirectory(directory, found.pid)
-        const port = found?.port ?? await start(directory, scope)
+        const port = found?.port ?? (await start(directory, scope))
         running.push({ scope, directory, port, pid: pidIn(directory) })
       } catch (error) {
         const isInstalled = findProgram('dnsmasq') !== undefined
@@ -87,12 +95,12 @@ export class Resolvers {
   }
 
   /** Give the running resolvers their new names. */
-  updateHosts (hostsOf: (scope: Scope) => string): void {
+  updateHosts(hostsOf: (scope: Scope) => string): void {
     for (const { scope, directory } of this.#running) writeHosts(directory, hostsOf(scope))
   }
 }
 
-function writeHosts (directory: string, text: string): void {
+function writeHosts(directory: string, text: string): void {
   const file = join(directory, 'hosts')
   if (existsSync(file) && readText(file) === text) return
   mkdirSync(directory, { recursive: true, mode: 0o700 })
@@ -103,12 +111,15 @@ function writeHosts (directory: string, text: string): void {
 }
 
 /** dnsmasq goes into the background when it listens. @returns the first port that was free */
-async function start (directory: string, scope: Scope): Promise<number> {
+async function start(directory: string, scope: Scope): Promise<number> {
   await run('chgrp', [GROUP, directory])
   chmodSync(directory, 0o750)
   const options = [
-    ...resolverOptions(scope), ...localDomainOptions(scope), pidOption(directory),
-    `--addn-hosts=${join(directory, 'hosts')}`, `--group=${GROUP}`
+    ...resolverOptions(scope),
+    ...localDomainOptions(scope),
+    pidOption(directory),
+    `--addn-hosts=${join(directory, 'hosts')}`,
+    `--group=${GROUP}`
   ]
   const [first, last] = RESOLVER_PORTS
   for (let port: number = first; ; port++) {
@@ -121,7 +132,7 @@ async function start (directory: string, scope: Scope): Promise<number> {
   }
 }
 
-function stop (name: string): void {
+function stop(name: string): void {
   const directory = join(RESOLVERS_DIRECTORY, name)
   const found = findProcess(directory)
   if (found !== null) sendSignal(found.pid, 'SIGTERM')

@@ -50,14 +50,17 @@ const isShadowed = ({ application, claimants }: NameRecord, scope: Scope): boole
   scope.application !== undefined && scope.application !== application && claimants?.has(scope.application) === true
 
 /** The resolver asks from the node, so it must skip the servers that the guest could not reach. Guests have no IPv6. */
-function isReachable (server: string, scope: Scope, all: readonly Network[]): boolean {
+function isReachable(server: string, scope: Scope, all: readonly Network[]): boolean {
   if (scope.networks.some(network => contains(network, server))) return true
   return hasGateway(scope) && !/^0\.|:/.test(server) && !all.some(network => contains(network, server))
 }
 
 /** @param networks - those that this node is in */
-export function scopesOf (
-  self: string, ports: readonly GuestPort[], networks: readonly Network[], chosen: ChosenServers = {},
+export function scopesOf(
+  self: string,
+  ports: readonly GuestPort[],
+  networks: readonly Network[],
+  chosen: ChosenServers = {},
   applications: Applications = {}
 ): readonly Scope[] {
   const own = ports.filter(({ port }) => port.startsWith(nodePrefix(self)))
@@ -68,13 +71,13 @@ export function scopesOf (
     const clients = cards.map(({ address }) => address)
     const [address = ''] = clients
     const application = applications[address]
-    const scope: Scope = { networks: [first, ...rest], clients, ...application !== undefined && { application } }
+    const scope: Scope = { networks: [first, ...rest], clients, ...(application !== undefined && { application }) }
     const dns = (chosen[address] ?? [])
-      .map(server => server.startsWith('127.') ? address : server) // A guest means its own loopback.
+      .map(server => (server.startsWith('127.') ? address : server)) // A guest means its own loopback.
       .filter(server => isReachable(server, scope, networks))
     const key = [...scope.networks.map(({ id }) => id), ...dns, ...visitingApplication(scope)].join()
     const known = scopes.get(key)
-    scopes.set(key, { ...known, ...scope, dns, clients: [...known?.clients ?? [], ...clients] })
+    scopes.set(key, { ...known, ...scope, dns, clients: [...(known?.clients ?? []), ...clients] })
   }
   return [...scopes.values()]
 }
@@ -86,15 +89,20 @@ const hasGateway = ({ networks }: Scope): boolean => networks.some(({ gateway })
  *
  * @param all - the networks of the cluster
  */
-export function hostsFile (scope: Scope, records: readonly NameRecord[], all: readonly Network[]): string {
+export function hostsFile(scope: Scope, records: readonly NameRecord[], all: readonly Network[]): string {
   const isIn = (networks: readonly Network[], address: string): boolean => networks.some(one => contains(one, address))
   const spanning = all.filter(isVxlan)
-  const visible = records.filter(({ type, address }) => isIn(scope.networks, address) ||
-    (type === 'service' && hasGateway(scope) && !isIn(spanning, address))).filter(one => !isShadowed(one, scope))
+  const visible = records
+    .filter(
+      ({ type, address }) =>
+        isIn(scope.networks, address) || (type === 'service' && hasGateway(scope) && !isIn(spanning, address))
+    )
+    .filter(one => !isShadowed(one, scope))
   const lines = [...Map.groupBy(visible, ({ type, name }) => `${name}.${type}.${ZONE}`)].flatMap(([full, found]) => {
     const confirmed = found.filter(({ isConfirmed }) => isConfirmed)
-    return (confirmed.length > 0 ? confirmed : found)
-      .map(({ type, name, address }) => `${address} ${full}${type === 'guest' ? ` ${name}` : ''}\n`)
+    return (confirmed.length > 0 ? confirmed : found).map(
+      ({ type, name, address }) => `${address} ${full}${type === 'guest' ? ` ${name}` : ''}\n`
+    )
   })
   return [...new Set(lines)].sort().join('')
 }
@@ -103,22 +111,33 @@ export function hostsFile (scope: Scope, records: readonly NameRecord[], all: re
 export const usesNodeServers = (scope: Scope): boolean => !resolverOptions(scope).includes('--no-resolv')
 
 /** The options of dnsmasq(8) that follow from a scope. */
-export function resolverOptions (scope: Scope): readonly string[] {
+export function resolverOptions(scope: Scope): readonly string[] {
   const { networks, dns = [] } = scope
   // Without a gateway, no query may leave the network, because the names themselves could carry data.
-  const servers = dns.length > 0 ? [] : networks.flatMap(network =>
-    network.nameServers.filter(server => network.gateway !== '' || contains(network, server)))
+  const servers =
+    dns.length > 0
+      ? []
+      : networks.flatMap(network =>
+          network.nameServers.filter(server => network.gateway !== '' || contains(network, server))
+        )
   const usesNode = servers.length + dns.length === 0 && hasGateway(scope)
   return [
-    '--conf-file=/dev/null', '--no-hosts', '--bind-interfaces',
-    `--listen-address=${resolverAddress(networks[0])}`, '--cache-size=1000', `--local=/${GUEST_ZONE}/`,
-    ...usesNode ? [] : ['--no-resolv'],
-    ...dns.length > 0 ? ['--strict-order', ...dns.map(server => `--server=${server}`)] : [],
+    '--conf-file=/dev/null',
+    '--no-hosts',
+    '--bind-interfaces',
+    `--listen-address=${resolverAddress(networks[0])}`,
+    '--cache-size=1000',
+    `--local=/${GUEST_ZONE}/`,
+    ...(usesNode ? [] : ['--no-resolv']),
+    ...(dns.length > 0 ? ['--strict-order', ...dns.map(server => `--server=${server}`)] : []),
     // Servers that an admin has named may know more about these names, as the role `dns` does.
-    ...servers.length > 0 ? [...new Set(servers)].map(server => `--server=${server}`) : [
-      usesNode || dns.length > 0 ? '--domain-needed' : '--local=/#/', `--local=/service.${ZONE}/`,
-      ...networks.map(network => `--rev-server=${subnetText(network)}`)
-    ]
+    ...(servers.length > 0
+      ? [...new Set(servers)].map(server => `--server=${server}`)
+      : [
+          usesNode || dns.length > 0 ? '--domain-needed' : '--local=/#/',
+          `--local=/service.${ZONE}/`,
+          ...networks.map(network => `--rev-server=${subnetText(network)}`)
+        ])
   ]
 }
 
@@ -130,7 +149,9 @@ export const composeName = (network: string): string => network.replace('.', '_'
  * would otherwise wait for the outside name server. A resolver that runs without these options is not restarted.
  */
 export const localDomainOptions = ({ networks }: Scope): readonly string[] =>
-  networks.filter(({ name }) => name.includes('.')).map(({ name }) => composeName(name))
+  networks
+    .filter(({ name }) => name.includes('.'))
+    .map(({ name }) => composeName(name))
     .filter(domain => /^[\w-]{1,63}$/.test(domain)) // dnsmasq does not start with an invalid domain.
     .map(domain => `--local=/${domain}/`)
 

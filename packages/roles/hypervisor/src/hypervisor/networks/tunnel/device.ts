@@ -28,7 +28,10 @@ export interface Tunnel {
 }
 
 /** Another node's address inside of the tunnel, and the endpoint that the device had for it. */
-export interface ConnectedPeer { readonly address: string, readonly endpoint: string | undefined }
+export interface ConnectedPeer {
+  readonly address: string
+  readonly endpoint: string | undefined
+}
 
 const wg = async (...given: readonly string[]): Promise<string> =>
   (await run('wg', given, { timeoutMs: COMMAND_MS })).stdout.trim()
@@ -39,30 +42,34 @@ const wg = async (...given: readonly string[]): Promise<string> =>
  * @param underlayMtu - of the network of the nodes
  * @throws an error that names the remedy
  */
-export async function openTunnel (cluster: string, underlayMtu: number, links: Links): Promise<Tunnel> {
+export async function openTunnel(cluster: string, underlayMtu: number, links: Links): Promise<Tunnel> {
   if (findProgram('wg') === undefined) throw new Error('this node lacks the program wg: apt install wireguard-tools')
   const device = tunnelDevice(cluster, readlinkSync('/proc/self/ns/net'))
   if (!links.has(device)) await createDevice(device)
   const publicKey = await ensureKey(device)
   const tunnel = {
-    device, publicKey, address: addressOf(publicKey), mtu: Math.max(IPV6_MTU_MIN, underlayMtu - WIREGUARD_HEADER)
+    device,
+    publicKey,
+    address: addressOf(publicKey),
+    mtu: Math.max(IPV6_MTU_MIN, underlayMtu - WIREGUARD_HEADER)
   }
   if (isSetUp(tunnel, links)) return tunnel
   await enableIpv6(device)
   await changeLinks([
-    `link set ${device} addrgenmode none`, `link set ${device} mtu ${tunnel.mtu} up`,
+    `link set ${device} addrgenmode none`,
+    `link set ${device} mtu ${tunnel.mtu} up`,
     `address replace ${tunnel.address}/64 dev ${device} nodad`
   ])
   return tunnel
 }
 
-export function isSetUp ({ device, address, mtu }: Tunnel, links: Links): boolean {
+export function isSetUp({ device, address, mtu }: Tunnel, links: Links): boolean {
   const link = links.get(device)
   return link?.mtu === mtu && link.flags.includes('UP') && link.addr_info.some(({ local }) => local === address)
 }
 
 /** wireguard-go goes into the background, and ends when its device is deleted. */
-async function createDevice (device: string): Promise<void> {
+async function createDevice(device: string): Promise<void> {
   try {
     await changeLinks([`link add ${device} type wireguard`])
   } catch {
@@ -77,12 +84,13 @@ async function createDevice (device: string): Promise<void> {
 }
 
 /** The process behind a device; none if the kernel has WireGuard. */
-export const tunnelProcesses = ({ device }: Tunnel): readonly number[] => processIds().filter(pid => {
-  const [program = '', name] = commandLineOf(pid)
-  return name === device && program.endsWith('wireguard-go')
-})
+export const tunnelProcesses = ({ device }: Tunnel): readonly number[] =>
+  processIds().filter(pid => {
+    const [program = '', name] = commandLineOf(pid)
+    return name === device && program.endsWith('wireguard-go')
+  })
 
-async function ensureKey (device: string): Promise<string> {
+async function ensureKey(device: string): Promise<string> {
   const present = await wg('show', device, 'public-key')
   if (present !== NONE && present !== '') return present
   await run('sh', ['-c', 'wg genkey | wg set "$0" private-key /dev/stdin', device], { timeoutMs: COMMAND_MS })
@@ -90,24 +98,31 @@ async function ensureKey (device: string): Promise<string> {
 }
 
 /** The dump begins with the private key. An error must not quote it, because errors become problems that all read. */
-async function readDump (device: string): Promise<readonly string[][]> {
+async function readDump(device: string): Promise<readonly string[][]> {
   try {
     return (await wg('show', device, 'dump')).split('\n').map(line => line.split('\t'))
-  } catch (error) { throw error instanceof ProgramError ? new ProgramError('wg', { ...error, stdout: '' }) : error }
+  } catch (error) {
+    throw error instanceof ProgramError ? new ProgramError('wg', { ...error, stdout: '' }) : error
+  }
 }
 
 /** A line of `wg show DEVICE dump` after the first. */
-function readPeer (fields: readonly string[]): DevicePeer {
+function readPeer(fields: readonly string[]): DevicePeer {
   const [publicKey = '', , endpoint, allowedIps = '', handshakeAt, , , keepalive] = fields
   return {
-    publicKey, endpoint: endpoint === NONE ? undefined : endpoint, allowedIps: allowedIps.split(','),
-    hasSession: Date.now() / 1_000 - Number(handshakeAt) < SESSION_SECONDS, keepaliveSeconds: Number(keepalive) || 0
+    publicKey,
+    endpoint: endpoint === NONE ? undefined : endpoint,
+    allowedIps: allowedIps.split(','),
+    hasSession: Date.now() / 1_000 - Number(handshakeAt) < SESSION_SECONDS,
+    keepaliveSeconds: Number(keepalive) || 0
   }
 }
 
 /** Make exactly these nodes the peers. @returns those that have a key, by their ids */
-export async function connectPeers (
-  { device }: Tunnel, peers: readonly TunnelPeer[], isBehindNat: boolean
+export async function connectPeers(
+  { device }: Tunnel,
+  peers: readonly TunnelPeer[],
+  isBehindNat: boolean
 ): Promise<ReadonlyMap<string, ConnectedPeer>> {
   const [[, , port] = [], ...rows] = await readDump(device)
   const present = rows.map(readPeer)
@@ -118,7 +133,7 @@ export async function connectPeers (
   return new Map([...keys].map(([node, key]) => [node, { address: addressOf(key), endpoint: endpoints.get(key) }]))
 }
 
-async function listen (device: string): Promise<void> {
+async function listen(device: string): Promise<void> {
   await wg('set', device, 'listen-port', String(WIREGUARD_PORT)).catch(({ message }: ProgramError) => {
     throw new Error(`WireGuard cannot have the UDP port ${WIREGUARD_PORT}: ${message}`)
   })

@@ -42,7 +42,7 @@ export interface DevicePeer {
  * A node's address is derived from its key, so it needs no assignment. No group has a leading zero, which the kernel
  * would omit.
  */
-export function addressOf (publicKey: string): string {
+export function addressOf(publicKey: string): string {
   const hash = createHash('sha256').update(publicKey).digest()
   return `fe80::${[0, 2, 4, 6].map(at => (hash.readUInt16BE(at) | 0x1000).toString(16)).join(':')}`
 }
@@ -55,11 +55,11 @@ const hostOf = (peer: DevicePeer): string | undefined => peer.endpoint?.split(':
 /** Up to release 0.1.4, peers had no label. */
 const lastKeyOf = ({ node, host }: TunnelPeer, present: readonly DevicePeer[]): string | undefined => {
   const label = labelOf(node)
-  return present.find(one => one.allowedIps.length > 1 ? one.allowedIps.includes(label) : hostOf(one) === host)
+  return present.find(one => (one.allowedIps.length > 1 ? one.allowedIps.includes(label) : hostOf(one) === host))
     ?.publicKey
 }
 
-export function chooseEndpoint (peer: TunnelPeer, present: DevicePeer | undefined): string | undefined {
+export function chooseEndpoint(peer: TunnelPeer, present: DevicePeer | undefined): string | undefined {
   const { host, observed, attempt, isHostNew } = peer
   const advertised = host === undefined ? observed : `${host}:${WIREGUARD_PORT}`
   if (present?.endpoint === undefined) return advertised
@@ -72,7 +72,7 @@ export function chooseEndpoint (peer: TunnelPeer, present: DevicePeer | undefine
  *
  * @returns the arguments for `wg set`, and the key of each node
  */
-export function planPeers (peers: readonly TunnelPeer[], present: readonly DevicePeer[], isBehindNat: boolean) {
+export function planPeers(peers: readonly TunnelPeer[], present: readonly DevicePeer[], isBehindNat: boolean) {
   const known = peers.flatMap(peer => {
     const key = peer.publicKey ?? lastKeyOf(peer, present)
     return key === undefined ? [] : { ...peer, key }
@@ -86,9 +86,9 @@ export function planPeers (peers: readonly TunnelPeer[], present: readonly Devic
     const endpoint = nodes[0] && chooseEndpoint(nodes[0], found)
     const allowedIps = [`${addressOf(key)}/128`, ...nodes.map(({ node }) => labelOf(node))].sort().join()
     const settings = [
-      ...endpoint === undefined || endpoint === found?.endpoint ? [] : ['endpoint', endpoint],
-      ...allowedIps === found?.allowedIps.toSorted().join() ? [] : ['allowed-ips', allowedIps],
-      ...keepaliveSeconds === (found?.keepaliveSeconds ?? 0) ? [] : ['persistent-keepalive', String(keepaliveSeconds)]
+      ...(endpoint === undefined || endpoint === found?.endpoint ? [] : ['endpoint', endpoint]),
+      ...(allowedIps === found?.allowedIps.toSorted().join() ? [] : ['allowed-ips', allowedIps]),
+      ...(keepaliveSeconds === (found?.keepaliveSeconds ?? 0) ? [] : ['persistent-keepalive', String(keepaliveSeconds)])
     ]
     return settings.length === 0 ? [] : ['peer', key, ...settings]
   })

@@ -20,8 +20,13 @@ const loosePorts = ({ network }: LocalNetwork, { ports, links }: HostNetwork): r
   ports.filter(({ port, address }) => contains(network, address) && !isPlugged(port, links))
 
 /** What a network has lost, in words. Only the first loss is named, because it takes later ones with it. */
-export function damageOf (local: LocalNetwork, host: HostNetwork): string | undefined {
-  const { network, address, tunnel, devices: { bridge, vxlan, gateway, gatewayPort } } = local
+export function damageOf(local: LocalNetwork, host: HostNetwork): string | undefined {
+  const {
+    network,
+    address,
+    tunnel,
+    devices: { bridge, vxlan, gateway, gatewayPort }
+  } = local
   const { links, routed, isForwarding } = host
   const has = (device: string, ip: string): boolean =>
     isUp(device, links) && links.get(device)?.addr_info.some(row => row.local === ip) === true
@@ -37,11 +42,15 @@ export function damageOf (local: LocalNetwork, host: HostNetwork): string | unde
 }
 
 /** Commands of ip(8) that give a complete bridge its route and its guests back. */
-export function planReconnection (local: LocalNetwork, host: HostNetwork): readonly string[] {
-  const { network, address, devices: { bridge } } = local
+export function planReconnection(local: LocalNetwork, host: HostNetwork): readonly string[] {
+  const {
+    network,
+    address,
+    devices: { bridge }
+  } = local
   const route = `route append ${subnetText(network)} dev ${bridge} proto kernel scope link src ${address}`
   return [
-    ...host.routed.has(bridge) ? [] : [route],
+    ...(host.routed.has(bridge) ? [] : [route]),
     ...loosePorts(local, host).flatMap(({ port }) => [
       `link set ${port} master ${host.links.get(port)?.master ?? bridge} up`,
       `link set ${port} type bridge_slave hairpin on`
@@ -50,8 +59,10 @@ export function planReconnection (local: LocalNetwork, host: HostNetwork): reado
 }
 
 /** What is wrong with a card of a running guest, and cannot be repaired from outside of that guest. */
-export function cardFailure (
-  card: Parameters<typeof cardDevices>, { network, mtu, hosts }: LocalNetwork, links: Links
+export function cardFailure(
+  card: Parameters<typeof cardDevices>,
+  { network, mtu, hosts }: LocalNetwork,
+  links: Links
 ): string | undefined {
   const { port, end } = cardDevices(...card)
   const [link, subject] = [links.get(port), `its link ${port} to the network ${network.name}`]

@@ -5,7 +5,7 @@
 
 /** Within a network, to the outside, and to the resolver. */
 export const FLOWS = ['inside', 'outside', 'resolver'] as const
-export type Flow = typeof FLOWS[number]
+export type Flow = (typeof FLOWS)[number]
 
 export const COUNTER_PRIORITIES = { before: -10_000, after: 10_000 } as const
 export const counterName = (flow: Flow, side: string): string => `${flow}-${side}`
@@ -18,12 +18,14 @@ const REMEMBERED_MS = 60_000
 export class Drops {
   #counters: ReadonlyMap<string, number> | null = null
   /** The drops since a packet has passed, and the time of the last one. */
-  readonly #runs = new Map<Flow, { readonly count: number, readonly atMs: number }>()
+  readonly #runs = new Map<Flow, { readonly count: number; readonly atMs: number }>()
 
   /** The flows of which nothing passes. A firewall that lets some connections through is taken to be intended. */
-  get blocked (): readonly Flow[] { return FLOWS.filter(flow => (this.#runs.get(flow)?.count ?? 0) >= DROPS_MIN) }
+  get blocked(): readonly Flow[] {
+    return FLOWS.filter(flow => (this.#runs.get(flow)?.count ?? 0) >= DROPS_MIN)
+  }
 
-  update (counters: ReadonlyMap<string, number>, nowMs: number): void {
+  update(counters: ReadonlyMap<string, number>, nowMs: number): void {
     const last = this.#counters ?? counters
     this.#counters = counters
     const growthOf = (name: string): number => (counters.get(name) ?? 0) - (last.get(name) ?? 0)

@@ -22,10 +22,12 @@ export interface EchoOptions {
 }
 
 /** Whether a peer's kernel answers, by refusing a connection. It also does while the peer's role hangs. */
-export async function reachesKernel (host: string): Promise<boolean> {
+export async function reachesKernel(host: string): Promise<boolean> {
   const socket = connect({ host, port: PROBE_PORT, timeout: ANSWER_MS })
   return await new Promise<boolean>(resolve => {
-    socket.on('connect', () => resolve(true)).on('timeout', () => setImmediate(resolve, false))
+    socket
+      .on('connect', () => resolve(true))
+      .on('timeout', () => setImmediate(resolve, false))
       .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED'))
   }).finally(() => socket.destroy())
 }
@@ -37,7 +39,7 @@ export class Echo {
   readonly #waiting = new Map<number, (mtu: number) => void>()
   #state: 'binding' | 'listening' | 'closed' = 'binding'
 
-  constructor (options: EchoOptions) {
+  constructor(options: EchoOptions) {
     this.#options = options
     this.#socket.on('message', (packet, from) => this.#receive(packet, from)).on('error', () => this.close())
     this.#socket.bind(PROBE_PORT, options.address, () => {
@@ -46,15 +48,17 @@ export class Echo {
     })
   }
 
-  get state (): 'binding' | 'listening' | 'closed' { return this.#state }
+  get state(): 'binding' | 'listening' | 'closed' {
+    return this.#state
+  }
 
-  close (): void {
+  close(): void {
     if (this.#state !== 'closed') this.#socket.close()
     this.#state = 'closed'
   }
 
   /** @param bytes - the size of the IP packet. @returns the MTU of the peer; null if no answer came */
-  async ask (address: string, bytes: number): Promise<number | null> {
+  async ask(address: string, bytes: number): Promise<number | null> {
     const { promise, resolve } = Promise.withResolvers<number | null>()
     const [id, packet] = [randomInt(2 ** 32), Buffer.alloc(Math.max(FIELD_BYTES, bytes - IP_AND_UDP_BYTES))]
     // If this process was busy, the answer may be waiting in the socket, which is read before immediates run.
@@ -68,14 +72,14 @@ export class Echo {
     })
   }
 
-  #receive (packet: Buffer, { address, port }: RemoteInfo): void {
+  #receive(packet: Buffer, { address, port }: RemoteInfo): void {
     if (packet.length < FIELD_BYTES || port !== PROBE_PORT || !this.#options.isPeer(address)) return
     if (packet[0] === QUESTION) this.#send(ANSWER, packet, address)
     else if (packet[0] === ANSWER) this.#waiting.get(packet.readUInt32BE(1))?.(packet.readUInt16BE(5))
   }
 
   /** A packet that cannot be sent counts as lost. */
-  #send (type: number, packet: Buffer, address: string): void {
+  #send(type: number, packet: Buffer, address: string): void {
     packet.writeUInt8(type, 0)
     packet.writeUInt16BE(this.#options.mtu(), 5)
     if (this.#state === 'listening') this.#socket.send(packet, PROBE_PORT, address, () => {})

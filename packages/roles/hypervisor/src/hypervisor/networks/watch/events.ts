@@ -10,7 +10,7 @@ import { SIGNATURE_TABLE } from '../links.ts'
 export type NetworkEvent = 'rules' | 'firewall' | 'devices'
 
 /** @returns a function that takes the lines of `nft monitor`, where a comment ends each transaction */
-export function ruleEventReader (): (line: string) => NetworkEvent | null {
+export function ruleEventReader(): (line: string) => NetworkEvent | null {
   let isOurs = false
   return line => {
     // The other comment says that events were lost, and our signature may be among them.
@@ -26,7 +26,7 @@ export function ruleEventReader (): (line: string) => NetworkEvent | null {
 /** The addresses of other devices are left out, because a floating address is renewed twice a second. */
 const DEVICE_EVENT = / h[gn]\w{12}| mtu | forwarding off/
 
-export function networkMonitors (notify: (event: NetworkEvent) => void): readonly MonitorProgram[] {
+export function networkMonitors(notify: (event: NetworkEvent) => void): readonly MonitorProgram[] {
   const read = ruleEventReader()
   return [
     new MonitorProgram(['nft', 'monitor'], line => {

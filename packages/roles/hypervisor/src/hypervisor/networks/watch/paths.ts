@@ -11,7 +11,7 @@ const SMALL_BYTES = 64
 const SEARCH_STEPS = [256, 16, 1]
 
 export interface Path {
-  readonly peer: { readonly id: string, readonly name: string }
+  readonly peer: { readonly id: string; readonly name: string }
   readonly isEncrypted: boolean
   /** The peer's address in the network that carries the probes, and this node's MTU there. */
   readonly address: string
@@ -25,12 +25,12 @@ export interface BrokenPath extends Pick<Path, 'peer' | 'isEncrypted'> {
 }
 
 /** @returns the size of the largest packet that came back; null if nothing is wrong with the path */
-async function probe ({ echo, address, mtu }: Path): Promise<number | null> {
+async function probe({ echo, address, mtu }: Path): Promise<number | null> {
   const peerMtu = await echo.ask(address, SMALL_BYTES)
-  if (peerMtu === null) return await echo.reachesKernel(address) ? null : 0
+  if (peerMtu === null) return (await echo.reachesKernel(address)) ? null : 0
   // Nodes may differ in their MTU, and TCP then uses the smaller one.
   const full = Math.min(mtu, peerMtu)
-  if (await echo.ask(address, full) !== null) return null
+  if ((await echo.ask(address, full)) !== null) return null
   let [passing, lost] = [SMALL_BYTES, full + 1]
   for (const step of SEARCH_STEPS) {
     const sizes = Array.from({ length: Math.ceil((lost - passing) / step) - 1 }, (_, at) => passing + (at + 1) * step)
@@ -45,31 +45,35 @@ const keyOf = ({ peer, isEncrypted }: Path): string => `${peer.id} ${isEncrypted
 
 export class PathProbes {
   /** The paths whose last probe has failed. One failure may be chance, so a second must confirm it. */
-  #failed: ReadonlyMap<string, { readonly path: BrokenPath, readonly isConfirmed: boolean }> = new Map()
+  #failed: ReadonlyMap<string, { readonly path: BrokenPath; readonly isConfirmed: boolean }> = new Map()
   #turn: number
 
   /** @param turn - where to begin, so that not all nodes probe the same peer at once */
-  constructor (turn: number) { this.#turn = turn }
+  constructor(turn: number) {
+    this.#turn = turn
+  }
 
-  get broken (): readonly BrokenPath[] {
+  get broken(): readonly BrokenPath[] {
     return [...this.#failed.values()].flatMap(one => (one.isConfirmed ? one.path : []))
   }
-  get hasFailures (): boolean {
+  get hasFailures(): boolean {
     return this.#failed.size > 0
   }
 
   /** @param paths - all that should work now */
-  async round (paths: readonly Path[]): Promise<void> {
-    const { again = [], rest = [] } = Object.groupBy(paths, path => this.#failed.has(keyOf(path)) ? 'again' : 'rest')
+  async round(paths: readonly Path[]): Promise<void> {
+    const { again = [], rest = [] } = Object.groupBy(paths, path => (this.#failed.has(keyOf(path)) ? 'again' : 'rest'))
     const first = this.#turn % Math.max(1, rest.length)
     this.#turn += PATHS_PER_ROUND
     const chosen = [...again, ...[...rest.slice(first), ...rest.slice(0, first)].slice(0, PATHS_PER_ROUND)]
-    const results = await Promise.all(chosen.map(async one => {
-      const passingBytes = await probe(one)
-      if (passingBytes === null) return []
-      const path = { peer: one.peer, isEncrypted: one.isEncrypted, passingBytes }
-      return [[keyOf(one), { path, isConfirmed: again.includes(one) }] as const]
-    }))
+    const results = await Promise.all(
+      chosen.map(async one => {
+        const passingBytes = await probe(one)
+        if (passingBytes === null) return []
+        const path = { peer: one.peer, isEncrypted: one.isEncrypted, passingBytes }
+        return [[keyOf(one), { path, isConfirmed: again.includes(one) }] as const]
+      })
+    )
     this.#failed = new Map(results.flat().slice(0, PATHS_PER_ROUND))
   }
 }

@@ -21,13 +21,19 @@ export interface PathEnd {
  * Both nodes of a path report the same object, so it is listed once. Guests depend on their networks, and the problems
  * of these lead `why` to the tunnel.
  */
-export function tunnelProblems (
-  own: PathEnd, peer: PathEnd, { isEncrypted, passingBytes }: Omit<BrokenPath, 'peer'>
+export function tunnelProblems(
+  own: PathEnd,
+  peer: PathEnd,
+  { isEncrypted, passingBytes }: Omit<BrokenPath, 'peer'>
 ): readonly Problem[] {
   const ends = [own.name, peer.name].sort()
-  const behindNat = passingBytes > 0 || own.observedAddress === peer.observedAddress
-    ? []
-    : [own, peer].filter(end => end.observedAddress !== undefined).map(({ name }) => name).sort()
+  const behindNat =
+    passingBytes > 0 || own.observedAddress === peer.observedAddress
+      ? []
+      : [own, peer]
+          .filter(end => end.observedAddress !== undefined)
+          .map(({ name }) => name)
+          .sort()
   // Any node may be a balancer, but visitors do not come to one behind NAT. Only its guests need the other end.
   const neededBy = (from: PathEnd, to: PathEnd): readonly string[] =>
     to.networks.filter(network => !behindNat.includes(from.name) || from.networks.includes(network))
@@ -37,19 +43,26 @@ export function tunnelProblems (
   const object = `tunnel/${ends.join('/')}` as const
   const headerBytes = isEncrypted ? WIREGUARD_HEADER + TUNNELED_VXLAN_HEADER : VXLAN_HEADER
   const tunnel = {
-    ends, behindNat, isEncrypted, port: isEncrypted ? WIREGUARD_PORT : VXLAN_PORT,
+    ends,
+    behindNat,
+    isEncrypted,
+    port: isEncrypted ? WIREGUARD_PORT : VXLAN_PORT,
     mtu: passingBytes === 0 ? null : passingBytes + headerBytes
   }
   return [
     problem('tunnel-fails', object, { ...tunnel, isInUse: networks.length > 0 }),
     ...networks.map(network =>
-      problem('network-split', `network/${network}`, { ...tunnel, network }, { dependsOn: [object] }))
+      problem('network-split', `network/${network}`, { ...tunnel, network }, { dependsOn: [object] })
+    )
   ]
 }
 
 /** @param isInUse - whether a node or guest has an address that the routes cover */
 export const foreignRouteProblem = (
-  network: string, node: string, routes: readonly Route[], isInUse: boolean
+  network: string,
+  node: string,
+  routes: readonly Route[],
+  isInUse: boolean
 ): Problem => problem('network-fails', `network/${network}`, { network, node, routes, isInUse })
 
 export const ipv6Problem = (network: string, node: string): Problem =>

@@ -13,7 +13,7 @@ import type { Fill, Format } from './format.ts'
 const EMPTY_BYTES = 6 * MIB
 
 export const BTRFS: Format = {
-  async make (file, point) {
+  async make(file, point) {
     await formatBtrfs(file, SUBVOLUME)
     await mountTopLevel(file, point)
     return join(point, SUBVOLUME)
@@ -24,7 +24,7 @@ export const BTRFS: Format = {
   sizeMiBFor: protectedSizeMiB,
   unusedMiBMax: 0,
 
-  async measureFile (file) {
+  async measureFile(file) {
     const usage = readBtrfs(file)
     if (usage === null) throw new Error(`${file} was replaced while it was measured`)
     return fillOf(usage)
@@ -38,12 +38,14 @@ export const BTRFS: Format = {
   // This uses a private mount. A container's mount point would lead to the node's disk if the container stopped.
   grow: async file => await runMounted(file, 'btrfs filesystem resize max "$1"'),
 
-  async pack (volume, signal, send) {
+  async pack(volume, signal, send) {
     const snapshot = await VolumeSnapshot.open(volume, 'move')
     try {
       await snapshot.take()
       await send(sendSnapshot(snapshot, signal))
-    } finally { await snapshot.release() }
+    } finally {
+      await snapshot.release()
+    }
   },
   unpack: receiveSnapshot,
 
@@ -51,7 +53,10 @@ export const BTRFS: Format = {
 }
 
 /** The size and usage of a volume as its user sees them, without the headroom for snapshots. */
-function fillOf ({ totalBytes, usedBytes }: BtrfsUsage): Fill {
+function fillOf({ totalBytes, usedBytes }: BtrfsUsage): Fill {
   const sizeMiB = protectedSizeMiB(totalBytes / MIB)
-  return { sizeMiB, usedPercent: Math.min(100, Math.round(100 * Math.max(0, usedBytes - EMPTY_BYTES) / MIB / sizeMiB)) }
+  return {
+    sizeMiB,
+    usedPercent: Math.min(100, Math.round((100 * Math.max(0, usedBytes - EMPTY_BYTES)) / MIB / sizeMiB))
+  }
 }

@@ -16,7 +16,11 @@ export const SPACE_NEEDED = 'the service needs the space; enlarge the volume'
 const MARGIN = 1 / 4
 /** The counters of space that can no longer be written. */
 const TAKEN = [
-  'system/total_bytes', 'metadata/total_bytes', 'data/bytes_used', 'data/bytes_may_use', 'data/bytes_reserved'
+  'system/total_bytes',
+  'metadata/total_bytes',
+  'data/bytes_used',
+  'data/bytes_may_use',
+  'data/bytes_reserved'
 ]
 
 /** `Headroom.isLow` as a function of the shell, for the variables `sysfs`, `total` and `margin`. */
@@ -38,13 +42,13 @@ export class Headroom {
   #totalBytes = 0
   #mostBytes = 0
 
-  constructor (file: string) {
+  constructor(file: string) {
     this.#file = file
     this.sysfs = `${SYSFS}/${readBtrfs(file)?.uuid}`
   }
 
   /** The limits are read again when the length of the file has changed, which is the first step of growing. */
-  get limits (): { readonly totalBytes: number, readonly marginBytes: number } {
+  get limits(): { readonly totalBytes: number; readonly marginBytes: number } {
     if (this.#totalBytes !== statSync(this.#file).size) this.#totalBytes = readBtrfs(this.#file)?.totalBytes ?? 0
     const totalBytes = this.#totalBytes
     return { totalBytes, marginBytes: MARGIN * (totalBytes - protectedSizeMiB(totalBytes / MIB) * MIB) }
@@ -56,7 +60,7 @@ export class Headroom {
    *
    * @throws unless the volume is mounted
    */
-  isLow (): boolean {
+  isLow(): boolean {
     const { totalBytes, marginBytes } = this.limits
     const counters = TAKEN.map(name => Number(readFileSync(`${this.sysfs}/allocation/${name}`, 'utf8')))
     const leftBytes = counters.reduce((left, taken) => left - taken, totalBytes)

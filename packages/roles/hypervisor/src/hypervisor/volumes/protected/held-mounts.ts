@@ -13,12 +13,14 @@ const MOUNTER = `mkdir -m 700 "$3" || exit
 mount -t btrfs -o "$1" "$2" "$3" && { echo mounted; cat; umount --lazy "$3"; }
 rmdir "$3"`
 
-export interface HeldMount extends AsyncDisposable { readonly path: string }
+export interface HeldMount extends AsyncDisposable {
+  readonly path: string
+}
 
 const held = new Set<string>()
 
 /** Call it inside `withFileLock`. @param subvolume - by default the top level */
-export async function holdMount ({ file, directory }: VolumePlace, subvolume = '/'): Promise<HeldMount> {
+export async function holdMount({ file, directory }: VolumePlace, subvolume = '/'): Promise<HeldMount> {
   const path = join(directory, `${PREFIX}${randomUUID()}`)
   held.add(path)
   const holder = startHolder(
@@ -32,11 +34,13 @@ export async function holdMount ({ file, directory }: VolumePlace, subvolume = '
     await holder.release()
     throw error
   })
-  return { path, [Symbol.asyncDispose]: async () => void await holder.release() }
+  return { path, [Symbol.asyncDispose]: async () => void (await holder.release()) }
 }
 
 /** Unmount what is left when this process and the shell that held a mount were both killed. */
-export async function unmountAbandoned ({ directory }: VolumePlace): Promise<void> {
-  const paths = readdirSync(directory).filter(name => name.startsWith(PREFIX)).map(name => join(directory, name))
+export async function unmountAbandoned({ directory }: VolumePlace): Promise<void> {
+  const paths = readdirSync(directory)
+    .filter(name => name.startsWith(PREFIX))
+    .map(name => join(directory, name))
   for (const path of paths) if (!held.has(path)) await unmountAt(path)
 }

@@ -65,7 +65,7 @@ const watched = new Map<string, Parents>()
 export const parentsOf = (file: string): Parents | undefined => watched.get(file)
 
 /** Watch a mounted volume, which has a parent for that owner or is about to get one. */
-export function watchParents (volume: VolumePlace, owner: string): Parents {
+export function watchParents(volume: VolumePlace, owner: string): Parents {
   const parents = watched.get(volume.file) ?? new Parents(volume)
   watched.set(volume.file, parents)
   parents.owners.set(owner, performance.now())
@@ -73,7 +73,7 @@ export function watchParents (volume: VolumePlace, owner: string): Parents {
 }
 
 /** Watch the parents that an earlier process or mount has left. @param top - where the top level is mounted */
-export function findParents (volume: VolumePlace, top: string): void {
+export function findParents(volume: VolumePlace, top: string): void {
   for (const name of readdirSync(top))
     if (name.startsWith(PREFIX)) watchParents(volume, name.slice(PREFIX.length, name.lastIndexOf('.')))
 }
@@ -88,7 +88,7 @@ class Parents {
   #sends = new AbortController()
   #guardLine = ''
 
-  constructor (volume: VolumePlace) {
+  constructor(volume: VolumePlace) {
     this.#volume = volume
     this.#headroom = new Headroom(volume.file)
     this.#guard = startHolder(GUARD, [this.#headroom.sysfs, volume.directory, this.#id, DELETE], 'it has no guard')
@@ -98,25 +98,27 @@ class Parents {
   }
 
   /** This signal aborts the sends that have begun so far. */
-  get signal (): AbortSignal { return this.#sends.signal }
+  get signal(): AbortSignal {
+    return this.#sends.signal
+  }
 
   /** @throws unless a new parent would still be watched after the end of this process */
-  async expectGuard (): Promise<void> {
+  async expectGuard(): Promise<void> {
     this.#instructGuard()
     await this.#guard.ready
   }
 
-  endSends (why: string): void {
+  endSends(why: string): void {
     this.#sends.abort(new Error(`its snapshot was given up, because ${why}`))
     this.#sends = new AbortController()
   }
 
-  async keepOnly (owner: string, transfer: string | undefined): Promise<void> {
+  async keepOnly(owner: string, transfer: string | undefined): Promise<void> {
     await this.#delete(parentName(owner, ''), transfer === undefined ? '' : parentName(owner, transfer))
   }
 
   /** Delete the parents of an owner. The watch ends with the last of them. */
-  async drop (owner: string): Promise<void> {
+  async drop(owner: string): Promise<void> {
     const heardMs = this.owners.get(owner)
     await this.keepOnly(owner, undefined)
     if (this.owners.get(owner) === heardMs) this.owners.delete(owner)
@@ -124,21 +126,24 @@ class Parents {
   }
 
   /** End the watch, when the volume is no longer mounted or has no parents. */
-  close (): void {
+  close(): void {
     if (watched.get(this.#volume.file) !== this) return
     watched.delete(this.#volume.file)
     rmSync(join(this.#volume.directory, GUARD_FILE), { force: true })
     void this.#guard.release()
   }
 
-  #pollAfter (pauseMs: number): void {
+  #pollAfter(pauseMs: number): void {
     setTimeout(() => {
       if (watched.get(this.#volume.file) !== this) return
-      this.#poll().then(() => this.#pollAfter(POLL_MS), () => this.#pollAfter(RETRY_MS))
+      this.#poll().then(
+        () => this.#pollAfter(POLL_MS),
+        () => this.#pollAfter(RETRY_MS)
+      )
     }, pauseMs).unref()
   }
 
-  async #poll (): Promise<void> {
+  async #poll(): Promise<void> {
     if (!existsSync(this.#headroom.sysfs)) return
     if (!this.#headroom.isLow()) return this.#instructGuard()
     this.endSends(SPACE_NEEDED)
@@ -146,14 +151,14 @@ class Parents {
     this.#headroom = new Headroom(this.#volume.file)
   }
 
-  #instructGuard (): void {
+  #instructGuard(): void {
     const { totalBytes, marginBytes } = this.#headroom.limits
     const line = `${this.#id} ${totalBytes} ${marginBytes}\n`
     if (line !== this.#guardLine) replaceFileSync(join(this.#volume.directory, GUARD_FILE), line, { durable: false })
     this.#guardLine = line
   }
 
-  async #delete (prefix: string, kept: string): Promise<void> {
+  async #delete(prefix: string, kept: string): Promise<void> {
     const words = [DELETE, this.#headroom.sysfs, this.#volume.directory, prefix, kept]
     await run('unshare', ['--mount', 'sh', '-c', ...words], { detached: true })
   }

@@ -61,7 +61,7 @@ export class VolumeSnapshot {
   #keeper: Holder | undefined
   #watch: NodeJS.Timeout | undefined
 
-  private constructor ({ file, directory }: VolumePlace, purpose: Purpose) {
+  private constructor({ file, directory }: VolumePlace, purpose: Purpose) {
     this.file = file
     this.purpose = purpose
     this.#point = join(directory, this.name)
@@ -71,7 +71,7 @@ export class VolumeSnapshot {
    * Prepare a snapshot. It gets its own mount, because those of containers may end. Call this inside `withFileLock`,
    * and `release` the snapshot later.
    */
-  static async open (volume: VolumePlace, purpose: Purpose): Promise<VolumeSnapshot> {
+  static async open(volume: VolumePlace, purpose: Purpose): Promise<VolumeSnapshot> {
     const snapshot = new VolumeSnapshot(volume, purpose)
     opened.add(snapshot)
     try {
@@ -86,14 +86,20 @@ export class VolumeSnapshot {
   }
 
   /** The snapshot's files, once it is taken. */
-  get path (): string { return join(this.#point, this.name) }
+  get path(): string {
+    return join(this.#point, this.name)
+  }
   /** Is aborted when the snapshot is given up. Its user must then stop reading, and release it at once. */
-  get signal (): AbortSignal { return this.#givenUp.signal }
+  get signal(): AbortSignal {
+    return this.#givenUp.signal
+  }
 
-  async flush (): Promise<void> { await flush(this.#point) }
+  async flush(): Promise<void> {
+    await flush(this.#point)
+  }
 
   /** @param source - the name of a kept snapshot to copy, instead of the volume as it is now */
-  async take (source = SUBVOLUME): Promise<void> {
+  async take(source = SUBVOLUME): Promise<void> {
     this.signal.throwIfAborted()
     const options = this.purpose === 'backup' ? [] : ['-r']
     this.#keeper = startHolder(KEEPER, [this.#point, this.name, source, ...options], 'no snapshot can be taken')
@@ -101,23 +107,30 @@ export class VolumeSnapshot {
     await this.#keeper.ready
   }
 
-  giveUp (why: string): void { this.#givenUp.abort(new Error(`its snapshot was given up, because ${why}`)) }
+  giveUp(why: string): void {
+    this.#givenUp.abort(new Error(`its snapshot was given up, because ${why}`))
+  }
 
   /** Delete the snapshot. This can be repeated, and never fails: the next status check removes what is left. */
-  async release (): Promise<void> {
+  async release(): Promise<void> {
     clearInterval(this.#watch)
-    const isDeleted = await this.#keeper?.release() ?? true
-    const isUnmounted = await unmountAt(this.#point).then(() => true, () => false)
+    const isDeleted = (await this.#keeper?.release()) ?? true
+    const isUnmounted = await unmountAt(this.#point).then(
+      () => true,
+      () => false
+    )
     opened.delete(this)
     if (!isDeleted || !isUnmounted) swept.delete(this.file)
   }
 
-  #watchHeadroom (): void {
+  #watchHeadroom(): void {
     const headroom = new Headroom(this.file)
     const look = (): void => {
       try {
         if (headroom.isLow()) this.giveUp(SPACE_NEEDED)
-      } catch (error) { this.giveUp(`the free space is unknown: ${(error as Error).message}`) }
+      } catch (error) {
+        this.giveUp(`the free space is unknown: ${(error as Error).message}`)
+      }
     }
     this.#watch = setInterval(look, POLL_MS).unref()
     look()
@@ -129,16 +142,17 @@ export const openSnapshot = async (find: () => VolumePlace, purpose: Purpose): P
   await withFileLock(find().file, async () => await VolumeSnapshot.open(find(), purpose))
 
 /** Snapshots keep their volume mounted, and its containers must not wait for a backup to end. */
-export function giveUpSnapshots (file: string, why: string): void {
+export function giveUpSnapshots(file: string, why: string): void {
   for (const snapshot of snapshotsOf(file)) if (snapshot.purpose !== 'move') snapshot.giveUp(why)
   parentsOf(file)?.endSends(why)
 }
 
-const leftOverIn = (directory: string, file: string): readonly string[] => readdirSync(directory)
-  .filter(name => name.startsWith(PREFIX) && !snapshotsOf(file).some(one => one.name === name))
-  .map(name => join(directory, name))
+const leftOverIn = (directory: string, file: string): readonly string[] =>
+  readdirSync(directory)
+    .filter(name => name.startsWith(PREFIX) && !snapshotsOf(file).some(one => one.name === name))
+    .map(name => join(directory, name))
 
-async function deleteLeftOver (file: string, top: string): Promise<void> {
+async function deleteLeftOver(file: string, top: string): Promise<void> {
   const paths = leftOverIn(top, file)
   if (paths.length === 0) return
   await btrfs('subvolume', 'delete', ...paths)
@@ -148,7 +162,7 @@ async function deleteLeftOver (file: string, top: string): Promise<void> {
 /**
  * Remove the snapshots and mounts that a crash has left, and watch the parents of standbys. It is done once a mount.
  */
-export async function sweepSnapshots (volume: VolumePlace): Promise<void> {
+export async function sweepSnapshots(volume: VolumePlace): Promise<void> {
   const { file, directory } = volume
   // Sweep only a volume that is mounted here. On a shared storage, another node may use it, and leave new snapshots.
   if (deviceOf(file) === null) {
@@ -163,7 +177,9 @@ export async function sweepSnapshots (volume: VolumePlace): Promise<void> {
       await mountTopLevel(file, top)
       findParents(volume, top)
       await deleteLeftOver(file, top)
-    } finally { for (const point of leftOverIn(directory, file)) await unmountAt(point) }
+    } finally {
+      for (const point of leftOverIn(directory, file)) await unmountAt(point)
+    }
     swept.add(file)
   })
 }
@@ -178,12 +194,12 @@ export const sendSnapshot = (snapshot: VolumeSnapshot, signal: AbortSignal): Asy
  * @param point - the root of a mount, because btrfs looks for parents and for the sources of clones in the whole mount,
  *   also outside of the chroot
  */
-export async function receiveAt (stream: Readable, point: string, signal: AbortSignal): Promise<void> {
+export async function receiveAt(stream: Readable, point: string, signal: AbortSignal): Promise<void> {
   await pipeInto(['btrfs', 'receive', '--quiet', '--chroot', point], stream, signal, ['setpriv', '--pdeathsig', 'KILL'])
 }
 
 /** @param root - the empty subvolume of a new file system, as `makeFileSystem` gives it; it is replaced */
-export async function receiveSnapshot (stream: Readable, root: string, signal: AbortSignal): Promise<void> {
+export async function receiveSnapshot(stream: Readable, root: string, signal: AbortSignal): Promise<void> {
   const top = dirname(root)
   await btrfs('subvolume', 'delete', root)
   await receiveAt(stream, top, signal)

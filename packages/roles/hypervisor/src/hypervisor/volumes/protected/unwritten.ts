@@ -13,7 +13,7 @@ const COUNTERS = ['bytes_may_use', 'bytes_reserved']
 /** The UUID of the file system at each mount point, because finding it is too slow for every check. */
 const uuids = new Map<string, string>()
 
-function findUuid (point: string): string {
+function findUuid(point: string): string {
   for (const known of uuids.keys()) if (!existsSync(known)) uuids.delete(known)
   const path = realpathSync(point)
   const device = mounts().findLast(one => one.point === path)?.device
@@ -23,7 +23,7 @@ function findUuid (point: string): string {
   return uuid
 }
 
-export function unwrittenBytes (point: string): number {
+export function unwrittenBytes(point: string): number {
   try {
     const directory = `${SYSFS}/${uuids.get(point) ?? findUuid(point)}/allocation/data`
     return COUNTERS.reduce((sum, name) => sum + Number(readFileSync(`${directory}/${name}`, 'utf8')), 0)

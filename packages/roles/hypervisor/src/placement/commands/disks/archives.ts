@@ -6,7 +6,13 @@
  * existing disks stay in use until the new ones are complete.
  */
 import {
-  APPLICATION_TAG, checkRestore, firstInstallation, type ReplacementDraft, unassignNode, vmKeys, volumeLike
+  APPLICATION_TAG,
+  checkRestore,
+  firstInstallation,
+  type ReplacementDraft,
+  unassignNode,
+  vmKeys,
+  volumeLike
 } from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -15,7 +21,15 @@ import { exposureFields } from '../../../shared/exposure.ts'
 import { IMAGE_KIND, imageFields } from '../../../shared/image.ts'
 import { newStamp } from '../../../shared/kept.ts'
 import {
-  type Declared, declared, definedFields, isContainer, isQemuMachine, type NetworkCard, restoreVm, VM_KIND,type Vm,
+  type Declared,
+  declared,
+  definedFields,
+  isContainer,
+  isQemuMachine,
+  type NetworkCard,
+  restoreVm,
+  VM_KIND,
+  type Vm,
   withChange
 } from '../../../shared/vm.ts'
 import { resourceNameOf, sizeOf, volumeDefinition } from '../../../shared/volume.ts'
@@ -35,9 +49,14 @@ import { createMissingVolumes } from './volumes.ts'
 const WAIT_MS = 86_400_000
 
 const input = z.strictObject({
-  node: z.string().max(128), id: z.uuid(), guest: archivedGuest, image: z.object(imageFields).optional(),
-  name: guestName.optional(), storage: z.string().max(63).optional(),
-  network: z.array(z.string().max(80)).max(8).optional(), replace: z.boolean().default(false)
+  node: z.string().max(128),
+  id: z.uuid(),
+  guest: archivedGuest,
+  image: z.object(imageFields).optional(),
+  name: guestName.optional(),
+  storage: z.string().max(63).optional(),
+  network: z.array(z.string().max(80)).max(8).optional(),
+  replace: z.boolean().default(false)
 })
 type Input = z.output<typeof input>
 type Imported = NonNullable<Vm['imported']>
@@ -48,14 +67,15 @@ const refusal = (problem: string): Error => new Error(`${problem}. Nothing was i
  * The guest that an archive describes. Under another name it is a clone, which gets its own addresses and volumes, and
  * no aliases, services, ports or backups.
  */
-function guestOf ({ guest, name = guest.name, storage, network }: Input, view: PlacementView): Declared {
+function guestOf({ guest, name = guest.name, storage, network }: Input, view: PlacementView): Declared {
   const old = restoreVm('', name, guest.definition)
   const isClone = name !== guest.name
-  const taken = [...view.vms.values()].flatMap(vm => declared(vm).networks)
+  const taken = [...view.vms.values()]
+    .flatMap(vm => declared(vm).networks)
     .flatMap(({ address, mac }) => [address, mac])
   const isFree = ({ address, mac }: NetworkCard): boolean =>
     !isClone && address !== '' && !taken.includes(address) && !taken.includes(mac)
-  const networks = old.networks.map(card => isFree(card) ? card : { network: card.network })
+  const networks = old.networks.map(card => (isFree(card) ? card : { network: card.network }))
   const volumes = old.volumes?.map(mount => ({ ...mount, name: volumeIn(mount.name, name, isClone) }))
   const kept = Object.entries(definedFields(old)).filter(([field]) => !isClone || !NOT_CLONED.includes(field))
   const definition = { ...Object.fromEntries(kept), networks, volumes, ...readOptions({ storage, network }, null) }
@@ -63,13 +83,13 @@ function guestOf ({ guest, name = guest.name, storage, network }: Input, view: P
 }
 
 const NOT_CLONED = [...Object.keys(exposureFields), 'backup']
-const volumeIn = (volume: string, guest: string, isClone: boolean): string => isClone ? `${guest}-${volume}` : volume
+const volumeIn = (volume: string, guest: string, isClone: boolean): string => (isClone ? `${guest}-${volume}` : volume)
 
 /**
  * Choose the image of the imported guest. A kernel is needed for each start, so it is added if the cluster lacks it.
  * Other images matter only for a reinstallation: a container keeps its image if that exists, and a machine gets none.
  */
-function imageOf (vm: Declared, { image }: Input, { images }: PlacementView): { name: string, isNew: boolean } {
+function imageOf(vm: Declared, { image }: Input, { images }: PlacementView): { name: string; isNew: boolean } {
   const named = images.find(({ name }) => name === vm.image)
   if (image?.format !== 'kernel')
     return { name: isContainer(vm) && named?.format === 'rootfs' ? vm.image : '', isNew: false }
@@ -79,41 +99,42 @@ function imageOf (vm: Declared, { image }: Input, { images }: PlacementView): { 
 }
 
 /** A new resource whose first installation comes from the archive that a node has unpacked. */
-function importedRow (name: string, node: string, fields: ResourceRow['definition'], imported: Imported): ResourceRow {
+function importedRow(name: string, node: string, fields: ResourceRow['definition'], imported: Imported): ResourceRow {
   const definition = { ...fields, ...firstInstallation(node, newStamp()), imported }
   const keys = vmKeys({ keys: [], definition: {} }, definition)
   return { id: `new ${name}`, kind: VM_KIND, name, parent: node, version: 1, tags: {}, definition, keys }
 }
 
 /** The resources of the volumes in an archive. They get the storage of their container. */
-function volumeRows (container: Vm, { node, id, guest }: Input): readonly ResourceRow[] {
+function volumeRows(container: Vm, { node, id, guest }: Input): readonly ResourceRow[] {
   const isClone = container.name !== guest.name
   return guest.volumes.map(({ name: volume, sizeMiB, hostNames }) => {
     const name = resourceNameOf(volumeIn(volume, container.name, isClone))
-    const definition = { ...volumeDefinition(sizeMiB, container.storage), ...hostNames && { hostNames } }
+    const definition = { ...volumeDefinition(sizeMiB, container.storage), ...(hostNames && { hostNames }) }
     return importedRow(name, node, definition, { id, volume })
   })
 }
 
 /** The resource of the guest in an archive. A clone gets no instance ID, so cloud-init treats it as a new machine. */
-function guestRow (vm: Vm, { node, id, guest, image }: Input): ResourceRow {
+function guestRow(vm: Vm, { node, id, guest, image }: Input): ResourceRow {
   const imported: Imported = {
     id,
-    ...image?.format === 'rootfs' && { image: image.sha256 },
-    ...isQemuMachine(vm) && vm.name === guest.name && { instance: guest.instance ?? '' }
+    ...(image?.format === 'rootfs' && { image: image.sha256 }),
+    ...(isQemuMachine(vm) && vm.name === guest.name && { instance: guest.instance ?? '' })
   }
   return { ...importedRow(vm.name, node, { ...definedFields(vm), networks: storedCards(vm) }, imported), tags: vm.tags }
 }
 
 /** @throws if a name is taken, a resource is invalid, or the node with the archive cannot run the guest */
-function expectImportable (vm: Vm, rows: readonly ResourceRow[], node: string, view: PlacementView): void {
+function expectImportable(vm: Vm, rows: readonly ResourceRow[], node: string, view: PlacementView): void {
   const names = new Set([
     vm.name,
     ...rows.map(({ name }) => name),
     ...(vm.volumes ?? []).map(({ name }) => resourceNameOf(name))
   ])
   const present = [...view.rows.values()].find(({ kind, name }) => kind === VM_KIND && names.has(name))
-  if (present !== undefined) throw refusal(`${present.name} exists already; give the guest another name, or add --replace`)
+  if (present !== undefined)
+    throw refusal(`${present.name} exists already; give the guest another name, or add --replace`)
   for (const row of rows) {
     const problem = resourceProblem(row, view)
     if (problem !== null) throw refusal(problem)
@@ -131,7 +152,7 @@ function expectImportable (vm: Vm, rows: readonly ResourceRow[], node: string, v
 }
 
 /** The cluster without the guest and the volumes that an archive replaces. */
-function withoutOriginals ({ guest }: Input, view: PlacementView): PlacementView {
+function withoutOriginals({ guest }: Input, view: PlacementView): PlacementView {
   const { volumes = [] } = restoreVm('', guest.name, guest.definition)
   const names = new Set([guest.name, ...[...volumes, ...guest.volumes].map(({ name }) => resourceNameOf(name))])
   const vms = new Map([...view.vms].filter(([, { name }]) => !names.has(name)))
@@ -139,7 +160,7 @@ function withoutOriginals ({ guest }: Input, view: PlacementView): PlacementView
 }
 
 /** Turn a new row into a replacement. A volume keeps its settings and its application, and a running guest restarts. */
-function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): ReplacementDraft {
+function draftOf(row: ResourceRow, { guest }: Input, view: PlacementView): ReplacementDraft {
   const { name, parent, definition } = row
   const [vm, old, app] = [expectVm(row), rowNamed(name, view), guest.tags[APPLICATION_TAG]]
   if (old !== undefined && expectVm(old).type !== vm.type) throw refusal(`${name} exists, and is no ${vm.type}`)
@@ -147,23 +168,24 @@ function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): Repl
   if (vm.type !== 'volume') return { name, parent, tags: row.tags, definition: { ...definition, wanted, run, backup } }
   const tags = old?.tags ?? (app !== undefined && vm.volumeName.startsWith(`${app}_`) ? importedTags(app, view) : {})
   const hostNames = definition['hostNames'] ?? old?.definition['hostNames']
-  return { name, parent, tags, definition: { ...definition, ...old && volumeLike(old, sizeOf(vm)), hostNames } }
+  return { name, parent, tags, definition: { ...definition, ...(old && volumeLike(old, sizeOf(vm))), hostNames } }
 }
 
 /** Only the volumes of a replica come back, since the deployer makes its successor. */
-function importIntoApplication (given: Input, context: PlacementAskContext): Messages {
+function importIntoApplication(given: Input, context: PlacementAskContext): Messages {
   const { view } = context
   const drafts = volumeRows(guestOf(given, view), given).map(row => draftOf(row, given, view))
-  if (drafts.length === 0) throw refusal(`${given.guest.name} was a replica without volumes, so it has nothing to restore`)
+  if (drafts.length === 0)
+    throw refusal(`${given.guest.name} was a replica without volumes, so it has nothing to restore`)
   return orderReplacements(drafts, newSetId(), context)
 }
 
-async function * importGuest (given: Input, context: PlacementAskContext): Messages {
+async function* importGuest(given: Input, context: PlacementAskContext): Messages {
   await context.refresh()
   if (given.replace) {
     checkRestore({}, context.view.capabilities)
     if (given.name !== undefined) throw refusal('with --replace, the guest has the name that is in the archive')
-    if (APPLICATION_TAG in given.guest.tags) return yield * importIntoApplication(given, context)
+    if (APPLICATION_TAG in given.guest.tags) return yield* importIntoApplication(given, context)
   }
   const { resources } = context
   const view = given.replace ? withoutOriginals(given, context.view) : context.view
@@ -179,13 +201,13 @@ async function * importGuest (given: Input, context: PlacementAskContext): Messa
     const unused = vm.volumes?.filter(({ name }) => !given.guest.volumes.some(one => one.name === name))
     const drafts = rows.map(row => draftOf(row, given, context.view))
     await createMissingVolumes(withChange(vm, { volumes: unused }), context)
-    return yield * orderReplacements(drafts, newSetId(), context)
+    return yield* orderReplacements(drafts, newSetId(), context)
   }
   const created: Vm[] = []
   for (const { name, definition, keys, tags, parent } of rows)
     created.push(expectVm(await resources.create(VM_KIND, name, { definition, keys, tags, parent })))
   await createMissingVolumes(vm, context)
-  yield * awaitGuests(created, WAIT_MS, context)
+  yield* awaitGuests(created, WAIT_MS, context)
 }
 
 export const archiveAsks: Asks = {

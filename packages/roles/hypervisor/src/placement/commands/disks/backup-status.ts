@@ -11,7 +11,7 @@ export interface BackupStatus {
   readonly checked: string
 }
 
-export function ageText (at: number, now: number): string {
+export function ageText(at: number, now: number): string {
   const minutes = Math.round((now - at) / 60_000)
   if (minutes < -1) return 'misdated'
   if (minutes < 120) return `${Math.max(0, minutes)} min ago`
@@ -19,16 +19,19 @@ export function ageText (at: number, now: number): string {
 }
 
 /** By the name of each volume that has a backup. */
-export function backupStatuses (rows: readonly ResourceRow[], now: number): ReadonlyMap<string, BackupStatus> {
+export function backupStatuses(rows: readonly ResourceRow[], now: number): ReadonlyMap<string, BackupStatus> {
   const healths = new Map(readRows(BACKUP_REPOSITORY, rows).map(({ definition: one }) => [one.subject, one.health]))
   const oldestFirst = readRows(BACKUP_RECORD, rows)
     .map(({ row, definition }) => ({ ...definition, changedIndex: row.changedIndex ?? 0 }))
-    .sort(newestBackupFirst).reverse()
-  return new Map(oldestFirst.flatMap(({ subject, at, parts }) => {
-    const { readAt = null, damage } = healths.get(subject) ?? {}
-    const isBackupDamaged = damage !== undefined
-    const checked = isBackupDamaged ? 'damaged' : readAt === null ? 'not yet' : ageText(readAt, now)
-    const status = { backedUpAt: at, readBackAt: readAt, isBackupDamaged, saved: ageText(at, now), checked }
-    return parts.filter(({ type }) => type === 'volume').map(({ name }) => [name, status] as const)
-  }))
+    .sort(newestBackupFirst)
+    .reverse()
+  return new Map(
+    oldestFirst.flatMap(({ subject, at, parts }) => {
+      const { readAt = null, damage } = healths.get(subject) ?? {}
+      const isBackupDamaged = damage !== undefined
+      const checked = isBackupDamaged ? 'damaged' : readAt === null ? 'not yet' : ageText(readAt, now)
+      const status = { backedUpAt: at, readBackAt: readAt, isBackupDamaged, saved: ageText(at, now), checked }
+      return parts.filter(({ type }) => type === 'volume').map(({ name }) => [name, status] as const)
+    })
+  )
 }

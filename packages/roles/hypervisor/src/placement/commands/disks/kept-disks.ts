@@ -21,18 +21,26 @@ const COLUMNS = ['name', 'node', 'state', 'size', 'written', 'why', 'expiresAt',
 
 const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
 
-function describeKeptDisks (kept: KeptDisks, view: PlacementAskContext['view']) {
+function describeKeptDisks(kept: KeptDisks, view: PlacementAskContext['view']) {
   const [{ id, name, host, run, deleteAt, sizeMiB = null, writtenAt }, why] = [kept, whyKept(kept, view)]
   const state = !host.reachable ? 'unknown' : run !== null ? 'running' : isInUse(kept) ? 'mounted' : 'stopped'
-  const timeOf = (at = 0): string | null => at === 0 ? null : new Date(at).toISOString()
+  const timeOf = (at = 0): string | null => (at === 0 ? null : new Date(at).toISOString())
   return {
-    name, id, node: host.name, state, why, expiresAt: timeOf(deleteAt), sizeMiB, writtenAt: timeOf(writtenAt),
-    size: sizeMiB === null ? '' : sizeText(sizeMiB), written: writtenAt ? ageText(writtenAt, Date.now()) : ''
+    name,
+    id,
+    node: host.name,
+    state,
+    why,
+    expiresAt: timeOf(deleteAt),
+    sizeMiB,
+    writtenAt: timeOf(writtenAt),
+    size: sizeMiB === null ? '' : sizeText(sizeMiB),
+    written: writtenAt ? ageText(writtenAt, Date.now()) : ''
   }
 }
 
 /** Wait until the nodes have seen the adoption, so that the user's next command does not find the disks still kept. */
-async function awaitNodes (all: readonly KeptDisks[], context: PlacementAskContext): Promise<void> {
+async function awaitNodes(all: readonly KeptDisks[], context: PlacementAskContext): Promise<void> {
   const isKept = ({ id, host }: KeptDisks): boolean =>
     context.view.hosts.get(host.id)?.guests.get(factName(id))?.kept !== undefined
   const endMs = performance.now() + WAIT_MS
@@ -40,8 +48,10 @@ async function awaitNodes (all: readonly KeptDisks[], context: PlacementAskConte
 }
 
 /** Adopt in the planned order. One failure does not stop the others, and all failures are reported at the end. */
-async function adoptAll (
-  all: readonly Adoption[], check: (kept: KeptDisks) => void, context: PlacementAskContext
+async function adoptAll(
+  all: readonly Adoption[],
+  check: (kept: KeptDisks) => void,
+  context: PlacementAskContext
 ): Promise<readonly Adopted[]> {
   const done = new Map<KeptDisks, Adopted>()
   const failures: string[] = []
@@ -61,15 +71,20 @@ async function adoptAll (
 }
 
 const listKept = (view: PlacementAskContext['view']) =>
-  allKept(view).map(kept => describeKeptDisks(kept, view)).sort((one, other) => one.name.localeCompare(other.name))
+  allKept(view)
+    .map(kept => describeKeptDisks(kept, view))
+    .sort((one, other) => one.name.localeCompare(other.name))
 
 const adoptInput = z.strictObject({
-  names: guestNames, node, as: guestName.optional().describe('Another name for the guest.'),
+  names: guestNames,
+  node,
+  as: guestName.optional().describe('Another name for the guest.'),
   force: z.boolean().default(false).describe('Take shared disks although another node may still write to them.')
 })
 
-async function adoptNamed (
-  { names, node, as, force }: z.output<typeof adoptInput>, context: PlacementAskContext
+async function adoptNamed(
+  { names, node, as, force }: z.output<typeof adoptInput>,
+  context: PlacementAskContext
 ): Promise<readonly Adopted[]> {
   const all = findKept(names, node, context.view)
   if (as !== undefined && all.length > 1) throw new Error('--as needs one guest or volume. Nothing was changed')
@@ -88,86 +103,129 @@ const isOfVolume = ({ name }: Pick<KeptDisks, 'name'>): boolean => typedNameOf(n
 const withVolumeName = <Row extends { readonly name: string }>(row: Row): Row => ({ ...row, name: volumeNameOf(row) })
 
 /** Turn the names of volumes into those of their resources. An ID stays, unless it is that of a guest. */
-function asResources (typed: readonly string[], view: PlacementAskContext['view']): string[] {
-  const ids = new Set(allKept(view).filter(isOfVolume).map(({ id }) => id))
-  return typed.map(name => ids.has(name) ? name : resourceNameOf(volumeNameOf({ name })))
+function asResources(typed: readonly string[], view: PlacementAskContext['view']): string[] {
+  const ids = new Set(
+    allKept(view)
+      .filter(isOfVolume)
+      .map(({ id }) => id)
+  )
+  return typed.map(name => (ids.has(name) ? name : resourceNameOf(volumeNameOf({ name }))))
 }
 
 export const keptAsks: Asks = {
   'vm-disks': defineAsk(z.strictObject({}), (_, { view }: PlacementAskContext) => listKept(view), { reads: true }),
-  'vm-adopt': defineAsk(adoptInput, async (input, context: PlacementAskContext) => {
-    await context.refresh()
-    return await adoptNamed(input, context)
-  }, ADOPT),
-  'vm-discard': defineAsk(z.strictObject({
-    guest: guestName.describe('Name or id of the guest.'), node,
-    name: guestName.optional().describe('Its name again, to confirm that its data is deleted.'),
-    force: z.boolean().default(false)
-      .describe('Stop the guest if it runs with these disks, and delete shared ones that another node used last.')
-  }), ({ guest, node, name, force }, { view }: PlacementAskContext) => {
-    const [kept, ...others] = findKept([guest], node, view)
-    if (kept === undefined || others.length > 0) throw new Error(`"${guest}" matches several guests; name one`)
-    if (name !== kept.name) {
-      throw new Error(`this deletes all data of ${kept.name} on ${kept.host.name}. To confirm it, add: ` +
-        `--name ${kept.name}. Nothing was changed`)
-    }
-    if (!force) expectNoWriter(kept, view)
-    return { on: kept.host.id, vm: kept.id, force }
-  }, { reads: true, dryRun: true }),
-  'volume-disks': defineAsk(z.strictObject({}), (_, { view }: PlacementAskContext) =>
-    listKept(view).filter(isOfVolume).map(withVolumeName), { reads: true }),
-  'volume-adopt': defineAsk(adoptInput.extend({
-    names: z.array(volumeName).min(1).max(256).describe('Names of volumes, or ids of their kept disks.'),
-    as: volumeName.optional().describe('Another name for the volume.')
-  }), async (input, context: PlacementAskContext) => {
-    await context.refresh()
-    return (await adoptNamed({ ...input, names: asResources(input.names, context.view) }, context)).map(withVolumeName)
-  }, ADOPT),
-  'volume-discard': defineAsk(z.strictObject({
-    name: volumeName.describe('Name of the volume, or id of its kept disk.'), node,
-    force: z.boolean().default(false).describe('Delete a shared disk that another node used last.')
-  }), ({ name, node, force }, { view }: PlacementAskContext) => {
-    const [kept] = findKept(asResources([name], view), node, view) as [KeptDisks]
-    if (!force) expectNoWriter(kept, view)
-    return { on: kept.host.id, vm: kept.id, force }
-  }, { reads: true, dryRun: true })
+  'vm-adopt': defineAsk(
+    adoptInput,
+    async (input, context: PlacementAskContext) => {
+      await context.refresh()
+      return await adoptNamed(input, context)
+    },
+    ADOPT
+  ),
+  'vm-discard': defineAsk(
+    z.strictObject({
+      guest: guestName.describe('Name or id of the guest.'),
+      node,
+      name: guestName.optional().describe('Its name again, to confirm that its data is deleted.'),
+      force: z
+        .boolean()
+        .default(false)
+        .describe('Stop the guest if it runs with these disks, and delete shared ones that another node used last.')
+    }),
+    ({ guest, node, name, force }, { view }: PlacementAskContext) => {
+      const [kept, ...others] = findKept([guest], node, view)
+      if (kept === undefined || others.length > 0) throw new Error(`"${guest}" matches several guests; name one`)
+      if (name !== kept.name) {
+        throw new Error(
+          `this deletes all data of ${kept.name} on ${kept.host.name}. To confirm it, add: ` +
+            `--name ${kept.name}. Nothing was changed`
+        )
+      }
+      if (!force) expectNoWriter(kept, view)
+      return { on: kept.host.id, vm: kept.id, force }
+    },
+    { reads: true, dryRun: true }
+  ),
+  'volume-disks': defineAsk(
+    z.strictObject({}),
+    (_, { view }: PlacementAskContext) => listKept(view).filter(isOfVolume).map(withVolumeName),
+    { reads: true }
+  ),
+  'volume-adopt': defineAsk(
+    adoptInput.extend({
+      names: z.array(volumeName).min(1).max(256).describe('Names of volumes, or ids of their kept disks.'),
+      as: volumeName.optional().describe('Another name for the volume.')
+    }),
+    async (input, context: PlacementAskContext) => {
+      await context.refresh()
+      return (await adoptNamed({ ...input, names: asResources(input.names, context.view) }, context)).map(
+        withVolumeName
+      )
+    },
+    ADOPT
+  ),
+  'volume-discard': defineAsk(
+    z.strictObject({
+      name: volumeName.describe('Name of the volume, or id of its kept disk.'),
+      node,
+      force: z.boolean().default(false).describe('Delete a shared disk that another node used last.')
+    }),
+    ({ name, node, force }, { view }: PlacementAskContext) => {
+      const [kept] = findKept(asResources([name], view), node, view) as [KeptDisks]
+      if (!force) expectNoWriter(kept, view)
+      return { on: kept.host.id, vm: kept.id, force }
+    },
+    { reads: true, dryRun: true }
+  )
 }
 
 export const keptCommands: Commands = {
   'vm disks': {
     about: 'List the retained disks of guests that are undefined, or newer than the log.',
-    columns: COLUMNS, examples: ['hivemind vm disks']
+    columns: COLUMNS,
+    examples: ['hivemind vm disks']
   },
   'vm adopt': {
     about: 'Define guests again from their kept disks, with their images and networks.',
-    details: 'This undoes hivemind vm undefine, and brings guests back after a restore. A running guest keeps ' +
+    details:
+      'This undoes hivemind vm undefine, and brings guests back after a restore. A running guest keeps ' +
       'running. "*" stands for all guests but those that were undefined. If its name is taken, use --as. A volume ' +
       'whose name is taken gets the name of its container as a prefix; adopt all containers that share it in one ' +
       'command. If its address is taken, it gets a new one at its next start. If several nodes keep disks, choose ' +
       'one with --node and discard the others. If the log has the guest on another node, stop it there, and give the ' +
       'exact name and --node. The copy that you adopt may be older, and the other one is kept in turn.',
-    arguments: ['names'], columns: ['name', 'node', 'note'],
+    arguments: ['names'],
+    columns: ['name', 'node', 'note'],
     examples: ['hivemind vm adopt web', 'hivemind vm adopt "*"', 'hivemind vm adopt web --node b --as web-old']
   },
   'vm discard': {
-    about: 'Delete the kept disks of a guest.', arguments: ['guest'], columns: ['message'],
-    examples: ['hivemind vm discard web --name web'], next: { role: 'hypervisor', ask: 'discard' }
+    about: 'Delete the kept disks of a guest.',
+    arguments: ['guest'],
+    columns: ['message'],
+    examples: ['hivemind vm discard web --name web'],
+    next: { role: 'hypervisor', ask: 'discard' }
   },
   'volume disks': {
     about: 'List the retained disks of removed or replaced volumes.',
-    columns: COLUMNS, examples: ['hivemind volume disks']
+    columns: COLUMNS,
+    examples: ['hivemind volume disks']
   },
   'volume adopt': {
     about: 'Define volumes again from their kept disks.',
-    details: 'This undoes hivemind volume remove. If the name is taken, use --as. If several disks are kept, give an ' +
+    details:
+      'This undoes hivemind volume remove. If the name is taken, use --as. If several disks are kept, give an ' +
       'id or --node.',
-    arguments: ['names'], columns: ['name', 'node', 'note'],
+    arguments: ['names'],
+    columns: ['name', 'node', 'note'],
     examples: ['hivemind volume adopt shop_data', 'hivemind volume adopt shop_data --node b --as old-data']
   },
   'volume discard': {
     about: 'Delete a kept disk of a volume.',
     details: 'The volume that has this name now keeps its data. If several disks are kept, give an id or --node.',
-    arguments: ['name'], columns: ['message'], confirm: 'delete this kept disk for good',
-    examples: ['hivemind volume discard shop_data'], next: { role: 'hypervisor', ask: 'discard' }
+    arguments: ['name'],
+    columns: ['message'],
+    confirm: 'delete this kept disk for good',
+    examples: ['hivemind volume discard shop_data'],
+    next: { role: 'hypervisor', ask: 'discard' }
   }
 }

@@ -18,7 +18,6 @@ import type { PlacementAskContext, PlacementView } from '../../view.ts'
 import { type Asks, WRITE_ONE } from '../asks.ts'
 import { findVolume } from './volumes.ts'
 
-
 const request = z.strictObject({
   name: volumeName.describe('Name of the volume.'),
   force: z.boolean().default(false).describe('Take the standby as it is, also if its node lacks room.'),
@@ -26,8 +25,9 @@ const request = z.strictObject({
 })
 
 /** Order a switchover, which loses nothing. If the node is unreachable or with `force`, order a failover instead. */
-async function promote (
-  { name, force, lossless }: z.output<typeof request>, context: PlacementAskContext
+async function promote(
+  { name, force, lossless }: z.output<typeof request>,
+  context: PlacementAskContext
 ): Promise<PromotionPlan> {
   await context.refresh()
   const { view } = context
@@ -51,12 +51,13 @@ async function promote (
   else if (lossless) throw refusal('its last changes would be lost')
   // Without its node, any operator may bring the service back. With it, a failover would only drop the last changes.
   if (mode === 'failover' && !isAway) expectOpen(group.volumes, context)
-  context.announce(...moveLosses([...group.volumes, ...isAway ? [] : group.guests], view))
+  context.announce(...moveLosses([...group.volumes, ...(isAway ? [] : group.guests)], view))
   await context.propose(promotionOrder(promotion, view, steadyNow(), mode), { reason: `a ${mode} was ordered` })
   return {
     volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
-    from: view.hosts.get(group.node)?.name ?? '', to: host.name,
-    ...obstacle !== undefined && { warning: `${obstacle}. ${remedyText(stepsAfterForce(host, group, view))}` },
+    from: view.hosts.get(group.node)?.name ?? '',
+    to: host.name,
+    ...(obstacle !== undefined && { warning: `${obstacle}. ${remedyText(stepsAfterForce(host, group, view))}` }),
     losesAfter: mode === 'failover' ? lossBeginOf(promotion.receivedAt, group.node, view, steadyNow()) : null,
     containers: servicesOf(group).length,
     reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && hasDisks(vm)).map(vm => vm.name)
@@ -69,7 +70,7 @@ const progressRequest = z.strictObject({
 })
 
 /** The progress after the switch: the promotion is done when enough containers run again. */
-function startOf (volume: Vm, containers: number, view: PlacementView): PromotionProgress {
+function startOf(volume: Vm, containers: number, view: PlacementView): PromotionProgress {
   const guests = (standbyGroupOf(volume, view)?.guests ?? []).map(vm => ({ vm, ...guestState(vm, view) }))
   const working = guests.filter(({ vm }) => isService(vm) && hasStarted(vm, view))
   if (working.length >= containers) return { phase: 'done', problem: '' }
@@ -77,7 +78,7 @@ function startOf (volume: Vm, containers: number, view: PlacementView): Promotio
   return { phase: 'starting', problem: failing === undefined ? '' : `${failing.vm.name}: ${failing.problem}` }
 }
 
-function progressOf ({ id, containers }: z.output<typeof progressRequest>, view: PlacementView): PromotionProgress {
+function progressOf({ id, containers }: z.output<typeof progressRequest>, view: PlacementView): PromotionProgress {
   const head = view.vms.get(id)
   if (head === undefined) return { phase: 'failed', problem: 'its standby is gone' }
   const { problem } = head
@@ -89,8 +90,12 @@ function progressOf ({ id, containers }: z.output<typeof progressRequest>, view:
 
 export const promotionAsks: Asks = {
   'volume-promote': defineAsk(request, promote, { ...WRITE_ONE, announces: true }),
-  'volume-promotion': defineAsk(progressRequest, async (input, context) => {
-    await context.refresh()
-    return progressOf(input, context.view)
-  }, { reads: true })
+  'volume-promotion': defineAsk(
+    progressRequest,
+    async (input, context) => {
+      await context.refresh()
+      return progressOf(input, context.view)
+    },
+    { reads: true }
+  )
 }

@@ -45,20 +45,22 @@ import type { PlacementAskContext } from '../../view.ts'
 import { type Asks, type Commands, WRITE_GUESTS, WRITE_ONE } from '../asks.ts'
 
 const volumeRequest = z.strictObject({
-  names: z.array(volumeName).min(1).max(64).describe('Names of the volumes.'), ...restoreOptions,
+  names: z.array(volumeName).min(1).max(64).describe('Names of the volumes.'),
+  ...restoreOptions,
   salvage: salvageOption,
   empty: z.array(volumeName).max(64).optional().describe('Volumes to recreate empty.'),
   as: volumeName.optional().describe('Make a new volume of this name, and leave the original alone.')
 })
 const machineRequest = z.strictObject({
-  name: guestName.describe('Name of the virtual machine.'), ...restoreOptions,
+  name: guestName.describe('Name of the virtual machine.'),
+  ...restoreOptions,
   as: guestName.optional().describe('Make a stopped copy of this name without networks, and leave the original alone.')
 })
 
 const refusal = (problem: string): Error => new Error(`${problem.replace(/\.$/, '')}. Nothing was changed`)
 
 /** What to do instead with a guest or volume of an application. */
-function referralOf (vm: Vm, app: string, view: PlacementAskContext['view']): string {
+function referralOf(vm: Vm, app: string, view: PlacementAskContext['view']): string {
   if (!isVolume(vm)) return `: hivemind app restore ${app}`
   if (applicationOfVolume(vm) === undefined) return ', so only an admin may restore it'
   const advice = adviceFor(vm, view, steadyNow())
@@ -66,7 +68,7 @@ function referralOf (vm: Vm, app: string, view: PlacementAskContext['view']): st
 }
 
 /** @throws unless the caller may replace these resources */
-function checkTargets (names: readonly string[], { view, caller }: PlacementAskContext): void {
+function checkTargets(names: readonly string[], { view, caller }: PlacementAskContext): void {
   for (const vm of names.flatMap(name => rowNamed(name, view) ?? []).map(expectVm)) {
     expectPermitted(vm, 'restore')
     const app = vm.tags[APPLICATION_TAG]
@@ -77,17 +79,24 @@ function checkTargets (names: readonly string[], { view, caller }: PlacementAskC
   const replica = usersOf(new Set(names), view).find(isReplica)
   if (replica !== undefined && !caller.isAdmin)
     throw refusal(`only an admin may restore an external volume of the application ${replica.replica.application}`)
-  expectOpen(names.flatMap(name => rowNamed(name, view) ?? []), { view, caller })
+  expectOpen(
+    names.flatMap(name => rowNamed(name, view) ?? []),
+    { view, caller }
+  )
 }
 
-function expectFree (name: string, { view }: PlacementAskContext): void {
+function expectFree(name: string, { view }: PlacementAskContext): void {
   const isComing = setsIn(view).some(({ phase, names }) => phase !== 'cancelled' && names.has(name))
   if (isComing || rowNamed(name, view) !== undefined) throw refusal(`${name} exists already`)
 }
 
-interface Source { readonly backup: Backup, readonly part: BackupPart, readonly message: string }
+interface Source {
+  readonly backup: Backup
+  readonly part: BackupPart
+  readonly message: string
+}
 
-function sourceOf (type: 'volume' | 'vm', name: string, at: string | undefined, context: PlacementAskContext): Source {
+function sourceOf(type: 'volume' | 'vm', name: string, at: string | undefined, context: PlacementAskContext): Source {
   const now = steadyNow()
   const query = { subject: `${type}/${name}`, names: [name], at, atMs: parseMoment(at ?? '', now), now }
   const backup = chooseBackup(query, [...context.view.rows.values()])
@@ -99,18 +108,23 @@ function sourceOf (type: 'volume' | 'vm', name: string, at: string | undefined, 
 /**
  * @throws with a better way for a lost volume that has no backup of its own, such as a removed one of an application
  */
-function expectBackup (name: string, { view }: PlacementAskContext): void {
+function expectBackup(name: string, { view }: PlacementAskContext): void {
   const isRemoved = rowNamed(resourceNameOf(name), view) === undefined
   const apps = isRemoved ? [...name.matchAll(/_/g)].map(({ index }) => name.slice(0, index)) : []
-  const [own, ...ofApps] = sourcesOf([undefined, ...apps].map(app => ({ name, app })), view, steadyNow())
+  const [own, ...ofApps] = sourcesOf(
+    [undefined, ...apps].map(app => ({ name, app })),
+    view,
+    steadyNow()
+  )
   if (own === undefined || own.backup !== undefined) return
   const volume = ofApps.find(({ backup }) => backup !== undefined) ?? own
   const advice = isRemoved && !hasOtherSource(volume) ? undefined : recoveryAdvice([volume])
   if (advice !== undefined) throw refusal(`there is no backup of volume/${name}, and ${adviceText(advice)}`)
 }
 
-async function * cancel (names: readonly string[], { view, resources, caller }: PlacementAskContext): Messages {
-  const heads = setsIn(view).filter(set => set.phase !== 'cancelled' && names.some(name => set.names.has(name)))
+async function* cancel(names: readonly string[], { view, resources, caller }: PlacementAskContext): Messages {
+  const heads = setsIn(view)
+    .filter(set => set.phase !== 'cancelled' && names.some(name => set.names.has(name)))
     .flatMap(({ head }) => head?.row ?? [])
     .filter(row => (caller.isAdmin ? applicationOfVolume(row) : row.tags[APPLICATION_TAG]) === undefined)
   if (heads.length === 0) throw notFound(`no restore of ${names.join(', ')} is underway`)
@@ -119,34 +133,43 @@ async function * cancel (names: readonly string[], { view, resources, caller }: 
 }
 
 /** Return to the disks that the last restore has replaced. Resources that were restored together return together. */
-async function * undo (names: readonly string[], context: PlacementAskContext): Messages {
-  const { view, caller: { isAdmin } } = context
+async function* undo(names: readonly string[], context: PlacementAskContext): Messages {
+  const {
+    view,
+    caller: { isAdmin }
+  } = context
   const sets = names.map(name => findVm(name, view).replaced?.set)
   const all = [...view.vms.values()].filter(
     ({ name, replaced }) => names.includes(name) || (replaced?.last !== undefined && sets.includes(replaced.set))
   )
-  checkTargets(all.map(({ name }) => name), context)
+  checkTargets(
+    all.map(({ name }) => name),
+    context
+  )
   const rows = rowsOf(all, view)
   const closed = isAdmin ? undefined : rows.find(needsAdminToUndo)
-  if (closed !== undefined) throw refusal(`the earlier data of ${closed.name} is admin-only, so only an admin returns to it`)
+  if (closed !== undefined)
+    throw refusal(`the earlier data of ${closed.name} is admin-only, so only an admin returns to it`)
   const keepersOf = (id: string): string[] =>
-    allKept(view).filter(kept => kept.id === id && kept.host.reachable).map(({ host }) => host.id)
+    allKept(view)
+      .filter(kept => kept.id === id && kept.host.reachable)
+      .map(({ host }) => host.id)
   const set = newSetId()
   const drafts = rows.map(row => {
     const vm = expectVm(row)
     return undoDraft(row, isVolume(vm) ? volumeLike(row) : guestLike(vm), { keepersOf, isAdmin, set })
   })
   for (const warning of rows.flatMap(keptDiskWarnings)) yield { message: `warning: ${warning}` }
-  yield * orderReplacements(drafts, set, context)
+  yield* orderReplacements(drafts, set, context)
 }
 
-async function * restoreVolumes (request: z.output<typeof volumeRequest>, context: PlacementAskContext): Messages {
+async function* restoreVolumes(request: z.output<typeof volumeRequest>, context: PlacementAskContext): Messages {
   await context.refresh()
   checkRestore(request, context.view.capabilities)
   const { at, as, empty = [] } = request
   const names = [...new Set([...request.names, ...empty])]
   checkTargets(names.map(resourceNameOf), context)
-  if (request.cancel || request.undo) return yield * (request.undo ? undo : cancel)(names.map(resourceNameOf), context)
+  if (request.cancel || request.undo) return yield* (request.undo ? undo : cancel)(names.map(resourceNameOf), context)
   if (as !== undefined && names.length > 1) throw refusal('--as needs one volume')
   if (as !== undefined) expectFree(resourceNameOf(as), context)
   const drafts: ReplacementDraft[] = []
@@ -158,8 +181,8 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
       throw notFound(`there is no volume "${name}"`)
     const definition = {
       ...volumeToRestore(old, source?.part),
-      ...source && restoredFields(source.backup, source.part, request.salvage),
-      ...as !== undefined && { backup: undefined, standbySeconds: undefined }
+      ...(source && restoredFields(source.backup, source.part, request.salvage)),
+      ...(as !== undefined && { backup: undefined, standbySeconds: undefined })
     }
     // The copy would belong to no application, so every operator could mount it.
     if (as !== undefined && source?.backup.isAdminOnly === true)
@@ -172,19 +195,20 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
       yield { message: `warning: ${warning}` }
   }
   expectSpace(drafts, context.view)
-  yield * orderReplacements(drafts, newSetId(), context)
+  yield* orderReplacements(drafts, newSetId(), context)
 }
 
 /** The fields that a copy made with `--as` does not get, so that it cannot disturb the original. */
 const ISOLATED = Object.fromEntries(
-  [...Object.keys(exposureFields), 'networks', 'backup', 'wanted'].map(field => [field, undefined]))
+  [...Object.keys(exposureFields), 'networks', 'backup', 'wanted'].map(field => [field, undefined])
+)
 
-async function * restoreMachine (request: z.output<typeof machineRequest>, context: PlacementAskContext): Messages {
+async function* restoreMachine(request: z.output<typeof machineRequest>, context: PlacementAskContext): Messages {
   await context.refresh()
   const [{ name, at, as }, { view }] = [request, context]
   checkRestore(request, view.capabilities)
   checkTargets([name], context)
-  if (request.cancel || request.undo) return yield * (request.undo ? undo : cancel)([name], context)
+  if (request.cancel || request.undo) return yield* (request.undo ? undo : cancel)([name], context)
   const { backup, part, message } = sourceOf('vm', name, at, context)
   const row = rowNamed(name, view)
   const vm = row && declared(expectVm(row))
@@ -206,7 +230,7 @@ async function * restoreMachine (request: z.output<typeof machineRequest>, conte
     ...(as !== undefined && ISOLATED)
   }
   yield { message }
-  yield * orderReplacements([{ name: as ?? name, tags: vm.tags, definition }], newSetId(), context)
+  yield* orderReplacements([{ name: as ?? name, tags: vm.tags, definition }], newSetId(), context)
 }
 
 export const restoreAsks: Asks = {
@@ -217,16 +241,22 @@ export const restoreAsks: Asks = {
 export const restoreCommands: Commands = {
   'volume restore': {
     about: 'Restore volumes from their backups, even if their node is lost.',
-    details: 'Their containers run until the data is complete, and are restarted then. The data that this replaces ' +
+    details:
+      'Their containers run until the data is complete, and are restarted then. The data that this replaces ' +
       'is kept until you discard it.',
-    arguments: ['names'], columns: ['message'], confirm: 'replace the data of the volumes',
+    arguments: ['names'],
+    columns: ['message'],
+    confirm: 'replace the data of the volumes',
     examples: ['hivemind volume restore pgdata --at "2 hours ago"', 'hivemind volume restore pgdata --undo']
   },
   'vm restore-backup': {
     about: 'Restore the disks of a virtual machine from a backup, even if its node is lost.',
-    details: 'It runs until the new disks are complete, and is restarted then, with its present definition and ' +
+    details:
+      'It runs until the new disks are complete, and is restarted then, with its present definition and ' +
       'addresses. The disks that this replaces are kept until you discard them.',
-    arguments: ['name'], columns: ['message'], confirm: 'replace the disks of the machine',
+    arguments: ['name'],
+    columns: ['message'],
+    confirm: 'replace the disks of the machine',
     examples: ['hivemind vm restore-backup web', 'hivemind vm restore-backup web --at 2027-03-01 --as web-march']
   }
 }

@@ -11,11 +11,10 @@ import { guestState } from '../../guests/state.ts'
 import type { PlacementAskContext } from '../../view.ts'
 import type { Asks, Commands } from '../asks.ts'
 
-
 const guest = guestName.describe('Name of the guest.')
 const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: letters, digits, "-" and "_".')
 
-export function locate (name: string, context: PlacementAskContext): { readonly on: string, readonly vm: string } {
+export function locate(name: string, context: PlacementAskContext): { readonly on: string; readonly vm: string } {
   const vm = findVm(name, context.view)
   if (!hasNode(vm)) throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
   const { state, problem } = guestState(vm, context.view)
@@ -25,29 +24,42 @@ export function locate (name: string, context: PlacementAskContext): { readonly 
 
 export const snapshotAsks: Asks = {
   'vm-snapshots': defineAsk(z.strictObject({ guest }), ({ guest }, context) => locate(guest, context), { reads: true }),
-  'vm-snapshot': defineAsk(z.strictObject({ guest, snapshot }),
-    ({ guest, snapshot }, context) => ({ ...locate(guest, context), snapshot }), { reads: true, dryRun: true })
+  'vm-snapshot': defineAsk(
+    z.strictObject({ guest, snapshot }),
+    ({ guest, snapshot }, context) => ({ ...locate(guest, context), snapshot }),
+    { reads: true, dryRun: true }
+  )
 }
 
 const change = { ask: 'vm-snapshot', arguments: ['guest', 'snapshot'], columns: ['message'] }
 
 export const snapshotCommands: Commands = {
   'vm snapshot': {
-    about: 'Take a snapshot of all disks of a guest, even while it runs.', ...change,
-    examples: ['hivemind vm snapshot web before-update'], next: { role: 'hypervisor', ask: 'snapshot' }
+    about: 'Take a snapshot of all disks of a guest, even while it runs.',
+    ...change,
+    examples: ['hivemind vm snapshot web before-update'],
+    next: { role: 'hypervisor', ask: 'snapshot' }
   },
   'vm snapshots': {
-    about: 'List the snapshots of a guest.', arguments: ['guest'], columns: ['name', 'createdAt', 'sizeMiB'],
-    examples: ['hivemind vm snapshots web'], next: { role: 'hypervisor', ask: 'snapshots', reads: true }
+    about: 'List the snapshots of a guest.',
+    arguments: ['guest'],
+    columns: ['name', 'createdAt', 'sizeMiB'],
+    examples: ['hivemind vm snapshots web'],
+    next: { role: 'hypervisor', ask: 'snapshots', reads: true }
   },
   'vm restore': {
-    about: 'Revert the disks of a stopped guest to a snapshot.', ...change,
+    about: 'Revert the disks of a stopped guest to a snapshot.',
+    ...change,
     details: 'What was written since is lost, unless you take a snapshot of that first.',
     confirm: 'discard what was written since a snapshot',
-    examples: ['hivemind vm restore web before-update'], next: { role: 'hypervisor', ask: 'restore' }
+    examples: ['hivemind vm restore web before-update'],
+    next: { role: 'hypervisor', ask: 'restore' }
   },
   'vm snapshot-remove': {
-    about: 'Remove a snapshot.', ...change, confirm: 'remove a snapshot',
-    examples: ['hivemind vm snapshot-remove web before-update'], next: { role: 'hypervisor', ask: 'snapshot-remove' }
+    about: 'Remove a snapshot.',
+    ...change,
+    confirm: 'remove a snapshot',
+    examples: ['hivemind vm snapshot-remove web before-update'],
+    next: { role: 'hypervisor', ask: 'snapshot-remove' }
   }
 }

@@ -21,21 +21,24 @@ import { type Asks, type Commands, refuse, WRITE_ONE } from '../asks.ts'
 import { backupOption, parseMiB, roundingNotes, standbyOption, withBackup, withStandby } from '../definition-options.ts'
 import { backupStatuses } from './backup-status.ts'
 
-
 const name = volumeName.describe('Name of the volume.')
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
 const volumesIn = ({ vms }: PlacementView): readonly Volume[] =>
   [...vms.values()].filter(isVolume).filter(volume => !isStandby(volume))
 
-export function findVolume (name: string, view: PlacementView): Volume {
+export function findVolume(name: string, view: PlacementView): Volume {
   const found = volumeResource(name, view)
   if (found?.type === 'volume') return found
-  const hint = didYouMean(name, volumesIn(view).map(one => one.volumeName)) || '; hivemind volume list shows all'
+  const hint =
+    didYouMean(
+      name,
+      volumesIn(view).map(one => one.volumeName)
+    ) || '; hivemind volume list shows all'
   throw notFound(`there is no volume "${name}"${hint}`)
 }
 
-async function create (
+async function create(
   name: string,
   definition: ResourceRow['definition'],
   context: PlacementAskContext
@@ -45,12 +48,13 @@ async function create (
 }
 
 /** Make the volumes that a container names for the first time. @returns what to tell the user */
-export async function createMissingVolumes (
-  { volumes = [], storage }: Vm, context: PlacementAskContext
+export async function createMissingVolumes(
+  { volumes = [], storage }: Vm,
+  context: PlacementAskContext
 ): Promise<readonly string[]> {
   const made: string[] = []
   for (const name of new Set(volumes.map(one => one.name))) {
-    if (await context.resources.find(VM_KIND, resourceNameOf(name)) !== null) continue
+    if ((await context.resources.find(VM_KIND, resourceNameOf(name))) !== null) continue
     await create(name, volumeDefinition(SIZE_DEFAULT_MIB, storage), context)
     made.push(`the volume ${name} is new, and has ${sizeText(SIZE_DEFAULT_MIB)}`)
     const earlier = allKept(context.view).find(one => one.name === resourceNameOf(name))
@@ -62,7 +66,7 @@ export async function createMissingVolumes (
 
 const backupsIn = ({ rows }: PlacementView) => backupStatuses([...rows.values()], steadyNow())
 
-function describeVolume (volume: Volume, { view, isHolder, caller }: PlacementAskContext, backups = backupsIn(view)) {
+function describeVolume(volume: Volume, { view, isHolder, caller }: PlacementAskContext, backups = backupsIn(view)) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = lastFact(volume, view)?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
@@ -70,13 +74,22 @@ function describeVolume (volume: Volume, { view, isHolder, caller }: PlacementAs
   const application = volume.tags[APPLICATION_TAG]
   const containers = containersOf(volume, view).filter(({ replica }) => coversApp(caller.scope, replica?.application))
   return {
-    name: volume.volumeName, state: state !== 'stopped' ? state : hasDisks(volume) ? 'ready' : 'empty', node,
-    size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
-    containers: containers.map(vm => vm.name).sort(), problem,
-    id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
-    ...application !== undefined && { application }, ...volume.backup !== undefined && { backup: volume.backup },
-    ...backups.get(volume.volumeName) ?? (volume.backup !== undefined && { saved: 'never' }),
-    ...standby !== undefined && { standby, copy: standbyText(standby, steadyNow()) }
+    name: volume.volumeName,
+    state: state !== 'stopped' ? state : hasDisks(volume) ? 'ready' : 'empty',
+    node,
+    size: sizeText(sizeMiB),
+    used: usedPercent === null ? '' : `${usedPercent} %`,
+    containers: containers.map(vm => vm.name).sort(),
+    problem,
+    id: volume.id,
+    storage: volume.storage,
+    sizeMiB,
+    usedPercent,
+    ...(volume.grows === true && { grows: true }),
+    ...(application !== undefined && { application }),
+    ...(volume.backup !== undefined && { backup: volume.backup }),
+    ...(backups.get(volume.volumeName) ?? (volume.backup !== undefined && { saved: 'never' })),
+    ...(standby !== undefined && { standby, copy: standbyText(standby, steadyNow()) })
   }
 }
 
@@ -85,8 +98,10 @@ function describeVolume (volume: Volume, { view, isHolder, caller }: PlacementAs
  *
  * @throws for the volume of an application, because the deployer would undo the change
  */
-function protectionNotes (
-  volume: Volume, options: Readonly<Record<'backup' | 'standby', string | undefined>>, view: PlacementView
+function protectionNotes(
+  volume: Volume,
+  options: Readonly<Record<'backup' | 'standby', string | undefined>>,
+  view: PlacementView
 ): readonly string[] {
   const given = Object.entries(options).filter(([, value]) => value !== undefined)
   const [key] = given[0] ?? []
@@ -177,7 +192,8 @@ export const volumeCommands: Commands = {
     notes: 'notes',
     about: 'Create or expand a volume for containers, or change its backup schedule or standby.',
     details: 'It gets its node and its space when its first container starts. It can be expanded while in use.',
-    arguments: ['name'], columns: ['name', 'state'],
+    arguments: ['name'],
+    columns: ['name', 'state'],
     examples: ['hivemind volume define pgdata --size 20G --backup hourly']
   },
   'volume list': {

@@ -17,12 +17,17 @@ const PATH_LENGTH_MAX = 4_096
 
 /** What these show and allow depends on the namespaces and the profile of the process. See statfs(2). */
 const KERNEL_FILE_SYSTEMS: readonly number[] = Object.values({
-  proc: 0x9FA0, sysfs: 0x6265_6572, cgroup: 0x27_E0EB, cgroup2: 0x6367_7270, devpts: 0x1CD1, mqueue: 0x1980_0202
+  proc: 0x9fa0,
+  sysfs: 0x6265_6572,
+  cgroup: 0x27_e0eb,
+  cgroup2: 0x6367_7270,
+  devpts: 0x1cd1,
+  mqueue: 0x1980_0202
 })
 
 const pathOf = (descriptor: number): string => `/proc/self/fd/${descriptor}`
 
-function expectPlain (descriptor: number, path: string): void {
+function expectPlain(descriptor: number, path: string): void {
   const found = fstatSync(descriptor)
   if (found.isSymbolicLink()) throw new Error(`${path} is a link`)
   if ((found.isFile() || found.isDirectory()) && !KERNEL_FILE_SYSTEMS.includes(statfsSync(pathOf(descriptor)).type))
@@ -31,13 +36,15 @@ function expectPlain (descriptor: number, path: string): void {
 }
 
 /** @param root - a descriptor of the container's root directory */
-export function containerTree (root: number): FileTree {
+export function containerTree(root: number): FileTree {
   const pin: FileTree['pin'] = (path, use) => {
     if (path.length > PATH_LENGTH_MAX) throw new Error(`a path has more than ${PATH_LENGTH_MAX} characters`)
     let [descriptor, passed] = [openSync(pathOf(root), O_PATH), '/']
     try {
       // `join` removes every `..`, which would not stop at the root of another process.
-      for (const name of join('/', path).split('/').filter(name => name !== '')) {
+      for (const name of join('/', path)
+        .split('/')
+        .filter(name => name !== '')) {
         const next = openSync(onDisk(`${pathOf(descriptor)}/${name}`), O_PATH | constants.O_NOFOLLOW)
         closeSync(descriptor)
         descriptor = next
@@ -45,7 +52,9 @@ export function containerTree (root: number): FileTree {
         expectPlain(descriptor, passed)
       }
       return use(pathOf(descriptor))
-    } finally { closeSync(descriptor) }
+    } finally {
+      closeSync(descriptor)
+    }
   }
   const resolve = (path: string): string => {
     const found = resolveLinks(path, part => pin(dirname(part), folder => linkAt(join(folder, basename(part)))))

@@ -36,9 +36,9 @@ const report = (value: CopierReport): void => writeFileSync(REPORTS, `${JSON.str
 /**
  * Reuses one buffer, since garbage would count as memory of the container. The parser keeps no part of whole blocks.
  */
-function * readInput (): Generator<Buffer, void, void> {
+function* readInput(): Generator<Buffer, void, void> {
   const buffer = Buffer.alloc(CHUNK_BYTES)
-  for (let length = 0; ;) {
+  for (let length = 0; ; ) {
     const bytes = readSync(STDIN, buffer, length, CHUNK_BYTES - length, null)
     if (bytes === 0) return
     length += bytes
@@ -48,7 +48,7 @@ function * readInput (): Generator<Buffer, void, void> {
   }
 }
 
-function confine ({ request, ids, group }: CopierOrder): void {
+function confine({ request, ids, group }: CopierOrder): void {
   writeFileSync('/proc/self/oom_score_adj', '1000') // Without memory, the kernel ends the copy and not the service.
   // Files in a tmpfs count as memory of the process that writes them.
   if (request.direction === 'in') writeFileSync(group, String(process.pid))
@@ -58,7 +58,7 @@ function confine ({ request, ids, group }: CopierOrder): void {
   process.setuid?.(ids.uid)
 }
 
-function adviceFor (code: string | undefined, { archive, key }: CopyRequest): string {
+function adviceFor(code: string | undefined, { archive, key }: CopyRequest): string {
   if (code === 'ENOSPC' && key !== undefined)
     return '; give the volume a larger x-hivemind.size, apply the file, and repeat the copy'
   if (archive !== true) return code === 'EACCES' ? ` for user ${process.getuid?.()}; --user names another` : ''

@@ -23,7 +23,7 @@ export interface Bounds {
  * @param named - the destination as the user has written it
  * @throws unless files may be deleted there
  */
-export function checkDeletion (target: string, named: string, { volumes, mounted }: Bounds, tree: FileTree): void {
+export function checkDeletion(target: string, named: string, { volumes, mounted }: Bounds, tree: FileTree): void {
   const [top] = mounted.filter(point => isAtOrBelow(target, point)).sort((one, other) => other.length - one.length)
   const volume = volumes.find(({ path }) => tree.resolve(path) === top)
   if (top === undefined || volume === undefined)
@@ -42,7 +42,7 @@ export function checkDeletion (target: string, named: string, { volumes, mounted
 }
 
 /** Each container has a mount of its own, and all of them have the same last name. */
-function hasOtherUser ({ point }: WritableVolume): boolean {
+function hasOtherUser({ point }: WritableVolume): boolean {
   const all = mounts().filter(one => basename(one.point) === basename(point))
   const own = all.find(one => one.point === point)
   return own === undefined || all.some(one => one.device === own.device && one.point !== point)

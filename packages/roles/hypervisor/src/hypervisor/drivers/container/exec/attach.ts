@@ -28,8 +28,12 @@ export const isForClient = ({ vm }: Pick<GuestPlace, 'vm'>): boolean => vm.repli
  *
  * @param pid - the first process of the container, through which its mounts are seen
  */
-export function expectProgram (place: GuestPlace, pid: number): void {
-  const { args: [program = ''], cwd, env } = readMainProgram(place)
+export function expectProgram(place: GuestPlace, pid: number): void {
+  const {
+    args: [program = ''],
+    cwd,
+    env
+  } = readMainProgram(place)
   if (program === COPY_ENTRYPOINT) return
   const searchPath = env.find(line => line.startsWith('PATH='))?.slice('PATH='.length) ?? ''
   const isFound = (program.includes('/') ? [''] : searchPath.split(':'))
@@ -40,7 +44,7 @@ export function expectProgram (place: GuestPlace, pid: number): void {
 }
 
 /** Run the program, and end the container with it. @throws if that has been done before */
-export function attach (place: GuestPlace, { terminal, env }: ProgramRequest): Program {
+export function attach(place: GuestPlace, { terminal, env }: ProgramRequest): Program {
   const end = takeContainer(place)
   const program = execute(place, { terminal, env })
   program.exit.then(end).catch(() => {}) // The guest is being removed.
@@ -48,7 +52,7 @@ export function attach (place: GuestPlace, { terminal, env }: ProgramRequest): P
 }
 
 /** Note that the client has come. @returns a function that ends the container with an exit code */
-export function takeContainer (place: GuestPlace): (programCode: number) => void {
+export function takeContainer(place: GuestPlace): (programCode: number) => void {
   const run = readRun(place)
   if (run === null || !isAlive(run) || run.attachedBy !== undefined)
     throw new Error(`${place.vm.name} does not wait for a client`)
@@ -63,7 +67,7 @@ export function takeContainer (place: GuestPlace): (programCode: number) => void
 }
 
 /** End a running container whose client has not come, or has lost its connection with an earlier role process. */
-export function endIfAbandoned ({ pid, startedAt, attachedBy }: RunRecord): void {
+export function endIfAbandoned({ pid, startedAt, attachedBy }: RunRecord): void {
   const isAbandoned = attachedBy === undefined ? Date.now() - startedAt > ATTACH_MS : attachedBy !== process.pid
   if (isAbandoned) sendSignal(pid, 'SIGKILL')
 }

@@ -23,12 +23,14 @@ export class ContainerConsole extends Duplex implements GuestConsole {
   #size: TerminalSize = { rows: 24, columns: 80 }
 
   /** @param pid - main process of the container, with which the console ends */
-  constructor (place: GuestPlace, pid: number) {
+  constructor(place: GuestPlace, pid: number) {
     super({ allowHalfOpen: false })
     this.#place = place
-    this.#follower = spawn('tail', [
-      '--lines', String(LINES), '--follow=name', '--retry', `--pid=${pid}`, '--', outputOf(place)
-    ], { stdio: ['ignore', 'pipe', 'ignore'] })
+    this.#follower = spawn(
+      'tail',
+      ['--lines', String(LINES), '--follow=name', '--retry', `--pid=${pid}`, '--', outputOf(place)],
+      { stdio: ['ignore', 'pipe', 'ignore'] }
+    )
     const lineReader = createInterface({ input: this.#follower.stdout })
     lineReader.on('line', line => {
       if (this.#shell === null && !this.push(textOf(line))) this.#follower.stdout.pause()
@@ -39,14 +41,16 @@ export class ContainerConsole extends Duplex implements GuestConsole {
     this.#follower.on('error', error => this.destroy(error))
   }
 
-  async resize (size: TerminalSize): Promise<void> {
+  async resize(size: TerminalSize): Promise<void> {
     this.#size = size
     await this.#shell?.resize(size)
   }
 
-  #openShell (): Program {
+  #openShell(): Program {
     const shell = execute(this.#place, { command: ['/bin/sh'], terminal: this.#size })
-    shell.stdout.on('data', chunk => { if (!this.push(chunk)) shell.stdout.pause() })
+    shell.stdout.on('data', chunk => {
+      if (!this.push(chunk)) shell.stdout.pause()
+    })
     void shell.exit.then(code => {
       this.exitCode = code
       this.push(null)
@@ -55,16 +59,20 @@ export class ContainerConsole extends Duplex implements GuestConsole {
     return shell
   }
 
-  #stopFollowing (): void {
+  #stopFollowing(): void {
     this.#follower.kill()
     this.#follower.stdout.destroy() // A paused stream would stay open.
   }
 
-  get #hasShell (): boolean { return existsInside(join(bundleOf(this.#place), 'files'), '/bin/sh') }
+  get #hasShell(): boolean {
+    return existsInside(join(bundleOf(this.#place), 'files'), '/bin/sh')
+  }
 
-  override _read (): void { (this.#shell ?? this.#follower).stdout.resume() }
+  override _read(): void {
+    ;(this.#shell ?? this.#follower).stdout.resume()
+  }
 
-  override _write (typed: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
+  override _write(typed: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
     try {
       if (this.#shell === null && this.#hasShell) this.#shell = this.#openShell()
     } catch (error) {
@@ -75,14 +83,14 @@ export class ContainerConsole extends Duplex implements GuestConsole {
     else this.#shell.stdin.write(typed, () => done()) // If the shell has ended, its exit code says so.
   }
 
-  override _destroy (error: Error | null, done: (error?: Error | null) => void): void {
+  override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
     this.#stopFollowing()
     this.#shell?.kill()
     done(error)
   }
 }
 
-function textOf (record: string): string {
+function textOf(record: string): string {
   const { text = '', isComplete = false } = decodeOutput(record) ?? {}
   return isComplete ? `${text}\r\n` : text
 }

@@ -26,22 +26,34 @@ const HANG_UP_MS = 2_000
  * runc reads the description of the process from a file. The here-document makes that a pipe, which also works on a
  * full disk. The shell does not interpret the values of the variables.
  */
-const RUNC = 'exec runc --root "$RUNC_ROOT" --log /dev/null exec --process /dev/fd/3 "$RUNC_ID" 3<<END\n$RUNC_PROCESS\nEND\n'
+const RUNC =
+  'exec runc --root "$RUNC_ROOT" --log /dev/null exec --process /dev/fd/3 "$RUNC_ID" 3<<END\n$RUNC_PROCESS\nEND\n'
 
 /** How runc says that it cannot run a program, and the exit code that Docker has for that. */
 const NOT_RUN = { text: 'exec failed: ', runcCode: 255, dockerCode: 126 } as const
 
 type Place = Pick<GuestPlace, 'directory'> & Partial<Pick<GuestPlace, 'vm'>>
 
-export function execute (place: Place, request: ProgramRequest): Program {
+export function execute(place: Place, request: ProgramRequest): Program {
   const { terminal } = request
   // `script` gives runc a terminal, whose size runc passes on.
-  const words = terminal === undefined ? ['sh', '-c', RUNC] : [
-    'script', '--quiet', '--return', '--command', `stty -echo ${sizeWords(terminal).join(' ')}; ${RUNC}`, '/dev/null'
-  ]
+  const words =
+    terminal === undefined
+      ? ['sh', '-c', RUNC]
+      : [
+          'script',
+          '--quiet',
+          '--return',
+          '--command',
+          `stty -echo ${sizeWords(terminal).join(' ')}; ${RUNC}`,
+          '/dev/null'
+        ]
   const [, root] = runcOptions(place)
   const env = {
-    PATH: process.env['PATH'], SHELL: '/bin/sh', RUNC_ROOT: root, RUNC_ID: containerIdOf(place),
+    PATH: process.env['PATH'],
+    SHELL: '/bin/sh',
+    RUNC_ROOT: root,
+    RUNC_ID: containerIdOf(place),
     RUNC_PROCESS: processOf(place, request)
   }
   // Roles run at a low priority, which `nice` undoes for the program.
@@ -50,16 +62,21 @@ export function execute (place: Place, request: ProgramRequest): Program {
   const { stdin } = child
   const { stdout, stderr } = terminal === undefined ? outputsOf(child) : child
   stdin.on('error', () => {}) // The program has ended, or has closed its input.
-  const exit = new Promise<number>(resolve => child.once('close', (code, signal) =>
-    resolve(signal !== null ? 128 + osConstants.signals[signal] : (code ?? 0) & 0xFF)))
+  const exit = new Promise<number>(resolve =>
+    child.once('close', (code, signal) =>
+      resolve(signal !== null ? 128 + osConstants.signals[signal] : (code ?? 0) & 0xff)
+    )
+  )
   const findRunc = (): readonly number[] => {
     const own = isRunning(child) ? [child.pid ?? 0] : []
     return terminal === undefined ? own : childrenOf(own)
   }
   return {
-    stdin, stdout, stderr,
+    stdin,
+    stdout,
+    stderr,
     exit: place.vm?.replica?.runtime === undefined || terminal !== undefined ? exit : dockerCodeOf(child, exit),
-    async resize (size) {
+    async resize(size) {
       for (const pid of terminal === undefined ? [] : findRunc())
         await run('stty', ['--file', `/proc/${pid}/fd/0`, ...sizeWords(size)]).catch(() => {}) // runc has ended.
     },
@@ -67,15 +84,17 @@ export function execute (place: Place, request: ProgramRequest): Program {
   }
 }
 
-async function dockerCodeOf ({ stderr }: ChildProcessWithoutNullStreams, exit: Promise<number>): Promise<number> {
+async function dockerCodeOf({ stderr }: ChildProcessWithoutNullStreams, exit: Promise<number>): Promise<number> {
   let isRefused = false
-  stderr.once('data', (first: Buffer) => { isRefused = first.includes(NOT_RUN.text) })
+  stderr.once('data', (first: Buffer) => {
+    isRefused = first.includes(NOT_RUN.text)
+  })
   const code = await exit
   return isRefused && code === NOT_RUN.runcCode ? NOT_RUN.dockerCode : code
 }
 
 /** Outputs that end with the program. A terminal does not need this, because runc closes it then. */
-function outputsOf (child: ChildProcessWithoutNullStreams): Pick<Program, 'stdout' | 'stderr'> {
+function outputsOf(child: ChildProcessWithoutNullStreams): Pick<Program, 'stdout' | 'stderr'> {
   const end = new OutputEnd()
   if (child.pid !== undefined) child.once('exit', end.watch(child.pid))
   return { stdout: end.cut(child.stdout), stderr: end.cut(child.stderr) }
@@ -86,7 +105,7 @@ const isRunning = ({ pid, exitCode, signalCode }: ChildProcess): boolean =>
   pid !== undefined && exitCode === null && signalCode === null
 
 /** Signal the program's whole process group, which would keep running if only runc were killed. */
-function hangUp (child: ChildProcess, findRunc: () => readonly number[]): void {
+function hangUp(child: ChildProcess, findRunc: () => readonly number[]): void {
   for (const pid of childrenOf(findRunc())) sendSignal(-pid, 'SIGHUP')
   setTimeout(() => {
     const runc = findRunc()
@@ -105,7 +124,7 @@ interface MainProgram {
   readonly capabilities: { readonly bounding: readonly string[] }
 }
 
-export function readMainProgram (place: Place): MainProgram {
+export function readMainProgram(place: Place): MainProgram {
   const config = JSON.parse(readFileSync(join(bundleOf(place), 'config.json'), 'utf8')) as {
     readonly process: MainProgram
     readonly clientProcess?: MainProgram
@@ -114,16 +133,19 @@ export function readMainProgram (place: Place): MainProgram {
 }
 
 /** What runc is told about the program. @throws unless the container has started */
-export function processOf (place: Place, { command, user, terminal, env: more = [] }: ProgramRequest): string {
+export function processOf(place: Place, { command, user, terminal, env: more = [] }: ProgramRequest): string {
   expectStarted(place)
   const first = readMainProgram(place)
   const effective = user?.uid === 0 ? first.capabilities.bounding : []
   const env = [...new Map([...first.env, ...more].map(line => [line.split('=', 1)[0], line])).values()]
   const lacksTerm = terminal !== undefined && !env.some(line => line.startsWith('TERM='))
   return configText({
-    ...first, ...command && { args: command }, env: lacksTerm ? [...env, TERM] : env,
-    terminal: terminal !== undefined, consoleSize: terminal && { height: terminal.rows, width: terminal.columns },
-    ...user !== undefined && { user, capabilities: { ...first.capabilities, permitted: effective, effective } }
+    ...first,
+    ...(command && { args: command }),
+    env: lacksTerm ? [...env, TERM] : env,
+    terminal: terminal !== undefined,
+    consoleSize: terminal && { height: terminal.rows, width: terminal.columns },
+    ...(user !== undefined && { user, capabilities: { ...first.capabilities, permitted: effective, effective } })
   })
 }
 
@@ -141,7 +163,7 @@ class OutputEnd {
   #isMarked = false
 
   /** @returns what comes before the mark */
-  cut (source: Readable): Readable {
+  cut(source: Readable): Readable {
     let held: Buffer | null = Buffer.alloc(0)
     const output = new Transform({
       transform: (chunk: Buffer, _, done) => {
@@ -164,7 +186,7 @@ class OutputEnd {
    *
    * @returns a function that stops the watch; call it when runc has ended
    */
-  watch (runc: number): () => void {
+  watch(runc: number): () => void {
     let [children, before]: [readonly number[], string] = [[], '']
     const timer = setInterval(() => {
       if (children.some(pid => statOf(pid)?.parent === runc)) return
@@ -183,18 +205,20 @@ class OutputEnd {
     return () => clearInterval(timer)
   }
 
-  #write (path: string, inode: number): void {
+  #write(path: string, inode: number): void {
     try {
       const pipe = openSync(path, constants.O_WRONLY)
       if (fstatSync(pipe).ino === inode)
         spawn('sh', ['-c', MARKER, this.#mark], { stdio: ['ignore', pipe, 'ignore'] }).on('error', () => {})
       closeSync(pipe)
-    } catch { /* runc has closed it meanwhile. */ }
+    } catch {
+      /* runc has closed it meanwhile. */
+    }
   }
 }
 
 /** Paths of the pipes that a process has made and only reads, by inode. */
-function outputPipes (pid: number): ReadonlyMap<number, string> {
+function outputPipes(pid: number): ReadonlyMap<number, string> {
   try {
     const pipes = readdirSync(`/proc/${pid}/fd`).flatMap(number => {
       const path = `/proc/${pid}/fd/${number}`
@@ -204,5 +228,7 @@ function outputPipes (pid: number): ReadonlyMap<number, string> {
     })
     const others = new Set(pipes.filter(({ isOutput }) => !isOutput).map(({ inode }) => inode))
     return new Map(pipes.filter(({ inode }) => !others.has(inode)).map(({ inode, path }) => [inode, path]))
-  } catch { return new Map() } // The process has closed a file, or has ended.
+  } catch {
+    return new Map()
+  } // The process has closed a file, or has ended.
 }

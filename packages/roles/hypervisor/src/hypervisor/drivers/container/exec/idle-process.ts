@@ -12,7 +12,7 @@ import type { IdleProcess } from '../spec/runtime-config.ts'
 /** `/dev` is a new tmpfs, so this hides nothing of the image, and leaves nothing on its disk. */
 const INSIDE = '/dev/.hivemind'
 
-export async function copyIdleProcess (place: GuestPlace): Promise<IdleProcess> {
+export async function copyIdleProcess(place: GuestPlace): Promise<IdleProcess> {
   // Ubuntu's `sleep` is that of uutils, which refuses to start through the loader.
   const sleep = findProgram('gnusleep') ?? findProgram('sleep') ?? '/bin/sleep'
   const libraries = (await run('ldd', [sleep])).stdout.match(/\/\S+(?= \(0x)/g) ?? []

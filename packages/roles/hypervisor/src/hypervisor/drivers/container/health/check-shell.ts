@@ -41,7 +41,7 @@ export class CheckShell {
   /** Null while no check runs. */
   #answer: ((code: number | null) => void) | null = null
 
-  private constructor (place: Place, input: number, output: number) {
+  private constructor(place: Place, input: number, output: number) {
     this.#place = place
     this.#input = new Socket({ fd: input, readable: false }).unref()
     this.#output = new Socket({ fd: output, writable: false }).unref().on('data', chunk => this.#receive(String(chunk)))
@@ -49,7 +49,7 @@ export class CheckShell {
   }
 
   /** This uses named pipes. Node's usual sockets would show the container the network namespace of the node. */
-  static async start (place: Place): Promise<CheckShell> {
+  static async start(place: Place): Promise<CheckShell> {
     const env = { PATH: process.env['PATH'], RUNC_PROCESS: processOf(place, { command: SHELL }) }
     const paths = [join(bundleOf(place), 'check-shell.in'), join(bundleOf(place), 'check-shell.out')] as const
     for (const path of paths) rmSync(path, { force: true })
@@ -57,22 +57,33 @@ export class CheckShell {
     const [input, output] = [openPipe(paths[0]), openPipe(paths[1])]
     const id = containerIdOf(place)
     const options = [
-      '--api-version=1', '--exec', `--cid=${id}`, `--cuuid=${id}`, pidOption(place), '--log-path=none:',
-      `--runtime=${findProgram('runc')}`, '--runtime-opt=--preserve-fds=2',
+      '--api-version=1',
+      '--exec',
+      `--cid=${id}`,
+      `--cuuid=${id}`,
+      pidOption(place),
+      '--log-path=none:',
+      `--runtime=${findProgram('runc')}`,
+      '--runtime-opt=--preserve-fds=2',
       ...runcOptions(place).map(option => `--runtime-arg=${option}`)
     ]
     const shell = new CheckShell(place, input.writing, output.reading)
     try {
       // Roles run at a low priority, which `nice` undoes for the shell.
       spawn('nice', ['-n', String(-getPriority()), 'sh', '-c', CONMON, 'sh', ...options], {
-        env, cwd: bundleOf(place), detached: true, stdio: ['ignore', 'ignore', 'ignore', input.reading, output.writing]
+        env,
+        cwd: bundleOf(place),
+        detached: true,
+        stdio: ['ignore', 'ignore', 'ignore', input.reading, output.writing]
       }).on('error', () => shell.close())
-    } finally { for (const end of [input.reading, output.writing]) closeSync(end) }
+    } finally {
+      for (const end of [input.reading, output.writing]) closeSync(end)
+    }
     return shell
   }
 
   /** Run one check at a time. @returns its exit code; null if the shell has ended, or the image has no shell */
-  async run (command: readonly string[]): Promise<number | null> {
+  async run(command: readonly string[]): Promise<number | null> {
     // A shell that answers without reading would let its input pile up here.
     if (this.#input.destroyed || this.#input.writableLength > 0) return null
     return await new Promise(resolve => {
@@ -82,17 +93,17 @@ export class CheckShell {
   }
 
   /** Kill the running check. The shell reaps it, finds its pipes closed, and ends. */
-  kill (): void {
+  kill(): void {
     void killCheck(this.#place).catch(() => {}) // The shell has not begun.
     this.close()
   }
 
-  close (): void {
+  close(): void {
     for (const end of [this.#input, this.#output]) end.destroy()
     this.#answer?.(null)
   }
 
-  #receive (text: string): void {
+  #receive(text: string): void {
     if (this.#answer === null || !/^\d{1,3}\n$/.test(text)) return this.kill()
     this.#answer(Number(text))
     this.#answer = null
@@ -103,7 +114,7 @@ export class CheckShell {
  * Kills children before their parents, so that each is reaped by its own. An orphan would go to the first process of
  * the container, and PostgreSQL drops all connections when any child dies of a signal.
  */
-async function killCheck (place: Place): Promise<void> {
+async function killCheck(place: Place): Promise<void> {
   const shell = Number(readFileSync(pidFileOf(place), 'utf8'))
   // Another process may get the shell's pid.
   const isThere = (): boolean => commandLineOf(statOf(shell)?.parent ?? 0).includes(pidOption(place))
@@ -117,7 +128,7 @@ async function killCheck (place: Place): Promise<void> {
 }
 
 /** Opens both ends of a named pipe, and removes its name. */
-function openPipe (path: string): { readonly reading: number, readonly writing: number } {
+function openPipe(path: string): { readonly reading: number; readonly writing: number } {
   const both = openSync(path, constants.O_RDWR) // Without it, opening either end would wait for the other one.
   try {
     return { reading: openSync(path, constants.O_RDONLY), writing: openSync(path, constants.O_WRONLY) }

@@ -12,7 +12,15 @@ import { failedCheckOf } from '../output.ts'
 import { type Check, type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { CheckShell } from './check-shell.ts'
 import {
-  afterCheck, type Health, isRoutine, newRound, nextCheckMs, postponeIfEarly, type Round, roundAfterCheck, STARTING,
+  afterCheck,
+  type Health,
+  isRoutine,
+  newRound,
+  nextCheckMs,
+  postponeIfEarly,
+  type Round,
+  roundAfterCheck,
+  STARTING,
   type Stage
 } from './rules.ts'
 import { stageOf, takesConnections } from './stage.ts'
@@ -41,7 +49,10 @@ interface Watched {
 /**
  * `failure` is empty if the check has passed. Viewers can read it, so it never quotes the output, which may be secret.
  */
-interface Result { readonly failure: string, readonly output: string }
+interface Result {
+  readonly failure: string
+  readonly output: string
+}
 
 export class HealthChecks {
   readonly #watched = new Map<string, Watched>()
@@ -52,7 +63,7 @@ export class HealthChecks {
    * @param roundName - the round of tests that the deployer asks for
    * @returns what is known so far about a container that runs
    */
-  poll (place: Place, run: RunRecord, roundName?: string): Pick<Process, 'problem' | 'program'> {
+  poll(place: Place, run: RunRecord, roundName?: string): Pick<Process, 'problem' | 'program'> {
     const { check, startedAt, health: noted, wasHealthy = false, isAsked } = run
     if (check === undefined) return {}
     let watched = this.#watched.get(place.directory)
@@ -71,17 +82,22 @@ export class HealthChecks {
       this.#watched.set(place.directory, watched)
     }
     if (watched.round?.name !== roundName) watched.round = roundName === undefined ? undefined : newRound(roundName)
-    const { zeroMs, isChecking, round, health: { state, failure } } = watched
+    const {
+      zeroMs,
+      isChecking,
+      round,
+      health: { state, failure }
+    } = watched
     const nextMs = nextCheckMs(watched.health, round)
     if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, run, watched)
     const problem = `its health check fails${failure && `: ${failure}`}`
     const lastCheck = round !== undefined && round.checks > 0 && { round: round.name, problem: round.failure }
-    const program = { health: state, ...watched.wasHealthy && { wasHealthy: true }, ...lastCheck && { lastCheck } }
-    return { program, ...state === 'unhealthy' && { problem } }
+    const program = { health: state, ...(watched.wasHealthy && { wasHealthy: true }), ...(lastCheck && { lastCheck }) }
+    return { program, ...(state === 'unhealthy' && { problem }) }
   }
 
   /** Time until a check is due, or may have ended; undefined if there is no hurry. */
-  nextLookMs ({ directory }: Place): number | undefined {
+  nextLookMs({ directory }: Place): number | undefined {
     const watched = this.#watched.get(directory)
     if (watched === undefined) return undefined
     if (watched.isChecking && watched.round === undefined && isRoutine(watched.health, watched.check)) return undefined
@@ -90,20 +106,20 @@ export class HealthChecks {
   }
 
   /** @returns a test of whether a check has ended since `poll` reported that state */
-  watchResult ({ directory }: Place, state: Health['state'] | undefined): () => boolean {
+  watchResult({ directory }: Place, state: Health['state'] | undefined): () => boolean {
     const watched = this.#watched.get(directory)
     const wasChecking = watched?.isChecking
     return () => watched?.isChecking !== wasChecking || watched?.health.state !== state
   }
 
   /** Stop watching a container that has ended. */
-  forget ({ directory }: Place): void {
+  forget({ directory }: Place): void {
     const shell = this.#watched.get(directory)?.shell
     if (shell instanceof CheckShell) shell.close()
     this.#watched.delete(directory)
   }
 
-  async #check (place: Place, { pid, ports }: RunRecord, watched: Watched): Promise<void> {
+  async #check(place: Place, { pid, ports }: RunRecord, watched: Watched): Promise<void> {
     const { check, round } = watched
     const isExtra = performance.now() - watched.zeroMs < watched.health.nextMs
     const findStage = (): Stage =>
@@ -115,8 +131,10 @@ export class HealthChecks {
       return
     }
     watched.isChecking = true
-    const { failure, output } = await runCheck(place, watched)
-      .catch((error: Error) => ({ failure: error.message, output: '' }))
+    const { failure, output } = await runCheck(place, watched).catch((error: Error) => ({
+      failure: error.message,
+      output: ''
+    }))
     // A temporary server may have begun or ended during the check.
     const isInitializing = failure === '' && [stage, findStage()].includes('initializing')
     const atMs = performance.now() - watched.zeroMs
@@ -126,19 +144,27 @@ export class HealthChecks {
     watched.wasHealthy ||= watched.health.state === 'healthy'
     watched.isChecking = false
     // Save the state, so that a healthy container is not `starting` again after a restart of the role.
-    const [record, { health: { state }, wasHealthy }] = [readRun(place), watched]
+    const [
+      record,
+      {
+        health: { state },
+        wasHealthy
+      }
+    ] = [readRun(place), watched]
     if (record?.startedAt !== watched.startedAt) return
     try {
       // A check that dies with its stopping container must not replace the output that says why it was stopped.
       if (state === 'unhealthy' && !record.isAsked) replaceFileSync(failedCheckOf(place), output, { durable: false })
       if (record.health === state) return
       const isServer = state === 'healthy' && record.restartsServer === true && takesConnections(pid)
-      writeRun(place, { ...record, health: state, wasHealthy, ...isServer && { isServer } })
-    } catch { /* The disk is full; the next check tries again. */ }
+      writeRun(place, { ...record, health: state, wasHealthy, ...(isServer && { isServer }) })
+    } catch {
+      /* The disk is full; the next check tries again. */
+    }
   }
 }
 
-async function readTruncated (stream: Readable): Promise<string> {
+async function readTruncated(stream: Readable): Promise<string> {
   let kept = Buffer.alloc(0)
   for await (const chunk of stream) {
     if (kept.length < OUTPUT_BYTES_MAX) kept = Buffer.concat([kept, chunk as Buffer])
@@ -147,13 +173,13 @@ async function readTruncated (stream: Readable): Promise<string> {
   return kept.toString('utf8', 0, OUTPUT_BYTES_MAX).trimEnd()
 }
 
-async function runCheck (place: Place, watched: Watched): Promise<Result> {
+async function runCheck(place: Place, watched: Watched): Promise<Result> {
   const failure = isRoutine(watched.health, watched.check) ? await runInShell(place, watched) : null
   return failure === null ? await runWithRunc(place, watched.check) : { failure, output: '' }
 }
 
 /** @returns why the check has failed; empty if it has passed; null if the shell has no answer */
-async function runInShell (place: Place, watched: Watched): Promise<string | null> {
+async function runInShell(place: Place, watched: Watched): Promise<string | null> {
   const isNew = watched.shell === 'none'
   if (isNew) watched.shell = await CheckShell.start(place).catch(() => 'unfit' as const)
   const { shell, check } = watched
@@ -165,12 +191,21 @@ async function runInShell (place: Place, watched: Watched): Promise<string | nul
   return lateness || (code === null ? null : failureOf(code))
 }
 
-async function runWithRunc (place: Place, check: Check): Promise<Result> {
+async function runWithRunc(place: Place, check: Check): Promise<Result> {
   const program = execute(place, { command: check.command })
   program.stdin.end()
   const ended = Promise.all([program.exit, readTruncated(program.stdout), readTruncated(program.stderr)])
-  const { result: [code, ...texts], lateness } = await inTime(ended, check, program)
-  return { failure: lateness || failureOf(code), output: texts.filter(Boolean).map(text => `${text}\n`).join('') }
+  const {
+    result: [code, ...texts],
+    lateness
+  } = await inTime(ended, check, program)
+  return {
+    failure: lateness || failureOf(code),
+    output: texts
+      .filter(Boolean)
+      .map(text => `${text}\n`)
+      .join('')
+  }
 }
 
 /** What a POSIX shell means by these codes. Problems omit the output of a check, because it may hold secrets. */
@@ -180,7 +215,7 @@ export const failureOf = (code: number): string =>
   code === 0 ? '' : `it has ended with exit code ${code}${SHELL_CODES[code] ?? ''}`
 
 /** Kills the program when the check's time is over. `lateness` then says so, and is otherwise empty. */
-async function inTime<Value> (ended: Promise<Value>, { timeoutMs }: Check, program: { kill: () => void }) {
+async function inTime<Value>(ended: Promise<Value>, { timeoutMs }: Check, program: { kill: () => void }) {
   let lateness = ''
   const timer = setTimeout(() => {
     lateness = `it did not end in ${timeoutMs / 1_000} s`

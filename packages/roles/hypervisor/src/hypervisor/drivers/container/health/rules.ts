@@ -20,23 +20,28 @@ const DAY_MS = 86_400_000
 const DEFAULTS: Check = { command: [], intervalMs: 30_000, timeoutMs: 30_000, retries: 3, startMs: 0 }
 
 /** Merge the guest's check with that of its image, whose numbers are untrusted. @returns undefined for no check */
-export function effectiveCheck (own: HealthCheck = {}, image: Check | null = null): Check | undefined {
+export function effectiveCheck(own: HealthCheck = {}, image: Check | null = null): Check | undefined {
   const { intervalMs, timeoutMs, startMs, ...rest } = image ?? DEFAULTS
   const { command = rest.command, retries = rest.retries } = own
   const msOf = (seconds: number | undefined, ms: number): number =>
     Math.min(DAY_MS, seconds === undefined ? ms : seconds * 1_000)
-  return command.length === 0 ? undefined : {
-    command, retries, intervalMs: Math.max(INTERVAL_MS_MIN, msOf(own.intervalSeconds, intervalMs)),
-    timeoutMs: msOf(own.timeoutSeconds, timeoutMs), startMs: msOf(own.startSeconds, startMs)
-  }
+  return command.length === 0
+    ? undefined
+    : {
+        command,
+        retries,
+        intervalMs: Math.max(INTERVAL_MS_MIN, msOf(own.intervalSeconds, intervalMs)),
+        timeoutMs: msOf(own.timeoutSeconds, timeoutMs),
+        startMs: msOf(own.startSeconds, startMs)
+      }
 }
 
 /** The TCP ports that its image exposes, and those to which its routes and published ports lead. */
-export function servedPorts (exposed: readonly string[], vm: Pick<Declared, 'services' | 'ports'>): readonly number[] {
+export function servedPorts(exposed: readonly string[], vm: Pick<Declared, 'services' | 'ports'>): readonly number[] {
   const published = (vm.ports ?? []).map(({ target, protocol }) => ({ port: target, protocol }))
   return [
     ...exposed.filter(text => /^[1-9]\d{0,4}(\/tcp)?$/.test(text)).map(text => Number.parseInt(text, 10)),
-    ...[...vm.services ?? [], ...published].filter(({ protocol }) => protocol !== 'udp').map(({ port }) => port)
+    ...[...(vm.services ?? []), ...published].filter(({ protocol }) => protocol !== 'udp').map(({ port }) => port)
   ]
 }
 
@@ -71,14 +76,14 @@ export const isRoutine = ({ state, failures }: Health, { retries }: Check): bool
   state === 'healthy' && failures === 0 && retries > 1
 
 /** @returns when to look again, if it is too early for a check; otherwise null */
-export function postponeIfEarly (health: Health, { intervalMs }: Check, atMs: number, stage: Stage): Health | null {
+export function postponeIfEarly(health: Health, { intervalMs }: Check, atMs: number, stage: Stage): Health | null {
   const dueMs = health.checkedMs + intervalMs
   if (health.state !== 'starting' || stage === 'serving' || atMs >= dueMs) return null
   return { ...health, nextMs: Math.min(dueMs, atMs + STARTING_MS) }
 }
 
 /** @param failure - empty if the check has passed */
-export function afterCheck (
+export function afterCheck(
   health: Health,
   { intervalMs, retries, startMs }: Check,
   failure: string,
@@ -93,7 +98,11 @@ export function afterCheck (
   const failures = health.failures + (counts ? 1 : 0)
   const state = failures >= retries ? 'unhealthy' : health.state
   return {
-    state, failure, failures, countedMs: counts ? atMs : health.countedMs, checkedMs: atMs,
+    state,
+    failure,
+    failures,
+    countedMs: counts ? atMs : health.countedMs,
+    checkedMs: atMs,
     nextMs: atMs + (state === 'starting' ? STARTING_MS : intervalMs)
   }
 }
@@ -114,7 +123,9 @@ export interface Round {
 export const newRound = (name: string): Round => ({ name, checks: 0, failure: '', nextMs: 0 })
 
 export const roundAfterCheck = ({ name, checks }: Round, failure: string, atMs: number): Round => ({
-  name, failure, checks: checks + 1,
+  name,
+  failure,
+  checks: checks + 1,
   nextMs: failure === '' || checks + 1 >= ROUND.checksMax ? Infinity : atMs + ROUND.retryMs
 })
 

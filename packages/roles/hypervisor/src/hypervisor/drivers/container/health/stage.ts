@@ -25,18 +25,21 @@ interface Listener {
   readonly publicPort: number | undefined
 }
 
-const listenersOf = (pid: number): readonly Listener[] => [TCP, UNIX].flatMap(table => table.files
-  .flatMap(file => unlessGone(() => readHead(`/proc/${pid}/net/${file}`, TABLE_BYTES_MAX).split('\n')) ?? [])
-  .flatMap(line => {
-    const columns = line.trim().split(/ +/)
-    if (columns[table.column] !== table.listening) return []
-    return [{ name: `socket:[${columns[table.inode]}]`, publicPort: parseSockets(line, 'tcp')[0]?.port }]
-  }))
+const listenersOf = (pid: number): readonly Listener[] =>
+  [TCP, UNIX].flatMap(table =>
+    table.files
+      .flatMap(file => unlessGone(() => readHead(`/proc/${pid}/net/${file}`, TABLE_BYTES_MAX).split('\n')) ?? [])
+      .flatMap(line => {
+        const columns = line.trim().split(/ +/)
+        if (columns[table.column] !== table.listening) return []
+        return [{ name: `socket:[${columns[table.inode]}]`, publicPort: parseSockets(line, 'tcp')[0]?.port }]
+      })
+  )
 
 const targetOf = (link: string): string | undefined => unlessGone(() => readlinkSync(link))
 
 /** What the processes of a container have open. Its network namespace may also have the sockets of others. */
-function openFiles (main: number): { readonly files: ReadonlySet<string>, readonly isComplete: boolean } {
+function openFiles(main: number): { readonly files: ReadonlySet<string>; readonly isComplete: boolean } {
   const namespace = targetOf(`/proc/${main}/ns/pid`)
   const files: string[] = []
   for (const pid of processIds()) {
@@ -47,7 +50,7 @@ function openFiles (main: number): { readonly files: ReadonlySet<string>, readon
 }
 
 /** Whether the entry point's script still runs. Such a script ends by replacing itself with the real server. */
-function runsScript (pid: number): boolean {
+function runsScript(pid: number): boolean {
   const program = basename(commandLineOf(pid)[0] ?? '')
   return INIT.test(program) ? childrenOf([pid]).some(runsScript) : SHELL.test(program)
 }
@@ -56,7 +59,7 @@ function runsScript (pid: number): boolean {
  * @param pid - the container's main process
  * @param ports - the ports on which it may serve
  */
-export function stageOf (pid: number, ports: readonly number[]): Stage {
+export function stageOf(pid: number, ports: readonly number[]): Stage {
   const listeners = ports.length === 0 ? [] : listenersOf(pid)
   if (listeners.some(({ publicPort = 0 }) => ports.includes(publicPort))) return 'serving'
   if (listeners.length === 0 || !runsScript(pid)) return 'unknown'
@@ -67,7 +70,7 @@ export function stageOf (pid: number, ports: readonly number[]): Stage {
 }
 
 /** Whether the container with this main process listens on a TCP port that others can reach. */
-export function takesConnections (pid: number): boolean {
+export function takesConnections(pid: number): boolean {
   const listeners = listenersOf(pid).filter(({ publicPort }) => publicPort !== undefined)
   if (listeners.length === 0) return false
   const { files } = openFiles(pid)
@@ -75,12 +78,13 @@ export function takesConnections (pid: number): boolean {
 }
 
 /** Where the container with this main process listens for TCP, in a steady order. Empty if it has too many files. */
-export function endpointsOf (pid: number): readonly Endpoint[] {
+export function endpointsOf(pid: number): readonly Endpoint[] {
   const listeners = unlessGone(() => readListeners('tcp', pid, TABLE_BYTES_MAX)) ?? []
   if (listeners.length === 0) return []
   const { files, isComplete } = openFiles(pid)
   if (!isComplete) return []
   const own = listeners.filter(({ inode }) => files.has(`socket:[${inode}]`))
-  return [...new Map(own.map(({ host, port }) => [`${host} ${port}`, { host, port }])).values()]
-    .sort((one, other) => one.port - other.port || one.host.localeCompare(other.host))
+  return [...new Map(own.map(({ host, port }) => [`${host} ${port}`, { host, port }])).values()].sort(
+    (one, other) => one.port - other.port || one.host.localeCompare(other.host)
+  )
 }

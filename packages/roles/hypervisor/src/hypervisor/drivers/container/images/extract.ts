@@ -23,9 +23,17 @@ const WATCH_MS = 200
 const BLOCK = 512
 
 const OPTIONS = [
-  '--extract', '--numeric-owner', '--same-owner', '--preserve-permissions', '--delay-directory-restore',
+  '--extract',
+  '--numeric-owner',
+  '--same-owner',
+  '--preserve-permissions',
+  '--delay-directory-restore',
   // overlayfs obeys `trusted.*` attributes, so an image must not set them.
-  '--xattrs', '--xattrs-include=*', '--xattrs-exclude=trusted.*', '--verbose', '--quoting-style=literal'
+  '--xattrs',
+  '--xattrs-include=*',
+  '--xattrs-exclude=trusted.*',
+  '--verbose',
+  '--quoting-style=literal'
 ] as const
 
 /**
@@ -34,11 +42,11 @@ const OPTIONS = [
 export type Listed = ReadonlySet<string>
 
 /** @throws when it would fill the disk */
-export async function extractArchive (archive: string, to: string, signal: AbortSignal): Promise<void> {
+export async function extractArchive(archive: string, to: string, signal: AbortSignal): Promise<void> {
   await extract(readFrom(archive, signal), to, signal)
 }
 
-export async function extractLayer (layer: string, to: string, signal: AbortSignal): Promise<Listed> {
+export async function extractLayer(layer: string, to: string, signal: AbortSignal): Promise<Listed> {
   const by = await compressionOf(layer)
   const names = await extract(
     withEnd(by === null ? readFrom(layer, signal) : decompress(by, layer, signal)),
@@ -54,17 +62,17 @@ export async function extractLayer (layer: string, to: string, signal: AbortSign
 }
 
 /** `umoci insert` ends a layer with the last byte of its last file, which Docker accepts and GNU tar does not. */
-async function * withEnd (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
+async function* withEnd(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
   let bytes = 0
   for await (const chunk of chunks) {
     bytes += chunk.length
     yield chunk
   }
-  yield Buffer.alloc((BLOCK - bytes % BLOCK) % BLOCK + 2 * BLOCK)
+  yield Buffer.alloc(((BLOCK - (bytes % BLOCK)) % BLOCK) + 2 * BLOCK)
 }
 
 /** @returns the names of its entries, one in each line */
-async function extract (chunks: AsyncIterable<Buffer>, to: string, signal: AbortSignal): Promise<string> {
+async function extract(chunks: AsyncIterable<Buffer>, to: string, signal: AbortSignal): Promise<string> {
   mkdirSync(to)
   chmodSync(to, 0o755) // This can become the root of a container, so its mode must not depend on the agent's umask.
   const names = `${to}.names`
@@ -85,7 +93,7 @@ async function extract (chunks: AsyncIterable<Buffer>, to: string, signal: Abort
   }
 }
 
-function excessIn (directory: string, names: string): string | null {
+function excessIn(directory: string, names: string): string | null {
   const { bavail, bsize, files, ffree } = statfsSync(directory)
   if (bavail * bsize < FREE_MIN_BYTES || (files > 0 && ffree < FREE_MIN_FILES))
     return `the files of the image do not fit on the disk of ${directory}`
@@ -94,17 +102,24 @@ function excessIn (directory: string, names: string): string | null {
 }
 
 /** This waits for tar even after an abort, because tar writes to the directory until it has ended. */
-async function runTar (args: readonly string[], input: AsyncIterable<Buffer>, signals: AbortSignal[]): Promise<void> {
+async function runTar(args: readonly string[], input: AsyncIterable<Buffer>, signals: AbortSignal[]): Promise<void> {
   const signal = AbortSignal.any(signals)
   signal.throwIfAborted()
   const tar = spawn('tar', [...args, '--file=-'], { stdio: ['pipe', 'ignore', 'pipe'] })
-  const kill = (): void => { tar.kill('SIGKILL') }
+  const kill = (): void => {
+    tar.kill('SIGKILL')
+  }
   signal.addEventListener('abort', kill)
   let stderr = ''
-  tar.stderr.setEncoding('utf8').on('data', (text: string) => { stderr = lastLines(stderr + text) })
+  tar.stderr.setEncoding('utf8').on('data', (text: string) => {
+    stderr = lastLines(stderr + text)
+  })
   // tar reads nothing behind the end of the archive, so a closed pipe is no failure.
-  const fed = pipeline(input, tar.stdin).then(() => null, (error: NodeJS.ErrnoException) =>
-    error.code === 'EPIPE' || error.code === 'ERR_STREAM_PREMATURE_CLOSE' ? null : error)
+  const fed = pipeline(input, tar.stdin).then(
+    () => null,
+    (error: NodeJS.ErrnoException) =>
+      error.code === 'EPIPE' || error.code === 'ERR_STREAM_PREMATURE_CLOSE' ? null : error
+  )
   const [code] = await once(tar, 'close').finally(() => signal.removeEventListener('abort', kill))
   signal.throwIfAborted()
   const failure = await fed

@@ -17,11 +17,11 @@ export const FILES = 'files'
 const witnessOf = (unpacked: string): string => join(unpacked, 'witness', 'present')
 const isMissing = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) === undefined
 
-export const isIntact = (unpacked: string): boolean => !isMissing(join(unpacked, FILES)) &&
-  (!isMissing(witnessOf(unpacked)) || isMissing(dirname(witnessOf(unpacked))))
+export const isIntact = (unpacked: string): boolean =>
+  !isMissing(join(unpacked, FILES)) && (!isMissing(witnessOf(unpacked)) || isMissing(dirname(witnessOf(unpacked))))
 
 /** Sync a complete directory and give it its name, in place of a damaged one. */
-export async function finishUnpacking (partial: string, unpacked: string): Promise<void> {
+export async function finishUnpacking(partial: string, unpacked: string): Promise<void> {
   mkdirSync(dirname(witnessOf(partial)))
   replaceFileSync(witnessOf(partial), 'Without this file, the image is unpacked again.\n', { durable: false })
   await run('sync', ['--file-system', partial])
@@ -40,9 +40,12 @@ export const recordLower = (place: Place, lower: readonly string[]): void =>
   writeFileSync(listOf(place), JSON.stringify(lower.map(path => ({ path, inode: statSync(path).ino }))))
 
 /** A directory under a running container that was emptied or replaced; undefined if none is known. */
-export function damagedLower (place: Place): string | undefined {
+export function damagedLower(place: Place): string | undefined {
   try {
-    return lowerList.parse(JSON.parse(readFileSync(listOf(place), 'utf8')))
+    return lowerList
+      .parse(JSON.parse(readFileSync(listOf(place), 'utf8')))
       .find(({ path, inode }) => !isIntact(dirname(path)) || statSync(path).ino !== inode)?.path
-  } catch { return undefined }
+  } catch {
+    return undefined
+  }
 }

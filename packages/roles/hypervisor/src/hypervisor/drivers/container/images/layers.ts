@@ -16,7 +16,7 @@ export const WHITEOUT = '.wh.'
 export const OPAQUE = '.wh..wh..opq'
 
 /** @param from - is empty, or gone, afterwards */
-export async function addLayer (from: Path, to: Path, listed: Listed, path = '/'): Promise<void> {
+export async function addLayer(from: Path, to: Path, listed: Listed, path = '/'): Promise<void> {
   await pause() // A layer can have 100,000 files, and the agent ends a role that is silent for long.
   const attributes = lstatSync(from)
   const names = namesIn(from)
@@ -32,7 +32,7 @@ export async function addLayer (from: Path, to: Path, listed: Listed, path = '/'
 }
 
 /** A new directory is moved as a whole, so that it keeps its ACLs and extended attributes. */
-async function addFile (from: Path, to: Path, listed: Listed, path: string): Promise<void> {
+async function addFile(from: Path, to: Path, listed: Listed, path: string): Promise<void> {
   const below = lstatSync(to, { throwIfNoEntry: false })
   const isDirectory = lstatSync(from).isDirectory()
   if (isDirectory && below?.isDirectory() === true) return await addLayer(from, to, listed, path)
@@ -45,7 +45,7 @@ async function addFile (from: Path, to: Path, listed: Listed, path: string): Pro
  * Remove whiteouts, which have nothing to hide in a new directory. Also correct the mode of directories without an
  * entry in the archive, which has come from the agent's umask.
  */
-async function tidyNewDirectory (directory: Path, listed: Listed, path: string): Promise<void> {
+async function tidyNewDirectory(directory: Path, listed: Listed, path: string): Promise<void> {
   await pause()
   if (!listed.has(path)) chmodSync(directory, 0o755)
   for (const name of namesIn(directory)) {
@@ -55,7 +55,7 @@ async function tidyNewDirectory (directory: Path, listed: Listed, path: string):
   }
 }
 
-export function copyAttributes ({ uid, gid, mode, atime, mtime }: Stats, to: Path): void {
+export function copyAttributes({ uid, gid, mode, atime, mtime }: Stats, to: Path): void {
   chownSync(to, uid, gid)
   chmodSync(to, mode & 0o7777) // The mode comes second, because chown clears setuid bits.
   utimesSync(to, atime, mtime)

@@ -26,13 +26,16 @@ const pending = new Map<string, Promise<void>>()
  *
  * @returns the directories, the highest first
  */
-export async function stackLayers (layers: readonly ImageLayer[], signal: AbortSignal): Promise<readonly string[]> {
+export async function stackLayers(layers: readonly ImageLayer[], signal: AbortSignal): Promise<readonly string[]> {
   const stack: string[] = []
   for (const layer of layers) {
     const { unpacked } = layer
     while (pending.has(unpacked)) await pending.get(unpacked)?.catch(() => {})
     if (!isIntact(unpacked)) {
-      pending.set(unpacked, unpackLayer(layer, stack, signal).finally(() => pending.delete(unpacked)))
+      pending.set(
+        unpacked,
+        unpackLayer(layer, stack, signal).finally(() => pending.delete(unpacked))
+      )
       await pending.get(unpacked)
     }
     stack.unshift(join(unpacked, FILES))
@@ -41,8 +44,10 @@ export async function stackLayers (layers: readonly ImageLayer[], signal: AbortS
 }
 
 /** The directory gets its name only when it is complete and synced. */
-async function unpackLayer (
-  { path, unpacked }: ImageLayer, below: readonly string[], signal: AbortSignal
+async function unpackLayer(
+  { path, unpacked }: ImageLayer,
+  below: readonly string[],
+  signal: AbortSignal
 ): Promise<void> {
   const partial = `${unpacked}.new`
   await removeTree(partial)
@@ -58,7 +63,11 @@ async function unpackLayer (
   }
 }
 
-interface Extracted { readonly root: string, readonly listed: Listed, readonly whiteout: string }
+interface Extracted {
+  readonly root: string
+  readonly listed: Listed
+  readonly whiteout: string
+}
 
 /**
  * Turn the whiteouts of OCI in a directory into those of an overlay. Only names that were read from the disk are
@@ -67,14 +76,17 @@ interface Extracted { readonly root: string, readonly listed: Listed, readonly w
  * @param below - the same directory in the lower layers that show through, the highest one first
  * @param isHiding - whether a directory above hides all that lower layers have
  */
-async function adaptToOverlay (
-  layer: Extracted, path: string, below: readonly Path[], isHiding: boolean
+async function adaptToOverlay(
+  layer: Extracted,
+  path: string,
+  below: readonly Path[],
+  isHiding: boolean
 ): Promise<void> {
   await pause() // A layer can have 100,000 directories, and the agent ends a role that is silent for long.
   const directory = pathIn(layer.root, path)
   const isListed = layer.listed.has(path)
   if (!isListed) chmodSync(directory, 0o755)
-  const attributes = lstatSync(isListed || isHiding ? directory : below[0] ?? directory)
+  const attributes = lstatSync(isListed || isHiding ? directory : (below[0] ?? directory))
   const entries = readdirSync(directory, { withFileTypes: true, encoding: NAME_ENCODING })
   const names = new Set(entries.map(({ name }) => name))
   const isHidden = (name: string): boolean => isHiding || names.has(OPAQUE) || names.has(WHITEOUT + name)
@@ -94,7 +106,7 @@ async function adaptToOverlay (
 }
 
 /** An overlay merges directories of the same name, down to the first layer that has something else there. */
-function directoriesIn (layers: readonly Path[], name: string): readonly Path[] {
+function directoriesIn(layers: readonly Path[], name: string): readonly Path[] {
   const found: Path[] = []
   for (const path of layers.map(layer => pathIn(layer, name))) {
     const isDirectory = lstatSync(path, { throwIfNoEntry: false })?.isDirectory()
@@ -105,11 +117,13 @@ function directoriesIn (layers: readonly Path[], name: string): readonly Path[] 
 }
 
 /** Node cannot make devices, so whiteouts are hard links to one device. A new one is made at the limit of links. */
-function addWhiteout (path: Path, whiteout: string): void {
+function addWhiteout(path: Path, whiteout: string): void {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return
   try {
     if (!existsSync(whiteout)) runSync('mknod', [whiteout, 'c', '0', '0'])
     if (lstatSync(whiteout).nlink < LINKS_MAX) linkSync(whiteout, path)
     else renameSync(whiteout, path)
-  } catch (error) { throw new NoWhiteoutsError((error as Error).message) }
+  } catch (error) {
+    throw new NoWhiteoutsError((error as Error).message)
+  }
 }

@@ -32,12 +32,16 @@ interface Landing {
  * @returns the mounts in the order in which runc must make them
  * @throws when a mount would become the root or hide a directory, or a link leads it into a file system of the kernel
  */
-export function resolveMounts (root: string, mounts: readonly Mount[]): readonly Mount[] {
+export function resolveMounts(root: string, mounts: readonly Mount[]): readonly Mount[] {
   const ahead = [...mounts]
   const landed: Landing[] = []
   let movesLeft = 2 * mounts.length
   for (let mount = ahead.shift(); mount !== undefined; mount = ahead.shift()) {
-    const landing = landingOf(root, mount, landed.map(({ resolved }) => resolved))
+    const landing = landingOf(
+      root,
+      mount,
+      landed.map(({ resolved }) => resolved)
+    )
     const { destination } = landing.resolved
     const covered = landed.findIndex(({ passed }) => passed.some(path => isBelow(destination, path)))
     if (covered === -1 || isOfKernel(destination)) landed.push(landing)
@@ -48,7 +52,7 @@ export function resolveMounts (root: string, mounts: readonly Mount[]): readonly
   return landed.map(({ resolved }) => resolved)
 }
 
-function landingOf (root: string, asked: Mount, earlier: readonly Mount[]): Landing {
+function landingOf(root: string, asked: Mount, earlier: readonly Mount[]): Landing {
   const passed = new Set<string>()
   const destination = resolveLinks(asked.destination, path => {
     passed.add(path)
@@ -62,8 +66,14 @@ function landingOf (root: string, asked: Mount, earlier: readonly Mount[]): Land
 }
 
 /** No order helps two mounts at one place, or one below `/dev`. A hidden volume would never get what is written. */
-function refuseHiddenDirectories (landed: readonly Landing[]): void {
-  for (const [index, { asked, resolved: { type, source, destination } }] of landed.entries()) {
+function refuseHiddenDirectories(landed: readonly Landing[]): void {
+  for (const [
+    index,
+    {
+      asked,
+      resolved: { type, source, destination }
+    }
+  ] of landed.entries()) {
     const top = landed.slice(index + 1).findLast(({ resolved }) => isWithin(resolved.destination, destination))
     if (top !== undefined && type === 'bind' && top.asked.source !== source && statSync(source).isDirectory())
       throw refusal(asked, `the mount at ${top.asked.destination} would hide`)
@@ -71,17 +81,19 @@ function refuseHiddenDirectories (landed: readonly Landing[]): void {
 }
 
 const refusal = ({ destination }: Mount, reason: string): Error =>
-  new Error(`nothing can be mounted at ${destination}, which ${reason}; ` +
-    'choose another path, or remove the link from the image or volume')
+  new Error(
+    `nothing can be mounted at ${destination}, which ${reason}; ` +
+      'choose another path, or remove the link from the image or volume'
+  )
 
 /** Many images link their log files to `/dev/stdout`. A file mounted there is harmless if `/dev` hides it later. */
-function isReserved (path: string, earlier: readonly Mount[]): boolean {
+function isReserved(path: string, earlier: readonly Mount[]): boolean {
   if (path.startsWith('/dev/')) return earlier.some(({ destination }) => destination === '/dev')
   return isOfKernel(path)
 }
 
 /** The target of the link that is at a path once these mounts are made. Only a bind mount brings a user's files. */
-function linkAmong (root: string, mounts: readonly Mount[], path: string): string | null {
+function linkAmong(root: string, mounts: readonly Mount[], path: string): string | null {
   const top = mounts.findLast(({ destination }) => isWithin(destination, path))
   if (top === undefined) return linkAt(join(root, path))
   if (top.type !== 'bind' || top.destination === path) return null

@@ -17,7 +17,7 @@ import { ROOT_FILE } from './volumes.ts'
 const FULL_PERCENT = 98
 
 /** @returns what to add to the status of a container that runs */
-export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'problemCode' | 'sizeMiB'> {
+export function fullDisk(place: GuestPlace): Pick<Process, 'problem' | 'problemCode' | 'sizeMiB'> {
   if (!existsSync(rootOf(place))) return {}
   const { vm } = place
   const { usedPercent, isByInodes } = fillAt(rootOf(place))
@@ -38,7 +38,7 @@ export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'problem
   return explain(place, `its disk is full; ${advice}`)
 }
 
-function sharedDiskProblem ({ grows }: Replica, file: string, usedPercent: number): string {
+function sharedDiskProblem({ grows }: Replica, file: string, usedPercent: number): string {
   if (usedPercent < (grows === true ? URGENT_PERCENT : FULL_PERCENT) || !existsSync(file)) return ''
   return grows === true
     ? floorProblem('its shared disk', file, { sizeMiB: sizeMiBOf(file), usedPercent })
@@ -46,8 +46,10 @@ function sharedDiskProblem ({ grows }: Replica, file: string, usedPercent: numbe
 }
 
 /** Add a lack of inodes, which `df` does not show by default, and the command for another disk. */
-function explain (
-  place: GuestPlace, problem: string, problemCode: ProblemCode = 'full-disk'
+function explain(
+  place: GuestPlace,
+  problem: string,
+  problemCode: ProblemCode = 'full-disk'
 ): Pick<Process, 'problem' | 'problemCode'> {
   if (problem === '') return {}
   const { vm } = place
@@ -59,9 +61,11 @@ function explain (
 }
 
 /** Add the cause and the remedy to a step that fails on a full disk. Linux may mount an overlay read-only there. */
-export const explainingFullDisk = (step: (guest: Guest) => Promise<void>) =>
-  async (guest: Guest): Promise<void> => await step(guest).catch((cause: Error) => {
-    const mayBeFull = /no space left|read-only file system/i.test(cause.message) && isMounted(rootOf(guest))
-    const { problem, problemCode } = mayBeFull ? fullDisk(guest) : {}
-    throw problemCode === undefined ? cause : new CodedError(problemCode, `${problem} (${cause.message})`, { cause })
-  })
+export const explainingFullDisk =
+  (step: (guest: Guest) => Promise<void>) =>
+  async (guest: Guest): Promise<void> =>
+    await step(guest).catch((cause: Error) => {
+      const mayBeFull = /no space left|read-only file system/i.test(cause.message) && isMounted(rootOf(guest))
+      const { problem, problemCode } = mayBeFull ? fullDisk(guest) : {}
+      throw problemCode === undefined ? cause : new CodedError(problemCode, `${problem} (${cause.message})`, { cause })
+    })

@@ -26,30 +26,38 @@ import { type ContainerFiles, lowerOf, mountOverlay, unmount } from './root.ts'
 import { mountChanges } from './volumes.ts'
 
 /** Do the slow preparations of a new replica while its predecessor still runs. */
-export async function prepareReplica (guest: Guest): Promise<void> {
+export async function prepareReplica(guest: Guest): Promise<void> {
   if (guest.filesImage !== undefined) await lowerOf(guest, guest.filesImage)
-  try { await mountChanges(guest) } finally { await unmount(guest) }
+  try {
+    await mountChanges(guest)
+  } finally {
+    await unmount(guest)
+  }
 }
 
 /** Call this only while the container is stopped, because its programs could turn a checked path into a link. */
-export async function mountProject (guest: Guest, { changes, isCopy }: ContainerFiles): Promise<readonly BindMount[]> {
-  const { filesImage, vm: { replica } } = guest
+export async function mountProject(guest: Guest, { changes, isCopy }: ContainerFiles): Promise<readonly BindMount[]> {
+  const {
+    filesImage,
+    vm: { replica }
+  } = guest
   if (filesImage === undefined || replica === undefined) return []
   const root = isCopy
     ? await projectCopy(guest, filesImage, join(changes, 'project'))
     : await projectOverlay(guest, filesImage, ownDirectory(changes, 'project'))
   return replica.files.map(({ source, path, readOnly }) => {
     const found = findInside(root, source)
-    if (found === null) throw new Error(`the files of its project have no ${source}, or that is a link that leaves them`)
+    if (found === null)
+      throw new Error(`the files of its project have no ${source}, or that is a link that leaves them`)
     return { source: found, path, readOnly }
   })
 }
 
-async function projectOverlay (guest: Guest, image: ImageFile, own: string): Promise<string> {
+async function projectOverlay(guest: Guest, image: ImageFile, own: string): Promise<string> {
   return await mountOverlay(guest, await lowerOf(guest, image), own, join(mountsOf(guest), 'project'))
 }
 
-async function projectCopy (guest: Guest, image: ImageFile, own: string): Promise<string> {
+async function projectCopy(guest: Guest, image: ImageFile, own: string): Promise<string> {
   if (exists('directory', own)) return own
   const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)
   await rm(`${own}.new`, { recursive: true, force: true })
@@ -69,8 +77,11 @@ export interface PrivateFiles {
 }
 
 /** @returns null for a guest without a secret */
-export async function mountPrivate (guest: Guest): Promise<PrivateFiles | null> {
-  const { secret, vm: { replica } } = guest
+export async function mountPrivate(guest: Guest): Promise<PrivateFiles | null> {
+  const {
+    secret,
+    vm: { replica }
+  } = guest
   if (secret === undefined) return null
   const { environment, secrets } = readPrivate(secret)
   const directory = join(mountsOf(guest), 'private')
@@ -90,8 +101,10 @@ export async function mountPrivate (guest: Guest): Promise<PrivateFiles | null> 
 }
 
 /** The parser's own error is dropped, because it could quote the secret. */
-function readPrivate (secret: string): PrivatePart {
-  try { return privatePart.parse(JSON.parse(secret)) } catch {
+function readPrivate(secret: string): PrivatePart {
+  try {
+    return privatePart.parse(JSON.parse(secret))
+  } catch {
     throw new Error('its secret is not the environment and files of a replica; apply its application again')
   }
 }
@@ -100,19 +113,21 @@ function readPrivate (secret: string): PrivatePart {
  * What the replica of a clone gets in place of its service's rights. A path of the node that can be neither overlaid
  * nor copied is left out.
  */
-export async function cloneRights (guest: Guest, { changes }: ContainerFiles): Promise<Rights> {
+export async function cloneRights(guest: Guest, { changes }: ContainerFiles): Promise<Rights> {
   const hostPaths: BindMount[] = []
   for (const [index, bind] of (guest.vm.replica?.rights?.hostPaths ?? []).entries()) {
     const name = `host-path-${index}`
     try {
       hostPaths.push({ ...bind, source: await viewOf(guest, bind.source, ownDirectory(changes, name), name) })
-    } catch (error) { guest.log('warn', `${guest.vm.name} runs without ${bind.source}: ${(error as Error).message}`) }
+    } catch (error) {
+      guest.log('warn', `${guest.vm.name} runs without ${bind.source}: ${(error as Error).message}`)
+    }
   }
   return { ...NO_RIGHTS, hostPaths }
 }
 
 /** Overlay a directory of the node, or copy a file. @param own - where the changes go, on the replica's disk */
-async function viewOf (guest: Guest, source: string, own: string, name: string): Promise<string> {
+async function viewOf(guest: Guest, source: string, own: string, name: string): Promise<string> {
   const [upper, file] = [ownDirectory(own, 'upper'), join(own, 'file')]
   const found = statSync(source, { throwIfNoEntry: false })
   if (found === undefined) return upper

@@ -34,7 +34,7 @@ export interface ContainerFiles {
   readonly lower: readonly string[]
 }
 
-export async function createDisk (guest: Guest): Promise<void> {
+export async function createDisk(guest: Guest): Promise<void> {
   const { image, signal } = guest
   if (image === null || image.format !== 'rootfs') {
     const found = image === null ? 'it has none' : `${guest.vm.image} is of format ${image.format}`
@@ -60,29 +60,32 @@ export async function createDisk (guest: Guest): Promise<void> {
 const trials = new Map<string, Promise<void>>()
 
 /** Containers that are made together share a trial that succeeds, because unmounting syncs the whole storage. */
-async function tryOverlay (guest: Guest, lower: readonly string[]): Promise<void> {
+async function tryOverlay(guest: Guest, lower: readonly string[]): Promise<void> {
   const key = [dirname(guest.disks), ...lower].join('\n')
-  const shared = trials.get(key)?.then(() => true, () => false)
-  if (shared !== undefined && await shared) return linkInBundle(guest, 'disk', diskOf(guest))
+  const shared = trials.get(key)?.then(
+    () => true,
+    () => false
+  )
+  if (shared !== undefined && (await shared)) return linkInBundle(guest, 'disk', diskOf(guest))
   const trial = mountOverlay(guest, lower, diskOf(guest)).then(async () => await unmount(guest))
   trials.set(key, trial)
   await trial.finally(() => trials.delete(key))
 }
 
-function linkInBundle (guest: Guest, name: string, target: string): void {
+function linkInBundle(guest: Guest, name: string, target: string): void {
   rmSync(join(bundleOf(guest), name), { force: true })
   symlinkSync(target, join(bundleOf(guest), name))
 }
 
 /** The configuration of the image that the container was made from. */
-export async function configOf (guest: Guest): Promise<ImageConfig> {
+export async function configOf(guest: Guest): Promise<ImageConfig> {
   const image = findOrigin(guest)
   return image.layers === undefined
     ? (await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).config
     : readImageConfig(image.config)
 }
 
-export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
+export async function mountFiles(guest: Guest): Promise<ContainerFiles> {
   const [image, config] = [findOrigin(guest), await configOf(guest)]
   await unmount(guest)
   const changes = await mountChanges(guest)
@@ -99,40 +102,52 @@ export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
  * @param root - its root directory
  * @returns null for a copy
  */
-export async function overlayOf (
-  guest: Guest, root: string
-): Promise<{ readonly upper: string, readonly lower: readonly string[] } | null> {
+export async function overlayOf(
+  guest: Guest,
+  root: string
+): Promise<{ readonly upper: string; readonly lower: readonly string[] } | null> {
   if (root !== join(bundleOf(guest), 'files')) return null
   return { upper: join(changesOf(guest), 'upper'), lower: await lowerOf(guest, findOrigin(guest)) }
 }
 
 /** The directories with the files of an image, the highest one first. */
-export async function lowerOf (guest: Guest, image: ImageFile): Promise<readonly string[]> {
+export async function lowerOf(guest: Guest, image: ImageFile): Promise<readonly string[]> {
   try {
     if (image.layers !== undefined) return await stackLayers(image.layers, guest.signal)
-  } catch (error) { if (!(error instanceof NoWhiteoutsError)) throw error }
+  } catch (error) {
+    if (!(error instanceof NoWhiteoutsError)) throw error
+  }
   return [(await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).files]
 }
 
 /** @throws when the container's changes were made on another image, and would make no sense on this one */
-function findOrigin (guest: Guest): ImageFile {
-  const { image, vm: { name } } = guest
+function findOrigin(guest: Guest): ImageFile {
+  const {
+    image,
+    vm: { name }
+  } = guest
   const sha256 = imageHashOf(diskOf(guest))
   if (image === null || image.sha256 !== sha256)
-    throw new Error(`its files belong to the image with SHA-256 ${sha256}, and not to ${image?.sha256 ?? 'none'}; ` +
-      `install it afresh: hivemind vm provision ${name}`)
+    throw new Error(
+      `its files belong to the image with SHA-256 ${sha256}, and not to ${image?.sha256 ?? 'none'}; ` +
+        `install it afresh: hivemind vm provision ${name}`
+    )
   return image
 }
 
 /** SHA-256 of the image that its files were made from; null if it has none. */
 export const imageHashOf = (disk: string): string | null => readOrigin(disk)?.sha256 ?? null
 
-function readOrigin (disk: string): z.output<typeof origin> | undefined {
-  try { return origin.safeParse(JSON.parse(readInside(disk, ORIGIN) ?? '')).data } catch { return undefined }
+function readOrigin(disk: string): z.output<typeof origin> | undefined {
+  try {
+    return origin.safeParse(JSON.parse(readInside(disk, ORIGIN) ?? '')).data
+  } catch {
+    return undefined
+  }
 }
 
 /** Images that the other guests of this node use. */
-export function imagesOfContainers ({ directory }: Pick<GuestPlace, 'directory'>): ReadonlySet<string> {
+export function imagesOfContainers({ directory }: Pick<GuestPlace, 'directory'>): ReadonlySet<string> {
   const others = readdirSync(dirname(directory)).filter(name => name !== basename(directory))
   const origins = others.map(name => readOrigin(join(bundleOf({ directory: join(dirname(directory), name) }), 'disk')))
   return new Set(origins.flatMap(one => [one?.sha256, one?.filesImage]).filter(sha256 => sha256 !== undefined))
@@ -144,8 +159,11 @@ export function imagesOfContainers ({ directory }: Pick<GuestPlace, 'directory'>
  *
  * @param changes - gets the directories `upper` and `work`
  */
-export async function mountOverlay (
-  guest: Guest, lower: readonly string[], changes: string, path = join(bundleOf(guest), 'files')
+export async function mountOverlay(
+  guest: Guest,
+  lower: readonly string[],
+  changes: string,
+  path = join(bundleOf(guest), 'files')
 ): Promise<string> {
   const bundle = bundleOf(guest)
   for (const name of ['upper', 'work']) ownDirectory(changes, name)
@@ -154,7 +172,8 @@ export async function mountOverlay (
   for (const [name, target] of Object.entries({ ...layers, disk: diskOf(guest), changes }))
     linkInBundle(guest, name, target)
   // Without redirects and indexes the changes can be copied to another disk.
-  const options = `lowerdir=${Object.keys(layers).join(':')},upperdir=changes/upper,workdir=changes/work,` +
+  const options =
+    `lowerdir=${Object.keys(layers).join(':')},upperdir=changes/upper,workdir=changes/work,` +
     'redirect_dir=off,index=off,metacopy=off'
   // Since util-linux 2.39, mount prefers a system call that takes 256 bytes for an option: about 30 layers.
   const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' }
@@ -165,7 +184,7 @@ export async function mountOverlay (
 }
 
 /** Unmount all that the container has mounted, which may be nothing. */
-export async function unmount (place: Pick<GuestPlace, 'directory'>): Promise<void> {
+export async function unmount(place: Pick<GuestPlace, 'directory'>): Promise<void> {
   const path = join(bundleOf(place), 'files')
   const isMounted = (): boolean => readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${escapeMount(path)} `)
   while (isMounted()) await run('umount', [path])

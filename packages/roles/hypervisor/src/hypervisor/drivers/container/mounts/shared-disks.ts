@@ -47,7 +47,7 @@ export const folderOf = (place: Place): string => join(rootOf(place), basename(p
 const prefixOf = (file: string): string => file.slice(0, file.lastIndexOf('_'))
 
 /** Like `sharedDiskOf`, but at the path that the storage has now. */
-function locateDisk (place: Pick<GuestPlace, 'directory' | 'disks'>): string | null {
+function locateDisk(place: Pick<GuestPlace, 'directory' | 'disks'>): string | null {
   const linked = sharedDiskOf(place)
   return linked === null ? null : join(dirname(place.disks), DIRECTORY, basename(linked))
 }
@@ -56,7 +56,7 @@ function locateDisk (place: Pick<GuestPlace, 'directory' | 'disks'>): string | n
 const linkedDisks = ({ directory, disks }: GuestPlace): readonly string[] =>
   readdirSync(dirname(directory)).flatMap(id => locateDisk({ directory: join(dirname(directory), id), disks }) ?? [])
 
-function linkDisk (place: Place, file: string): void {
+function linkDisk(place: Place, file: string): void {
   if (sharedDiskOf(place) === file) return
   const next = `${linkOf(place)}.new`
   rmSync(next, { force: true })
@@ -65,7 +65,7 @@ function linkDisk (place: Place, file: string): void {
 }
 
 /** Give a replica a disk, unless it has one. It must have no mounts, and may have that disk mounted afterwards. */
-export async function joinSharedDisk (place: GuestPlace, group: string): Promise<string> {
+export async function joinSharedDisk(place: GuestPlace, group: string): Promise<string> {
   const prefix = join(ownDirectory(dirname(place.disks), DIRECTORY), hash('sha256', group).slice(0, 32))
   const present = locateDisk(place)
   if (present !== null && exists('file', present)) {
@@ -83,8 +83,11 @@ export async function joinSharedDisk (place: GuestPlace, group: string): Promise
 }
 
 /** @returns a disk of the group that takes another replica; null if there is none */
-async function mountOpenDisk (place: GuestPlace, prefix: string): Promise<string | null> {
-  const disks = Map.groupBy(linkedDisks(place).filter(file => prefixOf(file) === prefix), file => file)
+async function mountOpenDisk(place: GuestPlace, prefix: string): Promise<string | null> {
+  const disks = Map.groupBy(
+    linkedDisks(place).filter(file => prefixOf(file) === prefix),
+    file => file
+  )
   for (const [file, { length: replicas }] of disks) {
     if (replicas >= SHARED_DISK_REPLICAS_MAX) continue
     if (await takesReplica(place, file).catch(() => false)) return file
@@ -94,10 +97,10 @@ async function mountOpenDisk (place: GuestPlace, prefix: string): Promise<string
 }
 
 /** @throws for a damaged disk, which the replicas that try to run on it report */
-async function takesReplica (place: GuestPlace, file: string): Promise<boolean> {
+async function takesReplica(place: GuestPlace, file: string): Promise<boolean> {
   if (!hasFirstSize(place, file)) return false
   // A replica that is installed afresh must not meet files that `removeFolder` has left.
-  return await mountWritable(place, file) && !existsSync(folderOf(place)) && isMostlyEmpty(place)
+  return (await mountWritable(place, file)) && !existsSync(folderOf(place)) && isMostlyEmpty(place)
 }
 
 const hasFirstSize = ({ vm }: GuestPlace, file: string): boolean =>
@@ -108,7 +111,7 @@ const isMostlyEmpty = (place: Place): boolean => fillAt(rootOf(place)).usedPerce
 const recentlyClosed = new Set<string>()
 
 /** What `placement` needs to count the free places on a replica's disk. Only a mounted disk can be measured. */
-export function sharedDiskStatus (place: GuestPlace, isMounted: boolean): Pick<Process, 'sharedDisk'> {
+export function sharedDiskStatus(place: GuestPlace, isMounted: boolean): Pick<Process, 'sharedDisk'> {
   const file = place.vm.replica?.diskGroup === undefined ? null : locateDisk(place)
   if (file === null) return {}
   const id = basename(file.slice(prefixOf(file).length + 1), '.ext4')
@@ -122,7 +125,7 @@ export function sharedDiskStatus (place: GuestPlace, isMounted: boolean): Pick<P
 }
 
 /** @returns false if the disk is missing or has become read-only */
-async function mountWritable (place: Place, file: string): Promise<boolean> {
+async function mountWritable(place: Place, file: string): Promise<boolean> {
   if (!exists('directory', dirname(file)) || !exists('file', file)) return false
   await withFileLock(file, async () => await mountAt(file, rootOf(place)))
   const device = deviceOf(file)
@@ -134,7 +137,7 @@ export const unmountDisk = async (place: Place, file: string): Promise<void> =>
   await withFileLock(file, async () => await unmountAt(rootOf(place)))
 
 /** Make the replica's folder on its mounted disk, unless it exists. */
-export function ensureFolder (place: Place): string {
+export function ensureFolder(place: Place): string {
   const upper = ownDirectory(rootOf(place), basename(place.directory), 'upper')
   // This is the mode of the container's root directory, which must not depend on the agent's umask. Once the
   // overlay has been mounted, the container may have chosen another mode.
@@ -143,7 +146,7 @@ export function ensureFolder (place: Place): string {
 }
 
 /** Delete a replica's folder, and the disk if no other replica has it. The replica must have no mounts. */
-export async function leaveSharedDisk (place: GuestPlace): Promise<void> {
+export async function leaveSharedDisk(place: GuestPlace): Promise<void> {
   const file = locateDisk(place)
   if (file === null) return
   await removeFolder(place, file)
@@ -154,17 +157,19 @@ export async function leaveSharedDisk (place: GuestPlace): Promise<void> {
   })
 }
 
-async function removeFolder (place: Place, file: string): Promise<void> {
+async function removeFolder(place: Place, file: string): Promise<void> {
   try {
     if (await mountWritable(place, file)) {
       await removeTree(folderOf(place))
       await syncFile(rootOf(place))
     }
-  } catch { /* Damaged or immutable files must not keep a replica from being replaced. They go with the disk. */ }
+  } catch {
+    /* Damaged or immutable files must not keep a replica from being replaced. They go with the disk. */
+  }
   await unmountDisk(place, file)
 }
 
-async function removeDisk (file: string): Promise<void> {
+async function removeDisk(file: string): Promise<void> {
   for (const path of [file, `${file}${PARTIAL_SUFFIX}`]) await rm(path, { force: true })
   await syncFile(dirname(file))
 }

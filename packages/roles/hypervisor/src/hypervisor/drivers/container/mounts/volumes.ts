@@ -36,7 +36,7 @@ export const volumePointOf = (place: Place, name: string): string => join(mounts
  * @param files - the root of the container, from which empty volumes are filled
  * @returns outer paths before inner ones
  */
-export async function mountVolumes (guest: Guest, files: string): Promise<readonly BindMount[]> {
+export async function mountVolumes(guest: Guest, files: string): Promise<readonly BindMount[]> {
   const binds: BindMount[] = []
   for (const { name, path, readOnly } of guest.vm.volumes ?? []) {
     const point = await mountVolume(guest, name, async point => await seedVolume(point, files, path, guest.signal))
@@ -49,8 +49,10 @@ export async function mountVolumes (guest: Guest, files: string): Promise<readon
  * @param prepare - runs while no other container mounts the volume
  * @returns where it is mounted
  */
-export async function mountVolume (
-  guest: Guest, name: string, prepare = async (_point: string): Promise<void> => {}
+export async function mountVolume(
+  guest: Guest,
+  name: string,
+  prepare = async (_point: string): Promise<void> => {}
 ): Promise<string> {
   const point = volumePointOf(guest, name)
   const volume = await awaitVolume(guest, name)
@@ -64,7 +66,7 @@ export async function mountVolume (
     if (!exists('directory', contentOf(point)))
       throw new Error(`the volume ${name} has lost the directory of its files${advice ? `; ${advice}` : ''}`)
     await prepare(point).catch(async (error: Error) => {
-      if (!/no space left/i.test(error.message) || !await enlargeSmall(volume)) throw error
+      if (!/no space left/i.test(error.message) || !(await enlargeSmall(volume))) throw error
       await prepare(point)
     })
   })
@@ -72,11 +74,13 @@ export async function mountVolume (
 }
 
 /** The files of an image are copied under the volume's lock, so it cannot grow meanwhile. @returns whether it grew */
-const enlargeSmall = async ({ file, grows }: VolumeFile): Promise<boolean> => grows === true &&
-  sizeMiBOf(file) < REPLICA_DEFAULTS.volumeMiB && await growFileSystem(file, REPLICA_DEFAULTS.volumeMiB) === ''
+const enlargeSmall = async ({ file, grows }: VolumeFile): Promise<boolean> =>
+  grows === true &&
+  sizeMiBOf(file) < REPLICA_DEFAULTS.volumeMiB &&
+  (await growFileSystem(file, REPLICA_DEFAULTS.volumeMiB)) === ''
 
 /** A guest may have named a volume before that existed, so its right to it is checked at each use. */
-export function findVolume ({ vm, volume }: Guest, name: string): VolumeFile {
+export function findVolume({ vm, volume }: Guest, name: string): VolumeFile {
   if (volume === undefined) throw new Error('this node has no volumes')
   const found = volume(name)
   if (found.isAdminOnly === true && vm.replica === undefined && !isMarked(vm))
@@ -84,10 +88,12 @@ export function findVolume ({ vm, volume }: Guest, name: string): VolumeFile {
   return found
 }
 
-async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {
+async function awaitVolume(guest: Guest, name: string): Promise<VolumeFile> {
   const endMs = performance.now() + WAIT.limitMs
   for (;;) {
-    try { return findVolume(guest, name) } catch (error) {
+    try {
+      return findVolume(guest, name)
+    } catch (error) {
       if (!(error instanceof DisksBusyError) || performance.now() > endMs) throw error
     }
     await delay(WAIT.pollMs, undefined, { signal: guest.signal })
@@ -98,19 +104,24 @@ async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {
  * The directory with what a container has changed. If its disk has a size, that is a folder on a shared disk, or a file
  * system of its own, into which earlier changes are moved.
  */
-export async function mountChanges (guest: Guest): Promise<string> {
+export async function mountChanges(guest: Guest): Promise<string> {
   const [disk, own, point] = [diskOf(guest), join(guest.disks, ROOT_FILE), rootOf(guest)]
   ownDirectory(guest.disks, basename(disk))
   const sizeMiB = sizeOf(guest.vm)
   if (sizeMiB === 0 && !existsSync(own)) return disk
   const unlimited = readdirSync(disk, { withFileTypes: true })
-    .filter(entry => entry.isDirectory()).map(({ name }) => join(disk, name))
-  const file = existsSync(own) ? own : await provideDisk(guest, own, unlimited).catch((cause: Error) => {
-    throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
-  })
+    .filter(entry => entry.isDirectory())
+    .map(({ name }) => join(disk, name))
+  const file = existsSync(own)
+    ? own
+    : await provideDisk(guest, own, unlimited).catch((cause: Error) => {
+        throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
+      })
   for (const path of unlimited) await rm(path, { recursive: true })
-  const problem = await withFileLock(file, async () =>
-    await mountFileSystem(file, point, await sizeToMount({ file, sizeMiB, grows: guest.vm.grows })))
+  const problem = await withFileLock(
+    file,
+    async () => await mountFileSystem(file, point, await sizeToMount({ file, sizeMiB, grows: guest.vm.grows }))
+  )
   if (problem !== '') guest.log('warn', `the disk of ${guest.vm.name}: ${problem}`)
   return file === own ? point : ensureFolder(guest)
 }
@@ -119,7 +130,7 @@ export async function mountChanges (guest: Guest): Promise<string> {
  * @param unlimited - the directories that the container has so far. With a full copy of its image, it shares no disk
  * @returns the file of its disk
  */
-async function provideDisk (guest: Guest, own: string, unlimited: readonly string[]): Promise<string> {
+async function provideDisk(guest: Guest, own: string, unlimited: readonly string[]): Promise<string> {
   const [point, group] = [rootOf(guest), guest.vm.replica?.diskGroup]
   const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
   if (isNew && group !== undefined) return await joinSharedDisk(guest, group)
@@ -134,7 +145,7 @@ async function provideDisk (guest: Guest, own: string, unlimited: readonly strin
 }
 
 /** What `mountChanges` has returned for a container that runs. */
-export function changesOf (place: GuestPlace): string {
+export function changesOf(place: GuestPlace): string {
   if (sharedDiskOf(place) !== null) return folderOf(place)
   return existsSync(rootOf(place)) ? rootOf(place) : diskOf(place)
 }
@@ -143,7 +154,7 @@ export const hasMounts = (place: Place): boolean =>
   existsSync(mountsOf(place)) && readdirSync(mountsOf(place)).length > 0
 
 /** Call this after the container's overlay was unmounted. */
-export async function releaseMounts (place: Place): Promise<void> {
+export async function releaseMounts(place: Place): Promise<void> {
   if (!hasMounts(place)) return
   const shared = sharedDiskOf(place)
   for (const point of readdirSync(mountsOf(place)).map(name => join(mountsOf(place), name)))
@@ -157,7 +168,7 @@ export async function releaseMounts (place: Place): Promise<void> {
  * @param point - where the volume is mounted
  * @param root - the root directory of a stopped container
  */
-export async function seedVolume (point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
+export async function seedVolume(point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
   const [content, seed, partial] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
   if (!exists('directory', seed)) {
     const source = directoryInside(root, path)
@@ -168,7 +179,9 @@ export async function seedVolume (point: string, root: string, path: string, sig
       await run('cp', ['--archive', '--', source, partial], { signal })
       await run('sync', ['--file-system', point])
       renameSync(partial, seed)
-    } finally { await rm(partial, { recursive: true, force: true }) }
+    } finally {
+      await rm(partial, { recursive: true, force: true })
+    }
   }
   const present = new Set(namesIn(content))
   for (const name of namesIn(seed)) if (!present.has(name)) renameSync(pathIn(seed, name), pathIn(content, name))

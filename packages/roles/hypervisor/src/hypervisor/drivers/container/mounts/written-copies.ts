@@ -18,15 +18,17 @@ const ENTRIES_MAX = 512
 const CACHE_NAME = /^(__pycache__|\.(mypy_|pytest_|ruff_)?cache)$|\.py[co]$/
 
 /** @returns indexes of the replica's `files` */
-export function writtenCopiesOf (place: GuestPlace): number[] {
-  return place.vm.replica?.files.flatMap(({ source, readOnly }, index) => {
-    const changed = readOnly ? null : findInside(join(changesOf(place), 'project', 'upper'), source)
-    return changed !== null && hasData(changed) ? index : []
-  }) ?? []
+export function writtenCopiesOf(place: GuestPlace): number[] {
+  return (
+    place.vm.replica?.files.flatMap(({ source, readOnly }, index) => {
+      const changed = readOnly ? null : findInside(join(changesOf(place), 'project', 'upper'), source)
+      return changed !== null && hasData(changed) ? index : []
+    }) ?? []
+  )
 }
 
 /** Empty files and directories do not count, because runc creates them for the mounts within a copy. */
-export function hasData (root: string): boolean {
+export function hasData(root: string): boolean {
   const paths = [root]
   try {
     for (const path of paths) {
@@ -36,10 +38,12 @@ export function hasData (root: string): boolean {
       if (found.isDirectory() && paths.push(...firstEntriesOf(path)) > ENTRIES_MAX) return true
     }
     return false
-  } catch { return true } // The container has changed these files meanwhile.
+  } catch {
+    return true
+  } // The container has changed these files meanwhile.
 }
 
-function * firstEntriesOf (path: string): Generator<string> {
+function* firstEntriesOf(path: string): Generator<string> {
   const directory = opendirSync(path)
   try {
     for (let count = 0; count < ENTRIES_MAX; count++) {
@@ -47,5 +51,7 @@ function * firstEntriesOf (path: string): Generator<string> {
       if (entry === null) return
       yield join(path, entry.name)
     }
-  } finally { directory.closeSync() }
+  } finally {
+    directory.closeSync()
+  }
 }

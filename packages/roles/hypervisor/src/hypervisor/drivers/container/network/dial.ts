@@ -23,26 +23,32 @@ function dial () {
 }
 dial()`
 
-export async function dial (place: GuestPlace, port: number, signal: AbortSignal): Promise<Socket> {
+export async function dial(place: GuestPlace, port: number, signal: AbortSignal): Promise<Socket> {
   const { promise, resolve, reject } = Promise.withResolvers<Socket>()
   const namespace = openNamespace(place)
   try {
     const child = spawn('nsenter', ['--net=/proc/self/fd/3', process.execPath, '--eval', DIALER, String(port)], {
-      stdio: ['ignore', 'ignore', 'ignore', namespace, 'ipc'], env: { PATH: process.env['PATH'] }, timeout: DIAL_MS
+      stdio: ['ignore', 'ignore', 'ignore', namespace, 'ipc'],
+      env: { PATH: process.env['PATH'] },
+      timeout: DIAL_MS
     })
-    const cancel = (): void => { child.kill() }
+    const cancel = (): void => {
+      child.kill()
+    }
     signal.addEventListener('abort', cancel)
     child.on('message', (_, socket) => resolve(Object.assign(socket as Socket, { allowHalfOpen: true }).setNoDelay()))
     child.on('error', reject).on('close', code => {
       signal.removeEventListener('abort', cancel)
       reject(new Error(`nothing ${code === REFUSED ? 'listens' : 'answers'} on port ${port} of ${place.vm.name}`))
     })
-  } finally { closeSync(namespace) }
+  } finally {
+    closeSync(namespace)
+  }
   return await promise
 }
 
 /** The process is checked after its namespace is open, because its pid may have gone to another one. */
-function openNamespace (place: GuestPlace): number {
+function openNamespace(place: GuestPlace): number {
   const run = readRun(place)
   const stopped = `${place.vm.name} does not run`
   if (run === null || !isAlive(run)) throw new Error(stopped)

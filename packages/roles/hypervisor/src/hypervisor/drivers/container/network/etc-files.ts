@@ -15,28 +15,32 @@ type Settings = Pick<ReplicaFields, 'hostname' | 'extraHosts' | 'runtime'>
 type Host = NonNullable<Settings['extraHosts']>[number]
 
 const LOCAL_HOSTS: readonly Host[] = [
-  { address: '127.0.0.1', name: 'localhost' }, { address: '::1', name: 'localhost ip6-localhost ip6-loopback' }
+  { address: '127.0.0.1', name: 'localhost' },
+  { address: '::1', name: 'localhost ip6-localhost ip6-loopback' }
 ]
 const IPV6_HOSTS: readonly Host[] = [
-  { address: 'fe00::0', name: 'ip6-localnet' }, { address: 'ff00::0', name: 'ip6-mcastprefix' },
-  { address: 'ff02::1', name: 'ip6-allnodes' }, { address: 'ff02::2', name: 'ip6-allrouters' }
+  { address: 'fe00::0', name: 'ip6-localnet' },
+  { address: 'ff00::0', name: 'ip6-mcastprefix' },
+  { address: 'ff02::1', name: 'ip6-allnodes' },
+  { address: 'ff02::2', name: 'ip6-allrouters' }
 ]
 
 const hostLines = (hosts: readonly Host[], separator = '\t'): string =>
   hosts.map(({ address, name }) => `${address}${separator}${name}\n`).join('')
 const serverLines = (servers: readonly string[]): string =>
   [...new Set(servers)].map(server => `nameserver ${server}\n`).join('')
-const readText = (path: string): string => existsSync(path) ? readFileSync(path, 'utf8') : ''
+const readText = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '')
 
 /** @param gateway - at which the container reaches its node, if it does */
 const addedHosts = ({ extraHosts = [], runtime }: Settings, gateway: string | undefined): readonly Host[] => [
   ...extraHosts,
-  ...gateway === undefined ? [] : runtime?.gatewayHosts?.map(name => ({ address: gateway, name })) ?? []
+  ...(gateway === undefined ? [] : (runtime?.gatewayHosts?.map(name => ({ address: gateway, name })) ?? []))
 ]
 
 /** The files of a container with a network namespace of its own. */
-export function networkFiles (
-  name: string, links: ReadonlyArray<Pick<GuestLink, 'address' | 'gateway' | 'nameServers' | 'searchDomain'>>,
+export function networkFiles(
+  name: string,
+  links: ReadonlyArray<Pick<GuestLink, 'address' | 'gateway' | 'nameServers' | 'searchDomain'>>,
   settings: Settings = {}
 ): EtcFiles {
   const [{ runtime }, hostname] = [settings, hostNameOf(name, settings)]
@@ -45,16 +49,18 @@ export function networkFiles (
   const { dns = [] } = runtime ?? {}
   return {
     hostname: `${hostname}\n`,
-    hosts: runtime === undefined
-      ? hostLines([...LOCAL_HOSTS, ...own, ...extraHosts], ' ')
-      : hostLines([...LOCAL_HOSTS, ...IPV6_HOSTS, ...extraHosts, ...own]),
-    'resolv.conf': runtime !== undefined && resolverLink(links) !== undefined
-      ? `${serverLines([DOCKER_RESOLVER])}options ndots:0\n`
-      : serverLines(dns.length > 0 ? dns : links.flatMap(({ nameServers }) => nameServers))
+    hosts:
+      runtime === undefined
+        ? hostLines([...LOCAL_HOSTS, ...own, ...extraHosts], ' ')
+        : hostLines([...LOCAL_HOSTS, ...IPV6_HOSTS, ...extraHosts, ...own]),
+    'resolv.conf':
+      runtime !== undefined && resolverLink(links) !== undefined
+        ? `${serverLines([DOCKER_RESOLVER])}options ndots:0\n`
+        : serverLines(dns.length > 0 ? dns : links.flatMap(({ nameServers }) => nameServers))
   }
 }
 
-function nodeFiles (settings: Settings = {}): EtcFiles {
+function nodeFiles(settings: Settings = {}): EtcFiles {
   const { hostname = nodeName(), runtime: { dns = [] } = {} } = settings
   const resolver = readText('/etc/resolv.conf')
   return {
@@ -64,14 +70,14 @@ function nodeFiles (settings: Settings = {}): EtcFiles {
   }
 }
 
-function filesIn (namespace: Namespace, { vm, links }: Guest): EtcFiles {
+function filesIn(namespace: Namespace, { vm, links }: Guest): EtcFiles {
   if (namespace.type !== 'joined')
     return namespace.type === 'node' ? nodeFiles(vm.replica) : networkFiles(vm.name, links, vm.replica)
   const read = (name: keyof EtcFiles): string => readFileSync(join(bundleOf(namespace), 'etc', name), 'utf8')
   return { hostname: read('hostname'), hosts: read('hosts'), 'resolv.conf': read('resolv.conf') }
 }
 
-function writeFiles (directory: string, files: EtcFiles): void {
+function writeFiles(directory: string, files: EtcFiles): void {
   mkdirSync(directory, { recursive: true })
   for (const [name, text] of Object.entries(files)) {
     writeFileSync(join(directory, name), text)
@@ -83,7 +89,7 @@ function writeFiles (directory: string, files: EtcFiles): void {
  * Under Docker, entry points may change these files. Such a container gets copies in a small tmpfs, so that it cannot
  * fill the disk of its node. @returns the directory with the files to mount, and the name in `hostname`
  */
-export async function writeEtc (guest: Guest, namespace: Namespace): Promise<{ etc: string, hostname: string }> {
+export async function writeEtc(guest: Guest, namespace: Namespace): Promise<{ etc: string; hostname: string }> {
   const files = filesIn(namespace, guest)
   const hostname = files.hostname.trimEnd()
   const [originals, copies] = [join(bundleOf(guest), 'etc'), join(mountsOf(guest), 'etc')]

@@ -15,7 +15,7 @@ import { isAlive, type ProcessId, readRun, type Supervision } from '../run-recor
 
 export type Namespace =
   | { readonly type: 'own' | 'node' }
-  | { readonly type: 'joined', readonly owner: ProcessId, readonly directory: string }
+  | { readonly type: 'joined'; readonly owner: ProcessId; readonly directory: string }
 
 const groupOf = ({ application, runtime, isClone }: ReplicaFields): string =>
   `${application}/${runtime?.networkOf}${isClone === true ? '/clone' : ''}`
@@ -25,7 +25,7 @@ export const ownedGroup = (replica: ReplicaFields | undefined): string | undefin
   replica !== undefined && replica.runtime?.networkOf === replica.service ? groupOf(replica) : undefined
 
 /** @throws while the owner of a member does not run */
-export function findNamespace ({ vm: { replica }, directory: own }: GuestPlace): Namespace {
+export function findNamespace({ vm: { replica }, directory: own }: GuestPlace): Namespace {
   if (replica?.runtime === undefined) return { type: 'own' }
   const { hostNetwork, networkOf = replica.service } = replica.runtime
   if (networkOf === replica.service) return { type: hostNetwork && replica.isClone !== true ? 'node' : 'own' }
@@ -44,7 +44,7 @@ export const hasLostOwner = ({ networkOwner }: Supervision): boolean =>
 export const DOCKER_RESOLVER = '127.0.0.11'
 
 /** @param pid - the container's main process, which has not started its program yet */
-export async function attachLinks (pid: number, links: readonly GuestLink[]): Promise<void> {
+export async function attachLinks(pid: number, links: readonly GuestLink[]): Promise<void> {
   const commands = ['link set lo up']
   for (const [index, { device, mac, mtu, address, prefix }] of links.entries()) {
     const name = `eth${index}`
@@ -67,7 +67,7 @@ export const resolverLink = <Link extends Pick<GuestLink, 'searchDomain'>>(links
  * The kernel routes such packets only with `route_localnet`, which would also let neighbours reach what listens on the
  * loopback (CVE-2020-8558). The chain `arriving` prevents that; it sees answers before they are translated back.
  */
-export async function redirectResolver (pid: number, links: readonly GuestLink[]): Promise<void> {
+export async function redirectResolver(pid: number, links: readonly GuestLink[]): Promise<void> {
   const link = resolverLink(links)
   if (link === undefined) return
   const input = `table ip hivemind {

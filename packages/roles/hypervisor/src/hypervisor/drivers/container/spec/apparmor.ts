@@ -65,7 +65,7 @@ profile ${PERMISSIVE_PROFILE} flags=(attach_disconnected, mediate_deleted) {
  * As under Docker, `privileged` and `apparmor:unconfined` leave a container without a profile. A container of
  * `vm define` has neither revisions nor extra rights.
  */
-export function profileOf (replica: ReplicaFields | undefined): string | undefined {
+export function profileOf(replica: ReplicaFields | undefined): string | undefined {
   if (replica === undefined) return PROFILE
   const { appArmor, rights, runtime } = replica
   if (appArmor !== true || rights?.privileged === true || runtime?.noAppArmor === true) return undefined
@@ -81,42 +81,54 @@ export class AppArmor {
   #loading: Promise<string> | undefined
 
   /** @param root - where the node's /sys, /proc and /etc are */
-  constructor (root = '') { this.#root = root }
+  constructor(root = '') {
+    this.#root = root
+  }
 
   /** A node that is itself a container sees the module of its host, but usually has no securityfs. */
-  get isEnabled (): boolean {
+  get isEnabled(): boolean {
     return existsSync(`${this.#root}/${PROFILES}`) && this.#read('sys/module/apparmor/parameters/enabled') === 'Y\n'
   }
 
   /** Load the profile unless the kernel has it. @returns why that fails; empty if it is loaded */
-  async load (): Promise<string> {
+  async load(): Promise<string> {
     if (this.#isCurrent && this.#isLoaded()) return ''
-    this.#loading ??= this.#replace().then(() => '', (error: Error) => error.message)
-      .finally(() => { this.#loading = undefined })
+    this.#loading ??= this.#replace()
+      .then(
+        () => '',
+        (error: Error) => error.message
+      )
+      .finally(() => {
+        this.#loading = undefined
+      })
     const failure = await this.#loading
     return this.#isLoaded() ? '' : failure || 'the kernel does not list the profile that apparmor_parser has loaded'
   }
 
   /** A process loses the profile for good when that is unloaded. False for a process that has ended. */
-  isUnconfined (pid: number): boolean {
+  isUnconfined(pid: number): boolean {
     const label = this.#read(`proc/${pid}/attr/apparmor/current`) || this.#read(`proc/${pid}/attr/current`)
     return label !== '' && !label.includes(PROFILE)
   }
 
-  async #replace (): Promise<void> {
+  async #replace(): Promise<void> {
     if (findProgram('apparmor_parser') === undefined) throw new Error('apparmor_parser is missing')
     const input = profileText(existsSync(`${this.#root}/etc/apparmor.d/abi/3.0`))
     await run('apparmor_parser', ['--replace', '--skip-cache'], { input })
     this.#isCurrent = true
   }
 
-  #isLoaded (): boolean {
+  #isLoaded(): boolean {
     const lines = this.#read(PROFILES).split('\n')
     return [PROFILE, PERMISSIVE_PROFILE].every(name => lines.some(line => line.startsWith(`${name} (`)))
   }
 
-  #read (path: string): string {
-    try { return readFileSync(`${this.#root}/${path}`, 'utf8') } catch { return '' }
+  #read(path: string): string {
+    try {
+      return readFileSync(`${this.#root}/${path}`, 'utf8')
+    } catch {
+      return ''
+    }
   }
 }
 

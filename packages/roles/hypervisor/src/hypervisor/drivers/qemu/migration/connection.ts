@@ -25,29 +25,39 @@ const PRIORITY = 'NORMAL:-VERS-ALL:+VERS-TLS1.3'
 
 /** PKCS #3, with group 14 of RFC 3526. Without the file, QEMU stands still while it looks for a group. */
 const GROUP = Buffer.concat([
-  Buffer.from('308201080282010100', 'hex'), getDiffieHellman('modp14').getPrime(), Buffer.from('020102', 'hex')
+  Buffer.from('308201080282010100', 'hex'),
+  getDiffieHellman('modp14').getPrime(),
+  Buffer.from('020102', 'hex')
 ])
 
 const directoryOf = ({ directory }: Place): string => join(directory, 'move')
 
 /** The key stays in a file during the move, because QEMU reads it for each connection. */
-export async function addCredentials (
-  place: Place, qmp: Qmp, key: Buffer, endpoint: 'client' | 'server'
+export async function addCredentials(
+  place: Place,
+  qmp: Qmp,
+  key: Buffer,
+  endpoint: 'client' | 'server'
 ): Promise<void> {
   const dir = directoryOf(place)
   mkdirSync(dir, { recursive: true, mode: 0o700 })
   writeFileSync(join(dir, 'keys.psk'), `${USER}:${key.toString('hex')}\n`, { mode: 0o600 })
   writeFileSync(
-    join(dir, 'dh-params.pem'), `-----BEGIN DH PARAMETERS-----\n${GROUP.toString('base64')}\n-----END DH PARAMETERS-----\n`
+    join(dir, 'dh-params.pem'),
+    `-----BEGIN DH PARAMETERS-----\n${GROUP.toString('base64')}\n-----END DH PARAMETERS-----\n`
   )
   await qmp.execute('object-add', {
-    'qom-type': 'tls-creds-psk', id: CREDENTIALS, endpoint, dir, priority: PRIORITY,
-    ...endpoint === 'client' ? { username: USER } : {}
+    'qom-type': 'tls-creds-psk',
+    id: CREDENTIALS,
+    endpoint,
+    dir,
+    priority: PRIORITY,
+    ...(endpoint === 'client' ? { username: USER } : {})
   })
 }
 
 /** The credentials may be gone already. */
-export async function removeCredentials (place: Place, qmp: Qmp): Promise<void> {
+export async function removeCredentials(place: Place, qmp: Qmp): Promise<void> {
   await qmp.execute('object-del', { id: CREDENTIALS }).catch(() => {})
   rmSync(directoryOf(place), { recursive: true, force: true })
 }
@@ -61,24 +71,30 @@ const promised = new Set<number>()
  * @param listen - is called once: QEMU 10 refuses a second `migrate-incoming` also when the first one failed
  * @throws when all are taken, or another program was quicker
  */
-export async function listenAtFreePort (listen: (port: number) => Promise<unknown>): Promise<number> {
+export async function listenAtFreePort(listen: (port: number) => Promise<unknown>): Promise<number> {
   const first = Math.floor(Math.random() * PORTS.count)
   for (let tried = 0; tried < PORTS.count; tried++) {
-    const port = PORTS.first + (first + tried) % PORTS.count
+    const port = PORTS.first + ((first + tried) % PORTS.count)
     if (promised.has(port)) continue
     promised.add(port)
     try {
-      if (!await isFree(port)) continue
+      if (!(await isFree(port))) continue
       await listen(port)
       return port
-    } finally { promised.delete(port) }
+    } finally {
+      promised.delete(port)
+    }
   }
   throw new Error(`the TCP ports ${PORTS.first} to ${PORTS.first + PORTS.count - 1} are all in use`)
 }
 
-async function isFree (port: number): Promise<boolean> {
+async function isFree(port: number): Promise<boolean> {
   const server = createServer(socket => socket.destroy()).listen(port)
-  try { await once(server, 'listening') } catch { return false }
+  try {
+    await once(server, 'listening')
+  } catch {
+    return false
+  }
   await once(server.close(), 'close')
   return true
 }
@@ -91,13 +107,15 @@ const ANSWER_MS = 5_000
  *
  * @throws when no such server answers
  */
-export async function checkDiskServer (host: string, port: number): Promise<void> {
+export async function checkDiskServer(host: string, port: number): Promise<void> {
   const socket = connect({ host, port })
   try {
-    const [greeting] = await once(socket, 'data', { signal: AbortSignal.timeout(ANSWER_MS) }) as [Buffer]
+    const [greeting] = (await once(socket, 'data', { signal: AbortSignal.timeout(ANSWER_MS) })) as [Buffer]
     if (greeting.toString('latin1', 0, GREETING.length) !== GREETING) throw new Error('something else answers there')
   } catch (error) {
     const { name, message } = error as Error
     throw new Error(`cannot send disks to ${host}, port ${port}: ${name === 'AbortError' ? 'no answer' : message}`)
-  } finally { socket.destroy() }
+  } finally {
+    socket.destroy()
+  }
 }

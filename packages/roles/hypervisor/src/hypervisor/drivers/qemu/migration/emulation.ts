@@ -22,7 +22,7 @@ const version = z.object({ qemu: z.object({ major: z.int() }) })
 const kvm = z.object({ enabled: z.boolean() })
 
 /** Whether the guest has to pause while all of its memory is copied, because it was started without these pages. */
-export async function missesWrites (place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<boolean> {
+export async function missesWrites(place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<boolean> {
   if (readRun(place).paddingKiB > 0 || version.parse(await qmp.execute('query-version')).qemu.major >= FIXED_IN)
     return false
   return !kvm.parse(await qmp.execute('query-kvm')).enabled

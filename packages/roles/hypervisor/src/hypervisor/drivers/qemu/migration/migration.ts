@@ -33,8 +33,11 @@ const PAUSE_MS = 50
 /** The longest pause that QEMU accepts. With it, the whole memory is the last part. */
 const WHOLE_PAUSE_MS = 2_000_000
 
-const exportsOf = ({ vm, disks }: Pick<GuestPlace, 'vm' | 'disks'>): readonly Export[] => blockFiles(vm, architecture())
-  .map((file, index) => ({ node: file.node, name: exportName(index, file, originOf({ disks })?.sha256 ?? '') }))
+const exportsOf = ({ vm, disks }: Pick<GuestPlace, 'vm' | 'disks'>): readonly Export[] =>
+  blockFiles(vm, architecture()).map((file, index) => ({
+    node: file.node,
+    name: exportName(index, file, originOf({ disks })?.sha256 ?? '')
+  }))
 
 /** What the steps of one attempt to send a guest share. */
 interface Sending {
@@ -44,8 +47,10 @@ interface Sending {
   readonly say: (progress: string) => void
 }
 
-async function receive (
-  guest: Guest, key: Buffer, { paddingKiB = 0 }: Machine = {}
+async function receive(
+  guest: Guest,
+  key: Buffer,
+  { paddingKiB = 0 }: Machine = {}
 ): Promise<Readonly<Record<string, number>>> {
   const { vm, signal } = guest
   expectSelfContainedDisks(guest)
@@ -54,7 +59,7 @@ async function receive (
   if (!isShared) await createDisks(guest)
   await ensureVariables(guest)
   writeRun(guest, { run: vm.run, ended: 0, move: moveLabelOf(vm), paddingKiB })
-  const options = commandLine(guest, { ...await startOptions(), paddingKiB, more: ['-incoming', 'defer'] })
+  const options = commandLine(guest, { ...(await startOptions()), paddingKiB, more: ['-incoming', 'defer'] })
   const { qmp } = await startProcess(guest, architecture().program, options, signal)
   await addCredentials(guest, qmp, key, 'server')
   const disks = isShared ? {} : { disks: await offerDisks(guest, qmp) }
@@ -63,10 +68,14 @@ async function receive (
   return { ...disks, memory }
 }
 
-async function offerDisks (guest: Guest, qmp: Qmp): Promise<number> {
-  const server = await listenAtFreePort(async port => await qmp.execute('nbd-server-start', {
-    addr: { type: 'inet', data: { host: '', port: String(port) } }, 'tls-creds': CREDENTIALS
-  }))
+async function offerDisks(guest: Guest, qmp: Qmp): Promise<number> {
+  const server = await listenAtFreePort(
+    async port =>
+      await qmp.execute('nbd-server-start', {
+        addr: { type: 'inet', data: { host: '', port: String(port) } },
+        'tls-creds': CREDENTIALS
+      })
+  )
   for (const { node, name } of exportsOf(guest))
     await qmp.execute('block-export-add', { type: 'nbd', id: node, 'node-name': node, name, writable: true })
   return server
@@ -74,19 +83,21 @@ async function offerDisks (guest: Guest, qmp: Qmp): Promise<number> {
 
 const CAPABILITIES = ['pause-before-switchover', 'auto-converge', 'events', 'return-path'] as const
 
-async function setUp (qmp: Qmp, pauseMs = PAUSE_MS): Promise<void> {
+async function setUp(qmp: Qmp, pauseMs = PAUSE_MS): Promise<void> {
   await qmp.execute('migrate-set-capabilities', {
     capabilities: CAPABILITIES.map(capability => ({ capability, state: true }))
   })
   await qmp.execute('migrate-set-parameters', {
-    'tls-creds': CREDENTIALS, 'max-bandwidth': BYTES_PER_SECOND, 'downtime-limit': pauseMs
+    'tls-creds': CREDENTIALS,
+    'max-bandwidth': BYTES_PER_SECOND,
+    'downtime-limit': pauseMs
   })
 }
 
-async function send (guest: Guest, to: Peer, say: Sending['say'] = () => {}): Promise<void> {
+async function send(guest: Guest, to: Peer, say: Sending['say'] = () => {}): Promise<void> {
   const found = await findProcess(guest)
   if (found === null) throw new Error('the guest has ended')
-  if (await endOfSwitch(found) === 'postmigrate') return
+  if ((await endOfSwitch(found)) === 'postmigrate') return
   await cancel(guest, found.qmp)
   await dropCopies(found.qmp)
   const waker = new Waker()
@@ -101,7 +112,7 @@ async function send (guest: Guest, to: Peer, say: Sending['say'] = () => {}): Pr
     if (to.ports['disks'] !== undefined) await sendDisks(guest, to, { mirrors, wait, say })
     await sendMemory(guest, to, found.qmp, { mirrors, wait, say })
   } catch (error) {
-    if (await endOfSwitch(found) === 'postmigrate') return
+    if ((await endOfSwitch(found)) === 'postmigrate') return
     await cancel(guest, found.qmp)
     throw error
   } finally {
@@ -115,17 +126,19 @@ async function send (guest: Guest, to: Peer, say: Sending['say'] = () => {}): Pr
  *
  * @returns the run state after that
  */
-async function endOfSwitch ({ qmp }: QemuProcess): Promise<string> {
+async function endOfSwitch({ qmp }: QemuProcess): Promise<string> {
   const end = performance.now() + SWITCH_MS
   while (performance.now() < end && (await migrationState(qmp)).status === 'device') await delay(QUICK_MS)
   return await runState(qmp)
 }
 
 const runState = async (qmp: Qmp): Promise<string> =>
-  (await qmp.execute('query-status') as { readonly status: string }).status
+  ((await qmp.execute('query-status')) as { readonly status: string }).status
 
-async function sendDisks (
-  guest: Guest, { host, ports: { disks = 0 } }: Peer, { mirrors, wait, say }: Sending
+async function sendDisks(
+  guest: Guest,
+  { host, ports: { disks = 0 } }: Peer,
+  { mirrors, wait, say }: Sending
 ): Promise<void> {
   const progress = new MigrationProgress()
   await mirrors.start(exportsOf(guest), host, disks)
@@ -148,19 +161,22 @@ const migration = z.object({
 const migrationState = async (qmp: Qmp): Promise<z.output<typeof migration>> =>
   migration.parse(await qmp.execute('query-migrate'))
 
-async function sendMemory (
-  guest: Guest, { host, ports: { memory = 0 } }: Peer, qmp: Qmp, { mirrors, wait, say }: Sending
+async function sendMemory(
+  guest: Guest,
+  { host, ports: { memory = 0 } }: Peer,
+  qmp: Qmp,
+  { mirrors, wait, say }: Sending
 ): Promise<void> {
   const progress = new MigrationProgress()
   let hasBegun = false
-  await setUp(qmp, await missesWrites(guest, qmp) ? WHOLE_PAUSE_MS : PAUSE_MS)
+  await setUp(qmp, (await missesWrites(guest, qmp)) ? WHOLE_PAUSE_MS : PAUSE_MS)
   writeRun(guest, { move: moveLabelOf(guest.vm) })
   await qmp.execute('migrate', { uri: `tcp:${host.includes(':') ? `[${host}]` : host}:${memory}` })
   for (;;) {
     const { status, ram, ...state } = await migrationState(qmp)
     if (status === 'completed') {
       // Its run state follows a moment later.
-      while (await runState(qmp) === 'finish-migrate') await delay(QUICK_MS)
+      while ((await runState(qmp)) === 'finish-migrate') await delay(QUICK_MS)
       return
     }
     if (status === 'failed' || status === 'cancelled') {
@@ -184,15 +200,17 @@ async function sendMemory (
 }
 
 /** Cancel the migration. The guest continues on this node, with its own disks. */
-async function cancel (place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<void> {
-  const pause = async (): Promise<void> => { await delay(QUICK_MS) }
+async function cancel(place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<void> {
+  const pause = async (): Promise<void> => {
+    await delay(QUICK_MS)
+  }
   const isEnded = async (): Promise<boolean> =>
     ['none', 'completed', 'failed', 'cancelled'].includes((await migrationState(qmp)).status)
-  if (!await isEnded()) {
+  if (!(await isEnded())) {
     await qmp.execute('migrate_cancel')
     // The migration may have ended just now.
     await qmp.execute('yank', { instances: [{ type: 'migration' }] }).catch(() => {})
-    while (!await isEnded()) {
+    while (!(await isEnded())) {
       // Cancelled just as it enters `pre-switchover`, QEMU would wait for ever to be continued, with the guest paused.
       await qmp.execute('migrate-continue', { state: 'cancelling' }).catch(() => {})
       await pause()
@@ -204,12 +222,12 @@ async function cancel (place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<
 }
 
 /** Resume a guest that was received or sent completely, or whose move was given up. */
-export async function resume (place: GuestPlace): Promise<void> {
+export async function resume(place: GuestPlace): Promise<void> {
   const found = await findProcess(place)
   if (found === null) return
   const { qmp } = found
   // A guest that was not sent completely resumes when the migration is cancelled.
-  if (await endOfSwitch(found) === 'finish-migrate') await cancel(place, qmp)
+  if ((await endOfSwitch(found)) === 'finish-migrate') await cancel(place, qmp)
   await qmp.execute('nbd-server-stop').catch(() => {}) // Only the target has such a server.
   await qmp.execute('cont')
   await cancel(place, qmp)
@@ -218,7 +236,9 @@ export async function resume (place: GuestPlace): Promise<void> {
 }
 
 export const liveMigration: LiveMigration = {
-  receive, send, machineOf: place => ({ paddingKiB: readRun(place).paddingKiB })
+  receive,
+  send,
+  machineOf: place => ({ paddingKiB: readRun(place).paddingKiB })
 }
 
 /** After this long without progress, the target or the network has failed. The guest's writes may wait so long. */
@@ -241,7 +261,7 @@ export class MigrationProgress {
   #firstSlowRound: number | null = null
 
   /** @throws when nothing has moved for a while. @param sent - bytes that have left until now */
-  noteSent (sent: number, nowMs: number): void {
+  noteSent(sent: number, nowMs: number): void {
     if (sent !== this.#sent) {
       this.#sent = sent
       this.#sinceMs = nowMs
@@ -250,7 +270,7 @@ export class MigrationProgress {
   }
 
   /** @returns whether the guest changes its memory faster than the network carries it */
-  isHopeless ({ rounds, slowedPercent }: MemoryState): boolean {
+  isHopeless({ rounds, slowedPercent }: MemoryState): boolean {
     if (slowedPercent < SLOWEST_PERCENT) return false
     this.#firstSlowRound ??= rounds
     return rounds - this.#firstSlowRound > SLOWED_ROUNDS_MAX
